@@ -7,5 +7,11 @@ const backend = process.env.CONTRAIL ?? 'http://127.0.0.1:8090'
 export default defineConfig({
   plugins: [react()],
   server: { proxy: { '/api': backend } },
-  build: { license: { fileName: 'licenses.md' }, target: 'es2022', assetsInlineLimit: 0, chunkSizeWarningLimit: 1200, reportCompressedSize: true },
+  build: {
+    license: { fileName: 'licenses.md' },
+    target: 'es2022',
+    assetsInlineLimit: 0,
+    chunkSizeWarningLimit: 1200,
+    reportCompressedSize: true,
+  },
 })

@@ -102,7 +102,8 @@ describe('console', () => {
       await page.locator('[data-test=waterfall] svg .item').first().waitFor()
       const { verdicts } = await api('/messages/' + sample.id)
       const subscribed = verdicts.filter((v) => v.state !== 'not-subscribed')
-      for (const v of subscribed.slice(0, 5)) assert.ok((await page.locator('[data-test=verdicts]').textContent()).includes(v.group), v.group)
+      for (const v of subscribed.slice(0, 5))
+        assert.ok((await page.locator('[data-test=verdicts]').textContent()).includes(v.group), v.group)
       await screenshot(page, 'life')
       if (subscribed.length) {
         await page.locator('.why').first().click()
@@ -116,7 +117,12 @@ describe('console', () => {
       assert.ok((await page.locator('[data-test=steps] tbody tr').count()) >= 3)
       await screenshot(page, 'life-steps')
       await page.getByRole('tab', { name: 'Records' }).click()
-      assert.deepEqual((await page.locator('[data-test=records] th').allTextContents()).slice(0, 4), ['success', 'trace_type', 'timestamp', 'group_name'])
+      assert.deepEqual((await page.locator('[data-test=records] th').allTextContents()).slice(0, 4), [
+        'success',
+        'trace_type',
+        'timestamp',
+        'group_name',
+      ])
       assert.equal(await page.locator('[data-test=records] th').count(), 20)
       await screenshot(page, 'life-records')
       await page.getByRole('tab', { name: 'Properties' }).click()
@@ -148,7 +154,11 @@ describe('console', () => {
       await page.locator('aside.panel').waitFor({ state: 'detached' })
       await page.keyboard.press('Enter')
       await page.waitForURL('**/messages/*')
-      for (const [key, url] of [['t', '**/topics*'], ['c', '**/groups*'], ['o', base + '/*']]) {
+      for (const [key, url] of [
+        ['t', '**/topics*'],
+        ['c', '**/groups*'],
+        ['o', base + '/*'],
+      ]) {
         await page.keyboard.press('g')
         await page.keyboard.press(key)
         await page.waitForURL(url)
@@ -169,7 +179,10 @@ describe('console', () => {
       const to = Date.now()
       await page.goto(`${base}/messages?topic=${encodeURIComponent(sample.topic)}&from=${to - 6 * 3600e3}&to=${to}`)
       await page.locator('.vt-body [role=row]').first().waitFor()
-      await page.locator('.vt-body [role=row]').first().click({ position: { x: 20, y: 10 } })
+      await page
+        .locator('.vt-body [role=row]')
+        .first()
+        .click({ position: { x: 20, y: 10 } })
       await page.locator('aside.panel').waitFor()
       const seen = await page.locator('aside.panel dd').first().textContent()
       await withPage({}, async (second) => {
@@ -222,7 +235,10 @@ describe('console', () => {
         await page.locator('[data-test=summary]').waitFor()
         assert.equal(await page.locator('input[aria-label=key]').inputValue(), text + 'alert(1)</script>')
         await page.goto(`${base}/messages/${encodeURIComponent(text + 'x')}`)
-        await page.getByText(text + 'x').first().waitFor()
+        await page
+          .getByText(text + 'x')
+          .first()
+          .waitFor()
       }
       assert.equal(await page.locator('main script, main a[href^="javascript:"]').count(), 0)
     }))
@@ -230,7 +246,9 @@ describe('console', () => {
   it('nothing found says what was asked', () =>
     withPage({}, async (page) => {
       const to = Date.now()
-      await page.goto(`${base}/messages?topic=${encodeURIComponent(sample.topic)}&tag=no-such-tag-at-all&from=${to - 60e3}&to=${to}`)
+      await page.goto(
+        `${base}/messages?topic=${encodeURIComponent(sample.topic)}&tag=no-such-tag-at-all&from=${to - 60e3}&to=${to}`,
+      )
       await page.locator('.answer').waitFor()
       const text = await page.locator('.answer').textContent()
       assert.match(text, /tag = no-such-tag-at-all/)
@@ -240,10 +258,16 @@ describe('console', () => {
 
   it('a poison message is resent from the page, once, and its story goes on', () =>
     withPage({}, async (page) => {
-      const deadLetter = await eventually(async () => (await api('/dead-letters/invoicing?state=open&limit=1')).letters[0], 120_000)
+      const deadLetter = await eventually(
+        async () => (await api('/dead-letters/invoicing?state=open&limit=1')).letters[0],
+        120_000,
+      )
       await page.goto(base + '/dlq')
       await page.getByRole('link', { name: 'invoicing' }).click()
-      await page.locator('.vt-body [role=row]', { hasText: deadLetter.keys }).first().click({ position: { x: 300, y: 10 } })
+      await page
+        .locator('.vt-body [role=row]', { hasText: deadLetter.keys })
+        .first()
+        .click({ position: { x: 300, y: 10 } })
       await page.locator('[data-test=resend-one]').click()
       await page.getByText('1 dead letter will be resent to group invoicing').waitFor()
       await screenshot(page, 'dead')
@@ -252,45 +276,73 @@ describe('console', () => {
       await screenshot(page, 'dead-outcome')
       await page.getByRole('link', { name: 'View resent message' }).click()
       await page.waitForURL('**/messages/' + deadLetter.uniqKey + '**')
-      await page.locator('[data-test=verdicts] li', { hasText: 'invoicing' }).filter({ hasText: 'consumed' }).waitFor({ timeout: 60_000 })
+      await page
+        .locator('[data-test=verdicts] li', { hasText: 'invoicing' })
+        .filter({ hasText: 'consumed' })
+        .waitFor({ timeout: 60_000 })
       await page.getByRole('tab', { name: 'Copies' }).click()
       await page.locator('[data-test=lineage] tr', { hasText: 'resent to' }).first().waitFor()
       await screenshot(page, 'resent-lineage')
       await page.goto(`${base}/dlq/invoicing?key=${deadLetter.keys}`)
-      await page.locator('.vt-body [role=row]').first().click({ position: { x: 300, y: 10 } })
+      await page
+        .locator('.vt-body [role=row]')
+        .first()
+        .click({ position: { x: 300, y: 10 } })
       await page.getByRole('button', { name: 'Resend again' }).click()
       await page.locator('[data-test=resent-before]').waitFor()
       assert.ok(await page.locator('[data-test=resend-go]').isDisabled(), 'a second resend must be meant')
       await page.keyboard.press('Escape')
-      const file = await (await fetch(`${base}/api/v1/dead-letters/invoicing/export?format=csv&key=${deadLetter.keys}`)).text()
+      const file = await (
+        await fetch(`${base}/api/v1/dead-letters/invoicing/export?format=csv&key=${deadLetter.keys}`)
+      ).text()
       assert.ok(file.split('\r\n')[1].includes(deadLetter.uniqKey), file)
     }))
 
   it('a transaction is committed in its producer’s place', () =>
     withPage({}, async (page) => {
-      const half = await eventually(async () => (await api('/transactions?topic=points')).halves.find((h) => h.nextCheckAt - Date.now() > 20_000), 60_000)
+      const half = await eventually(
+        async () => (await api('/transactions?topic=points')).halves.find((h) => h.nextCheckAt - Date.now() > 20_000),
+        60_000,
+      )
       await page.goto(`${base}/transactions?key=${half.keys}`)
-      await page.locator('.vt-body [role=row]').first().click({ position: { x: 300, y: 10 } })
+      await page
+        .locator('.vt-body [role=row]')
+        .first()
+        .click({ position: { x: 300, y: 10 } })
       await screenshot(page, 'transactions')
       await page.locator('[data-test=commit]').click()
       assert.ok(await page.locator('[data-test=decide-go]').isDisabled(), 'a reason is needed')
       await page.locator('[data-test=reason]').fill('the bank says so')
       await page.locator('[data-test=decide-go]').click()
       await page.locator('[data-test=decided]').waitFor()
-      await eventually(async () => (await api('/messages/' + half.uniqKey)).verdicts.some((v) => v.group === 'points' && v.state === 'consumed'), 60_000)
+      await eventually(
+        async () =>
+          (await api('/messages/' + half.uniqKey)).verdicts.some((v) => v.group === 'points' && v.state === 'consumed'),
+        60_000,
+      )
     }))
 
   it('a scheduled message is cancelled, and a second time it is told so', () =>
     withPage({}, async (page) => {
-      const last = await eventually(async () => (await api('/scheduled/next?limit=500')).messages.find((m) => m.dueAt - Date.now() > 15_000), 60_000)
+      const last = await eventually(
+        async () => (await api('/scheduled/next?limit=500')).messages.find((m) => m.dueAt - Date.now() > 15_000),
+        60_000,
+      )
       await page.goto(base + '/scheduled')
-      await page.locator('.vt-body [role=row]', { hasText: last.keys }).first().click({ position: { x: 300, y: 10 } })
+      await page
+        .locator('.vt-body [role=row]', { hasText: last.keys })
+        .first()
+        .click({ position: { x: 300, y: 10 } })
       await page.locator('[data-test=cancel]').click()
       await page.locator('[data-test=cancel-go]').click()
       // The demo may have canceled the message already.
       await page.locator('[data-test=cancelled]', { hasText: /Canceled\.|already canceled/ }).waitFor()
       await screenshot(page, 'cancelled')
-      const again = await fetch(base + '/api/v1/scheduled/cancel', { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify({ topic: last.topic, recallHandle: last.recallHandle }) })
+      const again = await fetch(base + '/api/v1/scheduled/cancel', {
+        method: 'POST',
+        headers: { 'content-type': 'application/json' },
+        body: JSON.stringify({ topic: last.topic, recallHandle: last.recallHandle }),
+      })
       assert.equal((await again.json()).outcome, 'already')
     }))
 
@@ -306,14 +358,22 @@ describe('console', () => {
       await page.locator('[data-test=reset-go]').click()
       await page.locator('[data-test=reset-outcome]', { hasText: /^(\d+) of \1 queues reset/ }).waitFor()
       const from = (Date.now() - 60_000) * 1000
-      await eventually(async () => (await api(`/happenings?from=${from}&limit=500`)).happenings.some((h) => h.kind === 'reset' && h.group === 'crm'), 30_000)
+      await eventually(
+        async () =>
+          (await api(`/happenings?from=${from}&limit=500`)).happenings.some(
+            (h) => h.kind === 'reset' && h.group === 'crm',
+          ),
+        30_000,
+      )
     }))
 
   it('one client verifies one message, and says what it is doing', () =>
     withPage({}, async (page) => {
       const m = await eventually(async () => {
         const from = (Date.now() - 3600e3) * 1000
-        return (await api(`/messages?topic=orders&tag=paid&from=${from}&limit=50`)).messages.find((x) => Number(x.keys[0]?.split('-')[1]) % 20 !== 0 && Number(x.keys[0]?.split('-')[1]) % 100 !== 50)
+        return (await api(`/messages?topic=orders&tag=paid&from=${from}&limit=50`)).messages.find(
+          (x) => Number(x.keys[0]?.split('-')[1]) % 20 !== 0 && Number(x.keys[0]?.split('-')[1]) % 100 !== 50,
+        )
       }, 60_000)
       await page.goto(lifecycleUrl(m.id))
       await page.locator('[data-test=life-verify]').click()
@@ -323,7 +383,10 @@ describe('console', () => {
       await page.locator('[data-test=verified]', { hasText: 'CR_SUCCESS' }).waitFor()
       await screenshot(page, 'verified')
       await page.goto(`${base}/clients?q=invoicing-1`)
-      await page.locator('.vt-body [role=row]').first().click({ position: { x: 100, y: 10 } })
+      await page
+        .locator('.vt-body [role=row]')
+        .first()
+        .click({ position: { x: 100, y: 10 } })
       await page.locator('[data-test=running]').first().click()
       await page.locator('[data-test=stacks]').check()
       await page.locator('[data-test=running-go]').click()
@@ -337,9 +400,13 @@ describe('console', () => {
     try {
       await withPage({}, async (page) => {
         await page.goto(`${base}/clients?q=${encodeURIComponent('e2e-client@7#1')}`)
-        await page.locator('.vt-body [role=row]', { hasText: 'gRPC' }).first().click({ position: { x: 100, y: 10 } })
+        await page
+          .locator('.vt-body [role=row]', { hasText: 'gRPC' })
+          .first()
+          .click({ position: { x: 100, y: 10 } })
         await page.locator('[data-test=settings] [data-test=attempts]', { hasText: /^17$/ }).waitFor()
-        for (const text of ['push consumer', 'GOLANG 5.1.4', 'shop-7', '10 s · 30 s · 1 min', 'partners', 'orders']) await page.locator('[data-test=settings]', { hasText: text }).waitFor()
+        for (const text of ['push consumer', 'GOLANG 5.1.4', 'shop-7', '10 s · 30 s · 1 min', 'partners', 'orders'])
+          await page.locator('[data-test=settings]', { hasText: text }).waitFor()
         await screenshot(page, 'client-settings')
       })
     } finally {
@@ -349,10 +416,14 @@ describe('console', () => {
 
   it('an alarm has what was the matter, and is acknowledged', () =>
     withPage({}, async (page) => {
-      const { alarm, title } = await eventually(async () => (await api('/alerts')).firing.find((l) => l.alarm.rule === 'dead-letters'), 90_000)
+      const { alarm, title } = await eventually(
+        async () => (await api('/alerts')).firing.find((l) => l.alarm.rule === 'dead-letters'),
+        90_000,
+      )
       await page.goto(base + '/alerts')
       await page.locator('.vt-body [role=row]', { hasText: title }).first().waitFor()
-      if ((await api('/alerts')).silent) await page.locator('[data-test=silent]', { hasText: 'Alerts are not being sent' }).waitFor()
+      if ((await api('/alerts')).silent)
+        await page.locator('[data-test=silent]', { hasText: 'Alerts are not being sent' }).waitFor()
       await screenshot(page, 'alarms')
       await page.locator('.vt-body [role=row] a', { hasText: title }).first().click()
       await page.locator('[data-test=examples] tbody tr').first().waitFor()
@@ -386,7 +457,23 @@ describe('axe finds nothing serious', () => {
   let shared
   before(async () => (shared = await open(browser, { axe: true })))
   after(() => shared?.close())
-  const pages = { overview: '/', messages: '/messages?last=6h', id: '/messages?tab=id', topics: '/topics', groups: '/groups', clients: '/clients', scheduled: '/scheduled', fired: '/scheduled?tab=fired&last=6h', dlq: '/dlq', letters: '/dlq/invoicing', transactions: '/transactions', parked: '/transactions?tab=parked&last=6h', alarms: '/alerts', rules: '/alerts?tab=rules', told: '/alerts?tab=told' }
+  const pages = {
+    overview: '/',
+    messages: '/messages?last=6h',
+    id: '/messages?tab=id',
+    topics: '/topics',
+    groups: '/groups',
+    clients: '/clients',
+    scheduled: '/scheduled',
+    fired: '/scheduled?tab=fired&last=6h',
+    dlq: '/dlq',
+    letters: '/dlq/invoicing',
+    transactions: '/transactions',
+    parked: '/transactions?tab=parked&last=6h',
+    alarms: '/alerts',
+    rules: '/alerts?tab=rules',
+    told: '/alerts?tab=told',
+  }
   const check = (name, url, options) =>
     it(name, () =>
       (options ? (test) => withPage({ axe: true, ...options }, test) : (test) => runOn(shared, test))(async (page) => {
@@ -402,9 +489,16 @@ describe('axe finds nothing serious', () => {
   check('topic-messages', () => `/topics/${encodeURIComponent(sample.topic)}?tab=messages`)
   check('topic-live', () => `/topics/${encodeURIComponent(sample.topic)}?tab=live`)
   const group = async () => (await api('/groups')).groups.find((g) => !g.system)?.name ?? 'none'
-  for (const tab of ['queues', 'members', 'subscriptions', 'check']) check('group-' + tab, async () => `/groups/${encodeURIComponent(await group())}?tab=${tab}`)
-  for (const tab of ['timeline', 'steps', 'lineage', 'body', 'properties', 'records', 'json']) check('life-' + tab, () => `/messages/${sample.id}?tab=${tab}&show=1`)
-  const dialogs = { resend: ['/dlq/invoicing', 'resend-all', 'resend-go'], reset: ['/groups/crm', 'reset', 'reset-preview'], clone: ['/groups/crm', 'clone', 'clone-go'], send: ['/topics/orders', 'send', 'send-go'] }
+  for (const tab of ['queues', 'members', 'subscriptions', 'check'])
+    check('group-' + tab, async () => `/groups/${encodeURIComponent(await group())}?tab=${tab}`)
+  for (const tab of ['timeline', 'steps', 'lineage', 'body', 'properties', 'records', 'json'])
+    check('life-' + tab, () => `/messages/${sample.id}?tab=${tab}&show=1`)
+  const dialogs = {
+    resend: ['/dlq/invoicing', 'resend-all', 'resend-go'],
+    reset: ['/groups/crm', 'reset', 'reset-preview'],
+    clone: ['/groups/crm', 'clone', 'clone-go'],
+    send: ['/topics/orders', 'send', 'send-go'],
+  }
   for (const [name, [url, button, expected]] of Object.entries(dialogs)) {
     it('dialog-' + name, () =>
       runOn(shared, async (page) => {

@@ -11,12 +11,18 @@ const shots = process.env.SHOTS
 const timeout = Number(process.env.WAIT_TIMEOUT ?? 60_000)
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
 
-const onPath = (name) => process.env.PATH.split(delimiter).map((dir) => join(dir, name)).find((path) => existsSync(path))
+const onPath = (name) =>
+  process.env.PATH.split(delimiter)
+    .map((dir) => join(dir, name))
+    .find((path) => existsSync(path))
 
 /** Starts Chromium. The headless shell is preferred, because it runs these tests in half the CPU time. */
 export function launch() {
   const executablePath = process.env.CHROMIUM ?? onPath('chromium-headless-shell') ?? onPath('chromium')
-  if (!executablePath) throw new Error('Chromium is missing: install the Debian package chromium-headless-shell, run `make test-deps` as root, or set CHROMIUM')
+  if (!executablePath)
+    throw new Error(
+      'Chromium is missing: install the Debian package chromium-headless-shell, run `make test-deps` as root, or set CHROMIUM',
+    )
   return chromium.launch({ executablePath, timeout: timeout })
 }
 
@@ -24,15 +30,18 @@ const pendingRequests = new WeakMap() // per page, excluding event streams
 
 /** Waits until the page has rendered all responses to its requests and its transitions have ended. */
 export async function settled(page) {
-  for (const end = Date.now() + timeout; ; ) {
+  for (const end = Date.now() + timeout; ;) {
     const idle = pendingRequests.get(page).size === 0
     const stable = await page.evaluate(async () => {
       for (let i = 0; i < 4; i++) await new Promise(requestAnimationFrame)
-      const moving = document.getAnimations().some((a) => a.playState === 'running' && a.effect.getTiming().iterations !== Infinity)
+      const moving = document
+        .getAnimations()
+        .some((a) => a.playState === 'running' && a.effect.getTiming().iterations !== Infinity)
       return !moving && !document.querySelector('main [aria-busy=true]')
     })
     if (idle && stable && pendingRequests.get(page).size === 0) return
-    if (Date.now() > end) throw new Error(`the page did not settle; pending: ${[...pendingRequests.get(page)].map((r) => r.url())}`)
+    if (Date.now() > end)
+      throw new Error(`the page did not settle; pending: ${[...pendingRequests.get(page)].map((r) => r.url())}`)
   }
 }
 
@@ -52,20 +61,45 @@ const text = (n, s) => field(n, [...Buffer.from(s)])
  */
 export async function grpcConsumer(address, id, group, topic) {
   const subscription = [...field(1, text(2, group)), ...field(2, field(1, text(2, topic)))]
-  const settings = [8, 2, ...field(4, [8, 3]), ...field(6, subscription), ...field(7, [8, 4, ...text(2, '5.1.4'), ...text(3, 'linux'), ...text(4, 'shop-7')])]
+  const settings = [
+    8,
+    2,
+    ...field(4, [8, 3]),
+    ...field(6, subscription),
+    ...field(7, [8, 4, ...text(2, '5.1.4'), ...text(3, 'linux'), ...text(4, 'shop-7')]),
+  ]
   const message = field(2, settings)
   const session = connect('http://' + address)
   session.on('error', () => {})
-  const stream = session.request({ ':method': 'POST', ':path': '/apache.rocketmq.v2.MessagingService/Telemetry', 'content-type': 'application/grpc', te: 'trailers', 'x-mq-client-id': id, 'x-mq-language': 'GO', 'x-mq-client-version': '5.1.4' })
+  const stream = session.request({
+    ':method': 'POST',
+    ':path': '/apache.rocketmq.v2.MessagingService/Telemetry',
+    'content-type': 'application/grpc',
+    te: 'trailers',
+    'x-mq-client-id': id,
+    'x-mq-language': 'GO',
+    'x-mq-client-version': '5.1.4',
+  })
   const length = Buffer.alloc(5)
   length.writeUInt32BE(message.length, 1)
   stream.write(Buffer.concat([length, Buffer.from(message)]))
-  await new Promise((resolve, reject) => stream.once('data', resolve).once('error', reject).once('end', () => reject(new Error('the telemetry stream ended'))))
+  await new Promise((resolve, reject) =>
+    stream
+      .once('data', resolve)
+      .once('error', reject)
+      .once('end', () => reject(new Error('the telemetry stream ended'))),
+  )
   return { close: () => session.destroy() }
 }
 
 export async function open(browser, options = {}) {
-  const context = await browser.newContext({ viewport: { width: 1440, height: 900 }, locale: 'en-GB', colorScheme: 'light', bypassCSP: options.axe ?? false, ...options })
+  const context = await browser.newContext({
+    viewport: { width: 1440, height: 900 },
+    locale: 'en-GB',
+    colorScheme: 'light',
+    bypassCSP: options.axe ?? false,
+    ...options,
+  })
   if (options.mock) await context.addCookies([{ name: 'mock', value: options.mock, url: base }])
   const page = await context.newPage()
   page.setDefaultTimeout(timeout)
@@ -74,14 +108,20 @@ export async function open(browser, options = {}) {
   page.on('console', (m) => m.type() === 'error' && errors.push(m.text()))
   page.on('pageerror', (e) => errors.push(String(e)))
   page.on('dialog', (d) => (errors.push(`dialog: ${d.message()}`), d.dismiss()))
-  page.on('request', (r) => !r.url().startsWith(base + '/') && !/^(data|blob):/.test(r.url()) && crossOrigin.push(r.url()))
+  page.on(
+    'request',
+    (r) => !r.url().startsWith(base + '/') && !/^(data|blob):/.test(r.url()) && crossOrigin.push(r.url()),
+  )
   const pending = new Set()
   pendingRequests.set(page, pending)
   page.on('request', (r) => {
     if (r.isNavigationRequest()) pending.clear()
     pending.add(r)
   })
-  page.on('response', (r) => r.headers()['content-type']?.startsWith('text/event-stream') && pending.delete(r.request()))
+  page.on(
+    'response',
+    (r) => r.headers()['content-type']?.startsWith('text/event-stream') && pending.delete(r.request()),
+  )
   page.on('requestfinished', (r) => pending.delete(r))
   page.on('requestfailed', (r) => pending.delete(r))
   return { context, page, errors, crossOrigin, close: () => context.close() }
@@ -97,5 +137,13 @@ export async function screenshot(page, name) {
 export async function axeViolations(page) {
   await page.evaluate(axe)
   const result = await page.evaluate(() => window.axe.run(document, { resultTypes: ['violations'] }))
-  return result.violations.filter((v) => ['serious', 'critical'].includes(v.impact)).map((v) => `${v.id}: ${v.nodes.slice(0, 3).map((n) => `${n.target} ${n.failureSummary?.split('\n')[1] ?? ''}`).join(' | ')}`)
+  return result.violations
+    .filter((v) => ['serious', 'critical'].includes(v.impact))
+    .map(
+      (v) =>
+        `${v.id}: ${v.nodes
+          .slice(0, 3)
+          .map((n) => `${n.target} ${n.failureSummary?.split('\n')[1] ?? ''}`)
+          .join(' | ')}`,
+    )
 }

@@ -12,7 +12,11 @@ let browser
 let mock
 
 before(async () => {
-  mock = spawn(process.execPath, [fileURLToPath(new URL('../mock/server.mjs', import.meta.url)), '--port', String(port)], { stdio: ['ignore', 'pipe', 'inherit'] })
+  mock = spawn(
+    process.execPath,
+    [fileURLToPath(new URL('../mock/server.mjs', import.meta.url)), '--port', String(port)],
+    { stdio: ['ignore', 'pipe', 'inherit'] },
+  )
   await new Promise((resolve) => mock.stdout.once('data', resolve))
   browser = await launch()
 })
@@ -60,9 +64,26 @@ describe('states', () => {
       await page.locator('[data-test=sign-in]').waitFor()
       assert.equal(await page.getByRole('heading', { name: 'Consumer groups' }).count(), 0)
     })
-    assert.ok(errors.every((e) => e.includes('401')), errors.join())
+    assert.ok(
+      errors.every((e) => e.includes('401')),
+      errors.join(),
+    )
   })
-  for (const page of ['/topics', '/groups', '/clients', '/messages', '/scheduled', '/dlq', '/dlq/billing', '/analysis', '/map', '/review', '/transactions', '/alerts', '/access']) {
+  for (const page of [
+    '/topics',
+    '/groups',
+    '/clients',
+    '/messages',
+    '/scheduled',
+    '/dlq',
+    '/dlq/billing',
+    '/analysis',
+    '/map',
+    '/review',
+    '/transactions',
+    '/alerts',
+    '/access',
+  ]) {
     it(`empty ${page} says so`, () =>
       withoutErrors('empty', page, async (p) => {
         await p.locator('.answer').waitFor()
@@ -79,7 +100,12 @@ describe('states', () => {
       }))
   }
   it('an unknown message, topic, group and page are told apart from failures', async () => {
-    for (const [url, text] of [['/messages/7F000001AAAA18B4AAC20000000000FF', 'Message not found'], ['/topics/nope', 'Topic nope not found'], ['/groups/nope', 'Consumer group nope not found'], ['/nope', 'Page not found']]) {
+    for (const [url, text] of [
+      ['/messages/7F000001AAAA18B4AAC20000000000FF', 'Message not found'],
+      ['/topics/nope', 'Topic nope not found'],
+      ['/groups/nope', 'Consumer group nope not found'],
+      ['/nope', 'Page not found'],
+    ]) {
       await withMock('demo', url, (page) => page.getByText(text).first().waitFor())
     }
   })
@@ -92,18 +118,22 @@ describe('states', () => {
       await page.getByText('Trail data is incomplete').first().waitFor()
     }))
   it('hostile keys, tags, bodies and happenings are text', () =>
-    withoutErrors('demo', `/messages?tab=key&key=${encodeURIComponent('<script>alert(1)</script>')}&last=24h`, async (page) => {
-      await page.locator('.vt-body [role=row]').first().waitFor()
-      await page.getByText('javascript:alert(1)').first().waitFor()
-      await page.keyboard.press('j')
-      await page.keyboard.press('Enter')
-      await page.locator('[data-test=waterfall]').waitFor()
-      await page.getByRole('tab', { name: 'Body' }).click()
-      await page.getByRole('button', { name: 'Show body' }).click()
-      await page.getByText('onerror=alert(1)').waitFor()
-      assert.equal(await page.locator('main img, main script').count(), 0)
-      await screenshot(page, 'hostile-body')
-    }))
+    withoutErrors(
+      'demo',
+      `/messages?tab=key&key=${encodeURIComponent('<script>alert(1)</script>')}&last=24h`,
+      async (page) => {
+        await page.locator('.vt-body [role=row]').first().waitFor()
+        await page.getByText('javascript:alert(1)').first().waitFor()
+        await page.keyboard.press('j')
+        await page.keyboard.press('Enter')
+        await page.locator('[data-test=waterfall]').waitFor()
+        await page.getByRole('tab', { name: 'Body' }).click()
+        await page.getByRole('button', { name: 'Show body' }).click()
+        await page.getByText('onerror=alert(1)').waitFor()
+        assert.equal(await page.locator('main img, main script').count(), 0)
+        await screenshot(page, 'hostile-body')
+      },
+    ))
   it('a busy topic is shown in part, which is said, and a test message is sent', () =>
     withoutErrors('demo', '/topics/orders?tab=live', async (page) => {
       await page.locator('.vt-body [role=row]').first().waitFor()
@@ -122,7 +152,9 @@ describe('states', () => {
     }))
   it('a group’s page names the slow member, and says what would help', () =>
     withoutErrors('demo', '/groups/shipping?tab=members', async (page) => {
-      await page.locator('[data-test=finding][data-code=consumer-slow]', { hasText: 'Look at the thread stacks' }).waitFor()
+      await page
+        .locator('[data-test=finding][data-code=consumer-slow]', { hasText: 'Look at the thread stacks' })
+        .waitFor()
       await page.locator('[data-test=measured]', { hasText: 'Rates and retries cover' }).waitFor()
       assert.equal(await page.getByText('#shipping is slow').filter({ visible: true }).count(), 1)
       await page.locator('[data-test=owners] .nobody').first().waitFor()
@@ -131,7 +163,9 @@ describe('states', () => {
     }))
   it('the first page names a slow member, one click from its figures', () =>
     withoutErrors('demo', '/', async (page) => {
-      const line = page.locator('[data-test=finding]', { hasText: '#shipping is slow' }).locator('a', { hasText: 'other consumers' })
+      const line = page
+        .locator('[data-test=finding]', { hasText: '#shipping is slow' })
+        .locator('a', { hasText: 'other consumers' })
       await line.click()
       await page.waitForURL(/\/groups\/shipping\?.*tab=members/)
       const row = page.locator('[role=row]', { hasText: '10.0.1.21@901#shipping' }).first()
@@ -140,18 +174,25 @@ describe('states', () => {
     }))
   it('the overview starts with the problems, each one click from its next step', async () => {
     await withoutErrors('demo', '/', async (page) => {
-      await page.locator('[data-test=finding]', { hasText: '#shipping is slow' }).locator('a', { hasText: 'thread stacks' }).click()
+      await page
+        .locator('[data-test=finding]', { hasText: '#shipping is slow' })
+        .locator('a', { hasText: 'thread stacks' })
+        .click()
       await page.waitForURL(/\/groups\/shipping\?.*tab=check/)
       await page.locator('[data-test=finding]', { hasText: '#shipping is slow' }).waitFor()
     })
     await withoutErrors('many', '/', async (page) => {
       await page.locator('[data-test=findings] button', { hasText: 'Show 95 more' }).click()
-      await page.locator('[data-test=findings]', { hasText: '30 more are listed on the group and topic pages' }).waitFor()
+      await page
+        .locator('[data-test=findings]', { hasText: '30 more are listed on the group and topic pages' })
+        .waitFor()
     })
   })
   it('a review lists problems, counts and keys, and says when it is incomplete', async () => {
     await withoutErrors('demo', '/review', async (page) => {
-      await page.locator('[data-test=answer]', { hasText: '1 problem found. Affected messages: 0 dead-lettered, 12 retried' }).waitFor()
+      await page
+        .locator('[data-test=answer]', { hasText: '1 problem found. Affected messages: 0 dead-lettered, 12 retried' })
+        .waitFor()
       await page.locator('[data-test=finding][data-code=consumer-slow]').waitFor()
       await screenshot(page, 'review')
       await page.getByRole('tab', { name: 'Messages' }).click()
@@ -159,7 +200,10 @@ describe('states', () => {
       await page.getByText(/Showing 262 of/).waitFor()
       await screenshot(page, 'review-messages')
       await page.locator('[data-test=export]').click()
-      assert.match(await page.getByRole('menuitem', { name: 'CSV' }).getAttribute('href'), /review\/export\?from=\d+&to=\d+&format=csv$/)
+      assert.match(
+        await page.getByRole('menuitem', { name: 'CSV' }).getAttribute('href'),
+        /review\/export\?from=\d+&to=\d+&format=csv$/,
+      )
       await page.keyboard.press('Escape')
     })
     await withoutErrors('many', '/review', async (page) => {
@@ -167,10 +211,15 @@ describe('states', () => {
       await page.locator('[data-test=notes]', { hasText: 'there are too many' }).waitFor()
       await screenshot(page, 'review-many')
     })
-    await withoutErrors('demo', '/review', async (page) => {
-      await page.locator('[data-test=answer]', { hasText: '发现 1 个问题' }).waitFor()
-      await screenshot(page, 'review-zh')
-    }, { locale: 'zh-CN', colorScheme: 'dark' })
+    await withoutErrors(
+      'demo',
+      '/review',
+      async (page) => {
+        await page.locator('[data-test=answer]', { hasText: '发现 1 个问题' }).waitFor()
+        await screenshot(page, 'review-zh')
+      },
+      { locale: 'zh-CN', colorScheme: 'dark' },
+    )
   })
   it('a new finding withdraws the statement that a group is keeping up', () =>
     withoutErrors('demo', '/groups/mailer', async (page) => {
@@ -225,20 +274,32 @@ describe('states', () => {
   it('an offset reset says how many messages come again, and from where to where', () =>
     withoutErrors('demo', '/topics/orders', async (page) => {
       await page.locator('[data-test=changes] summary').first().click()
-      const line = page.locator('[data-test=changes] li', { hasText: 'back: 1,204 messages will be redelivered (8 queues, by ann)' })
+      const line = page.locator('[data-test=changes] li', {
+        hasText: 'back: 1,204 messages will be redelivered (8 queues, by ann)',
+      })
       await line.locator('summary').click()
-      await line.getByText('broker-a/0 120\u202f300→120\u202f150').or(line.getByText('broker-a/0 120300→120150')).waitFor()
-      await page.locator('[data-test=changes] li', { hasText: 'over max value' }).locator('a', { hasText: 'order-8841' }).waitFor()
+      await line
+        .getByText('broker-a/0 120\u202f300→120\u202f150')
+        .or(line.getByText('broker-a/0 120300→120150'))
+        .waitFor()
+      await page
+        .locator('[data-test=changes] li', { hasText: 'over max value' })
+        .locator('a', { hasText: 'order-8841' })
+        .waitFor()
     }))
   it('two processes with one client ID are one member, and both sentences say so', () =>
     withoutErrors('demo', '/groups/search-index', async (page) => {
-      await page.locator('[data-test=state]', { hasText: '1 consumer online · two processes share the client ID' }).waitFor()
+      await page
+        .locator('[data-test=state]', { hasText: '1 consumer online · two processes share the client ID' })
+        .waitFor()
       await page.locator('[data-test=who-is-slow]', { hasText: 'Two processes share the client ID' }).waitFor()
       await page.locator('[data-test=what-would-help] a', { hasText: 'almost the same name as stock_levels' }).waitFor()
     }))
   it('what a trail cannot say of members is not known, with the reason', () =>
     withoutErrors('demo', '/groups/mailer?tab=members', async (page) => {
-      await page.locator('[data-test=measured]', { hasText: 'unavailable for the selected range: connection refused' }).waitFor()
+      await page
+        .locator('[data-test=measured]', { hasText: 'unavailable for the selected range: connection refused' })
+        .waitFor()
     }))
   it('a group is checked with one press, and stacks are text', () =>
     withoutErrors('demo', '/groups/shipping', async (page) => {
@@ -267,29 +328,37 @@ describe('states', () => {
       await screenshot(page, 'resend-outcomes')
     }))
   it('a dead letter says why it died, and is edited and resent', () =>
-    withoutErrors('demo', '/dlq/billing?reason=timeout&state=open', async (page, p) => {
-      await page.locator('[data-test=goes]').filter({ hasText: 'The oldest expires at' }).waitFor()
-      await page.locator('.vt-body [role=row]').first().click()
-      await page.getByText('the last delivery was not acknowledged in time').waitFor()
-      await screenshot(page, 'dead-panel')
-      await page.locator('[data-test=resend-edited]').click()
-      const go = page.locator('[data-test=edit-go]')
-      await page.locator('[data-test=edit-body]').waitFor()
-      assert.ok(await go.isDisabled(), 'nothing is changed yet')
-      await screenshot(page, 'dead-edit')
-      assert.deepEqual(await axeViolations(page), [])
-      await page.locator('[data-test=edit-body]').fill('')
-      await go.click()
-      await page.getByText('the new body is empty').waitFor()
-      await page.locator('[data-test=edit-body]').fill('{"paid":true}')
-      await page.locator('[data-test=edit-tag]').fill('repaired')
-      const sent = page.waitForRequest((r) => r.url().endsWith('/resend-changed'))
-      await go.click()
-      const request = (await sent).postDataJSON()
-      assert.deepEqual([request.body, request.tags, 'keys' in request, 'properties' in request], ['{"paid":true}', 'repaired', false, false])
-      await page.locator('[data-test=edit-outcome].ok').waitFor()
-      assert.deepEqual(p.errors, [])
-    }, { axe: true }))
+    withoutErrors(
+      'demo',
+      '/dlq/billing?reason=timeout&state=open',
+      async (page, p) => {
+        await page.locator('[data-test=goes]').filter({ hasText: 'The oldest expires at' }).waitFor()
+        await page.locator('.vt-body [role=row]').first().click()
+        await page.getByText('the last delivery was not acknowledged in time').waitFor()
+        await screenshot(page, 'dead-panel')
+        await page.locator('[data-test=resend-edited]').click()
+        const go = page.locator('[data-test=edit-go]')
+        await page.locator('[data-test=edit-body]').waitFor()
+        assert.ok(await go.isDisabled(), 'nothing is changed yet')
+        await screenshot(page, 'dead-edit')
+        assert.deepEqual(await axeViolations(page), [])
+        await page.locator('[data-test=edit-body]').fill('')
+        await go.click()
+        await page.getByText('the new body is empty').waitFor()
+        await page.locator('[data-test=edit-body]').fill('{"paid":true}')
+        await page.locator('[data-test=edit-tag]').fill('repaired')
+        const sent = page.waitForRequest((r) => r.url().endsWith('/resend-changed'))
+        await go.click()
+        const request = (await sent).postDataJSON()
+        assert.deepEqual(
+          [request.body, request.tags, 'keys' in request, 'properties' in request],
+          ['{"paid":true}', 'repaired', false, false],
+        )
+        await page.locator('[data-test=edit-outcome].ok').waitFor()
+        assert.deepEqual(p.errors, [])
+      },
+      { axe: true },
+    ))
   it('all that match are resent in batches', () =>
     withoutErrors('demo', '/dlq/billing?state=open', async (page) => {
       const sizes = []
@@ -303,7 +372,11 @@ describe('states', () => {
     }))
   it('a comparison says what the chosen share, and a box on the map chooses others', () =>
     withoutErrors('demo', '/analysis?set=retried&last=1h', async (page) => {
-      await page.locator('[data-test=answer]', { hasText: '98% of the retried messages have "CHF" in the property "currency"; 2% of the others.' }).waitFor()
+      await page
+        .locator('[data-test=answer]', {
+          hasText: '98% of the retried messages have "CHF" in the property "currency"; 2% of the others.',
+        })
+        .waitFor()
       assert.equal(await page.locator('[data-test=findings] tbody tr').count(), 6)
       await screenshot(page, 'analysis')
       const map = await page.locator('[data-test=heatmap] svg').boundingBox()
@@ -320,7 +393,12 @@ describe('states', () => {
     }))
   it('the map names what is worst, and a click leaves what is around a name', () =>
     withoutErrors('demo', '/map', async (page) => {
-      await page.locator('[data-test=answer]', { hasText: 'billing fails on the first attempt for 12% of messages from orders. No consumer group read from prices, shipments.' }).waitFor()
+      await page
+        .locator('[data-test=answer]', {
+          hasText:
+            'billing fails on the first attempt for 12% of messages from orders. No consumer group read from prices, shipments.',
+        })
+        .waitFor()
       await screenshot(page, 'map')
       assert.equal(await page.locator('[data-test=map] .node').count(), 12)
       await page.locator('[data-node="group:billing"]').click()
@@ -350,7 +428,10 @@ describe('states', () => {
     withoutErrors('demo', '/dlq/billing', async (page) => {
       await page.locator('[data-test=cause]').nth(2).waitFor()
       await screenshot(page, 'causes')
-      await page.locator('[data-test=cause]', { hasText: 'have the tag "refund"' }).locator('[data-test=resend-cause]').click()
+      await page
+        .locator('[data-test=cause]', { hasText: 'have the tag "refund"' })
+        .locator('[data-test=resend-cause]')
+        .click()
       await page.locator('[data-test=resend-go]', { hasText: '136' }).waitFor()
       assert.ok(await page.locator('[data-test=first]').isChecked(), 'the first one is a test')
       await screenshot(page, 'resend-care')
@@ -359,7 +440,11 @@ describe('states', () => {
       await page.locator('[data-test=handled-text]').fill('refund service repaired')
       const request = page.waitForRequest((r) => r.method() === 'POST')
       await page.locator('[data-test=handled-go]').click()
-      assert.deepEqual((await request).postDataJSON(), { topic: '%DLQ%billing', group: 'billing', text: '170 dead letters · They have the tag "refund": refund service repaired' })
+      assert.deepEqual((await request).postDataJSON(), {
+        topic: '%DLQ%billing',
+        group: 'billing',
+        text: '170 dead letters · They have the tag "refund": refund service repaired',
+      })
     }))
   it('a reset is previewed, confirmed by the name, and told queue by queue', () =>
     withoutErrors('demo', '/groups/shipping', async (page) => {
@@ -378,7 +463,10 @@ describe('states', () => {
     }))
   it('what a dead member has is said to be unknown, not to be enough', () =>
     withoutErrors('demo', '/', async (page) => {
-      assert.match(await page.locator('[data-test=broker-groups] tbody tr').nth(2).textContent(), /replica 2: [^·]+ · lag unknown/)
+      assert.match(
+        await page.locator('[data-test=broker-groups] tbody tr').nth(2).textContent(),
+        /replica 2: [^·]+ · lag unknown/,
+      )
     }))
   it('an alarm is told once on the first page, and its own page has what was the matter', () =>
     withoutErrors('demo', '/', async (page) => {
@@ -451,7 +539,10 @@ describe('states', () => {
     }))
   it('what a client says of itself is text', () =>
     withoutErrors('demo', '/clients?role=consumers', async (page) => {
-      await page.locator('.vt-body [role=row]').first().click({ position: { x: 100, y: 10 } })
+      await page
+        .locator('.vt-body [role=row]')
+        .first()
+        .click({ position: { x: 100, y: 10 } })
       await page.locator('[data-test=running]').click()
       await page.locator('[data-test=stacks]').check()
       await page.locator('[data-test=running-go]').click()
@@ -460,17 +551,33 @@ describe('states', () => {
     }))
   it('a gRPC client is shown with the settings it was given, also in a narrow window', () =>
     withoutErrors('demo', '/clients?q=%23fraud', async (page) => {
-      await page.locator('.vt-body [role=row]').first().click({ position: { x: 100, y: 10 } })
+      await page
+        .locator('.vt-body [role=row]')
+        .first()
+        .click({ position: { x: 100, y: 10 } })
       await page.locator('[data-test=settings] [data-test=attempts]', { hasText: /^17$/ }).waitFor()
       await page.locator('[data-test=settings]', { hasText: '10 s · 30 s · 1 min' }).waitFor()
       await screenshot(page, 'client-settings')
       await page.setViewportSize({ width: 390, height: 844 })
       await settled(page)
-      const clipped = await page.locator('aside.panel').evaluate((p) => [...p.querySelectorAll('.in dd, .in td, .in h2')].filter((e) => e.getBoundingClientRect().right > innerWidth || e.getBoundingClientRect().left < 0 || e.scrollWidth > e.clientWidth + 1).length)
+      const clipped = await page
+        .locator('aside.panel')
+        .evaluate(
+          (p) =>
+            [...p.querySelectorAll('.in dd, .in td, .in h2')].filter(
+              (e) =>
+                e.getBoundingClientRect().right > innerWidth ||
+                e.getBoundingClientRect().left < 0 ||
+                e.scrollWidth > e.clientWidth + 1,
+            ).length,
+        )
       assert.equal(clipped, 0, 'nothing is cut')
       await screenshot(page, 'client-settings-narrow')
       await page.goto(base + '/clients?role=producers&q=4713')
-      await page.locator('.vt-body [role=row]').first().click({ position: { x: 60, y: 10 } })
+      await page
+        .locator('.vt-body [role=row]')
+        .first()
+        .click({ position: { x: 60, y: 10 } })
       await page.locator('[data-test=settings]', { hasText: '10 ms, multiplied by 2 each time, up to 1 s' }).waitFor()
     }))
   it('of 10 000 rows only those in sight are drawn', async () => {
@@ -489,10 +596,15 @@ describe('states', () => {
   it('axe finds nothing serious in empty and failing pages', async () => {
     for (const mode of ['empty', 'error']) {
       for (const url of ['/', '/messages', '/topics', '/alerts']) {
-        await withMock(mode, url, async (page) => {
-          await page.locator('.answer').first().waitFor()
-          assert.deepEqual(await axeViolations(page), [], mode + url)
-        }, { axe: true })
+        await withMock(
+          mode,
+          url,
+          async (page) => {
+            await page.locator('.answer').first().waitFor()
+            assert.deepEqual(await axeViolations(page), [], mode + url)
+          },
+          { axe: true },
+        )
       }
     }
   })
@@ -510,18 +622,36 @@ describe('alarms and access for everybody', () => {
     }))
   it('axe finds nothing serious, in both themes; Chinese has its own words', async () => {
     for (const colorScheme of ['light', 'dark']) {
-      for (const url of ['/access?sel=billing', '/access?tab=refused', '/alerts', '/alerts?tab=rules&sel=group-late', '/alerts?tab=told', '/alerts/a1', '/review']) {
-        await withMock('demo', url, async (page) => {
-          await page.locator('main table, .vt-body [role=row]').first().waitFor()
-          assert.deepEqual(await axeViolations(page), [], url)
-          await screenshot(page, `all-${colorScheme}-${url.replace(/\W+/g, '-')}`)
-        }, { axe: true, colorScheme })
+      for (const url of [
+        '/access?sel=billing',
+        '/access?tab=refused',
+        '/alerts',
+        '/alerts?tab=rules&sel=group-late',
+        '/alerts?tab=told',
+        '/alerts/a1',
+        '/review',
+      ]) {
+        await withMock(
+          'demo',
+          url,
+          async (page) => {
+            await page.locator('main table, .vt-body [role=row]').first().waitFor()
+            assert.deepEqual(await axeViolations(page), [], url)
+            await screenshot(page, `all-${colorScheme}-${url.replace(/\W+/g, '-')}`)
+          },
+          { axe: true, colorScheme },
+        )
       }
     }
-    await withoutErrors('demo', '/alerts/a1', async (page) => {
-      await page.locator('h1', { hasText: '有堆积的消费组没有消费者' }).waitFor()
-      await screenshot(page, 'alarm-zh')
-    }, { locale: 'zh-CN' })
+    await withoutErrors(
+      'demo',
+      '/alerts/a1',
+      async (page) => {
+        await page.locator('h1', { hasText: '有堆积的消费组没有消费者' }).waitFor()
+        await screenshot(page, 'alarm-zh')
+      },
+      { locale: 'zh-CN' },
+    )
   })
 })
 

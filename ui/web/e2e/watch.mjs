@@ -14,7 +14,9 @@ while (!stopped) {
   // The button disappears after the first click, so no finding is more than one click away.
   const more = page.locator('[data-test=findings] > button')
   if (await more.isVisible()) await more.click()
-  const lines = await page.locator('[data-test=finding]').evaluateAll((all) => all.map((f) => `${f.dataset.code}\t${f.querySelector('b').innerText}`))
+  const lines = await page
+    .locator('[data-test=finding]')
+    .evaluateAll((all) => all.map((f) => `${f.dataset.code}\t${f.querySelector('b').innerText}`))
   for (const line of lines.filter((l) => !printed.has(l))) {
     printed.add(line)
     console.log(line)

@@ -11,12 +11,25 @@ import { router } from './app/router'
 import { loadSession } from './app/session'
 import { SignInGate } from './app/sign-in'
 
-const theme = createTheme({ primaryColor: 'blue', defaultRadius: 5, fontFamily: 'var(--sans)', fontFamilyMonospace: 'var(--mono)', fontSizes: { sm: '13px', md: '14px' } })
+const theme = createTheme({
+  primaryColor: 'blue',
+  defaultRadius: 5,
+  fontFamily: 'var(--sans)',
+  fontFamilyMonospace: 'var(--mono)',
+  fontSizes: { sm: '13px', md: '14px' },
+})
 
 const isClientError = (e: unknown) => e instanceof ApiError && e.problem.status >= 400 && e.problem.status < 500
 
 const client = new QueryClient({
-  defaultOptions: { queries: { staleTime: 2000, refetchOnWindowFocus: false, retry: (n, e) => n < 1 && !isClientError(e), retryDelay: 500 } },
+  defaultOptions: {
+    queries: {
+      staleTime: 2000,
+      refetchOnWindowFocus: false,
+      retry: (n, e) => n < 1 && !isClientError(e),
+      retryDelay: 500,
+    },
+  },
 })
 
 // The server renders localized text, so refetch when the language or time zone changes.

@@ -4,7 +4,12 @@ import { usePollInterval } from '../app/live'
 import { get, post } from './client'
 import type { Access, AccessChange, AccessChanged, PermissionResult } from './types'
 
-export const useAccess = () => useQuery({ queryKey: ['access'], refetchInterval: usePollInterval(5000), queryFn: ({ signal }) => get<Access>('/access', {}, signal) })
+export const useAccess = () =>
+  useQuery({
+    queryKey: ['access'],
+    refetchInterval: usePollInterval(5000),
+    queryFn: ({ signal }) => get<Access>('/access', {}, signal),
+  })
 export const accessPath = (user: string) => `/access/users/${encodeURIComponent(user)}`
 export const changeAccess = (user: string, change: AccessChange) => post<AccessChanged>(accessPath(user), change)
 

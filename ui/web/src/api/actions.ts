@@ -2,12 +2,34 @@
 import { keepPreviousData, queryOptions, useInfiniteQuery, useQuery, useQueryClient } from '@tanstack/react-query'
 import { usePollInterval } from '../app/live'
 import { get, post, type Params } from './client'
-import type { Actions, AlertList, CancelResult, DeadLetters, AlertDetail, EditedResend, ResendResult, ResetOutcome, QueueReset, ResetPlan, ResetRequest, RuntimeStatus, ScheduledList, SentMessage, Transaction, TransactionList, VerifyResult } from './types'
+import type {
+  Actions,
+  AlertList,
+  CancelResult,
+  DeadLetters,
+  AlertDetail,
+  EditedResend,
+  ResendResult,
+  ResetOutcome,
+  QueueReset,
+  ResetPlan,
+  ResetRequest,
+  RuntimeStatus,
+  ScheduledList,
+  SentMessage,
+  Transaction,
+  TransactionList,
+  VerifyResult,
+} from './types'
 
 const enc = encodeURIComponent
 
 /** Reports whether the console may make changes, and if not, why. This only changes on restart. */
-export const actionsQuery = queryOptions({ queryKey: ['actions'], staleTime: 60_000, queryFn: ({ signal }) => get<Actions>('/actions', {}, signal) })
+export const actionsQuery = queryOptions({
+  queryKey: ['actions'],
+  staleTime: 60_000,
+  queryFn: ({ signal }) => get<Actions>('/actions', {}, signal),
+})
 export const useActions = () => useQuery(actionsQuery)
 
 /** Returns a function that refetches everything except message bodies. Call it after an action. */
@@ -16,13 +38,28 @@ export function useRefetchAll() {
   return () => void client.invalidateQueries({ predicate: (q) => q.queryKey[0] !== 'body' })
 }
 
-export type DeadLetterFilter = { topic?: string; tag?: string; key?: string; state?: string; reason?: string; attempts?: string; from?: number; to?: number }
+export type DeadLetterFilter = {
+  topic?: string
+  tag?: string
+  key?: string
+  state?: string
+  reason?: string
+  attempts?: string
+  from?: number
+  to?: number
+}
 export type DeadLetterRef = { broker: string; offset: number }
 
 export const deadLettersPath = (group: string, rest = '') => `/dead-letters/${enc(group)}${rest}`
 const deadLettersPerPage = 200
 
-export function fetchDeadLetters(group: string, filter: DeadLetterFilter, limit: number, before: string | undefined, signal?: AbortSignal) {
+export function fetchDeadLetters(
+  group: string,
+  filter: DeadLetterFilter,
+  limit: number,
+  before: string | undefined,
+  signal?: AbortSignal,
+) {
   return get<DeadLetters>(deadLettersPath(group), { ...(filter as Params), limit, before }, signal)
 }
 
@@ -40,39 +77,92 @@ export function useDeadLetters(group: string, filter: DeadLetterFilter) {
 }
 
 export const resend = (group: string, refs: DeadLetterRef[], again: boolean, signal?: AbortSignal) =>
-  post<{ outcomes: ResendResult[] }>(deadLettersPath(group, '/resend'), { letters: refs.map(({ broker, offset }) => ({ broker, offset })), again }, signal).then((r) => r.outcomes)
+  post<{ outcomes: ResendResult[] }>(
+    deadLettersPath(group, '/resend'),
+    { letters: refs.map(({ broker, offset }) => ({ broker, offset })), again },
+    signal,
+  ).then((r) => r.outcomes)
 
-export const resendChanged = (group: string, body: EditedResend) => post<ResendResult>(deadLettersPath(group, '/resend-changed'), body)
+export const resendChanged = (group: string, body: EditedResend) =>
+  post<ResendResult>(deadLettersPath(group, '/resend-changed'), body)
 
-export const offsetsPath = (group: string, action: 'plan' | 'reset' | 'clone') => `/groups/${enc(group)}/offsets/${action}`
+export const offsetsPath = (group: string, action: 'plan' | 'reset' | 'clone') =>
+  `/groups/${enc(group)}/offsets/${action}`
 export const planReset = (group: string, wish: ResetRequest) => post<ResetPlan>(offsetsPath(group, 'plan'), wish)
-export const targetOffsets = (queues: QueueReset[]) => queues.map((q) => ({ brokerGroup: q.brokerGroup, topic: q.topic, queueId: q.queueId, offset: q.to }))
-export const resetOffsets = (group: string, queues: QueueReset[]) => post<{ outcomes: ResetOutcome[] }>(offsetsPath(group, 'reset'), { queues: targetOffsets(queues) }).then((r) => r.outcomes)
-export const cloneOffsets = (group: string, body: { from: string; topic?: string; force?: boolean }) => post<{ brokerGroups: string[] }>(offsetsPath(group, 'clone'), body)
+export const targetOffsets = (queues: QueueReset[]) =>
+  queues.map((q) => ({ brokerGroup: q.brokerGroup, topic: q.topic, queueId: q.queueId, offset: q.to }))
+export const resetOffsets = (group: string, queues: QueueReset[]) =>
+  post<{ outcomes: ResetOutcome[] }>(offsetsPath(group, 'reset'), { queues: targetOffsets(queues) }).then(
+    (r) => r.outcomes,
+  )
+export const cloneOffsets = (group: string, body: { from: string; topic?: string; force?: boolean }) =>
+  post<{ brokerGroups: string[] }>(offsetsPath(group, 'clone'), body)
 
 export function useTransactions(request: { producerGroup?: string; topic?: string; key?: string }) {
-  return useQuery({ queryKey: ['transactions', request], placeholderData: keepPreviousData, refetchInterval: usePollInterval(2000), queryFn: ({ signal }) => get<TransactionList>('/transactions', { ...request, limit: 500 }, signal) })
+  return useQuery({
+    queryKey: ['transactions', request],
+    placeholderData: keepPreviousData,
+    refetchInterval: usePollInterval(2000),
+    queryFn: ({ signal }) => get<TransactionList>('/transactions', { ...request, limit: 500 }, signal),
+  })
 }
 
-export const decisionRequest = (h: Transaction, outcome: 'commit' | 'rollback', reason: string) => ({ broker: h.broker, halfOffset: h.halfOffset, position: h.position, decision: outcome, reason })
-export const decide = (h: Transaction, outcome: 'commit' | 'rollback', reason: string) => post<{ brokerGroups: string[] }>('/transactions/decide', decisionRequest(h, outcome, reason))
+export const decisionRequest = (h: Transaction, outcome: 'commit' | 'rollback', reason: string) => ({
+  broker: h.broker,
+  halfOffset: h.halfOffset,
+  position: h.position,
+  decision: outcome,
+  reason,
+})
+export const decide = (h: Transaction, outcome: 'commit' | 'rollback', reason: string) =>
+  post<{ brokerGroups: string[] }>('/transactions/decide', decisionRequest(h, outcome, reason))
 
 export function useScheduledNext(enabled: boolean) {
-  return useQuery({ queryKey: ['scheduled-next'], enabled: enabled, placeholderData: keepPreviousData, refetchInterval: usePollInterval(5000), queryFn: ({ signal }) => get<ScheduledList>('/scheduled/next', { limit: 500 }, signal) })
+  return useQuery({
+    queryKey: ['scheduled-next'],
+    enabled: enabled,
+    placeholderData: keepPreviousData,
+    refetchInterval: usePollInterval(5000),
+    queryFn: ({ signal }) => get<ScheduledList>('/scheduled/next', { limit: 500 }, signal),
+  })
 }
-export const cancelScheduled = (topic: string, recallHandle: string) => post<CancelResult>('/scheduled/cancel', { topic, recallHandle })
+export const cancelScheduled = (topic: string, recallHandle: string) =>
+  post<CancelResult>('/scheduled/cancel', { topic, recallHandle })
 
 export type VerifyRequest = { consumerGroup: string; clientId: string; broker: string; topic: string }
 export const verifyPath = (id: string) => `/messages/${enc(id)}/verify`
 export const verify = (id: string, request: VerifyRequest) => post<VerifyResult>(verifyPath(id), request)
 
-export const fetchRuntimeStatus = (consumerGroup: string, clientId: string, jstackEnable: boolean) => post<RuntimeStatus>('/clients/running', { consumerGroup, clientId, jstackEnable })
+export const fetchRuntimeStatus = (consumerGroup: string, clientId: string, jstackEnable: boolean) =>
+  post<RuntimeStatus>('/clients/running', { consumerGroup, clientId, jstackEnable })
 
-export const useAlerts = () => useQuery({ queryKey: ['alerts'], refetchInterval: usePollInterval(5000), queryFn: ({ signal }) => get<AlertList>('/alerts', {}, signal) })
-export const useAlert = (id: string) => useQuery({ queryKey: ['alert', id], refetchInterval: usePollInterval(5000), queryFn: ({ signal }) => get<AlertDetail>(`/alerts/${enc(id)}`, {}, signal) })
+export const useAlerts = () =>
+  useQuery({
+    queryKey: ['alerts'],
+    refetchInterval: usePollInterval(5000),
+    queryFn: ({ signal }) => get<AlertList>('/alerts', {}, signal),
+  })
+export const useAlert = (id: string) =>
+  useQuery({
+    queryKey: ['alert', id],
+    refetchInterval: usePollInterval(5000),
+    queryFn: ({ signal }) => get<AlertDetail>(`/alerts/${enc(id)}`, {}, signal),
+  })
 export const alertPath = (id: string, action: 'acknowledge' | 'mute' | 'unmute') => `/alerts/${enc(id)}/${action}`
-export const runAlertAction = (id: string, action: 'acknowledge' | 'mute' | 'unmute', body: { note?: string; minutes?: number; reason?: string; wholeRule?: boolean }) => post<AlertDetail>(alertPath(id, action), body)
+export const runAlertAction = (
+  id: string,
+  action: 'acknowledge' | 'mute' | 'unmute',
+  body: { note?: string; minutes?: number; reason?: string; wholeRule?: boolean },
+) => post<AlertDetail>(alertPath(id, action), body)
 
-export type TestMessage = { body: string; keys?: string; tag?: string; messageGroup?: string; liteTopic?: string; delayMillis?: number; priority?: number }
+export type TestMessage = {
+  body: string
+  keys?: string
+  tag?: string
+  messageGroup?: string
+  liteTopic?: string
+  delayMillis?: number
+  priority?: number
+}
 export const sendPath = (topic: string) => `/topics/${enc(topic)}/send`
 export const sendMessage = (topic: string, m: TestMessage) => post<SentMessage>(sendPath(topic), m)

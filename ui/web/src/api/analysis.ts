@@ -13,7 +13,19 @@ export function micros(range: Range): { from: number; to: number } {
 }
 
 export const useComparison = (range: Range, params: Params) =>
-  useQuery({ queryKey: ['compare', range, params], placeholderData: keepPreviousData, staleTime: Infinity, retry: false, queryFn: ({ signal }) => get<Comparison>('/compare', { ...micros(range), ...params }, signal) })
+  useQuery({
+    queryKey: ['compare', range, params],
+    placeholderData: keepPreviousData,
+    staleTime: Infinity,
+    retry: false,
+    queryFn: ({ signal }) => get<Comparison>('/compare', { ...micros(range), ...params }, signal),
+  })
 
 export const useHeatMap = (range: Range, params: Params) =>
-  useQuery({ queryKey: ['heatmap', range, params], placeholderData: keepPreviousData, staleTime: Infinity, retry: false, queryFn: ({ signal }) => get<HeatMap>('/heatmap', { ...micros(range), ...params }, signal) })
+  useQuery({
+    queryKey: ['heatmap', range, params],
+    placeholderData: keepPreviousData,
+    staleTime: Infinity,
+    retry: false,
+    queryFn: ({ signal }) => get<HeatMap>('/heatmap', { ...micros(range), ...params }, signal),
+  })

@@ -17,7 +17,11 @@ const refetchMillis = 15_000
  * range share one request.
  */
 export function useChanges(scope: ChangeScope | undefined, from: number, to: number) {
-  const params = { ...scope, from: Math.floor(from / refetchMillis) * refetchMillis * 1000, to: Math.ceil(to / refetchMillis) * refetchMillis * 1000 }
+  const params = {
+    ...scope,
+    from: Math.floor(from / refetchMillis) * refetchMillis * 1000,
+    to: Math.ceil(to / refetchMillis) * refetchMillis * 1000,
+  }
   return useQuery({
     queryKey: ['changes', params],
     enabled: scope !== undefined,

@@ -22,7 +22,14 @@ export function path(name: string, params: Params = {}): string {
   return base + name + (s ? '?' + s : '')
 }
 
-const unreachable = (detail: string): Problem => ({ type: 'unreachable', title: '', status: 0, detail, next: '', id: '' })
+const unreachable = (detail: string): Problem => ({
+  type: 'unreachable',
+  title: '',
+  status: 0,
+  detail,
+  next: '',
+  id: '',
+})
 
 /** Holds the callback that runs when a 401 response shows that the session has ended. */
 export const sessionEvents = { onUnauthorized: () => {} }
@@ -49,7 +56,12 @@ async function request(url: string, signal?: AbortSignal, init?: RequestInit): P
 }
 
 async function readProblem(response: Response): Promise<Problem> {
-  const fallback = { ...unreachable(response.statusText), type: '', title: `HTTP ${response.status}`, status: response.status }
+  const fallback = {
+    ...unreachable(response.statusText),
+    type: '',
+    title: `HTTP ${response.status}`,
+    status: response.status,
+  }
   try {
     return { ...fallback, ...((await response.json()) as Problem) }
   } catch {
@@ -78,7 +90,12 @@ export async function post<T>(name: string, body: unknown, signal?: AbortSignal)
 }
 
 /** Reads newline-delimited JSON as it arrives. */
-export async function stream<T>(name: string, params: Params, onLine: (line: T) => void, signal: AbortSignal): Promise<void> {
+export async function stream<T>(
+  name: string,
+  params: Params,
+  onLine: (line: T) => void,
+  signal: AbortSignal,
+): Promise<void> {
   const response = await request(path(name, params), signal)
   const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader()
   let rest = ''

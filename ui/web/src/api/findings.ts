@@ -13,5 +13,9 @@ export type Scope = { group?: string; topic?: string }
  * from that snapshot so that they match the findings.
  */
 export function useFindings(scope: Scope) {
-  return useQuery({ queryKey: ['findings', scope], refetchInterval: usePollInterval(2500), queryFn: ({ signal }) => get<Findings>('/findings', { ...scope, snapshot: scope.topic ? undefined : 1 }, signal) })
+  return useQuery({
+    queryKey: ['findings', scope],
+    refetchInterval: usePollInterval(2500),
+    queryFn: ({ signal }) => get<Findings>('/findings', { ...scope, snapshot: scope.topic ? undefined : 1 }, signal),
+  })
 }

@@ -17,18 +17,31 @@ export function useGroupActivity(group: string, range: Range) {
     refetchInterval: usePollInterval(10_000),
     queryFn: ({ signal }) => {
       const { from, to } = resolve(range, now())
-      return get<GroupActivity>(activityPath(group), { from: Math.round(from) * 1000, to: Math.round(to) * 1000 }, signal)
+      return get<GroupActivity>(
+        activityPath(group),
+        { from: Math.round(from) * 1000, to: Math.round(to) * 1000 },
+        signal,
+      )
     },
   })
 }
 
-export const checksPath = (group: string, id = '', action = '') => `/groups/${enc(group)}/checks` + (id && `/${enc(id)}`) + action
+export const checksPath = (group: string, id = '', action = '') =>
+  `/groups/${enc(group)}/checks` + (id && `/${enc(id)}`) + action
 
-export const useChecks = (group: string) => useQuery({ queryKey: ['checks', group], queryFn: ({ signal }) => get<{ reports: Report[] }>(checksPath(group), {}, signal) })
+export const useChecks = (group: string) =>
+  useQuery({
+    queryKey: ['checks', group],
+    queryFn: ({ signal }) => get<{ reports: Report[] }>(checksPath(group), {}, signal),
+  })
 
 /** Loads a saved report, with its differences from an earlier one. */
 export function useCheck(group: string, id: string | undefined) {
-  return useQuery({ queryKey: ['checks', group, id], enabled: !!id, queryFn: ({ signal }) => get<GroupCheck>(checksPath(group, id), {}, signal) })
+  return useQuery({
+    queryKey: ['checks', group, id],
+    enabled: !!id,
+    queryFn: ({ signal }) => get<GroupCheck>(checksPath(group, id), {}, signal),
+  })
 }
 
 export const runCheck = (group: string) => post<Report>(checksPath(group), {})

@@ -6,4 +6,10 @@ import { get } from './client'
 import type { TrafficMap } from './types'
 
 export const useTrafficMap = (range: Range) =>
-  useQuery({ queryKey: ['map', range], placeholderData: keepPreviousData, staleTime: Infinity, retry: false, queryFn: ({ signal }) => get<TrafficMap>('/map', micros(range), signal) })
+  useQuery({
+    queryKey: ['map', range],
+    placeholderData: keepPreviousData,
+    staleTime: Infinity,
+    retry: false,
+    queryFn: ({ signal }) => get<TrafficMap>('/map', micros(range), signal),
+  })

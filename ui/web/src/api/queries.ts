@@ -2,37 +2,80 @@
 import { keepPreviousData, queryOptions, useQuery } from '@tanstack/react-query'
 import { usePollInterval } from '../app/live'
 import { lastAction, get } from './client'
-import type { Body, Client, ClientDetail, Group, TrailEvent, Matches, MessageLifecycle, Overview, Rate, Topic } from './types'
+import type {
+  Body,
+  Client,
+  ClientDetail,
+  Group,
+  TrailEvent,
+  Matches,
+  MessageLifecycle,
+  Overview,
+  Rate,
+  Topic,
+} from './types'
 
 const listRefetchMillis = 5000
 
-export const overviewQuery = queryOptions({ queryKey: ['overview'], queryFn: ({ signal }) => get<Overview>('/overview', {}, signal) })
+export const overviewQuery = queryOptions({
+  queryKey: ['overview'],
+  queryFn: ({ signal }) => get<Overview>('/overview', {}, signal),
+})
 // Structural sharing is off because diffing 10,000 rows costs more than rendering the visible ones.
-export const topicsQuery = queryOptions({ queryKey: ['topics'], structuralSharing: false, queryFn: ({ signal }) => get<{ topics: Topic[] }>('/topics', {}, signal) })
-export const groupsQuery = queryOptions({ queryKey: ['groups'], structuralSharing: false, queryFn: ({ signal }) => get<{ groups: Group[] }>('/groups', {}, signal) })
-export const clientsQuery = queryOptions({ queryKey: ['clients'], structuralSharing: false, queryFn: ({ signal }) => get<{ clients: Client[] }>('/clients', {}, signal) })
+export const topicsQuery = queryOptions({
+  queryKey: ['topics'],
+  structuralSharing: false,
+  queryFn: ({ signal }) => get<{ topics: Topic[] }>('/topics', {}, signal),
+})
+export const groupsQuery = queryOptions({
+  queryKey: ['groups'],
+  structuralSharing: false,
+  queryFn: ({ signal }) => get<{ groups: Group[] }>('/groups', {}, signal),
+})
+export const clientsQuery = queryOptions({
+  queryKey: ['clients'],
+  structuralSharing: false,
+  queryFn: ({ signal }) => get<{ clients: Client[] }>('/clients', {}, signal),
+})
 
 export const useOverview = () => useQuery({ ...overviewQuery, refetchInterval: usePollInterval(listRefetchMillis) })
 /** Polls sooner the first time, because computing a rate takes two samples. */
-const withEarlySecondPoll = (interval: number | false) => (q: { state: { dataUpdateCount: number } }) => (interval && q.state.dataUpdateCount < 2 ? 1500 : interval)
+const withEarlySecondPoll = (interval: number | false) => (q: { state: { dataUpdateCount: number } }) =>
+  interval && q.state.dataUpdateCount < 2 ? 1500 : interval
 
-export const useTopics = () => useQuery({ ...topicsQuery, refetchInterval: withEarlySecondPoll(usePollInterval(listRefetchMillis)) })
-export const useGroups = () => useQuery({ ...groupsQuery, refetchInterval: withEarlySecondPoll(usePollInterval(listRefetchMillis)) })
+export const useTopics = () =>
+  useQuery({ ...topicsQuery, refetchInterval: withEarlySecondPoll(usePollInterval(listRefetchMillis)) })
+export const useGroups = () =>
+  useQuery({ ...groupsQuery, refetchInterval: withEarlySecondPoll(usePollInterval(listRefetchMillis)) })
 export const useClients = () => useQuery({ ...clientsQuery, refetchInterval: usePollInterval(listRefetchMillis) })
 
 const enc = encodeURIComponent
 
 export function useTopic(name: string) {
-  return useQuery({ queryKey: ['topic', name], queryFn: ({ signal }) => get<Topic>(`/topics/${enc(name)}`, {}, signal), refetchInterval: usePollInterval(2000) })
+  return useQuery({
+    queryKey: ['topic', name],
+    queryFn: ({ signal }) => get<Topic>(`/topics/${enc(name)}`, {}, signal),
+    refetchInterval: usePollInterval(2000),
+  })
 }
 
 export function useGroup(name: string, enabled = true) {
-  return useQuery({ queryKey: ['group', name], enabled: enabled, queryFn: ({ signal }) => get<Group>(`/groups/${enc(name)}`, {}, signal), refetchInterval: usePollInterval(2000) })
+  return useQuery({
+    queryKey: ['group', name],
+    enabled: enabled,
+    queryFn: ({ signal }) => get<Group>(`/groups/${enc(name)}`, {}, signal),
+    refetchInterval: usePollInterval(2000),
+  })
 }
 
 /** Loads the settings and subscriptions of one client connection. */
 export function useClient(c: Client) {
-  return useQuery({ queryKey: ['client', c.clientId, c.addr], enabled: c.clientId !== '', queryFn: ({ signal }) => get<ClientDetail>(`/clients/${enc(c.clientId)}`, { addr: c.addr }, signal), refetchInterval: usePollInterval(listRefetchMillis) })
+  return useQuery({
+    queryKey: ['client', c.clientId, c.addr],
+    enabled: c.clientId !== '',
+    queryFn: ({ signal }) => get<ClientDetail>(`/clients/${enc(c.clientId)}`, { addr: c.addr }, signal),
+    refetchInterval: usePollInterval(listRefetchMillis),
+  })
 }
 
 /** Loads a message's lifecycle, and polls until it has reached a final state in every group. */
@@ -42,14 +85,30 @@ export function useLifecycle(id: string) {
     queryKey: ['life', id],
     enabled: id !== '',
     queryFn: ({ signal }) => get<MessageLifecycle>(`/messages/${enc(id)}`, {}, signal),
-    refetchInterval: (q) => (q.state.data && isFinal(q.state.data) && Date.now() - lastAction.at > pollAfterActionMillis ? false : interval),
+    refetchInterval: (q) =>
+      q.state.data && isFinal(q.state.data) && Date.now() - lastAction.at > pollAfterActionMillis ? false : interval,
   })
 }
 
 // How long to keep polling after an action, in ms, so that its effect can reach the trail.
 const pollAfterActionMillis = 30_000
-const finalStates = ['consumed', 'filtered', 'skipped', 'expired', 'deleted', 'not-subscribed', 'cancelled', 'rolled-back', 'discarded', 'dead']
-const isFinal = (m: MessageLifecycle) => m.life.answer === 'found' && m.verdicts.length > 0 && m.verdicts.every((v) => finalStates.includes(v.state)) && m.stepsRecorded >= m.stepsExpected
+const finalStates = [
+  'consumed',
+  'filtered',
+  'skipped',
+  'expired',
+  'deleted',
+  'not-subscribed',
+  'cancelled',
+  'rolled-back',
+  'discarded',
+  'dead',
+]
+const isFinal = (m: MessageLifecycle) =>
+  m.life.answer === 'found' &&
+  m.verdicts.length > 0 &&
+  m.verdicts.every((v) => finalStates.includes(v.state)) &&
+  m.stepsRecorded >= m.stepsExpected
 
 export function useBody(id: string, position: number | undefined, enabled: boolean) {
   return useQuery({
@@ -62,7 +121,13 @@ export function useBody(id: string, position: number | undefined, enabled: boole
 
 /** Searches the trail for pending scheduled messages, soonest first. */
 export function useScheduled(request: { topic?: string; key?: string }, enabled = true) {
-  return useQuery({ queryKey: ['scheduled', request], enabled: enabled, placeholderData: keepPreviousData, refetchInterval: usePollInterval(listRefetchMillis), queryFn: ({ signal }) => get<Matches>('/scheduled', { ...request, limit: 500 }, signal) })
+  return useQuery({
+    queryKey: ['scheduled', request],
+    enabled: enabled,
+    placeholderData: keepPreviousData,
+    refetchInterval: usePollInterval(listRefetchMillis),
+    queryFn: ({ signal }) => get<Matches>('/scheduled', { ...request, limit: 500 }, signal),
+  })
 }
 
 export type RateRequest = { from: number; to: number; step: number; topic?: string; group?: string }
@@ -74,7 +139,13 @@ export type RateRequest = { from: number; to: number; step: number; topic?: stri
 export function useRates(request: RateRequest, enabled = true) {
   const from = Math.floor(request.from / request.step) * request.step
   const to = Math.ceil(request.to / request.step) * request.step
-  const params = { from: from * 1000, to: to * 1000, step: request.step * 1000, topic: request.topic, group: request.group }
+  const params = {
+    from: from * 1000,
+    to: to * 1000,
+    step: request.step * 1000,
+    topic: request.topic,
+    group: request.group,
+  }
   return useQuery({
     queryKey: ['rates', params],
     enabled: enabled,
@@ -88,6 +159,7 @@ export function useEvents(from: number, to: number, limit: number) {
   return useQuery({
     queryKey: ['happenings', from, to, limit],
     placeholderData: keepPreviousData,
-    queryFn: ({ signal }) => get<{ happenings: TrailEvent[] }>('/happenings', { from: from * 1000, to: to * 1000, limit }, signal),
+    queryFn: ({ signal }) =>
+      get<{ happenings: TrailEvent[] }>('/happenings', { from: from * 1000, to: to * 1000, limit }, signal),
   })
 }

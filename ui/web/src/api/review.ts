@@ -12,4 +12,9 @@ export type ReviewScope = { group?: string; topic?: string; late?: string }
 
 /** A review is expensive, so it is never refetched automatically. */
 export const useReview = (range: Range, scope: ReviewScope) =>
-  useQuery({ queryKey: ['review', range, scope], staleTime: Infinity, retry: false, queryFn: ({ signal }) => get<Review>('/review', { ...micros(range), ...scope }, signal) })
+  useQuery({
+    queryKey: ['review', range, scope],
+    staleTime: Infinity,
+    retry: false,
+    queryFn: ({ signal }) => get<Review>('/review', { ...micros(range), ...scope }, signal),
+  })

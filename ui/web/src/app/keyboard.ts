@@ -37,7 +37,9 @@ function dispatch(key: string, e: KeyboardEvent): boolean {
   for (let i = maps.length - 1; i >= 0; i--) {
     const fn = maps[i].current[key]
     if (!fn) continue
-    const onControl = (e.target as HTMLElement | null)?.closest?.('button, a, [role="tab"], [role="menuitem"], [role="option"]')
+    const onControl = (e.target as HTMLElement | null)?.closest?.(
+      'button, a, [role="tab"], [role="menuitem"], [role="option"]',
+    )
     if (onControl && (key === 'Enter' || key === ' ')) return false
     e.preventDefault()
     fn(e)

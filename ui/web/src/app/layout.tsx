@@ -40,12 +40,32 @@ export function Layout({ children }: { children: ReactNode }) {
       </main>
       {overlay === 'palette' && <CommandPalette close={() => setOverlay(undefined)} />}
       {overlay === 'help' && <ShortcutHelp close={() => setOverlay(undefined)} />}
-      <div className="toast" role="status">{toast}</div>
+      <div className="toast" role="status">
+        {toast}
+      </div>
     </div>
   )
 }
 
-const entries: { name: IconName & ('overview' | 'alerts' | 'messages' | 'analysis' | 'map' | 'review' | 'scheduled' | 'transactions' | 'dead' | 'topics' | 'groups' | 'clients' | 'access'); to: string }[] = [
+const entries: {
+  name: IconName &
+    (
+      | 'overview'
+      | 'alerts'
+      | 'messages'
+      | 'analysis'
+      | 'map'
+      | 'review'
+      | 'scheduled'
+      | 'transactions'
+      | 'dead'
+      | 'topics'
+      | 'groups'
+      | 'clients'
+      | 'access'
+    )
+  to: string
+}[] = [
   { name: 'overview', to: '/' },
   { name: 'alerts', to: '/alerts' },
   { name: 'review', to: '/review' },
@@ -65,7 +85,8 @@ function Sidebar() {
   const t = useT()
   const { wide } = usePrefs()
   const overview = useOverview().data
-  const attention = overview?.worst.filter((g) => (!g.online && g.lagMessages > 0) || !g.subscriptionsConsistent).length ?? 0
+  const attention =
+    overview?.worst.filter((g) => (!g.online && g.lagMessages > 0) || !g.subscriptionsConsistent).length ?? 0
   const firing = overview?.alarmsFiring ?? 0
   return (
     <nav className="railbox" aria-label={t.navigation}>
@@ -74,7 +95,7 @@ function Sidebar() {
         {wide && <b>Contrail</b>}
       </div>
       {entries.map((e) => (
-        <AppLink key={e.name} to={e.to} exact={e.to === "/"}>
+        <AppLink key={e.name} to={e.to} exact={e.to === '/'}>
           <Icon name={e.name} />
           <span>{t.pages[e.name]}</span>
           {e.name === 'groups' && <Badge n={attention} label={t.needsAttention(attention)} />}
@@ -82,7 +103,13 @@ function Sidebar() {
         </AppLink>
       ))}
       <span className="grow" />
-      <button type="button" className="railact" onClick={() => prefs.set({ wide: !wide })} aria-label={wide ? t.collapseSidebar : t.expandSidebar} title={wide ? t.collapseSidebar : t.expandSidebar}>
+      <button
+        type="button"
+        className="railact"
+        onClick={() => prefs.set({ wide: !wide })}
+        aria-label={wide ? t.collapseSidebar : t.expandSidebar}
+        title={wide ? t.collapseSidebar : t.expandSidebar}
+      >
         <Icon name={wide ? 'narrow' : 'wide'} size={16} />
         {wide && <span>{t.collapseSidebar}</span>}
       </button>
@@ -92,5 +119,9 @@ function Sidebar() {
 
 function Badge({ n, label }: { n: number; label: string }) {
   if (n === 0) return null
-  return <span className="attn" role="img" aria-label={label} title={label}>{n}</span>
+  return (
+    <span className="attn" role="img" aria-label={label} title={label}>
+      {n}
+    </span>
+  )
 }

@@ -45,8 +45,15 @@ export const toggle = () => (live.get().status === 'paused' ? resume() : pause()
 function handleTick(e: MessageEvent<string>) {
   const tick = JSON.parse(e.data) as Tick
   const points = live.get().points
-  const updated = points.length && points[points.length - 1].at >= tick.point.at ? points : [...points.slice(-maxPoints), tick.point]
-  live.set({ status: 'live', points: updated, trail: tick.trail, stopped: tick.stopped, skew: tick.point.at - Date.now() })
+  const updated =
+    points.length && points[points.length - 1].at >= tick.point.at ? points : [...points.slice(-maxPoints), tick.point]
+  live.set({
+    status: 'live',
+    points: updated,
+    trail: tick.trail,
+    stopped: tick.stopped,
+    skew: tick.point.at - Date.now(),
+  })
 }
 
 export const useLive = () => useSyncExternalStore(live.subscribe, live.get)

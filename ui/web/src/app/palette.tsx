@@ -20,7 +20,11 @@ function useCommands(): Command[] {
   const { range } = useRange()
   const refresh = useRefresh()
   const { setColorScheme } = useMantineColorScheme()
-  const go = (label: string, to: string, hint: string): Command => ({ label: t.palette.goTo(label), hint, run: () => void navigate({ to: to as never, search: rangeParamsOf(params) as never }) })
+  const go = (label: string, to: string, hint: string): Command => ({
+    label: t.palette.goTo(label),
+    hint,
+    run: () => void navigate({ to: to as never, search: rangeParamsOf(params) as never }),
+  })
   return [
     go(t.pages.overview, '/', 'g o'),
     go(t.pages.messages, '/messages', 'g m'),
@@ -36,7 +40,11 @@ function useCommands(): Command[] {
     go(t.pages.alerts, '/alerts', 'g w'),
     { label: t.refresh, hint: 'r', run: refresh },
     { label: t.palette.toggleLive, hint: 'R', run: toggle },
-    { label: t.palette.toggleZone, hint: 'u', run: () => prefs.set({ zone: prefs.get().zone === 'utc' ? 'local' : 'utc' }) },
+    {
+      label: t.palette.toggleZone,
+      hint: 'u',
+      run: () => prefs.set({ zone: prefs.get().zone === 'utc' ? 'local' : 'utc' }),
+    },
     { label: t.range.copyLink, hint: 'y', run: () => void copy(location.href, t.copied) },
     { label: t.range.copyAbsoluteLink, hint: 'Y', run: () => void copy(absoluteLink(range), t.copied) },
     { label: t.palette.light, hint: '', run: () => setColorScheme('light') },
@@ -81,14 +89,46 @@ export function CommandPalette({ close }: { close: () => void }) {
     e.preventDefault()
   }
   return (
-    <Modal opened onClose={close} withCloseButton={false} title={null} size={560} padding={8} yOffset="12vh" transitionProps={{ duration: 0 }} aria-label={t.palette.title}>
+    <Modal
+      opened
+      onClose={close}
+      withCloseButton={false}
+      title={null}
+      size={560}
+      padding={8}
+      yOffset="12vh"
+      transitionProps={{ duration: 0 }}
+      aria-label={t.palette.title}
+    >
       <input
-        className="input big" data-autofocus value={text} placeholder={t.palette.placeholder} aria-label={t.palette.title} role="combobox" aria-expanded="true" aria-controls={id}
-        aria-activedescendant={`${id}${active}`} onChange={(e) => (setText(e.target.value), setActive(0))} onKeyDown={onKeyDown}
+        className="input big"
+        data-autofocus
+        value={text}
+        placeholder={t.palette.placeholder}
+        aria-label={t.palette.title}
+        role="combobox"
+        aria-expanded="true"
+        aria-controls={id}
+        aria-activedescendant={`${id}${active}`}
+        onChange={(e) => (setText(e.target.value), setActive(0))}
+        onKeyDown={onKeyDown}
       />
-      <div role="listbox" id={id} aria-label={t.palette.title} style={{ marginTop: 6, maxHeight: 420, overflow: 'auto' }}>
+      <div
+        role="listbox"
+        id={id}
+        aria-label={t.palette.title}
+        style={{ marginTop: 6, maxHeight: 420, overflow: 'auto' }}
+      >
         {matches.map((a, i) => (
-          <div key={i} id={`${id}${i}`} role="option" aria-selected={i === active} className="opt" onClick={() => run(a)} onMouseMove={() => setActive(i)}>
+          <div
+            key={i}
+            id={`${id}${i}`}
+            role="option"
+            aria-selected={i === active}
+            className="opt"
+            onClick={() => run(a)}
+            onMouseMove={() => setActive(i)}
+          >
             <span className="cut">{a.label}</span>
             <span className="hint">{a.hint}</span>
           </div>

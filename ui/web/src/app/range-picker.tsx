@@ -36,7 +36,13 @@ export function RangePicker() {
   return (
     <Popover opened={open} onChange={setOpen} position="bottom-end" shadow="md" trapFocus returnFocus>
       <Popover.Target>
-        <button type="button" className="barbtn" data-test="range" onClick={() => setOpen(!open)} aria-label={`${t.topBar.range}: ${formatRange(range, t, zone)}`}>
+        <button
+          type="button"
+          className="barbtn"
+          data-test="range"
+          onClick={() => setOpen(!open)}
+          aria-label={`${t.topBar.range}: ${formatRange(range, t, zone)}`}
+        >
           {formatRange(range, t, zone)} <Icon name="down" size={12} />
         </button>
       </Popover.Target>
@@ -44,15 +50,25 @@ export function RangePicker() {
         <h2>{t.range.relative}</h2>
         <div className="row wrap" style={{ margin: '6px 0 14px', gap: 4 }}>
           {presets.map((last) => (
-            <button key={last} type="button" className="act" aria-pressed={'last' in range && range.last === last} onClick={() => select({ last })}>
+            <button
+              key={last}
+              type="button"
+              className="act"
+              aria-pressed={'last' in range && range.last === last}
+              onClick={() => select({ last })}
+            >
               {formatRelativeRange(last, t)}
             </button>
           ))}
         </div>
         <AbsoluteRangeForm key={JSON.stringify(range)} range={range} select={select} zone={zone} />
         <div className="row" style={{ marginTop: 12, gap: 4 }}>
-          <button type="button" className="act quiet" onClick={() => void copy(location.href, t.copied)}>{t.range.copyLink} <kbd>y</kbd></button>
-          <button type="button" className="act quiet" onClick={() => void copy(absoluteLink(range), t.copied)}>{t.range.copyAbsoluteLink} <kbd>Y</kbd></button>
+          <button type="button" className="act quiet" onClick={() => void copy(location.href, t.copied)}>
+            {t.range.copyLink} <kbd>y</kbd>
+          </button>
+          <button type="button" className="act quiet" onClick={() => void copy(absoluteLink(range), t.copied)}>
+            {t.range.copyAbsoluteLink} <kbd>Y</kbd>
+          </button>
         </div>
       </Popover.Dropdown>
     </Popover>
@@ -75,11 +91,29 @@ function AbsoluteRangeForm({ range, select, zone }: { range: Range; select: (r: 
   return (
     <form onSubmit={submit}>
       <h2>{t.range.absolute}</h2>
-      <TextField inline label={t.range.from} value={from} onChange={setFrom} error={a === undefined ? t.range.invalid(from.trim()) : ''} test="range-from" />
-      <TextField inline label={t.range.to} value={to} onChange={setTo} error={b === undefined ? t.range.invalid(to.trim()) : ''} test="range-to" />
+      <TextField
+        inline
+        label={t.range.from}
+        value={from}
+        onChange={setFrom}
+        error={a === undefined ? t.range.invalid(from.trim()) : ''}
+        test="range-from"
+      />
+      <TextField
+        inline
+        label={t.range.to}
+        value={to}
+        onChange={setTo}
+        error={b === undefined ? t.range.invalid(to.trim()) : ''}
+        test="range-to"
+      />
       <div className="row between" style={{ marginTop: 8 }}>
-        <span className={problem ? 'bad' : 'dim'} style={{ fontSize: 12 }}>{problem || t.range.hint}</span>
-        <button type="submit" className="act" disabled={a === undefined || b === undefined || a >= b}>{t.range.apply}</button>
+        <span className={problem ? 'bad' : 'dim'} style={{ fontSize: 12 }}>
+          {problem || t.range.hint}
+        </span>
+        <button type="submit" className="act" disabled={a === undefined || b === undefined || a >= b}>
+          {t.range.apply}
+        </button>
       </div>
     </form>
   )

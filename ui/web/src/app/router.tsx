@@ -53,7 +53,8 @@ function PageError({ error }: { error: unknown }) {
   )
 }
 
-const page = <P extends string>(path: P, component: () => React.ReactNode) => createRoute({ getParentRoute: () => root, path, component, errorComponent: PageError })
+const page = <P extends string>(path: P, component: () => React.ReactNode) =>
+  createRoute({ getParentRoute: () => root, path, component, errorComponent: PageError })
 
 /** Redirects a URL under /alarms, the former name of /alerts. Notifications that were already sent link to it. */
 const formerAlertsPage = <P extends string>(path: P) =>
@@ -89,7 +90,13 @@ const tree = root.addChildren([
   formerAlertsPage('/alarms/$id'),
 ])
 
-export const router = createRouter({ routeTree: tree, parseSearch: parseSearch, stringifySearch: (s) => formatSearch(s as UrlParams), defaultPreload: false, scrollRestoration: false })
+export const router = createRouter({
+  routeTree: tree,
+  parseSearch: parseSearch,
+  stringifySearch: (s) => formatSearch(s as UrlParams),
+  defaultPreload: false,
+  scrollRestoration: false,
+})
 
 declare module '@tanstack/react-router' {
   interface Register {

@@ -42,14 +42,24 @@ export function useGoTo() {
   const { range } = useRange()
   return (g: Suggestion) => {
     const rangeParams = rangeParamsOf(params)
-    const go = (to: string, p: Record<string, string>, search: UrlParams = {}) => void navigate({ to: to as never, params: p as never, search: { ...rangeParams, ...search } as never })
+    const go = (to: string, p: Record<string, string>, search: UrlParams = {}) =>
+      void navigate({ to: to as never, params: p as never, search: { ...rangeParams, ...search } as never })
     if (g.kind === 'id') return go('/messages/$id', { id: g.id })
     if (g.kind === 'topic') return go('/topics/$topic', { topic: g.name })
     if (g.kind === 'group') return go('/groups/$group', { group: g.name })
     if (g.kind === 'client') return go('/clients', {}, { q: g.name })
     if (g.kind === 'found') return go('/keys/$key', { key: g.name })
     if (g.kind === 'producer') return go('/messages', {}, { producerGroup: g.name })
-    if (g.kind === 'tag') return go('/messages', {}, { topic: g.topic, tag: g.name, ...('last' in range && lengthOf(range.last)! < minTagRange ? { last: '1h' } : {}) })
+    if (g.kind === 'tag')
+      return go(
+        '/messages',
+        {},
+        {
+          topic: g.topic,
+          tag: g.name,
+          ...('last' in range && lengthOf(range.last)! < minTagRange ? { last: '1h' } : {}),
+        },
+      )
     const short = 'last' in range && lengthOf(range.last)! < day
     return go('/messages', {}, { tab: g.kind, [g.kind]: g.name, ...(short ? { last: '24h' } : {}) })
   }
@@ -57,7 +67,13 @@ export function useGoTo() {
 
 export function describeSuggestion(g: Suggestion, t: Dictionary, zone: Zone): { text: string; hint: string } {
   if (g.kind === 'tag') return { text: t.suggestions.tag(g.name), hint: t.suggestions.topic(g.topic) }
-  if (g.kind === 'found') return { text: t.suggestions.found(g.name), hint: [t.similar.how[g.how] ?? g.how, stamp(g.at, zone, now()), t.suggestions.topic(g.topic), g.text].filter(Boolean).join(' · ') }
+  if (g.kind === 'found')
+    return {
+      text: t.suggestions.found(g.name),
+      hint: [t.similar.how[g.how] ?? g.how, stamp(g.at, zone, now()), t.suggestions.topic(g.topic), g.text]
+        .filter(Boolean)
+        .join(' · '),
+    }
   if (g.kind !== 'id') return { text: t.suggestions[g.kind](g.name), hint: t.suggestions[`${g.kind}Hint`] }
   const i = g.identity
   const text = t.suggestions.id(g.id)
@@ -125,13 +141,29 @@ export function Search() {
           {suggestions.map((g, i) => {
             const { text: label, hint } = describeSuggestion(g, t, zone)
             return (
-              <div key={i} id={`${id}${i}`} role="option" aria-selected={i === active} className="opt two" onMouseDown={(e) => (e.preventDefault(), select(g))} onMouseMove={() => setActive(i)}>
-                <span className="cut" title={label}>{label}</span>
-                <span className="hint" title={hint}>{hint}</span>
+              <div
+                key={i}
+                id={`${id}${i}`}
+                role="option"
+                aria-selected={i === active}
+                className="opt two"
+                onMouseDown={(e) => (e.preventDefault(), select(g))}
+                onMouseMove={() => setActive(i)}
+              >
+                <span className="cut" title={label}>
+                  {label}
+                </span>
+                <span className="hint" title={hint}>
+                  {hint}
+                </span>
               </div>
             )
           })}
-          {partialMatches && <div className="opt dim hint" aria-hidden="true">{partialMatches.reason || t.suggestions.coverage}</div>}
+          {partialMatches && (
+            <div className="opt dim hint" aria-hidden="true">
+              {partialMatches.reason || t.suggestions.coverage}
+            </div>
+          )}
         </div>
       )}
     </div>

@@ -29,18 +29,40 @@ function SignIn() {
   return (
     <main className="sign-in">
       <form onSubmit={submit} data-test="sign-in">
-        <h1><Brand /> Contrail</h1>
+        <h1>
+          <Brand /> Contrail
+        </h1>
         <p className="dim">{t.intro}</p>
         <div className="field">
           <label htmlFor="user">{t.name}</label>
-          <input id="user" className="input big" autoComplete="username" autoFocus required maxLength={64} value={name} onChange={(e) => setName(e.target.value)} />
+          <input
+            id="user"
+            className="input big"
+            autoComplete="username"
+            autoFocus
+            required
+            maxLength={64}
+            value={name}
+            onChange={(e) => setName(e.target.value)}
+          />
         </div>
         <div className="field">
           <label htmlFor="secret">{t.secret}</label>
-          <input id="secret" className="input big" type="password" autoComplete="current-password" required maxLength={255} value={secret} onChange={(e) => setSecret(e.target.value)} />
+          <input
+            id="secret"
+            className="input big"
+            type="password"
+            autoComplete="current-password"
+            required
+            maxLength={255}
+            value={secret}
+            onChange={(e) => setSecret(e.target.value)}
+          />
         </div>
         <InlineError error={state.error} />
-        <button type="submit" className="act primary" disabled={state.busy}>{t.submit}</button>
+        <button type="submit" className="act primary" disabled={state.busy}>
+          {t.submit}
+        </button>
       </form>
     </main>
   )
@@ -52,7 +74,14 @@ export function UserButton() {
   const { name } = useSession()
   if (!name) return null
   return (
-    <button type="button" className="barbtn" data-test="sign-out" title={t.signOut} aria-label={`${name}. ${t.signOut}`} onClick={() => void signOut()}>
+    <button
+      type="button"
+      className="barbtn"
+      data-test="sign-out"
+      title={t.signOut}
+      aria-label={`${name}. ${t.signOut}`}
+      onClick={() => void signOut()}
+    >
       {name}
     </button>
   )

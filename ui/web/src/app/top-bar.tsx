@@ -31,7 +31,14 @@ function ZoneSwitch() {
   const { zone } = usePrefs()
   const name = zone === 'utc' ? t.topBar.utc : t.topBar.local
   return (
-    <button type="button" className="barbtn" data-test="zone" title={`${t.topBar.zone}: ${t.topBar.local} = ${offsetName(now())}`} aria-label={`${t.topBar.zone}: ${name}`} onClick={() => prefs.set({ zone: zone === 'utc' ? 'local' : 'utc' })}>
+    <button
+      type="button"
+      className="barbtn"
+      data-test="zone"
+      title={`${t.topBar.zone}: ${t.topBar.local} = ${offsetName(now())}`}
+      aria-label={`${t.topBar.zone}: ${name}`}
+      onClick={() => prefs.set({ zone: zone === 'utc' ? 'local' : 'utc' })}
+    >
       {name}
     </button>
   )
@@ -42,7 +49,14 @@ function LiveSwitch() {
   const status = useLiveStatus()
   const action = status === 'paused' ? t.topBar.resume : t.topBar.pause
   return (
-    <button type="button" className="barbtn" data-test="live" title={`${action}. ${t.topBar.liveHint}`} aria-label={`${t.topBar[status]}. ${action}`} onClick={status === 'broken' ? () => (pause(), resume()) : toggle}>
+    <button
+      type="button"
+      className="barbtn"
+      data-test="live"
+      title={`${action}. ${t.topBar.liveHint}`}
+      aria-label={`${t.topBar[status]}. ${action}`}
+      onClick={status === 'broken' ? () => (pause(), resume()) : toggle}
+    >
       <i className={`dot ${status}`} aria-hidden="true" />
       {t.topBar[status]}
     </button>
@@ -53,7 +67,13 @@ function LanguageSwitch() {
   const t = useT()
   const { language } = usePrefs()
   return (
-    <button type="button" className="barbtn" data-test="language" aria-label={`${t.topBar.language}: ${language === 'zh' ? 'EN, English' : '中文'}`} onClick={() => prefs.set({ language: language === 'zh' ? 'en' : 'zh' })}>
+    <button
+      type="button"
+      className="barbtn"
+      data-test="language"
+      aria-label={`${t.topBar.language}: ${language === 'zh' ? 'EN, English' : '中文'}`}
+      onClick={() => prefs.set({ language: language === 'zh' ? 'en' : 'zh' })}
+    >
       <span lang={language === 'zh' ? 'en' : 'zh-CN'}>{language === 'zh' ? 'EN' : '中文'}</span>
     </button>
   )
@@ -65,13 +85,23 @@ function ThemeSwitch() {
   return (
     <Menu position="bottom-end" shadow="md">
       <Menu.Target>
-        <button type="button" className="barbtn" data-test="theme" aria-label={`${t.topBar.theme}: ${t.topBar[colorScheme]}`} title={t.topBar.theme}>
+        <button
+          type="button"
+          className="barbtn"
+          data-test="theme"
+          aria-label={`${t.topBar.theme}: ${t.topBar[colorScheme]}`}
+          title={t.topBar.theme}
+        >
           {t.topBar[colorScheme]}
         </button>
       </Menu.Target>
       <Menu.Dropdown>
         {(['light', 'dark', 'auto'] as const).map((s) => (
-          <Menu.Item key={s} onClick={() => setColorScheme(s)} leftSection={<span style={{ width: 14, display: 'inline-block' }}>{s === colorScheme ? '✓' : ''}</span>}>
+          <Menu.Item
+            key={s}
+            onClick={() => setColorScheme(s)}
+            leftSection={<span style={{ width: 14, display: 'inline-block' }}>{s === colorScheme ? '✓' : ''}</span>}
+          >
             {t.topBar[s]}
           </Menu.Item>
         ))}

@@ -25,7 +25,12 @@ export function useUrl(): [UrlParams, SetUrl] {
   const navigate = useNavigate()
   const set = useCallback<SetUrl>(
     (patch, replace = true) => {
-      void navigate({ to: '.', search: ((old: UrlParams) => ({ ...old, ...patch })) as never, replace, resetScroll: false })
+      void navigate({
+        to: '.',
+        search: ((old: UrlParams) => ({ ...old, ...patch })) as never,
+        replace,
+        resetScroll: false,
+      })
     },
     [navigate],
   )

@@ -24,35 +24,82 @@ export function AssignmentChart({ activity, from, to }: { activity: GroupActivit
     <section data-test="owners">
       <div className="sect-head chart">
         <h2>{w.assignment}</h2>
-        <span className="grow dim">{activity.owners.answer.text} {activity.sliceMicros > 0 && w.sliced(duration(activity.sliceMicros), duration(activity.stepMicros))}</span>
-        {[...colors].slice(0, legendSize).map(([client, h]) => <span key={client} className="mark" title={client}><i className="swatch" style={{ background: `var(--h${h})` }} /><span className="dim">{truncateMiddle(client, 14, 8)}</span></span>)}
+        <span className="grow dim">
+          {activity.owners.answer.text}{' '}
+          {activity.sliceMicros > 0 && w.sliced(duration(activity.sliceMicros), duration(activity.stepMicros))}
+        </span>
+        {[...colors].slice(0, legendSize).map(([client, h]) => (
+          <span key={client} className="mark" title={client}>
+            <i className="swatch" style={{ background: `var(--h${h})` }} />
+            <span className="dim">{truncateMiddle(client, 14, 8)}</span>
+          </span>
+        ))}
         {colors.size > legendSize && <span className="dim">+{colors.size - legendSize}</span>}
       </div>
       {shown.length > 0 && (
         <ul className="owners">
           {shown.map((q, i) => (
             <Fragment key={`${q.queue.broker}/${q.queue.topic}/${q.queue.queueId}`}>
-              {topics && q.queue.topic !== shown[i - 1]?.queue.topic && <li className="topic dim" aria-hidden="true">{q.queue.topic}</li>}
-              <Row queue={q} name={several ? `${q.queue.broker} ${q.queue.queueId}` : String(q.queue.queueId)} bars={bars(q, from, to)} colors={colors} />
+              {topics && q.queue.topic !== shown[i - 1]?.queue.topic && (
+                <li className="topic dim" aria-hidden="true">
+                  {q.queue.topic}
+                </li>
+              )}
+              <Row
+                queue={q}
+                name={several ? `${q.queue.broker} ${q.queue.queueId}` : String(q.queue.queueId)}
+                bars={bars(q, from, to)}
+                colors={colors}
+              />
             </Fragment>
           ))}
         </ul>
       )}
-      {queues.length > collapsedCount && <button type="button" className="act quiet" onClick={() => setAll(!all)}>{all ? w.fewer : w.allQueues(count(queues.length))}</button>}
+      {queues.length > collapsedCount && (
+        <button type="button" className="act quiet" onClick={() => setAll(!all)}>
+          {all ? w.fewer : w.allQueues(count(queues.length))}
+        </button>
+      )}
       {omitted > 0 && <span className="dim">{w.omitted(count(omitted))}</span>}
     </section>
   )
 }
 
-function Row({ queue: q, name, bars: all, colors }: { queue: QueueAssignment; name: string; bars: Bar[]; colors: Map<string, number> }) {
+function Row({
+  queue: q,
+  name,
+  bars: all,
+  colors,
+}: {
+  queue: QueueAssignment
+  name: string
+  bars: Bar[]
+  colors: Map<string, number>
+}) {
   const t = useT()
   const zone = useZone()
-  const describe = (b: Bar) => (b.client ? t.activity.assignedTo(b.client, duration((b.to - b.from) * 1000)) : t.activity.waited(count(b.waiting), duration((b.to - b.from) * 1000)))
+  const describe = (b: Bar) =>
+    b.client
+      ? t.activity.assignedTo(b.client, duration((b.to - b.from) * 1000))
+      : t.activity.waited(count(b.waiting), duration((b.to - b.from) * 1000))
   return (
     <li aria-label={`${q.queue.topic} ${q.queue.queueId}: ${all.map(describe).join('; ')}`}>
-      <span className="name mono" title={`${q.queue.broker} ${q.queue.topic} ${q.queue.queueId}`}>{name}</span>
+      <span className="name mono" title={`${q.queue.broker} ${q.queue.topic} ${q.queue.queueId}`}>
+        {name}
+      </span>
       <span className="bars" aria-hidden="true">
-        {all.map((b, i) => <i key={i} className={b.client ? '' : 'nobody'} title={`${clock(b.from, zone, 's')} ${describe(b)}`} style={{ left: `${b.left}%`, width: `${b.width}%`, background: b.client ? `var(--h${colors.get(b.client)})` : undefined }} />)}
+        {all.map((b, i) => (
+          <i
+            key={i}
+            className={b.client ? '' : 'nobody'}
+            title={`${clock(b.from, zone, 's')} ${describe(b)}`}
+            style={{
+              left: `${b.left}%`,
+              width: `${b.width}%`,
+              background: b.client ? `var(--h${colors.get(b.client)})` : undefined,
+            }}
+          />
+        ))}
       </span>
     </li>
   )

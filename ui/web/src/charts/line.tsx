@@ -45,8 +45,15 @@ export function LineChart(p: LineChartProps) {
     <section>
       <div className="sect-head chart">
         <h2 title={p.note}>{p.title}</h2>
-        {marker ? <span className="grow cut" style={{ fontSize: 12 }} data-test="mark" title={marker.summary}>◆ {clock(marker.atMicros / 1000, zone, 's')} {marker.summary} {marker.group || marker.topic}</span>
-          : <span className="dim mono grow" style={{ visibility: at === null ? 'hidden' : undefined }}>{p.x[i] ? clock(p.x[i], zone, 's') : ''}</span>}
+        {marker ? (
+          <span className="grow cut" style={{ fontSize: 12 }} data-test="mark" title={marker.summary}>
+            ◆ {clock(marker.atMicros / 1000, zone, 's')} {marker.summary} {marker.group || marker.topic}
+          </span>
+        ) : (
+          <span className="dim mono grow" style={{ visibility: at === null ? 'hidden' : undefined }}>
+            {p.x[i] ? clock(p.x[i], zone, 's') : ''}
+          </span>
+        )}
         {p.lines.map((l) => (
           <span key={l.id} className="mark">
             <i className="swatch" style={{ background: `var(${l.color})` }} />
@@ -55,15 +62,39 @@ export function LineChart(p: LineChartProps) {
           </span>
         ))}
       </div>
-      {p.emptyText ? <p className="dim" style={{ height: p.height ?? 150, margin: 0 }}>{p.emptyText}</p> : <Plot {...p} zone={zone} onCursor={setAt} changes={changes} onMarkerHover={setMarker} />}
-      {!p.emptyText && (changesQuery.data || changesQuery.error) && <OnsetNote onset={onsetFor(p.lines.map((l) => l.id), changesQuery.data?.series ?? [])} error={changesQuery.error ? changesQuery.error.message : changesQuery.data?.answer === 'failed' || changesQuery.data?.answer === 'not-recorded' ? changesQuery.data.reason : ''}>{changesQuery.data && isFirstChart && <ChangeList response={changesQuery.data} />}</OnsetNote>}
+      {p.emptyText ? (
+        <p className="dim" style={{ height: p.height ?? 150, margin: 0 }}>
+          {p.emptyText}
+        </p>
+      ) : (
+        <Plot {...p} zone={zone} onCursor={setAt} changes={changes} onMarkerHover={setMarker} />
+      )}
+      {!p.emptyText && (changesQuery.data || changesQuery.error) && (
+        <OnsetNote
+          onset={onsetFor(
+            p.lines.map((l) => l.id),
+            changesQuery.data?.series ?? [],
+          )}
+          error={
+            changesQuery.error
+              ? changesQuery.error.message
+              : changesQuery.data?.answer === 'failed' || changesQuery.data?.answer === 'not-recorded'
+                ? changesQuery.data.reason
+                : ''
+          }
+        >
+          {changesQuery.data && isFirstChart && <ChangeList response={changesQuery.data} />}
+        </OnsetNote>
+      )}
     </section>
   )
 }
 
 function axisTime(zone: Zone) {
   return (_: uPlot, splits: number[], _i: number, _s: number, step: number) => {
-    const labels = splits.map((v) => (step >= 86400e3 ? date(v, zone).slice(5) : clock(v, zone, step < 60e3 ? 's' : 'min')))
+    const labels = splits.map((v) =>
+      step >= 86400e3 ? date(v, zone).slice(5) : clock(v, zone, step < 60e3 ? 's' : 'min'),
+    )
     return labels
   }
 }
@@ -92,7 +123,13 @@ const isolatedPoints: uPlot.Series.Points.Filter = (u, series) => {
 
 type MarkerProps = { changes: Change[]; onMarkerHover: (c: Change | undefined) => void }
 
-function options(p: LineChartProps, zone: Zone, width: number, onCursor: (i: number | null) => void, select: (u: uPlot) => void): uPlot.Options {
+function options(
+  p: LineChartProps,
+  zone: Zone,
+  width: number,
+  onCursor: (i: number | null) => void,
+  select: (u: uPlot) => void,
+): uPlot.Options {
   const grid = { stroke: css('--line'), width: 1 }
   const axis = { stroke: css('--dim'), grid, ticks: { show: false }, font: `11px ${css('--sans')}` }
   return {
@@ -102,15 +139,37 @@ function options(p: LineChartProps, zone: Zone, width: number, onCursor: (i: num
     legend: { show: false },
     padding: [6, 20, 0, 0],
     tzDate: (ts) => (zone === 'utc' ? uPlot.tzDate(new Date(ts), 'Etc/UTC') : new Date(ts)),
-    cursor: { sync: { key: 'page', scales: ['x', null] }, drag: { x: true, y: false, setScale: false }, points: { size: 6 }, y: false },
-    scales: { x: { time: true, range: () => [p.from, p.to] }, y: p.log ? { range: (_u, lo, hi) => decades(lo, hi) } : { range: (_u, _lo, hi) => [0, hi > 0 ? hi * 1.12 : 1] } },
+    cursor: {
+      sync: { key: 'page', scales: ['x', null] },
+      drag: { x: true, y: false, setScale: false },
+      points: { size: 6 },
+      y: false,
+    },
+    scales: {
+      x: { time: true, range: () => [p.from, p.to] },
+      y: p.log ? { range: (_u, lo, hi) => decades(lo, hi) } : { range: (_u, _lo, hi) => [0, hi > 0 ? hi * 1.12 : 1] },
+    },
     axes: [
       { ...axis, values: axisTime(zone), space: 70, size: 24 },
-      { ...axis, ...(p.log ? { splits: (_u: uPlot, _i: number, lo: number, hi: number) => roundTicks(lo, hi) } : {}), values: (_u, splits) => splits.map((v) => (p.log ? p.format(10 ** v) : v === 0 ? '0' : p.format(v))), size: 66, space: p.log ? 14 : 34 },
+      {
+        ...axis,
+        ...(p.log ? { splits: (_u: uPlot, _i: number, lo: number, hi: number) => roundTicks(lo, hi) } : {}),
+        values: (_u, splits) => splits.map((v) => (p.log ? p.format(10 ** v) : v === 0 ? '0' : p.format(v))),
+        size: 66,
+        space: p.log ? 14 : 34,
+      },
     ],
     series: [
       {},
-      ...p.lines.map((l) => ({ label: l.label, stroke: css(l.color), width: 1.5, dash: l.dash, fill: l.fill ? css(l.color) + '1c' : undefined, points: { show: true, size: 5, fill: css(l.color), filter: isolatedPoints }, spanGaps: false })),
+      ...p.lines.map((l) => ({
+        label: l.label,
+        stroke: css(l.color),
+        width: 1.5,
+        dash: l.dash,
+        fill: l.fill ? css(l.color) + '1c' : undefined,
+        points: { show: true, size: 5, fill: css(l.color), filter: isolatedPoints },
+        spanGaps: false,
+      })),
     ],
     hooks: { setCursor: [(u) => onCursor(u.cursor.idx ?? null)], setSelect: [select] },
   }
@@ -126,7 +185,11 @@ function Plot(p: LineChartProps & MarkerProps & { zone: Zone; onCursor: (i: numb
   useEffect(() => {
     latest.current = p
   })
-  const data = useMemo(() => [p.x, ...p.lines.map((l) => (p.log ? logs(p.values[l.id] ?? []) : (p.values[l.id] ?? [])))] as uPlot.AlignedData, [p.x, p.lines, p.values, p.log])
+  const data = useMemo(
+    () =>
+      [p.x, ...p.lines.map((l) => (p.log ? logs(p.values[l.id] ?? []) : (p.values[l.id] ?? [])))] as uPlot.AlignedData,
+    [p.x, p.lines, p.values, p.log],
+  )
   const shape = p.lines.map((l) => l.id + l.label).join()
 
   useEffect(() => {
@@ -145,7 +208,11 @@ function Plot(p: LineChartProps & MarkerProps & { zone: Zone; onCursor: (i: numb
     const o = options(latest.current, p.zone, width, (i) => latest.current.onCursor(i), select)
     o.scales!.x!.range = () => [latest.current.from, latest.current.to]
     o.hooks!.draw = [(u) => drawMarkers(u, latest.current.changes, { normal: css('--dim'), severe: css('--bad') })]
-    o.hooks!.setCursor!.push((u) => latest.current.onMarkerHover(nearest(latest.current.changes, u.cursor.left ?? -99, hoverDistance, (c) => u.valToPos(c.atMicros / 1000, 'x'))))
+    o.hooks!.setCursor!.push((u) =>
+      latest.current.onMarkerHover(
+        nearest(latest.current.changes, u.cursor.left ?? -99, hoverDistance, (c) => u.valToPos(c.atMicros / 1000, 'x')),
+      ),
+    )
     const u = new uPlot(o, data, box.current)
     plot.current = u
     return () => u.destroy()
@@ -162,7 +229,14 @@ function Plot(p: LineChartProps & MarkerProps & { zone: Zone; onCursor: (i: numb
     plot.current?.redraw(false)
   }, [p.changes])
 
-  return <div ref={box} role="img" aria-label={`${p.title}: ${p.lines.map((l) => `${l.label} ${last(p.values[l.id], p.format)}`).join(', ') || t.none}`} style={{ height: p.height ?? 150 }} />
+  return (
+    <div
+      ref={box}
+      role="img"
+      aria-label={`${p.title}: ${p.lines.map((l) => `${l.label} ${last(p.values[l.id], p.format)}`).join(', ') || t.none}`}
+      style={{ height: p.height ?? 150 }}
+    />
+  )
 }
 
 function last(values: (number | null)[] | undefined, format: (v: number) => string): string {

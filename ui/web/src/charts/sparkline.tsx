@@ -1,6 +1,16 @@
 // A sparkline for table rows. It is hidden from screen readers because the adjacent cell has the
 // value.
-export function Sparkline({ values, width = 96, height = 20, color = 'var(--h6)' }: { values?: number[]; width?: number; height?: number; color?: string }) {
+export function Sparkline({
+  values,
+  width = 96,
+  height = 20,
+  color = 'var(--h6)',
+}: {
+  values?: number[]
+  width?: number
+  height?: number
+  color?: string
+}) {
   if (!values || values.length < 2) return null
   const max = Math.max(...values, 1e-9)
   const shown = values

@@ -6,13 +6,30 @@ import { clockMicros, date, offsetName } from '../lib/time'
 import type { Item } from '../lib/waterfall/items'
 import { describeItem } from '../pages/message/labels'
 
-export function WaterfallTooltip({ x, y, width, at, zero, item }: { x: number; y: number; width: number; at: number; zero: number; item?: Item }) {
+export function WaterfallTooltip({
+  x,
+  y,
+  width,
+  at,
+  zero,
+  item,
+}: {
+  x: number
+  y: number
+  width: number
+  at: number
+  zero: number
+  item?: Item
+}) {
   const t = useT()
   const zone = useZone()
   const left = x > width - 460 ? x - 16 - 430 : x + 16
   if (!item) {
     return (
-      <div className="tip mono" style={{ left: Math.min(x + 12, width - 230), top: Math.max(28, y - 34), minWidth: 0, padding: '3px 8px' }}>
+      <div
+        className="tip mono"
+        style={{ left: Math.min(x + 12, width - 230), top: Math.max(28, y - 34), minWidth: 0, padding: '3px 8px' }}
+      >
         +{duration(at - zero)} · {clockMicros(Math.round(at), zone)}
       </div>
     )
@@ -22,7 +39,9 @@ export function WaterfallTooltip({ x, y, width, at, zero, item }: { x: number; y
       <b>{describeItem(item, t)}</b> {item.to > item.from && <>· {duration(item.to - item.from)}</>}
       <dl className="facts" style={{ gap: '2px 10px', fontSize: 12 }}>
         <dt>{t.lifecycle.localTime}</dt>
-        <dd className="mono">{formatSpan(item, 'local')} {offsetName(item.from / 1000)}</dd>
+        <dd className="mono">
+          {formatSpan(item, 'local')} {offsetName(item.from / 1000)}
+        </dd>
         <dt>{t.lifecycle.utcTime}</dt>
         <dd className="mono">{formatSpan(item, 'utc')}</dd>
         <dt>{t.lifecycle.columns.elapsed}</dt>
@@ -30,7 +49,9 @@ export function WaterfallTooltip({ x, y, width, at, zero, item }: { x: number; y
         {item.due ? (
           <>
             <dt>{t.lifecycle.due}</dt>
-            <dd className="mono">{date(item.due / 1000, zone)} {clockMicros(item.due, zone)}</dd>
+            <dd className="mono">
+              {date(item.due / 1000, zone)} {clockMicros(item.due, zone)}
+            </dd>
           </>
         ) : null}
         {item.late !== undefined && (

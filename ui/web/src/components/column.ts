@@ -1,7 +1,6 @@
 // The definition of a table column.
 import type { ReactNode } from 'react'
 
-
 export type Column<R> = {
   id: string
   label: string

@@ -7,29 +7,88 @@ import { copy, showToast } from '../app/toast'
 import { useT } from '../i18n'
 import { curlPost } from '../lib/cli'
 
-export function Dialog({ title, close, children, actions, size = 620, busy = false }: { title: string; close: () => void; children: ReactNode; actions: ReactNode; size?: number; busy?: boolean }) {
+export function Dialog({
+  title,
+  close,
+  children,
+  actions,
+  size = 620,
+  busy = false,
+}: {
+  title: string
+  close: () => void
+  children: ReactNode
+  actions: ReactNode
+  size?: number
+  busy?: boolean
+}) {
   const t = useT()
   return (
-    <Modal opened onClose={close} title={title} size={size} yOffset="8vh" padding={20} transitionProps={{ duration: 0 }} closeOnClickOutside={!busy} closeOnEscape={!busy} withCloseButton={!busy} closeButtonProps={{ 'aria-label': t.close }}>
-      <div data-test="dialog" className="dialog">{children}</div>
+    <Modal
+      opened
+      onClose={close}
+      title={title}
+      size={size}
+      yOffset="8vh"
+      padding={20}
+      transitionProps={{ duration: 0 }}
+      closeOnClickOutside={!busy}
+      closeOnEscape={!busy}
+      withCloseButton={!busy}
+      closeButtonProps={{ 'aria-label': t.close }}
+    >
+      <div data-test="dialog" className="dialog">
+        {children}
+      </div>
       <div className="row wrap dialog-acts">{actions}</div>
     </Modal>
   )
 }
 
 /** A button that changes broker state. In a read-only console it is disabled and explains why. */
-export function ActionButton({ onClick, children, primary, disabled, danger, test }: { onClick: () => void; children: ReactNode; primary?: boolean; disabled?: boolean; danger?: boolean; test?: string }) {
+export function ActionButton({
+  onClick,
+  children,
+  primary,
+  disabled,
+  danger,
+  test,
+}: {
+  onClick: () => void
+  children: ReactNode
+  primary?: boolean
+  disabled?: boolean
+  danger?: boolean
+  test?: string
+}) {
   const t = useT()
   const id = useId()
   const actions = useActions()
   const allowed = actions.data?.allowed ?? false
   const reason = actions.data ? t.actions.readOnly(actions.data.why) : actions.error ? t.actions.readOnlyUnknown : ''
   const kind = danger ? ' danger' : primary ? ' primary' : ''
-  if (allowed) return <button type="button" className={`act${kind}`} data-test={test} disabled={disabled} onClick={onClick}>{children}</button>
+  if (allowed)
+    return (
+      <button type="button" className={`act${kind}`} data-test={test} disabled={disabled} onClick={onClick}>
+        {children}
+      </button>
+    )
   return (
     <>
-      <button type="button" className="act off" data-test={test} aria-disabled="true" aria-describedby={id} title={reason} onClick={() => showToast(reason)}>{children}</button>
-      <span id={id} hidden>{reason}</span>
+      <button
+        type="button"
+        className="act off"
+        data-test={test}
+        aria-disabled="true"
+        aria-describedby={id}
+        title={reason}
+        onClick={() => showToast(reason)}
+      >
+        {children}
+      </button>
+      <span id={id} hidden>
+        {reason}
+      </span>
     </>
   )
 }
@@ -39,8 +98,18 @@ export function CopyCommandButtons({ cli, path, body }: { cli?: string; path: st
   const t = useT()
   return (
     <span className="row" style={{ marginRight: 'auto', gap: 4 }}>
-      {cli && <button type="button" className="act quiet" onClick={() => void copy(cli, t.lifecycle.cliCopied)}>{t.copyAsCli}</button>}
-      <button type="button" className="act quiet" onClick={() => void copy(curlPost('/api/v1' + path, body, location.origin), t.lifecycle.curlCopied)}>{t.copyAsCurl}</button>
+      {cli && (
+        <button type="button" className="act quiet" onClick={() => void copy(cli, t.lifecycle.cliCopied)}>
+          {t.copyAsCli}
+        </button>
+      )}
+      <button
+        type="button"
+        className="act quiet"
+        onClick={() => void copy(curlPost('/api/v1' + path, body, location.origin), t.lifecycle.curlCopied)}
+      >
+        {t.copyAsCurl}
+      </button>
     </span>
   )
 }
@@ -52,7 +121,8 @@ export function InlineError({ error }: { error: unknown }) {
   const p = error instanceof ApiError ? error.problem : undefined
   return (
     <p className="bad" role="alert" data-test="act-failed">
-      ✕ {p ? (p.type === 'unreachable' ? t.problem.unreachable : `${p.title}: ${p.detail}`) : String(error)} {p?.next && <span className="dim">{p.next}</span>} {p?.id && <span className="mono dim">{p.id}</span>}
+      ✕ {p ? (p.type === 'unreachable' ? t.problem.unreachable : `${p.title}: ${p.detail}`) : String(error)}{' '}
+      {p?.next && <span className="dim">{p.next}</span>} {p?.id && <span className="mono dim">{p.id}</span>}
     </p>
   )
 }
@@ -63,7 +133,14 @@ export function ConfirmName({ name, value, onChange }: { name: string; value: st
   return (
     <label className="field">
       <span>{t.actions.typeName(name)}</span>
-      <input className="input" value={value} onChange={(e) => onChange(e.target.value)} autoComplete="off" spellCheck={false} data-test="type-name" />
+      <input
+        className="input"
+        value={value}
+        onChange={(e) => onChange(e.target.value)}
+        autoComplete="off"
+        spellCheck={false}
+        data-test="type-name"
+      />
     </label>
   )
 }
@@ -71,7 +148,14 @@ export function ConfirmName({ name, value, onChange }: { name: string; value: st
 export function Progress({ done, total }: { done: number; total: number }) {
   const t = useT()
   return (
-    <div role="progressbar" aria-valuemin={0} aria-valuemax={total} aria-valuenow={done} aria-label={t.actions.progress} className="meter big">
+    <div
+      role="progressbar"
+      aria-valuemin={0}
+      aria-valuemax={total}
+      aria-valuenow={done}
+      aria-label={t.actions.progress}
+      className="meter big"
+    >
       <i style={{ width: `${total ? (100 * done) / total : 0}%`, background: 'var(--send)' }} />
     </div>
   )

@@ -16,16 +16,42 @@ export function TextFilter({ label }: { label: string }) {
     const id = setTimeout(() => text !== (params.q ?? '') && set({ q: text || undefined }), 150)
     return () => clearTimeout(id)
   }, [text, params.q, set])
-  return <input className="input" style={{ width: 240 }} value={text} onChange={(e) => setText(e.target.value)} placeholder={t.filterBy(label)} aria-label={t.filterBy(label)} type="search" />
+  return (
+    <input
+      className="input"
+      style={{ width: 240 }}
+      value={text}
+      onChange={(e) => setText(e.target.value)}
+      placeholder={t.filterBy(label)}
+      aria-label={t.filterBy(label)}
+      type="search"
+    />
+  )
 }
 
-export function ChoiceFilter({ name, options, defaultValue, label }: { name: string; options: { id: string; label: string }[]; defaultValue: string; label: string }) {
+export function ChoiceFilter({
+  name,
+  options,
+  defaultValue,
+  label,
+}: {
+  name: string
+  options: { id: string; label: string }[]
+  defaultValue: string
+  label: string
+}) {
   const [params, set] = useUrl()
   const value = params[name] ?? defaultValue
   return (
     <div className="row" role="group" aria-label={label} style={{ gap: 4 }}>
       {options.map((o) => (
-        <button key={o.id} type="button" className="act" aria-pressed={o.id === value} onClick={() => set({ [name]: o.id === defaultValue ? undefined : o.id })}>
+        <button
+          key={o.id}
+          type="button"
+          className="act"
+          aria-pressed={o.id === value}
+          onClick={() => set({ [name]: o.id === defaultValue ? undefined : o.id })}
+        >
           {o.label}
         </button>
       ))}
@@ -36,7 +62,12 @@ export function ChoiceFilter({ name, options, defaultValue, label }: { name: str
 export function ToggleFilter({ name, label }: { name: string; label: string }) {
   const [params, set] = useUrl()
   return (
-    <button type="button" className="act" aria-pressed={params[name] === '1'} onClick={() => set({ [name]: params[name] === '1' ? undefined : '1' })}>
+    <button
+      type="button"
+      className="act"
+      aria-pressed={params[name] === '1'}
+      onClick={() => set({ [name]: params[name] === '1' ? undefined : '1' })}
+    >
       {label}
     </button>
   )

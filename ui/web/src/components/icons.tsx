@@ -6,7 +6,8 @@ const paths = {
   review: 'M3.5 10a6.5 6.5 0 1 0 2-4.7L3.5 7M3.5 3.5V7H7M10 6.5V10l2.5 1.5',
   map: 'M3 4h5v4H3zM12 8h5v4h-5zM3 12h5v4H3zM8 6h2v8H8M10 10h2',
   topics: 'M4 5h12M4 10h12M4 15h8',
-  groups: 'M7 9a2.5 2.5 0 1 0 0-5 2.5 2.5 0 0 0 0 5zM2.5 16c0-3 2-4.5 4.5-4.5s4.5 1.5 4.5 4.5M13 9a2 2 0 1 0 0-4M14 11.5c2 .2 3.500 1.700 3.500 4.500',
+  groups:
+    'M7 9a2.5 2.5 0 1 0 0-5 2.5 2.5 0 0 0 0 5zM2.5 16c0-3 2-4.5 4.5-4.5s4.5 1.5 4.5 4.5M13 9a2 2 0 1 0 0-4M14 11.5c2 .2 3.500 1.700 3.500 4.500',
   scheduled: 'M10 17a7 7 0 1 0 0-14 7 7 0 0 0 0 14zM10 6v4l3 2',
   transactions: 'M4 7h11l-3-3M16 13H5l3 3',
   dead: 'M4 4l12 12M16 4L4 16',
@@ -25,7 +26,17 @@ export type IconName = keyof typeof paths
 
 export function Icon({ name, size = 18 }: { name: IconName; size?: number }) {
   return (
-    <svg width={size} height={size} viewBox="0 0 20 20" fill="none" stroke="currentColor" strokeWidth="1.6" strokeLinecap="round" strokeLinejoin="round" aria-hidden="true">
+    <svg
+      width={size}
+      height={size}
+      viewBox="0 0 20 20"
+      fill="none"
+      stroke="currentColor"
+      strokeWidth="1.6"
+      strokeLinecap="round"
+      strokeLinejoin="round"
+      aria-hidden="true"
+    >
       <path d={paths[name]} />
     </svg>
   )
@@ -33,7 +44,15 @@ export function Icon({ name, size = 18 }: { name: IconName; size?: number }) {
 
 export function Brand() {
   return (
-    <svg width="22" height="22" viewBox="0 0 24 24" fill="none" stroke="currentColor" strokeWidth="2" aria-hidden="true">
+    <svg
+      width="22"
+      height="22"
+      viewBox="0 0 24 24"
+      fill="none"
+      stroke="currentColor"
+      strokeWidth="2"
+      aria-hidden="true"
+    >
       <path d="M12 2.500 21.500 12 12 21.500 2.500 12Z" strokeLinejoin="round" />
       <path d="M7 12h6" strokeLinecap="round" />
       <circle cx="16.200" cy="12" r="1.300" fill="currentColor" stroke="none" />

@@ -10,13 +10,30 @@ import { age as ageOf, hue, truncateMiddle, shorten } from '../lib/format'
 import { clock, date, iso, offsetName, stamp, type Precision } from '../lib/time'
 import { Icon } from './icons'
 
-type AppLinkProps = { to: string; params?: Record<string, string>; search?: UrlParams; className?: string; children: ReactNode; title?: string; exact?: boolean; hash?: string }
+type AppLinkProps = {
+  to: string
+  params?: Record<string, string>
+  search?: UrlParams
+  className?: string
+  children: ReactNode
+  title?: string
+  exact?: boolean
+  hash?: string
+}
 
 /** An internal link that preserves the time range. */
 export function AppLink({ to, params, search, className, children, title, exact, hash }: AppLinkProps) {
   const current = useSearch({ strict: false }) as UrlParams
   return (
-    <Link to={to as never} params={params as never} search={{ ...rangeParamsOf(current), ...search } as never} hash={hash} className={className} title={title} activeOptions={{ exact, includeSearch: false }}>
+    <Link
+      to={to as never}
+      params={params as never}
+      search={{ ...rangeParamsOf(current), ...search } as never}
+      hash={hash}
+      className={className}
+      title={title}
+      activeOptions={{ exact, includeSearch: false }}
+    >
       {children}
     </Link>
   )
@@ -79,7 +96,10 @@ export function TimeAge({ ms }: { ms: number }) {
   if (!ms) return <Time ms={0} />
   return (
     <span className="nowrap">
-      <Time ms={ms} /> <span className="dim">· <Age ms={ms} /></span>
+      <Time ms={ms} />{' '}
+      <span className="dim">
+        · <Age ms={ms} />
+      </span>
     </span>
   )
 }
@@ -109,7 +129,9 @@ export function CodeBlock({ text, label }: { text: string; label: string }) {
   const t = useT()
   return (
     <div className="code">
-      <pre tabIndex={0} aria-label={label}>{text}</pre>
+      <pre tabIndex={0} aria-label={label}>
+        {text}
+      </pre>
       <button type="button" className="copy" onClick={() => void copy(text, t.copied)}>
         {t.copy}
       </button>

@@ -4,10 +4,24 @@ import { useEffect, type ReactNode } from 'react'
 import { useKeys } from '../app/keyboard'
 import { useT } from '../i18n'
 
-export function Panel({ title, children, close, actions }: { title: ReactNode; children: ReactNode; close: () => void; actions?: ReactNode }) {
+export function Panel({
+  title,
+  children,
+  close,
+  actions,
+}: {
+  title: ReactNode
+  children: ReactNode
+  close: () => void
+  actions?: ReactNode
+}) {
   const t = useT()
   // Escape closes an open dialog first.
-  useKeys({ Escape: () => { if (!document.querySelector('[data-test="dialog"]')) close() } })
+  useKeys({
+    Escape: () => {
+      if (!document.querySelector('[data-test="dialog"]')) close()
+    },
+  })
   return (
     <aside className="panel" aria-label={typeof title === 'string' ? title : t.messages.preview}>
       <header>
@@ -17,7 +31,9 @@ export function Panel({ title, children, close, actions }: { title: ReactNode; c
           {t.close} <kbd>Esc</kbd>
         </button>
       </header>
-      <div className="in" tabIndex={0} role="group" aria-label={typeof title === 'string' ? title : t.messages.preview}>{children}</div>
+      <div className="in" tabIndex={0} role="group" aria-label={typeof title === 'string' ? title : t.messages.preview}>
+        {children}
+      </div>
     </aside>
   )
 }
@@ -38,7 +54,17 @@ export function useTabsInView(loaded: boolean) {
 
 export type TabSpec = { id: string; label: string; count?: string }
 
-export function Tabs({ tabs, value, onChange, label }: { tabs: TabSpec[]; value: string; onChange: (id: string) => void; label: string }) {
+export function Tabs({
+  tabs,
+  value,
+  onChange,
+  label,
+}: {
+  tabs: TabSpec[]
+  value: string
+  onChange: (id: string) => void
+  label: string
+}) {
   const move = (e: React.KeyboardEvent) => {
     const step = e.key === 'ArrowRight' ? 1 : e.key === 'ArrowLeft' ? -1 : 0
     if (!step) return
@@ -49,7 +75,15 @@ export function Tabs({ tabs, value, onChange, label }: { tabs: TabSpec[]; value:
   return (
     <div id={tabsId} className="tabs" role="tablist" aria-label={label} onKeyDown={move}>
       {tabs.map((tab) => (
-        <button key={tab.id} type="button" role="tab" data-tab={tab.id} aria-selected={tab.id === value} tabIndex={tab.id === value ? 0 : -1} onClick={() => onChange(tab.id)}>
+        <button
+          key={tab.id}
+          type="button"
+          role="tab"
+          data-tab={tab.id}
+          aria-selected={tab.id === value}
+          tabIndex={tab.id === value ? 0 : -1}
+          onClick={() => onChange(tab.id)}
+        >
           {tab.label} {tab.count !== undefined && <span className="dim">{tab.count}</span>}
         </button>
       ))}

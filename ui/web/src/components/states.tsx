@@ -6,11 +6,25 @@ import { useT } from '../i18n'
 type Tone = 'bad' | 'warn' | 'none' | 'ok'
 const icons: Record<Tone, string> = { bad: '✕', warn: '!', none: '?', ok: '✓' }
 
-export function StatusMessage({ tone, title, children, actions }: { tone?: Tone; title: string; children?: ReactNode; actions?: ReactNode }) {
+export function StatusMessage({
+  tone,
+  title,
+  children,
+  actions,
+}: {
+  tone?: Tone
+  title: string
+  children?: ReactNode
+  actions?: ReactNode
+}) {
   return (
     <div className="answer" role={tone === 'bad' ? 'alert' : 'status'}>
       <h2>
-        {tone && <span className={tone} aria-hidden="true">{icons[tone]}</span>}
+        {tone && (
+          <span className={tone} aria-hidden="true">
+            {icons[tone]}
+          </span>
+        )}
         {title}
       </h2>
       {children}
@@ -23,7 +37,11 @@ export function StatusMessage({ tone, title, children, actions }: { tone?: Tone;
 export function IncompleteWarning({ coverage }: { coverage?: { gaps: { reason: string }[] } }) {
   const t = useT()
   if (!coverage?.gaps.length) return null
-  return <p className="strip warn" data-test="incomplete" title={coverage.gaps.map((g) => g.reason).join('\n')}>? {t.incomplete}</p>
+  return (
+    <p className="strip warn" data-test="incomplete" title={coverage.gaps.map((g) => g.reason).join('\n')}>
+      ? {t.incomplete}
+    </p>
+  )
 }
 
 export function ErrorState({ error, retry }: { error: unknown; retry?: () => void }) {
@@ -31,7 +49,17 @@ export function ErrorState({ error, retry }: { error: unknown; retry?: () => voi
   const p = error instanceof ApiError ? error.problem : undefined
   const unreachable = p?.type === 'unreachable'
   return (
-    <StatusMessage tone="bad" title={unreachable ? t.problem.unreachable : (p?.title ?? String(error))} actions={retry && <button type="button" className="act" onClick={retry}>{t.retry}</button>}>
+    <StatusMessage
+      tone="bad"
+      title={unreachable ? t.problem.unreachable : (p?.title ?? String(error))}
+      actions={
+        retry && (
+          <button type="button" className="act" onClick={retry}>
+            {t.retry}
+          </button>
+        )
+      }
+    >
       <dl className="facts" style={{ marginTop: 10 }}>
         <Fact name={t.problem.reason} value={p?.detail} />
         <Fact name={t.problem.next} value={unreachable ? t.problem.unreachableNext : p?.next} />
@@ -70,7 +98,15 @@ type Loading<T> = { data: T | undefined; error: unknown; isPending: boolean; ref
  * Renders a query's data, error or loading state. If a refetch fails, the old data stays visible
  * below an error banner.
  */
-export function Loaded<T>({ query, children, rows }: { query: Loading<T>; children: (data: T) => ReactNode; rows?: number }) {
+export function Loaded<T>({
+  query,
+  children,
+  rows,
+}: {
+  query: Loading<T>
+  children: (data: T) => ReactNode
+  rows?: number
+}) {
   if (query.data !== undefined) {
     return (
       <>

@@ -7,7 +7,17 @@ import { count, csv } from '../lib/format'
 import type { Column } from './column'
 import { Freshness } from './inline'
 
-type Props<R> = { total: number; shown: number; rows: () => R[]; columns: Column<R>[]; visible: Column<R>[]; onColumnsChange: (ids: string | undefined) => void; name: string; updatedAt?: number; children?: ReactNode }
+type Props<R> = {
+  total: number
+  shown: number
+  rows: () => R[]
+  columns: Column<R>[]
+  visible: Column<R>[]
+  onColumnsChange: (ids: string | undefined) => void
+  name: string
+  updatedAt?: number
+  children?: ReactNode
+}
 
 export function TableFooter<R>(p: Props<R>) {
   const t = useT()
@@ -24,7 +34,10 @@ export function TableFooter<R>(p: Props<R>) {
 
 export type Exported = { header: string[]; rows: (string | number)[][] }
 
-const exported = <R,>(rows: R[], columns: Column<R>[]): Exported => ({ header: columns.map((c) => c.id), rows: rows.map((r) => columns.map((c) => c.value(r))) })
+const exported = <R,>(rows: R[], columns: Column<R>[]): Exported => ({
+  header: columns.map((c) => c.id),
+  rows: rows.map((r) => columns.map((c) => c.value(r))),
+})
 
 export function ExportMenu({ name, table }: { name: string; table: () => Exported }) {
   const t = useT()
@@ -40,7 +53,9 @@ export function ExportMenu({ name, table }: { name: string; table: () => Exporte
   return (
     <Menu position="top-end" shadow="md">
       <Menu.Target>
-        <button type="button" className="act quiet">{t.exportAs}</button>
+        <button type="button" className="act quiet">
+          {t.exportAs}
+        </button>
       </Menu.Target>
       <Menu.Dropdown>
         <Menu.Item onClick={asCsv}>CSV</Menu.Item>
@@ -61,11 +76,17 @@ function ColumnMenu<R>({ columns, visible, onColumnsChange }: Props<R>) {
   return (
     <Menu position="top-end" shadow="md" closeOnItemClick={false}>
       <Menu.Target>
-        <button type="button" className="act quiet">{t.columns}</button>
+        <button type="button" className="act quiet">
+          {t.columns}
+        </button>
       </Menu.Target>
       <Menu.Dropdown mah={420} style={{ overflow: 'auto' }}>
         {columns.map((c) => (
-          <Menu.Item key={c.id} onClick={() => toggle(c.id)} leftSection={<span style={{ width: 14, display: 'inline-block' }}>{shown.includes(c.id) ? '✓' : ''}</span>}>
+          <Menu.Item
+            key={c.id}
+            onClick={() => toggle(c.id)}
+            leftSection={<span style={{ width: 14, display: 'inline-block' }}>{shown.includes(c.id) ? '✓' : ''}</span>}
+          >
             {c.label}
           </Menu.Item>
         ))}

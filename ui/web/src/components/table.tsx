@@ -1,8 +1,25 @@
 // The shared table. It uses TanStack Table for sorting and filtering and TanStack Virtual for
 // rendering, and supports j/k navigation.
-import { getCoreRowModel, getFilteredRowModel, getSortedRowModel, useReactTable, type ColumnDef, type SortingState } from '@tanstack/react-table'
+import {
+  getCoreRowModel,
+  getFilteredRowModel,
+  getSortedRowModel,
+  useReactTable,
+  type ColumnDef,
+  type SortingState,
+} from '@tanstack/react-table'
 import { useVirtualizer } from '@tanstack/react-virtual'
-import { memo, useCallback, useEffect, useId, useMemo, useRef, useState, type CSSProperties, type ReactNode } from 'react'
+import {
+  memo,
+  useCallback,
+  useEffect,
+  useId,
+  useMemo,
+  useRef,
+  useState,
+  type CSSProperties,
+  type ReactNode,
+} from 'react'
 import { useKeys } from '../app/keyboard'
 import { useUrl } from '../app/url'
 import { useT } from '../i18n'
@@ -41,9 +58,20 @@ function useTable<R>(p: TableProps<R>) {
   // Memoized because TanStack Table sorts again whenever the array's identity changes.
   const sorting = useMemo(() => parseSort(sortText), [sortText])
   const { cols } = params
-  const visible = useMemo(() => p.columns.filter((c) => (cols ? cols.split(',').includes(c.id) : !c.hidden)), [p.columns, cols])
+  const visible = useMemo(
+    () => p.columns.filter((c) => (cols ? cols.split(',').includes(c.id) : !c.hidden)),
+    [p.columns, cols],
+  )
   const defs = useMemo<ColumnDef<R, string | number>[]>(
-    () => p.columns.map((c) => ({ id: c.id, accessorFn: c.value, enableSorting: !c.unsortable, sortingFn: 'basic', sortDescFirst: !!c.right, filterFn: 'includesString' })),
+    () =>
+      p.columns.map((c) => ({
+        id: c.id,
+        accessorFn: c.value,
+        enableSorting: !c.unsortable,
+        sortingFn: 'basic',
+        sortDescFirst: !!c.right,
+        filterFn: 'includesString',
+      })),
     [p.columns],
   )
   const table = useReactTable<R>({
@@ -82,7 +110,14 @@ export function Table<R>(p: TableProps<R>) {
   const [cursor, setCursor] = useState(-1)
   const selectedIndex = p.selected ? rows.findIndex((r) => r.id === p.selected) : -1
   const active = selectedIndex >= 0 ? selectedIndex : Math.min(cursor, rows.length - 1)
-  const virtual = useVirtualizer({ count: rows.length, getScrollElement: () => box.current, estimateSize: () => height, overscan: 12, useFlushSync: false, initialRect: { width: 1000, height: 600 } })
+  const virtual = useVirtualizer({
+    count: rows.length,
+    getScrollElement: () => box.current,
+    estimateSize: () => height,
+    overscan: 12,
+    useFlushSync: false,
+    initialRect: { width: 1000, height: 600 },
+  })
   const items = virtual.getVirtualItems()
   const last = items.at(-1)?.index ?? -1
   const { onEndReached } = p
@@ -130,31 +165,79 @@ export function Table<R>(p: TableProps<R>) {
   const grid = visible.map((c) => (c.grow ? `minmax(${c.width}px, ${c.grow}fr)` : `${c.width}px`)).join(' ')
   return (
     <div className="fill">
-      <div ref={box} className={rows.length ? 'vt' : 'vt bare'} role="grid" aria-label={p.label} aria-rowcount={rows.length + 1} tabIndex={0} aria-activedescendant={active >= 0 && items.some((v) => v.index === active) ? `${id}${active}` : undefined}>
+      <div
+        ref={box}
+        className={rows.length ? 'vt' : 'vt bare'}
+        role="grid"
+        aria-label={p.label}
+        aria-rowcount={rows.length + 1}
+        tabIndex={0}
+        aria-activedescendant={active >= 0 && items.some((v) => v.index === active) ? `${id}${active}` : undefined}
+      >
         <div className="vt-in" role="presentation">
           <TableHeader table={table} columns={visible} grid={grid} sorting={sorting} />
           <div className="vt-body" role="rowgroup" style={{ height: virtual.getTotalSize(), position: 'relative' }}>
             {items.map((v) => (
-              <Row key={rows[v.index].id} id={id} index={v.index} data={rows[v.index].original} columns={visible as Column<unknown>[]} grid={grid} active={v.index === active} onClick={onClick} />
+              <Row
+                key={rows[v.index].id}
+                id={id}
+                index={v.index}
+                data={rows[v.index].original}
+                columns={visible as Column<unknown>[]}
+                grid={grid}
+                active={v.index === active}
+                onClick={onClick}
+              />
             ))}
           </div>
         </div>
       </div>
       {rows.length === 0 && <div className="vt-empty">{p.empty}</div>}
-      <TableFooter total={p.rows.length} shown={rows.length} rows={() => rows.map((r) => r.original)} columns={p.columns} visible={visible} onColumnsChange={(ids) => set({ cols: ids })} name={p.name} updatedAt={p.updatedAt}>
+      <TableFooter
+        total={p.rows.length}
+        shown={rows.length}
+        rows={() => rows.map((r) => r.original)}
+        columns={p.columns}
+        visible={visible}
+        onColumnsChange={(ids) => set({ cols: ids })}
+        name={p.name}
+        updatedAt={p.updatedAt}
+      >
         {p.footer}
       </TableFooter>
     </div>
   )
 }
 
-type RowProps = { id: string; index: number; data: unknown; columns: Column<unknown>[]; grid: string; active: boolean; onClick: (i: number, e: React.MouseEvent) => void }
+type RowProps = {
+  id: string
+  index: number
+  data: unknown
+  columns: Column<unknown>[]
+  grid: string
+  active: boolean
+  onClick: (i: number, e: React.MouseEvent) => void
+}
 
 /** Memoized so that scrolling only mounts and unmounts rows, without re-rendering the others. */
 const Row = memo(function Row({ id, index, data, columns, grid, active, onClick }: RowProps) {
-  const style: CSSProperties = { gridTemplateColumns: grid, position: 'absolute', insetInline: 0, transform: `translateY(${index * height}px)` }
+  const style: CSSProperties = {
+    gridTemplateColumns: grid,
+    position: 'absolute',
+    insetInline: 0,
+    transform: `translateY(${index * height}px)`,
+  }
   return (
-    <div id={`${id}${index}`} role="row" aria-rowindex={index + 2} aria-selected={active} className="vt-row" style={style} onClick={(e) => onClick(index, e)} onDoubleClick={(e) => onClick(index, e)}>
+    <div
+      id={`${id}${index}`}
+      role="row"
+      aria-rowindex={index + 2}
+      aria-selected={active}
+      className="vt-row"
+      style={style}
+      onClick={(e) => onClick(index, e)}
+      onDoubleClick={(e) => onClick(index, e)}
+    >
       {columns.map((c) => (
         <div key={c.id} role="gridcell" className={'vt-cell' + (c.right ? ' num' : '')}>
           {c.render ? c.render(data) : c.value(data)}
@@ -164,7 +247,12 @@ const Row = memo(function Row({ id, index, data, columns, grid, active, onClick 
   )
 })
 
-type TableHeaderProps<R> = { table: ReturnType<typeof useReactTable<R>>; columns: Column<R>[]; grid: string; sorting: SortingState }
+type TableHeaderProps<R> = {
+  table: ReturnType<typeof useReactTable<R>>
+  columns: Column<R>[]
+  grid: string
+  sorting: SortingState
+}
 
 function TableHeader<R>({ table, columns, grid, sorting }: TableHeaderProps<R>) {
   const t = useT()
@@ -173,13 +261,27 @@ function TableHeader<R>({ table, columns, grid, sorting }: TableHeaderProps<R>) 
     <div role="rowgroup" className="vt-head">
       <div role="row" className="vt-row" style={{ gridTemplateColumns: grid, height: 30 }} aria-rowindex={1}>
         {columns.map((c) => (
-          <div key={c.id} role="columnheader" aria-sort={direction(c.id)} className={'vt-cell' + (c.right ? ' num' : '')}>
+          <div
+            key={c.id}
+            role="columnheader"
+            aria-sort={direction(c.id)}
+            className={'vt-cell' + (c.right ? ' num' : '')}
+          >
             {c.unsortable ? (
               c.label
             ) : (
-              <button type="button" className="cut" onClick={() => table.getColumn(c.id)?.toggleSorting()} title={c.label}>
+              <button
+                type="button"
+                className="cut"
+                onClick={() => table.getColumn(c.id)?.toggleSorting()}
+                title={c.label}
+              >
                 {c.label}
-                {direction(c.id) && <span aria-label={direction(c.id) === 'descending' ? t.sortedDown : t.sortedUp} role="img">{direction(c.id) === 'descending' ? '↓' : '↑'}</span>}
+                {direction(c.id) && (
+                  <span aria-label={direction(c.id) === 'descending' ? t.sortedDown : t.sortedUp} role="img">
+                    {direction(c.id) === 'descending' ? '↓' : '↑'}
+                  </span>
+                )}
               </button>
             )}
           </div>

@@ -18,9 +18,27 @@ export function TextField({ label, hint, value, onChange, error, note, inline, n
   const message = error || note
   return (
     <div className={inline ? 'field beside' : 'field'}>
-      <label htmlFor={id}>{label}{hint && ` (${hint})`}</label>
-      <input id={id} className="input mono" value={value} onChange={(e) => onChange(e.target.value)} inputMode={numeric ? 'numeric' : undefined} spellCheck={false} autoComplete="off" aria-invalid={!!error} aria-describedby={message ? `${id}said` : undefined} data-test={test} />
-      {message && <small id={`${id}said`} role="status" className={error ? 'bad' : 'dim'}>{message}</small>}
+      <label htmlFor={id}>
+        {label}
+        {hint && ` (${hint})`}
+      </label>
+      <input
+        id={id}
+        className="input mono"
+        value={value}
+        onChange={(e) => onChange(e.target.value)}
+        inputMode={numeric ? 'numeric' : undefined}
+        spellCheck={false}
+        autoComplete="off"
+        aria-invalid={!!error}
+        aria-describedby={message ? `${id}said` : undefined}
+        data-test={test}
+      />
+      {message && (
+        <small id={`${id}said`} role="status" className={error ? 'bad' : 'dim'}>
+          {message}
+        </small>
+      )}
     </div>
   )
 }

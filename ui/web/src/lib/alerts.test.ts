@@ -2,12 +2,21 @@ import { expect, it } from 'vitest'
 import type { AlertSummary } from '../api/types'
 import { downNodes, summarizeAlerts, coveredByAlerts } from './alerts'
 
-const alert = (id: string, rule: string, labels: Record<string, string>) => ({ alarm: { id, rule, labels }, title: rule }) as unknown as AlertSummary
-const alerts = [alert('1', 'offline', { consumer_group: 'billing' }), alert('2', 'offline', { consumer_group: 'audit' }), alert('3', 'slow', {}), alert('4', 'disk', { node_id: 'node-1' })]
+const alert = (id: string, rule: string, labels: Record<string, string>) =>
+  ({ alarm: { id, rule, labels }, title: rule }) as unknown as AlertSummary
+const alerts = [
+  alert('1', 'offline', { consumer_group: 'billing' }),
+  alert('2', 'offline', { consumer_group: 'audit' }),
+  alert('3', 'slow', {}),
+  alert('4', 'disk', { node_id: 'node-1' }),
+]
 
 it('names each rule once, with all its places, and counts the rest', () => {
   const { summaries, more } = summarizeAlerts({ alarms: alerts, alarmsFiring: 9 }, 2)
-  expect(summaries.map((n) => [n.summary.alarm.rule, n.resources, n.id])).toEqual([['offline', ['billing', 'audit'], undefined], ['slow', [''], '3']])
+  expect(summaries.map((n) => [n.summary.alarm.rule, n.resources, n.id])).toEqual([
+    ['offline', ['billing', 'audit'], undefined],
+    ['slow', [''], '3'],
+  ])
   expect(more).toBe(6)
 })
 
@@ -18,5 +27,7 @@ it('knows what is told already', () => {
 })
 
 it('knows which nodes are told to be down', () => {
-  expect([...downNodes({ alarms: [...alerts, alert('5', 'node-down', { instance: 'node-2' })], alarmsFiring: 5 })]).toEqual(['node-2'])
+  expect([
+    ...downNodes({ alarms: [...alerts, alert('5', 'node-down', { instance: 'node-2' })], alarmsFiring: 5 }),
+  ]).toEqual(['node-2'])
 })

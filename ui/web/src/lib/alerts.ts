@@ -6,11 +6,15 @@ type FiringAlerts = Pick<Overview, 'alarms' | 'alarmsFiring'>
 /** Returns the rules and consumer groups of the firing alerts. */
 export function coveredByAlerts(o: FiringAlerts): { rules: Set<string>; groups: Set<string> } {
   const alerts = (o.alarms ?? []).map((l) => l.alarm)
-  return { rules: new Set(alerts.map((a) => a.rule)), groups: new Set(alerts.flatMap((a) => a.labels.consumer_group ?? [])) }
+  return {
+    rules: new Set(alerts.map((a) => a.rule)),
+    groups: new Set(alerts.flatMap((a) => a.labels.consumer_group ?? [])),
+  }
 }
 
 /** Returns the names of the nodes that have a node-down alert. */
-export const downNodes = (o: FiringAlerts): Set<string> => new Set((o.alarms ?? []).flatMap((l) => (l.alarm.rule === 'node-down' ? l.alarm.labels.instance ?? [] : [])))
+export const downNodes = (o: FiringAlerts): Set<string> =>
+  new Set((o.alarms ?? []).flatMap((l) => (l.alarm.rule === 'node-down' ? (l.alarm.labels.instance ?? []) : [])))
 
 export type RuleSummary = { summary: AlertSummary; resources: string[]; id?: string }
 

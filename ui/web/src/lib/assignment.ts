@@ -14,7 +14,16 @@ export function bars(q: QueueAssignment, from: number, to: number): Bar[] {
     const b = Math.min(to, s.toMicros / 1000)
     if (b < a) return []
     const width = Math.max(0.3, (100 * (b - a)) / length)
-    return [{ left: Math.min(100 - width, (100 * (a - from)) / length), width, client: s.client, waiting: s.waiting, from: a, to: b }]
+    return [
+      {
+        left: Math.min(100 - width, (100 * (a - from)) / length),
+        width,
+        client: s.client,
+        waiting: s.waiting,
+        from: a,
+        to: b,
+      },
+    ]
   })
 }
 

@@ -3,10 +3,17 @@ import type { Group, Overview, Topic } from '../api/types'
 import { laggingGroups, isUnconsumed, unconsumedTopicCount } from './backlog'
 
 const now = 1_000_000
-const group = (name: string, lagMessages: number, seconds: number, online = true) => ({ name, lagMessages, online, oldestWaitingAt: now - seconds * 1000 }) as Group
+const group = (name: string, lagMessages: number, seconds: number, online = true) =>
+  ({ name, lagMessages, online, oldestWaitingAt: now - seconds * 1000 }) as Group
 
 it('a group is behind when messages wait for long, when very many do, or when nobody is there', () => {
-  const worst = [group('many', 5000, 20), group('few', 40, 20), group('slow', 40, 61), group('gone', 1, 1, false), group('fast', 5000, 5)]
+  const worst = [
+    group('many', 5000, 20),
+    group('few', 40, 20),
+    group('slow', 40, 61),
+    group('gone', 1, 1, false),
+    group('fast', 5000, 5),
+  ]
   expect(laggingGroups({ worst, node: { now } } as Overview).map((g) => g.name)).toEqual(['many', 'slow', 'gone'])
 })
 
@@ -16,6 +23,18 @@ it('counts the topics nobody reads, also those that the list leaves out', () => 
 })
 
 it('nobody reads a topic with messages and without a group', () => {
-  const topic = (name: string, messages: number, groups: string[] = [], system = false) => ({ name, messages, groups, system }) as Topic
-  expect([topic('audit', 3), topic('empty', 0), topic('orders', 3, ['billing']), topic('RMQ_SYS_TRACE_TOPIC', 3, [], true), topic('%DLQ%billing', 3), topic('%RETRY%billing', 3)].filter(isUnconsumed).map((x) => x.name)).toEqual(['audit'])
+  const topic = (name: string, messages: number, groups: string[] = [], system = false) =>
+    ({ name, messages, groups, system }) as Topic
+  expect(
+    [
+      topic('audit', 3),
+      topic('empty', 0),
+      topic('orders', 3, ['billing']),
+      topic('RMQ_SYS_TRACE_TOPIC', 3, [], true),
+      topic('%DLQ%billing', 3),
+      topic('%RETRY%billing', 3),
+    ]
+      .filter(isUnconsumed)
+      .map((x) => x.name),
+  ).toEqual(['audit'])
 })

@@ -5,7 +5,8 @@ import type { Group, Overview, Topic } from '../api/types'
  * Reports whether a group is behind. A small backlog is normal, so the group must be offline, or
  * its oldest message must have waited over a minute (10 s if the backlog is 100 or more).
  */
-export const isBehind = (g: Group, now: number) => g.lagMessages > 0 && (!g.online || now - g.oldestWaitingAt > (g.lagMessages >= 100 ? 10e3 : 60e3))
+export const isBehind = (g: Group, now: number) =>
+  g.lagMessages > 0 && (!g.online || now - g.oldestWaitingAt > (g.lagMessages >= 100 ? 10e3 : 60e3))
 
 export const laggingGroups = (o: Overview) => o.worst.filter((g) => isBehind(g, o.node.now))
 
@@ -16,4 +17,5 @@ export const unconsumedTopicCount = (o: Overview) => o.unreadTopics ?? o.unread.
  * Reports whether a topic has messages but no consumer group. System, retry and dead-letter topics
  * are excluded.
  */
-export const isUnconsumed = (x: Topic) => !x.system && x.messages > 0 && x.groups.length === 0 && !/^%(RETRY|DLQ)%/.test(x.name)
+export const isUnconsumed = (x: Topic) =>
+  !x.system && x.messages > 0 && x.groups.length === 0 && !/^%(RETRY|DLQ)%/.test(x.name)

@@ -3,51 +3,110 @@ import type { DeadLetter, ResendResult } from '../api/types'
 import { batchSize, collect, maxPerRun, resendInBatches, tally } from './batches'
 
 const refs = (n: number) => Array.from({ length: n }, (_, offset) => ({ broker: 'a', offset }))
-const result = (offset: number, outcome = 'resent'): ResendResult => ({ broker: 'a', offset, outcome, why: '', at: 1, topic: '', copyPosition: 2 })
+const result = (offset: number, outcome = 'resent'): ResendResult => ({
+  broker: 'a',
+  offset,
+  outcome,
+  why: '',
+  at: 1,
+  topic: '',
+  copyPosition: 2,
+})
 const never = () => false
 
 describe('letters in batches', () => {
   it('sends all, never more than the limit at a time, and tells how far it is', async () => {
     const sizes: number[] = []
     const progress: number[] = []
-    const out = await resendInBatches(refs(250), async (b) => (sizes.push(b.length), b.map((r) => result(r.offset))), (p) => progress.push(p.done), never)
+    const out = await resendInBatches(
+      refs(250),
+      async (b) => (sizes.push(b.length), b.map((r) => result(r.offset))),
+      (p) => progress.push(p.done),
+      never,
+    )
     expect(sizes).toEqual([batchSize, batchSize, 50])
     expect(progress).toEqual([100, 200, 250])
     expect(out.map((o) => o.offset)).toEqual(refs(250).map((r) => r.offset))
   })
   it('asks again for what was not tried in time', async () => {
     let calls = 0
-    const out = await resendInBatches(refs(3), async (b) => (calls++, b.map((r, i) => result(r.offset, i === 0 ? 'resent' : 'not-tried'))), () => {}, never)
+    const out = await resendInBatches(
+      refs(3),
+      async (b) => (calls++, b.map((r, i) => result(r.offset, i === 0 ? 'resent' : 'not-tried'))),
+      () => {},
+      never,
+    )
     expect(calls).toBe(3)
     expect(tally(out)).toEqual([{ outcome: 'resent', n: 3 }])
   })
   it('ends when nothing moves any more', async () => {
-    const out = await resendInBatches(refs(2), async (b) => b.map((r) => result(r.offset, 'not-tried')), () => {}, never)
+    const out = await resendInBatches(
+      refs(2),
+      async (b) => b.map((r) => result(r.offset, 'not-tried')),
+      () => {},
+      never,
+    )
     expect(tally(out)).toEqual([{ outcome: 'not-tried', n: 2 }])
   })
   it('stops between two batches, and says what was not tried', async () => {
     let sent = 0
-    const out = await resendInBatches(refs(250), async (b) => ((sent += b.length), b.map((r) => result(r.offset))), () => {}, () => sent >= 100)
-    expect(tally(out)).toEqual([{ outcome: 'resent', n: 100 }, { outcome: 'not-tried', n: 150 }])
+    const out = await resendInBatches(
+      refs(250),
+      async (b) => ((sent += b.length), b.map((r) => result(r.offset))),
+      () => {},
+      () => sent >= 100,
+    )
+    expect(tally(out)).toEqual([
+      { outcome: 'resent', n: 100 },
+      { outcome: 'not-tried', n: 150 },
+    ])
   })
   it('keeps the pace that was asked for', async () => {
     const waits: number[] = []
     const sizes: number[] = []
-    await resendInBatches(refs(25), async (b) => (sizes.push(b.length), b.map((r) => result(r.offset))), () => {}, never, { perSecond: 10, failures: 0, wait: async (ms) => void waits.push(ms) })
-    expect([sizes, waits]).toEqual([[10, 10, 5], [1000, 1000]])
+    await resendInBatches(
+      refs(25),
+      async (b) => (sizes.push(b.length), b.map((r) => result(r.offset))),
+      () => {},
+      never,
+      { perSecond: 10, failures: 0, wait: async (ms) => void waits.push(ms) },
+    )
+    expect([sizes, waits]).toEqual([
+      [10, 10, 5],
+      [1000, 1000],
+    ])
   })
   it('stops after so many failures', async () => {
-    const out = await resendInBatches(refs(300), async (b) => b.map((r) => result(r.offset, r.offset % 50 === 0 ? 'refused' : 'resent')), () => {}, never, { perSecond: 0, failures: 2, wait: async () => {} })
-    expect(tally(out)).toEqual([{ outcome: 'resent', n: 98 }, { outcome: 'refused', n: 2 }, { outcome: 'not-tried', n: 200 }])
+    const out = await resendInBatches(
+      refs(300),
+      async (b) => b.map((r) => result(r.offset, r.offset % 50 === 0 ? 'refused' : 'resent')),
+      () => {},
+      never,
+      { perSecond: 0, failures: 2, wait: async () => {} },
+    )
+    expect(tally(out)).toEqual([
+      { outcome: 'resent', n: 98 },
+      { outcome: 'refused', n: 2 },
+      { outcome: 'not-tried', n: 200 },
+    ])
   })
   it('does not know what became of a batch without an answer, and sends no other', async () => {
     let sent = 0
-    const out = await resendInBatches(refs(250), async (b) => {
-      if (sent++ === 1) throw new Error('reset')
-      return b.map((r) => result(r.offset))
-    }, () => {}, never)
+    const out = await resendInBatches(
+      refs(250),
+      async (b) => {
+        if (sent++ === 1) throw new Error('reset')
+        return b.map((r) => result(r.offset))
+      },
+      () => {},
+      never,
+    )
     expect(sent).toBe(2)
-    expect(tally(out)).toEqual([{ outcome: 'resent', n: 100 }, { outcome: 'unknown', n: 100 }, { outcome: 'not-tried', n: 50 }])
+    expect(tally(out)).toEqual([
+      { outcome: 'resent', n: 100 },
+      { outcome: 'unknown', n: 100 },
+      { outcome: 'not-tried', n: 50 },
+    ])
   })
 })
 

@@ -20,10 +20,17 @@ const failedOutcomes = ['refused', 'unknown']
  * Sends batches until all are done or the run is stopped. If a request fails, the run ends and that
  * batch's outcomes are reported as unknown.
  */
-export async function resendInBatches(refs: DeadLetterRef[], send: (batch: DeadLetterRef[]) => Promise<ResendResult[]>, onProgress: (p: Progress) => void, stopped: () => boolean, limits: Limits = noLimits): Promise<ResendResult[]> {
+export async function resendInBatches(
+  refs: DeadLetterRef[],
+  send: (batch: DeadLetterRef[]) => Promise<ResendResult[]>,
+  onProgress: (p: Progress) => void,
+  stopped: () => boolean,
+  limits: Limits = noLimits,
+): Promise<ResendResult[]> {
   const outcomes: ResendResult[] = []
   const size = limits.perSecond > 0 ? Math.min(batchSize, limits.perSecond) : batchSize
-  const tooMany = () => limits.failures > 0 && outcomes.filter((o) => failedOutcomes.includes(o.outcome)).length >= limits.failures
+  const tooMany = () =>
+    limits.failures > 0 && outcomes.filter((o) => failedOutcomes.includes(o.outcome)).length >= limits.failures
   let remaining = refs
   while (remaining.length > 0 && !stopped() && !tooMany()) {
     if (limits.perSecond > 0 && outcomes.length > 0) await limits.wait((1000 * size) / limits.perSecond)
@@ -48,7 +55,15 @@ export async function resendInBatches(refs: DeadLetterRef[], send: (batch: DeadL
   return outcomes
 }
 
-const resultWithoutResponse = (r: DeadLetterRef, outcome: string, why: string): ResendResult => ({ broker: r.broker, offset: r.offset, outcome, why, at: 0, topic: '', copyPosition: 0 })
+const resultWithoutResponse = (r: DeadLetterRef, outcome: string, why: string): ResendResult => ({
+  broker: r.broker,
+  offset: r.offset,
+  outcome,
+  why,
+  at: 0,
+  topic: '',
+  copyPosition: 0,
+})
 
 /** Collects up to maxPerRun matching dead letters. `more` reports whether others remain. */
 export async function collect(fetchPage: (before: string | undefined) => Promise<DeadLetters>, stopped: () => boolean) {

@@ -7,9 +7,18 @@ export type Bar = { from: number; to: number; count: number }
  * Returns n bars of equal width. It uses the server's buckets if there are any, and otherwise
  * counts the loaded rows.
  */
-export function bars(range: { from: number; to: number }, buckets: Bucket[] | undefined, rows: Message[], n: number): Bar[] {
+export function bars(
+  range: { from: number; to: number },
+  buckets: Bucket[] | undefined,
+  rows: Message[],
+  n: number,
+): Bar[] {
   const width = Math.max(1, (range.to - range.from) / n)
-  const out = Array.from({ length: n }, (_, i) => ({ from: range.from + i * width, to: range.from + (i + 1) * width, count: 0 }))
+  const out = Array.from({ length: n }, (_, i) => ({
+    from: range.from + i * width,
+    to: range.from + (i + 1) * width,
+    count: 0,
+  }))
   const add = (at: number, count: number) => {
     const i = Math.min(n - 1, Math.max(0, Math.floor((at - range.from) / width)))
     out[i].count += count

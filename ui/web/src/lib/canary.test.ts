@@ -3,7 +3,18 @@ import type { MessageLifecycle, ResendResult } from '../api/types'
 import { awaitCanary, canaryOutcome, canaryTimeoutMillis } from './canary'
 
 const resent = { broker: 'a', offset: 1, outcome: 'resent', at: 5000 } as ResendResult
-const lifecycle = (state: string, copy = true) => ({ life: { messages: copy ? [{ resentFrom: 'X', appendedMicros: 5_000_000 }] : [{ resentFrom: '', appendedMicros: 5_000_000 }] }, verdicts: [{ group: 'billing', state }, { group: 'audit', state: 'consumed' }] }) as unknown as MessageLifecycle
+const lifecycle = (state: string, copy = true) =>
+  ({
+    life: {
+      messages: copy
+        ? [{ resentFrom: 'X', appendedMicros: 5_000_000 }]
+        : [{ resentFrom: '', appendedMicros: 5_000_000 }],
+    },
+    verdicts: [
+      { group: 'billing', state },
+      { group: 'audit', state: 'consumed' },
+    ],
+  }) as unknown as MessageLifecycle
 
 it('tells what became of the copy, not of the letter', () => {
   expect(canaryOutcome(lifecycle('dead', false), 'billing', resent)).toBeUndefined()
@@ -14,9 +25,29 @@ it('tells what became of the copy, not of the letter', () => {
 })
 
 it('waits for an answer, through failures, and not for ever', async () => {
-  const responses = [() => Promise.reject(new Error('gone')), async () => lifecycle('delivered'), async () => lifecycle('consumed')]
-  expect(await awaitCanary(() => responses.shift()!(), 'billing', resent, async () => {}, () => false)).toBe('consumed')
+  const responses = [
+    () => Promise.reject(new Error('gone')),
+    async () => lifecycle('delivered'),
+    async () => lifecycle('consumed'),
+  ]
+  expect(
+    await awaitCanary(
+      () => responses.shift()!(),
+      'billing',
+      resent,
+      async () => {},
+      () => false,
+    ),
+  ).toBe('consumed')
   let waited = 0
-  expect(await awaitCanary(async () => lifecycle('waiting'), 'billing', resent, async (ms) => void (waited += ms), () => false)).toBe('silent')
+  expect(
+    await awaitCanary(
+      async () => lifecycle('waiting'),
+      'billing',
+      resent,
+      async (ms) => void (waited += ms),
+      () => false,
+    ),
+  ).toBe('silent')
   expect(waited).toBeGreaterThanOrEqual(canaryTimeoutMillis)
 })

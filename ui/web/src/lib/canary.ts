@@ -6,8 +6,14 @@ export type CanaryOutcome = 'consumed' | 'failed' | 'silent'
 const maxSkewMillis = 1000 // tolerated skew between replicas, in ms
 
 /** Returns the outcome of the resent copy, or undefined if there is none yet. */
-export function canaryOutcome(lifecycle: MessageLifecycle, group: string, resent: ResendResult): CanaryOutcome | undefined {
-  const inTrail = lifecycle.life.messages.some((m) => m.resentFrom !== '' && m.appendedMicros >= (resent.at - maxSkewMillis) * 1000)
+export function canaryOutcome(
+  lifecycle: MessageLifecycle,
+  group: string,
+  resent: ResendResult,
+): CanaryOutcome | undefined {
+  const inTrail = lifecycle.life.messages.some(
+    (m) => m.resentFrom !== '' && m.appendedMicros >= (resent.at - maxSkewMillis) * 1000,
+  )
   // Until the copy reaches the trail, the verdict still describes the original dead letter.
   if (!inTrail) return undefined
   const state = lifecycle.verdicts.find((v) => v.group === group)?.state
@@ -19,10 +25,19 @@ export const canaryTimeoutMillis = 60_000
 const pollMillis = 1500
 
 /** Polls until the canary is consumed or fails. Returns "silent" on timeout or cancellation. */
-export async function awaitCanary(fetchLifecycle: () => Promise<MessageLifecycle>, group: string, resent: ResendResult, wait: (ms: number) => Promise<void>, stopped: () => boolean): Promise<CanaryOutcome> {
+export async function awaitCanary(
+  fetchLifecycle: () => Promise<MessageLifecycle>,
+  group: string,
+  resent: ResendResult,
+  wait: (ms: number) => Promise<void>,
+  stopped: () => boolean,
+): Promise<CanaryOutcome> {
   for (let waited = 0; waited < canaryTimeoutMillis && !stopped(); waited += pollMillis) {
     await wait(pollMillis)
-    const outcome = await fetchLifecycle().then((lifecycle) => canaryOutcome(lifecycle, group, resent), () => undefined)
+    const outcome = await fetchLifecycle().then(
+      (lifecycle) => canaryOutcome(lifecycle, group, resent),
+      () => undefined,
+    )
     if (outcome) return outcome
   }
   return 'silent'

@@ -2,8 +2,28 @@ import { expect, it } from 'vitest'
 import type { Change, SeriesOnset } from '../api/changes'
 import { nearest, onsetFor } from './changes'
 
-const change = (of: Partial<Change>): Change => ({ atMicros: 0, toMicros: 0, kind: 'deploy', topic: '', group: '', client: '', node: '', text: '', summary: '', count: 1, everyMicros: 0, detail: {}, ...of })
-const onset = (series: string, of: Partial<SeriesOnset['onset']> = {}): SeriesOnset => ({ series, text: '', beside: [], distances: [], onset: { why: '', atMicros: 100e6, withinMicros: 5e6, untilMicros: 0, before: 10, after: 0, ...of } })
+const change = (of: Partial<Change>): Change => ({
+  atMicros: 0,
+  toMicros: 0,
+  kind: 'deploy',
+  topic: '',
+  group: '',
+  client: '',
+  node: '',
+  text: '',
+  summary: '',
+  count: 1,
+  everyMicros: 0,
+  detail: {},
+  ...of,
+})
+const onset = (series: string, of: Partial<SeriesOnset['onset']> = {}): SeriesOnset => ({
+  series,
+  text: '',
+  beside: [],
+  distances: [],
+  onset: { why: '', atMicros: 100e6, withinMicros: 5e6, untilMicros: 0, before: 10, after: 0, ...of },
+})
 
 it('picks the series of a chart, a clear one first', () => {
   const all = [onset('store', { why: 'steady' }), onset('deliver', { why: 'steady' }), onset('ack'), onset('backlog')]

@@ -21,7 +21,9 @@ export function brokerCli(args: string[], broker: string): string {
  */
 export function recallHandle(topic: string, broker: string, due: number, id: string): string {
   const bytes = new TextEncoder().encode(`v1 ${topic} ${broker} ${Math.floor(due / 1000)} ${id}`)
-  return btoa(String.fromCharCode(...bytes)).replaceAll('+', '-').replaceAll('/', '_')
+  return btoa(String.fromCharCode(...bytes))
+    .replaceAll('+', '-')
+    .replaceAll('/', '_')
 }
 
 export function cli(args: string[], flags: Record<string, string | undefined>, origin: string): string {

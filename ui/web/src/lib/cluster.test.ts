@@ -3,21 +3,33 @@ import type { Replica, ClusterNode, Node } from '../api/types'
 import { unreachableReplicas, leaderlessGroups, versionsDiffer } from './cluster'
 
 const replica = (id: number, active = true, state = 'replicating') => ({ id, active, state }) as Replica
-const node = (...groups: { name: string; leader: number; members: Replica[] }[]) => ({ brokerGroups: groups }) as unknown as Node
+const node = (...groups: { name: string; leader: number; members: Replica[] }[]) =>
+  ({ brokerGroups: groups }) as unknown as Node
 
 it('a member that no leader hears is named once, whatever its groups', () => {
   const replicas = [replica(1, true, 'leader'), replica(2, false), replica(3)]
-  expect(unreachableReplicas(node({ name: 'a', leader: 1, members: replicas }, { name: 'b', leader: 1, members: replicas }))).toEqual([2])
+  expect(
+    unreachableReplicas(node({ name: 'a', leader: 1, members: replicas }, { name: 'b', leader: 1, members: replicas })),
+  ).toEqual([2])
   expect(unreachableReplicas(node({ name: 'a', leader: 0, members: [replica(1, false, 'unknown')] }))).toEqual([])
 })
 
 it('a group that nobody leads is named; one member alone is no such group', () => {
   const three = [replica(1), replica(2), replica(3)]
-  expect(leaderlessGroups(node({ name: 'a', leader: 0, members: three }, { name: 'b', leader: 2, members: three }, { name: 'c', leader: 0, members: [replica(1)] }))).toEqual(['a'])
+  expect(
+    leaderlessGroups(
+      node(
+        { name: 'a', leader: 0, members: three },
+        { name: 'b', leader: 2, members: three },
+        { name: 'c', leader: 0, members: [replica(1)] },
+      ),
+    ),
+  ).toEqual(['a'])
 })
 
 it('versions differ when two nodes that answer run different ones', () => {
-  const nodes = (...versions: string[]) => versions.map((version, i) => ({ id: i + 1, version })) as unknown as ClusterNode[]
+  const nodes = (...versions: string[]) =>
+    versions.map((version, i) => ({ id: i + 1, version })) as unknown as ClusterNode[]
   expect(versionsDiffer(nodes('v2', 'v2', ''))).toBe(false)
   expect(versionsDiffer(nodes('v2', 'v1', ''))).toBe(true)
   expect(versionsDiffer([])).toBe(false)

@@ -29,10 +29,12 @@ export const isDeadLetter = (m: Message) => m.topic.startsWith('%DLQ%')
 
 export const lateMicros = (m: Message) => (isFired(m) ? Math.max(0, m.appendedMicros - m.dueMicros) : 0)
 
-const sameSchedule = (a: Message, b: Message) => destination(a) === destination(b) && a.reconsumeTimes === b.reconsumeTimes && a.broker === b.broker
+const sameSchedule = (a: Message, b: Message) =>
+  destination(a) === destination(b) && a.reconsumeTimes === b.reconsumeTimes && a.broker === b.broker
 
 /** Returns the copy created from a pending scheduled copy when it came due or was rescheduled. */
-export const successor = (m: Message, copies: Message[]) => copies.find((c) => c.position > m.position && sameSchedule(m, c) && (isFired(c) || c.timing === 'rolled'))
+export const successor = (m: Message, copies: Message[]) =>
+  copies.find((c) => c.position > m.position && sameSchedule(m, c) && (isFired(c) || c.timing === 'rolled'))
 
 /** One list row per message: the representative copy, plus the other copies in the list. */
 export type MessageRow = Message & { others?: Message[] }
@@ -56,7 +58,9 @@ export function collapseCopies(messages: Message[]): MessageRow[] {
   }
   if (byId.size === messages.length) return messages
   const rows = new Map([...byId.values()].map((copies) => [representative(copies), copies]))
-  return messages.filter((m) => rows.has(m)).map((m) => (rows.get(m)!.length > 1 ? { ...m, others: rows.get(m)!.filter((x) => x !== m) } : m))
+  return messages
+    .filter((m) => rows.has(m))
+    .map((m) => (rows.get(m)!.length > 1 ? { ...m, others: rows.get(m)!.filter((x) => x !== m) } : m))
 }
 
 /**
@@ -65,8 +69,13 @@ export function collapseCopies(messages: Message[]): MessageRow[] {
  */
 export function summarizeCopies(m: MessageRow) {
   const others = m.others ?? []
-  const retry = (x: Message) => (ownerOf(x) && !isDeadLetter(x) ? [`${ownerOf(x)} ${x.reconsumeTimes} ${x.resentFrom}`] : [])
+  const retry = (x: Message) =>
+    ownerOf(x) && !isDeadLetter(x) ? [`${ownerOf(x)} ${x.reconsumeTimes} ${x.resentFrom}`] : []
   const own = retry(m)
   const retries = new Set(others.flatMap(retry).filter((x) => !own.includes(x))).size
-  return { retries, dead: [...new Set(others.filter(isDeadLetter).map(ownerOf))], duplicates: others.filter((x) => !ownerOf(x) && !isHidden(x)).length }
+  return {
+    retries,
+    dead: [...new Set(others.filter(isDeadLetter).map(ownerOf))],
+    duplicates: others.filter((x) => !ownerOf(x) && !isHidden(x)).length,
+  }
 }

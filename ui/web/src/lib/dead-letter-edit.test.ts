@@ -2,20 +2,61 @@ import { describe, expect, it } from 'vitest'
 import { diffEdits, initialEdit, editableText, editFlags } from './dead-letter-edit'
 import type { Body } from '../api/types'
 
-const body = (text: string, more: Partial<Body> = {}): Body => ({ storedBytes: 1, bytes: 1, compression: '', truncated: false, kind: 'text', text, hex: '', properties: { currency: 'CHF', shop: '7' }, own: ['currency', 'shop'], error: '', ...more })
+const body = (text: string, more: Partial<Body> = {}): Body => ({
+  storedBytes: 1,
+  bytes: 1,
+  compression: '',
+  truncated: false,
+  kind: 'text',
+  text,
+  hex: '',
+  properties: { currency: 'CHF', shop: '7' },
+  own: ['currency', 'shop'],
+  error: '',
+  ...more,
+})
 
 describe('a letter that is edited', () => {
   it('is a text only if all its bytes come back', () => {
-    expect([body('a\nb'), body('a\r\nb\r\n'), body('a\r\nb\n'), body('a\rb'), body('', { kind: 'binary' }), body('a', { truncated: true })].map(editableText)).toEqual(['a\nb', 'a\nb\n', undefined, undefined, undefined, undefined])
+    expect(
+      [
+        body('a\nb'),
+        body('a\r\nb\r\n'),
+        body('a\r\nb\n'),
+        body('a\rb'),
+        body('', { kind: 'binary' }),
+        body('a', { truncated: true }),
+      ].map(editableText),
+    ).toEqual(['a\nb', 'a\nb\n', undefined, undefined, undefined, undefined])
   })
   it('says only what was changed', () => {
     const b = body('a\r\nb')
     const was = initialEdit({ tags: 'paid', keys: 'k1 k2' }, b)
     expect(diffEdits(was, was, b)).toEqual({})
-    const now = { ...was, text: 'a\nc', tag: '', properties: [{ name: 'currency', value: 'EUR' }, { name: 'new', value: '' }, { name: '', value: 'x' }] }
+    const now = {
+      ...was,
+      text: 'a\nc',
+      tag: '',
+      properties: [
+        { name: 'currency', value: 'EUR' },
+        { name: 'new', value: '' },
+        { name: '', value: 'x' },
+      ],
+    }
     const change = diffEdits(was, now, b)
     expect(change).toEqual({ body: 'a\r\nc', tags: '', properties: { currency: 'EUR', new: '' }, remove: ['shop'] })
-    expect(editFlags(change)).toEqual(['--body', 'FILE', '--tag', '', '--property', 'currency=EUR', '--property', 'new=', '--without-property', 'shop'])
+    expect(editFlags(change)).toEqual([
+      '--body',
+      'FILE',
+      '--tag',
+      '',
+      '--property',
+      'currency=EUR',
+      '--property',
+      'new=',
+      '--without-property',
+      'shop',
+    ])
     expect(diffEdits(was, { ...was, file: '/wA=' }, b)).toEqual({ body: '/wA=', bodyEncoding: 'base64' })
   })
 })

@@ -21,7 +21,12 @@ export function editableText(b: Body): string | undefined {
   return b.kind === 'binary' || b.truncated || b.error || end === undefined ? undefined : b.text.replaceAll(end, '\n')
 }
 
-export const initialEdit = (d: { tags?: string; keys?: string }, b: Body): Edit => ({ text: editableText(b), tag: d.tags ?? '', keys: d.keys ?? '', properties: b.own.map((name) => ({ name, value: b.properties[name] })) })
+export const initialEdit = (d: { tags?: string; keys?: string }, b: Body): Edit => ({
+  text: editableText(b),
+  tag: d.tags ?? '',
+  keys: d.keys ?? '',
+  properties: b.own.map((name) => ({ name, value: b.properties[name] })),
+})
 
 /** Returns the fields that differ between two edits. b is the original body. */
 export function diffEdits(before: Edit, after: Edit, b: Body): Partial<EditedResend> {

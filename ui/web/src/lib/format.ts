@@ -2,7 +2,9 @@
 export const thinSpace = '\u202f'
 
 export function count(n: number): string {
-  const s = Math.round(Math.abs(n)).toString().replace(/\B(?=(\d{3})+$)/g, thinSpace)
+  const s = Math.round(Math.abs(n))
+    .toString()
+    .replace(/\B(?=(\d{3})+$)/g, thinSpace)
   return (n < 0 && s !== '0' ? '\u2212' : '') + s
 }
 
@@ -19,7 +21,8 @@ export function compact(n: number): string {
     [1e6, 'M'],
     [1e3, 'k'],
   ]
-  for (const [size, unit] of steps) if (Math.abs(n) >= size) return trim((n / size).toFixed(n / size < 10 ? 1 : 0)) + thinSpace + unit
+  for (const [size, unit] of steps)
+    if (Math.abs(n) >= size) return trim((n / size).toFixed(n / size < 10 ? 1 : 0)) + thinSpace + unit
   return trim(n.toFixed(Math.abs(n) < 10 && n % 1 !== 0 ? 1 : 0))
 }
 
@@ -75,7 +78,8 @@ export function truncateMiddle(s: string, head = 8, tail = 4): string {
 }
 
 /** Truncates the middle of s so that it has at most maxLength characters. */
-export const shorten = (s: string, maxLength: number) => truncateMiddle(s, Math.ceil((maxLength - 1) * 0.6), Math.floor((maxLength - 1) * 0.4))
+export const shorten = (s: string, maxLength: number) =>
+  truncateMiddle(s, Math.ceil((maxLength - 1) * 0.6), Math.floor((maxLength - 1) * 0.4))
 
 export function csv(rows: (string | number)[][]): string {
   const cell = (v: string | number) => {

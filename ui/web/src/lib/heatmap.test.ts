@@ -15,5 +15,6 @@ test('a drag gives whole cells, whichever way it goes', () => {
 })
 
 test('an address that holds no box has none', () => {
-  for (const text of [undefined, '', '1,2,3', '5,1,2,3', '1,2,4,3', 'a,b,c,d', '1,2,-3,4']) expect(parseBox(text)).toBeUndefined()
+  for (const text of [undefined, '', '1,2,3', '5,1,2,3', '1,2,4,3', 'a,b,c,d', '1,2,-3,4'])
+    expect(parseBox(text)).toBeUndefined()
 })

@@ -13,7 +13,8 @@ const grpcEpoch = Date.UTC(2021, 0, 1)
 export function decodeId(text: string): DecodedId | undefined {
   const s = text.trim()
   if (!hex.test(s)) return undefined
-  if (s.length === 34 && s.startsWith('01')) return { kind: 'grpcId', at: grpcEpoch + parseInt(s.slice(18, 26), 16) * 1000 }
+  if (s.length === 34 && s.startsWith('01'))
+    return { kind: 'grpcId', at: grpcEpoch + parseInt(s.slice(18, 26), 16) * 1000 }
   if (s.length !== 32 && s.length !== 56) return undefined
   const ipLength = s.length === 32 ? 8 : 32
   const ip = address(s.slice(0, ipLength))
@@ -37,7 +38,14 @@ export function parseId(text: string): string {
 function address(h: string): string {
   const bytes = h.match(/../g)!.map((b) => parseInt(b, 16))
   if (bytes.length === 4) return bytes.join('.')
-  return '[' + h.match(/..../g)!.map((g) => g.replace(/^0+(?=.)/, '').toLowerCase()).join(':') + ']'
+  return (
+    '[' +
+    h
+      .match(/..../g)!
+      .map((g) => g.replace(/^0+(?=.)/, '').toLowerCase())
+      .join(':') +
+    ']'
+  )
 }
 
 export type Suggestion =
@@ -47,7 +55,8 @@ export type Suggestion =
   | { kind: 'found'; name: string; how: string; topic: string; at: number; text: string }
 
 /** Reports whether a topic is internal to the broker or its clients. */
-export const isSystemTopic = (topic: string) => /^(RMQ_SYS_|rmq_sys_|SCHEDULE_TOPIC_XXXX$|TBW102$|SELF_TEST_TOPIC$|OFFSET_MOVED_EVENT$|BenchmarkTest$)/.test(topic)
+export const isSystemTopic = (topic: string) =>
+  /^(RMQ_SYS_|rmq_sys_|SCHEDULE_TOPIC_XXXX$|TBW102$|SELF_TEST_TOPIC$|OFFSET_MOVED_EVENT$|BenchmarkTest$)/.test(topic)
 
 /**
  * Suggests known names for a mistyped one: those that differ in case, contain it, are part of it,
@@ -64,7 +73,10 @@ export function similarNames(name: string, known: string[], limit = 3): string[]
     return same / Math.max(lower.length, other.length)
   }
   const scored = known.map((k) => ({ k, s: score(k) })).filter((x) => x.s >= 0.5)
-  return scored.sort((a, b) => b.s - a.s).slice(0, limit).map((x) => x.k)
+  return scored
+    .sort((a, b) => b.s - a.s)
+    .slice(0, limit)
+    .map((x) => x.k)
 }
 
 /**
@@ -79,7 +91,10 @@ export function lookalikeNames(name: string, known: string[]): string[] {
 export type Names = { topics: string[]; groups: string[]; producers: string[]; clients: string[] }
 
 /** The keys and tags in the trail that contain the search text. */
-export type PartialMatches = { keys: { key: string; how: string; topic: string; atMicros: number; text: string }[]; tags: { tag: string; topic: string }[] }
+export type PartialMatches = {
+  keys: { key: string; how: string; topic: string; atMicros: number; text: string }[]
+  tags: { tag: string; topic: string }[]
+}
 
 export const minPartialLength = 3 // characters
 
@@ -100,10 +115,25 @@ export function suggest(text: string, names: Names, partial?: PartialMatches): S
     ['producer', names.producers],
     ['client', names.clients],
   ]
-  for (const [kind, list] of lists) for (const name of list) if (name.toLowerCase() === lower) found.push({ kind, name })
+  for (const [kind, list] of lists)
+    for (const name of list) if (name.toLowerCase() === lower) found.push({ kind, name })
   const like = (test: (name: string) => boolean) =>
-    lists.flatMap(([kind, list]) => list.filter((n) => n.toLowerCase() !== lower && test(n.toLowerCase())).slice(0, 4).map((name): Suggestion => ({ kind, name })))
-  found.push(...(partial?.keys ?? []).map((k): Suggestion => ({ kind: 'found', name: k.key, how: k.how, topic: k.topic, at: k.atMicros / 1000, text: k.text })))
+    lists.flatMap(([kind, list]) =>
+      list
+        .filter((n) => n.toLowerCase() !== lower && test(n.toLowerCase()))
+        .slice(0, 4)
+        .map((name): Suggestion => ({ kind, name })),
+    )
+  found.push(
+    ...(partial?.keys ?? []).map((k): Suggestion => ({
+      kind: 'found',
+      name: k.key,
+      how: k.how,
+      topic: k.topic,
+      at: k.atMicros / 1000,
+      text: k.text,
+    })),
+  )
   found.push(...like((n) => n.startsWith(lower)))
   if (!partial?.keys.some((k) => k.key === s)) found.push({ kind: 'key', name: s })
   found.push(...(partial?.tags ?? []).map((x): Suggestion => ({ kind: 'tag', name: x.tag, topic: x.topic })))

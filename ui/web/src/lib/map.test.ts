@@ -5,7 +5,21 @@ import { edgesAround, failureRatio, fromOf, layoutMap, toOf, unconsumedTopics, w
 const line = (from: string, to: string, more: Partial<MapEdge> = {}): MapEdge => {
   const [fromKind = '', fromName = ''] = from.split(':')
   const [toKind = '', toName = ''] = to.split(':')
-  return { fromKind, from: fromName, toKind, to: toName, messages: 100, perSecond: 1, failed: 0, p99Micros: 0, messagesMeasured: 0, proofText: '', proof: 'recorded', messagesTraced: 0, ...more }
+  return {
+    fromKind,
+    from: fromName,
+    toKind,
+    to: toName,
+    messages: 100,
+    perSecond: 1,
+    failed: 0,
+    p99Micros: 0,
+    messagesMeasured: 0,
+    proofText: '',
+    proof: 'recorded',
+    messagesTraced: 0,
+    ...more,
+  }
 }
 
 const lines = [
@@ -16,12 +30,18 @@ const lines = [
   line('topic:orders', 'group:audit'),
   line('producer:other', 'topic:alone', { failed: 300 }),
 ]
-const mapOf = (l: MapEdge[], linesLeftOut = 0) => ({ map: { lines: l, nodes: [], linesLeftOut } }) as unknown as TrafficMap
+const mapOf = (l: MapEdge[], linesLeftOut = 0) =>
+  ({ map: { lines: l, nodes: [], linesLeftOut } }) as unknown as TrafficMap
 
 describe('the map', () => {
   it('follows messages to a node and on from it, not back into its neighbours', () => {
     const names = edgesAround(lines, 'topic:payments').map((l) => `${fromOf(l)} ${toOf(l)}`)
-    expect(names).toEqual(['producer:checkout topic:orders', 'topic:orders group:billing', 'group:billing topic:payments', 'topic:payments group:mail'])
+    expect(names).toEqual([
+      'producer:checkout topic:orders',
+      'topic:orders group:billing',
+      'group:billing topic:payments',
+      'topic:payments group:mail',
+    ])
     expect(edgesAround(lines, 'group:audit')).toHaveLength(2)
     expect(edgesAround(lines, 'topic:unknown')).toHaveLength(0)
   })
@@ -29,7 +49,17 @@ describe('the map', () => {
   it('ends where messages go in a circle', () => {
     const circle = [line('topic:a', 'group:g'), line('group:g', 'topic:a')]
     expect(edgesAround(circle, 'topic:a')).toHaveLength(2)
-    expect(layoutMap([{ kind: 'topic', name: 'a', clients: 0, deadLetters: 0 }, { kind: 'group', name: 'g', clients: 1, deadLetters: 0 }], circle, () => 40, () => '1').lines).toHaveLength(2)
+    expect(
+      layoutMap(
+        [
+          { kind: 'topic', name: 'a', clients: 0, deadLetters: 0 },
+          { kind: 'group', name: 'g', clients: 1, deadLetters: 0 },
+        ],
+        circle,
+        () => 40,
+        () => '1',
+      ).lines,
+    ).toHaveLength(2)
   })
 
   it('names who fails most', () => {
@@ -48,9 +78,16 @@ describe('the map', () => {
   it('places nodes from left to right, without one on another', () => {
     const names = [...new Set(lines.flatMap((l) => [fromOf(l), toOf(l)]))]
     const nodes = names.map((n) => ({ kind: n.split(':')[0]!, name: n.split(':')[1]!, clients: 1, deadLetters: 0 }))
-    const p = layoutMap(nodes, lines, (s) => s.length * 7, () => '1/s')
+    const p = layoutMap(
+      nodes,
+      lines,
+      (s) => s.length * 7,
+      () => '1/s',
+    )
     expect(p.nodes).toHaveLength(nodes.length)
-    for (const a of p.nodes) for (const b of p.nodes) expect(a === b || a.x + a.w <= b.x || b.x + b.w <= a.x || a.y + a.h <= b.y || b.y + b.h <= a.y).toBe(true)
+    for (const a of p.nodes)
+      for (const b of p.nodes)
+        expect(a === b || a.x + a.w <= b.x || b.x + b.w <= a.x || a.y + a.h <= b.y || b.y + b.h <= a.y).toBe(true)
     const at = (key: string) => p.nodes.find((n) => n.key === key)!.x
     expect(at('producer:checkout')).toBeLessThan(at('topic:orders'))
     expect(at('group:billing')).toBeLessThan(at('topic:payments'))

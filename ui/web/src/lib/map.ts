@@ -10,13 +10,14 @@ export const fromOf = (l: MapEdge) => keyOf(l.fromKind, l.from)
 export const toOf = (l: MapEdge) => keyOf(l.toKind, l.to)
 
 /** Returns the fraction of messages that were rejected or failed on the first attempt. */
-export const failureRatio = (l: MapEdge) => (l.failed === 0 ? 0 : l.failed / (l.toKind === 'topic' ? l.messages + l.failed : Math.max(l.messages, l.failed)))
+export const failureRatio = (l: MapEdge) =>
+  l.failed === 0 ? 0 : l.failed / (l.toKind === 'topic' ? l.messages + l.failed : Math.max(l.messages, l.failed))
 
 /** Returns the edges upstream and downstream of a node. */
 export function edgesAround(lines: MapEdge[], at: string): MapEdge[] {
   const follow = (next: (l: MapEdge) => string, back: (l: MapEdge) => string) => {
     const seen = new Set([at])
-    for (let grown = true; grown; ) {
+    for (let grown = true; grown;) {
       grown = false
       for (const l of lines) {
         if (!seen.has(next(l)) || seen.has(back(l))) continue
@@ -52,14 +53,26 @@ export type PlacedNode = { node: MapNode; key: string; x: number; y: number; w: 
 export type PlacedEdge = { line: MapEdge; path: string; x: number; y: number }
 export type MapLayout = { width: number; height: number; nodes: PlacedNode[]; lines: PlacedEdge[] }
 
-export function layoutMap(nodes: MapNode[], lines: MapEdge[], widthOf: (text: string) => number, label: (l: MapEdge) => string): MapLayout {
+export function layoutMap(
+  nodes: MapNode[],
+  lines: MapEdge[],
+  widthOf: (text: string) => number,
+  label: (l: MapEdge) => string,
+): MapLayout {
   const g = new dagre.graphlib.Graph({ multigraph: false })
   g.setGraph({ rankdir: 'LR', nodesep: 14, ranksep: 56, marginx: 16, marginy: 12 })
   g.setDefaultEdgeLabel(() => ({}))
   const used = new Set(lines.flatMap((l) => [fromOf(l), toOf(l)]))
   const drawn = nodes.filter((n) => used.has(keyOf(n.kind, n.name)))
-  for (const node of drawn) g.setNode(keyOf(node.kind, node.name), { width: widthOf(node.name) + 34, height: nodeHeight })
-  for (const l of lines) g.setEdge(fromOf(l), toOf(l), { width: widthOf(label(l)) + 8, height: 16, labelpos: 'c', weight: l.proof === 'recorded' ? 2 : 1 })
+  for (const node of drawn)
+    g.setNode(keyOf(node.kind, node.name), { width: widthOf(node.name) + 34, height: nodeHeight })
+  for (const l of lines)
+    g.setEdge(fromOf(l), toOf(l), {
+      width: widthOf(label(l)) + 8,
+      height: 16,
+      labelpos: 'c',
+      weight: l.proof === 'recorded' ? 2 : 1,
+    })
   dagre.layout(g)
   const size = g.graph() as { width?: number; height?: number }
   return {

@@ -6,5 +6,9 @@ const wrapping = /^[\s\p{Cf}"'`“”‘’[\],;，；]+|[\s\p{Cf}"'`“”‘�
  * lookalike characters with ASCII.
  */
 export function unwrap(text: string): string {
-  return text.replace(/：/g, ':').replace(/−/g, '-').replace(/[\u00a0\u202f\u3000]/g, ' ').replace(wrapping, '')
+  return text
+    .replace(/：/g, ':')
+    .replace(/−/g, '-')
+    .replace(/[\u00a0\u202f\u3000]/g, ' ')
+    .replace(wrapping, '')
 }

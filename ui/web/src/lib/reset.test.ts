@@ -1,6 +1,15 @@
 import { describe, expect, it } from 'vitest'
 import type { Group, QueueReset } from '../api/types'
-import { blockedQueues, resetChoices, clonePreview, validateForm, changedQueues, resetTotals, toResetRequest, type Form } from './reset'
+import {
+  blockedQueues,
+  resetChoices,
+  clonePreview,
+  validateForm,
+  changedQueues,
+  resetTotals,
+  toResetRequest,
+  type Form,
+} from './reset'
 
 const form = (p: Partial<Form>): Form => ({ topic: '', queue: '', to: 'time', time: '', offset: '', ...p })
 
@@ -9,31 +18,59 @@ describe('a wish', () => {
     expect(toResetRequest(form({ to: 'earliest' }), undefined, 9999)).toEqual({ to: 'earliest' })
     expect(toResetRequest(form({ to: 'time' }), 1234.4, 9999)).toEqual({ to: 'time', storedMillis: 1234 })
   })
-  it('is not complete without a time that can be read', () => expect(toResetRequest(form({ to: 'time' }), undefined, 9999)).toBeUndefined())
-  it('names a queue with its broker group', () => expect(toResetRequest(form({ to: 'latest', topic: 't', queue: 'broker-a/3' }), 0, 9999)).toEqual({ to: 'latest', topic: 't', brokerGroup: 'broker-a', queueId: 3 }))
+  it('is not complete without a time that can be read', () =>
+    expect(toResetRequest(form({ to: 'time' }), undefined, 9999)).toBeUndefined())
+  it('names a queue with its broker group', () =>
+    expect(toResetRequest(form({ to: 'latest', topic: 't', queue: 'broker-a/3' }), 0, 9999)).toEqual({
+      to: 'latest',
+      topic: 't',
+      brokerGroup: 'broker-a',
+      queueId: 3,
+    }))
   it('to an offset is of one queue, and a whole number', () => {
     const at = (p: Partial<Form>) => toResetRequest(form({ to: 'offset', topic: 't', ...p }), 0, 9999)
     expect(at({ offset: '12' })).toBeUndefined()
     expect(at({ offset: '-1', queue: 'a/0' })).toBeUndefined()
     expect(at({ offset: '1.5', queue: 'a/0' })).toBeUndefined()
-    expect(at({ offset: ' 12', queue: 'a/0' })).toEqual({ to: 'offset', topic: 't', brokerGroup: 'a', queueId: 0, offset: 12 })
+    expect(at({ offset: ' 12', queue: 'a/0' })).toEqual({
+      to: 'offset',
+      topic: 't',
+      brokerGroup: 'a',
+      queueId: 0,
+      offset: 12,
+    })
   })
   it('says what it lacks', () => {
     const time = (millis: number | undefined) => validateForm(form({ to: 'time' }), millis, 9999)
     expect([undefined, 0, 10_000, 9999].map(time)).toEqual(['time', 'time', 'future', undefined])
-    const offset = (text: string, queue: string) => validateForm(form({ to: 'offset', offset: text, queue }), undefined, 9999)
-    expect([offset('abc', ''), offset('-1', 'a/0'), offset('', ''), offset('7', ''), offset('', 'a/0'), offset('7', 'a/0')]).toEqual(['offset', 'offset', 'queue', 'queue', 'offset', undefined])
+    const offset = (text: string, queue: string) =>
+      validateForm(form({ to: 'offset', offset: text, queue }), undefined, 9999)
+    expect([
+      offset('abc', ''),
+      offset('-1', 'a/0'),
+      offset('', ''),
+      offset('7', ''),
+      offset('', 'a/0'),
+      offset('7', 'a/0'),
+    ]).toEqual(['offset', 'offset', 'queue', 'queue', 'offset', undefined])
   })
 })
 
 it('offers retries last, and the queues of the chosen topic', () => {
   const q = (topic: string, queueId: number) => ({ broker: 'a', topic, queueId, min: 0, max: 9 })
   const group = { queues: [q('%RETRY%g', 0), q('z', 0), q('b', 0), q('b', 1)] } as Group
-  expect(resetChoices(group, 'b')).toEqual({ topics: ['b', 'z', '%RETRY%g'], queues: [{ broker: 'a', queueId: 0, min: 0, max: 9 }, { broker: 'a', queueId: 1, min: 0, max: 9 }] })
+  expect(resetChoices(group, 'b')).toEqual({
+    topics: ['b', 'z', '%RETRY%g'],
+    queues: [
+      { broker: 'a', queueId: 0, min: 0, max: 9 },
+      { broker: 'a', queueId: 1, min: 0, max: 9 },
+    ],
+  })
 })
 
 it('moves only what is not there already, and counts all', () => {
-  const p = (committed: number, to: number, messagesAgain: number, messagesSkipped: number) => ({ committed, to, messagesAgain, messagesSkipped }) as QueueReset
+  const p = (committed: number, to: number, messagesAgain: number, messagesSkipped: number) =>
+    ({ committed, to, messagesAgain, messagesSkipped }) as QueueReset
   const plan = [p(5, 2, 3, 0), p(4, 4, 0, 0), p(1, 9, 0, 8), p(-1, 0, 0, 0)]
   expect(changedQueues(plan).length).toBe(3)
   expect(resetTotals(plan)).toEqual({ again: 3, skipped: 8 })
@@ -42,7 +79,10 @@ it('moves only what is not there already, and counts all', () => {
 it('shows what a clone would change, without queues where the source has no offset', () => {
   const q = (queueId: number, committed: number) => ({ broker: 'a', topic: 't', queueId, committed })
   const rows = clonePreview({ queues: [q(0, 5), q(1, -1), q(2, 7)] } as Group, { queues: [q(0, 9)] } as Group, '')
-  expect(rows).toEqual([{ broker: 'a', topic: 't', queueId: 0, theirs: 5, ours: 9 }, { broker: 'a', topic: 't', queueId: 2, theirs: 7, ours: -1 }])
+  expect(rows).toEqual([
+    { broker: 'a', topic: 't', queueId: 0, theirs: 5, ours: 9 },
+    { broker: 'a', topic: 't', queueId: 2, theirs: 7, ours: -1 },
+  ])
 })
 
 it('calls a head blocked when nothing moved for a while', () => {

@@ -1,15 +1,25 @@
 // Form validation and previews for resetting and cloning offsets.
 import type { Group, QueueReset, ResetRequest } from '../api/types'
 
-export type Form = { topic: string; queue: string; to: 'time' | 'earliest' | 'latest' | 'offset'; time: string; offset: string }
+export type Form = {
+  topic: string
+  queue: string
+  to: 'time' | 'earliest' | 'latest' | 'offset'
+  time: string
+  offset: string
+}
 
 const retry = '%RETRY%'
 
 /** Returns the group's topics (retry topics last) and its queues in the given topic. */
 export function resetChoices(group: Group, topic: string) {
   const all = group.queues ?? []
-  const topics = [...new Set(all.map((q) => q.topic))].sort((a, b) => Number(a.startsWith(retry)) - Number(b.startsWith(retry)) || (a < b ? -1 : 1))
-  const queues = all.filter((q) => q.topic === topic).map(({ broker, queueId, min, max }) => ({ broker, queueId, min, max }))
+  const topics = [...new Set(all.map((q) => q.topic))].sort(
+    (a, b) => Number(a.startsWith(retry)) - Number(b.startsWith(retry)) || (a < b ? -1 : 1),
+  )
+  const queues = all
+    .filter((q) => q.topic === topic)
+    .map(({ broker, queueId, min, max }) => ({ broker, queueId, min, max }))
   return { topics, queues }
 }
 
@@ -17,7 +27,11 @@ export function resetChoices(group: Group, topic: string) {
  * Returns what is wrong with the form: an invalid time or offset, a future time, or a missing
  * queue.
  */
-export function validateForm(f: Form, millis: number | undefined, now: number): 'time' | 'future' | 'offset' | 'queue' | undefined {
+export function validateForm(
+  f: Form,
+  millis: number | undefined,
+  now: number,
+): 'time' | 'future' | 'offset' | 'queue' | undefined {
   if (f.to === 'time') return !millis || millis <= 0 ? 'time' : millis > now ? 'future' : undefined
   if (f.to !== 'offset') return undefined
   if (f.offset.trim() && !/^\d{1,18}$/.test(f.offset.trim())) return 'offset'
@@ -43,7 +57,10 @@ export function toResetRequest(f: Form, millis: number | undefined, now: number)
 export const changedQueues = (queues: QueueReset[]) => queues.filter((q) => q.to !== q.committed)
 
 export function resetTotals(queues: QueueReset[]) {
-  return { again: queues.reduce((n, q) => n + q.messagesAgain, 0), skipped: queues.reduce((n, q) => n + q.messagesSkipped, 0) }
+  return {
+    again: queues.reduce((n, q) => n + q.messagesAgain, 0),
+    skipped: queues.reduce((n, q) => n + q.messagesSkipped, 0),
+  }
 }
 
 /** Pairs the source group's offsets with the target group's, for the clone preview. */
@@ -51,11 +68,20 @@ export function clonePreview(source: Group, group: Group, topic: string) {
   const own = new Map((group.queues ?? []).map((q) => [`${q.broker}/${q.topic}/${q.queueId}`, q.committed]))
   return (source.queues ?? [])
     .filter((q) => q.committed >= 0 && (!topic || q.topic === topic))
-    .map((q) => ({ broker: q.broker, topic: q.topic, queueId: q.queueId, theirs: q.committed, ours: own.get(`${q.broker}/${q.topic}/${q.queueId}`) ?? -1 }))
+    .map((q) => ({
+      broker: q.broker,
+      topic: q.topic,
+      queueId: q.queueId,
+      theirs: q.committed,
+      ours: own.get(`${q.broker}/${q.topic}/${q.queueId}`) ?? -1,
+    }))
 }
 
 // How long a queue must be stalled to count as blocked, in ms. Clients commit every 5 s.
 const blockedAfterMillis = 15_000
 
 /** Returns the queues that are blocked by their first message, longest-blocked first. */
-export const blockedQueues = (group: Group, now: number) => (group.queues ?? []).filter((q) => q.head && now - q.head.sinceAt >= blockedAfterMillis).sort((a, b) => a.head!.sinceAt - b.head!.sinceAt)
+export const blockedQueues = (group: Group, now: number) =>
+  (group.queues ?? [])
+    .filter((q) => q.head && now - q.head.sinceAt >= blockedAfterMillis)
+    .sort((a, b) => a.head!.sinceAt - b.head!.sinceAt)

@@ -29,7 +29,8 @@ export function fromPoints(history: Point[], ticks: Point[], from: number, to: n
     const start = Math.max(p.at - rateWindow, points[first].at)
     for (const k of rates) {
       let sum = 0
-      for (let j = i; points[j].at > start; j--) sum += points[j][k] * (points[j].at - Math.max(start, points[j - 1].at))
+      for (let j = i; points[j].at > start; j--)
+        sum += points[j][k] * (points[j].at - Math.max(start, points[j - 1].at))
       lines[k].push(i === first ? p[k] : sum / (p.at - start))
     }
   })

@@ -4,7 +4,8 @@ import type { Group, Subscription } from '../api/types'
 export type Cell = { text: string; differs: boolean }
 export type Matrix = { members: string[]; rows: { topic: string; usual: string; cells: Cell[] }[] }
 
-export const formatSubscription = (s: Subscription | undefined) => (s ? (s.type === 'TAG' ? s.expression || '*' : `${s.type}: ${s.expression}`) : '')
+export const formatSubscription = (s: Subscription | undefined) =>
+  s ? (s.type === 'TAG' ? s.expression || '*' : `${s.type}: ${s.expression}`) : ''
 
 export function subscriptionMatrix(g: Group): Matrix {
   const topics = [...new Set(g.members.flatMap((m) => (m.subscriptions ?? []).map((s) => s.topic)))].sort()

@@ -2,7 +2,17 @@ import { describe, expect, it } from 'vitest'
 import type { TailedMessage } from '../api/types'
 import { appendTail, maxRows, rowKey, emptyTail } from './tail'
 
-const line = (queueOffset: number): TailedMessage => ({ id: 'm' + queueOffset, brokerGroup: 'broker-a', queueId: 0, queueOffset, storedAt: queueOffset, keys: [], bytes: 1, kind: 'text', text: 'x' })
+const line = (queueOffset: number): TailedMessage => ({
+  id: 'm' + queueOffset,
+  brokerGroup: 'broker-a',
+  queueId: 0,
+  queueOffset,
+  storedAt: queueOffset,
+  keys: [],
+  bytes: 1,
+  kind: 'text',
+  text: 'x',
+})
 const lines = (from: number, to: number) => Array.from({ length: to - from }, (_, i) => line(from + i))
 
 describe('tail', () => {

@@ -9,8 +9,24 @@ const pad3 = (n: number) => String(n).padStart(3, '0')
 function parts(ms: number, zone: Zone) {
   const d = new Date(ms)
   return zone === 'utc'
-    ? { y: d.getUTCFullYear(), mo: d.getUTCMonth() + 1, d: d.getUTCDate(), h: d.getUTCHours(), mi: d.getUTCMinutes(), s: d.getUTCSeconds(), ms: d.getUTCMilliseconds() }
-    : { y: d.getFullYear(), mo: d.getMonth() + 1, d: d.getDate(), h: d.getHours(), mi: d.getMinutes(), s: d.getSeconds(), ms: d.getMilliseconds() }
+    ? {
+        y: d.getUTCFullYear(),
+        mo: d.getUTCMonth() + 1,
+        d: d.getUTCDate(),
+        h: d.getUTCHours(),
+        mi: d.getUTCMinutes(),
+        s: d.getUTCSeconds(),
+        ms: d.getUTCMilliseconds(),
+      }
+    : {
+        y: d.getFullYear(),
+        mo: d.getMonth() + 1,
+        d: d.getDate(),
+        h: d.getHours(),
+        mi: d.getMinutes(),
+        s: d.getSeconds(),
+        ms: d.getMilliseconds(),
+      }
 }
 
 export function date(ms: number, zone: Zone): string {
@@ -29,7 +45,8 @@ export function clock(ms: number, zone: Zone, precision: Precision = 'ms'): stri
   return s
 }
 
-export const clockMicros = (micros: number, zone: Zone) => clock(Math.floor(micros / 1000), zone, 's') + '.' + String(micros % 1e6).padStart(6, '0')
+export const clockMicros = (micros: number, zone: Zone) =>
+  clock(Math.floor(micros / 1000), zone, 's') + '.' + String(micros % 1e6).padStart(6, '0')
 
 /** Formats the time of day, with the date if it is not today. */
 export function stamp(ms: number, zone: Zone, now: number, precision: Precision = 's'): string {
@@ -52,13 +69,20 @@ export function fullTimestamp(ms: number, zone: Zone): string {
 
 const zoneText = String.raw`\s*(Z|UTC|GMT|(?:UTC|GMT)?[+-]\d{1,2}(?::?\d{2})?(?: [A-Z]{2,5}| [+-]\d{2,4})?)?$`
 // Both capture year, month, day, hour, minute, second, fraction and zone.
-const separated = new RegExp(String.raw`^(\d{4})[-/.年](\d{1,2})[-/.月](\d{1,2})日?(?:(?:[T#_]|,?\s*)(\d{1,2}):(\d{2})(?::(\d{2})(?:[.,:](\d{1,9}))?)?)?` + zoneText)
-const compact = new RegExp(String.raw`^(2\d{3})-?(\d{2})-?(\d{2})(?:T?(\d{2})(\d{2})(\d{2})(?:\.(\d{1,9}))?)?` + zoneText)
+const separated = new RegExp(
+  String.raw`^(\d{4})[-/.年](\d{1,2})[-/.月](\d{1,2})日?(?:(?:[T#_]|,?\s*)(\d{1,2}):(\d{2})(?::(\d{2})(?:[.,:](\d{1,9}))?)?)?` +
+    zoneText,
+)
+const compact = new RegExp(
+  String.raw`^(2\d{3})-?(\d{2})-?(\d{2})(?:T?(\d{2})(\d{2})(\d{2})(?:\.(\d{1,9}))?)?` + zoneText,
+)
 
 /** Parses a point in time as the server does; inputs.json lists the forms. Text without a zone is in the given one. */
 export function parseTime(text: string, zone: Zone, now: number): number | undefined {
   const s = unwrap(text)
-  const dated = (/^\d{1,2}:\d{2}/.test(s) ? `${date(now, zone)} ${s}` : s).toUpperCase().replace(/(T\d{2}:[\d:.]+) (\d{2}:?\d{2})$/, '$1+$2')
+  const dated = (/^\d{1,2}:\d{2}/.test(s) ? `${date(now, zone)} ${s}` : s)
+    .toUpperCase()
+    .replace(/(T\d{2}:[\d:.]+) (\d{2}:?\d{2})$/, '$1+$2')
   const m = separated.exec(dated) ?? compact.exec(dated)
   if (m) return fromParts(m, zone)
   if (/^\d+(\.\d+)?$/.test(s)) return epoch(Number(s), s.split('.')[0].length)

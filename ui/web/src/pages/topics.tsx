@@ -39,15 +39,85 @@ function useColumns(polled: number): Column<Topic>[] {
     const c = t.topics
     const rateIn = (r: Topic) => rateOf(samplesOf('topics', r.name))
     return [
-      { id: 'name', label: c.name, width: 200, grow: 2, value: (r) => r.name, render: (r) => <span className="cut" title={r.name}><Swatch name={r.name} /> {r.name} {r.order && <span className="tag">{c.ordered}</span>}</span> },
-      { id: 'rate', label: c.rate, width: 116, right: true, value: (r) => rateIn(r) ?? -1, render: (r) => <Rate value={rateIn(r)} /> },
-      { id: 'trend', label: c.trend, width: 124, unsortable: true, value: (r) => trendOf(samplesOf('topics', r.name)).map((v) => v.toFixed(1)).join(' '), render: (r) => <Sparkline values={trendOf(samplesOf('topics', r.name))} color={`var(--h${hue(r.name)})`} /> },
-      { id: 'messages', label: c.messages, width: 120, right: true, value: (r) => r.messages, render: (r) => count(r.messages) },
-      { id: 'total', label: c.total, width: 120, right: true, value: (r) => r.messagesInTotal, render: (r) => count(r.messagesInTotal) },
-      { id: 'bytes', label: c.bytes, width: 90, right: true, value: (r) => r.bytesInTotal, render: (r) => <span title={`${count(r.bytesInTotal)} B`}>{bytes(r.bytesInTotal)}</span> },
-      { id: 'queues', label: c.queues, width: 76, right: true, value: (r) => r.writeQueues, render: (r) => (r.readQueues === r.writeQueues ? r.writeQueues : `${r.readQueues} / ${r.writeQueues}`) },
-      { id: 'groups', label: c.groups, width: 130, grow: 1.4, value: (r) => r.groups.join(' '), render: (r) => <GroupLinks topic={r} /> },
-      { id: 'last', label: c.last, width: 110, right: true, value: (r) => r.lastStoredAt, render: (r) => <Age ms={r.lastStoredAt} /> },
+      {
+        id: 'name',
+        label: c.name,
+        width: 200,
+        grow: 2,
+        value: (r) => r.name,
+        render: (r) => (
+          <span className="cut" title={r.name}>
+            <Swatch name={r.name} /> {r.name} {r.order && <span className="tag">{c.ordered}</span>}
+          </span>
+        ),
+      },
+      {
+        id: 'rate',
+        label: c.rate,
+        width: 116,
+        right: true,
+        value: (r) => rateIn(r) ?? -1,
+        render: (r) => <Rate value={rateIn(r)} />,
+      },
+      {
+        id: 'trend',
+        label: c.trend,
+        width: 124,
+        unsortable: true,
+        value: (r) =>
+          trendOf(samplesOf('topics', r.name))
+            .map((v) => v.toFixed(1))
+            .join(' '),
+        render: (r) => <Sparkline values={trendOf(samplesOf('topics', r.name))} color={`var(--h${hue(r.name)})`} />,
+      },
+      {
+        id: 'messages',
+        label: c.messages,
+        width: 120,
+        right: true,
+        value: (r) => r.messages,
+        render: (r) => count(r.messages),
+      },
+      {
+        id: 'total',
+        label: c.total,
+        width: 120,
+        right: true,
+        value: (r) => r.messagesInTotal,
+        render: (r) => count(r.messagesInTotal),
+      },
+      {
+        id: 'bytes',
+        label: c.bytes,
+        width: 90,
+        right: true,
+        value: (r) => r.bytesInTotal,
+        render: (r) => <span title={`${count(r.bytesInTotal)} B`}>{bytes(r.bytesInTotal)}</span>,
+      },
+      {
+        id: 'queues',
+        label: c.queues,
+        width: 76,
+        right: true,
+        value: (r) => r.writeQueues,
+        render: (r) => (r.readQueues === r.writeQueues ? r.writeQueues : `${r.readQueues} / ${r.writeQueues}`),
+      },
+      {
+        id: 'groups',
+        label: c.groups,
+        width: 130,
+        grow: 1.4,
+        value: (r) => r.groups.join(' '),
+        render: (r) => <GroupLinks topic={r} />,
+      },
+      {
+        id: 'last',
+        label: c.last,
+        width: 110,
+        right: true,
+        value: (r) => r.lastStoredAt,
+        render: (r) => <Age ms={r.lastStoredAt} />,
+      },
       { id: 'perm', label: c.perm, width: 110, hidden: true, value: (r) => permission(r.perm, t) },
       { id: 'type', label: c.type, width: 110, hidden: true, value: (r) => r.attributes?.['message.type'] ?? '' },
     ]
@@ -56,27 +126,57 @@ function useColumns(polled: number): Column<Topic>[] {
 }
 
 export function Rate({ value }: { value: number | undefined }) {
-  return value === undefined ? <span className="dim">–</span> : <span className={value ? '' : 'dim'}>{rate(value)}</span>
+  return value === undefined ? (
+    <span className="dim">–</span>
+  ) : (
+    <span className={value ? '' : 'dim'}>{rate(value)}</span>
+  )
 }
 
 function GroupLinks({ topic }: { topic: Topic }) {
   const t = useT()
-  if (topic.groups.length === 0) return isUnconsumed(topic) ? <span className="tag warn">! {t.topics.noConsumers}</span> : <span className="dim">–</span>
-  return <span className="cut" title={topic.groups.slice(0, 20).join('\n')}>{topic.groups.map((g, i) => <span key={g}>{i > 0 && ', '}<GroupName name={g} maxLength={24} /></span>)}</span>
+  if (topic.groups.length === 0)
+    return isUnconsumed(topic) ? (
+      <span className="tag warn">! {t.topics.noConsumers}</span>
+    ) : (
+      <span className="dim">–</span>
+    )
+  return (
+    <span className="cut" title={topic.groups.slice(0, 20).join('\n')}>
+      {topic.groups.map((g, i) => (
+        <span key={g}>
+          {i > 0 && ', '}
+          <GroupName name={g} maxLength={24} />
+        </span>
+      ))}
+    </span>
+  )
 }
 
 export function TopicsPage() {
   const t = useT()
   const query = useTopics()
-  const columns = useColumns(useTotals('topics', query.dataUpdatedAt, () => (query.data?.topics ?? []).map((r) => [r.name, r.messagesInTotal])))
+  const columns = useColumns(
+    useTotals('topics', query.dataUpdatedAt, () => (query.data?.topics ?? []).map((r) => [r.name, r.messagesInTotal])),
+  )
   const navigate = useNavigate()
   const [params] = useUrl()
   const system = params.system === '1'
   const all = useMemo(() => (query.data?.topics ?? []).filter((r) => system || !r.system), [query.data, system])
   const rows = useMemo(() => (params.state === 'unread' ? all.filter(isUnconsumed) : all), [all, params.state])
-  const open = (r: Topic, newTab: boolean) => (newTab ? void window.open(`/topics/${encodeURIComponent(r.name)}`, '_blank', 'noopener') : void navigate({ to: '/topics/$topic', params: { topic: r.name } as never, search: rangeParamsOf(params) as never }))
+  const open = (r: Topic, newTab: boolean) =>
+    newTab
+      ? void window.open(`/topics/${encodeURIComponent(r.name)}`, '_blank', 'noopener')
+      : void navigate({
+          to: '/topics/$topic',
+          params: { topic: r.name } as never,
+          search: rangeParamsOf(params) as never,
+        })
   const messageCount = all.reduce((n, r) => n + r.messages, 0)
-  const states = [{ id: 'all', label: t.topics.all }, { id: 'unread', label: `${t.topics.noConsumers} ${count(all.filter(isUnconsumed).length)}` }]
+  const states = [
+    { id: 'all', label: t.topics.all },
+    { id: 'unread', label: `${t.topics.noConsumers} ${count(all.filter(isUnconsumed).length)}` },
+  ]
   return (
     <>
       <div className="head">
@@ -91,8 +191,26 @@ export function TopicsPage() {
       <Loaded query={query}>
         {() => (
           <Table
-            rows={rows} columns={columns} rowKey={(r) => r.name} label={t.topics.title} name="topics" filter={params.q} sort="total.desc" open={open} updatedAt={query.dataUpdatedAt}
-            empty={<StatusMessage title={params.state === 'unread' && !params.q && all.length ? t.overview.unconsumedNone : all.length ? t.topics.noneMatch(params.q ?? '') : t.topics.empty} />}
+            rows={rows}
+            columns={columns}
+            rowKey={(r) => r.name}
+            label={t.topics.title}
+            name="topics"
+            filter={params.q}
+            sort="total.desc"
+            open={open}
+            updatedAt={query.dataUpdatedAt}
+            empty={
+              <StatusMessage
+                title={
+                  params.state === 'unread' && !params.q && all.length
+                    ? t.overview.unconsumedNone
+                    : all.length
+                      ? t.topics.noneMatch(params.q ?? '')
+                      : t.topics.empty
+                }
+              />
+            }
           />
         )}
       </Loaded>

@@ -4,7 +4,7 @@ export const findings = {
   unavailable: 'Current problems are unknown because the node did not respond.',
   since: 'Since',
   next: 'Next:',
-  stale: "Last known state; no recent data",
+  stale: 'Last known state; no recent data',
   severities: { critical: 'Critical', major: 'Major', warning: 'Warning' } as Record<string, string>,
   more: (n: string) => `Show ${n} more`,
   omitted: (n: string) => `${n} more are listed on the group and topic pages.`,

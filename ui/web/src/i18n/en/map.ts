@@ -3,22 +3,25 @@ import { counted } from './plural'
 
 export const map = {
   title: 'Map',
-  subtitle: "Message flow between producers, topics and consumer groups",
-  counts: (producers: string, topics: string, groups: string) => `Messages flow from ${producers} through ${topics} to ${groups}.`,
+  subtitle: 'Message flow between producers, topics and consumer groups',
+  counts: (producers: string, topics: string, groups: string) =>
+    `Messages flow from ${producers} through ${topics} to ${groups}.`,
   producers: (n: number) => (n === 1 ? '1 producer' : `${n} producers`),
   topics: (n: number) => (n === 1 ? '1 topic' : `${n} topics`),
   groups: (n: number) => (n === 1 ? '1 consumer group' : `${n} consumer groups`),
   mostRejected: (from: string, to: string, share: string) => `${share} of messages from ${from} to ${to} are rejected.`,
-  mostFailed: (group: string, topic: string, share: string) => `${group} fails on the first attempt for ${share} of messages from ${topic}.`,
+  mostFailed: (group: string, topic: string, share: string) =>
+    `${group} fails on the first attempt for ${share} of messages from ${topic}.`,
   unconsumed: (names: string) => `No consumer group read from ${names}.`,
   more: (n: number) => `and ${n} more`,
-  empty: "No messages were sent or consumed in this time range",
+  empty: 'No messages were sent or consumed in this time range',
   kinds: { producer: 'producer', topic: 'topic', group: 'consumer group' } as Record<string, string>,
-  focus: "Click to show only upstream and downstream",
+  focus: 'Click to show only upstream and downstream',
   focusedOn: (name: string) => `Focused on ${name}`,
   open: (name: string) => `Open ${name}`,
   noTraffic: (name: string) => `${name} had no traffic in this time range.`,
-  drawn: (n: string, all: string) => `The map shows the ${n} busiest of ${all} connections; the table lists them all. Click a node to focus on it.`,
+  drawn: (n: string, all: string) =>
+    `The map shows the ${n} busiest of ${all} connections; the table lists them all. Click a node to focus on it.`,
   omitted: (n: string) => `${counted(n, 'lower-traffic connection is', 'lower-traffic connections are')} not listed.`,
   since: (from: string) => `The range has too many messages, so counts start at ${from}.`,
   measured: (n: string, of: string) => `p99 is based on ${n} of ${of} messages.`,
@@ -27,11 +30,15 @@ export const map = {
   rate: 'Messages/s',
   messages: 'Messages',
   failed: 'Failed',
-  failedText: "Rejected, or failed on the first delivery attempt",
+  failedText: 'Rejected, or failed on the first delivery attempt',
   p99: 'p99',
-  p99Text: "Time to store for producers; time from store to acknowledgement for consumer groups",
-  evidence: "Evidence",
-  evidenceKinds: { recorded: "broker records", trace: 'traces', process: 'same process', host: 'same host' } as Record<string, string>,
-  legend: "Solid lines are recorded by the broker or confirmed by traces. Dashed lines are inferred because the same process or host both consumes and sends.",
+  p99Text: 'Time to store for producers; time from store to acknowledgement for consumer groups',
+  evidence: 'Evidence',
+  evidenceKinds: { recorded: 'broker records', trace: 'traces', process: 'same process', host: 'same host' } as Record<
+    string,
+    string
+  >,
+  legend:
+    'Solid lines are recorded by the broker or confirmed by traces. Dashed lines are inferred because the same process or host both consumes and sends.',
   dead: (n: string) => counted(n, 'dead letter'),
 }

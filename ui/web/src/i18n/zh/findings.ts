@@ -6,7 +6,7 @@ export const findings: typeof english = {
   unavailable: '节点没有响应，当前是否有问题未知。',
   since: '开始于',
   next: '下一步：',
-  stale: "缺少最新数据，以上为最后已知状态",
+  stale: '缺少最新数据，以上为最后已知状态',
   severities: { critical: '严重', major: '重要', warning: '警告' },
   more: (n) => `再显示 ${n} 条`,
   omitted: (n) => `另有 ${n} 条，请到对应的消费组或主题页面查看。`,

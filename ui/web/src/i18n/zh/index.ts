@@ -6,11 +6,49 @@ import { changes } from './changes'
 import { common } from './common'
 import { check, activity } from './diagnosis'
 import { findings } from './findings'
-import { actions, clone, deadLetters, blockedQueues, reset, runtime, scheduled, transactions, verify } from './operations'
+import {
+  actions,
+  clone,
+  deadLetters,
+  blockedQueues,
+  reset,
+  runtime,
+  scheduled,
+  transactions,
+  verify,
+} from './operations'
 import { keyTimeline } from './key-timeline'
 import { map } from './map'
 import { lifecycle, messages } from './messages'
 import { clients, groups, eventKinds, overview, topics } from './resources'
 import { review } from './review'
 
-export const zh: typeof en = { ...common, analysis, access, alerts, changes, findings, review, overview, eventKinds, topics, groups, clients, messages, lifecycle, keyTimeline, map, scheduled, deadLetters: { ...deadLetters, resendOptions, causes, notes }, actions, reset, clone, transactions, verify, runtime, blockedQueues, activity, check }
+export const zh: typeof en = {
+  ...common,
+  analysis,
+  access,
+  alerts,
+  changes,
+  findings,
+  review,
+  overview,
+  eventKinds,
+  topics,
+  groups,
+  clients,
+  messages,
+  lifecycle,
+  keyTimeline,
+  map,
+  scheduled,
+  deadLetters: { ...deadLetters, resendOptions, causes, notes },
+  actions,
+  reset,
+  clone,
+  transactions,
+  verify,
+  runtime,
+  blockedQueues,
+  activity,
+  check,
+}

@@ -3,35 +3,98 @@ import type { Leadership, Message, MessageLifecycle, Step } from '../../api/type
 import { destination, isDiscarded, isFired, lateMicros, ownerOf, successor } from '../copies'
 import { end, queuePosition, type Item, type ItemKind, type Shape, type Source, type Tone } from './items'
 
-
 export function sendItems(m: Message, steps: Step[], clockBehind: number): Item[] {
   const base = { lane: 'producer', row: 0, tone: 'send' as Tone, client: m.producerClient || m.producerAddr }
   const reported = steps.filter((s) => s.name === 'send')
   if (reported.length) {
     return reported.map((s, i) => ({
-      ...base, id: `send${i}`, kind: 'send', shape: 'bar', from: s.atMicros + clockBehind, to: s.atMicros + clockBehind + s.durationMicros, source: 'client', raw: s,
+      ...base,
+      id: `send${i}`,
+      kind: 'send',
+      shape: 'bar',
+      from: s.atMicros + clockBehind,
+      to: s.atMicros + clockBehind + s.durationMicros,
+      source: 'client',
+      raw: s,
       ...(s.status === 'Error' ? { tone: 'bad' as Tone, error: s.error } : {}),
     }))
   }
   const received = m.receivedMicros || m.appendedMicros
   const from = Math.min(m.bornMicros ? m.bornMicros + clockBehind : received, received)
-  if (!m.ackedMicros && !m.syncedMicros) return [{ ...base, id: 'send', kind: 'notRecorded', shape: 'outline', tone: 'none', from, to: received, source: 'inferred', raw: m }]
+  if (!m.ackedMicros && !m.syncedMicros)
+    return [
+      {
+        ...base,
+        id: 'send',
+        kind: 'notRecorded',
+        shape: 'outline',
+        tone: 'none',
+        from,
+        to: received,
+        source: 'inferred',
+        raw: m,
+      },
+    ]
   return [{ ...base, id: 'send', kind: 'sendInferred', shape: 'outline', from, to: end(m), source: 'producer', raw: m }]
 }
 
 export function stored(m: Message, n: number): Item[] {
-  const base = { lane: 'broker', row: 0, tone: 'own' as Tone, shape: 'thin' as Shape, source: 'broker' as Source, where: queuePosition(m), arg: ownerOf(m) ? destination(m) : isDiscarded(m) ? m.topic : undefined, raw: m }
+  const base = {
+    lane: 'broker',
+    row: 0,
+    tone: 'own' as Tone,
+    shape: 'thin' as Shape,
+    source: 'broker' as Source,
+    where: queuePosition(m),
+    arg: ownerOf(m) ? destination(m) : isDiscarded(m) ? m.topic : undefined,
+    raw: m,
+  }
   if (isFired(m) || m.timing === 'rolled') return firedItems(m, n, base)
   if (!m.receivedMicros) {
-    return [{ ...base, id: `receive${n}`, kind: 'notRecorded', shape: 'outline', tone: 'none', from: m.appendedMicros, to: m.ackedMicros || m.syncedMicros || m.appendedMicros }]
+    return [
+      {
+        ...base,
+        id: `receive${n}`,
+        kind: 'notRecorded',
+        shape: 'outline',
+        tone: 'none',
+        from: m.appendedMicros,
+        to: m.ackedMicros || m.syncedMicros || m.appendedMicros,
+      },
+    ]
   }
   const items: Item[] = [{ ...base, id: `receive${n}`, kind: 'receive', from: m.receivedMicros, to: m.appendedMicros }]
   if (m.syncedMicros) items.push({ ...base, id: `sync${n}`, kind: 'sync', from: m.appendedMicros, to: m.syncedMicros })
   // With replication, a message is committed once a majority has stored it.
   const majority = m.slowest && m.committedMicros ? m.committedMicros : 0
-  if (majority) items.push({ ...base, id: `replicated${n}`, kind: 'replicated', arg: String(m.slowest), from: m.appendedMicros, to: majority })
-  if (m.ackedMicros && m.syncedMicros) items.push({ ...base, id: `answer${n}`, kind: 'answer', from: Math.min(Math.max(m.syncedMicros, majority), m.ackedMicros), to: m.ackedMicros })
-  if (m.ackedMicros && !m.syncedMicros) items.push({ ...base, id: `sync${n}`, kind: 'notRecorded', shape: 'outline', tone: 'none', source: 'inferred', from: m.appendedMicros, to: m.ackedMicros })
+  if (majority)
+    items.push({
+      ...base,
+      id: `replicated${n}`,
+      kind: 'replicated',
+      arg: String(m.slowest),
+      from: m.appendedMicros,
+      to: majority,
+    })
+  if (m.ackedMicros && m.syncedMicros)
+    items.push({
+      ...base,
+      id: `answer${n}`,
+      kind: 'answer',
+      from: Math.min(Math.max(m.syncedMicros, majority), m.ackedMicros),
+      to: m.ackedMicros,
+    })
+  if (m.ackedMicros && !m.syncedMicros)
+    items.push({
+      ...base,
+      id: `sync${n}`,
+      kind: 'notRecorded',
+      shape: 'outline',
+      tone: 'none',
+      source: 'inferred',
+      from: m.appendedMicros,
+      to: m.ackedMicros,
+    })
   return items
 }
 
@@ -41,8 +104,19 @@ export function stored(m: Message, n: number): Item[] {
  */
 function firedItems(m: Message, n: number, base: Omit<Item, 'id' | 'kind' | 'from' | 'to'>): Item[] {
   if (!isFired(m)) return []
-  const item: Item = { ...base, id: `fired${n}`, kind: 'fired', shape: 'diamond', from: m.appendedMicros, to: m.appendedMicros, due: m.dueMicros, late: lateMicros(m) }
-  return m.syncedMicros ? [item, { ...base, id: `sync${n}`, kind: 'sync', from: m.appendedMicros, to: m.syncedMicros }] : [item]
+  const item: Item = {
+    ...base,
+    id: `fired${n}`,
+    kind: 'fired',
+    shape: 'diamond',
+    from: m.appendedMicros,
+    to: m.appendedMicros,
+    due: m.dueMicros,
+    late: lateMicros(m),
+  }
+  return m.syncedMicros
+    ? [item, { ...base, id: `sync${n}`, kind: 'sync', from: m.appendedMicros, to: m.syncedMicros }]
+    : [item]
 }
 
 /**
@@ -53,15 +127,30 @@ export function waitItems(m: Message, copies: Message[], lifecycle: MessageLifec
   if (m.timing !== 'parked') return []
   let last = m
   for (let next = successor(m, copies); next; next = isFired(last) ? undefined : successor(last, copies)) last = next
-  const cancelled = cancelsOf(lifecycle).find((s) => s.broker === m.broker && (s.place === m.position || s.place === last.position))
+  const cancelled = cancelsOf(lifecycle).find(
+    (s) => s.broker === m.broker && (s.place === m.position || s.place === last.position),
+  )
   const open = !isFired(last) && !cancelled
   const until = isFired(last) ? last.appendedMicros : (cancelled?.atMicros ?? now)
   const group = ownerOf(m)
   const from = group ? m.appendedMicros : end(m)
   return [
     {
-      id: `wait${m.position}`, lane: group || 'broker', kind: group ? 'retry' : 'scheduled', shape: 'hatch', tone: group ? 'work' : 'own', from, to: Math.max(until, from + 1), open, row: 0, source: 'broker', where: queuePosition(m),
-      attempt: group ? m.reconsumeTimes + 1 : undefined, due: m.dueMicros, late: isFired(last) ? lateMicros(last) : undefined, raw: m,
+      id: `wait${m.position}`,
+      lane: group || 'broker',
+      kind: group ? 'retry' : 'scheduled',
+      shape: 'hatch',
+      tone: group ? 'work' : 'own',
+      from,
+      to: Math.max(until, from + 1),
+      open,
+      row: 0,
+      source: 'broker',
+      where: queuePosition(m),
+      attempt: group ? m.reconsumeTimes + 1 : undefined,
+      due: m.dueMicros,
+      late: isFired(last) ? lateMicros(last) : undefined,
+      raw: m,
     },
   ]
 }
@@ -70,7 +159,18 @@ const cancelsOf = (m: MessageLifecycle) => m.life.steps.filter((s) => s.name ===
 
 export function cancelItems(m: MessageLifecycle, copies: Message[]): Item[] {
   return cancelsOf(m).map((s, n) => ({
-    id: `cancel${n}`, lane: 'broker', kind: 'cancelled', shape: 'diamond', tone: 'warn', from: s.atMicros, to: s.atMicros, row: 0, source: 'broker', client: s.client || undefined, due: copies.find((c) => c.position === s.place)?.dueMicros, raw: s,
+    id: `cancel${n}`,
+    lane: 'broker',
+    kind: 'cancelled',
+    shape: 'diamond',
+    tone: 'warn',
+    from: s.atMicros,
+    to: s.atMicros,
+    row: 0,
+    source: 'broker',
+    client: s.client || undefined,
+    due: copies.find((c) => c.position === s.place)?.dueMicros,
+    raw: s,
   }))
 }
 
@@ -86,11 +186,34 @@ export function transactionItems(m: Message, lifecycle: MessageLifecycle, now: n
   const transactionSteps = lifecycle.life.steps.filter((s) => s.broker === m.broker && s.place === m.position)
   const finalStep = transactionSteps.find((s) => ends.includes(s.name as (typeof ends)[number]))
   const items = transactionSteps.map((s, n): Item => ({
-    ...base, id: `txn${m.position}.${n}`, kind: s.name as ItemKind, arg: s.detail, shape: 'diamond', tone: s.name === 'check' ? (s.client ? 'own' : 'warn') : tones[s.name], from: s.atMicros, to: s.atMicros,
-    client: s.client || undefined, attempt: s.name === 'check' ? s.attempt : undefined, error: s.error || undefined, raw: s,
+    ...base,
+    id: `txn${m.position}.${n}`,
+    kind: s.name as ItemKind,
+    arg: s.detail,
+    shape: 'diamond',
+    tone: s.name === 'check' ? (s.client ? 'own' : 'warn') : tones[s.name],
+    from: s.atMicros,
+    to: s.atMicros,
+    client: s.client || undefined,
+    attempt: s.name === 'check' ? s.attempt : undefined,
+    error: s.error || undefined,
+    raw: s,
   }))
   const until = finalStep?.atMicros ?? now
-  return [{ ...base, id: `half${m.position}`, kind: 'half', shape: 'hatch', tone: 'own', from: end(m), to: Math.max(until, end(m) + 1), open: !finalStep, raw: m }, ...items]
+  return [
+    {
+      ...base,
+      id: `half${m.position}`,
+      kind: 'half',
+      shape: 'hatch',
+      tone: 'own',
+      from: end(m),
+      to: Math.max(until, end(m) + 1),
+      open: !finalStep,
+      raw: m,
+    },
+    ...items,
+  ]
 }
 
 /**
@@ -104,8 +227,29 @@ export function leaderItems(list: Leadership[], from: number, to: number): Item[
     const open = n === list.length - 1 && l.toMicros > 0
     const next = open ? to : until + l.gapMicros
     return [
-      { ...base, id: `led${l.term}`, kind: 'led', shape: 'bar', tone: 'own', from: Math.max(from, l.fromMicros), to: Math.min(to, until), row: 0, raw: l },
-      { ...base, id: `nobody${l.term}`, kind: 'noLeader', shape: 'hatch', tone: 'bad', from: until, to: next, open, row: 1, raw: l },
+      {
+        ...base,
+        id: `led${l.term}`,
+        kind: 'led',
+        shape: 'bar',
+        tone: 'own',
+        from: Math.max(from, l.fromMicros),
+        to: Math.min(to, until),
+        row: 0,
+        raw: l,
+      },
+      {
+        ...base,
+        id: `nobody${l.term}`,
+        kind: 'noLeader',
+        shape: 'hatch',
+        tone: 'bad',
+        from: until,
+        to: next,
+        open,
+        row: 1,
+        raw: l,
+      },
     ]
   })
   return items.filter((i) => i.to > Math.max(i.from, from) && i.from < to)

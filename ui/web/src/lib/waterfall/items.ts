@@ -2,12 +2,45 @@
 import type { Message, Verdict } from '../../api/types'
 import { isHidden } from '../copies'
 
-
 export type Source = 'broker' | 'client' | 'inferred' | 'producer'
 export type Tone = 'send' | 'own' | 'work' | 'ok' | 'warn' | 'bad' | 'none'
 export type Shape = 'bar' | 'thin' | 'hatch' | 'outline' | 'diamond'
 export type ItemKind =
-  | 'send' | 'sendInferred' | 'receive' | 'sync' | 'replicated' | 'answer' | 'ready' | 'retry' | 'held' | 'unanswered' | 'process' | 'delivered' | 'filtered' | 'ack' | 'reset' | 'waiting' | 'notRecorded' | 'settled' | 'scheduled' | 'fired' | 'cancelled' | 'dead' | 'resent' | 'sentBack' | 'passed' | 'led' | 'noLeader' | 'half' | 'check' | 'commit' | 'rollback' | 'discard' | 'leaseExpired' | 'invisibleChanged' | 'began'
+  | 'send'
+  | 'sendInferred'
+  | 'receive'
+  | 'sync'
+  | 'replicated'
+  | 'answer'
+  | 'ready'
+  | 'retry'
+  | 'held'
+  | 'unanswered'
+  | 'process'
+  | 'delivered'
+  | 'filtered'
+  | 'ack'
+  | 'reset'
+  | 'waiting'
+  | 'notRecorded'
+  | 'settled'
+  | 'scheduled'
+  | 'fired'
+  | 'cancelled'
+  | 'dead'
+  | 'resent'
+  | 'sentBack'
+  | 'passed'
+  | 'led'
+  | 'noLeader'
+  | 'half'
+  | 'check'
+  | 'commit'
+  | 'rollback'
+  | 'discard'
+  | 'leaseExpired'
+  | 'invisibleChanged'
+  | 'began'
 
 export type Item = {
   id: string
@@ -30,7 +63,14 @@ export type Item = {
   raw: object
 }
 
-export type Lane = { id: string; kind: 'producer' | 'broker' | 'leaders' | 'group'; name: string; items: Item[]; rows: number; verdict?: Verdict }
+export type Lane = {
+  id: string
+  kind: 'producer' | 'broker' | 'leaders' | 'group'
+  name: string
+  items: Item[]
+  rows: number
+  verdict?: Verdict
+}
 
 export const queuePosition = (m: Message) => (isHidden(m) ? String(m.realQueueId) : `${m.queueId} : ${m.queueOffset}`)
 export const end = (m: Message) => m.ackedMicros || m.syncedMicros || m.appendedMicros

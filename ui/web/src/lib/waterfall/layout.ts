@@ -10,13 +10,20 @@ export const axisHeight = 26 // height of the time axis
 export type Label = { text: string; x: number; inside: boolean }
 export type Box = { item: Item; x: number; y: number; w: number; label?: Label }
 export type LaneBox = { lane: Lane; y: number; h: number; boxes: Box[]; note?: { text: string; x: number } }
-export type Layout = { scale: Scale; lanes: LaneBox[]; width: number; height: number; gaps: { x: number; w: number; index: number }[] }
+export type Layout = {
+  scale: Scale
+  lanes: LaneBox[]
+  width: number
+  height: number
+  gaps: { x: number; w: number; index: number }[]
+}
 
 export type Texts = { item: (i: Item) => string; lane: (l: Lane) => string }
 
 const charWidth = 6
 const wideCharWidth = 12
-export const textWidth = (s: string) => Array.from(s).reduce((n, c) => n + (c.charCodeAt(0) > 0x2e80 ? wideCharWidth : charWidth), 0)
+export const textWidth = (s: string) =>
+  Array.from(s).reduce((n, c) => n + (c.charCodeAt(0) > 0x2e80 ? wideCharWidth : charWidth), 0)
 
 /**
  * Returns the intervals that must not be collapsed. For waits, leader terms and ongoing items, only
@@ -24,7 +31,14 @@ export const textWidth = (s: string) => Array.from(s).reduce((n, c) => n + (c.ch
  */
 export function busyIntervals(model: Model): Interval[] {
   return model.lanes.flatMap((l) =>
-    l.items.flatMap((i) => (i.shape === 'hatch' || i.kind === 'led' || i.open ? [{ from: i.from, to: i.from }, { from: i.to, to: i.to }] : [{ from: i.from, to: i.to }])),
+    l.items.flatMap((i) =>
+      i.shape === 'hatch' || i.kind === 'led' || i.open
+        ? [
+            { from: i.from, to: i.from },
+            { from: i.to, to: i.to },
+          ]
+        : [{ from: i.from, to: i.to }],
+    ),
   )
 }
 
@@ -47,7 +61,12 @@ function laneBox(lane: Lane, s: Scale, y: number, h: number, width: number, text
     const w = item.shape === 'diamond' ? 0 : Math.max(2, s.x(item.to) - x)
     return { item, x, y: y + lanePad + item.row * rowHeight, w }
   })
-  for (let row = 0; row < lane.rows; row++) labels(boxes.filter((b) => b.item.row === row), width, texts)
+  for (let row = 0; row < lane.rows; row++)
+    labels(
+      boxes.filter((b) => b.item.row === row),
+      width,
+      texts,
+    )
   const right = Math.max(0, ...boxes.map((b) => Math.max(b.x + b.w, b.label ? b.label.x + textWidth(b.label.text) : 0)))
   const text = texts.lane(lane)
   const fits = right + 16 + textWidth(text) < width
@@ -67,16 +86,27 @@ function labels(row: Box[], width: number, texts: Texts) {
   for (const b of marks) {
     const text = texts.item(b.item)
     const w = textWidth(text)
-    const covered = b.item.shape === 'outline' && inner.some((o) => o.item.shape === 'bar' && o.x + o.w > b.x && o.x < b.x + b.w)
+    const covered =
+      b.item.shape === 'outline' && inner.some((o) => o.item.shape === 'bar' && o.x + o.w > b.x && o.x < b.x + b.w)
     if (!text || covered) continue
     const margin = b.item.shape === 'hatch' ? 22 : 10
-    if (b.item.shape !== 'thin' && w + margin <= b.w && b.x + 5 >= free && !inner.some((o) => o !== b && o.x > b.x && o.x < b.x + w + margin + 4)) {
+    if (
+      b.item.shape !== 'thin' &&
+      w + margin <= b.w &&
+      b.x + 5 >= free &&
+      !inner.some((o) => o !== b && o.x > b.x && o.x < b.x + w + margin + 4)
+    ) {
       const x = b.x + (b.item.shape === 'hatch' ? 12 : 5)
       b.label = { text, x, inside: true }
       free = x + w
       continue
     }
-    if ((b.item.shape === 'hatch' && b.item.kind !== 'noLeader') || b.item.kind === 'held' || b.item.kind === 'unanswered') continue
+    if (
+      (b.item.shape === 'hatch' && b.item.kind !== 'noLeader') ||
+      b.item.kind === 'held' ||
+      b.item.kind === 'unanswered'
+    )
+      continue
     const x = Math.max(b.x + b.w, b.x + (b.item.shape === 'diamond' ? 8 : 0)) + 5
     const next = marks.find((o) => o.x > b.x + b.w + 1 && o.item.shape !== 'hatch')?.x ?? width
     const under = marks.some((o) => o !== b && o.item.shape === 'hatch' && o.x < x + w && o.x + o.w > x)

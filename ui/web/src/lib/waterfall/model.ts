@@ -6,7 +6,17 @@ import { cancelItems, leaderItems, sendItems, stored, transactionItems, waitItem
 import { groupLane } from './group-lane'
 import type { Item, Lane } from './items'
 export type TrailGap = { from: number; to: number; count: number; reason: string; raw: object }
-export type Model = { lanes: Lane[]; from: number; to: number; gaps: TrailGap[]; skew: number; clockBehind: number; clockBehindCertain: boolean; shippedTo: number; unsubscribedGroups: string[] }
+export type Model = {
+  lanes: Lane[]
+  from: number
+  to: number
+  gaps: TrailGap[]
+  skew: number
+  clockBehind: number
+  clockBehindCertain: boolean
+  shippedTo: number
+  unsubscribedGroups: string[]
+}
 
 export function copiesOf(m: MessageLifecycle): Message[] {
   return (m.life.messages.length ? m.life.messages : m.stored ? [m.stored] : []).map(normalizeTimes)
@@ -16,7 +26,13 @@ export function copiesOf(m: MessageLifecycle): Message[] {
 function normalizeTimes(m: Message): Message {
   if (m.receivedMicros >= 0 && m.syncedMicros >= 0 && m.ackedMicros >= 0 && m.bornMicros >= 0) return m
   const known = (t: number) => Math.max(0, t)
-  return { ...m, bornMicros: known(m.bornMicros), receivedMicros: known(m.receivedMicros), syncedMicros: known(m.syncedMicros), ackedMicros: known(m.ackedMicros) }
+  return {
+    ...m,
+    bornMicros: known(m.bornMicros),
+    receivedMicros: known(m.receivedMicros),
+    syncedMicros: known(m.syncedMicros),
+    ackedMicros: known(m.ackedMicros),
+  }
 }
 
 export function buildModel(m: MessageLifecycle): Model {
@@ -27,8 +43,25 @@ export function buildModel(m: MessageLifecycle): Model {
   const clockBehind = m.clock?.sure ? Math.max(0, m.clock.behindMicros) : 0
   const lanes: Lane[] = []
   if (copies.length) {
-    lanes.push({ id: 'producer', kind: 'producer', name: '', rows: 1, items: sendItems(copies[0], m.life.steps, clockBehind) })
-    lanes.push({ id: 'broker', kind: 'broker', name: '', rows: 1, items: [...copies.flatMap(stored), ...copies.filter((c) => !ownerOf(c)).flatMap((c) => waitItems(c, copies, m, nowMicros)), ...cancelItems(m, copies), ...copies.filter(isHalf).flatMap((c) => transactionItems(c, m, nowMicros))] })
+    lanes.push({
+      id: 'producer',
+      kind: 'producer',
+      name: '',
+      rows: 1,
+      items: sendItems(copies[0], m.life.steps, clockBehind),
+    })
+    lanes.push({
+      id: 'broker',
+      kind: 'broker',
+      name: '',
+      rows: 1,
+      items: [
+        ...copies.flatMap(stored),
+        ...copies.filter((c) => !ownerOf(c)).flatMap((c) => waitItems(c, copies, m, nowMicros)),
+        ...cancelItems(m, copies),
+        ...copies.filter(isHalf).flatMap((c) => transactionItems(c, m, nowMicros)),
+      ],
+    })
     for (const v of shown) lanes.push(groupLane(v, copies, m, nowMicros))
   }
   const all = lanes.flatMap((l) => l.items)
@@ -43,7 +76,15 @@ export function buildModel(m: MessageLifecycle): Model {
     lanes,
     from: all.length ? from : 0,
     to: all.length ? to : 1,
-    gaps: m.life.notRecorded.filter((h) => h.toMicros >= from && h.fromMicros <= to).map((h) => ({ from: Math.max(from, h.fromMicros), to: Math.min(to, h.toMicros), count: h.notRecorded, reason: h.reason, raw: h })),
+    gaps: m.life.notRecorded
+      .filter((h) => h.toMicros >= from && h.fromMicros <= to)
+      .map((h) => ({
+        from: Math.max(from, h.fromMicros),
+        to: Math.min(to, h.toMicros),
+        count: h.notRecorded,
+        reason: h.reason,
+        raw: h,
+      })),
     skew: copies.length && copies[0].receivedMicros ? Math.max(0, copies[0].bornMicros - copies[0].receivedMicros) : 0,
     clockBehind: Math.max(0, m.clock?.behindMicros ?? 0),
     clockBehindCertain: m.clock?.sure ?? false,

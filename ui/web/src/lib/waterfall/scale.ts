@@ -5,7 +5,13 @@ export type Segment = Interval & { x0: number; x1: number; folded: boolean }
 // In a Tick, `since` is the offset from the start of its segment. It is not set in the first
 // segment.
 export type Tick = { x: number; at: number; since?: number }
-export type Scale = { mode: Mode; x: (t: number) => number; invert: (x: number) => number; segments: Segment[]; ticks: Tick[] }
+export type Scale = {
+  mode: Mode
+  x: (t: number) => number
+  invert: (x: number) => number
+  segments: Segment[]
+  ticks: Tick[]
+}
 
 const foldWidth = 80
 const minSegmentWidth = 16
@@ -14,7 +20,13 @@ const tickSpace = 84
 export function scale(mode: Mode, from: number, to: number, width: number, busy: Interval[]): Scale {
   if (mode === 'log') return logarithmic(from, to, width)
   const segments = mode === 'fold' ? fold(from, to, width, busy) : [{ from, to, x0: 0, x1: width, folded: false }]
-  return { mode, segments, ticks: ticks(segments, from), x: (t) => forward(segments, t), invert: (x) => backward(segments, x) }
+  return {
+    mode,
+    segments,
+    ticks: ticks(segments, from),
+    x: (t) => forward(segments, t),
+    invert: (x) => backward(segments, x),
+  }
 }
 
 function forward(segments: Segment[], t: number): number {
@@ -43,11 +55,15 @@ export function merge(intervals: Interval[]): Interval[] {
 /** Collapses every gap that is longer than all busy intervals combined. */
 function fold(from: number, to: number, width: number, busy: Interval[]): Segment[] {
   const islands = merge([...busy, { from, to: from }, { from: to, to }])
-  const work = Math.max(1, islands.reduce((n, i) => n + i.to - i.from, 0))
+  const work = Math.max(
+    1,
+    islands.reduce((n, i) => n + i.to - i.from, 0),
+  )
   const parts: (Interval & { folded: boolean })[] = []
   for (const i of islands) {
     const last = parts.at(-1)
-    if (last && i.from - last.to > work) parts.push({ from: last.to, to: i.from, folded: true }, { ...i, folded: false })
+    if (last && i.from - last.to > work)
+      parts.push({ from: last.to, to: i.from, folded: true }, { ...i, folded: false })
     else if (last) last.to = i.to
     else parts.push({ ...i, folded: false })
   }
@@ -60,7 +76,10 @@ function assignWidths(parts: (Interval & { folded: boolean })[], width: number):
   const f = folds ? Math.min(foldWidth, (width * 0.5) / folds) : 0
   const min = Math.min(minSegmentWidth, (width * 0.3) / open)
   const shared = Math.max(0, width - folds * f - open * min)
-  const length = Math.max(1, parts.reduce((n, p) => n + (p.folded ? 0 : p.to - p.from), 0))
+  const length = Math.max(
+    1,
+    parts.reduce((n, p) => n + (p.folded ? 0 : p.to - p.from), 0),
+  )
   let x = 0
   return parts.map((p) => {
     const w = p.folded ? f : min + (shared * (p.to - p.from)) / length
@@ -90,7 +109,8 @@ function ticks(segments: Segment[], zero: number): Tick[] {
     put(s.x0, s.from)
     if (s.to === s.from) return
     const step = stepOf(s.to - s.from, s.x1 - s.x0)
-    for (let d = step; s.from + d <= s.to; d += step) put(s.x0 + (d / (s.to - s.from)) * (s.x1 - s.x0), s.from + d, n ? d : undefined)
+    for (let d = step; s.from + d <= s.to; d += step)
+      put(s.x0 + (d / (s.to - s.from)) * (s.x1 - s.x0), s.from + d, n ? d : undefined)
   })
   return out
 }
@@ -101,6 +121,13 @@ function logarithmic(from: number, to: number, width: number): Scale {
   const top = Math.log10(1 + (to - from) / unit)
   const x = (t: number) => (Math.log10(1 + Math.max(0, Math.min(to, t) - from) / unit) / top) * width
   const out: Tick[] = [{ x: 0, at: 0 }]
-  for (let at = 1000; at <= to - from; at *= 10) if (x(from + at) - out[out.length - 1].x >= tickSpace * 0.7) out.push({ x: x(from + at), at })
-  return { mode: 'log', x, invert: (px) => from + (10 ** ((Math.min(width, Math.max(0, px)) / width) * top) - 1) * unit, segments: [{ from, to, x0: 0, x1: width, folded: false }], ticks: out }
+  for (let at = 1000; at <= to - from; at *= 10)
+    if (x(from + at) - out[out.length - 1].x >= tickSpace * 0.7) out.push({ x: x(from + at), at })
+  return {
+    mode: 'log',
+    x,
+    invert: (px) => from + (10 ** ((Math.min(width, Math.max(0, px)) / width) * top) - 1) * unit,
+    segments: [{ from, to, x0: 0, x1: width, folded: false }],
+    ticks: out,
+  }
 }

@@ -11,15 +11,29 @@ import { merge, scale } from './scale'
 
 const now = 1_795_561_200_000
 const fixture = { ...makeMessages(now, 1200, 3600e3), many: 0 }
-const lifecycleAt = (i: number) => makeLifecycle(fixture.messages[i], i, now, fixture, makeEvents(now)) as MessageLifecycle
-const find = (test: (m: MessageLifecycle) => boolean) => fixture.messages.map((_: unknown, i: number) => lifecycleAt(i)).find(test)!
+const lifecycleAt = (i: number) =>
+  makeLifecycle(fixture.messages[i], i, now, fixture, makeEvents(now)) as MessageLifecycle
+const find = (test: (m: MessageLifecycle) => boolean) =>
+  fixture.messages.map((_: unknown, i: number) => lifecycleAt(i)).find(test)!
 const plainTexts = { item: () => 'some words', lane: () => '' }
 
 describe('model', () => {
   it('tells a retried consumption as two attempts with a wait between', () => {
     const m = find((l) => l.verdicts.some((v) => v.group === 'billing' && v.attempts === 2 && v.state === 'consumed'))
     const lane = buildModel(m).lanes.find((l) => l.id === 'billing')!
-    expect(lane.items.map((i) => i.kind)).toEqual(['ready', 'held', 'delivered', 'process', 'sentBack', 'ready', 'held', 'delivered', 'process', 'ack', 'retry'])
+    expect(lane.items.map((i) => i.kind)).toEqual([
+      'ready',
+      'held',
+      'delivered',
+      'process',
+      'sentBack',
+      'ready',
+      'held',
+      'delivered',
+      'process',
+      'ack',
+      'retry',
+    ])
     expect(lane.items.find((i) => i.kind === 'process')!.tone).toBe('bad')
     expect(lane.rows).toBe(1)
   })
@@ -31,7 +45,11 @@ describe('model', () => {
   it('a filtered message is an instant, not a delivery', () => {
     const m = find((l) => l.verdicts.some((v) => v.state === 'filtered'))
     const group = m.verdicts.find((v) => v.state === 'filtered')!.group
-    expect(buildModel(m).lanes.find((l) => l.id === group)!.items.map((i) => i.kind)).toEqual(['filtered'])
+    expect(
+      buildModel(m)
+        .lanes.find((l) => l.id === group)!
+        .items.map((i) => i.kind),
+    ).toEqual(['filtered'])
   })
   it('groups that do not subscribe get no lane but are named', () => {
     const m = find((l) => l.verdicts.some((v) => v.state === 'not-subscribed'))
@@ -52,7 +70,11 @@ describe('model', () => {
   it.each([0, -1])('a life rebuilt from the log alone (%i) invents no time', (none) => {
     const m = lifecycleAt(1)
     const copy = { ...m.life.messages[0], receivedMicros: none, syncedMicros: none, ackedMicros: none }
-    const model = buildModel({ ...m, life: { ...m.life, messages: [copy], steps: [], deliveries: [], settlements: [], notRecorded: [] }, verdicts: [] })
+    const model = buildModel({
+      ...m,
+      life: { ...m.life, messages: [copy], steps: [], deliveries: [], settlements: [], notRecorded: [] },
+      verdicts: [],
+    })
     expect(model.skew).toBe(0)
     expect(model.from).toBe(copy.bornMicros)
     expect(model.to - model.from).toBeLessThan(60e6)
@@ -69,20 +91,65 @@ describe('model', () => {
   describe('a transaction', () => {
     const m = lifecycleAt(1)
     const sent = m.life.messages[0]
-    const half = { ...sent, topic: 'RMQ_SYS_TRANS_HALF_TOPIC', timing: 'half', realTopic: sent.topic, realQueueId: 3, position: 10 } as Message
-    const step = (name: string, at: number, client: string, detail = '') => ({ id: sent.id, name, topic: '', group: '', client, addr: '', atMicros: half.appendedMicros + at, durationMicros: 0, attempt: 1, status: 'Ok', error: '', source: 'broker', detail, position: 0, broker: half.broker, place: 10 })
-    const lifecycle = (steps: ReturnType<typeof step>[]) => ({ ...m, life: { ...m.life, messages: [half], steps, deliveries: [], settlements: [] }, verdicts: [] }) as MessageLifecycle
+    const half = {
+      ...sent,
+      topic: 'RMQ_SYS_TRANS_HALF_TOPIC',
+      timing: 'half',
+      realTopic: sent.topic,
+      realQueueId: 3,
+      position: 10,
+    } as Message
+    const step = (name: string, at: number, client: string, detail = '') => ({
+      id: sent.id,
+      name,
+      topic: '',
+      group: '',
+      client,
+      addr: '',
+      atMicros: half.appendedMicros + at,
+      durationMicros: 0,
+      attempt: 1,
+      status: 'Ok',
+      error: '',
+      source: 'broker',
+      detail,
+      position: 0,
+      broker: half.broker,
+      place: 10,
+    })
+    const lifecycle = (steps: ReturnType<typeof step>[]) =>
+      ({
+        ...m,
+        life: { ...m.life, messages: [half], steps, deliveries: [], settlements: [] },
+        verdicts: [],
+      }) as MessageLifecycle
     it('waits until it is decided, and tells who was asked and who decided', () => {
-      const items = buildModel(lifecycle([step('check', 6e6, 'shop-1'), step('commit', 8e6, 'shop-1', 'check')])).lanes[1].items
-      expect(items.find((i) => i.kind === 'half')).toMatchObject({ open: false, shape: 'hatch', to: half.appendedMicros + 8e6, where: '3' })
-      expect(items.filter((i) => i.shape === 'diamond').map((i) => describeItem(i, en))).toEqual(['transaction check', 'committed after a check'])
+      const items = buildModel(lifecycle([step('check', 6e6, 'shop-1'), step('commit', 8e6, 'shop-1', 'check')]))
+        .lanes[1].items
+      expect(items.find((i) => i.kind === 'half')).toMatchObject({
+        open: false,
+        shape: 'hatch',
+        to: half.appendedMicros + 8e6,
+        where: '3',
+      })
+      expect(items.filter((i) => i.shape === 'diamond').map((i) => describeItem(i, en))).toEqual([
+        'transaction check',
+        'committed after a check',
+      ])
     })
     it('that is open waits until now', () => {
-      expect(buildModel(lifecycle([])).lanes[1].items.find((i) => i.kind === 'half')).toMatchObject({ open: true, to: m.now * 1000 })
+      expect(buildModel(lifecycle([])).lanes[1].items.find((i) => i.kind === 'half')).toMatchObject({
+        open: true,
+        to: m.now * 1000,
+      })
     })
   })
   it('a lease that expired ends an attempt, and is no acknowledgement', () => {
-    const m = find((l) => l.verdicts.some((v) => v.group === 'billing' && v.state === 'consumed' && v.attempts === 1) && l.life.messages.length === 1)
+    const m = find(
+      (l) =>
+        l.verdicts.some((v) => v.group === 'billing' && v.state === 'consumed' && v.attempts === 1) &&
+        l.life.messages.length === 1,
+    )
     const settlements = m.life.settlements.map((s) => (s.group === 'billing' ? { ...s, outcome: 'lease-expired' } : s))
     const items = buildModel({ ...m, life: { ...m.life, settlements } }).lanes.find((l) => l.id === 'billing')!.items
     expect(items.find((i) => i.kind === 'leaseExpired')).toMatchObject({ shape: 'diamond', tone: 'warn' })
@@ -95,13 +162,29 @@ describe('model', () => {
   it('tells who led within the life, and when nobody did', () => {
     const m = lifecycleAt(2)
     const { from, to } = buildModel(m)
-    const l = (term: number, a: number, b: number, gapMicros = 0) => ({ broker: 'b', term, node: `node-${term}`, fromMicros: a, toMicros: b, stopped: false, gapMicros })
-    const lane = (leaders: MessageLifecycle['leaders']) => buildModel({ ...m, leaders }).lanes.find((x) => x.kind === 'leaders')
+    const l = (term: number, a: number, b: number, gapMicros = 0) => ({
+      broker: 'b',
+      term,
+      node: `node-${term}`,
+      fromMicros: a,
+      toMicros: b,
+      stopped: false,
+      gapMicros,
+    })
+    const lane = (leaders: MessageLifecycle['leaders']) =>
+      buildModel({ ...m, leaders }).lanes.find((x) => x.kind === 'leaders')
     expect(lane([])).toBeUndefined()
     const two = lane([l(7, from - 5e6, from + 100, 200), l(8, from + 300, 0)])!
-    expect(two.items.map((i) => [i.kind, i.from - from, i.to - from, i.row, !!i.open])).toEqual([['led', 0, 100, 0, false], ['noLeader', 100, 300, 1, false], ['led', 300, to - from, 0, false]])
+    expect(two.items.map((i) => [i.kind, i.from - from, i.to - from, i.row, !!i.open])).toEqual([
+      ['led', 0, 100, 0, false],
+      ['noLeader', 100, 300, 1, false],
+      ['led', 300, to - from, 0, false],
+    ])
     const before = lane([l(7, from - 5e6, from - 1_200_000, 1_200_050), l(8, from + 50, 0)])!
-    expect(before.items.map((i) => [i.kind, i.from - from])).toEqual([['noLeader', -1_200_000], ['led', 50]])
+    expect(before.items.map((i) => [i.kind, i.from - from])).toEqual([
+      ['noLeader', -1_200_000],
+      ['led', 50],
+    ])
     expect(itemLabel(before.items[0], en)).toBe('no leader · 1.20 s')
     const none = lane([l(7, from - 5e6, from + 100)])!
     expect(none.items[1]).toMatchObject({ kind: 'noLeader', shape: 'hatch', from: from + 100, to, open: true })
@@ -111,23 +194,56 @@ describe('model', () => {
   it('names the slowest member where the message is accepted', () => {
     const m = lifecycleAt(1)
     const copy = m.life.messages[0]
-    const items = buildModel({ ...m, life: { ...m.life, messages: [{ ...copy, slowest: 3, committedMicros: copy.ackedMicros - 10 }] } }).lanes[1].items
-    expect(itemLabel(items.find((i) => i.kind === 'answer')!, en)).toMatch(/slowest: replica 3$/)
-    expect(describeItem(items.find((i) => i.kind === 'replicated')!, en)).toBe('replicated to a majority (slowest: replica 3)')
+    const items = buildModel({
+      ...m,
+      life: { ...m.life, messages: [{ ...copy, slowest: 3, committedMicros: copy.ackedMicros - 10 }] },
+    }).lanes[1].items
+    expect(
+      itemLabel(
+        items.find((i) => i.kind === 'answer')!,
+        en,
+      ),
+    ).toMatch(/slowest: replica 3$/)
+    expect(
+      describeItem(
+        items.find((i) => i.kind === 'replicated')!,
+        en,
+      ),
+    ).toBe('replicated to a majority (slowest: replica 3)')
   })
-  it('keeps text as it is', () => expect(fixture.messages.some((m: { keys: string[] }) => m.keys[0] === hostile.key)).toBe(true))
+  it('keeps text as it is', () =>
+    expect(fixture.messages.some((m: { keys: string[] }) => m.keys[0] === hostile.key)).toBe(true))
 })
 
 describe('scale', () => {
-  it('merges what overlaps', () => expect(merge([{ from: 5, to: 9 }, { from: 1, to: 6 }, { from: 20, to: 21 }])).toEqual([{ from: 1, to: 9 }, { from: 20, to: 21 }]))
-  const busy = [{ from: 0, to: 30_000 }, { from: 10_000_000, to: 10_020_000 }]
+  it('merges what overlaps', () =>
+    expect(
+      merge([
+        { from: 5, to: 9 },
+        { from: 1, to: 6 },
+        { from: 20, to: 21 },
+      ]),
+    ).toEqual([
+      { from: 1, to: 9 },
+      { from: 20, to: 21 },
+    ]))
+  const busy = [
+    { from: 0, to: 30_000 },
+    { from: 10_000_000, to: 10_020_000 },
+  ]
   it('folds a gap longer than the work and keeps order', () => {
     const s = scale('fold', 0, 10_020_000, 1000, busy)
     expect(s.segments.map((x) => x.folded)).toEqual([false, true, false])
     expect(s.x(30_000)).toBeGreaterThan(400)
     expect(s.segments.at(-1)!.x1).toBeCloseTo(1000)
   })
-  it('does not fold what is short', () => expect(scale('fold', 0, 60_000, 1000, [{ from: 0, to: 30_000 }, { from: 40_000, to: 60_000 }]).segments.length).toBe(1))
+  it('does not fold what is short', () =>
+    expect(
+      scale('fold', 0, 60_000, 1000, [
+        { from: 0, to: 30_000 },
+        { from: 40_000, to: 60_000 },
+      ]).segments.length,
+    ).toBe(1))
   for (const mode of ['linear', 'log', 'fold'] as const) {
     it(`${mode} is monotonous, inside the width, and inverts`, () => {
       const s = scale(mode, 0, 10_020_000, 1000, busy)
@@ -162,7 +278,10 @@ describe('layout', () => {
   it('costs no more for each of many events', () => {
     const labels = (events: number) => {
       let calls = 0
-      layout(withManyItems(buildModel(lifecycleAt(3)), events), 'fold', 1200, { ...plainTexts, item: () => (calls++, 'some words') })
+      layout(withManyItems(buildModel(lifecycleAt(3)), events), 'fold', 1200, {
+        ...plainTexts,
+        item: () => (calls++, 'some words'),
+      })
       return calls
     }
     expect(labels(2000)).toBeLessThan(11 * labels(200))
@@ -172,7 +291,13 @@ describe('layout', () => {
 function withManyItems(model: Model, n: number): Model {
   const lane = model.lanes.at(-1)!
   const first = lane.items[0] ?? model.lanes[1].items[0]
-  const items = Array.from({ length: n }, (_, i) => ({ ...first, id: `x${i}`, shape: i % 2 ? ('bar' as const) : ('hatch' as const), from: model.from + i * 2_000_000, to: model.from + i * 2_000_000 + (i % 2 ? 90_000 : 1_800_000) }))
+  const items = Array.from({ length: n }, (_, i) => ({
+    ...first,
+    id: `x${i}`,
+    shape: i % 2 ? ('bar' as const) : ('hatch' as const),
+    from: model.from + i * 2_000_000,
+    to: model.from + i * 2_000_000 + (i % 2 ? 90_000 : 1_800_000),
+  }))
   const out = { ...model, to: model.from + n * 2_000_000, lanes: [...model.lanes.slice(0, -1), { ...lane, items }] }
   expect(steps(out).length).toBeGreaterThan(n)
   return out
@@ -180,7 +305,12 @@ function withManyItems(model: Model, n: number): Model {
 
 describe('copies of one message', () => {
   const scheduled = (i: number) => (fixture.messages[i] as unknown as Message).type === 'delay'
-  const at = (test: (m: MessageLifecycle, i: number) => boolean) => fixture.messages.map((_: unknown, i: number) => i).filter(scheduled).map((i: number) => [lifecycleAt(i), i] as const).find(([m, i]: readonly [MessageLifecycle, number]) => test(m, i))![0]
+  const at = (test: (m: MessageLifecycle, i: number) => boolean) =>
+    fixture.messages
+      .map((_: unknown, i: number) => i)
+      .filter(scheduled)
+      .map((i: number) => [lifecycleAt(i), i] as const)
+      .find(([m, i]: readonly [MessageLifecycle, number]) => test(m, i))![0]
   it('a scheduled message waits in the broker’s lane until it is due, and is handed out after that', () => {
     const m = at((l) => l.life.messages.some((c) => c.timing === 'fired'))
     const model = buildModel(m)
@@ -195,7 +325,11 @@ describe('copies of one message', () => {
   })
   it('one that is not due yet waits until now', () => {
     const m = at((l) => l.verdicts.some((v) => v.state === 'scheduled'))
-    expect(buildModel(m).lanes[1].items.find((i) => i.kind === 'scheduled')).toMatchObject({ open: true, to: now * 1000, late: undefined })
+    expect(buildModel(m).lanes[1].items.find((i) => i.kind === 'scheduled')).toMatchObject({
+      open: true,
+      to: now * 1000,
+      late: undefined,
+    })
   })
   it('a cancel ends the wait', () => {
     const broker = buildModel(at((l) => l.verdicts.some((v) => v.state === 'cancelled'))).lanes[1].items
@@ -206,14 +340,31 @@ describe('copies of one message', () => {
     const m = find((l) => l.verdicts.some((v) => v.group === 'billing' && v.attempts === 2 && v.state === 'consumed'))
     const [waits, copy] = [m.life.messages[1], m.life.messages[2]]
     const model = buildModel(m)
-    expect(model.lanes.find((l) => l.id === 'billing')!.items.find((i) => i.kind === 'retry')).toMatchObject({ from: waits.appendedMicros, to: copy.appendedMicros, due: waits.dueMicros, late: 1900, attempt: 2 })
-    for (const l of model.lanes) if (l.kind === 'group' && l.id !== 'billing') expect(l.items.some((i) => i.kind === 'retry')).toBe(false)
+    expect(model.lanes.find((l) => l.id === 'billing')!.items.find((i) => i.kind === 'retry')).toMatchObject({
+      from: waits.appendedMicros,
+      to: copy.appendedMicros,
+      due: waits.dueMicros,
+      late: 1900,
+      attempt: 2,
+    })
+    for (const l of model.lanes)
+      if (l.kind === 'group' && l.id !== 'billing') expect(l.items.some((i) => i.kind === 'retry')).toBe(false)
   })
   it('what was sent back is held no longer, and the offset that passes it later is no acknowledgement', () => {
     const m = find((l) => l.verdicts.some((v) => v.group === 'billing' && v.attempts === 2 && v.state === 'consumed'))
     const first = m.life.deliveries.find((d) => d.group === 'billing')!
-    const late = { ...m.life.settlements[0], topic: first.topic, queueId: first.queueId, from: first.from, to: first.to, group: 'billing', atMicros: first.sentMicros + 3_000_000 }
-    const items = buildModel({ ...m, life: { ...m.life, settlements: [...m.life.settlements, late] } }).lanes.find((l) => l.id === 'billing')!.items
+    const late = {
+      ...m.life.settlements[0],
+      topic: first.topic,
+      queueId: first.queueId,
+      from: first.from,
+      to: first.to,
+      group: 'billing',
+      atMicros: first.sentMicros + 3_000_000,
+    }
+    const items = buildModel({ ...m, life: { ...m.life, settlements: [...m.life.settlements, late] } }).lanes.find(
+      (l) => l.id === 'billing',
+    )!.items
     const back = items.find((i) => i.kind === 'sentBack')!
     expect(items.find((i) => i.kind === 'held')!.to).toBe(back.from)
     expect(items.find((i) => i.kind === 'passed')).toMatchObject({ from: late.atMicros, tone: 'none' })

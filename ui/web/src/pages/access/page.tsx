@@ -25,24 +25,45 @@ export function AccessPage() {
   const [params, set] = useUrl()
   const [creating, setCreating] = useState(false)
   const tab = tabs.find((id) => id === params.tab) ?? 'users'
-  const counts = { users: count(query.data?.users.length ?? 0), refused: count(query.data?.refused.length ?? 0), test: undefined }
+  const counts = {
+    users: count(query.data?.users.length ?? 0),
+    refused: count(query.data?.refused.length ?? 0),
+    test: undefined,
+  }
   const off = query.data?.mode === 'off'
   return (
     <>
       <div className="head">
         <h1>{w.title}</h1>
         {query.data && !off && <AccessStatus access={query.data} />}
-        {query.data?.mode === 'enforce' && <span className="acts"><ActionButton test="create-user" onClick={() => setCreating(true)}>{w.create}</ActionButton></span>}
+        {query.data?.mode === 'enforce' && (
+          <span className="acts">
+            <ActionButton test="create-user" onClick={() => setCreating(true)}>
+              {w.create}
+            </ActionButton>
+          </span>
+        )}
       </div>
       <Loaded query={query}>
-        {(a) => off ? <AccessDisabled /> : (
-          <>
-            <Tabs tabs={tabs.map((id) => ({ id, label: w.tabs[id], count: counts[id] }))} value={tab} label={w.title} onChange={(id) => set({ tab: id === 'users' ? undefined : id, sel: undefined }, false)} />
-            {tab === 'users' && <Users rows={a.users} readOnly={a.mode === 'observe'} updatedAt={query.dataUpdatedAt} />}
-            {tab === 'refused' && <DeniedRequests rows={a.refused} updatedAt={query.dataUpdatedAt} />}
-            {tab === 'test' && <PermissionTest users={a.users} />}
-          </>
-        )}
+        {(a) =>
+          off ? (
+            <AccessDisabled />
+          ) : (
+            <>
+              <Tabs
+                tabs={tabs.map((id) => ({ id, label: w.tabs[id], count: counts[id] }))}
+                value={tab}
+                label={w.title}
+                onChange={(id) => set({ tab: id === 'users' ? undefined : id, sel: undefined }, false)}
+              />
+              {tab === 'users' && (
+                <Users rows={a.users} readOnly={a.mode === 'observe'} updatedAt={query.dataUpdatedAt} />
+              )}
+              {tab === 'refused' && <DeniedRequests rows={a.refused} updatedAt={query.dataUpdatedAt} />}
+              {tab === 'test' && <PermissionTest users={a.users} />}
+            </>
+          )
+        }
       </Loaded>
       {creating && <CreateDialog close={() => setCreating(false)} />}
     </>
@@ -53,7 +74,8 @@ function AccessStatus({ access: a }: { access: Access }) {
   const w = useT().access
   return (
     <span className="say" data-test="state">
-      {a.mode === 'observe' ? <span className="warn">{w.observeMode}</span> : w.enforced} <span className="dim">· {w.deniedCounts(count(a.unknown), count(a.forbidden))}</span>
+      {a.mode === 'observe' ? <span className="warn">{w.observeMode}</span> : w.enforced}{' '}
+      <span className="dim">· {w.deniedCounts(count(a.unknown), count(a.forbidden))}</span>
     </span>
   )
 }
@@ -63,7 +85,9 @@ function AccessDisabled() {
   return (
     <StatusMessage tone="warn" title={w.off}>
       <p>{w.offText}</p>
-      <p className="mono">access: {'{'}mode: observe{'}'}</p>
+      <p className="mono">
+        access: {'{'}mode: observe{'}'}
+      </p>
     </StatusMessage>
   )
 }
@@ -74,21 +98,56 @@ function Users({ rows, readOnly, updatedAt }: { rows: AccessUser[]; readOnly: bo
   const [params, set] = useUrl()
   const selected = rows.find((u) => u.name === params.sel)
   const columns = useMemo<Column<AccessUser>[]>(() => {
-    const permissions = (u: AccessUser) => (u.super ? w.fullAccess : u.policies.map((p) => policyText(p, w)).join('; ') || w.noPermissions)
+    const permissions = (u: AccessUser) =>
+      u.super ? w.fullAccess : u.policies.map((p) => policyText(p, w)).join('; ') || w.noPermissions
     return [
       { id: 'name', label: w.user, width: 200, grow: 1, value: (u) => u.name },
-      { id: 'state', label: w.state, width: 110, value: (u) => (u.disabled ? w.disabled : w.enabled), render: (u) => (u.disabled ? <span className="dim">{w.disabled}</span> : w.enabled) },
-      { id: 'may', label: w.permissions, width: 300, grow: 4, value: permissions, render: (u) => <span className="cut" title={permissions(u)}>{permissions(u)}</span> },
+      {
+        id: 'state',
+        label: w.state,
+        width: 110,
+        value: (u) => (u.disabled ? w.disabled : w.enabled),
+        render: (u) => (u.disabled ? <span className="dim">{w.disabled}</span> : w.enabled),
+      },
+      {
+        id: 'may',
+        label: w.permissions,
+        width: 300,
+        grow: 4,
+        value: permissions,
+        render: (u) => (
+          <span className="cut" title={permissions(u)}>
+            {permissions(u)}
+          </span>
+        ),
+      },
     ]
   }, [w])
   return (
     <>
-      <div className="strip" style={{ paddingTop: 10 }}><TextFilter label={w.tabs.users} /></div>
+      <div className="strip" style={{ paddingTop: 10 }}>
+        <TextFilter label={w.tabs.users} />
+      </div>
       <div className="split">
         <div className="grow fill">
-          <Table rows={rows} columns={columns} rowKey={(u) => u.name} label={w.title} name="users" filter={params.q} sort="name.asc" onSelect={(u) => set({ sel: u.name })} open={(u) => set({ sel: u.name })} selected={selected?.name} updatedAt={updatedAt} empty={<StatusMessage title={w.noneMatch} />} />
+          <Table
+            rows={rows}
+            columns={columns}
+            rowKey={(u) => u.name}
+            label={w.title}
+            name="users"
+            filter={params.q}
+            sort="name.asc"
+            onSelect={(u) => set({ sel: u.name })}
+            open={(u) => set({ sel: u.name })}
+            selected={selected?.name}
+            updatedAt={updatedAt}
+            empty={<StatusMessage title={w.noneMatch} />}
+          />
         </div>
-        {selected && <UserPanel key={selected.name} user={selected} readOnly={readOnly} close={() => set({ sel: undefined })} />}
+        {selected && (
+          <UserPanel key={selected.name} user={selected} readOnly={readOnly} close={() => set({ sel: undefined })} />
+        )}
       </div>
     </>
   )
@@ -96,11 +155,46 @@ function Users({ rows, readOnly, updatedAt }: { rows: AccessUser[]; readOnly: bo
 
 function DeniedRequests({ rows, updatedAt }: { rows: DeniedClient[]; updatedAt: number }) {
   const w = useT().access
-  const columns = useMemo<Column<DeniedClient>[]>(() => [
-    { id: 'at', label: w.lastDenied, width: 120, right: true, value: (r) => r.at, render: (r) => <Age ms={r.at} /> },
-    { id: 'addr', label: w.address, width: 150, value: (r) => r.addr, render: (r) => <span className="mono">{r.addr}</span> },
-    { id: 'count', label: w.requests, width: 100, right: true, value: (r) => r.count, render: (r) => count(r.count) },
-    { id: 'why', label: w.reason, width: 400, grow: 4, value: (r) => r.text, render: (r) => <span className="cut" title={r.text}>{r.text}</span> },
-  ], [w])
-  return <Table rows={rows} columns={columns} rowKey={(r) => r.addr + r.text} label={w.tabs.refused} name="refused" sort="at.desc" updatedAt={updatedAt} empty={<StatusMessage tone="ok" title={w.noneDenied}><p>{w.noneDeniedText}</p></StatusMessage>} />
+  const columns = useMemo<Column<DeniedClient>[]>(
+    () => [
+      { id: 'at', label: w.lastDenied, width: 120, right: true, value: (r) => r.at, render: (r) => <Age ms={r.at} /> },
+      {
+        id: 'addr',
+        label: w.address,
+        width: 150,
+        value: (r) => r.addr,
+        render: (r) => <span className="mono">{r.addr}</span>,
+      },
+      { id: 'count', label: w.requests, width: 100, right: true, value: (r) => r.count, render: (r) => count(r.count) },
+      {
+        id: 'why',
+        label: w.reason,
+        width: 400,
+        grow: 4,
+        value: (r) => r.text,
+        render: (r) => (
+          <span className="cut" title={r.text}>
+            {r.text}
+          </span>
+        ),
+      },
+    ],
+    [w],
+  )
+  return (
+    <Table
+      rows={rows}
+      columns={columns}
+      rowKey={(r) => r.addr + r.text}
+      label={w.tabs.refused}
+      name="refused"
+      sort="at.desc"
+      updatedAt={updatedAt}
+      empty={
+        <StatusMessage tone="ok" title={w.noneDenied}>
+          <p>{w.noneDeniedText}</p>
+        </StatusMessage>
+      }
+    />
+  )
 }

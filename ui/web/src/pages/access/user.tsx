@@ -12,7 +12,9 @@ import { CopyButton } from '../../components/inline'
 /** Returns a function that changes a user, along with the state of the last request. */
 function useChange(user: string) {
   const refetchAll = useRefetchAll()
-  const [state, setState] = useState<{ busy: boolean; error?: unknown; secret?: string; done?: boolean }>({ busy: false })
+  const [state, setState] = useState<{ busy: boolean; error?: unknown; secret?: string; done?: boolean }>({
+    busy: false,
+  })
   const change = async (c: AccessChange) => {
     setState({ busy: true })
     try {
@@ -31,7 +33,9 @@ function Secret({ user, secret }: { user: string; secret: string }) {
   return (
     <div className="field" role="status" data-test="secret">
       <span>{w.secretOnce(user)}</span>
-      <span className="mono">{secret} <CopyButton text={secret} label={w.secret} /></span>
+      <span className="mono">
+        {secret} <CopyButton text={secret} label={w.secret} />
+      </span>
     </div>
   )
 }
@@ -44,16 +48,50 @@ export function CreateDialog({ close }: { close: () => void }) {
   const { busy, error, secret, change } = useChange(name)
   const body: AccessChange = { act: 'create', super: superUser }
   return (
-    <Dialog title={w.create} close={close} busy={busy} size={460} actions={secret ? <button type="button" className="act primary" onClick={close}>{t.close}</button> : (
-      <>
-        <CopyCommandButtons cli={`contrail user create ${name || 'NAME'}${superUser ? ' --super' : ''}`} path={accessPath(name || 'NAME')} body={body} />
-        <ActionButton primary test="create" disabled={busy || !name} onClick={() => void change(body)}>{w.create}</ActionButton>
-      </>
-    )}>
-      {secret ? <Secret user={name} secret={secret} /> : (
+    <Dialog
+      title={w.create}
+      close={close}
+      busy={busy}
+      size={460}
+      actions={
+        secret ? (
+          <button type="button" className="act primary" onClick={close}>
+            {t.close}
+          </button>
+        ) : (
+          <>
+            <CopyCommandButtons
+              cli={`contrail user create ${name || 'NAME'}${superUser ? ' --super' : ''}`}
+              path={accessPath(name || 'NAME')}
+              body={body}
+            />
+            <ActionButton primary test="create" disabled={busy || !name} onClick={() => void change(body)}>
+              {w.create}
+            </ActionButton>
+          </>
+        )
+      }
+    >
+      {secret ? (
+        <Secret user={name} secret={secret} />
+      ) : (
         <>
-          <label className="field"><span>{w.user}</span><input className="input" value={name} maxLength={64} autoFocus autoComplete="off" spellCheck={false} onChange={(e) => setName(e.target.value.trim())} data-test="new-user" /></label>
-          <label className="row" style={{ gap: 6 }}><input type="checkbox" checked={superUser} onChange={(e) => setSuperUser(e.target.checked)} /> {w.superUser}</label>
+          <label className="field">
+            <span>{w.user}</span>
+            <input
+              className="input"
+              value={name}
+              maxLength={64}
+              autoFocus
+              autoComplete="off"
+              spellCheck={false}
+              onChange={(e) => setName(e.target.value.trim())}
+              data-test="new-user"
+            />
+          </label>
+          <label className="row" style={{ gap: 6 }}>
+            <input type="checkbox" checked={superUser} onChange={(e) => setSuperUser(e.target.checked)} /> {w.superUser}
+          </label>
         </>
       )}
       <InlineError error={error} />
@@ -76,19 +114,39 @@ export function UserPanel({ user: u, readOnly, close }: { user: AccessUser; read
       <ul className="plain" data-test="policies">
         {u.policies.map((p) => (
           <li key={p.resource + String(p.default)} className="row" style={{ gap: 8 }}>
-            <span className="grow">{policyText(p, w)} {p.default && <span className="dim">({w.default})</span>}</span>
-            {!p.default && !readOnly && <ActionButton disabled={busy} onClick={() => void change({ act: 'revoke', resource: p.resource })}>{w.revoke}</ActionButton>}
+            <span className="grow">
+              {policyText(p, w)} {p.default && <span className="dim">({w.default})</span>}
+            </span>
+            {!p.default && !readOnly && (
+              <ActionButton disabled={busy} onClick={() => void change({ act: 'revoke', resource: p.resource })}>
+                {w.revoke}
+              </ActionButton>
+            )}
           </li>
         ))}
       </ul>
       {!u.super && !readOnly && <PolicyForm user={u.name} busy={busy} change={change} />}
       {secret && <Secret user={u.name} secret={secret} />}
       <InlineError error={error} />
-      {readOnly ? <p className="dim">{w.readOnly}</p> : <div className="row wrap" style={{ marginTop: 16 }}>
-        <ActionButton disabled={busy} onClick={() => void change({ act: 'set-secret' })}>{w.resetSecret}</ActionButton>
-        <ActionButton disabled={busy} test="disable" onClick={() => void change({ act: u.disabled ? 'enable' : 'disable' })}>{u.disabled ? w.enable : w.disable}</ActionButton>
-        <ActionButton disabled={busy} danger onClick={() => setRemoving(true)}>{w.remove}</ActionButton>
-      </div>}
+      {readOnly ? (
+        <p className="dim">{w.readOnly}</p>
+      ) : (
+        <div className="row wrap" style={{ marginTop: 16 }}>
+          <ActionButton disabled={busy} onClick={() => void change({ act: 'set-secret' })}>
+            {w.resetSecret}
+          </ActionButton>
+          <ActionButton
+            disabled={busy}
+            test="disable"
+            onClick={() => void change({ act: u.disabled ? 'enable' : 'disable' })}
+          >
+            {u.disabled ? w.enable : w.disable}
+          </ActionButton>
+          <ActionButton disabled={busy} danger onClick={() => setRemoving(true)}>
+            {w.remove}
+          </ActionButton>
+        </div>
+      )}
       {removing && <DeleteDialog name={u.name} close={() => setRemoving(false)} />}
     </Panel>
   )
@@ -96,24 +154,69 @@ export function UserPanel({ user: u, readOnly, close }: { user: AccessUser; read
 
 const actions = ['Pub', 'Sub', 'Create', 'Update', 'Delete', 'Get', 'List', 'All']
 
-function PolicyForm({ user, busy, change }: { user: string; busy: boolean; change: (c: AccessChange) => Promise<void> }) {
+function PolicyForm({
+  user,
+  busy,
+  change,
+}: {
+  user: string
+  busy: boolean
+  change: (c: AccessChange) => Promise<void>
+}) {
   const w = useT().access
   const [resource, setResource] = useState('')
   const [chosen, setChosen] = useState<string[]>(['Pub'])
   const [from, setFrom] = useState('')
-  const submit = (act: 'allow' | 'deny') => change({ act, resource: resource.trim(), actions: chosen, from: parseAddresses(from) })
+  const submit = (act: 'allow' | 'deny') =>
+    change({ act, resource: resource.trim(), actions: chosen, from: parseAddresses(from) })
   const ready = !busy && !!resource.trim() && chosen.length > 0
   return (
     <fieldset className="bare" aria-label={w.grant}>
-      <label className="field"><span>{w.resource}</span><input className="input" value={resource} placeholder="Topic:orders" onChange={(e) => setResource(e.target.value)} spellCheck={false} data-test="resource" /><small className="dim">{w.resourceHint}</small></label>
+      <label className="field">
+        <span>{w.resource}</span>
+        <input
+          className="input"
+          value={resource}
+          placeholder="Topic:orders"
+          onChange={(e) => setResource(e.target.value)}
+          spellCheck={false}
+          data-test="resource"
+        />
+        <small className="dim">{w.resourceHint}</small>
+      </label>
       <div className="row wrap" role="group" aria-label={w.actions} style={{ gap: 10 }}>
         {actions.map((a) => (
-          <label key={a} className="row" style={{ gap: 4 }}><input type="checkbox" checked={chosen.includes(a)} onChange={(e) => setChosen(e.target.checked ? [...chosen, a] : chosen.filter((x) => x !== a))} /> {a}</label>
+          <label key={a} className="row" style={{ gap: 4 }}>
+            <input
+              type="checkbox"
+              checked={chosen.includes(a)}
+              onChange={(e) => setChosen(e.target.checked ? [...chosen, a] : chosen.filter((x) => x !== a))}
+            />{' '}
+            {a}
+          </label>
         ))}
       </div>
-      <label className="field" style={{ marginTop: 10 }}><span>{w.sources}</span><input className="input" value={from} placeholder="10.1.0.0/16" onChange={(e) => setFrom(e.target.value)} spellCheck={false} /></label>
-      <div className="row"><ActionButton primary test="allow" disabled={!ready} onClick={() => void submit('allow')}>{w.allow}</ActionButton><ActionButton disabled={!ready} onClick={() => void submit('deny')}>{w.deny}</ActionButton></div>
-      <p className="dim mono" style={{ fontSize: 12 }}>contrail user allow {user} {resource.trim() || 'RESOURCE'} --actions {chosen.join(',') || 'ACTIONS'}</p>
+      <label className="field" style={{ marginTop: 10 }}>
+        <span>{w.sources}</span>
+        <input
+          className="input"
+          value={from}
+          placeholder="10.1.0.0/16"
+          onChange={(e) => setFrom(e.target.value)}
+          spellCheck={false}
+        />
+      </label>
+      <div className="row">
+        <ActionButton primary test="allow" disabled={!ready} onClick={() => void submit('allow')}>
+          {w.allow}
+        </ActionButton>
+        <ActionButton disabled={!ready} onClick={() => void submit('deny')}>
+          {w.deny}
+        </ActionButton>
+      </div>
+      <p className="dim mono" style={{ fontSize: 12 }}>
+        contrail user allow {user} {resource.trim() || 'RESOURCE'} --actions {chosen.join(',') || 'ACTIONS'}
+      </p>
     </fieldset>
   )
 }
@@ -124,7 +227,17 @@ function DeleteDialog({ name, close }: { name: string; close: () => void }) {
   const [typed, setTyped] = useState('')
   if (done) return null
   return (
-    <Dialog title={w.remove} close={close} busy={busy} size={460} actions={<ActionButton danger disabled={busy || typed !== name} onClick={() => void change({ act: 'delete' })}>{w.remove}</ActionButton>}>
+    <Dialog
+      title={w.remove}
+      close={close}
+      busy={busy}
+      size={460}
+      actions={
+        <ActionButton danger disabled={busy || typed !== name} onClick={() => void change({ act: 'delete' })}>
+          {w.remove}
+        </ActionButton>
+      }
+    >
       <p>{w.removeText(name)}</p>
       <ConfirmName name={name} value={typed} onChange={setTyped} />
       <InlineError error={error} />

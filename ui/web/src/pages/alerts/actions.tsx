@@ -16,9 +16,25 @@ export function AlertActions({ detail: i }: { detail: AlertDetail }) {
   return (
     <>
       {error !== undefined && <InlineError error={error} />}
-      {i.page !== '/' && <a className="act" href={i.page}>{w.viewResource}</a>}
-      {i.alarm.state === 'firing' && !i.alarm.acknowledged && <ActionButton test="ack" onClick={() => setOpen('ack')}>{w.ack}</ActionButton>}
-      {i.alarm.muted ? <ActionButton test="unmute" onClick={unmute}>{w.unmute}</ActionButton> : <ActionButton test="mute" onClick={() => setOpen('mute')}>{w.mute}</ActionButton>}
+      {i.page !== '/' && (
+        <a className="act" href={i.page}>
+          {w.viewResource}
+        </a>
+      )}
+      {i.alarm.state === 'firing' && !i.alarm.acknowledged && (
+        <ActionButton test="ack" onClick={() => setOpen('ack')}>
+          {w.ack}
+        </ActionButton>
+      )}
+      {i.alarm.muted ? (
+        <ActionButton test="unmute" onClick={unmute}>
+          {w.unmute}
+        </ActionButton>
+      ) : (
+        <ActionButton test="mute" onClick={() => setOpen('mute')}>
+          {w.mute}
+        </ActionButton>
+      )}
       {open === 'ack' && <AcknowledgeDialog detail={i} close={() => setOpen(undefined)} />}
       {open === 'mute' && <MuteDialog detail={i} close={() => setOpen(undefined)} />}
     </>
@@ -50,14 +66,28 @@ function AcknowledgeDialog({ detail: i, close }: { detail: AlertDetail; close: (
   const actions = (
     <>
       <CopyCommandButtons path={alertPath(i.alarm.id, 'acknowledge')} body={{ note }} />
-      <button type="button" className="act" onClick={close}>{t.actions.cancel}</button>
-      <ActionButton primary test="ack-go" disabled={busy} onClick={() => void run({ note })}>{t.alerts.ack}</ActionButton>
+      <button type="button" className="act" onClick={close}>
+        {t.actions.cancel}
+      </button>
+      <ActionButton primary test="ack-go" disabled={busy} onClick={() => void run({ note })}>
+        {t.alerts.ack}
+      </ActionButton>
     </>
   )
   return (
     <Dialog title={w.ack} close={close} actions={actions} busy={busy}>
       <p>{w.ackText}</p>
-      <label className="field"><span>{w.note}</span><input className="input" value={note} maxLength={150} onChange={(e) => setNote(e.target.value)} data-test="note" data-autofocus /></label>
+      <label className="field">
+        <span>{w.note}</span>
+        <input
+          className="input"
+          value={note}
+          maxLength={150}
+          onChange={(e) => setNote(e.target.value)}
+          data-test="note"
+          data-autofocus
+        />
+      </label>
       <InlineError error={error} />
     </Dialog>
   )
@@ -77,8 +107,12 @@ function MuteDialog({ detail: i, close }: { detail: AlertDetail; close: () => vo
   const actions = (
     <>
       <CopyCommandButtons path={alertPath(i.alarm.id, 'mute')} body={body} />
-      <button type="button" className="act" onClick={close}>{t.actions.cancel}</button>
-      <ActionButton primary test="mute-go" disabled={busy || reason.trim() === ''} onClick={() => void run(body)}>{w.confirmMute}</ActionButton>
+      <button type="button" className="act" onClick={close}>
+        {t.actions.cancel}
+      </button>
+      <ActionButton primary test="mute-go" disabled={busy || reason.trim() === ''} onClick={() => void run(body)}>
+        {w.confirmMute}
+      </ActionButton>
     </>
   )
   return (
@@ -87,11 +121,28 @@ function MuteDialog({ detail: i, close }: { detail: AlertDetail; close: () => vo
       <fieldset className="plain">
         <legend>{w.duration}</legend>
         <span className="row wrap">
-          {muteDurations.map((m) => <label key={m} className={m === minutes ? 'act on' : 'act'}><input type="radio" name="for" checked={m === minutes} onChange={() => setMinutes(m)} /> {duration(m * 60e6)}</label>)}
+          {muteDurations.map((m) => (
+            <label key={m} className={m === minutes ? 'act on' : 'act'}>
+              <input type="radio" name="for" checked={m === minutes} onChange={() => setMinutes(m)} />{' '}
+              {duration(m * 60e6)}
+            </label>
+          ))}
         </span>
       </fieldset>
-      <label className="checks"><input type="checkbox" checked={wholeRule} onChange={(e) => setWholeRule(e.target.checked)} data-test="whole" /> <span>{w.wholeRule(title)}</span></label>
-      <label className="field"><span>{w.reason}</span><input className="input" value={reason} maxLength={150} onChange={(e) => setReason(e.target.value)} data-test="reason" /></label>
+      <label className="checks">
+        <input type="checkbox" checked={wholeRule} onChange={(e) => setWholeRule(e.target.checked)} data-test="whole" />{' '}
+        <span>{w.wholeRule(title)}</span>
+      </label>
+      <label className="field">
+        <span>{w.reason}</span>
+        <input
+          className="input"
+          value={reason}
+          maxLength={150}
+          onChange={(e) => setReason(e.target.value)}
+          data-test="reason"
+        />
+      </label>
       <InlineError error={error} />
     </Dialog>
   )

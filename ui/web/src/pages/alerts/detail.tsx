@@ -18,7 +18,18 @@ export function AlertPage() {
   const { id } = useParams({ strict: false }) as { id: string }
   const query = useAlert(id)
   const notFound = query.error instanceof ApiError && query.error.problem.status === 404
-  if (notFound && !query.data) return <StatusMessage tone="none" title={t.alerts.notFound} actions={<AppLink to="/alerts" className="act">{t.alerts.title}</AppLink>} />
+  if (notFound && !query.data)
+    return (
+      <StatusMessage
+        tone="none"
+        title={t.alerts.notFound}
+        actions={
+          <AppLink to="/alerts" className="act">
+            {t.alerts.title}
+          </AppLink>
+        }
+      />
+    )
   return <Loaded query={query}>{(i) => <AlertView detail={i} />}</Loaded>
 }
 
@@ -29,8 +40,12 @@ function AlertView({ detail: i }: { detail: AlertDetail }) {
       <div className="head">
         <Severity severity={i.rule.severity} inactive={a.state !== 'firing'} />
         <h1 data-test="alarm-title">{i.rule.title}</h1>
-        <span className="say intext"><AlertLabels labels={a.labels} /> · <AlertState detail={i} /></span>
-        <span className="acts"><AlertActions detail={i} /></span>
+        <span className="say intext">
+          <AlertLabels labels={a.labels} /> · <AlertState detail={i} />
+        </span>
+        <span className="acts">
+          <AlertActions detail={i} />
+        </span>
       </div>
       {a.state !== 'resolved' && a.labels.consumer_group && <Findings group={a.labels.consumer_group} />}
       <div className="grid2">
@@ -48,9 +63,14 @@ function AlertState({ detail: { alarm: a } }: { detail: AlertDetail }) {
   const w = t.alerts
   const now = useNow()
   const since = (ms: number) => age(Math.max(0, now - ms))
-  if (a.state === 'resolved') return <span data-test="alarm-state">✓ {w.resolvedAgo(age(a.resolvedAt - a.firedAt), since(a.resolvedAt))}</span>
+  if (a.state === 'resolved')
+    return <span data-test="alarm-state">✓ {w.resolvedAgo(age(a.resolvedAt - a.firedAt), since(a.resolvedAt))}</span>
   if (a.state === 'pending') return <span data-test="alarm-state">{w.pendingFor(since(a.sinceAt))}</span>
-  return <span className="bad" data-test="alarm-state">{w.firingFor(since(a.firedAt))}</span>
+  return (
+    <span className="bad" data-test="alarm-state">
+      {w.firingFor(since(a.firedAt))}
+    </span>
+  )
 }
 
 function AlertFacts({ detail: { alarm: a, rule: r, firstStep } }: { detail: AlertDetail }) {
@@ -75,14 +95,22 @@ function AlertTimeline({ detail: { alarm: a } }: { detail: AlertDetail }) {
   const w = t.alerts
   return (
     <section data-test="timeline">
-      <div className="sect-head"><h2>{w.timeline}</h2></div>
+      <div className="sect-head">
+        <h2>{w.timeline}</h2>
+      </div>
       <ul className="list">
         {a.history.map((m, i) => (
           <li key={i}>
-            <span className="dim mono" style={{ minWidth: 60 }}><Time ms={m.at} /></span>
-            <span className="dim nowrap num" style={{ minWidth: 64 }}>{m.at > a.sinceAt && `+${duration(Math.round((m.at - a.sinceAt) / 1000) * 1e6)}`}</span>
+            <span className="dim mono" style={{ minWidth: 60 }}>
+              <Time ms={m.at} />
+            </span>
+            <span className="dim nowrap num" style={{ minWidth: 64 }}>
+              {m.at > a.sinceAt && `+${duration(Math.round((m.at - a.sinceAt) / 1000) * 1e6)}`}
+            </span>
             <span className="grow" style={{ overflowWrap: 'anywhere' }}>
-              {w.historyKinds[m.kind] ?? m.kind}{m.by && ` · ${m.by}`}{m.text && `: ${m.kind === 'notified' ? w.notifiedState(m.text) : m.text}`}
+              {w.historyKinds[m.kind] ?? m.kind}
+              {m.by && ` · ${m.by}`}
+              {m.text && `: ${m.kind === 'notified' ? w.notifiedState(m.text) : m.text}`}
             </span>
           </li>
         ))}
@@ -102,9 +130,14 @@ function RelatedAlerts({ detail: i }: { detail: AlertDetail }) {
         {i.related.map((l) => (
           <li key={l.alarm.id}>
             <Severity severity={l.severity} inactive={l.alarm.state !== 'firing'} />
-            <AppLink to="/alerts/$id" params={{ id: l.alarm.id }}>{l.title}</AppLink>
-            <span className="dim">{w.states[l.alarm.state]}</span><span className="grow" />
-            <span className="dim"><Age ms={l.alarm.firedAt || l.alarm.sinceAt} /></span>
+            <AppLink to="/alerts/$id" params={{ id: l.alarm.id }}>
+              {l.title}
+            </AppLink>
+            <span className="dim">{w.states[l.alarm.state]}</span>
+            <span className="grow" />
+            <span className="dim">
+              <Age ms={l.alarm.firedAt || l.alarm.sinceAt} />
+            </span>
           </li>
         ))}
       </ul>

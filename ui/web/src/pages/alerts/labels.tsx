@@ -20,10 +20,16 @@ export function formatCondition(r: AlertRule, t: Dictionary): string {
   const w = t.alerts
   const hold = duration(r.holdMillis * 1000)
   if (r.unit === '' || (r.threshold === 0 && !r.below)) return r.holdMillis ? w.after(hold) : w.immediately
-  return w.joined((r.below ? w.below : w.above)(formatValue(r.threshold, r.unit, t)), r.holdMillis ? w.holdFor(hold) : w.immediately)
+  return w.joined(
+    (r.below ? w.below : w.above)(formatValue(r.threshold, r.unit, t)),
+    r.holdMillis ? w.holdFor(hold) : w.immediately,
+  )
 }
 
-const links: Record<string, (name: string) => ReactNode> = { consumer_group: (name) => <GroupName name={name} />, topic: (name) => <TopicName name={name} /> }
+const links: Record<string, (name: string) => ReactNode> = {
+  consumer_group: (name) => <GroupName name={name} />,
+  topic: (name) => <TopicName name={name} />,
+}
 
 /** Shows an alert's labels, with links for topics and groups. */
 export function AlertLabels({ labels }: { labels: Record<string, string> }) {
@@ -33,7 +39,10 @@ export function AlertLabels({ labels }: { labels: Record<string, string> }) {
   return (
     <>
       {names.map((name, i) => (
-        <span key={name} title={t.alerts.labels[name] ?? name}>{i > 0 && ' · '}{links[name]?.(labels[name]) ?? labels[name]}</span>
+        <span key={name} title={t.alerts.labels[name] ?? name}>
+          {i > 0 && ' · '}
+          {links[name]?.(labels[name]) ?? labels[name]}
+        </span>
       ))}
     </>
   )
@@ -44,7 +53,11 @@ const icons: Record<string, string> = { critical: '✕', major: '!', warning: '�
 
 export function Severity({ severity, inactive = false }: { severity: string; inactive?: boolean }) {
   const t = useT()
-  return <span className={'tag ' + (inactive ? '' : (tones[severity] ?? ''))}>{icons[severity]} {t.alerts.severities[severity] ?? severity}</span>
+  return (
+    <span className={'tag ' + (inactive ? '' : (tones[severity] ?? ''))}>
+      {icons[severity]} {t.alerts.severities[severity] ?? severity}
+    </span>
+  )
 }
 
 /** Shows who acknowledged an alert and when its mute expires. */
@@ -52,8 +65,20 @@ export function Acknowledgement({ alert: a }: { alert: Alert }) {
   const t = useT()
   return (
     <span className="cut">
-      {a.acknowledged ? <span title={a.acknowledged.note}>✓ {a.acknowledged.by}{a.acknowledged.note && `: ${a.acknowledged.note}`}</span> : !a.muted && a.state === 'firing' && <span className="dim">{t.alerts.notAcknowledged}</span>}
-      {a.muted && <span className="warn" title={a.muted.reason}> {t.alerts.mutedUntil} <Time ms={a.muted.untilAt} /></span>}
+      {a.acknowledged ? (
+        <span title={a.acknowledged.note}>
+          ✓ {a.acknowledged.by}
+          {a.acknowledged.note && `: ${a.acknowledged.note}`}
+        </span>
+      ) : (
+        !a.muted && a.state === 'firing' && <span className="dim">{t.alerts.notAcknowledged}</span>
+      )}
+      {a.muted && (
+        <span className="warn" title={a.muted.reason}>
+          {' '}
+          {t.alerts.mutedUntil} <Time ms={a.muted.untilAt} />
+        </span>
+      )}
     </span>
   )
 }

@@ -27,17 +27,41 @@ export function AlertsPage() {
   const query = useAlerts()
   const a = query.data
   const tab = tabNames.find((n) => n === params.tab) ?? 'now'
-  const counts = { now: a && a.firing.length + a.pending.length, past: a?.resolved.length, rules: a?.rules.length, told: a?.receivers.length }
-  const tabs = tabNames.map((id) => ({ id, label: w.tabs[id], count: counts[id] === undefined ? undefined : count(counts[id]) }))
+  const counts = {
+    now: a && a.firing.length + a.pending.length,
+    past: a?.resolved.length,
+    rules: a?.rules.length,
+    told: a?.receivers.length,
+  }
+  const tabs = tabNames.map((id) => ({
+    id,
+    label: w.tabs[id],
+    count: counts[id] === undefined ? undefined : count(counts[id]),
+  }))
   return (
     <>
       <div className="head">
         <h1>{w.title}</h1>
         {a && <StatusLine alerts={a} />}
-        <span className="acts"><button type="button" className="act quiet" onClick={() => void copy(curlGet(path('/alerts'), location.origin), t.lifecycle.curlCopied)}>{t.copyAsCurl}</button></span>
+        <span className="acts">
+          <button
+            type="button"
+            className="act quiet"
+            onClick={() => void copy(curlGet(path('/alerts'), location.origin), t.lifecycle.curlCopied)}
+          >
+            {t.copyAsCurl}
+          </button>
+        </span>
       </div>
       {a && <Warnings alerts={a} />}
-      <Tabs tabs={tabs} value={tab} label={w.title} onChange={(id) => set({ tab: id === 'now' ? undefined : id, sel: undefined, sort: undefined, cols: undefined }, false)} />
+      <Tabs
+        tabs={tabs}
+        value={tab}
+        label={w.title}
+        onChange={(id) =>
+          set({ tab: id === 'now' ? undefined : id, sel: undefined, sort: undefined, cols: undefined }, false)
+        }
+      />
       <Loaded query={query}>
         {(all) => (
           <>
@@ -58,7 +82,14 @@ function StatusLine({ alerts: a }: { alerts: AlertList }) {
   const critical = a.firing.filter((x) => x.severity === 'critical').length
   return (
     <span className="say" data-test="alarms-state">
-      {a.firing.length > 0 ? <span className={critical ? 'bad' : 'warn'}>{w.firing(a.firing.length)}{critical > 0 && critical < a.firing.length && ` (${w.critical(critical)})`}</span> : a.rules.length > 0 && w.none}
+      {a.firing.length > 0 ? (
+        <span className={critical ? 'bad' : 'warn'}>
+          {w.firing(a.firing.length)}
+          {critical > 0 && critical < a.firing.length && ` (${w.critical(critical)})`}
+        </span>
+      ) : (
+        a.rules.length > 0 && w.none
+      )}
       {a.pending.length > 0 && <> · {w.pendingCount(a.pending.length)}</>}
       {a.speaker && <> · {w.evaluatedBy(a.speaker)}</>}
     </span>
@@ -76,7 +107,11 @@ function Warnings({ alerts: a }: { alerts: AlertList }) {
           <b className="warn">! {a.rules.length ? w.noReceiver : w.off}</b> {a.rules.length > 0 && w.noReceiverText}
         </div>
       )}
-      {a.failed && <div className="strip bad" role="alert">✕ {w.failed(a.failed)}</div>}
+      {a.failed && (
+        <div className="strip bad" role="alert">
+          ✕ {w.failed(a.failed)}
+        </div>
+      )}
     </>
   )
 }
@@ -86,22 +121,63 @@ function useOpenAlert() {
   const [params] = useUrl()
   return (l: AlertSummary, tab: boolean) => {
     if (tab) window.open(`/alerts/${encodeURIComponent(l.alarm.id)}`, '_blank', 'noopener')
-    else void navigate({ to: '/alerts/$id', params: { id: l.alarm.id } as never, search: rangeParamsOf(params) as never })
+    else
+      void navigate({ to: '/alerts/$id', params: { id: l.alarm.id } as never, search: rangeParamsOf(params) as never })
   }
 }
 
 const rank: Record<string, number> = { critical: 0, major: 1, warning: 2 }
 
-function useColumns(units: Map<string, string>): Record<'severity' | 'what' | 'where' | 'value' | 'since', Column<AlertSummary>> {
+function useColumns(
+  units: Map<string, string>,
+): Record<'severity' | 'what' | 'where' | 'value' | 'since', Column<AlertSummary>> {
   const t = useT()
   return useMemo(() => {
     const w = t.alerts
     return {
-      severity: { id: 'severity', label: w.severity, width: 100, value: (l) => rank[l.severity] ?? 3, render: (l) => <Severity severity={l.severity} inactive={l.alarm.state !== 'firing'} /> },
-      what: { id: 'what', label: w.alert, width: 240, grow: 2, value: (l) => l.title, render: (l) => <AppLink to="/alerts/$id" params={{ id: l.alarm.id }} title={l.text}>{l.title}</AppLink> },
-      where: { id: 'where', label: w.resource, width: 170, grow: 1.2, value: (l) => Object.values(l.alarm.labels).join(' '), render: (l) => <AlertLabels labels={l.alarm.labels} /> },
-      value: { id: 'value', label: w.value, width: 150, right: true, value: (l) => l.alarm.value, render: (l) => formatValue(l.alarm.value, units.get(l.alarm.rule) ?? '', t) },
-      since: { id: 'since', label: w.since, width: 120, right: true, value: (l) => l.alarm.firedAt || l.alarm.sinceAt, render: (l) => <Age ms={l.alarm.firedAt || l.alarm.sinceAt} /> },
+      severity: {
+        id: 'severity',
+        label: w.severity,
+        width: 100,
+        value: (l) => rank[l.severity] ?? 3,
+        render: (l) => <Severity severity={l.severity} inactive={l.alarm.state !== 'firing'} />,
+      },
+      what: {
+        id: 'what',
+        label: w.alert,
+        width: 240,
+        grow: 2,
+        value: (l) => l.title,
+        render: (l) => (
+          <AppLink to="/alerts/$id" params={{ id: l.alarm.id }} title={l.text}>
+            {l.title}
+          </AppLink>
+        ),
+      },
+      where: {
+        id: 'where',
+        label: w.resource,
+        width: 170,
+        grow: 1.2,
+        value: (l) => Object.values(l.alarm.labels).join(' '),
+        render: (l) => <AlertLabels labels={l.alarm.labels} />,
+      },
+      value: {
+        id: 'value',
+        label: w.value,
+        width: 150,
+        right: true,
+        value: (l) => l.alarm.value,
+        render: (l) => formatValue(l.alarm.value, units.get(l.alarm.rule) ?? '', t),
+      },
+      since: {
+        id: 'since',
+        label: w.since,
+        width: 120,
+        right: true,
+        value: (l) => l.alarm.firedAt || l.alarm.sinceAt,
+        render: (l) => <Age ms={l.alarm.firedAt || l.alarm.sinceAt} />,
+      },
     }
   }, [t, units])
 }
@@ -116,14 +192,48 @@ function ActiveAlerts({ alerts: a, updatedAt }: { alerts: AlertList; updatedAt: 
   const rows = useMemo(() => [...a.firing, ...a.pending], [a.firing, a.pending])
   const columns = useMemo<Column<AlertSummary>[]>(
     () => [
-      { id: 'state', label: w.state, width: 90, value: (l) => (l.alarm.state === 'firing' ? 0 : 1), render: (l) => <span className={l.alarm.state === 'firing' ? '' : 'dim'}>{w.states[l.alarm.state]}</span> },
-      c.severity, c.what, c.where, c.value, c.since,
-      { id: 'care', label: w.acknowledgedBy, width: 170, grow: 1, value: (l) => l.alarm.acknowledged?.by ?? '', render: (l) => <Acknowledgement alert={l.alarm} /> },
+      {
+        id: 'state',
+        label: w.state,
+        width: 90,
+        value: (l) => (l.alarm.state === 'firing' ? 0 : 1),
+        render: (l) => <span className={l.alarm.state === 'firing' ? '' : 'dim'}>{w.states[l.alarm.state]}</span>,
+      },
+      c.severity,
+      c.what,
+      c.where,
+      c.value,
+      c.since,
+      {
+        id: 'care',
+        label: w.acknowledgedBy,
+        width: 170,
+        grow: 1,
+        value: (l) => l.alarm.acknowledged?.by ?? '',
+        render: (l) => <Acknowledgement alert={l.alarm} />,
+      },
     ],
     [c, w],
   )
-  const empty = <StatusMessage tone={a.rules.length ? 'ok' : 'none'} title={a.rules.length ? w.noActive : w.off}>{a.rules.length > 0 && <p>{w.noActiveText(count(a.rules.filter((r) => !r.off).length))}</p>}</StatusMessage>
-  return <div className="grow fill"><Table rows={rows} columns={columns} rowKey={(l) => l.alarm.id} name="alerts" label={w.tabs.now} open={open} updatedAt={updatedAt} empty={empty} /></div>
+  const empty = (
+    <StatusMessage tone={a.rules.length ? 'ok' : 'none'} title={a.rules.length ? w.noActive : w.off}>
+      {a.rules.length > 0 && <p>{w.noActiveText(count(a.rules.filter((r) => !r.off).length))}</p>}
+    </StatusMessage>
+  )
+  return (
+    <div className="grow fill">
+      <Table
+        rows={rows}
+        columns={columns}
+        rowKey={(l) => l.alarm.id}
+        name="alerts"
+        label={w.tabs.now}
+        open={open}
+        updatedAt={updatedAt}
+        empty={empty}
+      />
+    </div>
+  )
 }
 
 function ResolvedAlerts({ alerts: a, updatedAt }: { alerts: AlertList; updatedAt: number }) {
@@ -133,12 +243,53 @@ function ResolvedAlerts({ alerts: a, updatedAt }: { alerts: AlertList; updatedAt
   const open = useOpenAlert()
   const columns = useMemo<Column<AlertSummary>[]>(
     () => [
-      { id: 'ended', label: w.resolved, width: 150, value: (l) => l.alarm.resolvedAt, render: (l) => <Time ms={l.alarm.resolvedAt} /> },
-      { id: 'lasted', label: w.duration, width: 110, right: true, value: (l) => l.alarm.resolvedAt - l.alarm.firedAt, render: (l) => age(l.alarm.resolvedAt - l.alarm.firedAt) },
-      c.severity, c.what, c.where, c.value,
-      { id: 'care', label: w.acknowledgedBy, width: 170, grow: 1, value: (l) => l.alarm.acknowledged?.by ?? '', render: (l) => <Acknowledgement alert={l.alarm} /> },
+      {
+        id: 'ended',
+        label: w.resolved,
+        width: 150,
+        value: (l) => l.alarm.resolvedAt,
+        render: (l) => <Time ms={l.alarm.resolvedAt} />,
+      },
+      {
+        id: 'lasted',
+        label: w.duration,
+        width: 110,
+        right: true,
+        value: (l) => l.alarm.resolvedAt - l.alarm.firedAt,
+        render: (l) => age(l.alarm.resolvedAt - l.alarm.firedAt),
+      },
+      c.severity,
+      c.what,
+      c.where,
+      c.value,
+      {
+        id: 'care',
+        label: w.acknowledgedBy,
+        width: 170,
+        grow: 1,
+        value: (l) => l.alarm.acknowledged?.by ?? '',
+        render: (l) => <Acknowledgement alert={l.alarm} />,
+      },
     ],
     [c, w],
   )
-  return <div className="grow fill"><Table rows={a.resolved} columns={columns} rowKey={(l) => l.alarm.id} name="alerts-resolved" label={w.tabs.past} open={open} sort="ended.desc" updatedAt={updatedAt} empty={<StatusMessage tone="ok" title={w.noResolved}><p>{w.noResolvedText}</p></StatusMessage>} /></div>
+  return (
+    <div className="grow fill">
+      <Table
+        rows={a.resolved}
+        columns={columns}
+        rowKey={(l) => l.alarm.id}
+        name="alerts-resolved"
+        label={w.tabs.past}
+        open={open}
+        sort="ended.desc"
+        updatedAt={updatedAt}
+        empty={
+          <StatusMessage tone="ok" title={w.noResolved}>
+            <p>{w.noResolvedText}</p>
+          </StatusMessage>
+        }
+      />
+    </div>
+  )
 }

@@ -15,12 +15,20 @@ export function AttributeTable({ comparison: c }: { comparison: Comparison }) {
         <thead>
           <tr>
             <th scope="col">{w.commonAttributes}</th>
-            <th scope="col"><i className="swatch" style={{ background: 'var(--work)' }} /> {w.selected}</th>
-            <th scope="col"><i className="swatch" style={{ background: 'var(--none)' }} /> {c.earlier ? w.earlier : w.others}</th>
+            <th scope="col">
+              <i className="swatch" style={{ background: 'var(--work)' }} /> {w.selected}
+            </th>
+            <th scope="col">
+              <i className="swatch" style={{ background: 'var(--none)' }} /> {c.earlier ? w.earlier : w.others}
+            </th>
             <th scope="col">{t.messages.title}</th>
           </tr>
         </thead>
-        <tbody>{c.findings.map((f) => <Row key={`${f.finding.attribute}=${f.finding.value}`} found={f} />)}</tbody>
+        <tbody>
+          {c.findings.map((f) => (
+            <Row key={`${f.finding.attribute}=${f.finding.value}`} found={f} />
+          ))}
+        </tbody>
       </table>
     </div>
   )
@@ -36,12 +44,32 @@ function Row({ found }: { found: AttributeFinding }) {
   const id = f.examples[0]
   return (
     <tr>
-      <td><span className="dim">{attributeLabel(f, t)}</span> <b style={{ fontWeight: 600 }} title={value}>{shorten(value, 60)}</b></td>
-      <td><Share n={f.chosen} of={f.chosenOf} color="var(--work)" /></td>
-      <td><Share n={f.others} of={f.othersOf} color="var(--none)" /></td>
+      <td>
+        <span className="dim">{attributeLabel(f, t)}</span>{' '}
+        <b style={{ fontWeight: 600 }} title={value}>
+          {shorten(value, 60)}
+        </b>
+      </td>
+      <td>
+        <Share n={f.chosen} of={f.chosenOf} color="var(--work)" />
+      </td>
+      <td>
+        <Share n={f.others} of={f.othersOf} color="var(--none)" />
+      </td>
       <td className="nowrap">
-        {Object.keys(search).length > 0 && <><AppLink to="/messages" search={search}>{t.analysis.search}</AppLink> · </>}
-        {id && <AppLink to="/messages/$id" params={{ id }} title={id}>{t.analysis.example} <span className="mono">{truncateMiddle(id)}</span></AppLink>}
+        {Object.keys(search).length > 0 && (
+          <>
+            <AppLink to="/messages" search={search}>
+              {t.analysis.search}
+            </AppLink>{' '}
+            ·{' '}
+          </>
+        )}
+        {id && (
+          <AppLink to="/messages/$id" params={{ id }} title={id}>
+            {t.analysis.example} <span className="mono">{truncateMiddle(id)}</span>
+          </AppLink>
+        )}
       </td>
     </tr>
   )
@@ -51,10 +79,20 @@ function Share({ n, of, color }: { n: number; of: number; color: string }) {
   return (
     <span className="row" style={{ gap: 8 }} title={`${count(n)} / ${count(of)}`}>
       <span style={{ width: 120, height: 10, background: 'var(--side)', flex: 'none' }} aria-hidden="true">
-        <span style={{ display: 'block', height: 10, width: `${(100 * n) / Math.max(1, of)}%`, minWidth: n ? 2 : 0, background: color }} />
+        <span
+          style={{
+            display: 'block',
+            height: 10,
+            width: `${(100 * n) / Math.max(1, of)}%`,
+            minWidth: n ? 2 : 0,
+            background: color,
+          }}
+        />
       </span>
       <b style={{ fontWeight: 600, minWidth: 48 }}>{percent(n, of)}</b>
-      <span className="dim">{count(n)} / {count(of)}</span>
+      <span className="dim">
+        {count(n)} / {count(of)}
+      </span>
     </span>
   )
 }
@@ -68,8 +106,11 @@ export function SampleNote({ comparison: c }: { comparison: Comparison }) {
   return (
     <p className="dim" data-test="rests-on" style={{ margin: '8px var(--gutter) 16px', fontSize: 12, maxWidth: 900 }}>
       {w.compared(count(c.chosenCompared), count(c.chosenFound), count(c.othersCompared), count(c.othersFound))}{' '}
-      {l.share < 1 ? w.sampled(count(l.messages), count(l.messagesStored), l.moments) : w.allExamined(count(l.messagesStored))}{' '}
-      {l.topics < l.topicsOf && w.topics(l.topics, l.topicsOf)} {longest && w.threshold(duration(c.leastMicros))} {w.properties(count(c.properties.messagesRead), c.properties.why)} {w.took(duration(l.elapsedMicros))}
+      {l.share < 1
+        ? w.sampled(count(l.messages), count(l.messagesStored), l.moments)
+        : w.allExamined(count(l.messagesStored))}{' '}
+      {l.topics < l.topicsOf && w.topics(l.topics, l.topicsOf)} {longest && w.threshold(duration(c.leastMicros))}{' '}
+      {w.properties(count(c.properties.messagesRead), c.properties.why)} {w.took(duration(l.elapsedMicros))}
     </p>
   )
 }

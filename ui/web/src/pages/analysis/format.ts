@@ -8,14 +8,17 @@ const prefix = 'property:'
 /** Formats a percentage without rounding a partial share to 0% or 100%. */
 export function percent(n: number, of: number): string {
   const share = (100 * n) / Math.max(1, of)
-  const text = n === of && of > 0 ? '100' : n === 0 ? '0' : share > 99 ? '> 99' : share < 1 ? '< 1' : String(Math.round(share))
+  const text =
+    n === of && of > 0 ? '100' : n === 0 ? '0' : share > 99 ? '> 99' : share < 1 ? '< 1' : String(Math.round(share))
   return `${text}%`.replaceAll(' ', '\u00a0')
 }
 
 type AttributeValue = { attribute: string; value: string }
 
 export const attributeLabel = (f: AttributeValue, t: Dictionary) =>
-  f.attribute.startsWith(prefix) ? t.analysis.property(f.attribute.slice(prefix.length)) : (t.analysis.attributes[f.attribute] ?? f.attribute)
+  f.attribute.startsWith(prefix)
+    ? t.analysis.property(f.attribute.slice(prefix.length))
+    : (t.analysis.attributes[f.attribute] ?? f.attribute)
 
 export function valueLabel(f: AttributeValue, t: Dictionary, zone: Zone): string {
   if (f.value === '') return t.analysis.noValue

@@ -31,7 +31,8 @@ export function HeatMapChart({ map, from, to, box, onSelect }: Props) {
     const r = area.current!.getBoundingClientRect()
     return [(e.clientX - r.left - labelWidth) / w, (e.clientY - r.top) / rowHeight]
   }
-  const at = ([x, y]: [number, number]) => map.cells.find((c) => columnOf(g, c) === Math.floor(x) && rowOf(g, c) === Math.floor(y))
+  const at = ([x, y]: [number, number]) =>
+    map.cells.find((c) => columnOf(g, c) === Math.floor(x) && rowOf(g, c) === Math.floor(y))
   const finish = () => {
     if (drag) onSelect(boxOf(g, drag[0], drag[1]))
     setDrag(undefined)
@@ -42,21 +43,49 @@ export function HeatMapChart({ map, from, to, box, onSelect }: Props) {
   return (
     <div className="pad" style={{ paddingBottom: 4 }} data-test="heatmap">
       <svg
-        ref={area} width={width} height={g.rows * rowHeight} role="img" aria-label={t.analysis.heatLabel(count(total))} style={{ display: 'block', cursor: 'crosshair', touchAction: 'none' }}
-        onPointerDown={(e) => (e.currentTarget.setPointerCapture(e.pointerId), setDrag([cellPosition(e), cellPosition(e)]))}
+        ref={area}
+        width={width}
+        height={g.rows * rowHeight}
+        role="img"
+        aria-label={t.analysis.heatLabel(count(total))}
+        style={{ display: 'block', cursor: 'crosshair', touchAction: 'none' }}
+        onPointerDown={(e) => (
+          e.currentTarget.setPointerCapture(e.pointerId),
+          setDrag([cellPosition(e), cellPosition(e)])
+        )}
         onPointerMove={(e) => (setHovered(at(cellPosition(e))), drag && setDrag([drag[0], cellPosition(e)]))}
-        onPointerUp={finish} onPointerLeave={() => setHovered(undefined)}
+        onPointerUp={finish}
+        onPointerLeave={() => setHovered(undefined)}
       >
-        {Array.from({ length: g.rows }, (_, row) => row % 3 === (g.rows - 1) % 3 && (
-          <text key={row} x={labelWidth - 8} y={row * rowHeight + 10} textAnchor="end" fontSize="11" fill="var(--dim)">{duration(Number((2 ** (g.least + g.rows - 1 - row)).toPrecision(1)))}</text>
-        ))}
+        {Array.from(
+          { length: g.rows },
+          (_, row) =>
+            row % 3 === (g.rows - 1) % 3 && (
+              <text
+                key={row}
+                x={labelWidth - 8}
+                y={row * rowHeight + 10}
+                textAnchor="end"
+                fontSize="11"
+                fill="var(--dim)"
+              >
+                {duration(Number((2 ** (g.least + g.rows - 1 - row)).toPrecision(1)))}
+              </text>
+            ),
+        )}
         <rect x={labelWidth} y={0} width={w * g.columns} height={g.rows * rowHeight} fill="var(--side)" />
-        {map.cells.map((c) => <Cell key={`${c.atMicros}/${c.leastMicros}`} g={g} c={c} w={w} />)}
+        {map.cells.map((c) => (
+          <Cell key={`${c.atMicros}/${c.leastMicros}`} g={g} c={c} w={w} />
+        ))}
         {chosen && <SelectionFrame g={g} box={chosen} w={w} />}
       </svg>
       <div className="row between dim" style={{ fontSize: 11, lineHeight: '18px', paddingLeft: labelWidth }}>
         <span className="mono">{formatTime(from)}</span>
-        <span role="status">{hovered ? `${t.analysis.cell(count(hovered.count), formatTime(hovered.atMicros), duration(hovered.leastMicros), duration(hovered.leastMicros * 2))}${hovered.failed ? ` · ${t.analysis.cellFailed(count(hovered.failed))}` : ''}` : t.analysis.heatHint}</span>
+        <span role="status">
+          {hovered
+            ? `${t.analysis.cell(count(hovered.count), formatTime(hovered.atMicros), duration(hovered.leastMicros), duration(hovered.leastMicros * 2))}${hovered.failed ? ` · ${t.analysis.cellFailed(count(hovered.failed))}` : ''}`
+            : t.analysis.heatHint}
+        </span>
         <span className="mono">{formatTime(to)}</span>
       </div>
     </div>
@@ -70,8 +99,17 @@ function Cell({ g, c, w }: { g: Grid; c: HeatCell; w: number }) {
   const failed = c.failed ? Math.max(3, (c.failed / c.count) * (rowHeight - 1)) : 0
   return (
     <>
-      <rect x={x} y={y} width={Math.max(1, w - 1)} height={rowHeight - 1} fill="var(--send)" opacity={cellOpacity(c.count, g.maxCount)} />
-      {failed > 0 && <rect x={x} y={y + rowHeight - 1 - failed} width={Math.max(1, w - 1)} height={failed} fill="var(--bad)" />}
+      <rect
+        x={x}
+        y={y}
+        width={Math.max(1, w - 1)}
+        height={rowHeight - 1}
+        fill="var(--send)"
+        opacity={cellOpacity(c.count, g.maxCount)}
+      />
+      {failed > 0 && (
+        <rect x={x} y={y + rowHeight - 1 - failed} width={Math.max(1, w - 1)} height={failed} fill="var(--bad)" />
+      )}
     </>
   )
 }
@@ -80,5 +118,16 @@ function SelectionFrame({ g, box, w }: { g: Grid; box: Box; w: number }) {
   const x = labelWidth + ((box.from - g.from) / g.width) * w
   const top = g.rows - (Math.log2(box.most) - g.least)
   const bottom = g.rows - (Math.log2(box.least) - g.least)
-  return <rect x={x} y={top * rowHeight} width={Math.max(2, ((box.to - box.from) / g.width) * w)} height={(bottom - top) * rowHeight} fill="none" stroke="var(--text)" strokeWidth="2" data-test="box" />
+  return (
+    <rect
+      x={x}
+      y={top * rowHeight}
+      width={Math.max(2, ((box.to - box.from) / g.width) * w)}
+      height={(bottom - top) * rowHeight}
+      fill="none"
+      stroke="var(--text)"
+      strokeWidth="2"
+      data-test="box"
+    />
+  )
 }

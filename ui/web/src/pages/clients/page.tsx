@@ -23,15 +23,70 @@ function useColumns(): Column<Client>[] {
   return useMemo(() => {
     const c = t.clients
     return [
-      { id: 'id', label: c.id, width: 220, grow: 2, value: (r) => r.clientId, render: (r) => (r.clientId ? <span className="mono" title={r.clientId}>{r.clientId}</span> : <span className="none">? {c.noId}</span>) },
-      { id: 'address', label: c.address, width: 140, grow: 1, value: (r) => r.addr, render: (r) => <span className="mono">{r.addr}</span> },
+      {
+        id: 'id',
+        label: c.id,
+        width: 220,
+        grow: 2,
+        value: (r) => r.clientId,
+        render: (r) =>
+          r.clientId ? (
+            <span className="mono" title={r.clientId}>
+              {r.clientId}
+            </span>
+          ) : (
+            <span className="none">? {c.noId}</span>
+          ),
+      },
+      {
+        id: 'address',
+        label: c.address,
+        width: 140,
+        grow: 1,
+        value: (r) => r.addr,
+        render: (r) => <span className="mono">{r.addr}</span>,
+      },
       { id: 'language', label: c.language, width: 84, value: (r) => r.language },
       { id: 'version', label: c.version, width: 84, value: (r) => r.version },
       { id: 'protocol', label: c.protocol, width: 92, value: (r) => protocolOf(r) },
-      { id: 'produces', label: c.producerGroups, width: 130, grow: 1, value: (r) => r.producerOf.join(' '), render: (r) => <span title={r.producerOf.join('\n')}>{r.producerOf.join(', ')}</span> },
-      { id: 'consumes', label: c.consumerGroups, width: 130, grow: 1, value: (r) => r.consumerOf.join(' '), render: (r) => r.consumerOf.map((g, i) => <span key={g}>{i > 0 && ', '}<GroupName name={g} /></span>) },
-      { id: 'connected', label: c.connected, width: 120, right: true, value: (r) => r.connectedAt, render: (r) => <Age ms={r.connectedAt} /> },
-      { id: 'heartbeat', label: c.heartbeat, width: 124, right: true, value: (r) => r.lastHeartbeatAt, render: (r) => <Age ms={r.lastHeartbeatAt} /> },
+      {
+        id: 'produces',
+        label: c.producerGroups,
+        width: 130,
+        grow: 1,
+        value: (r) => r.producerOf.join(' '),
+        render: (r) => <span title={r.producerOf.join('\n')}>{r.producerOf.join(', ')}</span>,
+      },
+      {
+        id: 'consumes',
+        label: c.consumerGroups,
+        width: 130,
+        grow: 1,
+        value: (r) => r.consumerOf.join(' '),
+        render: (r) =>
+          r.consumerOf.map((g, i) => (
+            <span key={g}>
+              {i > 0 && ', '}
+              <GroupName name={g} />
+            </span>
+          )),
+      },
+      {
+        id: 'connected',
+        label: c.connected,
+        width: 120,
+        right: true,
+        value: (r) => r.connectedAt,
+        render: (r) => <Age ms={r.connectedAt} />,
+      },
+      {
+        id: 'heartbeat',
+        label: c.heartbeat,
+        width: 124,
+        right: true,
+        value: (r) => r.lastHeartbeatAt,
+        render: (r) => <Age ms={r.lastHeartbeatAt} />,
+      },
     ]
   }, [t])
 }
@@ -43,14 +98,32 @@ export function ClientsPage() {
   const columns = useColumns()
   const [params, set] = useUrl()
   const all = useMemo(() => query.data?.clients ?? [], [query.data])
-  const rows = useMemo(() => all.filter((c) => (params.role === 'producers' ? c.producerOf.length : params.role === 'consumers' ? c.consumerOf.length : true)), [all, params.role])
+  const rows = useMemo(
+    () =>
+      all.filter((c) =>
+        params.role === 'producers' ? c.producerOf.length : params.role === 'consumers' ? c.consumerOf.length : true,
+      ),
+    [all, params.role],
+  )
   const selected = all.find((c) => keyOf(c) === params.sel)
-  const roles = [{ id: 'all', label: t.clients.all }, { id: 'producers', label: t.clients.producers }, { id: 'consumers', label: t.clients.consumers }]
+  const roles = [
+    { id: 'all', label: t.clients.all },
+    { id: 'producers', label: t.clients.producers },
+    { id: 'consumers', label: t.clients.consumers },
+  ]
   return (
     <>
       <div className="head">
         <h1>{t.clients.title}</h1>
-        {query.data && <span className="say">{t.clients.summary(count(all.length), count(all.filter((c) => c.producerOf.length).length), count(all.filter((c) => c.consumerOf.length).length))}</span>}
+        {query.data && (
+          <span className="say">
+            {t.clients.summary(
+              count(all.length),
+              count(all.filter((c) => c.producerOf.length).length),
+              count(all.filter((c) => c.consumerOf.length).length),
+            )}
+          </span>
+        )}
       </div>
       <div className="strip">
         <TextFilter label={t.clients.title} />
@@ -61,8 +134,22 @@ export function ClientsPage() {
           <div className="split">
             <div className="grow fill">
               <Table
-                rows={rows} columns={columns} rowKey={keyOf} label={t.clients.title} name="clients" filter={params.q} sort="connected.desc" onSelect={(c) => set({ sel: keyOf(c) })} open={(c) => set({ sel: keyOf(c) })} selected={selected && keyOf(selected)}
-                updatedAt={query.dataUpdatedAt} empty={<StatusMessage title={all.length ? t.clients.noneMatch(params.q ?? '') : t.clients.empty}>{all.length === 0 && <p>{t.clients.emptyText(address)}</p>}</StatusMessage>}
+                rows={rows}
+                columns={columns}
+                rowKey={keyOf}
+                label={t.clients.title}
+                name="clients"
+                filter={params.q}
+                sort="connected.desc"
+                onSelect={(c) => set({ sel: keyOf(c) })}
+                open={(c) => set({ sel: keyOf(c) })}
+                selected={selected && keyOf(selected)}
+                updatedAt={query.dataUpdatedAt}
+                empty={
+                  <StatusMessage title={all.length ? t.clients.noneMatch(params.q ?? '') : t.clients.empty}>
+                    {all.length === 0 && <p>{t.clients.emptyText(address)}</p>}
+                  </StatusMessage>
+                }
               />
             </div>
             {selected && <ClientPanel client={selected} close={() => set({ sel: undefined })} />}
@@ -80,7 +167,16 @@ function ClientPanel({ client: c, close }: { client: Client; close: () => void }
   return (
     <Panel title={c.clientId || c.addr} close={close}>
       <dl className="facts even">
-        <Fact name={w.id} value={c.clientId && <span className="mono">{c.clientId} <CopyButton text={c.clientId} label={w.id} /></span>} />
+        <Fact
+          name={w.id}
+          value={
+            c.clientId && (
+              <span className="mono">
+                {c.clientId} <CopyButton text={c.clientId} label={w.id} />
+              </span>
+            )
+          }
+        />
         <Fact name={w.address} value={c.addr} mono />
         <Fact name={w.protocol} value={protocolOf(c)} />
         <Fact name={w.language} value={c.language} />
@@ -88,12 +184,35 @@ function ClientPanel({ client: c, close }: { client: Client; close: () => void }
         <Fact name={w.connected} value={<TimeAge ms={c.connectedAt} />} />
         <Fact name={w.heartbeat} value={<TimeAge ms={c.lastHeartbeatAt} />} />
         <Fact name={w.producerGroups} value={c.producerOf.join(', ')} />
-        <Fact name={w.consumerGroups} value={c.consumerOf.length ? c.consumerOf.map((g) => <span key={g} style={{ marginRight: 8 }}><GroupName name={g} /></span>) : undefined} />
+        <Fact
+          name={w.consumerGroups}
+          value={
+            c.consumerOf.length
+              ? c.consumerOf.map((g) => (
+                  <span key={g} style={{ marginRight: 8 }}>
+                    <GroupName name={g} />
+                  </span>
+                ))
+              : undefined
+          }
+        />
       </dl>
       <div className="col" style={{ gap: 6, marginTop: 16, alignItems: 'flex-start' }}>
-        {c.clientId && c.consumerOf.length > 0 && <ActionButton test="running" onClick={() => setInspecting(true)}>{t.runtime.open}</ActionButton>}
-        {c.clientId && c.producerOf.length > 0 && <AppLink to="/messages" className="act" search={{ client: c.clientId }}>{w.sentBy}</AppLink>}
-        {c.consumerOf.map((g) => <AppLink key={g} to="/messages" className="act" search={{ group: g }}>{w.deliveredTo(g)}</AppLink>)}
+        {c.clientId && c.consumerOf.length > 0 && (
+          <ActionButton test="running" onClick={() => setInspecting(true)}>
+            {t.runtime.open}
+          </ActionButton>
+        )}
+        {c.clientId && c.producerOf.length > 0 && (
+          <AppLink to="/messages" className="act" search={{ client: c.clientId }}>
+            {w.sentBy}
+          </AppLink>
+        )}
+        {c.consumerOf.map((g) => (
+          <AppLink key={g} to="/messages" className="act" search={{ group: g }}>
+            {w.deliveredTo(g)}
+          </AppLink>
+        ))}
       </div>
       <ClientConfig client={c} />
       {inspecting && <RuntimeDialog client={c} close={() => setInspecting(false)} />}

@@ -20,8 +20,13 @@ export function ClientConfig({ client: c }: { client: Client }) {
       {({ settings, consumes }) => (
         <>
           {settings && <Settings settings={settings} />}
-          {!settings && c.protocol === 'grpc' && <p className="dim" style={{ margin: '18px 0 0' }}>{t.clients.notReported}</p>}
-          {!settings && consumes.map((g) => <GroupSettings key={g.group} of={g} reported={c.protocol === 'remoting'} />)}
+          {!settings && c.protocol === 'grpc' && (
+            <p className="dim" style={{ margin: '18px 0 0' }}>
+              {t.clients.notReported}
+            </p>
+          )}
+          {!settings &&
+            consumes.map((g) => <GroupSettings key={g.group} of={g} reported={c.protocol === 'remoting'} />)}
         </>
       )}
     </Loaded>
@@ -51,7 +56,9 @@ function Settings({ settings: s }: { settings: ClientSettings }) {
         <Fact name={w.host} value={s.userAgent.hostname} mono />
         <Fact name={w.accessKey} value={s.accessKey || undefined} mono />
         <Fact name={w.timeout} value={s.requestTimeoutMillis > 0 ? millis(s.requestTimeoutMillis) : undefined} />
-        {s.backoff && <Fact name={w.attempts} value={<span data-test="attempts">{count(s.backoff.maxAttempts)}</span>} />}
+        {s.backoff && (
+          <Fact name={w.attempts} value={<span data-test="attempts">{count(s.backoff.maxAttempts)}</span>} />
+        )}
         {s.backoff && <Fact name={w.backoff} value={<RetryBackoff of={s.backoff} />} />}
         {p && <Fact name={w.publishes} value={<Topics names={p.topics} omitted={p.topicsOmitted} />} />}
         {p && <Fact name={w.maxBody} value={bytes(p.maxBodyBytes)} />}
@@ -68,10 +75,16 @@ function Settings({ settings: s }: { settings: ClientSettings }) {
 
 function RetryBackoff({ of: b }: { of: Backoff }) {
   const t = useT()
-  if (b.strategy === 'exponential') return t.clients.exponential(millis(b.initialMillis), String(b.multiplier), millis(b.maxMillis))
+  if (b.strategy === 'exponential')
+    return t.clients.exponential(millis(b.initialMillis), String(b.multiplier), millis(b.maxMillis))
   return (
     <>
-      {b.delaysMillis.map((ms, i) => <span key={i}>{i > 0 && ' · '}<span className="nowrap">{millis(ms)}</span></span>)}
+      {b.delaysMillis.map((ms, i) => (
+        <span key={i}>
+          {i > 0 && ' · '}
+          <span className="nowrap">{millis(ms)}</span>
+        </span>
+      ))}
       {b.delaysOmitted > 0 && <span className="dim"> {t.clients.more(count(b.delaysOmitted))}</span>}
     </>
   )
@@ -81,7 +94,12 @@ function Topics({ names, omitted }: { names: string[]; omitted: number }) {
   const t = useT()
   return (
     <>
-      {names.map((name, i) => <span key={i}>{i > 0 && ', '}<TopicName name={name} /></span>)}
+      {names.map((name, i) => (
+        <span key={i}>
+          {i > 0 && ', '}
+          <TopicName name={name} />
+        </span>
+      ))}
       {omitted > 0 && <span className="dim"> {t.clients.more(count(omitted))}</span>}
       {names.length === 0 && <span className="dim">{t.none}</span>}
     </>
@@ -115,10 +133,28 @@ function Subscriptions({ list, omitted }: { list: Subscription[]; omitted: numbe
   if (list.length === 0) return null
   return (
     <table className="plain-table subs">
-      <thead><tr><th scope="col">{t.groups.topic}</th><th scope="col">{t.groups.expression}</th></tr></thead>
+      <thead>
+        <tr>
+          <th scope="col">{t.groups.topic}</th>
+          <th scope="col">{t.groups.expression}</th>
+        </tr>
+      </thead>
       <tbody>
-        {list.map((s, i) => <tr key={i}><td><TopicName name={s.topic} /></td><td className="mono">{formatSubscription(s)}</td></tr>)}
-        {omitted > 0 && <tr><td className="dim" colSpan={2}>{t.clients.more(count(omitted))}</td></tr>}
+        {list.map((s, i) => (
+          <tr key={i}>
+            <td>
+              <TopicName name={s.topic} />
+            </td>
+            <td className="mono">{formatSubscription(s)}</td>
+          </tr>
+        ))}
+        {omitted > 0 && (
+          <tr>
+            <td className="dim" colSpan={2}>
+              {t.clients.more(count(omitted))}
+            </td>
+          </tr>
+        )}
       </tbody>
     </table>
   )

@@ -15,7 +15,13 @@ import { NoteButton, Notes } from './notes'
 import type { ResendCandidate } from './resend'
 
 export const useCauses = (group: string, filter: DeadLetterFilter) =>
-  useQuery({ queryKey: ['letter-causes', group, filter], placeholderData: keepPreviousData, staleTime: 30_000, retry: false, queryFn: ({ signal }) => get<DeadLetterClusters>(deadLettersPath(group, '/clusters'), filter as Params, signal) })
+  useQuery({
+    queryKey: ['letter-causes', group, filter],
+    placeholderData: keepPreviousData,
+    staleTime: 30_000,
+    retry: false,
+    queryFn: ({ signal }) => get<DeadLetterClusters>(deadLettersPath(group, '/clusters'), filter as Params, signal),
+  })
 
 /**
  * Returns the dead letters in a cluster that have not been resent, in the form that ResendDialog
@@ -23,10 +29,22 @@ export const useCauses = (group: string, filter: DeadLetterFilter) =>
  */
 export function notResent(c: DeadLetterCluster): ResendCandidate[] {
   const known = new Map(c.examples.map((d) => [`${d.broker}/${d.offset}`, d]))
-  return Object.entries(c.openOffsets).flatMap(([broker, offsets]) => offsets.map((offset) => known.get(`${broker}/${offset}`) ?? { broker, offset, topic: '', uniqKey: '', originMessage: '' }))
+  return Object.entries(c.openOffsets).flatMap(([broker, offsets]) =>
+    offsets.map(
+      (offset) => known.get(`${broker}/${offset}`) ?? { broker, offset, topic: '', uniqKey: '', originMessage: '' },
+    ),
+  )
 }
 
-export function Causes({ group, filter, resend }: { group: string; filter: DeadLetterFilter; resend: (letters: ResendCandidate[]) => void }) {
+export function Causes({
+  group,
+  filter,
+  resend,
+}: {
+  group: string
+  filter: DeadLetterFilter
+  resend: (letters: ResendCandidate[]) => void
+}) {
   const w = useT().deadLetters.causes
   const { data } = useCauses(group, filter)
   if (!data || data.letters < 3 || data.clusters.length === 0) return null
@@ -34,38 +52,87 @@ export function Causes({ group, filter, resend }: { group: string; filter: DeadL
     <section className="pad" style={{ paddingBottom: 8 }} aria-label={w.title} data-test="causes">
       <div className="row" style={{ alignItems: 'baseline', marginBottom: 6 }}>
         <h2>{w.title}</h2>
-        <span className="dim" style={{ fontSize: 12 }}>{data.othersCompared > 0 ? w.compared(count(data.letters), count(data.total), count(data.othersCompared)) : w.byTag(data.reason)}</span>
+        <span className="dim" style={{ fontSize: 12 }}>
+          {data.othersCompared > 0
+            ? w.compared(count(data.letters), count(data.total), count(data.othersCompared))
+            : w.byTag(data.reason)}
+        </span>
       </div>
       <Notes group={group} />
-      <div className="causes">{data.clusters.map((c, i) => <Card key={i} group={group} c={c} resend={resend} />)}</div>
+      <div className="causes">
+        {data.clusters.map((c, i) => (
+          <Card key={i} group={group} c={c} resend={resend} />
+        ))}
+      </div>
     </section>
   )
 }
 
-function Card({ group, c, resend }: { group: string; c: DeadLetterCluster; resend: (letters: ResendCandidate[]) => void }) {
+function Card({
+  group,
+  c,
+  resend,
+}: {
+  group: string
+  c: DeadLetterCluster
+  resend: (letters: ResendCandidate[]) => void
+}) {
   const t = useT()
   const zone = useZone()
   const w = t.deadLetters.causes
   const [, set] = useUrl()
   const first = c.shares[0]?.finding
   const open = notResent(c)
-  const filter = first && (first.attribute === 'tag' || first.attribute === 'topic' || first.attribute === 'key') ? { [first.attribute]: first.value } : undefined
+  const filter =
+    first && (first.attribute === 'tag' || first.attribute === 'topic' || first.attribute === 'key')
+      ? { [first.attribute]: first.value }
+      : undefined
   const example = c.examples[0]
   return (
     <article className="cause" data-test="cause">
       <div className="row between" style={{ alignItems: 'baseline' }}>
-        <b className="nowrap" style={{ fontSize: 17, fontWeight: 600 }}>{w.count(count(c.letters))}</b>
-        <span className="dim num" style={{ fontSize: 12 }}><Time ms={c.firstDiedAt} /> – <Time ms={c.lastDiedAt} /></span>
+        <b className="nowrap" style={{ fontSize: 17, fontWeight: 600 }}>
+          {w.count(count(c.letters))}
+        </b>
+        <span className="dim num" style={{ fontSize: 12 }}>
+          <Time ms={c.firstDiedAt} /> – <Time ms={c.lastDiedAt} />
+        </span>
       </div>
       <p style={{ margin: '2px 0 4px', overflowWrap: 'anywhere' }}>{c.text}</p>
-      {first && first.othersOf > 0 && <p className="dim" style={{ margin: '0 0 4px', fontSize: 12 }}>{w.share(percent(first.chosen, first.chosenOf), percent(first.others, first.othersOf))}</p>}
-      {c.shares.slice(1).map(({ finding: f }) => <span key={f.attribute} className="tag" style={{ marginRight: 4 }} title={`${attributeLabel(f, t)} ${f.value}`}>{attributeLabel(f, t)}: {valueLabel(f, t, zone)}</span>)}
+      {first && first.othersOf > 0 && (
+        <p className="dim" style={{ margin: '0 0 4px', fontSize: 12 }}>
+          {w.share(percent(first.chosen, first.chosenOf), percent(first.others, first.othersOf))}
+        </p>
+      )}
+      {c.shares.slice(1).map(({ finding: f }) => (
+        <span key={f.attribute} className="tag" style={{ marginRight: 4 }} title={`${attributeLabel(f, t)} ${f.value}`}>
+          {attributeLabel(f, t)}: {valueLabel(f, t, zone)}
+        </span>
+      ))}
       <div className="row wrap" style={{ marginTop: 8, gap: 6 }}>
-        {open.length > 0 ? <ActionButton test="resend-cause" onClick={() => resend(open)}>{w.resend(count(open.length))}</ActionButton> : <span className="ok">✓ {w.allResent}</span>}
+        {open.length > 0 ? (
+          <ActionButton test="resend-cause" onClick={() => resend(open)}>
+            {w.resend(count(open.length))}
+          </ActionButton>
+        ) : (
+          <span className="ok">✓ {w.allResent}</span>
+        )}
         <NoteButton group={group} about={`${w.count(count(c.letters))} · ${c.text.replace(/[.。]$/, '')}`} />
-        {filter && filter[first.attribute] && <button type="button" className="act quiet" onClick={() => set(filter, false)}>{w.filterList}</button>}
-        {example && <AppLink to="/messages/$id" params={{ id: example.uniqKey || example.originMessage }} className="act quiet">{t.analysis.example}</AppLink>}
-        {open.length > 0 && c.resent > 0 && <span className="dim" style={{ fontSize: 12 }}>{w.alreadyResent(count(c.resent))}</span>}
+        {filter && filter[first.attribute] && (
+          <button type="button" className="act quiet" onClick={() => set(filter, false)}>
+            {w.filterList}
+          </button>
+        )}
+        {example && (
+          <AppLink to="/messages/$id" params={{ id: example.uniqKey || example.originMessage }} className="act quiet">
+            {t.analysis.example}
+          </AppLink>
+        )}
+        {open.length > 0 && c.resent > 0 && (
+          <span className="dim" style={{ fontSize: 12 }}>
+            {w.alreadyResent(count(c.resent))}
+          </span>
+        )}
       </div>
     </article>
   )

@@ -1,7 +1,6 @@
 // Derived fields of a dead letter, shared by the table and the side panel.
 import type { Dictionary } from '../../i18n'
 
-
 export const deadLetterKey = (d: { broker: string; offset: number }) => `${d.broker}/${d.offset}`
 /**
  * Returns the message ID for looking up a dead letter's lifecycle: its unique key, or else its
@@ -10,4 +9,5 @@ export const deadLetterKey = (d: { broker: string; offset: number }) => `${d.bro
 export const lifecycleId = (d: { uniqKey: string; originMessage: string }) => d.uniqKey || d.originMessage
 
 /** Returns the short and long descriptions of why a message was dead-lettered. */
-export const reasonOf = (d: { reason?: string }, w: Dictionary['deadLetters']) => w.reasons[d.reason || 'unknown'] ?? { short: d.reason!, long: '' }
+export const reasonOf = (d: { reason?: string }, w: Dictionary['deadLetters']) =>
+  w.reasons[d.reason || 'unknown'] ?? { short: d.reason!, long: '' }

@@ -29,10 +29,19 @@ function useFilter(): DeadLetterFilter {
   const { last, from, to, topic, tag, key, state, attempts, reason } = params
   return useMemo(() => {
     const known = state === 'open' || state === 'resent' ? state : undefined
-    const filter: DeadLetterFilter = { topic, tag, key, state: known, reason: reasons.includes(reason ?? '') ? reason : undefined, attempts: /^[1-9]\d{0,5}$/.test(attempts ?? '') ? attempts : undefined }
+    const filter: DeadLetterFilter = {
+      topic,
+      tag,
+      key,
+      state: known,
+      reason: reasons.includes(reason ?? '') ? reason : undefined,
+      attempts: /^[1-9]\d{0,5}$/.test(attempts ?? '') ? attempts : undefined,
+    }
     if (!last && !from) return filter
     const r = resolve(fromUrl({ last, from, to }), now())
-    const bounds = last ? { from: Math.floor(r.from / 1000) * 1e6 } : { from: Math.round(r.from) * 1000, to: Math.round(r.to) * 1000 }
+    const bounds = last
+      ? { from: Math.floor(r.from / 1000) * 1e6 }
+      : { from: Math.round(r.from) * 1000, to: Math.round(r.to) * 1000 }
     return { ...filter, ...bounds }
   }, [last, from, to, topic, tag, key, state, attempts, reason])
 }
@@ -48,41 +57,109 @@ export function GroupDeadLettersPage() {
   const [target, setTarget] = useState<ResendTarget | undefined>()
   const total = query.data?.pages[0].total ?? 0
   const ranged = filter.from !== undefined
-  const narrowed = ranged || !!(filter.topic || filter.tag || filter.key || filter.state || filter.attempts || filter.reason)
+  const narrowed =
+    ranged || !!(filter.topic || filter.tag || filter.key || filter.state || filter.attempts || filter.reason)
   return (
     <>
       <div className="head">
         <h1>{t.deadLetters.ofGroup(group)}</h1>
-        {query.data && <span className="say" data-test="state">{t.deadLetters.count(count(total))}</span>}
+        {query.data && (
+          <span className="say" data-test="state">
+            {t.deadLetters.count(count(total))}
+          </span>
+        )}
         <Expiry at={query.data?.pages[0].deletesAt} />
         <span className="acts">
-          <ActionButton test="resend-chosen" disabled={checked.size === 0} onClick={() => setTarget({ letters: rows.filter((d) => checked.has(deadLetterKey(d))) })}>{checked.size ? t.deadLetters.resendSelected(count(checked.size)) : t.deadLetters.resendSelectedNone}</ActionButton>
-          <ActionButton test="resend-all" disabled={total === 0} onClick={() => setTarget({ filter })}>{narrowed ? t.deadLetters.resendMatching : t.deadLetters.resendAll}</ActionButton>
+          <ActionButton
+            test="resend-chosen"
+            disabled={checked.size === 0}
+            onClick={() => setTarget({ letters: rows.filter((d) => checked.has(deadLetterKey(d))) })}
+          >
+            {checked.size ? t.deadLetters.resendSelected(count(checked.size)) : t.deadLetters.resendSelectedNone}
+          </ActionButton>
+          <ActionButton test="resend-all" disabled={total === 0} onClick={() => setTarget({ filter })}>
+            {narrowed ? t.deadLetters.resendMatching : t.deadLetters.resendAll}
+          </ActionButton>
           <ExportMenu group={group} filter={filter} />
-          <GroupName name={group} /> <AppLink to="/dlq" className="act quiet">{t.deadLetters.title}</AppLink>
+          <GroupName name={group} />{' '}
+          <AppLink to="/dlq" className="act quiet">
+            {t.deadLetters.title}
+          </AppLink>
         </span>
       </div>
       <div className="strip">
-        <FilterInput name="key" initial={params.key ?? ''} width={220} autoFocus={false} placeholder={t.messages.placeholders.key} onCommit={(v) => v !== (params.key ?? '') && set({ key: v || undefined, sel: undefined }, false)} />
-        <FilterInput name="topic" initial={params.topic ?? ''} width={180} autoFocus={false} placeholder={t.deadLetters.topic} onCommit={(v) => v !== (params.topic ?? '') && set({ topic: v || undefined, sel: undefined }, false)} />
-        <FilterInput name="tag" initial={params.tag ?? ''} width={120} autoFocus={false} onCommit={(v) => v !== (params.tag ?? '') && set({ tag: v || undefined, sel: undefined }, false)} />
+        <FilterInput
+          name="key"
+          initial={params.key ?? ''}
+          width={220}
+          autoFocus={false}
+          placeholder={t.messages.placeholders.key}
+          onCommit={(v) => v !== (params.key ?? '') && set({ key: v || undefined, sel: undefined }, false)}
+        />
+        <FilterInput
+          name="topic"
+          initial={params.topic ?? ''}
+          width={180}
+          autoFocus={false}
+          placeholder={t.deadLetters.topic}
+          onCommit={(v) => v !== (params.topic ?? '') && set({ topic: v || undefined, sel: undefined }, false)}
+        />
+        <FilterInput
+          name="tag"
+          initial={params.tag ?? ''}
+          width={120}
+          autoFocus={false}
+          onCommit={(v) => v !== (params.tag ?? '') && set({ tag: v || undefined, sel: undefined }, false)}
+        />
         <AttemptsFilter />
         <ReasonFilter />
-        <ChoiceFilter name="state" defaultValue="all" label={t.deadLetters.resentAt} options={[{ id: 'all', label: t.deadLetters.states.all }, { id: 'open', label: t.deadLetters.states.open }, { id: 'resent', label: t.deadLetters.states.resent }]} />
+        <ChoiceFilter
+          name="state"
+          defaultValue="all"
+          label={t.deadLetters.resentAt}
+          options={[
+            { id: 'all', label: t.deadLetters.states.all },
+            { id: 'open', label: t.deadLetters.states.open },
+            { id: 'resent', label: t.deadLetters.states.resent },
+          ]}
+        />
         {ranged && (
           <span className="chip">
             <span className="dim">{t.deadLetters.inRange}</span>
-            <button type="button" aria-label={t.removeFilter(t.deadLetters.inRange)} onClick={() => set({ last: undefined, from: undefined, to: undefined }, false)}>×</button>
+            <button
+              type="button"
+              aria-label={t.removeFilter(t.deadLetters.inRange)}
+              onClick={() => set({ last: undefined, from: undefined, to: undefined }, false)}
+            >
+              ×
+            </button>
           </span>
         )}
         <span className="grow" />
-        <span className="dim" style={{ fontSize: 13 }}>{t.deadLetters.browsing}</span>
+        <span className="dim" style={{ fontSize: 13 }}>
+          {t.deadLetters.browsing}
+        </span>
       </div>
       <Causes group={group} filter={filter} resend={(letters: ResendCandidate[]) => setTarget({ letters })} />
       <Loaded query={query}>
-        {() => <DeadLetterTable key={group} group={group} rows={rows} narrowed={narrowed} more={query.hasNextPage} onEndReached={() => query.hasNextPage && !query.isFetchingNextPage && void query.fetchNextPage()} updatedAt={query.dataUpdatedAt} checked={checked} setChecked={setChecked} resend={(letters) => setTarget({ letters })} />}
+        {() => (
+          <DeadLetterTable
+            key={group}
+            group={group}
+            rows={rows}
+            narrowed={narrowed}
+            more={query.hasNextPage}
+            onEndReached={() => query.hasNextPage && !query.isFetchingNextPage && void query.fetchNextPage()}
+            updatedAt={query.dataUpdatedAt}
+            checked={checked}
+            setChecked={setChecked}
+            resend={(letters) => setTarget({ letters })}
+          />
+        )}
       </Loaded>
-      {target && <ResendDialog group={group} target={target} close={() => (setTarget(undefined), setChecked(new Set()))} />}
+      {target && (
+        <ResendDialog group={group} target={target} close={() => (setTarget(undefined), setChecked(new Set()))} />
+      )}
     </>
   )
 }
@@ -94,43 +171,96 @@ function Expiry({ at }: { at?: number }) {
   const t = useT()
   if (!at) return null
   const expiresSoon = at - now() < expiryWarningMillis
-  return <span className={expiresSoon ? 'warn' : 'dim'} style={{ fontSize: 13 }} data-test="goes">{expiresSoon && '! '}{t.deadLetters.expires} <Time ms={at} />{expiresSoon && <> · {t.deadLetters.expiresAdvice}</>}</span>
+  return (
+    <span className={expiresSoon ? 'warn' : 'dim'} style={{ fontSize: 13 }} data-test="goes">
+      {expiresSoon && '! '}
+      {t.deadLetters.expires} <Time ms={at} />
+      {expiresSoon && <> · {t.deadLetters.expiresAdvice}</>}
+    </span>
+  )
 }
 
 function AttemptsFilter() {
   const t = useT()
   const [params, set] = useUrl()
-  return <input key={params.attempts ?? ''} className="input" style={{ width: 96 }} inputMode="numeric" defaultValue={params.attempts ?? ''} placeholder={t.deadLetters.attempts} aria-label={t.deadLetters.attempts} onBlur={(e) => set({ attempts: e.target.value.trim() || undefined }, false)} onKeyDown={(e) => e.key === 'Enter' && e.currentTarget.blur()} />
+  return (
+    <input
+      key={params.attempts ?? ''}
+      className="input"
+      style={{ width: 96 }}
+      inputMode="numeric"
+      defaultValue={params.attempts ?? ''}
+      placeholder={t.deadLetters.attempts}
+      aria-label={t.deadLetters.attempts}
+      onBlur={(e) => set({ attempts: e.target.value.trim() || undefined }, false)}
+      onKeyDown={(e) => e.key === 'Enter' && e.currentTarget.blur()}
+    />
+  )
 }
 
 function ReasonFilter() {
   const w = useT().deadLetters
   const [params, set] = useUrl()
   return (
-    <select className="input" aria-label={w.reason} value={reasons.includes(params.reason ?? '') ? params.reason : ''} onChange={(e) => set({ reason: e.target.value || undefined, sel: undefined }, false)} data-test="reason">
+    <select
+      className="input"
+      aria-label={w.reason}
+      value={reasons.includes(params.reason ?? '') ? params.reason : ''}
+      onChange={(e) => set({ reason: e.target.value || undefined, sel: undefined }, false)}
+      data-test="reason"
+    >
       <option value="">{w.anyReason}</option>
-      {reasons.map((r) => <option key={r} value={r}>{w.reasons[r].short}</option>)}
+      {reasons.map((r) => (
+        <option key={r} value={r}>
+          {w.reasons[r].short}
+        </option>
+      ))}
     </select>
   )
 }
 
 function ExportMenu({ group, filter }: { group: string; filter: DeadLetterFilter }) {
   const t = useT()
-  const exportUrl = (format: string, extra: Params = {}) => path(deadLettersPath(group, '/export'), { ...filter, format, ...extra })
+  const exportUrl = (format: string, extra: Params = {}) =>
+    path(deadLettersPath(group, '/export'), { ...filter, format, ...extra })
   const x = t.deadLetters.exports
   const bodies = { bodies: '1' }
-  const items: [string, string, Params?][] = [[x.xlsx, 'xlsx'], [x.xlsxBodies, 'xlsx', bodies], [x.csv, 'csv'], [x.csvBodies, 'csv', bodies], [x.json, 'json'], [x.jsonl, 'jsonl'], [x.jsonlBodies, 'jsonl', bodies], [x.lifecycles, 'jsonl', { stories: '1' }]]
+  const items: [string, string, Params?][] = [
+    [x.xlsx, 'xlsx'],
+    [x.xlsxBodies, 'xlsx', bodies],
+    [x.csv, 'csv'],
+    [x.csvBodies, 'csv', bodies],
+    [x.json, 'json'],
+    [x.jsonl, 'jsonl'],
+    [x.jsonlBodies, 'jsonl', bodies],
+    [x.lifecycles, 'jsonl', { stories: '1' }],
+  ]
   return (
     <Menu position="bottom-end" shadow="md">
       <Menu.Target>
-        <button type="button" className="act" data-test="export">{t.exportAs}</button>
+        <button type="button" className="act" data-test="export">
+          {t.exportAs}
+        </button>
       </Menu.Target>
       <Menu.Dropdown>
         {items.map(([label, format, extra]) => (
-          <Menu.Item key={label} component="a" href={exportUrl(format, extra)} download={`dead-letters-${group}.${format}`}>{label}</Menu.Item>
+          <Menu.Item
+            key={label}
+            component="a"
+            href={exportUrl(format, extra)}
+            download={`dead-letters-${group}.${format}`}
+          >
+            {label}
+          </Menu.Item>
         ))}
-        <Menu.Item onClick={() => void copy(curlGet(exportUrl('jsonl', bodies), location.origin), t.lifecycle.curlCopied)}>{t.copyAsCurl}</Menu.Item>
-        <div className="dim" style={{ padding: '4px 10px', fontSize: 12, maxWidth: 280 }}>{t.deadLetters.exports.limit}</div>
+        <Menu.Item
+          onClick={() => void copy(curlGet(exportUrl('jsonl', bodies), location.origin), t.lifecycle.curlCopied)}
+        >
+          {t.copyAsCurl}
+        </Menu.Item>
+        <div className="dim" style={{ padding: '4px 10px', fontSize: 12, maxWidth: 280 }}>
+          {t.deadLetters.exports.limit}
+        </div>
       </Menu.Dropdown>
     </Menu>
   )

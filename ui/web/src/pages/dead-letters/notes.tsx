@@ -25,12 +25,27 @@ function clip(text: string): string {
 export function Notes({ group }: { group: string }) {
   const t = useT()
   const topic = topicOf(group)
-  const { data } = useQuery({ queryKey: ['letter-notes', group], staleTime: 60_000, retry: false, queryFn: ({ signal }) => get<ChangesResponse>('/changes', { topic, from: Math.round((now() - lookbackMillis) * 1000) }, signal) })
+  const { data } = useQuery({
+    queryKey: ['letter-notes', group],
+    staleTime: 60_000,
+    retry: false,
+    queryFn: ({ signal }) =>
+      get<ChangesResponse>('/changes', { topic, from: Math.round((now() - lookbackMillis) * 1000) }, signal),
+  })
   const notes = (data?.changes ?? []).filter((c: Change) => c.kind === 'deploy' && c.topic === topic).slice(0, maxShown)
   if (notes.length === 0) return null
   return (
-    <ul className="dim" data-test="notes" aria-label={t.deadLetters.notes.title} style={{ listStyle: 'none', margin: '0 0 6px', padding: 0, fontSize: 13 }}>
-      {notes.map((c) => <li key={c.atMicros + c.text} style={{ overflowWrap: 'anywhere' }}>✓ <Time ms={c.atMicros / 1000} /> {c.text} {c.detail.by && `(${c.detail.by})`}</li>)}
+    <ul
+      className="dim"
+      data-test="notes"
+      aria-label={t.deadLetters.notes.title}
+      style={{ listStyle: 'none', margin: '0 0 6px', padding: 0, fontSize: 13 }}
+    >
+      {notes.map((c) => (
+        <li key={c.atMicros + c.text} style={{ overflowWrap: 'anywhere' }}>
+          ✓ <Time ms={c.atMicros / 1000} /> {c.text} {c.detail.by && `(${c.detail.by})`}
+        </li>
+      ))}
     </ul>
   )
 }
@@ -55,11 +70,36 @@ export function NoteButton({ group, about }: { group: string; about: string }) {
   }
   return (
     <>
-      <ActionButton test="handled" onClick={() => setText('')}>{w.markHandled}</ActionButton>
+      <ActionButton test="handled" onClick={() => setText('')}>
+        {w.markHandled}
+      </ActionButton>
       {text !== undefined && (
-        <Dialog title={w.title} close={close} actions={<><button type="button" className="act" onClick={close}>{t.actions.cancel}</button><ActionButton primary test="handled-go" disabled={text.trim() === ''} onClick={() => void save()}>{w.markHandled}</ActionButton></>}>
+        <Dialog
+          title={w.title}
+          close={close}
+          actions={
+            <>
+              <button type="button" className="act" onClick={close}>
+                {t.actions.cancel}
+              </button>
+              <ActionButton primary test="handled-go" disabled={text.trim() === ''} onClick={() => void save()}>
+                {w.markHandled}
+              </ActionButton>
+            </>
+          }
+        >
           <p>{about}</p>
-          <label className="field"><span>{w.label}</span><input className="input" data-autofocus value={text} maxLength={120} onChange={(e) => setText(e.target.value)} data-test="handled-text" /></label>
+          <label className="field">
+            <span>{w.label}</span>
+            <input
+              className="input"
+              data-autofocus
+              value={text}
+              maxLength={120}
+              onChange={(e) => setText(e.target.value)}
+              data-test="handled-text"
+            />
+          </label>
           <p className="dim">{w.hint}</p>
           <InlineError error={error} />
         </Dialog>

@@ -1,6 +1,13 @@
 // The resend dialog: confirmation, progress, then the result for each dead letter.
 import { useEffect, useRef, useState } from 'react'
-import { fetchDeadLetters, deadLettersPath, resend, useRefetchAll, type DeadLetterFilter, type DeadLetterRef } from '../../api/actions'
+import {
+  fetchDeadLetters,
+  deadLettersPath,
+  resend,
+  useRefetchAll,
+  type DeadLetterFilter,
+  type DeadLetterRef,
+} from '../../api/actions'
 import { get } from '../../api/client'
 import { useGroup, useOverview } from '../../api/queries'
 import type { DeadLetter, MessageLifecycle, ResendResult } from '../../api/types'
@@ -15,13 +22,24 @@ import { AppLink, Time, TopicName } from '../../components/inline'
 import { ResendOptionFields, defaultOptions, validOptions, type ResendOptions } from './resend-options'
 
 /** The fields of a dead letter that the dialog needs. */
-export type ResendCandidate = Pick<DeadLetter, 'broker' | 'offset' | 'topic' | 'uniqKey' | 'originMessage' | 'keys' | 'resentAt'>
+export type ResendCandidate = Pick<
+  DeadLetter,
+  'broker' | 'offset' | 'topic' | 'uniqKey' | 'originMessage' | 'keys' | 'resentAt'
+>
 export type ResendTarget = { letters: ResendCandidate[] } | { filter: DeadLetterFilter }
 
 const maxShown = 300
 const pageSize = 1000
 
-type State = { phase: 'gather' | 'ask' | 'first' | 'run' | 'done'; found: ResendCandidate[]; more: boolean; done: number; outcomes: ResendResult[]; canary?: CanaryOutcome; error?: unknown }
+type State = {
+  phase: 'gather' | 'ask' | 'first' | 'run' | 'done'
+  found: ResendCandidate[]
+  more: boolean
+  done: number
+  outcomes: ResendResult[]
+  canary?: CanaryOutcome
+  error?: unknown
+}
 
 const wait = (ms: number) => new Promise<void>((done) => setTimeout(done, ms))
 
@@ -30,7 +48,13 @@ export function ResendDialog({ group, target, close }: { group: string; target: 
   const w = t.deadLetters.dialog
   const refetchAll = useRefetchAll()
   const given = 'letters' in target ? target.letters : undefined
-  const [s, setState] = useState<State>({ phase: given ? 'ask' : 'gather', found: given ?? [], more: false, done: 0, outcomes: [] })
+  const [s, setState] = useState<State>({
+    phase: given ? 'ask' : 'gather',
+    found: given ?? [],
+    more: false,
+    done: 0,
+    outcomes: [],
+  })
   const [again, setAgain] = useState(false)
   const [customOptions, setOptions] = useState<ResendOptions | undefined>()
   const stop = useRef(false)
@@ -38,7 +62,10 @@ export function ResendDialog({ group, target, close }: { group: string; target: 
   useEffect(() => {
     if (!('filter' in target)) return
     let canceled = false
-    collect((before) => fetchDeadLetters(group, target.filter, pageSize, before), () => canceled)
+    collect(
+      (before) => fetchDeadLetters(group, target.filter, pageSize, before),
+      () => canceled,
+    )
       .then(({ found, more }) => canceled || patch({ phase: 'ask', found, more }))
       .catch((error: unknown) => canceled || patch({ phase: 'ask', error }))
     return () => void (canceled = true)
@@ -48,10 +75,24 @@ export function ResendDialog({ group, target, close }: { group: string; target: 
   const options = customOptions ?? defaultOptions(toResend.length)
   /** Resends one dead letter on its own and waits for the group to consume it. */
   const sendCanary = async (letter: ResendCandidate): Promise<{ one: ResendResult[]; outcome: CanaryOutcome }> => {
-    const one = await resendInBatches([letter], (batch) => resend(group, batch, again), () => {}, () => false)
+    const one = await resendInBatches(
+      [letter],
+      (batch) => resend(group, batch, again),
+      () => {},
+      () => false,
+    )
     if (one[0].outcome !== 'resent') return { one, outcome: 'failed' }
     const id = letter.uniqKey || letter.originMessage
-    return { one, outcome: await awaitCanary(() => get<MessageLifecycle>(`/messages/${encodeURIComponent(id)}`), group, one[0], wait, () => stop.current) }
+    return {
+      one,
+      outcome: await awaitCanary(
+        () => get<MessageLifecycle>(`/messages/${encodeURIComponent(id)}`),
+        group,
+        one[0],
+        wait,
+        () => stop.current,
+      ),
+    }
   }
   const run = async () => {
     stop.current = false
@@ -71,7 +112,16 @@ export function ResendDialog({ group, target, close }: { group: string; target: 
     }
     patch({ phase: 'run', done: before.length, outcomes: [], error: undefined })
     const limits = { perSecond: Number(options.perSecond), failures: Number(options.failures), wait }
-    const outcomes = [...before, ...(await resendInBatches(refs, (batch) => resend(group, batch, again), (p) => patch({ done: before.length + p.done }), () => stop.current, limits))]
+    const outcomes = [
+      ...before,
+      ...(await resendInBatches(
+        refs,
+        (batch) => resend(group, batch, again),
+        (p) => patch({ done: before.length + p.done }),
+        () => stop.current,
+        limits,
+      )),
+    ]
     patch({ phase: 'done', outcomes, done: outcomes.length })
     refetchAll()
   }
@@ -83,9 +133,26 @@ export function ResendDialog({ group, target, close }: { group: string; target: 
   const actions = (
     <>
       {s.phase === 'ask' && toResend.length > 0 && <ResendCommands group={group} letters={toResend} again={again} />}
-      {running && <button type="button" className="act" onClick={() => (stop.current = true)}>{w.stop}</button>}
-      {!running && <button type="button" className="act" onClick={cancel}>{s.phase === 'done' ? t.close : t.actions.cancel}</button>}
-      {s.phase === 'ask' && <ActionButton primary test="resend-go" disabled={toResend.length === 0 || !validOptions(options)} onClick={() => void run()}>{w.confirm(count(toResend.length))}</ActionButton>}
+      {running && (
+        <button type="button" className="act" onClick={() => (stop.current = true)}>
+          {w.stop}
+        </button>
+      )}
+      {!running && (
+        <button type="button" className="act" onClick={cancel}>
+          {s.phase === 'done' ? t.close : t.actions.cancel}
+        </button>
+      )}
+      {s.phase === 'ask' && (
+        <ActionButton
+          primary
+          test="resend-go"
+          disabled={toResend.length === 0 || !validOptions(options)}
+          onClick={() => void run()}
+        >
+          {w.confirm(count(toResend.length))}
+        </ActionButton>
+      )}
     </>
   )
   return (
@@ -93,7 +160,11 @@ export function ResendDialog({ group, target, close }: { group: string; target: 
       {s.phase === 'gather' && <p role="status">{w.counting} …</p>}
       {s.phase === 'ask' && <Confirmation group={group} state={s} before={before} again={again} setAgain={setAgain} />}
       {s.phase === 'ask' && toResend.length > 1 && <ResendOptionFields options={options} onChange={setOptions} />}
-      {s.phase === 'first' && <p role="status" data-test="first-waits">{t.deadLetters.resendOptions.waiting} …</p>}
+      {s.phase === 'first' && (
+        <p role="status" data-test="first-waits">
+          {t.deadLetters.resendOptions.waiting} …
+        </p>
+      )}
       {s.phase === 'run' && (
         <>
           <p role="status">{w.running(count(s.done), count(toResend.length))}</p>
@@ -101,7 +172,11 @@ export function ResendDialog({ group, target, close }: { group: string; target: 
           <p className="dim">{w.batches(batchSize)}</p>
         </>
       )}
-      {s.phase === 'done' && s.canary && <p className={s.canary === 'consumed' ? 'ok' : 'warn'} data-test="first-outcome">{t.deadLetters.resendOptions.outcomes[s.canary]}</p>}
+      {s.phase === 'done' && s.canary && (
+        <p className={s.canary === 'consumed' ? 'ok' : 'warn'} data-test="first-outcome">
+          {t.deadLetters.resendOptions.outcomes[s.canary]}
+        </p>
+      )}
       {s.phase === 'done' && <Outcomes outcomes={s.outcomes} letters={s.found} />}
       <InlineError error={s.error} />
     </Dialog>
@@ -119,31 +194,50 @@ function Confirmation({ group, state: s, before, again, setAgain }: Confirmation
   if (n === 0) return <p>{w.empty}</p>
   return (
     <>
-      <p>
-        {w.text(count(n), group)}
-      </p>
+      <p>{w.text(count(n), group)}</p>
       <dl className="facts">
         <dt>{w.from}</dt>
-        <dd>{topics.slice(0, 5).map((x) => <span key={x} style={{ marginRight: 8 }}><TopicName name={x} /></span>)}{topics.length > 5 && `+ ${topics.length - 5}`}</dd>
+        <dd>
+          {topics.slice(0, 5).map((x) => (
+            <span key={x} style={{ marginRight: 8 }}>
+              <TopicName name={x} />
+            </span>
+          ))}
+          {topics.length > 5 && `+ ${topics.length - 5}`}
+        </dd>
         <dt>{w.others}</dt>
         <dd>{w.othersUnaffected}</dd>
         <dt>{w.group}</dt>
-        <dd className={g.data && !g.data.online ? 'warn' : ''}>{g.data ? (g.data.online ? w.online(consumerCount(g.data)) : w.offline) : t.unknown}</dd>
+        <dd className={g.data && !g.data.online ? 'warn' : ''}>
+          {g.data ? (g.data.online ? w.online(consumerCount(g.data)) : w.offline) : t.unknown}
+        </dd>
         <dt>{w.originals}</dt>
         <dd>{w.originalsKept}</dd>
       </dl>
       {s.more && <p className="warn">! {w.more(count(n))}</p>}
       {before > 0 && (
         <>
-          <p className="warn" data-test="resent-before">! {w.alreadyResent(count(before))}</p>
-          <label className="checks"><input type="checkbox" checked={again} onChange={(e) => setAgain(e.target.checked)} data-test="again" /> {w.resendAnyway(count(before))}</label>
+          <p className="warn" data-test="resent-before">
+            ! {w.alreadyResent(count(before))}
+          </p>
+          <label className="checks">
+            <input type="checkbox" checked={again} onChange={(e) => setAgain(e.target.checked)} data-test="again" />{' '}
+            {w.resendAnyway(count(before))}
+          </label>
         </>
       )}
     </>
   )
 }
 
-const tones: Record<string, string> = { resent: 'ok', already: 'warn', missing: 'none', refused: 'bad', unknown: 'bad', 'not-tried': 'none' }
+const tones: Record<string, string> = {
+  resent: 'ok',
+  already: 'warn',
+  missing: 'none',
+  refused: 'bad',
+  unknown: 'bad',
+  'not-tried': 'none',
+}
 
 function Outcomes({ outcomes, letters }: { outcomes: ResendResult[]; letters: ResendCandidate[] }) {
   const t = useT()
@@ -155,22 +249,45 @@ function Outcomes({ outcomes, letters }: { outcomes: ResendResult[]; letters: Re
     <>
       <p role="status" data-test="outcomes">
         {tally(outcomes).map(({ outcome, n }, i) => (
-          <span key={outcome}>{i > 0 && ' · '}<b className={tones[outcome]}>{count(n)} {w.outcomes[outcome] ?? outcome}</b></span>
+          <span key={outcome}>
+            {i > 0 && ' · '}
+            <b className={tones[outcome]}>
+              {count(n)} {w.outcomes[outcome] ?? outcome}
+            </b>
+          </span>
         ))}
       </p>
       <div className="scroll" tabIndex={0} role="group" aria-label={w.result}>
         <table className="plain-table">
-          <thead><tr><th scope="col">{t.deadLetters.deadLetter}</th><th scope="col">{w.result}</th><th scope="col">{w.stored}</th><th scope="col">{w.lifecycle}</th></tr></thead>
+          <thead>
+            <tr>
+              <th scope="col">{t.deadLetters.deadLetter}</th>
+              <th scope="col">{w.result}</th>
+              <th scope="col">{w.stored}</th>
+              <th scope="col">{w.lifecycle}</th>
+            </tr>
+          </thead>
           <tbody>
             {sorted.slice(0, maxShown).map((o) => {
               const d = byOffset.get(`${o.broker}/${o.offset}`)
               const id = d ? d.uniqKey || d.originMessage : ''
               return (
                 <tr key={`${o.broker}/${o.offset}`}>
-                  <td className="mono" title={id}>{d?.keys || (id ? truncateMiddle(id) : `${o.broker} : ${o.offset}`)}</td>
-                  <td><span className={tones[o.outcome]}>{w.outcomes[o.outcome] ?? o.outcome}</span> {o.why && <span className="dim">{o.why}</span>}</td>
+                  <td className="mono" title={id}>
+                    {d?.keys || (id ? truncateMiddle(id) : `${o.broker} : ${o.offset}`)}
+                  </td>
+                  <td>
+                    <span className={tones[o.outcome]}>{w.outcomes[o.outcome] ?? o.outcome}</span>{' '}
+                    {o.why && <span className="dim">{o.why}</span>}
+                  </td>
                   <td className="nowrap">{o.at > 0 && <Time ms={o.at} precision="ms" />}</td>
-                  <td>{id && <AppLink to="/messages/$id" params={{ id }}>{w.open}</AppLink>}</td>
+                  <td>
+                    {id && (
+                      <AppLink to="/messages/$id" params={{ id }}>
+                        {w.open}
+                      </AppLink>
+                    )}
+                  </td>
                 </tr>
               )
             })}
@@ -186,6 +303,20 @@ function ResendCommands({ group, letters, again }: { group: string; letters: Res
   const broker = useOverview().data?.node.storeHost ?? '127.0.0.1:10911'
   const some = letters.slice(0, batchSize)
   const one = some.every((d) => d.broker === some[0].broker)
-  const args = ['dlq', 'resend', group, ...some.map((d) => String(d.offset)), '--groups', some[0].broker, ...(again ? ['--again'] : [])]
-  return <CopyCommandButtons cli={one ? brokerCli(args, broker) : undefined} path={deadLettersPath(group, '/resend')} body={{ letters: some.map(({ broker: b, offset }) => ({ broker: b, offset })), again }} />
+  const args = [
+    'dlq',
+    'resend',
+    group,
+    ...some.map((d) => String(d.offset)),
+    '--groups',
+    some[0].broker,
+    ...(again ? ['--again'] : []),
+  ]
+  return (
+    <CopyCommandButtons
+      cli={one ? brokerCli(args, broker) : undefined}
+      path={deadLettersPath(group, '/resend')}
+      body={{ letters: some.map(({ broker: b, offset }) => ({ broker: b, offset })), again }}
+    />
+  )
 }

@@ -16,31 +16,157 @@ import { EditDialog } from './edit'
 import { deadLetterKey, lifecycleId, reasonOf } from './fields'
 import { DeadLetterPanel } from './panel'
 
-
 function useColumns(checked: Set<string>, toggle: (d: DeadLetter) => void): Column<DeadLetter>[] {
   const t = useT()
   return useMemo(() => {
     const c = t.messages.columns
     const w = t.deadLetters
     return [
-      { id: 'chosen', label: '✓', width: 40, unsortable: true, value: (d) => (checked.has(deadLetterKey(d)) ? 1 : 0), render: (d) => <input type="checkbox" checked={checked.has(deadLetterKey(d))} onChange={() => toggle(d)} aria-label={w.select(lifecycleId(d))} tabIndex={-1} /> },
-      { id: 'died', label: w.deadLetteredAt, width: 176, unsortable: true, value: (d) => d.storedAt, render: (d) => <Time ms={d.storedAt} precision="ms" /> },
-      { id: 'topic', label: w.topic, width: 120, grow: 1, unsortable: true, value: (d) => d.topic, render: (d) => <span className="cut"><Swatch name={d.topic} /> <TopicName name={d.topic} /></span> },
-      { id: 'tag', label: c.tag, width: 90, grow: 0.5, unsortable: true, value: (d) => d.tags ?? '', render: (d) => (d.tags ? <span className="tag">{d.tags}</span> : '') },
-      { id: 'keys', label: c.keys, width: 130, grow: 1.2, unsortable: true, value: (d) => d.keys ?? '', render: (d) => <span className="mono">{(d.keys ?? '').split(' ').slice(0, 5).join(' ')}</span> },
+      {
+        id: 'chosen',
+        label: '✓',
+        width: 40,
+        unsortable: true,
+        value: (d) => (checked.has(deadLetterKey(d)) ? 1 : 0),
+        render: (d) => (
+          <input
+            type="checkbox"
+            checked={checked.has(deadLetterKey(d))}
+            onChange={() => toggle(d)}
+            aria-label={w.select(lifecycleId(d))}
+            tabIndex={-1}
+          />
+        ),
+      },
+      {
+        id: 'died',
+        label: w.deadLetteredAt,
+        width: 176,
+        unsortable: true,
+        value: (d) => d.storedAt,
+        render: (d) => <Time ms={d.storedAt} precision="ms" />,
+      },
+      {
+        id: 'topic',
+        label: w.topic,
+        width: 120,
+        grow: 1,
+        unsortable: true,
+        value: (d) => d.topic,
+        render: (d) => (
+          <span className="cut">
+            <Swatch name={d.topic} /> <TopicName name={d.topic} />
+          </span>
+        ),
+      },
+      {
+        id: 'tag',
+        label: c.tag,
+        width: 90,
+        grow: 0.5,
+        unsortable: true,
+        value: (d) => d.tags ?? '',
+        render: (d) => (d.tags ? <span className="tag">{d.tags}</span> : ''),
+      },
+      {
+        id: 'keys',
+        label: c.keys,
+        width: 130,
+        grow: 1.2,
+        unsortable: true,
+        value: (d) => d.keys ?? '',
+        render: (d) => <span className="mono">{(d.keys ?? '').split(' ').slice(0, 5).join(' ')}</span>,
+      },
       { id: 'attempts', label: w.attempts, width: 84, right: true, unsortable: true, value: (d) => d.attempts },
-      { id: 'reason', label: w.reason, width: 150, unsortable: true, value: (d) => d.reason ?? '', render: (d) => <span className={d.reason ? '' : 'dim'} title={reasonOf(d, w).long}>{reasonOf(d, w).short}</span> },
-      { id: 'resent', label: w.resentAt, width: 176, unsortable: true, value: (d) => d.resentAt ?? 0, render: (d) => (d.resentAt ? <span className="ok">✓ <Time ms={d.resentAt} /></span> : <span className="dim">{w.notResent}</span>) },
-      { id: 'place', label: w.position, width: 130, right: true, unsortable: true, value: deadLetterKey, render: (d) => <>{d.broker} : {count(d.offset)}</> },
-      { id: 'size', label: c.size, width: 80, right: true, unsortable: true, hidden: true, value: (d) => d.bytes, render: (d) => bytes(d.bytes) },
-      { id: 'id', label: c.id, width: 132, unsortable: true, value: lifecycleId, render: (d) => <span className="mono" title={lifecycleId(d)}>{truncateMiddle(lifecycleId(d))}</span> },
+      {
+        id: 'reason',
+        label: w.reason,
+        width: 150,
+        unsortable: true,
+        value: (d) => d.reason ?? '',
+        render: (d) => (
+          <span className={d.reason ? '' : 'dim'} title={reasonOf(d, w).long}>
+            {reasonOf(d, w).short}
+          </span>
+        ),
+      },
+      {
+        id: 'resent',
+        label: w.resentAt,
+        width: 176,
+        unsortable: true,
+        value: (d) => d.resentAt ?? 0,
+        render: (d) =>
+          d.resentAt ? (
+            <span className="ok">
+              ✓ <Time ms={d.resentAt} />
+            </span>
+          ) : (
+            <span className="dim">{w.notResent}</span>
+          ),
+      },
+      {
+        id: 'place',
+        label: w.position,
+        width: 130,
+        right: true,
+        unsortable: true,
+        value: deadLetterKey,
+        render: (d) => (
+          <>
+            {d.broker} : {count(d.offset)}
+          </>
+        ),
+      },
+      {
+        id: 'size',
+        label: c.size,
+        width: 80,
+        right: true,
+        unsortable: true,
+        hidden: true,
+        value: (d) => d.bytes,
+        render: (d) => bytes(d.bytes),
+      },
+      {
+        id: 'id',
+        label: c.id,
+        width: 132,
+        unsortable: true,
+        value: lifecycleId,
+        render: (d) => (
+          <span className="mono" title={lifecycleId(d)}>
+            {truncateMiddle(lifecycleId(d))}
+          </span>
+        ),
+      },
     ]
   }, [t, checked, toggle])
 }
 
-type DeadLetterTableProps = { group: string; rows: DeadLetter[]; narrowed: boolean; more: boolean; onEndReached: () => void; updatedAt: number; checked: Set<string>; setChecked: (s: Set<string>) => void; resend: (letters: DeadLetter[]) => void }
+type DeadLetterTableProps = {
+  group: string
+  rows: DeadLetter[]
+  narrowed: boolean
+  more: boolean
+  onEndReached: () => void
+  updatedAt: number
+  checked: Set<string>
+  setChecked: (s: Set<string>) => void
+  resend: (letters: DeadLetter[]) => void
+}
 
-export function DeadLetterTable({ group, rows, narrowed, more, onEndReached, updatedAt, checked, setChecked, resend }: DeadLetterTableProps) {
+export function DeadLetterTable({
+  group,
+  rows,
+  narrowed,
+  more,
+  onEndReached,
+  updatedAt,
+  checked,
+  setChecked,
+  resend,
+}: DeadLetterTableProps) {
   const t = useT()
   const [params, set] = useUrl()
   const openMessage = useOpenMessage()
@@ -58,16 +184,63 @@ export function DeadLetterTable({ group, rows, narrowed, more, onEndReached, upd
   const all = rows.length > 0 && rows.every((d) => checked.has(deadLetterKey(d)))
   return (
     <>
-      {rows.length > 1 && <Histogram bars={bars(span, rows.map((d) => ({ atMicros: d.storedAt * 1000, count: 1 })), [], 60)} dim={false} label={t.deadLetters.histogram} onRange={(from, to) => set({ last: undefined, from: String(Math.floor(from)), to: String(Math.ceil(to)) }, false)} />}
+      {rows.length > 1 && (
+        <Histogram
+          bars={bars(
+            span,
+            rows.map((d) => ({ atMicros: d.storedAt * 1000, count: 1 })),
+            [],
+            60,
+          )}
+          dim={false}
+          label={t.deadLetters.histogram}
+          onRange={(from, to) =>
+            set({ last: undefined, from: String(Math.floor(from)), to: String(Math.ceil(to)) }, false)
+          }
+        />
+      )}
       <div className="split">
         <div className="grow fill">
           <Table
-            rows={rows} columns={columns} rowKey={deadLetterKey} name={`dead-letters-${group}`} label={t.deadLetters.ofGroup(group)} onEndReached={onEndReached} open={(d, tab) => openMessage({ id: lifecycleId(d) }, tab)} onSelect={(d) => set({ sel: deadLetterKey(d) })} onToggle={toggle}
-            selected={selected && deadLetterKey(selected)} updatedAt={updatedAt} footer={rows.length > 0 && <button type="button" className="act quiet" onClick={() => setChecked(all ? new Set() : new Set(rows.map(deadLetterKey)))}>{all ? t.deadLetters.clearSelection : t.deadLetters.selectLoaded(count(rows.length), more)}</button>}
-            empty={<StatusMessage tone={narrowed ? undefined : 'ok'} title={narrowed ? t.deadLetters.noneMatch : t.deadLetters.empty}><p>{narrowed ? t.deadLetters.noneMatchText : t.deadLetters.emptyText}</p></StatusMessage>}
+            rows={rows}
+            columns={columns}
+            rowKey={deadLetterKey}
+            name={`dead-letters-${group}`}
+            label={t.deadLetters.ofGroup(group)}
+            onEndReached={onEndReached}
+            open={(d, tab) => openMessage({ id: lifecycleId(d) }, tab)}
+            onSelect={(d) => set({ sel: deadLetterKey(d) })}
+            onToggle={toggle}
+            selected={selected && deadLetterKey(selected)}
+            updatedAt={updatedAt}
+            footer={
+              rows.length > 0 && (
+                <button
+                  type="button"
+                  className="act quiet"
+                  onClick={() => setChecked(all ? new Set() : new Set(rows.map(deadLetterKey)))}
+                >
+                  {all ? t.deadLetters.clearSelection : t.deadLetters.selectLoaded(count(rows.length), more)}
+                </button>
+              )
+            }
+            empty={
+              <StatusMessage
+                tone={narrowed ? undefined : 'ok'}
+                title={narrowed ? t.deadLetters.noneMatch : t.deadLetters.empty}
+              >
+                <p>{narrowed ? t.deadLetters.noneMatchText : t.deadLetters.emptyText}</p>
+              </StatusMessage>
+            }
           />
         </div>
-        {selected && <DeadLetterPanel letter={selected} close={() => set({ sel: undefined })} actions={<PanelActions key={deadLetterKey(selected)} letter={selected} resend={resend} />} />}
+        {selected && (
+          <DeadLetterPanel
+            letter={selected}
+            close={() => set({ sel: undefined })}
+            actions={<PanelActions key={deadLetterKey(selected)} letter={selected} resend={resend} />}
+          />
+        )}
       </div>
     </>
   )
@@ -78,8 +251,12 @@ function PanelActions({ letter, resend }: { letter: DeadLetter; resend: (letters
   const [editing, setEditing] = useState(false)
   return (
     <>
-      <ActionButton test="resend-one" onClick={() => resend([letter])}>{letter.resentAt ? t.deadLetters.resendAgain : t.deadLetters.resend}</ActionButton>
-      <ActionButton test="resend-edited" onClick={() => setEditing(true)}>{t.deadLetters.edit.open}</ActionButton>
+      <ActionButton test="resend-one" onClick={() => resend([letter])}>
+        {letter.resentAt ? t.deadLetters.resendAgain : t.deadLetters.resend}
+      </ActionButton>
+      <ActionButton test="resend-edited" onClick={() => setEditing(true)}>
+        {t.deadLetters.edit.open}
+      </ActionButton>
       {editing && <EditDialog letter={letter} id={lifecycleId(letter)} close={() => setEditing(false)} />}
     </>
   )

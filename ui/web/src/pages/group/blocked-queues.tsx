@@ -19,7 +19,9 @@ export function BlockedQueues({ group }: { group: Group }) {
     <section className="heads" data-test="heads" aria-label={w.title}>
       <h2 className="warn">! {w.title}</h2>
       <ul className="list">
-        {all.slice(0, maxShown).map((q) => <BlockedQueue key={`${q.broker}/${q.topic}/${q.queueId}`} queue={q} at={at} />)}
+        {all.slice(0, maxShown).map((q) => (
+          <BlockedQueue key={`${q.broker}/${q.topic}/${q.queueId}`} queue={q} at={at} />
+        ))}
       </ul>
       {all.length > maxShown && <span className="dim">{w.more(count(all.length - maxShown))}</span>}
     </section>
@@ -33,8 +35,21 @@ function BlockedQueue({ queue: q, at }: { queue: GroupQueue; at: number }) {
   const name = h.keys || h.uniqKey || `${q.queueId} : ${count(h.offset)}`
   return (
     <li className="intext" style={{ flexWrap: 'wrap' }}>
-      <span><TopicName name={q.topic} /> <span className="dim">{t.groups.queue} {q.queueId}</span></span>
-      <span className="mono">{h.uniqKey ? <AppLink to="/messages/$id" params={{ id: h.uniqKey }}>{name}</AppLink> : name}</span>
+      <span>
+        <TopicName name={q.topic} />{' '}
+        <span className="dim">
+          {t.groups.queue} {q.queueId}
+        </span>
+      </span>
+      <span className="mono">
+        {h.uniqKey ? (
+          <AppLink to="/messages/$id" params={{ id: h.uniqKey }}>
+            {name}
+          </AppLink>
+        ) : (
+          name
+        )}
+      </span>
       <b className="warn">{w.since(age(Math.max(0, at - h.sinceAt)))}</b>
       <span>{w.waitingBehind(count(h.behind))}</span>
       <span className="dim">{h.client ? w.held(h.client) : w.notHeld}</span>

@@ -43,25 +43,64 @@ export function GroupCheckTab({ group }: { group: string }) {
   return (
     <section className="check" data-test="check-page">
       <div className="row wrap" style={{ margin: '12px 0' }}>
-        <button type="button" className="act primary" data-test="check-run" disabled={state.busy} onClick={() => void run()}>{state.busy ? `${w.running} …` : w.run}</button>
-        {reports.length > 0 && <ReportPicker reports={reports} id={id} onSelect={(x) => (setState({ busy: false }), set({ report: x }))} />}
-        {shown?.report.id && <ReportActions group={group} report={shown.report} onDeleted={() => (set({ report: undefined }), void client.invalidateQueries({ queryKey: ['checks', group] }))} />}
+        <button
+          type="button"
+          className="act primary"
+          data-test="check-run"
+          disabled={state.busy}
+          onClick={() => void run()}
+        >
+          {state.busy ? `${w.running} …` : w.run}
+        </button>
+        {reports.length > 0 && (
+          <ReportPicker reports={reports} id={id} onSelect={(x) => (setState({ busy: false }), set({ report: x }))} />
+        )}
+        {shown?.report.id && (
+          <ReportActions
+            group={group}
+            report={shown.report}
+            onDeleted={() => (
+              set({ report: undefined }),
+              void client.invalidateQueries({ queryKey: ['checks', group] })
+            )}
+          />
+        )}
       </div>
       <InlineError error={state.error} />
-      {shown ? <ReportView check={shown} /> : !state.busy && <StatusMessage tone="none" title={w.none}><p>{w.noneText}</p></StatusMessage>}
+      {shown ? (
+        <ReportView check={shown} />
+      ) : (
+        !state.busy && (
+          <StatusMessage tone="none" title={w.none}>
+            <p>{w.noneText}</p>
+          </StatusMessage>
+        )
+      )}
       <p className="dim">{state.now ? w.notSaved : reports.length > 0 && w.retention}</p>
     </section>
   )
 }
 
-function ReportPicker({ reports, id, onSelect }: { reports: Report[]; id: string | undefined; onSelect: (id: string) => void }) {
+function ReportPicker({
+  reports,
+  id,
+  onSelect,
+}: {
+  reports: Report[]
+  id: string | undefined
+  onSelect: (id: string) => void
+}) {
   const t = useT()
   const zone = useZone()
   return (
     <label className="row">
       <span className="dim">{t.check.reports}</span>
       <select className="input" value={id} onChange={(e) => onSelect(e.target.value)}>
-        {reports.map((r) => <option key={r.id} value={r.id}>{stamp(r.at, zone, now())} · {t.check.result(r.abnormalItems, r.unknownItems)}</option>)}
+        {reports.map((r) => (
+          <option key={r.id} value={r.id}>
+            {stamp(r.at, zone, now())} · {t.check.result(r.abnormalItems, r.unknownItems)}
+          </option>
+        ))}
       </select>
     </label>
   )
@@ -72,9 +111,15 @@ function ReportActions({ group, report, onDeleted }: { group: string; report: Re
   const file = (format: string) => path(checksPath(group, report.id, '/export'), { format })
   return (
     <>
-      <a className="act" href={file('xlsx')} download>XLSX</a>
-      <a className="act" href={file('json')} download>JSON</a>
-      <ActionButton test="check-delete" onClick={() => void deleteCheck(group, report.id).then(onDeleted)}>{t.check.remove}</ActionButton>
+      <a className="act" href={file('xlsx')} download>
+        XLSX
+      </a>
+      <a className="act" href={file('json')} download>
+        JSON
+      </a>
+      <ActionButton test="check-delete" onClick={() => void deleteCheck(group, report.id).then(onDeleted)}>
+        {t.check.remove}
+      </ActionButton>
     </>
   )
 }
@@ -85,19 +130,58 @@ function ReportView({ check: { report: r, changes, withAt } }: { check: GroupChe
   const zone = useZone()
   return (
     <>
-      <h2 className={r.abnormalItems ? 'bad' : 'ok'} data-test="check-result">{r.abnormalItems ? '✕' : '✓'} {w.result(r.abnormalItems, r.unknownItems)} <span className="dim"><Time ms={r.at} /> {r.by}</span></h2>
-      {withAt > 0 && <p className="dim">{changes.length === 0 ? w.same(stamp(withAt, zone, now())) : <>{w.changed(stamp(withAt, zone, now()))}: {changes.map((c) => `${w.items[c.code]} ${c.before === c.after ? w.transition(count(c.was), count(c.is)) : w.transition(w.verdicts[c.before], w.verdicts[c.after])}`).join('; ')}</>}</p>}
+      <h2 className={r.abnormalItems ? 'bad' : 'ok'} data-test="check-result">
+        {r.abnormalItems ? '✕' : '✓'} {w.result(r.abnormalItems, r.unknownItems)}{' '}
+        <span className="dim">
+          <Time ms={r.at} /> {r.by}
+        </span>
+      </h2>
+      {withAt > 0 && (
+        <p className="dim">
+          {changes.length === 0 ? (
+            w.same(stamp(withAt, zone, now()))
+          ) : (
+            <>
+              {w.changed(stamp(withAt, zone, now()))}:{' '}
+              {changes
+                .map(
+                  (c) =>
+                    `${w.items[c.code]} ${c.before === c.after ? w.transition(count(c.was), count(c.is)) : w.transition(w.verdicts[c.before], w.verdicts[c.after])}`,
+                )
+                .join('; ')}
+            </>
+          )}
+        </p>
+      )}
       <div className="scroll-x" tabIndex={0} role="group" aria-label={w.tab}>
         <table className="plain-table">
-          <thead><tr><th scope="col">{w.item}</th><th scope="col">{w.verdict}</th><th scope="col">{w.details}</th><th scope="col">{w.next}</th><th scope="col" /></tr></thead>
+          <thead>
+            <tr>
+              <th scope="col">{w.item}</th>
+              <th scope="col">{w.verdict}</th>
+              <th scope="col">{w.details}</th>
+              <th scope="col">{w.next}</th>
+              <th scope="col" />
+            </tr>
+          </thead>
           <tbody>
             {r.items.map((i, n) => (
               <tr key={n}>
                 <th scope="row">{w.items[i.code] ?? i.code}</th>
-                <td className={`nowrap ${tones[i.verdict]}`}>{icons[i.verdict]} {w.verdicts[i.verdict]}</td>
+                <td className={`nowrap ${tones[i.verdict]}`}>
+                  {icons[i.verdict]} {w.verdicts[i.verdict]}
+                </td>
                 <td>{i.found.text}</td>
                 <td>{i.next.text}</td>
-                <td><AppLink to="/groups/$group" params={{ group: r.group }} search={{ tab: new URLSearchParams(i.page.split('?')[1]).get('tab') ?? undefined }}>{w.evidence}</AppLink></td>
+                <td>
+                  <AppLink
+                    to="/groups/$group"
+                    params={{ group: r.group }}
+                    search={{ tab: new URLSearchParams(i.page.split('?')[1]).get('tab') ?? undefined }}
+                  >
+                    {w.evidence}
+                  </AppLink>
+                </td>
               </tr>
             ))}
           </tbody>
@@ -115,15 +199,40 @@ function ConsumerTable({ members, omitted }: { members: CheckedConsumer[]; omitt
   return (
     <div className="scroll-x" tabIndex={0} role="group" aria-label={w.consumers} style={{ marginTop: 16 }}>
       <table className="plain-table">
-        <thead><tr><th scope="col">{w.consumers}</th><th scope="col">{w.problems}</th><th scope="col" className="num">{t.groups.lag}</th><th scope="col">{t.groups.version}</th><th scope="col">{w.stack}</th></tr></thead>
+        <thead>
+          <tr>
+            <th scope="col">{w.consumers}</th>
+            <th scope="col">{w.problems}</th>
+            <th scope="col" className="num">
+              {t.groups.lag}
+            </th>
+            <th scope="col">{t.groups.version}</th>
+            <th scope="col">{w.stack}</th>
+          </tr>
+        </thead>
         <tbody>
           {members.map((m) => (
             <tr key={m.clientId + m.addr}>
-              <th scope="row" className="mono">{m.clientId}</th>
+              <th scope="row" className="mono">
+                {m.clientId}
+              </th>
               <td className={m.isFaulted ? 'bad' : ''}>{m.problems.map((p) => w.items[p] ?? p).join(', ')}</td>
               <td className="num">{count(m.messageAccumulation)}</td>
-              <td>{m.language} {m.version}</td>
-              <td>{m.stack ? <details open={m.deadLock}><summary className={m.deadLock ? 'bad' : 'dim'}>{m.deadLock ? m.deadLockThread.join('; ') : w.stack}</summary><pre className="stack">{m.stack}</pre></details> : <span className="dim">{m.notAnswered && `${w.noResponse}: ${m.notAnswered}`}</span>}</td>
+              <td>
+                {m.language} {m.version}
+              </td>
+              <td>
+                {m.stack ? (
+                  <details open={m.deadLock}>
+                    <summary className={m.deadLock ? 'bad' : 'dim'}>
+                      {m.deadLock ? m.deadLockThread.join('; ') : w.stack}
+                    </summary>
+                    <pre className="stack">{m.stack}</pre>
+                  </details>
+                ) : (
+                  <span className="dim">{m.notAnswered && `${w.noResponse}: ${m.notAnswered}`}</span>
+                )}
+              </td>
             </tr>
           ))}
         </tbody>

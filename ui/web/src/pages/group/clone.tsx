@@ -34,19 +34,51 @@ export function CloneDialog({ group, close }: { group: Group; close: () => void 
   const actions = (
     <>
       {from && !state.done && <CopyCommandButtons path={offsetsPath(group.name, 'clone')} body={body} />}
-      <button type="button" className="act" onClick={close}>{state.done ? t.close : t.actions.cancel}</button>
-      {!state.done && <ActionButton danger test="clone-go" disabled={rows.length === 0 || (group.online && !force) || state.busy} onClick={() => void run()}>{w.confirm}</ActionButton>}
+      <button type="button" className="act" onClick={close}>
+        {state.done ? t.close : t.actions.cancel}
+      </button>
+      {!state.done && (
+        <ActionButton
+          danger
+          test="clone-go"
+          disabled={rows.length === 0 || (group.online && !force) || state.busy}
+          onClick={() => void run()}
+        >
+          {w.confirm}
+        </ActionButton>
+      )}
     </>
   )
   return (
     <Dialog title={w.title(group.name)} close={close} actions={actions} busy={state.busy} size={720}>
       {!state.done && (
         <div className="row wrap" style={{ alignItems: 'flex-end' }}>
-          <label className="field"><span>{w.from}</span>
-            <select className="input" value={from} onChange={(e) => (setFrom(e.target.value), setTopic(''))} data-test="clone-from"><option value="">…</option>{others.map((g) => <option key={g} value={g}>{g}</option>)}</select>
+          <label className="field">
+            <span>{w.from}</span>
+            <select
+              className="input"
+              value={from}
+              onChange={(e) => (setFrom(e.target.value), setTopic(''))}
+              data-test="clone-from"
+            >
+              <option value="">…</option>
+              {others.map((g) => (
+                <option key={g} value={g}>
+                  {g}
+                </option>
+              ))}
+            </select>
           </label>
-          <label className="field"><span>{w.topic}</span>
-            <select className="input" value={topic} disabled={!from} onChange={(e) => setTopic(e.target.value)}><option value="">{w.all}</option>{topics.map((x) => <option key={x} value={x}>{x}</option>)}</select>
+          <label className="field">
+            <span>{w.topic}</span>
+            <select className="input" value={topic} disabled={!from} onChange={(e) => setTopic(e.target.value)}>
+              <option value="">{w.all}</option>
+              {topics.map((x) => (
+                <option key={x} value={x}>
+                  {x}
+                </option>
+              ))}
+            </select>
           </label>
         </div>
       )}
@@ -54,8 +86,32 @@ export function CloneDialog({ group, close }: { group: Group; close: () => void 
       {rows.length > 0 && (
         <div className="scroll" tabIndex={0} role="group" aria-label={w.title(group.name)}>
           <table className="plain-table">
-            <thead><tr><th scope="col">{t.groups.topic}</th><th scope="col">{t.groups.broker}</th><th scope="col" className="num">{t.groups.queue}</th><th scope="col" className="num">{w.currentOffset}</th><th scope="col" className="num">{w.sourceOffset}</th></tr></thead>
-            <tbody>{rows.map((r) => <tr key={`${r.broker}/${r.topic}/${r.queueId}`}><td>{r.topic}</td><td>{r.broker}</td><td className="num">{r.queueId}</td><td className="num">{r.ours < 0 ? <span className="dim">{t.reset.unset}</span> : count(r.ours)}</td><td className="num">{count(r.theirs)}</td></tr>)}</tbody>
+            <thead>
+              <tr>
+                <th scope="col">{t.groups.topic}</th>
+                <th scope="col">{t.groups.broker}</th>
+                <th scope="col" className="num">
+                  {t.groups.queue}
+                </th>
+                <th scope="col" className="num">
+                  {w.currentOffset}
+                </th>
+                <th scope="col" className="num">
+                  {w.sourceOffset}
+                </th>
+              </tr>
+            </thead>
+            <tbody>
+              {rows.map((r) => (
+                <tr key={`${r.broker}/${r.topic}/${r.queueId}`}>
+                  <td>{r.topic}</td>
+                  <td>{r.broker}</td>
+                  <td className="num">{r.queueId}</td>
+                  <td className="num">{r.ours < 0 ? <span className="dim">{t.reset.unset}</span> : count(r.ours)}</td>
+                  <td className="num">{count(r.theirs)}</td>
+                </tr>
+              ))}
+            </tbody>
           </table>
         </div>
       )}
@@ -63,10 +119,22 @@ export function CloneDialog({ group, close }: { group: Group; close: () => void 
       {group.online && !state.done && (
         <>
           <p className="warn">! {w.online}</p>
-          <label className="checks"><input type="checkbox" checked={force} onChange={(e) => setForce(e.target.checked)} data-test="clone-force" /> {w.force}</label>
+          <label className="checks">
+            <input
+              type="checkbox"
+              checked={force}
+              onChange={(e) => setForce(e.target.checked)}
+              data-test="clone-force"
+            />{' '}
+            {w.force}
+          </label>
         </>
       )}
-      {state.done && <p role="status" className="ok" data-test="cloned">✓ {w.done(state.done)}</p>}
+      {state.done && (
+        <p role="status" className="ok" data-test="cloned">
+          ✓ {w.done(state.done)}
+        </p>
+      )}
       <InlineError error={state.error} />
     </Dialog>
   )

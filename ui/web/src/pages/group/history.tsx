@@ -22,7 +22,19 @@ export function History({ activity, lag }: { activity: GroupActivity; lag: numbe
   return (
     <div className="grid2 one">
       {activity.answer !== 'not-recorded' && <AssignmentChart activity={activity} from={from} to={to} />}
-      <LineChart title={w.backlog} note={queuesUnknown ? w.unknown(count(queuesUnknown)) : undefined} x={x} lines={lines} values={values} from={from} to={to} height={90} format={count} onRange={(a, b) => setRange({ from: a, to: b })} emptyText={x.length === 0 ? (activity.reason ?? t.none) : undefined} />
+      <LineChart
+        title={w.backlog}
+        note={queuesUnknown ? w.unknown(count(queuesUnknown)) : undefined}
+        x={x}
+        lines={lines}
+        values={values}
+        from={from}
+        to={to}
+        height={90}
+        format={count}
+        onRange={(a, b) => setRange({ from: a, to: b })}
+        emptyText={x.length === 0 ? (activity.reason ?? t.none) : undefined}
+      />
     </div>
   )
 }

@@ -42,13 +42,34 @@ export function GroupPage() {
   const suggestions = similarNames(group, useNames(query.error !== null).groups)
   if (query.error instanceof ApiError && query.error.problem.status === 404 && !query.data) {
     return (
-      <StatusMessage tone="none" title={t.groups.notFound(group)} actions={<AppLink to="/groups" className="act">{t.pages.groups}</AppLink>}>
+      <StatusMessage
+        tone="none"
+        title={t.groups.notFound(group)}
+        actions={
+          <AppLink to="/groups" className="act">
+            {t.pages.groups}
+          </AppLink>
+        }
+      >
         <p>{t.groups.notFoundText}</p>
-        {suggestions.length > 0 && <p>{t.topics.didYouMean} {suggestions.map((name) => <span key={name} style={{ marginRight: 10 }}><GroupName name={name} /></span>)}</p>}
+        {suggestions.length > 0 && (
+          <p>
+            {t.topics.didYouMean}{' '}
+            {suggestions.map((name) => (
+              <span key={name} style={{ marginRight: 10 }}>
+                <GroupName name={name} />
+              </span>
+            ))}
+          </p>
+        )}
       </StatusMessage>
     )
   }
-  return <Loaded query={query}>{(data) => <GroupDetail group={data.snapshot!.groups[0]} updatedAt={query.dataUpdatedAt} />}</Loaded>
+  return (
+    <Loaded query={query}>
+      {(data) => <GroupDetail group={data.snapshot!.groups[0]} updatedAt={query.dataUpdatedAt} />}
+    </Loaded>
+  )
 }
 
 const tabIds = ['queues', 'members', 'subscriptions', 'check'] as const
@@ -62,7 +83,11 @@ function GroupDetail({ group, updatedAt }: { group: Group; updatedAt: number }) 
   const [dialog, setDialog] = useState<'reset' | 'clone' | undefined>()
   const tab = tabIds.find((x) => x === params.tab) ?? 'queues'
   useTabsInView(activity !== undefined)
-  const counts: Record<string, string> = { queues: count(group.queues?.length ?? 0), members: count(consumerCount(group)), subscriptions: group.subscriptionsConsistent ? count(group.subscriptions.length) : '!' }
+  const counts: Record<string, string> = {
+    queues: count(group.queues?.length ?? 0),
+    members: count(consumerCount(group)),
+    subscriptions: group.subscriptionsConsistent ? count(group.subscriptions.length) : '!',
+  }
   return (
     <>
       <div className="head">
@@ -70,11 +95,35 @@ function GroupDetail({ group, updatedAt }: { group: Group; updatedAt: number }) 
         <StatusLine group={group} />
         <span className="acts">
           <Freshness at={updatedAt} />
-          <button type="button" className="act" data-test="check" onClick={() => set({ tab: 'check', sort: undefined })}>{t.check.run}</button>
-          <ActionButton test="reset" onClick={() => setDialog('reset')}>{t.reset.open}</ActionButton>
-          <ActionButton test="clone" onClick={() => setDialog('clone')}>{t.clone.open}</ActionButton>
-          <AppLink to="/messages" className="act" search={{ group: group.name }}>{t.groups.search}</AppLink>
-          <button type="button" className="act quiet" onClick={() => void copy(curlGet(path(`/groups/${encodeURIComponent(group.name)}`), location.origin), t.lifecycle.curlCopied)}>{t.copyAsCurl}</button>
+          <button
+            type="button"
+            className="act"
+            data-test="check"
+            onClick={() => set({ tab: 'check', sort: undefined })}
+          >
+            {t.check.run}
+          </button>
+          <ActionButton test="reset" onClick={() => setDialog('reset')}>
+            {t.reset.open}
+          </ActionButton>
+          <ActionButton test="clone" onClick={() => setDialog('clone')}>
+            {t.clone.open}
+          </ActionButton>
+          <AppLink to="/messages" className="act" search={{ group: group.name }}>
+            {t.groups.search}
+          </AppLink>
+          <button
+            type="button"
+            className="act quiet"
+            onClick={() =>
+              void copy(
+                curlGet(path(`/groups/${encodeURIComponent(group.name)}`), location.origin),
+                t.lifecycle.curlCopied,
+              )
+            }
+          >
+            {t.copyAsCurl}
+          </button>
         </span>
       </div>
       <Findings group={group.name} />
@@ -82,7 +131,12 @@ function GroupDetail({ group, updatedAt }: { group: Group; updatedAt: number }) 
       <BlockedQueues group={group} />
       {tab !== 'check' && activity && <History activity={activity} lag={group.lagMessages} />}
       {tab !== 'check' && <GroupRates group={group.name} />}
-      <Tabs tabs={tabIds.map((id) => ({ id, label: id === 'check' ? t.check.tab : t.groups.tabs[id], count: counts[id] }))} value={tab} label={group.name} onChange={(id) => set({ tab: id === 'queues' ? undefined : id, sort: undefined })} />
+      <Tabs
+        tabs={tabIds.map((id) => ({ id, label: id === 'check' ? t.check.tab : t.groups.tabs[id], count: counts[id] }))}
+        value={tab}
+        label={group.name}
+        onChange={(id) => set({ tab: id === 'queues' ? undefined : id, sort: undefined })}
+      />
       {tab === 'queues' && <Queues group={group} />}
       {tab === 'members' && <Consumers group={group} activity={activity} />}
       {tab === 'subscriptions' && <Subscriptions group={group} />}
@@ -98,21 +152,53 @@ function StatusLine({ group: g }: { group: Group }) {
   const at = useNow()
   const dead = useTopics().data?.topics.find((x) => x.name === `%DLQ%${g.name}`)?.messages
   const alerts = useAlerts().data?.firing.filter((l) => l.alarm.labels.consumer_group === g.name) ?? []
-  const parts: { text: string; tone: string; to?: string; params?: Record<string, string>; tab?: string }[] = alerts.map((l) => ({ text: l.title, tone: l.severity === 'critical' ? 'bad' : 'warn', to: '/alerts/$id', params: { id: l.alarm.id } }))
+  const parts: { text: string; tone: string; to?: string; params?: Record<string, string>; tab?: string }[] =
+    alerts.map((l) => ({
+      text: l.title,
+      tone: l.severity === 'critical' ? 'bad' : 'warn',
+      to: '/alerts/$id',
+      params: { id: l.alarm.id },
+    }))
   if (!g.consumeEnable) parts.push({ text: t.groups.disabled, tone: 'bad' })
-  parts.push(g.lagMessages ? { text: t.groups.behind(count(g.lagMessages)), tone: isBehind(g, at) ? 'warn' : '' } : { text: t.groups.noBacklog, tone: '' })
+  parts.push(
+    g.lagMessages
+      ? { text: t.groups.behind(count(g.lagMessages)), tone: isBehind(g, at) ? 'warn' : '' }
+      : { text: t.groups.noBacklog, tone: '' },
+  )
   if (g.oldestWaitingAt) parts.push({ text: t.groups.oldestFor(age(Math.max(0, at - g.oldestWaitingAt))), tone: '' })
-  parts.push(g.online ? { text: t.groups.consumersOnline(consumerCount(g)), tone: '', tab: 'members' } : { text: t.groups.noneOnline, tone: g.lagMessages ? 'bad' : 'warn' })
+  parts.push(
+    g.online
+      ? { text: t.groups.consumersOnline(consumerCount(g)), tone: '', tab: 'members' }
+      : { text: t.groups.noneOnline, tone: g.lagMessages ? 'bad' : 'warn' },
+  )
   if (dead) parts.push({ text: t.groups.dead(count(dead)), tone: '', to: '/dlq/$group', params: { group: g.name } })
-  if (!g.subscriptionsConsistent) parts.push({ text: `${t.groups.subscriptions}: ${t.groups.inconsistent}`, tone: 'warn', tab: 'subscriptions' })
-  if (g.sharedClientIds?.length) parts.push({ text: t.groups.sharedIds(g.sharedClientIds.join(', ')), tone: 'bad', tab: 'members' })
+  if (!g.subscriptionsConsistent)
+    parts.push({ text: `${t.groups.subscriptions}: ${t.groups.inconsistent}`, tone: 'warn', tab: 'subscriptions' })
+  if (g.sharedClientIds?.length)
+    parts.push({ text: t.groups.sharedIds(g.sharedClientIds.join(', ')), tone: 'bad', tab: 'members' })
   if (g.unorderedTopics?.length) parts.push({ text: t.groups.unordered(g.unorderedTopics.join(', ')), tone: 'warn' })
   return (
     <span className="say intext" data-test="state">
       {parts.map((p, i) => (
         <span key={p.text}>
           {i > 0 && ' · '}
-          {p.to ? <AppLink to={p.to} params={p.params} className={p.tone}>{p.text}</AppLink> : p.tab ? <AppLink to="/groups/$group" params={{ group: g.name }} search={{ tab: p.tab }} hash={tabsId} className={p.tone}>{p.text}</AppLink> : <span className={p.tone}>{p.text}</span>}
+          {p.to ? (
+            <AppLink to={p.to} params={p.params} className={p.tone}>
+              {p.text}
+            </AppLink>
+          ) : p.tab ? (
+            <AppLink
+              to="/groups/$group"
+              params={{ group: g.name }}
+              search={{ tab: p.tab }}
+              hash={tabsId}
+              className={p.tone}
+            >
+              {p.text}
+            </AppLink>
+          ) : (
+            <span className={p.tone}>{p.text}</span>
+          )}
         </span>
       ))}
     </span>
@@ -128,16 +214,37 @@ function GroupRates({ group }: { group: string }) {
   const { series, query } = useRateSeries({ from, to, step, group })
   const lines = useMemo(
     () => ({
-      flow: [{ id: 'deliver', label: t.overview.deliver, color: '--work', fill: true }, { id: 'ack', label: t.overview.ack, color: '--ok', dash: [5, 3] }],
-      latency: [{ id: 'deliverP99', label: t.overview.fetch, color: '--h1' }, { id: 'processP99', label: t.overview.processed, color: '--work', dash: [5, 3] }],
+      flow: [
+        { id: 'deliver', label: t.overview.deliver, color: '--work', fill: true },
+        { id: 'ack', label: t.overview.ack, color: '--ok', dash: [5, 3] },
+      ],
+      latency: [
+        { id: 'deliverP99', label: t.overview.fetch, color: '--h1' },
+        { id: 'processP99', label: t.overview.processed, color: '--work', dash: [5, 3] },
+      ],
     }),
     [t],
   )
-  const shared = { x: series.x, values: series.lines, from, to, height: 110, onRange: (a: number, b: number) => setRange({ from: a, to: b }), emptyText: query.error ? t.trail.down : undefined }
+  const shared = {
+    x: series.x,
+    values: series.lines,
+    from,
+    to,
+    height: 110,
+    onRange: (a: number, b: number) => setRange({ from: a, to: b }),
+    emptyText: query.error ? t.trail.down : undefined,
+  }
   return (
     <div className="grid2">
       <LineChart {...shared} title={t.groups.rateTitle} lines={lines.flow} format={rate} />
-      <LineChart {...shared} title={t.overview.latency} note={t.overview.latencyNote} lines={lines.latency} log format={duration} />
+      <LineChart
+        {...shared}
+        title={t.overview.latency}
+        note={t.overview.latencyNote}
+        lines={lines.latency}
+        log
+        format={duration}
+      />
     </div>
   )
 }

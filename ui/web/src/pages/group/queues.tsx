@@ -19,20 +19,117 @@ export function Queues({ group }: { group: Group }) {
   const columns = useMemo<Column<GroupQueue>[]>(() => {
     const c = t.groups
     return [
-      { id: 'topic', label: c.topic, width: 140, grow: 1, value: (q) => q.topic, render: (q) => <span className="cut"><Swatch name={q.topic} /> <TopicName name={q.topic} /></span> },
+      {
+        id: 'topic',
+        label: c.topic,
+        width: 140,
+        grow: 1,
+        value: (q) => q.topic,
+        render: (q) => (
+          <span className="cut">
+            <Swatch name={q.topic} /> <TopicName name={q.topic} />
+          </span>
+        ),
+      },
       { id: 'broker', label: c.broker, width: 90, hidden: !several, value: (q) => q.broker },
-      { id: 'queue', label: c.queue, width: 66, right: true, value: (q) => q.queueId, render: (q) => (q.queueId < 0 ? <span className="dim" title={t.topics.liteTopics.title}>{t.topics.liteTopics.all}</span> : q.queueId) },
-      { id: 'lag', label: c.lag, width: 90, right: true, value: (q) => q.lagMessages, render: (q) => <span className={q.lagMessages ? 'warn' : 'dim'}>{count(q.lagMessages)}</span> },
-      { id: 'bar', label: '', width: 110, grow: 0.6, unsortable: true, value: (q) => q.lagMessages, render: (q) => <div className="meter"><i style={{ width: `${(100 * q.lagMessages) / maxLag}%`, background: 'var(--warn)' }} /></div> },
-      { id: 'committed', label: c.committed, width: 110, right: true, value: (q) => q.committed, render: (q) => (q.committed < 0 ? <span className="none">{t.never}</span> : count(q.committed)) },
+      {
+        id: 'queue',
+        label: c.queue,
+        width: 66,
+        right: true,
+        value: (q) => q.queueId,
+        render: (q) =>
+          q.queueId < 0 ? (
+            <span className="dim" title={t.topics.liteTopics.title}>
+              {t.topics.liteTopics.all}
+            </span>
+          ) : (
+            q.queueId
+          ),
+      },
+      {
+        id: 'lag',
+        label: c.lag,
+        width: 90,
+        right: true,
+        value: (q) => q.lagMessages,
+        render: (q) => <span className={q.lagMessages ? 'warn' : 'dim'}>{count(q.lagMessages)}</span>,
+      },
+      {
+        id: 'bar',
+        label: '',
+        width: 110,
+        grow: 0.6,
+        unsortable: true,
+        value: (q) => q.lagMessages,
+        render: (q) => (
+          <div className="meter">
+            <i style={{ width: `${(100 * q.lagMessages) / maxLag}%`, background: 'var(--warn)' }} />
+          </div>
+        ),
+      },
+      {
+        id: 'committed',
+        label: c.committed,
+        width: 110,
+        right: true,
+        value: (q) => q.committed,
+        render: (q) => (q.committed < 0 ? <span className="none">{t.never}</span> : count(q.committed)),
+      },
       { id: 'max', label: c.max, width: 110, right: true, value: (q) => q.max, render: (q) => count(q.max) },
-      { id: 'min', label: c.min, width: 110, right: true, value: (q) => q.min, render: (q) => (q.committed >= 0 && q.committed < q.min ? <span className="bad" title={c.deletedUnconsumed(count(q.min - q.committed))}>✕ {count(q.min)}</span> : count(q.min)) },
-      { id: 'owner', label: c.owner, width: 170, grow: 1.4, value: (q) => q.client, render: (q) => <Owner queue={q} online={online.has(q.client)} /> },
-      { id: 'pull', label: c.lastPull, width: 110, right: true, value: (q) => q.lastPullAt, render: (q) => <Age ms={q.lastPullAt} /> },
-      { id: 'commit', label: c.lastCommit, width: 110, right: true, value: (q) => q.lastCommitAt, render: (q) => <Age ms={q.lastCommitAt} /> },
+      {
+        id: 'min',
+        label: c.min,
+        width: 110,
+        right: true,
+        value: (q) => q.min,
+        render: (q) =>
+          q.committed >= 0 && q.committed < q.min ? (
+            <span className="bad" title={c.deletedUnconsumed(count(q.min - q.committed))}>
+              ✕ {count(q.min)}
+            </span>
+          ) : (
+            count(q.min)
+          ),
+      },
+      {
+        id: 'owner',
+        label: c.owner,
+        width: 170,
+        grow: 1.4,
+        value: (q) => q.client,
+        render: (q) => <Owner queue={q} online={online.has(q.client)} />,
+      },
+      {
+        id: 'pull',
+        label: c.lastPull,
+        width: 110,
+        right: true,
+        value: (q) => q.lastPullAt,
+        render: (q) => <Age ms={q.lastPullAt} />,
+      },
+      {
+        id: 'commit',
+        label: c.lastCommit,
+        width: 110,
+        right: true,
+        value: (q) => q.lastCommitAt,
+        render: (q) => <Age ms={q.lastCommitAt} />,
+      },
     ]
   }, [t, maxLag, online, several])
-  return <Table rows={queues} columns={columns} rowKey={(q) => `${q.broker}/${q.topic}/${q.queueId}`} label={t.groups.tabs.queues} name={`queues-${group.name}`} filter={params.q} sort="lag.desc" empty={<StatusMessage tone="none" title={t.groups.noQueues} />} />
+  return (
+    <Table
+      rows={queues}
+      columns={columns}
+      rowKey={(q) => `${q.broker}/${q.topic}/${q.queueId}`}
+      label={t.groups.tabs.queues}
+      name={`queues-${group.name}`}
+      filter={params.q}
+      sort="lag.desc"
+      empty={<StatusMessage tone="none" title={t.groups.noQueues} />}
+    />
+  )
 }
 
 function Owner({ queue, online }: { queue: GroupQueue; online: boolean }) {

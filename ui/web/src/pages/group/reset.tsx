@@ -21,7 +21,13 @@ export function ResetDialog({ group, close }: { group: Group; close: () => void 
   const w = t.reset
   const refetchAll = useRefetchAll()
   const zone = useZone()
-  const [form, setForm] = useState<Form>({ topic: '', queue: '', to: 'time', time: stamp(now() - 3600e3, zone, 0), offset: '' })
+  const [form, setForm] = useState<Form>({
+    topic: '',
+    queue: '',
+    to: 'time',
+    time: stamp(now() - 3600e3, zone, 0),
+    offset: '',
+  })
   const [state, setState] = useState<State>({ busy: false })
   const [typed, setTyped] = useState('')
   const request = state.submitted ?? toResetRequest(form, parseTime(form.time, zone, now()), now())
@@ -39,11 +45,32 @@ export function ResetDialog({ group, close }: { group: Group; close: () => void 
   const run = () => perform(async () => ({ outcomes: await resetOffsets(group.name, moves) })).then(refetchAll)
   const actions = (
     <>
-      {request && !state.outcomes && <ResetCommands group={group.name} request={request} moves={state.plan ? moves : undefined} />}
-      {state.plan && !state.outcomes && <button type="button" className="act" onClick={() => setState({ busy: false })}>{t.actions.back}</button>}
-      <button type="button" className="act" onClick={close}>{state.outcomes ? t.close : t.actions.cancel}</button>
-      {!state.plan && <ActionButton primary test="reset-preview" disabled={!request || state.busy} onClick={() => void preview()}>{w.preview}</ActionButton>}
-      {state.plan && !state.outcomes && <ActionButton danger test="reset-go" disabled={typed !== group.name || moves.length === 0 || state.busy} onClick={() => void run()}>{w.confirm(count(moves.length))}</ActionButton>}
+      {request && !state.outcomes && (
+        <ResetCommands group={group.name} request={request} moves={state.plan ? moves : undefined} />
+      )}
+      {state.plan && !state.outcomes && (
+        <button type="button" className="act" onClick={() => setState({ busy: false })}>
+          {t.actions.back}
+        </button>
+      )}
+      <button type="button" className="act" onClick={close}>
+        {state.outcomes ? t.close : t.actions.cancel}
+      </button>
+      {!state.plan && (
+        <ActionButton primary test="reset-preview" disabled={!request || state.busy} onClick={() => void preview()}>
+          {w.preview}
+        </ActionButton>
+      )}
+      {state.plan && !state.outcomes && (
+        <ActionButton
+          danger
+          test="reset-go"
+          disabled={typed !== group.name || moves.length === 0 || state.busy}
+          onClick={() => void run()}
+        >
+          {w.confirm(count(moves.length))}
+        </ActionButton>
+      )}
     </>
   )
   return (
@@ -73,16 +100,35 @@ function ResetForm({ group, form, onChange }: { group: Group; form: Form; onChan
       <fieldset className="plain">
         <legend>{w.scope}</legend>
         <div className="row wrap" style={{ marginBottom: 10 }}>
-          <select className="input" aria-label={t.groups.topic} data-test="reset-topic" value={form.topic} onChange={(e) => onChange({ topic: e.target.value, queue: '' })}>
+          <select
+            className="input"
+            aria-label={t.groups.topic}
+            data-test="reset-topic"
+            value={form.topic}
+            onChange={(e) => onChange({ topic: e.target.value, queue: '' })}
+          >
             {!needsQueue && <option value="">{w.allTopics}</option>}
             {needsQueue && form.topic === '' && <option value="">{t.groups.topic} …</option>}
-            {topics.map((x) => <option key={x} value={x}>{x}</option>)}
+            {topics.map((x) => (
+              <option key={x} value={x}>
+                {x}
+              </option>
+            ))}
           </select>
           {form.topic && (
-            <select className="input" aria-label={t.groups.queue} value={form.queue} onChange={(e) => onChange({ queue: e.target.value })}>
+            <select
+              className="input"
+              aria-label={t.groups.queue}
+              value={form.queue}
+              onChange={(e) => onChange({ queue: e.target.value })}
+            >
               {!needsQueue && <option value="">{w.allQueues}</option>}
               {needsQueue && form.queue === '' && <option value="">{t.groups.queue} …</option>}
-              {queues.map((q) => <option key={`${q.broker}/${q.queueId}`} value={`${q.broker}/${q.queueId}`}>{w.queueOf(q.broker, q.queueId)}</option>)}
+              {queues.map((q) => (
+                <option key={`${q.broker}/${q.queueId}`} value={`${q.broker}/${q.queueId}`}>
+                  {w.queueOf(q.broker, q.queueId)}
+                </option>
+              ))}
             </select>
           )}
           {!form.topic && <span className="dim">{w.allTopicsNote}</span>}
@@ -93,17 +139,26 @@ function ResetForm({ group, form, onChange }: { group: Group; form: Form; onChan
         <div className="row wrap" role="radiogroup" aria-label={w.to} style={{ gap: 4, marginBottom: 8 }}>
           {targets.map((x) => (
             <label key={x} className={form.to === x ? 'act on' : 'act'} style={{ gap: 6 }}>
-              <input type="radio" name="reset-to" checked={form.to === x} onChange={() => onChange({ to: x })} data-test={`reset-to-${x}`} /> {w.targets[x]}
+              <input
+                type="radio"
+                name="reset-to"
+                checked={form.to === x}
+                onChange={() => onChange({ to: x })}
+                data-test={`reset-to-${x}`}
+              />{' '}
+              {w.targets[x]}
             </label>
           ))}
         </div>
         <p className="dim">{w.targetNotes[form.to]}</p>
       </fieldset>
-      {form.to === 'time' && (
-        <TimeField form={form} onChange={onChange} />
-      )}
+      {form.to === 'time' && <TimeField form={form} onChange={onChange} />}
       {form.to === 'offset' && (
-        <OffsetField form={form} onChange={onChange} queue={queues.find((q) => `${q.broker}/${q.queueId}` === form.queue)} />
+        <OffsetField
+          form={form}
+          onChange={onChange}
+          queue={queues.find((q) => `${q.broker}/${q.queueId}` === form.queue)}
+        />
       )}
       <p className={group.online ? 'warn' : 'dim'}>{group.online ? `! ${w.online}` : w.offline}</p>
     </>
@@ -117,8 +172,23 @@ function TimeField({ form, onChange }: FieldProps) {
   const zone = useZone()
   const millis = parseTime(form.time, zone, now())
   const problem = validateForm(form, millis, now())
-  const error = problem === 'time' ? t.range.invalid(form.time.trim()) : problem === 'future' ? t.reset.future(fullTimestamp(millis!, zone)) : ''
-  return <TextField label={t.reset.time} hint={t.range.hint} value={form.time} onChange={(time) => onChange({ time })} error={error} note={error ? '' : t.reset.interpretedAs(fullTimestamp(millis!, zone))} test="reset-time" />
+  const error =
+    problem === 'time'
+      ? t.range.invalid(form.time.trim())
+      : problem === 'future'
+        ? t.reset.future(fullTimestamp(millis!, zone))
+        : ''
+  return (
+    <TextField
+      label={t.reset.time}
+      hint={t.range.hint}
+      value={form.time}
+      onChange={(time) => onChange({ time })}
+      error={error}
+      note={error ? '' : t.reset.interpretedAs(fullTimestamp(millis!, zone))}
+      test="reset-time"
+    />
+  )
 }
 
 function OffsetField({ form, onChange, queue }: FieldProps & { queue?: { min: number; max: number } }) {
@@ -126,7 +196,18 @@ function OffsetField({ form, onChange, queue }: FieldProps & { queue?: { min: nu
   const w = t.reset
   const problem = validateForm(form, undefined, 0)
   const error = problem === 'offset' && form.offset.trim() ? w.badOffset(form.offset.trim()) : ''
-  return <TextField numeric label={w.offset} hint={queue && w.offsetRange(count(queue.min), count(queue.max))} value={form.offset} onChange={(offset) => onChange({ offset })} error={error} note={problem === 'queue' ? w.needsQueue : ''} test="reset-offset" />
+  return (
+    <TextField
+      numeric
+      label={w.offset}
+      hint={queue && w.offsetRange(count(queue.min), count(queue.max))}
+      value={form.offset}
+      onChange={(offset) => onChange({ offset })}
+      error={error}
+      note={problem === 'queue' ? w.needsQueue : ''}
+      test="reset-offset"
+    />
+  )
 }
 
 function Preview({ plan, since }: { plan: ResetPlan; since?: number }) {
@@ -137,7 +218,9 @@ function Preview({ plan, since }: { plan: ResetPlan; since?: number }) {
   const unchanged = changedQueues(plan.queues).length === 0
   return (
     <>
-      <p role="status" data-test="reset-sums"><b>{unchanged ? w.unchanged : w.summary(count(again), count(skipped))}</b></p>
+      <p role="status" data-test="reset-sums">
+        <b>{unchanged ? w.unchanged : w.summary(count(again), count(skipped))}</b>
+      </p>
       {since !== undefined && <p data-test="reset-since">{w.since(fullTimestamp(since, zone))}</p>}
       <QueueTable plan={plan} />
       {!unchanged && <p className={plan.online ? 'warn' : 'dim'}>{plan.online ? `! ${w.online}` : w.offline}</p>}
@@ -146,7 +229,8 @@ function Preview({ plan, since }: { plan: ResetPlan; since?: number }) {
   )
 }
 
-const queueKey = (p: { brokerGroup: string; topic: string; queueId: number }) => `${p.brokerGroup}/${p.topic}/${p.queueId}`
+const queueKey = (p: { brokerGroup: string; topic: string; queueId: number }) =>
+  `${p.brokerGroup}/${p.topic}/${p.queueId}`
 
 function QueueTable({ plan, outcomes }: { plan: ResetPlan; outcomes?: Map<string, ResetOutcome> }) {
   const t = useT()
@@ -160,8 +244,21 @@ function QueueTable({ plan, outcomes }: { plan: ResetPlan; outcomes?: Map<string
           <tr>
             <th scope="col">{t.groups.topic}</th>
             {several && <th scope="col">{t.groups.broker}</th>}
-            <th scope="col" className="num">{w.queue}</th><th scope="col" className="num">{w.from}</th><th scope="col" className="num">{w.toOffset}</th>
-            <th scope="col" className="num">{w.redelivered}</th><th scope="col" className="num">{w.skipped}</th>
+            <th scope="col" className="num">
+              {w.queue}
+            </th>
+            <th scope="col" className="num">
+              {w.from}
+            </th>
+            <th scope="col" className="num">
+              {w.toOffset}
+            </th>
+            <th scope="col" className="num">
+              {w.redelivered}
+            </th>
+            <th scope="col" className="num">
+              {w.skipped}
+            </th>
             {outcomes ? <th scope="col">{w.outcome}</th> : <th scope="col">{w.stored}</th>}
           </tr>
         </thead>
@@ -175,9 +272,32 @@ function QueueTable({ plan, outcomes }: { plan: ResetPlan; outcomes?: Map<string
                 <td className="num">{q.queueId}</td>
                 <td className="num">{q.committed < 0 ? <span className="dim">{w.unset}</span> : count(q.committed)}</td>
                 <td className="num">{count(q.to)}</td>
-                <td className="num">{q.messagesAgain ? <span className="warn">↻ {count(q.messagesAgain)}</span> : <span className="dim">0</span>}</td>
-                <td className="num">{q.messagesSkipped ? <span className="bad">↷ {count(q.messagesSkipped)}</span> : <span className="dim">0</span>}</td>
-                {o ? <td><span className={o.outcome === 'moved' ? 'ok' : 'bad'}>{o.outcome === 'moved' ? '✓' : '✕'} {w.outcomes[o.outcome] ?? o.outcome}</span> <span className="dim">{o.why}</span></td> : <td className="nowrap"><StoredRange queue={q} /></td>}
+                <td className="num">
+                  {q.messagesAgain ? (
+                    <span className="warn">↻ {count(q.messagesAgain)}</span>
+                  ) : (
+                    <span className="dim">0</span>
+                  )}
+                </td>
+                <td className="num">
+                  {q.messagesSkipped ? (
+                    <span className="bad">↷ {count(q.messagesSkipped)}</span>
+                  ) : (
+                    <span className="dim">0</span>
+                  )}
+                </td>
+                {o ? (
+                  <td>
+                    <span className={o.outcome === 'moved' ? 'ok' : 'bad'}>
+                      {o.outcome === 'moved' ? '✓' : '✕'} {w.outcomes[o.outcome] ?? o.outcome}
+                    </span>{' '}
+                    <span className="dim">{o.why}</span>
+                  </td>
+                ) : (
+                  <td className="nowrap">
+                    <StoredRange queue={q} />
+                  </td>
+                )}
               </tr>
             )
           })}
@@ -189,7 +309,11 @@ function QueueTable({ plan, outcomes }: { plan: ResetPlan; outcomes?: Map<string
 
 function StoredRange({ queue: q }: { queue: QueueReset }) {
   if (!q.oldestMillis) return null
-  return <><Time ms={q.oldestMillis} /> – <Time ms={q.newestMillis} /></>
+  return (
+    <>
+      <Time ms={q.oldestMillis} /> – <Time ms={q.newestMillis} />
+    </>
+  )
 }
 
 function Outcomes({ outcomes, plan }: { outcomes: ResetOutcome[]; plan: ResetPlan }) {
@@ -197,7 +321,11 @@ function Outcomes({ outcomes, plan }: { outcomes: ResetOutcome[]; plan: ResetPla
   const moved = outcomes.filter((o) => o.outcome === 'moved').length
   return (
     <>
-      <p role="status" data-test="reset-outcome"><b className={moved === outcomes.length ? 'ok' : 'bad'}>{t.reset.moved(count(moved), count(outcomes.length))}</b></p>
+      <p role="status" data-test="reset-outcome">
+        <b className={moved === outcomes.length ? 'ok' : 'bad'}>
+          {t.reset.moved(count(moved), count(outcomes.length))}
+        </b>
+      </p>
       <QueueTable plan={plan} outcomes={new Map(outcomes.map((o) => [queueKey(o), o]))} />
       <p className="dim">{t.reset.undo}</p>
     </>
@@ -206,7 +334,29 @@ function Outcomes({ outcomes, plan }: { outcomes: ResetOutcome[]; plan: ResetPla
 
 function ResetCommands({ group, request, moves }: { group: string; request: ResetRequest; moves?: QueueReset[] }) {
   const broker = useOverview().data?.node.storeHost ?? '127.0.0.1:10911'
-  const to = request.to === 'offset' ? ['--offset', String(request.offset)] : ['--to', request.to === 'time' ? new Date(request.storedMillis!).toISOString() : request.to]
-  const args = request.topic ? ['group', 'reset-offset', group, '--topic', request.topic, ...to, ...(request.queueId !== undefined && request.queueId !== null ? ['--queue', String(request.queueId), '--groups', request.brokerGroup!] : []), ...(moves ? ['--yes'] : [])] : undefined
-  return <CopyCommandButtons cli={args && brokerCli(args, broker)} path={offsetsPath(group, moves ? 'reset' : 'plan')} body={moves ? { queues: targetOffsets(moves) } : request} />
+  const to =
+    request.to === 'offset'
+      ? ['--offset', String(request.offset)]
+      : ['--to', request.to === 'time' ? new Date(request.storedMillis!).toISOString() : request.to]
+  const args = request.topic
+    ? [
+        'group',
+        'reset-offset',
+        group,
+        '--topic',
+        request.topic,
+        ...to,
+        ...(request.queueId !== undefined && request.queueId !== null
+          ? ['--queue', String(request.queueId), '--groups', request.brokerGroup!]
+          : []),
+        ...(moves ? ['--yes'] : []),
+      ]
+    : undefined
+  return (
+    <CopyCommandButtons
+      cli={args && brokerCli(args, broker)}
+      path={offsetsPath(group, moves ? 'reset' : 'plan')}
+      body={moves ? { queues: targetOffsets(moves) } : request}
+    />
+  )
 }

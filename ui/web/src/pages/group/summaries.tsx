@@ -19,10 +19,16 @@ export function Summaries({ activity: g }: { activity: GroupActivity }) {
   const found = useFindings({ group: g.group }).data
   const inDoubt = !found?.coverage.complete || found.active.some((f) => f.severity !== 'warning')
   // Skip sentences that repeat a current finding.
-  const relevant = (all: Sentence[]) => all.filter((s) => !(s.finding && g.current) && !(inDoubt && allClear.test(s.code)))
+  const relevant = (all: Sentence[]) =>
+    all.filter((s) => !(s.finding && g.current) && !(inDoubt && allClear.test(s.code)))
   return (
     <dl className="answers" data-test="answers">
-      <Row label={g.current ? w.consumers : w.consumersInRange} group={g.group} all={relevant([g.members.answer, ...g.members.notes])} test="who-is-slow" />
+      <Row
+        label={g.current ? w.consumers : w.consumersInRange}
+        group={g.group}
+        all={relevant([g.members.answer, ...g.members.notes])}
+        test="who-is-slow"
+      />
       <Row label={w.backlog} group={g.group} all={relevant([g.help.answer, ...g.help.notes])} test="what-would-help" />
       {g.holes.length > 0 && <dd className="warn">! {w.gaps(count(g.holes.length))}</dd>}
     </dl>
@@ -47,14 +53,29 @@ function Row({ label, group, all, test }: { label: string; group: string; all: S
   return (
     <>
       <dt>{label}</dt>
-      <dd data-test={test} className="intext toned">{all.map((s, i) => <span key={i} className={tone(s)}><LinkedSentence group={group} sentence={s} /> </span>)}</dd>
+      <dd data-test={test} className="intext toned">
+        {all.map((s, i) => (
+          <span key={i} className={tone(s)}>
+            <LinkedSentence group={group} sentence={s} />{' '}
+          </span>
+        ))}
+      </dd>
     </>
   )
 }
 
 /** Links a sentence to its evidence: another topic, or a tab on the group's page. */
 function LinkedSentence({ group, sentence: s }: { group: string; sentence: Sentence }) {
-  if (s.code === 'topic-twin') return <AppLink to="/topics/$topic" params={{ topic: s.fields.other }}>{s.text}</AppLink>
+  if (s.code === 'topic-twin')
+    return (
+      <AppLink to="/topics/$topic" params={{ topic: s.fields.other }}>
+        {s.text}
+      </AppLink>
+    )
   if (!s.tab) return <>{s.text}</>
-  return <AppLink to="/groups/$group" params={{ group }} search={{ tab: s.tab }} hash={tabsId}>{s.text}</AppLink>
+  return (
+    <AppLink to="/groups/$group" params={{ group }} search={{ tab: s.tab }} hash={tabsId}>
+      {s.text}
+    </AppLink>
+  )
 }

@@ -18,5 +18,9 @@ export function ExplainButton({ what, kind }: { what: string; kind: 'message' | 
     }
     setBusy(false)
   }
-  return <button type="button" className="act quiet" disabled={busy} data-test="explain" onClick={() => void run()}>{t.keyTimeline.explain}</button>
+  return (
+    <button type="button" className="act quiet" disabled={busy} data-test="explain" onClick={() => void run()}>
+      {t.keyTimeline.explain}
+    </button>
+  )
 }

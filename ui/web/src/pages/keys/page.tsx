@@ -22,7 +22,10 @@ export function KeyPage() {
   const { key } = useParams({ strict: false }) as { key: string }
   const { range } = useRange()
   const { from, to } = resolve(range, useNow(15_000))
-  const bounds = { from: Math.floor(Math.min(from, to - day) / 60_000) * 60_000_000, to: Math.ceil(to / 60_000) * 60_000_000 }
+  const bounds = {
+    from: Math.floor(Math.min(from, to - day) / 60_000) * 60_000_000,
+    to: Math.ceil(to / 60_000) * 60_000_000,
+  }
   const query = useQuery({
     queryKey: ['key', key, bounds],
     placeholderData: keepPreviousData,
@@ -38,24 +41,54 @@ function Timeline({ timeline: j }: { timeline: KeyTimeline }) {
   return (
     <>
       <div className="head">
-        <h1 className="cut" title={j.key}>{w.title(j.key)}</h1>
+        <h1 className="cut" title={j.key}>
+          {w.title(j.key)}
+        </h1>
         <CopyButton text={j.key} label={t.lifecycle.key} />
-        {j.stops.length > 0 && <span className="say" data-test="sums">{j.summary.text}</span>}
-        <span className="acts"><ExplainButton what={j.key} kind="key" /></span>
+        {j.stops.length > 0 && (
+          <span className="say" data-test="sums">
+            {j.summary.text}
+          </span>
+        )}
+        <span className="acts">
+          <ExplainButton what={j.key} kind="key" />
+        </span>
       </div>
-      {j.answer === 'failed' && <StatusMessage tone="bad" title={t.lifecycle.results.failed}><p>{j.reason}</p></StatusMessage>}
-      {j.answer === 'not-recorded' && <StatusMessage tone="none" title={t.lifecycle.results['not-recorded']}><p>{j.reason}</p></StatusMessage>}
-      {j.answer === 'nothing' && <StatusMessage tone="none" title={w.none}><p>{w.noneText(new Date(j.fromMicros / 1000).toLocaleString())}</p><SimilarKeys text={j.key} /></StatusMessage>}
+      {j.answer === 'failed' && (
+        <StatusMessage tone="bad" title={t.lifecycle.results.failed}>
+          <p>{j.reason}</p>
+        </StatusMessage>
+      )}
+      {j.answer === 'not-recorded' && (
+        <StatusMessage tone="none" title={t.lifecycle.results['not-recorded']}>
+          <p>{j.reason}</p>
+        </StatusMessage>
+      )}
+      {j.answer === 'nothing' && (
+        <StatusMessage tone="none" title={w.none}>
+          <p>{w.noneText(new Date(j.fromMicros / 1000).toLocaleString())}</p>
+          <SimilarKeys text={j.key} />
+        </StatusMessage>
+      )}
       {j.notes.length > 0 && (
         <ul className="list" style={{ padding: '0 var(--gutter)' }} data-test="notes">
-          {j.notes.map((n) => <li key={n.text} className="intext"><span className="warn" aria-hidden="true">!</span> <b>{n.text}</b></li>)}
+          {j.notes.map((n) => (
+            <li key={n.text} className="intext">
+              <span className="warn" aria-hidden="true">
+                !
+              </span>{' '}
+              <b>{n.text}</b>
+            </li>
+          ))}
         </ul>
       )}
       {j.findings.active.length + j.findings.ended.length > 0 && <h2 className="dim measured">{w.findings}</h2>}
       <FindingList query={{ data: j.findings }} />
       {j.more && <p className="dim pad">{w.more}</p>}
       <ol className="way" data-test="way">
-        {j.stops.map((s, i) => <TimelineEntry key={i} entry={s} />)}
+        {j.stops.map((s, i) => (
+          <TimelineEntry key={i} entry={s} />
+        ))}
       </ol>
     </>
   )
@@ -71,10 +104,13 @@ function TimelineEntry({ entry: s }: { entry: KeyTimelineEntry }) {
     <>
       {s.gapMicros >= minGapMicros && <li className="gap dim">{w.later(duration(s.gapMicros))}</li>}
       <li className={s.kind === 'refused' ? 'stop refused' : 'stop'}>
-        <span className="when"><Time ms={s.atMicros / 1000} precision="ms" /></span>
+        <span className="when">
+          <Time ms={s.atMicros / 1000} precision="ms" />
+        </span>
         <div>
           <div className="row wrap">
-            <Swatch name={s.topic} /> {s.topic ? <TopicName name={s.topic} /> : null} {s.tag && <span className="tag">{s.tag}</span>}
+            <Swatch name={s.topic} /> {s.topic ? <TopicName name={s.topic} /> : null}{' '}
+            {s.tag && <span className="tag">{s.tag}</span>}
             {s.kind === 'sent' ? <MessageLink id={s.id} /> : <span className="tag bad">✕ {w.rejected}</span>}
             {s.copies > 1 && <span className="tag warn">↻ {w.copies(s.copies)}</span>}
             <span className="dim mono">{s.producer}</span>
@@ -82,7 +118,9 @@ function TimelineEntry({ entry: s }: { entry: KeyTimelineEntry }) {
           {s.kind === 'refused' && <div className="bad">{s.text}</div>}
           {s.kind === 'sent' && !s.judged && shown.length === 0 && <div className="dim">{w.notEvaluated}</div>}
           {s.kind === 'sent' && s.judged && shown.length === 0 && <div className="dim">{w.noGroups}</div>}
-          {shown.map((v) => <GroupVerdict key={v.group} verdict={v} />)}
+          {shown.map((v) => (
+            <GroupVerdict key={v.group} verdict={v} />
+          ))}
         </div>
       </li>
     </>
@@ -91,7 +129,14 @@ function TimelineEntry({ entry: s }: { entry: KeyTimelineEntry }) {
 
 function MessageLink({ id }: { id: string }) {
   const t = useT()
-  return <span className="nowrap"><AppLink to="/messages/$id" params={{ id }} title={id} className="mono">{truncateMiddle(id)}</AppLink><CopyButton text={id} label={t.messages.id} /></span>
+  return (
+    <span className="nowrap">
+      <AppLink to="/messages/$id" params={{ id }} title={id} className="mono">
+        {truncateMiddle(id)}
+      </AppLink>
+      <CopyButton text={id} label={t.messages.id} />
+    </span>
+  )
 }
 
 function GroupVerdict({ verdict: v }: { verdict: Verdict }) {
@@ -99,7 +144,9 @@ function GroupVerdict({ verdict: v }: { verdict: Verdict }) {
   return (
     <>
       <div className="row" style={{ alignItems: 'baseline' }}>
-        <span className={tone} aria-hidden="true" style={{ width: 14 }}>{sign}</span>
+        <span className={tone} aria-hidden="true" style={{ width: 14 }}>
+          {sign}
+        </span>
         <GroupName name={v.group} />
         <span className={tone === 'ok' ? '' : tone}>{v.text}</span>
       </div>

@@ -37,11 +37,25 @@ export function MapPage() {
         <h1>{t.map.title}</h1>
         <span className="say">{t.map.subtitle}</span>
         <span className="acts">
-          <button type="button" className="act quiet" onClick={() => void copy(curlGet(path('/map', micros(range)), location.origin), t.lifecycle.curlCopied)}>{t.copyAsCurl}</button>
-          <button type="button" className="act quiet" onClick={() => void copy(cli(['map'], flags(), location.origin), t.lifecycle.cliCopied)}>{t.copyAsCli}</button>
+          <button
+            type="button"
+            className="act quiet"
+            onClick={() => void copy(curlGet(path('/map', micros(range)), location.origin), t.lifecycle.curlCopied)}
+          >
+            {t.copyAsCurl}
+          </button>
+          <button
+            type="button"
+            className="act quiet"
+            onClick={() => void copy(cli(['map'], flags(), location.origin), t.lifecycle.cliCopied)}
+          >
+            {t.copyAsCli}
+          </button>
         </span>
       </div>
-      <Loaded query={query} rows={6}>{(m) => <MapView map={m} at={query.dataUpdatedAt} />}</Loaded>
+      <Loaded query={query} rows={6}>
+        {(m) => <MapView map={m} at={query.dataUpdatedAt} />}
+      </Loaded>
     </>
   )
 }
@@ -55,8 +69,18 @@ function MapView({ map, at }: { map: TrafficMap; at: number }) {
   const lines = useMemo(() => (focus ? edgesAround(map.map.lines, focus) : map.map.lines), [map, focus])
   const drawn = useMemo(() => lines.slice(0, maxDrawnEdges), [lines])
   const columns = useColumns(t)
-  if (map.answer === 'failed') return <StatusMessage tone="bad" title={t.analysis.failed}><p>{map.reason}</p></StatusMessage>
-  if (map.answer === 'not-recorded') return <StatusMessage tone="none" title={t.analysis.notRecorded}><p>{map.reason}</p></StatusMessage>
+  if (map.answer === 'failed')
+    return (
+      <StatusMessage tone="bad" title={t.analysis.failed}>
+        <p>{map.reason}</p>
+      </StatusMessage>
+    )
+  if (map.answer === 'not-recorded')
+    return (
+      <StatusMessage tone="none" title={t.analysis.notRecorded}>
+        <p>{map.reason}</p>
+      </StatusMessage>
+    )
   if (map.map.lines.length === 0) return <StatusMessage title={w.empty} />
   const name = focus?.slice(focus.indexOf(':') + 1) ?? ''
   const choose = (key: string) => set({ at: key === focus ? undefined : key }, false)
@@ -69,22 +93,41 @@ function MapView({ map, at }: { map: TrafficMap; at: number }) {
   ]
   return (
     <>
-      <p data-test="answer" role="status" className="sentence">{summarize(map, t)}</p>
+      <p data-test="answer" role="status" className="sentence">
+        {summarize(map, t)}
+      </p>
       <IncompleteWarning coverage={map.coverage} />
       <div className="strip">
         <TextFilter label={w.title} />
         {focus && (
           <span className="chip">
             <span>{w.focusedOn(name)}</span>
-            <button type="button" aria-label={t.removeFilter(name)} onClick={() => set({ at: undefined }, false)}>×</button>
+            <button type="button" aria-label={t.removeFilter(name)} onClick={() => set({ at: undefined }, false)}>
+              ×
+            </button>
           </span>
         )}
         {focus && <NodeLink kind={focus.slice(0, focus.indexOf(':'))} name={name} label={w.open(name)} />}
       </div>
-      {lines.length === 0 ? <p className="pad">{w.noTraffic(name)}</p> : <Diagram map={map} lines={drawn} at={focus} choose={choose} />}
-      <p className="dim pad" style={{ fontSize: 12, margin: '6px 0 0', maxWidth: 1100 }}>{notes.filter(Boolean).join(' ')}</p>
+      {lines.length === 0 ? (
+        <p className="pad">{w.noTraffic(name)}</p>
+      ) : (
+        <Diagram map={map} lines={drawn} at={focus} choose={choose} />
+      )}
+      <p className="dim pad" style={{ fontSize: 12, margin: '6px 0 0', maxWidth: 1100 }}>
+        {notes.filter(Boolean).join(' ')}
+      </p>
       <div className="fill">
-        <Table rows={lines} columns={columns} rowKey={(l) => `${fromOf(l)} ${toOf(l)}`} label={w.title} name="map" filter={params.q} sort="rate.desc" updatedAt={at} />
+        <Table
+          rows={lines}
+          columns={columns}
+          rowKey={(l) => `${fromOf(l)} ${toOf(l)}`}
+          label={w.title}
+          name="map"
+          filter={params.q}
+          sort="rate.desc"
+          updatedAt={at}
+        />
       </div>
     </>
   )
@@ -103,14 +146,33 @@ function summarize(m: TrafficMap, t: Dictionary): string {
     const share = percent(failureRatio(bad) * 1e6, 1e6)
     parts.push(bad.toKind === 'topic' ? w.mostRejected(bad.from, bad.to, share) : w.mostFailed(bad.to, bad.from, share))
   }
-  if (unconsumed.length > 0) parts.push(w.unconsumed([...unconsumed.slice(0, maxNamed), ...(unconsumed.length > maxNamed ? [w.more(unconsumed.length - maxNamed)] : [])].join(', ')))
-  if (parts.length === 0) parts.push(w.counts(w.producers(of('producer')), w.topics(of('topic')), w.groups(of('group'))))
+  if (unconsumed.length > 0)
+    parts.push(
+      w.unconsumed(
+        [
+          ...unconsumed.slice(0, maxNamed),
+          ...(unconsumed.length > maxNamed ? [w.more(unconsumed.length - maxNamed)] : []),
+        ].join(', '),
+      ),
+    )
+  if (parts.length === 0)
+    parts.push(w.counts(w.producers(of('producer')), w.topics(of('topic')), w.groups(of('group'))))
   return parts.join(' ')
 }
 
 function NodeLink({ kind, name, label }: { kind: string; name: string; label: string }) {
-  if (kind === 'topic') return <AppLink to="/topics/$topic" params={{ topic: name }}>{label}</AppLink>
-  if (kind === 'group') return <AppLink to="/groups/$group" params={{ group: name }}>{label}</AppLink>
+  if (kind === 'topic')
+    return (
+      <AppLink to="/topics/$topic" params={{ topic: name }}>
+        {label}
+      </AppLink>
+    )
+  if (kind === 'group')
+    return (
+      <AppLink to="/groups/$group" params={{ group: name }}>
+        {label}
+      </AppLink>
+    )
   return null
 }
 
@@ -127,13 +189,70 @@ function useColumns(t: Dictionary): Column<MapEdge>[] {
   const w = t.map
   return useMemo(
     () => [
-      { id: 'from', label: w.from, width: 220, grow: 1.5, value: (l) => l.from, render: (l) => <Name kind={l.fromKind} name={l.from} t={t} /> },
-      { id: 'to', label: w.to, width: 220, grow: 1.5, value: (l) => l.to, render: (l) => <Name kind={l.toKind} name={l.to} t={t} /> },
-      { id: 'rate', label: w.rate, width: 110, right: true, value: (l) => l.perSecond, render: (l) => rate(l.perSecond) },
-      { id: 'messages', label: w.messages, width: 110, right: true, value: (l) => l.messages, render: (l) => count(l.messages) },
-      { id: 'failed', label: w.failed, width: 130, right: true, value: (l) => l.failed, render: (l) => <span title={w.failedText} className={l.failed ? 'bad' : 'dim'}>{l.failed ? `${count(l.failed)} (${percent(failureRatio(l) * 1e6, 1e6)})` : '0'}</span> },
-      { id: 'p99', label: w.p99, width: 90, right: true, value: (l) => (l.messagesMeasured ? l.p99Micros : -1), render: (l) => (l.messagesMeasured ? <span title={`${w.p99Text} (${count(l.messagesMeasured)})`}>{duration(l.p99Micros)}</span> : <span className="dim">–</span>) },
-      { id: 'proof', label: w.evidence, width: 130, value: (l) => l.proof, render: (l) => <span title={l.proofText}>{w.evidenceKinds[l.proof] ?? l.proof}</span> },
+      {
+        id: 'from',
+        label: w.from,
+        width: 220,
+        grow: 1.5,
+        value: (l) => l.from,
+        render: (l) => <Name kind={l.fromKind} name={l.from} t={t} />,
+      },
+      {
+        id: 'to',
+        label: w.to,
+        width: 220,
+        grow: 1.5,
+        value: (l) => l.to,
+        render: (l) => <Name kind={l.toKind} name={l.to} t={t} />,
+      },
+      {
+        id: 'rate',
+        label: w.rate,
+        width: 110,
+        right: true,
+        value: (l) => l.perSecond,
+        render: (l) => rate(l.perSecond),
+      },
+      {
+        id: 'messages',
+        label: w.messages,
+        width: 110,
+        right: true,
+        value: (l) => l.messages,
+        render: (l) => count(l.messages),
+      },
+      {
+        id: 'failed',
+        label: w.failed,
+        width: 130,
+        right: true,
+        value: (l) => l.failed,
+        render: (l) => (
+          <span title={w.failedText} className={l.failed ? 'bad' : 'dim'}>
+            {l.failed ? `${count(l.failed)} (${percent(failureRatio(l) * 1e6, 1e6)})` : '0'}
+          </span>
+        ),
+      },
+      {
+        id: 'p99',
+        label: w.p99,
+        width: 90,
+        right: true,
+        value: (l) => (l.messagesMeasured ? l.p99Micros : -1),
+        render: (l) =>
+          l.messagesMeasured ? (
+            <span title={`${w.p99Text} (${count(l.messagesMeasured)})`}>{duration(l.p99Micros)}</span>
+          ) : (
+            <span className="dim">–</span>
+          ),
+      },
+      {
+        id: 'proof',
+        label: w.evidence,
+        width: 130,
+        value: (l) => l.proof,
+        render: (l) => <span title={l.proofText}>{w.evidenceKinds[l.proof] ?? l.proof}</span>,
+      },
     ],
     [t, w],
   )

@@ -16,10 +16,21 @@ import { VerifyDialog } from './verify'
  */
 export function toResendCandidate(m: Message, copies: Message[]): ResendCandidate {
   const copy = copies.find((c) => c.resentFrom === m.offsetId)
-  return { broker: m.broker, offset: m.queueOffset, topic: userTopic(m), uniqKey: m.id, originMessage: m.originId, keys: m.keys.join(' '), resentAt: copy ? Math.floor(copy.appendedMicros / 1000) : undefined }
+  return {
+    broker: m.broker,
+    offset: m.queueOffset,
+    topic: userTopic(m),
+    uniqKey: m.id,
+    originMessage: m.originId,
+    keys: m.keys.join(' '),
+    resentAt: copy ? Math.floor(copy.appendedMicros / 1000) : undefined,
+  }
 }
 
-type OpenDialog = { kind: 'resend'; group: string; letters: ResendCandidate[] } | { kind: 'cancel'; message: Message } | { kind: 'verify' }
+type OpenDialog =
+  | { kind: 'resend'; group: string; letters: ResendCandidate[] }
+  | { kind: 'cancel'; message: Message }
+  | { kind: 'verify' }
 
 export function MessageActions({ lifecycle }: { lifecycle: MessageLifecycle }) {
   const t = useT()
@@ -27,18 +38,36 @@ export function MessageActions({ lifecycle }: { lifecycle: MessageLifecycle }) {
   const copies = copiesOf(lifecycle)
   const letters = new Map<string, Message[]>()
   for (const m of copies.filter(isDeadLetter)) letters.set(ownerOf(m), [...(letters.get(ownerOf(m)) ?? []), m])
-  const pending = copies.find((m) => isPending(m) && !m.cancelledMicros && !ownerOf(m) && m.dueMicros > lifecycle.now * 1000)
+  const pending = copies.find(
+    (m) => isPending(m) && !m.cancelledMicros && !ownerOf(m) && m.dueMicros > lifecycle.now * 1000,
+  )
   const close = () => setOpen(undefined)
   return (
     <>
       {[...letters].map(([group, all]) => (
-        <ActionButton key={group} test="life-resend" onClick={() => setOpen({ kind: 'resend', group, letters: all.map((m) => toResendCandidate(m, copies)) })}>{letters.size > 1 ? `${t.deadLetters.resend} · ${group}` : t.deadLetters.resend}</ActionButton>
+        <ActionButton
+          key={group}
+          test="life-resend"
+          onClick={() => setOpen({ kind: 'resend', group, letters: all.map((m) => toResendCandidate(m, copies)) })}
+        >
+          {letters.size > 1 ? `${t.deadLetters.resend} · ${group}` : t.deadLetters.resend}
+        </ActionButton>
       ))}
-      {pending && <ActionButton test="life-cancel" onClick={() => setOpen({ kind: 'cancel', message: pending })}>{t.scheduled.cancel}</ActionButton>}
-      {lifecycle.stored && <ActionButton test="life-verify" onClick={() => setOpen({ kind: 'verify' })}>{t.verify.open}</ActionButton>}
+      {pending && (
+        <ActionButton test="life-cancel" onClick={() => setOpen({ kind: 'cancel', message: pending })}>
+          {t.scheduled.cancel}
+        </ActionButton>
+      )}
+      {lifecycle.stored && (
+        <ActionButton test="life-verify" onClick={() => setOpen({ kind: 'verify' })}>
+          {t.verify.open}
+        </ActionButton>
+      )}
       {open?.kind === 'resend' && <ResendDialog group={open.group} target={open} close={close} />}
       {open?.kind === 'cancel' && <CancelDialog message={open.message} close={close} />}
-      {open?.kind === 'verify' && lifecycle.stored && <VerifyDialog message={lifecycle.stored} groups={lifecycle.verdicts.map((v) => v.group)} close={close} />}
+      {open?.kind === 'verify' && lifecycle.stored && (
+        <VerifyDialog message={lifecycle.stored} groups={lifecycle.verdicts.map((v) => v.group)} close={close} />
+      )}
     </>
   )
 }

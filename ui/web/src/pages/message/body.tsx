@@ -15,7 +15,14 @@ import { Tree } from './json'
 function LoadPrompt({ label, load }: { label: string; load: () => void }) {
   const t = useT()
   return (
-    <StatusMessage title={label} actions={<button type="button" className="act" onClick={load}>{label}</button>}>
+    <StatusMessage
+      title={label}
+      actions={
+        <button type="button" className="act" onClick={load}>
+          {label}
+        </button>
+      }
+    >
       <p>{t.lifecycle.showBodyText}</p>
     </StatusMessage>
   )
@@ -34,7 +41,11 @@ export function BodyTab(p: Props) {
   const t = useT()
   const { requested, query, load } = useBodyOnRequest(p)
   if (!requested) return <LoadPrompt label={t.lifecycle.showBody} load={load} />
-  return <Loaded query={query}>{(b) => <BodyView id={p.id} body={b} position={p.copies.length > 1 ? p.copies[0].position : undefined} />}</Loaded>
+  return (
+    <Loaded query={query}>
+      {(b) => <BodyView id={p.id} body={b} position={p.copies.length > 1 ? p.copies[0].position : undefined} />}
+    </Loaded>
+  )
 }
 
 function parsed(b: Body): unknown {
@@ -49,25 +60,42 @@ function BodyView({ id, body: b, position }: { id: string; body: Body; position?
   const t = useT()
   const [params] = useUrl()
   const tree = parsed(b)
-  const views = [...(tree !== undefined ? ['tree'] : []), ...(b.text ? ['text'] : []), 'hex'] as ('tree' | 'text' | 'hex')[]
+  const views = [...(tree !== undefined ? ['tree'] : []), ...(b.text ? ['text'] : []), 'hex'] as (
+    'tree' | 'text' | 'hex'
+  )[]
   const view = views.find((v) => v === params.view) ?? views[0]
   return (
     <>
       <div className="legend">
-        <ChoiceFilter name="view" label={t.lifecycle.tabs.body} defaultValue={views[0]} options={views.map((v) => ({ id: v, label: t.lifecycle.bodyViews[v] }))} />
+        <ChoiceFilter
+          name="view"
+          label={t.lifecycle.tabs.body}
+          defaultValue={views[0]}
+          options={views.map((v) => ({ id: v, label: t.lifecycle.bodyViews[v] }))}
+        />
         <span>{t.lifecycle.bodySize(bytes(b.bytes), bytes(b.storedBytes))}</span>
         {b.compression && <span>{t.lifecycle.compressed(b.compression)}</span>}
         {b.truncated && <span className="warn">! {t.lifecycle.truncated}</span>}
-        {b.error && <span className="bad">✕ {t.lifecycle.badBody}: {b.error}</span>}
+        {b.error && (
+          <span className="bad">
+            ✕ {t.lifecycle.badBody}: {b.error}
+          </span>
+        )}
         {!b.text && b.bytes > 0 && <span>{t.lifecycle.noText}</span>}
         {view === 'hex' && <span>{t.lifecycle.hexLimit}</span>}
         <span className="grow" />
         {b.text && <CopyButton text={b.text} label={t.lifecycle.body} />}
-        <a className="act" href={path(`/messages/${encodeURIComponent(id)}/raw`, { position, plain: 1 })} download>{t.lifecycle.download}</a>
+        <a className="act" href={path(`/messages/${encodeURIComponent(id)}/raw`, { position, plain: 1 })} download>
+          {t.lifecycle.download}
+        </a>
       </div>
       {b.bytes === 0 && !b.error && <p className="dim pad">{t.lifecycle.emptyBody}</p>}
       {view === 'tree' && <Tree value={tree} />}
-      {view === 'text' && <pre className="bodytext" data-test="body">{pretty(b, tree)}</pre>}
+      {view === 'text' && (
+        <pre className="bodytext" data-test="body">
+          {pretty(b, tree)}
+        </pre>
+      )}
       {view === 'hex' && <pre className="hexdump">{hexDump(b.hex)}</pre>}
     </>
   )
@@ -89,17 +117,30 @@ export function PropertiesTab(p: Props) {
         return (
           <>
             <div className="legend">
-              <input className="input" value={filter} onChange={(e) => setFilter(e.target.value)} placeholder={t.filterBy(t.lifecycle.property)} aria-label={t.filterBy(t.lifecycle.property)} />
+              <input
+                className="input"
+                value={filter}
+                onChange={(e) => setFilter(e.target.value)}
+                placeholder={t.filterBy(t.lifecycle.property)}
+                aria-label={t.filterBy(t.lifecycle.property)}
+              />
             </div>
             <table className="plain-table">
               <thead>
-                <tr><th scope="col" style={{ width: 260 }}>{t.lifecycle.property}</th><th scope="col">{t.lifecycle.value}</th></tr>
+                <tr>
+                  <th scope="col" style={{ width: 260 }}>
+                    {t.lifecycle.property}
+                  </th>
+                  <th scope="col">{t.lifecycle.value}</th>
+                </tr>
               </thead>
               <tbody>
                 {shown.map(([k, v]) => (
                   <tr key={k}>
                     <td className="mono">{k}</td>
-                    <td className="mono" style={{ overflowWrap: 'anywhere' }}>{v} <CopyButton text={v} label={k} /></td>
+                    <td className="mono" style={{ overflowWrap: 'anywhere' }}>
+                      {v} <CopyButton text={v} label={k} />
+                    </td>
                   </tr>
                 ))}
               </tbody>

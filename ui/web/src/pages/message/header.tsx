@@ -16,27 +16,53 @@ export function Header({ lifecycle, actions }: { lifecycle: MessageLifecycle; ac
     <>
       <div className="life-head">
         <h1 className="row">
-          <Swatch name={userTopic(m)} /> <TopicName name={userTopic(m)} /> {m.tag && <span className="tag">{m.tag}</span>}
+          <Swatch name={userTopic(m)} /> <TopicName name={userTopic(m)} />{' '}
+          {m.tag && <span className="tag">{m.tag}</span>}
         </h1>
         <span className="row" data-test="message-id">
-          <span className="mono" style={{ fontSize: 13 }} title={m.id}>{m.id}</span>
+          <span className="mono" style={{ fontSize: 13 }} title={m.id}>
+            {m.id}
+          </span>
           <CopyButton text={m.id} label={t.messages.id} />
         </span>
         <Completeness lifecycle={lifecycle} />
-        <span className="acts row" style={{ marginLeft: 'auto' }}>{actions}</span>
+        <span className="acts row" style={{ marginLeft: 'auto' }}>
+          {actions}
+        </span>
       </div>
       <div className="life-facts">
         <Keys keys={m.keys} />
-        <span><span className="dim">{t.lifecycle.body}</span> <span title={`${count(m.bodyBytes)} B`}>{bytes(m.bodyBytes)}</span></span>
-        <span><span className="dim">{t.lifecycle.stored}</span> <TimeAge ms={m.appendedMicros / 1000} /></span>
-        <span className="dim">{t.messages.types[m.type] ?? m.type} · {isPending(m) ? t.lifecycle.queueLater(String(m.realQueueId)) : t.lifecycle.queue(String(m.queueId), count(m.queueOffset))}</span>
-        {isPending(m) && <span><span className="dim">{t.lifecycle.due}</span> <Time ms={m.dueMicros / 1000} /></span>}
-        <span><span className="dim">{t.lifecycle.offsetId}</span> <Id id={m.offsetId} label={t.lifecycle.offsetId} /></span>
+        <span>
+          <span className="dim">{t.lifecycle.body}</span>{' '}
+          <span title={`${count(m.bodyBytes)} B`}>{bytes(m.bodyBytes)}</span>
+        </span>
+        <span>
+          <span className="dim">{t.lifecycle.stored}</span> <TimeAge ms={m.appendedMicros / 1000} />
+        </span>
+        <span className="dim">
+          {t.messages.types[m.type] ?? m.type} ·{' '}
+          {isPending(m)
+            ? t.lifecycle.queueLater(String(m.realQueueId))
+            : t.lifecycle.queue(String(m.queueId), count(m.queueOffset))}
+        </span>
+        {isPending(m) && (
+          <span>
+            <span className="dim">{t.lifecycle.due}</span> <Time ms={m.dueMicros / 1000} />
+          </span>
+        )}
+        <span>
+          <span className="dim">{t.lifecycle.offsetId}</span> <Id id={m.offsetId} label={t.lifecycle.offsetId} />
+        </span>
         {lifecycle.life.traceId && (
-          <span title={m.traceIn ? t.lifecycle.traceProvided : t.lifecycle.traceDerived}><span className="dim">{t.lifecycle.traceId}</span> <Id id={lifecycle.life.traceId} label={t.lifecycle.traceId} /></span>
+          <span title={m.traceIn ? t.lifecycle.traceProvided : t.lifecycle.traceDerived}>
+            <span className="dim">{t.lifecycle.traceId}</span>{' '}
+            <Id id={lifecycle.life.traceId} label={t.lifecycle.traceId} />
+          </span>
         )}
         {lifecycle.traceUrl && (
-          <a href={lifecycle.traceUrl} target="_blank" rel="noopener noreferrer">{t.lifecycle.openTrace} ↗</a>
+          <a href={lifecycle.traceUrl} target="_blank" rel="noopener noreferrer">
+            {t.lifecycle.openTrace} ↗
+          </a>
         )}
         {copies.length > 1 && <span className="tag warn">↻ {t.lifecycle.copies(copies.length)}</span>}
       </div>
@@ -53,9 +79,19 @@ export function Keys({ keys, bare = false }: { keys: string[]; bare?: boolean })
   return (
     <>
       {(all ? keys : keys.slice(0, collapsedKeyCount)).map((k, i) => (
-        <span key={i}>{!bare && <span className="dim">{t.lifecycle.key} </span>}<AppLink to="/keys/$key" params={{ key: k }} className="mono" title={t.keyTimeline.open}>{k}</AppLink><CopyButton text={k} label={t.lifecycle.key} /></span>
+        <span key={i}>
+          {!bare && <span className="dim">{t.lifecycle.key} </span>}
+          <AppLink to="/keys/$key" params={{ key: k }} className="mono" title={t.keyTimeline.open}>
+            {k}
+          </AppLink>
+          <CopyButton text={k} label={t.lifecycle.key} />
+        </span>
       ))}
-      {keys.length > collapsedKeyCount && <button type="button" className="act quiet" aria-expanded={all} onClick={() => setAll(!all)}>{all ? t.lifecycle.collapse : t.lifecycle.moreKeys(count(keys.length - collapsedKeyCount))}</button>}
+      {keys.length > collapsedKeyCount && (
+        <button type="button" className="act quiet" aria-expanded={all} onClick={() => setAll(!all)}>
+          {all ? t.lifecycle.collapse : t.lifecycle.moreKeys(count(keys.length - collapsedKeyCount))}
+        </button>
+      )}
     </>
   )
 }
@@ -65,7 +101,9 @@ function Completeness({ lifecycle }: { lifecycle: MessageLifecycle }) {
   const complete = lifecycle.stepsRecorded >= lifecycle.stepsExpected && lifecycle.gaps.length === 0
   return (
     <span className={complete ? 'tag ok' : 'tag warn'} title={t.lifecycle.completeHint} data-test="completeness">
-      {complete ? `✓ ${t.lifecycle.complete}` : `? ${t.lifecycle.incomplete} · ${lifecycle.gaps[0]?.text ?? t.lifecycle.steps(lifecycle.stepsRecorded, lifecycle.stepsExpected)}`}
+      {complete
+        ? `✓ ${t.lifecycle.complete}`
+        : `? ${t.lifecycle.incomplete} · ${lifecycle.gaps[0]?.text ?? t.lifecycle.steps(lifecycle.stepsRecorded, lifecycle.stepsExpected)}`}
     </span>
   )
 }
@@ -77,17 +115,29 @@ function Notes({ lifecycle }: { lifecycle: MessageLifecycle }) {
   const l = lifecycle.life
   const behind = l.shippedToMicros ? now() * 1000 - l.shippedToMicros : 0
   const notes: { tone: string; text: string }[] = []
-  if (l.answer === 'failed') notes.push({ tone: 'bad', text: `✕ ${t.lifecycle.results.failed}. ${t.lifecycle.results.failedText} ${l.reason ?? ''}` })
-  else if (l.answer === 'not-recorded') notes.push({ tone: 'none', text: `? ${t.lifecycle.results['not-recorded']}. ${l.reason ?? t.lifecycle.results.notRecordedText}` })
+  if (l.answer === 'failed')
+    notes.push({
+      tone: 'bad',
+      text: `✕ ${t.lifecycle.results.failed}. ${t.lifecycle.results.failedText} ${l.reason ?? ''}`,
+    })
+  else if (l.answer === 'not-recorded')
+    notes.push({
+      tone: 'none',
+      text: `? ${t.lifecycle.results['not-recorded']}. ${l.reason ?? t.lifecycle.results.notRecordedText}`,
+    })
   else if (l.messages.length === 0) notes.push({ tone: 'warn', text: `! ${t.lifecycle.notInTrail}` })
-  if (l.messages.length > 0 && lifecycle.stored === null) notes.push({ tone: 'none', text: `? ${t.lifecycle.notInLog}` })
+  if (l.messages.length > 0 && lifecycle.stored === null)
+    notes.push({ tone: 'none', text: `? ${t.lifecycle.notInLog}` })
   if (behind > maxTrailLagMicros) notes.push({ tone: 'warn', text: `! ${t.lifecycle.trailBehind(duration(behind))}` })
-  for (const h of l.notRecorded) notes.push({ tone: 'none', text: `? ${t.lifecycle.item.gap(count(h.notRecorded))}: ${h.reason}` })
+  for (const h of l.notRecorded)
+    notes.push({ tone: 'none', text: `? ${t.lifecycle.item.gap(count(h.notRecorded))}: ${h.reason}` })
   if (notes.length === 0) return null
   return (
     <div style={{ padding: '0 var(--gutter) 6px', fontSize: 13 }} role="status">
       {notes.map((s) => (
-        <div key={s.text} className={s.tone}>{s.text}</div>
+        <div key={s.text} className={s.tone}>
+          {s.text}
+        </div>
       ))}
     </div>
   )

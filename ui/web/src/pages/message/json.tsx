@@ -21,24 +21,59 @@ function Branch({ name, value, depth }: { name?: string; value: unknown; depth: 
   const t = useT()
   const [open, setOpen] = useState(depth < expandedDepth)
   const [all, setAll] = useState(false)
-  const key = name !== undefined && <><span className="k">{name}</span>: </>
-  if (value === null || typeof value !== 'object') return <div>{key}<Leaf value={value} /></div>
+  const key = name !== undefined && (
+    <>
+      <span className="k">{name}</span>:{' '}
+    </>
+  )
+  if (value === null || typeof value !== 'object')
+    return (
+      <div>
+        {key}
+        <Leaf value={value} />
+      </div>
+    )
   const list = Array.isArray(value)
   const entries = Object.entries(value)
   const [left, right] = list ? ['[', ']'] : ['{', '}']
-  if (entries.length === 0) return <div>{key}{left}{right}</div>
+  if (entries.length === 0)
+    return (
+      <div>
+        {key}
+        {left}
+        {right}
+      </div>
+    )
   return (
     <div>
-      <button type="button" className="plain" aria-expanded={open} aria-label={`${open ? t.lifecycle.collapse : t.lifecycle.expand} ${name ?? ''}`} onClick={() => setOpen(!open)}>
+      <button
+        type="button"
+        className="plain"
+        aria-expanded={open}
+        aria-label={`${open ? t.lifecycle.collapse : t.lifecycle.expand} ${name ?? ''}`}
+        onClick={() => setOpen(!open)}
+      >
         {open ? '▾ ' : '▸ '}
       </button>
-      {key}{left}
-      {!open && <span className="z"> {entries.length} {right}</span>}
+      {key}
+      {left}
+      {!open && (
+        <span className="z">
+          {' '}
+          {entries.length} {right}
+        </span>
+      )}
       {open && (
         <>
           <div className="kids">
-            {entries.slice(0, all ? undefined : maxEntries).map(([k, v]) => <Branch key={k} name={list ? undefined : k} value={v} depth={depth + 1} />)}
-            {!all && entries.length > maxEntries && <button type="button" className="act quiet" onClick={() => setAll(true)}>+ {entries.length - maxEntries}</button>}
+            {entries.slice(0, all ? undefined : maxEntries).map(([k, v]) => (
+              <Branch key={k} name={list ? undefined : k} value={v} depth={depth + 1} />
+            ))}
+            {!all && entries.length > maxEntries && (
+              <button type="button" className="act quiet" onClick={() => setAll(true)}>
+                + {entries.length - maxEntries}
+              </button>
+            )}
           </div>
           {right}
         </>
@@ -59,7 +94,13 @@ export function JsonTab({ lifecycle }: { lifecycle: MessageLifecycle }) {
   return (
     <div className="pad" style={{ paddingTop: 12 }}>
       <div className="row" style={{ marginBottom: 8 }}>
-        <button type="button" className="act" onClick={() => download(`${copiesOf(lifecycle)[0]?.id ?? 'message'}.json`, 'application/json', text)}>{t.exportAs} JSON</button>
+        <button
+          type="button"
+          className="act"
+          onClick={() => download(`${copiesOf(lifecycle)[0]?.id ?? 'message'}.json`, 'application/json', text)}
+        >
+          {t.exportAs} JSON
+        </button>
       </div>
       <CodeBlock text={text} label={t.lifecycle.tabs.json} />
     </div>

@@ -50,8 +50,10 @@ export function itemLabel(i: Item, t: Dictionary): string {
   if (i.kind === 'noLeader') return `${text} · ${took}`
   if (i.kind === 'fired') return `${t.lifecycle.item.firedShort} ${t.lifecycle.late(duration(i.late ?? 0))}`
   if (i.kind === 'dead') return '✕ ' + text
-  if (i.shape === 'diamond') return i.kind === 'ack' ? '✓ ' + text : i.kind === 'delivered' || i.kind === 'passed' ? '' : text
-  if (i.kind === 'process') return `${i.tone === 'bad' ? '✕ ' : ''}${i.attempt ? t.lifecycle.attempts(i.attempt) + ' · ' : ''}${took}`
+  if (i.shape === 'diamond')
+    return i.kind === 'ack' ? '✓ ' + text : i.kind === 'delivered' || i.kind === 'passed' ? '' : text
+  if (i.kind === 'process')
+    return `${i.tone === 'bad' ? '✕ ' : ''}${i.attempt ? t.lifecycle.attempts(i.attempt) + ' · ' : ''}${took}`
   if (i.kind === 'held') return took
   if (i.shape === 'thin') return i.kind === 'answer' ? acceptedLabel(i, t) : ''
   return `${text} ${took}`

@@ -24,9 +24,13 @@ export function LineageTab({ lifecycle }: { lifecycle: MessageLifecycle }) {
             <th scope="col">{c.copy}</th>
             <th scope="col">{c.stored}</th>
             <th scope="col">{t.lifecycle.due}</th>
-            <th scope="col" className="num">{t.lifecycle.lateness}</th>
+            <th scope="col" className="num">
+              {t.lifecycle.lateness}
+            </th>
             <th scope="col">{c.topic}</th>
-            <th scope="col" className="num">{t.lifecycle.columns.position}</th>
+            <th scope="col" className="num">
+              {t.lifecycle.columns.position}
+            </th>
             <th scope="col">{c.state}</th>
           </tr>
         </thead>
@@ -34,14 +38,31 @@ export function LineageTab({ lifecycle }: { lifecycle: MessageLifecycle }) {
           {all.map((k) => (
             <tr key={`${k.broker} ${k.position}`}>
               <td style={{ paddingLeft: 16 + 18 * depth(k, all) }}>
-                {k.from > 0 && <span className="dim" aria-hidden="true">↳ </span>}
-                {lifecycle.sends.length > 1 && !k.from && <span className="tag">{t.lifecycle.send(k.send)}</span>} {k.roleText} {k.group && <GroupName name={k.group} />} {k.by && <span className="dim">({k.by})</span>}
+                {k.from > 0 && (
+                  <span className="dim" aria-hidden="true">
+                    ↳{' '}
+                  </span>
+                )}
+                {lifecycle.sends.length > 1 && !k.from && <span className="tag">{t.lifecycle.send(k.send)}</span>}{' '}
+                {k.roleText} {k.group && <GroupName name={k.group} />} {k.by && <span className="dim">({k.by})</span>}
               </td>
-              <td className="nowrap"><Time ms={k.atMicros / 1000} precision="ms" /></td>
+              <td className="nowrap">
+                <Time ms={k.atMicros / 1000} precision="ms" />
+              </td>
               <td className="nowrap">{k.dueMicros > 0 && <Time ms={k.dueMicros / 1000} precision="ms" />}</td>
               <td className="num nowrap">{k.dueMicros > 0 && !k.to && duration(k.lateMicros)}</td>
-              <td><TopicName name={k.topic} />{k.to && <> → <TopicName name={k.to} /></>}</td>
-              <td className="num nowrap">{k.queueId} : {count(k.queueOffset)}</td>
+              <td>
+                <TopicName name={k.topic} />
+                {k.to && (
+                  <>
+                    {' '}
+                    → <TopicName name={k.to} />
+                  </>
+                )}
+              </td>
+              <td className="num nowrap">
+                {k.queueId} : {count(k.queueOffset)}
+              </td>
               <td className={k.state === 'overdue' ? 'warn' : ''}>{k.stateText}</td>
             </tr>
           ))}

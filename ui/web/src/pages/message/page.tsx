@@ -27,7 +27,11 @@ import { Verdicts } from './verdicts'
 export function MessagePage() {
   const { id } = useParams({ strict: false }) as { id: string }
   const query = useLifecycle(id)
-  return <Loaded query={query}>{(lifecycle) => <Lifecycle key={id} id={id} lifecycle={lifecycle} refetch={() => void query.refetch()} />}</Loaded>
+  return (
+    <Loaded query={query}>
+      {(lifecycle) => <Lifecycle key={id} id={id} lifecycle={lifecycle} refetch={() => void query.refetch()} />}
+    </Loaded>
+  )
 }
 
 function Lifecycle({ id, lifecycle, refetch }: { id: string; lifecycle: MessageLifecycle; refetch: () => void }) {
@@ -39,18 +43,32 @@ function MessageNotFound({ id, lifecycle, refetch }: { id: string; lifecycle: Me
   const t = useT()
   const a = lifecycle.life.answer
   const failed = a === 'failed'
-  const title = failed ? t.lifecycle.results.failed : a === 'not-recorded' ? t.lifecycle.results['not-recorded'] : t.lifecycle.results.nothing
-  const text = failed ? '' : a === 'not-recorded' ? t.lifecycle.results.notRecordedText : t.lifecycle.results.nothingText
+  const title = failed
+    ? t.lifecycle.results.failed
+    : a === 'not-recorded'
+      ? t.lifecycle.results['not-recorded']
+      : t.lifecycle.results.nothing
+  const text = failed
+    ? ''
+    : a === 'not-recorded'
+      ? t.lifecycle.results.notRecordedText
+      : t.lifecycle.results.nothingText
   const actions = (
     <>
-      <button type="button" className="act" onClick={refetch}>{t.retry}</button>
-      <AppLink to="/messages" className="act" search={{ tab: 'key', key: id }}>{t.suggestions.key(id)}</AppLink>
+      <button type="button" className="act" onClick={refetch}>
+        {t.retry}
+      </button>
+      <AppLink to="/messages" className="act" search={{ tab: 'key', key: id }}>
+        {t.suggestions.key(id)}
+      </AppLink>
     </>
   )
   return (
     <StatusMessage tone={failed ? 'bad' : 'none'} title={title} actions={actions}>
       <p className="mono">{id}</p>
-      <p>{text} {lifecycle.life.reason}</p>
+      <p>
+        {text} {lifecycle.life.reason}
+      </p>
     </StatusMessage>
   )
 }
@@ -68,8 +86,22 @@ function MessageDetail({ id, lifecycle }: { id: string; lifecycle: MessageLifecy
     <>
       <MessageActions lifecycle={lifecycle} />
       <ExplainButton what={id} kind="message" />
-      <button type="button" className="act quiet" onClick={() => void copy(curlGet(path(`/messages/${encodeURIComponent(id)}`), location.origin), t.lifecycle.curlCopied)}>{t.copyAsCurl}</button>
-      <button type="button" className="act quiet" onClick={() => void copy(cli(['message', 'show', id], {}, location.origin), t.lifecycle.cliCopied)}>{t.copyAsCli}</button>
+      <button
+        type="button"
+        className="act quiet"
+        onClick={() =>
+          void copy(curlGet(path(`/messages/${encodeURIComponent(id)}`), location.origin), t.lifecycle.curlCopied)
+        }
+      >
+        {t.copyAsCurl}
+      </button>
+      <button
+        type="button"
+        className="act quiet"
+        onClick={() => void copy(cli(['message', 'show', id], {}, location.origin), t.lifecycle.cliCopied)}
+      >
+        {t.copyAsCli}
+      </button>
     </>
   )
   return (
@@ -77,7 +109,12 @@ function MessageDetail({ id, lifecycle }: { id: string; lifecycle: MessageLifecy
       <div className="grow">
         <Header lifecycle={lifecycle} actions={actions} />
         <Verdicts lifecycle={lifecycle} />
-        <Tabs tabs={tabIds.map((x) => ({ id: x, label: t.lifecycle.tabs[x] }))} value={tab} label={t.lifecycle.title} onChange={(x) => set({ tab: x === 'timeline' ? undefined : x })} />
+        <Tabs
+          tabs={tabIds.map((x) => ({ id: x, label: t.lifecycle.tabs[x] }))}
+          value={tab}
+          label={t.lifecycle.title}
+          onChange={(x) => set({ tab: x === 'timeline' ? undefined : x })}
+        />
         {tab === 'timeline' && <Timeline lifecycle={lifecycle} model={model} />}
         {tab === 'steps' && <StepsTab lifecycle={lifecycle} model={model} />}
         {tab === 'lineage' && <LineageTab lifecycle={lifecycle} />}

@@ -11,7 +11,12 @@ export function RecordsTab({ lifecycle }: { lifecycle: MessageLifecycle }) {
   const t = useT()
   const records = lifecycle.records
   if (records.length === 0) return <p className="dim pad">{t.lifecycle.noRecords}</p>
-  const table = () => ({ header: [...fields], rows: records.map((r) => fields.map((f) => (typeof r[f] === 'boolean' ? String(r[f]) : r[f])) as (string | number)[]) })
+  const table = () => ({
+    header: [...fields],
+    rows: records.map(
+      (r) => fields.map((f) => (typeof r[f] === 'boolean' ? String(r[f]) : r[f])) as (string | number)[],
+    ),
+  })
   return (
     <>
       <ClassicSummary lifecycle={lifecycle} />
@@ -22,11 +27,29 @@ export function RecordsTab({ lifecycle }: { lifecycle: MessageLifecycle }) {
       <div className="scroll-x" tabIndex={0} role="group" aria-label={t.lifecycle.tabs.records}>
         <table className="plain-table" data-test="records">
           <thead>
-            <tr>{fields.map((f) => <th key={f} scope="col" className="mono">{f}</th>)}</tr>
+            <tr>
+              {fields.map((f) => (
+                <th key={f} scope="col" className="mono">
+                  {f}
+                </th>
+              ))}
+            </tr>
           </thead>
           <tbody>
             {records.map((r, i) => (
-              <tr key={i}>{fields.map((f) => <td key={f} className="mono nowrap">{f === 'timestamp' ? <span title={String(r[f])}><Time ms={r[f]} precision="ms" /></span> : String(r[f])}</td>)}</tr>
+              <tr key={i}>
+                {fields.map((f) => (
+                  <td key={f} className="mono nowrap">
+                    {f === 'timestamp' ? (
+                      <span title={String(r[f])}>
+                        <Time ms={r[f]} precision="ms" />
+                      </span>
+                    ) : (
+                      String(r[f])
+                    )}
+                  </td>
+                ))}
+              </tr>
             ))}
           </tbody>
         </table>
@@ -47,23 +70,57 @@ function ClassicSummary({ lifecycle }: { lifecycle: MessageLifecycle }) {
   return (
     <div className="grid2" style={{ borderTop: 0 }}>
       <section>
-        <div className="sect-head"><h2>{t.lifecycle.producerColumns}</h2></div>
+        <div className="sect-head">
+          <h2>{t.lifecycle.producerColumns}</h2>
+        </div>
         {pub && (
           <table className="plain-table">
-            <thead><tr><th scope="col">{c.status}</th><th scope="col" className="num">{c.created}</th><th scope="col">{c.producer}</th></tr></thead>
-            <tbody><tr><td>{pub.success ? c.sent : c.failed}</td><td className="num">{pub.cost_time} ms</td><td className="mono">{pub.client_host}</td></tr></tbody>
+            <thead>
+              <tr>
+                <th scope="col">{c.status}</th>
+                <th scope="col" className="num">
+                  {c.created}
+                </th>
+                <th scope="col">{c.producer}</th>
+              </tr>
+            </thead>
+            <tbody>
+              <tr>
+                <td>{pub.success ? c.sent : c.failed}</td>
+                <td className="num">{pub.cost_time} ms</td>
+                <td className="mono">{pub.client_host}</td>
+              </tr>
+            </tbody>
           </table>
         )}
       </section>
       <section>
         {consumers(lifecycle.records).map(([group, rows]) => (
           <div key={group} style={{ marginBottom: 10 }}>
-            <div className="sect-head"><h2>{t.lifecycle.consumerColumns(group)}</h2></div>
+            <div className="sect-head">
+              <h2>{t.lifecycle.consumerColumns(group)}</h2>
+            </div>
             <table className="plain-table">
-              <thead><tr><th scope="col">{c.consumeStatus}</th><th scope="col">{c.retrieved}</th><th scope="col" className="num">{c.took}</th><th scope="col">{c.consumer}</th></tr></thead>
+              <thead>
+                <tr>
+                  <th scope="col">{c.consumeStatus}</th>
+                  <th scope="col">{c.retrieved}</th>
+                  <th scope="col" className="num">
+                    {c.took}
+                  </th>
+                  <th scope="col">{c.consumer}</th>
+                </tr>
+              </thead>
               <tbody>
                 {rows.map((r, i) => (
-                  <tr key={i}><td>{status(r, t)}</td><td className="nowrap"><Time ms={r.timestamp} /></td><td className="num nowrap">{r.cost_time} ms</td><td className="mono">{r.client_host}</td></tr>
+                  <tr key={i}>
+                    <td>{status(r, t)}</td>
+                    <td className="nowrap">
+                      <Time ms={r.timestamp} />
+                    </td>
+                    <td className="num nowrap">{r.cost_time} ms</td>
+                    <td className="mono">{r.client_host}</td>
+                  </tr>
                 ))}
               </tbody>
             </table>

@@ -13,17 +13,33 @@ export function StepPanel({ item, zero, close }: { item: Item; zero: number; clo
   const t = useT()
   const zone = useZone()
   const c = t.lifecycle.columns
-  const lane = item.lane === 'producer' || item.lane === 'broker' || item.lane === 'leaders' ? t.lifecycle.lanes[item.lane] : <GroupName name={item.lane} />
+  const lane =
+    item.lane === 'producer' || item.lane === 'broker' || item.lane === 'leaders' ? (
+      t.lifecycle.lanes[item.lane]
+    ) : (
+      <GroupName name={item.lane} />
+    )
   return (
     <Panel title={describeItem(item, t)} close={close}>
       <dl className="facts">
         <Fact name={c.lane} value={lane} />
         <Fact name={t.lifecycle.localTime} value={formatSpan(item, 'local')} mono />
         <Fact name={t.lifecycle.utcTime} value={formatSpan(item, 'utc')} mono />
-        <Fact name={t.lifecycle.epochTime} value={item.to > item.from ? `${item.from} – ${item.to}` : String(item.from)} mono />
+        <Fact
+          name={t.lifecycle.epochTime}
+          value={item.to > item.from ? `${item.from} – ${item.to}` : String(item.from)}
+          mono
+        />
         <Fact name={c.elapsed} value={'+' + duration(item.from - zero)} />
-        <Fact name={c.took} value={item.to > item.from ? duration(item.to - item.from) + (item.open ? ' …' : '') : ''} />
-        <Fact name={t.lifecycle.due} value={item.due ? formatSpan({ ...item, from: item.due, to: item.due }, zone) : undefined} mono />
+        <Fact
+          name={c.took}
+          value={item.to > item.from ? duration(item.to - item.from) + (item.open ? ' …' : '') : ''}
+        />
+        <Fact
+          name={t.lifecycle.due}
+          value={item.due ? formatSpan({ ...item, from: item.due, to: item.due }, zone) : undefined}
+          mono
+        />
         <Fact name={t.lifecycle.lateness} value={item.late === undefined ? undefined : duration(item.late)} />
         <Fact name={c.client} value={item.client} mono />
         <Fact name={c.position} value={item.where} />

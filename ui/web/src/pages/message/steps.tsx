@@ -17,10 +17,39 @@ export function StepsTab({ lifecycle, model }: { lifecycle: MessageLifecycle; mo
   const [params, set] = useUrl()
   const c = t.lifecycle.columns
   const all = steps(model)
-  const laneName = (i: Item) => (i.lane === 'producer' || i.lane === 'broker' || i.lane === 'leaders' ? t.lifecycle.lanes[i.lane] : i.lane)
+  const laneName = (i: Item) =>
+    i.lane === 'producer' || i.lane === 'broker' || i.lane === 'leaders' ? t.lifecycle.lanes[i.lane] : i.lane
   const table = () => ({
-    header: ['at', 'atMicros', 'toMicros', 'plannedMicros', 'lateMicros', 'lane', 'what', 'client', 'durationMicros', 'queueOffset', 'attempt', 'error', 'source'],
-    rows: all.map((i) => [new Date(i.from / 1000).toISOString(), i.from, i.to, i.due ?? '', i.late ?? '', laneName(i), describeItem(i, t), i.client ?? '', i.to - i.from, i.where ?? '', i.attempt ?? '', i.error ?? '', i.source]),
+    header: [
+      'at',
+      'atMicros',
+      'toMicros',
+      'plannedMicros',
+      'lateMicros',
+      'lane',
+      'what',
+      'client',
+      'durationMicros',
+      'queueOffset',
+      'attempt',
+      'error',
+      'source',
+    ],
+    rows: all.map((i) => [
+      new Date(i.from / 1000).toISOString(),
+      i.from,
+      i.to,
+      i.due ?? '',
+      i.late ?? '',
+      laneName(i),
+      describeItem(i, t),
+      i.client ?? '',
+      i.to - i.from,
+      i.where ?? '',
+      i.attempt ?? '',
+      i.error ?? '',
+      i.source,
+    ]),
   })
   return (
     <div className="scroll-x" tabIndex={0} role="group" aria-label={t.lifecycle.tabs.steps}>
@@ -32,28 +61,51 @@ export function StepsTab({ lifecycle, model }: { lifecycle: MessageLifecycle; mo
         <thead>
           <tr>
             <th scope="col">{c.at}</th>
-            <th scope="col" className="num">{c.elapsed}</th>
+            <th scope="col" className="num">
+              {c.elapsed}
+            </th>
             <th scope="col">{c.lane}</th>
             <th scope="col">{c.event}</th>
-            <th scope="col" className="num">{c.took}</th>
+            <th scope="col" className="num">
+              {c.took}
+            </th>
             <th scope="col">{c.client}</th>
-            <th scope="col" className="num">{c.position}</th>
-            <th scope="col" className="num">{c.attempt}</th>
+            <th scope="col" className="num">
+              {c.position}
+            </th>
+            <th scope="col" className="num">
+              {c.attempt}
+            </th>
             <th scope="col">{c.source}</th>
           </tr>
         </thead>
         <tbody>
           {all.map((i, n) => (
-            <tr key={i.id} className="click" aria-selected={i.id === params.event || undefined} onClick={() => set({ event: i.id })}>
+            <tr
+              key={i.id}
+              className="click"
+              aria-selected={i.id === params.event || undefined}
+              onClick={() => set({ event: i.id })}
+            >
               <td className="mono nowrap" title={bothZones(i.from / 1000)}>
-                {n === 0 || date(i.from / 1000, zone) !== date(all[n - 1].from / 1000, zone) ? <span className="dim">{date(i.from / 1000, zone)} </span> : null}
+                {n === 0 || date(i.from / 1000, zone) !== date(all[n - 1].from / 1000, zone) ? (
+                  <span className="dim">{date(i.from / 1000, zone)} </span>
+                ) : null}
                 {clockMicros(i.from, zone)}
               </td>
               <td className="num nowrap dim">+{duration(i.from - model.from)}</td>
               <td className="nowrap">{laneName(i)}</td>
               <td>
-                <button type="button" className="plain" onClick={() => set({ event: i.id })}>{describeItem(i, t)}</button>
-                {i.due ? <span className="dim"> · {t.lifecycle.dueAt(clockMicros(i.due, zone))}{i.late !== undefined && `, ${t.lifecycle.late(duration(i.late))}`}</span> : null}
+                <button type="button" className="plain" onClick={() => set({ event: i.id })}>
+                  {describeItem(i, t)}
+                </button>
+                {i.due ? (
+                  <span className="dim">
+                    {' '}
+                    · {t.lifecycle.dueAt(clockMicros(i.due, zone))}
+                    {i.late !== undefined && `, ${t.lifecycle.late(duration(i.late))}`}
+                  </span>
+                ) : null}
                 {i.error && <span className="bad"> ✕ {i.error}</span>}
               </td>
               <td className="num nowrap">{i.to > i.from ? duration(i.to - i.from) + (i.open ? ' …' : '') : ''}</td>

@@ -30,15 +30,41 @@ export function Timeline({ lifecycle, model }: { lifecycle: MessageLifecycle; mo
       <div className="legend">
         <span>{t.lifecycle.legend}</span>
         {model.skew > 0 && <span className="warn">! {t.lifecycle.skew(duration(model.skew))}</span>}
-        {model.clockBehind > 0 && <span className="warn" data-test="clock">! {model.clockBehindCertain ? t.lifecycle.clockBehind(duration(model.clockBehind)) : t.lifecycle.clockOrWait(duration(model.clockBehind))}</span>}
+        {model.clockBehind > 0 && (
+          <span className="warn" data-test="clock">
+            !{' '}
+            {model.clockBehindCertain
+              ? t.lifecycle.clockBehind(duration(model.clockBehind))
+              : t.lifecycle.clockOrWait(duration(model.clockBehind))}
+          </span>
+        )}
         <span className="grow" />
-        <ChoiceFilter name="scale" label={t.lifecycle.scale.label} defaultValue="fold" options={modes.map((m) => ({ id: m, label: t.lifecycle.scale[m] }))} />
+        <ChoiceFilter
+          name="scale"
+          label={t.lifecycle.scale.label}
+          defaultValue="fold"
+          options={modes.map((m) => ({ id: m, label: t.lifecycle.scale[m] }))}
+        />
       </div>
-      <Waterfall model={model} mode={mode} note={note} selected={params.event} onSelect={(id) => set({ event: id === params.event ? undefined : id })} />
+      <Waterfall
+        model={model}
+        mode={mode}
+        note={note}
+        selected={params.event}
+        onSelect={(id) => set({ event: id === params.event ? undefined : id })}
+      />
       <section className="pad" style={{ borderTop: '1px solid var(--line)', paddingTop: 12 }}>
         <h2>{t.lifecycle.events}</h2>
-        {lifecycle.life.happenings.length === 0 ? <p className="dim" style={{ fontSize: 13, margin: '4px 0' }}>{lifecycle.life.answer === 'failed' ? t.lifecycle.eventsFailed : t.lifecycle.noEvents}</p> : null}
-        {lifecycle.leadersReason && <p className="bad">✕ {t.lifecycle.leadersFailed}: {lifecycle.leadersReason}</p>}
+        {lifecycle.life.happenings.length === 0 ? (
+          <p className="dim" style={{ fontSize: 13, margin: '4px 0' }}>
+            {lifecycle.life.answer === 'failed' ? t.lifecycle.eventsFailed : t.lifecycle.noEvents}
+          </p>
+        ) : null}
+        {lifecycle.leadersReason && (
+          <p className="bad">
+            ✕ {t.lifecycle.leadersFailed}: {lifecycle.leadersReason}
+          </p>
+        )}
         <ul className="list">
           {lifecycle.life.happenings.filter(isNotable).map((h, i) => (
             <EventLine key={i} event={h} />

@@ -10,13 +10,26 @@ export function Verdicts({ lifecycle }: { lifecycle: MessageLifecycle }) {
   const unsubscribed = lifecycle.verdicts.filter((v) => v.state === 'not-subscribed')
   const subscribed = lifecycle.verdicts.filter((v) => v.state !== 'not-subscribed')
   const omitted = lifecycle.gaps.find((g) => g.code === 'omitted')
-  if (lifecycle.verdicts.length === 0) return <p className="dim verdicts" data-test="verdicts">{omitted?.text ?? t.lifecycle.noVerdicts}</p>
+  if (lifecycle.verdicts.length === 0)
+    return (
+      <p className="dim verdicts" data-test="verdicts">
+        {omitted?.text ?? t.lifecycle.noVerdicts}
+      </p>
+    )
   return (
     <ul className="list verdicts" data-test="verdicts">
       {lifecycle.sends.map((s) => (
         <Fragment key={s.number}>
-          {lifecycle.sends.length > 1 && <li className="dim" data-test="send">{s.text}</li>}
-          {subscribed.filter((v) => v.send === s.number).map((v) => <VerdictLine key={v.group} verdict={v} />)}
+          {lifecycle.sends.length > 1 && (
+            <li className="dim" data-test="send">
+              {s.text}
+            </li>
+          )}
+          {subscribed
+            .filter((v) => v.send === s.number)
+            .map((v) => (
+              <VerdictLine key={v.group} verdict={v} />
+            ))}
         </Fragment>
       ))}
       {unsubscribed.length > 0 && <UnsubscribedGroups verdicts={unsubscribed} />}
@@ -31,11 +44,19 @@ function VerdictLine({ verdict: v }: { verdict: Verdict }) {
   return (
     <li className="col">
       <span className="row verdict" style={{ alignItems: 'baseline' }}>
-        <span className={tone} aria-hidden="true" style={{ width: 14 }}>{sign}</span>
-        <b className="cut" style={{ maxWidth: 200, flex: 'none' }}><GroupName name={v.group} /></b>
-        <span className={tone === 'ok' ? '' : tone} style={{ overflowWrap: 'anywhere' }}>{v.text}</span>
+        <span className={tone} aria-hidden="true" style={{ width: 14 }}>
+          {sign}
+        </span>
+        <b className="cut" style={{ maxWidth: 200, flex: 'none' }}>
+          <GroupName name={v.group} />
+        </b>
+        <span className={tone === 'ok' ? '' : tone} style={{ overflowWrap: 'anywhere' }}>
+          {v.text}
+        </span>
         {v.attempts > 1 && <span className="tag warn">↻ {t.lifecycle.deliveries(v.attempts)}</span>}
-        <button type="button" className="act quiet why" aria-expanded={open} onClick={() => setOpen(!open)}>{t.lifecycle.showEvidence}</button>
+        <button type="button" className="act quiet why" aria-expanded={open} onClick={() => setOpen(!open)}>
+          {t.lifecycle.showEvidence}
+        </button>
       </span>
       <VerdictDetails verdict={v} />
       {open && <EvidenceList verdict={v} />}
@@ -51,9 +72,15 @@ export function VerdictDetails({ verdict: v }: { verdict: Verdict }) {
   return (
     <div className="dim" style={{ paddingLeft: 22, overflowWrap: 'anywhere' }}>
       {v.repeats.slice(-maxRepeats).map((r, i) => (
-        <div key={i} data-test="repeat"><span aria-hidden="true">↻</span> {r.atMicros > 0 && <Time ms={r.atMicros / 1000} precision="ms" />} {r.text}</div>
+        <div key={i} data-test="repeat">
+          <span aria-hidden="true">↻</span> {r.atMicros > 0 && <Time ms={r.atMicros / 1000} precision="ms" />} {r.text}
+        </div>
       ))}
-      {v.next && <div data-test="next"><span aria-hidden="true">→</span> {v.next}</div>}
+      {v.next && (
+        <div data-test="next">
+          <span aria-hidden="true">→</span> {v.next}
+        </div>
+      )}
     </div>
   )
 }
@@ -64,7 +91,9 @@ export function EvidenceList({ verdict }: { verdict: Verdict }) {
     <ul className="evidence" aria-label={t.lifecycle.evidence}>
       {verdict.evidence.map((e, i) => (
         <li key={i}>
-          <span className="dim mono">{e.atMicros ? <Time ms={e.atMicros / 1000} precision="ms" /> : t.lifecycle.noEvidenceTime}</span>
+          <span className="dim mono">
+            {e.atMicros ? <Time ms={e.atMicros / 1000} precision="ms" /> : t.lifecycle.noEvidenceTime}
+          </span>
           <span>{e.text}</span>
         </li>
       ))}
@@ -80,7 +109,9 @@ function UnsubscribedGroups({ verdicts }: { verdicts: Verdict[] }) {
   const shown = all ? verdicts : verdicts.slice(0, maxNamed)
   return (
     <li className="dim intext">
-      <span aria-hidden="true" style={{ width: 14 }}>–</span>
+      <span aria-hidden="true" style={{ width: 14 }}>
+        –
+      </span>
       <span>
         {t.lifecycle.notSubscribed}:{' '}
         {shown.map((v, i) => (
@@ -89,7 +120,11 @@ function UnsubscribedGroups({ verdicts }: { verdicts: Verdict[] }) {
             <GroupName name={v.group} />
           </span>
         ))}{' '}
-        {verdicts.length > maxNamed && <button type="button" className="act quiet" onClick={() => setAll(!all)}>{all ? t.lifecycle.collapse : `+ ${verdicts.length - maxNamed}`}</button>}
+        {verdicts.length > maxNamed && (
+          <button type="button" className="act quiet" onClick={() => setAll(!all)}>
+            {all ? t.lifecycle.collapse : `+ ${verdicts.length - maxNamed}`}
+          </button>
+        )}
       </span>
     </li>
   )

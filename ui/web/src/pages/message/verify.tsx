@@ -33,23 +33,45 @@ export function VerifyDialog({ message: m, groups, close }: { message: Message; 
   const actions = (
     <>
       {to && <CopyCommandButtons path={verifyPath(m.offsetId)} body={request} />}
-      <button type="button" className="act" onClick={close}>{state.result ? t.close : t.actions.cancel}</button>
-      <ActionButton primary test="verify-go" disabled={!to || state.busy} onClick={() => void run()}>{state.busy ? `${t.actions.working} …` : w.confirm}</ActionButton>
+      <button type="button" className="act" onClick={close}>
+        {state.result ? t.close : t.actions.cancel}
+      </button>
+      <ActionButton primary test="verify-go" disabled={!to || state.busy} onClick={() => void run()}>
+        {state.busy ? `${t.actions.working} …` : w.confirm}
+      </ActionButton>
     </>
   )
   return (
     <Dialog title={w.title} close={close} actions={actions} busy={state.busy}>
-      <p className="intext"><TopicName name={userTopic(m)} /> <span className="mono dim">{m.id}</span></p>
+      <p className="intext">
+        <TopicName name={userTopic(m)} /> <span className="mono dim">{m.id}</span>
+      </p>
       <p className="warn">! {w.text}</p>
       {known.length === 0 && <p>{w.noGroups}</p>}
       {known.length > 0 && (
         <>
-          <label className="field"><span>{w.group}</span>
-            <select className="input" value={group} onChange={(e) => setGroup(e.target.value)}>{known.map((g) => <option key={g} value={g}>{g}</option>)}</select>
+          <label className="field">
+            <span>{w.group}</span>
+            <select className="input" value={group} onChange={(e) => setGroup(e.target.value)}>
+              {known.map((g) => (
+                <option key={g} value={g}>
+                  {g}
+                </option>
+              ))}
+            </select>
           </label>
-          {members.length === 0 ? <p>{w.noConsumers}</p> : (
-            <label className="field"><span>{w.client}</span>
-              <select className="input" value={to} onChange={(e) => setClient(e.target.value)}>{members.map((c) => <option key={c.clientId} value={c.clientId}>{c.clientId} ({c.language} {c.version})</option>)}</select>
+          {members.length === 0 ? (
+            <p>{w.noConsumers}</p>
+          ) : (
+            <label className="field">
+              <span>{w.client}</span>
+              <select className="input" value={to} onChange={(e) => setClient(e.target.value)}>
+                {members.map((c) => (
+                  <option key={c.clientId} value={c.clientId}>
+                    {c.clientId} ({c.language} {c.version})
+                  </option>
+                ))}
+              </select>
             </label>
           )}
         </>
@@ -69,12 +91,15 @@ function Result({ result }: { result: VerifyResult }) {
   return (
     <div role="status" data-test="verified">
       <p className={ok ? 'ok' : 'bad'}>
-        {ok ? '✓' : '✕'} <b>{t.verify.results[result.consumeResult] ?? result.consumeResult}</b> {t.verify.took(duration(result.spentTimeMills * 1000))} <span className="mono dim">{result.consumeResult}</span>
+        {ok ? '✓' : '✕'} <b>{t.verify.results[result.consumeResult] ?? result.consumeResult}</b>{' '}
+        {t.verify.took(duration(result.spentTimeMills * 1000))} <span className="mono dim">{result.consumeResult}</span>
       </p>
       {result.remark && (
         <>
           <h2>{t.verify.remark}</h2>
-          <pre className="stack" tabIndex={0} aria-label={t.verify.remark} style={{ maxHeight: 220, marginTop: 4 }}>{result.remark}</pre>
+          <pre className="stack" tabIndex={0} aria-label={t.verify.remark} style={{ maxHeight: 220, marginTop: 4 }}>
+            {result.remark}
+          </pre>
         </>
       )}
     </div>

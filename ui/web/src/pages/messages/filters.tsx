@@ -19,16 +19,34 @@ export function Filters({ primary }: { primary?: FilterName }) {
     <>
       {shown.map((f) => (
         <span key={f} className="chip">
-          <span className="cut"><span className="dim">{t.messages.filters[f]} = </span>{(f === 'state' && t.messages.states[params[f]!]) || params[f]}</span>
-          <button type="button" aria-label={t.removeFilter(`${t.messages.filters[f]} = ${params[f]}`)} onClick={() => set({ [f]: undefined }, false)}>×</button>
+          <span className="cut">
+            <span className="dim">{t.messages.filters[f]} = </span>
+            {(f === 'state' && t.messages.states[params[f]!]) || params[f]}
+          </span>
+          <button
+            type="button"
+            aria-label={t.removeFilter(`${t.messages.filters[f]} = ${params[f]}`)}
+            onClick={() => set({ [f]: undefined }, false)}
+          >
+            ×
+          </button>
         </span>
       ))}
-      {adding === 'state' && <StateSelect onCommit={(v) => (setAdding(undefined), v && set({ state: v, sel: undefined }, false))} />}
-      {adding && adding !== 'state' && <FilterInput name={adding} onCommit={(v) => (setAdding(undefined), v && set({ [adding]: v, sel: undefined }, false))} />}
+      {adding === 'state' && (
+        <StateSelect onCommit={(v) => (setAdding(undefined), v && set({ state: v, sel: undefined }, false))} />
+      )}
+      {adding && adding !== 'state' && (
+        <FilterInput
+          name={adding}
+          onCommit={(v) => (setAdding(undefined), v && set({ [adding]: v, sel: undefined }, false))}
+        />
+      )}
       {!adding && unused.length > 0 && (
         <Menu position="bottom-start" shadow="md" returnFocus={false}>
           <Menu.Target>
-            <button type="button" className="act quiet">+ {t.addFilter}</button>
+            <button type="button" className="act quiet">
+              + {t.addFilter}
+            </button>
           </Menu.Target>
           <Menu.Dropdown>
             {unused.map((f) => (
@@ -46,15 +64,40 @@ export function Filters({ primary }: { primary?: FilterName }) {
 function StateSelect({ onCommit }: { onCommit: (v: string) => void }) {
   const t = useT()
   return (
-    <select className="input" autoFocus aria-label={t.messages.filters.state} defaultValue="" onChange={(e) => onCommit(e.target.value)} onBlur={(e) => onCommit(e.target.value)}>
+    <select
+      className="input"
+      autoFocus
+      aria-label={t.messages.filters.state}
+      defaultValue=""
+      onChange={(e) => onCommit(e.target.value)}
+      onBlur={(e) => onCommit(e.target.value)}
+    >
       <option value="">{t.messages.filters.state}</option>
-      {states.map((s) => <option key={s} value={s}>{t.messages.states[s]}</option>)}
+      {states.map((s) => (
+        <option key={s} value={s}>
+          {t.messages.states[s]}
+        </option>
+      ))}
     </select>
   )
 }
 
 /** A filter input that suggests known names. The value is applied on Enter or blur. */
-export function FilterInput({ name, onCommit, initial = '', width = 220, autoFocus = true, placeholder }: { name: FilterName | 'id'; onCommit: (v: string) => void; initial?: string; width?: number; autoFocus?: boolean; placeholder?: string }) {
+export function FilterInput({
+  name,
+  onCommit,
+  initial = '',
+  width = 220,
+  autoFocus = true,
+  placeholder,
+}: {
+  name: FilterName | 'id'
+  onCommit: (v: string) => void
+  initial?: string
+  width?: number
+  autoFocus?: boolean
+  placeholder?: string
+}) {
   const t = useT()
   const id = useId()
   const [text, setText] = useState(initial)
@@ -64,17 +107,37 @@ export function FilterInput({ name, onCommit, initial = '', width = 220, autoFoc
     setText(initial)
   }
   const names = useNames(name === 'topic' || name === 'group' || name === 'client')
-  const list = name === 'topic' ? names.topics : name === 'group' ? names.groups : name === 'client' ? names.clients : []
+  const list =
+    name === 'topic' ? names.topics : name === 'group' ? names.groups : name === 'client' ? names.clients : []
   const label = name === 'id' ? t.messages.id : t.messages.filters[name]
   return (
     <span className="row" style={{ gap: 4 }}>
       <input
-        className="input" style={{ width }} list={list.length ? id : undefined} value={text} autoFocus={autoFocus} placeholder={placeholder ?? label} aria-label={label} spellCheck={false} autoComplete="off"
-        onChange={(e) => (setText(e.target.value), list.includes(e.target.value) && !(e.nativeEvent as InputEvent).inputType && onCommit(e.target.value))}
-        onKeyDown={(e) => (e.key === 'Enter' ? onCommit(text.trim()) : e.key === 'Escape' && (onCommit(initial), e.currentTarget.blur()))}
+        className="input"
+        style={{ width }}
+        list={list.length ? id : undefined}
+        value={text}
+        autoFocus={autoFocus}
+        placeholder={placeholder ?? label}
+        aria-label={label}
+        spellCheck={false}
+        autoComplete="off"
+        onChange={(e) => (
+          setText(e.target.value),
+          list.includes(e.target.value) && !(e.nativeEvent as InputEvent).inputType && onCommit(e.target.value)
+        )}
+        onKeyDown={(e) =>
+          e.key === 'Enter' ? onCommit(text.trim()) : e.key === 'Escape' && (onCommit(initial), e.currentTarget.blur())
+        }
         onBlur={() => text !== initial && onCommit(text.trim())}
       />
-      {list.length > 0 && <datalist id={id}>{list.slice(0, 500).map((n) => <option key={n} value={n} />)}</datalist>}
+      {list.length > 0 && (
+        <datalist id={id}>
+          {list.slice(0, 500).map((n) => (
+            <option key={n} value={n} />
+          ))}
+        </datalist>
+      )}
     </span>
   )
 }

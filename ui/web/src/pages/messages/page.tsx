@@ -24,7 +24,12 @@ import { Preview } from './preview'
 import { keyOf, useSearchStream } from './stream'
 
 type Tab = 'topic' | 'id' | 'key' | 'trace'
-const primaryFilters: Record<Tab, FilterName | undefined> = { topic: 'topic', id: undefined, key: 'key', trace: 'trace' }
+const primaryFilters: Record<Tab, FilterName | undefined> = {
+  topic: 'topic',
+  id: undefined,
+  key: 'key',
+  trace: 'trace',
+}
 
 function queryOf(params: UrlParams, tab: Tab): Params | undefined {
   if (tab === 'id' && !params.id) return undefined
@@ -56,27 +61,57 @@ export function MessagesPage() {
   const columns = useMessageColumns()
   const open = useOpenMessage()
   const mayBeRecent = (tab === 'key' || tab === 'trace') && 'last' in range
-  const retrying = useRetryWhileEmpty(JSON.stringify(query), mayBeRecent && search.state === 'done' && search.messages.length === 0, refresh) && mayBeRecent && search.messages.length === 0
+  const retrying =
+    useRetryWhileEmpty(
+      JSON.stringify(query),
+      mayBeRecent && search.state === 'done' && search.messages.length === 0,
+      refresh,
+    ) &&
+    mayBeRecent &&
+    search.messages.length === 0
   const span = useMemo(() => ({ from: search.from * 1000, to: search.to * 1000 }), [search.from, search.to])
   const collapsed = useMemo(() => collapseCopies(search.messages), [search.messages])
   const all = params.system === '1' || !!params.topic || !!params.state || tab === 'id'
-  const rows = useMemo(() => (all ? collapsed : collapsed.filter((m) => !isSystemTopic(userTopic(m)))), [collapsed, all])
+  const rows = useMemo(
+    () => (all ? collapsed : collapsed.filter((m) => !isSystemTopic(userTopic(m)))),
+    [collapsed, all],
+  )
   const hidden = collapsed.length - rows.length
   const shown = useMemo(() => histogramOf(span, search.done, rows), [span, search.done, rows])
   const selected = rows.find((m) => m.id === params.sel)
-  const tabs = [{ id: 'topic', label: t.messages.tabs.topic }, { id: 'id', label: t.messages.tabs.id }, { id: 'key', label: t.messages.tabs.key }, { id: 'trace', label: t.messages.tabs.trace }]
+  const tabs = [
+    { id: 'topic', label: t.messages.tabs.topic },
+    { id: 'id', label: t.messages.tabs.id },
+    { id: 'key', label: t.messages.tabs.key },
+    { id: 'trace', label: t.messages.tabs.trace },
+  ]
   return (
     <>
       <div className="head">
         <h1>{t.messages.title}</h1>
         <span className="acts">
-          {tab === 'key' && params.key && <AppLink to="/keys/$key" params={{ key: params.key }} className="act">{t.keyTimeline.open}</AppLink>}
-          {search.at > 0 && <span className="dim" style={{ fontSize: 12 }}><Age ms={search.at} /></span>}
-          <button type="button" className="act quiet" onClick={refresh}>{t.refresh} <kbd>r</kbd></button>
+          {tab === 'key' && params.key && (
+            <AppLink to="/keys/$key" params={{ key: params.key }} className="act">
+              {t.keyTimeline.open}
+            </AppLink>
+          )}
+          {search.at > 0 && (
+            <span className="dim" style={{ fontSize: 12 }}>
+              <Age ms={search.at} />
+            </span>
+          )}
+          <button type="button" className="act quiet" onClick={refresh}>
+            {t.refresh} <kbd>r</kbd>
+          </button>
           <CopyButtons query={query} window={window} />
         </span>
       </div>
-      <Tabs tabs={tabs} value={tab} label={t.messages.title} onChange={(id) => set({ tab: id === 'topic' ? undefined : id, sel: undefined }, false)} />
+      <Tabs
+        tabs={tabs}
+        value={tab}
+        label={t.messages.title}
+        onChange={(id) => set({ tab: id === 'topic' ? undefined : id, sel: undefined }, false)}
+      />
       <div className="strip" style={{ paddingTop: 10 }}>
         <PrimaryInput tab={tab} />
         <Filters primary={primaryFilters[tab]} />
@@ -86,14 +121,35 @@ export function MessagesPage() {
         <div className="answer dim">{tab === 'topic' ? '' : t.messages.prompts[tab]}</div>
       ) : (
         <>
-          {tab !== 'id' && search.from > 0 && <Histogram bars={shown} dim={!search.fresh} onRange={(from, to) => setRange({ from, to })} />}
+          {tab !== 'id' && search.from > 0 && (
+            <Histogram bars={shown} dim={!search.fresh} onRange={(from, to) => setRange({ from, to })} />
+          )}
           <Summary search={search} stop={stop} retrying={retrying} shown={rows.length} hidden={hidden} />
-          {tab === 'key' && params.key && search.state === 'done' && rows.length === 0 && <div className="pad"><SimilarKeys text={params.key} /></div>}
+          {tab === 'key' && params.key && search.state === 'done' && rows.length === 0 && (
+            <div className="pad">
+              <SimilarKeys text={params.key} />
+            </div>
+          )}
           <div className="split" aria-busy={!search.fresh} style={{ opacity: search.fresh ? 1 : 0.55 }}>
             <div className="grow fill">
               <Table
-                rows={rows} columns={columns} rowKey={keyOf} name="messages" label={t.messages.title} onEndReached={older} open={open} onSelect={(m) => set({ sel: m.id })} selected={selected && keyOf(selected)}
-                empty={<NoRows search={search} refresh={refresh} retrying={retrying} />} footer={search.done?.next && <button type="button" className="act quiet" onClick={older} disabled={search.state === 'older'}>{search.state === 'older' ? t.messages.loadingOlder : t.messages.older}</button>}
+                rows={rows}
+                columns={columns}
+                rowKey={keyOf}
+                name="messages"
+                label={t.messages.title}
+                onEndReached={older}
+                open={open}
+                onSelect={(m) => set({ sel: m.id })}
+                selected={selected && keyOf(selected)}
+                empty={<NoRows search={search} refresh={refresh} retrying={retrying} />}
+                footer={
+                  search.done?.next && (
+                    <button type="button" className="act quiet" onClick={older} disabled={search.state === 'older'}>
+                      {search.state === 'older' ? t.messages.loadingOlder : t.messages.older}
+                    </button>
+                  )
+                }
               />
             </div>
             {selected && <Preview message={selected} close={() => set({ sel: undefined })} />}
@@ -126,10 +182,25 @@ function PrimaryInput({ tab }: { tab: Tab }) {
   const t = useT()
   const [params, set] = useUrl()
   const open = useOpenMessage()
-  if (tab === 'id') return <FilterInput key="id" name="id" initial={params.id ?? ''} width={380} autoFocus={!params.id} placeholder={t.messages.placeholders.id} onCommit={(v) => v && v !== params.id && open({ id: v }, false)} />
+  if (tab === 'id')
+    return (
+      <FilterInput
+        key="id"
+        name="id"
+        initial={params.id ?? ''}
+        width={380}
+        autoFocus={!params.id}
+        placeholder={t.messages.placeholders.id}
+        onCommit={(v) => v && v !== params.id && open({ id: v }, false)}
+      />
+    )
   return (
     <FilterInput
-      key={tab} name={tab} initial={params[tab] ?? ''} width={tab === 'trace' ? 320 : 260} autoFocus={tab !== 'topic' && !params[tab]}
+      key={tab}
+      name={tab}
+      initial={params[tab] ?? ''}
+      width={tab === 'trace' ? 320 : 260}
+      autoFocus={tab !== 'topic' && !params[tab]}
       placeholder={tab === 'topic' ? `${t.messages.topic}: ${t.messages.anyTopic}` : t.messages.placeholders[tab]}
       onCommit={(v) => v !== (params[tab] ?? '') && set({ [tab]: v || undefined, sel: undefined }, false)}
     />
@@ -146,11 +217,31 @@ function CopyButtons({ query, window }: { query: Params | undefined; window: () 
     const { from, to } = window()
     return { from: new Date(from).toISOString(), to: new Date(to).toISOString() }
   }
-  const strings = Object.fromEntries(Object.entries(query ?? {}).map(([k, v]) => [k.replace(/[A-Z]/g, (c) => '-' + c.toLowerCase()), String(v)]))
+  const strings = Object.fromEntries(
+    Object.entries(query ?? {}).map(([k, v]) => [k.replace(/[A-Z]/g, (c) => '-' + c.toLowerCase()), String(v)]),
+  )
   return (
     <>
-      <button type="button" className="act quiet" onClick={() => void copy(curlGet(path('/messages', { ...query, ...micros() }), location.origin), t.lifecycle.curlCopied)}>{t.copyAsCurl}</button>
-      {!query?.state && <button type="button" className="act quiet" onClick={() => void copy(cli(['message', 'search'], { ...strings, ...flags() }, location.origin), t.lifecycle.cliCopied)}>{t.copyAsCli}</button>}
+      <button
+        type="button"
+        className="act quiet"
+        onClick={() =>
+          void copy(curlGet(path('/messages', { ...query, ...micros() }), location.origin), t.lifecycle.curlCopied)
+        }
+      >
+        {t.copyAsCurl}
+      </button>
+      {!query?.state && (
+        <button
+          type="button"
+          className="act quiet"
+          onClick={() =>
+            void copy(cli(['message', 'search'], { ...strings, ...flags() }, location.origin), t.lifecycle.cliCopied)
+          }
+        >
+          {t.copyAsCli}
+        </button>
+      )}
     </>
   )
 }

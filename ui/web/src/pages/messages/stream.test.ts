@@ -4,7 +4,8 @@ import { reduce, type SearchState } from './stream'
 
 const idle: SearchState = { state: 'idle', messages: [], fresh: true, at: 0, from: 0, to: 0 }
 const m = (queueOffset: number) => ({ position: queueOffset, queueId: 0, queueOffset, topic: 't' }) as Message
-const done = (more: Partial<Matches>) => ({ answer: 'found', messages: [], rowsRead: 1, bytesRead: 1, elapsedMicros: 1, histogram: [], ...more }) as Matches
+const done = (more: Partial<Matches>) =>
+  ({ answer: 'found', messages: [], rowsRead: 1, bytesRead: 1, elapsedMicros: 1, histogram: [], ...more }) as Matches
 const start = { kind: 'start', from: 0, to: 1, older: false } as const
 
 it('old rows stay until the first new ones come', () => {
@@ -15,7 +16,10 @@ it('old rows stay until the first new ones come', () => {
 })
 
 it('an empty answer clears old rows', () => {
-  const s = reduce(reduce({ ...idle, messages: [m(1)] }, start), { kind: 'line', line: { done: done({ answer: 'nothing' }) } })
+  const s = reduce(reduce({ ...idle, messages: [m(1)] }, start), {
+    kind: 'line',
+    line: { done: done({ answer: 'nothing' }) },
+  })
   expect(s.messages).toEqual([])
 })
 
@@ -27,7 +31,8 @@ it('rows that come twice are shown once', () => {
   expect(reduce(s, { kind: 'end' }).state).toBe('done')
 })
 
-it('an end without the last line is not an answer', () => expect(reduce(reduce(idle, start), { kind: 'end' }).state).toBe('stopped'))
+it('an end without the last line is not an answer', () =>
+  expect(reduce(reduce(idle, start), { kind: 'end' }).state).toBe('stopped'))
 
 it('older rows are added below', () => {
   let s = reduce({ ...idle, state: 'done', messages: [m(9)], done: done({ next: 'c' }) }, { ...start, older: true })
@@ -37,7 +42,10 @@ it('older rows are added below', () => {
 
 it('what the server counted of the whole range stays when older rows come', () => {
   const histogram = [{ atMicros: 0, count: 7 }]
-  let s = reduce({ ...idle, state: 'done', messages: [m(9)], done: done({ next: 'c', histogram }) }, { ...start, older: true })
+  let s = reduce(
+    { ...idle, state: 'done', messages: [m(9)], done: done({ next: 'c', histogram }) },
+    { ...start, older: true },
+  )
   s = reduce(s, { kind: 'line', line: { done: done({ messages: [m(8)] }) } })
   expect(s.done).toMatchObject({ histogram })
 })

@@ -34,7 +34,17 @@ export function reduce(s: SearchState, a: Action): SearchState {
       return idle
     case 'start':
       if (a.older) return { ...s, state: 'older' }
-      return { ...s, state: 'running', fresh: false, done: undefined, error: undefined, scannedTo: undefined, at: now(), from: a.from, to: a.to }
+      return {
+        ...s,
+        state: 'running',
+        fresh: false,
+        done: undefined,
+        error: undefined,
+        scannedTo: undefined,
+        at: now(),
+        from: a.from,
+        to: a.to,
+      }
     case 'line':
       return applyLine(s, a.line)
     case 'end':
@@ -53,14 +63,20 @@ function applyLine(s: SearchState, line: Progress): SearchState {
   const seen = new Set(existing.map(keyOf))
   const added = more.filter((m) => !seen.has(keyOf(m)))
   const messages = added.length ? [...existing, ...added] : existing
-  return { ...s, fresh: true, messages, done: line.done ? { ...line.done, histogram: mergeHistogram(s.done, line.done) } : s.done }
+  return {
+    ...s,
+    fresh: true,
+    messages,
+    done: line.done ? { ...line.done, histogram: mergeHistogram(s.done, line.done) } : s.done,
+  }
 }
 
 /**
  * Keeps the existing histogram when loading older pages. Only the first page includes one, and it
  * covers the whole range.
  */
-const mergeHistogram = (before: Matches | undefined, done: Matches) => (done.histogram.length ? done.histogram : (before?.histogram ?? []))
+const mergeHistogram = (before: Matches | undefined, done: Matches) =>
+  done.histogram.length ? done.histogram : (before?.histogram ?? [])
 
 export const pageSize = 1000
 
@@ -77,8 +93,19 @@ export function useSearchStream(params: Params | undefined, window: () => { from
       const control = (running.current = new AbortController())
       const { from, to } = older ?? window()
       dispatch({ kind: 'start', from, to, older: !!older })
-      const query = { ...(JSON.parse(key) as Params), from: Math.round(from * 1000), to: Math.round(to * 1000), limit: pageSize, before: older?.before }
-      stream<Progress>('/messages/stream', query, (line) => !control.signal.aborted && dispatch({ kind: 'line', line }), control.signal)
+      const query = {
+        ...(JSON.parse(key) as Params),
+        from: Math.round(from * 1000),
+        to: Math.round(to * 1000),
+        limit: pageSize,
+        before: older?.before,
+      }
+      stream<Progress>(
+        '/messages/stream',
+        query,
+        (line) => !control.signal.aborted && dispatch({ kind: 'line', line }),
+        control.signal,
+      )
         .then(() => !control.signal.aborted && dispatch({ kind: 'end' }))
         .catch((error: unknown) => !control.signal.aborted && dispatch({ kind: 'broken', error }))
     },

@@ -5,7 +5,15 @@ import { isUnreachable, versionsDiffer } from '../../lib/cluster'
 import { count } from '../../lib/format'
 import { Age } from '../../components/inline'
 
-export function BrokerGroups({ node, nodes, changes }: { node: Node; nodes: ClusterNode[]; changes: ChangeProgress[] }) {
+export function BrokerGroups({
+  node,
+  nodes,
+  changes,
+}: {
+  node: Node
+  nodes: ClusterNode[]
+  changes: ChangeProgress[]
+}) {
   const t = useT()
   const groups = node.brokerGroups.filter((g) => g.members.length > 1)
   if (groups.length === 0) return null
@@ -18,7 +26,14 @@ export function BrokerGroups({ node, nodes, changes }: { node: Node; nodes: Clus
         <table className="plain-table tight">
           <thead>
             <tr>
-              <th scope="col">{t.overview.broker}</th><th scope="col">{t.overview.leader}</th><th scope="col" className="num">{t.overview.term}</th><th scope="col" className="num">{t.overview.commitIndex}</th>
+              <th scope="col">{t.overview.broker}</th>
+              <th scope="col">{t.overview.leader}</th>
+              <th scope="col" className="num">
+                {t.overview.term}
+              </th>
+              <th scope="col" className="num">
+                {t.overview.commitIndex}
+              </th>
               <th scope="col">{t.overview.replicas}</th>
             </tr>
           </thead>
@@ -26,10 +41,24 @@ export function BrokerGroups({ node, nodes, changes }: { node: Node; nodes: Clus
             {groups.map((g) => (
               <tr key={g.name}>
                 <td>{g.name}</td>
-                <td>{g.stopped ? <span className="bad" title={g.stopped}>✕ {t.overview.replicaStopped}</span> : <Leader group={g} />}</td>
+                <td>
+                  {g.stopped ? (
+                    <span className="bad" title={g.stopped}>
+                      ✕ {t.overview.replicaStopped}
+                    </span>
+                  ) : (
+                    <Leader group={g} />
+                  )}
+                </td>
                 <td className="num">{count(g.term)}</td>
                 <td className="num">{count(g.commitIndex)}</td>
-                <td><span className="row">{g.members.map((m) => <ReplicaTag key={m.id} replica={m} own={m.id === g.member} />)}</span></td>
+                <td>
+                  <span className="row">
+                    {g.members.map((m) => (
+                      <ReplicaTag key={m.id} replica={m} own={m.id === g.member} />
+                    ))}
+                  </span>
+                </td>
               </tr>
             ))}
           </tbody>
@@ -47,7 +76,11 @@ function Versions({ nodes }: { nodes: ClusterNode[] }) {
   return (
     <div className="row" style={{ padding: '4px 16px 10px', flexWrap: 'wrap' }} data-test="versions">
       <span className="dim">{t.overview.versions}</span>
-      {nodes.map((n) => <span key={n.id} className="tag nowrap">{n.name}: {n.version || t.overview.unreachable}</span>)}
+      {nodes.map((n) => (
+        <span key={n.id} className="tag nowrap">
+          {n.name}: {n.version || t.overview.unreachable}
+        </span>
+      ))}
       {versionsDiffer(nodes) && <span className="warn">{t.overview.versionsDiffer}</span>}
     </div>
   )
@@ -61,8 +94,13 @@ function Changes({ changes }: { changes: ChangeProgress[] }) {
     <ul className="list" style={{ padding: '4px 16px 10px' }} data-test="cluster-changes">
       {changes.map((c) => (
         <li key={c.kind + c.subject}>
-          <span className={'tag nowrap ' + (tones[c.state] ?? '')}>{t.overview.changeKinds[c.kind] ?? c.kind}: {t.overview.changeStates[c.state] ?? c.state}{c.state === 'running' && ` ${c.percent}%`}</span>
-          <span className="grow" style={{ overflowWrap: 'anywhere' }}>{c.text}</span>
+          <span className={'tag nowrap ' + (tones[c.state] ?? '')}>
+            {t.overview.changeKinds[c.kind] ?? c.kind}: {t.overview.changeStates[c.state] ?? c.state}
+            {c.state === 'running' && ` ${c.percent}%`}
+          </span>
+          <span className="grow" style={{ overflowWrap: 'anywhere' }}>
+            {c.text}
+          </span>
         </li>
       ))}
     </ul>
@@ -72,8 +110,23 @@ function Changes({ changes }: { changes: ChangeProgress[] }) {
 function Leader({ group }: { group: BrokerGroup }) {
   const t = useT()
   const leader = group.members.find((m) => m.id === group.leader)
-  if (!leader) return <span className="bad">✕ {t.overview.noLeader}{group.noLeaderSince ? <> · <Age ms={group.noLeaderSince} /></> : null}</span>
-  return <span className="mono nowrap" title={leader.addr}>{t.overview.replica(leader.id)} · {leader.addr}</span>
+  if (!leader)
+    return (
+      <span className="bad">
+        ✕ {t.overview.noLeader}
+        {group.noLeaderSince ? (
+          <>
+            {' '}
+            · <Age ms={group.noLeaderSince} />
+          </>
+        ) : null}
+      </span>
+    )
+  return (
+    <span className="mono nowrap" title={leader.addr}>
+      {t.overview.replica(leader.id)} · {leader.addr}
+    </span>
+  )
 }
 
 // Lag, in entries, above which a replica is considered slow. Less is normal while appends are in
@@ -83,11 +136,22 @@ const maxNormalLag = 1000
 function ReplicaTag({ replica: m, own }: { replica: Replica; own: boolean }) {
   const t = useT()
   const unreachable = isUnreachable(m)
-  const tone = unreachable ? 'bad' : m.state === 'leader' ? 'ok' : m.lagEntries > maxNormalLag || m.state === 'snapshot' ? 'warn' : ''
+  const tone = unreachable
+    ? 'bad'
+    : m.state === 'leader'
+      ? 'ok'
+      : m.lagEntries > maxNormalLag || m.state === 'snapshot'
+        ? 'warn'
+        : ''
   const state = t.overview.replicaStates[m.state] ?? m.state
   return (
-    <span className={'tag nowrap ' + tone} title={m.lagEntries < 0 ? m.addr : `${m.addr} · ${t.overview.replicaEntry(count(m.matchIndex))}`}>
-      {unreachable ? '✕ ' : m.state === 'leader' ? '✓ ' : ''}{t.overview.replica(m.id)}{own && ` (${t.overview.thisNode})`}: {unreachable ? t.overview.unreachable : state}
+    <span
+      className={'tag nowrap ' + tone}
+      title={m.lagEntries < 0 ? m.addr : `${m.addr} · ${t.overview.replicaEntry(count(m.matchIndex))}`}
+    >
+      {unreachable ? '✕ ' : m.state === 'leader' ? '✓ ' : ''}
+      {t.overview.replica(m.id)}
+      {own && ` (${t.overview.thisNode})`}: {unreachable ? t.overview.unreachable : state}
       <ReplicaLag replica={m} />
     </span>
   )

@@ -22,20 +22,70 @@ export function Charts({ overview }: { overview: Overview }) {
   const short = to - from <= liveWindowMillis + 1000 && from >= at - liveWindowMillis - 60e3
   const step = stepFor(to - from, 240)
   const { series: trail, query: rates } = useRateSeries({ from, to, step })
-  const points = useMemo(() => fromPoints(overview.series, live.points, from, to), [overview.series, live.points, from, to])
+  const points = useMemo(
+    () => fromPoints(overview.series, live.points, from, to),
+    [overview.series, live.points, from, to],
+  )
 
   const current = to >= at - 5000
-  const backlog = useMemo(() => ({ lag: current ? endingWith(points.lines.lag, overview.lagMessages) : points.lines.lag }), [current, points, overview.lagMessages])
+  const backlog = useMemo(
+    () => ({ lag: current ? endingWith(points.lines.lag, overview.lagMessages) : points.lines.lag }),
+    [current, points, overview.lagMessages],
+  )
   const lines = useMemo(() => linesOf(t, short), [t, short])
-  const flow = short ? points : { x: trail.x, lines: { in: trail.lines.store, out: trail.lines.deliver, bytesIn: trail.lines.storeBytes, bytesOut: trail.lines.deliverBytes, lag: [] } }
+  const flow = short
+    ? points
+    : {
+        x: trail.x,
+        lines: {
+          in: trail.lines.store,
+          out: trail.lines.deliver,
+          bytesIn: trail.lines.storeBytes,
+          bytesOut: trail.lines.deliverBytes,
+          lag: [],
+        },
+      }
   const shared = { from, to, onRange: (a: number, b: number) => setRange({ from: a, to: b }) }
   const noLatency = trail.lines.deliverP99.every((v) => v === null) && trail.lines.storeP99.every((v) => v === null)
   return (
     <div className="grid2" data-test="charts">
-      <LineChart {...shared} title={t.overview.rates} note={short ? t.overview.ratesNote : t.overview.ratesNoteLong} x={flow.x} lines={lines.flow} values={flow.lines} format={rateOf} />
-      <LineChart {...shared} title={t.overview.backlog} x={points.x} lines={lines.lag} values={backlog} format={countOf} emptyText={short ? undefined : t.overview.backlogShort} />
-      <LineChart {...shared} title={t.overview.latency} note={t.overview.latencyNote} x={trail.x} lines={lines.latency} values={trail.lines} log format={duration} emptyText={rates.error ? t.trail.down : noLatency && !rates.isFetching ? t.overview.noLatency : undefined} />
-      <LineChart {...shared} title={t.overview.bytes} x={flow.x} lines={lines.bytes} values={flow.lines} format={bytes} />
+      <LineChart
+        {...shared}
+        title={t.overview.rates}
+        note={short ? t.overview.ratesNote : t.overview.ratesNoteLong}
+        x={flow.x}
+        lines={lines.flow}
+        values={flow.lines}
+        format={rateOf}
+      />
+      <LineChart
+        {...shared}
+        title={t.overview.backlog}
+        x={points.x}
+        lines={lines.lag}
+        values={backlog}
+        format={countOf}
+        emptyText={short ? undefined : t.overview.backlogShort}
+      />
+      <LineChart
+        {...shared}
+        title={t.overview.latency}
+        note={t.overview.latencyNote}
+        x={trail.x}
+        lines={lines.latency}
+        values={trail.lines}
+        log
+        format={duration}
+        emptyText={rates.error ? t.trail.down : noLatency && !rates.isFetching ? t.overview.noLatency : undefined}
+      />
+      <LineChart
+        {...shared}
+        title={t.overview.bytes}
+        x={flow.x}
+        lines={lines.bytes}
+        values={flow.lines}
+        format={bytes}
+      />
     </div>
   )
 }

@@ -24,8 +24,11 @@ System.out.println(producer.send(message).getMsgId());
 producer.shutdown();`
 
 const go = (address: string, user: string) => `// go get github.com/apache/rocketmq-client-go/v2
-p, err := rocketmq.NewProducer(producer.WithNsResolver(primitive.NewPassthroughResolver([]string{"${address}"}))${user && `,
-	producer.WithCredentials(primitive.Credentials{AccessKey: "${user}", SecretKey: "…"})`})
+p, err := rocketmq.NewProducer(producer.WithNsResolver(primitive.NewPassthroughResolver([]string{"${address}"}))${
+  user &&
+  `,
+	producer.WithCredentials(primitive.Credentials{AccessKey: "${user}", SecretKey: "…"})`
+})
 if err != nil {
 	log.Fatal(err)
 }
@@ -64,9 +67,21 @@ export function GettingStarted({ node }: { node: Node }) {
       <h2>{t.overview.emptyTitle}</h2>
       <p>{t.overview.emptyText}</p>
       <div className="row" style={{ margin: '16px 0 8px' }}>
-        <ChoiceFilter name="lang" label="SDK" defaultValue="java" options={[{ id: 'java', label: t.overview.emptyJava }, { id: 'go', label: t.overview.emptyGo }]} />
+        <ChoiceFilter
+          name="lang"
+          label="SDK"
+          defaultValue="java"
+          options={[
+            { id: 'java', label: t.overview.emptyJava },
+            { id: 'go', label: t.overview.emptyGo },
+          ]}
+        />
       </div>
-      {params.lang === 'go' ? <CodeBlock text={go(address, name)} label="Go" /> : <CodeBlock text={java(address, name)} label="Java" />}
+      {params.lang === 'go' ? (
+        <CodeBlock text={go(address, name)} label="Go" />
+      ) : (
+        <CodeBlock text={java(address, name)} label="Java" />
+      )}
     </div>
   )
 }

@@ -26,13 +26,19 @@ const maxRulesNamed = 2
  */
 export function statusLine(o: Overview, t: Dictionary, stopped: string, healthy: boolean): Part[] {
   const { summaries, more } = summarizeAlerts(o, maxRulesNamed)
-  const parts: Part[] = summaries.map((n) => ({ text: n.summary.title + (n.resources[0] ? ` (${n.resources.join(', ')})` : ''), tone: n.summary.severity === 'critical' ? 'bad' : 'warn', to: n.id ? '/alerts/$id' : '/alerts', id: n.id }))
+  const parts: Part[] = summaries.map((n) => ({
+    text: n.summary.title + (n.resources[0] ? ` (${n.resources.join(', ')})` : ''),
+    tone: n.summary.severity === 'critical' ? 'bad' : 'warn',
+    to: n.id ? '/alerts/$id' : '/alerts',
+    id: n.id,
+  }))
   if (more) parts.push({ text: t.overview.moreAlerts(more), tone: 'warn', to: '/alerts' })
   const { rules, groups } = coveredByAlerts(o)
   const stopReason = stopped || o.node.stopped
   if (stopReason && !rules.has('log-failed')) parts.push({ text: t.overview.stopped(stopReason), tone: 'bad' })
   const leaderless = leaderlessGroups(o.node)
-  if (leaderless.length && !rules.has('no-leader')) parts.push({ text: t.overview.leaderless(leaderless.join(', ')), tone: 'bad' })
+  if (leaderless.length && !rules.has('no-leader'))
+    parts.push({ text: t.overview.leaderless(leaderless.join(', ')), tone: 'bad' })
   const elsewhere = (o.node.brokerGroups ?? []).filter((g) => g.elsewhere).map((g) => g.name)
   if (elsewhere.length) parts.push({ text: t.overview.elsewhere(elsewhere.join(', ')), tone: 'warn' })
   const down = downNodes(o)
@@ -43,10 +49,18 @@ export function statusLine(o: Overview, t: Dictionary, stopped: string, healthy:
   const behind = laggingGroups(o).filter((g) => !groups.has(g.name)).length
   const offline = uncovered.filter((g) => !g.online).length
   const inconsistent = uncovered.filter((g) => !g.subscriptionsConsistent).length
-  if (behind) parts.push({ text: behind < laggingGroups(o).length ? t.overview.moreBehind(behind) : t.overview.behind(behind), tone: 'warn', to: '/groups', state: 'behind' })
-  else if (!leaderless.length && groups.size === 0 && (healthy || !o.groups)) parts.push({ text: o.groups ? t.overview.noneBehind : t.overview.noGroups, tone: '' })
+  if (behind)
+    parts.push({
+      text: behind < laggingGroups(o).length ? t.overview.moreBehind(behind) : t.overview.behind(behind),
+      tone: 'warn',
+      to: '/groups',
+      state: 'behind',
+    })
+  else if (!leaderless.length && groups.size === 0 && (healthy || !o.groups))
+    parts.push({ text: o.groups ? t.overview.noneBehind : t.overview.noGroups, tone: '' })
   if (offline) parts.push({ text: t.overview.offline(offline), tone: 'bad', to: '/groups', state: 'needy' })
-  if (inconsistent) parts.push({ text: t.overview.inconsistent(inconsistent), tone: 'warn', to: '/groups', state: 'differ' })
+  if (inconsistent)
+    parts.push({ text: t.overview.inconsistent(inconsistent), tone: 'warn', to: '/groups', state: 'differ' })
   const unconsumed = unconsumedTopicCount(o)
   if (unconsumed) parts.push({ text: t.overview.unconsumed(unconsumed), tone: 'warn', to: '/topics', state: 'unread' })
   if (!rules.has('trail-behind')) parts.push(trailStatus(o, t))
@@ -104,7 +118,13 @@ function StatusLine({ overview }: { overview: Overview }) {
       {statusLine(overview, t, stopped, healthy).map((s, i) => (
         <span key={s.text}>
           {i > 0 && ' · '}
-          {s.to ? <AppLink to={s.to} params={s.id ? { id: s.id } : undefined} search={{ state: s.state }} className={s.tone}>{s.text}</AppLink> : <span className={s.tone}>{s.text}</span>}
+          {s.to ? (
+            <AppLink to={s.to} params={s.id ? { id: s.id } : undefined} search={{ state: s.state }} className={s.tone}>
+              {s.text}
+            </AppLink>
+          ) : (
+            <span className={s.tone}>{s.text}</span>
+          )}
         </span>
       ))}
     </span>
@@ -136,15 +156,32 @@ function TrailAndNode({ overview: o }: { overview: Overview }) {
         <h2>{t.overview.trail}</h2>
       </div>
       <p style={{ margin: '0 0 4px' }} data-test="trail">
-        {tick.storeUp ? t.overview.trailUp(duration(tick.lagMicros)) : <span className="bad">✕ {t.overview.trailDown}</span>}
+        {tick.storeUp ? (
+          t.overview.trailUp(duration(tick.lagMicros))
+        ) : (
+          <span className="bad">✕ {t.overview.trailDown}</span>
+        )}
       </p>
       <p className="dim" style={{ margin: '0 0 12px', fontSize: 13 }}>
-        {tick.stopped && <span className="bad" style={{ overflowWrap: 'anywhere' }}>✕ {t.overview.trailStopped}: {tick.stopped} · </span>}
-        {tick.storeText} · {tick.lagEntries ? t.overview.trailLag(count(tick.lagEntries)) : t.overview.trailNoLag} · {t.overview.trailRows(count(tick.rowsShipped))} ·{' '}
-        {tick.rowsNotRecorded ? <span className="warn">? {t.overview.trailLost(count(tick.rowsNotRecorded))}</span> : !tick.cutMicros && t.overview.trailNone}
+        {tick.stopped && (
+          <span className="bad" style={{ overflowWrap: 'anywhere' }}>
+            ✕ {t.overview.trailStopped}: {tick.stopped} ·{' '}
+          </span>
+        )}
+        {tick.storeText} · {tick.lagEntries ? t.overview.trailLag(count(tick.lagEntries)) : t.overview.trailNoLag} ·{' '}
+        {t.overview.trailRows(count(tick.rowsShipped))} ·{' '}
+        {tick.rowsNotRecorded ? (
+          <span className="warn">? {t.overview.trailLost(count(tick.rowsNotRecorded))}</span>
+        ) : (
+          !tick.cutMicros && t.overview.trailNone
+        )}
         {tick.cutMicros > 0 && <span className="warn"> ? {t.overview.trailGap}</span>}
         {tick.lastError && (
-          <span className={tick.storeUp ? '' : 'bad'} style={{ overflowWrap: 'anywhere' }}> · {t.overview.lastError} (<Age ms={tick.lastErrorMicros / 1000} />): {tick.lastError}</span>
+          <span className={tick.storeUp ? '' : 'bad'} style={{ overflowWrap: 'anywhere' }}>
+            {' '}
+            · {t.overview.lastError} (<Age ms={tick.lastErrorMicros / 1000} />
+            ): {tick.lastError}
+          </span>
         )}
       </p>
       <div className="sect-head">
@@ -152,7 +189,9 @@ function TrailAndNode({ overview: o }: { overview: Overview }) {
       </div>
       <dl className="facts">
         <dt>{t.overview.broker}</dt>
-        <dd>{n.broker} · {n.nodeId} · {n.storeHost} · {n.version}</dd>
+        <dd>
+          {n.broker} · {n.nodeId} · {n.storeHost} · {n.version}
+        </dd>
         <dt>{t.overview.uptime}</dt>
         <dd>{duration(Math.max(0, n.now - n.startedAt) * 1000)}</dd>
         <dt>{t.overview.totals}</dt>
@@ -160,7 +199,12 @@ function TrailAndNode({ overview: o }: { overview: Overview }) {
         <dt>{t.overview.disk}</dt>
         <dd>{t.overview.diskFree(bytes(n.diskFreeBytes), bytes(n.diskTotalBytes))}</dd>
         <dt>{t.overview.sync}</dt>
-        <dd>{n.syncMode}{n.fsyncP99Micros > 0 && <> · {t.overview.syncTimes(duration(n.fsyncP50Micros), duration(n.fsyncP99Micros))}</>}</dd>
+        <dd>
+          {n.syncMode}
+          {n.fsyncP99Micros > 0 && (
+            <> · {t.overview.syncTimes(duration(n.fsyncP50Micros), duration(n.fsyncP99Micros))}</>
+          )}
+        </dd>
       </dl>
     </section>
   )

@@ -28,24 +28,59 @@ export function ReviewPage() {
   const shown = query.data?.review
   // The export and the CLI command use the range that is displayed, even if it was selected as a
   // relative range.
-  const bounds = () => (shown && shown.toMicros > shown.fromMicros ? { from: shown.fromMicros, to: shown.toMicros } : micros(range))
-  const command = () => cli(['review'], { from: new Date(bounds().from / 1000).toISOString(), to: new Date(bounds().to / 1000).toISOString(), ...scope }, location.origin)
+  const bounds = () =>
+    shown && shown.toMicros > shown.fromMicros ? { from: shown.fromMicros, to: shown.toMicros } : micros(range)
+  const command = () =>
+    cli(
+      ['review'],
+      { from: new Date(bounds().from / 1000).toISOString(), to: new Date(bounds().to / 1000).toISOString(), ...scope },
+      location.origin,
+    )
   const filter = (name: 'group' | 'topic') => (
-    <FilterInput key={name + params[name]} name={name} initial={params[name] ?? ''} width={180} autoFocus={false} placeholder={w[name]} onCommit={(v) => v !== (params[name] ?? '') && set({ [name]: v || undefined }, false)} />
+    <FilterInput
+      key={name + params[name]}
+      name={name}
+      initial={params[name] ?? ''}
+      width={180}
+      autoFocus={false}
+      placeholder={w[name]}
+      onCommit={(v) => v !== (params[name] ?? '') && set({ [name]: v || undefined }, false)}
+    />
   )
   return (
     <>
       <div className="head">
         <h1>{w.title}</h1>
-        <span className="say">{shown ? <><Time ms={shown.fromMicros / 1000} /> – <Time ms={shown.toMicros / 1000} /></> : w.subtitle}</span>
+        <span className="say">
+          {shown ? (
+            <>
+              <Time ms={shown.fromMicros / 1000} /> – <Time ms={shown.toMicros / 1000} />
+            </>
+          ) : (
+            w.subtitle
+          )}
+        </span>
         <span className="acts">
-          <button type="button" className="act quiet" onClick={() => void copy(command(), t.lifecycle.cliCopied)}>{t.copyAsCli}</button>
+          <button type="button" className="act quiet" onClick={() => void copy(command(), t.lifecycle.cliCopied)}>
+            {t.copyAsCli}
+          </button>
           {shown && (
             <Menu position="bottom-end" shadow="md">
-              <Menu.Target><button type="button" className="act" data-test="export">{w.exportAll}</button></Menu.Target>
+              <Menu.Target>
+                <button type="button" className="act" data-test="export">
+                  {w.exportAll}
+                </button>
+              </Menu.Target>
               <Menu.Dropdown>
                 {Object.entries(w.formats).map(([format, label]) => (
-                  <Menu.Item key={format} component="a" href={path('/review/export', { ...bounds(), ...scope, format })} download={`review.${format}`}>{label}</Menu.Item>
+                  <Menu.Item
+                    key={format}
+                    component="a"
+                    href={path('/review/export', { ...bounds(), ...scope, format })}
+                    download={`review.${format}`}
+                  >
+                    {label}
+                  </Menu.Item>
                 ))}
               </Menu.Dropdown>
             </Menu>
@@ -56,10 +91,17 @@ export function ReviewPage() {
         {filter('group')}
         {filter('topic')}
         <span className="dim">{w.lateAfter}</span>
-        <ChoiceFilter name="late" defaultValue="30s" label={w.lateAfter} options={Object.entries(thresholds).map(([id, wait]) => ({ id, label: duration(wait) }))} />
+        <ChoiceFilter
+          name="late"
+          defaultValue="30s"
+          label={w.lateAfter}
+          options={Object.entries(thresholds).map(([id, wait]) => ({ id, label: duration(wait) }))}
+        />
       </div>
       {query.isPending && <p className="dim pad">{w.loading}</p>}
-      <Loaded query={query} rows={6}>{(r) => <Result {...r} />}</Loaded>
+      <Loaded query={query} rows={6}>
+        {(r) => <Result {...r} />}
+      </Loaded>
     </>
   )
 }
@@ -67,29 +109,62 @@ export function ReviewPage() {
 function Result({ review, messages }: Review) {
   const w = useT().review
   const [params, set] = useUrl()
-  const sum = (field: 'deadLettered' | 'retried' | 'duplicated' | 'late') => review.impact.reduce((n, i) => n + i[field], 0)
+  const sum = (field: 'deadLettered' | 'retried' | 'duplicated' | 'late') =>
+    review.impact.reduce((n, i) => n + i[field], 0)
   const total = sum('deadLettered') + sum('retried') + sum('duplicated') + sum('late')
   const tab = params.tab === 'messages' ? 'messages' : 'impact'
   const notes = review.notes.length > 0 && (
     <details className="findings" data-test="notes" open={review.notes.length <= 3}>
       <summary className="warn">? {w.incomplete(count(review.notes.length))}</summary>
-      <ul>{review.notes.map((n) => <li key={n.text} className="dim">{n.text}</li>)}</ul>
+      <ul>
+        {review.notes.map((n) => (
+          <li key={n.text} className="dim">
+            {n.text}
+          </li>
+        ))}
+      </ul>
     </details>
   )
   if (review.findings.length + total === 0) {
-    return <>{review.complete ? <StatusMessage tone="ok" title={w.none}><p>{w.noneAffected}</p></StatusMessage> : <StatusMessage tone="none" title={w.unknown} />}{notes}</>
+    return (
+      <>
+        {review.complete ? (
+          <StatusMessage tone="ok" title={w.none}>
+            <p>{w.noneAffected}</p>
+          </StatusMessage>
+        ) : (
+          <StatusMessage tone="none" title={w.unknown} />
+        )}
+        {notes}
+      </>
+    )
   }
   return (
     <>
       <p data-test="answer" role="status" className="sentence">
         {w.problems(review.findings.length, review.complete)}{' '}
-        {(total > 0 || review.complete) && w.affected(review.complete, count(sum('deadLettered')), count(sum('retried')), count(sum('duplicated')), count(sum('late')))}
+        {(total > 0 || review.complete) &&
+          w.affected(
+            review.complete,
+            count(sum('deadLettered')),
+            count(sum('retried')),
+            count(sum('duplicated')),
+            count(sum('late')),
+          )}
       </p>
       {notes}
       <PastFindings findings={review.findings} readTo={review.readToMicros} />
       {total > 0 && (
         <>
-          <Tabs tabs={[{ id: 'impact', label: w.impact }, { id: 'messages', label: w.messages }]} value={tab} label={w.title} onChange={(id) => set({ tab: id === 'impact' ? undefined : id, sort: undefined }, false)} />
+          <Tabs
+            tabs={[
+              { id: 'impact', label: w.impact },
+              { id: 'messages', label: w.messages },
+            ]}
+            value={tab}
+            label={w.title}
+            onChange={(id) => set({ tab: id === 'impact' ? undefined : id, sort: undefined }, false)}
+          />
           <div className="fill" style={{ minHeight: 260 }}>
             {tab === 'impact' ? <ImpactTable rows={review.impact} /> : <AffectedTable rows={messages} total={total} />}
           </div>

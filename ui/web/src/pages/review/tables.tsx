@@ -11,8 +11,22 @@ import { useOpenMessage } from '../messages/page'
 
 function subjectColumns<R extends { group: string; topic: string }>(w: ReturnType<typeof useT>['review']): Column<R>[] {
   return [
-    { id: 'group', label: w.group, width: 160, grow: 1, value: (r) => r.group, render: (r) => (r.group ? <GroupName name={r.group} /> : <span className="dim">{w.producers}</span>) },
-    { id: 'topic', label: w.topic, width: 160, grow: 1, value: (r) => r.topic, render: (r) => <TopicName name={r.topic} /> },
+    {
+      id: 'group',
+      label: w.group,
+      width: 160,
+      grow: 1,
+      value: (r) => r.group,
+      render: (r) => (r.group ? <GroupName name={r.group} /> : <span className="dim">{w.producers}</span>),
+    },
+    {
+      id: 'topic',
+      label: w.topic,
+      width: 160,
+      grow: 1,
+      value: (r) => r.topic,
+      render: (r) => <TopicName name={r.topic} />,
+    },
   ]
 }
 
@@ -20,16 +34,42 @@ export function ImpactTable({ rows }: { rows: Impact[] }) {
   const w = useT().review
   const [, set] = useUrl()
   const columns = useMemo<Column<Impact>[]>(() => {
-    const countColumn = (field: 'deadLettered' | 'retried' | 'duplicated' | 'late'): Column<Impact> => (
-      { id: field, label: w.counts[field], width: 130, right: true, value: (i) => i[field], render: (i) => <span className={i[field] ? '' : 'dim'}>{count(i[field])}</span> }
-    )
+    const countColumn = (field: 'deadLettered' | 'retried' | 'duplicated' | 'late'): Column<Impact> => ({
+      id: field,
+      label: w.counts[field],
+      width: 130,
+      right: true,
+      value: (i) => i[field],
+      render: (i) => <span className={i[field] ? '' : 'dim'}>{count(i[field])}</span>,
+    })
     return [
-      ...subjectColumns<Impact>(w), countColumn('deadLettered'), countColumn('retried'), countColumn('duplicated'), countColumn('late'),
-      { id: 'longest', label: w.longest, width: 130, right: true, value: (i) => i.longestWaitMicros, render: (i) => (i.late ? duration(i.longestWaitMicros) : <span className="dim">–</span>) },
+      ...subjectColumns<Impact>(w),
+      countColumn('deadLettered'),
+      countColumn('retried'),
+      countColumn('duplicated'),
+      countColumn('late'),
+      {
+        id: 'longest',
+        label: w.longest,
+        width: 130,
+        right: true,
+        value: (i) => i.longestWaitMicros,
+        render: (i) => (i.late ? duration(i.longestWaitMicros) : <span className="dim">–</span>),
+      },
     ]
   }, [w])
-  const open = (i: Impact) => set({ group: i.group || undefined, topic: i.topic, tab: 'messages', sort: undefined }, false)
-  return <Table rows={rows} columns={columns} rowKey={(i) => `${i.group} ${i.topic}`} label={w.impact} name="review-impact" open={open} />
+  const open = (i: Impact) =>
+    set({ group: i.group || undefined, topic: i.topic, tab: 'messages', sort: undefined }, false)
+  return (
+    <Table
+      rows={rows}
+      columns={columns}
+      rowKey={(i) => `${i.group} ${i.topic}`}
+      label={w.impact}
+      name="review-impact"
+      open={open}
+    />
+  )
 }
 
 export function AffectedTable({ rows, total }: { rows: Affected[]; total: number }) {
@@ -39,16 +79,67 @@ export function AffectedTable({ rows, total }: { rows: Affected[]; total: number
   const numbered = useMemo(() => rows.map((m, n) => ({ ...m, n })), [rows])
   const columns = useMemo<Column<Affected>[]>(
     () => [
-      { id: 'effect', label: w.effect, width: 130, value: (m) => m.effect, render: (m) => w.effects[m.effect] ?? m.effect },
-      { id: 'keys', label: t.messages.columns.keys, width: 160, grow: 1, value: (m) => m.keys.join(' '), render: (m) => <span className="cut mono">{m.keys.map((key) => <span key={key}><AppLink to="/keys/$key" params={{ key }}>{key}</AppLink> </span>)}</span> },
+      {
+        id: 'effect',
+        label: w.effect,
+        width: 130,
+        value: (m) => m.effect,
+        render: (m) => w.effects[m.effect] ?? m.effect,
+      },
+      {
+        id: 'keys',
+        label: t.messages.columns.keys,
+        width: 160,
+        grow: 1,
+        value: (m) => m.keys.join(' '),
+        render: (m) => (
+          <span className="cut mono">
+            {m.keys.map((key) => (
+              <span key={key}>
+                <AppLink to="/keys/$key" params={{ key }}>
+                  {key}
+                </AppLink>{' '}
+              </span>
+            ))}
+          </span>
+        ),
+      },
       ...subjectColumns<Affected>(w),
       { id: 'at', label: w.at, width: 160, value: (m) => m.atMicros, render: (m) => <Time ms={m.atMicros / 1000} /> },
       { id: 'times', label: w.times, width: 80, right: true, value: (m) => m.times },
-      { id: 'waited', label: w.waited, width: 120, right: true, value: (m) => m.waitedMicros, render: (m) => (m.waitedMicros ? (m.pending ? '> ' : '') + duration(m.waitedMicros) : <span className="dim">–</span>) },
-      { id: 'id', label: t.messages.columns.id, width: 132, value: (m) => m.id, render: (m) => <span className="mono" title={m.id}>{truncateMiddle(m.id)}</span> },
+      {
+        id: 'waited',
+        label: w.waited,
+        width: 120,
+        right: true,
+        value: (m) => m.waitedMicros,
+        render: (m) =>
+          m.waitedMicros ? (m.pending ? '> ' : '') + duration(m.waitedMicros) : <span className="dim">–</span>,
+      },
+      {
+        id: 'id',
+        label: t.messages.columns.id,
+        width: 132,
+        value: (m) => m.id,
+        render: (m) => (
+          <span className="mono" title={m.id}>
+            {truncateMiddle(m.id)}
+          </span>
+        ),
+      },
     ],
     [t, w],
   )
   const footer = rows.length < total && <span>{w.truncated(count(rows.length), count(total))}</span>
-  return <Table<Affected & { n: number }> rows={numbered} columns={columns} rowKey={(m) => String(m.n)} label={w.messages} name="review-messages" open={(m, tab) => openMessage({ id: m.id }, tab)} footer={footer} />
+  return (
+    <Table<Affected & { n: number }>
+      rows={numbered}
+      columns={columns}
+      rowKey={(m) => String(m.n)}
+      label={w.messages}
+      name="review-messages"
+      open={(m, tab) => openMessage({ id: m.id }, tab)}
+      footer={footer}
+    />
+  )
 }

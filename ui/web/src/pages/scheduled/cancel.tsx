@@ -28,9 +28,21 @@ export function CancelDialog({ message: m, close }: { message: PendingMessage; c
   const finish = () => (refetchAll(), close())
   const actions = (
     <>
-      {!state.result && <CopyCommandButtons cli={brokerCli(['schedule', 'cancel', m.realTopic, handle], broker)} path="/scheduled/cancel" body={{ topic: m.realTopic, recallHandle: handle }} />}
-      <button type="button" className="act" onClick={finish}>{state.result ? t.close : t.actions.back}</button>
-      {!state.result && <ActionButton danger test="cancel-go" disabled={state.busy} onClick={() => void run()}>{w.confirm}</ActionButton>}
+      {!state.result && (
+        <CopyCommandButtons
+          cli={brokerCli(['schedule', 'cancel', m.realTopic, handle], broker)}
+          path="/scheduled/cancel"
+          body={{ topic: m.realTopic, recallHandle: handle }}
+        />
+      )}
+      <button type="button" className="act" onClick={finish}>
+        {state.result ? t.close : t.actions.back}
+      </button>
+      {!state.result && (
+        <ActionButton danger test="cancel-go" disabled={state.busy} onClick={() => void run()}>
+          {w.confirm}
+        </ActionButton>
+      )}
     </>
   )
   const ok = state.result?.outcome === 'cancelled'
@@ -39,15 +51,32 @@ export function CancelDialog({ message: m, close }: { message: PendingMessage; c
       <p>{w.text(m.realTopic)}</p>
       <dl className="facts">
         <dt>{t.messages.columns.topic}</dt>
-        <dd><TopicName name={m.realTopic} /></dd>
+        <dd>
+          <TopicName name={m.realTopic} />
+        </dd>
         <dt>{t.messages.columns.id}</dt>
-        <dd className="mono"><AppLink to="/messages/$id" params={{ id: m.id }}>{m.id}</AppLink></dd>
-        {m.keys.length > 0 && <><dt>{t.messages.columns.keys}</dt><dd className="mono">{m.keys.slice(0, 5).join(' ')}</dd></>}
+        <dd className="mono">
+          <AppLink to="/messages/$id" params={{ id: m.id }}>
+            {m.id}
+          </AppLink>
+        </dd>
+        {m.keys.length > 0 && (
+          <>
+            <dt>{t.messages.columns.keys}</dt>
+            <dd className="mono">{m.keys.slice(0, 5).join(' ')}</dd>
+          </>
+        )}
         <dt>{w.due}</dt>
-        <dd><Time ms={m.dueMicros / 1000} precision="ms" /></dd>
+        <dd>
+          <Time ms={m.dueMicros / 1000} precision="ms" />
+        </dd>
       </dl>
       {!state.result && <p className="dim">{w.late}</p>}
-      {state.result && <p role="status" className={ok ? 'ok' : 'warn'} data-test="cancelled">{ok ? '✓' : '!'} {w.outcomes[state.result.outcome] ?? state.result.text}</p>}
+      {state.result && (
+        <p role="status" className={ok ? 'ok' : 'warn'} data-test="cancelled">
+          {ok ? '✓' : '!'} {w.outcomes[state.result.outcome] ?? state.result.text}
+        </p>
+      )}
       <InlineError error={state.error} />
     </Dialog>
   )

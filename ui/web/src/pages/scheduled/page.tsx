@@ -31,11 +31,32 @@ export function ScheduledPage() {
   const filter = { topic: params.topic, key: params.key }
   return (
     <>
-      <div className="head"><h1>{t.scheduled.title}</h1></div>
-      <Tabs tabs={tabs} value={tab} label={t.scheduled.title} onChange={(id) => set({ tab: id === 'next' ? undefined : id, sel: undefined }, false)} />
+      <div className="head">
+        <h1>{t.scheduled.title}</h1>
+      </div>
+      <Tabs
+        tabs={tabs}
+        value={tab}
+        label={t.scheduled.title}
+        onChange={(id) => set({ tab: id === 'next' ? undefined : id, sel: undefined }, false)}
+      />
       <div className="strip" style={{ paddingTop: 10 }}>
-        <FilterInput name="topic" initial={params.topic ?? ''} width={240} autoFocus={false} placeholder={`${t.messages.topic}: ${t.messages.anyTopic}`} onCommit={(v) => v !== (params.topic ?? '') && set({ topic: v || undefined, sel: undefined }, false)} />
-        <FilterInput name="key" initial={params.key ?? ''} width={240} autoFocus={false} placeholder={t.scheduled.keyPlaceholder} onCommit={(v) => v !== (params.key ?? '') && set({ key: v || undefined, sel: undefined }, false)} />
+        <FilterInput
+          name="topic"
+          initial={params.topic ?? ''}
+          width={240}
+          autoFocus={false}
+          placeholder={`${t.messages.topic}: ${t.messages.anyTopic}`}
+          onCommit={(v) => v !== (params.topic ?? '') && set({ topic: v || undefined, sel: undefined }, false)}
+        />
+        <FilterInput
+          name="key"
+          initial={params.key ?? ''}
+          width={240}
+          autoFocus={false}
+          placeholder={t.scheduled.keyPlaceholder}
+          onCommit={(v) => v !== (params.key ?? '') && set({ key: v || undefined, sel: undefined }, false)}
+        />
       </div>
       {tab === 'next' ? <Pending filter={filter} /> : <Past key={tab} tab={tab} filter={filter} />}
     </>
@@ -47,8 +68,51 @@ export function ScheduledPage() {
  * empty.
  */
 function rowOf(m: Scheduled): Message {
-  const blank = { type: 'delay', index: 0, term: 0, storedBytes: m.bytes, sysFlag: 0, producerGroup: '', producerClient: '', producerAddr: '', language: '', version: '', protocol: '', node: '', bornMicros: 0, receivedMicros: 0, syncedMicros: 0, ackedMicros: 0, originTopic: '', resentFrom: '', resentBy: '', cancelledMicros: 0, originId: '', traceIn: '', parentIn: '', traceFlags: 0, offsetId: '', topic: '', queueId: 0, queueOffset: 0 }
-  return { ...blank, id: m.uniqKey, broker: m.broker, timing: 'parked', realTopic: m.topic, realQueueId: m.queueId, tag: m.tags ?? '', keys: (m.keys ?? '').split(' ').filter(Boolean), dueMicros: m.dueAt * 1000, appendedMicros: m.storedAt * 1000, position: m.position, reconsumeTimes: m.attempts ?? 0, bodyBytes: m.bytes } as Message
+  const blank = {
+    type: 'delay',
+    index: 0,
+    term: 0,
+    storedBytes: m.bytes,
+    sysFlag: 0,
+    producerGroup: '',
+    producerClient: '',
+    producerAddr: '',
+    language: '',
+    version: '',
+    protocol: '',
+    node: '',
+    bornMicros: 0,
+    receivedMicros: 0,
+    syncedMicros: 0,
+    ackedMicros: 0,
+    originTopic: '',
+    resentFrom: '',
+    resentBy: '',
+    cancelledMicros: 0,
+    originId: '',
+    traceIn: '',
+    parentIn: '',
+    traceFlags: 0,
+    offsetId: '',
+    topic: '',
+    queueId: 0,
+    queueOffset: 0,
+  }
+  return {
+    ...blank,
+    id: m.uniqKey,
+    broker: m.broker,
+    timing: 'parked',
+    realTopic: m.topic,
+    realQueueId: m.queueId,
+    tag: m.tags ?? '',
+    keys: (m.keys ?? '').split(' ').filter(Boolean),
+    dueMicros: m.dueAt * 1000,
+    appendedMicros: m.storedAt * 1000,
+    position: m.position,
+    reconsumeTimes: m.attempts ?? 0,
+    bodyBytes: m.bytes,
+  } as Message
 }
 
 /**
@@ -60,17 +124,49 @@ function Pending({ filter }: { filter: { topic?: string; key?: string } }) {
   const filtered = !!(filter.topic || filter.key)
   const fromBroker = useScheduledNext(!filtered)
   const trail = useScheduled(filter, filtered)
-  if (filtered) return <Loaded query={trail}>{(m) => <List rows={m.messages ?? []} note={t.scheduled.fromTrail} answer={m.answer} reason={m.reason} at={trail.dataUpdatedAt} />}</Loaded>
+  if (filtered)
+    return (
+      <Loaded query={trail}>
+        {(m) => (
+          <List
+            rows={m.messages ?? []}
+            note={t.scheduled.fromTrail}
+            answer={m.answer}
+            reason={m.reason}
+            at={trail.dataUpdatedAt}
+          />
+        )}
+      </Loaded>
+    )
   return (
     <Loaded query={fromBroker}>
-      {(m) => <List rows={m.messages.filter((x) => !x.attempts).map(rowOf)} note={`${t.scheduled.fromBroker} ${t.scheduled.counts(count(m.pending), count(m.firedTotal), count(m.cancelledTotal))}`} answer="found" at={fromBroker.dataUpdatedAt} />}
+      {(m) => (
+        <List
+          rows={m.messages.filter((x) => !x.attempts).map(rowOf)}
+          note={`${t.scheduled.fromBroker} ${t.scheduled.counts(count(m.pending), count(m.firedTotal), count(m.cancelledTotal))}`}
+          answer="found"
+          at={fromBroker.dataUpdatedAt}
+        />
+      )}
     </Loaded>
   )
 }
 
 const pageLimit = 500
 
-function List({ rows, note, answer, reason, at }: { rows: Message[]; note: string; answer: string; reason?: string; at: number }) {
+function List({
+  rows,
+  note,
+  answer,
+  reason,
+  at,
+}: {
+  rows: Message[]
+  note: string
+  answer: string
+  reason?: string
+  at: number
+}) {
   const t = useT()
   // The dialog state lives here because the row disappears once it is canceled.
   const [canceling, setCanceling] = useState<Message | undefined>()
@@ -81,23 +177,60 @@ function List({ rows, note, answer, reason, at }: { rows: Message[]; note: strin
   const span = { from: rows[0]?.dueMicros ?? 0, to: (rows.at(-1)?.dueMicros ?? 0) + 1 }
   const failed = answer === 'failed'
   const empty = (
-    <StatusMessage tone={failed ? 'bad' : answer === 'not-recorded' ? 'none' : undefined} title={failed ? t.messages.failed : t.scheduled.empty}>
+    <StatusMessage
+      tone={failed ? 'bad' : answer === 'not-recorded' ? 'none' : undefined}
+      title={failed ? t.messages.failed : t.scheduled.empty}
+    >
       <p>{reason || t.scheduled.emptyText}</p>
     </StatusMessage>
   )
   return (
     <>
-      {rows.length > 0 && <Histogram bars={bars(span, rows.map((m) => ({ atMicros: m.dueMicros, count: 1 })), [], 60)} dim={false} label={t.scheduled.histogram} />}
+      {rows.length > 0 && (
+        <Histogram
+          bars={bars(
+            span,
+            rows.map((m) => ({ atMicros: m.dueMicros, count: 1 })),
+            [],
+            60,
+          )}
+          dim={false}
+          label={t.scheduled.histogram}
+        />
+      )}
       <div className="strip" role="status" data-test="summary" style={{ fontSize: 13 }}>
-        {rows.length > 0 && <b style={{ fontWeight: 600 }}>{t.scheduled.summary(count(rows.length), rows.length >= pageLimit)}</b>}
+        {rows.length > 0 && (
+          <b style={{ fontWeight: 600 }}>{t.scheduled.summary(count(rows.length), rows.length >= pageLimit)}</b>
+        )}
         <span className="grow" />
         <span className="dim">{note}</span>
       </div>
       <div className="split">
         <div className="grow fill">
-          <Table rows={rows} columns={columns} rowKey={keyOf} name="scheduled" label={t.scheduled.title} open={open} onSelect={(m) => set({ sel: m.id })} selected={selected && keyOf(selected)} updatedAt={at} empty={empty} />
+          <Table
+            rows={rows}
+            columns={columns}
+            rowKey={keyOf}
+            name="scheduled"
+            label={t.scheduled.title}
+            open={open}
+            onSelect={(m) => set({ sel: m.id })}
+            selected={selected && keyOf(selected)}
+            updatedAt={at}
+            empty={empty}
+          />
         </div>
-        {selected && <Preview message={selected} close={() => set({ sel: undefined })} actions={<ActionButton test="cancel" onClick={() => setCanceling(selected)}>{t.scheduled.cancel}</ActionButton>} />}
+        {selected && (
+          <Preview
+            message={selected}
+            close={() => set({ sel: undefined })}
+            actions={
+              <ActionButton test="cancel" onClick={() => setCanceling(selected)}>
+                {t.scheduled.cancel}
+              </ActionButton>
+            }
+          />
+        )}
       </div>
       {canceling && <CancelDialog message={canceling} close={() => setCanceling(undefined)} />}
     </>
@@ -118,11 +251,28 @@ function Past({ tab, filter }: { tab: 'fired' | 'cancelled'; filter: { topic?: s
   const span = { from: search.from * 1000, to: search.to * 1000 }
   return (
     <>
-      {search.from > 0 && <Histogram bars={bars(span, search.done?.histogram, rows, 60)} dim={!search.fresh} onRange={(from, to) => setRange({ from, to })} />}
+      {search.from > 0 && (
+        <Histogram
+          bars={bars(span, search.done?.histogram, rows, 60)}
+          dim={!search.fresh}
+          onRange={(from, to) => setRange({ from, to })}
+        />
+      )}
       <Summary search={search} stop={stop} retrying={false} />
       <div className="split" aria-busy={!search.fresh} style={{ opacity: search.fresh ? 1 : 0.55 }}>
         <div className="grow fill">
-          <Table rows={rows} columns={columns} rowKey={keyOf} name={tab} label={t.scheduled.tabs[tab]} onEndReached={older} open={open} onSelect={(m) => set({ sel: m.id })} selected={selected && keyOf(selected)} empty={<NoRows search={search} refresh={refresh} retrying={false} />} />
+          <Table
+            rows={rows}
+            columns={columns}
+            rowKey={keyOf}
+            name={tab}
+            label={t.scheduled.tabs[tab]}
+            onEndReached={older}
+            open={open}
+            onSelect={(m) => set({ sel: m.id })}
+            selected={selected && keyOf(selected)}
+            empty={<NoRows search={search} refresh={refresh} retrying={false} />}
+          />
         </div>
         {selected && <Preview message={selected} close={() => set({ sel: undefined })} />}
       </div>

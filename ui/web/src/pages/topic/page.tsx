@@ -42,9 +42,26 @@ export function TopicPage() {
   const suggestions = similarNames(topic, useNames(query.error !== null).topics)
   if (query.error instanceof ApiError && query.error.problem.status === 404 && !query.data) {
     return (
-      <StatusMessage tone="none" title={t.topics.notFound(topic)} actions={<AppLink to="/topics" className="act">{t.pages.topics}</AppLink>}>
+      <StatusMessage
+        tone="none"
+        title={t.topics.notFound(topic)}
+        actions={
+          <AppLink to="/topics" className="act">
+            {t.pages.topics}
+          </AppLink>
+        }
+      >
         <p>{t.topics.notFoundText}</p>
-        {suggestions.length > 0 && <p>{t.topics.didYouMean} {suggestions.map((name) => <span key={name} style={{ marginRight: 10 }}><TopicName name={name} /></span>)}</p>}
+        {suggestions.length > 0 && (
+          <p>
+            {t.topics.didYouMean}{' '}
+            {suggestions.map((name) => (
+              <span key={name} style={{ marginRight: 10 }}>
+                <TopicName name={name} />
+              </span>
+            ))}
+          </p>
+        )}
       </StatusMessage>
     )
   }
@@ -55,7 +72,11 @@ export function TopicPage() {
  * Apache RocketMQ attributes that Contrail ignores, each with the value that matches Contrail's
  * behavior.
  */
-const ignoredAttributes: Record<string, string> = { 'cleanup.policy': 'DELETE', 'queue.type': 'SimpleCQ', 'reserve.time': '-1' }
+const ignoredAttributes: Record<string, string> = {
+  'cleanup.policy': 'DELETE',
+  'queue.type': 'SimpleCQ',
+  'reserve.time': '-1',
+}
 
 const tabIds = ['overview', 'messages', 'live', 'groups'] as const
 
@@ -63,31 +84,76 @@ function TopicDetail({ topic, updatedAt }: { topic: Topic; updatedAt: number }) 
   const t = useT()
   const [params, set] = useUrl()
   const lite = topic.attributes?.['message.type'] === 'LITE'
-  const ignored = Object.entries(topic.attributes ?? {}).filter(([name, value]) => name in ignoredAttributes && value !== ignoredAttributes[name]).map((a) => a.join('='))
+  const ignored = Object.entries(topic.attributes ?? {})
+    .filter(([name, value]) => name in ignoredAttributes && value !== ignoredAttributes[name])
+    .map((a) => a.join('='))
   const tab = tabIds.find((x) => x === params.tab) ?? 'overview'
   const [sending, setSending] = useState(false)
-  const counts: Record<string, string | undefined> = { overview: count(lite ? (topic.liteTopics ?? 0) : (topic.queues?.length ?? 0)), groups: count(topic.groups.length) }
+  const counts: Record<string, string | undefined> = {
+    overview: count(lite ? (topic.liteTopics ?? 0) : (topic.queues?.length ?? 0)),
+    groups: count(topic.groups.length),
+  }
   return (
     <>
       <div className="head">
-        <h1><Swatch name={topic.name} /> {topic.name}</h1>
+        <h1>
+          <Swatch name={topic.name} /> {topic.name}
+        </h1>
         <span className="say">
-          {lite ? t.topics.liteTopics.summary(count(topic.messages), count(topic.liteTopics ?? 0)) : t.topics.detailSummary(count(topic.messages), topic.queues?.length ?? 0)} · {permission(topic.perm, t)} · <span className={topic.groups.length || topic.system ? '' : 'warn'}>{t.topics.groupCount(topic.groups.length)}</span>
+          {lite
+            ? t.topics.liteTopics.summary(count(topic.messages), count(topic.liteTopics ?? 0))
+            : t.topics.detailSummary(count(topic.messages), topic.queues?.length ?? 0)}{' '}
+          · {permission(topic.perm, t)} ·{' '}
+          <span className={topic.groups.length || topic.system ? '' : 'warn'}>
+            {t.topics.groupCount(topic.groups.length)}
+          </span>
           {topic.attributes?.['message.type'] && <> · {topic.attributes['message.type']}</>}
-          {topic.priorities && <> · {t.topics.priorities[topic.priorities]}</>} {topic.order && <span className="tag">{t.topics.ordered}</span>}
-          {ignored.length > 0 && <> · <span className="warn">{t.topics.ignored(ignored.join(', '))}</span></>}
+          {topic.priorities && <> · {t.topics.priorities[topic.priorities]}</>}{' '}
+          {topic.order && <span className="tag">{t.topics.ordered}</span>}
+          {ignored.length > 0 && (
+            <>
+              {' '}
+              · <span className="warn">{t.topics.ignored(ignored.join(', '))}</span>
+            </>
+          )}
         </span>
         <span className="acts">
           <Freshness at={updatedAt} />
-          <AppLink to="/messages" className="act" search={{ topic: topic.name }}>{t.topics.search}</AppLink>
-          {!topic.system && <ActionButton test="send" onClick={() => setSending(true)}>{t.topics.send.open}</ActionButton>}
-          <button type="button" className="act quiet" onClick={() => void copy(curlGet(path(`/topics/${encodeURIComponent(topic.name)}`), location.origin), t.lifecycle.curlCopied)}>{t.copyAsCurl}</button>
+          <AppLink to="/messages" className="act" search={{ topic: topic.name }}>
+            {t.topics.search}
+          </AppLink>
+          {!topic.system && (
+            <ActionButton test="send" onClick={() => setSending(true)}>
+              {t.topics.send.open}
+            </ActionButton>
+          )}
+          <button
+            type="button"
+            className="act quiet"
+            onClick={() =>
+              void copy(
+                curlGet(path(`/topics/${encodeURIComponent(topic.name)}`), location.origin),
+                t.lifecycle.curlCopied,
+              )
+            }
+          >
+            {t.copyAsCurl}
+          </button>
         </span>
       </div>
       <Findings topic={topic.name} />
       {topic.groups.length === 0 && !topic.system && <LookalikeWarning name={topic.name} />}
       <TopicRates topic={topic.name} />
-      <Tabs tabs={tabIds.map((id) => ({ id, label: lite && id === 'overview' ? t.topics.liteTopics.title : t.topics.tabs[id], count: counts[id] }))} value={tab} label={t.topics.title} onChange={(id) => set({ tab: id === 'overview' ? undefined : id, sel: undefined, sort: undefined })} />
+      <Tabs
+        tabs={tabIds.map((id) => ({
+          id,
+          label: lite && id === 'overview' ? t.topics.liteTopics.title : t.topics.tabs[id],
+          count: counts[id],
+        }))}
+        value={tab}
+        label={t.topics.title}
+        onChange={(id) => set({ tab: id === 'overview' ? undefined : id, sel: undefined, sort: undefined })}
+      />
       {tab === 'overview' && (lite ? <LiteTopics topic={topic} /> : <Queues topic={topic} />)}
       {tab === 'messages' && <LatestMessages topic={topic.name} />}
       {tab === 'live' && (lite ? <LiteTail topic={topic} /> : <Tail key={topic.name} topic={topic.name} />)}
@@ -102,7 +168,16 @@ function LookalikeWarning({ name }: { name: string }) {
   const t = useT()
   const others = lookalikeNames(name, useNames(true).topics)
   if (others.length === 0) return null
-  return <p className="pad warn" data-test="twin">! {t.topics.lookalike} {others.map((other) => <span key={other} style={{ marginRight: 10 }}><TopicName name={other} /></span>)}</p>
+  return (
+    <p className="pad warn" data-test="twin">
+      ! {t.topics.lookalike}{' '}
+      {others.map((other) => (
+        <span key={other} style={{ marginRight: 10 }}>
+          <TopicName name={other} />
+        </span>
+      ))}
+    </p>
+  )
 }
 
 function TopicRates({ topic }: { topic: string }) {
@@ -112,10 +187,27 @@ function TopicRates({ topic }: { topic: string }) {
   const { from, to } = resolve(range, at)
   const step = stepFor(to - from, 240)
   const { series, query } = useRateSeries({ from, to, step, topic })
-  const lines = useMemo(() => [{ id: 'store', label: t.topics.stored, color: `--h${hue(topic)}`, fill: true }, { id: 'deliver', label: t.overview.deliver, color: '--work' }], [t, topic])
+  const lines = useMemo(
+    () => [
+      { id: 'store', label: t.topics.stored, color: `--h${hue(topic)}`, fill: true },
+      { id: 'deliver', label: t.overview.deliver, color: '--work' },
+    ],
+    [t, topic],
+  )
   return (
     <div className="grid2 one">
-      <LineChart title={t.topics.rateTitle} x={series.x} lines={lines} values={series.lines} from={from} to={to} format={rate} height={110} onRange={(a, b) => setRange({ from: a, to: b })} emptyText={query.error ? t.trail.down : undefined} />
+      <LineChart
+        title={t.topics.rateTitle}
+        x={series.x}
+        lines={lines}
+        values={series.lines}
+        from={from}
+        to={to}
+        format={rate}
+        height={110}
+        onRange={(a, b) => setRange({ from: a, to: b })}
+        emptyText={query.error ? t.trail.down : undefined}
+      />
     </div>
   )
 }
@@ -131,17 +223,40 @@ function Queues({ topic }: { topic: Topic }) {
         <thead>
           <tr>
             {several && <th scope="col">{t.topics.broker}</th>}
-            <th scope="col" className="num">{topic.priorities ? t.topics.queuePriority : t.topics.queue}</th><th scope="col" className="num">{t.topics.min}</th><th scope="col" className="num">{t.topics.max}</th><th scope="col" className="num">{t.topics.storedMessages}</th>
-            <th scope="col">{t.topics.share}</th><th scope="col" className="num">{t.topics.last}</th>
+            <th scope="col" className="num">
+              {topic.priorities ? t.topics.queuePriority : t.topics.queue}
+            </th>
+            <th scope="col" className="num">
+              {t.topics.min}
+            </th>
+            <th scope="col" className="num">
+              {t.topics.max}
+            </th>
+            <th scope="col" className="num">
+              {t.topics.storedMessages}
+            </th>
+            <th scope="col">{t.topics.share}</th>
+            <th scope="col" className="num">
+              {t.topics.last}
+            </th>
           </tr>
         </thead>
         <tbody>
           {queues.map((q) => (
             <tr key={`${q.broker}/${q.id}`}>
               {several && <td>{q.broker}</td>}
-              <td className="num">{q.id}</td><td className="num">{count(q.min)}</td><td className="num">{count(q.max)}</td><td className="num">{count(q.max - q.min)}</td>
-              <td><div className="meter" title={`${((100 * (q.max - q.min)) / Math.max(1, topic.messages)).toFixed(1)}%`}><i style={{ width: `${(100 * (q.max - q.min)) / largest}%` }} /></div></td>
-              <td className="num"><Age ms={q.lastStoredAt} /></td>
+              <td className="num">{q.id}</td>
+              <td className="num">{count(q.min)}</td>
+              <td className="num">{count(q.max)}</td>
+              <td className="num">{count(q.max - q.min)}</td>
+              <td>
+                <div className="meter" title={`${((100 * (q.max - q.min)) / Math.max(1, topic.messages)).toFixed(1)}%`}>
+                  <i style={{ width: `${(100 * (q.max - q.min)) / largest}%` }} />
+                </div>
+              </td>
+              <td className="num">
+                <Age ms={q.lastStoredAt} />
+              </td>
             </tr>
           ))}
         </tbody>
@@ -167,7 +282,18 @@ function LatestMessages({ topic }: { topic: string }) {
       <Summary search={search} stop={stop} retrying={false} shown={rows.length} />
       <div className="split">
         <div className="grow fill">
-          <Table rows={rows} columns={columns} rowKey={keyOf} label={t.topics.tabs.messages} name={`messages-${topic}`} onEndReached={older} open={open} onSelect={(m) => set({ sel: m.id })} selected={selected && keyOf(selected)} empty={<NoRows search={search} refresh={refresh} retrying={false} />} />
+          <Table
+            rows={rows}
+            columns={columns}
+            rowKey={keyOf}
+            label={t.topics.tabs.messages}
+            name={`messages-${topic}`}
+            onEndReached={older}
+            open={open}
+            onSelect={(m) => set({ sel: m.id })}
+            selected={selected && keyOf(selected)}
+            empty={<NoRows search={search} refresh={refresh} retrying={false} />}
+          />
         </div>
         {selected && <Preview message={selected} close={() => set({ sel: undefined })} />}
       </div>
@@ -181,12 +307,36 @@ function TopicGroups({ topic }: { topic: Topic }) {
   if (topic.groups.length === 0) return <StatusMessage tone="none" title={t.topics.groupCount(0)} />
   return (
     <table className="plain-table">
-      <thead><tr><th scope="col">{t.groups.name}</th><th scope="col">{t.groups.state}</th><th scope="col" className="num">{t.groups.consumers}</th><th scope="col" className="num">{t.groups.lag}</th><th scope="col">{t.groups.expression}</th></tr></thead>
+      <thead>
+        <tr>
+          <th scope="col">{t.groups.name}</th>
+          <th scope="col">{t.groups.state}</th>
+          <th scope="col" className="num">
+            {t.groups.consumers}
+          </th>
+          <th scope="col" className="num">
+            {t.groups.lag}
+          </th>
+          <th scope="col">{t.groups.expression}</th>
+        </tr>
+      </thead>
       <tbody>
         {groups.map((g) => (
           <tr key={g.name}>
-            <td><GroupName name={g.name} /></td><td><GroupState group={g} /></td><td className="num">{consumerCount(g)}</td><td className="num">{count(g.lagMessages)}</td>
-            <td className="mono">{g.subscriptions.filter((s) => s.topic === topic.name).map((s) => s.expression).join('   ')}</td>
+            <td>
+              <GroupName name={g.name} />
+            </td>
+            <td>
+              <GroupState group={g} />
+            </td>
+            <td className="num">{consumerCount(g)}</td>
+            <td className="num">{count(g.lagMessages)}</td>
+            <td className="mono">
+              {g.subscriptions
+                .filter((s) => s.topic === topic.name)
+                .map((s) => s.expression)
+                .join('   ')}
+            </td>
           </tr>
         ))}
       </tbody>

@@ -26,7 +26,11 @@ function useTail(topic: string, lite: string | undefined, enabled: boolean) {
     let timer: ReturnType<typeof setTimeout>
     const poll = async () => {
       try {
-        const result = await get<TopicTail>(`/topics/${encodeURIComponent(topic)}/tail`, { after: last.current.next, limit: pageSize, lite }, controller.signal)
+        const result = await get<TopicTail>(
+          `/topics/${encodeURIComponent(topic)}/tail`,
+          { after: last.current.next, limit: pageSize, lite },
+          controller.signal,
+        )
         if (controller.signal.aborted) return
         const { at } = last.current
         last.current = { next: result.next, at: performance.now() }
@@ -61,10 +65,27 @@ export function LiteTail({ topic }: { topic: Topic }) {
   return (
     <>
       <form className="strip" style={{ paddingTop: 10 }} onSubmit={show}>
-        <input className="input" style={{ width: 280 }} value={name} onChange={(e) => setName(e.target.value)} placeholder={t.topics.liteTopics.name} aria-label={t.topics.liteTopics.name} spellCheck={false} autoComplete="off" maxLength={64} data-test="live-lite" />
-        <button type="submit" className="act" disabled={!name.trim() || name.trim() === lite}>{t.topics.tail.show}</button>
+        <input
+          className="input"
+          style={{ width: 280 }}
+          value={name}
+          onChange={(e) => setName(e.target.value)}
+          placeholder={t.topics.liteTopics.name}
+          aria-label={t.topics.liteTopics.name}
+          spellCheck={false}
+          autoComplete="off"
+          maxLength={64}
+          data-test="live-lite"
+        />
+        <button type="submit" className="act" disabled={!name.trim() || name.trim() === lite}>
+          {t.topics.tail.show}
+        </button>
       </form>
-      {lite ? <Tail key={lite} topic={topic.name} lite={lite} /> : <p className="pad dim">{t.topics.liteTopics.noneText}</p>}
+      {lite ? (
+        <Tail key={lite} topic={topic.name} lite={lite} />
+      ) : (
+        <p className="pad dim">{t.topics.liteTopics.noneText}</p>
+      )}
     </>
   )
 }
@@ -79,25 +100,111 @@ export function Tail({ topic, lite }: { topic: string; lite?: string }) {
   const columns = useMemo<Column<TailedMessage>[]>(() => {
     const c = t.messages.columns
     return [
-      { id: 'time', label: c.time, width: 118, unsortable: true, value: (m) => m.storedAt, render: (m) => <Time ms={m.storedAt} precision="ms" /> },
-      { id: 'tag', label: c.tag, width: 98, unsortable: true, value: (m) => m.tag ?? '', render: (m) => (m.tag ? <span className="tag">{m.tag}</span> : '') },
-      { id: 'keys', label: c.keys, width: 140, grow: 0.6, unsortable: true, value: (m) => m.keys.join(' '), render: (m) => <span className="mono" title={m.keys.join('\n')}>{m.keys.join(' ')}</span> },
-      { id: 'body', label: w.body, width: 260, grow: 4, unsortable: true, value: (m) => m.text, render: (m) => (m.kind === 'binary' ? <span className="dim">{w.binary}</span> : <span className="mono" title={m.text}>{m.text}</span>) },
-      { id: 'size', label: c.size, width: 74, right: true, unsortable: true, value: (m) => m.bytes, render: (m) => <span title={`${count(m.bytes)} B`}>{bytes(m.bytes)}</span> },
-      { id: 'queue', label: c.queue, width: 106, right: true, unsortable: true, value: (m) => `${m.queueId}:${m.queueOffset}`, render: (m) => <span title={m.brokerGroup}>{m.queueId} : {count(m.queueOffset)}</span> },
+      {
+        id: 'time',
+        label: c.time,
+        width: 118,
+        unsortable: true,
+        value: (m) => m.storedAt,
+        render: (m) => <Time ms={m.storedAt} precision="ms" />,
+      },
+      {
+        id: 'tag',
+        label: c.tag,
+        width: 98,
+        unsortable: true,
+        value: (m) => m.tag ?? '',
+        render: (m) => (m.tag ? <span className="tag">{m.tag}</span> : ''),
+      },
+      {
+        id: 'keys',
+        label: c.keys,
+        width: 140,
+        grow: 0.6,
+        unsortable: true,
+        value: (m) => m.keys.join(' '),
+        render: (m) => (
+          <span className="mono" title={m.keys.join('\n')}>
+            {m.keys.join(' ')}
+          </span>
+        ),
+      },
+      {
+        id: 'body',
+        label: w.body,
+        width: 260,
+        grow: 4,
+        unsortable: true,
+        value: (m) => m.text,
+        render: (m) =>
+          m.kind === 'binary' ? (
+            <span className="dim">{w.binary}</span>
+          ) : (
+            <span className="mono" title={m.text}>
+              {m.text}
+            </span>
+          ),
+      },
+      {
+        id: 'size',
+        label: c.size,
+        width: 74,
+        right: true,
+        unsortable: true,
+        value: (m) => m.bytes,
+        render: (m) => <span title={`${count(m.bytes)} B`}>{bytes(m.bytes)}</span>,
+      },
+      {
+        id: 'queue',
+        label: c.queue,
+        width: 106,
+        right: true,
+        unsortable: true,
+        value: (m) => `${m.queueId}:${m.queueOffset}`,
+        render: (m) => (
+          <span title={m.brokerGroup}>
+            {m.queueId} : {count(m.queueOffset)}
+          </span>
+        ),
+      },
     ]
   }, [t, w])
   const idle = paused || stopped
-  const status = idle ? w.paused : tail.stored > tail.shown ? w.sampled(rate(tail.shown), rate(tail.stored)) : tail.stored > 0 ? w.all(rate(tail.stored)) : w.waiting
+  const status = idle
+    ? w.paused
+    : tail.stored > tail.shown
+      ? w.sampled(rate(tail.shown), rate(tail.stored))
+      : tail.stored > 0
+        ? w.all(rate(tail.stored))
+        : w.waiting
   return (
     <>
       <div className="row wrap" style={{ margin: '8px 16px' }}>
-        <button type="button" className="act" data-test="tail-pause" disabled={stopped} aria-pressed={paused} onClick={() => setPaused(!paused)}>{paused ? w.resume : w.pause}</button>
-        <span className="dim" data-test="tail-rate">{status}</span>
+        <button
+          type="button"
+          className="act"
+          data-test="tail-pause"
+          disabled={stopped}
+          aria-pressed={paused}
+          onClick={() => setPaused(!paused)}
+        >
+          {paused ? w.resume : w.pause}
+        </button>
+        <span className="dim" data-test="tail-rate">
+          {status}
+        </span>
       </div>
       <InlineError error={error} />
       <div className="grow fill">
-        <Table rows={tail.rows} columns={columns} rowKey={rowKey} label={t.topics.tabs.live} name={`live-${topic}`} open={open} empty={<p className="dim">{w.waiting}</p>} />
+        <Table
+          rows={tail.rows}
+          columns={columns}
+          rowKey={rowKey}
+          label={t.topics.tabs.live}
+          name={`live-${topic}`}
+          open={open}
+          empty={<p className="dim">{w.waiting}</p>}
+        />
       </div>
     </>
   )

@@ -8,7 +8,6 @@ import { brokerCli } from '../../lib/cli'
 import { ActionButton, CopyCommandButtons, Dialog, InlineError } from '../../components/dialog'
 import { AppLink } from '../../components/inline'
 
-
 export type Decision = 'commit' | 'rollback'
 
 /**
@@ -45,9 +44,24 @@ export function DecideDialog({ half: h, outcome, close }: { half: Transaction; o
   const finish = () => (refetchAll(), close())
   const actions = (
     <>
-      {!state.done && <CopyCommandButtons cli={brokerCli(['txn', outcome, '--groups', h.broker, '--offset', String(h.halfOffset), '--position', String(h.position)], broker)} path="/transactions/decide" body={decisionRequest(h, outcome, reason)} />}
-      <button type="button" className="act" onClick={finish}>{state.done ? t.close : t.actions.cancel}</button>
-      {!state.done && <ActionButton danger test="decide-go" disabled={state.busy || reason.trim() === ''} onClick={() => void run()}>{outcome === 'commit' ? w.commit : w.rollback}</ActionButton>}
+      {!state.done && (
+        <CopyCommandButtons
+          cli={brokerCli(
+            ['txn', outcome, '--groups', h.broker, '--offset', String(h.halfOffset), '--position', String(h.position)],
+            broker,
+          )}
+          path="/transactions/decide"
+          body={decisionRequest(h, outcome, reason)}
+        />
+      )}
+      <button type="button" className="act" onClick={finish}>
+        {state.done ? t.close : t.actions.cancel}
+      </button>
+      {!state.done && (
+        <ActionButton danger test="decide-go" disabled={state.busy || reason.trim() === ''} onClick={() => void run()}>
+          {outcome === 'commit' ? w.commit : w.rollback}
+        </ActionButton>
+      )}
     </>
   )
   return (
@@ -56,11 +70,25 @@ export function DecideDialog({ half: h, outcome, close }: { half: Transaction; o
       <p className="warn">! {w.warning}</p>
       <p className={producers.tone}>{producers.text}</p>
       {!state.done && (
-        <label className="field"><span>{w.reason}</span>
-          <input className="input" value={reason} maxLength={500} onChange={(e) => setReason(e.target.value)} data-test="reason" />
+        <label className="field">
+          <span>{w.reason}</span>
+          <input
+            className="input"
+            value={reason}
+            maxLength={500}
+            onChange={(e) => setReason(e.target.value)}
+            data-test="reason"
+          />
         </label>
       )}
-      {state.done && <p role="status" className="ok" data-test="decided">✓ {outcome === 'commit' ? w.committed : w.rolledBack} <AppLink to="/messages/$id" params={{ id: h.uniqKey }}>{w.viewLifecycle}</AppLink></p>}
+      {state.done && (
+        <p role="status" className="ok" data-test="decided">
+          ✓ {outcome === 'commit' ? w.committed : w.rolledBack}{' '}
+          <AppLink to="/messages/$id" params={{ id: h.uniqKey }}>
+            {w.viewLifecycle}
+          </AppLink>
+        </p>
+      )}
       <InlineError error={state.error} />
     </Dialog>
   )

@@ -42,15 +42,57 @@ export function TransactionsPage() {
       <div className="head">
         <h1>{w.title}</h1>
         {tab === 'open' && <StatusLine />}
-        <span className="acts"><button type="button" className="act quiet" onClick={() => void copy(curlGet(path('/transactions', filter), location.origin), t.lifecycle.curlCopied)}>{t.copyAsCurl}</button></span>
+        <span className="acts">
+          <button
+            type="button"
+            className="act quiet"
+            onClick={() => void copy(curlGet(path('/transactions', filter), location.origin), t.lifecycle.curlCopied)}
+          >
+            {t.copyAsCurl}
+          </button>
+        </span>
       </div>
-      <Tabs tabs={tabs} value={tab} label={w.title} onChange={(id) => set({ tab: id === 'open' ? undefined : id, sel: undefined }, false)} />
+      <Tabs
+        tabs={tabs}
+        value={tab}
+        label={w.title}
+        onChange={(id) => set({ tab: id === 'open' ? undefined : id, sel: undefined }, false)}
+      />
       <div className="strip" style={{ paddingTop: 10 }}>
-        {tab === 'open' && <FilterInput name="producerGroup" initial={params.producerGroup ?? ''} width={200} autoFocus={false} placeholder={w.groupFilter} onCommit={(v) => v !== (params.producerGroup ?? '') && set({ producerGroup: v || undefined, sel: undefined }, false)} />}
-        {tab === 'open' && <FilterInput name="topic" initial={params.topic ?? ''} width={200} autoFocus={false} placeholder={w.topic} onCommit={(v) => v !== (params.topic ?? '') && set({ topic: v || undefined, sel: undefined }, false)} />}
-        <FilterInput name="key" initial={params.key ?? ''} width={220} autoFocus={false} placeholder={t.messages.placeholders.key} onCommit={(v) => v !== (params.key ?? '') && set({ key: v || undefined, sel: undefined }, false)} />
+        {tab === 'open' && (
+          <FilterInput
+            name="producerGroup"
+            initial={params.producerGroup ?? ''}
+            width={200}
+            autoFocus={false}
+            placeholder={w.groupFilter}
+            onCommit={(v) =>
+              v !== (params.producerGroup ?? '') && set({ producerGroup: v || undefined, sel: undefined }, false)
+            }
+          />
+        )}
+        {tab === 'open' && (
+          <FilterInput
+            name="topic"
+            initial={params.topic ?? ''}
+            width={200}
+            autoFocus={false}
+            placeholder={w.topic}
+            onCommit={(v) => v !== (params.topic ?? '') && set({ topic: v || undefined, sel: undefined }, false)}
+          />
+        )}
+        <FilterInput
+          name="key"
+          initial={params.key ?? ''}
+          width={220}
+          autoFocus={false}
+          placeholder={t.messages.placeholders.key}
+          onCommit={(v) => v !== (params.key ?? '') && set({ key: v || undefined, sel: undefined }, false)}
+        />
         <span className="grow" />
-        <span className="dim" style={{ fontSize: 13 }}>{tab === 'open' ? t.deadLetters.browsing : w.discardedText}</span>
+        <span className="dim" style={{ fontSize: 13 }}>
+          {tab === 'open' ? t.deadLetters.browsing : w.discardedText}
+        </span>
       </div>
       {tab === 'open' ? <OpenTransactions filter={filter} /> : <DiscardedTransactions messageKey={params.key} />}
     </>
@@ -63,7 +105,16 @@ function StatusLine() {
   if (!list) return null
   return (
     <span className="say" data-test="state">
-      {t.transactions.summary(count(list.open))} <span className="dim">· {t.transactions.total}: {t.transactions.counts(count(list.committedTotal), count(list.rolledBackTotal), count(list.givenUpTotal), count(list.checksTotal))}</span>
+      {t.transactions.summary(count(list.open))}{' '}
+      <span className="dim">
+        · {t.transactions.total}:{' '}
+        {t.transactions.counts(
+          count(list.committedTotal),
+          count(list.rolledBackTotal),
+          count(list.givenUpTotal),
+          count(list.checksTotal),
+        )}
+      </span>
     </span>
   )
 }
@@ -77,22 +128,92 @@ function useColumns(): Column<Transaction>[] {
     const w = t.transactions
     const c = t.messages.columns
     return [
-      { id: 'age', label: w.age, width: 120, right: true, unsortable: true, value: (h) => at - h.storedAt, render: (h) => <span className={at - h.storedAt > oldAfterMillis ? 'warn' : ''}>{age(Math.max(0, at - h.storedAt))}</span> },
-      { id: 'stored', label: w.stored, width: 176, unsortable: true, value: (h) => h.storedAt, render: (h) => <Time ms={h.storedAt} precision="ms" /> },
+      {
+        id: 'age',
+        label: w.age,
+        width: 120,
+        right: true,
+        unsortable: true,
+        value: (h) => at - h.storedAt,
+        render: (h) => (
+          <span className={at - h.storedAt > oldAfterMillis ? 'warn' : ''}>{age(Math.max(0, at - h.storedAt))}</span>
+        ),
+      },
+      {
+        id: 'stored',
+        label: w.stored,
+        width: 176,
+        unsortable: true,
+        value: (h) => h.storedAt,
+        render: (h) => <Time ms={h.storedAt} precision="ms" />,
+      },
       { id: 'group', label: w.group, width: 150, grow: 1, unsortable: true, value: (h) => h.producerGroup },
-      { id: 'topic', label: w.topic, width: 130, grow: 1, unsortable: true, value: (h) => h.topic, render: (h) => <span className="cut"><Swatch name={h.topic} /> <TopicName name={h.topic} /></span> },
-      { id: 'keys', label: c.keys, width: 120, grow: 1, unsortable: true, value: (h) => h.keys ?? '', render: (h) => <span className="mono">{h.keys}</span> },
+      {
+        id: 'topic',
+        label: w.topic,
+        width: 130,
+        grow: 1,
+        unsortable: true,
+        value: (h) => h.topic,
+        render: (h) => (
+          <span className="cut">
+            <Swatch name={h.topic} /> <TopicName name={h.topic} />
+          </span>
+        ),
+      },
+      {
+        id: 'keys',
+        label: c.keys,
+        width: 120,
+        grow: 1,
+        unsortable: true,
+        value: (h) => h.keys ?? '',
+        render: (h) => <span className="mono">{h.keys}</span>,
+      },
       { id: 'checks', label: w.checks, width: 110, right: true, unsortable: true, value: (h) => h.checks },
-      { id: 'next', label: w.nextCheck, width: 150, right: true, unsortable: true, value: (h) => h.nextCheckAt, render: (h) => <NextCheck half={h} at={at} /> },
-      { id: 'place', label: w.position, width: 140, right: true, unsortable: true, hidden: true, value: halfKey, render: (h) => <>{h.broker} : {count(h.halfOffset)}</> },
-      { id: 'id', label: c.id, width: 132, unsortable: true, value: (h) => h.uniqKey, render: (h) => <span className="mono" title={h.uniqKey}>{truncateMiddle(h.uniqKey)}</span> },
+      {
+        id: 'next',
+        label: w.nextCheck,
+        width: 150,
+        right: true,
+        unsortable: true,
+        value: (h) => h.nextCheckAt,
+        render: (h) => <NextCheck half={h} at={at} />,
+      },
+      {
+        id: 'place',
+        label: w.position,
+        width: 140,
+        right: true,
+        unsortable: true,
+        hidden: true,
+        value: halfKey,
+        render: (h) => (
+          <>
+            {h.broker} : {count(h.halfOffset)}
+          </>
+        ),
+      },
+      {
+        id: 'id',
+        label: c.id,
+        width: 132,
+        unsortable: true,
+        value: (h) => h.uniqKey,
+        render: (h) => (
+          <span className="mono" title={h.uniqKey}>
+            {truncateMiddle(h.uniqKey)}
+          </span>
+        ),
+      },
     ]
   }, [t, at])
 }
 
 function NextCheck({ half: h, at }: { half: Transaction; at: number }) {
   const t = useT()
-  const when = h.nextCheckAt > at ? t.inFuture(duration(Math.ceil((h.nextCheckAt - at) / 1000) * 1e6)) : t.transactions.due
+  const when =
+    h.nextCheckAt > at ? t.inFuture(duration(Math.ceil((h.nextCheckAt - at) / 1000) * 1e6)) : t.transactions.due
   return h.givenUpThen ? <span className="warn">{t.transactions.discardAt(when)}</span> : <span>{when}</span>
 }
 
@@ -114,12 +235,30 @@ function OpenTransactions({ filter }: { filter: { producerGroup?: string; topic?
         <div className="split">
           <div className="grow fill">
             <Table
-              rows={rows} columns={columns} rowKey={halfKey} name="transactions" label={w.title} open={(h, tab) => openMessage({ id: h.uniqKey }, tab)} onSelect={(h) => set({ sel: halfKey(h) })} selected={selected && halfKey(selected)}
-              updatedAt={query.dataUpdatedAt} footer={rows.length >= pageLimit && <span>{w.shown(count(rows.length))}</span>}
-              empty={<StatusMessage tone={narrowed ? undefined : 'ok'} title={narrowed ? w.noneMatch : w.empty}><p>{narrowed ? t.deadLetters.noneMatchText : w.emptyText}</p></StatusMessage>}
+              rows={rows}
+              columns={columns}
+              rowKey={halfKey}
+              name="transactions"
+              label={w.title}
+              open={(h, tab) => openMessage({ id: h.uniqKey }, tab)}
+              onSelect={(h) => set({ sel: halfKey(h) })}
+              selected={selected && halfKey(selected)}
+              updatedAt={query.dataUpdatedAt}
+              footer={rows.length >= pageLimit && <span>{w.shown(count(rows.length))}</span>}
+              empty={
+                <StatusMessage tone={narrowed ? undefined : 'ok'} title={narrowed ? w.noneMatch : w.empty}>
+                  <p>{narrowed ? t.deadLetters.noneMatchText : w.emptyText}</p>
+                </StatusMessage>
+              }
             />
           </div>
-          {selected && <TransactionPanel half={selected} decide={(outcome) => setDeciding({ half: selected, outcome })} close={() => set({ sel: undefined })} />}
+          {selected && (
+            <TransactionPanel
+              half={selected}
+              decide={(outcome) => setDeciding({ half: selected, outcome })}
+              close={() => set({ sel: undefined })}
+            />
+          )}
           {deciding && <DecideDialog {...deciding} close={() => setDeciding(undefined)} />}
         </div>
       )}
@@ -127,27 +266,63 @@ function OpenTransactions({ filter }: { filter: { producerGroup?: string; topic?
   )
 }
 
-function TransactionPanel({ half: h, decide, close }: { half: Transaction; decide: (outcome: Decision) => void; close: () => void }) {
+function TransactionPanel({
+  half: h,
+  decide,
+  close,
+}: {
+  half: Transaction
+  decide: (outcome: Decision) => void
+  close: () => void
+}) {
   const t = useT()
   const w = t.transactions
   const at = useNow()
   return (
-    <Panel title={w.half} close={close} actions={<AppLink to="/messages/$id" params={{ id: h.uniqKey }} className="act">{t.messages.viewLifecycle} <kbd>Enter</kbd></AppLink>}>
+    <Panel
+      title={w.half}
+      close={close}
+      actions={
+        <AppLink to="/messages/$id" params={{ id: h.uniqKey }} className="act">
+          {t.messages.viewLifecycle} <kbd>Enter</kbd>
+        </AppLink>
+      }
+    >
       <dl className="facts">
-        <Fact name={t.messages.columns.id} value={<><span className="mono">{h.uniqKey}</span><CopyButton text={h.uniqKey} label={t.messages.id} /></>} />
+        <Fact
+          name={t.messages.columns.id}
+          value={
+            <>
+              <span className="mono">{h.uniqKey}</span>
+              <CopyButton text={h.uniqKey} label={t.messages.id} />
+            </>
+          }
+        />
         <Fact name={w.topic} value={<TopicName name={h.topic} />} />
         <Fact name={t.messages.columns.keys} value={h.keys} mono />
         <Fact name={w.group} value={h.producerGroup} />
         <Fact name={w.stored} value={<TimeAge ms={h.storedAt} />} />
         <Fact name={w.checks} value={count(h.checks)} />
         <Fact name={w.lastCheck} value={h.lastCheckAt ? <TimeAge ms={h.lastCheckAt} /> : t.never} />
-        <Fact name={w.nextCheck} value={<><Time ms={h.nextCheckAt} /> <span className="dim">· </span><NextCheck half={h} at={at} /></>} />
+        <Fact
+          name={w.nextCheck}
+          value={
+            <>
+              <Time ms={h.nextCheckAt} /> <span className="dim">· </span>
+              <NextCheck half={h} at={at} />
+            </>
+          }
+        />
         <Fact name={t.messages.columns.size} value={bytes(h.bytes)} />
         <Fact name={w.position} value={`${h.broker} : ${count(h.halfOffset)}`} />
       </dl>
       <div className="row wrap" style={{ marginTop: 16 }}>
-        <ActionButton test="commit" onClick={() => decide('commit')}>{w.commit}</ActionButton>
-        <ActionButton test="rollback" onClick={() => decide('rollback')}>{w.rollback}</ActionButton>
+        <ActionButton test="commit" onClick={() => decide('commit')}>
+          {w.commit}
+        </ActionButton>
+        <ActionButton test="rollback" onClick={() => decide('rollback')}>
+          {w.rollback}
+        </ActionButton>
       </div>
     </Panel>
   )
@@ -169,11 +344,28 @@ function DiscardedTransactions({ messageKey }: { messageKey?: string }) {
   const selected = rows.find((m) => m.id === params.sel)
   return (
     <>
-      {search.from > 0 && <Histogram bars={bars({ from: search.from * 1000, to: search.to * 1000 }, search.done?.histogram, rows, 60)} dim={!search.fresh} onRange={(from, to) => setRange({ from, to })} />}
+      {search.from > 0 && (
+        <Histogram
+          bars={bars({ from: search.from * 1000, to: search.to * 1000 }, search.done?.histogram, rows, 60)}
+          dim={!search.fresh}
+          onRange={(from, to) => setRange({ from, to })}
+        />
+      )}
       <Summary search={search} stop={stop} retrying={false} />
       <div className="split" aria-busy={!search.fresh} style={{ opacity: search.fresh ? 1 : 0.55 }}>
         <div className="grow fill">
-          <Table rows={rows} columns={columns} rowKey={keyOf} name="transactions-parked" label={t.transactions.tabs.parked} onEndReached={older} open={open} onSelect={(m) => set({ sel: m.id })} selected={selected && keyOf(selected)} empty={<NoRows search={search} refresh={refresh} retrying={false} />} />
+          <Table
+            rows={rows}
+            columns={columns}
+            rowKey={keyOf}
+            name="transactions-parked"
+            label={t.transactions.tabs.parked}
+            onEndReached={older}
+            open={open}
+            onSelect={(m) => set({ sel: m.id })}
+            selected={selected && keyOf(selected)}
+            empty={<NoRows search={search} refresh={refresh} retrying={false} />}
+          />
         </div>
         {selected && <Preview message={selected} close={() => set({ sel: undefined })} />}
       </div>
