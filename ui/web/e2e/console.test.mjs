@@ -57,7 +57,7 @@ async function eventually(f, timeout) {
 const lifecycleUrl = (id = sample.id) => `${base}/messages/${encodeURIComponent(id)}`
 
 describe('console', () => {
-  it('overview tells the state and shows rates', () =>
+  it('the overview shows the status and rates', () =>
     withPage({}, async (page) => {
       await page.goto(base + '/')
       await page.locator('[data-test=state]').waitFor()
@@ -84,7 +84,7 @@ describe('console', () => {
       await screenshot(page, 'search-by-key')
     }))
 
-  it('a message ID in the search box opens its life', () =>
+  it('a message ID in the search box opens its lifecycle', () =>
     withPage({}, async (page) => {
       await page.goto(base + '/topics')
       await page.locator('#find').waitFor()
@@ -96,7 +96,7 @@ describe('console', () => {
       await page.locator('[data-test=waterfall] svg .item').first().waitFor()
     }))
 
-  it('life shows verdicts, waterfall, steps, records, properties and body', () =>
+  it('the lifecycle page shows verdicts, waterfall, steps, records, properties and body', () =>
     withPage({}, async (page) => {
       await page.goto(lifecycleUrl())
       await page.locator('[data-test=waterfall] svg .item').first().waitFor()
@@ -174,7 +174,7 @@ describe('console', () => {
       await page.waitForURL('**/clients*')
     }))
 
-  it('the address is the state', () =>
+  it('restores the page from its URL', () =>
     withPage({}, async (page) => {
       const to = Date.now()
       await page.goto(`${base}/messages?topic=${encodeURIComponent(sample.topic)}&from=${to - 6 * 3600e3}&to=${to}`)
@@ -243,7 +243,7 @@ describe('console', () => {
       assert.equal(await page.locator('main script, main a[href^="javascript:"]').count(), 0)
     }))
 
-  it('nothing found says what was asked', () =>
+  it('an empty result shows the query', () =>
     withPage({}, async (page) => {
       const to = Date.now()
       await page.goto(
@@ -256,7 +256,7 @@ describe('console', () => {
       await screenshot(page, 'messages-nothing')
     }))
 
-  it('a poison message is resent from the page, once, and its story goes on', () =>
+  it('resends a dead letter once, and continues its lifecycle', () =>
     withPage({}, async (page) => {
       const deadLetter = await eventually(
         async () => (await api('/dead-letters/invoicing?state=open&limit=1')).letters[0],
@@ -298,7 +298,7 @@ describe('console', () => {
       assert.ok(file.split('\r\n')[1].includes(deadLetter.uniqKey), file)
     }))
 
-  it('a transaction is committed in its producer’s place', () =>
+  it('commits a transaction manually', () =>
     withPage({}, async (page) => {
       const half = await eventually(
         async () => (await api('/transactions?topic=points')).halves.find((h) => h.nextCheckAt - Date.now() > 20_000),
@@ -322,7 +322,7 @@ describe('console', () => {
       )
     }))
 
-  it('a scheduled message is cancelled, and a second time it is told so', () =>
+  it('cancels a scheduled message, and reports a repeated cancellation', () =>
     withPage({}, async (page) => {
       const last = await eventually(
         async () => (await api('/scheduled/next?limit=500')).messages.find((m) => m.dueAt - Date.now() > 15_000),
@@ -346,7 +346,7 @@ describe('console', () => {
       assert.equal((await again.json()).outcome, 'already')
     }))
 
-  it('a group is moved to the place that the preview shows', () =>
+  it('resets a group to the previewed offsets', () =>
     withPage({}, async (page) => {
       await page.goto(base + '/groups/crm')
       await page.locator('[data-test=reset]').click()
@@ -367,7 +367,7 @@ describe('console', () => {
       )
     }))
 
-  it('one client verifies one message, and says what it is doing', () =>
+  it('verifies consumption on one client, and shows its runtime status', () =>
     withPage({}, async (page) => {
       const m = await eventually(async () => {
         const from = (Date.now() - 3600e3) * 1000
@@ -414,7 +414,7 @@ describe('console', () => {
     }
   })
 
-  it('an alarm has what was the matter, and is acknowledged', () =>
+  it('shows an alert’s snapshot, and acknowledges it', () =>
     withPage({}, async (page) => {
       const { alarm, title } = await eventually(
         async () => (await api('/alerts')).firing.find((l) => l.alarm.rule === 'dead-letters'),

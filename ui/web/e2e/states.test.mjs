@@ -40,7 +40,7 @@ async function withMock(mode, url, test, options = {}) {
 const withoutErrors = async (...args) => assert.deepEqual(await withMock(...args), [])
 
 describe('states', () => {
-  it('an empty broker offers snippets with its own address', () =>
+  it('an empty broker shows sample code with its address', () =>
     withoutErrors('empty', '/', async (page) => {
       await page.locator('[data-test=empty] pre').waitFor()
       assert.match(await page.locator('[data-test=empty] pre').textContent(), /10\.0\.0\.5:9876/)
@@ -48,7 +48,7 @@ describe('states', () => {
       assert.match(await page.locator('[data-test=empty] pre').textContent(), /rocketmq-client-go/)
       await screenshot(page, 'empty')
     }))
-  it('access control: nothing is seen before one signs in, and nothing after one signs out', async () => {
+  it('shows nothing before sign-in or after sign-out', async () => {
     const errors = await withMock('locked', '/groups', async (page) => {
       await page.locator('[data-test=sign-in]').waitFor()
       assert.equal(await page.locator('nav').count(), 0)
@@ -84,12 +84,12 @@ describe('states', () => {
     '/alerts',
     '/access',
   ]) {
-    it(`empty ${page} says so`, () =>
+    it(`empty ${page} shows an empty state`, () =>
       withoutErrors('empty', page, async (p) => {
         await p.locator('.answer').waitFor()
         await screenshot(p, 'empty-' + page.slice(1).replace('/', '-'))
       }))
-    it(`failing ${page} says why, with a request number, and offers to try again`, () =>
+    it(`failing ${page} shows the reason, a request ID and a retry button`, () =>
       withMock('error', page, async (p) => {
         await p.locator('.answer[role=alert]').waitFor()
         const text = await p.locator('.answer[role=alert]').textContent()
@@ -99,7 +99,7 @@ describe('states', () => {
         await screenshot(p, 'error-' + page.slice(1).replace('/', '-'))
       }))
   }
-  it('an unknown message, topic, group and page are told apart from failures', async () => {
+  it('distinguishes an unknown message, topic, group or page from a failure', async () => {
     for (const [url, text] of [
       ['/messages/7F000001AAAA18B4AAC20000000000FF', 'Message not found'],
       ['/topics/nope', 'Topic nope not found'],
@@ -109,15 +109,15 @@ describe('states', () => {
       await withMock('demo', url, (page) => page.getByText(text).first().waitFor())
     }
   })
-  it('a failed search is not an empty one', () =>
+  it('distinguishes a failed search from an empty result', () =>
     withoutErrors('demo', '/messages?tab=key&key=fail', async (page) => {
       await page.getByText('matching messages may still exist').first().waitFor()
     }))
-  it('what the trail cannot know is not “nothing”', () =>
+  it('distinguishes missing trail data from an empty result', () =>
     withoutErrors('demo', '/messages?topic=nope&from=1000000000000&to=1000000900000', async (page) => {
       await page.getByText('Trail data is incomplete').first().waitFor()
     }))
-  it('hostile keys, tags, bodies and happenings are text', () =>
+  it('renders hostile keys, tags and bodies as text', () =>
     withoutErrors(
       'demo',
       `/messages?tab=key&key=${encodeURIComponent('<script>alert(1)</script>')}&last=24h`,
@@ -134,7 +134,7 @@ describe('states', () => {
         await screenshot(page, 'hostile-body')
       },
     ))
-  it('a busy topic is shown in part, which is said, and a test message is sent', () =>
+  it('reports that a busy topic is sampled, and sends a test message', () =>
     withoutErrors('demo', '/topics/orders?tab=live', async (page) => {
       await page.locator('.vt-body [role=row]').first().waitFor()
       await page.locator('[data-test=tail-rate]', { hasText: /Showing .+ of .+ per second/ }).waitFor()
@@ -150,7 +150,7 @@ describe('states', () => {
       await page.locator('[data-test=sent]', { hasText: 'after the delay' }).waitFor()
       await screenshot(page, 'topic-sent')
     }))
-  it('a group’s page names the slow member, and says what would help', () =>
+  it('the group page names the slow consumer and the next step', () =>
     withoutErrors('demo', '/groups/shipping?tab=members', async (page) => {
       await page
         .locator('[data-test=finding][data-code=consumer-slow]', { hasText: 'Look at the thread stacks' })
@@ -161,7 +161,7 @@ describe('states', () => {
       await page.locator('.vt-body [role=row]', { hasText: '! slow' }).waitFor()
       await screenshot(page, 'group-slow')
     }))
-  it('the first page names a slow member, one click from its figures', () =>
+  it('the overview links a slow consumer to its statistics', () =>
     withoutErrors('demo', '/', async (page) => {
       const line = page
         .locator('[data-test=finding]', { hasText: '#shipping is slow' })
@@ -233,7 +233,7 @@ describe('states', () => {
       assert.equal(await allClear.count(), 0)
       await page.unrouteAll({ behavior: 'ignoreErrors' })
     }))
-  it('a page gives one figure for a backlog', () =>
+  it('shows the same backlog everywhere on a page', () =>
     withoutErrors('demo', '/topics', async (page) => {
       await page.route('**/api/v1/findings?*', async (route) => {
         const found = await (await route.fetch()).json()
@@ -248,7 +248,7 @@ describe('states', () => {
       await page.getByRole('img', { name: 'Total backlog: messages 109' }).waitFor()
       await page.unrouteAll({ behavior: 'ignoreErrors' })
     }))
-  it('what the first line counts is a list away', () =>
+  it('links the counts in the status line to filtered lists', () =>
     withoutErrors('demo', '/', async (page) => {
       await page.locator('[data-test=state] a', { hasText: '1 topic without consumers' }).click()
       await page.getByRole('row', { name: /audit-log/ }).waitFor()
@@ -258,7 +258,7 @@ describe('states', () => {
       await page.getByRole('row', { name: /shipping/ }).waitFor()
       assert.equal(await page.getByRole('row', { name: /mailer/ }).count(), 0)
     }))
-  it('the number of an order finds its key, refused as it was', () =>
+  it('finds the key of a rejected message by a substring', () =>
     withoutErrors('demo', '/', async (page) => {
       await page.locator('#find').fill('8841')
       const found = page.locator('[role=option]', { hasText: 'key order-8841' })
@@ -271,7 +271,7 @@ describe('states', () => {
       await page.goto(base + '/messages?tab=key&key=8841')
       await page.locator('[data-test=similar] a', { hasText: 'order-8841' }).waitFor()
     }))
-  it('an offset reset says how many messages come again, and from where to where', () =>
+  it('shows the redelivery count and offsets of a reset', () =>
     withoutErrors('demo', '/topics/orders', async (page) => {
       await page.locator('[data-test=changes] summary').first().click()
       const line = page.locator('[data-test=changes] li', {
@@ -287,7 +287,7 @@ describe('states', () => {
         .locator('a', { hasText: 'order-8841' })
         .waitFor()
     }))
-  it('two processes with one client ID are one member, and both sentences say so', () =>
+  it('counts two processes with one client ID as one consumer', () =>
     withoutErrors('demo', '/groups/search-index', async (page) => {
       await page
         .locator('[data-test=state]', { hasText: '1 consumer online · two processes share the client ID' })
@@ -295,13 +295,13 @@ describe('states', () => {
       await page.locator('[data-test=who-is-slow]', { hasText: 'Two processes share the client ID' }).waitFor()
       await page.locator('[data-test=what-would-help] a', { hasText: 'almost the same name as stock_levels' }).waitFor()
     }))
-  it('what a trail cannot say of members is not known, with the reason', () =>
+  it('explains why consumer statistics are unavailable', () =>
     withoutErrors('demo', '/groups/mailer?tab=members', async (page) => {
       await page
         .locator('[data-test=measured]', { hasText: 'unavailable for the selected range: connection refused' })
         .waitFor()
     }))
-  it('a group is checked with one press, and stacks are text', () =>
+  it('runs a group check, and renders stacks as text', () =>
     withoutErrors('demo', '/groups/shipping', async (page) => {
       await page.locator('[data-test=check]').click()
       await page.locator('[data-test=check-run]').click()
@@ -310,7 +310,7 @@ describe('states', () => {
       assert.equal(await page.locator('main img, main script').count(), 0)
       await screenshot(page, 'group-check')
     }))
-  it('a letter that was resent is left alone unless it is meant, and each outcome is told', () =>
+  it('skips resent dead letters unless confirmed, and reports each outcome', () =>
     withoutErrors('demo', '/dlq/billing', async (page) => {
       await page.locator('.vt-body [role=row]').first().waitFor()
       for (let i = 0; i < 8; i++) {
@@ -327,7 +327,7 @@ describe('states', () => {
       assert.match(await page.locator('[data-test=dialog]').textContent(), /rejected topic\[%RETRY%billing\] not exist/)
       await screenshot(page, 'resend-outcomes')
     }))
-  it('a dead letter says why it died, and is edited and resent', () =>
+  it('shows a dead letter’s reason, and edits and resends it', () =>
     withoutErrors(
       'demo',
       '/dlq/billing?reason=timeout&state=open',
@@ -359,7 +359,7 @@ describe('states', () => {
       },
       { axe: true },
     ))
-  it('all that match are resent in batches', () =>
+  it('resends all matching dead letters in batches', () =>
     withoutErrors('demo', '/dlq/billing?state=open', async (page) => {
       const sizes = []
       page.on('request', (r) => r.method() === 'POST' && sizes.push(JSON.parse(r.postData()).letters.length))
@@ -370,7 +370,7 @@ describe('states', () => {
       await page.locator('[data-test=outcomes]').waitFor()
       assert.ok(sizes.length > 1 && Math.max(...sizes) <= 100, String(sizes))
     }))
-  it('a comparison says what the chosen share, and a box on the map chooses others', () =>
+  it('shows common attributes, and selects messages on the heat map', () =>
     withoutErrors('demo', '/analysis?set=retried&last=1h', async (page) => {
       await page
         .locator('[data-test=answer]', {
@@ -391,7 +391,7 @@ describe('states', () => {
       await page.goto(url)
       await page.locator('[data-test=box]').waitFor()
     }))
-  it('the map names what is worst, and a click leaves what is around a name', () =>
+  it('the map summarizes failures, and focuses on a clicked node', () =>
     withoutErrors('demo', '/map', async (page) => {
       await page
         .locator('[data-test=answer]', {
@@ -416,7 +416,7 @@ describe('states', () => {
       await screenshot(page, 'map-many')
       assert.ok((await page.locator('[data-test=map] .way').count()) === 80)
     }))
-  it('without evidence there is no verdict', () =>
+  it('draws no conclusion from insufficient data', () =>
     withoutErrors('demo', '/analysis?set=duplicated', async (page) => {
       await page.locator('[data-test=answer]', { hasText: 'Not known: 7' }).waitFor()
       await page.locator('[data-test=set-filtered]').click()
@@ -424,7 +424,7 @@ describe('states', () => {
       await page.goto(base + '/analysis?topic=nope')
       await page.getByText('no longer kept').first().waitFor()
     }))
-  it('dead letters are parted by their causes, and one press resends a part', () =>
+  it('groups dead letters by cause, and resends one group', () =>
     withoutErrors('demo', '/dlq/billing', async (page) => {
       await page.locator('[data-test=cause]').nth(2).waitFor()
       await screenshot(page, 'causes')
@@ -446,7 +446,7 @@ describe('states', () => {
         text: '170 dead letters · They have the tag "refund": refund service repaired',
       })
     }))
-  it('a reset is previewed, confirmed by the name, and told queue by queue', () =>
+  it('previews and confirms a reset, and reports each queue’s result', () =>
     withoutErrors('demo', '/groups/shipping', async (page) => {
       await page.locator('[data-test=heads]').waitFor()
       await screenshot(page, 'blocked')
@@ -461,14 +461,14 @@ describe('states', () => {
       assert.match(await page.locator('[data-test=dialog]').textContent(), /not in consume queue range \[5-9\]/)
       await screenshot(page, 'reset-outcome')
     }))
-  it('what a dead member has is said to be unknown, not to be enough', () =>
+  it('shows an unreachable replica’s lag as unknown', () =>
     withoutErrors('demo', '/', async (page) => {
       assert.match(
         await page.locator('[data-test=broker-groups] tbody tr').nth(2).textContent(),
         /replica 2: [^·]+ · lag unknown/,
       )
     }))
-  it('an alarm is told once on the first page, and its own page has what was the matter', () =>
+  it('shows an alert once on the overview, and its snapshot on its own page', () =>
     withoutErrors('demo', '/', async (page) => {
       const state = page.locator('[data-test=state]')
       await state.locator('a', { hasText: 'A consumer group with a backlog has no consumers (audit)' }).waitFor()
@@ -492,7 +492,7 @@ describe('states', () => {
       await page.locator('[data-test=unmute]').click()
       await page.locator('[data-test=timeline]', { hasText: 'unmuted' }).waitFor()
     }))
-  it('alarms: now, over, rules and receivers', () =>
+  it('lists active and resolved alerts, rules and receivers', () =>
     withoutErrors('demo', '/alerts', async (page) => {
       await page.locator('[data-test=alarms-state]', { hasText: '2 alerts firing (1 critical)' }).waitFor()
       assert.equal(await page.locator('.vt-body [role=row]').count(), 3)
@@ -521,7 +521,7 @@ describe('states', () => {
       await page.locator('[data-test=silent][role=alert]', { hasText: 'Alerts are not being sent' }).waitFor()
       await screenshot(page, 'alarms-silent')
     }))
-  it('a read-only console says why its buttons are off, and sends nothing', () =>
+  it('a read-only console explains its disabled buttons, and sends nothing', () =>
     withoutErrors('readonly', '/dlq/billing', async (page) => {
       let sent = 0
       page.on('request', (r) => r.method() === 'POST' && sent++)
@@ -537,7 +537,7 @@ describe('states', () => {
       assert.equal(sent, 0)
       await screenshot(page, 'read-only')
     }))
-  it('what a client says of itself is text', () =>
+  it('shows a client’s runtime status', () =>
     withoutErrors('demo', '/clients?role=consumers', async (page) => {
       await page
         .locator('.vt-body [role=row]')
@@ -580,7 +580,7 @@ describe('states', () => {
         .click({ position: { x: 60, y: 10 } })
       await page.locator('[data-test=settings]', { hasText: '10 ms, multiplied by 2 each time, up to 1 s' }).waitFor()
     }))
-  it('of 10 000 rows only those in sight are drawn', async () => {
+  it('renders only the visible rows of 10,000', async () => {
     for (const url of ['/topics?sort=name.asc', '/groups', '/clients', '/messages']) {
       await withoutErrors('many', url, async (page) => {
         await page.locator('.vt-body [role=row]').first().waitFor()
@@ -610,8 +610,8 @@ describe('states', () => {
   })
 })
 
-describe('alarms and access for everybody', () => {
-  it('a user is made, and its secret seen once', () =>
+describe('user management and accessibility', () => {
+  it('creates a user, and shows its secret once', () =>
     withoutErrors('demo', '/access', async (page) => {
       await page.locator('[data-test=create-user]').click()
       await page.locator('[data-test=new-user]').fill('audit')
@@ -620,7 +620,7 @@ describe('alarms and access for everybody', () => {
       await page.getByRole('button', { name: 'Close' }).last().click()
       assert.equal(await page.locator('[data-test=secret]').count(), 0)
     }))
-  it('axe finds nothing serious, in both themes; Chinese has its own words', async () => {
+  it('axe finds nothing serious in either theme, and alert titles are translated', async () => {
     for (const colorScheme of ['light', 'dark']) {
       for (const url of [
         '/access?sel=billing',

@@ -54,7 +54,7 @@ const pluralOnly = [
   'activity.allQueues',
 ]
 
-it('one thing is not counted in the plural', () => {
+it('uses the singular for a count of one', () => {
   const plural =
     /(?<![\d.,]| of )\b1 (more |stored |dead |trail |log |newest |expected |older )?(entries|tries|copies|deliveries|rows|messages|queues|members|consumers|producers|groups|topics|letters|rules|times|requests|checks|connections|steps|others|ones|moments|holes|changes)\b/
   const offenders = leaves(en).flatMap(([k, v]) => {

@@ -11,7 +11,7 @@ const alerts = [
   alert('4', 'disk', { node_id: 'node-1' }),
 ]
 
-it('names each rule once, with all its places, and counts the rest', () => {
+it('names each rule once with its resources, and counts the rest', () => {
   const { summaries, more } = summarizeAlerts({ alarms: alerts, alarmsFiring: 9 }, 2)
   expect(summaries.map((n) => [n.summary.alarm.rule, n.resources, n.id])).toEqual([
     ['offline', ['billing', 'audit'], undefined],
@@ -20,13 +20,13 @@ it('names each rule once, with all its places, and counts the rest', () => {
   expect(more).toBe(6)
 })
 
-it('knows what is told already', () => {
+it('returns the rules and groups that alerts cover', () => {
   const { rules, groups } = coveredByAlerts({ alarms: alerts, alarmsFiring: 4 })
   expect([...rules]).toEqual(['offline', 'slow', 'disk'])
   expect([...groups]).toEqual(['billing', 'audit'])
 })
 
-it('knows which nodes are told to be down', () => {
+it('returns the nodes that have a node-down alert', () => {
   expect([
     ...downNodes({ alarms: [...alerts, alert('5', 'node-down', { instance: 'node-2' })], alarmsFiring: 5 }),
   ]).toEqual(['node-2'])

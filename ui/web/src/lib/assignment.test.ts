@@ -38,7 +38,7 @@ it('shows queues with gaps before those that changed', () => {
   expect(mostRelevantQueues(all, 3)).toEqual(all)
 })
 
-it('gives each member a colour', () => {
+it('assigns each consumer a color', () => {
   expect([
     ...assignColors([
       queue(0, 1, [

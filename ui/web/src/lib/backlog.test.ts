@@ -6,7 +6,7 @@ const now = 1_000_000
 const group = (name: string, lagMessages: number, seconds: number, online = true) =>
   ({ name, lagMessages, online, oldestWaitingAt: now - seconds * 1000 }) as Group
 
-it('a group is behind when messages wait for long, when very many do, or when nobody is there', () => {
+it('a group is behind if its backlog is old or large, or it is offline', () => {
   const worst = [
     group('many', 5000, 20),
     group('few', 40, 20),
@@ -17,12 +17,12 @@ it('a group is behind when messages wait for long, when very many do, or when no
   expect(laggingGroups({ worst, node: { now } } as Overview).map((g) => g.name)).toEqual(['many', 'slow', 'gone'])
 })
 
-it('counts the topics nobody reads, also those that the list leaves out', () => {
+it('counts unconsumed topics, including those not listed', () => {
   expect(unconsumedTopicCount({ unread: ['a', 'b'], unreadTopics: 12, topics: 27 } as unknown as Overview)).toBe(12)
   expect(unconsumedTopicCount({ unread: ['a', 'b'], topics: 27 } as unknown as Overview)).toBe(2)
 })
 
-it('nobody reads a topic with messages and without a group', () => {
+it('a topic with messages and no group is unconsumed', () => {
   const topic = (name: string, messages: number, groups: string[] = [], system = false) =>
     ({ name, messages, groups, system }) as Topic
   expect(

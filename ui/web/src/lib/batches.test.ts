@@ -14,8 +14,8 @@ const result = (offset: number, outcome = 'resent'): ResendResult => ({
 })
 const never = () => false
 
-describe('letters in batches', () => {
-  it('sends all, never more than the limit at a time, and tells how far it is', async () => {
+describe('resending in batches', () => {
+  it('sends everything within the batch limit, and reports progress', async () => {
     const sizes: number[] = []
     const progress: number[] = []
     const out = await resendInBatches(
@@ -28,7 +28,7 @@ describe('letters in batches', () => {
     expect(progress).toEqual([100, 200, 250])
     expect(out.map((o) => o.offset)).toEqual(refs(250).map((r) => r.offset))
   })
-  it('asks again for what was not tried in time', async () => {
+  it('retries dead letters that were not attempted', async () => {
     let calls = 0
     const out = await resendInBatches(
       refs(3),
@@ -39,7 +39,7 @@ describe('letters in batches', () => {
     expect(calls).toBe(3)
     expect(tally(out)).toEqual([{ outcome: 'resent', n: 3 }])
   })
-  it('ends when nothing moves any more', async () => {
+  it('stops when the broker makes no progress', async () => {
     const out = await resendInBatches(
       refs(2),
       async (b) => b.map((r) => result(r.offset, 'not-tried')),
@@ -48,7 +48,7 @@ describe('letters in batches', () => {
     )
     expect(tally(out)).toEqual([{ outcome: 'not-tried', n: 2 }])
   })
-  it('stops between two batches, and says what was not tried', async () => {
+  it('stops between batches, and reports the rest as not attempted', async () => {
     let sent = 0
     const out = await resendInBatches(
       refs(250),
@@ -61,7 +61,7 @@ describe('letters in batches', () => {
       { outcome: 'not-tried', n: 150 },
     ])
   })
-  it('keeps the pace that was asked for', async () => {
+  it('respects the rate limit', async () => {
     const waits: number[] = []
     const sizes: number[] = []
     await resendInBatches(
@@ -76,7 +76,7 @@ describe('letters in batches', () => {
       [1000, 1000],
     ])
   })
-  it('stops after so many failures', async () => {
+  it('stops at the failure limit', async () => {
     const out = await resendInBatches(
       refs(300),
       async (b) => b.map((r) => result(r.offset, r.offset % 50 === 0 ? 'refused' : 'resent')),
@@ -90,7 +90,7 @@ describe('letters in batches', () => {
       { outcome: 'not-tried', n: 200 },
     ])
   })
-  it('does not know what became of a batch without an answer, and sends no other', async () => {
+  it('reports a failed request’s batch as unknown, and stops', async () => {
     let sent = 0
     const out = await resendInBatches(
       refs(250),
@@ -110,7 +110,7 @@ describe('letters in batches', () => {
   })
 })
 
-it('gathers part after part, up to the limit of a run', async () => {
+it('collects pages up to the limit of a run', async () => {
   const pages = (all: number) => async (before?: string) => {
     const from = Number(before ?? 0)
     const to = Math.min(all, from + 1000)

@@ -16,7 +16,7 @@ const lifecycle = (state: string, copy = true) =>
     ],
   }) as unknown as MessageLifecycle
 
-it('tells what became of the copy, not of the letter', () => {
+it('returns the outcome of the resent copy, not of the original', () => {
   expect(canaryOutcome(lifecycle('dead', false), 'billing', resent)).toBeUndefined()
   expect(canaryOutcome(lifecycle('dead'), 'billing', resent)).toBe('failed')
   expect(canaryOutcome(lifecycle('retrying'), 'billing', resent)).toBe('failed')
@@ -24,7 +24,7 @@ it('tells what became of the copy, not of the letter', () => {
   expect(canaryOutcome(lifecycle('consumed'), 'billing', resent)).toBe('consumed')
 })
 
-it('waits for an answer, through failures, and not for ever', async () => {
+it('polls through failures until the timeout', async () => {
   const responses = [
     () => Promise.reject(new Error('gone')),
     async () => lifecycle('delivered'),

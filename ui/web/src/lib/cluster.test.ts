@@ -6,7 +6,7 @@ const replica = (id: number, active = true, state = 'replicating') => ({ id, act
 const node = (...groups: { name: string; leader: number; members: Replica[] }[]) =>
   ({ brokerGroups: groups }) as unknown as Node
 
-it('a member that no leader hears is named once, whatever its groups', () => {
+it('lists an unreachable replica once across broker groups', () => {
   const replicas = [replica(1, true, 'leader'), replica(2, false), replica(3)]
   expect(
     unreachableReplicas(node({ name: 'a', leader: 1, members: replicas }, { name: 'b', leader: 1, members: replicas })),
@@ -14,7 +14,7 @@ it('a member that no leader hears is named once, whatever its groups', () => {
   expect(unreachableReplicas(node({ name: 'a', leader: 0, members: [replica(1, false, 'unknown')] }))).toEqual([])
 })
 
-it('a group that nobody leads is named; one member alone is no such group', () => {
+it('lists leaderless broker groups, except those with one replica', () => {
   const three = [replica(1), replica(2), replica(3)]
   expect(
     leaderlessGroups(
@@ -27,7 +27,7 @@ it('a group that nobody leads is named; one member alone is no such group', () =
   ).toEqual(['a'])
 })
 
-it('versions differ when two nodes that answer run different ones', () => {
+it('compares only the versions of reachable nodes', () => {
   const nodes = (...versions: string[]) =>
     versions.map((version, i) => ({ id: i + 1, version })) as unknown as ClusterNode[]
   expect(versionsDiffer(nodes('v2', 'v2', ''))).toBe(false)

@@ -21,7 +21,7 @@ const delayedRetry = (id: string, at: number, n: number) =>
 const deadLetter = (id: string, at: number) => copy(id, at, { topic: '%DLQ%g', reconsumeTimes: 2 })
 
 describe('the copies of a message', () => {
-  it('are one row, where the first stored is', () => {
+  it('collapse into the row of the first stored copy', () => {
     const rows = collapseCopies([
       retry('a', 9, 1),
       copy('c', 8),
@@ -45,7 +45,7 @@ describe('the copies of a message', () => {
     const all = [copy('b', 2), copy('a', 1)]
     expect(collapseCopies(all)).toBe(all)
   })
-  it('are counted as what they are', () => {
+  it('are counted by kind', () => {
     const [row] = collapseCopies([
       deadLetter('a', 9),
       retry('a', 8, 2),
@@ -58,7 +58,7 @@ describe('the copies of a message', () => {
     const [sentTwice] = collapseCopies([copy('a', 9), copy('a', 8)])
     expect(summarizeCopies(sentTwice)).toEqual({ retries: 0, dead: [], duplicates: 1 })
   })
-  it('that wait do not stand for what was delivered', () => {
+  it('prefer a delivered copy to a pending one', () => {
     const scheduled = [
       copy('a', 9, { timing: 'fired' }),
       copy('a', 4, { topic: 'rmq_sys_wheel_timer', timing: 'parked', realTopic: 'orders' }),

@@ -16,8 +16,8 @@ const body = (text: string, more: Partial<Body> = {}): Body => ({
   ...more,
 })
 
-describe('a letter that is edited', () => {
-  it('is a text only if all its bytes come back', () => {
+describe('editing a dead letter', () => {
+  it('allows text editing only if it preserves the bytes', () => {
     expect(
       [
         body('a\nb'),
@@ -29,7 +29,7 @@ describe('a letter that is edited', () => {
       ].map(editableText),
     ).toEqual(['a\nb', 'a\nb\n', undefined, undefined, undefined, undefined])
   })
-  it('says only what was changed', () => {
+  it('returns only the changed fields', () => {
     const b = body('a\r\nb')
     const was = initialEdit({ tags: 'paid', keys: 'k1 k2' }, b)
     expect(diffEdits(was, was, b)).toEqual({})

@@ -3,7 +3,7 @@ import { boxOf, boxText, columnOf, gridOf, parseBox, rowOf } from './heatmap'
 
 const cell = (atMicros: number, leastMicros: number) => ({ atMicros, leastMicros, count: 1, failed: 0 })
 
-test('a drag gives whole cells, whichever way it goes', () => {
+test('snaps a drag in any direction to whole cells', () => {
   const g = gridOf([cell(0, 1024), cell(500, 65536)], 0, 1000, 100)
   expect(g).toMatchObject({ columns: 10, rows: 7, least: 10 })
   expect([columnOf(g, cell(500, 65536)), rowOf(g, cell(500, 65536))]).toEqual([5, 0])
@@ -14,7 +14,7 @@ test('a drag gives whole cells, whichever way it goes', () => {
   expect(parseBox(boxText(box))).toEqual(box)
 })
 
-test('an address that holds no box has none', () => {
+test('rejects an invalid selection in the URL', () => {
   for (const text of [undefined, '', '1,2,3', '5,1,2,3', '1,2,4,3', 'a,b,c,d', '1,2,-3,4'])
     expect(parseBox(text)).toBeUndefined()
 })

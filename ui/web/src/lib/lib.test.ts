@@ -78,13 +78,13 @@ describe('time', () => {
     expect(parseTime('14:03', 'utc', now)).toBe(now - 2120)
     expect(parseTime('2026-11-24', 'utc', now)).toBe(Date.UTC(2026, 10, 24))
   })
-  it('refuses what is no time', () =>
+  it('rejects text that is not a time', () =>
     expect([parseTime('yesterday', 'utc', now), parseTime('', 'utc', now), parseTime('12', 'utc', now)]).toEqual([
       undefined,
       undefined,
       undefined,
     ]))
-  it('refuses what no clock or calendar shows', () => {
+  it('rejects out-of-range dates and times', () => {
     for (const s of [
       '25:99',
       '24:00',
@@ -105,7 +105,7 @@ describe('time', () => {
       now,
       now,
     ]))
-  it('says a time with its date and zone', () =>
+  it('formats a time with its date and zone', () =>
     expect([fullTimestamp(now, 'utc'), fullTimestamp(now - 120, 'utc')]).toEqual([
       '2026-11-24 14:03:02.120 UTC',
       '2026-11-24 14:03:02 UTC',
@@ -114,8 +114,8 @@ describe('time', () => {
 })
 
 describe('range', () => {
-  it('stays relative in the address', () => expect(toUrl(fromUrl({ last: '1h' })).last).toBe('1h'))
-  it('the standard is not written', () =>
+  it('stays relative in the URL', () => expect(toUrl(fromUrl({ last: '1h' })).last).toBe('1h'))
+  it('omits the default range from the URL', () =>
     expect(toUrl(fromUrl({}))).toEqual({ last: undefined, from: undefined, to: undefined }))
   it('survives nonsense', () =>
     expect([fromUrl({ last: 'x' }), fromUrl({ from: '9', to: '3' })]).toEqual([{ last: '15m' }, { last: '15m' }]))
@@ -167,7 +167,7 @@ describe('search box', () => {
   })
   it('an order number is a key first', () =>
     expect(suggest('order-4711', names)[0]).toEqual({ kind: 'key', name: 'order-4711' }))
-  it('names that begin so come before the key, others after', () => {
+  it('ranks prefix matches before the key, and substring matches after', () => {
     expect(suggest('orders', names).map((g) => g.kind)).toEqual(['topic', 'group', 'topic', 'key', 'id'])
     expect(suggest('eu', names).map((g) => g.kind)).toEqual(['key', 'id', 'topic'])
   })
@@ -193,7 +193,7 @@ describe('search box', () => {
       id: 'C0000202040A000000007b9154d023a8',
       identity: { kind: 'uniqueId', ip: '192.0.2.2' },
     }))
-  it('nothing is nothing', () => expect(suggest('  ', names)).toEqual([]))
+  it('suggests nothing for blank input', () => expect(suggest('  ', names)).toEqual([]))
 })
 
 describe('series', () => {
@@ -227,7 +227,7 @@ describe('series', () => {
 })
 
 describe('histogram', () => {
-  it('puts what the server counted where it belongs', () => {
+  it('places server buckets in the matching bars', () => {
     const range = { from: 0, to: 600 }
     const given = [
       { atMicros: 0, count: 2 },
@@ -237,7 +237,7 @@ describe('histogram', () => {
     expect(barCount(range, given, 120)).toBe(6)
     expect(bars(range, given, [], 6).map((b) => b.count)).toEqual([2, 1, 0, 0, 0, 4])
   })
-  it('counts messages, not their copies, when all are at hand', () => {
+  it('counts messages rather than copies once all rows are loaded', () => {
     const done = (next?: string) =>
       ({
         next,
@@ -267,7 +267,7 @@ it('copies as command lines', () => {
   )
 })
 
-it('marks the member that subscribes otherwise', () => {
+it('marks the consumer with a different subscription', () => {
   const member = (clientId: string, expression: string) => ({
     clientId,
     subscriptions: [{ topic: 'orders', type: 'TAG', expression, version: 1 }],
@@ -277,7 +277,7 @@ it('marks the member that subscribes otherwise', () => {
 })
 
 describe('rates of counters', () => {
-  it('needs two polls, and begins again when a broker does', () => {
+  it('needs two polls, and starts over after a broker restart', () => {
     recordTotals('t', 1000, [['a', 10]])
     expect(rateOf(samplesOf('t', 'a'))).toBeUndefined()
     recordTotals('t', 6000, [['a', 60]])
@@ -307,8 +307,8 @@ describe('names and ids', () => {
   })
 })
 
-describe('commands that ask a broker', () => {
-  it('a recall handle is as the broker makes it', () =>
+describe('broker commands', () => {
+  it('builds the same recall handle as the broker', () =>
     expect(recallHandle('orders', 'broker-a', 1_795_000_000_123_000, 'IDü??>')).toBe(
       'djEgb3JkZXJzIGJyb2tlci1hIDE3OTUwMDAwMDAxMjMgSUTDvD8_Pg==',
     ))

@@ -34,7 +34,7 @@ const mapOf = (l: MapEdge[], linesLeftOut = 0) =>
   ({ map: { lines: l, nodes: [], linesLeftOut } }) as unknown as TrafficMap
 
 describe('the map', () => {
-  it('follows messages to a node and on from it, not back into its neighbours', () => {
+  it('keeps only the edges upstream and downstream of a node', () => {
     const names = edgesAround(lines, 'topic:payments').map((l) => `${fromOf(l)} ${toOf(l)}`)
     expect(names).toEqual([
       'producer:checkout topic:orders',
@@ -46,7 +46,7 @@ describe('the map', () => {
     expect(edgesAround(lines, 'topic:unknown')).toHaveLength(0)
   })
 
-  it('ends where messages go in a circle', () => {
+  it('terminates on cycles', () => {
     const circle = [line('topic:a', 'group:g'), line('group:g', 'topic:a')]
     expect(edgesAround(circle, 'topic:a')).toHaveLength(2)
     expect(
@@ -62,7 +62,7 @@ describe('the map', () => {
     ).toHaveLength(2)
   })
 
-  it('names who fails most', () => {
+  it('finds the edge with the highest failure ratio', () => {
     // Rejected messages are not included in the stored count.
     expect(failureRatio(lines[5]!)).toBe(0.75)
     expect(worstEdge(lines)?.to).toBe('alone')
@@ -70,12 +70,12 @@ describe('the map', () => {
     expect(worstEdge([line('topic:a', 'group:b', { messages: 9, failed: 9 })])).toBeUndefined()
   })
 
-  it('names topics that nobody reads, unless some lines are not known', () => {
+  it('lists unconsumed topics, unless the map is truncated', () => {
     expect(unconsumedTopics(mapOf(lines))).toEqual(['alone'])
     expect(unconsumedTopics(mapOf(lines, 3))).toEqual([])
   })
 
-  it('places nodes from left to right, without one on another', () => {
+  it('places nodes from left to right without overlap', () => {
     const names = [...new Set(lines.flatMap((l) => [fromOf(l), toOf(l)]))]
     const nodes = names.map((n) => ({ kind: n.split(':')[0]!, name: n.split(':')[1]!, clients: 1, deadLetters: 0 }))
     const p = layoutMap(

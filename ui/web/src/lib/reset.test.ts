@@ -13,7 +13,7 @@ import {
 
 const form = (p: Partial<Form>): Form => ({ topic: '', queue: '', to: 'time', time: '', offset: '', ...p })
 
-describe('a wish', () => {
+describe('a reset request', () => {
   it('of the whole group needs a target only', () => {
     expect(toResetRequest(form({ to: 'earliest' }), undefined, 9999)).toEqual({ to: 'earliest' })
     expect(toResetRequest(form({ to: 'time' }), 1234.4, 9999)).toEqual({ to: 'time', storedMillis: 1234 })
@@ -40,7 +40,7 @@ describe('a wish', () => {
       offset: 12,
     })
   })
-  it('says what it lacks', () => {
+  it('reports what is invalid or missing', () => {
     const time = (millis: number | undefined) => validateForm(form({ to: 'time' }), millis, 9999)
     expect([undefined, 0, 10_000, 9999].map(time)).toEqual(['time', 'time', 'future', undefined])
     const offset = (text: string, queue: string) =>
@@ -68,7 +68,7 @@ it('offers retries last, and the queues of the chosen topic', () => {
   })
 })
 
-it('moves only what is not there already, and counts all', () => {
+it('moves only the queues that change, and sums all of them', () => {
   const p = (committed: number, to: number, messagesAgain: number, messagesSkipped: number) =>
     ({ committed, to, messagesAgain, messagesSkipped }) as QueueReset
   const plan = [p(5, 2, 3, 0), p(4, 4, 0, 0), p(1, 9, 0, 8), p(-1, 0, 0, 0)]
@@ -85,7 +85,7 @@ it('shows what a clone would change, without queues where the source has no offs
   ])
 })
 
-it('calls a head blocked when nothing moved for a while', () => {
+it('reports a queue as blocked after it has stalled for a while', () => {
   const q = (queueId: number, sinceAt?: number) => ({ queueId, head: sinceAt === undefined ? undefined : { sinceAt } })
   const group = { queues: [q(0), q(1, 99_000), q(2, 10_000), q(3, 50_000)] } as unknown as Group
   expect(blockedQueues(group, 100_000).map((x) => x.queueId)).toEqual([2, 3])

@@ -16,7 +16,7 @@ const line = (queueOffset: number): TailedMessage => ({
 const lines = (from: number, to: number) => Array.from({ length: to - from }, (_, i) => line(from + i))
 
 describe('tail', () => {
-  it('has the newest first, and rates of what came since the last answer', () => {
+  it('lists the newest first, with rates since the previous response', () => {
     const first = appendTail(emptyTail, { stored: 0, messages: lines(0, 3), next: '3' }, 0)
     expect(first.rows.map((m) => m.queueOffset)).toEqual([2, 1, 0])
     expect([first.shown, first.stored]).toEqual([0, 0])
@@ -25,7 +25,7 @@ describe('tail', () => {
     expect(busy.rows.slice(0, 2).map(rowKey)).toEqual(['broker-a/0/6202', 'broker-a/0/6201'])
     expect(busy.rows).toHaveLength(203)
   })
-  it('keeps its rows when nothing came, and not too many', () => {
+  it('keeps its rows after an empty response, and limits their number', () => {
     const some = appendTail(emptyTail, { stored: 900, messages: lines(0, 900), next: '900' }, 1)
     expect(some.rows).toHaveLength(maxRows)
     const still = appendTail(some, { stored: 0, messages: [], next: '900' }, 1)

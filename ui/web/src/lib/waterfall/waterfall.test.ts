@@ -18,7 +18,7 @@ const find = (test: (m: MessageLifecycle) => boolean) =>
 const plainTexts = { item: () => 'some words', lane: () => '' }
 
 describe('model', () => {
-  it('tells a retried consumption as two attempts with a wait between', () => {
+  it('shows a retry as two attempts with a wait between', () => {
     const m = find((l) => l.verdicts.some((v) => v.group === 'billing' && v.attempts === 2 && v.state === 'consumed'))
     const lane = buildModel(m).lanes.find((l) => l.id === 'billing')!
     expect(lane.items.map((i) => i.kind)).toEqual([
@@ -67,7 +67,7 @@ describe('model', () => {
     expect(buildModel(lifecycleAt(1)).lanes[0].items[0].shape).toBe('outline')
     expect(buildModel(lifecycleAt(2)).lanes[0].items[0].shape).toBe('bar')
   })
-  it.each([0, -1])('a life rebuilt from the log alone (%i) invents no time', (none) => {
+  it.each([0, -1])('a lifecycle rebuilt from the log alone (%i) invents no times', (none) => {
     const m = lifecycleAt(1)
     const copy = { ...m.life.messages[0], receivedMicros: none, syncedMicros: none, ackedMicros: none }
     const model = buildModel({
@@ -123,7 +123,7 @@ describe('model', () => {
         life: { ...m.life, messages: [half], steps, deliveries: [], settlements: [] },
         verdicts: [],
       }) as MessageLifecycle
-    it('waits until it is decided, and tells who was asked and who decided', () => {
+    it('waits until it is resolved, and shows its checks and outcome', () => {
       const items = buildModel(lifecycle([step('check', 6e6, 'shop-1'), step('commit', 8e6, 'shop-1', 'check')]))
         .lanes[1].items
       expect(items.find((i) => i.kind === 'half')).toMatchObject({
@@ -155,11 +155,11 @@ describe('model', () => {
     expect(items.find((i) => i.kind === 'leaseExpired')).toMatchObject({ shape: 'diamond', tone: 'warn' })
     expect(items.some((i) => i.kind === 'ack')).toBe(false)
   })
-  it('nothing known gives an empty picture', () => {
+  it('has no lanes without a stored copy', () => {
     const m = lifecycleAt(1)
     expect(buildModel({ ...m, stored: null, life: { ...m.life, messages: [] } }).lanes).toEqual([])
   })
-  it('tells who led within the life, and when nobody did', () => {
+  it('shows leader terms and leaderless periods', () => {
     const m = lifecycleAt(2)
     const { from, to } = buildModel(m)
     const l = (term: number, a: number, b: number, gapMicros = 0) => ({
@@ -191,7 +191,7 @@ describe('model', () => {
     expect(itemLabel(two.items[1], en)).toBe('no leader · 200 µs')
     expect(itemLabel(two.items[0], en)).toBe('leader node-7, term 7')
   })
-  it('names the slowest member where the message is accepted', () => {
+  it('names the slowest replica in the accepted label', () => {
     const m = lifecycleAt(1)
     const copy = m.life.messages[0]
     const items = buildModel({
@@ -350,7 +350,7 @@ describe('copies of one message', () => {
     for (const l of model.lanes)
       if (l.kind === 'group' && l.id !== 'billing') expect(l.items.some((i) => i.kind === 'retry')).toBe(false)
   })
-  it('what was sent back is held no longer, and the offset that passes it later is no acknowledgement', () => {
+  it('a send-back ends the attempt, and a later commit is not an acknowledgement', () => {
     const m = find((l) => l.verdicts.some((v) => v.group === 'billing' && v.attempts === 2 && v.state === 'consumed'))
     const first = m.life.deliveries.find((d) => d.group === 'billing')!
     const late = {
@@ -370,13 +370,13 @@ describe('copies of one message', () => {
     expect(items.find((i) => i.kind === 'passed')).toMatchObject({ from: late.atMicros, tone: 'none' })
     expect(items.filter((i) => i.kind === 'ack').length).toBe(1)
   })
-  it('a dead letter ends the story in its group’s lane', () => {
+  it('a dead letter ends its group’s lane', () => {
     const m = find((l) => l.verdicts.some((v) => v.state === 'dead'))
     const items = buildModel(m).lanes.find((l) => l.id === 'billing')!.items
     expect(items.find((i) => i.kind === 'dead')).toMatchObject({ tone: 'bad', shape: 'diamond', attempt: 2 })
     expect(items.filter((i) => i.kind === 'delivered').length).toBe(2)
   })
-  it('people know a copy by the topic that they sent it to', () => {
+  it('attributes every copy to the original topic', () => {
     const m = find((l) => l.verdicts.some((v) => v.state === 'dead'))
     expect(new Set(m.life.messages.map(userTopic))).toEqual(new Set([m.life.messages[0].topic]))
     expect(m.life.messages.map(ownerOf)).toEqual(['', 'billing', 'billing', 'billing'])

@@ -15,7 +15,7 @@ it('old rows stay until the first new ones come', () => {
   expect([s.messages.map((x) => x.queueOffset), s.fresh]).toEqual([[2], true])
 })
 
-it('an empty answer clears old rows', () => {
+it('an empty result clears old rows', () => {
   const s = reduce(reduce({ ...idle, messages: [m(1)] }, start), {
     kind: 'line',
     line: { done: done({ answer: 'nothing' }) },
@@ -31,7 +31,7 @@ it('rows that come twice are shown once', () => {
   expect(reduce(s, { kind: 'end' }).state).toBe('done')
 })
 
-it('an end without the last line is not an answer', () =>
+it('a stream that ends without its last line counts as stopped', () =>
   expect(reduce(reduce(idle, start), { kind: 'end' }).state).toBe('stopped'))
 
 it('older rows are added below', () => {
@@ -40,7 +40,7 @@ it('older rows are added below', () => {
   expect(s.messages.map((x) => x.queueOffset)).toEqual([9, 8])
 })
 
-it('what the server counted of the whole range stays when older rows come', () => {
+it('keeps the histogram when older rows arrive', () => {
   const histogram = [{ atMicros: 0, count: 7 }]
   let s = reduce(
     { ...idle, state: 'done', messages: [m(9)], done: done({ next: 'c', histogram }) },
