@@ -37,7 +37,7 @@ export const overview = {
   fetch: 'fetch',
   processed: 'processing',
   noLatency: 'The trail has no data for this range yet.',
-  lagging: 'Groups falling behind',
+  lagging: 'Groups with long waits',
   laggingNone: 'No message has been waiting for more than a minute.',
   unconsumedTitle: 'Topics without consumers',
   unconsumedText: 'These topics contain messages, but no group has a consumer or a committed offset for them.',

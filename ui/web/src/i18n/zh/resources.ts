@@ -35,7 +35,7 @@ export const overview: typeof en.overview = {
   fetch: '拉取',
   processed: '处理',
   noLatency: '此范围内尚无数据写入轨迹。',
-  lagging: '有堆积的消费组',
+  lagging: '消息等待过久的消费组',
   laggingNone: '没有消息等待超过一分钟。',
   unconsumedTitle: '无人消费的主题',
   unconsumedText: '这些主题中有消息，但没有在线消费者或消费位点。',
