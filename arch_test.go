@@ -24,7 +24,7 @@ var allowed = map[string][]string{
 	"diagnostics": {"diagnostics/", "tracing/trail", "broker/observe/inspect", "broker/state/message"},
 	"alerts": {"alerts/", "tracing/trail", "broker/observe/inspect", "broker/storage/vfs", "diagnostics/catalog",
 		"diagnostics/findings"},
-	"dashboards": {"dashboards/", "alerts/", "diagnostics/catalog"},
+	"dashboards": {"dashboards/", "alerts/", "diagnostics/catalog", "broker/base/testenv"},
 	"ui": {"ui/", "alerts/", "diagnostics/", "tracing/trail", "broker/observe/inspect",
 		"broker/state/message", "broker/base/parse"},
 	"cmd":  {"broker/", "tracing/", "diagnostics/", "alerts/", "ui/", "cmd/contrail/"},
