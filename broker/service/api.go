@@ -28,9 +28,9 @@ type SendHeader struct {
 	BornHost netip.AddrPort
 	// Inner marks a send by the broker itself, which may write to any topic.
 	Inner bool
-	// MaySend authorizes access to another topic that the properties refer to. If it is nil, all
+	// AuthorizeSend authorizes access to another topic that the properties refer to. If it is nil, all
 	// topics are allowed.
-	MaySend func(topic []byte) *core.Error
+	AuthorizeSend func(topic []byte) *core.Error
 }
 
 // Token is the frontend's identifier for a request. It is returned unchanged in the Result.
@@ -47,9 +47,9 @@ type Result struct {
 	Remark string // empty on success
 	// Topic and Keys identify a message that was rejected before it was submitted.
 	Topic, Keys string
-	// NotLed reports that nothing was stored because this replica is not the leader. It is safe to
+	// NotLeader reports that nothing was stored because this replica is not the leader. It is safe to
 	// retry on the leader.
-	NotLed      bool
+	NotLeader   bool
 	QueueID     int32
 	QueueOffset int64   // queue offset of the first message
 	Position    int64   // physical offset of the first message
@@ -82,9 +82,9 @@ type PullRequest struct {
 	// ByClient disables filtering on the broker, because the client filters by tag itself.
 	// Subscription then holds the last known expression, for reporting only.
 	ByClient bool
-	// Own is the client's own expression, if another consumer in the group has since replaced the
+	// OwnTags is the client's own expression, if another consumer in the group has since replaced the
 	// group's, which is in Subscription. It is empty if the two are the same.
-	Own string
+	OwnTags string
 	// Exact compares the tags themselves and not only their hashes, for clients that do not compare them.
 	Exact bool
 	// Peek reads without consuming, as the console does. No group is involved and nothing is
@@ -93,9 +93,9 @@ type PullRequest struct {
 	// Follower lets a follower serve the pull while there is no leader. It reads its applied state,
 	// commits no offset, creates no group, and ends the long poll as soon as there is a leader.
 	Follower bool
-	// LeaderAway, with Follower, means that a leader exists but is unreachable. The long poll then
+	// LeaderUnreachable, with Follower, means that a leader exists but is unreachable. The long poll then
 	// runs for its full duration.
-	LeaderAway bool
+	LeaderUnreachable bool
 }
 
 // Bits of PullRequest.SysFlag (org.apache.rocketmq.common.sysflag.PullSysFlag).

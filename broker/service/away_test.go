@@ -49,7 +49,7 @@ func testOldMessagesComeFromTheStore(t *testing.T) {
 	fs := far.New(far.Options{Disk: vfs.OS{}, Dir: dir, Store: store, Into: "c/a/1"})
 	t.Cleanup(func() { _ = fs.Close() })
 	s := open(t, fs, dir, func(o *core.Options) {
-		o.SegmentBytes, o.RetentionBytes, o.Away, o.KeepLocal = 64<<10, 128<<10, fs, time.Hour
+		o.SegmentBytes, o.RetentionBytes, o.Offloader, o.KeepLocal = 64<<10, 128<<10, fs, time.Hour
 	})
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")

@@ -166,7 +166,7 @@ func (s *Inspect) groupLites(g *inspect.Group, parent string) {
 	if _, ok := s.store.Catalog.Topic(parent); !ok {
 		return
 	}
-	all := s.lites.LagsLately(g.Name, parent)
+	all := s.lites.CachedLags(g.Name, parent)
 	_, written, _ := s.store.Shard.Lite().Totals(parent)
 	g.Queues = append(g.Queues, inspect.GroupQueue{Broker: s.store.Opts.Broker, Topic: parent, QueueID: inspect.AllLite,
 		Max: max(written, all.Messages), Committed: -1, Lag: all.Messages})
@@ -185,7 +185,7 @@ func (s *Inspect) countBacklog(g *inspect.Group, row *inspect.GroupQueue, k offs
 	}
 	at := row.Committed
 	if at < 0 {
-		begin, known := s.offsets.beginOf(g.Name, q)
+		begin, known := s.offsets.startOffset(g.Name, q)
 		if !known && !g.Online && !strings.HasPrefix(k.Topic, RetryPrefix) { // its starting offset is unknown
 			return
 		}

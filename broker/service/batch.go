@@ -29,7 +29,7 @@ type Batch struct {
 	spans    []span                         // parallel to Results
 	deferred []deferredSend                 // requests whose topic does not exist yet
 	cancels  []cancelRequest                // requests to cancel scheduled messages
-	maySend  func(topic []byte) *core.Error // SendHeader.MaySend of the current request
+	maySend  func(topic []byte) *core.Error // SendHeader.AuthorizeSend of the current request
 	at       int                            // index in Results of the current request
 	inner    bool                           // SendHeader.Inner of the current request
 	topic    *target                        // topic of the current request
@@ -47,11 +47,11 @@ type span struct {
 
 // deferredSend is a request that waits for its topic to be created.
 type deferredSend struct {
-	h      SendHeader
-	client *core.Client
-	body   []byte
-	who    *shard.Producer
-	result int
+	h        SendHeader
+	client   *core.Client
+	body     []byte
+	producer *shard.Producer
+	result   int
 }
 
 // cancelRequest is a send request that cancels a scheduled message instead of storing one.
@@ -162,7 +162,7 @@ const maxRejectedKeysBytes = 1000 // length of Result.Keys
 // validates the name only in the client.
 func checkProducer(group []byte) *core.Error {
 	if len(group) > GroupMax {
-		return core.Refuse(core.CodeInvalidParameter, "the producer group [%.40s…] has %d bytes, the limit is %d",
+		return core.Reject(core.CodeInvalidParameter, "the producer group [%.40s…] has %d bytes, the limit is %d",
 			group,
 			len(group), GroupMax)
 	}
@@ -171,12 +171,12 @@ func checkProducer(group []byte) *core.Error {
 
 // deferSend saves a copy of a request until its topic has been created.
 func (p *Batch) deferSend(at int, h *SendHeader, body []byte, producer *shard.Producer) *core.Error {
-	l := deferredSend{h: h.clone(), client: p.client, body: append([]byte(nil), body...), who: producer, result: at}
+	l := deferredSend{h: h.clone(), client: p.client, body: append([]byte(nil), body...), producer: producer, result: at}
 	requests, bytes := p.s.deferred.Add(1), p.s.deferredBytes.Add(l.bytes())
 	if requests > maxDeferred || bytes > maxDeferredBytes {
 		p.s.releaseDeferred(&l)
-		return core.Refuse(core.CodeSystemBusy,
-			"[TOO MANY MESSAGES WAIT] %d messages of %d bytes wait for new topics, the limits are %d and %d, try again",
+		return core.Reject(core.CodeSystemBusy,
+			"[TOO MANY MESSAGES WAIT] %d messages (%d bytes) are waiting for topics to be created; the limits are %d messages and %d bytes; try again",
 			requests, bytes, maxDeferred, maxDeferredBytes)
 	}
 	p.deferred = append(p.deferred, l)
@@ -192,7 +192,7 @@ func (s *Service) releaseDeferred(l *deferredSend) {
 
 func (p *Batch) reject(at int, err *core.Error) {
 	if err != nil {
-		p.Results[at].Code, p.Results[at].Remark, p.Results[at].NotLed = err.Code, err.Text, err.NotLed()
+		p.Results[at].Code, p.Results[at].Remark, p.Results[at].NotLeader = err.Code, err.Text, err.NotLeader()
 	}
 }
 
@@ -219,7 +219,7 @@ func (s *Service) target(c *core.Client, h *SendHeader) (*target, *core.Error) {
 		return nil, nil
 	}
 	if e.Perm&catalog.PermWrite == 0 {
-		return nil, core.Refuse(core.CodeNoPermission,
+		return nil, core.Reject(core.CodeNoPermission,
 			"the topic[%s] sending message is forbidden: its permission is %d", e.Name,
 			e.Perm)
 	}
@@ -240,7 +240,7 @@ func (t *target) queue(id int32) (*queue.Queue, *core.Error) {
 		return t.byID[rand.Int32N(t.topic.Served())], nil
 	}
 	if int(id) >= len(t.byID) {
-		return nil, core.Refuse(core.CodeInvalidParameter, "request queueId[%d] is illegal, topic:[%s] has %d queues",
+		return nil, core.Reject(core.CodeInvalidParameter, "request queueId[%d] is illegal, topic:[%s] has %d queues",
 			id,
 			t.topic.Name, len(t.byID))
 	}
@@ -250,12 +250,12 @@ func (t *target) queue(id int32) (*queue.Queue, *core.Error) {
 // put encodes the message or messages of one request.
 func (p *Batch) put(at int, t *target, h *SendHeader, body []byte, producer *shard.Producer) *core.Error {
 	if len(body) > p.s.store.Opts.MaxMessage {
-		return core.Refuse(core.CodeMessageIllegal,
+		return core.Reject(core.CodeMessageIllegal,
 			"the message is illegal, maybe msg body or properties length not matched. msg body length limit %dB, this one has %dB",
 			p.s.store.Opts.MaxMessage, len(body))
 	}
 	if len(t.byID) == 0 {
-		return core.Refuse(core.CodeNoPermission, "the topic[%s] has no queues to write to", t.topic.Name)
+		return core.Reject(core.CodeNoPermission, "the topic[%s] has no write queues", t.topic.Name)
 	}
 	q, err := t.queue(h.QueueID)
 	if err != nil {
@@ -264,14 +264,14 @@ func (p *Batch) put(at int, t *target, h *SendHeader, body []byte, producer *sha
 	var d message.Draft // filled in place: docs/adr/0016-small-costs-of-each-message.md
 	d.Topic, d.QueueID = h.Topic, q.ID
 	d.Body = body
-	d.Properties, d.More = h.Properties, p.s.store.More
+	d.Properties, d.More = h.Properties, p.s.store.DefaultProperties
 	d.Flag = h.Flag
 	d.SysFlag = h.SysFlag &^ (message.FlagTxMask | message.FlagInnerBatch | message.FlagNeedUnwrap)
 	d.BornTime, d.BornHost = h.BornTime, h.born(p.client.Addr)
 	d.StoreHost = p.s.store.Opts.StoreHost
 	d.ReconsumeTimes = h.ReconsumeTimes
 	from, bytes := len(p.batch.Items), len(p.batch.Buf)
-	p.at, p.inner, p.topic, p.queue, p.maySend = at, h.Inner, t, q.ID, h.MaySend
+	p.at, p.inner, p.topic, p.queue, p.maySend = at, h.Inner, t, q.ID, h.AuthorizeSend
 	if h.Batch {
 		err = p.putBatch(&d, t, q, producer, h.ReceivedMicros, body)
 	} else {
@@ -310,8 +310,8 @@ func (p *Batch) putOne(d *message.Draft, t *target, q *queue.Queue, producer *sh
 		}
 		err = t.liteItem(&item, &props, batch)
 	case props.transaction && batch:
-		err = core.Refuse(core.CodeMessageIllegal,
-			"the message is illegal: a message of a batch cannot be a half message")
+		err = core.Reject(core.CodeMessageIllegal,
+			"the message is illegal: a batch cannot contain a transactional message")
 	case props.transaction:
 		err = p.half(d, &item)
 	case props.timed():
@@ -335,7 +335,7 @@ func (p *Batch) cancel(topic string, props *sendProps, batch bool) *core.Error {
 	switch {
 	case err != nil, r.topic == topic:
 	case p.client.Protocol == protocolGRPC:
-		err = core.Refuse(core.CodeMessageIllegal,
+		err = core.Reject(core.CodeMessageIllegal,
 			"the message is illegal: it is sent to topic[%s] and cannot cancel a message of topic[%.127s]", topic, r.topic)
 	case p.maySend != nil:
 		err = p.maySend([]byte(r.topic))
@@ -344,13 +344,13 @@ func (p *Batch) cancel(topic string, props *sendProps, batch bool) *core.Error {
 		return err
 	}
 	if batch {
-		return core.Refuse(core.CodeMessageIllegal,
-			"the message is illegal: a message of a batch cannot cancel another one")
+		return core.Reject(core.CodeMessageIllegal,
+			"the message is illegal: a batch cannot contain a cancellation")
 	}
 	if n := p.s.deferred.Add(1); n > maxDeferred {
 		p.s.deferred.Add(-1)
-		return core.Refuse(core.CodeSystemBusy,
-			"[TOO MANY MESSAGES WAIT] %d requests wait for new topics or to cancel, the limit is %d, try again", n,
+		return core.Reject(core.CodeSystemBusy,
+			"[TOO MANY MESSAGES WAIT] %d requests are waiting to create a topic or cancel a message; the limit is %d; try again", n,
 			maxDeferred)
 	}
 	p.cancels = append(p.cancels, cancelRequest{p.client, r, p.at})
@@ -364,7 +364,7 @@ func (p *Batch) schedule(d *message.Draft, it *shard.Item, props *sendProps, bat
 		return err
 	}
 	if batch {
-		return core.Refuse(core.CodeMessageIllegal, "the message is illegal: a message of a batch cannot be delayed")
+		return core.Reject(core.CodeMessageIllegal, "the message is illegal: a batch cannot contain a delayed message")
 	}
 	// A delay level takes precedence over the timer properties.
 	if w.topic == timer.ScheduleTopic && (props.delaySec != nil || props.delayMillis != nil || props.deliverMillis != nil) {
@@ -385,26 +385,26 @@ func (p *Batch) putBatch(d *message.Draft, t *target, q *queue.Queue, producer *
 	body []byte) *core.Error {
 	be := binary.BigEndian
 	if len(body) == 0 {
-		return core.Refuse(core.CodeMessageIllegal, "the message is illegal: an empty batch")
+		return core.Reject(core.CodeMessageIllegal, "the message is illegal: the batch is empty")
 	}
 	for n := 0; len(body) > 0; n++ {
 		if n == maxBatchMessages {
-			return core.Refuse(core.CodeMessageIllegal, "the message is illegal: a batch of more than %d messages",
+			return core.Reject(core.CodeMessageIllegal, "the message is illegal: the batch has more than %d messages",
 				maxBatchMessages)
 		}
 		if len(body) < 22 {
-			return core.Refuse(core.CodeMessageIllegal, "the message is illegal: message %d of the batch is cut", n)
+			return core.Reject(core.CodeMessageIllegal, "the message is illegal: message %d of the batch is truncated", n)
 		}
 		total, size := int64(int32(be.Uint32(body))), int64(int32(be.Uint32(body[16:])))
 		if size < 0 || total < 22+size || total > int64(len(body)) {
-			return core.Refuse(core.CodeMessageIllegal,
-				"the message is illegal: message %d of the batch says %d bytes with a body of %d, %d are left", n,
+			return core.Reject(core.CodeMessageIllegal,
+				"the message is illegal: message %d of the batch declares %d bytes with a body of %d, but %d bytes remain", n,
 				total, size, len(body))
 		}
 		props := int64(be.Uint16(body[20+size:]))
 		if 22+size+props != total {
-			return core.Refuse(core.CodeMessageIllegal,
-				"the message is illegal: message %d of the batch has %d bytes of properties, its size says %d", n,
+			return core.Reject(core.CodeMessageIllegal,
+				"the message is illegal: message %d of the batch has %d bytes of properties, but its size implies %d", n,
 				props, total-22-size)
 		}
 		d.Flag, d.Body, d.Properties = int32(be.Uint32(body[12:])), body[20:20+size], body[22+size:total]
@@ -466,7 +466,7 @@ func (p *Batch) submitDeferred() {
 		}
 		if err == nil {
 			p.client = l.client
-			err = p.put(l.result, t, &l.h, l.body, l.who)
+			err = p.put(l.result, t, &l.h, l.body, l.producer)
 		}
 		p.reject(l.result, err)
 		p.describeRejected(l.result, &l.h, err)
@@ -490,7 +490,7 @@ func (p *Batch) cancelNow() {
 // finish fills in the results. It runs on the shard's goroutine.
 func (p *Batch) finish(b *shard.Batch) {
 	if b.Err != nil {
-		err := p.s.store.Refuse(b.Err)
+		err := p.s.store.Reject(b.Err)
 		for i := range p.Results {
 			if p.spans[i].n > 0 {
 				p.reject(i, err)

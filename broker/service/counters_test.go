@@ -34,7 +34,7 @@ func TestOutIsCountedPerTopicAndGroup(t *testing.T) {
 		{Topic: "orders", Group: "a", Messages: 5, Bytes: ordersA},
 		{Topic: "orders", Group: "b", Messages: 1, Bytes: ordersB},
 	}
-	if got := s.Inspect.Out(); !slices.Equal(got, want) {
+	if got := s.Inspect.DeliveryCounts(); !slices.Equal(got, want) {
 		t.Errorf("%+v, want %+v", got, want)
 	}
 	if g, _ := s.Inspect.Group("a"); g.MessagesOut != 6 {
@@ -43,7 +43,7 @@ func TestOutIsCountedPerTopicAndGroup(t *testing.T) {
 	if err := s.Admin.DeleteTopic(context.Background(), "orders"); err != nil {
 		t.Fatal(err)
 	}
-	if got := s.Inspect.Out(); !slices.Equal(got, want[:2]) {
+	if got := s.Inspect.DeliveryCounts(); !slices.Equal(got, want[:2]) {
 		t.Errorf("after orders was deleted: %+v", got)
 	}
 	kept := 0

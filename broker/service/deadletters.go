@@ -42,7 +42,7 @@ func (s *DeadLetters) queue(group string) *queue.Queue {
 }
 
 // List returns up to limit of a group's dead letters in this broker group, starting at offset from.
-func (s *DeadLetters) List(group string, from int64, limit int) (list inspect.DeadLetterList, refused *core.Error) {
+func (s *DeadLetters) List(group string, from int64, limit int) (list inspect.DeadLetterList, rejection *core.Error) {
 	list.Letters = []inspect.DeadLetter{}
 	if _, ok := s.store.Catalog.Group(group); !ok {
 		return list, groupMissing(group)
@@ -53,7 +53,7 @@ func (s *DeadLetters) List(group string, from int64, limit int) (list inspect.De
 	}
 	list.First, list.End, _ = q.Bounds()
 	list.DeletesAt = s.deletesAt(q, time.Now())
-	for at := max(from, list.First); at < list.End && len(list.Letters) < min(limit, WaitingMax); at++ {
+	for at := max(from, list.First); at < list.End && len(list.Letters) < min(limit, MaxListLength); at++ {
 		v, err := s.letter(q, at)
 		if err != nil {
 			return list, s.store.Unreadable(err)
@@ -176,7 +176,7 @@ const (
 )
 
 // errResent rejects the proposal for a dead letter that has already been resent.
-var errResent = errors.New("the dead letter was resent before")
+var errResent = errors.New("the dead letter has already been resent")
 
 // Resend redelivers a dead letter to its group only, with the retry count reset. The copy goes to
 // the retry topic that the group reads, or back to its lite topic, where other groups skip it. A
@@ -216,8 +216,8 @@ func (s *DeadLetters) ResendAs(group string, offset int64, change *inspect.Lette
 	topic := s.retryTopicOf(group, of)
 	if _, ok := s.store.Catalog.Topic(topic); !ok {
 		go func() { // creating the topic blocks until it is committed
-			if _, err := s.admin.ownQueue(topic); err != nil {
-				done(r, s.store.Refuse(err))
+			if _, err := s.admin.groupQueue(topic); err != nil {
+				done(r, s.store.Reject(err))
 				return
 			}
 			s.resend(group, topic, w, r, done)
@@ -239,9 +239,9 @@ type resendOp struct {
 
 func (s *DeadLetters) resend(group, topic string, w *resendOp, r inspect.Resent,
 	done func(inspect.Resent, *core.Error)) {
-	b, refused := s.resendBatch(group, topic, w)
-	if refused != nil {
-		done(r, refused)
+	b, rejection := s.resendBatch(group, topic, w)
+	if rejection != nil {
+		done(r, rejection)
 		return
 	}
 	b.Proposal = &shard.Proposal{Keys: []uint64{letterKey(group, r.Offset)}, Precondition: func(int64) error {
@@ -257,13 +257,13 @@ func (s *DeadLetters) resend(group, topic string, w *resendOp, r inspect.Resent,
 			r.Outcome = OutcomeAlready
 			done(r, nil)
 		case b.Err != nil:
-			done(r, s.store.Refuse(b.Err))
+			done(r, s.store.Reject(b.Err))
 		default:
 			r.Outcome, r.At, r.CopyAt, r.Topic = OutcomeResent, time.Now().UnixMilli(), b.Items[0].Position,
 				b.Items[0].Queue.Topic
 			e := journal.NewEvent(journal.DeadLetterResent, "offset", r.Offset, "by", w.by, "changes", w.changes)
 			s.store.Event(e.About(text(w.letter.Properties(), message.PropRetryTopic), group))
-			s.pop.Tell(group, topic)
+			s.pop.Wake(group, topic)
 			done(r, nil)
 		}
 	}
@@ -272,11 +272,11 @@ func (s *DeadLetters) resend(group, topic string, w *resendOp, r inspect.Resent,
 
 func (s *DeadLetters) resendBatch(group, topic string, w *resendOp) (*shard.Batch, *core.Error) {
 	if w.lite != "" {
-		if _, refused := s.lite.Parent(topic); refused != nil {
-			return nil, refused
+		if _, rejection := s.lite.Parent(topic); rejection != nil {
+			return nil, rejection
 		}
-		if refused := s.lite.Room(topic, w.lite); refused != nil {
-			return nil, refused
+		if rejection := s.lite.CheckQuota(topic, w.lite); rejection != nil {
+			return nil, rejection
 		}
 	}
 	t := s.store.Index.Lookup(topic)
@@ -285,7 +285,7 @@ func (s *DeadLetters) resendBatch(group, topic string, w *resendOp) (*shard.Batc
 	}
 	v := w.letter
 	run := message.Without(v.Properties(),
-		append(s.store.MoreNames[:len(s.store.MoreNames):len(s.store.MoreNames)], brokerProperties...)...)
+		append(s.store.DefaultPropertyNames[:len(s.store.DefaultPropertyNames):len(s.store.DefaultPropertyNames)], brokerProperties...)...)
 	run = message.Without(run, message.PropDelay, message.PropWait, message.PropResentFrom, message.PropResentBy,
 		message.PropResentChange, message.PropDeadReason)
 	if w.lite != "" {
@@ -297,12 +297,12 @@ func (s *DeadLetters) resendBatch(group, topic string, w *resendOp) (*shard.Batc
 	run = message.AppendProperty(run, message.PropResentFrom, letterID(v))
 	run = message.AppendProperty(run, message.PropResentBy, w.by)
 	d := message.DraftOf(v)
-	d.Topic, d.Properties, d.More, d.StoreHost, d.ReconsumeTimes = []byte(t.Name), run, s.store.More,
+	d.Topic, d.Properties, d.More, d.StoreHost, d.ReconsumeTimes = []byte(t.Name), run, s.store.DefaultProperties,
 		s.store.Opts.StoreHost, 0
 	if w.change != nil {
-		told, refused := s.applyChange(&d, v, w.change)
-		if refused != nil {
-			return nil, refused
+		told, rejection := s.applyChange(&d, v, w.change)
+		if rejection != nil {
+			return nil, rejection
 		}
 		w.changes = told
 	}
@@ -311,9 +311,9 @@ func (s *DeadLetters) resendBatch(group, topic string, w *resendOp) (*shard.Batc
 	return b, nil
 }
 
-type letterOf struct {
+type deadLetterKey struct {
 	group  string
 	offset int64
 }
 
-func letterKey(group string, offset int64) uint64 { return shard.KeyOf(letterOf{group, offset}) }
+func letterKey(group string, offset int64) uint64 { return shard.KeyOf(deadLetterKey{group, offset}) }

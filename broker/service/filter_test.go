@@ -70,7 +70,7 @@ func TestWrongExpressions(t *testing.T) {
 		"a = 1 AND\n  b LIKE 'x'":    "line 2, column 5",
 		"":                           "line 1, column 1",
 		strings.Repeat("x", 1<<20):   "1048576 bytes, the limit is 65536",
-		strings.Repeat("(", 10_000):  "256 deep",
+		strings.Repeat("(", 10_000):  "256 levels deep",
 		"a = 'x' " + "OR b = 1 2 3;": "line 1, column 18",
 	} {
 		r := pullOnce(s, sqlPull(c, expression, 0))
@@ -110,7 +110,7 @@ func TestHeldPullWithSQLIsWokenByAMatchingMessage(t *testing.T) {
 		ok(t, send(t, s, c, numbered("orders", "a", i), fmt.Sprint("m", i)))
 	}
 	r := <-ch
-	if got := messages(t, r); !slices.Equal(got, []string{"m3"}) || r.NextBegin != 4 || s.Held() != 0 {
+	if got := messages(t, r); !slices.Equal(got, []string{"m3"}) || r.NextBegin != 4 || s.PendingPolls() != 0 {
 		t.Fatalf("%v, next %d", got, r.NextBegin)
 	}
 	if d := noted[0]; len(noted) != 1 || d.From != 1 || d.To != 4 || d.Messages != 1 || d.Filtered != 2 ||

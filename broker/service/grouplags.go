@@ -52,7 +52,7 @@ func (s *Inspect) GroupLags() []inspect.GroupLag {
 			g.Queues = slices.DeleteFunc(g.Queues, func(q inspect.GroupQueue) bool { return q.Unsubscribed })
 			st.Group = g
 			st.Leads, st.Dead = true, []inspect.Dead{s.dead(name, now)}
-			st.Answered = s.store.Out.LastAnswer(name)
+			st.Answered = s.store.Out.LastAckTime(name)
 			st.IdleSince = idleSince(&g, st.Answered)
 			if st.OldestWaiting > 0 {
 				st.DeletesAt = s.store.Shard.DeletesAt(st.OldestWaiting, now)

@@ -35,7 +35,7 @@ func TestWhenUnreadMessagesAreDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := open(t, vfs.NewMem(), "log", func(o *core.Options) { o.SegmentBytes, o.RetentionAge = 64<<10, time.Hour })
 		defer s.Close()
-		c, began := core.NewClient(addr, "remoting"), time.Now()
+		c, start := core.NewClient(addr, "remoting"), time.Now()
 		ok(t, send(t, s, c, header("orders", "a", 0), "read"))
 		s.Offsets.Commit(entry.Offset{Group: "g", Topic: "orders", Offset: 1}, func(*core.Error) {})
 		ok(t, send(t, s, c, header("orders", "b", 0), "unread"))
@@ -46,7 +46,7 @@ func TestWhenUnreadMessagesAreDeleted(t *testing.T) {
 		for len(s.store.Shard.Log().Segments()) < 3 {
 			ok(t, send(t, s, c, header("other", "x", 0), strings.Repeat("x", 4000)))
 		}
-		want := began.Add(time.Minute + time.Hour)
+		want := start.Add(time.Minute + time.Hour)
 		if at := time.UnixMilli(groupLag(t, s, "g").DeletesAt); at.Before(want) || at.After(want.Add(time.Minute)) {
 			t.Errorf("deleted at %v, want %v", at, want)
 		}
@@ -65,7 +65,7 @@ func TestWhenUnreadMessagesOfLiteTopicsAreDeleted(t *testing.T) {
 		var told []string
 		s := open(t, vfs.NewMem(), "log", func(o *core.Options) {
 			o.SegmentBytes, o.RetentionAge = 64<<10, time.Hour
-			o.Happened = func(e journal.Event) {
+			o.OnEvent = func(e journal.Event) {
 				mu.Lock()
 				defer mu.Unlock()
 				if d := e.Detail; d["code"] == journal.UnreadLiteDeleted {
@@ -135,12 +135,12 @@ func TestWhenLettersAreDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := open(t, vfs.NewMem(), "log", func(o *core.Options) { o.SegmentBytes, o.RetentionAge = 64<<10, time.Hour })
 		defer s.Close()
-		c, began := core.NewClient(addr, "remoting"), time.Now()
+		c, start := core.NewClient(addr, "remoting"), time.Now()
 		if _, err := s.Admin.EnsureGroup(t.Context(), "g"); err != nil {
 			t.Fatal(err)
 		}
 		r := ok(t, send(t, s, c, header("orders", "a", 0), "poison"))
-		ok(t, back(t, s, c, Back{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
+		ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
 		if l, err := s.DeadLetters.List("g", 0, 1); err != nil || len(l.Letters) != 1 || l.DeletesAt != 0 {
 			t.Errorf("in the segment that is written: %+v %v", l, err)
 		}
@@ -149,7 +149,7 @@ func TestWhenLettersAreDeleted(t *testing.T) {
 			ok(t, send(t, s, c, header("other", "x", 0), strings.Repeat("x", 4000)))
 		}
 		l, err := s.DeadLetters.List("g", 0, 0)
-		want := began.Add(time.Minute + time.Hour)
+		want := start.Add(time.Minute + time.Hour)
 		at := time.UnixMilli(l.DeletesAt)
 		if err != nil || at.Before(want) || at.After(want.Add(time.Minute)) ||
 			l.DeletesAt != groupLag(t, s, "g").Dead[0].DeletesAt {
@@ -160,7 +160,7 @@ func TestWhenLettersAreDeleted(t *testing.T) {
 
 // members says that a group is online with subscriptions.
 type members struct {
-	core.Nobody
+	core.NoClients
 	topics []string
 }
 
@@ -210,7 +210,7 @@ func TestDeadLettersAreCounted(t *testing.T) {
 	if d := groupLag(t, s, "g").Dead; len(d) != 1 || d[0] != (inspect.Dead{Broker: "broker-a", Windowed: true}) {
 		t.Errorf("none died: %+v", d)
 	}
-	ok(t, back(t, s, c, Back{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
+	ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
 	if d := groupLag(t, s, "g").Dead[0]; d.Total != 1 || d.Kept != 1 || d.Recent != 1 || d.Latest != 1 {
 		t.Errorf("%+v", d)
 	}

@@ -21,12 +21,12 @@ func (s *Admin) PutGroup(ctx context.Context, g catalog.Group) *core.Error {
 		return err
 	}
 	if g.RetryQueues < 0 || g.RetryQueues > QueuesMax {
-		return core.Refuse(core.CodeInvalidParameter, "group[%s]: retryQueueNums %d; from 0 to %d are possible", g.Name,
+		return core.Reject(core.CodeInvalidParameter, "group[%s]: invalid retryQueueNums %d: must be from 0 to %d", g.Name,
 			g.RetryQueues, QueuesMax)
 	}
 	old, ok := s.store.Catalog.Group(g.Name)
 	if !ok && s.store.Catalog.GroupCount() >= GroupsMax {
-		return core.Refuse(core.CodeSystemError, "group[%s] not created: there are %d groups, which is the limit",
+		return core.Reject(core.CodeSystemError, "cannot create group[%s]: the limit of %d groups has been reached",
 			g.Name,
 			GroupsMax)
 	}
@@ -49,7 +49,7 @@ func (s *Admin) DeleteGroup(ctx context.Context, name string) *core.Error {
 	if err := s.deleteRetries(ctx, func(group, _ string) bool { return group == name }); err != nil {
 		return err
 	}
-	if err := s.store.Refuse(s.store.Shard.Do(ctx, entry.KindGroupDelete, []byte(name))); err != nil {
+	if err := s.store.Reject(s.store.Shard.Do(ctx, entry.KindGroupDelete, []byte(name))); err != nil {
 		return err
 	}
 	s.store.LastPulls.Forget(func(k offset.Key) bool { return k.Group == name })
@@ -65,7 +65,7 @@ func (s *Admin) EnsureGroup(ctx context.Context, name string) (catalog.Group, *c
 	}
 	g := catalog.NewGroup(name)
 	if !s.store.Opts.AutoCreateGroup && !IsSystemGroup(name) {
-		return g, core.Refuse(core.CodeSubscriptionGroupMissing,
+		return g, core.Reject(core.CodeSubscriptionGroupMissing,
 			"subscription group [%s] does not exist, see https://rocketmq.apache.org/docs/bestPractice/06FAQ", name)
 	}
 	return g, s.PutGroup(ctx, g)
@@ -120,9 +120,9 @@ func (s *Admin) deleteRetries(ctx context.Context, which func(group, topic strin
 	return nil
 }
 
-// ownQueue returns the first queue of a group's retry or dead-letter topic, creating the topic if
+// groupQueue returns the first queue of a group's retry or dead-letter topic, creating the topic if
 // necessary.
-func (s *Admin) ownQueue(topic string) (*queue.Queue, error) {
+func (s *Admin) groupQueue(topic string) (*queue.Queue, error) {
 	if _, ok := s.store.Catalog.Topic(topic); !ok {
 		if err := s.createFor(&SendHeader{Topic: []byte(topic)}); err != nil {
 			return nil, err
@@ -141,23 +141,23 @@ const groupCreateWait = 500 * time.Millisecond
 
 // groupCreation is the creation of a group that a pull or pop has triggered.
 type groupCreation struct {
-	began time.Time
+	start time.Time
 	done  chan struct{}
 	group catalog.Group
 	err   *core.Error
 }
 
-// makeGroup creates a group and returns its settings. Concurrent callers share one attempt. It
+// createGroup creates a group and returns its settings. Concurrent callers share one attempt. It
 // returns nil, nil once that attempt has taken longer than groupCreateWait; the attempt continues
 // in the background.
-func (s *Admin) makeGroup(name string) (*catalog.Group, *core.Error) {
-	m := &groupCreation{began: time.Now(), done: make(chan struct{})}
+func (s *Admin) createGroup(name string) (*catalog.Group, *core.Error) {
+	m := &groupCreation{start: time.Now(), done: make(chan struct{})}
 	if old, under := s.creating.LoadOrStore(name, m); under {
 		m = old.(*groupCreation)
 	} else {
 		go s.runGroupCreation(name, m)
 	}
-	timer := time.NewTimer(groupCreateWait - time.Since(m.began))
+	timer := time.NewTimer(groupCreateWait - time.Since(m.start))
 	defer timer.Stop()
 	select {
 	case <-m.done:
@@ -175,9 +175,9 @@ func (s *Admin) runGroupCreation(name string, m *groupCreation) {
 	close(m.done)
 }
 
-// ownTopic returns the default settings for a group's retry or dead-letter topic, or false if name
+// groupTopicDefaults returns the default settings for a group's retry or dead-letter topic, or false if name
 // is neither.
-func (s *Admin) ownTopic(name string) (catalog.Topic, bool) {
+func (s *Admin) groupTopicDefaults(name string) (catalog.Topic, bool) {
 	if group, ok := bytes.CutPrefix([]byte(name), []byte(RetryPrefix)); ok {
 		queues := int32(1)
 		if g, ok := s.store.Catalog.Group(string(group)); ok && g.RetryQueues > 0 {

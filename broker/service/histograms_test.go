@@ -39,7 +39,7 @@ func TestSpansAreCounted(t *testing.T) {
 		one(t, s.Inspect.Histograms().Delays, 4093, []uint64{1, 1, 0, 1, 0, 0, 0}, "reminders")
 		soon := func(want inspect.Soon) {
 			t.Helper()
-			if got, err := s.Inspect.Soon(time.Now().UnixMilli()); err != nil || got != want {
+			if got, err := s.Inspect.DueSoon(time.Now().UnixMilli()); err != nil || got != want {
 				t.Errorf("due soon %v %v, expected %v", got, err, want)
 			}
 		}
@@ -61,10 +61,10 @@ func TestSpansAreCounted(t *testing.T) {
 		}
 		one(t, s.Inspect.Histograms().Commits, 7, []uint64{0, 1, 0, 0, 0, 0, 0}, "orders")
 
-		began := time.Now()
+		start := time.Now()
 		time.Sleep(2 * time.Second)
-		s.Admin.TopicMade(began, "orders", nil)
-		s.Admin.GroupMade(began, core.Refuse(core.CodeSystemError, "no"))
+		s.Admin.ObserveTopicChange(start, "orders", nil)
+		s.Admin.ObserveGroupChange(start, core.Reject(core.CodeSystemError, "no"))
 		one(t, s.Inspect.Histograms().Topics, 2000, []uint64{0, 0, 0, 1, 0, 0}, "success", "false")
 		one(t, s.Inspect.Histograms().Groups, 2000, []uint64{0, 0, 0, 1, 0, 0}, "failure")
 	})
@@ -87,7 +87,7 @@ func testRevivalsAreCounted(t *testing.T) {
 	if len(got) != 3 {
 		t.Fatalf("%d messages", len(got))
 	}
-	if o := s.Inspect.Over(time.Now().UnixMilli() + 500); o.Leases != 1 || o.Since == 0 {
+	if o := s.Inspect.ExpiredLeases(time.Now().UnixMilli() + 500); o.Leases != 1 || o.Since == 0 {
 		t.Errorf("half a second later %+v", o)
 	}
 	ackAll(t, s, c, got[:1])
@@ -96,14 +96,14 @@ func testRevivalsAreCounted(t *testing.T) {
 		if time.Now().After(end) {
 			t.Fatalf("%+v", out)
 		}
-		all := s.Inspect.Out()
+		all := s.Inspect.DeliveryCounts()
 		at := slices.IndexFunc(all, func(o inspect.Out) bool { return o.Topic == "orders" && o.Group == "g" })
 		out = all[at]
 	}
 	if out.Leases != 1 || out.Acks != 1 || out.Revived != 2 {
 		t.Errorf("%+v", out)
 	}
-	if o := s.Inspect.Over(time.Now().UnixMilli()); o != (inspect.ExpiredLeases{}) {
+	if o := s.Inspect.ExpiredLeases(time.Now().UnixMilli()); o != (inspect.ExpiredLeases{}) {
 		t.Errorf("all is revived: %+v", o)
 	}
 }

@@ -165,8 +165,8 @@ func (s *Inspect) Topic(name string) (inspect.Topic, bool) {
 // Histograms returns the histograms collected since the process started.
 func (s *Inspect) Histograms() inspect.Histograms { return s.store.Histograms.List() }
 
-// Soon returns how many scheduled messages are due in each interval of inspect.SoonBounds.
-func (s *Inspect) Soon(now int64) (soon inspect.Soon, err error) {
+// DueSoon returns how many scheduled messages are due in each interval of inspect.SoonBounds.
+func (s *Inspect) DueSoon(now int64) (soon inspect.Soon, err error) {
 	var until []int64
 	for _, seconds := range inspect.SoonBounds {
 		until = append(until, now+1000*seconds)
@@ -181,14 +181,14 @@ func (s *Inspect) Soon(now int64) (soon inspect.Soon, err error) {
 		return segments[at].FirstPos
 	})
 	if err != nil {
-		s.store.Opts.Log.Warn("it cannot be told how many scheduled messages are due soon", "err", err)
+		s.store.Opts.Log.Warn("cannot count the scheduled messages that are due soon", "err", err)
 	}
 	copy(soon[:], n)
 	return soon, err
 }
 
-// Over describes the expired leases that have not been revived yet.
-func (s *Inspect) Over(now int64) (o inspect.ExpiredLeases) {
+// ExpiredLeases describes the expired leases that have not been revived yet.
+func (s *Inspect) ExpiredLeases(now int64) (o inspect.ExpiredLeases) {
 	o.Leases, o.Since = s.store.Deliveries.Over(now)
 	return o
 }
@@ -310,7 +310,7 @@ func (s *Inspect) Client(id, addr string) (inspect.ClientDetail, bool) {
 func (s *Inspect) Oldest() (due, half int64) {
 	due, _, err := s.store.Timers.Next()
 	if err != nil {
-		s.store.Opts.Log.Warn("it cannot be told which scheduled message is next", "err", err)
+		s.store.Opts.Log.Warn("cannot find the next scheduled message", "err", err)
 	}
 	if h, ok := s.store.Txn.Oldest(); ok {
 		half = h.StoredMillis

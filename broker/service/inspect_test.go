@@ -79,7 +79,7 @@ func TestSinceWhenAnOrderedQueueStands(t *testing.T) {
 				defer s.Close()
 				c := core.NewClient(addr, "remoting")
 				orders(t, s, c, 3)
-				began := time.Now()
+				start := time.Now()
 				for range 20 {
 					blocked(t, s, c)
 					time.Sleep(5 * time.Second)
@@ -88,8 +88,8 @@ func TestSinceWhenAnOrderedQueueStands(t *testing.T) {
 				g, _ := s.Inspect.Group("g")
 				i := slices.IndexFunc(g.Queues,
 					func(q inspect.GroupQueue) bool { return q.Topic == "orders" && q.Head != nil })
-				if i < 0 || time.UnixMilli(g.Queues[i].Head.Since).Sub(began).Abs() > time.Second {
-					t.Errorf("blocked since %v: %+v", began, g.Queues)
+				if i < 0 || time.UnixMilli(g.Queues[i].Head.Since).Sub(start).Abs() > time.Second {
+					t.Errorf("blocked since %v: %+v", start, g.Queues)
 				}
 			})
 		})
@@ -130,7 +130,7 @@ func TestWhatAMemberHas(t *testing.T) {
 
 // member says that a group is online since a time, and reads a topic.
 type member struct {
-	core.Nobody
+	core.NoClients
 	topic string
 	since time.Time
 }

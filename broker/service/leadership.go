@@ -32,7 +32,7 @@ func (s *Service) Term() uint64 { return s.store.Shard.Status().Term }
 
 // BrokerID returns this replica's RocketMQ broker ID: 0 for the leader, and otherwise its replica ID.
 func (s *Service) BrokerID() int64 {
-	if !s.store.Grouped() || s.store.Shard.Leads() {
+	if !s.store.Replicated() || s.store.Shard.Leads() {
 		return 0
 	}
 	return int64(s.store.Opts.MemberID)
@@ -44,8 +44,8 @@ func (s *Service) led(st shard.Status) {
 	case s.leads.kick <- struct{}{}:
 	default:
 	}
-	if s.store.Opts.Led != nil {
-		s.store.Opts.Led(st)
+	if s.store.Opts.OnLeaderChange != nil {
+		s.store.Opts.OnLeaderChange(st)
 	}
 }
 
@@ -85,9 +85,9 @@ func (s *Service) handleLeaderChange() bool {
 	if l.made == st.Term {
 		return true
 	}
-	if err := s.makeSystemTopics(); err != nil {
+	if err := s.createSystemTopics(); err != nil {
 		if s.store.Shard.Leads() {
-			s.store.Opts.Log.Warn("system topics not made; it is tried again", "err", err)
+			s.store.Opts.Log.Warn("cannot create the system topics; will retry", "err", err)
 		}
 		return false
 	}
@@ -95,8 +95,8 @@ func (s *Service) handleLeaderChange() bool {
 	return true
 }
 
-// makeSystemTopics creates the missing system topics and notifies the name servers.
-func (s *Service) makeSystemTopics() error {
+// createSystemTopics creates the missing system topics and notifies the name servers.
+func (s *Service) createSystemTopics() error {
 	ctx, cancel := context.WithTimeout(context.Background(), systemTopicsTimeout)
 	defer cancel()
 	go func() { // on shutdown, stop waiting for a majority that may never return

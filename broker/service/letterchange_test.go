@@ -33,7 +33,7 @@ func testALetterIsResentChanged(t *testing.T) {
 	_, _ = w.Write([]byte(`{"price":"12,50"}`))
 	_ = w.Close()
 	r := ok(t, send(t, s, c, h, packed.String()))
-	ok(t, back(t, s, c, Back{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
+	ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
 	ok(t, send(t, s, c, asking("%RETRY%g", "x"), "makes the retry topic"))
 	letter := next(t, s, c, "%DLQ%g", 0)
 	resend := func(change *inspect.LetterChange, again bool) (inspect.Resent, *core.Error) {
@@ -50,12 +50,12 @@ func testALetterIsResentChanged(t *testing.T) {
 	}
 	text := func(s string) *string { return &s }
 	for want, change := range map[string]*inspect.LetterChange{
-		"nothing is changed": {Tags: text("paid"), NewBody: true, Body: []byte(`{"price":"12,50"}`)},
-		"is empty":           {NewBody: true},
+		"match the dead letter": {Tags: text("paid"), NewBody: true, Body: []byte(`{"price":"12,50"}`)},
+		"is empty":              {NewBody: true},
 		"has 4194305 bytes, the limit is 4194304": {NewBody: true, Body: make([]byte, 4<<20+1)},
-		"UNIQ_KEY is the broker's":                {Properties: map[string]string{"UNIQ_KEY": "b"}},
+		"UNIQ_KEY is reserved":                    {Properties: map[string]string{"UNIQ_KEY": "b"}},
 		"control characters":                      {Keys: text("a\x02b")},
-		"without control characters":              {Properties: map[string]string{"a\x01b": "c"}},
+		"invalid property":                        {Properties: map[string]string{"a\x01b": "c"}},
 		"the limit is 32":                         {Properties: map[string]string{"long": strings.Repeat("x", 1<<15)}},
 	} {
 		r, err := resend(change, false)
@@ -95,7 +95,7 @@ func TestResendCreatesTheRetryTopic(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := ok(t, send(t, s, c, asking("orders", "a"), "poison"))
-	ok(t, back(t, s, c, Back{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
+	ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
 	done := make(chan struct{})
 	s.DeadLetters.Resend("g", 0, false, "li", func(r inspect.Resent, err *core.Error) {
 		if err != nil || r.Outcome != OutcomeResent || r.Topic != "%RETRY%g" {

@@ -20,7 +20,7 @@ func TestLettersAreKeptLonger(t *testing.T) {
 
 func testLettersAreKeptLonger(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log", quick, func(o *core.Options) {
-		o.SegmentBytes, o.RetentionBytes, o.KeepLetters = 64<<10, 1<<20, 30*24*time.Hour
+		o.SegmentBytes, o.RetentionBytes, o.DeadLetterRetention = 64<<10, 1<<20, 30*24*time.Hour
 	})
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
@@ -30,7 +30,7 @@ func testLettersAreKeptLonger(t *testing.T) {
 	ok(t, send(t, s, c, asking("%RETRY%g", "x"), "makes the retry topic"))
 	for _, tag := range []string{"resent", "left"} {
 		r := ok(t, send(t, s, c, header("orders", tag, 0), "of "+tag))
-		ok(t, back(t, s, c, Back{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
+		ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
 	}
 	resend := func(offset int64) string {
 		done := make(chan string, 1)

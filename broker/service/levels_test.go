@@ -137,9 +137,9 @@ func retries(t *testing.T, restarts bool) {
 	ok(t, send(t, s, c, header("orders", "a", 0), "poison"))
 	v := lies(t, s, "orders", 0)
 	for attempt, wait := range levels[2:] {
-		ok(t, back(t, s, c, Back{Group: "g", Position: v.Position(), MaxReconsumeTimes: -1}))
+		ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: v.Position(), MaxReconsumeTimes: -1}))
 		due := time.Now().Add(wait).UnixMilli()
-		ok(t, back(t, s, c, Back{Group: "g", Position: v.Position(), MaxReconsumeTimes: -1})) // again: nothing more
+		ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: v.Position(), MaxReconsumeTimes: -1})) // again: nothing more
 		if restarts {
 			time.Sleep(wait / 2)
 			if err := s.Close(); err != nil {
@@ -158,8 +158,8 @@ func retries(t *testing.T, restarts bool) {
 		time.Sleep(7 * time.Millisecond) // the consumer works
 	}
 	now := time.Now().UnixMilli()
-	ok(t, back(t, s, c, Back{Group: "g", Position: v.Position(), MaxReconsumeTimes: -1}))
-	ok(t, back(t, s, c, Back{Group: "g", Position: v.Position(), MaxReconsumeTimes: -1}))
+	ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: v.Position(), MaxReconsumeTimes: -1}))
+	ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: v.Position(), MaxReconsumeTimes: -1}))
 	dead := lies(t, s, "%DLQ%g", 0)
 	if dead == nil || dead.ReconsumeTimes() != 17 || dead.StoreTime() != now || prop(dead, "UNIQ_KEY") != "IDa" {
 		t.Fatalf("the dead letter is %q", dead)

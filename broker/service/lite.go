@@ -16,8 +16,8 @@ const LiteTopicsMaxDefault = 10_000_000
 func (s *Service) ReceiveLite(g lite.Group, req *pop.Request, done func(*pop.Result)) {
 	r := s.Lite.Client(g, req.Group, req.Client.Identity().ClientID)
 	if r == nil {
-		err := core.Refuse(core.CodeSystemBusy, "too many clients subscribe to lite topics")
-		done(&pop.Result{Code: err.Code, Remark: err.Text, Refused: err})
+		err := core.Reject(core.CodeSystemBusy, "too many clients subscribe to lite topics")
+		done(&pop.Result{Code: err.Code, Remark: err.Text, Rejection: err})
 		return
 	}
 	req.Ready, req.Order = r, true
@@ -36,24 +36,24 @@ func (s *Offsets) resetLite(commits []entry.Offset) *core.Error {
 // topic is of type LITE.
 func (t *target) liteItem(item *shard.Item, props *sendProps, batch bool) *core.Error {
 	if !t.lite {
-		return core.Refuse(core.CodeMessageIllegal,
+		return core.Reject(core.CodeMessageIllegal,
 			"the message is illegal: it has the lite topic %.70q, and topic[%s] is not of type LITE", props.lite,
 			t.topic.Name)
 	}
 	if len(props.lite) == 0 {
-		return core.Refuse(core.CodeMessageIllegal,
+		return core.Reject(core.CodeMessageIllegal,
 			"the message is illegal: topic[%s] of type LITE takes only messages with a lite topic (property %s)",
 			t.topic.Name,
 			message.PropLiteTopic)
 	}
 	name := string(props.lite)
 	if text := lite.CheckName(name); text != "" {
-		return core.Refuse(core.CodeMessageIllegal, "the message is illegal: %s", text)
+		return core.Reject(core.CodeMessageIllegal, "the message is illegal: %s", text)
 	}
 	if batch || props.transaction || props.timed() {
-		return core.Refuse(core.CodeMessageIllegal,
-			"the message is illegal: one with a lite topic cannot be in a batch, in a transaction or delayed")
+		return core.Reject(core.CodeMessageIllegal,
+			"the message is illegal: a message with a lite topic cannot be batched, transactional or delayed")
 	}
 	item.Lite = name
-	return t.of.Lite.Room(t.topic.Name, name)
+	return t.of.Lite.CheckQuota(t.topic.Name, name)
 }

@@ -17,21 +17,21 @@ func isLite(t *catalog.Topic) bool { return t.Attributes[catalog.MessageType] ==
 // planLiteReset plans a reset of all lite topics of q.Topic that the group has consumed or subscribes to. There may be
 // millions, so total sums them up in one row whose offsets count messages. Only lite topics that move get a commit
 // and are added to event.
-func (s *Offsets) planLiteReset(q ResetRequest, event *journal.Reset) (total ResetPlace, commits []entry.Offset,
+func (s *Offsets) planLiteReset(q ResetRequest, event *journal.Reset) (total QueueReset, commits []entry.Offset,
 	err *core.Error) {
-	total = ResetPlace{QueueID: inspect.AllLite}
+	total = QueueReset{QueueID: inspect.AllLite}
 	g, _ := s.store.Catalog.Group(q.Group)
 	switch {
 	case lite.GroupOf(&g).Parent != q.Topic:
-		return total, nil, core.Refuse(core.CodeInvalidParameter,
+		return total, nil, core.Reject(core.CodeInvalidParameter,
 			"topic %s is of type LITE, and group %s is not bound to it (group create --lite-topic)", q.Topic, q.Group)
 	case q.QueueID >= 0:
-		return total, nil, core.Refuse(core.CodeInvalidParameter,
+		return total, nil, core.Reject(core.CodeInvalidParameter,
 			"topic %s is of type LITE and has no numbered queues: reset the whole topic to a time", q.Topic)
 	}
 	by, now := offset.ResetBy(q.By), time.Now().UnixMicro()
 	for id := range s.lites.Consumed(q.Group, q.Topic) {
-		p, err := s.resetPlace(q, id)
+		p, err := s.planQueueReset(q, id)
 		if err != nil {
 			return total, nil, err
 		}
@@ -50,7 +50,7 @@ func (s *Offsets) planLiteReset(q ResetRequest, event *journal.Reset) (total Res
 }
 
 // add adds the counts of p to total.
-func (total *ResetPlace) add(p *ResetPlace) {
+func (total *QueueReset) add(p *QueueReset) {
 	total.Committed += p.Committed
 	total.To += p.To
 	total.Min += p.Min
@@ -64,7 +64,7 @@ func (total *ResetPlace) add(p *ResetPlace) {
 }
 
 // resetLiteTopics carries out planLiteReset and wakes the group's consumers.
-func (s *Offsets) resetLiteTopics(q ResetRequest) ([]ResetPlace, *core.Error) {
+func (s *Offsets) resetLiteTopics(q ResetRequest) ([]QueueReset, *core.Error) {
 	event := journal.Reset{By: q.By}
 	total, commits, err := s.planLiteReset(q, &event)
 	if err != nil {
@@ -77,5 +77,5 @@ func (s *Offsets) resetLiteTopics(q ResetRequest) ([]ResetPlace, *core.Error) {
 	}
 	event.Again, event.Skipped = total.Again, total.Skipped
 	s.store.Event(event.Event(q.Topic, q.Group))
-	return []ResetPlace{total}, nil
+	return []QueueReset{total}, nil
 }

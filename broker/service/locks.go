@@ -12,10 +12,10 @@ import (
 func (s *Service) LockQueues(ctx context.Context, name, client string, queues []locks.Queue) ([]locks.Queue,
 	*core.Error) {
 	held, err := s.store.Shard.Lock(ctx, name, client, queues)
-	return held, s.store.Refuse(err)
+	return held, s.store.Reject(err)
 }
 
 // UnlockQueues releases the client's locks on the given queues.
 func (s *Service) UnlockQueues(ctx context.Context, name, client string, queues []locks.Queue) *core.Error {
-	return s.store.Refuse(s.store.Shard.Unlock(ctx, name, client, queues))
+	return s.store.Reject(s.store.Shard.Unlock(ctx, name, client, queues))
 }

@@ -29,12 +29,12 @@ func TestMemberThatDoesNotLeadRefuses(t *testing.T) {
 	if s.Leads() || s.Leader() != 0 || s.BrokerID() != 2 || s.Inspect.Node().Leader {
 		t.Fatalf("leads %v, leader %d, broker id %d", s.Leads(), s.Leader(), s.BrokerID())
 	}
-	if r := send(t, s, core.NewClient(addr, "remoting"), header("orders", "a", 0), "x"); r.Code == 0 || s.Held() != 0 {
+	if r := send(t, s, core.NewClient(addr, "remoting"), header("orders", "a", 0), "x"); r.Code == 0 || s.PendingPolls() != 0 {
 		t.Fatalf("sent: %+v", r)
 	}
 	ch := make(chan *core.Error, 1)
 	s.Offsets.Commit(entry.Offset{Group: "g", Topic: "orders"}, func(err *core.Error) { ch <- err })
-	if err := <-ch; !err.NotLed() || err.Code != core.CodeServiceNotAvailable ||
+	if err := <-ch; !err.NotLeader() || err.Code != core.CodeServiceNotAvailable ||
 		!strings.Contains(err.Text, "broker-a") {
 		t.Fatalf("commit: %v", err)
 	}
@@ -42,7 +42,7 @@ func TestMemberThatDoesNotLeadRefuses(t *testing.T) {
 	if _, ok := s.Shard().Offsets().Get(offset.Key{Group: "g", Topic: "orders"}); ok || s.Shard().Offsets().Dirty() {
 		t.Fatal("a member that does not lead noted an offset")
 	}
-	if _, err := s.Admin.EnsureGroup(context.Background(), "g"); !err.NotLed() {
+	if _, err := s.Admin.EnsureGroup(context.Background(), "g"); !err.NotLeader() {
 		t.Fatalf("group: %v", err)
 	}
 	if r := pullOnce(s, &PullRequest{Group: "g", Topic: "orders",
@@ -75,11 +75,11 @@ func TestMemberWithoutAMajorityStopsSoon(t *testing.T) {
 
 func testMemberWithoutAMajorityStopsSoon(t *testing.T) {
 	s := lone(t)
-	began := time.Now()
+	start := time.Now()
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if took := time.Since(began); took > 5*time.Second {
+	if took := time.Since(start); took > 5*time.Second {
 		t.Fatalf("it took %v", took)
 	}
 }
@@ -88,11 +88,11 @@ func testMemberWithoutAMajorityStopsSoon(t *testing.T) {
 func TestUncertainOutcomeIsSaid(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
-	if err := s.store.Refuse(shard.ErrUncertain); err.Code != core.CodeSystemError ||
-		!strings.HasPrefix(err.Text, core.OutcomeUnknown) || err.NotLed() {
+	if err := s.store.Reject(shard.ErrUncertain); err.Code != core.CodeSystemError ||
+		!strings.HasPrefix(err.Text, core.OutcomeUnknown) || err.NotLeader() {
 		t.Fatalf("%v", err)
 	}
-	if err := s.store.Refuse(shard.ErrNotLeader); err.Code != core.CodeServiceNotAvailable || !err.NotLed() {
+	if err := s.store.Reject(shard.ErrNotLeader); err.Code != core.CodeServiceNotAvailable || !err.NotLeader() {
 		t.Fatalf("%v", err)
 	}
 }

@@ -40,20 +40,20 @@ func (s *Members) MoveLeader(to uint64) *core.Error {
 	p, _ := st.Peer(to)
 	switch {
 	case !slices.Contains(st.Members.Voters, to):
-		return core.Refuse(core.CodeInvalidParameter, "member %d cannot lead broker group %s; possible are %v", to,
+		return core.Reject(core.CodeInvalidParameter, "node %d cannot lead broker group %s: its voting replicas are on nodes %v", to,
 			s.store.Opts.Broker,
 			st.Members.Voters)
 	case st.Lead == to:
 		return nil
 	case !st.Leads:
-		return core.Refuse(core.CodeSystemBusy, "the leader of broker group %s changed meanwhile; try again",
+		return core.Reject(core.CodeSystemBusy, "the leader of broker group %s has just changed; try again",
 			s.store.Opts.Broker)
 	case !p.Active || p.Match == 0:
-		return core.Refuse(core.CodeInvalidParameter,
-			"member %d does not answer its leader: it must run, and have caught up, before it can lead", to)
+		return core.Reject(core.CodeInvalidParameter,
+			"node %d is not responding to the leader: it must be running and caught up before it can lead", to)
 	case !p.CaughtUp(st.Commit):
-		return core.Refuse(core.CodeInvalidParameter,
-			"member %d has entry %d of %d: it must have caught up before it can lead",
+		return core.Reject(core.CodeInvalidParameter,
+			"node %d is at entry %d of %d: it must catch up before it can lead",
 			to, p.Match, st.Commit)
 	}
 	s.store.Event(journal.NewEvent(journal.LeaderMoving, "broker", s.store.Opts.Broker, "replica", to, "leader", st.ID))
@@ -82,7 +82,7 @@ func (s *Members) Change(add, remove uint64) *core.Error {
 		return err
 	}
 	if !s.startChange() {
-		return core.Refuse(core.CodeSystemBusy, "another change of the replicas of broker group %s is in progress",
+		return core.Reject(core.CodeSystemBusy, "another change of the replicas of broker group %s is in progress",
 			s.store.Opts.Broker)
 	}
 	if err := s.checkChange(add, remove); err != nil {
@@ -93,7 +93,7 @@ func (s *Members) Change(add, remove uint64) *core.Error {
 	go func() {
 		defer s.changing.Store(false)
 		if err := s.changeMembers(add, remove); err != nil {
-			s.store.Opts.Log.Warn("members not changed", "broker", s.store.Opts.Broker, "add", add, "remove", remove,
+			s.store.Opts.Log.Warn("cannot change the replicas", "broker", s.store.Opts.Broker, "add", add, "remove", remove,
 				"err", err)
 			s.progress(inspect.Failed, 0, journal.ReplicasNotChanged, "add", add, "remove", remove, "error", err)
 			return
@@ -124,27 +124,27 @@ func (s *Members) checkChange(add, remove uint64) *core.Error {
 	st := s.store.Shard.Status()
 	voters := st.Members.Voters
 	switch {
-	case !s.store.Grouped():
-		return core.Refuse(core.CodeInvalidParameter, "this node is alone (replication is not configured)")
+	case !s.store.Replicated():
+		return core.Reject(core.CodeInvalidParameter, "replication is not configured on this node")
 	case add == 0 && remove == 0 || add == remove:
-		return core.Refuse(core.CodeInvalidParameter,
-			"add %d, remove %d: name a member to add, one to remove, or two different ones", add, remove)
+		return core.Reject(core.CodeInvalidParameter,
+			"add %d, remove %d: specify a node to add, a node to remove, or two different nodes", add, remove)
 	case add != 0 && len(s.store.Opts.Nodes) > 0 && !slices.Contains(s.store.Opts.Nodes, add):
-		return core.Refuse(core.CodeInvalidParameter, "node %d is not in the cluster; possible are %v", add,
+		return core.Reject(core.CodeInvalidParameter, "node %d is not in the cluster, whose nodes are %v", add,
 			s.store.Opts.Nodes)
 	case add != 0 && slices.Contains(voters, add):
-		return core.Refuse(core.CodeInvalidParameter, "member %d is in broker group %s already: %v", add,
+		return core.Reject(core.CodeInvalidParameter, "node %d already has a replica of broker group %s (replicas: %v)", add,
 			s.store.Opts.Broker,
 			voters)
 	case remove != 0 && !slices.Contains(voters, remove) && !slices.Contains(st.Members.Learners, remove):
-		return core.Refuse(core.CodeInvalidParameter, "member %d is not in broker group %s: %v", remove,
+		return core.Reject(core.CodeInvalidParameter, "node %d has no replica of broker group %s (replicas: %v)", remove,
 			s.store.Opts.Broker,
 			voters)
 	case remove == st.ID:
-		return core.Refuse(core.CodeInvalidParameter, "member %d leads broker group %s: move the leader first", remove,
+		return core.Reject(core.CodeInvalidParameter, "node %d leads broker group %s: move the leader first", remove,
 			s.store.Opts.Broker)
 	case add == 0 && len(voters) == 1:
-		return core.Refuse(core.CodeInvalidParameter, "member %d is the last of broker group %s", remove,
+		return core.Reject(core.CodeInvalidParameter, "node %d has the last replica of broker group %s", remove,
 			s.store.Opts.Broker)
 	}
 	return nil
@@ -185,8 +185,8 @@ func (s *Members) learn(id uint64) error {
 			return err
 		}
 	}
-	began, reported := time.Now(), time.Time{}
-	for time.Since(began) < learnTimeout {
+	start, reported := time.Now(), time.Time{}
+	for time.Since(start) < learnTimeout {
 		st := s.store.Shard.Status()
 		if !st.Leads {
 			return shard.ErrNotLeader
@@ -202,5 +202,5 @@ func (s *Members) learn(id uint64) error {
 		}
 		time.Sleep(learnEvery)
 	}
-	return fmt.Errorf("member %d did not catch up in %s", id, learnTimeout)
+	return fmt.Errorf("the replica on node %d did not catch up within %s", id, learnTimeout)
 }

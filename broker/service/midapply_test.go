@@ -19,9 +19,9 @@ func TestDeliveredMessageIsUsableBeforeItsEntryIsFullyApplied(t *testing.T) {
 	c := core.NewClient(addr, "remoting")
 	ok(t, send(t, s, c, header("orders", "a", 0), "first"))
 	pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: "orders", Subscription: "*"}).Release() // creates the group
-	q, refused := s.store.Queue("orders", 0)
-	if refused != nil {
-		t.Fatal(refused)
+	q, rejection := s.store.Queue("orders", 0)
+	if rejection != nil {
+		t.Fatal(rejection)
 	}
 
 	// After adding a message to a queue that has waiters, the shard takes the lock of the long polls to wake them.
@@ -35,7 +35,7 @@ func TestDeliveredMessageIsUsableBeforeItsEntryIsFullyApplied(t *testing.T) {
 	p.Add(header("orders", "b", 0), []byte("second"), Token{})
 	p.Submit((*Batch).Release)
 	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(time.Millisecond) {
-		if _, refused := s.store.PositionOf("orders", 0, 1); refused == nil {
+		if _, rejection := s.store.PositionOf("orders", 0, 1); rejection == nil {
 			break
 		}
 		if time.Now().After(deadline) {
@@ -53,22 +53,22 @@ func TestDeliveredMessageIsUsableBeforeItsEntryIsFullyApplied(t *testing.T) {
 		t.Fatalf("the shard is not paused in entry %d: applied %d, error %v", index, s.store.Shard.Applied(), err)
 	}
 
-	if _, refused := s.ViewByPosition("orders", v.Position()); refused != nil {
-		t.Errorf("view by position: %v", refused)
+	if _, rejection := s.ViewByPosition("orders", v.Position()); rejection != nil {
+		t.Errorf("view by position: %v", rejection)
 	}
-	if _, _, _, refused := s.Query(context.Background(), QueryRequest{Topic: "orders", Key: "IDb"}); refused != nil {
-		t.Errorf("query by key: %v", refused)
+	if _, _, _, rejection := s.Query(context.Background(), QueryRequest{Topic: "orders", Key: "IDb"}); rejection != nil {
+		t.Errorf("query by key: %v", rejection)
 	}
 	// Receives of retries, dead letters, transaction checks and the console read messages in this way.
 	if _, err := s.store.Stored(v.Position(), len(v)); err != nil {
 		t.Errorf("read for storing again: %v", err)
 	}
 	sentBack := make(chan *core.Error, 1)
-	s.SendBack(core.NewClient(addr, "remoting"), &Back{Group: "g", Position: v.Position(), DelayLevel: -1},
+	s.SendBack(core.NewClient(addr, "remoting"), &SendBackRequest{Group: "g", Position: v.Position(), DelayLevel: -1},
 		func(err *core.Error) { sentBack <- err })
 	resume()
-	if refused := <-sentBack; refused != nil {
-		t.Fatalf("send back: %v", refused)
+	if rejection := <-sentBack; rejection != nil {
+		t.Fatalf("send back: %v", rejection)
 	}
 	dead := pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: DeadPrefix + "g", Subscription: "*"})
 	defer dead.Release()

@@ -38,11 +38,11 @@ func (s *Offsets) query(group, topic string, queueID int32, setZeroIfNotFound bo
 	}
 	if q, err := s.store.Queue(topic, queueID); err == nil {
 		s.missing.add(k)
-		if at, known := s.beginOf(group, q); known && (at > 0 || setZeroIfNotFound) {
+		if at, known := s.startOffset(group, q); known && (at > 0 || setZeroIfNotFound) {
 			return at, nil
 		}
 	}
-	return 0, core.Refuse(core.CodeQueryNotFound, "Not found, V3_0_6_SNAPSHOT maybe this group consumer boot first")
+	return 0, core.Reject(core.CodeQueryNotFound, "Not found, V3_0_6_SNAPSHOT maybe this group consumer boot first")
 }
 
 // Commit stores a group's offset (code 15, or piggybacked on a pull). done is called once the
@@ -55,7 +55,7 @@ func (s *Offsets) Commit(o entry.Offset, done func(*core.Error)) {
 	if err == nil {
 		err = s.checkCommit(&o)
 	}
-	if err != nil || s.ResetWaits(o.Group, o.Topic, o.QueueID) { // a commit during a pending reset is stale and is ignored
+	if err != nil || s.ResetPending(o.Group, o.Topic, o.QueueID) { // a commit during a pending reset is stale and is ignored
 		if done != nil {
 			done(err)
 		}
@@ -69,7 +69,7 @@ func (s *Offsets) Commit(o entry.Offset, done func(*core.Error)) {
 	}
 	before, known := s.store.Offsets.Get(offset.Key{Group: o.Group, Topic: o.Topic, QueueID: o.QueueID})
 	if !known || before.Offset != o.Offset { // a repeated commit is not progress
-		s.store.Out.Answered(o.Group, o.AtMicros/1000)
+		s.store.Out.RecordAck(o.Group, o.AtMicros/1000)
 	}
 	if done == nil {
 		s.store.Shard.NoteOffset(&o)
@@ -79,7 +79,7 @@ func (s *Offsets) Commit(o entry.Offset, done func(*core.Error)) {
 	// stored after this one.
 	s.store.Shard.NoteOffset(&o)
 	go func() {
-		done(s.store.Refuse(s.store.Shard.Do(context.Background(), entry.KindOffsets, entry.AppendOffset(nil, &o))))
+		done(s.store.Reject(s.store.Shard.Do(context.Background(), entry.KindOffsets, entry.AppendOffset(nil, &o))))
 	}()
 }
 
@@ -92,13 +92,13 @@ func (s *Offsets) checkCommit(o *entry.Offset) *core.Error {
 		return err
 	}
 	if _, end, _ := q.Bounds(); o.Offset < 0 || o.Offset > end {
-		return core.Refuse(core.CodeInvalidParameter, "offset %d of group [%s] in %s queue %d: must be from 0 to %d",
+		return core.Reject(core.CodeInvalidParameter, "offset %d of group [%s] in %s queue %d: must be from 0 to %d",
 			o.Offset,
 			o.Group, o.Topic, o.QueueID, end)
 	}
 	if k := (offset.Key{Group: o.Group, Topic: o.Topic, QueueID: o.QueueID}); !s.store.Offsets.Room(k) {
-		return core.Refuse(core.CodeSystemError,
-			"offset of group [%s] in %s queue %d not stored: there are %d offsets, which is the limit", o.Group,
+		return core.Reject(core.CodeSystemError,
+			"cannot store the offset of group [%s] in %s queue %d: the limit of %d offsets has been reached", o.Group,
 			o.Topic, o.QueueID, offset.Max)
 	}
 	return nil

@@ -67,8 +67,8 @@ func (p *polls) wake() {
 	}
 }
 
-// Held returns the number of pulls that are waiting for messages.
-func (s *Service) Held() int {
+// PendingPolls returns the number of pulls that are waiting for messages.
+func (s *Service) PendingPolls() int {
 	s.polls.mu.Lock()
 	defer s.polls.mu.Unlock()
 	return len(s.polls.heap)
@@ -88,7 +88,7 @@ func (p *polls) hold(r *pull) {
 		r.done(p.s.try(r))
 		return
 	}
-	if len(p.heap) >= PollsMax || len(p.byClient[c]) >= core.PollsPerClient || (c != nil && c.Gone()) {
+	if len(p.heap) >= PollsMax || len(p.byClient[c]) >= core.PollsPerClient || (c != nil && c.Closed()) {
 		r.due = true
 		p.readyLocked(r)
 		p.mu.Unlock()
@@ -259,7 +259,7 @@ func (s *Service) ReleasePolls() { s.polls.release() }
 
 // CancelPulls marks c as closed and drops its waiting pulls and pops without responding.
 func (s *Service) CancelPulls(c *core.Client) {
-	c.End()
+	c.MarkClosed()
 	s.Pop.Cancel(c)
 	p := &s.polls
 	p.mu.Lock()

@@ -465,8 +465,8 @@ func testHeldPops(t *testing.T) {
 	if g, _ := s.Inspect.Group("g"); !slices.ContainsFunc(g.Queues, last) {
 		t.Errorf("who asked last, and from where, is not there: %+v", g.Queues)
 	}
-	if n, err := s.Pop.Polling("g", "orders", -1); s.Pop.Held() != 1 || n != 1 || err != nil {
-		t.Fatalf("%d held, %d of the group: %v", s.Pop.Held(), n, err)
+	if n, err := s.Pop.Polling("g", "orders", -1); s.Pop.PendingPolls() != 1 || n != 1 || err != nil {
+		t.Fatalf("%d held, %d of the group: %v", s.Pop.PendingPolls(), n, err)
 	}
 	time.Sleep(time.Millisecond) // so that the pop has a wait to report
 	ok(t, send(t, s, c, asking("orders", "t0"), "other"))
@@ -475,10 +475,10 @@ func testHeldPops(t *testing.T) {
 	if got := bodiesOf(handles(t, r)); !slices.Equal(got, []string{"wanted"}) || r.WaitedMicros <= 0 {
 		t.Fatalf("woken with %v", got)
 	}
-	began := time.Now()
+	start := time.Now()
 	if r := popOnce(s, popping(c, 1, waiting(150))); r.Code != core.CodePollingTimeout ||
-		time.Since(began) < 150*time.Millisecond {
-		t.Errorf("its time was up after %s: %+v", time.Since(began), r)
+		time.Since(start) < 150*time.Millisecond {
+		t.Errorf("its time was up after %s: %+v", time.Since(start), r)
 	}
 	if r := popOnce(s, popping(c, 1,
 		func(r *pop.Request) {
@@ -490,8 +490,8 @@ func testHeldPops(t *testing.T) {
 	s.Pop.Receive(popping(c, 1, waiting(60_000)),
 		func(r *pop.Result) { t.Error("answered although its connection is closed") })
 	s.CancelPulls(c)
-	if s.Pop.Held() != 0 {
-		t.Errorf("%d pops are held", s.Pop.Held())
+	if s.Pop.PendingPolls() != 0 {
+		t.Errorf("%d pops are held", s.Pop.PendingPolls())
 	}
 
 }
@@ -511,7 +511,7 @@ func TestHeldPopsAreBounded(t *testing.T) {
 	if r := popOnce(s, popping(c, 1, waiting(60_000))); r.Code != core.CodePollingFull {
 		t.Errorf("one more: %+v", r)
 	}
-	if n := s.Pop.Held(); n != popsPerQueue {
+	if n := s.Pop.PendingPolls(); n != popsPerQueue {
 		t.Errorf("%d held", n)
 	}
 	if err := s.Close(); err != nil {
@@ -685,7 +685,7 @@ func TestResetOfAPoppingGroup(t *testing.T) {
 		t.Fatalf("after the reset %v", b)
 	}
 	ackAll(t, s, c, again)
-	if at := committedAt(s, "orders", 0); at != 4 || s.Offsets.ResetWaits("g", "orders", 0) {
+	if at := committedAt(s, "orders", 0); at != 4 || s.Offsets.ResetPending("g", "orders", 0) {
 		t.Errorf("offset %d", at)
 	}
 	ch := make(chan *pop.Result, 1)

@@ -103,7 +103,7 @@ func testAnOrderedMessageThatNeverSucceedsIsGivenUp(t *testing.T) {
 		t.Fatal(err)
 	}
 	orders(t, s, c, 3)
-	grpc := func(r *pop.Request) { r.GiveUp, r.Handles = true, true }
+	grpc := func(r *pop.Request) { r.DeadLetterExhausted, r.Handles = true, true }
 	for tries := range int32(2) {
 		a := popOnce(s, popping(c, 1, inOrder(""), invisible(50), waiting(20_000), grpc))
 		if got := handles(t, a); !slices.Equal(bodiesOf(got), []string{"m0"}) || a.Retries(got[0].v) != tries {

@@ -29,7 +29,7 @@ func testSentBackOnce(t *testing.T) {
 		got = append(got, next(t, s, c, "orders", i))
 	}
 	for _, i := range []int{1, 3, 1, 3} {
-		ok(t, back(t, s, c, Back{Group: "g", Position: got[i].Position(), MaxReconsumeTimes: -1}))
+		ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: got[i].Position(), MaxReconsumeTimes: -1}))
 	}
 	next(t, s, c, "%RETRY%g", 0)
 	next(t, s, c, "%RETRY%g", 1)

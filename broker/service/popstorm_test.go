@@ -77,7 +77,7 @@ func storm(t *testing.T, s *Service, rnd *rand.Rand, group string) {
 			}
 		case op < 90 && len(got) > 0:
 			ch := make(chan *core.Error, 1)
-			s.SendBack(c, &Back{Group: group, Position: got[rnd.IntN(len(got))].v.Position(), DelayLevel: 1,
+			s.SendBack(c, &SendBackRequest{Group: group, Position: got[rnd.IntN(len(got))].v.Position(), DelayLevel: 1,
 				MaxReconsumeTimes: -1}, func(err *core.Error) { ch <- err })
 			<-ch
 		case op < 98:

@@ -32,12 +32,12 @@ func (p *Batch) prioritize(d *message.Draft, q *queue.Queue, props *sendProps) *
 	return q
 }
 
-// ownQueueLike is like ownQueue for a retry topic that mirrors the n queues of another topic, and
+// groupQueueLike is like groupQueue for a retry topic that mirrors the n queues of another topic, and
 // returns queue id. It adds queues as needed but never removes any, since they may hold messages.
-func (s *Admin) ownQueueLike(topic string, id, n int32) (*queue.Queue, error) {
+func (s *Admin) groupQueueLike(topic string, id, n int32) (*queue.Queue, error) {
 	t, ok := s.Topic(topic)
 	if !ok || min(t.ReadQueues, t.WriteQueues) < n {
-		err := s.growOwnTopic(topic, n)
+		err := s.growGroupTopic(topic, n)
 		if err != nil {
 			return nil, err
 		}
@@ -53,14 +53,14 @@ func (s *Admin) ownQueueLike(topic string, id, n int32) (*queue.Queue, error) {
 	return queues.Queue(id), nil
 }
 
-func (s *Admin) growOwnTopic(name string, n int32) error {
+func (s *Admin) growGroupTopic(name string, n int32) error {
 	ctx, cancel := context.WithTimeout(context.Background(), createTimeout)
 	defer cancel()
 	s.topicMu.Lock()
 	defer s.unlockTopics()
 	t, ok := s.Topic(name)
 	if !ok {
-		t, _ = s.ownTopic(name)
+		t, _ = s.groupTopicDefaults(name)
 	}
 	t.ReadQueues, t.WriteQueues = max(t.ReadQueues, n), max(t.WriteQueues, n)
 	if err := s.putTopicLocked(ctx, t); err != nil {

@@ -278,7 +278,7 @@ func testPopsWaitForAnyPriority(t *testing.T) {
 	for n := range 3 {
 		got := make(chan *pop.Result, 1)
 		s.Pop.Receive(popping(c, 1, by("g", "alarms"), waiting(20_000)), func(r *pop.Result) { got <- r })
-		testenv.Eventually(t, "the pop is held", func() bool { return s.Pop.Held() == 1 })
+		testenv.Eventually(t, "the pop is held", func() bool { return s.Pop.PendingPolls() == 1 })
 		urgent(t, s, c, n)
 		select {
 		case r := <-got:
@@ -297,7 +297,7 @@ func TestInspectionTellsPriorities(t *testing.T) {
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
 	alarms(t, s, 3)
-	began := time.Now().UnixMilli()
+	start := time.Now().UnixMilli()
 	urgent(t, s, c, 0, 2)
 	popExpect(t, s, popping(c, 1, by("g", "alarms")), "2")
 	if e, _ := s.Inspect.Topic("alarms"); e.Priorities != "highest-first" {
@@ -305,7 +305,7 @@ func TestInspectionTellsPriorities(t *testing.T) {
 	}
 	g, _ := s.Inspect.Group("g")
 	for _, q := range g.Queues {
-		if waits := q.QueueID == 0; q.Topic == "alarms" && waits != (q.ReadySince >= began) {
+		if waits := q.QueueID == 0; q.Topic == "alarms" && waits != (q.ReadySince >= start) {
 			t.Errorf("queue %d: %+v", q.QueueID, q)
 		}
 	}

@@ -29,7 +29,7 @@ type pull struct {
 	core.Scan
 
 	heldSince int64 // when it first waited, in Unix µs; 0 if it never did
-	core.Held
+	core.Waiting
 	due bool // must not wait any longer
 }
 
@@ -65,7 +65,7 @@ func (s *Service) Pull(req *PullRequest, done func(*PullResult)) {
 // offloaded reports whether the next message is in tiered storage. Reading it inline would delay
 // the connection's other requests, including sends.
 func (s *Service) offloaded(p *pull) bool {
-	if s.store.Opts.Away == nil {
+	if s.store.Opts.Offloader == nil {
 		return false
 	}
 	rows, err := p.Queue.Rows(nil, p.Next, 1)
@@ -80,20 +80,20 @@ func (s *Service) checkPull(req *PullRequest) (*pull, *core.Error) {
 	}
 	e, ok := s.store.Catalog.Topic(req.Topic)
 	if !ok && req.Follower {
-		return nil, core.Refuse(core.CodeServiceNotAvailable,
-			"this member of the broker group %s does not know the topic [%s], and cannot ask the leader whether there is one",
+		return nil, core.Reject(core.CodeServiceNotAvailable,
+			"this replica of broker group %s does not have the topic [%s], and cannot reach the leader to confirm that",
 			s.store.Opts.Broker, req.Topic)
 	}
 	if !ok {
-		return nil, core.Refuse(core.CodeTopicNotExist,
+		return nil, core.Reject(core.CodeTopicNotExist,
 			"topic[%s] not exist, apply first please! See https://rocketmq.apache.org/docs/bestPractice/06FAQ for further details.",
 			req.Topic)
 	}
 	if e.Perm&catalog.PermRead == 0 {
-		return nil, core.Refuse(core.CodeNoPermission, "the topic[%s] pulling message is forbidden", req.Topic)
+		return nil, core.Reject(core.CodeNoPermission, "the topic[%s] pulling message is forbidden", req.Topic)
 	}
 	if req.QueueID < 0 || req.QueueID >= e.ReadQueues {
-		return nil, core.Refuse(core.CodeInvalidParameter,
+		return nil, core.Reject(core.CodeInvalidParameter,
 			"queueId[%d] is illegal, topic:[%s] topicConfig.readQueueNums:[%d] consumer:[%s]", req.QueueID, req.Topic,
 			e.ReadQueues, req.Group)
 	}
@@ -112,8 +112,8 @@ func (s *Service) checkPull(req *PullRequest) (*pull, *core.Error) {
 		req.MaxBytes = core.ScanBytes
 	}
 	req.SuspendMillis = min(max(req.SuspendMillis, 0), maxSuspendMillis)
-	p := &pull{req: req, Held: core.Held{At: -1}, Scan: core.Scan{
-		Queue: s.store.TopicQueues(e).Queue(req.QueueID), Filter: f, Mine: pop.RetriesOf(req.Topic, req.Group),
+	p := &pull{req: req, Waiting: core.Waiting{At: -1}, Scan: core.Scan{
+		Queue: s.store.TopicQueues(e).Queue(req.QueueID), Filter: f, Accept: pop.RetriesOf(req.Topic, req.Group),
 		Group: req.Group, MaxMessages: int(req.MaxMessages), MaxBytes: int(req.MaxBytes), Exact: req.Exact,
 		Next: req.Offset,
 	}}
@@ -135,8 +135,8 @@ func (s *Service) checkPullGroup(req *PullRequest) *core.Error {
 		return nil // the leader will create it
 	}
 	if !known {
-		made, err := s.Admin.makeGroup(req.Group)
-		if made == nil && err == nil || err.NotLed() || err != nil && errors.Is(err.Cause, shard.ErrNoSpace) {
+		made, err := s.Admin.createGroup(req.Group)
+		if made == nil && err == nil || err.NotLeader() || err != nil && errors.Is(err.Cause, shard.ErrNoSpace) {
 			return nil // the group cannot be stored now (slow commit, lost leadership or full disk), but reads continue
 		}
 		if err != nil {
@@ -145,11 +145,11 @@ func (s *Service) checkPullGroup(req *PullRequest) *core.Error {
 		g = *made
 	}
 	if !g.ConsumeEnable {
-		return core.Refuse(core.CodeNoPermission, "subscription group no permission, %s", req.Group)
+		return core.Reject(core.CodeNoPermission, "subscription group no permission, %s", req.Group)
 	}
 	if !g.ConsumeBroadcastEnable && req.SysFlag&PullSubscription == 0 {
 		if m, online := s.store.Membership().Group(req.Group); online && m.Model == "BROADCASTING" {
-			return core.Refuse(core.CodeNoPermission, "the consumer group[%s] can not consume by broadcast way",
+			return core.Reject(core.CodeNoPermission, "the consumer group[%s] can not consume by broadcast way",
 				req.Group)
 		}
 	}
@@ -174,17 +174,17 @@ func (s *Service) try(p *pull) *PullResult {
 	case p.Next < from:
 		r.Code, r.NextBegin, r.Remark = core.CodePullOffsetMoved, from, remarkOffsetTooSmall
 		return r
-	case p.Next > end && s.Offsets.ResetWaits(p.req.Group, p.req.Topic, p.req.QueueID): // the reset will correct the offset shortly
+	case p.Next > end && s.Offsets.ResetPending(p.req.Group, p.req.Topic, p.req.QueueID): // the reset will correct the offset shortly
 		return s.noMessages(p, r)
 	case p.Next > end:
-		r.Code, r.NextBegin, r.Remark = core.CodePullOffsetMoved, s.Offsets.beyond(p, from, end),
+		r.Code, r.NextBegin, r.Remark = core.CodePullOffsetMoved, s.Offsets.offsetAfterOverflow(p, from, end),
 			"the offset is beyond the end of the queue"
 		return r
 	}
 	if p.Next < end {
-		began := time.Now()
+		start := time.Now()
 		err := s.store.Scan(&p.Scan, &r.Run)
-		s.store.ReadTook(time.Since(began))
+		s.store.ObserveRead(time.Since(start))
 		if err != nil || r.Messages == 0 {
 			if now, end, _ := p.Queue.Bounds(); p.Next < now { // deleted by retention during the read
 				r.Release()
@@ -199,9 +199,9 @@ func (s *Service) try(p *pull) *PullResult {
 			if !p.req.Peek {
 				s.store.LastPulls.Finish(p.key(), 0, inspect.ReadFailed)
 			}
-			remark := "the broker could not read the messages, see its log"
+			remark := "the broker could not read the messages; see its log"
 			if s.offloaded(p) {
-				remark = "the messages are in the broker's store for old ones (log.store), which does not give them; see the broker's log"
+				remark = "the broker could not read the messages from tiered storage (log.store); see its log"
 			}
 			return &PullResult{Code: core.CodeSystemError, Remark: remark,
 				MinOffset: from, MaxOffset: end, NextBegin: p.req.Offset}
@@ -216,7 +216,7 @@ func (s *Service) try(p *pull) *PullResult {
 	r.NextBegin = p.Next
 	// A pull that has used up its evaluation budget does not wait, so that it cannot monopolize the
 	// poll workers. The client pulls again immediately.
-	if p.Looked < core.EvaluateMax {
+	if p.EvaluatedBytes < core.EvaluateMax {
 		r = s.noMessages(p, r)
 	}
 	if r != nil && p.Next > p.req.Offset {
@@ -238,14 +238,14 @@ func (s *Service) noMessages(p *pull, r *PullResult) *PullResult {
 
 // leaderAvailable reports whether a pull that a follower is serving could now go to a leader.
 func (s *Service) leaderAvailable(p *pull) bool {
-	return p.req.Follower && !p.req.LeaderAway && s.store.Leader() != 0
+	return p.req.Follower && !p.req.LeaderUnreachable && s.store.Leader() != 0
 }
 
 func (p *pull) mayWait() bool {
 	return !p.due && p.req.SysFlag&PullSuspend != 0 && p.req.SuspendMillis > 0
 }
 
-const remarkOffsetTooSmall = "the offset is too small: messages before the first one kept are gone"
+const remarkOffsetTooSmall = "the offset is too small: retention has deleted the earlier messages"
 
 func (s *Service) delivered(p *pull, r *PullResult) {
 	if p.req.Peek {
@@ -253,7 +253,7 @@ func (s *Service) delivered(p *pull, r *PullResult) {
 		return
 	}
 	s.store.LastPulls.Finish(p.key(), p.Next, "")
-	subscription := inspect.Chosen(p.req.Subscription, p.req.Own)
+	subscription := inspect.Chosen(p.req.Subscription, p.req.OwnTags)
 	if p.req.ByClient {
 		subscription = inspect.ByClient + subscription
 	}

@@ -37,7 +37,7 @@ func (s *Service) ViewByPosition(topic string, position int64) ([]byte, *core.Er
 // Query returns the messages with a key, concatenated with the newest last (code 12). It also
 // returns the time (Unix ms) and log position up to which the index is current.
 func (s *Service) Query(ctx context.Context, q QueryRequest) (body []byte, lastMillis, lastPosition int64,
-	refused *core.Error) {
+	rejection *core.Error) {
 	limit := q.MaxMessages
 	if limit <= 0 {
 		limit = queryMessages
@@ -60,7 +60,7 @@ func (s *Service) Query(ctx context.Context, q QueryRequest) (body []byte, lastM
 	}
 	if len(found) == 0 {
 		return nil, time.Now().UnixMilli(), s.store.Shard.Log().EndPos(),
-			core.Refuse(core.CodeQueryNotFound, "can not find message, maybe time range not correct")
+			core.Reject(core.CodeQueryNotFound, "can not find message, maybe time range not correct")
 	}
 	for i := len(found) - 1; i >= 0; i-- {
 		body = append(body, found[i]...)

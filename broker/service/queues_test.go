@@ -48,12 +48,12 @@ func TestQueuesThatAreNotReadStay(t *testing.T) {
 		ok(t, send(t, s, c, header("orders", "x", 3), "m"))
 	}
 	commit(1)
-	refuses(2, 4, "what goes to queue 2 would not be read")
+	refuses(2, 4, "messages sent to queue 2 would never be read")
 	refuses(2, 2, "reduce the write queues to 2 first")
 	if err := put(4, 2); err != nil {
 		t.Fatal(err)
 	}
-	refuses(2, 2, "group g has not read 1 messages of queue 3")
+	refuses(2, 2, "group g still has a backlog of 1 messages in queue 3")
 	commit(2)
 	if err := put(2, 2); err != nil {
 		t.Fatal(err)

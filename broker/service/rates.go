@@ -24,7 +24,7 @@ type Totals struct {
 	Fired     int64 // scheduled messages delivered to their topics
 }
 
-func (t Totals) less(o Totals) Totals {
+func (t Totals) minus(o Totals) Totals {
 	return Totals{t.In - o.In, t.Out - o.Out, t.Missed - o.Missed, t.Scheduled - o.Scheduled, t.Fired - o.Fired}
 }
 
@@ -56,7 +56,7 @@ func (r *rates) since(now time.Time, d time.Duration, all Totals) (delta Totals,
 	for i := len(r.samples) - 1; i >= 0; i-- {
 		s := r.samples[i]
 		if age := now.Sub(s.at); age >= d || i == 0 && age > 0 {
-			return all.less(s.Totals), age.Seconds()
+			return all.minus(s.Totals), age.Seconds()
 		}
 	}
 	return delta, 0

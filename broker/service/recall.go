@@ -15,20 +15,20 @@ import (
 // Recall cancels a scheduled message, given the handle from its send response, and returns its
 // UNIQ_KEY (code 370, org.apache.rocketmq.broker.processor.RecallMessageProcessor).
 func (s *Schedule) Recall(ctx context.Context, c *core.Client, topic, handle string) (uniqKey string,
-	refused *core.Error) {
+	rejection *core.Error) {
 	if _, ok := s.store.Catalog.Topic(topic); !ok {
-		return "", core.Refuse(core.CodeTopicNotExist, "recall failed, the topic[%s] not exist", topic)
+		return "", core.Reject(core.CodeTopicNotExist, "recall failed, the topic[%s] not exist", topic)
 	}
-	r, refused := parseRecall(handle)
+	r, rejection := parseRecall(handle)
 	switch {
-	case refused != nil:
-		return "", refused
+	case rejection != nil:
+		return "", rejection
 	case r.topic != topic:
-		return "", core.Refuse(core.CodeIllegalOperation,
+		return "", core.Reject(core.CodeIllegalOperation,
 			"recall failed, topic not match: the handle is of topic [%.127s]",
 			r.topic)
 	case r.broker != s.store.Opts.Broker:
-		return "", core.Refuse(core.CodeIllegalOperation,
+		return "", core.Reject(core.CodeIllegalOperation,
 			"recall failed, broker service not available: the handle is of broker [%.127s], this is %s", r.broker,
 			s.store.Opts.Broker)
 	}
@@ -49,16 +49,16 @@ func (s *Schedule) cancel(ctx context.Context, c *core.Client, topic, uniqKey st
 	case errors.Is(err, timer.ErrTooLate):
 		return s.tooLate(ctx, topic, uniqKey, due)
 	case errors.Is(err, timer.ErrCancelled):
-		return core.RefuseFor(core.RecallAlready, core.CodeIllegalOperation,
-			"recall failed, the message %.80s is cancelled already", uniqKey)
+		return core.RejectFor(core.RecallAlready, core.CodeIllegalOperation,
+			"recall failed, the message %.80s is already cancelled", uniqKey)
 	case errors.Is(err, shard.ErrNotScheduled):
-		return core.RefuseFor(core.RecallUnknown, core.CodeIllegalOperation,
+		return core.RejectFor(core.RecallUnknown, core.CodeIllegalOperation,
 			"recall failed, no message %.80s of topic [%s] is scheduled for %d in broker group %s; a cancel must go to the broker group that stored the message",
 			uniqKey, topic, due, s.store.Opts.Broker)
 	case errors.Is(err, timer.ErrFull):
-		return core.Refuse(core.CodeFlowControl, "recall failed, %v", err)
+		return core.Reject(core.CodeFlowControl, "recall failed, %v", err)
 	}
-	return s.store.Refuse(err)
+	return s.store.Reject(err)
 }
 
 // tooLate returns the error for a recall after the due time. The timer no longer knows whether the
@@ -80,28 +80,28 @@ func (s *Schedule) tooLate(ctx context.Context, topic, uniqKey string, due int64
 	case err != nil:
 		return s.store.Unreadable(err)
 	case delivered:
-		return core.RefuseFor(core.RecallTooLate, core.CodeIllegalOperation,
-			"recall failed, timestamp invalid: the message %.80s was due at %d and is delivered", uniqKey, due)
+		return core.RejectFor(core.RecallTooLate, core.CodeIllegalOperation,
+			"recall failed, timestamp invalid: the message %.80s was due at %d and has been delivered", uniqKey, due)
 	case ctx.Err() != nil:
-		return s.store.Refuse(errors.Join(shard.ErrUncertain, ctx.Err()))
+		return s.store.Reject(errors.Join(shard.ErrUncertain, ctx.Err()))
 	}
-	return core.RefuseFor(core.RecallUnknown, core.CodeIllegalOperation,
-		"recall failed, timestamp invalid: no message %.80s of topic [%s] is scheduled for %d any more, and none is delivered",
+	return core.RejectFor(core.RecallUnknown, core.CodeIllegalOperation,
+		"recall failed, timestamp invalid: no message %.80s of topic [%s] is still scheduled for %d, and none was delivered",
 		uniqKey, topic, due)
 }
 
 // cancelOf returns the scheduled message that a message with TIMER_DEL_UNIQKEY cancels. The property's
 // value is the key or, since RocketMQ 5.3.2, "topic+key". The timer properties give the due time.
-func cancelOf(topic string, a *sendProps, now int64) (r recall, refused *core.Error) {
+func cancelOf(topic string, a *sendProps, now int64) (r recall, rejection *core.Error) {
 	r = recall{topic: topic, uniqKey: string(a.cancel)}
 	if real, key, ok := strings.Cut(r.uniqKey, "+"); ok {
 		r.topic, r.uniqKey = real, key
 	}
-	r.due, refused = dueOf(a, now)
-	if refused == nil && r.due <= now {
-		refused = core.Refuse(core.CodeMessageIllegal,
+	r.due, rejection = dueOf(a, now)
+	if rejection == nil && r.due <= now {
+		rejection = core.Reject(core.CodeMessageIllegal,
 			"timer message illegal, if set del msg, the delay time should be bigger than the current time: it is %s, now is %d",
 			strconv.FormatInt(r.due, 10), now)
 	}
-	return r, refused
+	return r, rejection
 }

@@ -9,7 +9,7 @@ import (
 
 // readersOf is a membership with one group, which reads everything.
 type readersOf struct {
-	core.Nobody
+	core.NoClients
 	group string
 }
 

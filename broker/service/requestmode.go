@@ -36,16 +36,16 @@ func (s *Admin) SetRequestMode(ctx context.Context, m RequestMode) *core.Error {
 		return err
 	}
 	if strings.HasPrefix(m.Topic, RetryPrefix) {
-		return core.Refuse(core.CodeNoPermission, "retry topic is not allowed to set mode")
+		return core.Reject(core.CodeNoPermission, "retry topic is not allowed to set mode")
 	}
 	if m.Mode != ModePull && m.Mode != ModePop {
-		return core.Refuse(core.CodeInvalidParameter, "mode %.40q: %s and %s are possible", m.Mode, ModePull, ModePop)
+		return core.Reject(core.CodeInvalidParameter, "invalid mode %.40q: must be %s or %s", m.Mode, ModePull, ModePop)
 	}
 	if err := checkName("group", m.Group, GroupMax); err != nil {
 		return err
 	}
 	if _, ok := s.store.Catalog.Topic(m.Topic); !ok {
-		return core.Refuse(core.CodeTopicNotExist, "topic[%s] not exist", m.Topic)
+		return core.Reject(core.CodeTopicNotExist, "topic[%s] not exist", m.Topic)
 	}
 	if _, err := s.EnsureGroup(ctx, m.Group); err != nil {
 		return err
@@ -54,7 +54,7 @@ func (s *Admin) SetRequestMode(ctx context.Context, m RequestMode) *core.Error {
 	defer s.unlockTopics()
 	e, ok := s.store.Catalog.Topic(m.Topic)
 	if !ok {
-		return core.Refuse(core.CodeTopicNotExist, "topic[%s] not exist", m.Topic)
+		return core.Reject(core.CodeTopicNotExist, "topic[%s] not exist", m.Topic)
 	}
 	t := e.Topic
 	t.Attributes = maps.Clone(t.Attributes)
@@ -63,8 +63,8 @@ func (s *Admin) SetRequestMode(ctx context.Context, m RequestMode) *core.Error {
 	}
 	t.Attributes[modeAttrPrefix+m.Group] = m.Mode + " " + strconv.Itoa(int(m.PopShare))
 	if n := len(modesOf(t)); n > maxModes {
-		return core.Refuse(core.CodeSystemError,
-			"mode of group [%s] not set: topic[%s] has %d of them, which is the limit",
+		return core.Reject(core.CodeSystemError,
+			"cannot set the mode of group [%s]: topic[%s] has reached the limit of %d modes",
 			m.Group, m.Topic, maxModes)
 	}
 	return s.putTopicLocked(ctx, t)

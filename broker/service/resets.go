@@ -55,12 +55,12 @@ func (s *Offsets) anyReset() bool {
 		if !s.store.Leads() { // it may not have applied all entries yet
 			return false
 		}
-		s.lookUpResets(term)
+		s.loadResets(term)
 	}
 	return s.resets.count.Load() > 0
 }
 
-func (s *Offsets) lookUpResets(term uint64) {
+func (s *Offsets) loadResets(term uint64) {
 	r := &s.resets
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -74,9 +74,9 @@ func (s *Offsets) lookUpResets(term uint64) {
 
 func (r *resets) countLocked() { r.count.Store(int64(len(r.marks) + len(r.storing))) }
 
-// ResetWaits reports whether a queue has a reset that the group has not picked up yet. The group's
+// ResetPending reports whether a queue has a reset that the group has not picked up yet. The group's
 // commits are ignored during that time.
-func (s *Offsets) ResetWaits(group, topic string, queueID int32) bool {
+func (s *Offsets) ResetPending(group, topic string, queueID int32) bool {
 	if !s.anyReset() {
 		return false
 	}
@@ -137,8 +137,8 @@ func (s *Offsets) marked() []offset.Key {
 	return slices.Collect(maps.Keys(r.marks))
 }
 
-// resetUnderWay reports whether a reset of k is being committed. A reset drops all of the queue's leases.
-func (s *Offsets) resetUnderWay(k delivery.Key) bool {
+// resetInProgress reports whether a reset of k is being committed. A reset drops all of the queue's leases.
+func (s *Offsets) resetInProgress(k delivery.Key) bool {
 	if s.resets.count.Load() == 0 {
 		return false
 	}
@@ -178,8 +178,8 @@ type ResetRequest struct {
 	By           string // requesting user
 }
 
-// ResetPlace describes the effect of a reset on one queue.
-type ResetPlace struct {
+// QueueReset describes the effect of a reset on one queue.
+type QueueReset struct {
 	QueueID   int32 `json:"queueId"`
 	Committed int64 `json:"committed"` // offset before the reset; -1 if there is none
 	To        int64 `json:"to"`
@@ -192,23 +192,23 @@ type ResetPlace struct {
 }
 
 // PlanReset returns the effect that a reset would have on each queue, without performing it.
-func (s *Offsets) PlanReset(q ResetRequest) ([]ResetPlace, *core.Error) {
+func (s *Offsets) PlanReset(q ResetRequest) ([]QueueReset, *core.Error) {
 	if err := s.store.LeaderOnly(); err != nil {
 		return nil, err
 	}
 	e, ok := s.store.Catalog.Topic(q.Topic)
 	if !ok {
-		return nil, core.Refuse(core.CodeTopicNotExist, "Topic %s does not exist", q.Topic)
+		return nil, core.Reject(core.CodeTopicNotExist, "Topic %s does not exist", q.Topic)
 	}
 	if _, ok := s.store.Catalog.Group(q.Group); !ok {
-		return nil, core.Refuse(core.CodeSubscriptionGroupMissing, "Group %s does not exist", q.Group)
+		return nil, core.Reject(core.CodeSubscriptionGroupMissing, "Group %s does not exist", q.Group)
 	}
 	if err := s.checkNotBroadcasting(q.Group); err != nil {
 		return nil, err
 	}
 	if isLite(&e.Topic) {
 		total, _, err := s.planLiteReset(q, &journal.Reset{})
-		return []ResetPlace{total}, err
+		return []QueueReset{total}, err
 	}
 	ids := []int32{q.QueueID}
 	if q.QueueID < 0 {
@@ -217,16 +217,16 @@ func (s *Offsets) PlanReset(q ResetRequest) ([]ResetPlace, *core.Error) {
 			ids = append(ids, id)
 		}
 	}
-	var out []ResetPlace
+	var out []QueueReset
 	for _, id := range ids {
-		p, err := s.resetPlace(q, id)
+		p, err := s.planQueueReset(q, id)
 		if err != nil {
 			return nil, err
 		}
 		out = append(out, p)
 	}
 	if len(out) == 0 {
-		return nil, core.Refuse(core.CodeSystemError, "No queues to reset.")
+		return nil, core.Reject(core.CodeSystemError, "No queues to reset.")
 	}
 	return out, nil
 }
@@ -237,23 +237,23 @@ func (s *Offsets) checkNotBroadcasting(group string) *core.Error {
 	if g, _ := s.store.Membership().Group(group); g.Model != "BROADCASTING" {
 		return nil
 	}
-	return core.Refuse(core.CodeInvalidParameter,
+	return core.Reject(core.CodeInvalidParameter,
 		"group %s is broadcasting, so each consumer keeps its own offsets: stop the consumer and edit or delete its offset file (~/.rocketmq_offsets for Java)",
 		group)
 }
 
-func (s *Offsets) resetPlace(q ResetRequest, id int32) (p ResetPlace, err *core.Error) {
+func (s *Offsets) planQueueReset(q ResetRequest, id int32) (p QueueReset, err *core.Error) {
 	at, err := s.store.Queue(q.Topic, id)
 	if err != nil {
 		return p, err
 	}
-	p = ResetPlace{QueueID: id, Committed: -1}
+	p = QueueReset{QueueID: id, Committed: -1}
 	p.Min, p.Max, _ = at.Bounds()
 	switch {
 	case q.QueueID >= 0 && q.Offset >= 0:
 		p.To = q.Offset
 		if p.To < p.Min || p.To > p.Max+1 {
-			return p, core.Refuse(core.CodeSystemError, "Target offset %d not in consume queue range [%d-%d]", q.Offset,
+			return p, core.Reject(core.CodeSystemError, "Target offset %d not in consume queue range [%d-%d]", q.Offset,
 				p.Min,
 				p.Max)
 		}
@@ -276,7 +276,7 @@ func (s *Offsets) resetPlace(q ResetRequest, id int32) (p ResetPlace, err *core.
 }
 
 // compare fills in the number and time range of the messages between the committed offset and the target.
-func (s *Offsets) compare(p *ResetPlace, q *queue.Queue) (err *core.Error) {
+func (s *Offsets) compare(p *QueueReset, q *queue.Queue) (err *core.Error) {
 	committed := min(max(p.Committed, p.Min), p.Max)
 	p.Again, p.Skipped = max(0, committed-p.To), max(0, p.To-committed)
 	if from, to := min(committed, p.To), max(committed, p.To); from < to {
@@ -289,37 +289,37 @@ func (s *Offsets) compare(p *ResetPlace, q *queue.Queue) (err *core.Error) {
 }
 
 // Reset resets a group's offsets (code 222). It returns after the new offsets are committed.
-func (s *Offsets) Reset(q ResetRequest) ([]ResetPlace, *core.Error) {
-	places, err := s.PlanReset(q)
+func (s *Offsets) Reset(q ResetRequest) ([]QueueReset, *core.Error) {
+	offsets, err := s.PlanReset(q)
 	if err != nil {
 		return nil, err
 	}
-	if places[0].QueueID == inspect.AllLite {
+	if offsets[0].QueueID == inspect.AllLite {
 		return s.resetLiteTopics(q)
 	}
-	commits := make([]entry.Offset, 0, len(places))
+	commits := make([]entry.Offset, 0, len(offsets))
 	now := time.Now().UnixMicro()
-	for _, p := range places {
+	for _, p := range offsets {
 		commits = append(commits, entry.Offset{
 			Group: q.Group, Topic: q.Topic, QueueID: p.QueueID, Offset: p.To, Client: offset.ResetBy(q.By),
 			AtMicros: now,
 		})
 	}
-	if !s.roomFor(commits) {
-		return nil, core.Refuse(core.CodeSystemError,
-			"offsets of group [%s] not reset: there are %d offsets, which is the limit",
+	if !s.withinOffsetLimit(commits) {
+		return nil, core.Reject(core.CodeSystemError,
+			"cannot reset the offsets of group [%s]: the limit of %d offsets has been reached",
 			q.Group, offset.Max)
 	}
 	if err := s.storeResets(commits); err != nil {
 		return nil, err
 	}
 	event := journal.Reset{By: q.By}
-	for _, p := range places {
+	for _, p := range offsets {
 		event.Moved(s.store.Opts.Broker, p.QueueID, p.Committed, p.To)
 		event.Again, event.Skipped = event.Again+p.Again, event.Skipped+p.Skipped
 	}
 	s.store.Event(event.Event(q.Topic, q.Group))
-	return places, nil
+	return offsets, nil
 }
 
 func (s *Offsets) storeResets(commits []entry.Offset) *core.Error {
@@ -336,7 +336,7 @@ func (s *Offsets) storeResets(commits []entry.Offset) *core.Error {
 	return nil
 }
 
-func (s *Offsets) roomFor(commits []entry.Offset) bool {
+func (s *Offsets) withinOffsetLimit(commits []entry.Offset) bool {
 	return !slices.ContainsFunc(commits, func(o entry.Offset) bool { return !s.store.Offsets.Room(keyOf(&o)) })
 }
 
@@ -387,7 +387,7 @@ func (s *Offsets) storeCommits(kind entry.Kind, commits []entry.Offset) *core.Er
 		if i < len(commits)-1 && len(body) < resetBytes {
 			continue
 		}
-		if err := s.store.Refuse(s.store.Shard.Do(ctx, kind, body)); err != nil {
+		if err := s.store.Reject(s.store.Shard.Do(ctx, kind, body)); err != nil {
 			return err
 		}
 		body = nil
@@ -449,9 +449,9 @@ func (s *Offsets) Clone(from, to, topic, by string, wanted func(topic string) bo
 			s.describeMove(events[c.Topic], &commits[len(commits)-1])
 		}
 	}
-	if !s.roomFor(commits) {
-		return 0, core.Refuse(core.CodeSystemError,
-			"offsets of group [%s] not cloned: there are %d offsets, which is the limit",
+	if !s.withinOffsetLimit(commits) {
+		return 0, core.Reject(core.CodeSystemError,
+			"cannot clone offsets to group [%s]: the limit of %d offsets has been reached",
 			to, offset.Max)
 	}
 	if err := s.storeCommits(entry.KindOffsets, commits); err != nil {
@@ -467,7 +467,7 @@ func (s *Offsets) Clone(from, to, topic, by string, wanted func(topic string) bo
 func (s *Offsets) checkClonable(group, topic string) *core.Error {
 	g, _ := s.store.Catalog.Group(group)
 	if parent := lite.GroupOf(&g).Parent; parent != "" && (topic == "" || topic == parent) {
-		return core.Refuse(core.CodeInvalidParameter,
+		return core.Reject(core.CodeInvalidParameter,
 			"group %s consumes the lite topics of %s, whose offsets cannot be cloned: reset them to a time instead",
 			group, parent)
 	}

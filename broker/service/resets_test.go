@@ -42,14 +42,14 @@ func place(t *testing.T, s *Service, group string) int64 {
 	return at
 }
 
-func reset(t *testing.T, s *Service, q ResetRequest) ResetPlace {
+func reset(t *testing.T, s *Service, q ResetRequest) QueueReset {
 	t.Helper()
 	q.Group, q.Topic, q.By = "g", "orders", "10.0.0.2:7"
-	places, err := s.Offsets.Reset(q)
+	offsets, err := s.Offsets.Reset(q)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return places[0]
+	return offsets[0]
 }
 
 // A group that is reset is told with its next pull, and what it commits until then is ignored: it is about messages
@@ -66,7 +66,7 @@ func TestResetIsToldWithTheNextPull(t *testing.T) {
 	commit(t, s, "g", 9)
 	pullOnce(s, &PullRequest{Client: c, Group: "other", Topic: "orders", Offset: 10, SysFlag: PullCommitOffset,
 		CommitOffset: 10})
-	if place(t, s, "g") != 4 || !s.Offsets.ResetWaits("g", "orders", 0) || s.Offsets.ResetWaits("other", "orders", 0) {
+	if place(t, s, "g") != 4 || !s.Offsets.ResetPending("g", "orders", 0) || s.Offsets.ResetPending("other", "orders", 0) {
 		t.Fatalf("a stale commit moved the group to %d", place(t, s, "g"))
 	}
 	r := pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: "orders", Offset: 10, SysFlag: PullCommitOffset,
@@ -98,8 +98,8 @@ func TestHeldPullIsToldOfAReset(t *testing.T) {
 	if r := <-mine; r.Code != core.CodePullOffsetMoved || r.NextBegin != 0 {
 		t.Fatalf("code %d, next %d", r.Code, r.NextBegin)
 	}
-	if s.Held() != 1 {
-		t.Fatalf("%d are held, expected the other group's", s.Held())
+	if s.PendingPolls() != 1 {
+		t.Fatalf("%d are held, expected the other group's", s.PendingPolls())
 	}
 }
 
@@ -225,7 +225,7 @@ func TestTimeSpans(t *testing.T) {
 func TestAResetIsToldWithWhatItMeans(t *testing.T) {
 	var told []string
 	s := open(t, vfs.NewMem(), "log", func(o *core.Options) {
-		o.Happened = func(e journal.Event) {
+		o.OnEvent = func(e journal.Event) {
 			if d := e.Detail; e.Kind == journal.AboutReset {
 				told = append(told, fmt.Sprintf("%s %s %s again=%s skipped=%s queues=%s by=%s from=%s; %s",
 					e.Topic, e.Group, d["effect"], d["messagesAgain"], d["messagesSkipped"], d["queues"], d["by"],

@@ -129,8 +129,8 @@ func (s *Schedule) planOf(a *sendProps, now int64) (plan, *core.Error) {
 	if a.level != nil {
 		level, err := number(message.PropDelay, a.level)
 		if err != nil {
-			return plan{}, core.Refuse(core.CodeMessageIllegal,
-				"the message is illegal: delay level [%.40s]; from 1 to %d are possible, 0 is no delay", a.level,
+			return plan{}, core.Reject(core.CodeMessageIllegal,
+				"the message is illegal: delay level [%.40s] must be from 1 to %d, or 0 for no delay", a.level,
 				len(s.store.Opts.DelayLevels))
 		}
 		if level > 0 {
@@ -147,7 +147,7 @@ func (s *Schedule) planOf(a *sendProps, now int64) (plan, *core.Error) {
 		return plan{}, err
 	}
 	if limit := s.store.Opts.MaxDelay.Milliseconds(); due-now > limit {
-		return plan{}, core.Refuse(core.CodeMessageIllegal,
+		return plan{}, core.Reject(core.CodeMessageIllegal,
 			"timer message illegal, the delay time should not be bigger than the max delay %dms: it is due at %d, in %dms",
 			limit, due, due-now)
 	}
@@ -186,7 +186,7 @@ func dueOf(a *sendProps, now int64) (int64, *core.Error) {
 func number(name string, value []byte) (int64, *core.Error) {
 	n, err := strconv.ParseInt(string(value), 10, 64)
 	if err != nil {
-		return 0, core.Refuse(core.CodeMessageIllegal, "timer message illegal: %s [%.40s] is not a whole number", name,
+		return 0, core.Reject(core.CodeMessageIllegal, "timer message illegal: %s [%.40s] is not a whole number", name,
 			value)
 	}
 	return n, nil
@@ -217,8 +217,8 @@ func (s *Schedule) redirect(d *message.Draft, it *shard.Item, topic string, queu
 
 func propertiesFit(d *message.Draft) *core.Error {
 	if n := len(d.Properties) + len(d.More) + 1; n > message.MaxProperties {
-		return core.Refuse(core.CodeMessageIllegal,
-			"the message is illegal: msg properties length limit %dB, with what the broker adds these have %dB",
+		return core.Reject(core.CodeMessageIllegal,
+			"the message is illegal: msg properties length limit %dB, these have %dB including those that the broker adds",
 			message.MaxProperties, n)
 	}
 	return nil
@@ -256,17 +256,17 @@ func parseRecall(handle string) (recall, *core.Error) {
 	}
 	parts := strings.Split(string(raw), " ")
 	if err != nil || len(parts) < 5 || parts[0] != "v1" {
-		return recall{}, core.Refuse(core.CodeIllegalOperation, "recall handle is invalid")
+		return recall{}, core.Reject(core.CodeIllegalOperation, "recall handle is invalid")
 	}
 	due, err := strconv.ParseInt(parts[3], 10, 64)
 	if err != nil {
-		return recall{}, core.Refuse(core.CodeIllegalOperation, "recall failed, timestamp invalid")
+		return recall{}, core.Reject(core.CodeIllegalOperation, "recall failed, timestamp invalid")
 	}
 	return recall{parts[1], parts[2], parts[4], due}, nil
 }
 
-// WaitingMax is the maximum length of a list of scheduled messages, open transactions or dead letters.
-const WaitingMax = 1000
+// MaxListLength is the maximum length of a list of scheduled messages, open transactions or dead letters.
+const MaxListLength = 1000
 
 // List returns up to limit of the scheduled messages that are due next. A follower reports its
 // applied state.
@@ -274,7 +274,7 @@ func (s *Schedule) List(limit int) (inspect.ScheduledList, *core.Error) {
 	n := s.store.Timers.Counts()
 	list := inspect.ScheduledList{Pending: n.Pending(), Scheduled: n.Scheduled, Fired: n.Fired, Cancelled: n.Cancelled,
 		Messages: []inspect.Scheduled{}}
-	due, _, err := s.store.Timers.Due(nil, math.MaxInt64, min(max(limit, 0), WaitingMax))
+	due, _, err := s.store.Timers.Due(nil, math.MaxInt64, min(max(limit, 0), MaxListLength))
 	if err != nil {
 		return list, s.store.Unreadable(err)
 	}
@@ -309,7 +309,7 @@ func digits(run []byte, name string) int32 {
 // the properties, plus the more bytes that the broker adds, exceed the size limit.
 func (s *Schedule) readProperties(a *sendProps, run []byte, more int) *core.Error {
 	if len(run)+more+1 > message.MaxProperties {
-		return core.Refuse(core.CodeMessageIllegal,
+		return core.Reject(core.CodeMessageIllegal,
 			"the message is illegal, maybe msg body or properties length not matched. msg properties length limit %dB, these have %dB",
 			message.MaxProperties-more-1, len(run))
 	}

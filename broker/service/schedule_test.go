@@ -123,7 +123,7 @@ func testScheduledMessagesAreCancelled(t *testing.T) {
 	ok(t, send(t, s, c, asking("orders", "x", "TIMER_DELIVER_MS", due, "TIMER_DEL_UNIQKEY", "orders+IDb"), ""))
 	ok(t, send(t, s, c, asking("orders", "x", "TIMER_DELIVER_MS", due, "TIMER_DEL_UNIQKEY", "IDc"), ""))
 	for name, w := range map[string]struct{ topic, handle, text string }{
-		"again":        {"orders", handles["a"], "cancelled already"},
+		"again":        {"orders", handles["a"], "already cancelled"},
 		"no handle":    {"orders", "nonsense", "recall handle is invalid"},
 		"other topic":  {"TBW102", handles["b"], "topic not match"},
 		"no topic":     {"none", handles["b"], "not exist"},
@@ -178,7 +178,7 @@ func cancellers(t *testing.T, s *Service) (all []string) {
 }
 
 // back sends a message back and waits for its copy.
-func back(t testing.TB, s *Service, c *core.Client, b Back) Result {
+func back(t testing.TB, s *Service, c *core.Client, b SendBackRequest) Result {
 	t.Helper()
 	ch := make(chan Result, 1)
 	s.SendBack(c, &b, func(err *core.Error) {
@@ -213,7 +213,7 @@ func testWhatIsSentBackIsRetriedAndDies(t *testing.T) {
 	v := next(t, s, c, "orders", 0)
 	origin := string(message.AppendOffsetID(nil, v.StoreHost(), first.Position))
 	for attempt := range 2 {
-		ok(t, back(t, s, c, Back{Group: "g", Position: v.Position(), MaxReconsumeTimes: -1}))
+		ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: v.Position(), MaxReconsumeTimes: -1}))
 		v = next(t, s, c, "%RETRY%g", int64(attempt))
 		if v.ReconsumeTimes() != int32(attempt+1) || prop(v, "RETRY_TOPIC") != "orders" ||
 			prop(v, "ORIGIN_MESSAGE_ID") != origin ||
@@ -222,7 +222,7 @@ func testWhatIsSentBackIsRetriedAndDies(t *testing.T) {
 			t.Errorf("retry %d: %q", attempt, v.Properties())
 		}
 	}
-	ok(t, back(t, s, c, Back{Group: "g", Position: v.Position(), MaxReconsumeTimes: -1}))
+	ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: v.Position(), MaxReconsumeTimes: -1}))
 	dead := next(t, s, c, "%DLQ%g", 0)
 	if dead.ReconsumeTimes() != 3 || prop(dead, "RETRY_TOPIC") != "orders" ||
 		prop(dead, "ORIGIN_MESSAGE_ID") != origin || prop(dead, "REAL_TOPIC") != "%RETRY%g" ||
@@ -230,11 +230,11 @@ func testWhatIsSentBackIsRetriedAndDies(t *testing.T) {
 		t.Errorf("dead letter %d times: %q", dead.ReconsumeTimes(), dead.Properties())
 	}
 	for name, w := range map[string]struct {
-		b    Back
+		b    SendBackRequest
 		code int
 	}{
-		"no group":   {Back{Group: "none", Position: first.Position}, core.CodeSubscriptionGroupMissing},
-		"no message": {Back{Group: "g", Position: first.Position + 1}, core.CodeSystemError},
+		"no group":   {SendBackRequest{Group: "none", Position: first.Position}, core.CodeSubscriptionGroupMissing},
+		"no message": {SendBackRequest{Group: "g", Position: first.Position + 1}, core.CodeSystemError},
 	} {
 		if r := back(t, s, c, w.b); r.Code != w.code {
 			t.Errorf("%s: code %d %s", name, r.Code, r.Remark)
@@ -289,7 +289,7 @@ func testADelayIsOnlyForTheFirstTime(t *testing.T) {
 	ok(t, send(t, s, c, asking("orders", "a", "TIMER_DELAY_MS", "300"), "slow"))
 	v := next(t, s, c, "orders", 0)
 	before := time.Now().UnixMilli()
-	ok(t, back(t, s, c, Back{Group: "g", Position: v.Position(), DelayLevel: -1, MaxReconsumeTimes: -1}))
+	ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: v.Position(), DelayLevel: -1, MaxReconsumeTimes: -1}))
 	if d := next(t, s, c, "%DLQ%g", 0); d.StoreTime()-before >= 300 {
 		t.Errorf("the dead letter was delayed by %d ms", d.StoreTime()-before)
 	}

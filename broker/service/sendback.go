@@ -13,14 +13,14 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// Back is a consumer's request to retry a message that it failed to consume (code 36,
+// SendBackRequest is a consumer's request to retry a message that it failed to consume (code 36,
 // ConsumerSendMsgBackRequestHeader).
-type Back struct {
+type SendBackRequest struct {
 	Group    string
 	Position int64 // log position of the message
-	// May authorizes access to the message's topic, so that a group cannot obtain a message it may
+	// Authorize authorizes access to the message's topic, so that a group cannot obtain a message it may
 	// not read by sending it back. If May is nil, all topics are allowed.
-	May               func(topic []byte) *core.Error
+	Authorize         func(topic []byte) *core.Error
 	DelayLevel        int32 // 0 lets the broker choose; negative dead-letters the message
 	MaxReconsumeTimes int32 // if negative, the group's setting applies
 	// Attempts is the number of attempts if they are counted outside the message, as for ordered
@@ -29,7 +29,7 @@ type Back struct {
 	// Reason is the reason to store if the message is dead-lettered. If it is empty, the reason is
 	// derived from DelayLevel.
 	Reason         string
-	NotKnown       bool // the reason is unknown; store none
+	ReasonUnknown  bool // the reason is unknown; store none
 	ReceivedMicros int64
 }
 
@@ -37,12 +37,12 @@ type Back struct {
 // (org.apache.rocketmq.broker.processor.AbstractSendMessageProcessor.consumerSendMsgBack). It also
 // records the send-back, so that a repeated request does not create a second copy. done is called
 // once, from any goroutine and possibly before SendBack returns. It must not block.
-func (s *Service) SendBack(c *core.Client, b *Back, done func(*core.Error)) {
+func (s *Service) SendBack(c *core.Client, b *SendBackRequest, done func(*core.Error)) {
 	if err := s.store.LeaderOnly(); err != nil {
 		done(err)
 		return
 	}
-	back, err := s.backOf(b)
+	back, err := s.prepareSendBack(b)
 	if err != nil || back == nil { // back is nil if no copy is needed
 		done(err)
 		return
@@ -62,18 +62,18 @@ func (s *Service) SendBack(c *core.Client, b *Back, done func(*core.Error)) {
 			s.store.Out.Of(back.origin, b.Group).SentBack.Add(1)
 			done(nil)
 		case err != nil:
-			done(s.store.Refuse(err))
+			done(s.store.Reject(err))
 		default:
-			done(core.Refuse(r.Code, "%s", r.Remark))
+			done(core.Reject(r.Code, "%s", r.Remark))
 		}
 	})
 }
 
 // deadLetter dead-letters a message on behalf of package pop.
-func (s *Service) deadLetter(c *core.Client, b pop.Burial, done func(*core.Error)) {
-	s.SendBack(c, &Back{
+func (s *Service) deadLetter(c *core.Client, b pop.DeadLetterRequest, done func(*core.Error)) {
+	s.SendBack(c, &SendBackRequest{
 		Group: b.Group, Position: b.Position, DelayLevel: -1, MaxReconsumeTimes: -1, Attempts: b.Attempts,
-		Reason: b.Reason, NotKnown: b.Reason == "",
+		Reason: b.Reason, ReasonUnknown: b.Reason == "",
 		ReceivedMicros: time.Now().UnixMicro(),
 	}, done)
 }
@@ -86,9 +86,9 @@ type sentBack struct {
 	origin string // the message's original topic
 }
 
-// backOf builds the copy to store. It returns nil if the group has no retry queues or the topic has
+// prepareSendBack builds the copy to store. It returns nil if the group has no retry queues or the topic has
 // been deleted.
-func (s *Service) backOf(b *Back) (*sentBack, *core.Error) {
+func (s *Service) prepareSendBack(b *SendBackRequest) (*sentBack, *core.Error) {
 	g, ok := s.store.Catalog.Group(b.Group)
 	if !ok {
 		return nil, groupMissing(b.Group)
@@ -101,9 +101,9 @@ func (s *Service) backOf(b *Back) (*sentBack, *core.Error) {
 		return nil, &core.Error{Code: core.CodeSystemError, Cause: err,
 			Text: "look message by offset failed, " + strconv.FormatInt(b.Position, 10)}
 	}
-	if b.May != nil {
-		if refused := b.May(v.Destination()); refused != nil {
-			return nil, refused
+	if b.Authorize != nil {
+		if rejection := b.Authorize(v.Destination()); rejection != nil {
+			return nil, rejection
 		}
 	}
 	if s.store.TopicDeleted(v) { // its retries were deleted with it
@@ -131,9 +131,9 @@ func (s *Service) backOf(b *Back) (*sentBack, *core.Error) {
 }
 
 // reason returns the dead-letter reason to store.
-func (b *Back) reason() string {
+func (b *SendBackRequest) reason() string {
 	switch {
-	case b.Reason != "" || b.NotKnown:
+	case b.Reason != "" || b.ReasonUnknown:
 		return b.Reason
 	case b.DelayLevel < 0:
 		return message.DeadGivenUp
@@ -142,7 +142,7 @@ func (b *Back) reason() string {
 }
 
 func groupMissing(name string) *core.Error {
-	return core.Refuse(core.CodeSubscriptionGroupMissing,
+	return core.Reject(core.CodeSubscriptionGroupMissing,
 		"subscription group not exist, %s See https://rocketmq.apache.org/docs/bestPractice/06FAQ for further details.",
 		name)
 }

@@ -85,21 +85,21 @@ func Open(ctx context.Context, o core.Options) (*Service, error) {
 	opened, err := shard.Open(ctx, shard.Options{
 		FS: o.FS, Dir: o.Dir, ID: o.MemberID, Voters: o.Voters, Send: o.Send, PeerMessage: o.PeerMessage, Led: s.led,
 		SegmentBytes: o.SegmentBytes, Durable: o.Durable, RetentionAge: o.RetentionAge,
-		RetentionBytes: o.RetentionBytes, KeepLetters: o.KeepLetters, Offloader: o.Away, KeepLocal: o.KeepLocal, Log: o.Log,
+		RetentionBytes: o.RetentionBytes, KeepLetters: o.DeadLetterRetention, Offloader: o.Offloader, KeepLocal: o.KeepLocal, Log: o.Log,
 		Stored:     s.polls.stored,
 		StoredLite: s.Lite.Stored, Times: o.Times, Digest: o.Digest,
 		Event: s.store.Event, Unread: s.unread,
-		TookLites: s.Lite.Taken, Sealed: o.Sealed, Understood: o.Understood,
+		TookLites: s.Lite.Deleted, Sealed: o.Sealed, Understood: o.SupportsFormat,
 	})
 	if err != nil {
 		return nil, err
 	}
-	s.store.Opened(opened)
+	s.store.Attach(opened)
 	s.polls.start()
 	s.Lite.Start()
 	s.store.Workers.Add(1)
 	go s.Transactions.checkHalves()
-	if s.store.Grouped() {
+	if s.store.Replicated() {
 		s.followLeader()
 		return s, nil
 	}
@@ -120,12 +120,12 @@ func newService(st *core.Store) *Service {
 	s.Transactions = &Transactions{store: st, schedule: s.Schedule}
 	s.Inspect = &Inspect{store: st, offsets: s.Offsets, started: time.Now(), stats: stats.New(time.Now())}
 	s.Admin = &Admin{store: st, offsets: s.Offsets, inspect: s.Inspect}
-	s.Pop = pop.New(st, pop.Needs{
-		Group: s.Admin.makeGroup, OwnQueue: s.Admin.ownQueue, Resets: s.Offsets.marked, TakeReset: s.Offsets.takeMark,
-		Resetting: s.Offsets.resetUnderWay, Bury: s.deadLetter, FreeLite: func(k delivery.Key) { s.Lite.Free(k) },
-		OwnQueueLike: s.Admin.ownQueueLike,
+	s.Pop = pop.New(st, pop.Deps{
+		Group: s.Admin.createGroup, GroupQueue: s.Admin.groupQueue, Resets: s.Offsets.marked, TakeReset: s.Offsets.takeMark,
+		Resetting: s.Offsets.resetInProgress, DeadLetter: s.deadLetter, UnblockLite: func(k delivery.Key) { s.Lite.Unblock(k) },
+		GroupQueueLike: s.Admin.groupQueueLike,
 	})
-	s.Lite = lite.New(st, lite.Needs{Tell: s.Pop.TellLite, Reset: s.Offsets.resetLite, Unread: s.unreadLite})
+	s.Lite = lite.New(st, lite.Deps{Wake: s.Pop.WakeLite, Reset: s.Offsets.resetLite, Unread: s.unreadLite})
 	s.Inspect.lites, s.Offsets.lites = s.Lite, s.Lite
 	s.DeadLetters = &DeadLetters{store: st, admin: s.Admin, pop: s.Pop, lite: s.Lite}
 	s.Inspect.deadLetters = s.DeadLetters

@@ -158,8 +158,8 @@ func TestLongPollIsWokenByAMatchingMessage(t *testing.T) {
 	if got := messages(t, r); len(got) != 1 || got[0] != "wanted" || r.NextBegin != 3 {
 		t.Fatalf("%+v %v", r, got)
 	}
-	if s.Held() != 0 {
-		t.Fatalf("%d held", s.Held())
+	if s.PendingPolls() != 0 {
+		t.Fatalf("%d held", s.PendingPolls())
 	}
 }
 
@@ -188,9 +188,9 @@ func TestLongPollEndsInTime(t *testing.T) {
 			// Some of these polls are due less than a millisecond after a sweep.
 			for phase := time.Duration(0); phase < core.SweepEvery; phase += 500 * time.Microsecond {
 				time.Sleep(ticker.Next(core.SweepEvery) + phase)
-				began := time.Now()
+				start := time.Now()
 				empty := poll(s, c)
-				if took := time.Since(began); !empty || took < wait || took > wait+core.SweepEvery+time.Millisecond {
+				if took := time.Since(start); !empty || took < wait || took > wait+core.SweepEvery+time.Millisecond {
 					t.Errorf("a %s at %s after a sweep took %s; answered as expected: %t", name, phase, took, empty)
 				}
 			}
@@ -445,7 +445,7 @@ func TestLongPollsOfOneConnectionAreBounded(t *testing.T) {
 			t.Fatalf("%+v", r)
 		}
 	}
-	if n := s.Held(); n != core.PollsPerClient {
+	if n := s.PendingPolls(); n != core.PollsPerClient {
 		t.Fatalf("%d held", n)
 	}
 }

@@ -69,7 +69,7 @@ func withHandles(r *pop.Request) { r.Handles = true }
 func sendBackOne(t *testing.T, s *Service, c *core.Client, topic string, offset int64) {
 	t.Helper()
 	r := ok(t, send(t, s, c, header(topic, "a", 0), "of "+topic))
-	ok(t, back(t, s, c, Back{Group: "g", Position: r.Position, MaxReconsumeTimes: -1}))
+	ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: r.Position, MaxReconsumeTimes: -1}))
 	if _, err := s.Offsets.Reset(ResetRequest{Group: "g", Topic: topic, QueueID: -1, Millis: -1}); err != nil {
 		t.Fatal(err)
 	}

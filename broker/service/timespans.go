@@ -23,7 +23,7 @@ type TimeSpan struct {
 func (s *Offsets) TimeSpans(group, topic string) ([]TimeSpan, *core.Error) {
 	e, ok := s.store.Catalog.Topic(topic)
 	if !ok {
-		return nil, core.Refuse(core.CodeTopicNotExist, "topic[%s] not exist", topic)
+		return nil, core.Reject(core.CodeTopicNotExist, "topic[%s] not exist", topic)
 	}
 	now := time.Now().UnixMilli()
 	out := make([]TimeSpan, 0, e.WriteQueues)

@@ -60,10 +60,10 @@ func CheckGroupName(name string) *core.Error { return checkName("group", name, G
 
 func checkName(what, name string, limit int) *core.Error {
 	if strings.TrimSpace(name) == "" {
-		return core.Refuse(core.CodeInvalidParameter, "The specified %s is blank.", what)
+		return core.Reject(core.CodeInvalidParameter, "The specified %s is blank.", what)
 	}
 	if len(name) > limit {
-		return core.Refuse(core.CodeInvalidParameter,
+		return core.Reject(core.CodeInvalidParameter,
 			"The specified %s is longer than %s max length %d: it has %d bytes.", what,
 			what, limit, len(name))
 	}
@@ -71,7 +71,7 @@ func checkName(what, name string, limit int) *core.Error {
 		if c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || strings.IndexByte("%|-_", c) >= 0 {
 			continue
 		}
-		return core.Refuse(core.CodeInvalidParameter,
+		return core.Reject(core.CodeInvalidParameter,
 			"The specified %s[%q] contains illegal characters, allowing only ^[%%|a-zA-Z0-9_-]+$", what, name)
 	}
 	return nil
@@ -82,7 +82,7 @@ func (s *Admin) checkSendTopic(name string) *core.Error {
 		return err
 	}
 	if closedTopics[name] || strings.HasPrefix(name, DeadPrefix) {
-		return core.Refuse(core.CodeNoPermission, "Sending message to topic[%s] is forbidden.", name)
+		return core.Reject(core.CodeNoPermission, "Sending message to topic[%s] is forbidden.", name)
 	}
 	return nil
 }
@@ -99,7 +99,7 @@ func (s *Admin) createFor(h *SendHeader) *core.Error {
 	if _, ok := s.store.Catalog.Topic(name); ok {
 		return nil
 	}
-	if t, ok := s.ownTopic(name); ok {
+	if t, ok := s.groupTopicDefaults(name); ok {
 		return s.putTopicLocked(ctx, t)
 	}
 	template, ok := s.store.Catalog.Topic(string(h.DefaultTopic))
@@ -119,13 +119,13 @@ func (s *Admin) PutTopic(ctx context.Context, t catalog.Topic) *core.Error {
 	}
 	if t.ReadQueues < 0 || t.WriteQueues < 0 || t.ReadQueues > QueuesMax || t.WriteQueues > QueuesMax ||
 		t.ReadQueues+t.WriteQueues == 0 {
-		return core.Refuse(core.CodeInvalidParameter,
-			"topic[%s]: %d read and %d write queues; from 1 to %d are possible", t.Name,
+		return core.Reject(core.CodeInvalidParameter,
+			"topic[%s]: %d read and %d write queues: each count must be from 1 to %d", t.Name,
 			t.ReadQueues, t.WriteQueues, QueuesMax)
 	}
 	if t.Perm&^7 != 0 {
-		return core.Refuse(core.CodeInvalidParameter,
-			"topic[%s]: permission %d; bits 4 read, 2 write, 1 inherit are possible",
+		return core.Reject(core.CodeInvalidParameter,
+			"topic[%s]: invalid permission %d: must be a sum of 4 (read), 2 (write) and 1 (inherit)",
 			t.Name, t.Perm)
 	}
 	s.topicMu.Lock()
@@ -142,7 +142,7 @@ func (s *Admin) putTopicLocked(ctx context.Context, t catalog.Topic) *core.Error
 		return nil
 	}
 	if !ok && s.store.Catalog.Count() >= TopicsMax {
-		return core.Refuse(core.CodeSystemError, "topic[%s] not created: there are %d topics, which is the limit",
+		return core.Reject(core.CodeSystemError, "cannot create topic[%s]: the limit of %d topics has been reached",
 			t.Name,
 			TopicsMax)
 	}
@@ -158,7 +158,7 @@ func (s *Admin) putTopicLocked(ctx context.Context, t catalog.Topic) *core.Error
 		return err
 	}
 	if err := s.offsets.storeResets(restarts); err != nil {
-		s.store.Opts.Log.Warn("consumers of a topic of this name go on where they were", "topic", t.Name, "err", err)
+		s.store.Opts.Log.Warn("cannot reset the offsets of a recreated topic; its consumers continue at their old offsets", "topic", t.Name, "err", err)
 	}
 	s.changedTopics = append(s.changedTopics, t.Name)
 	if !s.store.IsSystemTopic(t.Name) {
@@ -202,7 +202,7 @@ func (s *Admin) DeleteTopic(ctx context.Context, name string) *core.Error {
 		}
 	}
 	if s.store.IsSystemTopic(name) {
-		return core.Refuse(core.CodeNoPermission, "the topic[%s] belongs to the broker and cannot be deleted", name)
+		return core.Reject(core.CodeNoPermission, "the topic[%s] belongs to the broker and cannot be deleted", name)
 	}
 	if err := s.deleteRetries(ctx, func(_, topic string) bool { return topic == name }); err != nil {
 		return err
@@ -213,7 +213,7 @@ func (s *Admin) DeleteTopic(ctx context.Context, name string) *core.Error {
 		return nil
 	}
 	readers := s.store.Membership().TopicGroups(name)
-	if err := s.store.Refuse(s.store.Shard.Do(ctx, entry.KindTopicDelete, []byte(name))); err != nil {
+	if err := s.store.Reject(s.store.Shard.Do(ctx, entry.KindTopicDelete, []byte(name))); err != nil {
 		return err
 	}
 	s.readers.remember(name, readers)
@@ -308,8 +308,8 @@ func (s *Admin) wantedTopics() []catalog.Topic {
 // no such check, so it is optional and separate from PutTopic.
 func (s *Admin) CheckQueues(t catalog.Topic) *core.Error {
 	if t.ReadQueues < t.WriteQueues {
-		return core.Refuse(core.CodeInvalidParameter,
-			"topic[%s]: %d read and %d write queues: what goes to queue %d would not be read; reduce the write queues first",
+		return core.Reject(core.CodeInvalidParameter,
+			"topic[%s]: with %d read and %d write queues, messages sent to queue %d would never be read; reduce the write queues first",
 			t.Name, t.ReadQueues, t.WriteQueues, t.ReadQueues)
 	}
 	old, ok := s.Topic(t.Name)
@@ -317,16 +317,16 @@ func (s *Admin) CheckQueues(t catalog.Topic) *core.Error {
 		return nil
 	}
 	if old.WriteQueues > t.ReadQueues {
-		return core.Refuse(core.CodeInvalidParameter,
-			"topic[%s]: %d of its %d write queues would go while producers know them: reduce the write queues to %d first, and the read queues when they are read",
+		return core.Reject(core.CodeInvalidParameter,
+			"topic[%s]: cannot remove %d of its %d queues while they are writable: reduce the write queues to %d first, and the read queues once they are drained",
 			t.Name, old.WriteQueues-t.ReadQueues, old.WriteQueues, t.ReadQueues)
 	}
 	for _, name := range s.inspect.TopicGroups(t.Name) {
 		g, _ := s.inspect.Group(name)
 		for _, q := range g.Queues {
 			if q.Topic == t.Name && q.QueueID >= t.ReadQueues && q.Lag > 0 {
-				return core.Refuse(core.CodeInvalidParameter,
-					"topic[%s]: group %s has not read %d messages of queue %d: wait until it has", t.Name, name, q.Lag,
+				return core.Reject(core.CodeInvalidParameter,
+					"topic[%s]: group %s still has a backlog of %d messages in queue %d; wait until it is consumed", t.Name, name, q.Lag,
 					q.QueueID)
 			}
 		}
@@ -334,18 +334,18 @@ func (s *Admin) CheckQueues(t catalog.Topic) *core.Error {
 	return nil
 }
 
-// TopicMade records the duration of a request that created or updated a topic.
-func (s *Admin) TopicMade(began time.Time, name string, err *core.Error) {
-	if !err.NotLed() { // otherwise the leader records it
-		s.store.Histograms.Topics.Observe(time.Since(began).Milliseconds(), outcomeOf(err),
+// ObserveTopicChange records the duration of a request that created or updated a topic.
+func (s *Admin) ObserveTopicChange(start time.Time, name string, err *core.Error) {
+	if !err.NotLeader() { // otherwise the leader records it
+		s.store.Histograms.Topics.Observe(time.Since(start).Milliseconds(), outcomeOf(err),
 			strconv.FormatBool(s.store.IsSystemTopic(name)))
 	}
 }
 
-// GroupMade is like TopicMade for consumer groups.
-func (s *Admin) GroupMade(began time.Time, err *core.Error) {
-	if !err.NotLed() {
-		s.store.Histograms.Groups.Observe(time.Since(began).Milliseconds(), outcomeOf(err))
+// ObserveGroupChange is like ObserveTopicChange for consumer groups.
+func (s *Admin) ObserveGroupChange(start time.Time, err *core.Error) {
+	if !err.NotLeader() {
+		s.store.Histograms.Groups.Observe(time.Since(start).Milliseconds(), outcomeOf(err))
 	}
 }
 

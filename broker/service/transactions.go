@@ -18,7 +18,7 @@ import (
 // half redirects a transactional message to the half topic, where it waits for the producer's decision.
 func (p *Batch) half(d *message.Draft, it *shard.Item) *core.Error {
 	if err := p.s.store.Txn.Room(1); err != nil {
-		return core.Refuse(core.CodeSystemBusy, "[TOO MANY TRANSACTIONS] %v, try again", err)
+		return core.Reject(core.CodeSystemBusy, "[TOO MANY TRANSACTIONS] %v, try again", err)
 	}
 	p.more = p.s.Schedule.redirect(d, it, txn.HalfTopic, 0, p.more)
 	if id := p.client.Identity().ClientID; id != "" { // unlike the born host, the client ID survives a reconnect
@@ -32,7 +32,7 @@ func (p *Batch) half(d *message.Draft, it *shard.Item) *core.Error {
 type Transactions struct {
 	store    *core.Store
 	schedule *Schedule
-	asker    atomic.Pointer[Asker]
+	asker    atomic.Pointer[CheckerFinder]
 }
 
 // Values of EndTxn.Decision (org.apache.rocketmq.common.sysflag.MessageSysFlag).
@@ -50,9 +50,9 @@ type EndTxn struct {
 	Position  int64
 	Decision  int32
 	FromCheck bool
-	// May checks that the client is allowed to send to the message's topic. If it is nil, there is
+	// Authorize checks that the client is allowed to send to the message's topic. If it is nil, there is
 	// no check.
-	May func(topic []byte) *core.Error
+	Authorize func(topic []byte) *core.Error
 }
 
 // End commits or rolls back a transaction
@@ -71,7 +71,7 @@ func (s *Transactions) End(e *EndTxn, done func(*core.Error)) {
 	case TxnRollback:
 		w.Decision = entry.TxnRollback
 	default:
-		done(core.Refuse(core.CodeInvalidParameter, "commitOrRollback %d; possible are %d, %d and %d", e.Decision,
+		done(core.Reject(core.CodeInvalidParameter, "invalid commitOrRollback %d: must be %d, %d or %d", e.Decision,
 			TxnUnknown,
 			TxnCommit, TxnRollback))
 		return
@@ -79,8 +79,8 @@ func (s *Transactions) End(e *EndTxn, done func(*core.Error)) {
 	if e.FromCheck {
 		w.How = entry.TxnByCheck
 	}
-	if refused := s.mayEnd(&w, e.May); refused != nil {
-		done(refused)
+	if rejection := s.mayEnd(&w, e.Authorize); rejection != nil {
+		done(rejection)
 		return
 	}
 	s.end(&w, e.Client, done)
@@ -115,16 +115,16 @@ func (s *Transactions) end(w *txn.Wish, c *core.Client, done func(*core.Error)) 
 		s.store.Shard.Submit(b)
 		return
 	}
-	var who *shard.Producer
+	var producer *shard.Producer
 	client := ""
 	if c != nil {
-		who = s.store.Producer(c, []byte(h.Group))
-		client = who.ClientID
+		producer = s.store.Producer(c, []byte(h.Group))
+		client = producer.ClientID
 	}
 	b.Proposal = s.store.Shard.EndProposal(w, client, timeout)
 	if w.Decision != entry.TxnRollback {
-		if refused := s.appendOutcome(b, &h, w.Decision, who); refused != nil {
-			done(refused)
+		if rejection := s.appendOutcome(b, &h, w.Decision, producer); rejection != nil {
+			done(rejection)
 			return
 		}
 	}
@@ -133,16 +133,16 @@ func (s *Transactions) end(w *txn.Wish, c *core.Client, done func(*core.Error)) 
 
 // appendOutcome adds the half message to b: in its real topic for a commit, or in the topic for
 // discarded transactions.
-func (s *Transactions) appendOutcome(b *shard.Batch, h *txn.Half, d entry.TxnDecision, who *shard.Producer) *core.Error {
+func (s *Transactions) appendOutcome(b *shard.Batch, h *txn.Half, d entry.TxnDecision, producer *shard.Producer) *core.Error {
 	v, err := s.store.Shard.HalfMessage(h)
 	if err != nil {
 		return s.store.Unreadable(err)
 	}
 	draft, err := txn.Ended(v, d)
 	if err != nil {
-		return core.Refuse(core.CodeSystemError, "%v", err)
+		return core.Reject(core.CodeSystemError, "%v", err)
 	}
-	it := shard.Item{Producer: who, ReceivedMicros: time.Now().UnixMicro()}
+	it := shard.Item{Producer: producer, ReceivedMicros: time.Now().UnixMicro()}
 	t := s.store.Index.Lookup(string(draft.Topic))
 	if t == nil {
 		return core.TopicMissing(string(draft.Topic))
@@ -156,8 +156,8 @@ func (s *Transactions) appendOutcome(b *shard.Batch, h *txn.Half, d entry.TxnDec
 			}
 			then(b)
 		}
-		if refused := s.parkIfScheduled(&draft, &it); refused != nil {
-			return refused
+		if rejection := s.parkIfScheduled(&draft, &it); rejection != nil {
+			return rejection
 		}
 	}
 	b.Put(it, &draft)
@@ -168,20 +168,20 @@ func (s *Transactions) appendOutcome(b *shard.Batch, h *txn.Half, d entry.TxnDec
 // the commit.
 func (s *Transactions) parkIfScheduled(d *message.Draft, it *shard.Item) *core.Error {
 	var props sendProps
-	refused := s.schedule.readProperties(&props, d.Properties, 0)
-	if refused != nil || !props.timed() || props.cancel != nil {
-		return refused
+	rejection := s.schedule.readProperties(&props, d.Properties, 0)
+	if rejection != nil || !props.timed() || props.cancel != nil {
+		return rejection
 	}
-	w, refused := s.schedule.planOf(&props, time.Now().UnixMilli())
-	if refused != nil || w.due == 0 {
-		return refused
+	w, rejection := s.schedule.planOf(&props, time.Now().UnixMilli())
+	if rejection != nil || w.due == 0 {
+		return rejection
 	}
 	if props.level != nil && w.topic == timer.ScheduleTopic {
 		d.Properties = message.Without(d.Properties, message.PropTimerDelaySec, message.PropTimerDelayMillis,
 			message.PropTimerDeliverMillis)
 	}
-	_, refused = s.schedule.park(d, it, w, nil)
-	return refused
+	_, rejection = s.schedule.park(d, it, w, nil)
+	return rejection
 }
 
 // endError converts the result of ending a transaction to the error for the client. Repeating a
@@ -192,18 +192,18 @@ func (s *Transactions) endError(err error) *core.Error {
 	case errors.Is(err, txn.ErrDecided):
 		return nil
 	case errors.As(err, &r):
-		return core.Refuse(r.Code, "%s", r.Text)
+		return core.Reject(r.Code, "%s", r.Text)
 	}
-	return s.store.Refuse(err)
+	return s.store.Reject(err)
 }
 
 // FindHalf finds the newest half message of a topic with the given UNIQ_KEY, and returns its offset
 // in the half queue and its log position. The transaction may already be decided.
 func (s *Transactions) FindHalf(ctx context.Context, topic, id string) (offset, position int64, found bool,
-	refused *core.Error) {
-	refused = s.store.LeaderOnly()
-	if refused != nil {
-		return 0, 0, false, refused
+	rejection *core.Error) {
+	rejection = s.store.LeaderOnly()
+	if rejection != nil {
+		return 0, 0, false, rejection
 	}
 	examined := 0
 	err := s.store.Index.Find(txn.HalfTopic, id, 1, func(pos int64) (bool, bool) {
@@ -229,7 +229,7 @@ func (s *Transactions) List(group string, limit int) inspect.TransactionList {
 		Open: int64(n.Open), Begun: n.Put, Committed: n.Committed, RolledBack: n.RolledBack, GivenUp: n.Parked,
 		Checks: n.ChecksAsked, Halves: []inspect.Transaction{},
 	}
-	for _, h := range s.store.Txn.Open(group, min(max(limit, 0), WaitingMax)) {
+	for _, h := range s.store.Txn.Open(group, min(max(limit, 0), MaxListLength)) {
 		t := inspect.Transaction{
 			Broker: s.store.Opts.Broker, Group: h.Group, Offset: h.Offset, Position: h.Position, Stored: h.StoredMillis,
 			Checks: h.Checks, LastCheck: h.LastCheckMillis,

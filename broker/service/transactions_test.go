@@ -152,7 +152,7 @@ func TestProducersAreAskedAboutTransactions(t *testing.T) {
 			s.Transactions.End(&e, func(*core.Error) {})
 		}
 	}
-	s.Transactions.SetAsker(a)
+	s.Transactions.SetCheckerFinder(a)
 	before := time.Now()
 	half(t, s, c, "mended")
 	half(t, s, c, "mute")
@@ -220,7 +220,7 @@ func TestANewLeaderWaitsForTheSenderOfATransaction(t *testing.T) {
 			MaxAgeMillis: 3_600_000}
 	})
 	a := &asker{strange: true, answer: func(*Check) {}}
-	s.Transactions.SetAsker(a)
+	s.Transactions.SetCheckerFinder(a)
 	for a.looked() == 0 {
 		time.Sleep(time.Millisecond)
 	}

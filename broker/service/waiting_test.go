@@ -75,7 +75,7 @@ func testDeadLettersAreResentOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := ok(t, send(t, s, c, asking("orders", "a"), "poison"))
-	ok(t, back(t, s, c, Back{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
+	ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
 	ok(t, send(t, s, c, asking("%RETRY%g", "x"), "makes the retry topic"))
 	next(t, s, c, "%DLQ%g", 0)
 	list, err := s.DeadLetters.List("g", 0, 10)

@@ -45,7 +45,7 @@ func TestScheduleCommands(t *testing.T) {
 	if out, err := run("cancel", "orders", handle); err != nil || out != "cancelled\n" {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	if _, err := run("cancel", "orders", handle); err == nil || !strings.Contains(err.Error(), "cancelled already") {
+	if _, err := run("cancel", "orders", handle); err == nil || !strings.Contains(err.Error(), "already cancelled") {
 		t.Errorf("again: %v", err)
 	}
 	for args, want := range map[string]string{"list --output xml": "must be text or json",
@@ -84,7 +84,7 @@ func TestDLQCommands(t *testing.T) {
 	r := admintest.SendWith(t, svc, "orders", "KEYS", "order-7")
 	admintest.SendWith(t, svc, "%RETRY%billing", "KEYS", "order-1")
 	svc.SendBack(service.NewClient(netip.MustParseAddrPort("10.0.0.9:1"), "remoting"),
-		&service.Back{Group: "billing", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1},
+		&service.SendBackRequest{Group: "billing", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1},
 		func(err *service.Error) { dead <- err })
 	if err := <-dead; err != nil {
 		t.Fatal(err)
@@ -127,7 +127,7 @@ func TestDLQResendWithChanges(t *testing.T) {
 	r := admintest.SendWith(t, svc, "orders", "KEYS", "order-7")
 	admintest.SendWith(t, svc, "%RETRY%billing", "KEYS", "order-1")
 	svc.SendBack(service.NewClient(netip.MustParseAddrPort("10.0.0.9:1"), "remoting"),
-		&service.Back{Group: "billing", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1},
+		&service.SendBackRequest{Group: "billing", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1},
 		func(err *service.Error) { dead <- err })
 	if err := <-dead; err != nil {
 		t.Fatal(err)
@@ -145,7 +145,7 @@ func TestDLQResendWithChanges(t *testing.T) {
 		t.Errorf("%+v %v", l, err)
 	}
 	out, err := runCommand("dlq", "resend", "billing", "0", "--again", "--property", "TAGS=x", "--broker", addr)
-	if err == nil || !strings.Contains(err.Error(), "TAGS is the broker's") {
+	if err == nil || !strings.Contains(err.Error(), "TAGS is reserved") {
 		t.Errorf("reserved property: %v\n%s", err, out)
 	}
 }

@@ -46,8 +46,8 @@ func (w *brokerClient) selectedGroups() ([]inspect.BrokerGroup, error) {
 	if w.output != "text" && w.output != "json" {
 		return nil, fmt.Errorf("invalid --output %q: must be text or json", w.output)
 	}
-	if w.limit < 0 || w.limit > service.WaitingMax {
-		return nil, fmt.Errorf("invalid --limit %d: must be between 0 and %d", w.limit, service.WaitingMax)
+	if w.limit < 0 || w.limit > service.MaxListLength {
+		return nil, fmt.Errorf("invalid --limit %d: must be between 0 and %d", w.limit, service.MaxListLength)
 	}
 	return w.Groups(w.brokerGroups)
 }

@@ -105,7 +105,7 @@ func (s *Server) ackLocal(ctx context.Context, c *client, topic, group string, r
 		k := <-completed
 		switch k.release(k.err == nil); {
 		// Leadership was lost. Acks are idempotent, so forwarding this one is safe.
-		case k.err.NotLed():
+		case k.err.NotLeader():
 			if remote == nil {
 				remote = map[*Member][]int{}
 			}

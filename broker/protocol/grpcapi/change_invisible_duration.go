@@ -57,12 +57,12 @@ func (s *Server) changeLocal(c *client, m *Member, req *pop.AckRequest,
 	}
 	got := make(chan resp, 1)
 	m.Service.Pop.ChangeInvisible(&pop.ChangeRequest{AckRequest: *req, InvisibleMillis: max(1, d.Milliseconds()),
-		Suspend: suspend,
-		Ending:  ending},
+		Suspend:       suspend,
+		FailureReason: ending},
 		func(to pop.Changed, err *service.Error) { got <- resp{to, err} })
 	a := <-got
 	switch {
-	case a.err.NotLed():
+	case a.err.NotLeader():
 		return nil, false
 	case a.err != nil:
 		s.recordRejection(c, m, callInfo("ChangeInvisibleDuration", req.Topic, req.Group), a.err)

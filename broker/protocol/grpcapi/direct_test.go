@@ -125,7 +125,7 @@ func (d steppedDown) Flush() {
 		l.batch.Submit(func(p *service.Batch) {
 			for i := range p.Results {
 				if i%2 == 0 {
-					p.Results[i].Code, p.Results[i].NotLed = service.CodeServiceNotAvailable, true
+					p.Results[i].Code, p.Results[i].NotLeader = service.CodeServiceNotAvailable, true
 				}
 			}
 			l.stored(p)

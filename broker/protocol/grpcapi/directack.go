@@ -271,7 +271,7 @@ func (e *ackEntry) release(l *renewals, done bool) {
 func (k *ackCall) runDone(entries []ackEntry, outcomes []*service.Error) {
 	for i, err := range outcomes {
 		entries[i].err = err
-		if err.NotLed() {
+		if err.NotLeader() {
 			k.notLeader.Store(true)
 		}
 	}

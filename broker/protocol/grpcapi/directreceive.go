@@ -162,7 +162,7 @@ func (k *receiveCall) received(r *pop.Result) {
 	released := k.s.roamers.remove(k.roamer)
 	k.c.release(k.m, k.h)
 	switch {
-	case r.Refused != nil || released: // let the regular handler retry
+	case r.Rejection != nil || released: // let the regular handler retry
 		r.Release()
 		k.conn.Resume(k.stream, k.raw, time.Since(k.start))
 	case r.Messages == 0:

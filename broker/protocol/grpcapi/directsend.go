@@ -203,7 +203,7 @@ func (l *sendBatch) stored(p *service.Batch) {
 			continue
 		}
 		l.s.recordSend(int32(codeOf(r)), took)
-		if r.Code != service.CodeSuccess && !r.NotLed && l.m.OnReject != nil {
+		if r.Code != service.CodeSuccess && !r.NotLeader && l.m.OnReject != nil {
 			l.s.recordRejection(item.by, l.m, CallInfo{Call: "SendMessage", Topic: item.topic, Keys: item.keys(l)}, errorOf(r))
 		}
 	}
@@ -214,7 +214,7 @@ func (l *sendBatch) stored(p *service.Batch) {
 // needsForward reports whether item i must be forwarded because this node lost leadership. The raw
 // request is only saved if there are other nodes.
 func (l *sendBatch) needsForward(i int, r *service.Result) bool {
-	return r.NotLed && l.items[i].end > l.items[i].keysEnd
+	return r.NotLeader && l.items[i].end > l.items[i].keysEnd
 }
 
 func (l *sendBatch) release() {

@@ -68,7 +68,7 @@ func (s *Server) EndTransaction(ctx context.Context, r *pb.EndTransactionRequest
 func (s *Server) endLocal(ctx context.Context, c *client, m *Member, topic string,
 	r *pb.EndTransactionRequest) (*pb.EndTransactionResponse, bool) {
 	offset, position, found, rejection := m.Service.Transactions.FindHalf(ctx, topic, r.GetTransactionId())
-	if rejection.NotLed() {
+	if rejection.NotLeader() {
 		return nil, false
 	}
 	if rejection != nil {
@@ -77,7 +77,7 @@ func (s *Server) endLocal(ctx context.Context, c *client, m *Member, topic strin
 	if !found {
 		return &pb.EndTransactionResponse{Status: &pb.Status{Code: pb.Code_NOT_FOUND}}, true
 	}
-	m.Clients.Transacts(c, topic)
+	m.Clients.MarkTransactional(c, topic)
 	h := c.acquire(m)
 	defer c.release(m, h)
 	e := &service.EndTxn{
@@ -91,7 +91,7 @@ func (s *Server) endLocal(ctx context.Context, c *client, m *Member, topic strin
 	m.Service.Transactions.End(e, func(err *service.Error) { ended <- err })
 	err := <-ended
 	switch {
-	case err.NotLed():
+	case err.NotLeader():
 		return nil, false
 	case err != nil:
 		s.recordRejection(c, m, callInfo("EndTransaction", topic, topic), err)

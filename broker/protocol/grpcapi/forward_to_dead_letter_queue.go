@@ -47,10 +47,10 @@ func (s *Server) deadLetterLocal(c *client, m *Member, req *pop.AckRequest,
 	defer c.release(m, h)
 	req.Client = h
 	done := make(chan *service.Error, 1)
-	m.Service.Pop.Bury(req, attempts, func(err *service.Error) { done <- err })
+	m.Service.Pop.DeadLetter(req, attempts, func(err *service.Error) { done <- err })
 	err := <-done
 	switch {
-	case err.NotLed():
+	case err.NotLeader():
 		return nil, false
 	case err != nil:
 		s.recordRejection(c, m, callInfo("ForwardMessageToDeadLetterQueue", req.Topic, req.Group), err)

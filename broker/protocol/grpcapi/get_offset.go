@@ -21,7 +21,7 @@ func (s *Server) GetOffset(ctx context.Context, r *pb.GetOffsetRequest) (*pb.Get
 		func() (*pb.GetOffsetResponse, bool) {
 			at, err := q.m.Service.Offsets.Query(group, q.topic, q.id, false)
 			switch {
-			case err.NotLed():
+			case err.NotLeader():
 				return nil, false
 			case err != nil && err.Code == service.CodeQueryNotFound:
 				return fail(statusf(pb.Code_OFFSET_NOT_FOUND, "group %s has no offset in queue %d of topic %s", group,

@@ -64,7 +64,7 @@ func (c *client) beat() {
 	c.mu.Unlock()
 	for _, m := range c.s.o.Members() {
 		c.join(now, m)
-		_, notifyOthers := m.Clients.Beat(now, c, id, hb)
+		_, notifyOthers := m.Clients.Heartbeat(now, c, id, hb)
 		notifyOthers()
 	}
 }
@@ -80,7 +80,7 @@ func (s *Server) ensureGroup(ctx context.Context, name string) (rejection *servi
 		if err == nil {
 			err = m.Service.Admin.EnsureRetryTopic(ctx, g)
 		}
-		if err != nil && !err.NotLed() {
+		if err != nil && !err.NotLeader() {
 			rejection = err
 		}
 	}

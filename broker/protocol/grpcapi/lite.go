@@ -55,7 +55,7 @@ func (s *Server) syncLite(ctx context.Context, r *pb.SyncLiteSubscriptionRequest
 		return st
 	}
 	if sub.Action == lite.Add && r.GetOffsetOption() != nil {
-		sub.Begin = beginOf(r.GetOffsetOption())
+		sub.Start = beginOf(r.GetOffsetOption())
 	}
 	if st := s.subscribe(c, of, sub); st != nil {
 		return st
@@ -127,23 +127,23 @@ func checkLiteMessage(sp *pb.SystemProperties) *pb.Status {
 	return nil
 }
 
-func beginOf(o *pb.OffsetOption) lite.Begin {
+func beginOf(o *pb.OffsetOption) lite.Start {
 	switch k := o.GetOffsetType().(type) {
 	case *pb.OffsetOption_Policy_:
 		switch k.Policy {
 		case pb.OffsetOption_MIN:
-			return lite.Begin{Kind: lite.BeginFirst}
+			return lite.Start{Kind: lite.BeginFirst}
 		case pb.OffsetOption_MAX:
-			return lite.Begin{Kind: lite.BeginEnd}
+			return lite.Start{Kind: lite.BeginEnd}
 		}
 	case *pb.OffsetOption_Offset:
-		return lite.Begin{Kind: lite.BeginOffset, Value: k.Offset}
+		return lite.Start{Kind: lite.StartOffset, Value: k.Offset}
 	case *pb.OffsetOption_TailN:
-		return lite.Begin{Kind: lite.BeginTail, Value: k.TailN}
+		return lite.Start{Kind: lite.StartTail, Value: k.TailN}
 	case *pb.OffsetOption_Timestamp:
-		return lite.Begin{Kind: lite.BeginTime, Value: k.Timestamp}
+		return lite.Start{Kind: lite.StartTime, Value: k.Timestamp}
 	}
-	return lite.Begin{}
+	return lite.Start{}
 }
 
 // subscribe applies a subscription change on this node, and notifies clients that lose an exclusive
@@ -152,7 +152,7 @@ func (s *Server) subscribe(c *client, of lite.Group, sub *lite.Subscription) *pb
 	settings := map[lite.Excluded]bool{}
 	for _, m := range s.o.Members() {
 		out, err := m.Service.Lite.Subscribe(of, sub)
-		if err != nil && !err.NotLed() {
+		if err != nil && !err.NotLeader() {
 			s.recordRejection(c, m, callInfo("SyncLiteSubscription", sub.Parent, sub.Group), err)
 			return statusOf(err)
 		}

@@ -27,7 +27,7 @@ func (s *Server) QueryOffset(ctx context.Context, r *pb.QueryOffsetRequest) (*pb
 	return route(ctx, s, c, q.m,
 		func() (*pb.QueryOffsetResponse, bool) {
 			at, err := q.offset(r)
-			if err.NotLed() {
+			if err.NotLeader() {
 				return nil, false
 			}
 			return &pb.QueryOffsetResponse{Status: statusOf(err), Offset: at}, true
@@ -46,7 +46,7 @@ func (q *queueRef) offset(r *pb.QueryOffsetRequest) (int64, *service.Error) {
 	case pb.QueryOffsetPolicy_TIMESTAMP:
 		return q.m.Service.Offsets.ByTime(q.topic, q.id, r.GetTimestamp().AsTime().UnixMilli(), "")
 	}
-	return 0, service.Refuse(service.CodeInvalidParameter,
+	return 0, service.Reject(service.CodeInvalidParameter,
 		"invalid query offset policy %d: must be BEGINNING, END or TIMESTAMP", r.GetQueryOffsetPolicy())
 }
 

@@ -38,7 +38,7 @@ func (s *Server) RecallMessage(ctx context.Context, r *pb.RecallMessageRequest) 
 			defer cancel()
 			id, err := m.Service.Schedule.Recall(ctx, h, topic, r.GetRecallHandle())
 			switch {
-			case err.NotLed():
+			case err.NotLeader():
 				return nil, false
 			case err != nil:
 				s.recordRejection(c, m, callInfo("RecallMessage", topic, ""), err)

@@ -145,7 +145,7 @@ func (s *Server) newReceiveSpec(names topicGroup, c *client, r *pb.ReceiveMessag
 		InvisibleMillis: invisible.Milliseconds(), PollMillis: poll.Milliseconds(),
 		BornMillis: now.UnixMilli(), FromEnd: true, ExpressionType: kind, Expression: expression,
 		Attempt: attempt, ReceivedMicros: now.UnixMicro(), Handles: true,
-		Order: g.ConsumeMessageOrderly, GiveUp: true,
+		Order: g.ConsumeMessageOrderly, DeadLetterExhausted: true,
 	}
 	return w, nil
 }
@@ -230,11 +230,11 @@ func (s *Server) pop(g grpc.ServerStreamingServer[pb.ReceiveMessageResponse], c 
 	}
 	defer r.Release()
 	switch {
-	case r.Refused != nil && r.Refused.NotLed():
+	case r.Rejection != nil && r.Rejection.NotLeader():
 		return false, nil
-	case r.Refused != nil:
-		s.recordRejection(c, m, callInfo("ReceiveMessage", w.req.Topic, w.req.Group), r.Refused)
-		return true, sendStatus(g, receiveStatus(r.Refused))
+	case r.Rejection != nil:
+		s.recordRejection(c, m, callInfo("ReceiveMessage", w.req.Topic, w.req.Group), r.Rejection)
+		return true, sendStatus(g, receiveStatus(r.Rejection))
 	case r.Messages == 0:
 		return true, sendStatus(g, statusNoMessages)
 	}
@@ -312,7 +312,7 @@ const nackAfter = time.Second
 
 // nack shortens the leases of the messages in rest, a suffix of r.Body, to nackAfter.
 func (s *Server) nack(c *client, m *Member, w *receiveSpec, r *pop.Result, rest []byte) {
-	if r.Refused != nil || len(rest) == 0 {
+	if r.Rejection != nil || len(rest) == 0 {
 		return
 	}
 	h := c.acquire(m)
@@ -334,7 +334,7 @@ func (s *Server) nack(c *client, m *Member, w *receiveSpec, r *pop.Result, rest 
 		}
 		pending.Add(1)
 		m.Service.Pop.ChangeInvisible(&pop.ChangeRequest{InvisibleMillis: nackAfter.Milliseconds(),
-			Ending: message.DeadTimeout,
+			FailureReason: message.DeadTimeout,
 			AckRequest: pop.AckRequest{
 				Client: h, Group: w.req.Group, Topic: realTopic, QueueID: handle.QueueID, Offset: handle.Offset,
 				Read: &handle,

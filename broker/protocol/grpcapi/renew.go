@@ -213,7 +213,7 @@ func (l *renewals) renewed(r *renewal, to pop.Changed, err *service.Error) {
 	case err == nil:
 		r.handle = changedHandle(r.handle, to)
 		r.next = dueOf(&r.handle)
-	case err.NotLed() || err.Code == service.CodeNoMessage || err.Code == service.CodeMessageIllegal ||
+	case err.NotLeader() || err.Code == service.CodeNoMessage || err.Code == service.CodeMessageIllegal ||
 		expired(&r.handle, time.Now()):
 		l.removeLocked(r)
 		return
@@ -246,7 +246,7 @@ func (s *Server) renewOne(r *renewal) {
 		return
 	}
 	h := r.c.acquire(r.m)
-	req := &pop.ChangeRequest{InvisibleMillis: leaseDuration.Milliseconds(), Ending: message.DeadTimeout,
+	req := &pop.ChangeRequest{InvisibleMillis: leaseDuration.Milliseconds(), FailureReason: message.DeadTimeout,
 		AckRequest: pop.AckRequest{
 			Client: h, Group: r.group, Topic: realTopic, QueueID: r.handle.QueueID, Offset: r.handle.Offset,
 			Read: &r.handle,

@@ -81,12 +81,12 @@ func TestAckEndsRenewal(t *testing.T) {
 func TestRenewalsThatFail(t *testing.T) {
 	l, c, r := renewing(t)
 	r.handle = pop.Handle{PopMillis: time.Now().UnixMilli(), InvisibleMillis: 60_000}
-	l.renewed(r, pop.Changed{}, service.Refuse(service.CodeSystemBusy, "busy"))
+	l.renewed(r, pop.Changed{}, service.Reject(service.CodeSystemBusy, "busy"))
 	due := l.due(time.Now().Add(2 * renewInterval))
 	if len(due) != 1 {
 		t.Fatalf("no retry after SYSTEM_BUSY: %d are due", len(due))
 	}
-	l.renewed(due[0], pop.Changed{}, service.Refuse(service.CodeNoMessage, "not in flight"))
+	l.renewed(due[0], pop.Changed{}, service.Reject(service.CodeNoMessage, "not in flight"))
 	if len(l.byReceipt)+len(l.order)+len(l.byClient) != 0 {
 		t.Error("a lost lease is still renewed")
 	}

@@ -53,7 +53,7 @@ func TestSimpleConsumerReceivesFromAllBrokerGroups(t *testing.T) {
 		receive("before")
 		ctx, cancel := context.WithCancel(t.Context())
 		go func() {
-			for b.svc.Pop.Held() == 0 && pause(ctx, time.Millisecond) {
+			for b.svc.Pop.PendingPolls() == 0 && pause(ctx, time.Millisecond) {
 			}
 			store(t, m, "meanwhile")
 		}()

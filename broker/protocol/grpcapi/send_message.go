@@ -260,7 +260,7 @@ func (s *Server) sendResponse(c *client, m *Member, topic string, list []*pb.Mes
 			failed++
 			err := &service.Error{Code: r.Code, Text: r.Remark}
 			e.Status = statusOf(err)
-			if r.NotLed {
+			if r.NotLeader {
 				notLeader++
 			} else if m.OnReject != nil {
 				s.recordRejection(c, m, CallInfo{Call: "SendMessage", Topic: topic, Keys: keysOf(list[i])}, err)

@@ -538,7 +538,7 @@ func TestRecallHandlesAreChecked(t *testing.T) {
 		t.Errorf("%v", r)
 	}
 	if r := recall("later", handle); r.GetStatus().GetCode() != pb.Code_INTERNAL_SERVER_ERROR ||
-		!strings.Contains(r.GetStatus().GetMessage(), "cancelled already") {
+		!strings.Contains(r.GetStatus().GetMessage(), "already cancelled") {
 		t.Errorf("again: %v", r)
 	}
 }

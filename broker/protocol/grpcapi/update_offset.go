@@ -29,7 +29,7 @@ func (s *Server) UpdateOffset(ctx context.Context, r *pb.UpdateOffsetRequest) (*
 			q.m.Service.Offsets.Commit(o, func(err *service.Error) { done <- err })
 			err := <-done
 			switch {
-			case err.NotLed():
+			case err.NotLeader():
 				return nil, false
 			case err != nil && err.Code == service.CodeInvalidParameter:
 				return fail(statusf(pb.Code_ILLEGAL_OFFSET, "%s", err.Text)), true

@@ -34,7 +34,7 @@ func updateOffset(c *conn, call *rpc.Call, f *wire.Frame) {
 	if o.Client == "" {
 		c.resume(o.Group, "")
 	}
-	if !call.Oneway && c.s.svc.Offsets.ResetWaits(o.Group, o.Topic, o.QueueID) {
+	if !call.Oneway && c.s.svc.Offsets.ResetPending(o.Group, o.Topic, o.QueueID) {
 		call.Respond(service.CodeSuccess, "Offset has been previously reset", nil)
 		return
 	}
@@ -48,9 +48,9 @@ func updateOffset(c *conn, call *rpc.Call, f *wire.Frame) {
 		switch {
 		case err == nil:
 			k.OK(nil)
-		case err.NotLed() && relayed:
+		case err.NotLeader() && relayed:
 			c.rejectNotLeader(&k)
-		case err.NotLed() && frame != nil:
+		case err.NotLeader() && frame != nil:
 			c.relayRaw(frame)
 		default:
 			fail(&k, err)

@@ -22,7 +22,7 @@ const changeTimeout = 10 * time.Second
 func updateTopic(c *conn, call *rpc.Call, f *wire.Frame) {
 	start := time.Now()
 	err := c.changeTopic(f)
-	c.s.svc.Admin.TopicMade(start, f.String("topic"), err)
+	c.s.svc.Admin.ObserveTopicChange(start, f.String("topic"), err)
 	if err != nil {
 		c.reject(call, err)
 		return
@@ -38,7 +38,7 @@ func (c *conn) changeTopic(f *wire.Frame) *service.Error {
 	t.Perm, t.SysFlag, t.Order = a.int32("perm", 6), a.int32("topicSysFlag", 0), f.Bool("order", false)
 	err := a.parseError()
 	if err == nil && c.s.svc.IsSystemTopic(t.Name) {
-		err = service.Refuse(service.CodeInvalidParameter, "the topic[%s] is conflict with system topic.", t.Name)
+		err = service.Reject(service.CodeInvalidParameter, "the topic[%s] is conflict with system topic.", t.Name)
 	}
 	if err == nil {
 		old, _ := c.s.svc.Admin.Topic(t.Name)
@@ -93,10 +93,10 @@ func changeAttribute(to *map[string]string, name, value string) *service.Error {
 	valid, known := attributes[name]
 	switch {
 	case !known:
-		return service.Refuse(service.CodeInvalidParameter, "unsupported key: %.100q; valid keys are %s", name,
+		return service.Reject(service.CodeInvalidParameter, "unsupported key: %.100q; valid keys are %s", name,
 			strings.Join(slices.Sorted(maps.Keys(attributes)), ", "))
 	case value == "" || valid != nil && !slices.Contains(valid, value):
-		return service.Refuse(service.CodeInvalidParameter, "attribute %s: invalid value %.100q; expected %s", name, value,
+		return service.Reject(service.CodeInvalidParameter, "attribute %s: invalid value %.100q; expected %s", name, value,
 			cmp.Or(strings.Join(valid, ", "), "a number"))
 	}
 	if *to == nil {

@@ -17,7 +17,7 @@ import (
 func updateTopicList(c *conn, call *rpc.Call, f *wire.Frame) {
 	start := time.Now()
 	name, err := c.changeTopics(f)
-	c.s.svc.Admin.TopicMade(start, name, err)
+	c.s.svc.Admin.ObserveTopicChange(start, name, err)
 	c.done(call, err)
 }
 
@@ -36,12 +36,12 @@ func (c *conn) changeTopics(f *wire.Frame) (name string, rejection *service.Erro
 		}
 	}
 	if err != nil {
-		return "", service.Refuse(service.CodeSystemError, "cannot parse topic settings: %v", err)
+		return "", service.Reject(service.CodeSystemError, "cannot parse topic settings: %v", err)
 	}
 	for i := range topics {
 		t := &topics[i]
 		if c.s.svc.IsSystemTopic(t.Name) {
-			return t.Name, service.Refuse(service.CodeInvalidParameter, "The topic[%s] is conflict with system topic.",
+			return t.Name, service.Reject(service.CodeInvalidParameter, "The topic[%s] is conflict with system topic.",
 				t.Name)
 		}
 		old, _ := c.s.svc.Admin.Topic(t.Name)

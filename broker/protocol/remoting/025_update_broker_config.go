@@ -45,7 +45,7 @@ func updateBrokerConfig(c *conn, call *rpc.Call, f *wire.Frame) {
 		hints = append(hints, name+" is "+setting)
 	}
 	slices.Sort(hints)
-	c.reject(call, service.Refuse(service.CodeSystemError,
+	c.reject(call, service.Reject(service.CodeSystemError,
 		"settings cannot be changed at run time; edit the node's configuration file and restart it: %.2000s",
 		strings.Join(hints, "; ")))
 }

@@ -25,28 +25,28 @@ func heartbeat(c *conn, call *rpc.Call, f *wire.Frame) {
 	var hb group.Heartbeat
 	c.markHeartbeat()
 	if n := len(f.Body); n > maxHeartbeatBytes {
-		c.reject(call, service.Refuse(service.CodeInvalidParameter, "heartbeat of %d bytes exceeds the limit of %d", n,
+		c.reject(call, service.Reject(service.CodeInvalidParameter, "heartbeat of %d bytes exceeds the limit of %d", n,
 			maxHeartbeatBytes))
 		return
 	}
 	if err := wire.Unmarshal(f.Body, &hb); err != nil {
-		c.reject(call, service.Refuse(service.CodeSystemError, "cannot parse heartbeat: %v", err))
+		c.reject(call, service.Reject(service.CodeSystemError, "cannot parse heartbeat: %v", err))
 		return
 	}
 	if n := len(hb.ClientID); n == 0 || n > maxClientIDBytes {
-		c.reject(call, service.Refuse(service.CodeSystemError, "clientID has %d bytes: must have 1 to %d", n,
+		c.reject(call, service.Reject(service.CodeSystemError, "clientID has %d bytes: must have 1 to %d", n,
 			maxClientIDBytes))
 		return
 	}
 	if n := len(hb.Consumers); n > maxHeartbeatGroups {
-		c.reject(call, service.Refuse(service.CodeInvalidParameter,
+		c.reject(call, service.Reject(service.CodeInvalidParameter,
 			"heartbeat with %d consumer groups exceeds the limit of %d", n, maxHeartbeatGroups))
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), changeTimeout)
 	defer cancel()
 	for i := range hb.Consumers {
-		if err := c.ensureConsumerGroup(ctx, &hb.Consumers[i]); err != nil && !err.NotLed() {
+		if err := c.ensureConsumerGroup(ctx, &hb.Consumers[i]); err != nil && !err.NotLeader() {
 			c.reject(call, err)
 			return
 		}
@@ -54,7 +54,7 @@ func heartbeat(c *conn, call *rpc.Call, f *wire.Frame) {
 	for i := range hb.Consumers {
 		c.resume(hb.Consumers[i].Group, hb.ClientID)
 	}
-	changed, notifyOthers := c.s.clients.Beat(time.Now().UnixMilli(), c, c.identify(hb.ClientID), &hb)
+	changed, notifyOthers := c.s.clients.Heartbeat(time.Now().UnixMilli(), c, c.identify(hb.ClientID), &hb)
 	value := "false"
 	if changed {
 		value = "true"

@@ -21,10 +21,10 @@ import (
 // from the Go client; see newCall.
 func sendMessageBack(c *conn, call *rpc.Call, f *wire.Frame) {
 	a := args{f: f}
-	b := service.Back{
+	b := service.SendBackRequest{
 		Group: f.String("group"), Position: a.int("offset", -1), DelayLevel: a.int32("delayLevel", 0),
 		MaxReconsumeTimes: a.int32("maxReconsumeTimes", -1),
-		ReceivedMicros:    c.now(), May: c.topicChecker(access.Sub),
+		ReceivedMicros:    c.now(), Authorize: c.topicChecker(access.Sub),
 	}
 	if err := a.parseError(); err != nil {
 		c.reject(call, err)

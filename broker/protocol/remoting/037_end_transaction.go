@@ -25,13 +25,13 @@ func endTransaction(c *conn, call *rpc.Call, f *wire.Frame) {
 		Client: c.origin, Group: f.String("producerGroup"), Offset: a.int("tranStateTableOffset", -1),
 		Position:  a.int("commitLogOffset", -1),
 		Decision:  a.int32("commitOrRollback", -1),
-		FromCheck: f.String("fromTransactionCheck") == "true", May: c.topicChecker(access.Pub),
+		FromCheck: f.String("fromTransactionCheck") == "true", Authorize: c.topicChecker(access.Pub),
 	}
 	if err := a.parseError(); err != nil {
 		c.reject(call, err)
 		return
 	}
-	c.s.clients.Transacts(c, e.Group)
+	c.s.clients.MarkTransactional(c, e.Group)
 	k, origin := *call, c.origin
 	c.rpc.AddPending(1)
 	c.s.svc.Transactions.End(&e, func(err *service.Error) {
@@ -45,15 +45,15 @@ func endTransaction(c *conn, call *rpc.Call, f *wire.Frame) {
 	})
 }
 
-// Producer implements service.Asker. It finds a producer that can respond to a transaction check.
+// Producer implements service.CheckerFinder. It finds a producer that can respond to a transaction check.
 // If the original sender is connected to another replica, the check is routed through that replica.
 func (s *Server) Producer(of group.Sender) (client string, ask func(*service.Check), sent, ok bool) {
-	if _, here := s.clients.Called(of.ClientID); !here && of.ClientID != "" {
+	if _, here := s.clients.ConnByID(of.ClientID); !here && of.ClientID != "" {
 		if to, there := s.findRemote(of.ClientID); there {
 			return of.ClientID, func(k *service.Check) { s.checkRemote(to, k) }, true, true
 		}
 	}
-	m, sent, ok := s.clients.Answerer(time.Now().UnixMilli(), of)
+	m, sent, ok := s.clients.PickChecker(time.Now().UnixMilli(), of)
 	if !ok {
 		return "", nil, false, false
 	}
@@ -63,7 +63,7 @@ func (s *Server) Producer(of group.Sender) (client string, ask func(*service.Che
 		return "", nil, false, false
 	}
 	return m.ID.ClientID, func(k *service.Check) {
-		s.clients.Asked(time.Now().UnixMilli(), m.Conn, of.Group)
+		s.clients.CheckSent(time.Now().UnixMilli(), m.Conn, of.Group)
 		to.Check(k)
 	}, sent, true
 }

@@ -25,11 +25,11 @@ const (
 
 func (c *conn) lockRequest(call *rpc.Call, f *wire.Frame) (r lockRequest, ok bool) {
 	if err := wire.Unmarshal(f.Body, &r); err != nil {
-		c.reject(call, service.Refuse(service.CodeSystemError, "cannot parse lock request: %v", err))
+		c.reject(call, service.Reject(service.CodeSystemError, "cannot parse lock request: %v", err))
 		return r, false
 	}
 	if len(r.Queues) > maxLockQueues {
-		c.reject(call, service.Refuse(service.CodeInvalidParameter, "lock request with %d queues exceeds the limit of %d",
+		c.reject(call, service.Reject(service.CodeInvalidParameter, "lock request with %d queues exceeds the limit of %d",
 			len(r.Queues), maxLockQueues))
 		return r, false
 	}
@@ -38,7 +38,7 @@ func (c *conn) lockRequest(call *rpc.Call, f *wire.Frame) (r lockRequest, ok boo
 		longest = max(longest, len(q.Topic), len(q.Broker))
 	}
 	if longest > maxNameBytes {
-		c.reject(call, service.Refuse(service.CodeInvalidParameter,
+		c.reject(call, service.Reject(service.CodeInvalidParameter,
 			"name of %d bytes in a lock request exceeds the limit of %d", longest, maxNameBytes))
 		return r, false
 	}

@@ -18,7 +18,7 @@ func checkClientConfig(c *conn, call *rpc.Call, f *wire.Frame) {
 		} `json:"subscriptionData"`
 	}
 	if err := wire.Unmarshal(f.Body, &r); err != nil {
-		c.reject(call, service.Refuse(service.CodeSystemError, "cannot parse request: %v", err))
+		c.reject(call, service.Reject(service.CodeSystemError, "cannot parse request: %v", err))
 		return
 	}
 	c.done(call, c.s.svc.CheckSubscription(r.Subscription.Type, r.Subscription.Expression))

@@ -60,10 +60,10 @@ func (c *conn) parsePop(req *pop.Request, f *wire.Frame) *service.Error {
 	}
 	req.FromEnd = init == 1
 	if err != nil {
-		return service.Refuse(service.CodeSystemError, "%v", err)
+		return service.Reject(service.CodeSystemError, "%v", err)
 	}
 	if n := len(req.Attempt); n > maxAttemptIDBytes {
-		return service.Refuse(service.CodeInvalidParameter, "attemptId of %d bytes exceeds the limit of %d", n, maxAttemptIDBytes)
+		return service.Reject(service.CodeInvalidParameter, "attemptId of %d bytes exceeds the limit of %d", n, maxAttemptIDBytes)
 	}
 	return nil
 }
@@ -72,8 +72,8 @@ const maxAttemptIDBytes = 255
 
 // respondPop writes the response to a pop and releases r.
 func (l *deferredCall) respondPop(r *pop.Result) {
-	if r.Refused != nil {
-		l.fail(r.Refused)
+	if r.Rejection != nil {
+		l.fail(r.Rejection)
 		return
 	}
 	write := func(dst []byte) []byte {

@@ -82,7 +82,7 @@ func (c *conn) parseAck(f *wire.Frame) (r pop.AckRequest, rejection *service.Err
 	}
 	for _, name := range requiredAckFields {
 		if f.Get(name) == nil {
-			return r, service.Refuse(service.CodeSystemError, "missing required field %s", name)
+			return r, service.Reject(service.CodeSystemError, "missing required field %s", name)
 		}
 	}
 	return r, a.parseError()

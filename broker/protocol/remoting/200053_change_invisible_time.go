@@ -33,7 +33,7 @@ func changeInvisibleTime(c *conn, call *rpc.Call, f *wire.Frame) {
 	// A consumer only changes the invisible time of a message that it failed to process. A proxy,
 	// which is not registered in the group, also does so to extend a lease.
 	if _, member := c.s.clients.Member(r.Group, l.origin.Identity().ClientID); member {
-		req.Ending = message.DeadFailed
+		req.FailureReason = message.DeadFailed
 	}
 	c.s.svc.Pop.ChangeInvisible(req, func(n pop.Changed, err *service.Error) {
 		if err != nil {

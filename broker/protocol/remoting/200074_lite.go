@@ -115,11 +115,11 @@ func liteTopicInfo(c *conn, call *rpc.Call, f *wire.Frame) {
 func (c *conn) boundGroup(name string) (lite.Group, *service.Error) {
 	g, ok := c.s.svc.Admin.Group(name)
 	if !ok {
-		return lite.Group{}, service.Refuse(service.CodeSubscriptionGroupMissing, "Group [%s] not exist.", name)
+		return lite.Group{}, service.Reject(service.CodeSubscriptionGroupMissing, "Group [%s] not exist.", name)
 	}
 	of := lite.GroupOf(&g)
 	if of.Parent == "" {
-		return of, service.Refuse(service.CodeInvalidParameter, "Group [%s] is not a LITE group.", name)
+		return of, service.Reject(service.CodeInvalidParameter, "Group [%s] is not a LITE group.", name)
 	}
 	return of, nil
 }
@@ -139,7 +139,7 @@ func liteClientInfo(c *conn, call *rpc.Call, f *wire.Frame) {
 		of, err = c.boundGroup(group)
 	}
 	if err == nil && of.Parent != parent {
-		err = service.Refuse(service.CodeInvalidParameter, "Subscription [%s]-[%s] not match.", group, parent)
+		err = service.Reject(service.CodeInvalidParameter, "Subscription [%s]-[%s] not match.", group, parent)
 	}
 	if err != nil {
 		c.reject(call, err)

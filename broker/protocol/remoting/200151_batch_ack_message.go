@@ -23,11 +23,11 @@ func batchAck(c *conn, call *rpc.Call, f *wire.Frame) {
 		Acks   []pop.BatchAck `json:"acks"`
 	}
 	if err := wire.Unmarshal(f.Body, &body); err != nil && len(f.Body) > 0 {
-		c.reject(call, service.Refuse(service.CodeSystemError, "cannot parse batch ack: %v", err))
+		c.reject(call, service.Reject(service.CodeSystemError, "cannot parse batch ack: %v", err))
 		return
 	}
 	if n := len(body.Acks); n > maxBatchAckLeases {
-		c.reject(call, service.Refuse(service.CodeInvalidParameter, "batch ack of %d leases exceeds the limit of %d", n,
+		c.reject(call, service.Reject(service.CodeInvalidParameter, "batch ack of %d leases exceeds the limit of %d", n,
 			maxBatchAckLeases))
 		return
 	}

@@ -15,12 +15,12 @@ import (
 func updateGroup(c *conn, call *rpc.Call, f *wire.Frame) {
 	start, g := time.Now(), catalog.NewGroup("")
 	if err := wire.Unmarshal(f.Body, &g); err != nil {
-		c.reject(call, service.Refuse(service.CodeSystemError, "cannot parse group settings: %v", err))
+		c.reject(call, service.Reject(service.CodeSystemError, "cannot parse group settings: %v", err))
 		return
 	}
 	ctx, cancel := c.changeContext(f)
 	defer cancel()
 	err := c.putGroup(ctx, g)
-	c.s.svc.Admin.GroupMade(start, err)
+	c.s.svc.Admin.ObserveGroupChange(start, err)
 	c.done(call, err)
 }

@@ -19,7 +19,7 @@ type topicOffset struct {
 func topicStats(c *conn, call *rpc.Call, f *wire.Frame) {
 	t, ok := c.s.svc.Inspect.Topic(f.String("topic"))
 	if !ok {
-		c.reject(call, service.Refuse(service.CodeTopicNotExist, "topic[%s] not exist", f.String("topic")))
+		c.reject(call, service.Reject(service.CodeTopicNotExist, "topic[%s] not exist", f.String("topic")))
 		return
 	}
 	table := byQueue[topicOffset]{}

@@ -36,7 +36,7 @@ func consumerConnections(c *conn, call *rpc.Call, f *wire.Frame) {
 	name := f.String("consumerGroup")
 	g, ok := c.s.clients.Group(name)
 	if !ok || len(g.Members) == 0 {
-		c.reject(call, service.Refuse(service.CodeConsumerNotOnline, "the consumer group[%s] not online", name))
+		c.reject(call, service.Reject(service.CodeConsumerNotOnline, "the consumer group[%s] not online", name))
 		return
 	}
 	conns := []connection{}

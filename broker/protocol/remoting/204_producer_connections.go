@@ -15,7 +15,7 @@ func producerConnections(c *conn, call *rpc.Call, f *wire.Frame) {
 		conns = append(conns, connection{p.Addr, p.ClientID, p.Language, wire.VersionOrdinal(p.Version)})
 	}
 	if len(conns) == 0 {
-		c.reject(call, service.Refuse(service.CodeSystemError, "the producer group[%s] not exist", name))
+		c.reject(call, service.Reject(service.CodeSystemError, "the producer group[%s] not exist", name))
 		return
 	}
 	call.JSON(map[string]any{"connectionSet": conns})

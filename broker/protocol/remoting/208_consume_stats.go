@@ -24,7 +24,7 @@ func consumeStats(c *conn, call *rpc.Call, f *wire.Frame) {
 	topic := f.String("topic")
 	if topic != "" {
 		if _, ok := c.s.svc.Admin.Topic(topic); !ok {
-			c.reject(call, service.Refuse(service.CodeTopicNotExist, "topic[%s] not exist", topic))
+			c.reject(call, service.Reject(service.CodeTopicNotExist, "topic[%s] not exist", topic))
 			return
 		}
 	}

@@ -43,7 +43,7 @@ func resetOffset(c *conn, call *rpc.Call, f *wire.Frame) {
 	table.respondAs(call, "offsetTable")
 }
 
-func (c *conn) respondPlan(call *rpc.Call, plan []service.ResetPlace, err *service.Error) {
+func (c *conn) respondPlan(call *rpc.Call, plan []service.QueueReset, err *service.Error) {
 	if err != nil {
 		c.reject(call, err)
 		return

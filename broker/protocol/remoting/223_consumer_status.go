@@ -23,7 +23,7 @@ func consumerStatus(c *conn, call *rpc.Call, f *wire.Frame) {
 	name, wanted := f.String("group"), f.String("clientAddr")
 	members := c.s.clients.Members(name)
 	if len(members) == 0 {
-		c.relayOrReject(call, f, service.Refuse(service.CodeSystemError,
+		c.relayOrReject(call, f, service.Reject(service.CodeSystemError,
 			"No Any Consumer online in the consumer group: [%.255s]", name))
 		return
 	}
@@ -33,7 +33,7 @@ func consumerStatus(c *conn, call *rpc.Call, f *wire.Frame) {
 		return
 	}
 	if len(members) > maxStatusClients {
-		c.reject(call, service.Refuse(service.CodeInvalidParameter,
+		c.reject(call, service.Reject(service.CodeInvalidParameter,
 			"%d clients of group [%.255s] exceed the limit of %d per request: specify a client ID", len(members), name, maxStatusClients))
 		return
 	}

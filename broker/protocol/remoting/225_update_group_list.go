@@ -26,7 +26,7 @@ func updateGroupList(c *conn, call *rpc.Call, f *wire.Frame) {
 		}
 	}
 	if err != nil {
-		c.reject(call, service.Refuse(service.CodeSystemError, "cannot parse group settings: %v", err))
+		c.reject(call, service.Reject(service.CodeSystemError, "cannot parse group settings: %v", err))
 		return
 	}
 	ctx, cancel := c.changeContext(f)
@@ -35,6 +35,6 @@ func updateGroupList(c *conn, call *rpc.Call, f *wire.Frame) {
 	for i := 0; i < len(groups) && rejection == nil; i++ {
 		rejection = c.putGroup(ctx, groups[i])
 	}
-	c.s.svc.Admin.GroupMade(start, rejection)
+	c.s.svc.Admin.ObserveGroupChange(start, rejection)
 	c.done(call, rejection)
 }

@@ -37,7 +37,7 @@ func createUser(c *conn, call *rpc.Call, f *wire.Frame) { c.putUser(call, f, acc
 func (c *conn) putUser(call *rpc.Call, f *wire.Frame, kind string) {
 	var u userInfo
 	if err := wire.Unmarshal(f.Body, &u); err != nil {
-		c.reject(call, service.Refuse(service.CodeInvalidParameter, "cannot parse user: %v", err))
+		c.reject(call, service.Reject(service.CodeInvalidParameter, "cannot parse user: %v", err))
 		return
 	}
 	change := &access.Change{Kind: kind, User: f.String("username")}
@@ -50,7 +50,7 @@ func (c *conn) putUser(call *rpc.Call, f *wire.Frame, kind string) {
 		err = access.CheckSecret(u.Secret)
 	}
 	if err != nil {
-		c.reject(call, service.Refuse(service.CodeInvalidParameter, "%v", err))
+		c.reject(call, service.Reject(service.CodeInvalidParameter, "%v", err))
 		return
 	}
 	c.changeRules(call, change, u.Secret)
@@ -66,10 +66,10 @@ func oneOf(field, word, no, yes string) (*bool, error) {
 	case is, strings.EqualFold(word, no):
 		return &is, nil
 	}
-	return nil, service.Refuse(service.CodeInvalidParameter, "invalid %s %.40q: must be %s or %s", field, word, no, yes)
+	return nil, service.Reject(service.CodeInvalidParameter, "invalid %s %.40q: must be %s or %s", field, word, no, yes)
 }
 
-var errAccessOff = service.Refuse(service.CodeNotSupported, "access control is off (access.mode)")
+var errAccessOff = service.Reject(service.CodeNotSupported, "access control is off (access.mode)")
 
 // changeRules makes a change and responds once it is committed. That may involve other nodes, so it
 // runs on its own goroutine.

@@ -35,12 +35,12 @@ const userPrefix = "User:"
 func createACL(c *conn, call *rpc.Call, f *wire.Frame) {
 	var info aclInfo
 	if err := wire.Unmarshal(f.Body, &info); err != nil {
-		c.reject(call, service.Refuse(service.CodeInvalidParameter, "cannot parse policies: %v", err))
+		c.reject(call, service.Reject(service.CodeInvalidParameter, "cannot parse policies: %v", err))
 		return
 	}
 	user, err := userOf(f.String("subject"))
 	if err == nil && len(info.Policies) != 1 {
-		err = service.Refuse(service.CodeInvalidParameter, "request has %d policy types: must have exactly one",
+		err = service.Reject(service.CodeInvalidParameter, "request has %d policy types: must have exactly one",
 			len(info.Policies))
 	}
 	if err != nil {
@@ -56,7 +56,7 @@ func createACL(c *conn, call *rpc.Call, f *wire.Frame) {
 			bad = decisionErr
 		}
 		if bad != nil {
-			c.reject(call, service.Refuse(service.CodeInvalidParameter, "%s: %v", e.Resource, bad))
+			c.reject(call, service.Reject(service.CodeInvalidParameter, "%s: %v", e.Resource, bad))
 			return
 		}
 		change.Policies = append(change.Policies,
@@ -68,7 +68,7 @@ func createACL(c *conn, call *rpc.Call, f *wire.Frame) {
 func userOf(subject string) (string, *service.Error) {
 	name, ok := strings.CutPrefix(subject, userPrefix)
 	if !ok {
-		return "", service.Refuse(service.CodeInvalidParameter, "invalid subject %.80q: must have the form User:name", subject)
+		return "", service.Reject(service.CodeInvalidParameter, "invalid subject %.80q: must have the form User:name", subject)
 	}
 	return name, nil
 }

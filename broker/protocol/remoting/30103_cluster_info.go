@@ -19,7 +19,7 @@ type Cluster interface {
 	BackupEnded(inspect.Backups) error
 }
 
-var errNoCluster = service.Refuse(service.CodeNotSupported, "cluster requests are not available on this port")
+var errNoCluster = service.Reject(service.CodeNotSupported, "cluster requests are not available on this port")
 
 // clusterInfo handles a Contrail extension that returns an inspect.Cluster: the nodes, the broker groups
 // with their replicas' addresses, and the changes in progress, as this node sees them. It is never relayed.

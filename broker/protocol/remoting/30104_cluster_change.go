@@ -42,7 +42,7 @@ func (c *conn) runAsync(call *rpc.Call, do func(resp *rpc.Call)) {
 	select {
 	case c.s.asyncSlots <- struct{}{}:
 	default:
-		c.reject(call, service.Refuse(service.CodeSystemBusy,
+		c.reject(call, service.Reject(service.CodeSystemBusy,
 			"too many cluster changes in progress (the limit is %d); try again", maxAsyncCalls))
 		return
 	}

@@ -34,9 +34,9 @@ func (c *conn) listLimit(call *rpc.Call, f *wire.Frame) (int, bool) {
 	a := args{f: f}
 	limit := a.int32("limit", defaultListLimit)
 	err := a.parseError()
-	if err == nil && (limit < 0 || limit > service.WaitingMax) {
-		err = service.Refuse(service.CodeInvalidParameter, "invalid limit %d: must be between 0 and %d", limit,
-			service.WaitingMax)
+	if err == nil && (limit < 0 || limit > service.MaxListLength) {
+		err = service.Reject(service.CodeInvalidParameter, "invalid limit %d: must be between 0 and %d", limit,
+			service.MaxListLength)
 	}
 	if err != nil {
 		c.reject(call, err)

@@ -20,7 +20,7 @@ func decideTransaction(c *conn, call *rpc.Call, f *wire.Frame) {
 	offset, position, decision := a.int("halfOffset", -1), a.int("position", -1), f.String("decision")
 	err := a.parseError()
 	if err == nil && decision != "commit" && decision != "rollback" {
-		err = service.Refuse(service.CodeInvalidParameter, "invalid decision %.20q: must be commit or rollback", decision)
+		err = service.Reject(service.CodeInvalidParameter, "invalid decision %.20q: must be commit or rollback", decision)
 	}
 	var topic []byte
 	if half, missing := c.s.svc.ViewByPosition("", position); err == nil && missing == nil {

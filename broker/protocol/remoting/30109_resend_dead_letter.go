@@ -23,7 +23,7 @@ func resendLetter(c *conn, call *rpc.Call, f *wire.Frame, change *inspect.Letter
 		f.String("again") == "true", f.String("by")
 	err := a.parseError()
 	if err == nil && len(by) > maxNameBytes {
-		err = service.Refuse(service.CodeInvalidParameter, "field \"by\" of %d bytes exceeds the limit of %d", len(by), maxNameBytes)
+		err = service.Reject(service.CodeInvalidParameter, "field \"by\" of %d bytes exceeds the limit of %d", len(by), maxNameBytes)
 	}
 	if may := c.topicChecker(access.Pub); err == nil && may != nil && change != nil {
 		// Consumers cannot tell the edited copy from a message of the original topic, so the user

@@ -9,7 +9,7 @@ import (
 )
 
 // recollection handles a Contrail extension with which a replica that has just started fetches the
-// consumers that are connected to this one. The response body is a group.Recollection. The request
+// consumers that are connected to this one. The response body is a group.Snapshot. The request
 // fails if the list does not fit in a frame.
 func recollection(c *conn, call *rpc.Call, _ *wire.Frame) {
 	call.JSON(c.s.Recollect())
@@ -17,9 +17,9 @@ func recollection(c *conn, call *rpc.Call, _ *wire.Frame) {
 
 // Recollect returns a snapshot of the connected consumers, with which a starting replica can seed
 // its registry.
-func (s *Server) Recollect() *group.Recollection {
+func (s *Server) Recollect() *group.Snapshot {
 	now := time.Now()
-	r := s.clients.Recollect(now.UnixMilli())
+	r := s.clients.Snapshot(now.UnixMilli())
 	r.Complete = now.Sub(s.startedAt).Milliseconds() >= group.HeardMillis
 	return r
 }

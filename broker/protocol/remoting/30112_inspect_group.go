@@ -12,7 +12,7 @@ func inspectGroup(c *conn, call *rpc.Call, f *wire.Frame) {
 	name := f.String("consumerGroup")
 	g, ok := c.s.svc.Inspect.Group(name)
 	if !ok {
-		c.reject(call, service.Refuse(service.CodeSubscriptionGroupMissing, "subscription group not exist, %.255s",
+		c.reject(call, service.Reject(service.CodeSubscriptionGroupMissing, "subscription group not exist, %.255s",
 			name))
 		return
 	}

@@ -19,7 +19,7 @@ func storeRules(c *conn, call *rpc.Call, f *wire.Frame) {
 		return
 	}
 	if err := wire.Unmarshal(f.Body, change); err != nil {
-		c.reject(call, service.Refuse(service.CodeInvalidParameter, "cannot parse access change: %v", err))
+		c.reject(call, service.Reject(service.CodeInvalidParameter, "cannot parse access change: %v", err))
 		return
 	}
 	c.runAsync(call, func(resp *rpc.Call) {

@@ -19,7 +19,7 @@ import (
 func resendChanged(c *conn, call *rpc.Call, f *wire.Frame) {
 	change := &inspect.LetterChange{}
 	if err := json.Unmarshal(f.Get("change"), change); err != nil {
-		c.reject(call, service.Refuse(service.CodeInvalidParameter, "cannot parse field \"change\": %.200s", err))
+		c.reject(call, service.Reject(service.CodeInvalidParameter, "cannot parse field \"change\": %.200s", err))
 		return
 	}
 	if change.NewBody {

@@ -51,7 +51,7 @@ func copyForBackup(c *conn, call *rpc.Call, f *wire.Frame) {
 		return
 	}
 	if at < 0 || length < 0 || length > backupChunkBytes {
-		c.reject(call, service.Refuse(service.CodeInvalidParameter,
+		c.reject(call, service.Reject(service.CodeInvalidParameter,
 			"invalid offset %d or length %d: neither may be negative, and the maximum length is %d", at, length, backupChunkBytes))
 		return
 	}
@@ -77,7 +77,7 @@ func copyForBackup(c *conn, call *rpc.Call, f *wire.Frame) {
 	case "letters":
 		err = copies.Letters(shard.HeldLetters{Segment: uint64(segment), Sum: uint32(sum)}, b, at)
 	default:
-		c.reject(call, service.Refuse(service.CodeInvalidParameter,
+		c.reject(call, service.Reject(service.CodeInvalidParameter,
 			"invalid field what=%q: must be state, entries, checkpoint, letters, trail, trail-slices, trail-rows or ended", what))
 		return
 	}
@@ -103,7 +103,7 @@ func (c *conn) backupEnded(call *rpc.Call, f *wire.Frame) {
 	}
 	now := time.Now().UnixMilli()
 	if age < 0 || age > now {
-		c.reject(call, service.Refuse(service.CodeInvalidParameter, "invalid age %d: must be the number of milliseconds since the backup started",
+		c.reject(call, service.Reject(service.CodeInvalidParameter, "invalid age %d: must be the number of milliseconds since the backup started",
 			age))
 		return
 	}
@@ -189,5 +189,5 @@ func backupError(err error) *service.Error {
 	if errors.Is(err, seglog.ErrCompacted) || errors.Is(err, shard.ErrNotHeld) {
 		code = service.CodeQueryNotFound
 	}
-	return service.Refuse(code, "%v", err)
+	return service.Reject(code, "%v", err)
 }

@@ -22,7 +22,7 @@ func (c *conn) consumerOf(call *rpc.Call, f *wire.Frame) (requestTarget, bool) {
 	name, id := f.String("consumerGroup"), f.String("clientId")
 	to, ok := c.s.consumer(name, id)
 	if !ok {
-		c.relayOrReject(call, f, service.Refuse(service.CodeSystemError,
+		c.relayOrReject(call, f, service.Reject(service.CodeSystemError,
 			"The Consumer <%.255s> <%.255s> not online", name,
 			id))
 	}

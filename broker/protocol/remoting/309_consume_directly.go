@@ -61,7 +61,7 @@ func (s *Server) findMessage(topic, id string) ([]byte, *service.Error) {
 	defer cancel()
 	body, _, _, err := s.svc.Query(ctx, service.QueryRequest{Topic: topic, Key: id, Unique: true, MaxMessages: 1})
 	if err != nil {
-		return nil, service.Refuse(service.CodeSystemError, "can not find message %.100s of topic [%.127s]", id, topic)
+		return nil, service.Reject(service.CodeSystemError, "can not find message %.100s of topic [%.127s]", id, topic)
 	}
 	v, e := message.Parse(body)
 	if e != nil {

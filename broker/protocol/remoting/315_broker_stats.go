@@ -22,7 +22,7 @@ func brokerStats(c *conn, call *rpc.Call, f *wire.Frame) {
 	counted := c.s.svc.Inspect.Stats()
 	d, ok := counted.Over(name, key)
 	if !ok {
-		c.reject(call, service.Refuse(service.CodeSystemError, "The stats <%s> <%s> not exist", name, key))
+		c.reject(call, service.Reject(service.CodeSystemError, "The stats <%s> <%s> not exist", name, key))
 		return
 	}
 	messages := d

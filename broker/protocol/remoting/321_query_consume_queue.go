@@ -30,7 +30,7 @@ func queryConsumeQueue(c *conn, call *rpc.Call, f *wire.Frame) {
 	}
 	rows, first, end, ok := c.s.svc.Inspect.QueueRows(topic, queueID, from, int(min(max(count, 0), maxQueueEntries)))
 	if !ok {
-		c.reject(call, service.Refuse(service.CodeSystemError, "%d@%s is not exist!", queueID, topic))
+		c.reject(call, service.Reject(service.CodeSystemError, "%d@%s is not exist!", queueID, topic))
 		return
 	}
 	entries := make([]queueEntry, len(rows))

@@ -51,10 +51,10 @@ func (c *conn) replyTo(call *rpc.Call, f *wire.Frame) {
 	t, ok := c.s.svc.Admin.Topic(string(h.Topic))
 	switch {
 	case !ok:
-		c.reject(call, service.Refuse(service.CodeTopicNotExist, "topic[%.127s] not exist", h.Topic))
+		c.reject(call, service.Reject(service.CodeTopicNotExist, "topic[%.127s] not exist", h.Topic))
 		return
 	case t.Perm&catalog.PermWrite == 0:
-		c.reject(call, service.Refuse(service.CodeNoPermission,
+		c.reject(call, service.Reject(service.CodeNoPermission,
 			"the topic[%s] sending message is forbidden: its permission is %d", t.Name, t.Perm))
 		return
 	}
@@ -137,7 +137,7 @@ func (r *pendingReply) finishAndUnlock() {
 		r.call.OK(nil, r.sent...)
 	} else {
 		r.call.Fail(service.CodeSystemError, "%s", r.pushErr)
-		r.conn.recordRejection(r.origin, int(r.call.Code), "", "", service.Refuse(service.CodeSystemError, "%s", r.pushErr))
+		r.conn.recordRejection(r.origin, int(r.call.Code), "", "", service.Reject(service.CodeSystemError, "%s", r.pushErr))
 	}
 	r.conn.rpc.AddPending(-1)
 }

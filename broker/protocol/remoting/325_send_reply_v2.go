@@ -10,7 +10,7 @@ import (
 // sendMessageV2.
 func sendReplyV2(c *conn, call *rpc.Call, f *wire.Frame) {
 	if err := c.parseV2(f); err != nil {
-		c.reject(call, service.Refuse(service.CodeSystemError, "%v", err))
+		c.reject(call, service.Reject(service.CodeSystemError, "%v", err))
 		return
 	}
 	c.replyTo(call, f)

@@ -34,13 +34,13 @@ type assignment struct {
 func queryAssignment(c *conn, call *rpc.Call, f *wire.Frame) {
 	var q assignmentQuery
 	if err := wire.Unmarshal(f.Body, &q); err != nil {
-		c.reject(call, service.Refuse(service.CodeSystemError, "cannot parse assignment query: %v", err))
+		c.reject(call, service.Reject(service.CodeSystemError, "cannot parse assignment query: %v", err))
 		return
 	}
 	select {
 	case c.s.routeSlots <- struct{}{}:
 	default:
-		c.reject(call, service.Refuse(service.CodeSystemBusy,
+		c.reject(call, service.Reject(service.CodeSystemBusy,
 			"too many assignment queries in progress (the limit is %d); try again", maxRouteLookups))
 		return
 	}
@@ -53,7 +53,7 @@ func queryAssignment(c *conn, call *rpc.Call, f *wire.Frame) {
 		}
 		body, err := json.Marshal(resp)
 		if err != nil {
-			l.fail(service.Refuse(service.CodeSystemError, "cannot encode assignments: %v", err))
+			l.fail(service.Reject(service.CodeSystemError, "cannot encode assignments: %v", err))
 			return
 		}
 		l.ok(body)

@@ -12,7 +12,7 @@ import (
 func setRequestMode(c *conn, call *rpc.Call, f *wire.Frame) {
 	m := service.RequestMode{Mode: service.ModePull}
 	if err := wire.Unmarshal(f.Body, &m); err != nil {
-		c.reject(call, service.Refuse(service.CodeSystemError, "cannot parse request mode: %v", err))
+		c.reject(call, service.Reject(service.CodeSystemError, "cannot parse request mode: %v", err))
 		return
 	}
 	ctx, cancel := c.changeContext(f)

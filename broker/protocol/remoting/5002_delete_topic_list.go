@@ -16,12 +16,12 @@ type deleteTopicListBody struct {
 func deleteTopicList(c *conn, call *rpc.Call, f *wire.Frame) {
 	var body deleteTopicListBody
 	if err := wire.Unmarshal(f.Body, &body); err != nil || len(body.Names) == 0 {
-		c.reject(call, service.Refuse(service.CodeInvalidParameter, "the body must have a non-empty topicList"))
+		c.reject(call, service.Reject(service.CodeInvalidParameter, "the body must have a non-empty topicList"))
 		return
 	}
 	for _, name := range body.Names {
 		if c.s.svc.IsSystemTopic(name) {
-			c.reject(call, service.Refuse(service.CodeInvalidParameter, "The topic[%s] is conflict with system topic.",
+			c.reject(call, service.Reject(service.CodeInvalidParameter, "The topic[%s] is conflict with system topic.",
 				name))
 			return
 		}

@@ -16,7 +16,7 @@ type deleteGroupListBody struct {
 func deleteGroupList(c *conn, call *rpc.Call, f *wire.Frame) {
 	var body deleteGroupListBody
 	if err := wire.Unmarshal(f.Body, &body); err != nil || len(body.Names) == 0 {
-		c.reject(call, service.Refuse(service.CodeInvalidParameter, "the body must have a non-empty groupNameList"))
+		c.reject(call, service.Reject(service.CodeInvalidParameter, "the body must have a non-empty groupNameList"))
 		return
 	}
 	for _, name := range body.Names {

@@ -108,7 +108,7 @@ func (a *outboundRequests) add(timeout time.Duration, done func(*reply, *service
 		return 0, errClientGone()
 	}
 	if len(a.pending) >= maxOutboundRequests {
-		return 0, service.Refuse(service.CodeSystemBusy,
+		return 0, service.Reject(service.CodeSystemBusy,
 			"[TOO MANY REQUESTS WAIT] this client already has the maximum of %d unanswered requests", maxOutboundRequests)
 	}
 	if a.pending == nil {
@@ -118,14 +118,14 @@ func (a *outboundRequests) add(timeout time.Duration, done func(*reply, *service
 	opaque := a.lastOpaque
 	a.pending[opaque] = &outboundRequest{done, time.AfterFunc(timeout, func() {
 		if k := a.take(opaque); k != nil {
-			k.done(nil, service.Refuse(service.CodeConsumeTimeout, "the client did not respond within %s", timeout))
+			k.done(nil, service.Reject(service.CodeConsumeTimeout, "the client did not respond within %s", timeout))
 		}
 	})}
 	return opaque, nil
 }
 
 func errClientGone() *service.Error {
-	return service.Refuse(service.CodeSystemError, "the client disconnected before it responded")
+	return service.Reject(service.CodeSystemError, "the client disconnected before it responded")
 }
 
 // take removes and returns a pending request, or returns nil if it has already completed or timed out.
@@ -185,7 +185,7 @@ func (s *Server) consumer(name, clientID string) (requestTarget, bool) {
 
 // client finds a client by ID, on this replica or another.
 func (s *Server) client(clientID string) (requestTarget, bool) {
-	if c, ok := s.clients.Called(clientID); ok {
+	if c, ok := s.clients.ConnByID(clientID); ok {
 		return asRequestTarget(c)
 	}
 	return s.findRemote(clientID)

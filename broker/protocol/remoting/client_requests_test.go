@@ -308,7 +308,7 @@ func TestClientIDOwnership(t *testing.T) {
 	}
 	owner.c.Close()
 	for end := time.Now().Add(10 * time.Second); ; time.Sleep(time.Millisecond) {
-		if _, ok := b.server.Clients().Called("asker"); !ok {
+		if _, ok := b.server.Clients().ConnByID("asker"); !ok {
 			break
 		}
 		if time.Now().After(end) {
@@ -509,7 +509,7 @@ func TestRemoteClientRequests(t *testing.T) {
 	}
 	asker.c.Close()
 	g.await("the client ID to be released",
-		func() bool { _, ok := followers[0].server.Clients().Called("asker"); return !ok })
+		func() bool { _, ok := followers[0].server.Clients().ConnByID("asker"); return !ok })
 	if f := l.client().do(wire.SendReply, "late", replyFields("asker")...); f.Code != 1 ||
 		!strings.Contains(string(f.Remark), "no longer connected") {
 		t.Fatalf("code %d %s", f.Code, f.Remark)

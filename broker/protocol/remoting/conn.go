@@ -83,7 +83,7 @@ func (c *conn) learnClientID(f *wire.Frame) {
 		return
 	}
 	name := message.Property(props, propReplyTo)
-	if n := len(name); n == 0 || n > maxClientIDBytes || !c.s.clients.Call(c, string(name)) {
+	if n := len(name); n == 0 || n > maxClientIDBytes || !c.s.clients.BindID(c, string(name)) {
 		return
 	}
 	id := c.client.Identity()
@@ -164,7 +164,7 @@ func (c *conn) name(b []byte) string {
 // reject responds with err and records the rejection in the trail. If the request failed only
 // because this replica lost leadership, it is relayed to the new leader instead.
 func (c *conn) reject(call *rpc.Call, err *service.Error) {
-	if err.NotLed() && c.s.relay != nil && c.frame != nil && leaderOnly(call.Code) {
+	if err.NotLeader() && c.s.relay != nil && c.frame != nil && leaderOnly(call.Code) {
 		c.leadershipLost(call, c.frame)
 		return
 	}
@@ -239,7 +239,7 @@ func (a *args) int(name string, def int64) int64 {
 func (a *args) int32(name string, def int32) int32 {
 	n := a.int(name, int64(def))
 	if n != int64(int32(n)) && a.err == nil {
-		a.err = service.Refuse(service.CodeSystemError, "field %s: %d does not fit in 32 bits", name, n)
+		a.err = service.Reject(service.CodeSystemError, "field %s: %d does not fit in 32 bits", name, n)
 	}
 	return int32(n)
 }
@@ -248,5 +248,5 @@ func (a *args) parseError() *service.Error {
 	if a.err == nil {
 		return nil
 	}
-	return service.Refuse(service.CodeSystemError, "%s", strings.TrimPrefix(a.err.Error(), "code 1: "))
+	return service.Reject(service.CodeSystemError, "%s", strings.TrimPrefix(a.err.Error(), "code 1: "))
 }

@@ -54,9 +54,9 @@ func (l *deferredCall) ok(body []byte, fields ...rpc.Field) {
 // this replica lost leadership, it is relayed to the new leader instead.
 func (l *deferredCall) fail(err *service.Error) {
 	switch {
-	case err.NotLed() && l.raw != nil:
+	case err.NotLeader() && l.raw != nil:
 		l.c.relayRaw(l.raw)
-	case err.NotLed() && l.relayed:
+	case err.NotLeader() && l.relayed:
 		l.c.rejectNotLeader(&l.call)
 	default:
 		fail(&l.call, err)

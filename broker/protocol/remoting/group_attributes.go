@@ -48,7 +48,7 @@ func (a *groupAttribute) validate(name, value string) *service.Error {
 	case a.most != 0:
 		expected = fmt.Sprintf("a number from %d to %d", a.least, a.most)
 	}
-	return service.Refuse(service.CodeInvalidParameter, "attribute %s: invalid value %.100q; expected %s", name, value, expected)
+	return service.Reject(service.CodeInvalidParameter, "attribute %s: invalid value %.100q; expected %s", name, value, expected)
 }
 
 // changeGroupAttributes applies changes to a copy of old. The key "+k" or "k" sets attribute k, and
@@ -67,7 +67,7 @@ func changeGroupAttributes(old, changes map[string]string) (map[string]string, *
 		}
 		a, known := groupAttributes[name]
 		if !known {
-			return nil, service.Refuse(service.CodeInvalidParameter, "unsupported key: %.100q; valid keys are %s", name,
+			return nil, service.Reject(service.CodeInvalidParameter, "unsupported key: %.100q; valid keys are %s", name,
 				strings.Join(slices.Sorted(maps.Keys(groupAttributes)), ", "))
 		}
 		if err := a.validate(name, value); err != nil {

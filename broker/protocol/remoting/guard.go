@@ -35,7 +35,7 @@ func (c *conn) authorize(f *wire.Frame) bool {
 		text = access.Observed + text
 	}
 	if record {
-		c.recordRejection(c.client, int(f.Code), "", "", service.Refuse(service.CodeNoPermission, "%s", text))
+		c.recordRejection(c.client, int(f.Code), "", "", service.Reject(service.CodeNoPermission, "%s", text))
 	}
 	return !enforce
 }
@@ -131,7 +131,7 @@ func (c *conn) topicChecker(a access.Action) func(topic []byte) *service.Error {
 	return func(topic []byte) *service.Error {
 		need := access.OfTopic(topic, a)
 		if denial := user.May(&need, from.Addr()); denial != nil {
-			return service.Refuse(service.CodeNoPermission, "%s", denial.Text)
+			return service.Reject(service.CodeNoPermission, "%s", denial.Text)
 		}
 		return nil
 	}
@@ -143,12 +143,12 @@ func (c *conn) topicChecker(a access.Action) func(topic []byte) *service.Error {
 func (c *conn) guardOtherTopics(h *service.SendHeader) {
 	switch {
 	case !c.s.opts.Guard.Enforces() || bytes.IndexByte(h.Properties, '+') < 0:
-		h.MaySend = nil
+		h.AuthorizeSend = nil
 	case c.user != nil:
-		h.MaySend = c.topicChecker(access.Pub)
+		h.AuthorizeSend = c.topicChecker(access.Pub)
 	default:
-		h.MaySend = func(topic []byte) *service.Error {
-			return service.Refuse(service.CodeNoPermission, "a test message cannot cancel a message of topic %.127s",
+		h.AuthorizeSend = func(topic []byte) *service.Error {
+			return service.Reject(service.CodeNoPermission, "a test message cannot cancel a message of topic %.127s",
 				topic)
 		}
 	}
@@ -168,7 +168,7 @@ func (c *conn) checkNotDenied(topic []byte, a access.Action) *service.Error {
 	}
 	need := access.OfTopic(topic, a)
 	if denial := c.user.Denies(&need, c.origin.Addr.Addr()); denial != nil {
-		return service.Refuse(service.CodeNoPermission, "%s", denial.Text)
+		return service.Reject(service.CodeNoPermission, "%s", denial.Text)
 	}
 	return nil
 }

@@ -95,7 +95,7 @@ func TestLongPollEndsOnRevocation(t *testing.T) {
 		got <- shop.do(wire.PullMessage,
 			"", pullFields("billing", "orders", 1, "sysFlag", "6", "suspendTimeoutMillis", "15000")...)
 	}()
-	for b.svc.Held() == 0 {
+	for b.svc.PendingPolls() == 0 {
 		time.Sleep(time.Millisecond)
 	}
 	root.ok(wire.DeleteUser, "", "username", "shop")

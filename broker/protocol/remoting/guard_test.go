@@ -26,7 +26,7 @@ func (u testUsers) ChangeRules(c *access.Change) *service.Error {
 func (u testUsers) MakeChange(_ context.Context, c *access.Change) *service.Error {
 	r, err := u.Rules().Apply(c, u.Sealer())
 	if err != nil {
-		return service.Refuse(service.CodeInvalidParameter, "%v", err)
+		return service.Reject(service.CodeInvalidParameter, "%v", err)
 	}
 	u.SetRules(r)
 	return nil

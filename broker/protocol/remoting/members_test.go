@@ -97,7 +97,7 @@ func TestTransferToStoppedReplica(t *testing.T) {
 		p, ok := st.Peer(gone.id)
 		return ok && !p.Active
 	})
-	if err := l.svc.Members.MoveLeader(gone.id); err == nil || !strings.Contains(err.Text, "does not answer") {
+	if err := l.svc.Members.MoveLeader(gone.id); err == nil || !strings.Contains(err.Text, "is not responding") {
 		t.Errorf("%v", err)
 	}
 }

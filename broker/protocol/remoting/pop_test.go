@@ -143,11 +143,11 @@ func TestPopWithBinaryHeader(t *testing.T) {
 	}
 	r.send(wire.Binary, 3, wire.PopMessage, "", popFields("pollTime", "60000")...)
 	p.do(wire.PollingInfo, "", popFields()...) // once this returns, the pop has been handled
-	if n := b.svc.Pop.Held(); n != 1 {
+	if n := b.svc.Pop.PendingPolls(); n != 1 {
 		t.Fatalf("%d pops are held", n)
 	}
 	p.c.Close()
-	for end := time.Now().Add(10 * time.Second); b.svc.Pop.Held() > 0; time.Sleep(time.Millisecond) {
+	for end := time.Now().Add(10 * time.Second); b.svc.Pop.PendingPolls() > 0; time.Sleep(time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatal("the pop of a closed connection is still waiting")
 		}

@@ -57,7 +57,7 @@ func (c *conn) parsePull(req *service.PullRequest, f *wire.Frame) *service.Error
 		}
 	}
 	if err != nil {
-		return service.Refuse(service.CodeSystemError, "%v", err)
+		return service.Reject(service.CodeSystemError, "%v", err)
 	}
 	return nil
 }
@@ -80,10 +80,10 @@ func (c *conn) resolveSubscription(req *service.PullRequest) *service.Error {
 	sub, found, online := c.s.clients.Subscription(req.Group, req.Topic)
 	switch {
 	case !online:
-		return service.Refuse(service.CodeSubscriptionNotExist, "the consumer's group info not exist, group: %s",
+		return service.Reject(service.CodeSubscriptionNotExist, "the consumer's group info not exist, group: %s",
 			req.Group)
 	case !found:
-		return service.Refuse(service.CodeSubscriptionNotExist,
+		return service.Reject(service.CodeSubscriptionNotExist,
 			"the consumer's subscription not exist, group: %s, topic: %s", req.Group, req.Topic)
 	case sub.Version < req.SubVersion && cmp.Or(req.ExpressionType, sub.Type) == service.ExpressionTag:
 		req.ByClient = true
@@ -92,20 +92,20 @@ func (c *conn) resolveSubscription(req *service.PullRequest) *service.Error {
 		}
 		return nil
 	case sub.Version < req.SubVersion:
-		return service.Refuse(service.CodeSubscriptionNotLatest,
+		return service.Reject(service.CodeSubscriptionNotLatest,
 			"the consumer's subscription not latest: group %s, topic %s, the broker has version %d, the request %d",
 			req.Group, req.Topic, sub.Version, req.SubVersion)
 	}
 	if sub.Type != service.ExpressionTag {
 		if err := c.s.svc.CheckSubscription(sub.Type, sub.Expression); err != nil &&
 			err.Code == service.CodeSubscriptionParseFailed {
-			return service.Refuse(service.CodeFilterDataNotExist,
+			return service.Reject(service.CodeFilterDataNotExist,
 				"The broker's consumer filter data is not exist!Your expression may be wrong! %s", err.Text)
 		}
 	}
 	req.Subscription, req.ExpressionType = sub.Expression, sub.Type
 	if sub.Type == service.ExpressionTag {
-		req.Own = c.s.clients.OwnTags(c, req.Group, req.Topic, sub.Expression)
+		req.OwnTags = c.s.clients.OwnTags(c, req.Group, req.Topic, sub.Expression)
 	}
 	return nil
 }

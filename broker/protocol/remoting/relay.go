@@ -199,7 +199,7 @@ func (c *conn) encodeRelayed(f *wire.Frame) ([]byte, *service.Error) {
 	w := wire.Forward(make([]byte, 0, len(f.Raw)+512), c.countersigned(&own), 0)
 	head := w.End(len(f.Body))
 	if header, all := len(head)-8, len(head)+len(f.Body)-4; header > wire.MaxHeader || all > wire.MaxFrame {
-		return nil, service.Refuse(service.CodeMessageIllegal,
+		return nil, service.Reject(service.CodeMessageIllegal,
 			"the message is illegal: too large to relay (header %d bytes, frame %d bytes; the limits are %d and %d)",
 			header, all, wire.MaxHeader, wire.MaxFrame)
 	}
@@ -275,7 +275,7 @@ func (e *relayedCall) recordRejection(err *service.Error) {
 // pullLocally serves a pull from this replica's applied state.
 func (e *relayedCall) pullLocally() {
 	c := e.conn
-	if c.client.Gone() {
+	if c.client.Closed() {
 		return
 	}
 	if err := c.resolveSubscription(e.pull); err != nil {
@@ -287,7 +287,7 @@ func (e *relayedCall) pullLocally() {
 	// There is a leader, but it is not serving this pull. Hold the pull briefly: an immediate
 	// response would make the client poll in a tight loop.
 	if _, known := c.s.relay.leader(); known {
-		e.pull.LeaderAway, e.pull.SuspendMillis = true, min(e.pull.SuspendMillis, localPollMillis)
+		e.pull.LeaderUnreachable, e.pull.SuspendMillis = true, min(e.pull.SuspendMillis, localPollMillis)
 	}
 	c.s.svc.Pull(e.pull, func(r *service.PullResult) { c.respondPull(e.pull, r, e.call.Code, e.call.Opaque, e.call.Type) })
 }

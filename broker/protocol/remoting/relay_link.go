@@ -79,7 +79,7 @@ func (e *relayedCall) busy(requests, bytes int) {
 		e.pullLocally()
 		return
 	}
-	e.fail(service.Refuse(service.CodeSystemBusy,
+	e.fail(service.Reject(service.CodeSystemBusy,
 		"[TOO MANY REQUESTS ARE RELAYED] too many requests are waiting for the leader (the limits are %d requests and %d bytes), try again",
 		requests, bytes))
 }

@@ -119,7 +119,7 @@ func (r *relay) retryLater(e *relayedCall) {
 	}
 	r.mu.Unlock()
 	if !keep {
-		e.fail(service.Refuse(service.CodeServiceNotAvailable, "%s", r.noLeader()))
+		e.fail(service.Reject(service.CodeServiceNotAvailable, "%s", r.noLeader()))
 		return
 	}
 	select {
@@ -144,7 +144,7 @@ func (r *relay) failUnknown(e *relayedCall, why string) {
 		e.pullLocally()
 		return
 	}
-	e.fail(service.Refuse(service.CodeSystemError,
+	e.fail(service.Reject(service.CodeSystemError,
 		"%s %s of broker group %s: the request may or may not have taken effect, and resending a message may store it twice",
 		service.OutcomeUnknown, why, r.group))
 }

@@ -122,7 +122,7 @@ func TestRelayLongPoll(t *testing.T) {
 	g.leader().client().ok(wire.SendMessageV2, "first", sendFields("orders")...)
 	c.send(wire.JSON, 7, wire.PullMessage,
 		"", pullFields("g", "orders", 1, "sysFlag", "6", "suspendTimeoutMillis", "30000")...)
-	g.await("a waiting pull on the leader", func() bool { return g.leader().svc.Held() == 1 })
+	g.await("a waiting pull on the leader", func() bool { return g.leader().svc.PendingPolls() == 1 })
 	g.leader().client().ok(wire.SendMessageV2, "second", sendFields("orders")...)
 	a := c.read()
 	if got := views(t, a.Body); a.Opaque != 7 || a.Code != 0 || len(got) != 1 || string(got[0].Body()) != "second" {
@@ -141,9 +141,9 @@ func TestRelayClientDisconnect(t *testing.T) {
 		c.send(wire.JSON, 7, wire.PullMessage,
 			"", pullFields("g", "orders", 1, "sysFlag", "6", "suspendTimeoutMillis", "30000")...)
 	}
-	g.await("two waiting pulls on the leader", func() bool { return g.leader().svc.Held() == 2 })
+	g.await("two waiting pulls on the leader", func() bool { return g.leader().svc.PendingPolls() == 2 })
 	c.c.Close()
-	g.await("one waiting pull on the leader", func() bool { return g.leader().svc.Held() == 1 })
+	g.await("one waiting pull on the leader", func() bool { return g.leader().svc.PendingPolls() == 1 })
 	waits := 0
 	for _, f := range g.followers() {
 		f.server.relay.mu.Lock()

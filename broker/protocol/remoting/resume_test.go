@@ -95,8 +95,8 @@ func TestGoClientsPullAgainAfterACrash(t *testing.T) {
 			t.Parallel()
 			b := start(t, func(o *Options) {
 				g := group.ConsumerData{Group: "g", ConsumeType: "CONSUME_PASSIVELY", Model: "CLUSTERING"}
-				o.Recall = &group.Recollection{AtMillis: time.Now().UnixMilli(), Stopped: w.stopped,
-					Groups: []group.RecollectedGroup{{ConsumerData: g, ClientIDs: []string{"one"}}}}
+				o.Recall = &group.Snapshot{AtMillis: time.Now().UnixMilli(), Stopped: w.stopped,
+					Groups: []group.SnapshotGroup{{ConsumerData: g, ClientIDs: []string{"one"}}}}
 			})
 			other := b.client()
 			other.ok(wire.SendMessageV2, "x", sendFields("orders")...)

@@ -64,7 +64,7 @@ func (c *conn) send(f *wire.Frame, err error) {
 func (c *conn) addToBatch(f *wire.Frame, err error, add func(service.Token)) {
 	if err != nil {
 		call := c.rpc.Call(f)
-		c.reject(&call, service.Refuse(service.CodeSystemError, "%v", err))
+		c.reject(&call, service.Reject(service.CodeSystemError, "%v", err))
 		return
 	}
 	if c.batch == nil {
@@ -153,7 +153,7 @@ func (c *conn) respondBatch(p *service.Batch, frames *savedFrames, received int6
 // needsRelay reports whether a message was not stored because this replica lost leadership, and
 // should be relayed to the new leader.
 func needsRelay(frames *savedFrames, r *service.Result) bool {
-	return frames != nil && r.NotLed && r.Token.Flags&tokenRelayed == 0
+	return frames != nil && r.NotLeader && r.Token.Flags&tokenRelayed == 0
 }
 
 // appendSent appends the response to one send (SendMessageResponseHeader) to dst. It includes
@@ -171,7 +171,7 @@ func appendSent(dst []byte, r *service.Result) []byte {
 		return s.Append(dst, &traceable)
 	}
 	w := wire.Response(dst, uint8(r.Token.Flags&tokenBinary), r.Token.Opaque, int32(r.Code), r.Remark)
-	if r.NotLed && r.Token.Flags&tokenRelayed != 0 {
+	if r.NotLeader && r.Token.Flags&tokenRelayed != 0 {
 		w.String(notLedField, "true")
 	}
 	if r.Code != service.CodeSuccess || r.Token.Request == wire.SendMessageBack {

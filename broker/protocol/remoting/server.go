@@ -62,7 +62,7 @@ type Options struct {
 	// Signals serves requests from other nodes for diagnostic signals. If it is nil, they are rejected.
 	Signals func(body []byte) ([]byte, *service.Error)
 	// Recall lists the consumers that were connected before this start. It is nil if they are unknown.
-	Recall *group.Recollection
+	Recall *group.Snapshot
 }
 
 // A Rejection describes a rejected request. Topic and Group are empty if the request has none, or
@@ -103,15 +103,15 @@ const (
 func Start(svc *service.Service, o Options) (*Server, error) {
 	s := &Server{opts: o, svc: svc, clients: group.New(), startedAt: time.Now(), asyncSlots: make(chan struct{}, maxAsyncCalls),
 		routeSlots: make(chan struct{}, maxRouteLookups), warnings: limitlog.New(o.Log, "")}
-	s.clients.Happened = o.OnEvent
+	s.clients.OnEvent = o.OnEvent
 	if o.Recall != nil {
-		s.clients.Recall(s.startedAt.UnixMilli(), o.Recall)
+		s.clients.Restore(s.startedAt.UnixMilli(), o.Recall)
 		s.crashed = !o.Recall.Stopped && o.Leader == nil
 	}
 	svc.SetMembership(s.clients)
-	svc.Transactions.SetAsker(s)
+	svc.Transactions.SetCheckerFinder(s)
 	if o.Leader != nil {
-		s.relay = newRelay(o, svc.Leads, s.clients.Called)
+		s.relay = newRelay(o, svc.Leads, s.clients.ConnByID)
 	}
 	var err error
 	s.rpc, err = rpc.Listen(rpc.Options{
@@ -163,7 +163,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 // endPolls responds to all long polls at shutdown. Closing the connection is not enough: the Go
 // client would still wait 30 s for a response.
 func (s *Server) endPolls() {
-	s.clients.Quiet()
+	s.clients.Silence()
 	if s.relay != nil {
 		s.relay.close()
 	}

@@ -102,7 +102,7 @@ func TestShutdownEndsLongPolls(t *testing.T) {
 		}
 		resp <- fmt.Sprint(f.Code)
 	}()
-	for end := time.Now().Add(10 * time.Second); server.svc.Held() == 0; time.Sleep(time.Millisecond) {
+	for end := time.Now().Add(10 * time.Second); server.svc.PendingPolls() == 0; time.Sleep(time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatal("the pull is not waiting")
 		}

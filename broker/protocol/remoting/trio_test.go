@@ -89,7 +89,7 @@ func (m *testReplica) start() {
 		Log:             slog.New(slog.DiscardHandler), MemberID: m.id, Voters: []uint64{1, 2, 3},
 		Nodes: []uint64{1, 2, 3},
 		Send:  m.send, PeerMessage: m.peerMessage,
-		Led: func(st shard.Status) { m.registers <- st },
+		OnLeaderChange: func(st shard.Status) { m.registers <- st },
 	})
 	if err != nil {
 		g.t.Fatal(err)

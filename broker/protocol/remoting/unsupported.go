@@ -41,8 +41,8 @@ func init() {
 // rejectUnsupported rejects a request with an unknown code, with a hint if there is one.
 func (c *conn) rejectUnsupported(call *rpc.Call) {
 	if text := unsupportedHints[call.Code]; text != "" {
-		c.reject(call, service.Refuse(service.CodeNotSupported, "request type %d not supported: %s", call.Code, text))
+		c.reject(call, service.Reject(service.CodeNotSupported, "request type %d not supported: %s", call.Code, text))
 		return
 	}
-	c.reject(call, service.Refuse(service.CodeNotSupported, " request type %d not supported", call.Code))
+	c.reject(call, service.Reject(service.CodeNotSupported, " request type %d not supported", call.Code))
 }

@@ -152,7 +152,7 @@ type Counters struct {
 }
 
 // Open recovers the shard's state and starts its goroutines. A single replica is ready to serve when Open
-// returns. In a replicated group, Open does not wait for an election; Options.Led reports the result.
+// returns. In a replicated group, Open does not wait for an election; Options.OnLeaderChange reports the result.
 func Open(ctx context.Context, o Options) (*Shard, error) {
 	s, err := openState(o, true)
 	if err != nil {
@@ -370,7 +370,7 @@ const (
 	tickDelayStep  = 5 * time.Millisecond
 )
 
-// stopLeading publishes the final status. It does not call Options.Led, whose receiver is also
+// stopLeading publishes the final status. It does not call Options.OnLeaderChange, whose receiver is also
 // shutting down.
 func (s *Shard) stopLeading() {
 	st := s.Status()

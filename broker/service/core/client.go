@@ -43,11 +43,11 @@ func NewClient(addr netip.AddrPort, protocol string) *Client {
 	return c
 }
 
-// Gone reports whether the connection has closed.
-func (c *Client) Gone() bool { return c.closed.Load() }
+// Closed reports whether the connection has closed.
+func (c *Client) Closed() bool { return c.closed.Load() }
 
-// End marks the connection as closed.
-func (c *Client) End() { c.closed.Store(true) }
+// MarkClosed marks the connection as closed.
+func (c *Client) MarkClosed() { c.closed.Store(true) }
 
 // AddrText returns the client's address as ip:port.
 func (c *Client) AddrText() string { return c.addrText }

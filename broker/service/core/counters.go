@@ -11,8 +11,8 @@ import (
 // share one counter, as in RocketMQ.
 const maxOutPairs = 50_000
 
-// OtherOut is the topic and group name of the shared overflow counter.
-const OtherOut = "_other"
+// OverflowLabel is the topic and group name of the shared overflow counter.
+const OverflowLabel = "_other"
 
 // OutCounters counts delivered messages per (topic, group) pair and per group. Updating an existing
 // counter takes only the read lock and does not allocate. The zero value is ready to use.
@@ -102,8 +102,8 @@ func (o *OutCounters) groupLocked(name string) *groupCount {
 	return g
 }
 
-// Answered records the time at which a group acknowledged messages or changed their invisible time.
-func (o *OutCounters) Answered(group string, millis int64) {
+// RecordAck records the time at which a group acknowledged messages or changed their invisible time.
+func (o *OutCounters) RecordAck(group string, millis int64) {
 	o.mu.RLock()
 	g := o.groups[group]
 	o.mu.RUnlock()
@@ -119,9 +119,9 @@ func (o *OutCounters) Answered(group string, millis int64) {
 	g.answered.Store(millis)
 }
 
-// LastAnswer returns the time last recorded by Answered, in Unix ms, or 0 if there is none since
+// LastAckTime returns the time last recorded by Answered, in Unix ms, or 0 if there is none since
 // the process started.
-func (o *OutCounters) LastAnswer(group string) int64 {
+func (o *OutCounters) LastAckTime(group string) int64 {
 	o.mu.RLock()
 	defer o.mu.RUnlock()
 	if g := o.groups[group]; g != nil {
@@ -155,7 +155,7 @@ func (o *OutCounters) List(gone func(OutPair) bool) []inspect.Out {
 	}
 	o.mu.RUnlock()
 	if o.rest.Messages.Load() > 0 {
-		out = append(out, o.rest.snapshot(OutPair{OtherOut, OtherOut}))
+		out = append(out, o.rest.snapshot(OutPair{OverflowLabel, OverflowLabel}))
 	}
 	if len(dead) > 0 {
 		o.forget(dead)

@@ -16,7 +16,7 @@ func TestOutIsBounded(t *testing.T) {
 	}
 	o.add("t", "g0", 1, 1)
 	got := o.List(func(OutPair) bool { return false })
-	i := slices.IndexFunc(got, func(v inspect.Out) bool { return v.Topic == OtherOut })
+	i := slices.IndexFunc(got, func(v inspect.Out) bool { return v.Topic == OverflowLabel })
 	if len(got) != maxOutPairs+1 || i < 0 || got[i].Messages != 20 || got[i].Bytes != 50 || o.OfGroup("g0") != 3 ||
 		len(o.groups) != maxOutPairs {
 		t.Errorf("%d counters, %d groups", len(got), len(o.groups))

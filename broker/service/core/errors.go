@@ -69,9 +69,9 @@ func (e *Error) Error() string {
 
 func (e *Error) Unwrap() error { return e.Cause }
 
-// NotLed reports whether the request had no effect because this replica is not the leader. It is
+// NotLeader reports whether the request had no effect because this replica is not the leader. It is
 // safe to retry on the leader.
-func (e *Error) NotLed() bool { return e != nil && errors.Is(e.Cause, shard.ErrNotLeader) }
+func (e *Error) NotLeader() bool { return e != nil && errors.Is(e.Cause, shard.ErrNotLeader) }
 
 // Uncertain reports whether the outcome is unknown: the request may or may not have taken effect.
 func (e *Error) Uncertain() bool {
@@ -79,21 +79,21 @@ func (e *Error) Uncertain() bool {
 		errors.Is(e.Cause, context.DeadlineExceeded))
 }
 
-// Refuse returns an Error with the given code and formatted text.
-func Refuse(code int, format string, args ...any) *Error {
+// Reject returns an Error with the given code and formatted text.
+func Reject(code int, format string, args ...any) *Error {
 	return &Error{Code: code, Text: fmt.Sprintf(format, args...)}
 }
 
-// RefuseFor is like Refuse but also sets Reason.
-func RefuseFor(reason string, code int, format string, args ...any) *Error {
-	e := Refuse(code, format, args...)
+// RejectFor is like Refuse but also sets Reason.
+func RejectFor(reason string, code int, format string, args ...any) *Error {
+	e := Reject(code, format, args...)
 	e.Reason = reason
 	return e
 }
 
 // TopicMissing returns the error for a topic that does not exist.
 func TopicMissing(name string) *Error {
-	return Refuse(CodeTopicNotExist,
+	return Reject(CodeTopicNotExist,
 		"topic[%s] not exist, apply first please! See https://rocketmq.apache.org/docs/bestPractice/06FAQ for further details.",
 		name)
 }
@@ -103,36 +103,36 @@ func TopicMissing(name string) *Error {
 // group if there is one (DefaultMQProducer.retryResponseCodes).
 const OutcomeUnknown = "[OUTCOME NOT KNOWN]"
 
-// Refuse converts an error from the shard to an Error for the client. It returns nil if err is nil.
-func (s *Store) Refuse(err error) *Error {
+// Reject converts an error from the shard to an Error for the client. It returns nil if err is nil.
+func (s *Store) Reject(err error) *Error {
 	switch {
 	case err == nil:
 		return nil
 	case errors.Is(err, shard.ErrUncertain): // checked first because it may wrap one of the errors below
-		return &Error{Code: CodeSystemError, Text: OutcomeUnknown + " the leader of the broker group " + s.Opts.Broker +
-			" changed or stopped while it was stored: it may be stored or not, and who sends it again may store it twice",
+		return &Error{Code: CodeSystemError, Text: OutcomeUnknown + " the leader of broker group " + s.Opts.Broker +
+			" changed or stopped during the write; it may or may not be stored, and a retry may create a duplicate",
 			Cause: err}
 	case errors.Is(err, shard.ErrBusy):
 		return &Error{Code: CodeSystemBusy,
-			Text: "[TOO MANY MESSAGES WAIT] the broker's limit of waiting bytes is reached, try again", Cause: err}
+			Text: "[TOO MANY MESSAGES WAIT] the broker's buffer for pending writes is full; try again", Cause: err}
 	case errors.Is(err, shard.ErrTooLarge):
 		return &Error{Code: CodeMessageIllegal, Text: "the message is illegal: " + err.Error(), Cause: err}
 	case errors.Is(err, shard.ErrGone):
 		return &Error{Code: CodeTopicNotExist, Text: err.Error(), Cause: err}
 	case errors.Is(err, shard.ErrNoSpace):
 		return &Error{Code: CodeServiceNotAvailable,
-			Text: "service not available now: no space left on the disk of the log; reads go on", Cause: err}
+			Text: "service not available now: no space left on the log's disk; reads still work", Cause: err}
 	case errors.Is(err, shard.ErrNotLeader):
 		return &Error{Code: CodeServiceNotAvailable,
-			Text: "service not available now: this member does not lead the broker group " + s.Opts.Broker +
-				", a leader is being elected, try again", Cause: err}
+			Text: "service not available now: this replica does not lead the broker group " + s.Opts.Broker +
+				"; a leader is being elected; try again", Cause: err}
 	case errors.Is(err, shard.ErrStopped), errors.Is(err, shard.ErrBehind):
 		return &Error{Code: CodeServiceNotAvailable, Text: "service not available now: " + err.Error(), Cause: err}
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return &Error{Code: CodeSystemError, Text: OutcomeUnknown + " the request timed out or was canceled, and may still take effect", Cause: err}
 	}
 	return &Error{Code: CodeServiceNotAvailable,
-		Text: "service not available now: the log failed, see the broker's log", Cause: err}
+		Text: "service not available now: the message log has failed; see the broker's log output", Cause: err}
 }
 
 // Unreadable logs a failure to read the index and returns the Error for the client. It returns nil
@@ -141,6 +141,6 @@ func (s *Store) Unreadable(err error) *Error {
 	if err == nil {
 		return nil
 	}
-	s.Opts.Log.Error("index not readable", "err", err)
-	return &Error{Code: CodeSystemError, Text: "the broker could not read its index, see its log", Cause: err}
+	s.Opts.Log.Error("cannot read the index", "err", err)
+	return &Error{Code: CodeSystemError, Text: "the broker could not read its index; see its log", Cause: err}
 }

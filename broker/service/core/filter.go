@@ -52,8 +52,8 @@ func (f *Filter) tagged(v message.View) bool {
 	return ok
 }
 
-// Passes reports whether a message matches the filter.
-func (f *Filter) Passes(v message.View) bool {
+// Match reports whether a message matches the filter.
+func (f *Filter) Match(v message.View) bool {
 	if f.sql == nil {
 		return f.tagged(v)
 	}
@@ -80,7 +80,7 @@ func (s *Filters) Of(kind, expression string) (*Filter, *Error) {
 	case ExpressionSQL:
 		return s.sql.of(expression)
 	}
-	return nil, Refuse(CodeSystemError, "The broker does not support consumer to filter message by %.100s", kind)
+	return nil, Reject(CodeSystemError, "The broker does not support consumer to filter message by %.100s", kind)
 }
 
 func (s *Filters) ofTags(expression string) (*Filter, *Error) {
@@ -88,7 +88,7 @@ func (s *Filters) ofTags(expression string) (*Filter, *Error) {
 		return f.(*Filter), nil
 	}
 	if len(expression) > maxExpressionBytes {
-		return nil, Refuse(CodeSubscriptionParseFailed, parseFailed+"it has %d bytes, the limit is %d", len(expression),
+		return nil, Reject(CodeSubscriptionParseFailed, parseFailed+"it has %d bytes, the limit is %d", len(expression),
 			maxExpressionBytes)
 	}
 	f := parseTags(expression)

@@ -9,7 +9,7 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 )
 
-// maxHistogramSeries limits the label combinations of a Histogram. Further ones are counted under OtherOut.
+// maxHistogramSeries limits the label combinations of a Histogram. Further ones are counted under OverflowLabel.
 const maxHistogramSeries = 10_000
 
 // Histogram counts values in buckets, separately for each combination of up to two labels. Bounds
@@ -72,7 +72,7 @@ func (h *Histogram) create(k [2]string) *counts {
 		h.all = map[[2]string]*counts{}
 	}
 	if h.all[k] == nil && len(h.all) >= maxHistogramSeries {
-		k = [2]string{OtherOut}
+		k = [2]string{OverflowLabel}
 	}
 	c := h.all[k]
 	if c == nil {

@@ -7,12 +7,12 @@ import (
 	"github.com/contrailmq/contrail/broker/replica/shard"
 )
 
-// Grouped reports whether the broker group has, or may later have, more than one replica.
-func (s *Store) Grouped() bool { return s.Opts.Send != nil }
+// Replicated reports whether the broker group has, or may later have, more than one replica.
+func (s *Store) Replicated() bool { return s.Opts.Send != nil }
 
 // Leads reports whether this replica may serve requests as the leader of its broker group.
 func (s *Store) Leads() bool {
-	if s.Grouped() {
+	if s.Replicated() {
 		return s.Shard.Leads()
 	}
 	return s.Shard.Failed() == nil
@@ -31,10 +31,10 @@ func (s *Store) Leader() uint64 {
 // LeaderOnly guards operations that only the leader may perform. It returns nil on the leader, and
 // otherwise the error for the client.
 func (s *Store) LeaderOnly() *Error {
-	if !s.Grouped() || s.Shard.Leads() {
+	if !s.Replicated() || s.Shard.Leads() {
 		return nil
 	}
-	return s.Refuse(shard.ErrNotLeader)
+	return s.Reject(shard.ErrNotLeader)
 }
 
 // readBarrierTimeout is how long a read waits for a majority to confirm that this replica is still
@@ -45,13 +45,13 @@ const readBarrierTimeout = 2 * time.Second
 // this replica is still the leader, so no newer leader can have served later data. A single replica
 // needs no confirmation.
 func (s *Store) AsLeader(read func() (int64, *Error)) (int64, *Error) {
-	if !s.Grouped() {
+	if !s.Replicated() {
 		return read()
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), readBarrierTimeout)
 	defer cancel()
 	if err := s.Shard.Barrier(ctx); err != nil {
-		return 0, s.Refuse(err)
+		return 0, s.Reject(err)
 	}
 	n, refused := read()
 	if err := s.LeaderOnly(); err != nil {

@@ -23,16 +23,16 @@ func (s *Store) Membership() Membership {
 	if m := s.members.Load(); m != nil {
 		return *m
 	}
-	return Nobody{}
+	return NoClients{}
 }
 
-// Nobody is a Membership without clients.
-type Nobody struct{}
+// NoClients is a Membership without clients.
+type NoClients struct{}
 
-func (Nobody) Group(string) (inspect.Group, bool) { return inspect.Group{}, false }
-func (Nobody) Groups() []string                   { return nil }
-func (Nobody) TopicGroups(string) []string        { return nil }
-func (Nobody) Clients() []inspect.Client          { return nil }
-func (Nobody) Client(string, string) (inspect.ClientDetail, bool) {
+func (NoClients) Group(string) (inspect.Group, bool) { return inspect.Group{}, false }
+func (NoClients) Groups() []string                   { return nil }
+func (NoClients) TopicGroups(string) []string        { return nil }
+func (NoClients) Clients() []inspect.Client          { return nil }
+func (NoClients) Client(string, string) (inspect.ClientDetail, bool) {
 	return inspect.ClientDetail{}, false
 }

@@ -80,7 +80,7 @@ func (s *Store) verifyMessageStart(index uint64, position int64) error {
 func (s *Store) Stored(position int64, size int) (message.View, error) {
 	v, err := s.Shard.StoredReader().Message(position, int32(size))
 	if err != nil {
-		s.Opts.Log.Error("a message cannot be read", "position", position, "err", err)
+		s.Opts.Log.Error("cannot read a message", "position", position, "err", err)
 	}
 	return v, err
 }
@@ -96,7 +96,7 @@ func (s *Store) PositionOf(topic string, queueID int32, offset int64) (int64, *E
 		return 0, s.Unreadable(err)
 	}
 	if len(rows) == 0 {
-		return 0, Refuse(CodeNoMessage, "no message at offset %d of %s queue %d", offset, topic, queueID)
+		return 0, Reject(CodeNoMessage, "no message at offset %d of %s queue %d", offset, topic, queueID)
 	}
 	return rows[0].Pos, nil
 }

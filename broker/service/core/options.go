@@ -26,9 +26,9 @@ type Options struct {
 	Durable                          bool
 	RetentionAge                     time.Duration
 	RetentionBytes                   int64
-	KeepLetters                      time.Duration // retention of dead letters, if longer than RetentionAge
-	// Away, if not nil, offloads segments older than KeepLocal to tiered storage.
-	Away         shard.Offloader
+	DeadLetterRetention              time.Duration // retention of dead letters, if longer than RetentionAge
+	// Offloader, if not nil, offloads segments older than KeepLocal to tiered storage.
+	Offloader    shard.Offloader
 	KeepLocal    time.Duration
 	MaxMessage   int             // maximum body size in bytes; default MaxMessageDefault
 	PullMessages int             // maximum messages per pull; default PullMessagesDefault
@@ -54,11 +54,11 @@ type Options struct {
 	Nodes       []uint64 // all cluster nodes that can host a replica; empty if unknown
 	Send        func([]*pb.Message)
 	PeerMessage func(to uint64, kind shard.PeerMessageKind, body []byte)
-	// Understood is passed on to the shard; see shard.Options.
-	Understood func(format int, nodes []uint64) bool
-	// Led is called when the leader or term changes, or when this replica starts or stops serving
+	// SupportsFormat is passed on to the shard; see shard.Options.
+	SupportsFormat func(format int, nodes []uint64) bool
+	// OnLeaderChange is called when the leader or term changes, or when this replica starts or stops serving
 	// as the leader. It must not block, and may be called before Open returns.
-	Led func(shard.Status)
+	OnLeaderChange func(shard.Status)
 
 	// Delivered is called for each range of a queue that a pull or pop delivers. It must not block.
 	Delivered func(Delivery)
@@ -66,8 +66,8 @@ type Options struct {
 	// not recorded), committed and responded to, and with the ID of the slowest replica (0 if there
 	// is only one).
 	Times func(index uint64, formed, synced, committed, answered int64, slowest uint64)
-	// Happened receives the events that the console shows.
-	Happened func(journal.Event)
+	// OnEvent receives the events that the console shows.
+	OnEvent func(journal.Event)
 	// Digest makes the leader keep a digest of its log; see shard.Shard.SwapDigest.
 	Digest bool
 	// Sealed is called after each attempt to write a segment's sidecar and the checkpoint.

@@ -27,17 +27,17 @@ const (
 // Scan is a cursor that reads a queue's matching messages for a consumer group. It can be passed to
 // Store.Scan repeatedly.
 type Scan struct {
-	Queue       *queue.Queue
-	Filter      *Filter
-	Mine        func(message.View) bool // additional predicate; may be nil
-	Group       string                  // if set, skip messages that this group sent back; it gets their retry copies
-	MaxMessages int
-	MaxBytes    int
-	Exact       bool    // compare the tags themselves, not only their hashes
-	Next        int64   // next offset to examine
-	Filtered    int     // number of messages skipped
-	Skipped     []int64 // their offsets, up to maxSkipped
-	Looked      int     // message bytes evaluated with SQL92 in the last scan
+	Queue          *queue.Queue
+	Filter         *Filter
+	Accept         func(message.View) bool // additional predicate; may be nil
+	Group          string                  // if set, skip messages that this group sent back; it gets their retry copies
+	MaxMessages    int
+	MaxBytes       int
+	Exact          bool    // compare the tags themselves, not only their hashes
+	Next           int64   // next offset to examine
+	Filtered       int     // number of messages skipped
+	Skipped        []int64 // their offsets, up to maxSkipped
+	EvaluatedBytes int     // message bytes evaluated with SQL92 in the last scan
 
 	rows []queue.Row // only valid during a scan
 	sent []int64     // offsets at or after Next that the group sent back
@@ -120,7 +120,7 @@ func (s *Store) Scan(p *Scan, r *Run) error {
 	body := Body()
 	r.buffer = body
 	scanned := 0
-	p.Looked = 0
+	p.EvaluatedBytes = 0
 	for scanned < ScanRows && r.Messages < p.MaxMessages {
 		var err error
 		p.rows, err = p.Queue.Rows(p.rows[:0], p.Next, p.rowsNext(r.Messages))
@@ -207,7 +207,7 @@ func (s *Store) copyRows(p *Scan, r *Run, body *[]byte) (full bool, err error) {
 // take counts the n messages just read into the body at from, and removes those that fail the exact
 // tag comparison or p.Mine.
 func (p *Scan) take(r *Run, body *[]byte, from, n int) {
-	if p.Mine == nil && (!p.Exact || p.Filter.tags == nil) {
+	if p.Accept == nil && (!p.Exact || p.Filter.tags == nil) {
 		r.Messages += n
 		p.Next += int64(n)
 		return
@@ -219,7 +219,7 @@ func (p *Scan) take(r *Run, body *[]byte, from, n int) {
 			break
 		}
 		rest = rest[len(v):]
-		if p.Exact && !p.Filter.tagged(v) || p.Mine != nil && !p.Mine(v) {
+		if p.Exact && !p.Filter.tagged(v) || p.Accept != nil && !p.Accept(v) {
 			p.skip()
 			continue
 		}
@@ -266,7 +266,7 @@ func (p *Scan) skip() {
 	p.Next++
 }
 
-var ErrMoved = errors.New("what lies at the position is not the message")
+var ErrMoved = errors.New("the data at this position is not the expected message")
 
 // ReadRun appends the messages of rows, size bytes in total, to the body, and verifies their
 // positions and checksums.
@@ -333,7 +333,7 @@ func (s *Store) suspect(pos int64) {
 	if err == nil {
 		err = s.Shard.ReadEntry(index, func(entry.Record) error { return nil })
 	}
-	s.Opts.Log.Error("a message cannot be read", "position", pos, "entry", index, "err", err)
+	s.Opts.Log.Error("cannot read a message", "position", pos, "entry", index, "err", err)
 }
 
 // scratches pools the scratch space for SQL92 evaluation.
@@ -351,13 +351,13 @@ func (s *Store) copyEvaluated(p *Scan, r *Run, body *[]byte) (full bool, err err
 		if err := s.readRows(rows[:n], size, body); err != nil {
 			return false, err
 		}
-		p.Looked += size
+		p.EvaluatedBytes += size
 		full, err := s.evaluate(p, r, rows[:n], body, from, scratch)
 		if full || err != nil {
 			return full, err
 		}
 		rows = rows[n:]
-		if p.Looked >= EvaluateMax {
+		if p.EvaluatedBytes >= EvaluateMax {
 			return true, nil
 		}
 	}
@@ -394,7 +394,7 @@ func (s *Store) evaluate(p *Scan, r *Run, rows []queue.Row, body *[]byte, from i
 		if v == nil {
 			return false, s.damaged(row.Pos)
 		}
-		if !p.Filter.sql.Match(v.Properties(), scratch) || p.Mine != nil && !p.Mine(v) {
+		if !p.Filter.sql.Match(v.Properties(), scratch) || p.Accept != nil && !p.Accept(v) {
 			p.skip()
 			continue
 		}

@@ -24,7 +24,7 @@ func (s *Store) BackProperties(v message.View, level int32, dead bool) []byte {
 	case level == 0:
 		level = firstRetryLevel + v.ReconsumeTimes()
 	}
-	run = message.Without(run, s.MoreNames...)
+	run = message.Without(run, s.DefaultPropertyNames...)
 	run = message.Without(run, message.PropRetryTopic, message.PropOriginMsgID, message.PropDelay, message.PropWait,
 		message.PropDeadReason)
 	run = message.AppendProperty(run, message.PropRetryTopic, string(origin))
@@ -36,7 +36,7 @@ func (s *Store) BackProperties(v message.View, level int32, dead bool) []byte {
 // WithReason adds the reason to a dead letter's properties. It omits the reason if it is empty or
 // would exceed the size limit, so that the dead letter can still be stored.
 func (s *Store) WithReason(run []byte, reason string) []byte {
-	full := len(run) + len(message.PropDeadReason) + len(reason) + 2 + len(s.More) + 1
+	full := len(run) + len(message.PropDeadReason) + len(reason) + 2 + len(s.DefaultProperties) + 1
 	if reason == "" || full > message.MaxProperties {
 		return run
 	}

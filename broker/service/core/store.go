@@ -34,9 +34,9 @@ type Store struct {
 	Txn        *txn.Table
 	Locks      *locks.Table
 
-	More      []byte // encoded properties added to every stored message
-	MoreNames []string
-	Filters   Filters
+	DefaultProperties    []byte // encoded properties added to every stored message
+	DefaultPropertyNames []string
+	Filters              Filters
 
 	Histograms Histograms
 
@@ -81,8 +81,8 @@ func (s *Store) Peeked(messages, bytes int) {
 	s.BytesOut.Add(int64(bytes))
 }
 
-// ReadTook records how long a pull spent reading, keeping the maximum in LongestRead.
-func (s *Store) ReadTook(d time.Duration) {
+// ObserveRead records how long a pull spent reading, keeping the maximum in LongestRead.
+func (s *Store) ObserveRead(d time.Duration) {
 	for {
 		longest := s.LongestRead.Load()
 		if int64(d) <= longest || s.LongestRead.CompareAndSwap(longest, int64(d)) {
@@ -93,19 +93,19 @@ func (s *Store) ReadTook(d time.Duration) {
 
 // addDefaultProperty adds a property to those that every stored message gets.
 func (s *Store) addDefaultProperty(name, value string) {
-	s.More, s.MoreNames = message.AppendProperty(s.More, name, value), append(s.MoreNames, name)
+	s.DefaultProperties, s.DefaultPropertyNames = message.AppendProperty(s.DefaultProperties, name, value), append(s.DefaultPropertyNames, name)
 }
 
-// Opened attaches an open shard and its tables to s.
-func (s *Store) Opened(from *shard.Shard) {
+// Attach attaches an open shard and its tables to s.
+func (s *Store) Attach(from *shard.Shard) {
 	s.Shard, s.Catalog, s.Index, s.Offsets = from, from.Catalog(), from.Index(), from.Offsets()
 	s.Deliveries, s.Timers, s.Txn, s.Locks = from.Deliveries(), from.Timers(), from.Txn(), from.Locks()
 }
 
 // Event records an event for the console.
 func (s *Store) Event(e journal.Event) {
-	if s.Opts.Happened != nil {
-		s.Opts.Happened(e)
+	if s.Opts.OnEvent != nil {
+		s.Opts.OnEvent(e)
 	}
 }
 
@@ -113,7 +113,7 @@ func (s *Store) Event(e journal.Event) {
 func (s *Store) Do(ctx context.Context, kind entry.Kind, v any) *Error {
 	body, err := json.Marshal(v)
 	if err != nil {
-		return &Error{Code: CodeSystemError, Text: "not encodable", Cause: err}
+		return &Error{Code: CodeSystemError, Text: "cannot encode the command", Cause: err}
 	}
-	return s.Refuse(s.Shard.Do(ctx, kind, body))
+	return s.Reject(s.Shard.Do(ctx, kind, body))
 }

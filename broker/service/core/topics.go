@@ -36,7 +36,7 @@ func (s *Store) Queue(topic string, queueID int32) (*queue.Queue, *Error) {
 		return s.TopicQueues(e).Queue(queueID), nil
 	}
 	if queueID < 0 || queueID >= max(e.ReadQueues, e.WriteQueues) {
-		return nil, Refuse(CodeInvalidParameter, "queueId[%d] is illegal, topic:[%s] has %d queues", queueID, topic,
+		return nil, Reject(CodeInvalidParameter, "queueId[%d] is illegal, topic:[%s] has %d queues", queueID, topic,
 			max(e.ReadQueues, e.WriteQueues))
 	}
 	return s.TopicQueues(e).Queue(queueID), nil

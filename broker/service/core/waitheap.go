@@ -9,9 +9,9 @@ const (
 	SweepIdle      = time.Second // sweep interval while no request is waiting
 )
 
-// Held is embedded in a waiting request. Deadline is in Unix ms, and At is the request's index in
+// Waiting is embedded in a waiting request. Deadline is in Unix ms, and At is the request's index in
 // its WaitHeap, or -1.
-type Held struct {
+type Waiting struct {
 	Deadline int64
 	At       int
 }
@@ -25,10 +25,10 @@ func Deadline(fromMillis, waitMillis int64) int64 {
 	return fromMillis + waitMillis + 1
 }
 
-func (h *Held) wait() *Held { return h }
+func (h *Waiting) wait() *Waiting { return h }
 
 // WaitHeap is a heap.Interface of waiting requests, ordered by deadline.
-type WaitHeap[W interface{ wait() *Held }] []W
+type WaitHeap[W interface{ wait() *Waiting }] []W
 
 func (h WaitHeap[W]) Len() int           { return len(h) }
 func (h WaitHeap[W]) Less(i, j int) bool { return h[i].wait().Deadline < h[j].wait().Deadline }

@@ -13,7 +13,7 @@ import (
 func TestWhatIsToldOfMembers(t *testing.T) {
 	r := New()
 	var told []string
-	r.Happened = func(h journal.Event) {
+	r.OnEvent = func(h journal.Event) {
 		if h.Kind != "connect" {
 			told = append(told, fmt.Sprint(h.Client, " ", h.Kind, " ", h.Topic, h.Detail))
 		}
@@ -26,7 +26,7 @@ func TestWhatIsToldOfMembers(t *testing.T) {
 			conns[id] = c
 			r.Connected(1, c, Identity{})
 		}
-		_, tell := r.Beat(2, c, Identity{ClientID: id, Language: "JAVA", Version: version}, &Heartbeat{ClientID: id,
+		_, tell := r.Heartbeat(2, c, Identity{ClientID: id, Language: "JAVA", Version: version}, &Heartbeat{ClientID: id,
 			Consumers: []ConsumerData{{Group: "billing", Subscriptions: []Subscription{
 				{Topic: "orders", Expression: tags, Version: int64(len(told))}}}}})
 		tell()

@@ -42,10 +42,10 @@ func (r *Registry) Member(name, clientID string) (Member, bool) {
 	return Member{}, false
 }
 
-// Call associates a client ID with c before its first heartbeat, so that the reply to a request
+// BindID associates a client ID with c before its first heartbeat, so that the reply to a request
 // message can be routed to it. It does nothing and returns false if c is unknown or already has an
 // ID, or if the ID is in use.
-func (r *Registry) Call(c Conn, clientID string) bool {
+func (r *Registry) BindID(c Conn, clientID string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	cl := r.conns[c]
@@ -73,8 +73,8 @@ func (r *Registry) unbindIDLocked(c Conn, cl *client) {
 	}
 }
 
-// Called returns the connection with the given client ID.
-func (r *Registry) Called(clientID string) (Conn, bool) {
+// ConnByID returns the connection with the given client ID.
+func (r *Registry) ConnByID(clientID string) (Conn, bool) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	c, ok := r.byID[clientID]

@@ -50,8 +50,8 @@ func (r *Registry) removeProducerLocked(c Conn, cl *client, name string) {
 	}
 }
 
-// Asked records that a transaction check was sent to the producer of group name on c.
-func (r *Registry) Asked(now int64, c Conn, name string) {
+// CheckSent records that a transaction check was sent to the producer of group name on c.
+func (r *Registry) CheckSent(now int64, c Conn, name string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if p := r.producers[name][c]; p != nil && p.waiting == 0 {
@@ -59,8 +59,8 @@ func (r *Registry) Asked(now int64, c Conn, name string) {
 	}
 }
 
-// Transacts records that the producer of group name on c ended a transaction or responded to a check.
-func (r *Registry) Transacts(c Conn, name string) {
+// MarkTransactional records that the producer of group name on c ended a transaction or responded to a check.
+func (r *Registry) MarkTransactional(c Conn, name string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if p := r.producers[name][c]; p != nil {
@@ -92,11 +92,11 @@ func (p *producer) rank(now int64, id *Identity, s *Sender) int {
 	return askUnknown
 }
 
-// Answerer picks the producer for a transaction check. It prefers the sender of the half message,
+// PickChecker picks the producer for a transaction check. It prefers the sender of the half message,
 // and otherwise rotates among the best-ranked producers of the group. sent reports whether it
 // picked the sender and the sender is responsive. ok is false if there is no candidate. The caller
 // must call Asked when it sends the check.
-func (r *Registry) Answerer(now int64, s Sender) (m Member, sent, ok bool) {
+func (r *Registry) PickChecker(now int64, s Sender) (m Member, sent, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var best *producer

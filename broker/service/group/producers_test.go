@@ -23,7 +23,7 @@ func (p *producing) join(protocol, id string) {
 	c := &conn{}
 	p.conns[id] = c
 	p.Connected(1, c, Identity{})
-	p.Beat(1, c, Identity{ClientID: id, Addr: "addr of " + id, Protocol: protocol},
+	p.Heartbeat(1, c, Identity{ClientID: id, Addr: "addr of " + id, Protocol: protocol},
 		&Heartbeat{ClientID: id, Producers: []ProducerData{{"pg"}}})
 }
 
@@ -31,8 +31,8 @@ func (p *producing) join(protocol, id string) {
 func (p *producing) asked(s Sender, times ...int64) (ids []string) {
 	s.Group = "pg"
 	for _, now := range times {
-		m, _, _ := p.Answerer(now, s)
-		p.Asked(now, m.Conn, s.Group)
+		m, _, _ := p.PickChecker(now, s)
+		p.CheckSent(now, m.Conn, s.Group)
 		ids = append(ids, m.ID.ClientID)
 	}
 	return ids
@@ -47,13 +47,13 @@ func TestTheSenderIsAskedAboutItsTransaction(t *testing.T) {
 			if got := p.asked(s, now); got[0] != "txn" {
 				t.Errorf("%+v: %v is asked after %d ms", s, got, now)
 			}
-			p.Transacts(p.conns["txn"], "pg") // it does not know yet
+			p.MarkTransactional(p.conns["txn"], "pg") // it does not know yet
 		}
 	}
-	if _, sent, ok := p.Answerer(1, Sender{Group: "pg", ClientID: "gone"}); sent || !ok {
+	if _, sent, ok := p.PickChecker(1, Sender{Group: "pg", ClientID: "gone"}); sent || !ok {
 		t.Error("another one is the sender", sent, ok)
 	}
-	if _, _, ok := p.Answerer(1, Sender{Group: "other", ClientID: "txn"}); ok {
+	if _, _, ok := p.PickChecker(1, Sender{Group: "other", ClientID: "txn"}); ok {
 		t.Error("a producer of another group is asked")
 	}
 }
@@ -67,7 +67,7 @@ func TestAnHeirIsFoundAmongPlainProducers(t *testing.T) {
 		id := p.asked(Sender{ClientID: "gone"}, now)[0]
 		found[id]++
 		if id == "heir" {
-			p.Transacts(p.conns["heir"], "pg")
+			p.MarkTransactional(p.conns["heir"], "pg")
 		}
 	}
 	if found["heir"] < 8 || found["plain1"] > 1 || found["plain2"] > 1 {
@@ -83,7 +83,7 @@ func TestAnHeirIsFoundAmongPlainProducers(t *testing.T) {
 func TestWhoIsNotAskedIsNotSilent(t *testing.T) {
 	p := producers("remoting", "a", "b")
 	for now := int64(1); now < 60_000; now += 5000 {
-		p.Answerer(now, Sender{Group: "pg", ClientID: "gone"})
+		p.PickChecker(now, Sender{Group: "pg", ClientID: "gone"})
 	}
 	if got := p.asked(Sender{ClientID: "gone"}, 60_000); got[0] == "" {
 		t.Error("nobody is left to be asked")
@@ -95,14 +95,14 @@ func TestWhoIsNotAskedIsNotSilent(t *testing.T) {
 func TestProducersThatAnswerAreAskedInTurn(t *testing.T) {
 	p := producers("remoting", "a", "b", "hangs")
 	for _, c := range p.conns {
-		p.Transacts(c, "pg")
+		p.MarkTransactional(c, "pg")
 	}
 	answered := map[string]int{}
 	for now := int64(20_000); now < 420_000; now += 20_000 {
 		id := p.asked(Sender{ClientID: "gone"}, now)[0]
 		answered[id]++
 		if id != "hangs" {
-			p.Transacts(p.conns[id], "pg")
+			p.MarkTransactional(p.conns[id], "pg")
 		}
 	}
 	if answered["a"] < 9 || answered["b"] < 9 || answered["hangs"] != 1 {

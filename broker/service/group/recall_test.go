@@ -11,16 +11,16 @@ import (
 // restarted is a registry that goes by what another one knew at the time, through its written form.
 func restarted(t *testing.T, old *Registry, at, now int64) *Registry {
 	t.Helper()
-	b, err := json.Marshal(old.Recollect(at))
+	b, err := json.Marshal(old.Snapshot(at))
 	if err != nil {
 		t.Fatal(err)
 	}
-	var told Recollection
+	var told Snapshot
 	if err := json.Unmarshal(b, &told); err != nil {
 		t.Fatal(err)
 	}
 	r := New()
-	r.Recall(now, &told)
+	r.Restore(now, &told)
 	return r
 }
 
@@ -53,7 +53,7 @@ func TestARestartedBrokerRemembersItsConsumers(t *testing.T) {
 func TestRememberedConsumersSpeakForThemselves(t *testing.T) {
 	r, a, c := restarted(t, twoConsumers(), 1000, 5000), &conn{}, &conn{}
 	var happened []journal.Event
-	r.Happened = func(h journal.Event) { happened = append(happened, h) }
+	r.OnEvent = func(h journal.Event) { happened = append(happened, h) }
 	r.Connected(5001, a, Identity{})
 	r.Connected(5001, c, Identity{})
 	if g, _ := r.Group("g"); g.Awaited != 2 {
@@ -73,9 +73,9 @@ func TestRememberedConsumersSpeakForThemselves(t *testing.T) {
 	if ids := r.ConsumerIDs("g"); !slices.Equal(ids, []string{"a", "b"}) {
 		t.Error("who was heard is remembered when it is gone:", ids)
 	}
-	r.Expire(5000 + RecallMillis - 1)
+	r.Expire(5000 + RestoredMillis - 1)
 	told := len(a.notified)
-	r.Expire(5000 + RecallMillis)
+	r.Expire(5000 + RestoredMillis)
 	if ids := r.ConsumerIDs("g"); !slices.Equal(ids, []string{"a"}) || len(a.notified) != told+1 {
 		t.Error("b was not heard, and its queues are nobody's:", ids, a.notified)
 	}
@@ -113,15 +113,15 @@ func TestConsumersThatWereStartedAgainHaveAllQueues(t *testing.T) {
 
 // What another member hears is told again and again while this one is new, also of consumers that are connected here.
 func TestAConsumerThatDiesIsForgottenWhoeverToldOfIt(t *testing.T) {
-	all := twoConsumers().Recollect(1000)
-	all.Now = true
+	all := twoConsumers().Snapshot(1000)
+	all.Live = true
 	r, a, b := New(), &conn{}, &conn{}
-	r.Recall(1000, all)
+	r.Restore(1000, all)
 	for c, id := range map[*conn]string{a: "a", b: "b"} {
 		r.Connected(1001, c, Identity{})
 		beat(r, 1002, c, id, "paid", 1)
 	}
-	r.Recall(2000, all)
+	r.Restore(2000, all)
 	if g, _ := r.Group("g"); g.Awaited != 0 {
 		t.Errorf("%d members are awaited that are there", g.Awaited)
 	}

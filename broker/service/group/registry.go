@@ -99,12 +99,12 @@ type Registry struct {
 	// producers holds the connections of each producer group.
 	producers map[string]map[Conn]*producer
 	turns     uint64 // number of times a producer was picked for a transaction check
-	recall    recall
+	restored  restoredState
 	quiet     atomic.Bool
 	// changes counts the changes that make an earlier Recollection out of date.
 	changes atomic.Int64
-	// Happened, if not nil, receives an event for each change. It must be set before use.
-	Happened func(journal.Event)
+	// OnEvent, if not nil, receives an event for each change. It must be set before use.
+	OnEvent func(journal.Event)
 }
 
 // New returns an empty Registry.
@@ -157,9 +157,9 @@ func (r *Registry) runEffects(e *effects) {
 			c.Notify(group)
 		}
 	}
-	if r.Happened != nil {
+	if r.OnEvent != nil {
 		for _, h := range e.events {
-			r.Happened(h)
+			r.OnEvent(h)
 		}
 	}
 }
@@ -172,9 +172,9 @@ func (r *Registry) Connected(now int64, c Conn, id Identity) {
 		consumers: map[string]bool{}}
 }
 
-// Beat processes a heartbeat and reports whether a subscription changed. The caller must call
+// Heartbeat processes a heartbeat and reports whether a subscription changed. The caller must call
 // notify after responding to the heartbeat; it notifies the affected members.
-func (r *Registry) Beat(now int64, c Conn, id Identity, hb *Heartbeat) (changed bool, notify func()) {
+func (r *Registry) Heartbeat(now int64, c Conn, id Identity, hb *Heartbeat) (changed bool, notify func()) {
 	var e effects
 	r.mu.Lock()
 	cl := r.conns[c]
@@ -216,7 +216,7 @@ func (r *Registry) consumerLocked(now int64, c Conn, cl *client, d *ConsumerData
 		cl.consumers[d.Group], joined = true, true
 		known = r.heardLocked(d.Group, cl.id.ClientID)
 		if !known {
-			r.dropStaleRecallLocked(d.Group)
+			r.dropStaleRestoredLocked(d.Group)
 			e.record(&cl.id, journal.NewEvent(journal.ConsumerJoined, g.joined(c, &cl.id)...).About("", d.Group))
 		}
 	}
@@ -235,7 +235,7 @@ func (r *Registry) consumerLocked(now int64, c Conn, cl *client, d *ConsumerData
 			continue
 		}
 		g.subs[s.Topic] = s
-		if k := r.recall.groups[d.Group]; !ok && k != nil {
+		if k := r.restored.groups[d.Group]; !ok && k != nil {
 			old, ok = k.subs[s.Topic]
 		}
 		changed = changed || !ok || old.Expression != s.Expression || old.Type != s.Type
@@ -344,17 +344,17 @@ func (r *Registry) Expire(now int64) {
 	if len(r.groups) > GroupsMax/2 { // make space for new groups, at the cost of the empty groups' last-seen times
 		maps.DeleteFunc(r.groups, func(_ string, g *consumers) bool { return len(g.members) == 0 })
 	}
-	over := r.recall.groups != nil && now >= r.recall.until
+	over := r.restored.groups != nil && now >= r.restored.until
 	r.mu.Unlock()
 	r.runEffects(&e)
 	if over {
-		r.replaceRecall(recall{})
+		r.replaceRestored(restoredState{})
 	}
 }
 
-// Quiet suppresses all further notifications and events. It is called at shutdown, when it is the
+// Silence suppresses all further notifications and events. It is called at shutdown, when it is the
 // broker that closes the connections.
-func (r *Registry) Quiet() { r.quiet.Store(true) }
+func (r *Registry) Silence() { r.quiet.Store(true) }
 
 // Changes returns a counter that increases whenever a group's members or subscriptions change.
 func (r *Registry) Changes() int64 { return r.changes.Load() }
@@ -378,7 +378,7 @@ func (r *Registry) Subscription(name, topic string) (s Subscription, found, onli
 		}
 		online = true
 	}
-	old := r.rememberedLocked(name)
+	old := r.restoredLocked(name)
 	if old == nil {
 		return s, false, online
 	}
@@ -410,7 +410,7 @@ func (r *Registry) OwnTags(c Conn, name, topic, groupExpr string) string {
 func (r *Registry) Group(name string) (inspect.Group, bool) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	g, old := r.groups[name], r.rememberedLocked(name)
+	g, old := r.groups[name], r.restoredLocked(name)
 	switch {
 	case g == nil && old == nil:
 		return inspect.Group{Consistent: true}, false
@@ -464,7 +464,7 @@ func (r *Registry) FromWhere(name string) string {
 	if g := r.groups[name]; g != nil {
 		return g.fromWhere
 	}
-	if old := r.rememberedLocked(name); old != nil {
+	if old := r.restoredLocked(name); old != nil {
 		return old.FromWhere
 	}
 	return ""

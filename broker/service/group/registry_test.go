@@ -14,7 +14,7 @@ type conn struct{ notified []string }
 func (c *conn) Notify(g string) { c.notified = append(c.notified, g) }
 
 func beat(r *Registry, now int64, c *conn, id, expression string, version int64) bool {
-	changed, tell := r.Beat(now, c, Identity{ClientID: id}, &Heartbeat{ClientID: id, Consumers: []ConsumerData{{
+	changed, tell := r.Heartbeat(now, c, Identity{ClientID: id}, &Heartbeat{ClientID: id, Consumers: []ConsumerData{{
 		Group: "g", Model: "CLUSTERING",
 		Subscriptions: []Subscription{{Topic: "orders", Expression: expression, Version: version}},
 	}}})
@@ -76,7 +76,7 @@ func TestMembersAreNotifiedOfEveryChange(t *testing.T) {
 func TestAClientIsShownAsItToldLast(t *testing.T) {
 	r, a, b := New(), &conn{}, &conn{}
 	tell := func(now int64, c *conn, id Identity, d ...ConsumerData) {
-		_, tell := r.Beat(now, c, id, &Heartbeat{ClientID: id.ClientID, Consumers: d})
+		_, tell := r.Heartbeat(now, c, id, &Heartbeat{ClientID: id.ClientID, Consumers: d})
 		tell()
 	}
 	r.Connected(1, a, Identity{Addr: "1:1"})

@@ -81,7 +81,7 @@ func (s *Service) Dispatch(group, client string) {
 	}
 	s.mu.Unlock()
 	for _, c := range toWake {
-		s.needs.Tell(c.key.group, c.parent, c.key.client)
+		s.deps.Wake(c.key.group, c.parent, c.key.client)
 	}
 }
 
@@ -172,15 +172,15 @@ func (s *Service) HasSubscriber(group, parent, liteTopic string) bool {
 func (s *Service) Consumed(group, parent string) iter.Seq[int32] {
 	ofGroup := func(p lite.Consumed) bool { return p.Group == group }
 	return func(yield func(int32) bool) {
-		for l, places := range s.store.Shard.Lite().Snapshot().Oldest(parent) {
-			if (slices.ContainsFunc(places, ofGroup) || s.HasSubscriber(group, parent, l.Name)) && !yield(l.ID) {
+		for l, offsets := range s.store.Shard.Lite().Snapshot().Oldest(parent) {
+			if (slices.ContainsFunc(offsets, ofGroup) || s.HasSubscriber(group, parent, l.Name)) && !yield(l.ID) {
 				return
 			}
 		}
 	}
 }
 
-// lagsTTL is how long LagsLately caches a result. Every metrics scrape calls it.
+// lagsTTL is how long CachedLags caches a result. Every metrics scrape calls it.
 const lagsTTL = 10 * time.Second
 
 type cachedLags struct {
@@ -188,8 +188,8 @@ type cachedLags struct {
 	at time.Time
 }
 
-// LagsLately is like Lags without the Most and Oldest lists. The result may be up to lagsTTL old.
-func (s *Service) LagsLately(group, parent string) Lags {
+// CachedLags is like Lags without the Most and Oldest lists. The result may be up to lagsTTL old.
+func (s *Service) CachedLags(group, parent string) Lags {
 	k := [2]string{group, parent}
 	if v, ok := s.lags.Load(k); ok && time.Since(v.(cachedLags).at) < lagsTTL {
 		return v.(cachedLags).Lags
@@ -206,11 +206,11 @@ func (s *Service) LagsLately(group, parent string) Lags {
 // to, with up to top entries in each list. It scans all lite topics of parent.
 func (s *Service) Lags(group, parent string, top int) (all Lags) {
 	looked, kept := 0, s.store.Shard.Log().FirstPos()
-	for l, places := range s.store.Shard.Lite().Snapshot().Oldest(parent) {
-		at := slices.IndexFunc(places, func(p lite.Consumed) bool { return p.Group == group })
+	for l, offsets := range s.store.Shard.Lite().Snapshot().Oldest(parent) {
+		at := slices.IndexFunc(offsets, func(p lite.Consumed) bool { return p.Group == group })
 		consumed, micros := int64(0), int64(0)
 		if at >= 0 {
-			consumed, micros = places[at].Offset, places[at].AtMicros
+			consumed, micros = offsets[at].Offset, offsets[at].AtMicros
 		}
 		g := lagOf(l, consumed, micros)
 		if g.Messages == 0 || l.NewestPos < kept || at < 0 && !s.HasSubscriber(group, parent, l.Name) {
@@ -247,7 +247,7 @@ func (s *Service) Newest(parent string, limit int) (list []inspect.LiteTopic) {
 	e, _ := s.store.Catalog.Topic(parent)
 	stays := shard.LiteTTL(&e.Topic)
 	groups := s.Groups(parent)
-	for l, places := range s.store.Shard.Lite().Snapshot().Newest(parent) {
+	for l, offsets := range s.store.Shard.Lite().Snapshot().Newest(parent) {
 		if len(list) >= limit {
 			break
 		}
@@ -261,11 +261,11 @@ func (s *Service) Newest(parent string, limit int) (list []inspect.LiteTopic) {
 		}
 		first := s.first(parent, l)
 		for _, g := range groups {
-			at := slices.IndexFunc(places, func(p lite.Consumed) bool { return p.Group == g })
+			at := slices.IndexFunc(offsets, func(p lite.Consumed) bool { return p.Group == g })
 			if at < 0 {
 				t.Unconsumed = l.End - first
 			} else {
-				t.Unconsumed = max(t.Unconsumed, l.End-max(places[at].Offset, first))
+				t.Unconsumed = max(t.Unconsumed, l.End-max(offsets[at].Offset, first))
 			}
 		}
 		t.Subscribers = len(s.Subscribers(parent, l.Name))
@@ -274,8 +274,8 @@ func (s *Service) Newest(parent string, limit int) (list []inspect.LiteTopic) {
 	return list
 }
 
-// Room returns an error if a message to liteTopic would create a lite topic beyond the limit.
-func (s *Service) Room(parent, liteTopic string) *core.Error {
+// CheckQuota returns an error if a message to liteTopic would create a lite topic beyond the limit.
+func (s *Service) CheckQuota(parent, liteTopic string) *core.Error {
 	table, limit := s.store.Shard.Lite(), s.store.Opts.LiteTopicsMax
 	if table.Total() < limit {
 		return nil
@@ -283,8 +283,8 @@ func (s *Service) Room(parent, liteTopic string) *core.Error {
 	if _, ok := table.Find(parent, liteTopic); ok {
 		return nil
 	}
-	return core.Refuse(core.CodeLiteTopicQuota,
-		"lite topic quota exceeded: there are %d lite topics, which is the limit; %s would be a new one", limit,
+	return core.Reject(core.CodeLiteTopicQuota,
+		"lite topic quota exceeded: the limit of %d lite topics has been reached, so %s cannot be created", limit,
 		liteTopic)
 }
 
@@ -293,9 +293,9 @@ func (s *Service) Parent(name string) (catalog.Topic, *core.Error) {
 	e, ok := s.store.Catalog.Topic(name)
 	switch {
 	case !ok:
-		return e.Topic, core.Refuse(core.CodeTopicNotExist, "Topic [%s] not exist.", name)
+		return e.Topic, core.Reject(core.CodeTopicNotExist, "Topic [%s] not exist.", name)
 	case e.Attributes[catalog.MessageType] != catalog.TypeLite:
-		return e.Topic, core.Refuse(core.CodeInvalidParameter, "Topic [%s] type not match.", name)
+		return e.Topic, core.Reject(core.CodeInvalidParameter, "Topic [%s] type not match.", name)
 	}
 	return e.Topic, nil
 }

@@ -44,7 +44,7 @@ func (s *Service) Restore(g Group, group, client string, names []string) {
 		c.restoreLocked(g, names)
 	}
 	s.mu.Unlock()
-	s.needs.Tell(group, g.Parent, client)
+	s.deps.Wake(group, g.Parent, client)
 }
 
 func (c *session) restoreLocked(g Group, names []string) {

@@ -22,16 +22,16 @@ const (
 	// maxReady limits the ready list of a wildcard session. After an overflow, the session rescans
 	// once the list is empty.
 	maxReady = 100_000
-	// SilentMillis is how long an inactive session is kept (liteSubscriptionCheckTimeoutMills).
-	SilentMillis = 180_000
-	sweepEvery   = 10 * time.Second
-	shared       = "*" // client name of a wildcard group's session
+	// SessionTimeoutMillis is how long an inactive session is kept (liteSubscriptionCheckTimeoutMills).
+	SessionTimeoutMillis = 180_000
+	sweepEvery           = 10 * time.Second
+	shared               = "*" // client name of a wildcard group's session
 )
 
-// Needs holds the functions of the rest of the service that this package depends on.
-type Needs struct {
-	// Tell wakes a client's waiting pop.
-	Tell func(group, parent, client string)
+// Deps holds the functions of the rest of the service that this package depends on.
+type Deps struct {
+	// Wake wakes a client's waiting pop.
+	Wake func(group, parent, client string)
 	// Reset stores new consumer offsets.
 	Reset func([]entry.Offset) *core.Error
 	// Unread reports messages that retention deleted before a group consumed them.
@@ -41,7 +41,7 @@ type Needs struct {
 // Service manages the lite topic subscriptions of one broker group.
 type Service struct {
 	store *core.Store
-	needs Needs
+	deps  Deps
 
 	mu       sync.Mutex
 	sessions map[sessionKey]*session
@@ -52,7 +52,7 @@ type Service struct {
 	any      atomic.Bool                      // set when the first session is created
 	term     uint64                           // raft term in which all sessions were last rescanned
 
-	taken taken
+	taken deletedRange
 
 	stored struct {
 		mu   sync.Mutex
@@ -83,8 +83,8 @@ type session struct {
 }
 
 // New returns a Service without subscriptions.
-func New(st *core.Store, needs Needs) *Service {
-	s := &Service{store: st, needs: needs, sessions: map[sessionKey]*session{},
+func New(st *core.Store, deps Deps) *Service {
+	s := &Service{store: st, deps: deps, sessions: map[sessionKey]*session{},
 		topics: map[string]map[string][]*session{}, wild: map[string][]*session{}}
 	s.stored.kick, s.taken.kick = make(chan struct{}, 1), make(chan struct{}, 1)
 	return s
@@ -94,7 +94,7 @@ func New(st *core.Store, needs Needs) *Service {
 func (s *Service) Start() {
 	s.store.Workers.Add(2)
 	go s.work()
-	go s.countTaken()
+	go s.countDeleted()
 }
 
 // Stored reports that a lite topic has a new message. It is called on the shard's goroutine and
@@ -153,7 +153,7 @@ func (s *Service) wake(n name, group string) {
 	}
 	s.mu.Unlock()
 	for _, c := range toWake {
-		s.needs.Tell(c.key.group, c.parent, c.key.client)
+		s.deps.Wake(c.key.group, c.parent, c.key.client)
 	}
 }
 
@@ -169,9 +169,9 @@ func (c *session) markReadyLocked(liteTopic string) {
 	c.ready = append(c.ready, liteTopic)
 }
 
-// Free is called when a lite topic is no longer blocked for a group. It wakes the group's
+// Unblock is called when a lite topic is no longer blocked for a group. It wakes the group's
 // subscribers if messages remain.
-func (s *Service) Free(k delivery.Key) {
+func (s *Service) Unblock(k delivery.Key) {
 	l, ok := s.store.Shard.Lite().Queue(k.Topic, k.QueueID)
 	if !ok {
 		return
@@ -246,9 +246,9 @@ func (c *session) rescanLocked() {
 		return
 	}
 	c.overflowed = false
-	for l, places := range table.Snapshot().Newest(c.parent) {
+	for l, offsets := range table.Snapshot().Newest(c.parent) {
 		consumed := int64(0)
-		for _, p := range places {
+		for _, p := range offsets {
 			if p.Group == c.key.group {
 				consumed = p.Offset
 			}
@@ -306,8 +306,8 @@ func (c *session) subscribesLocked(liteTopic string) bool {
 	return ok || c.key.client == shared
 }
 
-// Back implements pop.Ready.
-func (r *Receiver) Back(q *queue.Queue) {
+// PutBack implements pop.Ready.
+func (r *Receiver) PutBack(q *queue.Queue) {
 	s := r.c.s
 	l, ok := s.store.Shard.Lite().Queue(q.Topic, q.ID)
 	if !ok {
@@ -318,13 +318,13 @@ func (r *Receiver) Back(q *queue.Queue) {
 	r.c.markReadyLocked(l.Name)
 }
 
-// sweep removes the sessions that have been inactive for SilentMillis. Live clients resend their
+// sweep removes the sessions that have been inactive for SessionTimeoutMillis. Live clients resend their
 // subscriptions every 30 seconds.
 func (s *Service) sweep(now int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, c := range s.sessions {
-		if now-c.seen > SilentMillis {
+		if now-c.seen > SessionTimeoutMillis {
 			s.endLocked(c)
 		}
 	}

@@ -22,23 +22,23 @@ const (
 	RemoveAll               // end the session
 )
 
-// Begin specifies where a group starts consuming a lite topic. The zero value keeps the current offset.
-type Begin struct {
-	Kind  BeginKind
+// Start specifies where a group starts consuming a lite topic. The zero value keeps the current offset.
+type Start struct {
+	Kind  StartKind
 	Value int64
 }
 
-// BeginKind selects how a Begin is interpreted.
-type BeginKind int
+// StartKind selects how a Begin is interpreted.
+type StartKind int
 
-// Values of BeginKind (org.apache.rocketmq.common.lite.OffsetOption).
+// Values of StartKind (org.apache.rocketmq.common.lite.OffsetOption).
 const (
-	BeginLast BeginKind = iota
+	StartLast StartKind = iota
 	BeginFirst
 	BeginEnd
-	BeginOffset // at offset Value
-	BeginTail   // Value messages before the group's current offset
-	BeginTime   // at the first message stored at or after Value, in Unix ms
+	StartOffset // at offset Value
+	StartTail   // Value messages before the group's current offset
+	StartTime   // at the first message stored at or after Value, in Unix ms
 )
 
 // Subscription is a client's request to change its subscriptions.
@@ -46,7 +46,7 @@ type Subscription struct {
 	Client, Group, Parent string
 	Action                Action
 	Names                 []string
-	Begin                 Begin
+	Start                 Start
 }
 
 // Excluded identifies a client that lost an exclusive lite topic to another client.
@@ -56,7 +56,7 @@ type Excluded struct{ Client, Name string }
 // leader stores the resulting offset resets.
 func (s *Service) Subscribe(g Group, sub *Subscription) (out []Excluded, err *core.Error) {
 	if g.Parent != sub.Parent {
-		return nil, core.Refuse(core.CodeInvalidParameter,
+		return nil, core.Reject(core.CodeInvalidParameter,
 			"lite group %s is expected to bind topic %s, but actual is %s", sub.Group, orNull(g.Parent), sub.Parent)
 	}
 	if n := len(sub.Names); n > g.Quota+quotaSlack {
@@ -70,9 +70,9 @@ func (s *Service) Subscribe(g Group, sub *Subscription) (out []Excluded, err *co
 		return nil, err
 	}
 	if len(resets) > 0 && s.store.Leads() {
-		err = s.needs.Reset(resets)
+		err = s.deps.Reset(resets)
 		for _, r := range resets {
-			s.Free(delivery.Key{Group: r.Group, Topic: r.Topic, QueueID: r.QueueID})
+			s.Unblock(delivery.Key{Group: r.Group, Topic: r.Topic, QueueID: r.QueueID})
 		}
 	}
 	if sub.Action == Add || sub.Action == SetAll {
@@ -80,7 +80,7 @@ func (s *Service) Subscribe(g Group, sub *Subscription) (out []Excluded, err *co
 		if g.Wildcard {
 			client = shared
 		}
-		s.needs.Tell(sub.Group, sub.Parent, client)
+		s.deps.Wake(sub.Group, sub.Parent, client)
 	}
 	return out, err
 }
@@ -93,7 +93,7 @@ func orNull(name string) string {
 }
 
 func quotaError(sub *Subscription, quota, n int) *core.Error {
-	return core.Refuse(core.CodeLiteSubscriptionQuota,
+	return core.Reject(core.CodeLiteSubscriptionQuota,
 		"lite subscription quota exceeded: %d, client %s of group %s would subscribe to %d lite topics", quota,
 		sub.Client,
 		sub.Group, n)
@@ -108,14 +108,14 @@ func (s *Service) subscribeLocked(g Group, sub *Subscription) (out []Excluded, r
 		return nil, nil, nil
 	}
 	if g.Wildcard && sub.Action != SetAll {
-		return nil, nil, core.Refuse(core.CodeIllegalOperation,
+		return nil, nil, core.Reject(core.CodeIllegalOperation,
 			"subscribe lite operation is not supported for this group: %s subscribes to all lite topics of %s",
 			sub.Group,
 			sub.Parent)
 	}
 	c := s.sessionLocked(g, sub.Group, sub.Client)
 	if c == nil {
-		return nil, nil, core.Refuse(core.CodeSystemBusy, "%d clients subscribe to lite topics, which is the limit",
+		return nil, nil, core.Reject(core.CodeSystemBusy, "the limit of %d clients with lite subscriptions has been reached",
 			maxSessions)
 	}
 	c.seen = time.Now().UnixMilli()
@@ -129,7 +129,7 @@ func (s *Service) subscribeLocked(g Group, sub *Subscription) (out []Excluded, r
 			s.removeLocked(c, n)
 			c.noteLeft(g, n)
 			if had && g.ResetOnUnsubscribe {
-				resets = s.reset(resets, sub, n, Begin{Kind: BeginFirst})
+				resets = s.reset(resets, sub, n, Start{Kind: BeginFirst})
 			}
 		}
 	case SetAll:
@@ -164,7 +164,7 @@ func (s *Service) setAllLocked(c *session, g Group, sub *Subscription) *core.Err
 }
 
 func tooMany() *core.Error {
-	return core.Refuse(core.CodeLiteSubscriptionQuota, "lite subscription quota exceeded %d: so many have all clients",
+	return core.Reject(core.CodeLiteSubscriptionQuota, "lite subscription quota exceeded %d: this is the limit for all clients together",
 		SubscriptionsMax)
 }
 
@@ -183,7 +183,7 @@ func (s *Service) addAllLocked(c *session, g Group, sub *Subscription) (out []Ex
 		return nil, nil, tooMany()
 	}
 	for _, n := range sub.Names {
-		begin := sub.Begin
+		begin := sub.Start
 		if g.Exclusive {
 			for _, o := range slices.Clone(s.topics[sub.Parent][n]) {
 				if o == c || o.key.group != sub.Group {
@@ -191,8 +191,8 @@ func (s *Service) addAllLocked(c *session, g Group, sub *Subscription) (out []Ex
 				}
 				s.removeLocked(o, n)
 				out = append(out, Excluded{o.key.client, n})
-				if g.ResetOnExclude && begin == (Begin{}) {
-					begin = Begin{Kind: BeginFirst}
+				if g.ResetOnExclude && begin == (Start{}) {
+					begin = Start{Kind: BeginFirst}
 				}
 			}
 		}
@@ -212,14 +212,14 @@ func (c *session) readyIfBehind(n string) {
 
 // reset appends the offset reset that b calls for in lite topic n, if this replica is the leader
 // and the offset would change.
-func (s *Service) reset(resets []entry.Offset, sub *Subscription, n string, b Begin) []entry.Offset {
+func (s *Service) reset(resets []entry.Offset, sub *Subscription, n string, b Start) []entry.Offset {
 	l, ok := s.store.Shard.Lite().Find(sub.Parent, n)
-	if b == (Begin{}) || !ok || !s.store.Leads() {
+	if b == (Start{}) || !ok || !s.store.Leads() {
 		return resets
 	}
 	k := offset.Key{Group: sub.Group, Topic: sub.Parent, QueueID: l.ID}
 	at, known := s.store.Offsets.Get(k)
-	to, ok := s.beginOf(b, sub.Parent, l, at.Offset, known)
+	to, ok := s.startOffset(b, sub.Parent, l, at.Offset, known)
 	if !ok || known && to == at.Offset {
 		return resets
 	}
@@ -227,17 +227,17 @@ func (s *Service) reset(resets []entry.Offset, sub *Subscription, n string, b Be
 		Client: offset.ResetBy(sub.Client), AtMicros: time.Now().UnixMicro()})
 }
 
-func (s *Service) beginOf(b Begin, parent string, l lite.Topic, at int64, known bool) (to int64, ok bool) {
+func (s *Service) startOffset(b Start, parent string, l lite.Topic, at int64, known bool) (to int64, ok bool) {
 	switch b.Kind {
 	case BeginFirst:
 		return 0, true
 	case BeginEnd:
 		return l.End, true
-	case BeginOffset:
+	case StartOffset:
 		return min(max(b.Value, 0), l.End), true
-	case BeginTail: // only if the group already has an offset
+	case StartTail: // only if the group already has an offset
 		return max(at-b.Value, 0), known
-	case BeginTime:
+	case StartTime:
 		return s.since(b.Value, parent, l)
 	}
 	return 0, false

@@ -22,8 +22,8 @@ type Unread struct {
 // message looked up.
 const maxSearches = 10_000
 
-// taken holds the deleted log range that has not been counted yet, and the results of the previous count.
-type taken struct {
+// deletedRange holds the deleted log range that has not been counted yet, and the results of the previous count.
+type deletedRange struct {
 	mu       sync.Mutex
 	from, to int64 // log positions
 	kick     chan struct{}
@@ -39,8 +39,8 @@ type queueKey struct {
 	id     int32
 }
 
-// Taken reports that retention deleted the log between two positions. It does not block.
-func (s *Service) Taken(from, to int64) {
+// Deleted reports that retention deleted the log between two positions. It does not block.
+func (s *Service) Deleted(from, to int64) {
 	t := &s.taken
 	t.mu.Lock()
 	if t.to == 0 {
@@ -54,7 +54,7 @@ func (s *Service) Taken(from, to int64) {
 	}
 }
 
-func (s *Service) countTaken() {
+func (s *Service) countDeleted() {
 	defer s.store.Workers.Done()
 	t := &s.taken
 	for {
@@ -68,7 +68,7 @@ func (s *Service) countTaken() {
 		t.from, t.to = 0, 0
 		t.mu.Unlock()
 		for _, u := range s.unread(from, to) {
-			s.needs.Unread(u)
+			s.deps.Unread(u)
 		}
 	}
 }
@@ -84,8 +84,8 @@ func (s *Service) unread(from, to int64) (all []Unread) {
 	snapshot := table.Snapshot()
 	for parent := range table.Parents() {
 		c.parent, c.groups = parent, map[string]*Unread{}
-		for l, places := range snapshot.Oldest(parent) {
-			c.visit(l, places)
+		for l, offsets := range snapshot.Oldest(parent) {
+			c.visit(l, offsets)
 		}
 		for _, u := range c.groups {
 			if u.Messages > 0 {
@@ -109,13 +109,13 @@ type counter struct {
 
 const never = -1 // offset of a group that subscribes but has consumed nothing
 
-func (c *counter) visit(l lite.Topic, places []lite.Consumed) {
+func (c *counter) visit(l lite.Topic, offsets []lite.Consumed) {
 	if l.NewestPos < c.from || l.BornPos >= c.to {
 		return
 	}
 	consumed := map[string]int64{}
 	behind := false
-	for _, p := range places {
+	for _, p := range offsets {
 		consumed[p.Group] = p.Offset
 		behind = behind || p.Offset < l.End
 	}

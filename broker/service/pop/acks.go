@@ -15,7 +15,7 @@ import (
 
 // This file handles acks and changes of the invisible time
 // (org.apache.rocketmq.broker.processor.AckMessageProcessor, ChangeInvisibleTimeProcessor). It
-// validates the requests; settling.go writes them to the raft log.
+// validates the requests; ack_queue.go writes them to the raft log.
 
 // Limits on batch acks.
 const (
@@ -98,10 +98,10 @@ type ChangeRequest struct {
 	AckRequest
 	InvisibleMillis int64
 	Suspend         bool // lite topics only: do not count this delivery as an attempt
-	// Ending is the dead-letter reason to use if the new lease expires: message.DeadTimeout, or
+	// FailureReason is the dead-letter reason to use if the new lease expires: message.DeadTimeout, or
 	// message.DeadFailed if the consumer is using this request to report a failure. It is empty if
 	// the reason is unknown.
-	Ending string
+	FailureReason string
 }
 
 // Changed holds the new values of a message's handle after ChangeInvisible.
@@ -135,7 +135,7 @@ func (s *Service) AckAll(r *AckRun) {
 	e := &r.op
 	rerr := s.store.LeaderOnly()
 	if rerr == nil && len(e.acks) > entry.AcksMax {
-		rerr = core.Refuse(core.CodeInvalidParameter, "%d acks of one queue, the limit is %d", len(e.acks),
+		rerr = core.Reject(core.CodeInvalidParameter, "%d acks for one queue exceed the limit of %d", len(e.acks),
 			entry.AcksMax)
 	}
 	var valid ackOffsets
@@ -188,8 +188,8 @@ func (s *Service) checkAck(r *AckRequest) (k delivery.Key, ack entry.PopAck, h H
 		return k, ack, h, rerr
 	}
 	if h.QueueID != r.QueueID || h.Offset >= 0 && h.Offset != r.Offset {
-		return k, ack, h, core.Refuse(core.CodeMessageIllegal,
-			"extraInfo is of queue %d, offset %d; the request of queue %d, offset %d", h.QueueID, h.Offset, r.QueueID,
+		return k, ack, h, core.Reject(core.CodeMessageIllegal,
+			"extraInfo is for queue %d, offset %d, but the request is for queue %d, offset %d", h.QueueID, h.Offset, r.QueueID,
 			r.Offset)
 	}
 	k = delivery.Key{Group: r.Group, Topic: place.Topic, QueueID: r.QueueID}
@@ -220,7 +220,7 @@ func (s *Service) ackOffsets(group, topic string, id int32) (valid ackOffsets, r
 		return s.liteOffsets(topic, id)
 	}
 	if id < 0 || id >= e.ReadQueues {
-		return valid, core.Refuse(core.CodeMessageIllegal,
+		return valid, core.Reject(core.CodeMessageIllegal,
 			"queueId[%d] is illegal, topic:[%s] topicConfig.readQueueNums:[%d] consumer:[%s]", id, topic, e.ReadQueues,
 			group)
 	}
@@ -232,7 +232,7 @@ func (o *ackOffsets) check(at int64) *core.Error {
 	if o.from <= at && at <= o.end {
 		return nil
 	}
-	return core.Refuse(core.CodeNoMessage, "offset is illegal, key:%s@%s, commit:%d, store:%d~%d", o.topic,
+	return core.Reject(core.CodeNoMessage, "offset is illegal, key:%s@%s, commit:%d, store:%d~%d", o.topic,
 		cmp.Or(o.lite, strconv.Itoa(int(o.queue))), at, o.from, o.end)
 }
 
@@ -249,7 +249,7 @@ func (s *Service) BatchAck(c *core.Client, acks []BatchAck, done func(*core.Erro
 		more, err := s.unpack(&acks[i])
 		all = append(all, more...)
 		if err == nil && len(all) > maxBatchAcks {
-			err = core.Refuse(core.CodeInvalidParameter, "a batch of %d acks or more, the limit is %d", len(all),
+			err = core.Reject(core.CodeInvalidParameter, "a batch of at least %d acks exceeds the limit of %d", len(all),
 				maxBatchAcks)
 		}
 		if err != nil {
@@ -258,7 +258,7 @@ func (s *Service) BatchAck(c *core.Client, acks []BatchAck, done func(*core.Erro
 		}
 	}
 	if len(all) == 0 {
-		done(core.Refuse(core.CodeNoMessage, "no message is named"))
+		done(core.Reject(core.CodeNoMessage, "the batch contains no acks"))
 		return
 	}
 	b := &batchDone{left: len(all), done: done}
@@ -289,7 +289,7 @@ func (s *Service) unpack(a *BatchAck) (out []batched, rerr *core.Error) {
 				continue
 			}
 			if len(out) == maxBatchAcks {
-				return nil, core.Refuse(core.CodeInvalidParameter, "a batch of more than %d acks of one lease",
+				return nil, core.Reject(core.CodeInvalidParameter, "the batch has more than %d acks for one lease",
 					maxBatchAcks)
 			}
 			ack := entry.PopAck{Start: a.Start, PopMillis: a.PopMillis, Offset: a.Start + int64(8*i+bit)}
@@ -335,14 +335,14 @@ func (s *Service) ChangeInvisible(r *ChangeRequest, done func(Changed, *core.Err
 	k, ack, h, rerr := s.checkAck(&r.AckRequest)
 	visible := max(r.InvisibleMillis, 1)
 	if rerr == nil && visible > delivery.InvisibleMaxMillis {
-		rerr = core.Refuse(core.CodeInvalidParameter, "an invisible time of %d ms: at most %d are possible", visible,
+		rerr = core.Reject(core.CodeInvalidParameter, "an invisible time of %d ms exceeds the limit of %d ms", visible,
 			int64(delivery.InvisibleMaxMillis))
 	}
 	if rerr != nil {
 		done(Changed{}, rerr)
 		return
 	}
-	s.reasons.startChange(k, ack.Offset, r.Ending)
+	s.reasons.startChange(k, ack.Offset, r.FailureReason)
 	e := delivery.Settle{Ack: ack, Client: clientID(r.Client), VisibleMillis: visible}
 	if r.Suspend && message.IsLite(k.QueueID) {
 		e.Client = entry.SuspendedBy(e.Client)
@@ -350,11 +350,11 @@ func (s *Service) ChangeInvisible(r *ChangeRequest, done func(Changed, *core.Err
 	s.enqueueAcks(k, newAckOp(e, h.Ordered(), func(acks []delivery.Settle) {
 		at, err := acks[0].AtMillis, acks[0].Err
 		if err != nil {
-			s.reasons.finishChange(k, ack.Offset, r.Ending, 0)
+			s.reasons.finishChange(k, ack.Offset, r.FailureReason, 0)
 		}
 		if errors.Is(err, delivery.ErrSettled) {
-			done(Changed{}, core.Refuse(core.CodeNoMessage,
-				"offset %d of %s is not in flight any more by the handle of %d",
+			done(Changed{}, core.Reject(core.CodeNoMessage,
+				"offset %d of %s is no longer in flight under the handle with pop time %d",
 				ack.Offset, k, ack.PopMillis))
 			return
 		}
@@ -363,7 +363,7 @@ func (s *Service) ChangeInvisible(r *ChangeRequest, done func(Changed, *core.Err
 			c.PopMillis, c.InvisibleMillis = ack.PopMillis, at+visible-ack.PopMillis
 		}
 		if err == nil {
-			s.reasons.finishChange(k, ack.Offset, r.Ending, c.PopMillis)
+			s.reasons.finishChange(k, ack.Offset, r.FailureReason, c.PopMillis)
 		}
 		done(c, s.ackError(err))
 	}))
@@ -388,11 +388,11 @@ func (s *Service) ackError(err error) *core.Error {
 	var r *delivery.Refusal
 	switch {
 	case errors.Is(err, errTooMany):
-		return core.Refuse(core.CodeSystemBusy,
-			"[TOO MANY ACKS WAIT] %d acknowledgements wait, the limit is %d, try again",
+		return core.Reject(core.CodeSystemBusy,
+			"[TOO MANY ACKS WAIT] %d acks are pending; the limit is %d; try again",
 			maxPendingAcks, maxPendingAcks)
 	case errors.As(err, &r):
-		return core.Refuse(r.Code, "%s", r.Text)
+		return core.Reject(r.Code, "%s", r.Text)
 	}
-	return s.store.Refuse(err)
+	return s.store.Reject(err)
 }

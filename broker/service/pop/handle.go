@@ -56,7 +56,7 @@ func (h Handle) Ordered() bool { return h.Revive == reviveOrdered }
 // ParseHandle parses the format produced by Handle.String.
 func ParseHandle(text string) (h Handle, rerr *core.Error) {
 	fail := func(why string) (Handle, *core.Error) {
-		return Handle{}, core.Refuse(core.CodeMessageIllegal, "extraInfo %s is illegal: %s", quoted(text), why)
+		return Handle{}, core.Reject(core.CodeMessageIllegal, "extraInfo %s is illegal: %s", quoted(text), why)
 	}
 	if len(text) > maxHandleBytes {
 		return fail("it has " + strconv.Itoa(len(text)) + " bytes, the limit is " + strconv.Itoa(maxHandleBytes))
@@ -85,13 +85,13 @@ func ParseHandle(text string) (h Handle, rerr *core.Error) {
 		}
 		n, err := strconv.ParseInt(part, 10, 64)
 		if err != nil || n < 0 {
-			return fail(quoted(part) + " is no number")
+			return fail(quoted(part) + " is not a number")
 		}
 		*into[i] = n
 	}
 	h.Revive, h.QueueID = int32(small[0]), int32(small[1])
 	if int64(h.Revive) != small[0] || int64(h.QueueID) != small[1] {
-		return fail("a queue's number does not fit into 32 bits")
+		return fail("a queue ID does not fit in 32 bits")
 	}
 	return h, nil
 }

@@ -13,8 +13,8 @@ import (
 type Ready interface {
 	// Take removes and returns the next ready lite topic, or nil if there is none.
 	Take() *queue.Queue
-	// Back puts back a lite topic that may still have messages.
-	Back(*queue.Queue)
+	// PutBack puts back a lite topic that may still have messages.
+	PutBack(*queue.Queue)
 	// Scope identifies the set of pops that are woken together.
 	Scope() string
 }
@@ -30,8 +30,8 @@ func (r *Request) scope() scopeKey {
 	return scopeKey{r.Group, r.Topic}
 }
 
-// TellLite wakes a client's waiting pop of lite topics.
-func (s *Service) TellLite(group, parent, scope string) {
+// WakeLite wakes a client's waiting pop of lite topics.
+func (s *Service) WakeLite(group, parent, scope string) {
 	p := &s.waits
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -43,12 +43,12 @@ func (s *Service) TellLite(group, parent, scope string) {
 // notifyUnblocked wakes the pops that wait for an ordered queue that is no longer blocked.
 func (s *Service) notifyUnblocked(k delivery.Key) {
 	if message.IsLite(k.QueueID) {
-		if s.needs.FreeLite != nil {
-			s.needs.FreeLite(k)
+		if s.deps.UnblockLite != nil {
+			s.deps.UnblockLite(k)
 		}
 		return
 	}
-	s.Tell(k.Group, k.Topic)
+	s.Wake(k.Group, k.Topic)
 }
 
 // planReady plans leases on the lite topics that are ready.
@@ -69,7 +69,7 @@ func (p *popOp) planReady() {
 		}
 	}
 	for _, q := range later {
-		p.req.Ready.Back(q)
+		p.req.Ready.PutBack(q)
 	}
 	for _, t := range p.takes {
 		t.lease.PopMillis = p.millis
@@ -79,7 +79,7 @@ func (p *popOp) planReady() {
 // requeueReady puts back the lite topics that were planned but not leased.
 func (p *popOp) requeueReady() {
 	for _, q := range p.ready {
-		p.req.Ready.Back(q)
+		p.req.Ready.PutBack(q)
 	}
 	p.ready = nil
 }
@@ -98,8 +98,8 @@ func resentTo(group string) func(message.View) bool {
 func (s *Service) liteOffsets(topic string, id int32) (may ackOffsets, rerr *core.Error) {
 	l, ok := s.store.Shard.Lite().Queue(topic, id)
 	if !ok {
-		return may, core.Refuse(core.CodeNoMessage,
-			"queue %d of topic [%s] is no lite topic that is there: it may have expired", id, topic)
+		return may, core.Reject(core.CodeNoMessage,
+			"queue %d of topic [%s] is not an existing lite topic; it may have expired", id, topic)
 	}
 	return ackOffsets{topic: topic, lite: l.Name, end: l.End}, nil
 }

@@ -45,8 +45,8 @@ type Request struct {
 	Handles         bool // the caller uses Result.Handle instead of the offset and count strings
 	// Ready, if not nil, makes the request read the lite topics of Topic instead of its queues.
 	Ready Ready
-	// GiveUp dead-letters ordered messages that have no retries left. Remoting clients do that themselves.
-	GiveUp bool
+	// DeadLetterExhausted dead-letters ordered messages that have no retries left. Remoting clients do that themselves.
+	DeadLetterExhausted bool
 }
 
 // Result is the response to a pop.
@@ -62,22 +62,22 @@ type Result struct {
 	OrderCounts     string
 	core.Run        // the messages
 	WaitedMicros    int64
-	Refused         *core.Error // set if the request was rejected or failed
+	Rejection       *core.Error // set if the request was rejected or failed
 	broker          string
 	starts          []leaseStart // leases on the topic's own queues; only with Request.Handles
 	again           []redelivery // redelivered ordered messages; only with Request.Handles
 	retried         bool         // some messages are retries, which carry their handle in a property
 }
 
-// Needs holds the functions of the rest of the service that this package depends on.
-type Needs struct {
+// Deps holds the functions of the rest of the service that this package depends on.
+type Deps struct {
 	// Group returns a consumer group's settings, creating the group if necessary. It returns nil,
 	// nil if the creation does not finish in time.
 	Group func(name string) (*catalog.Group, *core.Error)
-	// OwnQueue returns the queue of a group's retry or dead-letter topic, creating the topic if necessary.
-	OwnQueue func(topic string) (*queue.Queue, error)
-	// OwnQueueLike is like OwnQueue, but ensures that the topic has at least n queues and returns queue id.
-	OwnQueueLike func(topic string, id, n int32) (*queue.Queue, error)
+	// GroupQueue returns the queue of a group's retry or dead-letter topic, creating the topic if necessary.
+	GroupQueue func(topic string) (*queue.Queue, error)
+	// GroupQueueLike is like GroupQueue, but ensures that the topic has at least n queues and returns queue id.
+	GroupQueueLike func(topic string, id, n int32) (*queue.Queue, error)
 	// Resets returns the queues with an offset reset that no consumer has picked up yet. TakeReset
 	// marks a reset as picked up.
 	Resets    func() []offset.Key
@@ -85,14 +85,14 @@ type Needs struct {
 	// Resetting reports whether an offset reset of the queue is being committed. A reset drops all
 	// of the queue's leases.
 	Resetting func(delivery.Key) bool
-	// FreeLite, if not nil, is called when a lite topic is no longer blocked for a group.
-	FreeLite func(delivery.Key)
-	// Bury dead-letters a message.
-	Bury func(c *core.Client, b Burial, done func(*core.Error))
+	// UnblockLite, if not nil, is called when a lite topic is no longer blocked for a group.
+	UnblockLite func(delivery.Key)
+	// DeadLetter dead-letters a message.
+	DeadLetter func(c *core.Client, b DeadLetterRequest, done func(*core.Error))
 }
 
-// Burial describes a message to dead-letter for a group.
-type Burial struct {
+// DeadLetterRequest describes a message to dead-letter for a group.
+type DeadLetterRequest struct {
 	Group    string
 	Position int64
 	Attempts int32  // number of delivery attempts
@@ -102,15 +102,15 @@ type Burial struct {
 // Service serves consumers that pop messages.
 type Service struct {
 	store   *core.Store
-	needs   Needs
+	deps    Deps
 	waits   waits
 	pending pendingAcks
 	reasons expiryReasons
 }
 
 // New returns a Service that pops from st.
-func New(st *core.Store, needs Needs) *Service {
-	s := &Service{store: st, needs: needs}
+func New(st *core.Store, deps Deps) *Service {
+	s := &Service{store: st, deps: deps}
 	s.waits.init(s)
 	return s
 }
@@ -139,9 +139,9 @@ func (s *Service) ReleaseClient(c *core.Client) bool { return s.waits.releaseCli
 // Cancel drops the waiting requests of a closed connection without responding.
 func (s *Service) Cancel(c *core.Client) { s.waits.cancel(c) }
 
-// Tell wakes a waiting pop of the group on topic. If topic is a pop retry topic, it wakes a pop on
+// Wake wakes a waiting pop of the group on topic. If topic is a pop retry topic, it wakes a pop on
 // the original topic.
-func (s *Service) Tell(group, topic string) { s.waits.notify(group, originOf(topic, group)) }
+func (s *Service) Wake(group, topic string) { s.waits.notify(group, originOf(topic, group)) }
 
 // Receive pops messages and passes the result to done, either right away or after long polling.
 // Messages are returned only after their leases are committed and applied. done is called once,
@@ -152,7 +152,7 @@ func (s *Service) Receive(req *Request, done func(*Result)) {
 	if err != nil {
 		r := &Result{Code: err.Code, Remark: err.Text}
 		if err.Code != core.CodePollingTimeout {
-			r.Refused = err
+			r.Rejection = err
 		}
 		done(r)
 		return
@@ -171,20 +171,20 @@ func (s *Service) check(req *Request) (*popOp, *core.Error) {
 		req.BornMillis = now
 	}
 	if now-req.BornMillis-req.PollMillis > maxLateMillis {
-		return nil, core.Refuse(core.CodePollingTimeout, "the broker[%s] pop message is timeout too much",
+		return nil, core.Reject(core.CodePollingTimeout, "the broker[%s] pop message is timeout too much",
 			s.store.Opts.Broker)
 	}
 	if err := s.store.LeaderOnly(); err != nil {
 		return nil, err
 	}
 	if req.MaxMessages > maxPopMessages {
-		return nil, core.Refuse(core.CodeInvalidParameter,
+		return nil, core.Reject(core.CodeInvalidParameter,
 			"the broker[%s] pop message's num is greater than %d: it is %d",
 			s.store.Opts.Broker, maxPopMessages, req.MaxMessages)
 	}
 	if req.InvisibleMillis <= 0 || req.InvisibleMillis > delivery.InvisibleMaxMillis {
-		return nil, core.Refuse(core.CodeInvalidParameter,
-			"the broker[%s] pop message's invisible time of %d ms: from 1 to %d are possible", s.store.Opts.Broker,
+		return nil, core.Reject(core.CodeInvalidParameter,
+			"the broker[%s] pop message's invisible time is %d ms: it must be from 1 to %d", s.store.Opts.Broker,
 			req.InvisibleMillis, int64(delivery.InvisibleMaxMillis))
 	}
 	req.MaxMessages = max(req.MaxMessages, 1)
@@ -220,30 +220,30 @@ func (s *Service) checkSource(group, topic string, queue int32) *core.Error {
 	case !ok:
 		return core.TopicMissing(topic)
 	case e.Perm&catalog.PermRead == 0:
-		return core.Refuse(core.CodeNoPermission, "the topic[%s] peeking message is forbidden", topic)
+		return core.Reject(core.CodeNoPermission, "the topic[%s] peeking message is forbidden", topic)
 	case queue >= e.ReadQueues:
-		return core.Refuse(core.CodeInvalidParameter,
+		return core.Reject(core.CodeInvalidParameter,
 			"queueId[%d] is illegal, topic:[%s] topicConfig.readQueueNums:[%d] consumer:[%s]", queue, topic,
 			e.ReadQueues, group)
 	}
 	if n := retryTopicBytes(topic, group); n > maxRetryTopicBytes {
-		return core.Refuse(core.CodeInvalidParameter,
+		return core.Reject(core.CodeInvalidParameter,
 			"the name of the retry topic of group [%s] and topic [%s] has %d bytes, the limit is %d", group, topic, n,
 			maxRetryTopicBytes)
 	}
 	g, known := s.store.Catalog.Group(group)
 	if !known {
-		made, err := s.needs.Group(group)
+		made, err := s.deps.Group(group)
 		if err != nil {
 			return err
 		}
 		if made == nil {
-			return core.Refuse(core.CodeSystemBusy, "subscription group [%s] is being made, try again", group)
+			return core.Reject(core.CodeSystemBusy, "subscription group [%s] is being created; try again", group)
 		}
 		g = *made
 	}
 	if !g.ConsumeEnable {
-		return core.Refuse(core.CodeNoPermission, "subscription group no permission, %s", group)
+		return core.Reject(core.CodeNoPermission, "subscription group no permission, %s", group)
 	}
 	return nil
 }

@@ -78,8 +78,8 @@ func (s *Service) retryQueue(group, origin string, from int32) (*queue.Queue, er
 	topic := RetryTopic(origin, group)
 	if s.store.Opts.Priorities.SeparateRetries {
 		if e, ok := s.store.Catalog.Topic(origin); ok && e.ByPriority() {
-			return s.needs.OwnQueueLike(topic, from, e.WriteQueues)
+			return s.deps.GroupQueueLike(topic, from, e.WriteQueues)
 		}
 	}
-	return s.needs.OwnQueue(topic)
+	return s.deps.GroupQueue(topic)
 }

@@ -91,18 +91,18 @@ func (p *popOp) planQueue(q *queue.Queue, kind string) bool {
 	if !p.wait.lock(k.Topic, k.QueueID) {
 		return false
 	}
-	if p.s.needs.Resetting(k) { // waiting pops are woken once the reset is applied
+	if p.s.deps.Resetting(k) { // waiting pops are woken once the reset is applied
 		p.wait.unlock(k.Topic, k.QueueID)
 		return true
 	}
-	p.s.needs.TakeReset(k)
+	p.s.deps.TakeReset(k)
 	t := p.nextPlan()
 	t.queue, t.kind, t.position = q, kind, p.s.store.Shard.PopPosition(k)
 	p.recordPull(t, offset.Key(k))
 	if !t.position.Known && !p.s.store.Offsets.Room(offset.Key(k)) {
 		p.blocked(k, inspect.OffsetLimit)
 		p.planErr = &delivery.Refusal{Code: core.CodeSystemError,
-			Text: fmt.Sprintf("group [%s] cannot begin to pop of %s queue %d: there are %d offsets, which is the limit",
+			Text: fmt.Sprintf("group [%s] cannot start popping %s queue %d: the limit of %d offsets has been reached",
 				k.Group, k.Topic, k.QueueID, offset.Max)}
 		p.wait.unlock(k.Topic, k.QueueID)
 		return true
@@ -206,9 +206,9 @@ func (p *popOp) takeRun(t *queuePlan, from int64, n int) error {
 		Exact: true, Next: from,
 	}, &core.Run{}
 	if t.kind == kindRetryOld {
-		u.Mine = p.s.ownsOldRetry(p.req.Topic, t.lease.Group)
+		u.Accept = p.s.ownsOldRetry(p.req.Topic, t.lease.Group)
 	} else if message.IsLite(t.lease.QueueID) {
-		u.Mine = resentTo(t.lease.Group)
+		u.Accept = resentTo(t.lease.Group)
 	}
 	if err := p.s.store.Scan(u, r); err != nil {
 		r.Release()

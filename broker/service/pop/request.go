@@ -71,7 +71,7 @@ func (t *queuePlan) key() delivery.Key {
 // goroutine to avoid blocking the caller.
 func (p *popOp) begin() {
 	switch {
-	case p.s.store.Opts.Away == nil:
+	case p.s.store.Opts.Offloader == nil:
 		p.try()
 	case !p.s.waits.spawn(p.try): // the client will retry
 		p.respond(&Result{Code: core.CodePollingTimeout})
@@ -102,12 +102,12 @@ func (p *popOp) foundNothing() {
 	full := p.s.store.Deliveries.Counts().Leases >= delivery.LeasesMax
 	// Other rejections are temporary conflicts between ordered and unordered pops, so the pop waits.
 	if errors.As(p.planErr, &r) && (full || r.Code == core.CodeSystemError) {
-		p.respond(&Result{Code: r.Code, Remark: r.Text, Refused: core.Refuse(r.Code, "%s", r.Text)})
+		p.respond(&Result{Code: r.Code, Remark: r.Text, Rejection: core.Reject(r.Code, "%s", r.Text)})
 		return
 	}
 	if p.planErr != nil && !errors.As(p.planErr, &r) {
-		e := core.Refuse(core.CodeSystemError, "the broker could not read the messages, see its log")
-		p.respond(&Result{Code: e.Code, Remark: e.Text, Refused: e})
+		e := core.Reject(core.CodeSystemError, "the broker could not read the messages; see its log")
+		p.respond(&Result{Code: e.Code, Remark: e.Text, Rejection: e})
 		return
 	}
 	if code := p.wait.hold(); code != 0 {
@@ -137,7 +137,7 @@ func (p *popOp) propose() {
 	holds := d.Precondition
 	d.Precondition = func(now int64) error {
 		for _, t := range p.takes {
-			if p.s.needs.Resetting(t.key()) {
+			if p.s.deps.Resetting(t.key()) {
 				return shard.ErrPlanOver
 			}
 		}
@@ -163,11 +163,11 @@ func (p *popOp) onProposalDone(err error) {
 		p.foundNothing()
 	case errors.Is(err, shard.ErrNotLeader): // the client will retry with the new leader
 		p.drop()
-		p.respond(&Result{Code: core.CodePollingTimeout, Remark: p.s.store.Refuse(err).Text})
+		p.respond(&Result{Code: core.CodePollingTimeout, Remark: p.s.store.Reject(err).Text})
 	default:
 		p.drop()
-		e := p.s.store.Refuse(err)
-		p.respond(&Result{Code: e.Code, Remark: e.Text, Refused: e})
+		e := p.s.store.Reject(err)
+		p.respond(&Result{Code: e.Code, Remark: e.Text, Rejection: e})
 	}
 }
 

@@ -40,7 +40,7 @@ func RealTopic(topic, group, kind string) (string, *core.Error) {
 	case kindPullRetry:
 		return message.RetryPrefix + group, nil
 	}
-	return "", core.Refuse(core.CodeMessageIllegal, "a message of type %.10q: %s to %s are possible", kind, kindNormal,
+	return "", core.Reject(core.CodeMessageIllegal, "invalid handle type %.10q: must be from %s to %s", kind, kindNormal,
 		kindPullRetry)
 }
 

@@ -116,7 +116,7 @@ func (s *Service) reviveIn(leases []delivery.Lease) {
 		var err error
 		leases, err = r.fill(leases)
 		if err != nil {
-			s.store.Opts.Log.Warn("messages that were not acknowledged in time wait: they could not be copied",
+			s.store.Opts.Log.Warn("cannot prepare the retries of expired leases; will retry",
 				"group", k.Group, "topic", k.Topic, "queue", k.QueueID, "err", err)
 			return
 		}
@@ -192,7 +192,7 @@ func (r *revival) copyOf(l *delivery.Lease, offset int64) error {
 	var q *queue.Queue
 	var run []byte
 	if to == entry.ToDeadLetter {
-		q, err = r.s.needs.OwnQueue(message.DeadPrefix + r.key.Group)
+		q, err = r.s.deps.GroupQueue(message.DeadPrefix + r.key.Group)
 		run = r.s.deadProperties(v, origin, reason)
 	} else {
 		q, err = r.s.retryQueue(r.key.Group, origin, r.key.QueueID)
@@ -205,7 +205,7 @@ func (r *revival) copyOf(l *delivery.Lease, offset int64) error {
 		r.retried++
 	}
 	d := message.DraftOf(v)
-	d.Topic, d.QueueID, d.Properties, d.More, d.SysFlag = []byte(q.Topic), q.ID, run, r.s.store.More,
+	d.Topic, d.QueueID, d.Properties, d.More, d.SysFlag = []byte(q.Topic), q.ID, run, r.s.store.DefaultProperties,
 		v.SysFlag()&^message.FlagTxMask
 	d.StoreHost, d.ReconsumeTimes, d.PreparedOffset = r.s.store.Opts.StoreHost, v.ReconsumeTimes()+1, 0
 	r.out.Copy(offset, to, shard.Item{Queue: q, ReceivedMicros: time.Now().UnixMicro()}, &d)
@@ -239,7 +239,7 @@ func (r *revival) read(offset int64) (message.View, error) {
 // revivedProperties returns the properties for a copy in the retry topic: those of v, plus the
 // first pop time, the group and the original message ID.
 func (s *Service) revivedProperties(v message.View, l *delivery.Lease) []byte {
-	run := message.Without(v.Properties(), s.store.MoreNames...)
+	run := message.Without(v.Properties(), s.store.DefaultPropertyNames...)
 	run = message.Without(run, message.PropPopCheckpoint, message.PropDeadReason)
 	if v.ReconsumeTimes() == 0 || message.Property(run, propFirstPop) == nil {
 		run = message.AppendProperty(message.Without(run, propFirstPop), propFirstPop,
@@ -265,7 +265,7 @@ func (r *revival) submit() {
 	d := r.s.store.Shard.Revive(r.key, &r.out)
 	holds := d.Precondition
 	d.Precondition = func(now int64) error {
-		if r.s.needs.Resetting(r.key) {
+		if r.s.deps.Resetting(r.key) {
 			return shard.ErrNothingOver
 		}
 		return holds(now)
@@ -292,6 +292,6 @@ func (r *revival) onDone(err error) {
 	if errors.Is(err, shard.ErrNothingOver) || errors.Is(err, shard.ErrNotLeader) || errors.Is(err, context.Canceled) {
 		return
 	}
-	r.s.store.Opts.Log.Warn("messages that were not acknowledged in time could not be copied; it is tried again",
+	r.s.store.Opts.Log.Warn("cannot store the retries of expired leases; will retry",
 		"group", r.key.Group, "topic", r.key.Topic, "queue", r.key.QueueID, "err", err)
 }

@@ -15,7 +15,7 @@ func TestAClosedConnectionLeavesNothing(t *testing.T) {
 		func(*pop.Result) { t.Error("answered although its connection is closed") })
 	w.CancelPulls(w.client)
 	groups, topics := w.Pop.Scopes()
-	if w.Pop.Held() != 0 || groups != 0 || topics != 0 {
-		t.Errorf("%d pops are held, for %d groups and %d topics", w.Pop.Held(), groups, topics)
+	if w.Pop.PendingPolls() != 0 || groups != 0 || topics != 0 {
+		t.Errorf("%d pops are held, for %d groups and %d topics", w.Pop.PendingPolls(), groups, topics)
 	}
 }

@@ -75,7 +75,7 @@ func (l *lexer) skip() *Error {
 		case strings.HasPrefix(rest, "/*"):
 			end := strings.Index(rest[2:], "*/")
 			if end < 0 {
-				return l.fail(l.at, "the comment has no end")
+				return l.fail(l.at, "unterminated comment")
 			}
 			l.at += 2 + end + 2
 		default:
@@ -111,7 +111,7 @@ func (l *lexer) quoted() (token, *Error) {
 			return token{kind: tokString, text: l.src[from:l.at], at: from}, nil
 		}
 	}
-	return token{}, l.fail(from, "the string has no end")
+	return token{}, l.fail(from, "unterminated string")
 }
 
 func unquote(literal string) string {
@@ -135,7 +135,7 @@ func (l *lexer) number() (token, *Error) {
 		return t, nil
 	}
 	if t.text[0] == '0' && len(t.text) > 1 {
-		return t, l.fail(from, "a whole number does not begin with 0")
+		return t, l.fail(from, "an integer cannot start with 0")
 	}
 	if l.at < len(l.src) && (l.src[l.at] == 'l' || l.src[l.at] == 'L') {
 		l.at++
@@ -178,7 +178,7 @@ func (l *lexer) symbol() (token, *Error) {
 		}
 	}
 	r, _ := utf8.DecodeRuneInString(rest)
-	return token{}, l.fail(l.at, "the character "+quoteRune(r)+" has no meaning here")
+	return token{}, l.fail(l.at, "unexpected character "+quoteRune(r))
 }
 
 func isLetter(c byte) bool { return c|0x20 >= 'a' && c|0x20 <= 'z' || c == '_' || c == '$' }

@@ -368,7 +368,7 @@ func (p *parser) between(left *operand, not bool) *Error {
 
 func (p *parser) in(left *operand, not bool) *Error {
 	if left.class != classProperty {
-		return p.fail(left.at, "IN needs the name of a property on its left")
+		return p.fail(left.at, "IN needs a property name on its left")
 	}
 	if err := p.expect("("); err != nil {
 		return err
@@ -421,7 +421,7 @@ func (p *parser) text() (string, *Error) {
 func (p *parser) unary() (operand, *Error) {
 	p.depth++
 	if p.depth > MaxDepth {
-		return operand{}, p.fail(p.tok.at, fmt.Sprintf("nested more than %d deep", MaxDepth))
+		return operand{}, p.fail(p.tok.at, fmt.Sprintf("nested more than %d levels deep", MaxDepth))
 	}
 	defer func() { p.depth-- }()
 	switch {
@@ -496,7 +496,7 @@ func (p *parser) property(t token) (operand, *Error) {
 	if !ok {
 		slot = len(p.f.names)
 		if slot == MaxNames {
-			return operand{}, p.fail(t.at, fmt.Sprintf("more than %d properties are named", MaxNames))
+			return operand{}, p.fail(t.at, fmt.Sprintf("the expression refers to more than %d properties", MaxNames))
 		}
 		p.slots[t.text] = slot
 		p.f.names = append(p.f.names, t.text)
@@ -508,7 +508,7 @@ func (p *parser) property(t token) (operand, *Error) {
 func (p *parser) integer(t token) (operand, *Error) {
 	n, err := strconv.ParseInt(t.text, 10, 64)
 	if err != nil {
-		return operand{}, p.fail(t.at, fmt.Sprintf("%v is beyond 64 bits", t))
+		return operand{}, p.fail(t.at, fmt.Sprintf("%v does not fit in 64 bits", t))
 	}
 	v := value{typ: typInt, integer: n}
 	if n > math.MaxInt32 {
@@ -521,7 +521,7 @@ func (p *parser) integer(t token) (operand, *Error) {
 func (p *parser) float(t token) (operand, *Error) {
 	f, _ := strconv.ParseFloat(t.text, 64)
 	if math.IsInf(f, 1) || f == 0 {
-		return operand{}, p.fail(t.at, fmt.Sprintf("%v is no double from 4.9E-324 to 1.7976931348623157E308", t))
+		return operand{}, p.fail(t.at, fmt.Sprintf("%v is outside the range of a double (4.9E-324 to 1.7976931348623157E308)", t))
 	}
 	return p.literal(classConstant, value{typ: typDouble, real: f})
 }

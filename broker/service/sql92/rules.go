@@ -14,7 +14,7 @@ func (p *parser) boolean(o *operand) *Error {
 		*o = operand{class: classBoolean, at: o.at}
 		return nil
 	}
-	return p.fail(o.at, "this is no condition: it is neither true nor false")
+	return p.fail(o.at, "expected a condition that is true or false")
 }
 
 // checkOrdered checks that o is a valid operand of <, <=, > and >=: a number, a property or a
@@ -23,7 +23,7 @@ func (p *parser) checkOrdered(o *operand) *Error {
 	if o.class == classConstant && o.value.typ != typText || o.class == classProperty || o.class == classOther {
 		return nil
 	}
-	return p.fail(o.at, "only numbers and names can be compared by <, <=, >, >= and BETWEEN")
+	return p.fail(o.at, "only numbers and properties can be compared with <, <=, >, >= and BETWEEN")
 }
 
 // checkEqual checks the operands of = and <>. Neither may be NULL, and a boolean literal on the
@@ -35,7 +35,7 @@ func (p *parser) checkEqual(left, right *operand) *Error {
 		}
 	}
 	if left.class == classTruth && right.class == classConstant {
-		return p.fail(right.at, "a boolean is equal to no text and no number")
+		return p.fail(right.at, "a boolean cannot be compared with a string or a number")
 	}
 	return nil
 }
@@ -52,7 +52,7 @@ func (p *parser) checkBounds(left, low, high *operand, not bool) *Error {
 		return nil
 	}
 	if n, ok := order(opLess, &low.value, &high.value); ok && n > 0 {
-		return p.fail(low.at, "the lower bound is above the upper one")
+		return p.fail(low.at, "the lower bound is greater than the upper bound")
 	}
 	return nil
 }

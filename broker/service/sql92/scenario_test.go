@@ -44,11 +44,11 @@ func TestLimits(t *testing.T) {
 		names[i] = fmt.Sprintf("p%d = 1", i)
 	}
 	for what, expression := range map[string]string{
-		"65536":         "a = '" + strings.Repeat("x", MaxLength) + "'",
-		"256 deep":      strings.Repeat("(", 10_000) + "a = 1" + strings.Repeat(")", 10_000),
-		"than 256 deep": strings.Repeat("NOT ", 10_000) + "a = 1",
-		"256 deep ":     strings.Repeat("- ", 10_000) + "a = 1",
-		"256 prop":      strings.Join(names, " OR "),
+		"65536":            "a = '" + strings.Repeat("x", MaxLength) + "'",
+		"256 levels deep":  strings.Repeat("(", 10_000) + "a = 1" + strings.Repeat(")", 10_000),
+		"than 256 levels":  strings.Repeat("NOT ", 10_000) + "a = 1",
+		"256 levels deep ": strings.Repeat("- ", 10_000) + "a = 1",
+		"256 prop":         strings.Join(names, " OR "),
 	} {
 		_, err := Compile(expression)
 		var e *Error

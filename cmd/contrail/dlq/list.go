@@ -80,7 +80,7 @@ func (w *Shell) list(out io.Writer, group string, l listFilter) error {
 func (l listFilter) fetch(g *inspect.BrokerGroup, group string, limit int) (list inspect.DeadLetterList, err error) {
 	chunk := limit
 	if l.reason != "" && limit > 0 {
-		chunk = service.WaitingMax // the broker does not filter by reason, so fetch full pages
+		chunk = service.MaxListLength // the broker does not filter by reason, so fetch full pages
 	}
 	found := []inspect.DeadLetter{}
 	for at := l.from; ; {

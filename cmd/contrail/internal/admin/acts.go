@@ -67,7 +67,7 @@ func ResendLetter(g *inspect.BrokerGroup, group string, offset int64, r Resend) 
 // Moved describes the offset reset of one queue.
 type Moved struct {
 	BrokerGroup string `json:"brokerGroup"`
-	service.ResetPlace
+	service.QueueReset
 }
 
 // ResetFields returns the fields of an offset reset request.
@@ -94,7 +94,7 @@ func (a *Client) PreviewReset(groups []inspect.BrokerGroup, fields []rpc.Field) 
 			missing = err
 			continue
 		}
-		var places []service.ResetPlace
+		var places []service.QueueReset
 		if err == nil {
 			err = json.Unmarshal(b, &places)
 		}

@@ -200,21 +200,21 @@ func (u *Users) changeHere(ctx context.Context, c *access.Change) *service.Error
 	}
 	addr := home.LeaderAddr()
 	if addr == "" {
-		return service.Refuse(service.CodeServiceNotAvailable,
+		return service.Reject(service.CodeServiceNotAvailable,
 			"broker group %s has no leader, and it keeps the users; try again", home.Name)
 	}
 	body, err := json.Marshal(c)
 	if err != nil {
-		return service.Refuse(service.CodeSystemError, "%v", err)
+		return service.Reject(service.CodeSystemError, "%v", err)
 	}
 	k := admin.BrokerAt(addr, Patience)
 	defer k.Close()
 	f, err := k.Do(wire.ChangeRules, nil, body)
 	if err != nil {
-		return service.Refuse(service.CodeServiceNotAvailable, "%v", err)
+		return service.Reject(service.CodeServiceNotAvailable, "%v", err)
 	}
 	if f.Code != service.CodeSuccess {
-		return service.Refuse(int(f.Code), "%s", f.Remark)
+		return service.Reject(int(f.Code), "%s", f.Remark)
 	}
 	return u.waitForVersion(ctx, f.Body)
 }
@@ -243,13 +243,13 @@ func (u *Users) MakeChange(ctx context.Context, c *access.Change) *service.Error
 	home := u.Home()
 	old, err := access.Parse(home.Svc.Admin.Setting(rulesSetting))
 	if err != nil {
-		return service.Refuse(service.CodeSystemError, "%v", err)
+		return service.Reject(service.CodeSystemError, "%v", err)
 	}
 	term := home.Svc.Term()
 	old, waiting := u.proposed.Base(old, old.Version, term)
 	next, err := old.Apply(c, u.Guard.Sealer())
 	if err != nil {
-		return service.Refuse(service.CodeInvalidParameter, "%v", err)
+		return service.Reject(service.CodeInvalidParameter, "%v", err)
 	}
 	if next.Version == old.Version && !waiting {
 		return nil

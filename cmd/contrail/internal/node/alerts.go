@@ -305,27 +305,27 @@ func (a *alarms) Copy(_ context.Context, act *engine.Action) ([]byte, error) {
 func (n *node) alarmsAsked(body []byte) ([]byte, *service.Error) {
 	a := n.alarms.Load()
 	if a == nil {
-		return nil, service.Refuse(service.CodeServiceNotAvailable,
+		return nil, service.Reject(service.CodeServiceNotAvailable,
 			"%s is not evaluating alerts: it is starting, or alerts.enabled is false", n.conf.Node)
 	}
 	var t toldAlarms
 	if err := json.Unmarshal(body, &t); err != nil {
-		return nil, service.Refuse(service.CodeInvalidParameter, "the body cannot be read: %v", err)
+		return nil, service.Reject(service.CodeInvalidParameter, "the body cannot be read: %v", err)
 	}
 	if t.Node != nil && !a.tells(t.Node) {
-		return nil, service.Refuse(service.CodeInvalidParameter, "%.64q is not another node of this cluster", t.Node.Name)
+		return nil, service.Reject(service.CodeInvalidParameter, "%.64q is not another node of this cluster", t.Node.Name)
 	}
 	r := a.runner.Load()
 	if t.Act != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), alarmsAnswer)
 		defer cancel()
 		if err := r.Do(ctx, t.Act); err != nil {
-			return nil, service.Refuse(service.CodeInvalidParameter, "%v", err)
+			return nil, service.Reject(service.CodeInvalidParameter, "%v", err)
 		}
 	}
 	b, err := r.Copy()
 	if err != nil {
-		return nil, service.Refuse(service.CodeSystemError, "%v", err)
+		return nil, service.Reject(service.CodeSystemError, "%v", err)
 	}
 	return b, nil
 }

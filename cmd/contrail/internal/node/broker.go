@@ -135,11 +135,11 @@ func (n *node) serviceOptions(b *broker) service.Options {
 		StoreHost:  b.store, FS: vfs.OS{}, Dir: filepath.Join(b.dir, "log"), SegmentBytes: int64(c.Log.SegmentBytes),
 		Durable:      c.Log.Ack == "fdatasync",
 		RetentionAge: time.Duration(c.Log.KeepFor), RetentionBytes: int64(c.Log.KeepBytes),
-		KeepLetters:     time.Duration(c.Log.KeepLetters),
-		MaxMessage:      int(c.Log.MaxMessage),
-		PullMessages:    c.Log.PullMessages,
-		AutoCreateTopic: c.Log.AutoTopic, AutoCreateGroup: c.Log.AutoGroup, TraceTopic: c.Log.TraceTopic, Log: n.log,
-		Delivered: b.delivered, Times: b.times, Happened: b.record,
+		DeadLetterRetention: time.Duration(c.Log.KeepLetters),
+		MaxMessage:          int(c.Log.MaxMessage),
+		PullMessages:        c.Log.PullMessages,
+		AutoCreateTopic:     c.Log.AutoTopic, AutoCreateGroup: c.Log.AutoGroup, TraceTopic: c.Log.TraceTopic, Log: n.log,
+		Delivered: b.delivered, Times: b.times, OnEvent: b.record,
 		Sealed: telemetry.Sealed, Digest: true,
 	}
 }

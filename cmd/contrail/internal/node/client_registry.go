@@ -26,9 +26,9 @@ const (
 )
 
 // recalled reads the client registry saved before the restart. It returns nil if there is none.
-func (b *broker) recalled() *group.Recollection {
+func (b *broker) recalled() *group.Snapshot {
 	text, err := vfs.ReadFile(vfs.OS{}, filepath.Join(b.dir, recallName), recallMax)
-	r := &group.Recollection{}
+	r := &group.Snapshot{}
 	if err != nil || json.Unmarshal(text, r) != nil {
 		return nil
 	}
@@ -95,21 +95,21 @@ func (k *keeper) ask() {
 			continue
 		}
 		if r := hears(addr); r != nil && r.Complete {
-			k.b.front.Load().Clients().Recall(r.AtMillis, r)
+			k.b.front.Load().Clients().Restore(r.AtMillis, r)
 			return
 		}
 	}
 }
 
 // hears fetches a replica's client registry. It returns nil on failure.
-func hears(addr string) *group.Recollection {
+func hears(addr string) *group.Snapshot {
 	c := admin.BrokerAt(addr, recallAnswer)
 	defer c.Close()
 	f, err := c.Do(wire.Recollection, nil, nil)
-	r := &group.Recollection{}
+	r := &group.Snapshot{}
 	if err != nil || f.Code != 0 || json.Unmarshal(f.Body, r) != nil {
 		return nil
 	}
-	r.AtMillis, r.Now = time.Now().UnixMilli(), true // do not trust the other node's clock
+	r.AtMillis, r.Live = time.Now().UnixMilli(), true // do not trust the other node's clock
 	return r
 }

@@ -158,7 +158,7 @@ func (n *node) frontNumbers() (sum metrics.Front) {
 		sum.ConnectionsMax += rpc.MaxConns
 		sum.InboundBytes += s.Inbound.Load()
 		sum.InboundBytesMax += rpc.MaxInbound
-		sum.HeldPulls += int64(b.svc.Held())
+		sum.HeldPulls += int64(b.svc.PendingPolls())
 		sum.HeldPullsMax += service.PollsMax
 		sum.PendingBytes += int64(b.svc.Shard().Pending())
 		sum.PendingBytesMax += shard.PendingBytes

@@ -226,7 +226,7 @@ func (c consoleBroker) InspectGroupLags() []inspect.GroupLag {
 func (c consoleBroker) InspectOut() []inspect.Out {
 	var all []inspect.Out
 	for _, b := range c.brokers() {
-		all = append(all, b.svc.Inspect.Out()...)
+		all = append(all, b.svc.Inspect.DeliveryCounts()...)
 	}
 	return admin.Merged(all, func(o *inspect.Out) string { return o.Topic + "\x00" + o.Group },
 		func(to, from *inspect.Out) {
@@ -326,7 +326,7 @@ func (c consoleBroker) waiting() metrics.Waiting {
 	w.Soon = &inspect.Soon{}
 	for _, b := range c.brokers() {
 		w.Histograms.Add(b.svc.Inspect.Histograms())
-		soon, err := b.svc.Inspect.Soon(now)
+		soon, err := b.svc.Inspect.DueSoon(now)
 		if err != nil { // omit the metric rather than report a partial sum
 			w.Soon = nil
 		}
@@ -338,7 +338,7 @@ func (c consoleBroker) waiting() metrics.Waiting {
 		}
 		due, half := b.svc.Inspect.Oldest()
 		w.NextDue, w.OldestHalf = admin.Earlier(w.NextDue, due), admin.Earlier(w.OldestHalf, half)
-		over := b.svc.Inspect.Over(now)
+		over := b.svc.Inspect.ExpiredLeases(now)
 		w.Over.Leases, w.Over.Since = w.Over.Leases+over.Leases, admin.Earlier(w.Over.Since, over.Since)
 	}
 	return w

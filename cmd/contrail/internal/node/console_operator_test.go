@@ -97,7 +97,7 @@ func TestConsoleOperatesOnWhatWaits(t *testing.T) {
 	admintest.SendWith(t, svc, "%RETRY%billing", "KEYS", "order-1")
 	dead := make(chan *service.Error, 1)
 	svc.SendBack(service.NewClient(netip.MustParseAddrPort("10.0.0.9:1"), "remoting"),
-		&service.Back{Group: "billing", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1},
+		&service.SendBackRequest{Group: "billing", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1},
 		func(err *service.Error) { dead <- err })
 	if err := <-dead; err != nil {
 		t.Fatal(err)

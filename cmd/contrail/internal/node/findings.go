@@ -109,7 +109,7 @@ func fetchFrame(c *rpc.Client, endMicros int64) (frame signals.Frame) {
 func (d *diagnosis) serveFrame(body []byte) ([]byte, *service.Error) {
 	end, err := strconv.ParseInt(string(body), 10, 64)
 	if err != nil {
-		return nil, service.Refuse(service.CodeInvalidParameter, "invalid end of a bucket %.32q", body)
+		return nil, service.Reject(service.CodeInvalidParameter, "invalid end of a bucket %.32q", body)
 	}
 	for deadline := time.Now().Add(frameWait); time.Now().Before(deadline); time.Sleep(framePoll) {
 		d.mu.Lock()
@@ -121,7 +121,7 @@ func (d *diagnosis) serveFrame(body []byte) ([]byte, *service.Error) {
 			}
 			var out bytes.Buffer
 			if err := gob.NewEncoder(&out).Encode(&frames[i]); err != nil {
-				return nil, service.Refuse(service.CodeSystemError, "%v", err)
+				return nil, service.Reject(service.CodeSystemError, "%v", err)
 			}
 			return out.Bytes(), nil
 		}
@@ -129,5 +129,5 @@ func (d *diagnosis) serveFrame(body []byte) ([]byte, *service.Error) {
 			break
 		}
 	}
-	return nil, service.Refuse(service.CodeServiceNotAvailable, "no signals for the bucket that ends at %d", end)
+	return nil, service.Reject(service.CodeServiceNotAvailable, "no signals for the bucket that ends at %d", end)
 }

@@ -118,8 +118,8 @@ func (n *node) openMember(ctx context.Context, b *broker, founders []uint64) err
 	o.PeerMessage = func(to uint64, kind shard.PeerMessageKind, body []byte) {
 		n.members.net.PeerMessage(name, to, uint8(kind), body)
 	}
-	o.Understood = func(format int, nodes []uint64) bool { return n.flow.understand(format, o.MemberID, nodes) }
-	o.Led = func(st shard.Status) { n.led(b, st) }
+	o.SupportsFormat = func(format int, nodes []uint64) bool { return n.flow.understand(format, o.MemberID, nodes) }
+	o.OnLeaderChange = func(st shard.Status) { n.led(b, st) }
 	if err := n.openBroker(ctx, b, o); err != nil {
 		return err
 	}

@@ -33,6 +33,6 @@ func (n *node) keepAway(b *broker, o *service.Options) error {
 	fs := far.New(far.Options{Disk: vfs.OS{}, Dir: o.Dir, Store: store, Cache: n.blocks, Log: n.log,
 		Into: path.Join(n.conf.Cluster, b.name, n.conf.Node)})
 	b.onStop(func(context.Context) error { return fs.Close() })
-	o.FS, o.Away, o.KeepLocal = fs, fs, n.conf.KeepLocalFor()
+	o.FS, o.Offloader, o.KeepLocal = fs, fs, n.conf.KeepLocalFor()
 	return nil
 }

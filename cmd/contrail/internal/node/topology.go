@@ -62,7 +62,7 @@ func (n *node) changePlan(ctx context.Context,
 	defer n.agreed.Changing.Unlock()
 	old, err := planOf(n.home())
 	if err != nil {
-		return old, service.Refuse(service.CodeSystemError, "%v", err)
+		return old, service.Reject(service.CodeSystemError, "%v", err)
 	}
 	if known := n.plan(); known.Version > old.Version { // the saved topology is newer than the log's
 		old = known
@@ -71,7 +71,7 @@ func (n *node) changePlan(ctx context.Context,
 	old, waiting := n.agreed.Tried.Base(old, old.Version, term)
 	p, err := change(old)
 	if err != nil {
-		return p, service.Refuse(service.CodeInvalidParameter, "%v", err)
+		return p, service.Reject(service.CodeInvalidParameter, "%v", err)
 	}
 	if p.Version == old.Version && !waiting {
 		return p, nil
@@ -86,10 +86,10 @@ func (n *node) changePlan(ctx context.Context,
 func (n *node) ClusterChange(body []byte) ([]byte, *service.Error) {
 	var c inspect.ClusterChange
 	if err := json.Unmarshal(body, &c); err != nil {
-		return nil, service.Refuse(service.CodeInvalidParameter, "invalid cluster change: %v", err)
+		return nil, service.Reject(service.CodeInvalidParameter, "invalid cluster change: %v", err)
 	}
 	if n.members == nil {
-		return nil, service.Refuse(service.CodeInvalidParameter, "this node is not part of a cluster (replication is not configured)")
+		return nil, service.Reject(service.CodeInvalidParameter, "this node is not part of a cluster (replication is not configured)")
 	}
 	if c.Kind == inspect.PlanOf {
 		return n.plan().Encode(), nil
@@ -97,7 +97,7 @@ func (n *node) ClusterChange(body []byte) ([]byte, *service.Error) {
 	if c.Kind == inspect.Offer {
 		addr, err := n.offer(c.Group, c.Addrs[n.conf.Replication.ID])
 		if err != nil {
-			return nil, service.Refuse(service.CodeInvalidParameter, "%v", err)
+			return nil, service.Reject(service.CodeInvalidParameter, "%v", err)
 		}
 		return []byte(addr), nil
 	}
@@ -128,7 +128,7 @@ func (n *node) changeHere(ctx context.Context, c inspect.ClusterChange) *service
 func (n *node) relayChange(c inspect.ClusterChange) *service.Error {
 	addr := n.memberAddr(n.home().name, n.leader(n.home()))
 	if addr == "" || c.Relayed {
-		return service.Refuse(service.CodeServiceNotAvailable,
+		return service.Reject(service.CodeServiceNotAvailable,
 			"broker group %s has no leader, and it keeps the cluster topology; try again", n.home().name)
 	}
 	c.Relayed = true
@@ -140,16 +140,16 @@ func (n *node) relayChange(c inspect.ClusterChange) *service.Error {
 func ask(addr string, c inspect.ClusterChange) ([]byte, *service.Error) {
 	b, err := json.Marshal(c)
 	if err != nil {
-		return nil, service.Refuse(service.CodeSystemError, "%v", err)
+		return nil, service.Reject(service.CodeSystemError, "%v", err)
 	}
 	k := admin.BrokerAt(addr, cluster.Patience)
 	defer k.Close()
 	f, err := k.Do(wire.BrokerClusterChange, nil, b)
 	if err != nil {
-		return nil, service.Refuse(service.CodeServiceNotAvailable, "%v", err)
+		return nil, service.Reject(service.CodeServiceNotAvailable, "%v", err)
 	}
 	if f.Code != 0 {
-		return nil, service.Refuse(int(f.Code), "%s", f.Remark)
+		return nil, service.Reject(int(f.Code), "%s", f.Remark)
 	}
 	return slices.Clone(f.Body), nil
 }
@@ -172,7 +172,7 @@ func (n *node) change(ctx context.Context, c inspect.ClusterChange) *service.Err
 			return p.SetAddr(cluster, c.Group, c.Node, c.Addrs[c.Node])
 		}
 	default:
-		return service.Refuse(service.CodeInvalidParameter,
+		return service.Reject(service.CodeInvalidParameter,
 			"invalid change %.100q: must be add-group, drain, undrain or prefer", c.Kind)
 	}
 	before := n.plan().Version
@@ -220,7 +220,7 @@ func (n *node) addGroup(ctx context.Context, c inspect.ClusterChange) *service.E
 			c.Addrs, err = n.offers(c)
 		}
 		if err != nil {
-			return service.Refuse(service.CodeInvalidParameter, "%v", err)
+			return service.Reject(service.CodeInvalidParameter, "%v", err)
 		}
 	}
 	g := topology.Group{Name: c.Group, InitialMembers: c.Nodes, Addrs: c.Addrs, AddedAt: time.Now().UnixMilli()}

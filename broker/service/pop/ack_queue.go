@@ -85,7 +85,7 @@ type ackQueue struct {
 	done    func(*shard.Batch) // onDone, bound once to avoid allocations
 }
 
-var errTooMany = errors.New("too many acknowledgements wait")
+var errTooMany = errors.New("too many pending acks")
 
 // enqueueAcks queues acks for one queue, and calls e.done once they are committed and applied or
 // have failed. If the applied state shows that none of them has any effect, or too many acks are
@@ -96,7 +96,7 @@ func (s *Service) enqueueAcks(k delivery.Key, e *ackOp) {
 	if s.store.Deliveries.Again(k, max(low.Offset, 0), e.acks) {
 		late := func(m delivery.Settle) bool { return errors.Is(m.Err, delivery.ErrSettled) }
 		if slices.ContainsFunc(e.acks, late) {
-			s.store.Out.Answered(k.Group, time.Now().UnixMilli()) // late, but the consumer is alive
+			s.store.Out.RecordAck(k.Group, time.Now().UnixMilli()) // late, but the consumer is alive
 		}
 		completeAcks([]*ackOp{e}, runNow)
 		return
@@ -164,7 +164,7 @@ func (q *ackQueue) propose() {
 // form returns the acks for the proposal. The shard calls it when it forms the log entry.
 func (q *ackQueue) form() []*delivery.Settle {
 	q.take()
-	reset := q.s.needs.Resetting(q.key) // a reset drops all leases
+	reset := q.s.deps.Resetting(q.key) // a reset drops all leases
 	for _, e := range q.taken {
 		for i := range e.acks {
 			if reset && e.acks[i].Err == nil {
@@ -205,7 +205,7 @@ func (q *ackQueue) onDone(b *shard.Batch) {
 		q.take()
 	}
 	if len(q.taken) > 0 && b.Err == nil {
-		s.store.Out.Answered(k.Group, time.Now().UnixMilli())
+		s.store.Out.RecordAck(k.Group, time.Now().UnixMilli())
 	}
 	if b.Err != nil && !errors.Is(b.Err, shard.ErrNoEffect) {
 		for _, e := range q.taken {

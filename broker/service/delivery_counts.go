@@ -10,9 +10,9 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// Out returns the delivery counters since the process started, sorted by topic and group. It also
+// DeliveryCounts returns the delivery counters since the process started, sorted by topic and group. It also
 // drops the counters of deleted topics.
-func (s *Inspect) Out() []inspect.Out {
+func (s *Inspect) DeliveryCounts() []inspect.Out {
 	out := s.store.Out.List(func(k core.OutPair) bool {
 		_, ok := s.store.Catalog.Topic(k.Topic)
 		return !ok

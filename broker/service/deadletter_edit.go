@@ -17,7 +17,7 @@ const maxChangeSummaryBytes = 256
 
 // applyChange applies c to d, the copy of dead letter v, and returns a readable list of what changed.
 func (s *DeadLetters) applyChange(d *message.Draft, v message.View, c *inspect.LetterChange) (what string,
-	refused *core.Error) {
+	rejection *core.Error) {
 	var names []string
 	if c.NewBody {
 		switch n, limit := len(c.Body), s.store.Opts.MaxMessage; {
@@ -52,7 +52,7 @@ func (s *DeadLetters) applyChange(d *message.Draft, v message.View, c *inspect.L
 			continue
 		}
 		if strings.ContainsFunc(*own.value, unicode.IsControl) {
-			return "", illegalChange("%s %.100q: control characters are not possible", own.called, *own.value)
+			return "", illegalChange("%s %.100q must not contain control characters", own.called, *own.value)
 		}
 		set(own.name, own.called, *own.value, *own.value != "")
 	}
@@ -60,15 +60,15 @@ func (s *DeadLetters) applyChange(d *message.Draft, v message.View, c *inspect.L
 		value, present := c.Properties[name]
 		switch {
 		case name == "" || strings.ContainsFunc(name+value, unicode.IsControl):
-			return "", illegalChange("property %.100q: a name without control characters is needed, and such a value",
+			return "", illegalChange("invalid property %.100q: the name must not be empty, and neither name nor value may contain control characters",
 				name)
 		case message.Reserved[name]:
-			return "", illegalChange("property %s is the broker's or a client's", name)
+			return "", illegalChange("property %s is reserved for the broker and the client library", name)
 		}
 		set(name, name, value, present)
 	}
 	if len(names) == 0 {
-		return "", illegalChange("nothing is changed: the letter has all of that already")
+		return "", illegalChange("the requested changes match the dead letter as it is")
 	}
 	what = strings.Join(names, ", ")
 	if len(what) > maxChangeSummaryBytes {
@@ -82,5 +82,5 @@ func (s *DeadLetters) applyChange(d *message.Draft, v message.View, c *inspect.L
 }
 
 func illegalChange(format string, args ...any) *core.Error {
-	return core.Refuse(core.CodeMessageIllegal, "the letter was not resent: "+format, args...)
+	return core.Reject(core.CodeMessageIllegal, "dead letter not resent: "+format, args...)
 }

@@ -71,7 +71,7 @@ func (s *Offsets) recordStart(p *pull) {
 // offsetsForNewQueues returns an offset of 0 in each newly added queue for every group that already
 // reads the topic. A group that is offline then starts from the beginning of those queues, even if
 // retention has trimmed them by the time it returns.
-func (s *Offsets) offsetsForNewQueues(old, t *catalog.Topic) (places []entry.Offset) {
+func (s *Offsets) offsetsForNewQueues(old, t *catalog.Topic) (offsets []entry.Offset) {
 	if t.ReadQueues <= old.ReadQueues {
 		return nil
 	}
@@ -80,20 +80,20 @@ func (s *Offsets) offsetsForNewQueues(old, t *catalog.Topic) (places []entry.Off
 		for id := old.ReadQueues; id < t.ReadQueues; id++ {
 			k := offset.Key{Group: group, Topic: t.Name, QueueID: id}
 			if _, known := table.Get(k); !known && table.Room(k) {
-				places = append(places, entry.Offset{
+				offsets = append(offsets, entry.Offset{
 					Group: group, Topic: t.Name, QueueID: id, Client: entry.BegunBy("add-queues"), AtMicros: now,
 				})
 			}
 		}
 	}
-	return places
+	return offsets
 }
 
-// beginOf returns where a group without a committed offset starts in q. That is offset 0 if
+// startOffset returns where a group without a committed offset starts in q. That is offset 0 if
 // retention has not trimmed the queue. It is the first remaining message if the group committed in
 // the topic before that message was stored, which covers queues added by older versions that stored
 // no starting offsets. Otherwise known is false and the consumer chooses.
-func (s *Offsets) beginOf(group string, q *queue.Queue) (at int64, known bool) {
+func (s *Offsets) startOffset(group string, q *queue.Queue) (at int64, known bool) {
 	from, end, _ := q.Bounds()
 	if from == 0 || from == end {
 		return from, from == 0
@@ -109,10 +109,10 @@ func (s *Offsets) beginOf(group string, q *queue.Queue) (at int64, known bool) {
 // pullLite marks the pulls of a DefaultLitePullConsumer, which commits in separate requests.
 const pullLite = 1 << 4
 
-// beyond returns the offset at which a consumer continues after pulling past the end of a queue. Like Apache, it is the
+// offsetAfterOverflow returns the offset at which a consumer continues after pulling past the end of a queue. Like Apache, it is the
 // end, unless that would skip messages that are new to the consumer: its offset may come from a deleted topic of the
 // same name, or from before a restore.
-func (s *Offsets) beyond(p *pull, from, end int64) int64 {
+func (s *Offsets) offsetAfterOverflow(p *pull, from, end int64) int64 {
 	recreated := s.store.Catalog.WasDeleted(p.req.Topic)
 	commits := p.req.SysFlag&(PullCommitOffset|pullLite) != 0
 	if c, ok := s.store.Offsets.Get(p.key()); ok && c.Offset <= end && (recreated || commits) {

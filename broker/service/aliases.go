@@ -19,12 +19,12 @@ type (
 // NewClient returns a Client with an empty identity.
 func NewClient(addr netip.AddrPort, protocol string) *Client { return core.NewClient(addr, protocol) }
 
-// Refuse returns an Error with the given code and formatted text.
-func Refuse(code int, format string, args ...any) *Error { return core.Refuse(code, format, args...) }
+// Reject returns an Error with the given code and formatted text.
+func Reject(code int, format string, args ...any) *Error { return core.Reject(code, format, args...) }
 
-// RefuseFor is like Refuse but also sets Reason.
-func RefuseFor(reason string, code int, format string, args ...any) *Error {
-	return core.RefuseFor(reason, code, format, args...)
+// RejectFor is like Refuse but also sets Reason.
+func RejectFor(reason string, code int, format string, args ...any) *Error {
+	return core.RejectFor(reason, code, format, args...)
 }
 
 // Constants re-exported from package core.

@@ -13,7 +13,7 @@ const maxReadBytes = 4 << 20
 // Read returns up to limit messages of a queue, starting at offset from. It does not affect any
 // consumer group or the delivery journal. It returns fewer messages at the end of the queue or when
 // maxReadBytes is reached.
-func (s *Inspect) Read(topic string, id int32, from int64, limit int) (all []message.View, refused *core.Error) {
+func (s *Inspect) Read(topic string, id int32, from int64, limit int) (all []message.View, rejection *core.Error) {
 	t := s.store.Index.Lookup(topic)
 	if t == nil {
 		return nil, nil

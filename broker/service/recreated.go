@@ -14,7 +14,7 @@ import (
 // offsets are therefore reset to 0 when the topic is recreated (see resets.go).
 //
 // Only the replica that deleted the topic remembers those consumers. If the leader changes in
-// between, a consumer whose offset is past the end of the new topic starts over (Offsets.beyond),
+// between, a consumer whose offset is past the end of the new topic starts over (Offsets.offsetAfterOverflow),
 // and any other continues at its old offset.
 
 // maxReaders limits the number of (topic, group) pairs in readers.
@@ -52,13 +52,13 @@ func (r *readers) take(topic string) []string {
 
 // resetsForRecreated returns offset resets for the groups that were reading a deleted topic with
 // the same name as t.
-func (s *Admin) resetsForRecreated(t *catalog.Topic) (places []entry.Offset) {
+func (s *Admin) resetsForRecreated(t *catalog.Topic) (offsets []entry.Offset) {
 	for _, group := range s.readers.take(t.Name) {
 		for id := range t.ReadQueues {
-			places = append(places,
+			offsets = append(offsets,
 				entry.Offset{Group: group, Topic: t.Name, QueueID: id,
 					Client: offset.ResetBy("the topic was made again"), AtMicros: time.Now().UnixMicro()})
 		}
 	}
-	return places
+	return offsets
 }

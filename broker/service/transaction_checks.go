@@ -14,9 +14,9 @@ import (
 	"github.com/contrailmq/contrail/broker/state/txn"
 )
 
-// Asker finds a producer for a transaction check (code 39). It is implemented outside this package,
+// CheckerFinder finds a producer for a transaction check (code 39). It is implemented outside this package,
 // where the client connections are known.
-type Asker interface {
+type CheckerFinder interface {
 	// Producer picks the sender of a half message, or otherwise another producer of its group. It
 	// returns the producer's client ID and a function that sends it the check. sent reports whether
 	// it picked the sender. ok is false if no producer is available.
@@ -43,8 +43,8 @@ const (
 	minCheckInterval  = 20 * time.Millisecond
 )
 
-// SetAsker sets the Asker used for transaction checks.
-func (s *Transactions) SetAsker(a Asker) { s.asker.Store(&a) }
+// SetCheckerFinder sets the Asker used for transaction checks.
+func (s *Transactions) SetCheckerFinder(a CheckerFinder) { s.asker.Store(&a) }
 
 // checkHalves periodically checks undecided half messages while this replica is the leader. It runs
 // until the service stops.
@@ -96,8 +96,8 @@ func (s *Transactions) checkDue(led time.Time) {
 // DefaultTransactionalMessageCheckListener.resolveDiscardMsg).
 func (s *Transactions) discard(h *txn.Half) {
 	s.end(s.store.Opts.Transactions.GiveUp(h), nil, func(err *core.Error) {
-		if err != nil && !err.NotLed() {
-			s.store.Opts.Log.Warn("a transaction that nobody decided could not be given up; it is tried again",
+		if err != nil && !err.NotLeader() {
+			s.store.Opts.Log.Warn("cannot discard an undecided transaction; will retry",
 				"half", h.Offset, "group", h.Group, "err", err)
 		}
 	})
@@ -114,7 +114,7 @@ func (s *Transactions) awaitingSender(h *txn.Half, led time.Time) bool {
 // sendChecks records each check in the log and sends it only after the commit, so that every check
 // that is sent is counted.
 func (s *Transactions) sendChecks(halves []txn.Half, led time.Time) {
-	var asker Asker
+	var asker CheckerFinder
 	if a := s.asker.Load(); a != nil {
 		asker = *a
 	}
@@ -122,7 +122,7 @@ func (s *Transactions) sendChecks(halves []txn.Half, led time.Time) {
 		h := &halves[i]
 		question, err := s.newCheck(h)
 		if err != nil {
-			s.store.Opts.Log.Warn("a half message cannot be read; its producer is asked later", "half", h.Offset,
+			s.store.Opts.Log.Warn("cannot read a half message; postponing its check", "half", h.Offset,
 				"group", h.Group, "err", err)
 			continue
 		}
@@ -151,9 +151,9 @@ func (s *Transactions) newCheck(h *txn.Half) (*Check, error) {
 		return nil, err
 	}
 	run := v.Properties()
-	id, refused := number(message.PropRealQueueID, message.Property(run, message.PropRealQueueID))
-	if refused != nil {
-		return nil, refused
+	id, rejection := number(message.PropRealQueueID, message.Property(run, message.PropRealQueueID))
+	if rejection != nil {
+		return nil, rejection
 	}
 	d := message.DraftOf(v)
 	d.Topic, d.QueueID = message.Property(run, message.PropRealTopic), int32(id)
@@ -175,6 +175,6 @@ func (s *Transactions) Decide(ctx context.Context, offset, position int64, commi
 	case err := <-ended:
 		return err
 	case <-ctx.Done():
-		return s.store.Refuse(errors.Join(shard.ErrUncertain, ctx.Err()))
+		return s.store.Reject(errors.Join(shard.ErrUncertain, ctx.Err()))
 	}
 }

@@ -11,53 +11,53 @@ import (
 // a Recollection, either saved before it stopped or received from another replica.
 
 const (
-	// RecallMillis is how long a Recollection is used: slightly longer than the heartbeat interval.
-	RecallMillis = 35_000
+	// RestoredMillis is how long a Recollection is used: slightly longer than the heartbeat interval.
+	RestoredMillis = 35_000
 	// HeardMillis is how long after its start a broker can expect to have heard from every client.
 	// Clients take up to 30 seconds to learn its address, and up to 30 more to send a heartbeat.
 	HeardMillis = 65_000
 )
 
-// Recollection is a snapshot of the connected consumers, in the form that is saved to disk and sent
+// Snapshot is a snapshot of the connected consumers, in the form that is saved to disk and sent
 // to other replicas.
-type Recollection struct {
+type Snapshot struct {
 	AtMillis int64 `json:"atMillis"`
 	// Complete reports whether the source had been running long enough to hear from all clients.
 	Complete bool `json:"complete"`
-	Now      bool `json:"-"` // live state, as opposed to a saved snapshot
+	Live     bool `json:"-"` // live state, as opposed to a saved snapshot
 	// Stopped reports whether the broker shut down cleanly after the snapshot, having responded to
 	// all pending requests.
-	Stopped bool               `json:"stopped,omitempty"`
-	Groups  []RecollectedGroup `json:"groups"`
+	Stopped bool            `json:"stopped,omitempty"`
+	Groups  []SnapshotGroup `json:"groups"`
 }
 
-// RecollectedGroup is a consumer group in a Recollection.
-type RecollectedGroup struct {
+// SnapshotGroup is a consumer group in a Recollection.
+type SnapshotGroup struct {
 	ConsumerData          // latest settings, with the subscriptions of all members
 	ClientIDs    []string `json:"clientIds"`
 }
 
-// recall is the Recollection that a registry currently uses in addition to heartbeats.
-type recall struct {
+// restoredState is the Recollection that a registry currently uses in addition to heartbeats.
+type restoredState struct {
 	until  int64 // expiry time, in Unix ms
 	now    bool
-	groups map[string]*recalled
+	groups map[string]*restoredGroup
 }
 
-type recalled struct {
+type restoredGroup struct {
 	ConsumerData
 	ids   map[string]bool // clients that have not been heard from yet
 	subs  map[string]Subscription
 	heard bool // at least one recalled client has been heard from
 }
 
-// Recollect returns a snapshot of the consumers, including recalled ones that have not sent a
+// Snapshot returns a snapshot of the consumers, including recalled ones that have not sent a
 // heartbeat yet.
-func (r *Registry) Recollect(now int64) *Recollection {
+func (r *Registry) Snapshot(now int64) *Snapshot {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	out := &Recollection{AtMillis: now, Groups: []RecollectedGroup{}}
-	for name, old := range r.recall.groups {
+	out := &Snapshot{AtMillis: now, Groups: []SnapshotGroup{}}
+	for name, old := range r.restored.groups {
 		if r.groups[name] == nil {
 			out.add(r.idsLocked(name), old.ConsumerData)
 		}
@@ -67,7 +67,7 @@ func (r *Registry) Recollect(now int64) *Recollection {
 		for _, s := range g.subs {
 			d.Subscriptions = append(d.Subscriptions, s)
 		}
-		if old := r.rememberedLocked(name); old != nil {
+		if old := r.restoredLocked(name); old != nil {
 			for topic, s := range old.subs {
 				if _, snapshot := g.subs[topic]; !snapshot {
 					d.Subscriptions = append(d.Subscriptions, s)
@@ -76,25 +76,25 @@ func (r *Registry) Recollect(now int64) *Recollection {
 		}
 		out.add(r.idsLocked(name), d)
 	}
-	slices.SortFunc(out.Groups, func(a, b RecollectedGroup) int { return strings.Compare(a.Group, b.Group) })
+	slices.SortFunc(out.Groups, func(a, b SnapshotGroup) int { return strings.Compare(a.Group, b.Group) })
 	return out
 }
 
-func (r *Recollection) add(ids []string, d ConsumerData) {
+func (r *Snapshot) add(ids []string, d ConsumerData) {
 	if len(ids) > 0 {
-		r.Groups = append(r.Groups, RecollectedGroup{d, ids})
+		r.Groups = append(r.Groups, SnapshotGroup{d, ids})
 	}
 }
 
-// Recall uses a snapshot for the next RecallMillis, replacing any earlier one. It ignores a
+// Restore uses a snapshot for the next RestoredMillis, replacing any earlier one. It ignores a
 // snapshot that is at least ExpireAfterMillis old.
-func (r *Registry) Recall(now int64, snapshot *Recollection) {
+func (r *Registry) Restore(now int64, snapshot *Snapshot) {
 	if now-snapshot.AtMillis >= ExpireAfterMillis {
 		return
 	}
-	next := recall{now + RecallMillis, snapshot.Now, map[string]*recalled{}}
+	next := restoredState{now + RestoredMillis, snapshot.Live, map[string]*restoredGroup{}}
 	for _, g := range snapshot.Groups {
-		k := &recalled{ConsumerData: g.ConsumerData, ids: map[string]bool{}, subs: map[string]Subscription{}}
+		k := &restoredGroup{ConsumerData: g.ConsumerData, ids: map[string]bool{}, subs: map[string]Subscription{}}
 		for _, id := range g.ClientIDs {
 			k.ids[id] = true
 		}
@@ -103,18 +103,18 @@ func (r *Registry) Recall(now int64, snapshot *Recollection) {
 		}
 		next.groups[g.Group] = k
 	}
-	r.replaceRecall(next)
+	r.replaceRestored(next)
 }
 
-// replaceRecall installs next, and notifies the groups whose list of consumers changes as a result.
-func (r *Registry) replaceRecall(next recall) {
+// replaceRestored installs next, and notifies the groups whose list of consumers changes as a result.
+func (r *Registry) replaceRestored(next restoredState) {
 	var e effects
 	r.mu.Lock()
 	before := map[string][]string{}
 	for name := range r.groups {
 		before[name] = r.idsLocked(name)
 	}
-	r.recall = next
+	r.restored = next
 	for name, g := range r.groups {
 		for _, m := range g.members {
 			r.heardLocked(name, m.id.ClientID)
@@ -127,10 +127,10 @@ func (r *Registry) replaceRecall(next recall) {
 	r.runEffects(&e)
 }
 
-// rememberedLocked returns the recalled state of a group, or nil if the group has no recalled
+// restoredLocked returns the recalled state of a group, or nil if the group has no recalled
 // clients left to hear from.
-func (r *Registry) rememberedLocked(name string) *recalled {
-	if k := r.recall.groups[name]; k != nil && len(k.ids) > 0 {
+func (r *Registry) restoredLocked(name string) *restoredGroup {
+	if k := r.restored.groups[name]; k != nil && len(k.ids) > 0 {
 		return k
 	}
 	return nil
@@ -141,14 +141,14 @@ func (r *Registry) rememberedLocked(name string) *recalled {
 func (r *Registry) Awaits(name, id string) bool {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	k := r.rememberedLocked(name)
+	k := r.restoredLocked(name)
 	return k != nil && (id == "" || k.ids[id])
 }
 
 // heardLocked removes a client from the recalled members, because its actual state is now known. It
 // reports whether the client was one of them.
 func (r *Registry) heardLocked(name, id string) (known bool) {
-	k := r.recall.groups[name]
+	k := r.restored.groups[name]
 	if k == nil || !k.ids[id] {
 		return false
 	}
@@ -157,12 +157,12 @@ func (r *Registry) heardLocked(name, id string) (known bool) {
 	return true
 }
 
-// dropStaleRecallLocked is called when an unknown consumer joins a group. If no member from a saved
+// dropStaleRestoredLocked is called when an unknown consumer joins a group. If no member from a saved
 // snapshot has reconnected yet, the consumers were probably restarted along with the broker and
 // have new IDs. The recalled members are then dropped, so that no queues are assigned to them.
-func (r *Registry) dropStaleRecallLocked(name string) {
-	if k := r.recall.groups[name]; k != nil && !k.heard && !r.recall.now {
-		delete(r.recall.groups, name)
+func (r *Registry) dropStaleRestoredLocked(name string) {
+	if k := r.restored.groups[name]; k != nil && !k.heard && !r.restored.now {
+		delete(r.restored.groups, name)
 	}
 }
 
@@ -173,7 +173,7 @@ func (r *Registry) idsLocked(name string) (ids []string) {
 			ids = append(ids, m.id.ClientID)
 		}
 	}
-	if k := r.rememberedLocked(name); k != nil {
+	if k := r.restoredLocked(name); k != nil {
 		for id := range k.ids {
 			ids = append(ids, id)
 		}

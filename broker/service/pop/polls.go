@@ -85,7 +85,7 @@ type waiter struct {
 	scope  *scope // nil after end
 	client *core.Client
 	queue  int32
-	core.Held
+	core.Waiting
 	since int64          // when the request first waited, in Unix µs; 0 if it never did
 	seen  uint64         // notification count at the start of the last attempt
 	elem  *list.Element  // element in scope.waiting
@@ -184,8 +184,8 @@ func (p *waits) revive(ordered bool) int32 {
 	return int32(uint64(p.revives.Add(1)) % reviveQueues)
 }
 
-// Held returns the number of requests that are waiting for messages.
-func (s *Service) Held() int {
+// PendingPolls returns the number of requests that are waiting for messages.
+func (s *Service) PendingPolls() int {
 	s.waits.mu.Lock()
 	defer s.waits.mu.Unlock()
 	return len(s.waits.heap)
@@ -289,7 +289,7 @@ func (p *waits) unwatchLocked(in *scope) {
 }
 
 // gone reports whether the client has disconnected.
-func (w *waiter) gone() bool { return w.client != nil && w.client.Gone() }
+func (w *waiter) gone() bool { return w.client != nil && w.client.Closed() }
 
 // startAttempt saves the notification count, so that hold can detect messages that arrive during
 // the attempt.
@@ -298,13 +298,13 @@ func (w *waiter) startAttempt() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.watchLocked(w.scope)
-	w.seen = w.scope.newsFor(w.queue)
+	w.seen = w.scope.notificationsFor(w.queue)
 }
 
 // forceRetry makes the next call to hold schedule another attempt instead of waiting.
 func (w *waiter) forceRetry() { w.seen-- }
 
-func (in *scope) newsFor(queue int32) uint64 {
+func (in *scope) notificationsFor(queue int32) uint64 {
 	if queue == AnyQueue {
 		return in.newsOfAll
 	}
@@ -400,7 +400,7 @@ func (w *waiter) hold() (code int) {
 	switch {
 	case w.Deadline <= now/1000 || p.closed:
 		return core.CodePollingTimeout
-	case in.newsFor(w.queue) != w.seen:
+	case in.notificationsFor(w.queue) != w.seen:
 		p.readyLocked(w.again)
 		return 0
 	case len(p.heap) >= maxPolls, waiting != nil && waiting.Len() >= pollsPerQueue,
@@ -523,7 +523,7 @@ func (p *waits) sweep() {
 // notifyResets wakes the pops that wait on a queue whose offset was reset. Their next attempt picks
 // up the reset.
 func (p *waits) notifyResets() {
-	for _, k := range p.s.needs.Resets() {
+	for _, k := range p.s.deps.Resets() {
 		p.notify(k.Group, originOf(k.Topic, k.Group))
 	}
 }

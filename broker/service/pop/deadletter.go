@@ -8,10 +8,10 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// Bury dead-letters a popped message that its consumer failed to process in the given number of
+// DeadLetter dead-letters a popped message that its consumer failed to process in the given number of
 // attempts, and then acknowledges it. done follows the same rules as in Ack. If the group has no
 // retry topic yet, Bury blocks while the topic is created.
-func (s *Service) Bury(r *AckRequest, attempts int32, done func(*core.Error)) {
+func (s *Service) DeadLetter(r *AckRequest, attempts int32, done func(*core.Error)) {
 	s.deadLetter(r, attempts, message.DeadGivenUp, done)
 }
 
@@ -25,14 +25,14 @@ func (s *Service) deadLetter(r *AckRequest, attempts int32, reason string, done 
 	}
 	// Create the pop retry topic, so that a later resend uses it even if no consumer is online.
 	if !message.IsLite(r.QueueID) && r.Topic != message.RetryPrefix+r.Group {
-		_, err := s.needs.OwnQueue(RetryTopic(originOf(r.Topic, r.Group), r.Group))
+		_, err := s.deps.GroupQueue(RetryTopic(originOf(r.Topic, r.Group), r.Group))
 		if err != nil {
-			s.store.Opts.Log.Warn("the topic for resent dead letters could not be made", "group", r.Group, "topic",
+			s.store.Opts.Log.Warn("cannot create the retry topic for resent dead letters", "group", r.Group, "topic",
 				r.Topic, "err", err)
 		}
 	}
-	b := Burial{Group: r.Group, Position: position, Attempts: attempts, Reason: reason}
-	s.needs.Bury(r.Client, b, func(err *core.Error) {
+	b := DeadLetterRequest{Group: r.Group, Position: position, Attempts: attempts, Reason: reason}
+	s.deps.DeadLetter(r.Client, b, func(err *core.Error) {
 		if err != nil {
 			done(err)
 			return
@@ -43,7 +43,7 @@ func (s *Service) deadLetter(r *AckRequest, attempts int32, reason string, done 
 
 // discardUndeliverable removes the in-flight messages of an ordered queue that must not be redelivered, and
 // reports whether there were any. A message that no longer matches the group's subscription is
-// acknowledged. With Request.GiveUp, a message that has no retries left is dead-lettered
+// acknowledged. With Request.DeadLetterExhausted, a message that has no retries left is dead-lettered
 // (org.apache.rocketmq.proxy.grpc.v2.consumer.PopMessageResultFilterImpl). Both happen asynchronously; when
 // the acks are applied, the queue is unblocked and waiting pops are woken.
 func (p *popOp) discardUndeliverable(t *queuePlan, again []delivery.Again) bool {
@@ -52,7 +52,7 @@ func (p *popOp) discardUndeliverable(t *queuePlan, again []delivery.Again) bool 
 	for _, a := range again {
 		if !p.s.passes(p.filter, t.queue, a.Offset) {
 			passed = append(passed, a)
-		} else if p.req.GiveUp && int64(a.Times) > int64(g.RetryMaxTimes) {
+		} else if p.req.DeadLetterExhausted && int64(a.Times) > int64(g.RetryMaxTimes) {
 			dead = append(dead, a)
 		}
 	}
@@ -101,7 +101,7 @@ func (s *Service) passes(f *core.Filter, q *queue.Queue, offset int64) bool {
 	if err != nil || v == nil {
 		return true
 	}
-	return f.Passes(v)
+	return f.Match(v)
 }
 
 // deadLetterSync dead-letters one message and waits for the result, because a core.Client must not
@@ -111,8 +111,8 @@ func (s *Service) deadLetterSync(r *AckRequest, attempts int32) {
 	k := delivery.Key{Group: r.Group, Topic: r.Topic, QueueID: r.QueueID}
 	reason, _ := s.reasons.lookup(k, r.Offset, r.Read.PopMillis)
 	s.deadLetter(r, attempts, reason, func(err *core.Error) { done <- err })
-	if err := <-done; err != nil && !err.NotLed() {
-		s.store.Opts.Log.Warn("an ordered message could not become a dead letter; the next receive tries again",
+	if err := <-done; err != nil && !err.NotLeader() {
+		s.store.Opts.Log.Warn("cannot dead-letter an ordered message; the next receive will retry",
 			"group", r.Group, "topic", r.Topic, "queue", r.QueueID, "offset", r.Offset, "err", err)
 	}
 }
