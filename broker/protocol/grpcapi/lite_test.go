@@ -364,7 +364,7 @@ func TestLiteTopicQuota(t *testing.T) {
 		b.sendLite(fmt.Sprint("chat", i), "1")
 	}
 	st := b.send(liteMessage("anna", "1")).GetStatus()
-	if st.GetCode() != pb.Code_LITE_TOPIC_QUOTA_EXCEEDED || !strings.Contains(st.GetMessage(), "there are 20") {
+	if st.GetCode() != pb.Code_LITE_TOPIC_QUOTA_EXCEEDED || !strings.Contains(st.GetMessage(), "limit of 20") {
 		t.Errorf("one more: %v", st)
 	}
 	b.sendLite("chat7", "2")
