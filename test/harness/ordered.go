@@ -148,3 +148,10 @@ func (l *OrderedLoad) CheckNoFailedSends() {
 		}
 	}
 }
+
+// CreateOrderedTopic creates the topic of an OrderedLoad in every broker group. Left to automatic creation, the topic
+// can be missing from a group for good: the producer stops using the template's route once any group has the topic.
+func (c *Cluster) CreateOrderedTopic() {
+	c.t.Helper()
+	c.Nodes[0].Contrail("topic", "create", "t-chaos", "--queues", "4")
+}

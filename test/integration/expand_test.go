@@ -20,6 +20,7 @@ func TestExpandUnderLoad(t *testing.T) {
 	harness.Java(t, "java", "5.5.0")
 	c := harness.StartCluster(t, harness.ClusterOptions{Namespaces: true})
 	c.AwaitBalanced()
+	c.CreateOrderedTopic()
 	load := harness.StartOrderedLoad(t, c.NameServers(), 1000, harness.FastRebalance...)
 	expand(t, c)
 	for _, group := range []string{"broker-a", "broker-b", "broker-d", "broker-e"} {

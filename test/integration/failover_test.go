@@ -28,6 +28,7 @@ func TestFailover(t *testing.T) {
 
 	// Each leader must reach this producer for its transaction checks, whichever node the producer's stream goes to.
 	transactions := harness.StartClient(t, golang, c.Endpoints(), "transactions", "go-")
+	c.CreateOrderedTopic()
 	ordered := harness.StartOrderedLoad(t, c.NameServers(), 500, harness.FastRebalance...)
 	transactions.Wait()
 	clients := []*harness.Client{
