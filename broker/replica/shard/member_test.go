@@ -23,12 +23,7 @@ func TestWhoIsRemovedLearnsIt(t *testing.T) {
 	lead := n.led()
 	n.run(20)
 	gone := lead%3 + 1
-	cc, err := proto.Marshal(&pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{{Type: pb.ConfChangeRemoveNode.Enum(),
-		NodeId: &gone}}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	done := n.members[lead].ChangeMembers(cc)
+	done := removeReplica(t, n.members[lead], gone)
 	for range 10 { // between two heartbeats
 		n.turn()
 	}
@@ -51,12 +46,7 @@ func TestStatusShowsMembershipChangeAtOnce(t *testing.T) {
 	lead := n.led()
 	n.run(20)
 	gone := lead%3 + 1
-	cc, err := proto.Marshal(&pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{{Type: pb.ConfChangeRemoveNode.Enum(),
-		NodeId: &gone}}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	done := n.members[lead].ChangeMembers(cc)
+	done := removeReplica(t, n.members[lead], gone)
 	for range 10 {
 		n.turn()
 	}
@@ -101,4 +91,15 @@ func TestSinceWhenNobodyLeads(t *testing.T) {
 	if st := last.Status(); st.Lead == 0 || st.UnledSince != 0 {
 		t.Errorf("led again: leader %d, no leader since %d", st.Lead, st.UnledSince)
 	}
+}
+
+// removeReplica asks the leader to remove a replica, and returns a channel for the result.
+func removeReplica(t *testing.T, leader *Stepper, id uint64) <-chan error {
+	t.Helper()
+	cc, err := proto.Marshal(&pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{{Type: pb.ConfChangeRemoveNode.Enum(),
+		NodeId: &id}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return leader.ChangeMembers(cc)
 }
