@@ -12,8 +12,8 @@ import (
 
 	"github.com/contrailmq/contrail/broker/service/core"
 	"github.com/contrailmq/contrail/broker/service/pop"
-	"github.com/contrailmq/contrail/broker/storage/far"
 	"github.com/contrailmq/contrail/broker/storage/objects"
+	"github.com/contrailmq/contrail/broker/storage/tiered"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -46,7 +46,7 @@ func TestOldMessagesComeFromTheStore(t *testing.T) {
 
 func testOldMessagesComeFromTheStore(t *testing.T) {
 	dir, store := t.TempDir(), &slowStore{Store: objects.NewFolder(vfs.OS{}, t.TempDir())}
-	fs := far.New(far.Options{Disk: vfs.OS{}, Dir: dir, Store: store, Into: "c/a/1"})
+	fs := tiered.New(tiered.Options{Disk: vfs.OS{}, Dir: dir, Store: store, Into: "c/a/1"})
 	t.Cleanup(func() { _ = fs.Close() })
 	s := open(t, fs, dir, func(o *core.Options) {
 		o.SegmentBytes, o.RetentionBytes, o.Offloader, o.KeepLocal = 64<<10, 128<<10, fs, time.Hour

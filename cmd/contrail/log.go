@@ -12,8 +12,8 @@ import (
 
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
-	"github.com/contrailmq/contrail/broker/storage/far"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
+	"github.com/contrailmq/contrail/broker/storage/tiered"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -38,7 +38,7 @@ func logCommand() *cobra.Command {
 // openLog opens the log in dir read-only. Offloaded segments cannot be read through it; a node
 // verifies those whenever it reads them from tiered storage.
 func openLog(dir string) (*seglog.Log, error) {
-	fs := far.New(far.Options{Disk: vfs.OS{}, Dir: dir})
+	fs := tiered.New(tiered.Options{Disk: vfs.OS{}, Dir: dir})
 	return seglog.Open(fs, dir, seglog.Options{ReadOnly: true, SegmentBytes: 1 << 30})
 }
 

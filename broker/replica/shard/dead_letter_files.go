@@ -13,7 +13,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/queue"
-	"github.com/contrailmq/contrail/broker/storage/kept"
+	"github.com/contrailmq/contrail/broker/storage/retained"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
@@ -22,14 +22,14 @@ func letterFile(dir string, seq uint64) string {
 	return filepath.Join(dir, fmt.Sprintf("%012d%s", seq, letterExt))
 }
 
-func (s *letterKeeper) all() []*kept.File {
+func (s *letterKeeper) all() []*retained.File {
 	if p := s.files.Load(); p != nil {
 		return *p
 	}
 	return nil
 }
 
-func (s *letterKeeper) set(files []*kept.File) { s.files.Store(&files) }
+func (s *letterKeeper) set(files []*retained.File) { s.files.Store(&files) }
 
 // load opens the dead-letter files of the segments before first. Files of later segments were left
 // by a crash; they are removed and will be written again.
@@ -39,7 +39,7 @@ func (s *letterKeeper) load(first uint64) error {
 	if err != nil {
 		return err
 	}
-	var files []*kept.File
+	var files []*retained.File
 	for _, n := range names {
 		seq, ok := letterSeq(n)
 		if !ok {
@@ -71,8 +71,8 @@ func letterSeq(name string) (uint64, bool) {
 }
 
 // open opens a dead-letter file and its sidecar, rebuilding the sidecar if necessary.
-func (s *letterKeeper) open(seq uint64) (*kept.File, error) {
-	f, err := kept.Open(s.opts.FS, letterFile(s.opts.Dir, seq))
+func (s *letterKeeper) open(seq uint64) (*retained.File, error) {
+	f, err := retained.Open(s.opts.FS, letterFile(s.opts.Dir, seq))
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +90,7 @@ func (s *letterKeeper) open(seq uint64) (*kept.File, error) {
 }
 
 // indexLetters builds the sidecar of a dead-letter file.
-func indexLetters(f *kept.File, made *queue.Index, known *catalog.State) error {
+func indexLetters(f *retained.File, made *queue.Index, known *catalog.State) error {
 	defer made.Reset()
 	r := rebuilder{index: made, catalog: known, writer: made.Writer(f.Segment)}
 	return errors.Join(f.Each(func(pos int64, b []byte) error {
@@ -128,7 +128,7 @@ func (s *letterKeeper) bytes() (sum int64) {
 }
 
 // fileAt returns the file that may contain pos, or nil.
-func (s *letterKeeper) fileAt(pos int64) *kept.File {
+func (s *letterKeeper) fileAt(pos int64) *retained.File {
 	files := s.all()
 	i := sort.Search(len(files), func(i int) bool { first, ok := files[i].First(); return ok && first > pos }) - 1
 	if i < 0 {
@@ -139,7 +139,7 @@ func (s *letterKeeper) fileAt(pos int64) *kept.File {
 
 // readRetained retries a log read that failed with seglog.ErrCompacted by calling read on the dead-letter
 // file for pos. It returns err unchanged for any other error, or if the message was not retained.
-func (s *letterKeeper) readRetained(err error, pos int64, read func(*kept.File) error) error {
+func (s *letterKeeper) readRetained(err error, pos int64, read func(*retained.File) error) error {
 	if !errors.Is(err, seglog.ErrCompacted) {
 		return err
 	}
@@ -148,7 +148,7 @@ func (s *letterKeeper) readRetained(err error, pos int64, read func(*kept.File) 
 		return err
 	}
 	found := read(f)
-	if errors.Is(found, kept.ErrNone) || errors.Is(found, fs.ErrClosed) {
+	if errors.Is(found, retained.ErrNone) || errors.Is(found, fs.ErrClosed) {
 		return err
 	}
 	return found
@@ -157,7 +157,7 @@ func (s *letterKeeper) readRetained(err error, pos int64, read func(*kept.File) 
 // Kept returns the dead letter or resent copy at pos, whose segment has been deleted. It returns
 // seglog.ErrCompacted if no such message was retained.
 func (s *Shard) Kept(pos int64) (v message.View, err error) {
-	err = s.letters.readRetained(seglog.ErrCompacted, pos, func(f *kept.File) (err error) {
+	err = s.letters.readRetained(seglog.ErrCompacted, pos, func(f *retained.File) (err error) {
 		b, err := f.Message(pos)
 		if err == nil {
 			v, err = parseAt(b, pos)
@@ -228,12 +228,12 @@ func (s *letterKeeper) checkIncoming(k *check, known *catalog.State) error {
 		if !ok || seq >= k.First {
 			return fmt.Errorf("%w: dead letters in %q", errIncoming, want.Name)
 		}
-		f, err := kept.Open(s.opts.FS, filepath.Join(dir, want.Name))
+		f, err := retained.Open(s.opts.FS, filepath.Join(dir, want.Name))
 		if err == nil {
 			made := queue.NewKept(queue.New(s.opts.FS, dir, s.opts.Log))
 			err = errors.Join(indexLetters(f, made, known), f.Close())
 		}
-		if errors.Is(err, kept.ErrDamaged) {
+		if errors.Is(err, retained.ErrDamaged) {
 			err = fmt.Errorf("%w: %w", errIncoming, err)
 		}
 		if err != nil {

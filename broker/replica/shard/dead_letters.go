@@ -14,7 +14,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/queue"
 	"github.com/contrailmq/contrail/broker/storage/journal"
-	"github.com/contrailmq/contrail/broker/storage/kept"
+	"github.com/contrailmq/contrail/broker/storage/retained"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
@@ -44,7 +44,7 @@ type letterKeeper struct {
 	repairs         interface{ reportDamage(err error) }
 	newStoredReader func() *StoredReader
 
-	files atomic.Pointer[[]*kept.File] // oldest first
+	files atomic.Pointer[[]*retained.File] // oldest first
 
 	jobs   chan *keepJob
 	later  *keepJob     // replaces jobs in a Stepper
@@ -110,7 +110,7 @@ func (s *letterKeeper) finish(job keepJob) {
 }
 
 func (s *letterKeeper) adopt(job *keepJob) error {
-	f, err := kept.Open(s.opts.FS, letterFile(s.opts.Dir, job.seg.Seq))
+	f, err := retained.Open(s.opts.FS, letterFile(s.opts.Dir, job.seg.Seq))
 	if err != nil {
 		return err
 	}
@@ -152,7 +152,7 @@ func (s *letterKeeper) copy(job *keepJob) (*queue.Index, error) {
 	if err != nil || len(rows) == 0 {
 		return nil, err
 	}
-	w, err := kept.Create(s.opts.FS, letterFile(s.opts.Dir, job.seg.Seq))
+	w, err := retained.Create(s.opts.FS, letterFile(s.opts.Dir, job.seg.Seq))
 	if err != nil {
 		return nil, err
 	}
@@ -230,7 +230,7 @@ func (s *letterKeeper) resentLites(rows []queue.Row, parent string, seg seglog.S
 
 const rowsAtOnce = 4096
 
-func (s *letterKeeper) copyRows(w *kept.Writer, r *rebuilder, rows []queue.Row) error {
+func (s *letterKeeper) copyRows(w *retained.Writer, r *rebuilder, rows []queue.Row) error {
 	reader := s.newStoredReader()
 	for _, row := range rows {
 		v, err := reader.Message(row.Pos, int32(row.Size))

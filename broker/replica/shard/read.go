@@ -9,7 +9,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/state/entry"
-	"github.com/contrailmq/contrail/broker/storage/kept"
+	"github.com/contrailmq/contrail/broker/storage/retained"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
@@ -91,7 +91,7 @@ func (s *Shard) ReadAt(p []byte, pos int64) error {
 	err := s.log.ReadAt(p, pos)
 	if err != nil {
 		s.repairs.reportDamage(err)
-		err = s.letters.readRetained(err, pos, func(f *kept.File) error { return f.ReadAt(p, pos) })
+		err = s.letters.readRetained(err, pos, func(f *retained.File) error { return f.ReadAt(p, pos) })
 	}
 	return err
 }

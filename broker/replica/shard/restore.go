@@ -16,8 +16,8 @@ import (
 
 	"github.com/contrailmq/contrail/broker/replica/consensus"
 	"github.com/contrailmq/contrail/broker/state/catalog"
-	"github.com/contrailmq/contrail/broker/storage/kept"
 	"github.com/contrailmq/contrail/broker/storage/portable"
+	"github.com/contrailmq/contrail/broker/storage/retained"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
@@ -96,11 +96,11 @@ func Restore(ctx context.Context, o Options, r Restored) (end End, err error) {
 // dead letters that the restored log also contains.
 func (m *restorer) makeLetters() error {
 	for i, name := range m.Letters {
-		f, err := kept.Open(m.opts.FS, name)
+		f, err := retained.Open(m.opts.FS, name)
 		if err != nil {
 			return err
 		}
-		w, err := kept.Create(m.opts.FS, letterFile(m.opts.Dir, uint64(i)+1))
+		w, err := retained.Create(m.opts.FS, letterFile(m.opts.Dir, uint64(i)+1))
 		if err != nil {
 			return errors.Join(err, f.Close())
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Some messages outlive their log segment (see package kept). Their rows and keys stay in the index
+// Some messages outlive their log segment (see package retained). Their rows and keys stay in the index
 // as a kept segment, which has its own sidecar (NNN.dlx) covering only those messages. Kept
 // segments are older than all log segments. Either all messages of a queue are kept or none are, so
 // its offsets have no gaps. If a kept segment is missing, the queue drops the rows before the gap.

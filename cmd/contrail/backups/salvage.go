@@ -13,8 +13,8 @@ import (
 
 	"github.com/contrailmq/contrail/broker/replica/backup"
 	"github.com/contrailmq/contrail/broker/replica/shard"
-	"github.com/contrailmq/contrail/broker/storage/far"
 	"github.com/contrailmq/contrail/broker/storage/objects"
+	"github.com/contrailmq/contrail/broker/storage/tiered"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
@@ -123,9 +123,9 @@ func (s *salvage) open(group string) (*shard.Stopped, error) {
 		if err != nil {
 			return nil, fmt.Errorf("log.store: %w", err)
 		}
-		offloaded := far.New(far.Options{Disk: o.FS, Dir: o.Dir, Store: store})
+		offloaded := tiered.New(tiered.Options{Disk: o.FS, Dir: o.Dir, Store: store})
 		o.FS, s.closers = offloaded, append(s.closers, offloaded)
-	} else if n, _ := far.Away(o.FS, o.Dir); n > 0 {
+	} else if n, _ := tiered.Away(o.FS, o.Dir); n > 0 {
 		return nil, fmt.Errorf("%d segments are offloaded, but log.store is not set", n)
 	}
 	log, err := shard.OpenStopped(o)

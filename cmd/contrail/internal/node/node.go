@@ -18,7 +18,7 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/metrics"
 	"github.com/contrailmq/contrail/broker/protocol/access"
 	"github.com/contrailmq/contrail/broker/protocol/namesrv"
-	"github.com/contrailmq/contrail/broker/storage/far"
+	"github.com/contrailmq/contrail/broker/storage/tiered"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
@@ -54,7 +54,7 @@ type node struct {
 	alarms    atomic.Pointer[alarms] // nil until alerting has started
 	linger    time.Duration          // how long a trail block is buffered; 0 means the shipper's default
 	page      string                 // console URL; empty without the console role
-	blocks    *far.Cache             // cache for offloaded segments; nil without log.store
+	blocks    *tiered.Cache          // cache for offloaded segments; nil without log.store
 
 	trailReports trailReports
 	hadLog       bool // a broker group's log existed before this start

@@ -6,8 +6,8 @@ import (
 	"path"
 
 	"github.com/contrailmq/contrail/broker/service"
-	"github.com/contrailmq/contrail/broker/storage/far"
 	"github.com/contrailmq/contrail/broker/storage/objects"
+	"github.com/contrailmq/contrail/broker/storage/tiered"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -16,7 +16,7 @@ import (
 func (n *node) keepAway(b *broker, o *service.Options) error {
 	place := n.conf.Log.Store
 	if place == "" {
-		away, err := far.Away(vfs.OS{}, o.Dir)
+		away, err := tiered.Away(vfs.OS{}, o.Dir)
 		if err == nil && away > 0 {
 			err = fmt.Errorf("log.store is not set, but %d segments of %s are offloaded; restore the previous setting",
 				away, b.name)
@@ -28,9 +28,9 @@ func (n *node) keepAway(b *broker, o *service.Options) error {
 		return fmt.Errorf("log.store: %w", err)
 	}
 	if n.blocks == nil {
-		n.blocks = far.NewCache(far.CacheBytes)
+		n.blocks = tiered.NewCache(tiered.CacheBytes)
 	}
-	fs := far.New(far.Options{Disk: vfs.OS{}, Dir: o.Dir, Store: store, Cache: n.blocks, Log: n.log,
+	fs := tiered.New(tiered.Options{Disk: vfs.OS{}, Dir: o.Dir, Store: store, Cache: n.blocks, Log: n.log,
 		Into: path.Join(n.conf.Cluster, b.name, n.conf.Node)})
 	b.onStop(func(context.Context) error { return fs.Close() })
 	o.FS, o.Offloader, o.KeepLocal = fs, fs, n.conf.KeepLocalFor()
