@@ -12,8 +12,8 @@ import (
 
 const payments = 300
 
-// causes: a consumer with a bug gives up each payment in francs, a third of them. What it gives up are dead letters at
-// once.
+// causes runs a consumer that fails every payment in Swiss francs, a third of the total. Failed messages are
+// dead-lettered without a retry.
 func (s suite) causes() {
 	topic, p := s.prefix+"causes", s.producer("p-causes")
 	defer p.Shutdown()
@@ -23,7 +23,7 @@ func (s suite) causes() {
 		send(p, m)
 	}
 	seen := newBag()
-	c, err := rmq.NewPushConsumer(consumer.WithNameServer([]string{s.address}), consumer.WithCredentials(as()),
+	c, err := rmq.NewPushConsumer(consumer.WithNameServer([]string{s.address}), consumer.WithCredentials(credentials()),
 		consumer.WithGroupName(s.prefix+"g-causes"), consumer.WithInstance(s.prefix+"c-causes"),
 		consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset))
 	must(err, "new consumer")

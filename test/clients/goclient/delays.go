@@ -11,38 +11,38 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 )
 
-// lateMax is how late a message may come on a busy machine; never may it come early.
-const lateMax = 5 * time.Second
+// maxLateness is how late a delayed message may arrive on a busy machine. It must never arrive early.
+const maxLateness = 5 * time.Second
 
-// came is the messages that a consumer got, by body and attempt.
-type came struct {
+// arrivals records the messages that a consumer received and when, keyed by body or by attempt number.
+type arrivals struct {
 	mu   sync.Mutex
 	msgs map[string]*primitive.MessageExt
 	at   map[string]time.Time
 }
 
-func newCame() *came {
-	return &came{msgs: map[string]*primitive.MessageExt{}, at: map[string]time.Time{}}
+func newArrivals() *arrivals {
+	return &arrivals{msgs: map[string]*primitive.MessageExt{}, at: map[string]time.Time{}}
 }
 
-func (c *came) add(key string, m *primitive.MessageExt) {
+func (c *arrivals) add(key string, m *primitive.MessageExt) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	check(c.msgs[key] == nil, "%s came twice", key)
+	check(c.msgs[key] == nil, "%s was delivered twice", key)
 	c.msgs[key], c.at[key] = m, time.Now()
 }
 
-func (c *came) size() int {
+func (c *arrivals) size() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return len(c.msgs)
 }
 
-// delayed: levels and times; each message comes once, never before it is due.
+// delayed checks that messages with a delay level or a delivery time are delivered once and never early.
 func (s suite) delayed() {
 	topic, p := s.prefix+"go-delayed", s.producer("go-p-delayed")
 	defer p.Shutdown()
-	due, seen := map[string]time.Time{}, newCame()
+	due, seen := map[string]time.Time{}, newArrivals()
 	send(p, message(topic, "t", "now"))
 	for level, d := range []time.Duration{0, time.Second, 5 * time.Second} {
 		if level == 0 {
@@ -58,7 +58,7 @@ func (s suite) delayed() {
 		due[fmt.Sprint("at", i)] = at
 		send(p, m)
 	}
-	c := s.keeping("go-g-delayed", topic, 16, func(m *primitive.MessageExt) consumer.ConsumeResult {
+	c := s.retryingConsumer("go-g-delayed", topic, 16, func(m *primitive.MessageExt) consumer.ConsumeResult {
 		seen.add(string(m.Body), m)
 		return consumer.ConsumeSuccess
 	})
@@ -67,18 +67,19 @@ func (s suite) delayed() {
 	for body, at := range due {
 		m := seen.msgs[body]
 		late := time.Duration(m.StoreTimestamp-at.UnixMilli()) * time.Millisecond
-		check(late >= 0 && late < lateMax, "%s came %s late", body, late)
-		check(m.Topic == topic && m.GetKeys() == "key-"+body && m.GetTags() == "t", "came as %v", m)
+		check(late >= 0 && late < maxLateness, "%s was delivered %s late", body, late)
+		check(m.Topic == topic && m.GetKeys() == "key-"+body && m.GetTags() == "t", "unexpected topic, keys or tag: %v", m)
 	}
 }
 
-// retried: what fails is consumed again at the levels that the client names, and then is a dead letter.
+// retried checks that a failing message is retried at the delay level that the client requests, and is then
+// dead-lettered.
 func (s suite) retried() {
 	topic, p := s.prefix+"go-poison", s.producer("go-p-poison")
 	defer p.Shutdown()
-	seen, dead := newCame(), newCame()
+	seen, dead := newArrivals(), newArrivals()
 	sent := send(p, message(topic, "t", "poison"))
-	c := s.keeping("go-g-poison", topic, 2, func(m *primitive.MessageExt) consumer.ConsumeResult {
+	c := s.retryingConsumer("go-g-poison", topic, 2, func(m *primitive.MessageExt) consumer.ConsumeResult {
 		seen.add(fmt.Sprint(m.ReconsumeTimes), m)
 		return consumer.ConsumeRetryLater
 	})
@@ -87,12 +88,12 @@ func (s suite) retried() {
 	for i := 1; i <= 2; i++ {
 		m := seen.msgs[fmt.Sprint(i)]
 		waited := time.Duration(m.StoreTimestamp-seen.at[fmt.Sprint(i-1)].UnixMilli()) * time.Millisecond
-		check(waited >= time.Second-10*time.Millisecond && waited < time.Second+lateMax, "attempt %d came after %s", i,
+		check(waited >= time.Second-10*time.Millisecond && waited < time.Second+maxLateness, "attempt %d was delivered after %s", i,
 			waited)
-		check(m.MsgId == sent.MsgID && m.GetProperty("ORIGIN_MESSAGE_ID") == sent.OffsetMsgID, "attempt %v", m)
+		check(m.MsgId == sent.MsgID && m.GetProperty("ORIGIN_MESSAGE_ID") == sent.OffsetMsgID, "retry has the wrong message IDs: %v", m)
 	}
-	time.Sleep(time.Second) // the client knows topics that exist when it starts
-	d := s.keeping("go-g-dead", "%DLQ%"+s.prefix+"go-g-poison", 16,
+	time.Sleep(time.Second) // the client only sees topics that exist when it starts
+	d := s.retryingConsumer("go-g-dead", "%DLQ%"+s.prefix+"go-g-poison", 16,
 		func(m *primitive.MessageExt) consumer.ConsumeResult {
 			dead.add(string(m.Body), m)
 			return consumer.ConsumeSuccess
@@ -104,10 +105,10 @@ func (s suite) retried() {
 		m.GetProperty("CONTRAIL_DEAD_REASON") == "failed", "dead letter %v", m)
 }
 
-// keeping is a push consumer whose failed messages wait one second each time.
-func (s suite) keeping(group, topic string, retries int32,
+// retryingConsumer starts a push consumer that asks for failed messages to be retried after one second.
+func (s suite) retryingConsumer(group, topic string, retries int32,
 	on func(*primitive.MessageExt) consumer.ConsumeResult) rmq.PushConsumer {
-	c, err := rmq.NewPushConsumer(consumer.WithNameServer(s.servers()), consumer.WithCredentials(as()),
+	c, err := rmq.NewPushConsumer(consumer.WithNameServer(s.servers()), consumer.WithCredentials(credentials()),
 		consumer.WithGroupName(s.prefix+group),
 		consumer.WithInstance(s.prefix+group), consumer.WithMaxReconsumeTimes(retries),
 		consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset))

@@ -1,5 +1,8 @@
-// Command goclient is the unmodified Go client against a name server: goclient ADDRESS SCENARIO PREFIX. Exit code 0
-// says that all checks held.
+// Command goclient runs test scenarios with the unmodified RocketMQ Go client (remoting protocol).
+//
+//	goclient NAMESERVERS SCENARIO PREFIX
+//
+// PREFIX is prepended to topic and group names. The exit code is 0 if all checks pass.
 package main
 
 import (
@@ -17,11 +20,11 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/rlog"
 )
 
-const patience = 60 * time.Second
+const waitTimeout = 60 * time.Second
 
 type suite struct{ address, prefix string }
 
-// servers are the name servers, which the address separates with semicolons.
+// servers returns the name server addresses, which are separated by semicolons in s.address.
 func (s suite) servers() []string { return strings.Split(s.address, ";") }
 
 func main() {
@@ -38,7 +41,7 @@ func main() {
 		"shell":        {s.shell},
 		"soak":         {s.soak},
 	}
-	check(scenarios[os.Args[2]] != nil, "no scenario %s", os.Args[2])
+	check(scenarios[os.Args[2]] != nil, "unknown scenario %s", os.Args[2])
 	for _, run := range scenarios[os.Args[2]] {
 		run()
 	}
@@ -55,12 +58,12 @@ func check(ok bool, format string, args ...any) {
 func must(err error, what string) { check(err == nil, "%s: %v", what, err) }
 
 func await(what string, done func() bool) {
-	for end := time.Now().Add(patience); !done(); time.Sleep(20 * time.Millisecond) {
-		check(time.Now().Before(end), "not within %s: %s", patience, what)
+	for end := time.Now().Add(waitTimeout); !done(); time.Sleep(20 * time.Millisecond) {
+		check(time.Now().Before(end), "timed out after %s waiting for: %s", waitTimeout, what)
 	}
 }
 
-// bag counts bodies.
+// bag is a multiset of message bodies. It is safe for concurrent use.
 type bag struct {
 	mu   sync.Mutex
 	seen map[string]int
@@ -86,13 +89,13 @@ func (b *bag) size() int {
 	return len(b.seen)
 }
 
-// as is who the clients are, where the broker wants to know.
-func as() primitive.Credentials {
+// credentials returns the access key and secret from the environment. They are empty if access control is off.
+func credentials() primitive.Credentials {
 	return primitive.Credentials{AccessKey: os.Getenv("ACCESS_KEY"), SecretKey: os.Getenv("SECRET_KEY")}
 }
 
 func (s suite) producer(group string) rmq.Producer {
-	p, err := rmq.NewProducer(producer.WithNameServer(s.servers()), producer.WithCredentials(as()),
+	p, err := rmq.NewProducer(producer.WithNameServer(s.servers()), producer.WithCredentials(credentials()),
 		producer.WithGroupName(s.prefix+group),
 		producer.WithInstanceName(s.prefix+group), producer.WithSendMsgTimeout(10*time.Second))
 	must(err, "new producer")
@@ -101,7 +104,7 @@ func (s suite) producer(group string) rmq.Producer {
 }
 
 func (s suite) consumer(group, instance, topic, tags string, model consumer.MessageModel, into *bag) rmq.PushConsumer {
-	c, err := rmq.NewPushConsumer(consumer.WithNameServer(s.servers()), consumer.WithCredentials(as()),
+	c, err := rmq.NewPushConsumer(consumer.WithNameServer(s.servers()), consumer.WithCredentials(credentials()),
 		consumer.WithGroupName(s.prefix+group),
 		consumer.WithInstance(s.prefix+instance), consumer.WithConsumerModel(model),
 		consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset))
@@ -128,7 +131,7 @@ func send(p rmq.Producer, msgs ...*primitive.Message) *primitive.SendResult {
 	return r
 }
 
-// sends: sync, async, one-way and batch; every message is consumed.
+// sends checks that messages sent synchronously, asynchronously, one-way and in a batch are all consumed.
 func (s suite) sends() {
 	topic, p := s.prefix+"go-sends", s.producer("go-p-sends")
 	defer p.Shutdown()
@@ -168,7 +171,7 @@ func (s suite) sends() {
 	}
 }
 
-// compressed: a body over the client's threshold comes back as it was.
+// compressed checks that a body above the client's compression threshold arrives unchanged.
 func (s suite) compressed() {
 	topic, p := s.prefix+"go-compressed", s.producer("go-p-compressed")
 	defer p.Shutdown()
@@ -180,7 +183,7 @@ func (s suite) compressed() {
 	await("a compressed message", func() bool { return seen.has(body) })
 }
 
-// tags: a subscription gets its tags and nothing else.
+// tags checks that a consumer receives only the tags that it subscribes to.
 func (s suite) tags() {
 	topic, p := s.prefix+"go-tags", s.producer("go-p-tags")
 	defer p.Shutdown()
@@ -192,21 +195,21 @@ func (s suite) tags() {
 	defer c.Shutdown()
 	await("tagged messages", func() bool { return seen.size() >= 40 })
 	send(p, message(topic, "a", "last"))
-	await("the last one", func() bool { return seen.has("last") })
-	check(seen.size() == 41 && !seen.has("m1"), "the tag filter let %d through", seen.size())
+	await("the last message", func() bool { return seen.has("last") })
+	check(seen.size() == 41 && !seen.has("m1"), "the tag filter passed %d messages, want 41", seen.size())
 }
 
-// broadcast: every consumer gets every message.
+// broadcast checks that every consumer of a broadcasting group receives every message.
 func (s suite) broadcast() {
 	topic, p := s.prefix+"go-broadcast", s.producer("go-p-broadcast")
 	defer p.Shutdown()
-	send(p, message(topic, "t", "makes the topic"))
+	send(p, message(topic, "t", "creates the topic"))
 	one, two := newBag(), newBag()
 	a := s.consumer("go-g-broadcast", "go-c-broadcast-a", topic, "*", consumer.BroadCasting, one)
 	defer a.Shutdown()
 	b := s.consumer("go-g-broadcast", "go-c-broadcast-b", topic, "*", consumer.BroadCasting, two)
 	defer b.Shutdown()
-	await("both are there", func() bool {
+	await("both consumers are running", func() bool {
 		send(p, message(topic, "t", "probe"))
 		return one.has("probe") && two.has("probe")
 	})
@@ -214,11 +217,11 @@ func (s suite) broadcast() {
 		send(p, message(topic, "t", fmt.Sprint("m", i)))
 	}
 	for i := range 40 {
-		await("both have all", func() bool { return one.has(fmt.Sprint("m", i)) && two.has(fmt.Sprint("m", i)) })
+		await("both consumers receive every message", func() bool { return one.has(fmt.Sprint("m", i)) && two.has(fmt.Sprint("m", i)) })
 	}
 }
 
-// rebalance: one joins and one leaves while messages flow; nothing is lost.
+// rebalance checks that no message is lost when one consumer joins and another leaves under load.
 func (s suite) rebalance() {
 	topic, p := s.prefix+"go-rebalance", s.producer("go-p-rebalance")
 	defer p.Shutdown()
@@ -234,10 +237,10 @@ func (s suite) rebalance() {
 			n++
 		}
 	}
-	await("both have queues", func() bool { flow(8); return one.size() > 10 && two.size() > 10 })
+	await("both consumers have queues", func() bool { flow(8); return one.size() > 10 && two.size() > 10 })
 	must(a.Shutdown(), "shut down")
 	flow(40)
-	await("nothing is lost", func() bool {
+	await("all messages are consumed", func() bool {
 		for i := range n {
 			if body := fmt.Sprint("r", i); !one.has(body) && !two.has(body) {
 				return false
@@ -247,14 +250,14 @@ func (s suite) rebalance() {
 	})
 }
 
-// pull: the pull consumer reads from an offset of its own choice.
+// pull checks that a pull consumer can read each queue from an explicit offset.
 func (s suite) pull() {
 	topic, p := s.prefix+"go-pull", s.producer("go-p-pull")
 	defer p.Shutdown()
 	for i := range 12 {
 		send(p, message(topic, "t", fmt.Sprint("m", i)))
 	}
-	c, err := rmq.NewPullConsumer(consumer.WithNameServer(s.servers()), consumer.WithCredentials(as()),
+	c, err := rmq.NewPullConsumer(consumer.WithNameServer(s.servers()), consumer.WithCredentials(credentials()),
 		consumer.WithGroupName(s.prefix+"go-g-pull"),
 		consumer.WithInstance(s.prefix+"go-c-pull"))
 	must(err, "new pull consumer")
@@ -273,7 +276,7 @@ func (s suite) pull() {
 	check(seen.size() == 12, "pulled %d of 12", seen.size())
 }
 
-// sql: a consumer gets exactly what matches.
+// sql checks that a consumer receives exactly the messages that match its SQL92 filter.
 func (s suite) sql() {
 	topic, p := s.prefix+"go-sql", s.producer("go-p-sql")
 	defer p.Shutdown()
@@ -285,7 +288,7 @@ func (s suite) sql() {
 	for n := range 100 {
 		put(n)
 	}
-	c, err := rmq.NewPushConsumer(consumer.WithNameServer(s.servers()), consumer.WithCredentials(as()),
+	c, err := rmq.NewPushConsumer(consumer.WithNameServer(s.servers()), consumer.WithCredentials(credentials()),
 		consumer.WithGroupName(s.prefix+"go-g-sql"),
 		consumer.WithInstance(s.prefix+"go-c-sql"), consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset))
 	must(err, "new consumer")
@@ -301,21 +304,21 @@ func (s suite) sql() {
 		}), "subscribe")
 	must(c.Start(), "start consumer")
 	defer c.Shutdown()
-	await("what matches", func() bool { return seen.size() >= 10 })
+	await("matching messages", func() bool { return seen.size() >= 10 })
 	put(101)
 	put(1001)
-	await("what matches of what comes", func() bool { return seen.has("m1001") })
-	check(seen.size() == 11 && seen.has("m10") && seen.has("m28"), "the filter let %d through", seen.size())
+	await("a new matching message", func() bool { return seen.has("m1001") })
+	check(seen.size() == 11 && seen.has("m10") && seen.has("m28"), "the SQL filter passed %d messages, want 11", seen.size())
 }
 
-// requests: a request is answered by who consumes it, from the first one on: its client has told the broker nothing of
-// itself by then.
+// requests tests request-reply messaging. Even the first request must get its reply, although the requester has not
+// sent a heartbeat to the broker yet.
 func (s suite) requests() {
-	topic, asks, answers := s.prefix+"go-requests", s.producer("go-p-asks"), s.producer("go-p-answers")
-	defer asks.Shutdown()
-	defer answers.Shutdown()
-	send(answers, message(topic, "t", "makes the topic"))
-	c, err := rmq.NewPushConsumer(consumer.WithNameServer(s.servers()), consumer.WithCredentials(as()),
+	topic, requester, responder := s.prefix+"go-requests", s.producer("go-p-asks"), s.producer("go-p-answers")
+	defer requester.Shutdown()
+	defer responder.Shutdown()
+	send(responder, message(topic, "t", "creates the topic"))
+	c, err := rmq.NewPushConsumer(consumer.WithNameServer(s.servers()), consumer.WithCredentials(credentials()),
 		consumer.WithGroupName(s.prefix+"go-g-answers"),
 		consumer.WithInstance(s.prefix+"go-c-answers"), consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset))
 	must(err, "new consumer")
@@ -324,8 +327,8 @@ func (s suite) requests() {
 			for _, m := range msgs {
 				reply, err := consumer.CreateReplyMessage(m, nil)
 				must(err, "create reply")
-				reply.Body = []byte("answer to " + string(m.Body)) // CreateReplyMessage puts a body nowhere
-				send(answers, reply)
+				reply.Body = []byte("answer to " + string(m.Body)) // CreateReplyMessage does not set the body
+				send(responder, reply)
 			}
 			return consumer.ConsumeSuccess, nil
 		}), "subscribe")
@@ -333,13 +336,14 @@ func (s suite) requests() {
 	defer c.Shutdown()
 	for i := range 20 {
 		m := message(topic, "question", fmt.Sprint("q", i))
-		reply, err := asks.Request(context.Background(), 30*time.Second, m)
+		reply, err := requester.Request(context.Background(), 30*time.Second, m)
 		must(err, "request")
 		check(string(reply.Body) == fmt.Sprint("answer to q", i), "reply %q", reply.Body)
 	}
 }
 
-// firstHalf: what was consumed before the broker and the client stop.
+// firstHalf consumes 100 messages and leaves 20 more unconsumed. The test restarts the broker and then runs
+// secondHalf.
 func (s suite) firstHalf() {
 	topic, p := s.prefix+"go-halves", s.producer("go-p-halves")
 	for i := range 100 {
@@ -355,7 +359,7 @@ func (s suite) firstHalf() {
 	must(p.Shutdown(), "shut down")
 }
 
-// secondHalf: after a restart of both, only what was not consumed comes.
+// secondHalf checks that after a restart of the broker and the client, only unconsumed messages are delivered.
 func (s suite) secondHalf() {
 	topic, p := s.prefix+"go-halves", s.producer("go-p-halves2")
 	for i := range 20 {
@@ -366,6 +370,6 @@ func (s suite) secondHalf() {
 	defer c.Shutdown()
 	await("the second half", func() bool { return seen.size() >= 40 })
 	for body := range seen.seen {
-		check(!strings.HasPrefix(body, "before"), "%s was consumed again: offsets were not kept", body)
+		check(!strings.HasPrefix(body, "before"), "%s was consumed again: the consumer offsets were lost", body)
 	}
 }

@@ -28,14 +28,14 @@ func (s suite) shell() {
 		}), "subscribe")
 	must(c.Start(), "start consumer")
 	defer func() { _ = c.Shutdown() }()
-	await("messages of the shell", func() bool { mu.Lock(); defer mu.Unlock(); return len(got) == 5 })
+	await("the messages from contrail produce", func() bool { mu.Lock(); defer mu.Unlock(); return len(got) == 5 })
 	m := got["three boxes"]
 	check(m != nil && m.GetTags() == "fragile" && m.GetKeys() == "s-1 s-2" && m.GetProperty("to") == "Zürich" &&
 		len(m.MsgId) == 32, "three boxes: %v", m)
 	late := got["later"]
 	check(late != nil && late.StoreTimestamp-late.BornTimestamp >= 1000, "later: %v", late)
 	check(got["1"].Queue.QueueId == got["2"].Queue.QueueId && got["2"].QueueOffset == got["1"].QueueOffset+1 &&
-		got["3"].QueueOffset == got["2"].QueueOffset+1, "in order: %v", got)
+		got["3"].QueueOffset == got["2"].QueueOffset+1, "ordered messages are not consecutive in one queue: %v", got)
 	p := s.producer("shell")
 	defer func() { _ = p.Shutdown() }()
 	send(p, message("shipments", "long", strings.Repeat("a long letter ", 1000)))

@@ -12,13 +12,13 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 )
 
-// soak sends until a line arrives on standard input, to a consumer that fails the first attempt of every message. Then
-// it checks that every acknowledged message was delivered, and that every failed one was retried.
+// soak sends messages until it reads a line from standard input. Its consumer fails the first attempt of every
+// message. At the end it checks that every acknowledged message was delivered and every failed one was retried.
 func (s suite) soak() {
 	topic, p := s.prefix+"soak", s.producer("go-p-soak")
 	defer p.Shutdown()
 	failed, retried := newBag(), newBag()
-	c := s.keeping("go-g-soak", topic, 16, func(m *primitive.MessageExt) consumer.ConsumeResult {
+	c := s.retryingConsumer("go-g-soak", topic, 16, func(m *primitive.MessageExt) consumer.ConsumeResult {
 		if m.ReconsumeTimes == 0 {
 			failed.add(string(m.Body))
 			return consumer.ConsumeRetryLater
@@ -50,7 +50,7 @@ func (s suite) soak() {
 
 	var missing []string
 	// After a crash this client waits 33 s for lost pulls and 30 s for a new route, once for each topic.
-	for end := time.Now().Add(3 * patience); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
+	for end := time.Now().Add(3 * waitTimeout); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
 		missing = append(acked.without(retried), failed.without(retried)...)
 		if len(missing) == 0 {
 			break

@@ -12,17 +12,18 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/producer"
 )
 
-// deciding decides by a body's first word, at once or when it is asked.
-type deciding struct {
-	mu    sync.Mutex
-	asked map[string]int
+// txnListener commits or rolls back a transaction according to the first word of the message body, either immediately
+// or when the broker checks its status.
+type txnListener struct {
+	mu     sync.Mutex
+	checks map[string]int
 }
 
-func word(m []byte) string { return strings.Split(string(m), "-")[0] }
+func firstWord(m []byte) string { return strings.Split(string(m), "-")[0] }
 
 // ExecuteLocalTransaction implements primitive.TransactionListener.
-func (d *deciding) ExecuteLocalTransaction(m *primitive.Message) primitive.LocalTransactionState {
-	switch word(m.Body) {
+func (d *txnListener) ExecuteLocalTransaction(m *primitive.Message) primitive.LocalTransactionState {
+	switch firstWord(m.Body) {
 	case "commit":
 		return primitive.CommitMessageState
 	case "rollback":
@@ -32,27 +33,27 @@ func (d *deciding) ExecuteLocalTransaction(m *primitive.Message) primitive.Local
 }
 
 // CheckLocalTransaction implements primitive.TransactionListener.
-func (d *deciding) CheckLocalTransaction(m *primitive.MessageExt) primitive.LocalTransactionState {
+func (d *txnListener) CheckLocalTransaction(m *primitive.MessageExt) primitive.LocalTransactionState {
 	d.mu.Lock()
-	d.asked[string(m.Body)]++
+	d.checks[string(m.Body)]++
 	d.mu.Unlock()
-	if word(m.Body) == "later" {
+	if firstWord(m.Body) == "later" {
 		return primitive.CommitMessageState
 	}
 	return primitive.RollbackMessageState
 }
 
-func (d *deciding) count() int {
+func (d *txnListener) count() int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return len(d.asked)
+	return len(d.checks)
 }
 
-// transactions: committed and rolled back at once, and when the producer is asked.
+// transactions tests commits and rollbacks, both immediate and in response to a status check.
 func (s suite) transactions() {
-	topic, d, seen := s.prefix+"go-txn", &deciding{asked: map[string]int{}}, newBag()
+	topic, d, seen := s.prefix+"go-txn", &txnListener{checks: map[string]int{}}, newBag()
 	p, err := rmq.NewTransactionProducer(d, producer.WithNameServer([]string{s.address}),
-		producer.WithCredentials(as()), producer.WithGroupName(s.prefix+"go-p-txn"),
+		producer.WithCredentials(credentials()), producer.WithGroupName(s.prefix+"go-p-txn"),
 		producer.WithInstanceName(s.prefix+"go-p-txn"))
 	must(err, "new producer")
 	must(p.Start(), "start producer")
@@ -69,7 +70,7 @@ func (s suite) transactions() {
 	for i := range 5 {
 		check(seen.has(fmt.Sprint("commit-", i)) && seen.has(fmt.Sprint("later-", i)), "seen %v", seen.seen)
 	}
-	for body, times := range d.asked {
-		check(times == 1, "%s was asked about %d times", body, times)
+	for body, times := range d.checks {
+		check(times == 1, "%s was checked %d times, want 1", body, times)
 	}
 }

@@ -10,8 +10,8 @@ import (
 
 const payments = 300
 
-// causes: a consumer with a bug acknowledges no payment in francs, a third of them. They come again when their time is
-// over.
+// causes runs a consumer that does not acknowledge payments in Swiss francs, a third of the total. They are
+// redelivered when their invisible time expires.
 func (s *suite) causes() {
 	topic := s.prefix + "normal"
 	p := s.producer(rmq.WithTopics(topic))
@@ -30,5 +30,5 @@ func (s *suite) causes() {
 			must(c.Ack(context.Background(), m), "ack")
 		}
 	}
-	receive(c, payments/3, 10*time.Second) // they come again
+	receive(c, payments/3, 10*time.Second) // wait for the redeliveries
 }

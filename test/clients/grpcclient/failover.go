@@ -12,23 +12,23 @@ import (
 )
 
 const (
-	lanes     = 8
-	sendEvery = 20 * time.Millisecond // of each lane
+	senders      = 8
+	sendInterval = 20 * time.Millisecond // per sender
 )
 
-// ledger is what was acknowledged and what was consumed.
+// ledger records which sends were acknowledged and which messages were consumed.
 type ledger struct {
-	mu       sync.Mutex
-	acked    map[string]bool
-	consumed map[string]int
-	failed   int
-	why      string
-	last     time.Time
-	gap      time.Duration // the longest time without an acknowledgement
+	mu        sync.Mutex
+	acked     map[string]bool
+	consumed  map[string]int
+	failed    int
+	lastError string
+	last      time.Time
+	gap       time.Duration // longest interval between two acknowledged sends
 }
 
-// failover sends from several lanes, and consumes, until a line comes in, while brokers fail. Nothing that was
-// acknowledged may be missing.
+// failover sends from several goroutines and consumes until it reads a line from standard input, while the test kills
+// brokers. It then checks that every acknowledged message is consumed.
 func (s *suite) failover() {
 	topic := s.prefix + "normal"
 	l := &ledger{acked: map[string]bool{}, consumed: map[string]int{}}
@@ -41,12 +41,12 @@ func (s *suite) failover() {
 			return rmq.SUCCESS
 		}}))
 	must(err, "push consumer")
-	must(c.Start(), "start of the push consumer")
+	must(c.Start(), "start push consumer")
 	p := s.producer(rmq.WithTopics(topic))
 	stop := make(chan struct{})
 	var running sync.WaitGroup
-	for lane := range lanes {
-		running.Go(func() { l.send(p, topic, lane, stop) })
+	for sender := range senders {
+		running.Go(func() { l.send(p, topic, sender, stop) })
 	}
 	reportUntilStopped(func() (sent, consumed int) {
 		l.mu.Lock()
@@ -55,15 +55,15 @@ func (s *suite) failover() {
 	})
 	close(stop)
 	running.Wait()
-	await("all that was acknowledged", func() bool { return len(l.missing()) == 0 })
+	await("all acknowledged messages", func() bool { return len(l.missing()) == 0 })
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	again := 0
 	for _, n := range l.consumed {
 		again += n - 1
 	}
-	fmt.Printf("%d acknowledged, %d tries failed after the client's own (%s), %d consumed again, longest gap %v\n",
-		len(l.acked), l.failed, l.why, again, l.gap.Round(time.Millisecond))
+	fmt.Printf("%d acknowledged, %d sends failed despite the client's retries (%s), %d redelivered, longest gap %v\n",
+		len(l.acked), l.failed, l.lastError, again, l.gap.Round(time.Millisecond))
 }
 
 // reportUntilStopped prints "progress SENT CONSUMED" five times a second until a line arrives on standard input.
@@ -84,37 +84,37 @@ func reportUntilStopped(progress func() (sent, consumed int)) {
 	}
 }
 
-// send sends one message after the other; what fails is sent again.
-func (l *ledger) send(p rmq.Producer, topic string, lane int, stop chan struct{}) {
+// send sends messages one at a time until stop is closed, retrying each until it succeeds.
+func (l *ledger) send(p rmq.Producer, topic string, sender int, stop chan struct{}) {
 	for n := 0; ; n++ {
-		body := fmt.Sprintf("%d-%d", lane, n)
+		body := fmt.Sprintf("%d-%d", sender, n)
 		for {
 			select {
 			case <-stop:
 				return
-			case <-time.After(sendEvery):
+			case <-time.After(sendInterval):
 			}
 			ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-			began := time.Now()
+			start := time.Now()
 			_, err := p.Send(ctx, message(topic, body))
 			cancel()
-			if os.Getenv("VERBOSE") != "" && time.Since(began) > time.Second {
-				fmt.Fprintf(os.Stderr, "%s lane %d: %v after %v\n", time.Now().Format("05.000"), lane, err,
-					time.Since(began))
+			if os.Getenv("VERBOSE") != "" && time.Since(start) > time.Second {
+				fmt.Fprintf(os.Stderr, "%s sender %d: %v after %v\n", time.Now().Format("05.000"), sender, err,
+					time.Since(start))
 			}
-			if l.took(body, err) {
+			if l.record(body, err) {
 				break
 			}
 		}
 	}
 }
 
-func (l *ledger) took(body string, err error) bool {
+func (l *ledger) record(body string, err error) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err != nil {
 		l.failed++
-		l.why = err.Error()
+		l.lastError = err.Error()
 		return false
 	}
 	if now := time.Now(); !l.last.IsZero() {

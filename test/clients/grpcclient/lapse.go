@@ -8,7 +8,8 @@ import (
 	rmq "github.com/apache/rocketmq-clients/golang/v5"
 )
 
-// lapse takes a message and does not acknowledge it, until it comes again, and prints its ID as soon as it has it.
+// lapse sends a message and receives it twice without acknowledging it, so that its lease expires in between. It
+// prints the message ID on each delivery.
 func (s *suite) lapse() {
 	topic := s.prefix + "normal"
 	c := s.simple("g-lapse", topic, rmq.SUB_ALL)
@@ -19,7 +20,7 @@ func (s *suite) lapse() {
 	must(err, "send")
 	for range 2 {
 		got := receive(c, 1, 10*time.Second)
-		check(got[0].GetMessageId() == sent[0].MessageID, "another message came: %v", got[0])
+		check(got[0].GetMessageId() == sent[0].MessageID, "received an unexpected message: %v", got[0])
 		fmt.Println(got[0].GetMessageId())
 	}
 }

@@ -1,7 +1,10 @@
-// Command grpcclient is the unmodified Go client of RocketMQ 5 against a broker's gRPC port: grpcclient ENDPOINT
-// SCENARIO PREFIX. Topics PREFIXnormal, PREFIXfifo, PREFIXdelay and PREFIXtxn of these types must exist, and group
-// PREFIXg-fifo, which consumes in order; for the scenario priorities PREFIXpriority with 8 queues. Exit code 0 says
-// that all checks held.
+// Command grpcclient runs test scenarios with the unmodified RocketMQ 5 Go client (gRPC protocol).
+//
+//	grpcclient ENDPOINT SCENARIO PREFIX
+//
+// The topics PREFIXnormal, PREFIXfifo, PREFIXdelay and PREFIXtxn must exist with the matching message types, as must
+// the ordered consumer group PREFIXg-fifo. The priorities scenario also needs the topic PREFIXpriority with 8 queues.
+// The exit code is 0 if all checks pass.
 package main
 
 import (
@@ -18,7 +21,7 @@ import (
 	"github.com/apache/rocketmq-clients/golang/v5/credentials"
 )
 
-const patience = 90 * time.Second
+const waitTimeout = 90 * time.Second
 
 type suite struct{ endpoint, prefix string }
 
@@ -27,7 +30,7 @@ func main() {
 	rmq.ResetLogger()
 	s := suite{os.Args[1], os.Args[3]}
 	scenarios := map[string][]func(){
-		"normal":       {s.normal, s.refusals},
+		"normal":       {s.normal, s.rejections},
 		"fifo":         {s.fifo},
 		"delays":       {s.delays},
 		"transactions": {s.transactions},
@@ -44,7 +47,7 @@ func main() {
 	}
 	scenarios["all"] = slices.Concat(scenarios["normal"], scenarios["fifo"], scenarios["delays"],
 		scenarios["transactions"], scenarios["push"])
-	check(scenarios[os.Args[2]] != nil, "no scenario %s", os.Args[2])
+	check(scenarios[os.Args[2]] != nil, "unknown scenario %s", os.Args[2])
 	rmq.EnableSsl = os.Getenv("PLAINTEXT") == ""
 	for _, run := range scenarios[os.Args[2]] {
 		run()
@@ -62,8 +65,8 @@ func check(ok bool, format string, args ...any) {
 func must(err error, what string) { check(err == nil, "%s: %v", what, err) }
 
 func await(what string, done func() bool) {
-	for end := time.Now().Add(patience); !done(); time.Sleep(20 * time.Millisecond) {
-		check(time.Now().Before(end), "not within %s: %s", patience, what)
+	for end := time.Now().Add(waitTimeout); !done(); time.Sleep(20 * time.Millisecond) {
+		check(time.Now().Before(end), "timed out after %s waiting for: %s", waitTimeout, what)
 	}
 }
 
@@ -76,7 +79,7 @@ func (s *suite) config(group string) *rmq.Config {
 func (s *suite) producer(options ...rmq.ProducerOption) rmq.Producer {
 	p, err := rmq.NewProducer(s.config(""), options...)
 	must(err, "producer")
-	must(p.Start(), "start of the producer")
+	must(p.Start(), "start producer")
 	return p
 }
 
@@ -84,7 +87,7 @@ func (s *suite) simple(group, topic string, filter *rmq.FilterExpression) rmq.Si
 	c, err := rmq.NewSimpleConsumer(s.config(s.prefix+group), rmq.WithSimpleAwaitDuration(5*time.Second),
 		rmq.WithSimpleSubscriptionExpressions(map[string]*rmq.FilterExpression{topic: filter}))
 	must(err, "simple consumer")
-	must(c.Start(), "start of the simple consumer")
+	must(c.Start(), "start simple consumer")
 	return c
 }
 
@@ -94,7 +97,7 @@ func message(topic, body string) *rmq.Message {
 	return m
 }
 
-// receive takes what comes, until there are n messages, without acknowledging.
+// receive returns at least n messages without acknowledging them.
 func receive(c rmq.SimpleConsumer, n int, invisible time.Duration) (got []*rmq.MessageView) {
 	await(fmt.Sprintf("%d messages", n), func() bool {
 		list, err := c.Receive(context.Background(), 32, invisible)
@@ -123,8 +126,8 @@ func bodies(list []*rmq.MessageView) (all []string) {
 	return all
 }
 
-// normal: contents and properties come as they were sent; tags and SQL filter; what is not acknowledged comes again
-// after its time, and no sooner.
+// normal checks that bodies and properties arrive unchanged, that tag and SQL filters work, and that unacknowledged
+// messages are redelivered only after their invisible time.
 func (s *suite) normal() {
 	topic := s.prefix + "normal"
 	p := s.producer(rmq.WithTopics(topic))
@@ -153,7 +156,7 @@ func (s *suite) normal() {
 			wantSQL = append(wantSQL, body)
 		}
 	}
-	began := time.Now()
+	start := time.Now()
 	got := receive(all, 12, 10*time.Second)
 	check(slices.Equal(bodies(got), want), "received %q", bodies(got))
 	for _, m := range got {
@@ -166,8 +169,8 @@ func (s *suite) normal() {
 	ackAll(all, got[:6])
 	must(all.ChangeInvisibleDuration(got[6], 10*time.Second), "change")
 	again := receive(all, 6, 15*time.Second)
-	check(time.Since(began) >= 10*time.Second, "came again after %s", time.Since(began))
-	check(slices.Equal(bodies(again), bodies(got[6:])), "again %q, not acknowledged were %q", bodies(again),
+	check(time.Since(start) >= 10*time.Second, "redelivered too early, after %s", time.Since(start))
+	check(slices.Equal(bodies(again), bodies(got[6:])), "redelivered %q, want %q", bodies(again),
 		bodies(got[6:]))
 	for _, m := range again {
 		check(m.GetDeliveryAttempt() == 2, "attempt %d", m.GetDeliveryAttempt())
@@ -181,13 +184,13 @@ func (s *suite) normal() {
 	ackAll(sql, list)
 }
 
-func refused(err error, code int32, what string) {
+func wantRejected(err error, code int32, what string) {
 	var e *rmq.ErrRpcStatus
-	check(errors.As(err, &e) && e.Code == code, "%s: %v, expected %d", what, err, code)
+	check(errors.As(err, &e) && e.Code == code, "%s: got %v, want code %d", what, err, code)
 }
 
-// refusals are those that the broker makes.
-func (s *suite) refusals() {
+// rejections checks that the broker rejects invalid requests with the right status codes.
+func (s *suite) rejections() {
 	topic := s.prefix + "normal"
 	p := s.producer(rmq.WithTopics(topic), rmq.WithMaxAttempts(1))
 	defer p.GracefulStop()
@@ -199,7 +202,7 @@ func (s *suite) refusals() {
 		{"tag with |", 40004, func(m *rmq.Message) { m.SetTag("a|b") }},
 		{"blank key", 40005, func(m *rmq.Message) { m.SetKeys(" ") }},
 		{"no body", 41302, func(m *rmq.Message) { m.Body = nil }},
-		{"the broker's property", 40007, func(m *rmq.Message) { m.AddProperty("UNIQ_KEY", "x") }},
+		{"reserved property", 40007, func(m *rmq.Message) { m.AddProperty("UNIQ_KEY", "x") }},
 		{"large properties", 43101, func(m *rmq.Message) { m.AddProperty("x", strings.Repeat("x", 17<<10)) }},
 		{"many properties", 43101, func(m *rmq.Message) {
 			for i := range 129 {
@@ -210,20 +213,20 @@ func (s *suite) refusals() {
 		m := message(topic, "refused")
 		c.change(m)
 		_, err := p.Send(context.Background(), m)
-		refused(err, c.code, c.what)
+		wantRejected(err, c.code, c.what)
 	}
 	c := s.simple("g-refused", topic, rmq.SUB_ALL)
 	defer c.GracefulStop()
 	for _, d := range []time.Duration{time.Second, 13 * time.Hour} {
 		_, err := c.Receive(context.Background(), 1, d)
-		refused(err, 40011, d.String())
+		wantRejected(err, 40011, d.String())
 	}
 	unknown, err := rmq.NewProducer(s.config(""), rmq.WithTopics(s.prefix+"unknown"))
 	must(err, "producer")
-	check(unknown.Start() != nil, "a producer of an unknown topic starts")
+	check(unknown.Start() != nil, "a producer for an unknown topic started")
 }
 
-// fifo: the messages of a group come in the order in which they were sent.
+// fifo checks that the messages of a message group are delivered in the order in which they were sent.
 func (s *suite) fifo() {
 	topic := s.prefix + "fifo"
 	p := s.producer(rmq.WithTopics(topic))
@@ -248,16 +251,16 @@ func (s *suite) fifo() {
 			return rmq.SUCCESS
 		}}))
 	must(err, "push consumer")
-	must(c.Start(), "start of the push consumer")
-	await("20 in order", func() bool { mu.Lock(); defer mu.Unlock(); return count >= 20 })
+	must(c.Start(), "start push consumer")
+	await("20 ordered messages", func() bool { mu.Lock(); defer mu.Unlock(); return count >= 20 })
 	c.GracefulStop()
 	for g, list := range seen {
-		check(len(list) == 10 && slices.IsSorted(list), "%s came as %q", g, list)
+		check(len(list) == 10 && slices.IsSorted(list), "%s: received %q", g, list)
 	}
 	check(len(seen) == 2, "groups %v", seen)
 }
 
-// delays: never early; a recalled one never comes.
+// delays checks that delayed messages are never delivered early, and that a recalled one is not delivered at all.
 func (s *suite) delays() {
 	topic := s.prefix + "delay"
 	p := s.producer(rmq.WithTopics(topic))
@@ -278,33 +281,34 @@ func (s *suite) delays() {
 			must(err, "recall")
 			check(recalled == r[0].MessageID, "recalled %s, sent %s", recalled, r[0].MessageID)
 			_, err = p.Recall(context.Background(), topic, r[0].RecallHandle)
-			refused(err, 50001, "recall again")
+			wantRejected(err, 50001, "recall again")
 		}
 	}
 	got := receive(c, 3, 15*time.Second)
 	for _, m := range got {
-		check(!time.Now().Before(due[string(m.GetBody())].Truncate(time.Millisecond)), "%s came early", m.GetBody())
+		check(!time.Now().Before(due[string(m.GetBody())].Truncate(time.Millisecond)), "%s was delivered early", m.GetBody())
 	}
 	check(slices.Equal(bodies(got), []string{"d0", "d1", "d2"}), "received %q", bodies(got))
 	ackAll(c, got)
 	if list, err := c.Receive(context.Background(), 1, 15*time.Second); err == nil {
-		check(false, "the recalled one came, or something else: %q", bodies(list))
+		check(false, "received %q, want no more messages after the recall", bodies(list))
 	}
 }
 
-// transactions: committed ones come, rolled back ones never, undecided ones are asked about.
+// transactions checks that only committed messages are delivered, and that the broker checks the status of undecided
+// transactions.
 func (s *suite) transactions() {
 	topic := s.prefix + "txn"
 	var mu sync.Mutex
-	asked := map[string]int{}
+	checks := map[string]int{}
 	p := s.producer(rmq.WithTopics(topic),
 		rmq.WithTransactionChecker(&rmq.TransactionChecker{Check: func(m *rmq.MessageView) rmq.TransactionResolution {
 			mu.Lock()
 			defer mu.Unlock()
 			body := string(m.GetBody())
-			asked[body]++
+			checks[body]++
 			switch {
-			case body == "orphan-commit" && asked[body] > 1: // the first time it does not know yet
+			case body == "orphan-commit" && checks[body] > 1: // the first check returns UNKNOWN
 				return rmq.COMMIT
 			case body == "orphan-rollback":
 				return rmq.ROLLBACK
@@ -325,19 +329,19 @@ func (s *suite) transactions() {
 	}
 	c := s.simple("g-txn", topic, rmq.SUB_ALL)
 	defer c.GracefulStop()
-	got := receive(c, 2, time.Minute) // longer than it takes until all are decided: neither comes twice
+	got := receive(c, 2, time.Minute) // invisible until all transactions are decided, so there are no redeliveries
 	check(slices.Equal(bodies(got), []string{"commit", "orphan-commit"}), "received %q", bodies(got))
 	ackAll(c, got)
-	await("the question about the one that is rolled back",
-		func() bool { mu.Lock(); defer mu.Unlock(); return asked["orphan-rollback"] > 0 })
+	await("the status check of orphan-rollback",
+		func() bool { mu.Lock(); defer mu.Unlock(); return checks["orphan-rollback"] > 0 })
 	mu.Lock()
 	defer mu.Unlock()
-	check(asked["orphan-commit"] == 2 && asked["orphan-rollback"] == 1 && asked["commit"] == 0 &&
-		asked["rollback"] == 0, "asked %v", asked)
+	check(checks["orphan-commit"] == 2 && checks["orphan-rollback"] == 1 && checks["commit"] == 0 &&
+		checks["rollback"] == 0, "status checks: %v", checks)
 }
 
-// push: what fails comes again with its attempts counted, and is a dead letter after the last one. The group's policy
-// is that of PREFIXg-push.
+// push checks that a failed message is redelivered with an increasing attempt number, and dead-lettered after the last
+// attempt. The group PREFIXg-push must allow three attempts.
 func (s *suite) push() {
 	topic := s.prefix + "normal"
 	p := s.producer(rmq.WithTopics(topic))
@@ -357,7 +361,7 @@ func (s *suite) push() {
 			return rmq.SUCCESS
 		}}))
 	must(err, "push consumer")
-	must(c.Start(), "start of the push consumer")
+	must(c.Start(), "start push consumer")
 	defer c.GracefulStop()
 	for _, body := range []string{"good", "once", "poison"} {
 		m := message(topic, body)
@@ -365,11 +369,11 @@ func (s *suite) push() {
 		_, err := p.Send(context.Background(), m)
 		must(err, "send")
 	}
-	await("three attempts of the poison",
+	await("three attempts of the poison message",
 		func() bool { mu.Lock(); defer mu.Unlock(); return len(attempts["poison"]) >= 3 })
-	await("the second of the other", func() bool { mu.Lock(); defer mu.Unlock(); return len(attempts["once"]) >= 2 })
+	await("the retry of the message that fails once", func() bool { mu.Lock(); defer mu.Unlock(); return len(attempts["once"]) >= 2 })
 	dead := "%DLQ%" + s.prefix + "g-push"
-	await("the topic of dead letters, which is made with the first", func() bool {
+	await("the first dead letter creates the dead-letter topic", func() bool {
 		probe, err := rmq.NewProducer(s.config(""), rmq.WithTopics(dead))
 		must(err, "producer")
 		if probe.Start() != nil {

@@ -12,20 +12,20 @@ import (
 )
 
 const (
-	urgent         = 400 // messages
-	priorities     = 10  // that are sent
-	priorityQueues = 8
+	priorityMessages = 400 // number of messages sent
+	priorities       = 10  // number of distinct priorities sent
+	priorityQueues   = 8
 )
 
-// priorities sends messages with priorities, then consumes them: of those that come for the first time none may have a
-// higher priority than one before it. When half of them are consumed it tells so, and goes on with a line from standard
-// input: brokers may fail meanwhile, and what they had handed out comes again.
+// priorities sends messages with different priorities and checks that first deliveries arrive in order of descending
+// priority. Halfway through, it prints "half" and waits for a line on standard input. The test may kill brokers at
+// that point, which causes in-flight messages to be redelivered.
 func (s *suite) priorities() {
 	topic := s.prefix + "priority"
 	p := s.producer(rmq.WithTopics(topic))
 	defer p.GracefulStop()
 	want := map[string]int32{}
-	for i := range urgent {
+	for i := range priorityMessages {
 		m := message(topic, fmt.Sprint(i))
 		n := int32(i * 7 % priorities)
 		must(m.SetPriority(n), "priority")
@@ -34,10 +34,10 @@ func (s *suite) priorities() {
 		must(err, "send")
 	}
 	_, err := p.Send(context.Background(), message(topic, "none"))
-	check(err != nil, "a message without a priority was taken")
+	check(err != nil, "a message without a priority was accepted")
 	c := s.simple("g-priority", topic, rmq.SUB_ALL)
 	defer c.GracefulStop()
-	last, told := int32(priorityQueues), false
+	last, paused := int32(priorityQueues), false
 	await("all messages", func() bool {
 		list, err := c.Receive(context.Background(), 16, 10*time.Second)
 		var e *rmq.ErrRpcStatus
@@ -48,18 +48,18 @@ func (s *suite) priorities() {
 			return len(want) == 0
 		}
 		for _, m := range list {
-			n, there := want[string(m.GetBody())]
-			if there && m.GetDeliveryAttempt() == 1 {
+			n, pending := want[string(m.GetBody())]
+			if pending && m.GetDeliveryAttempt() == 1 {
 				queue := min(n, priorityQueues-1)
-				check(queue <= last, "priority %d comes after %d", n, last)
+				check(queue <= last, "priority %d was delivered after %d", n, last)
 				last = queue
 			}
 			if c.Ack(context.Background(), m) == nil {
 				delete(want, string(m.GetBody()))
 			}
 		}
-		if !told && len(want) <= urgent/2 {
-			told = true
+		if !paused && len(want) <= priorityMessages/2 {
+			paused = true
 			fmt.Println("half")
 			_, _ = bufio.NewReader(os.Stdin).ReadString('\n')
 		}

@@ -27,11 +27,11 @@ func (s *suite) slow() {
 			return rmq.SUCCESS
 		}}))
 	must(err, "push consumer")
-	must(c.Start(), "start of the push consumer")
+	must(c.Start(), "start push consumer")
 	p := s.producer(rmq.WithTopics(topic))
 	sent, err := p.Send(context.Background(), message(topic, "slow"))
 	must(err, "send")
-	must(p.GracefulStop(), "stop of the producer")
+	must(p.GracefulStop(), "stop producer")
 	fmt.Println(sent[0].MessageID)
 	<-done
 	fmt.Println("processed")

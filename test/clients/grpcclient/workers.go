@@ -10,16 +10,19 @@ import (
 	rmq "github.com/apache/rocketmq-clients/golang/v5"
 )
 
-// workers are members of a group until they are told to end: MILLIS has for each how many it takes for a message. What
-// they consume they send on to the topic SENDS, if there is one. A value such as 20>3000 changes at the time in
-// THEN (Unix milliseconds).
+// workers runs push consumers of one group until standard input has data or is closed. It is configured through the
+// environment:
+//   - MILLIS is a comma-separated list with each consumer's processing time per message, in milliseconds. A value such
+//
+// as 20>3000 changes from 20 to 3000 at the time THEN (Unix milliseconds).
+//   - SENDS, if set, is a topic to which consumed messages are forwarded.
 func (s *suite) workers() {
 	send := func(*rmq.MessageView) {}
 	if to := os.Getenv("SENDS"); to != "" {
 		p := s.producer(rmq.WithTopics(to))
 		send = func(m *rmq.MessageView) {
 			_, err := p.Send(context.Background(), &rmq.Message{Topic: to, Body: m.GetBody()})
-			must(err, "send on")
+			must(err, "forward")
 		}
 	}
 	var all []rmq.PushConsumer
@@ -42,7 +45,7 @@ func (s *suite) workers() {
 				return rmq.SUCCESS
 			}}), rmq.WithPushConsumptionThreadCount(20))
 		must(err, "push consumer")
-		must(c.Start(), "start of the push consumer")
+		must(c.Start(), "start push consumer")
 		all = append(all, c)
 	}
 	_, _ = os.Stdin.Read(make([]byte, 1))

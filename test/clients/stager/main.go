@@ -1,6 +1,9 @@
-// Command stager plays parts of a staged incident with the unmodified Go client: stager produce|consume NAME=VALUE …
-// [+ produce|consume NAME=VALUE …]. Parts behind a + are played at the same time. Java's contrail.Stager takes the
-// same. It ends when all parts are played, or is killed.
+// Command stager simulates the applications in a staged incident, using the unmodified RocketMQ Go client.
+//
+//	stager produce|consume NAME=VALUE... [+ produce|consume NAME=VALUE...]
+//
+// Roles separated by + run concurrently, and the command exits when all of them have finished. The Java class
+// contrail.Stager takes the same arguments.
 package main
 
 import (
@@ -22,26 +25,27 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/rlog"
 )
 
-// part holds a part's settings. From the time in "then" (Unix milliseconds) on, then.NAME replaces NAME.
-type part map[string]string
+// role holds the settings of one producer or consumer. After the time in "then" (Unix milliseconds), the setting
+// then.NAME overrides NAME.
+type role map[string]string
 
-func (p part) text(name, otherwise string) string {
+func (p role) text(name, fallback string) string {
 	if v, ok := p["then."+name]; ok && time.Now().UnixMilli() >= int64(p.number("then", 0)) {
 		return v
 	}
 	if v, ok := p[name]; ok {
 		return v
 	}
-	return otherwise
+	return fallback
 }
 
-func (p part) number(name string, otherwise int) int {
-	n, err := strconv.Atoi(p.text(name, strconv.Itoa(otherwise)))
+func (p role) number(name string, fallback int) int {
+	n, err := strconv.Atoi(p.text(name, strconv.Itoa(fallback)))
 	must(err, name)
 	return n
 }
 
-func (p part) millis(name string) time.Duration {
+func (p role) millis(name string) time.Duration {
 	return time.Duration(p.number(name, 0)) * time.Millisecond
 }
 
@@ -60,15 +64,15 @@ func main() {
 		if end < 0 {
 			end = len(args)
 		}
-		part := args[:end]
-		all.Go(func() { play(part[0], part[1:]) })
+		roleArgs := args[:end]
+		all.Go(func() { run(roleArgs[0], roleArgs[1:]) })
 		args = args[min(end+1, len(args)):]
 	}
 	all.Wait()
 }
 
-func play(name string, args []string) {
-	p := part{}
+func run(name string, args []string) {
+	p := role{}
 	for _, a := range args {
 		name, value, _ := strings.Cut(a, "=")
 		p[name] = value
@@ -79,19 +83,19 @@ func play(name string, args []string) {
 	case "consume":
 		p.consume()
 	default:
-		must(fmt.Errorf("no part %q", name), "stager")
+		must(fmt.Errorf("unknown role %q", name), "stager")
 	}
 }
 
-// produce sends count messages (0: without end), one every so many ms, and prints their IDs. Keys are key-N; so many of
-// ten messages as hot says have the key alone, and go to the queue of this key.
-func (p part) produce() {
+// produce sends "count" messages (0 means no limit), one per "every" milliseconds, and prints their IDs. Keys have the
+// form KEY-N, except that "hot" out of every ten messages have the plain key KEY and all go to one queue.
+func (p role) produce() {
 	c, err := rmq.NewProducer(producer.WithNameServer([]string{p["ns"]}),
 		producer.WithGroupName(p.text("group", "p-staged")), producer.WithInstanceName(p.text("instance", "p")),
 		producer.WithRetry(2), producer.WithQueueSelector(p.selector()))
 	must(err, "producer")
 	must(c.Start(), "start")
-	noise := rand.NewChaCha8([32]byte{}) // else the client would compress the bodies to nothing
+	noise := rand.NewChaCha8([32]byte{}) // random bodies, so that the client cannot compress them
 	next, key := time.Now(), p.text("key", "key")
 	for i := 0; p.number("count", 1) == 0 || i < p.number("count", 1); i++ {
 		body := make([]byte, p.number("bytes", 10))
@@ -111,7 +115,7 @@ func (p part) produce() {
 			fmt.Println(r.MsgID)
 		case p.number("count", 1) > 0:
 			must(err, "send")
-		default: // without end it goes on: a busy machine may refuse one
+		default: // an endless producer continues, because a busy broker may reject a send
 			fmt.Fprintln(os.Stderr, err)
 		}
 		next = next.Add(p.millis("every"))
@@ -120,15 +124,15 @@ func (p part) produce() {
 	must(c.Shutdown(), "shutdown")
 }
 
-func (p part) selector() producer.QueueSelector {
+func (p role) selector() producer.QueueSelector {
 	if p["hot"] != "" {
 		return producer.NewHashQueueSelector()
 	}
 	return producer.NewRoundRobinQueueSelector()
 }
 
-// sender sends on to the topic that "to" names what its process has consumed.
-func (p part) sender() func(m *primitive.MessageExt) {
+// forwarder returns a function that forwards a consumed message to the topic in the "to" setting, if there is one.
+func (p role) forwarder() func(m *primitive.MessageExt) {
 	if p["to"] == "" {
 		return func(*primitive.MessageExt) {}
 	}
@@ -138,22 +142,23 @@ func (p part) sender() func(m *primitive.MessageExt) {
 	must(c.Start(), "start")
 	return func(m *primitive.MessageExt) {
 		_, err := c.SendSync(context.Background(), primitive.NewMessage(p["to"], m.Body))
-		must(err, "send on")
+		must(err, "forward")
 	}
 }
 
-// failed is what a handler says that could not consume a message. In order, the queue has to wait.
-func (p part) failed() consumer.ConsumeResult {
+// failed returns the handler's result for a message that it could not process. An orderly consumer suspends the queue.
+func (p role) failed() consumer.ConsumeResult {
 	if p["orderly"] != "" {
 		return consumer.SuspendCurrentQueueAMoment
 	}
 	return consumer.ConsumeRetryLater
 }
 
-// consume consumes with so many threads, each message in so many ms, and prints their IDs; it ends after count messages
-// (0: never). Keys that begin with fail are not consumed. With blocks, one message never finishes.
-func (p part) consume() {
-	send := p.sender()
+// consume processes messages on "threads" goroutines, spending "takes" milliseconds on each, and prints their IDs. It
+// returns after "count" messages (0 means never). Messages whose key starts with the "fail" setting fail. If "blocks"
+// is set, the handler for one message never returns.
+func (p role) consume() {
+	send := p.forwarder()
 	from := consumer.ConsumeFromFirstOffset
 	if p["from"] == "last" {
 		from = consumer.ConsumeFromLastOffset
