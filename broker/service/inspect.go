@@ -90,7 +90,7 @@ func (s *Inspect) brokerGroup(n *inspect.Node) inspect.BrokerGroup {
 	st := s.store.Shard.Status()
 	g := inspect.BrokerGroup{
 		Name: s.store.Opts.Broker, Member: s.store.Opts.MemberID, Term: st.Term, Leader: st.Lead,
-		NoLeaderSince: st.UnledSince,
+		NoLeaderSince: st.NoLeaderSince,
 		Leads:         s.store.Leads(),
 		CommitIndex:   st.Commit,
 		AppliedIndex:  st.Applied, LogEndPos: n.LogEndPos, Stopped: n.Stopped,

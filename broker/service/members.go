@@ -65,7 +65,7 @@ func (s *Members) MoveLeader(to uint64) *core.Error {
 // moveTimeout, and returns the status. Waiting is needed because peer progress is refreshed only
 // once per tick, so a new leader initially has none.
 func (s *Members) awaitCaughtUp(id uint64) shard.Status {
-	for end := time.Now().Add(moveTimeout); ; time.Sleep(shard.TickEvery / 5) {
+	for end := time.Now().Add(moveTimeout); ; time.Sleep(shard.TickInterval / 5) {
 		st := s.store.Shard.Status()
 		p, _ := st.Peer(id)
 		if st.Lead == id || st.Leads && p.CaughtUp(st.Commit) || !slices.Contains(st.Members.Voters, id) ||
@@ -106,7 +106,7 @@ func (s *Members) Change(add, remove uint64) *core.Error {
 // startChange claims the right to change the replicas, and reports whether it got it. It waits up to
 // finishTimeout for the previous change, whose result a follower can show before this leader is done with it.
 func (s *Members) startChange() bool {
-	for end := time.Now().Add(finishTimeout); !s.changing.CompareAndSwap(false, true); time.Sleep(shard.TickEvery / 5) {
+	for end := time.Now().Add(finishTimeout); !s.changing.CompareAndSwap(false, true); time.Sleep(shard.TickInterval / 5) {
 		if time.Now().After(end) {
 			return false
 		}
@@ -174,7 +174,7 @@ func (s *Members) changeMembers(add, remove uint64) error {
 func (s *Members) propose(cc *pb.ConfChangeV2) error {
 	ctx, cancel := context.WithTimeout(context.Background(), confChangeTimeout)
 	defer cancel()
-	return s.store.Shard.Change(ctx, cc)
+	return s.store.Shard.ChangeMembership(ctx, cc)
 }
 
 // learn adds a replica as a non-voting learner and waits until it has caught up.

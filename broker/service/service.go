@@ -83,13 +83,13 @@ func Open(ctx context.Context, o core.Options) (*Service, error) {
 	}
 	s := newService(core.NewStore(o))
 	opened, err := shard.Open(ctx, shard.Options{
-		FS: o.FS, Dir: o.Dir, ID: o.MemberID, Voters: o.Voters, Send: o.Send, PeerMessage: o.PeerMessage, Led: s.led,
+		FS: o.FS, Dir: o.Dir, ID: o.MemberID, Voters: o.Voters, Send: o.Send, PeerMessage: o.PeerMessage, OnLeaderChange: s.led,
 		SegmentBytes: o.SegmentBytes, Durable: o.Durable, RetentionAge: o.RetentionAge,
-		RetentionBytes: o.RetentionBytes, KeepLetters: o.DeadLetterRetention, Offloader: o.Offloader, KeepLocal: o.KeepLocal, Log: o.Log,
+		RetentionBytes: o.RetentionBytes, LetterRetention: o.DeadLetterRetention, Offloader: o.Offloader, LocalRetention: o.KeepLocal, Log: o.Log,
 		Stored:     s.polls.stored,
 		StoredLite: s.Lite.Stored, Times: o.Times, Digest: o.Digest,
-		Event: s.store.Event, Unread: s.unread,
-		TookLites: s.Lite.Deleted, Sealed: o.Sealed, Understood: o.SupportsFormat,
+		Event: s.store.Event, OnUnreadDeleted: s.unread,
+		OnLiteRangeDeleted: s.Lite.Deleted, Sealed: o.Sealed, SupportsFormat: o.SupportsFormat,
 	})
 	if err != nil {
 		return nil, err

@@ -111,7 +111,7 @@ func (s *Transactions) end(w *txn.Wish, c *core.Client, done func(*core.Error)) 
 	}
 	b := &shard.Batch{Done: func(b *shard.Batch) { done(s.endError(b.Err)) }}
 	if err != nil {
-		b.Proposal = s.store.Shard.RefuseEnd(w, timeout)
+		b.Proposal = s.store.Shard.RejectEnd(w, timeout)
 		s.store.Shard.Submit(b)
 		return
 	}

@@ -119,7 +119,7 @@ func (w *world) equal() bool {
 			continue
 		}
 		if !m.up || m.shard.Committed() != l.shard.Committed() || m.read != uint64(len(w.truth.entries)) ||
-			m.shard.Seals() || l.shard.Offsets().Dirty() {
+			m.shard.SealPending() || l.shard.Offsets().Dirty() {
 			return false
 		}
 	}

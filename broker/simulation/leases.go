@@ -176,7 +176,7 @@ func (s *leases) pop(m *member, planned []shard.PlannedLease) {
 	m.shard.Submit(&shard.Batch{Proposal: m.shard.LeaseProposal(planned), Done: func(b *shard.Batch) {
 		s.requests.done(m)
 		if b.Err != nil {
-			if errors.Is(b.Err, shard.ErrPlanOver) {
+			if errors.Is(b.Err, shard.ErrStalePlan) {
 				s.w.covered(PlansOver)
 			}
 			return
@@ -287,7 +287,7 @@ func (s *leases) tend(m *member) {
 func (s *leases) revive(m *member, k delivery.Key, r *shard.Revival) {
 	r.Done = func(b *shard.Batch) {
 		s.requests.done(m)
-		if errors.Is(b.Err, shard.ErrNothingOver) {
+		if errors.Is(b.Err, shard.ErrNothingExpired) {
 			s.w.covered(NothingOver)
 		}
 	}

@@ -87,17 +87,17 @@ func (m *member) options() shard.Options {
 	return shard.Options{
 		FS: m.fs(), Dir: "log", ID: m.raft(), Voters: []uint64{1, 2, 3}, SegmentBytes: seglog.SegmentBytesMin,
 		Durable:        true,
-		RetentionBytes: m.w.retention(), KeepLetters: lettersFor, Log: slog.New(m.w.conf.Log),
+		RetentionBytes: m.w.retention(), LetterRetention: lettersFor, Log: slog.New(m.w.conf.Log),
 		Send: func(ms []*pb.Message) { m.outbox = append(m.outbox, ms...) },
 		PeerMessage: func(to uint64, k shard.PeerMessageKind, b []byte) {
 			m.peerMessages = append(m.peerMessages, peerMessage{m.id, int(to) - 1, k, b})
 		},
 		Now: m.now,
 
-		LiteStays: func(*catalog.Topic) int64 { return liteStays },
-		Salt:      m.w.rng.Uint32,
-		Bug:       m.w.conf.Bug,
-		Event:     m.onEvent,
+		LiteTTL: func(*catalog.Topic) int64 { return liteStays },
+		Salt:    m.w.rng.Uint32,
+		Bug:     m.w.conf.Bug,
+		Event:   m.onEvent,
 	}
 }
 
@@ -163,7 +163,7 @@ func (m *member) start() {
 	m.read = min(m.read, s.Committed())
 	m.w.logf("member %d starts: entries %d to %d, applied %d", m.id+1, s.Log().FirstIndex(), s.Log().LastIndex(),
 		s.Committed())
-	m.every(int64(shard.TickEvery/time.Microsecond), m.tick)
+	m.every(int64(shard.TickInterval/time.Microsecond), m.tick)
 	m.every(second, func() {
 		if !m.paused {
 			m.shard.Scrub()
@@ -245,24 +245,24 @@ func (m *member) turn() {
 		m.syncing = true
 		m.later(m.syncTime(), m.endSync)
 	}
-	if m.shard.Seals() && !m.sealing {
+	if m.shard.SealPending() && !m.sealing {
 		m.sealing = true
 		m.later(m.sealTime(), m.seal)
 	}
 	m.bootstrapped = m.bootstrapped || m.shard.Bootstrapped()
-	if m.shard.Checks() && !m.checking {
+	if m.shard.VerifyPending() && !m.checking {
 		m.checking = true
 		m.later(m.w.between(milli, 100*milli), m.check)
 	}
-	if m.shard.Fires() && !m.firing {
+	if m.shard.FirePending() && !m.firing {
 		m.firing = true
 		m.later(m.readTime(), m.fire)
 	}
-	if m.shard.Reparks() && !m.reparking {
+	if m.shard.ReparkPending() && !m.reparking {
 		m.reparking = true
 		m.later(m.readTime(), m.repark)
 	}
-	if m.shard.Keeps() && !m.keeping {
+	if m.shard.RetainPending() && !m.keeping {
 		m.keeping = true
 		m.later(m.readTime(), m.keep)
 	}
@@ -308,7 +308,7 @@ func (m *member) readTime() int64 {
 
 func (m *member) fire() {
 	m.firing = false
-	if m.shard.Fires() {
+	if m.shard.FirePending() {
 		m.shard.Fire()
 		m.turn()
 	}
@@ -316,7 +316,7 @@ func (m *member) fire() {
 
 func (m *member) repark() {
 	m.reparking = false
-	if m.shard.Reparks() {
+	if m.shard.ReparkPending() {
 		m.shard.Repark()
 		m.turn()
 	}
@@ -324,8 +324,8 @@ func (m *member) repark() {
 
 func (m *member) keep() {
 	m.keeping = false
-	if m.shard.Keeps() {
-		m.shard.Keep()
+	if m.shard.RetainPending() {
+		m.shard.RetainLetters()
 		m.turn()
 	}
 }
@@ -341,7 +341,7 @@ func (m *member) endSync() {
 
 func (m *member) seal() {
 	m.sealing = false
-	if !m.shard.Seals() {
+	if !m.shard.SealPending() {
 		return
 	}
 	m.shard.Seal()
@@ -350,10 +350,10 @@ func (m *member) seal() {
 
 func (m *member) check() {
 	m.checking = false
-	if !m.shard.Checks() {
+	if !m.shard.VerifyPending() {
 		return
 	}
-	m.shard.Check()
+	m.shard.VerifySnapshot()
 	m.turn()
 }
 

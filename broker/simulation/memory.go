@@ -13,19 +13,19 @@ const (
 )
 
 func (w *world) checkMemory(m *member) {
-	h := m.shard.Held()
-	if h.Bytes > shard.HeldBytes || h.Heard > shard.HeldHeard {
+	h := m.shard.QueueSizes()
+	if h.Bytes > shard.MaxQueuedBytes || h.PeerBytes > shard.MaxQueuedPeerBytes {
 		w.violate("%s exceeds the shard's memory limits: %+v", m, h)
 	}
 	lists := max(h.Pending, h.Commands, h.Readers, h.PeerMessages, h.Messages)
-	if lists > heldListMax || max(h.Bytes, h.Heard) > heldBytesMax ||
+	if lists > heldListMax || max(h.Bytes, h.PeerBytes) > heldBytesMax ||
 		max(h.Buffers, h.Proposals, h.Inflight, h.Needs) > heldPoolMax {
 		w.violate("%s has more queued than this workload can explain: %+v", m, h)
 	}
 	if h.Timed > heldTimedMax {
 		w.violate("%s found %d messages to fire or to repark", m, h.Timed)
 	}
-	if h.Bytes < 0 || h.Heard < 0 {
+	if h.Bytes < 0 || h.PeerBytes < 0 {
 		w.violate("%s has negative memory accounting: %+v", m, h)
 	}
 	if len(w.events) > eventsWait {

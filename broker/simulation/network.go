@@ -54,7 +54,7 @@ func (n *network) post(m *member) {
 // the sender.
 func (n *network) corruptPiece(kind shard.PeerMessageKind, body []byte) []byte {
 	const head = 18 // fixed header; its last byte is the length of the file name that follows
-	if kind != shard.PeerFilePiece || n.corrupt == 0 || !n.w.chance(n.corrupt) || len(body) <= head+int(body[head-1]) {
+	if kind != shard.PeerFileChunk || n.corrupt == 0 || !n.w.chance(n.corrupt) || len(body) <= head+int(body[head-1]) {
 		return body
 	}
 	from := head + int(body[head-1])

@@ -106,7 +106,7 @@ func change(what pb.ConfChangeType, m *member) *pb.ConfChangeSingle {
 }
 
 func (m *member) change(all ...*pb.ConfChangeSingle) {
-	if m.shard.Held().Commands > 0 {
+	if m.shard.QueueSizes().Commands > 0 {
 		return
 	}
 	body, err := proto.Marshal(&pb.ConfChangeV2{Changes: all})

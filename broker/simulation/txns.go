@@ -241,7 +241,7 @@ func (t *txns) end(m *member, wish txn.Wish, h *half) {
 	}
 	b := &shard.Batch{Done: func(b *shard.Batch) { t.requests.done(m); answer(b.Err) }}
 	if err != nil {
-		b.Proposal = m.shard.RefuseEnd(&wish, txnSettings.TimeoutMillis)
+		b.Proposal = m.shard.RejectEnd(&wish, txnSettings.TimeoutMillis)
 	} else {
 		b.Proposal = m.shard.EndProposal(&wish, "", txnSettings.TimeoutMillis)
 		if wish.Decision != entry.TxnRollback && !t.putEnded(m, b, &open, wish.Decision) {

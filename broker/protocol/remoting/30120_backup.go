@@ -26,7 +26,7 @@ const (
 // that backups can read from a follower. Only super users may call it, because a backup contains
 // all messages and users. The "what" field selects the operation:
 //
-//   - state returns a backup.Holding once this replica has applied the given entry. On the leader,
+//   - state returns a backup.ReplicaInventory once this replica has applied the given entry. On the leader,
 //     it covers everything that was acknowledged before the request.
 //   - entries returns bytes, starting at offset, of a portable segment that begins with entry "from" and
 //     ends no later than entry "to". The response field size is the segment's total size.
@@ -43,7 +43,7 @@ const (
 // The request fails with QUERY_NOT_FOUND if the data has been deleted in the meantime.
 func copyForBackup(c *conn, call *rpc.Call, f *wire.Frame) {
 	a := args{f: f}
-	copies, what := c.s.svc.Shard().Copies(), f.String("what")
+	copies, what := c.s.svc.Shard().BackupSource(), f.String("what")
 	from, to, at, length := a.int("from", 0), a.int("to", 0), a.int("offset", 0), a.int("length", 0)
 	entry, segment, sum := a.int("entry", 0), a.int("segment", 0), a.int("sum", 0)
 	if err := a.parseError(); err != nil {
@@ -75,7 +75,7 @@ func copyForBackup(c *conn, call *rpc.Call, f *wire.Frame) {
 	case "checkpoint":
 		err = copies.Checkpoint(uint64(entry), b, at)
 	case "letters":
-		err = copies.Letters(shard.HeldLetters{Segment: uint64(segment), Sum: uint32(sum)}, b, at)
+		err = copies.Letters(shard.LetterFileInfo{Segment: uint64(segment), Sum: uint32(sum)}, b, at)
 	default:
 		c.reject(call, service.Reject(service.CodeInvalidParameter,
 			"invalid field what=%q: must be state, entries, checkpoint, letters, trail, trail-slices, trail-rows or ended", what))
@@ -127,9 +127,9 @@ func (c *conn) copyState(call *rpc.Call, entry uint64) {
 	if err == nil && s.Leads() {
 		err = s.Barrier(ctx)
 	}
-	h := backup.Holding{Cluster: c.s.opts.Cluster, Group: c.s.opts.Broker}
+	h := backup.ReplicaInventory{Cluster: c.s.opts.Cluster, Group: c.s.opts.Broker}
 	if err == nil {
-		h.Holding, err = s.Copies().Holding()
+		h.Inventory, err = s.BackupSource().Inventory()
 	}
 	if err != nil {
 		c.reject(call, backupError(err))
@@ -142,7 +142,7 @@ func (c *conn) copyState(call *rpc.Call, entry uint64) {
 type TrailCopies interface {
 	TrailState() backup.TrailState
 	TrailSlices(context.Context) ([]backup.TrailSlice, error)
-	// TrailRows returns the next chunk of a slice, at offset off. It returns shard.ErrNotHeld if
+	// TrailRows returns the next chunk of a slice, at offset off. It returns shard.ErrFileGone if
 	// the reader has been idle for too long.
 	TrailRows(reader string, of backup.TrailSlice, off int64) ([]byte, error)
 }
@@ -152,7 +152,7 @@ const trailListTimeout = 20 * time.Second
 func (c *conn) copyTrail(call *rpc.Call, f *wire.Frame, what string, at int64) {
 	trail := c.s.opts.Trail
 	if trail == nil {
-		call.JSON(backup.TrailState{None: "the node keeps none"})
+		call.JSON(backup.TrailState{Unavailable: "the node keeps none"})
 		return
 	}
 	if what == "trail" {
@@ -186,7 +186,7 @@ func (c *conn) copyTrail(call *rpc.Call, f *wire.Frame, what string, at int64) {
 
 func backupError(err error) *service.Error {
 	code := service.CodeSystemError
-	if errors.Is(err, seglog.ErrCompacted) || errors.Is(err, shard.ErrNotHeld) {
+	if errors.Is(err, seglog.ErrCompacted) || errors.Is(err, shard.ErrFileGone) {
 		code = service.CodeQueryNotFound
 	}
 	return service.Reject(code, "%v", err)

@@ -139,7 +139,7 @@ type direct struct {
 }
 
 func gone(err error) error {
-	if errors.Is(err, seglog.ErrCompacted) || errors.Is(err, shard.ErrNotHeld) {
+	if errors.Is(err, seglog.ErrCompacted) || errors.Is(err, shard.ErrFileGone) {
 		return fmt.Errorf("%w: %w", ErrGone, err)
 	}
 	return err
@@ -147,31 +147,31 @@ func gone(err error) error {
 
 func (d direct) String() string { return "the member" }
 
-func (d direct) State(context.Context, uint64) (Holding, error) {
-	h, err := d.s.Copies().Holding()
-	return Holding{"test", d.group, h}, err
+func (d direct) State(context.Context, uint64) (ReplicaInventory, error) {
+	h, err := d.s.BackupSource().Inventory()
+	return ReplicaInventory{"test", d.group, h}, err
 }
 
 func (d direct) Entries(_ context.Context, first, last uint64) ([]byte, error) {
 	if d.before != nil {
 		d.before()
 	}
-	b, err := d.s.Copies().Entries(first, last, 20_000)
+	b, err := d.s.BackupSource().Entries(first, last, 20_000)
 	return b, gone(err)
 }
 
 func (d direct) Checkpoint(_ context.Context, applied uint64, off int64, length int) ([]byte, error) {
 	b := make([]byte, length)
-	return b, gone(d.s.Copies().Checkpoint(applied, b, off))
+	return b, gone(d.s.BackupSource().Checkpoint(applied, b, off))
 }
 
-func (d direct) Letters(_ context.Context, of shard.HeldLetters, off int64, length int) ([]byte, error) {
+func (d direct) Letters(_ context.Context, of shard.LetterFileInfo, off int64, length int) ([]byte, error) {
 	b := make([]byte, length)
-	return b, gone(d.s.Copies().Letters(of, b, off))
+	return b, gone(d.s.BackupSource().Letters(of, b, off))
 }
 
 func (c *cluster) options(s objects.Store) Options {
-	return Options{Store: s, Say: c.t.Logf, Groups: []Source{c.source("broker-a")}}
+	return Options{Store: s, Logf: c.t.Logf, Groups: []Source{c.source("broker-a")}}
 }
 
 func (c *cluster) source(name string) Source {
@@ -179,7 +179,7 @@ func (c *cluster) source(name string) Source {
 		Members: func(context.Context) (Member, []Member, error) { return direct{c.s, c.before, name}, nil, nil }}
 }
 
-func (c *cluster) backup(s objects.Store) *Made {
+func (c *cluster) backup(s objects.Store) *Result {
 	c.t.Helper()
 	m, err := Run(c.t.Context(), c.options(s))
 	if err != nil {
@@ -239,7 +239,7 @@ func TestClocksOfLeadersDiffer(t *testing.T) {
 	a, b, s := newCluster(t), newClusterAs(t, o), store()
 	a.send(100)
 	b.send(100)
-	_, err := Run(t.Context(), Options{Store: s, Say: t.Logf,
+	_, err := Run(t.Context(), Options{Store: s, Logf: t.Logf,
 		Groups: []Source{a.source("broker-a"), b.source("broker-b")}})
 	if err != nil {
 		t.Fatal(err)
@@ -288,7 +288,7 @@ type leaving struct {
 func (l leaving) Entries(ctx context.Context, first, last uint64) ([]byte, error) {
 	*l.left--
 	if *l.left < 0 {
-		return nil, ErrAway
+		return nil, ErrUnavailable
 	}
 	return l.direct.Entries(ctx, first, last)
 }
@@ -411,7 +411,7 @@ func TestAStoppedReplicaIsBackedUp(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, err = Run(t.Context(), Options{Store: s, Say: t.Logf,
+		_, err = Run(t.Context(), Options{Store: s, Logf: t.Logf,
 			Groups: []Source{FromStopped("test", "broker-a", log, log.NewestMicros)}})
 		if err := errors.Join(err, log.Close()); err != nil {
 			t.Fatal(err)
@@ -561,16 +561,16 @@ func TestKeepDeletesWhatNobodyNames(t *testing.T) {
 		c.backup(s)
 	}
 	now := time.Now()
-	kept, err := Keep(t.Context(), s, Keeping{Newest: 2}, now)
+	kept, err := Prune(t.Context(), s, RetentionPolicy{Newest: 2}, now)
 	if err != nil || len(kept.Deleted) != 2 || kept.Objects != 0 || kept.Waiting == 0 {
 		t.Fatalf("%+v, %v", kept, err)
 	}
 	waiting := kept.Waiting
-	kept, err = Keep(t.Context(), s, Keeping{Newest: 2}, now.Add(23*time.Hour))
+	kept, err = Prune(t.Context(), s, RetentionPolicy{Newest: 2}, now.Add(23*time.Hour))
 	if err != nil || len(kept.Deleted) != 0 || kept.Objects != 0 || kept.Waiting != waiting {
 		t.Fatalf("%+v, %v", kept, err)
 	}
-	kept, err = Keep(t.Context(), s, Keeping{Age: time.Hour}, now.Add(25*time.Hour))
+	kept, err = Prune(t.Context(), s, RetentionPolicy{Age: time.Hour}, now.Add(25*time.Hour))
 	if err != nil || len(kept.Deleted) != 1 || kept.Objects != waiting {
 		t.Fatalf("%+v of %d, %v", kept, waiting, err)
 	}
@@ -582,14 +582,14 @@ func TestKeepDeletesWhatNobodyNames(t *testing.T) {
 }
 
 func TestParseKeeping(t *testing.T) {
-	for text, want := range map[string]Keeping{"7": {Newest: 7}, "14d": {Age: 14 * 24 * time.Hour},
+	for text, want := range map[string]RetentionPolicy{"7": {Newest: 7}, "14d": {Age: 14 * 24 * time.Hour},
 		"12h": {Age: 12 * time.Hour}} {
-		if got, err := ParseKeeping(text); err != nil || got != want {
+		if got, err := ParseRetentionPolicy(text); err != nil || got != want {
 			t.Errorf("%s: %+v, %v", text, got, err)
 		}
 	}
 	for _, text := range []string{"", "0", "-1", "d", "0d", "x", "-3h"} {
-		if got, err := ParseKeeping(text); err == nil {
+		if got, err := ParseRetentionPolicy(text); err == nil {
 			t.Errorf("%q is taken for %+v", text, got)
 		}
 	}
@@ -603,7 +603,7 @@ type hours struct {
 }
 
 func (h *hours) States(context.Context) ([]TrailState, error) {
-	return []TrailState{{None: h.none, Now: 1, ShippedTo: 1}}, nil
+	return []TrailState{{Unavailable: h.none, Now: 1, ShippedTo: 1}}, nil
 }
 
 func (h *hours) Slices(context.Context) (out []TrailSlice, err error) {

@@ -10,13 +10,13 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/objects"
 )
 
-// Chosen lists the objects needed to restore a cluster.
-type Chosen struct {
+// RestorePlan lists the objects needed to restore a cluster.
+type RestorePlan struct {
 	Cluster string
 	Backup  string // name of the newest backup needed
 	To      int64  // time up to which the data is complete, in Unix microseconds
-	Groups  []ChosenGroup
-	Without []string // broker groups that did not exist yet at that time
+	Groups  []GroupPlan
+	Omitted []string // broker groups that did not exist yet at that time
 	Trail   []Trail
 
 	// limit is the time after which entries are dropped, in Unix microseconds. It is unlimited
@@ -24,19 +24,19 @@ type Chosen struct {
 	limit int64
 }
 
-// ChosenGroup lists the checkpoint and segments needed to restore one broker group. The last
+// GroupPlan lists the checkpoint and segments needed to restore one broker group. The last
 // segment may extend past the requested time.
-type ChosenGroup struct {
-	Name       string
-	Checkpoint Checkpoint
-	Segments   []Segment
-	Letters    []Letters
-	Applied    uint64 // last entry in the backup; a point-in-time restore may stop earlier
-	Made       int64  // when the dead letters were copied, in Unix microseconds
+type GroupPlan struct {
+	Name            string
+	Checkpoint      Checkpoint
+	Segments        []Segment
+	Letters         []Letters
+	Applied         uint64 // last entry in the backup; a point-in-time restore may stop earlier
+	LettersCopiedAt int64  // when the dead letters were copied, in Unix microseconds
 }
 
 // Bytes returns the total size of the chosen objects.
-func (c *Chosen) Bytes() (sum int64) {
+func (c *RestorePlan) Bytes() (sum int64) {
 	for i := range c.Groups {
 		g := &c.Groups[i]
 		sum += g.Checkpoint.Bytes
@@ -54,7 +54,7 @@ func (c *Chosen) Bytes() (sum int64) {
 }
 
 // Choose selects the objects needed to restore the state as of to. The zero time selects the newest backup.
-func Choose(ctx context.Context, s objects.Store, to time.Time) (*Chosen, error) {
+func Choose(ctx context.Context, s objects.Store, to time.Time) (*RestorePlan, error) {
 	list, err := Names(ctx, s)
 	if err != nil {
 		return nil, err
@@ -79,7 +79,7 @@ type chooser struct {
 
 // choose walks back from the newest backup to the oldest one that covers the requested time. The
 // checkpoints may have to come from still older backups.
-func (c *chooser) choose(ctx context.Context) (*Chosen, error) {
+func (c *chooser) choose(ctx context.Context) (*RestorePlan, error) {
 	var cover *Manifest
 	for _, name := range slices.Backward(c.names) {
 		m, err := Load(ctx, c.store, name)
@@ -99,12 +99,12 @@ func (c *chooser) choose(ctx context.Context) (*Chosen, error) {
 			break
 		}
 	}
-	out := &Chosen{Cluster: cover.Cluster, Backup: cover.Name, To: min(c.limit, cover.Moment()),
+	out := &RestorePlan{Cluster: cover.Cluster, Backup: cover.Name, To: min(c.limit, cover.Moment()),
 		limit: c.limit}
 	for i := range cover.Groups {
 		g := &cover.Groups[i]
 		if g.Born > c.limit {
-			out.Without = append(out.Without, g.Name)
+			out.Omitted = append(out.Omitted, g.Name)
 			continue
 		}
 		chosen, err := c.group(g)
@@ -164,13 +164,13 @@ func (c *chooser) state(of *Group) (*Group, error) {
 		formatTime(of.Checkpoint.Micros), formatTime(c.limit))
 }
 
-func (c *chooser) group(of *Group) (*ChosenGroup, error) {
+func (c *chooser) group(of *Group) (*GroupPlan, error) {
 	base, err := c.state(of)
 	if err != nil {
 		return nil, err
 	}
-	out := &ChosenGroup{Name: of.Name, Checkpoint: base.Checkpoint, Letters: base.Letters, Applied: of.Applied,
-		Made: base.Moment}
+	out := &GroupPlan{Name: of.Name, Checkpoint: base.Checkpoint, Letters: base.Letters, Applied: of.Applied,
+		LettersCopiedAt: base.Moment}
 	for next := base.Segments[0].First; next <= of.Applied; {
 		s := c.segmentWith(of, next)
 		if s == nil {
@@ -186,7 +186,7 @@ func (c *chooser) group(of *Group) (*ChosenGroup, error) {
 }
 
 // gap returns the error for entries that retention deleted between two backups.
-func (c *chooser) gap(g *ChosenGroup, next uint64) error {
+func (c *chooser) gap(g *GroupPlan, next uint64) error {
 	until := int64(0)
 	for _, s := range g.Segments {
 		until = max(until, s.Until)

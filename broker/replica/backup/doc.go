@@ -14,7 +14,7 @@
 //	groups/NAME-BORN/trail/…             trail tables by hour, under the first broker group
 //	damaged/…                            markers for corrupt objects, which the next backup replaces
 //	rechecked/…                          where the next backup resumes verifying old objects
-//	unnamed/…                            lists of unreferenced objects, written by Keep
+//	unnamed/…                            lists of unreferenced objects, written by Prune
 //
 // An object's name determines its contents, so concurrent backups do not interfere. An object is
 // deleted only after it has been unreferenced for a day. A backup's entries are contiguous, start

@@ -55,14 +55,14 @@ func (r *run) group(ctx context.Context, s *state) (*Group, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.Say("broker group %s: entries %d to %d from %s", s.Group, s.Runs[0].First, s.Applied, s.member)
+	r.Logf("broker group %s: entries %d to %d from %s", s.Group, s.Runs[0].First, s.Applied, s.member)
 	for starts := 1; ; starts++ {
 		c.out = Group{Name: s.Group, Born: s.Born, Moment: s.moment, Applied: s.Applied}
 		err = c.copyAll(ctx, old)
 		switch {
 		case err == nil:
 			return &c.out, nil
-		case starts == maxAttempts || !errors.Is(err, ErrGone) && !errors.Is(err, ErrAway):
+		case starts == maxAttempts || !errors.Is(err, ErrGone) && !errors.Is(err, ErrUnavailable):
 			return nil, err
 		}
 		err = c.restart(ctx, err)
@@ -119,7 +119,7 @@ func (c *groupCopy) heal(ctx context.Context) error {
 	return nil
 }
 
-// restart picks a replica and refreshes its list of entries after ErrGone or ErrAway.
+// restart picks a replica and refreshes its list of entries after ErrGone or ErrUnavailable.
 func (c *groupCopy) restart(ctx context.Context, cause error) error {
 	first := c.Runs[0].First
 	if n := len(c.out.Segments); n > 0 { // reuse the segments copied so far
@@ -135,10 +135,10 @@ func (c *groupCopy) restart(ctx context.Context, cause error) error {
 		text := fmt.Sprintf("broker group %s: retention deleted entries %d to %d during the backup", c.Group, first,
 			now-1)
 		c.lost = append(c.lost, text)
-		c.Say("%s; continuing without them", text)
+		c.Logf("%s; continuing without them", text)
 		return nil
 	}
-	c.Say("broker group %s: %v; continuing from %s", c.Group, cause, c.member)
+	c.Logf("broker group %s: %v; continuing from %s", c.Group, cause, c.member)
 	return nil
 }
 
@@ -192,7 +192,7 @@ func (c *groupCopy) runFrom(next uint64) (portable.Segment, error) {
 // corrupt is read again, because the earlier failure may have been transient.
 func (c *groupCopy) intact(ctx context.Context, s *Segment) bool {
 	if size, ok := c.sizes[path.Base(s.Object.Name)]; !ok || size != s.Bytes {
-		c.Say("%s is missing from %s or has the wrong size; replacing it", s.Object.Name, c.Store)
+		c.Logf("%s is missing from %s or has the wrong size; replacing it", s.Object.Name, c.Store)
 		return false
 	}
 	return c.bad[s.Object.Name] == "" || read(ctx, c.Store, s.Object, discard) == nil
@@ -245,7 +245,7 @@ func (c *groupCopy) reuse(ctx context.Context, name string, want portable.Segmen
 			return nil, err
 		}
 	}
-	c.Say("replacing %s in %s: %v", name, c.Store, err)
+	c.Logf("replacing %s in %s: %v", name, c.Store, err)
 	return nil, c.Store.Delete(ctx, name)
 }
 
@@ -395,7 +395,7 @@ func (c *groupCopy) file(ctx context.Context, name string, size int64, piece fun
 			return o, nil
 		}
 	}
-	c.Say("%s is damaged in %s; replacing it", name, c.Store)
+	c.Logf("%s is damaged in %s; replacing it", name, c.Store)
 	err = c.Store.Delete(ctx, name)
 	if err != nil {
 		return o, err

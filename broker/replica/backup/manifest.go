@@ -34,7 +34,7 @@ type Manifest struct {
 	Version int     `json:"version"`
 	Cluster string  `json:"cluster"`
 	Program string  `json:"program"` // version of Contrail that made the backup
-	Began   int64   `json:"began"`   // Unix milliseconds, on the machine that ran the backup
+	Started int64   `json:"began"`   // Unix milliseconds, on the machine that ran the backup
 	Ended   int64   `json:"ended"`
 	Groups  []Group `json:"groups"`
 	Trail   []Trail `json:"trail,omitempty"` // complete up to the groups' last entries; empty if not backed up
@@ -77,7 +77,7 @@ type Segment struct {
 // Letters is a stored file of dead letters that outlived their segment.
 type Letters struct {
 	Object
-	Of shard.HeldLetters `json:"of"`
+	Of shard.LetterFileInfo `json:"of"`
 }
 
 // objects returns all objects that the backup references.

@@ -14,14 +14,14 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/objects"
 )
 
-// Keeping is a retention policy for backups, by count or by age. The newest backup is always kept.
-type Keeping struct {
+// RetentionPolicy is a retention policy for backups, by count or by age. The newest backup is always kept.
+type RetentionPolicy struct {
 	Newest int
 	Age    time.Duration
 }
 
-// ParseKeeping parses a count such as "7" or an age such as "14d".
-func ParseKeeping(text string) (k Keeping, err error) {
+// ParseRetentionPolicy parses a count such as "7" or an age such as "14d".
+func ParseRetentionPolicy(text string) (k RetentionPolicy, err error) {
 	k.Newest, err = strconv.Atoi(strings.TrimSpace(text))
 	if err == nil && k.Newest > 0 {
 		return k, nil
@@ -37,21 +37,21 @@ func ParseKeeping(text string) (k Keeping, err error) {
 // be about to reference it.
 const gracePeriod = 24 * time.Hour
 
-// Kept is the result of Keep.
-type Kept struct {
+// PruneResult is the result of Prune.
+type PruneResult struct {
 	Deleted []string // names of the deleted backups
 	Objects int      // number of objects deleted
 	Waiting int      // number of unreferenced objects still in their grace period
 }
 
-// Keep deletes the backups that k does not retain. Objects that become unreferenced are deleted by
+// Prune deletes the backups that k does not retain. Objects that become unreferenced are deleted by
 // a call at least a day later.
-func Keep(ctx context.Context, s objects.Store, k Keeping, now time.Time) (*Kept, error) {
+func Prune(ctx context.Context, s objects.Store, k RetentionPolicy, now time.Time) (*PruneResult, error) {
 	list, err := Names(ctx, s)
 	if err != nil {
 		return nil, err
 	}
-	out := &Kept{}
+	out := &PruneResult{}
 	for i, name := range list {
 		made, err := time.Parse(nameLayout, name)
 		if err != nil || i == len(list)-1 {
@@ -71,7 +71,7 @@ func Keep(ctx context.Context, s objects.Store, k Keeping, now time.Time) (*Kept
 
 // sweep deletes the objects that are still unreferenced after their grace period, and records newly
 // unreferenced ones.
-func (k *Kept) sweep(ctx context.Context, s objects.Store, now time.Time) error {
+func (k *PruneResult) sweep(ctx context.Context, s objects.Store, now time.Time) error {
 	named, dirs, err := referenced(ctx, s)
 	if err != nil {
 		return err
@@ -125,7 +125,7 @@ func readUnreferenced(ctx context.Context, s objects.Store, name string) (out []
 }
 
 // recordUnreferenced records the objects in dirs that are not known.
-func (k *Kept) recordUnreferenced(ctx context.Context, s objects.Store, now time.Time, dirs []string,
+func (k *PruneResult) recordUnreferenced(ctx context.Context, s objects.Store, now time.Time, dirs []string,
 	known func(string) bool) error {
 	var fresh []string
 	for _, dir := range dirs {

@@ -36,7 +36,7 @@ func (r *run) recheck(ctx context.Context) error {
 		next := max(0, slices.IndexFunc(all, func(o Object) bool { return o.SHA256 > last }))
 		all = slices.Concat(all[next:], all[:next])
 	}
-	var checked Checked
+	var checked VerifyResult
 	for ; checked.Objects < len(all) && checked.Bytes < r.Recheck; checked.Objects++ {
 		o := all[checked.Objects]
 		if _, err := checked.verify(ctx, r.Store, o); err != nil {
@@ -45,13 +45,13 @@ func (r *run) recheck(ctx context.Context) error {
 		checked.Bytes += o.Bytes
 	}
 	for _, bad := range checked.Bad {
-		r.Say("%s is damaged in %s: %v", bad.Object, r.Store, bad.Err)
+		r.Logf("%s is damaged in %s: %v", bad.Object, r.Store, bad.Err)
 	}
 	if checked.Objects == len(all) {
-		r.Say("verified all %d objects of the previous backup", len(all))
+		r.Logf("verified all %d objects of the previous backup", len(all))
 		return nil
 	}
-	r.Say("verified %d of %d objects of the previous backup (%d of %d MiB); the next backup continues with the rest",
+	r.Logf("verified %d of %d objects of the previous backup (%d of %d MiB); the next backup continues with the rest",
 		checked.Objects, len(all), checked.Bytes>>20, r.base.Bytes()>>20)
 	return r.noteRechecked(ctx, notes, all[checked.Objects-1])
 }

@@ -18,17 +18,17 @@ import (
 // Target describes the replica to restore.
 type Target struct {
 	shard.Options
-	Members []uint64
-	Rate    int64             // maximum read rate, in bytes per second; 0 means unlimited
-	Forget  []string          // see shard.Restored.Forget
-	Besides string            // see shard.Restored.Besides
-	Read    func(bytes int64) // optional progress callback
+	Members       []uint64
+	Rate          int64             // maximum read rate, in bytes per second; 0 means unlimited
+	DropTopics    []string          // see shard.RestoreInput.Forget
+	ExtraIdentity string            // see shard.RestoreInput.ExtraIdentity
+	Progress      func(bytes int64) // optional progress callback
 }
 
 // restoring is the state of restoring one group.
 type restoring struct {
 	store   objects.Store
-	from    *ChosenGroup
+	from    *GroupPlan
 	to      *Target
 	limit   int64 // drop entries after this time, in Unix microseconds
 	pace    pace
@@ -43,14 +43,14 @@ const maxTries = 3 // attempts to read an object
 
 // Restore builds a replica in to.Dir, which must be empty, and returns the end of its log. Each
 // node of the new cluster runs it with the same backup.
-func Restore(ctx context.Context, s objects.Store, c *Chosen, g *ChosenGroup, to Target) (end shard.End, err error) {
+func Restore(ctx context.Context, s objects.Store, c *RestorePlan, g *GroupPlan, to Target) (end shard.End, err error) {
 	r := &restoring{store: s, from: g, to: &to, limit: c.limit, pace: pace{rate: to.Rate}}
-	if to.Read == nil {
-		to.Read = func(int64) {}
+	if to.Progress == nil {
+		to.Progress = func(int64) {}
 	}
-	made := shard.Restored{First: g.Segments[0].Segment, Entries: r.entries, Members: to.Members,
-		Forget: to.Forget, Besides: to.Besides,
-		Later: time.Since(time.UnixMicro(g.Made)).Milliseconds()}
+	made := shard.RestoreInput{First: g.Segments[0].Segment, Entries: r.entries, Members: to.Members,
+		DropTopics: to.DropTopics, ExtraIdentity: to.ExtraIdentity,
+		ExtraRetention: time.Since(time.UnixMicro(g.LettersCopiedAt)).Milliseconds()}
 	made.Checkpoint, err = r.checkpoint(ctx)
 	if err != nil {
 		return end, err
@@ -77,7 +77,7 @@ func Restore(ctx context.Context, s objects.Store, c *Chosen, g *ChosenGroup, to
 func (r *restoring) paced(ctx context.Context, in io.Reader) io.Reader {
 	return readerFunc(func(p []byte) (int, error) {
 		n, err := in.Read(p)
-		r.to.Read(int64(n))
+		r.to.Progress(int64(n))
 		if waited := r.pace.spend(ctx, n); waited != nil {
 			return n, waited
 		}

@@ -22,11 +22,11 @@ type Options struct {
 	// Recheck is about how many bytes of the previous backup are verified before they are reused; 0 means none.
 	Recheck int64
 	Program string
-	Say     func(format string, args ...any) // prints progress messages
+	Logf    func(format string, args ...any) // prints progress messages
 }
 
-// Made is the result of a backup.
-type Made struct {
+// Result is the result of a backup.
+type Result struct {
 	*Manifest
 	Copied int64    // bytes added to the store
 	Lost   []string // descriptions of entries that retention deleted before they were copied
@@ -37,7 +37,7 @@ type run struct {
 	Options
 	base  *Manifest // the previous backup, or nil
 	pace  pace
-	meter Meter
+	meter ProgressMeter
 	fresh []Object // objects uploaded by this run
 	lost  []string
 	bad   map[string]string // marker path in damagedDir, by object name
@@ -46,8 +46,8 @@ type run struct {
 }
 
 // Run makes a backup of all broker groups.
-func Run(ctx context.Context, o Options) (*Made, error) {
-	r := &run{Options: o, pace: pace{rate: o.Rate}, meter: Meter{Say: o.Say, What: "copied"}, healed: map[string]bool{}}
+func Run(ctx context.Context, o Options) (*Result, error) {
+	r := &run{Options: o, pace: pace{rate: o.Rate}, meter: ProgressMeter{Logf: o.Logf, Verb: "copied"}, healed: map[string]bool{}}
 	began := time.Now()
 	states, err := r.queryGroups(ctx)
 	if err != nil {
@@ -58,12 +58,12 @@ func Run(ctx context.Context, o Options) (*Made, error) {
 		return nil, err
 	}
 	for _, s := range states {
-		r.meter.All += r.missing(s)
+		r.meter.Total += r.missing(s)
 	}
-	m := &Manifest{Version: version, Cluster: states[0].Cluster, Program: o.Program, Began: began.UnixMilli()}
+	m := &Manifest{Version: version, Cluster: states[0].Cluster, Program: o.Program, Started: began.UnixMilli()}
 	for _, s := range states {
 		if s.Applied == 0 || s.Born == 0 {
-			o.Say("broker group %s has stored nothing yet", s.Group)
+			o.Logf("broker group %s has stored nothing yet", s.Group)
 			continue
 		}
 		g, err := r.group(ctx, s)
@@ -90,7 +90,7 @@ func Run(ctx context.Context, o Options) (*Made, error) {
 	if err != nil {
 		return nil, err
 	}
-	made := &Made{Manifest: m, Lost: r.lost}
+	made := &Result{Manifest: m, Lost: r.lost}
 	for _, f := range r.fresh {
 		made.Copied += f.Bytes
 	}
@@ -108,7 +108,7 @@ func explain(s objects.Store, err error) error {
 
 // state is a group's available data and the replica to copy it from.
 type state struct {
-	Holding
+	ReplicaInventory
 	source *Source
 	moment int64
 	least  uint64 // the backup must reach at least this entry
@@ -147,7 +147,7 @@ func (s *state) choose(ctx context.Context) error {
 		if err == nil {
 			return nil
 		}
-		if !errors.Is(err, ErrAway) && !errors.Is(err, errNoLeader) {
+		if !errors.Is(err, ErrUnavailable) && !errors.Is(err, errNoLeader) {
 			return fmt.Errorf("broker group %s: %w", s.source.Name, err)
 		}
 		select {
@@ -178,11 +178,11 @@ func (s *state) try(ctx context.Context) error {
 	if s.moment == 0 {
 		s.moment, s.least = led.Now, led.Applied
 	}
-	s.Holding, s.member = led, leader
+	s.ReplicaInventory, s.member = led, leader
 	for _, m := range others {
 		h, err := m.State(ctx, s.least)
 		if err == nil && h.Born == led.Born && h.Applied >= s.least {
-			s.Holding, s.member = h, m
+			s.ReplicaInventory, s.member = h, m
 			break
 		}
 	}
@@ -198,7 +198,7 @@ func (r *run) findBase(ctx context.Context, states []*state) error {
 	for _, name := range slices.Backward(list) {
 		m, err := Load(ctx, r.Store, name)
 		if errors.Is(err, ErrDamaged) {
-			r.Say("%v; using the previous backup as the base", err)
+			r.Logf("%v; using the previous backup as the base", err)
 			continue
 		}
 		if err != nil {

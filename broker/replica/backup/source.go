@@ -8,11 +8,11 @@ import (
 	"github.com/contrailmq/contrail/broker/replica/shard"
 )
 
-// Holding lists the data that a replica can provide for a backup.
-type Holding struct {
+// ReplicaInventory lists the data that a replica can provide for a backup.
+type ReplicaInventory struct {
 	Cluster string `json:"cluster"`
 	Group   string `json:"group"`
-	shard.Holding
+	shard.Inventory
 }
 
 // Member reads from one replica of a broker group. Its methods return ErrGone for data that it no
@@ -20,11 +20,11 @@ type Holding struct {
 type Member interface {
 	// State waits until the replica has applied entry, and lists its data. A leader's response
 	// covers everything acknowledged before the call.
-	State(ctx context.Context, entry uint64) (Holding, error)
+	State(ctx context.Context, entry uint64) (ReplicaInventory, error)
 	// Entries returns a portable segment that starts at first and ends at or before last.
 	Entries(ctx context.Context, first, last uint64) ([]byte, error)
 	Checkpoint(ctx context.Context, applied uint64, off int64, length int) ([]byte, error)
-	Letters(ctx context.Context, of shard.HeldLetters, off int64, length int) ([]byte, error)
+	Letters(ctx context.Context, of shard.LetterFileInfo, off int64, length int) ([]byte, error)
 	String() string
 }
 
@@ -32,8 +32,8 @@ type Member interface {
 var (
 	// ErrGone means that the replica no longer has the requested data, usually because of retention.
 	ErrGone = errors.New("the replica no longer has the data")
-	// ErrAway means that the replica is temporarily unavailable, and another one should be tried.
-	ErrAway = errors.New("the replica is unavailable")
+	// ErrUnavailable means that the replica is temporarily unavailable, and another one should be tried.
+	ErrUnavailable = errors.New("the replica is unavailable")
 )
 
 // Source is a broker group to back up.
@@ -43,11 +43,11 @@ type Source struct {
 	Members func(context.Context) (leader Member, others []Member, err error)
 }
 
-// Meter reports progress, throughput and remaining time every ten seconds.
-type Meter struct {
-	Say      func(format string, args ...any)
-	What     string // verb for the report, such as "copied"
-	All      int64  // estimated total, in bytes
+// ProgressMeter reports progress, throughput and remaining time every ten seconds.
+type ProgressMeter struct {
+	Logf     func(format string, args ...any)
+	Verb     string // verb for the report, such as "copied"
+	Total    int64  // estimated total, in bytes
 	began    time.Time
 	reported time.Time
 	passed   int64
@@ -56,19 +56,19 @@ type Meter struct {
 const reportEvery = 10 * time.Second
 
 // Add records progress, in bytes.
-func (m *Meter) Add(bytes int64) {
+func (m *ProgressMeter) Add(bytes int64) {
 	now := time.Now()
 	if m.began.IsZero() {
 		m.began, m.reported = now, now
 	}
 	m.passed += bytes
-	if m.Say == nil || now.Sub(m.reported) < reportEvery {
+	if m.Logf == nil || now.Sub(m.reported) < reportEvery {
 		return
 	}
 	m.reported = now
 	rate := float64(m.passed) / now.Sub(m.began).Seconds()
-	left := time.Duration(float64(max(m.All-m.passed, 0)) / rate * float64(time.Second))
-	m.Say("%d of about %d MiB %s, %.0f MiB/s, %s left", m.passed>>20, max(m.All, m.passed)>>20, m.What, rate/(1<<20),
+	left := time.Duration(float64(max(m.Total-m.passed, 0)) / rate * float64(time.Second))
+	m.Logf("%d of about %d MiB %s, %.0f MiB/s, %s left", m.passed>>20, max(m.Total, m.passed)>>20, m.Verb, rate/(1<<20),
 		left.Round(time.Second))
 }
 

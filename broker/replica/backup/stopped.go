@@ -23,10 +23,10 @@ type stopped struct {
 func (s stopped) String() string { return "the data directory" }
 
 // State reports the replica as the leader, because it is the only source.
-func (s stopped) State(context.Context, uint64) (Holding, error) {
-	h, err := s.log.Holding()
+func (s stopped) State(context.Context, uint64) (ReplicaInventory, error) {
+	h, err := s.log.Inventory()
 	h.Leads, h.Now = true, s.moment
-	return Holding{s.cluster, s.group, h}, err
+	return ReplicaInventory{s.cluster, s.group, h}, err
 }
 
 func (s stopped) Entries(_ context.Context, first, last uint64) ([]byte, error) {
@@ -38,7 +38,7 @@ func (s stopped) Checkpoint(_ context.Context, applied uint64, off int64, length
 	return b, s.log.Checkpoint(applied, b, off)
 }
 
-func (s stopped) Letters(_ context.Context, of shard.HeldLetters, off int64, length int) ([]byte, error) {
+func (s stopped) Letters(_ context.Context, of shard.LetterFileInfo, off int64, length int) ([]byte, error) {
 	b := make([]byte, length)
 	return b, s.log.Letters(of, b, off)
 }

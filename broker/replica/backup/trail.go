@@ -31,9 +31,9 @@ type TrailSlice struct {
 
 // TrailState reports how far a node has written the trail.
 type TrailState struct {
-	None      string `json:"none,omitempty"` // if set, why there is no trail to copy
-	Now       int64  `json:"now"`            // the node's clock, in Unix microseconds
-	ShippedTo int64  `json:"shippedTo"`      // the trail has all of the node's records up to this time, in Unix microseconds
+	Unavailable string `json:"none,omitempty"` // if set, why there is no trail to copy
+	Now         int64  `json:"now"`            // the node's clock, in Unix microseconds
+	ShippedTo   int64  `json:"shippedTo"`      // the trail has all of the node's records up to this time, in Unix microseconds
 }
 
 // TrailSource reads the cluster's trail.
@@ -59,14 +59,14 @@ func (r *run) trail(ctx context.Context, m *Manifest) error {
 		return err
 	}
 	if why != "" {
-		r.Say("the trail is not in this backup: %s", why)
+		r.Logf("the trail is not in this backup: %s", why)
 		return nil
 	}
 	list, err := r.Trail.Slices(ctx)
 	if err != nil {
 		return fmt.Errorf("trail: %w (--without-trail backs up the rest)", err)
 	}
-	r.Say("trail: %d table hours", len(list))
+	r.Logf("trail: %d table hours", len(list))
 	dir := path.Join(groupDir(m.Groups[0].Name, m.Groups[0].Born), "trail")
 	sizes, err := r.sizes(ctx, dir)
 	if err != nil {
@@ -97,8 +97,8 @@ func (r *run) awaitTrail(ctx context.Context) (why string, err error) {
 		}
 		behind := false
 		for i, s := range now {
-			if s.None != "" {
-				return s.None, nil
+			if s.Unavailable != "" {
+				return s.Unavailable, nil
 			}
 			behind = behind || s.ShippedTo < initial[i].Now
 		}
@@ -107,7 +107,7 @@ func (r *run) awaitTrail(ctx context.Context) (why string, err error) {
 		}
 		if !announced {
 			announced = true
-			r.Say("waiting for the trail to catch up with the log")
+			r.Logf("waiting for the trail to catch up with the log")
 		}
 		if time.Now().After(end) {
 			return fmt.Sprintf("it did not catch up within %s", trailTimeout), nil

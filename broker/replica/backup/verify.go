@@ -14,32 +14,32 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/portable"
 )
 
-// Bad is a missing or corrupt object.
-type Bad struct {
+// BadObject is a missing or corrupt object.
+type BadObject struct {
 	Object  string
 	Backups []string // backups that reference it
 	Err     error
 }
 
-// Checked is the result of Verify.
-type Checked struct {
+// VerifyResult is the result of Verify.
+type VerifyResult struct {
 	Backups, Objects int
 	Bytes            int64
-	Bad              []Bad
+	Bad              []BadObject
 }
 
 // Verify reads every referenced object once. It writes a marker for each damaged object, so that
 // the next backup replaces it.
-func Verify(ctx context.Context, s objects.Store, logf func(string, ...any)) (*Checked, error) {
+func Verify(ctx context.Context, s objects.Store, logf func(string, ...any)) (*VerifyResult, error) {
 	list, err := Names(ctx, s)
 	if err != nil {
 		return nil, err
 	}
-	out, seen := &Checked{Backups: len(list)}, map[Object]int{} // index into out.Bad, or -1 if the object is intact
+	out, seen := &VerifyResult{Backups: len(list)}, map[Object]int{} // index into out.Bad, or -1 if the object is intact
 	for _, name := range list {
 		m, err := Load(ctx, s, name)
 		if errors.Is(err, ErrDamaged) {
-			out.Bad = append(out.Bad, Bad{path.Join(backupsDir, name+manifestExt), []string{name}, err})
+			out.Bad = append(out.Bad, BadObject{path.Join(backupsDir, name+manifestExt), []string{name}, err})
 			continue
 		}
 		if err != nil {
@@ -67,7 +67,7 @@ func Verify(ctx context.Context, s objects.Store, logf func(string, ...any)) (*C
 
 // verify reads an object, retrying once, and returns its index in c.Bad or -1. An unreachable store
 // is an error rather than evidence of damage.
-func (c *Checked) verify(ctx context.Context, s objects.Store, o Object) (bad int, err error) {
+func (c *VerifyResult) verify(ctx context.Context, s objects.Store, o Object) (bad int, err error) {
 	f := discard
 	if strings.HasSuffix(o.Name, ".seg") {
 		f = func(r io.Reader) error {
@@ -84,7 +84,7 @@ func (c *Checked) verify(ctx context.Context, s objects.Store, o Object) (bad in
 	if !errors.Is(err, ErrDamaged) && !errors.Is(err, objects.ErrNone) {
 		return -1, err
 	}
-	c.Bad = append(c.Bad, Bad{Object: o.Name, Err: err})
+	c.Bad = append(c.Bad, BadObject{Object: o.Name, Err: err})
 	return len(c.Bad) - 1, putMarker(ctx, s, damagedDir, strings.ReplaceAll(o.Name, "/", "+"), []byte(o.Name))
 }
 
@@ -112,7 +112,7 @@ func (r *run) clearMarkers(ctx context.Context, m *Manifest) error {
 	has := m.objects()
 	for name, noted := range r.bad {
 		if !r.healed[name] && !slices.ContainsFunc(has, func(o Object) bool { return o.Name == name }) {
-			r.Say("cannot replace damaged object %s: the cluster no longer has its data", name)
+			r.Logf("cannot replace damaged object %s: the cluster no longer has its data", name)
 			continue
 		}
 		err := r.Store.Delete(ctx, noted)

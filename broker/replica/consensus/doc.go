@@ -11,5 +11,5 @@
 // Committed entries are applied in order, exactly once. A panic in raft stops the member with an error.
 //
 // A Node starts no goroutines and is not safe for concurrent use. The caller runs the fsyncs, and
-// reports them with SyncBegun and Synced.
+// reports them with SyncStarted and Synced.
 package consensus

@@ -116,7 +116,7 @@ func (n *Node) Tick() error {
 }
 
 // Step processes a message from another member. If raft rejects the message, the error is a
-// Refusal. Any other error is fatal to the Node.
+// RejectedError. Any other error is fatal to the Node.
 func (n *Node) Step(m *pb.Message) error {
 	if m.GetType() == pb.MsgHeartbeatResp {
 		n.heartbeatAcks[m.GetFrom()] = true
@@ -124,17 +124,17 @@ func (n *Node) Step(m *pb.Message) error {
 	return n.guarded(func() error { return refusal(n.raw.Step(m)) })
 }
 
-// Refusal is a non-fatal error for a message or proposal that raft rejected.
-type Refusal struct{ error }
+// RejectedError is a non-fatal error for a message or proposal that raft rejected.
+type RejectedError struct{ error }
 
 // Unwrap returns raft's error.
-func (r Refusal) Unwrap() error { return r.error }
+func (r RejectedError) Unwrap() error { return r.error }
 
 func refusal(err error) error {
 	if err == nil {
 		return nil
 	}
-	return Refusal{err}
+	return RejectedError{err}
 }
 
 // Propose proposes data as an entry. The caller must not modify data until it has been applied.
@@ -384,8 +384,8 @@ func (n *Node) respond(responses []*pb.Message) error {
 // NeedsSync reports whether responses are waiting for a sync that has not started.
 func (n *Node) NeedsSync() bool { return len(n.waiting) > n.syncing }
 
-// SyncBegun records that a sync of everything written so far has started.
-func (n *Node) SyncBegun() { n.syncing = len(n.waiting) }
+// SyncStarted records that a sync of everything written so far has started.
+func (n *Node) SyncStarted() { n.syncing = len(n.waiting) }
 
 // Synced records that the latest sync succeeded, and delivers the responses that were waiting for
 // it. This is what lets raft count this member's entries toward a commit.

@@ -61,7 +61,7 @@ func (m *member) run(t testing.TB, rng *rand.Rand) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			m.node.SyncBegun()
+			m.node.SyncStarted()
 		}
 		if m.syncing == nil || rng.IntN(3) == 0 {
 			return

@@ -11,9 +11,9 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Copies gives backups read access to this replica's checkpoint, log and dead letters. It is safe
+// BackupSource gives backups read access to this replica's checkpoint, log and dead letters. It is safe
 // for concurrent use.
-type Copies struct {
+type BackupSource struct {
 	s    *Shard
 	mu   sync.Mutex
 	held []heldCheckpoint // least recently used first
@@ -29,43 +29,43 @@ type heldCheckpoint struct {
 // recently used.
 const maxHeld = 4
 
-// Holding lists the data that a replica can provide for a backup.
-type Holding struct {
+// Inventory lists the data that a replica can provide for a backup.
+type Inventory struct {
 	Born    int64  `json:"born"` // see Shard.Born; 0 if nothing has been stored
 	Now     int64  `json:"now"`  // the replica's clock, in Unix microseconds
 	Leads   bool   `json:"leads"`
 	Applied uint64 `json:"applied"` // index of the last entry that may be copied
 	// Runs lists the entries up to Applied, one run per segment of this replica.
 	Runs       []portable.Segment `json:"runs"`
-	Checkpoint HeldCheckpoint     `json:"checkpoint"`
-	Letters    []HeldLetters      `json:"letters,omitempty"`
+	Checkpoint CheckpointInfo     `json:"checkpoint"`
+	Letters    []LetterFileInfo   `json:"letters,omitempty"`
 }
 
-// HeldCheckpoint describes a checkpoint that is held open for a backup.
-type HeldCheckpoint struct {
+// CheckpointInfo describes a checkpoint that is held open for a backup.
+type CheckpointInfo struct {
 	Applied uint64 `json:"applied"`
 	Bytes   int64  `json:"bytes"`
 	Micros  int64  `json:"micros"` // time of its last entry, in Unix microseconds; 0 if none
 }
 
-// HeldLetters describes a file of dead letters that outlived their segment.
-type HeldLetters struct {
+// LetterFileInfo describes a file of dead letters that outlived their segment.
+type LetterFileInfo struct {
 	Segment uint64 `json:"segment"`
 	Ended   int64  `json:"ended"` // when the segment ended, in Unix milliseconds
 	Bytes   int64  `json:"bytes"`
 	Sum     uint32 `json:"sum"`
 }
 
-// Copies returns the shard's interface for backups.
-func (s *Shard) Copies() *Copies { return &s.copies }
+// BackupSource returns the shard's interface for backups.
+func (s *Shard) BackupSource() *BackupSource { return &s.copies }
 
-// Holding lists the available data and holds the latest checkpoint open, so that Checkpoint can read it.
-func (o *Copies) Holding() (Holding, error) {
+// Inventory lists the available data and holds the latest checkpoint open, so that Checkpoint can read it.
+func (o *BackupSource) Inventory() (Inventory, error) {
 	s := o.s
 	if err := s.Failed(); err != nil {
-		return Holding{}, err
+		return Inventory{}, err
 	}
-	h := Holding{Born: s.Born(), Now: s.opts.Now().UnixMicro(), Leads: s.Leads()}
+	h := Inventory{Born: s.Born(), Now: s.opts.Now().UnixMicro(), Leads: s.Leads()}
 	var err error
 	h.Checkpoint, err = o.hold()
 	if err != nil {
@@ -73,13 +73,13 @@ func (o *Copies) Holding() (Holding, error) {
 	}
 	h.Applied = s.applied.Load() // loaded after the checkpoint, so that it is not older
 	for _, f := range s.letters.all() {
-		h.Letters = append(h.Letters, HeldLetters{f.Segment, f.Ended, f.Bytes, f.Sum})
+		h.Letters = append(h.Letters, LetterFileInfo{f.Segment, f.Ended, f.Bytes, f.Sum})
 	}
 	h.Runs, err = o.runs(h.Applied)
 	return h, err
 }
 
-func (o *Copies) runs(applied uint64) (runs []portable.Segment, err error) {
+func (o *BackupSource) runs(applied uint64) (runs []portable.Segment, err error) {
 	for _, seg := range o.s.log.Segments() {
 		if seg.FirstIndex > applied || seg.LastIndex < seg.FirstIndex {
 			break
@@ -97,23 +97,23 @@ func (o *Copies) runs(applied uint64) (runs []portable.Segment, err error) {
 }
 
 // hold opens the file of the newest checkpoint.
-func (o *Copies) hold() (HeldCheckpoint, error) {
+func (o *BackupSource) hold() (CheckpointInfo, error) {
 	s := o.s
 	s.sealing.Lock() // keeps the file and s.newest consistent
 	defer s.sealing.Unlock()
-	var c HeldCheckpoint
+	var c CheckpointInfo
 	if newest := s.newest.Load(); newest != nil {
 		c.Applied, c.Micros = newest.Applied, newest.LastMicros
 	} else if s.log.FirstIndex() > 1 {
-		return HeldCheckpoint{}, errors.New("this replica has no checkpoint yet: its log is being repaired")
+		return CheckpointInfo{}, errors.New("this replica has no checkpoint yet: its log is being repaired")
 	}
 	f, err := s.opts.FS.OpenRead(s.checkpoints.checkpointName())
 	if err != nil {
-		return HeldCheckpoint{}, err
+		return CheckpointInfo{}, err
 	}
 	c.Bytes, err = f.Size()
 	if err != nil {
-		return HeldCheckpoint{}, errors.Join(err, f.Close())
+		return CheckpointInfo{}, errors.Join(err, f.Close())
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -128,20 +128,20 @@ func (o *Copies) hold() (HeldCheckpoint, error) {
 	return c, nil
 }
 
-func (o *Copies) findLocked(applied uint64) int {
+func (o *BackupSource) findLocked(applied uint64) int {
 	return slices.IndexFunc(o.held, func(h heldCheckpoint) bool { return h.applied == applied })
 }
 
-// ErrNotHeld is returned when a file listed by Holding is no longer available.
-var ErrNotHeld = errors.New("no longer available")
+// ErrFileGone is returned when a file listed by Inventory is no longer available.
+var ErrFileGone = errors.New("no longer available")
 
-// Checkpoint fills p from offset off of a checkpoint listed by Holding.
-func (o *Copies) Checkpoint(applied uint64, p []byte, off int64) error {
+// Checkpoint fills p from offset off of a checkpoint listed by Inventory.
+func (o *BackupSource) Checkpoint(applied uint64, p []byte, off int64) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	i := o.findLocked(applied)
 	if i < 0 {
-		return fmt.Errorf("checkpoint of entry %d: %w", applied, ErrNotHeld)
+		return fmt.Errorf("checkpoint of entry %d: %w", applied, ErrFileGone)
 	}
 	h := o.held[i]
 	o.held = append(slices.Delete(o.held, i, i+1), h)
@@ -151,7 +151,7 @@ func (o *Copies) Checkpoint(applied uint64, p []byte, off int64) error {
 
 // Entries returns the entries from first up to at most last as a portable segment of roughly
 // sizeHint bytes.
-func (o *Copies) Entries(first, last uint64, sizeHint int) ([]byte, error) {
+func (o *BackupSource) Entries(first, last uint64, sizeHint int) ([]byte, error) {
 	if last > o.s.applied.Load() {
 		return nil, seglog.ErrUnavailable
 	}
@@ -160,17 +160,17 @@ func (o *Copies) Entries(first, last uint64, sizeHint int) ([]byte, error) {
 	return b, err
 }
 
-// Letters fills p from offset off of a dead-letter file listed by Holding.
-func (o *Copies) Letters(of HeldLetters, p []byte, off int64) error {
+// Letters fills p from offset off of a dead-letter file listed by Inventory.
+func (o *BackupSource) Letters(of LetterFileInfo, p []byte, off int64) error {
 	for _, f := range o.s.letters.all() {
 		if f.Segment == of.Segment && f.Sum == of.Sum {
 			return f.Raw(p, off)
 		}
 	}
-	return fmt.Errorf("dead letters of segment %d: %w", of.Segment, ErrNotHeld)
+	return fmt.Errorf("dead letters of segment %d: %w", of.Segment, ErrFileGone)
 }
 
-func (o *Copies) closeFiles() {
+func (o *BackupSource) closeFiles() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, h := range o.held {

@@ -32,7 +32,7 @@ func (s *Shard) CancelTimer(ctx context.Context, topic, uniqKey string, due int6
 		if err != nil {
 			return err
 		}
-		err = s.Decide(ctx, b)
+		err = s.SubmitAndWait(ctx, b)
 		// ErrCancelled can also mean that the message was just reparked at another position, so look again.
 		if !errors.Is(err, timer.ErrCancelled) || try >= maxCancelRetries {
 			return err

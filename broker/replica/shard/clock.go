@@ -81,7 +81,7 @@ func (s *scheduler) followClock(now int64) *fireJob {
 		return nil
 	}
 	replicas := slices.Concat(s.conf.GetVoters(), s.conf.GetLearners(), s.conf.GetVotersOutgoing())
-	if s.opts.Understood != nil && !s.opts.Understood(rewindFormat, replicas) {
+	if s.opts.SupportsFormat != nil && !s.opts.SupportsFormat(rewindFormat, replicas) {
 		return nil // an older replica would stop at the command
 	}
 	return &fireJob{from: from, to: to, term: s.leaderTerm, rewind: true}

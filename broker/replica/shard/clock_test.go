@@ -13,7 +13,7 @@ func TestNewTimersFollowACorrectedClock(t *testing.T) {
 		s, topic := parking(t, fs, 1) // its message stays pending throughout
 		clockIs := func(off time.Duration) {
 			s.opts.Now = func() time.Time { return time.Now().Add(off) }
-			for quiesce(t, s); s.Fires(); quiesce(t, s) {
+			for quiesce(t, s); s.FirePending(); quiesce(t, s) {
 				s.Fire()
 			}
 		}

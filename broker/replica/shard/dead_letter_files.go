@@ -154,9 +154,9 @@ func (s *letterKeeper) readRetained(err error, pos int64, read func(*retained.Fi
 	return found
 }
 
-// Kept returns the dead letter or resent copy at pos, whose segment has been deleted. It returns
+// RetainedLetter returns the dead letter or resent copy at pos, whose segment has been deleted. It returns
 // seglog.ErrCompacted if no such message was retained.
-func (s *Shard) Kept(pos int64) (v message.View, err error) {
+func (s *Shard) RetainedLetter(pos int64) (v message.View, err error) {
 	err = s.letters.readRetained(seglog.ErrCompacted, pos, func(f *retained.File) (err error) {
 		b, err := f.Message(pos)
 		if err == nil {
@@ -169,18 +169,18 @@ func (s *Shard) Kept(pos int64) (v message.View, err error) {
 
 // LetterDeletesAt is DeletesAt for dead letters.
 func (s *Shard) LetterDeletesAt(stored int64, now time.Time) int64 {
-	if s.opts.KeepLetters <= s.opts.RetentionAge {
+	if s.opts.LetterRetention <= s.opts.RetentionAge {
 		return s.DeletesAt(stored, now)
 	}
 	for _, f := range s.letters.all() {
 		if f.Ended >= stored {
-			return max(f.Ended+s.opts.KeepLetters.Milliseconds(), now.UnixMilli())
+			return max(f.Ended+s.opts.LetterRetention.Milliseconds(), now.UnixMilli())
 		}
 	}
 	segs := s.log.Segments()
 	for _, next := range segs[1:] {
 		if next.CreatedMillis >= stored {
-			return max(next.CreatedMillis+s.opts.KeepLetters.Milliseconds(), now.UnixMilli())
+			return max(next.CreatedMillis+s.opts.LetterRetention.Milliseconds(), now.UnixMilli())
 		}
 	}
 	return 0

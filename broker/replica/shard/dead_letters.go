@@ -18,7 +18,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
-// Dead letters can be retained longer than other messages (Options.KeepLetters). Before retention
+// Dead letters can be retained longer than other messages (Options.LetterRetention). Before retention
 // deletes a segment, its dead letters are copied to a separate file, NNN.dlq, with their offsets,
 // positions and IDs unchanged. The resent copies of dead letters are included; without them a dead
 // letter would appear not to have been resent and could be resent twice. Each replica does this for
@@ -64,7 +64,7 @@ type keepJob struct {
 }
 
 // keepFor returns the retention period of dead letters, which is at least that of other messages.
-func (o *Options) keepFor() time.Duration { return max(o.KeepLetters, o.RetentionAge) }
+func (o *Options) keepFor() time.Duration { return max(o.LetterRetention, o.RetentionAge) }
 
 // release reports whether seg can be deleted without losing dead letters that must be retained. If
 // not, it starts copying them.
@@ -72,8 +72,8 @@ func (s *letterKeeper) release(seg seglog.SegmentInfo, ended int64, now time.Tim
 	for len(s.ended) > 0 {
 		s.finish(<-s.ended)
 	}
-	if s.opts.KeepLetters <= s.opts.RetentionAge || s.opts.Bug.Is(inject.DropLetters) || seg.Seq <= s.copied ||
-		now.UnixMilli()-ended > s.opts.KeepLetters.Milliseconds() || !s.index.Any(message.DeadPrefix) {
+	if s.opts.LetterRetention <= s.opts.RetentionAge || s.opts.Bug.Is(inject.DropLetters) || seg.Seq <= s.copied ||
+		now.UnixMilli()-ended > s.opts.LetterRetention.Milliseconds() || !s.index.Any(message.DeadPrefix) {
 		return true
 	}
 	if !s.busy.Swap(true) {

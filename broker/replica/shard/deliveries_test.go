@@ -256,7 +256,7 @@ func TestWhatWasAcknowledgedMeanwhileIsNotPoppedAgain(t *testing.T) {
 	var ended error
 	s.Submit(&Batch{Proposal: s.LeaseProposal(planned), Done: func(b *Batch) { ended = b.Err }})
 	quiesce(t, s)
-	if st, _ := s.Deliveries().Get(popped); !errors.Is(ended, ErrPlanOver) || st.InFlight != 0 {
+	if st, _ := s.Deliveries().Get(popped); !errors.Is(ended, ErrStalePlan) || st.InFlight != 0 {
 		t.Errorf("%v, %d in flight", ended, st.InFlight)
 	}
 	if low, _ := committed(s); low != 1 {

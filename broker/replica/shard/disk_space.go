@@ -46,7 +46,7 @@ func (s *membership) reportDiskSpace() {
 		if s.hasSpaceToLead() {
 			body[0] = 1
 		}
-		s.opts.PeerMessage(lead, PeerDiskRoom, body)
+		s.opts.PeerMessage(lead, PeerDiskSpace, body)
 	}
 }
 

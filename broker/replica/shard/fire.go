@@ -229,7 +229,7 @@ func (s *scheduler) fireBatch(job *fireJob, buf []byte) (*Batch, error) {
 	}
 	n := len(job.entries)
 	b := &Batch{Buf: buf, Items: make([]Item, 0, n),
-		Proposal: &Proposal{Keys: append(make([]uint64, 0, n+1), fireKey), Partly: true}}
+		Proposal: &Proposal{Keys: append(make([]uint64, 0, n+1), fireKey), AllowPartial: true}}
 	places := make([]timer.Cursor, 0, n)
 	parked := s.newParkedReader()
 	lost := map[string]int{}

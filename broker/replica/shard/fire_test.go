@@ -94,7 +94,7 @@ func TestACancelBetweenTheFiresOfAStorm(t *testing.T) {
 		t.Fatalf("%d are fired", n)
 	}
 	proposed(t, s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, all[30].Place(), "shop-7"))
-	for s.Fires() {
+	for s.FirePending() {
 		s.Fire()
 		quiesce(t, s)
 	}

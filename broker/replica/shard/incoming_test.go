@@ -71,11 +71,11 @@ func (p *pair) run(ticks int, check bool) {
 				if s.Syncing() {
 					s.EndSync()
 				}
-				for s.Seals() {
+				for s.SealPending() {
 					s.Seal()
 				}
-				if check && s.Checks() {
-					s.Check()
+				if check && s.VerifyPending() {
+					s.VerifySnapshot()
 				}
 			}
 			sent := p.sent
@@ -114,7 +114,7 @@ func TestASnapshotOnAFullDiskIsTakenLater(t *testing.T) {
 	p := newPair(t)
 	p.learn()
 	p.run(30, false)
-	if !p.fresh.Checks() {
+	if !p.fresh.VerifyPending() {
 		t.Fatal("nothing came")
 	}
 	p.disk.Capacity = p.disk.Used() + p.fresh.opts.SegmentBytes/2
@@ -133,7 +133,7 @@ func TestAMemberAnswersWhileASnapshotIsChecked(t *testing.T) {
 	p := newPair(t)
 	p.learn()
 	p.run(30, false)
-	if !p.fresh.Checks() {
+	if !p.fresh.VerifyPending() {
 		t.Fatal("nothing is to be checked")
 	}
 	before, offered := p.beats, p.leader.snapshots.offered.Load()
@@ -153,7 +153,7 @@ func TestSidecarsAreMadeBeforeASnapshotIsInstalled(t *testing.T) {
 	p := newPair(t)
 	p.learn()
 	p.run(30, false)
-	p.fresh.Check()
+	p.fresh.VerifySnapshot()
 	names := p.disk.Names("data/incoming")
 	if !slices.Contains(names, "data/incoming/000000000002.idx") {
 		t.Fatalf("incoming holds %v", names)

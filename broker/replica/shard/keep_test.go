@@ -28,7 +28,7 @@ func letterGroup(t *testing.T) *reparkedGroup {
 	t.Helper()
 	g := &reparkedGroup{t: t, fs: vfs.NewMem(), now: time.Now(), rng: rand.New(rand.NewPCG(1, 1))}
 	g.opens(stepped(t, g.fs))
-	g.s.opts.KeepLetters = 30 * 24 * time.Hour
+	g.s.opts.LetterRetention = 30 * 24 * time.Hour
 	for _, name := range []string{"orders", lettersTopic, retriesTopic} {
 		g.s.Command(entry.KindTopicPut, topicBody(t, name))
 	}
@@ -39,7 +39,7 @@ func letterGroup(t *testing.T) *reparkedGroup {
 func (g *reparkedGroup) again() {
 	g.t.Helper()
 	g.restart()
-	g.s.opts.KeepLetters = 30 * 24 * time.Hour
+	g.s.opts.LetterRetention = 30 * 24 * time.Hour
 }
 
 // put stores one message with a property in queue 0 of a topic, and gives its place.
@@ -130,19 +130,19 @@ func TestLettersOutliveTheirSegments(t *testing.T) {
 		_, resent := g.put(retriesTopic, "a copy", message.PropResentFrom, fmt.Sprint("letter-id-", i))
 		g.past(resent)
 		for range 3 { // also after restarts
-			if _, err := g.s.Kept(order); !errors.Is(err, seglog.ErrCompacted) || order >= g.s.Log().FirstPos() {
+			if _, err := g.s.RetainedLetter(order); !errors.Is(err, seglog.ErrCompacted) || order >= g.s.Log().FirstPos() {
 				t.Fatalf("the order at %d, the log begins at %d: %v", order, g.s.Log().FirstPos(), err)
 			}
 			if got := g.letters(); !slices.Equal(got, want) {
 				t.Fatalf("%q, expected %q", got, want)
 			}
-			if v, err := g.s.Kept(resent); err != nil || string(v.Body()) != "a copy" {
+			if v, err := g.s.RetainedLetter(resent); err != nil || string(v.Body()) != "a copy" {
 				t.Errorf("the copy: %v", err)
 			}
 			if found := g.find(retriesTopic, fmt.Sprint("letter-id-", i)); !slices.Equal(found, []int64{resent}) {
 				t.Errorf("the copy at %d is found at %v", resent, found)
 			}
-			if _, err := g.s.Kept(retry); !errors.Is(err, seglog.ErrCompacted) {
+			if _, err := g.s.RetainedLetter(retry); !errors.Is(err, seglog.ErrCompacted) {
 				t.Errorf("a retry is kept: %v", err)
 			}
 			g.again()
@@ -249,13 +249,13 @@ func TestCopiesInLiteTopicsAreKept(t *testing.T) {
 	resent := say("a copy", message.PropResentFrom, "letter-id")
 	g.past(resent)
 	for range 2 { // also after a restart
-		if v, err := g.s.Kept(resent); err != nil || string(v.Body()) != "a copy" {
+		if v, err := g.s.RetainedLetter(resent); err != nil || string(v.Body()) != "a copy" {
 			t.Errorf("the copy: %v", err)
 		}
 		if found := g.find("chats", "letter-id"); !slices.Equal(found, []int64{resent}) {
 			t.Errorf("the copy at %d is found at %v", resent, found)
 		}
-		if _, err := g.s.Kept(other); !errors.Is(err, seglog.ErrCompacted) {
+		if _, err := g.s.RetainedLetter(other); !errors.Is(err, seglog.ErrCompacted) {
 			t.Errorf("another message of the lite topic is kept: %v", err)
 		}
 		g.again()
@@ -285,7 +285,7 @@ func TestLettersTakeHalfOfTheRoom(t *testing.T) {
 func TestAMemberThatWasAwayGetsTheLetters(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
 	for _, s := range n.members {
-		s.opts.KeepLetters, s.opts.RetentionBytes = 30*24*time.Hour, 4*seglog.SegmentBytesMin
+		s.opts.LetterRetention, s.opts.RetentionBytes = 30*24*time.Hour, 4*seglog.SegmentBytesMin
 	}
 	lead := n.members[n.led()]
 	for _, name := range []string{"orders", lettersTopic} {

@@ -12,9 +12,9 @@ import (
 
 // Errors from the preconditions of lease, ack and revival proposals.
 var (
-	ErrPlanOver    = errors.New("the queue changed since the pop was planned")
-	ErrNothingOver = errors.New("all messages have already been acknowledged")
-	ErrNoEffect    = errors.New("none of the acks or visibility changes has any effect")
+	ErrStalePlan      = errors.New("the queue changed since the pop was planned")
+	ErrNothingExpired = errors.New("all messages have already been acknowledged")
+	ErrNoEffect       = errors.New("none of the acks or visibility changes has any effect")
 )
 
 // PopPosition is the offset from which a group pops next in a queue.
@@ -43,7 +43,7 @@ func (p *PlannedLease) key() delivery.Key {
 }
 
 // LeaseProposal returns a proposal that records the leases of one pop. It is rejected with
-// ErrPlanOver if any of the queues has changed since the leases were planned.
+// ErrStalePlan if any of the queues has changed since the leases were planned.
 func (s *Shard) LeaseProposal(planned []PlannedLease) *Proposal {
 	d := &Proposal{}
 	for i := range planned {
@@ -53,7 +53,7 @@ func (s *Shard) LeaseProposal(planned []PlannedLease) *Proposal {
 	d.Precondition = func(int64) error {
 		for i := range planned {
 			if !s.guarded.planHolds(&planned[i]) {
-				return ErrPlanOver
+				return ErrStalePlan
 			}
 		}
 		return nil
@@ -171,7 +171,7 @@ func (r *Revival) take(offset int64, to entry.PopTo) {
 }
 
 // Revive sets and returns r's proposal. Messages that are acknowledged before the entry is formed
-// are left out. If none remain, the proposal is rejected with ErrNothingOver.
+// are left out. If none remain, the proposal is rejected with ErrNothingExpired.
 func (s *Shard) Revive(k delivery.Key, r *Revival) *Proposal {
 	r.Proposal = &Proposal{Keys: []uint64{KeyOf(k)},
 		Precondition: func(now int64) error { return s.guarded.checkRevival(r, now/1000) }}
@@ -205,7 +205,7 @@ func (s *guardedProposals) checkRevival(r *Revival, now int64) error {
 	}
 	r.Items = items
 	if len(commands) == 0 {
-		return ErrNothingOver
+		return ErrNothingExpired
 	}
 	return nil
 }

@@ -174,7 +174,7 @@ func (s *liteTopics) expire(before, now int64) {
 	}
 	for _, g := range s.table.Expire(func(parent string) int64 {
 		e, _ := s.catalog.Topic(parent)
-		if ttl := s.opts.LiteStays(&e.Topic); ttl > 0 {
+		if ttl := s.opts.LiteTTL(&e.Topic); ttl > 0 {
 			return now/1000 - ttl
 		}
 		return 0

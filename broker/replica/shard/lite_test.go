@@ -197,7 +197,7 @@ func TestLiteTopicsExpire(t *testing.T) {
 		Offsets: []int64{0}, PopMillis: 1000, InvisibleMillis: 1000}
 	k := delivery.Key{Group: "g", Topic: "chats", QueueID: old.ID}
 	d := c.s.LeaseProposal([]PlannedLease{{lease, c.s.PopPosition(k)}})
-	if err := c.s.Decide(context.Background(), &Batch{Proposal: d}); err != nil {
+	if err := c.s.SubmitAndWait(context.Background(), &Batch{Proposal: d}); err != nil {
 		t.Fatal(err)
 	}
 	c.now.Add(19 * 60_000)

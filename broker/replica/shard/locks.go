@@ -72,7 +72,7 @@ func (s *Shard) Locks() *locks.Table { return s.locks }
 // there is no leader.
 func (s *guardedProposals) advanceLockClock() {
 	if s.leaderTerm != 0 {
-		s.lockNow.Store(s.lockTime() + TickEvery.Milliseconds())
+		s.lockNow.Store(s.lockTime() + TickInterval.Milliseconds())
 	}
 }
 

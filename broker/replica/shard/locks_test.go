@@ -34,7 +34,7 @@ func TestQueueLocksOutliveTheirLeader(t *testing.T) {
 		t.Fatal("two clients hold one queue after a failover")
 	}
 	n.start(l, kept, 1, 2, 3)
-	n.run(int(locks.ForMillis / TickEvery.Milliseconds()))
+	n.run(int(locks.ForMillis / TickInterval.Milliseconds()))
 	if !n.lock("two", locks.ForMillis) {
 		t.Error("a lock that nobody renewed never ends")
 	}

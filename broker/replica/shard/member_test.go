@@ -61,13 +61,13 @@ func TestStatusShowsMembershipChangeAtOnce(t *testing.T) {
 // TestSinceWhenNobodyLeads: the time is that of the loss, however often members try to be elected afterwards.
 func TestSinceWhenNobodyLeads(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
-	if at := n.members[1].Status().UnledSince; at != 0 {
+	if at := n.members[1].Status().NoLeaderSince; at != 0 {
 		t.Errorf("before the first election: %d, want 0 (not known)", at)
 	}
 	lead := n.led()
 	n.run(20)
 	last := n.members[lead]
-	if at := last.Status().UnledSince; at != 0 {
+	if at := last.Status().NoLeaderSince; at != 0 {
 		t.Errorf("the leader has been without one since %d", at)
 	}
 	others := n.members
@@ -81,15 +81,15 @@ func TestSinceWhenNobodyLeads(t *testing.T) {
 	}
 	lost := n.now.UnixMilli()
 	n.run(500)
-	if st := last.Status(); st.Lead != 0 || st.UnledSince != lost || lost <= began.UnixMilli() {
-		t.Errorf("alone since %d, leader %d, no leader since %d, want %d", began.UnixMilli(), st.Lead, st.UnledSince,
+	if st := last.Status(); st.Lead != 0 || st.NoLeaderSince != lost || lost <= began.UnixMilli() {
+		t.Errorf("alone since %d, leader %d, no leader since %d, want %d", began.UnixMilli(), st.Lead, st.NoLeaderSince,
 			lost)
 	}
 	n.members = others
 	n.led()
 	n.run(20)
-	if st := last.Status(); st.Lead == 0 || st.UnledSince != 0 {
-		t.Errorf("led again: leader %d, no leader since %d", st.Lead, st.UnledSince)
+	if st := last.Status(); st.Lead == 0 || st.NoLeaderSince != 0 {
+		t.Errorf("led again: leader %d, no leader since %d", st.Lead, st.NoLeaderSince)
 	}
 }
 

@@ -63,9 +63,9 @@ type Status struct {
 	// Peers is the leader's view of all replicas, including itself. A follower has the leader's
 	// latest report.
 	Peers []Peer
-	// UnledSince is when this replica lost its leader, in Unix milliseconds. It is 0 if there is a
+	// NoLeaderSince is when this replica lost its leader, in Unix milliseconds. It is 0 if there is a
 	// leader, or if there has been none since startup.
-	UnledSince int64
+	NoLeaderSince int64
 }
 
 // Members lists the IDs of a group's replicas.
@@ -143,24 +143,24 @@ func (s *membership) publishStatus() {
 	st := Status{
 		ID: s.opts.ID, Lead: lead, Term: term, Leads: leads, Commit: s.node.Commit(), Applied: s.applied.Load(),
 		Members: Members{s.conf.GetVoters(), s.conf.GetLearners(), s.conf.GetVotersOutgoing()}, Peers: s.peers,
-		UnledSince: s.unledSince(lead),
+		NoLeaderSince: s.noLeaderSince(lead),
 	}
 	s.published = st
 	s.status.Store(&st)
-	if changed && s.opts.Led != nil {
-		s.opts.Led(st)
+	if changed && s.opts.OnLeaderChange != nil {
+		s.opts.OnLeaderChange(st)
 	}
 }
 
-// unledSince returns the next value of Status.UnledSince. Failed elections do not reset it.
-func (s *membership) unledSince(lead uint64) int64 {
+// noLeaderSince returns the next value of Status.NoLeaderSince. Failed elections do not reset it.
+func (s *membership) noLeaderSince(lead uint64) int64 {
 	switch {
 	case lead != 0:
 		return 0
 	case s.published.Lead != 0:
 		return s.opts.Now().UnixMilli()
 	}
-	return s.published.UnledSince
+	return s.published.NoLeaderSince
 }
 
 // refreshPeers updates the leader's view of the replicas on each tick, and sends it to them once a second.
@@ -250,9 +250,9 @@ func (s *Shard) Transfer(to uint64) {
 // ErrMembers is returned when raft rejects a membership change.
 var ErrMembers = errors.New("membership change is not possible now")
 
-// Change proposes a membership change and waits until this replica has applied it. It must be
+// ChangeMembership proposes a membership change and waits until this replica has applied it. It must be
 // called on the leader.
-func (s *Shard) Change(ctx context.Context, cc *pb.ConfChangeV2) error {
+func (s *Shard) ChangeMembership(ctx context.Context, cc *pb.ConfChangeV2) error {
 	body, err := proto.Marshal(cc)
 	if err != nil {
 		return err
@@ -306,7 +306,7 @@ func (s *membership) step(m *pb.Message) error {
 
 func (s *membership) stepRaft(m *pb.Message) error {
 	err := s.node.Step(m)
-	var rejected consensus.Refusal
+	var rejected consensus.RejectedError
 	if !errors.As(err, &rejected) {
 		return err
 	}

@@ -42,14 +42,14 @@ func (s *Shard) StoreFailure() string {
 	return ""
 }
 
-// schedule starts offloading the segments that are older than KeepLocal, and further old segments
+// schedule starts offloading the segments that are older than LocalRetention, and further old segments
 // while the local log exceeds RetentionBytes. It reports whether it stopped at a segment that holds
 // parked messages.
 func (s *offloader) schedule(segs []seglog.SegmentInfo, now time.Time) (held bool) {
 	if s.opts.Offloader == nil || s.busy.Load() {
 		return false
 	}
-	limit := now.Add(-s.opts.KeepLocal).UnixMilli()
+	limit := now.Add(-s.opts.LocalRetention).UnixMilli()
 	bytes := s.log.Bytes()
 	var job []seglog.SegmentInfo
 	for i, seg := range segs[:len(segs)-1] {

@@ -41,9 +41,9 @@ type Proposal struct {
 	// and the batch, except for Batch.Buf. now is the entry's timestamp, in Unix microseconds.
 	Precondition func(now int64) error
 	Commands     []Command
-	// Partly drops messages whose topic has been deleted, and stores the rest. By default the whole
+	// AllowPartial drops messages whose topic has been deleted, and stores the rest. By default the whole
 	// proposal fails with ErrGone, so that its record cannot refer to a missing message.
-	Partly bool
+	AllowPartial bool
 }
 
 // KeyOf returns the proposal key for a piece of state. A hash collision only makes one proposal
@@ -151,7 +151,7 @@ func (s *guardedProposals) check(b *Batch, now int64) error {
 	if err := b.Proposal.Precondition(now); err != nil && !s.injected(inject.Unasked, b.Proposal) {
 		return err
 	}
-	if !b.Proposal.Partly && !s.opts.Bug.Is(inject.DropGone) &&
+	if !b.Proposal.AllowPartial && !s.opts.Bug.Is(inject.DropGone) &&
 		slices.ContainsFunc(b.Items, func(it Item) bool { return it.Queue.Dead }) {
 		return ErrGone
 	}
@@ -188,9 +188,9 @@ func (s *guardedProposals) takeProposals(p *inflightEntry) (bytes int) {
 	return bytes
 }
 
-// Decide submits b and waits for the result. It returns nil once b has been applied, and
+// SubmitAndWait submits b and waits for the result. It returns nil once b has been applied, and
 // ErrUncertain if ctx ends first.
-func (s *Shard) Decide(ctx context.Context, b *Batch) error {
+func (s *Shard) SubmitAndWait(ctx context.Context, b *Batch) error {
 	done := make(chan error, 1)
 	b.Done = func(b *Batch) { done <- b.Err }
 	s.Submit(b)

@@ -63,7 +63,7 @@ func TestALearnerIsGivenWhatItLost(t *testing.T) {
 	s.repairs.onSnapshotNeeded(peerMessage{from: 2, body: make([]byte, 8)})
 	for range 5 {
 		quiesce(t, s)
-		for s.Seals() {
+		for s.SealPending() {
 			s.Seal()
 		}
 	}
@@ -155,7 +155,7 @@ func TestWhoAsksAgainGetsTheSameSnapshot(t *testing.T) {
 		s.repairs.onSnapshotNeeded(peerMessage{from: 2, body: make([]byte, 8)})
 		for range 3 {
 			quiesce(t, s)
-			for s.Seals() {
+			for s.SealPending() {
 				s.Seal()
 			}
 			s.repairs.sendNeededSnapshots()

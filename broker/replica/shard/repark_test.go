@@ -62,14 +62,14 @@ func (g *reparkedGroup) work(ticks int) {
 			switch {
 			case g.s.Syncing():
 				g.s.EndSync()
-			case g.s.Seals():
+			case g.s.SealPending():
 				g.s.Seal()
-			case g.s.Fires():
+			case g.s.FirePending():
 				g.s.Fire()
-			case g.s.Reparks():
+			case g.s.ReparkPending():
 				g.s.Repark()
-			case g.s.Keeps():
-				g.s.Keep()
+			case g.s.RetainPending():
+				g.s.RetainLetters()
 			}
 		}
 		if err := g.s.Failed(); err != nil {
@@ -249,7 +249,7 @@ func TestAReparkIsFormedInTheStateInWhichItWasFound(t *testing.T) {
 			g.begin(2)
 			g.s.heldSeq.Store(1)
 			g.s.Turn()
-			if !g.s.Reparks() {
+			if !g.s.ReparkPending() {
 				t.Fatal("nothing is reparked")
 			}
 			c.between(g, all)
@@ -279,7 +279,7 @@ func TestAFireFoundBeforeAReparkIsOver(t *testing.T) {
 	all := pending(t, g.s.Shard)
 	g.now = time.UnixMilli(all[2].Due)
 	g.s.Turn()
-	if !g.s.Fires() {
+	if !g.s.FirePending() {
 		t.Fatal("nothing is due")
 	}
 	g.s.scheduler.scannedTo = 0 // another leader reparked, which had not looked for them

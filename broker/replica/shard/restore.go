@@ -22,21 +22,21 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Restored is the backup data from which Restore builds a replica's directory. All replicas of a
+// RestoreInput is the backup data from which Restore builds a replica's directory. All replicas of a
 // group must be restored from the same data.
-type Restored struct {
+type RestoreInput struct {
 	Checkpoint []byte           // checkpoint file; later entries are replayed
 	First      portable.Segment // first segment of the log
 	// Entries calls its argument for each log entry in order, from the start of First to at least
 	// the checkpoint's entry. A record's data is valid only during the call.
-	Entries func(context.Context, func(seglog.Record) error) error
-	Letters []string // paths of dead-letter files to copy
-	Later   int64    // milliseconds added to dead-letter retention, for the time since the backup
-	Members []uint64 // IDs of the new group's replicas
-	// Forget lists topics to drop because they describe the old cluster.
-	Forget []string
-	// Besides describes any other restored data that must be identical on all replicas.
-	Besides string
+	Entries        func(context.Context, func(seglog.Record) error) error
+	Letters        []string // paths of dead-letter files to copy
+	ExtraRetention int64    // milliseconds added to dead-letter retention, for the time since the backup
+	Members        []uint64 // IDs of the new group's replicas
+	// DropTopics lists topics to drop because they describe the old cluster.
+	DropTopics []string
+	// ExtraIdentity describes any other restored data that must be identical on all replicas.
+	ExtraIdentity string
 }
 
 // FirstCheckpoint returns the checkpoint of a group with no entries.
@@ -54,7 +54,7 @@ type End struct {
 
 // restorer builds one replica's directory.
 type restorer struct {
-	Restored
+	RestoreInput
 	opts   Options
 	state  *checkpoint
 	log    *seglog.Log
@@ -64,10 +64,10 @@ type restorer struct {
 // Restore builds a replica in o.Dir, which must be empty, and returns the end of its log. The old
 // cluster's votes and membership are not carried over: its configuration entries stay in the log
 // but are not applied. Restore leaves no goroutines running.
-func Restore(ctx context.Context, o Options, r Restored) (end End, err error) {
+func Restore(ctx context.Context, o Options, r RestoreInput) (end End, err error) {
 	o.stepped, o.Voters, o.Send, o.PeerMessage = true, []uint64{o.ID}, nil, nil
 	o.Log = slog.New(slog.DiscardHandler) // otherwise every missing sidecar would be logged
-	m := &restorer{Restored: r, opts: o}
+	m := &restorer{RestoreInput: r, opts: o}
 	m.state, err = decodeCheckpoint(r.Checkpoint)
 	if err != nil {
 		return end, fmt.Errorf("checkpoint: %w", err)
@@ -111,7 +111,7 @@ func (m *restorer) makeLetters() error {
 			return w.Add(pos, bytes.Clone(b))
 		})
 		if err == nil {
-			err = w.Write(uint64(i)+1, f.Ended+m.Later)
+			err = w.Write(uint64(i)+1, f.Ended+m.ExtraRetention)
 		}
 		if err == nil && w.Len() > 0 {
 			err = w.Finish()
@@ -230,10 +230,10 @@ func (m *restorer) startNewGroup(last uint64) error {
 		return err
 	}
 	point := fmt.Sprintf("entry %d of %s (%x)%s", last, time.UnixMicro(c.LastMicros).UTC().Format(time.RFC3339), c.Born,
-		m.Besides)
+		m.ExtraIdentity)
 	c.Voters, c.Joint, c.Born = m.Members, nil, 0
-	c.Topics = slices.DeleteFunc(c.Topics, func(t catalog.Entry) bool { return slices.Contains(m.Forget, t.Name) })
-	c.Queues = slices.DeleteFunc(c.Queues, func(q queueEnd) bool { return slices.Contains(m.Forget, q.Topic) })
+	c.Topics = slices.DeleteFunc(c.Topics, func(t catalog.Entry) bool { return slices.Contains(m.DropTopics, t.Name) })
+	c.Queues = slices.DeleteFunc(c.Queues, func(q queueEnd) bool { return slices.Contains(m.DropTopics, q.Topic) })
 	b, err = c.encode()
 	if err != nil {
 		return err

@@ -23,20 +23,20 @@ import (
 )
 
 // copied is what a backup takes from one member.
-func copied(t *testing.T, s *Shard) Restored {
+func copied(t *testing.T, s *Shard) RestoreInput {
 	t.Helper()
-	h, err := s.Copies().Holding()
+	h, err := s.BackupSource().Inventory()
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := Restored{First: h.Runs[0], Checkpoint: make([]byte, h.Checkpoint.Bytes)}
-	err = s.Copies().Checkpoint(h.Checkpoint.Applied, r.Checkpoint, 0)
+	r := RestoreInput{First: h.Runs[0], Checkpoint: make([]byte, h.Checkpoint.Bytes)}
+	err = s.BackupSource().Checkpoint(h.Checkpoint.Applied, r.Checkpoint, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
 	var pieces [][]byte
 	for next := h.Runs[0].First; next <= h.Applied; {
-		b, err := s.Copies().Entries(next, h.Applied, 100_000)
+		b, err := s.BackupSource().Entries(next, h.Applied, 100_000)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -163,9 +163,9 @@ func TestMembersOfDifferentBackupsDoNotMeet(t *testing.T) {
 	r := copied(t, old.members[1].Shard)
 	old.more(rng, 1)
 	later := copied(t, old.members[1].Shard)
-	for _, third := range []*Restored{&later, nil} {
+	for _, third := range []*RestoreInput{&later, nil} {
 		n := newTrio(t)
-		for id, from := range map[uint64]*Restored{1: &r, 2: &r, 3: third} {
+		for id, from := range map[uint64]*RestoreInput{1: &r, 2: &r, 3: third} {
 			disk, o := vfs.NewMem(), optionsOf(nil)
 			o.FS, o.ID, o.Now = disk, id, func() time.Time { return n.now }
 			if from != nil {
@@ -201,12 +201,12 @@ func TestDeadLettersAreRestored(t *testing.T) {
 	g.past(pos)
 	g.put(lettersTopic, "newer", "KEYS", "k2")
 	r := copied(t, g.s.Shard)
-	h, err := g.s.Copies().Holding()
+	h, err := g.s.BackupSource().Inventory()
 	if err != nil || len(h.Letters) != 1 {
 		t.Fatalf("%+v, %v", h.Letters, err)
 	}
 	b := make([]byte, h.Letters[0].Bytes)
-	err = g.s.Copies().Letters(h.Letters[0], b, 0)
+	err = g.s.BackupSource().Letters(h.Letters[0], b, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -215,7 +215,7 @@ func TestDeadLettersAreRestored(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o.FS, r.Members, r.Letters, r.Later = disk, []uint64{1}, []string{"elsewhere/letters"}, 1000
+	o.FS, r.Members, r.Letters, r.ExtraRetention = disk, []uint64{1}, []string{"elsewhere/letters"}, 1000
 	_, err = Restore(t.Context(), o, r)
 	if err != nil {
 		t.Fatal(err)
@@ -229,7 +229,7 @@ func TestDeadLettersAreRestored(t *testing.T) {
 	if got := made.letters(); !slices.Equal(got, want) {
 		t.Errorf("%q", got)
 	}
-	now, err := made.s.Copies().Holding()
+	now, err := made.s.BackupSource().Inventory()
 	if err != nil || len(now.Letters) != 1 || now.Letters[0].Ended != h.Letters[0].Ended+1000 {
 		t.Errorf("%+v, expected %+v a second later, %v", now.Letters, h.Letters, err)
 	}
@@ -239,12 +239,12 @@ func TestDeadLettersAreRestored(t *testing.T) {
 func TestACheckpointStaysWhileItIsCopied(t *testing.T) {
 	s := stepped(t, vfs.NewMem())
 	fill(t, s)
-	old, err := s.Copies().Holding()
+	old, err := s.BackupSource().Inventory()
 	if err != nil {
 		t.Fatal(err)
 	}
 	half := make([]byte, old.Checkpoint.Bytes)
-	err = s.Copies().Checkpoint(old.Checkpoint.Applied, half[:10], 0)
+	err = s.BackupSource().Checkpoint(old.Checkpoint.Applied, half[:10], 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -254,10 +254,10 @@ func TestACheckpointStaysWhileItIsCopied(t *testing.T) {
 			s.Submit(batch(s.Index().Lookup("orders"), nil, 30, rng, func(*Batch) {}))
 			quiesce(t, s)
 		}
-		for s.Seals() {
+		for s.SealPending() {
 			s.Seal()
 		}
-		err = s.Copies().Checkpoint(old.Checkpoint.Applied, half[10:], 10)
+		err = s.BackupSource().Checkpoint(old.Checkpoint.Applied, half[10:], 10)
 		if err != nil {
 			break
 		}
@@ -265,7 +265,7 @@ func TestACheckpointStaysWhileItIsCopied(t *testing.T) {
 		if err != nil || c.Applied != old.Checkpoint.Applied {
 			t.Fatalf("%+v, %v", c, err)
 		}
-		now, err := s.Copies().Holding()
+		now, err := s.BackupSource().Inventory()
 		if err != nil || now.Checkpoint.Applied == old.Checkpoint.Applied {
 			t.Fatalf("%+v, %v", now.Checkpoint, err)
 		}

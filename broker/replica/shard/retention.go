@@ -46,9 +46,9 @@ func (s *Shard) retain(now time.Time) error {
 	return s.drop(segs[n].Seq, segs[n].FirstIndex, n)
 }
 
-// HeldBack returns the segment that retention cannot delete until the leader has reparked its
+// PinnedSegment returns the segment that retention cannot delete until the leader has reparked its
 // messages, or 0 if the last retention pass found none.
-func (s *Shard) HeldBack() (seq uint64) { return s.heldSeq.Load() }
+func (s *Shard) PinnedSegment() (seq uint64) { return s.heldSeq.Load() }
 
 // held reports whether seg must be kept because it holds parked messages. It marks the segment for
 // reparking, and warns once if the messages are still there in the next retention pass.
@@ -75,8 +75,8 @@ func (s *Shard) drop(seq, firstIndex uint64, segments int) error {
 	before, from := s.firstOffsets(), s.log.FirstPos()
 	defer func() {
 		s.reportUnread(before)
-		if s.leaderTerm != 0 && s.opts.TookLites != nil && s.lites.table.Total() > 0 {
-			s.opts.TookLites(from, s.log.FirstPos())
+		if s.leaderTerm != 0 && s.opts.OnLiteRangeDeleted != nil && s.lites.table.Total() > 0 {
+			s.opts.OnLiteRangeDeleted(from, s.log.FirstPos())
 		}
 	}()
 	s.timers.DropBefore(seq)

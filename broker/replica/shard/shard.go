@@ -38,24 +38,24 @@ type Options struct {
 	Durable        bool // acknowledge after fdatasync rather than after the write to the page cache
 	RetentionAge   time.Duration
 	RetentionBytes int64 // 0 means no limit
-	// KeepLetters is the retention period of dead letters. It has an effect only if it exceeds
+	// LetterRetention is the retention period of dead letters. It has an effect only if it exceeds
 	// RetentionAge.
-	KeepLetters time.Duration
-	// Offloader moves segments older than KeepLocal to tiered storage. If it is nil, all segments
+	LetterRetention time.Duration
+	// Offloader moves segments older than LocalRetention to tiered storage. If it is nil, all segments
 	// stay local.
-	Offloader Offloader
-	KeepLocal time.Duration
-	Log       *slog.Logger
+	Offloader      Offloader
+	LocalRetention time.Duration
+	Log            *slog.Logger
 	// Send delivers raft messages to the other replicas, and PeerMessage delivers the shard's own
 	// messages. They must not block, and may drop messages. Both are nil for a single replica.
 	Send        func([]*pb.Message)
 	PeerMessage func(to uint64, kind PeerMessageKind, body []byte)
-	// Understood reports whether the replicas on these nodes can apply entries of a format version. It must not block.
+	// SupportsFormat reports whether the replicas on these nodes can apply entries of a format version. It must not block.
 	// Nil means that they can.
-	Understood func(format int, nodes []uint64) bool
-	// Led is called when the leader or term changes, and when this replica starts or stops serving
+	SupportsFormat func(format int, nodes []uint64) bool
+	// OnLeaderChange is called when the leader or term changes, and when this replica starts or stops serving
 	// as the leader. It must not block.
-	Led func(Status)
+	OnLeaderChange func(Status)
 	// Now and Salt replace the clock and the random source, so that simulations are reproducible.
 	// Both are optional.
 	Now  func() time.Time
@@ -69,27 +69,27 @@ type Options struct {
 	Stored func(*queue.Queue)
 	// StoredLite is called for each new message of a lite topic; it must not block.
 	StoredLite func(parent, name string)
-	// LiteStays returns how long a topic's lite topics are kept after their last message, in
+	// LiteTTL returns how long a topic's lite topics are kept after their last message, in
 	// milliseconds; 0 means forever. The default is LiteTTL.
-	LiteStays func(*catalog.Topic) int64
+	LiteTTL func(*catalog.Topic) int64
 	// Times is called on the leader with the times, in Unix microseconds, at which an entry was
 	// formed, synced, committed and acknowledged. slowest is the voter that was furthest behind, or
 	// 0 for a single replica.
 	Times func(index uint64, formed, synced, committed, answered int64, slowest uint64)
 	// Event receives the events that the console shows.
 	Event func(journal.Event)
-	// Unread is called on the leader when retention deletes messages that a group has not consumed.
+	// OnUnreadDeleted is called on the leader when retention deletes messages that a group has not consumed.
 	// It must not block.
-	Unread func(Unread)
-	// TookLites is called on the leader when retention deletes a range of log positions that may
+	OnUnreadDeleted func(Unread)
+	// OnLiteRangeDeleted is called on the leader when retention deletes a range of log positions that may
 	// contain messages of lite topics. It must not block.
-	TookLites func(from, to int64)
+	OnLiteRangeDeleted func(from, to int64)
 	// Sealed, if set, is called after each attempt to write a segment's sidecar and checkpoint.
 	Sealed func(began time.Time, segment uint64, err error)
 }
 
 const (
-	TickEvery      = 100 * time.Millisecond // raft's tick interval
+	TickInterval   = 100 * time.Millisecond // raft's tick interval
 	offsetsEvery   = 200 * time.Millisecond
 	backgroundSync = 500 * time.Millisecond
 	retentionEvery = 10 * time.Second
@@ -121,7 +121,7 @@ type Shard struct {
 	bootstrap   bootstrapper
 	letters     letterKeeper
 	offloader   offloader
-	copies      Copies
+	copies      BackupSource
 
 	// The loop.
 	ready     chan struct{} // closed when this replica first leads
@@ -188,8 +188,8 @@ func newShard(o Options) *Shard {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	if o.LiteStays == nil {
-		o.LiteStays = LiteTTL
+	if o.LiteTTL == nil {
+		o.LiteTTL = LiteTTL
 	}
 	s := &Shard{
 		env:       env{opts: o, stop: make(chan struct{})},
@@ -320,7 +320,7 @@ func (s *Shard) Close() error {
 func (s *Shard) loop() {
 	defer close(s.stopped)
 	s.membership.looping.Store(true)
-	tick := ticker.NewTicker(TickEvery)
+	tick := ticker.NewTicker(TickInterval)
 	defer tick.Stop()
 	for {
 		select {
@@ -339,7 +339,7 @@ func (s *Shard) loop() {
 		case now := <-tick.C:
 			s.reportStall(time.Since(now))
 			s.fail(s.tick(now))
-			tick.RestLate(TickEvery, s.tickDelay())
+			tick.RestLate(TickInterval, s.tickDelay())
 		case <-s.stop:
 			s.membership.abandon(ErrStopped)
 			s.stopLeading()

@@ -73,16 +73,16 @@ type PeerMessageKind uint8
 // Kinds of peer messages. The comments give the body's fields with their sizes in bytes. Integers
 // are little-endian.
 const (
-	// PeerFileAsk requests part of a file: snapshot index (8), offset (8), length (4), file name.
-	PeerFileAsk PeerMessageKind = 1
-	// PeerFilePiece is the response: snapshot index (8), offset (8), unavailable flag (1), name
+	// PeerFileRequest requests part of a file: snapshot index (8), offset (8), length (4), file name.
+	PeerFileRequest PeerMessageKind = 1
+	// PeerFileChunk is the response: snapshot index (8), offset (8), unavailable flag (1), name
 	// length (1), name, data.
-	PeerFilePiece      PeerMessageKind = 2
+	PeerFileChunk      PeerMessageKind = 2
 	PeerCheckpointHash PeerMessageKind = 3 // entry index (8), then for each part: number (2), hash (32)
 	PeerSnapshotNeeded PeerMessageKind = 4 // last log index (8) of a replica that is being repaired
 	PeerProgress       PeerMessageKind = 5 // term (8), then the leader's []Peer as JSON
 	PeerBootstrap      PeerMessageKind = 7 // bootstrapState as JSON
-	PeerDiskRoom       PeerMessageKind = 6 // flag (1), set if the sender has enough disk space to lead
+	PeerDiskSpace      PeerMessageKind = 6 // flag (1), set if the sender has enough disk space to lead
 )
 
 const (
@@ -154,9 +154,9 @@ func (s *intake) PeerMessage(from uint64, kind PeerMessageKind, body []byte) {
 
 func (s *snapshots) onPeerMessage(a peerMessage) {
 	switch a.kind {
-	case PeerFileAsk:
+	case PeerFileRequest:
 		s.onFileRequest(a)
-	case PeerFilePiece:
+	case PeerFileChunk:
 		s.onPiece(a)
 	case PeerCheckpointHash:
 		s.checkpoints.onHashes(a)
@@ -166,7 +166,7 @@ func (s *snapshots) onPeerMessage(a peerMessage) {
 		s.membership.onPeers(a)
 	case PeerBootstrap:
 		s.bootstrap.onBootstrap(a)
-	case PeerDiskRoom:
+	case PeerDiskSpace:
 		s.membership.onDiskReport(a)
 	}
 }
@@ -299,7 +299,7 @@ func (s *snapshots) serve(k fileRequest) {
 		head[16] = 1
 		b = head
 	}
-	s.opts.PeerMessage(k.to, PeerFilePiece, b)
+	s.opts.PeerMessage(k.to, PeerFileChunk, b)
 }
 
 func (s *snapshots) piece(k fileRequest, dst []byte) ([]byte, error) {
@@ -496,7 +496,7 @@ func (s *snapshots) requestMore() {
 		le.PutUint64(b, f.index())
 		le.PutUint64(b[8:], uint64(f.requested))
 		le.PutUint32(b[16:], uint32(n))
-		s.opts.PeerMessage(f.message.GetFrom(), PeerFileAsk, append(b, f.want().Name...))
+		s.opts.PeerMessage(f.message.GetFrom(), PeerFileRequest, append(b, f.want().Name...))
 		f.requested += n
 		f.budget -= n
 	}

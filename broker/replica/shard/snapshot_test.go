@@ -28,10 +28,10 @@ func TestANewMemberIsInTheSnapshotThatItGets(t *testing.T) {
 	}
 	s.ChangeMembers(body)
 	quiesce(t, s)
-	if !s.Seals() {
+	if !s.SealPending() {
 		t.Fatal("no checkpoint that knows the member is made")
 	}
-	for s.Seals() {
+	for s.SealPending() {
 		s.Seal()
 	}
 	if snap, err := s.snapshots.snapshot(); err != nil ||

@@ -60,7 +60,7 @@ func (s *snapshots) checkTick() {
 	k.ticks++
 	if k.ticks%fetchRetryTicks == 0 {
 		nothing := binary.LittleEndian.AppendUint64(nil, k.entry)
-		s.opts.PeerMessage(k.message.GetFrom(), PeerFileAsk, append(nothing, make([]byte, 12)...))
+		s.opts.PeerMessage(k.message.GetFrom(), PeerFileRequest, append(nothing, make([]byte, 12)...))
 	}
 }
 

@@ -20,7 +20,7 @@ func OpenStepped(o Options) (Stepper, error) {
 	return Stepper{s}, err
 }
 
-// Tick advances raft's clock by TickEvery and runs the periodic tasks.
+// Tick advances raft's clock by TickInterval and runs the periodic tasks.
 func (s Stepper) Tick(now time.Time) { s.fail(s.tick(now)) }
 
 // Turn runs one iteration of the loop.
@@ -36,8 +36,8 @@ func (s Stepper) EndSync() {
 	s.fail(s.endSync(y))
 }
 
-// Seals reports whether a segment is waiting for its sidecar and checkpoint.
-func (s Stepper) Seals() bool { return len(s.seals) > 0 || s.sealLater != nil }
+// SealPending reports whether a segment is waiting for its sidecar and checkpoint.
+func (s Stepper) SealPending() bool { return len(s.seals) > 0 || s.sealLater != nil }
 
 // Seal writes the oldest pending sidecar and checkpoint, and reports whether it succeeded.
 func (s Stepper) Seal() bool {
@@ -52,18 +52,18 @@ func (s Stepper) Seal() bool {
 	return true
 }
 
-// Checks reports whether a fetched snapshot is waiting for verification.
-func (s Stepper) Checks() bool { return len(s.snapshots.checks) > 0 }
+// VerifyPending reports whether a fetched snapshot is waiting for verification.
+func (s Stepper) VerifyPending() bool { return len(s.snapshots.checks) > 0 }
 
-// Check verifies the fetched snapshot.
-func (s Stepper) Check() {
+// VerifySnapshot verifies the fetched snapshot.
+func (s Stepper) VerifySnapshot() {
 	k := <-s.snapshots.checks
 	k.run(&s.snapshots)
 	s.fail(s.snapshots.endCheck(k))
 }
 
-// Fires reports whether due messages are waiting for Fire.
-func (s Stepper) Fires() bool { return len(s.scheduler.firing.later) > 0 }
+// FirePending reports whether due messages are waiting for Fire.
+func (s Stepper) FirePending() bool { return len(s.scheduler.firing.later) > 0 }
 
 // Fire reads and submits the next due messages. The scan that found them may be stale by now.
 func (s Stepper) Fire() {
@@ -72,8 +72,8 @@ func (s Stepper) Fire() {
 	s.scheduler.fireStep(jobs)
 }
 
-// Reparks reports whether a repark job is waiting.
-func (s Stepper) Reparks() bool { return s.scheduler.reparking.later != nil }
+// ReparkPending reports whether a repark job is waiting.
+func (s Stepper) ReparkPending() bool { return s.scheduler.reparking.later != nil }
 
 // Repark reads and submits the messages of the waiting repark job.
 func (s Stepper) Repark() {
@@ -82,11 +82,11 @@ func (s Stepper) Repark() {
 	s.scheduler.reparkNow(job)
 }
 
-// Keeps reports whether a segment's dead letters are waiting to be copied.
-func (s Stepper) Keeps() bool { return s.letters.later != nil }
+// RetainPending reports whether a segment's dead letters are waiting to be copied.
+func (s Stepper) RetainPending() bool { return s.letters.later != nil }
 
-// Keep copies the dead letters of the waiting job.
-func (s Stepper) Keep() {
+// RetainLetters copies the dead letters of the waiting job.
+func (s Stepper) RetainLetters() {
 	job := s.letters.later
 	s.letters.later = nil
 	s.letters.work(job)
@@ -122,20 +122,20 @@ func (s Stepper) CancelTimer(topic, uniqKey string, due int64) (*Batch, error) {
 // Step queues a raft message, like Receive.
 func (s Stepper) Step(m *pb.Message) { s.Receive(m) }
 
-// Held reports the sizes of the shard's in-memory queues, so that a simulation can check that they
+// QueueSizes reports the sizes of the shard's in-memory queues, so that a simulation can check that they
 // are bounded.
-type Held struct {
-	// Bytes is the size of the uncompleted batches, and Heard that of the queued messages from peers.
-	Bytes, Heard                                             int
+type QueueSizes struct {
+	// Bytes is the size of the uncompleted batches, and PeerBytes that of the queued messages from peers.
+	Bytes, PeerBytes                                         int
 	Pending, Inflight, Commands, Readers, Buffers, Proposals int
 	// Timed is the number of timers buffered for firing or reparking.
 	PeerMessages, Messages, Needs, Timed int
 }
 
-// Held returns the current queue sizes. Call it only between steps.
-func (s Stepper) Held() Held {
+// QueueSizes returns the current queue sizes. Call it only between steps.
+func (s Stepper) QueueSizes() QueueSizes {
 	in := &s.inbox
-	return Held{
+	return QueueSizes{
 		in.bytes, in.peerBytes, len(s.pending) + len(in.batches) + len(s.proposals.waiting) + len(in.proposals),
 		len(s.inflight),
 		len(s.commands) + len(in.commands) + len(s.changes),
@@ -151,9 +151,9 @@ func (s Stepper) Repairing() bool { return s.catchUp != nil }
 // Bootstrapped reports whether the replica may take part in raft.
 func (s Stepper) Bootstrapped() bool { return s.bootstrap.bootstrapped() }
 
-// Upper bounds for the fields of Held.
+// Upper bounds for the fields of QueueSizes.
 const (
-	HeldBytes = PendingBytes
-	HeldHeard = maxPeerBytes
-	HeldItems = 100 * maxCommands
+	MaxQueuedBytes     = PendingBytes
+	MaxQueuedPeerBytes = maxPeerBytes
+	MaxQueuedItems     = 100 * maxCommands
 )

@@ -53,7 +53,7 @@ func fill(t *testing.T, s Stepper) {
 		s.Submit(batch(topic, nil, 30, rng, func(*Batch) {}))
 		quiesce(t, s)
 	}
-	for s.Seals() {
+	for s.SealPending() {
 		s.Seal()
 	}
 	if n := len(s.Log().Segments()); n < 4 {

@@ -12,7 +12,7 @@ import (
 
 // Stopped is the log of a replica that is not running, opened so that it can be backed up.
 type Stopped struct {
-	*Copies
+	*BackupSource
 	// NewestMicros is the time of the last entry.
 	NewestMicros int64
 }
@@ -32,7 +32,7 @@ func OpenStopped(o Options) (_ *Stopped, err error) {
 	if err != nil {
 		return nil, err
 	}
-	stopped := &Stopped{Copies: &s.copies}
+	stopped := &Stopped{BackupSource: &s.copies}
 	if err := stopped.load(); err != nil {
 		return nil, errors.Join(err, stopped.Close())
 	}

@@ -28,7 +28,7 @@ func (s *Shard) startSync() error {
 		return err
 	}
 	y.Yield = !s.alone() // for a single replica, the extra wake-up costs more than it saves
-	s.node.SyncBegun()
+	s.node.SyncStarted()
 	s.delegatedSyncs = max(0, s.delegatedSyncs-1)
 	if s.opts.stepped || !s.syncsInline() {
 		s.syncing = y

@@ -61,7 +61,7 @@ func parking(t *testing.T, fs vfs.FS, n int) (s Stepper, topic *queue.Topic) {
 func sealSome(t *testing.T, s Stepper, n int) {
 	t.Helper()
 	for range n {
-		if !s.Seals() || !s.Seal() {
+		if !s.SealPending() || !s.Seal() {
 			t.Fatal("there are too few segments: the test shows too little")
 		}
 	}
@@ -116,7 +116,7 @@ func TestParkedMessagesAreFoundAgain(t *testing.T) {
 			t.Fatalf("after %d seals and a restart %d are pending, %+v; expected %d, %+v", seals, len(got),
 				s.Timers().Counts(), len(all), counts)
 		}
-		for s.Seals() {
+		for s.SealPending() {
 			s.Seal()
 		}
 		if got := pending(t, s.Shard); !slices.Equal(got, all) {
@@ -199,7 +199,7 @@ func TestRetentionKeepsWhatIsParked(t *testing.T) {
 		s.Submit(batch(s.Index().Lookup("orders"), nil, 30, rng, func(*Batch) {}))
 		quiesce(t, s)
 	}
-	for s.Seals() {
+	for s.SealPending() {
 		s.Seal()
 	}
 	segments := len(s.Log().Segments())
@@ -211,7 +211,7 @@ func TestRetentionKeepsWhatIsParked(t *testing.T) {
 	if n := len(s.Log().Segments()); n != segments || segments < 3 {
 		t.Fatalf("%d of %d segments are kept", n, segments)
 	}
-	if seq := s.HeldBack(); seq != 1 {
+	if seq := s.PinnedSegment(); seq != 1 {
 		t.Errorf("segment %d is held back", seq)
 	}
 	if len(events) != 1 ||
@@ -222,8 +222,8 @@ func TestRetentionKeepsWhatIsParked(t *testing.T) {
 	if err := s.retain(time.Now()); err != nil {
 		t.Fatal(err)
 	}
-	if n := len(s.Log().Segments()); n >= segments || s.HeldBack() != 0 {
-		t.Fatalf("%d of %d segments are kept, because of segment %d", n, segments, s.HeldBack())
+	if n := len(s.Log().Segments()); n >= segments || s.PinnedSegment() != 0 {
+		t.Fatalf("%d of %d segments are kept, because of segment %d", n, segments, s.PinnedSegment())
 	}
 	s = stepped(t, fs.Kill())
 	if got := pending(t, s.Shard); len(got) != 0 || s.Timers().Counts().Cancelled != 1 {
@@ -281,7 +281,7 @@ func TestTimersComeWithASnapshot(t *testing.T) {
 	}
 	r := entry.TimerRepark{To: oldest[9].Pos + 1, Count: 10} // as if they were parked again
 	proposed(t, p.leader, entry.KindTimerRepark, entry.AppendTimerRepark(nil, r))
-	for p.leader.Seals() {
+	for p.leader.SealPending() {
 		p.leader.Seal()
 	}
 	segs := p.leader.Log().Segments()
@@ -432,7 +432,7 @@ func dueNow(t *testing.T, fs vfs.FS) Stepper {
 	s, topic := parking(t, fs, 1)
 	s.Submit(dated(t, parkedBatch(topic, 1, func(int) int64 { return time.Now().UnixMilli() - 1 })))
 	quiesce(t, s)
-	if !s.Fires() {
+	if !s.FirePending() {
 		t.Fatal("nothing is due")
 	}
 	return s
@@ -443,7 +443,7 @@ func TestWhatIsDueIsFired(t *testing.T) {
 	s := dueNow(t, vfs.NewMem())
 	s.Fire()
 	quiesce(t, s)
-	if c := s.Timers().Counts(); c.Fired != 1 || c.Pending() != 1 || s.Fires() {
+	if c := s.Timers().Counts(); c.Fired != 1 || c.Pending() != 1 || s.FirePending() {
 		t.Fatalf("%+v", c)
 	}
 	rows, err := s.Index().Lookup("orders").Queue(1).Rows(nil, 0, 10)
@@ -468,8 +468,8 @@ func TestAFireOfAnEarlierTermIsOver(t *testing.T) {
 	s.scheduler.firing.later[0].term--
 	s.Fire()
 	quiesce(t, s)
-	if c := s.Timers().Counts(); c.Fired != 0 || !s.Fires() {
-		t.Fatalf("%+v, looked for again: %t", c, s.Fires())
+	if c := s.Timers().Counts(); c.Fired != 0 || !s.FirePending() {
+		t.Fatalf("%+v, looked for again: %t", c, s.FirePending())
 	}
 	s.Fire()
 	quiesce(t, s)
@@ -489,7 +489,7 @@ func TestDamagedTimersAreRepairedWhenTheyAreDue(t *testing.T) {
 	flipTimers(t, s, fs)
 	quiesce(t, s)
 	for n := 0; n < 2000 && s.Timers().Counts().Fired < 2000; n++ {
-		if s.Fires() {
+		if s.FirePending() {
 			s.Fire()
 		}
 		quiesce(t, s)
@@ -508,8 +508,8 @@ func TestNothingComesBeforeItsTimeWhenTheClockIsSetBack(t *testing.T) {
 	s.lastMicros = 0 // nothing was stored for a while
 	s.Fire()
 	quiesce(t, s)
-	if c := s.Timers().Counts(); c.Fired != 0 || s.Fires() {
-		t.Fatalf("%+v, it is looked for again: %t", c, s.Fires())
+	if c := s.Timers().Counts(); c.Fired != 0 || s.FirePending() {
+		t.Fatalf("%+v, it is looked for again: %t", c, s.FirePending())
 	}
 	s.opts.Now = func() time.Time { return time.UnixMilli(due) }
 	quiesce(t, s)

@@ -69,7 +69,7 @@ func (n *trio) ids() (ids []uint64) {
 func (n *trio) run(ticks int) {
 	n.t.Helper()
 	for range ticks {
-		n.now = n.now.Add(TickEvery)
+		n.now = n.now.Add(TickInterval)
 		for _, id := range n.ids() {
 			n.members[id].Tick(n.now)
 		}
@@ -91,14 +91,14 @@ func (n *trio) turn() {
 		if s.Syncing() {
 			s.EndSync()
 		}
-		for s.Seals() {
+		for s.SealPending() {
 			s.Seal()
 		}
-		if s.Checks() {
-			s.Check()
+		if s.VerifyPending() {
+			s.VerifySnapshot()
 		}
-		if s.Keeps() {
-			s.Keep()
+		if s.RetainPending() {
+			s.RetainLetters()
 		}
 	}
 	sent := n.sent

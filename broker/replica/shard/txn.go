@@ -39,9 +39,9 @@ func (s *Shard) EndProposal(w *txn.Wish, client string, timeout int64) *Proposal
 	return d
 }
 
-// RefuseEnd returns a proposal that always fails, for a request that appears invalid. Going through
+// RejectEnd returns a proposal that always fails, for a request that appears invalid. Going through
 // the loop confirms the rejection with a read barrier, in case this replica's state is stale.
-func (s *Shard) RefuseEnd(w *txn.Wish, timeout int64) *Proposal {
+func (s *Shard) RejectEnd(w *txn.Wish, timeout int64) *Proposal {
 	return &Proposal{Keys: []uint64{halfKey(w.Offset)}, Precondition: func(now int64) error {
 		if err := s.txn.MayEnd(now/1000, timeout, w); err != nil {
 			return err

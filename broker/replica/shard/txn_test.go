@@ -142,7 +142,7 @@ func TestRetentionKeepsWhatIsNotDecided(t *testing.T) {
 		s.Submit(batch(s.Index().Lookup("orders"), nil, 30, rng, func(*Batch) {}))
 		quiesce(t, s)
 	}
-	for s.Seals() {
+	for s.SealPending() {
 		s.Seal()
 	}
 	segments := len(s.Log().Segments())

@@ -27,7 +27,7 @@ func (s *Shard) firstOffsets() map[*queue.Queue]int64 {
 // offset in the queue. before holds the queues' previous first offsets. Every replica runs
 // retention, but only the leader reports.
 func (s *Shard) reportUnread(before map[*queue.Queue]int64) {
-	if s.leaderTerm == 0 || s.opts.Unread == nil {
+	if s.leaderTerm == 0 || s.opts.OnUnreadDeleted == nil {
 		return
 	}
 	for q, was := range before {
@@ -38,7 +38,7 @@ func (s *Shard) reportUnread(before map[*queue.Queue]int64) {
 		for _, group := range s.offsets.OfTopic(q.Topic) {
 			c, ok := s.offsets.Get(offset.Key{Group: group, Topic: q.Topic, QueueID: q.ID})
 			if from := max(c.Offset, was); ok && from < first {
-				s.opts.Unread(Unread{group, q.Topic, q.ID, from, first})
+				s.opts.OnUnreadDeleted(Unread{group, q.Topic, q.ID, from, first})
 			}
 		}
 	}

@@ -16,7 +16,7 @@ func TestUnreadMessagesThatGoAreTold(t *testing.T) {
 	var told []Unread
 	o := optionsOf(vfs.NewMem(), 1)
 	o.SegmentBytes, o.RetentionBytes = seglog.SegmentBytesMin, 2*seglog.SegmentBytesMin
-	o.Unread = func(u Unread) { told = append(told, u) }
+	o.OnUnreadDeleted = func(u Unread) { told = append(told, u) }
 	m, err := OpenStepped(o)
 	if err != nil {
 		t.Fatal(err)
@@ -31,7 +31,7 @@ func TestUnreadMessagesThatGoAreTold(t *testing.T) {
 				m.EndSync()
 			}
 		}
-		for m.Seals() {
+		for m.SealPending() {
 			m.Seal()
 		}
 	}

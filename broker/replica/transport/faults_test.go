@@ -307,7 +307,7 @@ func TestGarbageInPlaceOfAHandshakeIsRefused(t *testing.T) {
 			}
 			ends(t, conn)
 			testenv.Eventually(t, c.logged, func() bool { return b.logged(c.logged) })
-			if n := b.Counts(); n.Accepted != 0 || n.Refused != 1 {
+			if n := b.Counts(); n.Accepted != 0 || n.Rejected != 1 {
 				t.Errorf("%+v", n)
 			}
 		})

@@ -26,12 +26,12 @@ type PeerStatus struct {
 
 // Counts holds the counters of the whole transport.
 type Counts struct {
-	Astray    int64 // messages dropped because their destination is not a peer
-	Accepted  int64 // connections with a successful handshake
-	Refused   int64 // connections that failed the handshake or exceeded the limit
-	Malformed int64 // connections closed because of a protocol error
-	Reading   int64 // bytes of frames currently being read
-	Streams   int64 // currently open streams, in both directions
+	UnknownPeer int64 // messages dropped because their destination is not a peer
+	Accepted    int64 // connections with a successful handshake
+	Rejected    int64 // connections that failed the handshake or exceeded the limit
+	Malformed   int64 // connections closed because of a protocol error
+	Reading     int64 // bytes of frames currently being read
+	Streams     int64 // currently open streams, in both directions
 }
 
 type counts struct {

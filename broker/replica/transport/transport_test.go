@@ -293,7 +293,7 @@ func TestWhatIsForNobodyIsCounted(t *testing.T) {
 	if n.PeerMessage("g", 1, 0, nil) || n.PeerMessage("g", 9, 0, nil) {
 		t.Error("a peer message to nobody was queued")
 	}
-	if c := n.Counts(); c.Astray != 5 {
+	if c := n.Counts(); c.UnknownPeer != 5 {
 		t.Errorf("%+v", c)
 	}
 	if len(n.Peers()) != 0 {
@@ -457,7 +457,7 @@ func TestStrangersAreRefusedAndTheReasonIsNamed(t *testing.T) {
 			if p := a.status(t, 2); !strings.Contains(p.LastError, c.inside) || p.Connected {
 				t.Errorf("status is %+v", p)
 			}
-			testenv.Eventually(t, "tried again", func() bool { return b.Counts().Refused >= 3 })
+			testenv.Eventually(t, "tried again", func() bool { return b.Counts().Rejected >= 3 })
 			if n := who.count(c.logged); n != 1 {
 				t.Errorf("logged %d times", n)
 			}

@@ -138,7 +138,7 @@ func (p *popOp) propose() {
 	d.Precondition = func(now int64) error {
 		for _, t := range p.takes {
 			if p.s.deps.Resetting(t.key()) {
-				return shard.ErrPlanOver
+				return shard.ErrStalePlan
 			}
 		}
 		return holds(now)
@@ -152,11 +152,11 @@ func (p *popOp) onProposalDone(err error) {
 	switch {
 	case err == nil:
 		p.leased()
-	case errors.Is(err, shard.ErrPlanOver) && p.tries < maxReplans:
+	case errors.Is(err, shard.ErrStalePlan) && p.tries < maxReplans:
 		p.tries++
 		p.drop()
 		p.begin()
-	case errors.Is(err, shard.ErrPlanOver):
+	case errors.Is(err, shard.ErrStalePlan):
 		p.tries = 0
 		p.planErr = nil
 		p.wait.forceRetry()

@@ -266,7 +266,7 @@ func (r *revival) submit() {
 	holds := d.Precondition
 	d.Precondition = func(now int64) error {
 		if r.s.deps.Resetting(r.key) {
-			return shard.ErrNothingOver
+			return shard.ErrNothingExpired
 		}
 		return holds(now)
 	}
@@ -289,7 +289,7 @@ func (r *revival) onDone(err error) {
 		}
 		return
 	}
-	if errors.Is(err, shard.ErrNothingOver) || errors.Is(err, shard.ErrNotLeader) || errors.Is(err, context.Canceled) {
+	if errors.Is(err, shard.ErrNothingExpired) || errors.Is(err, shard.ErrNotLeader) || errors.Is(err, context.Canceled) {
 		return
 	}
 	r.s.store.Opts.Log.Warn("cannot store the retries of expired leases; will retry",

@@ -92,7 +92,7 @@ func (w *Shell) backup(cmd *cobra.Command, p *storeFlags, a *admin.Client, at, k
 	if err != nil {
 		return err
 	}
-	o := backup.Options{Store: store, Program: w.Version, Say: linePrinter(out)}
+	o := backup.Options{Store: store, Program: w.Version, Logf: linePrinter(out)}
 	o.Rate, err = p.rateLimit()
 	if err != nil {
 		return err
@@ -101,9 +101,9 @@ func (w *Shell) backup(cmd *cobra.Command, p *storeFlags, a *admin.Client, at, k
 	if err != nil {
 		return fmt.Errorf("--recheck: %w", err)
 	}
-	var keeping backup.Keeping
+	var keeping backup.RetentionPolicy
 	if keep != "" {
-		keeping, err = backup.ParseKeeping(keep)
+		keeping, err = backup.ParseRetentionPolicy(keep)
 		if err != nil {
 			return fmt.Errorf("--keep %w", err)
 		}
@@ -118,7 +118,7 @@ func (w *Shell) backup(cmd *cobra.Command, p *storeFlags, a *admin.Client, at, k
 	}
 	began := time.Now()
 	made, err := backup.Run(ctx, o)
-	trail.reportResult(time.Since(began), err, o.Say)
+	trail.reportResult(time.Since(began), err, o.Logf)
 	if err != nil {
 		return err
 	}
@@ -127,7 +127,7 @@ func (w *Shell) backup(cmd *cobra.Command, p *storeFlags, a *admin.Client, at, k
 	if keep == "" {
 		return nil
 	}
-	kept, err := backup.Keep(ctx, store, keeping, time.Now())
+	kept, err := backup.Prune(ctx, store, keeping, time.Now())
 	if err != nil {
 		return fmt.Errorf("the backup is made; --keep: %w", err)
 	}

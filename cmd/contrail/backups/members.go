@@ -68,7 +68,7 @@ func members(known []string, group string) (leader backup.Member, others []backu
 			return nil, nil, err
 		}
 		if err != nil {
-			err = fmt.Errorf("%w: %w", backup.ErrAway, err)
+			err = fmt.Errorf("%w: %w", backup.ErrUnavailable, err)
 			continue
 		}
 		g := &groups[0]
@@ -108,7 +108,7 @@ func (m *member) request(ctx context.Context, what string, fields ...rpc.Field) 
 	f, err := m.Do(wire.Backup, append(fields, rpc.Field{Name: "what", Value: what}), nil)
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("%w: %w", backup.ErrAway, err)
+		return nil, fmt.Errorf("%w: %w", backup.ErrUnavailable, err)
 	case f.Code == service.CodeQueryNotFound:
 		return nil, fmt.Errorf("%s: %w: %s", m, backup.ErrGone, f.Remark)
 	case f.Code == service.CodeNotSupported:
@@ -116,7 +116,7 @@ func (m *member) request(ctx context.Context, what string, fields ...rpc.Field) 
 	case f.Code == service.CodeNoPermission || f.Code == service.CodeInvalidParameter:
 		return nil, &admin.Refusal{Code: int(f.Code), Text: fmt.Sprintf("%s: %s", m, f.Remark)}
 	case f.Code != service.CodeSuccess: // it has just lost leadership, or its disk is failing
-		return nil, fmt.Errorf("%w: %s: %s", backup.ErrAway, m, f.Remark)
+		return nil, fmt.Errorf("%w: %s: %s", backup.ErrUnavailable, m, f.Remark)
 	}
 	return f, nil
 }
@@ -126,7 +126,7 @@ func number[N int | int64 | uint32 | uint64](name string, n N) rpc.Field {
 }
 
 // State implements backup.Member.
-func (m *member) State(ctx context.Context, entry uint64) (h backup.Holding, err error) {
+func (m *member) State(ctx context.Context, entry uint64) (h backup.ReplicaInventory, err error) {
 	f, err := m.request(ctx, "state", number("entry", entry))
 	if err == nil {
 		err = json.Unmarshal(f.Body, &h)
@@ -156,7 +156,7 @@ func (m *member) Checkpoint(ctx context.Context, applied uint64, off int64, leng
 }
 
 // Letters implements backup.Member.
-func (m *member) Letters(ctx context.Context, of shard.HeldLetters, off int64, length int) ([]byte, error) {
+func (m *member) Letters(ctx context.Context, of shard.LetterFileInfo, off int64, length int) ([]byte, error) {
 	return m.piece(ctx, "letters", length, number("segment", of.Segment), number("sum", of.Sum), number("offset", off))
 }
 
@@ -183,7 +183,7 @@ func (t *trail) States(ctx context.Context) (all []backup.TrailState, err error)
 	for _, m := range t.nodes {
 		var s backup.TrailState
 		f, err := m.request(ctx, "trail")
-		if errors.Is(err, backup.ErrAway) {
+		if errors.Is(err, backup.ErrUnavailable) {
 			continue
 		}
 		if err == nil {

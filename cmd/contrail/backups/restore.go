@@ -74,9 +74,9 @@ type restorer struct {
 	out    io.Writer
 	conf   config.Config
 	store  objects.Store
-	chosen *backup.Chosen
+	chosen *backup.RestorePlan
 	rate   int64
-	meter  backup.Meter
+	meter  backup.ProgressMeter
 	trail  bool // whether the trail is restored too
 	until  clickhouse.Until
 }
@@ -117,7 +117,7 @@ func (r *restorer) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	r.meter = backup.Meter{Say: linePrinter(r.out), What: "read", All: r.chosen.Bytes()}
+	r.meter = backup.ProgressMeter{Logf: linePrinter(r.out), Verb: "read", Total: r.chosen.Bytes()}
 	for i := range r.chosen.Groups {
 		err = r.group(cmd, &r.chosen.Groups[i])
 		if err != nil {
@@ -202,7 +202,7 @@ func (r *restorer) members() []uint64 {
 	return []uint64{1}
 }
 
-func (r *restorer) group(cmd *cobra.Command, g *backup.ChosenGroup) error {
+func (r *restorer) group(cmd *cobra.Command, g *backup.GroupPlan) error {
 	id := max(r.conf.Replication.ID, 1)
 	if !r.conf.Replication.On() {
 		id = 1
@@ -215,7 +215,7 @@ func (r *restorer) group(cmd *cobra.Command, g *backup.ChosenGroup) error {
 	end, err := backup.Restore(cmd.Context(), r.store, r.chosen, g, backup.Target{
 		Options: shard.Options{FS: vfs.OS{}, Dir: filepath.Join(r.conf.Dir, g.Name, "log"), ID: id,
 			SegmentBytes: int64(r.conf.Log.SegmentBytes)},
-		Members: r.members(), Rate: r.rate, Forget: []string{cluster.PlanTopic}, Besides: besides, Read: r.meter.Add,
+		Members: r.members(), Rate: r.rate, DropTopics: []string{cluster.PlanTopic}, ExtraIdentity: besides, Progress: r.meter.Add,
 	})
 	if err != nil {
 		return err

@@ -43,7 +43,7 @@ func TestOnlyAnEmptyFolderIsRestoredInto(t *testing.T) {
 
 // TestBrokerGroupsMustMatch, before anything is written.
 func TestBrokerGroupsMustMatch(t *testing.T) {
-	three := &backup.Chosen{Groups: []backup.ChosenGroup{{Name: "broker-a"}, {Name: "broker-b"}}}
+	three := &backup.RestorePlan{Groups: []backup.GroupPlan{{Name: "broker-a"}, {Name: "broker-b"}}}
 	brokers := map[string]string{"broker-a": "", "broker-b": "", "broker-c": ""}
 	nodes := []config.ReplicationNode{{ID: 1, Brokers: brokers}, {ID: 2}}
 	for _, c := range []struct {

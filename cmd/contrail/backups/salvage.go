@@ -40,7 +40,7 @@ func Salvage(w *Shell, load func() (config.Config, error)) *cobra.Command {
 			}
 			s := salvage{conf: conf, out: cmd.OutOrStdout()}
 			defer s.close()
-			return s.run(cmd, backup.Options{Store: store, Program: w.Version, Say: linePrinter(s.out)})
+			return s.run(cmd, backup.Options{Store: store, Program: w.Version, Logf: linePrinter(s.out)})
 		},
 	}
 }

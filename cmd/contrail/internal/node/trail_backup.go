@@ -71,7 +71,7 @@ func (c *trailCopies) of(t *trailStore, engine string) {
 // TrailState implements remoting.TrailCopies.
 func (c *trailCopies) TrailState() backup.TrailState {
 	if why := c.none.Load(); why != nil {
-		return backup.TrailState{None: *why}
+		return backup.TrailState{Unavailable: *why}
 	}
 	s := backup.TrailState{Now: time.Now().UnixMicro()}
 	if t := c.trail.Load(); t != nil {
@@ -103,7 +103,7 @@ func (c *trailCopies) TrailRows(reader string, of backup.TrailSlice, off int64) 
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.at != off {
-		return nil, fmt.Errorf("rows from %d on: %w", off, shard.ErrNotHeld)
+		return nil, fmt.Errorf("rows from %d on: %w", off, shard.ErrFileGone)
 	}
 	r.quiet.Reset(readerSilent)
 	b := make([]byte, trailPiece)
@@ -127,7 +127,7 @@ func (c *trailCopies) reader(name string, of backup.TrailSlice, off int64) (*tra
 	}
 	t := c.trail.Load()
 	if off > 0 || t == nil {
-		return nil, fmt.Errorf("rows from %d on: %w", off, shard.ErrNotHeld)
+		return nil, fmt.Errorf("rows from %d on: %w", off, shard.ErrFileGone)
 	}
 	if len(c.readers) >= readersMax {
 		return nil, fmt.Errorf("%d backups read the trail already", readersMax)
