@@ -14,9 +14,9 @@ import (
 	"github.com/contrailmq/contrail/ui/server"
 )
 
-const usersEvery = 100 * time.Millisecond // how often changes to users are applied
+const userPollInterval = 100 * time.Millisecond // how often changes to users are applied
 
-// startAccess creates the guard that all ports consult, unless access control is off.
+// startAccess creates the guard, which checks the requests on all ports. It does nothing if access control is off.
 func (n *node) startAccess() error {
 	mode := config.AccessModes[n.conf.Access.Mode]
 	if mode == access.Off {
@@ -49,8 +49,8 @@ func (n *node) releasePolls() {
 	}
 }
 
-// consolePeople returns the console's authenticator, or nil if no sign-in is required.
-func (n *node) consolePeople() server.People {
+// consoleAuthenticator returns the console's authenticator, or nil if no sign-in is required.
+func (n *node) consoleAuthenticator() server.People {
 	if !n.guard.Enforces() {
 		return nil
 	}
@@ -65,8 +65,8 @@ func (n *node) remotingUsers() remoting.Users {
 	return n.users
 }
 
-// knowUsers loads the stored users. It must run before any port opens.
-func (n *node) knowUsers(ctx context.Context) error {
+// loadUsers loads the stored users. It must run before any port opens.
+func (n *node) loadUsers(ctx context.Context) error {
 	if n.users == nil {
 		return nil
 	}
@@ -84,7 +84,7 @@ func (n *node) followUsers(ctx context.Context) {
 		return
 	}
 	last := ""
-	stop := rpc.Repeat(usersEvery, func(time.Time) {
+	stop := rpc.Repeat(userPollInterval, func(time.Time) {
 		n.users.Follow()
 		if err := n.users.First(ctx); err != nil && err.Error() != last {
 			last = err.Error()
@@ -94,9 +94,9 @@ func (n *node) followUsers(ctx context.Context) {
 	n.onStop(func(context.Context) error { stop(); return nil })
 }
 
-// meta returns this node's replica of the meta group.
+// meta returns this node's replica of the meta group, in the form that package cluster needs.
 func (n *node) meta() cluster.Meta {
-	b := n.home()
+	b := n.metaBroker()
 	return cluster.Meta{Svc: b.svc, Name: b.name, Happened: b.record,
 		LeaderAddr: func() string { return n.memberAddr(b.name, n.leader(b)) }}
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
-// ruled is a node whose users are in the log on fs.
-func ruled(t *testing.T, fs *vfs.Mem, key string) *cluster.Users {
+// openUsers returns the users of a node that stores its log on fs and encrypts secrets with key.
+func openUsers(t *testing.T, fs *vfs.Mem, key string) *cluster.Users {
 	t.Helper()
 	svc, err := service.Open(context.Background(), service.Options{
 		Cluster: "c", Broker: "b", NodeID: "n", StoreHost: netip.MustParseAddrPort("10.0.0.1:10911"), FS: fs,
@@ -41,19 +41,19 @@ func ruled(t *testing.T, fs *vfs.Mem, key string) *cluster.Users {
 		conf: config.Config{Dir: t.TempDir(), Access: config.Access{Admin: "admin"}}}
 	n.brokers.add(&broker{name: "b", svc: svc, notes: l})
 	n.users = &cluster.Users{Guard: g, Conf: &n.conf, Log: n.log, Home: n.meta}
-	if err := n.knowUsers(context.Background()); err != nil {
+	if err := n.loadUsers(context.Background()); err != nil {
 		t.Fatal(err)
 	}
 	return n.users
 }
 
-// TestWhatWasNotStoredIsNotTold as done when it is asked for again.
-func TestWhatWasNotStoredIsNotTold(t *testing.T) {
+// A change that could not be stored must not be reported as successful when it is retried.
+func TestUnstoredUserChangeFailsOnRetry(t *testing.T) {
 	fs := vfs.NewMem()
-	u := ruled(t, fs, "the key")
-	if refused := u.ChangeRules(&access.Change{Kind: access.CreateUser,
-		User: "mallory", Secret: u.Seal("mallory", "mallory's")}); refused != nil {
-		t.Fatal(refused)
+	u := openUsers(t, fs, "the key")
+	if rejected := u.ChangeRules(&access.Change{Kind: access.CreateUser,
+		User: "mallory", Secret: u.Seal("mallory", "mallory's")}); rejected != nil {
+		t.Fatal(rejected)
 	}
 	svc := u.Home().Svc
 	fs.Capacity = 1
@@ -66,23 +66,23 @@ func TestWhatWasNotStoredIsNotTold(t *testing.T) {
 	for range 2 {
 		ctx, cancel := context.WithCancel(context.Background())
 		if u.MakeChange(ctx, disable) == nil {
-			t.Error("it is told as done, and nothing was stored")
+			t.Error("MakeChange succeeded although the disk is full")
 		}
 		cancel()
 	}
 	if _, ok := u.Guard.Account("mallory"); !ok {
-		t.Error("it counts, and is not stored")
+		t.Error("the user was disabled although the change was not stored")
 	}
 }
 
-// TestALostKeyLocksNobodyOut: secrets that were sealed with it are gone; the first user gets the one in his file.
-func TestALostKeyLocksNobodyOut(t *testing.T) {
+// If the key that encrypts secrets is lost, the initial superuser's secret is reset from its file.
+func TestLostKeyResetsAdminSecret(t *testing.T) {
 	fs := vfs.NewMem()
-	u := ruled(t, fs, "the key")
+	u := openUsers(t, fs, "the key")
 	if err := u.Home().Svc.Close(); err != nil {
 		t.Fatal(err)
 	}
-	u = ruled(t, fs, "another key")
+	u = openUsers(t, fs, "another key")
 	secret, err := os.ReadFile(filepath.Join(u.Conf.Dir, cluster.AdminSecret))
 	if err != nil {
 		t.Fatal(err)

@@ -26,30 +26,30 @@ import (
 	"github.com/contrailmq/contrail/ui/server"
 )
 
-var alarmsEvery = 10 * time.Second // a variable so that tests can shorten it
+var alertInterval = 10 * time.Second // a variable so that tests can shorten it
 
 const (
-	// unledFor is how long the meta group must be leaderless before another node becomes the alert
+	// coordinatorTakeoverDelay is how long the meta group must be leaderless before another node becomes the alert
 	// coordinator. It is longer than an election.
-	unledFor     = 15 * time.Second
-	alarmsAnswer = 5 * time.Second
+	coordinatorTakeoverDelay = 15 * time.Second
+	alertSyncTimeout         = 5 * time.Second
 )
 
-// alarms supplies the alert engine with this node's data and the reports of the other nodes.
-type alarms struct {
-	n       *node
-	broker  consoleBroker
-	runner  atomic.Pointer[engine.Runner]
-	unled   time.Time // when the meta group lost its leader; the alert loop owns this field and the next
-	sent    time.Time // when this node last sent its snapshot to another node
-	retries engine.RetryFilter
+// alertSource supplies the alert engine with this node's data and the reports of the other nodes.
+type alertSource struct {
+	n               *node
+	broker          consoleBroker
+	runner          atomic.Pointer[engine.Runner]
+	leaderlessSince time.Time // when the meta group lost its leader; the alert loop owns this field and the next
+	lastSent        time.Time // when this node last sent its report to the alert coordinator
+	retries         engine.RetryFilter
 
-	mu   sync.Mutex
-	told map[string]engine.Node
+	mu      sync.Mutex
+	reports map[string]engine.Node
 }
 
-// startAlarms starts evaluating alert rules, if alerting is enabled.
-func (n *node) startAlarms() error {
+// startAlerts starts evaluating alert rules, if alerting is enabled.
+func (n *node) startAlerts() error {
 	c := &n.conf.Alerts
 	if !c.Enabled {
 		return nil
@@ -58,17 +58,17 @@ func (n *node) startAlarms() error {
 	if err != nil {
 		return err
 	}
-	a := &alarms{n: n, broker: n.inspected(), told: map[string]engine.Node{}}
+	a := &alertSource{n: n, broker: n.consoleBroker(), reports: map[string]engine.Node{}}
 	dir := filepath.Join(n.conf.Dir, "alerts")
 	if err := (vfs.OS{}).MkdirAll(dir); err != nil {
 		return fmt.Errorf("alerts: %w", err)
 	}
 	r := engine.Start(engine.Options{
 		Settings: c.Settings(), KeepFiring: time.Duration(c.KeepFiring), Receivers: receivers, Source: a, FS: vfs.OS{},
-		File: filepath.Join(dir, "book.json"), Every: alarmsEvery, Log: n.log,
+		File: filepath.Join(dir, "book.json"), Every: alertInterval, Log: n.log,
 	})
 	a.runner.Store(r)
-	n.alarms.Store(a)
+	n.alerts.Store(a)
 	n.onStop(func(context.Context) error { return r.Close() })
 	if len(receivers) == 0 {
 		n.log.Warn("alerts.receivers is empty, so alerts appear only in the console")
@@ -76,9 +76,9 @@ func (n *node) startAlarms() error {
 	return nil
 }
 
-// consoleAlarms returns the console's view of the alerts, or nil if alerting is off.
-func (n *node) consoleAlarms() server.Alerts {
-	if a := n.alarms.Load(); a != nil {
+// consoleAlerts returns the console's view of the alerts, or nil if alerting is off.
+func (n *node) consoleAlerts() server.Alerts {
+	if a := n.alerts.Load(); a != nil {
 		return a.runner.Load()
 	}
 	return nil
@@ -87,20 +87,20 @@ func (n *node) consoleAlarms() server.Alerts {
 // Coordinator implements engine.Source. The alert coordinator is the leader of the meta group. If that
 // group stays leaderless, the reachable node with the lowest ID takes over, so that the outage is
 // still reported.
-func (a *alarms) Coordinator() (speaker string, own bool) {
+func (a *alertSource) Coordinator() (coordinator string, own bool) {
 	n := a.n
-	if n.members == nil || n.home().svc.Leads() {
-		a.unled = time.Time{}
+	if n.members == nil || n.metaBroker().svc.Leads() {
+		a.leaderlessSince = time.Time{}
 		return n.conf.Node, true
 	}
-	if lead := n.leader(n.home()); lead != 0 && lead != n.conf.Replication.ID {
-		a.unled = time.Time{}
+	if lead := n.leader(n.metaBroker()); lead != 0 && lead != n.conf.Replication.ID {
+		a.leaderlessSince = time.Time{}
 		return n.conf.Replication.NodeName(lead), false
 	}
-	if a.unled.IsZero() {
-		a.unled = time.Now()
+	if a.leaderlessSince.IsZero() {
+		a.leaderlessSince = time.Now()
 	}
-	if time.Since(a.unled) < unledFor {
+	if time.Since(a.leaderlessSince) < coordinatorTakeoverDelay {
 		return "", false
 	}
 	for _, id := range slices.Sorted(slices.Values(n.conf.Replication.IDs())) {
@@ -115,22 +115,22 @@ func (a *alarms) Coordinator() (speaker string, own bool) {
 }
 
 // Snapshot implements engine.Source.
-func (a *alarms) Snapshot(context.Context) (*engine.Snapshot, error) {
+func (a *alertSource) Snapshot(context.Context) (*engine.Snapshot, error) {
 	n := a.n
-	s := &engine.Snapshot{At: time.Now(), Leaderless: n.members != nil && !n.home().svc.Leads(),
+	s := &engine.Snapshot{At: time.Now(), Leaderless: n.members != nil && !n.metaBroker().svc.Leads(),
 		Coordinator: n.conf.Node, Brokers: a.broker.InspectNode().Groups}
-	own := a.facts()
-	s.Nodes = append(a.others(s.Brokers), own)
-	led := map[string]bool{} // nodes with a recent report
+	own := a.ownReport()
+	s.Nodes = append(a.peerReports(s.Brokers), own)
+	reporting := map[string]bool{} // nodes with a recent report
 	var groups []inspect.GroupLag
 	for i := range s.Nodes {
-		if one := &s.Nodes[i]; !one.Away && s.At.Sub(one.At) < 3*alarmsEvery {
-			led[one.Name] = true
+		if one := &s.Nodes[i]; !one.Away && s.At.Sub(one.At) < 3*alertInterval {
+			reporting[one.Name] = true
 			groups = append(groups, one.Groups...)
 		}
 	}
 	for _, g := range s.Brokers {
-		s.Partial = s.Partial || !led[a.name(g.Leader)]
+		s.Partial = s.Partial || !reporting[a.nodeName(g.Leader)]
 	}
 	groups = slices.DeleteFunc(groups, func(g inspect.GroupLag) bool { return !g.Leads })
 	s.Groups = admin.Merged(groups, func(g *inspect.GroupLag) string { return g.Name }, admin.AddGroupLag)
@@ -148,8 +148,8 @@ func (a *alarms) Snapshot(context.Context) (*engine.Snapshot, error) {
 	return s, nil
 }
 
-// name returns the node name for a replica ID, or "" for 0.
-func (a *alarms) name(member uint64) string {
+// nodeName returns the node name for a replica ID, or "" for 0.
+func (a *alertSource) nodeName(member uint64) string {
 	switch {
 	case member == 0:
 		return ""
@@ -159,9 +159,9 @@ func (a *alarms) name(member uint64) string {
 	return a.n.conf.Replication.NodeName(member)
 }
 
-// others returns the last report of each other node. A node that is unreachable and holds no replica is left out: it is
+// peerReports returns the last report of each other node. A node that is unreachable and holds no replica is left out: it is
 // a spare or has been replaced.
-func (a *alarms) others(groups []inspect.BrokerGroup) (all []engine.Node) {
+func (a *alertSource) peerReports(groups []inspect.BrokerGroup) (all []engine.Node) {
 	if a.n.members == nil {
 		return nil
 	}
@@ -172,7 +172,7 @@ func (a *alarms) others(groups []inspect.BrokerGroup) (all []engine.Node) {
 			continue
 		}
 		name := a.n.conf.Replication.NodeName(p.ID)
-		one := a.told[name]
+		one := a.reports[name]
 		one.Name, one.Away = name, !a.n.members.connected(p.ID)
 		needed := slices.ContainsFunc(groups, func(g inspect.BrokerGroup) bool { return g.HasReplicaOn(p.ID) })
 		if needed || !one.Away {
@@ -182,23 +182,23 @@ func (a *alarms) others(groups []inspect.BrokerGroup) (all []engine.Node) {
 	return all
 }
 
-// facts returns this node's report about itself.
-func (a *alarms) facts() engine.Node {
+// ownReport returns this node's report about itself.
+func (a *alertSource) ownReport() engine.Node {
 	n, in := a.n, a.broker.InspectNode()
 	f := engine.Node{Name: n.conf.Node, At: time.Now(), DiskTotal: in.DiskTotal, DiskFree: in.DiskFree,
 		Stopped: in.Stopped, StoreFailure: in.StoreFailure, ClockJump: in.ClockJump,
 		Files: openFiles(), Backups: n.backups.get()}
 	f.Sends.All, f.Sends.Failed, f.Sends.Slow = n.latency.Sends(rules.IsServerError)
-	front := n.frontNumbers()
+	front := n.portTotals()
 	f.Closed = front.Refused + front.OverBudget + front.Stalled
 	for _, l := range front.Limits() {
 		f.Limits = append(f.Limits, engine.Limit{Name: l.Name, Used: l.Used, Max: l.Max})
 	}
 	groups := a.broker.InspectGroupLags()
-	f.Active = active(groups, f.At)
+	f.Active = activeGroups(groups, f.At)
 	reported, limit := engine.Report(groups, f.At)
 	f.Groups, f.Limits = reported, append(f.Limits, limit)
-	f.Out = a.retries.Recent(retried(a.broker.InspectOut()), f.At)
+	f.Out = a.retries.Recent(retriesByGroup(a.broker.InspectOut()), f.At)
 	if n.trail != nil {
 		status := n.trail.health()
 		f.Trail = &status
@@ -209,16 +209,16 @@ func (a *alarms) facts() engine.Node {
 // openFiles returns the number of open file descriptors and their limit.
 func openFiles() (l engine.Limit) {
 	l.Name = "files"
-	var most syscall.Rlimit
+	var rlimit syscall.Rlimit
 	d, err := os.ReadDir("/proc/self/fd")
-	if err == nil && syscall.Getrlimit(syscall.RLIMIT_NOFILE, &most) == nil {
-		l.Used, l.Max = int64(len(d)), int64(min(most.Cur, 1<<40))
+	if err == nil && syscall.Getrlimit(syscall.RLIMIT_NOFILE, &rlimit) == nil {
+		l.Used, l.Max = int64(len(d)), int64(min(rlimit.Cur, 1<<40))
 	}
 	return l
 }
 
-// retried sums deliveries by consumer group, and returns the groups that had retries.
-func retried(all []inspect.Out) (out []engine.Out) {
+// retriesByGroup sums deliveries by consumer group, and returns the groups that had retries.
+func retriesByGroup(all []inspect.Out) (out []engine.Out) {
 	sums := map[string]*engine.Out{}
 	for _, o := range all {
 		if o.Group == "" || service.IsSystemGroup(o.Group) {
@@ -242,82 +242,83 @@ func retried(all []inspect.Out) (out []engine.Out) {
 	return out
 }
 
-// activeMax limits the groups that a node reports as active.
-const activeMax = 100_000
+// maxActiveGroups limits the groups that a node reports as active.
+const maxActiveGroups = 100_000
 
-// activeFor is how long a group counts as active after its last acknowledgment.
-const activeFor = 10 * time.Minute
+// activeWindow is how long a group counts as active after its last acknowledgment.
+const activeWindow = 10 * time.Minute
 
-// active returns the IdleSince time of each non-system group that was recently active and has no
+// activeGroups returns the IdleSince time of each non-system group that was recently active and has no
 // backlog on this node.
-func active(all []inspect.GroupLag, now time.Time) map[string]int64 {
+func activeGroups(all []inspect.GroupLag, now time.Time) map[string]int64 {
 	since := map[string]int64{}
 	for i := range all {
 		g := &all[i]
-		if !g.System && g.LagMessages == 0 && now.Sub(time.UnixMilli(g.IdleSince)) < activeFor &&
-			len(since) < activeMax {
+		if !g.System && g.LagMessages == 0 && now.Sub(time.UnixMilli(g.IdleSince)) < activeWindow &&
+			len(since) < maxActiveGroups {
 			since[g.Name] = g.IdleSince
 		}
 	}
 	return since
 }
 
-// toldAlarms is the request that each node periodically sends to the alert coordinator. It includes
-// the node's report once per alarmsEvery.
-type toldAlarms struct {
+// alertSyncRequest is the request that each node periodically sends to the alert coordinator. It includes the node's
+// report once per alertInterval.
+type alertSyncRequest struct {
 	Node *engine.Node   `json:"node,omitempty"`
 	Act  *engine.Action `json:"act,omitempty"`
 }
 
-// Copy implements engine.Source.
-func (a *alarms) Copy(_ context.Context, act *engine.Action) ([]byte, error) {
-	speaker, _ := a.Coordinator()
+// Copy implements engine.Source. It sends act, if not nil, to the alert coordinator and returns the coordinator's
+// alert state.
+func (a *alertSource) Copy(_ context.Context, act *engine.Action) ([]byte, error) {
+	coordinator, _ := a.Coordinator()
 	i := slices.IndexFunc(a.n.conf.Replication.Nodes,
-		func(p config.ReplicationNode) bool { return a.n.conf.Replication.NodeName(p.ID) == speaker })
+		func(p config.ReplicationNode) bool { return a.n.conf.Replication.NodeName(p.ID) == coordinator })
 	if i < 0 {
 		return nil, errors.New("the cluster has no alert coordinator at the moment")
 	}
-	t := toldAlarms{Act: act}
-	if time.Since(a.sent) >= alarmsEvery {
-		f := a.facts()
+	t := alertSyncRequest{Act: act}
+	if time.Since(a.lastSent) >= alertInterval {
+		f := a.ownReport()
 		t.Node = &f
 	}
 	body, err := json.Marshal(t)
 	if err != nil {
 		return nil, err
 	}
-	c := admin.BrokerAt(a.n.memberAddr(a.n.home().name, a.n.conf.Replication.Nodes[i].ID), alarmsAnswer)
+	c := admin.BrokerAt(a.n.memberAddr(a.n.metaBroker().name, a.n.conf.Replication.Nodes[i].ID), alertSyncTimeout)
 	defer c.Close()
 	f, err := c.Do(wire.NodeAlerts, nil, body)
 	if err != nil {
-		return nil, fmt.Errorf("the alert coordinator, %s, is not responding: %w", speaker, err)
+		return nil, fmt.Errorf("the alert coordinator, %s, is not responding: %w", coordinator, err)
 	}
 	if f.Code != 0 {
 		return nil, engine.ParseError(string(f.Remark))
 	}
 	if t.Node != nil {
-		a.sent = t.Node.At
+		a.lastSent = t.Node.At
 	}
 	return slices.Clone(f.Body), nil
 }
 
-// alarmsAsked handles the request that another node sends in Copy.
-func (n *node) alarmsAsked(body []byte) ([]byte, *service.Error) {
-	a := n.alarms.Load()
+// handleAlertSync handles the request that another node sends in Copy.
+func (n *node) handleAlertSync(body []byte) ([]byte, *service.Error) {
+	a := n.alerts.Load()
 	if a == nil {
 		return nil, service.Reject(service.CodeServiceNotAvailable,
 			"%s is not evaluating alerts: it is starting, or alerts.enabled is false", n.conf.Node)
 	}
-	var t toldAlarms
+	var t alertSyncRequest
 	if err := json.Unmarshal(body, &t); err != nil {
-		return nil, service.Reject(service.CodeInvalidParameter, "the body cannot be read: %v", err)
+		return nil, service.Reject(service.CodeInvalidParameter, "invalid request body: %v", err)
 	}
-	if t.Node != nil && !a.tells(t.Node) {
+	if t.Node != nil && !a.storeReport(t.Node) {
 		return nil, service.Reject(service.CodeInvalidParameter, "%.64q is not another node of this cluster", t.Node.Name)
 	}
 	r := a.runner.Load()
 	if t.Act != nil {
-		ctx, cancel := context.WithTimeout(context.Background(), alarmsAnswer)
+		ctx, cancel := context.WithTimeout(context.Background(), alertSyncTimeout)
 		defer cancel()
 		if err := r.Do(ctx, t.Act); err != nil {
 			return nil, service.Reject(service.CodeInvalidParameter, "%v", err)
@@ -330,8 +331,8 @@ func (n *node) alarmsAsked(body []byte) ([]byte, *service.Error) {
 	return b, nil
 }
 
-// tells stores another node's report. It returns false if the sender is not another node of this cluster.
-func (a *alarms) tells(one *engine.Node) bool {
+// storeReport stores another node's report. It returns false if the sender is not another node of this cluster.
+func (a *alertSource) storeReport(one *engine.Node) bool {
 	r := &a.n.conf.Replication
 	if !slices.ContainsFunc(r.Nodes,
 		func(p config.ReplicationNode) bool { return p.ID != r.ID && r.NodeName(p.ID) == one.Name }) {
@@ -340,12 +341,12 @@ func (a *alarms) tells(one *engine.Node) bool {
 	one.At = time.Now() // do not trust the sender's clock
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.told[one.Name] = *one
+	a.reports[one.Name] = *one
 	return true
 }
 
 // RecordEvent implements engine.Source. It records an event when an alert fires or resolves.
-func (a *alarms) RecordEvent(x *engine.Alarm) {
+func (a *alertSource) RecordEvent(x *engine.Alarm) {
 	r, _ := rules.Find(x.Rule)
 	code := journal.AlertFired
 	if x.State == engine.Resolved {
@@ -358,5 +359,5 @@ func (a *alarms) RecordEvent(x *engine.Alarm) {
 			h.Detail["where"] = strings.TrimSpace(h.Detail["where"] + " " + v)
 		}
 	}
-	a.n.home().record(h)
+	a.n.metaBroker().record(h)
 }

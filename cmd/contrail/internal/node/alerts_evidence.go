@@ -12,35 +12,35 @@ import (
 )
 
 const (
-	happenedBefore = 15 * time.Minute
-	happenedAsked  = 500
-	examplesWithin = time.Minute // time range searched, from the oldest unconsumed message
-	examplesAsked  = 500
+	eventLookback     = 15 * time.Minute
+	eventQueryLimit   = 500
+	exampleWindow     = time.Minute // how far past the oldest unconsumed message to search for examples
+	exampleQueryLimit = 500
 )
 
-// AddEvidence implements engine.Source. It collects example messages and recent events when an alert
-// fires, because retention may delete them later.
-func (a *alarms) AddEvidence(ctx context.Context, x *engine.Alarm, f *engine.Frozen) {
+// AddEvidence implements engine.Source. It collects example messages and recent events when an alert fires, because
+// retention may delete them later.
+func (a *alertSource) AddEvidence(ctx context.Context, x *engine.Alarm, f *engine.Frozen) {
 	a.countQueues(f)
-	f.HappeningsSince = time.UnixMilli(f.At).Add(-happenedBefore).UnixMilli()
+	f.HappeningsSince = time.UnixMilli(f.At).Add(-eventLookback).UnixMilli()
 	if x.Rule == "dead-letters" || x.Rule == "many-dead-letters" || x.Rule == "dead-letters-expire" {
-		f.Examples = a.deadExamples(x.Labels["consumer_group"], x.Rule == "dead-letters-expire")
+		f.Examples = a.deadLetterExamples(x.Labels["consumer_group"], x.Rule == "dead-letters-expire")
 	}
 	if a.n.trail == nil {
-		f.HappeningsText = "no trail is kept (trail.engine: off)"
+		f.HappeningsText = "the trail is disabled (trail.engine: off)"
 		if len(f.Examples) == 0 && f.Group != nil {
 			f.ExamplesReason = f.HappeningsText
 		}
 		return
 	}
 	if len(f.Examples) == 0 && f.Group != nil && f.Group.OldestWaiting > 0 {
-		a.unreadExamples(ctx, f)
+		a.addUnackedExamples(ctx, f)
 	}
-	a.before(ctx, x, f)
+	a.addRecentEvents(ctx, x, f)
 }
 
 // countQueues records how many queues the group's consumers share.
-func (a *alarms) countQueues(f *engine.Frozen) {
+func (a *alertSource) countQueues(f *engine.Frozen) {
 	if f.Sharing == nil || f.Group == nil {
 		return
 	}
@@ -56,17 +56,17 @@ func (a *alarms) countQueues(f *engine.Frozen) {
 	}
 }
 
-// deadExamples returns a group's newest dead letters, or its oldest if oldest is true.
-func (a *alarms) deadExamples(group string, oldest bool) (all []engine.Example) {
+// deadLetterExamples returns a group's newest dead letters, or its oldest if oldest is true.
+func (a *alertSource) deadLetterExamples(group string, oldest bool) (all []engine.Example) {
 	for _, b := range a.broker.brokers() {
-		list, refused := b.svc.DeadLetters.List(group, 0, 1)
-		if refused == nil && !oldest {
-			list, refused = b.svc.DeadLetters.List(group, max(list.First, list.End-engine.MaxExamples),
+		list, rejected := b.svc.DeadLetters.List(group, 0, 1)
+		if rejected == nil && !oldest {
+			list, rejected = b.svc.DeadLetters.List(group, max(list.First, list.End-engine.MaxExamples),
 				engine.MaxExamples)
-		} else if refused == nil {
-			list, refused = b.svc.DeadLetters.List(group, 0, engine.MaxExamples)
+		} else if rejected == nil {
+			list, rejected = b.svc.DeadLetters.List(group, 0, engine.MaxExamples)
 		}
-		if refused != nil {
+		if rejected != nil {
 			continue
 		}
 		for _, d := range list.Letters {
@@ -81,8 +81,8 @@ func (a *alarms) deadExamples(group string, oldest bool) (all []engine.Example) 
 	return all[:min(len(all), engine.MaxExamples)]
 }
 
-// unreadExamples adds the group's oldest unacknowledged messages to f, if the trail has them.
-func (a *alarms) unreadExamples(ctx context.Context, f *engine.Frozen) {
+// addUnackedExamples adds the group's oldest unacknowledged messages to f, if the trail has them.
+func (a *alertSource) addUnackedExamples(ctx context.Context, f *engine.Frozen) {
 	from := time.UnixMilli(f.Group.OldestWaiting)
 	topics := map[string]bool{}
 	for _, q := range f.Group.Queues {
@@ -90,8 +90,8 @@ func (a *alarms) unreadExamples(ctx context.Context, f *engine.Frozen) {
 	}
 	for topic := range topics {
 		m, err := a.n.trail.store.Search(ctx,
-			trail.Query{Topic: topic, FromMicros: from.UnixMicro(), ToMicros: from.Add(examplesWithin).UnixMicro(),
-				Limit: examplesAsked})
+			trail.Query{Topic: topic, FromMicros: from.UnixMicro(), ToMicros: from.Add(exampleWindow).UnixMicro(),
+				Limit: exampleQueryLimit})
 		switch {
 		case err != nil:
 			f.ExamplesReason = trail.ErrorText(err)
@@ -100,7 +100,7 @@ func (a *alarms) unreadExamples(ctx context.Context, f *engine.Frozen) {
 			f.ExamplesReason = m.Reason
 		}
 		for i := range m.Messages {
-			if one := &m.Messages[i]; waits(f.Group, one) {
+			if one := &m.Messages[i]; isUnacked(f.Group, one) {
 				f.Examples = append(f.Examples, engine.Example{
 					ID: one.ID, Topic: one.Topic, Keys: strings.Join(one.Keys, " "), Broker: one.Broker,
 					QueueID: one.QueueID, Offset: one.QueueOffset, Stored: one.AppendedMicros / 1000,
@@ -111,21 +111,21 @@ func (a *alarms) unreadExamples(ctx context.Context, f *engine.Frozen) {
 	slices.SortStableFunc(f.Examples, func(x, y engine.Example) int { return int(min(1, max(-1, x.Stored-y.Stored))) })
 	f.Examples = f.Examples[:min(len(f.Examples), engine.MaxExamples)]
 	if len(f.Examples) == 0 && f.ExamplesReason == "" {
-		f.ExamplesReason = "the trail has none of them yet"
+		f.ExamplesReason = "the messages have not reached the trail yet"
 	}
 }
 
-// waits reports whether a group has not acknowledged a message.
-func waits(g *inspect.Group, m *trail.Message) bool {
+// isUnacked reports whether group g has yet to acknowledge message m.
+func isUnacked(g *inspect.Group, m *trail.Message) bool {
 	return slices.ContainsFunc(g.Queues, func(q inspect.GroupQueue) bool {
 		return q.Broker == m.Broker && q.Topic == m.Topic && q.QueueID == m.QueueID &&
 			m.QueueOffset >= max(q.Committed, q.Min)
 	})
 }
 
-// before adds to f the recent events about the alert's group or topic, and those about the cluster itself.
-func (a *alarms) before(ctx context.Context, x *engine.Alarm, f *engine.Frozen) {
-	all, err := a.n.trail.store.Events(ctx, f.HappeningsSince*1000, f.At*1000, happenedAsked)
+// addRecentEvents adds to f the recent events about the alert's group or topic, and those about the cluster itself.
+func (a *alertSource) addRecentEvents(ctx context.Context, x *engine.Alarm, f *engine.Frozen) {
+	all, err := a.n.trail.store.Events(ctx, f.HappeningsSince*1000, f.At*1000, eventQueryLimit)
 	if err != nil {
 		f.HappeningsText = trail.ErrorText(err)
 		return

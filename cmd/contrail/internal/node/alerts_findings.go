@@ -10,15 +10,15 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/findings"
 )
 
-// needsFindings reports whether this node shows findings or may send them. Any node can become the alert coordinator,
-// and it must have its baselines by then.
+// needsFindings reports whether this node shows findings in its console or may send them in notifications. Any node
+// can become the alert coordinator, so each must build its baselines in advance.
 func (n *node) needsFindings() bool {
 	return n.conf.Is(config.RoleConsole) || n.conf.Alerts.Enabled && len(n.conf.Alerts.Receivers) > 0
 }
 
 // diagnoser returns the source of the findings in notifications. They are the same as on a consumer group's page.
 func (n *node) diagnoser() notify.Diagnoser {
-	broker := &freshBroker{consoleBroker: n.inspected()}
+	broker := &freshBroker{consoleBroker: n.consoleBroker()}
 	return func(group string) ([]findings.Finding, findings.Coverage) {
 		report := n.diagnosis.report.Load()
 		if report == nil {
@@ -37,8 +37,8 @@ func (n *node) diagnoser() notify.Diagnoser {
 			return active, coverage
 		}
 		// Findings are confirmed against the group's state, so missing state can hide them.
-		if elsewhere := n.groupsElsewhere(); len(elsewhere) > 0 {
-			coverage.Incomplete("coverage-no-replica", "brokers", strings.Join(elsewhere, ", "))
+		if remote := n.remoteGroupNames(); len(remote) > 0 {
+			coverage.Incomplete("coverage-no-replica", "brokers", strings.Join(remote, ", "))
 		} else if len(groups) == 0 {
 			coverage.Incomplete("coverage-no-group")
 		}

@@ -13,10 +13,10 @@ import (
 )
 
 func TestNodeWithoutConsoleSendsFindings(t *testing.T) {
-	old := alarmsEvery
-	alarmsEvery = 200 * time.Millisecond
-	t.Cleanup(func() { alarmsEvery = old })
-	url, notices := told(t)
+	old := alertInterval
+	alertInterval = 200 * time.Millisecond
+	t.Cleanup(func() { alertInterval = old })
+	url, notices := startWebhook(t)
 	n, _ := started(t, func(c *config.Config) {
 		c.Roles = []string{config.RoleBroker}
 		c.Alerts.Receivers = []config.AlertReceiver{{Type: config.Webhook, URL: url, Language: "zh"}}
@@ -27,7 +27,7 @@ func TestNodeWithoutConsoleSendsFindings(t *testing.T) {
 			t.Fatal("the node does not analyze signals")
 		}
 	}
-	svc := n.home().svc
+	svc := n.metaBroker().svc
 	admintest.SendWith(t, svc, "orders", "KEYS", "k1")
 	g, err := svc.Admin.EnsureGroup(t.Context(), "billing")
 	if err != nil {
@@ -50,17 +50,17 @@ func TestNodeWithoutConsoleSendsFindings(t *testing.T) {
 			d := got.Diagnosis
 			if d == nil || len(d.Findings) != 1 || d.Findings[0].Code != findings.ConsumingDisabled ||
 				!strings.HasPrefix(d.Text, "诊断：billing") {
-				t.Errorf("got %+v", d)
+				t.Errorf("got diagnosis %+v, want one consuming-disabled finding in Chinese", d)
 			}
 			return
 		}
 	}
 }
 
-func TestDiagnoserReportsWhatItCannotKnow(t *testing.T) {
+func TestDiagnoserReportsIncompleteCoverage(t *testing.T) {
 	// Without a console and receivers nothing is analyzed, so the test can set the report.
 	n, _ := started(t, func(c *config.Config) { c.Roles = []string{config.RoleBroker} })
-	if _, err := n.home().svc.Admin.EnsureGroup(t.Context(), "billing"); err != nil {
+	if _, err := n.metaBroker().svc.Admin.EnsureGroup(t.Context(), "billing"); err != nil {
 		t.Fatal(err)
 	}
 	analyzed := func(offset time.Duration) *findings.Report {

@@ -20,7 +20,7 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-func alertsOf(t *testing.T, text string) (config.Alerts, error) {
+func loadAlertConfig(t *testing.T, text string) (config.Alerts, error) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "node.yaml")
 	if err := os.WriteFile(file, []byte("alerts:\n  "+strings.ReplaceAll(text, "\n", "\n  ")), 0o600); err != nil {
@@ -33,11 +33,11 @@ func alertsOf(t *testing.T, text string) (config.Alerts, error) {
 	return c.Alerts, err
 }
 
-func TestWhatAlertsSayWrongIsNamed(t *testing.T) {
+func TestInvalidAlertSettings(t *testing.T) {
 	hook := "receivers: [{type: webhook, url: 'http://10.0.0.9/x'"
 	for text, parts := range map[string][]string{
 		"rules: {group-lat: {off: true}}": {`"group-lat"`, "group-late, "},
-		// it is Prometheus's
+		// This rule exists only in Prometheus.
 		"rules: {topic-quiet: {off: true}}":      {`"topic-quiet"`},
 		"rules: {group-late: {threshold: soon}}": {`"soon"`, "5m"},
 		"rules: {group-late: {threshold: -1}}": {"group-late.threshold", "-1",
@@ -63,24 +63,24 @@ func TestWhatAlertsSayWrongIsNamed(t *testing.T) {
 		"receivers: [{type: alertmanager, url: 'http://x', secretFile: /none}]": {"receivers[0].secret", "webhook"},
 		"reciever: []": {"reciever"},
 	} {
-		_, err := alertsOf(t, text)
+		_, err := loadAlertConfig(t, text)
 		if err == nil {
-			t.Errorf("%s is accepted", text)
+			t.Errorf("%s: got no error", text)
 			continue
 		}
 		for _, part := range parts {
 			if !strings.Contains(err.Error(), part) {
-				t.Errorf("%s: %v does not say %q", text, err, part)
+				t.Errorf("%s: got %v, want it to contain %q", text, err, part)
 			}
 		}
 		if strings.Contains(err.Error(), "hidden") {
-			t.Errorf("a password is told: %v", err)
+			t.Errorf("the error reveals the password: %v", err)
 		}
 	}
 }
 
-func TestRulesAreChanged(t *testing.T) {
-	c, err := alertsOf(t,
+func TestAlertRuleOverrides(t *testing.T) {
+	c, err := loadAlertConfig(t,
 		"rules:\n  group-late: {threshold: 10m, hold: 0s}\n  disk-nearly-full: {threshold: 90%}\n  many-retries: {off: true}")
 	if err != nil {
 		t.Fatal(err)
@@ -98,8 +98,8 @@ func TestRulesAreChanged(t *testing.T) {
 	}
 }
 
-// told is a webhook that hands on what it gets.
-func told(t *testing.T) (url string, notices chan notify.Notice) {
+// startWebhook starts a webhook receiver that passes each notice to the returned channel.
+func startWebhook(t *testing.T) (url string, notices chan notify.Notice) {
 	notices = make(chan notify.Notice, 100)
 	s := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		var p notify.Payload
@@ -114,13 +114,13 @@ func told(t *testing.T) (url string, notices chan notify.Notice) {
 	return s.URL, notices
 }
 
-// A backlog that nobody consumes fires, is on the page with what was the matter, is not told again after a restart, and
-// ends when it is consumed.
-func TestANodeFindsAGroupWithoutConsumers(t *testing.T) {
-	old := alarmsEvery
-	alarmsEvery = 200 * time.Millisecond
-	t.Cleanup(func() { alarmsEvery = old })
-	url, notices := told(t)
+// A backlog without consumers fires an alert, which the API serves with its evidence. The alert is not sent again
+// after a restart, and it resolves once the backlog is consumed.
+func TestGroupOfflineAlert(t *testing.T) {
+	old := alertInterval
+	alertInterval = 200 * time.Millisecond
+	t.Cleanup(func() { alertInterval = old })
+	url, notices := startWebhook(t)
 	dir, now := t.TempDir(), config.Duration(0)
 	change := func(c *config.Config) {
 		c.Dir = dir
@@ -134,25 +134,25 @@ func TestANodeFindsAGroupWithoutConsumers(t *testing.T) {
 			select {
 			case n := <-notices:
 				if n.Rule == "group-offline" && n.State != state {
-					t.Fatalf("told %+v, want %s", n, state)
+					t.Fatalf("got notice %+v, want state %s", n, state)
 				}
 				if n.Rule == "group-offline" {
 					return n
 				}
 			case <-time.After(time.Minute):
-				t.Fatalf("nobody is told that it is %s", state)
+				t.Fatalf("no notice with state %s arrived", state)
 			}
 		}
 	}
 	n, stop := started(t, change)
-	svc := n.home().svc
+	svc := n.metaBroker().svc
 	admintest.SendWith(t, svc, "orders", "KEYS", "k1")
 	if _, err := svc.Admin.EnsureGroup(t.Context(), "billing"); err != nil {
 		t.Fatal(err)
 	}
 	commit := func(offset int64) {
 		done := make(chan struct{})
-		n.home().svc.Offsets.Commit(entry.Offset{Group: "billing", Topic: "orders", Offset: offset},
+		n.metaBroker().svc.Offsets.Commit(entry.Offset{Group: "billing", Topic: "orders", Offset: offset},
 			func(*service.Error) { close(done) })
 		<-done
 	}
@@ -165,19 +165,19 @@ func TestANodeFindsAGroupWithoutConsumers(t *testing.T) {
 	if err := json.NewDecoder(get(t, n, "/api/v1/alarms/"+fired.ID).Body).Decode(&i); err != nil {
 		t.Fatal(err)
 	}
-	// the store of the trail is away
+	// ClickHouse is unreachable in this test, so the evidence must explain why it has no examples.
 	if f := i.Alarm.Frozen; f == nil || f.Group.Name != "billing" || len(f.Group.Queues) != 1 ||
 		f.ExamplesReason == "" {
 		t.Errorf("%+v", f)
 	}
 	stop()
 	n, _ = started(t, change)
-	if all := n.consoleAlarms().View().Alarms; !slices.ContainsFunc(all,
+	if all := n.consoleAlerts().View().Alarms; !slices.ContainsFunc(all,
 		func(a engine.Alarm) bool { return a.ID == fired.ID && a.State == engine.Firing }) {
-		t.Errorf("after the restart: %+v", all)
+		t.Errorf("alerts after the restart: got %+v, want the same alert still firing", all)
 	}
 	commit(1)
-	if over := wait("resolved"); over.ID != fired.ID {
-		t.Errorf("%+v", over)
+	if resolved := wait("resolved"); resolved.ID != fired.ID {
+		t.Errorf("%+v", resolved)
 	}
 }

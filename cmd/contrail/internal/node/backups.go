@@ -13,22 +13,22 @@ import (
 )
 
 const (
-	backupsFile = "backups.json" // in the data directory
-	backupsMax  = 64 << 10
+	backupsFile         = "backups.json" // in the data directory
+	maxBackupsFileBytes = 64 << 10
 )
 
-// backupsKnown persists the outcome of the latest backups, as reported by the backup command.
-type backupsKnown struct {
+// backupStatus persists the outcome of the latest backups, as reported by the backup command.
+type backupStatus struct {
 	mu   sync.Mutex
 	file string
 	last inspect.Backups
 }
 
-func (k *backupsKnown) open(dir string) error {
+func (k *backupStatus) open(dir string) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.file = filepath.Join(dir, backupsFile)
-	body, err := vfs.ReadFile(vfs.OS{}, k.file, backupsMax)
+	body, err := vfs.ReadFile(vfs.OS{}, k.file, maxBackupsFileBytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -41,16 +41,16 @@ func (k *backupsKnown) open(dir string) error {
 	return nil
 }
 
-func (k *backupsKnown) get() inspect.Backups {
+func (k *backupStatus) get() inspect.Backups {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.last
 }
 
-func (k *backupsKnown) hear(told inspect.Backups) error {
+func (k *backupStatus) update(report inspect.Backups) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.last = k.last.Newest(told)
+	k.last = k.last.Newest(report)
 	body, err := json.Marshal(k.last)
 	if err == nil && k.file != "" {
 		err = vfs.WriteFileAtomic(vfs.OS{}, k.file, body)
@@ -67,4 +67,4 @@ func (n *node) openBackups() {
 }
 
 // BackupEnded implements remoting.Cluster.
-func (n *node) BackupEnded(told inspect.Backups) error { return n.backups.hear(told) }
+func (n *node) BackupEnded(report inspect.Backups) error { return n.backups.update(report) }

@@ -33,23 +33,24 @@ import (
 
 // broker is this node's replica of one broker group.
 type broker struct {
-	name   string
-	dir    string
-	listen string
-	svc    *service.Service
-	front  atomic.Pointer[remoting.Server] // nil until the port is open; requests may arrive earlier
-	grpc   atomic.Pointer[grpcapi.Member]  // likewise
-	copied atomic.Pointer[catalogCopy]     // nil while this node holds a replica; see elsewhere.go
-	notes  *journal.Log
-	told   string         // address that clients dial
-	store  netip.AddrPort // the same address with an IP, used in message IDs
-	roll   atomic.Pointer[registrar.Registrar]
+	name     string
+	dir      string
+	listen   string
+	svc      *service.Service
+	remoting atomic.Pointer[remoting.Server] // nil until the port is open; requests may arrive earlier
+	grpc     atomic.Pointer[grpcapi.Member]  // nil until the port is open
+	// settings copied from the leader; nil if this node holds a replica (see remote_groups.go)
+	catalogCopy atomic.Pointer[catalogCopy]
+	notes       *journal.Log
+	advertised  string         // address that clients dial
+	store       netip.AddrPort // the same address with an IP, used in message IDs
+	registrar   atomic.Pointer[registrar.Registrar]
 
 	registering sync.Mutex
 	stops       []func(context.Context) error // cleanup functions, in start order
-	endShipper  func()                        // nil if the trail is not being shipped
+	stopShipper func()                        // nil if the trail is not being shipped
 
-	journaled uint64 // the next journal record when the replica was opened
+	journalStart uint64 // sequence number of the next journal record at the time the replica was opened
 
 	terms   cluster.Terms
 	ledTerm uint64 // last recorded term in which this replica led; owned by the shard's loop
@@ -62,24 +63,24 @@ func (n *node) startBrokers(ctx context.Context) error {
 	if n.conf.Replication.On() {
 		return n.startMembers(ctx)
 	}
-	told, store, err := n.conf.Advertised()
+	advertised, store, err := n.conf.Advertised()
 	if err != nil {
 		return err
 	}
 	b := &broker{name: n.conf.Broker, dir: filepath.Join(n.conf.Dir, n.conf.Broker), listen: n.conf.Remoting.Listen,
-		told: told, store: store}
+		advertised: advertised, store: store}
 	n.brokers.add(b)
 	n.onStop(n.stopBrokers)
 	if err := n.openBroker(ctx, b, n.serviceOptions(b)); err != nil {
 		return err
 	}
-	if err := n.knowUsers(ctx); err != nil {
+	if err := n.loadUsers(ctx); err != nil {
 		return err
 	}
-	return n.startFront(b)
+	return n.startRemoting(b)
 }
 
-// openBroker recovers a group's log.
+// openBroker opens a broker group's delivery journal and recovers its log.
 func (n *node) openBroker(ctx context.Context, b *broker, o service.Options) error {
 	var err error
 	n.hadLog = n.hadLog || !noLog(o.Dir)
@@ -88,20 +89,20 @@ func (n *node) openBroker(ctx context.Context, b *broker, o service.Options) err
 		return err
 	}
 	b.onStop(func(context.Context) error { return b.notes.Close() })
-	err = n.keepAway(b, &o)
+	err = n.configureTieredStorage(b, &o)
 	if err != nil {
 		return err
 	}
-	began := time.Now()
+	start := time.Now()
 	b.svc, err = service.Open(ctx, o)
 	if err != nil {
-		telemetry.Recovered(began, o.Dir, 0, err)
+		telemetry.Recovered(start, o.Dir, 0, err)
 		return err
 	}
-	telemetry.Recovered(began, o.Dir, b.svc.Shard().Applied(), nil)
-	b.journaled = b.notes.Flushed()
+	telemetry.Recovered(start, o.Dir, b.svc.Shard().Applied(), nil)
+	b.journalStart = b.notes.Flushed()
 	b.onStop(func(context.Context) error { return b.svc.Close() })
-	n.log.Info("log recovered", "dir", o.Dir, "took", time.Since(began).Round(time.Millisecond),
+	n.log.Info("log recovered", "dir", o.Dir, "took", time.Since(start).Round(time.Millisecond),
 		"entry", b.svc.Shard().Applied())
 	return nil
 }
@@ -119,7 +120,7 @@ func (n *node) lockDir() error {
 	unfinished := filepath.Join(n.conf.Dir, backups.Unfinished)
 	_, err = vfs.ReadFile(vfs.OS{}, unfinished, 1<<10)
 	if err == nil {
-		return fmt.Errorf("dir: a restore into %s did not end: empty the folder, and restore it again", n.conf.Dir)
+		return fmt.Errorf("dir: the restore into %s did not finish; empty the directory and restore again", n.conf.Dir)
 	}
 	return nil
 }
@@ -139,48 +140,48 @@ func (n *node) serviceOptions(b *broker) service.Options {
 		MaxMessage:          int(c.Log.MaxMessage),
 		PullMessages:        c.Log.PullMessages,
 		AutoCreateTopic:     c.Log.AutoTopic, AutoCreateGroup: c.Log.AutoGroup, TraceTopic: c.Log.TraceTopic, Log: n.log,
-		Delivered: b.delivered, Times: b.times, OnEvent: b.record,
+		Delivered: b.recordDelivery, Times: b.recordEntryTimes, OnEvent: b.record,
 		Sealed: telemetry.Sealed, Digest: true,
 	}
 }
 
 // portStats returns the port's counters, which are zero until it is open.
 func (b *broker) portStats() *rpc.Stats {
-	if front := b.front.Load(); front != nil {
-		return front.Stats()
+	if srv := b.remoting.Load(); srv != nil {
+		return srv.Stats()
 	}
 	return new(rpc.Stats)
 }
 
-func (n *node) startFront(b *broker) error {
-	refused := newRefusals(b.notes.AddEvent).refused
-	front, err := remoting.Start(b.svc, remoting.Options{
+func (n *node) startRemoting(b *broker) error {
+	rejected := newRejectionAggregator(b.notes.AddEvent).rejected
+	srv, err := remoting.Start(b.svc, remoting.Options{
 		Cluster: n.conf.Cluster, Broker: b.name, Listen: b.listen, VIP: n.conf.Remoting.VIP, Log: n.log,
 		Leader: n.leaderOf(b), Reserved: n.reservedAddresses(),
-		BeforeWrite: b.notes.Flush, OnResponse: n.latency.ObserveAll, OnEvent: b.record, OnReject: refused,
-		Node: n, Trail: &n.copies, Alerts: n.alarmsAsked, Recall: b.recalled(), Guard: n.guard,
+		BeforeWrite: b.notes.Flush, OnResponse: n.latency.ObserveAll, OnEvent: b.record, OnReject: rejected,
+		Node: n, Trail: &n.trailBackup, Alerts: n.handleAlertSync, Recall: b.loadClientRegistry(), Guard: n.guard,
 		Users: n.remotingUsers(), Signals: n.diagnosis.serveFrame,
 		TLS: n.tls, TLSOnly: n.conf.Remoting.TLS == config.TLSEnforcing, Nodes: n.peers.has,
-		Peers: n.toPeers(),
+		Peers: n.peerTLS(),
 	})
 	if err != nil {
 		return fmt.Errorf("%w (remoting.listen)", err)
 	}
-	b.front.Store(front)
-	b.grpc.Store(n.grpcMember(b, refused))
-	b.onStop(front.Shutdown)
-	n.remember(b)
-	n.log.Info("broker listens", "broker", b.name, "address", front.Addr(), "clientsDial", b.told,
+	b.remoting.Store(srv)
+	b.grpc.Store(n.grpcMember(b, rejected))
+	b.onStop(srv.Shutdown)
+	n.startRegistrySaver(b)
+	n.log.Info("broker listening", "broker", b.name, "address", srv.Addr(), "clientsDial", b.advertised,
 		"ack", n.conf.Log.Ack)
 	if !n.guard.Enforces() && !strings.HasPrefix(b.listen, "127.") {
 		n.log.Warn("any client that can reach the broker port can send and consume (access.mode)", "address", b.listen,
 			"mode", n.conf.Access.Mode)
 	}
-	m := namesrv.Member{Cluster: n.conf.Cluster, Broker: b.name, Addr: b.told, ID: b.svc.BrokerID(),
+	m := namesrv.Member{Cluster: n.conf.Cluster, Broker: b.name, Addr: b.advertised, ID: b.svc.BrokerID(),
 		Term: b.svc.Shard().Term()}
-	roll := registrar.Start(m, n.nameServers(), b.svc.Admin, n.log)
-	b.roll.Store(roll)
-	b.svc.Admin.OnTopicChange(roll.Changed)
+	reg := registrar.Start(m, n.nameServers(), b.svc.Admin, n.log)
+	b.registrar.Store(reg)
+	b.svc.Admin.OnTopicChange(reg.Changed)
 	first := b == n.brokers.first() // record start and stop once per node, not once per broker group
 	if first {
 		b.record(journal.NewEvent(journal.NodeStarted, "node", n.conf.Node, "version", Version))
@@ -189,7 +190,7 @@ func (n *node) startFront(b *broker) error {
 		if first {
 			b.record(journal.NewEvent(journal.NodeStopping, "node", n.conf.Node))
 		}
-		roll.Close()
+		reg.Close()
 		return nil
 	})
 	return nil
@@ -198,7 +199,7 @@ func (n *node) startFront(b *broker) error {
 // reservedAddresses returns the addresses in the configuration and those of broker groups that were added later.
 func (n *node) reservedAddresses() []string {
 	all := n.conf.ReservedAddresses()
-	for _, g := range n.plan().Groups {
+	for _, g := range n.topology().Groups {
 		all = slices.AppendSeq(all, maps.Values(g.Addrs))
 	}
 	return all
@@ -215,9 +216,9 @@ func (n *node) nameServers() (servers []registrar.NameServer) {
 	return servers
 }
 
-// delivered adds a delivery to the journal. The front end flushes the journal before it writes the
+// recordDelivery adds a delivery to the journal. The protocol server flushes the journal before it writes the
 // response.
-func (b *broker) delivered(d service.Delivery) {
+func (b *broker) recordDelivery(d service.Delivery) {
 	n := journal.Delivery{
 		Topic: d.Topic, Group: d.Group, Client: d.Identity.ClientID, Language: d.Identity.Language,
 		Version:      d.Identity.Version,
@@ -232,9 +233,9 @@ func (b *broker) delivered(d service.Delivery) {
 	b.notes.AddDelivery(&n)
 }
 
-func (b *broker) times(index uint64, formed, synced, committed, answered int64, slowest uint64) {
+func (b *broker) recordEntryTimes(index uint64, appended, synced, committed, acked int64, slowest uint64) {
 	b.notes.AddEntryTimes(journal.EntryTimes{
-		Index: index, AppendedMicros: formed, SyncedMicros: synced, CommittedMicros: committed, AckedMicros: answered,
+		Index: index, AppendedMicros: appended, SyncedMicros: synced, CommittedMicros: committed, AckedMicros: acked,
 		Slowest: slowest,
 	})
 }
@@ -246,4 +247,4 @@ func (b *broker) record(e journal.Event) {
 	b.notes.AddEvent(&e)
 }
 
-var errNoBroker = errors.New("this node has no broker")
+var errNoBroker = errors.New("this node does not have the broker role")

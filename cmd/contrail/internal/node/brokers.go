@@ -68,14 +68,15 @@ func (n *node) stopBrokers(ctx context.Context) (err error) {
 	return err
 }
 
-// progress records the progress of a change to the cluster.
-func (b *broker) progress(p inspect.ChangeProgress) {
+// recordProgress records the progress of a change to the cluster.
+func (b *broker) recordProgress(p inspect.ChangeProgress) {
 	e := journal.NewEvent(p.Code, "broker", b.name, "state", p.State, "percent", p.Percent)
 	maps.Copy(e.Detail, p.Values)
 	b.record(e)
 }
 
-// describe sets the code, the values and the English text of p. fields are as for journal.NewEvent.
+// describe sets the code, the values and the English text of p. fields holds alternating names and values, as in
+// journal.NewEvent.
 func describe(p *inspect.ChangeProgress, code string, fields ...any) {
 	p.Code, p.Values = code, catalog.Values(append(fields, "subject", p.Subject)...)
 	p.Text = changes.Events.Text(catalog.Locale{}, code, p.Values)

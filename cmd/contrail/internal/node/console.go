@@ -26,7 +26,7 @@ func (n *node) startConsole() error {
 	if n.brokers.first() == nil {
 		return errNoBroker
 	}
-	b := n.inspected()
+	b := n.consoleBroker()
 	page, err := web.FS()
 	if err != nil {
 		return fmt.Errorf("console: %w", err)
@@ -43,14 +43,14 @@ func (n *node) startConsole() error {
 	if err != nil {
 		return fmt.Errorf("console.listen: %w", err)
 	}
-	tools := admin.Client{Addr: n.home().store.String()}
+	tools := admin.Client{Addr: n.metaBroker().store.String()}
 	console, err := server.New(server.Options{
 		Broker: &freshBroker{consoleBroker: b}, Flow: n.clusterFlow, Cluster: consoleAdmin{n, tools},
-		Operator: consoleOperator{b, tools}, NoChanges: n.noChanges(l.Addr()), Trail: reader, Alarms: n.consoleAlarms(),
+		Operator: consoleOperator{b, tools}, NoChanges: n.readOnlyReason(l.Addr()), Trail: reader, Alarms: n.consoleAlerts(),
 		Reports: &reports{fs: vfs.OS{}, dir: filepath.Join(n.conf.Dir, "checks")},
-		Post:    n.post(), People: n.consolePeople(), Access: n.consoleAccess(), Static: page, Metrics: m.Handler(),
+		Post:    n.eventPoster(), People: n.consoleAuthenticator(), Access: n.consoleAccess(), Static: page, Metrics: m.Handler(),
 		Hosts: n.conf.Console.Hosts, TraceURL: n.conf.Console.TraceURL, Log: n.log, Version: Version,
-		Served: telemetry.Served, LocalMetrics: n.conf.Console.LocalMetrics, Omitted: n.groupsElsewhere,
+		Served: telemetry.Served, LocalMetrics: n.conf.Console.LocalMetrics, Omitted: n.remoteGroupNames,
 		Findings: n.diagnosis.report.Load,
 	})
 	if err != nil {
@@ -63,19 +63,19 @@ func (n *node) startConsole() error {
 	h := server.HTTPServer(console)
 	go func() {
 		if err := h.Serve(l); err != nil && !errors.Is(err, http.ErrServerClosed) {
-			n.log.Error("the console stopped", "err", err)
+			n.log.Error("console server failed", "err", err)
 		}
 	}()
 	n.onStop(func(ctx context.Context) error { return errors.Join(console.Close(), h.Shutdown(ctx)) })
-	n.page = "http://" + l.Addr().String() + "/"
-	n.log.Info("console listens", "page", n.page)
+	n.consoleURL = "http://" + l.Addr().String() + "/"
+	n.log.Info("console listens", "page", n.consoleURL)
 	return nil
 }
 
-func (n *node) inspected() consoleBroker {
+func (n *node) consoleBroker() consoleBroker {
 	c := consoleBroker{brokers: n.brokers.all, addr: n.memberAddr}
 	if n.members != nil {
-		c.connected, c.elsewhere = n.members.connected, n.elsewhere
+		c.connected, c.remoteGroup = n.members.connected, n.remoteGroup
 	}
 	return c
 }
@@ -85,15 +85,16 @@ func onLoopback(addr net.Addr) bool {
 	return ok && a.IP.IsLoopback()
 }
 
-// noChanges returns the reason why the console is read-only, or "" if it allows changes.
-func (n *node) noChanges(addr net.Addr) string {
+// readOnlyReason returns the reason why the console is read-only, or "" if it allows changes. The console shows it
+// after the words "This console is read-only because".
+func (n *node) readOnlyReason(addr net.Addr) string {
 	switch allow := n.conf.Console.AllowChanges; {
 	case !n.conf.Console.Actions:
-		return "console.actions is false: it is read-only"
+		return "console.actions is false"
 	case allow != nil && !*allow:
 		return "console.allowChanges is false"
 	case allow == nil && !onLoopback(addr) && !n.guard.Enforces():
-		return fmt.Sprintf("it listens on %s, where anybody may reach it, and access control is off (access.mode); console.allowChanges is not set",
+		return fmt.Sprintf("it listens on a non-loopback address (%s), access.mode is not enforce, and console.allowChanges is not set",
 			addr)
 	}
 	return ""
@@ -126,7 +127,7 @@ func (c consoleAdmin) ChangeQueues(topic string, q api.QueuesChange) ([]string, 
 
 // metrics creates the metrics that the console serves at /metrics.
 func (n *node) metrics(b consoleBroker) (*metrics.Metrics, error) {
-	o := metrics.Options{Source: b, Front: n.frontNumbers, Latency: &n.latency, Waiting: b.waiting, Version: Version,
+	o := metrics.Options{Source: b, Front: n.portTotals, Latency: &n.latency, Waiting: b.waiting, Version: Version,
 		Backups: n.backups.get,
 		Proxy:   n.conf.GRPC.Listen != "", Revision: Revision,
 		Topics: n.conf.Console.MetricsTopics, Groups: n.conf.Console.MetricsGroups}
@@ -144,11 +145,11 @@ func (n *node) metrics(b consoleBroker) (*metrics.Metrics, error) {
 	if err != nil {
 		return nil, err
 	}
-	return m, m.Registerer().Register(n.own)
+	return m, m.Registerer().Register(n.registry)
 }
 
-// frontNumbers sums the port counters of all broker groups.
-func (n *node) frontNumbers() (sum metrics.Front) {
+// portTotals sums the port counters of all broker groups.
+func (n *node) portTotals() (sum metrics.Front) {
 	if n.guard != nil {
 		sum.Unknown, sum.Forbidden = n.guard.Unknown.Load(), n.guard.Forbidden.Load()
 	}
@@ -182,7 +183,7 @@ func (n *node) memberAddr(group string, member uint64) string {
 		if p := r.Node(member); p != nil && p.Brokers[group] != "" {
 			return p.Brokers[group]
 		}
-		g, _ := n.plan().Group(group)
+		g, _ := n.topology().Group(group)
 		return g.Addrs[member]
 	}
 	return n.brokers.first().store.String()

@@ -23,8 +23,8 @@ type consoleBroker struct {
 	addr func(group string, member uint64) string
 	// connected reports whether another node is reachable. It is nil on a single node.
 	connected func(node uint64) bool
-	// elsewhere is node.elsewhere; nil on a single node.
-	elsewhere func(*broker) (inspect.LedGroup, bool)
+	// remoteGroup looks up a broker group of which this node holds no replica. It is nil on a single node.
+	remoteGroup func(*broker) (inspect.LedGroup, bool)
 }
 
 // InspectNode implements server.Broker.
@@ -33,8 +33,8 @@ func (c consoleBroker) InspectNode() inspect.Node {
 	for i, b := range c.brokers() {
 		one := b.svc.Inspect.Node()
 		one.Connections = int(b.portStats().Conns.Load())
-		if c.elsewhere != nil {
-			if led, ok := c.elsewhere(b); ok {
+		if c.remoteGroup != nil {
+			if led, ok := c.remoteGroup(b); ok {
 				one.Groups[0] = inspect.BrokerGroup{Name: b.name, Member: one.Groups[0].Member, Term: led.Term,
 					Leader: led.Leader, CommitIndex: led.CommitIndex, Members: slices.Clone(led.Members),
 					Elsewhere: true}
@@ -128,12 +128,12 @@ func (c consoleBroker) InspectGroups() []inspect.Group {
 
 // InspectGroup implements server.Broker.
 func (c consoleBroker) InspectGroup(name string) (inspect.Group, bool) {
-	return groupOf(c.brokers(), func(b *broker) (inspect.Group, bool) { return b.svc.Inspect.Group(name) })
+	return mergeGroup(c.brokers(), func(b *broker) (inspect.Group, bool) { return b.svc.Inspect.Group(name) })
 }
 
-func groupOf(brokers []*broker, inspected func(*broker) (inspect.Group, bool)) (g inspect.Group, found bool) {
+func mergeGroup(brokers []*broker, inspectOne func(*broker) (inspect.Group, bool)) (g inspect.Group, found bool) {
 	for _, b := range brokers {
-		one, ok := inspected(b)
+		one, ok := inspectOne(b)
 		switch {
 		case ok && found:
 			admin.AddGroup(&g, &one)
@@ -257,12 +257,12 @@ func (c consoleBroker) MessagesAt(_ context.Context, position int64) (all [][]by
 func (c consoleBroker) Find(ctx context.Context, topic, key string, unique bool) (all [][]byte, err error) {
 	q := service.QueryRequest{Topic: topic, Key: key, Unique: unique, EndMillis: math.MaxInt64}
 	for _, b := range c.brokers() {
-		body, _, _, refused := b.svc.Query(ctx, q)
-		if refused != nil && refused.Code == service.CodeQueryNotFound {
+		body, _, _, rejected := b.svc.Query(ctx, q)
+		if rejected != nil && rejected.Code == service.CodeQueryNotFound {
 			continue
 		}
-		if refused != nil {
-			return nil, refused
+		if rejected != nil {
+			return nil, rejected
 		}
 		for len(body) > 0 {
 			v, err := message.Parse(body)
@@ -277,14 +277,14 @@ func (c consoleBroker) Find(ctx context.Context, topic, key string, unique bool)
 }
 
 // Read implements server.Broker. It reads from this node's replica.
-func (c consoleBroker) Read(group, topic string, queue int32, from int64, most int) ([]message.View, error) {
+func (c consoleBroker) Read(group, topic string, queue int32, from int64, limit int) ([]message.View, error) {
 	for _, b := range c.brokers() {
 		if b.name != group {
 			continue
 		}
-		all, refused := b.svc.Inspect.Read(topic, queue, from, most)
-		if refused != nil {
-			return nil, refused
+		all, rejected := b.svc.Inspect.Read(topic, queue, from, limit)
+		if rejected != nil {
+			return nil, rejected
 		}
 		return all, nil
 	}

@@ -8,9 +8,9 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
-// A gRPC client is in the registries of all broker groups of a node, and once in the list; each connection of a
-// remoting client is its own.
-func TestClientsOfSeveralBrokerGroups(t *testing.T) {
+// A gRPC client is registered in every broker group of a node but is listed once. Each connection of a remoting client
+// is listed separately.
+func TestClientListMergesBrokerGroups(t *testing.T) {
 	var l clientList
 	l.add([]inspect.Client{
 		{ClientID: "g", Addr: "1:1", Protocol: "grpc", ConnectedAt: 5, LastHeartbeat: 10,
@@ -31,42 +31,42 @@ func TestClientsOfSeveralBrokerGroups(t *testing.T) {
 	}
 }
 
-func TestOfWhatIsKnownOfAClientTheNewestIsShown(t *testing.T) {
-	known := func(heard, given int64, protocol, group string) inspect.ClientDetail {
-		d := inspect.ClientDetail{Client: inspect.Client{Protocol: protocol, LastHeartbeat: heard,
+func TestNewestClientDetailWins(t *testing.T) {
+	known := func(heartbeat, given int64, protocol, group string) inspect.ClientDetail {
+		d := inspect.ClientDetail{Client: inspect.Client{Protocol: protocol, LastHeartbeat: heartbeat,
 			ConsumerOf: []string{group}}, Consumes: []inspect.Consuming{{Group: group}}}
 		if given > 0 {
 			d.Settings = &inspect.ClientSettings{GivenAt: given}
 		}
 		return d
 	}
-	for what, x := range map[string]struct {
-		a, b         inspect.ClientDetail
-		heard, given int64
-		consumes     string
-		of           int
+	for name, x := range map[string]struct {
+		a, b             inspect.ClientDetail
+		heartbeat, given int64
+		consumes         string
+		of               int
 	}{
-		"both":                     {known(1, 7, "grpc", "a"), known(2, 8, "grpc", "b"), 2, 8, "b", 2},
-		"the older has newer ones": {known(1, 9, "grpc", "a"), known(2, 8, "grpc", "b"), 2, 9, "b", 2},
-		"one was told none":        {known(1, 7, "grpc", "a"), known(2, 0, "grpc", "b"), 2, 7, "b", 2},
-		"connections of remoting":  {known(1, 0, "remoting", "a"), known(2, 0, "remoting", "b"), 2, 0, "b", 1},
+		"both":                            {known(1, 7, "grpc", "a"), known(2, 8, "grpc", "b"), 2, 8, "b", 2},
+		"older record has newer settings": {known(1, 9, "grpc", "a"), known(2, 8, "grpc", "b"), 2, 9, "b", 2},
+		"only one record has settings":    {known(1, 7, "grpc", "a"), known(2, 0, "grpc", "b"), 2, 7, "b", 2},
+		"remoting connections":            {known(1, 0, "remoting", "a"), known(2, 0, "remoting", "b"), 2, 0, "b", 1},
 	} {
 		for _, d := range []inspect.ClientDetail{newest(x.a, x.b), newest(x.b, x.a)} {
 			given := int64(0)
 			if d.Settings != nil {
 				given = d.Settings.GivenAt
 			}
-			if d.Client.LastHeartbeat != x.heard || given != x.given || d.Consumes[0].Group != x.consumes ||
+			if d.Client.LastHeartbeat != x.heartbeat || given != x.given || d.Consumes[0].Group != x.consumes ||
 				len(d.Client.ConsumerOf) != x.of {
-				t.Errorf("%s: %+v", what, d)
+				t.Errorf("%s: %+v", name, d)
 			}
 		}
 	}
 }
 
-// A consumer group's lag and dead letters are told by who leads, for each broker group; the other members add nothing
-// but who it is.
-func TestStandingsOfSeveralBrokerGroups(t *testing.T) {
+// A consumer group's lag and dead letters are summed over the leaders of the broker groups. Followers contribute only
+// the group's name.
+func TestGroupLagMergesBrokerGroups(t *testing.T) {
 	led := func(broker string, lag, deletes int64) inspect.GroupLag {
 		return inspect.GroupLag{Leads: true, DeletesAt: deletes, Deleted: 1,
 			Dead: []inspect.Dead{{Broker: broker, Total: 2}}, Group: inspect.Group{

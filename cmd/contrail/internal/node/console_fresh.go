@@ -12,40 +12,40 @@ import (
 )
 
 const (
-	freshPatience = time.Second     // timeout for a leader's response
-	freshPause    = 5 * time.Second // how long an unresponsive leader is skipped
+	leaderQueryTimeout = time.Second     // timeout for a leader's response
+	leaderRetryDelay   = 5 * time.Second // how long an unresponsive leader is skipped
 )
 
 // freshBroker is a consoleBroker that gets consumer groups from the leaders. Only leaders serve
 // pulls, so a follower's record of consumer activity is stale.
 type freshBroker struct {
 	consoleBroker
-	silent sync.Map // time of the last failure, by address
+	failedAt sync.Map // time of the last failure, by address
 }
 
 // InspectGroup implements server.Broker.
 func (c *freshBroker) InspectGroup(name string) (inspect.Group, bool) {
-	return groupOf(c.brokers(), func(b *broker) (inspect.Group, bool) {
+	return mergeGroup(c.brokers(), func(b *broker) (inspect.Group, bool) {
 		own, ok := b.svc.Inspect.Group(name)
 		if !ok || b.svc.Leads() {
 			return own, ok
 		}
-		if g, ok := c.ask(c.addr(b.name, b.svc.Leader()), name); ok {
+		if g, ok := c.queryLeader(c.addr(b.name, b.svc.Leader()), name); ok {
 			return g, true
 		}
 		return own, ok
 	})
 }
 
-func (c *freshBroker) ask(addr, name string) (g inspect.Group, ok bool) {
-	if at, silent := c.silent.Load(addr); addr == "" || silent && time.Since(at.(time.Time)) < freshPause {
+func (c *freshBroker) queryLeader(addr, name string) (g inspect.Group, ok bool) {
+	if at, silent := c.failedAt.Load(addr); addr == "" || silent && time.Since(at.(time.Time)) < leaderRetryDelay {
 		return g, false
 	}
-	k := admin.BrokerAt(addr, freshPatience)
+	k := admin.BrokerAt(addr, leaderQueryTimeout)
 	defer k.Close()
 	f, err := k.Do(wire.InspectGroup, []rpc.Field{{Name: "consumerGroup", Value: name}}, nil)
 	if err != nil {
-		c.silent.Store(addr, time.Now())
+		c.failedAt.Store(addr, time.Now())
 		return g, false
 	}
 	return g, f.Code == 0 && json.Unmarshal(f.Body, &g) == nil

@@ -30,7 +30,7 @@ func (c consoleOperator) As(user string) server.Operator {
 	return c
 }
 
-// groupNamed finds a broker group.
+// groupNamed returns the broker group with the given name.
 func (c consoleOperator) groupNamed(name string) (*inspect.BrokerGroup, error) {
 	g, err := c.Groups([]string{name})
 	if err != nil {
@@ -46,13 +46,13 @@ func (c consoleOperator) DeadLetters(broker, group string, from int64, limit int
 		if b.name != broker {
 			continue
 		}
-		list, refusal := b.svc.DeadLetters.List(group, from, limit)
-		if refusal != nil {
-			return list, &admin.Refusal{Code: refusal.Code, Text: refusal.Text}
+		list, rejection := b.svc.DeadLetters.List(group, from, limit)
+		if rejection != nil {
+			return list, &admin.Refusal{Code: rejection.Code, Text: rejection.Text}
 		}
 		return list, nil
 	}
-	return list, fmt.Errorf("this node has no member of broker group %q", broker)
+	return list, fmt.Errorf("this node has no replica of broker group %q", broker)
 }
 
 func (c consoleOperator) Resend(group string, l api.LetterRef, change *inspect.LetterChange, again bool,
@@ -64,7 +64,7 @@ func (c consoleOperator) Resend(group string, l api.LetterRef, change *inspect.L
 	return admin.ResendLetter(g, group, l.Offset, admin.Resend{Again: again, By: by, Change: change})
 }
 
-func (c consoleOperator) PlanReset(group, topic string, queue int32, millis, offset int64) (places []api.ResetPlace,
+func (c consoleOperator) PlanReset(group, topic string, queue int32, millis, offset int64) (targets []api.ResetPlace,
 	err error) {
 	groups, err := c.Groups(nil)
 	if err != nil {
@@ -72,13 +72,13 @@ func (c consoleOperator) PlanReset(group, topic string, queue int32, millis, off
 	}
 	plan, _, err := c.PreviewReset(groups, admin.ResetFields(group, topic, queue, millis, offset))
 	for _, p := range plan {
-		places = append(places, api.ResetPlace{
+		targets = append(targets, api.ResetPlace{
 			Broker: p.BrokerGroup, Topic: topic, QueueID: p.QueueID, Committed: p.Committed, To: p.To, Min: p.Min,
 			Max: p.Max, Again: p.Again, Skipped: p.Skipped,
 			Oldest: p.Oldest, Newest: p.Newest,
 		})
 	}
-	return places, err
+	return targets, err
 }
 
 func (c consoleOperator) Reset(group string, to api.ResetTo) error {
@@ -99,7 +99,7 @@ func (c consoleOperator) CloneOffsets(from, to, topic string) (done []string, er
 		_, err := admin.AskGroup(&groups[i], wire.CloneGroupOffset, nil, rpc.Field{Name: "srcGroup", Value: from},
 			rpc.Field{Name: "destGroup", Value: to}, rpc.Field{Name: "topic", Value: topic}, c.Actor())
 		if err != nil {
-			return done, fmt.Errorf("%s: %w (cloned before: %d of %d broker groups)", groups[i].Name, err, len(done),
+			return done, fmt.Errorf("%s: %w (offsets were already cloned in %d of %d broker groups)", groups[i].Name, err, len(done),
 				len(groups))
 		}
 		done = append(done, groups[i].Name)
@@ -141,8 +141,8 @@ func (c consoleOperator) Send(topic string, m *api.SendMessage) (api.SentMessage
 		d.Properties = append(d.Properties, name+"="+value)
 	}
 	s, err := messages.Send(messages.Cluster{Broker: c.Addr}, topic, "contrail-console", d, []byte(m.Body))
-	var refused *admin.Refusal
-	if err != nil && !errors.Is(err, messages.ErrNoAnswer) && !errors.As(err, &refused) { // it was not sent at all
+	var rejected *admin.Refusal
+	if err != nil && !errors.Is(err, messages.ErrNoAnswer) && !errors.As(err, &rejected) { // the message was never sent
 		err = &admin.Refusal{Code: service.CodeInvalidParameter, Text: err.Error()}
 	}
 	return api.SentMessage{ID: s.ID, Broker: s.BrokerGroup, QueueID: s.Queue, QueueOffset: s.Offset,
@@ -172,12 +172,12 @@ func (c consoleOperator) ConsumeDirectly(id string, v *api.VerifyMessage) ([]byt
 		rpc.Field{Name: "brokerName", Value: v.Broker}, c.Actor())
 }
 
-// RunningInfo tries each broker group in turn, because the client may not be connected to all of
-// them. As in RocketMQ, a broker to which it is not connected responds with a system error.
-func (c consoleOperator) RunningInfo(a *api.AskRunning) (answer []byte, err error) {
+// RunningInfo tries each broker group in turn, because the client may not be connected to all of them. As in RocketMQ,
+// a broker responds with a system error if the client is not connected to it.
+func (c consoleOperator) RunningInfo(a *api.AskRunning) (response []byte, err error) {
 	groups, err := c.Groups(nil)
 	for i := range groups {
-		answer, err = admin.AskGroup(&groups[i], wire.ConsumerRunningInfo, nil,
+		response, err = admin.AskGroup(&groups[i], wire.ConsumerRunningInfo, nil,
 			rpc.Field{Name: "consumerGroup", Value: a.Group}, rpc.Field{Name: "clientId", Value: a.Client},
 			rpc.Field{Name: "jstackEnable", Value: strconv.FormatBool(a.Stacks)})
 		var r *admin.Refusal
@@ -185,5 +185,5 @@ func (c consoleOperator) RunningInfo(a *api.AskRunning) (answer []byte, err erro
 			break
 		}
 	}
-	return slices.Clone(answer), err
+	return slices.Clone(response), err
 }

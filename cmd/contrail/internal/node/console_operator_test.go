@@ -15,13 +15,13 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// operatorOf is the console's operator of one broker.
+// operatorOf returns a console operator for a single broker.
 func operatorOf(addr string, svc *service.Service) consoleOperator {
 	return consoleOperator{consoleBroker{brokers: func() []*broker { return []*broker{{name: "broker-a", svc: svc}} }},
 		admin.Client{Addr: addr}}
 }
 
-func refusedWith(err error) int {
+func rejectionCode(err error) int {
 	var r *admin.Refusal
 	if errors.As(err, &r) {
 		return r.Code
@@ -29,45 +29,45 @@ func refusedWith(err error) int {
 	return 0
 }
 
-// What the console does reaches a broker, and what the broker says of it comes back.
-func TestConsoleOperates(t *testing.T) {
+// Console actions reach the broker, and the broker's errors are returned to the caller.
+func TestConsoleOffsetAndClientActions(t *testing.T) {
 	addr, svc := admintest.StartBroker(t)
 	o := operatorOf(addr, svc)
-	places, err := o.PlanReset("billing", "orders", -1, 0, -1)
-	if err != nil || len(places) != 1 ||
-		places[0] != (api.ResetPlace{Broker: "broker-a", Topic: "orders", Committed: 2, Max: 3, Again: 2,
-			Oldest: places[0].Oldest, Newest: places[0].Newest}) {
-		t.Fatalf("%+v %v", places, err)
+	targets, err := o.PlanReset("billing", "orders", -1, 0, -1)
+	if err != nil || len(targets) != 1 ||
+		targets[0] != (api.ResetPlace{Broker: "broker-a", Topic: "orders", Committed: 2, Max: 3, Again: 2,
+			Oldest: targets[0].Oldest, Newest: targets[0].Newest}) {
+		t.Fatalf("%+v %v", targets, err)
 	}
 	if err := o.Reset("billing", api.ResetTo{Broker: "broker-a", Topic: "orders", Offset: 1}); err != nil {
 		t.Error(err)
 	}
-	if err := o.Reset("billing", api.ResetTo{Broker: "broker-a", Topic: "orders", Offset: 99}); refusedWith(err) == 0 ||
+	if err := o.Reset("billing", api.ResetTo{Broker: "broker-a", Topic: "orders", Offset: 99}); rejectionCode(err) == 0 ||
 		!strings.Contains(err.Error(), "99") {
-		t.Errorf("behind the end: %v", err)
+		t.Errorf("reset past the end: got %v, want a rejection that names the offset", err)
 	}
 	if done, err := o.CloneOffsets("billing", "audit", "orders"); err != nil || len(done) != 1 {
 		t.Errorf("%v %v", done, err)
 	}
 	if g, _ := svc.Inspect.Group("audit"); len(g.Queues) != 1 || g.Queues[0].Committed != 1 {
-		t.Errorf("cloned: %+v", g.Queues)
+		t.Errorf("got cloned offsets %+v, want one queue at offset 1", g.Queues)
 	}
 	if err := o.Reset("billing",
-		api.ResetTo{Broker: "broker-z", Topic: "orders"}); refusedWith(err) != service.CodeInvalidParameter {
-		t.Errorf("an unknown broker group: %v", err)
+		api.ResetTo{Broker: "broker-z", Topic: "orders"}); rejectionCode(err) != service.CodeInvalidParameter {
+		t.Errorf("unknown broker group: got %v, want an invalid parameter error", err)
 	}
-	if _, err := o.RunningInfo(&api.AskRunning{Group: "billing", Client: "c1"}); refusedWith(err) == 0 ||
+	if _, err := o.RunningInfo(&api.AskRunning{Group: "billing", Client: "c1"}); rejectionCode(err) == 0 ||
 		!strings.Contains(err.Error(), "not online") {
-		t.Errorf("a client that is not there: %v", err)
+		t.Errorf("RunningInfo of an offline client: got %v, want a rejection", err)
 	}
 	if _, err := o.ConsumeDirectly("ID",
 		&api.VerifyMessage{Group: "billing", Client: "c1", Broker: "broker-a",
-			Topic: "orders"}); refusedWith(err) == 0 {
-		t.Errorf("a client that is not there: %v", err)
+			Topic: "orders"}); rejectionCode(err) == 0 {
+		t.Errorf("ConsumeDirectly with an offline client: got %v, want a rejection", err)
 	}
 }
 
-func TestConsoleOperatesOnWhatWaits(t *testing.T) {
+func TestConsoleMessageActions(t *testing.T) {
 	addr, svc := admintest.StartBroker(t)
 	o := operatorOf(addr, svc)
 	admintest.SendWith(t, svc, "orders", "TIMER_DELAY_SEC", "3600")
@@ -77,11 +77,11 @@ func TestConsoleOperatesOnWhatWaits(t *testing.T) {
 	}
 	for _, want := range []string{service.RecallCancelled, service.RecallAlready} {
 		if got, err := o.Cancel("orders", list.Messages[0].Handle); err != nil || got.Outcome != want {
-			t.Errorf("%+v %v, expected %s", got, err, want)
+			t.Errorf("got %+v, %v; want %s", got, err, want)
 		}
 	}
-	if _, err := o.Cancel("orders", "nonsense"); refusedWith(err) != service.CodeInvalidParameter {
-		t.Errorf("no handle: %v", err)
+	if _, err := o.Cancel("orders", "nonsense"); rejectionCode(err) != service.CodeInvalidParameter {
+		t.Errorf("invalid handle: got %v, want an invalid parameter error", err)
 	}
 	admintest.SendWith(t, svc, "orders", "PGROUP", "bank", "TRAN_MSG", "true")
 	h := o.Transactions("bank", 10).Halves[0]
@@ -90,8 +90,8 @@ func TestConsoleOperatesOnWhatWaits(t *testing.T) {
 		t.Fatal(err)
 	}
 	d.Decision = "rollback"
-	if err := o.Decide(&d); refusedWith(err) == 0 {
-		t.Errorf("the first decision wins: %v", err)
+	if err := o.Decide(&d); rejectionCode(err) == 0 {
+		t.Errorf("rollback after commit: got %v, want a rejection", err)
 	}
 	r := admintest.SendWith(t, svc, "orders", "KEYS", "order-7")
 	admintest.SendWith(t, svc, "%RETRY%billing", "KEYS", "order-1")
@@ -109,41 +109,43 @@ func TestConsoleOperatesOnWhatWaits(t *testing.T) {
 	for _, want := range []string{service.OutcomeResent, service.OutcomeAlready} {
 		if got, err := o.Resend("billing", api.LetterRef{Broker: "broker-a"}, nil, false, "console"); err != nil ||
 			got.Outcome != want || got.Topic != "%RETRY%billing" {
-			t.Errorf("%+v %v, expected %s", got, err, want)
+			t.Errorf("got %+v, %v; want %s", got, err, want)
 		}
 	}
-	if _, err := o.DeadLetters("broker-a", "nobody", 0, 10); refusedWith(err) != service.CodeSubscriptionGroupMissing {
-		t.Errorf("an unknown group: %v", err)
+	if _, err := o.DeadLetters("broker-a", "nobody", 0, 10); rejectionCode(err) != service.CodeSubscriptionGroupMissing {
+		t.Errorf("unknown group: got %v, want a missing group error", err)
 	}
 }
 
-// Changes are possible on loopback unless the configuration says otherwise, and never on a console that is read-only.
-func TestWhetherTheConsoleActs(t *testing.T) {
+// By default the console allows changes only on loopback. console.allowChanges overrides that, unless console.actions
+// is false.
+func TestReadOnlyReason(t *testing.T) {
 	yes, no := true, false
-	here, there := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 8080}, &net.TCPAddr{IP: net.IPv4zero, Port: 8080}
+	loopback, public := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 8080}, &net.TCPAddr{IP: net.IPv4zero, Port: 8080}
 	for _, x := range []struct {
 		actions bool
 		allow   *bool
 		at      net.Addr
 		why     string
 	}{
-		{true, nil, here, ""}, {true, &yes, there, ""}, {true, &no, here, "console.allowChanges is false"},
-		{true, nil, there, "0.0.0.0:8080"},
-		{false, nil, here, "console.actions is false"}, {false, &yes, here, "console.actions is false"},
+		{true, nil, loopback, ""}, {true, &yes, public, ""}, {true, &no, loopback, "console.allowChanges is false"},
+		{true, nil, public, "0.0.0.0:8080"},
+		{false, nil, loopback, "console.actions is false"}, {false, &yes, loopback, "console.actions is false"},
 	} {
 		n := &node{conf: config.Default()}
 		if !n.conf.Console.Actions {
-			t.Fatal("a console acts by default")
+			t.Fatal("console.actions defaults to false, want true")
 		}
 		n.conf.Console.Actions, n.conf.Console.AllowChanges = x.actions, x.allow
-		if why := n.noChanges(x.at); !strings.Contains(why, x.why) || (why == "") != (x.why == "") {
+		if why := n.readOnlyReason(x.at); !strings.Contains(why, x.why) || (why == "") != (x.why == "") {
 			t.Errorf("%+v: %q", x, why)
 		}
 	}
 }
 
-// A test message of the page is stored once and can be read by looking; what was not sent is not told as unknown.
-func TestConsoleSendsAndLooks(t *testing.T) {
+// A test message from the console is stored once and can be browsed without being consumed. A message that was never
+// sent is reported as rejected, not as having an unknown outcome.
+func TestConsoleSendAndBrowse(t *testing.T) {
 	addr, svc := admintest.StartBroker(t)
 	o := operatorOf(addr, svc)
 	sent, err := o.Send("orders", &api.SendMessage{Body: "hello", Keys: "k-1", Tag: "paid",
@@ -157,14 +159,14 @@ func TestConsoleSendsAndLooks(t *testing.T) {
 		t.Fatalf("%d messages, %v", len(all), err)
 	}
 	if none, err := o.broker.Read("broker-a", "orders", 0, 4, 10); err != nil || len(none) != 0 {
-		t.Errorf("behind the end: %d messages, %v", len(none), err)
+		t.Errorf("read past the end: got %d messages, %v; want none", len(none), err)
 	}
 	if groups := svc.Inspect.TopicGroups("orders"); len(groups) != 1 {
-		t.Errorf("looking is seen as consuming: %v", groups)
+		t.Errorf("browsing added a consumer group: %v", groups)
 	}
 	if _, err := o.Send("orders", &api.SendMessage{Body: "x",
-		Properties: map[string]string{"KEYS": "a"}}); refusedWith(err) != service.CodeInvalidParameter {
-		t.Errorf("a reserved property: %v", err)
+		Properties: map[string]string{"KEYS": "a"}}); rejectionCode(err) != service.CodeInvalidParameter {
+		t.Errorf("reserved property: got %v, want an invalid parameter error", err)
 	}
 	later, err := o.Send("orders", &api.SendMessage{Body: "later", DelayMillis: 60_000})
 	if err != nil || later.QueueOffset != -1 {

@@ -21,7 +21,7 @@ func (n *node) startDebug() error {
 		return fmt.Errorf("debug.listen: %w", err)
 	}
 	if a, ok := l.Addr().(*net.TCPAddr); !ok || !a.IP.IsLoopback() {
-		return errors.Join(fmt.Errorf("debug.listen: %s is not loopback: profiles show what is in memory", addr),
+		return errors.Join(fmt.Errorf("debug.listen: %s must be a loopback address, because profiles reveal the contents of memory", addr),
 			l.Close())
 	}
 	mux := http.NewServeMux()
@@ -31,6 +31,6 @@ func (n *node) startDebug() error {
 	s := &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second}
 	go func() { _ = s.Serve(l) }()
 	n.onStop(func(context.Context) error { return s.Close() })
-	n.log.Info("profiles", "address", l.Addr())
+	n.log.Info("pprof server listening", "address", l.Addr())
 	return nil
 }

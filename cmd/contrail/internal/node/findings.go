@@ -19,20 +19,20 @@ import (
 )
 
 const (
-	framesKept = 4 // for other nodes, whose clocks may be behind
-	// frameWait is how long another node's request waits for a bucket to end here.
+	framesKept = 4 // past frames kept for other nodes, whose clocks may be behind
+	// frameWait is how long a request from another node waits for this node to finish the requested time bucket.
 	frameWait = 2500 * time.Millisecond
 	framePoll = 50 * time.Millisecond
 )
 
-// diagnosis holds the results of live diagnosis. Each node records the broker groups that it leads, fetches the other
-// nodes' frames and analyzes them all. Every console therefore has the same findings, and a baseline survives the loss
-// of any node.
+// diagnosis holds the results of live diagnosis. Each node records signals for the broker groups that it leads, in one
+// frame per time bucket. It fetches the other nodes' frames and analyzes them all. Every console therefore shows the
+// same findings, and the baselines survive the loss of any node.
 type diagnosis struct {
 	report atomic.Pointer[findings.Report]
 
 	mu     sync.Mutex
-	frames []signals.Frame // this node's newest
+	frames []signals.Frame // this node's most recent frames
 }
 
 // startDiagnosis starts one goroutine that records signals and one that analyzes them.
@@ -42,7 +42,7 @@ func (n *node) startDiagnosis(ctx context.Context) {
 	var recording sync.WaitGroup
 	recording.Go(func() {
 		defer close(closed)
-		defer n.surviveDiagnosis()
+		defer n.recoverDiagnosis()
 		n.recordSignals(ctx, func(f signals.Frame) {
 			d.mu.Lock()
 			d.frames = append(d.frames[max(0, len(d.frames)+1-framesKept):], f)
@@ -53,24 +53,24 @@ func (n *node) startDiagnosis(ctx context.Context) {
 			}
 		})
 	})
-	go n.analyze(closed) // a shutdown does not wait for a node that does not respond
+	go n.analyze(closed) // not awaited, so that an unresponsive node does not delay shutdown
 	n.onStop(func(context.Context) error { cancel(); recording.Wait(); return nil })
 }
 
-// surviveDiagnosis keeps a bug in live diagnosis from stopping the broker. The console then reports that the last
-// analysis is old.
-func (n *node) surviveDiagnosis() {
+// recoverDiagnosis recovers from a panic, so that a bug in live diagnosis cannot stop the broker. The console then
+// reports that the analysis is out of date.
+func (n *node) recoverDiagnosis() {
 	if p := recover(); p != nil {
 		n.log.Error("live diagnosis stopped until the next restart", "panic", p, "stack", string(debug.Stack()))
 	}
 }
 
 func (n *node) analyze(closed <-chan signals.Frame) {
-	defer n.surviveDiagnosis()
+	defer n.recoverDiagnosis()
 	var peers []*rpc.Client
 	for _, p := range n.conf.Replication.Nodes {
 		if p.ID != n.conf.Replication.ID {
-			c := admin.BrokerAt(p.Brokers[n.home().name], frameWait+time.Second)
+			c := admin.BrokerAt(p.Brokers[n.metaBroker().name], frameWait+time.Second)
 			defer c.Close()
 			peers = append(peers, &c)
 		}
@@ -109,7 +109,7 @@ func fetchFrame(c *rpc.Client, endMicros int64) (frame signals.Frame) {
 func (d *diagnosis) serveFrame(body []byte) ([]byte, *service.Error) {
 	end, err := strconv.ParseInt(string(body), 10, 64)
 	if err != nil {
-		return nil, service.Reject(service.CodeInvalidParameter, "invalid end of a bucket %.32q", body)
+		return nil, service.Reject(service.CodeInvalidParameter, "invalid bucket end time %.32q", body)
 	}
 	for deadline := time.Now().Add(frameWait); time.Now().Before(deadline); time.Sleep(framePoll) {
 		d.mu.Lock()

@@ -7,16 +7,16 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 )
 
-// TestVersionsOfOtherNodes: what a node ran before it went away says nothing of what it runs next.
+// A node's version becomes unknown when it stops reporting, because it may come back with another one.
 func TestVersionsOfOtherNodes(t *testing.T) {
 	f, now := &flow{}, time.Now()
-	f.hear(2, &inspect.NodeFlow{Version: "v1"}, inspect.Flow{}, now)
-	f.hear(3, &inspect.NodeFlow{Version: ""}, inspect.Flow{}, now)
+	f.addReport(2, &inspect.NodeFlow{Version: "v1"}, inspect.Flow{}, now)
+	f.addReport(3, &inspect.NodeFlow{Version: ""}, inspect.Flow{}, now)
 	for _, x := range []struct {
 		node  uint64
 		after time.Duration
 		want  string
-	}{{2, 0, "v1"}, {2, flowGap + 1, ""}, {3, 0, inspect.EarlierVersion}, {4, 0, ""}} {
+	}{{2, 0, "v1"}, {2, reportMaxAge + 1, ""}, {3, 0, inspect.EarlierVersion}, {4, 0, ""}} {
 		if got := f.versionOf(x.node, now.Add(x.after)); got != x.want {
 			t.Errorf("node %d after %v: %q, want %q", x.node, x.after, got, x.want)
 		}
@@ -30,12 +30,12 @@ func TestNewLogCommandsWaitForTheUpgrade(t *testing.T) {
 		format int
 		want   bool
 	}{{2, 0, false}, {3, 7, false}, {2, 7, true}} {
-		f.hear(step.node, &inspect.NodeFlow{Format: step.format}, inspect.Flow{}, time.Now())
-		if got := f.understand(7, 1, []uint64{1, 2, 3}); got != step.want {
-			t.Errorf("step %d: got %v", i, got)
+		f.addReport(step.node, &inspect.NodeFlow{Format: step.format}, inspect.Flow{}, time.Now())
+		if got := f.supportsFormat(7, 1, []uint64{1, 2, 3}); got != step.want {
+			t.Errorf("step %d: got %v, want %v", i, got, step.want)
 		}
 	}
-	if new(flow).understand(7, 1, []uint64{1, 2, 3}) || !f.understand(7, 1, []uint64{1, 2, 4}) {
-		t.Error("a majority of known nodes should be needed, and enough")
+	if new(flow).supportsFormat(7, 1, []uint64{1, 2, 3}) || !f.supportsFormat(7, 1, []uint64{1, 2, 4}) {
+		t.Error("a format must count as supported exactly when a majority is known to support it")
 	}
 }

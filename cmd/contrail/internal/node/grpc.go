@@ -57,8 +57,8 @@ func (n *node) startGRPC() error {
 		return fmt.Errorf("%w (grpc.listen)", err)
 	}
 	n.onStop(s.Shutdown)
-	n.log.Info("gRPC listens", "address", s.Addr(), "clientsDial", cmp.Or(front, advertise), "tls", n.conf.GRPC.TLS,
-		"certificate", cmp.Or(n.conf.GRPC.Cert, "made at this start"))
+	n.log.Info("gRPC server listening", "address", s.Addr(), "clientsDial", cmp.Or(front, advertise), "tls", n.conf.GRPC.TLS,
+		"certificate", cmp.Or(n.conf.GRPC.Cert, "self-signed, generated at startup"))
 	return nil
 }
 
@@ -75,12 +75,12 @@ func (n *node) grpcMembers() []*grpcapi.Member {
 }
 
 // grpcMember returns the gRPC server's view of a replica.
-func (n *node) grpcMember(b *broker, refused func(remoting.Rejection)) *grpcapi.Member {
+func (n *node) grpcMember(b *broker, rejected func(remoting.Rejection)) *grpcapi.Member {
 	return &grpcapi.Member{
-		Name: b.name, Service: b.svc, Clients: b.front.Load().Clients(), Flush: b.notes.Flush, Leader: n.grpcLeader(b),
+		Name: b.name, Service: b.svc, Clients: b.remoting.Load().Clients(), Flush: b.notes.Flush, Leader: n.grpcLeader(b),
 		Copied: b.copiedCatalog,
 		OnReject: func(c *service.Client, a grpcapi.CallInfo, err *service.Error) {
-			refused(remoting.Rejection{Request: err.Code, Client: c.Identity().ClientID, Addr: c.AddrText(),
+			rejected(remoting.Rejection{Request: err.Code, Client: c.Identity().ClientID, Addr: c.AddrText(),
 				Topic: a.Topic, Group: a.Group, Keys: a.Keys, Text: a.Call + ": " + err.Text})
 		},
 	}
@@ -143,7 +143,7 @@ func (n *node) certificate(mode string, protocols ...string) *tls.Config {
 	if mode == config.TLSDisabled {
 		return nil
 	}
-	return &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: protocols, Certificates: []tls.Certificate{n.pair}}
+	return &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: protocols, Certificates: []tls.Certificate{n.cert}}
 }
 
 // keyPair loads the configured certificate or generates a self-signed one. Most RocketMQ 5 clients

@@ -28,16 +28,16 @@ import (
 )
 
 const (
-	balanceEvery = time.Second
-	handOverFor  = 3 * time.Second // how long shutdown waits for leadership transfers
+	balanceInterval = time.Second
+	transferTimeout = 3 * time.Second // how long shutdown waits for leadership transfers
 )
 
-// members connects this node's replicas to the other nodes.
+// members holds the transport that connects this node's replicas to the other nodes.
 type members struct {
 	net    *transport.Transport
 	groups atomic.Pointer[map[string]*broker] // replicas that receive raft messages
-	trail  atomic.Pointer[trailStore]         // whose engine other nodes may use
-	who    *identity.Identity
+	trail  atomic.Pointer[trailStore]         // lets other nodes reach this node's trail engine
+	ident  *identity.Identity
 }
 
 // startMembers opens this node's replica of every broker group and connects to the other nodes.
@@ -47,7 +47,7 @@ func (n *node) startMembers(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	who, err := identity.Open(vfs.OS{}, n.conf.Dir, r.ID)
+	ident, err := identity.Open(vfs.OS{}, n.conf.Dir, r.ID)
 	if err != nil {
 		return err
 	}
@@ -55,17 +55,17 @@ func (n *node) startMembers(ctx context.Context) error {
 	m.groups.Store(&map[string]*broker{})
 	n.members = m
 	m.net, err = transport.Start(transport.Options{
-		Cluster: n.conf.Cluster, Node: r.ID, Incarnation: who.Incarnation(),
+		Cluster: n.conf.Cluster, Node: r.ID, Incarnation: ident.Incarnation(),
 		Listen: hostport.Listen(r.Node(r.ID).Listen), Key: key,
-		Vet:     who.Vet,
+		Vet:     ident.Vet,
 		Message: m.message, PeerMessage: m.peerMessage, Unreachable: m.unreachable, Stream: n.serveStream, Log: n.log,
 	})
 	if err != nil {
 		return fmt.Errorf("%w (replication.nodes: listen)", err)
 	}
 	n.onStop(func(context.Context) error { return m.net.Close() })
-	m.who = who
-	if err := n.agreed.Load(n.conf.Dir); err != nil {
+	m.ident = ident
+	if err := n.topo.Load(n.conf.Dir); err != nil {
 		return err
 	}
 	n.onStop(n.stopBrokers)
@@ -79,19 +79,19 @@ func (n *node) startMembers(ctx context.Context) error {
 			return err
 		}
 	}
-	n.hear(n.brokers.all())
-	n.meet()
-	n.balance()
-	if err := n.knowUsers(ctx); err != nil {
+	n.routeRaftMessages(n.brokers.all())
+	n.setPeers()
+	n.startBalancer()
+	if err := n.loadUsers(ctx); err != nil {
 		return err
 	}
 	for _, b := range n.brokers.all() {
-		if err := n.startFront(b); err != nil {
+		if err := n.startRemoting(b); err != nil {
 			return err
 		}
 		b.register() // the leader may have changed before the registrar existed
 	}
-	n.onStop(n.handOver)
+	n.onStop(n.transferLeadership)
 	return nil
 }
 
@@ -100,17 +100,17 @@ func (n *node) newMember(name, addr string) (*broker, error) {
 	if err != nil {
 		return nil, fmt.Errorf("broker group %s: this node's address: %w", name, err)
 	}
-	return &broker{name: name, dir: filepath.Join(n.conf.Dir, name), listen: hostport.Listen(addr), told: addr,
+	return &broker{name: name, dir: filepath.Join(n.conf.Dir, name), listen: hostport.Listen(addr), advertised: addr,
 		store: store}, nil
 }
 
-// openMember recovers this node's replica of a group whose initial members are founders.
-func (n *node) openMember(ctx context.Context, b *broker, founders []uint64) error {
-	o, name, who := n.serviceOptions(b), b.name, n.members.who
-	if err := who.Check(name, founders, noLog(o.Dir)); err != nil {
-		return fmt.Errorf("%s: %w (replication.founders: %v)", o.Dir, err, founders)
+// openMember recovers this node's replica of a broker group. initialMembers are the nodes that bootstrap the group.
+func (n *node) openMember(ctx context.Context, b *broker, initialMembers []uint64) error {
+	o, name, ident := n.serviceOptions(b), b.name, n.members.ident
+	if err := ident.Check(name, initialMembers, noLog(o.Dir)); err != nil {
+		return fmt.Errorf("%s: %w (replication.founders: %v)", o.Dir, err, initialMembers)
 	}
-	o.MemberID, o.Voters = n.conf.Replication.ID, founders
+	o.MemberID, o.Voters = n.conf.Replication.ID, initialMembers
 	for _, p := range n.conf.Replication.Nodes {
 		o.Nodes = append(o.Nodes, p.ID)
 	}
@@ -118,12 +118,12 @@ func (n *node) openMember(ctx context.Context, b *broker, founders []uint64) err
 	o.PeerMessage = func(to uint64, kind shard.PeerMessageKind, body []byte) {
 		n.members.net.PeerMessage(name, to, uint8(kind), body)
 	}
-	o.SupportsFormat = func(format int, nodes []uint64) bool { return n.flow.understand(format, o.MemberID, nodes) }
-	o.OnLeaderChange = func(st shard.Status) { n.led(b, st) }
+	o.SupportsFormat = func(format int, nodes []uint64) bool { return n.flow.supportsFormat(format, o.MemberID, nodes) }
+	o.OnLeaderChange = func(st shard.Status) { n.onLeaderChange(b, st) }
 	if err := n.openBroker(ctx, b, o); err != nil {
 		return err
 	}
-	return who.Opened(name, founders)
+	return ident.Opened(name, initialMembers)
 }
 
 // noLog reports whether dir holds neither a log nor the marker of a repair in progress.
@@ -135,8 +135,8 @@ func noLog(dir string) bool {
 		})
 }
 
-// hear routes incoming raft messages to the given replicas.
-func (n *node) hear(brokers []*broker) {
+// routeRaftMessages routes incoming raft messages to the given replicas.
+func (n *node) routeRaftMessages(brokers []*broker) {
 	groups := map[string]*broker{}
 	for _, b := range brokers {
 		groups[b.name] = b
@@ -144,8 +144,8 @@ func (n *node) hear(brokers []*broker) {
 	n.members.groups.Store(&groups)
 }
 
-// meet gives the transport the addresses of the other nodes.
-func (n *node) meet() {
+// setPeers gives the transport the addresses of the other nodes.
+func (n *node) setPeers() {
 	peers := map[uint64]string{}
 	for _, p := range n.conf.Replication.Nodes {
 		if p.ID != n.conf.Replication.ID {
@@ -196,36 +196,36 @@ func (n *node) leaderOf(b *broker) func() (string, bool) {
 	}
 }
 
-// led handles a leadership change. The shard's loop calls it.
-func (n *node) led(b *broker, st shard.Status) {
+// onLeaderChange handles a leadership change. The shard's loop calls it.
+func (n *node) onLeaderChange(b *broker, st shard.Status) {
 	b.register()
 	b.terms.Note(st.Term, st.Lead)
 	if st.Leads {
 		n.log.Info("this member leads", "broker", b.name, "term", st.Term)
 	}
-	b.leaderChanged(&n.conf.Replication, st)
+	b.recordLeaderChange(&n.conf.Replication, st)
 }
 
-// leaderChanged records an event for a leadership change. The shard's loop calls it.
-func (b *broker) leaderChanged(r *config.Replication, st shard.Status) {
+// recordLeaderChange records an event for a leadership change. The shard's loop calls it.
+func (b *broker) recordLeaderChange(r *config.Replication, st shard.Status) {
 	own := r.NodeName(st.ID)
 	if b.ledTerm != 0 && (!st.Leads || st.Term != b.ledTerm) {
-		b.noteLeader(journal.LeaderSteppedDown, trail.StateStops, own, own, b.ledTerm)
+		b.recordLeaderEvent(journal.LeaderSteppedDown, trail.StateStops, own, own, b.ledTerm)
 	}
 	b.ledTerm = 0
 	switch {
 	case st.Leads:
 		b.ledTerm = st.Term
-		b.noteLeader(journal.LeaderElected, trail.StateLeads, own, own, st.Term)
+		b.recordLeaderEvent(journal.LeaderElected, trail.StateLeads, own, own, st.Term)
 	case st.Lead == st.ID: // elected, but not ready to serve yet
 	case st.Lead == 0:
-		b.noteLeader(journal.LeaderUnknown, trail.StateNoLeader, own, "", st.Term)
+		b.recordLeaderEvent(journal.LeaderUnknown, trail.StateNoLeader, own, "", st.Term)
 	default:
-		b.noteLeader(journal.LeaderFollowed, trail.StateFollows, own, r.NodeName(st.Lead), st.Term)
+		b.recordLeaderEvent(journal.LeaderFollowed, trail.StateFollows, own, r.NodeName(st.Lead), st.Term)
 	}
 }
 
-func (b *broker) noteLeader(code, state, node, leader string, term uint64) {
+func (b *broker) recordLeaderEvent(code, state, node, leader string, term uint64) {
 	e := journal.NewEvent(code, "node", node)
 	maps.Copy(e.Detail, trail.LeaderChange(b.name, state, leader, term))
 	b.record(e)
@@ -246,8 +246,8 @@ func (n *node) serveStream(_ uint64, c net.Conn) {
 // register updates this replica's broker ID at the name servers; the leader has ID 0. Concurrent
 // calls are safe because each reads the current status under the lock.
 func (b *broker) register() {
-	roll := b.roll.Load()
-	if roll == nil {
+	reg := b.registrar.Load()
+	if reg == nil {
 		return
 	}
 	b.registering.Lock()
@@ -257,14 +257,15 @@ func (b *broker) register() {
 	if st.Leads {
 		id = 0
 	}
-	roll.SetID(id, st.Term)
+	reg.SetID(id, st.Term)
 }
 
-// balance transfers each group to its preferred leader once that replica has caught up.
-func (n *node) balance() {
+// startBalancer starts a loop that transfers each group that this node leads to its preferred leader, once that
+// replica has caught up.
+func (n *node) startBalancer() {
 	since, silent := map[string]*cluster.Wish{}, &cluster.Watch{}
-	stop := rpc.Repeat(balanceEvery, func(now time.Time) {
-		n.tellSilent(silent)
+	stop := rpc.Repeat(balanceInterval, func(now time.Time) {
+		n.recordReachability(silent)
 		for _, b := range n.brokers.all() {
 			st := b.svc.Shard().Status()
 			if !st.Leads {
@@ -288,13 +289,13 @@ func (n *node) balance() {
 	n.onStop(func(context.Context) error { stop(); return nil })
 }
 
-// handOver transfers leadership away before shutdown, so that no request fails.
-func (n *node) handOver(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, handOverFor)
+// transferLeadership moves the leadership of all groups to other nodes before shutdown, so that no request fails.
+func (n *node) transferLeadership(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
 	defer cancel()
 	for _, b := range n.brokers.all() {
 		st := b.svc.Shard().Status()
-		if to := cluster.Successor(n.plan(), &st, n.heirs(b.name, st.ID, st.Members.Voters)); to != 0 {
+		if to := cluster.Successor(n.topology(), &st, n.successors(b.name, st.ID, st.Members.Voters)); to != 0 {
 			b.svc.Shard().Transfer(to)
 		}
 	}

@@ -9,9 +9,8 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
 )
 
-// The leader handed its office each six seconds to a member that could not take it: each try held up the group for a
-// second.
-func TestTriesToMoveTheLeaderBackBecomeRarer(t *testing.T) {
+// Each failed leadership transfer stalls the group for about a second, so attempts must back off.
+func TestLeaderTransferBacksOff(t *testing.T) {
 	w, now, tries := &cluster.Wish{}, time.Now(), 0
 	for range 3600 {
 		now = now.Add(time.Second)
@@ -20,40 +19,40 @@ func TestTriesToMoveTheLeaderBackBecomeRarer(t *testing.T) {
 		}
 	}
 	if tries < 5 || tries > 15 {
-		t.Fatalf("%d tries in an hour", tries)
+		t.Fatalf("got %d attempts in an hour, want 5 to 15", tries)
 	}
 }
 
-// A node that stops must not hand its groups to one that is drained, because that is likely to stop next.
-func TestDrainedNodeIsNoSuccessor(t *testing.T) {
+// A stopping node avoids transferring its groups to a drained node, which is likely to stop next.
+func TestSuccessorAvoidsDrainedNode(t *testing.T) {
 	peer := func(id uint64) shard.Peer {
 		return shard.Peer{ID: id, Match: 9, State: shard.StateReplicating, Active: true}
 	}
 	st := &shard.Status{ID: 1, Leads: true, Commit: 9, Peers: []shard.Peer{peer(1), peer(2), peer(3)}}
 	p := topology.Topology{Drained: map[uint64]topology.Drain{2: {}}}
 	if to := cluster.Successor(p, st, []uint64{2, 3}); to != 3 {
-		t.Errorf("node %d gets the group", to)
+		t.Errorf("got successor %d, want 3", to)
 	}
 	st.Peers[2].Active = false
 	if to := cluster.Successor(p, st, []uint64{2, 3}); to != 2 {
-		t.Errorf("node %d gets the group when no other is there", to)
+		t.Errorf("with only the drained node available: got successor %d, want 2", to)
 	}
 }
 
-// What one node led went to one other node when it was drained.
-func TestWhatANodeLedIsSpread(t *testing.T) {
+// The groups that a drained node led must be spread over the other nodes.
+func TestSuccessorsAreSpread(t *testing.T) {
 	n := &node{}
 	for _, name := range []string{"broker-a", "broker-b", "broker-c", "broker-d"} {
 		n.brokers.add(&broker{name: name})
 	}
 	got := map[uint64]int{}
 	for _, b := range n.brokers.all() {
-		got[n.heirs(b.name, 2, []uint64{3, 1, 2})[0]]++
+		got[n.successors(b.name, 2, []uint64{3, 1, 2})[0]]++
 	}
 	if got[1] != 2 || got[3] != 2 {
-		t.Errorf("groups by node: %v", got)
+		t.Errorf("got groups by node %v, want 2 each on nodes 1 and 3", got)
 	}
-	if heirs := n.heirs("broker-a", 2, []uint64{2}); len(heirs) != 0 {
-		t.Errorf("heirs of a group of one: %v", heirs)
+	if successors := n.successors("broker-a", 2, []uint64{2}); len(successors) != 0 {
+		t.Errorf("got successors %v for a group with one voter, want none", successors)
 	}
 }

@@ -31,42 +31,42 @@ const drainFor = 10 * time.Second
 
 // node holds the components of a server process. They stop in reverse start order.
 type node struct {
-	conf      config.Config
-	peers     *peers
-	log       *slog.Logger
-	names     *namesrv.Server
-	brokers   brokerList
-	members   *members // nil on a single node
-	latency   metrics.RPCLatency
-	trail     *trailStore
-	copies    trailCopies
-	own       *prometheus.Registry // metrics of the process's own telemetry
-	stops     []func(context.Context) error
-	agreed    cluster.Agreement // cluster topology
-	guard     *access.Guard     // nil if access control is off
-	users     *cluster.Users    // nil without a guard
-	pair      tls.Certificate
-	tls       *tls.Config // for the remoting ports; nil if TLS is disabled
-	flow      flow
-	diagnosis diagnosis
-	leaders   leaderReports
-	backups   backupsKnown
-	alarms    atomic.Pointer[alarms] // nil until alerting has started
-	linger    time.Duration          // how long a trail block is buffered; 0 means the shipper's default
-	page      string                 // console URL; empty without the console role
-	blocks    *tiered.Cache          // cache for offloaded segments; nil without log.store
+	conf        config.Config
+	peers       *peers
+	log         *slog.Logger
+	names       *namesrv.Server
+	brokers     brokerList
+	members     *members // nil on a single node
+	latency     metrics.RPCLatency
+	trail       *trailStore
+	trailBackup trailBackupSource
+	registry    *prometheus.Registry // metrics of the process's own telemetry
+	stops       []func(context.Context) error
+	topo        cluster.Agreement // cluster topology
+	guard       *access.Guard     // nil if access control is off
+	users       *cluster.Users    // nil without a guard
+	cert        tls.Certificate
+	tls         *tls.Config // for the remoting ports; nil if TLS is disabled
+	flow        flow
+	diagnosis   diagnosis
+	leaders     leaderReports
+	backups     backupStatus
+	alerts      atomic.Pointer[alertSource] // nil until alerting has started
+	linger      time.Duration               // how long the shipper buffers a block of trail rows; 0 means its default
+	consoleURL  string                      // console URL; empty without the console role
+	blocks      *tiered.Cache               // cache for offloaded segments; nil without log.store
 
 	trailReports trailReports
-	hadLog       bool // a broker group's log existed before this start
+	hadLog       bool // whether any broker group already had a log when the node started
 
-	flushTimeout time.Duration // for the last trail rows at shutdown; 0 means flushAtEnd
+	flushTimeout time.Duration // limits the final trail flush at shutdown; 0 means defaultFlushTimeout
 }
 
 func (n *node) onStop(f func(context.Context) error) { n.stops = append(n.stops, f) }
 
-// collectAt is the default GOGC percentage. Most allocations are short-lived, and the live heap is
+// defaultGCPercent is the default GOGC percentage. Most allocations are short-lived, and the live heap is
 // small compared with the page cache that the log needs.
-const collectAt = 300
+const defaultGCPercent = 300
 
 // ballastBytes is the size of an allocation that is never touched. Without it, a small heap is
 // collected and returned to the OS constantly, which is expensive on virtual machines. It lets
@@ -76,7 +76,7 @@ const ballastBytes = 32 << 20
 // Serve runs a node until ctx is canceled, and returns once it has shut down.
 func Serve(ctx context.Context, c config.Config) error {
 	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(collectAt)
+		debug.SetGCPercent(defaultGCPercent)
 		defer runtime.KeepAlive(make([]byte, ballastBytes))
 	}
 	n := &node{conf: c, peers: peersOf(&c), log: slog.New(slog.NewTextHandler(os.Stderr, nil))}
@@ -85,11 +85,11 @@ func Serve(ctx context.Context, c config.Config) error {
 	}
 	err := n.start(ctx)
 	if err == nil {
-		n.tellSystemd(daemon.SdNotifyReady)
-		n.tellReady()
+		n.notifySystemd(daemon.SdNotifyReady)
+		n.logReady()
 		<-ctx.Done()
 		n.log.Info("stopping")
-		n.tellSystemd(daemon.SdNotifyStopping)
+		n.notifySystemd(daemon.SdNotifyStopping)
 	}
 	stopping, cancel := context.WithTimeout(context.Background(), drainFor)
 	defer cancel()
@@ -99,16 +99,16 @@ func Serve(ctx context.Context, c config.Config) error {
 	return err
 }
 
-// tellReady logs the addresses that a new user needs.
-func (n *node) tellReady() {
+// logReady logs the addresses that a new user needs.
+func (n *node) logReady() {
 	if n.conf.Is(config.RoleBroker) {
-		n.log.Info("ready: point clients at the name server", "nameServer", n.conf.ClientNameServers(n.home().store),
-			"page", n.page, "data", n.conf.Dir)
+		n.log.Info("ready: point clients at the name server", "nameServer", n.conf.ClientNameServers(n.metaBroker().store),
+			"console", n.consoleURL, "data", n.conf.Dir)
 	}
 }
 
-// tellSystemd reports the process's state to systemd, if it runs as a Type=notify service.
-func (n *node) tellSystemd(state string) {
+// notifySystemd reports the process's state to systemd, if it runs as a Type=notify service.
+func (n *node) notifySystemd(state string) {
 	if _, err := daemon.SdNotify(false, state); err != nil {
 		n.log.Warn("cannot notify systemd", "state", state, "err", err)
 	}
@@ -145,13 +145,13 @@ func (n *node) start(ctx context.Context) error {
 		if err := n.startTrail(ctx); err != nil {
 			return err
 		}
-		n.tellStart()
-		n.followPlan(ctx)
+		n.recordStartChanges()
+		n.startReconciler(ctx)
 		n.followUsers(ctx)
-		n.askFlows()
+		n.pollReports()
 		n.startDiagnosis(ctx)
 		n.followCatalogs()
-		if err := n.startAlarms(); err != nil {
+		if err := n.startAlerts(); err != nil {
 			return err
 		}
 	}
@@ -174,6 +174,6 @@ func (n *node) startNameServer() error {
 		return fmt.Errorf("%w (nameServer.listen)", err)
 	}
 	n.onStop(n.names.Shutdown)
-	n.log.Info("name server listens", "address", n.names.Addr(), "acceptsBrokers", accept)
+	n.log.Info("name server listening", "address", n.names.Addr(), "acceptsBrokers", accept)
 	return nil
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // peers recognizes the IP addresses of the cluster's nodes. A node may restart with a new address,
-// so an unknown address triggers a DNS lookup, at most once per peersEvery.
+// so an unknown address triggers a DNS lookup, at most once per peerLookupInterval.
 type peers struct {
 	nodes  []config.ReplicationNode
 	lookup func(ctx context.Context, network, host string) ([]netip.Addr, error)
@@ -24,8 +24,8 @@ type peers struct {
 }
 
 const (
-	peersEvery = time.Second
-	peersWait  = time.Second
+	peerLookupInterval = time.Second
+	peerLookupTimeout  = time.Second
 )
 
 func peersOf(c *config.Config) *peers {
@@ -40,14 +40,14 @@ func (p *peers) has(a netip.Addr) bool {
 	a = a.Unmap()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.mu.known[a] && time.Since(p.mu.at) >= peersEvery {
+	if !p.mu.known[a] && time.Since(p.mu.at) >= peerLookupInterval {
 		p.mu.known, p.mu.at = p.addresses(), time.Now()
 	}
 	return p.mu.known[a]
 }
 
 func (p *peers) addresses() map[netip.Addr]bool {
-	ctx, cancel := context.WithTimeout(context.Background(), peersWait)
+	ctx, cancel := context.WithTimeout(context.Background(), peerLookupTimeout)
 	defer cancel()
 	known := map[netip.Addr]bool{}
 	for _, n := range p.nodes {

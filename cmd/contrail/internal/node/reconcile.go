@@ -17,118 +17,118 @@ import (
 )
 
 const (
-	followEvery = 500 * time.Millisecond
-	askEvery    = 2 * time.Second
-	replaceWait = 5 * time.Second // between attempts to replace a drained node's replica
+	reconcileInterval     = 500 * time.Millisecond
+	topologyFetchInterval = 2 * time.Second
+	replaceRetryInterval  = 5 * time.Second // between attempts to replace a drained node's replica
 )
 
-// followPlan reconciles this node with the cluster topology until the node stops.
-func (n *node) followPlan(ctx context.Context) {
+// startReconciler reconciles this node with the cluster topology until the node stops.
+func (n *node) startReconciler(ctx context.Context) {
 	if n.members == nil {
 		return
 	}
-	f := &follower{n: n, tried: map[string]time.Time{}}
+	f := &reconciler{n: n, tried: map[string]time.Time{}}
 	f.startAll(ctx) // start the broker groups in the saved topology right away
-	stop := rpc.Repeat(followEvery, func(now time.Time) { f.look(ctx, now) })
+	stop := rpc.Repeat(reconcileInterval, func(now time.Time) { f.reconcile(ctx, now) })
 	n.onStop(func(context.Context) error { stop(); return nil })
 }
 
-// follower is the state of followPlan's goroutine.
-type follower struct {
-	n     *node
-	tried map[string]time.Time // last replacement attempt, by broker group
-	asked time.Time            // when the topology was last fetched from other nodes
+// reconciler is the state of the goroutine that startReconciler starts.
+type reconciler struct {
+	n         *node
+	tried     map[string]time.Time // last replacement attempt, by broker group
+	lastFetch time.Time            // when the topology was last fetched from other nodes
 }
 
-func (f *follower) look(ctx context.Context, now time.Time) {
+func (f *reconciler) reconcile(ctx context.Context, now time.Time) {
 	n := f.n
 	for _, b := range n.brokers.all() {
-		p, err := planOf(b)
+		p, err := topologyOf(b)
 		if err == nil {
-			err = n.agreed.See(p)
+			err = n.topo.See(p)
 		}
 		if err != nil {
-			n.log.Warn("cluster topology not applied", "broker", b.name, "err", err)
+			n.log.Warn("cannot apply the cluster topology", "broker", b.name, "err", err)
 		}
 	}
-	f.askAround(now)
+	f.fetchFromPeers(now)
 	f.startAll(ctx)
-	f.replace(now)
-	if n.home().svc.Leads() {
+	f.replaceDrained(now)
+	if n.metaBroker().svc.Leads() {
 		f.finish(ctx)
 	}
 }
 
-// askAround fetches the topology and the users from other nodes if this node does not receive the
+// fetchFromPeers fetches the topology and the users from other nodes if this node does not receive the
 // meta group's log.
-func (f *follower) askAround(now time.Time) {
+func (f *reconciler) fetchFromPeers(now time.Time) {
 	n := f.n
-	if n.told() || now.Sub(f.asked) < askEvery {
+	if n.followsMetaGroup() || now.Sub(f.lastFetch) < topologyFetchInterval {
 		return
 	}
-	f.asked = now
+	f.lastFetch = now
 	for _, p := range n.conf.Replication.Nodes {
 		if p.ID == n.conf.Replication.ID {
 			continue
 		}
-		b, refused := ask(p.Brokers[n.home().name], inspect.ClusterChange{Kind: inspect.PlanOf})
-		if refused != nil {
+		b, rejected := requestChange(p.Brokers[n.metaBroker().name], inspect.ClusterChange{Kind: inspect.PlanOf})
+		if rejected != nil {
 			continue
 		}
 		if n.users != nil {
-			n.users.AskAround(p.Brokers[n.home().name])
+			n.users.AskAround(p.Brokers[n.metaBroker().name])
 		}
 		known, err := topology.Parse(b)
 		if err == nil {
-			err = n.agreed.See(known)
+			err = n.topo.See(known)
 		}
 		if err != nil {
-			n.log.Warn("cluster topology not applied", "node", p.ID, "err", err)
+			n.log.Warn("cannot apply the cluster topology", "node", p.ID, "err", err)
 		}
 	}
 }
 
-// told reports whether this node is a voter in the meta group and knows its leader.
-func (n *node) told() bool {
-	st := n.home().svc.Shard().Status()
+// followsMetaGroup reports whether this node is a voter in the meta group and knows its leader.
+func (n *node) followsMetaGroup() bool {
+	st := n.metaBroker().svc.Shard().Status()
 	return slices.Contains(st.Members.Voters, st.ID) && st.Lead != 0
 }
 
 // startAll starts the replicas that the topology lists but that are not running. Failures are
 // retried by the next call.
-func (f *follower) startAll(ctx context.Context) {
+func (f *reconciler) startAll(ctx context.Context) {
 	n := f.n
-	for _, g := range n.plan().Groups {
+	for _, g := range n.topology().Groups {
 		if n.brokers.find(g.Name) != nil || ctx.Err() != nil {
 			continue
 		}
-		g, err := n.placed(ctx, g)
+		g, err := n.withOwnAddr(ctx, g)
 		if err == nil {
-			err = n.grow(ctx, g)
+			err = n.startAddedGroup(ctx, g)
 		}
-		old, failed := n.agreed.Failed.Load(g.Name)
+		old, failed := n.topo.Failed.Load(g.Name)
 		if err == nil {
-			n.agreed.Failed.Delete(g.Name)
+			n.topo.Failed.Delete(g.Name)
 			continue
 		}
-		n.agreed.Failed.Store(g.Name, err.Error())
+		n.topo.Failed.Store(g.Name, err.Error())
 		if !failed || old != err.Error() {
 			n.log.Error("cannot start the replica of an added broker group; will retry", "broker", g.Name, "err", err)
 			failure := inspect.ChangeProgress{Subject: g.Name, State: inspect.Failed}
 			describe(&failure, journal.ReplicaNotStarted, "node", n.conf.Node, "error", err)
-			n.home().progress(failure)
+			n.metaBroker().recordProgress(failure)
 		}
 	}
 }
 
-// placed returns g with an address for this node. A node that joined after the group was added has
+// withOwnAddr returns g with an address for this node. A node that joined after the group was added has
 // none yet, so it picks one and adds it to the topology.
-func (n *node) placed(ctx context.Context, g topology.Group) (topology.Group, error) {
+func (n *node) withOwnAddr(ctx context.Context, g topology.Group) (topology.Group, error) {
 	id := n.conf.Replication.ID
 	if g.Addrs[id] != "" {
 		return g, nil
 	}
-	addr, err := n.offer(g.Name, "")
+	addr, err := n.pickAddr(g.Name, "")
 	if err != nil {
 		return g, err
 	}
@@ -139,23 +139,23 @@ func (n *node) placed(ctx context.Context, g topology.Group) (topology.Group, er
 	g.Addrs[id] = addr
 	ctx, cancel := context.WithTimeout(ctx, cluster.Patience)
 	defer cancel()
-	if refused := n.changeHere(ctx,
+	if rejected := n.applyOrForward(ctx,
 		inspect.ClusterChange{Kind: inspect.Address, Group: g.Name, Node: id,
-			Addrs: map[uint64]string{id: addr}}); refused != nil {
-		return g, fmt.Errorf("this node's address %s was not added to the cluster topology: %w", addr, refused)
+			Addrs: map[uint64]string{id: addr}}); rejected != nil {
+		return g, fmt.Errorf("cannot add this node's address %s to the cluster topology: %w", addr, rejected)
 	}
 	return g, nil
 }
 
-// grow starts this node's replica of an added broker group.
-func (n *node) grow(ctx context.Context, g topology.Group) (err error) {
+// startAddedGroup starts this node's replica of an added broker group.
+func (n *node) startAddedGroup(ctx context.Context, g topology.Group) (err error) {
 	b, err := n.newMember(g.Name, g.Addrs[n.conf.Replication.ID])
 	if err != nil {
 		return err
 	}
 	defer func() {
 		if err != nil {
-			n.hear(n.brokers.all())
+			n.routeRaftMessages(n.brokers.all())
 			stopping, cancel := context.WithTimeout(context.Background(), drainFor)
 			defer cancel()
 			_ = b.stop(stopping)
@@ -164,8 +164,8 @@ func (n *node) grow(ctx context.Context, g topology.Group) (err error) {
 	if err := n.openMember(ctx, b, g.InitialMembers); err != nil {
 		return err
 	}
-	n.hear(append(slices.Clone(n.brokers.all()), b))
-	if err := n.startFront(b); err != nil {
+	n.routeRaftMessages(append(slices.Clone(n.brokers.all()), b))
+	if err := n.startRemoting(b); err != nil {
 		return err
 	}
 	b.register()
@@ -175,19 +175,19 @@ func (n *node) grow(ctx context.Context, g topology.Group) (err error) {
 	}
 	started := inspect.ChangeProgress{Subject: g.Name, State: inspect.Running}
 	describe(&started, journal.ReplicaStarted, "node", n.conf.Node)
-	n.home().progress(started)
+	n.metaBroker().recordProgress(started)
 	return nil
 }
 
-// replace replaces the replicas of drained nodes in the groups that this node leads. It keeps
-// retrying, because a leader change aborts a membership change.
-func (f *follower) replace(now time.Time) {
+// replaceDrained replaces the replicas of drained nodes in the groups that this node leads. It keeps retrying, because
+// a leader change aborts a membership change.
+func (f *reconciler) replaceDrained(now time.Time) {
 	for _, b := range f.n.brokers.all() {
 		st := b.svc.Shard().Status()
-		if !st.Leads || now.Sub(f.tried[b.name]) < replaceWait {
+		if !st.Leads || now.Sub(f.tried[b.name]) < replaceRetryInterval {
 			continue
 		}
-		for node, d := range f.n.plan().Drained {
+		for node, d := range f.n.topology().Drained {
 			if d.By == 0 || node == st.ID || !slices.Contains(st.Members.Voters, node) {
 				continue
 			}
@@ -206,10 +206,10 @@ func (f *follower) replace(now time.Time) {
 }
 
 // finish marks a completed change as done in the topology. This node must lead the meta group.
-func (f *follower) finish(ctx context.Context) {
+func (f *reconciler) finish(ctx context.Context) {
 	n := f.n
 	for _, c := range n.changes() {
-		p := n.plan()
+		p := n.topology()
 		if c.State != inspect.Done {
 			continue
 		}
@@ -228,10 +228,10 @@ func (f *follower) finish(ctx context.Context) {
 			done = func(p topology.Topology) topology.Topology { return p.DrainDone(id) }
 		}
 		ctx, cancel := context.WithTimeout(ctx, cluster.Patience)
-		_, err := n.changePlan(ctx, func(p topology.Topology) (topology.Topology, error) { return done(p), nil })
+		_, err := n.changeTopology(ctx, func(p topology.Topology) (topology.Topology, error) { return done(p), nil })
 		cancel()
 		if err == nil {
-			n.home().progress(c)
+			n.metaBroker().recordProgress(c)
 		}
 		return // one per call; the next must start from the updated topology
 	}
@@ -239,7 +239,7 @@ func (f *follower) finish(ctx context.Context) {
 
 // changes returns the progress of the topology changes, as this node sees it.
 func (n *node) changes() []inspect.ChangeProgress {
-	p, out := n.plan(), []inspect.ChangeProgress{}
+	p, out := n.topology(), []inspect.ChangeProgress{}
 	for _, g := range p.Groups {
 		if !g.Done {
 			out = append(out, n.groupProgress(g))
@@ -255,24 +255,24 @@ func (n *node) changes() []inspect.ChangeProgress {
 
 func (n *node) groupProgress(g topology.Group) inspect.ChangeProgress {
 	c := inspect.ChangeProgress{Kind: inspect.AddGroup, Subject: g.Name, State: inspect.Running, Since: g.AddedAt}
-	if why, failed := n.agreed.Failed.Load(g.Name); failed {
+	if cause, failed := n.topo.Failed.Load(g.Name); failed {
 		c.State = inspect.Failed
-		describe(&c, journal.ReplicaNotStarted, "node", n.conf.Node, "error", why)
+		describe(&c, journal.ReplicaNotStarted, "node", n.conf.Node, "error", cause)
 		return c
 	}
-	there, led := 0, false
+	running, led := 0, false
 	if b := n.brokers.find(g.Name); b != nil {
 		st := b.svc.Shard().Status()
 		led = st.Lead != 0
 		for _, id := range g.InitialMembers {
 			if p, ok := st.Peer(id); ok && p.Active {
-				there++
+				running++
 			}
 		}
 	}
-	c.Percent = 100 * there / len(g.InitialMembers)
-	describe(&c, journal.BrokerGroupProgress, "running", there, "replicas", len(g.InitialMembers))
-	if g.Done || led && there == len(g.InitialMembers) {
+	c.Percent = 100 * running / len(g.InitialMembers)
+	describe(&c, journal.BrokerGroupProgress, "running", running, "replicas", len(g.InitialMembers))
+	if g.Done || led && running == len(g.InitialMembers) {
 		c.State, c.Percent = inspect.Done, 100
 	}
 	return c
@@ -282,21 +282,21 @@ func (n *node) drainProgress(id uint64, d topology.Drain) inspect.ChangeProgress
 	c := inspect.ChangeProgress{Kind: inspect.DrainOf, Subject: strconv.FormatUint(id, 10), State: inspect.Running,
 		Since: d.Since}
 	all := n.brokers.all()
-	leads, unled, members := 0, 0, 0
+	leads, leaderless, members := 0, 0, 0
 	for _, b := range all {
 		st := b.svc.Shard().Status()
 		switch st.Lead {
 		case id:
 			leads++
 		case 0: // the drained node could still be elected
-			unled++
+			leaderless++
 		}
 		if d.By != 0 && slices.Contains(slices.Concat(st.Members.Voters, st.Members.Learners, st.Members.Outgoing),
 			id) {
 			members++
 		}
 	}
-	steps, left := len(all), leads+unled
+	steps, left := len(all), leads+leaderless
 	fields := []any{"node", id, "leads", leads, "brokerGroups", len(all)}
 	if d.By != 0 {
 		steps, left = 2*len(all), left+members
@@ -312,15 +312,15 @@ func (n *node) drainProgress(id uint64, d topology.Drain) inspect.ChangeProgress
 
 // Cluster implements remoting.Cluster.
 func (n *node) Cluster() inspect.Cluster {
-	c := inspect.Cluster{Nodes: []inspect.ClusterNode{}, Changes: []inspect.ChangeProgress{}, NodeVersion: program()}
-	c.Groups = n.inspected().InspectNode().Groups
+	c := inspect.Cluster{Nodes: []inspect.ClusterNode{}, Changes: []inspect.ChangeProgress{}, NodeVersion: fullVersion()}
+	c.Groups = n.consoleBroker().InspectNode().Groups
 	if n.members == nil {
 		for i := range c.Groups[0].Members {
-			c.Groups[0].Members[i].Addr = n.home().told
+			c.Groups[0].Members[i].Addr = n.metaBroker().advertised
 		}
 		return c
 	}
-	p, r := n.plan(), &n.conf.Replication
+	p, r := n.topology(), &n.conf.Replication
 	c.Node, c.Version, c.Changes = r.ID, p.Version, n.changes()
 	for _, id := range r.IDs() {
 		d, drained := p.Drained[id]

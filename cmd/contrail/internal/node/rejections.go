@@ -10,22 +10,22 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
-// refusals aggregates rejected requests into at most one event per second for each request code,
-// client and topic, so that a misbehaving client cannot flood the trail. The first rejection is
-// reported immediately, and later ones at the end of each second.
-type refusals struct {
-	tell func(*journal.Event)
+// rejectionAggregator combines rejected requests into at most one event per second for each request code, client and
+// topic, so that a misbehaving client cannot flood the trail. The first rejection is reported immediately, and later
+// ones at the end of each second.
+type rejectionAggregator struct {
+	emit func(*journal.Event)
 	mu   sync.Mutex
-	rows map[refusalKey]*refusal
+	rows map[rejectionKey]*pendingRejections
 }
 
-type refusalKey struct {
+type rejectionKey struct {
 	code          int
 	client, topic string
 }
 
-// refusal holds the rejections that have not been reported yet.
-type refusal struct {
+// pendingRejections holds the rejections that have not been reported yet.
+type pendingRejections struct {
 	last  remoting.Rejection
 	count uint32
 	keys  []string // keys of the rejected messages
@@ -33,58 +33,58 @@ type refusal struct {
 
 // Limits on the distinct sources tracked at once and the keys in one event, and the aggregation interval.
 const (
-	refusalRowsMax = 10_000
-	refusalKeysMax = 32
-	refusalsFold   = time.Second
+	maxRejectionSources = 10_000
+	maxRejectionKeys    = 32
+	rejectionInterval   = time.Second
 )
 
-func newRefusals(tell func(*journal.Event)) *refusals {
-	return &refusals{tell: tell, rows: map[refusalKey]*refusal{}}
+func newRejectionAggregator(emit func(*journal.Event)) *rejectionAggregator {
+	return &rejectionAggregator{emit: emit, rows: map[rejectionKey]*pendingRejections{}}
 }
 
-func (r *refusals) refused(x remoting.Rejection) {
-	k := refusalKey{x.Request, x.Client, x.Topic}
+func (r *rejectionAggregator) rejected(x remoting.Rejection) {
+	k := rejectionKey{x.Request, x.Client, x.Topic}
 	if x.Client == "" {
 		k.client = x.Addr
 	}
 	r.mu.Lock()
 	row := r.rows[k]
-	first := row == nil && len(r.rows) < refusalRowsMax
+	first := row == nil && len(r.rows) < maxRejectionSources
 	if first {
-		r.rows[k] = &refusal{}
-		time.AfterFunc(refusalsFold, func() { r.over(k) })
+		r.rows[k] = &pendingRejections{}
+		time.AfterFunc(rejectionInterval, func() { r.endInterval(k) })
 	}
 	if row != nil {
 		row.last = x
 		row.count++
-		if x.Keys != "" && len(row.keys) < refusalKeysMax {
+		if x.Keys != "" && len(row.keys) < maxRejectionKeys {
 			row.keys = append(row.keys, x.Keys)
 		}
 	}
 	r.mu.Unlock()
 	if first {
-		r.tell(refusalEvent(&x, 1, x.Keys))
+		r.emit(rejectionEvent(&x, 1, x.Keys))
 	}
 }
 
-// over ends an interval. It reports the accumulated rejections, and starts another interval if
+// endInterval ends an interval. It reports the accumulated rejections, and starts another interval if
 // there were any.
-func (r *refusals) over(k refusalKey) {
+func (r *rejectionAggregator) endInterval(k rejectionKey) {
 	r.mu.Lock()
 	row := r.rows[k]
 	if row.count == 0 {
 		delete(r.rows, k)
 	} else {
-		r.rows[k] = &refusal{}
-		time.AfterFunc(refusalsFold, func() { r.over(k) })
+		r.rows[k] = &pendingRejections{}
+		time.AfterFunc(rejectionInterval, func() { r.endInterval(k) })
 	}
 	r.mu.Unlock()
 	if row.count > 0 {
-		r.tell(refusalEvent(&row.last, row.count, strings.Join(row.keys, " ")))
+		r.emit(rejectionEvent(&row.last, row.count, strings.Join(row.keys, " ")))
 	}
 }
 
-func refusalEvent(x *remoting.Rejection, count uint32, keys string) *journal.Event {
+func rejectionEvent(x *remoting.Rejection, count uint32, keys string) *journal.Event {
 	detail := map[string]string{journal.DetailCode: journal.RequestRejected, "requestCode": strconv.Itoa(x.Request)}
 	if keys != "" {
 		detail["keys"] = keys

@@ -17,11 +17,11 @@ import (
 	"github.com/contrailmq/contrail/ui/server"
 )
 
-// Limits of the reports that a node keeps.
+// Limits on the stored reports: the number per consumer group, the total number, and the size of one.
 const (
-	reportsOfGroup = 20
-	reportsMax     = 200
-	reportBytesMax = 4 << 20
+	maxReportsPerGroup = 20
+	maxReports         = 200
+	maxReportBytes     = 4 << 20
 )
 
 // reports stores the reports of group checks, one per file, named by time and group.
@@ -33,8 +33,8 @@ type reports struct {
 
 var reportFile = regexp.MustCompile(`^\d{13}-[0-9a-f]{16}\.json$`)
 
-// mark hashes a group name for use in a file name, because not all group names are valid file names.
-func mark(group string) string {
+// groupHash hashes a group name for use in a file name, because not all group names are valid file names.
+func groupHash(group string) string {
 	sum := sha256.Sum256([]byte(group))
 	return hex.EncodeToString(sum[:8])
 }
@@ -52,12 +52,12 @@ func (k *reports) Keep(r *groups.Report) (id string, err error) {
 	}
 	at := r.At
 	for id = ""; id == "" || slices.Contains(all, id+".json"); at++ {
-		id = fmt.Sprintf("%013d-%s", at, mark(r.Group))
+		id = fmt.Sprintf("%013d-%s", at, groupHash(r.Group))
 	}
 	r.ID = id
 	body, err := json.Marshal(r)
-	if err == nil && len(body) > reportBytesMax {
-		err = fmt.Errorf("the report has %d bytes; %d are possible", len(body), reportBytesMax)
+	if err == nil && len(body) > maxReportBytes {
+		err = fmt.Errorf("report of %d bytes exceeds the limit of %d bytes", len(body), maxReportBytes)
 	}
 	if err == nil {
 		err = vfs.WriteFileAtomic(k.fs, filepath.Join(k.dir, id+".json"), body)
@@ -65,11 +65,11 @@ func (k *reports) Keep(r *groups.Report) (id string, err error) {
 	if err != nil {
 		return "", err
 	}
-	return id, k.forget(append(all, id+".json"), mark(r.Group))
+	return id, k.prune(append(all, id+".json"), groupHash(r.Group))
 }
 
-// forget deletes the oldest reports that exceed the group's limit or the total limit.
-func (k *reports) forget(all []string, group string) error {
+// prune deletes the oldest reports that exceed the group's limit or the total limit.
+func (k *reports) prune(all []string, group string) error {
 	slices.Sort(all)
 	var own []string
 	for _, name := range all {
@@ -77,8 +77,8 @@ func (k *reports) forget(all []string, group string) error {
 			own = append(own, name)
 		}
 	}
-	old := own[:max(0, len(own)-reportsOfGroup)]
-	for _, name := range all[:max(0, len(all)-reportsMax)] {
+	old := own[:max(0, len(own)-maxReportsPerGroup)]
+	for _, name := range all[:max(0, len(all)-maxReports)] {
 		if !slices.Contains(old, name) {
 			old = append(old, name)
 		}
@@ -108,10 +108,10 @@ func (k *reports) OfGroup(group string) (list []groups.Report, err error) {
 		return nil, err
 	}
 	for _, name := range all {
-		if !strings.Contains(name, mark(group)) {
+		if !strings.Contains(name, groupHash(group)) {
 			continue
 		}
-		body, err := vfs.ReadFile(k.fs, filepath.Join(k.dir, name), reportBytesMax)
+		body, err := vfs.ReadFile(k.fs, filepath.Join(k.dir, name), maxReportBytes)
 		var r groups.Report
 		if err == nil {
 			err = json.Unmarshal(body, &r)
@@ -135,7 +135,7 @@ func (k *reports) Delete(group, id string) error {
 	if err != nil {
 		return err
 	}
-	if !slices.Contains(all, id+".json") || !strings.HasSuffix(id, mark(group)) {
+	if !slices.Contains(all, id+".json") || !strings.HasSuffix(id, groupHash(group)) {
 		return server.ErrNoReport
 	}
 	return k.fs.Remove(filepath.Join(k.dir, id+".json"))

@@ -10,15 +10,15 @@ import (
 	"github.com/contrailmq/contrail/ui/server"
 )
 
-func TestReportsAreKept(t *testing.T) {
+func TestReportStorage(t *testing.T) {
 	k := &reports{fs: vfs.OS{}, dir: t.TempDir() + "/checks"}
 	if all, err := k.OfGroup("billing"); err != nil || len(all) != 0 {
 		t.Fatalf("%v %v", all, err)
 	}
 	const at = 1_790_000_000_000
 	var ids []string
-	for i := range int64(reportsOfGroup + 5) {
-		id, err := k.Keep(&groups.Report{Group: "billing", At: at + i/2, Problems: int(i)}) // two in a millisecond
+	for i := range int64(maxReportsPerGroup + 5) {
+		id, err := k.Keep(&groups.Report{Group: "billing", At: at + i/2, Problems: int(i)}) // two reports per millisecond
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -28,12 +28,12 @@ func TestReportsAreKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	all, err := k.OfGroup("billing")
-	if err != nil || len(all) != reportsOfGroup || all[0].ID != ids[len(ids)-1] || all[0].Problems != len(ids)-1 {
+	if err != nil || len(all) != maxReportsPerGroup || all[0].ID != ids[len(ids)-1] || all[0].Problems != len(ids)-1 {
 		t.Errorf("%d reports, the newest %+v, %v", len(all), all[0], err)
 	}
-	odd, err := k.OfGroup("../billing|%")
-	if err != nil || len(odd) != 1 {
-		t.Fatalf("%v %v", odd, err)
+	unusual, err := k.OfGroup("../billing|%")
+	if err != nil || len(unusual) != 1 {
+		t.Fatalf("%v %v", unusual, err)
 	}
 	for _, c := range []struct {
 		group, id string
@@ -41,7 +41,7 @@ func TestReportsAreKept(t *testing.T) {
 	}{
 		{"billing", all[0].ID, nil},
 		{"billing", all[0].ID, server.ErrNoReport},
-		{"billing", odd[0].ID, server.ErrNoReport},
+		{"billing", unusual[0].ID, server.ErrNoReport},
 		{"billing", "../../LOCK", server.ErrNoReport},
 	} {
 		if err := k.Delete(c.group, c.id); !errors.Is(err, c.want) {
@@ -50,16 +50,16 @@ func TestReportsAreKept(t *testing.T) {
 	}
 }
 
-// All groups together have a limit, too.
-func TestTheOldestReportsGo(t *testing.T) {
+// The total number of reports is limited too, and the oldest are deleted first.
+func TestOldestReportsArePruned(t *testing.T) {
 	k := &reports{fs: vfs.OS{}, dir: t.TempDir()}
-	for i := range int64(reportsMax + 3) {
+	for i := range int64(maxReports + 3) {
 		if _, err := k.Keep(&groups.Report{Group: fmt.Sprint("g", i), At: 1_790_000_000_000 + i}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	all, err := k.names()
-	if first, _ := k.OfGroup("g0"); err != nil || len(all) != reportsMax || len(first) != 0 {
+	if first, _ := k.OfGroup("g0"); err != nil || len(all) != maxReports || len(first) != 0 {
 		t.Errorf("%d files, %v", len(all), err)
 	}
 }

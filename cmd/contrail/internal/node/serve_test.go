@@ -10,8 +10,8 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
-// The example that goes to servers is one that a node takes.
-func TestTheExampleForServersIsTaken(t *testing.T) {
+// The example configuration in deploy/server must be valid.
+func TestExampleServerConfigIsValid(t *testing.T) {
 	c, err := config.Load("../../../../deploy/server/node.yaml")
 	if err == nil {
 		err = c.Check()
@@ -21,8 +21,8 @@ func TestTheExampleForServersIsTaken(t *testing.T) {
 	}
 }
 
-// systemd waits until the ports listen, and is told when the end begins.
-func TestSystemdIsTold(t *testing.T) {
+// A node notifies systemd once its ports are open, and again when it starts to shut down.
+func TestSystemdNotifications(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "notify")
 	l, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: socket, Net: "unixgram"})
 	if err != nil {
@@ -36,17 +36,17 @@ func TestSystemdIsTold(t *testing.T) {
 	defer cancel()
 	ended := make(chan error, 1)
 	go func() { ended <- Serve(ctx, c) }()
-	said := func(want string) {
+	expect := func(want string) {
 		t.Helper()
 		b := make([]byte, 100)
 		_ = l.SetReadDeadline(time.Now().Add(time.Minute))
 		if n, err := l.Read(b); err != nil || string(b[:n]) != want {
-			t.Fatalf("%q %v, expected %s", b[:n], err, want)
+			t.Fatalf("got %q, %v; want %s", b[:n], err, want)
 		}
 	}
-	said("READY=1")
+	expect("READY=1")
 	cancel()
-	said("STOPPING=1")
+	expect("STOPPING=1")
 	if err := <-ended; err != nil {
 		t.Error(err)
 	}

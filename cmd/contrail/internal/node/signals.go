@@ -13,25 +13,26 @@ import (
 )
 
 const (
-	feedEvery = time.Second
-	// feedLate is the delay after which rows may have been counted in the wrong bucket.
-	feedLate  = 1500 * time.Millisecond
-	feedChunk = 4 << 20
+	feedInterval = time.Second
+	// feedMaxDelay is how late the feeds may be read. After a longer delay, rows may have been counted in the wrong
+	// bucket.
+	feedMaxDelay = 1500 * time.Millisecond
+	feedChunk    = 4 << 20
 )
 
-// A feed passes the new rows of a broker group to the recorder while this node leads it. It reads a digest of the log
-// and the delivery journal, so signals do not depend on the trail's store.
+// A feed passes a broker group's new trail rows to the signal recorder while this node leads the group. It derives
+// them from a digest of the log and from the delivery journal, so signals do not depend on ClickHouse.
 type feed struct {
-	b       *broker
-	deriver *derive.Deriver // nil while this node does not lead
-	digest  *entry.Digest   // the last one read, which the shard fills next
-	journal *journal.Reader // nil after a gap
-	record  uint64          // the next journal record
-	whole   bool            // no row of the current bucket was missed
+	b        *broker
+	deriver  *derive.Deriver // nil while this node does not lead
+	digest   *entry.Digest   // the digest that was read last; it is handed back to the shard for reuse
+	journal  *journal.Reader // nil after a gap
+	record   uint64          // the next journal record
+	complete bool            // true if no row of the current bucket was missed
 }
 
-// recordSignals calls closed with the frame of each bucket, until ctx ends. Buckets end at multiples of signals.Step,
-// so those of all nodes line up.
+// recordSignals calls closed with the frame of each time bucket, until ctx is canceled. Buckets end at multiples of
+// signals.Step, so they are aligned across nodes.
 func (n *node) recordSignals(ctx context.Context, closed func(signals.Frame)) {
 	r, feeds := signals.NewRecorder(), map[*broker]*feed{}
 	defer func() {
@@ -54,13 +55,13 @@ func (n *node) recordSignals(ctx context.Context, closed func(signals.Frame)) {
 			}
 		}
 		if end := now.Truncate(signals.Step); !end.Equal(bucket) {
-			onTime := end.Sub(bucket) == signals.Step && now.Sub(end) < feedLate
+			onTime := end.Sub(bucket) == signals.Step && now.Sub(end) < feedMaxDelay
 			var complete []string
 			for _, f := range feeds {
-				if f.whole && onTime {
+				if f.complete && onTime {
 					complete = append(complete, f.b.name)
 				}
-				f.whole = f.journal != nil && onTime
+				f.complete = f.journal != nil && onTime
 			}
 			closed(r.Close(end.UnixMicro(), complete))
 			bucket = end
@@ -68,25 +69,25 @@ func (n *node) recordSignals(ctx context.Context, closed func(signals.Frame)) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(time.Until(now.Truncate(feedEvery).Add(feedEvery))):
+		case <-time.After(time.Until(now.Truncate(feedInterval).Add(feedInterval))):
 		}
 	}
 }
 
-// skip forgets the messages in flight and moves the feed to the end of the journal.
+// skip discards the recorder's in-flight messages for this broker group and moves the feed to the end of the journal.
 func (f *feed) skip(r *signals.Recorder) {
 	if f.journal != nil {
 		f.journal.Close()
 		r.Forget(f.b.name)
 	}
-	f.journal, f.record, f.whole = nil, f.b.notes.Flushed(), false
+	f.journal, f.record, f.complete = nil, f.b.notes.Flushed(), false
 }
 
-// advance reads everything that has been written since the last call. It takes the digest first but reads it last, so
-// that each acknowledgement follows its delivery.
+// advance reads everything that has been written since the last call. It takes the digest before it reads the journal
+// but processes it afterward, so that the recorder sees each delivery before its acknowledgment.
 func (f *feed) advance(r *signals.Recorder) error {
 	if !f.b.svc.Leads() {
-		// The digest stays in the shard, because it may already hold the producers of a term that is just starting.
+		// Leave the digest in the shard: it may already hold the producer definitions of a term that is just starting.
 		f.skip(r)
 		f.deriver = nil
 		return nil
@@ -105,7 +106,7 @@ func (f *feed) advance(r *signals.Recorder) error {
 
 func (f *feed) readJournal(r *signals.Recorder) error {
 	if f.journal == nil {
-		f.record = max(f.record, f.b.journaled)
+		f.record = max(f.record, f.b.journalStart)
 		f.journal = f.b.notes.NewReader(f.record)
 	}
 	f.b.notes.Flush()

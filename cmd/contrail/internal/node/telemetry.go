@@ -28,7 +28,7 @@ func (n *node) startTelemetry(ctx context.Context) error {
 			return fmt.Errorf("telemetry: %w", err)
 		}
 	}
-	n.own = prometheus.NewRegistry()
+	n.registry = prometheus.NewRegistry()
 	t := &n.conf.Telemetry
 	stop, err := telemetry.Setup(ctx, telemetry.Options{
 		Endpoint: t.Endpoint, Protocol: t.Protocol, Headers: t.Headers, Logger: n.log,
@@ -37,9 +37,9 @@ func (n *node) startTelemetry(ctx context.Context) error {
 			attribute.String("service.instance.id", n.conf.Node),
 			attribute.String("rocketmq.cluster", n.conf.Cluster), attribute.String("rocketmq.broker", n.conf.Broker),
 		},
-		// The labels that all of this process's metrics have.
+		// All metrics of this process have these labels.
 		Registerer: prometheus.WrapRegistererWith(prometheus.Labels{"cluster": n.conf.Cluster, "node_type": "broker",
-			"node_id": n.conf.Node}, n.own),
+			"node_id": n.conf.Node}, n.registry),
 	})
 	if err != nil {
 		return err

@@ -11,19 +11,19 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// keepAway configures o to offload old segments to log.store. It fails if segments were offloaded
+// configureTieredStorage configures o to offload old segments to log.store. It fails if segments were offloaded
 // but log.store is no longer set.
-func (n *node) keepAway(b *broker, o *service.Options) error {
-	place := n.conf.Log.Store
-	if place == "" {
-		away, err := tiered.Away(vfs.OS{}, o.Dir)
-		if err == nil && away > 0 {
-			err = fmt.Errorf("log.store is not set, but %d segments of %s are offloaded; restore the previous setting",
-				away, b.name)
+func (n *node) configureTieredStorage(b *broker, o *service.Options) error {
+	location := n.conf.Log.Store
+	if location == "" {
+		offloaded, err := tiered.Away(vfs.OS{}, o.Dir)
+		if err == nil && offloaded > 0 {
+			err = fmt.Errorf("log.store is not set, but %s has offloaded segments (%d); restore the previous setting",
+				b.name, offloaded)
 		}
 		return err
 	}
-	store, err := objects.Open(place, objects.S3{})
+	store, err := objects.Open(location, objects.S3{})
 	if err != nil {
 		return fmt.Errorf("log.store: %w", err)
 	}

@@ -10,18 +10,18 @@ import (
 // startTLS loads the certificate for the client ports, and sets the identity that this node uses
 // for requests to other nodes.
 func (n *node) startTLS() (err error) {
-	n.pair, err = n.keyPair()
+	n.cert, err = n.keyPair()
 	if err != nil {
 		return err
 	}
 	n.tls = n.certificate(n.conf.Remoting.TLS)
-	admin.Asking.Store(&admin.Identity{As: n.guard.Identity(), TLS: n.toPeers()})
+	admin.Asking.Store(&admin.Identity{As: n.guard.Identity(), TLS: n.peerTLS()})
 	return nil
 }
 
-// toPeers returns the TLS configuration for dialing other nodes' broker ports. It is nil unless TLS
+// peerTLS returns the TLS configuration for dialing other nodes' broker ports. It is nil unless TLS
 // is enforced.
-func (n *node) toPeers() *tls.Config {
+func (n *node) peerTLS() *tls.Config {
 	if n.conf.Remoting.TLS != config.TLSEnforcing {
 		return nil
 	}

@@ -24,51 +24,51 @@ import (
 )
 
 const (
-	portStep      = 10 // between the ports of two broker groups of a node
-	portTries     = 10
-	planTopic     = cluster.PlanTopic
-	planAttribute = "plan"
+	portStep          = 10 // distance between the ports of consecutive broker groups on a node
+	portTries         = 10
+	topologyTopic     = cluster.PlanTopic
+	topologyAttribute = "plan"
 )
 
-// plan returns the newest cluster topology that this node knows.
-func (n *node) plan() topology.Topology {
-	if p := n.agreed.Newest.Load(); p != nil {
+// topology returns the newest cluster topology that this node knows.
+func (n *node) topology() topology.Topology {
+	if p := n.topo.Newest.Load(); p != nil {
 		return *p
 	}
 	return topology.Topology{}
 }
 
-// planOf reads the topology from a replica's applied state.
-func planOf(b *broker) (topology.Topology, error) {
-	t, ok := b.svc.Admin.Topic(planTopic)
+// topologyOf reads the topology from a replica's applied state.
+func topologyOf(b *broker) (topology.Topology, error) {
+	t, ok := b.svc.Admin.Topic(topologyTopic)
 	if !ok {
 		return topology.Topology{}, nil
 	}
-	return topology.Parse([]byte(t.Attributes[planAttribute]))
+	return topology.Parse([]byte(t.Attributes[topologyAttribute]))
 }
 
-func (n *node) home() *broker { return n.brokers.first() }
+func (n *node) metaBroker() *broker { return n.brokers.first() }
 
 func (n *node) layout() topology.Cluster {
 	r := &n.conf.Replication
 	return topology.Cluster{Nodes: r.IDs(), Groups: r.Groups()}
 }
 
-// changePlan commits a topology change to the meta group, which this node must lead.
-func (n *node) changePlan(ctx context.Context,
+// changeTopology commits a topology change to the meta group, which this node must lead.
+func (n *node) changeTopology(ctx context.Context,
 	change func(topology.Topology) (topology.Topology, error)) (topology.Topology,
 	*service.Error) {
-	n.agreed.Changing.Lock()
-	defer n.agreed.Changing.Unlock()
-	old, err := planOf(n.home())
+	n.topo.Changing.Lock()
+	defer n.topo.Changing.Unlock()
+	old, err := topologyOf(n.metaBroker())
 	if err != nil {
 		return old, service.Reject(service.CodeSystemError, "%v", err)
 	}
-	if known := n.plan(); known.Version > old.Version { // the saved topology is newer than the log's
+	if known := n.topology(); known.Version > old.Version { // the saved topology is newer than the log's
 		old = known
 	}
-	term := n.home().svc.Term()
-	old, waiting := n.agreed.Tried.Base(old, old.Version, term)
+	term := n.metaBroker().svc.Term()
+	old, waiting := n.topo.Tried.Base(old, old.Version, term)
 	p, err := change(old)
 	if err != nil {
 		return p, service.Reject(service.CodeInvalidParameter, "%v", err)
@@ -76,10 +76,10 @@ func (n *node) changePlan(ctx context.Context,
 	if p.Version == old.Version && !waiting {
 		return p, nil
 	}
-	topic := catalog.NewTopic(planTopic, 1)
-	topic.Perm, topic.Attributes = 0, map[string]string{planAttribute: string(p.Encode())}
-	return p, n.agreed.Tried.Propose(term, p.Version, p,
-		func() *service.Error { return n.home().svc.Admin.PutTopic(ctx, topic) })
+	topic := catalog.NewTopic(topologyTopic, 1)
+	topic.Perm, topic.Attributes = 0, map[string]string{topologyAttribute: string(p.Encode())}
+	return p, n.topo.Tried.Propose(term, p.Version, p,
+		func() *service.Error { return n.metaBroker().svc.Admin.PutTopic(ctx, topic) })
 }
 
 // ClusterChange implements remoting.Cluster. It returns once the change is committed.
@@ -92,10 +92,10 @@ func (n *node) ClusterChange(body []byte) ([]byte, *service.Error) {
 		return nil, service.Reject(service.CodeInvalidParameter, "this node is not part of a cluster (replication is not configured)")
 	}
 	if c.Kind == inspect.PlanOf {
-		return n.plan().Encode(), nil
+		return n.topology().Encode(), nil
 	}
 	if c.Kind == inspect.Offer {
-		addr, err := n.offer(c.Group, c.Addrs[n.conf.Replication.ID])
+		addr, err := n.pickAddr(c.Group, c.Addrs[n.conf.Replication.ID])
 		if err != nil {
 			return nil, service.Reject(service.CodeInvalidParameter, "%v", err)
 		}
@@ -104,7 +104,7 @@ func (n *node) ClusterChange(body []byte) ([]byte, *service.Error) {
 	ctx, cancel := context.WithTimeout(context.Background(), cluster.Patience)
 	defer cancel()
 	for {
-		err := n.changeHere(ctx, c)
+		err := n.applyOrForward(ctx, c)
 		if err == nil || err.Code != service.CodeServiceNotAvailable || c.Relayed {
 			return nil, err
 		}
@@ -116,28 +116,28 @@ func (n *node) ClusterChange(body []byte) ([]byte, *service.Error) {
 	}
 }
 
-// changeHere applies a change if this node leads the meta group, and otherwise forwards it.
-func (n *node) changeHere(ctx context.Context, c inspect.ClusterChange) *service.Error {
-	if n.home().svc.Leads() {
+// applyOrForward applies a change if this node leads the meta group, and otherwise forwards it.
+func (n *node) applyOrForward(ctx context.Context, c inspect.ClusterChange) *service.Error {
+	if n.metaBroker().svc.Leads() {
 		return n.change(ctx, c)
 	}
-	return n.relayChange(c)
+	return n.forwardChange(c)
 }
 
-// relayChange forwards a change to the leader of the meta group.
-func (n *node) relayChange(c inspect.ClusterChange) *service.Error {
-	addr := n.memberAddr(n.home().name, n.leader(n.home()))
+// forwardChange forwards a change to the leader of the meta group.
+func (n *node) forwardChange(c inspect.ClusterChange) *service.Error {
+	addr := n.memberAddr(n.metaBroker().name, n.leader(n.metaBroker()))
 	if addr == "" || c.Relayed {
 		return service.Reject(service.CodeServiceNotAvailable,
-			"broker group %s has no leader, and it keeps the cluster topology; try again", n.home().name)
+			"broker group %s, which stores the cluster topology, has no leader; try again", n.metaBroker().name)
 	}
 	c.Relayed = true
-	_, err := ask(addr, c)
+	_, err := requestChange(addr, c)
 	return err
 }
 
-// ask sends a cluster change request to another node.
-func ask(addr string, c inspect.ClusterChange) ([]byte, *service.Error) {
+// requestChange sends a cluster change request to another node.
+func requestChange(addr string, c inspect.ClusterChange) ([]byte, *service.Error) {
 	b, err := json.Marshal(c)
 	if err != nil {
 		return nil, service.Reject(service.CodeSystemError, "%v", err)
@@ -175,15 +175,15 @@ func (n *node) change(ctx context.Context, c inspect.ClusterChange) *service.Err
 		return service.Reject(service.CodeInvalidParameter,
 			"invalid change %.100q: must be add-group, drain, undrain or prefer", c.Kind)
 	}
-	before := n.plan().Version
-	p, err := n.changePlan(ctx, change)
+	before := n.topology().Version
+	p, err := n.changeTopology(ctx, change)
 	if err == nil && p.Version != before && c.Kind != inspect.Address {
-		n.home().progress(startOf(c))
+		n.metaBroker().recordProgress(changeStarted(c))
 	}
 	return err
 }
 
-func startOf(c inspect.ClusterChange) inspect.ChangeProgress {
+func changeStarted(c inspect.ClusterChange) inspect.ChangeProgress {
 	p := inspect.ChangeProgress{Kind: "cluster", Subject: c.Group, State: inspect.Running}
 	switch c.Kind {
 	case inspect.AddGroup:
@@ -211,37 +211,37 @@ func (n *node) addGroup(ctx context.Context, c inspect.ClusterChange) *service.E
 		c.Nodes = n.conf.Replication.InitialMembers()
 	}
 	slices.Sort(c.Nodes)
-	old, repeated := n.plan().Group(c.Group)
+	old, repeated := n.topology().Group(c.Group)
 	if repeated {
 		c.Addrs = old.Addrs
 	} else {
 		err := errors.Join(topology.CheckName(c.Group), topology.CheckInitialMembers(cluster, c.Nodes))
 		if err == nil {
-			c.Addrs, err = n.offers(c)
+			c.Addrs, err = n.collectAddrs(c)
 		}
 		if err != nil {
 			return service.Reject(service.CodeInvalidParameter, "%v", err)
 		}
 	}
 	g := topology.Group{Name: c.Group, InitialMembers: c.Nodes, Addrs: c.Addrs, AddedAt: time.Now().UnixMilli()}
-	known := n.plan().Version
-	p, err := n.changePlan(ctx, func(p topology.Topology) (topology.Topology, error) { return p.AddGroup(cluster, g) })
+	known := n.topology().Version
+	p, err := n.changeTopology(ctx, func(p topology.Topology) (topology.Topology, error) { return p.AddGroup(cluster, g) })
 	if err == nil && p.Version > known {
-		n.home().progress(startOf(c))
+		n.metaBroker().recordProgress(changeStarted(c))
 	}
 	return err
 }
 
-// offers returns each node's address for a new broker group. All initial members must respond, because
+// collectAddrs returns each node's address for a new broker group. All initial members must respond, because
 // bootstrapping needs them all. Any other node that is down is assigned an address that is probably free.
-func (n *node) offers(c inspect.ClusterChange) (map[uint64]string, error) {
+func (n *node) collectAddrs(c inspect.ClusterChange) (map[uint64]string, error) {
 	r, addrs := &n.conf.Replication, maps.Clone(c.Addrs)
 	if addrs == nil {
 		addrs = map[uint64]string{}
 	}
 	for _, p := range r.Nodes {
-		wish := inspect.ClusterChange{Kind: inspect.Offer, Group: c.Group, Addrs: map[uint64]string{p.ID: addrs[p.ID]}}
-		b, err := ask(p.Brokers[n.home().name], wish)
+		request := inspect.ClusterChange{Kind: inspect.Offer, Group: c.Group, Addrs: map[uint64]string{p.ID: addrs[p.ID]}}
+		b, err := requestChange(p.Brokers[n.metaBroker().name], request)
 		switch {
 		case err == nil:
 			addrs[p.ID] = string(b)
@@ -249,20 +249,20 @@ func (n *node) offers(c inspect.ClusterChange) (map[uint64]string, error) {
 			return nil, fmt.Errorf("node %d: %s", p.ID, err.Text)
 		case slices.Contains(c.Nodes, p.ID):
 			return nil, fmt.Errorf(
-				"node %d does not answer (%s): bootstrap needs all of %v, the initial members of broker group %s; name nodes that run, and add the others when they are back",
+				"node %d is not responding (%s); all initial members %v are needed to create broker group %s, so choose nodes that are running and add the others later",
 				p.ID, err.Text, c.Nodes, c.Group)
 		case addrs[p.ID] == "":
-			addrs[p.ID] = n.likely(&p, 1)
+			addrs[p.ID] = n.guessAddr(&p, 1)
 		}
 	}
 	return addrs, nil
 }
 
-// likely returns a probably free address on node p: its highest broker port plus nth times portStep.
-func (n *node) likely(p *config.ReplicationNode, nth int) string {
+// guessAddr returns a probably free address on node p: its highest broker port plus nth times portStep.
+func (n *node) guessAddr(p *config.ReplicationNode, nth int) string {
 	host, last := "", 0
 	addrs := slices.Collect(maps.Values(p.Brokers))
-	for _, g := range n.plan().Groups {
+	for _, g := range n.topology().Groups {
 		addrs = append(addrs, g.Addrs[p.ID])
 	}
 	for _, a := range addrs {
@@ -275,26 +275,26 @@ func (n *node) likely(p *config.ReplicationNode, nth int) string {
 	return net.JoinHostPort(host, strconv.Itoa(last+portStep*nth))
 }
 
-// offer finds an address on which this node can listen for a new group.
-func (n *node) offer(group, wish string) (string, error) {
+// pickAddr finds an address on which this node can listen for a new group.
+func (n *node) pickAddr(group, requested string) (string, error) {
 	if b := n.brokers.find(group); b != nil {
 		return b.listen, nil
 	}
-	if wish != "" {
-		return wish, free(hostport.Listen(wish))
+	if requested != "" {
+		return requested, checkAddrFree(hostport.Listen(requested))
 	}
 	var err error
 	for nth := 1; nth <= portTries; nth++ {
-		addr := n.likely(n.conf.Replication.Node(n.conf.Replication.ID), nth)
-		err = free(hostport.Listen(addr))
+		addr := n.guessAddr(n.conf.Replication.Node(n.conf.Replication.ID), nth)
+		err = checkAddrFree(hostport.Listen(addr))
 		if err == nil {
 			return addr, nil
 		}
 	}
-	return "", fmt.Errorf("%w; name addresses with --address", err)
+	return "", fmt.Errorf("%w; specify the addresses with --address", err)
 }
 
-func free(addr string) error {
+func checkAddrFree(addr string) error {
 	l, err := net.Listen("tcp", addr)
 	if err != nil {
 		return err
@@ -304,23 +304,23 @@ func free(addr string) error {
 
 // drained reports whether this node is drained and so should not lead any group.
 func (n *node) drained() bool {
-	_, ok := n.plan().Drained[n.conf.Replication.ID]
+	_, ok := n.topology().Drained[n.conf.Replication.ID]
 	return ok
 }
 
 // leaderFor returns the node that should lead a group, or 0 if any will do.
 func (n *node) leaderFor(group string, voters []uint64) uint64 {
-	p, r := n.plan(), &n.conf.Replication
+	p, r := n.topology(), &n.conf.Replication
 	wanted := r.Preferred(group)
 	if id := p.Leaders[group]; id != 0 {
 		wanted = id
 	}
-	return p.Leader(voters, append([]uint64{wanted}, n.heirs(group, wanted, voters)...)...)
+	return p.Leader(voters, append([]uint64{wanted}, n.successors(group, wanted, voters)...)...)
 }
 
-// heirs returns a group's voters other than wanted, in order of preference. The order differs
-// between groups, so that a departing node's groups are spread over the others.
-func (n *node) heirs(group string, wanted uint64, voters []uint64) []uint64 {
+// successors returns a group's voters other than wanted, in order of preference. The order differs between groups, so
+// that a departing node's groups are spread over the others.
+func (n *node) successors(group string, wanted uint64, voters []uint64) []uint64 {
 	others := slices.DeleteFunc(slices.Sorted(slices.Values(voters)), func(id uint64) bool { return id == wanted })
 	if len(others) == 0 {
 		return nil

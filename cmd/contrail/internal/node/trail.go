@@ -25,60 +25,60 @@ import (
 )
 
 const (
-	fetchAgain = time.Minute
-	engineSoon = 3 * time.Second // how long a dial waits for a starting engine
+	engineRetryInterval = time.Minute
+	engineDialWait      = 3 * time.Second // how long a dial waits for a starting engine
 )
 
 // trailStore is the trail's storage: embedded engines or an external ClickHouse server.
 type trailStore struct {
-	store    *clickhouse.Store // for queries; with two replicas its connections go to the selected one
-	replicas []*trailReplica   // that of trail.node first
-	selector selector
-	keeper   *trailKeeper // nil if this node runs no engine
-	tee      trail.Sink   // exports spans; may be nil
-	engine   atomic.Pointer[engine.Engine]
-	why      atomic.Pointer[string] // why there is no engine yet
-	cut      atomic.Int64           // trail.Status.CutMicros
+	store           *clickhouse.Store // for queries; with two replicas, it connects to the selected one
+	replicas        []*trailReplica   // the replica on trail.node comes first
+	selector        selector
+	keeper          *trailKeeper // nil if this node runs no engine
+	tee             trail.Sink   // exports spans; may be nil
+	engine          atomic.Pointer[engine.Engine]
+	noEngineReason  atomic.Pointer[string] // explains why engine is still nil
+	powerLossMicros atomic.Int64           // when a power loss was detected; see trail.Status.CutMicros
 }
 
-// trailReplica is one store as this node writes to it. Each has its own shippers and checkpoints.
+// trailReplica is this node's connection to one copy of the trail. Each copy has its own shippers and checkpoints.
 type trailReplica struct {
-	node    uint64 // that runs its engine; 0 outside a cluster and for a ClickHouse server
-	standby bool   // its checkpoints are in Config.StandbyShipDir
+	node    uint64 // the node that runs its engine; 0 on a single node and for an external ClickHouse server
+	standby bool   // whether its checkpoints are in Config.StandbyShipDir
 	dial    func(context.Context) (net.Conn, error)
 	store   *clickhouse.Store
 	readers *engine.Readers // nil for a ClickHouse server
 
 	mu       sync.Mutex
-	shippers map[string]*ship.Shipper // of each broker group
-	stopped  map[string]error         // why a broker group's trail is not shipped
+	shippers map[string]*ship.Shipper // by broker group
+	stopped  map[string]error         // why shipping stopped, by broker group
 }
 
-func (t *trailStore) say(why string) { t.why.Store(&why) }
+func (t *trailStore) setNoEngineReason(reason string) { t.noEngineReason.Store(&reason) }
 
 // dial connects to the embedded engine, or returns the reason why it is not running.
 func (t *trailStore) dial(ctx context.Context) (net.Conn, error) {
 	if e := t.engine.Load(); e != nil {
-		soon, cancel := context.WithTimeout(ctx, engineSoon)
+		soon, cancel := context.WithTimeout(ctx, engineDialWait)
 		defer cancel()
 		if err := e.Ready(soon); err != nil && ctx.Err() != nil {
 			return nil, err
 		}
 		return e.Dial(ctx)
 	}
-	return nil, errors.New(*t.why.Load())
+	return nil, errors.New(*t.noEngineReason.Load())
 }
 
 // startTrail starts shipping the trail. It does not block the broker: a missing engine library is
 // downloaded in the background.
 func (n *node) startTrail(ctx context.Context) error {
 	if n.conf.Trail.Engine == config.TrailOff {
-		n.log.Warn("no trail is kept (trail.engine: off)")
-		n.copies.of(nil, config.TrailOff)
+		n.log.Warn("the trail is disabled (trail.engine: off)")
+		n.trailBackup.setTrail(nil, config.TrailOff)
 		return nil
 	}
 	t := &trailStore{}
-	t.say("the embedded engine is starting")
+	t.setNoEngineReason("the embedded engine is starting")
 	if err := n.openReplicas(ctx, t); err != nil {
 		return fmt.Errorf("trail: %w", err)
 	}
@@ -87,7 +87,7 @@ func (n *node) startTrail(ctx context.Context) error {
 		n.startEngine(ctx, t)
 	}
 	n.trail = t
-	n.copies.of(t, n.conf.Trail.Engine)
+	n.trailBackup.setTrail(t, n.conf.Trail.Engine)
 	if n.members != nil {
 		n.members.trail.Store(t)
 	}
@@ -96,21 +96,21 @@ func (n *node) startTrail(ctx context.Context) error {
 		return err
 	}
 	if tee != nil {
-		tee = ship.Shared(tee) // a sink belongs to one goroutine, and each broker group has a shipper
+		tee = ship.Shared(tee) // a sink is not safe for concurrent use, and each broker group has its own shipper
 	}
 	t.tee = tee
 	if n.conf.Trail.Engine == config.TrailEmbedded {
 		for _, r := range t.replicas {
-			n.askReaders(ctx, r)
+			n.flushOnQuery(ctx, r)
 		}
 	}
 	n.onStop(func(ctx context.Context) error {
 		var flushed sync.WaitGroup
 		for _, r := range t.replicas {
-			flushed.Go(func() { r.flushLast(ctx, cmp.Or(n.flushTimeout, flushAtEnd)) })
+			flushed.Go(func() { r.flushLast(ctx, cmp.Or(n.flushTimeout, defaultFlushTimeout)) })
 		}
 		flushed.Wait()
-		n.endShippers()
+		n.stopShippers()
 		return nil
 	})
 	for _, b := range n.brokers.all() {
@@ -127,7 +127,7 @@ func (t *trailReplica) status() trail.Status {
 	return sum
 }
 
-// progress returns the status, and the broker groups whose logs it includes because this node leads them.
+// progress returns the combined status, and the broker groups whose logs this node ships because it leads them.
 func (t *trailReplica) progress() (sum trail.Status, logs []string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -155,8 +155,8 @@ func (t *trailReplica) progress() (sum trail.Status, logs []string) {
 	return sum, logs
 }
 
-// stops records why shipping stopped for a broker group. A nil err clears it.
-func (t *trailReplica) stops(broker string, err error) {
+// setStopped records why shipping stopped for a broker group. A nil err clears it.
+func (t *trailReplica) setStopped(broker string, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if err == nil {
@@ -166,10 +166,10 @@ func (t *trailReplica) stops(broker string, err error) {
 	t.stopped[broker] = err
 }
 
-const shipAgain = time.Minute
+const shipRetryInterval = time.Minute
 
 // startShipper ships a broker group's trail until the node stops. After a failure it retries every
-// shipAgain, because an operator may have fixed the cause, such as a damaged checkpoint.
+// shipRetryInterval, because an operator may have fixed the cause, such as a damaged checkpoint.
 func (n *node) startShipper(ctx context.Context, t *trailStore, b *broker) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // shipping continues during shutdown
 	var ended sync.WaitGroup
@@ -188,24 +188,24 @@ func (n *node) startShipper(ctx context.Context, t *trailStore, b *broker) {
 				if err == nil || ctx.Err() != nil {
 					return
 				}
-				r.stops(b.name, err)
-				n.log.Error("the trail is not shipped", "broker", b.name, "again_in", shipAgain, "err", err)
+				r.setStopped(b.name, err)
+				n.log.Error("trail shipping failed; will retry", "broker", b.name, "retry_in", shipRetryInterval, "err", err)
 				select {
 				case <-ctx.Done():
 					return
-				case <-time.After(shipAgain):
-					r.stops(b.name, nil)
+				case <-time.After(shipRetryInterval):
+					r.setStopped(b.name, nil)
 				}
 			}
 		})
 	}
-	b.endShipper = func() { cancel(); ended.Wait() }
+	b.stopShipper = func() { cancel(); ended.Wait() }
 }
 
-func (n *node) endShippers() {
+func (n *node) stopShippers() {
 	for _, b := range n.brokers.all() {
-		if b.endShipper != nil {
-			b.endShipper()
+		if b.stopShipper != nil {
+			b.stopShipper()
 		}
 	}
 }
@@ -215,7 +215,7 @@ func (n *node) ship(ctx context.Context, t *trailReplica, b *broker, o ship.Opti
 	o.Broker, o.Node, o.Logger, o.Linger, o.Hold = b.name, n.conf.Node, n.log, n.linger, t.hold(n.members != nil)
 	if n.members != nil {
 		o.Logger = n.log.With("trail_node", t.node)
-		if err := b.born(ctx); err != nil {
+		if err := b.awaitFirstEntry(ctx); err != nil {
 			return err
 		}
 		o.Leads, o.Group = b.svc.Leads, fmt.Sprintf("%s/%s/%x", n.conf.Cluster, b.name, b.svc.Shard().Born())
@@ -236,13 +236,13 @@ func (n *node) ship(ctx context.Context, t *trailReplica, b *broker, o ship.Opti
 	return shipper.Run(ctx)
 }
 
-const bornEvery = 100 * time.Millisecond
+const firstEntryPollInterval = 100 * time.Millisecond
 
-// born waits until the group has its first entry.
-func (b *broker) born(ctx context.Context) error {
+// awaitFirstEntry waits until the group has its first log entry.
+func (b *broker) awaitFirstEntry(ctx context.Context) error {
 	for b.svc.Shard().Born() == 0 {
 		select {
-		case <-time.After(bornEvery):
+		case <-time.After(firstEntryPollInterval):
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -258,7 +258,7 @@ func (n *node) startEngine(ctx context.Context, t *trailStore) {
 	go func() {
 		defer wg.Done()
 		for ctx.Err() == nil {
-			err := n.engineUp(ctx, t)
+			err := n.launchEngine(ctx, t)
 			if err == nil {
 				t.keeper.run(ctx)
 			}
@@ -267,17 +267,17 @@ func (n *node) startEngine(ctx context.Context, t *trailStore) {
 			}
 			if err == nil {
 				n.log.Error("the trail engine's directory was deleted; restarting the engine")
-				t.say("the embedded engine is starting")
+				t.setNoEngineReason("the embedded engine is starting")
 				_ = t.engine.Swap(nil).Close() // its data is gone
 				continue
 			}
-			t.say("no embedded engine: " + err.Error())
-			n.log.Error("the broker runs without a trail store; messages wait in the log to be shipped", "err", err)
+			t.setNoEngineReason("the embedded engine cannot start: " + err.Error())
+			n.log.Error("cannot start the trail engine; the broker continues, and the trail will catch up from the log", "err", err)
 			if errors.Is(err, engine.ErrPlatform) {
 				return
 			}
 			select {
-			case <-time.After(fetchAgain):
+			case <-time.After(engineRetryInterval):
 			case <-ctx.Done():
 			}
 		}
@@ -292,7 +292,7 @@ func (n *node) startEngine(ctx context.Context, t *trailStore) {
 	})
 }
 
-func (n *node) engineUp(ctx context.Context, t *trailStore) error {
+func (n *node) launchEngine(ctx context.Context, t *trailStore) error {
 	if err := t.keeper.open(); err != nil {
 		return err
 	}
@@ -300,18 +300,18 @@ func (n *node) engineUp(ctx context.Context, t *trailStore) error {
 	library, err := engine.Fetch(ctx, "", func(done, total int64) {
 		if step := done / max(total/10, 16<<20); step != last {
 			last = step
-			why := "the engine's library is being fetched: " + engine.Progress(done, total)
+			reason := "downloading the engine's library: " + engine.Progress(done, total)
 			if done == 0 {
-				why += "; if this stays so, the npm registry cannot be reached: contrail engine add takes it from a file"
+				reason += "; if the download does not start, the npm registry is unreachable: install the library from a file with 'contrail engine add'"
 			}
-			t.say(why)
-			n.log.Info("fetching the trail engine's library", "have", engine.Progress(done, total))
+			t.setNoEngineReason(reason)
+			n.log.Info("downloading the trail engine's library", "progress", engine.Progress(done, total))
 		}
 	})
 	if err != nil {
 		return err
 	}
-	t.say("the embedded engine is starting")
+	t.setNoEngineReason("the embedded engine is starting")
 	self, err := os.Executable()
 	if err != nil {
 		return err
@@ -320,17 +320,17 @@ func (n *node) engineUp(ctx context.Context, t *trailStore) error {
 	if err != nil {
 		return err
 	}
-	n.log.Info("trail engine starts", "library", library)
-	began := time.Now()
+	n.log.Info("starting the trail engine", "library", library)
+	start := time.Now()
 	e, err := engine.Start(context.WithoutCancel(ctx), engine.Options{
 		Library: library, Dir: filepath.Join(n.conf.TrailDir(), "engine"), Sockets: sockets, Command: []string{self},
-		MemoryBytes: int64(n.conf.Trail.MemoryBytes), Log: n.log, Cut: func() { n.trailCut(t) },
+		MemoryBytes: int64(n.conf.Trail.MemoryBytes), Log: n.log, Cut: func() { n.onTrailPowerLoss(t) },
 	})
 	if err != nil {
-		telemetry.EngineStarted(began, library, err)
+		telemetry.EngineStarted(start, library, err)
 		return err
 	}
-	err = n.takeTrailBack(ctx, t, e)
+	err = n.restoreTrail(ctx, t, e)
 	if err == nil {
 		err = t.keeper.recordLoss(ctx, e)
 	}
@@ -339,13 +339,13 @@ func (n *node) engineUp(ctx context.Context, t *trailStore) error {
 	}
 	t.engine.Store(e)
 	// Ready blocks until the engine is up. Only shutdown waits for this goroutine.
-	telemetry.EngineStarted(began, library, e.Ready(ctx))
+	telemetry.EngineStarted(start, library, e.Ready(ctx))
 	return nil
 }
 
-// trailCut reports that the engine may have lost an unknown number of rows in a power failure.
-func (n *node) trailCut(t *trailStore) {
-	t.cut.Store(time.Now().UnixMicro())
+// onTrailPowerLoss reports that the engine may have lost an unknown number of rows in a power failure.
+func (n *node) onTrailPowerLoss(t *trailStore) {
+	t.powerLossMicros.Store(time.Now().UnixMicro())
 	t.keeper.notePowerLoss()
 	n.log.Warn(changes.Events.Text(catalog.Locale{}, journal.TrailCut, nil))
 	if all := n.brokers.all(); len(all) > 0 { // all broker groups share one trail

@@ -28,50 +28,50 @@ import (
 	"github.com/contrailmq/contrail/tracing/engine"
 )
 
-// trailCopies serves the embedded engine's trail to the backup command.
-type trailCopies struct {
-	trail   atomic.Pointer[trailStore] // nil until an embedded trail has started
-	none    atomic.Pointer[string]     // why there is nothing to copy
-	mu      sync.Mutex
-	readers map[string]*trailReader
+// trailBackupSource serves the embedded engine's trail to the backup command.
+type trailBackupSource struct {
+	trail       atomic.Pointer[trailStore] // nil until an embedded trail has started
+	unavailable atomic.Pointer[string]     // why there is nothing to copy
+	mu          sync.Mutex
+	readers     map[string]*trailReader
 }
 
 // trailReader is a running query whose result is read in chunks.
 type trailReader struct {
-	mu    sync.Mutex // one piece at a time
-	rows  io.ReadCloser
-	end   context.CancelFunc
-	at    int64
-	quiet *time.Timer // closes the reader when it is idle
+	mu     sync.Mutex // serializes reads
+	rows   io.ReadCloser
+	cancel context.CancelFunc
+	offset int64
+	idle   *time.Timer // closes the reader when it is idle
 }
 
 const (
-	trailPiece   = 4 << 20
-	readersMax   = 4 // concurrent readers
-	readerSilent = time.Minute
+	trailChunkBytes   = 4 << 20
+	maxTrailReaders   = 4 // concurrent readers
+	readerIdleTimeout = time.Minute
 )
 
-var _ remoting.TrailCopies = (*trailCopies)(nil)
+var _ remoting.TrailCopies = (*trailBackupSource)(nil)
 
-// of sets the trail to serve. engine is the value of trail.engine.
-func (c *trailCopies) of(t *trailStore, engine string) {
-	why := ""
+// setTrail sets the trail to serve. engine is the value of trail.engine.
+func (c *trailBackupSource) setTrail(t *trailStore, engine string) {
+	reason := ""
 	switch engine {
 	case config.TrailEmbedded:
 		c.trail.Store(t)
 		return
 	case config.TrailOff:
-		why = "none is kept (trail.engine: off)"
+		reason = "the trail is disabled (trail.engine: off)"
 	default:
-		why = "a ClickHouse server keeps it (trail.engine), which has a BACKUP command of its own"
+		reason = "the trail is in an external ClickHouse server (trail.engine); back it up with ClickHouse's BACKUP command"
 	}
-	c.none.Store(&why)
+	c.unavailable.Store(&reason)
 }
 
 // TrailState implements remoting.TrailCopies.
-func (c *trailCopies) TrailState() backup.TrailState {
-	if why := c.none.Load(); why != nil {
-		return backup.TrailState{Unavailable: *why}
+func (c *trailBackupSource) TrailState() backup.TrailState {
+	if reason := c.unavailable.Load(); reason != nil {
+		return backup.TrailState{Unavailable: *reason}
 	}
 	s := backup.TrailState{Now: time.Now().UnixMicro()}
 	if t := c.trail.Load(); t != nil {
@@ -82,10 +82,10 @@ func (c *trailCopies) TrailState() backup.TrailState {
 }
 
 // TrailSlices implements remoting.TrailCopies.
-func (c *trailCopies) TrailSlices(ctx context.Context) (out []backup.TrailSlice, err error) {
+func (c *trailBackupSource) TrailSlices(ctx context.Context) (out []backup.TrailSlice, err error) {
 	t := c.trail.Load()
 	if t == nil {
-		return nil, errors.New("there is no trail")
+		return nil, errors.New("the trail is not available")
 	}
 	list, err := t.store.Slices(ctx)
 	for _, s := range list {
@@ -95,31 +95,31 @@ func (c *trailCopies) TrailSlices(ctx context.Context) (out []backup.TrailSlice,
 }
 
 // TrailRows implements remoting.TrailCopies.
-func (c *trailCopies) TrailRows(reader string, of backup.TrailSlice, off int64) ([]byte, error) {
+func (c *trailBackupSource) TrailRows(reader string, of backup.TrailSlice, off int64) ([]byte, error) {
 	r, err := c.reader(reader, of, off)
 	if err != nil {
 		return nil, err
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.at != off {
-		return nil, fmt.Errorf("rows from %d on: %w", off, shard.ErrFileGone)
+	if r.offset != off {
+		return nil, fmt.Errorf("trail rows at byte offset %d: %w", off, shard.ErrFileGone)
 	}
-	r.quiet.Reset(readerSilent)
-	b := make([]byte, trailPiece)
+	r.idle.Reset(readerIdleTimeout)
+	b := make([]byte, trailChunkBytes)
 	n, err := io.ReadFull(r.rows, b)
-	r.at += int64(n)
+	r.offset += int64(n)
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		err = nil
 	}
 	if err != nil || n == 0 {
-		c.forget(reader)
+		c.closeReader(reader)
 	}
 	return b[:n], err
 }
 
 // reader returns the named reader, starting its query if necessary.
-func (c *trailCopies) reader(name string, of backup.TrailSlice, off int64) (*trailReader, error) {
+func (c *trailBackupSource) reader(name string, of backup.TrailSlice, off int64) (*trailReader, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if r := c.readers[name]; r != nil {
@@ -127,10 +127,10 @@ func (c *trailCopies) reader(name string, of backup.TrailSlice, off int64) (*tra
 	}
 	t := c.trail.Load()
 	if off > 0 || t == nil {
-		return nil, fmt.Errorf("rows from %d on: %w", off, shard.ErrFileGone)
+		return nil, fmt.Errorf("trail rows at byte offset %d: %w", off, shard.ErrFileGone)
 	}
-	if len(c.readers) >= readersMax {
-		return nil, fmt.Errorf("%d backups read the trail already", readersMax)
+	if len(c.readers) >= maxTrailReaders {
+		return nil, fmt.Errorf("%d backups are already reading the trail, which is the limit", maxTrailReaders)
 	}
 	ctx, end := context.WithCancel(context.Background())
 	rows, err := t.store.Copy(ctx, clickhouse.Slice(of))
@@ -138,8 +138,8 @@ func (c *trailCopies) reader(name string, of backup.TrailSlice, off int64) (*tra
 		end()
 		return nil, err
 	}
-	r := &trailReader{rows: rows, end: end}
-	r.quiet = time.AfterFunc(readerSilent, func() { c.forget(name) })
+	r := &trailReader{rows: rows, cancel: end}
+	r.idle = time.AfterFunc(readerIdleTimeout, func() { c.closeReader(name) })
 	if c.readers == nil {
 		c.readers = map[string]*trailReader{}
 	}
@@ -147,21 +147,21 @@ func (c *trailCopies) reader(name string, of backup.TrailSlice, off int64) (*tra
 	return r, nil
 }
 
-func (c *trailCopies) forget(name string) {
+func (c *trailBackupSource) closeReader(name string) {
 	c.mu.Lock()
 	r := c.readers[name]
 	delete(c.readers, name)
 	c.mu.Unlock()
 	if r != nil {
-		r.quiet.Stop()
-		r.end()
+		r.idle.Stop()
+		r.cancel()
 		_ = r.rows.Close()
 	}
 }
 
-// takeTrailBack loads the trail files left by a restore into the engine. It runs before any query,
+// restoreTrail loads the trail files left by a restore into the engine. It runs before any query,
 // which would otherwise return incomplete results. It is safe to repeat after an interruption.
-func (n *node) takeTrailBack(ctx context.Context, t *trailStore, e *engine.Engine) error {
+func (n *node) restoreTrail(ctx context.Context, t *trailStore, e *engine.Engine) error {
 	dir := filepath.Join(n.conf.TrailDir(), backups.TrailBack)
 	names, err := vfs.OS{}.List(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -172,7 +172,7 @@ func (n *node) takeTrailBack(ctx context.Context, t *trailStore, e *engine.Engin
 		err = readJSON(filepath.Join(dir, backups.TrailUntil), &until)
 	}
 	if err != nil {
-		return fmt.Errorf("the trail of a backup: %w", err)
+		return fmt.Errorf("restore the trail from the backup: %w", err)
 	}
 	store, err := clickhouse.Open(ctx, clickhouse.Options{KeepFor: time.Duration(n.conf.Trail.KeepFor), Log: n.log,
 		Alone: n.members == nil, Dial: func(ctx context.Context) (net.Conn, error) { return e.Dial(ctx) }})
@@ -184,15 +184,15 @@ func (n *node) takeTrailBack(ctx context.Context, t *trailStore, e *engine.Engin
 	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasSuffix(name, ".zst") })
 	n.log.Info("restoring the trail from a backup", "files", len(names))
 	for i, name := range names {
-		t.say(fmt.Sprintf("restoring the trail from a backup: %d of %d parts done", i, len(names)))
+		t.setNoEngineReason(fmt.Sprintf("restoring the trail from a backup: %d of %d parts done", i, len(names)))
 		if err == nil {
-			err = takeSliceBack(ctx, store, filepath.Join(dir, name), &until)
+			err = restoreSlice(ctx, store, filepath.Join(dir, name), &until)
 		}
 		if err == nil {
 			err = os.Remove(filepath.Join(dir, name))
 		}
 		if err != nil {
-			return fmt.Errorf("the trail of a backup: %s: %w (without the folder %s the trail begins empty)", name, err, dir)
+			return fmt.Errorf("restore the trail from the backup: %s: %w (to start with an empty trail, delete %s)", name, err, dir)
 		}
 	}
 	return errors.Join(err, os.RemoveAll(dir))
@@ -206,7 +206,7 @@ func readJSON(name string, into any) error {
 	return json.Unmarshal(b, into)
 }
 
-func takeSliceBack(ctx context.Context, store *clickhouse.Store, name string, until *clickhouse.Until) error {
+func restoreSlice(ctx context.Context, store *clickhouse.Store, name string, until *clickhouse.Until) error {
 	var of clickhouse.Slice
 	_, err := fmt.Sscanf(strings.ReplaceAll(filepath.Base(name), "-", " "), "%s %d %d", &of.Table, &of.Hour, &of.Rows)
 	if err != nil {

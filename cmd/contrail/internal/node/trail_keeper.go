@@ -25,33 +25,35 @@ import (
 )
 
 const (
-	lagCurrent   = 3 * time.Second // the lag up to which a reader's flush makes a replica complete
-	stampEvery   = 10 * time.Second
-	gapsEvery    = time.Minute // how often gaps are listed without a reason to expect new ones
-	refillAgain  = 10 * time.Second
-	stampVersion = 1
-	// syncedAfter is the time within which the kernel writes the engine's rows to disk. The engine does not sync them.
+	lagCurrent          = 3 * time.Second // the largest lag that the flush before a query can make up
+	stampInterval       = 10 * time.Second
+	gapListInterval     = time.Minute // how often gaps are listed when no new ones are expected
+	refillRetryInterval = 10 * time.Second
+	stampVersion        = 1
+	// syncedAfter is the time within which the kernel is assumed to write the engine's rows to disk. The engine does
+	// not fsync them.
 	syncedAfter = time.Minute
 )
 
-// stamp identifies the contents of the engine's directory. It is saved in that directory and then beside it, so the
-// two copies reveal a directory that was deleted, exchanged or replaced by an older copy.
+// stamp identifies the contents of the engine's directory. It is saved first inside that directory and then next to
+// it. Comparing the two copies reveals whether the directory was deleted, swapped for another, or replaced by an older
+// copy.
 type stamp struct {
 	Version int    `json:"version"`
 	ID      string `json:"id"`
 	Serial  uint64 `json:"serial"`
-	// Shipped is, by node, the time up to which its rows are stored or reported as a gap.
+	// Shipped maps each node to the time up to which its rows are either stored or covered by a recorded gap.
 	Shipped map[uint64]int64 `json:"shipped"`
 	// SyncedMicros is the time up to which the replica survives a power loss; 0 if that is unknown.
 	SyncedMicros int64 `json:"syncedMicros"`
 
-	// These are set until their gap is recorded.
+	// Lost and PowerLoss stay set until the resulting gap has been recorded.
 	Lost      bool `json:"lost"`      // any row may be missing
 	PowerLoss bool `json:"powerLoss"` // rows after SyncedMicros may be missing
 }
 
-// trailKeeper records, closes and refills the gaps of the replica on this node (ADR 18). One goroutine calls all its
-// methods except report.
+// trailKeeper records, closes and refills the gaps in this node's trail replica (ADR 18). Its methods run on one
+// goroutine, except for report and refill.
 type trailKeeper struct {
 	n       *node
 	t       *trailStore
@@ -60,14 +62,14 @@ type trailKeeper struct {
 	state   atomic.Pointer[inspect.TrailReplica]
 
 	stamp       stamp
-	unsynced    []int64 // how far the replica was complete at each save within syncedAfter
+	unsynced    []int64 // the result of completeTo at each save during the last syncedAfter
 	gaps        []clickhouse.Gap
 	listed      time.Time       // when gaps was read; zero if it must be read again
-	notRecorded uint64          // the sum that the nodes had reported by then
-	unreachable map[uint64]bool // nodes whose gap is recorded
-	upSince     time.Time       // of the engine
+	notRecorded uint64          // total of unrecorded rows that the nodes had reported when gaps was read
+	unreachable map[uint64]bool // unreachable nodes for which a gap has been recorded
+	upSince     time.Time       // when the engine last started
 	starts      int
-	complete    bool // as last logged
+	complete    bool // whether the replica was up to date at the last check
 }
 
 func (k *trailKeeper) paths() (inside, outside string) {
@@ -97,7 +99,8 @@ func (k *trailKeeper) save() error {
 	return writeJSON(outside, &k.stamp)
 }
 
-// open finds out whether the engine's directory still holds what was written to it. It runs before the engine starts.
+// open checks whether the engine's directory still holds the data that was written to it. It runs before the engine
+// starts.
 func (k *trailKeeper) open() error {
 	c := &k.n.conf
 	inside, outside := k.paths()
@@ -105,13 +108,13 @@ func (k *trailKeeper) open() error {
 	errIn, errOut := readJSON(inside, &in), readJSON(outside, &out)
 	switch {
 	case errIn == nil && in.Version > stampVersion:
-		return fmt.Errorf("%s has version %d, but this program knows only %d", inside, in.Version, stampVersion)
+		return fmt.Errorf("%s has format version %d, but this release supports only up to %d", inside, in.Version, stampVersion)
 	case errIn == nil:
 		in.Lost = in.Lost || errOut == nil && (in.ID != out.ID || in.Serial < out.Serial)
 		in.Serial = max(in.Serial, out.Serial)
 	case exists(outside):
 		in = stamp{Lost: true}
-	case exists(filepath.Join(filepath.Dir(inside), "metadata")): // an earlier version wrote to trail.node only
+	case exists(filepath.Join(filepath.Dir(inside), "metadata")): // releases without stamps wrote only to trail.node
 		in = stamp{Lost: k.replica.standby}
 	case exists(filepath.Join(c.TrailDir(), backups.TrailBack)):
 		in = stamp{}
@@ -126,7 +129,7 @@ func (k *trailKeeper) open() error {
 		in.Shipped = map[uint64]int64{}
 	}
 	k.stamp, k.unsynced, k.unreachable, k.listed, k.starts = in, nil, map[uint64]bool{}, time.Time{}, 0
-	// Only here: if save created the directory, it could hide a deletion.
+	// Create the directory only here. If save created it, a deletion could go unnoticed.
 	err := vfs.OS{}.MkdirAll(filepath.Dir(inside))
 	if err != nil {
 		return err
@@ -134,7 +137,7 @@ func (k *trailKeeper) open() error {
 	return k.save()
 }
 
-// notePowerLoss is called before the engine starts if the machine stopped while its directory was open.
+// notePowerLoss is called before the engine starts if the machine went down while the engine was running.
 func (k *trailKeeper) notePowerLoss() {
 	k.stamp.PowerLoss = true
 	if err := k.save(); err != nil { // the gap is still recorded, unless the node stops first
@@ -142,13 +145,13 @@ func (k *trailKeeper) notePowerLoss() {
 	}
 }
 
-// advanceSynced updates SyncedMicros. It is called every stampEvery with the time up to which the replica is complete.
+// advanceSynced updates SyncedMicros. It is called every stampInterval with the time up to which the replica is complete.
 func (k *trailKeeper) advanceSynced(complete int64) {
 	if k.stamp.SyncedMicros == 0 {
 		k.stamp.SyncedMicros = max(0, complete-syncedAfter.Microseconds())
 	}
 	k.unsynced = append(k.unsynced, complete)
-	if len(k.unsynced) > int(syncedAfter/stampEvery) {
+	if len(k.unsynced) > int(syncedAfter/stampInterval) {
 		k.stamp.SyncedMicros, k.unsynced = max(k.stamp.SyncedMicros, k.unsynced[0]), k.unsynced[1:]
 	}
 }
@@ -204,7 +207,7 @@ func (k *trailKeeper) report() *inspect.TrailReplica {
 	return &s
 }
 
-// run looks after the replica until ctx ends or the engine's directory is deleted.
+// run maintains the replica until ctx is canceled or the engine's directory is deleted.
 func (k *trailKeeper) run(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	var refills sync.WaitGroup
@@ -214,7 +217,7 @@ func (k *trailKeeper) run(ctx context.Context) {
 	var warned time.Time
 	for saved := time.Now(); exists(inside); {
 		var err error
-		if stopping := ctx.Err() != nil; stopping || time.Since(saved) >= stampEvery {
+		if stopping := ctx.Err() != nil; stopping || time.Since(saved) >= stampInterval {
 			if !stopping {
 				k.advanceSynced(k.completeTo())
 			}
@@ -224,7 +227,7 @@ func (k *trailKeeper) run(ctx context.Context) {
 			}
 		}
 		if k.n.members != nil {
-			busy := refilling.Load() // read first, so that the gaps below are newer than a refill that has ended
+			busy := refilling.Load() // read before survey, so that a refill that just finished is not repeated with a stale gap list
 			err = errors.Join(err, k.survey(ctx, time.Now()))
 			if gaps := k.refillable(); err == nil && !busy && len(gaps) > 0 {
 				refilling.Store(true)
@@ -239,14 +242,14 @@ func (k *trailKeeper) run(ctx context.Context) {
 			k.n.log.Warn("cannot update the state of the trail replica", "err", err)
 		}
 		select {
-		case <-time.After(flowEvery):
+		case <-time.After(reportInterval):
 		case <-ctx.Done():
 		}
 	}
 }
 
-// survey works out from the nodes' reports how complete the replica is. A node that has fallen silent gets a gap,
-// which is closed again if the node returns and ships its journal.
+// survey uses the nodes' reports to determine how complete the replica is. It records a gap for each node that has
+// stopped reporting, and closes the gap if the node returns and ships its journal.
 func (k *trailKeeper) survey(ctx context.Context, now time.Time) (err error) {
 	n, s := k.n, inspect.TrailReplica{Current: true, ToMicros: now.UnixMicro()}
 	last := k.state.Load()
@@ -254,14 +257,15 @@ func (k *trailKeeper) survey(ctx context.Context, now time.Time) (err error) {
 		k.starts, k.upSince = starts, now
 	}
 	var notRecorded uint64
-	logs := map[string]bool{} // that s.ToMicros includes
+	logs := map[string]bool{} // broker groups whose logs s.ToMicros covers
 	for _, id := range n.conf.Replication.IDs() {
 		report := n.trailReports.of(id)
 		p, silent, spare := k.progressOf(id, report), now.Sub(report.at) > trailSilence, !n.holdsReplica(id)
 		if spare && k.stamp.Shipped[id] == 0 && (silent || p.ToMicros == 0) {
-			continue // it has no records for this replica
+			continue // the node has no records for this replica
 		}
-		// A silent node that still leads is still delivering, so its gap has no end yet.
+		// An unreachable node that still leads a group is still delivering messages, so the end of its gap is not
+		// known yet.
 		if silent && len(n.groupsLedBy(id)) == 0 && now.Sub(k.started) > trailSilence {
 			err = errors.Join(err, k.recordSilence(ctx, id, now))
 			if k.unreachable[id] {
@@ -274,8 +278,8 @@ func (k *trailKeeper) survey(ctx context.Context, now time.Time) (err error) {
 		}
 		delete(k.unreachable, id)
 		k.stamp.Shipped[id] = max(k.stamp.Shipped[id], p.ToMicros)
-		current := now.Sub(report.at) < flowGap && p.LagMicros <= lagCurrent.Microseconds()
-		if spare && current { // it can be shut down without leaving a gap
+		current := now.Sub(report.at) < reportMaxAge && p.LagMicros <= lagCurrent.Microseconds()
+		if spare && current { // a spare node that has caught up can be shut down without leaving a gap
 			delete(k.stamp.Shipped, id)
 		}
 		notRecorded += p.NotRecorded
@@ -289,7 +293,7 @@ func (k *trailKeeper) survey(ctx context.Context, now time.Time) (err error) {
 	if slices.ContainsFunc(n.brokers.all(), func(b *broker) bool { return !logs[b.name] }) {
 		s.Current, s.ToMicros = false, 0
 	}
-	if k.listed.IsZero() || now.Sub(k.listed) > gapsEvery || notRecorded != k.notRecorded ||
+	if k.listed.IsZero() || now.Sub(k.listed) > gapListInterval || notRecorded != k.notRecorded ||
 		s.Current && (last == nil || !last.Current) {
 		gaps, failed := k.replica.store.Gaps(ctx)
 		if failed != nil {
@@ -318,7 +322,8 @@ func (k *trailKeeper) progressOf(id uint64, report trailReport) inspect.TrailPro
 	case report.TrailReport != nil:
 		return report.Shipped[k.replica.node]
 	case !report.at.IsZero() && k.replica.node == k.n.conf.Trail.Node:
-		// An earlier version ships only here and reports no progress. It is assumed to keep up, as it assumes itself.
+		// A node that runs an earlier release ships only to this replica and reports no progress. Assume that it keeps
+		// up, as that release does.
 		return inspect.TrailProgress{ToMicros: report.at.UnixMicro(), Logs: k.n.groupsLedBy(id)}
 	}
 	return inspect.TrailProgress{}
@@ -334,10 +339,10 @@ func (n *node) groupsLedBy(id uint64) (names []string) {
 	return names
 }
 
-// holdsReplica reports whether a node is a replica of any broker group, as far as this node knows.
+// holdsReplica reports whether a node holds a replica of any broker group, as far as this node knows.
 func (n *node) holdsReplica(id uint64) bool {
 	return slices.ContainsFunc(n.brokers.all(), func(b *broker) bool {
-		if g, ok := n.elsewhere(b); ok {
+		if g, ok := n.remoteGroup(b); ok {
 			return g.HasReplicaOn(id)
 		}
 		return slices.Contains(b.svc.Shard().Status().Members.Voters, id)
@@ -375,14 +380,16 @@ func (k *trailKeeper) closeSilence(ctx context.Context, id uint64, shippedTo int
 	return nil
 }
 
-// pending returns the gaps that the other replica may fill. Those of silent nodes are left to the nodes themselves.
+// pending returns the gaps that the other replica may be able to fill. It omits the gaps of unreachable nodes, which
+// close when those nodes return.
 func (k *trailKeeper) pending() []clickhouse.Gap {
 	return slices.DeleteFunc(slices.Clone(k.gaps), func(g clickhouse.Gap) bool {
 		return len(k.t.replicas) < 2 || g.Final() || strings.HasPrefix(g.Token, k.silencePrefix())
 	})
 }
 
-// refillable returns the pending gaps if both replicas have been shipped beyond all of them.
+// refillable returns the pending gaps if the other replica is up and shipping to both replicas has passed the end of
+// every gap. Otherwise it returns nil.
 func (k *trailKeeper) refillable() []clickhouse.Gap {
 	gaps := k.pending()
 	if len(gaps) == 0 {
@@ -398,17 +405,17 @@ func (k *trailKeeper) refillable() []clickhouse.Gap {
 }
 
 func (k *trailKeeper) refill(ctx context.Context, gaps []clickhouse.Gap) {
-	peer, began := k.t.peer(k.replica), time.Now()
+	peer, start := k.t.peer(k.replica), time.Now()
 	err := k.replica.store.Refill(ctx, peer.store, gaps)
 	if err == nil {
-		k.n.log.Info("the trail replica was refilled", "from_node", peer.node, "took", time.Since(began))
+		k.n.log.Info("trail replica refilled", "from_node", peer.node, "took", time.Since(start))
 		return
 	}
 	if ctx.Err() == nil {
-		k.n.log.Warn("cannot refill the trail replica", "from_node", peer.node, "again_in", refillAgain, "err", err)
+		k.n.log.Warn("cannot refill the trail replica", "from_node", peer.node, "retry_in", refillRetryInterval, "err", err)
 	}
 	select {
-	case <-time.After(refillAgain):
+	case <-time.After(refillRetryInterval):
 	case <-ctx.Done():
 	}
 }

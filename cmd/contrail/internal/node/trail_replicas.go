@@ -25,8 +25,8 @@ import (
 )
 
 const (
-	trailSilence = 5 * time.Second  // after which a node counts as unreachable
-	trailBehind  = 10 * time.Second // by which a replica must lag the other before queries leave it
+	trailSilence = 5 * time.Second  // a node that has not reported for this long counts as unreachable
+	trailBehind  = 10 * time.Second // queries switch replicas when the selected one lags the other by this much
 	// switchPause is how long queries fail after a switch. A result is made of several queries, and must not combine
 	// the rows of one replica with the gaps of the other.
 	switchPause = time.Second
@@ -67,7 +67,7 @@ func (n *node) openReplicas(ctx context.Context, t *trailStore) error {
 			r.dial = func(ctx context.Context) (net.Conn, error) {
 				c, err := n.members.net.Dial(ctx, id)
 				if err != nil {
-					return nil, fmt.Errorf("node %d, which keeps the trail, cannot be reached: %w", id, err)
+					return nil, fmt.Errorf("cannot reach node %d, which stores the trail: %w", id, err)
 				}
 				return c, nil
 			}
@@ -82,8 +82,8 @@ func (n *node) openReplicas(ctx context.Context, t *trailStore) error {
 	return err
 }
 
-// firstTrailNode returns the node whose replica has its checkpoints in trail/ship, where earlier versions keep them.
-// It is remembered because trail.node may change.
+// firstTrailNode returns the node whose trail replica has its checkpoints in trail/ship, the location that earlier
+// releases use. The result is saved to a file, because trail.node may change later.
 func (n *node) firstTrailNode() (uint64, error) {
 	id, name := n.conf.TrailNode(), filepath.Join(n.conf.TrailDir(), "ship.node")
 	if n.members == nil {
@@ -138,11 +138,12 @@ type trailReports struct {
 }
 
 type trailReport struct {
-	*inspect.TrailReport // nil from an earlier version
+	*inspect.TrailReport // nil if the node runs an earlier release
 	at                   time.Time
 }
 
-// own returns this node's report. It is never nil, which other nodes would take for an earlier version.
+// own returns this node's report. It never returns nil, because other nodes would conclude that this one runs an
+// earlier release.
 func (r *trailReports) own() *inspect.TrailReport {
 	return cmp.Or(r.mine.Load(), &inspect.TrailReport{})
 }
@@ -162,17 +163,18 @@ func (r *trailReports) of(node uint64) trailReport {
 	return r.byNode[node]
 }
 
-// replicaState returns what a replica's node last reported about it, discounted by the report's age.
+// replicaState returns the last reported state of a trail replica. If the report is old, the replica counts as not
+// current or as down.
 func (n *node) replicaState(r *trailReplica, now time.Time) (s inspect.TrailReplica) {
 	report := n.trailReports.of(r.node)
 	switch {
 	case report.TrailReport != nil && report.Replica != nil:
 		s = *report.Replica
-	case report.TrailReport == nil && !report.at.IsZero() && r.node == n.conf.Trail.Node: // an earlier version
+	case report.TrailReport == nil && !report.at.IsZero() && r.node == n.conf.Trail.Node: // the node runs an earlier release
 		s = inspect.TrailReplica{Up: true, Current: true, ToMicros: report.at.UnixMicro()}
 	}
 	s.Up = s.Up && now.Sub(report.at) < trailSilence
-	s.Current = s.Current && now.Sub(report.at) < flowGap
+	s.Current = s.Current && now.Sub(report.at) < reportMaxAge
 	return s
 }
 
@@ -203,7 +205,7 @@ func (s *selection) status() trail.Status {
 
 func (t *trailStore) selected() *trailReplica { return t.selector.current.Load().replica }
 
-var errSwitching = errors.New("queries are moving to the other trail replica")
+var errSwitching = errors.New("switching to the other trail replica; try again")
 
 type selectedConn struct {
 	net.Conn
@@ -267,11 +269,12 @@ func better(to, from inspect.TrailReplica) bool {
 	return to.ToMicros > from.ToMicros+trailBehind.Microseconds()
 }
 
-// status is that of the selected replica, which is complete only as far as every node has shipped to it.
+// status returns the status of the selected replica. The replica is complete only up to the time that the slowest node
+// has shipped.
 func (t *trailStore) status() trail.Status {
 	current := t.selector.current.Load()
 	st := current.status()
-	st.CutMicros = t.cut.Load()
+	st.CutMicros = t.powerLossMicros.Load()
 	state := t.selector.state.Load()
 	if state == nil {
 		return st
@@ -337,11 +340,11 @@ func (n *node) watchReplicas(t *trailStore) {
 		n.trailReports.mine.Store(report)
 		n.trailReports.add(n.conf.Replication.ID, report, now)
 		if other := t.peer(t.selected()); other != nil && better(state(other), state(t.selected())) {
-			n.log.Info("queries move to the other trail replica", "trail_node", other.node)
+			n.log.Info("switching queries to the other trail replica", "trail_node", other.node)
 			t.switchReplica()
 		}
 	}
 	publish(time.Now())
-	stop := rpc.Repeat(flowEvery, publish)
+	stop := rpc.Repeat(reportInterval, publish)
 	n.onStop(func(context.Context) error { stop(); return nil })
 }

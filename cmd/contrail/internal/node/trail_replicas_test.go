@@ -70,7 +70,7 @@ func TestStampRevealsALostDirectory(t *testing.T) {
 		k.n.conf.Dir = t.TempDir()
 		must(k.open())
 		if k.stamp.Lost {
-			t.Fatal("a new node has lost its trail")
+			t.Fatal("a new node reports that its trail was lost")
 		}
 		inside, outside := k.paths()
 		c.change(k, paths{filepath.Dir(inside), inside, outside})
@@ -84,10 +84,10 @@ func TestStampRevealsALostDirectory(t *testing.T) {
 	}
 }
 
-// While a replica catches up, the last minute of writes holds much more than a minute of rows.
+// While a replica catches up, one minute of writing covers much more than one minute of trail time.
 func TestSyncedTimeLagsByAMinuteOfWrites(t *testing.T) {
 	var k trailKeeper
-	const saves, hour = int64(syncedAfter / stampEvery), int64(time.Hour / time.Microsecond)
+	const saves, hour = int64(syncedAfter / stampInterval), int64(time.Hour / time.Microsecond)
 	for i := range saves + 3 {
 		k.advanceSynced((i + 1) * hour)
 	}

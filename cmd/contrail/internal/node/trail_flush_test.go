@@ -13,8 +13,9 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Rows wait for a reader, and the first one sees all of them: by the console's API, and when the node was stopped.
-func TestTheTrailIsWholeForWhoeverLooks(t *testing.T) {
+// Rows are buffered until a query arrives, and that query sees all of them. Buffered rows are also written at
+// shutdown.
+func TestQueryFlushesBufferedRows(t *testing.T) {
 	embedded := func(c *config.Config) { c.Trail.Engine = config.TrailEmbedded }
 	n, stop := started(t, embedded)
 	ctx, cancel := context.WithTimeout(t.Context(), enginetest.Timeout)
@@ -22,11 +23,11 @@ func TestTheTrailIsWholeForWhoeverLooks(t *testing.T) {
 	for !n.trail.selected().readers.Ask() {
 		select {
 		case <-ctx.Done():
-			t.Fatal("the engine does not tell who reads")
+			t.Fatal("the engine never started reporting queries")
 		case <-time.After(10 * time.Millisecond):
 		}
 	}
-	// A reader waits only briefly for rows, which is not long enough to create the tables too.
+	// A query waits only briefly for buffered rows, which is not long enough to create the tables too.
 	if err := n.trail.store.Ready(ctx); err != nil {
 		t.Fatal(err)
 	}
@@ -40,22 +41,22 @@ func TestTheTrailIsWholeForWhoeverLooks(t *testing.T) {
 	for i, id := range []string{"7F0000010000000000000000000000A1", "7F0000010000000000000000000000A2"} {
 		rows := n.trail.store.Progress().RowsShipped
 		exchange(t, n, id, "")
-		time.Sleep(1200 * time.Millisecond) // the last reader's rows are old
+		time.Sleep(1200 * time.Millisecond) // let the flush for the previous query expire
 		if now := n.trail.store.Progress().RowsShipped; now != rows {
-			t.Errorf("%d rows were written though nobody reads", now-rows)
+			t.Errorf("%d rows were written without a query", now-rows)
 		}
-		// nothing was committed: what is handed out is the first message again
+		// No offset was committed, so each exchange delivers the first message again.
 		sent := time.Now().Add(-time.Second).UnixMicro()
 		var m struct{ Life trail.Lifecycle }
 		err := json.NewDecoder(get(t, n, "/api/v1/messages/"+id).Body).Decode(&m)
 		if err != nil || len(m.Life.Messages) != 1 || len(m.Life.Deliveries) != 1-i || m.Life.ShippedTo < sent {
-			t.Errorf("%s: %v; life %+v", id, err, m.Life)
+			t.Errorf("%s: got %v, lifecycle %+v", id, err, m.Life)
 		}
 	}
 	exchange(t, n, "7F0000010000000000000000000000A3", "")
 	sent := time.Now().UnixMicro()
 	stop()
 	if st := n.trail.status(); st.ShippedToMicros < sent {
-		t.Errorf("what was recorded in the last %d µs was not written at the stop", sent-st.ShippedToMicros)
+		t.Errorf("the rows of the last %d µs were not written at shutdown", sent-st.ShippedToMicros)
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// A node that was asked about the cluster while it opened its ports, one broker group after the other, fell over.
-func TestANodeIsAskedBeforeItsPortsAreOpen(t *testing.T) {
+// A node opens the ports of its broker groups one at a time, so it must handle requests while some are still closed.
+func TestRequestsBeforePortsAreOpen(t *testing.T) {
 	store := netip.MustParseAddrPort("10.0.0.1:10911")
 	svc, err := service.Open(context.Background(), service.Options{
 		Cluster: "DefaultCluster", Broker: "broker-a", NodeID: "n", StoreHost: store, FS: vfs.NewMem(), Dir: "log",
@@ -24,9 +24,9 @@ func TestANodeIsAskedBeforeItsPortsAreOpen(t *testing.T) {
 	n := &node{log: slog.New(slog.DiscardHandler)}
 	n.brokers.add(&broker{name: "broker-a", svc: svc, store: store})
 	if c := n.Cluster(); len(c.Groups) != 1 || c.Groups[0].Name != "broker-a" {
-		t.Errorf("the cluster is %+v", c)
+		t.Errorf("got cluster %+v, want one group named broker-a", c)
 	}
-	if f := n.frontNumbers(); f.Connections != 0 {
-		t.Errorf("%d connections", f.Connections)
+	if f := n.portTotals(); f.Connections != 0 {
+		t.Errorf("got %d connections, want 0", f.Connections)
 	}
 }

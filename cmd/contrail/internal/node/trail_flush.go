@@ -9,17 +9,17 @@ import (
 	"github.com/contrailmq/contrail/tracing/engine"
 )
 
-// The embedded engine takes as long to write a few rows as thousands, so rows are held until a
-// query needs them or these limits expire. The limit is shorter in a cluster, where the held rows
-// of a dead node are missing until it returns.
+// The embedded engine takes as long to write a few rows as thousands, so rows are buffered until a query needs them or
+// the hold time expires. The hold time is shorter in a cluster, where the rows buffered by a failed node are missing
+// until it returns.
 const (
-	holdAlone     = 30 * time.Second
-	holdInCluster = 3 * time.Second
-	flushAtEnd    = 2 * time.Second
+	holdOnSingleNode    = 30 * time.Second
+	holdInCluster       = 3 * time.Second
+	defaultFlushTimeout = 2 * time.Second
 )
 
-// askReaders makes queries of the embedded engine trigger a flush of the held rows.
-func (n *node) askReaders(ctx context.Context, t *trailReplica) {
+// flushOnQuery makes each query of the embedded engine trigger a flush of the buffered rows.
+func (n *node) flushOnQuery(ctx context.Context, t *trailReplica) {
 	t.readers = engine.NewReaders(t.dial, t.flush)
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var ended sync.WaitGroup
@@ -27,7 +27,7 @@ func (n *node) askReaders(ctx context.Context, t *trailReplica) {
 	n.onStop(func(context.Context) error { cancel(); ended.Wait(); return nil })
 }
 
-// hold is ship.Options.Hold.
+// hold returns the function for ship.Options.Hold, which says how long rows may be buffered.
 func (t *trailReplica) hold(inCluster bool) func() time.Duration {
 	if t.readers == nil {
 		return nil
@@ -39,11 +39,11 @@ func (t *trailReplica) hold(inCluster bool) func() time.Duration {
 		case inCluster:
 			return holdInCluster
 		}
-		return holdAlone
+		return holdOnSingleNode
 	}
 }
 
-// flush writes the held rows of all broker groups.
+// flush writes the buffered rows of all broker groups.
 func (t *trailReplica) flush(ctx context.Context) error {
 	t.mu.Lock()
 	errs := make(chan error, len(t.shippers))
@@ -61,14 +61,14 @@ func (t *trailReplica) flush(ctx context.Context) error {
 // flushSoon starts a flush in the background, for callers that poll.
 func (t *trailReplica) flushSoon() {
 	go func() {
-		ctx, cancel := context.WithTimeout(context.Background(), flushAtEnd)
+		ctx, cancel := context.WithTimeout(context.Background(), defaultFlushTimeout)
 		defer cancel()
 		_ = t.flush(ctx) // rows that fail are written later
 	}()
 }
 
-// flushLast writes the held rows at shutdown, within timeout, because other nodes may query them
-// while this one is down.
+// flushLast writes the buffered rows at shutdown, because other nodes may query them while this one is down. It gives
+// up after timeout.
 func (t *trailReplica) flushLast(ctx context.Context, timeout time.Duration) {
 	if t.readers == nil || !t.readers.Ask() {
 		return

@@ -5,13 +5,13 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// post returns a function that records an event posted to the API, or nil if the trail is off.
-func (n *node) post() func(trail.Event) {
+// eventPoster returns a function that records an event posted to the API, or nil if the trail is off.
+func (n *node) eventPoster() func(trail.Event) {
 	if n.trail == nil {
 		return nil
 	}
 	return func(h trail.Event) {
-		notes := n.home().notes
+		notes := n.metaBroker().notes
 		notes.AddEvent(&journal.Event{AtMicros: h.AtMicros, Kind: h.Kind, Topic: h.Topic, Group: h.Group, Text: h.Text,
 			Count: 1, Detail: h.Detail})
 		notes.Flush() // before the API reports success

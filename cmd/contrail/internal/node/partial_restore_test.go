@@ -9,8 +9,8 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/backups"
 )
 
-// TestHalfARestoreIsNotStarted: the node would begin with less than the backup has.
-func TestHalfARestoreIsNotStarted(t *testing.T) {
+// A node must not start from a partly restored data directory, because it would be missing data.
+func TestPartialRestoreIsRejected(t *testing.T) {
 	n := &node{}
 	n.conf.Dir = t.TempDir()
 	err := os.WriteFile(filepath.Join(n.conf.Dir, backups.Unfinished), nil, 0o600)
@@ -18,7 +18,7 @@ func TestHalfARestoreIsNotStarted(t *testing.T) {
 		t.Fatal(err)
 	}
 	err = n.lockDir()
-	if err == nil || !strings.Contains(err.Error(), "did not end: empty the folder") {
+	if err == nil || !strings.Contains(err.Error(), "did not finish; empty the directory") {
 		t.Fatalf("%v", err)
 	}
 	for _, stop := range n.stops {

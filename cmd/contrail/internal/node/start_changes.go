@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	startedFile  = "started.json" // in the data directory
-	startedMax   = 1 << 20
-	settingsShow = 600 // maximum length of the list of changed settings, in bytes
+	startedFile         = "started.json" // in the data directory
+	maxStartedFileBytes = 1 << 20
+	maxChangesBytes     = 600 // maximum length of the list of changed settings, in bytes
 )
 
 // lastStart records the version and the settings that a node started with.
@@ -27,29 +27,29 @@ type lastStart struct {
 	Settings map[string]string `json:"settings"` // non-default settings, without secrets
 }
 
-// tellStart records an event if the version or the settings changed since the last start, and saves
+// recordStartChanges records an event if the version or the settings changed since the last start, and saves
 // the current ones.
-func (n *node) tellStart() {
+func (n *node) recordStartChanges() {
 	name := filepath.Join(n.conf.Dir, startedFile)
 	now := lastStart{Version: Version, Settings: map[string]string{}}
 	for _, s := range config.Differences(n.conf, config.Default()) {
 		now.Settings[s.Name] = s.Value
 	}
 	before, err := readStarted(name)
-	if changed := now.differsFrom(&before); err == nil && changed != "" {
-		n.home().record(journal.NewEvent(journal.SettingsChanged, "node", n.conf.Node, "changes", changed))
+	if changed := now.describeChanges(&before); err == nil && changed != "" {
+		n.metaBroker().record(journal.NewEvent(journal.SettingsChanged, "node", n.conf.Node, "changes", changed))
 	}
 	body, err := json.Marshal(now)
 	if err == nil {
 		err = vfs.WriteFileAtomic(vfs.OS{}, name, body)
 	}
 	if err != nil {
-		n.log.Warn("cannot save the current settings; the next start will not report changes", "file", name, "err", err)
+		n.log.Warn("cannot save the current settings; the next start may not report changes correctly", "file", name, "err", err)
 	}
 }
 
 func readStarted(name string) (s lastStart, err error) {
-	body, err := vfs.ReadFile(vfs.OS{}, name, startedMax)
+	body, err := vfs.ReadFile(vfs.OS{}, name, maxStartedFileBytes)
 	if err == nil {
 		err = json.Unmarshal(body, &s)
 	}
@@ -59,7 +59,7 @@ func readStarted(name string) (s lastStart, err error) {
 	return s, err
 }
 
-func (s *lastStart) differsFrom(before *lastStart) string {
+func (s *lastStart) describeChanges(before *lastStart) string {
 	names := maps.Clone(s.Settings)
 	maps.Copy(names, before.Settings)
 	var parts []string
@@ -72,5 +72,5 @@ func (s *lastStart) differsFrom(before *lastStart) string {
 			parts = append(parts, fmt.Sprintf("%s %s (was %s)", name, is, was))
 		}
 	}
-	return inspect.Cut(strings.Join(parts, ", "), settingsShow)
+	return inspect.Cut(strings.Join(parts, ", "), maxChangesBytes)
 }

@@ -16,16 +16,16 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
-// A cluster may have more nodes than a broker group has replicas, and raft tells a node nothing about a group of which
-// it holds no replica. Such a node learns the leader from the reports that all nodes exchange every second, and copies
-// the group's topic and consumer group settings from it. That is enough to route clients and forward their requests.
+// A cluster may have more nodes than a broker group has replicas, and raft messages reach only the replicas. A node
+// without a replica learns who leads the group from the reports that all nodes exchange every second, and copies the
+// topic and consumer group settings from that leader. That is enough to route clients and forward their requests.
 
 const (
-	leaderReportFor = 5 * flowEvery // how long a leader's report is believed
+	leaderReportTTL = 5 * reportInterval // how long a leader's report remains valid
 	catalogTimeout  = 10 * time.Second
 )
 
-// leaderReports holds the newest report about each broker group by its leader on another node.
+// leaderReports holds the latest report from the leader of each broker group that another node leads.
 type leaderReports struct {
 	mu      sync.RWMutex
 	byGroup map[string]leaderReport
@@ -43,7 +43,7 @@ func (r *leaderReports) add(led []inspect.LedGroup, now time.Time) {
 		r.byGroup = map[string]leaderReport{}
 	}
 	for _, g := range led {
-		if old := r.byGroup[g.Name]; g.Term >= old.Term || now.Sub(old.at) > leaderReportFor {
+		if old := r.byGroup[g.Name]; g.Term >= old.Term || now.Sub(old.at) > leaderReportTTL {
 			r.byGroup[g.Name] = leaderReport{g, now}
 		}
 	}
@@ -59,26 +59,27 @@ func (n *node) ledGroups() (led []inspect.LedGroup) {
 	return led
 }
 
-// elsewhere returns the leader's last report about b's group if the report shows that this node holds no replica. The
-// result's Leader is 0 if the report is stale.
-func (n *node) elsewhere(b *broker) (inspect.LedGroup, bool) {
+// remoteGroup returns the leader's last report about b's group, and reports whether it shows that this node holds no
+// replica. The result's Leader is 0 if the report is stale.
+func (n *node) remoteGroup(b *broker) (inspect.LedGroup, bool) {
 	n.leaders.mu.RLock()
 	r, ok := n.leaders.byGroup[b.name]
 	n.leaders.mu.RUnlock()
-	// A replica that was removed keeps believing in its last leader, so only a newer term overrules the report.
+	// A removed replica still remembers its last leader, so the local state overrides the report only if its term is
+	// newer.
 	if b.svc.Leads() || b.svc.Leader() != 0 && b.svc.Term() > r.Term {
 		return inspect.LedGroup{}, false
 	}
-	if time.Since(r.at) > leaderReportFor {
+	if time.Since(r.at) > leaderReportTTL {
 		r.Leader = 0
 	}
 	return r.LedGroup, ok && !r.HasReplicaOn(n.conf.Replication.ID)
 }
 
-// groupsElsewhere returns the broker groups of which this node holds no replica.
-func (n *node) groupsElsewhere() (names []string) {
+// remoteGroupNames returns the broker groups of which this node holds no replica.
+func (n *node) remoteGroupNames() (names []string) {
 	for _, b := range n.brokers.all() {
-		if _, ok := n.elsewhere(b); ok {
+		if _, ok := n.remoteGroup(b); ok {
 			names = append(names, b.name)
 		}
 	}
@@ -87,13 +88,13 @@ func (n *node) groupsElsewhere() (names []string) {
 
 // leader returns the node that leads b's group, or 0 if none is known.
 func (n *node) leader(b *broker) uint64 {
-	if g, ok := n.elsewhere(b); ok {
+	if g, ok := n.remoteGroup(b); ok {
 		return g.Leader
 	}
 	return b.svc.Leader()
 }
 
-// catalogCopy is the settings of a broker group as of a leader's report.
+// catalogCopy holds the topic and consumer group settings that were copied from a broker group's leader.
 type catalogCopy struct {
 	state         *catalog.State
 	term, version uint64
@@ -101,7 +102,7 @@ type catalogCopy struct {
 
 // copiedCatalog returns the settings of b's group if this node holds no replica of it, and otherwise nil.
 func (b *broker) copiedCatalog() *catalog.State {
-	if c := b.copied.Load(); c != nil {
+	if c := b.catalogCopy.Load(); c != nil {
 		return c.state
 	}
 	return nil
@@ -112,24 +113,24 @@ func (n *node) followCatalogs() {
 	if n.members == nil {
 		return
 	}
-	stop := rpc.Repeat(flowEvery, func(time.Time) {
+	stop := rpc.Repeat(reportInterval, func(time.Time) {
 		for _, b := range n.brokers.all() {
-			g, ok := n.elsewhere(b)
-			switch old := b.copied.Load(); {
+			g, ok := n.remoteGroup(b)
+			switch old := b.catalogCopy.Load(); {
 			case !ok:
-				b.copied.Store(nil)
+				b.catalogCopy.Store(nil)
 			case g.Leader != 0 && (old == nil || old.term != g.Term || old.version != g.Catalog):
 				state, err := fetchCatalog(n.memberAddr(b.name, g.Leader))
 				if err != nil {
 					n.log.Warn("cannot copy the settings of a broker group", "broker", b.name, "err", err)
 					continue
 				}
-				b.copied.Store(&catalogCopy{state, g.Term, g.Catalog})
+				b.catalogCopy.Store(&catalogCopy{state, g.Term, g.Catalog})
 			}
 		}
 	})
 	n.onStop(func(context.Context) error {
-		go stop() // a shutdown does not wait for a leader that does not respond
+		go stop() // do not delay shutdown for an unresponsive leader
 		return nil
 	})
 }
