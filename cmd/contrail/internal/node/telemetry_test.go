@@ -41,7 +41,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// otlpServer is an OTLP receiver by HTTP.
+// otlpServer is an OTLP/HTTP receiver that keeps the spans it gets.
 type otlpServer struct {
 	mu    sync.Mutex
 	spans []*v1.Span
@@ -96,11 +96,11 @@ func (o *otlpServer) await(t *testing.T, name string) *v1.Span {
 	for _, s := range o.spans {
 		names = append(names, s.Name)
 	}
-	t.Fatalf("no span %q; there are %q", name, names)
+	t.Fatalf("no span %q among %q", name, names)
 	return nil
 }
 
-// freePort is one that was free a moment ago.
+// freePort returns a loopback address whose port was free a moment ago.
 func freePort(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -111,8 +111,8 @@ func freePort(t *testing.T) string {
 	return l.Addr().String()
 }
 
-// started is a node of broker and console in this process. Its store of the trail is away, so that no engine is needed:
-// rows are derived and teed before they are written, and all that a test sends is in the first block.
+// started starts a node with the broker and console roles in this process. By default its ClickHouse address is
+// unreachable, so that no engine is needed.
 func started(t *testing.T, change func(*config.Config)) (n *node, stop func()) {
 	t.Helper()
 	c := config.Default()
@@ -128,8 +128,10 @@ func started(t *testing.T, change func(*config.Config)) (n *node, stop func()) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	n = &node{conf: c, log: slog.New(slog.DiscardHandler), flushTimeout: drainFor}
-	if c.Trail.Engine != config.TrailEmbedded {
-		n.linger = 10 * time.Second // keeps everything a test sends in the first block, even on a busy machine
+	if c.Trail.OTLP.Endpoint != "" {
+		// Message spans are exported as rows are derived, and deriving pauses while a write is being retried. Never
+		// start a write, so that the test does not depend on sending its messages before the first one.
+		n.linger = time.Hour
 	}
 	err := n.start(ctx)
 	var once sync.Once
@@ -152,7 +154,7 @@ func started(t *testing.T, change func(*config.Config)) (n *node, stop func()) {
 	return n, stop
 }
 
-// exchange sends a message and hands it to a group.
+// exchange sends a message and pulls it as the group "billing".
 func exchange(t *testing.T, n *node, id, traceparent string) {
 	t.Helper()
 	client, done := service.NewClient(netip.MustParseAddrPort("10.0.0.2:2"), "remoting"), make(chan int, 1)
@@ -208,7 +210,7 @@ func scrape(t *testing.T, n *node) map[string]*dto.MetricFamily {
 	return families
 }
 
-func TestSpansOfMessagesAndOfTheProcessArrive(t *testing.T) {
+func TestMessageAndProcessSpansAreExported(t *testing.T) {
 	messages, process := &otlpServer{token: map[string]bool{}}, &otlpServer{token: map[string]bool{}}
 	m, p := httptest.NewServer(messages), httptest.NewServer(process)
 	defer m.Close()
@@ -218,7 +220,7 @@ func TestSpansOfMessagesAndOfTheProcessArrive(t *testing.T) {
 			map[string]string{"x-token": "trail"}
 		c.Telemetry.Endpoint, c.Telemetry.Headers = p.URL, map[string]string{"x-token": "process"}
 	})
-	exchange(t, n, "ID-1", "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01") // taken: its producer sampled it
+	exchange(t, n, "ID-1", "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01") // exported, because its producer sampled it
 	store, deliver := messages.await(t, "store orders"), messages.await(t, "deliver orders")
 	if hex.EncodeToString(store.TraceId) != "4bf92f3577b34da6a3ce929d0e0e4736" ||
 		hex.EncodeToString(store.ParentSpanId) != "00f067aa0ba902b7" ||
@@ -232,39 +234,49 @@ func TestSpansOfMessagesAndOfTheProcessArrive(t *testing.T) {
 		return counted(f, "contrail_otlp_spans_total", "sink", "process", "outcome", "exported")
 	}
 	families := scrape(t, n)
-	// they are counted when their server has answered
+	// Spans are counted once the receiver has responded.
 	for end := time.Now().Add(enginetest.Timeout); exported(families) < 2 &&
 		time.Now().Before(end); families = scrape(t, n) {
 		time.Sleep(20 * time.Millisecond)
 	}
 	for sink, want := range map[string]float64{"trail": 2, "process": 2} {
 		if got := counted(families, "contrail_otlp_spans_total", "sink", sink, "outcome", "exported"); got < want {
-			t.Errorf("%v spans of %s exported, want %v", got, sink, want)
+			t.Errorf("sink %[2]s exported %[1]v spans, want at least %[3]v", got, sink, want)
 		}
 		if got := counted(families, "contrail_otlp_spans_total", "sink", sink, "outcome", "dropped", "node_id",
 			"node-1"); got != 0 {
-			t.Errorf("%v spans of %s dropped", got, sink)
+			t.Errorf("sink %[2]s dropped %[1]v spans, want 0", got, sink)
 		}
 	}
-	for end := time.Now().Add(enginetest.Timeout); n.trail.store.Status().LastError == "" && time.Now().Before(end); {
-		time.Sleep(20 * time.Millisecond)
-	}
-	stop() // the block that waits for its store is given up
-	if s := process.find("contrail ship"); s == nil || s.Status.GetCode() != v1.Status_STATUS_CODE_ERROR {
-		t.Errorf("the block that was given up: %v", s)
-	}
+	stop()
 	if !messages.token["trail"] || !process.token["process"] || len(messages.token)+len(process.token) != 2 {
 		t.Errorf("headers %v %v", messages.token, process.token)
 	}
 	for _, s := range process.spans {
 		if strings.Contains(s.Name, "orders") {
-			t.Errorf("a span of the message's way is made by the process: %s", s.Name)
+			t.Errorf("message span %q was exported as a process span", s.Name)
 		}
 	}
 }
 
-// With the embedded engine: its start is told when it is up, and each block that it took.
-func TestEngineAndBlocksAreTold(t *testing.T) {
+// A block that still cannot be written at shutdown is exported as a failed span.
+func TestAbandonedBlockSpan(t *testing.T) {
+	process := &otlpServer{token: map[string]bool{}}
+	p := httptest.NewServer(process)
+	defer p.Close()
+	n, stop := started(t, func(c *config.Config) { c.Telemetry.Endpoint = p.URL })
+	exchange(t, n, "ID-1", "")
+	for end := time.Now().Add(enginetest.Timeout); n.trail.store.Status().LastError == "" && time.Now().Before(end); {
+		time.Sleep(20 * time.Millisecond)
+	}
+	stop()
+	if s := process.find("contrail ship"); s == nil || s.Status.GetCode() != v1.Status_STATUS_CODE_ERROR {
+		t.Errorf("got span %v, want one with an error status", s)
+	}
+}
+
+// With the embedded engine, the engine's startup and each block written to it are exported as spans.
+func TestEngineAndBlockSpans(t *testing.T) {
 	process := &otlpServer{token: map[string]bool{}}
 	p := httptest.NewServer(process)
 	defer p.Close()
@@ -273,10 +285,10 @@ func TestEngineAndBlocksAreTold(t *testing.T) {
 	})
 	process.await(t, "contrail engine")
 	exchange(t, n, "ID-1", "")
-	n.trail.selected().flushSoon() // else it waits for a reader
+	n.trail.selected().flushSoon() // otherwise the rows are held until a query needs them
 	process.await(t, "contrail ship")
 	stop()
-	// ns; no process starts faster
+	// Minimum durations, in nanoseconds.
 	for name, least := range map[string]uint64{"contrail engine": 10_000_000, "contrail ship": 100_000} {
 		s := process.find(name)
 		if s.Status.GetCode() == v1.Status_STATUS_CODE_ERROR || s.EndTimeUnixNano-s.StartTimeUnixNano < least {
@@ -285,7 +297,7 @@ func TestEngineAndBlocksAreTold(t *testing.T) {
 	}
 }
 
-// counted gives the sum of a counter's series that have the labels; -1: there is none.
+// counted returns the sum of a counter's series that have the given labels, or -1 if no series has them.
 func counted(families map[string]*dto.MetricFamily, name string, labels ...string) float64 {
 	sum, found := 0.0, false
 	for _, m := range families[name].GetMetric() {
@@ -307,8 +319,8 @@ func counted(families map[string]*dto.MetricFamily, name string, labels ...strin
 	return sum
 }
 
-// Receivers that take a connection and never answer: messages go on, and the stop is in time and good.
-func TestAReceiverThatHangsHoldsUpNothing(t *testing.T) {
+// Receivers that accept a request and never respond must not block messages or shutdown.
+func TestHungReceiverBlocksNothing(t *testing.T) {
 	release := make(chan struct{})
 	var requests [2]atomic.Int64
 	hang := func(count *atomic.Int64) string {
@@ -335,11 +347,11 @@ func TestAReceiverThatHangsHoldsUpNothing(t *testing.T) {
 	began := time.Now()
 	stop() // fails the test on an error
 	if took := time.Since(began); took > 3*farewell {
-		t.Errorf("the stop took %v", took)
+		t.Errorf("shutdown took %v", took)
 	}
 }
 
-func TestWithoutAnEndpointNothingIsSent(t *testing.T) {
+func TestNoExportWithoutEndpoint(t *testing.T) {
 	all := &otlpServer{token: map[string]bool{}}
 	s := httptest.NewServer(all)
 	defer s.Close()
@@ -357,7 +369,8 @@ func TestWithoutAnEndpointNothingIsSent(t *testing.T) {
 	}
 }
 
-// documented reads the tables of docs/metrics.md: `family` | labels | meaning. A row stands for all spellings in it.
+// documented returns the labels of each metric in the tables of docs/metrics.md, whose rows have the form `name` |
+// labels | meaning. A row can list several names.
 func documented(t *testing.T) map[string][]string {
 	t.Helper()
 	b, err := os.ReadFile("../../../../docs/metrics.md")
@@ -373,12 +386,12 @@ func documented(t *testing.T) map[string][]string {
 		labels := strings.FieldsFunc(cells[2], func(r rune) bool { return r == ',' || r == ' ' })
 		slices.Sort(labels)
 		if strings.TrimSpace(cells[3]) == "" {
-			t.Errorf("no meaning: %s", line)
+			t.Errorf("row has no description: %s", line)
 		}
 		for i, name := range strings.Split(cells[1], "`") {
 			if i%2 == 1 {
 				if out[name] != nil {
-					t.Errorf("%s is there twice", name)
+					t.Errorf("%s is documented twice", name)
 				}
 				out[name] = append([]string{}, labels...)
 			}
@@ -387,8 +400,8 @@ func documented(t *testing.T) map[string][]string {
 	return out
 }
 
-// The page lists exactly what the lists of names hold, which tests of their packages hold against the registries; and a
-// real node tells nothing that is not on it.
+// docs/metrics.md must list exactly the metrics in the testdata lists, which other packages check against their
+// registries. A running node must not serve any metric or label that is missing from the page.
 func TestEveryMetricIsDocumented(t *testing.T) {
 	docs, listed := documented(t), map[string]bool{}
 	for _, file := range []string{"../../../../broker/observe/metrics/testdata/metrics.txt",
@@ -405,7 +418,7 @@ func TestEveryMetricIsDocumented(t *testing.T) {
 				want = strings.Split(words[2], ",")
 			}
 			if got, ok := docs[words[0]]; !ok || !sameLabels(got, want) {
-				t.Errorf("docs/metrics.md: %s has labels %v, want %v (there: %v)", words[0], got, want, ok)
+				t.Errorf("docs/metrics.md: %s has labels %v, want %v (documented: %v)", words[0], got, want, ok)
 			}
 		}
 	}
@@ -422,19 +435,19 @@ func TestEveryMetricIsDocumented(t *testing.T) {
 	for name, f := range scrape(t, n) {
 		if strings.HasPrefix(name, "go_") || strings.HasPrefix(name, "process_") ||
 			strings.HasPrefix(name, "promhttp_") {
-			continue // the client library's, which the page names by their prefix
+			continue // client library metrics, which the page documents by prefix
 		}
 		seen++
 		delete(listed, name)
 		got, ok := docs[name]
 		if !ok {
-			t.Errorf("%s is not on the page", name)
+			t.Errorf("%s is not documented", name)
 		}
 		for _, m := range f.Metric {
 			for _, l := range m.Label {
 				if !slices.Contains([]string{"cluster", "node_type", "node_id"}, l.GetName()) &&
 					!slices.Contains(got, l.GetName()) && !slices.Contains(got, l.GetName()+"?") {
-					t.Errorf("%s: label %s is not on the page", name, l.GetName())
+					t.Errorf("%s: label %s is not documented", name, l.GetName())
 				}
 			}
 		}
@@ -444,7 +457,7 @@ func TestEveryMetricIsDocumented(t *testing.T) {
 	}
 }
 
-// callGRPC asks for a route.
+// callGRPC sends one QueryRoute request.
 func callGRPC(t *testing.T, n *node) {
 	t.Helper()
 	c, err := grpc.NewClient(n.conf.GRPC.Listen, grpc.WithTransportCredentials(insecure.NewCredentials()))
@@ -452,15 +465,15 @@ func callGRPC(t *testing.T, n *node) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	ctx := metadata.AppendToOutgoingContext(context.Background(), "x-mq-client-id", "somebody")
+	ctx := metadata.AppendToOutgoingContext(context.Background(), "x-mq-client-id", "test-client")
 	if _, err := pb.NewMessagingServiceClient(c).QueryRoute(ctx,
 		&pb.QueryRouteRequest{Topic: &pb.Resource{Name: "orders"}}); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// sameLabels compares a row of the page with what is served; a label that only some series have ends in a question
-// mark.
+// sameLabels reports whether the documented labels match the served ones. On the page, an optional label ends in a
+// question mark.
 func sameLabels(page, served []string) bool {
 	for _, l := range page {
 		if !strings.HasSuffix(l, "?") && !slices.Contains(served, l) {
@@ -471,20 +484,20 @@ func sameLabels(page, served []string) bool {
 		func(l string) bool { return !slices.Contains(page, l) && !slices.Contains(page, l+"?") })
 }
 
-func TestOutIsToldByTopicAndGroup(t *testing.T) {
+func TestDeliveryMetricsByTopicAndGroup(t *testing.T) {
 	n, _ := started(t, nil)
 	exchange(t, n, "ID-1", "")
 	families := scrape(t, n)
 	labels := []string{"topic", "orders", "consumer_group", "billing", "is_retry", "false", "is_system", "false",
 		"cluster", "DefaultCluster"}
 	if got := counted(families, "rocketmq_messages_out_total", labels...); got != 1 {
-		t.Errorf("%v messages out", got)
+		t.Errorf("got %v delivered messages, want 1", got)
 	}
 	if got := counted(families, "rocketmq_throughput_out_total", labels...); got < 50 {
-		t.Errorf("%v bytes out", got)
+		t.Errorf("got %v delivered bytes, want at least 50", got)
 	}
 	sizes := families["rocketmq_message_size_bytes"]
 	if sizes == nil || fmt.Sprint(sizes.Metric[0].Histogram.GetSampleCount()) != "1" {
-		t.Errorf("sizes %v", sizes)
+		t.Errorf("got size histogram %v, want one sample", sizes)
 	}
 }
