@@ -33,13 +33,13 @@ func TestSendAndPullAllocations(t *testing.T) {
 	}
 	few, many := batch(50), batch(250)
 	t.Logf("%.0f allocations for a batch of 50 messages, %.0f for 250", few, many)
-	if many-few > 10 { // raft's, per entry, are in both; growing index chunks are a few
-		t.Errorf("200 messages more cost %.0f allocations", many-few)
+	if many-few > 10 { // raft's per-entry allocations are in both; growing the index adds a few
+		t.Errorf("200 more messages cost %.0f allocations, want at most 10", many-few)
 	}
 	req := &PullRequest{Client: c, Group: "g", Topic: "orders", MaxMessages: 32}
 	pull := func() { s.Pull(req, func(r *PullResult) { r.Release() }) }
 	pull()
-	// of a pull, not of a message; a collection empties the pool of bodies
+	// Allocations are per pull, not per message. The limit leaves room for a GC to empty the buffer pool.
 	if a := testing.AllocsPerRun(200, pull); a > 16 {
 		t.Errorf("%.0f allocations for a pull of 32 messages", a)
 	} else {
@@ -47,7 +47,7 @@ func TestSendAndPullAllocations(t *testing.T) {
 	}
 }
 
-// What a pull allocates is not more for more messages, whatever its filter is.
+// The number of allocations per pull does not grow with the number of messages, for any kind of filter.
 func TestFilteredPullAllocations(t *testing.T) {
 	s, c := thousand(t)
 	defer s.Close()
@@ -68,8 +68,8 @@ func TestFilteredPullAllocations(t *testing.T) {
 		}
 		few, many := allocations(16), allocations(64)
 		t.Logf("%s: %.0f allocations for a pull of 16 messages, %.0f for 64", k.name, few, many)
-		if many > few+4 { // a collection empties the pools
-			t.Errorf("%s: 48 messages more cost %.0f allocations", k.name, many-few)
+		if many > few+4 { // a GC may empty the pools
+			t.Errorf("%s: 48 more messages cost %.0f allocations, want at most 4", k.name, many-few)
 		}
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// slowStore answers nobody while it is held.
+// slowStore is an object store whose Get blocks on the channel in gate, if one is set.
 type slowStore struct {
 	objects.Store
 	held atomic.Pointer[chan struct{}]
@@ -30,7 +30,7 @@ func (s *slowStore) Get(ctx context.Context, name string, from, size int64) (io.
 	return s.Store.Get(ctx, name, from, size)
 }
 
-const poppers = 4 // more than the service has workers for pops
+const poppers = 4 // more than the service's number of pop workers
 
 func popOf(topic, group string) *pop.Request {
 	return &pop.Request{Client: core.NewClient(addr, "remoting"), Group: group, Topic: topic, QueueID: 0,
@@ -38,8 +38,8 @@ func popOf(topic, group string) *pop.Request {
 		InvisibleMillis: 60_000, PollMillis: 60_000}
 }
 
-// TestOldMessagesComeFromTheStore: whoever asks for messages that left the disk gets them, and nobody else waits for
-// the store meanwhile, not even on the same connection.
+// Pulls and pops can read offloaded messages. While they wait for the object store, other requests are not blocked,
+// even on the same connection.
 func TestOldMessagesComeFromTheStore(t *testing.T) {
 	synctest.Test(t, testOldMessagesComeFromTheStore)
 }
@@ -61,11 +61,11 @@ func testOldMessagesComeFromTheStore(t *testing.T) {
 	for end := time.Now().Add(time.Minute); !s.store.Shard.Log().Segments()[2].Elsewhere; time.Sleep(
 		5 * time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatal("no segment left the disk")
+			t.Fatal("no segment was offloaded")
 		}
 	}
 	if first, _ := s.Offsets.Min("orders", 0); first != 0 {
-		t.Fatalf("the queue begins at %d", first)
+		t.Fatalf("min offset = %d, want 0", first)
 	}
 	held := make(chan struct{})
 	store.held.Store(&held)
@@ -73,37 +73,37 @@ func testOldMessagesComeFromTheStore(t *testing.T) {
 		return &PullRequest{Client: c, Group: "g", Topic: "orders", Offset: at, Subscription: "*", MaxMessages: 4}
 	}
 	old := make(chan *PullResult, 1)
-	s.Pull(request(0), func(r *PullResult) { old <- r }) // returns at once
+	s.Pull(request(0), func(r *PullResult) { old <- r }) // must not block
 	popped := make(chan *pop.Result, poppers)
 	for i := range poppers {
-		s.Pop.Receive(popOf("orders", fmt.Sprint("old", i)), func(r *pop.Result) { popped <- r }) // likewise
+		s.Pop.Receive(popOf("orders", fmt.Sprint("old", i)), func(r *pop.Result) { popped <- r }) // must not block
 	}
 	if r := pullOnce(s, request(int64(n-1))); r.Code != core.CodeSuccess || !strings.Contains(string(r.Body),
 		body(n-1)) {
-		t.Fatalf("a fresh message: code %d %s", r.Code, r.Remark)
+		t.Fatalf("pull of a local message: code %d %s", r.Code, r.Remark)
 	}
 	ok(t, send(t, s, c, header("orders", "new", 0), "new"))
 	select {
 	case r := <-old:
-		t.Fatalf("answered without the store: code %d, %d messages", r.Code, r.Messages)
+		t.Fatalf("the pull completed while the store was blocked: code %d, %d messages", r.Code, r.Messages)
 	default:
 	}
 	fresh := make(chan *pop.Result, 1)
 	ok(t, send(t, s, c, header("others", "1", 0), "new"))
 	s.Pop.Receive(popOf("others", "g"), func(r *pop.Result) { fresh <- r })
 	if r := <-fresh; r.Messages != 1 || len(popped) > 0 {
-		t.Errorf("a pop of a fresh message: %d messages, %d pops of old ones are answered", r.Messages, len(popped))
+		t.Errorf("pop of a local message: got %d messages and %d completed pops of offloaded ones, want 1 and 0", r.Messages, len(popped))
 	}
 	store.held.Store(nil)
 	close(held)
 	for range poppers {
 		if r := <-popped; r.Messages != 4 || !strings.Contains(string(r.Body), body(0)) {
-			t.Errorf("a pop of old messages: code %d %s, %d of them", r.Code, r.Remark, r.Messages)
+			t.Errorf("pop of offloaded messages: code %d %s, %d messages", r.Code, r.Remark, r.Messages)
 		}
 	}
 	r := <-old
 	if r.Code != core.CodeSuccess || r.Messages != 4 || !strings.Contains(string(r.Body), body(0)) ||
 		!strings.Contains(string(r.Body), body(3)) {
-		t.Errorf("old messages: code %d %s, %d of them", r.Code, r.Remark, r.Messages)
+		t.Errorf("pull of offloaded messages: code %d %s, %d messages", r.Code, r.Remark, r.Messages)
 	}
 }

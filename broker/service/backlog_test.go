@@ -9,7 +9,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// backlog is how many messages wait for group g, and how many of them its consumers hold.
+// backlog returns the backlog of group g, and how many of those messages are in flight.
 func backlog(t *testing.T, s *Service) (waiting, inFlight int64) {
 	t.Helper()
 	g, _ := s.Inspect.Group("g")
@@ -18,12 +18,12 @@ func backlog(t *testing.T, s *Service) (waiting, inFlight int64) {
 		sum, inFlight = sum+q.Lag, inFlight+q.InFlight
 	}
 	if sum != g.LagMessages || g.LagMessages != groupLag(t, s, "g").LagMessages {
-		t.Errorf("%d in all queues, %d in the group", sum, g.LagMessages)
+		t.Errorf("the queues' backlogs add up to %d, but the group's is %d", sum, g.LagMessages)
 	}
 	return g.LagMessages, inFlight
 }
 
-// A group waits for what is in all queues of its topic, also in those in which it has committed nothing yet.
+// A group's backlog covers all queues of its topic, including those for which it has no committed offset.
 func TestQueuesWithoutAnOffsetCountAsWaiting(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -34,19 +34,19 @@ func TestQueuesWithoutAnOffsetCountAsWaiting(t *testing.T) {
 		}
 	}
 	if n, held := backlog(t, s); n != 20 || held != 0 {
-		t.Errorf("%d messages wait, %d are in flight", n, held)
+		t.Errorf("backlog %d with %d in flight, want 20 and 0", n, held)
 	}
 	if err := s.Admin.PutTopic(t.Context(), catalog.NewTopic("orders", 6)); err != nil {
 		t.Fatal(err)
 	}
 	ok(t, send(t, s, c, header("orders", "a", 5), "m"))
 	if n, _ := backlog(t, s); n != 21 {
-		t.Errorf("%d messages wait after queues were added", n)
+		t.Errorf("backlog after adding queues = %d, want 21", n)
 	}
 }
 
-// What consumers hold is in flight until they acknowledge it, whether they pull or pop; one that is slow does not hide
-// what was acknowledged behind it.
+// Delivered messages are in flight until they are acknowledged, for both pulls and pops. Acks reduce the backlog even
+// if an earlier message is still unacknowledged.
 func TestWhatConsumersHoldIsInFlight(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -54,23 +54,23 @@ func TestWhatConsumersHoldIsInFlight(t *testing.T) {
 	orders(t, s, c, 10)
 	got := popSome(t, s, popping(c, 6))
 	if n, held := backlog(t, s); n != 10 || held != 6 {
-		t.Errorf("popped: %d messages wait, %d are in flight", n, held)
+		t.Errorf("after the pop: backlog %d with %d in flight, want 10 and 6", n, held)
 	}
 	ackAll(t, s, c, got[1:])
 	if n, held := backlog(t, s); n != 5 || held != 1 {
-		t.Errorf("all but the first are acknowledged: %d messages wait, %d are in flight", n, held)
+		t.Errorf("after acking all but the first: backlog %d with %d in flight, want 5 and 1", n, held)
 	}
 	ackAll(t, s, c, got[:1])
 	if n, held := backlog(t, s); n != 4 || held != 0 {
-		t.Errorf("acknowledged: %d messages wait, %d are in flight", n, held)
+		t.Errorf("after all acks: backlog %d with %d in flight, want 4 and 0", n, held)
 	}
 	pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: "orders", Offset: 9}).Release()
 	if n, held := backlog(t, s); n != 4 || held != 3 {
-		t.Errorf("pulled: %d messages wait, %d are in flight", n, held)
+		t.Errorf("after the pull: backlog %d with %d in flight, want 4 and 3", n, held)
 	}
 }
 
-// Only what nobody was handed waits for a consumer.
+// OldestReady only considers messages that have not been delivered to any consumer.
 func TestWhatNobodyWasHandedIsReady(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -78,15 +78,15 @@ func TestWhatNobodyWasHandedIsReady(t *testing.T) {
 	orders(t, s, c, 10)
 	popSome(t, s, popping(c, 6))
 	if g, _ := s.Inspect.Group("g"); g.OldestReady == 0 || g.OldestReady < g.OldestWaiting {
-		t.Errorf("4 wait for a consumer: %+v", g)
+		t.Errorf("with 4 undelivered messages: %+v", g)
 	}
 	popSome(t, s, popping(c, 6))
 	if g, _ := s.Inspect.Group("g"); g.OldestReady != 0 || g.OldestWaiting == 0 {
-		t.Errorf("a consumer has them all: %+v", g)
+		t.Errorf("with all messages in flight: %+v", g)
 	}
 }
 
-// The clients of a broadcasting group keep its offsets.
+// The clients of a broadcasting group store their own offsets, so the broker reports no backlog.
 func TestABroadcastingGroupHasNoBacklog(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -96,7 +96,7 @@ func TestABroadcastingGroupHasNoBacklog(t *testing.T) {
 	s.SetMembership(broadcasting{members{topics: []string{"orders"}}})
 	ok(t, send(t, s, core.NewClient(addr, "remoting"), header("orders", "a", 0), "m"))
 	if n, _ := backlog(t, s); n != 0 {
-		t.Errorf("%d messages wait", n)
+		t.Errorf("backlog = %d, want 0", n)
 	}
 }
 

@@ -7,7 +7,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Batches are used again. One of which nothing is stored does not wait for the entry of its last use.
+// Batches are reused. If a batch stores nothing, Later runs its function immediately instead of waiting for the log
+// entry of the batch's previous use.
 func TestLaterOfARefusedBatchIsAtOnce(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()

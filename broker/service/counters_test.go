@@ -10,7 +10,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// What a group was handed is told with its topic, exactly; looking without a group is nobody's.
+// Delivered messages and bytes are counted per topic and group. A peek without a group is not counted.
 func TestOutIsCountedPerTopicAndGroup(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -38,7 +38,7 @@ func TestOutIsCountedPerTopicAndGroup(t *testing.T) {
 		t.Errorf("%+v, want %+v", got, want)
 	}
 	if g, _ := s.Inspect.Group("a"); g.MessagesOut != 6 {
-		t.Errorf("group a was handed %d messages", g.MessagesOut)
+		t.Errorf("MessagesOut of group a = %d, want 6", g.MessagesOut)
 	}
 	if err := s.Admin.DeleteTopic(context.Background(), "orders"); err != nil {
 		t.Fatal(err)
@@ -49,7 +49,7 @@ func TestOutIsCountedPerTopicAndGroup(t *testing.T) {
 	kept := 0
 	s.store.Out.Each(func(core.OutPair, *core.OutCount) { kept++ })
 	if s.store.Out.OfGroup("b") != 0 || kept != 2 {
-		t.Errorf("counters of a deleted topic are kept: %d", kept)
+		t.Errorf("got %d counters after deleting the topic, want 2", kept)
 	}
 
 }

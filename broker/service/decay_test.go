@@ -13,8 +13,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// TestDecayedMessageIsNotDelivered flips a bit of a stored message: clients do not check it, so the pull must not hand
-// it out, with a tag or with an SQL92 filter.
+// Clients do not verify checksums, so a pull must not return a message with a flipped bit. This holds for both tag and
+// SQL92 filters.
 func TestDecayedMessageIsNotDelivered(t *testing.T) {
 	for name, mark := range map[string]string{
 		"body": "will decay", "name of a property": "colour\x01", "value of a property": "red\x02",
@@ -43,7 +43,7 @@ func decayed(t *testing.T, mark, kind string) {
 	}
 }
 
-// flipStored flips a bit of the last place in the log where mark stands.
+// flipStored flips a bit in the last occurrence of mark in the first log segment that contains it.
 func flipStored(t *testing.T, disk *vfs.Mem, mark string) {
 	t.Helper()
 	for _, n := range disk.Names("data") {
@@ -59,7 +59,7 @@ func flipStored(t *testing.T, disk *vfs.Mem, mark string) {
 	t.Fatalf("%q is not stored", mark)
 }
 
-// A half message that decayed is not stored again under a fresh checksum.
+// Committing a corrupt half message must fail. Otherwise it would be stored again with a valid checksum.
 func TestDecayedHalfMessageIsNotCommitted(t *testing.T) {
 	disk := vfs.NewMem()
 	s := open(t, disk, "data", patient)
@@ -84,8 +84,8 @@ func TestDecayedHalfMessageIsNotCommitted(t *testing.T) {
 	}
 }
 
-// A row of the index whose tag hash decayed would keep its message from a group with a tag for good. It is found when
-// it is read, and the index of its segment is made again from the log.
+// A corrupt tag hash in an index row would hide the message from tag filters forever. The corruption is detected on
+// read, and the segment's index is rebuilt from the log.
 func TestDecayedRowLosesNoMessage(t *testing.T) {
 	synctest.Test(t, testDecayedRowLosesNoMessage)
 }
@@ -99,16 +99,16 @@ func testDecayedRowLosesNoMessage(t *testing.T) {
 		ok(t, send(t, s, c, header("decay", "a", 0), strings.Repeat("x", 4000)))
 	}
 	sidecar := filepath.Join("data", "000000000001.idx")
-	testenv.Eventually(t, "the first segment is not sealed",
+	testenv.Eventually(t, "the first segment is sealed",
 		func() bool { _, err := vfs.ReadFile(disk, sidecar, 1<<20); return err == nil })
-	const secondTagHash = 40 + 32 + 12 // behind the file's header, a row, position and size
+	const secondTagHash = 40 + 32 + 12 // skips the file header, one row, and the second row's position and size
 	if err := disk.Flip(sidecar, secondTagHash, 3); err != nil {
 		t.Fatal(err)
 	}
 	ask := &PullRequest{Client: c, Group: "g", Topic: "decay", Subscription: "a", MaxMessages: 3}
 	if r := pullOnce(s, ask); r.Code == core.CodeSuccess {
-		t.Fatalf("%d messages by a damaged index, next %d", r.Messages, r.NextBegin)
+		t.Fatalf("a pull through a corrupt index returned %d messages, next offset %d", r.Messages, r.NextBegin)
 	}
-	testenv.Eventually(t, "the index is not made again",
+	testenv.Eventually(t, "the index is rebuilt",
 		func() bool { r := pullOnce(s, ask); return r.Code == core.CodeSuccess && r.Messages == 3 })
 }

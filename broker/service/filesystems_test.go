@@ -15,16 +15,16 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// TestFullDisks fills real file systems to the last byte while messages are sent: sends are refused, reads go on, and
-// sends work again when there is space. A snapshot of btrfs has every block copied that is written, which needs space
-// also where the log had allocated it.
+// TestFullDisks fills real file systems while sending messages. Sends must be rejected, reads must keep working, and
+// sends must succeed again once there is free space. After a btrfs snapshot, every write copies its block, so even
+// preallocated log space needs free space.
 func TestFullDisks(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Fatal("this test mounts file systems and must run as root")
 	}
 	for _, c := range []struct {
 		name, mkfs string
-		full       []string // a command that is run when the disk is full
+		full       []string // command to run once the disk is full
 	}{
 		{"ext4", "mkfs.ext4 -q", nil}, {"xfs", "mkfs.xfs -q", nil}, {"btrfs", "mkfs.btrfs -q", nil},
 		{"overlay", "mkfs.ext4 -q", nil},
@@ -40,11 +40,11 @@ func TestFullDisks(t *testing.T) {
 			if c.full != nil {
 				d.run(c.full...)
 			}
-			d.until("sends are refused", func() bool { d.fill(); return d.send() == core.CodeServiceNotAvailable })
+			d.until("sends are rejected", func() bool { d.fill(); return d.send() == core.CodeServiceNotAvailable })
 			if r := pullOnce(d.s,
 				&PullRequest{Group: "g", Topic: "orders", MaxMessages: 1,
 					Subscription: "*", MaxBytes: 8 << 20}); r.Messages != 1 {
-				t.Errorf("nothing can be read from a full disk: code %d %s", r.Code, r.Remark)
+				t.Errorf("pull from a full disk failed: code %d %s", r.Code, r.Remark)
 			}
 			if c.full != nil {
 				d.run("btrfs", "subvolume", "delete", "copy")
@@ -65,7 +65,7 @@ var debianPackages = map[string]string{
 	"mkfs.ext4": "e2fsprogs", "mkfs.xfs": "xfsprogs", "mkfs.btrfs": "btrfs-progs", "mount": "mount", "umount": "mount",
 }
 
-// mounted is a new file system of its own, or an overlay over one.
+// mountNew creates and mounts a file system, optionally with an overlay on top, and returns the mount point.
 func mounted(t *testing.T, mkfs []string, overlay bool) string {
 	t.Helper()
 	for _, tool := range []string{mkfs[0], "mount", "umount"} {
@@ -87,7 +87,7 @@ func mounted(t *testing.T, mkfs []string, overlay bool) string {
 	run(append(mkfs, image)...)
 	options := "loop"
 	if mkfs[0] == "mkfs.btrfs" {
-		options += ",commit=1" // seconds after which what was deleted is free
+		options += ",commit=1" // deleted files free their space within a second
 	}
 	run("mount", "-o", options, image, dir)
 	t.Cleanup(func() { _ = exec.Command("umount", "-l", dir).Run() })
@@ -104,7 +104,7 @@ func mounted(t *testing.T, mkfs []string, overlay bool) string {
 	return over
 }
 
-// disk is a service whose file system is filled.
+// disk is a service on a file system that the test fills up.
 type disk struct {
 	t   *testing.T
 	dir string
@@ -113,12 +113,12 @@ type disk struct {
 
 func (d *disk) ballast() string { return filepath.Join(d.dir, "ballast") }
 
-// fill takes all space that is there now.
+// fill uses up the remaining free space.
 func (d *disk) fill() {
 	if _, free, err := (vfs.OS{}).Usage(d.dir); err != nil || free < 1<<20 {
 		return
 	}
-	_ = exec.Command("sh", "-c", "cat /dev/zero >> "+d.ballast()).Run() // ends when there is none
+	_ = exec.Command("sh", "-c", "cat /dev/zero >> "+d.ballast()).Run() // fails when the disk is full
 }
 
 func (d *disk) run(args ...string) {
@@ -130,7 +130,7 @@ func (d *disk) run(args ...string) {
 	}
 }
 
-// send gives the answer's code; a message that waits for space is not waited for.
+// send sends a 2 MiB message and returns the response code, or -1 if there is no response within a second.
 func (d *disk) send() int {
 	p, code := d.s.Batch(core.NewClient(addr, "remoting")), make(chan int, 1)
 	p.Add(header("orders", "t", 0), bytes.Repeat([]byte("x"), 2<<20), Token{})
@@ -150,7 +150,7 @@ func (d *disk) until(what string, done func() bool) {
 	d.t.Helper()
 	for end := time.Now().Add(time.Minute); !done(); {
 		if time.Now().After(end) {
-			d.t.Fatalf("in a minute it was not seen that %s; the log: %v", what, d.s.Shard().Failed())
+			d.t.Fatalf("timed out waiting until %s; shard error: %v", what, d.s.Shard().Failed())
 		}
 	}
 }

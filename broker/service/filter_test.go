@@ -14,7 +14,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// numbered is a message with a property n.
+// numbered returns the header of a message with the property n.
 func numbered(topic, tag string, n int) *SendHeader {
 	h := header(topic, tag, 0)
 	h.Properties = message.AppendProperty(h.Properties, "n", strconv.Itoa(n))
@@ -26,7 +26,8 @@ func sqlPull(c *core.Client, expression string, offset int64) *PullRequest {
 		ExpressionType: core.ExpressionSQL, SysFlag: PullSubscription}
 }
 
-// A pull with SQL92 gets what matches, in its order, and is told to go on behind what does not.
+// A pull with an SQL92 filter returns the matching messages in order, and its next offset skips those that do not
+// match.
 func TestSQLFilter(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -51,7 +52,7 @@ func TestSQLFilter(t *testing.T) {
 			r.Release()
 		}
 		if !slices.Equal(got, want) {
-			t.Errorf("%s gives %v, expected %v", expression, got, want)
+			t.Errorf("%s: got %v, want %v", expression, got, want)
 		}
 	}
 	if r := pullOnce(s, sqlPull(c, "absent = 1", 0)); r.Code != core.CodePullRetryImmediately || r.NextBegin != 100 {
@@ -59,7 +60,7 @@ func TestSQLFilter(t *testing.T) {
 	}
 }
 
-// TestWrongExpressions: the text says where the expression is wrong, and what limit it exceeds.
+// The error for an invalid expression gives the position of the mistake, or the limit that was exceeded.
 func TestWrongExpressions(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -77,19 +78,19 @@ func TestWrongExpressions(t *testing.T) {
 		if r.Code != core.CodeSubscriptionParseFailed ||
 			!strings.HasPrefix(r.Remark, "parse the consumer's subscription failed: ") ||
 			!strings.Contains(r.Remark, want) {
-			t.Errorf("%.40q: code %d %.200s, expected %s", expression, r.Code, r.Remark, want)
+			t.Errorf("%.40q: got code %d %.200s, want %s", expression, r.Code, r.Remark, want)
 		}
 		if err := s.CheckSubscription(core.ExpressionSQL, expression); err == nil || err.Text != r.Remark {
-			t.Errorf("%.40q: the check says %v", expression, err)
+			t.Errorf("%.40q: CheckSubscription returned %v, want the same error as the pull", expression, err)
 		}
 	}
 	if err := s.CheckSubscription("XPATH", "a"); err == nil || err.Code != core.CodeSystemError ||
 		!strings.Contains(err.Text, "XPATH") {
-		t.Errorf("another type of expression: %v", err)
+		t.Errorf("unknown expression type: %v", err)
 	}
 }
 
-// A message that does not match wakes nobody, and the next pull does not look at it again.
+// A message that does not match the filter does not wake a long poll, and the response's next offset skips it.
 func TestHeldPullWithSQLIsWokenByAMatchingMessage(t *testing.T) {
 	var noted []core.Delivery
 	s := open(t, vfs.NewMem(),
@@ -115,11 +116,12 @@ func TestHeldPullWithSQLIsWokenByAMatchingMessage(t *testing.T) {
 	}
 	if d := noted[0]; len(noted) != 1 || d.From != 1 || d.To != 4 || d.Messages != 1 || d.Filtered != 2 ||
 		!slices.Equal(d.Skipped, []int64{1, 2}) {
-		t.Fatalf("noted %+v", noted)
+		t.Fatalf("recorded deliveries: %+v", noted)
 	}
 }
 
-// A pull looks at so many bytes and no more; its client is told to go on, also when it could be held.
+// An SQL92 pull examines a bounded number of bytes. It then tells the client to continue immediately, even if the
+// request allows long polling.
 func TestPullWithSQLLooksAtABoundedPart(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log", func(o *core.Options) { o.SegmentBytes = 16 << 20 })
 	defer s.Close()
@@ -146,8 +148,7 @@ func TestPullWithSQLLooksAtABoundedPart(t *testing.T) {
 	}
 }
 
-// TestSQLPullsGiveWhatMatches: whatever lies between, and however small an answer is, all that matches is given once
-// and in order.
+// SQL92 pulls return every matching message once and in order, for any layout of the log and any response size limit.
 func TestSQLPullsGiveWhatMatches(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -166,7 +167,7 @@ func TestSQLPullsGiveWhatMatches(t *testing.T) {
 				want = append(want, body)
 			}
 			p.Add(numbered(topic, "a", v), []byte(body), Token{})
-			p.Add(numbered("other", "a", v), nil, Token{}) // so that messages do not lie side by side
+			p.Add(numbered("other", "a", v), nil, Token{}) // so that the topic's messages are not adjacent in the log
 		}
 		done := make(chan struct{})
 		p.Submit(func(p *Batch) { p.Release(); close(done) })
@@ -190,7 +191,7 @@ func TestSQLPullsGiveWhatMatches(t *testing.T) {
 			r.Release()
 		}
 		if !slices.Equal(got, want) {
-			t.Fatalf("got %d messages, expected %d", len(got), len(want))
+			t.Fatalf("got %d messages, want %d", len(got), len(want))
 		}
 	})
 }
@@ -206,7 +207,7 @@ func stored(body []byte) (out []message.View) {
 	return out
 }
 
-// filterKinds are pulls that give all of a topic's messages.
+// filterKinds lists one filter of each kind. Each matches all messages of openWithThousand.
 var filterKinds = []struct{ name, kind, expression string }{
 	{"none", "", "*"}, {"tag", core.ExpressionTag, "x || y"},
 	{"sql", core.ExpressionSQL, "n BETWEEN 0 AND 1000000 AND TAGS IN ('x', 'y')"},

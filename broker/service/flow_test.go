@@ -7,7 +7,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// The overview charts Flow without its system share, and the list of topics hides system topics. They must agree.
+// The console's overview charts Flow minus its system share, and the topic list hides system topics. The two must
+// agree.
 func TestFlowIsTheSumOfTheTopics(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()

@@ -8,8 +8,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// TestNewGroupReadsWhileTheDiskIsFull: nothing can be stored, not even that there is a new group; what is stored can be
-// read.
+// A new group can read from a full disk, even though the group itself cannot be stored.
 func TestNewGroupReadsWhileTheDiskIsFull(t *testing.T) {
 	disk := vfs.NewMem()
 	disk.Capacity = 5 << 20
@@ -20,7 +19,7 @@ func TestNewGroupReadsWhileTheDiskIsFull(t *testing.T) {
 	big := strings.Repeat("x", 100<<10)
 	for i := 0; send(t, s, c, header("full", "a", 1), big).Code == 0; i++ {
 		if i > 200 {
-			t.Fatal("the disk does not become full")
+			t.Fatal("the disk did not fill up")
 		}
 	}
 	r := pullOnce(s, &PullRequest{Client: c, Group: "new", Topic: "full", Subscription: "*"})

@@ -9,7 +9,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// FuzzBatch: whatever a batch's body says of its lengths, its messages are stored whole or refused, all or none.
+// FuzzBatch checks that a batch with arbitrary length fields is either rejected as a whole or yields only well-formed
+// messages.
 func FuzzBatch(f *testing.F) {
 	one := func(body, props string) (b []byte) {
 		b = binary.BigEndian.AppendUint32(b, uint32(22+len(body)+len(props)))
@@ -35,7 +36,7 @@ func FuzzBatch(f *testing.F) {
 		p.Add(h, body, Token{})
 		if p.Results[0].Code != core.CodeSuccess {
 			if len(p.batch.Items) != 0 || len(p.batch.Buf) != 0 {
-				t.Fatalf("refused with %q, but %d messages are in the batch", p.Results[0].Remark, len(p.batch.Items))
+				t.Fatalf("rejected with %q, but %d messages are in the batch", p.Results[0].Remark, len(p.batch.Items))
 			}
 			return
 		}

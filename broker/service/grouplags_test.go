@@ -30,7 +30,7 @@ func groupLag(t *testing.T, s *Service, group string) inspect.GroupLag {
 	return inspect.GroupLag{}
 }
 
-// A group that does not come is told when its messages go, and how many went.
+// A group's lag reports when retention will delete its oldest unconsumed message, and later how many were deleted.
 func TestWhenUnreadMessagesAreDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := open(t, vfs.NewMem(), "log", func(o *core.Options) { o.SegmentBytes, o.RetentionAge = 64<<10, time.Hour })
@@ -40,7 +40,7 @@ func TestWhenUnreadMessagesAreDeleted(t *testing.T) {
 		s.Offsets.Commit(entry.Offset{Group: "g", Topic: "orders", Offset: 1}, func(*core.Error) {})
 		ok(t, send(t, s, c, header("orders", "b", 0), "unread"))
 		if st := groupLag(t, s, "g"); st.DeletesAt != 0 || st.Deleted != 0 || !st.Leads || st.LagMessages != 1 {
-			t.Errorf("in the segment that is written: %+v", st)
+			t.Errorf("while the message is in the active segment: %+v", st)
 		}
 		time.Sleep(time.Minute)
 		for len(s.store.Shard.Log().Segments()) < 3 {
@@ -57,8 +57,8 @@ func TestWhenUnreadMessagesAreDeleted(t *testing.T) {
 	})
 }
 
-// What retention takes of lite topics is told of all together, once, for groups that had begun with them. It waits for
-// nobody any more.
+// When retention deletes unconsumed messages of lite topics, each group that has offsets in those topics gets a single
+// event for all of them. The deleted messages leave its backlog.
 func TestWhenUnreadMessagesOfLiteTopicsAreDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
@@ -79,7 +79,7 @@ func TestWhenUnreadMessagesOfLiteTopicsAreDeleted(t *testing.T) {
 		chats.Attributes = map[string]string{catalog.MessageType: catalog.TypeLite}
 		agents.Attributes = map[string]string{lite.BindTopic: "chats"}
 		if s.Admin.PutTopic(t.Context(), chats) != nil || s.Admin.PutGroup(t.Context(), agents) != nil {
-			t.Fatal("not made")
+			t.Fatal("cannot create the topic or the group")
 		}
 		c := core.NewClient(addr, "grpc")
 		say := func(name string, n int) (r Result) {
@@ -114,10 +114,10 @@ func TestWhenUnreadMessagesOfLiteTopicsAreDeleted(t *testing.T) {
 			mu.Lock()
 			defer mu.Unlock()
 			if !slices.Equal(told, want) {
-				t.Errorf("told %q, expected %q", told, want)
+				t.Errorf("got events %q, want %q", told, want)
 			}
 			if st := groupLag(t, s, "agents"); st.Deleted != deleted || st.LagMessages != lag {
-				t.Errorf("%d behind, %d deleted, expected %d and %d", st.LagMessages, st.Deleted, lag, deleted)
+				t.Errorf("backlog %d and %d deleted, want %d and %d", st.LagMessages, st.Deleted, lag, deleted)
 			}
 		}
 		expect(6, 0)
@@ -130,7 +130,7 @@ func TestWhenUnreadMessagesOfLiteTopicsAreDeleted(t *testing.T) {
 	})
 }
 
-// The list of a group's dead letters says when the oldest one goes, as its metric does.
+// A group's dead-letter list reports the same deletion time for the oldest dead letter as the metric does.
 func TestWhenLettersAreDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := open(t, vfs.NewMem(), "log", func(o *core.Options) { o.SegmentBytes, o.RetentionAge = 64<<10, time.Hour })
@@ -142,7 +142,7 @@ func TestWhenLettersAreDeleted(t *testing.T) {
 		r := ok(t, send(t, s, c, header("orders", "a", 0), "poison"))
 		ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
 		if l, err := s.DeadLetters.List("g", 0, 1); err != nil || len(l.Letters) != 1 || l.DeletesAt != 0 {
-			t.Errorf("in the segment that is written: %+v %v", l, err)
+			t.Errorf("while the dead letter is in the active segment: %+v %v", l, err)
 		}
 		time.Sleep(time.Minute)
 		for len(s.store.Shard.Log().Segments()) < 3 {
@@ -158,7 +158,7 @@ func TestWhenLettersAreDeleted(t *testing.T) {
 	})
 }
 
-// members says that a group is online with subscriptions.
+// members is a fake membership in which every group is online and subscribes to topics.
 type members struct {
 	core.NoClients
 	topics []string
@@ -172,8 +172,8 @@ func (m members) Group(name string) (g inspect.Group, online bool) {
 	return g, true
 }
 
-// A group that went over to another topic is not behind in the old one, but for its retries; while it is offline nobody
-// knows.
+// A topic that an online group no longer subscribes to does not count toward its backlog, but the retry topic still
+// does. An offline group's subscriptions are unknown, so all its topics count.
 func TestATopicThatNobodySubscribesToAnyMoreIsNoLag(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -208,7 +208,7 @@ func TestDeadLettersAreCounted(t *testing.T) {
 		t.Fatal(err)
 	}
 	if d := groupLag(t, s, "g").Dead; len(d) != 1 || d[0] != (inspect.Dead{Broker: "broker-a", Windowed: true}) {
-		t.Errorf("none died: %+v", d)
+		t.Errorf("before the first dead letter: %+v", d)
 	}
 	ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
 	if d := groupLag(t, s, "g").Dead[0]; d.Total != 1 || d.Kept != 1 || d.Recent != 1 || d.Latest != 1 {
@@ -219,8 +219,8 @@ func TestDeadLettersAreCounted(t *testing.T) {
 	}
 }
 
-// A group is idle from its last acknowledgement on, or since its members came. Commits that repeat an offset, and
-// messages that are handed out again, are no acknowledgements.
+// A group is idle since its last ack, or since its consumers connected if that is later. Deliveries and commits that
+// repeat the same offset do not count as acks.
 func TestSinceWhenAGroupIsIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := open(t, vfs.NewMem(), "log")
@@ -243,24 +243,24 @@ func TestSinceWhenAGroupIsIdle(t *testing.T) {
 		}
 		commit(0)
 		if at := groupLag(t, s, "g").IdleSince; at != 0 {
-			t.Errorf("nobody is there: %d", at)
+			t.Errorf("IdleSince without consumers = %d, want 0", at)
 		}
 		time.Sleep(time.Hour)
 		came := time.Now()
 		s.SetMembership(member{topic: "orders", since: came})
-		idle("its member has just come", came)
+		idle("consumer just connected", came)
 		time.Sleep(time.Minute)
 		commit(0)
-		idle("it repeats its offset", came)
+		idle("same offset committed again", came)
 		commit(1)
 		moved := time.Now()
 		time.Sleep(time.Minute)
 		commit(1)
-		idle("it acknowledged one", moved)
+		idle("offset advanced", moved)
 		got := popSome(t, s, popping(c, 2, invisible(1000)))
 		time.Sleep(time.Minute)
-		idle("messages are handed out, and time is over", moved)
+		idle("messages delivered and their leases expired", moved)
 		ackAll(t, s, c, got)
-		idle("acknowledged, too late", time.Now())
+		idle("late ack", time.Now())
 	})
 }

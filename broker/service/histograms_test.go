@@ -13,16 +13,17 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// one finds the histogram that has something, and checks what it is of.
+// checkHistogram checks that all holds exactly one histogram, with the given sum, bucket counts and leading labels.
 func one(t *testing.T, all []inspect.Histogram, sum int64, counts []uint64, of ...string) {
 	t.Helper()
 	if len(all) != 1 || all[0].Sum != sum || !slices.Equal(all[0].Counts, counts) ||
 		!slices.Equal(all[0].Of[:len(of)], of) {
-		t.Errorf("%+v, expected %v with the sum %d of %v", all, counts, sum, of)
+		t.Errorf("got %+v, want counts %v with sum %d and labels %v", all, counts, sum, of)
 	}
 }
 
-// How long messages are delayed, transactions take and what waits for its time is counted as RocketMQ does.
+// The histograms of delays, transaction durations, admin requests and messages that are due soon use RocketMQ's
+// buckets.
 func TestSpansAreCounted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := open(t, vfs.NewMem(), "log", patient)
@@ -40,7 +41,7 @@ func TestSpansAreCounted(t *testing.T) {
 		soon := func(want inspect.Soon) {
 			t.Helper()
 			if got, err := s.Inspect.DueSoon(time.Now().UnixMilli()); err != nil || got != want {
-				t.Errorf("due soon %v %v, expected %v", got, err, want)
+				t.Errorf("DueSoon = %v, %v; want %v", got, err, want)
 			}
 		}
 		soon(inspect.Soon{1, 0, 1, 0, 0, 1, 0, 0})
@@ -70,7 +71,7 @@ func TestSpansAreCounted(t *testing.T) {
 	})
 }
 
-// What pops lease, what is acknowledged, and what comes to the retry topic is counted; what nobody revived yet is told.
+// Leases, acks and revived messages are counted, and expired leases are reported until they are revived.
 func TestRevivalsAreCounted(t *testing.T) {
 	synctest.Test(t, testRevivalsAreCounted)
 }
@@ -104,6 +105,6 @@ func testRevivalsAreCounted(t *testing.T) {
 		t.Errorf("%+v", out)
 	}
 	if o := s.Inspect.ExpiredLeases(time.Now().UnixMilli()); o != (inspect.ExpiredLeases{}) {
-		t.Errorf("all is revived: %+v", o)
+		t.Errorf("expired leases after all revivals: %+v", o)
 	}
 }

@@ -17,7 +17,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// A queue that is consumed in order says which message holds up the others, and who has it.
+// Inspecting a queue that is consumed in order shows the message that blocks it and the client that holds that
+// message.
 func TestHeadOfAnOrderedQueue(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -33,7 +34,7 @@ func TestHeadOfAnOrderedQueue(t *testing.T) {
 		return nil
 	}
 	if h := head(); h != nil {
-		t.Errorf("of a group that never came: %+v", h)
+		t.Errorf("before the group has consumed anything: %+v", h)
 	}
 	got := popSome(t, s, popping(c, 2, inOrder("a")))
 	h := head()
@@ -53,8 +54,8 @@ func TestHeadOfAnOrderedQueue(t *testing.T) {
 	}
 }
 
-// A queue stands still since its offset moved last. The official Go client commits the offset that it has every five
-// seconds, and each delivery of a message that is popped in order commits it, too.
+// An ordered queue counts as blocked since its offset last changed, not since the last commit. The official Go client
+// commits its current offset every five seconds, and every ordered pop commits it too.
 func TestSinceWhenAnOrderedQueueStands(t *testing.T) {
 	for name, blocked := range map[string]func(t *testing.T, s *Service, c *core.Client){
 		"offsets committed again": func(t *testing.T, s *Service, _ *core.Client) {
@@ -96,7 +97,8 @@ func TestSinceWhenAnOrderedQueueStands(t *testing.T) {
 	}
 }
 
-// A dead former leader was said to have no lag, and operators were told to wait for that. A leader was behind itself.
+// A replica's lag is -1 (unknown) if the leader has not heard from it, and always 0 for the leader itself. Operators
+// wait for zero lag, so a dead replica must not report it.
 func TestWhatAMemberHas(t *testing.T) {
 	led := shard.Status{ID: 1, Lead: 1, Leads: true, Commit: 50, Peers: []shard.Peer{
 		{ID: 1, Match: 52, State: shard.StateReplicating, Active: true},
@@ -105,30 +107,30 @@ func TestWhatAMemberHas(t *testing.T) {
 	follows := led
 	follows.ID, follows.Leads = 2, false
 	ahead, behind, untold := follows, follows, follows
-	// what the leader told is older than what is committed here; this member is behind
+	// In ahead, the follower has committed more than the leader's last report shows. In behind, the follower lags.
 	ahead.Commit, behind.Commit, untold.Peers = 90, 40, nil
 	for name, x := range map[string]struct {
 		st    shard.Status
 		entry [3]uint64
 		lag   [3]int64
 	}{
-		"the leader":            {led, [3]uint64{52, 40, 0}, [3]int64{0, 10, -1}},
-		"a follower":            {ahead, [3]uint64{90, 40, 0}, [3]int64{0, 12, -1}},
-		"a follower far behind": {behind, [3]uint64{52, 40, 0}, [3]int64{0, 12, -1}},
-		"told nothing yet":      {untold, [3]uint64{50, 0, 0}, [3]int64{0, -1, -1}},
+		"the leader":                    {led, [3]uint64{52, 40, 0}, [3]int64{0, 10, -1}},
+		"a follower":                    {ahead, [3]uint64{90, 40, 0}, [3]int64{0, 12, -1}},
+		"a follower far behind":         {behind, [3]uint64{52, 40, 0}, [3]int64{0, 12, -1}},
+		"no report from the leader yet": {untold, [3]uint64{50, 0, 0}, [3]int64{0, -1, -1}},
 		"alone": {shard.Status{ID: 1, Lead: 1, Leads: true, Commit: 25}, [3]uint64{25, 0, 0},
 			[3]int64{0, -1, -1}},
 	} {
 		for i := range x.entry {
 			if m := inspectMember(uint64(i+1), &x.st); m.MatchIndex != x.entry[i] || m.LagEntries != x.lag[i] {
-				t.Errorf("%s: member %d has %d, lag %d; want %d, %d", name, i+1, m.MatchIndex, m.LagEntries, x.entry[i],
+				t.Errorf("%s: replica %d has index %d, lag %d; want %d, %d", name, i+1, m.MatchIndex, m.LagEntries, x.entry[i],
 					x.lag[i])
 			}
 		}
 	}
 }
 
-// member says that a group is online since a time, and reads a topic.
+// member is a fake membership in which every group has one consumer of topic, connected at since.
 type member struct {
 	core.NoClients
 	topic string
@@ -143,8 +145,8 @@ func (m member) Group(name string) (inspect.Group, bool) {
 	}, true
 }
 
-// TestAFIFOTopicThatIsNotReadInOrder is told of a group that neither is set to consume in order nor locks its queues;
-// not before its clients had time to lock them.
+// A group is flagged for reading a FIFO topic out of order if it is not configured as ordered and holds no queue
+// locks. Newly connected clients first get time to take the locks.
 func TestAFIFOTopicThatIsNotReadInOrder(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -159,11 +161,11 @@ func TestAFIFOTopicThatIsNotReadInOrder(t *testing.T) {
 		t.Helper()
 		s.SetMembership(member{topic: topic, since: time.Now().Add(-since)})
 		if g, _ := s.Inspect.Group("billing"); !slices.Equal(g.Unordered, want) {
-			t.Errorf("%s: %v, expected %v", what, g.Unordered, want)
+			t.Errorf("%s: got %v, want %v", what, g.Unordered, want)
 		}
 	}
-	told("a client that has just come", "orders", time.Second)
-	told("a topic without order", "mails", time.Hour)
+	told("a client that just connected", "orders", time.Second)
+	told("a normal topic", "mails", time.Hour)
 	told("a FIFO topic", "orders", time.Hour, "orders")
 	ordered := catalog.NewGroup("billing")
 	ordered.ConsumeMessageOrderly = true

@@ -14,7 +14,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// A resent copy has another body, tag, keys and properties; its letter stays, and nobody resends it again unasked.
+// A dead letter can be resent with a different body, tag, keys and properties. The dead letter itself is unchanged,
+// and a second resend must be requested explicitly.
 func TestALetterIsResentChanged(t *testing.T) {
 	synctest.Test(t, testALetterIsResentChanged)
 }
@@ -34,7 +35,7 @@ func testALetterIsResentChanged(t *testing.T) {
 	_ = w.Close()
 	r := ok(t, send(t, s, c, h, packed.String()))
 	ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
-	ok(t, send(t, s, c, asking("%RETRY%g", "x"), "makes the retry topic"))
+	ok(t, send(t, s, c, asking("%RETRY%g", "x"), "creates the retry topic"))
 	letter := next(t, s, c, "%DLQ%g", 0)
 	resend := func(change *inspect.LetterChange, again bool) (inspect.Resent, *core.Error) {
 		type both struct {
@@ -60,7 +61,7 @@ func testALetterIsResentChanged(t *testing.T) {
 	} {
 		r, err := resend(change, false)
 		if err == nil || !strings.Contains(err.Text, want) || r.Outcome == OutcomeResent {
-			t.Errorf("%+v %v, expected %q", r, err, want)
+			t.Errorf("got %+v, %v; want an error containing %q", r, err, want)
 		}
 	}
 	change := &inspect.LetterChange{Tags: text("repaired"), Keys: text(""), NewBody: true, Body: []byte("\xff\x00"),
@@ -79,10 +80,10 @@ func testALetterIsResentChanged(t *testing.T) {
 		t.Errorf("%+v %v", l, err)
 	}
 	if got := next(t, s, c, "%DLQ%g", 0); !bytes.Equal(got, letter) {
-		t.Errorf("the letter was changed: %q", got)
+		t.Errorf("the dead letter was modified: %q", got)
 	}
 	if r, err := resend(change, false); err != nil || r.Outcome != OutcomeAlready {
-		t.Errorf("the same again: %+v %v", r, err)
+		t.Errorf("second resend: %+v %v", r, err)
 	}
 }
 

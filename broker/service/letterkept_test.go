@@ -13,7 +13,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Letters whose segment is gone are listed, say whether they were resent, are not resent twice, and can be resent.
+// After retention has deleted their segment, dead letters are still listed with their resend status, and each can be
+// resent exactly once.
 func TestLettersAreKeptLonger(t *testing.T) {
 	synctest.Test(t, testLettersAreKeptLonger)
 }
@@ -27,7 +28,7 @@ func testLettersAreKeptLonger(t *testing.T) {
 	if _, err := s.Admin.EnsureGroup(context.Background(), "g"); err != nil {
 		t.Fatal(err)
 	}
-	ok(t, send(t, s, c, asking("%RETRY%g", "x"), "makes the retry topic"))
+	ok(t, send(t, s, c, asking("%RETRY%g", "x"), "creates the retry topic"))
 	for _, tag := range []string{"resent", "left"} {
 		r := ok(t, send(t, s, c, header("orders", tag, 0), "of "+tag))
 		ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
@@ -44,9 +45,9 @@ func testLettersAreKeptLonger(t *testing.T) {
 	for s.store.Shard.Log().Bytes() < 2<<20 {
 		ok(t, send(t, s, c, header("orders", "more", 0), strings.Repeat("x", 40_000)))
 	}
-	for deadline := time.Now().Add(time.Minute); s.store.Shard.Log().FirstPos() < end; { // retention looks every 10 s
+	for deadline := time.Now().Add(time.Minute); s.store.Shard.Log().FirstPos() < end; { // retention runs every 10 s
 		if time.Now().After(deadline) {
-			t.Fatalf("the log begins at %d, its letters lay before %d", s.store.Shard.Log().FirstPos(), end)
+			t.Fatalf("the log starts at %d, want at least %d, past the dead letters", s.store.Shard.Log().FirstPos(), end)
 		}
 		time.Sleep(5 * time.Millisecond)
 	}
@@ -55,17 +56,17 @@ func testLettersAreKeptLonger(t *testing.T) {
 		t.Fatalf("%+v %v", l, err)
 	}
 	if left := time.Until(time.UnixMilli(l.DeletesAt)); left < 29*24*time.Hour || left > 31*24*time.Hour {
-		t.Errorf("the oldest goes in %v", left)
+		t.Errorf("the oldest dead letter expires in %v, want about 30 days", left)
 	}
 	if again, other := resend(0), resend(1); first != "resent <nil>" || again != "already <nil>" || other != first {
-		t.Errorf("first %q, again %q, the other %q", first, again, other)
+		t.Errorf("first resend %q, repeated resend %q, resend of the other %q", first, again, other)
 	}
 	if v := next(t, s, c, "%RETRY%g", s.endOf("%RETRY%g")-1); string(v.Body()) != "of left" {
 		t.Errorf("resent with %q", v.Body())
 	}
 }
 
-// endOf is where queue 0 of a topic ends.
+// endOf returns the end offset of the topic's queue 0.
 func (s *Service) endOf(topic string) int64 {
 	_, end, _ := s.store.Index.Lookup(topic).Queue(0).Bounds()
 	return end

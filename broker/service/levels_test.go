@@ -16,10 +16,11 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// rocketLevels are RocketMQ's delay levels as its documents write them.
+// rocketLevels are RocketMQ's default delay levels, as written in its documentation.
 const rocketLevels = "1s 5s 10s 30s 1m 2m 3m 4m 5m 6m 7m 8m 9m 10m 20m 30m 1h 2h"
 
-// lies is the message at an offset of queue 0, when everybody waits for the clock; nil: there is none.
+// peekAt waits until the synctest bubble is idle, and returns the message at offset in queue 0, or nil if there is
+// none.
 func lies(t *testing.T, s *Service, topic string, offset int64) message.View {
 	t.Helper()
 	synctest.Wait()
@@ -39,21 +40,21 @@ func lies(t *testing.T, s *Service, topic string, offset int64) message.View {
 	return v
 }
 
-// comesAt waits by the clock for a message that is due at a moment: a millisecond before, it is not there, and then it
-// is.
+// wantDeliveredAt advances the clock to due, checks that the message appears in exactly that millisecond, and returns
+// it.
 func comesAt(t *testing.T, s *Service, topic string, offset, due int64) message.View {
 	t.Helper()
 	time.Sleep(time.Duration(due-1-time.Now().UnixMilli()) * time.Millisecond)
 	if v := lies(t, s, topic, offset); v != nil {
-		t.Fatalf("%s/0 %d came %d ms early", topic, offset, due-v.StoreTime())
+		t.Fatalf("%s/0 %d was delivered %d ms early", topic, offset, due-v.StoreTime())
 	}
 	time.Sleep(time.Millisecond)
 	v := lies(t, s, topic, offset)
 	if v == nil {
-		t.Fatalf("%s/0 %d did not come when it was due", topic, offset)
+		t.Fatalf("%s/0 %d was not delivered when it was due", topic, offset)
 	}
 	if v.StoreTime() != due {
-		t.Fatalf("%s/0 %d came %d ms late", topic, offset, v.StoreTime()-due)
+		t.Fatalf("%s/0 %d was delivered %d ms late", topic, offset, v.StoreTime()-due)
 	}
 	return v
 }
@@ -70,8 +71,7 @@ func durations(t *testing.T, words string) (out []time.Duration) {
 	return out
 }
 
-// Each of the 18 levels takes its time to the millisecond, whether sent alone or beside the others, and one beyond them
-// takes the last's.
+// Each of the 18 delay levels is accurate to the millisecond, and a higher level is treated as level 18.
 func TestEachDelayLevelTakesItsTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := open(t, vfs.NewMem(), "log")
@@ -79,11 +79,11 @@ func TestEachDelayLevelTakesItsTime(t *testing.T) {
 		c, levels := core.NewClient(addr, "remoting"), durations(t, rocketLevels)
 		levels = append(levels, levels[17]) // level 19
 		due := map[int]int64{}
-		for i := len(levels) - 1; i >= 0; i-- { // the last first: what waits longest must not be in the way
+		for i := len(levels) - 1; i >= 0; i-- { // longest first, to show that long delays do not block short ones
 			h := asking(fmt.Sprint("level", i+1), strconv.Itoa(i+1), "DELAY", strconv.Itoa(i+1))
 			before := time.Now().UnixMilli()
 			if r := ok(t, send(t, s, c, h, "body")); r.Due != before+levels[i].Milliseconds() {
-				t.Fatalf("level %d is due after %d ms, its time is %v", i+1, r.Due-before, levels[i])
+				t.Fatalf("level %d is due after %d ms, want %v", i+1, r.Due-before, levels[i])
 			}
 			due[i] = before + levels[i].Milliseconds()
 			time.Sleep(3 * time.Millisecond)
@@ -97,7 +97,7 @@ func TestEachDelayLevelTakesItsTime(t *testing.T) {
 			v := comesAt(t, s, fmt.Sprint("level", i+1), 0, due[i])
 			if string(v.Body()) != "body" || prop(v, "UNIQ_KEY") != "ID"+strconv.Itoa(i+1) ||
 				prop(v, "DELAY") != strconv.Itoa(i+1) {
-				t.Errorf("level %d came as %q with %q", i+1, v.Body(), v.Properties())
+				t.Errorf("level %d was delivered as %q with %q", i+1, v.Body(), v.Properties())
 			}
 		}
 		if n := s.Shard().Timers().Counts(); n.Scheduled != 19 || n.Fired != 19 || n.Pending() != 0 {
@@ -106,8 +106,9 @@ func TestEachDelayLevelTakesItsTime(t *testing.T) {
 	})
 }
 
-// What a consumer sends back 16 times comes back at exactly the 16 intervals, though the broker starts again in the
-// middle of each; the 17th time it is a dead letter at once, and there is one of everything.
+// A message that is sent back 16 times is redelivered after exactly the 16 retry intervals, even if the broker
+// restarts during each of them. The 17th send-back dead-letters it immediately. Duplicate send-backs create no extra
+// copies.
 func TestEachRetryTakesItsTimeUntilTheDeadLetter(t *testing.T) {
 	for name, restarts := range map[string]bool{"without restarts": false, "with a restart in each wait": true} {
 		t.Run(name, func(t *testing.T) {
@@ -139,7 +140,8 @@ func retries(t *testing.T, restarts bool) {
 	for attempt, wait := range levels[2:] {
 		ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: v.Position(), MaxReconsumeTimes: -1}))
 		due := time.Now().Add(wait).UnixMilli()
-		ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: v.Position(), MaxReconsumeTimes: -1})) // again: nothing more
+		// a duplicate, which must have no effect
+		ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: v.Position(), MaxReconsumeTimes: -1}))
 		if restarts {
 			time.Sleep(wait / 2)
 			if err := s.Close(); err != nil {
@@ -155,7 +157,7 @@ func retries(t *testing.T, restarts bool) {
 		if lies(t, s, "%DLQ%g", 0) != nil {
 			t.Fatalf("a dead letter after attempt %d", attempt+1)
 		}
-		time.Sleep(7 * time.Millisecond) // the consumer works
+		time.Sleep(7 * time.Millisecond) // the consumer's processing time
 	}
 	now := time.Now().UnixMilli()
 	ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: v.Position(), MaxReconsumeTimes: -1}))
@@ -166,15 +168,14 @@ func retries(t *testing.T, restarts bool) {
 	}
 	time.Sleep(3 * time.Hour / speedup)
 	if lies(t, s, "%RETRY%g", 16) != nil || lies(t, s, "%DLQ%g", 1) != nil {
-		t.Fatal("it came once more")
+		t.Fatal("found an extra retry or dead letter")
 	}
 	if n := s.Shard().Timers().Counts(); n.Scheduled != 16 || n.Fired != 16 || n.Pending() != 0 {
 		t.Errorf("counts %+v", n)
 	}
 }
 
-// Who asks again to cancel what it cancelled before, once the message's time is over, is not told that it was
-// delivered. Nor is who asks for what never was.
+// After the due time, recalling a message that was already canceled or never existed must not report it as delivered.
 func TestWhatWasCancelledIsNotSaidToBeDelivered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := open(t, vfs.NewMem(), "log")
@@ -194,7 +195,7 @@ func TestWhatWasCancelledIsNotSaidToBeDelivered(t *testing.T) {
 			if _, err := s.Schedule.Recall(ctx, c, "orders", handles[id]); err == nil ||
 				err.Code != core.CodeIllegalOperation ||
 				err.Reason != want {
-				t.Errorf("%s: %v, expected %s", id, err, want)
+				t.Errorf("%s: got %v, want %s", id, err, want)
 			}
 		}
 	})

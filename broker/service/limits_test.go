@@ -14,8 +14,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// A batch whose messages take more room in the log than in the request is refused before it is more than an entry may
-// hold.
+// Messages take more space in the log than in a batch request. A batch of very many tiny messages must be rejected
+// before it exceeds the maximum log entry size.
 func TestBatchOfVeryManyIsRefused(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -55,7 +55,8 @@ func TestGroupsRetryQueuesAreBounded(t *testing.T) {
 	}
 }
 
-// Java passes over a piece without a name's end; who reads otherwise is told another name than the consumer.
+// The Java client skips a property that has no name-value separator. The broker must parse properties the same way, or
+// a producer could hide reserved properties from it.
 func TestPropertiesCannotBeHidden(t *testing.T) {
 	s := &Schedule{}
 	for _, run := range []string{"x\x02POP_CK\x011\x02", "\x02DELAY\x013\x02",
@@ -70,7 +71,7 @@ func TestPropertiesCannotBeHidden(t *testing.T) {
 	}
 }
 
-// While topics are not made, what waits for them is bounded.
+// The memory used by sends that wait for their topic to be created is bounded.
 func TestMessagesForNewTopicsAreBounded(t *testing.T) {
 	var slow atomic.Bool
 	fs := &vfs.Fault{FS: vfs.NewMem(), Hook: func(op vfs.Op, _ string) error {
@@ -97,12 +98,12 @@ func TestMessagesForNewTopicsAreBounded(t *testing.T) {
 		})
 	}
 	if n := busy.Load(); n < sent-maxDeferredBytes>>20 || n == sent {
-		t.Errorf("%d of %d refused with 1 MiB each", n, sent)
+		t.Errorf("%d of %d sends of 1 MiB were rejected", n, sent)
 	}
 	slow.Store(false)
 	for deadline := time.Now().Add(time.Minute); answered.Load() < sent; time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("%d of %d were answered", answered.Load(), sent)
+			t.Fatalf("only %d of %d sends completed", answered.Load(), sent)
 		}
 	}
 	if n, bytes := s.deferred.Load(), s.deferredBytes.Load(); n != 0 || bytes != 0 {
@@ -110,7 +111,7 @@ func TestMessagesForNewTopicsAreBounded(t *testing.T) {
 	}
 }
 
-// A pull that is held when the service closes is answered, and one that comes later.
+// Closing the service completes pending long polls, and those that arrive afterwards.
 func TestCloseAnswersHeldPulls(t *testing.T) {
 	for range 20 {
 		s := open(t, vfs.NewMem(), "log")
@@ -132,7 +133,7 @@ func TestCloseAnswersHeldPulls(t *testing.T) {
 					t.Errorf("%+v", r)
 				}
 			case <-time.After(time.Minute):
-				t.Fatal("a pull is never answered")
+				t.Fatal("a pull never completed")
 			}
 		}
 	}

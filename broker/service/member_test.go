@@ -16,7 +16,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// lone is a member of three that hears of nobody.
+// openIsolated opens one replica of a three-replica group that cannot reach the other two.
 func lone(t *testing.T) *Service {
 	return open(t, vfs.NewMem(), "log", func(o *core.Options) {
 		o.MemberID, o.Voters, o.Send = 2, []uint64{1, 2, 3}, func([]*pb.Message) {}
@@ -40,7 +40,7 @@ func TestMemberThatDoesNotLeadRefuses(t *testing.T) {
 	}
 	s.Offsets.Commit(entry.Offset{Group: "g", Topic: "orders"}, nil)
 	if _, ok := s.Shard().Offsets().Get(offset.Key{Group: "g", Topic: "orders"}); ok || s.Shard().Offsets().Dirty() {
-		t.Fatal("a member that does not lead noted an offset")
+		t.Fatal("a non-leader recorded an offset")
 	}
 	if _, err := s.Admin.EnsureGroup(context.Background(), "g"); !err.NotLeader() {
 		t.Fatalf("group: %v", err)
@@ -51,8 +51,8 @@ func TestMemberThatDoesNotLeadRefuses(t *testing.T) {
 	}
 }
 
-// TestLaggingMemberDoesNotMoveClients: a consumer that is ahead of the member that answers for want of a leader must
-// not be sent back.
+// When there is no leader, a follower serves pulls. If it lags behind the consumer's offset, it must not move the
+// consumer back.
 func TestLaggingMemberDoesNotMoveClients(t *testing.T) {
 	s := open(t, vfs.NewMem(), "data")
 	defer s.Close()
@@ -62,10 +62,10 @@ func TestLaggingMemberDoesNotMoveClients(t *testing.T) {
 		return &PullRequest{Client: c, Group: "g", Topic: "orders", Subscription: "*", Offset: 100, Follower: follower}
 	}
 	if r := pullOnce(s, req(true)); r.Code != core.CodePullNotFound || r.NextBegin != 100 {
-		t.Errorf("a lagging member answers %d %s, next %d", r.Code, r.Remark, r.NextBegin)
+		t.Errorf("a lagging follower returned %d %s, next %d", r.Code, r.Remark, r.NextBegin)
 	}
 	if r := pullOnce(s, req(false)); r.Code != core.CodePullOffsetMoved || r.NextBegin != 1 {
-		t.Errorf("the leader answers %d %s, next %d", r.Code, r.Remark, r.NextBegin)
+		t.Errorf("the leader returned %d %s, next %d", r.Code, r.Remark, r.NextBegin)
 	}
 }
 
@@ -80,11 +80,11 @@ func testMemberWithoutAMajorityStopsSoon(t *testing.T) {
 		t.Fatal(err)
 	}
 	if took := time.Since(start); took > 5*time.Second {
-		t.Fatalf("it took %v", took)
+		t.Fatalf("Close took %v", took)
 	}
 }
 
-// What may be stored is not refused as if it were not, and with a code with which producers send again.
+// A write that may have been stored is reported as having an unknown outcome, with a code that makes producers retry.
 func TestUncertainOutcomeIsSaid(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()

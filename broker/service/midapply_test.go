@@ -24,8 +24,8 @@ func TestDeliveredMessageIsUsableBeforeItsEntryIsFullyApplied(t *testing.T) {
 		t.Fatal(rejection)
 	}
 
-	// After adding a message to a queue that has waiters, the shard takes the lock of the long polls to wake them.
-	// Holding that lock pauses it in the middle of the entry.
+	// After adding a message to a queue that has waiters, the shard takes the long-poll lock to wake them. Holding
+	// that lock pauses the shard in the middle of the entry.
 	q.Waiters.Add(1)
 	defer q.Waiters.Add(-1)
 	s.polls.mu.Lock()
@@ -59,7 +59,7 @@ func TestDeliveredMessageIsUsableBeforeItsEntryIsFullyApplied(t *testing.T) {
 	if _, _, _, rejection := s.Query(context.Background(), QueryRequest{Topic: "orders", Key: "IDb"}); rejection != nil {
 		t.Errorf("query by key: %v", rejection)
 	}
-	// Receives of retries, dead letters, transaction checks and the console read messages in this way.
+	// Retries, dead letters, transaction checks and the console all read messages through Stored.
 	if _, err := s.store.Stored(v.Position(), len(v)); err != nil {
 		t.Errorf("read for storing again: %v", err)
 	}

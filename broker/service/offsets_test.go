@@ -11,7 +11,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// A commit that comes with a pull is checked as any other: one beyond the end would make the group skip messages.
+// An offset commit that is piggybacked on a pull is validated like any other. A commit past the end of the queue would
+// make the group skip messages.
 func TestPullsCommitBeyondTheEndIsNotStored(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -21,12 +22,12 @@ func TestPullsCommitBeyondTheEndIsNotStored(t *testing.T) {
 		pullOnce(s, &PullRequest{Client: c, Group: fmt.Sprint("g", want), Topic: "orders", SysFlag: PullCommitOffset,
 			CommitOffset: commit})
 		if at, err := s.Offsets.Query(fmt.Sprint("g", want), "orders", 0, true); err != nil || at != want {
-			t.Errorf("commit of %d: stored as %d %v, expected %d", commit, at, err, want)
+			t.Errorf("commit of %d: stored %d, %v; want %d", commit, at, err, want)
 		}
 	}
 }
 
-// The later of two commits is the one that is kept, whichever of them is answered.
+// Of two offset commits the later one wins, even if the earlier one is one-way and therefore stored with a delay.
 func TestLaterCommitWins(t *testing.T) {
 	synctest.Test(t, testLaterCommitWins)
 }
@@ -51,7 +52,7 @@ func testLaterCommitWins(t *testing.T) {
 			t.Fatalf("group %d: %d %v", i, at, err)
 		}
 	}
-	time.Sleep(300 * time.Millisecond) // what was one-way is stored by now
+	time.Sleep(300 * time.Millisecond) // long enough for the one-way commits to be stored
 	for i := range 100 {
 		if at, err := s.Offsets.Query(fmt.Sprint("g", i), "orders", 0, true); err != nil || at != 3 {
 			t.Fatalf("group %d later: %d %v", i, at, err)

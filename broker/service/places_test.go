@@ -13,12 +13,12 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// hourly is a service that keeps messages for an hour.
+// openHourRetention opens a service that retains messages for an hour.
 func hourly(t *testing.T) *Service {
 	return open(t, vfs.NewMem(), "log", func(o *core.Options) { o.SegmentBytes, o.RetentionAge = 64<<10, time.Hour })
 }
 
-// outdate has retention take all that is stored.
+// expireAll makes retention delete all messages stored so far.
 func outdate(t *testing.T, s *Service, c *core.Client) {
 	t.Helper()
 	for n := len(s.store.Shard.Log().Segments()); len(s.store.Shard.Log().Segments()) < n+2; {
@@ -27,7 +27,8 @@ func outdate(t *testing.T, s *Service, c *core.Client) {
 	time.Sleep(2 * time.Hour)
 }
 
-// A new group chooses its place in a queue that retention has cut. It runs for seconds only, and comes again later.
+// A new group picks its start offset in a queue that retention has truncated, and disconnects before its first commit.
+// When it returns, it must get the messages that were sent in between.
 func TestAGroupThatRunsForSecondsGetsWhatCameBetween(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, c := hourly(t), core.NewClient(addr, "remoting")
@@ -35,7 +36,7 @@ func TestAGroupThatRunsForSecondsGetsWhatCameBetween(t *testing.T) {
 		ok(t, send(t, s, c, header("orders", "a", 0), "old"))
 		outdate(t, s, c)
 		if at, err := s.Offsets.Query("g", "orders", 0, true); err == nil || err.Code != core.CodeQueryNotFound {
-			t.Fatalf("a new group is at %d: %v", at, err)
+			t.Fatalf("a new group has offset %d: %v", at, err)
 		}
 		end, _ := s.Offsets.Max("orders", 0)
 		for _, group := range []string{"g", "keeps-its-place-itself"} {
@@ -48,18 +49,18 @@ func TestAGroupThatRunsForSecondsGetsWhatCameBetween(t *testing.T) {
 		}
 		at, err := s.Offsets.Query("g", "orders", 0, true)
 		if err != nil || at != end {
-			t.Fatalf("the group comes back at %d (%v), it was at %d", at, err, end)
+			t.Fatalf("the group resumes at %d (%v), want %d", at, err, end)
 		}
 		if g, _ := s.Inspect.Group("g"); g.LagMessages != 6 {
-			t.Errorf("%d messages wait", g.LagMessages)
+			t.Errorf("backlog = %d, want 6", g.LagMessages)
 		}
 		if _, err := s.Offsets.Query("keeps-its-place-itself", "orders", 0, true); err == nil {
-			t.Error("a consumer that did not ask for its place is told one")
+			t.Error("an offset was stored for a consumer that never queried its offset")
 		}
 	})
 }
 
-// A group that began in an empty queue has its place there, too, when retention has taken messages since.
+// A group that started on an empty queue keeps offset 0, even after retention has deleted messages from the queue.
 func TestAGroupThatBeganInAnEmptyQueue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, c := hourly(t), core.NewClient(addr, "remoting")
@@ -75,12 +76,13 @@ func TestAGroupThatBeganInAnEmptyQueue(t *testing.T) {
 		outdate(t, s, c)
 		ok(t, send(t, s, c, header("orders", "a", 0), "new"))
 		if at, err := s.Offsets.Query("g", "orders", 0, true); err != nil || at != 0 {
-			t.Errorf("the group comes back at %d (%v) and skips what is kept", at, err)
+			t.Errorf("the group resumes at %d (%v), want 0", at, err)
 		}
 	})
 }
 
-// Queues are added while a group is away, and retention takes their first messages: the group gets all that is left.
+// If queues are added while a group is offline and retention deletes their first messages, the group still gets all
+// the remaining ones.
 func TestQueuesThatAreAddedWhileAGroupIsAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := hourly(t)
@@ -95,18 +97,19 @@ func TestQueuesThatAreAddedWhileAGroupIsAway(t *testing.T) {
 		outdate(t, s, c)
 		ok(t, send(t, s, c, header("orders", "a", 5), "new"))
 		if at, err := s.Offsets.Query("g", "orders", 5, true); err != nil || at > 1 {
-			t.Errorf("the group begins at %d (%v)", at, err)
+			t.Errorf("the group starts at %d (%v), want at most 1", at, err)
 		}
 		if p := s.store.Shard.PopPosition(delivery.Key{Group: "g", Topic: "orders", QueueID: 5}); !p.Known {
-			t.Error("who pops begins where it likes")
+			t.Error("the group has no pop position in the new queue")
 		}
 		if _, err := s.Offsets.Query("stranger", "orders", 5, true); err == nil {
-			t.Error("a group that was not there has a place")
+			t.Error("an unrelated group has an offset in the new queue")
 		}
 	})
 }
 
-// A version before this one kept no places in queues that it added.
+// Earlier versions stored no start offsets for added queues. A group that is older than such a queue's first retained
+// message starts at that message.
 func TestAQueueWithoutAPlaceOfAGroupThatWasThere(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := hourly(t)
@@ -115,16 +118,16 @@ func TestAQueueWithoutAPlaceOfAGroupThatWasThere(t *testing.T) {
 		ok(t, send(t, s, c, header("orders", "a", 3), "old"))
 		outdate(t, s, c)
 		if _, err := s.Offsets.Query("new", "orders", 3, true); err == nil {
-			t.Error("a new group is told where to begin")
+			t.Error("a new group was given a start offset")
 		}
 		ok(t, send(t, s, c, header("orders", "a", 3), "kept"))
 		if at, err := s.Offsets.Query("g", "orders", 3, true); err != nil || at != 1 {
-			t.Errorf("the group begins at %d (%v)", at, err)
+			t.Errorf("the group starts at %d (%v), want 1", at, err)
 		}
-		commit(t, s, "new", 1) // it began a moment ago
+		commit(t, s, "new", 1) // this group starts after the message was stored
 		time.Sleep(time.Second)
 		if at, err := s.Offsets.Query("new", "orders", 3, true); err == nil {
-			t.Errorf("a group that came later begins at %d", at)
+			t.Errorf("a newer group was given the start offset %d", at)
 		}
 	})
 }

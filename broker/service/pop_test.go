@@ -42,10 +42,10 @@ func inOrder(attempt string) func(*pop.Request) {
 	return func(r *pop.Request) { r.Order, r.Attempt = true, attempt }
 }
 
-// gotten is one message with the handle that its client makes of an answer.
+// received is a popped message with its receipt handle.
 type gotten struct {
 	v      message.View
-	topic  string // in which it stands
+	topic  string // topic in which the message is stored
 	handle string
 }
 
@@ -56,7 +56,8 @@ func (g gotten) ack(c *core.Client) *pop.AckRequest {
 		Handle: g.handle}
 }
 
-// handles does what Java's client does (MQClientAPIImpl.processPopResponse), unless the request asked for handles.
+// withReceipts returns the messages of a pop response with their receipt handles. Unless the response already contains
+// handles, it builds them as the Java client does (MQClientAPIImpl.processPopResponse).
 func handles(t testing.TB, r *pop.Result) (out []gotten) {
 	t.Helper()
 	starts := map[string]string{}
@@ -72,7 +73,7 @@ func handles(t testing.TB, r *pop.Result) (out []gotten) {
 		} else if g.handle == "" {
 			start, err := strconv.ParseInt(starts[fmt.Sprint("0@", v.QueueID())], 10, 64)
 			if err != nil {
-				t.Fatalf("no start of queue %d in %q", v.QueueID(), r.StartOffsets)
+				t.Fatalf("no start offset for queue %d in %q", v.QueueID(), r.StartOffsets)
 			}
 			g.handle = pop.Handle{
 				Start: start, PopMillis: r.PopMillis, InvisibleMillis: r.InvisibleMillis, Revive: r.ReviveQueue,
@@ -84,7 +85,7 @@ func handles(t testing.TB, r *pop.Result) (out []gotten) {
 		out = append(out, g)
 	}
 	if len(out) != r.Messages {
-		t.Fatalf("%d messages, the answer says %d", len(out), r.Messages)
+		t.Fatalf("the body has %d messages, but the response reports %d", len(out), r.Messages)
 	}
 	return out
 }
@@ -95,7 +96,7 @@ func popOnce(s *Service, r *pop.Request) *pop.Result {
 	return <-ch
 }
 
-// pop pops something.
+// popSome pops messages and fails the test if there are none.
 func popSome(t testing.TB, s *Service, r *pop.Request) []gotten {
 	t.Helper()
 	a := popOnce(s, r)
@@ -136,7 +137,7 @@ func changeOne(s *Service, r *pop.ChangeRequest) (pop.Changed, *core.Error) {
 	return b.c, b.err
 }
 
-// orders sends n messages to queue 0.
+// sendOrders sends n messages to queue 0 of the topic "orders".
 func orders(t testing.TB, s *Service, c *core.Client, n int) {
 	t.Helper()
 	for i := range n {
@@ -156,7 +157,7 @@ func committedAt(s *Service, topic string, queue int32) int64 {
 	return c.Offset
 }
 
-// Popped messages are hidden until they are acknowledged; the group's offset follows what is acknowledged.
+// Popped messages are invisible to later pops. The group's offset advances to the first unacknowledged message.
 func TestPopThenAck(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -178,9 +179,9 @@ func TestPopThenAck(t *testing.T) {
 	}
 	ackAll(t, s, c, first[:1])
 	if at := committedAt(s, "orders", 0); at != 3 {
-		t.Errorf("offset %d, expected 3", at)
+		t.Errorf("offset = %d, want 3", at)
 	}
-	if err := ackOne(s, first[0].ack(c)); err != nil { // the same again
+	if err := ackOne(s, first[0].ack(c)); err != nil { // duplicate ack
 		t.Errorf("acknowledged twice: %v", err)
 	}
 	before := s.Shard().Applied()
@@ -188,11 +189,11 @@ func TestPopThenAck(t *testing.T) {
 		popOnce(s, popping(c, 32))
 	}
 	if now := s.Shard().Applied(); now != before {
-		t.Errorf("empty pops took %d entries", now-before)
+		t.Errorf("empty pops wrote %d log entries", now-before)
 	}
 }
 
-// What does not match is passed over once, and noted.
+// A pop skips messages that do not match its filter, records them as filtered, and does not examine them again.
 func TestPopWithFilters(t *testing.T) {
 	var noted []core.Delivery
 	s := open(t, vfs.NewMem(),
@@ -206,11 +207,11 @@ func TestPopWithFilters(t *testing.T) {
 	}
 	if d := noted[0]; d.From != 0 || d.To != 4 || d.Messages != 2 || d.Filtered != 2 ||
 		!slices.Equal(d.Skipped, []int64{0, 2}) {
-		t.Errorf("noted %+v", d)
+		t.Errorf("recorded delivery: %+v", d)
 	}
 	ackAll(t, s, c, got)
 	if at := committedAt(s, "orders", 0); at != 4 {
-		t.Errorf("offset %d: what does not match counts as consumed", at)
+		t.Errorf("offset = %d, want 4: filtered messages count as consumed", at)
 	}
 	sql := func(r *pop.Request) { r.ExpressionType, r.Expression = core.ExpressionSQL, "n = '5'" }
 	if b := bodiesOf(popSome(t, s, popping(c, 2, sql))); !slices.Equal(b, []string{"m5"}) {
@@ -221,19 +222,19 @@ func TestPopWithFilters(t *testing.T) {
 		t.Fatalf("nothing matches: %+v", r)
 	}
 	if st, _ := s.Shard().Deliveries().Get(delivery.Key{Group: "g", Topic: "orders"}); st.Next != 7 {
-		t.Errorf("%+v: what does not match is not looked at again", st)
+		t.Errorf("%+v: want next offset 7, past the filtered message", st)
 	}
 	if r := popOnce(s, popping(c, 1,
 		func(r *pop.Request) {
 			r.ExpressionType, r.Expression = core.ExpressionSQL,
 				"n >"
 		})); r.Code != core.CodeSubscriptionParseFailed {
-		t.Errorf("a broken expression: %+v", r)
+		t.Errorf("invalid expression: %+v", r)
 	}
 }
 
-// What is not acknowledged in time comes back from the retry topic with a handle of its own, and at last is a dead
-// letter.
+// An unacknowledged message is redelivered from the retry topic with a new handle, and is dead-lettered after the last
+// retry.
 func TestWhatIsNotAcknowledgedIsRetriedAndDies(t *testing.T) {
 	synctest.Test(t, testWhatIsNotAcknowledgedIsRetriedAndDies)
 }
@@ -250,7 +251,7 @@ func testWhatIsNotAcknowledgedIsRetriedAndDies(t *testing.T) {
 	if err := s.Admin.PutGroup(ctx, g); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.Admin.PutTopic(ctx, catalog.NewTopic("%DLQ%g", 1)); err != nil { // so that it can be waited for
+	if err := s.Admin.PutTopic(ctx, catalog.NewTopic("%DLQ%g", 1)); err != nil { // so that the test can long-poll it
 		t.Fatal(err)
 	}
 	orders(t, s, c, 2)
@@ -303,7 +304,7 @@ func testRetriedMessagesAreAcknowledged(t *testing.T) {
 	}
 }
 
-// A message whose time was changed has another handle; the old one has no effect.
+// Changing a message's invisible time gives it a new handle. The old handle no longer has any effect.
 func TestChangeOfInvisibleTime(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -334,7 +335,7 @@ func TestChangeOfInvisibleTime(t *testing.T) {
 	if _, err := changeOne(s,
 		&pop.ChangeRequest{AckRequest: *got[0].ack(c), InvisibleMillis: delivery.InvisibleMaxMillis + 1}); err == nil ||
 		err.Code != core.CodeInvalidParameter {
-		t.Errorf("a year and more: %v", err)
+		t.Errorf("invisible time above the maximum: %v", err)
 	}
 }
 
@@ -347,7 +348,7 @@ func mustHandle(t testing.TB, text string) pop.Handle {
 	return h
 }
 
-// Handles that nobody was given are refused, and nothing moves.
+// Acks and visibility changes with handles that the broker never issued are rejected and change nothing.
 func TestInventedHandles(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -366,7 +367,7 @@ func TestInventedHandles(t *testing.T) {
 	}{
 		"no handle": {func(r *pop.AckRequest) { r.Handle = "" }, core.CodeMessageIllegal},
 		"words":     {func(r *pop.AckRequest) { r.Handle = "a b c d 0 broker-a 0 0" }, core.CodeMessageIllegal},
-		"another start": {func(
+		"wrong pop time": {func(
 			r *pop.AckRequest) {
 			r.Handle = with(func(h *pop.Handle) { h.Start = 0; h.PopMillis++ })
 		}, core.CodeMessageIllegal},
@@ -375,7 +376,7 @@ func TestInventedHandles(t *testing.T) {
 			r.Offset = 3
 			r.Handle = with(func(h *pop.Handle) { h.Offset = 3 })
 		}, core.CodeNoMessage},
-		"behind the queue": {func(
+		"past the end of the queue": {func(
 			r *pop.AckRequest) {
 			r.Offset = 99
 			r.Handle = with(func(h *pop.Handle) { h.Offset = 99 })
@@ -388,11 +389,11 @@ func TestInventedHandles(t *testing.T) {
 		r := got[0].ack(c)
 		w.change(r)
 		if err := ackOne(s, r); err == nil || err.Code != w.code {
-			t.Errorf("%s: %v, expected code %d", name, err, w.code)
+			t.Errorf("%s: got %v, want code %d", name, err, w.code)
 		}
 		if _, err := changeOne(s, &pop.ChangeRequest{AckRequest: *r, InvisibleMillis: 1000}); err == nil ||
 			err.Code != w.code {
-			t.Errorf("change of %s: %v, expected code %d", name, err, w.code)
+			t.Errorf("visibility change, %s: got %v, want code %d", name, err, w.code)
 		}
 	}
 	if n := s.Shard().Deliveries().Counts(); n.InFlight != 2 || n.Acked != 0 || committedAt(s, "orders", 0) != 0 {
@@ -400,8 +401,8 @@ func TestInventedHandles(t *testing.T) {
 	}
 }
 
-// An ordered batch blocks its queue until all of it is acknowledged or its time is over; then it comes again with its
-// counts.
+// An ordered pop blocks its queue until all its messages are acknowledged or the lease expires. On expiry, the
+// unacknowledged ones are redelivered with their retry counts.
 func TestOrderedPop(t *testing.T) {
 	synctest.Test(t, testOrderedPop)
 }
@@ -431,7 +432,7 @@ func testOrderedPop(t *testing.T) {
 	a = popOnce(s, popping(c, 2, inOrder("b"), waiting(20_000)))
 	got = handles(t, a)
 	if !slices.Equal(bodiesOf(got), []string{"m1"}) || a.OrderCounts != "0 qo0%1 1;0 0 1" {
-		t.Fatalf("after its time: %v %q", bodiesOf(got), a.OrderCounts)
+		t.Fatalf("after the lease expired: %v %q", bodiesOf(got), a.OrderCounts)
 	}
 	free := make(chan *pop.Result, 1)
 	s.Pop.Receive(popping(c, 32, inOrder("c"), waiting(20_000)), func(r *pop.Result) { free <- r })
@@ -441,11 +442,11 @@ func testOrderedPop(t *testing.T) {
 	}
 	ackAll(t, s, c, got)
 	if r := <-free; !slices.Equal(bodiesOf(handles(t, r)), []string{"m2", "m3", "m4"}) {
-		t.Errorf("who waited for the queue got %v", bodiesOf(handles(t, r)))
+		t.Errorf("the waiting pop got %v", bodiesOf(handles(t, r)))
 	}
 }
 
-// Who waits is woken by a message, and not by one that does not match.
+// A long-polling pop is woken only by a matching message. It also ends when it times out or its connection closes.
 func TestHeldPops(t *testing.T) {
 	synctest.Test(t, testHeldPops)
 }
@@ -463,10 +464,10 @@ func testHeldPops(t *testing.T) {
 		return q.Topic == "orders" && q.LastPull > 0 && q.LastPullOff == 1 && q.Client == c.Identity().ClientID
 	}
 	if g, _ := s.Inspect.Group("g"); !slices.ContainsFunc(g.Queues, last) {
-		t.Errorf("who asked last, and from where, is not there: %+v", g.Queues)
+		t.Errorf("the last client and its offset are not reported: %+v", g.Queues)
 	}
 	if n, err := s.Pop.Polling("g", "orders", -1); s.Pop.PendingPolls() != 1 || n != 1 || err != nil {
-		t.Fatalf("%d held, %d of the group: %v", s.Pop.PendingPolls(), n, err)
+		t.Fatalf("%d pending polls, %d for the group: %v", s.Pop.PendingPolls(), n, err)
 	}
 	time.Sleep(time.Millisecond) // so that the pop has a wait to report
 	ok(t, send(t, s, c, asking("orders", "t0"), "other"))
@@ -478,27 +479,27 @@ func testHeldPops(t *testing.T) {
 	start := time.Now()
 	if r := popOnce(s, popping(c, 1, waiting(150))); r.Code != core.CodePollingTimeout ||
 		time.Since(start) < 150*time.Millisecond {
-		t.Errorf("its time was up after %s: %+v", time.Since(start), r)
+		t.Errorf("the poll timed out after %s: %+v", time.Since(start), r)
 	}
 	if r := popOnce(s, popping(c, 1,
 		func(r *pop.Request) {
 			r.BornMillis, r.PollMillis = time.Now().UnixMilli()-2000,
 				1000
 		})); r.Code != core.CodePollingTimeout {
-		t.Errorf("it came too late: %+v", r)
+		t.Errorf("a request that had already timed out: %+v", r)
 	}
 	s.Pop.Receive(popping(c, 1, waiting(60_000)),
-		func(r *pop.Result) { t.Error("answered although its connection is closed") })
+		func(r *pop.Result) { t.Error("got a response on a closed connection") })
 	s.CancelPulls(c)
 	if s.Pop.PendingPolls() != 0 {
-		t.Errorf("%d pops are held", s.Pop.PendingPolls())
+		t.Errorf("%d pops are still pending", s.Pop.PendingPolls())
 	}
 
 }
 
-const popsPerQueue = 1024 // that may wait (BrokerConfig.popPollingSize)
+const popsPerQueue = 1024 // maximum number of waiting pops (BrokerConfig.popPollingSize)
 
-// More pops than the limit are told so.
+// A long poll above the limit fails with CodePollingFull.
 func TestHeldPopsAreBounded(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	c := core.NewClient(addr, "remoting")
@@ -509,22 +510,22 @@ func TestHeldPopsAreBounded(t *testing.T) {
 		s.Pop.Receive(popping(c, 1, waiting(60_000)), func(r *pop.Result) { ended <- r })
 	}
 	if r := popOnce(s, popping(c, 1, waiting(60_000))); r.Code != core.CodePollingFull {
-		t.Errorf("one more: %+v", r)
+		t.Errorf("pop above the limit: %+v", r)
 	}
 	if n := s.Pop.PendingPolls(); n != popsPerQueue {
-		t.Errorf("%d held", n)
+		t.Errorf("%d pending polls", n)
 	}
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
 	for range popsPerQueue {
 		if r := <-ended; r.Code != core.CodePollingTimeout {
-			t.Fatalf("at the end: %+v", r)
+			t.Fatalf("after Close: %+v", r)
 		}
 	}
 }
 
-// Pops of many clients at once get each message once, and acks of all are recorded.
+// Concurrent pops deliver each message once, and all acks are recorded.
 func TestConcurrentPops(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -566,7 +567,7 @@ func TestConcurrentPops(t *testing.T) {
 	}
 	for body, n := range seen {
 		if n != 1 {
-			t.Errorf("%s came %d times", body, n)
+			t.Errorf("%s was delivered %d times", body, n)
 		}
 	}
 	if n := s.Shard().Deliveries().Counts(); len(seen) != messages+1 || n.InFlight != 0 || n.Acked != messages+1 {
@@ -574,7 +575,7 @@ func TestConcurrentPops(t *testing.T) {
 	}
 }
 
-// Leases outlive the process: a handle is as good after a restart, and what is not acknowledged comes back.
+// Leases survive a restart: handles stay valid, and unacknowledged messages are redelivered.
 func TestLeasesOutliveARestart(t *testing.T) {
 	synctest.Test(t, testLeasesOutliveARestart)
 }
@@ -601,7 +602,8 @@ func testLeasesOutliveARestart(t *testing.T) {
 	}
 }
 
-// A batch ack names messages by bits of each lease, and does what can be done.
+// A batch ack selects the messages of a lease with a bitmap. Bits for acknowledged or nonexistent messages are
+// ignored.
 func TestBatchAck(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -620,7 +622,7 @@ func TestBatchAck(t *testing.T) {
 		t.Fatalf("offset %d: %v", committedAt(s, "orders", 0), err)
 	}
 	more := a
-	more.Bits = []byte{0xff, 0xff, 0xff} // ten again, two new ones, and some that are not there
+	more.Bits = []byte{0xff, 0xff, 0xff} // ten duplicates, two new acks, and twelve offsets that do not exist
 	if err := batch(more); err != nil || committedAt(s, "orders", 0) != 12 {
 		t.Fatalf("offset %d: %v", committedAt(s, "orders", 0), err)
 	}
@@ -633,11 +635,11 @@ func TestBatchAck(t *testing.T) {
 		t.Errorf("an unknown type: %v", err)
 	}
 	if err := batch(none); err == nil || err.Code != core.CodeNoMessage {
-		t.Errorf("nothing named: %v", err)
+		t.Errorf("empty bitmap: %v", err)
 	}
 }
 
-// The order of checks and their codes.
+// Invalid pop requests are rejected with the right response codes.
 func TestPopsThatAreRefused(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -660,12 +662,12 @@ func TestPopsThatAreRefused(t *testing.T) {
 		"long group":        {func(r *pop.Request) { r.Group = strings.Repeat("g", 250) }, core.CodeInvalidParameter},
 	} {
 		if r := popOnce(s, popping(c, 1, w.change)); r.Code != w.code {
-			t.Errorf("%s: code %d %s, expected %d", name, r.Code, r.Remark, w.code)
+			t.Errorf("%s: got code %d %s, want %d", name, r.Code, r.Remark, w.code)
 		}
 	}
 }
 
-// A reset takes away what is in flight; the group pops from the new place.
+// An offset reset discards the leases in flight, and the group pops from the new offset.
 func TestResetOfAPoppingGroup(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -695,11 +697,11 @@ func TestResetOfAPoppingGroup(t *testing.T) {
 		t.Fatal(err)
 	}
 	if r := <-ch; !slices.Equal(bodiesOf(handles(t, r)), []string{"m3"}) {
-		t.Errorf("who waited got %d messages, code %d", r.Messages, r.Code)
+		t.Errorf("the waiting pop got %d messages, code %d", r.Messages, r.Code)
 	}
 }
 
-// A notification says that there is something, and takes nothing.
+// A notification request reports whether messages are available, without leasing them.
 func TestNotify(t *testing.T) {
 	synctest.Test(t, testNotify)
 }
@@ -727,15 +729,15 @@ func testNotify(t *testing.T) {
 	}
 	popSome(t, s, popping(c, 1, invisible(50)))
 	if has, full := ask(20_000); !has || full {
-		t.Errorf("when it came back: has %v, full %v", has, full)
+		t.Errorf("after the lease expired: has %v, full %v", has, full)
 	}
 	ackAll(t, s, c, popSome(t, s, popping(c, 1)))
 	if has, full := ask(50); has || full {
-		t.Errorf("nothing is there: has %v, full %v", has, full)
+		t.Errorf("with no messages left: has %v, full %v", has, full)
 	}
 }
 
-// A group that never consumed begins at the first message of a young queue.
+// Even with FromEnd, a new group starts at the first message of a recently created queue.
 func TestPopFromTheEnd(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -746,7 +748,7 @@ func TestPopFromTheEnd(t *testing.T) {
 	}
 }
 
-// Held pops look again when their topic gets queues, and when it is deleted nobody is left behind.
+// Long-polling pops cover queues that were added to their topic, and still complete if the topic is deleted.
 func TestPopsOfATopicThatChanges(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -776,7 +778,7 @@ func TestPopsOfATopicThatChanges(t *testing.T) {
 	}
 	orders(t, s, c, 2)
 	if b := bodiesOf(popSome(t, s, popping(c, 32))); len(b) != 2 {
-		t.Errorf("of the topic that was made again: %v", b)
+		t.Errorf("got %v from the recreated topic, want 2 messages", b)
 	}
 	if err := s.Shard().Failed(); err != nil {
 		t.Error(err)

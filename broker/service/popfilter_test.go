@@ -11,7 +11,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// twins sends messages of which each second one has another tag with the same Java hash.
+// sendCollidingTags sends messages with the tags US and V4, which have the same Java hash code, and one with the tag
+// EU.
 func twins(t testing.TB, s *Service, c *core.Client) {
 	t.Helper()
 	if message.TagHash([]byte("US")) != message.TagHash([]byte("V4")) {
@@ -24,8 +25,8 @@ func twins(t testing.TB, s *Service, c *core.Client) {
 
 func ofTag(tag string) func(*pop.Request) { return func(r *pop.Request) { r.Expression = tag } }
 
-// Tags are compared by their text, not only by their hash: in order or not, also when a message comes again. What
-// does not match is done.
+// Pops compare the tag itself, not just its hash. This holds for ordered and unordered pops, and for redeliveries.
+// Messages that do not match are recorded as filtered.
 func TestPopsGetOnlyTheirTags(t *testing.T) {
 	for name, order := range map[string]func(*pop.Request){"any order": func(*pop.Request) {},
 		"in order": inOrder("")} {
@@ -36,17 +37,17 @@ func TestPopsGetOnlyTheirTags(t *testing.T) {
 			defer s.Close()
 			c := core.NewClient(addr, "grpc")
 			twins(t, s, c)
-			for range 2 { // the second time from the retry topic, or in place
+			for range 2 { // the second pop is a redelivery: from the retry topic, or in place if ordered
 				popExpect(t, s, popping(c, 32, ofTag("US"), order, invisible(50), waiting(20_000)), "US", "US")
 			}
 			if d := <-noted; d.Messages != 2 || d.Filtered != 4 || !slices.Equal(d.Skipped, []int64{1, 3, 4, 5}) {
-				t.Errorf("noted %+v", d)
+				t.Errorf("recorded delivery: %+v", d)
 			}
 		})
 	}
 }
 
-// What a group has in flight and does not subscribe to any more is done.
+// If the subscription changes, in-flight messages that no longer match count as consumed and do not block the queue.
 func TestAnOrderedQueuePassesOverWhatIsNotWantedAnyMore(t *testing.T) {
 	synctest.Test(t, testAnOrderedQueuePassesOverWhatIsNotWantedAnyMore)
 }
@@ -60,11 +61,12 @@ func testAnOrderedQueuePassesOverWhatIsNotWantedAnyMore(t *testing.T) {
 	ackAll(t, s, c, popExpect(t, s, popping(c, 32, inOrder(""), ofTag("US"), waiting(20_000)), "US"))
 	got := popExpect(t, s, popping(c, 32, inOrder(""), ofTag("US"), waiting(20_000)), "US")
 	if at := got[0].v.QueueOffset(); at != 2 {
-		t.Errorf("then it got offset %d", at)
+		t.Errorf("the next pop got offset %d, want 2", at)
 	}
 }
 
-// A pull for a client that does not compare tags itself has only what matches; for others the hash decides.
+// A pull with Exact, used for clients that do not filter tags themselves, compares the tag. Other pulls compare only
+// its hash.
 func TestPullsForClientsThatDoNotCompareTags(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()

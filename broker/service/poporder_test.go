@@ -14,17 +14,17 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// popExpect pops, and wants just these messages.
+// popExpect pops messages and checks that they have exactly the given bodies.
 func popExpect(t testing.TB, s *Service, r *pop.Request, bodies ...string) []gotten {
 	t.Helper()
 	got := popSome(t, s, r)
 	if !slices.Equal(bodiesOf(got), bodies) {
-		t.Fatalf("group %s got %v, expected %v", r.Group, bodiesOf(got), bodies)
+		t.Fatalf("group %s got %v, want %v", r.Group, bodiesOf(got), bodies)
 	}
 	return got
 }
 
-// An ordered queue stands still at a message that is not acknowledged, whatever was acknowledged behind it.
+// An unacknowledged message blocks an ordered queue, even if later messages have been acknowledged.
 func TestAnOrderedQueueWaitsForItsFirstMessage(t *testing.T) {
 	synctest.Test(t, testAnOrderedQueueWaitsForItsFirstMessage)
 }
@@ -43,7 +43,7 @@ func testAnOrderedQueueWaitsForItsFirstMessage(t *testing.T) {
 	popExpect(t, s, popping(c, 3, inOrder("d"), waiting(20_000)), "m3", "m4")
 }
 
-// The memory of a proposal that was refused serves the next one.
+// Ack proposals reuse their memory, so a rejected one must not affect the next.
 func TestAnAckIsRecordedAfterOneThatWasRefused(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -55,16 +55,17 @@ func TestAnAckIsRecordedAfterOneThatWasRefused(t *testing.T) {
 		h.PopMillis++
 		forged.Handle = h.String()
 		if ackOne(s, forged) == nil {
-			t.Errorf("%s is acknowledged by a handle that nobody gave", got.body())
+			t.Errorf("%s was acknowledged with a forged handle", got.body())
 		}
 		ackAll(t, s, c, []gotten{got})
 	}
 	if n := s.Shard().Deliveries().Counts(); n.Leases != 0 || n.Acked != 3 {
-		t.Errorf("%+v, expected no lease and 3 acks", n)
+		t.Errorf("got %+v, want no lease and 3 acks", n)
 	}
 }
 
-// A queue with a damaged message gives nothing: its other messages would come without a lease.
+// If an ordered pop finds a corrupt message, it returns nothing from that queue. The queue's other messages would
+// otherwise be delivered without a lease.
 func TestAnOrderedPopKeepsNothingOfAQueueThatItCannotRead(t *testing.T) {
 	disk := vfs.NewMem()
 	s := open(t, disk, "data")
@@ -72,7 +73,7 @@ func TestAnOrderedPopKeepsNothingOfAQueueThatItCannotRead(t *testing.T) {
 	c := core.NewClient(addr, "remoting")
 	ok(t, send(t, s, c, header("orders", "a", 0), "sound"))
 	ok(t, send(t, s, c, header("orders", "a", 0), "damaged"))
-	var groups []func(*pop.Request) // many, because a pop begins at any queue
+	var groups []func(*pop.Request) // many groups, because a pop starts at a random queue
 	for i := range 30 {
 		groups = append(groups, func(r *pop.Request) { r.Group, r.QueueID = fmt.Sprint("g", i), pop.AnyQueue })
 		popExpect(t, s, popping(c, 3, inOrder("a"), groups[i]), "sound", "damaged")
@@ -87,8 +88,7 @@ func TestAnOrderedPopKeepsNothingOfAQueueThatItCannotRead(t *testing.T) {
 	}
 }
 
-// An ordered queue goes on when its first message became a dead letter, because its group was given it as often as it
-// allows.
+// A message that exhausts its retries is dead-lettered, which unblocks its ordered queue.
 func TestAnOrderedMessageThatNeverSucceedsIsGivenUp(t *testing.T) {
 	synctest.Test(t, testAnOrderedMessageThatNeverSucceedsIsGivenUp)
 }

@@ -16,7 +16,7 @@ func by(group, topic string) func(*pop.Request) {
 	return func(r *pop.Request) { r.Group, r.Topic = group, topic }
 }
 
-// Names with underscores: what one group did not acknowledge comes again to that group alone.
+// Underscores in names must not make two groups share a retry topic. Each group gets only its own retries.
 func TestRetriesAreTheirGroups(t *testing.T) {
 	synctest.Test(t, testRetriesAreTheirGroups)
 }
@@ -27,22 +27,23 @@ func testRetriesAreTheirGroups(t *testing.T) {
 	c := core.NewClient(addr, "remoting")
 	ok(t, send(t, s, c, asking("Order_Topic", "a"), "of Order_Topic"))
 	ok(t, send(t, s, c, asking("Topic", "b"), "of Topic"))
-	for range 4 { // the first time from the topic itself
+	for range 4 { // the first round reads the topic itself
 		popExpect(t, s, popping(c, 32, by("G", "Order_Topic"), invisible(50), waiting(20_000)), "of Order_Topic")
 		popExpect(t, s, popping(c, 32, by("G_Order", "Topic"), invisible(50), waiting(20_000)), "of Topic")
 	}
 }
 
-// oldCopy is a retry that a group got of a message that stands in the log already.
+// legacyRetry describes a retry for storeLegacyRetries. first is the original message.
 type oldCopy struct {
-	group string // that popped it; "": it is one that the group of that name sent back itself
+	group string // group that popped the message; empty for a pull consumer's send-back
 	first message.View
 }
 
-// storeOld stores retries as the first release did: in %RETRY%group_topic, with the group that popped them.
+// storeLegacyRetries stores pop retries as the first release did: in %RETRY%group_topic, marked with the group that
+// popped them.
 func storeOld(t *testing.T, s *Service, c *core.Client, topic string, copies ...oldCopy) {
 	t.Helper()
-	own := topic[len(RetryPrefix):] // the group without which nothing may be sent there
+	own := topic[len(RetryPrefix):] // a retry topic only accepts sends if its group exists
 	if _, err := s.Admin.EnsureGroup(context.Background(), own); err != nil {
 		t.Fatal(err)
 	}
@@ -64,8 +65,8 @@ func storeOld(t *testing.T, s *Service, c *core.Client, topic string, copies ...
 	}
 }
 
-// Retries that are stored under the first form of their topic's name come to the group whose they are, and are
-// acknowledged there. What it does not acknowledge comes again from the new one.
+// Retries stored under the legacy retry topic name are delivered only to the group that they belong to. If they expire
+// again, they are redelivered from the new retry topic.
 func TestRetriesOfTheFirstReleaseAreDelivered(t *testing.T) {
 	synctest.Test(t, testRetriesOfTheFirstReleaseAreDelivered)
 }
@@ -95,12 +96,12 @@ func testRetriesOfTheFirstReleaseAreDelivered(t *testing.T) {
 	}
 	r := pullOnce(s, &PullRequest{Client: c, Group: "G_Order_Topic", Topic: "%RETRY%G_Order_Topic"})
 	if got := stored(r.Body); len(got) != 1 || string(got[0].Body()) != "own" || r.NextBegin != 5 {
-		t.Errorf("the group with that retry topic of its own got %d, next %d", len(got), r.NextBegin)
+		t.Errorf("the pull group that owns the retry topic got %d messages, next offset %d; want 1 and 5", len(got), r.NextBegin)
 	}
 }
 
-// A handle that was given before an upgrade is good after it; so is one that a client gives back with the topic that
-// it asked for.
+// A retry can be acknowledged with a handle issued before an upgrade, and with the original topic's name instead of
+// the retry topic's.
 func TestOldHandlesOfRetriesAreGood(t *testing.T) {
 	synctest.Test(t, testOldHandlesOfRetriesAreGood)
 }
@@ -117,18 +118,19 @@ func testOldHandlesOfRetriesAreGood(t *testing.T) {
 	a := old.ack(c)
 	a.Topic = "%RETRY%g_orders"
 	if err := ackOne(s, a); err != nil || committedAt(s, a.Topic, 0) != 1 {
-		t.Errorf("an old one: %v, offset %d", err, committedAt(s, a.Topic, 0))
+		t.Errorf("ack with a legacy handle: %v, offset %d", err, committedAt(s, a.Topic, 0))
 	}
 	ok(t, send(t, s, c, asking("orders", "a"), "again"))
 	popSome(t, s, popping(c, 32, invisible(50)))
 	a = popSome(t, s, popping(c, 32, waiting(20_000)))[0].ack(c)
 	a.Topic = "orders"
 	if err := ackOne(s, a); err != nil || committedAt(s, "%RETRY%g+orders", 0) != 1 {
-		t.Errorf("one that names the topic: %v, offset %d", err, committedAt(s, "%RETRY%g+orders", 0))
+		t.Errorf("ack with the original topic: %v, offset %d", err, committedAt(s, "%RETRY%g+orders", 0))
 	}
 }
 
-// A group or topic that is made again does not get the retries of the one before it.
+// Deleting a group or topic deletes its pop retry topics, so that a new one with the same name does not inherit the
+// retries.
 func TestRetriesGoWithTheirGroupAndTopic(t *testing.T) {
 	synctest.Test(t, testRetriesGoWithTheirGroupAndTopic)
 }
@@ -145,9 +147,9 @@ func testRetriesGoWithTheirGroupAndTopic(t *testing.T) {
 		popSome(t, s, popping(c, 1, by("g", topic), waiting(20_000)))
 	}
 	if err := s.Admin.DeleteTopic(ctx, "a"); err != nil || exists("%RETRY%g+a") || !exists("%RETRY%g+b") {
-		t.Errorf("after topic a: %v", err)
+		t.Errorf("after deleting topic a: %v", err)
 	}
 	if err := s.Admin.DeleteGroup(ctx, "g"); err != nil || exists("%RETRY%g+b") {
-		t.Errorf("after group g: %v", err)
+		t.Errorf("after deleting group g: %v", err)
 	}
 }

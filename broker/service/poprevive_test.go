@@ -11,7 +11,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// A message that is sent back twice has one copy, and does not come again from its own queue.
+// Sending a message back twice creates one retry, and the group no longer gets the message from its original queue.
 func TestSentBackOnce(t *testing.T) {
 	synctest.Test(t, testSentBackOnce)
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Whatever clients do at once with one queue, each record in the log can be applied: pops in order and not, acks in
-// time, late, twice and invented, changes, revivals, messages sent back, resets, and a group that is deleted meanwhile.
-// A record that cannot would stop the member.
+// Concurrent clients must never produce a log record that cannot be applied, because that would stop the replica. The
+// test mixes ordered and unordered pops, valid, late, duplicate and forged acks, visibility changes, revivals,
+// send-backs, resets and group deletions on one queue.
 func TestEverythingAtOnce(t *testing.T) {
 	fs := vfs.NewMem()
 	s := open(t, fs, "log", quick)
@@ -35,7 +35,7 @@ func TestEverythingAtOnce(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	s = open(t, fs, "log", quick) // all of it again, from the log
+	s = open(t, fs, "log", quick) // replays the whole log
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -21,7 +21,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// alarms is a topic with priorities, and so many queues.
+// putPriorityTopic creates or updates the priority topic "alarms" with the given number of queues.
 func alarms(t testing.TB, s *Service, queues int32) {
 	t.Helper()
 	topic := catalog.NewTopic("alarms", queues)
@@ -31,7 +31,7 @@ func alarms(t testing.TB, s *Service, queues int32) {
 	}
 }
 
-// urgent sends messages of some priorities, each with its priority as the body.
+// sendPriorities sends one message for each priority, with the priority as its body.
 func urgent(t testing.TB, s *Service, c *core.Client, priorities ...int) {
 	t.Helper()
 	for _, n := range priorities {
@@ -39,7 +39,7 @@ func urgent(t testing.TB, s *Service, c *core.Client, priorities ...int) {
 	}
 }
 
-// popped takes one message after the other until there is none.
+// popAll pops one message at a time until none is left, and returns the bodies.
 func popped(t testing.TB, s *Service, c *core.Client, change ...func(*pop.Request)) (bodies []string) {
 	t.Helper()
 	for {
@@ -54,8 +54,8 @@ func popped(t testing.TB, s *Service, c *core.Client, change ...func(*pop.Reques
 	}
 }
 
-// A priority is a queue, or the topic's last one, whatever type the topic has. With another type of message, and where
-// it is no number from 0 on, it says nothing.
+// In a topic of any type, a message's priority selects its queue, capped at the last one. The priority is ignored if
+// it is not a non-negative 32-bit number, or if the message is ordered or delayed.
 func TestAPriorityIsAQueue(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -88,7 +88,7 @@ func TestAPriorityIsAQueue(t *testing.T) {
 	}
 	r := ok(t, send(t, s, c, asking("alarms", "a", message.PropPriority, "3", message.PropDelay, "18"), "later"))
 	if r.Due == 0 || r.QueueID != 0 {
-		t.Errorf("a delayed one: %+v", r)
+		t.Errorf("delayed message: %+v", r)
 	}
 }
 
@@ -115,7 +115,7 @@ func TestHigherPrioritiesAreDeliveredFirst(t *testing.T) {
 	}
 }
 
-// A group may let a part of its pops, or all, begin at any queue.
+// With a priority factor of 0, a group's pops ignore priorities and start at a random queue.
 func TestPrioritiesOfAGroupThatHasNone(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -127,7 +127,7 @@ func TestPrioritiesOfAGroupThatHasNone(t *testing.T) {
 		t.Fatal(err)
 	}
 	firsts := map[string]bool{}
-	for range 64 { // one in 4^63 runs fails
+	for range 64 { // fails by chance in one of 4^63 runs
 		urgent(t, s, c, 0, 1, 2, 3)
 		got := popped(t, s, c)
 		if len(got) != 4 {
@@ -140,7 +140,8 @@ func TestPrioritiesOfAGroupThatHasNone(t *testing.T) {
 	}
 }
 
-// Pops at the same time, too: nobody is given a message while more than what others are just taking waits before it.
+// Priorities also hold for concurrent pops: a message is delivered only when at most one batch remains in each queue
+// of higher priority.
 func TestPrioritiesOfManyPopsAtOnce(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -188,10 +189,10 @@ func TestPrioritiesOfManyPopsAtOnce(t *testing.T) {
 	}
 }
 
-// expire waits until a group's leases are over: its messages stand in the retry topic.
+// waitForRetries waits until the retry topic of "alarms" and group g holds n messages.
 func expire(t *testing.T, s *Service, n int64) {
 	t.Helper()
-	testenv.Eventually(t, "the messages came again", func() bool {
+	testenv.Eventually(t, "the messages reach the retry topic", func() bool {
 		e, ok := s.Inspect.Topic(pop.RetryTopic("alarms", "g"))
 		return ok && e.Messages == n
 	})
@@ -203,7 +204,7 @@ func TestRetriesOfPriorities(t *testing.T) {
 		want     []string
 		queues   int32
 	}{
-		"last, in the order in which they come": {want: []string{"3", "0", "1", "2", "9"}, queues: 1},
+		"last, in arrival order": {want: []string{"3", "0", "1", "2", "9"}, queues: 1},
 		"first": {priority.Settings{RetriesFirst: 100}, []string{"1", "2", "9", "3",
 			"0"}, 1},
 		"last, by priority": {priority.Settings{SeparateRetries: true}, []string{"3", "0", "9",
@@ -221,7 +222,7 @@ func TestRetriesOfPriorities(t *testing.T) {
 			urgent(t, s, c, 1, 2, 9)
 			got := popSome(t, s, popping(c, 32, by("g", "alarms")))
 			slices.SortFunc(got, func(a, b gotten) int { return strings.Compare(a.body(), b.body()) })
-			for i, g := range got { // their copies are stored in this order
+			for i, g := range got { // so that the retries are stored in this order
 				g.topic = "alarms"
 				if _, err := changeOne(s, &pop.ChangeRequest{AckRequest: *g.ack(c), InvisibleMillis: 1}); err != nil {
 					t.Fatal(err)
@@ -233,13 +234,13 @@ func TestRetriesOfPriorities(t *testing.T) {
 				t.Errorf("%v", got)
 			}
 			if e, _ := s.Admin.Topic(pop.RetryTopic("alarms", "g")); e.ReadQueues != row.queues {
-				t.Errorf("%d queues of retries", e.ReadQueues)
+				t.Errorf("the retry topic has %d queues", e.ReadQueues)
 			}
 		})
 	}
 }
 
-// The retries' topic grows with the topic, and does not shrink with it.
+// The retry topic gains queues when its topic does, but never loses any.
 func TestQueuesOfRetriesGrow(t *testing.T) {
 	synctest.Test(t, testQueuesOfRetriesGrow)
 }
@@ -261,11 +262,11 @@ func testQueuesOfRetriesGrow(t *testing.T) {
 	}
 	got := popped(t, s, c)
 	if want := []string{"9", "9", "9"}; !slices.Equal(got, want) {
-		t.Errorf("all of them come again: %v", got)
+		t.Errorf("got %v, want all three retries", got)
 	}
 }
 
-// A pop that waits is woken by whichever priority comes.
+// A long-polling pop is woken by a message of any priority.
 func TestPopsWaitForAnyPriority(t *testing.T) {
 	synctest.Test(t, testPopsWaitForAnyPriority)
 }
@@ -278,7 +279,7 @@ func testPopsWaitForAnyPriority(t *testing.T) {
 	for n := range 3 {
 		got := make(chan *pop.Result, 1)
 		s.Pop.Receive(popping(c, 1, by("g", "alarms"), waiting(20_000)), func(r *pop.Result) { got <- r })
-		testenv.Eventually(t, "the pop is held", func() bool { return s.Pop.PendingPolls() == 1 })
+		testenv.Eventually(t, "the pop is waiting", func() bool { return s.Pop.PendingPolls() == 1 })
 		urgent(t, s, c, n)
 		select {
 		case r := <-got:
@@ -286,12 +287,12 @@ func testPopsWaitForAnyPriority(t *testing.T) {
 				t.Errorf("priority %d: %+v", n, r)
 			}
 		case <-time.After(10 * time.Second):
-			t.Fatalf("priority %d woke nobody", n)
+			t.Fatalf("priority %d did not wake the pop", n)
 		}
 	}
 }
 
-// The console is told the order, and since when messages wait.
+// Inspection reports a topic's priority order, and since when each queue has had undelivered messages.
 func TestInspectionTellsPriorities(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()

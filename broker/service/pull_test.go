@@ -9,7 +9,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// A pull gives 32 messages at most, or as many as the broker is set to; fewer when it asks for fewer.
+// A pull returns at most the configured number of messages (32 by default), or fewer if the request asks for fewer.
 func TestPullsAreLimited(t *testing.T) {
 	for set, want := range map[int]int{0: 32, 100: 100} {
 		s := open(t, vfs.NewMem(), "log", func(o *core.Options) { o.PullMessages = set })
@@ -25,7 +25,7 @@ func TestPullsAreLimited(t *testing.T) {
 	}
 }
 
-// A delay level below 1 is none.
+// A delay level below 1 means no delay.
 func TestNegativeDelayLevelsAreNoDelay(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -36,7 +36,7 @@ func TestNegativeDelayLevelsAreNoDelay(t *testing.T) {
 	}
 }
 
-// A key may have any blank in it but the one that divides keys.
+// Only the space character separates keys, so a key may contain other whitespace.
 func TestKeysWithOtherBlanksAreFound(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()

@@ -13,7 +13,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Queues go in two steps, as in RocketMQ, and not before what they hold was read.
+// As in RocketMQ, queues are removed in two steps: first the write queues, then the read queues. The second step is
+// rejected while the queues have a backlog.
 func TestQueuesThatAreNotReadStay(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -62,11 +63,12 @@ func TestQueuesThatAreNotReadStay(t *testing.T) {
 		t.Fatal(err)
 	}
 	if at, err := s.Offsets.Query("g", "orders", 3, true); err != nil || at != 2 {
-		t.Fatalf("after more queues again: %d %v", at, err)
+		t.Fatalf("after adding the queues again: offset %d, %v; want 2", at, err)
 	}
 }
 
-// A topic is made smaller while messages for its last queues wait: they come in a queue that is read.
+// If a topic loses queues while delayed or transactional messages for them are pending, those messages go to a queue
+// that is still readable.
 func TestWhatWaitedComesInAQueueThatIsRead(t *testing.T) {
 	synctest.Test(t, testWhatWaitedComesInAQueueThatIsRead)
 }
@@ -103,11 +105,11 @@ func testWhatWaitedComesInAQueueThatIsRead(t *testing.T) {
 		got[string(v.Body())] = v.QueueID()
 	}
 	if len(got) != 4 || got["scheduled"]+got["committed"] != 0 {
-		t.Errorf("in queue 0 came %v", got)
+		t.Errorf("queue 0 received %v", got)
 	}
 }
 
-// Where the broker chooses, it does not choose a queue that nobody reads.
+// When the broker picks the queue for a send, it picks a readable one.
 func TestTheBrokerChoosesAQueueThatIsRead(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -119,13 +121,13 @@ func TestTheBrokerChoosesAQueueThatIsRead(t *testing.T) {
 	c := core.NewClient(addr, "remoting")
 	for range 20 {
 		if r := ok(t, send(t, s, c, header("orders", "a", -1), "m")); r.QueueID != 0 {
-			t.Fatalf("it went to queue %d", r.QueueID)
+			t.Fatalf("the message went to queue %d, want 0", r.QueueID)
 		}
 	}
 }
 
-// The topic of a transaction is deleted: its message cannot be committed any more, and is kept with those that nobody
-// decided.
+// A transaction whose topic was deleted cannot be committed. Its message ends up in the topic for discarded
+// transactions.
 func TestATransactionOfADeletedTopicIsGivenUp(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log", func(o *core.Options) {
 		o.Transactions = txn.Settings{TimeoutMillis: 40, IntervalMillis: 40, ChecksMax: 2, MaxAgeMillis: 3_600_000}
@@ -138,9 +140,9 @@ func TestATransactionOfADeletedTopicIsGivenUp(t *testing.T) {
 	}
 	if err := end(t, s, EndTxn{Client: c, Group: "pg", Offset: r.QueueOffset, Position: r.Position,
 		Decision: TxnCommit}); err == nil || err.Code != core.CodeTopicNotExist {
-		t.Errorf("committed into nothing: %v", err)
+		t.Errorf("commit to a deleted topic: got %v, want CodeTopicNotExist", err)
 	}
 	if v := next(t, s, c, txn.ParkTopic, 0); string(v.Body()) != "body orphan" {
-		t.Errorf("given up is %q", v.Body())
+		t.Errorf("the discarded message is %q", v.Body())
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// readersOf is a membership with one group, which reads everything.
+// readersOf is a fake membership with one group, which subscribes to every topic.
 type readersOf struct {
 	core.NoClients
 	group string
@@ -15,10 +15,10 @@ type readersOf struct {
 
 func (r readersOf) TopicGroups(string) []string { return []string{r.group} }
 
-// A topic is deleted under its consumer and made again by the next send: the consumer, which goes on where it was, gets
-// the new topic's messages from the first one on.
+// If a topic is deleted and then recreated by a send, a running consumer that still uses its old offset is moved to
+// the new topic's first message.
 func TestATopicThatIsMadeAgainIsReadFromItsBegin(t *testing.T) {
-	for _, stored := range []int{2, 9} { // fewer and more than it had read of the old one
+	for _, stored := range []int{2, 9} { // fewer and more than the 5 that it consumed from the old topic
 		s := open(t, vfs.NewMem(), "log")
 		defer s.Close()
 		s.SetMembership(readersOf{group: "g"})
@@ -30,15 +30,15 @@ func TestATopicThatIsMadeAgainIsReadFromItsBegin(t *testing.T) {
 			ok(t, send(t, s, c, header("orders", "a", 0), "new"))
 		}
 		if stored > 5 {
-			commit(t, s, "g", 5) // of the old topic
+			commit(t, s, "g", 5) // a stale offset from the old topic
 		}
 		r := pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: "orders", Offset: 5})
 		if r.Code != core.CodePullOffsetMoved || r.NextBegin != 0 || place(t, s, "g") != 0 {
-			t.Errorf("%d stored: code %d, next %d, the group's place %d", stored, r.Code, r.NextBegin, place(t, s, "g"))
+			t.Errorf("%d stored: code %d, next %d, committed offset %d", stored, r.Code, r.NextBegin, place(t, s, "g"))
 		}
 		r = pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: "orders"})
 		if got := messages(t, r); len(got) != stored {
-			t.Errorf("%d messages, expected %d", len(got), stored)
+			t.Errorf("got %d messages, want %d", len(got), stored)
 		}
 		r.Release()
 	}
@@ -53,15 +53,15 @@ func TestAConsumerBeyondTheEnd(t *testing.T) {
 		t.Helper()
 		r.Client, r.Topic, r.Offset = c, "orders", 100
 		if got := pullOnce(s, &r); got.Code != core.CodePullOffsetMoved || got.NextBegin != want {
-			t.Errorf("%s: code %d, next %d, expected %d", why, got.Code, got.NextBegin, want)
+			t.Errorf("%s: code %d, next %d, want %d", why, got.Code, got.NextBegin, want)
 		}
 	}
 	continues("a plain pull", PullRequest{Group: "g"}, 5)
 	continues("a group without offsets", PullRequest{Group: "broadcasting"}, 5)
-	continues("a consumer that outlived a restore", PullRequest{Group: "g", SysFlag: 1, CommitOffset: 100}, 3)
-	continues("a lite pull consumer that did", PullRequest{Group: "g", SysFlag: pullLite}, 3)
+	continues("a consumer that kept running through a restore", PullRequest{Group: "g", SysFlag: 1, CommitOffset: 100}, 3)
+	continues("a lite pull consumer that kept running through a restore", PullRequest{Group: "g", SysFlag: pullLite}, 3)
 
-	// The topic's readers are not known here, as after a change of leader.
+	// The service does not know the topic's consumers here, as happens after a leader change.
 	if err := s.Admin.DeleteTopic(t.Context(), "orders"); err != nil {
 		t.Fatal(err)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// A mode is kept with its topic, also when the topic is changed.
+// Request modes are validated, and survive a restart.
 func TestRequestModes(t *testing.T) {
 	fs, ctx := vfs.NewMem(), context.Background()
 	s := open(t, fs, "log")
@@ -20,7 +20,7 @@ func TestRequestModes(t *testing.T) {
 		t.Fatal(err)
 	}
 	if m := s.Admin.RequestModeOf("orders", "g"); m.Mode != ModePull {
-		t.Errorf("at first %+v", m)
+		t.Errorf("default mode: %+v", m)
 	}
 	for code, m := range map[int]RequestMode{
 		core.CodeTopicNotExist:    {Topic: "none", Group: "g", Mode: ModePop},
@@ -54,7 +54,8 @@ func queueKeys(brokers []string, each int32) (out []QueueKey) {
 	return out
 }
 
-// Pulling clients share the queues out; popping ones ask whole brokers, or as many queues as they are to share.
+// Pull clients divide the queues among themselves. Pop clients are assigned whole brokers or, with PopShare, their own
+// queues plus those of that many other clients.
 func TestAssignments(t *testing.T) {
 	queues, three := queueKeys([]string{"a", "b"}, 4), []string{"c1", "c2", "c3"}
 	pull := RequestMode{Mode: ModePull}
@@ -67,7 +68,7 @@ func TestAssignments(t *testing.T) {
 		all = append(all, got...)
 	}
 	if !slices.Equal(all, queues) {
-		t.Errorf("together %v", all)
+		t.Errorf("all assignments together: %v", all)
 	}
 	if got, _ := Assign(pull, "AVG_BY_CIRCLE", "c2", queues, three); !slices.Equal(got,
 		[]QueueKey{queues[1], queues[4], queues[7]}) {
@@ -85,10 +86,10 @@ func TestAssignments(t *testing.T) {
 		t.Errorf("fewer queues than clients: %v", got)
 	}
 	if _, ok := Assign(pull, "NEWEST", "c1", queues, three); ok {
-		t.Error("a strategy that nobody knows")
+		t.Error("an unknown strategy was accepted")
 	}
 	if got, ok := Assign(pull, "AVG", "stranger", queues, three); !ok || len(got) != 0 {
-		t.Errorf("a client that is not there: %v", got)
+		t.Errorf("an unknown client was assigned %v", got)
 	}
 }
 

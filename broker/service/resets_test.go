@@ -11,14 +11,14 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// committed is a service with a topic of n messages in queue 0, of which group g has consumed all.
+// sendAndConsume sends n messages to queue 0 of "orders", commits them all for group g, and returns the client.
 func committed(t *testing.T, s *Service, n int) *core.Client {
 	t.Helper()
 	c := core.NewClient(addr, "remoting")
 	for i := range n {
 		ok(t, send(t, s, c, header("orders", "a", 0), fmt.Sprint("m", i)))
 	}
-	pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: "orders"}).Release() // makes the group
+	pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: "orders"}).Release() // creates the group
 	commit(t, s, "g", int64(n))
 	return c
 }
@@ -52,8 +52,7 @@ func reset(t *testing.T, s *Service, q ResetRequest) QueueReset {
 	return offsets[0]
 }
 
-// A group that is reset is told with its next pull, and what it commits until then is ignored: it is about messages
-// from before.
+// A consumer learns of an offset reset from its next pull. Its commits until then are stale and are ignored.
 func TestResetIsToldWithTheNextPull(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -76,15 +75,15 @@ func TestResetIsToldWithTheNextPull(t *testing.T) {
 	}
 	if r := pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: "orders", Offset: 4}); r.Code != core.CodeSuccess ||
 		r.Messages != 6 {
-		t.Fatalf("it is told twice: code %d", r.Code)
+		t.Fatalf("the reset was reported twice: code %d", r.Code)
 	}
 	commit(t, s, "g", 7)
 	if place(t, s, "g") != 7 {
-		t.Fatalf("the group cannot commit any more: it is at %d", place(t, s, "g"))
+		t.Fatalf("a commit after the reset was ignored: the offset is %d", place(t, s, "g"))
 	}
 }
 
-// A pull that is held when its group is reset is answered at once.
+// An offset reset immediately completes the group's pending long polls.
 func TestHeldPullIsToldOfAReset(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -99,12 +98,11 @@ func TestHeldPullIsToldOfAReset(t *testing.T) {
 		t.Fatalf("code %d, next %d", r.Code, r.NextBegin)
 	}
 	if s.PendingPolls() != 1 {
-		t.Fatalf("%d are held, expected the other group's", s.PendingPolls())
+		t.Fatalf("%d pending polls, want only the other group's", s.PendingPolls())
 	}
 }
 
-// A reset is not lost when the broker ends before the group's next pull, and not told again once the group has
-// committed.
+// A pending reset survives a broker restart. Once the group has seen it and committed, it is not reported again.
 func TestResetOutlivesTheBroker(t *testing.T) {
 	fs := vfs.NewMem()
 	s := open(t, fs, "log")
@@ -119,7 +117,7 @@ func TestResetOutlivesTheBroker(t *testing.T) {
 			commit(t, s, "g", 5)
 		}
 		if r := pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: "orders", Offset: 3}); r.Code != want {
-			t.Fatalf("code %d %s, expected %d", r.Code, r.Remark, want)
+			t.Fatalf("got code %d %s, want %d", r.Code, r.Remark, want)
 		}
 		commit(t, s, "g", 3)
 	}
@@ -141,17 +139,17 @@ func TestWhereAResetGoes(t *testing.T) {
 		"the end":         {ResetRequest{QueueID: -1, Offset: -1, Millis: -1}, 4, 0, 3},
 		"the beginning":   {ResetRequest{QueueID: -1, Offset: -1}, 0, 1, 0},
 		"one queue's end": {ResetRequest{QueueID: 0, Offset: -1, Millis: -1}, 4, 0, 3},
-		"behind the end":  {ResetRequest{QueueID: 0, Offset: 5}, 4, 0, 3},
+		"past the end":    {ResetRequest{QueueID: 0, Offset: 5}, 4, 0, 3},
 		"an offset":       {ResetRequest{QueueID: 0, Offset: 1}, 1, 0, 0},
-		"a time to come": {ResetRequest{QueueID: 0, Offset: -1, Millis: time.Now().Add(time.Hour).UnixMilli()}, 4,
+		"a future time": {ResetRequest{QueueID: 0, Offset: -1, Millis: time.Now().Add(time.Hour).UnixMilli()}, 4,
 			0, 3},
-		"offset of no queue": {ResetRequest{QueueID: -1, Offset: 3, Millis: -1}, 4, 0, 3},
+		"an offset without a queue": {ResetRequest{QueueID: -1, Offset: 3, Millis: -1}, 4, 0, 3},
 	} {
 		x.q.Group, x.q.Topic = "g", "orders"
 		got, err := s.Offsets.PlanReset(x.q)
 		if err != nil || got[0].To != x.to || got[0].Again != x.again || got[0].Skipped != x.skipped ||
 			place(t, s, "g") != 1 {
-			t.Errorf("%s: %+v %v, expected %+v", name, got, err, x)
+			t.Errorf("%s: got %+v, %v; want %+v", name, got, err, x)
 		}
 	}
 	for code, q := range map[int]ResetRequest{
@@ -161,12 +159,12 @@ func TestWhereAResetGoes(t *testing.T) {
 		core.CodeInvalidParameter:         {Group: "g", Topic: "orders", QueueID: 99, Offset: 0},
 	} {
 		if _, err := s.Offsets.Reset(q); err == nil || err.Code != code {
-			t.Errorf("%+v: %v, expected code %d", q, err, code)
+			t.Errorf("%+v: got %v, want code %d", q, err, code)
 		}
 	}
 }
 
-// A group that is gone takes its marks with it.
+// Deleting a group discards its pending resets.
 func TestMarkGoesWithTheGroup(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -177,7 +175,7 @@ func TestMarkGoesWithTheGroup(t *testing.T) {
 	}
 	if r := pullOnce(s, &PullRequest{Client: c,
 		Group: "g", Topic: "orders", Offset: 3}); r.Code != core.CodePullNotFound {
-		t.Fatalf("a new group is told of the old one's reset: code %d, next %d", r.Code, r.NextBegin)
+		t.Fatalf("a recreated group saw the old group's reset: code %d, next %d", r.Code, r.NextBegin)
 	}
 }
 
@@ -221,7 +219,7 @@ func TestTimeSpans(t *testing.T) {
 	}
 }
 
-// An offset reset says in which direction it went, over how many messages, and from where to where.
+// The event for an offset reset records its direction, the number of messages affected, and the old and new offsets.
 func TestAResetIsToldWithWhatItMeans(t *testing.T) {
 	var told []string
 	s := open(t, vfs.NewMem(), "log", func(o *core.Options) {

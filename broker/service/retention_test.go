@@ -16,7 +16,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// A pull whose messages retention takes while it reads them is told where to go on, as one that came later is.
+// If retention deletes messages while a pull is reading them, the pull gets the new minimum offset, just as a later
+// pull would.
 func TestPullDuringRetention(t *testing.T) {
 	synctest.Test(t, testPullDuringRetention)
 }
@@ -24,7 +25,7 @@ func TestPullDuringRetention(t *testing.T) {
 func testPullDuringRetention(t *testing.T) {
 	var during atomic.Pointer[func()]
 	fs := &vfs.Fault{FS: vfs.OS{}, Hook: func(op vfs.Op, name string) error {
-		if op == vfs.OpRead && strings.HasSuffix(name, ".prepared") { // the name under which the segment was made
+		if op == vfs.OpRead && strings.HasSuffix(name, ".prepared") { // the name under which the segment file was opened
 			if f := during.Swap(nil); f != nil {
 				(*f)()
 			}
@@ -47,8 +48,8 @@ func testPullDuringRetention(t *testing.T) {
 	if _, err := os.Stat(first); err != nil {
 		t.Fatal(err)
 	}
-	// Retention looks every 10 s. The log forgets a segment before it closes and removes the file, which until then
-	// can still be read.
+	// Retention runs every 10 s. The log drops a segment before it closes and removes the file, so the file stays
+	// readable until it is gone.
 	taken := func() {
 		for deadline := time.Now().Add(30 * time.Second); time.Now().Before(deadline); time.Sleep(
 			5 * time.Millisecond) {
@@ -56,17 +57,17 @@ func testPullDuringRetention(t *testing.T) {
 				return
 			}
 		}
-		t.Error("retention takes nothing")
+		t.Error("retention did not delete the segment")
 	}
 	during.Store(&taken)
 	r := pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: "orders", Offset: from, Subscription: "*"})
 	kept, _ := s.Offsets.Min("orders", 0)
 	if r.Code != core.CodePullOffsetMoved || r.NextBegin != kept || kept <= from {
-		t.Fatalf("code %d, next %d; the first one kept is %d", r.Code, r.NextBegin, kept)
+		t.Fatalf("got code %d, next %d; want CodePullOffsetMoved and the min offset %d", r.Code, r.NextBegin, kept)
 	}
 }
 
-// sealedIn says whether a segment's rows are in its sidecar.
+// isSealed reports whether the sidecar of the segment after seq has been written.
 func (s *Service) sealedIn(t *testing.T, seq int) bool {
 	t.Helper()
 	names, err := vfs.OS{}.List(s.store.Opts.Dir)

@@ -15,7 +15,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// quick has delay levels that a test can wait for.
+// shortDelays sets delay levels that are short enough for a test to wait for.
 func quick(o *core.Options) {
 	o.DelayLevels = []time.Duration{20 * time.Millisecond, 40 * time.Millisecond, 60 * time.Millisecond,
 		80 * time.Millisecond}
@@ -29,7 +29,7 @@ func asking(topic, id string, props ...string) *SendHeader {
 	return h
 }
 
-// next waits for the message at an offset of queue 0.
+// awaitMessage waits for the message at offset in the topic's queue 0 and returns it.
 func next(t testing.TB, s *Service, c *core.Client, topic string, offset int64) message.View {
 	t.Helper()
 	r := pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: topic, Offset: offset, MaxMessages: 1,
@@ -48,7 +48,7 @@ func prop(v message.View, name string) string {
 	return string(message.Property(v.Properties(), name))
 }
 
-// What is asked for in each way comes when it is due, never before, and is otherwise the message that was sent.
+// For each way of requesting a delay, the message is delivered unchanged and never before it is due.
 func TestDelayedMessagesComeWhenTheyAreDue(t *testing.T) {
 	synctest.Test(t, testDelayedMessagesComeWhenTheyAreDue)
 }
@@ -59,8 +59,8 @@ func testDelayedMessagesComeWhenTheyAreDue(t *testing.T) {
 	c := core.NewClient(addr, "remoting")
 	for i, ask := range [][]string{
 		{"DELAY", "2"}, {"TIMER_DELAY_MS", "50"}, {"TIMER_DELIVER_MS", "soon"}, {"TIMER_DELAY_SEC", "1"},
-		{"DELAY", "1", "TIMER_DELAY_SEC", "3600"}, // a level wins
-		{"DELAY", "99"}, // the last level
+		{"DELAY", "1", "TIMER_DELAY_SEC", "3600"}, // the level takes precedence
+		{"DELAY", "99"}, // capped at the last level
 		{"TIMER_DELIVER_MS", "1"}, {"TIMER_DELAY_MS", "-5"}, {"DELAY", "0"},
 	} {
 		before := time.Now().UnixMilli()
@@ -72,18 +72,17 @@ func testDelayedMessagesComeWhenTheyAreDue(t *testing.T) {
 		v := next(t, s, c, "orders", int64(i))
 		if string(v.Body()) != "body" || prop(v, "UNIQ_KEY") != "ID"+strconv.Itoa(i) || prop(v, "own") != "kept" ||
 			v.BornHost() != addr || v.QueueID() != 0 {
-			t.Errorf("%v: came as %q with %q", ask, v.Body(), v.Properties())
+			t.Errorf("%v: delivered as %q with %q", ask, v.Body(), v.Properties())
 		}
 		if r.Due == 0 != (i >= 6) || r.QueueID != 0 || r.RecallHandle == "" != (r.Due == 0 || ask[0] == "DELAY") {
 			t.Errorf("%v: result %+v", ask, r)
 		}
 		if r.Due != 0 && (v.StoreTime() < r.Due || r.Due < before || prop(v, "REAL_TOPIC") != "orders") {
-			t.Errorf("%v: due at %d, came at %d, with %q", ask, r.Due, v.StoreTime(), v.Properties())
+			t.Errorf("%v: due at %d, delivered at %d, with %q", ask, r.Due, v.StoreTime(), v.Properties())
 		}
 	}
 }
 
-// They are not forgotten with the process.
 func TestDelayedMessagesOutliveARestart(t *testing.T) {
 	synctest.Test(t, testDelayedMessagesOutliveARestart)
 }
@@ -99,11 +98,11 @@ func testDelayedMessagesOutliveARestart(t *testing.T) {
 	s = open(t, fs, "log", quick)
 	defer s.Close()
 	if v := next(t, s, c, "orders", 0); string(v.Body()) != "late" {
-		t.Errorf("came as %q", v.Body())
+		t.Errorf("delivered as %q", v.Body())
 	}
 }
 
-// A cancelled message never comes; each outcome is told.
+// A canceled message is never delivered, and each way in which a cancellation can fail has its own error.
 func TestScheduledMessagesAreCancelled(t *testing.T) {
 	synctest.Test(t, testScheduledMessagesAreCancelled)
 }
@@ -133,11 +132,11 @@ func testScheduledMessagesAreCancelled(t *testing.T) {
 		"long past": {"orders", RecallHandle("orders", "broker-a", -1, "k"), "timestamp invalid"},
 	} {
 		if _, err := s.Schedule.Recall(ctx, c, w.topic, w.handle); err == nil || !strings.Contains(err.Text, w.text) {
-			t.Errorf("%s: %v, expected %q", name, err, w.text)
+			t.Errorf("%s: got %v, want %q", name, err, w.text)
 		}
 	}
 	if v := next(t, s, c, "orders", 0); string(v.Body()) != "stays" {
-		t.Errorf("the cancelled message %q came", v.Body())
+		t.Errorf("the canceled message %q was delivered", v.Body())
 	}
 	if _, err := s.Schedule.Recall(ctx, c, "orders", handles["stays"]); err == nil ||
 		err.Reason != RecallTooLate {
@@ -147,11 +146,11 @@ func testScheduledMessagesAreCancelled(t *testing.T) {
 		t.Errorf("counts %+v", n)
 	}
 	if got := cancellers(t, s); !slices.Equal(got, []string{c.Name(), c.Name(), c.Name()}) {
-		t.Errorf("the log says that %q cancelled", got)
+		t.Errorf("the log records cancellations by %q", got)
 	}
 }
 
-// cancellers are who asked for the cancels in the log.
+// cancelers returns the client named in each cancellation record of the log.
 func cancellers(t *testing.T, s *Service) (all []string) {
 	t.Helper()
 	_, err := s.Shard().Read(s.Shard().First(), 1<<20, func(r entry.Record) error {
@@ -177,7 +176,7 @@ func cancellers(t *testing.T, s *Service) (all []string) {
 	return all
 }
 
-// back sends a message back and waits for its copy.
+// sendBack sends a message back and waits until its copy is stored.
 func back(t testing.TB, s *Service, c *core.Client, b SendBackRequest) Result {
 	t.Helper()
 	ch := make(chan Result, 1)
@@ -191,8 +190,8 @@ func back(t testing.TB, s *Service, c *core.Client, b SendBackRequest) Result {
 	return <-ch
 }
 
-// A message that is sent back each time comes back as often as its group may retry, each time later, and then is a dead
-// letter.
+// A message that is always sent back is retried with increasing delays up to the group's limit, and is then
+// dead-lettered.
 func TestWhatIsSentBackIsRetriedAndDies(t *testing.T) {
 	synctest.Test(t, testWhatIsSentBackIsRetriedAndDies)
 }
@@ -242,7 +241,8 @@ func testWhatIsSentBackIsRetriedAndDies(t *testing.T) {
 	}
 }
 
-// A consumer that cannot send back sends to its retry topic itself; the broker's rule for dead letters is the same.
+// A consumer whose send-back fails sends the message to its retry topic directly. The broker applies the same
+// dead-letter rule to it.
 func TestSendsToARetryTopic(t *testing.T) {
 	synctest.Test(t, testSendsToARetryTopic)
 }
@@ -252,7 +252,7 @@ func testSendsToARetryTopic(t *testing.T) {
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
 	if r := send(t, s, c, asking("%RETRY%none", "x"), ""); r.Code != core.CodeSubscriptionGroupMissing {
-		t.Errorf("to the retry topic of no group: %+v", r)
+		t.Errorf("send to the retry topic of an unknown group: %+v", r)
 	}
 	if _, err := s.Admin.EnsureGroup(context.Background(), "g"); err != nil {
 		t.Fatal(err)
@@ -262,7 +262,7 @@ func testSendsToARetryTopic(t *testing.T) {
 	h.ReconsumeTimes, h.MaxReconsumeTimes = 3, 3
 	ok(t, send(t, s, c, h, "retry"))
 	if v := next(t, s, c, "%RETRY%g", 0); v.ReconsumeTimes() != 3 || string(v.Body()) != "retry" {
-		t.Errorf("came %d times", v.ReconsumeTimes())
+		t.Errorf("reconsume times = %d, want 3", v.ReconsumeTimes())
 	}
 	h = asking("%RETRY%g", "b", "DELAY", "1", "RETRY_TOPIC", "orders")
 	h.ReconsumeTimes, h.MaxReconsumeTimes = 4, 3
@@ -273,8 +273,8 @@ func testSendsToARetryTopic(t *testing.T) {
 	}
 }
 
-// What was delayed once is not delayed again by what said so then: neither its dead letter, nor a copy that a client
-// sends again.
+// A message's delay applies only once. Neither its dead letter nor a copy that a client resends with the same
+// properties is delayed again.
 func TestADelayIsOnlyForTheFirstTime(t *testing.T) {
 	synctest.Test(t, testADelayIsOnlyForTheFirstTime)
 }
@@ -296,12 +296,12 @@ func testADelayIsOnlyForTheFirstTime(t *testing.T) {
 	h := header("orders", "a", 0)
 	h.Properties = append([]byte(nil), v.Properties()...)
 	if r := ok(t, send(t, s, c, h, "again")); r.Due != 0 {
-		t.Errorf("sent again it waits until %d", r.Due)
+		t.Errorf("the resent message is delayed until %d", r.Due)
 	}
 }
 
-// Vendors' names of the properties schedule and cancel alike; a level in a client's own properties counts attempts
-// where the header does not.
+// The vendor-specific property names also schedule and cancel messages. If a send's header has no retry limit, the
+// retry count and limit come from the properties.
 func TestOtherNamesOfProperties(t *testing.T) {
 	synctest.Test(t, testOtherNamesOfProperties)
 }
@@ -326,6 +326,6 @@ func testOtherNamesOfProperties(t *testing.T) {
 	h.MaxReconsumeTimes = -1
 	ok(t, send(t, s, c, h, "dead"))
 	if v := next(t, s, c, "%DLQ%g", 0); v.ReconsumeTimes() != 4 {
-		t.Errorf("died after %d", v.ReconsumeTimes())
+		t.Errorf("dead-lettered after %d retries, want 4", v.ReconsumeTimes())
 	}
 }

@@ -133,7 +133,7 @@ func TestSendThenPull(t *testing.T) {
 		-1: core.CodePullOffsetMoved} {
 		if r := pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: "orders", QueueID: 1,
 			Offset: offset}); r.Code != want {
-			t.Errorf("pull at %d: code %d, expected %d", offset, r.Code, want)
+			t.Errorf("pull at %d: got code %d, want %d", offset, r.Code, want)
 		}
 	}
 }
@@ -159,11 +159,11 @@ func TestLongPollIsWokenByAMatchingMessage(t *testing.T) {
 		t.Fatalf("%+v %v", r, got)
 	}
 	if s.PendingPolls() != 0 {
-		t.Fatalf("%d held", s.PendingPolls())
+		t.Fatalf("%d pending polls, want 0", s.PendingPolls())
 	}
 }
 
-// A long poll is never answered before its time is up, and at most one sweep after.
+// An empty long poll never returns before its timeout, and at most one sweep interval after it.
 func TestLongPollEndsInTime(t *testing.T) {
 	const wait = 150 * time.Millisecond
 	polls := map[string]func(*Service, *core.Client) bool{
@@ -191,7 +191,7 @@ func TestLongPollEndsInTime(t *testing.T) {
 				start := time.Now()
 				empty := poll(s, c)
 				if took := time.Since(start); !empty || took < wait || took > wait+core.SweepEvery+time.Millisecond {
-					t.Errorf("a %s at %s after a sweep took %s; answered as expected: %t", name, phase, took, empty)
+					t.Errorf("a %s at %s after a sweep took %s; empty response: %t", name, phase, took, empty)
 				}
 			}
 		}
@@ -295,7 +295,7 @@ func TestBatch(t *testing.T) {
 		}
 	}
 	if end, _ := s.Offsets.Max("orders", 2); end != 3 {
-		t.Fatalf("%d messages stored; a refused batch stores nothing", end)
+		t.Fatalf("%d messages stored, want 3: a rejected batch must store nothing", end)
 	}
 }
 
@@ -305,10 +305,10 @@ func TestOffsets(t *testing.T) {
 	c := core.NewClient(addr, "remoting")
 	ok(t, send(t, s, c, header("orders", "x", 0), "first"))
 	if at, err := s.Offsets.Query("g", "orders", 0, true); err != nil || at != 0 {
-		t.Fatalf("young queue with data: %d %v", at, err)
+		t.Fatalf("new queue with messages: got offset %d, %v; want 0", at, err)
 	}
 	if at, err := s.Offsets.Query("g", "orders", 1, true); err != nil || at != 0 {
-		t.Fatalf("an empty queue begins at %d, %v: what comes before the consumer asks for its end would be skipped",
+		t.Fatalf("empty queue: got offset %d, %v; want 0, so that messages sent while the consumer starts are not skipped",
 			at, err)
 	}
 	if _, err := s.Offsets.Query("g", "orders", 1, false); err == nil || err.Code != core.CodeQueryNotFound {
@@ -383,7 +383,7 @@ func TestOffsetByTime(t *testing.T) {
 	}{{0, "LOWER", 0}, {rows[1].Millis, "LOWER", 1}, {rows[1].Millis, "UPPER", 1}, {rows[1].Millis + 1, "UPPER", 1},
 		{1 << 60, "LOWER", 3}, {1 << 60, "UPPER", 2}, {1 << 60, "upper", 2}, {0, "UPPER", 0}} {
 		if at, err := s.Offsets.ByTime("orders", 0, c.millis, c.boundary); err != nil || at != c.want {
-			t.Errorf("%d %s: %d %v, expected %d", c.millis, c.boundary, at, err, c.want)
+			t.Errorf("%d %s: got %d, %v; want %d", c.millis, c.boundary, at, err, c.want)
 		}
 	}
 }
@@ -408,8 +408,7 @@ func BenchmarkSend(b *testing.B) {
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*n), "ns/msg")
 }
 
-// TestWhatIsFilteredOutIsNoted: a pull that goes over messages without giving one says so, because it is why a group
-// did not get them.
+// A pull whose filter rejects every message is still recorded, because that explains why the group did not get them.
 func TestWhatIsFilteredOutIsNoted(t *testing.T) {
 	var got []core.Delivery
 	s := open(t, vfs.NewMem(),
@@ -421,11 +420,11 @@ func TestWhatIsFilteredOutIsNoted(t *testing.T) {
 	}
 	pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: "orders", Subscription: "a"})
 	if len(got) != 1 || got[0].Messages != 0 || got[0].Filtered != 3 || got[0].From != 0 || got[0].To != 3 {
-		t.Fatalf("noted %+v", got)
+		t.Fatalf("recorded deliveries: %+v", got)
 	}
 }
 
-// TestLongPollsOfOneConnectionAreBounded: what is over the limit is answered at once instead of being held.
+// Long polls above a connection's limit return immediately instead of waiting.
 func TestLongPollsOfOneConnectionAreBounded(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
@@ -446,6 +445,6 @@ func TestLongPollsOfOneConnectionAreBounded(t *testing.T) {
 		}
 	}
 	if n := s.PendingPolls(); n != core.PollsPerClient {
-		t.Fatalf("%d held", n)
+		t.Fatalf("%d pending polls", n)
 	}
 }

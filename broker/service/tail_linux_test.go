@@ -16,8 +16,9 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// A socket takes a pull's tail from the log, not from the body. Both must be the same bytes, whatever a filter took out
-// of the answer and however the messages lie in entries and segments. US and V4 have the same hash.
+// The tail of a pull response is sent to the socket directly from the log, instead of from the body. Both must hold
+// the same bytes, regardless of filtering and of how messages are spread over entries and segments. The tags US and V4
+// have the same hash.
 func TestAPullsTailIsTheEndOfItsBody(t *testing.T) {
 	dir := t.TempDir()
 	skipWithoutCachedReads(t, dir)
@@ -35,7 +36,8 @@ func TestAPullsTailIsTheEndOfItsBody(t *testing.T) {
 		p.Submit(func(p *Batch) { p.Release(); close(stored) })
 		<-stored
 	}
-	// A pull reads on after it took messages out, so only the end of a queue leaves that as its last read.
+	// A pull continues reading after it filters out a message, so its last read can only contain one at the end of the
+	// queue.
 	p, stored := s.Batch(c), make(chan int64, 1)
 	for i, tag := range []string{"US", "US", "V4", "US"} {
 		p.Add(header("orders", tag, 0), []byte(strings.Repeat(fmt.Sprint(i), 10_000)), Token{})
@@ -69,7 +71,7 @@ func TestAPullsTailIsTheEndOfItsBody(t *testing.T) {
 			r.Release()
 		}
 		if tails == 0 {
-			t.Errorf("%+v: no answer had a tail", req)
+			t.Errorf("%+v: no response had a tail", req)
 		}
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// TestTopicsAreMadeWhileNameServersAreTold: each of ten new topics is told to name servers that answer none of them
-// before they have heard of all ten.
+// Creating a topic does not wait for the registration of other topics. The fake name servers respond only after they
+// have been notified of all ten topics.
 func TestTopicsAreMadeWhileNameServersAreTold(t *testing.T) {
 	const topics = 10
 	s := open(t, vfs.NewMem(), "log")
@@ -35,7 +35,7 @@ func TestTopicsAreMadeWhileNameServersAreTold(t *testing.T) {
 		select {
 		case <-heard:
 		case <-time.After(10 * time.Second):
-			t.Errorf("%d of %d topics were made while name servers do not answer", seen, topics)
+			t.Errorf("only %d of %d topics were created while the name servers were blocked", seen, topics)
 			close(answer)
 			return
 		}

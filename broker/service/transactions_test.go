@@ -15,7 +15,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// patient never asks within a test.
+// noTxnChecks uses the default transaction settings, under which no status check is due during a short test.
 func patient(o *core.Options) { o.Transactions = txn.DefaultSettings() }
 
 func end(t testing.TB, s *Service, e EndTxn) *core.Error {
@@ -31,7 +31,7 @@ func half(t testing.TB, s *Service, c *core.Client, id string, props ...string) 
 		"body "+id))
 }
 
-// A half message is not seen; committed it is the message that was sent, rolled back it never comes.
+// A half message is invisible. It is delivered as sent after a commit, and never after a rollback.
 func TestTransactionsAreCommittedOrRolledBack(t *testing.T) {
 	synctest.Test(t, testTransactionsAreCommittedOrRolledBack)
 }
@@ -82,7 +82,7 @@ func testTransactionsAreCommittedOrRolledBack(t *testing.T) {
 		}
 		if err := end(t, s, ends(*r, TxnCommit+TxnRollback-again)); err == nil ||
 			err.Code != core.CodeIllegalOperation {
-			t.Errorf("the other decision afterwards: %v", err)
+			t.Errorf("the opposite decision: %v", err)
 		}
 	}
 	v := next(t, s, c, "orders", 0)
@@ -92,19 +92,19 @@ func testTransactionsAreCommittedOrRolledBack(t *testing.T) {
 		t.Errorf("committed as %q with %q, flags %#x", v.Body(), v.Properties(), v.SysFlag())
 	}
 	if v := next(t, s, c, "orders", 1); string(v.Body()) != "body later" || prop(v, "TIMER_OUT_MS") == "" {
-		t.Errorf("the delayed one came as %q with %q", v.Body(), v.Properties())
+		t.Errorf("the delayed message was delivered as %q with %q", v.Body(), v.Properties())
 	}
 	if n := s.Shard().Txn().Counts(); n.Open != 0 || n.Committed != 2 || n.RolledBack != 1 {
 		t.Errorf("counts %+v", n)
 	}
 }
 
-// asker is a producer that answers as a test says.
+// fakeChecker is a producer that responds to transaction checks as the test directs.
 type asker struct {
 	mu      sync.Mutex
 	asked   []Check
 	senders []group.Sender
-	strange bool // the producer at hand did not send the message
+	strange bool // the producer is not the one that sent the message
 	answer  func(*Check)
 }
 
@@ -135,8 +135,8 @@ func (a *asker) count() int {
 	return len(a.asked)
 }
 
-// Producers that do not decide are asked; what they answer counts, and what they never answer is given up after the
-// last check.
+// The broker checks undecided transactions with their producers and applies the responses. A transaction that gets no
+// response is discarded after the last check.
 func TestProducersAreAskedAboutTransactions(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log", func(o *core.Options) {
 		o.Transactions = txn.Settings{TimeoutMillis: 40, IntervalMillis: 40, ChecksMax: 3, MaxAgeMillis: 3_600_000}
@@ -159,35 +159,35 @@ func TestProducersAreAskedAboutTransactions(t *testing.T) {
 	half(t, s, c, "orphan", "PGROUP", "nobody")
 	if v := next(t, s, c, "orders", 0); string(v.Body()) != "body mended" || v.StoreTime() < before.UnixMilli()+40 ||
 		strings.Contains(string(v.Properties()), "sender") {
-		t.Errorf("%q with %q came after %d ms", v.Body(), v.Properties(), v.StoreTime()-before.UnixMilli())
+		t.Errorf("%q with %q was delivered after %d ms", v.Body(), v.Properties(), v.StoreTime()-before.UnixMilli())
 	}
 	given := map[string]bool{}
 	for i := range int64(2) {
 		v := next(t, s, c, txn.ParkTopic, i)
 		given[string(v.Body())] = true
 		if prop(v, "REAL_TOPIC") != "orders" {
-			t.Errorf("given up with %q", v.Properties())
+			t.Errorf("discarded with %q", v.Properties())
 		}
 	}
 	if !given["body mute"] || !given["body orphan"] {
-		t.Errorf("given up: %v", given)
+		t.Errorf("discarded: %v", given)
 	}
 	if n := a.count(); n != 4 {
-		t.Errorf("asked %d times, expected 1 and 3", n)
+		t.Errorf("got %d checks, want 4: one that is answered and three that are not", n)
 	}
 	if want := (group.Sender{Group: "pg", ClientID: "sender", Addr: addr.String()}); a.senders[0] != want {
-		t.Errorf("looked for %+v, the sender is %+v", a.senders[0], want)
+		t.Errorf("looked up producer %+v, want %+v", a.senders[0], want)
 	}
 	first := a.asked[0]
 	if v := message.View(first.Message); string(v.Topic()) != "orders" || first.UniqKey == "" {
-		t.Errorf("asked about %q of %q", first.UniqKey, v.Topic())
+		t.Errorf("checked %q of topic %q", first.UniqKey, v.Topic())
 	}
 	if n := s.Shard().Txn().Counts(); n.Open != 0 || n.Parked != 2 || n.Committed != 1 || n.ChecksAsked != 7 {
 		t.Errorf("counts %+v", n)
 	}
 }
 
-// Open transactions outlive the process, and an operator may decide one.
+// Open transactions survive a restart, and an operator can commit one.
 func TestOpenTransactionsOutliveARestart(t *testing.T) {
 	fs := vfs.NewMem()
 	s := open(t, fs, "log", patient)
@@ -202,11 +202,12 @@ func TestOpenTransactionsOutliveARestart(t *testing.T) {
 		t.Fatal(err)
 	}
 	if v := next(t, s, c, "orders", 0); string(v.Body()) != "body a" {
-		t.Errorf("came as %q", v.Body())
+		t.Errorf("delivered as %q", v.Body())
 	}
 }
 
-// Producers tell a new leader within a minute that they are there. Until then no check is used up on others.
+// Producers take up to a minute to register with a new leader. Until then, the leader does not waste a transaction's
+// checks on producers other than its sender.
 func TestANewLeaderWaitsForTheSenderOfATransaction(t *testing.T) {
 	fs := vfs.NewMem()
 	s := open(t, fs, "log", patient)
@@ -214,7 +215,7 @@ func TestANewLeaderWaitsForTheSenderOfATransaction(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	time.Sleep(5 * time.Millisecond) // clocks tell ms
+	time.Sleep(5 * time.Millisecond) // timestamps have millisecond resolution
 	s = open(t, fs, "log", func(o *core.Options) {
 		o.Transactions = txn.Settings{TimeoutMillis: 1, IntervalMillis: 3_600_000, ChecksMax: 3,
 			MaxAgeMillis: 3_600_000}
@@ -228,6 +229,6 @@ func TestANewLeaderWaitsForTheSenderOfATransaction(t *testing.T) {
 		t.Fatal(err)
 	}
 	if h, _ := s.Shard().Txn().Find(r.QueueOffset); h.Checks != 0 || a.count() != 0 {
-		t.Errorf("%d checks are used up, %d producers were asked", h.Checks, a.count())
+		t.Errorf("%d checks were counted and %d sent, want none", h.Checks, a.count())
 	}
 }

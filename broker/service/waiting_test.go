@@ -12,7 +12,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// What waits is listed by when it is due or how long it waits, and can be cancelled by what the list tells.
+// Scheduled messages are listed by due time and can be canceled with the listed handle. Open transactions are listed
+// oldest first.
 func TestWhatWaitsIsListed(t *testing.T) {
 	synctest.Test(t, testWhatWaitsIsListed)
 }
@@ -55,14 +56,14 @@ func testWhatWaitsIsListed(t *testing.T) {
 		l.Halves[0].Topic != "orders" || l.Halves[1].Group != "other" {
 		t.Errorf("%+v", l)
 	} else if h := l.Halves[0]; h.GiveUp || h.NextCheck != h.Stored+s.store.Opts.Transactions.TimeoutMillis {
-		t.Errorf("a half of %d is looked at next at %d", h.Stored, h.NextCheck)
+		t.Errorf("a half message stored at %d has its next check at %d", h.Stored, h.NextCheck)
 	}
 	if l := s.Transactions.List("other", 10); len(l.Halves) != 1 {
 		t.Errorf("%+v", l)
 	}
 }
 
-// A dead letter is resent to its group alone, once, however often and by how many it is asked.
+// A dead letter is resent only to its own group, and only once even if there are concurrent requests.
 func TestDeadLettersAreResentOnce(t *testing.T) {
 	synctest.Test(t, testDeadLettersAreResentOnce)
 }
@@ -76,7 +77,7 @@ func testDeadLettersAreResentOnce(t *testing.T) {
 	}
 	r := ok(t, send(t, s, c, asking("orders", "a"), "poison"))
 	ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
-	ok(t, send(t, s, c, asking("%RETRY%g", "x"), "makes the retry topic"))
+	ok(t, send(t, s, c, asking("%RETRY%g", "x"), "creates the retry topic"))
 	next(t, s, c, "%DLQ%g", 0)
 	list, err := s.DeadLetters.List("g", 0, 10)
 	if err != nil || list.End != 1 || len(list.Letters) != 1 {
@@ -101,7 +102,7 @@ func testDeadLettersAreResentOnce(t *testing.T) {
 		case r := <-answers:
 			outcomes[r.Outcome]++
 		case <-time.After(10 * time.Second):
-			t.Fatal("no answer")
+			t.Fatal("the resend did not complete")
 		}
 	}
 	if outcomes[OutcomeResent] != 1 || outcomes[OutcomeAlready] != 4 {
@@ -115,7 +116,7 @@ func testDeadLettersAreResentOnce(t *testing.T) {
 	}
 	list, _ = s.DeadLetters.List("g", 0, 10)
 	if list.Letters[0].Resent != v.StoreTime() {
-		t.Errorf("the letter says it was resent at %d, the copy was stored at %d", list.Letters[0].Resent,
+		t.Errorf("the dead letter's resend time is %d, but the copy was stored at %d", list.Letters[0].Resent,
 			v.StoreTime())
 	}
 	s.DeadLetters.Resend("g", 0, true, "li", func(r inspect.Resent, _ *core.Error) { answers <- r })

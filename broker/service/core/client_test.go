@@ -13,12 +13,12 @@ func TestAProducerIsOneGroupOfOneIdentity(t *testing.T) {
 	of := func(group string) *shard.Producer { return s.Producer(c, []byte(group)) }
 	a, b := of("a"), of("b")
 	if a.Group != "a" || b.Group != "b" || a.Ref == b.Ref || of("a") != a || of("a") != a || of("b") != b {
-		t.Fatalf("groups in turn have %+v and %+v, then others", a, b)
+		t.Fatalf("want a distinct, stable producer for each group; got %+v and %+v", a, b)
 	}
 	c.SetIdentity(Identity{ClientID: "web-7"})
 	for _, old := range []*shard.Producer{b, a} {
 		if p := of(old.Group); p.Ref == old.Ref || p.ClientID != "web-7" || p.Group != old.Group || of(p.Group) != p {
-			t.Errorf("after a heartbeat %+v follows %+v", p, old)
+			t.Errorf("after the identity changed, got producer %+v in place of %+v", p, old)
 		}
 	}
 }

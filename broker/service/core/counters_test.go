@@ -23,7 +23,7 @@ func TestOutIsBounded(t *testing.T) {
 	}
 }
 
-// Nothing is lost, whoever comes first.
+// Concurrent updates lose no counts.
 func TestOutFromManyGoroutines(t *testing.T) {
 	var o OutCounters
 	var all sync.WaitGroup

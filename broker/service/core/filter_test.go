@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// Compiled expressions are kept up to a limit, whatever clients ask for.
+// The cache of compiled expressions stays within its size limit.
 func TestCompiledExpressionsAreBounded(t *testing.T) {
 	var c sqlFilters
 	pad := strings.Repeat("x", 10_000)
@@ -15,11 +15,11 @@ func TestCompiledExpressionsAreBounded(t *testing.T) {
 			t.Fatal(err)
 		}
 		if c.bytes > maxCachedSQLBytes || len(c.by) > maxCachedSQLBytes/len(pad) {
-			t.Fatalf("%d expressions of %d bytes are kept", len(c.by), c.bytes)
+			t.Fatalf("%d expressions of %d bytes are cached", len(c.by), c.bytes)
 		}
 	}
 	first, _ := c.of("b = 1")
 	if again, _ := c.of("b = 1"); again != first {
-		t.Fatal("it is compiled again")
+		t.Fatal("a cached expression was compiled again")
 	}
 }

@@ -8,8 +8,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
-// What changes with a member is told with the event: which version joined among which others, and who subscribes to
-// something else than before.
+// Events record the version of a joining consumer, any other versions in its group, and changes of subscription.
 func TestWhatIsToldOfMembers(t *testing.T) {
 	r := New()
 	var told []string
@@ -34,28 +33,28 @@ func TestWhatIsToldOfMembers(t *testing.T) {
 	expect := func(what string, want ...string) {
 		t.Helper()
 		if !slices.Equal(told, want) {
-			t.Errorf("%s: told %q, want %q", what, told, want)
+			t.Errorf("%s: got events %q, want %q", what, told, want)
 		}
 		told = nil
 	}
 	beat("a", "5.3.0", "paid")
-	expect("the first member", "a rebalance map[code:consumer-joined version:JAVA 5.3.0]")
+	expect("the first consumer", "a rebalance map[code:consumer-joined version:JAVA 5.3.0]")
 	beat("b", "5.3.0", "paid")
-	expect("one like it", "b rebalance map[code:consumer-joined version:JAVA 5.3.0]")
+	expect("the same version", "b rebalance map[code:consumer-joined version:JAVA 5.3.0]")
 	beat("c", "5.1.4", "paid")
-	expect("an older one", "c rebalance map[code:consumer-joined others:JAVA 5.3.0 version:JAVA 5.1.4]")
+	expect("an older version", "c rebalance map[code:consumer-joined others:JAVA 5.3.0 version:JAVA 5.1.4]")
 	beat("a", "5.3.0", "paid || sent")
 	expect("another subscription", "a subscription ordersmap[code:subscription-changed from:paid to:paid || sent]")
 	for range 3 {
 		beat("a", "5.3.0", "paid || sent")
 		beat("b", "5.3.0", "paid")
 	}
-	expect("members that differ, again and again")
+	expect("repeated heartbeats with different subscriptions")
 	for _, c := range conns {
 		r.Close(3, c)
 	}
 	told = nil
 	beat("d", "5.3.0", "sent")
-	expect("a group that comes back with another one", "d rebalance map[code:consumer-joined version:JAVA 5.3.0]",
+	expect("the group reconnects with a different subscription", "d rebalance map[code:consumer-joined version:JAVA 5.3.0]",
 		"d subscription ordersmap[code:subscription-changed from:paid || sent to:sent]")
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// producing is a registry with connected producers of group pg, which are named by their client ids.
+// producerFixture is a registry with connected producers of group pg. conns is keyed by client ID.
 type producing struct {
 	*Registry
 	conns map[string]*conn
@@ -27,7 +27,8 @@ func (p *producing) join(protocol, id string) {
 		&Heartbeat{ClientID: id, Producers: []ProducerData{{"pg"}}})
 }
 
-// asked is who is asked about a half message of a sender at each of some times, ms; "": nobody.
+// check sends a transaction check for a half message from s at each of the times (in milliseconds). It returns the
+// client ID that was picked each time, or "" if none was.
 func (p *producing) asked(s Sender, times ...int64) (ids []string) {
 	s.Group = "pg"
 	for _, now := range times {
@@ -38,28 +39,29 @@ func (p *producing) asked(s Sender, times ...int64) (ids []string) {
 	return ids
 }
 
-// The sender knows what became of its transaction; the others may know nothing of it, or of transactions at all.
+// Checks go to the original sender, because other producers may not know the transaction or may not support
+// transactions at all.
 func TestTheSenderIsAskedAboutItsTransaction(t *testing.T) {
 	p := producers("remoting", "plain1", "plain2", "txn", "plain3")
 	for _, s := range []Sender{{ClientID: "txn"}, {Addr: "addr of txn"},
 		{ClientID: "txn", Addr: "an older connection"}} {
 		for now := int64(1); now < 100_000; now += 30_000 {
 			if got := p.asked(s, now); got[0] != "txn" {
-				t.Errorf("%+v: %v is asked after %d ms", s, got, now)
+				t.Errorf("%+v: picked %v after %d ms, want the sender", s, got, now)
 			}
-			p.MarkTransactional(p.conns["txn"], "pg") // it does not know yet
+			p.MarkTransactional(p.conns["txn"], "pg") // it responds that the outcome is still unknown
 		}
 	}
 	if _, sent, ok := p.PickChecker(1, Sender{Group: "pg", ClientID: "gone"}); sent || !ok {
-		t.Error("another one is the sender", sent, ok)
+		t.Error("want a producer other than the sender; got sender, ok =", sent, ok)
 	}
 	if _, _, ok := p.PickChecker(1, Sender{Group: "other", ClientID: "txn"}); ok {
-		t.Error("a producer of another group is asked")
+		t.Error("picked a producer of another group")
 	}
 }
 
-// When the sender is gone its heir, which has another client id, is found among producers that know no transactions,
-// and those are not asked again.
+// When the sender is gone, checks find its successor, which has a different client ID, among producers that do not
+// support transactions. Those producers are not picked again.
 func TestAnHeirIsFoundAmongPlainProducers(t *testing.T) {
 	p := producers("remoting", "plain1", "plain2", "heir")
 	found := map[string]int{}
@@ -71,27 +73,27 @@ func TestAnHeirIsFoundAmongPlainProducers(t *testing.T) {
 		}
 	}
 	if found["heir"] < 8 || found["plain1"] > 1 || found["plain2"] > 1 {
-		t.Errorf("asked %v", found)
+		t.Errorf("checks per producer: %v", found)
 	}
 	p.Close(300_001, p.conns["heir"])
 	if got := p.asked(Sender{ClientID: "gone"}, 330_000, 360_000, 390_000); got[2] != "" {
-		t.Errorf("%v are asked, who know no transactions", got)
+		t.Errorf("picked %v, which do not support transactions", got)
 	}
 }
 
-// A new leader looks for the sender, and does not ask others yet: they are not to blame for their silence.
+// A new leader looks for the sender without sending checks to other producers. They must not be marked as unresponsive
+// because of that.
 func TestWhoIsNotAskedIsNotSilent(t *testing.T) {
 	p := producers("remoting", "a", "b")
 	for now := int64(1); now < 60_000; now += 5000 {
 		p.PickChecker(now, Sender{Group: "pg", ClientID: "gone"})
 	}
 	if got := p.asked(Sender{ClientID: "gone"}, 60_000); got[0] == "" {
-		t.Error("nobody is left to be asked")
+		t.Error("no producer is eligible for checks")
 	}
 }
 
-// Several that answer share the work; one that hangs is left out while others answer, and is asked again when nobody
-// else is there.
+// Responsive producers get checks in turn. One that hangs is skipped, unless it is the only one left.
 func TestProducersThatAnswerAreAskedInTurn(t *testing.T) {
 	p := producers("remoting", "a", "b", "hangs")
 	for _, c := range p.conns {
@@ -106,16 +108,16 @@ func TestProducersThatAnswerAreAskedInTurn(t *testing.T) {
 		}
 	}
 	if answered["a"] < 9 || answered["b"] < 9 || answered["hangs"] != 1 {
-		t.Errorf("asked %v", answered)
+		t.Errorf("checks per producer: %v", answered)
 	}
 	p.Close(1, p.conns["a"])
 	p.Close(1, p.conns["b"])
 	if got := p.asked(Sender{}, 500_000); got[0] != "hangs" {
-		t.Errorf("%v is asked, the only one left", got)
+		t.Errorf("picked %v, want the only producer left", got)
 	}
 }
 
-// A gRPC producer answers only when it knows the outcome.
+// A gRPC producer responds only when it knows the outcome, so it stays eligible even if it does not respond.
 func TestGRPCProducersMayBeSilent(t *testing.T) {
 	p := producers("grpc", "sender", "other")
 	if got := p.asked(Sender{ClientID: "sender"}, 1, 30_000, 60_000); !slices.Equal(got,
@@ -128,6 +130,6 @@ func TestGRPCProducersMayBeSilent(t *testing.T) {
 	}
 	p.Expire(1 + ExpireAfterMillis)
 	if len(p.Registry.producers) != 0 {
-		t.Error("silent connections stay in their groups")
+		t.Error("expired connections are still in their groups")
 	}
 }

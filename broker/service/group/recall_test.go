@@ -8,7 +8,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
-// restarted is a registry that goes by what another one knew at the time, through its written form.
+// restarted returns a new registry, restored at now from a snapshot of old that was taken at at and passed through
+// JSON.
 func restarted(t *testing.T, old *Registry, at, now int64) *Registry {
 	t.Helper()
 	b, err := json.Marshal(old.Snapshot(at))
@@ -44,9 +45,9 @@ func TestARestartedBrokerRemembersItsConsumers(t *testing.T) {
 	if g, known := r.Group("g"); !known || !g.Online || g.Model != "CLUSTERING" || len(g.Members) != 0 {
 		t.Fatalf("%+v", g)
 	}
-	again := restarted(t, r, 6000, 7000) // before anybody was heard
+	again := restarted(t, r, 6000, 7000) // before any heartbeat has arrived
 	if ids := again.ConsumerIDs("g"); !slices.Equal(ids, []string{"a", "b"}) {
-		t.Error("a second restart forgets:", ids)
+		t.Error("consumers after a second restart:", ids)
 	}
 }
 
@@ -57,13 +58,13 @@ func TestRememberedConsumersSpeakForThemselves(t *testing.T) {
 	r.Connected(5001, a, Identity{})
 	r.Connected(5001, c, Identity{})
 	if g, _ := r.Group("g"); g.Awaited != 2 {
-		t.Error(g.Awaited, "members are awaited")
+		t.Error(g.Awaited, "consumers are awaited, want 2")
 	}
 	if beat(r, 6000, a, "a", "paid", 1) || len(happened) != 1 || happened[0].Kind != "connect" {
-		t.Error("who was there before is new:", happened)
+		t.Error("a restored consumer was treated as new:", happened)
 	}
 	if told := len(a.notified); told != 1 {
-		t.Errorf("who may have been started again is told %d times to look for its queues", told)
+		t.Errorf("a restored consumer was told to rebalance %d times, want 1", told)
 	}
 	beat(r, 6001, c, "c", "paid", 1)
 	if len(a.notified) != 2 || !slices.Equal(r.ConsumerIDs("g"), []string{"a", "b", "c"}) {
@@ -71,13 +72,13 @@ func TestRememberedConsumersSpeakForThemselves(t *testing.T) {
 	}
 	r.Close(7000, c)
 	if ids := r.ConsumerIDs("g"); !slices.Equal(ids, []string{"a", "b"}) {
-		t.Error("who was heard is remembered when it is gone:", ids)
+		t.Error("want [a b] after c disconnected, got", ids)
 	}
 	r.Expire(5000 + RestoredMillis - 1)
 	told := len(a.notified)
 	r.Expire(5000 + RestoredMillis)
 	if ids := r.ConsumerIDs("g"); !slices.Equal(ids, []string{"a"}) || len(a.notified) != told+1 {
-		t.Error("b was not heard, and its queues are nobody's:", ids, a.notified)
+		t.Error("want b to expire and a to be notified, got", ids, a.notified)
 	}
 }
 
@@ -90,7 +91,7 @@ func TestAConsumerThatEndsDuringARestartIsForgotten(t *testing.T) {
 	}
 	r.Unregister(5003, a, "b", "", "g")
 	if _, _, online := r.Subscription("g", "orders"); online {
-		t.Error("nobody is left")
+		t.Error("the group is online without consumers")
 	}
 }
 
@@ -101,7 +102,8 @@ func TestAnOldRecollectionTellsNothing(t *testing.T) {
 	}
 }
 
-// A host that is started again brings its consumers back under new ids: the old ones' queues were nobody's for 35 s.
+// Restarting a host brings its consumers back with new client IDs. The restored IDs must be dropped, or their queues
+// would have no consumer until the IDs expire.
 func TestConsumersThatWereStartedAgainHaveAllQueues(t *testing.T) {
 	r, c := restarted(t, twoConsumers(), 1000, 5000), &conn{}
 	r.Connected(5001, c, Identity{})
@@ -111,7 +113,8 @@ func TestConsumersThatWereStartedAgainHaveAllQueues(t *testing.T) {
 	}
 }
 
-// What another member hears is told again and again while this one is new, also of consumers that are connected here.
+// A new leader repeatedly receives snapshots from other replicas, which include consumers that are already connected
+// to it. Those consumers must still be removed when they disconnect.
 func TestAConsumerThatDiesIsForgottenWhoeverToldOfIt(t *testing.T) {
 	all := twoConsumers().Snapshot(1000)
 	all.Live = true
@@ -123,7 +126,7 @@ func TestAConsumerThatDiesIsForgottenWhoeverToldOfIt(t *testing.T) {
 	}
 	r.Restore(2000, all)
 	if g, _ := r.Group("g"); g.Awaited != 0 {
-		t.Errorf("%d members are awaited that are there", g.Awaited)
+		t.Errorf("%d connected consumers are still awaited", g.Awaited)
 	}
 	r.Close(3000, b)
 	if ids := r.ConsumerIDs("g"); !slices.Equal(ids, []string{"a"}) {

@@ -29,16 +29,16 @@ func TestMembersAreNotifiedOfEveryChange(t *testing.T) {
 	told := func(what string, ofA, ofB int) {
 		t.Helper()
 		if len(a.notified) != ofA || len(b.notified) != ofB {
-			t.Fatalf("%s: a is told %d times, b %d times, expected %d and %d", what, len(a.notified), len(b.notified),
+			t.Fatalf("%s: a was notified %d times and b %d times, want %d and %d", what, len(a.notified), len(b.notified),
 				ofA, ofB)
 		}
 	}
 	if !beat(r, 2, a, "a", "*", 1) {
-		t.Fatal("a new subscription is no change")
+		t.Fatal("a new subscription was not reported as a change")
 	}
-	told("who joins looks for its queues", 1, 0)
+	told("a joins", 1, 0)
 	beat(r, 3, b, "b", "*", 1)
-	told("both look again", 2, 1)
+	told("b joins", 2, 1)
 	if !slices.Equal(r.ConsumerIDs("g"), []string{"a", "b"}) {
 		t.Fatal(r.ConsumerIDs("g"))
 	}
@@ -59,7 +59,7 @@ func TestMembersAreNotifiedOfEveryChange(t *testing.T) {
 	}
 	r.Expire(3 + ExpireAfterMillis)
 	if len(r.ConsumerIDs("g")) != 0 {
-		t.Fatal("a silent member stays")
+		t.Fatal("a consumer without heartbeats did not expire")
 	}
 	if g, ok := r.Group("g"); !ok || g.Online || g.LastSeen == 0 || len(r.Groups()) != 0 {
 		t.Fatalf("%+v", g)
@@ -69,7 +69,7 @@ func TestMembersAreNotifiedOfEveryChange(t *testing.T) {
 	}
 	r.Expire(4 + ExpireAfterMillis)
 	if len(r.groups) != 0 {
-		t.Error("groups without members take the room of others")
+		t.Error("empty groups were not evicted")
 	}
 }
 
@@ -82,7 +82,7 @@ func TestAClientIsShownAsItToldLast(t *testing.T) {
 	r.Connected(1, a, Identity{Addr: "1:1"})
 	r.Connected(1, b, Identity{Addr: "2:2"})
 	if _, found := r.Client("c", ""); found {
-		t.Error("nobody said that name")
+		t.Error("found a client ID that has not been announced")
 	}
 	billing := ConsumerData{Group: "billing", ConsumeType: "CONSUME_PASSIVELY", Model: "BROADCASTING",
 		FromWhere: "CONSUME_FROM_FIRST_OFFSET", Subscriptions: []Subscription{{Topic: "orders", Expression: "paid"}}}
@@ -96,14 +96,14 @@ func TestAClientIsShownAsItToldLast(t *testing.T) {
 	}
 	if got := d.Consumes[1]; got.Model != "BROADCASTING" || got.ConsumeType != "CONSUME_PASSIVELY" ||
 		got.FromWhere != "CONSUME_FROM_FIRST_OFFSET" || got.Subscriptions[0].Expression != "paid" {
-		t.Errorf("another member's words: %+v", got)
+		t.Errorf("got another connection's consumer data: %+v", got)
 	}
 	if d.Settings == nil || d.Settings.GivenAt != 1 ||
 		!slices.Equal(d.Client.ConsumerOf, []string{"audit", "billing"}) {
 		t.Errorf("%+v", d)
 	}
 	if d, _ := r.Client("c", ""); d.Client.Addr != "2:2" || d.Settings != nil {
-		t.Errorf("not the one that was heard last: %+v", d)
+		t.Errorf("want the connection with the latest heartbeat, got %+v", d)
 	}
 	tell(4, a, Identity{ClientID: "c", Addr: "1:1", Settings: &inspect.ClientSettings{GivenAt: 4}}, billing)
 	if d, _ := r.Client("c", ""); d.Client.Addr != "1:1" || d.Settings.GivenAt != 4 {
@@ -111,12 +111,12 @@ func TestAClientIsShownAsItToldLast(t *testing.T) {
 	}
 	r.Close(5, a)
 	if _, found := r.Client("c", "1:1"); found {
-		t.Error("it is gone")
+		t.Error("found a closed connection")
 	}
 }
 
-// TestTwoProcessesWithOneClientID are told while both live. A client that dials again is one, also while its old
-// connection is still open.
+// Two live processes with the same client ID are reported. A client that reconnects while its old connection is still
+// open is not.
 func TestTwoProcessesWithOneClientID(t *testing.T) {
 	r, old, other, single := New(), &conn{}, &conn{}, &conn{}
 	shared := func() []string {
@@ -130,14 +130,14 @@ func TestTwoProcessesWithOneClientID(t *testing.T) {
 	r.Connected(10, single, Identity{})
 	beat(r, 10, single, "10.0.0.2@7", "*", 1)
 	if ids := shared(); ids != nil {
-		t.Errorf("a client that has just dialled again is taken for two: %v", ids)
+		t.Errorf("a client that just reconnected was reported as two: %v", ids)
 	}
 	beat(r, 31, old, "10.0.0.1@7", "*", 1)
 	if ids := shared(); !slices.Equal(ids, []string{"10.0.0.1@7"}) {
-		t.Errorf("both live, and this is told: %v", ids)
+		t.Errorf("with both alive, got shared IDs %v", ids)
 	}
 	r.Close(40, other)
 	if ids := shared(); ids != nil {
-		t.Errorf("one has ended: %v", ids)
+		t.Errorf("after one disconnected, got shared IDs %v", ids)
 	}
 }

@@ -12,7 +12,7 @@ const (
 	ReviveMax    = maxReviveMessages
 )
 
-// Unpack gives the offsets that a batch ack names.
+// Unpack returns the offsets that a batch ack selects.
 func (s *Service) Unpack(a *BatchAck) (offsets []int64, rerr *core.Error) {
 	all, rerr := s.unpack(a)
 	for i := range all {
@@ -21,7 +21,7 @@ func (s *Service) Unpack(a *BatchAck) (offsets []int64, rerr *core.Error) {
 	return offsets, rerr
 }
 
-// Revival is what one proposal takes of leases, and those that are left.
+// Revival builds one revival proposal from leases, and returns it with the leases that did not fit.
 func (s *Service) Revival(k delivery.Key, g catalog.Group, leases []delivery.Lease) (*shard.Revival, []delivery.Lease,
 	error) {
 	r := &revival{s: s, key: k, group: g, from: s.store.Shard.StoredReader()}
@@ -29,5 +29,5 @@ func (s *Service) Revival(k delivery.Key, g catalog.Group, leases []delivery.Lea
 	return &r.out, left, err
 }
 
-// Scopes is how many groups and topics somebody waits for.
+// Scopes returns the number of groups and topics that have waiting pops.
 func (s *Service) Scopes() (groups, topics int) { return len(s.waits.scopes), len(s.waits.topics) }

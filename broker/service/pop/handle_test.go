@@ -13,7 +13,7 @@ func TestHandlesMayHaveExtraFields(t *testing.T) {
 	}
 }
 
-// FuzzParseHandle: what is parsed is written as it was read, or one form of it is.
+// FuzzParseHandle checks that a parsed handle survives a round trip through String.
 func FuzzParseHandle(f *testing.F) {
 	for _, text := range []string{"0 1700000000000 60000 3 0 broker-a 2 5", "7 1 1 999 1 b 0", "", "0 0 0 0 9 b 0 0",
 		"a b c d 0 b 0 0", "0 1 1 4294967296 0 b 0 0", "0  1 1 1 0 b 0 0"} {

@@ -10,7 +10,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 )
 
-// One proposal revives no more than an entry may hold; what does not fit comes with the next.
+// A revival proposal is limited to the size of a log entry. The remaining messages go into later proposals.
 func TestRevivalsAreCut(t *testing.T) {
 	const messages, size = 100, 30 << 10
 	w := newWorld(t, 16<<20, messages, strings.Repeat("x", size))
@@ -49,7 +49,7 @@ func TestRevivalsAreCut(t *testing.T) {
 	}
 }
 
-// What was acknowledged between the look and the proposal is not copied.
+// A message that is acknowledged after its revival was prepared, but before it is proposed, is not copied.
 func TestRevivalLeavesOutWhatWasAcknowledged(t *testing.T) {
 	w := newWorld(t, 1<<20, 3, "m")
 	_, r := w.pop(3)
@@ -67,6 +67,6 @@ func TestRevivalLeavesOutWhatWasAcknowledged(t *testing.T) {
 	w.ack(r, 0)
 	w.ack(r, 2)
 	if err := d.Precondition(later); err == nil {
-		t.Errorf("nothing is left to do: %d copies", len(out.Items))
+		t.Errorf("the proposal was accepted with %d copies, although all messages are acknowledged", len(out.Items))
 	}
 }

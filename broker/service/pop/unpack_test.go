@@ -6,7 +6,7 @@ import (
 	"github.com/contrailmq/contrail/broker/service/pop"
 )
 
-// FuzzUnpack: a batch ack names offsets of its bits, each once and in order, and none that its queue does not have.
+// FuzzUnpack checks that a batch ack yields only offsets whose bits are set, in increasing order and within the queue.
 func FuzzUnpack(f *testing.F) {
 	w := newWorld(f, 1<<20, 20, "m")
 	f.Fuzz(func(t *testing.T, bits []byte, start int64, kind string) {

@@ -14,7 +14,7 @@ import (
 
 const hour = 3_600_000
 
-// world is a service with messages in queue 0 of the topic "orders", and a client.
+// fixture is a client and a service with messages in queue 0 of the topic "orders".
 type world struct {
 	*service.Service
 	t      testing.TB
@@ -55,7 +55,7 @@ func (w *world) send(id, body string) {
 	}
 }
 
-// pop takes n messages, and gives their offsets and the answer's fields.
+// pop pops up to n messages, and returns their offsets and the response, whose body has been released.
 func (w *world) pop(n int32) (offsets []int64, r *pop.Result) {
 	w.t.Helper()
 	ch := make(chan *pop.Result, 1)

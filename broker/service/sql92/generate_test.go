@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// generator makes expressions, most of which compile.
+// generator produces random expressions, most of which compile.
 type generator struct{ *rand.Rand }
 
 func pick[T any](g generator, from ...T) T { return from[g.IntN(len(from))] }

@@ -10,8 +10,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestScenarios: `eval name=value …` with an expression per line; the answer is the outcome or the error's place and
-// reason.
+// TestScenarios runs the files in testdata/scenarios. Each command is `eval name=value …`, followed by one
+// expression per line. The output is each expression's result, or its error with the position.
 func TestScenarios(t *testing.T) {
 	datadriven.Walk(t, "testdata/scenarios", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
@@ -37,7 +37,8 @@ func tell(expression string, properties []byte) string {
 	return map[Outcome]string{Yes: "yes", No: "no", Unknown: "unknown", Failed: "failed"}[f.Eval(properties, &s)]
 }
 
-// TestLimits: what is too long, too deep or names too much is refused with the limit.
+// An expression that is too long, is nested too deeply or has too many names is rejected with an error that states the
+// limit.
 func TestLimits(t *testing.T) {
 	names := make([]string, MaxNames+1)
 	for i := range names {
@@ -61,7 +62,7 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-// TestManyNames: the slots are looked up, and give what comparing gives.
+// An expression with many property names, which uses a lookup table for them, still evaluates correctly.
 func TestManyNames(t *testing.T) {
 	var parts, pairs []string
 	for i := range 40 {
@@ -75,7 +76,7 @@ func TestManyNames(t *testing.T) {
 	}
 }
 
-// TestBudget: long texts and many operations end the evaluation, not the broker.
+// An evaluation that would be too expensive fails instead of stalling the broker.
 func TestBudget(t *testing.T) {
 	f, err := Compile(strings.TrimSuffix(strings.Repeat("a CONTAINS 'zzz' OR ", 3000), "OR "))
 	if err != nil {
@@ -90,7 +91,7 @@ func TestBudget(t *testing.T) {
 	}
 }
 
-// TestThreeValues: NOT, AND and OR keep to their laws over outcomes that did not fail.
+// NOT, AND and OR obey the laws of three-valued logic.
 func TestThreeValues(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		atom := rapid.SampledFrom([]string{"TRUE", "FALSE", "NULL", "a = 1", "b = 1", "c = 1", "a IS NULL",
@@ -110,7 +111,8 @@ func TestThreeValues(t *testing.T) {
 	})
 }
 
-// FuzzCompile: any text compiles or is refused inside its bounds, and what compiles evaluates over any bytes.
+// FuzzCompile checks that any text either compiles or fails with a position inside the text, and that a compiled
+// expression evaluates consistently on arbitrary properties.
 func FuzzCompile(f *testing.F) {
 	for _, s := range []string{
 		"a > 5 AND b IN ('x','y') OR NOT c IS NULL", "a BETWEEN 1 AND 2.5E3", "/* x */ a CONTAINS 'it''s' -- end",
@@ -142,7 +144,7 @@ const ordinary = "TAGS = 'paid' AND price BETWEEN 10 AND 100.5 AND (region IN ('
 var ordinaryRun = run("KEYS", "o-1 o-2", "UNIQ_KEY", "7F0000010001", "CLUSTER", "c", "TAGS", "paid", "price", "42",
 	"region", "cn", "vip", "false", "WAIT", "true")
 
-// TestNoAllocation: an evaluation allocates nothing once its scratch has grown.
+// An evaluation does not allocate once its Scratch has grown.
 func TestNoAllocation(t *testing.T) {
 	f, err := Compile(ordinary)
 	if err != nil {

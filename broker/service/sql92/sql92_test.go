@@ -13,7 +13,7 @@ import (
 )
 
 var writeCases = flag.String("write-cases", "",
-	"write generated cases to this file, for testdata/Answers.java to answer")
+	"write generated cases to this file, as input for testdata/Answers.java")
 
 func run(pairs ...string) []byte {
 	var b []byte
@@ -34,7 +34,7 @@ func answer(expression string, properties []byte) string {
 	return letters[f.Eval(properties, &s)]
 }
 
-// TestAnswersAreJavas: what the Java filter said to generated expressions, we say too.
+// The results match those that RocketMQ's Java filter produced for generated expressions.
 func TestAnswersAreJavas(t *testing.T) {
 	if *writeCases != "" {
 		generate(t, *writeCases)
@@ -50,7 +50,7 @@ func TestAnswersAreJavas(t *testing.T) {
 		if got := answer(fields[1], run(fields[2:]...)); got != fields[0] {
 			wrong++
 			if wrong < 40 {
-				t.Errorf("%s with %q: %s, Java says %s", fields[1], fields[2:], got, fields[0])
+				t.Errorf("%s with %q: got %s, Java returns %s", fields[1], fields[2:], got, fields[0])
 			}
 		}
 	}
