@@ -49,7 +49,7 @@ func TestSendAndPullAllocations(t *testing.T) {
 
 // The number of allocations per pull does not grow with the number of messages, for any kind of filter.
 func TestFilteredPullAllocations(t *testing.T) {
-	s, c := thousand(t)
+	s, c := openWithThousand(t)
 	defer s.Close()
 	for _, k := range filterKinds {
 		allocations := func(messages int32) float64 {

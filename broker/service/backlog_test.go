@@ -10,7 +10,7 @@ import (
 )
 
 // backlog returns the backlog of group g, and how many of those messages are in flight.
-func backlog(t *testing.T, s *Service) (waiting, inFlight int64) {
+func backlog(t *testing.T, s *Service) (total, inFlight int64) {
 	t.Helper()
 	g, _ := s.Inspect.Group("g")
 	sum := int64(0)
@@ -24,17 +24,17 @@ func backlog(t *testing.T, s *Service) (waiting, inFlight int64) {
 }
 
 // A group's backlog covers all queues of its topic, including those for which it has no committed offset.
-func TestQueuesWithoutAnOffsetCountAsWaiting(t *testing.T) {
+func TestBacklogIncludesQueuesWithoutOffset(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
-	c := committed(t, s, 2)
+	c := sendAndConsume(t, s, 2)
 	for queue := range int32(4) {
 		for range 5 {
 			ok(t, send(t, s, c, header("orders", "a", queue), "m"))
 		}
 	}
-	if n, held := backlog(t, s); n != 20 || held != 0 {
-		t.Errorf("backlog %d with %d in flight, want 20 and 0", n, held)
+	if n, inFlight := backlog(t, s); n != 20 || inFlight != 0 {
+		t.Errorf("backlog %d with %d in flight, want 20 and 0", n, inFlight)
 	}
 	if err := s.Admin.PutTopic(t.Context(), catalog.NewTopic("orders", 6)); err != nil {
 		t.Fatal(err)
@@ -47,47 +47,47 @@ func TestQueuesWithoutAnOffsetCountAsWaiting(t *testing.T) {
 
 // Delivered messages are in flight until they are acknowledged, for both pulls and pops. Acks reduce the backlog even
 // if an earlier message is still unacknowledged.
-func TestWhatConsumersHoldIsInFlight(t *testing.T) {
+func TestInFlightCount(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "grpc")
-	orders(t, s, c, 10)
-	got := popSome(t, s, popping(c, 6))
-	if n, held := backlog(t, s); n != 10 || held != 6 {
-		t.Errorf("after the pop: backlog %d with %d in flight, want 10 and 6", n, held)
+	sendOrders(t, s, c, 10)
+	got := popSome(t, s, popRequest(c, 6))
+	if n, inFlight := backlog(t, s); n != 10 || inFlight != 6 {
+		t.Errorf("after the pop: backlog %d with %d in flight, want 10 and 6", n, inFlight)
 	}
 	ackAll(t, s, c, got[1:])
-	if n, held := backlog(t, s); n != 5 || held != 1 {
-		t.Errorf("after acking all but the first: backlog %d with %d in flight, want 5 and 1", n, held)
+	if n, inFlight := backlog(t, s); n != 5 || inFlight != 1 {
+		t.Errorf("after acking all but the first: backlog %d with %d in flight, want 5 and 1", n, inFlight)
 	}
 	ackAll(t, s, c, got[:1])
-	if n, held := backlog(t, s); n != 4 || held != 0 {
-		t.Errorf("after all acks: backlog %d with %d in flight, want 4 and 0", n, held)
+	if n, inFlight := backlog(t, s); n != 4 || inFlight != 0 {
+		t.Errorf("after all acks: backlog %d with %d in flight, want 4 and 0", n, inFlight)
 	}
 	pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: "orders", Offset: 9}).Release()
-	if n, held := backlog(t, s); n != 4 || held != 3 {
-		t.Errorf("after the pull: backlog %d with %d in flight, want 4 and 3", n, held)
+	if n, inFlight := backlog(t, s); n != 4 || inFlight != 3 {
+		t.Errorf("after the pull: backlog %d with %d in flight, want 4 and 3", n, inFlight)
 	}
 }
 
 // OldestReady only considers messages that have not been delivered to any consumer.
-func TestWhatNobodyWasHandedIsReady(t *testing.T) {
+func TestOldestReadyIgnoresInFlightMessages(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "grpc")
-	orders(t, s, c, 10)
-	popSome(t, s, popping(c, 6))
+	sendOrders(t, s, c, 10)
+	popSome(t, s, popRequest(c, 6))
 	if g, _ := s.Inspect.Group("g"); g.OldestReady == 0 || g.OldestReady < g.OldestWaiting {
 		t.Errorf("with 4 undelivered messages: %+v", g)
 	}
-	popSome(t, s, popping(c, 6))
+	popSome(t, s, popRequest(c, 6))
 	if g, _ := s.Inspect.Group("g"); g.OldestReady != 0 || g.OldestWaiting == 0 {
 		t.Errorf("with all messages in flight: %+v", g)
 	}
 }
 
 // The clients of a broadcasting group store their own offsets, so the broker reports no backlog.
-func TestABroadcastingGroupHasNoBacklog(t *testing.T) {
+func TestBroadcastingGroupHasNoBacklog(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	if _, err := s.Admin.EnsureGroup(t.Context(), "g"); err != nil {

@@ -9,7 +9,7 @@ import (
 
 // Batches are reused. If a batch stores nothing, Later runs its function immediately instead of waiting for the log
 // entry of the batch's previous use.
-func TestLaterOfARefusedBatchIsAtOnce(t *testing.T) {
+func TestLaterRunsImmediatelyForRejectedBatch(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")

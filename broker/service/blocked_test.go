@@ -9,11 +9,11 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-func TestAQueueReportsWhyItReturnsNothing(t *testing.T) {
+func TestQueueReportsWhyItIsBlocked(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
-	orders(t, s, c, 5)
+	sendOrders(t, s, c, 5)
 	expect := func(next int64, blocked string) {
 		t.Helper()
 		g, _ := s.Inspect.Group("g")
@@ -21,9 +21,9 @@ func TestAQueueReportsWhyItReturnsNothing(t *testing.T) {
 			t.Errorf("want next offset %d and %q: %+v", next, blocked, q)
 		}
 	}
-	popSome(t, s, popping(c, 2))
+	popSome(t, s, popRequest(c, 2))
 	expect(2, "")
-	popOnce(s, popping(c, 1, inOrder("a"))).Release()
+	popOnce(s, popRequest(c, 1, inOrder("a"))).Release()
 	expect(2, inspect.PopModeConflict)
 
 	topic, group := catalog.NewTopic("orders", 4), catalog.NewGroup("g")

@@ -11,7 +11,7 @@ import (
 )
 
 // Delivered messages and bytes are counted per topic and group. A peek without a group is not counted.
-func TestOutIsCountedPerTopicAndGroup(t *testing.T) {
+func TestDeliveriesAreCountedPerTopicAndGroup(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")

@@ -31,7 +31,7 @@ func TestFullDisks(t *testing.T) {
 		{"btrfs with a snapshot", "mkfs.btrfs -q", []string{"btrfs", "subvolume", "snapshot", ".", "copy"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			dir := mounted(t, strings.Fields(c.mkfs), c.name == "overlay")
+			dir := mountNew(t, strings.Fields(c.mkfs), c.name == "overlay")
 			d := disk{t: t, dir: dir,
 				s: open(t, vfs.OS{}, filepath.Join(dir, "log"), func(o *core.Options) { o.SegmentBytes = 8 << 20 })}
 			defer d.s.Close()
@@ -66,7 +66,7 @@ var debianPackages = map[string]string{
 }
 
 // mountNew creates and mounts a file system, optionally with an overlay on top, and returns the mount point.
-func mounted(t *testing.T, mkfs []string, overlay bool) string {
+func mountNew(t *testing.T, mkfs []string, overlay bool) string {
 	t.Helper()
 	for _, tool := range []string{mkfs[0], "mount", "umount"} {
 		if _, err := exec.LookPath(tool); err != nil {

@@ -61,7 +61,7 @@ func TestSQLFilter(t *testing.T) {
 }
 
 // The error for an invalid expression gives the position of the mistake, or the limit that was exceeded.
-func TestWrongExpressions(t *testing.T) {
+func TestInvalidExpressions(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
@@ -91,10 +91,10 @@ func TestWrongExpressions(t *testing.T) {
 }
 
 // A message that does not match the filter does not wake a long poll, and the response's next offset skips it.
-func TestHeldPullWithSQLIsWokenByAMatchingMessage(t *testing.T) {
-	var noted []core.Delivery
+func TestSQLLongPollIsWokenByMatchingMessage(t *testing.T) {
+	var recorded []core.Delivery
 	s := open(t, vfs.NewMem(),
-		"log", func(o *core.Options) { o.Delivered = func(d core.Delivery) { noted = append(noted, d) } })
+		"log", func(o *core.Options) { o.Delivered = func(d core.Delivery) { recorded = append(recorded, d) } })
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
 	ok(t, send(t, s, c, numbered("orders", "a", 0), "m0"))
@@ -114,15 +114,15 @@ func TestHeldPullWithSQLIsWokenByAMatchingMessage(t *testing.T) {
 	if got := messages(t, r); !slices.Equal(got, []string{"m3"}) || r.NextBegin != 4 || s.PendingPolls() != 0 {
 		t.Fatalf("%v, next %d", got, r.NextBegin)
 	}
-	if d := noted[0]; len(noted) != 1 || d.From != 1 || d.To != 4 || d.Messages != 1 || d.Filtered != 2 ||
+	if d := recorded[0]; len(recorded) != 1 || d.From != 1 || d.To != 4 || d.Messages != 1 || d.Filtered != 2 ||
 		!slices.Equal(d.Skipped, []int64{1, 2}) {
-		t.Fatalf("recorded deliveries: %+v", noted)
+		t.Fatalf("recorded deliveries: %+v", recorded)
 	}
 }
 
 // An SQL92 pull examines a bounded number of bytes. It then tells the client to continue immediately, even if the
 // request allows long polling.
-func TestPullWithSQLLooksAtABoundedPart(t *testing.T) {
+func TestSQLPullScanIsBounded(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log", func(o *core.Options) { o.SegmentBytes = 16 << 20 })
 	defer s.Close()
 	c, body := core.NewClient(addr, "remoting"), strings.Repeat("x", 100<<10)
@@ -149,7 +149,7 @@ func TestPullWithSQLLooksAtABoundedPart(t *testing.T) {
 }
 
 // SQL92 pulls return every matching message once and in order, for any layout of the log and any response size limit.
-func TestSQLPullsGiveWhatMatches(t *testing.T) {
+func TestSQLPullsReturnAllMatches(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c, round := core.NewClient(addr, "remoting"), 0
@@ -179,7 +179,7 @@ func TestSQLPullsGiveWhatMatches(t *testing.T) {
 			req.MaxMessages = rapid.Int32Range(1, 40).Draw(t, "max messages")
 			req.MaxBytes = rapid.SampledFrom([]int32{1, 5000, 40_000, 0}).Draw(t, "max bytes")
 			r := pullOnce(s, req)
-			for _, v := range stored(r.Body) {
+			for _, v := range parseAll(r.Body) {
 				got = append(got, string(v.Body()))
 			}
 			if r.NextBegin <= at || r.Messages > int(req.MaxMessages) || r.Messages > 1 && req.MaxBytes > 0 &&
@@ -196,7 +196,7 @@ func TestSQLPullsGiveWhatMatches(t *testing.T) {
 	})
 }
 
-func stored(body []byte) (out []message.View) {
+func parseAll(body []byte) (out []message.View) {
 	for len(body) > 0 {
 		v, err := message.Parse(body)
 		if err != nil {
@@ -213,7 +213,7 @@ var filterKinds = []struct{ name, kind, expression string }{
 	{"sql", core.ExpressionSQL, "n BETWEEN 0 AND 1000000 AND TAGS IN ('x', 'y')"},
 }
 
-func thousand(t testing.TB) (*Service, *core.Client) {
+func openWithThousand(t testing.TB) (*Service, *core.Client) {
 	s := open(t, vfs.OS{}, t.TempDir(),
 		func(o *core.Options) { o.Durable, o.SegmentBytes, o.PullMessages = false, 64<<20, PullMessagesMax })
 	c := core.NewClient(addr, "remoting")
@@ -229,7 +229,7 @@ func thousand(t testing.TB) (*Service, *core.Client) {
 }
 
 func BenchmarkPull(b *testing.B) {
-	s, c := thousand(b)
+	s, c := openWithThousand(b)
 	defer s.Close()
 	for _, k := range filterKinds {
 		b.Run(k.name, func(b *testing.B) {

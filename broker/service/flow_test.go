@@ -13,7 +13,7 @@ func TestFlowIsTheSumOfTheTopics(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
-	orders(t, s, c, 13)
+	sendOrders(t, s, c, 13)
 	s.Inspect.Flow() // caches the list of system topics
 	delayed := header("orders", "a", 0)
 	delayed.Properties = append(delayed.Properties, "TIMER_DELAY_SEC\x013600\x02"...)

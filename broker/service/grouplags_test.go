@@ -31,7 +31,7 @@ func groupLag(t *testing.T, s *Service, group string) inspect.GroupLag {
 }
 
 // A group's lag reports when retention will delete its oldest unconsumed message, and later how many were deleted.
-func TestWhenUnreadMessagesAreDeleted(t *testing.T) {
+func TestLagReportsDeletedMessages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := open(t, vfs.NewMem(), "log", func(o *core.Options) { o.SegmentBytes, o.RetentionAge = 64<<10, time.Hour })
 		defer s.Close()
@@ -59,17 +59,17 @@ func TestWhenUnreadMessagesAreDeleted(t *testing.T) {
 
 // When retention deletes unconsumed messages of lite topics, each group that has offsets in those topics gets a single
 // event for all of them. The deleted messages leave its backlog.
-func TestWhenUnreadMessagesOfLiteTopicsAreDeleted(t *testing.T) {
+func TestLagReportsDeletedLiteMessages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
-		var told []string
+		var events []string
 		s := open(t, vfs.NewMem(), "log", func(o *core.Options) {
 			o.SegmentBytes, o.RetentionAge = 64<<10, time.Hour
 			o.OnEvent = func(e journal.Event) {
 				mu.Lock()
 				defer mu.Unlock()
 				if d := e.Detail; d["code"] == journal.UnreadLiteDeleted {
-					told = append(told, fmt.Sprintf("%s %s %s %s messages of %s lite topics%s", e.Topic, e.Group,
+					events = append(events, fmt.Sprintf("%s %s %s %s messages of %s lite topics%s", e.Topic, e.Group,
 						d["broker"], d["messages"], d["liteTopics"], d["atLeast"]))
 				}
 			}
@@ -82,7 +82,7 @@ func TestWhenUnreadMessagesOfLiteTopicsAreDeleted(t *testing.T) {
 			t.Fatal("cannot create the topic or the group")
 		}
 		c := core.NewClient(addr, "grpc")
-		say := func(name string, n int) (r Result) {
+		sendLite := func(name string, n int) (r Result) {
 			for range n {
 				h := header("chats", "a", 0)
 				h.Properties = message.AppendProperty(h.Properties, message.PropLiteTopic, name)
@@ -94,10 +94,10 @@ func TestWhenUnreadMessagesOfLiteTopicsAreDeleted(t *testing.T) {
 			s.Offsets.Commit(entry.Offset{Group: "agents", Topic: "chats", QueueID: r.QueueID, Offset: offset},
 				func(*core.Error) {})
 		}
-		consumed(say("anna", 3), 1)
-		consumed(say("ben", 2), 0)
-		consumed(say("carl", 4), 4)
-		say("nobody", 1)
+		consumed(sendLite("anna", 3), 1)
+		consumed(sendLite("ben", 2), 0)
+		consumed(sendLite("carl", 4), 4)
+		sendLite("nobody", 1)
 		fill := func() {
 			time.Sleep(time.Minute)
 			for n := len(s.store.Shard.Log().Segments()); len(s.store.Shard.Log().Segments()) < n+2; {
@@ -105,7 +105,7 @@ func TestWhenUnreadMessagesOfLiteTopicsAreDeleted(t *testing.T) {
 			}
 		}
 		fill()
-		say("anna", 2)
+		sendLite("anna", 2)
 		time.Sleep(30 * time.Minute)
 		fill()
 		expect := func(lag, deleted int64, want ...string) {
@@ -113,8 +113,8 @@ func TestWhenUnreadMessagesOfLiteTopicsAreDeleted(t *testing.T) {
 			synctest.Wait()
 			mu.Lock()
 			defer mu.Unlock()
-			if !slices.Equal(told, want) {
-				t.Errorf("got events %q, want %q", told, want)
+			if !slices.Equal(events, want) {
+				t.Errorf("got events %q, want %q", events, want)
 			}
 			if st := groupLag(t, s, "agents"); st.Deleted != deleted || st.LagMessages != lag {
 				t.Errorf("backlog %d and %d deleted, want %d and %d", st.LagMessages, st.Deleted, lag, deleted)
@@ -131,7 +131,7 @@ func TestWhenUnreadMessagesOfLiteTopicsAreDeleted(t *testing.T) {
 }
 
 // A group's dead-letter list reports the same deletion time for the oldest dead letter as the metric does.
-func TestWhenLettersAreDeleted(t *testing.T) {
+func TestDeadLetterDeletionTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := open(t, vfs.NewMem(), "log", func(o *core.Options) { o.SegmentBytes, o.RetentionAge = 64<<10, time.Hour })
 		defer s.Close()
@@ -140,7 +140,7 @@ func TestWhenLettersAreDeleted(t *testing.T) {
 			t.Fatal(err)
 		}
 		r := ok(t, send(t, s, c, header("orders", "a", 0), "poison"))
-		ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
+		ok(t, sendBack(t, s, c, SendBackRequest{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
 		if l, err := s.DeadLetters.List("g", 0, 1); err != nil || len(l.Letters) != 1 || l.DeletesAt != 0 {
 			t.Errorf("while the dead letter is in the active segment: %+v %v", l, err)
 		}
@@ -174,7 +174,7 @@ func (m members) Group(name string) (g inspect.Group, online bool) {
 
 // A topic that an online group no longer subscribes to does not count toward its backlog, but the retry topic still
 // does. An offline group's subscriptions are unknown, so all its topics count.
-func TestATopicThatNobodySubscribesToAnyMoreIsNoLag(t *testing.T) {
+func TestBacklogExcludesUnsubscribedTopics(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
@@ -203,14 +203,14 @@ func TestDeadLettersAreCounted(t *testing.T) {
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
 	s.Offsets.Commit(entry.Offset{Group: "g", Topic: "orders"}, func(*core.Error) {})
-	r := ok(t, send(t, s, c, asking("orders", "a"), "poison"))
+	r := ok(t, send(t, s, c, headerWith("orders", "a"), "poison"))
 	if _, err := s.Admin.EnsureGroup(t.Context(), "g"); err != nil {
 		t.Fatal(err)
 	}
 	if d := groupLag(t, s, "g").Dead; len(d) != 1 || d[0] != (inspect.Dead{Broker: "broker-a", Windowed: true}) {
 		t.Errorf("before the first dead letter: %+v", d)
 	}
-	ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
+	ok(t, sendBack(t, s, c, SendBackRequest{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
 	if d := groupLag(t, s, "g").Dead[0]; d.Total != 1 || d.Kept != 1 || d.Recent != 1 || d.Latest != 1 {
 		t.Errorf("%+v", d)
 	}
@@ -221,12 +221,12 @@ func TestDeadLettersAreCounted(t *testing.T) {
 
 // A group is idle since its last ack, or since its consumers connected if that is later. Deliveries and commits that
 // repeat the same offset do not count as acks.
-func TestSinceWhenAGroupIsIdle(t *testing.T) {
+func TestGroupIdleSince(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := open(t, vfs.NewMem(), "log")
 		defer s.Close()
 		c := core.NewClient(addr, "remoting")
-		orders(t, s, c, 5)
+		sendOrders(t, s, c, 5)
 		idle := func(what string, want time.Time) {
 			t.Helper()
 			if got := time.UnixMilli(groupLag(t, s, "g").IdleSince); got.Sub(want).Abs() > time.Second {
@@ -246,18 +246,18 @@ func TestSinceWhenAGroupIsIdle(t *testing.T) {
 			t.Errorf("IdleSince without consumers = %d, want 0", at)
 		}
 		time.Sleep(time.Hour)
-		came := time.Now()
-		s.SetMembership(member{topic: "orders", since: came})
-		idle("consumer just connected", came)
+		connected := time.Now()
+		s.SetMembership(member{topic: "orders", since: connected})
+		idle("consumer just connected", connected)
 		time.Sleep(time.Minute)
 		commit(0)
-		idle("same offset committed again", came)
+		idle("same offset committed again", connected)
 		commit(1)
 		moved := time.Now()
 		time.Sleep(time.Minute)
 		commit(1)
 		idle("offset advanced", moved)
-		got := popSome(t, s, popping(c, 2, invisible(1000)))
+		got := popSome(t, s, popRequest(c, 2, invisible(1000)))
 		time.Sleep(time.Minute)
 		idle("messages delivered and their leases expired", moved)
 		ackAll(t, s, c, got)

@@ -14,30 +14,30 @@ import (
 )
 
 // checkHistogram checks that all holds exactly one histogram, with the given sum, bucket counts and leading labels.
-func one(t *testing.T, all []inspect.Histogram, sum int64, counts []uint64, of ...string) {
+func checkHistogram(t *testing.T, all []inspect.Histogram, sum int64, counts []uint64, labels ...string) {
 	t.Helper()
 	if len(all) != 1 || all[0].Sum != sum || !slices.Equal(all[0].Counts, counts) ||
-		!slices.Equal(all[0].Of[:len(of)], of) {
-		t.Errorf("got %+v, want counts %v with sum %d and labels %v", all, counts, sum, of)
+		!slices.Equal(all[0].Of[:len(labels)], labels) {
+		t.Errorf("got %+v, want counts %v with sum %d and labels %v", all, counts, sum, labels)
 	}
 }
 
 // The histograms of delays, transaction durations, admin requests and messages that are due soon use RocketMQ's
 // buckets.
-func TestSpansAreCounted(t *testing.T) {
+func TestDurationHistograms(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := open(t, vfs.NewMem(), "log", patient)
+		s := open(t, vfs.NewMem(), "log", noTxnChecks)
 		defer s.Close()
 		c := core.NewClient(addr, "remoting")
 		timed := func(delay string) {
-			h := asking("reminders", delay, message.PropTimerDelaySec, delay)
+			h := headerWith("reminders", delay, message.PropTimerDelaySec, delay)
 			h.BornTime = time.Now().UnixMilli()
 			ok(t, send(t, s, c, h, "later"))
 		}
 		for _, delay := range []string{"3", "90", "4000"} {
 			timed(delay)
 		}
-		one(t, s.Inspect.Histograms().Delays, 4093, []uint64{1, 1, 0, 1, 0, 0, 0}, "reminders")
+		checkHistogram(t, s.Inspect.Histograms().Delays, 4093, []uint64{1, 1, 0, 1, 0, 0, 0}, "reminders")
 		soon := func(want inspect.Soon) {
 			t.Helper()
 			if got, err := s.Inspect.DueSoon(time.Now().UnixMilli()); err != nil || got != want {
@@ -48,26 +48,26 @@ func TestSpansAreCounted(t *testing.T) {
 		time.Sleep(50 * time.Second)
 		soon(inspect.Soon{0, 1, 0, 0, 0, 1, 0, 0})
 
-		h := asking("orders", "kept", "TRAN_MSG", "true", "PGROUP", "pg")
+		h := headerWith("orders", "kept", "TRAN_MSG", "true", "PGROUP", "pg")
 		h.BornTime = time.Now().UnixMilli()
 		r := ok(t, send(t, s, c, h, "x"))
-		gone := half(t, s, c, "gone")
+		gone := sendHalf(t, s, c, "gone")
 		time.Sleep(7 * time.Second)
 		for decision, r := range map[int32]Result{TxnCommit: r, TxnRollback: gone} {
-			err := end(t, s, EndTxn{Client: c, Group: "pg", Offset: r.QueueOffset, Position: r.Position,
+			err := endTxn(t, s, EndTxn{Client: c, Group: "pg", Offset: r.QueueOffset, Position: r.Position,
 				Decision: decision})
 			if err != nil {
 				t.Fatal(err)
 			}
 		}
-		one(t, s.Inspect.Histograms().Commits, 7, []uint64{0, 1, 0, 0, 0, 0, 0}, "orders")
+		checkHistogram(t, s.Inspect.Histograms().Commits, 7, []uint64{0, 1, 0, 0, 0, 0, 0}, "orders")
 
 		start := time.Now()
 		time.Sleep(2 * time.Second)
 		s.Admin.ObserveTopicChange(start, "orders", nil)
 		s.Admin.ObserveGroupChange(start, core.Reject(core.CodeSystemError, "no"))
-		one(t, s.Inspect.Histograms().Topics, 2000, []uint64{0, 0, 0, 1, 0, 0}, "success", "false")
-		one(t, s.Inspect.Histograms().Groups, 2000, []uint64{0, 0, 0, 1, 0, 0}, "failure")
+		checkHistogram(t, s.Inspect.Histograms().Topics, 2000, []uint64{0, 0, 0, 1, 0, 0}, "success", "false")
+		checkHistogram(t, s.Inspect.Histograms().Groups, 2000, []uint64{0, 0, 0, 1, 0, 0}, "failure")
 	})
 }
 
@@ -83,8 +83,8 @@ func testRevivalsAreCounted(t *testing.T) {
 	if err := s.Admin.PutGroup(t.Context(), catalog.NewGroup("g")); err != nil {
 		t.Fatal(err)
 	}
-	orders(t, s, c, 3)
-	got := popSome(t, s, popping(c, 3, invisible(300)))
+	sendOrders(t, s, c, 3)
+	got := popSome(t, s, popRequest(c, 3, invisible(300)))
 	if len(got) != 3 {
 		t.Fatalf("%d messages", len(got))
 	}

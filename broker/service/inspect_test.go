@@ -23,7 +23,7 @@ func TestHeadOfAnOrderedQueue(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
-	orders(t, s, c, 5)
+	sendOrders(t, s, c, 5)
 	head := func() *inspect.Head {
 		g, _ := s.Inspect.Group("g")
 		for _, q := range g.Queues {
@@ -36,7 +36,7 @@ func TestHeadOfAnOrderedQueue(t *testing.T) {
 	if h := head(); h != nil {
 		t.Errorf("before the group has consumed anything: %+v", h)
 	}
-	got := popSome(t, s, popping(c, 2, inOrder("a")))
+	got := popSome(t, s, popRequest(c, 2, inOrder("a")))
 	h := head()
 	if h == nil || h.Offset != 0 || h.UniqKey != "IDt0" || h.Behind != 4 || h.Until == 0 || h.Since == 0 {
 		t.Fatalf("popped: %+v", h)
@@ -56,7 +56,7 @@ func TestHeadOfAnOrderedQueue(t *testing.T) {
 
 // An ordered queue counts as blocked since its offset last changed, not since the last commit. The official Go client
 // commits its current offset every five seconds, and every ordered pop commits it too.
-func TestSinceWhenAnOrderedQueueStands(t *testing.T) {
+func TestOrderedQueueBlockedSince(t *testing.T) {
 	for name, blocked := range map[string]func(t *testing.T, s *Service, c *core.Client){
 		"offsets committed again": func(t *testing.T, s *Service, _ *core.Client) {
 			queues := []locks.Queue{{Topic: "orders", Broker: s.store.Opts.Broker}}
@@ -71,7 +71,7 @@ func TestSinceWhenAnOrderedQueueStands(t *testing.T) {
 			}
 		},
 		"popped again": func(t *testing.T, s *Service, c *core.Client) {
-			popSome(t, s, popping(c, 1, inOrder(fmt.Sprint(time.Now())), invisible(1000)))
+			popSome(t, s, popRequest(c, 1, inOrder(fmt.Sprint(time.Now())), invisible(1000)))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -79,7 +79,7 @@ func TestSinceWhenAnOrderedQueueStands(t *testing.T) {
 				s := open(t, vfs.NewMem(), "log")
 				defer s.Close()
 				c := core.NewClient(addr, "remoting")
-				orders(t, s, c, 3)
+				sendOrders(t, s, c, 3)
 				start := time.Now()
 				for range 20 {
 					blocked(t, s, c)
@@ -99,25 +99,25 @@ func TestSinceWhenAnOrderedQueueStands(t *testing.T) {
 
 // A replica's lag is -1 (unknown) if the leader has not heard from it, and always 0 for the leader itself. Operators
 // wait for zero lag, so a dead replica must not report it.
-func TestWhatAMemberHas(t *testing.T) {
-	led := shard.Status{ID: 1, Lead: 1, Leads: true, Commit: 50, Peers: []shard.Peer{
+func TestReplicaLag(t *testing.T) {
+	leader := shard.Status{ID: 1, Lead: 1, Leads: true, Commit: 50, Peers: []shard.Peer{
 		{ID: 1, Match: 52, State: shard.StateReplicating, Active: true},
 		{ID: 2, Match: 40, State: shard.StateReplicating, Active: true}, {ID: 3, State: shard.StateProbing},
 	}}
-	follows := led
-	follows.ID, follows.Leads = 2, false
-	ahead, behind, untold := follows, follows, follows
+	follower := leader
+	follower.ID, follower.Leads = 2, false
+	ahead, behind, unreported := follower, follower, follower
 	// In ahead, the follower has committed more than the leader's last report shows. In behind, the follower lags.
-	ahead.Commit, behind.Commit, untold.Peers = 90, 40, nil
+	ahead.Commit, behind.Commit, unreported.Peers = 90, 40, nil
 	for name, x := range map[string]struct {
 		st    shard.Status
 		entry [3]uint64
 		lag   [3]int64
 	}{
-		"the leader":                    {led, [3]uint64{52, 40, 0}, [3]int64{0, 10, -1}},
+		"the leader":                    {leader, [3]uint64{52, 40, 0}, [3]int64{0, 10, -1}},
 		"a follower":                    {ahead, [3]uint64{90, 40, 0}, [3]int64{0, 12, -1}},
 		"a follower far behind":         {behind, [3]uint64{52, 40, 0}, [3]int64{0, 12, -1}},
-		"no report from the leader yet": {untold, [3]uint64{50, 0, 0}, [3]int64{0, -1, -1}},
+		"no report from the leader yet": {unreported, [3]uint64{50, 0, 0}, [3]int64{0, -1, -1}},
 		"alone": {shard.Status{ID: 1, Lead: 1, Leads: true, Commit: 25}, [3]uint64{25, 0, 0},
 			[3]int64{0, -1, -1}},
 	} {
@@ -147,7 +147,7 @@ func (m member) Group(name string) (inspect.Group, bool) {
 
 // A group is flagged for reading a FIFO topic out of order if it is not configured as ordered and holds no queue
 // locks. Newly connected clients first get time to take the locks.
-func TestAFIFOTopicThatIsNotReadInOrder(t *testing.T) {
+func TestUnorderedGroupOnFIFOTopicIsFlagged(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	for name, kind := range map[string]string{"orders": "FIFO", "mails": "NORMAL"} {
@@ -157,20 +157,20 @@ func TestAFIFOTopicThatIsNotReadInOrder(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	told := func(what, topic string, since time.Duration, want ...string) {
+	check := func(what, topic string, since time.Duration, want ...string) {
 		t.Helper()
 		s.SetMembership(member{topic: topic, since: time.Now().Add(-since)})
 		if g, _ := s.Inspect.Group("billing"); !slices.Equal(g.Unordered, want) {
 			t.Errorf("%s: got %v, want %v", what, g.Unordered, want)
 		}
 	}
-	told("a client that just connected", "orders", time.Second)
-	told("a normal topic", "mails", time.Hour)
-	told("a FIFO topic", "orders", time.Hour, "orders")
+	check("a client that just connected", "orders", time.Second)
+	check("a normal topic", "mails", time.Hour)
+	check("a FIFO topic", "orders", time.Hour, "orders")
 	ordered := catalog.NewGroup("billing")
 	ordered.ConsumeMessageOrderly = true
 	if err := s.Admin.PutGroup(t.Context(), ordered); err != nil {
 		t.Fatal(err)
 	}
-	told("an ordered group", "orders", time.Hour)
+	check("an ordered group", "orders", time.Hour)
 }

@@ -16,7 +16,7 @@ import (
 
 // Messages take more space in the log than in a batch request. A batch of very many tiny messages must be rejected
 // before it exceeds the maximum log entry size.
-func TestBatchOfVeryManyIsRefused(t *testing.T) {
+func TestBatchWithTooManyMessagesIsRejected(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	empty := make([]byte, 22)
@@ -84,7 +84,7 @@ func TestMessagesForNewTopicsAreBounded(t *testing.T) {
 	defer s.Close()
 	defer slow.Store(false)
 	slow.Store(true)
-	c, busy, answered := core.NewClient(addr, "remoting"), atomic.Int64{}, atomic.Int64{}
+	c, busy, completed := core.NewClient(addr, "remoting"), atomic.Int64{}, atomic.Int64{}
 	const sent = 100
 	for i := range sent {
 		p := s.Batch(c)
@@ -93,7 +93,7 @@ func TestMessagesForNewTopicsAreBounded(t *testing.T) {
 			if p.Results[0].Code == core.CodeSystemBusy {
 				busy.Add(1)
 			}
-			answered.Add(1)
+			completed.Add(1)
 			p.Release()
 		})
 	}
@@ -101,9 +101,9 @@ func TestMessagesForNewTopicsAreBounded(t *testing.T) {
 		t.Errorf("%d of %d sends of 1 MiB were rejected", n, sent)
 	}
 	slow.Store(false)
-	for deadline := time.Now().Add(time.Minute); answered.Load() < sent; time.Sleep(5 * time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); completed.Load() < sent; time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("only %d of %d sends completed", answered.Load(), sent)
+			t.Fatalf("only %d of %d sends completed", completed.Load(), sent)
 		}
 	}
 	if n, bytes := s.deferred.Load(), s.deferredBytes.Load(); n != 0 || bytes != 0 {
@@ -112,23 +112,23 @@ func TestMessagesForNewTopicsAreBounded(t *testing.T) {
 }
 
 // Closing the service completes pending long polls, and those that arrive afterwards.
-func TestCloseAnswersHeldPulls(t *testing.T) {
+func TestCloseCompletesLongPolls(t *testing.T) {
 	for range 20 {
 		s := open(t, vfs.NewMem(), "log")
 		c := core.NewClient(addr, "remoting")
 		ok(t, send(t, s, c, header("orders", "x", 0), "m"))
-		answers := make(chan *PullResult, 2)
+		results := make(chan *PullResult, 2)
 		req := PullRequest{Client: c, Group: "g", Topic: "orders", Offset: 1, SysFlag: PullSuspend,
 			SuspendMillis: 60_000}
-		s.Pull(&req, func(r *PullResult) { answers <- r })
+		s.Pull(&req, func(r *PullResult) { results <- r })
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
 		late := req
-		s.Pull(&late, func(r *PullResult) { answers <- r })
+		s.Pull(&late, func(r *PullResult) { results <- r })
 		for range 2 {
 			select {
-			case r := <-answers:
+			case r := <-results:
 				if r.Code != core.CodePullNotFound {
 					t.Errorf("%+v", r)
 				}

@@ -13,7 +13,7 @@ import (
 
 // An offset commit that is piggybacked on a pull is validated like any other. A commit past the end of the queue would
 // make the group skip messages.
-func TestPullsCommitBeyondTheEndIsNotStored(t *testing.T) {
+func TestPullIgnoresCommitPastTheEnd(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")

@@ -23,7 +23,7 @@ import (
 
 const hour = 3_600_000
 
-func popping(c *core.Client, n int32, change ...func(*pop.Request)) *pop.Request {
+func popRequest(c *core.Client, n int32, change ...func(*pop.Request)) *pop.Request {
 	r := &pop.Request{Client: c, Group: "g", Topic: "orders", QueueID: -1, MaxMessages: n, InvisibleMillis: hour,
 		ExpressionType: core.ExpressionTag, Expression: "*"}
 	for _, f := range change {
@@ -36,29 +36,29 @@ func invisible(millis int64) func(*pop.Request) {
 	return func(r *pop.Request) { r.InvisibleMillis = millis }
 }
 
-func waiting(millis int64) func(*pop.Request) { return func(r *pop.Request) { r.PollMillis = millis } }
+func longPoll(millis int64) func(*pop.Request) { return func(r *pop.Request) { r.PollMillis = millis } }
 
 func inOrder(attempt string) func(*pop.Request) {
 	return func(r *pop.Request) { r.Order, r.Attempt = true, attempt }
 }
 
 // received is a popped message with its receipt handle.
-type gotten struct {
+type received struct {
 	v      message.View
 	topic  string // topic in which the message is stored
 	handle string
 }
 
-func (g gotten) body() string { return string(g.v.Body()) }
+func (g received) body() string { return string(g.v.Body()) }
 
-func (g gotten) ack(c *core.Client) *pop.AckRequest {
+func (g received) ack(c *core.Client) *pop.AckRequest {
 	return &pop.AckRequest{Client: c, Group: "g", Topic: g.topic, QueueID: g.v.QueueID(), Offset: g.v.QueueOffset(),
 		Handle: g.handle}
 }
 
 // withReceipts returns the messages of a pop response with their receipt handles. Unless the response already contains
 // handles, it builds them as the Java client does (MQClientAPIImpl.processPopResponse).
-func handles(t testing.TB, r *pop.Result) (out []gotten) {
+func withReceipts(t testing.TB, r *pop.Result) (out []received) {
 	t.Helper()
 	starts := map[string]string{}
 	for one := range strings.SplitSeq(r.StartOffsets, ";") {
@@ -66,8 +66,8 @@ func handles(t testing.TB, r *pop.Result) (out []gotten) {
 			starts[parts[0]+"@"+parts[1]] = parts[2]
 		}
 	}
-	for _, v := range stored(slices.Clone(r.Body)) {
-		g := gotten{v: v, topic: "orders", handle: prop(v, message.PropPopCheckpoint)}
+	for _, v := range parseAll(slices.Clone(r.Body)) {
+		g := received{v: v, topic: "orders", handle: prop(v, message.PropPopCheckpoint)}
 		if h, ok := r.Handle(v); ok && g.handle == "" {
 			g.handle = h.String()
 		} else if g.handle == "" {
@@ -97,14 +97,14 @@ func popOnce(s *Service, r *pop.Request) *pop.Result {
 }
 
 // popSome pops messages and fails the test if there are none.
-func popSome(t testing.TB, s *Service, r *pop.Request) []gotten {
+func popSome(t testing.TB, s *Service, r *pop.Request) []received {
 	t.Helper()
 	a := popOnce(s, r)
 	if a.Code != core.CodeSuccess {
 		t.Fatalf("code %d %s", a.Code, a.Remark)
 	}
 	defer a.Release()
-	return handles(t, a)
+	return withReceipts(t, a)
 }
 
 func ackOne(s *Service, r *pop.AckRequest) *core.Error {
@@ -113,7 +113,7 @@ func ackOne(s *Service, r *pop.AckRequest) *core.Error {
 	return <-ch
 }
 
-func ackAll(t testing.TB, s *Service, c *core.Client, got []gotten) {
+func ackAll(t testing.TB, s *Service, c *core.Client, got []received) {
 	t.Helper()
 	ch := make(chan *core.Error, len(got))
 	for _, g := range got {
@@ -138,14 +138,14 @@ func changeOne(s *Service, r *pop.ChangeRequest) (pop.Changed, *core.Error) {
 }
 
 // sendOrders sends n messages to queue 0 of the topic "orders".
-func orders(t testing.TB, s *Service, c *core.Client, n int) {
+func sendOrders(t testing.TB, s *Service, c *core.Client, n int) {
 	t.Helper()
 	for i := range n {
-		ok(t, send(t, s, c, asking("orders", fmt.Sprint("t", i%2), "n", strconv.Itoa(i)), fmt.Sprint("m", i)))
+		ok(t, send(t, s, c, headerWith("orders", fmt.Sprint("t", i%2), "n", strconv.Itoa(i)), fmt.Sprint("m", i)))
 	}
 }
 
-func bodiesOf(got []gotten) (out []string) {
+func bodiesOf(got []received) (out []string) {
 	for _, g := range got {
 		out = append(out, g.body())
 	}
@@ -162,15 +162,15 @@ func TestPopThenAck(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
-	orders(t, s, c, 5)
-	first := popSome(t, s, popping(c, 3))
+	sendOrders(t, s, c, 5)
+	first := popSome(t, s, popRequest(c, 3))
 	if got := bodiesOf(first); !slices.Equal(got, []string{"m0", "m1", "m2"}) {
 		t.Fatalf("popped %v", got)
 	}
-	if got := bodiesOf(popSome(t, s, popping(c, 32))); !slices.Equal(got, []string{"m3", "m4"}) {
+	if got := bodiesOf(popSome(t, s, popRequest(c, 32))); !slices.Equal(got, []string{"m3", "m4"}) {
 		t.Fatalf("popped next %v", got)
 	}
-	if r := popOnce(s, popping(c, 32)); r.Code != core.CodePollingTimeout || r.Messages != 0 {
+	if r := popOnce(s, popRequest(c, 32)); r.Code != core.CodePollingTimeout || r.Messages != 0 {
 		t.Fatalf("with everything in flight: %+v", r)
 	}
 	ackAll(t, s, c, first[1:])
@@ -186,7 +186,7 @@ func TestPopThenAck(t *testing.T) {
 	}
 	before := s.Shard().Applied()
 	for range 10 {
-		popOnce(s, popping(c, 32))
+		popOnce(s, popRequest(c, 32))
 	}
 	if now := s.Shard().Applied(); now != before {
 		t.Errorf("empty pops wrote %d log entries", now-before)
@@ -195,17 +195,17 @@ func TestPopThenAck(t *testing.T) {
 
 // A pop skips messages that do not match its filter, records them as filtered, and does not examine them again.
 func TestPopWithFilters(t *testing.T) {
-	var noted []core.Delivery
+	var recorded []core.Delivery
 	s := open(t, vfs.NewMem(),
-		"log", func(o *core.Options) { o.Delivered = func(d core.Delivery) { noted = append(noted, d) } })
+		"log", func(o *core.Options) { o.Delivered = func(d core.Delivery) { recorded = append(recorded, d) } })
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
-	orders(t, s, c, 6)
-	got := popSome(t, s, popping(c, 2, func(r *pop.Request) { r.Expression = "t1" }))
+	sendOrders(t, s, c, 6)
+	got := popSome(t, s, popRequest(c, 2, func(r *pop.Request) { r.Expression = "t1" }))
 	if b := bodiesOf(got); !slices.Equal(b, []string{"m1", "m3"}) {
 		t.Fatalf("by tag %v", b)
 	}
-	if d := noted[0]; d.From != 0 || d.To != 4 || d.Messages != 2 || d.Filtered != 2 ||
+	if d := recorded[0]; d.From != 0 || d.To != 4 || d.Messages != 2 || d.Filtered != 2 ||
 		!slices.Equal(d.Skipped, []int64{0, 2}) {
 		t.Errorf("recorded delivery: %+v", d)
 	}
@@ -214,17 +214,17 @@ func TestPopWithFilters(t *testing.T) {
 		t.Errorf("offset = %d, want 4: filtered messages count as consumed", at)
 	}
 	sql := func(r *pop.Request) { r.ExpressionType, r.Expression = core.ExpressionSQL, "n = '5'" }
-	if b := bodiesOf(popSome(t, s, popping(c, 2, sql))); !slices.Equal(b, []string{"m5"}) {
+	if b := bodiesOf(popSome(t, s, popRequest(c, 2, sql))); !slices.Equal(b, []string{"m5"}) {
 		t.Fatalf("by SQL %v", b)
 	}
-	ok(t, send(t, s, c, asking("orders", "t0", "n", "6"), "m6"))
-	if r := popOnce(s, popping(c, 1, sql)); r.Code != core.CodePollingTimeout {
+	ok(t, send(t, s, c, headerWith("orders", "t0", "n", "6"), "m6"))
+	if r := popOnce(s, popRequest(c, 1, sql)); r.Code != core.CodePollingTimeout {
 		t.Fatalf("nothing matches: %+v", r)
 	}
 	if st, _ := s.Shard().Deliveries().Get(delivery.Key{Group: "g", Topic: "orders"}); st.Next != 7 {
 		t.Errorf("%+v: want next offset 7, past the filtered message", st)
 	}
-	if r := popOnce(s, popping(c, 1,
+	if r := popOnce(s, popRequest(c, 1,
 		func(r *pop.Request) {
 			r.ExpressionType, r.Expression = core.ExpressionSQL,
 				"n >"
@@ -235,11 +235,11 @@ func TestPopWithFilters(t *testing.T) {
 
 // An unacknowledged message is redelivered from the retry topic with a new handle, and is dead-lettered after the last
 // retry.
-func TestWhatIsNotAcknowledgedIsRetriedAndDies(t *testing.T) {
-	synctest.Test(t, testWhatIsNotAcknowledgedIsRetriedAndDies)
+func TestUnackedMessageIsRetriedThenDeadLettered(t *testing.T) {
+	synctest.Test(t, testUnackedMessageIsRetriedThenDeadLettered)
 }
 
-func testWhatIsNotAcknowledgedIsRetriedAndDies(t *testing.T) {
+func testUnackedMessageIsRetriedThenDeadLettered(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c, ctx := core.NewClient(addr, "remoting"), context.Background()
@@ -254,12 +254,12 @@ func testWhatIsNotAcknowledgedIsRetriedAndDies(t *testing.T) {
 	if err := s.Admin.PutTopic(ctx, catalog.NewTopic("%DLQ%g", 1)); err != nil { // so that the test can long-poll it
 		t.Fatal(err)
 	}
-	orders(t, s, c, 2)
-	first := popSome(t, s, popping(c, 32, invisible(50)))
+	sendOrders(t, s, c, 2)
+	first := popSome(t, s, popRequest(c, 32, invisible(50)))
 	ackAll(t, s, c, first[1:])
 	origin := string(message.AppendOffsetID(nil, first[0].v.StoreHost(), first[0].v.Position()))
 	for times := int32(1); times <= 2; times++ {
-		got := popSome(t, s, popping(c, 32, invisible(50), waiting(20_000)))
+		got := popSome(t, s, popRequest(c, 32, invisible(50), longPoll(20_000)))
 		v := got[0].v
 		if len(got) != 1 || got[0].body() != "m0" || v.ReconsumeTimes() != times || string(v.Topic()) != "orders" ||
 			got[0].topic != "%RETRY%g+orders" ||
@@ -271,7 +271,7 @@ func testWhatIsNotAcknowledgedIsRetriedAndDies(t *testing.T) {
 			t.Errorf("a late ack: %v", err)
 		}
 	}
-	dead := next(t, s, c, "%DLQ%g", 0)
+	dead := awaitMessage(t, s, c, "%DLQ%g", 0)
 	if string(dead.Body()) != "m0" || dead.ReconsumeTimes() != 3 || prop(dead, "RETRY_TOPIC") != "orders" ||
 		prop(dead, "ORIGIN_MESSAGE_ID") != origin || prop(dead, "CONTRAIL_DEAD_REASON") != "timeout" {
 		t.Errorf("dead letter %q", dead.Properties())
@@ -293,9 +293,9 @@ func testRetriedMessagesAreAcknowledged(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
-	orders(t, s, c, 1)
-	popSome(t, s, popping(c, 1, invisible(20)))
-	ackAll(t, s, c, popSome(t, s, popping(c, 1, waiting(20_000))))
+	sendOrders(t, s, c, 1)
+	popSome(t, s, popRequest(c, 1, invisible(20)))
+	ackAll(t, s, c, popSome(t, s, popRequest(c, 1, longPoll(20_000))))
 	if n := s.Shard().Deliveries().Counts(); n.InFlight != 0 || n.Acked != 1 || n.Retried != 1 {
 		t.Errorf("counts %+v", n)
 	}
@@ -305,12 +305,12 @@ func testRetriedMessagesAreAcknowledged(t *testing.T) {
 }
 
 // Changing a message's invisible time gives it a new handle. The old handle no longer has any effect.
-func TestChangeOfInvisibleTime(t *testing.T) {
+func TestChangeInvisibleTime(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
-	orders(t, s, c, 2)
-	got := popSome(t, s, popping(c, 2))
+	sendOrders(t, s, c, 2)
+	got := popSome(t, s, popRequest(c, 2))
 	r := &pop.ChangeRequest{AckRequest: *got[0].ack(c), InvisibleMillis: 2 * hour}
 	n, err := changeOne(s, r)
 	if err != nil || n.PopMillis <= mustHandle(t, got[0].handle).PopMillis || n.InvisibleMillis != 2*hour {
@@ -349,12 +349,12 @@ func mustHandle(t testing.TB, text string) pop.Handle {
 }
 
 // Acks and visibility changes with handles that the broker never issued are rejected and change nothing.
-func TestInventedHandles(t *testing.T) {
+func TestForgedHandlesAreRejected(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
-	orders(t, s, c, 4)
-	got := popSome(t, s, popping(c, 2))
+	sendOrders(t, s, c, 4)
+	got := popSome(t, s, popRequest(c, 2))
 	good := mustHandle(t, got[0].handle)
 	with := func(change func(*pop.Handle)) string {
 		h := good
@@ -411,54 +411,54 @@ func testOrderedPop(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
-	orders(t, s, c, 5)
-	a := popOnce(s, popping(c, 2, inOrder("a"), invisible(60)))
-	got := handles(t, a)
+	sendOrders(t, s, c, 5)
+	a := popOnce(s, popRequest(c, 2, inOrder("a"), invisible(60)))
+	got := withReceipts(t, a)
 	if a.ReviveQueue != 999 || !slices.Equal(bodiesOf(got), []string{"m0", "m1"}) ||
 		a.OrderCounts != "0 0 0" {
 		t.Fatalf("%v %+v", bodiesOf(got), a)
 	}
-	if r := popOnce(s, popping(c, 2, inOrder("b"))); r.Code != core.CodePollingTimeout {
+	if r := popOnce(s, popRequest(c, 2, inOrder("b"))); r.Code != core.CodePollingTimeout {
 		t.Fatalf("another client got %d messages of a blocked queue", r.Messages)
 	}
-	a = popOnce(s, popping(c, 2, inOrder("a"), invisible(60)))
-	got = handles(t, a)
+	a = popOnce(s, popRequest(c, 2, inOrder("a"), invisible(60)))
+	got = withReceipts(t, a)
 	if !slices.Equal(bodiesOf(got), []string{"m0", "m1"}) || a.OrderCounts != "0 0 0" {
 		t.Fatalf("the same attempt again: %v %s", bodiesOf(got), a.OrderCounts)
 	}
 	if err := ackOne(s, got[0].ack(c)); err != nil {
 		t.Fatal(err)
 	}
-	a = popOnce(s, popping(c, 2, inOrder("b"), waiting(20_000)))
-	got = handles(t, a)
+	a = popOnce(s, popRequest(c, 2, inOrder("b"), longPoll(20_000)))
+	got = withReceipts(t, a)
 	if !slices.Equal(bodiesOf(got), []string{"m1"}) || a.OrderCounts != "0 qo0%1 1;0 0 1" {
 		t.Fatalf("after the lease expired: %v %q", bodiesOf(got), a.OrderCounts)
 	}
 	free := make(chan *pop.Result, 1)
-	s.Pop.Receive(popping(c, 32, inOrder("c"), waiting(20_000)), func(r *pop.Result) { free <- r })
+	s.Pop.Receive(popRequest(c, 32, inOrder("c"), longPoll(20_000)), func(r *pop.Result) { free <- r })
 	n, err := changeOne(s, &pop.ChangeRequest{AckRequest: *got[0].ack(c), InvisibleMillis: hour})
 	if err != nil || n.PopMillis != a.PopMillis || n.InvisibleMillis < hour {
 		t.Fatalf("changed to %+v: %v", n, err)
 	}
 	ackAll(t, s, c, got)
-	if r := <-free; !slices.Equal(bodiesOf(handles(t, r)), []string{"m2", "m3", "m4"}) {
-		t.Errorf("the waiting pop got %v", bodiesOf(handles(t, r)))
+	if r := <-free; !slices.Equal(bodiesOf(withReceipts(t, r)), []string{"m2", "m3", "m4"}) {
+		t.Errorf("the waiting pop got %v", bodiesOf(withReceipts(t, r)))
 	}
 }
 
 // A long-polling pop is woken only by a matching message. It also ends when it times out or its connection closes.
-func TestHeldPops(t *testing.T) {
-	synctest.Test(t, testHeldPops)
+func TestPopLongPolling(t *testing.T) {
+	synctest.Test(t, testPopLongPolling)
 }
 
-func testHeldPops(t *testing.T) {
+func testPopLongPolling(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
-	orders(t, s, c, 1)
-	popSome(t, s, popping(core.NewClient(netip.MustParseAddrPort("10.0.0.8:1"), "remoting"), 1))
+	sendOrders(t, s, c, 1)
+	popSome(t, s, popRequest(core.NewClient(netip.MustParseAddrPort("10.0.0.8:1"), "remoting"), 1))
 	ch := make(chan *pop.Result, 2)
-	s.Pop.Receive(popping(c, 1, waiting(60_000), func(r *pop.Request) { r.Expression = "t1" }),
+	s.Pop.Receive(popRequest(c, 1, longPoll(60_000), func(r *pop.Request) { r.Expression = "t1" }),
 		func(r *pop.Result) { ch <- r })
 	last := func(q inspect.GroupQueue) bool {
 		return q.Topic == "orders" && q.LastPull > 0 && q.LastPullOff == 1 && q.Client == c.Identity().ClientID
@@ -470,25 +470,25 @@ func testHeldPops(t *testing.T) {
 		t.Fatalf("%d pending polls, %d for the group: %v", s.Pop.PendingPolls(), n, err)
 	}
 	time.Sleep(time.Millisecond) // so that the pop has a wait to report
-	ok(t, send(t, s, c, asking("orders", "t0"), "other"))
-	ok(t, send(t, s, c, asking("orders", "t1"), "wanted"))
+	ok(t, send(t, s, c, headerWith("orders", "t0"), "other"))
+	ok(t, send(t, s, c, headerWith("orders", "t1"), "wanted"))
 	r := <-ch
-	if got := bodiesOf(handles(t, r)); !slices.Equal(got, []string{"wanted"}) || r.WaitedMicros <= 0 {
+	if got := bodiesOf(withReceipts(t, r)); !slices.Equal(got, []string{"wanted"}) || r.WaitedMicros <= 0 {
 		t.Fatalf("woken with %v", got)
 	}
 	start := time.Now()
-	if r := popOnce(s, popping(c, 1, waiting(150))); r.Code != core.CodePollingTimeout ||
+	if r := popOnce(s, popRequest(c, 1, longPoll(150))); r.Code != core.CodePollingTimeout ||
 		time.Since(start) < 150*time.Millisecond {
 		t.Errorf("the poll timed out after %s: %+v", time.Since(start), r)
 	}
-	if r := popOnce(s, popping(c, 1,
+	if r := popOnce(s, popRequest(c, 1,
 		func(r *pop.Request) {
 			r.BornMillis, r.PollMillis = time.Now().UnixMilli()-2000,
 				1000
 		})); r.Code != core.CodePollingTimeout {
 		t.Errorf("a request that had already timed out: %+v", r)
 	}
-	s.Pop.Receive(popping(c, 1, waiting(60_000)),
+	s.Pop.Receive(popRequest(c, 1, longPoll(60_000)),
 		func(r *pop.Result) { t.Error("got a response on a closed connection") })
 	s.CancelPulls(c)
 	if s.Pop.PendingPolls() != 0 {
@@ -500,16 +500,16 @@ func testHeldPops(t *testing.T) {
 const popsPerQueue = 1024 // maximum number of waiting pops (BrokerConfig.popPollingSize)
 
 // A long poll above the limit fails with CodePollingFull.
-func TestHeldPopsAreBounded(t *testing.T) {
+func TestPopLongPollsAreBounded(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	c := core.NewClient(addr, "remoting")
-	orders(t, s, c, 1)
-	popSome(t, s, popping(c, 1))
+	sendOrders(t, s, c, 1)
+	popSome(t, s, popRequest(c, 1))
 	ended := make(chan *pop.Result, popsPerQueue+1)
 	for range popsPerQueue {
-		s.Pop.Receive(popping(c, 1, waiting(60_000)), func(r *pop.Result) { ended <- r })
+		s.Pop.Receive(popRequest(c, 1, longPoll(60_000)), func(r *pop.Result) { ended <- r })
 	}
-	if r := popOnce(s, popping(c, 1, waiting(60_000))); r.Code != core.CodePollingFull {
+	if r := popOnce(s, popRequest(c, 1, longPoll(60_000))); r.Code != core.CodePollingFull {
 		t.Errorf("pop above the limit: %+v", r)
 	}
 	if n := s.Pop.PendingPolls(); n != popsPerQueue {
@@ -533,22 +533,22 @@ func TestConcurrentPops(t *testing.T) {
 	p := s.Batch(core.NewClient(addr, "remoting"))
 	ok(t, send(t, s, core.NewClient(addr, "remoting"), header("orders", "a", 0), "first"))
 	for i := range messages {
-		p.Add(asking("orders", "a", "n", strconv.Itoa(i)), []byte(strconv.Itoa(i)), Token{})
+		p.Add(headerWith("orders", "a", "n", strconv.Itoa(i)), []byte(strconv.Itoa(i)), Token{})
 	}
 	sent := make(chan struct{})
 	p.Submit(func(p *Batch) { p.Release(); close(sent) })
 	<-sent
-	got := make(chan []gotten, messages)
+	got := make(chan []received, messages)
 	for range clients {
 		go func() {
 			c := core.NewClient(addr, "remoting")
 			for {
-				r := popOnce(s, popping(c, 7, waiting(200)))
+				r := popOnce(s, popRequest(c, 7, longPoll(200)))
 				if r.Code != core.CodeSuccess {
 					got <- nil
 					return
 				}
-				some := handles(t, r)
+				some := withReceipts(t, r)
 				r.Release()
 				ackAll(t, s, c, some)
 				got <- some
@@ -576,16 +576,16 @@ func TestConcurrentPops(t *testing.T) {
 }
 
 // Leases survive a restart: handles stay valid, and unacknowledged messages are redelivered.
-func TestLeasesOutliveARestart(t *testing.T) {
-	synctest.Test(t, testLeasesOutliveARestart)
+func TestLeasesSurviveRestart(t *testing.T) {
+	synctest.Test(t, testLeasesSurviveRestart)
 }
 
-func testLeasesOutliveARestart(t *testing.T) {
+func testLeasesSurviveRestart(t *testing.T) {
 	fs := vfs.NewMem()
 	s := open(t, fs, "log")
 	c := core.NewClient(addr, "remoting")
-	orders(t, s, c, 3)
-	long, short := popSome(t, s, popping(c, 1)), popSome(t, s, popping(c, 1, invisible(100)))
+	sendOrders(t, s, c, 3)
+	long, short := popSome(t, s, popRequest(c, 1)), popSome(t, s, popRequest(c, 1, invisible(100)))
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -594,7 +594,7 @@ func testLeasesOutliveARestart(t *testing.T) {
 	ackAll(t, s, c, long)
 	seen := map[string]bool{}
 	for len(seen) < 2 {
-		got := popSome(t, s, popping(c, 1, waiting(20_000)))
+		got := popSome(t, s, popRequest(c, 1, longPoll(20_000)))
 		seen[got[0].body()] = true
 	}
 	if !seen["m2"] || !seen[short[0].body()] || committedAt(s, "orders", 0) != 2 {
@@ -608,8 +608,8 @@ func TestBatchAck(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
-	orders(t, s, c, 12)
-	got := popSome(t, s, popping(c, 12))
+	sendOrders(t, s, c, 12)
+	got := popSome(t, s, popRequest(c, 12))
 	h := mustHandle(t, got[0].handle)
 	batch := func(acks ...pop.BatchAck) *core.Error {
 		ch := make(chan *core.Error, 1)
@@ -640,11 +640,11 @@ func TestBatchAck(t *testing.T) {
 }
 
 // Invalid pop requests are rejected with the right response codes.
-func TestPopsThatAreRefused(t *testing.T) {
+func TestInvalidPopsAreRejected(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c, ctx := core.NewClient(addr, "remoting"), context.Background()
-	orders(t, s, c, 1)
+	sendOrders(t, s, c, 1)
 	g, _ := s.Admin.EnsureGroup(ctx, "closed")
 	g.ConsumeEnable = false
 	if err := s.Admin.PutGroup(ctx, g); err != nil {
@@ -661,19 +661,19 @@ func TestPopsThatAreRefused(t *testing.T) {
 		"closed group":      {func(r *pop.Request) { r.Group = "closed" }, core.CodeNoPermission},
 		"long group":        {func(r *pop.Request) { r.Group = strings.Repeat("g", 250) }, core.CodeInvalidParameter},
 	} {
-		if r := popOnce(s, popping(c, 1, w.change)); r.Code != w.code {
+		if r := popOnce(s, popRequest(c, 1, w.change)); r.Code != w.code {
 			t.Errorf("%s: got code %d %s, want %d", name, r.Code, r.Remark, w.code)
 		}
 	}
 }
 
 // An offset reset discards the leases in flight, and the group pops from the new offset.
-func TestResetOfAPoppingGroup(t *testing.T) {
+func TestResetOfPopGroup(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
-	orders(t, s, c, 4)
-	got := popSome(t, s, popping(c, 3))
+	sendOrders(t, s, c, 4)
+	got := popSome(t, s, popRequest(c, 3))
 	ackAll(t, s, c, got[:2])
 	if _, err := s.Offsets.Reset(ResetRequest{Group: "g", Topic: "orders", QueueID: 0, Offset: 1,
 		By: "test"}); err != nil {
@@ -682,7 +682,7 @@ func TestResetOfAPoppingGroup(t *testing.T) {
 	if err := ackOne(s, got[2].ack(c)); err == nil || err.Code != core.CodeNoMessage {
 		t.Errorf("an ack from before the reset: %v", err)
 	}
-	again := popSome(t, s, popping(c, 32))
+	again := popSome(t, s, popRequest(c, 32))
 	if b := bodiesOf(again); !slices.Equal(b, []string{"m1", "m2", "m3"}) {
 		t.Fatalf("after the reset %v", b)
 	}
@@ -691,12 +691,12 @@ func TestResetOfAPoppingGroup(t *testing.T) {
 		t.Errorf("offset %d", at)
 	}
 	ch := make(chan *pop.Result, 1)
-	s.Pop.Receive(popping(c, 1, waiting(20_000)), func(r *pop.Result) { ch <- r })
+	s.Pop.Receive(popRequest(c, 1, longPoll(20_000)), func(r *pop.Result) { ch <- r })
 	if _, err := s.Offsets.Reset(ResetRequest{Group: "g", Topic: "orders", QueueID: 0, Offset: 3,
 		By: "test"}); err != nil {
 		t.Fatal(err)
 	}
-	if r := <-ch; !slices.Equal(bodiesOf(handles(t, r)), []string{"m3"}) {
+	if r := <-ch; !slices.Equal(bodiesOf(withReceipts(t, r)), []string{"m3"}) {
 		t.Errorf("the waiting pop got %d messages, code %d", r.Messages, r.Code)
 	}
 }
@@ -710,8 +710,8 @@ func testNotify(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
-	orders(t, s, c, 1)
-	ask := func(poll int64) (bool, bool) {
+	sendOrders(t, s, c, 1)
+	notify := func(poll int64) (bool, bool) {
 		type both struct{ has, full bool }
 		ch := make(chan both, 1)
 		s.Pop.Notify(&pop.NotifyRequest{Client: c, Group: "g", Topic: "orders", QueueID: -1, PollMillis: poll},
@@ -724,15 +724,15 @@ func testNotify(t *testing.T) {
 		b := <-ch
 		return b.has, b.full
 	}
-	if has, full := ask(0); !has || full {
+	if has, full := notify(0); !has || full {
 		t.Errorf("has %v, full %v", has, full)
 	}
-	popSome(t, s, popping(c, 1, invisible(50)))
-	if has, full := ask(20_000); !has || full {
+	popSome(t, s, popRequest(c, 1, invisible(50)))
+	if has, full := notify(20_000); !has || full {
 		t.Errorf("after the lease expired: has %v, full %v", has, full)
 	}
-	ackAll(t, s, c, popSome(t, s, popping(c, 1)))
-	if has, full := ask(50); has || full {
+	ackAll(t, s, c, popSome(t, s, popRequest(c, 1)))
+	if has, full := notify(50); has || full {
 		t.Errorf("with no messages left: has %v, full %v", has, full)
 	}
 }
@@ -742,31 +742,31 @@ func TestPopFromTheEnd(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
-	orders(t, s, c, 3)
-	if got := bodiesOf(popSome(t, s, popping(c, 32, func(r *pop.Request) { r.FromEnd = true }))); len(got) != 3 {
+	sendOrders(t, s, c, 3)
+	if got := bodiesOf(popSome(t, s, popRequest(c, 32, func(r *pop.Request) { r.FromEnd = true }))); len(got) != 3 {
 		t.Errorf("got %v", got)
 	}
 }
 
 // Long-polling pops cover queues that were added to their topic, and still complete if the topic is deleted.
-func TestPopsOfATopicThatChanges(t *testing.T) {
+func TestPopAfterTopicChange(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c, ctx := core.NewClient(addr, "remoting"), context.Background()
-	orders(t, s, c, 1)
-	got := popSome(t, s, popping(c, 1))
+	sendOrders(t, s, c, 1)
+	got := popSome(t, s, popRequest(c, 1))
 	topic, _ := s.Admin.Topic("orders")
 	topic.ReadQueues, topic.WriteQueues = 6, 6
 	if err := s.Admin.PutTopic(ctx, topic); err != nil {
 		t.Fatal(err)
 	}
 	ch := make(chan *pop.Result, 1)
-	s.Pop.Receive(popping(c, 1, waiting(20_000)), func(r *pop.Result) { ch <- r })
+	s.Pop.Receive(popRequest(c, 1, longPoll(20_000)), func(r *pop.Result) { ch <- r })
 	ok(t, send(t, s, c, header("orders", "a", 5), "in a new queue"))
-	if b := bodiesOf(handles(t, <-ch)); !slices.Equal(b, []string{"in a new queue"}) {
+	if b := bodiesOf(withReceipts(t, <-ch)); !slices.Equal(b, []string{"in a new queue"}) {
 		t.Fatalf("got %v", b)
 	}
-	s.Pop.Receive(popping(c, 1, waiting(300)), func(r *pop.Result) { ch <- r })
+	s.Pop.Receive(popRequest(c, 1, longPoll(300)), func(r *pop.Result) { ch <- r })
 	if err := s.Admin.DeleteTopic(ctx, "orders"); err != nil {
 		t.Fatal(err)
 	}
@@ -776,8 +776,8 @@ func TestPopsOfATopicThatChanges(t *testing.T) {
 	if r := <-ch; r.Code != core.CodePollingTimeout {
 		t.Errorf("%+v", r)
 	}
-	orders(t, s, c, 2)
-	if b := bodiesOf(popSome(t, s, popping(c, 32))); len(b) != 2 {
+	sendOrders(t, s, c, 2)
+	if b := bodiesOf(popSome(t, s, popRequest(c, 32))); len(b) != 2 {
 		t.Errorf("got %v from the recreated topic, want 2 messages", b)
 	}
 	if err := s.Shard().Failed(); err != nil {

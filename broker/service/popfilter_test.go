@@ -13,13 +13,13 @@ import (
 
 // sendCollidingTags sends messages with the tags US and V4, which have the same Java hash code, and one with the tag
 // EU.
-func twins(t testing.TB, s *Service, c *core.Client) {
+func sendCollidingTags(t testing.TB, s *Service, c *core.Client) {
 	t.Helper()
 	if message.TagHash([]byte("US")) != message.TagHash([]byte("V4")) {
 		t.Fatal("the tags have different hashes")
 	}
 	for _, tag := range []string{"US", "V4", "US", "V4", "V4", "EU"} {
-		ok(t, send(t, s, c, asking("orders", tag), tag))
+		ok(t, send(t, s, c, headerWith("orders", tag), tag))
 	}
 }
 
@@ -31,16 +31,16 @@ func TestPopsGetOnlyTheirTags(t *testing.T) {
 	for name, order := range map[string]func(*pop.Request){"any order": func(*pop.Request) {},
 		"in order": inOrder("")} {
 		t.Run(name, func(t *testing.T) {
-			noted := make(chan core.Delivery, 100)
+			recorded := make(chan core.Delivery, 100)
 			s := open(t, vfs.NewMem(),
-				"log", func(o *core.Options) { o.Delivered = func(d core.Delivery) { noted <- d } })
+				"log", func(o *core.Options) { o.Delivered = func(d core.Delivery) { recorded <- d } })
 			defer s.Close()
 			c := core.NewClient(addr, "grpc")
-			twins(t, s, c)
+			sendCollidingTags(t, s, c)
 			for range 2 { // the second pop is a redelivery: from the retry topic, or in place if ordered
-				popExpect(t, s, popping(c, 32, ofTag("US"), order, invisible(50), waiting(20_000)), "US", "US")
+				popExpect(t, s, popRequest(c, 32, ofTag("US"), order, invisible(50), longPoll(20_000)), "US", "US")
 			}
-			if d := <-noted; d.Messages != 2 || d.Filtered != 4 || !slices.Equal(d.Skipped, []int64{1, 3, 4, 5}) {
+			if d := <-recorded; d.Messages != 2 || d.Filtered != 4 || !slices.Equal(d.Skipped, []int64{1, 3, 4, 5}) {
 				t.Errorf("recorded delivery: %+v", d)
 			}
 		})
@@ -48,18 +48,18 @@ func TestPopsGetOnlyTheirTags(t *testing.T) {
 }
 
 // If the subscription changes, in-flight messages that no longer match count as consumed and do not block the queue.
-func TestAnOrderedQueuePassesOverWhatIsNotWantedAnyMore(t *testing.T) {
-	synctest.Test(t, testAnOrderedQueuePassesOverWhatIsNotWantedAnyMore)
+func TestOrderedPopSkipsUnsubscribedMessages(t *testing.T) {
+	synctest.Test(t, testOrderedPopSkipsUnsubscribedMessages)
 }
 
-func testAnOrderedQueuePassesOverWhatIsNotWantedAnyMore(t *testing.T) {
+func testOrderedPopSkipsUnsubscribedMessages(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "grpc")
-	twins(t, s, c)
-	popExpect(t, s, popping(c, 2, inOrder(""), invisible(50)), "US", "V4")
-	ackAll(t, s, c, popExpect(t, s, popping(c, 32, inOrder(""), ofTag("US"), waiting(20_000)), "US"))
-	got := popExpect(t, s, popping(c, 32, inOrder(""), ofTag("US"), waiting(20_000)), "US")
+	sendCollidingTags(t, s, c)
+	popExpect(t, s, popRequest(c, 2, inOrder(""), invisible(50)), "US", "V4")
+	ackAll(t, s, c, popExpect(t, s, popRequest(c, 32, inOrder(""), ofTag("US"), longPoll(20_000)), "US"))
+	got := popExpect(t, s, popRequest(c, 32, inOrder(""), ofTag("US"), longPoll(20_000)), "US")
 	if at := got[0].v.QueueOffset(); at != 2 {
 		t.Errorf("the next pop got offset %d, want 2", at)
 	}
@@ -67,15 +67,15 @@ func testAnOrderedQueuePassesOverWhatIsNotWantedAnyMore(t *testing.T) {
 
 // A pull with Exact, used for clients that do not filter tags themselves, compares the tag. Other pulls compare only
 // its hash.
-func TestPullsForClientsThatDoNotCompareTags(t *testing.T) {
+func TestPullWithExactTags(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "grpc")
-	twins(t, s, c)
+	sendCollidingTags(t, s, c)
 	for exact, want := range map[bool][]string{true: {"US", "US"}, false: {"US", "V4", "US", "V4", "V4"}} {
 		r := pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: "orders", Subscription: "US", Exact: exact})
 		var got []string
-		for _, v := range stored(r.Body) {
+		for _, v := range parseAll(r.Body) {
 			got = append(got, string(v.Body()))
 		}
 		if !slices.Equal(got, want) || r.Messages != len(want) || r.NextBegin != 6 {

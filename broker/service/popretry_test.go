@@ -12,36 +12,36 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-func by(group, topic string) func(*pop.Request) {
+func forGroup(group, topic string) func(*pop.Request) {
 	return func(r *pop.Request) { r.Group, r.Topic = group, topic }
 }
 
 // Underscores in names must not make two groups share a retry topic. Each group gets only its own retries.
-func TestRetriesAreTheirGroups(t *testing.T) {
-	synctest.Test(t, testRetriesAreTheirGroups)
+func TestRetryTopicsDoNotCollide(t *testing.T) {
+	synctest.Test(t, testRetryTopicsDoNotCollide)
 }
 
-func testRetriesAreTheirGroups(t *testing.T) {
+func testRetryTopicsDoNotCollide(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
-	ok(t, send(t, s, c, asking("Order_Topic", "a"), "of Order_Topic"))
-	ok(t, send(t, s, c, asking("Topic", "b"), "of Topic"))
+	ok(t, send(t, s, c, headerWith("Order_Topic", "a"), "of Order_Topic"))
+	ok(t, send(t, s, c, headerWith("Topic", "b"), "of Topic"))
 	for range 4 { // the first round reads the topic itself
-		popExpect(t, s, popping(c, 32, by("G", "Order_Topic"), invisible(50), waiting(20_000)), "of Order_Topic")
-		popExpect(t, s, popping(c, 32, by("G_Order", "Topic"), invisible(50), waiting(20_000)), "of Topic")
+		popExpect(t, s, popRequest(c, 32, forGroup("G", "Order_Topic"), invisible(50), longPoll(20_000)), "of Order_Topic")
+		popExpect(t, s, popRequest(c, 32, forGroup("G_Order", "Topic"), invisible(50), longPoll(20_000)), "of Topic")
 	}
 }
 
 // legacyRetry describes a retry for storeLegacyRetries. first is the original message.
-type oldCopy struct {
+type legacyRetry struct {
 	group string // group that popped the message; empty for a pull consumer's send-back
 	first message.View
 }
 
 // storeLegacyRetries stores pop retries as the first release did: in %RETRY%group_topic, marked with the group that
 // popped them.
-func storeOld(t *testing.T, s *Service, c *core.Client, topic string, copies ...oldCopy) {
+func storeLegacyRetries(t *testing.T, s *Service, c *core.Client, topic string, copies ...legacyRetry) {
 	t.Helper()
 	own := topic[len(RetryPrefix):] // a retry topic only accepts sends if its group exists
 	if _, err := s.Admin.EnsureGroup(context.Background(), own); err != nil {
@@ -67,25 +67,25 @@ func storeOld(t *testing.T, s *Service, c *core.Client, topic string, copies ...
 
 // Retries stored under the legacy retry topic name are delivered only to the group that they belong to. If they expire
 // again, they are redelivered from the new retry topic.
-func TestRetriesOfTheFirstReleaseAreDelivered(t *testing.T) {
-	synctest.Test(t, testRetriesOfTheFirstReleaseAreDelivered)
+func TestLegacyRetriesAreDelivered(t *testing.T) {
+	synctest.Test(t, testLegacyRetriesAreDelivered)
 }
 
-func testRetriesOfTheFirstReleaseAreDelivered(t *testing.T) {
+func testLegacyRetriesAreDelivered(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
-	ok(t, send(t, s, c, asking("Order_Topic", "a"), "new"))
-	ok(t, send(t, s, c, asking("Topic", "a"), "new"))
-	first, other := next(t, s, c, "Order_Topic", 0), next(t, s, c, "Topic", 0)
-	theirs, wrong := []oldCopy{{"G", first}, {"G_Order", other}, {}}, []oldCopy{{"G", other}, {"G_Order", first}}
-	storeOld(t, s, c, "%RETRY%G_Order_Topic", append(theirs, wrong...)...)
+	ok(t, send(t, s, c, headerWith("Order_Topic", "a"), "new"))
+	ok(t, send(t, s, c, headerWith("Topic", "a"), "new"))
+	first, other := awaitMessage(t, s, c, "Order_Topic", 0), awaitMessage(t, s, c, "Topic", 0)
+	theirs, wrong := []legacyRetry{{"G", first}, {"G_Order", other}, {}}, []legacyRetry{{"G", other}, {"G_Order", first}}
+	storeLegacyRetries(t, s, c, "%RETRY%G_Order_Topic", append(theirs, wrong...)...)
 	for group, topic := range map[string]string{"G": "Order_Topic", "G_Order": "Topic"} {
 		want := map[string][]string{"G": {"again Order_Topic", "new"}, "G_Order": {"again Topic", "new"}}[group]
 		for try := range 2 {
-			got := popSome(t, s, popping(c, 32, by(group, topic), invisible(50), waiting(20_000)))
+			got := popSome(t, s, popRequest(c, 32, forGroup(group, topic), invisible(50), longPoll(20_000)))
 			for len(got) < len(want) {
-				got = append(got, popSome(t, s, popping(c, 32, by(group, topic), invisible(50), waiting(20_000)))...)
+				got = append(got, popSome(t, s, popRequest(c, 32, forGroup(group, topic), invisible(50), longPoll(20_000)))...)
 			}
 			bodies := bodiesOf(got)
 			slices.Sort(bodies)
@@ -95,34 +95,34 @@ func testRetriesOfTheFirstReleaseAreDelivered(t *testing.T) {
 		}
 	}
 	r := pullOnce(s, &PullRequest{Client: c, Group: "G_Order_Topic", Topic: "%RETRY%G_Order_Topic"})
-	if got := stored(r.Body); len(got) != 1 || string(got[0].Body()) != "own" || r.NextBegin != 5 {
+	if got := parseAll(r.Body); len(got) != 1 || string(got[0].Body()) != "own" || r.NextBegin != 5 {
 		t.Errorf("the pull group that owns the retry topic got %d messages, next offset %d; want 1 and 5", len(got), r.NextBegin)
 	}
 }
 
 // A retry can be acknowledged with a handle issued before an upgrade, and with the original topic's name instead of
 // the retry topic's.
-func TestOldHandlesOfRetriesAreGood(t *testing.T) {
-	synctest.Test(t, testOldHandlesOfRetriesAreGood)
+func TestLegacyRetryHandlesAreValid(t *testing.T) {
+	synctest.Test(t, testLegacyRetryHandlesAreValid)
 }
 
-func testOldHandlesOfRetriesAreGood(t *testing.T) {
+func testLegacyRetryHandlesAreValid(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
-	ok(t, send(t, s, c, asking("orders", "a"), "new"))
-	storeOld(t, s, c, "%RETRY%g_orders", oldCopy{"g", next(t, s, c, "orders", 0)})
-	got := popSome(t, s, popping(c, 32))
-	ackAll(t, s, c, slices.DeleteFunc(slices.Clone(got), func(g gotten) bool { return g.body() != "new" }))
-	old := got[slices.IndexFunc(got, func(g gotten) bool { return g.body() != "new" })]
+	ok(t, send(t, s, c, headerWith("orders", "a"), "new"))
+	storeLegacyRetries(t, s, c, "%RETRY%g_orders", legacyRetry{"g", awaitMessage(t, s, c, "orders", 0)})
+	got := popSome(t, s, popRequest(c, 32))
+	ackAll(t, s, c, slices.DeleteFunc(slices.Clone(got), func(g received) bool { return g.body() != "new" }))
+	old := got[slices.IndexFunc(got, func(g received) bool { return g.body() != "new" })]
 	a := old.ack(c)
 	a.Topic = "%RETRY%g_orders"
 	if err := ackOne(s, a); err != nil || committedAt(s, a.Topic, 0) != 1 {
 		t.Errorf("ack with a legacy handle: %v, offset %d", err, committedAt(s, a.Topic, 0))
 	}
-	ok(t, send(t, s, c, asking("orders", "a"), "again"))
-	popSome(t, s, popping(c, 32, invisible(50)))
-	a = popSome(t, s, popping(c, 32, waiting(20_000)))[0].ack(c)
+	ok(t, send(t, s, c, headerWith("orders", "a"), "again"))
+	popSome(t, s, popRequest(c, 32, invisible(50)))
+	a = popSome(t, s, popRequest(c, 32, longPoll(20_000)))[0].ack(c)
 	a.Topic = "orders"
 	if err := ackOne(s, a); err != nil || committedAt(s, "%RETRY%g+orders", 0) != 1 {
 		t.Errorf("ack with the original topic: %v, offset %d", err, committedAt(s, "%RETRY%g+orders", 0))
@@ -131,20 +131,20 @@ func testOldHandlesOfRetriesAreGood(t *testing.T) {
 
 // Deleting a group or topic deletes its pop retry topics, so that a new one with the same name does not inherit the
 // retries.
-func TestRetriesGoWithTheirGroupAndTopic(t *testing.T) {
-	synctest.Test(t, testRetriesGoWithTheirGroupAndTopic)
+func TestRetriesAreDeletedWithGroupOrTopic(t *testing.T) {
+	synctest.Test(t, testRetriesAreDeletedWithGroupOrTopic)
 }
 
-func testRetriesGoWithTheirGroupAndTopic(t *testing.T) {
+func testRetriesAreDeletedWithGroupOrTopic(t *testing.T) {
 	ctx := context.Background()
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
 	exists := func(topic string) bool { _, ok := s.Admin.Topic(topic); return ok }
 	for _, topic := range []string{"a", "b"} {
-		ok(t, send(t, s, c, asking(topic, "a"), "x"))
-		popSome(t, s, popping(c, 1, by("g", topic), invisible(50)))
-		popSome(t, s, popping(c, 1, by("g", topic), waiting(20_000)))
+		ok(t, send(t, s, c, headerWith(topic, "a"), "x"))
+		popSome(t, s, popRequest(c, 1, forGroup("g", topic), invisible(50)))
+		popSome(t, s, popRequest(c, 1, forGroup("g", topic), longPoll(20_000)))
 	}
 	if err := s.Admin.DeleteTopic(ctx, "a"); err != nil || exists("%RETRY%g+a") || !exists("%RETRY%g+b") {
 		t.Errorf("after deleting topic a: %v", err)

@@ -22,7 +22,7 @@ import (
 )
 
 // putPriorityTopic creates or updates the priority topic "alarms" with the given number of queues.
-func alarms(t testing.TB, s *Service, queues int32) {
+func putPriorityTopic(t testing.TB, s *Service, queues int32) {
 	t.Helper()
 	topic := catalog.NewTopic("alarms", queues)
 	topic.Attributes = map[string]string{catalog.MessageType: catalog.TypePriority}
@@ -32,22 +32,22 @@ func alarms(t testing.TB, s *Service, queues int32) {
 }
 
 // sendPriorities sends one message for each priority, with the priority as its body.
-func urgent(t testing.TB, s *Service, c *core.Client, priorities ...int) {
+func sendPriorities(t testing.TB, s *Service, c *core.Client, priorities ...int) {
 	t.Helper()
 	for _, n := range priorities {
-		ok(t, send(t, s, c, asking("alarms", "a", message.PropPriority, strconv.Itoa(n)), strconv.Itoa(n)))
+		ok(t, send(t, s, c, headerWith("alarms", "a", message.PropPriority, strconv.Itoa(n)), strconv.Itoa(n)))
 	}
 }
 
 // popAll pops one message at a time until none is left, and returns the bodies.
-func popped(t testing.TB, s *Service, c *core.Client, change ...func(*pop.Request)) (bodies []string) {
+func popAll(t testing.TB, s *Service, c *core.Client, change ...func(*pop.Request)) (bodies []string) {
 	t.Helper()
 	for {
-		r := popOnce(s, popping(c, 1, append([]func(*pop.Request){by("g", "alarms")}, change...)...))
+		r := popOnce(s, popRequest(c, 1, append([]func(*pop.Request){forGroup("g", "alarms")}, change...)...))
 		if r.Code != core.CodeSuccess {
 			return bodies
 		}
-		for _, v := range stored(r.Body) {
+		for _, v := range parseAll(r.Body) {
 			bodies = append(bodies, string(v.Body()))
 		}
 		r.Release()
@@ -56,11 +56,11 @@ func popped(t testing.TB, s *Service, c *core.Client, change ...func(*pop.Reques
 
 // In a topic of any type, a message's priority selects its queue, capped at the last one. The priority is ignored if
 // it is not a non-negative 32-bit number, or if the message is ordered or delayed.
-func TestAPriorityIsAQueue(t *testing.T) {
+func TestPrioritySelectsQueue(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
-	alarms(t, s, 4)
+	putPriorityTopic(t, s, 4)
 	for _, row := range []struct {
 		props []string
 		queue int32
@@ -73,7 +73,7 @@ func TestAPriorityIsAQueue(t *testing.T) {
 		{[]string{"3", message.PropTimerDeliverMillis, "5"}, 1, ""},
 	} {
 		for _, topic := range []string{"alarms", "orders"} {
-			h := asking(topic, "a", append([]string{message.PropPriority}, row.props...)...)
+			h := headerWith(topic, "a", append([]string{message.PropPriority}, row.props...)...)
 			h.QueueID = 1
 			r := ok(t, send(t, s, c, h, "x"))
 			if r.QueueID != row.queue {
@@ -86,7 +86,7 @@ func TestAPriorityIsAQueue(t *testing.T) {
 			}
 		}
 	}
-	r := ok(t, send(t, s, c, asking("alarms", "a", message.PropPriority, "3", message.PropDelay, "18"), "later"))
+	r := ok(t, send(t, s, c, headerWith("alarms", "a", message.PropPriority, "3", message.PropDelay, "18"), "later"))
 	if r.Due == 0 || r.QueueID != 0 {
 		t.Errorf("delayed message: %+v", r)
 	}
@@ -102,12 +102,12 @@ func TestHigherPrioritiesAreDeliveredFirst(t *testing.T) {
 	} {
 		s := open(t, vfs.NewMem(), "log", func(o *core.Options) { o.Priorities = row.settings })
 		c := core.NewClient(addr, "remoting")
-		alarms(t, s, 4)
-		urgent(t, s, c, 2, 0, 3, 1, 7, 2)
-		if got := popped(t, s, c); !slices.Equal(got, row.want) {
+		putPriorityTopic(t, s, 4)
+		sendPriorities(t, s, c, 2, 0, 3, 1, 7, 2)
+		if got := popAll(t, s, c); !slices.Equal(got, row.want) {
 			t.Errorf("%s: %v", name, got)
 		}
-		all := popSome(t, s, popping(c, 32, by("h", "alarms")))
+		all := popSome(t, s, popRequest(c, 32, forGroup("h", "alarms")))
 		if got := bodiesOf(all); !slices.Equal(got, row.want) {
 			t.Errorf("%s, all at once: %v", name, got)
 		}
@@ -116,11 +116,11 @@ func TestHigherPrioritiesAreDeliveredFirst(t *testing.T) {
 }
 
 // With a priority factor of 0, a group's pops ignore priorities and start at a random queue.
-func TestPrioritiesOfAGroupThatHasNone(t *testing.T) {
+func TestGroupCanIgnorePriorities(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
-	alarms(t, s, 4)
+	putPriorityTopic(t, s, 4)
 	g := catalog.NewGroup("g")
 	g.Attributes = map[string]string{priority.FactorAttribute: "0"}
 	if err := s.Admin.PutGroup(context.Background(), g); err != nil {
@@ -128,8 +128,8 @@ func TestPrioritiesOfAGroupThatHasNone(t *testing.T) {
 	}
 	firsts := map[string]bool{}
 	for range 64 { // fails by chance in one of 4^63 runs
-		urgent(t, s, c, 0, 1, 2, 3)
-		got := popped(t, s, c)
+		sendPriorities(t, s, c, 0, 1, 2, 3)
+		got := popAll(t, s, c)
 		if len(got) != 4 {
 			t.Fatal(got)
 		}
@@ -142,30 +142,30 @@ func TestPrioritiesOfAGroupThatHasNone(t *testing.T) {
 
 // Priorities also hold for concurrent pops: a message is delivered only when at most one batch remains in each queue
 // of higher priority.
-func TestPrioritiesOfManyPopsAtOnce(t *testing.T) {
+func TestPrioritiesWithConcurrentPops(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
-	alarms(t, s, 4)
+	putPriorityTopic(t, s, 4)
 	const each, clients, batch = 400, 8, 5
 	var all []int
 	for n := range 4 * each {
 		all = append(all, n%4)
 	}
-	urgent(t, s, c, all...)
+	sendPriorities(t, s, c, all...)
 	var mu sync.Mutex
 	seen := map[int32]int{}
 	var workers sync.WaitGroup
 	for range clients {
 		workers.Go(func() {
 			for {
-				r := popOnce(s, popping(c, batch, by("g", "alarms"), waiting(300)))
+				r := popOnce(s, popRequest(c, batch, forGroup("g", "alarms"), longPoll(300)))
 				if r.Code != core.CodeSuccess {
 					return
 				}
 				lowest := int32(4)
 				mu.Lock()
-				for _, v := range stored(r.Body) {
+				for _, v := range parseAll(r.Body) {
 					seen[v.QueueID()]++
 					lowest = min(lowest, v.QueueID())
 				}
@@ -190,7 +190,7 @@ func TestPrioritiesOfManyPopsAtOnce(t *testing.T) {
 }
 
 // waitForRetries waits until the retry topic of "alarms" and group g holds n messages.
-func expire(t *testing.T, s *Service, n int64) {
+func waitForRetries(t *testing.T, s *Service, n int64) {
 	t.Helper()
 	testenv.Eventually(t, "the messages reach the retry topic", func() bool {
 		e, ok := s.Inspect.Topic(pop.RetryTopic("alarms", "g"))
@@ -198,7 +198,7 @@ func expire(t *testing.T, s *Service, n int64) {
 	})
 }
 
-func TestRetriesOfPriorities(t *testing.T) {
+func TestPriorityRetryOrder(t *testing.T) {
 	for name, row := range map[string]struct {
 		settings priority.Settings
 		want     []string
@@ -218,19 +218,19 @@ func TestRetriesOfPriorities(t *testing.T) {
 			s := open(t, vfs.NewMem(), "log", func(o *core.Options) { o.Priorities = row.settings })
 			defer s.Close()
 			c := core.NewClient(addr, "remoting")
-			alarms(t, s, 4)
-			urgent(t, s, c, 1, 2, 9)
-			got := popSome(t, s, popping(c, 32, by("g", "alarms")))
-			slices.SortFunc(got, func(a, b gotten) int { return strings.Compare(a.body(), b.body()) })
+			putPriorityTopic(t, s, 4)
+			sendPriorities(t, s, c, 1, 2, 9)
+			got := popSome(t, s, popRequest(c, 32, forGroup("g", "alarms")))
+			slices.SortFunc(got, func(a, b received) int { return strings.Compare(a.body(), b.body()) })
 			for i, g := range got { // so that the retries are stored in this order
 				g.topic = "alarms"
 				if _, err := changeOne(s, &pop.ChangeRequest{AckRequest: *g.ack(c), InvisibleMillis: 1}); err != nil {
 					t.Fatal(err)
 				}
-				expire(t, s, int64(i+1))
+				waitForRetries(t, s, int64(i+1))
 			}
-			urgent(t, s, c, 0, 3)
-			if got := popped(t, s, c); !slices.Equal(got, row.want) {
+			sendPriorities(t, s, c, 0, 3)
+			if got := popAll(t, s, c); !slices.Equal(got, row.want) {
 				t.Errorf("%v", got)
 			}
 			if e, _ := s.Admin.Topic(pop.RetryTopic("alarms", "g")); e.ReadQueues != row.queues {
@@ -241,26 +241,26 @@ func TestRetriesOfPriorities(t *testing.T) {
 }
 
 // The retry topic gains queues when its topic does, but never loses any.
-func TestQueuesOfRetriesGrow(t *testing.T) {
-	synctest.Test(t, testQueuesOfRetriesGrow)
+func TestRetryTopicGainsQueues(t *testing.T) {
+	synctest.Test(t, testRetryTopicGainsQueues)
 }
 
-func testQueuesOfRetriesGrow(t *testing.T) {
+func testRetryTopicGainsQueues(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log", func(o *core.Options) { o.Priorities.SeparateRetries = true })
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
 	stored := int64(0)
 	for _, row := range [][2]int32{{2, 2}, {5, 5}, {1, 5}} {
-		alarms(t, s, row[0])
-		urgent(t, s, c, 9)
-		popSome(t, s, popping(c, 1, by("g", "alarms"), invisible(1)))
+		putPriorityTopic(t, s, row[0])
+		sendPriorities(t, s, c, 9)
+		popSome(t, s, popRequest(c, 1, forGroup("g", "alarms"), invisible(1)))
 		stored++
-		expire(t, s, stored)
+		waitForRetries(t, s, stored)
 		if e, _ := s.Admin.Topic(pop.RetryTopic("alarms", "g")); e.ReadQueues != row[1] || e.WriteQueues != row[1] {
 			t.Errorf("with %d queues: %+v", row[0], e)
 		}
 	}
-	got := popped(t, s, c)
+	got := popAll(t, s, c)
 	if want := []string{"9", "9", "9"}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want all three retries", got)
 	}
@@ -275,15 +275,15 @@ func testPopsWaitForAnyPriority(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
-	alarms(t, s, 3)
+	putPriorityTopic(t, s, 3)
 	for n := range 3 {
 		got := make(chan *pop.Result, 1)
-		s.Pop.Receive(popping(c, 1, by("g", "alarms"), waiting(20_000)), func(r *pop.Result) { got <- r })
+		s.Pop.Receive(popRequest(c, 1, forGroup("g", "alarms"), longPoll(20_000)), func(r *pop.Result) { got <- r })
 		testenv.Eventually(t, "the pop is waiting", func() bool { return s.Pop.PendingPolls() == 1 })
-		urgent(t, s, c, n)
+		sendPriorities(t, s, c, n)
 		select {
 		case r := <-got:
-			if all := stored(r.Body); len(all) != 1 || string(all[0].Body()) != fmt.Sprint(n) {
+			if all := parseAll(r.Body); len(all) != 1 || string(all[0].Body()) != fmt.Sprint(n) {
 				t.Errorf("priority %d: %+v", n, r)
 			}
 		case <-time.After(10 * time.Second):
@@ -293,14 +293,14 @@ func testPopsWaitForAnyPriority(t *testing.T) {
 }
 
 // Inspection reports a topic's priority order, and since when each queue has had undelivered messages.
-func TestInspectionTellsPriorities(t *testing.T) {
+func TestInspectionReportsPriorities(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
-	alarms(t, s, 3)
+	putPriorityTopic(t, s, 3)
 	start := time.Now().UnixMilli()
-	urgent(t, s, c, 0, 2)
-	popExpect(t, s, popping(c, 1, by("g", "alarms")), "2")
+	sendPriorities(t, s, c, 0, 2)
+	popExpect(t, s, popRequest(c, 1, forGroup("g", "alarms")), "2")
 	if e, _ := s.Inspect.Topic("alarms"); e.Priorities != "highest-first" {
 		t.Errorf("order %q", e.Priorities)
 	}

@@ -15,7 +15,7 @@ import (
 
 // As in RocketMQ, queues are removed in two steps: first the write queues, then the read queues. The second step is
 // rejected while the queues have a backlog.
-func TestQueuesThatAreNotReadStay(t *testing.T) {
+func TestQueuesWithBacklogCannotBeRemoved(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	put := func(read, write int32) *core.Error {
@@ -34,7 +34,7 @@ func TestQueuesThatAreNotReadStay(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	refuses := func(read, write int32, why string) {
+	wantRejected := func(read, write int32, why string) {
 		t.Helper()
 		if err := put(read, write); err == nil || err.Code != core.CodeInvalidParameter ||
 			!strings.Contains(err.Text, why) {
@@ -49,12 +49,12 @@ func TestQueuesThatAreNotReadStay(t *testing.T) {
 		ok(t, send(t, s, c, header("orders", "x", 3), "m"))
 	}
 	commit(1)
-	refuses(2, 4, "messages sent to queue 2 would never be read")
-	refuses(2, 2, "reduce the write queues to 2 first")
+	wantRejected(2, 4, "messages sent to queue 2 would never be read")
+	wantRejected(2, 2, "reduce the write queues to 2 first")
 	if err := put(4, 2); err != nil {
 		t.Fatal(err)
 	}
-	refuses(2, 2, "group g still has a backlog of 1 messages in queue 3")
+	wantRejected(2, 2, "group g still has a backlog of 1 messages in queue 3")
 	commit(2)
 	if err := put(2, 2); err != nil {
 		t.Fatal(err)
@@ -69,12 +69,12 @@ func TestQueuesThatAreNotReadStay(t *testing.T) {
 
 // If a topic loses queues while delayed or transactional messages for them are pending, those messages go to a queue
 // that is still readable.
-func TestWhatWaitedComesInAQueueThatIsRead(t *testing.T) {
-	synctest.Test(t, testWhatWaitedComesInAQueueThatIsRead)
+func TestPendingMessagesMoveToReadableQueue(t *testing.T) {
+	synctest.Test(t, testPendingMessagesMoveToReadableQueue)
 }
 
-func testWhatWaitedComesInAQueueThatIsRead(t *testing.T) {
-	s := open(t, vfs.NewMem(), "log", quick, patient)
+func testPendingMessagesMoveToReadableQueue(t *testing.T) {
+	s := open(t, vfs.NewMem(), "log", shortDelays, noTxnChecks)
 	defer s.Close()
 	put := func(queues int32) {
 		if err := s.Admin.PutTopic(t.Context(), catalog.NewTopic("orders", queues)); err != nil {
@@ -84,7 +84,7 @@ func testWhatWaitedComesInAQueueThatIsRead(t *testing.T) {
 	put(6)
 	c := core.NewClient(addr, "remoting")
 	toLast := func(id string, props ...string) Result {
-		h := asking("orders", id, props...)
+		h := headerWith("orders", id, props...)
 		h.QueueID = 3
 		return ok(t, send(t, s, c, h, id))
 	}
@@ -94,14 +94,14 @@ func testWhatWaitedComesInAQueueThatIsRead(t *testing.T) {
 		toLast("committed, then delayed", "TRAN_MSG", "true", "PGROUP", "pg", "DELAY", "1")}
 	put(3)
 	for _, r := range halves {
-		if err := end(t, s, EndTxn{Client: c, Group: "pg", Offset: r.QueueOffset, Position: r.Position,
+		if err := endTxn(t, s, EndTxn{Client: c, Group: "pg", Offset: r.QueueOffset, Position: r.Position,
 			Decision: TxnCommit}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	got := map[string]int32{}
 	for i := range int64(4) {
-		v := next(t, s, c, "orders", i)
+		v := awaitMessage(t, s, c, "orders", i)
 		got[string(v.Body())] = v.QueueID()
 	}
 	if len(got) != 4 || got["scheduled"]+got["committed"] != 0 {
@@ -110,7 +110,7 @@ func testWhatWaitedComesInAQueueThatIsRead(t *testing.T) {
 }
 
 // When the broker picks the queue for a send, it picks a readable one.
-func TestTheBrokerChoosesAQueueThatIsRead(t *testing.T) {
+func TestBrokerChoosesReadableQueue(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	x := catalog.NewTopic("orders", 8)
@@ -128,21 +128,21 @@ func TestTheBrokerChoosesAQueueThatIsRead(t *testing.T) {
 
 // A transaction whose topic was deleted cannot be committed. Its message ends up in the topic for discarded
 // transactions.
-func TestATransactionOfADeletedTopicIsGivenUp(t *testing.T) {
+func TestTransactionOfDeletedTopicIsDiscarded(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log", func(o *core.Options) {
 		o.Transactions = txn.Settings{TimeoutMillis: 40, IntervalMillis: 40, ChecksMax: 2, MaxAgeMillis: 3_600_000}
 	})
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
-	r := half(t, s, c, "orphan")
+	r := sendHalf(t, s, c, "orphan")
 	if err := s.Admin.DeleteTopic(t.Context(), "orders"); err != nil {
 		t.Fatal(err)
 	}
-	if err := end(t, s, EndTxn{Client: c, Group: "pg", Offset: r.QueueOffset, Position: r.Position,
+	if err := endTxn(t, s, EndTxn{Client: c, Group: "pg", Offset: r.QueueOffset, Position: r.Position,
 		Decision: TxnCommit}); err == nil || err.Code != core.CodeTopicNotExist {
 		t.Errorf("commit to a deleted topic: got %v, want CodeTopicNotExist", err)
 	}
-	if v := next(t, s, c, txn.ParkTopic, 0); string(v.Body()) != "body orphan" {
+	if v := awaitMessage(t, s, c, txn.ParkTopic, 0); string(v.Body()) != "body orphan" {
 		t.Errorf("the discarded message is %q", v.Body())
 	}
 }

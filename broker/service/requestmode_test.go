@@ -15,7 +15,7 @@ func TestRequestModes(t *testing.T) {
 	fs, ctx := vfs.NewMem(), context.Background()
 	s := open(t, fs, "log")
 	c := core.NewClient(addr, "remoting")
-	orders(t, s, c, 1)
+	sendOrders(t, s, c, 1)
 	if _, err := s.Admin.EnsureGroup(ctx, "g"); err != nil {
 		t.Fatal(err)
 	}
@@ -93,7 +93,7 @@ func TestAssignments(t *testing.T) {
 	}
 }
 
-func TestModesOfATopicAreItsAttributes(t *testing.T) {
+func TestRequestModesAreTopicAttributes(t *testing.T) {
 	if got := modesOf(catalog.Topic{Name: "orders", Attributes: map[string]string{"message.type": "FIFO", modeAttrPrefix +
 		"g": "POP x"}}); len(got) != 1 || got[0].Mode != ModePop || got[0].PopShare != 0 {
 		t.Errorf("%+v", got)

@@ -12,7 +12,7 @@ import (
 )
 
 // sendAndConsume sends n messages to queue 0 of "orders", commits them all for group g, and returns the client.
-func committed(t *testing.T, s *Service, n int) *core.Client {
+func sendAndConsume(t *testing.T, s *Service, n int) *core.Client {
 	t.Helper()
 	c := core.NewClient(addr, "remoting")
 	for i := range n {
@@ -33,7 +33,7 @@ func commit(t *testing.T, s *Service, group string, at int64) {
 	}
 }
 
-func place(t *testing.T, s *Service, group string) int64 {
+func offsetOf(t *testing.T, s *Service, group string) int64 {
 	t.Helper()
 	at, err := s.Offsets.Query(group, "orders", 0, false)
 	if err != nil {
@@ -53,41 +53,41 @@ func reset(t *testing.T, s *Service, q ResetRequest) QueueReset {
 }
 
 // A consumer learns of an offset reset from its next pull. Its commits until then are stale and are ignored.
-func TestResetIsToldWithTheNextPull(t *testing.T) {
+func TestNextPullReportsReset(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
-	c := committed(t, s, 10)
+	c := sendAndConsume(t, s, 10)
 	p := reset(t, s, ResetRequest{QueueID: 0, Offset: 4})
 	if p.Committed != 10 || p.To != 4 || p.Again != 6 || p.Skipped != 0 || p.Oldest <= 0 || p.Newest < p.Oldest ||
-		place(t, s, "g") != 4 {
-		t.Fatalf("%+v, the group is at %d", p, place(t, s, "g"))
+		offsetOf(t, s, "g") != 4 {
+		t.Fatalf("%+v, the group is at %d", p, offsetOf(t, s, "g"))
 	}
 	commit(t, s, "g", 9)
 	pullOnce(s, &PullRequest{Client: c, Group: "other", Topic: "orders", Offset: 10, SysFlag: PullCommitOffset,
 		CommitOffset: 10})
-	if place(t, s, "g") != 4 || !s.Offsets.ResetPending("g", "orders", 0) || s.Offsets.ResetPending("other", "orders", 0) {
-		t.Fatalf("a stale commit moved the group to %d", place(t, s, "g"))
+	if offsetOf(t, s, "g") != 4 || !s.Offsets.ResetPending("g", "orders", 0) || s.Offsets.ResetPending("other", "orders", 0) {
+		t.Fatalf("a stale commit moved the group to %d", offsetOf(t, s, "g"))
 	}
 	r := pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: "orders", Offset: 10, SysFlag: PullCommitOffset,
 		CommitOffset: 10})
-	if r.Code != core.CodePullOffsetMoved || r.NextBegin != 4 || place(t, s, "g") != 4 {
-		t.Fatalf("pull: code %d, next %d; the group is at %d", r.Code, r.NextBegin, place(t, s, "g"))
+	if r.Code != core.CodePullOffsetMoved || r.NextBegin != 4 || offsetOf(t, s, "g") != 4 {
+		t.Fatalf("pull: code %d, next %d; the group is at %d", r.Code, r.NextBegin, offsetOf(t, s, "g"))
 	}
 	if r := pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: "orders", Offset: 4}); r.Code != core.CodeSuccess ||
 		r.Messages != 6 {
 		t.Fatalf("the reset was reported twice: code %d", r.Code)
 	}
 	commit(t, s, "g", 7)
-	if place(t, s, "g") != 7 {
-		t.Fatalf("a commit after the reset was ignored: the offset is %d", place(t, s, "g"))
+	if offsetOf(t, s, "g") != 7 {
+		t.Fatalf("a commit after the reset was ignored: the offset is %d", offsetOf(t, s, "g"))
 	}
 }
 
 // An offset reset immediately completes the group's pending long polls.
-func TestHeldPullIsToldOfAReset(t *testing.T) {
+func TestResetCompletesLongPoll(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
-	c := committed(t, s, 3)
+	c := sendAndConsume(t, s, 3)
 	mine, others := make(chan *PullResult, 1), make(chan *PullResult, 1)
 	for group, ch := range map[string]chan *PullResult{"g": mine, "other": others} {
 		s.Pull(&PullRequest{Client: c, Group: group, Topic: "orders", Offset: 3, SysFlag: PullSuspend,
@@ -103,10 +103,10 @@ func TestHeldPullIsToldOfAReset(t *testing.T) {
 }
 
 // A pending reset survives a broker restart. Once the group has seen it and committed, it is not reported again.
-func TestResetOutlivesTheBroker(t *testing.T) {
+func TestResetSurvivesRestart(t *testing.T) {
 	fs := vfs.NewMem()
 	s := open(t, fs, "log")
-	c := committed(t, s, 5)
+	c := sendAndConsume(t, s, 5)
 	reset(t, s, ResetRequest{QueueID: 0, Offset: 2})
 	for _, want := range []int{core.CodePullOffsetMoved, core.CodeSuccess} {
 		if err := s.Close(); err != nil {
@@ -126,10 +126,10 @@ func TestResetOutlivesTheBroker(t *testing.T) {
 	}
 }
 
-func TestWhereAResetGoes(t *testing.T) {
+func TestResetTargets(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
-	committed(t, s, 4)
+	sendAndConsume(t, s, 4)
 	commit(t, s, "g", 1)
 	for name, x := range map[string]struct {
 		q              ResetRequest
@@ -148,7 +148,7 @@ func TestWhereAResetGoes(t *testing.T) {
 		x.q.Group, x.q.Topic = "g", "orders"
 		got, err := s.Offsets.PlanReset(x.q)
 		if err != nil || got[0].To != x.to || got[0].Again != x.again || got[0].Skipped != x.skipped ||
-			place(t, s, "g") != 1 {
+			offsetOf(t, s, "g") != 1 {
 			t.Errorf("%s: got %+v, %v; want %+v", name, got, err, x)
 		}
 	}
@@ -165,10 +165,10 @@ func TestWhereAResetGoes(t *testing.T) {
 }
 
 // Deleting a group discards its pending resets.
-func TestMarkGoesWithTheGroup(t *testing.T) {
+func TestDeleteGroupClearsPendingReset(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
-	c := committed(t, s, 3)
+	c := sendAndConsume(t, s, 3)
 	reset(t, s, ResetRequest{QueueID: 0, Offset: 1})
 	if err := s.Admin.DeleteGroup(t.Context(), "g"); err != nil {
 		t.Fatal(err)
@@ -182,9 +182,9 @@ func TestMarkGoesWithTheGroup(t *testing.T) {
 func TestCloneOffsets(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
-	committed(t, s, 3)
+	sendAndConsume(t, s, 3)
 	all := func(string) bool { return true }
-	if n, err := s.Offsets.Clone("g", "h", "", "me", all); err != nil || n != 1 || place(t, s, "h") != 3 {
+	if n, err := s.Offsets.Clone("g", "h", "", "me", all); err != nil || n != 1 || offsetOf(t, s, "h") != 3 {
 		t.Fatalf("%d cloned, %v", n, err)
 	}
 	for name, wanted := range map[string]func(string) bool{"other": all, "orders": func(string) bool { return false }} {
@@ -201,7 +201,7 @@ func TestCloneOffsets(t *testing.T) {
 func TestTimeSpans(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
-	committed(t, s, 3)
+	sendAndConsume(t, s, 3)
 	commit(t, s, "g", 2)
 	spans, err := s.Offsets.TimeSpans("g", "orders")
 	if err != nil || len(spans) != 4 {
@@ -220,19 +220,19 @@ func TestTimeSpans(t *testing.T) {
 }
 
 // The event for an offset reset records its direction, the number of messages affected, and the old and new offsets.
-func TestAResetIsToldWithWhatItMeans(t *testing.T) {
-	var told []string
+func TestResetEvents(t *testing.T) {
+	var events []string
 	s := open(t, vfs.NewMem(), "log", func(o *core.Options) {
 		o.OnEvent = func(e journal.Event) {
 			if d := e.Detail; e.Kind == journal.AboutReset {
-				told = append(told, fmt.Sprintf("%s %s %s again=%s skipped=%s queues=%s by=%s from=%s; %s",
+				events = append(events, fmt.Sprintf("%s %s %s again=%s skipped=%s queues=%s by=%s from=%s; %s",
 					e.Topic, e.Group, d["effect"], d["messagesAgain"], d["messagesSkipped"], d["queues"], d["by"],
 					d["from"], d["offsets"]))
 			}
 		}
 	})
 	defer s.Close()
-	committed(t, s, 10)
+	sendAndConsume(t, s, 10)
 	reset(t, s, ResetRequest{QueueID: 0, Offset: 4})
 	reset(t, s, ResetRequest{QueueID: 0, Offset: -1, Millis: -1})
 	reset(t, s, ResetRequest{QueueID: 0, Offset: 10})
@@ -253,9 +253,9 @@ func TestAResetIsToldWithWhatItMeans(t *testing.T) {
 		"orders h reset-first again=0 skipped=0 queues=2 by=me from=g; broker-a/0 none→9, broker-a/1 none→0",
 		"orders h reset-none again=0 skipped=0 queues=2 by=me from=g; broker-a/0 9→9, broker-a/1 0→0",
 	}
-	for i := range max(len(want), len(told)) {
-		if i >= len(want) || i >= len(told) || want[i] != told[i] {
-			t.Fatalf("%q, want %q", told, want)
+	for i := range max(len(want), len(events)) {
+		if i >= len(want) || i >= len(events) || want[i] != events[i] {
+			t.Fatalf("%q, want %q", events, want)
 		}
 	}
 }

@@ -38,7 +38,7 @@ func testPullDuringRetention(t *testing.T) {
 	for i := 0; len(s.store.Shard.Log().Segments()) < 4; i++ {
 		ok(t, send(t, s, c, header("orders", fmt.Sprint("t", i), 0), strings.Repeat("x", 4000)))
 	}
-	for deadline := time.Now().Add(20 * time.Second); !s.sealedIn(t, 2); time.Sleep(5 * time.Millisecond) {
+	for deadline := time.Now().Add(20 * time.Second); !s.isSealed(t, 2); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("not sealed")
 		}
@@ -50,7 +50,7 @@ func testPullDuringRetention(t *testing.T) {
 	}
 	// Retention runs every 10 s. The log drops a segment before it closes and removes the file, so the file stays
 	// readable until it is gone.
-	taken := func() {
+	waitForDeletion := func() {
 		for deadline := time.Now().Add(30 * time.Second); time.Now().Before(deadline); time.Sleep(
 			5 * time.Millisecond) {
 			if _, err := os.Stat(first); errors.Is(err, os.ErrNotExist) {
@@ -59,7 +59,7 @@ func testPullDuringRetention(t *testing.T) {
 		}
 		t.Error("retention did not delete the segment")
 	}
-	during.Store(&taken)
+	during.Store(&waitForDeletion)
 	r := pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: "orders", Offset: from, Subscription: "*"})
 	kept, _ := s.Offsets.Min("orders", 0)
 	if r.Code != core.CodePullOffsetMoved || r.NextBegin != kept || kept <= from {
@@ -68,7 +68,7 @@ func testPullDuringRetention(t *testing.T) {
 }
 
 // isSealed reports whether the sidecar of the segment after seq has been written.
-func (s *Service) sealedIn(t *testing.T, seq int) bool {
+func (s *Service) isSealed(t *testing.T, seq int) bool {
 	t.Helper()
 	names, err := vfs.OS{}.List(s.store.Opts.Dir)
 	if err != nil {

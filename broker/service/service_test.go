@@ -173,7 +173,7 @@ func TestLongPollEndsInTime(t *testing.T) {
 			return r.Code == core.CodePullNotFound && r.WaitedMicros >= wait.Microseconds()
 		},
 		"pop": func(s *Service, c *core.Client) bool {
-			return popOnce(s, popping(c, 1, waiting(wait.Milliseconds()))).Code == core.CodePollingTimeout
+			return popOnce(s, popRequest(c, 1, longPoll(wait.Milliseconds()))).Code == core.CodePollingTimeout
 		},
 	}
 	synctest.Test(t, func(t *testing.T) {
@@ -181,7 +181,7 @@ func TestLongPollEndsInTime(t *testing.T) {
 		defer s.Close()
 		c := core.NewClient(addr, "remoting")
 		ok(t, send(t, s, c, header("orders", "x", 0), "first"))
-		if r := popOnce(s, popping(c, 1)); r.Messages != 1 {
+		if r := popOnce(s, popRequest(c, 1)); r.Messages != 1 {
 			t.Fatalf("%+v", r)
 		}
 		for name, poll := range polls {
@@ -198,11 +198,11 @@ func TestLongPollEndsInTime(t *testing.T) {
 	})
 }
 
-func TestRefusals(t *testing.T) {
-	synctest.Test(t, testRefusals)
+func TestInvalidSendsAreRejected(t *testing.T) {
+	synctest.Test(t, testInvalidSendsAreRejected)
 }
 
-func testRefusals(t *testing.T) {
+func testInvalidSendsAreRejected(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log", func(o *core.Options) { o.MaxMessage = 1000 })
 	defer s.Close()
 	if err := s.Admin.PutTopic(context.Background(),
@@ -409,7 +409,7 @@ func BenchmarkSend(b *testing.B) {
 }
 
 // A pull whose filter rejects every message is still recorded, because that explains why the group did not get them.
-func TestWhatIsFilteredOutIsNoted(t *testing.T) {
+func TestFilteredMessagesAreRecorded(t *testing.T) {
 	var got []core.Delivery
 	s := open(t, vfs.NewMem(),
 		"log", func(o *core.Options) { o.Delivered = func(d core.Delivery) { got = append(got, d) } })

@@ -39,7 +39,7 @@ func strandedBacklog(s *Service, reason string) (n int64) {
 func TestBacklogIncludesQueuesThatAreNotReadable(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
-	c := committed(t, s, 1)
+	c := sendAndConsume(t, s, 1)
 	setQueues := func(read, write int32) {
 		topic := catalog.NewTopic("orders", read)
 		topic.WriteQueues = write
@@ -69,7 +69,7 @@ func withHandles(r *pop.Request) { r.Handles = true }
 func sendBackOne(t *testing.T, s *Service, c *core.Client, topic string, offset int64) {
 	t.Helper()
 	r := ok(t, send(t, s, c, header(topic, "a", 0), "of "+topic))
-	ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: r.Position, MaxReconsumeTimes: -1}))
+	ok(t, sendBack(t, s, c, SendBackRequest{Group: "g", Position: r.Position, MaxReconsumeTimes: -1}))
 	if _, err := s.Offsets.Reset(ResetRequest{Group: "g", Topic: topic, QueueID: -1, Millis: -1}); err != nil {
 		t.Fatal(err)
 	}
@@ -82,7 +82,7 @@ func sendBackOne(t *testing.T, s *Service, c *core.Client, topic string, offset 
 
 func TestGRPCConsumersGetRetriesLeftByPullConsumers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := open(t, vfs.NewMem(), "log", quick)
+		s := open(t, vfs.NewMem(), "log", shortDelays)
 		defer s.Close()
 		c := core.NewClient(addr, "remoting")
 		if _, err := s.Admin.EnsureGroup(t.Context(), "g"); err != nil {
@@ -94,17 +94,17 @@ func TestGRPCConsumersGetRetriesLeftByPullConsumers(t *testing.T) {
 		payments := func(r *pop.Request) { r.Topic = "payments" }
 
 		s.SetMembership(consumers{topics, "remoting"})
-		if r := popOnce(s, popping(c, 10, withHandles, payments)); r.Messages != 0 {
+		if r := popOnce(s, popRequest(c, 10, withHandles, payments)); r.Messages != 0 {
 			t.Error("a retry was taken away from a pull consumer that is online")
 		}
 		s.SetMembership(consumers{topics, "grpc"})
 		if n, _ := backlog(t, s); n != 2 {
 			t.Errorf("backlog %d, want 2", n)
 		}
-		if r := popOnce(s, popping(c, 10, withHandles)); r.Messages != 0 {
+		if r := popOnce(s, popRequest(c, 10, withHandles)); r.Messages != 0 {
 			t.Error("a receive for orders skipped or took the retry of payments")
 		}
-		first := popSome(t, s, popping(c, 10, withHandles, payments))
+		first := popSome(t, s, popRequest(c, 10, withHandles, payments))
 		first[0].topic = "%RETRY%g"
 		if len(first) != 1 || first[0].body() != "of payments" || string(first[0].v.Topic()) != "payments" {
 			t.Fatalf("got %v", bodiesOf(first))
@@ -112,8 +112,8 @@ func TestGRPCConsumersGetRetriesLeftByPullConsumers(t *testing.T) {
 		ackAll(t, s, c, first)
 
 		// This one is not acknowledged in time, and continues as an ordinary retry of its own topic.
-		popSome(t, s, popping(c, 10, withHandles, invisible(1000)))
-		again := popSome(t, s, popping(c, 10, withHandles, waiting(10_000)))
+		popSome(t, s, popRequest(c, 10, withHandles, invisible(1000)))
+		again := popSome(t, s, popRequest(c, 10, withHandles, longPoll(10_000)))
 		if !slices.Equal(bodiesOf(again), []string{"of orders"}) || again[0].v.ReconsumeTimes() != 2 {
 			t.Fatalf("got %v with %d retries", bodiesOf(again), again[0].v.ReconsumeTimes())
 		}
@@ -129,8 +129,8 @@ func TestRetriesLeftByPopConsumersAreCounted(t *testing.T) {
 		s := open(t, vfs.NewMem(), "log")
 		defer s.Close()
 		c := core.NewClient(addr, "grpc")
-		orders(t, s, c, 1)
-		popSome(t, s, popping(c, 1, invisible(1000)))
+		sendOrders(t, s, c, 1)
+		popSome(t, s, popRequest(c, 1, invisible(1000)))
 		sleepUntil(t, func() bool { end, _ := s.Offsets.Max("%RETRY%g+orders", 0); return end == 1 })
 		s.SetMembership(consumers{members{topics: []string{"orders"}}, "remoting"})
 		if n, _ := backlog(t, s); n != 1 || strandedBacklog(s, inspect.PopRetries) != 1 {
@@ -159,7 +159,7 @@ func sleepUntil(t *testing.T, done func() bool) {
 func TestResetOfABroadcastingGroupIsRejected(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
-	committed(t, s, 2)
+	sendAndConsume(t, s, 2)
 	s.SetMembership(broadcasting{members{topics: []string{"orders"}}})
 	_, reset := s.Offsets.Reset(ResetRequest{Group: "g", Topic: "orders", QueueID: -1})
 	_, clone := s.Offsets.Clone("g", "h", "", "me", func(string) bool { return true })

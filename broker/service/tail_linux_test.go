@@ -19,7 +19,7 @@ import (
 // The tail of a pull response is sent to the socket directly from the log, instead of from the body. Both must hold
 // the same bytes, regardless of filtering and of how messages are spread over entries and segments. The tags US and V4
 // have the same hash.
-func TestAPullsTailIsTheEndOfItsBody(t *testing.T) {
+func TestPullTailMatchesBody(t *testing.T) {
 	dir := t.TempDir()
 	skipWithoutCachedReads(t, dir)
 	s := open(t, vfs.OS{}, filepath.Join(dir, "log"), func(o *core.Options) { o.Durable = false })

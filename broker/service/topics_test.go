@@ -12,16 +12,16 @@ import (
 
 // Creating a topic does not wait for the registration of other topics. The fake name servers respond only after they
 // have been notified of all ten topics.
-func TestTopicsAreMadeWhileNameServersAreTold(t *testing.T) {
+func TestTopicsAreCreatedConcurrently(t *testing.T) {
 	const topics = 10
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
-	heard, answer := make(chan string, topics), make(chan struct{})
+	notified, release := make(chan string, topics), make(chan struct{})
 	s.Admin.OnTopicChange(func(names ...string) {
 		for _, name := range names {
-			heard <- name
+			notified <- name
 		}
-		<-answer
+		<-release
 	})
 	var all sync.WaitGroup
 	for i := range topics {
@@ -33,13 +33,13 @@ func TestTopicsAreMadeWhileNameServersAreTold(t *testing.T) {
 	}
 	for seen := range topics {
 		select {
-		case <-heard:
+		case <-notified:
 		case <-time.After(10 * time.Second):
 			t.Errorf("only %d of %d topics were created while the name servers were blocked", seen, topics)
-			close(answer)
+			close(release)
 			return
 		}
 	}
-	close(answer)
+	close(release)
 	all.Wait()
 }

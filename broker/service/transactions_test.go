@@ -16,18 +16,18 @@ import (
 )
 
 // noTxnChecks uses the default transaction settings, under which no status check is due during a short test.
-func patient(o *core.Options) { o.Transactions = txn.DefaultSettings() }
+func noTxnChecks(o *core.Options) { o.Transactions = txn.DefaultSettings() }
 
-func end(t testing.TB, s *Service, e EndTxn) *core.Error {
+func endTxn(t testing.TB, s *Service, e EndTxn) *core.Error {
 	t.Helper()
 	ch := make(chan *core.Error, 1)
 	s.Transactions.End(&e, func(err *core.Error) { ch <- err })
 	return <-ch
 }
 
-func half(t testing.TB, s *Service, c *core.Client, id string, props ...string) Result {
+func sendHalf(t testing.TB, s *Service, c *core.Client, id string, props ...string) Result {
 	t.Helper()
-	return ok(t, send(t, s, c, asking("orders", id, append([]string{"TRAN_MSG", "true", "PGROUP", "pg"}, props...)...),
+	return ok(t, send(t, s, c, headerWith("orders", id, append([]string{"TRAN_MSG", "true", "PGROUP", "pg"}, props...)...),
 		"body "+id))
 }
 
@@ -37,10 +37,10 @@ func TestTransactionsAreCommittedOrRolledBack(t *testing.T) {
 }
 
 func testTransactionsAreCommittedOrRolledBack(t *testing.T) {
-	s := open(t, vfs.NewMem(), "log", patient, quick)
+	s := open(t, vfs.NewMem(), "log", noTxnChecks, shortDelays)
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
-	kept, gone, later := half(t, s, c, "kept"), half(t, s, c, "gone"), half(t, s, c, "later", "DELAY", "2")
+	kept, gone, later := sendHalf(t, s, c, "kept"), sendHalf(t, s, c, "gone"), sendHalf(t, s, c, "later", "DELAY", "2")
 	if kept.QueueID != 0 || string(kept.TransactionID) != "IDkept" || kept.QueueOffset != 0 || gone.QueueOffset != 1 {
 		t.Fatalf("results %+v %+v", kept, gone)
 	}
@@ -61,37 +61,37 @@ func testTransactionsAreCommittedOrRolledBack(t *testing.T) {
 		"no decision": {EndTxn{Client: c, Group: "pg", Offset: 0, Position: kept.Position, Decision: 5},
 			core.CodeInvalidParameter, "commitOrRollback 5"},
 	} {
-		if err := end(t, s, w.e); err == nil || err.Code != w.code || !strings.Contains(err.Text, w.text) {
+		if err := endTxn(t, s, w.e); err == nil || err.Code != w.code || !strings.Contains(err.Text, w.text) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if err := end(t, s, ends(kept, TxnUnknown)); err != nil {
+	if err := endTxn(t, s, ends(kept, TxnUnknown)); err != nil {
 		t.Errorf("not decided yet: %v", err)
 	}
 	for _, r := range []Result{later, kept} {
-		if err := end(t, s, ends(r, TxnCommit)); err != nil {
+		if err := endTxn(t, s, ends(r, TxnCommit)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := end(t, s, ends(gone, TxnRollback)); err != nil {
+	if err := endTxn(t, s, ends(gone, TxnRollback)); err != nil {
 		t.Fatal(err)
 	}
 	for r, again := range map[*Result]int32{&kept: TxnCommit, &gone: TxnRollback} { // late duplicates
-		if err := end(t, s, ends(*r, again)); err != nil {
+		if err := endTxn(t, s, ends(*r, again)); err != nil {
 			t.Errorf("the same decision again: %v", err)
 		}
-		if err := end(t, s, ends(*r, TxnCommit+TxnRollback-again)); err == nil ||
+		if err := endTxn(t, s, ends(*r, TxnCommit+TxnRollback-again)); err == nil ||
 			err.Code != core.CodeIllegalOperation {
 			t.Errorf("the opposite decision: %v", err)
 		}
 	}
-	v := next(t, s, c, "orders", 0)
+	v := awaitMessage(t, s, c, "orders", 0)
 	if string(v.Body()) != "body kept" || prop(v, "TRAN_MSG") != "" || prop(v, "REAL_TOPIC") != "" ||
 		prop(v, "PGROUP") != "pg" || v.SysFlag()&message.FlagTxMask != message.FlagTxCommit ||
 		v.PreparedOffset() != kept.QueueOffset {
 		t.Errorf("committed as %q with %q, flags %#x", v.Body(), v.Properties(), v.SysFlag())
 	}
-	if v := next(t, s, c, "orders", 1); string(v.Body()) != "body later" || prop(v, "TIMER_OUT_MS") == "" {
+	if v := awaitMessage(t, s, c, "orders", 1); string(v.Body()) != "body later" || prop(v, "TIMER_OUT_MS") == "" {
 		t.Errorf("the delayed message was delivered as %q with %q", v.Body(), v.Properties())
 	}
 	if n := s.Shard().Txn().Counts(); n.Open != 0 || n.Committed != 2 || n.RolledBack != 1 {
@@ -100,15 +100,15 @@ func testTransactionsAreCommittedOrRolledBack(t *testing.T) {
 }
 
 // fakeChecker is a producer that responds to transaction checks as the test directs.
-type asker struct {
-	mu      sync.Mutex
-	asked   []Check
-	senders []group.Sender
-	strange bool // the producer is not the one that sent the message
-	answer  func(*Check)
+type fakeChecker struct {
+	mu        sync.Mutex
+	checks    []Check
+	senders   []group.Sender
+	notSender bool // the producer is not the one that sent the message
+	respond   func(*Check)
 }
 
-func (a *asker) Producer(of group.Sender) (string, func(*Check), bool, bool) {
+func (a *fakeChecker) Producer(of group.Sender) (string, func(*Check), bool, bool) {
 	a.mu.Lock()
 	a.senders = append(a.senders, of)
 	a.mu.Unlock()
@@ -117,35 +117,35 @@ func (a *asker) Producer(of group.Sender) (string, func(*Check), bool, bool) {
 	}
 	return "client", func(k *Check) {
 		a.mu.Lock()
-		a.asked = append(a.asked, *k)
+		a.checks = append(a.checks, *k)
 		a.mu.Unlock()
-		a.answer(k)
-	}, !a.strange, true
+		a.respond(k)
+	}, !a.notSender, true
 }
 
-func (a *asker) looked() int {
+func (a *fakeChecker) lookups() int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return len(a.senders)
 }
 
-func (a *asker) count() int {
+func (a *fakeChecker) count() int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return len(a.asked)
+	return len(a.checks)
 }
 
 // The broker checks undecided transactions with their producers and applies the responses. A transaction that gets no
 // response is discarded after the last check.
-func TestProducersAreAskedAboutTransactions(t *testing.T) {
+func TestTransactionChecks(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log", func(o *core.Options) {
 		o.Transactions = txn.Settings{TimeoutMillis: 40, IntervalMillis: 40, ChecksMax: 3, MaxAgeMillis: 3_600_000}
 	})
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
 	c.SetIdentity(core.Identity{ClientID: "sender"})
-	a := &asker{}
-	a.answer = func(k *Check) {
+	a := &fakeChecker{}
+	a.respond = func(k *Check) {
 		if v := message.View(k.Message); string(v.Body()) == "body mended" {
 			e := EndTxn{Group: "pg", Offset: k.Half.Offset, Position: k.Half.Position, Decision: TxnCommit,
 				FromCheck: true}
@@ -154,23 +154,23 @@ func TestProducersAreAskedAboutTransactions(t *testing.T) {
 	}
 	s.Transactions.SetCheckerFinder(a)
 	before := time.Now()
-	half(t, s, c, "mended")
-	half(t, s, c, "mute")
-	half(t, s, c, "orphan", "PGROUP", "nobody")
-	if v := next(t, s, c, "orders", 0); string(v.Body()) != "body mended" || v.StoreTime() < before.UnixMilli()+40 ||
+	sendHalf(t, s, c, "mended")
+	sendHalf(t, s, c, "mute")
+	sendHalf(t, s, c, "orphan", "PGROUP", "nobody")
+	if v := awaitMessage(t, s, c, "orders", 0); string(v.Body()) != "body mended" || v.StoreTime() < before.UnixMilli()+40 ||
 		strings.Contains(string(v.Properties()), "sender") {
 		t.Errorf("%q with %q was delivered after %d ms", v.Body(), v.Properties(), v.StoreTime()-before.UnixMilli())
 	}
-	given := map[string]bool{}
+	discarded := map[string]bool{}
 	for i := range int64(2) {
-		v := next(t, s, c, txn.ParkTopic, i)
-		given[string(v.Body())] = true
+		v := awaitMessage(t, s, c, txn.ParkTopic, i)
+		discarded[string(v.Body())] = true
 		if prop(v, "REAL_TOPIC") != "orders" {
 			t.Errorf("discarded with %q", v.Properties())
 		}
 	}
-	if !given["body mute"] || !given["body orphan"] {
-		t.Errorf("discarded: %v", given)
+	if !discarded["body mute"] || !discarded["body orphan"] {
+		t.Errorf("discarded: %v", discarded)
 	}
 	if n := a.count(); n != 4 {
 		t.Errorf("got %d checks, want 4: one that is answered and three that are not", n)
@@ -178,7 +178,7 @@ func TestProducersAreAskedAboutTransactions(t *testing.T) {
 	if want := (group.Sender{Group: "pg", ClientID: "sender", Addr: addr.String()}); a.senders[0] != want {
 		t.Errorf("looked up producer %+v, want %+v", a.senders[0], want)
 	}
-	first := a.asked[0]
+	first := a.checks[0]
 	if v := message.View(first.Message); string(v.Topic()) != "orders" || first.UniqKey == "" {
 		t.Errorf("checked %q of topic %q", first.UniqKey, v.Topic())
 	}
@@ -188,30 +188,30 @@ func TestProducersAreAskedAboutTransactions(t *testing.T) {
 }
 
 // Open transactions survive a restart, and an operator can commit one.
-func TestOpenTransactionsOutliveARestart(t *testing.T) {
+func TestOpenTransactionsSurviveRestart(t *testing.T) {
 	fs := vfs.NewMem()
-	s := open(t, fs, "log", patient)
+	s := open(t, fs, "log", noTxnChecks)
 	c := core.NewClient(addr, "remoting")
-	r := half(t, s, c, "a")
+	r := sendHalf(t, s, c, "a")
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	s = open(t, fs, "log", patient)
+	s = open(t, fs, "log", noTxnChecks)
 	defer s.Close()
 	if err := s.Transactions.Decide(context.Background(), r.QueueOffset, r.Position, true); err != nil {
 		t.Fatal(err)
 	}
-	if v := next(t, s, c, "orders", 0); string(v.Body()) != "body a" {
+	if v := awaitMessage(t, s, c, "orders", 0); string(v.Body()) != "body a" {
 		t.Errorf("delivered as %q", v.Body())
 	}
 }
 
 // Producers take up to a minute to register with a new leader. Until then, the leader does not waste a transaction's
 // checks on producers other than its sender.
-func TestANewLeaderWaitsForTheSenderOfATransaction(t *testing.T) {
+func TestNewLeaderWaitsForTransactionSender(t *testing.T) {
 	fs := vfs.NewMem()
-	s := open(t, fs, "log", patient)
-	r := half(t, s, core.NewClient(addr, "remoting"), "a")
+	s := open(t, fs, "log", noTxnChecks)
+	r := sendHalf(t, s, core.NewClient(addr, "remoting"), "a")
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -220,9 +220,9 @@ func TestANewLeaderWaitsForTheSenderOfATransaction(t *testing.T) {
 		o.Transactions = txn.Settings{TimeoutMillis: 1, IntervalMillis: 3_600_000, ChecksMax: 3,
 			MaxAgeMillis: 3_600_000}
 	})
-	a := &asker{strange: true, answer: func(*Check) {}}
+	a := &fakeChecker{notSender: true, respond: func(*Check) {}}
 	s.Transactions.SetCheckerFinder(a)
-	for a.looked() == 0 {
+	for a.lookups() == 0 {
 		time.Sleep(time.Millisecond)
 	}
 	if err := s.Close(); err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/contrailmq/contrail/broker/replica/shard"
 )
 
-func TestAProducerIsOneGroupOfOneIdentity(t *testing.T) {
+func TestProducerPerGroupAndIdentity(t *testing.T) {
 	s := &Store{Shard: &shard.Shard{}}
 	c := NewClient(netip.MustParseAddrPort("10.0.0.1:5000"), "remoting")
 	of := func(group string) *shard.Producer { return s.Producer(c, []byte(group)) }

@@ -9,7 +9,7 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 )
 
-func TestOutIsBounded(t *testing.T) {
+func TestOutCountersAreBounded(t *testing.T) {
 	var o OutCounters
 	for i := range maxOutPairs + 10 {
 		o.add("t", fmt.Sprint("g", i), 2, 5)
@@ -24,7 +24,7 @@ func TestOutIsBounded(t *testing.T) {
 }
 
 // Concurrent updates lose no counts.
-func TestOutFromManyGoroutines(t *testing.T) {
+func TestOutCountersConcurrent(t *testing.T) {
 	var o OutCounters
 	var all sync.WaitGroup
 	for range 8 {
@@ -44,7 +44,7 @@ func TestOutFromManyGoroutines(t *testing.T) {
 	}
 }
 
-func TestCountingOutDoesNotAllocate(t *testing.T) {
+func TestOutCountersDoNotAllocate(t *testing.T) {
 	var o OutCounters
 	o.add("topic", "group", 1, 1)
 	if n := testing.AllocsPerRun(1000, func() { o.add("topic", "group", 32, 1000) }); n != 0 {

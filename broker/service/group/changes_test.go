@@ -9,12 +9,12 @@ import (
 )
 
 // Events record the version of a joining consumer, any other versions in its group, and changes of subscription.
-func TestWhatIsToldOfMembers(t *testing.T) {
+func TestConsumerChangeEvents(t *testing.T) {
 	r := New()
-	var told []string
+	var events []string
 	r.OnEvent = func(h journal.Event) {
 		if h.Kind != "connect" {
-			told = append(told, fmt.Sprint(h.Client, " ", h.Kind, " ", h.Topic, h.Detail))
+			events = append(events, fmt.Sprint(h.Client, " ", h.Kind, " ", h.Topic, h.Detail))
 		}
 	}
 	conns := map[string]*conn{}
@@ -25,17 +25,17 @@ func TestWhatIsToldOfMembers(t *testing.T) {
 			conns[id] = c
 			r.Connected(1, c, Identity{})
 		}
-		_, tell := r.Heartbeat(2, c, Identity{ClientID: id, Language: "JAVA", Version: version}, &Heartbeat{ClientID: id,
+		_, notify := r.Heartbeat(2, c, Identity{ClientID: id, Language: "JAVA", Version: version}, &Heartbeat{ClientID: id,
 			Consumers: []ConsumerData{{Group: "billing", Subscriptions: []Subscription{
-				{Topic: "orders", Expression: tags, Version: int64(len(told))}}}}})
-		tell()
+				{Topic: "orders", Expression: tags, Version: int64(len(events))}}}}})
+		notify()
 	}
 	expect := func(what string, want ...string) {
 		t.Helper()
-		if !slices.Equal(told, want) {
-			t.Errorf("%s: got events %q, want %q", what, told, want)
+		if !slices.Equal(events, want) {
+			t.Errorf("%s: got events %q, want %q", what, events, want)
 		}
-		told = nil
+		events = nil
 	}
 	beat("a", "5.3.0", "paid")
 	expect("the first consumer", "a rebalance map[code:consumer-joined version:JAVA 5.3.0]")
@@ -53,7 +53,7 @@ func TestWhatIsToldOfMembers(t *testing.T) {
 	for _, c := range conns {
 		r.Close(3, c)
 	}
-	told = nil
+	events = nil
 	beat("d", "5.3.0", "sent")
 	expect("the group reconnects with a different subscription", "d rebalance map[code:consumer-joined version:JAVA 5.3.0]",
 		"d subscription ordersmap[code:subscription-changed from:paid || sent to:sent]")

@@ -6,20 +6,20 @@ import (
 )
 
 // producerFixture is a registry with connected producers of group pg. conns is keyed by client ID.
-type producing struct {
+type producerFixture struct {
 	*Registry
 	conns map[string]*conn
 }
 
-func producers(protocol string, ids ...string) *producing {
-	p := &producing{New(), map[string]*conn{}}
+func producers(protocol string, ids ...string) *producerFixture {
+	p := &producerFixture{New(), map[string]*conn{}}
 	for _, id := range ids {
 		p.join(protocol, id)
 	}
 	return p
 }
 
-func (p *producing) join(protocol, id string) {
+func (p *producerFixture) join(protocol, id string) {
 	c := &conn{}
 	p.conns[id] = c
 	p.Connected(1, c, Identity{})
@@ -29,7 +29,7 @@ func (p *producing) join(protocol, id string) {
 
 // check sends a transaction check for a half message from s at each of the times (in milliseconds). It returns the
 // client ID that was picked each time, or "" if none was.
-func (p *producing) asked(s Sender, times ...int64) (ids []string) {
+func (p *producerFixture) check(s Sender, times ...int64) (ids []string) {
 	s.Group = "pg"
 	for _, now := range times {
 		m, _, _ := p.PickChecker(now, s)
@@ -41,12 +41,12 @@ func (p *producing) asked(s Sender, times ...int64) (ids []string) {
 
 // Checks go to the original sender, because other producers may not know the transaction or may not support
 // transactions at all.
-func TestTheSenderIsAskedAboutItsTransaction(t *testing.T) {
+func TestCheckGoesToSender(t *testing.T) {
 	p := producers("remoting", "plain1", "plain2", "txn", "plain3")
 	for _, s := range []Sender{{ClientID: "txn"}, {Addr: "addr of txn"},
 		{ClientID: "txn", Addr: "an older connection"}} {
 		for now := int64(1); now < 100_000; now += 30_000 {
-			if got := p.asked(s, now); got[0] != "txn" {
+			if got := p.check(s, now); got[0] != "txn" {
 				t.Errorf("%+v: picked %v after %d ms, want the sender", s, got, now)
 			}
 			p.MarkTransactional(p.conns["txn"], "pg") // it responds that the outcome is still unknown
@@ -62,11 +62,11 @@ func TestTheSenderIsAskedAboutItsTransaction(t *testing.T) {
 
 // When the sender is gone, checks find its successor, which has a different client ID, among producers that do not
 // support transactions. Those producers are not picked again.
-func TestAnHeirIsFoundAmongPlainProducers(t *testing.T) {
+func TestCheckFindsSuccessorAmongPlainProducers(t *testing.T) {
 	p := producers("remoting", "plain1", "plain2", "heir")
 	found := map[string]int{}
 	for now := int64(30_000); now <= 300_000; now += 30_000 {
-		id := p.asked(Sender{ClientID: "gone"}, now)[0]
+		id := p.check(Sender{ClientID: "gone"}, now)[0]
 		found[id]++
 		if id == "heir" {
 			p.MarkTransactional(p.conns["heir"], "pg")
@@ -76,43 +76,43 @@ func TestAnHeirIsFoundAmongPlainProducers(t *testing.T) {
 		t.Errorf("checks per producer: %v", found)
 	}
 	p.Close(300_001, p.conns["heir"])
-	if got := p.asked(Sender{ClientID: "gone"}, 330_000, 360_000, 390_000); got[2] != "" {
+	if got := p.check(Sender{ClientID: "gone"}, 330_000, 360_000, 390_000); got[2] != "" {
 		t.Errorf("picked %v, which do not support transactions", got)
 	}
 }
 
 // A new leader looks for the sender without sending checks to other producers. They must not be marked as unresponsive
 // because of that.
-func TestWhoIsNotAskedIsNotSilent(t *testing.T) {
+func TestUncheckedProducersStayEligible(t *testing.T) {
 	p := producers("remoting", "a", "b")
 	for now := int64(1); now < 60_000; now += 5000 {
 		p.PickChecker(now, Sender{Group: "pg", ClientID: "gone"})
 	}
-	if got := p.asked(Sender{ClientID: "gone"}, 60_000); got[0] == "" {
+	if got := p.check(Sender{ClientID: "gone"}, 60_000); got[0] == "" {
 		t.Error("no producer is eligible for checks")
 	}
 }
 
 // Responsive producers get checks in turn. One that hangs is skipped, unless it is the only one left.
-func TestProducersThatAnswerAreAskedInTurn(t *testing.T) {
+func TestChecksRotateAmongResponsiveProducers(t *testing.T) {
 	p := producers("remoting", "a", "b", "hangs")
 	for _, c := range p.conns {
 		p.MarkTransactional(c, "pg")
 	}
-	answered := map[string]int{}
+	checks := map[string]int{}
 	for now := int64(20_000); now < 420_000; now += 20_000 {
-		id := p.asked(Sender{ClientID: "gone"}, now)[0]
-		answered[id]++
+		id := p.check(Sender{ClientID: "gone"}, now)[0]
+		checks[id]++
 		if id != "hangs" {
 			p.MarkTransactional(p.conns[id], "pg")
 		}
 	}
-	if answered["a"] < 9 || answered["b"] < 9 || answered["hangs"] != 1 {
-		t.Errorf("checks per producer: %v", answered)
+	if checks["a"] < 9 || checks["b"] < 9 || checks["hangs"] != 1 {
+		t.Errorf("checks per producer: %v", checks)
 	}
 	p.Close(1, p.conns["a"])
 	p.Close(1, p.conns["b"])
-	if got := p.asked(Sender{}, 500_000); got[0] != "hangs" {
+	if got := p.check(Sender{}, 500_000); got[0] != "hangs" {
 		t.Errorf("picked %v, want the only producer left", got)
 	}
 }
@@ -120,11 +120,11 @@ func TestProducersThatAnswerAreAskedInTurn(t *testing.T) {
 // A gRPC producer responds only when it knows the outcome, so it stays eligible even if it does not respond.
 func TestGRPCProducersMayBeSilent(t *testing.T) {
 	p := producers("grpc", "sender", "other")
-	if got := p.asked(Sender{ClientID: "sender"}, 1, 30_000, 60_000); !slices.Equal(got,
+	if got := p.check(Sender{ClientID: "sender"}, 1, 30_000, 60_000); !slices.Equal(got,
 		[]string{"sender", "sender", "sender"}) {
 		t.Error(got)
 	}
-	got := p.asked(Sender{ClientID: "gone"}, 90_000, 120_000, 150_000, 180_000)
+	got := p.check(Sender{ClientID: "gone"}, 90_000, 120_000, 150_000, 180_000)
 	if got[0] == got[1] || got[0] != got[2] || got[1] != got[3] {
 		t.Error("not in turn:", got)
 	}

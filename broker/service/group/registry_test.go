@@ -14,11 +14,11 @@ type conn struct{ notified []string }
 func (c *conn) Notify(g string) { c.notified = append(c.notified, g) }
 
 func beat(r *Registry, now int64, c *conn, id, expression string, version int64) bool {
-	changed, tell := r.Heartbeat(now, c, Identity{ClientID: id}, &Heartbeat{ClientID: id, Consumers: []ConsumerData{{
+	changed, notify := r.Heartbeat(now, c, Identity{ClientID: id}, &Heartbeat{ClientID: id, Consumers: []ConsumerData{{
 		Group: "g", Model: "CLUSTERING",
 		Subscriptions: []Subscription{{Topic: "orders", Expression: expression, Version: version}},
 	}}})
-	tell()
+	notify()
 	return changed
 }
 
@@ -26,7 +26,7 @@ func TestMembersAreNotifiedOfEveryChange(t *testing.T) {
 	r, a, b := New(), &conn{}, &conn{}
 	r.Connected(1, a, Identity{})
 	r.Connected(1, b, Identity{})
-	told := func(what string, ofA, ofB int) {
+	wantNotified := func(what string, ofA, ofB int) {
 		t.Helper()
 		if len(a.notified) != ofA || len(b.notified) != ofB {
 			t.Fatalf("%s: a was notified %d times and b %d times, want %d and %d", what, len(a.notified), len(b.notified),
@@ -36,16 +36,16 @@ func TestMembersAreNotifiedOfEveryChange(t *testing.T) {
 	if !beat(r, 2, a, "a", "*", 1) {
 		t.Fatal("a new subscription was not reported as a change")
 	}
-	told("a joins", 1, 0)
+	wantNotified("a joins", 1, 0)
 	beat(r, 3, b, "b", "*", 1)
-	told("b joins", 2, 1)
+	wantNotified("b joins", 2, 1)
 	if !slices.Equal(r.ConsumerIDs("g"), []string{"a", "b"}) {
 		t.Fatal(r.ConsumerIDs("g"))
 	}
 	beat(r, 4, a, "a", "*", 1)
-	told("a heartbeat that changes nothing", 2, 1)
+	wantNotified("a heartbeat that changes nothing", 2, 1)
 	beat(r, 5, a, "a", "x", 2)
-	told("another subscription", 3, 2)
+	wantNotified("another subscription", 3, 2)
 	if s, _, _ := r.Subscription("g", "orders"); s.Expression != "x" {
 		t.Fatal(s)
 	}
@@ -53,7 +53,7 @@ func TestMembersAreNotifiedOfEveryChange(t *testing.T) {
 		t.Fatalf("b has another subscription: %+v", g)
 	}
 	r.Close(6, a)
-	told("a leaves", 3, 3)
+	wantNotified("a leaves", 3, 3)
 	if !slices.Equal(r.ConsumerIDs("g"), []string{"b"}) {
 		t.Fatal(r.ConsumerIDs("g"))
 	}
@@ -73,11 +73,11 @@ func TestMembersAreNotifiedOfEveryChange(t *testing.T) {
 	}
 }
 
-func TestAClientIsShownAsItToldLast(t *testing.T) {
+func TestClientShowsLatestHeartbeat(t *testing.T) {
 	r, a, b := New(), &conn{}, &conn{}
-	tell := func(now int64, c *conn, id Identity, d ...ConsumerData) {
-		_, tell := r.Heartbeat(now, c, id, &Heartbeat{ClientID: id.ClientID, Consumers: d})
-		tell()
+	heartbeat := func(now int64, c *conn, id Identity, d ...ConsumerData) {
+		_, notify := r.Heartbeat(now, c, id, &Heartbeat{ClientID: id.ClientID, Consumers: d})
+		notify()
 	}
 	r.Connected(1, a, Identity{Addr: "1:1"})
 	r.Connected(1, b, Identity{Addr: "2:2"})
@@ -87,8 +87,8 @@ func TestAClientIsShownAsItToldLast(t *testing.T) {
 	billing := ConsumerData{Group: "billing", ConsumeType: "CONSUME_PASSIVELY", Model: "BROADCASTING",
 		FromWhere: "CONSUME_FROM_FIRST_OFFSET", Subscriptions: []Subscription{{Topic: "orders", Expression: "paid"}}}
 	audit := ConsumerData{Group: "audit", ConsumeType: strings.Repeat("x", 1000), Model: "CLUSTERING"}
-	tell(2, a, Identity{ClientID: "c", Addr: "1:1", Settings: &inspect.ClientSettings{GivenAt: 1}}, billing, audit)
-	tell(3, b, Identity{ClientID: "c", Addr: "2:2"}, ConsumerData{Group: "billing", Model: "CLUSTERING"})
+	heartbeat(2, a, Identity{ClientID: "c", Addr: "1:1", Settings: &inspect.ClientSettings{GivenAt: 1}}, billing, audit)
+	heartbeat(3, b, Identity{ClientID: "c", Addr: "2:2"}, ConsumerData{Group: "billing", Model: "CLUSTERING"})
 
 	d, _ := r.Client("c", "1:1")
 	if len(d.Consumes) != 2 || d.Consumes[0].Group != "audit" || len(d.Consumes[0].ConsumeType) > maxEnumBytes+len("…") {
@@ -105,7 +105,7 @@ func TestAClientIsShownAsItToldLast(t *testing.T) {
 	if d, _ := r.Client("c", ""); d.Client.Addr != "2:2" || d.Settings != nil {
 		t.Errorf("want the connection with the latest heartbeat, got %+v", d)
 	}
-	tell(4, a, Identity{ClientID: "c", Addr: "1:1", Settings: &inspect.ClientSettings{GivenAt: 4}}, billing)
+	heartbeat(4, a, Identity{ClientID: "c", Addr: "1:1", Settings: &inspect.ClientSettings{GivenAt: 4}}, billing)
 	if d, _ := r.Client("c", ""); d.Client.Addr != "1:1" || d.Settings.GivenAt != 4 {
 		t.Errorf("not the newest settings: %+v", d)
 	}

@@ -11,9 +11,9 @@ import (
 )
 
 // A revival proposal is limited to the size of a log entry. The remaining messages go into later proposals.
-func TestRevivalsAreCut(t *testing.T) {
+func TestLargeRevivalsAreSplit(t *testing.T) {
 	const messages, size = 100, 30 << 10
-	w := newWorld(t, 16<<20, messages, strings.Repeat("x", size))
+	w := newFixture(t, 16<<20, messages, strings.Repeat("x", size))
 	for got := 0; got < messages; {
 		offsets, _ := w.pop(32)
 		got += len(offsets)
@@ -50,8 +50,8 @@ func TestRevivalsAreCut(t *testing.T) {
 }
 
 // A message that is acknowledged after its revival was prepared, but before it is proposed, is not copied.
-func TestRevivalLeavesOutWhatWasAcknowledged(t *testing.T) {
-	w := newWorld(t, 1<<20, 3, "m")
+func TestRevivalSkipsAcknowledgedMessages(t *testing.T) {
+	w := newFixture(t, 1<<20, 3, "m")
 	_, r := w.pop(3)
 	k := delivery.Key{Group: "g", Topic: "orders"}
 	g, _ := w.Admin.Group("g")

@@ -8,7 +8,7 @@ import (
 
 // FuzzUnpack checks that a batch ack yields only offsets whose bits are set, in increasing order and within the queue.
 func FuzzUnpack(f *testing.F) {
-	w := newWorld(f, 1<<20, 20, "m")
+	w := newFixture(f, 1<<20, 20, "m")
 	f.Fuzz(func(t *testing.T, bits []byte, start int64, kind string) {
 		out, err := w.Pop.Unpack(&pop.BatchAck{Group: "g", Topic: "orders", Retry: kind, Start: start, PopMillis: 1,
 			Bits: bits})

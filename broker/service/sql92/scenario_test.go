@@ -21,14 +21,14 @@ func TestScenarios(t *testing.T) {
 			}
 			var b strings.Builder
 			for _, line := range strings.Split(d.Input, "\n") {
-				fmt.Fprintf(&b, "%s\n", tell(line, run(pairs...)))
+				fmt.Fprintf(&b, "%s\n", describe(line, encodeProps(pairs...)))
 			}
 			return b.String()
 		})
 	})
 }
 
-func tell(expression string, properties []byte) string {
+func describe(expression string, properties []byte) string {
 	f, err := Compile(strings.ReplaceAll(expression, `\n`, "\n"))
 	if err != nil {
 		return err.Error()
@@ -71,7 +71,7 @@ func TestManyNames(t *testing.T) {
 	}
 	f, err := Compile(strings.Join(parts, " AND "))
 	var s Scratch
-	if err != nil || f.Eval(run(pairs...), &s) != Yes || f.Eval(run(pairs[:78]...), &s) != Unknown {
+	if err != nil || f.Eval(encodeProps(pairs...), &s) != Yes || f.Eval(encodeProps(pairs[:78]...), &s) != Unknown {
 		t.Fatal(err)
 	}
 }
@@ -83,23 +83,23 @@ func TestBudget(t *testing.T) {
 		t.Fatal(err)
 	}
 	var s Scratch
-	if got := f.Eval(run("a", strings.Repeat("z z", 10_000)), &s); got != Failed {
+	if got := f.Eval(encodeProps("a", strings.Repeat("z z", 10_000)), &s); got != Failed {
 		t.Fatalf("30 kB searched 3000 times: %v", got)
 	}
-	if got := f.Eval(run("a", "short"), &s); got != No {
+	if got := f.Eval(encodeProps("a", "short"), &s); got != No {
 		t.Fatalf("a short text: %v", got)
 	}
 }
 
 // NOT, AND and OR obey the laws of three-valued logic.
-func TestThreeValues(t *testing.T) {
+func TestThreeValuedLogic(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		atom := rapid.SampledFrom([]string{"TRUE", "FALSE", "NULL", "a = 1", "b = 1", "c = 1", "a IS NULL",
 			"c IS NULL"})
 		x, y := atom.Draw(t, "x"), atom.Draw(t, "y")
-		properties := run("a", "1", "b", "2")
+		properties := encodeProps("a", "1", "b", "2")
 		same := func(l, r string) {
-			if got, want := answer(l, properties), answer(r, properties); got != want || got == "X" {
+			if got, want := evalLetter(l, properties), evalLetter(r, properties); got != want || got == "X" {
 				t.Fatalf("%s is %s, %s is %s", l, got, r, want)
 			}
 		}
@@ -120,7 +120,7 @@ func FuzzCompile(f *testing.F) {
 		"TRUE = (a = b)", "a NOT BETWEEN -1 AND - -(1)", "a = \xff", "9223372036854775808 = a",
 		"a IS NOT NULL <> NULL IS NULL", "NOT NOT NOT a", "a /* x",
 	} {
-		f.Add(s, run("a", "5", "b", "x"))
+		f.Add(s, encodeProps("a", "5", "b", "x"))
 	}
 	f.Fuzz(func(t *testing.T, expression string, properties []byte) {
 		c, err := Compile(expression)
@@ -141,7 +141,7 @@ func FuzzCompile(f *testing.F) {
 
 const ordinary = "TAGS = 'paid' AND price BETWEEN 10 AND 100.5 AND (region IN ('eu','us','cn') OR vip = TRUE)"
 
-var ordinaryRun = run("KEYS", "o-1 o-2", "UNIQ_KEY", "7F0000010001", "CLUSTER", "c", "TAGS", "paid", "price", "42",
+var ordinaryRun = encodeProps("KEYS", "o-1 o-2", "UNIQ_KEY", "7F0000010001", "CLUSTER", "c", "TAGS", "paid", "price", "42",
 	"region", "cn", "vip", "false", "WAIT", "true")
 
 // An evaluation does not allocate once its Scratch has grown.

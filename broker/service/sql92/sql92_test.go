@@ -15,7 +15,7 @@ import (
 var writeCases = flag.String("write-cases", "",
 	"write generated cases to this file, as input for testdata/Answers.java")
 
-func run(pairs ...string) []byte {
+func encodeProps(pairs ...string) []byte {
 	var b []byte
 	for i := 0; i+1 < len(pairs); i += 2 {
 		b = message.AppendProperty(b, pairs[i], pairs[i+1])
@@ -25,7 +25,7 @@ func run(pairs ...string) []byte {
 
 var letters = map[Outcome]string{Yes: "T", No: "F", Unknown: "N", Failed: "E"}
 
-func answer(expression string, properties []byte) string {
+func evalLetter(expression string, properties []byte) string {
 	f, err := Compile(expression)
 	if err != nil {
 		return "X"
@@ -35,7 +35,7 @@ func answer(expression string, properties []byte) string {
 }
 
 // The results match those that RocketMQ's Java filter produced for generated expressions.
-func TestAnswersAreJavas(t *testing.T) {
+func TestResultsMatchJava(t *testing.T) {
 	if *writeCases != "" {
 		generate(t, *writeCases)
 	}
@@ -47,7 +47,7 @@ func TestAnswersAreJavas(t *testing.T) {
 	n, wrong := 0, 0
 	for lines := bufio.NewScanner(file); lines.Scan(); n++ {
 		fields := strings.Split(lines.Text(), "\t")
-		if got := answer(fields[1], run(fields[2:]...)); got != fields[0] {
+		if got := evalLetter(fields[1], encodeProps(fields[2:]...)); got != fields[0] {
 			wrong++
 			if wrong < 40 {
 				t.Errorf("%s with %q: got %s, Java returns %s", fields[1], fields[2:], got, fields[0])

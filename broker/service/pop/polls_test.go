@@ -7,8 +7,8 @@ import (
 )
 
 // Closing a connection releases all state of its waiting pops.
-func TestAClosedConnectionLeavesNothing(t *testing.T) {
-	w := newWorld(t, 1<<20, 1, "m")
+func TestClosedConnectionReleasesPolls(t *testing.T) {
+	w := newFixture(t, 1<<20, 1, "m")
 	w.pop(1)
 	w.Pop.Receive(&pop.Request{Client: w.client, Group: "g", Topic: "orders", QueueID: -1, MaxMessages: 1,
 		InvisibleMillis: hour, PollMillis: 60_000},

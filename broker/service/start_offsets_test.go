@@ -14,12 +14,12 @@ import (
 )
 
 // openHourRetention opens a service that retains messages for an hour.
-func hourly(t *testing.T) *Service {
+func openHourRetention(t *testing.T) *Service {
 	return open(t, vfs.NewMem(), "log", func(o *core.Options) { o.SegmentBytes, o.RetentionAge = 64<<10, time.Hour })
 }
 
 // expireAll makes retention delete all messages stored so far.
-func outdate(t *testing.T, s *Service, c *core.Client) {
+func expireAll(t *testing.T, s *Service, c *core.Client) {
 	t.Helper()
 	for n := len(s.store.Shard.Log().Segments()); len(s.store.Shard.Log().Segments()) < n+2; {
 		ok(t, send(t, s, c, header("other", "x", 0), strings.Repeat("x", 4000)))
@@ -29,12 +29,12 @@ func outdate(t *testing.T, s *Service, c *core.Client) {
 
 // A new group picks its start offset in a queue that retention has truncated, and disconnects before its first commit.
 // When it returns, it must get the messages that were sent in between.
-func TestAGroupThatRunsForSecondsGetsWhatCameBetween(t *testing.T) {
+func TestStartOffsetIsStoredBeforeFirstCommit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, c := hourly(t), core.NewClient(addr, "remoting")
+		s, c := openHourRetention(t), core.NewClient(addr, "remoting")
 		defer s.Close()
 		ok(t, send(t, s, c, header("orders", "a", 0), "old"))
-		outdate(t, s, c)
+		expireAll(t, s, c)
 		if at, err := s.Offsets.Query("g", "orders", 0, true); err == nil || err.Code != core.CodeQueryNotFound {
 			t.Fatalf("a new group has offset %d: %v", at, err)
 		}
@@ -61,9 +61,9 @@ func TestAGroupThatRunsForSecondsGetsWhatCameBetween(t *testing.T) {
 }
 
 // A group that started on an empty queue keeps offset 0, even after retention has deleted messages from the queue.
-func TestAGroupThatBeganInAnEmptyQueue(t *testing.T) {
+func TestStartOffsetInEmptyQueue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, c := hourly(t), core.NewClient(addr, "remoting")
+		s, c := openHourRetention(t), core.NewClient(addr, "remoting")
 		defer s.Close()
 		if err := s.Admin.PutTopic(t.Context(), catalog.NewTopic("orders", 1)); err != nil {
 			t.Fatal(err)
@@ -73,7 +73,7 @@ func TestAGroupThatBeganInAnEmptyQueue(t *testing.T) {
 		}
 		pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: "orders"}).Release()
 		ok(t, send(t, s, c, header("orders", "a", 0), "old"))
-		outdate(t, s, c)
+		expireAll(t, s, c)
 		ok(t, send(t, s, c, header("orders", "a", 0), "new"))
 		if at, err := s.Offsets.Query("g", "orders", 0, true); err != nil || at != 0 {
 			t.Errorf("the group resumes at %d (%v), want 0", at, err)
@@ -83,18 +83,18 @@ func TestAGroupThatBeganInAnEmptyQueue(t *testing.T) {
 
 // If queues are added while a group is offline and retention deletes their first messages, the group still gets all
 // the remaining ones.
-func TestQueuesThatAreAddedWhileAGroupIsAway(t *testing.T) {
+func TestStartOffsetInQueueAddedWhileOffline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := hourly(t)
+		s := openHourRetention(t)
 		defer s.Close()
-		c := committed(t, s, 1)
+		c := sendAndConsume(t, s, 1)
 		t4, _ := s.Admin.Topic("orders")
 		t4.ReadQueues, t4.WriteQueues = 6, 6
 		if err := s.Admin.PutTopic(t.Context(), t4); err != nil {
 			t.Fatal(err)
 		}
 		ok(t, send(t, s, c, header("orders", "a", 5), "old"))
-		outdate(t, s, c)
+		expireAll(t, s, c)
 		ok(t, send(t, s, c, header("orders", "a", 5), "new"))
 		if at, err := s.Offsets.Query("g", "orders", 5, true); err != nil || at > 1 {
 			t.Errorf("the group starts at %d (%v), want at most 1", at, err)
@@ -110,13 +110,13 @@ func TestQueuesThatAreAddedWhileAGroupIsAway(t *testing.T) {
 
 // Earlier versions stored no start offsets for added queues. A group that is older than such a queue's first retained
 // message starts at that message.
-func TestAQueueWithoutAPlaceOfAGroupThatWasThere(t *testing.T) {
+func TestStartOffsetInQueueAddedByOlderVersion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := hourly(t)
+		s := openHourRetention(t)
 		defer s.Close()
-		c := committed(t, s, 1)
+		c := sendAndConsume(t, s, 1)
 		ok(t, send(t, s, c, header("orders", "a", 3), "old"))
-		outdate(t, s, c)
+		expireAll(t, s, c)
 		if _, err := s.Offsets.Query("new", "orders", 3, true); err == nil {
 			t.Error("a new group was given a start offset")
 		}

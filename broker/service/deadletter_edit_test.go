@@ -16,27 +16,27 @@ import (
 
 // A dead letter can be resent with a different body, tag, keys and properties. The dead letter itself is unchanged,
 // and a second resend must be requested explicitly.
-func TestALetterIsResentChanged(t *testing.T) {
-	synctest.Test(t, testALetterIsResentChanged)
+func TestResendEditedDeadLetter(t *testing.T) {
+	synctest.Test(t, testResendEditedDeadLetter)
 }
 
-func testALetterIsResentChanged(t *testing.T) {
-	s := open(t, vfs.NewMem(), "log", quick)
+func testResendEditedDeadLetter(t *testing.T) {
+	s := open(t, vfs.NewMem(), "log", shortDelays)
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
 	if _, err := s.Admin.EnsureGroup(context.Background(), "g"); err != nil {
 		t.Fatal(err)
 	}
-	h := asking("orders", "a", "TAGS", "paid", "KEYS", "k1 k2", "currency", "CHF", "shop", "7")
+	h := headerWith("orders", "a", "TAGS", "paid", "KEYS", "k1 k2", "currency", "CHF", "shop", "7")
 	h.SysFlag = message.FlagCompressed
 	var packed bytes.Buffer
 	w := zlib.NewWriter(&packed)
 	_, _ = w.Write([]byte(`{"price":"12,50"}`))
 	_ = w.Close()
 	r := ok(t, send(t, s, c, h, packed.String()))
-	ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
-	ok(t, send(t, s, c, asking("%RETRY%g", "x"), "creates the retry topic"))
-	letter := next(t, s, c, "%DLQ%g", 0)
+	ok(t, sendBack(t, s, c, SendBackRequest{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
+	ok(t, send(t, s, c, headerWith("%RETRY%g", "x"), "creates the retry topic"))
+	letter := awaitMessage(t, s, c, "%DLQ%g", 0)
 	resend := func(change *inspect.LetterChange, again bool) (inspect.Resent, *core.Error) {
 		type both struct {
 			r   inspect.Resent
@@ -69,7 +69,7 @@ func testALetterIsResentChanged(t *testing.T) {
 	if r, err := resend(change, false); err != nil || r.Outcome != OutcomeResent {
 		t.Fatalf("%+v %v", r, err)
 	}
-	v := next(t, s, c, "%RETRY%g", 1)
+	v := awaitMessage(t, s, c, "%RETRY%g", 1)
 	if string(v.Body()) != "\xff\x00" || v.Compression() != "" || prop(v, "TAGS") != "repaired" ||
 		message.Property(v.Properties(), "KEYS") != nil || prop(v, "currency") != "EUR" || prop(v, "shop") != "7" ||
 		prop(v, "UNIQ_KEY") != "IDa" || prop(v, "CONTRAIL_RESENT_FROM") != letterID(letter) {
@@ -79,7 +79,7 @@ func testALetterIsResentChanged(t *testing.T) {
 	if err != nil || l.Letters[0].ResentBy != "li" || l.Letters[0].Change != "body, tag, keys, currency" {
 		t.Errorf("%+v %v", l, err)
 	}
-	if got := next(t, s, c, "%DLQ%g", 0); !bytes.Equal(got, letter) {
+	if got := awaitMessage(t, s, c, "%DLQ%g", 0); !bytes.Equal(got, letter) {
 		t.Errorf("the dead letter was modified: %q", got)
 	}
 	if r, err := resend(change, false); err != nil || r.Outcome != OutcomeAlready {
@@ -89,14 +89,14 @@ func testALetterIsResentChanged(t *testing.T) {
 
 // A group gets its retry topic with its first heartbeat or retry, so it can have a dead letter but no retry topic.
 func TestResendCreatesTheRetryTopic(t *testing.T) {
-	s := open(t, vfs.NewMem(), "log", quick)
+	s := open(t, vfs.NewMem(), "log", shortDelays)
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
 	if _, err := s.Admin.EnsureGroup(t.Context(), "g"); err != nil {
 		t.Fatal(err)
 	}
-	r := ok(t, send(t, s, c, asking("orders", "a"), "poison"))
-	ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
+	r := ok(t, send(t, s, c, headerWith("orders", "a"), "poison"))
+	ok(t, sendBack(t, s, c, SendBackRequest{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
 	done := make(chan struct{})
 	s.DeadLetters.Resend("g", 0, false, "li", func(r inspect.Resent, err *core.Error) {
 		if err != nil || r.Outcome != OutcomeResent || r.Topic != "%RETRY%g" {

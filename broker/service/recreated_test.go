@@ -17,12 +17,12 @@ func (r readersOf) TopicGroups(string) []string { return []string{r.group} }
 
 // If a topic is deleted and then recreated by a send, a running consumer that still uses its old offset is moved to
 // the new topic's first message.
-func TestATopicThatIsMadeAgainIsReadFromItsBegin(t *testing.T) {
+func TestRecreatedTopicIsReadFromStart(t *testing.T) {
 	for _, stored := range []int{2, 9} { // fewer and more than the 5 that it consumed from the old topic
 		s := open(t, vfs.NewMem(), "log")
 		defer s.Close()
 		s.SetMembership(readersOf{group: "g"})
-		c := committed(t, s, 5)
+		c := sendAndConsume(t, s, 5)
 		if err := s.Admin.DeleteTopic(t.Context(), "orders"); err != nil {
 			t.Fatal(err)
 		}
@@ -33,8 +33,8 @@ func TestATopicThatIsMadeAgainIsReadFromItsBegin(t *testing.T) {
 			commit(t, s, "g", 5) // a stale offset from the old topic
 		}
 		r := pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: "orders", Offset: 5})
-		if r.Code != core.CodePullOffsetMoved || r.NextBegin != 0 || place(t, s, "g") != 0 {
-			t.Errorf("%d stored: code %d, next %d, committed offset %d", stored, r.Code, r.NextBegin, place(t, s, "g"))
+		if r.Code != core.CodePullOffsetMoved || r.NextBegin != 0 || offsetOf(t, s, "g") != 0 {
+			t.Errorf("%d stored: code %d, next %d, committed offset %d", stored, r.Code, r.NextBegin, offsetOf(t, s, "g"))
 		}
 		r = pullOnce(s, &PullRequest{Client: c, Group: "g", Topic: "orders"})
 		if got := messages(t, r); len(got) != stored {
@@ -44,10 +44,10 @@ func TestATopicThatIsMadeAgainIsReadFromItsBegin(t *testing.T) {
 	}
 }
 
-func TestAConsumerBeyondTheEnd(t *testing.T) {
+func TestPullPastTheEnd(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
-	c := committed(t, s, 5)
+	c := sendAndConsume(t, s, 5)
 	commit(t, s, "g", 3)
 	continues := func(why string, r PullRequest, want int64) {
 		t.Helper()

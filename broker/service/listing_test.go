@@ -14,19 +14,19 @@ import (
 
 // Scheduled messages are listed by due time and can be canceled with the listed handle. Open transactions are listed
 // oldest first.
-func TestWhatWaitsIsListed(t *testing.T) {
-	synctest.Test(t, testWhatWaitsIsListed)
+func TestListScheduledMessagesAndTransactions(t *testing.T) {
+	synctest.Test(t, testListScheduledMessagesAndTransactions)
 }
 
-func testWhatWaitsIsListed(t *testing.T) {
-	s := open(t, vfs.NewMem(), "log", patient)
+func testListScheduledMessagesAndTransactions(t *testing.T) {
+	s := open(t, vfs.NewMem(), "log", noTxnChecks)
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
 	for id, delay := range map[string]string{"late": "7200", "soon": "3600"} {
-		ok(t, send(t, s, c, asking("orders", id, "TIMER_DELAY_SEC", delay), id))
+		ok(t, send(t, s, c, headerWith("orders", id, "TIMER_DELAY_SEC", delay), id))
 	}
-	half(t, s, c, "a")
-	half(t, s, c, "b", "PGROUP", "other")
+	sendHalf(t, s, c, "a")
+	sendHalf(t, s, c, "b", "PGROUP", "other")
 	list, err := s.Schedule.List(10)
 	if err != nil || list.Pending != 2 || len(list.Messages) != 2 {
 		t.Fatalf("%+v %v", list, err)
@@ -69,16 +69,16 @@ func TestDeadLettersAreResentOnce(t *testing.T) {
 }
 
 func testDeadLettersAreResentOnce(t *testing.T) {
-	s := open(t, vfs.NewMem(), "log", quick)
+	s := open(t, vfs.NewMem(), "log", shortDelays)
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
 	if _, err := s.Admin.EnsureGroup(context.Background(), "g"); err != nil {
 		t.Fatal(err)
 	}
-	r := ok(t, send(t, s, c, asking("orders", "a"), "poison"))
-	ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
-	ok(t, send(t, s, c, asking("%RETRY%g", "x"), "creates the retry topic"))
-	next(t, s, c, "%DLQ%g", 0)
+	r := ok(t, send(t, s, c, headerWith("orders", "a"), "poison"))
+	ok(t, sendBack(t, s, c, SendBackRequest{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
+	ok(t, send(t, s, c, headerWith("%RETRY%g", "x"), "creates the retry topic"))
+	awaitMessage(t, s, c, "%DLQ%g", 0)
 	list, err := s.DeadLetters.List("g", 0, 10)
 	if err != nil || list.End != 1 || len(list.Letters) != 1 {
 		t.Fatalf("%+v %v", list, err)
@@ -87,19 +87,19 @@ func testDeadLettersAreResentOnce(t *testing.T) {
 		d.Bytes != 6 || d.Reason != message.DeadGivenUp {
 		t.Errorf("%+v", d)
 	}
-	answers := make(chan inspect.Resent, 5)
+	results := make(chan inspect.Resent, 5)
 	for range 5 {
 		go s.DeadLetters.Resend("g", 0, false, "li", func(r inspect.Resent, err *core.Error) {
 			if err != nil {
 				t.Error(err)
 			}
-			answers <- r
+			results <- r
 		})
 	}
 	outcomes := map[string]int{}
 	for range 5 {
 		select {
-		case r := <-answers:
+		case r := <-results:
 			outcomes[r.Outcome]++
 		case <-time.After(10 * time.Second):
 			t.Fatal("the resend did not complete")
@@ -108,7 +108,7 @@ func testDeadLettersAreResentOnce(t *testing.T) {
 	if outcomes[OutcomeResent] != 1 || outcomes[OutcomeAlready] != 4 {
 		t.Fatalf("outcomes %v", outcomes)
 	}
-	v := next(t, s, c, "%RETRY%g", 1)
+	v := awaitMessage(t, s, c, "%RETRY%g", 1)
 	if string(v.Body()) != "poison" || v.ReconsumeTimes() != 0 || prop(v, "RETRY_TOPIC") != "orders" ||
 		prop(v, "UNIQ_KEY") != "IDa" || prop(v, "CONTRAIL_RESENT_BY") != "li" ||
 		prop(v, "CONTRAIL_DEAD_REASON") != "" {
@@ -119,10 +119,10 @@ func testDeadLettersAreResentOnce(t *testing.T) {
 		t.Errorf("the dead letter's resend time is %d, but the copy was stored at %d", list.Letters[0].Resent,
 			v.StoreTime())
 	}
-	s.DeadLetters.Resend("g", 0, true, "li", func(r inspect.Resent, _ *core.Error) { answers <- r })
-	s.DeadLetters.Resend("g", 7, false, "li", func(r inspect.Resent, _ *core.Error) { answers <- r })
+	s.DeadLetters.Resend("g", 0, true, "li", func(r inspect.Resent, _ *core.Error) { results <- r })
+	s.DeadLetters.Resend("g", 7, false, "li", func(r inspect.Resent, _ *core.Error) { results <- r })
 	for range 2 {
-		if r := <-answers; r.Outcome != map[int64]string{0: OutcomeResent, 7: OutcomeMissing}[r.Offset] {
+		if r := <-results; r.Outcome != map[int64]string{0: OutcomeResent, 7: OutcomeMissing}[r.Offset] {
 			t.Errorf("%+v", r)
 		}
 	}

@@ -15,14 +15,14 @@ import (
 // Concurrent clients must never produce a log record that cannot be applied, because that would stop the replica. The
 // test mixes ordered and unordered pops, valid, late, duplicate and forged acks, visibility changes, revivals,
 // send-backs, resets and group deletions on one queue.
-func TestEverythingAtOnce(t *testing.T) {
+func TestRandomConcurrentOperations(t *testing.T) {
 	fs := vfs.NewMem()
-	s := open(t, fs, "log", quick)
+	s := open(t, fs, "log", shortDelays)
 	c := core.NewClient(addr, "remoting")
-	orders(t, s, c, 200)
+	sendOrders(t, s, c, 200)
 	var clients sync.WaitGroup
 	for i := range 8 {
-		clients.Go(func() { storm(t, s, rand.New(rand.NewPCG(7, uint64(i))), fmt.Sprint("g", i%3)) })
+		clients.Go(func() { runRandomOps(t, s, rand.New(rand.NewPCG(7, uint64(i))), fmt.Sprint("g", i%3)) })
 	}
 	clients.Wait()
 	if err := s.Shard().Failed(); err != nil {
@@ -35,26 +35,26 @@ func TestEverythingAtOnce(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	s = open(t, fs, "log", quick) // replays the whole log
+	s = open(t, fs, "log", shortDelays) // replays the whole log
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func storm(t *testing.T, s *Service, rnd *rand.Rand, group string) {
+func runRandomOps(t *testing.T, s *Service, rnd *rand.Rand, group string) {
 	c, ctx := core.NewClient(addr, "remoting"), context.Background()
 	ours := func(r *pop.Request) { r.Group = group }
-	var got []gotten
+	var got []received
 	for range 150 {
 		switch op := rnd.IntN(100); {
 		case op < 40:
 			change := invisible(1 + rnd.Int64N(40))
-			r := popping(c, 1+rnd.Int32N(8), change, waiting(rnd.Int64N(20)), ours)
+			r := popRequest(c, 1+rnd.Int32N(8), change, longPoll(rnd.Int64N(20)), ours)
 			if op < 8 {
 				r.Order, r.Attempt = true, fmt.Sprint(rnd.IntN(3))
 			}
 			if a := popOnce(s, r); a.Code == core.CodeSuccess {
-				got = append(got, handles(t, a)...)
+				got = append(got, withReceipts(t, a)...)
 				a.Release()
 			}
 		case op < 80 && len(got) > 0:

@@ -17,14 +17,14 @@ import (
 )
 
 // openIsolated opens one replica of a three-replica group that cannot reach the other two.
-func lone(t *testing.T) *Service {
+func openIsolated(t *testing.T) *Service {
 	return open(t, vfs.NewMem(), "log", func(o *core.Options) {
 		o.MemberID, o.Voters, o.Send = 2, []uint64{1, 2, 3}, func([]*pb.Message) {}
 	})
 }
 
-func TestMemberThatDoesNotLeadRefuses(t *testing.T) {
-	s := lone(t) // Open does not wait for a leader
+func TestNonLeaderRejectsRequests(t *testing.T) {
+	s := openIsolated(t) // Open does not wait for a leader
 	defer s.Close()
 	if s.Leads() || s.Leader() != 0 || s.BrokerID() != 2 || s.Inspect.Node().Leader {
 		t.Fatalf("leads %v, leader %d, broker id %d", s.Leads(), s.Leader(), s.BrokerID())
@@ -53,7 +53,7 @@ func TestMemberThatDoesNotLeadRefuses(t *testing.T) {
 
 // When there is no leader, a follower serves pulls. If it lags behind the consumer's offset, it must not move the
 // consumer back.
-func TestLaggingMemberDoesNotMoveClients(t *testing.T) {
+func TestLaggingFollowerDoesNotMoveConsumers(t *testing.T) {
 	s := open(t, vfs.NewMem(), "data")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
@@ -69,12 +69,12 @@ func TestLaggingMemberDoesNotMoveClients(t *testing.T) {
 	}
 }
 
-func TestMemberWithoutAMajorityStopsSoon(t *testing.T) {
-	synctest.Test(t, testMemberWithoutAMajorityStopsSoon)
+func TestReplicaWithoutQuorumClosesPromptly(t *testing.T) {
+	synctest.Test(t, testReplicaWithoutQuorumClosesPromptly)
 }
 
-func testMemberWithoutAMajorityStopsSoon(t *testing.T) {
-	s := lone(t)
+func testReplicaWithoutQuorumClosesPromptly(t *testing.T) {
+	s := openIsolated(t)
 	start := time.Now()
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
@@ -85,7 +85,7 @@ func testMemberWithoutAMajorityStopsSoon(t *testing.T) {
 }
 
 // A write that may have been stored is reported as having an unknown outcome, with a code that makes producers retry.
-func TestUncertainOutcomeIsSaid(t *testing.T) {
+func TestUncertainOutcomeIsReported(t *testing.T) {
 	s := open(t, vfs.NewMem(), "log")
 	defer s.Close()
 	if err := s.store.Reject(shard.ErrUncertain); err.Code != core.CodeSystemError ||

@@ -15,13 +15,13 @@ import (
 const hour = 3_600_000
 
 // fixture is a client and a service with messages in queue 0 of the topic "orders".
-type world struct {
+type fixture struct {
 	*service.Service
 	t      testing.TB
 	client *service.Client
 }
 
-func newWorld(t testing.TB, segment int64, messages int, body string) *world {
+func newFixture(t testing.TB, segment int64, messages int, body string) *fixture {
 	t.Helper()
 	s, err := service.Open(t.Context(), service.Options{
 		Cluster: "DefaultCluster", Broker: "broker-a", NodeID: "1", FS: vfs.NewMem(), Dir: "log",
@@ -32,14 +32,14 @@ func newWorld(t testing.TB, segment int64, messages int, body string) *world {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = s.Close() })
-	w := &world{s, t, service.NewClient(netip.MustParseAddrPort("10.0.0.9:4321"), "remoting")}
+	w := &fixture{s, t, service.NewClient(netip.MustParseAddrPort("10.0.0.9:4321"), "remoting")}
 	for i := range messages {
 		w.send(fmt.Sprint("id", i), body)
 	}
 	return w
 }
 
-func (w *world) send(id, body string) {
+func (w *fixture) send(id, body string) {
 	w.t.Helper()
 	b, code := w.Batch(w.client), make(chan int, 1)
 	b.Add(&service.SendHeader{
@@ -56,7 +56,7 @@ func (w *world) send(id, body string) {
 }
 
 // pop pops up to n messages, and returns their offsets and the response, whose body has been released.
-func (w *world) pop(n int32) (offsets []int64, r *pop.Result) {
+func (w *fixture) pop(n int32) (offsets []int64, r *pop.Result) {
 	w.t.Helper()
 	ch := make(chan *pop.Result, 1)
 	w.Pop.Receive(&pop.Request{
@@ -74,7 +74,7 @@ func (w *world) pop(n int32) (offsets []int64, r *pop.Result) {
 	return offsets, r
 }
 
-func (w *world) ack(r *pop.Result, offset int64) {
+func (w *fixture) ack(r *pop.Result, offset int64) {
 	w.t.Helper()
 	h := pop.Handle{PopMillis: r.PopMillis, InvisibleMillis: hour, Type: "0", Broker: "broker-a", Offset: offset}
 	ch := make(chan *service.Error, 1)

@@ -20,19 +20,19 @@ import (
 // slowStore is an object store whose Get blocks on the channel in gate, if one is set.
 type slowStore struct {
 	objects.Store
-	held atomic.Pointer[chan struct{}]
+	gate atomic.Pointer[chan struct{}]
 }
 
 func (s *slowStore) Get(ctx context.Context, name string, from, size int64) (io.ReadCloser, error) {
-	if held := s.held.Load(); held != nil {
-		<-*held
+	if gate := s.gate.Load(); gate != nil {
+		<-*gate
 	}
 	return s.Store.Get(ctx, name, from, size)
 }
 
 const poppers = 4 // more than the service's number of pop workers
 
-func popOf(topic, group string) *pop.Request {
+func longPop(topic, group string) *pop.Request {
 	return &pop.Request{Client: core.NewClient(addr, "remoting"), Group: group, Topic: topic, QueueID: 0,
 		MaxMessages:     4,
 		InvisibleMillis: 60_000, PollMillis: 60_000}
@@ -40,11 +40,11 @@ func popOf(topic, group string) *pop.Request {
 
 // Pulls and pops can read offloaded messages. While they wait for the object store, other requests are not blocked,
 // even on the same connection.
-func TestOldMessagesComeFromTheStore(t *testing.T) {
-	synctest.Test(t, testOldMessagesComeFromTheStore)
+func TestOffloadedReadsDoNotBlockOthers(t *testing.T) {
+	synctest.Test(t, testOffloadedReadsDoNotBlockOthers)
 }
 
-func testOldMessagesComeFromTheStore(t *testing.T) {
+func testOffloadedReadsDoNotBlockOthers(t *testing.T) {
 	dir, store := t.TempDir(), &slowStore{Store: objects.NewFolder(vfs.OS{}, t.TempDir())}
 	fs := tiered.New(tiered.Options{Disk: vfs.OS{}, Dir: dir, Store: store, Into: "c/a/1"})
 	t.Cleanup(func() { _ = fs.Close() })
@@ -67,8 +67,8 @@ func testOldMessagesComeFromTheStore(t *testing.T) {
 	if first, _ := s.Offsets.Min("orders", 0); first != 0 {
 		t.Fatalf("min offset = %d, want 0", first)
 	}
-	held := make(chan struct{})
-	store.held.Store(&held)
+	gate := make(chan struct{})
+	store.gate.Store(&gate)
 	request := func(at int64) *PullRequest {
 		return &PullRequest{Client: c, Group: "g", Topic: "orders", Offset: at, Subscription: "*", MaxMessages: 4}
 	}
@@ -76,7 +76,7 @@ func testOldMessagesComeFromTheStore(t *testing.T) {
 	s.Pull(request(0), func(r *PullResult) { old <- r }) // must not block
 	popped := make(chan *pop.Result, poppers)
 	for i := range poppers {
-		s.Pop.Receive(popOf("orders", fmt.Sprint("old", i)), func(r *pop.Result) { popped <- r }) // must not block
+		s.Pop.Receive(longPop("orders", fmt.Sprint("old", i)), func(r *pop.Result) { popped <- r }) // must not block
 	}
 	if r := pullOnce(s, request(int64(n-1))); r.Code != core.CodeSuccess || !strings.Contains(string(r.Body),
 		body(n-1)) {
@@ -90,12 +90,12 @@ func testOldMessagesComeFromTheStore(t *testing.T) {
 	}
 	fresh := make(chan *pop.Result, 1)
 	ok(t, send(t, s, c, header("others", "1", 0), "new"))
-	s.Pop.Receive(popOf("others", "g"), func(r *pop.Result) { fresh <- r })
+	s.Pop.Receive(longPop("others", "g"), func(r *pop.Result) { fresh <- r })
 	if r := <-fresh; r.Messages != 1 || len(popped) > 0 {
 		t.Errorf("pop of a local message: got %d messages and %d completed pops of offloaded ones, want 1 and 0", r.Messages, len(popped))
 	}
-	store.held.Store(nil)
-	close(held)
+	store.gate.Store(nil)
+	close(gate)
 	for range poppers {
 		if r := <-popped; r.Messages != 4 || !strings.Contains(string(r.Body), body(0)) {
 			t.Errorf("pop of offloaded messages: code %d %s, %d messages", r.Code, r.Remark, r.Messages)

@@ -21,7 +21,7 @@ const rocketLevels = "1s 5s 10s 30s 1m 2m 3m 4m 5m 6m 7m 8m 9m 10m 20m 30m 1h 2h
 
 // peekAt waits until the synctest bubble is idle, and returns the message at offset in queue 0, or nil if there is
 // none.
-func lies(t *testing.T, s *Service, topic string, offset int64) message.View {
+func peekAt(t *testing.T, s *Service, topic string, offset int64) message.View {
 	t.Helper()
 	synctest.Wait()
 	r := pullOnce(s, &PullRequest{Client: core.NewClient(addr, "remoting"), Group: "reader", Topic: topic,
@@ -42,14 +42,14 @@ func lies(t *testing.T, s *Service, topic string, offset int64) message.View {
 
 // wantDeliveredAt advances the clock to due, checks that the message appears in exactly that millisecond, and returns
 // it.
-func comesAt(t *testing.T, s *Service, topic string, offset, due int64) message.View {
+func wantDeliveredAt(t *testing.T, s *Service, topic string, offset, due int64) message.View {
 	t.Helper()
 	time.Sleep(time.Duration(due-1-time.Now().UnixMilli()) * time.Millisecond)
-	if v := lies(t, s, topic, offset); v != nil {
+	if v := peekAt(t, s, topic, offset); v != nil {
 		t.Fatalf("%s/0 %d was delivered %d ms early", topic, offset, due-v.StoreTime())
 	}
 	time.Sleep(time.Millisecond)
-	v := lies(t, s, topic, offset)
+	v := peekAt(t, s, topic, offset)
 	if v == nil {
 		t.Fatalf("%s/0 %d was not delivered when it was due", topic, offset)
 	}
@@ -72,7 +72,7 @@ func durations(t *testing.T, words string) (out []time.Duration) {
 }
 
 // Each of the 18 delay levels is accurate to the millisecond, and a higher level is treated as level 18.
-func TestEachDelayLevelTakesItsTime(t *testing.T) {
+func TestDelayLevelsAreExact(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := open(t, vfs.NewMem(), "log")
 		defer s.Close()
@@ -80,7 +80,7 @@ func TestEachDelayLevelTakesItsTime(t *testing.T) {
 		levels = append(levels, levels[17]) // level 19
 		due := map[int]int64{}
 		for i := len(levels) - 1; i >= 0; i-- { // longest first, to show that long delays do not block short ones
-			h := asking(fmt.Sprint("level", i+1), strconv.Itoa(i+1), "DELAY", strconv.Itoa(i+1))
+			h := headerWith(fmt.Sprint("level", i+1), strconv.Itoa(i+1), "DELAY", strconv.Itoa(i+1))
 			before := time.Now().UnixMilli()
 			if r := ok(t, send(t, s, c, h, "body")); r.Due != before+levels[i].Milliseconds() {
 				t.Fatalf("level %d is due after %d ms, want %v", i+1, r.Due-before, levels[i])
@@ -94,7 +94,7 @@ func TestEachDelayLevelTakesItsTime(t *testing.T) {
 		}
 		slices.SortFunc(order, func(a, b int) int { return int(due[a] - due[b]) })
 		for _, i := range order {
-			v := comesAt(t, s, fmt.Sprint("level", i+1), 0, due[i])
+			v := wantDeliveredAt(t, s, fmt.Sprint("level", i+1), 0, due[i])
 			if string(v.Body()) != "body" || prop(v, "UNIQ_KEY") != "ID"+strconv.Itoa(i+1) ||
 				prop(v, "DELAY") != strconv.Itoa(i+1) {
 				t.Errorf("level %d was delivered as %q with %q", i+1, v.Body(), v.Properties())
@@ -109,15 +109,15 @@ func TestEachDelayLevelTakesItsTime(t *testing.T) {
 // A message that is sent back 16 times is redelivered after exactly the 16 retry intervals, even if the broker
 // restarts during each of them. The 17th send-back dead-letters it immediately. Duplicate send-backs create no extra
 // copies.
-func TestEachRetryTakesItsTimeUntilTheDeadLetter(t *testing.T) {
+func TestRetryIntervalsAreExact(t *testing.T) {
 	for name, restarts := range map[string]bool{"without restarts": false, "with a restart in each wait": true} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { retries(t, restarts) })
+			synctest.Test(t, func(t *testing.T) { testRetryIntervals(t, restarts) })
 		})
 	}
 }
 
-func retries(t *testing.T, restarts bool) {
+func testRetryIntervals(t *testing.T, restarts bool) {
 	fs, c := vfs.NewMem(), core.NewClient(addr, "remoting")
 	// Even fake hours cost CPU, one tick at a time, so only the exhaustive tier uses the real delays.
 	speedup := time.Duration(testenv.Size(100, 10, 1))
@@ -136,12 +136,12 @@ func retries(t *testing.T, restarts bool) {
 		t.Fatal(err)
 	}
 	ok(t, send(t, s, c, header("orders", "a", 0), "poison"))
-	v := lies(t, s, "orders", 0)
+	v := peekAt(t, s, "orders", 0)
 	for attempt, wait := range levels[2:] {
-		ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: v.Position(), MaxReconsumeTimes: -1}))
+		ok(t, sendBack(t, s, c, SendBackRequest{Group: "g", Position: v.Position(), MaxReconsumeTimes: -1}))
 		due := time.Now().Add(wait).UnixMilli()
 		// a duplicate, which must have no effect
-		ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: v.Position(), MaxReconsumeTimes: -1}))
+		ok(t, sendBack(t, s, c, SendBackRequest{Group: "g", Position: v.Position(), MaxReconsumeTimes: -1}))
 		if restarts {
 			time.Sleep(wait / 2)
 			if err := s.Close(); err != nil {
@@ -149,25 +149,25 @@ func retries(t *testing.T, restarts bool) {
 			}
 			s = open(t, fs, "log", scaled)
 		}
-		v = comesAt(t, s, "%RETRY%g", int64(attempt), due)
+		v = wantDeliveredAt(t, s, "%RETRY%g", int64(attempt), due)
 		if v.ReconsumeTimes() != int32(attempt+1) || prop(v, "DELAY") != strconv.Itoa(attempt+3) ||
 			prop(v, "RETRY_TOPIC") != "orders" || string(v.Body()) != "poison" {
 			t.Fatalf("attempt %d: %d times, %q", attempt+1, v.ReconsumeTimes(), v.Properties())
 		}
-		if lies(t, s, "%DLQ%g", 0) != nil {
+		if peekAt(t, s, "%DLQ%g", 0) != nil {
 			t.Fatalf("a dead letter after attempt %d", attempt+1)
 		}
 		time.Sleep(7 * time.Millisecond) // the consumer's processing time
 	}
 	now := time.Now().UnixMilli()
-	ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: v.Position(), MaxReconsumeTimes: -1}))
-	ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: v.Position(), MaxReconsumeTimes: -1}))
-	dead := lies(t, s, "%DLQ%g", 0)
+	ok(t, sendBack(t, s, c, SendBackRequest{Group: "g", Position: v.Position(), MaxReconsumeTimes: -1}))
+	ok(t, sendBack(t, s, c, SendBackRequest{Group: "g", Position: v.Position(), MaxReconsumeTimes: -1}))
+	dead := peekAt(t, s, "%DLQ%g", 0)
 	if dead == nil || dead.ReconsumeTimes() != 17 || dead.StoreTime() != now || prop(dead, "UNIQ_KEY") != "IDa" {
 		t.Fatalf("the dead letter is %q", dead)
 	}
 	time.Sleep(3 * time.Hour / speedup)
-	if lies(t, s, "%RETRY%g", 16) != nil || lies(t, s, "%DLQ%g", 1) != nil {
+	if peekAt(t, s, "%RETRY%g", 16) != nil || peekAt(t, s, "%DLQ%g", 1) != nil {
 		t.Fatal("found an extra retry or dead letter")
 	}
 	if n := s.Shard().Timers().Counts(); n.Scheduled != 16 || n.Fired != 16 || n.Pending() != 0 {
@@ -176,13 +176,13 @@ func retries(t *testing.T, restarts bool) {
 }
 
 // After the due time, recalling a message that was already canceled or never existed must not report it as delivered.
-func TestWhatWasCancelledIsNotSaidToBeDelivered(t *testing.T) {
+func TestLateRecallOfCanceledMessage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := open(t, vfs.NewMem(), "log")
 		defer s.Close()
 		c, ctx, handles := core.NewClient(addr, "remoting"), context.Background(), map[string]string{}
 		for _, id := range []string{"first", "cancelled", "comes", "last"} {
-			handles[id] = ok(t, send(t, s, c, asking("orders", id, "TIMER_DELAY_MS", "60000"), id)).RecallHandle
+			handles[id] = ok(t, send(t, s, c, headerWith("orders", id, "TIMER_DELAY_MS", "60000"), id)).RecallHandle
 		}
 		if _, err := s.Schedule.Recall(ctx, c, "orders", handles["cancelled"]); err != nil {
 			t.Fatal(err)

@@ -12,27 +12,27 @@ import (
 )
 
 // Sending a message back twice creates one retry, and the group no longer gets the message from its original queue.
-func TestSentBackOnce(t *testing.T) {
-	synctest.Test(t, testSentBackOnce)
+func TestSendBackIsIdempotent(t *testing.T) {
+	synctest.Test(t, testSendBackIsIdempotent)
 }
 
-func testSentBackOnce(t *testing.T) {
-	s := open(t, vfs.NewMem(), "log", quick)
+func testSendBackIsIdempotent(t *testing.T) {
+	s := open(t, vfs.NewMem(), "log", shortDelays)
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")
 	if _, err := s.Admin.EnsureGroup(context.Background(), "g"); err != nil {
 		t.Fatal(err)
 	}
-	orders(t, s, c, 5)
+	sendOrders(t, s, c, 5)
 	var got []message.View
 	for i := range int64(5) {
-		got = append(got, next(t, s, c, "orders", i))
+		got = append(got, awaitMessage(t, s, c, "orders", i))
 	}
 	for _, i := range []int{1, 3, 1, 3} {
-		ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: got[i].Position(), MaxReconsumeTimes: -1}))
+		ok(t, sendBack(t, s, c, SendBackRequest{Group: "g", Position: got[i].Position(), MaxReconsumeTimes: -1}))
 	}
-	next(t, s, c, "%RETRY%g", 0)
-	next(t, s, c, "%RETRY%g", 1)
+	awaitMessage(t, s, c, "%RETRY%g", 0)
+	awaitMessage(t, s, c, "%RETRY%g", 1)
 	if end, _ := s.Offsets.Max("%RETRY%g", 0); end != 2 {
 		t.Errorf("%d copies", end)
 	}

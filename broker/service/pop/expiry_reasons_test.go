@@ -10,7 +10,7 @@ import (
 
 // The reason for a lease's expiry defaults to a timeout. It is unknown if a previous leader may have received a
 // visibility change for the lease.
-func TestWhyALeaseRanOut(t *testing.T) {
+func TestExpiryReasons(t *testing.T) {
 	var e expiryReasons
 	k := delivery.Key{Group: "g", Topic: "orders"}
 	is := func(what string, offset, pop int64, want string) {

@@ -15,12 +15,12 @@ import (
 
 // After retention has deleted their segment, dead letters are still listed with their resend status, and each can be
 // resent exactly once.
-func TestLettersAreKeptLonger(t *testing.T) {
-	synctest.Test(t, testLettersAreKeptLonger)
+func TestDeadLettersOutliveTheirSegment(t *testing.T) {
+	synctest.Test(t, testDeadLettersOutliveTheirSegment)
 }
 
-func testLettersAreKeptLonger(t *testing.T) {
-	s := open(t, vfs.NewMem(), "log", quick, func(o *core.Options) {
+func testDeadLettersOutliveTheirSegment(t *testing.T) {
+	s := open(t, vfs.NewMem(), "log", shortDelays, func(o *core.Options) {
 		o.SegmentBytes, o.RetentionBytes, o.DeadLetterRetention = 64<<10, 1<<20, 30*24*time.Hour
 	})
 	defer s.Close()
@@ -28,10 +28,10 @@ func testLettersAreKeptLonger(t *testing.T) {
 	if _, err := s.Admin.EnsureGroup(context.Background(), "g"); err != nil {
 		t.Fatal(err)
 	}
-	ok(t, send(t, s, c, asking("%RETRY%g", "x"), "creates the retry topic"))
+	ok(t, send(t, s, c, headerWith("%RETRY%g", "x"), "creates the retry topic"))
 	for _, tag := range []string{"resent", "left"} {
 		r := ok(t, send(t, s, c, header("orders", tag, 0), "of "+tag))
-		ok(t, back(t, s, c, SendBackRequest{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
+		ok(t, sendBack(t, s, c, SendBackRequest{Group: "g", Position: r.Position, DelayLevel: -1, MaxReconsumeTimes: -1}))
 	}
 	resend := func(offset int64) string {
 		done := make(chan string, 1)
@@ -61,7 +61,7 @@ func testLettersAreKeptLonger(t *testing.T) {
 	if again, other := resend(0), resend(1); first != "resent <nil>" || again != "already <nil>" || other != first {
 		t.Errorf("first resend %q, repeated resend %q, resend of the other %q", first, again, other)
 	}
-	if v := next(t, s, c, "%RETRY%g", s.endOf("%RETRY%g")-1); string(v.Body()) != "of left" {
+	if v := awaitMessage(t, s, c, "%RETRY%g", s.endOf("%RETRY%g")-1); string(v.Body()) != "of left" {
 		t.Errorf("resent with %q", v.Body())
 	}
 }

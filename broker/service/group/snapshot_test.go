@@ -16,12 +16,12 @@ func restarted(t *testing.T, old *Registry, at, now int64) *Registry {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var told Snapshot
-	if err := json.Unmarshal(b, &told); err != nil {
+	var snapshot Snapshot
+	if err := json.Unmarshal(b, &snapshot); err != nil {
 		t.Fatal(err)
 	}
 	r := New()
-	r.Restore(now, &told)
+	r.Restore(now, &snapshot)
 	return r
 }
 
@@ -34,7 +34,7 @@ func twoConsumers() *Registry {
 	return r
 }
 
-func TestARestartedBrokerRemembersItsConsumers(t *testing.T) {
+func TestRestoreConsumersAfterRestart(t *testing.T) {
 	r := restarted(t, twoConsumers(), 1000, 5000)
 	if ids := r.ConsumerIDs("g"); !slices.Equal(ids, []string{"a", "b"}) {
 		t.Fatal(ids)
@@ -51,20 +51,20 @@ func TestARestartedBrokerRemembersItsConsumers(t *testing.T) {
 	}
 }
 
-func TestRememberedConsumersSpeakForThemselves(t *testing.T) {
+func TestHeartbeatsReplaceRestoredConsumers(t *testing.T) {
 	r, a, c := restarted(t, twoConsumers(), 1000, 5000), &conn{}, &conn{}
-	var happened []journal.Event
-	r.OnEvent = func(h journal.Event) { happened = append(happened, h) }
+	var events []journal.Event
+	r.OnEvent = func(h journal.Event) { events = append(events, h) }
 	r.Connected(5001, a, Identity{})
 	r.Connected(5001, c, Identity{})
 	if g, _ := r.Group("g"); g.Awaited != 2 {
 		t.Error(g.Awaited, "consumers are awaited, want 2")
 	}
-	if beat(r, 6000, a, "a", "paid", 1) || len(happened) != 1 || happened[0].Kind != "connect" {
-		t.Error("a restored consumer was treated as new:", happened)
+	if beat(r, 6000, a, "a", "paid", 1) || len(events) != 1 || events[0].Kind != "connect" {
+		t.Error("a restored consumer was treated as new:", events)
 	}
-	if told := len(a.notified); told != 1 {
-		t.Errorf("a restored consumer was told to rebalance %d times, want 1", told)
+	if notified := len(a.notified); notified != 1 {
+		t.Errorf("a restored consumer was told to rebalance %d times, want 1", notified)
 	}
 	beat(r, 6001, c, "c", "paid", 1)
 	if len(a.notified) != 2 || !slices.Equal(r.ConsumerIDs("g"), []string{"a", "b", "c"}) {
@@ -75,14 +75,14 @@ func TestRememberedConsumersSpeakForThemselves(t *testing.T) {
 		t.Error("want [a b] after c disconnected, got", ids)
 	}
 	r.Expire(5000 + RestoredMillis - 1)
-	told := len(a.notified)
+	notified := len(a.notified)
 	r.Expire(5000 + RestoredMillis)
-	if ids := r.ConsumerIDs("g"); !slices.Equal(ids, []string{"a"}) || len(a.notified) != told+1 {
+	if ids := r.ConsumerIDs("g"); !slices.Equal(ids, []string{"a"}) || len(a.notified) != notified+1 {
 		t.Error("want b to expire and a to be notified, got", ids, a.notified)
 	}
 }
 
-func TestAConsumerThatEndsDuringARestartIsForgotten(t *testing.T) {
+func TestRestoredConsumerCanUnregister(t *testing.T) {
 	r, a := restarted(t, twoConsumers(), 1000, 5000), &conn{}
 	r.Connected(5001, a, Identity{})
 	r.Unregister(5002, a, "a", "", "g")
@@ -95,7 +95,7 @@ func TestAConsumerThatEndsDuringARestartIsForgotten(t *testing.T) {
 	}
 }
 
-func TestAnOldRecollectionTellsNothing(t *testing.T) {
+func TestStaleSnapshotIsIgnored(t *testing.T) {
 	r := restarted(t, twoConsumers(), 1000, 1000+ExpireAfterMillis)
 	if ids := r.ConsumerIDs("g"); len(ids) != 0 {
 		t.Error(ids)
@@ -104,7 +104,7 @@ func TestAnOldRecollectionTellsNothing(t *testing.T) {
 
 // Restarting a host brings its consumers back with new client IDs. The restored IDs must be dropped, or their queues
 // would have no consumer until the IDs expire.
-func TestConsumersThatWereStartedAgainHaveAllQueues(t *testing.T) {
+func TestRestartedConsumersReplaceRestoredOnes(t *testing.T) {
 	r, c := restarted(t, twoConsumers(), 1000, 5000), &conn{}
 	r.Connected(5001, c, Identity{})
 	beat(r, 6000, c, "a2", "paid", 1)
@@ -115,7 +115,7 @@ func TestConsumersThatWereStartedAgainHaveAllQueues(t *testing.T) {
 
 // A new leader repeatedly receives snapshots from other replicas, which include consumers that are already connected
 // to it. Those consumers must still be removed when they disconnect.
-func TestAConsumerThatDiesIsForgottenWhoeverToldOfIt(t *testing.T) {
+func TestDisconnectOverridesPeerSnapshot(t *testing.T) {
 	all := twoConsumers().Snapshot(1000)
 	all.Live = true
 	r, a, b := New(), &conn{}, &conn{}

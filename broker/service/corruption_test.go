@@ -15,23 +15,23 @@ import (
 
 // Clients do not verify checksums, so a pull must not return a message with a flipped bit. This holds for both tag and
 // SQL92 filters.
-func TestDecayedMessageIsNotDelivered(t *testing.T) {
+func TestCorruptMessageIsNotDelivered(t *testing.T) {
 	for name, mark := range map[string]string{
 		"body": "will decay", "name of a property": "colour\x01", "value of a property": "red\x02",
 		"topic": "decaying\x00", "born host": "\x0a\x01\x02\x03",
 	} {
 		for _, kind := range []string{"TAG", "SQL92"} {
-			t.Run(name+", "+kind, func(t *testing.T) { decayed(t, mark, kind) })
+			t.Run(name+", "+kind, func(t *testing.T) { testCorruptMessage(t, mark, kind) })
 		}
 	}
 }
 
-func decayed(t *testing.T, mark, kind string) {
+func testCorruptMessage(t *testing.T, mark, kind string) {
 	disk := vfs.NewMem()
 	s := open(t, disk, "data")
 	defer s.Close()
 	c := core.NewClient(s.store.Opts.StoreHost, "remoting")
-	h := asking("decaying", "a", "colour", "red")
+	h := headerWith("decaying", "a", "colour", "red")
 	h.BornHost = netip.MustParseAddrPort("10.1.2.3:1000")
 	ok(t, send(t, s, c, h, "a body that will decay"))
 	flipStored(t, disk, mark)
@@ -60,12 +60,12 @@ func flipStored(t *testing.T, disk *vfs.Mem, mark string) {
 }
 
 // Committing a corrupt half message must fail. Otherwise it would be stored again with a valid checksum.
-func TestDecayedHalfMessageIsNotCommitted(t *testing.T) {
+func TestCorruptHalfMessageIsNotCommitted(t *testing.T) {
 	disk := vfs.NewMem()
-	s := open(t, disk, "data", patient)
+	s := open(t, disk, "data", noTxnChecks)
 	defer s.Close()
 	c := core.NewClient(s.store.Opts.StoreHost, "remoting")
-	r := ok(t, send(t, s, c, asking("orders", "a", "TRAN_MSG", "true", "PGROUP", "pg"), "a half that will decay"))
+	r := ok(t, send(t, s, c, headerWith("orders", "a", "TRAN_MSG", "true", "PGROUP", "pg"), "a half that will decay"))
 	for _, n := range disk.Names("data") {
 		name := filepath.Join("data", filepath.Base(n))
 		b, err := vfs.ReadFile(disk, name, 1<<20)
@@ -75,7 +75,7 @@ func TestDecayedHalfMessageIsNotCommitted(t *testing.T) {
 			}
 		}
 	}
-	if err := end(t, s, EndTxn{Client: c, Group: "pg", Offset: r.QueueOffset, Position: r.Position,
+	if err := endTxn(t, s, EndTxn{Client: c, Group: "pg", Offset: r.QueueOffset, Position: r.Position,
 		Decision: TxnCommit}); err == nil {
 		t.Fatal("committed")
 	}
@@ -86,11 +86,11 @@ func TestDecayedHalfMessageIsNotCommitted(t *testing.T) {
 
 // A corrupt tag hash in an index row would hide the message from tag filters forever. The corruption is detected on
 // read, and the segment's index is rebuilt from the log.
-func TestDecayedRowLosesNoMessage(t *testing.T) {
-	synctest.Test(t, testDecayedRowLosesNoMessage)
+func TestCorruptIndexRowIsRebuilt(t *testing.T) {
+	synctest.Test(t, testCorruptIndexRowIsRebuilt)
 }
 
-func testDecayedRowLosesNoMessage(t *testing.T) {
+func testCorruptIndexRowIsRebuilt(t *testing.T) {
 	disk := vfs.NewMem()
 	s := open(t, disk, "data", func(o *core.Options) { o.SegmentBytes = 64 << 10 })
 	defer s.Close()
@@ -105,10 +105,10 @@ func testDecayedRowLosesNoMessage(t *testing.T) {
 	if err := disk.Flip(sidecar, secondTagHash, 3); err != nil {
 		t.Fatal(err)
 	}
-	ask := &PullRequest{Client: c, Group: "g", Topic: "decay", Subscription: "a", MaxMessages: 3}
-	if r := pullOnce(s, ask); r.Code == core.CodeSuccess {
+	req := &PullRequest{Client: c, Group: "g", Topic: "decay", Subscription: "a", MaxMessages: 3}
+	if r := pullOnce(s, req); r.Code == core.CodeSuccess {
 		t.Fatalf("a pull through a corrupt index returned %d messages, next offset %d", r.Messages, r.NextBegin)
 	}
 	testenv.Eventually(t, "the index is rebuilt",
-		func() bool { r := pullOnce(s, ask); return r.Code == core.CodeSuccess && r.Messages == 3 })
+		func() bool { r := pullOnce(s, req); return r.Code == core.CodeSuccess && r.Messages == 3 })
 }
