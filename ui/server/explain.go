@@ -294,6 +294,6 @@ func (x *explanation) alerts(group string) {
 		}
 		line := alertLine(a)
 		line.Localize(x.locale)
-		x.add(x.groupText("alert", "at", a.Since*1000, "title", line.Title), "/alarms/"+escape(a.ID), line.Text)
+		x.add(x.groupText("alert", "at", a.Since*1000, "title", line.Title), "/alerts/"+escape(a.ID), line.Text)
 	}
 }

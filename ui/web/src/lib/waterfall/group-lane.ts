@@ -167,7 +167,9 @@ function attemptItems(
   sentBackCopy?: Message,
 ): { items: Item[]; end: number } {
   const { delivery: d, copy } = g
-  const base = { lane: v.group, row: 0, client: d.client, attempt: d.attempt || n + 1, where: queuePosition(copy) }
+  // A pull delivery is always attempt 1 of the copy it reads, so the copy's retry count is needed too.
+  const attempt = Math.max(d.attempt || n + 1, copy.reconsumeTimes + 1)
+  const base = { lane: v.group, row: 0, client: d.client, attempt, where: queuePosition(copy) }
   const settlements = m.life.settlements.filter(
     (s) => !used.has(s) && covers(s, v.group, copy) && s.atMicros >= d.sentMicros && s.atMicros < until,
   )

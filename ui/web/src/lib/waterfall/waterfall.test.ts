@@ -37,6 +37,14 @@ describe('model', () => {
     expect(lane.items.find((i) => i.kind === 'process')!.tone).toBe('bad')
     expect(lane.rows).toBe(1)
   })
+  it('numbers a pulled retry as the second attempt', () => {
+    const m = structuredClone(
+      find((l) => l.verdicts.some((v) => v.group === 'billing' && v.attempts === 2 && v.state === 'consumed')),
+    )
+    for (const d of m.life.deliveries) d.attempt = 1
+    const lane = buildModel(m).lanes.find((l) => l.id === 'billing')!
+    expect(lane.items.filter((i) => i.kind === 'process').map((i) => i.attempt)).toEqual([1, 2])
+  })
   it('an offline group waits until now and says so', () => {
     const m = find((l) => l.verdicts.some((v) => v.state === 'offline'))
     const item = buildModel(m).lanes.find((l) => l.id === 'audit')!.items[0]
