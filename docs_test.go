@@ -20,7 +20,7 @@ var (
 
 // elsewhere lists path prefixes that are not in the repository: the data directories of a node, of RocketMQ and of a
 // backup, the home directory, a Go package and the build output.
-var elsewhere = []string{"DIR", "conf", "PLACE", "~", "testing", "bin"}
+var elsewhere = []string{"DIR", "conf", "LOCATION", "~", "testing", "bin"}
 
 // pages returns the documentation pages by path.
 func pages(t *testing.T) map[string]string {

@@ -22,7 +22,7 @@ func TestScheduleCommands(t *testing.T) {
 	}
 	admintest.SendWith(t, svc, "orders", "TIMER_DELAY_SEC", "3600")
 	out, err := run("list")
-	if err != nil || !strings.Contains(out, "1 messages pending; in total 1 scheduled, 0 fired, 0 canceled") ||
+	if err != nil || !strings.Contains(out, "1 message pending; in total 1 scheduled, 0 fired, 0 canceled") ||
 		!strings.Contains(out, "ID-3600") {
 		t.Fatalf("%v\n%s", err, out)
 	}
@@ -39,7 +39,7 @@ func TestScheduleCommands(t *testing.T) {
 	} {
 		if _, err := run(append([]string{"cancel"}, strings.Fields(args)...)...); err == nil ||
 			!strings.Contains(err.Error(), want) {
-			t.Errorf("cancel %s: %v, expected %q", args, err, want)
+			t.Errorf("cancel %s: got %v, want %q", args, err, want)
 		}
 	}
 	if out, err := run("cancel", "orders", handle); err != nil || out != "cancelled\n" {
@@ -51,7 +51,7 @@ func TestScheduleCommands(t *testing.T) {
 	for args, want := range map[string]string{"list --output xml": "must be text or json",
 		"list --limit 1001": "between 0 and 1000", "list --groups x": `broker group "x"`} {
 		if _, err := run(strings.Fields(args)...); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, expected %q", args, err, want)
+			t.Errorf("%s: got %v, want %q", args, err, want)
 		}
 	}
 }
@@ -61,7 +61,7 @@ func TestTxnCommands(t *testing.T) {
 	addr, svc := admintest.StartBroker(t)
 	r := admintest.SendWith(t, svc, "orders", "PGROUP", "bank", "TRAN_MSG", "true")
 	out, err := runCommand("txn", "list", "--broker", addr)
-	if err != nil || !strings.Contains(out, "1 transactions open") || !strings.Contains(out, "bank") {
+	if err != nil || !strings.Contains(out, "1 transaction open") || !strings.Contains(out, "bank") {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	offset, position := strconv.FormatInt(r.QueueOffset, 10), strconv.FormatInt(r.Position, 10)
@@ -90,7 +90,7 @@ func TestDLQCommands(t *testing.T) {
 		t.Fatal(err)
 	}
 	out, err := runCommand("dlq", "list", "billing", "--broker", addr)
-	if err != nil || !strings.Contains(out, "1 dead letters stored for billing") ||
+	if err != nil || !strings.Contains(out, "1 dead letter stored for billing") ||
 		!strings.Contains(out, "order-7") || !strings.Contains(out, "given-up") {
 		t.Fatalf("%v\n%s", err, out)
 	}
@@ -103,7 +103,7 @@ func TestDLQCommands(t *testing.T) {
 	for _, want := range []string{"1 of 1 resent", "0 of 1 resent"} {
 		if out, err := runCommand("dlq", "resend", "billing", "0", "--by", "li", "--broker", addr); err != nil ||
 			!strings.Contains(out, want) {
-			t.Errorf("expected %q: %v\n%s", want, err, out)
+			t.Errorf("want %q, got %v\n%s", want, err, out)
 		}
 	}
 	if out, err := runCommand("dlq", "resend", "billing", "9", "--broker", addr); err == nil ||
@@ -172,6 +172,44 @@ func TestAdminCommandErrors(t *testing.T) {
 	}
 	if out, err := runCommand("topic", "create", "shipments", "--type", "FIFO", "--broker", addr); err != nil {
 		t.Errorf("creating the same topic again: %v\n%s", err, out)
+	}
+}
+
+func TestAddQueues(t *testing.T) {
+	addr, svc := admintest.StartBroker(t)
+	for args, want := range map[string]string{
+		"":        "--to is required",
+		"--to 0":  "invalid --to 0",
+		"--to -1": "invalid --to -1",
+	} {
+		_, err := runCommand(strings.Fields("topic add-queues orders --broker " + addr + " " + args)...)
+		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "--read-queues") {
+			t.Errorf("%q: got %v, want %q", args, err, want)
+		}
+	}
+	if _, err := runCommand("topic", "add-queues", "orders", "--to", "3", "--broker", addr); err != nil {
+		t.Fatal(err)
+	}
+	if c, _ := svc.Admin.Topic("orders"); c.ReadQueues != 3 || c.WriteQueues != 3 {
+		t.Errorf("got %d read and %d write queues, want 3 of each", c.ReadQueues, c.WriteQueues)
+	}
+}
+
+// Every cluster subcommand rejects an unknown --output before it sends a request.
+func TestClusterOutputFlag(t *testing.T) {
+	addr, _ := admintest.StartBroker(t)
+	for _, args := range []string{"status", "move-leader 1", "add-member 2", "remove-member 2", "replace-member 2 3",
+		"drain 1", "undrain 1", "add-group broker-b"} {
+		out, err := runCommand(strings.Fields("cluster " + args + " --output xml --broker " + addr)...)
+		if err == nil || !strings.Contains(err.Error(), `invalid --output "xml"`) || out != "" {
+			t.Errorf("%s: got %q, %v; want an invalid --output error", args, out, err)
+		}
+	}
+	for output, want := range map[string]string{"text": "broker group broker-a", "json": `"name": "broker-a"`} {
+		out, err := runCommand("cluster", "status", "--output", output, "--broker", addr)
+		if err != nil || !strings.Contains(out, want) {
+			t.Errorf("--output %s: got %q, %v; want %q", output, out, err, want)
+		}
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
 	"github.com/contrailmq/contrail/ui/api"
 )
 
@@ -34,7 +35,7 @@ func printAlerts(w io.Writer, v *api.Alarms, all bool) {
 	for i := range v.Rules {
 		rules[v.Rules[i].ID] = &v.Rules[i]
 	}
-	tell := func(state string, lines []api.AlarmLine) {
+	printLines := func(state string, lines []api.AlarmLine) {
 		for i := range lines {
 			l := &lines[i]
 			writeRow(w, state, l.Severity, formatMicros(l.Alarm.Since*1000), l.Text, l.Alarm.ID)
@@ -43,13 +44,14 @@ func printAlerts(w io.Writer, v *api.Alarms, all bool) {
 			}
 		}
 	}
-	tell("firing", v.Firing)
+	printLines("firing", v.Firing)
 	if all {
-		tell("pending", v.Pending)
-		tell("resolved", v.Resolved)
+		printLines("pending", v.Pending)
+		printLines("resolved", v.Resolved)
 	}
 	if len(v.Firing) == 0 {
-		writeRow(w, "no alerts firing", fmt.Sprintf("%d rules were evaluated at %s", len(v.Rules), formatMicros(v.Looked*1000)))
+		writeRow(w, "no alerts firing", fmt.Sprintf("%s evaluated at %s", format.Plural(len(v.Rules), "rule"),
+			formatMicros(v.Looked*1000)))
 	}
 	if v.Silent != "" {
 		writeRow(w, "note", v.Silent)

@@ -41,10 +41,18 @@ func (w *brokerClient) outputFlag(f *pflag.FlagSet) {
 	f.StringVar(&w.output, "output", "text", "output format: text or json")
 }
 
+// checkOutput validates the value of an --output flag.
+func checkOutput(output string) error {
+	if output != "text" && output != "json" {
+		return fmt.Errorf("invalid --output %q: must be text or json", output)
+	}
+	return nil
+}
+
 // selectedGroups validates the common flags and returns the broker groups that --groups selects.
 func (w *brokerClient) selectedGroups() ([]inspect.BrokerGroup, error) {
-	if w.output != "text" && w.output != "json" {
-		return nil, fmt.Errorf("invalid --output %q: must be text or json", w.output)
+	if err := checkOutput(w.output); err != nil {
+		return nil, err
 	}
 	if w.limit < 0 || w.limit > service.MaxListLength {
 		return nil, fmt.Errorf("invalid --limit %d: must be between 0 and %d", w.limit, service.MaxListLength)
@@ -60,10 +68,10 @@ func gather[T any](w *brokerClient, code int32, add func(T), fields ...rpc.Field
 		return err
 	}
 	var unknown error
-	told := 0
+	responded := 0
 	for i := range groups {
-		b, err := admin.AskGroup(&groups[i], code, nil, append(fields, admin.Number("limit", uint64(w.limit)))...)
-		var r *admin.Refusal
+		b, err := admin.RequestGroup(&groups[i], code, nil, append(fields, admin.Number("limit", uint64(w.limit)))...)
+		var r *admin.BrokerError
 		if errors.As(err, &r) && r.Code == service.CodeSubscriptionGroupMissing {
 			unknown = err
 			continue
@@ -75,10 +83,10 @@ func gather[T any](w *brokerClient, code int32, add func(T), fields ...rpc.Field
 		if err != nil {
 			return fmt.Errorf("%s: %w", groups[i].Name, err)
 		}
-		told++
+		responded++
 		add(part)
 	}
-	if told == 0 {
+	if responded == 0 {
 		return unknown
 	}
 	return nil
@@ -95,7 +103,7 @@ func (w *brokerClient) show(out io.Writer, v any, head string, table func(io.Wri
 	return t.Flush()
 }
 
-func formatMillis(at int64) string { return admin.Millis(at) }
+func formatMillis(at int64) string { return admin.FormatMillis(at) }
 
 // argsFromUse checks that args match the argument names in c.Use. The last argument may repeat if
 // its name ends in "…".

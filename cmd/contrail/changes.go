@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/contrailmq/contrail/broker/base/parse"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/changes"
 	"github.com/contrailmq/contrail/ui/api"
@@ -76,7 +77,7 @@ func printChanges(out io.Writer, l catalog.Locale, w *api.WhatChanged) {
 		writeRow(out, when, c.Kind, c.Words(l))
 	}
 	if w.Omitted > 0 {
-		writeRow(out, fmt.Sprintf("%d older changes are not listed; raise --limit to see them", w.Omitted))
+		writeRow(out, format.Plural(w.Omitted, "older change")+" not listed; raise --limit to see more")
 	}
 	for i := range w.Series {
 		if s := &w.Series[i]; s.Onset.Why == changes.Clear {

@@ -41,21 +41,24 @@ func clusterCommand() *cobra.Command {
 			}),
 		a.command("add-member MEMBER", "Add a replica on a configured node; it becomes a voter once it has caught up",
 			func(ids []uint64) error {
-				return a.changeGroup("adding the replica", func(group string) error { return a.Members(group, ids[0], 0) })
+				return a.changeGroup("adding the replica", func(group string) error { return a.UpdateMembers(group, ids[0], 0) })
 			}),
 		a.command("remove-member MEMBER", "Remove a replica that is not the leader", func(ids []uint64) error {
-			return a.changeGroup("removing the replica", func(group string) error { return a.Members(group, 0, ids[0]) })
+			return a.changeGroup("removing the replica", func(group string) error { return a.UpdateMembers(group, 0, ids[0]) })
 		}),
 		a.command("replace-member OLD NEW",
 			"Replace one replica with another, in one step once the new one has caught up", func(ids []uint64) error {
 				return a.changeGroup("replacing the replica",
-					func(group string) error { return a.Members(group, ids[1], ids[0]) })
+					func(group string) error { return a.UpdateMembers(group, ids[1], ids[0]) })
 			}),
 		a.command("undrain NODE", "Allow a drained node to lead broker groups again", func(ids []uint64) error {
 			return a.report("the node is no longer drained", a.Change(inspect.ClusterChange{Kind: inspect.Undrain, Node: ids[0]}))
 		}),
 		a.drainCommand(), a.addGroupCommand(),
 	)
+	for _, sub := range c.Commands() {
+		sub.PreRunE = func(*cobra.Command, []string) error { return checkOutput(a.output) }
+	}
 	return c
 }
 
@@ -99,11 +102,11 @@ func (a *clusterClient) addGroupCommand() *cobra.Command {
 		Short: "Add a broker group to the running cluster and start its replicas", Args: argsFromUse,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			a.out = cmd.OutOrStdout()
-			founders, err := parseIDs(nodes)
+			initialMembers, err := parseIDs(nodes)
 			if err != nil {
 				return fmt.Errorf("--nodes: %w", err)
 			}
-			c := inspect.ClusterChange{Kind: inspect.AddGroup, Group: args[0], Nodes: founders,
+			c := inspect.ClusterChange{Kind: inspect.AddGroup, Group: args[0], Nodes: initialMembers,
 				Addrs: map[uint64]string{}}
 			for _, text := range addrs {
 				node, addr, _ := strings.Cut(text, "=")
@@ -163,6 +166,6 @@ func (a *clusterClient) status() error {
 		return e.Encode(c)
 	}
 	v := status.View{Cluster: c, Now: time.Now()}
-	v.AskOthers()
+	v.QueryOthers()
 	return v.Write(a.out, a.group)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/contrailmq/contrail/broker/base/parse"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
 	"github.com/contrailmq/contrail/diagnostics/compare"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
@@ -82,11 +83,12 @@ func ratio(n, of int) string { return fmt.Sprintf("%d of %d", n, of) }
 
 // comparisonBasis describes the messages and the time range that a comparison is based on.
 func comparisonBasis(a *api.Comparison) string {
-	text := fmt.Sprintf("compared %d of %d selected messages with %d of %d others, stored from %s to %s", a.ChosenCompared,
-		a.ChosenFound, a.OthersCompared, a.OthersFound, formatMicros(a.Looked.FromMicros), formatMicros(a.Looked.ToMicros))
+	text := fmt.Sprintf("compared %d of %s with %d of %s, stored from %s to %s", a.ChosenCompared,
+		format.Plural(a.ChosenFound, "selected message"), a.OthersCompared, format.Plural(a.OthersFound, "other"),
+		formatMicros(a.Looked.FromMicros), formatMicros(a.Looked.ToMicros))
 	if a.Looked.Share < 1 {
-		text += fmt.Sprintf("; sampled %.2g%% of %d messages in %d time slices", 100*a.Looked.Share, a.Looked.Stored,
-			a.Looked.Moments)
+		text += fmt.Sprintf("; sampled %.2g%% of %s in %s", 100*a.Looked.Share, format.Plural(a.Looked.Stored, "message"),
+			format.Plural(a.Looked.Moments, "time slice"))
 	}
 	return text + fmt.Sprintf("; read the properties of %d", a.Properties.Read)
 }

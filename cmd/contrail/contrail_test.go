@@ -87,6 +87,13 @@ func TestLogDumpAndVerify(t *testing.T) {
 	}
 }
 
+func TestLogVerifyUsesSingular(t *testing.T) {
+	out, err := runCommand("log", "verify", writeLog(t, 1))
+	if want := " 1 message: ok"; err != nil || !strings.Contains(out, want) {
+		t.Errorf("got %q, %v; want %q", out, err, want)
+	}
+}
+
 func TestClickHouseAddress(t *testing.T) {
 	c := config.Default()
 	c.Trail.Engine = "clickhouse://me:secret@ch:8443/trail?cluster=main&secure=true"

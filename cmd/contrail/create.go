@@ -71,7 +71,7 @@ func (n *topicCreator) run(out io.Writer, name string) error {
 	if n.queues < 1 || n.queues > service.QueuesMax {
 		return fmt.Errorf("invalid --queues %d: must be between 1 and %d", n.queues, service.QueuesMax)
 	}
-	all, chosen, err := n.AllAnd(n.brokerGroups)
+	all, chosen, err := n.SelectGroups(n.brokerGroups)
 	if err != nil {
 		return err
 	}
@@ -99,7 +99,7 @@ func (n *topicCreator) run(out io.Writer, name string) error {
 			err = admin.PutTopic(&chosen[i], t, admin.Queues{})
 		}
 		if err == nil {
-			err = admin.BeginIn(all, source, &chosen[i], &t)
+			err = admin.InitOffsets(all, source, &chosen[i], &t)
 		}
 		if err != nil {
 			return fmt.Errorf("topic %s in %s: %w", name, chosen[i].Name, err)
@@ -120,7 +120,7 @@ func (n *topicCreator) checkExisting(t catalog.Topic, kind string) (catalog.Topi
 	}
 	if n.flagSet("queues") && n.queues != t.WriteQueues {
 		return t, fmt.Errorf("topic %s already exists with %s; use topic update to change the number", t.Name,
-			format.Plural(int(t.WriteQueues), "queue"))
+			format.Plural(t.WriteQueues, "queue"))
 	}
 	return t, nil
 }
@@ -161,7 +161,7 @@ func (g *groupCreator) run(out io.Writer, name string) error {
 	if err := g.check(name); err != nil {
 		return err
 	}
-	all, chosen, err := g.AllAnd(g.brokerGroups)
+	all, chosen, err := g.SelectGroups(g.brokerGroups)
 	if err != nil {
 		return err
 	}

@@ -55,10 +55,10 @@ func (w *brokerClient) deleteTopic(out io.Writer, name string, apply, force bool
 		return err
 	}
 	if t.System {
-		return &admin.Refusal{Code: service.CodeNoPermission,
+		return &admin.BrokerError{Code: service.CodeNoPermission,
 			Text: fmt.Sprintf("topic %s is a system topic and cannot be deleted", name)}
 	}
-	what := fmt.Sprintf("topic %s with %s", name, format.Plural(int(t.Messages), "message"))
+	what := fmt.Sprintf("topic %s with %s", name, format.Plural(t.Messages, "message"))
 	if len(t.Groups) > 0 {
 		what += ", read by " + strings.Join(t.Groups, ", ")
 	}
@@ -85,7 +85,7 @@ func (w *brokerClient) onlineSubscriber(t *inspect.Topic) (string, error) {
 }
 
 func dropTopic(g *inspect.BrokerGroup, name string) error {
-	_, err := admin.AskGroup(g, wire.DeleteTopicInBroker, nil, rpc.Field{Name: "topic", Value: name})
+	_, err := admin.RequestGroup(g, wire.DeleteTopicInBroker, nil, rpc.Field{Name: "topic", Value: name})
 	return err
 }
 
@@ -95,7 +95,7 @@ func (w *brokerClient) deleteGroup(out io.Writer, name string, apply bool) error
 		return err
 	}
 	if g.System {
-		return &admin.Refusal{Code: service.CodeNoPermission,
+		return &admin.BrokerError{Code: service.CodeNoPermission,
 			Text: fmt.Sprintf("consumer group %s is a system group and cannot be deleted", name)}
 	}
 	switch {
@@ -115,7 +115,7 @@ func (w *brokerClient) deleteGroup(out io.Writer, name string, apply bool) error
 		letters = dead[0].Messages
 	}
 	what := fmt.Sprintf("consumer group %s with its offsets (%s waiting) and %s", name,
-		format.Plural(int(g.LagMessages), "message"), format.Plural(int(letters), "dead letter"))
+		format.Plural(g.LagMessages, "message"), format.Plural(letters, "dead letter"))
 	return w.delete(out, what, apply, func(b *inspect.BrokerGroup) error {
 		for _, prefix := range []string{message.RetryPrefix, message.DeadPrefix} { // like mqadmin deleteSubGroup
 			if err := dropTopic(b, prefix+name); err != nil {
@@ -123,7 +123,7 @@ func (w *brokerClient) deleteGroup(out io.Writer, name string, apply bool) error
 			}
 		}
 		// Delete the group last, so that the command can be run again after a failure.
-		_, err := admin.AskGroup(b, wire.DeleteGroup, nil, rpc.Field{Name: "groupName", Value: name})
+		_, err := admin.RequestGroup(b, wire.DeleteGroup, nil, rpc.Field{Name: "groupName", Value: name})
 		return err
 	})
 }

@@ -29,7 +29,7 @@ func messageType(t *catalog.Topic) string {
 func describeTopic(t *catalog.Topic) string {
 	words := []string{messageType(t)}
 	if t.ReadQueues == t.WriteQueues {
-		words = append(words, format.Plural(int(t.ReadQueues), "queue"))
+		words = append(words, format.Plural(t.ReadQueues, "queue"))
 	} else {
 		words = append(words, fmt.Sprintf("%d write and %d read queues", t.WriteQueues, t.ReadQueues))
 	}
@@ -57,7 +57,7 @@ func settingsOf(t *inspect.Topic) *catalog.Topic {
 func describeGroup(g *catalog.Group) string {
 	words := []string{"no retries"}
 	if g.RetryMaxTimes != 0 {
-		words[0] = "retried up to " + format.Plural(int(g.RetryMaxTimes), "time") + describeBackoff(g)
+		words[0] = "retried up to " + format.Plural(g.RetryMaxTimes, "time") + describeBackoff(g)
 	}
 	if g.ConsumeMessageOrderly {
 		words = append(words, "in order")
@@ -90,17 +90,17 @@ func describeBackoff(g *catalog.Group) string {
 // describeByBrokerGroup describes the settings of each broker group, and lists broker groups with
 // equal descriptions together.
 func describeByBrokerGroup[T any](has map[string]T, describe func(*T) string) string {
-	where, told := map[string][]string{}, []string{}
+	where, printed := map[string][]string{}, []string{}
 	for _, name := range slices.Sorted(maps.Keys(has)) {
 		v := has[name]
 		w := describe(&v)
 		if where[w] == nil {
-			told = append(told, w)
+			printed = append(printed, w)
 		}
 		where[w] = append(where[w], name)
 	}
-	for i, w := range told {
-		told[i] = strings.Join(where[w], ", ") + ": " + w
+	for i, w := range printed {
+		printed[i] = strings.Join(where[w], ", ") + ": " + w
 	}
-	return strings.Join(told, "; ")
+	return strings.Join(printed, "; ")
 }

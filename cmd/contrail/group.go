@@ -74,7 +74,7 @@ func (r *offsetReset) run(out io.Writer) error {
 		if !r.apply {
 			break
 		}
-		if _, err := admin.AskGroup(&affected[i], wire.ResetOffset, nil, fields...); err != nil {
+		if _, err := admin.RequestGroup(&affected[i], wire.ResetOffset, nil, fields...); err != nil {
 			return fmt.Errorf("%s: %w (already reset in %d of %d broker groups)", affected[i].Name, err, i, len(affected))
 		}
 	}
@@ -107,7 +107,7 @@ func (r *offsetReset) fields() ([]rpc.Field, error) {
 	return admin.ResetFields(r.group, r.topic, r.queue, millis, r.offset), nil
 }
 
-func (r *offsetReset) show(out io.Writer, plan []admin.Moved) error {
+func (r *offsetReset) show(out io.Writer, plan []admin.OffsetReset) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "BROKER GROUP\tQUEUE\tCOMMITTED\tNEW\tAGAIN\tSKIPPED\tSTORED FROM\tTO")
 	again, skipped, newQueues, backlog := int64(0), int64(0), 0, int64(0)
@@ -126,14 +126,15 @@ func (r *offsetReset) show(out io.Writer, plan []admin.Moved) error {
 	if err := w.Flush(); err != nil {
 		return err
 	}
-	what := fmt.Sprintf("%d messages would be redelivered to %s and %d skipped. This was a dry run; pass --yes to apply it.",
-		again, r.group, skipped)
+	what := fmt.Sprintf("%s would be redelivered to %s and %d skipped. This was a dry run; pass --yes to apply it.",
+		format.Plural(again, "message"), r.group, skipped)
 	if r.apply {
-		what = fmt.Sprintf("offsets reset: %d messages will be redelivered to %s and %d skipped", again, r.group, skipped)
+		what = fmt.Sprintf("offsets reset: %s will be redelivered to %s and %d skipped", format.Plural(again, "message"),
+			r.group, skipped)
 	}
 	if newQueues > 0 {
 		what += fmt.Sprintf("\n%s had no committed offset in %s; from the new offset it will receive %s.", r.group,
-			format.Plural(newQueues, "queue"), format.Plural(int(backlog), "message"))
+			format.Plural(newQueues, "queue"), format.Plural(backlog, "message"))
 	}
 	_, err := fmt.Fprintln(out, what)
 	return err

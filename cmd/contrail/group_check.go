@@ -36,8 +36,8 @@ func checkGroupCommand() *cobra.Command {
 }
 
 func (c *consoleClient) checkGroup(cmd *cobra.Command, group string) error {
-	if c.output != "text" && c.output != "json" {
-		return fmt.Errorf("invalid --output %q: must be text or json", c.output)
+	if err := checkOutput(c.output); err != nil {
+		return err
 	}
 	b, err := c.Get(cmd.Context(), "/api/v1/actions", nil)
 	c.warnOmitted(cmd)

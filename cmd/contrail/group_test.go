@@ -32,14 +32,14 @@ func TestResetOffset(t *testing.T) {
 	out, err = run("--to", "latest", "--output", "json")
 	var result struct {
 		Applied bool
-		Queues  []admin.Moved
+		Queues  []admin.OffsetReset
 	}
 	if err != nil || json.Unmarshal([]byte(out), &result) != nil || result.Applied || len(result.Queues) != 1 ||
 		result.Queues[0].Skipped != 1 || result.Queues[0].BrokerGroup != "broker-a" {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	out, err = run("--queue", "0", "--offset", "1", "--yes")
-	if err != nil || committed() != 1 || !strings.Contains(out, "offsets reset: 1 messages will be redelivered to billing") {
+	if err != nil || committed() != 1 || !strings.Contains(out, "offsets reset: 1 message will be redelivered to billing") {
 		t.Fatalf("%v, the group is at %d\n%s", err, committed(), out)
 	}
 	out, err = run("--to", time.Now().Add(time.Hour).Format(time.RFC3339), "--yes")

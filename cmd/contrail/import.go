@@ -15,6 +15,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/rocketmq"
 )
 
@@ -123,7 +124,7 @@ func (t *importer) localSettings() (rocketmq.Settings, error) {
 	for i := range groups {
 		if err == nil {
 			err = all.Add(groups[i].Name,
-				func(code int32) ([]byte, error) { return admin.AskGroup(&groups[i], code, nil) })
+				func(code int32) ([]byte, error) { return admin.RequestGroup(&groups[i], code, nil) })
 		}
 	}
 	return all, err
@@ -131,10 +132,10 @@ func (t *importer) localSettings() (rocketmq.Settings, error) {
 
 func (t *importer) group(name string, exists, local *rocketmq.Settings, in []inspect.BrokerGroup) importResult {
 	c := exists.Groups[name]
-	r := importResult{Kind: "consumer group", Name: name, Settings: describeGroup(&c.Is), Note: mismatchNote(c.Differ)}
-	wanted := c.Is
+	r := importResult{Kind: "consumer group", Name: name, Settings: describeGroup(&c.Value), Note: mismatchNote(c.Differs)}
+	wanted := c.Value
 	if existing := local.Groups[name]; existing != nil {
-		wanted, in = existing.Is, r.markExisting(describeGroup(&existing.Is), existing.In, in)
+		wanted, in = existing.Value, r.markExisting(describeGroup(&existing.Value), existing.Brokers, in)
 	}
 	t.create(&r, in, func(g *inspect.BrokerGroup) error { return admin.PutGroup(g, &wanted) })
 	return r
@@ -142,15 +143,15 @@ func (t *importer) group(name string, exists, local *rocketmq.Settings, in []ins
 
 func (t *importer) topic(name string, exists, local *rocketmq.Settings, in []inspect.BrokerGroup) importResult {
 	c := exists.Topics[name]
-	r := importResult{Kind: "topic", Name: name, Settings: describeTopic(&c.Is), Note: mismatchNote(c.Differ)}
-	existing, wanted := local.Topics[name], c.Is
+	r := importResult{Kind: "topic", Name: name, Settings: describeTopic(&c.Value), Note: mismatchNote(c.Differs)}
+	existing, wanted := local.Topics[name], c.Value
 	if exists.Static[name] {
 		r.Note = strings.TrimPrefix(r.Note+"; static in the source, imported as an ordinary topic", "; ")
 	}
 	switch {
 	case existing != nil:
-		wanted, in = existing.Is, r.markExisting(describeTopic(&existing.Is), existing.In, in)
-	case local.Own[name]:
+		wanted, in = existing.Value, r.markExisting(describeTopic(&existing.Value), existing.Brokers, in)
+	case local.System[name]:
 		r.Outcome, r.Note = outcomeSkipped, "the name belongs to a system topic in this cluster"
 		return r
 	case !slices.Contains(messageTypes, messageType(&wanted)):
@@ -249,8 +250,8 @@ func (t *importer) report(out io.Writer, done []importResult) error {
 		}
 	})
 	if n := own[outcomeRejected] + users[outcomeRejected]; err == nil && n > 0 {
-		err = fmt.Errorf("%d of %d items were rejected; the others were imported, and it is safe to run import again", n,
-			len(done)-len(settings))
+		err = fmt.Errorf("%d of %s rejected; any others were imported, and it is safe to run import again", n,
+			format.Plural(len(done)-len(settings), "item"))
 	}
 	return err
 }

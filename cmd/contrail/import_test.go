@@ -135,7 +135,7 @@ func TestImportUnusualTopics(t *testing.T) {
 		}
 	}
 	out, err := run("--from-cluster", "one", "--yes")
-	if err == nil || !strings.Contains(err.Error(), "1 of 6 items were rejected") {
+	if err == nil || !strings.Contains(err.Error(), "1 of 6 items rejected") {
 		t.Error(err)
 	}
 	for _, want := range []string{
@@ -175,7 +175,7 @@ func TestImportResumes(t *testing.T) {
 // static topic is imported too, although its description is not valid JSON.
 func TestImportUsersAndSettings(t *testing.T) {
 	addr, secret := serveNode(t)
-	exists := startApache(t, map[int32]string{
+	source := startApache(t, map[int32]string{
 		wire.AllTopicConfig: `{"topicConfigTable":{"fixed":{"topicName":"fixed","readQueueNums":4,"writeQueueNums":4,"perm":6}},` +
 			`"topicQueueMappingDetailMap":{"fixed":{"bname":"broker-a","currIdMap":{},"hostedQueues":{0:[{"bname":"broker-a","gen":0}],1:[{"gen":0}]},"totalQueues":4}}}`,
 		wire.ListUsers:    `[{"password":"rootsecret12","userStatus":"enable","userType":"Super","username":"root"},{"password":"shopsecret12","userStatus":"enable","userType":"Normal","username":"shop"}]`,
@@ -190,7 +190,7 @@ func TestImportUsersAndSettings(t *testing.T) {
 		}
 		return spaces.ReplaceAllString(out, " ")
 	}
-	out := run("import", "--from", exists.addr, "--yes")
+	out := run("import", "--from", source.addr, "--yes")
 	for _, want := range []string{
 		"topic fixed created NORMAL, 4 queues static in the source, imported as an ordinary topic",
 		"user shop created Normal, enable, Pub,Sub Topic:orders from 10.0.0.0/8",
@@ -205,7 +205,7 @@ func TestImportUsersAndSettings(t *testing.T) {
 	if out := run("user", "list"); !strings.Contains(out, "shop Normal enable Pub,Sub Topic:orders from 10.0.0.0/8") {
 		t.Error(out)
 	}
-	if out := run("import", "--from", exists.addr); !strings.Contains(out, "users: 2 existing") {
+	if out := run("import", "--from", source.addr); !strings.Contains(out, "users: 2 existing") {
 		t.Error(out)
 	}
 }

@@ -71,11 +71,11 @@ func (w *brokerClient) topics(name string) ([]inspect.Topic, error) {
 // findTopic returns the named topic, or an error if it does not exist.
 func (w *brokerClient) findTopic(name string) (inspect.Topic, error) {
 	if name == "" {
-		return inspect.Topic{}, &admin.Refusal{Code: service.CodeInvalidParameter, Text: "the topic name is empty"}
+		return inspect.Topic{}, &admin.BrokerError{Code: service.CodeInvalidParameter, Text: "the topic name is empty"}
 	}
 	found, err := w.topics(name)
 	if err == nil && len(found) == 0 {
-		err = &admin.Refusal{Code: service.CodeTopicNotExist,
+		err = &admin.BrokerError{Code: service.CodeTopicNotExist,
 			Text: fmt.Sprintf("topic %.127q does not exist; see contrail topic list", name)}
 	}
 	if err != nil {
@@ -96,8 +96,8 @@ func (w *brokerClient) listTopics(out io.Writer, all bool) error {
 			return t.System || owned
 		})
 	}
-	head := fmt.Sprintf("%s; %d system, retry and dead-letter topics are hidden (--all shows them)", format.Plural(len(found), "topic"),
-		count-len(found))
+	head := fmt.Sprintf("%s; %s hidden (--all shows them)", format.Plural(len(found), "topic"),
+		format.Plural(count-len(found), "system, retry or dead-letter topic"))
 	return w.show(out, append([]inspect.Topic{}, found...), head, func(out io.Writer) {
 		writeRow(out, "TOPIC", "MESSAGES KEPT", "LAST STORED", "READ BY", "SETTINGS (QUEUES OF ALL BROKER GROUPS)")
 		for _, t := range found {
@@ -120,7 +120,7 @@ func (w *brokerClient) showTopic(out io.Writer, name string) error {
 	if err != nil {
 		return err
 	}
-	head := fmt.Sprintf("%s holds %s; read by %s\nin %s", t.Name, format.Plural(int(t.Messages), "message"),
+	head := fmt.Sprintf("%s holds %s; read by %s\nin %s", t.Name, format.Plural(t.Messages, "message"),
 		cmp.Or(strings.Join(t.Groups, ", "), "no consumer group"), describeByBrokerGroup(has, describeTopic))
 	return w.show(out, t, head, func(out io.Writer) {
 		writeRow(out, "BROKER GROUP", "QUEUE", "FIRST", "NEXT", "LAST STORED")
@@ -191,7 +191,7 @@ func (w *brokerClient) showGroup(out io.Writer, name string) error {
 	if err != nil {
 		return err
 	}
-	head := fmt.Sprintf("%s: %s waiting", g.Name, format.Plural(int(g.LagMessages), "message"))
+	head := fmt.Sprintf("%s: %s waiting", g.Name, format.Plural(g.LagMessages, "message"))
 	if g.OldestWaiting > 0 {
 		head += ", the oldest since " + formatMillis(g.OldestWaiting)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 	"github.com/contrailmq/contrail/broker/storage/tiered"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
 )
 
 func logCommand() *cobra.Command {
@@ -165,6 +166,6 @@ func verifyLog(out io.Writer, dir string) error {
 		fmt.Fprintf(out, "%s: entries %d to %d, positions %d to %d: ok\n", s.Name, s.FirstIndex, s.LastIndex,
 			s.FirstPos, s.EndPos)
 	}
-	fmt.Fprintf(out, "%d entries, %d messages: ok\n", entries, messages)
+	fmt.Fprintf(out, "%s, %s: ok\n", format.Plural(entries, "entry"), format.Plural(messages, "message"))
 	return nil
 }

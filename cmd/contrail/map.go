@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
 	"github.com/contrailmq/contrail/diagnostics/traffic"
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -52,6 +53,6 @@ func printMap(w io.Writer, a *api.TrafficMap) {
 		writeRow(w, l.FromKind, l.From, l.ToKind, l.To, fmt.Sprint(l.PerSecond), fmt.Sprint(l.Failed), p99, proof)
 	}
 	if a.Map.Hidden > 0 {
-		writeRow(w, fmt.Sprintf("%d flows with less traffic are not shown", a.Map.Hidden))
+		writeRow(w, format.Plural(a.Map.Hidden, "flow")+" with less traffic not shown")
 	}
 }

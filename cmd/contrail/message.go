@@ -17,6 +17,7 @@ import (
 	"github.com/contrailmq/contrail/broker/base/parse"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/apiclient"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -39,8 +40,8 @@ func (c *consoleClient) flags(cmd *cobra.Command) {
 // call sends a GET request. With --output json it prints the response unchanged. Otherwise it
 // decodes the response into into and calls text to print it.
 func (c *consoleClient) call(cmd *cobra.Command, path string, query url.Values, into any, text func(io.Writer)) error {
-	if c.output != "text" && c.output != "json" {
-		return fmt.Errorf("invalid --output %q: must be text or json", c.output)
+	if err := checkOutput(c.output); err != nil {
+		return err
 	}
 	b, err := c.Get(cmd.Context(), path, query)
 	c.warnOmitted(cmd)
@@ -108,7 +109,7 @@ func formatMicros(micros int64) string {
 }
 
 // writeRow writes one row of a table.
-func writeRow(w io.Writer, cells ...string) { admin.Line(w, cells...) }
+func writeRow(w io.Writer, cells ...string) { admin.WriteRow(w, cells...) }
 
 func printLifecycle(w io.Writer, locale catalog.Locale, l *api.MessageLife) {
 	copies := l.Life.Messages
@@ -142,7 +143,7 @@ func printLifecycle(w io.Writer, locale catalog.Locale, l *api.MessageLife) {
 	for i := range l.Verdicts {
 		printVerdict(w, &l.Verdicts[i], len(l.Sends) > 1, locale)
 	}
-	writeRow(w, "recorded", fmt.Sprintf("%d of %d steps", l.Recorded, l.Expected))
+	writeRow(w, "recorded", fmt.Sprintf("%d of %s", l.Recorded, format.Plural(l.Expected, "step")))
 }
 
 func printVerdict(w io.Writer, v *verdict.Verdict, severalSends bool, l catalog.Locale) {
@@ -228,7 +229,7 @@ func (c *consoleClient) unknownNames(ctx context.Context, q url.Values) (text st
 	for _, p := range []struct{ param, path, kind string }{
 		{"topic", "/api/v1/topics/", "topic"}, {"group", "/api/v1/groups/", "consumer group"},
 	} {
-		if name := q.Get(p.param); name != "" && c.Lacks(ctx, p.path+url.PathEscape(name)) {
+		if name := q.Get(p.param); name != "" && c.NotFound(ctx, p.path+url.PathEscape(name)) {
 			text += fmt.Sprintf("; %s %q does not exist", p.kind, name)
 		}
 	}
@@ -270,7 +271,7 @@ func printMatches(w io.Writer, m *trail.Matches) {
 		x := &m.Messages[i]
 		writeRow(w, formatMicros(x.AppendedMicros), x.Topic, x.Tag, strings.Join(x.Keys, " "), x.ID)
 	}
-	writeRow(w, string(m.Answer), fmt.Sprintf("%d messages", len(m.Messages)), m.Reason)
+	writeRow(w, string(m.Answer), format.Plural(len(m.Messages), "message"), m.Reason)
 	if m.Next != "" {
 		writeRow(w, "more", "--before "+m.Next)
 	}

@@ -30,26 +30,26 @@ type shell struct {
 }
 
 // run runs a command with the given standard input and returns its standard output and standard error.
-func (s shell) run(input string, args ...string) (out, said string, err error) {
+func (s shell) run(input string, args ...string) (out, stderr string, err error) {
 	var o, e bytes.Buffer
 	err = s.start(s.Context(), strings.NewReader(input), &o, &e, args...)
 	return o.String(), e.String(), err
 }
 
-func (s shell) start(ctx context.Context, in io.Reader, out, said io.Writer, args ...string) error {
+func (s shell) start(ctx context.Context, in io.Reader, out, stderr io.Writer, args ...string) error {
 	c := rootCommand()
 	c.SetIn(in)
 	c.SetOut(out)
-	c.SetErr(said)
+	c.SetErr(stderr)
 	c.SetArgs(append(args, "--broker", s.addr))
 	return c.ExecuteContext(ctx)
 }
 
 func (s shell) ok(input string, args ...string) string {
 	s.Helper()
-	out, said, err := s.run(input, args...)
+	out, stderr, err := s.run(input, args...)
 	if err != nil {
-		s.Fatalf("%v: %v\n%s%s", args, err, out, said)
+		s.Fatalf("%v: %v\n%s%s", args, err, out, stderr)
 	}
 	return out
 }
@@ -65,10 +65,10 @@ func newShell(t *testing.T) shell {
 func TestProduceAndConsume(t *testing.T) {
 	s := newShell(t)
 	var at messages.Stored
-	told := s.ok("", "produce", "shipments", "three boxes", "--key", "s-1 s-2", "--tag", "fragile", "--property",
+	printed := s.ok("", "produce", "shipments", "three boxes", "--key", "s-1 s-2", "--tag", "fragile", "--property",
 		"to=Zürich=HB", "--output", "json")
-	if err := json.Unmarshal([]byte(told), &at); err != nil || len(at.ID) != 32 || at.BrokerGroup != "broker-a" {
-		t.Fatalf("%v %s", err, told)
+	if err := json.Unmarshal([]byte(printed), &at); err != nil || len(at.ID) != 32 || at.BrokerGroup != "broker-a" {
+		t.Fatalf("%v %s", err, printed)
 	}
 	var l messages.Line
 	read := s.ok("", "consume", "shipments", "--output", "json")
@@ -106,10 +106,10 @@ func TestProduceLines(t *testing.T) {
 	for i := range 2000 {
 		lines = append(lines, fmt.Sprint("line ", i))
 	}
-	out, said, err := s.run(strings.Join(lines, "\r\n")+"\n\n\nlast", "produce", "shipments")
+	out, stderr, err := s.run(strings.Join(lines, "\r\n")+"\n\n\nlast", "produce", "shipments")
 	want = append(slices.Clone(lines), "last")
-	if err != nil || said != "2001 messages stored, 2 empty lines skipped\n" || strings.Count(out, "\n") != 2001 {
-		t.Fatalf("%v %s", err, said)
+	if err != nil || stderr != "2001 messages stored, 2 empty lines skipped\n" || strings.Count(out, "\n") != 2001 {
+		t.Fatalf("%v %s", err, stderr)
 	}
 	queues := map[string][]string{}
 	for row := range strings.Lines(s.ok("", "consume", "shipments", "--format", `%q,%b\n`)) {
@@ -137,12 +137,12 @@ func TestProduceLines(t *testing.T) {
 		t.Errorf("--from -500 did not print the last 500 messages in order: %.200q", all)
 	}
 	long := strings.Repeat("x", 4<<20+1)
-	endless := strings.Repeat("y", messages.BodyMax+9)
-	out, said, err = s.run("a\n"+long+"\nb\n"+endless+"\nc", "produce", "shipments", "--tag", "some")
+	endless := strings.Repeat("y", messages.MaxBodyBytes+9)
+	out, stderr, err = s.run("a\n"+long+"\nb\n"+endless+"\nc", "produce", "shipments", "--tag", "some")
 	if err == nil || err.Error() != "2 of 5 messages not stored" || strings.Count(out, "\n") != 3 ||
-		!strings.Contains(said, "line 2: the message is illegal") || !strings.Contains(said, "4194305") ||
-		!strings.Contains(said, "line 4: the body exceeds the maximum size of 15728640 bytes") {
-		t.Errorf("%v\n%s%s", err, out, said)
+		!strings.Contains(stderr, "line 2: the message is illegal") || !strings.Contains(stderr, "4194305") ||
+		!strings.Contains(stderr, "line 4: the body exceeds the maximum size of 15728640 bytes") {
+		t.Errorf("%v\n%s%s", err, out, stderr)
 	}
 	if got := s.ok("", "consume", "shipments", "--tag", "some || none"); got != "a\nb\nc\n" {
 		t.Errorf("%q", got)
@@ -194,7 +194,7 @@ func TestConsumeFollows(t *testing.T) {
 		b := make([]byte, 100)
 		n, err := r.Read(b)
 		if string(b[:n]) != want || err != nil {
-			t.Fatalf("%q %v, expected %q", b[:n], err, want)
+			t.Fatalf("got %q, %v; want %q", b[:n], err, want)
 		}
 	}
 	next("before\n")
@@ -226,7 +226,7 @@ func TestConsumeWithGroup(t *testing.T) {
 	if got := s.ok("", "consume", "shipments"); strings.Count(got, "\n") != 5 {
 		t.Errorf("without --group, want all 5 messages: %q", got)
 	}
-	// billing has consumed two of three
+	// The group billing has already consumed two of the three messages.
 	if got := s.ok("", "consume", "orders", "--group", "billing"); got != "x\n" {
 		t.Errorf("billing: %q", got)
 	}
@@ -249,10 +249,10 @@ func TestConsumeWithGroup(t *testing.T) {
 // For a delayed message, produce prints the command that cancels it.
 func TestProduceDelayed(t *testing.T) {
 	s := newShell(t)
-	told := s.ok("", "produce", "shipments", "later", "--delay", "1h")
-	command := regexp.MustCompile(`contrail (schedule cancel shipments \S+)`).FindStringSubmatch(told)
+	printed := s.ok("", "produce", "shipments", "later", "--delay", "1h")
+	command := regexp.MustCompile(`contrail (schedule cancel shipments \S+)`).FindStringSubmatch(printed)
 	if command == nil {
-		t.Fatal(told)
+		t.Fatal(printed)
 	}
 	if got := s.ok("", strings.Fields(command[1])...); got != "cancelled\n" {
 		t.Error(got)
@@ -364,13 +364,13 @@ func TestProduceAndConsumeAcrossBrokerGroups(t *testing.T) {
 // In a PRIORITY topic the priority selects the queue. Invalid uses of --priority are rejected.
 func TestProduceWithPriority(t *testing.T) {
 	s := newShell(t)
-	if told := s.ok("", "topic", "create", "alarms", "--type", "priority", "--queues", "4"); !strings.Contains(told,
+	if printed := s.ok("", "topic", "create", "alarms", "--type", "priority", "--queues", "4"); !strings.Contains(printed,
 		"PRIORITY, 4 queues") {
-		t.Error(told)
+		t.Error(printed)
 	}
 	for priority, queue := range map[string]string{"0": "queue 0 ", "2": "queue 2 ", "9": "queue 3 "} {
-		if told := s.ok("", "produce", "alarms", "fire", "--priority", priority); !strings.Contains(told, queue) {
-			t.Errorf("priority %s: %s", priority, told)
+		if printed := s.ok("", "produce", "alarms", "fire", "--priority", priority); !strings.Contains(printed, queue) {
+			t.Errorf("priority %s: %s", priority, printed)
 		}
 	}
 	for _, c := range [][]string{{"must not be negative", "--priority", "-1"}, {"delayed or ordered", "--priority", "1",

@@ -24,9 +24,9 @@ import (
 //	go test ./cmd/contrail -run TestReleasedAPI -openapi path/to/openapi.json
 var openAPI = flag.String("openapi", "", "write testdata/released/api.txt from this file")
 
-// checkReleased fails the test for each line of the named list that is missing from now, or if the
-// list has fewer than minLines lines.
-func checkReleased(t *testing.T, list string, now map[string]bool, minLines int) {
+// checkReleased fails the test for each line of the named list that is missing from current, or if the list has fewer
+// than minLines lines.
+func checkReleased(t *testing.T, list string, current map[string]bool, minLines int) {
 	t.Helper()
 	b, err := os.ReadFile("testdata/released/" + list)
 	if err != nil {
@@ -37,14 +37,14 @@ func checkReleased(t *testing.T, list string, now map[string]bool, minLines int)
 		t.Fatalf("%d lines in %s", len(lines), list)
 	}
 	for _, l := range lines {
-		if !now[l] {
+		if !current[l] {
 			t.Errorf("%s: %q was released but no longer exists", list, l)
 		}
 	}
 }
 
 func TestReleasedCommands(t *testing.T) {
-	now := map[string]bool{}
+	current := map[string]bool{}
 	var walk func(*cobra.Command)
 	walk = func(c *cobra.Command) {
 		path := strings.TrimPrefix(strings.TrimPrefix(c.CommandPath(), "contrail"), " ")
@@ -54,21 +54,21 @@ func TestReleasedCommands(t *testing.T) {
 			if c.HasParent() {
 				path = strings.TrimSpace(strings.TrimPrefix(c.Parent().CommandPath(), "contrail") + " " + name)
 			}
-			now[path] = true
-			c.LocalFlags().VisitAll(func(f *pflag.Flag) { now[path+" --"+f.Name] = true })
+			current[path] = true
+			c.LocalFlags().VisitAll(func(f *pflag.Flag) { current[path+" --"+f.Name] = true })
 		}
 		for _, part := range c.Commands() {
 			walk(part)
 		}
 	}
 	walk(rootCommand())
-	checkReleased(t, "cli.txt", now, 190)
+	checkReleased(t, "cli.txt", current, 190)
 }
 
 func TestReleasedSettings(t *testing.T) {
-	now := map[string]bool{}
-	settingNames(reflect.TypeFor[config.Config](), "", now)
-	checkReleased(t, "config.txt", now, 60)
+	current := map[string]bool{}
+	settingNames(reflect.TypeFor[config.Config](), "", current)
+	checkReleased(t, "config.txt", current, 60)
 }
 
 // settingNames adds the full names of the settings in typ to into.
@@ -103,13 +103,13 @@ func TestReleasedAPI(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	now := apiFacts(t, "../../ui/api/openapi.json")
-	checkReleased(t, "api.txt", now, 500)
+	current := apiFacts(t, "../../ui/api/openapi.json")
+	checkReleased(t, "api.txt", current, 500)
 	b, err := os.ReadFile("testdata/released/api.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for l := range now {
+	for l := range current {
 		of, _, needed := strings.Cut(l, " needs ")
 		if needed && strings.Contains(string(b), of+" ") && !strings.Contains(string(b), l+"\n") {
 			t.Errorf("a released call has a new required parameter: %s", l)
@@ -147,9 +147,9 @@ func apiFacts(t *testing.T, file string) map[string]bool {
 					lines[fmt.Sprintf("%s needs %v", call, p["name"])] = true
 				}
 			}
-			answers, _ := o["responses"].(schema)
-			for _, code := range slices.Sorted(maps.Keys(answers)) {
-				content, _ := answers[code].(schema)["content"].(schema)
+			responses, _ := o["responses"].(schema)
+			for _, code := range slices.Sorted(maps.Keys(responses)) {
+				content, _ := responses[code].(schema)["content"].(schema)
 				for kind, c := range content {
 					s, _ := c.(schema)["schema"].(schema)
 					lines[fmt.Sprintf("%s answers %s %s %s", call, code, kind, typeOf(s))] = true

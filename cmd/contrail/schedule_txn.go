@@ -14,6 +14,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/cmd/contrail/dlq"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
 )
 
 func scheduleCommand() *cobra.Command {
@@ -39,8 +40,8 @@ func (w *brokerClient) listScheduled(out io.Writer) error {
 		return err
 	}
 	slices.SortStableFunc(all.Messages, func(a, b inspect.Scheduled) int { return cmp.Compare(a.Due, b.Due) })
-	head := fmt.Sprintf("%d messages pending; in total %d scheduled, %d fired, %d canceled", all.Pending, all.Scheduled,
-		all.Fired, all.Cancelled)
+	head := fmt.Sprintf("%s pending; in total %d scheduled, %d fired, %d canceled",
+		format.Plural(all.Pending, "message"), all.Scheduled, all.Fired, all.Cancelled)
 	return w.show(out, all, head, func(t io.Writer) {
 		writeRow(t, "DUE", "TOPIC", "UNIQ_KEY", "KEYS", "ATTEMPTS", "HANDLE")
 		for _, m := range all.Messages {
@@ -91,8 +92,9 @@ func (w *brokerClient) listTransactions(out io.Writer, group string) error {
 	if err := gather(w, wire.Transactions, all.Add, rpc.Field{Name: "producerGroup", Value: group}); err != nil {
 		return err
 	}
-	head := fmt.Sprintf("%d transactions open; in total %d started, %d committed, %d rolled back, %d discarded, %d checks",
-		all.Open, all.Begun, all.Committed, all.RolledBack, all.GivenUp, all.Checks)
+	head := fmt.Sprintf("%s open; in total %d started, %d committed, %d rolled back, %d discarded, %s",
+		format.Plural(all.Open, "transaction"), all.Begun, all.Committed, all.RolledBack, all.GivenUp,
+		format.Plural(all.Checks, "check"))
 	return w.show(out, all, head, func(t io.Writer) {
 		writeRow(t, "SINCE", "BROKER", "OFFSET", "POSITION", "TOPIC", "PRODUCER GROUP", "CHECKS", "UNIQ_KEY")
 		for _, h := range all.Halves {

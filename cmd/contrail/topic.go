@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -31,6 +32,12 @@ func topicCommand() *cobra.Command {
 		Use: "add-queues TOPIC", Short: "Add queues to a topic; existing messages and offsets are not affected",
 		Args: argsFromUse,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if !cmd.Flags().Changed("to") {
+				return errors.New("--to is required: pass the new number of queues in each broker group")
+			}
+			if to <= 0 {
+				return fmt.Errorf("invalid --to %d: must be a positive number of queues", to)
+			}
 			return w.updateTopic(cmd.OutOrStdout(), args[0],
 				admin.Queues{Read: to, Write: to, Grow: true, Groups: w.brokerGroups})
 		},
@@ -46,7 +53,7 @@ func (w *brokerClient) updateTopic(out io.Writer, name string, q admin.Queues) e
 		return fmt.Errorf("invalid --read-queues %d, --write-queues %d: pass a positive number for at least one of them",
 			q.Read, q.Write)
 	}
-	done, err := w.Topic(name, q)
+	done, err := w.UpdateTopic(name, q)
 	if err != nil {
 		return err
 	}

@@ -67,7 +67,7 @@ func TestNoHintForOtherErrors(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, member := admin.Do(closedPort(), 0, nil)
-	for _, err := range []error{nil, member, &admin.Refusal{Text: "request 1 to 127.0.0.1:1: no permission"}} {
+	for _, err := range []error{nil, member, &admin.BrokerError{Text: "request 1 to 127.0.0.1:1: no permission"}} {
 		if got := withNextStep(list, err); fmt.Sprint(got) != fmt.Sprint(err) {
 			t.Errorf("%v became %v", err, got)
 		}
@@ -105,8 +105,8 @@ func TestEmptySearchReportsUnknownNames(t *testing.T) {
 func TestCredentialsRequireExplicitScheme(t *testing.T) {
 	s := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("unexpected request") }))
 	defer s.Close()
-	before := admin.Asking.Load()
-	t.Cleanup(func() { admin.Asking.Store(before) })
+	before := admin.CurrentIdentity.Load()
+	t.Cleanup(func() { admin.CurrentIdentity.Store(before) })
 	t.Setenv("CONTRAIL_SECRET_KEY", "a secret")
 	_, err := runCommand("alarms", "--access-key", "me", "--server", s.Listener.Addr().String())
 	if err == nil || !strings.Contains(err.Error(), "must start with https:// or http://") {

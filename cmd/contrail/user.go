@@ -60,9 +60,9 @@ func (i *credentialFlags) apply() error {
 		to.As = as
 	}
 	if i.tls {
-		to.TLS = admin.AnyCertificate()
+		to.TLS = admin.InsecureTLSConfig()
 	}
-	admin.Asking.Store(to)
+	admin.CurrentIdentity.Store(to)
 	return nil
 }
 

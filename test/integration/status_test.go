@@ -27,7 +27,7 @@ func TestClusterStatusWithoutALeader(t *testing.T) {
 		f := strings.Fields(line)
 		if len(f) > 3 && f[1] == "node-1" &&
 			!strings.Contains(line, "no leader in "+strings.Join(harness.Groups, ", ")) ||
-			len(f) > 3 && strings.HasPrefix(f[1], "node-") && f[1] != "node-1" && !strings.Contains(line, "no answer") {
+			len(f) > 3 && strings.HasPrefix(f[1], "node-") && f[1] != "node-1" && !strings.Contains(line, "unreachable") {
 			t.Errorf("%s", line)
 		}
 	}
@@ -40,7 +40,7 @@ func awaitServing(t *testing.T, status func() string) {
 	harness.Await(t, "three nodes with version "+version, func() error {
 		got, told := status(), 0
 		for _, line := range strings.Split(got, "\n") {
-			if f := strings.Fields(line); len(f) > 3 && strings.HasPrefix(f[1], "node-") && f[2] == "serves" &&
+			if f := strings.Fields(line); len(f) > 3 && strings.HasPrefix(f[1], "node-") && f[2] == "serving" &&
 				strings.HasSuffix(strings.TrimSpace(line), "  "+version) {
 				told++
 			}

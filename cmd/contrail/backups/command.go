@@ -15,6 +15,7 @@ import (
 	"github.com/contrailmq/contrail/broker/replica/backup"
 	"github.com/contrailmq/contrail/broker/storage/objects"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
 )
 
 // Shell holds the dependencies that the main program provides to these commands.
@@ -36,8 +37,8 @@ func (p *storeFlags) flags(f *pflag.FlagSet) {
 		"URL of the S3-compatible store (default $AWS_ENDPOINT_URL_S3, or Amazon S3)")
 }
 
-func (p *storeFlags) open(at string) (objects.Store, error) {
-	return objects.Open(at, objects.S3{Endpoint: p.endpoint})
+func (p *storeFlags) open(location string) (objects.Store, error) {
+	return objects.Open(location, objects.S3{Endpoint: p.endpoint})
 }
 
 func (p *storeFlags) rateLimit() (int64, error) {
@@ -46,10 +47,10 @@ func (p *storeFlags) rateLimit() (int64, error) {
 	}
 	n, err := parse.Size(p.rate)
 	if err == nil && n <= 0 {
-		err = errors.New("it must be above 0")
+		err = errors.New("must be a positive size, or 0 for no limit")
 	}
 	if err != nil {
-		return 0, fmt.Errorf("--rate %s: %w", p.rate, err)
+		return 0, fmt.Errorf("invalid --rate %s: %w", p.rate, err)
 	}
 	return n, nil
 }
@@ -58,7 +59,7 @@ func (p *storeFlags) rateLimit() (int64, error) {
 func Backup(w *Shell) *cobra.Command {
 	p, a, keep := &storeFlags{}, &admin.Client{}, ""
 	c := &cobra.Command{
-		Use:   "backup PLACE",
+		Use:   "backup LOCATION",
 		Short: "Back up a running cluster incrementally to a directory or to s3://BUCKET/PREFIX",
 		Args:  w.Args,
 		RunE:  func(cmd *cobra.Command, args []string) error { return w.backup(cmd, p, a, args[0], keep) },
@@ -69,16 +70,16 @@ func Backup(w *Shell) *cobra.Command {
 	f.StringVar(&p.rate, "rate", "50MiB", "maximum bytes per second to read from the cluster; 0 means no limit")
 	f.StringVar(&p.recheck, "recheck", "4GiB",
 		"how much of the previous backup to verify before reusing it; each run checks a different part")
-	f.StringVar(&keep, "keep", "", "afterward, delete old backups: keep a number of them, such as 7, or an age, such as 14d")
+	f.StringVar(&keep, "keep", "", "after the backup, delete older ones: keep a count such as 7, or an age such as 14d")
 	f.BoolVar(&p.withoutTrail, "without-trail", false,
 		"do not back up the trail, which is larger than the log if messages are small")
 	list := &cobra.Command{
-		Use: "list PLACE", Short: "List the backups in a directory or bucket", Args: w.Args,
+		Use: "list LOCATION", Short: "List the backups in a directory or bucket", Args: w.Args,
 		RunE: func(cmd *cobra.Command, args []string) error { return p.list(cmd, args[0]) },
 	}
 	list.Flags().StringVar(&p.output, "output", "text", "output format: text or json")
 	verify := &cobra.Command{
-		Use: "verify PLACE", Short: "Read all backups and report damaged objects, which the next backup replaces",
+		Use: "verify LOCATION", Short: "Read all backups and report damaged objects, which the next backup replaces",
 		Args: w.Args,
 		RunE: func(cmd *cobra.Command, args []string) error { return p.verify(cmd, args[0]) },
 	}
@@ -86,9 +87,9 @@ func Backup(w *Shell) *cobra.Command {
 	return c
 }
 
-func (w *Shell) backup(cmd *cobra.Command, p *storeFlags, a *admin.Client, at, keep string) error {
+func (w *Shell) backup(cmd *cobra.Command, p *storeFlags, a *admin.Client, location, keep string) error {
 	out, ctx := cmd.OutOrStdout(), cmd.Context()
-	store, err := p.open(at)
+	store, err := p.open(location)
 	if err != nil {
 		return err
 	}
@@ -101,9 +102,9 @@ func (w *Shell) backup(cmd *cobra.Command, p *storeFlags, a *admin.Client, at, k
 	if err != nil {
 		return fmt.Errorf("--recheck: %w", err)
 	}
-	var keeping backup.RetentionPolicy
+	var policy backup.RetentionPolicy
 	if keep != "" {
-		keeping, err = backup.ParseRetentionPolicy(keep)
+		policy, err = backup.ParseRetentionPolicy(keep)
 		if err != nil {
 			return fmt.Errorf("--keep %w", err)
 		}
@@ -116,24 +117,24 @@ func (w *Shell) backup(cmd *cobra.Command, p *storeFlags, a *admin.Client, at, k
 	if !p.withoutTrail {
 		o.Trail = trail
 	}
-	began := time.Now()
-	made, err := backup.Run(ctx, o)
-	trail.reportResult(time.Since(began), err, o.Logf)
+	start := time.Now()
+	created, err := backup.Run(ctx, o)
+	trail.reportResult(time.Since(start), err, o.Logf)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "backup %s in %s: everything up to %s\n%s copied in %s, %s in all\n", made.Name, store,
-		formatTime(made.Moment()), size(made.Copied), time.Since(began).Round(time.Millisecond), size(made.Bytes()))
+	fmt.Fprintf(out, "created backup %s in %s, complete up to %s\ncopied %s in %s; total size %s\n", created.Name, store,
+		formatTime(created.Moment()), size(created.Copied), time.Since(start).Round(time.Millisecond), size(created.Bytes()))
 	if keep == "" {
 		return nil
 	}
-	kept, err := backup.Prune(ctx, store, keeping, time.Now())
+	pruned, err := backup.Prune(ctx, store, policy, time.Now())
 	if err != nil {
-		return fmt.Errorf("the backup is made; --keep: %w", err)
+		return fmt.Errorf("the backup succeeded, but deleting older backups (--keep) failed: %w", err)
 	}
-	fmt.Fprintf(out, "%d older backups deleted, and %d objects; %d that no backup needs go in a day\n",
-		len(kept.Deleted),
-		kept.Objects, kept.Waiting)
+	fmt.Fprintf(out, "deleted %s and %s; %s will be deleted by a run with --keep after a one-day grace period\n",
+		format.Plural(len(pruned.Deleted), "older backup"), format.Plural(pruned.Objects, "object"),
+		format.Plural(pruned.Waiting, "unused object"))
 	return nil
 }
 
@@ -162,8 +163,8 @@ type listEntry struct {
 	Error   string `json:"error,omitempty"`
 }
 
-func (p *storeFlags) list(cmd *cobra.Command, at string) error {
-	store, err := p.open(at)
+func (p *storeFlags) list(cmd *cobra.Command, location string) error {
+	store, err := p.open(location)
 	if err != nil {
 		return err
 	}
@@ -190,10 +191,10 @@ func (p *storeFlags) list(cmd *cobra.Command, at string) error {
 		return fmt.Errorf("invalid --output %q: must be text or json", p.output)
 	}
 	if len(all) == 0 {
-		return fmt.Errorf("%s has no backup", store)
+		return fmt.Errorf("no backups found in %s", store)
 	}
 	t := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 4, 2, ' ', 0)
-	fmt.Fprintln(t, "BACKUP\tCLUSTER\tHOLDS EVERYTHING UP TO\tSIZE")
+	fmt.Fprintln(t, "BACKUP\tCLUSTER\tCOMPLETE UP TO\tSIZE")
 	for _, l := range all {
 		if l.Error != "" {
 			fmt.Fprintf(t, "%s\t%s\n", l.Name, l.Error)
@@ -204,8 +205,8 @@ func (p *storeFlags) list(cmd *cobra.Command, at string) error {
 	return t.Flush()
 }
 
-func (p *storeFlags) verify(cmd *cobra.Command, at string) error {
-	store, err := p.open(at)
+func (p *storeFlags) verify(cmd *cobra.Command, location string) error {
+	store, err := p.open(location)
 	if err != nil {
 		return err
 	}
@@ -218,12 +219,13 @@ func (p *storeFlags) verify(cmd *cobra.Command, at string) error {
 		fmt.Fprintf(out, "%v\n  needed by %v\n", b.Err, b.Backups)
 	}
 	if len(c.Bad) > 0 {
-		return fmt.Errorf("%d of %d objects are damaged: the next backup replaces those that the cluster still has",
-			len(c.Bad), c.Objects)
+		return fmt.Errorf("found damage in %d of %s; the next backup replaces the objects whose data the cluster still has",
+			len(c.Bad), format.Plural(c.Objects, "object"))
 	}
 	if c.Backups == 0 {
-		return fmt.Errorf("%s has no backup", store)
+		return fmt.Errorf("no backups found in %s", store)
 	}
-	fmt.Fprintf(out, "%d backups with %d objects are whole, %s\n", c.Backups, c.Objects, size(c.Bytes))
+	fmt.Fprintf(out, "verified %s with %s (%s): no damage found\n", format.Plural(c.Backups, "backup"),
+		format.Plural(c.Objects, "object"), size(c.Bytes))
 	return nil
 }

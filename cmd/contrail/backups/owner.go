@@ -14,14 +14,14 @@ func chownToDirOwner(dir string) error {
 	if err != nil {
 		return err
 	}
-	of, ok := info.Sys().(*syscall.Stat_t)
-	if !ok || os.Geteuid() != 0 || of.Uid == 0 {
+	stat, ok := info.Sys().(*syscall.Stat_t)
+	if !ok || os.Geteuid() != 0 || stat.Uid == 0 {
 		return nil
 	}
 	return filepath.WalkDir(dir, func(name string, _ fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
-		return os.Lchown(name, int(of.Uid), int(of.Gid))
+		return os.Lchown(name, int(stat.Uid), int(stat.Gid))
 	})
 }

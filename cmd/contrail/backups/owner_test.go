@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// TestTheServiceOwnsWhatRootRestored, in a folder that is the service's.
-func TestTheServiceOwnsWhatRootRestored(t *testing.T) {
+// When root restores into a directory that the service user owns, the restored files must belong to that user.
+func TestChownToDirOwner(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Fatal("this test changes file ownership and must run as root")
 	}

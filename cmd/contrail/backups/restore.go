@@ -27,7 +27,7 @@ import (
 func Restore(w *Shell, load func() (config.Config, error)) *cobra.Command {
 	p, to := &storeFlags{}, ""
 	c := &cobra.Command{
-		Use: "restore PLACE", Short: "Restore a node's data directory from a backup, before the node's first start", Args: w.Args,
+		Use: "restore LOCATION", Short: "Restore a node's data directory from a backup, before the node's first start", Args: w.Args,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			at, err := parseTime(to)
 			if err != nil {
@@ -42,12 +42,12 @@ func Restore(w *Shell, load func() (config.Config, error)) *cobra.Command {
 				r.store, err = p.open(args[0])
 			}
 			if err == nil {
-				r.chosen, err = backup.Choose(cmd.Context(), r.store, at)
+				r.plan, err = backup.Choose(cmd.Context(), r.store, at)
 			}
 			if err != nil {
 				return err
 			}
-			r.withTrail(p.withoutTrail)
+			r.planTrail(p.withoutTrail)
 			return r.run(cmd)
 		},
 	}
@@ -71,14 +71,14 @@ func parseTime(text string) (time.Time, error) {
 
 // restorer restores one node's data directory.
 type restorer struct {
-	out    io.Writer
-	conf   config.Config
-	store  objects.Store
-	chosen *backup.RestorePlan
-	rate   int64
-	meter  backup.ProgressMeter
-	trail  bool // whether the trail is restored too
-	until  clickhouse.Until
+	out   io.Writer
+	conf  config.Config
+	store objects.Store
+	plan  *backup.RestorePlan
+	rate  int64
+	meter backup.ProgressMeter
+	trail bool // whether the trail is restored too
+	until clickhouse.Until
 }
 
 // Unfinished is the name of a marker file that exists in the data directory during a restore. It
@@ -106,22 +106,22 @@ func (r *restorer) run(cmd *cobra.Command) error {
 		return fmt.Errorf("%s: %w", dir, err)
 	}
 	defer lock.Close()
-	need := r.chosen.Bytes() + int64(len(r.chosen.Groups)*3)*int64(r.conf.Log.SegmentBytes)
+	need := r.plan.Bytes() + int64(len(r.plan.Groups)*3)*int64(r.conf.Log.SegmentBytes)
 	_, free, err := disk.Usage(dir)
 	if err == nil && free < need {
-		err = fmt.Errorf("%s has %s free, the log needs %s", dir, size(free), size(need))
+		err = fmt.Errorf("not enough disk space: %s has %s free, but the log needs %s", dir, size(free), size(need))
 	}
 	if err == nil {
-		err = vfs.WriteFileAtomic(disk, filepath.Join(dir, Unfinished), []byte(r.chosen.Backup+"\n"))
+		err = vfs.WriteFileAtomic(disk, filepath.Join(dir, Unfinished), []byte(r.plan.Backup+"\n"))
 	}
 	if err != nil {
 		return err
 	}
-	r.meter = backup.ProgressMeter{Logf: linePrinter(r.out), Verb: "read", Total: r.chosen.Bytes()}
-	for i := range r.chosen.Groups {
-		err = r.group(cmd, &r.chosen.Groups[i])
+	r.meter = backup.ProgressMeter{Logf: linePrinter(r.out), Verb: "read", Total: r.plan.Bytes()}
+	for i := range r.plan.Groups {
+		err = r.group(cmd, &r.plan.Groups[i])
 		if err != nil {
-			return fmt.Errorf("broker group %s: %w; empty %s before you try again", r.chosen.Groups[i].Name, err, dir)
+			return fmt.Errorf("broker group %s: %w; empty %s before you try again", r.plan.Groups[i].Name, err, dir)
 		}
 	}
 	err = r.restoreTrail(cmd.Context())
@@ -132,9 +132,9 @@ func (r *restorer) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(r.out, "%s holds cluster %s as of %s\n", dir, r.chosen.Cluster, formatTime(r.chosen.To))
+	fmt.Fprintf(r.out, "%s now holds cluster %s as of %s\n", dir, r.plan.Cluster, formatTime(r.plan.To))
 	if n := len(r.members()); n > 1 {
-		fmt.Fprintf(r.out, "restore the other nodes of %v, too, to the same time; then start all of them\n", r.members())
+		fmt.Fprintf(r.out, "restore all of the nodes %v to the same point in time, then start them\n", r.members())
 	}
 	return nil
 }
@@ -150,10 +150,10 @@ func checkEmpty(dir string) error {
 	}
 	names = slices.DeleteFunc(names, func(n string) bool { return slices.Contains(ignoredFiles, n) })
 	if slices.Contains(names, Unfinished) {
-		return fmt.Errorf("a restore into %s was interrupted: empty the folder first", dir)
+		return fmt.Errorf("a restore into %s was interrupted; empty the directory first", dir)
 	}
 	if len(names) > 0 {
-		return fmt.Errorf("%s is not empty (%s): a restore needs a new or empty folder (dir)", dir, abbreviate(names))
+		return fmt.Errorf("data directory %s is not empty (%s); a restore needs a new or empty directory", dir, abbreviate(names))
 	}
 	return nil
 }
@@ -172,23 +172,23 @@ func (r *restorer) checkGroups() error {
 	if c := &r.conf.Replication; c.On() {
 		configured = c.Groups()
 		if !slices.Contains(c.InitialMembers(), c.ID) {
-			return fmt.Errorf("node %d is none of those with which the cluster begins, %v (replication.founders): start it with an empty folder, and add it",
+			return fmt.Errorf("node %d is not one of the initial members %v (replication.founders), so it cannot be restored; start it with an empty data directory and add it to the cluster",
 				c.ID, c.InitialMembers())
 		}
 	}
-	var has []string
-	for _, g := range r.chosen.Groups {
-		has = append(has, g.Name)
+	var inBackup []string
+	for _, g := range r.plan.Groups {
+		inBackup = append(inBackup, g.Name)
 	}
-	for _, name := range has {
+	for _, name := range inBackup {
 		if !slices.Contains(configured, name) {
-			return fmt.Errorf("the backup has the broker groups %s, the configuration %s: name them alike (broker, or replication.nodes[].brokers)",
-				strings.Join(has, ", "), strings.Join(configured, ", "))
+			return fmt.Errorf("the backup has broker groups %s, but the configuration has %s; configure every broker group in the backup (broker or replication.nodes[].brokers)",
+				strings.Join(inBackup, ", "), strings.Join(configured, ", "))
 		}
 	}
 	for _, name := range configured {
-		if !slices.Contains(has, name) {
-			fmt.Fprintf(r.out, "broker group %s is not in the backup, and begins empty\n", name)
+		if !slices.Contains(inBackup, name) {
+			fmt.Fprintf(r.out, "broker group %s is not in the backup and will start empty\n", name)
 		}
 	}
 	return nil
@@ -207,21 +207,23 @@ func (r *restorer) group(cmd *cobra.Command, g *backup.GroupPlan) error {
 	if !r.conf.Replication.On() {
 		id = 1
 	}
-	besides := ""
-	if r.trail { // a replica restored without the trail would write it again
-		besides = " with its trail"
+	extraIdentity := ""
+	// All replicas must be restored the same way, because one without the trail would write it again. This text is
+	// part of the restored log's identity, so it must not change.
+	if r.trail {
+		extraIdentity = " with its trail"
 	}
-	began := time.Now()
-	end, err := backup.Restore(cmd.Context(), r.store, r.chosen, g, backup.Target{
+	start := time.Now()
+	end, err := backup.Restore(cmd.Context(), r.store, r.plan, g, backup.Target{
 		Options: shard.Options{FS: vfs.OS{}, Dir: filepath.Join(r.conf.Dir, g.Name, "log"), ID: id,
 			SegmentBytes: int64(r.conf.Log.SegmentBytes)},
-		Members: r.members(), Rate: r.rate, DropTopics: []string{cluster.PlanTopic}, ExtraIdentity: besides, Progress: r.meter.Add,
+		Members: r.members(), Rate: r.rate, DropTopics: []string{cluster.TopologyTopic}, ExtraIdentity: extraIdentity, Progress: r.meter.Add,
 	})
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(r.out, "broker group %s: entries up to %d, in %s\n", g.Name, end.Index,
-		time.Since(began).Round(time.Millisecond))
+	fmt.Fprintf(r.out, "broker group %s: restored up to log entry %d in %s\n", g.Name, end.Index,
+		time.Since(start).Round(time.Millisecond))
 	if !r.trail {
 		return nil
 	}

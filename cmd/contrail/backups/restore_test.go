@@ -14,11 +14,11 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
-// TestOnlyAnEmptyFolderIsRestoredInto, and the refusal names it.
-func TestOnlyAnEmptyFolderIsRestoredInto(t *testing.T) {
-	for name, says := range map[string]string{
+// A restore requires an empty directory, and the error names the directory.
+func TestRestoreRequiresEmptyDirectory(t *testing.T) {
+	for name, wantErr := range map[string]string{
 		"": "", "lost+found": "", "LOCK": "", "receipts.key": "", "broker-a": "is not empty (broker-a)",
-		Unfinished: "was interrupted: empty the folder",
+		Unfinished: "was interrupted; empty the directory",
 	} {
 		dir := t.TempDir()
 		if name != "" {
@@ -29,10 +29,10 @@ func TestOnlyAnEmptyFolderIsRestoredInto(t *testing.T) {
 		}
 		err := checkEmpty(dir)
 		switch {
-		case says == "" && err != nil:
+		case wantErr == "" && err != nil:
 			t.Errorf("%q: %v", name, err)
-		case says != "" && (err == nil || !strings.Contains(err.Error(), says) || !strings.Contains(err.Error(), dir)):
-			t.Errorf("%q: %v, expected %q and the folder", name, err, says)
+		case wantErr != "" && (err == nil || !strings.Contains(err.Error(), wantErr) || !strings.Contains(err.Error(), dir)):
+			t.Errorf("%q: got %v, want an error with %q and the directory", name, err, wantErr)
 		}
 	}
 	err := checkEmpty(filepath.Join(t.TempDir(), "new"))
@@ -41,35 +41,35 @@ func TestOnlyAnEmptyFolderIsRestoredInto(t *testing.T) {
 	}
 }
 
-// TestBrokerGroupsMustMatch, before anything is written.
+// A mismatch between the broker groups of the backup and the configuration is detected before anything is written.
 func TestBrokerGroupsMustMatch(t *testing.T) {
-	three := &backup.RestorePlan{Groups: []backup.GroupPlan{{Name: "broker-a"}, {Name: "broker-b"}}}
+	plan := &backup.RestorePlan{Groups: []backup.GroupPlan{{Name: "broker-a"}, {Name: "broker-b"}}}
 	brokers := map[string]string{"broker-a": "", "broker-b": "", "broker-c": ""}
 	nodes := []config.ReplicationNode{{ID: 1, Brokers: brokers}, {ID: 2}}
 	for _, c := range []struct {
-		change func(*config.Config)
-		says   string
+		change  func(*config.Config)
+		wantErr string
 	}{
-		{func(*config.Config) {}, "the backup has the broker groups broker-a, broker-b, the configuration broker-a"},
+		{func(*config.Config) {}, "the backup has broker groups broker-a, broker-b, but the configuration has broker-a"},
 		{func(c *config.Config) { c.Replication.Nodes, c.Replication.ID = nodes, 1 }, ""},
 		{func(c *config.Config) {
 			c.Replication.Nodes, c.Replication.ID, c.Replication.Founders = nodes, 2, []uint64{1}
-		}, "node 2 is none of those"},
+		}, "node 2 is not one of the initial members"},
 	} {
 		conf := config.Default()
 		c.change(&conf)
 		out := &bytes.Buffer{}
-		err := (&restorer{out: out, conf: conf, chosen: three}).checkGroups()
-		if c.says == "" && err == nil && strings.Contains(out.String(), "broker-c is not in the backup") {
+		err := (&restorer{out: out, conf: conf, plan: plan}).checkGroups()
+		if c.wantErr == "" && err == nil && strings.Contains(out.String(), "broker-c is not in the backup") {
 			continue
 		}
-		if err == nil || c.says == "" || !strings.Contains(err.Error(), c.says) {
-			t.Errorf("%v, expected %q; %s", err, c.says, out)
+		if err == nil || c.wantErr == "" || !strings.Contains(err.Error(), c.wantErr) {
+			t.Errorf("got %v, want %q; output: %s", err, c.wantErr, out)
 		}
 	}
 }
 
-func TestWrongTimesAndRates(t *testing.T) {
+func TestInvalidTimesAndRates(t *testing.T) {
 	for _, text := range []string{"yesterday", "2026-12-32", "25:00"} {
 		_, err := parseTime(text)
 		if err == nil || !strings.Contains(err.Error(), "is not a time such as") {
@@ -84,8 +84,8 @@ func TestWrongTimesAndRates(t *testing.T) {
 	}
 }
 
-// TestAPlaceWithoutBackups is not called whole: its name may be misspelt.
-func TestAPlaceWithoutBackups(t *testing.T) {
+// A location without backups is an error rather than a success, because its name may be misspelled.
+func TestLocationWithoutBackups(t *testing.T) {
 	shell := &Shell{Args: cobra.ArbitraryArgs}
 	for _, part := range []string{"list", "verify"} {
 		c := Backup(shell)
@@ -93,7 +93,8 @@ func TestAPlaceWithoutBackups(t *testing.T) {
 		c.SetOut(io.Discard)
 		c.SilenceErrors, c.SilenceUsage = true, true
 		err := c.ExecuteContext(t.Context())
-		if err == nil || !strings.Contains(err.Error(), "bakcups has no backup") {
+		if err == nil || !strings.Contains(err.Error(), "no backups found in ") ||
+			!strings.Contains(err.Error(), "bakcups") {
 			t.Errorf("%s: %v", part, err)
 		}
 	}

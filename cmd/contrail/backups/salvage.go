@@ -17,16 +17,17 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/tiered"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
 )
 
 // Salvage returns the "contrail backup salvage" command. load returns the configuration of the
 // surviving node.
 func Salvage(w *Shell, load func() (config.Config, error)) *cobra.Command {
 	return &cobra.Command{
-		Use: "salvage PLACE", Args: w.Args,
+		Use: "salvage LOCATION", Args: w.Args,
 		Short: "Make a backup from the data directory of a stopped node, after most nodes were lost",
-		Long: "Make a backup from the data directory of a stopped node. Use it when a majority of the nodes is lost for " +
-			"good, then restore the backup on new nodes. Messages that only the lost nodes had are missing from it.",
+		Long: "Make a backup from the data directory of a stopped node. Use it when a majority of the nodes is permanently " +
+			"lost, then restore the backup on new nodes. The backup lacks any messages that only the lost nodes had.",
 		Example: "  contrail backup salvage /mnt/salvaged --config /etc/contrail/node.yaml",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conf, err := load()
@@ -61,11 +62,11 @@ func (s *salvage) run(cmd *cobra.Command, o backup.Options) error {
 	// Require an empty store: an earlier backup could hold committed entries under the same object
 	// names as this node's uncommitted ones.
 	if names, err := backup.Names(cmd.Context(), o.Store); err != nil || len(names) > 0 {
-		return errors.Join(err, fmt.Errorf("%s must be reachable and hold no backups yet", o.Store))
+		return errors.Join(err, fmt.Errorf("%s must be reachable and must not contain any backups", o.Store))
 	}
 	checkpoints, _ := filepath.Glob(filepath.Join(s.conf.Dir, "*", "log", "checkpoint"))
 	if len(checkpoints) == 0 {
-		return fmt.Errorf("%s holds no broker group; name the node's data directory with --config or --dir", s.conf.Dir)
+		return fmt.Errorf("no broker group found in %s; specify the node's data directory with --config or --dir", s.conf.Dir)
 	}
 	lock, err := vfs.OS{}.Lock(filepath.Join(s.conf.Dir, "LOCK"))
 	if err != nil {
@@ -87,12 +88,12 @@ func (s *salvage) run(cmd *cobra.Command, o backup.Options) error {
 			o.Groups = append(o.Groups, backup.FromStopped(s.conf.Cluster, group, logs[group], moment))
 		}
 	}
-	made, err := backup.Run(cmd.Context(), o)
+	created, err := backup.Run(cmd.Context(), o)
 	err = errors.Join(err, chownToDirOwner(s.conf.Dir)) // opening a log may create files
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(s.out, "\nbackup %s in %s, %s\n", made.Name, o.Store, size(made.Bytes()))
+	fmt.Fprintf(s.out, "\ncreated backup %s in %s; total size %s\n", created.Name, o.Store, size(created.Bytes()))
 	for _, group := range groups {
 		if newest := logs[group].NewestMicros; newest == 0 {
 			fmt.Fprintf(s.out, "broker group %s: LOST, because this node held no replica of it\n", group)
@@ -111,22 +112,22 @@ func roundUp(micros int64) int64 { return (micros + 999) / 1000 * 1000 }
 const salvageAdvice = `
 Anything stored after these times is lost, even if it was acknowledged: messages, consumer offsets and settings.
 The last messages before these times may have been reported to their producers as failed, and may be duplicates.
-The trail is not included. It starts again from what the log holds.
+The trail is not included. It will be rebuilt from the restored log.
 Next, run "contrail restore" with an empty data directory on each node of the new cluster.
 `
 
 func (s *salvage) open(group string) (*shard.Stopped, error) {
 	o := shard.Options{FS: vfs.OS{}, Dir: filepath.Join(s.conf.Dir, group, "log"),
 		SegmentBytes: int64(s.conf.Log.SegmentBytes), Log: slog.New(slog.DiscardHandler)}
-	if place := s.conf.Log.Store; place != "" {
-		store, err := objects.Open(place, objects.S3{})
+	if location := s.conf.Log.Store; location != "" {
+		store, err := objects.Open(location, objects.S3{})
 		if err != nil {
 			return nil, fmt.Errorf("log.store: %w", err)
 		}
 		offloaded := tiered.New(tiered.Options{Disk: o.FS, Dir: o.Dir, Store: store})
 		o.FS, s.closers = offloaded, append(s.closers, offloaded)
 	} else if n, _ := tiered.Away(o.FS, o.Dir); n > 0 {
-		return nil, fmt.Errorf("%d segments are offloaded, but log.store is not set", n)
+		return nil, fmt.Errorf("log.store is not set, but the log has %s", format.Plural(n, "offloaded segment"))
 	}
 	log, err := shard.OpenStopped(o)
 	if err == nil {

@@ -14,24 +14,25 @@ import (
 	"github.com/contrailmq/contrail/broker/replica/backup"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
 	"github.com/contrailmq/contrail/tracing/clickhouse"
 )
 
-// TrailBack is the subdirectory of the trail directory from which a node imports a restored trail
-// at its first start. TrailUntil is the file in it that records where the trail ends.
+// RestoredTrailDir is the subdirectory of the trail directory from which a node imports a restored trail at its first
+// start. TrailUntilFile is the file in it that records where the trail ends.
 const (
-	TrailBack  = "restored"
-	TrailUntil = "until.json"
+	RestoredTrailDir = "restored"
+	TrailUntilFile   = "until.json"
 )
 
-// withTrail decides whether to restore the trail along with the log. If not, the trail is rebuilt
+// planTrail decides whether to restore the trail along with the log. If not, the trail is rebuilt
 // from the retained log.
-func (r *restorer) withTrail(without bool) {
+func (r *restorer) planTrail(without bool) {
 	r.conf.ApplyNodeEntry() // determines which nodes store the trail
-	r.until = clickhouse.Until{Micros: r.chosen.To, Positions: map[string]int64{}}
-	r.trail = !without && len(r.chosen.Trail) > 0 && r.conf.Trail.Engine == config.TrailEmbedded
+	r.until = clickhouse.Until{Micros: r.plan.To, Positions: map[string]int64{}}
+	r.trail = !without && len(r.plan.Trail) > 0 && r.conf.Trail.Engine == config.TrailEmbedded
 	if !r.trail && !without && r.conf.Trail.Engine != config.TrailOff {
-		fmt.Fprintln(r.out, "the trail begins with what the log still has")
+		fmt.Fprintln(r.out, "the trail is not restored; it will be rebuilt from the restored log")
 	}
 }
 
@@ -41,13 +42,13 @@ func (r *restorer) restoreTrail(ctx context.Context) error {
 	if !r.trail || c.Replication.On() && !slices.Contains(c.TrailNodes(), c.Replication.ID) {
 		return nil
 	}
-	dir := filepath.Join(c.TrailDir(), TrailBack)
+	dir := filepath.Join(c.TrailDir(), RestoredTrailDir)
 	err := vfs.OS{}.MkdirAll(dir)
 	if err != nil {
 		return err
 	}
-	for i := range r.chosen.Trail {
-		t := &r.chosen.Trail[i]
+	for i := range r.plan.Trail {
+		t := &r.plan.Trail[i]
 		err = r.trailObject(ctx, t, filepath.Join(dir, path.Base(t.Name)))
 		if err != nil {
 			return err
@@ -55,10 +56,11 @@ func (r *restorer) restoreTrail(ctx context.Context) error {
 	}
 	b, err := json.Marshal(&r.until)
 	if err == nil {
-		err = vfs.WriteFileAtomic(vfs.OS{}, filepath.Join(dir, TrailUntil), b)
+		err = vfs.WriteFileAtomic(vfs.OS{}, filepath.Join(dir, TrailUntilFile), b)
 	}
 	if err == nil {
-		fmt.Fprintf(r.out, "trail: %d parts; the node takes them back at its first start\n", len(r.chosen.Trail))
+		fmt.Fprintf(r.out, "trail: downloaded %s, which the node will import at its first start\n",
+			format.Plural(len(r.plan.Trail), "file"))
 	}
 	return err
 }

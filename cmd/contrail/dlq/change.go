@@ -43,7 +43,7 @@ func (c *changeFlags) change(in io.Reader, letters int) (*inspect.LetterChange, 
 	for _, p := range c.properties {
 		name, value, ok := strings.Cut(p, "=")
 		if !ok || name == "" {
-			return nil, fmt.Errorf("--property %q: NAME=VALUE is needed", p)
+			return nil, fmt.Errorf("invalid --property %q: must be NAME=VALUE", p)
 		}
 		if out.Properties == nil {
 			out.Properties = map[string]string{}
@@ -57,7 +57,7 @@ func (c *changeFlags) change(in io.Reader, letters int) (*inspect.LetterChange, 
 		return out, nil
 	}
 	if letters != 1 {
-		return nil, fmt.Errorf("--body is for one letter; %d are named", letters)
+		return nil, fmt.Errorf("--body applies to a single dead letter, but %d offsets were given", letters)
 	}
 	var err error
 	out.NewBody = true

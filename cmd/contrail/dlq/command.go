@@ -31,7 +31,7 @@ func Command(w *Shell) *cobra.Command {
 	list.Flags().StringVar(&l.reason, "reason", "", "only dead letters with this reason: "+reasonNames)
 	var r admin.Resend
 	var change changeFlags
-	again := &cobra.Command{
+	resend := &cobra.Command{
 		Use:   "resend GROUP OFFSET…",
 		Short: "Resend dead letters to their consumer group, skipping those already resent",
 		Args:  w.Args,
@@ -44,9 +44,9 @@ func Command(w *Shell) *cobra.Command {
 			return w.resend(cmd.OutOrStdout(), args[0], args[1:], r)
 		},
 	}
-	again.Flags().BoolVar(&r.Again, "again", false, "also resend dead letters that were already resent")
-	again.Flags().StringVar(&r.By, "by", "", "name of the operator, recorded in the trail")
-	change.flags(again.Flags())
-	c.AddCommand(list, again, exportCommand(w.Args))
+	resend.Flags().BoolVar(&r.Again, "again", false, "also resend dead letters that were already resent")
+	resend.Flags().StringVar(&r.By, "by", "", "name of the operator, recorded in the trail")
+	change.flags(resend.Flags())
+	c.AddCommand(list, resend, exportCommand(w.Args))
 	return c
 }

@@ -23,7 +23,7 @@ var exportFilters = map[string]string{
 	"tag":    "only dead letters with this tag",
 	"key":    "only dead letters with this key",
 	"id":     "only the dead letter with this message ID",
-	"state":  "open or resent",
+	"state":  "only dead letters in this state: open or resent",
 	"reason": "only dead letters with this reason: " + reasonNames,
 	"from":   "only messages dead-lettered since this time, such as 2h or \"2026-11-24 15:04\"",
 	"to":     "only messages dead-lettered before this time",
@@ -72,20 +72,20 @@ func (e *export) run(cmd *cobra.Command, group string) error {
 func (e *export) query(cmd *cobra.Command) (url.Values, error) {
 	for _, name := range inapplicable {
 		if cmd.Flags().Changed(name) {
-			return nil, fmt.Errorf("--%s does not apply to export, which reads from the console at --server "+
-				"and writes --format", name)
+			return nil, fmt.Errorf("--%s does not apply to export; use --server to choose the node "+
+				"and --format to choose the output format", name)
 		}
 	}
 	extension := strings.ToLower(strings.TrimPrefix(filepath.Ext(e.file), "."))
 	if extension == "xls" && e.format == "" {
-		return nil, fmt.Errorf("--file %s: the Excel format is xlsx", e.file)
+		return nil, fmt.Errorf("invalid --file %s: xls is not supported; use xlsx", e.file)
 	}
 	if !slices.Contains([]string{"json", "csv", "xlsx"}, extension) {
 		extension = "jsonl"
 	}
 	q := url.Values{"format": {cmp.Or(strings.ToLower(e.format), extension)}}
 	if !e.bodies && q.Get("format") == "json" {
-		return nil, errors.New("the json format always has bodies; use --format jsonl with --bodies=false")
+		return nil, errors.New("the json format always includes bodies; use --format jsonl with --bodies=false")
 	}
 	if e.bodies {
 		q.Set("bodies", "1")

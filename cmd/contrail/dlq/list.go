@@ -16,6 +16,7 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
 )
 
 // listFilter selects the dead letters to list.
@@ -34,17 +35,17 @@ var (
 
 func (w *Shell) list(out io.Writer, group string, l listFilter) error {
 	if l.reason != "" && !slices.Contains(reasons, l.reason) {
-		return fmt.Errorf("--reason %q; possible are %s", l.reason, reasonNames)
+		return fmt.Errorf("invalid --reason %q: must be one of %s", l.reason, reasonNames)
 	}
 	groups, err := w.Groups()
 	if err != nil {
 		return err
 	}
-	found, total, deletes, known := []inspect.DeadLetter{}, int64(0), int64(0), false
+	found, total, deletesAt, known := []inspect.DeadLetter{}, int64(0), int64(0), false
 	var unknown error
 	for i := range groups {
 		list, err := l.fetch(&groups[i], group, *w.Limit)
-		var r *admin.Refusal
+		var r *admin.BrokerError
 		if errors.As(err, &r) && r.Code == service.CodeSubscriptionGroupMissing {
 			unknown = err
 			continue
@@ -55,23 +56,23 @@ func (w *Shell) list(out io.Writer, group string, l listFilter) error {
 		known = true
 		total += list.End - list.First
 		found = append(found, list.Letters...)
-		if list.DeletesAt > 0 && (deletes == 0 || list.DeletesAt < deletes) {
-			deletes = list.DeletesAt
+		if list.DeletesAt > 0 && (deletesAt == 0 || list.DeletesAt < deletesAt) {
+			deletesAt = list.DeletesAt
 		}
 	}
 	if !known {
 		return unknown
 	}
-	head := fmt.Sprintf("%d dead letters stored for %s", total, group)
-	if deletes > 0 {
-		head += "; retention deletes the oldest at " + admin.Millis(deletes)
+	head := fmt.Sprintf("%s stored for %s", format.Plural(total, "dead letter"), group)
+	if deletesAt > 0 {
+		head += "; retention deletes the oldest at " + admin.FormatMillis(deletesAt)
 	}
-	all := map[string]any{"total": total, "letters": found, "deletesAt": deletes}
+	all := map[string]any{"total": total, "letters": found, "deletesAt": deletesAt}
 	return w.Show(out, all, head, func(t io.Writer) {
-		admin.Line(t, "DIED", "BROKER", "OFFSET", "TOPIC", "UNIQ_KEY", "KEYS", "ATTEMPTS", "RESENT", "REASON")
+		admin.WriteRow(t, "DEAD-LETTERED", "BROKER", "OFFSET", "TOPIC", "UNIQ_KEY", "KEYS", "ATTEMPTS", "RESENT", "REASON")
 		for _, d := range found {
-			admin.Line(t, admin.Millis(d.Stored), d.Broker, strconv.FormatInt(d.Offset, 10), d.Topic, d.UniqKey, d.Keys,
-				strconv.Itoa(int(d.Attempts)), admin.Millis(d.Resent), cmp.Or(d.Reason, "-"))
+			admin.WriteRow(t, admin.FormatMillis(d.Stored), d.Broker, strconv.FormatInt(d.Offset, 10), d.Topic, d.UniqKey, d.Keys,
+				strconv.Itoa(int(d.Attempts)), admin.FormatMillis(d.Resent), cmp.Or(d.Reason, "-"))
 		}
 	})
 }
@@ -85,7 +86,7 @@ func (l listFilter) fetch(g *inspect.BrokerGroup, group string, limit int) (list
 	found := []inspect.DeadLetter{}
 	for at := l.from; ; {
 		list = inspect.DeadLetterList{}
-		b, err := admin.AskGroup(g, wire.DeadLetters, nil, rpc.Field{Name: "consumerGroup", Value: group},
+		b, err := admin.RequestGroup(g, wire.DeadLetters, nil, rpc.Field{Name: "consumerGroup", Value: group},
 			rpc.Field{Name: "offset", Value: strconv.FormatInt(at, 10)}, admin.Number("limit", uint64(chunk)))
 		if err == nil {
 			err = json.Unmarshal(b, &list)

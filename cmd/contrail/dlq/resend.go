@@ -9,6 +9,7 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
 )
 
 // resend resends the dead letters at the given offsets and prints each outcome.
@@ -18,26 +19,27 @@ func (w *Shell) resend(out io.Writer, group string, offsets []string, r admin.Re
 		return err
 	}
 	if len(groups) != 1 {
-		return fmt.Errorf("--groups must name the letters' broker group; there are %v", admin.GroupNames(groups))
+		return fmt.Errorf("offsets are specific to a broker group; choose exactly one of %v with --groups", admin.GroupNames(groups))
 	}
 	var done []inspect.Resent
 	for _, o := range offsets {
 		n, err := strconv.ParseInt(o, 10, 64)
 		if err != nil || n < 0 {
-			return fmt.Errorf("offset %q is no number from 0 on (resent before it: %d)", o, len(done))
+			return fmt.Errorf("invalid offset %q: must be a non-negative integer (%s before it already processed)", o,
+				format.Plural(len(done), "offset"))
 		}
-		one, err := admin.ResendLetter(&groups[0], group, n, r)
+		result, err := admin.ResendLetter(&groups[0], group, n, r)
 		if err != nil {
 			return errors.Join(w.showResent(out, done), fmt.Errorf("offset %d: %w", n, err))
 		}
-		done = append(done, one)
+		done = append(done, result)
 	}
 	if err := w.showResent(out, done); err != nil {
 		return err
 	}
-	for _, one := range done {
-		if one.Outcome == service.OutcomeMissing {
-			return fmt.Errorf("group %s has no dead letter at offset %d", group, one.Offset)
+	for _, result := range done {
+		if result.Outcome == service.OutcomeMissing {
+			return fmt.Errorf("group %s has no dead letter at offset %d", group, result.Offset)
 		}
 	}
 	return nil
@@ -51,9 +53,9 @@ func (w *Shell) showResent(out io.Writer, done []inspect.Resent) error {
 		}
 	}
 	return w.Show(out, done, fmt.Sprintf("%d of %d resent", n, len(done)), func(t io.Writer) {
-		admin.Line(t, "OFFSET", "OUTCOME", "COPY STORED")
+		admin.WriteRow(t, "OFFSET", "OUTCOME", "RESENT AT")
 		for _, r := range done {
-			admin.Line(t, strconv.FormatInt(r.Offset, 10), r.Outcome, admin.Millis(r.At))
+			admin.WriteRow(t, strconv.FormatInt(r.Offset, 10), r.Outcome, admin.FormatMillis(r.At))
 		}
 	})
 }

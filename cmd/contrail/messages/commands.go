@@ -104,7 +104,7 @@ func parseDeliveryTime(d *Draft, delay, at string, now time.Time) (err error) {
 	if at != "" {
 		d.At, err = parse.Time(at, now)
 		if err == nil && !d.At.After(now) {
-			err = fmt.Errorf("%s is in the past: it is %s", d.At.Format(time.DateTime), now.Format(time.DateTime))
+			err = fmt.Errorf("%s is in the past (it is now %s)", d.At.Format(time.DateTime), now.Format(time.DateTime))
 		}
 		if err != nil {
 			return fmt.Errorf("--at %s: %w", at, err)

@@ -37,17 +37,17 @@ func (c *Consume) Run(ctx context.Context) error {
 		return fmt.Errorf("--from %q: %w", c.From, err)
 	}
 	if !c.JSON {
-		p.pieces, err = parseFormat(c.Format)
+		p.parts, err = parseFormat(c.Format)
 		if err != nil {
 			return err
 		}
 	}
 	if c.Count < 0 {
-		return fmt.Errorf("--count %d: numbers from 1 on are possible, and 0 for all", c.Count)
+		return fmt.Errorf("invalid --count %d: must be positive, or 0 for no limit", c.Count)
 	}
 	f := Filter{Tags: tags(c.Tag), Key: c.Key}
 	if c.Group != "" {
-		err = c.member(ctx, p, from, f)
+		err = c.consumeAsGroup(ctx, p, from, f)
 	} else {
 		err = c.browse(ctx, p, from, f)
 	}
@@ -73,26 +73,26 @@ func (c *Consume) browse(ctx context.Context, p *printer, from Start, f Filter) 
 		return err
 	}
 	defer t.Close()
-	var output error
+	var outputErr error
 	handle := func(m *Message) bool {
-		output = p.print(m)
+		outputErr = p.print(m)
 		c.printed++
-		return output == nil && c.printed != c.Count
+		return outputErr == nil && c.printed != c.Count
 	}
 	if c.Follow {
 		err = t.Follow(ctx, handle, func(err error) { fmt.Fprintf(c.Err, "waiting for the broker: %v\n", err) })
 	} else {
 		err = t.Each(ctx, handle)
 	}
-	return errors.Join(output, err)
+	return errors.Join(outputErr, err)
 }
 
-func (c *Consume) member(ctx context.Context, p *printer, from Start, f Filter) error {
+func (c *Consume) consumeAsGroup(ctx context.Context, p *printer, from Start, f Filter) error {
 	switch {
 	case c.Key != "":
 		return errors.New("--key cannot be used with --group: the group would lose the messages that are not printed")
 	case from.Last > 0 || !from.Time.IsZero():
-		return fmt.Errorf("--from %s: a new group may begin at the beginning or the end; contrail group reset-offset moves one",
+		return fmt.Errorf("--from %s cannot be used with --group: a new group starts at the beginning or the end; use contrail group reset-offset to move it",
 			c.From)
 	}
 	m, err := Join(c.Cluster, c.Group, c.Topic, from.End, f)

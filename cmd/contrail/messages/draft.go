@@ -30,7 +30,7 @@ type Draft struct {
 func (d *Draft) encodeProperties() (props []byte, err error) {
 	add := func(name, value string) {
 		if i := strings.IndexAny(name+value, "\x01\x02"); i >= 0 && err == nil {
-			err = fmt.Errorf("property %q: the characters \\x01 and \\x02 are not possible in properties, keys and tags",
+			err = fmt.Errorf("invalid property %q: properties, keys and tags must not contain the characters \\x01 and \\x02",
 				name)
 		}
 		if value != "" {
@@ -43,7 +43,7 @@ func (d *Draft) encodeProperties() (props []byte, err error) {
 	add(message.PropLiteTopic, d.LiteTopic)
 	if d.LiteTopic != "" && d.OrderedBy != "" {
 		err = errors.Join(err,
-			errors.New("the messages of a lite topic are in order already: no message group is possible"))
+			errors.New("a message cannot have both a lite topic and a message group; lite topics are already ordered"))
 	}
 	if d.Priority != nil {
 		add(message.PropPriority, strconv.Itoa(int(*d.Priority)))
@@ -53,7 +53,7 @@ func (d *Draft) encodeProperties() (props []byte, err error) {
 		name, value, ok := strings.Cut(p, "=")
 		switch {
 		case !ok || name == "" || value == "":
-			return nil, fmt.Errorf("property %q: name=value is possible, and neither may be empty", p)
+			return nil, fmt.Errorf("invalid property %q: must be name=value, and neither part may be empty", p)
 		case message.Reserved[name]:
 			return nil, fmt.Errorf("property %s is reserved by RocketMQ and cannot be set", name)
 		}
@@ -66,7 +66,7 @@ func (d *Draft) encodeProperties() (props []byte, err error) {
 		add(message.PropTimerDelayMillis, strconv.FormatInt(max(d.Delay.Milliseconds(), 1), 10))
 	}
 	if n := len(props); err == nil && n > maxProperties {
-		err = fmt.Errorf("keys, tag and properties have %d bytes; up to %d are possible", n, maxProperties)
+		err = fmt.Errorf("keys, tag and properties total %d bytes, which exceeds the limit of %d", n, maxProperties)
 	}
 	return props, err
 }
@@ -77,7 +77,7 @@ func (d *Draft) checkPriority() error {
 	case *d.Priority < 0:
 		return fmt.Errorf("invalid priority %d: must not be negative", *d.Priority)
 	case d.OrderedBy != "" || d.Delay > 0 || !d.At.IsZero():
-		return errors.New("a message with a priority cannot be delayed or ordered, too: brokers would forget the priority")
+		return errors.New("a message with a priority cannot also be delayed or ordered, because the broker would ignore the priority")
 	}
 	return nil
 }

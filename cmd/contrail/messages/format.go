@@ -24,25 +24,25 @@ const FormatHelp = `%b body, %k keys, %t tag, %i message ID, %T store time, %g b
 type printer struct {
 	out      io.Writer
 	warnings io.Writer
-	pieces   []piece // parsed format; nil means JSON lines
-	terminal bool    // out is a terminal, so control characters are escaped
+	parts    []formatPart // parsed format; nil means JSON lines
+	terminal bool         // out is a terminal, so control characters are escaped
 	inflater message.Inflater
 	buf      []byte
 }
 
-// piece is one element of a parsed format: a directive, or literal text if field is 0.
-type piece struct {
+// formatPart is one element of a parsed format: a directive, or literal text if field is 0.
+type formatPart struct {
 	field byte
 	text  string
 }
 
 const formatFields = "bktiTgqopsn"
 
-func parseFormat(format string) (all []piece, err error) {
+func parseFormat(format string) (all []formatPart, err error) {
 	var text strings.Builder
 	end := func() {
 		if text.Len() > 0 {
-			all = append(all, piece{text: text.String()})
+			all = append(all, formatPart{text: text.String()})
 			text.Reset()
 		}
 	}
@@ -55,7 +55,7 @@ func parseFormat(format string) (all []piece, err error) {
 		}
 		i++
 		if i == len(format) {
-			return nil, fmt.Errorf("--format %q ends in %c; possible are %s", format, c, FormatHelp)
+			return nil, fmt.Errorf("invalid --format %q: it ends in %c; valid directives: %s", format, c, FormatHelp)
 		}
 		escaped, known := escapes[format[i]]
 		switch {
@@ -65,7 +65,7 @@ func parseFormat(format string) (all []piece, err error) {
 			text.WriteByte('%')
 		case c == '%' && strings.IndexByte(formatFields, format[i]) >= 0:
 			end()
-			all = append(all, piece{field: format[i]})
+			all = append(all, formatPart{field: format[i]})
 		default:
 			r, _ := utf8.DecodeRuneInString(format[i:])
 			return nil, fmt.Errorf("invalid --format directive %c%c; valid directives: %s", c, r, FormatHelp)
@@ -82,20 +82,20 @@ func (p *printer) print(m *Message) (err error) {
 		fmt.Fprintf(p.warnings, "message %q: the body is %s\n", idOf(m), note)
 	}
 	p.buf = p.buf[:0]
-	if p.pieces == nil {
+	if p.parts == nil {
 		p.buf, err = appendJSON(p.buf, m, body, note)
 		if err != nil {
 			return err
 		}
 	}
-	for _, piece := range p.pieces {
-		p.buf = p.appendPiece(p.buf, piece, m, body)
+	for _, part := range p.parts {
+		p.buf = p.appendPart(p.buf, part, m, body)
 	}
 	_, err = p.out.Write(p.buf)
 	return err
 }
 
-func (p *printer) appendPiece(b []byte, at piece, m *Message, body []byte) []byte {
+func (p *printer) appendPart(b []byte, at formatPart, m *Message, body []byte) []byte {
 	if at.field == 0 {
 		return append(b, at.text...)
 	}
@@ -104,7 +104,7 @@ func (p *printer) appendPiece(b []byte, at piece, m *Message, body []byte) []byt
 	case 'b':
 		value = body
 		if p.terminal && !readable(body) {
-			return fmt.Appendf(b, "(%s, no text)", format.Plural(len(body), "byte"))
+			return fmt.Appendf(b, "(binary, %s)", format.Plural(len(body), "byte"))
 		}
 	case 'k':
 		value = message.Property(m.Properties(), message.PropKeys)

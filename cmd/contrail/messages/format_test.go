@@ -9,7 +9,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-func TestConsumePrintsTheBodyThatWasSentOrSaysWhatChanged(t *testing.T) {
+func TestPrintDecompressesBody(t *testing.T) {
 	var packed bytes.Buffer
 	z := gzip.NewWriter(&packed)
 	_, _ = z.Write([]byte("plain text"))

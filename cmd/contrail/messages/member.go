@@ -22,9 +22,9 @@ import (
 )
 
 const (
-	popMessages = 32
-	invisible   = time.Minute // time to print and acknowledge a message before it is redelivered
-	idleTimeout = time.Second // time without messages after which the queues count as empty
+	popMessages   = 32
+	invisibleTime = time.Minute // time to print and acknowledge a message before it is redelivered
+	idleTimeout   = time.Second // time without messages after which the queues count as empty
 )
 
 // Member consumes on behalf of a consumer group. It uses pop, so it can share the messages with
@@ -51,14 +51,14 @@ func Join(c Cluster, group, topic string, fromEnd bool, f Filter) (*Member, erro
 		return nil, err
 	}
 	m := &Member{Filter: f, group: group, topic: topic}
-	for _, at := range all {
-		if at.read == 0 {
+	for _, broker := range all {
+		if broker.read == 0 {
 			continue
 		}
-		m.brokers = append(m.brokers, at)
-		hasOffsets, err := m.inspectGroup(at)
+		m.brokers = append(m.brokers, broker)
+		hasOffsets, err := m.inspectGroup(broker)
 		if err == nil && fromEnd && !hasOffsets {
-			err = m.toEnd(at)
+			err = m.skipToEnd(broker)
 		}
 		if err != nil {
 			m.Close()
@@ -66,29 +66,29 @@ func Join(c Cluster, group, topic string, fromEnd bool, f Filter) (*Member, erro
 		}
 	}
 	if len(m.brokers) == 0 {
-		return nil, fmt.Errorf("topic %s gives no messages: it has no queue that may be read", topic)
+		return nil, fmt.Errorf("topic %s has no readable queues", topic)
 	}
 	return m, nil
 }
 
 // Close closes the connections.
 func (m *Member) Close() {
-	for _, at := range m.brokers {
-		at.client.Close()
+	for _, broker := range m.brokers {
+		broker.client.Close()
 	}
 }
 
 // inspectGroup loads the group's settings, checks for conflicting consumers and reports whether the
 // group has offsets in the topic.
-func (m *Member) inspectGroup(at *brokerGroup) (hasOffsets bool, err error) {
+func (m *Member) inspectGroup(broker *brokerGroup) (hasOffsets bool, err error) {
 	var settings catalog.Group
-	known, err := m.queryGroup(at, wire.GroupConfig, "group", &settings)
+	known, err := m.queryGroup(broker, wire.GroupConfig, "group", &settings)
 	if !known || err != nil {
 		return false, err
 	}
 	m.ordered = settings.ConsumeMessageOrderly
 	var g inspect.Group
-	_, err = m.queryGroup(at, wire.InspectGroup, "consumerGroup", &g)
+	_, err = m.queryGroup(broker, wire.InspectGroup, "consumerGroup", &g)
 	if err != nil {
 		return false, err
 	}
@@ -107,41 +107,41 @@ func (m *Member) checkConflicts(g *inspect.Group) error {
 		}
 	}
 	if n := len(others) + g.Awaited; n > 0 {
-		return fmt.Errorf("consumer group %s has %s online to which whole queues are assigned (%s): both would consume the same messages. Stop them, take another group, or look without --group",
-			m.group, format.Plural(n, "member"), strings.Join(others[:min(len(others), 3)], ", "))
+		return fmt.Errorf("consumer group %s has %s online with assigned queues (%s), so messages would be consumed twice; stop the consumers, use another group, or omit --group to browse",
+			m.group, format.Plural(n, "consumer"), strings.Join(others[:min(len(others), 3)], ", "))
 	}
 	return nil
 }
 
-// toEnd sets the group's offsets to the end of each queue.
-func (m *Member) toEnd(at *brokerGroup) error {
-	for id := range at.read {
+// skipToEnd sets the group's offsets to the end of each queue.
+func (m *Member) skipToEnd(broker *brokerGroup) error {
+	for id := range broker.read {
 		queue := []rpc.Field{field("topic", m.topic), number("queueId", id)}
-		end, err := at.number(wire.MaxOffset, "offset", queue...)
+		end, err := broker.number(wire.MaxOffset, "offset", queue...)
 		if err != nil {
 			return err
 		}
-		f, err := at.do(wire.UpdateConsumerOffset, nil,
+		f, err := broker.do(wire.UpdateConsumerOffset, nil,
 			append(queue, field("consumerGroup", m.group), number("commitOffset", end))...)
 		if err != nil {
 			return err
 		}
 		if f.Code != service.CodeSuccess {
-			return refusalOf(f)
+			return brokerError(f)
 		}
 	}
 	return nil
 }
 
-func (m *Member) queryGroup(at *brokerGroup, code int32, name string, into any) (known bool, err error) {
-	f, err := at.do(code, nil, field(name, m.group))
+func (m *Member) queryGroup(broker *brokerGroup, code int32, name string, into any) (known bool, err error) {
+	f, err := broker.do(code, nil, field(name, m.group))
 	switch {
 	case err != nil:
 		return false, err
 	case f.Code == service.CodeSubscriptionGroupMissing:
 		return false, nil
 	case f.Code != service.CodeSuccess:
-		return false, refusalOf(f)
+		return false, brokerError(f)
 	}
 	return true, json.Unmarshal(f.Body, into)
 }
@@ -153,7 +153,7 @@ func (m *Member) Each(ctx context.Context, follow bool, limit int, handle func(*
 	handled, last := 0, time.Now()
 	for ctx.Err() == nil {
 		got := 0
-		for _, at := range m.brokers {
+		for _, broker := range m.brokers {
 			want := popMessages
 			if limit > 0 {
 				want = min(want, limit-handled)
@@ -161,7 +161,7 @@ func (m *Member) Each(ctx context.Context, follow bool, limit int, handle func(*
 			if want == 0 || ctx.Err() != nil {
 				return nil
 			}
-			n, err := m.popOnce(at, want, handle)
+			n, err := m.popOnce(broker, want, handle)
 			got, handled = got+n, handled+n
 			if err != nil {
 				return err
@@ -173,16 +173,16 @@ func (m *Member) Each(ctx context.Context, follow bool, limit int, handle func(*
 		case !follow && time.Since(last) >= idleTimeout:
 			return nil
 		default:
-			wait(ctx, followEvery)
+			wait(ctx, pollInterval)
 		}
 	}
 	return nil
 }
 
 // popOnce pops and handles one batch of messages from a broker group.
-func (m *Member) popOnce(at *brokerGroup, want int, handle func(*Message) error) (handled int, err error) {
-	f, err := at.do(wire.PopMessage, nil, field("consumerGroup", m.group), field("topic", m.topic),
-		field("queueId", "-1"), number("maxMsgNums", want), number("invisibleTime", invisible.Milliseconds()),
+func (m *Member) popOnce(broker *brokerGroup, want int, handle func(*Message) error) (handled int, err error) {
+	f, err := broker.do(wire.PopMessage, nil, field("consumerGroup", m.group), field("topic", m.topic),
+		field("queueId", "-1"), number("maxMsgNums", want), number("invisibleTime", invisibleTime.Milliseconds()),
 		field("pollTime", "0"), number("bornTime", time.Now().UnixMilli()), field("initMode", "0"),
 		field("expType", "TAG"), field("exp", m.expression()), field("order", strconv.FormatBool(m.ordered)))
 	switch {
@@ -192,7 +192,7 @@ func (m *Member) popOnce(at *brokerGroup, want int, handle func(*Message) error)
 		f.Code == service.CodePullNotFound:
 		return 0, nil
 	case f.Code != service.CodeSuccess:
-		return 0, refusalOf(f)
+		return 0, brokerError(f)
 	}
 	views, err := viewsOf(f.Body)
 	if err != nil {
@@ -201,20 +201,20 @@ func (m *Member) popOnce(at *brokerGroup, want int, handle func(*Message) error)
 	l := leasesOf(f)
 	var acks [][]rpc.Field
 	for _, v := range views {
-		fields, e := m.ack(l, at.group, v)
+		fields, e := m.ack(l, broker.group, v)
 		if e != nil {
 			return handled, e
 		}
 		if err == nil {
-			err = handle(&Message{v, at.group})
+			err = handle(&Message{v, broker.group})
 		}
 		if err != nil { // release the message now instead of waiting for its lease to expire
-			at.release(fields)
+			broker.release(fields)
 			continue
 		}
 		acks, handled = append(acks, fields), handled+1
 	}
-	return handled, errors.Join(err, at.acknowledge(acks))
+	return handled, errors.Join(err, broker.acknowledge(acks))
 }
 
 func (p *brokerGroup) release(fields []rpc.Field) {
@@ -254,15 +254,15 @@ func (m *Member) ack(l *leases, broker string, v message.View) ([]rpc.Field, err
 	h := pop.Handle{Start: l.starts[v.QueueID()], PopMillis: l.popped, InvisibleMillis: l.invisible, Revive: l.revive,
 		Type: "0", Broker: broker, QueueID: v.QueueID(), Offset: v.QueueOffset()}
 	if text := message.Property(v.Properties(), message.PropPopCheckpoint); text != nil {
-		var refused *service.Error
-		h, refused = pop.ParseHandle(string(text))
-		if refused != nil {
-			return nil, refused
+		var rejected *service.Error
+		h, rejected = pop.ParseHandle(string(text))
+		if rejected != nil {
+			return nil, rejected
 		}
 	}
-	topic, refused := pop.RealTopic(m.topic, m.group, h.Type)
-	if refused != nil {
-		return nil, refused
+	topic, rejected := pop.RealTopic(m.topic, m.group, h.Type)
+	if rejected != nil {
+		return nil, rejected
 	}
 	if h.Offset < 0 {
 		h.Offset = v.QueueOffset()
@@ -277,22 +277,22 @@ func (p *brokerGroup) acknowledge(acks [][]rpc.Field) error {
 			return notAcknowledged(err)
 		}
 	}
-	var refusal *admin.Refusal
+	var rejected *admin.BrokerError
 	for range acks {
 		f, err := p.client.Next()
 		if err != nil {
 			return notAcknowledged(err)
 		}
 		if f.Code != service.CodeSuccess {
-			refusal = refusalOf(f)
+			rejected = brokerError(f)
 		}
 	}
-	if refusal != nil {
-		return notAcknowledged(refusal)
+	if rejected != nil {
+		return notAcknowledged(rejected)
 	}
 	return nil
 }
 
 func notAcknowledged(err error) error {
-	return fmt.Errorf("some of what was printed last is not acknowledged, and will come again: %w", err)
+	return fmt.Errorf("cannot acknowledge some of the last messages printed, so they will be redelivered: %w", err)
 }

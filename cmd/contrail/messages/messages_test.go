@@ -14,8 +14,9 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin/admintest"
 )
 
-// half answers the first n requests of a connection, the newest first, and then breaks it.
-func half(t *testing.T, n int) (addr string) {
+// startFlakyBroker starts a server that reads n+1 requests, responds to the first n in reverse order, and then closes
+// the connection.
+func startFlakyBroker(t *testing.T, n int) (addr string) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -28,8 +29,8 @@ func half(t *testing.T, n int) (addr string) {
 			return
 		}
 		defer c.Close()
-		var answers [][]byte
-		for range n + 1 { // one more is read and not answered
+		var responses [][]byte
+		for range n + 1 { // the last request gets no response
 			var head [4]byte
 			var f wire.Frame
 			if _, err := io.ReadFull(c, head[:]); err != nil {
@@ -42,35 +43,35 @@ func half(t *testing.T, n int) (addr string) {
 			}
 			w := wire.Response(nil, wire.JSON, f.Opaque, 0, "")
 			w.Int("queueOffset", int64(f.Opaque))
-			answers = append([][]byte{w.End(0)}, answers...)
+			responses = append([][]byte{w.End(0)}, responses...)
 		}
-		_, _ = c.Write(bytes.Join(answers[1:], nil))
+		_, _ = c.Write(bytes.Join(responses[1:], nil))
 	}()
 	return l.Addr().String()
 }
 
-// A message without an answer is neither stored nor refused, and the others are told in their order.
-func TestABrokenConnectionIsNoAnswer(t *testing.T) {
-	var told []*Outcome
+// A message that gets no response is reported as neither stored nor rejected. All outcomes are reported in send order.
+func TestBrokenConnectionLeavesOutcomeUnknown(t *testing.T) {
+	var outcomes []*Outcome
 	p := &Producer{topic: "orders", queues: 1, ids: newIDGenerator(time.Now()),
-		brokers: []*brokerGroup{{group: "broker-a", write: 1, addrs: []string{half(t, 3)}}},
-		report:  func(o *Outcome) { told = append(told, o) }}
+		brokers: []*brokerGroup{{group: "broker-a", write: 1, addrs: []string{startFlakyBroker(t, 3)}}},
+		report:  func(o *Outcome) { outcomes = append(outcomes, o) }}
 	defer p.Close()
 	for n := range 4 {
 		p.Send(n+1, []byte("x"))
 	}
-	for p.Settle() {
+	for p.AwaitNext() {
 	}
-	if len(told) != 4 || p.Stopped() == nil {
-		t.Fatalf("%d told, %v", len(told), p.Stopped())
+	if len(outcomes) != 4 || p.Stopped() == nil {
+		t.Fatalf("got %d outcomes and stop error %v, want 4 and an error", len(outcomes), p.Stopped())
 	}
-	for i, o := range told {
+	for i, o := range outcomes {
 		switch {
 		case o.Line != i+1:
-			t.Errorf("line %d is told as number %d", o.Line, i+1)
+			t.Errorf("line %d was reported at position %d", o.Line, i+1)
 		case i < 3 && (o.Err != nil || o.Offset != int64(i+1)):
 			t.Errorf("line %d: %v, offset %d", o.Line, o.Err, o.Offset)
-		case i == 3 && (o.Err == nil || !strings.Contains(o.Err.Error(), "not known whether it is stored")):
+		case i == 3 && (o.Err == nil || !strings.Contains(o.Err.Error(), "may or may not have been stored")):
 			t.Errorf("line %d: %v", o.Line, o.Err)
 		}
 	}
@@ -78,11 +79,11 @@ func TestABrokenConnectionIsNoAnswer(t *testing.T) {
 
 func TestReadable(t *testing.T) {
 	if readable([]byte("a\x00")) || readable([]byte("\xff")) || !readable([]byte("Zürich\x1b")) {
-		t.Error("what is text is not told apart")
+		t.Error("readable does not distinguish text from binary data")
 	}
 }
 
-// Queues that a topic gets while somebody follows it are read from their first message.
+// Queues that are added while a Tail follows the topic are read from their first message.
 func TestAddedQueuesAreFollowed(t *testing.T) {
 	addr, svc := admintest.StartBroker(t)
 	tail, err := NewTail(Cluster{Broker: addr}, "orders", Start{End: true}, Filter{})
@@ -100,18 +101,18 @@ func TestAddedQueuesAreFollowed(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	tail.found = time.Time{}
+	tail.lastLookup = time.Time{}
 	if err := tail.refresh(); err != nil {
 		t.Fatal(err)
 	}
 	got := ""
 	err = tail.Each(t.Context(), func(m *Message) bool { got += string(m.Body()); return true })
 	if err != nil || got != "abc" || len(tail.queues) != 3 {
-		t.Errorf("%q of %d queues, %v", got, len(tail.queues), err)
+		t.Errorf("got %q from %d queues, %v; want abc from 3", got, len(tail.queues), err)
 	}
 }
 
-func TestALiteTopicGetsMessages(t *testing.T) {
+func TestSendToLiteTopic(t *testing.T) {
 	addr, svc := admintest.StartBroker(t)
 	chats := catalog.NewTopic("chats", 4)
 	chats.Attributes = map[string]string{catalog.MessageType: catalog.TypeLite}
@@ -123,9 +124,9 @@ func TestALiteTopicGetsMessages(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		all, refused := svc.Inspect.Read("chats", s.Queue, s.Offset, 1)
-		if refused != nil || s.Offset != int64(i) || len(all) != 1 || string(all[0].Body()) != body {
-			t.Errorf("%+v has %v: %v", s, all, refused)
+		all, rejected := svc.Inspect.Read("chats", s.Queue, s.Offset, 1)
+		if rejected != nil || s.Offset != int64(i) || len(all) != 1 || string(all[0].Body()) != body {
+			t.Errorf("sent %+v, but read %v, %v", s, all, rejected)
 		}
 	}
 	agents := catalog.NewGroup("agents")
@@ -140,6 +141,6 @@ func TestALiteTopicGetsMessages(t *testing.T) {
 	}
 	if _, err := Send(Cluster{Broker: addr}, "chats", "test", Draft{LiteTopic: "anna", OrderedBy: "x"},
 		nil); err == nil {
-		t.Error("a message group in a lite topic")
+		t.Error("Send accepted both a lite topic and a message group")
 	}
 }

@@ -31,8 +31,8 @@ type Produce struct {
 	Out, Err io.Writer
 
 	sent, failed, empty, last int
-	output                    error // first error from writing to Out
-	shown                     time.Time
+	outputErr                 error // first error from writing to Out
+	progressAt                time.Time
 	progress                  bool
 }
 
@@ -46,7 +46,7 @@ func (p *Produce) Run(ctx context.Context) error {
 		return err
 	}
 	if len(body) == 0 {
-		return errors.New("the body is empty; consumers of RocketMQ expect at least 1 byte")
+		return errors.New("the body is empty; RocketMQ consumers require at least 1 byte")
 	}
 	s, err := Send(p.Cluster, p.Topic, producerGroup, p.Draft, body)
 	if err != nil {
@@ -69,9 +69,9 @@ func (p *Produce) readBody() ([]byte, error) {
 		defer f.Close()
 		from = f
 	}
-	b, err := io.ReadAll(io.LimitReader(from, BodyMax+1))
-	if err == nil && len(b) > BodyMax {
-		err = fmt.Errorf("it has more than %d bytes, which is the most that brokers take", BodyMax)
+	b, err := io.ReadAll(io.LimitReader(from, MaxBodyBytes+1))
+	if err == nil && len(b) > MaxBodyBytes {
+		err = fmt.Errorf("the file exceeds the maximum body size of %d bytes", MaxBodyBytes)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("--file %s: %w", p.File, err)
@@ -81,25 +81,25 @@ func (p *Produce) readBody() ([]byte, error) {
 
 // lines sends each input line as a message, and collects responses whenever no input is ready.
 func (p *Produce) lines(ctx context.Context) error {
-	to, err := NewProducer(p.Cluster, p.Topic, producerGroup, p.Draft, p.settled)
+	producer, err := NewProducer(p.Cluster, p.Topic, producerGroup, p.Draft, p.reportLine)
 	if err != nil {
 		return err
 	}
-	defer to.Close()
-	typed := terminal.Is(p.In)
+	defer producer.Close()
+	interactive := terminal.Is(p.In)
 	p.progress = terminal.Is(p.Err) && !terminal.Is(p.Out)
-	if typed {
-		fmt.Fprintln(p.Err, "each line is a message; Ctrl-D ends")
+	if interactive {
+		fmt.Fprintln(p.Err, "Each line is sent as a message. Press Ctrl-D to finish.")
 	}
 	ended, stop := context.WithCancel(ctx)
 	defer stop()
 	all := make(chan line, 100)
 	go readLines(ended, p.In, all)
-	for to.Stopped() == nil && p.output == nil {
-		l, more, err := next(ctx, to, all)
-		if err != nil && !typed {
-			p.finish(to)
-			return fmt.Errorf("interrupted: what follows line %d is not sent", p.last)
+	for producer.Stopped() == nil && p.outputErr == nil {
+		l, more, err := nextLine(ctx, producer, all)
+		if err != nil && !interactive {
+			p.finish(producer)
+			return fmt.Errorf("interrupted; lines after line %d were not sent", p.last)
 		}
 		if err != nil || !more {
 			break
@@ -107,31 +107,31 @@ func (p *Produce) lines(ctx context.Context) error {
 		p.last = l.n
 		switch {
 		case l.err != nil && l.n == 0:
-			p.finish(to)
-			return fmt.Errorf("standard input: %w; what was read until then is sent", l.err)
+			p.finish(producer)
+			return fmt.Errorf("cannot read standard input: %w; the lines read before the error were sent", l.err)
 		case l.err != nil:
-			for to.Settle() { // drain first, so that outcomes are reported in line order
+			for producer.AwaitNext() { // drain first, so that outcomes are reported in line order
 			}
-			p.settled(&Outcome{Line: l.n, Err: l.err})
+			p.reportLine(&Outcome{Line: l.n, Err: l.err})
 		case len(l.body) == 0:
 			p.empty++
 		default:
-			to.Send(l.n, l.body)
+			producer.Send(l.n, l.body)
 		}
 	}
-	p.finish(to)
-	return p.end(to.Stopped())
+	p.finish(producer)
+	return p.finalError(producer.Stopped())
 }
 
-// next returns the next input line. While none is ready, it collects outstanding responses.
-func next(ctx context.Context, to *Producer, all <-chan line) (l line, more bool, err error) {
+// nextLine returns the next input line. While none is ready, it collects outstanding responses.
+func nextLine(ctx context.Context, producer *Producer, all <-chan line) (l line, more bool, err error) {
 	for {
 		select {
 		case l, more = <-all:
 			return l, more, ctx.Err()
 		default:
 		}
-		if !to.Settle() {
+		if !producer.AwaitNext() {
 			break
 		}
 	}
@@ -143,8 +143,8 @@ func next(ctx context.Context, to *Producer, all <-chan line) (l line, more bool
 	}
 }
 
-func (p *Produce) finish(to *Producer) {
-	for to.Settle() {
+func (p *Produce) finish(producer *Producer) {
+	for producer.AwaitNext() {
 	}
 	if p.progress {
 		fmt.Fprint(p.Err, "\r\x1b[K")
@@ -156,12 +156,12 @@ func (p *Produce) finish(to *Producer) {
 	fmt.Fprintln(p.Err, done)
 }
 
-func (p *Produce) end(stopped error) error {
+func (p *Produce) finalError(stopped error) error {
 	switch {
-	case p.output != nil:
-		return p.output
+	case p.outputErr != nil:
+		return p.outputErr
 	case stopped != nil:
-		return fmt.Errorf("%d of %s not stored, and what follows line %d is not sent: %w", p.failed,
+		return fmt.Errorf("%d of %s not stored, and lines after line %d were not sent: %w", p.failed,
 			format.Plural(p.sent, "message"), p.last, stopped)
 	case p.failed > 0:
 		return fmt.Errorf("%d of %s not stored", p.failed, format.Plural(p.sent, "message"))
@@ -169,8 +169,8 @@ func (p *Produce) end(stopped error) error {
 	return nil
 }
 
-// settled reports the outcome for one line.
-func (p *Produce) settled(o *Outcome) {
+// reportLine reports the outcome for one line.
+func (p *Produce) reportLine(o *Outcome) {
 	p.sent++
 	if o.Err != nil {
 		p.failed++
@@ -178,16 +178,16 @@ func (p *Produce) settled(o *Outcome) {
 		return
 	}
 	err := p.printOutcome(o)
-	if err != nil && p.output == nil {
-		p.output = fmt.Errorf("the messages are sent up to line %d; where they are cannot be told: %w", o.Line, err)
+	if err != nil && p.outputErr == nil {
+		p.outputErr = fmt.Errorf("messages were sent up to line %d, but printing their offsets failed: %w", o.Line, err)
 	}
-	if now := time.Now(); p.progress && now.Sub(p.shown) > progressEvery {
-		p.shown = now
+	if now := time.Now(); p.progress && now.Sub(p.progressAt) > progressInterval {
+		p.progressAt = now
 		fmt.Fprintf(p.Err, "\r%d stored", p.sent-p.failed)
 	}
 }
 
-const progressEvery = 200 * time.Millisecond
+const progressInterval = 200 * time.Millisecond
 
 func (p *Produce) printOutcome(o *Outcome) error {
 	if p.JSON {
@@ -195,7 +195,7 @@ func (p *Produce) printOutcome(o *Outcome) error {
 	}
 	text := fmt.Sprintf("%s  %s queue %d offset %d", o.ID, o.BrokerGroup, o.Queue, o.Offset)
 	if o.RecallHandle != "" {
-		text = fmt.Sprintf("%s  %s queue %d, when its time comes; to cancel it: contrail schedule cancel %s %s", o.ID,
+		text = fmt.Sprintf("%s %s queue %d, scheduled; to cancel it, run: contrail schedule cancel %s %s", o.ID,
 			o.BrokerGroup, o.Queue, p.Topic, o.RecallHandle)
 	}
 	_, err := fmt.Fprintln(p.Out, text)
@@ -220,7 +220,7 @@ func readLines(ctx context.Context, from io.Reader, all chan<- line) {
 			return
 		}
 		l := line{n, body, err}
-		if err != nil && !errors.Is(err, errLong) {
+		if err != nil && !errors.Is(err, errLineTooLong) {
 			l.n = 0
 		}
 		select {
@@ -234,14 +234,14 @@ func readLines(ctx context.Context, from io.Reader, all chan<- line) {
 	}
 }
 
-var errLong = fmt.Errorf("the body exceeds the maximum size of %d bytes", BodyMax)
+var errLineTooLong = fmt.Errorf("the body exceeds the maximum size of %d bytes", MaxBodyBytes)
 
 // readLine returns the next line without its trailing \n or \r\n.
 func readLine(r *bufio.Reader) (body []byte, err error) {
 	long := false
 	for {
 		part, err := r.ReadSlice('\n')
-		long = long || len(body)+len(part) > BodyMax+2
+		long = long || len(body)+len(part) > MaxBodyBytes+2
 		if !long {
 			body = append(body, part...)
 		}
@@ -252,7 +252,7 @@ func readLine(r *bufio.Reader) (body []byte, err error) {
 		case err == io.EOF && len(body) == 0 && !long, err != nil && err != io.EOF:
 			return nil, err
 		case long:
-			return nil, errLong
+			return nil, errLineTooLong
 		}
 		body = bytes.TrimSuffix(bytes.TrimSuffix(body, []byte("\n")), []byte("\r"))
 		return body, nil

@@ -15,13 +15,13 @@ import (
 
 // Producer limits.
 const (
-	BodyMax        = 15 << 20 // largest body that a broker can be configured to accept, in bytes
+	MaxBodyBytes   = 15 << 20 // largest body that a broker can be configured to accept, in bytes
 	windowMessages = 500      // maximum messages in flight
 	windowBytes    = 4 << 20
 )
 
-// ErrNoAnswer indicates that no response arrived, so the message may or may not have been stored.
-var ErrNoAnswer = errors.New("not known whether it is stored")
+// ErrNoResponse indicates that no response arrived, so the message may or may not have been stored.
+var ErrNoResponse = errors.New("the message may or may not have been stored")
 
 // Stored describes where a message was stored.
 type Stored struct {
@@ -48,7 +48,7 @@ type Producer struct {
 	properties []byte
 	brokers    []*brokerGroup // broker groups with writable queues
 	queues     int32          // total number of writable queues
-	turn       int32
+	nextQueue  int32
 	ids        *idGenerator
 	pending    []*pendingSend
 	bytes      int
@@ -79,36 +79,36 @@ func NewProducer(c Cluster, topic, group string, d Draft, report func(*Outcome))
 		return nil, err
 	}
 	p := &Producer{topic: topic, group: group, draft: d, properties: props, ids: newIDGenerator(time.Now()), report: report}
-	for _, at := range all {
-		if at.write > 0 {
-			p.brokers, p.queues = append(p.brokers, at), p.queues+at.write
+	for _, broker := range all {
+		if broker.write > 0 {
+			p.brokers, p.queues = append(p.brokers, broker), p.queues+broker.write
 		}
 	}
 	if p.queues == 0 {
-		return nil, fmt.Errorf("topic %s takes no messages: it has no queue that may be written to", topic)
+		return nil, fmt.Errorf("topic %s has no writable queues", topic)
 	}
-	p.turn = int32(time.Now().UnixNano() % int64(p.queues)) // start at an arbitrary queue, so that single sends spread evenly
+	p.nextQueue = int32(time.Now().UnixNano() % int64(p.queues)) // start at an arbitrary queue, so that single sends spread evenly
 	return p, nil
 }
 
 // Close closes the connections.
 func (p *Producer) Close() {
-	for _, at := range p.brokers {
-		at.client.Close()
+	for _, broker := range p.brokers {
+		broker.client.Close()
 	}
 }
 
-// Send sends a message, first waiting for responses if too many are in flight. The outcome is
-// reported during a later call to Send or Settle.
+// Send sends a message, first waiting for responses if too many are in flight. The outcome is reported during a later
+// call to Send or AwaitNext.
 func (p *Producer) Send(line int, body []byte) {
 	for len(p.pending) > 0 && (len(p.pending) >= windowMessages || p.bytes+len(body) > windowBytes) {
-		p.Settle()
+		p.AwaitNext()
 	}
 	s := &pendingSend{Outcome: Outcome{Line: line}, size: len(body)}
 	s.ID = p.ids.next(time.Now())
 	p.pending, p.bytes = append(p.pending, s), p.bytes+s.size
-	if len(body) > BodyMax {
-		s.fail(fmt.Errorf("it has %d bytes; brokers take at most %d", len(body), BodyMax))
+	if len(body) > MaxBodyBytes {
+		s.fail(fmt.Errorf("body of %d bytes exceeds the maximum size of %d bytes", len(body), MaxBodyBytes))
 		return
 	}
 	err := p.choose(s)
@@ -134,9 +134,9 @@ func (p *Producer) choose(s *pendingSend) (err error) {
 		return s.broker.connect()
 	}
 	for range p.queues {
-		s.broker, s.Queue = p.queue(p.turn)
+		s.broker, s.Queue = p.queue(p.nextQueue)
 		s.BrokerGroup = s.broker.group
-		p.turn = (p.turn + 1) % p.queues
+		p.nextQueue = (p.nextQueue + 1) % p.queues
 		if s.broker.failed != nil {
 			err = s.broker.failed
 			continue
@@ -152,11 +152,11 @@ func (p *Producer) choose(s *pendingSend) (err error) {
 
 // queue maps an index over all writable queues to a broker group and a queue ID.
 func (p *Producer) queue(n int32) (*brokerGroup, int32) {
-	for _, at := range p.brokers {
-		if n < at.write {
-			return at, n
+	for _, broker := range p.brokers {
+		if n < broker.write {
+			return broker, n
 		}
-		n -= at.write
+		n -= broker.write
 	}
 	return p.brokers[0], 0
 }
@@ -171,9 +171,9 @@ func (p *Producer) fields(s *pendingSend) []rpc.Field {
 	}
 }
 
-// Settle waits for the response to the oldest pending message and reports its outcome. It returns
+// AwaitNext waits for the response to the oldest pending message and reports its outcome. It returns
 // false if no messages are pending.
-func (p *Producer) Settle() bool {
+func (p *Producer) AwaitNext() bool {
 	if len(p.pending) == 0 {
 		return false
 	}
@@ -191,23 +191,23 @@ func (p *Producer) Settle() bool {
 	return true
 }
 
-// connectionLost fails all messages in flight on a connection with ErrNoAnswer, and stops the producer.
-func (p *Producer) connectionLost(at *brokerGroup, err error) {
+// connectionLost fails all messages in flight on a connection with ErrNoResponse, and stops the producer.
+func (p *Producer) connectionLost(broker *brokerGroup, err error) {
 	for _, s := range p.pending {
-		if s.broker == at && !s.done {
-			s.fail(fmt.Errorf("%w: %w", ErrNoAnswer, err))
+		if s.broker == broker && !s.done {
+			s.fail(fmt.Errorf("%w: %w", ErrNoResponse, err))
 		}
 	}
 	p.stop(err)
 }
 
-func (p *Producer) handleResponse(at *brokerGroup, f *wire.Frame) {
+func (p *Producer) handleResponse(broker *brokerGroup, f *wire.Frame) {
 	for _, s := range p.pending {
-		if s.broker != at || s.done || s.opaque != f.Opaque {
+		if s.broker != broker || s.done || s.opaque != f.Opaque {
 			continue
 		}
 		if f.Code != service.CodeSuccess {
-			r := refusalOf(f)
+			r := brokerError(f)
 			s.fail(r)
 			if r.Code != service.CodeMessageIllegal {
 				p.stop(r)
@@ -246,6 +246,6 @@ func Send(c Cluster, topic, group string, d Draft, body []byte) (Stored, error) 
 	}
 	defer p.Close()
 	p.Send(1, body)
-	p.Settle()
+	p.AwaitNext()
 	return out.Stored, out.Err
 }

@@ -22,10 +22,10 @@ import (
 const toolsGroup = "TOOLS_CONSUMER"
 
 const (
-	pullMessages  = 32
-	followEvery   = 200 * time.Millisecond
-	retryInterval = time.Second
-	findEvery     = 30 * time.Second // route refresh interval, as in RocketMQ clients
+	pullMessages         = 32
+	pollInterval         = 200 * time.Millisecond
+	retryInterval        = time.Second
+	routeRefreshInterval = 30 * time.Second // route refresh interval, as in RocketMQ clients
 )
 
 // Message is a message read from a broker. Its bytes are valid until the next message is requested.
@@ -40,8 +40,8 @@ type Filter struct {
 	Key  string
 }
 
-// Has reports whether v matches the filter.
-func (f *Filter) Has(v message.View) bool {
+// Matches reports whether v matches the filter.
+func (f *Filter) Matches(v message.View) bool {
 	props := v.Properties()
 	if len(f.Tags) > 0 && !slices.Contains(f.Tags, string(message.Property(props, message.PropTags))) {
 		return false
@@ -60,13 +60,13 @@ func (f *Filter) expression() string {
 // Tail reads all queues of a topic in the order in which their messages were stored.
 type Tail struct {
 	Filter
-	cluster Cluster
-	topic   string
-	brokers []*brokerGroup
-	queues  []*queueCursor
-	found   time.Time // time of the last route lookup
-	skip    int64     // messages still to skip to reach the last Start.Last
-	since   int64     // older messages are skipped; Unix milliseconds
+	cluster    Cluster
+	topic      string
+	brokers    []*brokerGroup
+	queues     []*queueCursor
+	lastLookup time.Time // time of the last route lookup
+	skip       int64     // messages still to skip, so that only the last Start.Last are delivered
+	since      int64     // older messages are skipped; Unix milliseconds
 }
 
 // queueCursor is the read position in one queue.
@@ -83,16 +83,16 @@ func NewTail(c Cluster, topic string, from Start, f Filter) (*Tail, error) {
 	if !from.Time.IsZero() {
 		t.since = from.Time.UnixMilli()
 	}
-	added, err := t.find()
+	added, err := t.lookupQueues()
 	if err != nil {
 		return nil, err
 	}
 	if len(t.queues) == 0 {
-		return nil, fmt.Errorf("topic %s gives no messages: it has no queue that may be read", topic)
+		return nil, fmt.Errorf("topic %s has no readable queues", topic)
 	}
 	err = t.fetchEnds()
 	for i := 0; err == nil && i < len(added); i++ {
-		err = t.begin(added[i], from)
+		err = t.seek(added[i], from)
 	}
 	if from.Last > 0 {
 		t.skip -= from.Last
@@ -100,22 +100,22 @@ func NewTail(c Cluster, topic string, from Start, f Filter) (*Tail, error) {
 	return t, err
 }
 
-// find looks up the topic and adds any new queues.
-func (t *Tail) find() (added []*queueCursor, err error) {
-	t.found = time.Now()
+// lookupQueues looks up the topic and adds any new queues.
+func (t *Tail) lookupQueues() (added []*queueCursor, err error) {
+	t.lastLookup = time.Now()
 	all, err := t.cluster.brokerGroups(t.topic)
 	if err != nil {
 		return nil, err
 	}
-	for _, at := range all {
-		i := slices.IndexFunc(t.brokers, func(k *brokerGroup) bool { return k.group == at.group })
+	for _, broker := range all {
+		i := slices.IndexFunc(t.brokers, func(k *brokerGroup) bool { return k.group == broker.group })
 		if i < 0 {
 			i = len(t.brokers)
-			t.brokers = append(t.brokers, &brokerGroup{group: at.group})
+			t.brokers = append(t.brokers, &brokerGroup{group: broker.group})
 		}
 		known := t.brokers[i]
-		known.addrs = at.addrs
-		for ; known.read < at.read; known.read++ {
+		known.addrs = broker.addrs
+		for ; known.read < broker.read; known.read++ {
 			added = append(added, &queueCursor{broker: known, id: known.read})
 		}
 	}
@@ -126,8 +126,8 @@ func (t *Tail) find() (added []*queueCursor, err error) {
 // refresh updates the queues' end offsets and periodically looks for new queues, which are read
 // from their first message.
 func (t *Tail) refresh() error {
-	if time.Since(t.found) >= findEvery {
-		if _, err := t.find(); err != nil {
+	if time.Since(t.lastLookup) >= routeRefreshInterval {
+		if _, err := t.lookupQueues(); err != nil {
 			return err
 		}
 	}
@@ -136,13 +136,13 @@ func (t *Tail) refresh() error {
 
 // Close closes the connections.
 func (t *Tail) Close() {
-	for _, at := range t.brokers {
-		at.client.Close()
+	for _, broker := range t.brokers {
+		broker.client.Close()
 	}
 }
 
-// begin sets the starting offset of q.
-func (t *Tail) begin(q *queueCursor, from Start) (err error) {
+// seek sets the starting offset of q.
+func (t *Tail) seek(q *queueCursor, from Start) (err error) {
 	topic, queue := field("topic", t.topic), number("queueId", q.id)
 	switch {
 	case from.End:
@@ -163,35 +163,35 @@ func (t *Tail) begin(q *queueCursor, from Start) (err error) {
 // fetchEnds fetches each queue's current end offset. Messages stored later are not delivered until
 // the next call.
 func (t *Tail) fetchEnds() error {
-	for _, at := range t.brokers {
-		err := at.connect()
+	for _, broker := range t.brokers {
+		err := broker.connect()
 		if err != nil {
 			return err
 		}
-		asked := map[int32]*queueCursor{}
+		pending := map[int32]*queueCursor{}
 		for _, q := range t.queues {
-			if q.broker != at {
+			if q.broker != broker {
 				continue
 			}
-			opaque, err := at.client.Start(wire.MaxOffset, []rpc.Field{field("topic", t.topic), number("queueId",
+			opaque, err := broker.client.Start(wire.MaxOffset, []rpc.Field{field("topic", t.topic), number("queueId",
 				q.id)},
 				nil)
 			if err != nil {
 				return err
 			}
-			asked[opaque] = q
+			pending[opaque] = q
 		}
-		for range len(asked) {
-			f, err := at.client.Next()
+		for range len(pending) {
+			f, err := broker.client.Next()
 			if err != nil {
 				return err
 			}
 			if f.Code != service.CodeSuccess {
-				err = refusalOf(f)
-				at.client.Close() // discard the outstanding responses, so they are not mistaken for later ones
+				err = brokerError(f)
+				broker.client.Close() // discard the outstanding responses, so they are not mistaken for later ones
 				return err
 			}
-			if q := asked[f.Opaque]; q != nil {
+			if q := pending[f.Opaque]; q != nil {
 				q.end, err = f.Int("offset", 0)
 			}
 			if err != nil {
@@ -219,7 +219,7 @@ func (t *Tail) Follow(ctx context.Context, handle func(*Message) (more bool), on
 	more, unavailable := true, false
 	for {
 		err := t.Each(ctx, func(m *Message) bool { more = handle(m); return more })
-		if err == nil && more && wait(ctx, followEvery) {
+		if err == nil && more && wait(ctx, pollInterval) {
 			t.skip = 0 // retention may have deleted some of the counted messages
 			err = t.refresh()
 		}
@@ -242,7 +242,7 @@ func (t *Tail) Follow(ctx context.Context, handle func(*Message) (more bool), on
 
 // isTransient reports whether err means that a broker is unreachable, busy or without a leader.
 func isTransient(err error) bool {
-	var r *admin.Refusal
+	var r *admin.BrokerError
 	return !errors.As(err, &r) || r.Code == service.CodeServiceNotAvailable || r.Code == service.CodeSystemBusy
 }
 
@@ -274,7 +274,8 @@ func (t *Tail) oldest(ctx context.Context) (*Message, error) {
 			t.skip--
 			continue
 		}
-		if v.StoreTime() >= t.since && t.Has(v) { // if all messages are older than since, the broker returns the last one's offset
+		// needed because the broker returns the last message's offset if all are older than since
+		if v.StoreTime() >= t.since && t.Matches(v) {
 			return &Message{v, first.broker.group}, nil
 		}
 	}
@@ -308,7 +309,7 @@ func (t *Tail) fill(ctx context.Context, q *queueCursor) error {
 			q.end = q.next // the replica that responded does not have the message yet
 			return nil
 		case f.Code != service.CodePullRetryImmediately && f.Code != service.CodePullOffsetMoved:
-			return refusalOf(f)
+			return brokerError(f)
 		}
 		q.next = next
 	}
@@ -320,7 +321,7 @@ func viewsOf(body []byte) (all []message.View, err error) {
 	for rest := slices.Clone(body); len(rest) > 0; {
 		v, err := message.Parse(rest)
 		if err != nil {
-			return nil, fmt.Errorf("the broker's answer is not understood: %w", err)
+			return nil, fmt.Errorf("cannot parse the broker's response: %w", err)
 		}
 		all, rest = append(all, v), rest[len(v):]
 	}
@@ -353,7 +354,7 @@ func ParseStart(text string, now time.Time) (s Start, err error) {
 		return s, errStart
 	}
 	if s.Time.After(now) {
-		return s, fmt.Errorf("%s is in the future: it is %s", s.Time.Format(time.DateTime), now.Format(time.DateTime))
+		return s, fmt.Errorf("%s is in the future (it is now %s)", s.Time.Format(time.DateTime), now.Format(time.DateTime))
 	}
 	return s, nil
 }

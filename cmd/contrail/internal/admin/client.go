@@ -17,7 +17,8 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-const AdminTimeout = 20 * time.Second
+// DefaultTimeout is the default time limit for one request.
+const DefaultTimeout = 20 * time.Second
 
 // Client administers a cluster through the broker port of any node. The commands and the console's
 // API both use it.
@@ -29,27 +30,29 @@ type Client struct {
 // Actor returns the request field that identifies a.By as the actor.
 func (a *Client) Actor() rpc.Field { return rpc.Field{Name: "by", Value: a.By} }
 
-// Refusal is an error response from a broker.
-type Refusal struct {
+// BrokerError is an error response from a broker.
+type BrokerError struct {
 	Code   int
 	Text   string
 	Reason string // reason code defined by package service
 }
 
-func (r *Refusal) Error() string { return r.Text }
+func (r *BrokerError) Error() string { return r.Text }
 
 // ResponseCode returns the RocketMQ response code.
-func (r *Refusal) ResponseCode() int { return r.Code }
+func (r *BrokerError) ResponseCode() int { return r.Code }
 
 // Addresses splits a list of addresses separated by semicolons, commas or spaces.
 func Addresses(list string) []string {
 	return strings.FieldsFunc(list, func(r rune) bool { return strings.ContainsRune(";, ", r) })
 }
 
+// Do sends one request to addr on a new connection and returns the response body.
 func Do(addr string, code int32, body []byte, fields ...rpc.Field) ([]byte, error) {
-	return DoWith(BrokerAt(addr, AdminTimeout), code, body, fields...)
+	return DoWith(BrokerAt(addr, DefaultTimeout), code, body, fields...)
 }
 
+// DoWith is like Do, but uses c and then closes it.
 func DoWith(c rpc.Client, code int32, body []byte, fields ...rpc.Field) ([]byte, error) {
 	defer c.Close()
 	f, err := c.Do(code, fields, body)
@@ -57,17 +60,18 @@ func DoWith(c rpc.Client, code int32, body []byte, fields ...rpc.Field) ([]byte,
 		return nil, err
 	}
 	if f.Code != 0 {
-		return nil, &Refusal{Code: int(f.Code), Text: strings.TrimSpace(string(f.Remark)),
+		return nil, &BrokerError{Code: int(f.Code), Text: strings.TrimSpace(string(f.Remark)),
 			Reason: f.String(service.ReasonField)}
 	}
 	return slices.Clone(f.Body), nil
 }
 
+// Cluster returns the state of the cluster as the node at a.Addr sees it.
 func (a *Client) Cluster() (c inspect.Cluster, err error) {
 	b, err := Do(a.Addr, wire.BrokerClusterInfo, nil)
-	var r *Refusal
+	var r *BrokerError
 	if errors.As(err, &r) && r.Code == service.CodeNotSupported {
-		return c, fmt.Errorf("--broker %s is no broker of Contrail (%w)", a.Addr, err)
+		return c, fmt.Errorf("--broker %s is not a Contrail broker (%w)", a.Addr, err)
 	}
 	if err != nil {
 		return c, fmt.Errorf("--broker %s: %w", a.Addr, err)
@@ -85,20 +89,20 @@ func (a *Client) Change(c inspect.ClusterChange) error {
 	return err
 }
 
-// AskGroup sends a request to a broker group. It tries the leader first, then the other replicas
+// RequestGroup sends a request to a broker group. It tries the leader first, then the other replicas
 // until one responds.
-func AskGroup(g *inspect.BrokerGroup, code int32, body []byte, fields ...rpc.Field) ([]byte, error) {
+func RequestGroup(g *inspect.BrokerGroup, code int32, body []byte, fields ...rpc.Field) ([]byte, error) {
 	members := slices.Clone(g.Members)
 	slices.SortStableFunc(members, func(a, b inspect.BrokerMember) int {
 		return boolInt(b.ID == g.Leader) - boolInt(a.ID == g.Leader)
 	})
-	err := fmt.Errorf("no member of broker group %s has an address", g.Name)
+	err := fmt.Errorf("no replica address is known for broker group %s", g.Name)
 	for _, m := range members {
 		if m.Addr == "" {
 			continue
 		}
 		var b []byte
-		var r *Refusal
+		var r *BrokerError
 		b, err = Do(m.Addr, code, body, fields...)
 		if err == nil || errors.As(err, &r) {
 			return b, err
@@ -116,12 +120,13 @@ func boolInt(b bool) int {
 
 // Groups returns the named broker groups, or all of them if names is empty.
 func (a *Client) Groups(names []string) ([]inspect.BrokerGroup, error) {
-	_, chosen, err := a.AllAnd(names)
+	_, chosen, err := a.SelectGroups(names)
 	return chosen, err
 }
 
-// AllAnd returns all broker groups, and also the named ones. If names is empty, all are chosen.
-func (a *Client) AllAnd(names []string) (all, chosen []inspect.BrokerGroup, err error) {
+// SelectGroups returns all broker groups, and the subset with the given names. If names is empty, the subset is all of
+// them.
+func (a *Client) SelectGroups(names []string) (all, chosen []inspect.BrokerGroup, err error) {
 	c, err := a.Cluster()
 	if err != nil || len(names) == 0 {
 		return c.Groups, c.Groups, err
@@ -129,7 +134,7 @@ func (a *Client) AllAnd(names []string) (all, chosen []inspect.BrokerGroup, err 
 	for _, name := range names {
 		i := slices.IndexFunc(c.Groups, func(g inspect.BrokerGroup) bool { return g.Name == name })
 		if i < 0 {
-			return nil, nil, &Refusal{Code: service.CodeInvalidParameter,
+			return nil, nil, &BrokerError{Code: service.CodeInvalidParameter,
 				Text: fmt.Sprintf("broker group %.100q is not in this cluster; it has %s", name,
 					strings.Join(GroupNames(c.Groups), ", "))}
 		}
@@ -138,6 +143,7 @@ func (a *Client) AllAnd(names []string) (all, chosen []inspect.BrokerGroup, err 
 	return c.Groups, chosen, nil
 }
 
+// GroupNames returns the names of the broker groups.
 func GroupNames(groups []inspect.BrokerGroup) (names []string) {
 	for _, g := range groups {
 		names = append(names, g.Name)
@@ -145,6 +151,7 @@ func GroupNames(groups []inspect.BrokerGroup) (names []string) {
 	return names
 }
 
+// Number returns a request field with an integer value.
 func Number(name string, n uint64) rpc.Field {
 	return rpc.Field{Name: name, Value: strconv.FormatUint(n, 10)}
 }
@@ -158,16 +165,17 @@ func (a *Client) MoveLeader(name string, member uint64) error {
 	if err := a.Change(inspect.ClusterChange{Kind: inspect.Prefer, Group: name, Node: member}); err != nil {
 		return err
 	}
-	_, err = AskGroup(&g[0], wire.BrokerGroupTransfer, nil, Number("member", member), a.Actor())
+	_, err = RequestGroup(&g[0], wire.BrokerGroupTransfer, nil, Number("member", member), a.Actor())
 	return err
 }
 
-func (a *Client) Members(name string, add, remove uint64) error {
+// UpdateMembers adds one replica to a broker group, removes one, or both. An ID of 0 means none.
+func (a *Client) UpdateMembers(name string, add, remove uint64) error {
 	g, err := a.Groups([]string{name})
 	if err != nil {
 		return err
 	}
-	_, err = AskGroup(&g[0], wire.BrokerGroupMembers, nil, Number("add", add), Number("remove", remove), a.Actor())
+	_, err = RequestGroup(&g[0], wire.BrokerGroupMembers, nil, Number("add", add), Number("remove", remove), a.Actor())
 	return err
 }
 
@@ -179,29 +187,29 @@ type Queues struct {
 	Groups      []string
 }
 
-// Topic changes a topic's queue counts, one broker group at a time. In a broker group that lacks
-// the topic, it is created with its settings from another group. Topic returns the names of the
-// groups that it updated, and is safe to repeat.
-func (a *Client) Topic(name string, q Queues) (done []string, err error) {
-	all, chosen, err := a.AllAnd(q.Groups)
+// UpdateTopic changes a topic's queue counts, one broker group at a time. In a broker group that lacks the topic, it
+// creates the topic with the settings from another group. It returns the names of the groups that it updated, and is
+// safe to repeat.
+func (a *Client) UpdateTopic(name string, q Queues) (done []string, err error) {
+	all, chosen, err := a.SelectGroups(q.Groups)
 	if err != nil {
 		return nil, err
 	}
-	has, source, err := TopicSettings(all, name)
+	byGroup, source, err := TopicSettings(all, name)
 	if err != nil {
 		return nil, err
 	}
 	if source == "" { // do not create a topic from a misspelled name
-		return nil, &Refusal{Code: service.CodeTopicNotExist, Text: fmt.Sprintf("topic %s does not exist", name)}
+		return nil, &BrokerError{Code: service.CodeTopicNotExist, Text: fmt.Sprintf("topic %s does not exist", name)}
 	}
 	for i := range chosen {
 		g := &chosen[i]
-		t, there := has[g.Name]
-		if !there && q.Grow && len(q.Groups) == 0 {
+		t, exists := byGroup[g.Name]
+		if !exists && q.Grow && len(q.Groups) == 0 {
 			continue // adding queues does not extend the topic to more broker groups
 		}
-		if !there {
-			t = has[source]
+		if !exists {
+			t = byGroup[source]
 			if t.Name == "" {
 				t = catalog.NewTopic(name, 0)
 			}
@@ -209,19 +217,19 @@ func (a *Client) Topic(name string, q Queues) (done []string, err error) {
 				return done, fmt.Errorf("%s: %w", g.Name, err)
 			}
 		}
-		if q.Grow && there && (q.Read < t.ReadQueues || q.Write < t.WriteQueues) {
-			return done, &Refusal{Code: service.CodeInvalidParameter,
-				Text: fmt.Sprintf("topic %s has %d read and %d write queues in %s: %d is not more", name, t.ReadQueues,
+		if q.Grow && exists && (q.Read < t.ReadQueues || q.Write < t.WriteQueues) {
+			return done, &BrokerError{Code: service.CodeInvalidParameter,
+				Text: fmt.Sprintf("topic %s already has %d read and %d write queues in %s; add-queues cannot reduce that to %d", name, t.ReadQueues,
 					t.WriteQueues, g.Name, q.Write)}
 		}
 		if err := PutTopic(g, t, q, a.Actor()); err != nil {
-			return done, fmt.Errorf("%s: %w (changed before: %d of %d broker groups)", g.Name, err, len(done),
+			return done, fmt.Errorf("%s: %w (already updated in %d of %d broker groups)", g.Name, err, len(done),
 				len(chosen))
 		}
-		if !there {
+		if !exists {
 			t.ReadQueues = cmp.Or(q.Read, t.ReadQueues)
-			if err := BeginIn(all, source, g, &t); err != nil {
-				return done, fmt.Errorf("%s: the consumer groups' offsets: %w", g.Name, err)
+			if err := InitOffsets(all, source, g, &t); err != nil {
+				return done, fmt.Errorf("%s: initialize consumer offsets: %w", g.Name, err)
 			}
 		}
 		done = append(done, g.Name)
@@ -231,20 +239,20 @@ func (a *Client) Topic(name string, q Queues) (done []string, err error) {
 
 // TopicSettings returns a topic's settings in each broker group that has it, and the name of one
 // such group.
-func TopicSettings(all []inspect.BrokerGroup, name string) (has map[string]catalog.Topic, source string, err error) {
+func TopicSettings(all []inspect.BrokerGroup, name string) (byGroup map[string]catalog.Topic, source string, err error) {
 	return settings[catalog.Topic](all, wire.TopicConfig, rpc.Field{Name: "topic", Value: name})
 }
 
 // ConsumerSettings is like TopicSettings, but for a consumer group.
-func ConsumerSettings(all []inspect.BrokerGroup, name string) (has map[string]catalog.Group, source string, err error) {
+func ConsumerSettings(all []inspect.BrokerGroup, name string) (byGroup map[string]catalog.Group, source string, err error) {
 	return settings[catalog.Group](all, wire.GroupConfig, rpc.Field{Name: "group", Value: name})
 }
 
-func settings[T any](all []inspect.BrokerGroup, code int32, of rpc.Field) (has map[string]T, source string, err error) {
-	has = map[string]T{}
+func settings[T any](all []inspect.BrokerGroup, code int32, of rpc.Field) (byGroup map[string]T, source string, err error) {
+	byGroup = map[string]T{}
 	for i := range all {
-		b, err := AskGroup(&all[i], code, nil, of)
-		var r *Refusal
+		b, err := RequestGroup(&all[i], code, nil, of)
+		var r *BrokerError
 		if errors.As(err, &r) &&
 			(r.Code == service.CodeTopicNotExist || r.Code == service.CodeSubscriptionGroupMissing) {
 			continue
@@ -256,11 +264,12 @@ func settings[T any](all []inspect.BrokerGroup, code int32, of rpc.Field) (has m
 		if err != nil {
 			return nil, "", fmt.Errorf("%s: %w", all[i].Name, err)
 		}
-		has[all[i].Name], source = t, all[i].Name
+		byGroup[all[i].Name], source = t, all[i].Name
 	}
-	return has, source, nil
+	return byGroup, source, nil
 }
 
+// PutTopic creates or updates a topic in a broker group. Nonzero counts in q override those in t.
 func PutTopic(g *inspect.BrokerGroup, t catalog.Topic, q Queues, more ...rpc.Field) error {
 	if q.Read != 0 {
 		t.ReadQueues = q.Read
@@ -273,7 +282,7 @@ func PutTopic(g *inspect.BrokerGroup, t catalog.Topic, q Queues, more ...rpc.Fie
 		attributes = append(attributes, "+"+k+"="+v)
 	}
 	field := func(name string, n int32) rpc.Field { return rpc.Field{Name: name, Value: strconv.Itoa(int(n))} }
-	_, err := AskGroup(g, wire.UpdateTopic, nil, append(more, rpc.Field{Name: "topic", Value: t.Name},
+	_, err := RequestGroup(g, wire.UpdateTopic, nil, append(more, rpc.Field{Name: "topic", Value: t.Name},
 		rpc.Field{Name: "defaultTopic", Value: service.DefaultTopic},
 		field("readQueueNums", t.ReadQueues), field("writeQueueNums", t.WriteQueues), field("perm", t.Perm),
 		field("topicSysFlag", t.SysFlag),
@@ -296,12 +305,12 @@ func (a *Client) CopyGroups(all []inspect.BrokerGroup, source string, to *inspec
 	if err != nil {
 		return err
 	}
-	there, err := groupConfigs(to)
+	existing, err := groupConfigs(to)
 	if err != nil {
 		return err
 	}
 	for name, config := range from {
-		if _, ok := there[name]; ok {
+		if _, ok := existing[name]; ok {
 			continue
 		}
 		if err := PutGroup(to, &config); err != nil {
@@ -312,7 +321,7 @@ func (a *Client) CopyGroups(all []inspect.BrokerGroup, source string, to *inspec
 }
 
 func groupConfigs(g *inspect.BrokerGroup) (map[string]catalog.Group, error) {
-	b, err := AskGroup(g, wire.AllGroupConfig, nil)
+	b, err := RequestGroup(g, wire.AllGroupConfig, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -21,6 +21,7 @@ func Merged[T any](all []T, name func(*T) string, add func(to, from *T)) []T {
 	return out
 }
 
+// AddTopic merges another broker group's view of a topic into to.
 func AddTopic(to, from *inspect.Topic) {
 	to.ReadQueues += from.ReadQueues
 	to.WriteQueues += from.WriteQueues
@@ -35,12 +36,14 @@ func AddTopic(to, from *inspect.Topic) {
 	slices.SortStableFunc(to.Lites, func(a, b inspect.LiteTopic) int { return cmp.Compare(b.LastStored, a.LastStored) })
 }
 
+// Union returns the distinct elements of a and b, sorted.
 func Union(a, b []string) []string {
 	all := slices.Concat(a, b)
 	slices.Sort(all)
 	return slices.Compact(all)
 }
 
+// AddGroup merges another broker group's view of a consumer group into to.
 func AddGroup(to, from *inspect.Group) {
 	to.Online = to.Online || from.Online
 	to.Model, to.ConsumeType = cmp.Or(to.Model, from.Model), cmp.Or(to.ConsumeType, from.ConsumeType)
@@ -65,6 +68,7 @@ func AddGroup(to, from *inspect.Group) {
 	}
 }
 
+// AddGroupLag is like AddGroup, but also merges the retention and dead-letter data.
 func AddGroupLag(to, from *inspect.GroupLag) {
 	AddGroup(&to.Group, &from.Group)
 	to.Leads = to.Leads || from.Leads

@@ -10,9 +10,9 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
 )
 
-// Line prints one tab-separated row. Cells that contain control characters are quoted, so that they
+// WriteRow prints one tab-separated row. Cells that contain control characters are quoted, so that they
 // cannot affect the terminal.
-func Line(w io.Writer, cells ...string) {
+func WriteRow(w io.Writer, cells ...string) {
 	for i, s := range cells {
 		if strings.ContainsFunc(s, terminal.IsControl) {
 			cells[i] = strconv.Quote(s)
@@ -21,8 +21,8 @@ func Line(w io.Writer, cells ...string) {
 	fmt.Fprintln(w, strings.Join(cells, "\t"))
 }
 
-// Millis formats a Unix time in milliseconds for display. It returns "-" if the time is unset.
-func Millis(at int64) string {
+// FormatMillis formats a Unix time in milliseconds for display. It returns "-" if the time is unset.
+func FormatMillis(at int64) string {
 	if at <= 0 {
 		return "-"
 	}

@@ -40,8 +40,8 @@ type Console struct {
 	Omitted string
 }
 
-// Locale returns the locale for text that a command renders itself. It ignores an invalid Language,
-// which requests already reject.
+// Locale returns the locale for text that a command renders itself. It ignores an invalid Language, because requests
+// report that error.
 func (c *Console) Locale() catalog.Locale {
 	l, _ := catalog.ParseLanguage(c.Language)
 	l.Zone = time.Local
@@ -58,9 +58,9 @@ func (r *apiError) Error() string {
 	return fmt.Sprintf("%s: %s (%s)", r.problem.Title, r.problem.Detail, r.problem.Next)
 }
 
-// Lacks reports whether the console responds to path with a 404 API error. It returns false for any
+// NotFound reports whether the console responds to path with a 404 API error. It returns false for any
 // other failure.
-func (c *Console) Lacks(ctx context.Context, path string) bool {
+func (c *Console) NotFound(ctx context.Context, path string) bool {
 	_, err := c.Get(ctx, path, nil)
 	r, ok := errors.AsType[*apiError](err)
 	return ok && r.status == http.StatusNotFound
@@ -86,33 +86,33 @@ func (c *Console) Post(ctx context.Context, path string, body any) ([]byte, erro
 func (c *Console) do(ctx context.Context, method, path string, body io.Reader) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(c.Timeout, timeout))
 	defer cancel()
-	a, err := c.open(ctx, method, path, body)
+	resp, err := c.open(ctx, method, path, body)
 	if err != nil {
 		return nil, err
 	}
-	defer a.Body.Close()
-	return io.ReadAll(io.LimitReader(a.Body, maxResponseBytes))
+	defer resp.Body.Close()
+	return io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes))
 }
 
 // Download copies a response of any size to w and returns its trailer. Only ctx limits how long it takes.
 func (c *Console) Download(ctx context.Context, path string, query url.Values, w io.Writer) (http.Header, error) {
-	a, err := c.open(ctx, http.MethodGet, path+"?"+query.Encode(), nil)
+	resp, err := c.open(ctx, http.MethodGet, path+"?"+query.Encode(), nil)
 	if err != nil {
 		return nil, err
 	}
-	defer a.Body.Close()
-	_, err = io.Copy(w, a.Body)
-	return a.Trailer, err
+	defer resp.Body.Close()
+	_, err = io.Copy(w, resp.Body)
+	return resp.Trailer, err
 }
 
 // open sends a request and returns the response if its status is 200.
 func (c *Console) open(ctx context.Context, method, path string, body io.Reader) (*http.Response, error) {
 	address := strings.TrimSuffix(c.Server, "/") + path
-	as := admin.Asking.Load()
+	as := admin.CurrentIdentity.Load()
 	signed := as != nil && as.User.AccessKey != ""
 	if !strings.Contains(c.Server, "://") { // accept host:port, as other address flags do
 		if signed {
-			return nil, fmt.Errorf("--server %q must start with https:// or http://, because a secret is sent", c.Server)
+			return nil, fmt.Errorf("--server %q must start with https:// or http:// when credentials are used", c.Server)
 		}
 		address = "http://" + address
 	}
@@ -132,18 +132,18 @@ func (c *Console) open(ctx context.Context, method, path string, body io.Reader)
 	if signed {
 		req.SetBasicAuth(as.User.AccessKey, as.User.SecretKey)
 	}
-	a, err := http.DefaultClient.Do(req)
+	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
 		return nil, err
 	}
-	c.Omitted = a.Header.Get(api.OmittedHeader)
-	if a.StatusCode == http.StatusOK {
-		return a, nil
+	c.Omitted = resp.Header.Get(api.OmittedHeader)
+	if resp.StatusCode == http.StatusOK {
+		return resp, nil
 	}
-	defer a.Body.Close()
+	defer resp.Body.Close()
 	var p api.Problem
-	if json.NewDecoder(io.LimitReader(a.Body, maxResponseBytes)).Decode(&p) == nil && p.Title != "" {
-		return nil, &apiError{p, a.StatusCode}
+	if json.NewDecoder(io.LimitReader(resp.Body, maxResponseBytes)).Decode(&p) == nil && p.Title != "" {
+		return nil, &apiError{p, resp.StatusCode}
 	}
-	return nil, fmt.Errorf("%s answered %s", address, a.Status)
+	return nil, fmt.Errorf("%s returned %s", address, resp.Status)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
 	"github.com/contrailmq/contrail/ui/api"
 )
@@ -27,10 +28,10 @@ func (c *Console) Export(cmd *cobra.Command, path string, q url.Values, file str
 	case file != "" && file != "-":
 		err = writeFile(file, download)
 		if info, failed := os.Stat(file); err == nil && failed == nil && info.Mode().IsRegular() {
-			fmt.Fprintf(cmd.ErrOrStderr(), "wrote %s, %d bytes\n", file, info.Size())
+			fmt.Fprintf(cmd.ErrOrStderr(), "wrote %s, %s\n", file, format.Plural(info.Size(), "byte"))
 		}
 	case q.Get("format") == "xlsx" && terminal.Is(out):
-		err = errors.New("xlsx is a binary format: name a file with --file")
+		err = errors.New("xlsx is a binary format; write it to a file with --file")
 	default:
 		err = download(out)
 	}

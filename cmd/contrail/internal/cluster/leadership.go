@@ -22,8 +22,8 @@ type Terms struct {
 	terms  []uint64
 }
 
-// Note records the leader of a term.
-func (r *Terms) Note(term, leader uint64) {
+// Record records the leader of a term.
+func (r *Terms) Record(term, leader uint64) {
 	if term == 0 || leader == 0 {
 		return
 	}
@@ -42,23 +42,23 @@ func (r *Terms) Note(term, leader uint64) {
 	}
 }
 
-// Of returns the leader of a term, or 0 if it is unknown.
-func (r *Terms) Of(term uint64) uint64 {
+// Leader returns the leader of a term, or 0 if it is unknown.
+func (r *Terms) Leader(term uint64) uint64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.leader[term]
 }
 
-// Wish schedules attempts to transfer leadership to a preferred node. A failed attempt, for example to a
+// TransferBackoff schedules attempts to transfer leadership to a preferred node. A failed attempt, for example to a
 // node whose log was corrupt, stalls the group for an election timeout, so attempts back off exponentially.
-type Wish struct {
+type TransferBackoff struct {
 	ready time.Time // when the target became able to lead
 	tries int
 }
 
 // Due reports whether to attempt a transfer now. The target must have been ready for the settled
 // duration, which doubles with each attempt.
-func (w *Wish) Due(now time.Time, settled time.Duration, ready bool) bool {
+func (w *TransferBackoff) Due(now time.Time, settled time.Duration, ready bool) bool {
 	switch {
 	case !ready:
 		w.ready = time.Time{}
@@ -88,27 +88,27 @@ func Successor(p topology.Topology, st *shard.Status, candidates []uint64) (to u
 	return to
 }
 
-// Watch tracks which nodes the meta group's leader cannot reach. The leader reports them, because a
+// Reachability tracks which nodes the meta group's leader cannot reach. The leader reports them, because a
 // killed node cannot report itself.
-type Watch struct{ silent map[uint64]bool }
+type Reachability struct{ unreachable map[uint64]bool }
 
-// Look returns the nodes that have become unreachable, and those that have become reachable again,
+// Update returns the nodes that have become unreachable, and those that have become reachable again,
 // since the last call.
-func (w *Watch) Look(st *shard.Status) (gone, back []uint64) {
+func (w *Reachability) Update(st *shard.Status) (gone, back []uint64) {
 	if !st.Leads {
-		w.silent = nil // reporting is now up to the next leader
+		w.unreachable = nil // reporting is now up to the next leader
 		return nil, nil
 	}
-	if w.silent == nil {
-		w.silent = map[uint64]bool{}
+	if w.unreachable == nil {
+		w.unreachable = map[uint64]bool{}
 	}
 	for _, p := range st.Peers {
 		switch {
-		case !p.Active && !w.silent[p.ID]:
-			gone, w.silent[p.ID] = append(gone, p.ID), true
-		case p.Active && w.silent[p.ID]:
+		case !p.Active && !w.unreachable[p.ID]:
+			gone, w.unreachable[p.ID] = append(gone, p.ID), true
+		case p.Active && w.unreachable[p.ID]:
 			back = append(back, p.ID)
-			delete(w.silent, p.ID)
+			delete(w.unreachable, p.ID)
 		}
 	}
 	slices.Sort(gone)

@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -34,10 +35,10 @@ const (
 
 // Meta is this node's replica of the meta group, whose log stores the cluster's shared state.
 type Meta struct {
-	Svc        *service.Service
-	Name       string
-	LeaderAddr func() string // returns the leader's address, or "" if there is no leader
-	Happened   func(journal.Event)
+	Svc         *service.Service
+	Name        string
+	LeaderAddr  func() string // returns the leader's address, or "" if there is no leader
+	RecordEvent func(journal.Event)
 }
 
 // Users manages the cluster's users and policies. They are stored in the meta group's log, and each
@@ -46,10 +47,10 @@ type Users struct {
 	Guard *access.Guard
 	Conf  *config.Config
 	Log   *slog.Logger
-	Home  func() Meta
+	Meta  func() Meta
 
 	Open     atomic.Bool // set once the meta group's log is open
-	followMu sync.Mutex
+	reloadMu sync.Mutex
 	seen     []byte // the setting that was loaded last
 
 	changing sync.Mutex
@@ -59,18 +60,19 @@ type Users struct {
 // SignIn implements server.People. Signing in requires the Get permission on the cluster, and
 // making changes requires Update.
 func (u *Users) SignIn(name, secret string, from netip.Addr) (server.User, error) {
-	a, refusal := u.Guard.Check(name, secret)
-	if refusal != nil {
-		return server.User{}, refusal
+	a, denied := u.Guard.Check(name, secret)
+	if denied != nil {
+		return server.User{}, denied
 	}
 	p, ok := u.person(a, from)
 	if !ok {
-		return p, access.Deny("User:%s has no permission to access Cluster:%s, which this page needs (Get)", name,
+		return p, access.Deny("User:%s has no permission to access Cluster:%s; the console requires the Get permission", name,
 			u.Conf.Cluster)
 	}
 	return p, nil
 }
 
+// Person implements server.People.
 func (u *Users) Person(name string, from netip.Addr) (server.User, bool) {
 	a, ok := u.Guard.Account(name)
 	if !ok {
@@ -108,10 +110,10 @@ func (u *Users) MayChangeMessages(name, topic string, from netip.Addr) error {
 func (u *Users) notDenied(name string, need access.Need, from netip.Addr) error {
 	a, ok := u.Guard.Account(name)
 	if !ok {
-		return access.Deny("User:%s is gone or disabled", name)
+		return access.Deny("User:%s does not exist or is disabled", name)
 	}
-	if refusal := a.Denies(&need, from); refusal != nil {
-		return refusal
+	if denied := a.Denies(&need, from); denied != nil {
+		return denied
 	}
 	return nil
 }
@@ -119,11 +121,11 @@ func (u *Users) notDenied(name string, need access.Need, from netip.Addr) error 
 func (u *Users) may(name string, topic []byte, what access.Action, from netip.Addr) error {
 	a, ok := u.Guard.Account(name)
 	if !ok {
-		return access.Deny("User:%s is gone or disabled", name)
+		return access.Deny("User:%s does not exist or is disabled", name)
 	}
 	need := access.OfTopic(topic, what)
-	if refusal := a.May(&need, from); refusal != nil {
-		return refusal
+	if denied := a.May(&need, from); denied != nil {
+		return denied
 	}
 	return nil
 }
@@ -138,16 +140,17 @@ func (u *Users) person(a *access.Account, from netip.Addr) (p server.User, ok bo
 // Rules implements remoting.Users.
 func (u *Users) Rules() access.Rules { return u.Guard.Rules() }
 
+// Seal encrypts a user's secret for storage in the log.
 func (u *Users) Seal(user, secret string) []byte { return u.Guard.Sealer().Seal(user, secret) }
 
-// Follow loads the rules from the local replica of the meta group if they have changed.
-func (u *Users) Follow() {
+// Reload loads the rules from the local replica of the meta group if they have changed.
+func (u *Users) Reload() {
 	if !u.Open.Load() {
 		return
 	}
-	u.followMu.Lock()
-	defer u.followMu.Unlock()
-	stored := u.Home().Svc.Admin.Setting(rulesSetting)
+	u.reloadMu.Lock()
+	defer u.reloadMu.Unlock()
+	stored := u.Meta().Svc.Admin.Setting(rulesSetting)
 	if len(stored) == 0 || len(u.seen) > 0 && &stored[0] == &u.seen[0] {
 		return
 	}
@@ -158,18 +161,18 @@ func (u *Users) Follow() {
 func (u *Users) loadRules(stored []byte) {
 	r, err := access.Parse(stored)
 	if err != nil {
-		u.Log.Error("users of the cluster not taken", "err", err)
+		u.Log.Error("cannot load the cluster's users", "err", err)
 		return
 	}
 	for _, err := range u.Guard.SetRules(r) {
-		u.Log.Error("a user cannot connect", "err", err)
+		u.Log.Error("cannot load a user, who will be unable to connect", "err", err)
 	}
 }
 
-// AskAround fetches the rules from the node at addr. It is used by nodes that have no replica of
+// FetchRules fetches the rules from the node at addr. It is used by nodes that have no replica of
 // the meta group.
-func (u *Users) AskAround(addr string) {
-	c := admin.BrokerAt(addr, Patience)
+func (u *Users) FetchRules(addr string) {
+	c := admin.BrokerAt(addr, ChangeTimeout)
 	defer c.Close()
 	if f, err := c.Do(wire.Rules, nil, nil); err == nil && f.Code == service.CodeSuccess {
 		u.loadRules(slices.Clone(f.Body))
@@ -178,36 +181,36 @@ func (u *Users) AskAround(addr string) {
 
 // ChangeRules applies a change, forwarding it to the meta group's leader if necessary.
 func (u *Users) ChangeRules(c *access.Change) *service.Error {
-	ctx, cancel := context.WithTimeout(context.Background(), Patience)
+	ctx, cancel := context.WithTimeout(context.Background(), ChangeTimeout)
 	defer cancel()
 	for {
-		err := u.changeHere(ctx, c)
+		err := u.applyOrForward(ctx, c)
 		if err == nil || err.Code != service.CodeServiceNotAvailable {
 			return err
 		}
 		select { // retry: a new leader should be elected soon
 		case <-ctx.Done():
 			return err
-		case <-time.After(Again):
+		case <-time.After(RetryInterval):
 		}
 	}
 }
 
-func (u *Users) changeHere(ctx context.Context, c *access.Change) *service.Error {
-	home := u.Home()
-	if home.Svc.Leads() {
+func (u *Users) applyOrForward(ctx context.Context, c *access.Change) *service.Error {
+	meta := u.Meta()
+	if meta.Svc.Leads() {
 		return u.MakeChange(ctx, c)
 	}
-	addr := home.LeaderAddr()
+	addr := meta.LeaderAddr()
 	if addr == "" {
 		return service.Reject(service.CodeServiceNotAvailable,
-			"broker group %s has no leader, and it keeps the users; try again", home.Name)
+			"broker group %s, which stores the users, has no leader; try again", meta.Name)
 	}
 	body, err := json.Marshal(c)
 	if err != nil {
 		return service.Reject(service.CodeSystemError, "%v", err)
 	}
-	k := admin.BrokerAt(addr, Patience)
+	k := admin.BrokerAt(addr, ChangeTimeout)
 	defer k.Close()
 	f, err := k.Do(wire.ChangeRules, nil, body)
 	if err != nil {
@@ -230,7 +233,7 @@ func (u *Users) waitForVersion(ctx context.Context, version []byte) *service.Err
 		select {
 		case <-ctx.Done():
 			return nil // the change is committed; this node is just lagging
-		case <-time.After(Again / 10):
+		case <-time.After(RetryInterval / 10):
 		}
 	}
 	return nil
@@ -240,40 +243,40 @@ func (u *Users) waitForVersion(ctx context.Context, version []byte) *service.Err
 func (u *Users) MakeChange(ctx context.Context, c *access.Change) *service.Error {
 	u.changing.Lock()
 	defer u.changing.Unlock()
-	home := u.Home()
-	old, err := access.Parse(home.Svc.Admin.Setting(rulesSetting))
+	meta := u.Meta()
+	old, err := access.Parse(meta.Svc.Admin.Setting(rulesSetting))
 	if err != nil {
 		return service.Reject(service.CodeSystemError, "%v", err)
 	}
-	term := home.Svc.Term()
-	old, waiting := u.proposed.Base(old, old.Version, term)
+	term := meta.Svc.Term()
+	old, pending := u.proposed.Base(old, old.Version, term)
 	next, err := old.Apply(c, u.Guard.Sealer())
 	if err != nil {
 		return service.Reject(service.CodeInvalidParameter, "%v", err)
 	}
-	if next.Version == old.Version && !waiting {
+	if next.Version == old.Version && !pending {
 		return nil
 	}
 	stored := next.Encode()
-	if refused := u.proposed.Propose(term, next.Version, next,
-		func() *service.Error { return home.Svc.Admin.PutSetting(ctx, rulesSetting, stored) }); refused != nil {
-		return refused
+	if rejected := u.proposed.Propose(term, next.Version, next,
+		func() *service.Error { return meta.Svc.Admin.PutSetting(ctx, rulesSetting, stored) }); rejected != nil {
+		return rejected
 	}
 	u.loadRules(stored)
 	event := c.Event()
-	home.Happened(event)
-	u.Log.Info("access", "change", event.Detail[journal.DetailCode], "user", c.User, "by", c.By)
+	meta.RecordEvent(event)
+	u.Log.Info("access rules changed", "change", event.Detail[journal.DetailCode], "user", c.User, "by", c.By)
 	return nil
 }
 
-// First creates the cluster's initial superuser. It also resets that user's secret if no superuser
-// can authenticate because the key that encrypts secrets was lost.
-func (u *Users) First(ctx context.Context) error {
-	if u.Guard.HasSuperUser() || !u.Home().Svc.Leads() {
+// EnsureSuperUser creates the cluster's initial super user. It also resets that user's secret if no super user can
+// authenticate because the key that encrypts secrets was lost.
+func (u *Users) EnsureSuperUser(ctx context.Context) error {
+	if u.Guard.HasSuperUser() || !u.Meta().Svc.Leads() {
 		return nil
 	}
 	name := u.Conf.Access.Admin
-	secret, made, err := u.firstSecret()
+	secret, generatedFile, err := u.initialSecret()
 	if err == nil {
 		err = access.CheckSecret(secret)
 	}
@@ -282,22 +285,22 @@ func (u *Users) First(ctx context.Context) error {
 	}
 	super, disabled := true, false
 	c := &access.Change{Kind: access.CreateUser, User: name, Super: &super, Disabled: &disabled,
-		Secret: u.Seal(name, secret), By: "the first start"}
-	if _, there := u.Guard.Rules().User(name); there {
-		c.Kind, c.By = access.UpdateUser, "a start at which no super user could sign"
+		Secret: u.Seal(name, secret), By: "contrail (first start)"}
+	if _, exists := u.Guard.Rules().User(name); exists {
+		c.Kind, c.By = access.UpdateUser, "contrail (super user recovery)"
 	}
-	if refused := u.MakeChange(ctx, c); refused != nil {
-		return fmt.Errorf("access.admin: %w", refused)
+	if rejected := u.MakeChange(ctx, c); rejected != nil {
+		return fmt.Errorf("access.admin: %w", rejected)
 	}
-	if made != "" {
-		u.Log.Info("the first user may do everything", "accessKey", name, "secretIsIn", made)
+	if generatedFile != "" {
+		u.Log.Info("generated a secret for the initial super user", "accessKey", name, "secretFile", generatedFile)
 	}
 	return nil
 }
 
-// firstSecret reads the initial user's secret, or generates one. If it generates one, made is the
+// initialSecret reads the initial super user's secret, or generates one. If it generates one, generatedFile is the
 // path of the file that holds it.
-func (u *Users) firstSecret() (secret, made string, err error) {
+func (u *Users) initialSecret() (secret, generatedFile string, err error) {
 	path := u.Conf.Access.SecretFile
 	if path == "" {
 		path = filepath.Join(u.Conf.Dir, AdminSecret)
@@ -332,6 +335,7 @@ func (u *Users) Access() api.Access {
 	return a
 }
 
+// May implements server.Access. It reports whether a user may perform an action on a resource from an address, and why.
 func (u *Users) May(user, resource, action, from string) (api.AccessRight, error) {
 	need, err := access.ParseNeed(resource, action)
 	if err != nil {
@@ -346,12 +350,13 @@ func (u *Users) May(user, resource, action, from string) (api.AccessRight, error
 	}
 	a, ok := u.Guard.Account(user)
 	if !ok {
-		return api.AccessRight{Why: "there is no such user, or it is disabled"}, nil
+		return api.AccessRight{Why: "the user does not exist or is disabled"}, nil
 	}
 	why, allowed := a.Why(&need, addr)
 	return api.AccessRight{Allowed: allowed, Why: why}, nil
 }
 
+// ChangeAccess implements server.Access. It applies a change to a user on behalf of the console user by.
 func (u *Users) ChangeAccess(by, user string, c api.AccessChange) (done api.AccessChanged, err error) {
 	change := &access.Change{User: user, By: by}
 	switch c.Act {
@@ -370,23 +375,23 @@ func (u *Users) ChangeAccess(by, user string, c api.AccessChange) (done api.Acce
 	case api.AccessAllow, api.AccessDeny:
 		actions, err := access.ParseActions(c.Actions)
 		if err != nil {
-			return done, &admin.Refusal{Code: service.CodeInvalidParameter, Text: err.Error()}
+			return done, &admin.BrokerError{Code: service.CodeInvalidParameter, Text: err.Error()}
 		}
 		change.Kind, change.Add, change.Policies = access.PutPolicies, true,
 			[]access.Policy{{Resource: c.Resource, Actions: actions, From: c.From, Deny: c.Act == api.AccessDeny}}
 	case api.AccessRevoke:
 		change.Kind, change.Resource = access.DropPolicies, c.Resource
 	default:
-		return done, &admin.Refusal{Code: service.CodeInvalidParameter, Text: "act " + c.Act + ": " +
+		return done, &admin.BrokerError{Code: service.CodeInvalidParameter, Text: "invalid act " + strconv.Quote(c.Act) + ": must be one of " +
 			strings.Join([]string{api.AccessCreate, api.AccessDelete, api.AccessEnable, api.AccessDisable,
-				api.AccessSecret, api.AccessAllow, api.AccessDeny, api.AccessRevoke}, ", ") + " are possible"}
+				api.AccessSecret, api.AccessAllow, api.AccessDeny, api.AccessRevoke}, ", ")}
 	}
 	if c.Act == api.AccessRevoke && c.Resource == "" {
-		return done, &admin.Refusal{Code: service.CodeInvalidParameter,
-			Text: "resource: none; name the one whose policy is to go"}
+		return done, &admin.BrokerError{Code: service.CodeInvalidParameter,
+			Text: "resource is required: specify the resource whose policy to revoke"}
 	}
-	if refusal := u.ChangeRules(change); refusal != nil {
-		return api.AccessChanged{}, &admin.Refusal{Code: refusal.Code, Text: refusal.Text}
+	if denied := u.ChangeRules(change); denied != nil {
+		return api.AccessChanged{}, &admin.BrokerError{Code: denied.Code, Text: denied.Text}
 	}
 	return done, nil
 }

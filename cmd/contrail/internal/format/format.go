@@ -1,12 +1,19 @@
 // Package format formats values for command output.
 package format
 
-import "strconv"
+import (
+	"fmt"
+	"strings"
+)
 
-// Plural returns n followed by noun, with an "s" appended unless n is 1.
-func Plural(n int, noun string) string {
+// Plural returns n followed by noun, which is made plural unless n is 1. It handles only the regular
+// endings: "1 key", "2 keys", "2 entries".
+func Plural[N ~int | ~int32 | ~int64 | ~uint64](n N, noun string) string {
 	if n == 1 {
 		return "1 " + noun
 	}
-	return strconv.Itoa(n) + " " + noun + "s"
+	if stem, ok := strings.CutSuffix(noun, "y"); ok && stem != "" && !strings.ContainsAny(stem[len(stem)-1:], "aeiou") {
+		noun = stem + "ie"
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
 }

@@ -33,8 +33,8 @@ func (n *node) startAccess() error {
 	if err != nil {
 		return err
 	}
-	n.guard, n.users = g, &cluster.Users{Guard: g, Conf: &n.conf, Log: n.log, Home: n.meta}
-	g.Refresh = n.users.Follow
+	n.guard, n.users = g, &cluster.Users{Guard: g, Conf: &n.conf, Log: n.log, Meta: n.meta}
+	g.Refresh = n.users.Reload
 	if g.Enforces() {
 		g.OnChange = n.releasePolls
 	}
@@ -71,11 +71,11 @@ func (n *node) loadUsers(ctx context.Context) error {
 		return nil
 	}
 	n.users.Open.Store(true)
-	n.users.Follow()
+	n.users.Reload()
 	if n.members != nil { // no leader yet; followUsers creates the super user
 		return nil
 	}
-	return n.users.First(ctx)
+	return n.users.EnsureSuperUser(ctx)
 }
 
 // followUsers applies changes to the users in the background until the node stops.
@@ -85,8 +85,8 @@ func (n *node) followUsers(ctx context.Context) {
 	}
 	last := ""
 	stop := rpc.Repeat(userPollInterval, func(time.Time) {
-		n.users.Follow()
-		if err := n.users.First(ctx); err != nil && err.Error() != last {
+		n.users.Reload()
+		if err := n.users.EnsureSuperUser(ctx); err != nil && err.Error() != last {
 			last = err.Error()
 			n.log.Error("cannot create the super user yet; will retry", "err", err)
 		}
@@ -97,6 +97,6 @@ func (n *node) followUsers(ctx context.Context) {
 // meta returns this node's replica of the meta group, in the form that package cluster needs.
 func (n *node) meta() cluster.Meta {
 	b := n.metaBroker()
-	return cluster.Meta{Svc: b.svc, Name: b.name, Happened: b.record,
+	return cluster.Meta{Svc: b.svc, Name: b.name, RecordEvent: b.record,
 		LeaderAddr: func() string { return n.memberAddr(b.name, n.leader(b)) }}
 }

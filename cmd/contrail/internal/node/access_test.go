@@ -40,7 +40,7 @@ func openUsers(t *testing.T, fs *vfs.Mem, key string) *cluster.Users {
 	n := &node{log: slog.New(slog.DiscardHandler), guard: g,
 		conf: config.Config{Dir: t.TempDir(), Access: config.Access{Admin: "admin"}}}
 	n.brokers.add(&broker{name: "b", svc: svc, notes: l})
-	n.users = &cluster.Users{Guard: g, Conf: &n.conf, Log: n.log, Home: n.meta}
+	n.users = &cluster.Users{Guard: g, Conf: &n.conf, Log: n.log, Meta: n.meta}
 	if err := n.loadUsers(context.Background()); err != nil {
 		t.Fatal(err)
 	}
@@ -55,7 +55,7 @@ func TestUnstoredUserChangeFailsOnRetry(t *testing.T) {
 		User: "mallory", Secret: u.Seal("mallory", "mallory's")}); rejected != nil {
 		t.Fatal(rejected)
 	}
-	svc := u.Home().Svc
+	svc := u.Meta().Svc
 	fs.Capacity = 1
 	for _, size := range []int{200_000, 1} {
 		for svc.Admin.PutSetting(context.Background(), "x", []byte(strings.Repeat("x", size))) == nil {
@@ -79,7 +79,7 @@ func TestUnstoredUserChangeFailsOnRetry(t *testing.T) {
 func TestLostKeyResetsAdminSecret(t *testing.T) {
 	fs := vfs.NewMem()
 	u := openUsers(t, fs, "the key")
-	if err := u.Home().Svc.Close(); err != nil {
+	if err := u.Meta().Svc.Close(); err != nil {
 		t.Fatal(err)
 	}
 	u = openUsers(t, fs, "another key")

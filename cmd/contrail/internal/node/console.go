@@ -119,10 +119,10 @@ func (c consoleAdmin) MoveLeader(group string, member uint64) error {
 	return c.Client.MoveLeader(group, member)
 }
 func (c consoleAdmin) ChangeMembers(group string, add, remove uint64) error {
-	return c.Client.Members(group, add, remove)
+	return c.Client.UpdateMembers(group, add, remove)
 }
 func (c consoleAdmin) ChangeQueues(topic string, q api.QueuesChange) ([]string, error) {
-	return c.Client.Topic(topic, admin.Queues{Read: q.Read, Write: q.Write, Groups: q.Groups})
+	return c.Client.UpdateTopic(topic, admin.Queues{Read: q.Read, Write: q.Write, Groups: q.Groups})
 }
 
 // metrics creates the metrics that the console serves at /metrics.

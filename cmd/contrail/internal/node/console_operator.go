@@ -48,7 +48,7 @@ func (c consoleOperator) DeadLetters(broker, group string, from int64, limit int
 		}
 		list, rejection := b.svc.DeadLetters.List(group, from, limit)
 		if rejection != nil {
-			return list, &admin.Refusal{Code: rejection.Code, Text: rejection.Text}
+			return list, &admin.BrokerError{Code: rejection.Code, Text: rejection.Text}
 		}
 		return list, nil
 	}
@@ -84,7 +84,7 @@ func (c consoleOperator) PlanReset(group, topic string, queue int32, millis, off
 func (c consoleOperator) Reset(group string, to api.ResetTo) error {
 	g, err := c.groupNamed(to.Broker)
 	if err == nil {
-		_, err = admin.AskGroup(g, wire.ResetOffset, nil,
+		_, err = admin.RequestGroup(g, wire.ResetOffset, nil,
 			append(admin.ResetFields(group, to.Topic, to.QueueID, -1, to.Offset), c.Actor())...)
 	}
 	return err
@@ -96,7 +96,7 @@ func (c consoleOperator) CloneOffsets(from, to, topic string) (done []string, er
 		return nil, err
 	}
 	for i := range groups {
-		_, err := admin.AskGroup(&groups[i], wire.CloneGroupOffset, nil, rpc.Field{Name: "srcGroup", Value: from},
+		_, err := admin.RequestGroup(&groups[i], wire.CloneGroupOffset, nil, rpc.Field{Name: "srcGroup", Value: from},
 			rpc.Field{Name: "destGroup", Value: to}, rpc.Field{Name: "topic", Value: topic}, c.Actor())
 		if err != nil {
 			return done, fmt.Errorf("%s: %w (offsets were already cloned in %d of %d broker groups)", groups[i].Name, err, len(done),
@@ -118,14 +118,14 @@ func (c consoleOperator) Cancel(topic, handle string) (api.Cancelled, error) {
 	if err == nil {
 		err = admin.CancelScheduled(groups, topic, handle, c.Actor())
 	}
-	var r *admin.Refusal
+	var r *admin.BrokerError
 	if errors.As(err, &r) && r.Reason != "" {
 		return api.Cancelled{Outcome: r.Reason, Text: r.Text}, nil
 	}
 	var bad *service.Error
 	switch {
 	case errors.As(err, &bad):
-		return api.Cancelled{}, &admin.Refusal{Code: service.CodeInvalidParameter, Text: bad.Text}
+		return api.Cancelled{}, &admin.BrokerError{Code: service.CodeInvalidParameter, Text: bad.Text}
 	case err != nil:
 		return api.Cancelled{}, err
 	}
@@ -141,9 +141,9 @@ func (c consoleOperator) Send(topic string, m *api.SendMessage) (api.SentMessage
 		d.Properties = append(d.Properties, name+"="+value)
 	}
 	s, err := messages.Send(messages.Cluster{Broker: c.Addr}, topic, "contrail-console", d, []byte(m.Body))
-	var rejected *admin.Refusal
-	if err != nil && !errors.Is(err, messages.ErrNoAnswer) && !errors.As(err, &rejected) { // the message was never sent
-		err = &admin.Refusal{Code: service.CodeInvalidParameter, Text: err.Error()}
+	var rejected *admin.BrokerError
+	if err != nil && !errors.Is(err, messages.ErrNoResponse) && !errors.As(err, &rejected) { // the message was never sent
+		err = &admin.BrokerError{Code: service.CodeInvalidParameter, Text: err.Error()}
 	}
 	return api.SentMessage{ID: s.ID, Broker: s.BrokerGroup, QueueID: s.Queue, QueueOffset: s.Offset,
 		RecallHandle: s.RecallHandle}, err
@@ -166,7 +166,7 @@ func (c consoleOperator) ConsumeDirectly(id string, v *api.VerifyMessage) ([]byt
 	if err != nil {
 		return nil, err
 	}
-	return admin.AskGroup(g, wire.ConsumeDirectly, nil, rpc.Field{Name: "consumerGroup", Value: v.Group},
+	return admin.RequestGroup(g, wire.ConsumeDirectly, nil, rpc.Field{Name: "consumerGroup", Value: v.Group},
 		rpc.Field{Name: "clientId", Value: v.Client},
 		rpc.Field{Name: "msgId", Value: id}, rpc.Field{Name: "topic", Value: v.Topic},
 		rpc.Field{Name: "brokerName", Value: v.Broker}, c.Actor())
@@ -177,10 +177,10 @@ func (c consoleOperator) ConsumeDirectly(id string, v *api.VerifyMessage) ([]byt
 func (c consoleOperator) RunningInfo(a *api.AskRunning) (response []byte, err error) {
 	groups, err := c.Groups(nil)
 	for i := range groups {
-		response, err = admin.AskGroup(&groups[i], wire.ConsumerRunningInfo, nil,
+		response, err = admin.RequestGroup(&groups[i], wire.ConsumerRunningInfo, nil,
 			rpc.Field{Name: "consumerGroup", Value: a.Group}, rpc.Field{Name: "clientId", Value: a.Client},
 			rpc.Field{Name: "jstackEnable", Value: strconv.FormatBool(a.Stacks)})
-		var r *admin.Refusal
+		var r *admin.BrokerError
 		if err == nil || !errors.As(err, &r) || r.Code != service.CodeSystemError {
 			break
 		}

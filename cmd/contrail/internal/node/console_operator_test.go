@@ -22,7 +22,7 @@ func operatorOf(addr string, svc *service.Service) consoleOperator {
 }
 
 func rejectionCode(err error) int {
-	var r *admin.Refusal
+	var r *admin.BrokerError
 	if errors.As(err, &r) {
 		return r.Code
 	}

@@ -199,7 +199,7 @@ func (n *node) leaderOf(b *broker) func() (string, bool) {
 // onLeaderChange handles a leadership change. The shard's loop calls it.
 func (n *node) onLeaderChange(b *broker, st shard.Status) {
 	b.register()
-	b.terms.Note(st.Term, st.Lead)
+	b.terms.Record(st.Term, st.Lead)
 	if st.Leads {
 		n.log.Info("this member leads", "broker", b.name, "term", st.Term)
 	}
@@ -263,7 +263,7 @@ func (b *broker) register() {
 // startBalancer starts a loop that transfers each group that this node leads to its preferred leader, once that
 // replica has caught up.
 func (n *node) startBalancer() {
-	since, silent := map[string]*cluster.Wish{}, &cluster.Watch{}
+	since, silent := map[string]*cluster.TransferBackoff{}, &cluster.Reachability{}
 	stop := rpc.Repeat(balanceInterval, func(now time.Time) {
 		n.recordReachability(silent)
 		for _, b := range n.brokers.all() {
@@ -273,7 +273,7 @@ func (n *node) startBalancer() {
 				continue
 			}
 			if since[b.name] == nil {
-				since[b.name] = &cluster.Wish{}
+				since[b.name] = &cluster.TransferBackoff{}
 			}
 			want := n.leaderFor(b.name, st.Members.Voters)
 			settled := cluster.SettledFor

@@ -11,7 +11,7 @@ import (
 
 // Each failed leadership transfer stalls the group for about a second, so attempts must back off.
 func TestLeaderTransferBacksOff(t *testing.T) {
-	w, now, tries := &cluster.Wish{}, time.Now(), 0
+	w, now, tries := &cluster.TransferBackoff{}, time.Now(), 0
 	for range 3600 {
 		now = now.Add(time.Second)
 		if w.Due(now, cluster.SettledFor, true) {

@@ -42,9 +42,9 @@ type node struct {
 	trailBackup trailBackupSource
 	registry    *prometheus.Registry // metrics of the process's own telemetry
 	stops       []func(context.Context) error
-	topo        cluster.Agreement // cluster topology
-	guard       *access.Guard     // nil if access control is off
-	users       *cluster.Users    // nil without a guard
+	topo        cluster.TopologyStore // cluster topology
+	guard       *access.Guard         // nil if access control is off
+	users       *cluster.Users        // nil without a guard
 	cert        tls.Certificate
 	tls         *tls.Config // for the remoting ports; nil if TLS is disabled
 	flow        flow

@@ -6,10 +6,10 @@ import (
 )
 
 // recordReachability records an event for each node that became unreachable or reachable again.
-func (n *node) recordReachability(w *cluster.Watch) {
+func (n *node) recordReachability(w *cluster.Reachability) {
 	meta := n.metaBroker()
 	st := meta.svc.Shard().Status()
-	gone, back := w.Look(&st)
+	gone, back := w.Update(&st)
 	r := &n.conf.Replication
 	for _, id := range gone {
 		meta.record(journal.NewEvent(journal.NodeUnreachable, "node", r.NodeName(id)))

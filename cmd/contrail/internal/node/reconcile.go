@@ -45,7 +45,7 @@ func (f *reconciler) reconcile(ctx context.Context, now time.Time) {
 	for _, b := range n.brokers.all() {
 		p, err := topologyOf(b)
 		if err == nil {
-			err = n.topo.See(p)
+			err = n.topo.Update(p)
 		}
 		if err != nil {
 			n.log.Warn("cannot apply the cluster topology", "broker", b.name, "err", err)
@@ -76,11 +76,11 @@ func (f *reconciler) fetchFromPeers(now time.Time) {
 			continue
 		}
 		if n.users != nil {
-			n.users.AskAround(p.Brokers[n.metaBroker().name])
+			n.users.FetchRules(p.Brokers[n.metaBroker().name])
 		}
 		known, err := topology.Parse(b)
 		if err == nil {
-			err = n.topo.See(known)
+			err = n.topo.Update(known)
 		}
 		if err != nil {
 			n.log.Warn("cannot apply the cluster topology", "node", p.ID, "err", err)
@@ -137,7 +137,7 @@ func (n *node) withOwnAddr(ctx context.Context, g topology.Group) (topology.Grou
 		g.Addrs = map[uint64]string{}
 	}
 	g.Addrs[id] = addr
-	ctx, cancel := context.WithTimeout(ctx, cluster.Patience)
+	ctx, cancel := context.WithTimeout(ctx, cluster.ChangeTimeout)
 	defer cancel()
 	if rejected := n.applyOrForward(ctx,
 		inspect.ClusterChange{Kind: inspect.Address, Group: g.Name, Node: id,
@@ -227,7 +227,7 @@ func (f *reconciler) finish(ctx context.Context) {
 			}
 			done = func(p topology.Topology) topology.Topology { return p.DrainDone(id) }
 		}
-		ctx, cancel := context.WithTimeout(ctx, cluster.Patience)
+		ctx, cancel := context.WithTimeout(ctx, cluster.ChangeTimeout)
 		_, err := n.changeTopology(ctx, func(p topology.Topology) (topology.Topology, error) { return done(p), nil })
 		cancel()
 		if err == nil {

@@ -15,7 +15,7 @@ func (n *node) startTLS() (err error) {
 		return err
 	}
 	n.tls = n.certificate(n.conf.Remoting.TLS)
-	admin.Asking.Store(&admin.Identity{As: n.guard.Identity(), TLS: n.peerTLS()})
+	admin.CurrentIdentity.Store(&admin.Identity{As: n.guard.Identity(), TLS: n.peerTLS()})
 	return nil
 }
 
@@ -25,5 +25,5 @@ func (n *node) peerTLS() *tls.Config {
 	if n.conf.Remoting.TLS != config.TLSEnforcing {
 		return nil
 	}
-	return admin.AnyCertificate()
+	return admin.InsecureTLSConfig()
 }

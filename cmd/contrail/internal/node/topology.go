@@ -26,7 +26,7 @@ import (
 const (
 	portStep          = 10 // distance between the ports of consecutive broker groups on a node
 	portTries         = 10
-	topologyTopic     = cluster.PlanTopic
+	topologyTopic     = cluster.TopologyTopic
 	topologyAttribute = "plan"
 )
 
@@ -68,7 +68,7 @@ func (n *node) changeTopology(ctx context.Context,
 		old = known
 	}
 	term := n.metaBroker().svc.Term()
-	old, waiting := n.topo.Tried.Base(old, old.Version, term)
+	old, waiting := n.topo.Proposed.Base(old, old.Version, term)
 	p, err := change(old)
 	if err != nil {
 		return p, service.Reject(service.CodeInvalidParameter, "%v", err)
@@ -78,7 +78,7 @@ func (n *node) changeTopology(ctx context.Context,
 	}
 	topic := catalog.NewTopic(topologyTopic, 1)
 	topic.Perm, topic.Attributes = 0, map[string]string{topologyAttribute: string(p.Encode())}
-	return p, n.topo.Tried.Propose(term, p.Version, p,
+	return p, n.topo.Proposed.Propose(term, p.Version, p,
 		func() *service.Error { return n.metaBroker().svc.Admin.PutTopic(ctx, topic) })
 }
 
@@ -101,7 +101,7 @@ func (n *node) ClusterChange(body []byte) ([]byte, *service.Error) {
 		}
 		return []byte(addr), nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), cluster.Patience)
+	ctx, cancel := context.WithTimeout(context.Background(), cluster.ChangeTimeout)
 	defer cancel()
 	for {
 		err := n.applyOrForward(ctx, c)
@@ -111,7 +111,7 @@ func (n *node) ClusterChange(body []byte) ([]byte, *service.Error) {
 		select { // changes are idempotent, so retry until a new leader is elected
 		case <-ctx.Done():
 			return nil, err
-		case <-time.After(cluster.Again):
+		case <-time.After(cluster.RetryInterval):
 		}
 	}
 }
@@ -142,7 +142,7 @@ func requestChange(addr string, c inspect.ClusterChange) ([]byte, *service.Error
 	if err != nil {
 		return nil, service.Reject(service.CodeSystemError, "%v", err)
 	}
-	k := admin.BrokerAt(addr, cluster.Patience)
+	k := admin.BrokerAt(addr, cluster.ChangeTimeout)
 	defer k.Close()
 	f, err := k.Do(wire.BrokerClusterChange, nil, b)
 	if err != nil {

@@ -220,7 +220,7 @@ func (n *node) ship(ctx context.Context, t *trailReplica, b *broker, o ship.Opti
 		}
 		o.Leads, o.Group = b.svc.Leads, fmt.Sprintf("%s/%s/%x", n.conf.Cluster, b.name, b.svc.Shard().Born())
 		o.LedBy = func(term uint64) string {
-			if id := b.terms.Of(term); id != 0 {
+			if id := b.terms.Leader(term); id != 0 {
 				return n.conf.Replication.NodeName(id)
 			}
 			return ""

@@ -162,14 +162,14 @@ func (c *trailBackupSource) closeReader(name string) {
 // restoreTrail loads the trail files left by a restore into the engine. It runs before any query,
 // which would otherwise return incomplete results. It is safe to repeat after an interruption.
 func (n *node) restoreTrail(ctx context.Context, t *trailStore, e *engine.Engine) error {
-	dir := filepath.Join(n.conf.TrailDir(), backups.TrailBack)
+	dir := filepath.Join(n.conf.TrailDir(), backups.RestoredTrailDir)
 	names, err := vfs.OS{}.List(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	var until clickhouse.Until
 	if err == nil {
-		err = readJSON(filepath.Join(dir, backups.TrailUntil), &until)
+		err = readJSON(filepath.Join(dir, backups.TrailUntilFile), &until)
 	}
 	if err != nil {
 		return fmt.Errorf("restore the trail from the backup: %w", err)

@@ -116,7 +116,7 @@ func (k *trailKeeper) open() error {
 		in = stamp{Lost: true}
 	case exists(filepath.Join(filepath.Dir(inside), "metadata")): // releases without stamps wrote only to trail.node
 		in = stamp{Lost: k.replica.standby}
-	case exists(filepath.Join(c.TrailDir(), backups.TrailBack)):
+	case exists(filepath.Join(c.TrailDir(), backups.RestoredTrailDir)):
 		in = stamp{}
 	default:
 		joined := c.Replication.On() && !slices.Contains(c.Replication.InitialMembers(), c.Replication.ID)

@@ -27,9 +27,9 @@ type View struct {
 
 const queryTimeout = 2 * time.Second // short, because replicas may be unreachable
 
-// AskOthers fills v.Others by querying the other replicas of each broker group for which the node
+// QueryOthers fills v.Others by querying the other replicas of each broker group for which the node
 // knows no leader.
-func (v *View) AskOthers() {
+func (v *View) QueryOthers() {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for _, g := range v.Groups {
@@ -67,7 +67,7 @@ func (v *View) Write(out io.Writer, group string) error {
 		if i == 0 {
 			fmt.Fprintln(w, "\nCHANGE\tSTATE\tDONE\tSINCE\t")
 		}
-		fmt.Fprintf(w, "%s %s\t%s\t%d %%\t%s\t%s\n", p.Kind, p.Subject, p.State, p.Percent,
+		fmt.Fprintf(w, "%s %s\t%s\t%d%%\t%s\t%s\n", p.Kind, p.Subject, p.State, p.Percent,
 			time.UnixMilli(p.Since).Format(time.DateTime), p.Text)
 	}
 	return w.Flush()
@@ -118,11 +118,11 @@ func (v *View) state(n *inspect.ClusterNode) string {
 	leaderless := v.leaderlessGroups(n.ID)
 	switch {
 	case v.unreachable(n):
-		parts = append(parts, "no answer")
+		parts = append(parts, "unreachable")
 	case len(leaderless) > 0:
 		parts = append(parts, "no leader in "+strings.Join(leaderless, ", "))
 	case !n.Drained:
-		parts = append(parts, "serves")
+		parts = append(parts, "serving")
 	}
 	if n.ReplacedBy != 0 {
 		parts = append(parts, fmt.Sprintf("replaced by %d", n.ReplacedBy))
@@ -170,17 +170,17 @@ func (v *View) ledElsewhere(g *inspect.BrokerGroup) *inspect.BrokerGroup {
 func names(all []string) string { return cmp.Or(strings.Join(all, ", "), "-") }
 
 func (v *View) group(w io.Writer, g *inspect.BrokerGroup) {
-	leader := "nobody"
+	leader := "none"
 	if g.Leader != 0 {
 		leader = strconv.FormatUint(g.Leader, 10)
 	}
-	fmt.Fprintf(w, "\nbroker group %s, term %d, leader %s, commit %d, applied here %d\n", g.Name, g.Term, leader,
+	fmt.Fprintf(w, "\nbroker group %s, term %d, leader %s, committed %d, applied on this node %d\n", g.Name, g.Term, leader,
 		g.CommitIndex, g.AppliedIndex)
 	if g.Leader == 0 {
 		fmt.Fprintln(w, v.noLeader(g))
 	}
 	if g.Stopped != "" {
-		fmt.Fprintln(w, "this member has stopped:", g.Stopped)
+		fmt.Fprintln(w, "this replica has stopped:", g.Stopped)
 	}
 	fmt.Fprintln(w, "MEMBER\tSTATE\tACTIVE\tENTRY\tLAG\tADDRESS")
 	for _, m := range g.Members {
@@ -196,7 +196,7 @@ func (v *View) group(w io.Writer, g *inspect.BrokerGroup) {
 // group has none.
 func (v *View) noLeader(g *inspect.BrokerGroup) string {
 	if o := v.ledElsewhere(g); o != nil {
-		return fmt.Sprintf("member %d is cut off%s: member %d says that %d leads", g.Member, v.since(g.NoLeaderSince),
+		return fmt.Sprintf("replica %d is cut off from the leader%s: replica %d reports that %d is the leader", g.Member, v.since(g.NoLeaderSince),
 			o.Member, o.Leader)
 	}
 	responders, since := []string{strconv.FormatUint(g.Member, 10)}, g.NoLeaderSince
@@ -205,7 +205,7 @@ func (v *View) noLeader(g *inspect.BrokerGroup) string {
 			responders, since = append(responders, strconv.FormatUint(o.Member, 10)), cmp.Or(since, o.NoLeaderSince)
 		}
 	}
-	return fmt.Sprintf("NO LEADER%s: nothing can be sent, and consumers get at most what is stored already (members that answered: %s)",
+	return fmt.Sprintf("NO LEADER%s: sends fail, and consumers can at most read messages that are already stored (replicas that responded: %s)",
 		v.since(since), strings.Join(responders, ", "))
 }
 

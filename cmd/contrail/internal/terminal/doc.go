@@ -1,2 +1,3 @@
-// Package terminal keeps text that producers and clients wrote from controlling the user's terminal.
+// Package terminal escapes control characters in output, so that text from producers and clients cannot manipulate the
+// user's terminal.
 package terminal

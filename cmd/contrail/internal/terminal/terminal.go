@@ -55,7 +55,7 @@ func AppendEscaped(b, text []byte) []byte {
 
 type escaper struct {
 	out     io.Writer
-	partial []byte // the start of a character that the previous write ended in
+	partial []byte // the incomplete UTF-8 sequence at the end of the previous write
 }
 
 func (e *escaper) Write(p []byte) (int, error) {

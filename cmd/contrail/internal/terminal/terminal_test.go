@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestControlCharactersAreEscapedWhereverWritesEnd(t *testing.T) {
+func TestEscapingAcrossWrites(t *testing.T) {
 	const text, want = "订单\x1b[2J\tb\u009b\x9b\u202e\x7f\r\n", `订单\x1b[2J` + "\t" + `b\u009b\x9b\u202e\x7f\r` + "\n"
 	for cut := range len(text) {
 		var out bytes.Buffer
@@ -18,9 +18,9 @@ func TestControlCharactersAreEscapedWhereverWritesEnd(t *testing.T) {
 	}
 }
 
-func TestFilesAndPipesGetTheBytesUnchanged(t *testing.T) {
+func TestGuardSkipsNonTerminals(t *testing.T) {
 	var out bytes.Buffer
 	if Guard(&out) != &out {
-		t.Error("a buffer was taken for a terminal")
+		t.Error("Guard treated a buffer as a terminal")
 	}
 }

@@ -1,4 +1,4 @@
-// Package admintest has a broker group in memory for tests of what asks brokers.
+// Package admintest provides an in-memory broker for testing code that sends requests to brokers.
 package admintest
 
 import (
@@ -17,17 +17,18 @@ import (
 )
 
 // oneBroker is a cluster with one broker group.
-type oneBroker struct{ front *remoting.Server }
+type oneBroker struct{ server *remoting.Server }
 
 func (o *oneBroker) ClusterChange([]byte) ([]byte, *service.Error) { return nil, nil }
 func (o *oneBroker) Flow() inspect.NodeFlow                        { return inspect.NodeFlow{} }
 func (o *oneBroker) BackupEnded(inspect.Backups) error             { return nil }
 func (o *oneBroker) Cluster() inspect.Cluster {
-	members := []inspect.BrokerMember{{ID: 1, Addr: o.front.Addr().String()}}
+	members := []inspect.BrokerMember{{ID: 1, Addr: o.server.Addr().String()}}
 	return inspect.Cluster{Groups: []inspect.BrokerGroup{{Name: "broker-a", Leader: 1, Members: members}}}
 }
 
-// StartBroker has a topic with three messages, of which the group has consumed two.
+// StartBroker starts a broker that stops when the test ends. Its topic "orders" has three messages in one queue, of
+// which the consumer group "billing" has consumed two.
 func StartBroker(t *testing.T) (addr string, svc *service.Service) {
 	t.Helper()
 	svc, err := service.Open(context.Background(), service.Options{
@@ -39,7 +40,7 @@ func StartBroker(t *testing.T) (addr string, svc *service.Service) {
 		t.Fatal(err)
 	}
 	o := &oneBroker{}
-	o.front, err = remoting.Start(svc,
+	o.server, err = remoting.Start(svc,
 		remoting.Options{Cluster: "DefaultCluster", Broker: "broker-a", Listen: "127.0.0.1:0",
 			Log: slog.New(slog.DiscardHandler), Node: o})
 	if err != nil {
@@ -48,7 +49,7 @@ func StartBroker(t *testing.T) (addr string, svc *service.Service) {
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		defer cancel()
-		_ = o.front.Shutdown(ctx)
+		_ = o.server.Shutdown(ctx)
 		_ = svc.Close()
 	})
 	p, done := svc.Batch(service.NewClient(netip.MustParseAddrPort("10.0.0.9:1"), "remoting")), make(chan struct{})
@@ -62,20 +63,21 @@ func StartBroker(t *testing.T) (addr string, svc *service.Service) {
 		t.Fatal(err)
 	}
 	svc.Offsets.Commit(entry.Offset{Group: "billing", Topic: "orders", Offset: 2}, nil)
-	return o.front.Addr().String(), svc
+	return o.server.Addr().String(), svc
 }
 
-// SendWith sends a message with properties, and gives its result.
+// SendWith stores a message with the given properties, as alternating names and values, and returns the result. The
+// message ID is "ID-" followed by the last value.
 func SendWith(t *testing.T, svc *service.Service, topic string, props ...string) service.Result {
 	t.Helper()
-	run := message.AppendProperty(nil, message.PropUniqKey, "ID-"+props[len(props)-1])
+	properties := message.AppendProperty(nil, message.PropUniqKey, "ID-"+props[len(props)-1])
 	for i := 0; i+1 < len(props); i += 2 {
-		run = message.AppendProperty(run, props[i], props[i+1])
+		properties = message.AppendProperty(properties, props[i], props[i+1])
 	}
 	p, done := svc.Batch(service.NewClient(netip.MustParseAddrPort("10.0.0.9:1"), "remoting")),
 		make(chan service.Result, 1)
 	p.Add(&service.SendHeader{ProducerGroup: []byte("pg"), Topic: []byte(topic),
-		DefaultTopic: []byte(service.DefaultTopic), DefaultTopicQueueNums: 1, Properties: run}, []byte("x"),
+		DefaultTopic: []byte(service.DefaultTopic), DefaultTopicQueueNums: 1, Properties: properties}, []byte("x"),
 		service.Token{})
 	p.Submit(func(p *service.Batch) {
 		r := p.Results[0]
@@ -84,7 +86,7 @@ func SendWith(t *testing.T, svc *service.Service, topic string, props ...string)
 	})
 	r := <-done
 	if r.Code != 0 {
-		t.Fatalf("code %d %s", r.Code, r.Remark)
+		t.Fatalf("send failed with code %d: %s", r.Code, r.Remark)
 	}
 	return r
 }

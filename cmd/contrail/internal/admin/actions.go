@@ -21,17 +21,17 @@ func CancelScheduled(groups []inspect.BrokerGroup, topic, handle string, more ..
 	}
 	i := slices.IndexFunc(groups, func(g inspect.BrokerGroup) bool { return g.Name == name })
 	if i < 0 {
-		return &Refusal{Code: service.CodeInvalidParameter,
-			Text: fmt.Sprintf("the handle is of broker group %.127q, which is not among %v", name, GroupNames(groups))}
+		return &BrokerError{Code: service.CodeInvalidParameter,
+			Text: fmt.Sprintf("the handle belongs to broker group %.127q, which is not one of %v", name, GroupNames(groups))}
 	}
-	_, err = AskGroup(&groups[i], wire.RecallMessage, nil, append(more, rpc.Field{Name: "topic", Value: topic},
+	_, err = RequestGroup(&groups[i], wire.RecallMessage, nil, append(more, rpc.Field{Name: "topic", Value: topic},
 		rpc.Field{Name: "recallHandle", Value: handle})...)
 	return err
 }
 
 // Decide applies an operator's decision to a pending transaction.
 func Decide(g *inspect.BrokerGroup, decision string, offset, position int64, more ...rpc.Field) error {
-	_, err := AskGroup(g, wire.DecideTransaction, nil, append(more, rpc.Field{Name: "decision", Value: decision},
+	_, err := RequestGroup(g, wire.DecideTransaction, nil, append(more, rpc.Field{Name: "decision", Value: decision},
 		rpc.Field{Name: "halfOffset", Value: strconv.FormatInt(offset, 10)},
 		rpc.Field{Name: "position", Value: strconv.FormatInt(position, 10)})...)
 	return err
@@ -45,27 +45,27 @@ type Resend struct {
 }
 
 // ResendLetter resends the consumer group's dead letter at the given offset.
-func ResendLetter(g *inspect.BrokerGroup, group string, offset int64, r Resend) (one inspect.Resent, err error) {
+func ResendLetter(g *inspect.BrokerGroup, group string, offset int64, r Resend) (result inspect.Resent, err error) {
 	code, body := int32(wire.ResendDeadLetter), []byte(nil)
 	fields := []rpc.Field{{Name: "consumerGroup", Value: group}, Number("offset", uint64(offset)),
 		{Name: "again", Value: strconv.FormatBool(r.Again)}, {Name: "by", Value: r.By}}
 	if r.Change != nil {
 		change, err := json.Marshal(r.Change)
 		if err != nil {
-			return one, err
+			return result, err
 		}
 		code, body = wire.ResendChanged, r.Change.Body
 		fields = append(fields, rpc.Field{Name: "change", Value: string(change)})
 	}
-	b, err := AskGroup(g, code, body, fields...)
+	b, err := RequestGroup(g, code, body, fields...)
 	if err == nil {
-		err = json.Unmarshal(b, &one)
+		err = json.Unmarshal(b, &result)
 	}
-	return one, err
+	return result, err
 }
 
-// Moved describes the offset reset of one queue.
-type Moved struct {
+// OffsetReset describes the offset reset of one queue.
+type OffsetReset struct {
 	BrokerGroup string `json:"brokerGroup"`
 	service.QueueReset
 }
@@ -81,33 +81,33 @@ func ResetFields(group, topic string, queue int32, millis, offset int64) []rpc.F
 
 // PreviewReset asks each broker group what an offset reset would do, without applying it. It also
 // returns the broker groups that have both the topic and the consumer group.
-func (a *Client) PreviewReset(groups []inspect.BrokerGroup, fields []rpc.Field) (plan []Moved,
-	with []inspect.BrokerGroup,
+func (a *Client) PreviewReset(groups []inspect.BrokerGroup, fields []rpc.Field) (plan []OffsetReset,
+	affected []inspect.BrokerGroup,
 	err error) {
 	var missing error
 	for i := range groups {
-		b, err := AskGroup(&groups[i], wire.ResetOffset, nil,
+		b, err := RequestGroup(&groups[i], wire.ResetOffset, nil,
 			append(fields, rpc.Field{Name: "_ctrlPlan", Value: "true"})...)
-		var no *Refusal
-		if errors.As(err, &no) &&
-			(no.Code == service.CodeTopicNotExist || no.Code == service.CodeSubscriptionGroupMissing) {
+		var rejected *BrokerError
+		if errors.As(err, &rejected) &&
+			(rejected.Code == service.CodeTopicNotExist || rejected.Code == service.CodeSubscriptionGroupMissing) {
 			missing = err
 			continue
 		}
-		var places []service.QueueReset
+		var queues []service.QueueReset
 		if err == nil {
-			err = json.Unmarshal(b, &places)
+			err = json.Unmarshal(b, &queues)
 		}
 		if err != nil {
 			return nil, nil, fmt.Errorf("%s: %w", groups[i].Name, err)
 		}
-		for _, p := range places {
-			plan = append(plan, Moved{groups[i].Name, p})
+		for _, p := range queues {
+			plan = append(plan, OffsetReset{groups[i].Name, p})
 		}
-		with = append(with, groups[i])
+		affected = append(affected, groups[i])
 	}
-	if len(with) == 0 {
+	if len(affected) == 0 {
 		return nil, nil, missing
 	}
-	return plan, with, nil
+	return plan, affected, nil
 }

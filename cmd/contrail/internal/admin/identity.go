@@ -9,26 +9,26 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// Identity is how this process authenticates to brokers: a node uses its node identity, and a
-// command uses the configured user.
+// Identity is how this process authenticates to brokers: a node uses its node identity, and a command uses the
+// configured user.
 type Identity struct {
 	As   wire.Identity    // nil means anonymous
 	User wire.Credentials // a command's credentials; also used for the console
 	TLS  *tls.Config      // nil disables TLS
 }
 
-var Asking atomic.Pointer[Identity] // this process's identity; nil means anonymous
+var CurrentIdentity atomic.Pointer[Identity] // this process's identity; nil means anonymous
 
-// AnyCertificate returns a TLS configuration that does not verify the server's certificate. Broker
-// certificates are issued for the names that clients dial, so they are not used to identify the peer here.
-func AnyCertificate() *tls.Config {
+// InsecureTLSConfig returns a TLS configuration that does not verify the server's certificate. A broker's certificate
+// is issued for the name that its clients dial, which may differ from the address used here.
+func InsecureTLSConfig() *tls.Config {
 	return &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12} //nolint:gosec // see above
 }
 
 // BrokerAt returns a client for addr that uses this process's identity.
 func BrokerAt(addr string, timeout time.Duration) rpc.Client {
 	c := rpc.Client{Addr: addr, Timeout: timeout}
-	if as := Asking.Load(); as != nil {
+	if as := CurrentIdentity.Load(); as != nil {
 		c.As, c.TLS = as.As, as.TLS
 	}
 	return c

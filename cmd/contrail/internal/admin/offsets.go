@@ -11,33 +11,33 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// BeginIn initializes consumer offsets in a broker group to which the topic was just added. Each
+// InitOffsets initializes consumer offsets in a broker group to which the topic was just added. Each
 // consumer group that has offsets for the topic in the source broker group starts at offset 0, so
 // that a group that is offline does not miss messages stored in the meantime.
-func BeginIn(all []inspect.BrokerGroup, source string, to *inspect.BrokerGroup, t *catalog.Topic) error {
+func InitOffsets(all []inspect.BrokerGroup, source string, to *inspect.BrokerGroup, t *catalog.Topic) error {
 	i := slices.IndexFunc(all, func(g inspect.BrokerGroup) bool { return g.Name == source })
 	if i < 0 {
 		return nil
 	}
 	topic := rpc.Field{Name: "topic", Value: t.Name}
-	b, err := AskGroup(&all[i], wire.TopicConsumeByWho, nil, topic)
+	b, err := RequestGroup(&all[i], wire.TopicConsumeByWho, nil, topic)
 	if err != nil {
 		return err
 	}
-	var readers struct {
+	var consumers struct {
 		Groups []string `json:"groupList"`
 	}
-	if err := json.Unmarshal(b, &readers); err != nil {
+	if err := json.Unmarshal(b, &consumers); err != nil {
 		return err
 	}
-	for _, name := range readers.Groups {
+	for _, name := range consumers.Groups {
 		group := rpc.Field{Name: "consumerGroup", Value: name}
-		keeps, err := keepsOffsets(&all[i], t.Name, group)
+		tracked, err := hasOffsets(&all[i], t.Name, group)
 		if err != nil {
 			return err
 		}
-		for id := 0; keeps && id < int(t.ReadQueues); id++ {
-			_, err := AskGroup(to, wire.UpdateConsumerOffset, nil, group, topic,
+		for id := 0; tracked && id < int(t.ReadQueues); id++ {
+			_, err := RequestGroup(to, wire.UpdateConsumerOffset, nil, group, topic,
 				rpc.Field{Name: "queueId", Value: strconv.Itoa(id)}, rpc.Field{Name: "commitOffset", Value: "0"})
 			if err != nil {
 				return err
@@ -47,10 +47,10 @@ func BeginIn(all []inspect.BrokerGroup, source string, to *inspect.BrokerGroup, 
 	return nil
 }
 
-// keepsOffsets reports whether the broker stores offsets for the consumer group in the topic.
+// hasOffsets reports whether the broker stores offsets for the consumer group in the topic.
 // Broadcasting clients store their own.
-func keepsOffsets(g *inspect.BrokerGroup, topic string, group rpc.Field) (bool, error) {
-	b, err := AskGroup(g, wire.InspectGroup, nil, group)
+func hasOffsets(g *inspect.BrokerGroup, topic string, group rpc.Field) (bool, error) {
+	b, err := RequestGroup(g, wire.InspectGroup, nil, group)
 	if err != nil {
 		return false, err
 	}

@@ -7,15 +7,15 @@ import (
 	"github.com/contrailmq/contrail/broker/replica/shard"
 )
 
-func TestTheLeaderTellsOnceWhoIsSilent(t *testing.T) {
-	st := func(leads bool, silent ...uint64) *shard.Status {
+func TestReachabilityReportsEachChangeOnce(t *testing.T) {
+	st := func(leads bool, unreachable ...uint64) *shard.Status {
 		s := &shard.Status{ID: 1, Leads: leads}
 		for id := uint64(1); id <= 3; id++ {
-			s.Peers = append(s.Peers, shard.Peer{ID: id, Active: !slices.Contains(silent, id)})
+			s.Peers = append(s.Peers, shard.Peer{ID: id, Active: !slices.Contains(unreachable, id)})
 		}
 		return s
 	}
-	w := &Watch{}
+	w := &Reachability{}
 	for i, step := range []struct {
 		st         *shard.Status
 		gone, back []uint64
@@ -27,10 +27,10 @@ func TestTheLeaderTellsOnceWhoIsSilent(t *testing.T) {
 		{st(true), nil, []uint64{2, 3}},
 		{st(true, 3), []uint64{3}, nil},
 		{st(false), nil, nil},
-		{st(true), nil, nil}, // who led meanwhile has told that it is back
+		{st(true), nil, nil}, // the intervening leader has already reported node 3 as reachable
 	} {
-		if gone, back := w.Look(step.st); !slices.Equal(gone, step.gone) || !slices.Equal(back, step.back) {
-			t.Errorf("step %d: gone %v, back %v", i, gone, back)
+		if gone, back := w.Update(step.st); !slices.Equal(gone, step.gone) || !slices.Equal(back, step.back) {
+			t.Errorf("step %d: got unreachable %v, reachable again %v", i, gone, back)
 		}
 	}
 }

@@ -49,7 +49,7 @@ func (c Cluster) brokerGroups(topic string) (all []*brokerGroup, err error) {
 		return nil, err
 	}
 	if len(all) == 0 {
-		return nil, &admin.Refusal{Code: service.CodeTopicNotExist,
+		return nil, &admin.BrokerError{Code: service.CodeTopicNotExist,
 			Text: fmt.Sprintf("topic %s does not exist; create it with contrail topic create %s", topic, topic)}
 	}
 	slices.SortFunc(all, func(a, b *brokerGroup) int { return cmp.Compare(a.group, b.group) })
@@ -78,9 +78,9 @@ func (c Cluster) fromBroker(topic string) ([]*brokerGroup, error) {
 }
 
 func addPermissionHint(err error) error {
-	var r *admin.Refusal
+	var r *admin.BrokerError
 	if errors.As(err, &r) && r.Code == service.CodeNoPermission {
-		return fmt.Errorf("%w; with --name-server the right to the topic is enough", err)
+		return fmt.Errorf("%w; with --name-server, you need permission only for the topic", err)
 	}
 	return err
 }
@@ -121,24 +121,24 @@ type route struct {
 
 // fromNameServer looks up the topic through the first name server that responds.
 func (c Cluster) fromNameServer(topic string) ([]*brokerGroup, error) {
-	err := fmt.Errorf("--name-server %q names no address", c.NameServer)
+	err := fmt.Errorf("--name-server %q contains no address", c.NameServer)
 	for _, addr := range admin.Addresses(c.NameServer) {
 		var b []byte
 		b, err = admin.DoWith(admin.BrokerAt(addr, requestTimeout), wire.RouteInfo, nil,
 			rpc.Field{Name: "topic", Value: topic}, rpc.Field{Name: "acceptStandardJsonOnly", Value: "true"})
-		var no *admin.Refusal
+		var rejected *admin.BrokerError
 		switch {
-		case errors.As(err, &no) && no.Code == service.CodeTopicNotExist:
+		case errors.As(err, &rejected) && rejected.Code == service.CodeTopicNotExist:
 			return nil, nil
-		case errors.As(err, &no) && no.Code == service.CodeNotSupported:
-			return nil, fmt.Errorf("--name-server %s is no name server (%w)", addr, err)
+		case errors.As(err, &rejected) && rejected.Code == service.CodeNotSupported:
+			return nil, fmt.Errorf("--name-server %s is not a name server (%w)", addr, err)
 		case err != nil:
 			err = fmt.Errorf("--name-server %s: %w", addr, err)
 			continue
 		}
 		var r route
 		if err := wire.Unmarshal(b, &r); err != nil {
-			return nil, fmt.Errorf("--name-server %s: the route of %s is not understood: %w", addr, topic, err)
+			return nil, fmt.Errorf("--name-server %s: cannot parse the route of topic %s: %w", addr, topic, err)
 		}
 		return r.brokerGroups(), nil
 	}
@@ -167,7 +167,7 @@ func (p *brokerGroup) connect() error {
 	if p.client.Addr != "" && p.client.Connect() == nil {
 		return nil
 	}
-	err := errors.New("no member has an address")
+	err := errors.New("no replica address is known")
 	for _, addr := range p.addrs {
 		p.client = admin.BrokerAt(addr, requestTimeout)
 		err = p.client.Connect()
@@ -194,13 +194,13 @@ func (p *brokerGroup) number(code int32, field string, fields ...rpc.Field) (int
 		return 0, err
 	}
 	if f.Code != service.CodeSuccess {
-		return 0, refusalOf(f)
+		return 0, brokerError(f)
 	}
 	return f.Int(field, 0)
 }
 
-func refusalOf(f *wire.Frame) *admin.Refusal {
-	return &admin.Refusal{Code: int(f.Code), Text: strings.TrimSpace(string(f.Remark))}
+func brokerError(f *wire.Frame) *admin.BrokerError {
+	return &admin.BrokerError{Code: int(f.Code), Text: strings.TrimSpace(string(f.Remark))}
 }
 
 func field(name, value string) rpc.Field { return rpc.Field{Name: name, Value: value} }

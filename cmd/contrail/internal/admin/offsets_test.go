@@ -10,8 +10,8 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin/admintest"
 )
 
-// A topic comes to another broker group while a consumer group is away: it begins there with the first message.
-func TestConsumerGroupsBeginInABrokerGroupThatGetsTheirTopic(t *testing.T) {
+// When a topic is extended to another broker group, an offline consumer group starts there at the first message.
+func TestInitOffsets(t *testing.T) {
 	brokers, services := []inspect.BrokerGroup{}, []*service.Service{}
 	for _, name := range []string{"old", "new"} {
 		addr, svc := admintest.StartBroker(t)
@@ -23,17 +23,17 @@ func TestConsumerGroupsBeginInABrokerGroupThatGetsTheirTopic(t *testing.T) {
 	}
 	services[0].Offsets.Commit(entry.Offset{Group: "billing", Topic: "shipments"}, nil)
 	topic := catalog.NewTopic("shipments", 2)
-	if err := BeginIn(brokers, "old", &brokers[1], &topic); err != nil {
+	if err := InitOffsets(brokers, "old", &brokers[1], &topic); err != nil {
 		t.Fatal(err)
 	}
-	places := 0
+	queues := 0
 	g, _ := services[1].Inspect.Group("billing")
 	for _, q := range g.Queues {
 		if q.Topic == "shipments" && q.Committed == 0 {
-			places++
+			queues++
 		}
 	}
-	if places != 2 {
-		t.Errorf("it has a place in %d of 2 queues: %+v", places, g.Queues)
+	if queues != 2 {
+		t.Errorf("got offset 0 in %d queues, want 2: %+v", queues, g.Queues)
 	}
 }

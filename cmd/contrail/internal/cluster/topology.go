@@ -15,19 +15,19 @@ import (
 )
 
 const (
-	planFile     = "plan" // in the data directory
-	maxPlanBytes = 1 << 20
-	// PlanTopic is the topic in the meta group whose attributes store the topology.
-	PlanTopic = "rmq_sys_CONTRAIL_PLAN"
-	Patience  = 8 * time.Second // timeout for committing a change
-	Again     = 200 * time.Millisecond
+	topologyFile     = "plan" // in the data directory
+	maxTopologyBytes = 1 << 20
+	// TopologyTopic is the topic in the meta group whose attributes store the topology.
+	TopologyTopic = "rmq_sys_CONTRAIL_PLAN"
+	ChangeTimeout = 8 * time.Second // timeout for committing a change
+	RetryInterval = 200 * time.Millisecond
 )
 
-// Agreement holds the newest cluster topology that this node has seen.
-type Agreement struct {
+// TopologyStore holds the newest cluster topology that this node has seen, and saves it for the next start.
+type TopologyStore struct {
 	Newest   atomic.Pointer[topology.Topology]
 	Changing sync.Mutex                      // serializes changes on the meta group's leader
-	Tried    lastProposal[topology.Topology] // guarded by Changing
+	Proposed lastProposal[topology.Topology] // guarded by Changing
 	file     string
 	Failed   sync.Map // broker group name → reason that the local replica failed to start
 }
@@ -37,35 +37,35 @@ type Agreement struct {
 // waiting. The next change must therefore build on it.
 type lastProposal[T any] struct {
 	term, version uint64
-	what          T
+	value         T
 }
 
-// Base returns the value on which the next change must build, given the applied value old and its
-// version. waiting reports that the result has been proposed but not applied, so a caller that
-// wants the same value must still propose it.
-func (t *lastProposal[T]) Base(old T, version, term uint64) (first T, waiting bool) {
+// Base returns the value on which the next change must build, given the applied value old and its version. pending
+// reports that the result has been proposed but not yet applied, so a caller that wants the same value must still
+// propose it.
+func (t *lastProposal[T]) Base(old T, version, term uint64) (base T, pending bool) {
 	if t.term == term && t.version > version {
-		return t.what, true
+		return t.value, true
 	}
 	return old, false
 }
 
 // Propose records a proposal and calls put to commit it. If put fails definitively, the proposal is
 // discarded so that the next change does not include it.
-func (t *lastProposal[T]) Propose(term, version uint64, what T, put func() *service.Error) *service.Error {
+func (t *lastProposal[T]) Propose(term, version uint64, value T, put func() *service.Error) *service.Error {
 	before := *t
-	*t = lastProposal[T]{term, version, what}
-	refused := put()
-	if refused != nil && !refused.Uncertain() {
+	*t = lastProposal[T]{term, version, value}
+	rejected := put()
+	if rejected != nil && !rejected.Uncertain() {
 		*t = before
 	}
-	return refused
+	return rejected
 }
 
 // Load reads the topology that this node last saved in dir, if any.
-func (a *Agreement) Load(dir string) error {
-	a.file = filepath.Join(dir, planFile)
-	b, err := vfs.ReadFile(vfs.OS{}, a.file, maxPlanBytes)
+func (a *TopologyStore) Load(dir string) error {
+	a.file = filepath.Join(dir, topologyFile)
+	b, err := vfs.ReadFile(vfs.OS{}, a.file, maxTopologyBytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -80,9 +80,9 @@ func (a *Agreement) Load(dir string) error {
 	return nil
 }
 
-// See saves and publishes p if it is newer than the current topology. It must be called from a
+// Update saves and publishes p if it is newer than the current topology. It must be called from a
 // single goroutine.
-func (a *Agreement) See(p topology.Topology) error {
+func (a *TopologyStore) Update(p topology.Topology) error {
 	if old := a.Newest.Load(); old != nil && old.Version >= p.Version {
 		return nil
 	}

@@ -17,12 +17,12 @@ const (
 	maxErrorBytes = 1000            // maximum length of the reported error
 )
 
-// reportResult sends the outcome of a backup, even an interrupted one, to all nodes. They use it
-// for their alerts and metrics.
-func (t *trail) reportResult(age time.Duration, failed error, logf func(string, ...any)) {
-	fields := []rpc.Field{{Name: "what", Value: "ended"}, number("age", age.Milliseconds())}
-	if failed != nil {
-		fields = append(fields, rpc.Field{Name: "error", Value: inspect.Cut(failed.Error(), maxErrorBytes)})
+// reportResult sends the outcome of a backup, even an interrupted one, to all nodes. They use it for their alerts and
+// metrics.
+func (t *trailSource) reportResult(elapsed time.Duration, backupErr error, logf func(string, ...any)) {
+	fields := []rpc.Field{{Name: "what", Value: "ended"}, number("age", elapsed.Milliseconds())}
+	if backupErr != nil {
+		fields = append(fields, rpc.Field{Name: "error", Value: inspect.Cut(backupErr.Error(), maxErrorBytes)})
 	}
 	errs := make([]error, len(t.nodes))
 	var wg sync.WaitGroup
@@ -40,5 +40,5 @@ func (t *trail) reportResult(age time.Duration, failed error, logf func(string, 
 			return // one is enough: the nodes share the result
 		}
 	}
-	logf("no node took note of how this backup ended, so no alarm can tell it: %v", errors.Join(errs...))
+	logf("cannot report the result of this backup to any node, so alerts and metrics will not reflect it: %v", errors.Join(errs...))
 }

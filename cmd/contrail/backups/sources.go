@@ -18,8 +18,8 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
-// member is a client for one replica's broker port.
-type member struct {
+// replicaClient is a client for one replica's broker port.
+type replicaClient struct {
 	name string
 	rpc.Client
 }
@@ -28,12 +28,12 @@ const requestTimeout = 30 * time.Second // per request
 
 // sources returns a backup source for each broker group, and one for the trail. A group's leader
 // can be looked up through any replica that was known when the backup started.
-func sources(a *admin.Client) ([]backup.Source, *trail, error) {
+func sources(a *admin.Client) ([]backup.Source, *trailSource, error) {
 	c, err := a.Cluster()
 	if err != nil {
 		return nil, nil, err
 	}
-	t, nodes := &trail{}, map[uint64]bool{}
+	t, nodes := &trailSource{}, map[uint64]bool{}
 	known := []string{a.Addr}
 	var out []backup.Source
 	for _, g := range c.Groups {
@@ -43,28 +43,28 @@ func sources(a *admin.Client) ([]backup.Source, *trail, error) {
 			}
 			if m.Addr != "" && !nodes[m.ID] {
 				nodes[m.ID] = true
-				t.nodes = append(t.nodes, newMember("node", m))
+				t.nodes = append(t.nodes, newReplicaClient("node", m))
 			}
 		}
 	}
 	for _, g := range c.Groups {
 		out = append(out, backup.Source{Name: g.Name,
-			Members: func(context.Context) (backup.Member, []backup.Member, error) { return members(known, g.Name) }})
+			Members: func(context.Context) (backup.Member, []backup.Member, error) { return findReplicas(known, g.Name) }})
 	}
 	if len(t.nodes) == 0 {
-		return nil, nil, fmt.Errorf("--broker %s knows no member of its cluster", a.Addr)
+		return nil, nil, fmt.Errorf("the node at --broker %s reported no replica addresses", a.Addr)
 	}
 	return out, t, nil
 }
 
-// members queries the known addresses in turn until one reports a leader for the group. It also
-// returns the followers that are in sync.
-func members(known []string, group string) (leader backup.Member, others []backup.Member, err error) {
+// findReplicas queries the known addresses in turn until one reports a leader for the group. It also returns the
+// followers that are in sync.
+func findReplicas(known []string, group string) (leader backup.Member, others []backup.Member, err error) {
 	for _, addr := range known {
 		var groups []inspect.BrokerGroup
 		groups, err = (&admin.Client{Addr: addr}).Groups([]string{group})
-		var refused *admin.Refusal
-		if errors.As(err, &refused) {
+		var rejected *admin.BrokerError
+		if errors.As(err, &rejected) {
 			return nil, nil, err
 		}
 		if err != nil {
@@ -76,7 +76,7 @@ func members(known []string, group string) (leader backup.Member, others []backu
 			if m.Addr == "" {
 				continue
 			}
-			k := newMember("member", m)
+			k := newReplicaClient("replica", m)
 			switch {
 			case m.ID == g.Leader:
 				leader = k
@@ -92,30 +92,30 @@ func members(known []string, group string) (leader backup.Member, others []backu
 	return nil, nil, err
 }
 
-func newMember(what string, m inspect.BrokerMember) *member {
-	return &member{fmt.Sprintf("%s %d (%s)", what, m.ID, m.Addr), admin.BrokerAt(m.Addr, requestTimeout)}
+func newReplicaClient(kind string, m inspect.BrokerMember) *replicaClient {
+	return &replicaClient{fmt.Sprintf("%s %d (%s)", kind, m.ID, m.Addr), admin.BrokerAt(m.Addr, requestTimeout)}
 }
 
 // String implements backup.Member.
-func (m *member) String() string { return m.name }
+func (m *replicaClient) String() string { return m.name }
 
 // request sends one request. The response is valid until the next request.
-func (m *member) request(ctx context.Context, what string, fields ...rpc.Field) (*wire.Frame, error) {
+func (m *replicaClient) request(ctx context.Context, op string, fields ...rpc.Field) (*wire.Frame, error) {
 	err := context.Cause(ctx)
 	if err != nil {
 		return nil, err
 	}
-	f, err := m.Do(wire.Backup, append(fields, rpc.Field{Name: "what", Value: what}), nil)
+	f, err := m.Do(wire.Backup, append(fields, rpc.Field{Name: "what", Value: op}), nil)
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("%w: %w", backup.ErrUnavailable, err)
 	case f.Code == service.CodeQueryNotFound:
 		return nil, fmt.Errorf("%s: %w: %s", m, backup.ErrGone, f.Remark)
 	case f.Code == service.CodeNotSupported:
-		return nil, fmt.Errorf("%s runs a version that knows no backups: upgrade it first", m)
+		return nil, fmt.Errorf("%s runs a version that does not support backups; upgrade it first", m)
 	case f.Code == service.CodeNoPermission || f.Code == service.CodeInvalidParameter:
-		return nil, &admin.Refusal{Code: int(f.Code), Text: fmt.Sprintf("%s: %s", m, f.Remark)}
-	case f.Code != service.CodeSuccess: // it has just lost leadership, or its disk is failing
+		return nil, &admin.BrokerError{Code: int(f.Code), Text: fmt.Sprintf("%s: %s", m, f.Remark)}
+	case f.Code != service.CodeSuccess: // the replica has just lost leadership, or its disk is failing
 		return nil, fmt.Errorf("%w: %s: %s", backup.ErrUnavailable, m, f.Remark)
 	}
 	return f, nil
@@ -126,7 +126,7 @@ func number[N int | int64 | uint32 | uint64](name string, n N) rpc.Field {
 }
 
 // State implements backup.Member.
-func (m *member) State(ctx context.Context, entry uint64) (h backup.ReplicaInventory, err error) {
+func (m *replicaClient) State(ctx context.Context, entry uint64) (h backup.ReplicaInventory, err error) {
 	f, err := m.request(ctx, "state", number("entry", entry))
 	if err == nil {
 		err = json.Unmarshal(f.Body, &h)
@@ -135,7 +135,7 @@ func (m *member) State(ctx context.Context, entry uint64) (h backup.ReplicaInven
 }
 
 // Entries implements backup.Member. A single entry may span several responses.
-func (m *member) Entries(ctx context.Context, first, last uint64) (all []byte, err error) {
+func (m *replicaClient) Entries(ctx context.Context, first, last uint64) (all []byte, err error) {
 	for size := int64(1); int64(len(all)) < size; {
 		f, err := m.request(ctx, "entries", number("from", first), number("to", last), number("offset", len(all)))
 		if err != nil {
@@ -143,7 +143,7 @@ func (m *member) Entries(ctx context.Context, first, last uint64) (all []byte, e
 		}
 		size, err = f.Int("size", 0)
 		if err != nil || len(f.Body) == 0 {
-			return nil, errors.Join(err, fmt.Errorf("%s: an answer of %d bytes", m, len(f.Body)))
+			return nil, errors.Join(err, fmt.Errorf("%s: invalid response of %d bytes", m, len(f.Body)))
 		}
 		all = append(all, f.Body...)
 	}
@@ -151,35 +151,35 @@ func (m *member) Entries(ctx context.Context, first, last uint64) (all []byte, e
 }
 
 // Checkpoint implements backup.Member.
-func (m *member) Checkpoint(ctx context.Context, applied uint64, off int64, length int) ([]byte, error) {
-	return m.piece(ctx, "checkpoint", length, number("entry", applied), number("offset", off))
+func (m *replicaClient) Checkpoint(ctx context.Context, applied uint64, off int64, length int) ([]byte, error) {
+	return m.readChunk(ctx, "checkpoint", length, number("entry", applied), number("offset", off))
 }
 
 // Letters implements backup.Member.
-func (m *member) Letters(ctx context.Context, of shard.LetterFileInfo, off int64, length int) ([]byte, error) {
-	return m.piece(ctx, "letters", length, number("segment", of.Segment), number("sum", of.Sum), number("offset", off))
+func (m *replicaClient) Letters(ctx context.Context, of shard.LetterFileInfo, off int64, length int) ([]byte, error) {
+	return m.readChunk(ctx, "letters", length, number("segment", of.Segment), number("sum", of.Sum), number("offset", off))
 }
 
-func (m *member) piece(ctx context.Context, what string, length int, fields ...rpc.Field) ([]byte, error) {
-	f, err := m.request(ctx, what, append(fields, number("length", length))...)
+func (m *replicaClient) readChunk(ctx context.Context, op string, length int, fields ...rpc.Field) ([]byte, error) {
+	f, err := m.request(ctx, op, append(fields, number("length", length))...)
 	if err != nil {
 		return nil, err
 	}
 	if len(f.Body) != length {
-		return nil, fmt.Errorf("%s: an answer of %d bytes, asked for were %d", m, len(f.Body), length)
+		return nil, fmt.Errorf("%s: got a response of %d bytes, want %d", m, len(f.Body), length)
 	}
 	return slices.Clone(f.Body), nil
 }
 
-// trail implements backup.TrailSource by querying the cluster's nodes.
-type trail struct {
-	nodes []*member
-	from  *member // a node that responded to States
+// trailSource implements backup.TrailSource by querying the cluster's nodes.
+type trailSource struct {
+	nodes []*replicaClient
+	from  *replicaClient // a node that responded to States
 }
 
 // States implements backup.TrailSource. It skips unreachable nodes. Their latest journal records
 // reach the trail when they return, and are included in the next backup.
-func (t *trail) States(ctx context.Context) (all []backup.TrailState, err error) {
+func (t *trailSource) States(ctx context.Context) (all []backup.TrailState, err error) {
 	for _, m := range t.nodes {
 		var s backup.TrailState
 		f, err := m.request(ctx, "trail")
@@ -196,13 +196,13 @@ func (t *trail) States(ctx context.Context) (all []backup.TrailState, err error)
 		all = append(all, s)
 	}
 	if len(all) == 0 {
-		return nil, errors.New("no node answers")
+		return nil, errors.New("no node is responding")
 	}
 	return all, nil
 }
 
 // Slices implements backup.TrailSource.
-func (t *trail) Slices(ctx context.Context) (all []backup.TrailSlice, err error) {
+func (t *trailSource) Slices(ctx context.Context) (all []backup.TrailSlice, err error) {
 	f, err := t.from.request(ctx, "trail-slices")
 	if err == nil {
 		err = json.Unmarshal(f.Body, &all)
@@ -211,7 +211,7 @@ func (t *trail) Slices(ctx context.Context) (all []backup.TrailSlice, err error)
 }
 
 // Rows implements backup.TrailSource.
-func (t *trail) Rows(ctx context.Context, reader string, of backup.TrailSlice, off int64) ([]byte, error) {
+func (t *trailSource) Rows(ctx context.Context, reader string, of backup.TrailSlice, off int64) ([]byte, error) {
 	f, err := t.from.request(ctx, "trail-rows", rpc.Field{Name: "reader", Value: reader},
 		rpc.Field{Name: "table", Value: of.Table}, number("hour", of.Hour), number("rows", of.Rows),
 		number("offset", off))
