@@ -45,8 +45,8 @@ func TestOffloadedReadsDoNotBlockOthers(t *testing.T) {
 }
 
 func testOffloadedReadsDoNotBlockOthers(t *testing.T) {
-	dir, store := t.TempDir(), &slowStore{Store: objects.NewFolder(vfs.OS{}, t.TempDir())}
-	fs := tiered.New(tiered.Options{Disk: vfs.OS{}, Dir: dir, Store: store, Into: "c/a/1"})
+	dir, store := t.TempDir(), &slowStore{Store: objects.NewDirStore(vfs.OS{}, t.TempDir())}
+	fs := tiered.New(tiered.Options{Disk: vfs.OS{}, Dir: dir, Store: store, Prefix: "c/a/1"})
 	t.Cleanup(func() { _ = fs.Close() })
 	s := open(t, fs, dir, func(o *core.Options) {
 		o.SegmentBytes, o.RetentionBytes, o.Offloader, o.KeepLocal = 64<<10, 128<<10, fs, time.Hour
@@ -58,7 +58,7 @@ func testOffloadedReadsDoNotBlockOthers(t *testing.T) {
 	for ; len(s.store.Shard.Log().Segments()) < 6; n++ {
 		ok(t, send(t, s, c, header("orders", fmt.Sprint("t", n), 0), body(n)))
 	}
-	for end := time.Now().Add(time.Minute); !s.store.Shard.Log().Segments()[2].Elsewhere; time.Sleep(
+	for end := time.Now().Add(time.Minute); !s.store.Shard.Log().Segments()[2].Offloaded; time.Sleep(
 		5 * time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatal("no segment was offloaded")

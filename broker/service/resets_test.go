@@ -224,7 +224,7 @@ func TestResetEvents(t *testing.T) {
 	var events []string
 	s := open(t, vfs.NewMem(), "log", func(o *core.Options) {
 		o.OnEvent = func(e journal.Event) {
-			if d := e.Detail; e.Kind == journal.AboutReset {
+			if d := e.Detail; e.Kind == journal.EventKindReset {
 				events = append(events, fmt.Sprintf("%s %s %s again=%s skipped=%s queues=%s by=%s from=%s; %s",
 					e.Topic, e.Group, d["effect"], d["messagesAgain"], d["messagesSkipped"], d["queues"], d["by"],
 					d["from"], d["offsets"]))

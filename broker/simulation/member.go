@@ -85,7 +85,7 @@ func (m *member) now() time.Time {
 
 func (m *member) options() shard.Options {
 	return shard.Options{
-		FS: m.fs(), Dir: "log", ID: m.raft(), Voters: []uint64{1, 2, 3}, SegmentBytes: seglog.SegmentBytesMin,
+		FS: m.fs(), Dir: "log", ID: m.raft(), Voters: []uint64{1, 2, 3}, SegmentBytes: seglog.MinSegmentBytes,
 		Durable:        true,
 		RetentionBytes: m.w.retention(), LetterRetention: lettersFor, Log: slog.New(m.w.conf.Log),
 		Send: func(ms []*pb.Message) { m.outbox = append(m.outbox, ms...) },
@@ -105,9 +105,9 @@ func (m *member) options() shard.Options {
 // take more than half of it.
 func (w *world) retention() int64 {
 	if w.conf.Seed%4 == 1 || w.conf.Focus == FocusLetters {
-		return 2 * seglog.SegmentBytesMin
+		return 2 * seglog.MinSegmentBytes
 	}
-	return 4 * seglog.SegmentBytesMin
+	return 4 * seglog.MinSegmentBytes
 }
 
 // onEvent receives the shard's events.

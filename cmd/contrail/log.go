@@ -77,7 +77,7 @@ func dumpLog(out io.Writer, dir string, from uint64, limit int) error {
 	n := 0
 	next := max(from, l.FirstIndex())
 	for _, s := range l.Segments() {
-		if s.Elsewhere { // skip offloaded segments, which are always the oldest
+		if s.Offloaded { // skip offloaded segments, which are always the oldest
 			next = max(next, s.LastIndex+1)
 		}
 	}
@@ -144,7 +144,7 @@ func verifyLog(out io.Writer, dir string) error {
 	defer l.Close()
 	entries, messages := 0, 0
 	for _, s := range l.Segments() {
-		if s.Elsewhere {
+		if s.Offloaded {
 			fmt.Fprintf(out, "%s: entries %d to %d are offloaded to log.store and were not verified\n", s.Name, s.FirstIndex,
 				s.LastIndex)
 			continue

@@ -85,11 +85,11 @@ type Lifecycle struct {
 }
 
 // AboutTopic is the kind of events about the creation, change or deletion of a topic.
-const AboutTopic = journal.AboutTopic
+const AboutTopic = journal.EventKindTopic
 
 // DeletedUnread is the kind of events about messages that retention deleted before a group consumed them.
 const (
-	DeletedUnread = journal.DeletedUnread
+	DeletedUnread = journal.EventKindDeletedUnread
 	DetailBefore  = journal.DetailBefore // detail key in events about lite topics
 )
 
@@ -98,7 +98,7 @@ const (
 type Reset = journal.Reset
 
 // AboutReset is the kind of the events that record an offset reset.
-const AboutReset = journal.AboutReset
+const AboutReset = journal.EventKindReset
 
 // ResetOf returns the offset reset that an event describes, if any.
 func ResetOf(h *Event) (Reset, bool) {

@@ -45,7 +45,7 @@ type sent struct {
 }
 
 func options(disk vfs.FS) shard.Options {
-	return shard.Options{FS: disk, Dir: "data", ID: 1, SegmentBytes: seglog.SegmentBytesMin, Durable: true,
+	return shard.Options{FS: disk, Dir: "data", ID: 1, SegmentBytes: seglog.MinSegmentBytes, Durable: true,
 		Log: slog.New(slog.DiscardHandler)}
 }
 
@@ -202,7 +202,7 @@ func restored(t *testing.T, s objects.Store, to time.Time) *cluster {
 	return begin(t, disk)
 }
 
-func store() *objects.Folder { return objects.NewFolder(vfs.NewMem(), "store") }
+func store() *objects.DirStore { return objects.NewDirStore(vfs.NewMem(), "store") }
 
 // TestBackupsOfARunningCluster: each holds what was acknowledged before, copies only what is new, and any time between
 // them can be restored.
@@ -254,7 +254,7 @@ func TestRetentionWhileABackupRuns(t *testing.T) {
 
 func testRetentionWhileABackupRuns(t *testing.T) {
 	o := options(vfs.NewMem())
-	o.RetentionBytes = 4 * seglog.SegmentBytesMin
+	o.RetentionBytes = 4 * seglog.MinSegmentBytes
 	c, s := newClusterAs(t, o), store()
 	c.send(150)
 	first, asked := c.s.First(), 0
@@ -353,7 +353,7 @@ func TestTimesThatNoBackupHas(t *testing.T) {
 // TestDamageIsNamedAndReplaced by the next backup, so that old ones are whole again.
 func TestDamageIsNamedAndReplaced(t *testing.T) {
 	c, disk := newCluster(t), vfs.NewMem()
-	s := objects.NewFolder(disk, "store")
+	s := objects.NewDirStore(disk, "store")
 	c.send(300)
 	first := c.backup(s)
 	for _, o := range first.objects() {
@@ -382,7 +382,7 @@ func TestDamageIsNamedAndReplaced(t *testing.T) {
 func TestABackupFindsDamageInWhatItReuses(t *testing.T) {
 	for _, budget := range []int64{1 << 30, 1} { // everything at once, or one object per backup
 		c, disk := newCluster(t), vfs.NewMem()
-		s := objects.NewFolder(disk, "store")
+		s := objects.NewDirStore(disk, "store")
 		c.send(300)
 		first := c.backup(s)
 		segments := first.Groups[0].Segments
@@ -438,7 +438,7 @@ func change(t *testing.T, disk *vfs.Mem, name string, f func([]byte) []byte) {
 // TestAFullStore: earlier backups stay, and the next one goes on where this one was.
 func TestAFullStore(t *testing.T) {
 	c, disk := newCluster(t), vfs.NewMem()
-	s := objects.NewFolder(disk, "store")
+	s := objects.NewDirStore(disk, "store")
 	c.send(50)
 	c.backup(s)
 	before := slices.Clone(c.sent)

@@ -238,7 +238,7 @@ func (c *groupCopy) reuse(ctx context.Context, name string, want portable.Segmen
 	for range 2 { // retry once, in case of a transient read error
 		var s *Segment
 		s, err = c.stored(ctx, name, want)
-		if err == nil || errors.Is(err, objects.ErrNone) {
+		if err == nil || errors.Is(err, objects.ErrNotFound) {
 			return s, nil
 		}
 		if !errors.Is(err, portable.ErrDamaged) {

@@ -81,7 +81,7 @@ func (c *VerifyResult) verify(ctx context.Context, s objects.Store, o Object) (b
 			return -1, nil
 		}
 	}
-	if !errors.Is(err, ErrDamaged) && !errors.Is(err, objects.ErrNone) {
+	if !errors.Is(err, ErrDamaged) && !errors.Is(err, objects.ErrNotFound) {
 		return -1, err
 	}
 	c.Bad = append(c.Bad, BadObject{Object: o.Name, Err: err})

@@ -48,7 +48,7 @@ func TestACommittedChangeOfMembersIsWrittenDown(t *testing.T) {
 	m := newMember(t, 1, []uint64{1}, disk)
 	index := changeMembers(t, m, changeOf(pb.ConfChangeAddLearnerNode, 2))
 	log, err := seglog.Open(disk.Kill(),
-		"log", seglog.Options{SegmentBytes: seglog.SegmentBytesMin, Foreground: true,
+		"log", seglog.Options{SegmentBytes: seglog.MinSegmentBytes, Foreground: true,
 			Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
@@ -92,7 +92,7 @@ func TestAChangeIsNeverThereWithoutWhatIsKnownOfIt(t *testing.T) {
 			return vfs.ErrNoSpace
 		}
 		return nil
-	}}, "log", seglog.Options{SegmentBytes: seglog.SegmentBytesMin, Foreground: true})
+	}}, "log", seglog.Options{SegmentBytes: seglog.MinSegmentBytes, Foreground: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -122,7 +122,7 @@ func TestAChangeIsNeverThereWithoutWhatIsKnownOfIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	again, err := seglog.Open(disk.Kill(),
-		"log", seglog.Options{SegmentBytes: seglog.SegmentBytesMin, Foreground: true})
+		"log", seglog.Options{SegmentBytes: seglog.MinSegmentBytes, Foreground: true})
 	if err != nil {
 		t.Fatal(err)
 	}

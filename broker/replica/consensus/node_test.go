@@ -22,11 +22,11 @@ type member struct {
 	node    *Node
 	applied []Committed
 	outbox  []*pb.Message
-	syncing *seglog.Syncing
+	syncing *seglog.PendingSync
 }
 
 func newMember(t testing.TB, id uint64, voters []uint64, fs *vfs.Mem) *member {
-	log, err := seglog.Open(fs, "log", seglog.Options{SegmentBytes: seglog.SegmentBytesMin, Foreground: true})
+	log, err := seglog.Open(fs, "log", seglog.Options{SegmentBytes: seglog.MinSegmentBytes, Foreground: true})
 	if err != nil {
 		t.Fatal(err)
 	}

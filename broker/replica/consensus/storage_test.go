@@ -38,7 +38,7 @@ func TestAReadErrorIsSaidAsTheCause(t *testing.T) {
 // Raft reads the term of the log's last entry when it begins. Damage there, in a sealed segment, is an error.
 func TestDamageWhereRaftBeginsIsSaid(t *testing.T) {
 	disk := vfs.NewMem()
-	options := seglog.Options{SegmentBytes: seglog.SegmentBytesMin, Foreground: true,
+	options := seglog.Options{SegmentBytes: seglog.MinSegmentBytes, Foreground: true,
 		Log: slog.New(slog.DiscardHandler)}
 	log, err := seglog.Open(disk, "log", options)
 	if err != nil {

@@ -86,7 +86,7 @@ func (o *BackupSource) runs(applied uint64) (runs []portable.Segment, err error)
 		}
 		run := portable.Segment{First: seg.FirstIndex, Last: seg.LastIndex, Pos: seg.FirstPos, End: seg.EndPos}
 		if applied <= seg.LastIndex {
-			run, err = portable.Of(o.s.log, seg.FirstIndex, applied)
+			run, err = portable.SegmentOf(o.s.log, seg.FirstIndex, applied)
 			if errors.Is(err, seglog.ErrCompacted) {
 				continue
 			}
@@ -155,7 +155,7 @@ func (o *BackupSource) Entries(first, last uint64, sizeHint int) ([]byte, error)
 	if last > o.s.applied.Load() {
 		return nil, seglog.ErrUnavailable
 	}
-	b, err := portable.Piece(o.s.log, first, last, sizeHint)
+	b, err := portable.EncodeChunk(o.s.log, first, last, sizeHint)
 	o.s.repairs.reportDamage(err)
 	return b, err
 }
@@ -164,7 +164,7 @@ func (o *BackupSource) Entries(first, last uint64, sizeHint int) ([]byte, error)
 func (o *BackupSource) Letters(of LetterFileInfo, p []byte, off int64) error {
 	for _, f := range o.s.letters.all() {
 		if f.Segment == of.Segment && f.Sum == of.Sum {
-			return f.Raw(p, off)
+			return f.ReadRaw(p, off)
 		}
 	}
 	return fmt.Errorf("dead letters of segment %d: %w", of.Segment, ErrFileGone)

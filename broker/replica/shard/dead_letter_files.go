@@ -148,7 +148,7 @@ func (s *letterKeeper) readRetained(err error, pos int64, read func(*retained.Fi
 		return err
 	}
 	found := read(f)
-	if errors.Is(found, retained.ErrNone) || errors.Is(found, fs.ErrClosed) {
+	if errors.Is(found, retained.ErrNotFound) || errors.Is(found, fs.ErrClosed) {
 		return err
 	}
 	return found
@@ -215,7 +215,7 @@ func (s *letterKeeper) piece(seq uint64, dst []byte, off int64) error {
 				return err
 			}
 		}
-		return f.Raw(dst, off)
+		return f.ReadRaw(dst, off)
 	}
 	return fs.ErrNotExist
 }

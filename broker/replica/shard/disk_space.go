@@ -85,7 +85,7 @@ func (s *membership) transferIfFull() {
 	r := &s.disks
 	r.age()
 	if s.leaderTerm == 0 || s.alone() || r.sinceTransfer < minTransferInterval || s.node.Transferring() ||
-		s.log.HasRoom(s.opts.SegmentBytes) {
+		s.log.HasSpace(s.opts.SegmentBytes) {
 		return
 	}
 	st := Status{ID: s.opts.ID, Leads: true, Commit: s.node.Commit(), Peers: s.peers}

@@ -272,7 +272,7 @@ func TestLettersTakeHalfOfTheRoom(t *testing.T) {
 		}
 	}
 	g.write()
-	if n := int64(len(g.letters())); n == 0 || n*60_000 > 2*seglog.SegmentBytesMin {
+	if n := int64(len(g.letters())); n == 0 || n*60_000 > 2*seglog.MinSegmentBytes {
 		t.Errorf("%d letters", n)
 	}
 	if !slices.ContainsFunc(g.events,
@@ -285,7 +285,7 @@ func TestLettersTakeHalfOfTheRoom(t *testing.T) {
 func TestAMemberThatWasAwayGetsTheLetters(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
 	for _, s := range n.members {
-		s.opts.LetterRetention, s.opts.RetentionBytes = 30*24*time.Hour, 4*seglog.SegmentBytesMin
+		s.opts.LetterRetention, s.opts.RetentionBytes = 30*24*time.Hour, 4*seglog.MinSegmentBytes
 	}
 	lead := n.members[n.led()]
 	for _, name := range []string{"orders", lettersTopic} {

@@ -315,7 +315,7 @@ func (s *liteTopics) messageAt(pos int64) (message.View, error) {
 		return nil, err
 	}
 	size := binary.BigEndian.Uint32(head[:])
-	if size == 0 || size > seglog.DataMax {
+	if size == 0 || size > seglog.MaxDataBytes {
 		return nil, &seglog.CorruptError{Segment: s.opts.Dir, Offset: pos, Reason: "no message starts at this position"}
 	}
 	raw, err := s.reader.Message(nil, pos, int(size))

@@ -50,7 +50,7 @@ func (c *chats) open() {
 	c.t.Helper()
 	var err error
 	c.s, err = Open(context.Background(), Options{
-		FS: c.disk, Dir: "data", ID: 1, SegmentBytes: seglog.SegmentBytesMin, Durable: true,
+		FS: c.disk, Dir: "data", ID: 1, SegmentBytes: seglog.MinSegmentBytes, Durable: true,
 		Log: slog.New(slog.DiscardHandler),
 		Now: func() time.Time { return time.Now().Add(time.Duration(c.now.Load()) * time.Millisecond) },
 	})

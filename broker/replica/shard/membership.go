@@ -139,7 +139,7 @@ func (s *membership) publishStatus() {
 		return
 	}
 	s.statusStale = false
-	s.log.Unread(!leads) // clients read only from the leader
+	s.log.SetUncached(!leads) // clients read only from the leader
 	st := Status{
 		ID: s.opts.ID, Lead: lead, Term: term, Leads: leads, Commit: s.node.Commit(), Applied: s.applied.Load(),
 		Members: Members{s.conf.GetVoters(), s.conf.GetLearners(), s.conf.GetVotersOutgoing()}, Peers: s.peers,
@@ -173,7 +173,7 @@ func (s *membership) refreshPeers() {
 		}
 		return
 	}
-	s.peers = []Peer{{s.opts.ID, s.log.LastIndex(), StateReplicating, true, false, !s.log.HasRoom(s.opts.SegmentBytes)}}
+	s.peers = []Peer{{s.opts.ID, s.log.LastIndex(), StateReplicating, true, false, !s.log.HasSpace(s.opts.SegmentBytes)}}
 	s.node.Progress(func(id uint64, p tracker.Progress) {
 		s.silentTicks[id]++
 		if p.RecentActive {
@@ -330,7 +330,7 @@ func (s *membership) roomFor(m *pb.Message) bool {
 	for _, e := range m.Entries {
 		n += seglog.RecordSize(len(e.Data))
 	}
-	return s.log.HasRoom(n)
+	return s.log.HasSpace(n)
 }
 
 // applyMembers applies a committed membership change.

@@ -13,7 +13,7 @@ import (
 
 // Offloader moves old segments to tiered storage. They remain readable through Options.FS.
 type Offloader interface {
-	Move(ctx context.Context, name string, size int64) error
+	Offload(ctx context.Context, name string, size int64) error
 }
 
 // offloader passes old segments to Options.Offloader, oldest first, on its own goroutine. The loop
@@ -53,7 +53,7 @@ func (s *offloader) schedule(segs []seglog.SegmentInfo, now time.Time) (held boo
 	bytes := s.log.Bytes()
 	var job []seglog.SegmentInfo
 	for i, seg := range segs[:len(segs)-1] {
-		if seg.Elsewhere {
+		if seg.Offloaded {
 			continue
 		}
 		large := s.opts.RetentionBytes > 0 && bytes > s.opts.RetentionBytes
@@ -65,7 +65,7 @@ func (s *offloader) schedule(segs []seglog.SegmentInfo, now time.Time) (held boo
 			break
 		}
 		job = append(job, seg)
-		bytes -= cmp.Or(s.opts.SegmentBytes, seglog.SegmentBytesDefault)
+		bytes -= cmp.Or(s.opts.SegmentBytes, seglog.DefaultSegmentBytes)
 	}
 	if len(job) == 0 {
 		s.failure.Store(nil)
@@ -130,7 +130,7 @@ func (s *offloader) move(ctx context.Context, seg seglog.SegmentInfo) error {
 	if err != nil {
 		return err
 	}
-	err = s.opts.Offloader.Move(ctx, seg.Name, end)
+	err = s.opts.Offloader.Offload(ctx, seg.Name, end)
 	if err != nil {
 		return err
 	}
@@ -138,4 +138,4 @@ func (s *offloader) move(ctx context.Context, seg seglog.SegmentInfo) error {
 }
 
 // Offloaded reports whether pos is in tiered storage, where reads may be slow.
-func (s *Shard) Offloaded(pos int64) bool { return s.opts.Offloader != nil && s.log.Elsewhere(pos) }
+func (s *Shard) Offloaded(pos int64) bool { return s.opts.Offloader != nil && s.log.Offloaded(pos) }

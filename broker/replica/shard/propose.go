@@ -148,7 +148,7 @@ func (s *proposer) propose() error {
 	}
 	s.collect(p, bytes)
 	s.fill(p, bytes)
-	if len(p.payload) > seglog.DataMax {
+	if len(p.payload) > seglog.MaxDataBytes {
 		s.undo(p)
 		s.finish(p, fmt.Errorf("entry of %d bytes: %w", len(p.payload), ErrTooLarge))
 		return nil
@@ -206,7 +206,7 @@ func (s *proposer) send(p *inflightEntry) error {
 // segment on a full disk.
 func (s *proposer) hasRoom(batches []*Batch, bytes int) bool {
 	n := int64(bytes) + s.slack
-	if s.log.SegmentRoom() > n+ampleSpace {
+	if s.log.SegmentSpace() > n+ampleSpace {
 		return true
 	}
 	n += int64(min(s.offsets.Waiting(), maxOffsets)) * entry.OffsetMax
@@ -223,7 +223,7 @@ func (s *proposer) hasRoom(batches []*Batch, bytes int) bool {
 			}
 		}
 	}
-	return s.log.HasRoom(n)
+	return s.log.HasSpace(n)
 }
 
 // commandsNext returns how many pending commands go into the next entry. If any are pending, that
@@ -303,7 +303,7 @@ func (s *proposer) collect(p *inflightEntry, bytes int) {
 			s.scheduler.noteFire(c.Kind, c.Body)
 		}
 	}
-	seq, near := s.log.ActiveSeq(), s.log.SegmentRoom() < int64(bytes)+s.slack
+	seq, near := s.log.ActiveSeq(), s.log.SegmentSpace() < int64(bytes)+s.slack
 	s.items, s.touched = s.items[:0], s.touched[:0]
 	for _, b := range p.batches {
 		if b.Proposal != nil {

@@ -441,7 +441,7 @@ func (s *repairer) sendNeededSnapshots() {
 // entry. Applying that entry triggers the checkpoint.
 func (s *repairer) endSegment() error {
 	if !s.wantSeal || s.leaderTerm == 0 || len(s.inflight) >= maxInflight || s.proposer.deleting() || s.changing != nil ||
-		len(s.changes) > 0 || !s.log.HasRoom(s.opts.SegmentBytes) {
+		len(s.changes) > 0 || !s.log.HasSpace(s.opts.SegmentBytes) {
 		return nil
 	}
 	s.wantSeal = false
@@ -488,7 +488,7 @@ func (s *repairer) scrub() {
 	segs := s.log.Segments()
 	// Skip offloaded segments. They are verified when read, and downloading them all every day
 	// would cost too much.
-	sealed := slices.DeleteFunc(segs[:len(segs)-1], func(seg seglog.SegmentInfo) bool { return seg.Elsewhere })
+	sealed := slices.DeleteFunc(segs[:len(segs)-1], func(seg seglog.SegmentInfo) bool { return seg.Offloaded })
 	if len(sealed) == 0 {
 		return
 	}

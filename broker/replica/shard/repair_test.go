@@ -88,7 +88,7 @@ func TestDamageSeenWhileRecoveringIsRepaired(t *testing.T) {
 		t.Fatal(err)
 	}
 	again, err := OpenStepped(Options{
-		FS: disk, Dir: "data", ID: 1, Voters: []uint64{1, 2, 3}, SegmentBytes: seglog.SegmentBytesMin, Durable: true,
+		FS: disk, Dir: "data", ID: 1, Voters: []uint64{1, 2, 3}, SegmentBytes: seglog.MinSegmentBytes, Durable: true,
 		Log: slog.New(slog.DiscardHandler),
 		Now: time.Now, Send: func([]*pb.Message) {}, PeerMessage: func(uint64, PeerMessageKind, []byte) {},
 	})

@@ -39,7 +39,7 @@ func newReparkedGroup(t *testing.T, messages int) *reparkedGroup {
 }
 
 func (g *reparkedGroup) opens(s Stepper) {
-	s.opts.RetentionBytes = 4 * seglog.SegmentBytesMin
+	s.opts.RetentionBytes = 4 * seglog.MinSegmentBytes
 	s.opts.Now = func() time.Time { return g.now }
 	s.opts.Event = func(e journal.Event) { g.events = append(g.events, e.Detail) }
 	g.s = s
@@ -322,7 +322,7 @@ func TestPropertiesOfReparkedMessages(t *testing.T) {
 // A shard with its goroutines reparks what retention wants, while it goes on.
 func TestARunningShardReparks(t *testing.T) {
 	s, err := Open(context.Background(),
-		Options{FS: vfs.NewMem(), Dir: "data", ID: 1, SegmentBytes: seglog.SegmentBytesMin, Durable: true,
+		Options{FS: vfs.NewMem(), Dir: "data", ID: 1, SegmentBytes: seglog.MinSegmentBytes, Durable: true,
 			Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)

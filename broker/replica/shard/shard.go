@@ -133,8 +133,8 @@ type Shard struct {
 	sealLater *sealJob    // seal job that a Stepper has to retry
 
 	// Syncing the log; see sync.go.
-	syncs          chan *seglog.Syncing
-	synced         chan *seglog.Syncing
+	syncs          chan *seglog.PendingSync
+	synced         chan *seglog.PendingSync
 	syncedAt       int64
 	lastSync       time.Time
 	delegatedSyncs int // syncs that a follower still delegates to the syncer after a slow one
@@ -201,7 +201,7 @@ func newShard(o Options) *Shard {
 		pipeline:  pipeline{proposals: proposals{claimed: map[uint64]struct{}{}, skipped: map[uint64]struct{}{}}},
 		sealState: sealState{seals: make(chan sealJob, 64)},
 		ready:     make(chan struct{}), stopped: make(chan struct{}),
-		syncs: make(chan *seglog.Syncing, 1), synced: make(chan *seglog.Syncing, 1),
+		syncs: make(chan *seglog.PendingSync, 1), synced: make(chan *seglog.PendingSync, 1),
 	}
 	s.connect()
 	s.index.SetApart(&s.lites)

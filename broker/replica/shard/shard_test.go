@@ -29,7 +29,7 @@ import (
 func open(t testing.TB, fs vfs.FS) *Shard {
 	t.Helper()
 	s, err := Open(context.Background(), Options{
-		FS: fs, Dir: "data", ID: 1, SegmentBytes: seglog.SegmentBytesMin, Durable: true,
+		FS: fs, Dir: "data", ID: 1, SegmentBytes: seglog.MinSegmentBytes, Durable: true,
 		Log: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {
@@ -214,7 +214,7 @@ func testSealsAreTold(t *testing.T) {
 	var mu sync.Mutex
 	done, failed := map[uint64]int{}, map[uint64]int{}
 	s, err := Open(context.Background(), Options{
-		FS: fault, Dir: "data", ID: 1, SegmentBytes: seglog.SegmentBytesMin, Durable: true,
+		FS: fault, Dir: "data", ID: 1, SegmentBytes: seglog.MinSegmentBytes, Durable: true,
 		Log: slog.New(slog.DiscardHandler),
 		Sealed: func(began time.Time, segment uint64, err error) {
 			mu.Lock()
@@ -281,7 +281,7 @@ func TestDeletedTopicDoesNotComeBack(t *testing.T) {
 
 func TestFullDiskRefusesAndRecovers(t *testing.T) {
 	fs := vfs.NewMem()
-	fs.Capacity = 3 * seglog.SegmentBytesMin
+	fs.Capacity = 3 * seglog.MinSegmentBytes
 	s := open(t, fs)
 	defer s.Close()
 	topic, rng := putTopic(t, s, "orders"), rand.New(rand.NewPCG(4, 4))

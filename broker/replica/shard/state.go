@@ -87,9 +87,9 @@ type pipeline struct {
 	peerMessages []peerMessage
 	damage       error // corruption to handle in the next turn
 
-	inflight []*inflightEntry // proposed and not yet applied, in log order
-	changing *change          // membership change in flight
-	syncing  *seglog.Syncing  // fsync in progress, or nil
+	inflight []*inflightEntry    // proposed and not yet applied, in log order
+	changing *change             // membership change in flight
+	syncing  *seglog.PendingSync // fsync in progress, or nil
 
 	nextPos    int64 // log position of the next entry to be proposed
 	lastMicros int64 // timestamp of the latest entry formed; timestamps never decrease

@@ -18,7 +18,7 @@ import (
 func stepped(t *testing.T, fs vfs.FS, voters ...uint64) Stepper {
 	t.Helper()
 	s, err := OpenStepped(Options{
-		FS: fs, Dir: "data", ID: 1, Voters: voters, SegmentBytes: seglog.SegmentBytesMin, Durable: true,
+		FS: fs, Dir: "data", ID: 1, Voters: voters, SegmentBytes: seglog.MinSegmentBytes, Durable: true,
 		Log: slog.New(slog.DiscardHandler),
 		Now: time.Now, Send: func([]*pb.Message) {}, PeerMessage: func(uint64, PeerMessageKind, []byte) {},
 	})
@@ -73,7 +73,7 @@ func topicBody(t *testing.T, name string) []byte {
 // optionsOf are those of stepped, for a folder that is there.
 func optionsOf(disk vfs.FS, voters ...uint64) Options {
 	return Options{
-		FS: disk, Dir: "data", ID: 1, Voters: voters, SegmentBytes: seglog.SegmentBytesMin, Durable: true,
+		FS: disk, Dir: "data", ID: 1, Voters: voters, SegmentBytes: seglog.MinSegmentBytes, Durable: true,
 		Log: slog.New(slog.DiscardHandler),
 		Now: time.Now, Send: func([]*pb.Message) {}, PeerMessage: func(uint64, PeerMessageKind, []byte) {},
 	}

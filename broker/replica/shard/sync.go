@@ -13,7 +13,7 @@ import (
 const unsyncedShare = 16
 
 func (s *Shard) beginSync() error {
-	segment := cmp.Or(s.opts.SegmentBytes, seglog.SegmentBytesDefault)
+	segment := cmp.Or(s.opts.SegmentBytes, seglog.DefaultSegmentBytes)
 	early := !s.opts.Durable && s.log.Unsynced() >= segment/unsyncedShare
 	if s.syncing != nil || !s.node.NeedsSync() && !early {
 		return nil
@@ -64,7 +64,7 @@ const (
 
 // endSync handles a finished fdatasync. This is where entries become durable on this replica. With
 // Options.Durable, node.Synced then releases the acknowledgments that raft needs to commit them.
-func (s *Shard) endSync(y *seglog.Syncing) error {
+func (s *Shard) endSync(y *seglog.PendingSync) error {
 	s.syncing = nil
 	s.syncedAt = s.opts.Now().UnixMicro()
 	if err := s.log.EndSync(y); err != nil {

@@ -15,7 +15,7 @@ import (
 func TestUnreadMessagesThatGoAreTold(t *testing.T) {
 	var told []Unread
 	o := optionsOf(vfs.NewMem(), 1)
-	o.SegmentBytes, o.RetentionBytes = seglog.SegmentBytesMin, 2*seglog.SegmentBytesMin
+	o.SegmentBytes, o.RetentionBytes = seglog.MinSegmentBytes, 2*seglog.MinSegmentBytes
 	o.OnUnreadDeleted = func(u Unread) { told = append(told, u) }
 	m, err := OpenStepped(o)
 	if err != nil {

@@ -28,7 +28,7 @@ func (s *Store) MessageAt(position int64) (message.View, error) {
 		return nil, err
 	}
 	size := int(int32(binary.BigEndian.Uint32(head[:])))
-	if size < 90 || size > seglog.DataMax {
+	if size < 90 || size > seglog.MaxDataBytes {
 		return nil, ErrMoved
 	}
 	raw := make([]byte, size)

@@ -19,14 +19,14 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // ErrFormat is wrapped by all decoding errors.
 var ErrFormat = errors.New("delivery journal: malformed record")
 
-// seal fills in the length and checksum of the record that starts at b[at].
-func seal(b []byte, at int) {
+// sealRecord fills in the length and checksum of the record that starts at b[at].
+func sealRecord(b []byte, at int) {
 	body := b[at+frameSize:]
 	binary.LittleEndian.PutUint32(b[at:], uint32(len(body)))
 	binary.LittleEndian.PutUint32(b[at+4:], crc32.Checksum(body, castagnoli))
 }
 
-func begin(b []byte, k Kind) []byte {
+func beginRecord(b []byte, k Kind) []byte {
 	return append(b, 0, 0, 0, 0, 0, 0, 0, 0, byte(k))
 }
 
@@ -100,7 +100,7 @@ type decoder struct {
 
 func (d *decoder) fail(what string) {
 	if d.err == nil {
-		d.err = fmt.Errorf("%w: %s is cut", ErrFormat, what)
+		d.err = fmt.Errorf("%w: field %q is truncated or invalid", ErrFormat, what)
 	}
 	d.b = nil
 }
@@ -139,7 +139,7 @@ func (d *decoder) text(what string) string {
 func (d *decoder) interned(strings []string) string {
 	n := d.unsigned("string number")
 	if d.err == nil && n >= uint64(len(strings)) {
-		d.err = fmt.Errorf("%w: string number %d of %d", ErrFormat, n, len(strings))
+		d.err = fmt.Errorf("%w: reference to string %d, but only %d are defined", ErrFormat, n, len(strings))
 	}
 	if d.err != nil {
 		return ""
@@ -186,7 +186,7 @@ func (d *decoder) times(out *EntryTimes) {
 	}
 	out.Slowest = 0
 	if d.err == nil && len(d.b) > 0 {
-		out.Slowest = d.unsigned("slowest member")
+		out.Slowest = d.unsigned("slowest replica")
 	}
 }
 

@@ -31,13 +31,13 @@ type Log struct {
 	next    uint64 // sequence number of the next record
 	strings map[string]uint32
 
-	writing sync.Mutex // guards the open file; acquired before mu
+	writeMu sync.Mutex // guards the open file; acquired before mu
 	spare   []byte
 	file    vfs.File
-	copied  vfs.Copied // writer for file
-	broken  bool       // creating a new file failed; the next flush drops pending records
+	writer  vfs.MappedWriter // writer for file
+	broken  bool             // creating a new file failed; the next flush drops pending records
 
-	state   sync.Mutex // guards the fields that readers use; acquired last
+	stateMu sync.Mutex // guards the fields that readers use; acquired last
 	files   []file     // oldest first; the last one is being written
 	flushed uint64     // all earlier records are either written or lost
 	lost    uint64     // records that failed to write or were dropped by the size limit
@@ -50,7 +50,7 @@ type file struct {
 	size int64
 }
 
-func name(base uint64) string { return fmt.Sprintf("%020d.notes", base) }
+func fileName(base uint64) string { return fmt.Sprintf("%020d.notes", base) }
 
 // Open opens the journal in o.Dir and starts a new file after the existing ones.
 func Open(o Options) (*Log, error) {
@@ -125,12 +125,12 @@ func (l *Log) findEnd() error {
 }
 
 // rotate starts a new file whose first record has sequence number base. The caller must hold
-// l.writing, unless l is not shared yet.
+// l.writeMu, unless l is not shared yet.
 func (l *Log) rotate(base uint64) error {
 	if l.file != nil {
 		_ = l.endFile() // not fatal: readers stop at trailing zeros
 	}
-	f, err := l.o.FS.Create(filepath.Join(l.o.Dir, name(base)))
+	f, err := l.o.FS.Create(filepath.Join(l.o.Dir, fileName(base)))
 	if err != nil {
 		return fmt.Errorf("delivery journal: %w", err)
 	}
@@ -142,8 +142,8 @@ func (l *Log) rotate(base uint64) error {
 		l.file.Close()
 	}
 	l.file = f
-	l.state.Lock()
-	defer l.state.Unlock()
+	l.stateMu.Lock()
+	defer l.stateMu.Unlock()
 	if n := len(l.files); n > 0 && l.files[n-1].base == base {
 		l.files = l.files[:n-1] // the previous file had no records and was overwritten
 	}
@@ -152,15 +152,15 @@ func (l *Log) rotate(base uint64) error {
 	return nil
 }
 
-// endFile truncates the preallocated space after the last record. The caller must hold l.writing.
+// endFile truncates the preallocated space after the last record. The caller must hold l.writeMu.
 func (l *Log) endFile() error {
-	l.state.Lock()
+	l.stateMu.Lock()
 	size := l.files[len(l.files)-1].size
-	l.state.Unlock()
-	return l.copied.End(l.file, size)
+	l.stateMu.Unlock()
+	return l.writer.End(l.file, size)
 }
 
-// capSize removes the oldest files until the total is within TotalBytes. The caller must hold l.state.
+// capSize removes the oldest files until the total is within TotalBytes. The caller must hold l.stateMu.
 func (l *Log) capSize() {
 	var total int64
 	for _, f := range l.files {
@@ -174,7 +174,7 @@ func (l *Log) capSize() {
 }
 
 func (l *Log) removeFirst() {
-	if err := l.o.FS.Remove(filepath.Join(l.o.Dir, name(l.files[0].base))); err != nil {
+	if err := l.o.FS.Remove(filepath.Join(l.o.Dir, fileName(l.files[0].base))); err != nil {
 		l.lastErr = err
 	}
 	l.files = l.files[1:]
@@ -182,8 +182,8 @@ func (l *Log) removeFirst() {
 
 // DropBefore removes the files that hold only records before seq.
 func (l *Log) DropBefore(seq uint64) {
-	l.state.Lock()
-	defer l.state.Unlock()
+	l.stateMu.Lock()
+	defer l.stateMu.Unlock()
 	for len(l.files) > 1 && l.files[1].base <= seq {
 		l.removeFirst()
 	}
@@ -198,7 +198,7 @@ func (l *Log) intern(s string) uint32 {
 	n := uint32(len(l.strings))
 	l.strings[strings.Clone(s)] = n
 	at := len(l.pending)
-	l.pending = begin(l.pending, KindString)
+	l.pending = beginRecord(l.pending, KindString)
 	l.pending = append(binary.AppendUvarint(l.pending, uint64(n)), s...)
 	l.finishRecord(at)
 	return n
@@ -207,7 +207,7 @@ func (l *Log) intern(s string) uint32 {
 // finishRecord seals the record at l.pending[at] and advances the sequence number. The caller must
 // hold l.mu.
 func (l *Log) finishRecord(at int) {
-	seal(l.pending, at)
+	sealRecord(l.pending, at)
 	l.next++
 }
 
@@ -217,31 +217,31 @@ func (l *Log) AddDelivery(d *Delivery) {
 	s := [8]uint32{l.intern(d.Topic), l.intern(d.Group), l.intern(d.Client), l.intern(d.Addr), l.intern(d.Language),
 		l.intern(d.Version), l.intern(d.Protocol), l.intern(d.Subscription)}
 	at := len(l.pending)
-	l.pending = appendDelivery(begin(l.pending, KindDelivery), d, &s)
+	l.pending = appendDelivery(beginRecord(l.pending, KindDelivery), d, &s)
 	l.finishRecord(at)
-	l.release()
+	l.unlockAndFlushIfFull()
 }
 
 // AddEntryTimes records the timestamps of a log entry.
 func (l *Log) AddEntryTimes(t EntryTimes) {
 	l.mu.Lock()
 	at := len(l.pending)
-	l.pending = appendTimes(begin(l.pending, KindEntryTimes), &t)
+	l.pending = appendTimes(beginRecord(l.pending, KindEntryTimes), &t)
 	l.finishRecord(at)
-	l.release()
+	l.unlockAndFlushIfFull()
 }
 
 // AddEvent records an event.
 func (l *Log) AddEvent(h *Event) {
 	l.mu.Lock()
 	at := len(l.pending)
-	l.pending = appendEvent(begin(l.pending, KindEvent), h)
+	l.pending = appendEvent(beginRecord(l.pending, KindEvent), h)
 	l.finishRecord(at)
-	l.release()
+	l.unlockAndFlushIfFull()
 }
 
-// release unlocks l.mu and flushes if the buffer has reached MaxPending.
-func (l *Log) release() {
+// unlockAndFlushIfFull unlocks l.mu and flushes if the buffer has reached MaxPending.
+func (l *Log) unlockAndFlushIfFull() {
 	full := len(l.pending) >= l.o.MaxPending
 	l.mu.Unlock()
 	if full {
@@ -262,8 +262,8 @@ func (l *Log) Flush() {
 	} else {
 		l.mu.Unlock()
 	}
-	l.writing.Lock()
-	defer l.writing.Unlock()
+	l.writeMu.Lock()
+	defer l.writeMu.Unlock()
 	l.write()
 }
 
@@ -279,17 +279,17 @@ func (l *Log) write() {
 		return
 	}
 	l.pending = l.spare[:0]
-	l.state.Lock()
+	l.stateMu.Lock()
 	at := l.files[len(l.files)-1].size
-	l.state.Unlock()
+	l.stateMu.Unlock()
 	full := at+int64(len(buf)) >= l.o.FileBytes || len(l.strings) >= l.o.MaxStrings
 	if full {
 		clear(l.strings)
 	}
 	l.mu.Unlock()
-	err := l.copied.WriteAt(l.file, buf, at)
+	err := l.writer.WriteAt(l.file, buf, at)
 	l.spare = buf[:0]
-	l.wrote(buf, next, err)
+	l.recordWrite(buf, next, err)
 	if err != nil || full {
 		if err != nil && !full {
 			next = l.dropPending()
@@ -303,9 +303,9 @@ func (l *Log) reopen(base uint64) {
 	err := l.rotate(base)
 	l.broken = err != nil
 	if err != nil {
-		l.state.Lock()
+		l.stateMu.Lock()
 		l.lastErr = err
-		l.state.Unlock()
+		l.stateMu.Unlock()
 	}
 }
 
@@ -316,16 +316,16 @@ func (l *Log) dropPending() uint64 {
 	defer l.mu.Unlock()
 	clear(l.strings)
 	l.pending = l.pending[:0]
-	l.state.Lock()
-	defer l.state.Unlock()
+	l.stateMu.Lock()
+	defer l.stateMu.Unlock()
 	l.lost += l.next - l.flushed
 	l.flushed = l.next
 	return l.next
 }
 
-func (l *Log) wrote(buf []byte, next uint64, err error) {
-	l.state.Lock()
-	defer l.state.Unlock()
+func (l *Log) recordWrite(buf []byte, next uint64, err error) {
+	l.stateMu.Lock()
+	defer l.stateMu.Unlock()
 	if err != nil {
 		l.lost += next - l.flushed
 		l.lastErr = err
@@ -337,15 +337,15 @@ func (l *Log) wrote(buf []byte, next uint64, err error) {
 
 // Flushed returns the sequence number that follows the last flushed record.
 func (l *Log) Flushed() uint64 {
-	l.state.Lock()
-	defer l.state.Unlock()
+	l.stateMu.Lock()
+	defer l.stateMu.Unlock()
 	return l.flushed
 }
 
 // First returns the oldest retained sequence number.
 func (l *Log) First() uint64 {
-	l.state.Lock()
-	defer l.state.Unlock()
+	l.stateMu.Lock()
+	defer l.stateMu.Unlock()
 	return l.files[0].base
 }
 
@@ -360,8 +360,8 @@ type Stats struct {
 
 // Stats returns the log's current statistics.
 func (l *Log) Stats() Stats {
-	l.state.Lock()
-	defer l.state.Unlock()
+	l.stateMu.Lock()
+	defer l.stateMu.Unlock()
 	s := Stats{First: l.files[0].base, Flushed: l.flushed, Files: len(l.files), Lost: l.lost, Err: l.lastErr}
 	for _, f := range l.files {
 		s.Bytes += f.size
@@ -372,8 +372,8 @@ func (l *Log) Stats() Stats {
 // Close flushes and closes the file.
 func (l *Log) Close() error {
 	l.Flush()
-	l.writing.Lock()
-	defer l.writing.Unlock()
+	l.writeMu.Lock()
+	defer l.writeMu.Unlock()
 	if err := errors.Join(l.endFile(), l.file.Sync()); err != nil {
 		l.file.Close()
 		return fmt.Errorf("delivery journal: %w", err)

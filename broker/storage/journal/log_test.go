@@ -33,24 +33,25 @@ func delivery(i int) Delivery {
 		Messages:     2, Filtered: 1, Skipped: []int64{int64(i + 1)}, Bytes: 999, Attempt: 1}
 }
 
-// readAll gives the From of all deliveries from a sequence number on, and the gaps.
-func readAll(t testing.TB, l *Log, from uint64) (froms []int64, gaps []Gap, next uint64) {
+// readAll reads the journal starting at sequence number from. It returns the From offset of each delivery, the gaps
+// and the next sequence number.
+func readAll(t testing.TB, l *Log, from uint64) (offsets []int64, gaps []Gap, next uint64) {
 	t.Helper()
 	r := l.NewReader(from)
 	defer r.Close()
 	next, err := r.Read(1<<40, func(n *Record) error {
 		if n.Kind == KindDelivery {
-			froms = append(froms, n.Delivery.From)
+			offsets = append(offsets, n.Delivery.From)
 		}
 		return nil
 	}, func(g Gap) error { gaps = append(gaps, g); return nil })
 	if err != nil {
 		t.Fatal(err)
 	}
-	return froms, gaps, next
+	return offsets, gaps, next
 }
 
-func TestRecordsComeBackAsTheyWereAdded(t *testing.T) {
+func TestRecordsRoundTrip(t *testing.T) {
 	l := open(t, vfs.NewMem(), nil)
 	d := delivery(5)
 	times := EntryTimes{Index: 9, AppendedMicros: 100, SyncedMicros: 150, CommittedMicros: 100, AckedMicros: 0,
@@ -83,7 +84,7 @@ func TestRecordsComeBackAsTheyWereAdded(t *testing.T) {
 		return nil
 	}, func(g Gap) error { return fmt.Errorf("gap %v", g) })
 	if err != nil || !reflect.DeepEqual(got, []Kind{KindDelivery, KindEntryTimes, KindEvent}) {
-		t.Fatalf("kinds %v, %v", got, err)
+		t.Fatalf("got kinds %v, want a delivery, entry times and an event; error: %v", got, err)
 	}
 }
 
@@ -91,16 +92,16 @@ func TestUnflushedRecordsAreNotRead(t *testing.T) {
 	l := open(t, vfs.NewMem(), nil)
 	d := delivery(1)
 	l.AddDelivery(&d)
-	if froms, _, _ := readAll(t, l, 1); len(froms) != 0 {
-		t.Fatalf("read %v before Flush", froms)
+	if offsets, _, _ := readAll(t, l, 1); len(offsets) != 0 {
+		t.Fatalf("got deliveries %v before Flush, want none", offsets)
 	}
 	l.Flush()
-	if froms, _, _ := readAll(t, l, 1); len(froms) != 1 {
-		t.Fatalf("read %v after Flush", froms)
+	if offsets, _, _ := readAll(t, l, 1); len(offsets) != 1 {
+		t.Fatalf("got deliveries %v after Flush, want one", offsets)
 	}
 }
 
-func TestARecordOfKnownStringsDoesNotAllocate(t *testing.T) {
+func TestAddDeliveryDoesNotAllocate(t *testing.T) {
 	l := open(t, vfs.NewMem(), nil)
 	d := delivery(1)
 	for range 100 {
@@ -109,11 +110,11 @@ func TestARecordOfKnownStringsDoesNotAllocate(t *testing.T) {
 	l.Flush()
 	l.pending = make([]byte, 0, 1<<20)
 	if n := testing.AllocsPerRun(1000, func() { l.AddDelivery(&d) }); n != 0 {
-		t.Fatalf("%v allocations per delivery", n)
+		t.Fatalf("got %v allocations per delivery, want 0", n)
 	}
 }
 
-func TestReadingGoesOnWhereItStoppedOverRotationsAndRestarts(t *testing.T) {
+func TestReadResumesAcrossRotationsAndRestarts(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		fs := vfs.NewMem()
 		small := func(o *Options) { o.FS, o.Dir, o.FileBytes = fs, "notes", 700 }
@@ -140,7 +141,8 @@ func TestReadingGoesOnWhereItStoppedOverRotationsAndRestarts(t *testing.T) {
 				t.Fatal(err)
 			}
 			if next == before && before < l.Flushed() {
-				t.Fatalf("%d bytes from %d on: it stands still, although records are there up to %d", bytes, before,
+				t.Fatalf("reading %d bytes from record %d made no progress, although records up to %d are flushed",
+					bytes, before,
 					l.Flushed())
 			}
 		}
@@ -151,7 +153,7 @@ func TestReadingGoesOnWhereItStoppedOverRotationsAndRestarts(t *testing.T) {
 				flushed = added
 			case 1:
 				read(rapid.IntRange(1, 500).Draw(t, "bytes"))
-			case 2: // kill: pending records are lost, nobody counts on them
+			case 2: // simulate a kill, which loses the unflushed records
 				l, err = Open(o)
 				if err != nil {
 					t.Fatal(err)
@@ -166,17 +168,17 @@ func TestReadingGoesOnWhereItStoppedOverRotationsAndRestarts(t *testing.T) {
 		l.Flush()
 		read(1 << 30)
 		if len(got) != added {
-			t.Fatalf("read %d of %d", len(got), added)
+			t.Fatalf("read %d deliveries, want %d", len(got), added)
 		}
 		for i, from := range got {
 			if from != int64(i) {
-				t.Fatalf("record %d is %d", i, from)
+				t.Fatalf("deliveries out of order: number %d has offset %d", i, from)
 			}
 		}
 	})
 }
 
-func TestATornTailEndsTheFileAndNothingElse(t *testing.T) {
+func TestTornTailLosesOnlyTheLastRecord(t *testing.T) {
 	fs := vfs.NewMem()
 	l := open(t, fs, nil)
 	for i := range 10 {
@@ -184,7 +186,7 @@ func TestATornTailEndsTheFileAndNothingElse(t *testing.T) {
 		l.AddDelivery(&d)
 	}
 	l.Flush()
-	f, _ := fs.Open("notes/" + name(1))
+	f, _ := fs.Open("notes/" + fileName(1))
 	size, _ := f.Size()
 	if err := f.Truncate(size - 3); err != nil {
 		t.Fatal(err)
@@ -193,13 +195,13 @@ func TestATornTailEndsTheFileAndNothingElse(t *testing.T) {
 	d := delivery(100)
 	l.AddDelivery(&d)
 	l.Flush()
-	froms, gaps, _ := readAll(t, l, 1)
-	if len(froms) != 10 || froms[8] != 8 || froms[9] != 100 || len(gaps) != 0 {
-		t.Fatalf("froms %v gaps %v", froms, gaps)
+	offsets, gaps, _ := readAll(t, l, 1)
+	if len(offsets) != 10 || offsets[8] != 8 || offsets[9] != 100 || len(gaps) != 0 {
+		t.Fatalf("got offsets %v and gaps %v, want 0 to 8, then 100, and no gaps", offsets, gaps)
 	}
 }
 
-func TestDamageInAnOldFileIsAGap(t *testing.T) {
+func TestCorruptionIsReportedAsGap(t *testing.T) {
 	fs := vfs.NewMem()
 	l := open(t, fs, func(o *Options) { o.FileBytes = 600 })
 	for i := range 40 {
@@ -207,16 +209,16 @@ func TestDamageInAnOldFileIsAGap(t *testing.T) {
 		l.AddDelivery(&d)
 		l.Flush()
 	}
-	if err := fs.Flip("notes/"+name(1), 250, 3); err != nil {
+	if err := fs.Flip("notes/"+fileName(1), 250, 3); err != nil {
 		t.Fatal(err)
 	}
-	froms, gaps, next := readAll(t, l, 1)
-	if len(gaps) != 1 || gaps[0].To != l.files[1].base || froms[len(froms)-1] != 39 || next != l.Flushed() {
-		t.Fatalf("froms %v gaps %v next %d", froms, gaps, next)
+	offsets, gaps, next := readAll(t, l, 1)
+	if len(gaps) != 1 || gaps[0].To != l.files[1].base || offsets[len(offsets)-1] != 39 || next != l.Flushed() {
+		t.Fatalf("got offsets %v, gaps %v and next %d, want one gap that ends at the second file", offsets, gaps, next)
 	}
 }
 
-func TestTheSizeCapDropsTheOldestAndCountsThem(t *testing.T) {
+func TestSizeLimitDropsOldestRecords(t *testing.T) {
 	l := open(t, vfs.NewMem(), func(o *Options) { o.FileBytes, o.TotalBytes = 1000, 3000 })
 	for i := range 400 {
 		d := delivery(i)
@@ -224,12 +226,12 @@ func TestTheSizeCapDropsTheOldestAndCountsThem(t *testing.T) {
 		l.Flush()
 	}
 	s := l.Stats()
-	froms, gaps, _ := readAll(t, l, 1)
+	offsets, gaps, _ := readAll(t, l, 1)
 	if s.Bytes > 4100 || s.Lost == 0 || len(gaps) != 1 || gaps[0] != (Gap{1, s.First}) || s.Lost != s.First-1 {
-		t.Fatalf("stats %+v gaps %v", s, gaps)
+		t.Fatalf("got stats %+v and gaps %v, want one gap that matches the lost count", s, gaps)
 	}
-	if froms[len(froms)-1] != 399 {
-		t.Fatalf("last is %d", froms[len(froms)-1])
+	if offsets[len(offsets)-1] != 399 {
+		t.Fatalf("last offset = %d, want 399", offsets[len(offsets)-1])
 	}
 }
 
@@ -261,7 +263,7 @@ func (f fullFile) WriteAt(p []byte, at int64) (int, error) {
 	return f.File.WriteAt(p, at)
 }
 
-func TestAFullDiskIsAGapAndRecordsGoOnAfterIt(t *testing.T) {
+func TestRecordingResumesAfterFullDisk(t *testing.T) {
 	disk := &fullDisk{FS: vfs.NewMem()}
 	l := open(t, disk, nil)
 	for i := range 30 {
@@ -270,12 +272,12 @@ func TestAFullDiskIsAGapAndRecordsGoOnAfterIt(t *testing.T) {
 		l.AddDelivery(&d)
 		l.Flush()
 	}
-	froms, gaps, _ := readAll(t, l, 1)
+	offsets, gaps, _ := readAll(t, l, 1)
 	if len(gaps) != 1 || l.Stats().Lost != gaps[0].To-gaps[0].From || !errors.Is(l.Stats().Err, errFull) {
-		t.Fatalf("gaps %v stats %+v", gaps, l.Stats())
+		t.Fatalf("got gaps %v and stats %+v, want one gap that matches the lost count", gaps, l.Stats())
 	}
-	if froms[0] != 0 || froms[len(froms)-1] != 29 || len(froms) < 19 {
-		t.Fatalf("froms %v", froms)
+	if offsets[0] != 0 || offsets[len(offsets)-1] != 29 || len(offsets) < 19 {
+		t.Fatalf("got offsets %v, want those added before and after the disk was full", offsets)
 	}
 }
 
@@ -289,7 +291,7 @@ func TestDropBeforeKeepsTheFileThatHoldsSeq(t *testing.T) {
 	seq := l.files[3].base + 1
 	l.DropBefore(seq)
 	if l.First() > seq || l.First() != l.files[0].base || l.files[1].base <= seq {
-		t.Fatalf("first %d after DropBefore(%d)", l.First(), seq)
+		t.Fatalf("First() = %d after DropBefore(%d)", l.First(), seq)
 	}
 }
 
@@ -305,12 +307,12 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// TestOnADisk: what was flushed is there for readers at once, after a process that was killed (whose file ends with
-// zeros), and after one that closed the journal (whose file does not).
-func TestOnADisk(t *testing.T) {
+// On a real file system, flushed records are readable immediately and after a restart. A killed process leaves
+// trailing zeros in its file, whereas Close truncates them.
+func TestRealFileSystem(t *testing.T) {
 	dir := t.TempDir()
 	var want []int64
-	for life := range 4 {
+	for run := range 4 {
 		l := open(t, vfs.OS{}, func(o *Options) { o.Dir, o.FileBytes = dir, 40_000 })
 		for range 1500 {
 			d := delivery(len(want))
@@ -318,32 +320,33 @@ func TestOnADisk(t *testing.T) {
 			l.AddDelivery(&d)
 			l.Flush()
 		}
-		froms, gaps, next := readAll(t, l, 1)
-		if !slices.Equal(froms, want) || len(gaps) > 0 || next != l.Flushed() {
-			t.Fatalf("life %d: %d deliveries of %d, gaps %v, next %d of %d", life, len(froms), len(want), gaps, next,
+		offsets, gaps, next := readAll(t, l, 1)
+		if !slices.Equal(offsets, want) || len(gaps) > 0 || next != l.Flushed() {
+			t.Fatalf("run %d: got %d deliveries, want %d; gaps %v; next = %d, want %d",
+				run, len(offsets), len(want), gaps, next,
 				l.Flushed())
 		}
 		last := l.files[len(l.files)-1]
 		for _, f := range l.files[:len(l.files)-1] {
-			if life < 2 && fileSize(t, dir, f.base) != f.size {
-				t.Fatalf("file %d has %d bytes, %d were written", f.base, fileSize(t, dir, f.base), f.size)
+			if run < 2 && fileSize(t, dir, f.base) != f.size {
+				t.Fatalf("file %d has %d bytes, want %d", f.base, fileSize(t, dir, f.base), f.size)
 			}
 		}
-		if life%2 == 1 {
-			continue // killed
+		if run%2 == 1 {
+			continue // simulate a kill by not closing the journal
 		}
 		if err := l.Close(); err != nil {
 			t.Fatal(err)
 		}
 		if size := fileSize(t, dir, last.base); size != last.size {
-			t.Fatalf("the closed file has %d bytes, %d were written", size, last.size)
+			t.Fatalf("closed file has %d bytes, want %d", size, last.size)
 		}
 	}
 }
 
 func fileSize(t *testing.T, dir string, base uint64) int64 {
 	t.Helper()
-	f, err := vfs.OS{}.OpenRead(filepath.Join(dir, name(base)))
+	f, err := vfs.OS{}.OpenRead(filepath.Join(dir, fileName(base)))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -25,7 +25,7 @@ type Reader struct {
 	record  Record
 }
 
-const chunk = 256 << 10
+const readChunkBytes = 256 << 10
 
 // NewReader returns a Reader that starts at sequence number from.
 func (l *Log) NewReader(from uint64) *Reader { return &Reader{l: l, wanted: from} }
@@ -42,8 +42,8 @@ func (r *Reader) Close() {
 // the following file, if any, and the log's flushed sequence number.
 func (r *Reader) view(seq uint64) (f, after file, hasAfter bool, flushed uint64) {
 	l := r.l
-	l.state.Lock()
-	defer l.state.Unlock()
+	l.stateMu.Lock()
+	defer l.stateMu.Unlock()
 	i := 0
 	for i+1 < len(l.files) && l.files[i+1].base <= seq {
 		i++
@@ -102,7 +102,7 @@ func (r *Reader) open(base uint64) error {
 		return nil
 	}
 	r.Close()
-	f, err := r.l.o.FS.OpenRead(filepath.Join(r.l.o.Dir, name(base)))
+	f, err := r.l.o.FS.OpenRead(filepath.Join(r.l.o.Dir, fileName(base)))
 	if err != nil {
 		return fmt.Errorf("delivery journal: %w", err)
 	}
@@ -169,7 +169,7 @@ func (r *Reader) fill(n int, size int64) (bool, error) {
 	if len(r.buf)-r.at >= n {
 		return true, nil
 	}
-	more := min(int64(max(chunk, n)), size-r.offset)
+	more := min(int64(max(readChunkBytes, n)), size-r.offset)
 	if int64(len(r.buf)-r.at)+more < int64(n) {
 		return false, nil
 	}
@@ -196,7 +196,7 @@ func (r *Reader) decode(rec []byte) (bool, error) {
 	switch n.Kind {
 	case KindString:
 		if id := d.unsigned("string number"); d.err == nil && id != uint64(len(r.strings)) {
-			return false, fmt.Errorf("%w: string %d defined as number %d", ErrFormat, len(r.strings), id)
+			return false, fmt.Errorf("%w: expected the definition of string %d, got string %d", ErrFormat, len(r.strings), id)
 		}
 		r.strings = append(r.strings, string(d.b))
 		return false, d.err

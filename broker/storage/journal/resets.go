@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// AboutReset is the kind of event recorded when a user or tool resets a consumer group's offsets.
-const AboutReset = "reset"
+// EventKindReset is the kind of event recorded when a user or tool resets a consumer group's offsets.
+const EventKindReset = "reset"
 
 // Reset holds the details of an offset reset event.
 type Reset struct {
@@ -98,7 +98,7 @@ func ResetOf(detail map[string]string) (r Reset, ok bool) {
 
 // Event returns the event that records the reset.
 func (r *Reset) Event(topic, group string) Event {
-	return Event{Kind: AboutReset, Topic: topic, Group: group, Count: 1, Detail: r.Detail()}
+	return Event{Kind: EventKindReset, Topic: topic, Group: group, Count: 1, Detail: r.Detail()}
 }
 
 // effect returns the code of the phrase that describes the direction of the reset.

@@ -12,20 +12,20 @@ func TestResetsAdd(t *testing.T) {
 		one.Moved("broker-a", i, 5, 3)
 		read, ok := ResetOf(one.Detail())
 		if !ok || read != one {
-			t.Fatalf("%+v, want %+v", read, one)
+			t.Fatalf("got %+v, want %+v", read, one)
 		}
 		sum.Add(&read)
 	}
 	sum.By = "ann"
 	if sum.Again != 2000 || sum.Skipped != 500 || sum.Queues != 1000 || sum.Detail()[resetEffect] != "reset-both" {
-		t.Errorf("got %v", sum.Detail())
+		t.Errorf("wrong totals: %v", sum.Detail())
 	}
 	if !strings.HasPrefix(sum.Offsets, "broker-a/0 5→3, broker-a/1 5→3") || !strings.HasSuffix(sum.Offsets,
 		" 5→3, …") ||
 		len(sum.Offsets) > MaxString {
-		t.Errorf("%d bytes: %q", len(sum.Offsets), sum.Offsets)
+		t.Errorf("got offsets of %d bytes, want a truncated list: %q", len(sum.Offsets), sum.Offsets)
 	}
 	if _, ok := ResetOf(map[string]string{"by": "ann"}); ok {
-		t.Error("an event without numbers was read")
+		t.Error("ResetOf accepted details without counts")
 	}
 }

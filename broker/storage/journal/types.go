@@ -13,8 +13,8 @@ const (
 
 // Event kinds that other packages query for. Codes lists all kinds.
 const (
-	AboutTopic    = "topic"
-	DeletedUnread = "deleted-unread" // retention deleted messages that a consumer group had not consumed
+	EventKindTopic         = "topic"
+	EventKindDeletedUnread = "deleted-unread" // retention deleted messages that a consumer group had not consumed
 )
 
 // Detail keys of an UnreadLiteDeleted event, which covers all lite topics of a parent topic. They

@@ -15,7 +15,7 @@ type Store interface {
 	// Put stores size bytes from r. If the object exists, Put leaves it unchanged and returns ErrExists.
 	Put(ctx context.Context, name string, r io.Reader, size int64) error
 	// Get reads size bytes starting at offset from, or to the end if size is negative. It returns
-	// ErrNone if the object does not exist.
+	// ErrNotFound if the object does not exist.
 	Get(ctx context.Context, name string, from, size int64) (io.ReadCloser, error)
 	// List returns the objects directly inside a directory, sorted by name.
 	List(ctx context.Context, folder string) ([]Object, error)
@@ -33,10 +33,10 @@ type Object struct {
 
 // Errors returned by a Store.
 var (
-	ErrExists = errors.New("there is such an object already")
-	ErrNone   = errors.New("there is no such object")
+	ErrExists   = errors.New("object already exists")
+	ErrNotFound = errors.New("object not found")
 	// ErrFull indicates that the store is out of space.
-	ErrFull = errors.New("there is no space left")
+	ErrFull = errors.New("object store is out of space")
 )
 
 // Open opens the store at the given location: either a directory, which is created on the first
@@ -54,12 +54,12 @@ func Open(location string, o S3) (Store, error) {
 		return OpenS3(o)
 	}
 	if scheme, _, ok := strings.Cut(location, "://"); ok {
-		return nil, fmt.Errorf("%s: a folder or s3://BUCKET/PREFIX is possible, not %s", location, scheme)
+		return nil, fmt.Errorf("invalid location %s: must be a directory or s3://BUCKET/PREFIX, not %s", location, scheme)
 	}
 	if location == "" {
-		return nil, errors.New("no folder is named")
+		return nil, errors.New("no directory or bucket specified")
 	}
-	return NewFolder(vfs.OS{}, location), nil
+	return NewDirStore(vfs.OS{}, location), nil
 }
 
 // Read reads a whole object of at most limit bytes.
@@ -71,7 +71,7 @@ func Read(ctx context.Context, s Store, name string, limit int64) ([]byte, error
 	defer r.Close()
 	b, err := io.ReadAll(io.LimitReader(r, limit+1))
 	if err == nil && int64(len(b)) > limit {
-		err = fmt.Errorf("%s has more than %d bytes", name, limit)
+		err = fmt.Errorf("object %s exceeds the size limit of %d bytes", name, limit)
 	}
 	return b, err
 }

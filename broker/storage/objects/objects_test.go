@@ -19,9 +19,10 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// stores are all kinds. A real server with the S3 API is among them when OBJECTS_S3 names an empty s3://BUCKET/PREFIX.
+// stores returns one store of each kind. If OBJECTS_S3 names an empty s3://BUCKET/PREFIX, that bucket is used instead
+// of the fake S3 server.
 func stores(t *testing.T) map[string]Store {
-	out := map[string]Store{"memory": NewFolder(vfs.NewMem(), "store"), "folder": open(t, t.TempDir()+"/new/place")}
+	out := map[string]Store{"memory": NewDirStore(vfs.NewMem(), "store"), "folder": open(t, t.TempDir()+"/new/place")}
 	if real := os.Getenv("OBJECTS_S3"); real != "" {
 		out["real"] = open(t, real)
 		return out
@@ -31,9 +32,9 @@ func stores(t *testing.T) map[string]Store {
 	return out
 }
 
-func open(t *testing.T, place string) Store {
+func open(t *testing.T, location string) Store {
 	t.Helper()
-	s, err := Open(place, S3{})
+	s, err := Open(location, S3{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,33 +49,33 @@ func content(n int) []byte {
 	return b[:n]
 }
 
-func TestAStoreKeepsObjects(t *testing.T) {
+func TestStoreOperations(t *testing.T) {
 	for name, s := range stores(t) {
-		t.Run(name, func(t *testing.T) { keeps(t, s) })
+		t.Run(name, func(t *testing.T) { testStoreOperations(t, s) })
 	}
 }
 
-func keeps(t *testing.T, s Store) {
+func testStoreOperations(t *testing.T, s Store) {
 	ctx := t.Context()
 	list, err := s.List(ctx, "a")
 	if err != nil || len(list) != 0 {
-		t.Fatalf("an empty store has %v, %v", list, err)
+		t.Fatalf("List of an empty store = %v, %v, want no objects", list, err)
 	}
 	_, err = s.Get(ctx, "a/none", 0, -1)
-	if !errors.Is(err, ErrNone) {
-		t.Fatalf("what is not there: %v", err)
+	if !errors.Is(err, ErrNotFound) {
+		t.Fatalf("Get of a missing object: got %v, want ErrNotFound", err)
 	}
 	sizes := []int{0, 1, 1 << 20, partSize + 5}
 	for _, n := range sizes {
 		err := s.Put(ctx, fmt.Sprintf("a/%09d", n), bytes.NewReader(content(n)), int64(n))
 		if err != nil {
-			t.Fatalf("%d bytes: %v", n, err)
+			t.Fatalf("Put of %d bytes: %v", n, err)
 		}
 	}
 	for _, n := range []int{1, partSize + 5} {
 		err = s.Put(ctx, fmt.Sprintf("a/%09d", n), strings.NewReader("x"), 1)
 		if !errors.Is(err, ErrExists) {
-			t.Fatalf("put again: %v", err)
+			t.Fatalf("second Put: got %v, want ErrExists", err)
 		}
 	}
 	err = s.Put(ctx, "ab/other", strings.NewReader("x"), 1)
@@ -83,13 +84,13 @@ func keeps(t *testing.T, s Store) {
 	}
 	list, err = s.List(ctx, "a")
 	if err != nil || len(list) != len(sizes) {
-		t.Fatalf("list: %v, %v", list, err)
+		t.Fatalf("List = %v, %v, want one object per size", list, err)
 	}
 	for i, n := range sizes {
 		if want := (Object{fmt.Sprintf("%09d", n), int64(n)}); list[i] != want {
-			t.Errorf("listed %v, expected %v", list[i], want)
+			t.Errorf("listed %v, want %v", list[i], want)
 		}
-		gives(t, s, n)
+		checkObject(t, s, n)
 	}
 	for range 2 {
 		err = s.Delete(ctx, "a/000000001")
@@ -98,24 +99,24 @@ func keeps(t *testing.T, s Store) {
 		}
 	}
 	_, err = Read(ctx, s, "a/000000001", 9)
-	if !errors.Is(err, ErrNone) {
-		t.Fatalf("deleted: %v", err)
+	if !errors.Is(err, ErrNotFound) {
+		t.Fatalf("Read after Delete: got %v, want ErrNotFound", err)
 	}
 }
 
-func gives(t *testing.T, s Store, n int) {
+func checkObject(t *testing.T, s Store, n int) {
 	t.Helper()
 	name, want := fmt.Sprintf("a/%09d", n), content(n)
 	got, err := Read(t.Context(), s, name, int64(n))
 	if err != nil || !bytes.Equal(got, want) {
-		t.Fatalf("%d of %d bytes, %v", len(got), n, err)
+		t.Fatalf("Read returned %d bytes, want the %d that were stored; error: %v", len(got), n, err)
 	}
 	if n < 2 {
 		return
 	}
 	_, err = Read(t.Context(), s, name, int64(n)-1)
 	if err == nil {
-		t.Error("more than the limit was read")
+		t.Error("Read accepted an object larger than the limit")
 	}
 	r, err := s.Get(t.Context(), name, 3, 7)
 	if err != nil {
@@ -123,43 +124,43 @@ func gives(t *testing.T, s Store, n int) {
 	}
 	got, err = io.ReadAll(r)
 	if err != nil || !bytes.Equal(got, want[3:10]) {
-		t.Errorf("range: %x, %v", got, err)
+		t.Errorf("Get of bytes 3 to 10 returned wrong data: %x, %v", got, err)
 	}
 	r.Close()
 	_, err = s.Get(t.Context(), name, int64(n)-3, 7)
 	if err == nil {
-		t.Error("a range beyond the end was given")
+		t.Error("Get accepted a range past the end of the object")
 	}
 }
 
-// TestAnObjectIsThereAsAWhole: a source that gives less or more than announced, or fails, leaves nothing.
-func TestAnObjectIsThereAsAWhole(t *testing.T) {
+// If the source fails, or is shorter or longer than the declared size, no object is created.
+func TestPutIsAtomic(t *testing.T) {
 	for name, s := range stores(t) {
 		for what, r := range map[string]io.Reader{
 			"short": strings.NewReader("12"), "long": strings.NewReader("1234"),
-			"failing": io.MultiReader(strings.NewReader("12"), failing{}),
+			"failing": io.MultiReader(strings.NewReader("12"), failingReader{}),
 		} {
 			err := s.Put(t.Context(), "whole/b", r, 3)
 			if err == nil {
-				t.Errorf("%s: %s was stored", name, what)
+				t.Errorf("%s: Put succeeded with a %s source", name, what)
 			}
 		}
 		list, err := s.List(t.Context(), "whole")
 		if err != nil || len(list) != 0 {
-			t.Errorf("%s: %v, %v", name, list, err)
+			t.Errorf("%s: List = %v, %v, want no objects", name, list, err)
 		}
 	}
 }
 
-type failing struct{}
+type failingReader struct{}
 
-func (failing) Read([]byte) (int, error) { return 0, errors.New("gone") }
+func (failingReader) Read([]byte) (int, error) { return 0, errors.New("gone") }
 
-// TestAFullFolder says so, and gives back what a part of the object took.
-func TestAFullFolder(t *testing.T) {
+// A Put that runs out of space returns ErrFull and frees the space of the partial object.
+func TestPutOnFullDisk(t *testing.T) {
 	disk := vfs.NewMem()
 	disk.Capacity = 1 << 20
-	s := NewFolder(disk, "store")
+	s := NewDirStore(disk, "store")
 	err := s.Put(t.Context(), "a/b", bytes.NewReader(content(1<<20+1)), 1<<20+1)
 	if !errors.Is(err, ErrFull) {
 		t.Fatalf("%v", err)
@@ -170,10 +171,10 @@ func TestAFullFolder(t *testing.T) {
 	}
 }
 
-// TestWhatAKilledProcessLeft is in no list, and goes after a day.
-func TestWhatAKilledProcessLeft(t *testing.T) {
+// The temporary file of a killed process is never listed, and is removed after a day.
+func TestAbandonedTemporaryFiles(t *testing.T) {
 	disk := vfs.NewMem()
-	s := NewFolder(disk, "store")
+	s := NewDirStore(disk, "store")
 	now := time.Now()
 	s.now = func() time.Time { return now }
 	part := fmt.Sprintf("store/a/b.c.%d-12345678.part", now.Unix())
@@ -187,16 +188,16 @@ func TestWhatAKilledProcessLeft(t *testing.T) {
 		now = now.Add(later)
 		list, err := s.List(t.Context(), "a")
 		if err != nil || len(list) != 0 || !slices.Equal(left, []string{"b.c." + part[12:]}) {
-			t.Fatalf("%v of %v, %v", list, left, err)
+			t.Fatalf("List = %v with files %v on disk, want no objects and the temporary file; error: %v", list, left, err)
 		}
 	}
 	if left, _ := disk.List("store/a"); len(left) != 0 {
-		t.Fatalf("still there: %v", left)
+		t.Fatalf("files left after a day: %v", left)
 	}
 }
 
-// TestAStoreThatAnswersWrongly gives an error in time.
-func TestAStoreThatAnswersWrongly(t *testing.T) {
+// A server that misbehaves causes an error instead of a hang or wrong data.
+func TestMisbehavingS3Server(t *testing.T) {
 	fake := objectstest.New(t)
 	s := open(t, "s3://"+objectstest.Bucket)
 	err := s.Put(t.Context(), "a", strings.NewReader("0123456789"), 10)
@@ -210,7 +211,7 @@ func TestAStoreThatAnswersWrongly(t *testing.T) {
 			r.Header.Del("Range")
 			return false
 		},
-		"says nothing": func(w http.ResponseWriter, r *http.Request) bool {
+		"never responds": func(w http.ResponseWriter, r *http.Request) bool {
 			select {
 			case <-done:
 			case <-r.Context().Done():
@@ -235,7 +236,7 @@ func TestAStoreThatAnswersWrongly(t *testing.T) {
 		},
 	} {
 		fake.SetFault(fault)
-		impatient, err := OpenS3(S3{Bucket: objectstest.Bucket, Patience: 100 * time.Millisecond})
+		impatient, err := OpenS3(S3{Bucket: objectstest.Bucket, Timeout: 100 * time.Millisecond})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -244,25 +245,25 @@ func TestAStoreThatAnswersWrongly(t *testing.T) {
 			_, err = io.ReadAll(r)
 			r.Close()
 		}
-		if err == nil || errors.Is(err, ErrNone) {
-			t.Errorf("%s: %v", what, err)
+		if err == nil || errors.Is(err, ErrNotFound) {
+			t.Errorf("server %s: got %v, want an error other than ErrNotFound", what, err)
 		}
 	}
 }
 
-func TestPlaces(t *testing.T) {
+func TestInvalidLocations(t *testing.T) {
 	t.Setenv("AWS_ENDPOINT_URL_S3", "127.0.0.1:9000")
-	for place, want := range map[string]string{
-		"": "no folder", "ftp://host/x": "not ftp", "s3://": "no bucket", "s3://b/x": "a URL like",
+	for location, want := range map[string]string{
+		"": "no directory", "ftp://host/x": "not ftp", "s3://": "missing bucket", "s3://b/x": "a URL like",
 	} {
-		_, err := Open(place, S3{})
+		_, err := Open(location, S3{})
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v, expected %q", place, err, want)
+			t.Errorf("Open(%q): got %v, want an error containing %q", location, err, want)
 		}
 	}
 	objectstest.New(t)
 	err := open(t, "s3://other/x").Put(context.Background(), "a", strings.NewReader("x"), 1)
-	if err == nil || !strings.Contains(err.Error(), "no bucket other") {
+	if err == nil || !strings.Contains(err.Error(), "bucket other does not exist") {
 		t.Errorf("%v", err)
 	}
 }

@@ -32,8 +32,8 @@ type S3 struct {
 	Region string
 	// Addressing is path (endpoint/bucket), virtual (bucket.endpoint) or auto, which is the default.
 	Addressing string
-	// Patience is how long a connection may stall before it times out. The default is one minute.
-	Patience time.Duration
+	// Timeout is how long a connection may stall before it times out. The default is one minute.
+	Timeout time.Duration
 }
 
 type s3Store struct {
@@ -44,25 +44,25 @@ type s3Store struct {
 
 const (
 	defaultTimeout = time.Minute
-	amazon         = "https://s3.amazonaws.com"
+	amazonEndpoint = "https://s3.amazonaws.com"
 	// Objects larger than partSize are uploaded in parts of this size, each with a checksum.
-	partSize = 16 << 20
-	tries    = 5
+	partSize    = 16 << 20
+	maxAttempts = 5
 )
 
 // OpenS3 returns a Store for a bucket. It does not contact the server.
 func OpenS3(o S3) (Store, error) {
 	if o.Bucket == "" {
-		return nil, errors.New("s3://BUCKET/PREFIX: no bucket is named")
+		return nil, errors.New("missing bucket name: use s3://BUCKET/PREFIX")
 	}
-	if o.Patience == 0 {
-		o.Patience = defaultTimeout
+	if o.Timeout == 0 {
+		o.Timeout = defaultTimeout
 	}
 	o.Prefix = strings.Trim(o.Prefix, "/")
-	o.Endpoint = cmp.Or(o.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), amazon)
+	o.Endpoint = cmp.Or(o.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), amazonEndpoint)
 	at, err := url.Parse(o.Endpoint)
 	if err != nil || at.Host == "" || at.Scheme != "http" && at.Scheme != "https" {
-		return nil, fmt.Errorf("endpoint %q: a URL like https://s3.example.com is needed", o.Endpoint)
+		return nil, fmt.Errorf("invalid endpoint %q: must be a URL like https://s3.example.com", o.Endpoint)
 	}
 	region, lookup, err := o.resolve(at.Hostname())
 	if err != nil {
@@ -75,7 +75,7 @@ func OpenS3(o S3) (Store, error) {
 	client, err := minio.New(at.Host, &minio.Options{
 		Creds: credentials.NewChainCredentials([]credentials.Provider{
 			&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}}),
-		Secure: at.Scheme == "https", Region: region, BucketLookup: lookup, MaxRetries: tries, Transport: transport,
+		Secure: at.Scheme == "https", Region: region, BucketLookup: lookup, MaxRetries: maxAttempts, Transport: transport,
 	})
 	if err != nil {
 		return nil, err
@@ -89,7 +89,7 @@ func (o *S3) transport(secure bool) (*http.Transport, error) {
 	if err != nil {
 		return nil, err
 	}
-	dial, timeout := t.DialContext, o.Patience
+	dial, timeout := t.DialContext, o.Timeout
 	t.ResponseHeaderTimeout = timeout
 	t.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 		c, err := dial(ctx, network, address)
@@ -131,9 +131,9 @@ func (s *s3Store) translateError(name string, err error) error {
 	r := minio.ToErrorResponse(err)
 	switch {
 	case r.Code == "NoSuchBucket":
-		return fmt.Errorf("there is no bucket %s at %s", s.Bucket, s.Endpoint)
+		return fmt.Errorf("bucket %s does not exist at %s", s.Bucket, s.Endpoint)
 	case r.StatusCode == http.StatusNotFound || r.Code == "NoSuchKey":
-		return fmt.Errorf("%s: %w", name, ErrNone)
+		return fmt.Errorf("%s: %w", name, ErrNotFound)
 	case r.StatusCode == http.StatusPreconditionFailed || r.StatusCode == http.StatusConflict:
 		return ErrExists
 	case r.StatusCode == http.StatusInsufficientStorage || r.Code == "XMinioStorageFull" || r.Code == "QuotaExceeded":
@@ -149,7 +149,7 @@ func (s *s3Store) Put(ctx context.Context, name string, r io.Reader, size int64)
 		return ErrExists
 	}
 	err = s.translateError(name, err)
-	if !errors.Is(err, ErrNone) {
+	if !errors.Is(err, ErrNotFound) {
 		return err
 	}
 	opts := minio.PutObjectOptions{ContentType: "application/octet-stream", SendContentMd5: true, PartSize: partSize}
@@ -162,7 +162,7 @@ func (s *s3Store) Put(ctx context.Context, name string, r io.Reader, size int64)
 		return err
 	}
 	if int64(len(b)) != size {
-		return fmt.Errorf("%d bytes came, %d were announced", len(b), size)
+		return fmt.Errorf("read %d bytes from the source, expected %d", len(b), size)
 	}
 	opts.SetMatchETagExcept("*")
 	_, err = s.client.PutObject(ctx, s.Bucket, s.key(name), bytes.NewReader(b), size, opts)
@@ -194,21 +194,21 @@ func (s *s3Store) Get(ctx context.Context, name string, from, size int64) (io.Re
 		return nil, s.translateError(name, err)
 	}
 	if size > 0 && info.Size != size {
-		return nil, errors.Join(fmt.Errorf("%s: %s answers with %d bytes, wanted are %d", name, s.Endpoint, info.Size,
+		return nil, errors.Join(fmt.Errorf("%s: %s returned %d bytes, expected %d", name, s.Endpoint, info.Size,
 			size), body.Close())
 	}
 	return body, nil
 }
 
 // List implements Store.
-func (s *s3Store) List(ctx context.Context, folder string) ([]Object, error) {
+func (s *s3Store) List(ctx context.Context, directory string) ([]Object, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var out []Object
-	prefix := s.key(folder) + "/"
+	prefix := s.key(directory) + "/"
 	for o := range s.client.ListObjectsIter(ctx, s.Bucket, minio.ListObjectsOptions{Prefix: prefix}) {
 		if o.Err != nil {
-			return nil, s.translateError(folder, o.Err)
+			return nil, s.translateError(directory, o.Err)
 		}
 		name := strings.TrimPrefix(o.Key, prefix)
 		if name != "" && !strings.HasSuffix(name, "/") {
@@ -221,7 +221,7 @@ func (s *s3Store) List(ctx context.Context, folder string) ([]Object, error) {
 // Delete implements Store.
 func (s *s3Store) Delete(ctx context.Context, name string) error {
 	err := s.translateError(name, s.client.RemoveObject(ctx, s.Bucket, s.key(name), minio.RemoveObjectOptions{}))
-	if errors.Is(err, ErrNone) {
+	if errors.Is(err, ErrNotFound) {
 		return nil
 	}
 	return err

@@ -22,7 +22,7 @@ var virtualHostOnly = regexp.MustCompile(`^(?:(?:s3\.)?oss-([a-z0-9-]+?)(?:-inte
 func (o *S3) setQuery(query string) error {
 	values, err := url.ParseQuery(query)
 	if err != nil {
-		return fmt.Errorf("options of bucket %s: %w", o.Bucket, err)
+		return fmt.Errorf("invalid options for bucket %s: %w", o.Bucket, err)
 	}
 	options := map[string]*string{"endpoint": &o.Endpoint, "region": &o.Region, "addressing": &o.Addressing}
 	for name := range values {
@@ -42,7 +42,7 @@ func (o *S3) resolve(host string) (region string, style minio.BucketLookupType, 
 	switch m := virtualHostOnly.FindStringSubmatch(strings.ToLower(host)); {
 	case m != nil:
 		region, style = cmp.Or(region, m[1]+m[2]+m[3]), minio.BucketLookupDNS
-	case o.Endpoint == amazon:
+	case o.Endpoint == amazonEndpoint:
 		style = minio.BucketLookupAuto // the bucket may be in another region than the profile's
 	default:
 		region, style = cmp.Or(region, awsProfile()["region"], "us-east-1"), minio.BucketLookupPath

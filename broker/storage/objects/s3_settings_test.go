@@ -42,7 +42,7 @@ func TestAddressingAndRegion(t *testing.T) {
 	}
 	for query, want := range map[string]string{"addressing=dns": "auto, path or virtual", "regoin=x": "regoin"} {
 		if _, err := Open("s3://logs?"+query, S3{}); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", query, err)
+			t.Errorf("%s: got %v, want an error about the invalid option", query, err)
 		}
 	}
 }

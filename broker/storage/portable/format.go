@@ -75,10 +75,10 @@ func (s Segment) header() []byte {
 func Parse(b []byte) (Segment, error) {
 	le := binary.LittleEndian
 	if len(b) < HeaderSize || le.Uint64(b) != magic {
-		return Segment{}, fmt.Errorf("%w: it has no header", ErrDamaged)
+		return Segment{}, fmt.Errorf("%w: missing header", ErrDamaged)
 	}
 	if le.Uint32(b[60:]) != crc32.Checksum(b[:60], castagnoli) {
-		return Segment{}, fmt.Errorf("%w: checksum of the header", ErrDamaged)
+		return Segment{}, fmt.Errorf("%w: header checksum mismatch", ErrDamaged)
 	}
 	return Segment{First: le.Uint64(b[8:]), Last: le.Uint64(b[16:]), Pos: int64(le.Uint64(b[24:])),
 		End: int64(le.Uint64(b[32:])), TermBefore: le.Uint64(b[40:])}, nil
@@ -117,8 +117,8 @@ func decode(b []byte, seed uint32) (recordHeader, error) {
 	le := binary.LittleEndian
 	h := recordHeader{sum: le.Uint32(b), chain: le.Uint32(b[4:]), length: le.Uint32(b[8:]), dataSum: le.Uint32(b[12:])}
 	h.Term, h.Index, h.Pos, h.Type = le.Uint64(b[16:]), le.Uint64(b[24:]), int64(le.Uint64(b[32:])), b[45]
-	if h.sum != headerSum(b, seed) || b[44] != kindEntry || h.length > seglog.DataMax {
-		return h, fmt.Errorf("%w: header of a record", ErrDamaged)
+	if h.sum != headerSum(b, seed) || b[44] != kindEntry || h.length > seglog.MaxDataBytes {
+		return h, fmt.Errorf("%w: invalid record header", ErrDamaged)
 	}
 	return h, nil
 }

@@ -14,11 +14,11 @@ import (
 
 const readChunkBytes = 1 << 20
 
-// Of returns the Segment for entries first through last, which must be committed. It is safe to
+// SegmentOf returns the Segment for entries first through last, which must be committed. It is safe to
 // call from any goroutine.
-func Of(log *seglog.Log, first, last uint64) (Segment, error) {
+func SegmentOf(log *seglog.Log, first, last uint64) (Segment, error) {
 	if first == 0 || last < first {
-		return Segment{}, fmt.Errorf("entries %d to %d are no segment", first, last)
+		return Segment{}, fmt.Errorf("invalid entry range %d to %d", first, last)
 	}
 	s := Segment{First: first, Last: last}
 	var err error
@@ -66,23 +66,23 @@ func Write(w io.Writer, log *seglog.Log, s Segment) error {
 	return o.End()
 }
 
-// Piece returns an encoded segment that starts at entry first and ends at entry last or after
-// roughly about bytes, whichever comes first. It contains at least one entry.
-func Piece(log *seglog.Log, first, last uint64, about int) ([]byte, error) {
-	var some []seglog.Record
-	next, err := log.ReadThrough(first, last, about, func(r seglog.Record) error {
+// EncodeChunk returns an encoded segment that starts at entry first and ends at entry last or after roughly sizeHint
+// bytes, whichever comes first. It contains at least one entry.
+func EncodeChunk(log *seglog.Log, first, last uint64, sizeHint int) ([]byte, error) {
+	var records []seglog.Record
+	next, err := log.ReadThrough(first, last, sizeHint, func(r seglog.Record) error {
 		r.Data = slices.Clone(r.Data)
-		some = append(some, r)
+		records = append(records, r)
 		return nil
 	})
-	if err == nil && len(some) == 0 {
+	if err == nil && len(records) == 0 {
 		err = seglog.ErrUnavailable
 	}
 	if err != nil {
 		return nil, err
 	}
-	end := some[len(some)-1]
-	s := Segment{First: first, Last: next - 1, Pos: some[0].Pos, End: end.Pos + seglog.RecordSize(len(end.Data))}
+	end := records[len(records)-1]
+	s := Segment{First: first, Last: next - 1, Pos: records[0].Pos, End: end.Pos + seglog.RecordSize(len(end.Data))}
 	if first > 1 {
 		s.TermBefore, err = termBefore(log, first)
 		if err != nil {
@@ -91,7 +91,7 @@ func Piece(log *seglog.Log, first, last uint64, about int) ([]byte, error) {
 	}
 	out := bytes.NewBuffer(make([]byte, 0, s.Size()))
 	w, err := NewWriter(out, s)
-	for _, r := range some {
+	for _, r := range records {
 		err = errors.Join(err, w.Entry(r))
 	}
 	return out.Bytes(), errors.Join(err, w.End())
@@ -116,7 +116,7 @@ func NewWriter(w io.Writer, s Segment) (*Writer, error) {
 // Entry writes the next entry.
 func (o *Writer) Entry(r seglog.Record) error {
 	if r.Index != o.index || r.Pos != o.pos {
-		return fmt.Errorf("entry %d at position %d comes, expected is %d at %d", r.Index, r.Pos, o.index, o.pos)
+		return fmt.Errorf("got entry %d at position %d, expected entry %d at position %d", r.Index, r.Pos, o.index, o.pos)
 	}
 	size := seglog.RecordSize(len(r.Data))
 	o.buf = slices.Grow(o.buf[:0], int(size))[:size]
@@ -132,7 +132,7 @@ func (o *Writer) Entry(r seglog.Record) error {
 // End returns an error unless exactly the segment's entries have been written.
 func (o *Writer) End() error {
 	if o.index != o.s.Last+1 || o.pos != o.s.End {
-		return fmt.Errorf("entries %d to %d should end at position %d; written are those before %d, up to position %d",
+		return fmt.Errorf("entries %d to %d should end at position %d, but writing stopped before entry %d at position %d",
 			o.s.First, o.s.Last, o.s.End, o.index, o.pos)
 	}
 	return nil
@@ -168,7 +168,7 @@ func Read(r io.Reader, entry func(seglog.Record) error) (Segment, error) {
 	}
 	_, err = in.ReadByte()
 	if err == nil || c.pos != s.End {
-		return s, fmt.Errorf("%w: it does not end with entry %d", ErrDamaged, s.Last)
+		return s, fmt.Errorf("%w: it should end after entry %d", ErrDamaged, s.Last)
 	}
 	if !errors.Is(err, io.EOF) {
 		return s, err
@@ -191,7 +191,7 @@ func (c *reader) next(index uint64) (seglog.Record, error) {
 	}
 	h, err := decode(b[:], c.seed)
 	if err == nil && (h.chain != c.chain || h.Index != index || h.Pos != c.pos) {
-		err = fmt.Errorf("%w: entry %d does not follow the one before", ErrDamaged, index)
+		err = fmt.Errorf("%w: entry %d does not follow the previous entry", ErrDamaged, index)
 	}
 	if err != nil {
 		return h.Record, err
@@ -205,7 +205,7 @@ func (c *reader) next(index uint64) (seglog.Record, error) {
 	}
 	for _, b := range c.buf[h.length:] {
 		if b != 0 {
-			return h.Record, fmt.Errorf("%w: bytes behind entry %d", ErrDamaged, index)
+			return h.Record, fmt.Errorf("%w: nonzero padding after entry %d", ErrDamaged, index)
 		}
 	}
 	h.Data = c.buf[:h.length]
@@ -215,7 +215,7 @@ func (c *reader) next(index uint64) (seglog.Record, error) {
 
 func (h *recordHeader) check() error {
 	if crc32.Checksum(h.Data, castagnoli) != h.dataSum {
-		return fmt.Errorf("%w: data of entry %d", ErrDamaged, h.Index)
+		return fmt.Errorf("%w: data checksum mismatch in entry %d", ErrDamaged, h.Index)
 	}
 	return nil
 }
@@ -224,7 +224,7 @@ func (h *recordHeader) check() error {
 func readFull(r io.Reader, b []byte) error {
 	_, err := io.ReadFull(r, b)
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return fmt.Errorf("%w: it ends too early", ErrDamaged)
+		return fmt.Errorf("%w: unexpected end of file", ErrDamaged)
 	}
 	return err
 }
@@ -232,7 +232,7 @@ func readFull(r io.Reader, b []byte) error {
 // Entry reads the entry whose record starts at position pos, using two range reads.
 func (s Segment) Entry(r io.ReaderAt, pos int64) (seglog.Record, error) {
 	if pos < s.Pos || pos >= s.End {
-		return seglog.Record{}, fmt.Errorf("position %d is not in entries %d to %d", pos, s.First, s.Last)
+		return seglog.Record{}, fmt.Errorf("position %d is outside the segment of entries %d to %d", pos, s.First, s.Last)
 	}
 	var b [seglog.RecordHeaderSize]byte
 	err := readFull(io.NewSectionReader(r, s.Offset(pos), int64(len(b))), b[:])
@@ -241,7 +241,7 @@ func (s Segment) Entry(r io.ReaderAt, pos int64) (seglog.Record, error) {
 	}
 	h, err := decode(b[:], s.seed())
 	if err == nil && h.Pos != pos {
-		err = fmt.Errorf("%w: entry %d says position %d and stands at %d", ErrDamaged, h.Index, h.Pos, pos)
+		err = fmt.Errorf("%w: entry %d records position %d but was read at position %d", ErrDamaged, h.Index, h.Pos, pos)
 	}
 	if err != nil {
 		return h.Record, err
@@ -263,7 +263,7 @@ func Append(log *seglog.Log, r seglog.Record) error {
 	r.Data = slices.Clone(r.Data) // the log may hold the data until its next flush
 	pos, err := log.Append(r.Entry)
 	if err == nil && pos != r.Pos {
-		err = fmt.Errorf("entry %d came to position %d, and was at %d", r.Index, pos, r.Pos)
+		err = fmt.Errorf("entry %d was appended at position %d, but its original position is %d", r.Index, pos, r.Pos)
 	}
 	return err
 }

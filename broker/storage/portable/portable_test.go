@@ -13,9 +13,9 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-func member(t *rapid.T, begin seglog.Begin) *seglog.Log {
+func newLog(t *rapid.T, begin seglog.Begin) *seglog.Log {
 	l, err := seglog.Open(vfs.NewMem(), "log",
-		seglog.Options{SegmentBytes: seglog.SegmentBytesMin, Foreground: true, Begin: begin})
+		seglog.Options{SegmentBytes: seglog.MinSegmentBytes, Foreground: true, Begin: begin})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,7 +29,7 @@ func must(t *rapid.T, err error) {
 	}
 }
 
-// entries are what all members have.
+// entries returns n random entries.
 func entries(rng *rand.Rand, n int) []seglog.Entry {
 	out := make([]seglog.Entry, n)
 	term := uint64(1)
@@ -44,7 +44,8 @@ func entries(rng *rand.Rand, n int) []seglog.Entry {
 	return out
 }
 
-// fill has a member write them its own way: with votes of its own, and segments that end where others' do not.
+// fill appends the entries to a replica's log, and inserts votes and segment boundaries at random so that each
+// replica's files differ.
 func fill(t *rapid.T, l *seglog.Log, all []seglog.Entry, rng *rand.Rand) {
 	for i, e := range all {
 		if rng.IntN(5) == 0 {
@@ -59,12 +60,12 @@ func fill(t *rapid.T, l *seglog.Log, all []seglog.Entry, rng *rand.Rand) {
 	must(t, l.Sync())
 }
 
-// TestAnyMemberGivesTheSameBytes, of any entries that both have.
-func TestAnyMemberGivesTheSameBytes(t *testing.T) {
+// Two replicas encode the same range of entries to identical bytes, even though their segment files differ.
+func TestReplicasEncodeIdentically(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rng := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 1))
 		all := entries(rng, 2+rng.IntN(60))
-		one, other := member(t, seglog.Begin{}), member(t, seglog.Begin{})
+		one, other := newLog(t, seglog.Begin{}), newLog(t, seglog.Begin{})
 		fill(t, one, all, rng)
 		fill(t, other, all, rng)
 		_, err := other.DropBefore(uint64(rng.IntN(len(all))))
@@ -74,45 +75,46 @@ func TestAnyMemberGivesTheSameBytes(t *testing.T) {
 		last := first + uint64(rng.IntN(len(all)-int(first)+1))
 		a, b := write(t, one, first, last), write(t, other, first, last)
 		if !bytes.Equal(a, b) {
-			t.Fatalf("entries %d to %d of %d differ", first, last, len(all))
+			t.Fatalf("the replicas encode entries %d to %d (of %d) differently", first, last, len(all))
 		}
 	})
 }
 
 func write(t *rapid.T, l *seglog.Log, first, last uint64) []byte {
-	s, err := Of(l, first, last)
+	s, err := SegmentOf(l, first, last)
 	must(t, err)
 	var out bytes.Buffer
 	must(t, Write(&out, l, s))
 	if int64(out.Len()) != s.Size() {
-		t.Fatalf("%d bytes, announced were %d", out.Len(), s.Size())
+		t.Fatalf("wrote %d bytes, but Size returns %d", out.Len(), s.Size())
 	}
 	return out.Bytes()
 }
 
-// TestALogMadeOfSegmentsHasTheSameEntries, with their terms and positions, wherever the segments were divided.
-func TestALogMadeOfSegmentsHasTheSameEntries(t *testing.T) {
+// A log restored from portable segments has the same entries, terms and positions as the original, however the entries
+// were split into segments.
+func TestRestoredLogMatchesOriginal(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rng := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 1))
 		all := entries(rng, 2+rng.IntN(60))
-		source := member(t, seglog.Begin{})
+		source := newLog(t, seglog.Begin{})
 		fill(t, source, all, rng)
 		from := 1 + uint64(rng.IntN(len(all)))
-		var made *seglog.Log
+		var restored *seglog.Log
 		for next := from; next <= uint64(len(all)); {
 			last := next + uint64(rng.IntN(len(all)-int(next)+1))
 			stored := write(t, source, next, last)
 			s, err := Parse(stored)
 			must(t, err)
-			if made == nil {
-				made = member(t, s.Begin(7))
+			if restored == nil {
+				restored = newLog(t, s.Begin(7))
 			}
 			_, err = Read(bytes.NewReader(stored), func(r seglog.Record) error {
 				alone, err := s.Entry(bytes.NewReader(stored), r.Pos)
 				if err == nil && (alone.Index != r.Index || !bytes.Equal(alone.Data, r.Data)) {
-					err = fmt.Errorf("entry %d, read alone, differs", r.Index)
+					err = fmt.Errorf("Entry and Read disagree on entry %d", r.Index)
 				}
-				return errors.Join(err, Append(made, r))
+				return errors.Join(err, Append(restored, r))
 			})
 			must(t, err)
 			next = last + 1
@@ -123,29 +125,29 @@ func TestALogMadeOfSegmentsHasTheSameEntries(t *testing.T) {
 				break
 			}
 		}
-		must(t, made.Sync())
-		same(t, source, made, from)
-		if made.Segments()[0].Seq != 7 {
-			t.Fatalf("begins with segment %d", made.Segments()[0].Seq)
+		must(t, restored.Sync())
+		checkSameEntries(t, source, restored, from)
+		if restored.Segments()[0].Seq != 7 {
+			t.Fatalf("first segment number = %d, want 7", restored.Segments()[0].Seq)
 		}
 	})
 }
 
-func same(t *rapid.T, source, made *seglog.Log, from uint64) {
-	if made.FirstIndex() != from || made.LastIndex() != source.LastIndex() || made.EndPos() != source.EndPos() {
-		t.Fatalf("made of entries %d to %d up to position %d, expected %d to %d up to %d", made.FirstIndex(),
-			made.LastIndex(), made.EndPos(), from, source.LastIndex(), source.EndPos())
+func checkSameEntries(t *rapid.T, source, restored *seglog.Log, from uint64) {
+	if restored.FirstIndex() != from || restored.LastIndex() != source.LastIndex() || restored.EndPos() != source.EndPos() {
+		t.Fatalf("restored log has entries %d to %d and ends at position %d, want %d to %d and %d", restored.FirstIndex(),
+			restored.LastIndex(), restored.EndPos(), from, source.LastIndex(), source.EndPos())
 	}
-	for _, seg := range made.Segments() {
-		must(t, made.Verify(seg.Seq))
+	for _, seg := range restored.Segments() {
+		must(t, restored.Verify(seg.Seq))
 	}
 	if from > 1 {
 		a, err := source.Term(from - 1)
 		must(t, err)
-		b, err := made.Term(from - 1)
+		b, err := restored.Term(from - 1)
 		must(t, err)
 		if a != b {
-			t.Fatalf("term before the first entry is %d, expected %d", b, a)
+			t.Fatalf("term before the first entry = %d, want %d", b, a)
 		}
 	}
 	var want []seglog.Record
@@ -155,23 +157,23 @@ func same(t *rapid.T, source, made *seglog.Log, from uint64) {
 		return nil
 	})
 	must(t, err)
-	_, err = made.Read(from, 1<<30, func(r seglog.Record) error {
+	_, err = restored.Read(from, 1<<30, func(r seglog.Record) error {
 		w := want[r.Index-from]
 		if r.Index != w.Index || r.Term != w.Term || r.Type != w.Type || r.Pos != w.Pos ||
 			!bytes.Equal(r.Data, w.Data) {
-			return fmt.Errorf("entry %d differs", r.Index)
+			return fmt.Errorf("restored entry %d differs from the original", r.Index)
 		}
 		return nil
 	})
 	must(t, err)
 }
 
-// TestEachDamageIsFound: a flipped bit anywhere, an end that is missing, bytes behind the end.
-func TestEachDamageIsFound(t *testing.T) {
+// Read detects a flipped bit, nonzero padding, truncation and trailing bytes.
+func TestCorruptionIsDetected(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rng := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 1))
 		all := entries(rng, 1+rng.IntN(5))
-		l := member(t, seglog.Begin{})
+		l := newLog(t, seglog.Begin{})
 		fill(t, l, all, rng)
 		good := write(t, l, 1, uint64(len(all)))
 		_, err := Read(bytes.NewReader(good), nil)
@@ -189,14 +191,14 @@ func TestEachDamageIsFound(t *testing.T) {
 			"end": good[:rng.IntN(len(good))], "more": append(bytes.Clone(good), 0)} {
 			_, err := Read(bytes.NewReader(b), nil)
 			if !errors.Is(err, ErrDamaged) {
-				t.Fatalf("%s: %v", what, err)
+				t.Fatalf("%s: got %v, want ErrDamaged", what, err)
 			}
 		}
 	})
 }
 
-// TestTheFormat is what is stored in backups: it may only change with the magic.
-func TestTheFormat(t *testing.T) {
+// Backups are stored in this format, so any change to it requires a new magic number.
+func TestFormatIsStable(t *testing.T) {
 	s := Segment{First: 2, Last: 2, Pos: 56, End: 112, TermBefore: 3}
 	r := seglog.Record{Entry: seglog.Entry{Index: 2, Term: 4, Type: 1, Data: []byte("hello")}, Pos: 56}
 	var out bytes.Buffer
@@ -211,6 +213,6 @@ func TestTheFormat(t *testing.T) {
 		"000000000000000000000000eaf97e31" + // header
 		"9455f205eaf97e31050000004cbb719a040000000000000002000000000000003800000000000000000000000101000068656c6c6f000000"
 	if got := fmt.Sprintf("%x", out.Bytes()); got != want {
-		t.Errorf("%s, expected %s", got, want)
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

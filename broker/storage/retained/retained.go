@@ -22,15 +22,15 @@ const (
 	tableEntryBytes = 16
 	tailBytes       = 40
 	maxBufferBytes  = 1 << 20
-	// MessagesMax is the maximum number of messages in a file. No segment can hold more.
-	MessagesMax = 1 << 26
+	// MaxMessages is the maximum number of messages in a file. No segment can hold more.
+	MaxMessages = 1 << 26
 )
 
-// ErrNone indicates that the file has no message at the requested position.
-var ErrNone = errors.New("kept: no message there")
+// ErrNotFound indicates that the file has no message at the requested position.
+var ErrNotFound = errors.New("no retained message at this position")
 
 // ErrDamaged indicates that a file is corrupt.
-var ErrDamaged = errors.New("kept: damaged")
+var ErrDamaged = errors.New("retained message file is damaged")
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
@@ -149,7 +149,7 @@ func (f *File) read() (err error) {
 	}
 	le, tail := binary.LittleEndian, make([]byte, tailBytes)
 	if f.Bytes < tailBytes {
-		return fmt.Errorf("%w: %d bytes", ErrDamaged, f.Bytes)
+		return fmt.Errorf("%w: too short (%d bytes)", ErrDamaged, f.Bytes)
 	}
 	_, err = f.file.ReadAt(tail, f.Bytes-tailBytes)
 	if err != nil {
@@ -157,8 +157,8 @@ func (f *File) read() (err error) {
 	}
 	n := int64(le.Uint64(tail[24:]))
 	f.end = f.Bytes - tailBytes - n*tableEntryBytes
-	if le.Uint64(tail) != magic || n < 0 || n > MessagesMax || f.end < 0 {
-		return fmt.Errorf("%w: tail", ErrDamaged)
+	if le.Uint64(tail) != magic || n < 0 || n > MaxMessages || f.end < 0 {
+		return fmt.Errorf("%w: invalid tail", ErrDamaged)
 	}
 	table := make([]byte, n*tableEntryBytes, n*tableEntryBytes+tailBytes)
 	_, err = f.file.ReadAt(table, f.end)
@@ -167,7 +167,7 @@ func (f *File) read() (err error) {
 	}
 	f.Sum = crc32.Update(crc32.Checksum(table, castagnoli), castagnoli, tail[:32])
 	if le.Uint64(tail[32:]) != uint64(f.Sum) {
-		return fmt.Errorf("%w: checksum of the table", ErrDamaged)
+		return fmt.Errorf("%w: table checksum mismatch", ErrDamaged)
 	}
 	f.Segment, f.Ended = le.Uint64(tail[8:]), int64(le.Uint64(tail[16:]))
 	f.locations = make([]location, n)
@@ -178,7 +178,7 @@ func (f *File) read() (err error) {
 		table = table[tableEntryBytes:]
 	}
 	if at != f.end {
-		return fmt.Errorf("%w: its messages have %d bytes, the table says %d", ErrDamaged, f.end, at)
+		return fmt.Errorf("%w: the messages take %d bytes, but the sizes in the table add up to %d", ErrDamaged, f.end, at)
 	}
 	return nil
 }
@@ -201,12 +201,12 @@ func (f *File) Len() int { return len(f.locations) }
 func (f *File) find(pos int64) (p location, size int64, err error) {
 	i := sort.Search(len(f.locations), func(i int) bool { return f.locations[i].pos > pos }) - 1
 	if i < 0 {
-		return p, 0, ErrNone
+		return p, 0, ErrNotFound
 	}
 	p = f.locations[i]
 	size = f.size(i)
 	if pos >= p.pos+size {
-		return p, 0, ErrNone
+		return p, 0, ErrNotFound
 	}
 	return p, size, nil
 }
@@ -233,7 +233,7 @@ func (f *File) ReadAt(p []byte, pos int64) error {
 		return err
 	}
 	if last.pos-first.pos != last.at-first.at {
-		return ErrNone // part of the range was not retained
+		return ErrNotFound // part of the range was not retained
 	}
 	_, err = f.file.ReadAt(p, first.at+pos-first.pos)
 	return err
@@ -246,7 +246,7 @@ func (f *File) Message(pos int64) ([]byte, error) {
 		return nil, err
 	}
 	if p.pos != pos {
-		return nil, ErrNone
+		return nil, ErrNotFound
 	}
 	return f.message(p, size)
 }
@@ -258,7 +258,7 @@ func (f *File) message(p location, size int64) ([]byte, error) {
 		return nil, err
 	}
 	if crc32.Checksum(b, castagnoli) != p.sum {
-		return nil, fmt.Errorf("%w: checksum of the message at position %d", ErrDamaged, p.pos)
+		return nil, fmt.Errorf("%w: checksum mismatch in the message at position %d", ErrDamaged, p.pos)
 	}
 	return b, nil
 }
@@ -277,8 +277,8 @@ func (f *File) Each(do func(pos int64, message []byte) error) error {
 	return nil
 }
 
-// Raw fills p from file offset off, as opposed to a log position.
-func (f *File) Raw(p []byte, off int64) error {
+// ReadRaw fills p from file offset off, as opposed to a log position.
+func (f *File) ReadRaw(p []byte, off int64) error {
 	_, err := f.file.ReadAt(p, off)
 	return err
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// written is a file with messages at positions 100 and 103, side by side, and 1000.
-func written(t testing.TB) (*vfs.Mem, *File) {
+// newTestFile returns a file with two adjacent messages at positions 100 and 103, and a third at 1000.
+func newTestFile(t testing.TB) (*vfs.Mem, *File) {
 	t.Helper()
 	fs := vfs.NewMem()
 	w, err := Create(fs, "log/1.dlq")
@@ -35,18 +35,18 @@ func written(t testing.TB) (*vfs.Mem, *File) {
 }
 
 func TestMessagesKeepTheirPositions(t *testing.T) {
-	_, f := written(t)
+	_, f := newTestFile(t)
 	if f.Segment != 1 || f.Ended != 77 || f.Len() != 3 {
-		t.Errorf("segment %d, ended %d, %d messages", f.Segment, f.Ended, f.Len())
+		t.Errorf("got segment %d, end time %d and %d messages, want 1, 77 and 3", f.Segment, f.Ended, f.Len())
 	}
 	for pos, want := range map[int64]string{100: "one", 103: "two", 1000: "three"} {
 		if got, err := f.Message(pos); err != nil || string(got) != want {
-			t.Errorf("at %d: %q %v", pos, got, err)
+			t.Errorf("Message(%d) = %q, %v, want the message added there", pos, got, err)
 		}
 	}
 	for _, pos := range []int64{0, 99, 101, 106, 999, 1001, 1005} {
-		if got, err := f.Message(pos); !errors.Is(err, ErrNone) {
-			t.Errorf("at %d: %q %v", pos, got, err)
+		if got, err := f.Message(pos); !errors.Is(err, ErrNotFound) {
+			t.Errorf("Message(%d) = %q, %v, want ErrNotFound", pos, got, err)
 		}
 	}
 	var all []string
@@ -56,9 +56,9 @@ func TestMessagesKeepTheirPositions(t *testing.T) {
 	}
 }
 
-// What stood side by side in the log can be read in one go; what is not there cannot.
-func TestBytesAreReadAsInTheLog(t *testing.T) {
-	_, f := written(t)
+// One read may span messages that were adjacent in the log. It fails if part of the range was not retained.
+func TestReadAt(t *testing.T) {
+	_, f := newTestFile(t)
 	for _, c := range []struct {
 		pos  int64
 		size int
@@ -69,17 +69,17 @@ func TestBytesAreReadAsInTheLog(t *testing.T) {
 	} {
 		p := make([]byte, c.size)
 		err := f.ReadAt(p, c.pos)
-		if c.want == "" && !errors.Is(err, ErrNone) || c.want != "" && (err != nil || string(p) != c.want) {
-			t.Errorf("%d bytes at %d: %q %v", c.size, c.pos, p, err)
+		if c.want == "" && !errors.Is(err, ErrNotFound) || c.want != "" && (err != nil || string(p) != c.want) {
+			t.Errorf("reading %d bytes at position %d returned %q, %v", c.size, c.pos, p, err)
 		}
 	}
 }
 
-// Each flipped bit is found: in the table when the file is opened, in a message when that is read.
-func TestDamageIsFound(t *testing.T) {
-	_, whole := written(t)
+// A flipped bit in the table is detected by Open, and one in a message when that message is read.
+func TestCorruptionIsDetected(t *testing.T) {
+	_, whole := newTestFile(t)
 	for at := range whole.Bytes {
-		fs, _ := written(t)
+		fs, _ := newTestFile(t)
 		if err := fs.Flip("log/1.dlq", at, 3); err != nil {
 			t.Fatal(err)
 		}
@@ -88,14 +88,14 @@ func TestDamageIsFound(t *testing.T) {
 			err = f.Each(func(int64, []byte) error { return nil })
 		}
 		if !errors.Is(err, ErrDamaged) {
-			t.Errorf("byte %d: %v", at, err)
+			t.Errorf("bit flipped in byte %d: got %v, want ErrDamaged", at, err)
 		}
 	}
 }
 
-// FuzzOpen reads files of any bytes.
+// FuzzOpen checks that arbitrary file contents cause no panic, and that Each and Message agree.
 func FuzzOpen(f *testing.F) {
-	fs, _ := written(f)
+	fs, _ := newTestFile(f)
 	b, err := vfs.ReadFile(fs, "log/1.dlq", 1<<20)
 	if err != nil {
 		f.Fatal(err)
@@ -113,7 +113,7 @@ func FuzzOpen(f *testing.F) {
 		}
 		_ = k.Each(func(pos int64, m []byte) error {
 			if got, err := k.Message(pos); err != nil || !bytes.Equal(got, m) {
-				t.Errorf("at %d: %q %v", pos, got, err)
+				t.Errorf("Message(%d) = %q, %v, want the same message as Each", pos, got, err)
 			}
 			return nil
 		})

@@ -22,13 +22,13 @@ func (l *Log) Append(e Entry) (int64, error) {
 	if err := l.writable(); err != nil {
 		return 0, err
 	}
-	if len(e.Data) > DataMax {
-		return 0, fmt.Errorf("entry %d has %d bytes, the limit is %d", e.Index, len(e.Data), DataMax)
+	if len(e.Data) > MaxDataBytes {
+		return 0, fmt.Errorf("entry %d has %d bytes, which exceeds the limit of %d", e.Index, len(e.Data), MaxDataBytes)
 	}
 	if want := l.active.mu.last + 1; e.Index != want {
-		return 0, fmt.Errorf("append entry %d: the next index is %d", e.Index, want)
+		return 0, fmt.Errorf("cannot append entry %d: expected index %d", e.Index, want)
 	}
-	if err := l.makeRoom(len(e.Data), true); err != nil {
+	if err := l.prepareAppend(len(e.Data), true); err != nil {
 		return 0, err
 	}
 	pos, at := l.active.mu.endPos, l.active.mu.end
@@ -49,7 +49,7 @@ func (l *Log) SetHardState(h HardState) error {
 		return err
 	}
 	data := h.encode()
-	if err := l.makeRoom(len(data), false); err != nil {
+	if err := l.prepareAppend(len(data), false); err != nil {
 		return err
 	}
 	l.hard = h
@@ -112,9 +112,9 @@ func (l *Log) writable() error {
 	return l.Failed()
 }
 
-// makeRoom prepares to append a record with n bytes of data. It flushes the write buffer if it is
+// prepareAppend prepares to append a record with n bytes of data. It flushes the write buffer if it is
 // full, and rolls to a new segment if the record does not belong in the active one.
-func (l *Log) makeRoom(n int, entry bool) error {
+func (l *Log) prepareAppend(n int, entry bool) error {
 	if l.staged() >= stageBytes {
 		if err := l.Flush(); err != nil {
 			return err
@@ -140,8 +140,7 @@ func (l *Log) makeRoom(n int, entry bool) error {
 // for local records.
 func (l *Log) span() int64 { return l.opts.SegmentBytes - l.opts.SegmentBytes/localShare }
 
-// One in localShare bytes of a segment is reserved for local records. Each change of term or vote
-// takes 72 bytes.
+// 1/localShare of each segment is reserved for local records. Each change of term or vote takes 72 bytes.
 const localShare = 64
 
 // borrowed is caller-owned data that is written without being copied. It follows the first at bytes
@@ -157,12 +156,12 @@ const minBorrowBytes = 4096
 // staged returns the number of buffered bytes that have not been written yet.
 func (l *Log) staged() int { return len(l.stage) + l.borrowedBytes }
 
-// Unread sets whether data appended from now on is unlikely to be read soon. Such data need not
-// stay in the page cache.
-func (l *Log) Unread(unread bool) {
-	if l.unread != unread {
-		l.unread = unread
-		l.uncached.Forget()
+// SetUncached sets whether data appended from now on may be dropped from the page cache because it is unlikely to be
+// read soon.
+func (l *Log) SetUncached(skip bool) {
+	if l.skipCache != skip {
+		l.skipCache = skip
+		l.uncached.Reset()
 	}
 }
 
@@ -194,30 +193,30 @@ func (l *Log) Flush() error {
 // retry, it repeats the whole write, which is safe because the partial data has not been read.
 func (l *Log) write() error {
 	write := vfs.WriteAll
-	if l.unread {
+	if l.skipCache {
 		write = l.uncached.WriteAll
 	}
 	for {
 		err := write(l.active.file(), l.pieces(), int64(l.stageAt))
-		if err == nil || !vfs.NoSpace(err) || l.opts.Full == nil || !l.opts.Full(err) {
+		if err == nil || !vfs.IsNoSpace(err) || l.opts.Full == nil || !l.opts.Full(err) {
 			return err
 		}
 		clear(l.bufs)
 		l.bufs = l.bufs[:0]
-		l.uncached.Forget()
+		l.uncached.Reset()
 	}
 }
 
 // pieces returns the buffered data in file order, followed by padding.
 func (l *Log) pieces() [][]byte {
 	from := 0
-	l.bufs = append(l.bufs, nil) // vfs.Unread needs an empty first piece
+	l.bufs = append(l.bufs, nil) // vfs.UncachedWriter needs an empty first piece
 	for _, d := range l.borrowed {
 		l.bufs = append(l.bufs, l.stage[from:d.at], d.data)
 		from = d.at
 	}
 	end := int64(l.stageAt) + int64(l.staged())
-	pad := Padding(int64(l.stageAt), end, l.opts.PadAhead && !l.unread)
+	pad := Padding(int64(l.stageAt), end, l.opts.PadAhead && !l.skipCache)
 	l.bufs = append(l.bufs, l.stage[from:], pad[:min(int64(len(pad)), max(l.opts.SegmentBytes-end, 0))])
 	return l.bufs
 }
@@ -233,11 +232,11 @@ func (l *Log) Sync() error {
 	if l.synced == l.stageAt {
 		return nil
 	}
-	began := time.Now()
+	start := time.Now()
 	if err := l.active.file().Sync(); err != nil {
 		return l.fail("sync "+l.active.name, err)
 	}
-	l.syncs.add(time.Since(began))
+	l.syncs.add(time.Since(start))
 	l.synced = l.stageAt
 	return nil
 }
@@ -258,7 +257,7 @@ func (l *Log) roll() error {
 	}
 	old := l.active
 	if err := l.writeTable(old); err != nil {
-		l.opts.Log.Warn("entry table not written; it is rebuilt by scanning when needed", "segment", old.name,
+		l.opts.Log.Warn("failed to write the entry table; it will be rebuilt from the segment when needed", "segment", old.name,
 			"err", err)
 	}
 	h := segmentHeader{
@@ -271,13 +270,13 @@ func (l *Log) roll() error {
 	}
 	segs := append(append([]*segment(nil), *l.segments.Load()...), s)
 	l.segments.Store(&segs)
-	l.begin(s)
+	l.activate(s)
 	return nil
 }
 
-// begin makes s the active segment. It buffers the segment header and the hard state so that one
+// activate makes s the active segment. It buffers the segment header and the hard state so that one
 // sync covers both.
-func (l *Log) begin(s *segment) {
+func (l *Log) activate(s *segment) {
 	l.active, l.synced, l.stageAt = s, 0, 0
 	l.sampleStart = sample{0, l.syncs.Count.Load()}
 	l.stage = append(l.stage[:0], make([]byte, SegmentHeaderSize)...)
@@ -329,7 +328,7 @@ func (l *Log) TruncateFrom(index uint64) error {
 	l.chain = h.chain
 	if !l.opts.Bug.Is(inject.ForgetTruncation) {
 		if err := l.beginTruncation(s, at); err != nil {
-			return l.fail("note the truncation of "+s.name, err)
+			return l.fail("write truncation marker for "+s.name, err)
 		}
 	}
 	if err := l.truncate(s, at); err != nil {
@@ -341,7 +340,7 @@ func (l *Log) TruncateFrom(index uint64) error {
 // truncate zeroes the segment from offset end onward and keeps its space allocated.
 func (l *Log) truncate(s *segment, end uint32) error {
 	l.stage, l.stageAt, l.synced, l.proven = l.stage[:0], end, end, 0
-	l.uncached.Forget()
+	l.uncached.Reset()
 	if err := s.file().Truncate(int64(end)); err != nil {
 		return l.fail("truncate "+s.name, err)
 	}

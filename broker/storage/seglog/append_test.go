@@ -8,27 +8,27 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// hooked is a file system whose new files are written by write.
-type hooked struct {
+// hookedFS is a file system that passes all writes to newly created files through the write function.
+type hookedFS struct {
 	vfs.FS
 	write func(f vfs.File, b []byte, off int64) (int, error)
 }
 
 type hookedFile struct {
 	vfs.File
-	fs hooked
+	fs hookedFS
 }
 
-func (x hooked) Create(name string) (vfs.File, error) {
+func (x hookedFS) Create(name string) (vfs.File, error) {
 	f, err := x.FS.Create(name)
 	return hookedFile{f, x}, err
 }
 
 func (f hookedFile) WriteAt(b []byte, off int64) (int, error) { return f.fs.write(f.File, b, off) }
 
-// tight is a file system whose next full writes find no space, after half of each was made.
-func tight(fs vfs.FS, full *int) hooked {
-	return hooked{fs, func(f vfs.File, b []byte, off int64) (int, error) {
+// fullDisk returns a file system on which the next *full writes store half of their data and then fail with ENOSPC.
+func fullDisk(fs vfs.FS, full *int) hookedFS {
+	return hookedFS{fs, func(f vfs.File, b []byte, off int64) (int, error) {
 		if *full == 0 {
 			return f.WriteAt(b, off)
 		}
@@ -38,22 +38,22 @@ func tight(fs vfs.FS, full *int) hooked {
 	}}
 }
 
-// A file system that copies on write needs space also for what was allocated. The log waits for it, and goes on with
-// every entry.
-func TestAWriteWithoutSpaceIsMadeAgain(t *testing.T) {
-	full, asked := 0, 0
-	disk := tight(vfs.NewMem(), &full)
+// A copy-on-write file system can run out of space even within a preallocated file. The log must retry the write and
+// lose no entry.
+func TestWriteIsRetriedOnFullDisk(t *testing.T) {
+	full, calls := 0, 0
+	disk := fullDisk(vfs.NewMem(), &full)
 	o := small
-	o.Full = func(err error) bool { asked++; return vfs.NoSpace(err) }
+	o.Full = func(err error) bool { calls++; return vfs.IsNoSpace(err) }
 	l, err := Open(disk, "log", o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	entries(t, l, 3, 5000)
+	appendAndSync(t, l, 3, 5000)
 	full = 2
-	entries(t, l, 3, 5000)
-	if asked != 2 || l.Failed() != nil {
-		t.Fatalf("asked %d times, %v", asked, l.Failed())
+	appendAndSync(t, l, 3, 5000)
+	if calls != 2 || l.Failed() != nil {
+		t.Fatalf("Full was called %d times and the log's error is %v, want 2 and nil", calls, l.Failed())
 	}
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
@@ -61,6 +61,6 @@ func TestAWriteWithoutSpaceIsMadeAgain(t *testing.T) {
 	again := mustOpen(t, disk.FS)
 	defer again.Close()
 	if again.LastIndex() != 6 {
-		t.Errorf("%d of 6 entries are there", again.LastIndex())
+		t.Errorf("last index = %d, want 6", again.LastIndex())
 	}
 }

@@ -72,10 +72,10 @@ func (h *segmentHeader) encode(b []byte) {
 func decodeSegmentHeader(b []byte) (segmentHeader, error) {
 	le := binary.LittleEndian
 	if got := le.Uint64(b); got != segmentMagic {
-		return segmentHeader{}, fmt.Errorf("magic %#x", got)
+		return segmentHeader{}, fmt.Errorf("invalid magic number %#x", got)
 	}
 	if want, got := le.Uint32(b[60:]), crc32.Checksum(b[:60], castagnoli); want != got {
-		return segmentHeader{}, fmt.Errorf("header checksum %#x, computed %#x", want, got)
+		return segmentHeader{}, fmt.Errorf("header checksum mismatch: stored %#x, computed %#x", want, got)
 	}
 	return segmentHeader{
 		seq: le.Uint64(b[8:]), firstIndex: le.Uint64(b[16:]), firstPos: int64(le.Uint64(b[24:])),
@@ -142,7 +142,7 @@ func (h HardState) encode() []byte {
 
 func decodeHardState(b []byte) (HardState, error) {
 	if len(b) != 24 {
-		return HardState{}, fmt.Errorf("hard state of %d bytes", len(b))
+		return HardState{}, fmt.Errorf("invalid hard state length %d", len(b))
 	}
 	le := binary.LittleEndian
 	return HardState{le.Uint64(b), le.Uint64(b[8:]), le.Uint64(b[16:])}, nil

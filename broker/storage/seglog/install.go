@@ -22,14 +22,14 @@ import (
 // CheckIncoming reserves all the space that Install needs, so a full disk is detected while the old
 // log is still usable.
 const (
-	incomingDir    = "incoming"
-	markerName     = "install"
-	maxMarkerBytes = 16 << 20
-	markerSlack    = 64 << 10          // extra bytes for files created between CheckIncoming and Install
-	nextReserved   = "reserved.next"   // becomes the active segment
-	markReserved   = "reserved.marker" // becomes the marker file
-	prepared       = "next.prepared"
-	lockFile       = "LOCK"
+	incomingDir     = "incoming"
+	markerName      = "install"
+	maxMarkerBytes  = 16 << 20
+	markerSlack     = 64 << 10          // extra bytes for files created between CheckIncoming and Install
+	reservedSegment = "reserved.next"   // becomes the active segment
+	reservedMarker  = "reserved.marker" // becomes the marker file
+	preparedFile    = "next.prepared"
+	lockFile        = "LOCK"
 )
 
 type installMarker struct {
@@ -87,8 +87,8 @@ type Incoming struct {
 // Segments returns the numbers of the first and last segments.
 func (in *Incoming) Segments() (first, last uint64) { return in.first, in.last }
 
-// ErrAbandoned is returned by CheckIncoming when Check.Stop cancels it.
-var ErrAbandoned = errors.New("seglog: given up")
+// ErrCanceled is returned by CheckIncoming when Check.Stop cancels it.
+var ErrCanceled = errors.New("seglog: verification canceled")
 
 // Check holds optional callbacks for CheckIncoming.
 type Check struct {
@@ -103,7 +103,7 @@ type Check struct {
 // goroutine while the log is in use, but only one call may run at a time.
 func (l *Log) CheckIncoming(first, last uint64, c Check) (*Incoming, error) {
 	if err := l.reserve(first, last); err != nil {
-		return nil, fmt.Errorf("space for another member's segments: %w", err)
+		return nil, fmt.Errorf("reserve space for another replica's segments: %w", err)
 	}
 	next, err := l.checkIncoming(first, last, c)
 	return &Incoming{first, last, next}, err
@@ -120,10 +120,10 @@ func (l *Log) reserve(first, last uint64) error {
 		return err
 	}
 	each := int64(len(SegmentFile(last))+3) * 2 // two JSON file names: a segment and its companion file
-	if err := l.reserveFile(markReserved, int64(len(b))+int64(last-first+2)*each+markerSlack); err != nil {
+	if err := l.reserveFile(reservedMarker, int64(len(b))+int64(last-first+2)*each+markerSlack); err != nil {
 		return err
 	}
-	return l.reserveFile(nextReserved, l.opts.SegmentBytes)
+	return l.reserveFile(reservedSegment, l.opts.SegmentBytes)
 }
 
 // reserveFile creates a zero-filled file of the given size in IncomingDir, replacing any existing one.
@@ -147,9 +147,9 @@ func (l *Log) reserveFile(name string, size int64) error {
 	return err
 }
 
-// Install replaces the log with the verified segments and the files in IncomingDir that others
-// names. All of these files must be synced. The replica keeps its own hard state. If Install fails,
-// the log must not be used again.
+// Install replaces the log with the verified segments. others names additional files in IncomingDir to install with
+// them. All of these files must be synced. The replica keeps its own hard state. If Install fails, the log must not be
+// used again.
 func (l *Log) Install(in *Incoming, others []string) error {
 	if err := l.writable(); err != nil {
 		return err
@@ -159,7 +159,7 @@ func (l *Log) Install(in *Incoming, others []string) error {
 	for seq := first; seq <= last; seq++ {
 		m.Files = append(m.Files, SegmentFile(seq))
 	}
-	err := l.continueIncoming(in.next)
+	err := l.createActiveSegment(in.next)
 	if err != nil {
 		return err
 	}
@@ -185,7 +185,7 @@ func (l *Log) writeMarker(m *installMarker) error {
 	if err != nil {
 		return err
 	}
-	reserved := filepath.Join(l.IncomingDir(), markReserved)
+	reserved := filepath.Join(l.IncomingDir(), reservedMarker)
 	f, err := l.fs.Open(reserved)
 	if err != nil {
 		return err
@@ -229,7 +229,7 @@ func (l *Log) checkIncoming(first, last uint64, c Check) (segmentHeader, error) 
 	var next segmentHeader
 	for seq := first; seq <= last; seq++ {
 		if c.Stop != nil && c.Stop() {
-			return next, ErrAbandoned
+			return next, ErrCanceled
 		}
 		s, err := l.openSegment(filepath.Join(l.IncomingDir(), SegmentFile(seq)), seq)
 		if errors.Is(err, errNoHeader) {
@@ -271,7 +271,7 @@ func scanIncoming(s *segment, trust bool, entry func(uint64, Record) error) (seg
 		err = fmt.Errorf("records end at byte %d of %d", sc.at, size)
 	}
 	if err != nil {
-		return segmentHeader{}, &CorruptError{s.name, sc.at, "received: " + err.Error()}
+		return segmentHeader{}, &CorruptError{s.name, sc.at, "in the copy received from another replica: " + err.Error()}
 	}
 	h := segmentHeader{seq: s.seq + 1, firstIndex: sc.index + 1, firstPos: sc.pos, prevTerm: s.prevTerm,
 		prevChain: sc.chain, prevEnd: uint32(sc.at)}
@@ -281,11 +281,11 @@ func scanIncoming(s *segment, trust bool, entry func(uint64, Record) error) (seg
 	return h, nil
 }
 
-// continueIncoming creates the future active segment, containing header h and this replica's hard state.
-func (l *Log) continueIncoming(h segmentHeader) error {
+// createActiveSegment creates the future active segment, containing header h and this replica's hard state.
+func (l *Log) createActiveSegment(h segmentHeader) error {
 	h.salt = l.opts.Salt()
 	name := filepath.Join(l.IncomingDir(), SegmentFile(h.seq))
-	if err := l.fs.Rename(filepath.Join(l.IncomingDir(), nextReserved), name); err != nil {
+	if err := l.fs.Rename(filepath.Join(l.IncomingDir(), reservedSegment), name); err != nil {
 		return err
 	}
 	f, err := l.fs.Open(name)
@@ -330,7 +330,7 @@ func (l *Log) finishInstall() error {
 		return fmt.Errorf("install: %w", err)
 	}
 	if l.opts.ReadOnly {
-		return errors.New("an install of another member's segments was not finished: start the broker first")
+		return errors.New("the installation of another replica's segments was interrupted: start the broker to finish it")
 	}
 	if err := l.applyMarker(&m); err != nil {
 		return err

@@ -10,7 +10,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// send copies the sealed segments of a log to another one's folder for what comes in.
+// send copies the sealed segments of one log into the incoming directory of another.
 func send(t *testing.T, from, to *Log) (first, last uint64) {
 	t.Helper()
 	segs := from.Segments()
@@ -30,11 +30,11 @@ func send(t *testing.T, from, to *Log) (first, last uint64) {
 	return segs[0].Seq, segs[len(segs)-2].Seq
 }
 
-// An entry without data has no bytes to read, also where it ends the file.
-func TestAnEmptyEntryMayEndAFile(t *testing.T) {
+// An entry without data is valid even if its header ends the file.
+func TestEmptyEntryAtEndOfFile(t *testing.T) {
 	from, to := mustOpen(t, vfs.NewMem()), mustOpen(t, vfs.NewMem())
-	entries(t, from, 3, 100)
-	entries(t, from, 1, 0)
+	appendAndSync(t, from, 3, 100)
+	appendAndSync(t, from, 1, 0)
 	if err := from.Roll(); err != nil {
 		t.Fatal(err)
 	}
@@ -44,30 +44,30 @@ func TestAnEmptyEntryMayEndAFile(t *testing.T) {
 	}
 }
 
-// Incoming segments are checked before the install begins: the log goes on when they are damaged.
+// Incoming segments are verified before the install starts, so the old log stays usable if they are corrupt.
 func TestDamagedSegmentsAreNotInstalled(t *testing.T) {
 	from, disk := mustOpen(t, vfs.NewMem()), vfs.NewMem()
-	entries(t, from, 3, 100)
+	appendAndSync(t, from, 3, 100)
 	if err := from.Roll(); err != nil {
 		t.Fatal(err)
 	}
 	to := mustOpen(t, disk)
-	entries(t, to, 1, 10)
+	appendAndSync(t, to, 1, 10)
 	first, last := send(t, from, to)
 	if err := disk.Flip(filepath.Join(to.IncomingDir(), SegmentFile(1)), SegmentHeaderSize+200, 3); err != nil {
 		t.Fatal(err)
 	}
 	var damage *CorruptError
 	if _, err := to.CheckIncoming(first, last, Check{}); !errors.As(err, &damage) {
-		t.Fatalf("damaged segments are accepted: %v", err)
+		t.Fatalf("CheckIncoming of a corrupt segment: got %v, want a CorruptError", err)
 	}
-	entries(t, to, 1, 10)
+	appendAndSync(t, to, 1, 10)
 }
 
-// An install removes segments and their sidecars, but not the file of a repair.
-func TestAnInstallLeavesOtherFilesAlone(t *testing.T) {
+// An install removes segments and their sidecars, but keeps other files, such as the state of a repair.
+func TestInstallKeepsOtherFiles(t *testing.T) {
 	from, disk := mustOpen(t, vfs.NewMem()), vfs.NewMem()
-	entries(t, from, 3, 100)
+	appendAndSync(t, from, 3, 100)
 	if err := from.Roll(); err != nil {
 		t.Fatal(err)
 	}
@@ -81,18 +81,18 @@ func TestAnInstallLeavesOtherFilesAlone(t *testing.T) {
 		err = to.Install(in, nil)
 	}
 	if err != nil || to.LastIndex() != 3 {
-		t.Fatalf("installed up to entry %d: %v", to.LastIndex(), err)
+		t.Fatalf("last index after the install = %d, want 3; error: %v", to.LastIndex(), err)
 	}
 	if !slices.Contains(disk.Names("log"), "log/repair") {
-		t.Fatal("the file of the repair is gone")
+		t.Fatal("the install removed the repair file")
 	}
 }
 
-// A process may be killed between the removal of the install's marker and its sync. A power loss later must not bring
-// the marker back: the segments in the incoming folder then belong to another install, and are not checked.
-func TestAnInstallThatEndedDoesNotComeBack(t *testing.T) {
+// A process may be killed after removing the install marker but before syncing the directory. A later power loss must
+// not bring the marker back, because by then the incoming directory may hold unverified segments of another install.
+func TestInstallMarkerRemovalIsDurable(t *testing.T) {
 	from, disk := mustOpen(t, vfs.NewMem()), vfs.NewMem()
-	entries(t, from, 3, 100)
+	appendAndSync(t, from, 3, 100)
 	if err := from.Roll(); err != nil {
 		t.Fatal(err)
 	}
@@ -116,26 +116,26 @@ func TestAnInstallThatEndedDoesNotComeBack(t *testing.T) {
 	mustOpen(t, disk)
 	for seed := range uint64(10) {
 		if after := disk.Crash(rand.New(rand.NewPCG(seed, 1))); slices.Contains(after.Names("log"), "log/"+markerName) {
-			t.Fatal("the marker is there again")
+			t.Fatal("the install marker reappeared after a power loss")
 		}
 	}
 }
 
-// An install on a full disk cannot stop half-way: it reserves its space first, and the space is enough.
-func TestAnInstallTakesItsSpaceBefore(t *testing.T) {
+// A full disk cannot interrupt an install, because CheckIncoming reserves all the space that it needs.
+func TestInstallReservesSpace(t *testing.T) {
 	from, disk := mustOpen(t, vfs.NewMem()), vfs.NewMem()
-	entries(t, from, 3, 100)
+	appendAndSync(t, from, 3, 100)
 	if err := from.Roll(); err != nil {
 		t.Fatal(err)
 	}
 	to := mustOpen(t, disk)
-	entries(t, to, 1, 10)
+	appendAndSync(t, to, 1, 10)
 	first, last := send(t, from, to)
-	disk.Capacity = disk.Used() + SegmentBytesMin/2
+	disk.Capacity = disk.Used() + MinSegmentBytes/2
 	if _, err := to.CheckIncoming(first, last, Check{}); !errors.Is(err, vfs.ErrNoSpace) {
-		t.Fatalf("checked on a full disk: %v", err)
+		t.Fatalf("CheckIncoming on a full disk: got %v, want ErrNoSpace", err)
 	}
-	entries(t, to, 1, 10) // the old log goes on
+	appendAndSync(t, to, 1, 10) // the old log is still writable
 	disk.Capacity = 0
 	in, err := to.CheckIncoming(first, last, Check{})
 	if err != nil {
@@ -143,9 +143,9 @@ func TestAnInstallTakesItsSpaceBefore(t *testing.T) {
 	}
 	disk.Capacity = disk.Used()
 	if err := to.Install(in, nil); err != nil {
-		t.Fatalf("installed on a disk that is full now: %v", err)
+		t.Fatalf("Install on a disk that filled up after CheckIncoming: %v", err)
 	}
 	if to.LastIndex() != 3 || to.Failed() != nil {
-		t.Fatalf("entry %d, %v", to.LastIndex(), to.Failed())
+		t.Fatalf("last index = %d and log error = %v, want 3 and nil", to.LastIndex(), to.Failed())
 	}
 }

@@ -48,18 +48,18 @@ type Begin struct {
 
 // Size limits and defaults, in bytes.
 const (
-	SegmentBytesDefault = 128 << 20
-	SegmentBytesMin     = 64 << 10
-	DataMax             = 32 << 20 // maximum data size of one entry
+	DefaultSegmentBytes = 128 << 20
+	MinSegmentBytes     = 64 << 10
+	MaxDataBytes        = 32 << 20 // maximum data size of one entry
 	stageBytes          = 1 << 20  // buffer size that triggers an automatic Flush
 )
 
 // Errors returned by Log methods.
 var (
-	ErrCompacted   = errors.New("seglog: entry is no longer kept")
-	ErrUnavailable = errors.New("seglog: no such entry yet")
-	ErrFailed      = errors.New("seglog: an earlier write or sync failed; the log refuses everything")
-	ErrReadOnly    = errors.New("seglog: opened for reading only")
+	ErrCompacted   = errors.New("seglog: entry was removed by retention")
+	ErrUnavailable = errors.New("seglog: entry is not available yet")
+	ErrFailed      = errors.New("seglog: log is stopped because a write or sync failed")
+	ErrReadOnly    = errors.New("seglog: log is read-only")
 )
 
 // Log is a segment log. See the package documentation for its concurrency rules.
@@ -82,11 +82,11 @@ type Log struct {
 	proven        uint32   // synced offset stored in the newest record
 	unmarked      bool     // the newest record is an entry; see Mark
 	borrowedBytes int
-	unread        bool // appended data is unlikely to be read soon
-	uncached      vfs.Unread
-	syncing       *Syncing // started sync whose result is not yet collected
-	truncations   int      // incremented when the log is truncated or reopened
-	sampleStart   sample   // baseline for deciding whether to zero-fill the next segment
+	skipCache     bool // appended data is unlikely to be read soon
+	uncached      vfs.UncachedWriter
+	syncing       *PendingSync // started sync whose result is not yet collected
+	truncations   int          // incremented when the log is truncated or reopened
+	sampleStart   sample       // baseline for deciding whether to zero-fill the next segment
 	hard          HardState
 	failed        atomic.Pointer[error]
 
@@ -169,7 +169,7 @@ func (l *Log) EndPos() int64 {
 // Bytes returns the total size of the segment files on the local disk.
 func (l *Log) Bytes() (sum int64) {
 	for _, s := range *l.segments.Load() {
-		if !s.elsewhere() {
+		if !s.offloaded() {
 			sum += l.opts.SegmentBytes
 		}
 	}
@@ -184,7 +184,7 @@ type SegmentInfo struct {
 	FirstPos, EndPos      int64
 	CreatedMillis         int64
 	Sealed                bool
-	Elsewhere             bool // offloaded to tiered storage
+	Offloaded             bool // offloaded to tiered storage
 }
 
 // Segments lists all segments, oldest first.
@@ -194,7 +194,7 @@ func (l *Log) Segments() []SegmentInfo {
 	for i, s := range segs {
 		last, end := s.bounds()
 		out[i] = SegmentInfo{s.seq, s.name, s.firstIndex, last, s.firstPos, end, s.createdMillis, i < len(segs)-1,
-			s.elsewhere()}
+			s.offloaded()}
 	}
 	return out
 }
@@ -275,10 +275,11 @@ var discard = slog.New(slog.DiscardHandler)
 
 func (o *Options) defaults() error {
 	if o.SegmentBytes == 0 {
-		o.SegmentBytes = SegmentBytesDefault
+		o.SegmentBytes = DefaultSegmentBytes
 	}
-	if o.SegmentBytes < SegmentBytesMin || o.SegmentBytes > 2<<30 {
-		return fmt.Errorf("segment size %d bytes: must be from %d to %d", o.SegmentBytes, SegmentBytesMin, int64(2<<30))
+	if o.SegmentBytes < MinSegmentBytes || o.SegmentBytes > 2<<30 {
+		return fmt.Errorf("invalid segment size %d: must be between %d and %d bytes",
+			o.SegmentBytes, MinSegmentBytes, int64(2<<30))
 	}
 	if o.Log == nil {
 		o.Log = discard
@@ -303,8 +304,8 @@ func (l *Log) ActiveSeq() uint64 { return l.active.seq }
 // writer goroutine may call it.
 func (l *Log) Proven() int64 { return int64(l.proven) }
 
-// SegmentRoom returns how many more bytes fit in the active segment. Only the writer goroutine may call it.
-func (l *Log) SegmentRoom() int64 {
+// SegmentSpace returns how many more bytes fit in the active segment. Only the writer goroutine may call it.
+func (l *Log) SegmentSpace() int64 {
 	span := l.span()
 	return max(0, min(l.opts.SegmentBytes-int64(l.active.mu.end), span-l.active.mu.endPos%span))
 }

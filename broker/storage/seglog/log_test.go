@@ -13,7 +13,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-var small = Options{SegmentBytes: SegmentBytesMin, Foreground: true}
+var small = Options{SegmentBytes: MinSegmentBytes, Foreground: true}
 
 func mustOpen(t interface{ Fatalf(string, ...any) }, fs vfs.FS) *Log {
 	l, err := Open(fs, "log", small)
@@ -23,7 +23,7 @@ func mustOpen(t interface{ Fatalf(string, ...any) }, fs vfs.FS) *Log {
 	return l
 }
 
-func data(rng *rand.Rand, n int) []byte {
+func randomData(rng *rand.Rand, n int) []byte {
 	b := make([]byte, n)
 	for i := range b {
 		b[i] = byte(rng.Uint32())
@@ -31,14 +31,15 @@ func data(rng *rand.Rand, n int) []byte {
 	return b
 }
 
-// model is what the log must hold: everything up to synced for sure, later entries only as a prefix.
+// model is the expected state of the log. After a crash, the log must hold the first synced entries, and may hold any
+// prefix of the rest.
 type model struct {
-	first   uint64
-	entries []Entry // entries[i].Index == i+1
-	pos     []int64
-	synced  int
-	hard    HardState
-	hardAt  HardState // as of the last sync
+	first      uint64
+	entries    []Entry // entries[i].Index == i+1
+	pos        []int64
+	synced     int
+	hard       HardState
+	syncedHard HardState // as of the last sync
 }
 
 func (m *model) end() int64 {
@@ -50,14 +51,14 @@ func (m *model) end() int64 {
 
 func (m *model) check(t *rapid.T, l *Log) {
 	if got := l.LastIndex(); got != uint64(len(m.entries)) {
-		t.Fatalf("last index %d, expected %d", got, len(m.entries))
+		t.Fatalf("last index = %d, want %d", got, len(m.entries))
 	}
 	if got := l.EndPos(); got != m.end() {
-		t.Fatalf("end position %d, expected %d", got, m.end())
+		t.Fatalf("end position = %d, want %d", got, m.end())
 	}
 	next := l.FirstIndex()
 	if next > m.first && next > uint64(len(m.entries))+1 {
-		t.Fatalf("first index %d, model %d", next, m.first)
+		t.Fatalf("first index = %d, want %d", next, m.first)
 	}
 	if err := l.Flush(); err != nil {
 		t.Fatalf("flush: %v", err)
@@ -66,31 +67,33 @@ func (m *model) check(t *rapid.T, l *Log) {
 		e := m.entries[r.Index-1]
 		if r.Index != next || r.Term != e.Term || r.Type != e.Type || !bytes.Equal(r.Data, e.Data) ||
 			r.Pos != m.pos[r.Index-1] {
-			return fmt.Errorf("entry %d differs: term %d pos %d", r.Index, r.Term, r.Pos)
+			return fmt.Errorf("entry %d (term %d, position %d) differs from the model", r.Index, r.Term, r.Pos)
 		}
 		next++
 		if len(r.Data) > 0 {
 			at := r.Pos + RecordHeaderSize
 			i, dataPos, err := l.Contains(at + int64(len(r.Data)) - 1)
 			if err != nil || i != r.Index || dataPos != at {
-				return fmt.Errorf("contains(%d) = %d %d %v", at, i, dataPos, err)
+				return fmt.Errorf("wrong result for the entry at position %d: Contains returned %d, %d, %v",
+					at, i, dataPos, err)
 			}
 			got := make([]byte, len(r.Data))
 			if err := l.ReadAt(got, at); err != nil || !bytes.Equal(got, r.Data) {
-				return fmt.Errorf("read at %d: %v", at, err)
+				return fmt.Errorf("ReadAt(%d) failed or returned wrong data: %v", at, err)
 			}
 		}
 		if term, err := l.Term(r.Index); err != nil || term != r.Term {
-			return fmt.Errorf("term of %d: %d %v", r.Index, term, err)
+			return fmt.Errorf("Term(%d) = %d, %v, want the entry's term", r.Index, term, err)
 		}
 		return nil
 	})
 	if err != nil || end != uint64(len(m.entries))+1 {
-		t.Fatalf("read to %d of %d: %v", end, len(m.entries), err)
+		t.Fatalf("Read stopped before entry %d of %d: %v", end, len(m.entries), err)
 	}
 }
 
-// TestLogAgainstModel drives a log over a disk that loses and tears what was not synced, and compares it with a list.
+// TestLogAgainstModel applies random operations, including crashes that lose or tear unsynced writes, and compares the
+// log with a model.
 func TestLogAgainstModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rng := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 1))
@@ -102,7 +105,7 @@ func TestLogAgainstModel(t *testing.T) {
 				fs, l = m.crash(t, fs, l, rng)
 			case 1:
 				must(t, l.Close())
-				m.synced, m.hardAt = len(m.entries), m.hard
+				m.synced, m.syncedHard = len(m.entries), m.hard
 				l = mustOpen(t, fs)
 			case 2, 3:
 				m.hard = HardState{m.hard.Term + 1, 1, uint64(len(m.entries))}
@@ -115,7 +118,7 @@ func TestLogAgainstModel(t *testing.T) {
 				m.first = l.FirstIndex()
 			case 6, 7, 8:
 				must(t, l.Sync())
-				m.synced, m.hardAt = len(m.entries), m.hard
+				m.synced, m.syncedHard = len(m.entries), m.hard
 			case 9:
 				must(t, l.Flush())
 			default:
@@ -139,11 +142,11 @@ func (m *model) append(t *rapid.T, l *Log, rng *rand.Rand) {
 	if n := len(m.entries); n > 0 {
 		term = m.entries[n-1].Term + uint64(rng.IntN(10)/9)
 	}
-	e := Entry{uint64(len(m.entries)) + 1, term, uint8(rng.IntN(3)), data(rng, rng.IntN(9000))}
+	e := Entry{uint64(len(m.entries)) + 1, term, uint8(rng.IntN(3)), randomData(rng, rng.IntN(9000))}
 	pos, err := l.Append(e)
 	must(t, err)
 	if pos != m.end() {
-		t.Fatalf("entry %d got position %d, expected %d", e.Index, pos, m.end())
+		t.Fatalf("entry %d has position %d, want %d", e.Index, pos, m.end())
 	}
 	m.pos, m.entries = append(m.pos, pos), append(m.entries, e)
 }
@@ -156,7 +159,7 @@ func (m *model) truncate(t *rapid.T, l *Log, rng *rand.Rand) {
 	from := first + 1 + rng.IntN(len(m.entries)-first)
 	must(t, l.TruncateFrom(uint64(from)))
 	m.entries, m.pos = m.entries[:from-1], m.pos[:from-1]
-	m.synced, m.hardAt = len(m.entries), m.hard
+	m.synced, m.syncedHard = len(m.entries), m.hard
 }
 
 func (m *model) crash(t *rapid.T, fs *vfs.Mem, l *Log, rng *rand.Rand) (*vfs.Mem, *Log) {
@@ -165,21 +168,20 @@ func (m *model) crash(t *rapid.T, fs *vfs.Mem, l *Log, rng *rand.Rand) (*vfs.Mem
 	l = mustOpen(t, fs)
 	n := int(l.LastIndex())
 	if n < m.synced || n > len(m.entries) {
-		t.Fatalf("after a crash the log ends with %d; synced %d, appended %d", n, m.synced, len(m.entries))
+		t.Fatalf("last index after a crash = %d, want between %d (synced) and %d (appended)", n, m.synced, len(m.entries))
 	}
 	m.entries, m.pos, m.synced = m.entries[:n], m.pos[:n], n
-	if h := l.HardState(); h.Term < m.hardAt.Term {
-		t.Fatalf("hard state %+v, synced was %+v", h, m.hardAt)
+	if h := l.HardState(); h.Term < m.syncedHard.Term {
+		t.Fatalf("hard state after a crash = %+v, older than the synced %+v", h, m.syncedHard)
 	}
 	m.hard = l.HardState()
-	m.hardAt = m.hard
+	m.syncedHard = m.hard
 	m.check(t, l)
 	return fs, l
 }
 
-// TestTornAtEveryCut: whatever prefix of an unsynced write reached the disk, the log opens with exactly the whole
-// records.
-func TestTornAtEveryCut(t *testing.T) {
+// Whichever prefix of an unsynced write reached the disk, recovery keeps exactly the complete records.
+func TestTornWriteAtEveryOffset(t *testing.T) {
 	build := func() (*vfs.Mem, *Log, []uint32) {
 		fs := vfs.NewMem()
 		l := mustOpen(t, fs)
@@ -209,39 +211,39 @@ func TestTornAtEveryCut(t *testing.T) {
 		re := mustOpen(t, fs)
 		want := uint64(0)
 		for i, e := range ends {
-			padding := uint32(7) // zeros of the padding are as good as written
-			if i < len(ends) && cut+padding >= e && allZeroFrom(i, cut, e) || cut >= e {
+			padding := uint32(7) // a record is complete even if its zero padding is lost
+			if i < len(ends) && cut+padding >= e && onlyPaddingFrom(i, cut, e) || cut >= e {
 				want = uint64(i) + 1
 			}
 		}
 		if got := re.LastIndex(); got != want {
-			t.Fatalf("cut at %d: last index %d, expected %d (ends %v)", cut, got, want, ends)
+			t.Fatalf("write torn at byte %d: last index = %d, want %d (records end at %v)", cut, got, want, ends)
 		}
 	}
 }
 
-// allZeroFrom says whether the bytes of entry i from cut to its end are padding.
-func allZeroFrom(i int, cut, end uint32) bool {
+// onlyPaddingFrom reports whether the bytes of entry i from cut to end are all padding.
+func onlyPaddingFrom(i int, cut, end uint32) bool {
 	n := (i + 1) * 13
 	padding := uint32((8 - n&7) & 7)
 	return cut >= end-padding
 }
 
-// TestDamageBelowSyncedBytesIsRefused: a flipped bit in what was synced is damage, never a shorter log.
-func TestDamageBelowSyncedBytesIsRefused(t *testing.T) {
+// A flipped bit in synced data must be reported as corruption. Recovery must never silently shorten the log instead.
+func TestCorruptionOfSyncedDataFailsOpen(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 7))
 	for round := range 200 {
 		fs := vfs.NewMem()
 		l := mustOpen(t, fs)
 		for i := uint64(1); i <= 6; i++ {
-			if _, err := l.Append(Entry{i, 1, 0, data(rng, 50)}); err != nil {
+			if _, err := l.Append(Entry{i, 1, 0, randomData(rng, 50)}); err != nil {
 				t.Fatal(err)
 			}
 			if err := l.Sync(); err != nil {
 				t.Fatal(err)
 			}
 		}
-		// The last record's own header says that all before it was synced.
+		// The last record's header proves that everything before it was synced.
 		last := int64(l.active.mu.end) - RecordSize(50)
 		name := l.active.name
 		if err := l.Close(); err != nil {
@@ -254,15 +256,15 @@ func TestDamageBelowSyncedBytesIsRefused(t *testing.T) {
 		re, err := Open(fs, "log", small)
 		var corrupt *CorruptError
 		if err == nil && re.LastIndex() == 6 {
-			continue // a bit of the padding
+			continue // the flipped bit was in the padding
 		}
 		if !errors.As(err, &corrupt) {
-			t.Fatalf("round %d: flip at %d of %d: %v", round, at, last, err)
+			t.Fatalf("round %d: bit flipped at byte %d of %d: got %v, want a CorruptError", round, at, last, err)
 		}
 	}
 }
 
-func TestSealedSegmentDamageIsFoundByReaders(t *testing.T) {
+func TestReadDetectsCorruptSealedSegment(t *testing.T) {
 	fs := vfs.NewMem()
 	l := mustOpen(t, fs)
 	fill(t, l, 30)
@@ -276,13 +278,13 @@ func TestSealedSegmentDamageIsFoundByReaders(t *testing.T) {
 	l = mustOpen(t, fs)
 	var corrupt *CorruptError
 	if _, err := l.Read(1, 1<<30, func(Record) error { return nil }); !errors.As(err, &corrupt) {
-		t.Fatalf("read of damaged bytes: %v", err)
+		t.Fatalf("Read of a corrupt segment: got %v, want a CorruptError", err)
 	}
 	if err := l.Verify(1); !errors.As(err, &corrupt) {
-		t.Fatalf("verify: %v", err)
+		t.Fatalf("Verify of a corrupt segment: got %v, want a CorruptError", err)
 	}
 	if err := l.Verify(2); err != nil {
-		t.Fatalf("verify of a good segment: %v", err)
+		t.Fatalf("Verify of an intact segment: %v", err)
 	}
 }
 
@@ -311,7 +313,7 @@ func TestMissingEntryTableIsRebuilt(t *testing.T) {
 	l = mustOpen(t, fs)
 	next, err := l.Read(1, 1<<30, func(Record) error { return nil })
 	if err != nil || next != 31 {
-		t.Fatalf("read to %d: %v", next, err)
+		t.Fatalf("Read returned next index %d, want 31; error: %v", next, err)
 	}
 }
 
@@ -327,18 +329,18 @@ func TestFailedSyncStopsTheLog(t *testing.T) {
 		return nil
 	}
 	if err := l.Sync(); !errors.Is(err, broken) || !errors.Is(err, ErrFailed) {
-		t.Fatalf("sync: %v", err)
+		t.Fatalf("Sync: got %v, want ErrFailed wrapping the I/O error", err)
 	}
 	fault.Hook = nil
 	if err := l.Sync(); !errors.Is(err, ErrFailed) {
-		t.Fatalf("a failed log synced again: %v", err)
+		t.Fatalf("Sync after a failure: got %v, want ErrFailed", err)
 	}
 	if _, err := l.Append(Entry{2, 1, 0, nil}); !errors.Is(err, ErrFailed) {
-		t.Fatalf("a failed log took an entry: %v", err)
+		t.Fatalf("Append after a failure: got %v, want ErrFailed", err)
 	}
 }
 
-// TestPositionsDoNotDependOnLocalRecords: members write their hard states at different times; positions stay equal.
+// Replicas write their hard state at different times, but their entries must have the same positions.
 func TestPositionsDoNotDependOnLocalRecords(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 3))
 	var logs []*Log
@@ -346,7 +348,7 @@ func TestPositionsDoNotDependOnLocalRecords(t *testing.T) {
 		logs = append(logs, mustOpen(t, vfs.NewMem()))
 	}
 	for i := uint64(1); i <= 200; i++ {
-		d := data(rng, rng.IntN(3000))
+		d := randomData(rng, rng.IntN(3000))
 		want := logs[0].EndPos()
 		for m, l := range logs {
 			for range rng.IntN(3) * m {
@@ -356,12 +358,12 @@ func TestPositionsDoNotDependOnLocalRecords(t *testing.T) {
 			}
 			pos, err := l.Append(Entry{i, 1, 0, d})
 			if err != nil || pos != want {
-				t.Fatalf("member %d entry %d at %d, expected %d: %v", m, i, pos, want, err)
+				t.Fatalf("replica %d: entry %d has position %d, want %d; error: %v", m, i, pos, want, err)
 			}
 		}
 	}
 	if len(logs[0].Segments()) == len(logs[2].Segments()) && logs[0].active.mu.end == logs[2].active.mu.end {
-		t.Fatal("the members' files do not differ: the test shows nothing")
+		t.Fatal("invalid test setup: the replicas' files have the same layout")
 	}
 	for i := uint64(1); i <= 200; i++ {
 		for _, l := range logs {
@@ -369,11 +371,11 @@ func TestPositionsDoNotDependOnLocalRecords(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		read(t, logs, i)
+		checkSameEntry(t, logs, i)
 	}
 }
 
-func read(t *testing.T, logs []*Log, index uint64) {
+func checkSameEntry(t *testing.T, logs []*Log, index uint64) {
 	var want []byte
 	for m, l := range logs {
 		_, err := l.Read(index, 1, func(r Record) error {
@@ -382,7 +384,7 @@ func read(t *testing.T, logs []*Log, index uint64) {
 				return err
 			}
 			if m > 0 && !bytes.Equal(got, want) {
-				return fmt.Errorf("member %d differs", m)
+				return fmt.Errorf("replica %d returned different data", m)
 			}
 			want = got
 			return nil
@@ -393,11 +395,11 @@ func read(t *testing.T, logs []*Log, index uint64) {
 	}
 }
 
-func TestSecondProcessIsRefused(t *testing.T) {
+func TestSecondOpenIsRejected(t *testing.T) {
 	fs := vfs.NewMem()
 	l := mustOpen(t, fs)
 	if _, err := Open(fs, "log", small); !errors.Is(err, vfs.ErrLocked) {
-		t.Fatalf("second open: %v", err)
+		t.Fatalf("second Open: got %v, want ErrLocked", err)
 	}
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
@@ -411,7 +413,7 @@ func FuzzDecodeTable(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		tab, err := decodeTable(b, 1)
 		if err == nil && !bytes.Equal(encodeTable(1, &tab), b) {
-			t.Fatal("decoded bytes encode differently")
+			t.Fatal("decoding and re-encoding the table changed its bytes")
 		}
 	})
 }
@@ -436,7 +438,7 @@ func TestAppendAllocatesNothing(t *testing.T) {
 		one()
 	}
 	if n := testing.AllocsPerRun(1000, one); n >= 1 {
-		t.Fatalf("%.2f allocations per append", n)
+		t.Fatalf("got %.2f allocations per append, want less than 1", n)
 	}
 }
 
@@ -462,10 +464,9 @@ func BenchmarkAppend(b *testing.B) {
 	}
 }
 
-// TestReadersStopBeforeWhatIsStaged: an entry that has a number but is not in the file yet is neither read nor called
-// damage.
-func TestReadersStopBeforeWhatIsStaged(t *testing.T) {
-	l, err := Open(vfs.NewMem(), "d", Options{SegmentBytes: SegmentBytesMin, Foreground: true})
+// ReadThrough must stop at its last index, without touching a later entry that is still in the write buffer.
+func TestReadThroughStopsBeforeBufferedEntries(t *testing.T) {
+	l, err := Open(vfs.NewMem(), "d", Options{SegmentBytes: MinSegmentBytes, Foreground: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -483,12 +484,12 @@ func TestReadersStopBeforeWhatIsStaged(t *testing.T) {
 	seen := 0
 	next, err := l.ReadThrough(1, 2, 1<<20, func(Record) error { seen++; return nil })
 	if err != nil || next != 3 || seen != 2 {
-		t.Fatalf("read %d entries, next %d: %v", seen, next, err)
+		t.Fatalf("read %d entries with next index %d, want 2 and 3; error: %v", seen, next, err)
 	}
 }
 
-// entries appends n entries of a size, synced.
-func entries(t *testing.T, l *Log, n, size int) {
+// appendAndSync appends n entries of the given size and syncs the log.
+func appendAndSync(t *testing.T, l *Log, n, size int) {
 	t.Helper()
 	for range n {
 		if _, err := l.Append(Entry{Index: l.LastIndex() + 1, Term: 1, Data: make([]byte, size)}); err != nil {

@@ -69,7 +69,7 @@ func (l *Log) recover() error {
 
 func (l *Log) create() error {
 	if l.opts.ReadOnly {
-		return errors.New("there is no segment")
+		return errors.New("no segments found")
 	}
 	// No lock is needed: either the preparer has not started, or the caller has paused it.
 	b := l.opts.Begin
@@ -81,7 +81,7 @@ func (l *Log) create() error {
 	segs := []*segment{s}
 	l.segments.Store(&segs)
 	l.chain, l.hard = 0, HardState{}
-	l.begin(s)
+	l.activate(s)
 	return l.Sync()
 }
 
@@ -100,7 +100,7 @@ func (l *Log) findSegments() (segs []*segment, err error) {
 	}()
 	for i, name := range names {
 		full := filepath.Join(l.dir, name)
-		if name == prepared && !l.opts.ReadOnly {
+		if name == preparedFile && !l.opts.ReadOnly {
 			if err := l.fs.Remove(full); err != nil {
 				return segs, err
 			}
@@ -118,7 +118,7 @@ func (l *Log) findSegments() (segs []*segment, err error) {
 			if l.opts.ReadOnly { // a running broker may be about to write to it
 				continue
 			}
-			l.opts.Log.Info("newest segment was never written to; removed", "segment", full)
+			l.opts.Log.Info("removed the newest segment because it was never written to", "segment", full)
 			if err := l.fs.Remove(full); err != nil {
 				return segs, err
 			}
@@ -169,7 +169,7 @@ func (l *Log) openSegment(name string, seq uint64) (*segment, error) {
 	}
 	h, err := decodeSegmentHeader(b[:])
 	if err == nil && h.seq != seq {
-		err = fmt.Errorf("header names segment %d", h.seq)
+		err = fmt.Errorf("the header belongs to segment %d", h.seq)
 	}
 	if err != nil {
 		f.Close()
@@ -195,19 +195,19 @@ func (l *Log) checkSealed(segs []*segment) error {
 
 // recoverLast finishes any interrupted truncation, scans the newest segment and truncates a torn tail.
 func (l *Log) recoverLast(s *segment) error {
-	note, err := l.readTruncation(s)
+	pending, err := l.readTruncation(s)
 	if err != nil {
 		return err
 	}
-	if note != nil {
-		if err := l.truncate(s, note.End); err != nil {
+	if pending != nil {
+		if err := l.truncate(s, pending.End); err != nil {
 			return err
 		}
 	}
-	if err := l.scanLast(s); err != nil || note == nil {
+	if err := l.scanLast(s); err != nil || pending == nil {
 		return err
 	}
-	l.hard = note.Hard
+	l.hard = pending.Hard
 	return l.endTruncation()
 }
 
@@ -232,7 +232,8 @@ func (l *Log) scanLast(s *segment) error {
 		return nil
 	}
 	if torn != nil {
-		l.opts.Log.Warn("torn tail cut: bytes that were never synced", "segment", s.name, "at", torn.offset,
+		l.opts.Log.Warn("truncating an incomplete write that was never synced from the end of the log",
+			"segment", s.name, "at", torn.offset,
 			"reason", torn.reason)
 		return l.truncate(s, uint32(sc.at))
 	}
@@ -267,7 +268,9 @@ type tornError struct {
 	reason string
 }
 
-func (e *tornError) Error() string { return fmt.Sprintf("torn at byte %d: %s", e.offset, e.reason) }
+func (e *tornError) Error() string {
+	return fmt.Sprintf("torn write at byte %d: %s", e.offset, e.reason)
+}
 
 // run scans to the end of the records. It returns nil if only zeros follow, a *tornError for a torn
 // tail, and a *CorruptError for corruption.
@@ -297,9 +300,9 @@ func (c *scanner) run() error {
 func (c *scanner) check(h recordHeader, data []byte) error {
 	switch {
 	case h.chain != c.chain:
-		return fmt.Errorf("chain %#x, expected %#x", h.chain, c.chain)
+		return fmt.Errorf("previous record's checksum is %#x, expected %#x", h.chain, c.chain)
 	case !c.trust && crc32.Checksum(data, castagnoli) != h.dataCRC:
-		return errors.New("data checksum differs")
+		return errors.New("data checksum mismatch")
 	case h.pos != c.pos:
 		return fmt.Errorf("position %d, expected %d", h.pos, c.pos)
 	case h.kind == kindEntry && h.index != c.index+1:
@@ -392,7 +395,7 @@ func readRecord(s *segment, at int64, buf []byte) (recordHeader, []byte, error) 
 	}
 	// Do not pass on io.EOF here: callers would take it for the clean end of the log.
 	if _, err := s.file().ReadAt(buf, at+RecordHeaderSize); errors.Is(err, io.EOF) {
-		return h, buf, fmt.Errorf("data of %d bytes: the file ends inside the record", h.length)
+		return h, buf, fmt.Errorf("the file ends inside a record with %d bytes of data", h.length)
 	} else if err != nil {
 		return h, buf, &readError{s.name, err}
 	}
@@ -413,10 +416,10 @@ func readHeader(s *segment, at int64) (recordHeader, error) {
 		if b == [RecordHeaderSize]byte{} {
 			return h, io.EOF
 		}
-		return h, errors.New("header checksum differs")
+		return h, errors.New("header checksum mismatch")
 	}
-	if h.length > DataMax {
-		return h, fmt.Errorf("data of %d bytes", h.length)
+	if h.length > MaxDataBytes {
+		return h, fmt.Errorf("invalid data length %d", h.length)
 	}
 	return h, nil
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Whoever fills messages with what looks like record headers must not make a torn tail look like damage.
-func TestForgedHeadersProveNothing(t *testing.T) {
+// A client that fills its messages with fake record headers must not be able to make a torn tail look like corruption.
+func TestForgedHeadersAreIgnored(t *testing.T) {
 	fs := vfs.NewMem()
 	l := mustOpen(t, fs)
 	fill(t, l, 3)
@@ -26,7 +26,7 @@ func TestForgedHeadersProveNothing(t *testing.T) {
 	if err := l.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	// the record's own header did not reach the disk whole
+	// Simulate a torn write of the record's real header.
 	if err := fs.Flip(l.active.name, int64(at)+10, 1); err != nil {
 		t.Fatal(err)
 	}
@@ -36,21 +36,21 @@ func TestForgedHeadersProveNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	if again.LastIndex() != 3 {
-		t.Errorf("the last entry is %d", again.LastIndex())
+		t.Errorf("last index = %d, want 3", again.LastIndex())
 	}
 }
 
-// A record behind the newest entry proves that the entry was synced. So its corruption is no torn tail, and is not
-// truncated. The log's owner writes that record as soon as the log is quiet.
-func TestCorruptionOfTheNewestEntryIsNoTornTail(t *testing.T) {
+// The record that Mark writes proves that the newest entry was synced. Corruption of that entry must therefore be
+// reported, and not truncated as a torn tail.
+func TestCorruptNewestEntryIsNotTruncated(t *testing.T) {
 	disk := vfs.NewMem()
 	l := mustOpen(t, disk)
-	entries(t, l, 5, 100)
+	appendAndSync(t, l, 5, 100)
 	if err := l.Mark(); err != nil {
 		t.Fatal(err)
 	}
 	if l.Proven() < int64(SegmentHeaderSize)+5*RecordSize(100) {
-		t.Fatalf("%d bytes are proven", l.Proven())
+		t.Fatalf("only %d bytes are proven to be synced, want all entries", l.Proven())
 	}
 	after := disk.Kill()
 	if err := after.Flip("log/"+SegmentFile(1), l.Proven()-20, 1); err != nil {
@@ -58,58 +58,58 @@ func TestCorruptionOfTheNewestEntryIsNoTornTail(t *testing.T) {
 	}
 	var damage *CorruptError
 	if _, err := Open(after, "log", small); !errors.As(err, &damage) {
-		t.Fatalf("corruption of the newest entry: %v", err)
+		t.Fatalf("Open with a corrupt newest entry: got %v, want a CorruptError", err)
 	}
 }
 
-// counted counts open files.
-type counted struct {
+// countingFS counts open files.
+type countingFS struct {
 	vfs.FS
 	open int
 }
 
-type countedFile struct {
+type countingFile struct {
 	vfs.File
-	fs *counted
+	fs *countingFS
 }
 
-func (c *counted) Open(name string) (vfs.File, error) {
+func (c *countingFS) Open(name string) (vfs.File, error) {
 	f, err := c.FS.Open(name)
 	if err != nil {
 		return nil, err
 	}
 	c.open++
-	return &countedFile{f, c}, nil
+	return &countingFile{f, c}, nil
 }
 
-func (f *countedFile) Close() error {
+func (f *countingFile) Close() error {
 	f.fs.open--
 	return f.File.Close()
 }
 
-// A running process moves a damaged log away, so a failed Open must close the files of all segments.
-func TestALogThatDoesNotOpenLeavesNoFileOpen(t *testing.T) {
+// The broker keeps running when it sets a corrupt log aside, so a failed Open must close all segment files.
+func TestFailedOpenClosesFiles(t *testing.T) {
 	disk := vfs.NewMem()
 	l := mustOpen(t, disk)
 	for range 3 {
-		entries(t, l, 2, 1000)
+		appendAndSync(t, l, 2, 1000)
 		if err := l.Roll(); err != nil {
 			t.Fatal(err)
 		}
 	}
-	entries(t, l, 2, 1000)
+	appendAndSync(t, l, 2, 1000)
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
 	}
 	if err := disk.Flip(segmentName(l.dir, 2), 20, 1); err != nil {
 		t.Fatal(err)
 	}
-	c := &counted{FS: disk}
-	_, err := Open(c, l.dir, Options{SegmentBytes: SegmentBytesMin, Foreground: true})
+	c := &countingFS{FS: disk}
+	_, err := Open(c, l.dir, Options{SegmentBytes: MinSegmentBytes, Foreground: true})
 	if damage := new(CorruptError); !errors.As(err, &damage) {
 		t.Fatal(err)
 	}
 	if c.open != 0 {
-		t.Fatalf("%d files are open", c.open)
+		t.Fatalf("%d files are still open, want 0", c.open)
 	}
 }

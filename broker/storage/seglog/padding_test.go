@@ -21,24 +21,25 @@ func TestPadding(t *testing.T) {
 		{100, 3*folio + 1, 4 * folio, true},
 	} {
 		if to := c.end + int64(len(Padding(c.from, c.end, c.ahead))); to != c.to {
-			t.Errorf("%+v: padded up to %d", c, to)
+			t.Errorf("%+v: padding ends at %d", c, to)
 		}
 	}
 }
 
-// Only a log whose pages stay in the cache, and wait there for more, writes ahead. No log writes beyond its segment.
-func TestWhoWritesAhead(t *testing.T) {
+// A log pads ahead only if PadAhead is set and its writes stay in the page cache. Padding never extends past the end
+// of the segment.
+func TestPadAhead(t *testing.T) {
 	for name, c := range map[string]struct {
 		ahead, unread bool
 		segment, end  int64
 	}{
-		"asked to":        {true, false, 4 * folio, 2 * folio},
-		"not asked to":    {false, false, 4 * folio, folio + page},
-		"a follower":      {true, true, 4 * folio, folio + page},
-		"a short segment": {true, false, folio + 9*page, folio + 9*page},
+		"PadAhead set":     {true, false, 4 * folio, 2 * folio},
+		"PadAhead not set": {false, false, 4 * folio, folio + page},
+		"uncached writes":  {true, true, 4 * folio, folio + page},
+		"short segment":    {true, false, folio + 9*page, folio + 9*page},
 	} {
 		var end int64
-		fs := hooked{vfs.NewMem(), func(f vfs.File, b []byte, off int64) (int, error) {
+		fs := hookedFS{vfs.NewMem(), func(f vfs.File, b []byte, off int64) (int, error) {
 			end = max(end, off+int64(len(b)))
 			return f.WriteAt(b, off)
 		}}
@@ -46,17 +47,17 @@ func TestWhoWritesAhead(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		l.Unread(c.unread)
-		entries(t, l, 1, folio-SegmentHeaderSize+100)
+		l.SetUncached(c.unread)
+		appendAndSync(t, l, 1, folio-SegmentHeaderSize+100)
 		if end != c.end {
-			t.Errorf("%s: written up to %d, expected %d", name, end, c.end)
+			t.Errorf("%s: writes end at %d, want %d", name, end, c.end)
 		}
 		l.Close()
 	}
 }
 
-// Zeros that were written ahead take nothing away, whichever of the unsynced writes a crash keeps.
-func TestACrashBehindZerosKeepsWhatWasSynced(t *testing.T) {
+// Padding must never destroy synced entries, whichever unsynced writes survive a crash.
+func TestCrashWithPaddingKeepsSyncedEntries(t *testing.T) {
 	opts := Options{SegmentBytes: 3*folio + page, Foreground: true, PadAhead: true}
 	rapid.Check(t, func(t *rapid.T) {
 		rng := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 1))
@@ -66,7 +67,7 @@ func TestACrashBehindZerosKeepsWhatWasSynced(t *testing.T) {
 		var all [][]byte
 		synced := 0
 		for range 1 + rng.IntN(30) {
-			all = append(all, data(rng, rng.IntN(folio/3)))
+			all = append(all, randomData(rng, rng.IntN(folio/3)))
 			_, err = l.Append(Entry{Index: uint64(len(all)), Term: 1, Data: all[len(all)-1]})
 			must(t, err)
 			must(t, l.Flush())
@@ -86,12 +87,12 @@ func TestACrashBehindZerosKeepsWhatWasSynced(t *testing.T) {
 		must(t, err)
 		defer l.Close()
 		if int(l.LastIndex()) < synced {
-			t.Fatalf("the log ends with %d, and %d were synced", l.LastIndex(), synced)
+			t.Fatalf("last index after a crash = %d, want at least %d", l.LastIndex(), synced)
 		}
 		for i := range l.LastIndex() {
 			r, err := l.ReadOne(i + 1)
 			if err != nil || !bytes.Equal(r.Data, all[i]) {
-				t.Fatalf("entry %d is another one, %v", i+1, err)
+				t.Fatalf("entry %d is unreadable or has the wrong data: %v", i+1, err)
 			}
 		}
 	})

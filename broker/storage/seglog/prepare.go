@@ -64,7 +64,7 @@ func (l *Log) maybePrepareNext() {
 	l.prepare.wake()
 }
 
-func (l *Log) preparedName() string { return filepath.Join(l.dir, prepared) }
+func (l *Log) preparedName() string { return filepath.Join(l.dir, preparedFile) }
 
 func (l *Log) startPreparer() {
 	if l.opts.Foreground || l.opts.ReadOnly {
@@ -129,7 +129,7 @@ func (l *Log) prepareLoop() {
 		l.prepare.mu.Unlock()
 		if err != nil && time.Since(lastWarning) > warnInterval {
 			lastWarning = time.Now()
-			l.opts.Log.Warn("next segment cannot be prepared; sends are refused when the active one is full",
+			l.opts.Log.Warn("failed to prepare the next segment; sends will be rejected once the active segment is full",
 				"err", err)
 		}
 	}
@@ -160,22 +160,22 @@ func (l *Log) makePrepared(zeros bool) error {
 	return nil
 }
 
-// After each chunk of zeros, writeZeros sleeps restShare times as long as the write took, so that
-// it does not stall the log's syncs. The sleep is capped at maxRest because the writer may be
+// After each chunk of zeros, writeZeros sleeps sleepFactor times as long as the write took, so that
+// it does not stall the log's syncs. The sleep is capped at maxSleep because the writer may be
 // waiting for the file.
 const (
-	restShare = 2
-	maxRest   = 20 * time.Millisecond
+	sleepFactor = 2
+	maxSleep    = 20 * time.Millisecond
 )
 
 // writeZeros fills the first size bytes of f with zeros. It stops early if hurried returns true.
 func writeZeros(f vfs.File, size int64, hurried func() bool) error {
 	for at := int64(0); at < size && !hurried(); at += vfs.ZeroChunk {
-		began := time.Now()
+		start := time.Now()
 		if err := f.Zero(at, min(at+vfs.ZeroChunk, size)); err != nil {
 			return err
 		}
-		time.Sleep(min(restShare*time.Since(began), maxRest))
+		time.Sleep(min(sleepFactor*time.Since(start), maxSleep))
 	}
 	return nil
 }
@@ -206,11 +206,11 @@ func (l *Log) newSegmentLocked(h segmentHeader) (*segment, error) {
 	return s, nil
 }
 
-// HasRoom reports whether an entry of n bytes can be appended: it fits in the active segment, the
+// HasSpace reports whether an entry of n bytes can be appended: it fits in the active segment, the
 // next segment is prepared, or the file system has space for 1.25 segments. Only the writer
 // goroutine may call it.
-func (l *Log) HasRoom(n int64) bool {
-	if l.SegmentRoom() >= n || l.prepare.ready.Load() {
+func (l *Log) HasSpace(n int64) bool {
+	if l.SegmentSpace() >= n || l.prepare.ready.Load() {
 		return true
 	}
 	_, free, err := l.fs.Usage(l.dir)

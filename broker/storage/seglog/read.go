@@ -109,10 +109,10 @@ func (l *Log) readEntry(s *segment, at int64, index uint64, buf []byte) (recordH
 		return h, data, err
 	}
 	if err == nil && crc32.Checksum(data, castagnoli) != h.dataCRC && !l.opts.Bug.Is(inject.TrustDamage) {
-		err = errors.New("data checksum differs")
+		err = errors.New("data checksum mismatch")
 	}
 	if err == nil && h.index != index {
-		err = fmt.Errorf("entry %d stands where %d should", h.index, index)
+		err = fmt.Errorf("found entry %d, expected entry %d", h.index, index)
 	}
 	if err != nil {
 		return h, data, &CorruptError{s.name, at, err.Error()}

@@ -7,17 +7,17 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Damage met by a position or a truncation is a CorruptError, which other members can repair, and does not stop the
-// log.
-func TestDamageIsSaidToBeDamage(t *testing.T) {
-	for name, ask := range map[string]func(*Log) error{
+// If PositionOf or TruncateFrom finds corruption, it returns a CorruptError and does not stop the log, so that the log
+// can be repaired from another replica.
+func TestCorruptHeaderReturnsCorruptError(t *testing.T) {
+	for name, call := range map[string]func(*Log) error{
 		"position": func(l *Log) error { _, err := l.PositionOf(2); return err },
 		"truncate": func(l *Log) error { return l.TruncateFrom(2) },
 	} {
-		for _, length := range []int64{0, RecordHeaderSize} { // of what is zeros
+		for _, length := range []int64{0, RecordHeaderSize} { // bytes to overwrite with zeros; 0 flips a bit instead
 			disk := vfs.NewMem()
 			l := mustOpen(t, disk)
-			entries(t, l, 3, 100)
+			appendAndSync(t, l, 3, 100)
 			at := int64(l.active.mu.table.offsets[1])
 			if length == 0 {
 				if err := disk.Flip(l.active.name, at+5, 1); err != nil {
@@ -27,9 +27,9 @@ func TestDamageIsSaidToBeDamage(t *testing.T) {
 				t.Fatal(err)
 			}
 			var damage *CorruptError
-			err := ask(l)
+			err := call(l)
 			if !errors.As(err, &damage) || l.Failed() != nil {
-				t.Errorf("%s: %v; the log: %v", name, err, l.Failed())
+				t.Errorf("%s: got %v and log error %v, want a CorruptError and nil", name, err, l.Failed())
 			}
 		}
 	}

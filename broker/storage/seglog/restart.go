@@ -102,7 +102,7 @@ func (o *Salvaged) walk(s *segment, b []byte) (lost int) {
 		if h.kind == kindEntry {
 			lost = 0 // its index accounts for all earlier entries
 		}
-		at += int(RecordSize(int(min(h.length, DataMax))))
+		at += int(RecordSize(int(min(h.length, MaxDataBytes))))
 		read = at
 	}
 	return lost + maxEntriesIn(written-read)

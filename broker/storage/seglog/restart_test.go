@@ -7,29 +7,30 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// A log that begins anew in place begins its own checksum chain.
-func TestALogThatBeginsAnewCanBeReadAgain(t *testing.T) {
+// A log that is emptied by Restart starts a new checksum chain, and can be recovered afterward.
+func TestRestartedLogCanBeReopened(t *testing.T) {
 	disk := vfs.NewMem()
 	l := mustOpen(t, disk)
-	entries(t, l, 5, 100)
+	appendAndSync(t, l, 5, 100)
 	hard := HardState{Term: 4, Vote: 2}
 	err := l.Restart(hard, func() error { return errors.Join(disk.Remove("log/"+SegmentFile(1)), disk.SyncDir("log")) })
 	if err != nil {
 		t.Fatal(err)
 	}
-	entries(t, l, 3, 50)
+	appendAndSync(t, l, 3, 50)
 	again := mustOpen(t, disk.Kill())
 	if again.LastIndex() != 3 || again.HardState() != hard {
-		t.Fatalf("it ends with entry %d, hard state %+v", again.LastIndex(), again.HardState())
+		t.Fatalf("got last index %d and hard state %+v, want 3 and the hard state passed to Restart",
+			again.LastIndex(), again.HardState())
 	}
 }
 
-// The record of the newest vote may be damaged. Then the salvaged hard state allows no vote in that term: a second one
-// could elect two leaders.
-func TestSalvageDoesNotVoteInATermOfWhichItMayHaveForgotten(t *testing.T) {
+// The record of the newest vote may be corrupt. The salvaged hard state must then prevent voting in that term, because
+// a second vote could elect two leaders.
+func TestSalvageBlocksVoting(t *testing.T) {
 	disk := vfs.NewMem()
 	l := mustOpen(t, disk)
-	entries(t, l, 1, 100)
+	appendAndSync(t, l, 1, 100)
 	for _, vote := range []uint64{0, 2} {
 		if err := l.SetHardState(HardState{Term: 5, Vote: vote}); err != nil {
 			t.Fatal(err)
@@ -43,16 +44,17 @@ func TestSalvageDoesNotVoteInATermOfWhichItMayHaveForgotten(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, err := Salvage(disk, l.dir); err != nil || got.Hard.Term != 5 || got.Hard.Vote != blockedVote {
-		t.Fatalf("salvaged %+v, %v", got, err)
+		t.Fatalf("Salvage = %+v, %v, want term 5 and a blocked vote", got, err)
 	}
 }
 
-// An entry with a damaged header counts as acknowledged. Else the member would vote again without it.
-func TestALostHeaderIsCounted(t *testing.T) {
+// Salvage must count an entry whose header is corrupt, because it may have been acknowledged. Otherwise the replica
+// could vote for a candidate that lacks the entry.
+func TestSalvageCountsCorruptHeaders(t *testing.T) {
 	for _, damaged := range []int{0, 1, 2} {
 		disk := vfs.NewMem()
 		l := mustOpen(t, disk)
-		entries(t, l, 3, 100)
+		appendAndSync(t, l, 3, 100)
 		if err := l.Mark(); err != nil {
 			t.Fatal(err)
 		}
@@ -61,7 +63,7 @@ func TestALostHeaderIsCounted(t *testing.T) {
 		}
 		got, err := Salvage(disk, "log")
 		if err != nil || !got.Known || got.Index < 3 || got.Index > 3+4 || damaged < 2 && got.Index != 3 {
-			t.Errorf("entry %d of 3 damaged: reaches %+v (%v)", damaged+1, got, err)
+			t.Errorf("entry %d of 3 is corrupt: Salvage = %+v, %v, want an index that covers all 3", damaged+1, got, err)
 		}
 	}
 	disk := vfs.NewMem()
@@ -73,6 +75,6 @@ func TestALostHeaderIsCounted(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, err := Salvage(disk, "log"); err != nil || got.Index != 1 {
-		t.Errorf("undamaged: %+v (%v)", got, err)
+		t.Errorf("intact log: Salvage = %+v, %v, want index 1", got, err)
 	}
 }

@@ -14,8 +14,8 @@ import (
 // is active.
 type segment struct {
 	segmentHeader
-	name string
-	held atomic.Pointer[vfs.File]
+	name   string
+	handle atomic.Pointer[vfs.File]
 
 	mu struct {
 		sync.RWMutex
@@ -29,12 +29,12 @@ type segment struct {
 
 func newSegment(h segmentHeader, name string, f vfs.File) *segment {
 	s := &segment{segmentHeader: h, name: name}
-	s.held.Store(&f)
+	s.handle.Store(&f)
 	return s
 }
 
 // file returns the segment's current file, which Reopen may replace.
-func (s *segment) file() vfs.File { return *s.held.Load() }
+func (s *segment) file() vfs.File { return *s.handle.Load() }
 
 // table maps the entries of one segment to their file offsets and terms.
 type table struct {

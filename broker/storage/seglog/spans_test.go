@@ -13,8 +13,9 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Spans come back whole, whatever lies between them: other data, local records, or the end of a segment.
-func TestSpansComeBackSideBySide(t *testing.T) {
+// ReadSpans returns each span intact, even if the spans are separated by other data, local records or a segment
+// boundary.
+func TestReadSpans(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rng := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0))
 		disk := vfs.NewMem()
@@ -24,7 +25,7 @@ func TestSpansComeBackSideBySide(t *testing.T) {
 		var spans []Span
 		stored := map[Span][]byte{}
 		for index := range uint64(100) {
-			b := data(rng, 1+rng.IntN(largest))
+			b := randomData(rng, 1+rng.IntN(largest))
 			pos, err := l.Append(Entry{Index: index + 1, Term: 1, Data: b})
 			must(t, err)
 			for at := 0; at < len(b); {
@@ -57,7 +58,7 @@ func TestSpansComeBackSideBySide(t *testing.T) {
 			got := p
 			for _, span := range spans[:n] {
 				if !bytes.HasPrefix(got, stored[span]) {
-					t.Fatalf("span %v differs", span)
+					t.Fatalf("span %v has the wrong data", span)
 				}
 				got = got[span.Size:]
 			}
@@ -66,30 +67,30 @@ func TestSpansComeBackSideBySide(t *testing.T) {
 	})
 }
 
-func TestOneReadCoversSpansThatLieClose(t *testing.T) {
+func TestReadSpansMergesNearbySpans(t *testing.T) {
 	l, err := Open(vfs.NewMem(), "log", Options{SegmentBytes: 4 << 20, Foreground: true})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	entries(t, l, 1, 1<<20)
+	appendAndSync(t, l, 1, 1<<20)
 	p := make([]byte, 1<<20)
 	for name, c := range map[string]struct{ size, gap, want int }{
-		"side by side, beyond the window": {8192, 0, maxSpans},
-		"small gaps":                      {100, 300, maxSpans},
-		"gaps fill the window":            {4096, 4096, windowBytes / 8192},
-		"large gaps":                      {100, maxGap + 1, 1},
+		"adjacent and larger than the window": {8192, 0, maxSpans},
+		"small gaps":                          {100, 300, maxSpans},
+		"gaps fill the window":                {4096, 4096, windowBytes / 8192},
+		"large gaps":                          {100, maxGap + 1, 1},
 	} {
 		spans := make([]Span, 100)
 		for i := range spans {
 			spans[i] = Span{int64(RecordHeaderSize + i*(c.size+c.gap)), c.size}
 		}
 		if n, err := l.ReadSpans(p, spans); n != c.want || err != nil {
-			t.Errorf("%s: %d spans, expected %d: %v", name, n, c.want, err)
+			t.Errorf("%s: read %d spans, want %d; error: %v", name, n, c.want, err)
 		}
 	}
 	if _, err := l.ReadSpans(p, []Span{{l.EndPos() + RecordHeaderSize, 100}}); !errors.Is(err, ErrUnavailable) {
-		t.Errorf("behind the end: %v", err)
+		t.Errorf("span past the end of the log: got %v, want ErrUnavailable", err)
 	}
 }
 
@@ -121,22 +122,23 @@ func (f badSectorFile) ReadAt(p []byte, at int64) (int, error) {
 	return f.File.ReadAt(p, at)
 }
 
-func TestABadSectorInAGapFailsNoSpan(t *testing.T) {
+func TestReadSpansToleratesBadSectorInGap(t *testing.T) {
 	disk := &badSector{vfs.NewMem(), -1}
 	l := mustOpen(t, disk)
 	defer l.Close()
-	entries(t, l, 1, 9000)
+	appendAndSync(t, l, 1, 9000)
 	disk.at = SegmentHeaderSize + 4500
 	p := make([]byte, 2000)
 	if n, err := l.ReadSpans(p, []Span{{100, 1000}, {8000, 1000}}); n != 1 || err != nil {
-		t.Errorf("before the sector: %d spans, %v", n, err)
+		t.Errorf("bad sector between the spans: read %d spans, want 1; error: %v", n, err)
 	}
 	if _, err := l.ReadSpans(p, []Span{{4000, 1000}, {8000, 1000}}); !errors.Is(err, syscall.EIO) {
-		t.Errorf("in the sector: %v", err)
+		t.Errorf("bad sector inside a span: got %v, want EIO", err)
 	}
 }
 
-// BenchmarkSpans reads 32 messages of one queue from the page cache, where several queues were sent to in turn.
+// BenchmarkSpans reads 32 messages of one queue from the page cache. The messages of several queues are interleaved in
+// the log.
 func BenchmarkSpans(b *testing.B) {
 	l, err := Open(vfs.OS{}, b.TempDir(), Options{SegmentBytes: 256 << 20, Foreground: true})
 	if err != nil {
@@ -145,7 +147,7 @@ func BenchmarkSpans(b *testing.B) {
 	defer l.Close()
 	p := make([]byte, 256<<10)
 	var starts []int64
-	for index := range uint64(900) { // more than a processor's cache holds
+	for index := range uint64(900) { // more data than fits in the CPU cache
 		pos, err := l.Append(Entry{Index: index + 1, Term: 1, Data: p})
 		if err := errors.Join(err, l.Flush()); err != nil {
 			b.Fatal(err)

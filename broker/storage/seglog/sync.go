@@ -13,8 +13,8 @@ func (l *Log) Dirty() bool { return len(l.stage) > 0 || l.synced != l.stageAt }
 // Unsynced returns the number of bytes that have been written but are not known to be durable.
 func (l *Log) Unsynced() int64 { return int64(l.stageAt - l.synced) }
 
-// Syncing is an fdatasync in flight.
-type Syncing struct {
+// PendingSync is an fdatasync that runs in the background.
+type PendingSync struct {
 	Yield bool // makes Run use vfs.SyncYielding
 
 	log         *Log
@@ -27,29 +27,29 @@ type Syncing struct {
 }
 
 // Took returns how long Run took.
-func (s *Syncing) Took() time.Duration { return s.took }
+func (s *PendingSync) Took() time.Duration { return s.took }
 
 // BeginSync flushes the log and returns a sync to Run on another goroutine while the writer
 // continues to append. The writer must pass it to EndSync before calling BeginSync again.
-func (l *Log) BeginSync() (*Syncing, error) {
+func (l *Log) BeginSync() (*PendingSync, error) {
 	if err := l.Flush(); err != nil {
 		return nil, err
 	}
-	l.syncing = &Syncing{log: l, seg: l.active, upto: l.stageAt, truncations: l.truncations}
+	l.syncing = &PendingSync{log: l, seg: l.active, upto: l.stageAt, truncations: l.truncations}
 	return l.syncing, nil
 }
 
 // Run makes everything written before BeginSync durable. It may be called from any goroutine.
-func (s *Syncing) Run() { s.once.Do(s.run) }
+func (s *PendingSync) Run() { s.once.Do(s.run) }
 
-func (s *Syncing) run() {
-	began := time.Now()
+func (s *PendingSync) run() {
+	start := time.Now()
 	if s.Yield {
 		s.err = vfs.SyncYielding(s.seg.file())
 	} else {
 		s.err = s.seg.file().Sync()
 	}
-	s.took = time.Since(began)
+	s.took = time.Since(start)
 }
 
 // joinSync waits for a Run that has started, or cancels one that has not, in which case the caller
@@ -69,7 +69,7 @@ func (l *Log) joinSync() error {
 }
 
 // EndSync records the result of Run. If the sync failed, the log fails.
-func (l *Log) EndSync(s *Syncing) error {
+func (l *Log) EndSync(s *PendingSync) error {
 	if s != l.syncing { // Sync has already collected or canceled it
 		return l.Failed()
 	}

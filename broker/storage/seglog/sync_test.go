@@ -9,9 +9,9 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// begun gives a log with two entries and their sync. While fails is set the next sync fails, and only
-// that one, as on Linux.
-func begun(t *testing.T) (l *Log, s *Syncing, fails *atomic.Bool) {
+// startSync returns a log with two entries, and a sync that has been begun but not run. Setting fails makes only the
+// next sync fail, because Linux reports a writeback error only once.
+func startSync(t *testing.T) (l *Log, s *PendingSync, fails *atomic.Bool) {
 	t.Helper()
 	fails = new(atomic.Bool)
 	l = mustOpen(t, &vfs.Fault{FS: vfs.NewMem(), Hook: func(op vfs.Op, _ string) error {
@@ -33,14 +33,14 @@ func begun(t *testing.T) (l *Log, s *Syncing, fails *atomic.Bool) {
 	return l, s, fails
 }
 
-func TestOneOfTwoSyncsFailsAndNeitherCounts(t *testing.T) {
+func TestSyncErrorReachesBothCallers(t *testing.T) {
 	for name, own := range map[string]func(*Log) error{
 		"sync":     (*Log).Sync,
 		"roll":     (*Log).Roll,
 		"truncate": func(l *Log) error { return l.TruncateFrom(l.LastIndex()) },
 	} {
 		for _, backgroundFirst := range []bool{true, false} {
-			l, s, fails := begun(t)
+			l, s, fails := startSync(t)
 			fails.Store(true)
 			if backgroundFirst {
 				s.Run()
@@ -50,21 +50,22 @@ func TestOneOfTwoSyncsFailsAndNeitherCounts(t *testing.T) {
 				s.Run()
 			}
 			if ended := l.EndSync(s); !errors.Is(err, syscall.EIO) || !errors.Is(ended, syscall.EIO) {
-				t.Errorf("%s, background first %t: %v, and the background sync %v", name, backgroundFirst, err, ended)
+				t.Errorf("%s, background first = %t: got %v and %v from EndSync, want EIO from both",
+					name, backgroundFirst, err, ended)
 			}
 		}
 	}
 }
 
-func TestALateSyncLeavesADroppedSegmentAlone(t *testing.T) {
-	l, s, fails := begun(t)
+func TestLateSyncSkipsDroppedSegment(t *testing.T) {
+	l, s, fails := startSync(t)
 	if err := l.Roll(); err != nil {
 		t.Fatal(err)
 	}
 	if n, err := l.DropBefore(l.LastIndex() + 1); n != 1 || err != nil {
 		t.Fatal(n, err)
 	}
-	fails.Store(true) // its file is closed
+	fails.Store(true) // a sync of the closed file would fail
 	s.Run()
 	if err := l.EndSync(s); err != nil {
 		t.Fatal(err)

@@ -56,7 +56,7 @@ func tableCRC(b []byte) uint32 {
 func decodeTable(b []byte, seq uint64) (table, error) {
 	le := binary.LittleEndian
 	if len(b) < tableHeader || le.Uint64(b) != tableMagic || le.Uint64(b[8:]) != seq {
-		return table{}, errors.New("not this segment's entry table")
+		return table{}, errors.New("invalid entry table header")
 	}
 	n, terms, locals := int(le.Uint32(b[16:])), int(le.Uint32(b[20:])), int(le.Uint32(b[24:]))
 	if len(b) != tableHeader+4*n+16*terms+12*locals || le.Uint32(b[28:]) != tableCRC(b) {
@@ -85,7 +85,7 @@ func (l *Log) readTable(s *segment) (table, error) {
 	}
 	t, err := decodeTable(b, s.seq)
 	if err == nil && uint64(len(t.offsets)) != s.mu.last+1-s.firstIndex {
-		err = fmt.Errorf("entry table has %d entries, the segment %d", len(t.offsets), s.mu.last+1-s.firstIndex)
+		err = fmt.Errorf("entry table has %d entries, but the segment has %d", len(t.offsets), s.mu.last+1-s.firstIndex)
 	}
 	return t, err
 }
@@ -103,7 +103,8 @@ func (l *Log) scanSealed(s *segment) (table, error) {
 	}
 	if sc.at != int64(s.mu.end) || sc.index != s.mu.last {
 		return table{}, &CorruptError{s.name, sc.at,
-			fmt.Sprintf("records end with entry %d, the next segment says %d at byte %d", sc.index, s.mu.last,
+			fmt.Sprintf("records end with entry %d, but the next segment's header expects them to end with entry %d at byte %d",
+				sc.index, s.mu.last,
 				s.mu.end)}
 	}
 	return sc.table, nil
@@ -122,5 +123,5 @@ func (l *Log) Verify(seq uint64) error {
 		sc := scanner{s: s, chain: s.prevChain, pos: s.firstPos, index: s.firstIndex - 1, size: int64(s.mu.end)}
 		return sc.run()
 	}
-	return fmt.Errorf("there is no segment %d", seq)
+	return fmt.Errorf("segment %d does not exist", seq)
 }

@@ -48,7 +48,7 @@ func (l *Log) endTruncation() error {
 		return nil
 	}
 	if err := errors.Join(l.fs.Remove(l.truncationFile()), l.fs.SyncDir(l.dir)); err != nil {
-		return l.fail("forget the truncation", err)
+		return l.fail("remove truncation marker", err)
 	}
 	return nil
 }
@@ -64,13 +64,13 @@ func (l *Log) readTruncation(last *segment) (*truncation, error) {
 		err = json.Unmarshal(b, n)
 	}
 	if err == nil && n.Seq != last.seq {
-		err = fmt.Errorf("it names segment %d, the newest is %d", n.Seq, last.seq)
+		err = fmt.Errorf("it refers to segment %d, but the newest segment is %d", n.Seq, last.seq)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("note of a truncation: %w", err)
+		return nil, fmt.Errorf("read truncation marker: %w", err)
 	}
 	if l.opts.ReadOnly {
-		return nil, errors.New("a truncation of the log was not finished: start the broker first")
+		return nil, errors.New("a truncation of the log was interrupted: start the broker to finish it")
 	}
 	return n, nil
 }

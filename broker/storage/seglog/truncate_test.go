@@ -8,9 +8,9 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// A power loss during a truncation leaves any mixture of zeros and old bytes. That is no damage, and the newest vote
-// stays known.
-func TestATruncationMayBeInterruptedAnywhere(t *testing.T) {
+// A power loss during truncation can leave any mix of zeros and old bytes. Recovery must not report that as
+// corruption, and must keep the newest vote.
+func TestInterruptedTruncation(t *testing.T) {
 	for stop := range 40 {
 		for seed := range uint64(8) {
 			interruptTruncation(t, stop, rand.New(rand.NewPCG(seed, 1)))
@@ -26,17 +26,17 @@ func interruptTruncation(t *testing.T, stop int, rng *rand.Rand) {
 			left--
 			if left < 0 {
 				left = 0
-				return errors.New("no power")
+				return errors.New("simulated power loss")
 			}
 		}
 		return nil
 	}})
-	entries(t, l, 20, 500)
+	appendAndSync(t, l, 20, 500)
 	vote := HardState{Term: 7, Vote: 3}
 	if err := l.SetHardState(vote); err != nil {
 		t.Fatal(err)
 	}
-	entries(t, l, 20, 500)
+	appendAndSync(t, l, 20, 500)
 	left = stop
 	_ = l.TruncateFrom(15)
 	left = -1
@@ -45,9 +45,9 @@ func interruptTruncation(t *testing.T, stop int, rng *rand.Rand) {
 		t.Fatalf("stopped at operation %d: %v", stop, err)
 	}
 	if got := again.HardState(); got != vote {
-		t.Fatalf("stopped at operation %d: hard state %+v", stop, got)
+		t.Fatalf("stopped at operation %d: hard state = %+v, want the newest vote", stop, got)
 	}
 	if last := again.LastIndex(); last < 14 {
-		t.Fatalf("stopped at operation %d: the log ends with entry %d", stop, last)
+		t.Fatalf("stopped at operation %d: last index = %d, want at least 14", stop, last)
 	}
 }

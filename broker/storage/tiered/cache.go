@@ -5,8 +5,8 @@ import (
 	"sync"
 )
 
-// CacheBytes is the default size of a node's block cache.
-const CacheBytes = 64 << 20
+// DefaultCacheBytes is the default size of a node's block cache.
+const DefaultCacheBytes = 64 << 20
 
 // maxLoads is the maximum number of block downloads in flight.
 const maxLoads = 16
@@ -40,8 +40,8 @@ func NewCache(bytes int64) *Cache {
 }
 
 func (c *Cache) get(k key, load func() ([]byte, error)) ([]byte, error) {
-	b, mine := c.getOrCreate(k)
-	if mine {
+	b, created := c.getOrCreate(k)
+	if created {
 		c.loads <- struct{}{}
 		c.fill(b, load)
 	}
@@ -56,8 +56,8 @@ func (c *Cache) prefetch(k key, load func() ([]byte, error)) {
 	default:
 		return
 	}
-	b, mine := c.getOrCreate(k)
-	if !mine {
+	b, created := c.getOrCreate(k)
+	if !created {
 		<-c.loads
 		return
 	}
@@ -65,7 +65,7 @@ func (c *Cache) prefetch(k key, load func() ([]byte, error)) {
 }
 
 // getOrCreate returns the block for k. mine reports that the block is new and that the caller must fill it.
-func (c *Cache) getOrCreate(k key) (b *block, mine bool) {
+func (c *Cache) getOrCreate(k key) (b *block, created bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if e := c.blocks[k]; e != nil {

@@ -10,5 +10,5 @@
 // Every block read from the store is verified against the stub. Object names include a checksum of
 // the contents, so an older copy or another log's segment cannot be mistaken for the right one.
 //
-// An FS is safe for concurrent use, except that only one Move may run at a time.
+// An FS is safe for concurrent use, except that only one Offload may run at a time.
 package tiered

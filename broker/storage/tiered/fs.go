@@ -15,12 +15,12 @@ import (
 
 // Options configures an FS.
 type Options struct {
-	Disk  vfs.FS
-	Dir   string        // the log's directory
-	Store objects.Store // if nil, offloaded segments cannot be read
-	Into  string        // directory within the store
-	Cache *Cache        // may be shared between logs; if nil, a new one is created
-	Log   *slog.Logger  // by default, output is discarded
+	Disk   vfs.FS
+	Dir    string        // the log's directory
+	Store  objects.Store // if nil, offloaded segments cannot be read
+	Prefix string        // directory within the store
+	Cache  *Cache        // may be shared between logs; if nil, a new one is created
+	Log    *slog.Logger  // by default, output is discarded
 }
 
 // FS is a vfs.FS in which offloaded segments appear as read-only files.
@@ -39,7 +39,7 @@ func New(o Options) *FS {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
 	if o.Cache == nil {
-		o.Cache = NewCache(CacheBytes)
+		o.Cache = NewCache(DefaultCacheBytes)
 	}
 	f := &FS{FS: o.Disk, o: o, wakeDeleter: make(chan struct{}, 1)}
 	ctx, stop := context.WithCancel(context.Background())
@@ -66,9 +66,9 @@ func (f *FS) List(dir string) ([]string, error) {
 	all := make([]string, 0, len(names))
 	for _, n := range names {
 		switch ext := filepath.Ext(n); {
-		case ext == awayExt:
-			all = append(all, strings.TrimSuffix(n, awayExt)+segmentExt)
-		case ext == goneExt, n == markFile:
+		case ext == stubExt:
+			all = append(all, strings.TrimSuffix(n, stubExt)+segmentExt)
+		case ext == deletedExt, n == markFile:
 		default:
 			all = append(all, n)
 		}
@@ -90,11 +90,11 @@ func (f *FS) open(name string, open func(string) (vfs.File, error)) (vfs.File, e
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	file, err := open(name)
-	if !missing(err) {
+	if !isNotExist(err) {
 		return file, err
 	}
 	n, stubErr := readStub(f.FS, stubName(name))
-	if missing(stubErr) {
+	if isNotExist(stubErr) {
 		return nil, err
 	}
 	if stubErr != nil {
@@ -112,11 +112,11 @@ func (f *FS) Remove(name string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	err := f.FS.Remove(name)
-	if err != nil && !missing(err) {
+	if err != nil && !isNotExist(err) {
 		return err
 	}
 	stubErr := f.scheduleDelete(name)
-	if missing(stubErr) {
+	if isNotExist(stubErr) {
 		return err
 	}
 	return stubErr
@@ -129,7 +129,7 @@ func (f *FS) scheduleDelete(name string) error {
 		return err
 	}
 	base := strings.TrimSuffix(filepath.Base(n.Object), segmentExt)
-	err = f.FS.Rename(stubName(name), filepath.Join(filepath.Dir(name), base+goneExt))
+	err = f.FS.Rename(stubName(name), filepath.Join(filepath.Dir(name), base+deletedExt))
 	f.wake()
 	return err
 }
@@ -149,29 +149,29 @@ func (f *FS) Rename(from, to string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	err := f.FS.Rename(from, to)
-	if !missing(err) {
+	if !isNotExist(err) {
 		return err
 	}
 	stubErr := f.FS.Rename(stubName(from), stubName(to))
-	if missing(stubErr) {
+	if isNotExist(stubErr) {
 		return err
 	}
 	return stubErr
 }
 
-func (f *FS) object(name string, n *stub, sum uint32) string {
+func (f *FS) objectName(name string, n *stub, sum uint32) string {
 	base := strings.TrimSuffix(filepath.Base(name), segmentExt)
-	return strings.TrimPrefix(fmt.Sprintf("%s/%s-%08x%s", f.o.Into, base, sum, segmentExt), "/")
+	return strings.TrimPrefix(fmt.Sprintf("%s/%s-%08x%s", f.o.Prefix, base, sum, segmentExt), "/")
 }
 
-// Away returns the number of offloaded segments in a log's directory.
-func Away(disk vfs.FS, dir string) (n int, err error) {
+// CountOffloaded returns the number of offloaded segments in a log's directory.
+func CountOffloaded(disk vfs.FS, dir string) (n int, err error) {
 	names, err := disk.List(dir)
-	if missing(err) {
+	if isNotExist(err) {
 		return 0, nil
 	}
 	for _, name := range names {
-		if filepath.Ext(name) == awayExt {
+		if filepath.Ext(name) == stubExt {
 			n++
 		}
 	}

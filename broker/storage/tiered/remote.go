@@ -21,8 +21,8 @@ type remote struct {
 	last atomic.Int64 // number of the last block read, plus one
 }
 
-// Elsewhere implements seglog.Elsewhere.
-func (*remote) Elsewhere() {}
+// Offloaded implements seglog.OffloadedFile.
+func (*remote) Offloaded() {}
 
 // ReadAt implements vfs.File.
 func (r *remote) ReadAt(p []byte, off int64) (n int, err error) {
@@ -35,10 +35,10 @@ func (r *remote) ReadAt(p []byte, off int64) (n int, err error) {
 		}
 		b, err := r.block(int(off / blockBytes))
 		if err != nil {
-			return n, fmt.Errorf("%s is in %s: %w", r.name, r.fs.o.Store, err)
+			return n, fmt.Errorf("read offloaded segment %s from %s: %w", r.name, r.fs.o.Store, err)
 		}
-		some := copy(p, b[off%blockBytes:])
-		n, p, off = n+some, p[some:], off+int64(some)
+		copied := copy(p, b[off%blockBytes:])
+		n, p, off = n+copied, p[copied:], off+int64(copied)
 	}
 	return n, nil
 }
@@ -46,7 +46,7 @@ func (r *remote) ReadAt(p []byte, off int64) (n int, err error) {
 // block returns block i. If reads are sequential, it also prefetches the next block.
 func (r *remote) block(i int) ([]byte, error) {
 	if r.fs.o.Store == nil {
-		return nil, errors.New("the store is not known here")
+		return nil, errors.New("no object store is configured")
 	}
 	b, err := r.fs.o.Cache.get(r.key(i), func() ([]byte, error) { return r.load(i) })
 	inOrder := r.last.Swap(int64(i)+1) == int64(i)
@@ -70,7 +70,7 @@ func (r *remote) load(i int) ([]byte, error) {
 	b := make([]byte, size)
 	_, err = io.ReadFull(body, b)
 	if err == nil && crc32.Checksum(b, castagnoli) != r.stub.Blocks[i] {
-		err = fmt.Errorf("bytes %d to %d of %s are not what was put there", from, from+size, r.stub.Object)
+		err = fmt.Errorf("checksum mismatch in bytes %d to %d of object %s", from, from+size, r.stub.Object)
 	}
 	return b, err
 }
@@ -84,16 +84,16 @@ func (*remote) Close() error { return nil }
 // Sync implements vfs.File. It does nothing.
 func (*remote) Sync() error { return nil }
 
-var errSealed = errors.New("far: a segment that is away does not change")
+var errReadOnly = errors.New("an offloaded segment is read-only")
 
 // WriteAt always fails, because offloaded segments are read-only.
-func (*remote) WriteAt([]byte, int64) (int, error) { return 0, errSealed }
+func (*remote) WriteAt([]byte, int64) (int, error) { return 0, errReadOnly }
 
 // Truncate always fails.
-func (*remote) Truncate(int64) error { return errSealed }
+func (*remote) Truncate(int64) error { return errReadOnly }
 
 // Allocate always fails.
-func (*remote) Allocate(int64) error { return errSealed }
+func (*remote) Allocate(int64) error { return errReadOnly }
 
 // Zero always fails.
-func (*remote) Zero(int64, int64) error { return errSealed }
+func (*remote) Zero(int64, int64) error { return errReadOnly }

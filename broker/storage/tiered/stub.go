@@ -22,8 +22,8 @@ type stub struct {
 
 const (
 	segmentExt   = ".seg"
-	awayExt      = ".away"
-	goneExt      = ".gone"
+	stubExt      = ".away"
+	deletedExt   = ".gone"
 	headBytes    = 64 // the segment header, which is all that startup reads
 	blockBytes   = 2 << 20
 	maxStubBytes = 1 << 20
@@ -32,7 +32,7 @@ const (
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // stubName returns the name of a segment's stub file.
-func stubName(name string) string { return strings.TrimSuffix(name, segmentExt) + awayExt }
+func stubName(name string) string { return strings.TrimSuffix(name, segmentExt) + stubExt }
 
 func isSegment(name string) bool { return filepath.Ext(name) == segmentExt }
 
@@ -43,8 +43,8 @@ func readStub(disk vfs.FS, name string) (*stub, error) {
 	}
 	n := new(stub)
 	err = json.Unmarshal(b, n)
-	if err == nil && (len(n.Head) != headBytes || len(n.Blocks) != blocksOf(n.Size)) {
-		err = errors.New("its parts do not fit together")
+	if err == nil && (len(n.Head) != headBytes || len(n.Blocks) != blockCount(n.Size)) {
+		err = errors.New("invalid header length or block count")
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s is damaged: %w", name, err)
@@ -52,7 +52,7 @@ func readStub(disk vfs.FS, name string) (*stub, error) {
 	return n, nil
 }
 
-func blocksOf(size int64) int { return int((size + blockBytes - 1) / blockBytes) }
+func blockCount(size int64) int { return int((size + blockBytes - 1) / blockBytes) }
 
 func (n *stub) write(disk vfs.FS, name string) error {
 	b, err := json.Marshal(n)
@@ -68,4 +68,4 @@ func (n *stub) block(i int) (from, size int64) {
 	return from, min(blockBytes, n.Size-from)
 }
 
-func missing(err error) bool { return errors.Is(err, fs.ErrNotExist) }
+func isNotExist(err error) bool { return errors.Is(err, fs.ErrNotExist) }

@@ -19,30 +19,30 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// faulty is a store that can be away, or give other bytes.
-type faulty struct {
+// faultyStore is a store that can fail requests or return corrupt data.
+type faultyStore struct {
 	objects.Store
-	fault func(op string) error
-	wrong bool
+	fault   func(op string) error
+	corrupt bool
 }
 
-func (s *faulty) ask(op string) error {
+func (s *faultyStore) inject(op string) error {
 	if s.fault == nil {
 		return nil
 	}
 	return s.fault(op)
 }
 
-func (s *faulty) Put(ctx context.Context, name string, r io.Reader, size int64) error {
-	return errors.Join(s.ask("put"), s.Store.Put(ctx, name, r, size), s.ask("put"))
+func (s *faultyStore) Put(ctx context.Context, name string, r io.Reader, size int64) error {
+	return errors.Join(s.inject("put"), s.Store.Put(ctx, name, r, size), s.inject("put"))
 }
 
-func (s *faulty) Get(ctx context.Context, name string, from, size int64) (io.ReadCloser, error) {
-	if err := s.ask("get"); err != nil {
+func (s *faultyStore) Get(ctx context.Context, name string, from, size int64) (io.ReadCloser, error) {
+	if err := s.inject("get"); err != nil {
 		return nil, err
 	}
 	r, err := s.Store.Get(ctx, name, from, size)
-	if err != nil || !s.wrong {
+	if err != nil || !s.corrupt {
 		return r, err
 	}
 	defer r.Close()
@@ -51,23 +51,23 @@ func (s *faulty) Get(ctx context.Context, name string, from, size int64) (io.Rea
 	return io.NopCloser(bytes.NewReader(b)), err
 }
 
-// written is a log of several segments, on a disk.
-type written struct {
+// fixture is a log of several segments on an in-memory disk, and a store to offload them to.
+type fixture struct {
 	disk  *vfs.Mem
-	store *faulty
-	n     int // entries
+	store *faultyStore
+	n     int // number of entries
 }
 
 func body(i int) []byte { return bytes.Repeat(fmt.Appendf(nil, "%06d ", i), 200) }
 
-func (w *written) fs() *FS {
-	return New(Options{Disk: w.disk, Dir: "log", Store: w.store, Into: "c/broker-a/1"})
+func (w *fixture) fs() *FS {
+	return New(Options{Disk: w.disk, Dir: "log", Store: w.store, Prefix: "c/broker-a/1"})
 }
 
-func newWritten(t *testing.T, n int) *written {
+func newFixture(t *testing.T, n int) *fixture {
 	t.Helper()
-	w := &written{disk: vfs.NewMem(), n: n}
-	w.store = &faulty{Store: objects.NewFolder(vfs.NewMem(), "store")}
+	w := &fixture{disk: vfs.NewMem(), n: n}
+	w.store = &faultyStore{Store: objects.NewDirStore(vfs.NewMem(), "store")}
 	l := w.open(t, w.disk)
 	defer l.Close()
 	for i := 1; i <= w.n; i++ {
@@ -81,26 +81,26 @@ func newWritten(t *testing.T, n int) *written {
 	return w
 }
 
-func (w *written) open(t *testing.T, fs vfs.FS) *seglog.Log {
+func (w *fixture) open(t *testing.T, fs vfs.FS) *seglog.Log {
 	t.Helper()
-	l, err := seglog.Open(fs, "log", seglog.Options{SegmentBytes: seglog.SegmentBytesMin, Foreground: true})
+	l, err := seglog.Open(fs, "log", seglog.Options{SegmentBytes: seglog.MinSegmentBytes, Foreground: true})
 	if err != nil {
 		t.Fatal(err)
 	}
 	return l
 }
 
-// whole reads all entries and compares them.
-func (w *written) whole(t *testing.T, l *seglog.Log) {
+// checkEntries reads every entry by index and by position, and compares it with the data that was appended.
+func (w *fixture) checkEntries(t *testing.T, l *seglog.Log) {
 	t.Helper()
 	next, err := l.Read(l.FirstIndex(), 1<<30, func(r seglog.Record) error {
 		if !bytes.Equal(r.Data, body(int(r.Index))) {
-			return fmt.Errorf("entry %d differs", r.Index)
+			return fmt.Errorf("entry %d has the wrong data", r.Index)
 		}
 		got := make([]byte, len(r.Data))
 		err := l.ReadAt(got, r.Pos+seglog.RecordHeaderSize)
 		if err == nil && !bytes.Equal(got, r.Data) {
-			err = fmt.Errorf("position %d differs", r.Pos)
+			err = fmt.Errorf("wrong data at position %d", r.Pos)
 		}
 		return err
 	})
@@ -109,15 +109,15 @@ func (w *written) whole(t *testing.T, l *seglog.Log) {
 	}
 }
 
-// moveAll moves what is sealed, and gives how many segments that are.
-func moveAll(fs *FS, l *seglog.Log) (n int, err error) {
+// offloadAll offloads every sealed segment that is still on disk and returns how many it offloaded.
+func offloadAll(fs *FS, l *seglog.Log) (n int, err error) {
 	for _, s := range l.Segments() {
-		if !s.Sealed || s.Elsewhere {
+		if !s.Sealed || s.Offloaded {
 			continue
 		}
 		end, err := l.SegmentEnd(s.Seq)
 		if err == nil {
-			err = fs.Move(context.Background(), s.Name, end)
+			err = fs.Offload(context.Background(), s.Name, end)
 		}
 		if err == nil {
 			err = l.Reopen(s.Seq)
@@ -130,39 +130,39 @@ func moveAll(fs *FS, l *seglog.Log) (n int, err error) {
 	return n, nil
 }
 
-func TestSegmentsAreReadWhereTheyAre(t *testing.T) {
-	w := newWritten(t, 300)
+func TestReadOffloadedSegments(t *testing.T) {
+	w := newFixture(t, 300)
 	fs := w.fs()
 	defer fs.Close()
 	l := w.open(t, fs)
-	w.whole(t, l)
-	n, err := moveAll(fs, l)
+	w.checkEntries(t, l)
+	n, err := offloadAll(fs, l)
 	if err != nil || n < 5 {
-		t.Fatalf("%d segments moved: %v", n, err)
+		t.Fatalf("offloaded %d segments, want at least 5; error: %v", n, err)
 	}
 	for _, s := range l.Segments() {
-		if s.Elsewhere != s.Sealed || l.Elsewhere(s.FirstPos) != s.Sealed {
-			t.Errorf("segment %d: sealed %t, elsewhere %t", s.Seq, s.Sealed, s.Elsewhere)
+		if s.Offloaded != s.Sealed || l.Offloaded(s.FirstPos) != s.Sealed {
+			t.Errorf("segment %d: sealed = %t, offloaded = %t, want them to be equal", s.Seq, s.Sealed, s.Offloaded)
 		}
 		if err := l.Verify(s.Seq); err != nil {
 			t.Error(err)
 		}
 	}
-	w.whole(t, l)
+	w.checkEntries(t, l)
 	names, _ := w.disk.List("log")
 	if left := slices.DeleteFunc(names, func(n string) bool { return !strings.HasSuffix(n, ".seg") }); len(left) != 1 {
-		t.Errorf("on the disk are %v", left)
+		t.Errorf("segments on disk = %v, want only the active one", left)
 	}
 	_ = l.Close()
-	l = w.open(t, fs) // a start reads no object
-	w.whole(t, l)
+	l = w.open(t, fs) // reopen the log with its segments offloaded
+	w.checkEntries(t, l)
 	if _, err := l.DropBefore(l.Segments()[3].FirstIndex); err != nil {
 		t.Fatal(err)
 	}
-	w.whole(t, l)
+	w.checkEntries(t, l)
 	awaitObjects(t, w.store, n-3)
 	_ = l.Close()
-	w.whole(t, w.open(t, fs))
+	w.checkEntries(t, w.open(t, fs))
 }
 
 func awaitObjects(t *testing.T, s objects.Store, want int) {
@@ -174,14 +174,14 @@ func awaitObjects(t *testing.T, s objects.Store, want int) {
 			return
 		}
 	}
-	t.Fatalf("the store has %v, expected %d objects", got, want)
+	t.Fatalf("store has objects %v, want %d of them", got, want)
 }
 
-// TestACrashLosesNoSegment: power is lost, or the process dies, at each step of the disk and of the store.
-func TestACrashLosesNoSegment(t *testing.T) {
+// The process is killed, or the power fails, at each disk and store operation of an offload in turn.
+func TestCrashDuringOffloadLosesNoSegment(t *testing.T) {
 	for step := 0; ; step++ {
-		w := newWritten(t, 100)
-		steps, died := 0, errors.New("the process has died")
+		w := newFixture(t, 100)
+		steps, died := 0, errors.New("simulated crash")
 		fault := &vfs.Fault{FS: w.disk, Hook: func(vfs.Op, string) error {
 			steps++
 			if steps > step {
@@ -190,15 +190,16 @@ func TestACrashLosesNoSegment(t *testing.T) {
 			return nil
 		}}
 		w.store.fault = func(string) error { return fault.Hook("", "") }
-		fs := New(Options{Disk: fault, Dir: "other", Store: w.store, Into: "c/broker-a/1"}) // nothing to delete there
-		l, err := seglog.Open(fs, "log", seglog.Options{SegmentBytes: seglog.SegmentBytesMin, Foreground: true})
+		// an unused Dir keeps the background deleter idle
+		fs := New(Options{Disk: fault, Dir: "other", Store: w.store, Prefix: "c/broker-a/1"})
+		l, err := seglog.Open(fs, "log", seglog.Options{SegmentBytes: seglog.MinSegmentBytes, Foreground: true})
 		if err == nil {
-			_, err = moveAll(fs, l)
+			_, err = offloadAll(fs, l)
 		}
 		_ = fs.Close()
 		if err == nil {
 			if step < 20 {
-				t.Fatalf("%d steps", step)
+				t.Fatalf("offloading took only %d steps, want at least 20", step)
 			}
 			return
 		}
@@ -209,11 +210,11 @@ func TestACrashLosesNoSegment(t *testing.T) {
 			after.disk = disk
 			again := after.fs()
 			l := after.open(t, again)
-			after.whole(t, l)
-			if _, err := moveAll(again, l); err != nil {
-				t.Fatalf("%s at step %d, then: %v", name, step, err)
+			after.checkEntries(t, l)
+			if _, err := offloadAll(again, l); err != nil {
+				t.Fatalf("%s at step %d: offloading after the restart failed: %v", name, step, err)
 			}
-			after.whole(t, l)
+			after.checkEntries(t, l)
 			_ = again.Close()
 			if t.Failed() {
 				t.Fatalf("%s at step %d", name, step)
@@ -222,92 +223,94 @@ func TestACrashLosesNoSegment(t *testing.T) {
 	}
 }
 
-// TestAStoreThatIsWrong: what it gives is never taken for the segment's bytes, nor for damage of the log.
-func TestAStoreThatIsWrong(t *testing.T) {
-	w := newWritten(t, 300)
+// Corrupt data from the store must be reported as a read error. It must neither be returned to the caller nor be
+// mistaken for corruption of the log.
+func TestFaultyStore(t *testing.T) {
+	w := newFixture(t, 300)
 	fs := w.fs()
 	defer fs.Close()
 	l := w.open(t, fs)
-	w.store.wrong = true
-	if n, err := moveAll(fs, l); n != 0 || err == nil || !strings.Contains(err.Error(), "other bytes than were put") {
-		t.Fatalf("%d segments moved: %v", n, err)
+	w.store.corrupt = true
+	if n, err := offloadAll(fs, l); n != 0 || err == nil || !strings.Contains(err.Error(), "does not match the uploaded data") {
+		t.Fatalf("offloaded %d segments with error %v, want none and a verification error", n, err)
 	}
-	w.whole(t, l)
-	w.store.wrong = false
-	if _, err := moveAll(fs, l); err != nil {
+	w.checkEntries(t, l)
+	w.store.corrupt = false
+	if _, err := offloadAll(fs, l); err != nil {
 		t.Fatal(err)
 	}
 	reads := func() error {
 		_, err := l.Read(1, 1, func(seglog.Record) error { return nil })
 		return err
 	}
-	w.store.wrong = true
+	w.store.corrupt = true
 	damage := new(seglog.CorruptError)
 	if err := reads(); err == nil || errors.As(err, &damage) || !strings.Contains(err.Error(),
-		"not what was put there") {
-		t.Errorf("wrong bytes: %v", err)
+		"checksum mismatch") {
+		t.Errorf("read from a corrupt store: got %v, want a checksum error that is not a CorruptError", err)
 	}
-	w.store.wrong = false
+	w.store.corrupt = false
 	w.store.fault = func(string) error { return errors.New("no route to host") }
 	if err := reads(); err == nil || errors.As(err, &damage) || !strings.Contains(err.Error(), "no route to host") {
-		t.Errorf("a store that is away: %v", err)
+		t.Errorf("read from an unreachable store: got %v, want the network error", err)
 	}
 	w.store.fault = nil
-	w.whole(t, l) // an error is not remembered
+	w.checkEntries(t, l) // failed reads are not cached
 }
 
-// TestAStoreThatIsNotMounted: an empty folder is in its place, and takes no segment.
-func TestAStoreThatIsNotMounted(t *testing.T) {
-	w := newWritten(t, 300)
+// An unmounted disk looks like an empty directory. No segment may be offloaded to it.
+func TestUnmountedStoreIsRejected(t *testing.T) {
+	w := newFixture(t, 300)
 	fs := w.fs()
 	defer fs.Close()
 	l := w.open(t, fs)
 	first := l.Segments()[0]
 	end, _ := l.SegmentEnd(first.Seq)
-	if err := fs.Move(context.Background(), first.Name, end); err != nil {
+	if err := fs.Offload(context.Background(), first.Name, end); err != nil {
 		t.Fatal(err)
 	}
 	mounted := w.store.Store
-	w.store.Store = objects.NewFolder(vfs.NewMem(), "store")
-	if n, err := moveAll(fs, l); n != 0 || !errors.Is(err, ErrNotTheStore) {
-		t.Fatalf("%d segments went into an empty folder: %v", n, err)
+	w.store.Store = objects.NewDirStore(vfs.NewMem(), "store")
+	if n, err := offloadAll(fs, l); n != 0 || !errors.Is(err, ErrWrongStore) {
+		t.Fatalf("offloaded %d segments to an empty directory with error %v, want none and ErrWrongStore", n, err)
 	}
 	w.store.Store = mounted
-	if _, err := moveAll(fs, l); err != nil {
+	if _, err := offloadAll(fs, l); err != nil {
 		t.Fatal(err)
 	}
 	_ = l.Close()
-	w.whole(t, w.open(t, fs))
+	w.checkEntries(t, w.open(t, fs))
 }
 
-func TestAnExpiredMarkIsStoredAgain(t *testing.T) {
-	w := newWritten(t, 300)
+func TestExpiredMarkIsRestored(t *testing.T) {
+	w := newFixture(t, 300)
 	fs := w.fs()
 	defer fs.Close()
 	l := w.open(t, fs)
 	first := l.Segments()[0]
 	end, _ := l.SegmentEnd(first.Seq)
-	if err := fs.Move(t.Context(), first.Name, end); err != nil {
+	if err := fs.Offload(t.Context(), first.Name, end); err != nil {
 		t.Fatal(err)
 	}
 	mark, err := vfs.ReadFile(w.disk, "log/"+markFile, maxMarkBytes)
 	if err == nil {
-		err = w.store.Delete(t.Context(), fs.mark(mark))
+		err = w.store.Delete(t.Context(), fs.markName(mark))
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	if n, err := moveAll(fs, l); n == 0 || err != nil {
-		t.Fatalf("%d segments were offloaded: %v", n, err)
+	if n, err := offloadAll(fs, l); n == 0 || err != nil {
+		t.Fatalf("offloaded %d segments, want at least one; error: %v", n, err)
 	}
-	if _, err := objects.Read(t.Context(), w.store, fs.mark(mark), maxMarkBytes); err != nil {
+	if _, err := objects.Read(t.Context(), w.store, fs.markName(mark), maxMarkBytes); err != nil {
 		t.Error(err)
 	}
 }
 
-// TestASegmentThatBecameAnotherStays: another member's segments were installed while one was copied.
-func TestASegmentThatBecameAnotherStays(t *testing.T) {
-	w, other := newWritten(t, 300), newWritten(t, 300)
+// If another replica's segment is installed under the same name during an upload, the new file stays on disk and the
+// uploaded object is deleted.
+func TestSegmentReplacedDuringUpload(t *testing.T) {
+	w, other := newFixture(t, 300), newFixture(t, 300)
 	fs := w.fs()
 	defer fs.Close()
 	l := w.open(t, fs)
@@ -323,33 +326,32 @@ func TestASegmentThatBecameAnotherStays(t *testing.T) {
 		}
 		return nil
 	}
-	if err := fs.Move(context.Background(), s.Name, end); !errors.Is(err, ErrChanged) {
+	if err := fs.Offload(context.Background(), s.Name, end); !errors.Is(err, ErrSegmentChanged) {
 		t.Fatal(err)
 	}
 	if now, err := vfs.ReadFile(w.disk, s.Name, 1<<20); err != nil || !bytes.Equal(now, b) {
-		t.Errorf("the other segment is not there any more: %v", err)
+		t.Errorf("the newly installed segment was removed or changed: %v", err)
 	}
 	awaitObjects(t, w.store, 0)
 }
 
-// TestOverS3 does the same with a server.
-func TestOverS3(t *testing.T) {
+func TestOffloadToS3(t *testing.T) {
 	s := objectstest.New(t)
 	store, err := objects.Open("s3://"+objectstest.Bucket+"/logs", objects.S3{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := newWritten(t, 300)
+	w := newFixture(t, 300)
 	w.store.Store = store
 	fs := w.fs()
 	defer fs.Close()
 	l := w.open(t, fs)
-	n, err := moveAll(fs, l)
+	n, err := offloadAll(fs, l)
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.whole(t, l)
+	w.checkEntries(t, l)
 	if names := s.Names(); len(names) != n+1 /* the mark */ || filepath.Dir(names[0]) != "logs/c/broker-a/1" {
-		t.Errorf("%d segments moved, objects %v", n, names)
+		t.Errorf("offloaded %d segments, but the store has objects %v", n, names)
 	}
 }

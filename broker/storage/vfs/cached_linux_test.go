@@ -30,8 +30,9 @@ func randomFile(t *testing.T, size int) (osFile, []byte) {
 	return f.(osFile), content
 }
 
-// Bytes, count and error are those of ReadAt, whether the page cache has all of a range, its start or nothing.
-func TestCachedReadsAreOrdinaryReads(t *testing.T) {
+// ReadLikelyCached must return the same data, count and error as ReadAt, whether the range is fully cached, partly
+// cached or not cached.
+func TestReadLikelyCachedMatchesReadAt(t *testing.T) {
 	const size = 8 << 20
 	f, _ := randomFile(t, size)
 	for _, evictFrom := range []int64{size, size / 2, 0} {
@@ -46,7 +47,8 @@ func TestCachedReadsAreOrdinaryReads(t *testing.T) {
 			n, err := ReadLikelyCached(f, got, c.off)
 			wantN, wantErr := f.ReadAt(want, c.off)
 			if n != wantN || (err == nil) != (wantErr == nil) || !bytes.Equal(got, want) {
-				t.Errorf("evicted from %d, %+v: %d bytes and %v, expected %d and %v, or other bytes", evictFrom, c, n,
+				t.Errorf("evicted from offset %d, read %+v differs from ReadAt: got %d bytes and %v, want %d and %v",
+					evictFrom, c, n,
 					err, wantN, wantErr)
 			}
 		}
@@ -54,11 +56,11 @@ func TestCachedReadsAreOrdinaryReads(t *testing.T) {
 	f.Close()
 	ordinaryReads.Store(0)
 	if _, err := ReadLikelyCached(f, make([]byte, 1), 0); !errors.Is(err, os.ErrClosed) {
-		t.Errorf("a closed file: %v", err)
+		t.Errorf("read of a closed file: got %v, want os.ErrClosed", err)
 	}
 }
 
-func TestExtentsGoToSockets(t *testing.T) {
+func TestExtentSendTo(t *testing.T) {
 	f, content := randomFile(t, 100_000)
 	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
@@ -68,7 +70,7 @@ func TestExtentsGoToSockets(t *testing.T) {
 	defer unix.Close(pair[1])
 	got := make([]byte, 20_000)
 	if _, err := unix.Preadv2(int(f.Fd()), [][]byte{got}, 0, unix.RWF_NOWAIT); err != nil {
-		t.Skip("this file system has no RWF_NOWAIT:", err)
+		t.Skip("this file system does not support RWF_NOWAIT:", err)
 	}
 	ordinaryReads.Store(0)
 	_, _ = ReadLikelyCached(f, got, 0)
@@ -77,17 +79,18 @@ func TestExtentsGoToSockets(t *testing.T) {
 		sent := e.SendTo(uintptr(pair[0]))
 		n, err := unix.Read(pair[1], got)
 		if err != nil || sent != 10_000 || !bytes.Equal(got[:n], content[5:10_005]) {
-			t.Errorf("growing %t: %d bytes sent, %d read, %v, or other bytes", e.Growing, sent, n, err)
+			t.Errorf("growing=%t: sent %d bytes and received %d, want the extent's 10000 bytes; error: %v",
+				e.Growing, sent, n, err)
 		}
 		if sent := e.SendTo(^uintptr(0)); sent != 0 {
-			t.Errorf("growing %t: %d bytes were sent to no socket", e.Growing, sent)
+			t.Errorf("growing=%t: sent %d bytes to an invalid socket, want 0", e.Growing, sent)
 		}
 	}
 
-	_, _ = ReadLikelyCached(f, got, int64(len(content))) // a miss
+	_, _ = ReadLikelyCached(f, got, int64(len(content))) // reading past the end counts as a cache miss
 	for range 2 * missPause {
 		if ExtentOf(f, 5, 10_000).Len() != 0 {
-			t.Fatal("an extent is given though the page cache did not answer")
+			t.Fatal("ExtentOf returned a nonempty extent after a cache miss")
 		}
 		_, _ = ReadLikelyCached(f, got, int64(len(content)))
 	}
@@ -95,6 +98,6 @@ func TestExtentsGoToSockets(t *testing.T) {
 
 	f.Close()
 	if sent := e.SendTo(uintptr(pair[0])); sent != 0 {
-		t.Errorf("%d bytes were sent of a closed file", sent)
+		t.Errorf("sent %d bytes from a closed file, want 0", sent)
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func TestWhichSystemsHaveLargeFolios(t *testing.T) {
+func TestLargeFolios(t *testing.T) {
 	for _, c := range []struct {
 		system  int64
 		release string
@@ -23,9 +23,9 @@ func TestWhichSystemsHaveLargeFolios(t *testing.T) {
 	}
 	dir := t.TempDir()
 	if LargeFolios(NewMem(), dir) {
-		t.Error("files in memory have folios")
+		t.Error("LargeFolios = true for an in-memory file system")
 	}
 	if LargeFolios(OS{}, dir+"/not/yet") != LargeFolios(OS{}, dir) {
-		t.Error("a directory that is made later differs from its parent")
+		t.Error("LargeFolios differs between a missing directory and its parent")
 	}
 }

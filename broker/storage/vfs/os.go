@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// NoSpace reports whether err means that the disk is full or a quota is exceeded.
-func NoSpace(err error) bool {
+// IsNoSpace reports whether err means that the disk is full or a quota is exceeded.
+func IsNoSpace(err error) bool {
 	return errors.Is(err, ErrNoSpace) || errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT)
 }
 

@@ -24,7 +24,8 @@ func SyncYielding(f File) error {
 	}
 }
 
-// fdatasync must not grow its stack between the two calls of the runtime.
+// fdatasync makes the system call without holding a P. Its stack must not grow between entersyscallblock and
+// exitsyscall.
 //
 //go:nosplit
 //go:norace

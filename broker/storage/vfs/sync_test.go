@@ -7,8 +7,9 @@ import (
 	"testing"
 )
 
-// The collector scans the stacks of goroutines that wait in the call.
-func TestYieldingSyncsRunBesideTheCollectorAndReportErrors(t *testing.T) {
+// The garbage collector scans the stacks of goroutines that are blocked in SyncYielding, so the test runs the two
+// concurrently.
+func TestSyncYielding(t *testing.T) {
 	f, err := OS{}.Create(filepath.Join(t.TempDir(), "f"))
 	if err != nil {
 		t.Fatal(err)
@@ -31,6 +32,6 @@ func TestYieldingSyncsRunBesideTheCollectorAndReportErrors(t *testing.T) {
 	all.Wait()
 	f.Close()
 	if SyncYielding(f) == nil {
-		t.Error("a closed file was synced")
+		t.Error("SyncYielding succeeded on a closed file")
 	}
 }

@@ -9,9 +9,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Pieces come to stand as if they had been one, on the machine's disk and on a made-up one, in however many parts the
-// disk took them.
-func TestPiecesAreOneWrite(t *testing.T) {
+// WriteAll must have the same effect as one write of the concatenated pieces, on both OS and Mem, and must resume
+// correctly after a short write.
+func TestWriteAll(t *testing.T) {
 	dir := t.TempDir()
 	rapid.Check(t, func(t *rapid.T) {
 		pieces := rapid.SliceOfN(rapid.SliceOfN(rapid.Byte(), 0, 50), 1, 40).Draw(t, "pieces")
@@ -34,14 +34,14 @@ func TestPiecesAreOneWrite(t *testing.T) {
 		}
 		n := rapid.IntRange(0, len(want)-int(off)).Draw(t, "written")
 		if rest := bytes.Join(skipBytes(append([][]byte(nil), pieces...), n), nil); !bytes.Equal(rest, want[int(off)+n:]) {
-			t.Fatalf("behind %d bytes: %q, want %q", n, rest, want[int(off)+n:])
+			t.Fatalf("after skipping %d bytes: got %q, want %q", n, rest, want[int(off)+n:])
 		}
 	})
 }
 
-// What nobody reads soon comes to stand as what is cached does, whatever the lengths, and when others write the file in
-// between.
-func TestUnreadIsWrittenAlike(t *testing.T) {
+// An UncachedWriter must produce the same file as ordinary writes, for any write sizes and even if ordinary writes
+// come in between.
+func TestUncachedWriter(t *testing.T) {
 	dir := t.TempDir()
 	rapid.Check(t, func(t *rapid.T) {
 		f, err := OS{}.Create(filepath.Join(dir, "x"))
@@ -50,16 +50,16 @@ func TestUnreadIsWrittenAlike(t *testing.T) {
 		}
 		defer f.Close()
 		var want []byte
-		var u Unread
+		var u UncachedWriter
 		for range rapid.IntRange(1, 12).Draw(t, "writes") {
 			size := rapid.IntRange(1, 3*blockSize).Draw(t, "size")
 			data := bytes.Repeat([]byte{byte('a' + len(want)%26)}, size)
 			if rapid.IntRange(0, 4).Draw(t, "other") == 0 {
-				u.Forget()
+				u.Reset()
 				err = WriteAll(f, [][]byte{data}, int64(len(want)))
 			} else {
 				cut := rapid.IntRange(0, size).Draw(t, "cut")
-				pad := rapid.IntRange(0, blockSize).Draw(t, "zeros behind it")
+				pad := rapid.IntRange(0, blockSize).Draw(t, "trailing zeros")
 				err = u.WriteAll(f, [][]byte{nil, data[:cut], data[cut:], make([]byte, pad)}, int64(len(want)))
 			}
 			if err != nil {
@@ -73,7 +73,7 @@ func TestUnreadIsWrittenAlike(t *testing.T) {
 			}
 		}
 		if got, err := os.ReadFile(filepath.Join(dir, "x")); err != nil || !bytes.HasPrefix(got, want) {
-			t.Fatalf("%v: %d bytes differ from the %d written", err, len(got), len(want))
+			t.Fatalf("the file differs from the written data (error %v, read %d bytes, wrote %d)", err, len(got), len(want))
 		}
 	})
 }

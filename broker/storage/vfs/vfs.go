@@ -51,7 +51,7 @@ func ReadFile(fs FS, name string, limit int64) ([]byte, error) {
 		return nil, fmt.Errorf("size of %s: %w", name, err)
 	}
 	if size > limit {
-		return nil, fmt.Errorf("%s has %d bytes, the limit is %d", name, size, limit)
+		return nil, fmt.Errorf("%s has %d bytes, which exceeds the limit of %d", name, size, limit)
 	}
 	b := make([]byte, size)
 	if _, err := f.ReadAt(b, 0); err != nil && !errors.Is(err, io.EOF) {

@@ -126,7 +126,7 @@ func (s *salvage) open(group string) (*shard.Stopped, error) {
 		}
 		offloaded := tiered.New(tiered.Options{Disk: o.FS, Dir: o.Dir, Store: store})
 		o.FS, s.closers = offloaded, append(s.closers, offloaded)
-	} else if n, _ := tiered.Away(o.FS, o.Dir); n > 0 {
+	} else if n, _ := tiered.CountOffloaded(o.FS, o.Dir); n > 0 {
 		return nil, fmt.Errorf("log.store is not set, but the log has %s", format.Plural(n, "offloaded segment"))
 	}
 	log, err := shard.OpenStopped(o)

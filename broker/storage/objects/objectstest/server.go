@@ -33,7 +33,7 @@ type Server struct {
 }
 
 // Fault intercepts a request. It may modify the request, or write a response and return true.
-type Fault func(w http.ResponseWriter, r *http.Request) (answered bool)
+type Fault func(w http.ResponseWriter, r *http.Request) (handled bool)
 
 // SetFault sets the Fault for subsequent requests.
 func (s *Server) SetFault(f Fault) {
@@ -125,7 +125,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) error {
 	case r.Method == http.MethodPut && q.Has("partNumber"):
 		n, _ := strconv.Atoi(q.Get("partNumber"))
 		s.parts[q.Get("uploadId")][n] = body
-		w.Header().Set("ETag", tag(body))
+		w.Header().Set("ETag", etag(body))
 	case r.Method == http.MethodPost && q.Has("uploadId"):
 		parts := s.parts[q.Get("uploadId")]
 		var whole []byte
@@ -134,13 +134,13 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) error {
 		}
 		s.objects[name] = whole
 		return writeXML(w, "CompleteMultipartUploadResult", map[string]string{"Bucket": bucket, "Key": name,
-			"ETag": tag(whole)})
+			"ETag": etag(whole)})
 	case r.Method == http.MethodPut:
 		if _, ok := s.objects[name]; ok && r.Header.Get("If-None-Match") == "*" {
 			return failure{http.StatusPreconditionFailed, "PreconditionFailed"}
 		}
 		s.objects[name] = body
-		w.Header().Set("ETag", tag(body))
+		w.Header().Set("ETag", etag(body))
 	case r.Method == http.MethodDelete:
 		delete(s.objects, name)
 		w.WriteHeader(http.StatusNoContent)
@@ -152,7 +152,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-func tag(b []byte) string { return fmt.Sprintf("%q", fmt.Sprintf("%x", md5.Sum(b))) }
+func etag(b []byte) string { return fmt.Sprintf("%q", fmt.Sprintf("%x", md5.Sum(b))) }
 
 func writeXML(w http.ResponseWriter, name string, fields map[string]string) error {
 	w.Header().Set("Content-Type", "application/xml")
@@ -171,7 +171,7 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, name string) error 
 	if !ok {
 		return failure{http.StatusNotFound, "NoSuchKey"}
 	}
-	w.Header().Set("ETag", tag(b))
+	w.Header().Set("ETag", etag(b))
 	w.Header().Set("Last-Modified", "Thu, 24 Dec 2026 08:00:00 GMT")
 	status := http.StatusOK
 	if from, to, ok := strings.Cut(strings.TrimPrefix(r.Header.Get("Range"), "bytes="), "-"); ok {

@@ -16,7 +16,7 @@ import (
 func (n *node) configureTieredStorage(b *broker, o *service.Options) error {
 	location := n.conf.Log.Store
 	if location == "" {
-		offloaded, err := tiered.Away(vfs.OS{}, o.Dir)
+		offloaded, err := tiered.CountOffloaded(vfs.OS{}, o.Dir)
 		if err == nil && offloaded > 0 {
 			err = fmt.Errorf("log.store is not set, but %s has offloaded segments (%d); restore the previous setting",
 				b.name, offloaded)
@@ -28,10 +28,10 @@ func (n *node) configureTieredStorage(b *broker, o *service.Options) error {
 		return fmt.Errorf("log.store: %w", err)
 	}
 	if n.blocks == nil {
-		n.blocks = tiered.NewCache(tiered.CacheBytes)
+		n.blocks = tiered.NewCache(tiered.DefaultCacheBytes)
 	}
 	fs := tiered.New(tiered.Options{Disk: vfs.OS{}, Dir: o.Dir, Store: store, Cache: n.blocks, Log: n.log,
-		Into: path.Join(n.conf.Cluster, b.name, n.conf.Node)})
+		Prefix: path.Join(n.conf.Cluster, b.name, n.conf.Node)})
 	b.onStop(func(context.Context) error { return fs.Close() })
 	o.FS, o.Offloader, o.KeepLocal = fs, fs, n.conf.KeepLocalFor()
 	return nil

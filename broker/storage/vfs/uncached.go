@@ -7,19 +7,18 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Unread appends data that will not be read soon, and lets the kernel drop it from the page cache
-// after writeback. Reusing the same pages takes a quarter to a half of the CPU of allocating new
-// ones, and leaves the cache to data that is being read. This needs RWF_DONTCACHE (Linux 6.16 or
-// later); otherwise Unread behaves like the WriteAll function. The zero value is ready to use.
-// Unread is not safe for concurrent use.
-type Unread struct {
+// UncachedWriter appends data that will not be read soon, and lets the kernel drop it from the page cache after
+// writeback. Reusing the same pages takes a quarter to a half of the CPU of allocating new ones, and leaves the cache
+// to data that is being read. This needs RWF_DONTCACHE (Linux 6.16 or later); otherwise it behaves like the WriteAll
+// function. The zero value is ready to use. An UncachedWriter is not safe for concurrent use.
+type UncachedWriter struct {
 	file osFile
 	// at is the offset of the block in which the last write ended. The next write rewrites that
 	// block from its start, so that the kernel does not have to read it back from disk.
 	at    int64
 	block [2][blockSize]byte // double buffer: a write uses one while the other is filled
 	turn  int
-	known bool
+	saved bool
 }
 
 const (
@@ -29,16 +28,16 @@ const (
 
 var dontCacheUnsupported atomic.Bool // set if RWF_DONTCACHE is unsupported
 
-// Forget discards the saved block. Call it after the file has been modified by other means.
-func (u *Unread) Forget() { u.known = false }
+// Reset discards the saved block. Call it after the file has been modified by other means.
+func (u *UncachedWriter) Reset() { u.saved = false }
 
 // WriteAll writes pieces consecutively at offset off. It modifies pieces, and pieces[0] must be empty.
-func (u *Unread) WriteAll(f File, pieces [][]byte, off int64) error {
+func (u *UncachedWriter) WriteAll(f File, pieces [][]byte, off int64) error {
 	o, ok := f.(osFile)
 	if !ok || dontCacheUnsupported.Load() {
 		return WriteAll(f, pieces, off)
 	}
-	if begin := off &^ (blockSize - 1); u.known && u.file == o && u.at == begin {
+	if begin := off &^ (blockSize - 1); u.saved && u.file == o && u.at == begin {
 		pieces[0] = u.block[u.turn][:off-begin]
 		off = begin
 	}
@@ -53,16 +52,16 @@ func (u *Unread) WriteAll(f File, pieces [][]byte, off int64) error {
 
 // saveLastBlock saves the last block of a write at offset off, provided that the write includes the
 // start of that block.
-func (u *Unread) saveLastBlock(o osFile, pieces [][]byte, off int64) {
+func (u *UncachedWriter) saveLastBlock(o osFile, pieces [][]byte, off int64) {
 	end := off
 	for _, p := range pieces {
 		end += int64(len(p))
 	}
 	u.turn = 1 - u.turn
 	u.file, u.at = o, max(end-1, 0)&^(blockSize-1)
-	u.known = u.at >= off
+	u.saved = u.at >= off
 	left := u.block[u.turn][:end-u.at]
-	for i := len(pieces) - 1; u.known && i >= 0 && len(left) > 0; i-- {
+	for i := len(pieces) - 1; u.saved && i >= 0 && len(left) > 0; i-- {
 		p := pieces[i][max(0, len(pieces[i])-len(left)):]
 		copy(left[len(left)-len(p):], p)
 		left = left[:len(left)-len(p)]

@@ -18,30 +18,30 @@ import (
 
 const deleteRetryDelay = time.Minute // delay before retrying a failed deletion
 
-// ErrChanged indicates that the segment was removed or replaced while it was being uploaded.
-var ErrChanged = errors.New("far: the segment is not there any more")
+// ErrSegmentChanged indicates that the segment was removed or replaced while it was being uploaded.
+var ErrSegmentChanged = errors.New("segment was removed or replaced during the upload")
 
-// Move uploads the first size bytes of a sealed segment, reads them back to verify them, and then
+// Offload uploads the first size bytes of a sealed segment, reads them back to verify them, and then
 // removes the local file. Readers that have the file open can continue to use it. If the upload or
 // verification fails, the segment stays on disk.
-func (f *FS) Move(ctx context.Context, name string, size int64) error {
+func (f *FS) Offload(ctx context.Context, name string, size int64) error {
 	if f.o.Store == nil {
-		return errors.New("no store is known")
+		return errors.New("no object store is configured")
 	}
 	err := f.checkMark(ctx)
 	if err != nil {
 		return err
 	}
 	n, err := f.buildStub(name, size)
-	if missing(err) && f.isOffloaded(name) {
+	if isNotExist(err) && f.isOffloaded(name) {
 		return nil // already offloaded by an earlier call
 	}
 	if err != nil {
 		return err
 	}
-	err = f.copy(ctx, name, n)
+	err = f.uploadAndVerify(ctx, name, n)
 	if err != nil {
-		return fmt.Errorf("%s to %s: %w", filepath.Base(name), f.o.Store, err)
+		return fmt.Errorf("upload %s to %s: %w", filepath.Base(name), f.o.Store, err)
 	}
 	return f.replaceWithStub(name, n)
 }
@@ -62,28 +62,28 @@ func (f *FS) buildStub(name string, size int64) (*stub, error) {
 	_, err = file.ReadAt(n.Head, 0)
 	buf := make([]byte, blockBytes)
 	sum := crc32.Checksum(binary.LittleEndian.AppendUint64(nil, uint64(size)), castagnoli)
-	for i := 0; i < blocksOf(size) && err == nil; i++ {
-		from, has := n.block(i)
-		_, err = file.ReadAt(buf[:has], from)
-		n.Blocks = append(n.Blocks, crc32.Checksum(buf[:has], castagnoli))
+	for i := 0; i < blockCount(size) && err == nil; i++ {
+		from, length := n.block(i)
+		_, err = file.ReadAt(buf[:length], from)
+		n.Blocks = append(n.Blocks, crc32.Checksum(buf[:length], castagnoli))
 		sum = crc32.Update(sum, castagnoli, binary.LittleEndian.AppendUint32(nil, n.Blocks[i]))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", name, err)
 	}
-	n.Object = f.object(name, n, sum)
+	n.Object = f.objectName(name, n, sum)
 	return n, nil
 }
 
-// copy uploads the segment and verifies it by reading it back. The object may already exist from an
+// uploadAndVerify uploads the segment and verifies it by reading it back. The object may already exist from an
 // earlier attempt. If verification fails, copy deletes the object and tries once more.
-func (f *FS) copy(ctx context.Context, name string, n *stub) error {
+func (f *FS) uploadAndVerify(ctx context.Context, name string, n *stub) error {
 	for try := 0; ; try++ {
 		err := f.put(ctx, name, n)
 		if err != nil && !errors.Is(err, objects.ErrExists) {
 			return err
 		}
-		err = f.compare(ctx, n)
+		err = f.verify(ctx, n)
 		if err == nil || try > 0 {
 			return err
 		}
@@ -103,7 +103,7 @@ func (f *FS) put(ctx context.Context, name string, n *stub) error {
 	return f.o.Store.Put(ctx, n.Object, io.NewSectionReader(file, 0, n.Size), n.Size)
 }
 
-func (f *FS) compare(ctx context.Context, n *stub) error {
+func (f *FS) verify(ctx context.Context, n *stub) error {
 	r, err := f.o.Store.Get(ctx, n.Object, 0, n.Size)
 	if err != nil {
 		return err
@@ -111,13 +111,13 @@ func (f *FS) compare(ctx context.Context, n *stub) error {
 	defer r.Close()
 	buf := make([]byte, blockBytes)
 	for i, want := range n.Blocks {
-		_, has := n.block(i)
-		_, err := io.ReadFull(r, buf[:has])
+		_, length := n.block(i)
+		_, err := io.ReadFull(r, buf[:length])
 		if err != nil {
 			return err
 		}
-		if crc32.Checksum(buf[:has], castagnoli) != want {
-			return fmt.Errorf("%s has other bytes than were put there", n.Object)
+		if crc32.Checksum(buf[:length], castagnoli) != want {
+			return fmt.Errorf("object %s does not match the uploaded data", n.Object)
 		}
 	}
 	return nil
@@ -130,9 +130,9 @@ func (f *FS) replaceWithStub(name string, n *stub) error {
 	defer f.mu.Unlock()
 	if !f.unchanged(name, n) {
 		base := strings.TrimSuffix(filepath.Base(n.Object), segmentExt)
-		err := n.write(f.FS, filepath.Join(filepath.Dir(name), base+goneExt))
+		err := n.write(f.FS, filepath.Join(filepath.Dir(name), base+deletedExt))
 		f.wake()
-		return errors.Join(ErrChanged, err)
+		return errors.Join(ErrSegmentChanged, err)
 	}
 	err := n.write(f.FS, stubName(name))
 	if err != nil {
@@ -155,31 +155,32 @@ func (f *FS) unchanged(name string, n *stub) bool {
 // deleter deletes the objects of removed segments until ctx is canceled.
 func (f *FS) deleter(ctx context.Context) {
 	for {
-		again := time.NewTimer(deleteRetryDelay)
-		err := f.deleteGone(ctx)
+		retry := time.NewTimer(deleteRetryDelay)
+		err := f.deletePending(ctx)
 		if err != nil && ctx.Err() == nil {
-			f.o.Log.Warn("objects of old segments are not deleted yet", "store", f.o.Store.String(), "err", err)
+			f.o.Log.Warn("failed to delete the objects of removed segments; will retry",
+				"store", f.o.Store.String(), "err", err)
 		}
 		if err == nil {
-			again.Stop()
+			retry.Stop()
 		}
 		select {
 		case <-ctx.Done():
 			return
 		case <-f.wakeDeleter:
-		case <-again.C:
+		case <-retry.C:
 		}
-		again.Stop()
+		retry.Stop()
 	}
 }
 
-func (f *FS) deleteGone(ctx context.Context) error {
+func (f *FS) deletePending(ctx context.Context) error {
 	names, err := f.FS.List(f.o.Dir)
-	if missing(err) {
+	if isNotExist(err) {
 		return nil
 	}
 	for _, name := range names {
-		if filepath.Ext(name) != goneExt || err != nil {
+		if filepath.Ext(name) != deletedExt || err != nil {
 			continue
 		}
 		full := filepath.Join(f.o.Dir, name)

@@ -2,11 +2,10 @@ package vfs
 
 import "time"
 
-// Copied appends many small writes to a file by copying them into a memory mapping. A copy costs
-// about a tenth as much as a system call and, like a write, survives a process crash. Until End is
-// called, the file may have trailing zeros. The zero value is ready to use. Copied is not safe for
-// concurrent use.
-type Copied struct {
+// MappedWriter appends many small writes to a file by copying them into a memory mapping. A copy costs about a tenth
+// as much as a system call and, like a write, survives a process crash. Until End is called, the file may have
+// trailing zeros. The zero value is ready to use. A MappedWriter is not safe for concurrent use.
+type MappedWriter struct {
 	window     []byte    // mapped part of the file, or nil
 	at         int64     // file offset of the window
 	preparedAt time.Time // time of the last attempt to prepare the window
@@ -14,7 +13,7 @@ type Copied struct {
 }
 
 // WriteAt writes p at offset off, which must be the end of the previous write.
-func (c *Copied) WriteAt(f File, p []byte, off int64) error {
+func (c *MappedWriter) WriteAt(f File, p []byte, off int64) error {
 	if c.ready(f, off, len(p)) {
 		return c.copy(p, off)
 	}
@@ -24,10 +23,10 @@ func (c *Copied) WriteAt(f File, p []byte, off int64) error {
 
 // End unmaps the file and truncates it to size, the number of bytes written. Call it before closing
 // the file or writing to another one.
-func (c *Copied) End(f File, size int64) error {
+func (c *MappedWriter) End(f File, size int64) error {
 	c.unmap()
 	padded := c.padded
-	*c = Copied{}
+	*c = MappedWriter{}
 	if !padded {
 		return nil
 	}

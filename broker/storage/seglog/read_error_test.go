@@ -7,9 +7,9 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// A disk that does not answer says nothing about the bytes. So a read error in the newest segment's scan is no torn
-// tail, and nothing is truncated.
-func TestAReadErrorIsNeitherDamageNorATornTail(t *testing.T) {
+// A read error does not mean that the data is bad. If one occurs during recovery, Open must fail without truncating
+// the log or reporting corruption.
+func TestReadErrorDuringRecovery(t *testing.T) {
 	disk := vfs.NewMem()
 	l := mustOpen(t, disk)
 	for i := range uint64(20) {
@@ -20,7 +20,7 @@ func TestAReadErrorIsNeitherDamageNorATornTail(t *testing.T) {
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
 	}
-	broken, refused := errors.New("input/output error"), 0
+	broken, failures := errors.New("input/output error"), 0
 	for fails := range 60 {
 		reads := 0
 		faulty := &vfs.Fault{FS: disk.Kill(), Hook: func(op vfs.Op, _ string) error {
@@ -36,16 +36,16 @@ func TestAReadErrorIsNeitherDamageNorATornTail(t *testing.T) {
 		var damage *CorruptError
 		switch {
 		case errors.As(err, &damage):
-			t.Fatalf("read %d fails: taken for damage: %v", fails, err)
+			t.Fatalf("failure of read %d was reported as corruption: %v", fails, err)
 		case err != nil && !errors.Is(err, broken):
 			t.Fatal(err)
 		case err != nil:
-			refused++
+			failures++
 		case l.LastIndex() != 20:
-			t.Fatalf("read %d fails: the log ends with entry %d", fails, l.LastIndex())
+			t.Fatalf("failure of read %d: last index = %d, want 20", fails, l.LastIndex())
 		}
 	}
-	if refused < 40 {
-		t.Fatalf("only %d of the reads of a recovery were made to fail", refused)
+	if failures < 40 {
+		t.Fatalf("Open failed in only %d runs, want at least 40", failures)
 	}
 }

@@ -8,16 +8,16 @@ import (
 	"time"
 )
 
-// TestWhatIsCopiedIsInTheFile: over many windows, with writes that are too large for one, and without the zeros behind
-// it when it ends.
-func TestWhatIsCopiedIsInTheFile(t *testing.T) {
+// The writes span many windows, and some are too large for one. All of them must reach the file, and End must remove
+// the trailing zeros.
+func TestMappedWriter(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "notes")
 	f, err := OS{}.Create(name)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	var c Copied
+	var c MappedWriter
 	var want []byte
 	for i := range 4000 {
 		p := bytes.Repeat([]byte{byte(i + 1)}, 1+i%300)
@@ -25,7 +25,7 @@ func TestWhatIsCopiedIsInTheFile(t *testing.T) {
 			p = bytes.Repeat(p, 1000)
 		}
 		if i%1500 == 1499 {
-			c.preparedAt = time.Time{} // a second has gone by
+			c.preparedAt = time.Time{} // simulate that a second has passed
 		}
 		if err := c.WriteAt(f, p, int64(len(want))); err != nil {
 			t.Fatal(err)
@@ -34,9 +34,10 @@ func TestWhatIsCopiedIsInTheFile(t *testing.T) {
 		if i%500 != 0 {
 			continue
 		}
-		got, err := os.ReadFile(name) // as after a kill
+		got, err := os.ReadFile(name) // a killed process would leave these contents
 		if err != nil || !bytes.HasPrefix(got, want) || len(bytes.Trim(got[len(want):], "\x00")) > 0 {
-			t.Fatalf("after write %d: %d bytes of %d, %v", i, len(got), len(want), err)
+			t.Fatalf("after write %d: the file (%d bytes) is not the %d written bytes followed by zeros; error: %v",
+				i, len(got), len(want), err)
 		}
 	}
 	if err := c.End(f, int64(len(want))); err != nil {
@@ -44,29 +45,29 @@ func TestWhatIsCopiedIsInTheFile(t *testing.T) {
 	}
 	got, err := os.ReadFile(name)
 	if err != nil || !bytes.Equal(got, want) {
-		t.Fatalf("%d bytes instead of %d, %v", len(got), len(want), err)
+		t.Fatalf("the file (%d bytes) differs from the %d written bytes; error: %v", len(got), len(want), err)
 	}
 }
 
-// TestAFileThatShrankIsAnError, and not the end of the process.
-func TestAFileThatShrankIsAnError(t *testing.T) {
+// Writing to the mapping of a truncated file must return an error instead of crashing the process.
+func TestMappedWriteToTruncatedFileFails(t *testing.T) {
 	f, err := OS{}.Create(filepath.Join(t.TempDir(), "notes"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	var c Copied
+	var c MappedWriter
 	if err := c.WriteAt(f, []byte("one"), 0); err != nil {
 		t.Fatal(err)
 	}
 	if c.window == nil {
-		t.Skip("files are not mapped here")
+		t.Skip("memory-mapped writes are not supported on this system")
 	}
 	if err := f.Truncate(0); err != nil {
 		t.Fatal(err)
 	}
 	if err := c.WriteAt(f, []byte("two"), 3); err == nil {
-		t.Fatal("a page that is gone took a write")
+		t.Fatal("write to a truncated mapping succeeded")
 	}
 	if err := c.End(f, 0); err != nil {
 		t.Fatal(err)

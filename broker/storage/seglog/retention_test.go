@@ -8,7 +8,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// A tool that looks at a log while its broker begins a segment must not take that segment away.
+// A tool may open the log read-only while the broker is creating a segment. It must not remove that segment.
 func TestReadOnlyRemovesNothing(t *testing.T) {
 	fs := vfs.NewMem()
 	l := mustOpen(t, fs)
@@ -20,26 +20,26 @@ func TestReadOnlyRemovesNothing(t *testing.T) {
 	begun := filepath.Join("log", "000000000002.seg") // its header is not written yet
 	f, err := fs.Create(begun)
 	if err == nil {
-		err = f.Allocate(SegmentBytesMin)
+		err = f.Allocate(MinSegmentBytes)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := Open(fs, "log", Options{SegmentBytes: SegmentBytesMin, ReadOnly: true})
+	r, err := Open(fs, "log", Options{SegmentBytes: MinSegmentBytes, ReadOnly: true})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer r.Close()
 	if r.LastIndex() != last {
-		t.Errorf("the last entry is %d, expected %d", r.LastIndex(), last)
+		t.Errorf("last index = %d, want %d", r.LastIndex(), last)
 	}
 	if _, err := fs.Open(begun); err != nil {
-		t.Fatalf("the new segment is gone: %v", err)
+		t.Fatalf("the new segment was removed: %v", err)
 	}
 }
 
-// Who reads while retention takes the segment is told so, not that the log is damaged.
-func TestReadingWhatRetentionTakesIsNoDamage(t *testing.T) {
+// If retention removes a segment during a read, the reader gets ErrCompacted and not a CorruptError.
+func TestReadDuringRetentionReturnsErrCompacted(t *testing.T) {
 	for _, how := range []string{"read", "position", "bytes"} {
 		var during func()
 		fault := &vfs.Fault{FS: vfs.OS{}, Hook: func(op vfs.Op, name string) error {
@@ -49,7 +49,7 @@ func TestReadingWhatRetentionTakesIsNoDamage(t *testing.T) {
 			}
 			return nil
 		}}
-		l, err := Open(fault, t.TempDir(), Options{SegmentBytes: SegmentBytesMin, Foreground: true})
+		l, err := Open(fault, t.TempDir(), Options{SegmentBytes: MinSegmentBytes, Foreground: true})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -62,7 +62,7 @@ func TestReadingWhatRetentionTakesIsNoDamage(t *testing.T) {
 		second := l.Segments()[1].FirstIndex
 		during = func() {
 			if n, err := l.DropBefore(second); n != 1 || err != nil {
-				t.Errorf("dropped %d: %v", n, err)
+				t.Errorf("dropped %d segments, want 1; error: %v", n, err)
 			}
 		}
 		switch how {
@@ -74,17 +74,16 @@ func TestReadingWhatRetentionTakesIsNoDamage(t *testing.T) {
 			err = l.ReadAt(make([]byte, 8), RecordHeaderSize)
 		}
 		if !errors.Is(err, ErrCompacted) {
-			t.Errorf("%s: %v", how, err)
+			t.Errorf("%s: got %v, want ErrCompacted", how, err)
 		}
 		_ = l.Close()
 	}
 }
 
-// TestALostSegmentIsDamage: retention takes a segment's entry table first, so a table without its segment is no
-// retention.
-func TestALostSegmentIsDamage(t *testing.T) {
+// Retention removes a segment's entry table first, so a table without its segment means that the segment was lost.
+func TestMissingSegmentIsDetected(t *testing.T) {
 	fs := vfs.NewMem()
-	l, err := Open(fs, "log", Options{SegmentBytes: SegmentBytesMin, Foreground: true})
+	l, err := Open(fs, "log", Options{SegmentBytes: MinSegmentBytes, Foreground: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,22 +93,22 @@ func TestALostSegmentIsDamage(t *testing.T) {
 		}
 	}
 	if n, err := l.DropBefore(l.Segments()[2].FirstIndex); n != 2 || err != nil {
-		t.Fatalf("%d segments dropped: %v", n, err)
+		t.Fatalf("dropped %d segments, want 2; error: %v", n, err)
 	}
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
 	}
-	l, err = Open(fs, "log", Options{SegmentBytes: SegmentBytesMin, Foreground: true})
+	l, err = Open(fs, "log", Options{SegmentBytes: MinSegmentBytes, Foreground: true})
 	if err != nil {
-		t.Fatalf("after retention: %v", err)
+		t.Fatalf("Open after retention: %v", err)
 	}
 	lost := l.Segments()[0].Name
 	if err := errors.Join(l.Close(), fs.Remove(lost)); err != nil {
 		t.Fatal(err)
 	}
 	var damage *CorruptError
-	if _, err := Open(fs, "log", Options{SegmentBytes: SegmentBytesMin, Foreground: true}); !errors.As(err, &damage) ||
+	if _, err := Open(fs, "log", Options{SegmentBytes: MinSegmentBytes, Foreground: true}); !errors.As(err, &damage) ||
 		damage.Segment != lost {
-		t.Fatalf("a lost segment was not noticed: %v", err)
+		t.Fatalf("Open with a missing segment: got %v, want a CorruptError for that segment", err)
 	}
 }

@@ -15,20 +15,20 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Folder is a Store that keeps objects as files in a directory.
-type Folder struct {
+// DirStore is a Store that keeps objects as files in a directory.
+type DirStore struct {
 	fs  vfs.FS
 	dir string
 	now func() time.Time
 }
 
-// NewFolder returns a Store for dir. The directory is created on the first write.
-func NewFolder(fs vfs.FS, dir string) *Folder { return &Folder{fs, dir, time.Now} }
+// NewDirStore returns a Store for dir. The directory is created on the first write.
+func NewDirStore(fs vfs.FS, dir string) *DirStore { return &DirStore{fs, dir, time.Now} }
 
 // String implements Store.
-func (f *Folder) String() string { return f.dir }
+func (f *DirStore) String() string { return f.dir }
 
-func (f *Folder) path(name string) string { return filepath.Join(f.dir, filepath.FromSlash(name)) }
+func (f *DirStore) path(name string) string { return filepath.Join(f.dir, filepath.FromSlash(name)) }
 
 // An object is first written to a temporary file named NAME.SECONDS-RANDOM.part, where SECONDS is the Unix
 // time at which the write started. List removes temporary files that are more than a day old.
@@ -39,9 +39,9 @@ const (
 )
 
 // Put implements Store.
-func (f *Folder) Put(ctx context.Context, name string, r io.Reader, size int64) error {
+func (f *DirStore) Put(ctx context.Context, name string, r io.Reader, size int64) error {
 	to := f.path(name)
-	if f.has(to) {
+	if f.exists(to) {
 		return ErrExists
 	}
 	err := f.makeDir(filepath.Dir(to))
@@ -50,7 +50,7 @@ func (f *Folder) Put(ctx context.Context, name string, r io.Reader, size int64) 
 	}
 	part := fmt.Sprintf("%s.%d-%08x%s", to, f.now().Unix(), rand.Uint32(), partExt)
 	err = f.write(ctx, part, r, size)
-	if err == nil && f.has(to) {
+	if err == nil && f.exists(to) {
 		err = ErrExists
 	}
 	if err == nil {
@@ -58,7 +58,7 @@ func (f *Folder) Put(ctx context.Context, name string, r io.Reader, size int64) 
 	}
 	if err != nil {
 		_ = f.fs.Remove(part) // free the space
-		if vfs.NoSpace(err) {
+		if vfs.IsNoSpace(err) {
 			err = fmt.Errorf("%w: %w", ErrFull, err)
 		}
 		return err
@@ -67,7 +67,7 @@ func (f *Folder) Put(ctx context.Context, name string, r io.Reader, size int64) 
 }
 
 // makeDir creates dir if necessary and syncs its parents so that it is durable.
-func (f *Folder) makeDir(dir string) error {
+func (f *DirStore) makeDir(dir string) error {
 	_, err := f.fs.List(dir)
 	if err == nil || !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -80,7 +80,7 @@ func (f *Folder) makeDir(dir string) error {
 	return err
 }
 
-func (f *Folder) has(path string) bool {
+func (f *DirStore) exists(path string) bool {
 	file, err := f.fs.OpenRead(path)
 	if err != nil {
 		return false
@@ -89,7 +89,7 @@ func (f *Folder) has(path string) bool {
 	return true
 }
 
-func (f *Folder) write(ctx context.Context, path string, r io.Reader, size int64) error {
+func (f *DirStore) write(ctx context.Context, path string, r io.Reader, size int64) error {
 	file, err := f.fs.Create(path)
 	if err != nil {
 		return err
@@ -116,7 +116,7 @@ func copyTo(ctx context.Context, file vfs.File, r io.Reader, size int64) error {
 			return err
 		}
 		if at > size || ended && at < size {
-			return fmt.Errorf("%d bytes came, %d were announced", at, size)
+			return fmt.Errorf("read %d bytes from the source, expected %d", at, size)
 		}
 		if ended {
 			return nil
@@ -126,20 +126,20 @@ func copyTo(ctx context.Context, file vfs.File, r io.Reader, size int64) error {
 }
 
 // Get implements Store.
-func (f *Folder) Get(_ context.Context, name string, from, size int64) (io.ReadCloser, error) {
+func (f *DirStore) Get(_ context.Context, name string, from, size int64) (io.ReadCloser, error) {
 	file, err := f.fs.OpenRead(f.path(name))
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s: %w", name, ErrNone)
+		return nil, fmt.Errorf("%s: %w", name, ErrNotFound)
 	}
 	if err != nil {
 		return nil, err
 	}
-	has, err := file.Size()
+	fileSize, err := file.Size()
 	if err == nil && size < 0 {
-		size = max(has-from, 0)
+		size = max(fileSize-from, 0)
 	}
-	if err == nil && from+size > has {
-		err = fmt.Errorf("%s has %d bytes, wanted are %d to %d", name, has, from, from+size)
+	if err == nil && from+size > fileSize {
+		err = fmt.Errorf("object %s has only %d bytes, cannot read bytes %d to %d", name, fileSize, from, from+size)
 	}
 	if err != nil {
 		return nil, errors.Join(err, file.Close())
@@ -153,8 +153,8 @@ type section struct {
 }
 
 // List implements Store.
-func (f *Folder) List(ctx context.Context, folder string) ([]Object, error) {
-	dir := f.path(folder)
+func (f *DirStore) List(ctx context.Context, directory string) ([]Object, error) {
+	dir := f.path(directory)
 	names, err := f.fs.List(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -186,14 +186,14 @@ func (f *Folder) List(ctx context.Context, folder string) ([]Object, error) {
 }
 
 // abandoned reports whether the temporary file is old enough to be considered abandoned.
-func (f *Folder) abandoned(name string) bool {
+func (f *DirStore) abandoned(name string) bool {
 	name = strings.TrimSuffix(name, partExt)
-	began, _, _ := strings.Cut(name[strings.LastIndexByte(name, '.')+1:], "-")
-	seconds, err := strconv.ParseInt(began, 10, 64)
+	started, _, _ := strings.Cut(name[strings.LastIndexByte(name, '.')+1:], "-")
+	seconds, err := strconv.ParseInt(started, 10, 64)
 	return err == nil && f.now().Sub(time.Unix(seconds, 0)) > maxPartAge
 }
 
-func (f *Folder) size(path string) (int64, error) {
+func (f *DirStore) size(path string) (int64, error) {
 	file, err := f.fs.OpenRead(path)
 	if err != nil {
 		return 0, err
@@ -203,7 +203,7 @@ func (f *Folder) size(path string) (int64, error) {
 }
 
 // Delete implements Store.
-func (f *Folder) Delete(_ context.Context, name string) error {
+func (f *DirStore) Delete(_ context.Context, name string) error {
 	path := f.path(name)
 	err := f.fs.Remove(path)
 	if errors.Is(err, fs.ErrNotExist) {

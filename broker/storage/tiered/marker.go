@@ -25,16 +25,16 @@ const (
 	maxMarkBytes = 100
 )
 
-// ErrNotTheStore indicates that earlier segments were offloaded to a different store.
-var ErrNotTheStore = errors.New("the store has neither this log's mark nor its newest offloaded segment: " +
+// ErrWrongStore indicates that earlier segments were offloaded to a different store.
+var ErrWrongStore = errors.New("the store has neither this log's mark nor its newest offloaded segment: " +
 	"mount the disk or correct log.store; to accept the store as it is, delete store.mark in the log's directory")
 
 func (f *FS) checkMark(ctx context.Context) error {
 	name := filepath.Join(f.o.Dir, markFile)
 	b, err := vfs.ReadFile(f.FS, name, maxMarkBytes)
-	if missing(err) {
+	if isNotExist(err) {
 		b = []byte(rand.Text())
-		err = f.o.Store.Put(ctx, f.mark(b), strings.NewReader(string(b)), int64(len(b)))
+		err = f.o.Store.Put(ctx, f.markName(b), strings.NewReader(string(b)), int64(len(b)))
 		if err != nil {
 			return fmt.Errorf("%s: %w", f.o.Store, err)
 		}
@@ -43,8 +43,8 @@ func (f *FS) checkMark(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r, err := f.o.Store.Get(ctx, f.mark(b), 0, int64(len(b)))
-	if errors.Is(err, objects.ErrNone) {
+	r, err := f.o.Store.Get(ctx, f.markName(b), 0, int64(len(b)))
+	if errors.Is(err, objects.ErrNotFound) {
 		return f.restoreMark(ctx, b)
 	}
 	if err != nil {
@@ -58,12 +58,12 @@ func (f *FS) checkMark(ctx context.Context) error {
 // restoreMark rewrites a missing marker if isOwnStore confirms the store. The marker is the oldest
 // object, so a bucket's expiry rule eventually deletes it.
 func (f *FS) restoreMark(ctx context.Context, mark []byte) error {
-	right, err := f.isOwnStore(ctx)
-	if err == nil && !right {
-		err = ErrNotTheStore
+	own, err := f.isOwnStore(ctx)
+	if err == nil && !own {
+		err = ErrWrongStore
 	}
 	if err == nil {
-		err = f.o.Store.Put(ctx, f.mark(mark), bytes.NewReader(mark), int64(len(mark)))
+		err = f.o.Store.Put(ctx, f.markName(mark), bytes.NewReader(mark), int64(len(mark)))
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", f.o.Store, err)
@@ -79,7 +79,7 @@ func (f *FS) isOwnStore(ctx context.Context) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	names = slices.DeleteFunc(names, func(name string) bool { return filepath.Ext(name) != awayExt })
+	names = slices.DeleteFunc(names, func(name string) bool { return filepath.Ext(name) != stubExt })
 	if len(names) == 0 {
 		return strings.HasPrefix(f.o.Store.String(), "s3://"), nil
 	}
@@ -88,7 +88,7 @@ func (f *FS) isOwnStore(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	r, err := f.o.Store.Get(ctx, n.Object, 0, 1)
-	if errors.Is(err, objects.ErrNone) {
+	if errors.Is(err, objects.ErrNotFound) {
 		return false, nil
 	}
 	if err != nil {
@@ -97,4 +97,4 @@ func (f *FS) isOwnStore(ctx context.Context) (bool, error) {
 	return true, r.Close()
 }
 
-func (f *FS) mark(name []byte) string { return path.Join(f.o.Into, marksDir, string(name)) }
+func (f *FS) markName(name []byte) string { return path.Join(f.o.Prefix, marksDir, string(name)) }

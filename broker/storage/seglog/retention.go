@@ -45,7 +45,7 @@ func checkFirst(names []string, first *segment) error {
 		seq, err := strconv.ParseUint(strings.TrimSuffix(n, ".ent"), 10, 64)
 		if strings.HasSuffix(n, ".ent") && err == nil && seq < first.seq {
 			return &CorruptError{filepath.Join(filepath.Dir(first.name), SegmentFile(seq)), 0,
-				"the segment is missing, and its entry table " + n + " is there"}
+				"the segment is missing, but its entry table " + n + " still exists"}
 		}
 	}
 	return nil
