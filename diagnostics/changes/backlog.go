@@ -22,7 +22,7 @@ func Backlog(in, out Points, last float64) Onset {
 	if n < minPoints {
 		return Onset{Why: Short}
 	}
-	waits, most := waiting(in.Values[:n], out.Values[:n], last), 0
+	waits, most := backlogByStep(in.Values[:n], out.Values[:n], last), 0
 	for i := range waits {
 		if waits[i] > waits[most] {
 			most = i
@@ -53,8 +53,8 @@ func Backlog(in, out Points, last float64) Onset {
 	return o
 }
 
-// waiting returns the backlog at the end of each step, minus its constant part.
-func waiting(in, out []float64, last float64) []float64 {
+// backlogByStep returns the backlog at the end of each step, relative to its lowest value.
+func backlogByStep(in, out []float64, last float64) []float64 {
 	waits, sum, least := make([]float64, len(in)), 0.0, 0.0
 	for i := range in {
 		sum += in[i] - out[i]

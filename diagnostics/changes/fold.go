@@ -54,11 +54,11 @@ func Fold(events []trail.Repeated) []Change {
 	}
 	var all []Change
 	for _, k := range slices.SortedFunc(maps.Keys(alike), compareKeys) {
-		all = append(all, repeats(k, alike[k])...)
+		all = append(all, foldAlike(k, alike[k])...)
 	}
-	all = flapping(all)
+	all = markRestarts(all)
 	slices.SortStableFunc(all, func(a, b Change) int { return cmp.Compare(a.AtMicros, b.AtMicros) })
-	all = gathered(all)
+	all = mergeByCause(all)
 	slices.SortStableFunc(all, func(a, b Change) int { return cmp.Compare(b.ToMicros, a.ToMicros) })
 	for i := range all {
 		all[i].Summary = all[i].summary(catalog.Locale{})
@@ -71,13 +71,13 @@ func compareKeys(a, b key) int {
 		strings.Compare(a.instance, b.instance), strings.Compare(a.text, b.text))
 }
 
-// repeats converts events with the same key to changes. A run of repeating events becomes one change.
-func repeats(k key, events []*trail.Repeated) (out []Change) {
+// foldAlike converts events with the same key to changes. A run of repeating events becomes one change.
+func foldAlike(k key, events []*trail.Repeated) (out []Change) {
 	slices.SortFunc(events, func(a, b *trail.Repeated) int { return cmp.Compare(a.AtMicros, b.AtMicros) })
 	var run []Change
 	end := func() {
 		if len(run) >= minRepeats && k.kind != trail.AboutTopic { // verdicts need every topic event
-			run = []Change{repeated(run, events[0])}
+			run = []Change{mergeRun(run, events[0])}
 		}
 		out, run = append(out, run...), nil
 	}
@@ -114,9 +114,10 @@ func (c *Change) absorb(h *trail.Event) {
 	}
 }
 
-// repeated combines a run into one change. The store returns only the newest of many similar events, and oldest is the
-// oldest that it returned. If the run starts with it, the omitted events belong to the run too.
-func repeated(run []Change, oldest *trail.Repeated) Change {
+// mergeRun combines a run of repeating changes into one. The store returns only the newest of many similar events, and
+// oldest is the oldest one that it returned. If the run starts with that event, the omitted events belong to the run
+// too.
+func mergeRun(run []Change, oldest *trail.Repeated) Change {
 	last := run[len(run)-1]
 	gaps := make([]int64, 0, len(run))
 	for i := 1; i < len(run); i++ {
@@ -140,8 +141,8 @@ func repeated(run []Change, oldest *trail.Repeated) Change {
 	return c
 }
 
-// flapping turns a consumer's repeated joins into a Restarts change, and drops the matching departures.
-func flapping(all []Change) []Change {
+// markRestarts turns a consumer's repeated joins into a Restarts change, and drops the matching departures.
+func markRestarts(all []Change) []Change {
 	type member struct{ group, instance string }
 	flaps := map[member][]Change{}
 	for i := range all {
@@ -158,10 +159,10 @@ func flapping(all []Change) []Change {
 	})
 }
 
-// gathered combines the consumers of a group that join or leave within a minute, and likewise the alerts of one rule,
-// because they usually have one cause. all is ordered oldest first. A consumer whose version differs from the others
-// stays separate.
-func gathered(all []Change) []Change {
+// mergeByCause combines the consumers of a group that join or leave within a minute, and likewise the alerts of one
+// rule, because they usually have one cause. all is ordered oldest first. A consumer whose version differs from the
+// others stays separate.
+func mergeByCause(all []Change) []Change {
 	var out []Change
 	open := map[[2]string]int{}             // index in out, by cause key
 	seen := map[[2]string]map[string]bool{} // the consumers in that change

@@ -26,19 +26,19 @@ func Near(all []Change, at, within int64) []Change {
 		}
 	}
 	slices.SortStableFunc(near, func(a, b Change) int {
-		return cmp.Or(cmp.Compare(apart(&a, at), apart(&b, at)), cmp.Compare(a.follows(), b.follows()),
+		return cmp.Or(cmp.Compare(roughDistance(&a, at), roughDistance(&b, at)), cmp.Compare(a.effectRank(), b.effectRank()),
 			cmp.Compare(abs(at-a.AtMicros), abs(at-b.AtMicros)))
 	})
 	return near[:min(len(near), maxNear)]
 }
 
-// apart returns the distance from at in units of burstWindow. A finer order is meaningless, because the clocks of
-// nodes and tools differ.
-func apart(c *Change, at int64) int64 { return abs(at-c.AtMicros) / burstWindow.Microseconds() }
+// roughDistance returns the time between a change and at, in units of burstWindow. A finer order is meaningless,
+// because the clocks of nodes and tools differ.
+func roughDistance(c *Change, at int64) int64 { return abs(at-c.AtMicros) / burstWindow.Microseconds() }
 
-// follows ranks kinds that are often the effect of another change after their likely causes. For example, a deployment
-// stops and starts consumers.
-func (c *Change) follows() int {
+// effectRank is lowest for kinds that tend to be causes, and highest for those that tend to be effects. For example, a
+// deployment causes consumers to leave and join.
+func (c *Change) effectRank() int {
 	switch c.Kind {
 	case trail.KindDeploy, "reset", "config":
 		return 0

@@ -57,7 +57,7 @@ func Level(p Points) Onset {
 	p.Values = p.Values[first:]
 	p.FromMicros += int64(first) * p.StepMicros
 	// The noise of a count grows with its square root, so the square root has the same noise at every level.
-	return level(&p, func(v float64) float64 { return math.Sqrt(max(v, 0)) }, 0.5)
+	return largestShift(&p, func(v float64) float64 { return math.Sqrt(max(v, 0)) }, 0.5)
 }
 
 // Duration finds when a series of durations moved to a new level. A value of 0 means that there is no measurement.
@@ -77,42 +77,42 @@ func Duration(p Points) Onset {
 	}
 	p.Values = values[first:]
 	p.FromMicros += int64(first) * p.StepMicros
-	o := level(&p, func(v float64) float64 { return math.Log2(max(v, 1)) }, 0.25)
+	o := largestShift(&p, func(v float64) float64 { return math.Log2(max(v, 1)) }, 0.25)
 	if o.Why == Clear && math.Abs(o.After-o.Before) < minShiftMicros {
 		return Onset{Why: Steady, Before: o.Before, After: o.After}
 	}
 	return o
 }
 
-// level splits the series into levels and returns the largest shift between two adjacent ones. It works on the values
-// as transformed by even, which makes their noise independent of the level. noise is a lower bound on that noise.
-func level(p *Points, even func(float64) float64, noise float64) Onset {
+// largestShift splits the series into levels and returns the largest shift between two adjacent ones. It first applies
+// stabilize to the values, which makes their noise independent of the level. noise is a lower bound on that noise.
+func largestShift(p *Points, stabilize func(float64) float64, noise float64) Onset {
 	if len(p.Values) < minPoints {
 		return Onset{Why: Short}
 	}
 	y := make([]float64, len(p.Values))
 	for i, v := range p.Values {
-		y[i] = even(v)
+		y[i] = stabilize(v)
 	}
 	noise = max(noise, noiseOf(y))
-	cuts := cutsOf(y, 0, noise*noise*significance, nil)
+	cuts := changePoints(y, 0, noise*noise*significance, nil)
 	slices.Sort(cuts)
 	bounds := append(append([]int{0}, cuts...), len(y))
 	best, most := 0, 0.0
 	for i := 1; i < len(bounds)-1; i++ {
-		if d := math.Abs(usual(y[bounds[i]:bounds[i+1]]) - usual(y[bounds[i-1]:bounds[i]])); d > most*laterShiftFactor {
+		if d := math.Abs(innerMean(y[bounds[i]:bounds[i+1]]) - innerMean(y[bounds[i-1]:bounds[i]])); d > most*laterShiftFactor {
 			best, most = i, d
 		}
 	}
 	if best == 0 {
-		return Onset{Why: Steady, Before: usual(p.Values), After: usual(p.Values)}
+		return Onset{Why: Steady, Before: innerMean(p.Values), After: innerMean(p.Values)}
 	}
 	k := bounds[best]
 	before, after := p.Values[bounds[best-1]:k], p.Values[k:bounds[best+1]]
-	o := Onset{AtMicros: p.at(k), WithinMicros: p.StepMicros, Before: usual(before), After: usual(after)}
+	o := Onset{AtMicros: p.at(k), WithinMicros: p.StepMicros, Before: innerMean(before), After: innerMean(after)}
 	switch {
 	case alike(o.Before, o.After):
-		first, last := usual(p.Values[:bounds[1]]), usual(p.Values[bounds[len(bounds)-2]:])
+		first, last := innerMean(p.Values[:bounds[1]]), innerMean(p.Values[bounds[len(bounds)-2]:])
 		if alike(first, last) {
 			return Onset{Why: Steady, Before: first, After: last}
 		}
@@ -120,7 +120,7 @@ func level(p *Points, even func(float64) float64, noise float64) Onset {
 	case lineFits(y[bounds[best-1]:bounds[best+1]], k-bounds[best-1]):
 		return Onset{Why: Gradual}
 	}
-	o.UntilMicros = p.overAt(y, bounds, best)
+	o.UntilMicros = p.recoveryTime(y, bounds, best)
 	return o
 }
 
@@ -149,20 +149,20 @@ func lineFits(y []float64, k int) bool {
 
 func alike(a, b float64) bool { return max(a, b) < minRatio*min(a, b) || a == b }
 
-// overAt returns when the series went back to the level before the onset, or 0 if it did not.
-func (p *Points) overAt(y []float64, bounds []int, best int) int64 {
-	before, after := usual(y[bounds[best-1]:bounds[best]]), usual(y[bounds[best]:bounds[best+1]])
+// recoveryTime returns when the series went back to the level before the onset, or 0 if it did not.
+func (p *Points) recoveryTime(y []float64, bounds []int, best int) int64 {
+	before, after := innerMean(y[bounds[best-1]:bounds[best]]), innerMean(y[bounds[best]:bounds[best+1]])
 	for i := best + 1; i < len(bounds)-1; i++ {
-		if now := usual(y[bounds[i]:bounds[i+1]]); math.Abs(now-before) < math.Abs(now-after) {
+		if now := innerMean(y[bounds[i]:bounds[i+1]]); math.Abs(now-before) < math.Abs(now-after) {
 			return p.at(bounds[i])
 		}
 	}
 	return 0
 }
 
-// cutsOf finds change points by binary segmentation. It splits y where that reduces the squared error most, and
-// recurses into both parts as long as the reduction is at least worth.
-func cutsOf(y []float64, from int, worth float64, cuts []int) []int {
+// changePoints finds change points by binary segmentation. It splits y where that reduces the squared error most, and
+// recurses into both parts as long as the reduction is at least minGain.
+func changePoints(y []float64, from int, minGain float64, cuts []int) []int {
 	if len(y) < 2*minLevelPoints || len(cuts) >= maxCuts {
 		return cuts
 	}
@@ -178,11 +178,11 @@ func cutsOf(y []float64, from int, worth float64, cuts []int) []int {
 			best, at = gain, i
 		}
 	}
-	if best < worth {
+	if best < minGain {
 		return cuts
 	}
-	cuts = cutsOf(y[:at], from, worth, append(cuts, from+at))
-	return cutsOf(y[at:], from+at, worth, cuts)
+	cuts = changePoints(y[:at], from, minGain, append(cuts, from+at))
+	return changePoints(y[at:], from+at, minGain, cuts)
 }
 
 // noiseOf estimates the standard deviation of the noise from the median difference between neighbors. A shift in level
@@ -196,8 +196,9 @@ func noiseOf(y []float64) float64 {
 	return d[len(d)/2] / (math.Sqrt2 * 0.6745)
 }
 
-// usual returns the mean of a level without its first and last points, which may partly belong to the adjacent levels.
-func usual(v []float64) float64 {
+// innerMean returns the mean of a level without its first and last points, which may partly belong to the adjacent
+// levels.
+func innerMean(v []float64) float64 {
 	if len(v) >= minLevelPoints {
 		v = v[1 : len(v)-1]
 	}

@@ -92,7 +92,7 @@ func (c *Change) Words(l catalog.Locale) string {
 	return text
 }
 
-// Text describes the onset of a series. beside are the changes near it, and at formats a time.
+// Text describes the onset of a series. near holds the changes close to it, and at formats a time.
 func (o *Onset) Text(l catalog.Locale, series string, near []Change, at func(micros int64) string) string {
 	if o.Why != Clear {
 		return sentences.Text(l, "onset-"+o.Why, nil)

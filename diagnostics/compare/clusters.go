@@ -32,7 +32,7 @@ func Clusters(chosen, others []Fact, by ...string) []Cluster {
 	var all []Cluster
 	for len(left) > 0 && len(all) < MaxClusters-1 {
 		facts := pick(chosen, left)
-		first, ok := divider(facts, others, by)
+		first, ok := nextClusterValue(facts, others, by)
 		if !ok {
 			break
 		}
@@ -62,8 +62,8 @@ func pick(facts []Fact, indexes []int) []Fact {
 	return out
 }
 
-// divider returns the value that defines the next cluster.
-func divider(facts, others []Fact, by []string) (Finding, bool) {
+// nextClusterValue returns the attribute value that defines the next cluster.
+func nextClusterValue(facts, others []Fact, by []string) (Finding, bool) {
 	if len(others) > 0 {
 		a := Rank(facts, others)
 		if len(a.Findings) == 0 || a.Findings[0].Bits < minClusterBits {

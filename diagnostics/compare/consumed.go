@@ -50,8 +50,8 @@ func Join(messages []trail.Message, s *trail.Sample) []Consumed {
 		list := at[queue{broker, topic, id}]
 		after := func(e entry, o int64) int { return cmp.Compare(e.offset, o) }
 		first, _ := slices.BinarySearchFunc(list, from, after)
-		behind, _ := slices.BinarySearchFunc(list, to, after)
-		return list[first:max(first, behind)]
+		end, _ := slices.BinarySearchFunc(list, to, after)
+		return list[first:max(first, end)]
 	}
 	all := make([]Consumed, 0, len(messages))
 	for i := range s.Deliveries {
@@ -59,13 +59,13 @@ func Join(messages []trail.Message, s *trail.Sample) []Consumed {
 		list := within(d.Broker, d.Topic, d.QueueID, d.From, d.To)
 		for j := range list {
 			e := &list[j]
-			n := e.of(d.Group, all)
+			n := e.indexOfGroup(d.Group, all)
 			if n < 0 {
 				n = len(all)
 				e.all = append(e.all, n)
 				all = append(all, Consumed{Message: *e.m, Group: d.Group, ClientID: d.Client, Addr: d.Addr,
 					ClientLanguage: d.Language, ClientVersion: d.Version, SentMicros: d.SentMicros,
-					Filtered: verdict.PassesOver(d, e.m)})
+					Filtered: verdict.FiltersOut(d, e.m)})
 			}
 			all[n].Deliveries++
 		}
@@ -74,7 +74,7 @@ func Join(messages []trail.Message, s *trail.Sample) []Consumed {
 		c := &s.Settlements[i]
 		list := within(c.Broker, c.Topic, c.QueueID, c.From, c.To)
 		for j := range list {
-			if n := list[j].of(c.Group, all); n >= 0 {
+			if n := list[j].indexOfGroup(c.Group, all); n >= 0 {
 				all[n].settle(c)
 			}
 		}
@@ -92,7 +92,7 @@ func Join(messages []trail.Message, s *trail.Sample) []Consumed {
 	return all
 }
 
-func (e *entry) of(group string, all []Consumed) int {
+func (e *entry) indexOfGroup(group string, all []Consumed) int {
 	for _, n := range e.all {
 		if all[n].Group == group {
 			return n

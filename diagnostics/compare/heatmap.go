@@ -64,7 +64,7 @@ type HeatCell struct {
 	Failed uint64 `json:"failed"`
 }
 
-// Fill computes the map's cells.
+// Fill counts the messages into the map's cells. Call Divide first.
 func (h *HeatMap) Fill(all []Consumed) {
 	type place struct{ at, least int64 }
 	type sum struct{ count, failed float64 }

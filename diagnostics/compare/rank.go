@@ -33,7 +33,7 @@ const (
 	maxValues   = 3 // findings per attribute
 	maxExamples = 5
 	minBits     = 0.1  // lowest score that is reported
-	confidence  = 0.99 // that no finding is there by chance
+	confidence  = 0.99 // probability that no finding is due to chance
 )
 
 // An Answer is the result of a comparison.
@@ -62,7 +62,7 @@ type Finding struct {
 	Others int `json:"others"`
 	// OthersOf is the number of other messages for which the attribute is known.
 	OthersOf int `json:"othersOf"`
-	// Bits is the score: a lower bound on how much information the value gives about the chosen messages.
+	// Bits is the score: a lower bound on how much information the value carries about the chosen messages.
 	Bits float64 `json:"bits"`
 	// Examples lists the IDs of a few chosen messages with this value.
 	Examples []string `json:"examples"`
@@ -99,7 +99,7 @@ func Rank(chosen, others []Fact) Answer {
 		return a
 	}
 	in, out := count(chosen), count(others)
-	z := deviations(len(in.having))
+	z := zScore(len(in.having))
 	for v, n := range in.having {
 		f := Finding{Attribute: v.Name, Value: v.Value, Chosen: n, ChosenOf: in.known[v.Name], Others: out.having[v],
 			OthersOf: out.known[v.Name]}
@@ -112,7 +112,7 @@ func Rank(chosen, others []Fact) Answer {
 		}
 	}
 	slices.SortFunc(a.Findings, func(x, y Finding) int {
-		return cmp.Or(cmp.Compare(y.Bits, x.Bits), cmp.Compare(order(x.Attribute), order(y.Attribute)),
+		return cmp.Or(cmp.Compare(y.Bits, x.Bits), cmp.Compare(attributeRank(x.Attribute), attributeRank(y.Attribute)),
 			cmp.Compare(x.Attribute, y.Attribute), cmp.Compare(x.Value, y.Value))
 	})
 	a.Findings = limitFindings(a.Findings)
@@ -125,9 +125,9 @@ func Rank(chosen, others []Fact) Answer {
 	return a
 }
 
-// order breaks ties in favor of the attribute that is more useful to a person, such as a group before its only client.
-// User properties come first.
-func order(attribute string) int {
+// attributeRank breaks ties in favor of the attribute that is more useful to a person, such as a group before its only
+// client. User properties come first.
+func attributeRank(attribute string) int {
 	return slices.Index([]string{Tag, Key, Topic, Group, ClientVersion, Client, ProducerGroup, ProducerVersion,
 		Producer, ClientHost, ProducerHost, Queue, Broker, Size, Attempts, Type, Time}, attribute)
 }
@@ -175,7 +175,7 @@ func wilson(k, n int, z float64) (low, high float64) {
 	return max(0, (middle-spread)/whole), min(1, (middle+spread)/whole)
 }
 
-// deviations returns the z-score that gives the required confidence when this many values are compared.
-func deviations(values int) float64 {
+// zScore returns the z-score needed for the required confidence when this many values are compared.
+func zScore(values int) float64 {
 	return math.Sqrt2 * math.Erfinv(1-(1-confidence)/float64(max(values, 1)))
 }

@@ -40,7 +40,7 @@ func (a *Answer) Text(l catalog.Locale, s Scope) string {
 	return sentences.Text(l, code, values)
 }
 
-// fraction is not rounded, so that only all or none of the messages are shown as 100% or 0%.
+// fraction formats n/of without rounding, so that 100% and 0% are shown only for all or none of the messages.
 func fraction(n, of int) string {
 	return strconv.FormatFloat(float64(n)/float64(max(of, 1)), 'g', -1, 64)
 }

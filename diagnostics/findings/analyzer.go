@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// linger is how many buckets a finding outlasts its rule, so that a value near a threshold does not make it
-	// flicker.
+	// linger is the number of buckets for which a finding stays active after its rule stops matching, so that a value
+	// near a threshold does not make it flicker.
 	linger = 2
 	// relearnAfter is the time after which a change without a backlog is accepted as the new normal.
 	relearnAfter = time.Hour
@@ -26,7 +26,7 @@ type Analyzer struct {
 	observed   map[string]bool    // broker groups that were covered by some frame
 	missing    []string           // broker groups that the newest bucket lacks
 
-	consumers, queues, parts int   // in use, for the limits
+	consumers, queues, parts int   // numbers currently tracked, which are checked against the limits
 	limited, interrupted     int64 // µs, when a limit was last reached and when signals were last missing
 
 	active map[string]*tracked // by ID
@@ -89,6 +89,7 @@ func (a *Analyzer) Step(endMicros int64, brokers []string, frames []signals.Fram
 	a.track(a.evaluate())
 }
 
+// cover records which broker groups the frames cover, and which are missing.
 func (a *Analyzer) cover(brokers []string, frames []signals.Frame) {
 	covered := map[string]int{}
 	for i := range frames {
@@ -138,7 +139,7 @@ func (a *Analyzer) evaluate() (found []*Finding) {
 
 // track starts, updates and ends findings.
 func (a *Analyzer) track(found []*Finding) {
-	replaced := map[string]bool{} // groups with a new finding, which takes over from older ones at once
+	replaced := map[string]bool{} // groups with a new finding, which replaces their older ones immediately
 	update := func(f *Finding) {
 		f.identify()
 		f.DetectedMicros = a.now

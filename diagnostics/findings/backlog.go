@@ -16,16 +16,17 @@ func (g *group) growing() bool {
 	if growth < max(20, 0.08*in, 3*math.Sqrt(in)) || float64(recent.now().backlog) < in/longWindow {
 		return false
 	}
-	// Commits make the backlog saw up and down, so each stretch is compared with the mean growth.
+	// Periodic commits give the backlog a sawtooth shape, so require each part of the window to grow by only a
+	// fraction of the mean.
 	steady := 0.2 * growth / longWindow
 	return g.buckets.sustained(func(from, to int) bool {
 		return float64(g.buckets[to-1].backlog-g.buckets[from-1].backlog) > steady*float64(to-from)
 	})
 }
 
-// behind explains a growing backlog when no consumer is at fault. More consumers are recommended only if arrivals rose
-// and the hold time had not.
-func (g *group) behind(n normal) *Finding {
+// findBacklogCause explains a growing backlog when no consumer is at fault. It recommends more consumers only if
+// arrivals rose and the hold time had not risen before.
+func (g *group) findBacklogCause(n normal) *Finding {
 	recent := g.buckets.last(longWindow)
 	in, out := recent.rate(arrived), g.buckets.last(window).rate(processed)
 	stays := g.behindSince > 0 && in > 0.97*out && float64(recent.now().backlog) > max(20, 2*commitInterval*out)
@@ -44,7 +45,7 @@ func (g *group) behind(n normal) *Finding {
 	queues := groupPage(g.name, queuesTab)
 	f := g.finding(FallingBehind, Major, g.behindSince).set("in", in, "out", out, "usualIn", n.arrivals)
 	if in > out {
-		f.because("backlog-grows", queues)
+		f.addEvidence("backlog-grows", queues)
 	}
 	hot, share := g.hottest()
 	online := float64(len(g.consumers))
@@ -52,20 +53,20 @@ func (g *group) behind(n normal) *Finding {
 	case hot != nil:
 		f.Code = HotQueue
 		f.set("topic", hot.Topic, "broker", hot.Broker, "queue", hot.QueueID, "share", share)
-		f.because("one-owner", queues, "consumer", hot.Consumer).
-			then("spread-keys", page("/messages", "topic", hot.Topic))
+		f.addEvidence("one-owner", queues, "consumer", hot.Consumer).
+			setNext("spread-keys", page("/messages", "topic", hot.Topic))
 	case !n.known:
 		f.unproven = true
-		f.because("no-baseline", queues).then("compare-capacity", groupPage(g.name, checkTab))
+		f.addEvidence("no-baseline", queues).setNext("compare-capacity", groupPage(g.name, checkTab))
 	case online < n.online && in < 1.6*n.arrivals && g.lastLeft > g.behindSince-history*stepMicros:
 		f.Code = ConsumersMissing
-		f.set("usualOnline", n.online).then("restore-consumers", groupPage(g.name, membersTab))
+		f.set("usualOnline", n.online).setNext("restore-consumers", groupPage(g.name, membersTab))
 	case in >= 1.3*n.arrivals && out >= 0.95*n.arrivals*min(1, online/n.online) && !g.wasSlower && !g.uneven():
 		f.Code = Overloaded
-		f.because("throughput-held", groupPage(g.name, membersTab))
+		f.addEvidence("throughput-held", groupPage(g.name, membersTab))
 		g.adviseCapacity(f, in, out)
 	default:
-		f.because("cause-unclear", groupPage(g.name, membersTab)).then("compare-capacity", groupPage(g.name, checkTab))
+		f.addEvidence("cause-unclear", groupPage(g.name, membersTab)).setNext("compare-capacity", groupPage(g.name, checkTab))
 	}
 	return f
 }
@@ -96,7 +97,7 @@ func (g *group) slowerBefore(usual normal, n int) bool {
 
 // hottest returns the queue that receives far more than its share of a topic and holds most of the backlog, or nil.
 func (g *group) hottest() (hot *queue, share float64) {
-	if g.shared() {
+	if g.sharesQueues() {
 		return nil, 0
 	}
 	hot = slices.MaxFunc(g.queues, func(a, b *queue) int { return int(a.Backlog - b.Backlog) })
@@ -133,9 +134,9 @@ func (g *group) adviseCapacity(f *Finding, in, out float64) {
 	}
 	needed := max(math.Ceil(1.1*working*ratio(in, out)), working+1)
 	f.set("needed", needed, "more", max(1, needed-float64(len(g.consumers))), "queues", queues)
-	if g.shared() || needed <= float64(queues) {
-		f.then(AddConsumers, groupPage(g.name, membersTab))
+	if g.sharesQueues() || needed <= float64(queues) {
+		f.setNext(AddConsumers, groupPage(g.name, membersTab))
 	} else {
-		f.then(AddQueues, groupPage(g.name, queuesTab))
+		f.setNext(AddQueues, groupPage(g.name, queuesTab))
 	}
 }

@@ -4,9 +4,9 @@ import "slices"
 
 // A groupBaseline summarizes the times in which a group had no finding.
 type groupBaseline struct {
-	slots  series[groupSlot]
-	calm   int   // buckets since the last finding or gap
-	unwell int64 // µs, since when there have been findings; 0 if there are none
+	slots         series[groupSlot]
+	calm          int   // buckets since the last finding or gap
+	troubledSince int64 // µs; start of the current period with findings, or 0 if there are none
 }
 
 // A groupSlot summarizes half a minute. Rates are per second, and times in seconds.
@@ -53,11 +53,11 @@ func (g *group) learn(found []*Finding) {
 	b := &g.baseline
 	if slices.ContainsFunc(found, func(f *Finding) bool { return !f.unproven }) {
 		b.calm = 0
-		if b.unwell == 0 {
-			b.unwell = g.now
+		if b.troubledSince == 0 {
+			b.troubledSince = g.now
 		}
 		keepsUp := float64(g.buckets.now().backlog) < 60*g.buckets.last(window).rate(processed)
-		if g.now-b.unwell > relearnAfter.Microseconds() && keepsUp {
+		if g.now-b.troubledSince > relearnAfter.Microseconds() && keepsUp {
 			*b = groupBaseline{}
 			for _, c := range g.consumers {
 				c.slowSince = 0
@@ -65,21 +65,22 @@ func (g *group) learn(found []*Finding) {
 		}
 		return
 	}
-	if b.calm == 0 && b.unwell == 0 {
+	if b.calm == 0 && b.troubledSince == 0 {
 		b.calm = len(g.buckets) - 1 // evaluation starts only once there is a window of buckets
 	}
 	b.calm++
 	if b.calm < learnLag+slot || (b.calm-learnLag)%slot != 0 {
 		return
 	}
-	b.unwell = 0
-	if s, ok := g.slot(); ok {
+	b.troubledSince = 0
+	if s, ok := g.nextSlot(); ok {
 		b.slots.push(s, maxSlots)
 	}
 }
 
-// slot summarizes the buckets that are due for learning. A slot without completions shows nothing about the consumers.
-func (g *group) slot() (s groupSlot, ok bool) {
+// nextSlot summarizes the buckets that are now old enough to enter the baseline. ok is false if no consumer was timed
+// in them.
+func (g *group) nextSlot() (s groupSlot, ok bool) {
 	var lows, highs, stalls []float64
 	var done, failures float64
 	for _, c := range g.consumers {

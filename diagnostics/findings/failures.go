@@ -13,8 +13,8 @@ const (
 	minFailures     = 8
 )
 
-// failing finds a retry storm, or the consumers that fail while the others succeed.
-func (g *group) failing(n normal, topics map[string]*topic) *Finding {
+// findFailures finds a retry storm, or the consumers that fail while the others succeed.
+func (g *group) findFailures(n normal, topics map[string]*topic) *Finding {
 	limit := max(minFailureShare, min(3*n.failureShare, n.failureShare+0.25))
 	var all series[consumerBucket] = make([]consumerBucket, len(g.buckets))
 	var bad []*consumer
@@ -48,8 +48,8 @@ func (g *group) failing(n normal, topics map[string]*topic) *Finding {
 	badShare, goodShare := ratio(badFailed, badDone), ratio(goodFailed, goodDone)
 	if len(bad) > 0 && !ok && goodDone*badShare >= minFailures && goodShare <= badShare/8 {
 		f := g.finding(ConsumerFailing, Major, since, bad...).set("share", badShare)
-		f.because("peers-succeed", groupPage(g.name, membersTab), "othersShare", goodShare)
-		return f.then("inspect-failing", groupPage(g.name, membersTab))
+		f.addEvidence("peers-succeed", groupPage(g.name, membersTab), "othersShare", goodShare)
+		return f.setNext("inspect-failing", groupPage(g.name, membersTab))
 	}
 	failures, done := recent.sum(failed), recent.sum(completed)
 	if failures < minFailures || failures < limit*done ||
@@ -65,13 +65,13 @@ func (g *group) failing(n normal, topics map[string]*topic) *Finding {
 				trait.Tag)
 			f.set("tag", trait.Tag)
 		}
-		f.because(code, link, "topic", trait.Topic, "traitShare", trait.ofFailures, "traitTraffic", trait.ofTraffic)
+		f.addEvidence(code, link, "topic", trait.Topic, "traitShare", trait.ofFailures, "traitTraffic", trait.ofTraffic)
 	}
-	f.because("failed-attempts", analysis, "failed", failures, "attempts", done)
+	f.addEvidence("failed-attempts", analysis, "failed", failures, "attempts", done)
 	if n.known {
-		f.because("usual-failures", analysis, "usualShare", n.failureShare)
+		f.addEvidence("usual-failures", analysis, "usualShare", n.failureShare)
 	}
-	return f.then("compare-failures", analysis)
+	return f.setNext("compare-failures", analysis)
 }
 
 // A trait is a topic, or a tag in a topic, that most failing messages have and most other messages lack.
@@ -80,6 +80,7 @@ type trait struct {
 	ofFailures, ofTraffic float64
 }
 
+// commonTrait returns the narrowest trait that at least 80% of the recent failures have.
 func (g *group) commonTrait(topics map[string]*topic) (best trait, ok bool) {
 	counts, failures := map[signals.Failure]float64{}, 0.0
 	for _, bucket := range g.failures {
@@ -111,7 +112,8 @@ func (g *group) commonTrait(topics map[string]*topic) (best trait, ok bool) {
 			}
 		}
 		one := trait{key, count / failures, part.buckets.last(longWindow).sum(messages) / traffic}
-		// By chance, this many failures would have the trait less than once in 10,000 times.
+		// The trait must be at least four standard deviations more common among the failures than in the traffic,
+		// which happens by chance less than once in 10,000 times.
 		unlikely := one.ofFailures-one.ofTraffic >= max(0.3, 4*math.Sqrt(one.ofTraffic*(1-one.ofTraffic)/failures))
 		if unlikely && (!ok || one.ofTraffic < best.ofTraffic || one.ofTraffic == best.ofTraffic && key.Tag == "") {
 			best, ok = one, true
@@ -120,8 +122,9 @@ func (g *group) commonTrait(topics map[string]*topic) (best trait, ok bool) {
 	return best, ok
 }
 
-// tooLate finds consumers whose messages are delivered again because the invisible time ends before they are done.
-func (g *group) tooLate(among []*consumer) *Finding {
+// findLateAcks finds consumers whose messages are delivered again because the invisible time ends before they are
+// done.
+func (g *group) findLateAcks(among []*consumer) *Finding {
 	var late []*consumer
 	var lost, done float64
 	since := g.now
@@ -145,6 +148,6 @@ func (g *group) tooLate(among []*consumer) *Finding {
 		return nil
 	}
 	f := g.finding(AcksTooLate, Major, since, late...).set("share", lost/(lost+done))
-	f.because("expired-leases", groupPage(g.name, membersTab), "expired", lost)
-	return f.then("raise-invisible-time", groupPage(g.name, membersTab))
+	f.addEvidence("expired-leases", groupPage(g.name, membersTab), "expired", lost)
+	return f.setNext("raise-invisible-time", groupPage(g.name, membersTab))
 }

@@ -97,7 +97,7 @@ type Finding struct {
 	UntilMicros    int64 `json:"untilMicros"` // 0 while it lasts
 	// Stale reports that signals are missing, so the finding shows the last known state.
 	Stale   bool  `json:"stale"`
-	Backlog int64 `json:"backlog"` // of its groups, when it was last evaluated
+	Backlog int64 `json:"backlog"` // total backlog of the affected groups at the last evaluation
 
 	// Title states the problem in one sentence.
 	Title string `json:"title"`
@@ -158,12 +158,14 @@ func (f *Finding) set(pairs ...any) *Finding {
 	return f
 }
 
-func (f *Finding) because(code, page string, pairs ...any) *Finding {
+// addEvidence appends the catalog sentence code, with a link to page, and sets the values that it needs.
+func (f *Finding) addEvidence(code, page string, pairs ...any) *Finding {
 	f.Evidence = append(f.Evidence, Statement{Code: code, Page: page})
 	return f.set(pairs...)
 }
 
-func (f *Finding) then(code, page string) *Finding {
+// setNext sets the next step to the catalog sentence code, with a link to page.
+func (f *Finding) setNext(code, page string) *Finding {
 	f.Next = Statement{Code: code, Page: page}
 	return f
 }

@@ -25,15 +25,15 @@ type group struct {
 	queues    []*queue    // sorted
 	byID      map[string]*consumer
 	byRef     map[trail.QueueRef]*queue
-	next      []signals.Failure // of the bucket that is being assembled
+	next      []signals.Failure // failures in the bucket that is being assembled
 
-	lives    []life // of consumers that left recently
-	lastLeft int64  // µs
+	sessions []session // short sessions of consumers that left recently
+	lastLeft int64     // µs; when a consumer last left
 	baseline groupBaseline
 
 	lingersSince int64 // µs; 0 unless a slowdown is reported from lingering messages
-	behindSince  int64 // µs; 0 unless the backlog is reported as growing
-	wasSlower    bool  // hold times had risen before then
+	behindSince  int64 // µs; when the backlog started to grow, or 0 if that is not being reported
+	wasSlower    bool  // hold times had already risen before behindSince
 }
 
 // A groupBucket sums the queues that the group is reading.
@@ -53,12 +53,13 @@ type consumer struct {
 	active  int64            // µs
 	seen    int64            // µs, its first bucket
 
-	// These are kept between buckets, because a rule is harder to enter than to stay in.
+	// When the consumer became slow or hung, in µs. A finding continues under weaker conditions than it needs to
+	// start, so the rules must remember this.
 	slowSince, hungSince int64
 	pauses               bool   // it was reported as pausing
 	surelyHung           bool   // it was reported as hung, so a single blocking message is ruled out
 	unlike               string // the attribute in which it differed from its peers when it joined
-	judged               bool   // unlike has been decided
+	judged               bool   // the consumer has been compared with its peers, so unlike is set
 }
 
 // A consumerBucket holds a consumer's counters, and its times in seconds.
@@ -199,7 +200,7 @@ func (g *group) closeConsumers() {
 		switch h := n.Hold; {
 		case h.Samples > 0:
 			b.atLeast, b.atMost = seconds(h.AtLeast/h.Samples), seconds(h.AtMost/h.Samples)
-		case c.exact() && b.oldest > 1: // a message in flight counts with its age so far
+		case c.acksEachMessage() && b.oldest > 1: // a message in flight counts with its age so far
 			b.atLeast = b.oldest
 		case b.oldest > commitInterval:
 			b.atLeast = b.oldest - commitInterval
@@ -209,8 +210,8 @@ func (g *group) closeConsumers() {
 	}
 }
 
-// exact reports whether the consumer acknowledges each message by itself.
-func (c *consumer) exact() bool { return c.Protocol == "grpc" }
+// acksEachMessage reports whether the consumer acknowledges messages individually, which makes its hold times exact.
+func (c *consumer) acksEachMessage() bool { return c.Protocol == "grpc" }
 
 func (g *group) closeQueues() {
 	for ref, q := range g.byRef {
@@ -246,7 +247,7 @@ func (g *group) closeQueues() {
 }
 
 func (g *group) interrupt() {
-	g.buckets, g.failures, g.lives = g.buckets[:0], g.failures[:0], nil
+	g.buckets, g.failures, g.sessions = g.buckets[:0], g.failures[:0], nil
 	g.baseline.calm = 0
 	for _, c := range g.byID {
 		// Clients reconnect during a gap, so their joins and departures around it mean nothing.
@@ -260,8 +261,8 @@ func (g *group) interrupt() {
 // start returns the start of the newest n buckets.
 func (g *group) start(n int) int64 { return g.now - int64(n)*stepMicros }
 
-// shared reports whether the group's consumers pop from all queues instead of owning some.
-func (g *group) shared() bool {
+// sharesQueues reports whether the group's consumers pop from all queues instead of owning some.
+func (g *group) sharesQueues() bool {
 	return slices.ContainsFunc(g.queues, func(q *queue) bool { return q.Shared })
 }
 
@@ -314,27 +315,27 @@ func (g *group) evaluate(topics map[string]*topic) (found []*Finding) {
 		return any
 	}
 	normal := g.baseline.normal()
-	hung, f := g.hung(normal)
+	hung, f := g.findHung(normal)
 	explained := add(f)
 	rest := without(g.consumers, hung)
-	blocked, stuck := g.stuck(normal, rest)
+	blocked, stuck := g.findStuckQueues(normal, rest)
 	explained = add(stuck...) || explained
 	rest = without(rest, blocked)
-	lingering, lingers := g.lingering(normal, rest)
-	pausing, f := g.pausing(normal, without(rest, lingering))
+	lingering, lingers := g.findLingering(normal, rest)
+	pausing, f := g.findPauses(normal, without(rest, lingering))
 	explained = add(f) || explained
 	rest = without(rest, pausing)
-	slow, f := g.slow(normal, rest)
+	slow, f := g.findSlow(normal, rest)
 	if len(slow) == 0 || f == nil && lingers != nil {
 		slow, f = lingering, lingers
 	}
 	explained = add(f) || explained || len(hung) > 0 || normal.known && len(slow) > 0
-	explained = add(g.failing(normal, topics), g.tooLate(without(g.consumers, hung))) || explained
-	explained = add(g.restarting(), g.offline(), g.unread()) || explained
+	explained = add(g.findFailures(normal, topics), g.findLateAcks(without(g.consumers, hung))) || explained
+	explained = add(g.findRestarts(), g.findOffline(), g.findUnreadQueues()) || explained
 	if !explained {
-		add(g.behind(normal))
+		add(g.findBacklogCause(normal))
 	}
 	g.learn(found)
-	add(g.unlike())
+	add(g.findOutlier())
 	return found
 }

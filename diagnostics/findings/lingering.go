@@ -34,34 +34,34 @@ func agesOf(s *signals.Ages) (a ages) {
 	return a
 }
 
-// A yardstick describes how long a group's messages usually take.
-type yardstick struct {
-	edge  int     // most messages take less than the edge before this one
-	share float64 // of the messages that are seen to take longer than this edge; an upper estimate
+// A slowAge is the message age above which a group counts as slower than its baseline.
+type slowAge struct {
+	edge  int     // index into signals.AgeEdges; in the baseline, most messages take less than the previous edge
+	share float64 // upper estimate of the share of baseline messages that were seen to exceed the edge
 }
 
-// yardstick returns the lowest edge that is a slowdown for the group. It fails for clients that do not commit with each
-// pull, because all their messages appear to take long.
-func (b *groupBaseline) yardstick() (y yardstick, ok bool) {
+// slowAge derives a slowAge from the baseline. ok is false for clients that do not commit with each pull, because all
+// their messages appear to take long.
+func (b *groupBaseline) slowAge() (y slowAge, ok bool) {
 	var usual ages
 	for i := range b.slots {
 		usual.add(&b.slots[i].ages)
 	}
 	for k := range len(signals.AgeEdges) - 1 {
 		if usual.within[k] >= 2*usual.longer[k]+2 {
-			return yardstick{k + 1, float64((usual.longer[k+1] + 0.5) / usual.messages)}, true
+			return slowAge{k + 1, float64((usual.longer[k+1] + 0.5) / usual.messages)}, true
 		}
 	}
-	return yardstick{}, false
+	return slowAge{}, false
 }
 
-// expected returns how many of some messages usually linger.
-func (y yardstick) expected(a *ages) float64 { return y.share * float64(a.messages) }
+// expected returns how many of the messages in a would exceed the edge at the baseline's rate.
+func (y slowAge) expected(a *ages) float64 { return y.share * float64(a.messages) }
 
-func (y yardstick) hits(a *ages) float64 { return float64(a.longer[y.edge]) }
+func (y slowAge) hits(a *ages) float64 { return float64(a.longer[y.edge]) }
 
-// suspects reports whether more messages lingered than usual, and few were seen to be quick.
-func (y yardstick) suspects(a *ages) bool {
+// suspects reports whether more messages exceeded the edge than expected, and few were seen to finish within it.
+func (y slowAge) suspects(a *ages) bool {
 	return y.hits(a) >= 2+3*y.expected(a) && 2*a.within[y.edge] <= a.longer[y.edge]
 }
 
@@ -97,15 +97,15 @@ func (g *group) loaded(n normal, buckets int) bool {
 		})
 }
 
-// lingering finds a slowdown of remoting consumers that is too small for their hold times to show.
-func (g *group) lingering(n normal, among []*consumer) (slow []*consumer, f *Finding) {
-	y, ok := g.baseline.yardstick()
+// findLingering finds a slowdown of remoting consumers that is too small for their hold times to show.
+func (g *group) findLingering(n normal, among []*consumer) (slow []*consumer, f *Finding) {
+	y, ok := g.baseline.slowAge()
 	since, length := g.lingersSince, longWindow+1
 	g.lingersSince = 0
 	if since > 0 {
 		length = max(length, min(int((g.now-since)/stepMicros), history/2))
 	}
-	if !ok || len(g.buckets) < length || g.shared() || g.loaded(n, length) {
+	if !ok || len(g.buckets) < length || g.sharesQueues() || g.loaded(n, length) {
 		return nil, nil
 	}
 	slow = slices.DeleteFunc(slices.Clone(among), func(c *consumer) bool {
@@ -128,7 +128,7 @@ func (g *group) lingering(n normal, among []*consumer) (slow []*consumer, f *Fin
 	expected := y.expected(&some)
 	starts := y.hits(&some) >= 5+3*expected+3*math.Sqrt(expected) && buckets.count(hit) >= 4 &&
 		length-first >= window && buckets.last(2).count(hit) > 0 && some.within[typical] <= 0.3*some.longer[typical]
-	// If the hold times show the change, consumer.slow has already weighed it against the load.
+	// If the hold times show the change, consumer.isSlow has already weighed it against the load.
 	threshold := reference{n.atLeast, n.atMost, n.busiest}.threshold()
 	hidden := func(c *consumer) bool { return c.buckets.last(window).quantile(0.25, atLeast) < threshold }
 	starts = starts && (len(slow) == 0 || slices.ContainsFunc(slow, hidden))
@@ -142,25 +142,26 @@ func (g *group) lingering(n normal, among []*consumer) (slow []*consumer, f *Fin
 	g.lingersSince = since
 	members, others := groupPage(g.name, membersTab), without(among, slow)
 	rest, _ := g.recentAges(length, others...)
-	ifSlow := y.hits(&some) / float64(some.messages) * float64(rest.messages) // the others' hits if they were slow too
+	// how many of the others' messages would exceed the edge if they were slow too
+	ifSlow := y.hits(&some) / float64(some.messages) * float64(rest.messages)
 	f = g.finding(GroupSlow, Major, since, slow...).
 		set("hold", signals.AgeEdges[typical], "rate", ratio(float64(some.messages), float64(length)*stepSeconds)).
-		because("hold-rose", members, "usual", signals.AgeEdges[y.edge-1])
+		addEvidence("hold-rose", members, "usual", signals.AgeEdges[y.edge-1])
 	switch {
 	case len(slow) == 0 || rest.messages == 0 || y.hits(&rest) >= max(2, ifSlow/4)+3*y.expected(&rest):
 		f.Consumers, slow = nil, among
-		f.then("check-dependency", groupPage(g.name, checkTab))
+		f.setNext("check-dependency", groupPage(g.name, checkTab))
 	case len(slow) <= len(others) && y.hits(&rest) <= ifSlow/10+y.expected(&rest) &&
 		ifSlow+float64(rest.within[y.edge]) >= 8:
 		f.Code = ConsumerSlow
-		f.because("peers-faster", members, "others", signals.AgeEdges[y.edge]).
-			then("inspect-slow", groupPage(g.name, checkTab))
+		f.addEvidence("peers-faster", members, "others", signals.AgeEdges[y.edge]).
+			setNext("inspect-slow", groupPage(g.name, checkTab))
 		g.nameDifference(f, slow, others)
 	case g.now-since < (longWindow+1)*stepMicros:
 		return slow, nil
 	default:
 		f.Code = BusiestSlow
-		f.because("peers-less-loaded", members).then("compare-consumers", groupPage(g.name, checkTab))
+		f.addEvidence("peers-less-loaded", members).setNext("compare-consumers", groupPage(g.name, checkTab))
 	}
 	g.describeLoad(f, n, slow)
 	return slow, f

@@ -7,15 +7,16 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/signals"
 )
 
-// A consumer that leaves within shortLife of joining has probably crashed. Such lives are remembered for livesKept.
+// A consumer that leaves within shortSession of joining has probably crashed. Such sessions are remembered for
+// sessionsKept.
 const (
-	shortLife = 2 * time.Minute
-	livesKept = 5 * time.Minute
-	maxLives  = 32
+	shortSession = 2 * time.Minute
+	sessionsKept = 5 * time.Minute
+	maxSessions  = 32
 )
 
-// A life is the time for which a short-lived consumer was online, in microseconds.
-type life struct {
+// A session is the time during which a short-lived consumer was online, in microseconds.
+type session struct {
 	id, host     string
 	joined, left int64
 }
@@ -23,7 +24,7 @@ type life struct {
 // updateMembership applies a bucket's events to a consumer, and reports whether it is online. A consumer joins and
 // leaves once on each node, not always in the same bucket.
 func (g *group) updateMembership(c *consumer, n *signals.Consumer) (online bool) {
-	g.lives = slices.DeleteFunc(g.lives, func(l life) bool { return g.now-l.left > livesKept.Microseconds() })
+	g.sessions = slices.DeleteFunc(g.sessions, func(l session) bool { return g.now-l.left > sessionsKept.Microseconds() })
 	isNew := len(c.buckets) == 0 && !c.judged
 	if n.Joined > 0 && (isNew || n.Left > 0 && n.Left < n.Joined) {
 		if !isNew {
@@ -43,18 +44,18 @@ func (g *group) updateMembership(c *consumer, n *signals.Consumer) (online bool)
 
 func (g *group) depart(c *consumer, at int64) {
 	g.lastLeft = max(g.lastLeft, at)
-	if c.joined > 0 && at-c.joined < shortLife.Microseconds() && len(g.buckets) > 0 {
-		g.lives = append(g.lives[max(0, len(g.lives)+1-maxLives):], life{c.ID, signals.HostOf(c.Addr), c.joined, at})
+	if c.joined > 0 && at-c.joined < shortSession.Microseconds() && len(g.buckets) > 0 {
+		g.sessions = append(g.sessions[max(0, len(g.sessions)+1-maxSessions):], session{c.ID, signals.HostOf(c.Addr), c.joined, at})
 	}
 }
 
-// restarting finds a host on which one short-lived consumer follows another. The consumers that leave during a rollout
-// have lived long, and those of a rollback lived at the same time.
-func (g *group) restarting() *Finding {
-	var best []life
-	for i, first := range g.lives {
-		chain := []life{first}
-		for _, l := range g.lives[i+1:] {
+// findRestarts finds a host on which one short-lived consumer follows another. This excludes rollouts, whose departing
+// consumers were online for a long time, and rollbacks, whose consumers were online simultaneously.
+func (g *group) findRestarts() *Finding {
+	var best []session
+	for i, first := range g.sessions {
+		chain := []session{first}
+		for _, l := range g.sessions[i+1:] {
 			if l.host == first.host && l.joined >= chain[len(chain)-1].left {
 				chain = append(chain, l)
 			}
@@ -77,13 +78,13 @@ func (g *group) restarting() *Finding {
 	}
 	f.Consumers = []string{last.id}
 	f.set("host", last.host, "consumer", last.id, "period", duration(float64(period/1e6)))
-	f.because("short-lives", groupPage(g.name, queuesTab), "lives", len(best), "life",
+	f.addEvidence("short-lives", groupPage(g.name, queuesTab), "lives", len(best), "life",
 		time.Duration(last.left-last.joined)*time.Microsecond)
-	return f.then("inspect-restarts", groupPage(g.name, membersTab))
+	return f.setNext("inspect-restarts", groupPage(g.name, membersTab))
 }
 
-// offline finds a group whose last consumer left while messages are waiting.
-func (g *group) offline() *Finding {
+// findOffline reports a group whose last consumer left while it has a backlog.
+func (g *group) findOffline() *Finding {
 	empty := g.buckets.run(func(b *groupBucket) bool { return b.online == 0 })
 	if len(g.consumers) > 0 || g.lastLeft == 0 || g.now-g.lastLeft < window*stepMicros || empty < window ||
 		g.buckets.now().backlog == 0 {
@@ -94,15 +95,15 @@ func (g *group) offline() *Finding {
 
 func offlineFinding(f *Finding) *Finding {
 	group := f.Groups[0]
-	return f.because("backlog-waits", groupPage(group, queuesTab)).then("start-consumers", groupPage(group, membersTab))
+	return f.addEvidence("backlog-waits", groupPage(group, queuesTab)).setNext("start-consumers", groupPage(group, membersTab))
 }
 
 // unlikeFor is how long a consumer is reported as unlike the others after it joined.
 const unlikeFor = 30 * time.Minute
 
-// unlike finds a consumer that joined an established group in addition to the others, and differs from all of them. If
-// another consumer leaves around the same time, it is part of a rollout.
-func (g *group) unlike() *Finding {
+// findOutlier finds a consumer that was added to an established group and differs from all the others in network,
+// language or version. It ignores a consumer that joined around the time another one left, because that is a rollout.
+func (g *group) findOutlier() *Finding {
 	attributes := []struct {
 		name string
 		of   func(*consumer) string
@@ -131,8 +132,8 @@ func (g *group) unlike() *Finding {
 			}
 			c.unlike = a.name
 			f := g.finding(ConsumerUnlike, Warning, c.joined, c)
-			f.because("differs-in-"+a.name, groupPage(g.name, membersTab), "value", a.of(c), "usualValue", usual)
-			return f.then("check-newcomer", groupPage(g.name, membersTab))
+			f.addEvidence("differs-in-"+a.name, groupPage(g.name, membersTab), "value", a.of(c), "usualValue", usual)
+			return f.setNext("check-newcomer", groupPage(g.name, membersTab))
 		}
 	}
 	return nil

@@ -13,7 +13,7 @@ type Report struct {
 	Active   []Finding // ranked
 	Ended    []Finding // the newest first
 	Coverage Coverage
-	Groups   map[string]Summary // of the groups that have a full window of signals
+	Groups   map[string]Summary // by name, for the groups that have a full window of signals
 	// Crowded holds the topics that have too many tags, producers or hosts to follow each of them.
 	Crowded map[string]bool
 }
@@ -97,7 +97,7 @@ func (g *group) summary() Summary {
 	recent, n := g.buckets.last(window), g.baseline.normal()
 	s := Summary{Arrivals: recent.rate(arrived), Completions: recent.rate(processed), UsualArrivals: n.arrivals,
 		UsualHoldMicros: micros(n.atMost)}
-	r, timed := peers(fastest(g.consumers), window)
+	r, timed := peerReference(fastest(g.consumers), window)
 	s.Alike = timed
 	for _, c := range g.consumers {
 		b := c.buckets.last(window)
@@ -147,7 +147,8 @@ func (r *Report) CoverageOf(topic string) Coverage {
 	return c
 }
 
-// EndOf returns the end of the finding with an ID that was detected at a time, or 0 unless it has ended recently.
+// EndOf returns the end time of the finding with the given ID and detection time. It returns 0 if that finding is not
+// among the recently ended ones.
 func (a *Analyzer) EndOf(id string, detectedMicros int64) int64 {
 	for i := len(a.ended) - 1; i >= 0; i-- {
 		if f := &a.ended[i]; f.ID == id && f.DetectedMicros == detectedMicros {

@@ -9,9 +9,9 @@ import (
 
 // Lengths in buckets.
 const (
-	window     = 6  // what "now" means for most rules
+	window     = 6  // the period that most rules evaluate
 	longWindow = 9  // for changes of load, which must outlast a burst
-	history    = 36 // kept for each group and consumer
+	history    = 36 // retained for each group and consumer
 
 	slot     = 6          // buckets that are summarized into one value of a baseline
 	learnLag = longWindow // keeps a change out of the baseline until the rules have seen it
@@ -101,8 +101,8 @@ func (s series[T]) run(test func(*T) bool) (n int) {
 	return n
 }
 
-// sustained reports whether test holds in every stretch of the long window: its first bucket and each later pair. A
-// burst of up to 30 seconds cannot touch all of them.
+// sustained reports whether test holds throughout the long window. It tests the first bucket and then each pair of
+// buckets, so that a burst of up to 30 seconds cannot pass all tests.
 func (s series[T]) sustained(test func(from, to int) bool) bool {
 	start := len(s) - longWindow
 	if start < 0 || !test(start, start+1) {

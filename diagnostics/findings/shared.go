@@ -13,7 +13,7 @@ const sameTime = 3 * stepMicros
 // correlate returns a SharedDependency finding for each set of groups that slowed down, hung or began to fail at the
 // same time. The findings must already have their final start times.
 func correlate(found []*Finding) (shared []*Finding) {
-	var whole []*Finding // that concern all consumers of a group
+	var whole []*Finding // findings that affect all consumers of a group
 	for _, f := range found {
 		alone := f.Values["online"] == "1" && f.Code == ConsumerHung
 		if (alone || slices.Contains([]string{GroupSlow, BusiestSlow, GroupHung, RetryStorm}, f.Code)) && !f.unproven {
@@ -34,6 +34,7 @@ func correlate(found []*Finding) (shared []*Finding) {
 	return shared
 }
 
+// spanning combines simultaneous findings into one. It returns nil unless they concern at least two groups.
 func spanning(all []*Finding) *Finding {
 	first, last := all[0], all[len(all)-1]
 	f := newFinding(SharedDependency, Major, first.SinceMicros)
@@ -55,11 +56,11 @@ func spanning(all []*Finding) *Finding {
 	slices.Sort(f.Groups)
 	f.set("groups", list(f.Groups), "count", len(f.Groups))
 	f.Groups = f.Groups[:min(len(f.Groups), maxNamed)]
-	f.because("same-start", "/map", "within",
+	f.addEvidence("same-start", "/map", "within",
 		time.Duration(last.SinceMicros-first.SinceMicros+stepMicros)*time.Microsecond)
 	if len(common) > 0 {
 		f.Topics = common
-		f.because("common-topic", topicPage(common[0]), "topic", common[0])
+		f.addEvidence("common-topic", topicPage(common[0]), "topic", common[0])
 	}
-	return f.then("check-shared", "/map")
+	return f.setNext("check-shared", "/map")
 }

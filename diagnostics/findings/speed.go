@@ -38,8 +38,9 @@ func (r reference) threshold() float64 {
 // one thread, and is assumed to have a little headroom.
 func (r reference) capacity() float64 { return max(headroom*r.rate, ratio(0.5, r.atMost)) }
 
-// peers returns the reference that the given consumers provide in the last n buckets.
-func peers(among []*consumer, n int) (r reference, ok bool) {
+// peerReference derives a reference from the last n buckets of the given consumers. ok is false if none of them was
+// timed.
+func peerReference(among []*consumer, n int) (r reference, ok bool) {
 	var lows, highs []float64
 	for _, c := range among {
 		recent := c.buckets.last(n)
@@ -52,10 +53,11 @@ func peers(among []*consumer, n int) (r reference, ok bool) {
 	return r, len(highs) > 0
 }
 
-// queueing returns, for each of the consumer's buckets, how long messages would have waited in it because of load alone
-// if it were as fast as the reference. It simulates a queue that is fed with the actual deliveries. The simulated
-// backlog starts at the real one and never exceeds it, so any backlog from before the history counts as load.
-func (c *consumer) queueing(g *group, r reference) []float64 {
+// waitFromLoad returns, for each of the consumer's buckets, how long messages would have waited in it because of load
+// alone if it were as fast as the reference. It simulates a queue that is fed with the actual deliveries. The
+// simulated backlog starts at the real one and never exceeds it, so any backlog from before the history counts as
+// load.
+func (c *consumer) waitFromLoad(g *group, r reference) []float64 {
 	capacity := r.capacity()
 	// A rate that the consumer sustained earlier is also a lower bound on its capacity.
 	for end := window; end <= len(c.buckets)-window; end += 3 {
@@ -75,7 +77,7 @@ func (c *consumer) queueing(g *group, r reference) []float64 {
 		before := backlog
 		backlog = max(0, backlog+float64(b.delivered)-served)
 		actual := float64(b.inFlight)
-		if g.shared() { // such consumers fetch larger batches while messages are waiting
+		if g.sharesQueues() { // such consumers fetch larger batches while messages are waiting
 			actual = max(actual, float64(groups[i].backlog))
 		}
 		waits[i] = max(before, backlog) / capacity // infinite in the first bucket
@@ -100,14 +102,15 @@ func (c *consumer) draining(g *group, r reference) bool {
 // is then only the age of its first message, and shows nothing about the others.
 func (c *consumer) offsetStuck() bool {
 	recent := c.buckets.last(window - 2)
-	return !c.exact() && recent.count(func(b *consumerBucket) bool {
+	return !c.acksEachMessage() && recent.count(func(b *consumerBucket) bool {
 		return b.atMost >= 0 &&
 			b.completed > b.retries
 	}) == 0
 }
 
-// slow reports whether the consumer's hold time has been elevated throughout the window for a reason other than load.
-func (c *consumer) slow(g *group, r reference) bool {
+// isSlow reports whether the consumer's hold time has been elevated throughout the window for a reason other than
+// load. It also updates slowSince.
+func (c *consumer) isSlow(g *group, r reference) bool {
 	threshold := r.threshold()
 	elevated := func(b *consumerBucket) bool { return float64(b.atLeast) >= threshold }
 	recent := c.buckets.last(window)
@@ -116,10 +119,10 @@ func (c *consumer) slow(g *group, r reference) bool {
 	}
 	c.slowSince = 0
 	if len(c.buckets) <= window || c.joined > 0 && g.now-c.joined < (window+warmUp)*stepMicros ||
-		recent.count(elevated) < window/2 || c.draining(g, r) || c.idle() >= window-2 || c.offsetStuck() {
+		recent.count(elevated) < window/2 || c.draining(g, r) || c.idleBuckets() >= window-2 || c.offsetStuck() {
 		return false
 	}
-	waits := c.queueing(g, r)[len(c.buckets)-window:]
+	waits := c.waitFromLoad(g, r)[len(c.buckets)-window:]
 	slow, fast := 0, 0
 	for i := range recent {
 		if hold := float64(recent[i].atLeast); hold >= threshold+1.5*waits[i] {
@@ -137,14 +140,14 @@ func (c *consumer) slow(g *group, r reference) bool {
 	return true
 }
 
-// slow finds the consumers that have slowed down, and what sets them apart from the others.
-func (g *group) slow(n normal, among []*consumer) (slow []*consumer, f *Finding) {
+// findSlow finds the consumers that have slowed down, and what sets them apart from the others.
+func (g *group) findSlow(n normal, among []*consumer) (slow []*consumer, f *Finding) {
 	r, ok := reference{n.atLeast, n.atMost, n.busiest}, n.known
 	if !ok {
-		r, ok = peers(fastest(among), window)
+		r, ok = peerReference(fastest(among), window)
 	}
 	for _, c := range among {
-		if ok && c.slow(g, r) {
+		if ok && c.isSlow(g, r) {
 			slow = append(slow, c)
 		}
 	}
@@ -165,13 +168,13 @@ func (g *group) slow(n normal, among []*consumer) (slow []*consumer, f *Finding)
 	members := groupPage(g.name, membersTab)
 	f = g.finding(GroupSlow, Major, since, slow...).set("hold", duration(hold), "rate", rate)
 	if n.known {
-		f.because("hold-rose", members, "usual", duration(n.atMost))
+		f.addEvidence("hold-rose", members, "usual", duration(n.atMost))
 	}
 	switch fine, verdict := g.comparePeers(r, slow, without(among, slow)); {
 	case verdict == peersFaster:
 		f.Code = ConsumerSlow
-		f.because("peers-faster", members, "others", duration(fine.atMost)).
-			then("inspect-slow", groupPage(g.name, checkTab))
+		f.addEvidence("peers-faster", members, "others", duration(fine.atMost)).
+			setNext("inspect-slow", groupPage(g.name, checkTab))
 		g.nameDifference(f, slow, without(among, slow))
 	case verdict == peersPending && g.now-since < (longWindow+1)*stepMicros:
 		return slow, nil
@@ -179,13 +182,13 @@ func (g *group) slow(n normal, among []*consumer) (slow []*consumer, f *Finding)
 		return slow, nil // without a baseline, only faster peers show that a consumer is slow
 	case verdict == peersSlow || len(g.consumers) == 1:
 		f.Consumers = nil
-		f.then("check-dependency", groupPage(g.name, checkTab))
-		if !slices.ContainsFunc(slow, func(c *consumer) bool { return !c.startedWithin(since) }) {
-			f.because("all-restarted", members).then("check-rollout", members)
+		f.setNext("check-dependency", groupPage(g.name, checkTab))
+		if !slices.ContainsFunc(slow, func(c *consumer) bool { return !c.joinedAround(since) }) {
+			f.addEvidence("all-restarted", members).setNext("check-rollout", members)
 		}
 	default:
 		f.Code = BusiestSlow
-		f.because("peers-less-loaded", members).then("compare-consumers", groupPage(g.name, checkTab))
+		f.addEvidence("peers-less-loaded", members).setNext("compare-consumers", groupPage(g.name, checkTab))
 	}
 	g.describeLoad(f, n, slow)
 	return slow, f
@@ -205,23 +208,24 @@ func fastest(among []*consumer) []*consumer {
 type peerVerdict int
 
 const (
-	peersSlow    peerVerdict = iota // they have slowed down too, or there are none
+	peersSlow    peerVerdict = iota // the other consumers have slowed down too, or there are none
 	peersFaster                     // they would handle the slow consumers' load without delay
 	peersPending                    // some may be slowing down
 	peersUnclear                    // they have too little load for a comparison
 )
 
-// comparePeers decides whether the other consumers are faster than the slow ones, and returns their reference.
+// comparePeers compares the slow consumers with the other consumers of the group. It returns the speed of those that
+// have not slowed down, and the result of the comparison.
 func (g *group) comparePeers(r reference, slow, others []*consumer) (reference, peerVerdict) {
 	var fine, slower []*consumer
-	y, measurable := g.baseline.yardstick()
+	y, measurable := g.baseline.slowAge()
 	for _, c := range others {
 		recent := c.buckets.last(window - 2)
 		if recent.sum(delivered)+recent.sum(completed) == 0 && recent.now().inFlight == 0 {
 			continue
 		}
 		// A peer that takes over a slow consumer's share queues more, without being slower itself.
-		waits := c.queueing(g, r)[len(c.buckets)-len(recent):]
+		waits := c.waitFromLoad(g, r)[len(c.buckets)-len(recent):]
 		elevated := 0
 		for i := range recent {
 			if float64(recent[i].atLeast) > max(2*r.atLeast, 1.2*r.atMost)+0.002+1.5*waits[i] {
@@ -237,7 +241,7 @@ func (g *group) comparePeers(r reference, slow, others []*consumer) (reference, 
 			fine = append(fine, c)
 		}
 	}
-	p, ok := peers(fine, window-2)
+	p, ok := peerReference(fine, window-2)
 	switch {
 	case len(fine) == 0, len(slower) > 0 && len(slower) >= len(fine) && !g.farSlower(slow, slower):
 		return p, peersSlow
@@ -254,7 +258,7 @@ func (g *group) comparePeers(r reference, slow, others []*consumer) (reference, 
 			return p, peersPending
 		case rate < 0.7*max(p.rate, ratio(1, p.atMost)):
 			// It completes fewer messages than its peers can.
-		case piling || full || rate > 1.25*p.rate && !c.exact():
+		case piling || full || rate > 1.25*p.rate && !c.acksEachMessage():
 			return p, peersUnclear
 		}
 	}
@@ -273,8 +277,8 @@ func (g *group) farSlower(slow, others []*consumer) bool {
 	return most < least/slowFactor
 }
 
-// startedWithin reports whether the consumer joined shortly before or after a time.
-func (c *consumer) startedWithin(micros int64) bool {
+// joinedAround reports whether the consumer joined after the given time, or less than four buckets before it.
+func (c *consumer) joinedAround(micros int64) bool {
 	return c.joined > 0 && c.joined > micros-4*stepMicros
 }
 
@@ -297,15 +301,15 @@ func (g *group) nameDifference(f *Finding, slow, others []*consumer) {
 	members := groupPage(g.name, membersTab)
 	if value, ok := only((*consumer).version); ok {
 		f.Code = VersionSlow
-		f.set("version", value).then("roll-back", members)
+		f.set("version", value).setNext("roll-back", members)
 	} else if value, ok := only((*consumer).network); ok {
 		f.Code = NetworkSlow
-		f.set("network", value).then("check-network", members)
+		f.set("network", value).setNext("check-network", members)
 	} else if established && !slices.ContainsFunc(slow, func(c *consumer) bool {
-		return !c.startedWithin(cmp.Or(c.slowSince, f.SinceMicros))
+		return !c.joinedAround(cmp.Or(c.slowSince, f.SinceMicros))
 	}) {
 		f.Code = RolloutSlow
-		f.then("check-rollout", members)
+		f.setNext("check-rollout", members)
 	}
 }
 
@@ -331,12 +335,12 @@ func (g *group) describeLoad(f *Finding, n normal, slow []*consumer) {
 	in, out := recent.rate(arrived), recent.rate(processed)
 	queues := groupPage(g.name, queuesTab)
 	if n.known && in <= 1.3*n.arrivals {
-		f.because("arrivals-normal", queues, "in", in, "usualIn", n.arrivals)
+		f.addEvidence("arrivals-normal", queues, "in", in, "usualIn", n.arrivals)
 	}
 	if growth := in - out; growth > 0.1*in && recent.now().backlog > recent[0].backlog {
-		f.because("backlog-grows", queues, "in", in, "out", out)
+		f.addEvidence("backlog-grows", queues, "in", in, "out", out)
 	} else if slow[0].ramps() {
-		f.because("gradual", groupPage(g.name, membersTab))
+		f.addEvidence("gradual", groupPage(g.name, membersTab))
 	}
 }
 

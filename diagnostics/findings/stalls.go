@@ -8,8 +8,8 @@ import (
 // stallLimit returns the time without progress, in seconds, from which a consumer or a queue counts as stalled.
 func stallLimit(n normal) float64 { return max(28, 2.5*n.stall) }
 
-// idle returns the number of newest buckets in which the consumer completed nothing.
-func (c *consumer) idle() (n int) {
+// idleBuckets returns the number of newest buckets in which the consumer completed nothing.
+func (c *consumer) idleBuckets() (n int) {
 	for n < len(c.buckets) && c.buckets[len(c.buckets)-1-n].completed == 0 {
 		n++
 	}
@@ -18,7 +18,7 @@ func (c *consumer) idle() (n int) {
 
 // stalled reports whether the consumer has messages and has completed none for limit seconds.
 func (c *consumer) stalled(limit float64) bool {
-	idle := c.buckets.last(c.idle())
+	idle := c.buckets.last(c.idleBuckets())
 	if len(idle) < min(int(limit/stepSeconds), history) {
 		return false
 	}
@@ -30,8 +30,8 @@ func (c *consumer) stalled(limit float64) bool {
 	return first >= 0 && len(idle)-first > 2 && idle.last(len(idle)-1).sum(delivered) == 0
 }
 
-// waiting returns the queues whose messages the consumer has held for a while.
-func (g *group) waiting(c *consumer) (queues []*queue) {
+// heldQueues returns the queues from which the consumer has held a message for more than two commit intervals.
+func (g *group) heldQueues(c *consumer) (queues []*queue) {
 	for _, q := range g.queues {
 		if q.Consumer == c.ID && q.InFlight > 0 && seconds(q.Oldest) > 2*commitInterval {
 			queues = append(queues, q)
@@ -40,31 +40,31 @@ func (g *group) waiting(c *consumer) (queues []*queue) {
 	return queues
 }
 
-// hung finds consumers that complete nothing. A consumer that commits offsets and holds messages of only one queue is
-// left to stuck, because one message could be holding that offset.
-func (g *group) hung(n normal) (hung []*consumer, f *Finding) {
+// findHung finds consumers that complete nothing. If a consumer commits offsets and holds messages of only one queue,
+// a single message could be blocking that offset, so findStuckQueues handles it instead.
+func (g *group) findHung(n normal) (hung []*consumer, f *Finding) {
 	since, progress := g.now, false
 	var alone []*consumer
 	for _, c := range g.consumers {
 		recent := c.buckets.last(window)
 		progress = progress || recent.last(window-1).sum(completed) > 0
-		stays := c.hungSince > 0 && c.idle() == len(c.buckets) && (recent.now().inFlight > 0 || c.exact()) &&
+		stays := c.hungSince > 0 && c.idleBuckets() == len(c.buckets) && (recent.now().inFlight > 0 || c.acksEachMessage()) &&
 			(recent.now().oldest > 2*commitInterval || recent.sum(delivered) == 0)
-		stays = stays || c.hungSince > 0 && c.exact() && recent.sum(completed)+recent.sum(delivered) == 0
+		stays = stays || c.hungSince > 0 && c.acksEachMessage() && recent.sum(completed)+recent.sum(delivered) == 0
 		// A consumer that is known to be slow may take a long time for a single message.
-		slow := c.slowSince > 0 || c.exact() && c.buckets.max(atMost) > max(stallLimit(n)/2, 3*n.atMost)
-		if !stays && (!c.stalled(stallLimit(n)) || slow && c.idle() < history/2) {
+		slow := c.slowSince > 0 || c.acksEachMessage() && c.buckets.max(atMost) > max(stallLimit(n)/2, 3*n.atMost)
+		if !stays && (!c.stalled(stallLimit(n)) || slow && c.idleBuckets() < history/2) {
 			c.hungSince, c.surelyHung = 0, false
 			continue
 		}
 		if c.hungSince == 0 {
-			c.hungSince = g.start(c.idle())
+			c.hungSince = g.start(c.idleBuckets())
 			if oldest := int64(recent.now().oldest * 1e6); oldest > 0 {
 				c.hungSince = max(c.hungSince-stepMicros, g.now-oldest)
 			}
 		}
 		since = min(since, c.hungSince)
-		if !c.surelyHung && !g.shared() && len(g.waiting(c)) < 2 {
+		if !c.surelyHung && !g.sharesQueues() && len(g.heldQueues(c)) < 2 {
 			alone = append(alone, c)
 		} else {
 			hung = append(hung, c)
@@ -75,8 +75,8 @@ func (g *group) hung(n normal) (hung []*consumer, f *Finding) {
 	}
 	others := without(g.consumers, hung)
 	if len(hung) == 0 || slices.ContainsFunc(others,
-		func(c *consumer) bool { return c.hungSince == 0 && c.falters() }) &&
-		g.now-since < longWindow*stepMicros { // the others may be about to follow
+		func(c *consumer) bool { return c.hungSince == 0 && c.mayBeHanging() }) &&
+		g.now-since < longWindow*stepMicros { // wait, because the others may be about to hang too
 		return hung, nil
 	}
 	held := 0.0
@@ -88,24 +88,24 @@ func (g *group) hung(n normal) (hung []*consumer, f *Finding) {
 	f.unproven = !n.known && !progress
 	f.set("idle", duration(float64(g.now-since)/1e6))
 	if held > 0 {
-		f.because("holds-messages", groupPage(g.name, membersTab), "inFlight", held)
+		f.addEvidence("holds-messages", groupPage(g.name, membersTab), "inFlight", held)
 	}
 	if !progress && len(hung) > 1 {
 		f.Code = GroupHung
-		return hung, f.then("check-dependency", groupPage(g.name, checkTab))
+		return hung, f.setNext("check-dependency", groupPage(g.name, checkTab))
 	}
 	if progress {
-		f.because("others-progress", groupPage(g.name, membersTab))
+		f.addEvidence("others-progress", groupPage(g.name, membersTab))
 	}
-	return hung, f.then("inspect-hung", groupPage(g.name, checkTab))
+	return hung, f.setNext("inspect-hung", groupPage(g.name, checkTab))
 }
 
-// falters reports whether the consumer holds messages and has completed none for a few buckets.
-func (c *consumer) falters() bool { return c.idle() >= 3 && c.buckets.now().inFlight > 0 }
+// mayBeHanging reports whether the consumer holds messages and has completed none for a few buckets.
+func (c *consumer) mayBeHanging() bool { return c.idleBuckets() >= 3 && c.buckets.now().inFlight > 0 }
 
-// stuck finds queues whose first message is not completed while later ones are waiting. It also returns the consumers
-// that show no progress at all because of that.
-func (g *group) stuck(n normal, among []*consumer) (blocked []*consumer, found []*Finding) {
+// findStuckQueues finds queues whose first message is not completed while later ones are waiting. It also returns the
+// consumers that show no progress at all because of that.
+func (g *group) findStuckQueues(n normal, among []*consumer) (blocked []*consumer, found []*Finding) {
 	limit := stallLimit(n)
 	worst := map[string]*queue{}
 	count := map[string]int{}
@@ -144,22 +144,22 @@ func (g *group) stuck(n normal, among []*consumer) (blocked []*consumer, found [
 			continue
 		}
 		if code == QueueStuck && g.now-g.byID[q.Consumer].hungSince < longWindow*stepMicros &&
-			slices.ContainsFunc(without(among, blocked), (*consumer).falters) {
+			slices.ContainsFunc(without(among, blocked), (*consumer).mayBeHanging) {
 			continue
 		}
 		f := g.finding(code, Critical, g.now-q.Oldest)
 		f.unproven = !n.known && g.buckets.last(window-1).sum(processed) == 0
 		f.set("consumer", q.Consumer, "topic", q.Topic, "broker", q.Broker, "queue", q.QueueID, "offset", q.Head,
 			"age", duration(float64(seconds(q.Oldest))))
-		f.because("behind-offset", groupPage(g.name, queuesTab), "behind", q.Backlog-1)
+		f.addEvidence("behind-offset", groupPage(g.name, queuesTab), "behind", q.Backlog-1)
 		if count[code] > 1 {
-			f.because("more-stuck", groupPage(g.name, queuesTab), "stuck", count[code]-1)
+			f.addEvidence("more-stuck", groupPage(g.name, queuesTab), "stuck", count[code]-1)
 		}
 		if code == MessageBlocks {
-			f.because("other-queues-progress", groupPage(g.name, queuesTab)).
-				then(OpenMessage, groupPage(g.name, queuesTab))
+			f.addEvidence("other-queues-progress", groupPage(g.name, queuesTab)).
+				setNext(OpenMessage, groupPage(g.name, queuesTab))
 		} else {
-			f.because("only-queue", groupPage(g.name, membersTab)).then("inspect-stuck", groupPage(g.name, checkTab))
+			f.addEvidence("only-queue", groupPage(g.name, membersTab)).setNext("inspect-stuck", groupPage(g.name, checkTab))
 		}
 		found = append(found, f)
 	}
@@ -173,8 +173,8 @@ const OpenMessage = "open-message"
 // minPause is the shortest stall, in seconds, that counts as a pause.
 const minPause = 2.5
 
-// pausing finds consumers that stall again and again, and work normally in between.
-func (g *group) pausing(n normal, among []*consumer) (pausing []*consumer, f *Finding) {
+// findPauses finds consumers that stall repeatedly and work normally in between.
+func (g *group) findPauses(n normal, among []*consumer) (pausing []*consumer, f *Finding) {
 	if !n.known {
 		return nil, nil
 	}
@@ -215,18 +215,19 @@ func (g *group) pausing(n normal, among []*consumer) (pausing []*consumer, f *Fi
 	}
 	f = g.finding(ConsumerPausing, Major, since, pausing...)
 	f.set("pause", duration(math.Round(longest)), "period", duration(math.Round(period)))
-	f.because("normal-between", groupPage(g.name, membersTab))
-	return pausing, f.then("inspect-pauses", groupPage(g.name, membersTab))
+	f.addEvidence("normal-between", groupPage(g.name, membersTab))
+	return pausing, f.setNext("inspect-pauses", groupPage(g.name, membersTab))
 }
 
-// unread finds queues with a backlog from which no consumer receives.
-func (g *group) unread() *Finding {
-	// offline reports a group whose consumers were seen to leave. Those that send no heartbeats never are.
+// findUnreadQueues finds queues that have a backlog but no deliveries.
+func (g *group) findUnreadQueues() *Finding {
+	// If the consumers were seen to leave, findOffline reports the group. Consumers without heartbeats are never seen
+	// to leave.
 	if len(g.consumers) == 0 && g.lastLeft > 0 || g.now-g.lastLeft < window*stepMicros {
 		return nil
 	}
 	// Consumers that pop take nothing while they are full, and take low priorities last.
-	busy := g.shared() && slices.ContainsFunc(g.consumers, func(c *consumer) bool {
+	busy := g.sharesQueues() && slices.ContainsFunc(g.consumers, func(c *consumer) bool {
 		return c.hungSince > 0 ||
 			c.buckets.last(longWindow).max(func(b *consumerBucket) float32 { return b.inFlight }) > 0 ||
 			c.buckets.last(longWindow).sum(delivered) > 0 ||
@@ -253,8 +254,8 @@ func (g *group) unread() *Finding {
 	f.Topics, f.subject = []string{worst.Topic}, worst.Topic
 	f.set("topic", worst.Topic, "queues", count, "waiting", waiting)
 	if worst.Consumer != "" {
-		f.because("last-reader", groupPage(g.name, queuesTab), "queue", worst.QueueID, "broker", worst.Broker,
+		f.addEvidence("last-reader", groupPage(g.name, queuesTab), "queue", worst.QueueID, "broker", worst.Broker,
 			"consumer", worst.Consumer)
 	}
-	return f.then("check-assignment", groupPage(g.name, checkTab))
+	return f.setNext("check-assignment", groupPage(g.name, checkTab))
 }

@@ -78,11 +78,13 @@ func confirm(found []Finding, groups []inspect.Group, present bool) []Finding {
 	return all
 }
 
+// confirms reports whether a finding is consistent with the group's settings and, if it is active, with the group's
+// current state.
 func confirms(g *inspect.Group, f *Finding, active bool) bool {
 	switch {
 	case g == nil || g.System:
 		return false
-	case g.Model == "BROADCASTING": // its consumers keep their offsets to themselves
+	case g.Model == "BROADCASTING": // its consumers store their offsets locally
 		return f.Code == ConsumerRestarts || f.Code == ConsumerUnlike
 	case f.unproven && g.ConsumeType == "CONSUME_ACTIVELY":
 		return false
@@ -116,20 +118,20 @@ func fromState(g *inspect.Group, has []string, s Summary, now int64) (found []*F
 	}
 	settled := now-newest*1000 > window*stepMicros
 	if len(g.Members) > 1 && !g.Consistent && settled {
-		add(SubscriptionsVary, Critical, newest).because("subscriptions-lose", groupPage(g.Name, subscriptionsTab)).
-			then("align-subscriptions", groupPage(g.Name, subscriptionsTab))
+		add(SubscriptionsVary, Critical, newest).addEvidence("subscriptions-lose", groupPage(g.Name, subscriptionsTab)).
+			setNext("align-subscriptions", groupPage(g.Name, subscriptionsTab))
 	}
 	if len(g.SharedIDs) > 0 && settled {
 		f := add(SharedClientID, Major, newest).set("consumers", list(g.SharedIDs))
 		f.Consumers = g.SharedIDs
-		f.because("same-queues", groupPage(g.Name, queuesTab)).then("set-instance-names", groupPage(g.Name, membersTab))
+		f.addEvidence("same-queues", groupPage(g.Name, queuesTab)).setNext("set-instance-names", groupPage(g.Name, membersTab))
 	}
 	age := time.Duration(now-g.OldestWaiting*1000) * time.Microsecond
 	switch {
 	case g.LagMessages == 0 || g.Model == "BROADCASTING":
 	case !g.ConsumeEnable:
-		add(ConsumingDisabled, Major, 0).because("backlog-waits", groupPage(g.Name, queuesTab)).
-			then("enable-consuming", groupPage(g.Name, queuesTab))
+		add(ConsumingDisabled, Major, 0).addEvidence("backlog-waits", groupPage(g.Name, queuesTab)).
+			setNext("enable-consuming", groupPage(g.Name, queuesTab))
 	case !g.Online:
 		// A client may pull or pop without ever sending a heartbeat.
 		since := cmp.Or(g.LastSeen, g.OldestWaiting)
@@ -141,10 +143,10 @@ func fromState(g *inspect.Group, has []string, s Summary, now int64) (found []*F
 		f := add(BacklogOld, Major, g.OldestWaiting).set("age", age.Round(time.Second))
 		if gain := s.Completions - s.Arrivals; gain > 0.05*s.Completions {
 			f.Severity = Warning
-			f.because("catching-up", groupPage(g.Name, queuesTab), "in", s.Arrivals, "out", s.Completions, "remaining",
-				duration(float64(g.LagMessages)/gain).Round(time.Second)).then("wait", groupPage(g.Name, queuesTab))
+			f.addEvidence("catching-up", groupPage(g.Name, queuesTab), "in", s.Arrivals, "out", s.Completions, "remaining",
+				duration(float64(g.LagMessages)/gain).Round(time.Second)).setNext("wait", groupPage(g.Name, queuesTab))
 		} else {
-			f.because("cause-unknown", groupPage(g.Name, queuesTab)).then("run-check", groupPage(g.Name, checkTab))
+			f.addEvidence("cause-unknown", groupPage(g.Name, queuesTab)).setNext("run-check", groupPage(g.Name, checkTab))
 		}
 	}
 	return found

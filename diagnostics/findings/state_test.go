@@ -65,7 +65,7 @@ func TestTheBacklogIsThatOfTheGroupsPage(t *testing.T) {
 
 func TestAHiddenTagAppearsNowhere(t *testing.T) {
 	f := newFinding(RetryStorm, Major, 1).
-		because("failures-share-tag", page("/messages", "topic", "t", "tag", "secret"),
+		addEvidence("failures-share-tag", page("/messages", "topic", "t", "tag", "secret"),
 			"tag", "secret")
 	f.Localize(catalog.Locale{})
 	hidden := *f

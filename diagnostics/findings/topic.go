@@ -24,7 +24,7 @@ type topic struct {
 	values    map[signals.Dimension]int
 	truncated map[signals.Dimension]int64 // µs, when the dimension last had too many values or an unknown one
 	crowded   int64                       // µs, when any dimension last had too many values
-	// The changes that are being reported keep the baseline they were found against, while the topic keeps learning.
+	// Active changes. Each remembers the baseline at the time it was found, because the topic's baseline keeps moving.
 	loss, surge, size *change
 }
 

@@ -49,10 +49,12 @@ func (p *traffic) usualSize() float64 {
 	return p.slots.median(func(s *trafficSlot) float32 { return s.size })
 }
 
+// stopped reports whether traffic that is normally steady has had no messages for a window.
 func (p *traffic) stopped() bool {
 	return p.buckets.last(window).sum(messages) == 0 && p.low()*window*stepSeconds >= minExpected
 }
 
+// dropped reports whether the rate has stayed well below its usual range throughout the long window.
 func (p *traffic) dropped() bool {
 	low, usual := p.low(), p.usual()
 	got, expected := p.buckets.last(longWindow).sum(messages), low*longWindow*stepSeconds
@@ -60,6 +62,7 @@ func (p *traffic) dropped() bool {
 		p.buckets.sustained(func(from, to int) bool { return p.buckets[from:to].rate(messages) < 0.7*usual })
 }
 
+// surged reports whether the rate has stayed well above its usual range throughout the long window.
 func (p *traffic) surged() bool {
 	high, usual := p.high(), p.usual()
 	got, expected := p.buckets.last(longWindow).sum(messages), high*longWindow*stepSeconds
@@ -70,6 +73,7 @@ func (p *traffic) surged() bool {
 		})
 }
 
+// resized reports whether the mean message size has stayed far from its usual value throughout the long window.
 func (p *traffic) resized() bool {
 	usual := p.usualSize()
 	factor := ratio(p.size(), usual)
@@ -191,11 +195,11 @@ func (t *topic) evaluate(groups map[string]*group) (found []*Finding) {
 		found = append(found, t.lossFinding(c, groups))
 	}
 	if c := t.surge; c != nil {
-		found = append(found, t.finding(TrafficSurged, c).then("check-senders", page("/map", "topic", t.name)))
+		found = append(found, t.finding(TrafficSurged, c).setNext("check-senders", page("/map", "topic", t.name)))
 	}
 	if c := t.size; c != nil {
 		f := t.finding(SizeChanged, c).set("size", t.total.size(), "usualSize", c.usual)
-		found = append(found, f.then("compare-messages", page("/analysis", "set", "all", "topic", t.name)))
+		found = append(found, f.setNext("compare-messages", page("/analysis", "set", "all", "topic", t.name)))
 	}
 	return found
 }
@@ -239,7 +243,7 @@ func (t *topic) findForwarder(groups map[string]*group) {
 }
 
 func (t *topic) lossFinding(c *change, groups map[string]*group) *Finding {
-	f := t.finding(TrafficDropped, c).then("check-senders", page("/map", "topic", t.name))
+	f := t.finding(TrafficDropped, c).setNext("check-senders", page("/map", "topic", t.name))
 	if t.subject(c).rate() == 0 {
 		f.Code = TrafficStopped
 	}
@@ -255,11 +259,11 @@ func (t *topic) lossFinding(c *change, groups map[string]*group) *Finding {
 	usual := min(g.baseline.normal().arrivals, g.baseline.normal().busiest*g.baseline.normal().online)
 	c.consuming = succeeded > 0.7*usual || c.consuming && succeeded > 0.3*usual
 	if !c.consuming {
-		return f.then("check-upstream", groupPage(g.name, membersTab))
+		return f.setNext("check-upstream", groupPage(g.name, membersTab))
 	}
 	f.Code, f.Severity, f.Groups, f.subject = NotForwarding, Critical, []string{g.name}, t.name
-	f.because("still-acknowledging", groupPage(g.name, membersTab), "group", g.name, "out", succeeded)
-	return f.then("inspect-forwarding", groupPage(g.name, membersTab))
+	f.addEvidence("still-acknowledging", groupPage(g.name, membersTab), "group", g.name, "out", succeeded)
+	return f.setNext("inspect-forwarding", groupPage(g.name, membersTab))
 }
 
 func (t *topic) finding(code string, c *change) *Finding {
@@ -268,7 +272,7 @@ func (t *topic) finding(code string, c *change) *Finding {
 	f.set("topic", t.name, "rate", t.subject(c).rate(), "usualRate", c.usual, "scope", "scope-topic")
 	if c.part == (partKey{}) {
 		if code != SizeChanged {
-			f.because("rate-changed", topicPage(t.name))
+			f.addEvidence("rate-changed", topicPage(t.name))
 		}
 		return f
 	}
@@ -287,7 +291,7 @@ func (t *topic) finding(code string, c *change) *Finding {
 		f.set("part", part+"-none")
 	}
 	if c.partOnly {
-		return f.set("scope", "scope-part").because("rate-changed", link)
+		return f.set("scope", "scope-part").addEvidence("rate-changed", link)
 	}
-	return f.because("located", link)
+	return f.addEvidence("located", link)
 }

@@ -60,7 +60,7 @@ func (c *checks) evaluate(producer string, now int64) *Finding {
 	f.subject = producer
 	link := page("/transactions", "group", producer)
 	if noClient := recent.sum(func(b *checkBucket) float32 { return b.noClient }); noClient > sent/2 {
-		return f.because("no-checker", link, "noClient", noClient).then("start-producer", link)
+		return f.addEvidence("no-checker", link, "noClient", noClient).setNext("start-producer", link)
 	}
-	return f.because("checks-undecided", link).then("fix-checker", link)
+	return f.addEvidence("checks-undecided", link).setNext("fix-checker", link)
 }

@@ -16,63 +16,63 @@ type Backlog struct {
 }
 
 // BacklogOf computes the backlog at the end of each step, from each queue's end offset and the group's offset in it.
-func BacklogOf(l *Snapshot) (b Backlog) {
-	if l.NoTrail != "" || l.Group.Model == broadcasting || l.StepMicros <= 0 {
+func BacklogOf(snap *Snapshot) (b Backlog) {
+	if snap.NoTrail != "" || snap.Group.Model == broadcasting || snap.StepMicros <= 0 {
 		return b
 	}
-	first := l.FromMicros / l.StepMicros * l.StepMicros
-	for at := first; at < l.ToMicros; at += l.StepMicros {
-		b.At = append(b.At, min(at+l.StepMicros, l.ToMicros)) // the end of the step
+	first := snap.FromMicros / snap.StepMicros * snap.StepMicros
+	for at := first; at < snap.ToMicros; at += snap.StepMicros {
+		b.At = append(b.At, min(at+snap.StepMicros, snap.ToMicros)) // the end of the step
 	}
 	b.Messages = make([]int64, len(b.At))
 	arrived, settled := map[trail.QueueRef][]trail.ArrivedStep{}, map[trail.QueueRef][]trail.SettledStep{}
-	for _, a := range l.Work.Arrived {
+	for _, a := range snap.Work.Arrived {
 		arrived[a.QueueRef] = append(arrived[a.QueueRef], a)
 	}
-	for _, s := range l.Work.Settled {
+	for _, s := range snap.Work.Settled {
 		settled[s.QueueRef] = append(settled[s.QueueRef], s)
 	}
-	for i := range l.Group.Queues {
-		q := &l.Group.Queues[i]
-		if !isRetry(q.Topic) && !subscribes(&l.Group, q.Topic) {
+	for i := range snap.Group.Queues {
+		q := &snap.Group.Queues[i]
+		if !isRetry(q.Topic) && !subscribes(&snap.Group, q.Topic) {
 			continue
 		}
-		if !b.add(l, q, arrived[refOf(q)], settled[refOf(q)], first) {
+		if !b.add(snap, q, arrived[refOf(q)], settled[refOf(q)], first) {
 			b.Unknown++
 		}
 	}
-	if n := len(b.At); n > 0 && l.Current() {
-		b.Messages[n-1] = l.Group.LagMessages
+	if n := len(b.At); n > 0 && snap.Current() {
+		b.Messages[n-1] = snap.Group.LagMessages
 	}
 	return b
 }
 
-func (b *Backlog) add(l *Snapshot, q *inspect.GroupQueue, arrived []trail.ArrivedStep, settled []trail.SettledStep,
+func (b *Backlog) add(snap *Snapshot, q *inspect.GroupQueue, arrived []trail.ArrivedStep, settled []trail.SettledStep,
 	first int64) bool {
-	end, place := q.Max, q.Max-q.Lag // the current offsets hold for the whole range if they have not moved
+	end, offset := q.Max, q.Max-q.Lag // the current offsets hold for the whole range if they have not moved
 	switch {
 	case len(arrived) > 0:
 		end = arrived[0].From
-	case !l.Current():
+	case !snap.Current():
 		return false
 	}
 	switch {
 	case len(settled) > 0 && settled[0].From >= 0:
-		place = settled[0].From
+		offset = settled[0].From
 	case len(settled) > 0:
-		place = min(settled[0].To, end)
-	case !l.Current() && q.LastCommit*1000 > l.FromMicros:
+		offset = min(settled[0].To, end)
+	case !snap.Current() && q.LastCommit*1000 > snap.FromMicros:
 		return false
 	}
 	for i := range b.At {
-		from := first + int64(i)*l.StepMicros
+		from := first + int64(i)*snap.StepMicros
 		for len(arrived) > 0 && arrived[0].AtMicros <= from {
 			end, arrived = arrived[0].To, arrived[1:]
 		}
 		for len(settled) > 0 && settled[0].AtMicros <= from {
-			place, settled = settled[0].To, settled[1:]
+			offset, settled = settled[0].To, settled[1:]
 		}
-		b.Messages[i] += max(0, end-place)
+		b.Messages[i] += max(0, end-offset)
 	}
 	return true
 }

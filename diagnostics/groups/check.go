@@ -12,20 +12,20 @@ import (
 // Check looks for the common problems of a consumer group. The first six items match, in order, those of the consumer
 // diagnosis in hosted RocketMQ services. Items about speed, load and rebalancing are a problem only if a finding says
 // so.
-func Check(l *Snapshot) Report {
-	backlog := BacklogOf(l)
-	c := checker{l: l, g: &l.Group, flow: FlowOf(l, &backlog), members: MembersOf(l), owners: OwnersOf(l),
+func Check(snap *Snapshot) Report {
+	backlog := BacklogOf(snap)
+	c := checker{snap: snap, g: &snap.Group, flow: FlowOf(snap, &backlog), members: MembersOf(snap), owners: OwnersOf(snap),
 		involved: map[string][]string{}, reported: map[*findings.Finding]bool{}}
-	c.help = HelpOf(l, c.flow)
-	c.r = Report{Group: l.Group.Name, At: l.NowMicros / 1000, Online: len(l.online()) > 0,
-		Consistent: l.Group.Consistent, SharedIDs: len(l.Group.SharedIDs) > 0}
-	c.basics()
-	c.threads()
-	c.queues()
-	c.work()
-	c.clients()
-	c.topics()
-	c.findings()
+	c.help = HelpOf(snap, c.flow)
+	c.r = Report{Group: snap.Group.Name, At: snap.NowMicros / 1000, Online: len(snap.online()) > 0,
+		Consistent: snap.Group.Consistent, SharedIDs: len(snap.Group.SharedIDs) > 0}
+	c.checkBasics()
+	c.checkThreads()
+	c.checkQueues()
+	c.checkWork()
+	c.checkClients()
+	c.checkTopics()
+	c.addFindings()
 	for i := range c.r.Items {
 		switch c.r.Items[i].Verdict {
 		case Problem:
@@ -40,7 +40,7 @@ func Check(l *Snapshot) Report {
 }
 
 type checker struct {
-	l        *Snapshot
+	snap     *Snapshot
 	g        *inspect.Group
 	flow     Flow
 	help     Help
@@ -80,8 +80,8 @@ func (c *checker) unknown(code, tab, sentence string, pairs ...any) {
 	c.add(code, Unknown, 0, tab, newSentence(sentence, pairs...), Sentence{})
 }
 
-// covers records that the last item reports the same problem as a finding, which may be nil.
-func (c *checker) covers(f *findings.Finding) {
+// linkFinding records that the last item reports the same problem as a finding, which may be nil.
+func (c *checker) linkFinding(f *findings.Finding) {
 	if f != nil {
 		c.reported[f], c.r.Items[len(c.r.Items)-1].Finding = true, f.Code
 	}
@@ -91,31 +91,31 @@ func (c *checker) covers(f *findings.Finding) {
 func (c *checker) problem(code string, n int64, tab string, f *findings.Finding) {
 	title, _ := Blame(f)
 	c.add(code, Problem, n, tab, title, quote(findingNext, f), f.Consumers...)
-	c.covers(f)
+	c.linkFinding(f)
 }
 
-// diagnosed adds an item that is a problem only if one of the findings is active. Otherwise it states a measurement,
-// and is fine only if the signals are complete.
-func (c *checker) diagnosed(code string, n int64, tab string, measured Sentence, codes ...string) {
-	switch f := c.l.find(codes...); {
+// addDiagnosed adds an item that is a problem only if a finding with one of the codes is active. Otherwise the item
+// states the measurement. It is fine if the signals are complete, and unknown if not.
+func (c *checker) addDiagnosed(code string, n int64, tab string, measured Sentence, codes ...string) {
+	switch f := c.snap.find(codes...); {
 	case f != nil && f.Severity != findings.Warning:
 		c.problem(code, n, tab, f)
-	case c.l.covered():
+	case c.snap.signalsComplete():
 		c.add(code, Fine, n, tab, measured, Sentence{})
 	default:
 		c.add(code, Unknown, n, tab, measured, Sentence{})
 	}
 }
 
-// basics adds the first six items.
-func (c *checker) basics() {
-	n := int64(len(c.l.online()))
+// checkBasics adds the first six items.
+func (c *checker) checkBasics() {
+	n := int64(len(c.snap.online()))
 	switch {
 	case n == 0 && c.g.Awaited > 0:
 		c.unknown(ItemOnline, onMembers, "members-awaited", "members", c.g.Awaited)
 	case n == 0:
 		c.add(ItemOnline, Problem, 0, onMembers, c.lastSeen(), newSentence("next-start"))
-		c.covers(c.l.find(findings.NoConsumers))
+		c.linkFinding(c.snap.find(findings.NoConsumers))
 	default:
 		c.fine(ItemOnline, n, onMembers, "check-online")
 	}
@@ -124,37 +124,37 @@ func (c *checker) basics() {
 		c.unknown(ItemSubscriptions, onSubscriptions, "check-nobody")
 		c.unknown(ItemClientIDs, onMembers, "check-nobody")
 		c.unknown(ItemConsumeType, onMembers, "check-nobody")
-		c.backlog()
+		c.checkBacklog()
 		return
 	}
 	c.fine(ItemConsumers, n, onMembers, "check-consumers", "members", n)
-	if odd := c.differing(); !c.g.Consistent {
-		c.add(ItemSubscriptions, Problem, int64(len(odd)), onSubscriptions,
-			newSentence("check-subscriptions-differ", "members", names(odd)), newSentence("next-subscriptions"), odd...)
-		c.covers(c.l.find(findings.SubscriptionsVary))
+	if outliers := c.minoritySubscribers(); !c.g.Consistent {
+		c.add(ItemSubscriptions, Problem, int64(len(outliers)), onSubscriptions,
+			newSentence("check-subscriptions-differ", "members", names(outliers)), newSentence("next-subscriptions"), outliers...)
+		c.linkFinding(c.snap.find(findings.SubscriptionsVary))
 	} else {
 		c.fine(ItemSubscriptions, 0, onSubscriptions, "check-subscriptions")
 	}
 	if ids := c.g.SharedIDs; len(ids) > 0 {
 		c.add(ItemClientIDs, Problem, int64(len(ids)), onMembers, newSentence("check-ids-shared", "ids", names(ids)),
 			newSentence("next-ids"), ids...)
-		c.covers(c.l.find(findings.SharedClientID))
+		c.linkFinding(c.snap.find(findings.SharedClientID))
 	} else {
 		c.fine(ItemClientIDs, 0, onMembers, "check-ids")
 	}
-	c.consumeType()
-	c.backlog()
+	c.checkConsumeType()
+	c.checkBacklog()
 }
 
 func (c *checker) lastSeen() Sentence {
 	if c.g.LastSeen > 0 {
-		return newSentence("check-offline", "time", c.l.NowMicros-c.g.LastSeen*1000)
+		return newSentence("check-offline", "time", c.snap.NowMicros-c.g.LastSeen*1000)
 	}
 	return newSentence(membersNone)
 }
 
-// differing returns the consumers whose subscriptions differ from the most common ones.
-func (c *checker) differing() (ids []string) {
+// minoritySubscribers returns the consumers whose subscriptions differ from the most common ones.
+func (c *checker) minoritySubscribers() (ids []string) {
 	of, most := map[string]int{}, ""
 	for i := range c.g.Members {
 		k := subscriptionsOf(&c.g.Members[i])
@@ -182,7 +182,7 @@ func subscriptionsOf(m *inspect.Member) string {
 	return strings.Join(all, "\x01")
 }
 
-func (c *checker) consumeType() {
+func (c *checker) checkConsumeType() {
 	of := map[string][]string{}
 	for i := range c.g.Members {
 		m := &c.g.Members[i]
@@ -206,12 +206,12 @@ func (c *checker) consumeType() {
 		strings.Join(kinds, ", ")), newSentence("next-type", "members", names(few)), few...)
 }
 
-func (c *checker) backlog() {
+func (c *checker) checkBacklog() {
 	lag := c.flow.Lag
 	_, stuck := stranded(c.g)
-	f := c.l.find(findings.Overloaded, findings.FallingBehind, findings.ConsumersMissing, findings.BacklogOld,
+	f := c.snap.find(findings.Overloaded, findings.FallingBehind, findings.ConsumersMissing, findings.BacklogOld,
 		findings.ConsumingDisabled)
-	c.r.Backlog = stuck || f != nil && f.Severity != findings.Warning || c.l.behind(&c.flow) || lag > 0 && !c.r.Online
+	c.r.Backlog = stuck || f != nil && f.Severity != findings.Warning || c.snap.behind(&c.flow) || lag > 0 && !c.r.Online
 	switch {
 	case c.g.Model == broadcasting:
 		c.unknown(ItemBacklog, onQueues, "help-broadcast")
@@ -219,10 +219,10 @@ func (c *checker) backlog() {
 		c.fine(ItemBacklog, lag, onQueues, "check-no-backlog", "lag", lag)
 	case f != nil && !stuck:
 		c.add(ItemBacklog, Problem, lag, onQueues, quote(findingTitle, f), quote(findingNext, f), c.furthestBehind()...)
-		c.covers(f)
+		c.linkFinding(f)
 	case c.g.OldestWaiting > 0:
 		c.add(ItemBacklog, Problem, lag, onQueues, newSentence("check-backlog", "lag", lag, "time",
-			c.l.NowMicros-c.g.OldestWaiting*1000), c.help.Answer, c.furthestBehind()...)
+			c.snap.NowMicros-c.g.OldestWaiting*1000), c.help.Answer, c.furthestBehind()...)
 	default:
 		c.add(ItemBacklog, Problem, lag, onQueues, newSentence("check-backlog-untimed", "lag", lag), c.help.Answer,
 			c.furthestBehind()...)
@@ -231,7 +231,7 @@ func (c *checker) backlog() {
 
 // furthestBehind returns the consumers whose queues hold at least twice their share of the backlog.
 func (c *checker) furthestBehind() (ids []string) {
-	held, owners := map[string]int64{}, c.l.owners()
+	held, owners := map[string]int64{}, c.snap.owners()
 	for i := range c.g.Queues {
 		q := &c.g.Queues[i]
 		if id := owners[refOf(q)]; id != "" {
@@ -267,7 +267,7 @@ func (c *checker) listSubscriptions() {
 
 // listMembers adds a row for each consumer to the report.
 func (c *checker) listMembers() {
-	lag, owners, marks := map[string]int64{}, c.l.owners(), map[string]string{}
+	lag, owners, marks := map[string]int64{}, c.snap.owners(), map[string]string{}
 	for i := range c.g.Queues {
 		lag[owners[refOf(&c.g.Queues[i])]] += c.g.Queues[i].Lag
 	}
@@ -277,15 +277,15 @@ func (c *checker) listMembers() {
 	for i := range c.g.Members {
 		m := &c.g.Members[i]
 		one := CheckedMember{ClientID: m.ClientID, Addr: m.Addr, Language: m.Language, Version: m.Version,
-			ConsumeType: m.ConsumeType, Pops: c.l.shared(), Problems: c.involved[m.ClientID], Backlog: lag[m.ClientID],
+			ConsumeType: m.ConsumeType, Pops: c.snap.shared(), Problems: c.involved[m.ClientID], Backlog: lag[m.ClientID],
 			Mark: marks[m.ClientID]}
 		one.Faulted = len(one.Problems) > 0
 		if one.Faulted {
 			c.r.Faulted++
 		}
-		a, asked := c.l.SelfReports[m.ClientID]
+		a, asked := c.snap.SelfReports[m.ClientID]
 		if !asked {
-			a.Failed = cmp.Or(c.l.NotQueried, "the consumer was not queried")
+			a.Failed = cmp.Or(c.snap.NotQueried, "the consumer was not queried")
 		}
 		one.Blocked, one.Deadlock, one.Threads, one.NoResponse = a.Blocked, len(a.Blocked) > 0, a.Stack, a.Failed
 		if a.ClockKnown && abs(a.ClockMicros) >= maxClockSkew {

@@ -11,11 +11,11 @@ import (
 // only as precise as the interval between pulls.
 const maxClockSkew = 30 * second
 
-// threads looks for blocked threads in the stacks that the consumers reported.
-func (c *checker) threads() {
+// checkThreads looks for blocked threads in the stacks that the consumers reported.
+func (c *checker) checkThreads() {
 	var ids []string
 	stacks, threads := 0, int64(0)
-	for id, a := range c.l.SelfReports {
+	for id, a := range c.snap.SelfReports {
 		if a.Stack != "" {
 			stacks++
 		}
@@ -28,9 +28,9 @@ func (c *checker) threads() {
 	case len(ids) > 0:
 		c.add(ItemThreads, Problem, threads, onMembers, newSentence("check-blocked", "threads", threads, "members",
 			names(ids)), newSentence("next-blocked"), ids...)
-	case stacks == 0 && c.l.NotQueried != "":
-		c.unknown(ItemThreads, onMembers, "check-not-asked", "reason", c.l.NotQueried)
-	case c.l.SelfReports == nil:
+	case stacks == 0 && c.snap.NotQueried != "":
+		c.unknown(ItemThreads, onMembers, "check-not-asked", "reason", c.snap.NotQueried)
+	case c.snap.SelfReports == nil:
 		c.unknown(ItemThreads, onMembers, "check-not-queried")
 	case stacks == 0:
 		c.unknown(ItemThreads, onMembers, "check-no-stacks")
@@ -39,29 +39,29 @@ func (c *checker) threads() {
 	}
 }
 
-func (c *checker) queues() {
+func (c *checker) checkQueues() {
 	gaps := int64(0)
 	for i := range c.owners.Queues {
 		if c.owners.Queues[i].gaps() > 0 {
 			gaps++
 		}
 	}
-	c.diagnosed(ItemOwners, gaps, onQueues, c.owners.Answer, findings.ConsumerRestarts, findings.QueueUnread)
+	c.addDiagnosed(ItemOwners, gaps, onQueues, c.owners.Answer, findings.ConsumerRestarts, findings.QueueUnread)
 	c.needsTrail()
-	c.head()
-	c.late()
+	c.checkOrderedHeads()
+	c.checkLateAcks()
 }
 
-func (c *checker) head() {
+func (c *checker) checkOrderedHeads() {
 	n, behind, longest, key := int64(0), int64(0), int64(0), ""
 	var ids []string
 	for i := range c.g.Queues {
 		q := &c.g.Queues[i]
-		if !blocked(q, c.l.NowMicros) {
+		if !blocked(q, c.snap.NowMicros) {
 			continue
 		}
 		n, behind = n+1, behind+q.Head.Behind
-		if age := c.l.NowMicros - q.Head.Since*1000; age > longest {
+		if age := c.snap.NowMicros - q.Head.Since*1000; age > longest {
 			longest, key = age, cmp.Or(q.Head.Keys, q.Head.UniqKey)
 		}
 		if q.Head.Client != "" {
@@ -76,15 +76,15 @@ func (c *checker) head() {
 		newSentence("next-head"), ids...)
 }
 
-// needsTrail makes the last item unknown instead of fine if its measurement is missing.
+// needsTrail changes the last item from fine to unknown if the trail could not be read.
 func (c *checker) needsTrail() {
-	if it := &c.r.Items[len(c.r.Items)-1]; it.Verdict == Fine && c.l.NoTrail != "" {
+	if it := &c.r.Items[len(c.r.Items)-1]; it.Verdict == Fine && c.snap.NoTrail != "" {
 		it.Verdict = Unknown
 	}
 }
 
-// late counts the messages whose invisible time ran out.
-func (c *checker) late() {
+// checkLateAcks counts the messages whose invisible time ran out.
+func (c *checker) checkLateAcks() {
 	n := int64(0)
 	var ids []string
 	for i := range c.members.List {
@@ -93,20 +93,20 @@ func (c *checker) late() {
 		}
 	}
 	measured := newSentence("check-not-late")
-	if c.l.NoTrail != "" {
-		measured = c.l.noTrail("check")
+	if c.snap.NoTrail != "" {
+		measured = c.snap.noTrail("check")
 	} else if n > 0 {
 		measured = newSentence("check-late", "messages", n, "members", names(ids))
 	}
-	c.diagnosed(ItemLate, n, onMembers, measured, findings.AcksTooLate)
+	c.addDiagnosed(ItemLate, n, onMembers, measured, findings.AcksTooLate)
 	c.needsTrail()
 }
 
-// minArrivals is the number of messages from which their distribution over the queues is stated.
+// minArrivals is the fewest messages for which the distribution over the queues is reported.
 const minArrivals = 50
 
-// work looks for consumers and queues that differ from the others.
-func (c *checker) work() {
+// checkWork looks for idle consumers, slow consumers and hot queues.
+func (c *checker) checkWork() {
 	var idle []string
 	for i := range c.members.List {
 		if m := &c.members.List[i]; m.Mark == Idle {
@@ -114,13 +114,13 @@ func (c *checker) work() {
 		}
 	}
 	if len(idle) > 0 {
-		c.add(ItemIdle, Problem, int64(len(idle)), onMembers, c.l.idle(len(idle)), newSentence("next-idle"), idle...)
+		c.add(ItemIdle, Problem, int64(len(idle)), onMembers, c.snap.idle(len(idle)), newSentence("next-idle"), idle...)
 	} else {
 		c.fine(ItemIdle, 0, onMembers, "check-no-idle")
 	}
 
 	answer := c.members.Answer
-	if f := c.l.find(aboutConsumers...); f != nil {
+	if f := c.snap.find(aboutConsumers...); f != nil {
 		c.problem(ItemSlow, int64(len(f.Consumers)), onMembers, f)
 	} else if slices.Contains([]string{membersAlike, memberAlone, memberShared}, answer.Code) {
 		c.add(ItemSlow, Fine, 0, onMembers, answer, Sentence{})
@@ -129,36 +129,36 @@ func (c *checker) work() {
 	}
 
 	f := &c.flow
-	switch hot := c.l.find(findings.HotQueue); {
-	case hot == nil && c.l.NoTrail != "":
-		c.add(ItemHotQueue, Unknown, 0, onQueues, c.l.noTrail("check"), Sentence{})
+	switch hot := c.snap.find(findings.HotQueue); {
+	case hot == nil && c.snap.NoTrail != "":
+		c.add(ItemHotQueue, Unknown, 0, onQueues, c.snap.noTrail("check"), Sentence{})
 	case hot == nil && f.messagesIn < minArrivals:
 		c.unknown(ItemHotQueue, onQueues, "check-hot-few", "messages", f.messagesIn)
 	default:
-		c.diagnosed(ItemHotQueue, int64(100*f.HotShare), onQueues, newSentence("check-spread", "topic", f.Hot.Topic,
+		c.addDiagnosed(ItemHotQueue, int64(100*f.HotShare), onQueues, newSentence("check-spread", "topic", f.Hot.Topic,
 			"queue", f.Hot.QueueID, "share", f.HotShare, "time", f.SpanMicros), findings.HotQueue)
 	}
 }
 
-// findings adds an item for each finding that no other item covers. A warning is listed as fine, and a stale finding as
-// unknown.
-func (c *checker) findings() {
+// addFindings adds an item for each finding that no other item covers. A warning is listed as fine, and a stale
+// finding as unknown.
+func (c *checker) addFindings() {
 	items := len(c.r.Items)
-	for i := range c.l.Diagnosis.Findings {
-		switch f := &c.l.Diagnosis.Findings[i]; {
+	for i := range c.snap.Diagnosis.Findings {
+		switch f := &c.snap.Diagnosis.Findings[i]; {
 		case c.reported[f]:
 		case f.Stale:
 			c.add(ItemFindings, Unknown, 0, onMembers, quote(findingTitle, f), quote(findingNext, f))
-			c.covers(f)
+			c.linkFinding(f)
 		case f.Severity == findings.Warning:
 			c.add(ItemFindings, Fine, 0, onMembers, quote(findingTitle, f), quote(findingNext, f))
-			c.covers(f)
+			c.linkFinding(f)
 		default:
 			c.problem(ItemFindings, 1, onMembers, f)
 		}
 	}
 	switch {
-	case !c.l.covered():
+	case !c.snap.signalsComplete():
 		c.unknown(ItemFindings, onMembers, "check-no-signals")
 	case len(c.r.Items) > items:
 	case len(c.reported) > 0:
@@ -168,8 +168,8 @@ func (c *checker) findings() {
 	}
 }
 
-// clients compares versions and clocks.
-func (c *checker) clients() {
+// checkClients compares the consumers' versions and clocks.
+func (c *checker) checkClients() {
 	versions := map[string]int{}
 	for i := range c.g.Members {
 		m := &c.g.Members[i]
@@ -186,17 +186,17 @@ func (c *checker) clients() {
 	case len(all) == 1:
 		c.fine(ItemVersions, 1, onMembers, "check-version", "versions", all[0])
 	default:
-		c.diagnosed(ItemVersions, int64(len(all)), onMembers, newSentence("check-versions", "versions", names(all), "count",
+		c.addDiagnosed(ItemVersions, int64(len(all)), onMembers, newSentence("check-versions", "versions", names(all), "count",
 			len(all)), findings.VersionSlow)
 	}
-	c.clocks()
+	c.checkClocks()
 }
 
-// clocks compares the time of each consumer's last pull by its own clock and by the broker's.
-func (c *checker) clocks() {
+// checkClocks compares the time of each consumer's last pull by its own clock and by the broker's.
+func (c *checker) checkClocks() {
 	var ids []string
 	known, worst := 0, int64(0)
-	for id, a := range c.l.SelfReports {
+	for id, a := range c.snap.SelfReports {
 		if !a.ClockKnown {
 			continue
 		}
@@ -217,7 +217,7 @@ func (c *checker) clocks() {
 	case len(ids) > 0:
 		c.add(ItemClocks, Problem, abs(worst)/second, onMembers, newSentence(code, "members", names(ids), "time",
 			abs(worst)), newSentence("next-clock"), ids...)
-	case c.l.SelfReports == nil:
+	case c.snap.SelfReports == nil:
 		c.unknown(ItemClocks, onMembers, "check-not-queried")
 	case known == 0:
 		c.unknown(ItemClocks, onMembers, "check-no-clock")

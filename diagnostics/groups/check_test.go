@@ -22,44 +22,44 @@ func TestCheck(t *testing.T) {
 	told := map[string]SelfReport{"m0": {Stack: "ConsumeMessageThread_1 WAITING", ClockKnown: true}}
 	for _, c := range []struct {
 		name     string
-		change   func(l *Snapshot)
+		change   func(snap *Snapshot)
 		problems []string
 		unknown  []string
 	}{
-		{"a healthy group", func(l *Snapshot) { l.SelfReports = told }, nil, nil},
-		{"consumers were not queried", func(l *Snapshot) { l.NotQueried = "the console is read-only" }, nil,
+		{"a healthy group", func(snap *Snapshot) { snap.SelfReports = told }, nil, nil},
+		{"consumers were not queried", func(snap *Snapshot) { snap.NotQueried = "the console is read-only" }, nil,
 			[]string{ItemThreads, ItemClocks}},
-		{"no trail", func(l *Snapshot) { l.SelfReports, l.NoTrail = told, "the trail is disabled" }, nil,
+		{"no trail", func(snap *Snapshot) { snap.SelfReports, snap.NoTrail = told, "the trail is disabled" }, nil,
 			[]string{ItemOwners, ItemLate, ItemHotQueue}},
-		{"no signals", func(l *Snapshot) { l.SelfReports, l.Diagnosis = told, Diagnosis{} }, nil,
+		{"no signals", func(snap *Snapshot) { snap.SelfReports, snap.Diagnosis = told, Diagnosis{} }, nil,
 			[]string{ItemOwners, ItemLate, ItemSlow, ItemHotQueue, ItemFindings}},
-		{"no consumer is online", func(l *Snapshot) {
-			l.Group.Members, l.Group.Online = nil, false
-			for i := range l.Group.Queues {
-				l.Group.Queues[i].Lag = 0
+		{"no consumer is online", func(snap *Snapshot) {
+			snap.Group.Members, snap.Group.Online = nil, false
+			for i := range snap.Group.Queues {
+				snap.Group.Queues[i].Lag = 0
 			}
-			l.Group.LagMessages = 0
+			snap.Group.LagMessages = 0
 		}, []string{ItemOnline}, []string{ItemConsumers, ItemSubscriptions, ItemClientIDs, ItemConsumeType, ItemThreads,
 			ItemSlow, ItemVersions, ItemClocks}},
-		{"consumers that differ in everything", func(l *Snapshot) {
-			m := &l.Group.Members[3]
+		{"consumers that differ in everything", func(snap *Snapshot) {
+			m := &snap.Group.Members[3]
 			m.Subscriptions = []inspect.Subscription{{Topic: "orders", Type: "TAG", Expression: "paid"}}
 			m.ConsumeType, m.Version = "CONSUME_ACTIVELY", "V4_9_4"
-			l.Group.Consistent, l.Group.SharedIDs = false, []string{"m1"}
-			l.SelfReports = map[string]SelfReport{"m3": {Stack: "x", Blocked: []string{"ConsumeMessageThread_1 at A.b"}},
+			snap.Group.Consistent, snap.Group.SharedIDs = false, []string{"m1"}
+			snap.SelfReports = map[string]SelfReport{"m3": {Stack: "x", Blocked: []string{"ConsumeMessageThread_1 at A.b"}},
 				"m2": {Stack: "x", ClockKnown: true, ClockMicros: -7200 * second}}
 		}, []string{ItemSubscriptions, ItemClientIDs, ItemConsumeType, ItemThreads, ItemClocks}, nil},
-		{"a blocked head and idle members", func(l *Snapshot) {
-			l.SelfReports = told
-			l.spare(2)
-			l.Group.Queues[1].Head = &inspect.Head{Keys: "order-7", Client: "m1", Behind: 40,
-				Since: l.NowMicros/1000 - 90_000}
+		{"a blocked head and idle members", func(snap *Snapshot) {
+			snap.SelfReports = told
+			snap.spare(2)
+			snap.Group.Queues[1].Head = &inspect.Head{Keys: "order-7", Client: "m1", Behind: 40,
+				Since: snap.NowMicros/1000 - 90_000}
 		}, []string{ItemHead, ItemIdle}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			l := healthySnapshot().diagnosed()
-			c.change(l)
-			r := Check(l)
+			snap := healthySnapshot().withFindings()
+			c.change(snap)
+			r := Check(snap)
 			for _, i := range r.Items {
 				t.Logf("%-22s %-8s %5d %s %s", i.Code, i.Verdict, i.Number, i.Found.Text, i.Next.Text)
 			}
@@ -74,9 +74,9 @@ func TestCheck(t *testing.T) {
 }
 
 func TestCompareReports(t *testing.T) {
-	l := run(300, workers(4, worker{micros: 20 * ms, threads: 4, every: 50 * ms})...)
-	before := Check(l)
-	after := Check(l.spare(1))
+	snap := run(300, workers(4, worker{micros: 20 * ms, threads: 4, every: 50 * ms})...)
+	before := Check(snap)
+	after := Check(snap.spare(1))
 	got := Compare(&before, &after)
 	want := []Change{{ItemConsumers, Fine, Fine, 4, 5}, {ItemOnline, Fine, Fine, 4, 5}, {ItemIdle, Fine, Problem, 0, 1}}
 	for _, w := range want {
@@ -90,8 +90,8 @@ func TestCompareReports(t *testing.T) {
 }
 
 func TestCheckLimitsMembers(t *testing.T) {
-	l := run(60, workers(2000, worker{micros: 20 * ms, threads: 4, every: 5 * second})...)
-	r := Check(l)
+	snap := run(60, workers(2000, worker{micros: 20 * ms, threads: 4, every: 5 * second})...)
+	r := Check(snap)
 	if len(r.Members) != MaxReportMembers || r.MembersOmitted != 1800 || len(found(&r, Problem)) != 0 {
 		t.Errorf("%d members, %d left out, problems %q", len(r.Members), r.MembersOmitted, found(&r, Problem))
 	}
@@ -136,17 +136,17 @@ func TestQueueOwners(t *testing.T) {
 				{Client: "m0", FromMicros: start + 60*second, ToMicros: start + 100*second}}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			l := run(100, workers(1, worker{every: 1000 * second})...)
-			l.Work.Taken, l.Work.Arrived, l.Work.Changes = c.taken, c.arrived, c.changes
-			o := OwnersOf(l)
+			snap := run(100, workers(1, worker{every: 1000 * second})...)
+			snap.Work.Taken, snap.Work.Arrived, snap.Work.Changes = c.taken, c.arrived, c.changes
+			o := OwnersOf(snap)
 			if o.Answer.Code != c.code || len(o.Queues) != 1 || !slices.Equal(o.Queues[0].Spans, c.spans) {
 				t.Errorf("%s\n got %+v\nwant %+v", o.Answer.Text, o.Queues, c.spans)
 			}
 		})
 	}
 	t.Run("a gap in the trail", func(t *testing.T) {
-		l := run(100, workers(1, worker{every: second})...).gap(20, 60)
-		if o := OwnersOf(l); o.Answer.Code != "owners-incomplete" {
+		snap := run(100, workers(1, worker{every: second})...).gap(20, 60)
+		if o := OwnersOf(snap); o.Answer.Code != "owners-incomplete" {
 			t.Errorf("%+v", o.Answer)
 		}
 	})

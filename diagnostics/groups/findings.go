@@ -20,21 +20,24 @@ type Diagnosis struct {
 }
 
 // find returns the highest-ranked finding with one of the codes, or nil. It skips stale findings, which may be over.
-func (l *Snapshot) find(codes ...string) *findings.Finding {
-	for i := range l.Diagnosis.Findings {
-		if f := &l.Diagnosis.Findings[i]; !f.Stale && slices.Contains(codes, f.Code) {
+func (snap *Snapshot) find(codes ...string) *findings.Finding {
+	for i := range snap.Diagnosis.Findings {
+		if f := &snap.Diagnosis.Findings[i]; !f.Stale && slices.Contains(codes, f.Code) {
 			return f
 		}
 	}
 	return nil
 }
 
-// covered reports whether the absence of a finding shows the absence of its problem.
-func (l *Snapshot) covered() bool { return l.Current() && l.Diagnosis.Coverage.Complete }
+// signalsComplete reports whether the signals are current and complete. Only then does the lack of a finding rule out
+// its problem.
+func (snap *Snapshot) signalsComplete() bool {
+	return snap.Current() && snap.Diagnosis.Coverage.Complete
+}
 
 // HotQueue returns the queue that a hot-queue finding names.
-func (l *Snapshot) HotQueue() (q trail.QueueRef, ok bool) {
-	f := l.find(findings.HotQueue)
+func (snap *Snapshot) HotQueue() (q trail.QueueRef, ok bool) {
+	f := snap.find(findings.HotQueue)
 	if f == nil {
 		return q, false
 	}
@@ -48,13 +51,13 @@ var marks = map[string]string{
 	findings.RolloutSlow: Slow, findings.NetworkSlow: Slow, findings.ConsumerFailing: Failing,
 }
 
-// aboutConsumers lists the findings that answer which consumer is slow.
+// aboutConsumers lists the finding codes that concern the speed or progress of consumers.
 var aboutConsumers = []string{findings.ConsumerHung, findings.GroupHung, findings.ConsumerSlow, findings.VersionSlow,
 	findings.RolloutSlow, findings.NetworkSlow, findings.ConsumerFailing, findings.GroupSlow, findings.BusiestSlow,
 	findings.ConsumerPausing, findings.QueueStuck, findings.MessageBlocks}
 
-// Blame quotes a finding's title, and reports whether the finding blames consumers. Such a sentence has the code and
-// the values under which the API reported that kind of consumer before there were findings.
+// Blame returns a finding's title as a Sentence. ok reports whether the finding blames particular consumers. In that
+// case the sentence keeps the code and values that earlier releases of the API used for such consumers.
 func Blame(f *findings.Finding) (s Sentence, ok bool) {
 	s, code := quote(findingTitle, f), "member"
 	if len(f.Consumers) > 1 {
@@ -78,11 +81,11 @@ func Blame(f *findings.Finding) (s Sentence, ok bool) {
 }
 
 // MembersOf measures each consumer over the range, and marks those that a finding blames.
-func MembersOf(l *Snapshot) Members {
-	out := Members{List: measure(l), Since: l.Work.SampleMicros, Answer: l.compareConsumers()}
+func MembersOf(snap *Snapshot) Members {
+	out := Members{List: measure(snap), Since: snap.Work.SampleMicros, Answer: snap.compareConsumers()}
 	blamed := map[string]string{}
-	for i := range l.Diagnosis.Findings {
-		f := &l.Diagnosis.Findings[i]
+	for i := range snap.Diagnosis.Findings {
+		f := &snap.Diagnosis.Findings[i]
 		switch {
 		case f.Stale:
 		case f.Code == findings.HotQueue:
@@ -97,13 +100,13 @@ func MembersOf(l *Snapshot) Members {
 	for i := range out.List {
 		m := &out.List[i]
 		m.Mark = blamed[m.ClientID]
-		if m.Mark == "" && m.Online && m.Queues == 0 && l.NowMicros/1000-m.ConnectedAt > joinMillis {
+		if m.Mark == "" && m.Online && m.Queues == 0 && snap.NowMicros/1000-m.ConnectedAt > joinMillis {
 			m.Mark = Idle
 			idle++
 		}
 	}
 	if idle > 0 {
-		out.Notes = append(out.Notes, l.idle(idle))
+		out.Notes = append(out.Notes, snap.idle(idle))
 	}
 	sortMembers(out.List)
 	return out
@@ -112,34 +115,34 @@ func MembersOf(l *Snapshot) Members {
 // joinMillis is how long a new consumer may take to get its queues.
 const joinMillis = 40_000
 
-func (l *Snapshot) idle(n int) Sentence {
-	return newSentence("members-idle", "idle", n, "members", len(l.online()), "queues", l.queuesOfTopic())
+func (snap *Snapshot) idle(n int) Sentence {
+	return newSentence("members-idle", "idle", n, "members", len(snap.online()), "queues", snap.queuesOfTopic())
 }
 
-// Codes of the answers that rule out a slow consumer.
+// Codes of the summaries that rule out a slow consumer.
 const (
 	membersAlike = "members-alike"
 	memberAlone  = "member-alone"
 	memberShared = "member-shared"
 )
 
-// compareConsumers returns Members.Answer.
-func (l *Snapshot) compareConsumers() Sentence {
-	if f := l.find(aboutConsumers...); f != nil {
+// compareConsumers returns the sentence that summarizes the consumers, for Members.Answer.
+func (snap *Snapshot) compareConsumers() Sentence {
+	if f := snap.find(aboutConsumers...); f != nil {
 		s, _ := Blame(f)
 		return s
 	}
-	online, summary := l.online(), l.Diagnosis.Summary
+	online, summary := snap.online(), snap.Diagnosis.Summary
 	switch {
-	case !l.Current():
+	case !snap.Current():
 		return newSentence("members-past")
-	case len(online) == 0 && l.Group.Awaited > 0:
-		return newSentence("members-awaited", "members", l.Group.Awaited)
+	case len(online) == 0 && snap.Group.Awaited > 0:
+		return newSentence("members-awaited", "members", snap.Group.Awaited)
 	case len(online) == 0:
 		return newSentence(membersNone)
-	case l.Group.Model == broadcasting:
+	case snap.Group.Model == broadcasting:
 		return newSentence("members-broadcast")
-	case !l.covered():
+	case !snap.signalsComplete():
 		return newSentence("members-no-signals")
 	case summary == nil || !summary.Alike:
 		return newSentence("members-unsure")
@@ -158,7 +161,7 @@ func (l *Snapshot) compareConsumers() Sentence {
 		return newSentence("members-unsure")
 	case len(online) > 1:
 		return newSentence("members-one-timed", "member", timed[0], "time", longest)
-	case slices.Contains(l.Group.SharedIDs, online[0]):
+	case slices.Contains(snap.Group.SharedIDs, online[0]):
 		return newSentence(memberShared, "member", online[0], "time", longest)
 	}
 	return newSentence(memberAlone, "time", longest)

@@ -13,16 +13,16 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/findings"
 )
 
-// diagnosed adds the given findings to the snapshot, with complete signals in which the consumers are alike and keep
+// withFindings adds the given findings to the snapshot, with complete signals in which the consumers are alike and keep
 // up.
-func (l *Snapshot) diagnosed(found ...findings.Finding) *Snapshot {
+func (snap *Snapshot) withFindings(found ...findings.Finding) *Snapshot {
 	s := &findings.Summary{Arrivals: 80, Completions: 80, Alike: true}
-	for _, id := range l.online() {
+	for _, id := range snap.online() {
 		s.Consumers = append(s.Consumers, findings.ConsumerSummary{ClientID: id, Completions: 20,
 			HoldAtMostMicros: 20 * ms})
 	}
-	l.Diagnosis = Diagnosis{Findings: found, Summary: s, Coverage: findings.Coverage{Complete: true}}
-	return l
+	snap.Diagnosis = Diagnosis{Findings: found, Summary: s, Coverage: findings.Coverage{Complete: true}}
+	return snap
 }
 
 func finding(code, next string, consumers ...string) findings.Finding {
@@ -46,9 +46,9 @@ func slowSnapshot() *Snapshot {
 		worker{id: "m1", queue: 1, micros: 3 * second, threads: 99, every: 100 * ms, pops: true})
 }
 
-func helpOf(l *Snapshot) Help {
-	backlog := BacklogOf(l)
-	return HelpOf(l, FlowOf(l, &backlog))
+func helpOf(snap *Snapshot) Help {
+	backlog := BacklogOf(snap)
+	return HelpOf(snap, FlowOf(snap, &backlog))
 }
 
 func TestOnlyFindingsNameCauses(t *testing.T) {
@@ -59,25 +59,25 @@ func TestOnlyFindingsNameCauses(t *testing.T) {
 		marked   string
 		problems []string
 	}{
-		{"a healthy past hides a slow consumer", healthySnapshot().diagnosed(finding(findings.ConsumerSlow,
+		{"a healthy past hides a slow consumer", healthySnapshot().withFindings(finding(findings.ConsumerSlow,
 			"inspect-slow", "m1")),
 			"member-slow-holds", "m1 slow", []string{ItemSlow}},
-		{"a slow consumer recovered", slowSnapshot().diagnosed(), membersAlike, "", nil},
-		{"retries keep up with arrivals", healthySnapshot().diagnosed(finding(findings.RetryStorm, "compare-failures")),
+		{"a slow consumer recovered", slowSnapshot().withFindings(), membersAlike, "", nil},
+		{"retries keep up with arrivals", healthySnapshot().withFindings(finding(findings.RetryStorm, "compare-failures")),
 			membersAlike, "", []string{ItemFindings}},
-		{"a dependency slowed down", behindSnapshot().diagnosed(finding(findings.GroupSlow, "check-dependency")),
+		{"a dependency slowed down", behindSnapshot().withFindings(finding(findings.GroupSlow, "check-dependency")),
 			findingTitle, "", []string{ItemBacklog, ItemSlow}},
-		{"arrivals rose", behindSnapshot().diagnosed(finding(findings.Overloaded, findings.AddQueues)), membersAlike, "",
+		{"arrivals rose", behindSnapshot().withFindings(finding(findings.Overloaded, findings.AddQueues)), membersAlike, "",
 			[]string{ItemBacklog}},
-		{"one queue is hot", healthySnapshot().diagnosed(finding(findings.HotQueue, "spread-keys")), membersAlike,
+		{"one queue is hot", healthySnapshot().withFindings(finding(findings.HotQueue, "spread-keys")), membersAlike,
 			"m2 loaded",
 			[]string{ItemHotQueue}},
-		{"a consumer restarts", healthySnapshot().diagnosed(finding(findings.ConsumerRestarts, "inspect-restarts", "m3")),
+		{"a consumer restarts", healthySnapshot().withFindings(finding(findings.ConsumerRestarts, "inspect-restarts", "m3")),
 			membersAlike, "", []string{ItemOwners}},
-		{"invisible times run out", healthySnapshot().diagnosed(finding(findings.AcksTooLate,
+		{"invisible times run out", healthySnapshot().withFindings(finding(findings.AcksTooLate,
 			"raise-invisible-time", "m3")),
 			membersAlike, "", []string{ItemLate}},
-		{"a backlog has no known cause", behindSnapshot().diagnosed(), membersAlike, "", []string{ItemBacklog}},
+		{"a backlog has no known cause", behindSnapshot().withFindings(), membersAlike, "", []string{ItemBacklog}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			m, h, report := MembersOf(c.look), helpOf(c.look), Check(c.look)
@@ -120,30 +120,30 @@ func TestAllClearNeedsCoverageAndSamples(t *testing.T) {
 		members, help string
 	}{
 		"complete": {func(*Snapshot) {}, membersAlike, "help-keeping-up"},
-		"no trail": {func(l *Snapshot) { l.NoTrail = "connection refused" }, membersAlike, "help-keeping-up"},
-		"incomplete": {func(l *Snapshot) { l.Diagnosis.Coverage.Complete = false }, "members-no-signals",
+		"no trail": {func(snap *Snapshot) { snap.NoTrail = "connection refused" }, membersAlike, "help-keeping-up"},
+		"incomplete": {func(snap *Snapshot) { snap.Diagnosis.Coverage.Complete = false }, "members-no-signals",
 			"help-no-signals"},
-		"no summary":    {func(l *Snapshot) { l.Diagnosis.Summary = nil }, "members-unsure", "help-no-cause"},
-		"not all timed": {func(l *Snapshot) { l.Diagnosis.Summary.Alike = false }, "members-unsure", "help-rates"},
-		"falling back":  {func(l *Snapshot) { l.Diagnosis.Summary.Completions = 50 }, membersAlike, "help-rates"},
-		"one timed": {func(l *Snapshot) { l.Diagnosis.Summary.Consumers = l.Diagnosis.Summary.Consumers[:1] },
+		"no summary":    {func(snap *Snapshot) { snap.Diagnosis.Summary = nil }, "members-unsure", "help-no-cause"},
+		"not all timed": {func(snap *Snapshot) { snap.Diagnosis.Summary.Alike = false }, "members-unsure", "help-rates"},
+		"falling back":  {func(snap *Snapshot) { snap.Diagnosis.Summary.Completions = 50 }, membersAlike, "help-rates"},
+		"one timed": {func(snap *Snapshot) { snap.Diagnosis.Summary.Consumers = snap.Diagnosis.Summary.Consumers[:1] },
 			"members-one-timed", "help-keeping-up"},
-		"stale finding": {func(l *Snapshot) { l.Diagnosis = Diagnosis{Findings: []findings.Finding{stale}} },
+		"stale finding": {func(snap *Snapshot) { snap.Diagnosis = Diagnosis{Findings: []findings.Finding{stale}} },
 			"members-no-signals", "help-no-signals"},
-		"past range": {func(l *Snapshot) { l.NowMicros += 3600 * second }, "members-past", "help-past"},
+		"past range": {func(snap *Snapshot) { snap.NowMicros += 3600 * second }, "members-past", "help-past"},
 	} {
-		l := healthySnapshot().diagnosed()
-		c.change(l)
-		if m, h := MembersOf(l).Answer, helpOf(l).Answer; m.Code != c.members || h.Code != c.help {
+		snap := healthySnapshot().withFindings()
+		c.change(snap)
+		if m, h := MembersOf(snap).Answer, helpOf(snap).Answer; m.Code != c.members || h.Code != c.help {
 			t.Errorf("%s: got %s and %s", name, m.Code, h.Code)
 		}
 	}
 }
 
 func TestTheCheckListsAStaleFindingAsUnknown(t *testing.T) {
-	l := healthySnapshot().diagnosed(finding(findings.ConsumerSlow, "inspect-slow", "m1"))
-	l.Diagnosis.Findings[0].Stale, l.Diagnosis.Coverage.Complete = true, false
-	r := Check(l)
+	snap := healthySnapshot().withFindings(finding(findings.ConsumerSlow, "inspect-slow", "m1"))
+	snap.Diagnosis.Findings[0].Stale, snap.Diagnosis.Coverage.Complete = true, false
+	r := Check(snap)
 	i := slices.IndexFunc(r.Items, func(it Item) bool { return it.Finding == findings.ConsumerSlow })
 	if r.Problems != 0 || i < 0 || r.Items[i].Verdict != Unknown {
 		t.Errorf("%+v", r.Items)
@@ -151,18 +151,18 @@ func TestTheCheckListsAStaleFindingAsUnknown(t *testing.T) {
 }
 
 func TestCatchingUpIsAForecast(t *testing.T) {
-	l := behindSnapshot().diagnosed()
-	l.Diagnosis.Summary.Completions = 180
+	snap := behindSnapshot().withFindings()
+	snap.Diagnosis.Summary.Completions = 180
 	const want = "If the rates of the last 30 s continue, the group will catch up in about 2 min: " +
 		"80/s arrived and 180/s were completed."
-	if h := helpOf(l); h.Answer.Text != want || h.CaughtUp/second != 120 {
+	if h := helpOf(snap); h.Answer.Text != want || h.CaughtUp/second != 120 {
 		t.Errorf("%d µs: %s", h.CaughtUp, h.Answer.Text)
 	}
 }
 
 func TestStoredReportsAreTranslated(t *testing.T) {
-	l := healthySnapshot().diagnosed(finding(findings.ConsumerSlow, "inspect-slow", "m1"))
-	data, err := json.Marshal(Check(l))
+	snap := healthySnapshot().withFindings(finding(findings.ConsumerSlow, "inspect-slow", "m1"))
+	data, err := json.Marshal(Check(snap))
 	var r Report
 	if err == nil {
 		err = json.Unmarshal(data, &r)

@@ -38,13 +38,13 @@ type Flow struct {
 const flowSpan = 5 * 60 * second
 
 // FlowOf measures the group's arrival and acknowledgment rates.
-func FlowOf(l *Snapshot, b *Backlog) (f Flow) {
-	f.Lag = l.Group.LagMessages
+func FlowOf(snap *Snapshot, b *Backlog) (f Flow) {
+	f.Lag = snap.Group.LagMessages
 	f.lagOfQueue, f.arrivals = map[trail.QueueRef]int64{}, map[trail.QueueRef]int64{}
 	lagOf, queuesOf := map[string]int64{}, map[string]int{}
-	for i := range l.Group.Queues {
-		q := &l.Group.Queues[i]
-		if isRetry(q.Topic) || !subscribes(&l.Group, q.Topic) || q.Stranded != "" {
+	for i := range snap.Group.Queues {
+		q := &snap.Group.Queues[i]
+		if isRetry(q.Topic) || !subscribes(&snap.Group, q.Topic) || q.Stranded != "" {
 			continue
 		}
 		f.lagOfQueue[refOf(q)] = q.Lag
@@ -57,41 +57,41 @@ func FlowOf(l *Snapshot, b *Backlog) (f Flow) {
 			f.topic, f.Queues = topic, n
 		}
 	}
-	if l.NoTrail != "" || l.StepMicros <= 0 {
+	if snap.NoTrail != "" || snap.StepMicros <= 0 {
 		return f
 	}
-	f.measure(l, b)
+	f.measure(snap, b)
 	return f
 }
 
 // measure computes the rates over whole steps, because the newest step is still being written. If the group has been
 // behind for long enough, only that time counts, because the rates then show its capacity.
-func (f *Flow) measure(l *Snapshot, b *Backlog) {
-	step := l.StepMicros
-	to := l.ToMicros / step * step
-	from := max((l.FromMicros+step-1)/step*step, min(to-flowSpan, to-3*step))
-	from = max(from, min(firstArrival(l.Work.Arrived, from), to-3*step)) // skip the time before the first message
+func (f *Flow) measure(snap *Snapshot, b *Backlog) {
+	step := snap.StepMicros
+	to := snap.ToMicros / step * step
+	from := max((snap.FromMicros+step-1)/step*step, min(to-flowSpan, to-3*step))
+	from = max(from, min(firstArrival(snap.Work.Arrived, from), to-3*step)) // skip the time before the first message
 	nextStep := func(at int64) int64 { return (at + step - 1) / step * step }
-	behind := max(f.behindSince(b, from, to, step), nextStep(l.changedAt())) // capacity changes with the consumers
-	if whole := l.uninterrupted(behind, to, nextStep); to-whole >= max(busyMicros, 2*step) {
+	behind := max(f.behindSince(b, from, to, step), nextStep(snap.changedAt())) // capacity changes with the consumers
+	if whole := snap.uninterrupted(behind, to, nextStep); to-whole >= max(busyMicros, 2*step) {
 		from, f.Busy = whole, true
 	}
 	if to <= from {
 		return
 	}
 	read := step
-	if l.Work.SliceMicros > 0 {
-		read = l.Work.SliceMicros
+	if snap.Work.SliceMicros > 0 {
+		read = snap.Work.SliceMicros
 	}
 	f.SpanMicros = (to - from) / step * read
-	for _, a := range l.Work.Arrived {
+	for _, a := range snap.Work.Arrived {
 		if a.AtMicros >= from && a.AtMicros < to && !isRetry(a.Topic) {
 			f.arrivals[a.QueueRef] += a.To - a.From
 			f.messagesIn += a.To - a.From
 		}
 	}
 	out := uint64(0)
-	for _, s := range l.Work.Settled {
+	for _, s := range snap.Work.Settled {
 		if s.AtMicros >= from && s.AtMicros < to && !isRetry(s.Topic) {
 			out += s.Acknowledged
 		}
@@ -103,12 +103,12 @@ func (f *Flow) measure(l *Snapshot, b *Backlog) {
 
 // changedAt returns when a consumer last joined, left or connected before the end of the range, in microseconds, or 0
 // if that is unknown. Connection times reveal a broker restart before the trail does.
-func (l *Snapshot) changedAt() (at int64) {
-	if n := len(l.Work.Changes); n > 0 {
-		at = l.Work.Changes[n-1].AtMicros
+func (snap *Snapshot) changedAt() (at int64) {
+	if n := len(snap.Work.Changes); n > 0 {
+		at = snap.Work.Changes[n-1].AtMicros
 	}
-	for i := range l.Group.Members {
-		if connected := l.Group.Members[i].ConnectedAt * 1000; connected <= l.ToMicros || l.Current() {
+	for i := range snap.Group.Members {
+		if connected := snap.Group.Members[i].ConnectedAt * 1000; connected <= snap.ToMicros || snap.Current() {
 			at = max(at, connected)
 		}
 	}

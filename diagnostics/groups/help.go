@@ -22,7 +22,8 @@ type Help struct {
 	More int `json:"moreMembers"`
 	// Pace is the current time between two messages of one consumer. It is 0 unless the group is overloaded.
 	Pace int64 `json:"paceMicros"`
-	// Needed is the pace at which the consumers would keep up. It is 0 unless the group is overloaded.
+	// Needed is the time between two messages at which the consumers would keep up. It is 0 unless the group is
+	// overloaded.
 	Needed int64 `json:"neededMicros"`
 	// CaughtUp forecasts how long the backlog will last. It is 0 if the backlog is not shrinking, or if that is
 	// unknown.
@@ -32,25 +33,25 @@ type Help struct {
 }
 
 // HelpOf describes the group's backlog.
-func HelpOf(l *Snapshot, f Flow) Help {
-	h := Help{Flow: f, Members: len(l.online())}
-	if l.DeletesAt > 0 && f.Lag > 0 {
-		h.DeletesIn = max(1, l.DeletesAt*1000-l.NowMicros)
+func HelpOf(snap *Snapshot, f Flow) Help {
+	h := Help{Flow: f, Members: len(snap.online())}
+	if snap.DeletesAt > 0 && f.Lag > 0 {
+		h.DeletesIn = max(1, snap.DeletesAt*1000-snap.NowMicros)
 	}
-	behind := l.behind(&f)
-	if s := l.Diagnosis.Summary; s != nil && l.covered() && behind && s.Completions > 1.05*s.Arrivals {
+	behind := snap.behind(&f)
+	if s := snap.Diagnosis.Summary; s != nil && snap.signalsComplete() && behind && s.Completions > 1.05*s.Arrivals {
 		h.CaughtUp = int64(float64(f.Lag) / (s.Completions - s.Arrivals) * float64(second))
 	}
-	h.Answer = h.answer(l, behind)
-	if hot, ok := l.HotQueue(); ok && l.HotKey.Share >= 0.5 {
+	h.Answer = h.summarize(snap, behind)
+	if hot, ok := snap.HotQueue(); ok && snap.HotKey.Share >= 0.5 {
 		h.Notes = append(h.Notes, newSentence("help-hot-key-share", "topic", hot.Topic, "queue", hot.QueueID,
-			"key", l.HotKey.Key, "share", l.HotKey.Share))
+			"key", snap.HotKey.Key, "share", snap.HotKey.Share))
 	}
 	if h.DeletesIn > 0 && behind && (h.CaughtUp == 0 || h.CaughtUp >= h.DeletesIn) {
 		h.Notes = append(h.Notes, newSentence("help-deletes", "time", h.DeletesIn))
 	}
-	h.Notes = append(h.Notes, l.silentNotes()...)
-	if s := overtaken(l); s.Code != "" {
+	h.Notes = append(h.Notes, snap.silentNotes()...)
+	if s := overtaken(snap); s.Code != "" {
 		h.Notes = append(h.Notes, s)
 	}
 	return h
@@ -60,38 +61,39 @@ func HelpOf(l *Snapshot, f Flow) Help {
 const behindSeconds = 15
 
 // behind reports whether the backlog is larger than the delay of commits explains.
-func (l *Snapshot) behind(f *Flow) bool {
+func (snap *Snapshot) behind(f *Flow) bool {
 	rate := f.Out
-	if s := l.Diagnosis.Summary; s != nil {
+	if s := snap.Diagnosis.Summary; s != nil {
 		rate = max(rate, s.Completions)
 	}
 	return float64(f.Lag) > max(fewMessages, rate*behindSeconds)
 }
 
-// minRate is the completion rate from which the 30 s of a summary hold enough messages for a statement.
+// minRate is the lowest completion rate at which the 30 s of a summary contain enough messages to draw a conclusion.
 const minRate = 0.3
 
-// answer returns Help.Answer. It omits the size of any backlog but a stranded one, because the page has a newer figure.
-func (h *Help) answer(l *Snapshot, behind bool) Sentence {
-	if s, ok := stranded(&l.Group); ok {
+// summarize returns the sentence for Help.Answer. Except for a stranded backlog, its text leaves out the backlog's
+// size, because the page shows a newer figure.
+func (h *Help) summarize(snap *Snapshot, behind bool) Sentence {
+	if s, ok := stranded(&snap.Group); ok {
 		return s
 	}
-	if l.Group.Model == broadcasting {
+	if snap.Group.Model == broadcasting {
 		return newSentence("help-broadcast")
 	}
-	if !l.Current() {
+	if !snap.Current() {
 		return newSentence("help-past")
 	}
-	for i := range l.Diagnosis.Findings {
-		f := &l.Diagnosis.Findings[i]
+	for i := range snap.Diagnosis.Findings {
+		f := &snap.Diagnosis.Findings[i]
 		if !f.Stale && f.Severity != findings.Warning && f.Code != findings.NotForwarding {
-			h.CaughtUp = 0 // the rates of a group with a problem do not last
-			h.capacity(l, f)
+			h.CaughtUp = 0 // current rates cannot be extrapolated while the group has a problem
+			h.capacity(snap, f)
 			return quote(findingNext, f)
 		}
 	}
-	s, lag := l.Diagnosis.Summary, h.Flow.Lag
-	if s != nil && l.covered() && h.Members > 0 && s.Arrivals+s.Completions > 0 {
+	s, lag := snap.Diagnosis.Summary, h.Flow.Lag
+	if s != nil && snap.signalsComplete() && h.Members > 0 && s.Arrivals+s.Completions > 0 {
 		pairs := []any{"in", s.Arrivals, "out", s.Completions, "lag", lag}
 		switch {
 		case h.CaughtUp > 0:
@@ -106,14 +108,14 @@ func (h *Help) answer(l *Snapshot, behind bool) Sentence {
 		return newSentence("help-none-waits")
 	case h.Members == 0:
 		return newSentence(helpNoConsumer, "lag", lag)
-	case !l.covered():
+	case !snap.signalsComplete():
 		return newSentence("help-no-signals", "lag", lag)
 	}
 	return newSentence("help-no-cause", "lag", lag)
 }
 
 // capacity fills in the figures of an overloaded group.
-func (h *Help) capacity(l *Snapshot, f *findings.Finding) {
+func (h *Help) capacity(snap *Snapshot, f *findings.Finding) {
 	if f.Code != findings.Overloaded {
 		return
 	}
@@ -121,7 +123,7 @@ func (h *Help) capacity(l *Snapshot, f *findings.Finding) {
 	in, _ := strconv.ParseFloat(f.Values["in"], 64)
 	out, _ := strconv.ParseFloat(f.Values["out"], 64)
 	working := h.Members
-	if !l.shared() {
+	if !snap.shared() {
 		working = min(working, h.Flow.Queues)
 	}
 	if in > 0 && out > 0 {

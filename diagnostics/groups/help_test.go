@@ -21,32 +21,32 @@ func workers(n int, one worker) (all []worker) {
 }
 
 // spare adds n consumers without a queue.
-func (l *Snapshot) spare(n int) *Snapshot {
+func (snap *Snapshot) spare(n int) *Snapshot {
 	for i := range n {
-		m := l.Group.Members[0]
+		m := snap.Group.Members[0]
 		m.ClientID = fmt.Sprint("spare", i)
-		l.Group.Members = append(l.Group.Members, m)
+		snap.Group.Members = append(snap.Group.Members, m)
 	}
-	return l
+	return snap
 }
 
 // silent removes the arrivals and acks between two times, given in seconds from the start.
-func (l *Snapshot) silent(from, to int64) *Snapshot {
+func (snap *Snapshot) silent(from, to int64) *Snapshot {
 	within := func(at int64) bool { return at >= start+from*second && at < start+to*second }
-	l.Work.Arrived = slices.DeleteFunc(l.Work.Arrived, func(a trail.ArrivedStep) bool { return within(a.AtMicros) })
-	l.Work.Settled = slices.DeleteFunc(l.Work.Settled, func(s trail.SettledStep) bool { return within(s.AtMicros) })
-	return l
+	snap.Work.Arrived = slices.DeleteFunc(snap.Work.Arrived, func(a trail.ArrivedStep) bool { return within(a.AtMicros) })
+	snap.Work.Settled = slices.DeleteFunc(snap.Work.Settled, func(s trail.SettledStep) bool { return within(s.AtMicros) })
+	return snap
 }
 
-func (l *Snapshot) gap(from, to int64) *Snapshot {
-	l.Work.Holes = append(l.Work.Holes, trail.Shipped{Source: trail.SourceLog, Broker: l.Group.Queues[0].Broker,
+func (snap *Snapshot) gap(from, to int64) *Snapshot {
+	snap.Work.Holes = append(snap.Work.Holes, trail.Shipped{Source: trail.SourceLog, Broker: snap.Group.Queues[0].Broker,
 		FromMicros: start + from*second, ToMicros: start + to*second})
-	return l
+	return snap
 }
 
-func (l *Snapshot) stall(from, to int64) *Snapshot {
-	l.Work.Stalls = append(l.Work.Stalls, trail.Stall{From: start + from*second, To: start + to*second})
-	return l
+func (snap *Snapshot) stall(from, to int64) *Snapshot {
+	snap.Work.Stalls = append(snap.Work.Stalls, trail.Stall{From: start + from*second, To: start + to*second})
+	return snap
 }
 
 // Flow.Busy promises that the rates are the group's capacity, so they must exclude gaps, stalls and rebalances.
@@ -80,11 +80,11 @@ func TestRatesOfABusyGroup(t *testing.T) {
 // However small the backlog is, more consumers do not help if none of them can read it.
 func TestStrandedBacklogIsNamed(t *testing.T) {
 	for _, reason := range []string{inspect.NotReadable, inspect.PopRetries} {
-		l := &Snapshot{Group: inspect.Group{Name: "g", Online: true, ConsumeEnable: true, LagMessages: 3,
+		snap := &Snapshot{Group: inspect.Group{Name: "g", Online: true, ConsumeEnable: true, LagMessages: 3,
 			Members: []inspect.Member{{ClientID: "m0"}},
 			Queues: []inspect.GroupQueue{{Topic: "orders"}, {Topic: "orders", QueueID: 2, Lag: 1, Stranded: reason},
 				{Topic: "orders", QueueID: 3, Lag: 2, Stranded: reason}}}}
-		report := Check(l)
+		report := Check(snap)
 		item := report.Items[slices.IndexFunc(report.Items, func(i Item) bool { return i.Code == ItemBacklog })]
 		if item.Verdict != Problem || item.Next.Code != "help-stranded-"+reason || item.Next.Values["lag"] != "3" {
 			t.Errorf("%s: %+v", reason, item)

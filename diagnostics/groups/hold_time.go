@@ -10,12 +10,13 @@ const (
 	HowReported = "reported"     // the processing time in the client's own trace
 	HowQueried  = "asked"        // the mean that the client reported when it was queried
 	HowExact    = "acknowledged" // from delivery to the ack of each individual message
-	HowCommits  = "committed"    // from delivery to an offset commit, which only gives bounds
+	HowCommits  = "committed"    // from delivery to an offset commit, which yields only bounds
 )
 
 // A Time summarizes how long a consumer takes per message. Durations are in microseconds, and 0 if unknown.
 type Time struct {
-	// How is the source of the figures: reported, asked, acknowledged or committed. It is empty if they are unknown.
+	// How is the source of the figures: reported (the client's trace), asked (a query to the client), acknowledged
+	// (individual acks) or committed (offset commits). It is empty if they are unknown.
 	How string `json:"how"`
 	// Low is a lower bound on the median.
 	Low int64 `json:"lowMicros"`
@@ -91,8 +92,8 @@ type observation struct {
 // curve that fits the observations best (isotonic regression).
 func estimateMedian(observations []observation) (t Time) {
 	done := 0
-	for _, l := range observations {
-		if l.done {
+	for _, o := range observations {
+		if o.done {
 			done++
 		}
 	}
@@ -130,9 +131,9 @@ type level struct {
 func (l *level) share() float64 { return l.done / l.of }
 
 func isotonicFit(observations []observation) (curve []level) {
-	for _, l := range observations {
-		one := level{l.age, l.age, 0, 1}
-		if l.done {
+	for _, o := range observations {
+		one := level{o.age, o.age, 0, 1}
+		if o.done {
 			one.done = 1
 		}
 		curve = append(curve, one)

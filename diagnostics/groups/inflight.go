@@ -46,18 +46,18 @@ type tracker struct {
 }
 
 // holdersOf returns, by client ID, the messages in flight at the end of the sample and how long the others were held.
-func holdersOf(l *Snapshot) map[string]*holder {
+func holdersOf(snap *Snapshot) map[string]*holder {
 	h := tracker{of: map[string]*holder{}, queues: map[trail.QueueRef][]heldRange{}, pops: map[string]bool{},
-		joined: map[string]int64{}, shared: l.Group.ConsumeType == popping || l.alternate(),
-		stalls: merged(l.Work.Stalls)}
-	for i := range l.Group.Members {
-		m := &l.Group.Members[i]
+		joined: map[string]int64{}, shared: snap.Group.ConsumeType == popping || snap.alternate(),
+		stalls: merged(snap.Work.Stalls)}
+	for i := range snap.Group.Members {
+		m := &snap.Group.Members[i]
 		h.joined[m.ClientID] = max(h.joined[m.ClientID], m.ConnectedAt*1000)
 	}
-	for i := range l.Work.Members {
-		h.pops[l.Work.Members[i].Client] = l.Work.Members[i].Protocol == byGRPC
+	for i := range snap.Work.Members {
+		h.pops[snap.Work.Members[i].Client] = snap.Work.Members[i].Protocol == byGRPC
 	}
-	deliveries, settlements := l.Work.Deliveries, l.Work.Settlements
+	deliveries, settlements := snap.Work.Deliveries, snap.Work.Settlements
 	for len(deliveries) > 0 || len(settlements) > 0 {
 		if len(settlements) == 0 || len(deliveries) > 0 && deliveries[0].SentMicros <= settlements[0].AtMicros {
 			h.delivered(&deliveries[0])
@@ -115,23 +115,24 @@ func (h *tracker) settled(s *trail.Settlement) {
 	ref := trail.QueueRef{Broker: s.Broker, Topic: s.Topic, QueueID: s.QueueID}
 	switch {
 	case s.Outcome == expired: // no client is involved
-		h.queues[ref] = h.single(h.queues[ref], s)
+		h.queues[ref] = h.applyAck(h.queues[ref], s)
 	case s.Outcome == changed || h.pulls(s.Client) && s.Outcome == sentBack: // a later settlement covers it
 	case h.pulls(s.Client):
-		h.queues[ref] = h.committed(h.queues[ref], s)
+		h.queues[ref] = h.applyCommit(h.queues[ref], s)
 	default:
-		h.queues[ref] = h.single(h.queues[ref], s)
+		h.queues[ref] = h.applyAck(h.queues[ref], s)
 	}
 }
 
-// timed reports whether the time from a delivery to a settlement reflects the consumer rather than a broker stall.
-func (h *tracker) timed(took int64, s *trail.Settlement) bool {
+// measurable reports whether the time from a delivery to a settlement reflects the consumer rather than a broker
+// stall.
+func (h *tracker) measurable(took int64, s *trail.Settlement) bool {
 	return !stalled(h.stalls, took, s.AtMicros)
 }
 
-// committed applies an offset commit: the messages below the offset are done, and the one at it is not. The ranges of
-// a queue with one owner are ordered by offset.
-func (h *tracker) committed(q []heldRange, s *trail.Settlement) []heldRange {
+// applyCommit applies an offset commit: the messages below the offset are done, and the one at it is not. The ranges
+// of a queue with one owner are ordered by offset.
+func (h *tracker) applyCommit(q []heldRange, s *trail.Settlement) []heldRange {
 	m, last := h.member(s.Client), int64(0)
 	isAck := s.Outcome == acknowledged
 	if isAck {
@@ -142,7 +143,7 @@ func (h *tracker) committed(q []heldRange, s *trail.Settlement) []heldRange {
 		if r.client == s.Client {
 			last = r.at
 		}
-		if r.client == s.Client && h.timed(r.at, s) {
+		if r.client == s.Client && h.measurable(r.at, s) {
 			m.until = append(m.until, weightedTime{s.AtMicros - r.at, min(r.to, s.To) - r.from})
 		}
 		if r.to > s.To {
@@ -152,17 +153,17 @@ func (h *tracker) committed(q []heldRange, s *trail.Settlement) []heldRange {
 		}
 		q = q[1:]
 	}
-	if isAck && last > 0 && h.timed(last, s) {
+	if isAck && last > 0 && h.measurable(last, s) {
 		m.observations = append(m.observations, observation{s.AtMicros - last, true})
 	}
-	if isAck && len(q) > 0 && q[0].client == s.Client && q[0].from == s.To && h.timed(q[0].at, s) {
+	if isAck && len(q) > 0 && q[0].client == s.Client && q[0].from == s.To && h.measurable(q[0].at, s) {
 		m.observations = append(m.observations, observation{s.AtMicros - q[0].at, false})
 	}
 	return q
 }
 
-// single applies a settlement of individually acknowledged messages.
-func (h *tracker) single(q []heldRange, s *trail.Settlement) []heldRange {
+// applyAck applies a settlement of individually acknowledged messages.
+func (h *tracker) applyAck(q []heldRange, s *trail.Settlement) []heldRange {
 	for i, todo := 0, s.To-s.From; i < len(q) && todo > 0; i++ {
 		r := &q[i]
 		n := min(r.to, s.To) - max(r.from, s.From)
@@ -173,7 +174,7 @@ func (h *tracker) single(q []heldRange, s *trail.Settlement) []heldRange {
 		m := h.member(r.client)
 		switch s.Outcome {
 		case acknowledged, sentBack:
-			if h.timed(r.at, s) {
+			if h.measurable(r.at, s) {
 				m.exact = append(m.exact, weightedTime{s.AtMicros - r.at, n})
 			}
 			m.lastAck = s.AtMicros

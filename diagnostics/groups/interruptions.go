@@ -10,16 +10,16 @@ import (
 // Rates do not show a group's capacity if stalls cover at least 1/paceStallShare of their time.
 const paceStallShare = 10
 
-// uninterrupted returns the first step between from and to, in µs, after which no gap in the trail and no stall of a
-// broker lowers the measured rates.
-func (l *Snapshot) uninterrupted(from, to int64, nextStep func(int64) int64) (since int64) {
+// uninterrupted returns the earliest step boundary between from and to, in µs, after which the measured rates are not
+// lowered by a gap in the trail or a broker stall.
+func (snap *Snapshot) uninterrupted(from, to int64, nextStep func(int64) int64) (since int64) {
 	since = from
-	for i := range l.Work.Holes {
-		if h := &l.Work.Holes[i]; h.ToMicros > since && h.FromMicros < to && l.hidesRates(h) {
+	for i := range snap.Work.Holes {
+		if h := &snap.Work.Holes[i]; h.ToMicros > since && h.FromMicros < to && snap.hidesRates(h) {
 			since = nextStep(h.ToMicros)
 		}
 	}
-	stalls := merged(l.Work.Stalls)
+	stalls := merged(snap.Work.Stalls)
 	for _, s := range stalls {
 		if s.To <= since {
 			continue
@@ -33,7 +33,7 @@ func (l *Snapshot) uninterrupted(from, to int64, nextStep func(int64) int64) (si
 }
 
 // hidesRates reports whether a gap may hide arrivals or acks of the group. Both are derived from the log.
-func (l *Snapshot) hidesRates(h *trail.Shipped) bool {
+func (snap *Snapshot) hidesRates(h *trail.Shipped) bool {
 	reads := func(q inspect.GroupQueue) bool { return q.Broker == h.Broker }
-	return h.Source == trail.SourceLog && (h.Broker == "" || slices.ContainsFunc(l.Group.Queues, reads))
+	return h.Source == trail.SourceLog && (h.Broker == "" || slices.ContainsFunc(snap.Group.Queues, reads))
 }

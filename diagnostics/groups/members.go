@@ -64,7 +64,8 @@ const (
 
 // Members compares the consumers of a group.
 type Members struct {
-	// Answer quotes a finding about the consumers, or describes their speed in the last 30 s.
+	// Answer is the title of a finding about the consumers or, without one, a description of their speed in the last
+	// 30 s.
 	Answer Sentence `json:"answer"`
 	// Notes reports idle consumers.
 	Notes []Sentence `json:"notes"`
@@ -75,13 +76,13 @@ type Members struct {
 }
 
 // measure returns each consumer's figures for the range.
-func measure(l *Snapshot) []Member {
-	t := tally{l: l, at: map[string]int{}, holders: holdersOf(l)}
-	for i := range l.Group.Members {
-		t.online(&l.Group.Members[i])
+func measure(snap *Snapshot) []Member {
+	t := tally{snap: snap, at: map[string]int{}, holders: holdersOf(snap)}
+	for i := range snap.Group.Members {
+		t.addOnline(&snap.Group.Members[i])
 	}
-	owners := l.owners()
-	shared := l.shared() || len(owners) == 0
+	owners := snap.owners()
+	shared := snap.shared() || len(owners) == 0
 	for i := range t.list {
 		t.list[i].Queues = -1
 		if !shared && t.list[i].Online {
@@ -93,14 +94,14 @@ func measure(l *Snapshot) []Member {
 			t.list[i].Queues++
 		}
 	}
-	for i := range l.Work.Members {
-		t.worked(&l.Work.Members[i])
+	for i := range snap.Work.Members {
+		t.addRates(&snap.Work.Members[i])
 	}
-	t.held(inFlightByOwner(l.Group.Queues, owners))
-	for i := range l.Work.Reported {
-		t.reported(&l.Work.Reported[i])
+	t.addHoldTimes(inFlightByOwner(snap.Group.Queues, owners))
+	for i := range snap.Work.Reported {
+		t.addReported(&snap.Work.Reported[i])
 	}
-	for id, a := range l.SelfReports {
+	for id, a := range snap.SelfReports {
 		if i, ok := t.at[id]; ok && a.Failed == "" {
 			t.list[i].Threads = a.Threads
 			if t.list[i].Processing.How == "" && a.ConsumeMicros > 0 {
@@ -113,7 +114,7 @@ func measure(l *Snapshot) []Member {
 
 // A tally collects the measurements of each consumer.
 type tally struct {
-	l       *Snapshot
+	snap    *Snapshot
 	list    []Member
 	at      map[string]int
 	holders map[string]*holder
@@ -129,7 +130,7 @@ func (t *tally) member(id string) *Member {
 	return &t.list[i]
 }
 
-func (t *tally) online(m *inspect.Member) {
+func (t *tally) addOnline(m *inspect.Member) {
 	one := t.member(m.ClientID)
 	if one.Online && one.ConnectedAt >= m.ConnectedAt { // a client has a connection to each broker group
 		return
@@ -138,7 +139,7 @@ func (t *tally) online(m *inspect.Member) {
 		m.ConnectedAt
 }
 
-func (t *tally) worked(w *trail.MemberWork) {
+func (t *tally) addRates(w *trail.MemberWork) {
 	if w.Client == "" || w.Taken == 0 && w.Acknowledged == 0 { // a client that has just reconnected has no ID yet
 		return
 	}
@@ -146,11 +147,11 @@ func (t *tally) worked(w *trail.MemberWork) {
 	if !m.Online {
 		m.Addr, m.Language, m.Version = w.Addr, w.Language, w.Version
 	}
-	began := max(t.l.Work.WorkMicros, m.ConnectedAt*1000)
+	began := max(t.snap.Work.WorkMicros, m.ConnectedAt*1000)
 	if w.FirstMicros > 0 { // it may have been active before its latest connection
 		began = min(began, w.FirstMicros)
 	}
-	ended := t.l.ToMicros
+	ended := t.snap.ToMicros
 	if !m.Online {
 		began, ended = max(began, w.FirstMicros), max(w.LastMicros, began+second)
 	}
@@ -159,8 +160,9 @@ func (t *tally) worked(w *trail.MemberWork) {
 	m.Retries, m.Failed = int64(w.Again), int64(w.SentBack)
 }
 
-// held adds the messages in flight and the hold times. The brokers' current counts take precedence over the trail's.
-func (t *tally) held(now map[string]int64) {
+// addHoldTimes adds the messages in flight and the hold times. The brokers' current counts take precedence over the
+// trail's.
+func (t *tally) addHoldTimes(now map[string]int64) {
 	for id, h := range t.holders {
 		i, ok := t.at[id]
 		if !ok {
@@ -178,11 +180,11 @@ func (t *tally) held(now map[string]int64) {
 		}
 		m.InFlight = h.messages
 		if h.oldest > 0 {
-			m.Oldest = max(1, t.l.ToMicros-h.oldest)
+			m.Oldest = max(1, t.snap.ToMicros-h.oldest)
 		}
 	}
-	defer t.paced()
-	if !t.l.Current() {
+	defer t.setPace()
+	if !t.snap.Current() {
 		return
 	}
 	for i := range t.list {
@@ -197,8 +199,8 @@ func (t *tally) held(now map[string]int64) {
 	}
 }
 
-// paced sets the pace of consumers that always have a message to process.
-func (t *tally) paced() {
+// setPace sets the pace of consumers that always have a message to process.
+func (t *tally) setPace() {
 	for i := range t.list {
 		m := &t.list[i]
 		if m.Held.How == "" && m.InFlight > 0 && m.Acknowledged > 0 && m.Oldest >= 2*maxCommitInterval {
@@ -211,9 +213,9 @@ func (t *tally) paced() {
 	}
 }
 
-// reported adds the processing times from a client's own trace. Traces use a different client ID, so they are matched
-// by address, and ignored if several consumers match.
-func (t *tally) reported(r *trail.ReportedWork) {
+// addReported adds the processing times from a client's own trace. Traces use a different client ID, so they are
+// matched by address, and ignored if several consumers match.
+func (t *tally) addReported(r *trail.ReportedWork) {
 	if r.Messages < minForMedian {
 		return
 	}

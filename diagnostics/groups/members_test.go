@@ -10,8 +10,8 @@ import (
 const ms = int64(1000)
 
 // member returns the measurements of one consumer.
-func member(l *Snapshot, id string) Member {
-	list := MembersOf(l).List
+func member(snap *Snapshot, id string) Member {
+	list := MembersOf(snap).List
 	return list[slices.IndexFunc(list, func(m Member) bool { return m.ClientID == id })]
 }
 
@@ -40,16 +40,16 @@ func TestTimeFromDeliveryToAcknowledgement(t *testing.T) {
 // must not reset their age. A restart does.
 func TestRefetchKeepsMessageAge(t *testing.T) {
 	for connected, oldest := range map[int64]int64{start - 3600*second: 200 * second, start + 250*second: 50 * second} {
-		l := run(300, worker{id: "a", micros: 20 * ms, threads: 20, every: 250 * ms},
+		snap := run(300, worker{id: "a", micros: 20 * ms, threads: 20, every: 250 * ms},
 			worker{id: "b", queue: 1, micros: 20 * ms, threads: 20, every: 250 * ms, stuckAt: 100 * second})
-		b := &l.Group.Queues[1]
+		b := &snap.Group.Queues[1]
 		again := trail.Delivery{Broker: b.Broker, Topic: b.Topic, QueueID: b.QueueID, From: b.Committed, To: b.Max,
-			Client: "b", SentMicros: l.ToMicros - 10*second, Messages: uint32(b.Lag)}
-		l.Work.Deliveries = append(slices.DeleteFunc(l.Work.Deliveries, func(d trail.Delivery) bool {
+			Client: "b", SentMicros: snap.ToMicros - 10*second, Messages: uint32(b.Lag)}
+		snap.Work.Deliveries = append(slices.DeleteFunc(snap.Work.Deliveries, func(d trail.Delivery) bool {
 			return d.SentMicros >= again.SentMicros
 		}), again)
-		l.Group.Members[1].ConnectedAt = connected / 1000
-		if got := member(l, "b"); got.Oldest != oldest {
+		snap.Group.Members[1].ConnectedAt = connected / 1000
+		if got := member(snap, "b"); got.Oldest != oldest {
 			t.Errorf("the oldest message is %d µs old, want %d", got.Oldest, oldest)
 		}
 	}
@@ -60,27 +60,27 @@ func TestRefetchKeepsMessageAge(t *testing.T) {
 func TestMessagesOlderThanTheRange(t *testing.T) {
 	all := append(workers(2, worker{micros: 20 * ms, threads: 20, every: 100 * ms}),
 		worker{id: "late", queue: 2, micros: 3 * second, threads: 1, every: 100 * ms})
-	l := run(900, all...)
-	l.Work.SampleMicros, l.FromMicros = l.ToMicros-200*second, l.ToMicros-200*second
-	l.Work.Deliveries = slices.DeleteFunc(l.Work.Deliveries,
-		func(d trail.Delivery) bool { return d.SentMicros < l.Work.SampleMicros })
-	l.Work.Settlements = slices.DeleteFunc(l.Work.Settlements,
-		func(s trail.Settlement) bool { return s.AtMicros < l.Work.SampleMicros })
-	if got := member(l, "late"); got.Held.Low < 2*maxCommitInterval || got.Pace < 2*second {
+	snap := run(900, all...)
+	snap.Work.SampleMicros, snap.FromMicros = snap.ToMicros-200*second, snap.ToMicros-200*second
+	snap.Work.Deliveries = slices.DeleteFunc(snap.Work.Deliveries,
+		func(d trail.Delivery) bool { return d.SentMicros < snap.Work.SampleMicros })
+	snap.Work.Settlements = slices.DeleteFunc(snap.Work.Settlements,
+		func(s trail.Settlement) bool { return s.AtMicros < snap.Work.SampleMicros })
+	if got := member(snap, "late"); got.Held.Low < 2*maxCommitInterval || got.Pace < 2*second {
 		t.Errorf("%+v", got)
 	}
 }
 
 // The rates of a consumer that reconnected cover its earlier work too. A consumer that left is listed last.
 func TestRatesOfMembersThatComeAndGo(t *testing.T) {
-	l := run(300, worker{id: "a", micros: 20 * ms, every: 100 * ms, pops: true},
+	snap := run(300, worker{id: "a", micros: 20 * ms, every: 100 * ms, pops: true},
 		worker{id: "b", queue: 1, micros: 20 * ms, every: 100 * ms, pops: true})
-	for i := range l.Work.Members {
-		l.Work.Members[i].FirstMicros, l.Work.Members[i].LastMicros = start, l.ToMicros
+	for i := range snap.Work.Members {
+		snap.Work.Members[i].FirstMicros, snap.Work.Members[i].LastMicros = start, snap.ToMicros
 	}
-	l.Group.Members = l.Group.Members[1:]
-	l.Group.Members[0].ConnectedAt = l.ToMicros/1000 - 5000
-	got := MembersOf(l).List
+	snap.Group.Members = snap.Group.Members[1:]
+	snap.Group.Members[0].ConnectedAt = snap.ToMicros/1000 - 5000
+	got := MembersOf(snap).List
 	if len(got) != 2 || got[0].ClientID != "b" || got[1].Online || got[0].Delivered > 11 || got[1].Delivered > 11 {
 		t.Errorf("%+v", got)
 	}
@@ -89,54 +89,54 @@ func TestRatesOfMembersThatComeAndGo(t *testing.T) {
 // Pop consumers share all queues, so the last one to poll a queue is not its owner. Earlier pull consumers are still
 // timed by their commits.
 func TestAGroupThatMovedToGRPC(t *testing.T) {
-	l := run(300, worker{id: "old", micros: 3 * second, threads: 20, every: 250 * ms},
+	snap := run(300, worker{id: "old", micros: 3 * second, threads: 20, every: 250 * ms},
 		worker{id: "a", queue: 1, micros: 20 * ms, every: 250 * ms, pops: true},
 		worker{id: "b", queue: 2, micros: 3 * second, threads: 99, every: 250 * ms, pops: true})
-	l.Group.Members = l.Group.Members[1:]
-	for i := range l.Group.Queues {
-		l.Group.Queues[i].Client, l.Group.Queues[i].LastPull = "b", l.ToMicros/1000
+	snap.Group.Members = snap.Group.Members[1:]
+	for i := range snap.Group.Queues {
+		snap.Group.Queues[i].Client, snap.Group.Queues[i].LastPull = "b", snap.ToMicros/1000
 	}
-	got := MembersOf(l)
+	got := MembersOf(snap)
 	if got.List[0].Held.Median != 20*ms || got.List[1].Held.Median != 3*second ||
 		len(got.Notes) != 0 || got.List[0].Queues != -1 || got.List[0].Held.How != HowExact ||
 		got.List[2].Held.How != HowCommits {
 		t.Errorf("%+v", got)
 	}
-	if o := OwnersOf(l); o.Answer.Code != "owners-shared" {
+	if o := OwnersOf(snap); o.Answer.Code != "owners-shared" {
 		t.Errorf("%+v", o)
 	}
 }
 
 // In a gRPC group without traffic, one consumer was the last to poll every queue. The others are not idle.
 func TestQuietGRPCGroupIsNotIdle(t *testing.T) {
-	l := run(300, workers(3, worker{every: 1000 * second, pops: true})...)
-	l.Work = trail.GroupWork{}
-	for i := range l.Group.Members {
-		l.Group.Members[i].Version = "5.1.4"
+	snap := run(300, workers(3, worker{every: 1000 * second, pops: true})...)
+	snap.Work = trail.GroupWork{}
+	for i := range snap.Group.Members {
+		snap.Group.Members[i].Version = "5.1.4"
 	}
-	for i := range l.Group.Queues {
-		l.Group.Queues[i].Client, l.Group.Queues[i].LastPull = "m0", l.ToMicros/1000
+	for i := range snap.Group.Queues {
+		snap.Group.Queues[i].Client, snap.Group.Queues[i].LastPull = "m0", snap.ToMicros/1000
 	}
-	if got := MembersOf(l); len(got.Notes) != 0 || got.List[0].Mark != "" {
+	if got := MembersOf(snap); len(got.Notes) != 0 || got.List[0].Mark != "" {
 		t.Errorf("%+v", got)
 	}
 }
 
 // After a broker restart, clients pull and commit before their first heartbeat identifies them.
 func TestClientsThatReconnect(t *testing.T) {
-	l := run(300, workers(3, worker{micros: 20 * ms, threads: 20, every: 250 * ms})...)
-	for i := range l.Work.Deliveries {
-		if d := &l.Work.Deliveries[i]; d.SentMicros > start+100*second && d.SentMicros < start+102*second {
+	snap := run(300, workers(3, worker{micros: 20 * ms, threads: 20, every: 250 * ms})...)
+	for i := range snap.Work.Deliveries {
+		if d := &snap.Work.Deliveries[i]; d.SentMicros > start+100*second && d.SentMicros < start+102*second {
 			d.Client = ""
 		}
 	}
-	for i := range l.Work.Settlements {
-		if s := &l.Work.Settlements[i]; s.AtMicros > start+100*second && s.AtMicros < start+102*second {
+	for i := range snap.Work.Settlements {
+		if s := &snap.Work.Settlements[i]; s.AtMicros > start+100*second && s.AtMicros < start+102*second {
 			s.Client = ""
 		}
 	}
-	l.Work.Members = append(l.Work.Members, trail.MemberWork{Protocol: "remoting", Taken: 8})
-	got := MembersOf(l)
+	snap.Work.Members = append(snap.Work.Members, trail.MemberWork{Protocol: "remoting", Taken: 8})
+	got := MembersOf(snap)
 	if len(got.List) != 3 || got.List[0].Held.How != HowCommits {
 		t.Errorf("%+v", got)
 	}
@@ -145,31 +145,31 @@ func TestClientsThatReconnect(t *testing.T) {
 // A message that was in flight while the broker stalled does not count toward its consumer's time.
 func TestAcknowledgementsDuringAStallAreNotTimed(t *testing.T) {
 	stall := trail.Stall{From: start + 20*ms, To: start + 1520*ms}
-	l := run(30, worker{id: "a", micros: 150 * ms, every: 10 * ms, threads: 600, pops: true})
-	l.Work.Deliveries = l.Work.Deliveries[:14]
-	for i := range l.Work.Settlements {
-		s := &l.Work.Settlements[i]
+	snap := run(30, worker{id: "a", micros: 150 * ms, every: 10 * ms, threads: 600, pops: true})
+	snap.Work.Deliveries = snap.Work.Deliveries[:14]
+	for i := range snap.Work.Settlements {
+		s := &snap.Work.Settlements[i]
 		s.AtMicros = max(s.AtMicros, stall.To)
 	}
-	if got := member(l, "a").Held; got.Median < second {
+	if got := member(snap, "a").Held; got.Median < second {
 		t.Fatalf("without the event: %+v", got)
 	}
-	l.Work.Stalls = []trail.Stall{stall}
-	if got := member(l, "a").Held; got.How != "" {
+	snap.Work.Stalls = []trail.Stall{stall}
+	if got := member(snap, "a").Held; got.How != "" {
 		t.Errorf("with the event: %+v", got)
 	}
 }
 
 // Commits that a stalled broker delayed do not count toward the consumer's time either.
 func TestCommitsDuringAStallAreNotTimed(t *testing.T) {
-	l := run(60, worker{id: "a", micros: 3000 * ms, every: 1000 * ms, threads: 8})
-	if h := holdersOf(l)["a"]; len(h.until) == 0 || len(h.observations) == 0 {
+	snap := run(60, worker{id: "a", micros: 3000 * ms, every: 1000 * ms, threads: 8})
+	if h := holdersOf(snap)["a"]; len(h.until) == 0 || len(h.observations) == 0 {
 		t.Fatalf("without a stall: %+v", h)
 	}
-	for at := start; at < l.ToMicros; at += second {
-		l.Work.Stalls = append(l.Work.Stalls, trail.Stall{From: at, To: at + second})
+	for at := start; at < snap.ToMicros; at += second {
+		snap.Work.Stalls = append(snap.Work.Stalls, trail.Stall{From: at, To: at + second})
 	}
-	if h := holdersOf(l)["a"]; len(h.until)+len(h.observations) > 0 || h.lastAck == 0 {
+	if h := holdersOf(snap)["a"]; len(h.until)+len(h.observations) > 0 || h.lastAck == 0 {
 		t.Errorf("with constant stalls: %+v", h)
 	}
 }

@@ -11,7 +11,7 @@ import (
 // Owners is the ownership history of a group's queues, derived from deliveries. A queue without deliveries may have no
 // known owner.
 type Owners struct {
-	// Answer summarizes the history.
+	// Answer summarizes the history in one sentence.
 	Answer Sentence `json:"answer"`
 	// Queues lists at most 64 queues, preferring those with gaps, changes of owner or a backlog.
 	Queues []QueueOwners `json:"queues"`
@@ -51,41 +51,41 @@ const (
 )
 
 // OwnersOf reconstructs the ownership history of each queue.
-func OwnersOf(l *Snapshot) Owners {
+func OwnersOf(snap *Snapshot) Owners {
 	out := Owners{}
-	if l.NoTrail != "" {
-		out.Answer = l.noTrail("owners")
+	if snap.NoTrail != "" {
+		out.Answer = snap.noTrail("owners")
 		return out
 	}
-	if l.shared() || l.Group.Model == broadcasting {
+	if snap.shared() || snap.Group.Model == broadcasting {
 		out.Answer = newSentence("owners-shared")
 		return out
 	}
-	h := history{l: l, left: map[string][]int64{}, arrived: map[trail.QueueRef][]trail.ArrivedStep{},
-		owners: l.owners(), online: l.online()}
-	for i := range l.Work.Changes {
-		if c := &l.Work.Changes[i]; c.Code() == trail.ConsumerLeft {
+	h := history{snap: snap, left: map[string][]int64{}, arrived: map[trail.QueueRef][]trail.ArrivedStep{},
+		owners: snap.owners(), online: snap.online()}
+	for i := range snap.Work.Changes {
+		if c := &snap.Work.Changes[i]; c.Code() == trail.ConsumerLeft {
 			h.left[c.Client] = append(h.left[c.Client], c.AtMicros)
 		}
 	}
-	for _, a := range l.Work.Arrived {
+	for _, a := range snap.Work.Arrived {
 		h.arrived[a.QueueRef] = append(h.arrived[a.QueueRef], a)
 	}
 	pops := map[string]bool{} // earlier pop consumers owned no queues
-	for i := range l.Work.Members {
-		pops[l.Work.Members[i].Client] = l.Work.Members[i].Protocol == byGRPC
+	for i := range snap.Work.Members {
+		pops[snap.Work.Members[i].Client] = snap.Work.Members[i].Protocol == byGRPC
 	}
-	owned := slices.DeleteFunc(slices.Clone(l.Work.Taken),
+	owned := slices.DeleteFunc(slices.Clone(snap.Work.Taken),
 		func(t trail.TakenStep) bool { return t.Client == "" || pops[t.Client] })
 	for _, taken := range byQueue(owned) {
 		if !isRetry(taken[0].Topic) {
 			out.Queues = append(out.Queues, h.queue(taken))
 		}
 	}
-	for i := range l.Group.Queues {
-		h.untouched(&out, &l.Group.Queues[i])
+	for i := range snap.Group.Queues {
+		h.addIdleQueue(&out, &snap.Group.Queues[i])
 	}
-	out.Answer = h.answer(out.Queues)
+	out.Answer = h.summarize(out.Queues)
 	slices.SortStableFunc(out.Queues, func(a, b QueueOwners) int {
 		return cmp.Or(cmp.Compare(b.gaps(), a.gaps()), cmp.Compare(b.Changes, a.Changes), cmp.Compare(b.Lag, a.Lag),
 			compareRefs(a.Queue, b.Queue))
@@ -110,7 +110,7 @@ func byQueue(all []trail.TakenStep) (parts [][]trail.TakenStep) {
 }
 
 type history struct {
-	l       *Snapshot
+	snap    *Snapshot
 	left    map[string][]int64 // when each consumer left, in microseconds
 	arrived map[trail.QueueRef][]trail.ArrivedStep
 	owners  map[trail.QueueRef]string // current owners
@@ -119,8 +119,8 @@ type history struct {
 
 func (h *history) queue(taken []trail.TakenStep) QueueOwners {
 	out := QueueOwners{Queue: taken[0].QueueRef}
-	for i := range h.l.Group.Queues {
-		if q := &h.l.Group.Queues[i]; refOf(q) == out.Queue {
+	for i := range h.snap.Group.Queues {
+		if q := &h.snap.Group.Queues[i]; refOf(q) == out.Queue {
 			out.Lag = q.Lag
 		}
 	}
@@ -129,21 +129,22 @@ func (h *history) queue(taken []trail.TakenStep) QueueOwners {
 		if t.Client != last.Client || h.leftWithin(last.Client, last.ToMicros, t.FirstMicros) > 0 {
 			if last.Client != "" {
 				out.Changes++
-				out.close(h, last, end, t.FirstMicros)
+				out.endSpan(h, last, end, t.FirstMicros)
 			}
 			last = Span{Client: t.Client, FromMicros: t.FirstMicros}
 		}
 		last.ToMicros, end = max(last.ToMicros, t.LastMicros), max(end, t.To)
 	}
-	out.last(h, last, end)
+	out.addNewestSpan(h, last, end)
 	out.Spans = out.Spans[max(0, len(out.Spans)-maxSpans):]
 	return out
 }
 
-// close ends a span. If messages waited until the next delivery, it adds a span without an owner.
-func (q *QueueOwners) close(h *history, last Span, end, next int64) {
+// endSpan appends a finished span. If messages waited until the next delivery, it also appends a span without an
+// owner.
+func (q *QueueOwners) endSpan(h *history, last Span, end, next int64) {
 	q.Spans = append(q.Spans, last)
-	if first, waiting := h.waiting(q.Queue, end, next); waiting > 0 {
+	if first, waiting := h.countWaiting(q.Queue, end, next); waiting > 0 {
 		from := max(first, last.ToMicros)
 		if next-from >= minGap {
 			q.Spans = append(q.Spans, Span{FromMicros: from, ToMicros: next, Waiting: waiting})
@@ -151,47 +152,47 @@ func (q *QueueOwners) close(h *history, last Span, end, next int64) {
 	}
 }
 
-// last adds the newest span, which lasts until the end of the range if its owner is still online.
-func (q *QueueOwners) last(h *history, last Span, end int64) {
-	left := h.leftWithin(last.Client, last.ToMicros, h.l.ToMicros)
+// addNewestSpan appends the newest span, which lasts until the end of the range if its owner is still online.
+func (q *QueueOwners) addNewestSpan(h *history, last Span, end int64) {
+	left := h.leftWithin(last.Client, last.ToMicros, h.snap.ToMicros)
 	_, here := slices.BinarySearch(h.online, last.Client)
 	switch {
-	case h.l.Current() && h.owners[q.Queue] == last.Client, left == 0 && here && h.owners[q.Queue] == "":
-		last.ToMicros = h.l.ToMicros
+	case h.snap.Current() && h.owners[q.Queue] == last.Client, left == 0 && here && h.owners[q.Queue] == "":
+		last.ToMicros = h.snap.ToMicros
 		q.Spans = append(q.Spans, last)
 	case left > 0 || !here:
-		q.close(h, last, end, h.l.ToMicros)
+		q.endSpan(h, last, end, h.snap.ToMicros)
 	default: // the new owner has not received anything yet
 		q.Spans = append(q.Spans, last)
 	}
 }
 
-// untouched adds a queue that had no deliveries in the range.
-func (h *history) untouched(out *Owners, q *inspect.GroupQueue) {
+// addIdleQueue adds a queue that had no deliveries in the range.
+func (h *history) addIdleQueue(out *Owners, q *inspect.GroupQueue) {
 	ref := refOf(q)
 	known := slices.ContainsFunc(out.Queues, func(o QueueOwners) bool { return o.Queue == ref })
-	if known || isRetry(q.Topic) || !subscribes(&h.l.Group, q.Topic) {
+	if known || isRetry(q.Topic) || !subscribes(&h.snap.Group, q.Topic) {
 		return
 	}
 	one := QueueOwners{Queue: ref, Lag: q.Lag}
 	owner := h.owners[ref]
-	if owner != "" && h.l.Current() {
-		one.Spans = []Span{{Client: owner, FromMicros: max(h.l.FromMicros, h.connected(owner)),
-			ToMicros: h.l.ToMicros}}
+	if owner != "" && h.snap.Current() {
+		one.Spans = []Span{{Client: owner, FromMicros: max(h.snap.FromMicros, h.connected(owner)),
+			ToMicros: h.snap.ToMicros}}
 	}
-	if owner == "" && q.Lag > 0 && h.l.Current() {
-		since, _ := h.waiting(ref, q.Max-q.Lag, h.l.ToMicros) // 0 if they arrived before the range
-		since = max(since, h.l.FromMicros)
-		if h.l.ToMicros-since > joinMillis*1000 {
-			one.Spans = []Span{{FromMicros: since, ToMicros: h.l.ToMicros, Waiting: q.Lag}}
+	if owner == "" && q.Lag > 0 && h.snap.Current() {
+		since, _ := h.countWaiting(ref, q.Max-q.Lag, h.snap.ToMicros) // 0 if they arrived before the range
+		since = max(since, h.snap.FromMicros)
+		if h.snap.ToMicros-since > joinMillis*1000 {
+			one.Spans = []Span{{FromMicros: since, ToMicros: h.snap.ToMicros, Waiting: q.Lag}}
 		}
 	}
 	out.Queues = append(out.Queues, one)
 }
 
 func (h *history) connected(client string) int64 {
-	for i := range h.l.Group.Members {
-		if m := &h.l.Group.Members[i]; m.ClientID == client {
+	for i := range h.snap.Group.Members {
+		if m := &h.snap.Group.Members[i]; m.ClientID == client {
 			return m.ConnectedAt * 1000
 		}
 	}
@@ -207,9 +208,9 @@ func (h *history) leftWithin(client string, from, to int64) int64 {
 	return 0
 }
 
-// waiting counts the messages from offset end on that were stored before a time, and estimates when the first was
-// stored.
-func (h *history) waiting(ref trail.QueueRef, end, before int64) (first, count int64) {
+// countWaiting counts the messages at or after offset end that were stored before the given time, and estimates when
+// the first of them was stored.
+func (h *history) countWaiting(ref trail.QueueRef, end, before int64) (first, count int64) {
 	for _, a := range h.arrived[ref] {
 		if a.To <= end || a.AtMicros >= before {
 			continue
@@ -217,7 +218,7 @@ func (h *history) waiting(ref trail.QueueRef, end, before int64) (first, count i
 		if first == 0 {
 			first = min(a.LastStore, before)
 			if a.From >= end {
-				first = min(max(a.AtMicros, h.l.FromMicros), before)
+				first = min(max(a.AtMicros, h.snap.FromMicros), before)
 			}
 		}
 		if a.LastStore < before {
@@ -236,8 +237,9 @@ func (q *QueueOwners) gaps() (micros int64) {
 	return micros
 }
 
-// answer summarizes the recorded history. It names no cause, and makes no claim if the trail has a gap in the range.
-func (h *history) answer(queues []QueueOwners) Sentence {
+// summarize describes the recorded history in one sentence. It names no cause, and makes no claim if the trail has a
+// gap in the range.
+func (h *history) summarize(queues []QueueOwners) Sentence {
 	gaps, longest, changes := 0, int64(0), 0
 	for i := range queues {
 		changes += queues[i].Changes
@@ -247,7 +249,7 @@ func (h *history) answer(queues []QueueOwners) Sentence {
 	}
 	pairs := []any{"gaps", gaps, "time", longest, "queues", len(queues), "changes", changes}
 	switch {
-	case len(h.l.Work.Holes) > 0:
+	case len(h.snap.Work.Holes) > 0:
 		return newSentence("owners-incomplete")
 	case gaps > 0:
 		return newSentence("owners-gaps", pairs...)

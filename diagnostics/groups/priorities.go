@@ -14,13 +14,13 @@ const minWait = second
 
 // overtaken names the priority that has waited longest while the trail shows deliveries of higher ones. The sentence is
 // empty if there is none.
-func overtaken(l *Snapshot) Sentence {
-	if !l.Current() {
+func overtaken(snap *Snapshot) Sentence {
+	if !snap.Current() {
 		return Sentence{}
 	}
 	var waiting []*inspect.GroupQueue
-	for i := range l.Group.Queues {
-		if q := &l.Group.Queues[i]; q.ReadySince > 0 && l.NowMicros-q.ReadySince*1000 >= minWait {
+	for i := range snap.Group.Queues {
+		if q := &snap.Group.Queues[i]; q.ReadySince > 0 && snap.NowMicros-q.ReadySince*1000 >= minWait {
 			waiting = append(waiting, q)
 		}
 	}
@@ -29,7 +29,7 @@ func overtaken(l *Snapshot) Sentence {
 			b.ReadySince)
 	})
 	for _, q := range waiting {
-		if s := l.overtaken(q); s.Code != "" {
+		if s := snap.overtaken(q); s.Code != "" {
 			return s
 		}
 	}
@@ -38,15 +38,15 @@ func overtaken(l *Snapshot) Sentence {
 
 // overtaken names the higher priorities that were delivered while the first message of q waited. Retries rank below
 // all priorities.
-func (l *Snapshot) overtaken(q *inspect.GroupQueue) Sentence {
-	topic, retry := strings.CutPrefix(q.Topic, inspect.PopRetryPrefix(l.Group.Name))
-	order := l.Priorities[topic]
+func (snap *Snapshot) overtaken(q *inspect.GroupQueue) Sentence {
+	topic, retry := strings.CutPrefix(q.Topic, inspect.PopRetryPrefix(snap.Group.Name))
+	order := snap.Priorities[topic]
 	if order == "" {
 		return Sentence{}
 	}
 	var others []int32
-	for i := range l.Work.Deliveries {
-		d := &l.Work.Deliveries[i]
+	for i := range snap.Work.Deliveries {
+		d := &snap.Work.Deliveries[i]
 		if d.Topic == topic && d.Broker == q.Broker && d.SentMicros > q.ReadySince*1000 && d.Messages > 0 &&
 			(retry || verdict.Before(order, d.QueueID, q.QueueID)) {
 			others = append(others, d.QueueID)
@@ -60,5 +60,5 @@ func (l *Snapshot) overtaken(q *inspect.GroupQueue) Sentence {
 		code = "help-priority-retry"
 	}
 	return newSentence(code, "topic", topic, "priority", q.QueueID, "time",
-		l.NowMicros-q.ReadySince*1000, "others", verdict.Priorities(others))
+		snap.NowMicros-q.ReadySince*1000, "others", verdict.Priorities(others))
 }

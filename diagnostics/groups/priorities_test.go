@@ -39,9 +39,9 @@ func TestOvertakenPriority(t *testing.T) {
 		"no deliveries since":        {[]inspect.GroupQueue{queue("alarms", 0, 4)}, inspect.HighestFirst, ""},
 		"a topic without priorities": {[]inspect.GroupQueue{queue("alarms", 0, 40)}, "", ""},
 	} {
-		l := &Snapshot{Group: inspect.Group{Name: "g", Queues: c.queues}, NowMicros: now, ToMicros: now,
+		snap := &Snapshot{Group: inspect.Group{Name: "g", Queues: c.queues}, NowMicros: now, ToMicros: now,
 			Priorities: map[string]string{"alarms": c.order}, Work: trail.GroupWork{Deliveries: all}}
-		if got := overtaken(l); got.Text != c.want {
+		if got := overtaken(snap); got.Text != c.want {
 			t.Errorf("%s: %q", name, got.Text)
 		}
 	}

@@ -23,7 +23,7 @@ type Sentence struct {
 	Fields map[string]string `json:"fields"`
 	// Values holds the same values, formatted in English.
 	Values map[string]string `json:"values"`
-	// Finding is the code of the finding whose title or next step Text is, if any.
+	// Finding is the code of the finding that this sentence quotes, if any.
 	Finding string `json:"finding,omitempty"`
 	// Tab is the tab of the group's page that has the evidence, if any: queues, members, subscriptions or check.
 	Tab string `json:"tab,omitempty"`
@@ -58,7 +58,7 @@ const nextField = "next"
 func quote(code string, f *findings.Finding) Sentence {
 	s := Sentence{Code: code, Finding: f.Code, Tab: onMembers, Fields: map[string]string{}}
 	maps.Copy(s.Fields, f.Values)
-	delete(s.Fields, "tag") // only evidence names it, and not every user may see it
+	delete(s.Fields, "tag") // some users may not see the tag, and only evidence needs it
 	template := f.Code
 	if code == findingNext {
 		s.Fields[nextField], template = f.Next.Code, f.Next.Code
@@ -69,7 +69,7 @@ func quote(code string, f *findings.Finding) Sentence {
 }
 
 // Localize implements catalog.Localizer. A stored sentence whose code no longer exists keeps its English text.
-func (s *Sentence) Localize(l catalog.Locale) {
+func (s *Sentence) Localize(snap catalog.Locale) {
 	fields := s.Fields
 	if len(fields) == 0 {
 		fields = s.Values // the catalog inserts formatted values unchanged
@@ -77,13 +77,13 @@ func (s *Sentence) Localize(l catalog.Locale) {
 	switch {
 	case s.Finding != "":
 		f := findings.Finding{Code: s.Finding, Values: fields, Next: findings.Statement{Code: fields[nextField]}}
-		f.Localize(l)
+		f.Localize(snap)
 		s.Text = f.Title
 		if s.Code == findingNext {
 			s.Text = f.Next.Text
 		}
 	case Section.Has(s.Code):
-		s.Text = Section.Text(l, s.Code, fields)
+		s.Text = Section.Text(snap, s.Code, fields)
 	}
 }
 

@@ -27,68 +27,68 @@ const commitEvery = 5 * second
 // run simulates the workers and returns the snapshot that the trail would produce.
 func run(seconds int64, all ...worker) *Snapshot {
 	to := start + seconds*second
-	l := &Snapshot{FromMicros: start, ToMicros: to, NowMicros: to, StepMicros: 10 * second}
-	l.Group = inspect.Group{Name: "billing", Online: true, Model: "CLUSTERING", ConsumeType: "CONSUME_PASSIVELY",
+	snap := &Snapshot{FromMicros: start, ToMicros: to, NowMicros: to, StepMicros: 10 * second}
+	snap.Group = inspect.Group{Name: "billing", Online: true, Model: "CLUSTERING", ConsumeType: "CONSUME_PASSIVELY",
 		Subscriptions: []inspect.Subscription{{Topic: "orders", Type: "TAG", Expression: "*"}}, Consistent: true,
 		ConsumeEnable: true}
-	l.Work.WorkMicros, l.Work.SampleMicros = start, start
+	snap.Work.WorkMicros, snap.Work.SampleMicros = start, start
 	for i := range all {
-		l.add(&all[i])
+		snap.add(&all[i])
 	}
-	slices.SortStableFunc(l.Work.Deliveries,
+	slices.SortStableFunc(snap.Work.Deliveries,
 		func(a, b trail.Delivery) int { return cmp.Compare(a.SentMicros, b.SentMicros) })
-	slices.SortStableFunc(l.Work.Settlements,
+	slices.SortStableFunc(snap.Work.Settlements,
 		func(a, b trail.Settlement) int { return cmp.Compare(a.AtMicros, b.AtMicros) })
-	l.steps()
-	return l
+	snap.steps()
+	return snap
 }
 
 // steps aggregates deliveries, settlements and arrivals by queue and step, as the store does. A message arrives at the
 // time of its delivery.
-func (l *Snapshot) steps() {
+func (snap *Snapshot) steps() {
 	taken, arrived, settled := map[trail.TakenStep]int{}, map[trail.ArrivedStep]int{}, map[trail.SettledStep]int{}
-	for _, d := range l.Work.Deliveries {
+	for _, d := range snap.Work.Deliveries {
 		ref := trail.QueueRef{Broker: d.Broker, Topic: d.Topic, QueueID: d.QueueID}
-		at := d.SentMicros / l.StepMicros * l.StepMicros
+		at := d.SentMicros / snap.StepMicros * snap.StepMicros
 		k := trail.TakenStep{QueueRef: ref, AtMicros: at, Client: d.Client}
 		i, ok := taken[k]
 		if !ok {
-			i = len(l.Work.Taken)
+			i = len(snap.Work.Taken)
 			taken[k] = i
 			k.FirstMicros = d.SentMicros
-			l.Work.Taken = append(l.Work.Taken, k)
+			snap.Work.Taken = append(snap.Work.Taken, k)
 		}
-		l.Work.Taken[i].LastMicros, l.Work.Taken[i].To = d.SentMicros, d.To
+		snap.Work.Taken[i].LastMicros, snap.Work.Taken[i].To = d.SentMicros, d.To
 		a := trail.ArrivedStep{QueueRef: ref, AtMicros: at}
 		i, ok = arrived[a]
 		if !ok {
-			i = len(l.Work.Arrived)
+			i = len(snap.Work.Arrived)
 			arrived[a] = i
 			a.From = d.From
-			l.Work.Arrived = append(l.Work.Arrived, a)
+			snap.Work.Arrived = append(snap.Work.Arrived, a)
 		}
-		l.Work.Arrived[i].To, l.Work.Arrived[i].LastStore = d.To, d.SentMicros
+		snap.Work.Arrived[i].To, snap.Work.Arrived[i].LastStore = d.To, d.SentMicros
 	}
-	for _, s := range l.Work.Settlements {
+	for _, s := range snap.Work.Settlements {
 		k := trail.SettledStep{QueueRef: trail.QueueRef{Broker: s.Broker, Topic: s.Topic, QueueID: s.QueueID},
-			AtMicros: s.AtMicros / l.StepMicros * l.StepMicros}
+			AtMicros: s.AtMicros / snap.StepMicros * snap.StepMicros}
 		i, ok := settled[k]
 		if !ok {
-			i = len(l.Work.Settled)
+			i = len(snap.Work.Settled)
 			settled[k] = i
 			k.From = s.From
-			l.Work.Settled = append(l.Work.Settled, k)
+			snap.Work.Settled = append(snap.Work.Settled, k)
 		}
-		l.Work.Settled[i].To = s.To
-		l.Work.Settled[i].Acknowledged += uint64(s.To - s.From)
+		snap.Work.Settled[i].To = s.To
+		snap.Work.Settled[i].Acknowledged += uint64(s.To - s.From)
 	}
-	slices.SortStableFunc(l.Work.Taken,
+	slices.SortStableFunc(snap.Work.Taken,
 		func(a, b trail.TakenStep) int {
 			return cmp.Or(compareRefs(a.QueueRef, b.QueueRef), cmp.Compare(a.FirstMicros, b.FirstMicros))
 		})
 }
 
-func (l *Snapshot) add(w *worker) {
+func (snap *Snapshot) add(w *worker) {
 	work := trail.MemberWork{Client: w.id, Addr: "10.0.0.1:1", Language: "JAVA", Version: "V5_3_2",
 		Protocol: "remoting"}
 	if w.pops {
@@ -106,17 +106,17 @@ func (l *Snapshot) add(w *worker) {
 			offset++
 		}
 		if offset > committed {
-			l.settle(w, committed, offset, at)
+			snap.settle(w, committed, offset, at)
 			work.Acknowledged += uint64(offset - committed)
 			committed = offset
 		}
 	}
-	for i := int64(0); start+i*w.every < l.ToMicros; i++ {
+	for i := int64(0); start+i*w.every < snap.ToMicros; i++ {
 		at := start + i*w.every
 		for ; nextCommit < at; nextCommit += commitEvery {
 			commit(nextCommit)
 		}
-		l.Work.Deliveries = append(l.Work.Deliveries, trail.Delivery{Broker: "broker-a", Topic: "orders",
+		snap.Work.Deliveries = append(snap.Work.Deliveries, trail.Delivery{Broker: "broker-a", Topic: "orders",
 			QueueID: w.queue, From: i, To: i + 1, Client: w.id, Protocol: work.Protocol, SentMicros: at, Messages: 1})
 		work.Taken++
 		thread := 0
@@ -127,30 +127,30 @@ func (l *Snapshot) add(w *worker) {
 		}
 		end := max(free[thread], at) + w.micros
 		if w.stuckAt > 0 && at >= start+w.stuckAt {
-			end = l.ToMicros + 1
+			end = snap.ToMicros + 1
 		}
 		free[thread], done = end, append(done, end)
-		if w.pops && end <= l.ToMicros {
-			l.settle(w, i, i+1, end)
+		if w.pops && end <= snap.ToMicros {
+			snap.settle(w, i, i+1, end)
 			work.Acknowledged++
 		}
 		commit(at + 1000)
 	}
-	l.Work.Members = append(l.Work.Members, work)
-	l.Group.Members = append(l.Group.Members, inspect.Member{ClientID: w.id, Addr: work.Addr, Language: "JAVA",
-		Version: "V5_3_2", ConnectedAt: start/1000 - 3600_000, ConsumeType: l.Group.ConsumeType, Model: "CLUSTERING",
-		Subscriptions: l.Group.Subscriptions})
+	snap.Work.Members = append(snap.Work.Members, work)
+	snap.Group.Members = append(snap.Group.Members, inspect.Member{ClientID: w.id, Addr: work.Addr, Language: "JAVA",
+		Version: "V5_3_2", ConnectedAt: start/1000 - 3600_000, ConsumeType: snap.Group.ConsumeType, Model: "CLUSTERING",
+		Subscriptions: snap.Group.Subscriptions})
 	q := inspect.GroupQueue{Broker: "broker-a", Topic: "orders", QueueID: w.queue, Max: int64(len(done)),
 		Committed: committed, Lag: int64(len(done)) - committed, InFlight: int64(len(done)) - committed, Client: w.id,
-		LastPull: l.ToMicros / 1000}
+		LastPull: snap.ToMicros / 1000}
 	if w.pops {
 		q.LastPull = 0
 	}
-	l.Group.Queues = append(l.Group.Queues, q)
-	l.Group.LagMessages += q.Lag
+	snap.Group.Queues = append(snap.Group.Queues, q)
+	snap.Group.LagMessages += q.Lag
 }
 
-func (l *Snapshot) settle(w *worker, from, to, at int64) {
-	l.Work.Settlements = append(l.Work.Settlements, trail.Settlement{Broker: "broker-a", Topic: "orders",
+func (snap *Snapshot) settle(w *worker, from, to, at int64) {
+	snap.Work.Settlements = append(snap.Work.Settlements, trail.Settlement{Broker: "broker-a", Topic: "orders",
 		QueueID: w.queue, From: from, To: to, Outcome: acknowledged, Client: w.id, AtMicros: at})
 }

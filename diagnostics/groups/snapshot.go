@@ -54,39 +54,39 @@ const (
 	byGRPC       = "grpc" // all gRPC consumers use pop
 )
 
-// Current reports whether the range reaches the present, so that the brokers' state belongs to its end.
-func (l *Snapshot) Current() bool { return l.NowMicros-l.ToMicros < 60*second }
+// Current reports whether the range ends within the last minute, in which case the brokers' state describes its end.
+func (snap *Snapshot) Current() bool { return snap.NowMicros-snap.ToMicros < 60*second }
 
 // noTrail returns the sentence with the given code prefix that explains why Work is missing.
-func (l *Snapshot) noTrail(prefix string) Sentence {
-	if l.TrailOff {
+func (snap *Snapshot) noTrail(prefix string) Sentence {
+	if snap.TrailOff {
 		return newSentence(prefix + "-trail-off")
 	}
-	return newSentence(prefix+"-untold", "reason", l.NoTrail)
+	return newSentence(prefix+"-untold", "reason", snap.NoTrail)
 }
 
 const second = int64(1_000_000)
 
 // shared reports whether the consumers use pop, and so share all queues instead of owning some. All gRPC consumers do.
 // The broker can also switch remoting consumers to pop, which their heartbeats do not show.
-func (l *Snapshot) shared() bool {
-	if !l.known {
-		l.known, l.pops = true, l.detectPop()
+func (snap *Snapshot) shared() bool {
+	if !snap.known {
+		snap.known, snap.pops = true, snap.detectPop()
 	}
-	return l.pops
+	return snap.pops
 }
 
-func (l *Snapshot) detectPop() bool {
-	if l.Group.ConsumeType == popping {
+func (snap *Snapshot) detectPop() bool {
+	if snap.Group.ConsumeType == popping {
 		return true
 	}
-	for i := range l.Group.Members {
-		if strings.Contains(l.Group.Members[i].Version, ".") { // gRPC clients report 5.1.4, remoting clients V5_3_2
+	for i := range snap.Group.Members {
+		if strings.Contains(snap.Group.Members[i].Version, ".") { // gRPC clients report 5.1.4, remoting clients V5_3_2
 			return true
 		}
 	}
-	online, newest := l.online(), trail.MemberWork{}
-	for _, m := range l.Work.Members {
+	online, newest := snap.online(), trail.MemberWork{}
+	for _, m := range snap.Work.Members {
 		if _, here := slices.BinarySearch(online, m.Client); here && m.Protocol == byGRPC {
 			return true
 		}
@@ -94,15 +94,15 @@ func (l *Snapshot) detectPop() bool {
 			newest = m
 		}
 	}
-	return len(online) == 0 && newest.Protocol == byGRPC || l.alternate()
+	return len(online) == 0 && newest.Protocol == byGRPC || snap.alternate()
 }
 
 // alternate reports whether remoting consumers take turns on the same queues, which indicates pop. With pull, the
 // owner changes only in a rebalance and receives many deliveries in between.
-func (l *Snapshot) alternate() bool {
+func (snap *Snapshot) alternate() bool {
 	last, turns, pulled := map[trail.QueueRef]string{}, 0, 0
-	for i := range l.Work.Deliveries {
-		d := &l.Work.Deliveries[i]
+	for i := range snap.Work.Deliveries {
+		d := &snap.Work.Deliveries[i]
 		if d.Protocol == byGRPC {
 			continue
 		}
@@ -123,16 +123,16 @@ func refOf(q *inspect.GroupQueue) trail.QueueRef {
 }
 
 // online returns the sorted, distinct client IDs of the online consumers.
-func (l *Snapshot) online() []string { return l.Group.ClientIDs() }
+func (snap *Snapshot) online() []string { return snap.Group.ClientIDs() }
 
 // owners returns the current owner of each queue, according to the brokers' state.
-func (l *Snapshot) owners() map[trail.QueueRef]string {
-	online, owners := l.online(), map[trail.QueueRef]string{}
-	if l.shared() {
+func (snap *Snapshot) owners() map[trail.QueueRef]string {
+	online, owners := snap.online(), map[trail.QueueRef]string{}
+	if snap.shared() {
 		return owners
 	}
-	for i := range l.Group.Queues {
-		q := &l.Group.Queues[i]
+	for i := range snap.Group.Queues {
+		q := &snap.Group.Queues[i]
 		if _, here := slices.BinarySearch(online, q.Client); here && q.LastPull > 0 {
 			owners[refOf(q)] = q.Client
 		}
@@ -140,11 +140,11 @@ func (l *Snapshot) owners() map[trail.QueueRef]string {
 	return owners
 }
 
-// queuesOfTopic returns the largest number of queues among the group's topics. No more consumers than that have work.
-func (l *Snapshot) queuesOfTopic() int {
+// queuesOfTopic returns the largest number of queues among the group's topics. Consumers beyond that number stay idle.
+func (snap *Snapshot) queuesOfTopic() int {
 	most, of := 0, map[string]int{}
-	for i := range l.Group.Queues {
-		if q := &l.Group.Queues[i]; !isRetry(q.Topic) && subscribes(&l.Group, q.Topic) {
+	for i := range snap.Group.Queues {
+		if q := &snap.Group.Queues[i]; !isRetry(q.Topic) && subscribes(&snap.Group, q.Topic) {
 			of[q.Topic]++
 			most = max(most, of[q.Topic])
 		}

@@ -40,7 +40,7 @@ func SilentTopics(g *inspect.Group, all []inspect.Topic) (silent []Topic) {
 		}
 		for k := range all {
 			other := &all[k]
-			if !other.System && other.Messages > t.SimilarMessages && journey.Nearly(s.Topic, other.Name) {
+			if !other.System && other.Messages > t.SimilarMessages && journey.SimilarNames(s.Topic, other.Name) {
 				t.Similar, t.SimilarMessages = other.Name, other.Messages
 			}
 		}
@@ -101,26 +101,26 @@ func (t *Topic) describe(nowMicros int64) []Sentence {
 }
 
 // silentNotes describes the empty and missing topics, starting with those whose name may be misspelled.
-func (l *Snapshot) silentNotes() (notes []Sentence) {
-	topics := slices.Clone(l.Silent)
+func (snap *Snapshot) silentNotes() (notes []Sentence) {
+	topics := slices.Clone(snap.Silent)
 	slices.SortStableFunc(topics, func(a, b Topic) int { return cmp.Compare(b.SimilarMessages, a.SimilarMessages) })
 	for i := range topics[:min(len(topics), maxNames)] {
-		notes = append(notes, topics[i].describe(l.NowMicros)...)
+		notes = append(notes, topics[i].describe(snap.NowMicros)...)
 	}
 	return notes
 }
 
-// topics looks for subscriptions to empty or missing topics. An empty topic may just be new, so it is a problem only
+// checkTopics looks for subscriptions to empty or missing topics. An empty topic may just be new, so it is a problem only
 // if another topic has a similar name.
-func (c *checker) topics() {
+func (c *checker) checkTopics() {
 	n := int64(0)
 	var found, next Sentence
-	for i := range c.l.Silent {
-		t := &c.l.Silent[i]
+	for i := range c.snap.Silent {
+		t := &c.snap.Silent[i]
 		if !t.Missing && t.Similar == "" {
 			continue
 		}
-		sentences := t.describe(c.l.NowMicros)
+		sentences := t.describe(c.snap.NowMicros)
 		if n == 0 || next.Code == "" && len(sentences) > 1 {
 			found = sentences[0]
 			if len(sentences) > 1 {

@@ -39,16 +39,16 @@ func TestEmptyAndMissingTopics(t *testing.T) {
 		reads := []inspect.Subscription{{Topic: topic, Type: "TAG", Expression: "*"}}
 		g := inspect.Group{Name: "invoices", Subscriptions: reads, ConsumeEnable: true, Consistent: true,
 			Members: []inspect.Member{{ClientID: "a", ConnectedAt: (start + 5400*second) / 1000, Subscriptions: reads}}}
-		l := &Snapshot{Group: g, NowMicros: now, ToMicros: now, FromMicros: start, Silent: SilentTopics(&g, all)}
-		SetTopicTimes(l.Silent, events)
+		snap := &Snapshot{Group: g, NowMicros: now, ToMicros: now, FromMicros: start, Silent: SilentTopics(&g, all)}
+		SetTopicTimes(snap.Silent, events)
 		var told []string
-		for _, n := range HelpOf(l, Flow{}).Notes {
+		for _, n := range HelpOf(snap, Flow{}).Notes {
 			told = append(told, n.Text)
 		}
 		if got := strings.Join(told, " "); got != x.text {
 			t.Errorf("%s: got %q, want %q", topic, got, x.text)
 		}
-		for _, item := range Check(l).Items {
+		for _, item := range Check(snap).Items {
 			if item.Code == ItemTopics && item.Verdict != x.check {
 				t.Errorf("%s: %s", topic, fmt.Sprint(item))
 			}

@@ -24,7 +24,7 @@ type Stop struct {
 	// AtMicros is when the message was stored or rejected.
 	AtMicros  int64  `json:"atMicros"`
 	GapMicros int64  `json:"gapMicros"` // since the previous stop; 0 for the first
-	ID        string `json:"id"`        // empty for a rejection; several stops can have the same
+	ID        string `json:"id"`        // empty for a rejection; several stops can share an ID
 	// Broker is the broker group that stored the message.
 	Broker string `json:"broker"`
 	// Topic is the topic that it was sent to.
@@ -36,15 +36,15 @@ type Stop struct {
 	Producer string `json:"producer"` // client ID
 	Copies   int    `json:"copies"`   // stored copies, including retries and dead letters
 	Text     string `json:"text"`     // the reason for a rejection
-	// Judged reports whether Verdicts is complete. It is false for older stops, whose fate is not looked up.
+	// Judged reports whether Verdicts is complete. It is false for older stops, whose verdicts are not looked up.
 	Judged bool `json:"judged"`
-	// Verdicts holds the message's fate in each consumer group.
+	// Verdicts holds the message's state in each consumer group.
 	Verdicts []verdict.Verdict `json:"verdicts"`
 
 	first trail.Message
 }
 
-// Judge takes the stop's verdicts from those of all sends of its message ID.
+// Judge sets the stop's verdicts, selecting them from the verdicts for all sends of its message ID.
 func (s *Stop) Judge(sends []verdict.Send, verdicts []verdict.Verdict, c *trail.Coverage) {
 	for i := range sends {
 		if !slices.ContainsFunc(sends[i].Copies(), func(m trail.Message) bool {
@@ -115,7 +115,7 @@ func (j *Journey) Annotate(topics []inspect.Topic, c *trail.Coverage, nowMicros 
 	j.findDuplicates()
 	j.findOvertaking(nowMicros)
 	if c.CurrentState("").Holds() {
-		j.notRead(topics)
+		j.findUnreadTopics(topics)
 	}
 }
 

@@ -94,7 +94,7 @@ func TestNamesThatAreNearlyTheSame(t *testing.T) {
 		{"orders-v1", "orders-v2", false}, {"orders", "orders2", false}, {"a", "b", false}, {"cart", "card", false},
 		{"orders", "invoices", false}, {"--", "__", false},
 	} {
-		if Nearly(c.a, c.b) != c.want || Nearly(c.b, c.a) != c.want {
+		if SimilarNames(c.a, c.b) != c.want || SimilarNames(c.b, c.a) != c.want {
 			t.Errorf("%s and %s: %v expected", c.a, c.b, c.want)
 		}
 	}

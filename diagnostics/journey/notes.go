@@ -12,14 +12,14 @@ import (
 
 // A Note is a sentence about stops. Text is rendered from Code and Values.
 type Note struct {
-	// sent-twice, sent-twice-late, bodies-unknown, overtaken, not-read or nearly-named; of a summary: counted, at-least
-	// or uncounted
+	// Code is sent-twice, sent-twice-late, bodies-unknown, overtaken, not-read or nearly-named. For a summary it is
+	// counted, at-least or uncounted.
 	Code string `json:"code"`
 	// Text is the rendered sentence.
 	Text string `json:"text"`
 	// Values holds the fields that the text is rendered from.
 	Values map[string]string `json:"values"`
-	IDs    []string          `json:"ids"` // of the messages that it is about
+	IDs    []string          `json:"ids"` // IDs of the messages that the note is about
 }
 
 // Localize implements catalog.Localizer.
@@ -31,26 +31,26 @@ func (j *Journey) note(code string, ids []string, pairs ...any) {
 	j.Notes = append(j.Notes, n)
 }
 
-// notRead finds topics that no group reads, and those that are called almost the same.
-func (j *Journey) notRead(topics []inspect.Topic) {
+// findUnreadTopics notes each topic that no group reads, and suggests similarly named topics that do have readers.
+func (j *Journey) findUnreadTopics(topics []inspect.Topic) {
 	groups := map[string]int{}
 	for i := range topics {
 		groups[topics[i].Name] = len(topics[i].Groups)
 	}
-	told := map[string]bool{}
+	noted := map[string]bool{}
 	for i := range j.Stops {
 		s := &j.Stops[i]
-		if n, there := groups[s.Topic]; told[s.Topic] || there && n > 0 || s.Topic == "" {
+		if n, exists := groups[s.Topic]; noted[s.Topic] || exists && n > 0 || s.Topic == "" {
 			continue
 		}
-		told[s.Topic] = true
+		noted[s.Topic] = true
 		ids := []string{}
 		if s.ID != "" {
 			ids = append(ids, s.ID)
 		}
 		notes := len(j.Notes)
 		for k := range topics {
-			if t := &topics[k]; !t.System && len(t.Groups) > 0 && Nearly(s.Topic, t.Name) {
+			if t := &topics[k]; !t.System && len(t.Groups) > 0 && SimilarNames(s.Topic, t.Name) {
 				j.note("nearly-named", ids, append(readers(t.Groups), "topic", s.Topic, "other", t.Name)...)
 			}
 		}
@@ -73,18 +73,18 @@ func readers(groups []string) []any {
 		"readers", "phrase.named-and-more"}
 }
 
-// Nearly says that two names differ only in letter case, separators, or one letter.
-func Nearly(a, b string) bool {
+// SimilarNames reports whether two different names differ only in letter case, separators or one typo.
+func SimilarNames(a, b string) bool {
 	if a == b {
 		return false
 	}
-	x, y := bare(a), bare(b)
-	return x == y && x != "" || min(len(x), len(y)) >= nameShort && oneApart(x, y)
+	x, y := normalizeName(a), normalizeName(b)
+	return x == y && x != "" || min(len(x), len(y)) >= minTypoLength && oneTypoApart(x, y)
 }
 
-const nameShort = 5 // letters: of shorter names one letter more makes another word
+const minTypoLength = 5 // in shorter names, a one-letter difference is usually a different word
 
-func bare(name string) string {
+func normalizeName(name string) string {
 	return strings.Map(func(r rune) rune {
 		if !unicode.IsLetter(r) && !unicode.IsDigit(r) {
 			return -1
@@ -93,8 +93,9 @@ func bare(name string) string {
 	}, name)
 }
 
-// oneApart: one letter is another one, missing, or changed places with the next. Digits number things: v1 is not v2.
-func oneApart(a, b string) bool {
+// oneTypoApart reports whether a and b differ by one replaced, missing or transposed letter. Digits never count as
+// typos, because v1 and v2 are meant to differ.
+func oneTypoApart(a, b string) bool {
 	if len(a) > len(b) {
 		a, b = b, a
 	}

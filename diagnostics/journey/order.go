@@ -47,8 +47,8 @@ func inSendOrder(m *trail.Message) bool {
 	return m.Topic != "" && m.Timing == "" && m.Owner() == "" && m.Type != "priority" && m.Type != "lite"
 }
 
-// overtook returns the phrase for the step that later reached before earlier, or "". It uses only verdicts and times
-// that are proven, so a gap in the trail never produces a note.
+// overtook returns the phrase for the step (delivered or acknowledged) that the later message reached before the
+// earlier one, or "". It uses only proven verdicts and times, so a gap in the trail never produces a note.
 func overtook(earlier, later *verdict.Verdict, fifo bool, now int64) string {
 	margin := deliveryMargin
 	if fifo {

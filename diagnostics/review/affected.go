@@ -28,8 +28,8 @@ const (
 	// maxLookups limits the messages that one review reads by offset.
 	maxLookups   = 2_000_000
 	maxImpact    = 1000
-	queryRanges  = 100       // in one lookup
-	nearby       = 256       // offsets between two ranges that are read as one
+	queryRanges  = 100       // offset ranges per lookup query
+	nearby       = 256       // ranges at most this many offsets apart are read as one
 	repeatsPart  = 2_000_000 // messages in one search for repeated IDs
 	failuresPart = trail.HistoryRows / 2
 )
@@ -82,7 +82,7 @@ type lister struct {
 	*Review
 	ctx     context.Context
 	visit   func(*Message) error
-	failure error // of visit
+	failure error // the error that visit returned
 	impact  map[reader]*Impact
 	lookups int
 }
@@ -100,12 +100,12 @@ func (r *Review) Affected(ctx context.Context, visit func(*Message) error) error
 		}
 	}
 	if err == nil {
-		// The rows may have come from another replica of the trail than the coverage that Run read.
+		// Check the coverage again, because these queries may have gone to a different trail replica than Run's did.
 		var past trail.Past
 		past, err = r.history.Past(ctx, r.past.Coverage.FromMicros, r.past.Coverage.ToMicros)
 		if err == nil {
 			past.Coverage.Gaps = slices.DeleteFunc(slices.Clone(past.Coverage.Gaps),
-				func(g trail.Gap) bool { return g.Code == trail.GapExpired }) // Run noted it, a moment earlier
+				func(g trail.Gap) bool { return g.Code == trail.GapExpired }) // already noted by Run
 			r.noteGaps(&past.Coverage)
 		}
 	}
@@ -205,7 +205,7 @@ func (l *lister) sortedQueues() []trail.QueueRef {
 	return slices.SortedFunc(maps.Keys(l.queues), signals.CompareQueues)
 }
 
-// lookUp calls use for the messages at the wanted offsets of a queue that were stored from a time on, and returns how
+// lookUp calls use for each message at the wanted offsets of a queue that was stored at or after since. It returns how
 // many it found.
 func (l *lister) lookUp(ref trail.QueueRef, wanted offsets, since int64, use func(*trail.Message) error) (found int64,
 	err error) {
@@ -264,7 +264,7 @@ func (l *lister) redeliveries() error {
 			if ledger.partial {
 				l.note("ordered-retries", "group", group, "topic", ref.Topic)
 			}
-			if err := l.confirmBehind(ref, group, ledger); err != nil {
+			if err := l.confirmEarlier(ref, group, ledger); err != nil {
 				return err
 			}
 			if err := l.redeliveriesOf(ref, group, ledger); err != nil {
@@ -275,8 +275,9 @@ func (l *lister) redeliveries() error {
 	return nil
 }
 
-// confirmBehind adds to a ledger's repetitions the offsets that the group had received before the replay.
-func (l *lister) confirmBehind(ref trail.QueueRef, group string, ledger *ledger) error {
+// confirmEarlier checks which offsets in ledger.behind the group had received before the replay started, and adds
+// those to ledger.again.
+func (l *lister) confirmEarlier(ref trail.QueueRef, group string, ledger *ledger) error {
 	if len(ledger.behind) == 0 {
 		return nil
 	}

@@ -89,7 +89,7 @@ func (l *lister) lateFor(group string, ledger *ledger, m *trail.Message) (Messag
 		}
 	}
 	effect.WaitedMicros = until - m.AppendedMicros
-	// A gap in the log could hide an earlier acknowledgement. The gap has a note of its own.
+	// A gap in the log could hide an earlier acknowledgment. The gap is reported separately.
 	need := trail.Need{Broker: m.Broker, Source: trail.SourceLog, FromMicros: m.AppendedMicros, ToMicros: until}
 	if effect.WaitedMicros <= l.LateMicros || !l.past.Coverage.Prove(need).Holds() {
 		return Message{}, false

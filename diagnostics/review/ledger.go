@@ -29,7 +29,8 @@ type queue struct {
 // A mark is the first offset that was stored in a bucket.
 type mark struct{ bucket, offset int64 }
 
-// storedSince returns an offset from which all messages were stored at or after a time, or end if none is known.
+// storedSince returns the lowest offset known to have been stored at or after the given time, or end if there is none
+// below end.
 func (q *queue) storedSince(micros, end int64) int64 {
 	i := sort.Search(len(q.marks), func(i int) bool { return q.marks[i].bucket >= micros })
 	if i == len(q.marks) {
@@ -44,12 +45,13 @@ type ledger struct {
 	lastClient string
 	// resetBelow is the end of the delivered offsets when the group's position was last moved.
 	resetBelow int64
-	// overlaps reports that offsets below the last commit have been delivered since.
+	// overlaps reports that offsets below the last commit have been delivered since that commit.
 	overlaps bool
-	// partial reports that an ordered pop returned several messages again, of which only the first is known.
+	// partial reports that an ordered pop redelivered several messages, and that only the first one's offset is known.
 	partial   bool
 	delivered offsets
-	// filters holds deliveries in the order of their offsets. Neighbors that filter alike are merged.
+	// filters holds the subscription of each delivered range, sorted by offset. Adjacent ranges with the same filter
+	// are merged.
 	filters []trail.Delivery
 	settled offsets
 	onTime  offsets // settled in time, or never meant for the group
@@ -63,12 +65,13 @@ type ledger struct {
 type timed struct {
 	trail.Range
 	at    int64
-	retry bool // a repeated delivery was caused by a failure or an expiry
+	retry bool // the redelivery was caused by a failure or an expired lease
 }
 
 func byOffset(a, b timed) int { return cmp.Compare(a.From, b.From) }
 
-// repeatsRow reports whether a delivery is a second row for the previous one, as the refill of a replica can store.
+// repeatsRow reports whether a delivery row duplicates the previous one, which can happen when a trail replica is
+// refilled.
 func (l *ledger) repeatsRow(d *trail.Delivery) bool {
 	row := timed{Range: trail.Range{From: d.From, To: d.To}, at: d.SentMicros}
 	same := row == l.last && d.Client == l.lastClient

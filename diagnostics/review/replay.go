@@ -17,8 +17,8 @@ import (
 const (
 	// maxRows limits the rows of one replay, and with them the memory of the ledgers.
 	maxRows = 5_000_000
-	// The first query reads one of the blocks in which the tables are sorted. Later ones read twice as much as the one
-	// before, up to an hour, as long as that had fewer than quietPeriod messages and no list was truncated.
+	// The first query reads firstPeriod, which matches the tables' sort order. Each later query reads twice as much,
+	// up to an hour, as long as the previous one had fewer than quietPeriod messages and was not truncated.
 	firstPeriod = 10 * time.Minute
 	quietPeriod = 1_000_000
 )
@@ -30,7 +30,7 @@ type replayer struct {
 	analyzer *findings.Analyzer
 	active   map[string]*findings.Finding // by ID, each at its largest backlog
 	found    []findings.Finding
-	// leaderless holds the broker groups of which a replica has reported that it knows no leader.
+	// leaderless holds the broker groups in which a replica has reported that it has no leader.
 	leaderless map[string]bool
 	blindSince int64 // the start of the current run of buckets without complete analysis, or 0
 	blindCode  string
@@ -48,7 +48,7 @@ func (r *Review) replay(ctx context.Context, start, end int64) error {
 		if err != nil {
 			return err
 		}
-		whole := wholeUntil(&period, q.ToMicros)
+		whole := completeUntil(&period, q.ToMicros)
 		if whole == at {
 			break
 		}
@@ -76,8 +76,9 @@ func (r *Review) replay(ctx context.Context, start, end int64) error {
 	return nil
 }
 
-// wholeUntil returns the end of the last bucket whose rows are all in the period.
-func wholeUntil(p *trail.Period, end int64) int64 {
+// completeUntil returns the end of the last bucket for which the period has all rows. A list that hit the row limit
+// ends early.
+func completeUntil(p *trail.Period, end int64) int64 {
 	const last = trail.HistoryRows - 1
 	if len(p.Tallies) > last {
 		end = min(end, floor(p.Tallies[last].AppendedMicros))
@@ -318,7 +319,7 @@ func (p *replayer) keep(f *findings.Finding) {
 	case f.Code == findings.TrafficDropped && slices.ContainsFunc(p.found, func(other findings.Finding) bool {
 		return other.Code == findings.TrafficStopped && other.SinceMicros == f.SinceMicros &&
 			slices.Equal(other.Topics, f.Topics)
-	}): // it is the recovery from that stop
+	}): // the drop is only the recovery from a stop that is already listed
 	case len(p.found) == maxFindings:
 		p.note("too-many-findings", "limit", maxFindings)
 	default:

@@ -21,7 +21,7 @@ const texts catalog.Section = "review"
 const (
 	MaxRange    = 24 * time.Hour
 	DefaultLate = 30 * time.Second
-	// MinLate is twice the time for which a remoting consumer may keep a completed offset to itself.
+	// MinLate is twice the longest time that a remoting consumer may delay committing an offset.
 	MinLate = 2 * signals.CommitInterval
 	MaxLate = time.Hour
 )
@@ -62,8 +62,8 @@ type Review struct {
 	// ToMicros is the end of the range, rounded to a whole bucket. It is earlier than requested if the trail ends
 	// earlier or a limit was reached.
 	ToMicros int64 `json:"toMicros"`
-	// ReadToMicros is the end of the rows that were read. It is later than ToMicros unless that is close to the
-	// present.
+	// ReadToMicros is the time up to which rows were read. It is later than ToMicros unless the range ends close to
+	// the present.
 	ReadToMicros int64 `json:"readToMicros"`
 	// LateMicros is the wait above which a message counts as late.
 	LateMicros int64 `json:"lateMicros"`
@@ -95,7 +95,7 @@ type reader struct{ group, topic string }
 type reading struct {
 	since        int64 // its first delivery or settlement in the replay
 	delivered    bool
-	subscription string // of its last delivery
+	subscription string // the subscription of its last delivery
 }
 
 // A Note names something that the review could not check.
@@ -136,7 +136,7 @@ func (r *Review) addNote(code string, values map[string]string) {
 // Validate returns an error if the query is outside the limits.
 func (q *Query) Validate() error {
 	switch length := time.Duration(q.ToMicros-q.FromMicros) * time.Microsecond; {
-	case length > MaxRange+time.Minute: // "24h ago" was a moment earlier than "now"
+	case length > MaxRange+time.Minute: // allow for the delay between resolving "24h ago" and "now"
 		return fmt.Errorf("the range of %v exceeds the maximum of %v", length.Round(time.Second), MaxRange)
 	case q.Late < MinLate || q.Late > MaxLate:
 		return fmt.Errorf("invalid late threshold %v: must be between %v and %v", q.Late, MinLate, MaxLate)
@@ -146,7 +146,7 @@ func (q *Query) Validate() error {
 	return nil
 }
 
-// newest returns the end of the last bucket that a healthy trail has completely.
+// newest returns the end of the last bucket that a healthy trail has fully stored.
 func (q *Query) newest() int64 { return floor(q.Now.Add(-trail.UsualLag).UnixMicro()) }
 
 func floor(micros int64) int64 { return micros - micros%step }

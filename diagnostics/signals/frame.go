@@ -17,10 +17,10 @@ const (
 	MaxConsumers = 10_000
 	MaxQueues    = 30_000 // pairs of a consumer group and a queue
 	MaxTopics    = 2_000
-	MaxParts     = 20_000 // of all topics
+	MaxParts     = 20_000 // across all topics
 )
 
-// A Frame holds one node's signals for one bucket. Subjects to which nothing happened are omitted.
+// A Frame holds one node's signals for one bucket. Topics and groups without activity are omitted.
 type Frame struct {
 	EndMicros int64
 	// Brokers lists the broker groups that were observed for the whole bucket. The frame may hold partial counts of
@@ -73,7 +73,7 @@ type Part struct {
 // A Topic counts the messages that became visible in a topic.
 type Topic struct {
 	Name    string
-	Brokers []string // that stored them
+	Brokers []string // the broker groups that stored the messages
 	Traffic
 	Parts []Part
 	// Truncated lists the dimensions that had too many values. Their parts are omitted.
@@ -122,9 +122,10 @@ type Consumer struct {
 var AgeEdges = [...]time.Duration{150 * time.Millisecond, 350 * time.Millisecond, 800 * time.Millisecond,
 	1900 * time.Millisecond}
 
-// Ages counts the deliveries that offset commits completed, and how many of them are known to have taken less or more
-// time than each edge. Longer assumes that the consumer commits with the pull that follows each delivery, as push
-// consumers do: a later delivery that brought no commit shows that the message was not finished.
+// Ages counts the deliveries that were completed by offset commits. For each value in AgeEdges, Within counts those
+// known to have taken less time, and Longer those known to have taken more. Longer assumes that the consumer commits
+// with the pull that follows each delivery, as push consumers do. If a later delivery was not followed by a commit,
+// the message was still unfinished at that time.
 type Ages struct {
 	Messages       int32
 	Within, Longer [len(AgeEdges)]int32
@@ -147,7 +148,7 @@ type Hold struct{ Samples, AtLeast, AtMost int64 }
 // A Queue describes a group's progress in one queue.
 type Queue struct {
 	trail.QueueRef
-	Consumer string // that received the last delivery
+	Consumer string // the consumer that received the last delivery
 	Shared   bool   // consumers pop from the queue, so none of them owns it
 
 	Arrived, Delivered, Completed int64
@@ -156,7 +157,7 @@ type Queue struct {
 	Backlog  int64 // messages that are not completed, including those in flight
 	InFlight int64
 	Head     int64 // the lowest offset in flight; meaningful only if InFlight is positive
-	Oldest   int64 // its age in microseconds
+	Oldest   int64 // age of the message at Head, in microseconds
 }
 
 // Checks counts the transaction checks of one producer group.

@@ -81,7 +81,7 @@ func (r *Recorder) membership(h *trail.Event) {
 		return
 	}
 	if code == trail.ConsumerJoined && c.gone {
-		// The old process's spans keep the old value, so the new process is not blamed for them.
+		// Use a new consumer value, so that messages still held by the old process are not attributed to the new one.
 		c = &consumer{Consumer: c.Consumer}
 		g.consumers[c.ID] = c
 	}

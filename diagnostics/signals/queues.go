@@ -33,7 +33,7 @@ type queue struct {
 	end    int64 // the queue's end when the last bucket was closed
 	handed int64 // the offset after the last delivery
 	active int64 // µs, the last delivery or completion
-	turns  int   // deliveries in this bucket that continued where another consumer's ended
+	turns  int   // deliveries in this bucket that started where another consumer's delivery ended
 	spans  []span
 	// returned holds the time at which each message was reported as failed by changing its invisible time.
 	returned map[int64]int64

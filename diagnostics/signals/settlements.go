@@ -89,7 +89,7 @@ func (h *Hold) add(n, atLeast, atMost int64) {
 	h.AtMost += n * max(atMost, 0)
 }
 
-// CommitInterval is the longest time for which a remoting consumer keeps a completed offset to itself.
+// CommitInterval is the longest time that a remoting consumer delays committing a completed offset.
 const CommitInterval = 5 * time.Second
 
 // previousCommit returns the earliest possible time of the commit before the one at now. That commit left no row if it
@@ -103,7 +103,8 @@ func (q *queue) previousCommit(now int64) int64 {
 	return at
 }
 
-// lastSilentDelivery returns the time of the newest delivery whose pull did not bring the commit at now, or 0.
+// lastSilentDelivery returns the time of the newest delivery that was not followed by a commit before the one at now,
+// or 0 if there is none.
 func (q *queue) lastSilentDelivery(now int64) int64 {
 	const merged = 300_000 // µs; the log keeps only the newest of commits that are this close
 	if i := sort.Search(len(q.spans), func(i int) bool { return q.spans[i].at > now-merged }); i > 0 {

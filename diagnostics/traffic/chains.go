@@ -42,7 +42,7 @@ func chainsOf(l *Input) *chains {
 			put(c.unnamed, p.host, f.Group)
 		}
 	}
-	c.follow(l.Consumed)
+	c.countTraced(l.Consumed)
 	return c
 }
 
@@ -63,9 +63,9 @@ type link struct {
 	traced int
 }
 
-// of returns the groups that consume in a producer's process. It falls back to the host only if the process of either
-// side is unknown. If traces identify some of the groups, it returns only those.
-func (c *chains) of(f *trail.ClientCount) (list []link) {
+// groupsOf returns the consumer groups that run in the same process as a producer. If the process of the producer or
+// the consumers is unknown, it matches by host instead. If traces confirm some of the groups, it returns only those.
+func (c *chains) groupsOf(f *trail.ClientCount) (list []link) {
 	p := locationOf(f.Client, f.Addr)
 	groups, proof := c.ofProcess[p.process], Process
 	if p.process == "" {
@@ -100,9 +100,9 @@ func sameOrigin(sender, consumer location) bool {
 	return sender.host != "" && sender.host == consumer.host
 }
 
-// follow counts the messages that carry the trace ID of a message that their producer had consumed earlier. If the
-// process also sent the earlier message, the shared trace ID proves nothing.
-func (c *chains) follow(all []compare.Consumed) {
+// countTraced counts the messages that carry the trace ID of a message that their producer had consumed earlier. If
+// the process also sent the earlier message, the shared trace ID proves nothing.
+func (c *chains) countTraced(all []compare.Consumed) {
 	delivered := map[string][]*compare.Consumed{}
 	for i := range all {
 		if m := &all[i]; m.TraceIn != "" && m.Group != "" && !m.Filtered {

@@ -122,7 +122,7 @@ func (d *drawing) senders(l *Input) map[[2]string][]nodeKey {
 		to := nodeKey{Topic, f.Topic}
 		sender := nodeKey{Producer, senderName(f)}
 		nodes := make([]nodeKey, 0, 1)
-		groups := links.of(f)
+		groups := links.groupsOf(f)
 		for _, c := range groups {
 			by := nodeKey{Group, c.group}
 			d.add(lineKey{by, to}, f.Count, c.proof).Traced = c.traced

@@ -20,11 +20,12 @@ type claim struct {
 	since   int64
 	client  string
 	proof   trail.Proof
-	// unacknowledged is set if the current offsets show that, whatever the trail has.
+	// unacknowledged is set if the group's current offsets show that the message is not acknowledged, regardless of
+	// gaps in the trail.
 	unacknowledged bool
 }
 
-// unknown returns the claim that complete evidence does not determine the state.
+// unknown returns a claim that the state cannot be determined even if the evidence is complete.
 func unknown(because Evidence, proof trail.Proof) claim {
 	return claim{state: Unknown, because: because, proof: proof}
 }
@@ -64,33 +65,33 @@ func (f *facts) conclude(c claim) Verdict {
 	if !Section.Has(v.Values["step"]) {
 		v.Values["step"] = stepPrefix + string(v.State)
 	}
-	slices.SortStableFunc(v.Evidence, inTime)
+	slices.SortStableFunc(v.Evidence, compareByTime)
 	v.Localize(catalog.Locale{})
 	return v
 }
 
-// inTime orders events by time, followed by statements about the present.
-func inTime(a, b Evidence) int {
+// compareByTime orders events by time, followed by statements about the present.
+func compareByTime(a, b Evidence) int {
 	if (a.AtMicros == 0) != (b.AtMicros == 0) {
 		return cmp.Compare(b.AtMicros, a.AtMicros)
 	}
 	return cmp.Compare(a.AtMicros, b.AtMicros)
 }
 
-// covered proves that a source is complete from the time the deciding copy was stored until a time, or until now if
-// that is 0.
+// covered returns the proof that a source has no gaps from when the deciding copy was stored until the given time. If
+// until is 0, it means now.
 func (f *facts) covered(source string, until int64, lag time.Duration) trail.Proof {
 	return f.life.Coverage.Prove(trail.Need{Broker: f.m.Broker, Source: source, FromMicros: f.m.AppendedMicros,
 		ToMicros: until, Lag: lag})
 }
 
-// allSettlements proves that no later copy, acknowledgment, reset or transaction result is missing.
+// allSettlements returns the proof that no later copy, acknowledgment, reset or transaction result is missing.
 func (f *facts) allSettlements() trail.Proof { return f.covered(trail.SourceLog, 0, trail.UsualLag) }
 
-// allDeliveries proves that no delivery or event is missing.
+// allDeliveries returns the proof that no delivery or event is missing.
 func (f *facts) allDeliveries() trail.Proof { return f.covered(trail.SourceJournal, 0, trail.UsualLag) }
 
-// currentState proves that the group's offsets and consumers are up to date.
+// currentState returns the proof that the group's offsets and consumers are up to date.
 func (f *facts) currentState() trail.Proof {
 	c := f.life.Coverage
 	if f.queue != nil && f.queue.FromFollower {
@@ -99,7 +100,7 @@ func (f *facts) currentState() trail.Proof {
 	return c.CurrentState(f.m.Broker)
 }
 
-// everything proves that no evidence at all is missing.
-func (f *facts) everything() trail.Proof {
+// allEvidence returns the proof that no evidence at all is missing.
+func (f *facts) allEvidence() trail.Proof {
 	return f.currentState().And(f.allSettlements()).And(f.allDeliveries())
 }

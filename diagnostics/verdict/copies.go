@@ -41,8 +41,8 @@ func copiesFor(life *trail.Lifecycle, group string) copies {
 	return c
 }
 
-// in returns the copy in a range of a queue, or nil.
-func (c *copies) in(broker, topic string, queue int32, from, to int64) *trail.Message {
+// inRange returns the newest copy whose offset is in the given range of a queue, or nil.
+func (c *copies) inRange(broker, topic string, queue int32, from, to int64) *trail.Message {
 	for _, k := range slices.Backward(c.all) {
 		if k.In(broker, topic, queue, from, to) {
 			return k
@@ -51,7 +51,9 @@ func (c *copies) in(broker, topic string, queue int32, from, to int64) *trail.Me
 	return nil
 }
 
-// current returns the deciding copy. A scheduled or half copy has its destination as its topic and queue.
+// current returns the deciding copy, which is the one that determines the verdict: the dead letter if there is one,
+// otherwise the newest retry, otherwise the original. For a scheduled or half copy, the topic and queue are replaced
+// by its destination.
 func (c *copies) current() trail.Message {
 	m := *cmp.Or(c.dead, c.retry, c.base)
 	if m.Hidden() {
@@ -60,10 +62,10 @@ func (c *copies) current() trail.Message {
 	return m
 }
 
-// scheduled applies to a copy that is waiting for its delivery time.
+// scheduled is the rule for a copy that is waiting for its delivery time.
 func (f *facts) scheduled() (claim, bool) {
 	m := &f.m
-	if !m.Parked() || f.foreign() {
+	if !m.Parked() || f.unrelated() {
 		return claim{}, false
 	}
 	f.verdict.DueMicros = m.DueMicros
@@ -86,8 +88,8 @@ func (f *facts) scheduled() (claim, bool) {
 	return c, true
 }
 
-// foreign reports whether the group has no connection with the message's topic.
-func (f *facts) foreign() bool {
+// unrelated reports whether the group has no subscription, offsets, retries or deliveries for the message.
+func (f *facts) unrelated() bool {
 	return f.sub == nil && f.queue == nil && f.copies.retry == nil && f.copies.dead == nil && len(f.deliveries) == 0
 }
 
@@ -117,7 +119,7 @@ func (f *facts) describeCopies() {
 	}
 }
 
-// dead applies to a dead letter. It remains one only as long as it is not resent.
+// dead is the rule for a dead letter that has not been resent.
 func (f *facts) dead() (claim, bool) {
 	d := f.copies.dead
 	if d == nil {

@@ -73,10 +73,10 @@ func (f *facts) describeOffset() {
 // resetPrefix starts the client of a settlement that an offset reset caused. The user's name follows.
 const resetPrefix = "reset by "
 
-// by returns the client or the user behind a settlement.
-func by(s *trail.Settlement) string { return strings.TrimPrefix(s.Client, resetPrefix) }
+// settledBy returns the client or user that caused a settlement.
+func settledBy(s *trail.Settlement) string { return strings.TrimPrefix(s.Client, resetPrefix) }
 
 func settledEvidence(code string, s *trail.Settlement) Evidence {
-	return fact(code, s.AtMicros, "client", someone(by(s)), "actor", actor(by(s)), "from", max(s.From, 0),
+	return fact(code, s.AtMicros, "client", clientOrPlaceholder(settledBy(s)), "actor", actor(settledBy(s)), "from", max(s.From, 0),
 		"to", s.To-1, "next", s.To)
 }

@@ -42,8 +42,8 @@ type facts struct {
 
 	handoffs   []handoff           // of all copies, oldest first
 	deliveries []*trail.Delivery   // of the deciding copy
-	filtered   *trail.Delivery     // the last one that passed over the deciding copy
-	unlisted   *trail.Delivery     // one that may or may not have passed over it
+	filtered   *trail.Delivery     // the last delivery that filtered out the deciding copy
+	unlisted   *trail.Delivery     // a delivery that may or may not have filtered it out
 	settled    []*trail.Settlement // acknowledgments, resets and starts that contain the deciding copy
 	returns    []*trail.Settlement // send-backs, expired leases and changed invisible times of all copies
 }
@@ -87,12 +87,12 @@ func gather(s *Send, g *inspect.Group, now int64) *facts {
 }
 
 func (f *facts) delivery(d *trail.Delivery) {
-	k := f.copies.in(d.Broker, d.Topic, d.QueueID, d.From, d.To)
+	k := f.copies.inRange(d.Broker, d.Topic, d.QueueID, d.From, d.To)
 	if k == nil {
 		return
 	}
 	deciding := f.m.In(d.Broker, d.Topic, d.QueueID, d.From, d.To)
-	switch passed, known := passesOver(d, k); {
+	switch passed, known := filtersOut(d, k); {
 	case !known && deciding:
 		f.unlisted = d
 	case passed && deciding:
@@ -112,7 +112,7 @@ func (f *facts) settlement(s *trail.Settlement) {
 			f.settled = append(f.settled, s)
 		}
 	case sentBack, leaseExpired, invisibleChanged:
-		if f.copies.in(s.Broker, s.Topic, s.QueueID, s.From, s.To) != nil {
+		if f.copies.inRange(s.Broker, s.Topic, s.QueueID, s.From, s.To) != nil {
 			f.returns = append(f.returns, s)
 		}
 	}

@@ -9,17 +9,17 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// PassesOver reports whether a delivery whose range contains a copy is known to have left it out: the broker skipped
-// it, or the client dropped it because of its own subscription.
-func PassesOver(d *trail.Delivery, m *trail.Message) bool {
-	passed, _ := passesOver(d, m)
+// FiltersOut reports whether a delivery is known to have filtered out m, whose offset is in the delivery's range.
+// Either the broker skipped it, or the client dropped it because of its own subscription.
+func FiltersOut(d *trail.Delivery, m *trail.Message) bool {
+	passed, _ := filtersOut(d, m)
 	return passed
 }
 
-// Received reports whether a delivery whose range contains a copy handed it to the application, and whether that is
-// known.
+// Received reports whether a delivery passed m to the application, and whether that is known. The offset of m must be
+// in the delivery's range.
 func Received(d *trail.Delivery, m *trail.Message) (received, known bool) {
-	passed, known := passesOver(d, m)
+	passed, known := filtersOut(d, m)
 	return !passed, known
 }
 
@@ -30,9 +30,10 @@ func Accepts(subscription, tag string) (accepts, known bool) {
 	return Matches(broker, tag) && Matches(client, tag), isTags(broker) && isTags(client)
 }
 
-// passesOver also reports whether the result is known. A delivery lists a limited number of skipped offsets. After the
-// last of them a tag expression still decides, but an SQL92 expression needs properties that the trail does not have.
-func passesOver(d *trail.Delivery, m *trail.Message) (passed, known bool) {
+// filtersOut is like FiltersOut, but also reports whether the result is known. A delivery lists a limited number of
+// skipped offsets. Beyond the last of them a tag expression can still be evaluated, but an SQL92 expression needs
+// properties that the trail does not have.
+func filtersOut(d *trail.Delivery, m *trail.Message) (passed, known bool) {
 	broker, client := inspect.Choosers(d.Subscription)
 	if m.Owner() == "" && isTags(client) && !Matches(client, m.Tag) || slices.Contains(d.Skipped, m.QueueOffset) {
 		return true, true
@@ -56,7 +57,7 @@ func ListSkipped(l *trail.Lifecycle) {
 		var skipped []int64
 		for j := range l.Messages {
 			m := &l.Messages[j]
-			if m.In(d.Broker, d.Topic, d.QueueID, d.From, d.To) && PassesOver(d, m) &&
+			if m.In(d.Broker, d.Topic, d.QueueID, d.From, d.To) && FiltersOut(d, m) &&
 				!slices.Contains(d.Skipped, m.QueueOffset) {
 				skipped = append(skipped, m.QueueOffset)
 			}
@@ -90,7 +91,7 @@ func Matches(expression, tag string) bool {
 	return false
 }
 
-// filteredOut returns the claim for a copy that a delivery passed over. It names the filter that the delivery
+// filteredOut returns the claim for a copy that a delivery filtered out. It names the filter that the delivery
 // recorded, because the group's subscription may have changed since.
 func (f *facts) filteredOut(d *trail.Delivery, proof trail.Proof) claim {
 	broker, client := inspect.Choosers(d.Subscription)
@@ -109,7 +110,7 @@ func (f *facts) filteredOut(d *trail.Delivery, proof trail.Proof) claim {
 	if code == "filtered-by-expression" {
 		expression = broker
 	}
-	e := fact(code, d.SentMicros, "client", someone(d.Client), "actor", actor(d.Client), "expression", expression,
+	e := fact(code, d.SentMicros, "client", clientOrPlaceholder(d.Client), "actor", actor(d.Client), "expression", expression,
 		"broker", broker, "tag", f.m.Tag, "tagged", f.tagged())
 	if differ, ok := f.subscriptionsDiffer(d); ok {
 		f.add(e)
@@ -152,5 +153,5 @@ func (f *facts) describeMismatch() {
 	}
 }
 
-// someone returns the value "client" of evidence, which has never been empty in the API.
-func someone(client string) string { return cmp.Or(client, "a client") }
+// clientOrPlaceholder returns client, or "a client" if it is unknown. API users rely on this value being non-empty.
+func clientOrPlaceholder(client string) string { return cmp.Or(client, "a client") }

@@ -27,7 +27,7 @@ const (
 	consumerFull   = "consumer-full"
 )
 
-// obstacle returns the reason why pulls and pops do not reach the copy, if it is not just the backlog.
+// obstacle returns the reason why consumers are not reaching the copy, other than an ordinary backlog.
 func (f *facts) obstacle() (Evidence, bool) {
 	q := f.queue
 	if q == nil {
@@ -49,7 +49,7 @@ func (f *facts) obstacle() (Evidence, bool) {
 	if e, ok := f.behindHead(); ok {
 		return e, true
 	}
-	return f.idle()
+	return f.idleReason()
 }
 
 // behindHead returns the reason why an ordered queue does not advance to the copy.
@@ -68,8 +68,8 @@ func (f *facts) behindHead() (Evidence, bool) {
 	return Evidence{}, false
 }
 
-// idle returns the reason why no consumer has requested the queue for a while.
-func (f *facts) idle() (Evidence, bool) {
+// idleReason returns the reason why no consumer has requested the queue for a while.
+func (f *facts) idleReason() (Evidence, bool) {
 	q := f.queue
 	// Pops of lite topics are not tracked, and pops by priority do not visit every queue.
 	if len(f.g.Members) == 0 || f.g.Awaited > 0 || message.IsLite(q.QueueID) || q.ReadySince > 0 {
@@ -109,12 +109,12 @@ func (v *Verdict) Unrequested() bool {
 	return v.State == Waiting && (v.Because == notPulled || v.Because == queueUnowned)
 }
 
-// Rejected explains an unrequested message with a recent rejection of one of the group's requests for its topic.
+// Rejected adds a recently rejected request of the group as the reason why the message is waiting; see Unrequested.
 // Requests that access control or the protocol rejects never reach the queue, so only the trail records them.
 func (v *Verdict) Rejected(h *trail.Event) {
 	e := fact("requests-rejected", h.AtMicros, "group", v.Group, "topic", h.Topic, "error", h.Text)
 	v.Evidence = append(v.Evidence, e)
-	slices.SortStableFunc(v.Evidence, inTime)
+	slices.SortStableFunc(v.Evidence, compareByTime)
 	maps.Copy(v.Values, e.Values)
 	v.Because, v.Values["reason"], v.Values["step"] = e.Code, factPrefix+e.Code, stepPrefix+e.Code
 	v.Localize(catalog.Locale{})

@@ -30,7 +30,7 @@ func WaitOf(v *Verdict, life *trail.Lifecycle, nowMicros int64) (w Wait, ok bool
 	w = Wait{Topic: m.UserTopic(), Retry: m.Owner() != "", FromMicros: m.AppendedMicros}
 	for i := range life.Deliveries {
 		d := &life.Deliveries[i]
-		if d.Group == v.Group && m.In(d.Broker, d.Topic, d.QueueID, d.From, d.To) && !PassesOver(d, m) &&
+		if d.Group == v.Group && m.In(d.Broker, d.Topic, d.QueueID, d.From, d.To) && !FiltersOut(d, m) &&
 			(!w.Over || d.SentMicros < w.ToMicros) {
 			w.ToMicros, w.Over = d.SentMicros, true
 		}
@@ -68,7 +68,7 @@ func (v *Verdict) Overtaken(w Wait, order string, taken []trail.TakenOfQueue) {
 		e.AtMicros = 0
 	}
 	v.Evidence = append(v.Evidence, e)
-	slices.SortStableFunc(v.Evidence, inTime)
+	slices.SortStableFunc(v.Evidence, compareByTime)
 }
 
 // Before reports whether queue has a higher priority than other.

@@ -45,8 +45,8 @@ func repeat(cause string, at int64, client string, pairs ...any) Repeat {
 	return r
 }
 
-// Duplicates records that v is about a second send of the body of original, if the group received both. id identifies
-// the original message.
+// Duplicates records that v's message is a producer's resend of the message that original describes. It does nothing
+// unless the group received both. id identifies the original message.
 func (v *Verdict) Duplicates(original *Verdict, id string) {
 	known := slices.ContainsFunc(v.Repeats, func(r Repeat) bool { return r.Cause == ProducerRetry })
 	if v.Attempts > 0 && original.Attempts > 0 && !known {
@@ -122,7 +122,7 @@ func (f *facts) cause(p, d handoff) (string, []any) {
 			continue
 		}
 		if s.Outcome == reset || strings.HasPrefix(s.Client, resetPrefix) {
-			return OffsetReset, []any{"by", by(s), "user", choose(by(s) != "", "by", "some-user"), "at", s.AtMicros}
+			return OffsetReset, []any{"by", settledBy(s), "user", choose(settledBy(s) != "", "by", "some-user"), "at", s.AtMicros}
 		}
 		rewind = s
 	}

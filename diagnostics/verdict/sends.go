@@ -151,7 +151,7 @@ func (s *Send) returnedFor(m *trail.Message) bool {
 	return slices.ContainsFunc(s.life.Settlements, func(r trail.Settlement) bool {
 		return r.Group == m.Owner() && (r.Outcome == sentBack || r.Outcome == leaseExpired) &&
 			max(r.AtMicros-m.AppendedMicros, m.AppendedMicros-r.AtMicros) < clockSlack &&
-			c.in(r.Broker, r.Topic, r.QueueID, r.From, r.To) != nil
+			c.inRange(r.Broker, r.Topic, r.QueueID, r.From, r.To) != nil
 	})
 }
 
@@ -178,8 +178,8 @@ func (s *Send) mayOwn(step *trail.Step) bool {
 	}
 	c := copiesFor(&s.life, step.Group)
 	return slices.ContainsFunc(s.life.Deliveries, func(d trail.Delivery) bool {
-		k := c.in(d.Broker, d.Topic, d.QueueID, d.From, d.To)
-		return d.Group == step.Group && k != nil && !PassesOver(&d, k)
+		k := c.inRange(d.Broker, d.Topic, d.QueueID, d.From, d.To)
+		return d.Group == step.Group && k != nil && !FiltersOut(&d, k)
 	})
 }
 

@@ -10,7 +10,7 @@ import (
 // An offset that is past a message does not show that a consumer received it: retention deletes messages, tools and
 // clients move offsets, and groups start in the middle of a queue. The rules in this file distinguish those cases.
 
-// inconclusive applies if the records do not show which copy or delivery decides.
+// inconclusive is the rule for records that cannot be attributed to a particular copy or delivery.
 func (f *facts) inconclusive() (claim, bool) {
 	switch {
 	case f.ambiguous:
@@ -29,8 +29,8 @@ func (f *facts) returned() bool {
 	})
 }
 
-// consumed applies if the copy was delivered and then acknowledged. A failed copy is acknowledged too, so the log must
-// be complete until then.
+// consumed is the rule for a copy that was delivered and then acknowledged. A consumer also acknowledges a copy that
+// it sent back, so the log must be complete up to the acknowledgment.
 func (f *facts) consumed() (claim, bool) {
 	if f.returned() {
 		return claim{}, false
@@ -49,7 +49,7 @@ func (f *facts) consumed() (claim, bool) {
 	return claim{}, false
 }
 
-// missed applies if a record shows that the group left the copy behind without consuming it.
+// missed is the rule for a copy that the group moved past without consuming it.
 func (f *facts) missed() (claim, bool) {
 	var last *trail.Settlement
 	acknowledgedAt := int64(0)
@@ -76,7 +76,7 @@ func (f *facts) missed() (claim, bool) {
 		last = nil
 	}
 	current := f.allSettlements().And(f.currentState()) // the offset may have moved back
-	// A missing delivery would turn an acknowledgment into proof that the copy was consumed.
+	// If a delivery were missing from the trail, the acknowledgment would mean that the copy was consumed after all.
 	proof := current
 	if acknowledgedAt > 0 {
 		proof = proof.And(f.covered(trail.SourceJournal, acknowledgedAt, 0))
@@ -84,7 +84,7 @@ func (f *facts) missed() (claim, bool) {
 	switch {
 	case last != nil && last.Outcome == reset:
 		f.add(settledEvidence(reset, last))
-		return claim{state: Skipped, code: reset, since: last.AtMicros, client: by(last), proof: proof}, true
+		return claim{state: Skipped, code: reset, since: last.AtMicros, client: settledBy(last), proof: proof}, true
 	case unread > 0:
 		return claim{state: Expired, code: "deleted-unread", since: unread,
 			because: fact("deleted-unread", unread, "group", f.g.Name),
@@ -113,5 +113,5 @@ func (f *facts) missed() (claim, bool) {
 		return unknown(GapEvidence(trail.Gap{Code: trail.GapBehind}), proof), true
 	}
 	return claim{state: Skipped, code: "moved", since: last.AtMicros, client: last.Client, proof: proof,
-		because: fact("moved", last.AtMicros, "client", someone(last.Client), "actor", actor(last.Client))}, true
+		because: fact("moved", last.AtMicros, "client", clientOrPlaceholder(last.Client), "actor", actor(last.Client))}, true
 }

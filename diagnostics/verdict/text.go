@@ -51,7 +51,7 @@ func choose(condition bool, yes, no string) string {
 	return "phrase." + no
 }
 
-// actor returns the phrase that names the value "client", which may not be recorded.
+// actor returns the key of the phrase that names the client, or says "a client" if it is unknown.
 func actor(client string) string { return choose(client != "", "client", "some-client") }
 
 // A TimeFormatter formats times relative to the present, in a time zone.

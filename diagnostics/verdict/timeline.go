@@ -50,7 +50,7 @@ func deliveryOutcome(d *trail.Delivery, copies []trail.Message) string {
 	for i := range copies {
 		m := &copies[i]
 		in := m.Broker == d.Broker && m.Topic == d.Topic && m.QueueID == d.QueueID
-		if in && d.From <= m.QueueOffset && m.QueueOffset < d.To && PassesOver(d, m) {
+		if in && d.From <= m.QueueOffset && m.QueueOffset < d.To && FiltersOut(d, m) {
 			return "filtered"
 		}
 	}

@@ -6,10 +6,10 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// undecided applies to a half message that has no copy in its topic.
+// undecided is the rule for a half message that has no copy in its topic.
 func (f *facts) undecided() (claim, bool) {
 	m := &f.m
-	if m.Timing != trail.TimingHalf && m.Timing != trail.TimingDiscarded || f.foreign() {
+	if m.Timing != trail.TimingHalf && m.Timing != trail.TimingDiscarded || f.unrelated() {
 		return claim{}, false
 	}
 	f.add(fact("half", m.AppendedMicros, "topic", m.RealTopic, "queue", m.RealQueueID))

@@ -5,7 +5,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// unsettled decides from the group's current offsets when no record ends the copy's lifecycle.
+// unsettled is the fallback rule. If no record ends the copy's lifecycle, the group's current offsets decide.
 func (f *facts) unsettled() claim {
 	q, deleted := f.queue, f.life.DeletedMicros(&f.m)
 	var last *trail.Delivery
@@ -19,31 +19,31 @@ func (f *facts) unsettled() claim {
 	case f.returned():
 		return unknown(fact("returned", 0), f.allSettlements())
 	case q != nil && q.Committed > f.m.QueueOffset && (last == nil || !f.popped(last)):
-		return f.passed()
+		return f.committedPast()
 	case last != nil && f.broadcasts():
 		c := unknown(fact("broadcast", 0), f.covered(trail.SourceLog, last.SentMicros, trail.AnyLag))
 		c.client, c.since = last.Client, last.SentMicros
 		return c
 	case q != nil && f.m.QueueOffset < q.Min:
 		return claim{state: Expired, because: fact("expired", 0, "min", q.Min, "offset", f.m.QueueOffset),
-			proof: f.everything()}
+			proof: f.allEvidence()}
 	case q != nil && q.Blocked == inspect.LiteExpired:
-		return claim{state: Deleted, code: q.Blocked, because: fact(q.Blocked, 0), proof: f.everything()}
+		return claim{state: Deleted, code: q.Blocked, because: fact(q.Blocked, 0), proof: f.allEvidence()}
 	case last != nil:
 		return f.delivered(last)
-	case f.foreign():
+	case f.unrelated():
 		return claim{state: NotSubscribed, proof: f.currentState(),
 			because: fact("no-subscription", 0, "group", f.g.Name, "topic", f.m.Topic)}
 	case q != nil && f.g.Online && q.Next > f.m.QueueOffset:
 		f.describeOffset()
-		return unknown(fact("read-past", 0, "client", q.Client, "actor", actor(q.Client)), f.everything())
+		return unknown(fact("read-past", 0, "client", q.Client, "actor", actor(q.Client)), f.allEvidence())
 	}
 	return f.waiting()
 }
 
-// passed handles a committed offset that is past the copy although no settlement is recorded. An acknowledgment, a
-// failure and a reset all look like that.
-func (f *facts) passed() claim {
+// committedPast handles a committed offset that is past the copy although no settlement is recorded. That could be an
+// acknowledgment, a failure or a reset, so the state is unknown.
+func (f *facts) committedPast() claim {
 	f.describeOffset()
 	f.describeMismatch()
 	e := fact("passed-undelivered", 0)
@@ -60,7 +60,7 @@ func (f *facts) delivered(d *trail.Delivery) claim {
 	f.describeOffset()
 	c := claim{state: Delivered, since: d.SentMicros, client: d.Client, proof: f.currentState().And(f.allSettlements())}
 	if f.queue == nil || f.m.QueueOffset >= f.queue.Max { // the topic's deletion may be missing
-		c.proof = f.everything()
+		c.proof = f.allEvidence()
 	}
 	if f.gone(d.Client) {
 		c.code, c.because = "client-gone", fact("client-gone", 0, "client", d.Client, "queue", f.m.QueueID)
@@ -73,7 +73,7 @@ func (f *facts) delivered(d *trail.Delivery) claim {
 // waiting handles a copy that no consumer has received.
 func (f *facts) waiting() claim {
 	q := f.queue
-	c := claim{state: Waiting, since: f.m.AppendedMicros, proof: f.everything()}
+	c := claim{state: Waiting, since: f.m.AppendedMicros, proof: f.allEvidence()}
 	if q == nil {
 		f.add(fact("no-offset", 0, "group", f.g.Name, "topic", f.m.Topic, "queue", f.m.QueueID))
 		c.code = "no-offset"

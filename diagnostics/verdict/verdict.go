@@ -49,7 +49,7 @@ type Evidence struct {
 	AtMicros int64 `json:"atMicros"`
 }
 
-// Verdict is the fate of one send of a message in one group.
+// Verdict is the state of one send of a message in one consumer group.
 type Verdict struct {
 	// Group is the name of the consumer group.
 	Group string `json:"group"`
