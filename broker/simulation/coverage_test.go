@@ -2,8 +2,8 @@ package simulation
 
 import "testing"
 
-// least is what 2000 seeds must do at the least, about half of what they do: a change of the generator that makes runs
-// trivial fails here.
+// minCoverage is the minimum coverage of 2000 seeds, about half of the usual values. It catches changes to the
+// generator that make runs trivial.
 var least = map[cover]int{
 	Entries: 300_000, Acked: 500_000, Refused: 20_000, Uncertain: 3000, Resent: 30_000, Crashes: 6000,
 	PowerLosses: 3000, CrashesInside: 500,
@@ -30,7 +30,7 @@ func checkCoverage(t *testing.T, y *tally) {
 	}
 	for what, n := range least {
 		if got := y.coverage[what] * usualSeeds / y.runs; got < n {
-			t.Errorf("%d seeds have %d %s, at least %d are expected", usualSeeds, got, coverNames[what], n)
+			t.Errorf("%d seeds have %d %s, want at least %d", usualSeeds, got, coverNames[what], n)
 		}
 	}
 }

@@ -2,8 +2,7 @@ package simulation
 
 import "testing"
 
-// TestTheSameSeedIsTheSameRun: a finding is worth nothing when it cannot be seen again. Each operation on each disk is
-// compared.
+// Two runs with the same seed are identical, down to each disk operation. Failures could not be reproduced otherwise.
 func TestTheSameSeedIsTheSameRun(t *testing.T) {
 	for seed := range uint64(min(1+seedCount()/50, 20)) {
 		c := Config{Seed: seed + 1, History: true, Disk: true}

@@ -11,24 +11,24 @@ import (
 )
 
 var (
-	seeds   = flag.Int("seeds", 0, "how many seeds to run; 0 means 100, or 5 with -short")
+	seeds   = flag.Int("seeds", 0, "number of seeds to run; 0 means 100, or 5 with -short")
 	from    = flag.Uint64("from", 1, "the first seed")
-	focus   = flag.Int("focus", 0, "a Focus, by number; 0: everything")
-	disk    = flag.Bool("disk", false, "tell each operation on a disk in a failing seed's history")
-	summary = flag.String("summary", "", "a file to which what was run is appended, every thousand seeds")
+	focus   = flag.Int("focus", 0, "number of the Focus to use; 0 means all kinds of faults")
+	disk    = flag.Bool("disk", false, "include every disk operation in a failing seed's history")
+	summary = flag.String("summary", "", "file to which a progress line is appended every thousand seeds")
 )
 
 const (
-	usualSeeds = 2000 // the size of `make sim`, from which on coverage is checked
-	tellEvery  = 1000 // seeds
+	usualSeeds = 2000 // number of seeds in `make sim`; shorter runs skip the coverage check
+	tellEvery  = 1000 // seeds between two progress lines
 )
 
-// tally is what the runs of a test did together.
+// tally accumulates the results of a test's runs.
 type tally struct {
 	began    time.Time
 	runs     int
 	coverage Coverage
-	longest  int64 // ms between two acknowledgements
+	longest  int64 // longest gap between two acknowledgments, in milliseconds
 	at       uint64
 }
 
@@ -47,7 +47,7 @@ func (y *tally) String() string {
 		float64(y.runs)/took.Minutes(), y.longest, y.at, y.coverage)
 }
 
-// tell appends a line to the summary, so that a long run that is cut short has told what it did.
+// writeSummary appends a line to the summary file, so that an interrupted run still leaves a record.
 func (y *tally) tell(t *testing.T, text string) {
 	t.Helper()
 	if *summary == "" {
@@ -75,7 +75,7 @@ func seedCount() int {
 	return 100
 }
 
-// TestSeeds runs seeds one after the other. A failing one is run again with its history.
+// TestSeeds runs the seeds in sequence. It reruns the first failing seed to record its history.
 func TestSeeds(t *testing.T) {
 	n := seedCount()
 	y := &tally{began: time.Now()}
@@ -99,7 +99,7 @@ func TestSeeds(t *testing.T) {
 	}
 }
 
-// report writes the history of a failing seed to a file and its end to the test's output.
+// report writes a failing seed's history to a file, and fails the test with the last 40 lines.
 func report(t *testing.T, c Config, r Result) {
 	t.Helper()
 	c.History, c.Disk = true, *disk
@@ -112,11 +112,11 @@ func report(t *testing.T, c Config, r Result) {
 		t.Error(err)
 	}
 	tail := again.History[max(0, len(again.History)-40):]
-	t.Fatalf("seed %d: %s\nhistory in %s; again, with each operation on the disks:\n  go test ./broker/simulation -run TestSeeds -seeds 1 -from %d -focus %d -disk\nits end:\n%s",
+	t.Fatalf("seed %d: %s\nhistory in %s; to rerun with every disk operation:\n  go test ./broker/simulation -run TestSeeds -seeds 1 -from %d -focus %d -disk\nend of the history:\n%s",
 		c.Seed, r.Violation, name, c.Seed, c.Focus, strings.Join(tail, "\n"))
 }
 
-// TestMain gives the collector more room: a run makes much garbage and keeps little.
+// TestMain makes garbage collection less frequent, because a run allocates a lot and retains little.
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(1000)
 	os.Exit(m.Run())

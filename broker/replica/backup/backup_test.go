@@ -29,13 +29,13 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// cluster is a broker group of one member, and what was sent to it.
+// cluster is a single-replica broker group, with a record of the messages sent to it.
 type cluster struct {
 	t    *testing.T
 	s    *shard.Shard
 	sent []sent
 	rng  *rand.Rand
-	// before is called before each piece of entries is given to a backup
+	// before, if set, is called each time a backup reads a chunk of entries.
 	before func()
 }
 
@@ -77,7 +77,7 @@ func newClusterAs(t *testing.T, o shard.Options) *cluster {
 
 var host = netip.MustParseAddrPort("10.1.2.3:10911")
 
-// send stores messages of about 1 kB, one after the other.
+// send stores n messages of about 1 kB, one at a time.
 func (c *cluster) send(n int) {
 	c.t.Helper()
 	topic := c.s.Index().Lookup("orders")
@@ -95,7 +95,7 @@ func (c *cluster) send(n int) {
 	}
 }
 
-// bodies reads all messages in order, from the offset on that is kept.
+// bodies returns the first retained offset and the bodies of all messages from there on.
 func (c *cluster) bodies() (from int64, out []string) {
 	c.t.Helper()
 	q := c.s.Index().Lookup("orders").Queue(0)
@@ -117,24 +117,24 @@ func (c *cluster) bodies() (from int64, out []string) {
 	return from, out
 }
 
-// has compares message by message.
+// checkMessages checks that the cluster holds exactly the messages in want.
 func (c *cluster) has(want []sent) {
 	c.t.Helper()
 	from, got := c.bodies()
 	if from != 0 || len(got) != len(want) {
-		c.t.Fatalf("messages %d to %d, expected 0 to %d", from, from+int64(len(got)), len(want))
+		c.t.Fatalf("got messages %d to %d, want 0 to %d", from, from+int64(len(got)), len(want))
 	}
 	for i := range got {
 		if got[i] != want[i].body {
-			c.t.Fatalf("message %d is %.20q, expected %.20q", i, got[i], want[i].body)
+			c.t.Fatalf("message %d is %.20q, want %.20q", i, got[i], want[i].body)
 		}
 	}
 }
 
-// direct asks a member in this process.
+// localMember is a Member that reads directly from a shard in this process.
 type direct struct {
 	s      *shard.Shard
-	before func() // each piece of entries
+	before func() // called before each chunk of entries is read
 	group  string
 }
 
@@ -188,7 +188,7 @@ func (c *cluster) backup(s objects.Store) *Result {
 	return m
 }
 
-// restored is a cluster that was made of a store.
+// restored restores the state as of to from the store, and starts a cluster on it.
 func restored(t *testing.T, s objects.Store, to time.Time) *cluster {
 	t.Helper()
 	disk := vfs.NewMem()
@@ -204,8 +204,8 @@ func restored(t *testing.T, s objects.Store, to time.Time) *cluster {
 
 func store() *objects.DirStore { return objects.NewDirStore(vfs.NewMem(), "store") }
 
-// TestBackupsOfARunningCluster: each holds what was acknowledged before, copies only what is new, and any time between
-// them can be restored.
+// Backups of a running cluster are incremental, contain everything acknowledged before they started, and can be
+// restored to any earlier point in time.
 func TestBackupsOfARunningCluster(t *testing.T) {
 	c, s := newCluster(t), store()
 	var counts []int
@@ -232,7 +232,8 @@ func TestBackupsOfARunningCluster(t *testing.T) {
 	}
 }
 
-// TestClocksOfLeadersDiffer: what a leader acknowledged whose clock is ahead is not taken for something later.
+// Restoring the newest backup includes all of a group's messages, even if another group's leader has a clock that is
+// an hour behind.
 func TestClocksOfLeadersDiffer(t *testing.T) {
 	o := options(vfs.NewMem())
 	o.Now = func() time.Time { return time.Now().Add(-time.Hour) }
@@ -247,7 +248,7 @@ func TestClocksOfLeadersDiffer(t *testing.T) {
 	restored(t, s, time.Time{}).has(a.sent)
 }
 
-// TestRetentionWhileABackupRuns: what it takes is named, and the rest is in the backup.
+// If retention deletes entries during a backup, the result reports them as lost and the backup contains the rest.
 func TestRetentionWhileABackupRuns(t *testing.T) {
 	synctest.Test(t, testRetentionWhileABackupRuns)
 }
@@ -265,7 +266,7 @@ func testRetentionWhileABackupRuns(t *testing.T) {
 		}
 		c.send(400)
 		for end := time.Now().Add(time.Minute); c.s.First() == first && time.Now().Before(end); {
-			time.Sleep(10 * time.Millisecond) // retention looks every 10 s
+			time.Sleep(10 * time.Millisecond) // retention runs every 10 s
 		}
 	}
 	m := c.backup(s)
@@ -275,14 +276,14 @@ func testRetentionWhileABackupRuns(t *testing.T) {
 	from, want := c.bodies()
 	again, got := restored(t, s, time.Time{}).bodies()
 	if from != again || !slices.Equal(want, got) || from == 0 {
-		t.Errorf("messages from %d on, %d; expected from %d on, %d", again, len(got), from, len(want))
+		t.Errorf("got messages from offset %d, count %d; want from %d, count %d", again, len(got), from, len(want))
 	}
 }
 
-// leaving is a member that ends while it is copied.
+// failingMember is a Member that becomes unavailable partway through a backup.
 type leaving struct {
 	direct
-	left *int // answers
+	left *int // number of Entries calls that still succeed
 }
 
 func (l leaving) Entries(ctx context.Context, first, last uint64) ([]byte, error) {
@@ -293,7 +294,7 @@ func (l leaving) Entries(ctx context.Context, first, last uint64) ([]byte, error
 	return l.direct.Entries(ctx, first, last)
 }
 
-// TestAMemberEndsWhileItIsCopied: the backup goes on from another one, and copies nothing twice.
+// If a replica fails during a backup, the backup continues from another replica and copies nothing twice.
 func TestAMemberEndsWhileItIsCopied(t *testing.T) {
 	c, s, left := newCluster(t), store(), 10
 	c.send(500)
@@ -312,7 +313,7 @@ func TestAMemberEndsWhileItIsCopied(t *testing.T) {
 	restored(t, s, time.Time{}).has(c.sent)
 }
 
-// TestARestoredClusterGoesOn, and is another one: its backups need another place.
+// A restored cluster accepts new messages. It counts as a different cluster, so its backups need a separate location.
 func TestARestoredClusterGoesOn(t *testing.T) {
 	c, s := newCluster(t), store()
 	c.send(200)
@@ -350,7 +351,8 @@ func TestTimesThatNoBackupHas(t *testing.T) {
 	}
 }
 
-// TestDamageIsNamedAndReplaced by the next backup, so that old ones are whole again.
+// Verify reports a damaged object and the backups that use it. The next backup replaces the object, which repairs the
+// older backups too.
 func TestDamageIsNamedAndReplaced(t *testing.T) {
 	c, disk := newCluster(t), vfs.NewMem()
 	s := objects.NewDirStore(disk, "store")
@@ -358,9 +360,9 @@ func TestDamageIsNamedAndReplaced(t *testing.T) {
 	first := c.backup(s)
 	for _, o := range first.objects() {
 		for what, spoil := range map[string]func([]byte) []byte{
-			"a byte":  func(b []byte) []byte { b[len(b)/2]++; return b },
-			"short":   func(b []byte) []byte { return b[:len(b)-1] },
-			"missing": func([]byte) []byte { return nil },
+			"changed byte": func(b []byte) []byte { b[len(b)/2]++; return b },
+			"short":        func(b []byte) []byte { return b[:len(b)-1] },
+			"missing":      func([]byte) []byte { return nil },
 		} {
 			change(t, disk, path.Join("store", o.Name), spoil)
 			checked, err := Verify(t.Context(), s, t.Logf)
@@ -372,7 +374,7 @@ func TestDamageIsNamedAndReplaced(t *testing.T) {
 			c.backup(s)
 			checked, err = Verify(t.Context(), s, t.Logf)
 			if err != nil || len(checked.Bad) != 0 {
-				t.Fatalf("%s of %s is there after the next backup: %+v, %v", what, o.Name, checked, err)
+				t.Fatalf("%s: %s is still damaged after the next backup: %+v, %v", what, o.Name, checked, err)
 			}
 		}
 	}
@@ -380,7 +382,7 @@ func TestDamageIsNamedAndReplaced(t *testing.T) {
 }
 
 func TestABackupFindsDamageInWhatItReuses(t *testing.T) {
-	for _, budget := range []int64{1 << 30, 1} { // everything at once, or one object per backup
+	for _, budget := range []int64{1 << 30, 1} { // recheck everything at once, or one object per backup
 		c, disk := newCluster(t), vfs.NewMem()
 		s := objects.NewDirStore(disk, "store")
 		c.send(300)
@@ -435,7 +437,8 @@ func change(t *testing.T, disk *vfs.Mem, name string, f func([]byte) []byte) {
 	}
 }
 
-// TestAFullStore: earlier backups stay, and the next one goes on where this one was.
+// When the store is full, earlier backups stay intact, and the next backup reuses the objects that were already
+// copied.
 func TestAFullStore(t *testing.T) {
 	c, disk := newCluster(t), vfs.NewMem()
 	s := objects.NewDirStore(disk, "store")
@@ -460,12 +463,12 @@ func TestAFullStore(t *testing.T) {
 	}
 	m := c.backup(s)
 	if m.Copied+int64(had) > m.Bytes()+100_000 {
-		t.Errorf("%d bytes were there of %d, and %d were copied", had, m.Bytes(), m.Copied)
+		t.Errorf("%d of %d bytes were already stored, but %d were copied", had, m.Bytes(), m.Copied)
 	}
 	restored(t, s, time.Time{}).has(c.sent)
 }
 
-// TestTheRateIsKept: no more is taken from the cluster in a second.
+// A backup does not read from the cluster faster than Options.Rate.
 func TestTheRateIsKept(t *testing.T) {
 	synctest.Test(t, testTheRateIsKept)
 }
@@ -479,13 +482,14 @@ func testTheRateIsKept(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	least := time.Duration(float64(m.Copied-50_000) / float64(o.Rate) * float64(time.Second)) // the last piece is free
+	// there is no wait after the last chunk
+	least := time.Duration(float64(m.Copied-50_000) / float64(o.Rate) * float64(time.Second))
 	if took := time.Since(began); took < least || least < 200*time.Millisecond {
-		t.Errorf("%d bytes were copied in %v, expected %v at least", m.Copied, took, least)
+		t.Errorf("%d bytes were copied in %v, want at least %v", m.Copied, took, least)
 	}
 }
 
-// TestTwoBackupsAtOnce into one place do each other no harm.
+// Concurrent backups to the same store do not interfere.
 func TestTwoBackupsAtOnce(t *testing.T) {
 	c, s := newCluster(t), store()
 	c.send(500)
@@ -509,7 +513,7 @@ func TestTwoBackupsAtOnce(t *testing.T) {
 	restored(t, s, time.Time{}).has(c.sent)
 }
 
-// lying is a store that answers wrongly now and then, or lists an older state.
+// flakyStore is a store that truncates some reads, and leaves the object named hidden out of its listings.
 type lying struct {
 	objects.Store
 	rng    *rand.Rand
@@ -529,7 +533,7 @@ func (l *lying) List(ctx context.Context, folder string) ([]objects.Object, erro
 	return slices.DeleteFunc(list, func(o objects.Object) bool { return o.Name == l.hidden }), err
 }
 
-// TestAStoreThatShowsAnOlderState: the backup goes on from what it sees, and finds the rest there.
+// If the store's listing omits the latest backup, a new backup builds on an older one and is still complete.
 func TestAStoreThatShowsAnOlderState(t *testing.T) {
 	c, s := newCluster(t), store()
 	c.send(200)
@@ -539,7 +543,7 @@ func TestAStoreThatShowsAnOlderState(t *testing.T) {
 	c.send(200)
 	old := &lying{Store: s, rng: rand.New(rand.NewPCG(1, 1)), hidden: second.Name + manifestExt}
 	l, err := Run(t.Context(), c.options(old))
-	for err != nil { // it was found to lie
+	for err != nil { // retry after a truncated read was detected
 		if !strings.Contains(err.Error(), "cannot read back") && !strings.Contains(err.Error(), "damaged") {
 			t.Fatal(err)
 		}
@@ -553,7 +557,7 @@ func TestAStoreThatShowsAnOlderState(t *testing.T) {
 	restored(t, s, time.Time{}).has(c.sent)
 }
 
-// TestKeepDeletesWhatNobodyNames, a day later.
+// Prune deletes objects a day after the last backup that references them is deleted.
 func TestKeepDeletesWhatNobodyNames(t *testing.T) {
 	c, s := newCluster(t), store()
 	for range 4 {
@@ -590,12 +594,12 @@ func TestParseKeeping(t *testing.T) {
 	}
 	for _, text := range []string{"", "0", "-1", "d", "0d", "x", "-3h"} {
 		if got, err := ParseRetentionPolicy(text); err == nil {
-			t.Errorf("%q is taken for %+v", text, got)
+			t.Errorf("invalid policy %q was parsed as %+v", text, got)
 		}
 	}
 }
 
-// hours is a trail of a table.
+// fakeTrail is a TrailSource with a single table. rows holds its data by hour.
 type hours struct {
 	none   string
 	rows   map[int64]string
@@ -621,8 +625,8 @@ func (h *hours) Rows(_ context.Context, _ string, of TrailSlice, off int64) ([]b
 	return []byte(rest[:min(len(rest), 3)]), nil
 }
 
-// TestTheTrailIsCopiedHourByHour: only hours that have grown are copied again. Of a time between two backups those that
-// began later are left out. Without a trail the backup is made all the same.
+// A backup copies only the hours of the trail that have grown. A point-in-time restore omits the hours that started
+// after that time. A backup also succeeds if there is no trail to copy.
 func TestTheTrailIsCopiedHourByHour(t *testing.T) {
 	c, s := newCluster(t), store()
 	c.send(10)
@@ -633,7 +637,7 @@ func TestTheTrailIsCopiedHourByHour(t *testing.T) {
 	for _, copied := range []int{2, 3, 3, 3} {
 		_, err := Run(t.Context(), o)
 		if err != nil || h.copied != copied {
-			t.Fatalf("%d hours were copied, expected %d: %v", h.copied, copied, err)
+			t.Fatalf("%d hours were copied, want %d: %v", h.copied, copied, err)
 		}
 		h.rows[hour] = "this hour, later"
 	}

@@ -16,7 +16,7 @@ func changeOf(what pb.ConfChangeType, id uint64) *pb.ConfChangeV2 {
 	return &pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{{Type: &what, NodeId: &id}}}
 }
 
-// changeMembers proposes a change to a member that leads, and applies it there.
+// changeMembers makes m the leader, proposes and applies a membership change, and returns the change's index.
 func changeMembers(t *testing.T, m *member, cc *pb.ConfChangeV2) uint64 {
 	t.Helper()
 	rng := rand.New(rand.NewPCG(1, 1))
@@ -41,8 +41,8 @@ func changeMembers(t *testing.T, m *member, cc *pb.ConfChangeV2) uint64 {
 	return last.Index
 }
 
-// A change of members is committed in the hard state, too. So a restarted member counts by the new members, not by
-// those of its last checkpoint.
+// The commit of a membership change is written to the hard state. After a restart, the member therefore computes
+// quorums from the new membership instead of the one in its last checkpoint.
 func TestACommittedChangeOfMembersIsWrittenDown(t *testing.T) {
 	disk := vfs.NewMem()
 	m := newMember(t, 1, []uint64{1}, disk)
@@ -54,7 +54,7 @@ func TestACommittedChangeOfMembersIsWrittenDown(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := log.HardState().Commit; got < index {
-		t.Fatalf("after a restart entry %d is known to be committed, the change is entry %d", got, index)
+		t.Fatalf("commit index after a restart = %d, want at least the change's index %d", got, index)
 	}
 }
 
@@ -79,12 +79,12 @@ func TestARemovedLeaderStepsDown(t *testing.T) {
 		m.run(t, rng)
 	}
 	if leads, _ := m.node.Leader(); leads {
-		t.Fatal("it leads a group that it is no voter of")
+		t.Fatal("the member still leads although it is not a voter")
 	}
 }
 
-// A disk may fail inside a batch that has a change of members and its commit. The log never has the change without the
-// commit: else the former members could elect this one.
+// If the disk fails in the middle of an append that contains a committed membership change, the log must not hold the
+// change without its commit index. Otherwise the old membership could elect this member.
 func TestAChangeIsNeverThereWithoutWhatIsKnownOfIt(t *testing.T) {
 	disk, full := vfs.NewMem(), false
 	log, err := seglog.Open(&vfs.Fault{FS: disk, Hook: func(op vfs.Op, _ string) error {
@@ -127,12 +127,12 @@ func TestAChangeIsNeverThereWithoutWhatIsKnownOfIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	if again.LastIndex() == 0 || again.HardState().Commit == 0 {
-		t.Fatalf("entries up to %d are there, committed up to %d", again.LastIndex(), again.HardState().Commit)
+		t.Fatalf("last index %d and commit index %d, want both above 0", again.LastIndex(), again.HardState().Commit)
 	}
 }
 
-// A snapshot that does not know a learner is withheld from the learner only. A follower that it knows gets it: without
-// that follower there may be no majority that could commit a newer one.
+// A snapshot whose membership lacks a learner is withheld only from that learner. The other members still get it,
+// because without them there may be no quorum to commit a newer one.
 func TestASnapshotIsForThoseWhomItKnows(t *testing.T) {
 	to := func(id uint64) *pb.Message {
 		conf := &pb.ConfState{Voters: []uint64{1, 2, 3}, Learners: []uint64{5}}
@@ -141,7 +141,7 @@ func TestASnapshotIsForThoseWhomItKnows(t *testing.T) {
 	}
 	for id, want := range map[uint64]bool{2: false, 4: true, 5: false} {
 		if got := snapshotOmitsReceiver(to(id)); got != want {
-			t.Errorf("for member %d: %v", id, got)
+			t.Errorf("snapshotOmitsReceiver for member %d = %v", id, got)
 		}
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// member is one node with what it applied.
+// member is a Node with its log and the entries that it has applied.
 type member struct {
 	id      uint64
 	fs      *vfs.Mem
@@ -42,7 +42,7 @@ func newMember(t testing.TB, id uint64, voters []uint64, fs *vfs.Mem) *member {
 	return m
 }
 
-// run processes until nothing is left but what waits for a sync; syncs end at rng's whim.
+// run processes the node until it is idle or waiting for a sync. rng decides whether a pending sync completes.
 func (m *member) run(t testing.TB, rng *rand.Rand) {
 	for {
 		more, err := m.node.Process(func(c Committed) error {
@@ -96,7 +96,7 @@ func TestGroupOfOneSurvivesCrashes(t *testing.T) {
 		data := 0
 		for i, c := range m.applied {
 			if c.Index != uint64(i)+1 {
-				t.Fatalf("applied index %d at place %d", c.Index, i)
+				t.Fatalf("applied index %d at position %d", c.Index, i)
 			}
 			if len(c.Data) > 0 {
 				data++
@@ -113,8 +113,8 @@ func TestGroupOfOneSurvivesCrashes(t *testing.T) {
 	}
 }
 
-// TestThreeMembersApplyTheSameAtTheSamePositions: elections and restarts at different times make the members' local
-// records differ; entries and their positions must not.
+// All members apply the same entries at the same log positions, even though elections make their local log records
+// differ.
 func TestThreeMembersApplyTheSameAtTheSamePositions(t *testing.T) {
 	for seed := range uint64(testenv.Size(4, 20, 20)) {
 		threeMembers(t, rand.New(rand.NewPCG(seed, 9)))
@@ -132,7 +132,7 @@ func threeMembers(t *testing.T, rng *rand.Rand) {
 			m.outbox = nil
 			for _, msg := range out {
 				if to := ms[msg.GetTo()-1]; !lossy || rng.IntN(8) > 0 {
-					_ = to.node.Step(msg) // a message of an old term is refused, as it should be
+					_ = to.node.Step(msg) // messages from old terms are expected to be rejected
 				}
 			}
 		}
@@ -169,7 +169,7 @@ func threeMembers(t *testing.T, rng *rand.Rand) {
 func compare(t *testing.T, ms []*member, proposed int) {
 	a := ms[0].applied
 	if proposed < 50 || len(a) < proposed/2 {
-		t.Fatalf("%d proposed, %d applied: the test shows nothing", proposed, len(a))
+		t.Fatalf("%d proposed and %d applied, too few for a meaningful test", proposed, len(a))
 	}
 	for _, m := range ms[1:] {
 		if len(m.applied) != len(a) {
@@ -189,6 +189,6 @@ func TestATermIsKnownFromTheStart(t *testing.T) {
 	disk := vfs.NewMem()
 	changeMembers(t, newMember(t, 1, []uint64{1}, disk), changeOf(pb.ConfChangeAddLearnerNode, 2))
 	if _, term := newMember(t, 1, []uint64{1}, disk.Kill()).node.Leader(); term != 1 {
-		t.Fatalf("its term is %d", term)
+		t.Fatalf("term = %d, want 1", term)
 	}
 }

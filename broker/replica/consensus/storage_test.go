@@ -12,18 +12,18 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Raft panics when its storage cannot be read or its log contradicts it. That ends this member, not the process.
+// Raft panics when its storage cannot be read or is inconsistent. That must stop only this member, not the process.
 func TestRaftsPanicEndsTheMemberOnly(t *testing.T) {
 	m := newMember(t, 1, []uint64{1}, vfs.NewMem())
 	if err := m.node.guarded(func() error { panic("tocommit is out of range") }); err == nil {
-		t.Fatal("a panic of raft is no error")
+		t.Fatal("the panic was not returned as an error")
 	}
 	if _, err := m.node.Process(nil); err == nil {
-		t.Fatal("the member goes on")
+		t.Fatal("Process succeeded after a panic")
 	}
 }
 
-// A read error of the storage ends this member, and is named as the cause.
+// If raft panics after a storage read error, the returned error wraps the read error.
 func TestAReadErrorIsSaidAsTheCause(t *testing.T) {
 	m, broken := newMember(t, 1, []uint64{1}, vfs.NewMem()), errors.New("input/output error")
 	err := m.node.guarded(func() error {
@@ -31,11 +31,12 @@ func TestAReadErrorIsSaidAsTheCause(t *testing.T) {
 		panic("unexpected error")
 	})
 	if !errors.Is(err, broken) {
-		t.Fatalf("the cause is %v", err)
+		t.Fatalf("got %v, want the read error", err)
 	}
 }
 
-// Raft reads the term of the log's last entry when it begins. Damage there, in a sealed segment, is an error.
+// Raft reads the term of the last entry on startup. If that entry is in a corrupt sealed segment, New returns the
+// corruption error.
 func TestDamageWhereRaftBeginsIsSaid(t *testing.T) {
 	disk := vfs.NewMem()
 	options := seglog.Options{SegmentBytes: seglog.MinSegmentBytes, Foreground: true,
@@ -65,7 +66,8 @@ func TestDamageWhereRaftBeginsIsSaid(t *testing.T) {
 	}
 }
 
-// The only voter may meet a damaged entry while it reads for a learner. It reports the damage once, and serves on.
+// The only voter may find a corrupt entry while reading for a learner. It reports the corruption once and keeps
+// running.
 func TestDamageThatRaftComesUponIsTold(t *testing.T) {
 	disk, rng := vfs.NewMem(), rand.New(rand.NewPCG(1, 1))
 	m := newMember(t, 1, []uint64{1}, disk)
@@ -91,9 +93,9 @@ func TestDamageThatRaftComesUponIsTold(t *testing.T) {
 		m.run(t, rng)
 	}
 	if damage := new(seglog.CorruptError); !errors.As(m.node.Damage(), &damage) {
-		t.Fatal("nothing is said of the damage")
+		t.Fatal("the corruption was not reported")
 	}
 	if m.node.Damage() != nil {
-		t.Fatal("it is said twice")
+		t.Fatal("the corruption was reported twice")
 	}
 }

@@ -25,22 +25,22 @@ func TestWipedNodeIsNotHeard(t *testing.T) {
 		t.Fatalf("the incarnation changed with a restart: %v", err)
 	}
 	if err := again.Vet(2, two.Incarnation()); err != nil {
-		t.Errorf("a restart on the other side: %v", err)
+		t.Errorf("a known peer was rejected after a restart: %v", err)
 	}
 	wiped, err := Open(vfs.NewMem(), "data", 2)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := again.Vet(2, wiped.Incarnation()); !errors.Is(err, ErrWiped) {
-		t.Errorf("a wiped node was heard: %v", err)
+		t.Errorf("Vet of a wiped node = %v, want ErrWiped", err)
 	}
 	if _, err := Open(disk, "data", 3); err == nil {
-		t.Error("the folder of node 1 was taken for node 3")
+		t.Error("node 3 could open the data directory of node 1")
 	}
 }
 
-// A node whose broker group's folder was lost, or was not mounted, voted in it with an empty log: it had kept its
-// incarnation.
+// A node keeps its incarnation if only one broker group's directory is lost or not mounted. It must not open that
+// replica and vote with an empty log.
 func TestAMemberWithoutItsLogIsNotOpened(t *testing.T) {
 	disk := vfs.NewMem()
 	i, err := Open(disk, "data", 1)
@@ -60,9 +60,9 @@ func TestAMemberWithoutItsLogIsNotOpened(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := i.Check("a", initial, true); !errors.Is(err, ErrLogGone) {
-		t.Errorf("an empty log: %v", err)
+		t.Errorf("Check with an empty log = %v, want ErrLogGone", err)
 	}
 	if i.Check("a", []uint64{1, 2, 3, 4}, false) == nil {
-		t.Error("a node that was added is taken for an initial member")
+		t.Error("an added node was accepted as an initial member")
 	}
 }

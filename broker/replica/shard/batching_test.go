@@ -2,31 +2,31 @@ package shard
 
 import "testing"
 
-// Two halves of the clients that take turns come into one entry, and stay there.
+// Two sets of synchronous producers that would alternate are merged into one entry, and stay merged.
 func TestTurnsBecomeOneEntry(t *testing.T) {
 	g := newBatching(true)
 	if g.shouldWait(8, 0, 1_000_000) {
-		t.Fatal("the first messages wait for nobody")
+		t.Fatal("the first messages were delayed")
 	}
 	g.recordEntry(8, 1_000_000)
 	if !g.shouldWait(8, 1, 1_000_100) {
-		t.Fatal("the other half does not wait while an entry is on its way")
+		t.Fatal("the second set was not delayed while an entry was in flight")
 	}
 	for now := int64(1_002_000); now < 1_100_000; now += 3000 {
 		g.completed(8, 8, now)
 		if !g.shouldWait(8, 0, now) || !g.shouldWait(12, 0, now+300) {
-			t.Fatal("nobody waits for those that were answered just now")
+			t.Fatal("did not wait for the producers that were just acknowledged")
 		}
 		if g.shouldWait(16, 0, now+400) {
-			t.Fatal("all are there, and it is waited")
+			t.Fatal("still waiting although all messages have arrived")
 		}
 		g.recordEntry(16, now+400)
 	}
 }
 
-// Who sends without regard to answers is hardly held up: waits are in vain, and become rare. rate is of messages in a
-// ms; an entry that is waited for takes half a ms longer than maxSpacing, and where nobody waits the next one is formed
-// after that.
+// Asynchronous producers are rarely delayed, because waiting for them fails and the leader backs off. rate is in
+// messages per millisecond. In the model, an entry takes 0.5 ms longer than maxSpacing, and the next one is formed
+// after maxSpacing unless the leader waits.
 func TestWaitsInVainBecomeRare(t *testing.T) {
 	for _, rate := range []int64{1, 10, 200} {
 		g, now, sent, waits := newBatching(true), int64(1_000_000), int64(0), 0
@@ -47,12 +47,12 @@ func TestWaitsInVainBecomeRare(t *testing.T) {
 			}
 		}
 		if waits == 0 || waits > entries/100 {
-			t.Errorf("%d messages in a ms: %d of %d entries waited, want a few", rate, waits, entries)
+			t.Errorf("%d messages per ms: %d of %d entries waited, want a few", rate, waits, entries)
 		}
 	}
 }
 
-// While it is not waited for answers entries lie three times as far apart as one takes, and 4 ms at most.
+// During a backoff, the interval between entries is three times the duration of one entry, up to maxSpacing.
 func TestEntriesLieApart(t *testing.T) {
 	for took, apart := range map[int64]int64{300: 900, 900: 2700, 1500: maxSpacing, 9000: maxSpacing} {
 		g := newBatching(true)
@@ -60,38 +60,37 @@ func TestEntriesLieApart(t *testing.T) {
 		g.completed(3, 2, 1_000_000+took)
 		g.recordEntry(5, 2_000_000)
 		if !g.shouldWait(2, 1, 2_000_000+apart-1) || g.shouldWait(2, 1, 2_000_000+apart) {
-			t.Errorf("entries that take %d µs do not lie %d µs apart", took, apart)
+			t.Errorf("entries that take %d µs are not %d µs apart", took, apart)
 		}
 		if g.shouldWait(5, 0, 2_000_000) {
-			t.Error("all that were answered are there again, and it is waited")
+			t.Error("still waiting although all acknowledged producers have sent again")
 		}
 	}
 }
 
-// Where nearly nobody sends without an answer all may take as long to send again as the entry took. On a busy machine
-// they do, and come to take turns else.
+// If nearly all producers are synchronous, the leader waits for as long as the last entry took, instead of half as
+// long. On a busy machine they need that time, and would otherwise split into alternating sets.
 func TestWhoSendsOnlyAfterAnswersIsWaitedForLonger(t *testing.T) {
 	for waiting, want := range map[int]bool{0: true, 4: true, 8: false} {
 		g := newBatching(true)
 		g.recordEntry(16, 1_000_000)
 		g.completed(16, waiting, 1_001_000)
 		if got := g.shouldWait(15, 0, 1_001_700); got != want {
-			t.Errorf("%d sent without an answer, 16 had theirs: after 0.7 of an entry's time it is waited: %t, want %t",
+			t.Errorf("%d pending and 16 acknowledged: shouldWait after 0.7 of an entry's duration = %t, want %t",
 				waiting, got, want)
 		}
 	}
 }
 
-// Messages that the broker took while nothing was known of clients, commands that cut a wait short: neither is held
-// against waiting.
+// A wait that is cut short by a command does not count as a failure, so it causes no backoff.
 func TestAWaitThatIsCutShortTellsNothing(t *testing.T) {
 	g := newBatching(true)
 	for now := int64(1_000_000); now < 1_100_000; now += 3000 {
 		g.completed(16, 0, now)
 		if !g.shouldWait(2, 0, now) {
-			t.Fatal("nobody waits any more")
+			t.Fatal("the leader backed off")
 		}
-		g.recordEntry(2, now+100) // with a command
+		g.recordEntry(2, now+100) // formed early because of a command
 	}
 }
 
@@ -99,13 +98,13 @@ func TestNobodyWaitsForLong(t *testing.T) {
 	g := newBatching(true)
 	g.recordEntry(4, 9_000_000)
 	if g.shouldWait(1, 1, 9_000_000+maxInflightWait) {
-		t.Error("it is waited for an entry that may be lost")
+		t.Error("still waiting for an entry that may be lost")
 	}
 	g.completed(4, 0, 9_001_000)
 	if g.shouldWait(1, 0, 9_001_000+maxBatchWait) {
-		t.Error("it is waited for clients that do not come")
+		t.Error("still waiting for producers after the deadline")
 	}
 	if g.shouldWait(1, 0, 5_000_000) || g.shouldWait(1, 1, 5_000_000) {
-		t.Error("it is waited for the hour by which the clock was set back")
+		t.Error("waiting after the clock was set back")
 	}
 }

@@ -9,15 +9,15 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// stop ends a member; its disk stays.
+// stop kills a replica and returns its disk.
 func (n *trio) stop(id uint64) *vfs.Mem {
 	disk := n.disks[id].Kill()
 	delete(n.members, id)
 	return disk
 }
 
-// Two of three nodes lost their disks: they found each other, and went on as an empty group beside the one that had
-// everything.
+// Two replicas that lost their disks must not form a new, empty group, either by themselves or with the third replica
+// that still has the data.
 func TestTwoNodesThatLostTheirDisksFoundNoGroup(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
 	l := n.led()
@@ -30,19 +30,19 @@ func TestTwoNodesThatLostTheirDisksFoundNoGroup(t *testing.T) {
 	n.start(3, vfs.NewMem(), 1, 2, 3)
 	n.run(100)
 	if got := n.leader(); got != 0 {
-		t.Fatalf("member %d leads an empty group", got)
+		t.Fatalf("replica %d leads an empty group", got)
 	}
 	n.start(1, kept, 1, 2, 3)
 	n.run(100)
 	if got := n.leader(); got != 0 {
-		t.Fatalf("member %d leads, with two that forgot what they acknowledged", got)
+		t.Fatalf("replica %d leads with votes from replicas that lost acknowledged entries", got)
 	}
 	if n.members[2].Bootstrapped() || n.members[3].Bootstrapped() || !n.members[1].Bootstrapped() {
-		t.Error("who takes part?")
+		t.Error("want only replica 1 to be bootstrapped")
 	}
 }
 
-// One that lost its disk does not count, and the two others go on.
+// A replica that lost its disk stays out of the group, and the other two continue.
 func TestANodeThatLostItsDiskTakesNoPart(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
 	l := n.led()
@@ -51,14 +51,15 @@ func TestANodeThatLostItsDiskTakesNoPart(t *testing.T) {
 	n.start(lost, vfs.NewMem(), 1, 2, 3)
 	n.run(100)
 	if n.members[lost].Bootstrapped() || n.members[lost].Log().LastIndex() > 0 {
-		t.Error("it takes part")
+		t.Error("the wiped replica joined the group")
 	}
 	if n.leader() == 0 {
-		t.Error("nobody leads")
+		t.Error("no leader")
 	}
 }
 
-// A group is bootstrapped when all initial members were heard, whenever that is and whoever stops meanwhile.
+// A group bootstraps only after all initial members have been heard from, even if some of them restart in the
+// meantime. After that, it no longer needs all of them.
 func TestAGroupIsBootstrappedWhenAllWereHeard(t *testing.T) {
 	n := newTrio(t, 1, 2)
 	n.run(50)
@@ -73,7 +74,7 @@ func TestAGroupIsBootstrappedWhenAllWereHeard(t *testing.T) {
 	n.run(10)
 	for id, m := range n.members {
 		if !m.Bootstrapped() {
-			t.Errorf("member %d takes no part", id)
+			t.Errorf("replica %d is not bootstrapped", id)
 		}
 	}
 	kept := n.stop(1)
@@ -81,12 +82,12 @@ func TestAGroupIsBootstrappedWhenAllWereHeard(t *testing.T) {
 	n.start(1, kept, 1, 2, 3)
 	n.run(50)
 	if l := n.leader(); n.members[1].Applied() != n.members[l].Applied() {
-		t.Error("who was there before is not let in again")
+		t.Error("a restarted replica did not catch up")
 	}
 }
 
-// A new node whose settings do not name the initial members takes itself for one. It began with other members than the
-// group did.
+// A new node whose configuration does not list the initial members assumes that it is one of them. It must adopt the
+// group's real initial members instead.
 func TestANodeThatIsAddedIsNoInitialMember(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
 	n.led()
@@ -105,20 +106,19 @@ func TestANodeThatIsAddedIsNoInitialMember(t *testing.T) {
 	}
 }
 
-// Leads stayed true after Close.
 func TestWhoIsClosedLeadsNoMore(t *testing.T) {
 	s := open(t, vfs.NewMem())
-	putTopic(t, s, "orders") // a turn later it says that it leads
+	putTopic(t, s, "orders") // so that the loop has published its leadership
 	for end := time.Now().Add(time.Minute); !s.Leads() && time.Now().Before(end); {
 		time.Sleep(10 * time.Millisecond)
 	}
 	if !s.Leads() {
-		t.Fatal("it does not lead")
+		t.Fatal("the shard did not become the leader")
 	}
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
 	if s.Leads() {
-		t.Error("it leads, and is closed")
+		t.Error("Leads is true after Close")
 	}
 }

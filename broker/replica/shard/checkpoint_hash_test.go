@@ -15,7 +15,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// marked is a member of three that has its own mark and gets the two others'.
+// compareHashes gives one of three replicas its own checkpoint hashes and those of the other two, and returns the
+// error that stops it, if any.
 func marked(t *testing.T, own, theirs []partHash) error {
 	t.Helper()
 	s := stepped(t, vfs.NewMem(), 1, 2, 3)
@@ -34,34 +35,34 @@ func hashesOf(c *checkpoint, without ...part) (out []partHash) {
 	return out
 }
 
-// A member of a newer version, whose checkpoints hold something more, was stopped by the two that did not know it:
-// their hashes were taken over all of a checkpoint. A real difference stops it all the same.
+// Replicas of different versions compare only the checkpoint parts that both know, so an extra part does not count as
+// divergence. A difference in a shared part does.
 func TestMembersOfDifferentVersionsCompareWhatBothKnow(t *testing.T) {
 	c := &checkpoint{Applied: 7, Voters: []uint64{1, 2, 3},
 		Topics: []catalog.Entry{{Topic: catalog.NewTopic("orders", 4)}}}
 	more := append(hashesOf(c), partHash{part: 60_000, hash: make([]byte, hashBytes)})
 	if err := marked(t, more, hashesOf(c)); err != nil {
-		t.Errorf("who knows more: %v", err)
+		t.Errorf("replica with an extra part: %v", err)
 	}
 	if err := marked(t, hashesOf(c, partQueues), more); err != nil {
-		t.Errorf("who knows less: %v", err)
+		t.Errorf("replica with a missing part: %v", err)
 	}
 	other := *c
 	other.Topics = nil
 	if err := marked(t, more, hashesOf(&other)); !errors.Is(err, ErrDiverged) {
-		t.Errorf("other topics: %v", err)
+		t.Errorf("different topics: got %v, want ErrDiverged", err)
 	}
 }
 
-// What older versions sent is no mark of parts.
+// Older versions sent one hash of the whole checkpoint. It must not be decoded as a list of part hashes.
 func TestAHashOfEverythingIsNotCompared(t *testing.T) {
 	if _, ok := decodeHashes(make([]byte, 8+32)); ok {
-		t.Error("a hash of everything was taken")
+		t.Error("a legacy whole-checkpoint hash was accepted")
 	}
 }
 
-// Numbers of fields when the parts were written down. Who adds a field to one of these decides what DESIGN.md asks for
-// (a new number for its part), and changes the number here.
+// This test pins the number of fields in each type that the checkpoint hashes cover. If you add a field, give its part
+// a new number as DESIGN.md describes, and then update the count here.
 func TestFieldsOfTheStateAreInAPart(t *testing.T) {
 	for typ, n := range map[reflect.Type]int{
 		reflect.TypeFor[checkpoint](): 19, reflect.TypeFor[joint](): 4, reflect.TypeFor[catalog.Topic](): 8,
@@ -74,12 +75,12 @@ func TestFieldsOfTheStateAreInAPart(t *testing.T) {
 		reflect.TypeFor[locks.Lock](): 4, reflect.TypeFor[locks.Queue](): 3,
 	} {
 		if got := typ.NumField(); got != n {
-			t.Errorf("%v has %d fields, the parts of the state were written for %d", typ, got, n)
+			t.Errorf("%v has %d fields, but the checkpoint parts cover %d", typ, got, n)
 		}
 	}
 }
 
-// Each value of the state changes a hash, so that no difference passes.
+// Changing any field of a checkpoint changes a hash, so that no divergence goes unnoticed.
 func TestEachFieldChangesAHash(t *testing.T) {
 	full := func() *checkpoint {
 		c := &checkpoint{}
@@ -92,19 +93,19 @@ func TestEachFieldChangesAHash(t *testing.T) {
 		paths++
 		c := full()
 		changeAt(reflect.ValueOf(c).Elem(), "", path)
-		if path == ".Version" || path == ".Sealed" { // this member's alone
+		if path == ".Version" || path == ".Sealed" { // local to each replica
 			return
 		}
 		if string(encodeHashes(0, c.hashes())) == string(same) {
-			t.Errorf("%s is in no hash", path)
+			t.Errorf("%s is not covered by any hash", path)
 		}
 	})
 	if paths < 40 {
-		t.Errorf("only %d values looked at", paths)
+		t.Errorf("only %d fields were checked", paths)
 	}
 }
 
-// fillValue gives each value another content.
+// fillValue recursively fills v with distinct values.
 func fillValue(v reflect.Value, n *int64) {
 	*n++
 	switch v.Kind() {
@@ -138,7 +139,7 @@ func setValue(v reflect.Value, n int64) {
 	}
 }
 
-// walk calls f with the path of each plain value.
+// walk calls f with the path of each leaf value in v.
 func walk(v reflect.Value, path string, f func(string)) {
 	switch v.Kind() {
 	case reflect.Struct:
@@ -175,8 +176,8 @@ func changeAt(v reflect.Value, path, want string) {
 	}
 }
 
-// A checkpoint of a newer version was taken without what this one does not know: a snapshot of it would have made
-// another state.
+// A checkpoint with state that this version does not know must be rejected. Installing it would silently drop that
+// state, and the replica would diverge.
 func TestACheckpointWithUnknownStateIsRefused(t *testing.T) {
 	s := stepped(t, vfs.NewMem())
 	s.Command(entry.KindTopicPut, topicBody(t, "orders"))
@@ -198,7 +199,7 @@ func TestACheckpointWithUnknownStateIsRefused(t *testing.T) {
 	}
 }
 
-// sealed is a checkpoint file of some JSON.
+// checkpointFile encodes state as JSON with a checkpoint file's checksum.
 func sealed(t *testing.T, state any) []byte {
 	t.Helper()
 	body, err := json.Marshal(state)

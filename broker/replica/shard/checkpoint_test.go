@@ -8,7 +8,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// A read of a queue changes nothing in the state, which must be the same on all members.
+// Looking up a queue must not change the state, which has to be identical on all replicas.
 func TestLookingAtAQueueIsNoState(t *testing.T) {
 	s := stepped(t, vfs.NewMem())
 	s.Command(entry.KindTopicPut, topicBody(t, "orders"))
@@ -17,15 +17,15 @@ func TestLookingAtAQueueIsNoState(t *testing.T) {
 	e, _ := s.Catalog().Topic("orders")
 	s.Index().Topic("orders", e.CreatedPos).Queue(3)
 	if after := encodeHashes(1, s.checkpoints.checkpoint(1).hashes()); !bytes.Equal(before, after) {
-		t.Fatal("the state differs after a look at a queue")
+		t.Fatal("looking up a queue changed the checkpoint hashes")
 	}
 }
 
-// A checkpoint has the time of the newest applied entry. Only the leader knows that of the newest formed one.
+// A checkpoint records the time of the last applied entry, not of the last proposed one, which only the leader knows.
 func TestACheckpointKnowsAppliedTimesOnly(t *testing.T) {
 	s := stepped(t, vfs.NewMem())
 	s.lastMicros = s.appliedMicros + 1_000_000
 	if c := s.checkpoints.checkpoint(1); c.LastMicros != s.appliedMicros {
-		t.Fatalf("the checkpoint says %d, the newest applied entry %d", c.LastMicros, s.appliedMicros)
+		t.Fatalf("checkpoint time = %d, want the last applied entry's %d", c.LastMicros, s.appliedMicros)
 	}
 }

@@ -10,7 +10,7 @@ import (
 func TestNewTimersFollowACorrectedClock(t *testing.T) {
 	for _, restart := range []bool{false, true} {
 		fs := vfs.NewMem()
-		s, topic := parking(t, fs, 1) // its message stays pending throughout
+		s, topic := parking(t, fs, 1) // this message stays pending throughout the test
 		clockIs := func(off time.Duration) {
 			s.opts.Now = func() time.Time { return time.Now().Add(off) }
 			for quiesce(t, s); s.FirePending(); quiesce(t, s) {

@@ -10,7 +10,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Who holds a deleted topic's queues stores nothing in them, and does no harm to a topic of that name made later.
+// A message for a queue of a deleted topic is not stored, and does not affect a new topic with the same name.
 func TestDeletedTopicsQueuesTakeNothing(t *testing.T) {
 	s := open(t, vfs.NewMem())
 	defer s.Close()
@@ -25,7 +25,7 @@ func TestDeletedTopicsQueuesTakeNothing(t *testing.T) {
 	first.Items[0].Queue = again.Queue(10)
 	send(t, s, first)
 	late := batch(again, nil, 1, rng, nil)
-	late.Items[0].Queue = old.Queue(10) // a queue that was not there when the topic went
+	late.Items[0].Queue = old.Queue(10) // a queue that did not exist when the topic was deleted
 	send(t, s, late)
 	for i := range late.Items {
 		if !late.Items[i].Gone {
@@ -38,8 +38,8 @@ func TestDeletedTopicsQueuesTakeNothing(t *testing.T) {
 	}
 }
 
-// A topic is deleted and made again while messages for the old one wait. They get no offset in the new one, which also
-// has no offsets committed in the old one.
+// A topic is deleted and recreated while messages and an offset commit for the old one are pending. None of them may
+// end up in the new topic.
 func TestNothingOfADeletedTopicStandsBehindItsDeletion(t *testing.T) {
 	s := stepped(t, vfs.NewMem())
 	rng := rand.New(rand.NewPCG(1, 1))

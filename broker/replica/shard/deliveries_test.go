@@ -31,13 +31,13 @@ func ackBody(start int64, offsets ...int64) []byte {
 	return entry.AppendPopAcks(nil, &r)
 }
 
-// committed is the group's consumer offset.
+// committed returns the group's consumer offset in the test queue.
 func committed(s Stepper) (int64, bool) {
 	c, ok := s.Offsets().Get(offset.Key(popped))
 	return c.Offset, ok
 }
 
-// leasing is a member that has the topic and some leases.
+// openWithLeases opens a replica with the topic "orders" and two leases of four messages.
 func leasing(t *testing.T, fs vfs.FS) Stepper {
 	t.Helper()
 	s := stepped(t, fs)
@@ -47,7 +47,7 @@ func leasing(t *testing.T, fs vfs.FS) Stepper {
 	return s
 }
 
-// The group's offset follows from leases, acks and revivals; what is in flight is there after a restart.
+// The group's offset is derived from leases, acks and revivals. In-flight messages survive a restart.
 func TestLeasesLeadTheOffset(t *testing.T) {
 	fs := vfs.NewMem()
 	s := leasing(t, fs)
@@ -73,7 +73,7 @@ func TestLeasesLeadTheOffset(t *testing.T) {
 	} {
 		proposed(t, s, c.what, c.body)
 		if low, ok := committed(s); !ok || low != c.low {
-			t.Fatalf("after command %d: the offset is %d, expected %d", c.what, low, c.low)
+			t.Fatalf("after command %d: offset = %d, want %d", c.what, low, c.low)
 		}
 	}
 	want := s.Deliveries().Save()
@@ -85,7 +85,7 @@ func TestLeasesLeadTheOffset(t *testing.T) {
 	}
 }
 
-// A checkpoint and a replay give the same leases.
+// Leases survive a round trip through a checkpoint.
 func TestLeasesAreInTheCheckpoint(t *testing.T) {
 	fs := vfs.NewMem()
 	s := leasing(t, fs)
@@ -102,14 +102,14 @@ func TestLeasesAreInTheCheckpoint(t *testing.T) {
 		table.Counts().InFlight != 8 {
 		t.Fatalf("%+v: %v", table.Counts(), err)
 	}
-	// Who never popped writes nothing, so that members of an older version take its snapshots.
+	// A replica without leases or transactions omits those sections, so that older versions can install its snapshots.
 	if b, err := stepped(t, vfs.NewMem()).checkpoints.checkpoint(1).encode(); err != nil ||
 		bytes.Contains(b, []byte("deliveries")) || bytes.Contains(b, []byte("txn")) {
 		t.Fatalf("%s: %v", b, err)
 	}
 }
 
-// What a group had in flight goes with the group, with the topic, and when its offset is reset.
+// Deleting the group or the topic, or resetting the offset, discards the group's leases.
 func TestLeasesGoWithTheirGroupTopicAndOffset(t *testing.T) {
 	for what, c := range map[string]struct {
 		kind entry.Kind
@@ -128,7 +128,7 @@ func TestLeasesGoWithTheirGroupTopicAndOffset(t *testing.T) {
 	}
 }
 
-// What was sent back is remembered until the group's offset passes it.
+// A sent-back message is remembered until the group's offset passes it.
 func TestSentBackUntilTheOffsetPasses(t *testing.T) {
 	s := stepped(t, vfs.NewMem())
 	proposed(t, s, entry.KindTopicPut, topicBody(t, "orders"))
@@ -150,16 +150,16 @@ func TestSentBackUntilTheOffsetPasses(t *testing.T) {
 	}
 	commit(6)
 	if s.Deliveries().IsSentBack(popped, 5) || !s.Deliveries().IsSentBack(popped, 7) {
-		t.Fatal("forgotten too early or too late")
+		t.Fatal("want offset 5 to be forgotten and 7 to be remembered")
 	}
-	back(5) // again: the group's offset has passed it, so nothing is remembered
+	back(5) // not remembered, because the group's offset has already passed it
 	commit(8)
 	if _, ok := s.Deliveries().Get(popped); ok {
-		t.Fatal("something is kept")
+		t.Fatal("delivery state remains after the offset passed all sent-back messages")
 	}
 }
 
-// A lease of what was popped before stops the member: the log contradicts itself.
+// A lease for messages that were already popped stops the replica, because the log contradicts itself.
 func TestAVoidLeaseStopsTheMember(t *testing.T) {
 	s := leasing(t, vfs.NewMem())
 	s.Command(entry.KindPopLease, leaseBody(7, 2))
@@ -174,8 +174,8 @@ func TestAVoidLeaseStopsTheMember(t *testing.T) {
 	}
 }
 
-// The leader goes with leases out: the next one knows what is in flight and what was acked, and takes the handles that
-// the old one gave.
+// After a failover, the new leader knows which messages are in flight or acknowledged, and accepts the old leader's
+// handles.
 func TestLeasesOutliveTheirLeader(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
 	l := n.led()
@@ -208,18 +208,18 @@ func TestLeasesOutliveTheirLeader(t *testing.T) {
 		t.Fatalf("%+v: %v", room, err)
 	}
 	if over, _, _ := m.Deliveries().Due(1<<40, 1000); len(over) != 100 || err != nil {
-		t.Fatalf("%d leases are over: %v", len(over), err)
+		t.Fatalf("%d leases have expired, want 100: %v", len(over), err)
 	}
 	propose(entry.KindPopAck, ackBody(32, 41))
 	n.start(l, kept, 1, 2, 3)
 	n.run(50)
 	if !bytes.Equal(n.members[l].Deliveries().Save(), m.Deliveries().Save()) {
-		t.Fatal("the old leader has other leases")
+		t.Fatal("the old leader's leases differ from the new leader's")
 	}
 }
 
-// An ack that is formed while a reset of its queue's offset is on its way would name a lease that the reset takes away,
-// and every member would stop. It waits for the reset, and is told that it has no effect.
+// An ack that is proposed while an offset reset is in flight would refer to a lease that the reset discards, which
+// would stop every replica. The ack must wait for the reset and then be rejected as having no effect.
 func TestNothingRestsOnWhatAResetTakesAway(t *testing.T) {
 	s := leasing(t, vfs.NewMem())
 	said := &delivery.Settle{Ack: entry.PopAck{PopMillis: 1000, Offset: 1}, Client: "c"}
@@ -237,8 +237,8 @@ func TestNothingRestsOnWhatAResetTakesAway(t *testing.T) {
 	}
 }
 
-// An ordered queue is popped again, with the attempt of its last pop, while the ack of its only message is in flight.
-// The group's offset is the same, but the message must not be delivered again.
+// A client repeats an ordered pop with the same attempt ID while the ack of its only message is in flight. The group's
+// pop position has not changed, but the message must not be delivered again.
 func TestWhatWasAcknowledgedMeanwhileIsNotPoppedAgain(t *testing.T) {
 	s := stepped(t, vfs.NewMem())
 	proposed(t, s, entry.KindTopicPut, topicBody(t, "orders"))

@@ -9,8 +9,8 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// What a checkpoint says of its queues is read back as it was, by the short way and, where it has another form, by the
-// long one.
+// A checkpoint's queue ends survive a round trip, through the fast parser (cutEnds) if the JSON has the usual form,
+// and through encoding/json otherwise.
 func TestQueueEndsAreReadAsWritten(t *testing.T) {
 	for _, c := range []struct {
 		ends  []queueEnd
@@ -35,7 +35,7 @@ func TestQueueEndsAreReadAsWritten(t *testing.T) {
 			t.Errorf("%v:\n%+v %v", c.ends, got, err)
 		}
 		if ends, from, to := cutEnds(b[4:]); (to > from) != c.short || c.short && !slices.Equal(ends, c.ends) {
-			t.Errorf("%v: the short way gives %v, [%d, %d)", c.ends, ends, from, to)
+			t.Errorf("%v: cutEnds returned %v, [%d, %d)", c.ends, ends, from, to)
 		}
 	}
 	for _, text := range []string{`{}`, `{"a":1,"queues":[`, `{"a":1,"queues":[{"topic":"a","id":1,"end":2,"last":3}`,

@@ -13,21 +13,21 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// The parts of a fire go one from where the other ends, and have all its entries; none is larger than it may be but for
-// one message.
+// Splitting a fire job yields contiguous parts that together hold all its timers. Only a part with a single message
+// may exceed the size limit.
 func TestPartsOfAFire(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		whole := fireJob{from: timer.Cursor{Due: 1, Pos: 1}, cancelled: 3, reparked: 4, term: 5}
 		for i, size := range rapid.SliceOfN(rapid.IntRange(1, 1500), 1, 50).Draw(t, "sizes") {
 			whole.entries = append(whole.entries, timer.Entry{Due: 10, Pos: int64(1000 * i), Size: uint32(size)})
 		}
-		whole.to = timer.Cursor{Due: 11, Pos: 99} // behind the last, where something was cancelled
+		whole.to = timer.Cursor{Due: 11, Pos: 99} // past the last timer, as if a later one had been canceled
 		var all []timer.Entry
 		from := whole.from
 		parts := whole.split(1000)
 		for i, p := range parts {
 			if p.from != from || p.cancelled != 3 || p.reparked != 4 || p.term != 5 || len(p.entries) == 0 {
-				t.Fatalf("part %d of %d begins at %v, the one before it ends at %v: %+v", i, len(parts), p.from, from,
+				t.Fatalf("part %d of %d starts at %v, but the previous one ends at %v: %+v", i, len(parts), p.from, from,
 					p)
 			}
 			bytes := 0
@@ -43,13 +43,13 @@ func TestPartsOfAFire(t *testing.T) {
 			all, from = append(all, p.entries...), p.to
 		}
 		if from != whole.to || !slices.Equal(all, whole.entries) {
-			t.Fatalf("the last part ends at %v, the fire at %v; %d of %d entries", from, whole.to, len(all),
+			t.Fatalf("the last part ends at %v and the job at %v; %d of %d entries", from, whole.to, len(all),
 				len(whole.entries))
 		}
 	})
 }
 
-// Parked messages that lie side by side are read at once, and each is what was parked.
+// Parked messages that are adjacent in the log share one read, and each is returned intact.
 func TestMessagesSideBySideAreReadAtOnce(t *testing.T) {
 	reads := 0
 	fs := &vfs.Fault{FS: vfs.NewMem(), Hook: func(op vfs.Op, name string) error {
@@ -73,12 +73,13 @@ func TestMessagesSideBySideAreReadAtOnce(t *testing.T) {
 			t.Fatalf("entry %d is due at %d, its message at %d", i, e.Due, due)
 		}
 	}
-	if reads == 0 || reads > 20 { // 50 of them share an entry of the log
+	if reads == 0 || reads > 20 { // each log entry holds 50 messages
 		t.Fatalf("%d reads for %d messages", reads, len(all))
 	}
 }
 
-// A message that is cancelled while the fires before its own are stored does not come; all others do, in their order.
+// A large number of due messages is fired in several jobs. A message that is canceled between two of them is not
+// delivered, and all others are delivered in order.
 func TestACancelBetweenTheFiresOfAStorm(t *testing.T) {
 	s, topic := parking(t, vfs.NewMem(), 1)
 	due := int64(1000)
@@ -86,12 +87,12 @@ func TestACancelBetweenTheFiresOfAStorm(t *testing.T) {
 	quiesce(t, s)
 	all := pending(t, s.Shard)[:40]
 	if n := len(s.scheduler.firing.later); n < 3 {
-		t.Fatalf("%d fires: the test shows too little", n)
+		t.Fatalf("%d fire jobs, too few for a meaningful test", n)
 	}
 	s.Fire()
 	quiesce(t, s)
 	if n := s.Timers().Counts().Fired; n == 0 || n > 25 {
-		t.Fatalf("%d are fired", n)
+		t.Fatalf("the first job fired %d messages, want 1 to 25", n)
 	}
 	proposed(t, s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, all[30].Place(), "shop-7"))
 	for s.FirePending() {

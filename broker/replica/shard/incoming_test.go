@@ -12,14 +12,14 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// pair is a leader that is the only voter, and a member that learns from it.
+// pair is a leader, which is the only voter, and a new replica that needs a snapshot from it.
 type pair struct {
 	t      *testing.T
 	leader Stepper
 	fresh  Stepper
-	sent   []func() // messages on their way
-	beats  int      // answers of the fresh one to heartbeats
-	disk   *vfs.Mem // the fresh one's
+	sent   []func() // messages in flight
+	beats  int      // heartbeat responses from the new replica
+	disk   *vfs.Mem // the new replica's disk
 }
 
 func newPair(t *testing.T) *pair {
@@ -59,7 +59,7 @@ func (p *pair) open(disk vfs.FS, id uint64, other *Stepper) Stepper {
 	return s
 }
 
-// run lets time pass; check says whether what a snapshot brought is checked.
+// run advances both replicas by ticks. Fetched snapshots are verified only if verify is set.
 func (p *pair) run(ticks int, check bool) {
 	p.t.Helper()
 	for range ticks {
@@ -90,7 +90,7 @@ func (p *pair) run(ticks int, check bool) {
 	}
 }
 
-// learn makes the fresh one a member.
+// addLearner adds the new replica to the group as a learner.
 func (p *pair) learn() {
 	p.t.Helper()
 	id := uint64(2)
@@ -105,17 +105,17 @@ func (p *pair) learn() {
 func (p *pair) learned() {
 	p.t.Helper()
 	if got, want := p.fresh.Applied(), p.leader.Applied(); got != want {
-		p.t.Fatalf("the new member has entry %d of %d", got, want)
+		p.t.Fatalf("the new replica has applied entry %d of %d", got, want)
 	}
 }
 
-// A snapshot that came on a full disk stopped the member for good.
+// A snapshot that arrives while the disk is full does not stop the replica. It is installed once there is free space.
 func TestASnapshotOnAFullDiskIsTakenLater(t *testing.T) {
 	p := newPair(t)
 	p.learn()
 	p.run(30, false)
 	if !p.fresh.VerifyPending() {
-		t.Fatal("nothing came")
+		t.Fatal("no snapshot was fetched")
 	}
 	p.disk.Capacity = p.disk.Used() + p.fresh.opts.SegmentBytes/2
 	p.run(200, true)
@@ -127,28 +127,29 @@ func TestASnapshotOnAFullDiskIsTakenLater(t *testing.T) {
 	p.learned()
 }
 
-// Checking what came held the loop up: a member with a long log answered nobody meanwhile, and its leader offered the
-// snapshot again.
+// Verifying a snapshot does not block the loop. The replica keeps responding to heartbeats, so that the leader does
+// not offer the snapshot again.
 func TestAMemberAnswersWhileASnapshotIsChecked(t *testing.T) {
 	p := newPair(t)
 	p.learn()
 	p.run(30, false)
 	if !p.fresh.VerifyPending() {
-		t.Fatal("nothing is to be checked")
+		t.Fatal("no snapshot was fetched")
 	}
 	before, offered := p.beats, p.leader.snapshots.offered.Load()
 	p.run(3*maxQuietTicks, false)
 	if n := p.beats - before; n < maxQuietTicks {
-		t.Errorf("%d heartbeats answered in %d ticks", n, 3*maxQuietTicks)
+		t.Errorf("%d heartbeat responses in %d ticks", n, 3*maxQuietTicks)
 	}
 	if p.leader.snapshots.offered.Load() != offered {
-		t.Error("it was offered again")
+		t.Error("the snapshot was offered again")
 	}
 	p.run(30, true)
 	p.learned()
 }
 
-// The sidecars of what came were made within the install: they come with it now.
+// The sidecars of a snapshot's segments are built during verification, so that installation does not have to build
+// them.
 func TestSidecarsAreMadeBeforeASnapshotIsInstalled(t *testing.T) {
 	p := newPair(t)
 	p.learn()

@@ -23,7 +23,7 @@ const (
 	retriesTopic = message.RetryPrefix + "billing"
 )
 
-// letterGroup is a group with small segments and little room, whose dead letters are kept for a month.
+// newLetterFixture returns a fixture that retains dead letters for 30 days.
 func letterGroup(t *testing.T) *reparkedGroup {
 	t.Helper()
 	g := &reparkedGroup{t: t, fs: vfs.NewMem(), now: time.Now(), rng: rand.New(rand.NewPCG(1, 1))}
@@ -42,7 +42,7 @@ func (g *reparkedGroup) again() {
 	g.s.opts.LetterRetention = 30 * 24 * time.Hour
 }
 
-// put stores one message with a property in queue 0 of a topic, and gives its place.
+// put stores a message with one property in the topic's queue 0, and returns its queue offset and log position.
 func (g *reparkedGroup) put(topic, body, name, value string) (offset, pos int64) {
 	g.t.Helper()
 	q := g.s.Index().Lookup(topic).Queue(0)
@@ -57,7 +57,7 @@ func (g *reparkedGroup) put(topic, body, name, value string) (offset, pos int64)
 	return b.Items[0].Offset, b.Items[0].Position
 }
 
-// past stores other messages until retention has taken a position.
+// expirePast stores other messages until retention has deleted the segment that contains pos.
 func (g *reparkedGroup) past(pos int64) {
 	g.t.Helper()
 	for range 10 {
@@ -66,10 +66,10 @@ func (g *reparkedGroup) past(pos int64) {
 		}
 		g.write()
 	}
-	g.t.Fatalf("the log begins at %d, retention never took %d", g.s.Log().FirstPos(), pos)
+	g.t.Fatalf("the log starts at %d; retention never deleted position %d", g.s.Log().FirstPos(), pos)
 }
 
-// files are those of letters.
+// files returns the names of the dead-letter files and their sidecars.
 func (g *reparkedGroup) files() []string {
 	g.t.Helper()
 	names, err := g.fs.List("data")
@@ -79,7 +79,8 @@ func (g *reparkedGroup) files() []string {
 	return slices.DeleteFunc(names, func(n string) bool { return !isLetters(n, 1<<40) })
 }
 
-// letters reads all dead letters by their offsets, and looks each up by its key.
+// letters returns the bodies of all dead letters. It reads each by its offset, and checks that a key lookup finds it
+// too.
 func (g *reparkedGroup) letters() (bodies []string) {
 	g.t.Helper()
 	q := g.s.Index().Lookup(lettersTopic).Queue(0)
@@ -94,11 +95,11 @@ func (g *reparkedGroup) letters() (bodies []string) {
 			g.t.Fatalf("letter %d: %v", at, err)
 		}
 		if !slices.Equal(v, g.read(rows[0].Pos, rows[0].Size)) {
-			g.t.Errorf("letter %d is read in two ways", at)
+			g.t.Errorf("StoredReader and Message disagree on dead letter %d", at)
 		}
 		key := string(message.Property(v.Properties(), message.PropKeys))
 		if found := g.find(lettersTopic, key); !slices.Equal(found, []int64{rows[0].Pos}) {
-			g.t.Errorf("letter %d at %d is found by its key at %v", at, rows[0].Pos, found)
+			g.t.Errorf("dead letter %d is at %d, but its key leads to %v", at, rows[0].Pos, found)
 		}
 		bodies = append(bodies, string(v.Body()))
 	}
@@ -117,8 +118,8 @@ func (g *reparkedGroup) find(topic, key string) (positions []int64) {
 	return positions
 }
 
-// Dead letters outlive their segment, with their places and keys, and so does the first copy of one that was resent.
-// Other messages go.
+// Dead letters outlive their segment and keep their offsets and keys. So does the first resent copy of a dead letter.
+// All other messages are deleted.
 func TestLettersOutliveTheirSegments(t *testing.T) {
 	g := letterGroup(t)
 	_, order := g.put("orders", "an order", message.PropKeys, "o1")
@@ -129,12 +130,12 @@ func TestLettersOutliveTheirSegments(t *testing.T) {
 		_, retry := g.put(retriesTopic, "a retry", message.PropKeys, "r")
 		_, resent := g.put(retriesTopic, "a copy", message.PropResentFrom, fmt.Sprint("letter-id-", i))
 		g.past(resent)
-		for range 3 { // also after restarts
+		for range 3 { // repeat after restarts
 			if _, err := g.s.RetainedLetter(order); !errors.Is(err, seglog.ErrCompacted) || order >= g.s.Log().FirstPos() {
-				t.Fatalf("the order at %d, the log begins at %d: %v", order, g.s.Log().FirstPos(), err)
+				t.Fatalf("the ordinary message at %d was not deleted; the log starts at %d: %v", order, g.s.Log().FirstPos(), err)
 			}
 			if got := g.letters(); !slices.Equal(got, want) {
-				t.Fatalf("%q, expected %q", got, want)
+				t.Fatalf("got %q, want %q", got, want)
 			}
 			if v, err := g.s.RetainedLetter(resent); err != nil || string(v.Body()) != "a copy" {
 				t.Errorf("the copy: %v", err)
@@ -143,7 +144,7 @@ func TestLettersOutliveTheirSegments(t *testing.T) {
 				t.Errorf("the copy at %d is found at %v", resent, found)
 			}
 			if _, err := g.s.RetainedLetter(retry); !errors.Is(err, seglog.ErrCompacted) {
-				t.Errorf("a retry is kept: %v", err)
+				t.Errorf("an ordinary retry was retained: %v", err)
 			}
 			g.again()
 		}
@@ -152,20 +153,20 @@ func TestLettersOutliveTheirSegments(t *testing.T) {
 		t.Errorf("%d files", n)
 	}
 
-	// After a month they go, the oldest first.
+	// After 30 days the dead letters are deleted too.
 	q := g.s.Index().Lookup(lettersTopic).Queue(0)
 	g.now = g.now.Add(31 * 24 * time.Hour)
 	g.write()
 	if from, end, _ := q.Bounds(); from != 5 || end != 5 {
-		t.Errorf("after a month letters %d to %d are there", from, end)
+		t.Errorf("after 31 days, dead letters %d to %d remain", from, end)
 	}
 	if files := g.files(); len(files) > 0 {
 		t.Errorf("%v were left", files)
 	}
 }
 
-// A sidecar of letters that is lost or damaged is made again; letters that are damaged themselves go with those before
-// them, and the rest is there.
+// A missing or corrupt sidecar of a dead-letter file is rebuilt. If a dead-letter file itself is corrupt, it is
+// dropped along with all older ones, and the newer ones stay readable.
 func TestDamagedLetters(t *testing.T) {
 	g := letterGroup(t)
 	for i := range 3 {
@@ -193,7 +194,7 @@ func TestDamagedLetters(t *testing.T) {
 	}
 	b, err := vfs.ReadFile(g.fs, "data/"+files[2], 1<<20)
 	if err == nil {
-		err = g.fs.Flip("data/"+files[2], int64(len(b))-50, 1) // in the table of the second one
+		err = g.fs.Flip("data/"+files[2], int64(len(b))-50, 1) // in the table of the second dead-letter file
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -204,7 +205,8 @@ func TestDamagedLetters(t *testing.T) {
 	}
 }
 
-// All letters of a segment are copied, of whichever group, also where they are more than are looked up at once.
+// All dead letters of a segment are selected for copying, across groups, even if there are more than one index read
+// returns.
 func TestAllLettersOfASegmentAreCopied(t *testing.T) {
 	g := letterGroup(t)
 	g.s.Command(entry.KindTopicPut, topicBody(t, message.DeadPrefix+"another"))
@@ -220,7 +222,7 @@ func TestAllLettersOfASegmentAreCopied(t *testing.T) {
 	}
 }
 
-// A copy that was resent to a lite topic is kept, too, and found by its letter.
+// A copy that was resent to a lite topic is retained too, and can be found by its dead letter's ID.
 func TestCopiesInLiteTopicsAreKept(t *testing.T) {
 	g := letterGroup(t)
 	g.put(lettersTopic, "letter", message.PropKeys, "k")
@@ -248,7 +250,7 @@ func TestCopiesInLiteTopicsAreKept(t *testing.T) {
 	other := say("other", message.PropKeys, "k")
 	resent := say("a copy", message.PropResentFrom, "letter-id")
 	g.past(resent)
-	for range 2 { // also after a restart
+	for range 2 { // repeat after a restart
 		if v, err := g.s.RetainedLetter(resent); err != nil || string(v.Body()) != "a copy" {
 			t.Errorf("the copy: %v", err)
 		}
@@ -256,13 +258,13 @@ func TestCopiesInLiteTopicsAreKept(t *testing.T) {
 			t.Errorf("the copy at %d is found at %v", resent, found)
 		}
 		if _, err := g.s.RetainedLetter(other); !errors.Is(err, seglog.ErrCompacted) {
-			t.Errorf("another message of the lite topic is kept: %v", err)
+			t.Errorf("an ordinary message of the lite topic was retained: %v", err)
 		}
 		g.again()
 	}
 }
 
-// Letters that take more than half of the log's room go before their time, which is told.
+// Dead letters that exceed half of the log's size limit are deleted early, and an event reports it.
 func TestLettersTakeHalfOfTheRoom(t *testing.T) {
 	g := letterGroup(t)
 	for i := range 40 {
@@ -281,7 +283,7 @@ func TestLettersTakeHalfOfTheRoom(t *testing.T) {
 	}
 }
 
-// A member that was away for long gets the letters, too.
+// A replica that catches up from a snapshot also gets the retained dead letters.
 func TestAMemberThatWasAwayGetsTheLetters(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
 	for _, s := range n.members {
@@ -309,11 +311,11 @@ func TestAMemberThatWasAwayGetsTheLetters(t *testing.T) {
 		n.run(2)
 		later = later.Add(time.Minute)
 		for _, id := range n.ids() {
-			n.members[id].Tick(later) // retention looks
+			n.members[id].Tick(later) // triggers retention
 		}
 	}
 	if pos := letters.Items[0].Position; pos >= lead.Log().FirstPos() {
-		t.Fatalf("a letter at %d, the log begins at %d", pos, lead.Log().FirstPos())
+		t.Fatalf("the dead letter at %d is still in the log, which starts at %d", pos, lead.Log().FirstPos())
 	}
 	n.start(away, n.disks[away].Kill(), 1, 2, 3)
 	back := n.members[away]
@@ -325,7 +327,7 @@ func TestAMemberThatWasAwayGetsTheLetters(t *testing.T) {
 	}
 	topic := back.Index().Lookup(lettersTopic)
 	if topic == nil {
-		t.Fatal("the member has no topic for them")
+		t.Fatal("the replica has no dead-letter topic")
 	}
 	if got := checkQueues(t, back.Shard, topic); got != 10 {
 		t.Errorf("%d letters", got)

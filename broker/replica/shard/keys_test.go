@@ -10,7 +10,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// The pieces make runs that end alike: with whole properties, with a part of one, and with an open value.
+// Keys and tags are indexed correctly for consecutive messages whose properties have a common suffix. The random
+// pieces produce suffixes of whole properties, partial properties and unterminated values.
 func TestMessagesThatEndAlikeHaveTheirOwnKeysAndTags(t *testing.T) {
 	s := open(t, vfs.NewMem())
 	defer s.Close()

@@ -17,7 +17,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// On a full disk commits that wait must not keep the loop from everything else: it answers, and it can be stopped.
+// On a full disk, offset commits that cannot be stored must not block the loop. It keeps responding, and stores them
+// once there is free space.
 func TestFullDiskWithOffsetsWaiting(t *testing.T) {
 	synctest.Test(t, testFullDiskWithOffsetsWaiting)
 }
@@ -34,27 +35,27 @@ func testFullDiskWithOffsetsWaiting(t *testing.T) {
 		case err := <-ch:
 			return err
 		case <-time.After(5 * time.Second):
-			t.Fatal("a send is not answered")
+			t.Fatal("a send did not complete")
 			return nil
 		}
 	}
 	for deadline := time.Now().Add(20 * time.Second); !errors.Is(submit(), ErrNoSpace); {
 		if time.Now().After(deadline) {
-			t.Fatal("the disk does not fill")
+			t.Fatal("the disk did not fill up")
 		}
 	}
-	for i := range int64(8) { // the first ones may still find room
+	for i := range int64(8) { // the first few may still fit
 		s.NoteOffset(&entry.Offset{Group: "g", Topic: "orders", Offset: i, AtMicros: 1,
 			Client: strings.Repeat("c", 100)})
 		time.Sleep(offsetsEvery + TickInterval)
 	}
 	if err := submit(); !errors.Is(err, ErrNoSpace) {
-		t.Fatalf("answered %v", err)
+		t.Fatalf("got %v, want ErrNoSpace", err)
 	}
 	fs.Capacity = 0
 	for deadline := time.Now().Add(10 * time.Second); submit() != nil; time.Sleep(50 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatal("sends do not work again when there is space")
+			t.Fatal("sends still fail although there is free space")
 		}
 	}
 	if err := s.Close(); err != nil {
@@ -67,7 +68,7 @@ func testFullDiskWithOffsetsWaiting(t *testing.T) {
 	}
 }
 
-// What is longer than an entry may be is refused; it does not stop the log.
+// A command or batch that exceeds the maximum entry size is rejected, and the log keeps working.
 func TestTooMuchForOneEntryIsRefused(t *testing.T) {
 	s := open(t, vfs.NewMem())
 	defer s.Close()
@@ -78,7 +79,7 @@ func TestTooMuchForOneEntryIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := s.Do(context.Background(), entry.KindGroupPut, body); err == nil {
-		t.Error("a command of 33 MiB was taken")
+		t.Error("a command of 33 MiB was accepted")
 	}
 	if err := s.Failed(); err != nil {
 		t.Fatalf("the log failed: %v", err)
@@ -95,7 +96,7 @@ func TestTooMuchForOneEntryIsRefused(t *testing.T) {
 	b.Done = func(b *Batch) { ch <- b.Err }
 	s.Submit(b)
 	if err := <-ch; err == nil {
-		t.Error("a batch of 40 MiB was taken")
+		t.Error("a batch of 40 MiB was accepted")
 	}
 	if err := s.Failed(); err != nil {
 		t.Fatalf("the log failed: %v", err)
@@ -104,7 +105,7 @@ func TestTooMuchForOneEntryIsRefused(t *testing.T) {
 	checkQueues(t, s, topic)
 }
 
-// Near a segment's end a producer is defined once in an entry, not with each of its messages.
+// Near the end of a segment, a producer is defined once per entry, not once per message.
 func TestProducerIsDefinedOnceInAnEntry(t *testing.T) {
 	s := open(t, vfs.NewMem())
 	defer s.Close()
@@ -142,7 +143,7 @@ func TestProducerIsDefinedOnceInAnEntry(t *testing.T) {
 	}
 }
 
-// While no sidecar can be written, sends are refused before the loop would wait for the sealer, and work again
+// While sidecars cannot be written, sends are rejected before the loop would block on the sealer. They succeed again
 // afterwards.
 func TestSealsThatFailRefuseSends(t *testing.T) {
 	synctest.Test(t, testSealsThatFailRefuseSends)
@@ -165,20 +166,20 @@ func testSealsThatFailRefuseSends(t *testing.T) {
 		case err := <-ch:
 			return err
 		case <-time.After(10 * time.Second):
-			t.Fatal("a send is not answered")
+			t.Fatal("a send did not complete")
 			return nil
 		}
 	}
 	fail.Store(true)
 	for !errors.Is(submit(), ErrBehind) {
 		if n := len(s.Log().Segments()); n > cap(s.seals)+2 {
-			t.Fatalf("%d segments and no refusal", n)
+			t.Fatalf("%d segments were written and sends are still accepted", n)
 		}
 	}
 	fail.Store(false)
 	for deadline := time.Now().Add(20 * time.Second); submit() != nil; time.Sleep(50 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatal("sends are refused for ever")
+			t.Fatal("sends are still rejected")
 		}
 	}
 }

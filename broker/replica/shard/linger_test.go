@@ -7,8 +7,8 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 )
 
-// steady sends rate messages in a ms to a group whose entries take sync µs, and says how many an entry held and how
-// long was lingered, at the end.
+// simulateLoad models rate messages per millisecond on a replica whose entries take sync microseconds. It returns the
+// last entry's number of messages and linger time.
 func steady(rate, sync int64) (held int, lingered int64) {
 	var l lingering
 	now, sent := int64(1_000_000), int64(1_000_000*rate/1000)
@@ -30,7 +30,7 @@ func steady(rate, sync int64) (held int, lingered int64) {
 
 func TestAnEntryWaitsForMoreWhereManyCome(t *testing.T) {
 	if held, lingered := steady(20, 500); held < 25 || lingered > maxLinger {
-		t.Errorf("20 messages a ms: an entry holds %d and waited %d µs, want three syncs' worth in at most %d µs", held,
+		t.Errorf("20 messages per ms: an entry holds %d and waited %d µs, want three syncs' worth in at most %d µs", held,
 			lingered, maxLinger)
 	}
 }
@@ -38,7 +38,7 @@ func TestAnEntryWaitsForMoreWhereManyCome(t *testing.T) {
 func TestWhoSendsLittleIsNotHeldUp(t *testing.T) {
 	for _, rate := range []int64{1, 4, 7} {
 		if _, lingered := steady(rate, 500); lingered > 0 {
-			t.Errorf("%d messages a ms wait for %d µs", rate, lingered)
+			t.Errorf("at %d messages per ms, an entry waits for %d µs, want 0", rate, lingered)
 		}
 	}
 }
@@ -49,12 +49,12 @@ func TestAQuickDiskIsNotWaitedForLong(t *testing.T) {
 	}
 }
 
-// Clients that wait for their answers are all there before the time is over.
+// Lingering ends early once all synchronous producers have sent again.
 func TestNobodyIsWaitedForWhoIsThere(t *testing.T) {
 	l := lingering{rate: 100, held: 16, formed: 1_000_000}
 	l.completed(4, 1_000_500)
 	if l.left(19, 1_000_600) == 0 || l.left(20, 1_000_600) != 0 {
-		t.Error("want a wait until the 16 that were answered sent again beside the 4 that waited")
+		t.Error("want a wait until there are 20 messages: the 4 pending ones and 16 from acknowledged producers")
 	}
 }
 
@@ -62,7 +62,7 @@ func TestAClockThatWasSetBackHoldsNobodyUp(t *testing.T) {
 	l := lingering{rate: 100, held: 16, formed: 9_000_000}
 	l.completed(0, 9_000_500)
 	if left := l.left(1, 5_000_000); left != 0 {
-		t.Errorf("%d µs are waited", left)
+		t.Errorf("wait = %d µs, want 0", left)
 	}
 }
 

@@ -21,12 +21,12 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// chats is a shard with a topic of type LITE, and what was sent to it.
+// liteFixture is a shard with the LITE topic "chats". sent counts the messages sent to each of its lite topics.
 type chats struct {
 	t    *testing.T
 	s    *Shard
 	disk *vfs.Mem
-	now  atomic.Int64 // ms, ahead of the clock
+	now  atomic.Int64 // offset from the real clock, in milliseconds
 	said map[string]int64
 	rng  *rand.Rand
 }
@@ -59,7 +59,7 @@ func (c *chats) open() {
 	}
 }
 
-// say sends messages to lite topics, all at once.
+// send sends one message to each of the named lite topics, in a single batch.
 func (c *chats) say(names ...string) {
 	c.t.Helper()
 	topic, b := c.s.Index().Lookup("chats"), &Batch{}
@@ -127,7 +127,8 @@ func (c *chats) read(name string, q *queue.Queue, first, end int64) {
 	}
 }
 
-// Messages of lite topics are found in the open segment, in sealed ones, after a restart, and when retention took some.
+// Messages of lite topics can be read from the active segment and from sealed ones, after a restart or crash, and
+// after retention has deleted some of them.
 func TestLiteTopicsAreFoundAgain(t *testing.T) {
 	for seed := range uint64(testenv.Size(1, 4, 4)) {
 		c := newChats(t, seed)
@@ -144,7 +145,7 @@ func TestLiteTopicsAreFoundAgain(t *testing.T) {
 				c.open()
 			case 2:
 				c.drop(2)
-			case 3: // nothing is closed in order
+			case 3: // crash without a clean shutdown
 				crashed, old := c.disk.Crash(c.rng), c.s
 				c.disk = crashed
 				_ = old.Close()
@@ -153,7 +154,7 @@ func TestLiteTopicsAreFoundAgain(t *testing.T) {
 			c.check()
 		}
 		if n := len(c.s.Log().Segments()); n < 4 {
-			t.Errorf("%d segments: the test shows too little", n)
+			t.Errorf("%d segments, too few for a meaningful test", n)
 		}
 		if err := c.s.Close(); err != nil {
 			t.Fatal(err)
@@ -161,7 +162,7 @@ func TestLiteTopicsAreFoundAgain(t *testing.T) {
 	}
 }
 
-// drop has retention take segments that are sealed.
+// drop deletes the given number of oldest segments, as retention would. It does nothing if the log is too short.
 func (c *chats) drop(segments int) {
 	c.t.Helper()
 	done := make(chan error, 1)
@@ -175,7 +176,7 @@ func (c *chats) drop(segments int) {
 	if len(segs) < segments+2 {
 		return
 	}
-	in := &c.s.inbox // readers run on the loop
+	in := &c.s.inbox // a barrier callback is a way to run code on the loop
 	in.mu.Lock()
 	in.readers = append(in.readers,
 		func(error) { done <- c.s.drop(segs[segments].Seq, segs[segments].FirstIndex, segments) })
@@ -186,8 +187,8 @@ func (c *chats) drop(segments int) {
 	}
 }
 
-// A lite topic goes when nobody wrote to it for its time. What was on its way then changes nothing, and a message with
-// its name begins a new one.
+// A lite topic expires when nothing has been written to it for its TTL. Commands for it that were still in flight have
+// no effect, and the next message with its name starts a new lite topic.
 func TestLiteTopicsExpire(t *testing.T) {
 	c := newChats(t, 1)
 	defer c.s.Close()
@@ -203,15 +204,15 @@ func TestLiteTopicsExpire(t *testing.T) {
 	c.now.Add(19 * 60_000)
 	c.say("ben")
 	if _, ok := c.s.Lite().Find("chats", "anna"); !ok {
-		t.Fatal("anna went after 19 minutes of 20")
+		t.Fatal("anna expired after 19 minutes, although its TTL is 20")
 	}
 	c.now.Add(2 * 60_000)
 	c.say("carl")
 	if l, ok := c.s.Lite().Find("chats", "anna"); ok || c.s.Lite().Count("chats") != 2 {
-		t.Fatalf("%+v is still there after 21 minutes, of %d", l, c.s.Lite().Count("chats"))
+		t.Fatalf("%+v still exists after 21 minutes; %d lite topics", l, c.s.Lite().Count("chats"))
 	}
 	if n := c.s.Deliveries().Counts().InFlight; n != 0 {
-		t.Errorf("%d messages are in flight in what is gone", n)
+		t.Errorf("%d messages of the expired lite topic are still in flight", n)
 	}
 	for kind, body := range map[entry.Kind][]byte{
 		entry.KindPopLease: entry.AppendPopLease(nil, lease),
@@ -221,7 +222,7 @@ func TestLiteTopicsExpire(t *testing.T) {
 			Offset: 1}),
 	} {
 		if err := c.s.Do(context.Background(), kind, body); err != nil || c.s.Failed() != nil {
-			t.Fatalf("command %d, which was on its way: %v, %v", kind, err, c.s.Failed())
+			t.Fatalf("late command %d: %v, %v", kind, err, c.s.Failed())
 		}
 	}
 	c.said["anna"] = 0
@@ -229,11 +230,12 @@ func TestLiteTopicsExpire(t *testing.T) {
 	again, _ := c.s.Lite().Find("chats", "anna")
 	if _, ok := c.s.Offsets().Get(offset.Key{Group: "g", Topic: "chats", QueueID: again.ID}); again.ID == old.ID ||
 		again.End != 1 || ok {
-		t.Errorf("anna is %+v again, was %+v; a place: %v", again, old, ok)
+		t.Errorf("the new anna is %+v and the old one was %+v; has an offset: %v", again, old, ok)
 	}
 }
 
-// A message that was formed for a lite topic that expires before it is applied is stored where it said.
+// If a lite topic expires after a message for it was proposed, the message is still stored at the offset that it was
+// assigned.
 func TestAnExpiredLiteTopicTakesWhatWasOnItsWay(t *testing.T) {
 	c := newChats(t, 2)
 	defer c.s.Close()

@@ -9,7 +9,7 @@ import (
 
 var lockedQueues = []locks.Queue{{Topic: "orders", Broker: "broker-a", QueueID: 0}}
 
-// lock asks the leader, with a record, and says whether the client holds the queue then.
+// lock proposes a lock command on the leader, and reports whether the client holds the queue afterwards.
 func (n *trio) lock(client string, millis int64) bool {
 	n.t.Helper()
 	m := n.members[n.leader()]
@@ -21,12 +21,12 @@ func (n *trio) lock(client string, millis int64) bool {
 	return len(m.Locks().Held(m.LockNow(), "g", client, lockedQueues)) > 0
 }
 
-// Queue locks died with their leader: the next one gave a queue to a second client at once.
+// Queue locks survive a failover, so that the new leader does not give a locked queue to a second client.
 func TestQueueLocksOutliveTheirLeader(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
 	l := n.led()
 	if !n.lock("one", locks.ForMillis) || n.lock("two", locks.ForMillis) {
-		t.Fatal("who holds the queue?")
+		t.Fatal("want the first client to get the lock and the second to be denied")
 	}
 	kept := n.stop(l)
 	n.led()
@@ -36,33 +36,33 @@ func TestQueueLocksOutliveTheirLeader(t *testing.T) {
 	n.start(l, kept, 1, 2, 3)
 	n.run(int(locks.ForMillis / TickInterval.Milliseconds()))
 	if !n.lock("two", locks.ForMillis) {
-		t.Error("a lock that nobody renewed never ends")
+		t.Error("a lock that was not renewed did not expire")
 	}
 	if n.lock("two", 0) || !n.lock("one", locks.ForMillis) {
-		t.Error("what was given back is not free")
+		t.Error("an unlocked queue could not be locked again")
 	}
 	clock, locks := n.members[l].Locks().Save()
 	if again, _ := n.members[n.leader()].Locks().Save(); again != clock || len(locks) != 1 || locks[0].Client != "one" {
-		t.Errorf("at the one that came back: %v at %d, the leader's clock is %d", locks, clock, again)
+		t.Errorf("the restarted replica has locks %v at %d; the leader's clock is %d", locks, clock, again)
 	}
 }
 
-// A client gave its queues back without waiting for that, and asked again: it was told that it holds them, and then
-// they were free.
+// A client may unlock its queues and lock them again without waiting for the unlock. The lock must not be confirmed
+// from the old state, because the pending unlock would then release it.
 func TestAnUnlockOnItsWayIsNotOvertaken(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
 	n.led()
 	n.lock("one", locks.ForMillis)
 	m := n.members[n.leader()]
 	if !m.LocksUpToDate(locks.FreshMillis, "g", "one", lockedQueues) {
-		t.Fatal("a fresh lock costs a record")
+		t.Fatal("renewing a fresh lock requires a log record")
 	}
 	m.Command(entry.KindQueueLocks, m.LockBody(0, "g", "one", lockedQueues))
 	if m.LocksUpToDate(locks.FreshMillis, "g", "one", lockedQueues) {
-		t.Error("confirmed while it is being given back")
+		t.Error("the lock was confirmed while an unlock was in flight")
 	}
 	n.run(2)
 	if m.guarded.locking.Load() != 0 {
-		t.Errorf("%d records are said to be on their way", m.guarded.locking.Load())
+		t.Errorf("%d lock commands are still counted as in flight", m.guarded.locking.Load())
 	}
 }

@@ -8,16 +8,16 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// The loop ends a change of several members. Raft would do it with an entry that the loop did not form.
+// The loop, not raft, leaves a joint configuration. Raft would do so with an entry that the loop did not form.
 func TestChangesOfSeveralMembersAreEndedByTheLoop(t *testing.T) {
 	cc := &pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{{}, {}}}
 	requireExplicitLeave(cc)
 	if auto, joint := cc.EnterJoint(); auto || !joint {
-		t.Fatalf("joint %t, ended by raft %t", joint, auto)
+		t.Fatalf("joint %t, automatic leave %t; want true and false", joint, auto)
 	}
 }
 
-// A removed member hears nothing more after the message that its removal is committed.
+// A removed replica must learn that its removal was committed, although the leader sends it nothing afterwards.
 func TestWhoIsRemovedLearnsIt(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
 	lead := n.led()
@@ -35,7 +35,7 @@ func TestWhoIsRemovedLearnsIt(t *testing.T) {
 		t.Fatalf("the leader has %v", v)
 	}
 	if v := n.members[gone].Status().Members.Voters; slices.Contains(v, gone) {
-		t.Fatalf("member %d was removed and still believes to belong to %v", gone, v)
+		t.Fatalf("replica %d was removed but still has the voters %v", gone, v)
 	}
 }
 
@@ -58,7 +58,7 @@ func TestStatusShowsMembershipChangeAtOnce(t *testing.T) {
 	}
 }
 
-// TestSinceWhenNobodyLeads: the time is that of the loss, however often members try to be elected afterwards.
+// NoLeaderSince is the time at which the leader was lost. Later failed elections do not change it.
 func TestSinceWhenNobodyLeads(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
 	if at := n.members[1].Status().NoLeaderSince; at != 0 {
@@ -68,7 +68,7 @@ func TestSinceWhenNobodyLeads(t *testing.T) {
 	n.run(20)
 	last := n.members[lead]
 	if at := last.Status().NoLeaderSince; at != 0 {
-		t.Errorf("the leader has been without one since %d", at)
+		t.Errorf("the leader's NoLeaderSince = %d, want 0", at)
 	}
 	others := n.members
 	n.members = map[uint64]*Stepper{lead: last} // the others are cut off
@@ -82,14 +82,14 @@ func TestSinceWhenNobodyLeads(t *testing.T) {
 	lost := n.now.UnixMilli()
 	n.run(500)
 	if st := last.Status(); st.Lead != 0 || st.NoLeaderSince != lost || lost <= began.UnixMilli() {
-		t.Errorf("alone since %d, leader %d, no leader since %d, want %d", began.UnixMilli(), st.Lead, st.NoLeaderSince,
+		t.Errorf("isolated at %d: leader %d, no leader since %d, want %d", began.UnixMilli(), st.Lead, st.NoLeaderSince,
 			lost)
 	}
 	n.members = others
 	n.led()
 	n.run(20)
 	if st := last.Status(); st.Lead == 0 || st.NoLeaderSince != 0 {
-		t.Errorf("led again: leader %d, no leader since %d", st.Lead, st.NoLeaderSince)
+		t.Errorf("after reconnecting: leader %d, no leader since %d", st.Lead, st.NoLeaderSince)
 	}
 }
 

@@ -12,8 +12,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// counting is proposals that each add one to what is in the state: an offset of a group that is named like its key. Two
-// that saw the same value would lose one.
+// counterFixture submits proposals that each increment a counter, which is stored as a consumer group's offset. If two
+// proposals saw the same value, an increment would be lost.
 type counting struct {
 	n     *trio
 	ended map[*Batch]error
@@ -24,7 +24,8 @@ func (c *counting) value(m *Stepper, group string) int64 {
 	return v.Offset
 }
 
-// add submits a proposal to a member; limit is the value at which it does not hold any more.
+// add submits a proposal to m that increments the group's counter. Its precondition fails once the counter has reached
+// limit.
 func (c *counting) add(m *Stepper, group string, key uint64, limit int64) *Batch {
 	b := &Batch{Proposal: &Proposal{Keys: []uint64{key}}, Done: func(b *Batch) { c.ended[b] = b.Err }}
 	b.Proposal.Precondition = func(int64) error {
@@ -40,9 +41,9 @@ func (c *counting) add(m *Stepper, group string, key uint64, limit int64) *Batch
 	return b
 }
 
-var errLimit = errors.New("it is high enough")
+var errLimit = errors.New("the counter has reached its limit")
 
-// Proposals that touch the same thing see each other's outcome, those that do not share an entry.
+// Proposals with the same key see each other's results. Proposals with different keys share a log entry.
 func TestProposalsSeeWhatCameBefore(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
 	m := n.members[n.led()]
@@ -63,15 +64,15 @@ func TestProposalsSeeWhatCameBefore(t *testing.T) {
 		}
 	}
 	if len(c.ended) != 200 || held != 20*7 {
-		t.Fatalf("%d of 200 proposals ended, %d held, expected %d", len(c.ended), held, 20*7)
+		t.Fatalf("%d of 200 proposals completed and %d succeeded, want %d", len(c.ended), held, 20*7)
 	}
 	for key := range uint64(20) {
 		if v := c.value(m, fmt.Sprint("g", key)); v != 7 {
-			t.Errorf("g%d is %d, expected 7", key, v)
+			t.Errorf("g%d = %d, want 7", key, v)
 		}
 	}
 	if entries := m.Applied() - before; entries > 20 {
-		t.Errorf("%d entries for seven rounds of proposals that do not touch each other", entries)
+		t.Errorf("%d entries for seven rounds of independent proposals", entries)
 	}
 	if len(m.proposals.claimed)+len(m.proposals.waiting) > 0 || m.inbox.openProposals != 0 {
 		t.Errorf("%d keys are claimed, %d proposals wait, %d are counted", len(m.proposals.claimed),
@@ -80,20 +81,20 @@ func TestProposalsSeeWhatCameBefore(t *testing.T) {
 	}
 }
 
-// What a leader that stepped down had on its way does not keep the proposals of its next term from being formed.
+// Proposals that were in flight when a leader stepped down do not block proposals with the same key in its next term.
 func TestProposalsAfterAnotherTerm(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
 	first := n.led()
 	m, c := n.members[first], &counting{n: n, ended: map[*Batch]error{}}
 	lost := c.add(m, "g", 1, 10)
-	m.Turn() // it is proposed, and nobody hears of it
+	m.Turn() // proposes the entry; the messages to the followers are then dropped
 	n.sent = nil
 	delete(n.members, first)
 	n.led()
 	n.members[first] = m
 	n.run(30)
 	if err := c.ended[lost]; err == nil || len(c.ended) != 1 {
-		t.Fatalf("a proposal that nobody heard of: %v, %d answers", err, len(c.ended))
+		t.Fatalf("the lost proposal: got %v and %d completions, want an error and 1", err, len(c.ended))
 	}
 	m.node.Campaign()
 	n.run(2)
@@ -107,16 +108,16 @@ func TestProposalsAfterAnotherTerm(t *testing.T) {
 		n.run(1)
 	}
 	if n.leader() != first {
-		t.Fatalf("member %d leads, expected %d", n.leader(), first)
+		t.Fatalf("replica %d leads, want %d", n.leader(), first)
 	}
 	c.add(m, "g", 1, 10)
 	n.run(5)
 	if v := c.value(m, "g"); v != 1 {
-		t.Errorf("after the second term's proposal the value is %d, expected 1", v)
+		t.Errorf("after the second term's proposal the value is %d, want 1", v)
 	}
 }
 
-// A proposal that touches two things gets its turn, however many come behind it that touch one of them.
+// A proposal with two keys is not starved by a stream of later proposals that each use one of them.
 func TestProposalsWithManyKeysDoNotStarve(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
 	m := n.members[n.led()]
@@ -125,7 +126,7 @@ func TestProposalsWithManyKeysDoNotStarve(t *testing.T) {
 	m.Turn()
 	both := c.add(m, "both", 1, 1000)
 	both.Proposal.Keys = []uint64{1, 2}
-	for range 50 { // each round brings another one for each of the two
+	for range 50 { // each round adds a competing proposal for each key
 		c.add(m, "a", 1, 1000)
 		c.add(m, "b", 2, 1000)
 		n.turn()
@@ -133,11 +134,11 @@ func TestProposalsWithManyKeysDoNotStarve(t *testing.T) {
 			return
 		}
 	}
-	t.Error("it still waits")
+	t.Error("the proposal with two keys is still waiting")
 }
 
-// A leader that is cut off does not know the newest decisions. So it must not refuse a proposal because its
-// precondition fails: a client would hear that its transaction does not exist.
+// An isolated leader may have stale state, so it must not reject a proposal for a failed precondition. A client could
+// otherwise be told, wrongly, that its transaction does not exist.
 func TestWhoMayHaveBeenReplacedRefusesNothing(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
 	l := n.led()
@@ -150,16 +151,16 @@ func TestWhoMayHaveBeenReplacedRefusesNothing(t *testing.T) {
 	b := c.add(n.members[l], "g", 1, 0)
 	n.run(2)
 	if err, ended := c.ended[b]; ended {
-		t.Fatalf("it is refused by who is alone: %v", err)
+		t.Fatalf("an isolated leader rejected the proposal: %v", err)
 	}
 	n.run(40)
 	if err := c.ended[b]; !errors.Is(err, ErrNotLeader) {
-		t.Fatalf("when it knows that it does not lead: %v", err)
+		t.Fatalf("after stepping down: got %v, want ErrNotLeader", err)
 	}
 }
 
-// The topic of a committed message may be deleted while the commit waits. Then the transaction stays open, and is given
-// up in the end: a commit would name a message that is nowhere.
+// If a transaction's topic is deleted while its commit is pending, the commit fails and the transaction stays open.
+// Otherwise the commit record would refer to a message that was never stored.
 func TestNothingIsDecidedWithoutItsMessage(t *testing.T) {
 	s := halves(t, vfs.NewMem(), 1)
 	h, _ := s.Txn().Find(0)
@@ -185,11 +186,12 @@ func TestNothingIsDecidedWithoutItsMessage(t *testing.T) {
 	s.Submit(end())
 	quiesce(t, s)
 	if _, stored, _ := s.Index().Lookup("orders").Queue(0).Bounds(); len(ends) != 2 || ends[1] != nil || stored != 1 {
-		t.Errorf("in the topic that was made again: %v, %d messages", ends, stored)
+		t.Errorf("commit to the recreated topic: %v, %d messages", ends, stored)
 	}
 }
 
-// What Done leaves for later runs when all of its entry are done; for a refused proposal, at once.
+// A function passed to Later runs after all batches of the entry are done, or immediately if the proposal was
+// rejected.
 func TestLaterFollowsAllOfAnEntry(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
 	m := n.members[n.led()]

@@ -16,20 +16,22 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// A member without its log drops appends. If it refused them, the leader would repeat them at once, for ever.
+// A replica that lost its log drops appends silently. If it rejected them, the leader would resend them in a tight
+// loop.
 func TestAMemberWithoutItsLogIsNotDrawnIntoAppends(t *testing.T) {
 	s := stepped(t, vfs.NewMem(), 1, 2, 3)
 	s.catchUp = &catchUp{Index: 100}
 	index := uint64(90)
 	if !s.repairs.awaitsCatchUp(&pb.Message{Type: pb.MsgApp.Enum(), Index: &index}) {
-		t.Fatal("an append behind entries that are lost is answered")
+		t.Fatal("an append that follows lost entries was not dropped")
 	}
 	if !s.repairs.awaitsCatchUp(&pb.Message{Type: pb.MsgVote.Enum()}) {
-		t.Fatal("it votes")
+		t.Fatal("a vote request was not dropped")
 	}
 }
 
-// A repair may fail half-way on a full disk. A waiting checkpoint of the old log is not written beside the new one.
+// A repair can fail halfway on a full disk. A pending checkpoint of the old log must not be written next to the new
+// log.
 func TestARepairThatFailsLeavesNoCheckpoint(t *testing.T) {
 	full := false
 	disk := vfs.NewMem()
@@ -48,7 +50,7 @@ func TestARepairThatFailsLeavesNoCheckpoint(t *testing.T) {
 	}
 	_ = s.checkpoints.seal(waiting)
 	if slices.Contains(disk.Names("data"), "data/checkpoint") {
-		t.Fatal("the checkpoint of the old log is there")
+		t.Fatal("the old log's checkpoint was written")
 	}
 }
 
@@ -73,7 +75,7 @@ func TestALearnerIsGivenWhatItLost(t *testing.T) {
 	}
 }
 
-// A sealed segment without its sidecar is read while the state is recovered. Damage found then is repaired as well.
+// Recovery reads a sealed segment if its sidecar is missing. Corruption found at that point also starts a repair.
 func TestDamageSeenWhileRecoveringIsRepaired(t *testing.T) {
 	disk := vfs.NewMem()
 	s := stepped(t, disk)
@@ -100,7 +102,8 @@ func TestDamageSeenWhileRecoveringIsRepaired(t *testing.T) {
 	}
 }
 
-// Segments of a snapshot have no entry table, so a reader may be the first to meet their damage. The loop hears of it.
+// Segments from a snapshot have no entry table, so a reader may be the first to find corruption in them. It must
+// report it to the loop.
 func TestDamageThatAReaderMeetsIsTold(t *testing.T) {
 	for name, read := range map[string]func(*Shard, int64) error{
 		"ReadAt":   func(s *Shard, pos int64) error { return s.ReadAt(make([]byte, 100), pos) },
@@ -120,17 +123,17 @@ func TestDamageThatAReaderMeetsIsTold(t *testing.T) {
 			again := stepped(t, disk)
 			var damage *seglog.CorruptError
 			if err := read(again.Shard, pos); !errors.As(err, &damage) {
-				t.Fatalf("reading gives %v", err)
+				t.Fatalf("got %v, want a CorruptError", err)
 			}
 			if again.inbox.damage == nil {
-				t.Error("the loop was not told")
+				t.Error("the corruption was not reported to the loop")
 			}
 		})
 	}
 }
 
-// A member with a full disk asks for a snapshot each second. Its leader ends a segment for the first request only: more
-// would fill its own disk, or have retention by size drop messages.
+// A replica with a full disk requests a snapshot every second. The leader ends a segment only for the first request.
+// Doing so each time would fill its own disk, or make size-based retention delete messages.
 func TestWhoAsksAgainGetsTheSameSnapshot(t *testing.T) {
 	s := stepped(t, vfs.NewMem())
 	s.Command(entry.KindTopicPut, topicBody(t, "orders"))
@@ -163,15 +166,15 @@ func TestWhoAsksAgainGetsTheSameSnapshot(t *testing.T) {
 		if n := len(s.Log().Segments()); i == 0 {
 			segments = n
 		} else if n > segments {
-			t.Fatalf("%d segments after %d asks, %d after the first", n, i+1, segments)
+			t.Fatalf("%d segments after %d requests, %d after the first", n, i+1, segments)
 		}
 	}
 	if len(s.repairs.needs) > 0 {
-		t.Fatal("it was not given what it needs")
+		t.Fatal("the snapshot request is still pending")
 	}
 }
 
-// A group that shrank to one member keeps its only copy where it is, also when that is damaged.
+// A group that has shrunk to one replica must not move its log aside for a repair, because that is the only copy.
 func TestTheOnlyCopyIsNotPutAside(t *testing.T) {
 	disk := vfs.NewMem()
 	s := stepped(t, disk)
@@ -182,25 +185,25 @@ func TestTheOnlyCopyIsNotPutAside(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := OpenStepped(optionsOf(disk, 1, 2, 3)); err == nil {
-		t.Fatal("it began anew")
+		t.Fatal("the replica opened despite its corrupt log")
 	}
 	for _, n := range disk.Names("data") {
 		if strings.Contains(n, damagedDir) {
-			t.Fatal("the only copy was put aside")
+			t.Fatal("the only copy was moved aside")
 		}
 	}
 }
 
-// A learner may have nothing yet, so the only voter has the only copy.
+// A learner may have no data yet, so it does not count as a copy from which the only voter could be repaired.
 func TestALearnerIsNoOtherCopy(t *testing.T) {
 	s := stepped(t, vfs.NewMem())
 	s.conf = &pb.ConfState{Voters: []uint64{1}, Learners: []uint64{2}}
 	if s.repairs.canRepair(&seglog.CorruptError{Segment: "000000000001.seg"}) {
-		t.Fatal("it would begin anew")
+		t.Fatal("canRepair = true, want false")
 	}
 }
 
-// A follower takes its inbox again while it waits for its disk; reported damage stays reported.
+// A follower drains its inbox again while it waits for its disk. That must not erase an earlier corruption report.
 func TestDamageIsNotForgottenWhenMoreIsTaken(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
 	n.led()
@@ -209,6 +212,6 @@ func TestDamageIsNotForgottenWhenMoreIsTaken(t *testing.T) {
 	s.drain(&s.inbox)
 	s.drain(&s.inbox)
 	if s.damage == nil {
-		t.Fatal("what was said of damage is forgotten")
+		t.Fatal("the corruption report was lost")
 	}
 }

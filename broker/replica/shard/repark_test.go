@@ -20,7 +20,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// reparkedGroup is a group with small segments and little room for its log, whose clock the test moves.
+// retentionFixture is a single replica with small segments, a small log size limit and a clock that the test controls.
 type reparkedGroup struct {
 	t      *testing.T
 	s      Stepper
@@ -51,7 +51,7 @@ func (g *reparkedGroup) restart() {
 	g.opens(stepped(g.t, g.fs))
 }
 
-// work lets everything that is due be done, for some ticks of 5 seconds.
+// work advances the clock by 5 seconds, ticks times, and runs all background jobs after each step.
 func (g *reparkedGroup) work(ticks int) {
 	g.t.Helper()
 	for range ticks {
@@ -78,7 +78,7 @@ func (g *reparkedGroup) work(ticks int) {
 	}
 }
 
-// write stores so many other messages that retention wants all that came before.
+// write stores enough messages to push all earlier ones beyond the log's size limit.
 func (g *reparkedGroup) write() {
 	g.t.Helper()
 	for range 20 {
@@ -87,7 +87,7 @@ func (g *reparkedGroup) write() {
 	}
 }
 
-// begin stores other messages until a segment begins.
+// rollTo stores messages until segment seq is the active one.
 func (g *reparkedGroup) begin(seq uint64) {
 	g.t.Helper()
 	for g.s.Log().ActiveSeq() < seq {
@@ -96,7 +96,7 @@ func (g *reparkedGroup) begin(seq uint64) {
 	}
 }
 
-// scheduled are the pending messages by id: due times, and how often they were reparked.
+// scheduled returns the due time and the repark count of each pending message, by message ID.
 func (g *reparkedGroup) scheduled() (out map[string]int64, reparks map[string]string) {
 	g.t.Helper()
 	out, reparks = map[string]int64{}, map[string]string{}
@@ -106,7 +106,7 @@ func (g *reparkedGroup) scheduled() (out map[string]int64, reparks map[string]st
 		id := string(message.Property(run, message.PropUniqKey))
 		if due, ok := timer.ParseDue(message.Property(run, message.PropTimerOutMillis)); !ok || due != e.Due ||
 			len(v.Body()) != 100 {
-			g.t.Fatalf("%s is due at %d, its entry says %d", id, due, e.Due)
+			g.t.Fatalf("%s is due at %d, but its timer has %d", id, due, e.Due)
 		}
 		out[id], reparks[id] = e.Due, string(message.Property(run, propRolls))
 	}
@@ -135,8 +135,8 @@ func sameTimes(a, b map[string]int64) bool {
 	return len(a) == len(b)
 }
 
-// Messages that are due later than retention keeps their segments are parked again, as often as it takes, over
-// restarts, too; and all come, once, with what they said.
+// A scheduled message that is due after its segment's retention is reparked, repeatedly if necessary and across
+// restarts. In the end each is delivered once and intact.
 func TestScheduledMessagesOutliveRetention(t *testing.T) {
 	g := newReparkedGroup(t, 100)
 	want, _ := g.scheduled()
@@ -144,14 +144,14 @@ func TestScheduledMessagesOutliveRetention(t *testing.T) {
 	for round := range 4 {
 		g.write()
 		if segs := g.s.Log().Segments(); segs[0].Seq <= first || len(segs) > 10 {
-			t.Fatalf("round %d: the log has %d segments from %d on, before from %d on", round, len(segs), segs[0].Seq,
+			t.Fatalf("round %d: the log has %d segments starting at %d; it previously started at %d", round, len(segs), segs[0].Seq,
 				first)
 		} else {
 			first = segs[0].Seq
 		}
 		got, reparks := g.scheduled()
 		if !sameTimes(got, want) {
-			t.Fatalf("round %d: %d are pending, expected %d", round, len(got), len(want))
+			t.Fatalf("round %d: %d are pending, want %d", round, len(got), len(want))
 		}
 		for id, n := range reparks {
 			if round > 0 && n == "" {
@@ -162,7 +162,7 @@ func TestScheduledMessagesOutliveRetention(t *testing.T) {
 			before := g.s.Timers().Save()
 			g.restart()
 			if !bytes.Equal(g.s.Timers().Save(), before) {
-				t.Fatal("the timers are others after a restart")
+				t.Fatal("the timers differ after a restart")
 			}
 		}
 	}
@@ -172,7 +172,7 @@ func TestScheduledMessagesOutliveRetention(t *testing.T) {
 	g.fireAll(want)
 }
 
-// fireAll lets everything come due and compares what comes with what was wanted.
+// fireAll advances the clock past all due times, and checks that exactly the messages in want are delivered.
 func (g *reparkedGroup) fireAll(want map[string]int64) {
 	t := g.t
 	t.Helper()
@@ -189,12 +189,12 @@ func (g *reparkedGroup) fireAll(want map[string]int64) {
 		v := g.read(rows[0].Pos, rows[0].Size)
 		id := string(message.Property(v.Properties(), message.PropUniqKey))
 		if _, twice := got[id]; twice || len(v.Body()) != 100 {
-			t.Fatalf("%s comes twice, or with %d bytes", id, len(v.Body()))
+			t.Fatalf("%s was delivered twice, or has the wrong size (%d bytes)", id, len(v.Body()))
 		}
 		got[id], _ = timer.ParseDue(message.Property(v.Properties(), message.PropTimerOutMillis))
 	}
 	if !sameTimes(got, want) || g.s.Timers().Counts().Pending() != 0 {
-		t.Fatalf("%d of %d came", len(got), len(want))
+		t.Fatalf("%d of %d were delivered", len(got), len(want))
 	}
 }
 
@@ -205,8 +205,8 @@ func span(from, to int64) (out []int64) {
 	return out
 }
 
-// When what is pending takes more than half of the room for the log it is not reparked round and round: it stays, and
-// that is said.
+// If pending messages take more than half of the log's size limit, they are not reparked endlessly. They stay in
+// place, and one event reports it.
 func TestTooMuchThatIsPendingIsNotReparked(t *testing.T) {
 	g := newReparkedGroup(t, 1000)
 	g.write()
@@ -222,26 +222,26 @@ func TestTooMuchThatIsPendingIsNotReparked(t *testing.T) {
 	}
 }
 
-// A repark is formed only in the state and the term in which it was found, and leaves out what was fired or cancelled
-// meanwhile; what is about to be fired is waited for.
+// A repark job is dropped if the term or the repark position has changed since it was planned. It omits messages that
+// were fired or canceled in the meantime, and waits for those that are about to fire.
 func TestAReparkIsFormedInTheStateInWhichItWasFound(t *testing.T) {
 	for name, c := range map[string]struct {
 		between  func(*reparkedGroup, []timer.Entry)
 		reparked int64
 		pending  int64
 	}{
-		"nothing":          {func(*reparkedGroup, []timer.Entry) {}, 3, 3},
-		"one is cancelled": {func(g *reparkedGroup, e []timer.Entry) { g.cancel(e[1]) }, 2, 2},
-		"all are cancelled": {func(g *reparkedGroup,
+		"nothing":         {func(*reparkedGroup, []timer.Entry) {}, 3, 3},
+		"one is canceled": {func(g *reparkedGroup, e []timer.Entry) { g.cancel(e[1]) }, 2, 2},
+		"all are canceled": {func(g *reparkedGroup,
 			e []timer.Entry) {
 			g.cancel(e[0])
 			g.cancel(e[1])
 			g.cancel(e[2])
 		}, 0, 0},
-		"one is fired":          {func(g *reparkedGroup, e []timer.Entry) { g.fire(e[:1]) }, 2, 2},
-		"it was looked for":     {func(g *reparkedGroup, e []timer.Entry) { g.s.scheduler.scannedTo = e[1].Due }, 0, 3},
-		"another term":          {func(g *reparkedGroup, e []timer.Entry) { g.s.scheduler.reparking.later.term-- }, 0, 3},
-		"reparked by the other": {func(g *reparkedGroup, e []timer.Entry) { g.s.scheduler.reparking.later.from-- }, 0, 3},
+		"one is fired":               {func(g *reparkedGroup, e []timer.Entry) { g.fire(e[:1]) }, 2, 2},
+		"one is about to fire":       {func(g *reparkedGroup, e []timer.Entry) { g.s.scheduler.scannedTo = e[1].Due }, 0, 3},
+		"another term":               {func(g *reparkedGroup, e []timer.Entry) { g.s.scheduler.reparking.later.term-- }, 0, 3},
+		"reparked by another leader": {func(g *reparkedGroup, e []timer.Entry) { g.s.scheduler.reparking.later.from-- }, 0, 3},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := newReparkedGroup(t, 3)
@@ -250,7 +250,7 @@ func TestAReparkIsFormedInTheStateInWhichItWasFound(t *testing.T) {
 			g.s.heldSeq.Store(1)
 			g.s.Turn()
 			if !g.s.ReparkPending() {
-				t.Fatal("nothing is reparked")
+				t.Fatal("no repark job is pending")
 			}
 			c.between(g, all)
 			g.s.Repark()
@@ -273,7 +273,8 @@ func (g *reparkedGroup) fire(es []timer.Entry) {
 		entry.AppendTimerFire(nil, g.s.Timers().Cursor(), es[len(es)-1].Place(), int64(len(es))))
 }
 
-// A fire that was found before a repark is over: it would pass over what is parked again.
+// A fire job that was planned before a repark is stale and must be dropped, because it would skip the reparked
+// messages.
 func TestAFireFoundBeforeAReparkIsOver(t *testing.T) {
 	g := newReparkedGroup(t, 3)
 	all := pending(t, g.s.Shard)
@@ -282,7 +283,7 @@ func TestAFireFoundBeforeAReparkIsOver(t *testing.T) {
 	if !g.s.FirePending() {
 		t.Fatal("nothing is due")
 	}
-	g.s.scheduler.scannedTo = 0 // another leader reparked, which had not looked for them
+	g.s.scheduler.scannedTo = 0 // as if another leader, which had not scanned these timers, did the repark
 	g.begin(2)
 	g.s.heldSeq.Store(1)
 	g.s.Turn()
@@ -309,7 +310,7 @@ func TestPropertiesOfReparkedMessages(t *testing.T) {
 		want = message.AppendProperty(want, "TIMER_ROLL_TIMES", fmt.Sprint(n+1))
 		want = message.AppendProperty(want, "TIMER_OUT_MS", fmt.Sprint(due+n))
 		if !bytes.Equal(run, want) {
-			t.Errorf("%q, expected %q", run, want)
+			t.Errorf("got %q, want %q", run, want)
 		}
 	}
 	long := message.AppendProperty(message.AppendProperty(nil, "a", strings.Repeat("x", message.MaxProperties-32)),
@@ -319,7 +320,7 @@ func TestPropertiesOfReparkedMessages(t *testing.T) {
 	}
 }
 
-// A shard with its goroutines reparks what retention wants, while it goes on.
+// Reparking also works in a shard that runs its own goroutines.
 func TestARunningShardReparks(t *testing.T) {
 	s, err := Open(context.Background(),
 		Options{FS: vfs.NewMem(), Dir: "data", ID: 1, SegmentBytes: seglog.MinSegmentBytes, Durable: true,

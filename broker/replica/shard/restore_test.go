@@ -22,7 +22,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// copied is what a backup takes from one member.
+// restoreInput returns the data that a backup would copy from s.
 func copied(t *testing.T, s *Shard) RestoreInput {
 	t.Helper()
 	h, err := s.BackupSource().Inventory()
@@ -56,7 +56,7 @@ func copied(t *testing.T, s *Shard) RestoreInput {
 	return r
 }
 
-// stateOf is a member's state without what is its own or its group's.
+// stateOf returns a replica's state as JSON, without the membership, term and creation time.
 func stateOf(t *testing.T, s *Shard) string {
 	t.Helper()
 	c := s.checkpoints.checkpoint(0)
@@ -68,7 +68,7 @@ func stateOf(t *testing.T, s *Shard) string {
 	return string(b)
 }
 
-// busy has a group store everything that makes state.
+// randomWorkload stores a random mix of messages, timers, half messages, leases and offsets.
 func (n *trio) busy(rng *rand.Rand, steps int) {
 	n.t.Helper()
 	for _, name := range []string{"orders", timer.WheelTopic, txn.HalfTopic} {
@@ -96,8 +96,8 @@ func (n *trio) busy(rng *rand.Rand, steps int) {
 	n.run(5)
 }
 
-// TestARestoredGroupHasTheState that the old one had: whichever member was copied, and wherever its last checkpoint
-// was. Its members elect a leader, agree at the next segment's end, and go on.
+// A restored group has the same state as the original, whichever replica was copied and wherever its last checkpoint
+// was. Its replicas elect a leader, accept new messages, and agree at the next checkpoint.
 func TestARestoredGroupHasTheState(t *testing.T) {
 	for seed := range uint64(testenv.Size(1, 4, 4)) {
 		rng := rand.New(rand.NewPCG(seed, 1))
@@ -118,12 +118,12 @@ func TestARestoredGroupHasTheState(t *testing.T) {
 			}
 			again.start(id, disk, 1, 2, 3)
 			if got := stateOf(t, again.members[id].Shard); got != want {
-				t.Fatalf("seed %d: the state of member %d is\n%s\nexpected\n%s", seed, id, got, want)
+				t.Fatalf("seed %d: the state of replica %d is\n%s\nwant\n%s", seed, id, got, want)
 			}
 			if id < 3 {
 				again.run(30)
 				if l := again.leader(); l != 0 {
-					t.Fatalf("member %d leads before all are there", l)
+					t.Fatalf("replica %d leads before all replicas have started", l)
 				}
 			}
 		}
@@ -134,16 +134,16 @@ func TestARestoredGroupHasTheState(t *testing.T) {
 		for id := uint64(1); id <= 3; id++ {
 			s := again.members[id]
 			if s.Born() == 0 || s.Born() == old.members[id].Born() {
-				t.Errorf("it was born at %d, the old one at %d", s.Born(), old.members[id].Born())
+				t.Errorf("Born = %d, want a nonzero time other than the old group's %d", s.Born(), old.members[id].Born())
 			}
 			if now := checkQueues(t, s.Shard, s.Index().Lookup("orders")); now != before+40*50 {
-				t.Errorf("member %d has %d messages, expected %d", id, now, before+40*50)
+				t.Errorf("replica %d has %d messages, want %d", id, now, before+40*50)
 			}
 		}
 	}
 }
 
-// more stores messages in the topic.
+// storeBatches stores batches of 50 messages in the topic "orders".
 func (n *trio) more(rng *rand.Rand, batches int) {
 	n.t.Helper()
 	for range batches {
@@ -156,7 +156,7 @@ func (n *trio) more(rng *rand.Rand, batches int) {
 	}
 }
 
-// TestMembersOfDifferentBackupsDoNotMeet: two that were restored to one point and one of another do not begin.
+// A group does not start if one replica was restored to a different point than the others, or not restored at all.
 func TestMembersOfDifferentBackupsDoNotMeet(t *testing.T) {
 	old, rng := newTrio(t, 1, 2, 3), rand.New(rand.NewPCG(1, 1))
 	old.busy(rng, 10)
@@ -181,7 +181,7 @@ func TestMembersOfDifferentBackupsDoNotMeet(t *testing.T) {
 		n.members[1].opts.Event = func(e journal.Event) { events = append(events, e.Detail) }
 		n.run(100)
 		if l := n.leader(); l != 0 {
-			t.Fatalf("member %d leads", l)
+			t.Fatalf("replica %d leads", l)
 		}
 		want := fmt.Sprintf("entry %d", old.members[1].Applied())
 		if !slices.ContainsFunc(events, func(e map[string]string) bool {
@@ -194,7 +194,7 @@ func TestMembersOfDifferentBackupsDoNotMeet(t *testing.T) {
 	}
 }
 
-// TestDeadLettersAreRestored with their places, and are kept as long as before.
+// Restored dead letters keep their offsets, and their retention is extended by ExtraRetention.
 func TestDeadLettersAreRestored(t *testing.T) {
 	g := letterGroup(t)
 	_, pos := g.put(lettersTopic, "lost", "KEYS", "k1")
@@ -231,11 +231,11 @@ func TestDeadLettersAreRestored(t *testing.T) {
 	}
 	now, err := made.s.BackupSource().Inventory()
 	if err != nil || len(now.Letters) != 1 || now.Letters[0].Ended != h.Letters[0].Ended+1000 {
-		t.Errorf("%+v, expected %+v a second later, %v", now.Letters, h.Letters, err)
+		t.Errorf("got %+v, want %+v one second later: %v", now.Letters, h.Letters, err)
 	}
 }
 
-// TestACheckpointStaysWhileItIsCopied although newer ones take its name.
+// A checkpoint stays readable while a backup copies it, even if newer checkpoints replace the file.
 func TestACheckpointStaysWhileItIsCopied(t *testing.T) {
 	s := stepped(t, vfs.NewMem())
 	fill(t, s)
@@ -271,6 +271,6 @@ func TestACheckpointStaysWhileItIsCopied(t *testing.T) {
 		}
 	}
 	if err != nil {
-		t.Fatalf("one that is read goes first: %v", err)
+		t.Fatalf("the checkpoint was released while it was being read: %v", err)
 	}
 }

@@ -2,7 +2,8 @@ package shard
 
 import "testing"
 
-// Segments were made every 10 ms; retention takes what is older than 100 ms, or more than so many segments.
+// In this test a segment is created every 10 ms. Retention deletes segments that are older than 100 ms, or that exceed
+// maxSegments.
 func TestWhenRetentionTakesAMessage(t *testing.T) {
 	created := []int64{0, 10, 20, 30}
 	for _, x := range []struct {
@@ -12,12 +13,12 @@ func TestWhenRetentionTakesAMessage(t *testing.T) {
 	}{
 		{"by age, with its whole segment", 5, 31, 0, 110},
 		{"the first of a segment", 10, 31, 0, 120},
-		{"older than the log says", -5, 31, 0, 110},
-		{"nobody knows when the last segment is full", 30, 31, 0, 0},
-		{"by size: two more segments are too many", 5, 31, 5, 50},
+		{"older than the first segment", -5, 31, 0, 110},
+		{"no estimate for the active segment", 30, 31, 0, 0},
+		{"by size, two segments from now", 5, 31, 5, 50},
 		{"by size, but age is sooner", 5, 31, 50, 110},
-		{"by size, at the next look", 5, 45, 2, 45},
-		{"it should be gone", 5, 200, 0, 200},
+		{"by size, at the next retention pass", 5, 45, 2, 45},
+		{"overdue", 5, 200, 0, 200},
 	} {
 		if got := deletesAt(x.stored, x.now, created, 100, x.room); got != x.want {
 			t.Errorf("%s: %d, want %d", x.name, got, x.want)

@@ -2,7 +2,7 @@ package shard
 
 import "testing"
 
-// A leader with a full disk refused sends for as long as it led, though others had room.
+// A leader with a full disk transfers leadership to a replica that has free space, instead of rejecting sends.
 func TestALeaderWithoutRoomHandsOver(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
 	first := n.led()
@@ -11,12 +11,12 @@ func TestALeaderWithoutRoomHandsOver(t *testing.T) {
 	n.run(minTransferInterval + 2*diskReportEvery)
 	second := n.leader()
 	if second == first || second == 0 {
-		t.Fatalf("member %d led without room, now %d", first, second)
+		t.Fatalf("replica %d led with a full disk, and now %d leads", first, second)
 	}
 	if st := n.members[second].Status(); st.CanLead(first) {
-		t.Error("leadership may go back to the one that is full")
+		t.Error("CanLead is true for a replica with a full disk")
 	}
-	for id, disk := range n.disks { // now nobody has any: nobody moves
+	for id, disk := range n.disks { // with all disks full, leadership must not move
 		if id != first {
 			disk.Capacity = disk.Used()
 		}
@@ -30,6 +30,6 @@ func TestALeaderWithoutRoomHandsOver(t *testing.T) {
 	n.disks[first].Capacity = 0
 	n.run(minTransferInterval + 2*diskReportEvery)
 	if n.leader() != first {
-		t.Errorf("member %d has room and %d leads", first, n.leader())
+		t.Errorf("only replica %d has free space, but %d leads", first, n.leader())
 	}
 }

@@ -53,7 +53,7 @@ func putTopic(t testing.TB, s *Shard, name string) *queue.Topic {
 
 var host = netip.MustParseAddrPort("10.1.2.3:10911")
 
-// batch is n messages for random queues of a topic.
+// batch returns a batch of n messages for random queues of a topic.
 func batch(t *queue.Topic, p *Producer, n int, rng *rand.Rand, done func(*Batch)) *Batch {
 	b := &Batch{Done: done}
 	for i := range n {
@@ -69,7 +69,7 @@ func batch(t *queue.Topic, p *Producer, n int, rng *rand.Rand, done func(*Batch)
 	return b
 }
 
-// send submits and waits.
+// send submits b and waits for it to succeed.
 func send(t testing.TB, s *Shard, b *Batch) {
 	t.Helper()
 	ch := make(chan struct{})
@@ -81,7 +81,8 @@ func send(t testing.TB, s *Shard, b *Batch) {
 	}
 }
 
-// checkQueues reads every row of a topic: dense offsets, each row's message says its own place.
+// checkQueues checks that a topic's offsets have no gaps and that each message matches its index row. It returns the
+// number of messages.
 func checkQueues(t testing.TB, s *Shard, topic *queue.Topic) (total int64) {
 	t.Helper()
 	for _, q := range topic.Queues() {
@@ -99,7 +100,7 @@ func checkQueues(t testing.TB, s *Shard, topic *queue.Topic) (total int64) {
 				v, err := message.Parse(raw)
 				if err != nil || v.QueueOffset() != off || v.Position() != r.Pos || v.QueueID() != q.ID ||
 					string(v.Topic()) != q.Topic {
-					t.Fatalf("%s/%d offset %d: %v, message says %s/%d %d at %d", q.Topic, q.ID, off, err, v.Topic(),
+					t.Fatalf("%s/%d offset %d: %v, message has %s/%d %d at %d", q.Topic, q.ID, off, err, v.Topic(),
 						v.QueueID(), v.QueueOffset(), v.Position())
 				}
 				off++
@@ -122,7 +123,7 @@ func TestStoredMessagesAreFoundAgain(t *testing.T) {
 		t.Fatalf("%d messages, 1200 were sent", n)
 	}
 	if segs := len(s.Log().Segments()); segs < 3 {
-		t.Fatalf("%d segments: the test shows too little", segs)
+		t.Fatalf("%d segments, too few for a meaningful test", segs)
 	}
 	found := 0
 	err := s.Index().Find("orders", "common", 5000, func(int64) (bool, bool) { found++; return true, true })
@@ -131,8 +132,8 @@ func TestStoredMessagesAreFoundAgain(t *testing.T) {
 	}
 }
 
-// The machine crashes again and again while messages, offsets and topics come. Nothing acknowledged is lost, and a
-// batch is stored whole or not at all.
+// The machine crashes repeatedly while messages, offsets and topics are being stored. Nothing that was acknowledged is
+// lost, and each batch is stored completely or not at all.
 func TestCrashes(t *testing.T) {
 	for seed := range uint64(testenv.Size(2, 6, 6)) {
 		crashes(t, rand.New(rand.NewPCG(seed, 5)))
@@ -140,14 +141,14 @@ func TestCrashes(t *testing.T) {
 }
 
 func crashes(t *testing.T, rng *rand.Rand) {
-	const unanswered = 3 // messages that are in flight when the power goes
+	const unanswered = 3 // messages in flight at the crash
 	fs, stored, commits := vfs.NewMem(), int64(0), int64(0)
 	for round := range 8 {
 		s := open(t, fs)
 		topic := putTopic(t, s, "orders")
 		n := checkQueues(t, s, topic)
 		if n != stored && (round == 0 || n != stored+unanswered) {
-			t.Fatalf("round %d: %d messages, %d were stored, %d more unanswered", round, n, stored, unanswered)
+			t.Fatalf("round %d: %d messages, want the %d acknowledged ones and optionally %d more", round, n, stored, unanswered)
 		}
 		stored = n
 		if c, _ := s.Offsets().Get(offset.Key{Group: "g", Topic: "orders", QueueID: 1}); c.Offset < commits {
@@ -198,7 +199,7 @@ func TestLostSidecarsAreMadeAgain(t *testing.T) {
 	}
 }
 
-// A seal is told with its segment, also one that failed and is tried again.
+// Options.Sealed is called for every attempt to seal a segment, including one that fails and is retried.
 func TestSealsAreTold(t *testing.T) {
 	synctest.Test(t, testSealsAreTold)
 }
@@ -245,7 +246,7 @@ func testSealsAreTold(t *testing.T) {
 	sealed := s.sealedSeq.Load()
 	for seq := uint64(1); seq <= sealed; seq++ {
 		if done[seq] != 1 {
-			t.Errorf("segment %d was told %d times", seq, done[seq])
+			t.Errorf("segment %d was reported %d times", seq, done[seq])
 		}
 	}
 	if sealed < 2 || len(failed) != 1 || failed[1] != 1 {
@@ -297,7 +298,7 @@ func TestFullDiskRefusesAndRecovers(t *testing.T) {
 		}
 	}
 	if refused != ErrNoSpace || s.Failed() != nil {
-		t.Fatalf("a full disk gave %v; the log: %v", refused, s.Failed())
+		t.Fatalf("got %v on a full disk, want ErrNoSpace; shard error: %v", refused, s.Failed())
 	}
 	stored := checkQueues(t, s, topic)
 	if stored == 0 {
@@ -316,11 +317,12 @@ func TestLastOffsetsAreStoredAtClose(t *testing.T) {
 	s = open(t, fs)
 	defer s.Close()
 	if c, ok := s.Offsets().Get(offset.Key{Group: "g", Topic: "orders", QueueID: 1}); !ok || c.Offset != 7 {
-		t.Fatalf("offset %d after an orderly stop, 7 was committed", c.Offset)
+		t.Fatalf("offset after a clean shutdown = %d, want 7", c.Offset)
 	}
 }
 
-// Two syncs may be under way when the member stops, one of them of a replaced log. Close waits for neither result.
+// Two syncs can be in progress when a replica stops, one of them for a log that has been replaced. Shutdown must not
+// wait for the loop to receive their results.
 func TestStoppingDoesNotWaitForTheSyncOfAReplacedLog(t *testing.T) {
 	s := stepped(t, vfs.NewMem()).Shard
 	s.workers.Add(1)
@@ -343,6 +345,6 @@ func TestStoppingDoesNotWaitForTheSyncOfAReplacedLog(t *testing.T) {
 	select {
 	case <-ended:
 	case <-time.After(time.Minute):
-		t.Fatal("the syncer still waits")
+		t.Fatal("the syncer did not exit")
 	}
 }

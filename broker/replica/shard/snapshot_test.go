@@ -12,7 +12,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// Raft refuses a snapshot that does not know its receiver. So a new member makes a new checkpoint necessary.
+// Raft rejects a snapshot whose membership lacks the receiver, so adding a replica must trigger a new checkpoint.
 func TestANewMemberIsInTheSnapshotThatItGets(t *testing.T) {
 	s := stepped(t, vfs.NewMem())
 	s.opts.Send = func([]*pb.Message) {}
@@ -29,7 +29,7 @@ func TestANewMemberIsInTheSnapshotThatItGets(t *testing.T) {
 	s.ChangeMembers(body)
 	quiesce(t, s)
 	if !s.SealPending() {
-		t.Fatal("no checkpoint that knows the member is made")
+		t.Fatal("no checkpoint was started for the new replica")
 	}
 	for s.SealPending() {
 		s.Seal()
@@ -54,6 +54,6 @@ func TestASnapshotIsOfferedWithoutWhatRetentionTook(t *testing.T) {
 	}
 	after, err := s.snapshots.snapshot()
 	if err != nil || bytes.Equal(before.Data, after.Data) || bytes.Contains(after.Data, []byte(seglog.SegmentFile(1))) {
-		t.Fatalf("offered after segments went: %s (%v)", after.GetData(), err)
+		t.Fatalf("snapshot after retention: %s (%v)", after.GetData(), err)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/journal"
 )
 
-// trail.StallOf parses the duration.
+// The format of the event's duration matters, because trail.StallOf parses it.
 func TestStallEventHasItsDuration(t *testing.T) {
 	var got journal.Event
 	s := &Shard{}

@@ -11,7 +11,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// orphan is something that was on its way with an entry when the member stepped down; answer tells what became of it.
+// orphan makes s step down while an entry with the given index and term is in flight. The returned function reports
+// the entry's result, and whether there is one yet.
 func orphan(s Stepper, index, term uint64) (answer func() (error, bool)) {
 	done := make(chan error, 1)
 	s.inflight = append(s.inflight, &inflightEntry{index: index, term: term, commands: []command{{done: done}}})
@@ -26,38 +27,39 @@ func orphan(s Stepper, index, term uint64) (answer func() (error, bool)) {
 	}
 }
 
-// What a leader had on its way when it stepped down is answered as it turns out: stored, when the next leader commits
-// that very entry; not stored, when another one stands in its place, or this member leads again without it.
+// An entry that is in flight when its leader steps down completes once its fate is known. It succeeds if the next
+// leader commits that same entry, and fails if another entry replaces it or this replica leads again without it. In
+// all other cases the outcome is uncertain.
 func TestEntriesInFlightAreAnsweredAfterSteppingDown(t *testing.T) {
 	for name, c := range map[string]struct {
 		then func(Stepper)
 		want error
 	}{
 		"the same entry": {func(s Stepper) { s.membership.resolveOrphans(consensus.Committed{Index: 7, Term: 3}) }, nil},
-		"another one in its place": {func(s Stepper) { s.membership.resolveOrphans(consensus.Committed{Index: 7, Term: 4}) },
+		"replaced by another entry": {func(s Stepper) { s.membership.resolveOrphans(consensus.Committed{Index: 7, Term: 4}) },
 			ErrNotLeader},
-		"a snapshot took its place": {func(s Stepper) { s.membership.resolveOrphans(consensus.Committed{Index: 9, Term: 4}) },
+		"replaced by a snapshot": {func(s Stepper) { s.membership.resolveOrphans(consensus.Committed{Index: 9, Term: 4}) },
 			ErrUncertain},
-		"it leads again without it":     {func(s Stepper) { s.membership.rejectOrphans() }, ErrNotLeader},
-		"it stops":                      {func(s Stepper) { s.membership.abandon(ErrStopped) }, ErrUncertain},
-		"nothing is heard for too long": {func(s Stepper) { tickOrphans(s, stepDownTimeout+1) }, ErrUncertain},
+		"leads again without the entry": {func(s Stepper) { s.membership.rejectOrphans() }, ErrNotLeader},
+		"the replica stops":             {func(s Stepper) { s.membership.abandon(ErrStopped) }, ErrUncertain},
+		"timeout":                       {func(s Stepper) { tickOrphans(s, stepDownTimeout+1) }, ErrUncertain},
 	} {
 		s := stepped(t, vfs.NewMem())
 		answer := orphan(s, 7, 3)
 		s.membership.resolveOrphans(consensus.Committed{Index: 6, Term: 3})
 		tickOrphans(s, stepDownTimeout)
 		if err, told := answer(); told {
-			t.Fatalf("%s: answered before it is known: %v", name, err)
+			t.Fatalf("%s: completed before the outcome was known: %v", name, err)
 		}
 		c.then(s)
 		if err, told := answer(); !told || !errors.Is(err, c.want) || (c.want == nil) != (err == nil) {
-			t.Errorf("%s: answered %t, %v; want %v", name, told, err, c.want)
+			t.Errorf("%s: completed %t, %v; want %v", name, told, err, c.want)
 		}
 		if len(s.membership.orphans) > 0 {
-			t.Errorf("%s: it is kept", name)
+			t.Errorf("%s: the entry is still tracked", name)
 		}
 	}
-	// An answer that the outcome is not known must not be taken for the refusal that caused it.
+	// ErrUncertain must not wrap its cause, or callers would mistake it for a definite rejection.
 	s := stepped(t, vfs.NewMem())
 	answer := orphan(s, 7, 3)
 	s.membership.abandon(ErrNotLeader)
@@ -72,8 +74,8 @@ func tickOrphans(s Stepper, n int) {
 	}
 }
 
-// Entries in flight are in the log, and other members may have them. So their outcome is unknown when the log fails or
-// the member stops.
+// In-flight entries are already in the log, and other replicas may have them. Their outcome is therefore uncertain
+// when the log fails or the replica stops.
 func TestWhatIsOnItsWayIsNotKnownToBeUndone(t *testing.T) {
 	for _, why := range []error{ErrStopped, seglog.ErrFailed} {
 		s := stepped(t, vfs.NewMem())
@@ -85,11 +87,11 @@ func TestWhatIsOnItsWayIsNotKnownToBeUndone(t *testing.T) {
 			func(b *Batch) { got = b.Err }))
 		s.Turn()
 		if len(s.inflight) == 0 {
-			t.Fatal("nothing is on its way")
+			t.Fatal("no entry is in flight")
 		}
 		s.membership.abandon(why)
 		if !errors.Is(got, ErrUncertain) {
-			t.Errorf("the answer is %v", got)
+			t.Errorf("got %v, want ErrUncertain", got)
 		}
 	}
 }

@@ -29,7 +29,7 @@ func stepped(t *testing.T, fs vfs.FS, voters ...uint64) Stepper {
 	return s
 }
 
-// quiesce ends all syncs until nothing more is to be done.
+// quiesce runs enough turns and syncs for s to become idle.
 func quiesce(t *testing.T, s Stepper) {
 	t.Helper()
 	for range 20 {
@@ -43,7 +43,7 @@ func quiesce(t *testing.T, s Stepper) {
 	}
 }
 
-// fill stores so many messages that several segments are sealed.
+// fill stores enough messages to seal several segments.
 func fill(t *testing.T, s Stepper) {
 	t.Helper()
 	s.Command(entry.KindTopicPut, topicBody(t, "orders"))
@@ -70,7 +70,7 @@ func topicBody(t *testing.T, name string) []byte {
 	return body
 }
 
-// optionsOf are those of stepped, for a folder that is there.
+// optionsOf returns the options that stepped uses, for tests that need to change them or handle an error from opening.
 func optionsOf(disk vfs.FS, voters ...uint64) Options {
 	return Options{
 		FS: disk, Dir: "data", ID: 1, Voters: voters, SegmentBytes: seglog.MinSegmentBytes, Durable: true,

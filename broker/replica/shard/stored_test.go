@@ -11,7 +11,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// flipped inverts a bit of a stored message, so many bytes behind its begin.
+// flipBit flips a bit in a stored half message, byteOffset bytes from its start.
 func flipped(t *testing.T, fs *vfs.Mem, s *Shard, h *txn.Half, behind int) {
 	t.Helper()
 	raw, err := s.Message(nil, h.Position, int(h.Size))
@@ -29,8 +29,8 @@ func flipped(t *testing.T, fs *vfs.Mem, s *Shard, h *txn.Half, behind int) {
 	}
 }
 
-// A message that is stored again gets new checksums on every member. So a corrupt bit, in the properties too, would be
-// on all of them.
+// A copy of a message gets fresh checksums on every replica. Corruption in the original, even in its properties, must
+// be detected first, or it would spread to all of them.
 func TestCorruptMessagesAreNotStoredAgain(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
 	l := n.led()
@@ -39,10 +39,10 @@ func TestCorruptMessagesAreNotStoredAgain(t *testing.T) {
 	n.run(2)
 	m.Submit(halfBatch(m.Index().Lookup(txn.HalfTopic), 2))
 	n.run(2)
-	for offset, where := range []string{"of the other message of the entry", "of its own properties"} {
+	for offset, where := range []string{"in the other message of the entry", "in its own properties"} {
 		h, _ := m.Txn().Find(int64(offset))
 		if v, err := m.StoredReader().Message(h.Position, h.Size); err != nil || v.QueueOffset() != int64(offset) {
-			t.Fatalf("before a bit decayed %s: %v", where, err)
+			t.Fatalf("before flipping a bit %s: %v", where, err)
 		}
 	}
 	h, _ := m.Txn().Find(1)
@@ -59,7 +59,8 @@ func TestCorruptMessagesAreNotStoredAgain(t *testing.T) {
 	}
 }
 
-// Who has the only copy takes a message whose body is whole, and none whose body is not.
+// With no other replica to repair from, a message in a corrupt entry is accepted if its body is intact, and is lost
+// otherwise.
 func TestTheOnlyCopyIsTakenAsItIs(t *testing.T) {
 	fs := vfs.NewMem()
 	s := halves(t, fs, 2)
@@ -67,9 +68,9 @@ func TestTheOnlyCopyIsTakenAsItIs(t *testing.T) {
 	second, _ := s.Txn().Find(1)
 	flipped(t, fs, s.Shard, &second, 120)
 	if v, err := s.StoredReader().Message(first.Position, first.Size); err != nil || v.QueueOffset() != 0 {
-		t.Errorf("a message beside one that decayed: %v", err)
+		t.Errorf("intact message next to a corrupt one: %v", err)
 	}
 	if _, err := s.StoredReader().Message(second.Position, second.Size); !errors.Is(err, errLost) {
-		t.Errorf("one whose body decayed: %v", err)
+		t.Errorf("message with a corrupt body: got %v, want errLost", err)
 	}
 }

@@ -12,7 +12,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// With log.ack: page-cache. The clock stands still, so only the bytes can start a sync.
+// With log.ack: page-cache, background syncs keep the unsynced data small, so that rolling a segment is quick. The
+// clock is frozen, so only the number of bytes can trigger a sync.
 func TestASegmentRollFindsLittleToSync(t *testing.T) {
 	const segment = 1 << 20
 	s, err := OpenStepped(Options{FS: vfs.NewMem(), Dir: "data", ID: 1, SegmentBytes: segment,
@@ -33,7 +34,7 @@ func TestASegmentRollFindsLittleToSync(t *testing.T) {
 	finish()
 	e, ok := s.Catalog().Topic("orders")
 	if !ok {
-		t.Fatal("the topic was not made")
+		t.Fatal("the topic was not created")
 	}
 	topic, random := s.Index().Topic("orders", e.CreatedPos), rand.New(rand.NewPCG(1, 1))
 	syncs = 0
@@ -42,11 +43,11 @@ func TestASegmentRollFindsLittleToSync(t *testing.T) {
 		s.Submit(batch(topic, nil, 20, random, func(b *Batch) { answered = b.Err == nil }))
 		s.Turn()
 		if !answered {
-			t.Fatal("a send waits for the disk, or failed")
+			t.Fatal("a send waited for the disk, or failed")
 		}
 		finish()
 		if n := s.log.Unsynced(); n >= segment/unsyncedShare {
-			t.Fatalf("%d bytes are left to the segment roll", n)
+			t.Fatalf("%d bytes are unsynced", n)
 		}
 	}
 	if syncs > 2*unsyncedShare {

@@ -22,7 +22,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// parkedBatch is n messages that are parked, due at the times that due gives.
+// parkedBatch returns a batch of n parked messages. Message i is due at due(i).
 func parkedBatch(topic *queue.Topic, n int, due func(i int) int64) *Batch {
 	b := &Batch{Done: func(*Batch) {}}
 	for i := range n {
@@ -39,10 +39,10 @@ func parkedBatch(topic *queue.Topic, n int, due func(i int) int64) *Batch {
 	return b
 }
 
-// far is a due time that does not come while a test runs.
+// farFuture returns a due time that is not reached while a test runs.
 func far(minutes int) int64 { return time.Now().UnixMilli() + int64(minutes+1000)*60_000 }
 
-// parking is a group in which n messages are parked, in several segments.
+// openWithParked opens a replica with n parked messages, and returns it with the timer topic.
 func parking(t *testing.T, fs vfs.FS, n int) (s Stepper, topic *queue.Topic) {
 	t.Helper()
 	s = stepped(t, fs)
@@ -62,7 +62,7 @@ func sealSome(t *testing.T, s Stepper, n int) {
 	t.Helper()
 	for range n {
 		if !s.SealPending() || !s.Seal() {
-			t.Fatal("there are too few segments: the test shows too little")
+			t.Fatal("too few segments for a meaningful test")
 		}
 	}
 }
@@ -76,7 +76,7 @@ func pending(t *testing.T, s *Shard) []timer.Entry {
 	return all
 }
 
-// proposed is a command of the timer that is applied.
+// mustApply proposes a command and waits until it has been applied.
 func proposed(t *testing.T, s Stepper, k entry.Kind, body []byte) {
 	t.Helper()
 	done := s.Command(k, body)
@@ -86,8 +86,7 @@ func proposed(t *testing.T, s Stepper, k entry.Kind, body []byte) {
 	}
 }
 
-// What is parked is found again after a restart, whichever of its segments were sealed, and whatever was fired and
-// cancelled before.
+// Pending timers survive a restart, regardless of which segments were sealed and which timers were fired or canceled.
 func TestParkedMessagesAreFoundAgain(t *testing.T) {
 	for _, seals := range []int{0, 1, 3} {
 		fs := vfs.NewMem()
@@ -104,29 +103,28 @@ func TestParkedMessagesAreFoundAgain(t *testing.T) {
 		proposed(t, s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, all[50].Place(), "shop-7"))
 		proposed(t, s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, all[1500].Place(), "shop-7"))
 		proposed(t, s, entry.KindTimerFire, entry.AppendTimerFire(nil, timer.Cursor{}, all[99].Place(), 99))
-		// too late: nothing happens
+		// This timer has already fired, so the cancellation has no effect.
 		proposed(t, s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, all[98].Place(), "shop-7"))
 		all = slices.Concat(all[100:1500], all[1501:])
 		if got := pending(t, s.Shard); !slices.Equal(got, all) {
-			t.Fatalf("%d are pending, expected %d", len(got), len(all))
+			t.Fatalf("%d are pending, want %d", len(got), len(all))
 		}
 		counts := s.Timers().Counts()
 		s = stepped(t, fs.Kill())
 		if got := pending(t, s.Shard); !slices.Equal(got, all) || s.Timers().Counts() != counts {
-			t.Fatalf("after %d seals and a restart %d are pending, %+v; expected %d, %+v", seals, len(got),
+			t.Fatalf("after %d seals and a restart %d are pending, %+v; want %d, %+v", seals, len(got),
 				s.Timers().Counts(), len(all), counts)
 		}
 		for s.SealPending() {
 			s.Seal()
 		}
 		if got := pending(t, s.Shard); !slices.Equal(got, all) {
-			t.Fatalf("%d are pending when all is sealed", len(got))
+			t.Fatalf("%d are pending after sealing all segments", len(got))
 		}
 	}
 }
 
-// A sidecar that is lost, or whose timers are damaged, is made again from the log, byte for byte, whatever was fired
-// meanwhile.
+// A missing or corrupt sidecar is rebuilt from the log byte for byte, even if some of its timers have fired since.
 func TestLostTimersAreMadeAgain(t *testing.T) {
 	fs := vfs.NewMem()
 	s, _ := parking(t, fs, 2000)
@@ -157,7 +155,7 @@ func TestLostTimersAreMadeAgain(t *testing.T) {
 	}
 	s = stepped(t, fs)
 	if got := pending(t, s.Shard); !slices.Equal(got, all[100:]) {
-		t.Fatalf("%d are pending, expected %d", len(got), len(all)-100)
+		t.Fatalf("%d are pending, want %d", len(got), len(all)-100)
 	}
 	for name, b := range want {
 		again, err := vfs.ReadFile(fs, name, 1<<20)
@@ -170,7 +168,8 @@ func TestLostTimersAreMadeAgain(t *testing.T) {
 	}
 }
 
-// A message that is parked and due before what was fired stops the member: it would never be delivered.
+// Applying a parked message that is due before the last fired timer stops the replica, because it would never be
+// delivered.
 func TestAParkedMessageOfThePastStopsTheMember(t *testing.T) {
 	s, topic := parking(t, vfs.NewMem(), 50)
 	all := pending(t, s.Shard)
@@ -187,7 +186,7 @@ func TestAParkedMessageOfThePastStopsTheMember(t *testing.T) {
 	}
 }
 
-// Retention keeps a segment while something in it is to be fired, and says so once.
+// Retention keeps a segment that has pending timers, and reports that in a single event.
 func TestRetentionKeepsWhatIsParked(t *testing.T) {
 	var events []map[string]string
 	fs := vfs.NewMem()
@@ -212,7 +211,7 @@ func TestRetentionKeepsWhatIsParked(t *testing.T) {
 		t.Fatalf("%d of %d segments are kept", n, segments)
 	}
 	if seq := s.PinnedSegment(); seq != 1 {
-		t.Errorf("segment %d is held back", seq)
+		t.Errorf("PinnedSegment = %d, want 1", seq)
 	}
 	if len(events) != 1 ||
 		events[0]["code"] != journal.HeldByTimers || events[0]["segment"] != "1" || events[0]["messages"] != "1" {
@@ -239,7 +238,7 @@ func TestEntriesOfParkedMessages(t *testing.T) {
 		ok         bool
 	}{
 		"parked": {[]string{"REAL_TOPIC", "orders", "UNIQ_KEY", "id1", out, due}, true},
-		"the last one counts": {[]string{out, "1", "REAL_TOPIC", "old", "REAL_TOPIC", "orders", "UNIQ_KEY", "id1", out,
+		"the last value wins": {[]string{out, "1", "REAL_TOPIC", "old", "REAL_TOPIC", "orders", "UNIQ_KEY", "id1", out,
 			due}, true},
 		"without a topic":      {[]string{"UNIQ_KEY", "id1", out, due}, false},
 		"without a due time":   {[]string{"REAL_TOPIC", "orders", "UNIQ_KEY", "id1"}, false},
@@ -262,7 +261,7 @@ func TestEntriesOfParkedMessages(t *testing.T) {
 	}
 }
 
-// Who gets everything as a snapshot has the same timers, and the members' states are equal.
+// A replica that catches up from a snapshot has the same timers and checkpoint hashes as the leader.
 func TestTimersComeWithASnapshot(t *testing.T) {
 	p := newPair(t)
 	p.leader.Command(entry.KindTopicPut, topicBody(t, timer.WheelTopic))
@@ -279,13 +278,13 @@ func TestTimersComeWithASnapshot(t *testing.T) {
 	if err != nil || len(oldest) != 10 {
 		t.Fatal(oldest, err)
 	}
-	r := entry.TimerRepark{To: oldest[9].Pos + 1, Count: 10} // as if they were parked again
+	r := entry.TimerRepark{To: oldest[9].Pos + 1, Count: 10} // as if these ten had been reparked
 	proposed(t, p.leader, entry.KindTimerRepark, entry.AppendTimerRepark(nil, r))
 	for p.leader.SealPending() {
 		p.leader.Seal()
 	}
 	segs := p.leader.Log().Segments()
-	// so that the log does not begin with what the new one lacks
+	// Drop the start of the log, so that the new replica needs a snapshot.
 	if err := p.leader.drop(segs[1].Seq, segs[1].FirstIndex, 1); err != nil {
 		t.Fatal(err)
 	}
@@ -293,7 +292,7 @@ func TestTimersComeWithASnapshot(t *testing.T) {
 	p.run(200, true)
 	p.learned()
 	if got, want := pending(t, p.fresh.Shard), pending(t, p.leader.Shard); !slices.Equal(got, want) || len(got) == 0 {
-		t.Fatalf("%d are pending, %d at the leader", len(got), len(want))
+		t.Fatalf("%d are pending, but %d on the leader", len(got), len(want))
 	}
 	if !bytes.Equal(encodeHashes(0, p.fresh.checkpoints.checkpoint(1).hashes()),
 		encodeHashes(0, p.leader.checkpoints.checkpoint(1).hashes())) {
@@ -301,7 +300,7 @@ func TestTimersComeWithASnapshot(t *testing.T) {
 	}
 }
 
-// dated makes a batch of parked messages one whose due times the shard may raise.
+// withDueTimes sets Due and DueAt in a batch of parked messages, which lets the shard raise their due times.
 func dated(t *testing.T, b *Batch) *Batch {
 	t.Helper()
 	for i := range b.Items {
@@ -317,25 +316,25 @@ func dated(t *testing.T, b *Batch) *Batch {
 	return b
 }
 
-// What is parked is due behind everything that was fired, or is about to be: it would be passed over, and never be
-// delivered.
+// A new message's due time is raised above every timer that has fired or is about to fire. Otherwise it would be
+// skipped and never delivered.
 func TestDueTimesOfThePastAreRaised(t *testing.T) {
 	s, topic := parking(t, vfs.NewMem(), 50)
 	all := pending(t, s.Shard)
 	fired := all[20].Place()
-	past := func(b *Batch) { // due before, at and behind the fire
+	past := func(b *Batch) { // due before, at and after the last fired timer
 		s.Submit(dated(t, b))
 		quiesce(t, s)
 		for i, want := range []int64{fired.Due + 1, fired.Due + 1, fired.Due + 7} {
 			if it := b.Items[i]; it.Due != want {
-				t.Errorf("message %d is due at %d, expected %d", i, it.Due, want)
+				t.Errorf("message %d is due at %d, want %d", i, it.Due, want)
 			}
 		}
 	}
 	due := func(i int) int64 { return []int64{fired.Due - 1, fired.Due, fired.Due + 7}[i] }
 	same := parkedBatch(topic, 3, due)
 	done := s.Command(entry.KindTimerFire, entry.AppendTimerFire(nil, timer.Cursor{}, fired, 21))
-	past(same) // in one entry with the fire
+	past(same) // in the same entry as the fire command
 	if err := <-done; err != nil {
 		t.Fatal(err)
 	}
@@ -345,31 +344,32 @@ func TestDueTimesOfThePastAreRaised(t *testing.T) {
 	}
 }
 
-// What is formed and not applied is not in the table: nothing that is due behind it may be fired.
+// A timer that is proposed but not yet applied is not in the table. Timers that are due after it must not fire until
+// it is.
 func TestNothingIsFiredPastWhatIsOnItsWay(t *testing.T) {
 	s, topic := parking(t, vfs.NewMem(), 50)
 	now := pending(t, s.Shard)[20].Due
 	if upTo := s.scheduler.mayFire(now); upTo != now {
-		t.Fatalf("up to %d, now is %d", upTo, now)
+		t.Fatalf("mayFire = %d, want %d", upTo, now)
 	}
 	s.Submit(dated(t, parkedBatch(topic, 1, func(int) int64 { return now + 5 })))
-	s.Turn() // its entry waits for the disk
+	s.Turn() // the entry now waits for its fsync
 	if upTo := s.scheduler.mayFire(now + 100); upTo != now+4 {
-		t.Errorf("up to %d, %d is on its way", upTo, now+5)
+		t.Errorf("mayFire = %d, want just before the in-flight timer at %d", upTo, now+5)
 	}
 	quiesce(t, s)
 	if upTo := s.scheduler.mayFire(now + 100); upTo != now+100 {
-		t.Errorf("up to %d when all is applied", upTo)
+		t.Errorf("mayFire = %d after everything was applied", upTo)
 	}
 	late := dated(t, parkedBatch(topic, 1, func(int) int64 { return now + 50 }))
 	s.Submit(late)
 	quiesce(t, s)
 	if it := late.Items[0]; it.Due != now+101 {
-		t.Errorf("due at %d, what is due up to %d was looked for", it.Due, now+100)
+		t.Errorf("due at %d, want just after the scanned time %d", it.Due, now+100)
 	}
 }
 
-// A sidecar whose timers are damaged while it is used is read no more: the log has them.
+// If the timers in a sidecar become corrupt while it is in use, they are rebuilt from the log.
 func TestTimersThatCannotBeReadAreMadeAgain(t *testing.T) {
 	fs := vfs.NewMem()
 	s, _ := parking(t, fs, 2000)
@@ -378,30 +378,30 @@ func TestTimersThatCannotBeReadAreMadeAgain(t *testing.T) {
 	flipTimers(t, s, fs)
 	_, _, err := s.Timers().Due(nil, timer.DueMax, 10_000)
 	if !errors.Is(err, queue.ErrSidecar) {
-		t.Fatalf("damage is not seen: %v", err)
+		t.Fatalf("the corruption was not detected: %v", err)
 	}
 	if err := s.checkpoints.repairTimers(err); err != nil {
 		t.Fatal(err)
 	}
 	if got := pending(t, s.Shard); !slices.Equal(got, all) {
-		t.Fatalf("%d are pending, expected %d", len(got), len(all))
+		t.Fatalf("%d are pending, want %d", len(got), len(all))
 	}
-	if other := errors.New("the disk"); s.checkpoints.repairTimers(other) != other {
-		t.Error("another error is taken for damage")
+	if other := errors.New("disk error"); s.checkpoints.repairTimers(other) != other {
+		t.Error("an unrelated error was treated as corruption")
 	}
 	s = stepped(t, fs.Kill())
 	if got := pending(t, s.Shard); !slices.Equal(got, all) {
-		t.Fatalf("%d are pending after a restart, expected %d", len(got), len(all))
+		t.Fatalf("%d are pending after a restart, want %d", len(got), len(all))
 	}
 }
 
-// flipTimers damages the first block of the timers of segment 1.
+// flipTimers corrupts the first timer block in the sidecar of segment 1.
 func flipTimers(t *testing.T, s Stepper, fs *vfs.Mem) {
 	t.Helper()
 	name := filepath.Join("data", "000000000001.idx")
 	run := s.Index().Timers(1)
 	size := int64(len(mustRead(t, fs, name)))
-	for at := int64(40); ; at += 32 { // until it is one of the timers
+	for at := int64(40); ; at += 32 { // try offsets until one is inside the timers
 		if at > size {
 			t.Fatal("there are no timers in the sidecar")
 		}
@@ -426,7 +426,7 @@ func mustRead(t *testing.T, fs vfs.FS, name string) []byte {
 	return b
 }
 
-// dueNow is a group with one message that is due, and whose fire was found and not yet submitted.
+// openWithDueMessage opens a replica with one due message, whose fire job is planned but not yet submitted.
 func dueNow(t *testing.T, fs vfs.FS) Stepper {
 	t.Helper()
 	s, topic := parking(t, fs, 1)
@@ -438,7 +438,7 @@ func dueNow(t *testing.T, fs vfs.FS) Stepper {
 	return s
 }
 
-// What is due is stored again in its real topic, with its body and its properties, and is pending no more.
+// A due message is copied to its real topic with its body and properties, and is no longer pending.
 func TestWhatIsDueIsFired(t *testing.T) {
 	s := dueNow(t, vfs.NewMem())
 	s.Fire()
@@ -461,15 +461,14 @@ func TestWhatIsDueIsFired(t *testing.T) {
 	}
 }
 
-// A fire that a leader found in an earlier term is not formed: the leaders between may have parked messages that are
-// due before its end.
+// A fire job from an earlier term is dropped, because other leaders may since have parked messages that it would skip.
 func TestAFireOfAnEarlierTermIsOver(t *testing.T) {
 	s := dueNow(t, vfs.NewMem())
 	s.scheduler.firing.later[0].term--
 	s.Fire()
 	quiesce(t, s)
 	if c := s.Timers().Counts(); c.Fired != 0 || !s.FirePending() {
-		t.Fatalf("%+v, looked for again: %t", c, s.FirePending())
+		t.Fatalf("%+v, planned again: %t", c, s.FirePending())
 	}
 	s.Fire()
 	quiesce(t, s)
@@ -478,14 +477,14 @@ func TestAFireOfAnEarlierTermIsOver(t *testing.T) {
 	}
 }
 
-// A block of a sidecar that turns out to be damaged while the leader looks for what is due does not stop it.
+// If the leader finds a corrupt sidecar block while scanning for due timers, it rebuilds the block and keeps running.
 func TestDamagedTimersAreRepairedWhenTheyAreDue(t *testing.T) {
 	fs := vfs.NewMem()
 	s, _ := parking(t, fs, 2000)
 	sealSome(t, s, 2)
 	now := far(2000)
 	s.opts.Now = func() time.Time { return time.UnixMilli(now) }
-	s.timers.DropBefore(0) // what is known of the next one
+	s.timers.DropBefore(0) // clears the cached next due time
 	flipTimers(t, s, fs)
 	quiesce(t, s)
 	for n := 0; n < 2000 && s.Timers().Counts().Fired < 2000; n++ {
@@ -499,17 +498,17 @@ func TestDamagedTimersAreRepairedWhenTheyAreDue(t *testing.T) {
 	}
 }
 
-// A clock that is set back between the moment at which something is found to be due and the one at which it is stored:
-// it waits.
+// If the clock is set back after a message was found to be due, but before it is fired, the message waits until it is
+// due again.
 func TestNothingComesBeforeItsTimeWhenTheClockIsSetBack(t *testing.T) {
 	s := dueNow(t, vfs.NewMem())
 	due := pending(t, s.Shard)[0].Due
 	s.opts.Now = func() time.Time { return time.UnixMilli(due - 1) }
-	s.lastMicros = 0 // nothing was stored for a while
+	s.lastMicros = 0 // as if nothing had been stored for a while
 	s.Fire()
 	quiesce(t, s)
 	if c := s.Timers().Counts(); c.Fired != 0 || s.FirePending() {
-		t.Fatalf("%+v, it is looked for again: %t", c, s.FirePending())
+		t.Fatalf("%+v, planned again: %t", c, s.FirePending())
 	}
 	s.opts.Now = func() time.Time { return time.UnixMilli(due) }
 	quiesce(t, s)
@@ -520,8 +519,8 @@ func TestNothingComesBeforeItsTimeWhenTheClockIsSetBack(t *testing.T) {
 	}
 }
 
-// A parked message that was corrupted on the only disk that has it is never delivered, which is said, and holds up no
-// other.
+// A parked message that is corrupt on the only replica is not delivered. An event reports it, and other messages are
+// not blocked.
 func TestADamagedMessageIsNotStoredAgain(t *testing.T) {
 	fs := vfs.NewMem()
 	s, topic := parking(t, fs, 1)
@@ -534,13 +533,13 @@ func TestADamagedMessageIsNotStoredAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := s.scheduler.scheduled("orders", fmt.Sprintf("id%d-1", e.Due), e.Due); !errors.Is(err, errLost) {
-		t.Errorf("a cancel of a message that cannot be read: %v", err)
+		t.Errorf("canceling the corrupt message: got %v, want errLost", err)
 	}
 	s.Fire()
 	quiesce(t, s)
 	rows, err := s.Index().Lookup("orders").Queue(1).Rows(nil, 0, 10)
 	if c := s.Timers().Counts(); err != nil || len(rows) != 2 || c.Fired != 3 || c.Pending() != 1 {
-		t.Fatalf("%d came, %v, %+v", len(rows), err, c)
+		t.Fatalf("%d were delivered, %v, %+v", len(rows), err, c)
 	}
 	if len(said) != 1 || said[0]["code"] != journal.TimerDamaged || said[0]["position"] != fmt.Sprint(e.Pos) {
 		t.Errorf("%q", said)

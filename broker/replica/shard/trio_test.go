@@ -10,11 +10,11 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// trio is three members without goroutines. What they say to each other arrives within the tick.
+// trio is a group of three replicas without goroutines. Messages between them arrive within the same tick.
 type trio struct {
 	t       *testing.T
 	disks   map[uint64]*vfs.Mem
-	members map[uint64]*Stepper // those that run
+	members map[uint64]*Stepper // running replicas
 	sent    []func()
 	now     time.Time
 }
@@ -79,7 +79,7 @@ func (n *trio) run(ticks int) {
 	}
 	for _, id := range n.ids() {
 		if err := n.members[id].Failed(); err != nil {
-			n.t.Fatalf("member %d: %v", id, err)
+			n.t.Fatalf("replica %d: %v", id, err)
 		}
 	}
 }
@@ -108,7 +108,7 @@ func (n *trio) turn() {
 	}
 }
 
-// leader is who leads, or 0.
+// leader returns the leader's ID, or 0 if there is none.
 func (n *trio) leader() (lead uint64) {
 	for _, id := range n.ids() {
 		if n.members[id].Leads() {
@@ -118,7 +118,7 @@ func (n *trio) leader() (lead uint64) {
 	return lead
 }
 
-// led waits for a leader.
+// awaitLeader runs the group until it has a leader, and returns the leader's ID.
 func (n *trio) led() uint64 {
 	n.t.Helper()
 	for range 100 {
@@ -127,6 +127,6 @@ func (n *trio) led() uint64 {
 			return l
 		}
 	}
-	n.t.Fatal("nobody leads")
+	n.t.Fatal("no leader was elected")
 	return 0
 }

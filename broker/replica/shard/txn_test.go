@@ -17,7 +17,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// halfBatch is n half messages of group g.
+// halfBatch returns a batch of n half messages of producer group g.
 func halfBatch(topic *queue.Topic, n int) *Batch {
 	b := &Batch{Done: func(*Batch) {}}
 	for range n {
@@ -32,7 +32,7 @@ func halfBatch(topic *queue.Topic, n int) *Batch {
 	return b
 }
 
-// halves is a group with n open transactions.
+// openWithHalves opens a replica with n open transactions.
 func halves(t *testing.T, fs vfs.FS, n int) Stepper {
 	t.Helper()
 	s := stepped(t, fs)
@@ -47,12 +47,12 @@ func halves(t *testing.T, fs vfs.FS, n int) Stepper {
 	return s
 }
 
-// ending is a proposal that ends a transaction, as a service would submit it.
+// endBatch returns a batch that ends a transaction, as the service would submit it.
 func ending(s *Shard, w txn.Wish, done func(error)) *Batch {
 	return &Batch{Proposal: s.EndProposal(&w, "c", 6000), Done: func(b *Batch) { done(b.Err) }}
 }
 
-// What is open, was checked and was decided is the same after a restart, whichever segments were sealed.
+// Open, checked and decided transactions survive a restart, regardless of which segments were sealed.
 func TestTransactionsAreFoundAgain(t *testing.T) {
 	for _, seals := range []int{0, 1, 3} {
 		fs := vfs.NewMem()
@@ -85,7 +85,7 @@ func TestTransactionsAreFoundAgain(t *testing.T) {
 	}
 }
 
-// The producer commits twice and rolls back: the first decision wins, on every member.
+// The producer commits, rolls back and commits again. The first decision wins on every replica.
 func TestTheFirstDecisionWins(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
 	m := n.members[n.led()]
@@ -95,7 +95,7 @@ func TestTheFirstDecisionWins(t *testing.T) {
 	n.run(2)
 	h, ok := m.Txn().Find(0)
 	if !ok {
-		t.Fatal("nothing is open")
+		t.Fatal("the transaction is not open")
 	}
 	var ends []error
 	for _, d := range []entry.TxnDecision{entry.TxnCommit, entry.TxnRollback, entry.TxnCommit} {
@@ -111,12 +111,12 @@ func TestTheFirstDecisionWins(t *testing.T) {
 	for id, other := range n.members {
 		if c := other.Txn().Counts(); c.Committed != 1 || c.Open != 0 ||
 			!bytes.Equal(other.Txn().Save(), m.Txn().Save()) {
-			t.Errorf("member %d: %+v", id, c)
+			t.Errorf("replica %d: %+v", id, c)
 		}
 	}
 }
 
-// An end of what is not open stops the member: the log contradicts itself.
+// Ending a transaction that is not open stops the replica, because the log contradicts itself.
 func TestAVoidEndStopsTheMember(t *testing.T) {
 	s := halves(t, vfs.NewMem(), 1)
 	s.Command(entry.KindTxnEnd,
@@ -132,7 +132,7 @@ func TestAVoidEndStopsTheMember(t *testing.T) {
 	}
 }
 
-// Retention keeps a segment while a half message in it is not decided.
+// Retention keeps a segment that contains an undecided half message.
 func TestRetentionKeepsWhatIsNotDecided(t *testing.T) {
 	var events []map[string]string
 	s, rng := halves(t, vfs.NewMem(), 1), rand.New(rand.NewPCG(1, 1))
@@ -168,7 +168,7 @@ func TestRetentionKeepsWhatIsNotDecided(t *testing.T) {
 	}
 }
 
-// A half topic that is made anew begins with offset 0.
+// Recreating the half-message topic discards the old transactions, because its offsets start at 0 again.
 func TestAHalfTopicMadeAnewBeginsAnew(t *testing.T) {
 	s := halves(t, vfs.NewMem(), 3)
 	proposed(t, s, entry.KindTopicDelete, []byte(txn.HalfTopic))

@@ -11,7 +11,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// What retention takes before a group consumed it is told, for each queue in which the group has an offset, once.
+// When retention deletes unconsumed messages, that is reported once for each queue in which a group has an offset.
 func TestUnreadMessagesThatGoAreTold(t *testing.T) {
 	var told []Unread
 	o := optionsOf(vfs.NewMem(), 1)
@@ -57,10 +57,10 @@ func TestUnreadMessagesThatGoAreTold(t *testing.T) {
 	step(retentionEvery + time.Second)
 	first, _, _ := topic.Queue(0).Bounds()
 	if want := []Unread{{"behind", "orders", 0, 3, first}}; first <= 3 || !slices.Equal(told, want) {
-		t.Errorf("told %v, expected %v", told, want)
+		t.Errorf("got %v, want %v", told, want)
 	}
 	step(retentionEvery + time.Second)
 	if len(told) != 1 {
-		t.Errorf("told again: %v", told)
+		t.Errorf("reported again: %v", told)
 	}
 }

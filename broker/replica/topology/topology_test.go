@@ -29,12 +29,12 @@ func TestGroupIsAddedOnce(t *testing.T) {
 	again, err := p.AddGroup(three, added())
 	again = must(t, again, err)
 	if again.Version != p.Version {
-		t.Fatal("the same group again is a change")
+		t.Fatal("adding the same group again changed the version")
 	}
 	other := added()
 	other.InitialMembers = []uint64{1, 2}
 	if _, err := p.AddGroup(three, other); err == nil || !strings.Contains(err.Error(), "with initial members [1 2 3]") {
-		t.Fatalf("a second group of the name: %v", err)
+		t.Fatalf("a different group with the same name: %v", err)
 	}
 }
 
@@ -80,18 +80,18 @@ func second2(_ Topology, err error) error { return err }
 func TestDrainedNodeLeadsNothing(t *testing.T) {
 	p := must2(Topology{}.Drain(three, 2, 0, 1))
 	if got := p.Leader([]uint64{1, 2, 3}, 2, 3, 1); got != 3 {
-		t.Errorf("node %d shall lead", got)
+		t.Errorf("Leader = %d, want 3", got)
 	}
 	if got := p.Leader([]uint64{2}, 2, 1); got != 0 {
-		t.Errorf("node %d shall lead a group of node 2 alone", got)
+		t.Errorf("Leader = %d for a group on the drained node only, want 0", got)
 	}
 	p = must2(p.Undrain(three, 2))
 	if got := p.Leader([]uint64{1, 2, 3}, 2, 3); got != 2 {
-		t.Errorf("node %d shall lead after undrain", got)
+		t.Errorf("Leader after Undrain = %d, want 2", got)
 	}
 }
 
-// A change must not reach into the topology that others read.
+// Methods return a modified copy and leave the receiver unchanged, because other goroutines may be reading it.
 func TestPlanIsAValue(t *testing.T) {
 	p := must2(must2(Topology{}.AddGroup(three, added())).Drain(three, 3, 0, 1))
 	before := string(p.Encode())

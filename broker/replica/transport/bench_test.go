@@ -8,7 +8,7 @@ import (
 	"github.com/contrailmq/contrail/broker/base/testenv"
 )
 
-// BenchmarkEncode is what framing four entries of 256 KiB costs, without writing them.
+// BenchmarkEncode measures framing four entries of 256 KiB, without writing them.
 func BenchmarkEncode(b *testing.B) {
 	f := newBuilder()
 	data := make([]byte, 256<<10)
@@ -26,7 +26,7 @@ func BenchmarkEncode(b *testing.B) {
 func BenchmarkSend1MB(b *testing.B) { benchmarkSend(b, 1<<20) }
 func BenchmarkSend1KB(b *testing.B) { benchmarkSend(b, 1<<10) }
 
-// benchmarkSend sends messages of one entry and keeps at most window bytes on the way.
+// benchmarkSend sends messages with one entry of the given size, keeping at most window bytes in flight.
 func benchmarkSend(b *testing.B, size int) {
 	const window = 16 << 20
 	o, p := options(1), options(2)
@@ -48,7 +48,7 @@ func benchmarkSend(b *testing.B, size int) {
 	}
 }
 
-// BenchmarkRoundTrip is a heartbeat and its answer.
+// BenchmarkRoundTrip measures a heartbeat and its response.
 func BenchmarkRoundTrip(b *testing.B) {
 	o, p := options(1), options(2)
 	back := make(chan struct{})
@@ -67,7 +67,7 @@ func BenchmarkRoundTrip(b *testing.B) {
 	}
 }
 
-// couple starts two transports that are connected.
+// connectPair starts two transports and waits until they are connected.
 func couple(b *testing.B, o, p Options) (from, to *Transport) {
 	b.Helper()
 	from, err := Start(o)

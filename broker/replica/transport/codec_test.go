@@ -13,11 +13,11 @@ import (
 	"pgregory.net/rapid"
 )
 
-// wired is the frame of one message as it goes over the wire.
+// encodeFrame returns the wire encoding of one message.
 func wired(t interface{ Fatal(...any) }, b *builder, group string, m *pb.Message) []byte {
 	size := messageSize(group, m)
 	if !b.reserve(messageRoom(group, m)) {
-		t.Fatal("no room in an empty builder")
+		t.Fatal("an empty builder has no space")
 	}
 	if err := b.message(group, m, size); err != nil {
 		t.Fatal(err)
@@ -31,7 +31,7 @@ func wired(t interface{ Fatal(...any) }, b *builder, group string, m *pb.Message
 	return out
 }
 
-// unwired takes a frame apart as a reader does.
+// decodeFrame verifies and decodes a frame as the reader does.
 func unwired(b []byte) (group string, m *pb.Message, err error) {
 	h, err := parseHeader(b)
 	if err != nil {
@@ -81,19 +81,19 @@ func TestWhatIsEncodedIsDecoded(t *testing.T) {
 		m, name := drawMessage(t), rapid.StringN(0, 40, maxGroupName).Draw(t, "group")
 		group, got, err := unwired(wired(t, b, name, m))
 		if err != nil || group != name || !proto.Equal(got, m) {
-			t.Fatalf("%q: %v came as %q: %v, %v", name, m, group, got, err)
+			t.Fatalf("%q: %v was decoded as %q: %v, %v", name, m, group, got, err)
 		}
 	})
 }
 
-// Frames that share a writev are the frames.
+// Frames that share one writev call are each decoded intact.
 func TestFramesOfOneWriteAreWhole(t *testing.T) {
 	b := newBuilder()
 	var want []*pb.Message
 	for i := range uint64(50) {
 		m := appending(1, 2, i, make([]byte, i*20), nil, []byte("x"))
 		if !b.reserve(messageRoom("g", m)) {
-			t.Fatal("no room")
+			t.Fatal("the builder has no space")
 		}
 		if err := b.message("g", m, messageSize("g", m)); err != nil {
 			t.Fatal(err)
@@ -115,7 +115,7 @@ func TestFramesOfOneWriteAreWhole(t *testing.T) {
 	}
 }
 
-// Data that are copied to the headers have room there, however many they are.
+// Small entries are copied into the header buffer, which must have space for any number of them.
 func TestManySmallEntriesStayWhole(t *testing.T) {
 	b := newBuilder()
 	for _, size := range []int{1, 100, maxInline, maxInline + 1} {
@@ -142,12 +142,12 @@ func TestEveryFlippedBitIsFound(t *testing.T) {
 		bad := bytes.Clone(frame)
 		bad[i/8] ^= 1 << (i % 8)
 		if _, _, err := unwired(bad); err == nil {
-			t.Fatalf("bit %d of byte %d is not noticed", i%8, i/8)
+			t.Fatalf("flipping bit %d of byte %d was not detected", i%8, i/8)
 		}
 	}
 }
 
-// Entries keep slices of the one buffer that was read, and adding to one does not write into the next.
+// Decoded entries alias the read buffer, and appending to one does not overwrite the next.
 func TestEntriesShareTheBuffer(t *testing.T) {
 	b := newBuilder()
 	frame := wired(t, b, "g", appending(1, 2, 3, []byte("one"), []byte("two")))
@@ -157,7 +157,7 @@ func TestEntriesShareTheBuffer(t *testing.T) {
 	}
 	at := bytes.Index(frame, []byte("two"))
 	if &m.Entries[1].Data[0] != &frame[at] {
-		t.Error("data were copied")
+		t.Error("the data was copied")
 	}
 	_ = append(m.Entries[0].Data, bytes.Repeat([]byte("!"), 30)...)
 	if string(m.Entries[1].Data) != "two" || m.Entries[1].GetIndex() != 5 {
@@ -165,7 +165,7 @@ func TestEntriesShareTheBuffer(t *testing.T) {
 	}
 }
 
-// The bytes of version 1 do not change.
+// The wire format must not change.
 func TestFrameIsPinned(t *testing.T) {
 	b := newBuilder()
 	m := appending(1, 2, 0x0a0b, []byte("data"))
@@ -180,11 +180,11 @@ func TestFrameIsPinned(t *testing.T) {
 	got := wired(t, b, "g", m)
 	copy(got[8:12], "\xff\xff\xff\xff") // the checksum has its own tests
 	if string(got) != want {
-		t.Errorf("frame is\n%q, expected\n%q", got, want)
+		t.Errorf("frame is\n%q, want\n%q", got, want)
 	}
 }
 
-// What is built for a message is built in buffers that are there already.
+// Encoding reuses the builder's buffers.
 func TestEncodingAllocatesNothing(t *testing.T) {
 	b := newBuilder()
 	data := make([]byte, 300_000)
@@ -200,13 +200,13 @@ func TestEncodingAllocatesNothing(t *testing.T) {
 	}
 }
 
-// null is a connection that takes everything.
+// discardConn is a connection that discards all writes.
 type null struct{ net.Conn }
 
 func (null) Write(b []byte) (int, error)      { return len(b), nil }
 func (null) SetWriteDeadline(time.Time) error { return nil }
 
-// From Send to the write nothing is allocated for each message, once the queue has grown.
+// Once the queue has grown, the path from Send to the socket write does not allocate.
 func TestSendingAllocatesNothing(t *testing.T) {
 	a := boot(t, options(1), defaults())
 	p := &peer{t: a.Transport, id: 2, wake: make(chan struct{}, 1), groups: map[string]struct{}{},
@@ -269,7 +269,7 @@ func FuzzFrame(f *testing.F) {
 		}
 		if len(in) == frameHead+pingBody {
 			if clock, err := parsePing(in, kindPing); err == nil && !bytes.Equal(appendPing(nil, kindPing, clock), in) {
-				t.Fatalf("ping %x is another one", in)
+				t.Fatalf("ping %x does not survive a round trip", in)
 			}
 		}
 	})

@@ -24,7 +24,8 @@ import (
 	"github.com/contrailmq/contrail/broker/base/testenv"
 )
 
-// mute is an acceptor that shakes hands as node 2 and then does what then does with the connection.
+// fakePeer starts a listener that completes the handshake as node 2 and passes each connection to then. It returns the
+// listener's address.
 func mute(t testing.TB, then func(net.Conn)) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -63,7 +64,7 @@ func mute(t testing.TB, then func(net.Conn)) string {
 	return l.Addr().String()
 }
 
-// knock shakes hands with n as node id and returns the connection.
+// dialAs connects to n, completes the handshake as node id, and returns the connection.
 func knock(t testing.TB, n *node, id uint64) net.Conn {
 	t.Helper()
 	c, err := net.Dial("tcp", n.Addr())
@@ -85,7 +86,7 @@ func TestPeerThatNeverReadsCostsABoundedQueue(t *testing.T) {
 	a := boot(t, options(1), l)
 	a.SetPeers(map[uint64]string{2: mute(t, func(net.Conn) {})})
 	testenv.Eventually(t, "connected", func() bool { return a.status(t, 2).Connected })
-	// The peer never reads and is never given up on, so a Send that blocked would hang the test.
+	// The peer never reads and the connection never times out, so a Send that blocked would hang the test.
 	data := make([]byte, 1<<20)
 	for i := range uint64(200) {
 		a.Send("g", []*pb.Message{appending(1, 2, i, data)})
@@ -95,12 +96,12 @@ func TestPeerThatNeverReadsCostsABoundedQueue(t *testing.T) {
 		}
 	}
 	if a.told("g", 2) == 0 || a.status(t, 2).Dropped == 0 {
-		t.Errorf("told %d times, %+v", a.told("g", 2), a.status(t, 2))
+		t.Errorf("reported as unreachable %d times, %+v", a.told("g", 2), a.status(t, 2))
 	}
 	for a.PeerMessage("g", 2, 0, data[:100_000]) {
 	}
 	before := a.status(t, 2).QueuedMessages
-	a.Send("g", []*pb.Message{heartbeat(1, 2, 1)}) // peerMessages took no room of raft messages
+	a.Send("g", []*pb.Message{heartbeat(1, 2, 1)}) // peer messages have a separate limit from raft messages
 	if after := a.status(t, 2).QueuedMessages; after != before+1 {
 		t.Errorf("%d messages were queued, then %d", before, after)
 	}
@@ -115,10 +116,11 @@ func TestPeerThatStopsReadingIsLeft(t *testing.T) {
 	testenv.Eventually(t, "connected", func() bool { return a.status(t, 2).Connects > 0 })
 	a.Send("g", []*pb.Message{appending(1, 2, 1, make([]byte, 30<<20))})
 	testenv.Eventually(t, "left", func() bool { return a.told("g", 2) > 0 && a.status(t, 2).Connects > 1 })
-	testenv.Eventually(t, "the silence is named", func() bool { return a.logged("connection ended") })
+	testenv.Eventually(t, "the timeout is logged", func() bool { return a.logged("connection ended") })
 }
 
-// hole passes bytes between two ends until frozen is closed: then nothing comes any more, and no connection ends.
+// freezableProxy forwards TCP connections until frozen is closed. From then on it forwards nothing, but leaves the
+// connections open.
 type hole struct {
 	l      net.Listener
 	frozen chan struct{}
@@ -183,21 +185,21 @@ func TestHalfOpenPeerIsNoticedByBothSides(t *testing.T) {
 	a.Send("g", []*pb.Message{heartbeat(1, 2, 1)})
 	testenv.Eventually(t, "arrived", func() bool { return len(b.got("g")) == 1 })
 	close(h.frozen)
-	testenv.Eventually(t, "the dialler notices", func() bool { return a.logged("nothing received for 700ms") })
+	testenv.Eventually(t, "the dialer notices", func() bool { return a.logged("nothing received for 700ms") })
 	testenv.Eventually(t, "the acceptor notices", func() bool { return b.logged("nothing received for 700ms") })
 	if a.told("g", 2) == 0 {
-		t.Error("the group was not told")
+		t.Error("the peer was not reported as unreachable")
 	}
 }
 
-// An idle connection stays: pings are life enough for both sides.
+// Pings keep an idle connection alive on both sides.
 func TestQuietConnectionLives(t *testing.T) {
 	t.Parallel()
 	l := quick()
 	l.ping, l.silence = 20*time.Millisecond, time.Second
 	nodes := cluster(t, l, 1, 2)
 	began := time.Now()
-	testenv.Eventually(t, "three silences are over", func() bool { return time.Since(began) > 3*l.silence })
+	testenv.Eventually(t, "three timeout periods have passed", func() bool { return time.Since(began) > 3*l.silence })
 	for i, n := range nodes {
 		if p := n.status(t, uint64(2-i)); !p.Connected || p.Connects != 1 {
 			t.Errorf("%+v", p)
@@ -205,7 +207,7 @@ func TestQuietConnectionLives(t *testing.T) {
 	}
 }
 
-// A frame that takes longer than the silence to come does not end its connection.
+// A frame that takes longer than the silence timeout to arrive does not close its connection.
 func TestSlowFrameIsNoSilence(t *testing.T) {
 	t.Parallel()
 	l := quick()
@@ -227,7 +229,7 @@ func TestSlowFrameIsNoSilence(t *testing.T) {
 	testenv.Eventually(t, "arrived", func() bool { return len(b.got("g")) == 1 })
 	c.Close()
 	if n := <-pongs; n < 5*(frameHead+pingBody) {
-		t.Errorf("the sender heard %d bytes meanwhile", n)
+		t.Errorf("the sender received only %d bytes of pongs", n)
 	}
 }
 
@@ -237,7 +239,7 @@ func newBuilder() *builder {
 	return b
 }
 
-// ends waits until the other side has closed the connection.
+// waitClosed waits until the other side has closed the connection.
 func ends(t *testing.T, c net.Conn) {
 	t.Helper()
 	if _, err := io.Copy(io.Discard, c); errors.Is(err, os.ErrDeadlineExceeded) {
@@ -255,13 +257,13 @@ func TestGarbageEndsTheConnectionWithALine(t *testing.T) {
 		bytes  []byte
 		logged string
 	}{
-		"length":    {change(3, 0x7f), "exceeds the limit of 67108864"},
-		"kind":      {change(4, 9), "unknown frame kind 9; the highest known kind is 4"},
-		"group":     {change(5, 250), "group name of 250"},
-		"reserved":  {change(6, 1), "0x1 in a reserved field, expected 0"},
-		"checksum":  {change(40, 77), "checksum mismatch"},
-		"pong":      {appendPing(nil, kindPong, 1), "unexpected pong from the dialer"},
-		"not to us": {wired(t, newBuilder(), "g", heartbeat(1, 7, 1)), "raft message is addressed to node 7, this is node 2"},
+		"length":            {change(3, 0x7f), "exceeds the limit of 67108864"},
+		"kind":              {change(4, 9), "unknown frame kind 9; the highest known kind is 4"},
+		"group":             {change(5, 250), "group name of 250"},
+		"reserved":          {change(6, 1), "0x1 in a reserved field, expected 0"},
+		"checksum":          {change(40, 77), "checksum mismatch"},
+		"pong":              {appendPing(nil, kindPong, 1), "unexpected pong from the dialer"},
+		"wrong destination": {wired(t, newBuilder(), "g", heartbeat(1, 7, 1)), "raft message is addressed to node 7, this is node 2"},
 		"unknown type": {wired(t, newBuilder(), "g", &pb.Message{Type: pb.MessageType(99).Enum(), To: new(uint64(2))}),
 			"invalid raft message: type 99"},
 		"no kind": {peerMessage.head, "empty peer message"},
@@ -275,7 +277,7 @@ func TestGarbageEndsTheConnectionWithALine(t *testing.T) {
 			ends(t, conn)
 			testenv.Eventually(t, c.logged, func() bool { return b.logged(c.logged) })
 			if len(b.got("g")) != 1 || b.Counts().Malformed != 1 || b.Counts().Reading != 0 {
-				t.Errorf("%d messages came, %+v", len(b.got("g")), b.Counts())
+				t.Errorf("%d messages arrived, %+v", len(b.got("g")), b.Counts())
 			}
 		})
 	}
@@ -322,7 +324,7 @@ func helloOf(t *testing.T, f func(*hello)) string {
 	return string(h.append(nil))
 }
 
-// What an acceptor may answer to a dialler with the right key.
+// The dialer closes the connection if an authenticated acceptor sends anything but valid pongs.
 func TestDiallerLeavesAnAcceptorThatSendsGarbage(t *testing.T) {
 	for name, c := range map[string]struct {
 		bytes  []byte
@@ -371,7 +373,7 @@ func TestFramesBeingReadAreBounded(t *testing.T) {
 	}
 }
 
-// A node that dials again before its old connection is found to be dead has one connection then.
+// If a node dials again before its old connection is found to be dead, the new connection replaces the old one.
 func TestNewConnectionReplacesTheOldOne(t *testing.T) {
 	b := boot(t, options(2), quick())
 	first := knock(t, b, 1)
@@ -387,16 +389,16 @@ func TestTooLargeMessagesAreDropped(t *testing.T) {
 	nodes := cluster(t, quick(), 1, 2)
 	nodes[0].Send("g", []*pb.Message{appending(1, 2, 1, make([]byte, FrameMax))})
 	if nodes[0].told("g", 2) != 1 || !nodes[0].logged("limit=67108864") {
-		t.Error("neither told nor logged")
+		t.Error("the dropped message was not reported or not logged")
 	}
 	if nodes[0].PeerMessage(strings.Repeat("g", 256), 2, 0, nil) {
-		t.Error("a group's name of 256 bytes was taken")
+		t.Error("a group name of 256 bytes was accepted")
 	}
 	nodes[0].Send("g", []*pb.Message{appending(1, 2, 1, make([]byte, FrameMax-1000))})
-	testenv.Eventually(t, "the largest arrived", func() bool { return len(nodes[1].got("g")) == 1 })
+	testenv.Eventually(t, "the largest allowed message arrives", func() bool { return len(nodes[1].got("g")) == 1 })
 }
 
-// While peer messages wait, raft messages pass them.
+// Raft messages overtake queued peer messages.
 func TestRaftMessagesPassPeerMessages(t *testing.T) {
 	a := boot(t, options(1), quick())
 	p := &peer{t: a.Transport, id: 2, wake: make(chan struct{}, 1), groups: map[string]struct{}{},
@@ -407,18 +409,18 @@ func TestRaftMessagesPassPeerMessages(t *testing.T) {
 	p.send("g", heartbeat(1, 2, 1))
 	p.send("g", heartbeat(1, 2, 2))
 	if items, from := p.next(nil); len(items) != 2 || from != &p.raft {
-		t.Errorf("%d items come first", len(items))
+		t.Errorf("the first write has %d items, want the 2 raft messages", len(items))
 	}
 	if items, from := p.next(nil); len(items) != 1 || from != &p.peerMessages {
-		t.Errorf("%d items come next", len(items))
+		t.Errorf("the second write has %d items, want 1 peer message", len(items))
 	}
 	p.send("g", heartbeat(1, 2, 3))
 	if items, from := p.next(nil); len(items) != 1 || from != &p.raft {
-		t.Errorf("%d items come third", len(items))
+		t.Errorf("the third write has %d items, want 1 raft message", len(items))
 	}
 }
 
-// A lane keeps order and counts while it is pushed and taken at once.
+// A lane preserves order and keeps correct counts under any interleaving of pushes and takes.
 func TestLaneIsAQueue(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		l := lane{maxBytes: 300, maxMessages: 20}
@@ -429,7 +431,7 @@ func TestLaneIsAQueue(t *testing.T) {
 				size := rapid.IntRange(1, 400).Draw(t, "size")
 				fits := len(want) == 0 || bytes+size <= 300 && len(want) < 20
 				if l.push(item{kind: uint8(i), size: size}) != fits {
-					t.Fatalf("fits %v", fits)
+					t.Fatalf("push did not return %v", fits)
 				}
 				if fits {
 					want, bytes = append(want, i), bytes+size
@@ -440,12 +442,12 @@ func TestLaneIsAQueue(t *testing.T) {
 			l.release(items)
 			for _, it := range items {
 				if it.kind != uint8(want[0]) {
-					t.Fatalf("%d came for %d", it.kind, want[0])
+					t.Fatalf("got item %d, want %d", it.kind, want[0])
 				}
 				want, bytes = want[1:], bytes-it.size
 			}
 			if l.bytes != bytes || l.messages != len(want) {
-				t.Fatalf("%d bytes in %d items, expected %d in %d", l.bytes, l.messages, bytes, len(want))
+				t.Fatalf("%d bytes in %d items, want %d in %d", l.bytes, l.messages, bytes, len(want))
 			}
 		}
 		if n := l.drop(); n != len(want) {
@@ -463,7 +465,7 @@ func TestNoGoroutineIsLeft(t *testing.T) {
 	})
 }
 
-// With TLS the proofs are bound to the session, and everything arrives just so.
+// All kinds of messages arrive over TLS, and a peer without TLS is rejected.
 func TestOverTLS(t *testing.T) {
 	config := certificate(t)
 	oa, ob := options(1), options(2)
@@ -480,7 +482,8 @@ func TestOverTLS(t *testing.T) {
 	testenv.Eventually(t, "refused", func() bool { return plain.status(t, 2).LastError != "" })
 }
 
-// Who stands between two TLS sessions, and whom both sides' certificates satisfy, cannot pass the proofs on.
+// A man in the middle with a trusted certificate cannot relay the handshake, because the proofs are bound to the TLS
+// session.
 func TestProofsAreBoundToTheSession(t *testing.T) {
 	config := certificate(t)
 	ob := options(2)
@@ -515,7 +518,7 @@ func TestProofsAreBoundToTheSession(t *testing.T) {
 	_ = a.Close()
 }
 
-// certificate is a configuration for both ends on loopback.
+// certificate returns a TLS configuration that works for both ends of a loopback connection.
 func certificate(t *testing.T) *tls.Config {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

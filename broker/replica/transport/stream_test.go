@@ -13,7 +13,7 @@ import (
 	"github.com/contrailmq/contrail/broker/base/testenv"
 )
 
-// echoing takes streams and sends back what comes.
+// withEcho returns o with a stream handler that echoes its input.
 func echoing(o Options) Options {
 	o.Stream = func(_ uint64, c net.Conn) {
 		if _, err := io.Copy(c, c); err == nil {
@@ -51,7 +51,7 @@ func echoes(t *testing.T, c net.Conn, bytes int64) {
 	}()
 	n, err := io.Copy(got, c)
 	if err != nil || n != bytes || string(got.Sum(nil)) != string(sent.Sum(nil)) {
-		t.Errorf("%d of %d bytes came back: %v", n, bytes, err)
+		t.Errorf("%d of %d bytes were echoed: %v", n, bytes, err)
 	}
 }
 
@@ -65,7 +65,7 @@ func TestAStreamCarriesBytesBothWays(t *testing.T) {
 	if err := c.Close(); err != nil {
 		t.Error(err)
 	}
-	testenv.Eventually(t, "the stream is counted off", func() bool { return from.Counts().Streams+to.Counts().Streams == 0 })
+	testenv.Eventually(t, "the stream is no longer counted", func() bool { return from.Counts().Streams+to.Counts().Streams == 0 })
 }
 
 func TestAStreamOverTLS(t *testing.T) {
@@ -79,12 +79,12 @@ func TestAStreamOverTLS(t *testing.T) {
 	echoes(t, c, 1<<20)
 }
 
-// Streams are bounded per node, and take no place of raft's connections.
+// Streams are limited per node, and do not count toward the limit on raft connections.
 func TestStreamsAreBounded(t *testing.T) {
 	l := quick()
 	l.streams, l.conns = 4, 4
 	from, to := pair(t, l, nil)
-	testenv.Eventually(t, "raft's connections stand",
+	testenv.Eventually(t, "the raft connections are up",
 		func() bool { return from.status(t, 2).Connected && to.status(t, 1).Connected })
 	var all []net.Conn
 	for range l.streams {
@@ -97,17 +97,17 @@ func TestStreamsAreBounded(t *testing.T) {
 	if _, err := from.Dial(stopwatch(t), 2); err == nil || !strings.Contains(err.Error(), "limit is 4") {
 		t.Errorf("a fifth stream: %v", err)
 	}
-	from.limits.streams = 10 // the other side counts for itself
+	from.limits.streams = 10 // the accepting side enforces its own limit
 	if _, err := from.Dial(stopwatch(t), 2); err == nil || !strings.Contains(err.Error(), "too many streams") {
 		t.Errorf("a fifth stream: %v", err)
 	}
 	if s := to.status(t, 1); !s.Connected || !from.status(t, 2).Inbound {
-		t.Errorf("raft's connections suffer: %+v", s)
+		t.Errorf("the raft connections were affected: %+v", s)
 	}
 	for _, c := range all {
 		c.Close()
 	}
-	testenv.Eventually(t, "there is room again", func() bool {
+	testenv.Eventually(t, "a new stream is accepted", func() bool {
 		c, err := from.Dial(stopwatch(t), 2)
 		if err == nil {
 			c.Close()
@@ -119,10 +119,10 @@ func TestStreamsAreBounded(t *testing.T) {
 func TestStreamsThatCannotBe(t *testing.T) {
 	from, to := pair(t, quick(), nil)
 	if _, err := to.Dial(stopwatch(t), 1); err == nil || !strings.Contains(err.Error(), "streams are not supported") {
-		t.Errorf("to a node that takes none: %v", err)
+		t.Errorf("to a node without a stream handler: %v", err)
 	}
 	if _, err := from.Dial(stopwatch(t), 9); err == nil || !strings.Contains(err.Error(), "not a peer") {
-		t.Errorf("to a stranger: %v", err)
+		t.Errorf("to an unknown node: %v", err)
 	}
 	other := options(3)
 	other.Key = []byte("wrong")
@@ -131,7 +131,7 @@ func TestStreamsThatCannotBe(t *testing.T) {
 	if _, err := stranger.Dial(stopwatch(t), 2); err == nil || !strings.Contains(err.Error(), "cluster key") {
 		t.Errorf("with another key: %v", err)
 	}
-	l, err := net.Listen("tcp", "127.0.0.1:0") // who takes the connection and says nothing
+	l, err := net.Listen("tcp", "127.0.0.1:0") // accepts the connection but never responds
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -140,7 +140,7 @@ func TestStreamsThatCannotBe(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.Background(), 50*time.Millisecond)
 	defer cancel()
 	if _, err := from.Dial(ctx, 4); err == nil || from.Counts().Streams != 0 {
-		t.Errorf("to a mute one: %v, %d streams", err, from.Counts().Streams)
+		t.Errorf("to an unresponsive node: %v, %d streams", err, from.Counts().Streams)
 	}
 }
 
@@ -163,10 +163,10 @@ func TestAnIdleStreamEnds(t *testing.T) {
 		}
 	}
 	if _, err := c.Read(make([]byte, 1)); err == nil {
-		t.Error("a read of an idle stream gave something")
+		t.Error("a read from an idle stream succeeded")
 	}
 	c.Close()
-	testenv.Eventually(t, "the other side left it, too", func() bool { return to.Counts().Streams == 0 })
+	testenv.Eventually(t, "the other side closes the stream too", func() bool { return to.Counts().Streams == 0 })
 }
 
 // Closing a node ends its streams, at both ends.
@@ -180,7 +180,7 @@ func TestStreamsEndWithTheNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := c.Read(make([]byte, 1)); err == nil {
-		t.Error("it lives on")
+		t.Error("the stream is still open")
 	}
 	if err := from.Close(); err != nil {
 		t.Fatal(err)

@@ -18,7 +18,7 @@ import (
 	"github.com/contrailmq/contrail/broker/base/testenv"
 )
 
-// node is a transport whose callbacks keep what they are told.
+// node is a transport that records the calls to its callbacks.
 type node struct {
 	*Transport
 	mu           sync.Mutex
@@ -28,7 +28,7 @@ type node struct {
 	lines        []string
 }
 
-// Handle makes node a slog.Handler that keeps the lines.
+// Handle implements slog.Handler and records each log line.
 func (n *node) Handle(_ context.Context, r slog.Record) error {
 	var b strings.Builder
 	b.WriteString(r.Message)
@@ -114,7 +114,7 @@ func (n *node) status(t testing.TB, id uint64) PeerStatus {
 			return p
 		}
 	}
-	t.Fatalf("node %d is no peer", id)
+	t.Fatalf("node %d is not a peer", id)
 	return PeerStatus{}
 }
 
@@ -158,7 +158,7 @@ func appending(from, to, index uint64, datas ...[]byte) *pb.Message {
 	return m
 }
 
-// everyKind is a message of each of raft's types, and the odd ones.
+// everyKind returns one message of each raft type, plus edge cases.
 func everyKind(from, to uint64) []*pb.Message {
 	var ms []*pb.Message
 	for typ := range pb.MessageType_name {
@@ -183,11 +183,11 @@ func everyKind(from, to uint64) []*pb.Message {
 func equal(t *testing.T, got, want []*pb.Message) {
 	t.Helper()
 	if len(got) != len(want) {
-		t.Fatalf("%d messages came, %d were sent", len(got), len(want))
+		t.Fatalf("%d messages arrived, %d were sent", len(got), len(want))
 	}
 	for i := range want {
 		if !proto.Equal(got[i], want[i]) {
-			t.Fatalf("message %d, %v, came as\n%.300v, sent was\n%.300v", i, want[i].GetType(), got[i], want[i])
+			t.Fatalf("message %d, %v, arrived as\n%.300v, want\n%.300v", i, want[i].GetType(), got[i], want[i])
 		}
 	}
 }
@@ -215,14 +215,14 @@ func TestMessagesOfAllTypesArriveInOrderPerGroup(t *testing.T) {
 			func() bool { n.mu.Lock(); defer n.mu.Unlock(); return len(n.peerMessages) == 2 })
 		n.mu.Lock()
 		if len(n.unreachable) > 0 || n.Counts().Malformed > 0 {
-			t.Errorf("told of %v, %+v", n.unreachable, n.Counts())
+			t.Errorf("reported as unreachable: %v, %+v", n.unreachable, n.Counts())
 		}
 		n.mu.Unlock()
 	}
 	nodes[1].mu.Lock()
 	defer nodes[1].mu.Unlock()
 	if got := nodes[1].peerMessages[0]; got != "1 to 2 1 5 body" {
-		t.Errorf("peer message came as %q", got)
+		t.Errorf("peer message arrived as %q", got)
 	}
 }
 
@@ -257,17 +257,17 @@ func TestManyGroupsKeepTheirOrder(t *testing.T) {
 	}
 }
 
-// Who sends a short message alone writes it; what the socket does not take of it, the writer writes, before all that
-// comes later.
+// Send writes a short message directly if nothing else is queued. If the socket takes only part of it, the writer
+// goroutine sends the rest before any later message.
 func TestWhatASocketDoesNotTakeFollows(t *testing.T) {
 	nodes := cluster(t, quick(), 1, 2)
 	const count = 400
-	nodes[1].mu.Lock() // nobody reads: the callback waits
+	nodes[1].mu.Lock() // blocks the receiver's callback, so that it stops reading
 	for i := range uint64(count) {
 		data := bytes.Repeat([]byte{byte(i)}, maxDirect-1000+int(i))
 		nodes[0].Send("g", []*pb.Message{appending(1, 2, i, data)})
 		if i%7 == 0 {
-			// so that the next one finds nothing that waits, as long as the socket takes it
+			// Let the queue drain, so that the next message is written directly while the socket has space.
 			time.Sleep(time.Millisecond)
 		}
 	}
@@ -291,7 +291,7 @@ func TestWhatIsForNobodyIsCounted(t *testing.T) {
 	n.SetPeers(map[uint64]string{1: n.Addr()})
 	n.Send("g", []*pb.Message{heartbeat(1, 1, 1), heartbeat(1, 9, 1), {}})
 	if n.PeerMessage("g", 1, 0, nil) || n.PeerMessage("g", 9, 0, nil) {
-		t.Error("a peer message to nobody was queued")
+		t.Error("a peer message for a non-peer was queued")
 	}
 	if c := n.Counts(); c.UnknownPeer != 5 {
 		t.Errorf("%+v", c)
@@ -339,11 +339,11 @@ func TestPeerIsFoundAtItsNewAddressAtOnce(t *testing.T) {
 	c.SetPeers(map[uint64]string{1: a.Addr()})
 	testenv.Eventually(t, "connected back", func() bool { return len(a.heardNodes()) == 1 })
 	a.SetPeers(nil)
-	testenv.Eventually(t, "not heard any more", func() bool { return c.status(t, 1).LastError != "" })
+	testenv.Eventually(t, "the removed peer is disconnected", func() bool { return c.status(t, 1).LastError != "" })
 	testenv.Eventually(t, "left", func() bool { return len(a.Peers()) == 0 && len(c.heardNodes()) == 0 })
 }
 
-// A peer that is back dials, and is dialled at once.
+// When a restarted peer connects, the node dials it back immediately instead of waiting for its backoff.
 func TestPeerThatDialsIsDialledBackAtOnce(t *testing.T) {
 	free, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -370,7 +370,7 @@ func (n *node) heardNodes() (ids []uint64) {
 	return ids
 }
 
-// What was queued for a connection that ended is not sent on the next one.
+// Messages that were queued for a failed connection are dropped, not sent on the next one.
 func TestQueueEndsWithItsConnection(t *testing.T) {
 	l := quick()
 	l.backoffMin, l.backoffMax = 300*time.Millisecond, 300*time.Millisecond
@@ -410,7 +410,8 @@ func TestKeyIsNeededBeyondLoopback(t *testing.T) {
 	}
 }
 
-// refusedPair is two nodes, changed by fa and fb, of which the first was refused by the second or refuses it.
+// rejectedPair starts two nodes with options modified by fa and fb, and waits until the first has failed to connect to
+// the second.
 func refusedPair(t *testing.T, l limits, fa, fb func(*Options)) (a, b *node) {
 	t.Helper()
 	oa, ob := options(1), options(2)
@@ -432,8 +433,8 @@ func TestStrangersAreRefusedAndTheReasonIsNamed(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		a, b           func(*Options)
-		logged, inside string // by whom refuses; what the dialler's status says
-		dialler        bool   // refuses
+		logged, inside string // expected in the rejecting node's log, and in the dialer's LastError
+		dialler        bool   // the dialer is the one that rejects
 	}{
 		"key": {nothing, func(o *Options) { o.Key = []byte("other") }, "peer has a different cluster key",
 			"different cluster key", true},
@@ -468,7 +469,7 @@ func TestStrangersAreRefusedAndTheReasonIsNamed(t *testing.T) {
 	}
 }
 
-// A node that dials an acceptor which echoes what it is sent must not take its own proof for the other's.
+// If an acceptor echoes the handshake, the dialer must not accept its own proof as the peer's.
 func TestProofIsNotReflected(t *testing.T) {
 	id := identity{cluster: "test", node: 1, key: []byte("k")}
 	d, a := id.hello(2, forMessages), id.hello(1, forMessages)
@@ -497,7 +498,7 @@ func TestProofCoversTheHello(t *testing.T) {
 		seen[string(id.prove(roleDialer, nil, h.append(nil), base.append(nil)))] = true
 		seen[string(id.prove(roleDialer, nil, base.append(nil), h.append(nil)))] = true
 	}
-	if len(seen) != 13 { // twice six changes, and none
+	if len(seen) != 13 { // six changes to each of the two hellos, plus the unchanged pair
 		t.Errorf("%d different proofs", len(seen))
 	}
 }
@@ -506,7 +507,7 @@ var errTest = errors.New("test")
 
 var _ net.Listener = (*failing)(nil)
 
-// failing is a listener that fails once before it works.
+// flakyListener is a listener whose first Accept fails.
 type failing struct {
 	net.Listener
 	once sync.Once
