@@ -4,7 +4,7 @@ import "testing"
 
 // minCoverage is the minimum coverage of 2000 seeds, about half of the usual values. It catches changes to the
 // generator that make runs trivial.
-var least = map[cover]int{
+var minCoverage = map[cover]int{
 	Entries: 300_000, Acked: 500_000, Refused: 20_000, Uncertain: 3000, Resent: 30_000, Crashes: 6000,
 	PowerLosses: 3000, CrashesInside: 500,
 	Terms: 3500, Snapshots: 150, Flips: 150, Repairs: 120, Repaired: 90, Truncations: 500, Retention: 200,
@@ -28,7 +28,7 @@ func checkCoverage(t *testing.T, y *tally) {
 	if y.runs < usualSeeds {
 		return
 	}
-	for what, n := range least {
+	for what, n := range minCoverage {
 		if got := y.coverage[what] * usualSeeds / y.runs; got < n {
 			t.Errorf("%d seeds have %d %s, want at least %d", usualSeeds, got, coverNames[what], n)
 		}

@@ -3,7 +3,7 @@ package simulation
 import "testing"
 
 // Two runs with the same seed are identical, down to each disk operation. Failures could not be reproduced otherwise.
-func TestTheSameSeedIsTheSameRun(t *testing.T) {
+func TestRunsAreDeterministic(t *testing.T) {
 	for seed := range uint64(min(1+seedCount()/50, 20)) {
 		c := Config{Seed: seed + 1, History: true, Disk: true}
 		a, b := Run(c), Run(c)

@@ -19,36 +19,36 @@ var (
 )
 
 const (
-	usualSeeds = 2000 // number of seeds in `make sim`; shorter runs skip the coverage check
-	tellEvery  = 1000 // seeds between two progress lines
+	usualSeeds   = 2000 // number of seeds in `make sim`; shorter runs skip the coverage check
+	summaryEvery = 1000 // seeds between two progress lines
 )
 
 // tally accumulates the results of a test's runs.
 type tally struct {
-	began    time.Time
-	runs     int
-	coverage Coverage
-	longest  int64 // longest gap between two acknowledgments, in milliseconds
-	at       uint64
+	start       time.Time
+	runs        int
+	coverage    Coverage
+	longest     int64 // longest gap between two acknowledgments, in milliseconds
+	longestSeed uint64
 }
 
 func (y *tally) add(seed uint64, r Result) {
 	y.runs++
 	y.coverage.Add(r.Coverage)
 	if r.LongestMs > y.longest {
-		y.longest, y.at = r.LongestMs, seed
+		y.longest, y.longestSeed = r.LongestMs, seed
 	}
 }
 
 func (y *tally) String() string {
-	took := time.Since(y.began)
+	took := time.Since(y.start)
 	return fmt.Sprintf("%d seeds in %s, %.0f a minute; longest gap %d ms (seed %d); %s", y.runs,
 		took.Round(time.Millisecond),
-		float64(y.runs)/took.Minutes(), y.longest, y.at, y.coverage)
+		float64(y.runs)/took.Minutes(), y.longest, y.longestSeed, y.coverage)
 }
 
 // writeSummary appends a line to the summary file, so that an interrupted run still leaves a record.
-func (y *tally) tell(t *testing.T, text string) {
+func (y *tally) writeSummary(t *testing.T, text string) {
 	t.Helper()
 	if *summary == "" {
 		return
@@ -78,21 +78,21 @@ func seedCount() int {
 // TestSeeds runs the seeds in sequence. It reruns the first failing seed to record its history.
 func TestSeeds(t *testing.T) {
 	n := seedCount()
-	y := &tally{began: time.Now()}
+	y := &tally{start: time.Now()}
 	for seed := *from; seed < *from+uint64(n); seed++ {
 		c := Config{Seed: seed, Focus: Focus(*focus)}
 		r := Run(c)
 		if r.Violation != "" {
-			y.tell(t, fmt.Sprintf("seed %d fails: %.300s", seed, r.Violation))
+			y.writeSummary(t, fmt.Sprintf("seed %d fails: %.300s", seed, r.Violation))
 			report(t, c, r)
 			return
 		}
 		y.add(seed, r)
-		if y.runs%tellEvery == 0 {
-			y.tell(t, "so far")
+		if y.runs%summaryEvery == 0 {
+			y.writeSummary(t, "so far")
 		}
 	}
-	y.tell(t, "all pass")
+	y.writeSummary(t, "all pass")
 	fmt.Println(y)
 	if *focus == 0 {
 		checkCoverage(t, y)

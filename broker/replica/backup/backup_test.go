@@ -49,9 +49,9 @@ func options(disk vfs.FS) shard.Options {
 		Log: slog.New(slog.DiscardHandler)}
 }
 
-func begin(t *testing.T, disk vfs.FS) *cluster { return beginAs(t, options(disk)) }
+func openCluster(t *testing.T, disk vfs.FS) *cluster { return openClusterWith(t, options(disk)) }
 
-func beginAs(t *testing.T, o shard.Options) *cluster {
+func openClusterWith(t *testing.T, o shard.Options) *cluster {
 	t.Helper()
 	s, err := shard.Open(t.Context(), o)
 	if err != nil {
@@ -61,10 +61,10 @@ func beginAs(t *testing.T, o shard.Options) *cluster {
 	return &cluster{t: t, s: s, rng: rand.New(rand.NewPCG(1, 1))}
 }
 
-func newCluster(t *testing.T) *cluster { return newClusterAs(t, options(vfs.NewMem())) }
+func newCluster(t *testing.T) *cluster { return newClusterWith(t, options(vfs.NewMem())) }
 
-func newClusterAs(t *testing.T, o shard.Options) *cluster {
-	c := beginAs(t, o)
+func newClusterWith(t *testing.T, o shard.Options) *cluster {
+	c := openClusterWith(t, o)
 	body, err := json.Marshal(catalog.NewTopic("orders", 4))
 	if err == nil {
 		err = c.s.Do(t.Context(), entry.KindTopicPut, body)
@@ -118,7 +118,7 @@ func (c *cluster) bodies() (from int64, out []string) {
 }
 
 // checkMessages checks that the cluster holds exactly the messages in want.
-func (c *cluster) has(want []sent) {
+func (c *cluster) checkMessages(want []sent) {
 	c.t.Helper()
 	from, got := c.bodies()
 	if from != 0 || len(got) != len(want) {
@@ -132,42 +132,42 @@ func (c *cluster) has(want []sent) {
 }
 
 // localMember is a Member that reads directly from a shard in this process.
-type direct struct {
+type localMember struct {
 	s      *shard.Shard
 	before func() // called before each chunk of entries is read
 	group  string
 }
 
-func gone(err error) error {
+func wrapGone(err error) error {
 	if errors.Is(err, seglog.ErrCompacted) || errors.Is(err, shard.ErrFileGone) {
 		return fmt.Errorf("%w: %w", ErrGone, err)
 	}
 	return err
 }
 
-func (d direct) String() string { return "the member" }
+func (d localMember) String() string { return "the member" }
 
-func (d direct) State(context.Context, uint64) (ReplicaInventory, error) {
+func (d localMember) State(context.Context, uint64) (ReplicaInventory, error) {
 	h, err := d.s.BackupSource().Inventory()
 	return ReplicaInventory{"test", d.group, h}, err
 }
 
-func (d direct) Entries(_ context.Context, first, last uint64) ([]byte, error) {
+func (d localMember) Entries(_ context.Context, first, last uint64) ([]byte, error) {
 	if d.before != nil {
 		d.before()
 	}
 	b, err := d.s.BackupSource().Entries(first, last, 20_000)
-	return b, gone(err)
+	return b, wrapGone(err)
 }
 
-func (d direct) Checkpoint(_ context.Context, applied uint64, off int64, length int) ([]byte, error) {
+func (d localMember) Checkpoint(_ context.Context, applied uint64, off int64, length int) ([]byte, error) {
 	b := make([]byte, length)
-	return b, gone(d.s.BackupSource().Checkpoint(applied, b, off))
+	return b, wrapGone(d.s.BackupSource().Checkpoint(applied, b, off))
 }
 
-func (d direct) Letters(_ context.Context, of shard.LetterFileInfo, off int64, length int) ([]byte, error) {
+func (d localMember) Letters(_ context.Context, of shard.LetterFileInfo, off int64, length int) ([]byte, error) {
 	b := make([]byte, length)
-	return b, gone(d.s.BackupSource().Letters(of, b, off))
+	return b, wrapGone(d.s.BackupSource().Letters(of, b, off))
 }
 
 func (c *cluster) options(s objects.Store) Options {
@@ -176,7 +176,7 @@ func (c *cluster) options(s objects.Store) Options {
 
 func (c *cluster) source(name string) Source {
 	return Source{Name: name,
-		Members: func(context.Context) (Member, []Member, error) { return direct{c.s, c.before, name}, nil, nil }}
+		Members: func(context.Context) (Member, []Member, error) { return localMember{c.s, c.before, name}, nil, nil }}
 }
 
 func (c *cluster) backup(s objects.Store) *Result {
@@ -199,14 +199,14 @@ func restored(t *testing.T, s objects.Store, to time.Time) *cluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return begin(t, disk)
+	return openCluster(t, disk)
 }
 
 func store() *objects.DirStore { return objects.NewDirStore(vfs.NewMem(), "store") }
 
 // Backups of a running cluster are incremental, contain everything acknowledged before they started, and can be
 // restored to any earlier point in time.
-func TestBackupsOfARunningCluster(t *testing.T) {
+func TestIncrementalBackups(t *testing.T) {
 	c, s := newCluster(t), store()
 	var counts []int
 	for i := range 5 {
@@ -221,10 +221,10 @@ func TestBackupsOfARunningCluster(t *testing.T) {
 	if err != nil || len(list) != len(counts) {
 		t.Fatalf("%v, %v", list, err)
 	}
-	restored(t, s, time.Time{}).has(c.sent)
+	restored(t, s, time.Time{}).checkMessages(c.sent)
 	for range 12 {
 		n := 1 + c.rng.IntN(counts[len(counts)-1]-1)
-		restored(t, s, c.sent[n-1].at).has(c.sent[:n])
+		restored(t, s, c.sent[n-1].at).checkMessages(c.sent[:n])
 	}
 	checked, err := Verify(t.Context(), s, t.Logf)
 	if err != nil || len(checked.Bad) > 0 || checked.Backups != 5 {
@@ -234,10 +234,10 @@ func TestBackupsOfARunningCluster(t *testing.T) {
 
 // Restoring the newest backup includes all of a group's messages, even if another group's leader has a clock that is
 // an hour behind.
-func TestClocksOfLeadersDiffer(t *testing.T) {
+func TestBackupWithClockSkew(t *testing.T) {
 	o := options(vfs.NewMem())
 	o.Now = func() time.Time { return time.Now().Add(-time.Hour) }
-	a, b, s := newCluster(t), newClusterAs(t, o), store()
+	a, b, s := newCluster(t), newClusterWith(t, o), store()
 	a.send(100)
 	b.send(100)
 	_, err := Run(t.Context(), Options{Store: s, Logf: t.Logf,
@@ -245,23 +245,23 @@ func TestClocksOfLeadersDiffer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	restored(t, s, time.Time{}).has(a.sent)
+	restored(t, s, time.Time{}).checkMessages(a.sent)
 }
 
 // If retention deletes entries during a backup, the result reports them as lost and the backup contains the rest.
-func TestRetentionWhileABackupRuns(t *testing.T) {
-	synctest.Test(t, testRetentionWhileABackupRuns)
+func TestRetentionDuringBackup(t *testing.T) {
+	synctest.Test(t, testRetentionDuringBackup)
 }
 
-func testRetentionWhileABackupRuns(t *testing.T) {
+func testRetentionDuringBackup(t *testing.T) {
 	o := options(vfs.NewMem())
 	o.RetentionBytes = 4 * seglog.MinSegmentBytes
-	c, s := newClusterAs(t, o), store()
+	c, s := newClusterWith(t, o), store()
 	c.send(150)
-	first, asked := c.s.First(), 0
+	first, reads := c.s.First(), 0
 	c.before = func() {
-		asked++
-		if asked != 2 {
+		reads++
+		if reads != 2 {
 			return
 		}
 		c.send(400)
@@ -281,57 +281,57 @@ func testRetentionWhileABackupRuns(t *testing.T) {
 }
 
 // failingMember is a Member that becomes unavailable partway through a backup.
-type leaving struct {
-	direct
+type failingMember struct {
+	localMember
 	left *int // number of Entries calls that still succeed
 }
 
-func (l leaving) Entries(ctx context.Context, first, last uint64) ([]byte, error) {
+func (l failingMember) Entries(ctx context.Context, first, last uint64) ([]byte, error) {
 	*l.left--
 	if *l.left < 0 {
 		return nil, ErrUnavailable
 	}
-	return l.direct.Entries(ctx, first, last)
+	return l.localMember.Entries(ctx, first, last)
 }
 
 // If a replica fails during a backup, the backup continues from another replica and copies nothing twice.
-func TestAMemberEndsWhileItIsCopied(t *testing.T) {
+func TestReplicaFailsDuringBackup(t *testing.T) {
 	c, s, left := newCluster(t), store(), 10
 	c.send(500)
 	o := c.options(s)
 	o.Groups[0].Members = func(context.Context) (Member, []Member, error) {
-		d := direct{c.s, nil, "broker-a"}
+		d := localMember{c.s, nil, "broker-a"}
 		if left < 0 {
 			return d, nil, nil
 		}
-		return d, []Member{leaving{d, &left}}, nil
+		return d, []Member{failingMember{d, &left}}, nil
 	}
 	m, err := Run(t.Context(), o)
 	if err != nil || left >= 0 || m.Copied != m.Bytes() {
 		t.Fatalf("%d bytes were copied of %d: %v", m.Copied, m.Bytes(), err)
 	}
-	restored(t, s, time.Time{}).has(c.sent)
+	restored(t, s, time.Time{}).checkMessages(c.sent)
 }
 
 // A restored cluster accepts new messages. It counts as a different cluster, so its backups need a separate location.
-func TestARestoredClusterGoesOn(t *testing.T) {
+func TestRestoredClusterIsUsable(t *testing.T) {
 	c, s := newCluster(t), store()
 	c.send(200)
 	c.backup(s)
 	again := restored(t, s, time.Time{})
 	again.sent = slices.Clone(c.sent)
 	again.send(100)
-	again.has(again.sent)
+	again.checkMessages(again.sent)
 	_, err := Run(t.Context(), again.options(s))
 	if err == nil || !strings.Contains(err.Error(), "another cluster") {
 		t.Fatalf("%v", err)
 	}
 	other := store()
 	again.backup(other)
-	restored(t, other, time.Time{}).has(again.sent)
+	restored(t, other, time.Time{}).checkMessages(again.sent)
 }
 
-func TestTimesThatNoBackupHas(t *testing.T) {
+func TestChooseRejectsUncoveredTimes(t *testing.T) {
 	c, s := newCluster(t), store()
 	for when, want := range map[time.Time]string{{}: "has no backup", time.Now(): "has no backup"} {
 		_, err := Choose(t.Context(), s, when)
@@ -353,18 +353,18 @@ func TestTimesThatNoBackupHas(t *testing.T) {
 
 // Verify reports a damaged object and the backups that use it. The next backup replaces the object, which repairs the
 // older backups too.
-func TestDamageIsNamedAndReplaced(t *testing.T) {
+func TestDamageIsReportedAndRepaired(t *testing.T) {
 	c, disk := newCluster(t), vfs.NewMem()
 	s := objects.NewDirStore(disk, "store")
 	c.send(300)
 	first := c.backup(s)
 	for _, o := range first.objects() {
-		for what, spoil := range map[string]func([]byte) []byte{
+		for what, corrupt := range map[string]func([]byte) []byte{
 			"changed byte": func(b []byte) []byte { b[len(b)/2]++; return b },
 			"short":        func(b []byte) []byte { return b[:len(b)-1] },
 			"missing":      func([]byte) []byte { return nil },
 		} {
-			change(t, disk, path.Join("store", o.Name), spoil)
+			rewriteFile(t, disk, path.Join("store", o.Name), corrupt)
 			checked, err := Verify(t.Context(), s, t.Logf)
 			if err != nil || len(checked.Bad) != 1 || checked.Bad[0].Object != o.Name ||
 				!slices.Contains(checked.Bad[0].Backups, first.Name) {
@@ -378,17 +378,17 @@ func TestDamageIsNamedAndReplaced(t *testing.T) {
 			}
 		}
 	}
-	restored(t, s, time.Time{}).has(c.sent)
+	restored(t, s, time.Time{}).checkMessages(c.sent)
 }
 
-func TestABackupFindsDamageInWhatItReuses(t *testing.T) {
+func TestRecheckFindsDamagedObjects(t *testing.T) {
 	for _, budget := range []int64{1 << 30, 1} { // recheck everything at once, or one object per backup
 		c, disk := newCluster(t), vfs.NewMem()
 		s := objects.NewDirStore(disk, "store")
 		c.send(300)
 		first := c.backup(s)
 		segments := first.Groups[0].Segments
-		change(t, disk, path.Join("store", segments[len(segments)/2].Object.Name),
+		rewriteFile(t, disk, path.Join("store", segments[len(segments)/2].Object.Name),
 			func(b []byte) []byte { b[len(b)/2]++; return b })
 		o, runs := c.options(s), 1
 		o.Recheck = budget
@@ -400,14 +400,14 @@ func TestABackupFindsDamageInWhatItReuses(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		restored(t, s, time.Time{}).has(c.sent)
+		restored(t, s, time.Time{}).checkMessages(c.sent)
 	}
 }
 
-func TestAStoppedReplicaIsBackedUp(t *testing.T) {
+func TestBackupOfStoppedReplica(t *testing.T) {
 	for _, messages := range []int{1, 300} { // before and after the first checkpoint
 		disk, s := vfs.NewMem(), store()
-		c := newClusterAs(t, options(disk))
+		c := newClusterWith(t, options(disk))
 		c.send(messages)
 		log, err := shard.OpenStopped(options(disk.Crash(c.rng)))
 		if err != nil {
@@ -418,11 +418,11 @@ func TestAStoppedReplicaIsBackedUp(t *testing.T) {
 		if err := errors.Join(err, log.Close()); err != nil {
 			t.Fatal(err)
 		}
-		restored(t, s, time.Time{}).has(c.sent)
+		restored(t, s, time.Time{}).checkMessages(c.sent)
 	}
 }
 
-func change(t *testing.T, disk *vfs.Mem, name string, f func([]byte) []byte) {
+func rewriteFile(t *testing.T, disk *vfs.Mem, name string, f func([]byte) []byte) {
 	t.Helper()
 	b, err := vfs.ReadFile(disk, name, 1<<30)
 	if err == nil {
@@ -439,7 +439,7 @@ func change(t *testing.T, disk *vfs.Mem, name string, f func([]byte) []byte) {
 
 // When the store is full, earlier backups stay intact, and the next backup reuses the objects that were already
 // copied.
-func TestAFullStore(t *testing.T) {
+func TestFullStore(t *testing.T) {
 	c, disk := newCluster(t), vfs.NewMem()
 	s := objects.NewDirStore(disk, "store")
 	c.send(50)
@@ -451,7 +451,7 @@ func TestAFullStore(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "store is full; earlier backups are intact") {
 		t.Fatalf("%v", err)
 	}
-	restored(t, s, time.Time{}).has(before)
+	restored(t, s, time.Time{}).checkMessages(before)
 	disk.Capacity = 0
 	had := 0
 	list, err := s.List(t.Context(), path.Join(groupDir("broker-a", c.s.Born()), "segments"))
@@ -465,18 +465,18 @@ func TestAFullStore(t *testing.T) {
 	if m.Copied+int64(had) > m.Bytes()+100_000 {
 		t.Errorf("%d of %d bytes were already stored, but %d were copied", had, m.Bytes(), m.Copied)
 	}
-	restored(t, s, time.Time{}).has(c.sent)
+	restored(t, s, time.Time{}).checkMessages(c.sent)
 }
 
 // A backup does not read from the cluster faster than Options.Rate.
-func TestTheRateIsKept(t *testing.T) {
-	synctest.Test(t, testTheRateIsKept)
+func TestRateLimit(t *testing.T) {
+	synctest.Test(t, testRateLimit)
 }
 
-func testTheRateIsKept(t *testing.T) {
+func testRateLimit(t *testing.T) {
 	c := newCluster(t)
 	c.send(150)
-	o, began := c.options(store()), time.Now()
+	o, start := c.options(store()), time.Now()
 	o.Rate = 300_000
 	m, err := Run(t.Context(), o)
 	if err != nil {
@@ -484,13 +484,13 @@ func testTheRateIsKept(t *testing.T) {
 	}
 	// there is no wait after the last chunk
 	least := time.Duration(float64(m.Copied-50_000) / float64(o.Rate) * float64(time.Second))
-	if took := time.Since(began); took < least || least < 200*time.Millisecond {
+	if took := time.Since(start); took < least || least < 200*time.Millisecond {
 		t.Errorf("%d bytes were copied in %v, want at least %v", m.Copied, took, least)
 	}
 }
 
 // Concurrent backups to the same store do not interfere.
-func TestTwoBackupsAtOnce(t *testing.T) {
+func TestConcurrentBackups(t *testing.T) {
 	c, s := newCluster(t), store()
 	c.send(500)
 	errs := make(chan error, 3)
@@ -510,17 +510,17 @@ func TestTwoBackupsAtOnce(t *testing.T) {
 	if err != nil || len(checked.Bad) != 0 || checked.Backups != cap(errs) {
 		t.Fatalf("%+v, %v", checked, err)
 	}
-	restored(t, s, time.Time{}).has(c.sent)
+	restored(t, s, time.Time{}).checkMessages(c.sent)
 }
 
 // flakyStore is a store that truncates some reads, and leaves the object named hidden out of its listings.
-type lying struct {
+type flakyStore struct {
 	objects.Store
 	rng    *rand.Rand
 	hidden string
 }
 
-func (l *lying) Get(ctx context.Context, name string, from, size int64) (io.ReadCloser, error) {
+func (l *flakyStore) Get(ctx context.Context, name string, from, size int64) (io.ReadCloser, error) {
 	r, err := l.Store.Get(ctx, name, from, size)
 	if err == nil && l.rng.IntN(5) == 0 {
 		return io.NopCloser(io.LimitReader(r, 100)), nil
@@ -528,20 +528,20 @@ func (l *lying) Get(ctx context.Context, name string, from, size int64) (io.Read
 	return r, err
 }
 
-func (l *lying) List(ctx context.Context, folder string) ([]objects.Object, error) {
+func (l *flakyStore) List(ctx context.Context, folder string) ([]objects.Object, error) {
 	list, err := l.Store.List(ctx, folder)
 	return slices.DeleteFunc(list, func(o objects.Object) bool { return o.Name == l.hidden }), err
 }
 
 // If the store's listing omits the latest backup, a new backup builds on an older one and is still complete.
-func TestAStoreThatShowsAnOlderState(t *testing.T) {
+func TestStoreWithStaleListing(t *testing.T) {
 	c, s := newCluster(t), store()
 	c.send(200)
 	c.backup(s)
 	c.send(200)
 	second := c.backup(s)
 	c.send(200)
-	old := &lying{Store: s, rng: rand.New(rand.NewPCG(1, 1)), hidden: second.Name + manifestExt}
+	old := &flakyStore{Store: s, rng: rand.New(rand.NewPCG(1, 1)), hidden: second.Name + manifestExt}
 	l, err := Run(t.Context(), c.options(old))
 	for err != nil { // retry after a truncated read was detected
 		if !strings.Contains(err.Error(), "cannot read back") && !strings.Contains(err.Error(), "damaged") {
@@ -554,38 +554,38 @@ func TestAStoreThatShowsAnOlderState(t *testing.T) {
 		t.Fatalf("%+v, %v", checked, err)
 	}
 	_ = l
-	restored(t, s, time.Time{}).has(c.sent)
+	restored(t, s, time.Time{}).checkMessages(c.sent)
 }
 
 // Prune deletes objects a day after the last backup that references them is deleted.
-func TestKeepDeletesWhatNobodyNames(t *testing.T) {
+func TestPruneDeletesUnreferencedObjects(t *testing.T) {
 	c, s := newCluster(t), store()
 	for range 4 {
 		c.send(100)
 		c.backup(s)
 	}
 	now := time.Now()
-	kept, err := Prune(t.Context(), s, RetentionPolicy{Newest: 2}, now)
-	if err != nil || len(kept.Deleted) != 2 || kept.Objects != 0 || kept.Waiting == 0 {
-		t.Fatalf("%+v, %v", kept, err)
+	pruned, err := Prune(t.Context(), s, RetentionPolicy{Newest: 2}, now)
+	if err != nil || len(pruned.Deleted) != 2 || pruned.Objects != 0 || pruned.Waiting == 0 {
+		t.Fatalf("%+v, %v", pruned, err)
 	}
-	waiting := kept.Waiting
-	kept, err = Prune(t.Context(), s, RetentionPolicy{Newest: 2}, now.Add(23*time.Hour))
-	if err != nil || len(kept.Deleted) != 0 || kept.Objects != 0 || kept.Waiting != waiting {
-		t.Fatalf("%+v, %v", kept, err)
+	waiting := pruned.Waiting
+	pruned, err = Prune(t.Context(), s, RetentionPolicy{Newest: 2}, now.Add(23*time.Hour))
+	if err != nil || len(pruned.Deleted) != 0 || pruned.Objects != 0 || pruned.Waiting != waiting {
+		t.Fatalf("%+v, %v", pruned, err)
 	}
-	kept, err = Prune(t.Context(), s, RetentionPolicy{Age: time.Hour}, now.Add(25*time.Hour))
-	if err != nil || len(kept.Deleted) != 1 || kept.Objects != waiting {
-		t.Fatalf("%+v of %d, %v", kept, waiting, err)
+	pruned, err = Prune(t.Context(), s, RetentionPolicy{Age: time.Hour}, now.Add(25*time.Hour))
+	if err != nil || len(pruned.Deleted) != 1 || pruned.Objects != waiting {
+		t.Fatalf("%+v of %d, %v", pruned, waiting, err)
 	}
 	checked, err := Verify(t.Context(), s, t.Logf)
 	if err != nil || len(checked.Bad) != 0 || checked.Backups != 1 {
 		t.Fatalf("%+v, %v", checked, err)
 	}
-	restored(t, s, time.Time{}).has(c.sent)
+	restored(t, s, time.Time{}).checkMessages(c.sent)
 }
 
-func TestParseKeeping(t *testing.T) {
+func TestParseRetentionPolicy(t *testing.T) {
 	for text, want := range map[string]RetentionPolicy{"7": {Newest: 7}, "14d": {Age: 14 * 24 * time.Hour},
 		"12h": {Age: 12 * time.Hour}} {
 		if got, err := ParseRetentionPolicy(text); err != nil || got != want {
@@ -600,24 +600,24 @@ func TestParseKeeping(t *testing.T) {
 }
 
 // fakeTrail is a TrailSource with a single table. rows holds its data by hour.
-type hours struct {
-	none   string
-	rows   map[int64]string
-	copied int
+type fakeTrail struct {
+	unavailable string
+	rows        map[int64]string
+	copied      int
 }
 
-func (h *hours) States(context.Context) ([]TrailState, error) {
-	return []TrailState{{Unavailable: h.none, Now: 1, ShippedTo: 1}}, nil
+func (h *fakeTrail) States(context.Context) ([]TrailState, error) {
+	return []TrailState{{Unavailable: h.unavailable, Now: 1, ShippedTo: 1}}, nil
 }
 
-func (h *hours) Slices(context.Context) (out []TrailSlice, err error) {
+func (h *fakeTrail) Slices(context.Context) (out []TrailSlice, err error) {
 	for _, hour := range slices.Sorted(maps.Keys(h.rows)) {
 		out = append(out, TrailSlice{"messages", hour, uint64(len(h.rows[hour]))})
 	}
 	return out, nil
 }
 
-func (h *hours) Rows(_ context.Context, _ string, of TrailSlice, off int64) ([]byte, error) {
+func (h *fakeTrail) Rows(_ context.Context, _ string, of TrailSlice, off int64) ([]byte, error) {
 	if off == 0 {
 		h.copied++
 	}
@@ -627,11 +627,11 @@ func (h *hours) Rows(_ context.Context, _ string, of TrailSlice, off int64) ([]b
 
 // A backup copies only the hours of the trail that have grown. A point-in-time restore omits the hours that started
 // after that time. A backup also succeeds if there is no trail to copy.
-func TestTheTrailIsCopiedHourByHour(t *testing.T) {
+func TestTrailIsCopiedByHour(t *testing.T) {
 	c, s := newCluster(t), store()
 	c.send(10)
 	hour := c.sent[0].at.Unix() / 3600 * 3600
-	h := &hours{rows: map[int64]string{hour - 3600: "an old hour", hour: "this"}}
+	h := &fakeTrail{rows: map[int64]string{hour - 3600: "an old hour", hour: "this"}}
 	o := c.options(s)
 	o.Trail = h
 	for _, copied := range []int{2, 3, 3, 3} {
@@ -667,7 +667,7 @@ func TestTheTrailIsCopiedHourByHour(t *testing.T) {
 			t.Errorf("%q, %v", got, err)
 		}
 	}
-	h.none = "a server keeps it"
+	h.unavailable = "a server keeps it"
 	m, err = Run(t.Context(), o)
 	if err != nil || len(m.Trail) != 0 {
 		t.Fatalf("%+v, %v", m, err)

@@ -43,7 +43,7 @@ func changeMembers(t *testing.T, m *member, cc *pb.ConfChangeV2) uint64 {
 
 // The commit of a membership change is written to the hard state. After a restart, the member therefore computes
 // quorums from the new membership instead of the one in its last checkpoint.
-func TestACommittedChangeOfMembersIsWrittenDown(t *testing.T) {
+func TestMembershipCommitIsPersisted(t *testing.T) {
 	disk := vfs.NewMem()
 	m := newMember(t, 1, []uint64{1}, disk)
 	index := changeMembers(t, m, changeOf(pb.ConfChangeAddLearnerNode, 2))
@@ -59,7 +59,7 @@ func TestACommittedChangeOfMembersIsWrittenDown(t *testing.T) {
 }
 
 // A leader that was removed steps down, so that another member can lead.
-func TestARemovedLeaderStepsDown(t *testing.T) {
+func TestRemovedLeaderStepsDown(t *testing.T) {
 	m := newMember(t, 1, []uint64{1}, vfs.NewMem())
 	changeMembers(t, m, changeOf(pb.ConfChangeAddLearnerNode, 2))
 	demote := changeOf(pb.ConfChangeAddLearnerNode, 1)
@@ -85,7 +85,7 @@ func TestARemovedLeaderStepsDown(t *testing.T) {
 
 // If the disk fails in the middle of an append that contains a committed membership change, the log must not hold the
 // change without its commit index. Otherwise the old membership could elect this member.
-func TestAChangeIsNeverThereWithoutWhatIsKnownOfIt(t *testing.T) {
+func TestMembershipChangeIsStoredWithItsCommit(t *testing.T) {
 	disk, full := vfs.NewMem(), false
 	log, err := seglog.Open(&vfs.Fault{FS: disk, Hook: func(op vfs.Op, _ string) error {
 		if full && op == vfs.OpCreate {
@@ -133,7 +133,7 @@ func TestAChangeIsNeverThereWithoutWhatIsKnownOfIt(t *testing.T) {
 
 // A snapshot whose membership lacks a learner is withheld only from that learner. The other members still get it,
 // because without them there may be no quorum to commit a newer one.
-func TestASnapshotIsForThoseWhomItKnows(t *testing.T) {
+func TestSnapshotOmitsReceiver(t *testing.T) {
 	to := func(id uint64) *pb.Message {
 		conf := &pb.ConfState{Voters: []uint64{1, 2, 3}, Learners: []uint64{5}}
 		return &pb.Message{Type: pb.MsgSnap.Enum(), To: &id,

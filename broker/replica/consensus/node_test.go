@@ -115,7 +115,7 @@ func TestGroupOfOneSurvivesCrashes(t *testing.T) {
 
 // All members apply the same entries at the same log positions, even though elections make their local log records
 // differ.
-func TestThreeMembersApplyTheSameAtTheSamePositions(t *testing.T) {
+func TestMembersApplyIdenticalEntries(t *testing.T) {
 	for seed := range uint64(testenv.Size(4, 20, 20)) {
 		threeMembers(t, rand.New(rand.NewPCG(seed, 9)))
 	}
@@ -185,7 +185,7 @@ func compare(t *testing.T, ms []*member, proposed int) {
 }
 
 // A restarted member knows its term before anything is committed.
-func TestATermIsKnownFromTheStart(t *testing.T) {
+func TestTermIsKnownAfterRestart(t *testing.T) {
 	disk := vfs.NewMem()
 	changeMembers(t, newMember(t, 1, []uint64{1}, disk), changeOf(pb.ConfChangeAddLearnerNode, 2))
 	if _, term := newMember(t, 1, []uint64{1}, disk.Kill()).node.Leader(); term != 1 {

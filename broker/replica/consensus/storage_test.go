@@ -13,7 +13,7 @@ import (
 )
 
 // Raft panics when its storage cannot be read or is inconsistent. That must stop only this member, not the process.
-func TestRaftsPanicEndsTheMemberOnly(t *testing.T) {
+func TestRaftPanicStopsOnlyTheMember(t *testing.T) {
 	m := newMember(t, 1, []uint64{1}, vfs.NewMem())
 	if err := m.node.guarded(func() error { panic("tocommit is out of range") }); err == nil {
 		t.Fatal("the panic was not returned as an error")
@@ -24,7 +24,7 @@ func TestRaftsPanicEndsTheMemberOnly(t *testing.T) {
 }
 
 // If raft panics after a storage read error, the returned error wraps the read error.
-func TestAReadErrorIsSaidAsTheCause(t *testing.T) {
+func TestPanicErrorWrapsReadError(t *testing.T) {
 	m, broken := newMember(t, 1, []uint64{1}, vfs.NewMem()), errors.New("input/output error")
 	err := m.node.guarded(func() error {
 		_ = m.node.storage.readFailed(broken)
@@ -37,7 +37,7 @@ func TestAReadErrorIsSaidAsTheCause(t *testing.T) {
 
 // Raft reads the term of the last entry on startup. If that entry is in a corrupt sealed segment, New returns the
 // corruption error.
-func TestDamageWhereRaftBeginsIsSaid(t *testing.T) {
+func TestCorruptionAtStartupIsReported(t *testing.T) {
 	disk := vfs.NewMem()
 	options := seglog.Options{SegmentBytes: seglog.MinSegmentBytes, Foreground: true,
 		Log: slog.New(slog.DiscardHandler)}
@@ -68,7 +68,7 @@ func TestDamageWhereRaftBeginsIsSaid(t *testing.T) {
 
 // The only voter may find a corrupt entry while reading for a learner. It reports the corruption once and keeps
 // running.
-func TestDamageThatRaftComesUponIsTold(t *testing.T) {
+func TestCorruptionDuringReplicationIsReported(t *testing.T) {
 	disk, rng := vfs.NewMem(), rand.New(rand.NewPCG(1, 1))
 	m := newMember(t, 1, []uint64{1}, disk)
 	index := changeMembers(t, m, changeOf(pb.ConfChangeAddLearnerNode, 2))
@@ -85,8 +85,8 @@ func TestDamageThatRaftComesUponIsTold(t *testing.T) {
 		t.Fatal(err)
 	}
 	from, to, term := uint64(2), uint64(1), m.node.term
-	answer := &pb.Message{Type: pb.MsgAppResp.Enum(), From: &from, To: &to, Term: &term, Index: &index}
-	if err := m.node.Step(answer); err != nil {
+	response := &pb.Message{Type: pb.MsgAppResp.Enum(), From: &from, To: &to, Term: &term, Index: &index}
+	if err := m.node.Step(response); err != nil {
 		t.Fatal(err)
 	}
 	for range 20 {

@@ -7,7 +7,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-func TestWipedNodeIsNotHeard(t *testing.T) {
+func TestWipedNodeIsRejected(t *testing.T) {
 	disk := vfs.NewMem()
 	a, err := Open(disk, "data", 1)
 	if err != nil {
@@ -41,7 +41,7 @@ func TestWipedNodeIsNotHeard(t *testing.T) {
 
 // A node keeps its incarnation if only one broker group's directory is lost or not mounted. It must not open that
 // replica and vote with an empty log.
-func TestAMemberWithoutItsLogIsNotOpened(t *testing.T) {
+func TestReplicaWithoutLogIsRejected(t *testing.T) {
 	disk := vfs.NewMem()
 	i, err := Open(disk, "data", 1)
 	if err != nil {

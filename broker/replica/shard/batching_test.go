@@ -3,7 +3,7 @@ package shard
 import "testing"
 
 // Two sets of synchronous producers that would alternate are merged into one entry, and stay merged.
-func TestTurnsBecomeOneEntry(t *testing.T) {
+func TestBatchingMergesAlternatingProducers(t *testing.T) {
 	g := newBatching(true)
 	if g.shouldWait(8, 0, 1_000_000) {
 		t.Fatal("the first messages were delayed")
@@ -27,7 +27,7 @@ func TestTurnsBecomeOneEntry(t *testing.T) {
 // Asynchronous producers are rarely delayed, because waiting for them fails and the leader backs off. rate is in
 // messages per millisecond. In the model, an entry takes 0.5 ms longer than maxSpacing, and the next one is formed
 // after maxSpacing unless the leader waits.
-func TestWaitsInVainBecomeRare(t *testing.T) {
+func TestBatchingBacksOffForAsyncProducers(t *testing.T) {
 	for _, rate := range []int64{1, 10, 200} {
 		g, now, sent, waits := newBatching(true), int64(1_000_000), int64(0), 0
 		const entries = 20_000
@@ -53,7 +53,7 @@ func TestWaitsInVainBecomeRare(t *testing.T) {
 }
 
 // During a backoff, the interval between entries is three times the duration of one entry, up to maxSpacing.
-func TestEntriesLieApart(t *testing.T) {
+func TestBatchingSpacesEntriesDuringBackoff(t *testing.T) {
 	for took, apart := range map[int64]int64{300: 900, 900: 2700, 1500: maxSpacing, 9000: maxSpacing} {
 		g := newBatching(true)
 		g.backoffLeft, g.formed = maxBackoff, 1_000_000
@@ -70,7 +70,7 @@ func TestEntriesLieApart(t *testing.T) {
 
 // If nearly all producers are synchronous, the leader waits for as long as the last entry took, instead of half as
 // long. On a busy machine they need that time, and would otherwise split into alternating sets.
-func TestWhoSendsOnlyAfterAnswersIsWaitedForLonger(t *testing.T) {
+func TestBatchingWaitsLongerForSyncProducers(t *testing.T) {
 	for waiting, want := range map[int]bool{0: true, 4: true, 8: false} {
 		g := newBatching(true)
 		g.recordEntry(16, 1_000_000)
@@ -83,7 +83,7 @@ func TestWhoSendsOnlyAfterAnswersIsWaitedForLonger(t *testing.T) {
 }
 
 // A wait that is cut short by a command does not count as a failure, so it causes no backoff.
-func TestAWaitThatIsCutShortTellsNothing(t *testing.T) {
+func TestBatchingIgnoresInterruptedWaits(t *testing.T) {
 	g := newBatching(true)
 	for now := int64(1_000_000); now < 1_100_000; now += 3000 {
 		g.completed(16, 0, now)
@@ -94,7 +94,7 @@ func TestAWaitThatIsCutShortTellsNothing(t *testing.T) {
 	}
 }
 
-func TestNobodyWaitsForLong(t *testing.T) {
+func TestBatchingWaitsAreBounded(t *testing.T) {
 	g := newBatching(true)
 	g.recordEntry(4, 9_000_000)
 	if g.shouldWait(1, 1, 9_000_000+maxInflightWait) {

@@ -18,12 +18,12 @@ func (n *trio) stop(id uint64) *vfs.Mem {
 
 // Two replicas that lost their disks must not form a new, empty group, either by themselves or with the third replica
 // that still has the data.
-func TestTwoNodesThatLostTheirDisksFoundNoGroup(t *testing.T) {
+func TestTwoWipedReplicasDoNotFormGroup(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
-	l := n.led()
+	l := n.awaitLeader()
 	n.members[l].Command(entry.KindTopicPut, topicBody(t, "orders"))
 	n.run(10)
-	kept := n.stop(1)
+	disk := n.stop(1)
 	n.stop(2)
 	n.stop(3)
 	n.start(2, vfs.NewMem(), 1, 2, 3)
@@ -32,7 +32,7 @@ func TestTwoNodesThatLostTheirDisksFoundNoGroup(t *testing.T) {
 	if got := n.leader(); got != 0 {
 		t.Fatalf("replica %d leads an empty group", got)
 	}
-	n.start(1, kept, 1, 2, 3)
+	n.start(1, disk, 1, 2, 3)
 	n.run(100)
 	if got := n.leader(); got != 0 {
 		t.Fatalf("replica %d leads with votes from replicas that lost acknowledged entries", got)
@@ -43,9 +43,9 @@ func TestTwoNodesThatLostTheirDisksFoundNoGroup(t *testing.T) {
 }
 
 // A replica that lost its disk stays out of the group, and the other two continue.
-func TestANodeThatLostItsDiskTakesNoPart(t *testing.T) {
+func TestWipedReplicaStaysOut(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
-	l := n.led()
+	l := n.awaitLeader()
 	lost := l%3 + 1
 	n.stop(lost)
 	n.start(lost, vfs.NewMem(), 1, 2, 3)
@@ -60,7 +60,7 @@ func TestANodeThatLostItsDiskTakesNoPart(t *testing.T) {
 
 // A group bootstraps only after all initial members have been heard from, even if some of them restart in the
 // meantime. After that, it no longer needs all of them.
-func TestAGroupIsBootstrappedWhenAllWereHeard(t *testing.T) {
+func TestBootstrapNeedsAllInitialMembers(t *testing.T) {
 	n := newTrio(t, 1, 2)
 	n.run(50)
 	if n.leader() != 0 {
@@ -70,16 +70,16 @@ func TestAGroupIsBootstrappedWhenAllWereHeard(t *testing.T) {
 	n.start(3, vfs.NewMem(), 1, 2, 3)
 	n.run(2 * bootstrapEvery)
 	n.start(3, n.stop(3), 1, 2, 3)
-	n.led()
+	n.awaitLeader()
 	n.run(10)
 	for id, m := range n.members {
 		if !m.Bootstrapped() {
 			t.Errorf("replica %d is not bootstrapped", id)
 		}
 	}
-	kept := n.stop(1)
-	n.led()
-	n.start(1, kept, 1, 2, 3)
+	disk := n.stop(1)
+	n.awaitLeader()
+	n.start(1, disk, 1, 2, 3)
 	n.run(50)
 	if l := n.leader(); n.members[1].Applied() != n.members[l].Applied() {
 		t.Error("a restarted replica did not catch up")
@@ -88,9 +88,9 @@ func TestAGroupIsBootstrappedWhenAllWereHeard(t *testing.T) {
 
 // A new node whose configuration does not list the initial members assumes that it is one of them. It must adopt the
 // group's real initial members instead.
-func TestANodeThatIsAddedIsNoInitialMember(t *testing.T) {
+func TestAddedNodeIsNotInitialMember(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
-	n.led()
+	n.awaitLeader()
 	n.run(10)
 	n.start(4, vfs.NewMem(), 1, 2, 3, 4)
 	n.run(20)
@@ -106,7 +106,7 @@ func TestANodeThatIsAddedIsNoInitialMember(t *testing.T) {
 	}
 }
 
-func TestWhoIsClosedLeadsNoMore(t *testing.T) {
+func TestClosedShardDoesNotLead(t *testing.T) {
 	s := open(t, vfs.NewMem())
 	putTopic(t, s, "orders") // so that the loop has published its leadership
 	for end := time.Now().Add(time.Minute); !s.Leads() && time.Now().Before(end); {

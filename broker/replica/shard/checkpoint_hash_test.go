@@ -17,7 +17,7 @@ import (
 
 // compareHashes gives one of three replicas its own checkpoint hashes and those of the other two, and returns the
 // error that stops it, if any.
-func marked(t *testing.T, own, theirs []partHash) error {
+func compareHashes(t *testing.T, own, theirs []partHash) error {
 	t.Helper()
 	s := stepped(t, vfs.NewMem(), 1, 2, 3)
 	for id, hashes := range map[uint64][]partHash{1: own, 2: theirs, 3: theirs} {
@@ -37,25 +37,25 @@ func hashesOf(c *checkpoint, without ...part) (out []partHash) {
 
 // Replicas of different versions compare only the checkpoint parts that both know, so an extra part does not count as
 // divergence. A difference in a shared part does.
-func TestMembersOfDifferentVersionsCompareWhatBothKnow(t *testing.T) {
+func TestHashesCompareOnlySharedParts(t *testing.T) {
 	c := &checkpoint{Applied: 7, Voters: []uint64{1, 2, 3},
 		Topics: []catalog.Entry{{Topic: catalog.NewTopic("orders", 4)}}}
 	more := append(hashesOf(c), partHash{part: 60_000, hash: make([]byte, hashBytes)})
-	if err := marked(t, more, hashesOf(c)); err != nil {
+	if err := compareHashes(t, more, hashesOf(c)); err != nil {
 		t.Errorf("replica with an extra part: %v", err)
 	}
-	if err := marked(t, hashesOf(c, partQueues), more); err != nil {
+	if err := compareHashes(t, hashesOf(c, partQueues), more); err != nil {
 		t.Errorf("replica with a missing part: %v", err)
 	}
 	other := *c
 	other.Topics = nil
-	if err := marked(t, more, hashesOf(&other)); !errors.Is(err, ErrDiverged) {
+	if err := compareHashes(t, more, hashesOf(&other)); !errors.Is(err, ErrDiverged) {
 		t.Errorf("different topics: got %v, want ErrDiverged", err)
 	}
 }
 
 // Older versions sent one hash of the whole checkpoint. It must not be decoded as a list of part hashes.
-func TestAHashOfEverythingIsNotCompared(t *testing.T) {
+func TestLegacyHashIsIgnored(t *testing.T) {
 	if _, ok := decodeHashes(make([]byte, 8+32)); ok {
 		t.Error("a legacy whole-checkpoint hash was accepted")
 	}
@@ -63,7 +63,7 @@ func TestAHashOfEverythingIsNotCompared(t *testing.T) {
 
 // This test pins the number of fields in each type that the checkpoint hashes cover. If you add a field, give its part
 // a new number as DESIGN.md describes, and then update the count here.
-func TestFieldsOfTheStateAreInAPart(t *testing.T) {
+func TestCheckpointFieldCounts(t *testing.T) {
 	for typ, n := range map[reflect.Type]int{
 		reflect.TypeFor[checkpoint](): 19, reflect.TypeFor[joint](): 4, reflect.TypeFor[catalog.Topic](): 8,
 		reflect.TypeFor[catalog.Entry](): 2,
@@ -178,7 +178,7 @@ func changeAt(v reflect.Value, path, want string) {
 
 // A checkpoint with state that this version does not know must be rejected. Installing it would silently drop that
 // state, and the replica would diverge.
-func TestACheckpointWithUnknownStateIsRefused(t *testing.T) {
+func TestCheckpointWithUnknownStateIsRejected(t *testing.T) {
 	s := stepped(t, vfs.NewMem())
 	s.Command(entry.KindTopicPut, topicBody(t, "orders"))
 	quiesce(t, s)
@@ -194,13 +194,13 @@ func TestACheckpointWithUnknownStateIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	state["of a newer version"] = []int{1}
-	if _, err := decodeCheckpoint(sealed(t, state)); !errors.Is(err, errUnknownState) {
+	if _, err := decodeCheckpoint(encodeCheckpointJSON(t, state)); !errors.Is(err, errUnknownState) {
 		t.Fatalf("%v", err)
 	}
 }
 
-// checkpointFile encodes state as JSON with a checkpoint file's checksum.
-func sealed(t *testing.T, state any) []byte {
+// encodeCheckpointJSON encodes state as JSON with a checkpoint file's checksum.
+func encodeCheckpointJSON(t *testing.T, state any) []byte {
 	t.Helper()
 	body, err := json.Marshal(state)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 )
 
 // Looking up a queue must not change the state, which has to be identical on all replicas.
-func TestLookingAtAQueueIsNoState(t *testing.T) {
+func TestQueueLookupDoesNotChangeState(t *testing.T) {
 	s := stepped(t, vfs.NewMem())
 	s.Command(entry.KindTopicPut, topicBody(t, "orders"))
 	quiesce(t, s)
@@ -22,7 +22,7 @@ func TestLookingAtAQueueIsNoState(t *testing.T) {
 }
 
 // A checkpoint records the time of the last applied entry, not of the last proposed one, which only the leader knows.
-func TestACheckpointKnowsAppliedTimesOnly(t *testing.T) {
+func TestCheckpointUsesAppliedTime(t *testing.T) {
 	s := stepped(t, vfs.NewMem())
 	s.lastMicros = s.appliedMicros + 1_000_000
 	if c := s.checkpoints.checkpoint(1); c.LastMicros != s.appliedMicros {

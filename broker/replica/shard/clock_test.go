@@ -10,7 +10,7 @@ import (
 func TestNewTimersFollowACorrectedClock(t *testing.T) {
 	for _, restart := range []bool{false, true} {
 		fs := vfs.NewMem()
-		s, topic := parking(t, fs, 1) // this message stays pending throughout the test
+		s, topic := openWithParked(t, fs, 1) // this message stays pending throughout the test
 		clockIs := func(off time.Duration) {
 			s.opts.Now = func() time.Time { return time.Now().Add(off) }
 			for quiesce(t, s); s.FirePending(); quiesce(t, s) {
@@ -19,7 +19,7 @@ func TestNewTimersFollowACorrectedClock(t *testing.T) {
 		}
 		park := func(in time.Duration) (asked, due int64) {
 			asked = time.Now().Add(in).UnixMilli()
-			b := dated(t, parkedBatch(topic, 1, func(int) int64 { return asked }))
+			b := withDueTimes(t, parkedBatch(topic, 1, func(int) int64 { return asked }))
 			s.Submit(b)
 			quiesce(t, s)
 			return asked, b.Items[0].Due

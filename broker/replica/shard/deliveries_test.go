@@ -12,7 +12,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-var popped = delivery.Key{Group: "g", Topic: "orders", QueueID: 1}
+var popKey = delivery.Key{Group: "g", Topic: "orders", QueueID: 1}
 
 func leaseBody(from int64, n int) []byte {
 	r := entry.PopLease{Group: "g", Topic: "orders", QueueID: 1, Client: "c", From: from, Next: from + int64(n),
@@ -33,24 +33,24 @@ func ackBody(start int64, offsets ...int64) []byte {
 
 // committed returns the group's consumer offset in the test queue.
 func committed(s Stepper) (int64, bool) {
-	c, ok := s.Offsets().Get(offset.Key(popped))
+	c, ok := s.Offsets().Get(offset.Key(popKey))
 	return c.Offset, ok
 }
 
 // openWithLeases opens a replica with the topic "orders" and two leases of four messages.
-func leasing(t *testing.T, fs vfs.FS) Stepper {
+func openWithLeases(t *testing.T, fs vfs.FS) Stepper {
 	t.Helper()
 	s := stepped(t, fs)
-	proposed(t, s, entry.KindTopicPut, topicBody(t, "orders"))
-	proposed(t, s, entry.KindPopLease, leaseBody(0, 4))
-	proposed(t, s, entry.KindPopLease, leaseBody(4, 4))
+	mustApply(t, s, entry.KindTopicPut, topicBody(t, "orders"))
+	mustApply(t, s, entry.KindPopLease, leaseBody(0, 4))
+	mustApply(t, s, entry.KindPopLease, leaseBody(4, 4))
 	return s
 }
 
 // The group's offset is derived from leases, acks and revivals. In-flight messages survive a restart.
-func TestLeasesLeadTheOffset(t *testing.T) {
+func TestOffsetFollowsLeases(t *testing.T) {
 	fs := vfs.NewMem()
-	s := leasing(t, fs)
+	s := openWithLeases(t, fs)
 	for _, c := range []struct {
 		what entry.Kind
 		body []byte
@@ -71,7 +71,7 @@ func TestLeasesLeadTheOffset(t *testing.T) {
 			Acks: []entry.PopAck{{Start: 2, PopMillis: 1600, Offset: 2}},
 		}), 6},
 	} {
-		proposed(t, s, c.what, c.body)
+		mustApply(t, s, c.what, c.body)
 		if low, ok := committed(s); !ok || low != c.low {
 			t.Fatalf("after command %d: offset = %d, want %d", c.what, low, c.low)
 		}
@@ -79,7 +79,7 @@ func TestLeasesLeadTheOffset(t *testing.T) {
 	want := s.Deliveries().Save()
 	s = stepped(t, fs.Kill())
 	low, _ := committed(s)
-	if st, ok := s.Deliveries().Get(popped); !ok || st.InFlight != 2 || low != 6 ||
+	if st, ok := s.Deliveries().Get(popKey); !ok || st.InFlight != 2 || low != 6 ||
 		!bytes.Equal(s.Deliveries().Save(), want) {
 		t.Fatalf("%+v, offset %d", st, low)
 	}
@@ -88,7 +88,7 @@ func TestLeasesLeadTheOffset(t *testing.T) {
 // Leases survive a round trip through a checkpoint.
 func TestLeasesAreInTheCheckpoint(t *testing.T) {
 	fs := vfs.NewMem()
-	s := leasing(t, fs)
+	s := openWithLeases(t, fs)
 	c, err := s.checkpoints.checkpoint(1).encode()
 	if err != nil {
 		t.Fatal(err)
@@ -110,7 +110,7 @@ func TestLeasesAreInTheCheckpoint(t *testing.T) {
 }
 
 // Deleting the group or the topic, or resetting the offset, discards the group's leases.
-func TestLeasesGoWithTheirGroupTopicAndOffset(t *testing.T) {
+func TestDeletionAndResetDiscardLeases(t *testing.T) {
 	for what, c := range map[string]struct {
 		kind entry.Kind
 		body []byte
@@ -120,9 +120,9 @@ func TestLeasesGoWithTheirGroupTopicAndOffset(t *testing.T) {
 		"offset reset": {entry.KindOffsetReset,
 			entry.AppendOffset(nil, &entry.Offset{Group: "g", Topic: "orders", QueueID: 1, Offset: 2})},
 	} {
-		s := leasing(t, vfs.NewMem())
-		proposed(t, s, c.kind, c.body)
-		if st, ok := s.Deliveries().Get(popped); ok {
+		s := openWithLeases(t, vfs.NewMem())
+		mustApply(t, s, c.kind, c.body)
+		if st, ok := s.Deliveries().Get(popKey); ok {
 			t.Errorf("%s: %+v", what, st)
 		}
 	}
@@ -131,13 +131,13 @@ func TestLeasesGoWithTheirGroupTopicAndOffset(t *testing.T) {
 // A sent-back message is remembered until the group's offset passes it.
 func TestSentBackUntilTheOffsetPasses(t *testing.T) {
 	s := stepped(t, vfs.NewMem())
-	proposed(t, s, entry.KindTopicPut, topicBody(t, "orders"))
+	mustApply(t, s, entry.KindTopicPut, topicBody(t, "orders"))
 	commit := func(to int64) {
-		proposed(t, s, entry.KindOffsets,
+		mustApply(t, s, entry.KindOffsets,
 			entry.AppendOffset(nil, &entry.Offset{Group: "g", Topic: "orders", QueueID: 1, Offset: to}))
 	}
 	back := func(offset int64) {
-		proposed(t, s, entry.KindSentBack,
+		mustApply(t, s, entry.KindSentBack,
 			entry.AppendSentBack(nil,
 				&entry.SentBack{Group: "g", Topic: "orders", QueueID: 1, Offset: offset, To: entry.ToRetry}))
 	}
@@ -145,23 +145,23 @@ func TestSentBackUntilTheOffsetPasses(t *testing.T) {
 	for _, offset := range []int64{5, 7, 2} {
 		back(offset)
 	}
-	if got := s.Deliveries().SentBackIn(nil, popped, 0, 100); len(got) != 2 {
+	if got := s.Deliveries().SentBackIn(nil, popKey, 0, 100); len(got) != 2 {
 		t.Fatalf("%v", got)
 	}
 	commit(6)
-	if s.Deliveries().IsSentBack(popped, 5) || !s.Deliveries().IsSentBack(popped, 7) {
+	if s.Deliveries().IsSentBack(popKey, 5) || !s.Deliveries().IsSentBack(popKey, 7) {
 		t.Fatal("want offset 5 to be forgotten and 7 to be remembered")
 	}
 	back(5) // not remembered, because the group's offset has already passed it
 	commit(8)
-	if _, ok := s.Deliveries().Get(popped); ok {
+	if _, ok := s.Deliveries().Get(popKey); ok {
 		t.Fatal("delivery state remains after the offset passed all sent-back messages")
 	}
 }
 
 // A lease for messages that were already popped stops the replica, because the log contradicts itself.
-func TestAVoidLeaseStopsTheMember(t *testing.T) {
-	s := leasing(t, vfs.NewMem())
+func TestInvalidLeaseStopsReplica(t *testing.T) {
+	s := openWithLeases(t, vfs.NewMem())
 	s.Command(entry.KindPopLease, leaseBody(7, 2))
 	for range 5 {
 		s.Turn()
@@ -176,9 +176,9 @@ func TestAVoidLeaseStopsTheMember(t *testing.T) {
 
 // After a failover, the new leader knows which messages are in flight or acknowledged, and accepts the old leader's
 // handles.
-func TestLeasesOutliveTheirLeader(t *testing.T) {
+func TestLeasesSurviveFailover(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
-	l := n.led()
+	l := n.awaitLeader()
 	m := n.members[l]
 	propose := func(k entry.Kind, body []byte) {
 		t.Helper()
@@ -194,24 +194,24 @@ func TestLeasesOutliveTheirLeader(t *testing.T) {
 	}
 	propose(entry.KindPopAck, ackBody(32, 33, 40))
 	want := m.Deliveries().Save()
-	kept := n.stop(l)
-	m = n.members[n.led()]
+	disk := n.stop(l)
+	m = n.members[n.awaitLeader()]
 	if !bytes.Equal(m.Deliveries().Save(), want) {
 		t.Fatalf("the next leader has %+v", m.Deliveries().Counts())
 	}
-	again, err := m.Deliveries().CanAck(popped, entry.PopAck{Start: 32, PopMillis: 1032, Offset: 40}, 0)
-	if held, err := m.Deliveries().CanAck(popped, entry.PopAck{Start: 32, PopMillis: 1032, Offset: 41}, 0); !again ||
+	again, err := m.Deliveries().CanAck(popKey, entry.PopAck{Start: 32, PopMillis: 1032, Offset: 40}, 0)
+	if held, err := m.Deliveries().CanAck(popKey, entry.PopAck{Start: 32, PopMillis: 1032, Offset: 41}, 0); !again ||
 		held || err != nil {
 		t.Fatalf("acked %t, in flight %t: %v", again, !held, err)
 	}
-	if room, err := m.Deliveries().CanPop(popped, 32); err != nil || room.From != 3200 {
+	if room, err := m.Deliveries().CanPop(popKey, 32); err != nil || room.From != 3200 {
 		t.Fatalf("%+v: %v", room, err)
 	}
-	if over, _, _ := m.Deliveries().Due(1<<40, 1000); len(over) != 100 || err != nil {
-		t.Fatalf("%d leases have expired, want 100: %v", len(over), err)
+	if expired, _, _ := m.Deliveries().Due(1<<40, 1000); len(expired) != 100 || err != nil {
+		t.Fatalf("%d leases have expired, want 100: %v", len(expired), err)
 	}
 	propose(entry.KindPopAck, ackBody(32, 41))
-	n.start(l, kept, 1, 2, 3)
+	n.start(l, disk, 1, 2, 3)
 	n.run(50)
 	if !bytes.Equal(n.members[l].Deliveries().Save(), m.Deliveries().Save()) {
 		t.Fatal("the old leader's leases differ from the new leader's")
@@ -220,17 +220,17 @@ func TestLeasesOutliveTheirLeader(t *testing.T) {
 
 // An ack that is proposed while an offset reset is in flight would refer to a lease that the reset discards, which
 // would stop every replica. The ack must wait for the reset and then be rejected as having no effect.
-func TestNothingRestsOnWhatAResetTakesAway(t *testing.T) {
-	s := leasing(t, vfs.NewMem())
-	said := &delivery.Settle{Ack: entry.PopAck{PopMillis: 1000, Offset: 1}, Client: "c"}
+func TestAckWaitsForOffsetReset(t *testing.T) {
+	s := openWithLeases(t, vfs.NewMem())
+	settle := &delivery.Settle{Ack: entry.PopAck{PopMillis: 1000, Offset: 1}, Client: "c"}
 	var ended error
 	s.Command(entry.KindOffsetReset,
 		entry.AppendOffset(nil, &entry.Offset{Group: "g", Topic: "orders", QueueID: 1, Offset: 3}))
-	s.Submit(&Batch{Proposal: s.SettleProposal(popped, func() []*delivery.Settle { return []*delivery.Settle{said} }),
+	s.Submit(&Batch{Proposal: s.SettleProposal(popKey, func() []*delivery.Settle { return []*delivery.Settle{settle} }),
 		Done: func(b *Batch) { ended = b.Err }})
 	quiesce(t, s)
-	if !errors.Is(ended, ErrNoEffect) || !errors.Is(said.Err, delivery.ErrSettled) {
-		t.Errorf("%v, the ack: %v", ended, said.Err)
+	if !errors.Is(ended, ErrNoEffect) || !errors.Is(settle.Err, delivery.ErrSettled) {
+		t.Errorf("%v, the ack: %v", ended, settle.Err)
 	}
 	if low, _ := committed(s); low != 3 || s.Failed() != nil {
 		t.Errorf("the offset is %d: %v", low, s.Failed())
@@ -239,24 +239,24 @@ func TestNothingRestsOnWhatAResetTakesAway(t *testing.T) {
 
 // A client repeats an ordered pop with the same attempt ID while the ack of its only message is in flight. The group's
 // pop position has not changed, but the message must not be delivered again.
-func TestWhatWasAcknowledgedMeanwhileIsNotPoppedAgain(t *testing.T) {
+func TestConcurrentAckInvalidatesPlannedPop(t *testing.T) {
 	s := stepped(t, vfs.NewMem())
-	proposed(t, s, entry.KindTopicPut, topicBody(t, "orders"))
+	mustApply(t, s, entry.KindTopicPut, topicBody(t, "orders"))
 	r := entry.PopLease{Group: "g", Topic: "orders", QueueID: 1, Client: "c", Attempt: "a", Order: true, Next: 1,
 		PopMillis: 1000, InvisibleMillis: 1000, Offsets: []int64{0}}
-	proposed(t, s, entry.KindPopLease, entry.AppendPopLease(nil, &r))
-	plan, err := s.Deliveries().PlanOrdered(1001, popped, "a", 1, 0)
+	mustApply(t, s, entry.KindPopLease, entry.AppendPopLease(nil, &r))
+	plan, err := s.Deliveries().PlanOrdered(1001, popKey, "a", 1, 0)
 	if err != nil || len(plan.Again) != 1 {
 		t.Fatalf("%+v: %v", plan, err)
 	}
 	again := r
 	again.PopMillis = plan.PopMillis
-	planned := []PlannedLease{{&again, s.PopPosition(popped)}}
-	proposed(t, s, entry.KindPopAck, ackBody(0, 0))
+	planned := []PlannedLease{{&again, s.PopPosition(popKey)}}
+	mustApply(t, s, entry.KindPopAck, ackBody(0, 0))
 	var ended error
 	s.Submit(&Batch{Proposal: s.LeaseProposal(planned), Done: func(b *Batch) { ended = b.Err }})
 	quiesce(t, s)
-	if st, _ := s.Deliveries().Get(popped); !errors.Is(ended, ErrStalePlan) || st.InFlight != 0 {
+	if st, _ := s.Deliveries().Get(popKey); !errors.Is(ended, ErrStalePlan) || st.InFlight != 0 {
 		t.Errorf("%v, %d in flight", ended, st.InFlight)
 	}
 	if low, _ := committed(s); low != 1 {

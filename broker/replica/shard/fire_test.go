@@ -15,7 +15,7 @@ import (
 
 // Splitting a fire job yields contiguous parts that together hold all its timers. Only a part with a single message
 // may exceed the size limit.
-func TestPartsOfAFire(t *testing.T) {
+func TestSplitFireJob(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		whole := fireJob{from: timer.Cursor{Due: 1, Pos: 1}, cancelled: 3, reparked: 4, term: 5}
 		for i, size := range rapid.SliceOfN(rapid.IntRange(1, 1500), 1, 50).Draw(t, "sizes") {
@@ -50,7 +50,7 @@ func TestPartsOfAFire(t *testing.T) {
 }
 
 // Parked messages that are adjacent in the log share one read, and each is returned intact.
-func TestMessagesSideBySideAreReadAtOnce(t *testing.T) {
+func TestAdjacentParkedMessagesShareReads(t *testing.T) {
 	reads := 0
 	fs := &vfs.Fault{FS: vfs.NewMem(), Hook: func(op vfs.Op, name string) error {
 		if op == vfs.OpRead && (strings.HasSuffix(name, "next.prepared") || strings.HasSuffix(name, ".seg")) {
@@ -58,7 +58,7 @@ func TestMessagesSideBySideAreReadAtOnce(t *testing.T) {
 		}
 		return nil
 	}}
-	s, _ := parking(t, fs, 500)
+	s, _ := openWithParked(t, fs, 500)
 	all := pending(t, s.Shard)
 	slices.SortFunc(all, func(a, b timer.Entry) int { return int(a.Pos - b.Pos) })
 	reads = 0
@@ -80,10 +80,10 @@ func TestMessagesSideBySideAreReadAtOnce(t *testing.T) {
 
 // A large number of due messages is fired in several jobs. A message that is canceled between two of them is not
 // delivered, and all others are delivered in order.
-func TestACancelBetweenTheFiresOfAStorm(t *testing.T) {
-	s, topic := parking(t, vfs.NewMem(), 1)
+func TestCancelBetweenFireJobs(t *testing.T) {
+	s, topic := openWithParked(t, vfs.NewMem(), 1)
 	due := int64(1000)
-	s.Submit(dated(t, parkedBatch(topic, 40, func(int) int64 { due++; return due })))
+	s.Submit(withDueTimes(t, parkedBatch(topic, 40, func(int) int64 { due++; return due })))
 	quiesce(t, s)
 	all := pending(t, s.Shard)[:40]
 	if n := len(s.scheduler.firing.later); n < 3 {
@@ -94,7 +94,7 @@ func TestACancelBetweenTheFiresOfAStorm(t *testing.T) {
 	if n := s.Timers().Counts().Fired; n == 0 || n > 25 {
 		t.Fatalf("the first job fired %d messages, want 1 to 25", n)
 	}
-	proposed(t, s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, all[30].Place(), "shop-7"))
+	mustApply(t, s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, all[30].Place(), "shop-7"))
 	for s.FirePending() {
 		s.Fire()
 		quiesce(t, s)

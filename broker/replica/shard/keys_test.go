@@ -12,7 +12,7 @@ import (
 
 // Keys and tags are indexed correctly for consecutive messages whose properties have a common suffix. The random
 // pieces produce suffixes of whole properties, partial properties and unterminated values.
-func TestMessagesThatEndAlikeHaveTheirOwnKeysAndTags(t *testing.T) {
+func TestIndexingWithCommonPropertySuffixes(t *testing.T) {
 	s := open(t, vfs.NewMem())
 	defer s.Close()
 	topic := putTopic(t, s, "orders")

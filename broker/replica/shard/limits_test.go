@@ -19,11 +19,11 @@ import (
 
 // On a full disk, offset commits that cannot be stored must not block the loop. It keeps responding, and stores them
 // once there is free space.
-func TestFullDiskWithOffsetsWaiting(t *testing.T) {
-	synctest.Test(t, testFullDiskWithOffsetsWaiting)
+func TestFullDiskWithPendingOffsets(t *testing.T) {
+	synctest.Test(t, testFullDiskWithPendingOffsets)
 }
 
-func testFullDiskWithOffsetsWaiting(t *testing.T) {
+func testFullDiskWithPendingOffsets(t *testing.T) {
 	fs := vfs.NewMem()
 	s := open(t, fs)
 	topic, rng := putTopic(t, s, "orders"), rand.New(rand.NewPCG(4, 4))
@@ -69,7 +69,7 @@ func testFullDiskWithOffsetsWaiting(t *testing.T) {
 }
 
 // A command or batch that exceeds the maximum entry size is rejected, and the log keeps working.
-func TestTooMuchForOneEntryIsRefused(t *testing.T) {
+func TestOversizedEntryIsRejected(t *testing.T) {
 	s := open(t, vfs.NewMem())
 	defer s.Close()
 	g := catalog.NewGroup("g")
@@ -145,11 +145,11 @@ func TestProducerIsDefinedOnceInAnEntry(t *testing.T) {
 
 // While sidecars cannot be written, sends are rejected before the loop would block on the sealer. They succeed again
 // afterwards.
-func TestSealsThatFailRefuseSends(t *testing.T) {
-	synctest.Test(t, testSealsThatFailRefuseSends)
+func TestFailingSealsRejectSends(t *testing.T) {
+	synctest.Test(t, testFailingSealsRejectSends)
 }
 
-func testSealsThatFailRefuseSends(t *testing.T) {
+func testFailingSealsRejectSends(t *testing.T) {
 	var fail atomic.Bool
 	s := open(t, &vfs.Fault{FS: vfs.NewMem(), Hook: func(op vfs.Op, name string) error {
 		if fail.Load() && op == vfs.OpCreate && strings.Contains(name, ".idx") {

@@ -9,7 +9,7 @@ import (
 
 // simulateLoad models rate messages per millisecond on a replica whose entries take sync microseconds. It returns the
 // last entry's number of messages and linger time.
-func steady(rate, sync int64) (held int, lingered int64) {
+func simulateLoad(rate, sync int64) (held int, lingered int64) {
 	var l lingering
 	now, sent := int64(1_000_000), int64(1_000_000*rate/1000)
 	for range 100 {
@@ -28,29 +28,29 @@ func steady(rate, sync int64) (held int, lingered int64) {
 	return held, lingered
 }
 
-func TestAnEntryWaitsForMoreWhereManyCome(t *testing.T) {
-	if held, lingered := steady(20, 500); held < 25 || lingered > maxLinger {
+func TestLingerAtHighRate(t *testing.T) {
+	if held, lingered := simulateLoad(20, 500); held < 25 || lingered > maxLinger {
 		t.Errorf("20 messages per ms: an entry holds %d and waited %d µs, want three syncs' worth in at most %d µs", held,
 			lingered, maxLinger)
 	}
 }
 
-func TestWhoSendsLittleIsNotHeldUp(t *testing.T) {
+func TestNoLingerAtLowRate(t *testing.T) {
 	for _, rate := range []int64{1, 4, 7} {
-		if _, lingered := steady(rate, 500); lingered > 0 {
+		if _, lingered := simulateLoad(rate, 500); lingered > 0 {
 			t.Errorf("at %d messages per ms, an entry waits for %d µs, want 0", rate, lingered)
 		}
 	}
 }
 
-func TestAQuickDiskIsNotWaitedForLong(t *testing.T) {
-	if _, lingered := steady(200, 20); lingered > 40 {
+func TestLingerIsShortOnFastDisk(t *testing.T) {
+	if _, lingered := simulateLoad(200, 20); lingered > 40 {
 		t.Errorf("an entry that took 20 µs is followed by a wait of %d", lingered)
 	}
 }
 
 // Lingering ends early once all synchronous producers have sent again.
-func TestNobodyIsWaitedForWhoIsThere(t *testing.T) {
+func TestLingerEndsAtTarget(t *testing.T) {
 	l := lingering{rate: 100, held: 16, formed: 1_000_000}
 	l.completed(4, 1_000_500)
 	if l.left(19, 1_000_600) == 0 || l.left(20, 1_000_600) != 0 {
@@ -58,7 +58,7 @@ func TestNobodyIsWaitedForWhoIsThere(t *testing.T) {
 	}
 }
 
-func TestAClockThatWasSetBackHoldsNobodyUp(t *testing.T) {
+func TestNoLingerAfterClockIsSetBack(t *testing.T) {
 	l := lingering{rate: 100, held: 16, formed: 9_000_000}
 	l.completed(0, 9_000_500)
 	if left := l.left(1, 5_000_000); left != 0 {
@@ -66,7 +66,7 @@ func TestAClockThatWasSetBackHoldsNobodyUp(t *testing.T) {
 	}
 }
 
-func TestOnlyEntriesThatAreSyncedWaitForMore(t *testing.T) {
+func TestLingerOnlyWhenDurable(t *testing.T) {
 	for durable, want := range map[bool]int64{true: 300, false: 0} {
 		const began = 1_000_000
 		now := int64(began - lingerStep)

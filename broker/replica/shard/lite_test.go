@@ -22,17 +22,17 @@ import (
 )
 
 // liteFixture is a shard with the LITE topic "chats". sent counts the messages sent to each of its lite topics.
-type chats struct {
+type liteFixture struct {
 	t    *testing.T
 	s    *Shard
 	disk *vfs.Mem
 	now  atomic.Int64 // offset from the real clock, in milliseconds
-	said map[string]int64
+	sent map[string]int64
 	rng  *rand.Rand
 }
 
-func newChats(t *testing.T, seed uint64) *chats {
-	c := &chats{t: t, disk: vfs.NewMem(), said: map[string]int64{}, rng: rand.New(rand.NewPCG(seed, 3))}
+func newLiteFixture(t *testing.T, seed uint64) *liteFixture {
+	c := &liteFixture{t: t, disk: vfs.NewMem(), sent: map[string]int64{}, rng: rand.New(rand.NewPCG(seed, 3))}
 	c.open()
 	topic := catalog.NewTopic("chats", 4)
 	topic.Attributes = map[string]string{catalog.MessageType: catalog.TypeLite, catalog.LiteExpiration: "20"}
@@ -46,7 +46,7 @@ func newChats(t *testing.T, seed uint64) *chats {
 	return c
 }
 
-func (c *chats) open() {
+func (c *liteFixture) open() {
 	c.t.Helper()
 	var err error
 	c.s, err = Open(context.Background(), Options{
@@ -60,27 +60,27 @@ func (c *chats) open() {
 }
 
 // send sends one message to each of the named lite topics, in a single batch.
-func (c *chats) say(names ...string) {
+func (c *liteFixture) send(names ...string) {
 	c.t.Helper()
 	topic, b := c.s.Index().Lookup("chats"), &Batch{}
 	for _, name := range names {
 		props := message.AppendProperty(nil, message.PropLiteTopic, name)
 		props = message.AppendProperty(props, message.PropTags, name)
 		b.Put(Item{Queue: topic.Queue(message.LiteQueues), Lite: name}, &message.Draft{Topic: []byte("chats"),
-			Body: fmt.Appendf(nil, "%s %d %0*d", name, c.said[name], c.rng.IntN(400), 0), Properties: props,
+			Body: fmt.Appendf(nil, "%s %d %0*d", name, c.sent[name], c.rng.IntN(400), 0), Properties: props,
 			BornHost: host, StoreHost: host})
-		c.said[name]++
+		c.sent[name]++
 	}
 	send(c.t, c.s, b)
 	for i, it := range b.Items {
-		if l, _ := c.s.Lite().Find("chats", names[i]); it.Offset >= c.said[names[i]] || it.Queue.ID != l.ID {
+		if l, _ := c.s.Lite().Find("chats", names[i]); it.Offset >= c.sent[names[i]] || it.Queue.ID != l.ID {
 			c.t.Fatalf("%s got offset %d of queue %d, want one below %d of %d", names[i], it.Offset, it.Queue.ID,
-				c.said[names[i]], l.ID)
+				c.sent[names[i]], l.ID)
 		}
 	}
 }
 
-func (c *chats) random(n int) (names []string) {
+func (c *liteFixture) random(n int) (names []string) {
 	for range n {
 		names = append(names, fmt.Sprint("session-", c.rng.IntN(40)))
 	}
@@ -88,10 +88,10 @@ func (c *chats) random(n int) (names []string) {
 }
 
 // check reads every message of every lite topic.
-func (c *chats) check() {
+func (c *liteFixture) check() {
 	c.t.Helper()
 	topic := c.s.Index().Lookup("chats")
-	for name, count := range c.said {
+	for name, count := range c.sent {
 		l, ok := c.s.Lite().Find("chats", name)
 		if !ok || l.End != count {
 			c.t.Fatalf("%s is %+v %v, %d messages were sent", name, l, ok, count)
@@ -105,7 +105,7 @@ func (c *chats) check() {
 	}
 }
 
-func (c *chats) read(name string, q *queue.Queue, first, end int64) {
+func (c *liteFixture) read(name string, q *queue.Queue, first, end int64) {
 	c.t.Helper()
 	for at := first; at < end; {
 		rows, err := q.Rows(nil, at, 1+c.rng.IntN(20))
@@ -129,12 +129,12 @@ func (c *chats) read(name string, q *queue.Queue, first, end int64) {
 
 // Messages of lite topics can be read from the active segment and from sealed ones, after a restart or crash, and
 // after retention has deleted some of them.
-func TestLiteTopicsAreFoundAgain(t *testing.T) {
+func TestLiteTopicsSurviveRestartAndRetention(t *testing.T) {
 	for seed := range uint64(testenv.Size(1, 4, 4)) {
-		c := newChats(t, seed)
+		c := newLiteFixture(t, seed)
 		for round := range 12 {
 			for range 30 {
-				c.say(c.random(1 + c.rng.IntN(12))...)
+				c.send(c.random(1 + c.rng.IntN(12))...)
 			}
 			c.check()
 			switch round % 4 {
@@ -163,7 +163,7 @@ func TestLiteTopicsAreFoundAgain(t *testing.T) {
 }
 
 // drop deletes the given number of oldest segments, as retention would. It does nothing if the log is too short.
-func (c *chats) drop(segments int) {
+func (c *liteFixture) drop(segments int) {
 	c.t.Helper()
 	done := make(chan error, 1)
 	for end := time.Now().Add(time.Minute); c.s.sealedSeq.Load() < c.s.Log().ActiveSeq()-1; {
@@ -190,9 +190,9 @@ func (c *chats) drop(segments int) {
 // A lite topic expires when nothing has been written to it for its TTL. Commands for it that were still in flight have
 // no effect, and the next message with its name starts a new lite topic.
 func TestLiteTopicsExpire(t *testing.T) {
-	c := newChats(t, 1)
+	c := newLiteFixture(t, 1)
 	defer c.s.Close()
-	c.say("anna", "anna", "ben")
+	c.send("anna", "anna", "ben")
 	old, _ := c.s.Lite().Find("chats", "anna")
 	lease := &entry.PopLease{Group: "g", Topic: "chats", QueueID: old.ID, Client: "c", Order: true, Next: 1,
 		Offsets: []int64{0}, PopMillis: 1000, InvisibleMillis: 1000}
@@ -202,12 +202,12 @@ func TestLiteTopicsExpire(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.now.Add(19 * 60_000)
-	c.say("ben")
+	c.send("ben")
 	if _, ok := c.s.Lite().Find("chats", "anna"); !ok {
 		t.Fatal("anna expired after 19 minutes, although its TTL is 20")
 	}
 	c.now.Add(2 * 60_000)
-	c.say("carl")
+	c.send("carl")
 	if l, ok := c.s.Lite().Find("chats", "anna"); ok || c.s.Lite().Count("chats") != 2 {
 		t.Fatalf("%+v still exists after 21 minutes; %d lite topics", l, c.s.Lite().Count("chats"))
 	}
@@ -225,8 +225,8 @@ func TestLiteTopicsExpire(t *testing.T) {
 			t.Fatalf("late command %d: %v, %v", kind, err, c.s.Failed())
 		}
 	}
-	c.said["anna"] = 0
-	c.say("anna")
+	c.sent["anna"] = 0
+	c.send("anna")
 	again, _ := c.s.Lite().Find("chats", "anna")
 	if _, ok := c.s.Offsets().Get(offset.Key{Group: "g", Topic: "chats", QueueID: again.ID}); again.ID == old.ID ||
 		again.End != 1 || ok {
@@ -236,12 +236,12 @@ func TestLiteTopicsExpire(t *testing.T) {
 
 // If a lite topic expires after a message for it was proposed, the message is still stored at the offset that it was
 // assigned.
-func TestAnExpiredLiteTopicTakesWhatWasOnItsWay(t *testing.T) {
-	c := newChats(t, 2)
+func TestExpiredLiteTopicAcceptsInFlightMessages(t *testing.T) {
+	c := newLiteFixture(t, 2)
 	defer c.s.Close()
-	c.say("anna")
+	c.send("anna")
 	c.now.Add(30 * 60_000)
-	c.say("anna", "anna")
+	c.send("anna", "anna")
 	l, ok := c.s.Lite().Find("chats", "anna")
 	if !ok || l.End != 3 {
 		t.Fatalf("%+v %v", l, ok)

@@ -22,18 +22,18 @@ func (n *trio) lock(client string, millis int64) bool {
 }
 
 // Queue locks survive a failover, so that the new leader does not give a locked queue to a second client.
-func TestQueueLocksOutliveTheirLeader(t *testing.T) {
+func TestQueueLocksSurviveFailover(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
-	l := n.led()
+	l := n.awaitLeader()
 	if !n.lock("one", locks.ForMillis) || n.lock("two", locks.ForMillis) {
 		t.Fatal("want the first client to get the lock and the second to be denied")
 	}
-	kept := n.stop(l)
-	n.led()
+	disk := n.stop(l)
+	n.awaitLeader()
 	if n.lock("two", locks.ForMillis) {
 		t.Fatal("two clients hold one queue after a failover")
 	}
-	n.start(l, kept, 1, 2, 3)
+	n.start(l, disk, 1, 2, 3)
 	n.run(int(locks.ForMillis / TickInterval.Milliseconds()))
 	if !n.lock("two", locks.ForMillis) {
 		t.Error("a lock that was not renewed did not expire")
@@ -49,9 +49,9 @@ func TestQueueLocksOutliveTheirLeader(t *testing.T) {
 
 // A client may unlock its queues and lock them again without waiting for the unlock. The lock must not be confirmed
 // from the old state, because the pending unlock would then release it.
-func TestAnUnlockOnItsWayIsNotOvertaken(t *testing.T) {
+func TestLockWaitsForInFlightUnlock(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
-	n.led()
+	n.awaitLeader()
 	n.lock("one", locks.ForMillis)
 	m := n.members[n.leader()]
 	if !m.LocksUpToDate(locks.FreshMillis, "g", "one", lockedQueues) {

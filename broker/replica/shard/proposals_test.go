@@ -14,20 +14,20 @@ import (
 
 // counterFixture submits proposals that each increment a counter, which is stored as a consumer group's offset. If two
 // proposals saw the same value, an increment would be lost.
-type counting struct {
-	n     *trio
-	ended map[*Batch]error
+type counterFixture struct {
+	n       *trio
+	results map[*Batch]error
 }
 
-func (c *counting) value(m *Stepper, group string) int64 {
+func (c *counterFixture) value(m *Stepper, group string) int64 {
 	v, _ := m.Offsets().Get(offset.Key{Group: group, Topic: "t"})
 	return v.Offset
 }
 
 // add submits a proposal to m that increments the group's counter. Its precondition fails once the counter has reached
 // limit.
-func (c *counting) add(m *Stepper, group string, key uint64, limit int64) *Batch {
-	b := &Batch{Proposal: &Proposal{Keys: []uint64{key}}, Done: func(b *Batch) { c.ended[b] = b.Err }}
+func (c *counterFixture) add(m *Stepper, group string, key uint64, limit int64) *Batch {
+	b := &Batch{Proposal: &Proposal{Keys: []uint64{key}}, Done: func(b *Batch) { c.results[b] = b.Err }}
 	b.Proposal.Precondition = func(int64) error {
 		v := c.value(m, group)
 		if v >= limit {
@@ -44,10 +44,10 @@ func (c *counting) add(m *Stepper, group string, key uint64, limit int64) *Batch
 var errLimit = errors.New("the counter has reached its limit")
 
 // Proposals with the same key see each other's results. Proposals with different keys share a log entry.
-func TestProposalsSeeWhatCameBefore(t *testing.T) {
+func TestProposalsWithSameKeyAreSerialized(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
-	m := n.members[n.led()]
-	c := &counting{n: n, ended: map[*Batch]error{}}
+	m := n.members[n.awaitLeader()]
+	c := &counterFixture{n: n, results: map[*Batch]error{}}
 	before := m.Applied()
 	for range 10 {
 		for key := range uint64(20) {
@@ -55,16 +55,16 @@ func TestProposalsSeeWhatCameBefore(t *testing.T) {
 		}
 	}
 	n.run(30)
-	held := 0
-	for _, err := range c.ended {
+	succeeded := 0
+	for _, err := range c.results {
 		if err == nil {
-			held++
+			succeeded++
 		} else if !errors.Is(err, errLimit) {
 			t.Fatal(err)
 		}
 	}
-	if len(c.ended) != 200 || held != 20*7 {
-		t.Fatalf("%d of 200 proposals completed and %d succeeded, want %d", len(c.ended), held, 20*7)
+	if len(c.results) != 200 || succeeded != 20*7 {
+		t.Fatalf("%d of 200 proposals completed and %d succeeded, want %d", len(c.results), succeeded, 20*7)
 	}
 	for key := range uint64(20) {
 		if v := c.value(m, fmt.Sprint("g", key)); v != 7 {
@@ -84,17 +84,17 @@ func TestProposalsSeeWhatCameBefore(t *testing.T) {
 // Proposals that were in flight when a leader stepped down do not block proposals with the same key in its next term.
 func TestProposalsAfterAnotherTerm(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
-	first := n.led()
-	m, c := n.members[first], &counting{n: n, ended: map[*Batch]error{}}
+	first := n.awaitLeader()
+	m, c := n.members[first], &counterFixture{n: n, results: map[*Batch]error{}}
 	lost := c.add(m, "g", 1, 10)
 	m.Turn() // proposes the entry; the messages to the followers are then dropped
 	n.sent = nil
 	delete(n.members, first)
-	n.led()
+	n.awaitLeader()
 	n.members[first] = m
 	n.run(30)
-	if err := c.ended[lost]; err == nil || len(c.ended) != 1 {
-		t.Fatalf("the lost proposal: got %v and %d completions, want an error and 1", err, len(c.ended))
+	if err := c.results[lost]; err == nil || len(c.results) != 1 {
+		t.Fatalf("the lost proposal: got %v and %d completions, want an error and 1", err, len(c.results))
 	}
 	m.node.Campaign()
 	n.run(2)
@@ -120,8 +120,8 @@ func TestProposalsAfterAnotherTerm(t *testing.T) {
 // A proposal with two keys is not starved by a stream of later proposals that each use one of them.
 func TestProposalsWithManyKeysDoNotStarve(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
-	m := n.members[n.led()]
-	c := &counting{n: n, ended: map[*Batch]error{}}
+	m := n.members[n.awaitLeader()]
+	c := &counterFixture{n: n, results: map[*Batch]error{}}
 	c.add(m, "a", 1, 1000)
 	m.Turn()
 	both := c.add(m, "both", 1, 1000)
@@ -130,7 +130,7 @@ func TestProposalsWithManyKeysDoNotStarve(t *testing.T) {
 		c.add(m, "a", 1, 1000)
 		c.add(m, "b", 2, 1000)
 		n.turn()
-		if _, ok := c.ended[both]; ok {
+		if _, ok := c.results[both]; ok {
 			return
 		}
 	}
@@ -139,34 +139,34 @@ func TestProposalsWithManyKeysDoNotStarve(t *testing.T) {
 
 // An isolated leader may have stale state, so it must not reject a proposal for a failed precondition. A client could
 // otherwise be told, wrongly, that its transaction does not exist.
-func TestWhoMayHaveBeenReplacedRefusesNothing(t *testing.T) {
+func TestIsolatedLeaderDoesNotRejectProposals(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
-	l := n.led()
+	l := n.awaitLeader()
 	for _, id := range n.ids() {
 		if id != l {
 			delete(n.members, id)
 		}
 	}
-	c := &counting{n: n, ended: map[*Batch]error{}}
+	c := &counterFixture{n: n, results: map[*Batch]error{}}
 	b := c.add(n.members[l], "g", 1, 0)
 	n.run(2)
-	if err, ended := c.ended[b]; ended {
+	if err, results := c.results[b]; results {
 		t.Fatalf("an isolated leader rejected the proposal: %v", err)
 	}
 	n.run(40)
-	if err := c.ended[b]; !errors.Is(err, ErrNotLeader) {
+	if err := c.results[b]; !errors.Is(err, ErrNotLeader) {
 		t.Fatalf("after stepping down: got %v, want ErrNotLeader", err)
 	}
 }
 
 // If a transaction's topic is deleted while its commit is pending, the commit fails and the transaction stays open.
 // Otherwise the commit record would refer to a message that was never stored.
-func TestNothingIsDecidedWithoutItsMessage(t *testing.T) {
-	s := halves(t, vfs.NewMem(), 1)
+func TestCommitFailsIfTopicIsDeleted(t *testing.T) {
+	s := openWithHalves(t, vfs.NewMem(), 1)
 	h, _ := s.Txn().Find(0)
 	var ends []error
 	end := func() *Batch {
-		b := ending(s.Shard,
+		b := endBatch(s.Shard,
 			txn.Wish{Offset: 0, Position: h.Position, Group: "g", Decision: entry.TxnCommit, How: entry.TxnByProducer},
 			func(err error) { ends = append(ends, err) })
 		b.Put(Item{Queue: s.Index().Lookup("orders").Queue(0)},
@@ -192,10 +192,10 @@ func TestNothingIsDecidedWithoutItsMessage(t *testing.T) {
 
 // A function passed to Later runs after all batches of the entry are done, or immediately if the proposal was
 // rejected.
-func TestLaterFollowsAllOfAnEntry(t *testing.T) {
+func TestLaterRunsAfterWholeEntry(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
-	m := n.members[n.led()]
-	c := &counting{n: n}
+	m := n.members[n.awaitLeader()]
+	c := &counterFixture{n: n}
 	var order []string
 	submit := func(name string, key uint64, limit int64) {
 		c.add(m, name, key, limit).Done = func(b *Batch) {

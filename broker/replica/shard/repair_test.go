@@ -18,7 +18,7 @@ import (
 
 // A replica that lost its log drops appends silently. If it rejected them, the leader would resend them in a tight
 // loop.
-func TestAMemberWithoutItsLogIsNotDrawnIntoAppends(t *testing.T) {
+func TestRepairingReplicaDropsAppendsAndVotes(t *testing.T) {
 	s := stepped(t, vfs.NewMem(), 1, 2, 3)
 	s.catchUp = &catchUp{Index: 100}
 	index := uint64(90)
@@ -32,7 +32,7 @@ func TestAMemberWithoutItsLogIsNotDrawnIntoAppends(t *testing.T) {
 
 // A repair can fail halfway on a full disk. A pending checkpoint of the old log must not be written next to the new
 // log.
-func TestARepairThatFailsLeavesNoCheckpoint(t *testing.T) {
+func TestFailedRepairLeavesNoCheckpoint(t *testing.T) {
 	full := false
 	disk := vfs.NewMem()
 	s := stepped(t, &vfs.Fault{FS: disk, Hook: func(op vfs.Op, _ string) error {
@@ -55,7 +55,7 @@ func TestARepairThatFailsLeavesNoCheckpoint(t *testing.T) {
 }
 
 // A learner that lost its log gets another snapshot.
-func TestALearnerIsGivenWhatItLost(t *testing.T) {
+func TestLearnerGetsSnapshotForRepair(t *testing.T) {
 	var sent []*pb.Message
 	s := stepped(t, vfs.NewMem())
 	s.opts.Send = func(ms []*pb.Message) { sent = append(sent, ms...) }
@@ -76,7 +76,7 @@ func TestALearnerIsGivenWhatItLost(t *testing.T) {
 }
 
 // Recovery reads a sealed segment if its sidecar is missing. Corruption found at that point also starts a repair.
-func TestDamageSeenWhileRecoveringIsRepaired(t *testing.T) {
+func TestCorruptionDuringRecoveryIsRepaired(t *testing.T) {
 	disk := vfs.NewMem()
 	s := stepped(t, disk)
 	fill(t, s)
@@ -104,7 +104,7 @@ func TestDamageSeenWhileRecoveringIsRepaired(t *testing.T) {
 
 // Segments from a snapshot have no entry table, so a reader may be the first to find corruption in them. It must
 // report it to the loop.
-func TestDamageThatAReaderMeetsIsTold(t *testing.T) {
+func TestReadersReportCorruption(t *testing.T) {
 	for name, read := range map[string]func(*Shard, int64) error{
 		"ReadAt":   func(s *Shard, pos int64) error { return s.ReadAt(make([]byte, 100), pos) },
 		"Contains": func(s *Shard, pos int64) error { _, _, err := s.Contains(pos); return err },
@@ -134,7 +134,7 @@ func TestDamageThatAReaderMeetsIsTold(t *testing.T) {
 
 // A replica with a full disk requests a snapshot every second. The leader ends a segment only for the first request.
 // Doing so each time would fill its own disk, or make size-based retention delete messages.
-func TestWhoAsksAgainGetsTheSameSnapshot(t *testing.T) {
+func TestRepeatedRequestsReuseSnapshot(t *testing.T) {
 	s := stepped(t, vfs.NewMem())
 	s.Command(entry.KindTopicPut, topicBody(t, "orders"))
 	quiesce(t, s)
@@ -175,7 +175,7 @@ func TestWhoAsksAgainGetsTheSameSnapshot(t *testing.T) {
 }
 
 // A group that has shrunk to one replica must not move its log aside for a repair, because that is the only copy.
-func TestTheOnlyCopyIsNotPutAside(t *testing.T) {
+func TestOnlyCopyIsNotDiscarded(t *testing.T) {
 	disk := vfs.NewMem()
 	s := stepped(t, disk)
 	fill(t, s)
@@ -195,7 +195,7 @@ func TestTheOnlyCopyIsNotPutAside(t *testing.T) {
 }
 
 // A learner may have no data yet, so it does not count as a copy from which the only voter could be repaired.
-func TestALearnerIsNoOtherCopy(t *testing.T) {
+func TestLearnerDoesNotCountAsCopy(t *testing.T) {
 	s := stepped(t, vfs.NewMem())
 	s.conf = &pb.ConfState{Voters: []uint64{1}, Learners: []uint64{2}}
 	if s.repairs.canRepair(&seglog.CorruptError{Segment: "000000000001.seg"}) {
@@ -204,9 +204,9 @@ func TestALearnerIsNoOtherCopy(t *testing.T) {
 }
 
 // A follower drains its inbox again while it waits for its disk. That must not erase an earlier corruption report.
-func TestDamageIsNotForgottenWhenMoreIsTaken(t *testing.T) {
+func TestDrainKeepsCorruptionReport(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
-	n.led()
+	n.awaitLeader()
 	s := n.members[1]
 	s.inbox.damage = errors.New("damaged")
 	s.drain(&s.inbox)

@@ -21,7 +21,7 @@ import (
 )
 
 // retentionFixture is a single replica with small segments, a small log size limit and a clock that the test controls.
-type reparkedGroup struct {
+type retentionFixture struct {
 	t      *testing.T
 	s      Stepper
 	fs     *vfs.Mem
@@ -30,29 +30,29 @@ type reparkedGroup struct {
 	rng    *rand.Rand
 }
 
-func newReparkedGroup(t *testing.T, messages int) *reparkedGroup {
+func newRetentionFixture(t *testing.T, messages int) *retentionFixture {
 	t.Helper()
-	g := &reparkedGroup{t: t, fs: vfs.NewMem(), now: time.Now(), rng: rand.New(rand.NewPCG(1, 1))}
-	g.s, _ = parking(t, g.fs, messages)
-	g.opens(g.s)
+	g := &retentionFixture{t: t, fs: vfs.NewMem(), now: time.Now(), rng: rand.New(rand.NewPCG(1, 1))}
+	g.s, _ = openWithParked(t, g.fs, messages)
+	g.attach(g.s)
 	return g
 }
 
-func (g *reparkedGroup) opens(s Stepper) {
+func (g *retentionFixture) attach(s Stepper) {
 	s.opts.RetentionBytes = 4 * seglog.MinSegmentBytes
 	s.opts.Now = func() time.Time { return g.now }
 	s.opts.Event = func(e journal.Event) { g.events = append(g.events, e.Detail) }
 	g.s = s
 }
 
-func (g *reparkedGroup) restart() {
+func (g *retentionFixture) restart() {
 	g.t.Helper()
 	g.fs = g.fs.Kill()
-	g.opens(stepped(g.t, g.fs))
+	g.attach(stepped(g.t, g.fs))
 }
 
 // work advances the clock by 5 seconds, ticks times, and runs all background jobs after each step.
-func (g *reparkedGroup) work(ticks int) {
+func (g *retentionFixture) work(ticks int) {
 	g.t.Helper()
 	for range ticks {
 		g.now = g.now.Add(5 * time.Second)
@@ -79,7 +79,7 @@ func (g *reparkedGroup) work(ticks int) {
 }
 
 // write stores enough messages to push all earlier ones beyond the log's size limit.
-func (g *reparkedGroup) write() {
+func (g *retentionFixture) write() {
 	g.t.Helper()
 	for range 20 {
 		g.s.Submit(batch(g.s.Index().Lookup("orders"), nil, 30, g.rng, func(*Batch) {}))
@@ -88,7 +88,7 @@ func (g *reparkedGroup) write() {
 }
 
 // rollTo stores messages until segment seq is the active one.
-func (g *reparkedGroup) begin(seq uint64) {
+func (g *retentionFixture) rollTo(seq uint64) {
 	g.t.Helper()
 	for g.s.Log().ActiveSeq() < seq {
 		g.s.Submit(batch(g.s.Index().Lookup("orders"), nil, 30, g.rng, func(*Batch) {}))
@@ -97,7 +97,7 @@ func (g *reparkedGroup) begin(seq uint64) {
 }
 
 // scheduled returns the due time and the repark count of each pending message, by message ID.
-func (g *reparkedGroup) scheduled() (out map[string]int64, reparks map[string]string) {
+func (g *retentionFixture) scheduled() (out map[string]int64, reparks map[string]string) {
 	g.t.Helper()
 	out, reparks = map[string]int64{}, map[string]string{}
 	for _, e := range pending(g.t, g.s.Shard) {
@@ -113,7 +113,7 @@ func (g *reparkedGroup) scheduled() (out map[string]int64, reparks map[string]st
 	return out, reparks
 }
 
-func (g *reparkedGroup) read(pos int64, size uint32) message.View {
+func (g *retentionFixture) read(pos int64, size uint32) message.View {
 	g.t.Helper()
 	raw, err := g.s.Message(nil, pos, int(size))
 	if err != nil {
@@ -138,7 +138,7 @@ func sameTimes(a, b map[string]int64) bool {
 // A scheduled message that is due after its segment's retention is reparked, repeatedly if necessary and across
 // restarts. In the end each is delivered once and intact.
 func TestScheduledMessagesOutliveRetention(t *testing.T) {
-	g := newReparkedGroup(t, 100)
+	g := newRetentionFixture(t, 100)
 	want, _ := g.scheduled()
 	var first uint64
 	for round := range 4 {
@@ -173,12 +173,12 @@ func TestScheduledMessagesOutliveRetention(t *testing.T) {
 }
 
 // fireAll advances the clock past all due times, and checks that exactly the messages in want are delivered.
-func (g *reparkedGroup) fireAll(want map[string]int64) {
+func (g *retentionFixture) fireAll(want map[string]int64) {
 	t := g.t
 	t.Helper()
 	q := g.s.Index().Lookup("orders").Queue(1)
 	_, from, _ := q.Bounds()
-	g.now = time.UnixMilli(far(2000))
+	g.now = time.UnixMilli(farFuture(2000))
 	g.work(5)
 	got := map[string]int64{}
 	for _, off := range span(from, from+int64(len(want))) {
@@ -207,46 +207,46 @@ func span(from, to int64) (out []int64) {
 
 // If pending messages take more than half of the log's size limit, they are not reparked endlessly. They stay in
 // place, and one event reports it.
-func TestTooMuchThatIsPendingIsNotReparked(t *testing.T) {
-	g := newReparkedGroup(t, 1000)
+func TestReparkStopsWhenTimersFillTheLog(t *testing.T) {
+	g := newRetentionFixture(t, 1000)
 	g.write()
 	if c := g.s.Timers().Counts(); c.Reparked != 0 || c.Pending() != 1000 {
 		t.Fatalf("%+v", c)
 	}
 	g.work(10)
-	said := slices.DeleteFunc(slices.Clone(g.events), func(e map[string]string) bool {
+	matching := slices.DeleteFunc(slices.Clone(g.events), func(e map[string]string) bool {
 		return e["code"] != journal.TimersFull || e["messages"] != "1000"
 	})
-	if len(said) != 1 {
-		t.Fatalf("%q of %q", said, g.events)
+	if len(matching) != 1 {
+		t.Fatalf("%q of %q", matching, g.events)
 	}
 }
 
 // A repark job is dropped if the term or the repark position has changed since it was planned. It omits messages that
 // were fired or canceled in the meantime, and waits for those that are about to fire.
-func TestAReparkIsFormedInTheStateInWhichItWasFound(t *testing.T) {
+func TestReparkPrecondition(t *testing.T) {
 	for name, c := range map[string]struct {
-		between  func(*reparkedGroup, []timer.Entry)
+		between  func(*retentionFixture, []timer.Entry)
 		reparked int64
 		pending  int64
 	}{
-		"nothing":         {func(*reparkedGroup, []timer.Entry) {}, 3, 3},
-		"one is canceled": {func(g *reparkedGroup, e []timer.Entry) { g.cancel(e[1]) }, 2, 2},
-		"all are canceled": {func(g *reparkedGroup,
+		"nothing":         {func(*retentionFixture, []timer.Entry) {}, 3, 3},
+		"one is canceled": {func(g *retentionFixture, e []timer.Entry) { g.cancel(e[1]) }, 2, 2},
+		"all are canceled": {func(g *retentionFixture,
 			e []timer.Entry) {
 			g.cancel(e[0])
 			g.cancel(e[1])
 			g.cancel(e[2])
 		}, 0, 0},
-		"one is fired":               {func(g *reparkedGroup, e []timer.Entry) { g.fire(e[:1]) }, 2, 2},
-		"one is about to fire":       {func(g *reparkedGroup, e []timer.Entry) { g.s.scheduler.scannedTo = e[1].Due }, 0, 3},
-		"another term":               {func(g *reparkedGroup, e []timer.Entry) { g.s.scheduler.reparking.later.term-- }, 0, 3},
-		"reparked by another leader": {func(g *reparkedGroup, e []timer.Entry) { g.s.scheduler.reparking.later.from-- }, 0, 3},
+		"one is fired":               {func(g *retentionFixture, e []timer.Entry) { g.fire(e[:1]) }, 2, 2},
+		"one is about to fire":       {func(g *retentionFixture, e []timer.Entry) { g.s.scheduler.scannedTo = e[1].Due }, 0, 3},
+		"another term":               {func(g *retentionFixture, e []timer.Entry) { g.s.scheduler.reparking.later.term-- }, 0, 3},
+		"reparked by another leader": {func(g *retentionFixture, e []timer.Entry) { g.s.scheduler.reparking.later.from-- }, 0, 3},
 	} {
 		t.Run(name, func(t *testing.T) {
-			g := newReparkedGroup(t, 3)
+			g := newRetentionFixture(t, 3)
 			all := pending(t, g.s.Shard)
-			g.begin(2)
+			g.rollTo(2)
 			g.s.heldSeq.Store(1)
 			g.s.Turn()
 			if !g.s.ReparkPending() {
@@ -262,21 +262,21 @@ func TestAReparkIsFormedInTheStateInWhichItWasFound(t *testing.T) {
 	}
 }
 
-func (g *reparkedGroup) cancel(e timer.Entry) {
+func (g *retentionFixture) cancel(e timer.Entry) {
 	g.t.Helper()
-	proposed(g.t, g.s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, e.Place(), "shop-7"))
+	mustApply(g.t, g.s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, e.Place(), "shop-7"))
 }
 
-func (g *reparkedGroup) fire(es []timer.Entry) {
+func (g *retentionFixture) fire(es []timer.Entry) {
 	g.t.Helper()
-	proposed(g.t, g.s, entry.KindTimerFire,
+	mustApply(g.t, g.s, entry.KindTimerFire,
 		entry.AppendTimerFire(nil, g.s.Timers().Cursor(), es[len(es)-1].Place(), int64(len(es))))
 }
 
 // A fire job that was planned before a repark is stale and must be dropped, because it would skip the reparked
 // messages.
-func TestAFireFoundBeforeAReparkIsOver(t *testing.T) {
-	g := newReparkedGroup(t, 3)
+func TestReparkInvalidatesFireJob(t *testing.T) {
+	g := newRetentionFixture(t, 3)
 	all := pending(t, g.s.Shard)
 	g.now = time.UnixMilli(all[2].Due)
 	g.s.Turn()
@@ -284,7 +284,7 @@ func TestAFireFoundBeforeAReparkIsOver(t *testing.T) {
 		t.Fatal("nothing is due")
 	}
 	g.s.scheduler.scannedTo = 0 // as if another leader, which had not scanned these timers, did the repark
-	g.begin(2)
+	g.rollTo(2)
 	g.s.heldSeq.Store(1)
 	g.s.Turn()
 	g.s.Repark()
@@ -321,7 +321,7 @@ func TestPropertiesOfReparkedMessages(t *testing.T) {
 }
 
 // Reparking also works in a shard that runs its own goroutines.
-func TestARunningShardReparks(t *testing.T) {
+func TestRunningShardReparks(t *testing.T) {
 	s, err := Open(context.Background(),
 		Options{FS: vfs.NewMem(), Dir: "data", ID: 1, SegmentBytes: seglog.MinSegmentBytes, Durable: true,
 			Log: slog.New(slog.DiscardHandler)})
@@ -338,7 +338,7 @@ func TestARunningShardReparks(t *testing.T) {
 	topic, n := s.Index().Lookup(timer.WheelTopic), int64(0)
 	for len(s.Log().Segments()) < 3 {
 		done := make(chan error, 1)
-		b := dated(t, parkedBatch(topic, 100, func(i int) int64 { return far(i) }))
+		b := withDueTimes(t, parkedBatch(topic, 100, func(i int) int64 { return farFuture(i) }))
 		b.Done = func(b *Batch) { done <- b.Err }
 		s.Submit(b)
 		if <-done != nil {

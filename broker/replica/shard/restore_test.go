@@ -23,7 +23,7 @@ import (
 )
 
 // restoreInput returns the data that a backup would copy from s.
-func copied(t *testing.T, s *Shard) RestoreInput {
+func restoreInput(t *testing.T, s *Shard) RestoreInput {
 	t.Helper()
 	h, err := s.BackupSource().Inventory()
 	if err != nil {
@@ -69,18 +69,18 @@ func stateOf(t *testing.T, s *Shard) string {
 }
 
 // randomWorkload stores a random mix of messages, timers, half messages, leases and offsets.
-func (n *trio) busy(rng *rand.Rand, steps int) {
+func (n *trio) randomWorkload(rng *rand.Rand, steps int) {
 	n.t.Helper()
 	for _, name := range []string{"orders", timer.WheelTopic, txn.HalfTopic} {
-		n.members[n.led()].Command(entry.KindTopicPut, topicBody(n.t, name))
+		n.members[n.awaitLeader()].Command(entry.KindTopicPut, topicBody(n.t, name))
 		n.run(3)
 	}
 	next := int64(0)
 	for range steps {
-		s := n.members[n.led()]
+		s := n.members[n.awaitLeader()]
 		switch rng.IntN(6) {
 		case 0:
-			s.Submit(parkedBatch(s.Index().Lookup(timer.WheelTopic), 20, func(int) int64 { return far(rng.IntN(500)) }))
+			s.Submit(parkedBatch(s.Index().Lookup(timer.WheelTopic), 20, func(int) int64 { return farFuture(rng.IntN(500)) }))
 		case 1:
 			s.Submit(halfBatch(s.Index().Lookup(txn.HalfTopic), 20))
 		case 2:
@@ -98,17 +98,17 @@ func (n *trio) busy(rng *rand.Rand, steps int) {
 
 // A restored group has the same state as the original, whichever replica was copied and wherever its last checkpoint
 // was. Its replicas elect a leader, accept new messages, and agree at the next checkpoint.
-func TestARestoredGroupHasTheState(t *testing.T) {
+func TestRestoredGroupHasSameState(t *testing.T) {
 	for seed := range uint64(testenv.Size(1, 4, 4)) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		old := newTrio(t, 1, 2, 3)
-		old.busy(rng, 10+rng.IntN(60))
+		old.randomWorkload(rng, 10+rng.IntN(60))
 		want := stateOf(t, old.members[1].Shard)
 		last := old.members[1].Applied()
 		again := newTrio(t)
 		again.now = old.now.Add(time.Second)
 		for id := uint64(1); id <= 3; id++ {
-			r := copied(t, old.members[id].Shard)
+			r := restoreInput(t, old.members[id].Shard)
 			r.Members = []uint64{1, 2, 3}
 			disk, o := vfs.NewMem(), optionsOf(nil)
 			o.FS, o.ID, o.Now = disk, id, func() time.Time { return again.now }
@@ -127,10 +127,10 @@ func TestARestoredGroupHasTheState(t *testing.T) {
 				}
 			}
 		}
-		again.led()
+		again.awaitLeader()
 		topic := again.members[1].Index().Lookup("orders")
 		before := checkQueues(t, again.members[1].Shard, topic)
-		again.more(rng, 40)
+		again.storeBatches(rng, 40)
 		for id := uint64(1); id <= 3; id++ {
 			s := again.members[id]
 			if s.Born() == 0 || s.Born() == old.members[id].Born() {
@@ -144,10 +144,10 @@ func TestARestoredGroupHasTheState(t *testing.T) {
 }
 
 // storeBatches stores batches of 50 messages in the topic "orders".
-func (n *trio) more(rng *rand.Rand, batches int) {
+func (n *trio) storeBatches(rng *rand.Rand, batches int) {
 	n.t.Helper()
 	for range batches {
-		s, stored := n.members[n.led()], false
+		s, stored := n.members[n.awaitLeader()], false
 		s.Submit(batch(s.Index().Lookup("orders"), nil, 50, rng, func(b *Batch) { stored = b.Err == nil }))
 		n.run(3)
 		if !stored {
@@ -157,12 +157,12 @@ func (n *trio) more(rng *rand.Rand, batches int) {
 }
 
 // A group does not start if one replica was restored to a different point than the others, or not restored at all.
-func TestMembersOfDifferentBackupsDoNotMeet(t *testing.T) {
+func TestMismatchedRestoresDoNotBootstrap(t *testing.T) {
 	old, rng := newTrio(t, 1, 2, 3), rand.New(rand.NewPCG(1, 1))
-	old.busy(rng, 10)
-	r := copied(t, old.members[1].Shard)
-	old.more(rng, 1)
-	later := copied(t, old.members[1].Shard)
+	old.randomWorkload(rng, 10)
+	r := restoreInput(t, old.members[1].Shard)
+	old.storeBatches(rng, 1)
+	later := restoreInput(t, old.members[1].Shard)
 	for _, third := range []*RestoreInput{&later, nil} {
 		n := newTrio(t)
 		for id, from := range map[uint64]*RestoreInput{1: &r, 2: &r, 3: third} {
@@ -196,11 +196,11 @@ func TestMembersOfDifferentBackupsDoNotMeet(t *testing.T) {
 
 // Restored dead letters keep their offsets, and their retention is extended by ExtraRetention.
 func TestDeadLettersAreRestored(t *testing.T) {
-	g := letterGroup(t)
+	g := newLetterFixture(t)
 	_, pos := g.put(lettersTopic, "lost", "KEYS", "k1")
-	g.past(pos)
+	g.expirePast(pos)
 	g.put(lettersTopic, "newer", "KEYS", "k2")
-	r := copied(t, g.s.Shard)
+	r := restoreInput(t, g.s.Shard)
 	h, err := g.s.BackupSource().Inventory()
 	if err != nil || len(h.Letters) != 1 {
 		t.Fatalf("%+v, %v", h.Letters, err)
@@ -224,8 +224,8 @@ func TestDeadLettersAreRestored(t *testing.T) {
 	if !slices.Equal(want, []string{"lost", "newer"}) {
 		t.Fatalf("%q", want)
 	}
-	made := &reparkedGroup{t: t, fs: disk, now: time.Now(), rng: g.rng}
-	made.opens(stepped(t, disk))
+	made := &retentionFixture{t: t, fs: disk, now: time.Now(), rng: g.rng}
+	made.attach(stepped(t, disk))
 	if got := made.letters(); !slices.Equal(got, want) {
 		t.Errorf("%q", got)
 	}
@@ -236,7 +236,7 @@ func TestDeadLettersAreRestored(t *testing.T) {
 }
 
 // A checkpoint stays readable while a backup copies it, even if newer checkpoints replace the file.
-func TestACheckpointStaysWhileItIsCopied(t *testing.T) {
+func TestCheckpointStaysReadableDuringBackup(t *testing.T) {
 	s := stepped(t, vfs.NewMem())
 	fill(t, s)
 	old, err := s.BackupSource().Inventory()

@@ -4,12 +4,12 @@ import "testing"
 
 // In this test a segment is created every 10 ms. Retention deletes segments that are older than 100 ms, or that exceed
 // maxSegments.
-func TestWhenRetentionTakesAMessage(t *testing.T) {
+func TestDeletesAt(t *testing.T) {
 	created := []int64{0, 10, 20, 30}
 	for _, x := range []struct {
-		name              string
-		stored, now, room int64
-		want              int64
+		name                     string
+		stored, now, maxSegments int64
+		want                     int64
 	}{
 		{"by age, with its whole segment", 5, 31, 0, 110},
 		{"the first of a segment", 10, 31, 0, 120},
@@ -20,7 +20,7 @@ func TestWhenRetentionTakesAMessage(t *testing.T) {
 		{"by size, at the next retention pass", 5, 45, 2, 45},
 		{"overdue", 5, 200, 0, 200},
 	} {
-		if got := deletesAt(x.stored, x.now, created, 100, x.room); got != x.want {
+		if got := deletesAt(x.stored, x.now, created, 100, x.maxSegments); got != x.want {
 			t.Errorf("%s: %d, want %d", x.name, got, x.want)
 		}
 	}

@@ -111,7 +111,7 @@ func checkQueues(t testing.TB, s *Shard, topic *queue.Topic) (total int64) {
 	return total
 }
 
-func TestStoredMessagesAreFoundAgain(t *testing.T) {
+func TestStoredMessagesAreReadable(t *testing.T) {
 	s := open(t, vfs.NewMem())
 	defer s.Close()
 	topic, rng := putTopic(t, s, "orders"), rand.New(rand.NewPCG(1, 1))
@@ -141,14 +141,14 @@ func TestCrashes(t *testing.T) {
 }
 
 func crashes(t *testing.T, rng *rand.Rand) {
-	const unanswered = 3 // messages in flight at the crash
+	const inFlight = 3 // messages in flight at the crash
 	fs, stored, commits := vfs.NewMem(), int64(0), int64(0)
 	for round := range 8 {
 		s := open(t, fs)
 		topic := putTopic(t, s, "orders")
 		n := checkQueues(t, s, topic)
-		if n != stored && (round == 0 || n != stored+unanswered) {
-			t.Fatalf("round %d: %d messages, want the %d acknowledged ones and optionally %d more", round, n, stored, unanswered)
+		if n != stored && (round == 0 || n != stored+inFlight) {
+			t.Fatalf("round %d: %d messages, want the %d acknowledged ones and optionally %d more", round, n, stored, inFlight)
 		}
 		stored = n
 		if c, _ := s.Offsets().Get(offset.Key{Group: "g", Topic: "orders", QueueID: 1}); c.Offset < commits {
@@ -166,13 +166,13 @@ func crashes(t *testing.T, rng *rand.Rand) {
 		if err := s.Do(context.Background(), entry.KindOffsets, body); err != nil {
 			t.Fatal(err)
 		}
-		s.Submit(batch(topic, p, unanswered, rng, func(*Batch) {}))
+		s.Submit(batch(topic, p, inFlight, rng, func(*Batch) {}))
 		fs = fs.Crash(rng)
 		_ = s.Close()
 	}
 }
 
-func TestLostSidecarsAreMadeAgain(t *testing.T) {
+func TestMissingSidecarsAreRebuilt(t *testing.T) {
 	fs := vfs.NewMem()
 	s := open(t, fs)
 	topic, rng := putTopic(t, s, "orders"), rand.New(rand.NewPCG(2, 2))
@@ -200,11 +200,11 @@ func TestLostSidecarsAreMadeAgain(t *testing.T) {
 }
 
 // Options.Sealed is called for every attempt to seal a segment, including one that fails and is retried.
-func TestSealsAreTold(t *testing.T) {
-	synctest.Test(t, testSealsAreTold)
+func TestSealsAreReported(t *testing.T) {
+	synctest.Test(t, testSealsAreReported)
 }
 
-func testSealsAreTold(t *testing.T) {
+func testSealsAreReported(t *testing.T) {
 	var refused atomic.Bool
 	fault := &vfs.Fault{FS: vfs.NewMem(), Hook: func(op vfs.Op, name string) error {
 		if op == vfs.OpCreate && strings.Contains(name, ".idx") && !refused.Swap(true) {
@@ -280,7 +280,7 @@ func TestDeletedTopicDoesNotComeBack(t *testing.T) {
 	}
 }
 
-func TestFullDiskRefusesAndRecovers(t *testing.T) {
+func TestFullDiskRejectsSends(t *testing.T) {
 	fs := vfs.NewMem()
 	fs.Capacity = 3 * seglog.MinSegmentBytes
 	s := open(t, fs)

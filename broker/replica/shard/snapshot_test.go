@@ -13,7 +13,7 @@ import (
 )
 
 // Raft rejects a snapshot whose membership lacks the receiver, so adding a replica must trigger a new checkpoint.
-func TestANewMemberIsInTheSnapshotThatItGets(t *testing.T) {
+func TestSnapshotIncludesNewReplica(t *testing.T) {
 	s := stepped(t, vfs.NewMem())
 	s.opts.Send = func([]*pb.Message) {}
 	fill(t, s)
@@ -41,7 +41,7 @@ func TestANewMemberIsInTheSnapshotThatItGets(t *testing.T) {
 }
 
 // Once retention has removed a segment, the next offered snapshot does not list it.
-func TestASnapshotIsOfferedWithoutWhatRetentionTook(t *testing.T) {
+func TestSnapshotOmitsDeletedSegments(t *testing.T) {
 	s := stepped(t, vfs.NewMem())
 	fill(t, s)
 	before, err := s.snapshots.snapshot()

@@ -13,7 +13,7 @@ import (
 
 // orphan makes s step down while an entry with the given index and term is in flight. The returned function reports
 // the entry's result, and whether there is one yet.
-func orphan(s Stepper, index, term uint64) (answer func() (error, bool)) {
+func orphan(s Stepper, index, term uint64) (result func() (error, bool)) {
 	done := make(chan error, 1)
 	s.inflight = append(s.inflight, &inflightEntry{index: index, term: term, commands: []command{{done: done}}})
 	s.membership.stepDown()
@@ -30,7 +30,7 @@ func orphan(s Stepper, index, term uint64) (answer func() (error, bool)) {
 // An entry that is in flight when its leader steps down completes once its fate is known. It succeeds if the next
 // leader commits that same entry, and fails if another entry replaces it or this replica leads again without it. In
 // all other cases the outcome is uncertain.
-func TestEntriesInFlightAreAnsweredAfterSteppingDown(t *testing.T) {
+func TestInFlightEntriesCompleteAfterStepDown(t *testing.T) {
 	for name, c := range map[string]struct {
 		then func(Stepper)
 		want error
@@ -45,15 +45,15 @@ func TestEntriesInFlightAreAnsweredAfterSteppingDown(t *testing.T) {
 		"timeout":                       {func(s Stepper) { tickOrphans(s, stepDownTimeout+1) }, ErrUncertain},
 	} {
 		s := stepped(t, vfs.NewMem())
-		answer := orphan(s, 7, 3)
+		result := orphan(s, 7, 3)
 		s.membership.resolveOrphans(consensus.Committed{Index: 6, Term: 3})
 		tickOrphans(s, stepDownTimeout)
-		if err, told := answer(); told {
+		if err, completed := result(); completed {
 			t.Fatalf("%s: completed before the outcome was known: %v", name, err)
 		}
 		c.then(s)
-		if err, told := answer(); !told || !errors.Is(err, c.want) || (c.want == nil) != (err == nil) {
-			t.Errorf("%s: completed %t, %v; want %v", name, told, err, c.want)
+		if err, completed := result(); !completed || !errors.Is(err, c.want) || (c.want == nil) != (err == nil) {
+			t.Errorf("%s: completed %t, %v; want %v", name, completed, err, c.want)
 		}
 		if len(s.membership.orphans) > 0 {
 			t.Errorf("%s: the entry is still tracked", name)
@@ -61,9 +61,9 @@ func TestEntriesInFlightAreAnsweredAfterSteppingDown(t *testing.T) {
 	}
 	// ErrUncertain must not wrap its cause, or callers would mistake it for a definite rejection.
 	s := stepped(t, vfs.NewMem())
-	answer := orphan(s, 7, 3)
+	result := orphan(s, 7, 3)
 	s.membership.abandon(ErrNotLeader)
-	if err, _ := answer(); errors.Is(err, ErrNotLeader) || !errors.Is(err, ErrUncertain) {
+	if err, _ := result(); errors.Is(err, ErrNotLeader) || !errors.Is(err, ErrUncertain) {
 		t.Errorf("%v", err)
 	}
 }
@@ -76,8 +76,8 @@ func tickOrphans(s Stepper, n int) {
 
 // In-flight entries are already in the log, and other replicas may have them. Their outcome is therefore uncertain
 // when the log fails or the replica stops.
-func TestWhatIsOnItsWayIsNotKnownToBeUndone(t *testing.T) {
-	for _, why := range []error{ErrStopped, seglog.ErrFailed} {
+func TestInFlightEntriesAreUncertainOnFailure(t *testing.T) {
+	for _, cause := range []error{ErrStopped, seglog.ErrFailed} {
 		s := stepped(t, vfs.NewMem())
 		s.Command(entry.KindTopicPut, topicBody(t, "orders"))
 		quiesce(t, s)
@@ -89,7 +89,7 @@ func TestWhatIsOnItsWayIsNotKnownToBeUndone(t *testing.T) {
 		if len(s.inflight) == 0 {
 			t.Fatal("no entry is in flight")
 		}
-		s.membership.abandon(why)
+		s.membership.abandon(cause)
 		if !errors.Is(got, ErrUncertain) {
 			t.Errorf("got %v, want ErrUncertain", got)
 		}

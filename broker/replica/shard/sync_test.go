@@ -14,7 +14,7 @@ import (
 
 // With log.ack: page-cache, background syncs keep the unsynced data small, so that rolling a segment is quick. The
 // clock is frozen, so only the number of bytes can trigger a sync.
-func TestASegmentRollFindsLittleToSync(t *testing.T) {
+func TestUnsyncedBytesAreBounded(t *testing.T) {
 	const segment = 1 << 20
 	s, err := OpenStepped(Options{FS: vfs.NewMem(), Dir: "data", ID: 1, SegmentBytes: segment,
 		Now: func() time.Time { return time.Unix(1e9, 0) }, Log: slog.New(slog.DiscardHandler)})
@@ -39,10 +39,10 @@ func TestASegmentRollFindsLittleToSync(t *testing.T) {
 	topic, random := s.Index().Topic("orders", e.CreatedPos), rand.New(rand.NewPCG(1, 1))
 	syncs = 0
 	for s.log.ActiveSeq() < 3 {
-		answered := false
-		s.Submit(batch(topic, nil, 20, random, func(b *Batch) { answered = b.Err == nil }))
+		acked := false
+		s.Submit(batch(topic, nil, 20, random, func(b *Batch) { acked = b.Err == nil }))
 		s.Turn()
-		if !answered {
+		if !acked {
 			t.Fatal("a send waited for the disk, or failed")
 		}
 		finish()

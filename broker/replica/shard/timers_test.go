@@ -40,10 +40,10 @@ func parkedBatch(topic *queue.Topic, n int, due func(i int) int64) *Batch {
 }
 
 // farFuture returns a due time that is not reached while a test runs.
-func far(minutes int) int64 { return time.Now().UnixMilli() + int64(minutes+1000)*60_000 }
+func farFuture(minutes int) int64 { return time.Now().UnixMilli() + int64(minutes+1000)*60_000 }
 
 // openWithParked opens a replica with n parked messages, and returns it with the timer topic.
-func parking(t *testing.T, fs vfs.FS, n int) (s Stepper, topic *queue.Topic) {
+func openWithParked(t *testing.T, fs vfs.FS, n int) (s Stepper, topic *queue.Topic) {
 	t.Helper()
 	s = stepped(t, fs)
 	for _, name := range []string{"orders", timer.WheelTopic} {
@@ -52,7 +52,7 @@ func parking(t *testing.T, fs vfs.FS, n int) (s Stepper, topic *queue.Topic) {
 	quiesce(t, s)
 	topic, rng := s.Index().Lookup(timer.WheelTopic), rand.New(rand.NewPCG(1, 1))
 	for left := n; left > 0; left -= 50 {
-		s.Submit(parkedBatch(topic, min(left, 50), func(int) int64 { return far(rng.IntN(500)) }))
+		s.Submit(parkedBatch(topic, min(left, 50), func(int) int64 { return farFuture(rng.IntN(500)) }))
 		quiesce(t, s)
 	}
 	return s, topic
@@ -77,7 +77,7 @@ func pending(t *testing.T, s *Shard) []timer.Entry {
 }
 
 // mustApply proposes a command and waits until it has been applied.
-func proposed(t *testing.T, s Stepper, k entry.Kind, body []byte) {
+func mustApply(t *testing.T, s Stepper, k entry.Kind, body []byte) {
 	t.Helper()
 	done := s.Command(k, body)
 	quiesce(t, s)
@@ -87,10 +87,10 @@ func proposed(t *testing.T, s Stepper, k entry.Kind, body []byte) {
 }
 
 // Pending timers survive a restart, regardless of which segments were sealed and which timers were fired or canceled.
-func TestParkedMessagesAreFoundAgain(t *testing.T) {
+func TestTimersSurviveRestart(t *testing.T) {
 	for _, seals := range []int{0, 1, 3} {
 		fs := vfs.NewMem()
-		s, _ := parking(t, fs, 2000)
+		s, _ := openWithParked(t, fs, 2000)
 		all := pending(t, s.Shard)
 		if len(all) != 2000 ||
 			!slices.IsSortedFunc(all, func(a, b timer.Entry) int { return a.Place().Compare(b.Place()) }) {
@@ -100,11 +100,11 @@ func TestParkedMessagesAreFoundAgain(t *testing.T) {
 		if got := pending(t, s.Shard); !slices.Equal(got, all) {
 			t.Fatalf("%d are pending after %d seals", len(got), seals)
 		}
-		proposed(t, s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, all[50].Place(), "shop-7"))
-		proposed(t, s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, all[1500].Place(), "shop-7"))
-		proposed(t, s, entry.KindTimerFire, entry.AppendTimerFire(nil, timer.Cursor{}, all[99].Place(), 99))
+		mustApply(t, s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, all[50].Place(), "shop-7"))
+		mustApply(t, s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, all[1500].Place(), "shop-7"))
+		mustApply(t, s, entry.KindTimerFire, entry.AppendTimerFire(nil, timer.Cursor{}, all[99].Place(), 99))
 		// This timer has already fired, so the cancellation has no effect.
-		proposed(t, s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, all[98].Place(), "shop-7"))
+		mustApply(t, s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, all[98].Place(), "shop-7"))
 		all = slices.Concat(all[100:1500], all[1501:])
 		if got := pending(t, s.Shard); !slices.Equal(got, all) {
 			t.Fatalf("%d are pending, want %d", len(got), len(all))
@@ -125,12 +125,12 @@ func TestParkedMessagesAreFoundAgain(t *testing.T) {
 }
 
 // A missing or corrupt sidecar is rebuilt from the log byte for byte, even if some of its timers have fired since.
-func TestLostTimersAreMadeAgain(t *testing.T) {
+func TestTimerSidecarsAreRebuilt(t *testing.T) {
 	fs := vfs.NewMem()
-	s, _ := parking(t, fs, 2000)
+	s, _ := openWithParked(t, fs, 2000)
 	all := pending(t, s.Shard)
 	sealSome(t, s, 2)
-	proposed(t, s, entry.KindTimerFire, entry.AppendTimerFire(nil, timer.Cursor{}, all[99].Place(), 100))
+	mustApply(t, s, entry.KindTimerFire, entry.AppendTimerFire(nil, timer.Cursor{}, all[99].Place(), 100))
 	sealSome(t, s, 1)
 	fs = fs.Kill()
 	want := map[string][]byte{}
@@ -170,10 +170,10 @@ func TestLostTimersAreMadeAgain(t *testing.T) {
 
 // Applying a parked message that is due before the last fired timer stops the replica, because it would never be
 // delivered.
-func TestAParkedMessageOfThePastStopsTheMember(t *testing.T) {
-	s, topic := parking(t, vfs.NewMem(), 50)
+func TestTimerBeforeCursorStopsReplica(t *testing.T) {
+	s, topic := openWithParked(t, vfs.NewMem(), 50)
 	all := pending(t, s.Shard)
-	proposed(t, s, entry.KindTimerFire, entry.AppendTimerFire(nil, timer.Cursor{}, all[20].Place(), 21))
+	mustApply(t, s, entry.KindTimerFire, entry.AppendTimerFire(nil, timer.Cursor{}, all[20].Place(), 21))
 	s.Submit(parkedBatch(topic, 1, func(int) int64 { return all[20].Due - 1 }))
 	for range 5 {
 		s.Turn()
@@ -187,10 +187,10 @@ func TestAParkedMessageOfThePastStopsTheMember(t *testing.T) {
 }
 
 // Retention keeps a segment that has pending timers, and reports that in a single event.
-func TestRetentionKeepsWhatIsParked(t *testing.T) {
+func TestRetentionKeepsPendingTimers(t *testing.T) {
 	var events []map[string]string
 	fs := vfs.NewMem()
-	s, _ := parking(t, fs, 1)
+	s, _ := openWithParked(t, fs, 1)
 	rng := rand.New(rand.NewPCG(1, 1))
 	s.opts.Event = func(e journal.Event) { events = append(events, e.Detail) }
 	s.opts.RetentionBytes = 1
@@ -217,7 +217,7 @@ func TestRetentionKeepsWhatIsParked(t *testing.T) {
 		events[0]["code"] != journal.HeldByTimers || events[0]["segment"] != "1" || events[0]["messages"] != "1" {
 		t.Fatalf("%q", events)
 	}
-	proposed(t, s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, pending(t, s.Shard)[0].Place(), "shop-7"))
+	mustApply(t, s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, pending(t, s.Shard)[0].Place(), "shop-7"))
 	if err := s.retain(time.Now()); err != nil {
 		t.Fatal(err)
 	}
@@ -230,7 +230,7 @@ func TestRetentionKeepsWhatIsParked(t *testing.T) {
 	}
 }
 
-func TestEntriesOfParkedMessages(t *testing.T) {
+func TestParkedEntry(t *testing.T) {
 	const due, out = "1764500000123", message.PropTimerOutMillis
 	want := timer.Entry{Due: 1764500000123, Pos: 77, Key: timer.KeyHash([]byte("orders"), []byte("id1"))}
 	for name, c := range map[string]struct {
@@ -262,24 +262,24 @@ func TestEntriesOfParkedMessages(t *testing.T) {
 }
 
 // A replica that catches up from a snapshot has the same timers and checkpoint hashes as the leader.
-func TestTimersComeWithASnapshot(t *testing.T) {
+func TestSnapshotIncludesTimers(t *testing.T) {
 	p := newPair(t)
 	p.leader.Command(entry.KindTopicPut, topicBody(t, timer.WheelTopic))
 	quiesce(t, p.leader)
 	topic := p.leader.Index().Lookup(timer.WheelTopic)
 	for i := range 40 {
-		p.leader.Submit(parkedBatch(topic, 50, func(j int) int64 { return far(i*7919%500) + int64(j) }))
+		p.leader.Submit(parkedBatch(topic, 50, func(j int) int64 { return farFuture(i*7919%500) + int64(j) }))
 		quiesce(t, p.leader)
 	}
 	all := pending(t, p.leader.Shard)
-	proposed(t, p.leader, entry.KindTimerFire, entry.AppendTimerFire(nil, timer.Cursor{}, all[99].Place(), 100))
-	proposed(t, p.leader, entry.KindTimerCancel, entry.AppendTimerCancel(nil, all[100].Place(), "shop-7"))
+	mustApply(t, p.leader, entry.KindTimerFire, entry.AppendTimerFire(nil, timer.Cursor{}, all[99].Place(), 100))
+	mustApply(t, p.leader, entry.KindTimerCancel, entry.AppendTimerCancel(nil, all[100].Place(), "shop-7"))
 	oldest, err := p.leader.Timers().Oldest(math.MaxUint64, 10)
 	if err != nil || len(oldest) != 10 {
 		t.Fatal(oldest, err)
 	}
 	r := entry.TimerRepark{To: oldest[9].Pos + 1, Count: 10} // as if these ten had been reparked
-	proposed(t, p.leader, entry.KindTimerRepark, entry.AppendTimerRepark(nil, r))
+	mustApply(t, p.leader, entry.KindTimerRepark, entry.AppendTimerRepark(nil, r))
 	for p.leader.SealPending() {
 		p.leader.Seal()
 	}
@@ -288,9 +288,9 @@ func TestTimersComeWithASnapshot(t *testing.T) {
 	if err := p.leader.drop(segs[1].Seq, segs[1].FirstIndex, 1); err != nil {
 		t.Fatal(err)
 	}
-	p.learn()
+	p.addLearner()
 	p.run(200, true)
-	p.learned()
+	p.checkCaughtUp()
 	if got, want := pending(t, p.fresh.Shard), pending(t, p.leader.Shard); !slices.Equal(got, want) || len(got) == 0 {
 		t.Fatalf("%d are pending, but %d on the leader", len(got), len(want))
 	}
@@ -301,7 +301,7 @@ func TestTimersComeWithASnapshot(t *testing.T) {
 }
 
 // withDueTimes sets Due and DueAt in a batch of parked messages, which lets the shard raise their due times.
-func dated(t *testing.T, b *Batch) *Batch {
+func withDueTimes(t *testing.T, b *Batch) *Batch {
 	t.Helper()
 	for i := range b.Items {
 		it := &b.Items[i]
@@ -318,12 +318,12 @@ func dated(t *testing.T, b *Batch) *Batch {
 
 // A new message's due time is raised above every timer that has fired or is about to fire. Otherwise it would be
 // skipped and never delivered.
-func TestDueTimesOfThePastAreRaised(t *testing.T) {
-	s, topic := parking(t, vfs.NewMem(), 50)
+func TestPastDueTimesAreRaised(t *testing.T) {
+	s, topic := openWithParked(t, vfs.NewMem(), 50)
 	all := pending(t, s.Shard)
 	fired := all[20].Place()
 	past := func(b *Batch) { // due before, at and after the last fired timer
-		s.Submit(dated(t, b))
+		s.Submit(withDueTimes(t, b))
 		quiesce(t, s)
 		for i, want := range []int64{fired.Due + 1, fired.Due + 1, fired.Due + 7} {
 			if it := b.Items[i]; it.Due != want {
@@ -346,13 +346,13 @@ func TestDueTimesOfThePastAreRaised(t *testing.T) {
 
 // A timer that is proposed but not yet applied is not in the table. Timers that are due after it must not fire until
 // it is.
-func TestNothingIsFiredPastWhatIsOnItsWay(t *testing.T) {
-	s, topic := parking(t, vfs.NewMem(), 50)
+func TestFiringWaitsForInFlightTimers(t *testing.T) {
+	s, topic := openWithParked(t, vfs.NewMem(), 50)
 	now := pending(t, s.Shard)[20].Due
 	if upTo := s.scheduler.mayFire(now); upTo != now {
 		t.Fatalf("mayFire = %d, want %d", upTo, now)
 	}
-	s.Submit(dated(t, parkedBatch(topic, 1, func(int) int64 { return now + 5 })))
+	s.Submit(withDueTimes(t, parkedBatch(topic, 1, func(int) int64 { return now + 5 })))
 	s.Turn() // the entry now waits for its fsync
 	if upTo := s.scheduler.mayFire(now + 100); upTo != now+4 {
 		t.Errorf("mayFire = %d, want just before the in-flight timer at %d", upTo, now+5)
@@ -361,7 +361,7 @@ func TestNothingIsFiredPastWhatIsOnItsWay(t *testing.T) {
 	if upTo := s.scheduler.mayFire(now + 100); upTo != now+100 {
 		t.Errorf("mayFire = %d after everything was applied", upTo)
 	}
-	late := dated(t, parkedBatch(topic, 1, func(int) int64 { return now + 50 }))
+	late := withDueTimes(t, parkedBatch(topic, 1, func(int) int64 { return now + 50 }))
 	s.Submit(late)
 	quiesce(t, s)
 	if it := late.Items[0]; it.Due != now+101 {
@@ -370,9 +370,9 @@ func TestNothingIsFiredPastWhatIsOnItsWay(t *testing.T) {
 }
 
 // If the timers in a sidecar become corrupt while it is in use, they are rebuilt from the log.
-func TestTimersThatCannotBeReadAreMadeAgain(t *testing.T) {
+func TestUnreadableTimersAreRebuilt(t *testing.T) {
 	fs := vfs.NewMem()
-	s, _ := parking(t, fs, 2000)
+	s, _ := openWithParked(t, fs, 2000)
 	all := pending(t, s.Shard)
 	sealSome(t, s, 2)
 	flipTimers(t, s, fs)
@@ -427,10 +427,10 @@ func mustRead(t *testing.T, fs vfs.FS, name string) []byte {
 }
 
 // openWithDueMessage opens a replica with one due message, whose fire job is planned but not yet submitted.
-func dueNow(t *testing.T, fs vfs.FS) Stepper {
+func openWithDueMessage(t *testing.T, fs vfs.FS) Stepper {
 	t.Helper()
-	s, topic := parking(t, fs, 1)
-	s.Submit(dated(t, parkedBatch(topic, 1, func(int) int64 { return time.Now().UnixMilli() - 1 })))
+	s, topic := openWithParked(t, fs, 1)
+	s.Submit(withDueTimes(t, parkedBatch(topic, 1, func(int) int64 { return time.Now().UnixMilli() - 1 })))
 	quiesce(t, s)
 	if !s.FirePending() {
 		t.Fatal("nothing is due")
@@ -439,8 +439,8 @@ func dueNow(t *testing.T, fs vfs.FS) Stepper {
 }
 
 // A due message is copied to its real topic with its body and properties, and is no longer pending.
-func TestWhatIsDueIsFired(t *testing.T) {
-	s := dueNow(t, vfs.NewMem())
+func TestDueMessageIsFired(t *testing.T) {
+	s := openWithDueMessage(t, vfs.NewMem())
 	s.Fire()
 	quiesce(t, s)
 	if c := s.Timers().Counts(); c.Fired != 1 || c.Pending() != 1 || s.FirePending() {
@@ -462,8 +462,8 @@ func TestWhatIsDueIsFired(t *testing.T) {
 }
 
 // A fire job from an earlier term is dropped, because other leaders may since have parked messages that it would skip.
-func TestAFireOfAnEarlierTermIsOver(t *testing.T) {
-	s := dueNow(t, vfs.NewMem())
+func TestFireJobFromEarlierTermIsDropped(t *testing.T) {
+	s := openWithDueMessage(t, vfs.NewMem())
 	s.scheduler.firing.later[0].term--
 	s.Fire()
 	quiesce(t, s)
@@ -480,9 +480,9 @@ func TestAFireOfAnEarlierTermIsOver(t *testing.T) {
 // If the leader finds a corrupt sidecar block while scanning for due timers, it rebuilds the block and keeps running.
 func TestDamagedTimersAreRepairedWhenTheyAreDue(t *testing.T) {
 	fs := vfs.NewMem()
-	s, _ := parking(t, fs, 2000)
+	s, _ := openWithParked(t, fs, 2000)
 	sealSome(t, s, 2)
-	now := far(2000)
+	now := farFuture(2000)
 	s.opts.Now = func() time.Time { return time.UnixMilli(now) }
 	s.timers.DropBefore(0) // clears the cached next due time
 	flipTimers(t, s, fs)
@@ -500,8 +500,8 @@ func TestDamagedTimersAreRepairedWhenTheyAreDue(t *testing.T) {
 
 // If the clock is set back after a message was found to be due, but before it is fired, the message waits until it is
 // due again.
-func TestNothingComesBeforeItsTimeWhenTheClockIsSetBack(t *testing.T) {
-	s := dueNow(t, vfs.NewMem())
+func TestNoEarlyFiringAfterClockIsSetBack(t *testing.T) {
+	s := openWithDueMessage(t, vfs.NewMem())
 	due := pending(t, s.Shard)[0].Due
 	s.opts.Now = func() time.Time { return time.UnixMilli(due - 1) }
 	s.lastMicros = 0 // as if nothing had been stored for a while
@@ -521,12 +521,12 @@ func TestNothingComesBeforeItsTimeWhenTheClockIsSetBack(t *testing.T) {
 
 // A parked message that is corrupt on the only replica is not delivered. An event reports it, and other messages are
 // not blocked.
-func TestADamagedMessageIsNotStoredAgain(t *testing.T) {
+func TestCorruptParkedMessageIsSkipped(t *testing.T) {
 	fs := vfs.NewMem()
-	s, topic := parking(t, fs, 1)
-	var said []map[string]string
-	s.opts.Event = func(e journal.Event) { said = append(said, e.Detail) }
-	s.Submit(dated(t, parkedBatch(topic, 3, func(i int) int64 { return time.Now().UnixMilli() - 10 + int64(i) })))
+	s, topic := openWithParked(t, fs, 1)
+	var events []map[string]string
+	s.opts.Event = func(e journal.Event) { events = append(events, e.Detail) }
+	s.Submit(withDueTimes(t, parkedBatch(topic, 3, func(i int) int64 { return time.Now().UnixMilli() - 10 + int64(i) })))
 	quiesce(t, s)
 	e, seg := pending(t, s.Shard)[1], s.Log().Segments()[0]
 	if err := fs.Flip(seg.Name, e.Pos-seg.FirstPos+seglog.SegmentHeaderSize+int64(e.Size)/2, 3); err != nil {
@@ -541,7 +541,7 @@ func TestADamagedMessageIsNotStoredAgain(t *testing.T) {
 	if c := s.Timers().Counts(); err != nil || len(rows) != 2 || c.Fired != 3 || c.Pending() != 1 {
 		t.Fatalf("%d were delivered, %v, %+v", len(rows), err, c)
 	}
-	if len(said) != 1 || said[0]["code"] != journal.TimerDamaged || said[0]["position"] != fmt.Sprint(e.Pos) {
-		t.Errorf("%q", said)
+	if len(events) != 1 || events[0]["code"] != journal.TimerDamaged || events[0]["position"] != fmt.Sprint(e.Pos) {
+		t.Errorf("%q", events)
 	}
 }

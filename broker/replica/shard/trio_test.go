@@ -35,12 +35,12 @@ func (n *trio) start(id uint64, disk *vfs.Mem, initial ...uint64) {
 	o.Send = func(ms []*pb.Message) {
 		for _, m := range ms {
 			sent := proto.Clone(m).(*pb.Message)
-			n.say(m.GetTo(), func(s *Stepper) { s.Receive(sent) })
+			n.enqueue(m.GetTo(), func(s *Stepper) { s.Receive(sent) })
 		}
 	}
 	o.PeerMessage = func(to uint64, k PeerMessageKind,
 		b []byte) {
-		n.say(to, func(s *Stepper) { s.PeerMessage(id, k, b) })
+		n.enqueue(to, func(s *Stepper) { s.PeerMessage(id, k, b) })
 	}
 	s, err := OpenStepped(o)
 	if err != nil {
@@ -49,7 +49,7 @@ func (n *trio) start(id uint64, disk *vfs.Mem, initial ...uint64) {
 	n.disks[id], n.members[id] = disk, &s
 }
 
-func (n *trio) say(to uint64, arrive func(*Stepper)) {
+func (n *trio) enqueue(to uint64, arrive func(*Stepper)) {
 	n.sent = append(n.sent, func() {
 		if s := n.members[to]; s != nil {
 			arrive(s)
@@ -119,7 +119,7 @@ func (n *trio) leader() (lead uint64) {
 }
 
 // awaitLeader runs the group until it has a leader, and returns the leader's ID.
-func (n *trio) led() uint64 {
+func (n *trio) awaitLeader() uint64 {
 	n.t.Helper()
 	for range 100 {
 		n.run(1)

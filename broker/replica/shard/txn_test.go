@@ -33,7 +33,7 @@ func halfBatch(topic *queue.Topic, n int) *Batch {
 }
 
 // openWithHalves opens a replica with n open transactions.
-func halves(t *testing.T, fs vfs.FS, n int) Stepper {
+func openWithHalves(t *testing.T, fs vfs.FS, n int) Stepper {
 	t.Helper()
 	s := stepped(t, fs)
 	for _, name := range []string{"orders", txn.HalfTopic} {
@@ -48,15 +48,15 @@ func halves(t *testing.T, fs vfs.FS, n int) Stepper {
 }
 
 // endBatch returns a batch that ends a transaction, as the service would submit it.
-func ending(s *Shard, w txn.Wish, done func(error)) *Batch {
+func endBatch(s *Shard, w txn.Wish, done func(error)) *Batch {
 	return &Batch{Proposal: s.EndProposal(&w, "c", 6000), Done: func(b *Batch) { done(b.Err) }}
 }
 
 // Open, checked and decided transactions survive a restart, regardless of which segments were sealed.
-func TestTransactionsAreFoundAgain(t *testing.T) {
+func TestTransactionsSurviveRestart(t *testing.T) {
 	for _, seals := range []int{0, 1, 3} {
 		fs := vfs.NewMem()
-		s := halves(t, fs, 2000)
+		s := openWithHalves(t, fs, 2000)
 		if c := s.Txn().Counts(); c.Open != 2000 {
 			t.Fatalf("%+v", c)
 		}
@@ -70,9 +70,9 @@ func TestTransactionsAreFoundAgain(t *testing.T) {
 			Group: "g", StoredMillis: rows[0].Millis}) {
 			t.Fatalf("%+v, the index has %+v: %v", h, rows, err)
 		}
-		proposed(t, s, entry.KindTxnCheck,
+		mustApply(t, s, entry.KindTxnCheck,
 			entry.AppendTxnCheck(nil, &entry.TxnCheck{Offset: 7, AtMillis: 5, Times: 1, Group: "g"}))
-		proposed(t, s, entry.KindTxnEnd,
+		mustApply(t, s, entry.KindTxnEnd,
 			entry.AppendTxnEnd(nil,
 				&entry.TxnEnd{Offset: 7, Position: h.Position, Decision: entry.TxnCommit, How: entry.TxnByCheck}))
 		sealSome(t, s, seals)
@@ -86,9 +86,9 @@ func TestTransactionsAreFoundAgain(t *testing.T) {
 }
 
 // The producer commits, rolls back and commits again. The first decision wins on every replica.
-func TestTheFirstDecisionWins(t *testing.T) {
+func TestFirstDecisionWins(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
-	m := n.members[n.led()]
+	m := n.members[n.awaitLeader()]
 	m.Command(entry.KindTopicPut, topicBody(t, txn.HalfTopic))
 	n.run(2)
 	m.Submit(halfBatch(m.Index().Lookup(txn.HalfTopic), 1))
@@ -99,7 +99,7 @@ func TestTheFirstDecisionWins(t *testing.T) {
 	}
 	var ends []error
 	for _, d := range []entry.TxnDecision{entry.TxnCommit, entry.TxnRollback, entry.TxnCommit} {
-		m.Submit(ending(m.Shard,
+		m.Submit(endBatch(m.Shard,
 			txn.Wish{Offset: 0, Position: h.Position, Group: "g", Decision: d, How: entry.TxnByProducer},
 			func(err error) { ends = append(ends, err) }))
 	}
@@ -117,8 +117,8 @@ func TestTheFirstDecisionWins(t *testing.T) {
 }
 
 // Ending a transaction that is not open stops the replica, because the log contradicts itself.
-func TestAVoidEndStopsTheMember(t *testing.T) {
-	s := halves(t, vfs.NewMem(), 1)
+func TestInvalidTransactionEndStopsReplica(t *testing.T) {
+	s := openWithHalves(t, vfs.NewMem(), 1)
 	s.Command(entry.KindTxnEnd,
 		entry.AppendTxnEnd(nil, &entry.TxnEnd{Offset: 1, Decision: entry.TxnCommit, How: entry.TxnByProducer}))
 	for range 5 {
@@ -133,9 +133,9 @@ func TestAVoidEndStopsTheMember(t *testing.T) {
 }
 
 // Retention keeps a segment that contains an undecided half message.
-func TestRetentionKeepsWhatIsNotDecided(t *testing.T) {
+func TestRetentionKeepsOpenTransactions(t *testing.T) {
 	var events []map[string]string
-	s, rng := halves(t, vfs.NewMem(), 1), rand.New(rand.NewPCG(1, 1))
+	s, rng := openWithHalves(t, vfs.NewMem(), 1), rand.New(rand.NewPCG(1, 1))
 	s.opts.Event = func(e journal.Event) { events = append(events, e.Detail) }
 	s.opts.RetentionBytes = 1
 	for range 20 {
@@ -157,7 +157,7 @@ func TestRetentionKeepsWhatIsNotDecided(t *testing.T) {
 		t.Fatalf("%d of %d segments are kept: %q", n, segments, events)
 	}
 	h, _ := s.Txn().Find(0)
-	proposed(t, s, entry.KindTxnEnd,
+	mustApply(t, s, entry.KindTxnEnd,
 		entry.AppendTxnEnd(nil,
 			&entry.TxnEnd{Offset: 0, Position: h.Position, Decision: entry.TxnParked, How: entry.TxnByLastCheck}))
 	if err := s.retain(time.Now()); err != nil {
@@ -169,10 +169,10 @@ func TestRetentionKeepsWhatIsNotDecided(t *testing.T) {
 }
 
 // Recreating the half-message topic discards the old transactions, because its offsets start at 0 again.
-func TestAHalfTopicMadeAnewBeginsAnew(t *testing.T) {
-	s := halves(t, vfs.NewMem(), 3)
-	proposed(t, s, entry.KindTopicDelete, []byte(txn.HalfTopic))
-	proposed(t, s, entry.KindTopicPut, topicBody(t, txn.HalfTopic))
+func TestRecreatedHalfTopicStartsEmpty(t *testing.T) {
+	s := openWithHalves(t, vfs.NewMem(), 3)
+	mustApply(t, s, entry.KindTopicDelete, []byte(txn.HalfTopic))
+	mustApply(t, s, entry.KindTopicPut, topicBody(t, txn.HalfTopic))
 	s.Submit(halfBatch(s.Index().Lookup(txn.HalfTopic), 1))
 	quiesce(t, s)
 	if c := s.Txn().Counts(); c.Open != 1 {

@@ -12,11 +12,11 @@ import (
 )
 
 // When retention deletes unconsumed messages, that is reported once for each queue in which a group has an offset.
-func TestUnreadMessagesThatGoAreTold(t *testing.T) {
-	var told []Unread
+func TestDeletedUnreadMessagesAreReported(t *testing.T) {
+	var reports []Unread
 	o := optionsOf(vfs.NewMem(), 1)
 	o.SegmentBytes, o.RetentionBytes = seglog.MinSegmentBytes, 2*seglog.MinSegmentBytes
-	o.OnUnreadDeleted = func(u Unread) { told = append(told, u) }
+	o.OnUnreadDeleted = func(u Unread) { reports = append(reports, u) }
 	m, err := OpenStepped(o)
 	if err != nil {
 		t.Fatal(err)
@@ -56,11 +56,11 @@ func TestUnreadMessagesThatGoAreTold(t *testing.T) {
 	step(time.Second)
 	step(retentionEvery + time.Second)
 	first, _, _ := topic.Queue(0).Bounds()
-	if want := []Unread{{"behind", "orders", 0, 3, first}}; first <= 3 || !slices.Equal(told, want) {
-		t.Errorf("got %v, want %v", told, want)
+	if want := []Unread{{"behind", "orders", 0, 3, first}}; first <= 3 || !slices.Equal(reports, want) {
+		t.Errorf("got %v, want %v", reports, want)
 	}
 	step(retentionEvery + time.Second)
-	if len(told) != 1 {
-		t.Errorf("reported again: %v", told)
+	if len(reports) != 1 {
+		t.Errorf("reported again: %v", reports)
 	}
 }

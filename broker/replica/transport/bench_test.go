@@ -12,7 +12,7 @@ import (
 func BenchmarkEncode(b *testing.B) {
 	f := newBuilder()
 	data := make([]byte, 256<<10)
-	m := appending(1, 2, 3, data, data, data, data)
+	m := appendMessage(1, 2, 3, data, data, data, data)
 	b.SetBytes(1 << 20)
 	b.ReportAllocs()
 	for b.Loop() {
@@ -35,8 +35,8 @@ func benchmarkSend(b *testing.B, size int) {
 	slots := make(chan struct{}, min(window/size, 1000))
 	p.PeerMessage, p.Unreachable = o.PeerMessage, o.Unreachable
 	p.Message = func(string, *pb.Message) { <-slots }
-	from, _ := couple(b, o, p)
-	ms := []*pb.Message{appending(1, 2, 1, make([]byte, size))}
+	from, _ := connectPair(b, o, p)
+	ms := []*pb.Message{appendMessage(1, 2, 1, make([]byte, size))}
 	b.SetBytes(int64(size))
 	b.ReportAllocs()
 	for b.Loop() {
@@ -53,12 +53,12 @@ func BenchmarkRoundTrip(b *testing.B) {
 	o, p := options(1), options(2)
 	back := make(chan struct{})
 	var from, to *Transport
-	answer := []*pb.Message{heartbeat(2, 1, 1)}
+	response := []*pb.Message{heartbeat(2, 1, 1)}
 	o.PeerMessage, o.Unreachable = func(string, uint64, uint8, []byte) {}, func(string, uint64) {}
 	o.Message = func(string, *pb.Message) { back <- struct{}{} }
-	p.Message, p.PeerMessage, p.Unreachable = func(string, *pb.Message) { to.Send("g", answer) }, o.PeerMessage,
+	p.Message, p.PeerMessage, p.Unreachable = func(string, *pb.Message) { to.Send("g", response) }, o.PeerMessage,
 		o.Unreachable
-	from, to = couple(b, o, p)
+	from, to = connectPair(b, o, p)
 	ms := []*pb.Message{heartbeat(1, 2, 1)}
 	b.ReportAllocs()
 	for b.Loop() {
@@ -68,7 +68,7 @@ func BenchmarkRoundTrip(b *testing.B) {
 }
 
 // connectPair starts two transports and waits until they are connected.
-func couple(b *testing.B, o, p Options) (from, to *Transport) {
+func connectPair(b *testing.B, o, p Options) (from, to *Transport) {
 	b.Helper()
 	from, err := Start(o)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 )
 
 // encodeFrame returns the wire encoding of one message.
-func wired(t interface{ Fatal(...any) }, b *builder, group string, m *pb.Message) []byte {
+func encodeFrame(t interface{ Fatal(...any) }, b *builder, group string, m *pb.Message) []byte {
 	size := messageSize(group, m)
 	if !b.reserve(messageRoom(group, m)) {
 		t.Fatal("an empty builder has no space")
@@ -32,7 +32,7 @@ func wired(t interface{ Fatal(...any) }, b *builder, group string, m *pb.Message
 }
 
 // decodeFrame verifies and decodes a frame as the reader does.
-func unwired(b []byte) (group string, m *pb.Message, err error) {
+func decodeFrame(b []byte) (group string, m *pb.Message, err error) {
 	h, err := parseHeader(b)
 	if err != nil {
 		return "", nil, err
@@ -75,11 +75,11 @@ func drawMessage(t *rapid.T) *pb.Message {
 	return m
 }
 
-func TestWhatIsEncodedIsDecoded(t *testing.T) {
+func TestCodecRoundTrip(t *testing.T) {
 	b := newBuilder()
 	rapid.Check(t, func(t *rapid.T) {
 		m, name := drawMessage(t), rapid.StringN(0, 40, maxGroupName).Draw(t, "group")
-		group, got, err := unwired(wired(t, b, name, m))
+		group, got, err := decodeFrame(encodeFrame(t, b, name, m))
 		if err != nil || group != name || !proto.Equal(got, m) {
 			t.Fatalf("%q: %v was decoded as %q: %v, %v", name, m, group, got, err)
 		}
@@ -87,11 +87,11 @@ func TestWhatIsEncodedIsDecoded(t *testing.T) {
 }
 
 // Frames that share one writev call are each decoded intact.
-func TestFramesOfOneWriteAreWhole(t *testing.T) {
+func TestBatchedFramesAreIntact(t *testing.T) {
 	b := newBuilder()
 	var want []*pb.Message
 	for i := range uint64(50) {
-		m := appending(1, 2, i, make([]byte, i*20), nil, []byte("x"))
+		m := appendMessage(1, 2, i, make([]byte, i*20), nil, []byte("x"))
 		if !b.reserve(messageRoom("g", m)) {
 			t.Fatal("the builder has no space")
 		}
@@ -104,7 +104,7 @@ func TestFramesOfOneWriteAreWhole(t *testing.T) {
 	rest := bytes.Join(b.bufs, nil)
 	for i, m := range want {
 		n := frameHead + int(binary.LittleEndian.Uint32(rest))
-		_, got, err := unwired(rest[:n])
+		_, got, err := decodeFrame(rest[:n])
 		if err != nil || !proto.Equal(got, m) {
 			t.Fatalf("message %d: %v, %v", i, got, err)
 		}
@@ -123,13 +123,13 @@ func TestManySmallEntriesStayWhole(t *testing.T) {
 		for i := range datas {
 			datas[i] = bytes.Repeat([]byte{byte(i)}, size)
 		}
-		m := appending(1, 2, 3, datas...)
+		m := appendMessage(1, 2, 3, datas...)
 		m.Context = datas[7]
 		m.Snapshot = &pb.Snapshot{Data: datas[8]}
-		if _, got, err := unwired(wired(t, b, "g", heartbeat(1, 2, 3))); err != nil || got.GetTerm() != 3 {
+		if _, got, err := decodeFrame(encodeFrame(t, b, "g", heartbeat(1, 2, 3))); err != nil || got.GetTerm() != 3 {
 			t.Fatal(got, err)
 		}
-		if _, got, err := unwired(wired(t, b, "g", m)); err != nil || !proto.Equal(got, m) {
+		if _, got, err := decodeFrame(encodeFrame(t, b, "g", m)); err != nil || !proto.Equal(got, m) {
 			t.Fatalf("entries of %d bytes: %v", size, err)
 		}
 	}
@@ -137,11 +137,11 @@ func TestManySmallEntriesStayWhole(t *testing.T) {
 
 func TestEveryFlippedBitIsFound(t *testing.T) {
 	b := newBuilder()
-	frame := wired(t, b, "group", appending(1, 2, 3, []byte("data"), bytes.Repeat([]byte("x"), 300)))
+	frame := encodeFrame(t, b, "group", appendMessage(1, 2, 3, []byte("data"), bytes.Repeat([]byte("x"), 300)))
 	for i := range len(frame) * 8 {
 		bad := bytes.Clone(frame)
 		bad[i/8] ^= 1 << (i % 8)
-		if _, _, err := unwired(bad); err == nil {
+		if _, _, err := decodeFrame(bad); err == nil {
 			t.Fatalf("flipping bit %d of byte %d was not detected", i%8, i/8)
 		}
 	}
@@ -150,8 +150,8 @@ func TestEveryFlippedBitIsFound(t *testing.T) {
 // Decoded entries alias the read buffer, and appending to one does not overwrite the next.
 func TestEntriesShareTheBuffer(t *testing.T) {
 	b := newBuilder()
-	frame := wired(t, b, "g", appending(1, 2, 3, []byte("one"), []byte("two")))
-	_, m, err := unwired(frame)
+	frame := encodeFrame(t, b, "g", appendMessage(1, 2, 3, []byte("one"), []byte("two")))
+	_, m, err := decodeFrame(frame)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -168,7 +168,7 @@ func TestEntriesShareTheBuffer(t *testing.T) {
 // The wire format must not change.
 func TestFrameIsPinned(t *testing.T) {
 	b := newBuilder()
-	m := appending(1, 2, 0x0a0b, []byte("data"))
+	m := appendMessage(1, 2, 0x0a0b, []byte("data"))
 	want := "\x6d\x00\x00\x00\x01\x01\x00\x00" + "\xff\xff\xff\xff" + "g" +
 		"\x7f\x00\x03\x00" + "\x02\x00\x00\x00\x00\x00\x00\x00" + "\x01\x00\x00\x00\x00\x00\x00\x00" +
 		"\x03\x00\x00\x00\x00\x00\x00\x00" + "\x02\x00\x00\x00\x00\x00\x00\x00" +
@@ -177,7 +177,7 @@ func TestFrameIsPinned(t *testing.T) {
 		"\x00\x00\x00\x00" + "\x00\x00\x00\x00" + "\x01\x00\x00\x00" +
 		"\x0f\x00\x00\x00\x04\x00\x00\x00" + "\x03\x00\x00\x00\x00\x00\x00\x00" + "\x0c\x0a\x00\x00\x00\x00\x00\x00" +
 		"data"
-	got := wired(t, b, "g", m)
+	got := encodeFrame(t, b, "g", m)
 	copy(got[8:12], "\xff\xff\xff\xff") // the checksum has its own tests
 	if string(got) != want {
 		t.Errorf("frame is\n%q, want\n%q", got, want)
@@ -188,7 +188,7 @@ func TestFrameIsPinned(t *testing.T) {
 func TestEncodingAllocatesNothing(t *testing.T) {
 	b := newBuilder()
 	data := make([]byte, 300_000)
-	m := appending(1, 2, 3, data, data[:10], data[:4000], nil)
+	m := appendMessage(1, 2, 3, data, data[:10], data[:4000], nil)
 	one := func() {
 		b.reserve(messageRoom("group", m))
 		_ = b.message("group", m, messageSize("group", m))
@@ -201,22 +201,22 @@ func TestEncodingAllocatesNothing(t *testing.T) {
 }
 
 // discardConn is a connection that discards all writes.
-type null struct{ net.Conn }
+type discardConn struct{ net.Conn }
 
-func (null) Write(b []byte) (int, error)      { return len(b), nil }
-func (null) SetWriteDeadline(time.Time) error { return nil }
+func (discardConn) Write(b []byte) (int, error)      { return len(b), nil }
+func (discardConn) SetWriteDeadline(time.Time) error { return nil }
 
 // Once the queue has grown, the path from Send to the socket write does not allocate.
 func TestSendingAllocatesNothing(t *testing.T) {
-	a := boot(t, options(1), defaults())
+	a := startNode(t, options(1), defaults())
 	p := &peer{t: a.Transport, id: 2, wake: make(chan struct{}, 1), groups: map[string]struct{}{},
 		raft: lane{maxBytes: QueueBytes, maxMessages: QueueMessages}}
 	a.peers.Store(&map[uint64]*peer{2: p})
 	defer a.peers.Store(&map[uint64]*peer{})
-	w := &writer{p: p, conn: null{}}
+	w := &writer{p: p, conn: discardConn{}}
 	w.b.reset()
 	data := make([]byte, 100_000)
-	ms := []*pb.Message{appending(1, 2, 3, data, data[:10]), heartbeat(1, 2, 3)}
+	ms := []*pb.Message{appendMessage(1, 2, 3, data, data[:10]), heartbeat(1, 2, 3)}
 	one := func() {
 		a.Send("group", ms)
 		if busy, err := w.work(); !busy || err != nil {
@@ -233,7 +233,7 @@ func FuzzDecode(f *testing.F) {
 	b := newBuilder()
 	for _, m := range everyKind(1, 2) {
 		if messageSize("", m) < 10_000 {
-			f.Add(wired(f, b, "", m)[frameHead:])
+			f.Add(encodeFrame(f, b, "", m)[frameHead:])
 		}
 	}
 	f.Fuzz(func(t *testing.T, in []byte) {
@@ -244,7 +244,7 @@ func FuzzDecode(f *testing.F) {
 		if len(m.Entries)*entryHead > len(in) {
 			t.Fatalf("%d entries of %d bytes", len(m.Entries), len(in))
 		}
-		_, again, err := unwired(wired(t, b, "g", m))
+		_, again, err := decodeFrame(encodeFrame(t, b, "g", m))
 		if err != nil || !proto.Equal(again, m) {
 			t.Fatalf("%v became %v, %v", m, again, err)
 		}
@@ -253,7 +253,7 @@ func FuzzDecode(f *testing.F) {
 
 func FuzzFrame(f *testing.F) {
 	b := newBuilder()
-	f.Add(wired(f, b, "group", heartbeat(1, 2, 3)))
+	f.Add(encodeFrame(f, b, "group", heartbeat(1, 2, 3)))
 	f.Add(appendPing(nil, kindPing, 7))
 	b.peerMessage("group", 3, []byte("body"))
 	b.endBuffer()

@@ -26,7 +26,7 @@ import (
 
 // fakePeer starts a listener that completes the handshake as node 2 and passes each connection to then. It returns the
 // listener's address.
-func mute(t testing.TB, then func(net.Conn)) string {
+func fakePeer(t testing.TB, then func(net.Conn)) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -65,7 +65,7 @@ func mute(t testing.TB, then func(net.Conn)) string {
 }
 
 // dialAs connects to n, completes the handshake as node id, and returns the connection.
-func knock(t testing.TB, n *node, id uint64) net.Conn {
+func dialAs(t testing.TB, n *node, id uint64) net.Conn {
 	t.Helper()
 	c, err := net.Dial("tcp", n.Addr())
 	if err != nil {
@@ -80,23 +80,23 @@ func knock(t testing.TB, n *node, id uint64) net.Conn {
 	return c
 }
 
-func TestPeerThatNeverReadsCostsABoundedQueue(t *testing.T) {
-	l := quick()
+func TestQueueForStalledPeerIsBounded(t *testing.T) {
+	l := shortTimeouts()
 	l.silence, l.queueBytes, l.queueMessages, l.peerMessageBytes = time.Hour, 8<<20, 100, 1<<20
-	a := boot(t, options(1), l)
-	a.SetPeers(map[uint64]string{2: mute(t, func(net.Conn) {})})
+	a := startNode(t, options(1), l)
+	a.SetPeers(map[uint64]string{2: fakePeer(t, func(net.Conn) {})})
 	testenv.Eventually(t, "connected", func() bool { return a.status(t, 2).Connected })
 	// The peer never reads and the connection never times out, so a Send that blocked would hang the test.
 	data := make([]byte, 1<<20)
 	for i := range uint64(200) {
-		a.Send("g", []*pb.Message{appending(1, 2, i, data)})
+		a.Send("g", []*pb.Message{appendMessage(1, 2, i, data)})
 		a.PeerMessage("g", 2, 0, data[:1000])
 		if q := a.status(t, 2).QueuedBytes; q > 9<<20 {
 			t.Fatalf("%d bytes are queued", q)
 		}
 	}
-	if a.told("g", 2) == 0 || a.status(t, 2).Dropped == 0 {
-		t.Errorf("reported as unreachable %d times, %+v", a.told("g", 2), a.status(t, 2))
+	if a.unreachableCount("g", 2) == 0 || a.status(t, 2).Dropped == 0 {
+		t.Errorf("reported as unreachable %d times, %+v", a.unreachableCount("g", 2), a.status(t, 2))
 	}
 	for a.PeerMessage("g", 2, 0, data[:100_000]) {
 	}
@@ -107,32 +107,32 @@ func TestPeerThatNeverReadsCostsABoundedQueue(t *testing.T) {
 	}
 }
 
-func TestPeerThatStopsReadingIsLeft(t *testing.T) {
+func TestStalledPeerIsDisconnected(t *testing.T) {
 	t.Parallel()
-	l := quick()
+	l := shortTimeouts()
 	l.silence = 700 * time.Millisecond
-	a := boot(t, options(1), l)
-	a.SetPeers(map[uint64]string{2: mute(t, func(net.Conn) {})})
+	a := startNode(t, options(1), l)
+	a.SetPeers(map[uint64]string{2: fakePeer(t, func(net.Conn) {})})
 	testenv.Eventually(t, "connected", func() bool { return a.status(t, 2).Connects > 0 })
-	a.Send("g", []*pb.Message{appending(1, 2, 1, make([]byte, 30<<20))})
-	testenv.Eventually(t, "left", func() bool { return a.told("g", 2) > 0 && a.status(t, 2).Connects > 1 })
+	a.Send("g", []*pb.Message{appendMessage(1, 2, 1, make([]byte, 30<<20))})
+	testenv.Eventually(t, "disconnected", func() bool { return a.unreachableCount("g", 2) > 0 && a.status(t, 2).Connects > 1 })
 	testenv.Eventually(t, "the timeout is logged", func() bool { return a.logged("connection ended") })
 }
 
 // freezableProxy forwards TCP connections until frozen is closed. From then on it forwards nothing, but leaves the
 // connections open.
-type hole struct {
+type freezableProxy struct {
 	l      net.Listener
 	frozen chan struct{}
 }
 
-func newHole(t testing.TB, to string) *hole {
+func newFreezableProxy(t testing.TB, to string) *freezableProxy {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := &hole{l: l, frozen: make(chan struct{})}
+	h := &freezableProxy{l: l, frozen: make(chan struct{})}
 	var wg sync.WaitGroup
 	end := make(chan struct{})
 	wg.Go(func() {
@@ -155,7 +155,7 @@ func newHole(t testing.TB, to string) *hole {
 	return h
 }
 
-func (h *hole) pass(from, to net.Conn) {
+func (h *freezableProxy) pass(from, to net.Conn) {
 	b := make([]byte, 64<<10)
 	for {
 		n, err := from.Read(b)
@@ -176,26 +176,26 @@ func (h *hole) pass(from, to net.Conn) {
 
 func TestHalfOpenPeerIsNoticedByBothSides(t *testing.T) {
 	t.Parallel()
-	l := quick()
+	l := shortTimeouts()
 	l.silence = 700 * time.Millisecond
-	a, b := boot(t, options(1), l), boot(t, options(2), l)
-	h := newHole(t, b.Addr())
+	a, b := startNode(t, options(1), l), startNode(t, options(2), l)
+	h := newFreezableProxy(t, b.Addr())
 	a.SetPeers(map[uint64]string{2: h.l.Addr().String()})
-	testenv.Eventually(t, "connected", func() bool { return a.status(t, 2).Connected && len(b.heardNodes()) == 1 })
+	testenv.Eventually(t, "connected", func() bool { return a.status(t, 2).Connected && len(b.inboundNodes()) == 1 })
 	a.Send("g", []*pb.Message{heartbeat(1, 2, 1)})
 	testenv.Eventually(t, "arrived", func() bool { return len(b.got("g")) == 1 })
 	close(h.frozen)
 	testenv.Eventually(t, "the dialer notices", func() bool { return a.logged("nothing received for 700ms") })
 	testenv.Eventually(t, "the acceptor notices", func() bool { return b.logged("nothing received for 700ms") })
-	if a.told("g", 2) == 0 {
+	if a.unreachableCount("g", 2) == 0 {
 		t.Error("the peer was not reported as unreachable")
 	}
 }
 
 // Pings keep an idle connection alive on both sides.
-func TestQuietConnectionLives(t *testing.T) {
+func TestIdleConnectionStaysOpen(t *testing.T) {
 	t.Parallel()
-	l := quick()
+	l := shortTimeouts()
 	l.ping, l.silence = 20*time.Millisecond, time.Second
 	nodes := cluster(t, l, 1, 2)
 	began := time.Now()
@@ -208,18 +208,18 @@ func TestQuietConnectionLives(t *testing.T) {
 }
 
 // A frame that takes longer than the silence timeout to arrive does not close its connection.
-func TestSlowFrameIsNoSilence(t *testing.T) {
+func TestSlowFrameDoesNotTimeOut(t *testing.T) {
 	t.Parallel()
-	l := quick()
+	l := shortTimeouts()
 	l.ping, l.silence = 20*time.Millisecond, time.Second
-	b := boot(t, options(2), l)
-	c := knock(t, b, 1)
+	b := startNode(t, options(2), l)
+	c := dialAs(t, b, 1)
 	pongs := make(chan int64, 1)
 	go func() {
 		n, _ := io.Copy(io.Discard, c)
 		pongs <- n
 	}()
-	frame := wired(t, newBuilder(), "g", appending(1, 2, 1, make([]byte, 100<<10)))
+	frame := encodeFrame(t, newBuilder(), "g", appendMessage(1, 2, 1, make([]byte, 100<<10)))
 	for began, step := time.Now(), len(frame)/150+1; len(frame) > 0; frame = frame[min(step, len(frame)):] {
 		if _, err := c.Write(frame[:min(step, len(frame))]); err != nil {
 			t.Fatalf("after %v: %v", time.Since(began), err)
@@ -240,15 +240,15 @@ func newBuilder() *builder {
 }
 
 // waitClosed waits until the other side has closed the connection.
-func ends(t *testing.T, c net.Conn) {
+func waitClosed(t *testing.T, c net.Conn) {
 	t.Helper()
 	if _, err := io.Copy(io.Discard, c); errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Error("the connection was not closed")
 	}
 }
 
-func TestGarbageEndsTheConnectionWithALine(t *testing.T) {
-	good := wired(t, newBuilder(), "g", heartbeat(1, 2, 1))
+func TestInvalidFrameClosesConnection(t *testing.T) {
+	good := encodeFrame(t, newBuilder(), "g", heartbeat(1, 2, 1))
 	change := func(i int, v byte) []byte { b := bytes.Clone(good); b[i] = v; return b }
 	peerMessage := newBuilder()
 	start := peerMessage.begin(kindPeerMessage, "g", 0)
@@ -263,18 +263,18 @@ func TestGarbageEndsTheConnectionWithALine(t *testing.T) {
 		"reserved":          {change(6, 1), "0x1 in a reserved field, expected 0"},
 		"checksum":          {change(40, 77), "checksum mismatch"},
 		"pong":              {appendPing(nil, kindPong, 1), "unexpected pong from the dialer"},
-		"wrong destination": {wired(t, newBuilder(), "g", heartbeat(1, 7, 1)), "raft message is addressed to node 7, this is node 2"},
-		"unknown type": {wired(t, newBuilder(), "g", &pb.Message{Type: pb.MessageType(99).Enum(), To: new(uint64(2))}),
+		"wrong destination": {encodeFrame(t, newBuilder(), "g", heartbeat(1, 7, 1)), "raft message is addressed to node 7, this is node 2"},
+		"unknown type": {encodeFrame(t, newBuilder(), "g", &pb.Message{Type: pb.MessageType(99).Enum(), To: new(uint64(2))}),
 			"invalid raft message: type 99"},
 		"no kind": {peerMessage.head, "empty peer message"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := boot(t, options(2), quick())
-			conn := knock(t, b, 1)
+			b := startNode(t, options(2), shortTimeouts())
+			conn := dialAs(t, b, 1)
 			if _, err := conn.Write(append(bytes.Clone(good), c.bytes...)); err != nil {
 				t.Fatal(err)
 			}
-			ends(t, conn)
+			waitClosed(t, conn)
 			testenv.Eventually(t, c.logged, func() bool { return b.logged(c.logged) })
 			if len(b.got("g")) != 1 || b.Counts().Malformed != 1 || b.Counts().Reading != 0 {
 				t.Errorf("%d messages arrived, %+v", len(b.got("g")), b.Counts())
@@ -283,8 +283,8 @@ func TestGarbageEndsTheConnectionWithALine(t *testing.T) {
 	}
 }
 
-func TestGarbageInPlaceOfAHandshakeIsRefused(t *testing.T) {
-	l := quick()
+func TestInvalidHandshakeIsRejected(t *testing.T) {
+	l := shortTimeouts()
 	l.handshake = 200 * time.Millisecond
 	for name, c := range map[string]struct{ bytes, logged string }{
 		"HTTP": {"GET / HTTP/1.1\r\nHost: a-broker-of-contrail.example.com:10911\r\nAccept: */*\r\n\r\n",
@@ -297,7 +297,7 @@ func TestGarbageInPlaceOfAHandshakeIsRefused(t *testing.T) {
 			"peer has a different cluster key"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := boot(t, options(2), l)
+			b := startNode(t, options(2), l)
 			conn, err := net.Dial("tcp", b.Addr())
 			if err != nil {
 				t.Fatal(err)
@@ -307,7 +307,7 @@ func TestGarbageInPlaceOfAHandshakeIsRefused(t *testing.T) {
 			if _, err := conn.Write([]byte(c.bytes)); err != nil {
 				t.Fatal(err)
 			}
-			ends(t, conn)
+			waitClosed(t, conn)
 			testenv.Eventually(t, c.logged, func() bool { return b.logged(c.logged) })
 			if n := b.Counts(); n.Accepted != 0 || n.Rejected != 1 {
 				t.Errorf("%+v", n)
@@ -325,48 +325,48 @@ func helloOf(t *testing.T, f func(*hello)) string {
 }
 
 // The dialer closes the connection if an authenticated acceptor sends anything but valid pongs.
-func TestDiallerLeavesAnAcceptorThatSendsGarbage(t *testing.T) {
+func TestDialerRejectsInvalidFrames(t *testing.T) {
 	for name, c := range map[string]struct {
 		bytes  []byte
 		logged string
 	}{
 		"ping": {appendPing(nil, kindPing, 1), "got frame of kind 3 with 8 bytes, expected kind 4"},
-		"long": {wired(t, newBuilder(), "g", heartbeat(2, 1, 1)), "got frame of kind 1"},
+		"long": {encodeFrame(t, newBuilder(), "g", heartbeat(2, 1, 1)), "got frame of kind 1"},
 		"flip": {append(appendPing(nil, kindPong, 1)[:19], 1), "checksum mismatch"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a := boot(t, options(1), quick())
-			a.SetPeers(map[uint64]string{2: mute(t, func(conn net.Conn) { _, _ = conn.Write(c.bytes) })})
+			a := startNode(t, options(1), shortTimeouts())
+			a.SetPeers(map[uint64]string{2: fakePeer(t, func(conn net.Conn) { _, _ = conn.Write(c.bytes) })})
 			testenv.Eventually(t, c.logged, func() bool { return a.logged(c.logged) })
 		})
 	}
 }
 
 func TestConnectionsAreBounded(t *testing.T) {
-	l := quick()
+	l := shortTimeouts()
 	l.conns = 2
-	b := boot(t, options(2), l)
-	knock(t, b, 1)
-	knock(t, b, 3)
+	b := startNode(t, options(2), l)
+	dialAs(t, b, 1)
+	dialAs(t, b, 3)
 	c, err := net.Dial("tcp", b.Addr())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer c.Close()
 	_ = c.SetDeadline(time.Now().Add(20 * time.Second))
-	ends(t, c)
+	waitClosed(t, c)
 	testenv.Eventually(t, "logged", func() bool { return b.logged("too many") && b.logged("limit=2") })
 }
 
 func TestFramesBeingReadAreBounded(t *testing.T) {
-	l := quick()
+	l := shortTimeouts()
 	l.reading = 10_000
-	b := boot(t, options(2), l)
-	c := knock(t, b, 1)
-	if _, err := c.Write(wired(t, newBuilder(), "g", appending(1, 2, 1, make([]byte, 11_000)))); err != nil {
+	b := startNode(t, options(2), l)
+	c := dialAs(t, b, 1)
+	if _, err := c.Write(encodeFrame(t, newBuilder(), "g", appendMessage(1, 2, 1, make([]byte, 11_000)))); err != nil {
 		t.Fatal(err)
 	}
-	ends(t, c)
+	waitClosed(t, c)
 	testenv.Eventually(t, "logged", func() bool { return b.logged("the limit is 10000") })
 	if n := b.Counts().Reading; n != 0 {
 		t.Errorf("%d bytes are still reserved", n)
@@ -375,32 +375,32 @@ func TestFramesBeingReadAreBounded(t *testing.T) {
 
 // If a node dials again before its old connection is found to be dead, the new connection replaces the old one.
 func TestNewConnectionReplacesTheOldOne(t *testing.T) {
-	b := boot(t, options(2), quick())
-	first := knock(t, b, 1)
-	second := knock(t, b, 1)
-	ends(t, first)
-	if _, err := second.Write(wired(t, newBuilder(), "g", heartbeat(1, 2, 1))); err != nil {
+	b := startNode(t, options(2), shortTimeouts())
+	first := dialAs(t, b, 1)
+	second := dialAs(t, b, 1)
+	waitClosed(t, first)
+	if _, err := second.Write(encodeFrame(t, newBuilder(), "g", heartbeat(1, 2, 1))); err != nil {
 		t.Fatal(err)
 	}
 	testenv.Eventually(t, "arrived", func() bool { return len(b.got("g")) == 1 })
 }
 
 func TestTooLargeMessagesAreDropped(t *testing.T) {
-	nodes := cluster(t, quick(), 1, 2)
-	nodes[0].Send("g", []*pb.Message{appending(1, 2, 1, make([]byte, FrameMax))})
-	if nodes[0].told("g", 2) != 1 || !nodes[0].logged("limit=67108864") {
+	nodes := cluster(t, shortTimeouts(), 1, 2)
+	nodes[0].Send("g", []*pb.Message{appendMessage(1, 2, 1, make([]byte, FrameMax))})
+	if nodes[0].unreachableCount("g", 2) != 1 || !nodes[0].logged("limit=67108864") {
 		t.Error("the dropped message was not reported or not logged")
 	}
 	if nodes[0].PeerMessage(strings.Repeat("g", 256), 2, 0, nil) {
 		t.Error("a group name of 256 bytes was accepted")
 	}
-	nodes[0].Send("g", []*pb.Message{appending(1, 2, 1, make([]byte, FrameMax-1000))})
+	nodes[0].Send("g", []*pb.Message{appendMessage(1, 2, 1, make([]byte, FrameMax-1000))})
 	testenv.Eventually(t, "the largest allowed message arrives", func() bool { return len(nodes[1].got("g")) == 1 })
 }
 
 // Raft messages overtake queued peer messages.
-func TestRaftMessagesPassPeerMessages(t *testing.T) {
-	a := boot(t, options(1), quick())
+func TestRaftMessagesOvertakePeerMessages(t *testing.T) {
+	a := startNode(t, options(1), shortTimeouts())
 	p := &peer{t: a.Transport, id: 2, wake: make(chan struct{}, 1), groups: map[string]struct{}{},
 		raft: lane{maxBytes: 1000, maxMessages: 10}, peerMessages: lane{maxBytes: 1 << 20, maxMessages: 10}}
 	for range 3 {
@@ -459,7 +459,7 @@ func TestLaneIsAQueue(t *testing.T) {
 func TestNoGoroutineIsLeft(t *testing.T) {
 	defer goleak.VerifyNone(t, goleak.IgnoreCurrent())
 	t.Run("cluster", func(t *testing.T) {
-		nodes := cluster(t, quick(), 1, 2, 3)
+		nodes := cluster(t, shortTimeouts(), 1, 2, 3)
 		nodes[0].Send("g", everyKind(1, 2))
 		nodes[2].SetPeers(map[uint64]string{9: refusingAddr(t)})
 	})
@@ -470,14 +470,14 @@ func TestOverTLS(t *testing.T) {
 	config := certificate(t)
 	oa, ob := options(1), options(2)
 	oa.TLS, ob.TLS = config, config
-	a, b := boot(t, oa, quick()), boot(t, ob, quick())
+	a, b := startNode(t, oa, shortTimeouts()), startNode(t, ob, shortTimeouts())
 	a.SetPeers(map[uint64]string{2: b.Addr()})
 	testenv.Eventually(t, "connected", func() bool { return a.status(t, 2).Connected })
 	want := everyKind(1, 2)
 	a.Send("g", want)
 	testenv.Eventually(t, "arrived", func() bool { return len(b.got("g")) == len(want) })
 	equal(t, b.got("g"), want)
-	plain := boot(t, options(3), quick())
+	plain := startNode(t, options(3), shortTimeouts())
 	plain.SetPeers(map[uint64]string{2: b.Addr()})
 	testenv.Eventually(t, "refused", func() bool { return plain.status(t, 2).LastError != "" })
 }
@@ -488,7 +488,7 @@ func TestProofsAreBoundToTheSession(t *testing.T) {
 	config := certificate(t)
 	ob := options(2)
 	ob.TLS = config
-	b := boot(t, ob, quick())
+	b := startNode(t, ob, shortTimeouts())
 	l, err := tls.Listen("tcp", "127.0.0.1:0", config)
 	if err != nil {
 		t.Fatal(err)
@@ -512,7 +512,7 @@ func TestProofsAreBoundToTheSession(t *testing.T) {
 	})
 	oa := options(1)
 	oa.TLS = config
-	a := boot(t, oa, quick())
+	a := startNode(t, oa, shortTimeouts())
 	a.SetPeers(map[uint64]string{2: l.Addr().String()})
 	testenv.Eventually(t, "refused", func() bool { return strings.Contains(a.status(t, 2).LastError, "different cluster key") })
 	_ = a.Close()

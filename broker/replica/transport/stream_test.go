@@ -14,7 +14,7 @@ import (
 )
 
 // withEcho returns o with a stream handler that echoes its input.
-func echoing(o Options) Options {
+func withEcho(o Options) Options {
 	o.Stream = func(_ uint64, c net.Conn) {
 		if _, err := io.Copy(c, c); err == nil {
 			_ = c.(interface{ CloseWrite() error }).CloseWrite()
@@ -25,24 +25,24 @@ func echoing(o Options) Options {
 
 func pair(t *testing.T, l limits, change func(*Options)) (from, to *node) {
 	t.Helper()
-	one, two := options(1), echoing(options(2))
+	one, two := options(1), withEcho(options(2))
 	if change != nil {
 		change(&one)
 		change(&two)
 	}
-	from, to = boot(t, one, l), boot(t, two, l)
+	from, to = startNode(t, one, l), startNode(t, two, l)
 	from.SetPeers(map[uint64]string{2: to.Addr()})
 	to.SetPeers(map[uint64]string{1: from.Addr()})
 	return from, to
 }
 
-func stopwatch(t *testing.T) context.Context {
+func timeoutContext(t *testing.T) context.Context {
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	t.Cleanup(cancel)
 	return ctx
 }
 
-func echoes(t *testing.T, c net.Conn, bytes int64) {
+func checkEcho(t *testing.T, c net.Conn, bytes int64) {
 	t.Helper()
 	sent, got := sha256.New(), sha256.New()
 	go func() {
@@ -55,50 +55,50 @@ func echoes(t *testing.T, c net.Conn, bytes int64) {
 	}
 }
 
-func TestAStreamCarriesBytesBothWays(t *testing.T) {
-	from, to := pair(t, quick(), nil)
-	c, err := from.Dial(stopwatch(t), 2)
+func TestStreamIsBidirectional(t *testing.T) {
+	from, to := pair(t, shortTimeouts(), nil)
+	c, err := from.Dial(timeoutContext(t), 2)
 	if err != nil {
 		t.Fatal(err)
 	}
-	echoes(t, c, 5<<20)
+	checkEcho(t, c, 5<<20)
 	if err := c.Close(); err != nil {
 		t.Error(err)
 	}
 	testenv.Eventually(t, "the stream is no longer counted", func() bool { return from.Counts().Streams+to.Counts().Streams == 0 })
 }
 
-func TestAStreamOverTLS(t *testing.T) {
+func TestStreamOverTLS(t *testing.T) {
 	config := certificate(t)
-	from, _ := pair(t, quick(), func(o *Options) { o.TLS = config })
-	c, err := from.Dial(stopwatch(t), 2)
+	from, _ := pair(t, shortTimeouts(), func(o *Options) { o.TLS = config })
+	c, err := from.Dial(timeoutContext(t), 2)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	echoes(t, c, 1<<20)
+	checkEcho(t, c, 1<<20)
 }
 
 // Streams are limited per node, and do not count toward the limit on raft connections.
 func TestStreamsAreBounded(t *testing.T) {
-	l := quick()
+	l := shortTimeouts()
 	l.streams, l.conns = 4, 4
 	from, to := pair(t, l, nil)
 	testenv.Eventually(t, "the raft connections are up",
 		func() bool { return from.status(t, 2).Connected && to.status(t, 1).Connected })
 	var all []net.Conn
 	for range l.streams {
-		c, err := from.Dial(stopwatch(t), 2)
+		c, err := from.Dial(timeoutContext(t), 2)
 		if err != nil {
 			t.Fatal(err)
 		}
 		all = append(all, c)
 	}
-	if _, err := from.Dial(stopwatch(t), 2); err == nil || !strings.Contains(err.Error(), "limit is 4") {
+	if _, err := from.Dial(timeoutContext(t), 2); err == nil || !strings.Contains(err.Error(), "limit is 4") {
 		t.Errorf("a fifth stream: %v", err)
 	}
 	from.limits.streams = 10 // the accepting side enforces its own limit
-	if _, err := from.Dial(stopwatch(t), 2); err == nil || !strings.Contains(err.Error(), "too many streams") {
+	if _, err := from.Dial(timeoutContext(t), 2); err == nil || !strings.Contains(err.Error(), "too many streams") {
 		t.Errorf("a fifth stream: %v", err)
 	}
 	if s := to.status(t, 1); !s.Connected || !from.status(t, 2).Inbound {
@@ -108,7 +108,7 @@ func TestStreamsAreBounded(t *testing.T) {
 		c.Close()
 	}
 	testenv.Eventually(t, "a new stream is accepted", func() bool {
-		c, err := from.Dial(stopwatch(t), 2)
+		c, err := from.Dial(timeoutContext(t), 2)
 		if err == nil {
 			c.Close()
 		}
@@ -116,19 +116,19 @@ func TestStreamsAreBounded(t *testing.T) {
 	})
 }
 
-func TestStreamsThatCannotBe(t *testing.T) {
-	from, to := pair(t, quick(), nil)
-	if _, err := to.Dial(stopwatch(t), 1); err == nil || !strings.Contains(err.Error(), "streams are not supported") {
+func TestDialErrors(t *testing.T) {
+	from, to := pair(t, shortTimeouts(), nil)
+	if _, err := to.Dial(timeoutContext(t), 1); err == nil || !strings.Contains(err.Error(), "streams are not supported") {
 		t.Errorf("to a node without a stream handler: %v", err)
 	}
-	if _, err := from.Dial(stopwatch(t), 9); err == nil || !strings.Contains(err.Error(), "not a peer") {
+	if _, err := from.Dial(timeoutContext(t), 9); err == nil || !strings.Contains(err.Error(), "not a peer") {
 		t.Errorf("to an unknown node: %v", err)
 	}
 	other := options(3)
 	other.Key = []byte("wrong")
-	stranger := boot(t, other, quick())
+	stranger := startNode(t, other, shortTimeouts())
 	stranger.SetPeers(map[uint64]string{2: to.Addr()})
-	if _, err := stranger.Dial(stopwatch(t), 2); err == nil || !strings.Contains(err.Error(), "cluster key") {
+	if _, err := stranger.Dial(timeoutContext(t), 2); err == nil || !strings.Contains(err.Error(), "cluster key") {
 		t.Errorf("with another key: %v", err)
 	}
 	l, err := net.Listen("tcp", "127.0.0.1:0") // accepts the connection but never responds
@@ -144,12 +144,12 @@ func TestStreamsThatCannotBe(t *testing.T) {
 	}
 }
 
-func TestAnIdleStreamEnds(t *testing.T) {
+func TestIdleStreamTimesOut(t *testing.T) {
 	t.Parallel()
-	l := quick()
+	l := shortTimeouts()
 	l.idle = time.Second
 	from, to := pair(t, l, nil)
-	c, err := from.Dial(stopwatch(t), 2)
+	c, err := from.Dial(timeoutContext(t), 2)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -171,8 +171,8 @@ func TestAnIdleStreamEnds(t *testing.T) {
 
 // Closing a node ends its streams, at both ends.
 func TestStreamsEndWithTheNode(t *testing.T) {
-	from, to := pair(t, quick(), nil)
-	c, err := from.Dial(stopwatch(t), 2)
+	from, to := pair(t, shortTimeouts(), nil)
+	c, err := from.Dial(timeoutContext(t), 2)
 	if err != nil {
 		t.Fatal(err)
 	}

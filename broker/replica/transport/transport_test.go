@@ -43,7 +43,7 @@ func (n *node) Enabled(context.Context, slog.Level) bool { return true }
 func (n *node) WithAttrs([]slog.Attr) slog.Handler       { return n }
 func (n *node) WithGroup(string) slog.Handler            { return n }
 
-func quick() limits {
+func shortTimeouts() limits {
 	l := defaults()
 	l.ping, l.silence, l.backoffMin, l.backoffMax = 50*time.Millisecond, 2*time.Second, 10*time.Millisecond,
 		50*time.Millisecond
@@ -54,7 +54,7 @@ func options(id uint64) Options {
 	return Options{Cluster: "test", Node: id, Incarnation: 100 + id, Listen: "127.0.0.1:0", Key: []byte("secret")}
 }
 
-func boot(t testing.TB, o Options, l limits) *node {
+func startNode(t testing.TB, o Options, l limits) *node {
 	t.Helper()
 	n := &node{messages: map[string][]*pb.Message{}, unreachable: map[string]int{}}
 	o.Log = slog.New(n)
@@ -88,7 +88,7 @@ func (n *node) got(group string) []*pb.Message {
 	return n.messages[group]
 }
 
-func (n *node) told(group string, to uint64) int {
+func (n *node) unreachableCount(group string, to uint64) int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.unreachable[fmt.Sprint(group, " ", to)]
@@ -124,7 +124,7 @@ func cluster(t testing.TB, l limits, ids ...uint64) []*node {
 	var nodes []*node
 	addrs := map[uint64]string{}
 	for _, id := range ids {
-		n := boot(t, options(id), l)
+		n := startNode(t, options(id), l)
 		nodes, addrs[id] = append(nodes, n), n.Addr()
 	}
 	for _, n := range nodes {
@@ -147,7 +147,7 @@ func heartbeat(from, to, term uint64) *pb.Message {
 	return &pb.Message{Type: pb.MsgHeartbeat.Enum(), From: new(from), To: new(to), Term: new(term)}
 }
 
-func appending(from, to, index uint64, datas ...[]byte) *pb.Message {
+func appendMessage(from, to, index uint64, datas ...[]byte) *pb.Message {
 	m := &pb.Message{Type: pb.MsgApp.Enum(), From: new(from), To: new(to), Term: new(uint64(3)),
 		LogTerm: new(uint64(2)),
 		Index:   new(index), Commit: new(index)}
@@ -168,8 +168,8 @@ func everyKind(from, to uint64) []*pb.Message {
 	}
 	big := bytes.Repeat([]byte("0123456789abcdef"), 200_000)
 	return append(ms,
-		appending(from, to, 10, big, nil, []byte{}, []byte("small"), big[:700], big[5:]),
-		appending(from, to, 20),
+		appendMessage(from, to, 10, big, nil, []byte{}, []byte("small"), big[:700], big[5:]),
+		appendMessage(from, to, 20),
 		&pb.Message{To: new(to)},
 		&pb.Message{To: new(to), Entries: []*pb.Entry{{}, {Type: pb.EntryConfChangeV2.Enum()}}},
 		&pb.Message{Type: pb.MsgSnap.Enum(), From: new(from), To: new(to), Term: new(uint64(7)),
@@ -193,7 +193,7 @@ func equal(t *testing.T, got, want []*pb.Message) {
 }
 
 func TestMessagesOfAllTypesArriveInOrderPerGroup(t *testing.T) {
-	nodes := cluster(t, quick(), 1, 2, 3)
+	nodes := cluster(t, shortTimeouts(), 1, 2, 3)
 	want := map[string][]*pb.Message{}
 	for i, from := range nodes {
 		for j, to := range nodes {
@@ -227,13 +227,13 @@ func TestMessagesOfAllTypesArriveInOrderPerGroup(t *testing.T) {
 }
 
 func TestManyGroupsKeepTheirOrder(t *testing.T) {
-	nodes := cluster(t, quick(), 1, 2)
+	nodes := cluster(t, shortTimeouts(), 1, 2)
 	const each = 500
 	var wg sync.WaitGroup
 	for g := range 4 {
 		wg.Go(func() {
 			for i := range uint64(each) {
-				nodes[0].Send(fmt.Sprint("g", g), []*pb.Message{appending(1, 2, i, make([]byte, i), nil)})
+				nodes[0].Send(fmt.Sprint("g", g), []*pb.Message{appendMessage(1, 2, i, make([]byte, i), nil)})
 			}
 		})
 	}
@@ -259,13 +259,13 @@ func TestManyGroupsKeepTheirOrder(t *testing.T) {
 
 // Send writes a short message directly if nothing else is queued. If the socket takes only part of it, the writer
 // goroutine sends the rest before any later message.
-func TestWhatASocketDoesNotTakeFollows(t *testing.T) {
-	nodes := cluster(t, quick(), 1, 2)
+func TestPartialDirectWriteKeepsOrder(t *testing.T) {
+	nodes := cluster(t, shortTimeouts(), 1, 2)
 	const count = 400
 	nodes[1].mu.Lock() // blocks the receiver's callback, so that it stops reading
 	for i := range uint64(count) {
 		data := bytes.Repeat([]byte{byte(i)}, maxDirect-1000+int(i))
-		nodes[0].Send("g", []*pb.Message{appending(1, 2, i, data)})
+		nodes[0].Send("g", []*pb.Message{appendMessage(1, 2, i, data)})
 		if i%7 == 0 {
 			// Let the queue drain, so that the next message is written directly while the socket has space.
 			time.Sleep(time.Millisecond)
@@ -282,12 +282,12 @@ func TestWhatASocketDoesNotTakeFollows(t *testing.T) {
 }
 
 func TestRoundTripIsMeasured(t *testing.T) {
-	nodes := cluster(t, quick(), 1, 2)
+	nodes := cluster(t, shortTimeouts(), 1, 2)
 	testenv.Eventually(t, "a pong", func() bool { return nodes[0].status(t, 2).RoundTrip > 0 })
 }
 
-func TestWhatIsForNobodyIsCounted(t *testing.T) {
-	n := boot(t, options(1), quick())
+func TestMessagesForUnknownPeersAreCounted(t *testing.T) {
+	n := startNode(t, options(1), shortTimeouts())
 	n.SetPeers(map[uint64]string{1: n.Addr()})
 	n.Send("g", []*pb.Message{heartbeat(1, 1, 1), heartbeat(1, 9, 1), {}})
 	if n.PeerMessage("g", 1, 0, nil) || n.PeerMessage("g", 9, 0, nil) {
@@ -302,15 +302,15 @@ func TestWhatIsForNobodyIsCounted(t *testing.T) {
 }
 
 func TestPeerMayRestartOnItsAddress(t *testing.T) {
-	nodes := cluster(t, quick(), 1, 2)
+	nodes := cluster(t, shortTimeouts(), 1, 2)
 	addr := nodes[1].Addr()
 	nodes[0].Send("g", []*pb.Message{heartbeat(1, 2, 1)})
 	testenv.Eventually(t, "arrived", func() bool { return len(nodes[1].got("g")) == 1 })
 	_ = nodes[1].Close()
-	testenv.Eventually(t, "told", func() bool { return nodes[0].told("g", 2) > 0 })
+	testenv.Eventually(t, "reported as unreachable", func() bool { return nodes[0].unreachableCount("g", 2) > 0 })
 	o := options(2)
 	o.Listen = addr
-	again := boot(t, o, quick())
+	again := startNode(t, o, shortTimeouts())
 	testenv.Eventually(t, "connected again", func() bool { return nodes[0].status(t, 2).Connected })
 	testenv.Eventually(t, "arrived", func() bool {
 		nodes[0].Send("g", []*pb.Message{heartbeat(1, 2, 2)})
@@ -322,46 +322,46 @@ func TestPeerMayRestartOnItsAddress(t *testing.T) {
 }
 
 func TestPeerIsFoundAtItsNewAddressAtOnce(t *testing.T) {
-	l := quick()
+	l := shortTimeouts()
 	l.backoffMin, l.backoffMax = time.Hour, time.Hour
-	a, b := boot(t, options(1), l), boot(t, options(2), l)
+	a, b := startNode(t, options(1), l), startNode(t, options(2), l)
 	a.SetPeers(map[uint64]string{2: refusingAddr(t)})
 	testenv.Eventually(t, "refused", func() bool { return a.status(t, 2).LastError != "" })
 	a.SetPeers(map[uint64]string{2: b.Addr()})
 	testenv.Eventually(t, "connected", func() bool { return a.status(t, 2).Connected })
 	o := options(2)
-	c := boot(t, o, l)
+	c := startNode(t, o, l)
 	a.SetPeers(map[uint64]string{2: c.Addr()})
 	testenv.Eventually(t, "connected elsewhere", func() bool { p := a.status(t, 2); return p.Connected && p.Connects == 2 })
 	if p := a.status(t, 2); p.LastError != errMoved.Error() {
 		t.Errorf("%+v", p)
 	}
 	c.SetPeers(map[uint64]string{1: a.Addr()})
-	testenv.Eventually(t, "connected back", func() bool { return len(a.heardNodes()) == 1 })
+	testenv.Eventually(t, "connected back", func() bool { return len(a.inboundNodes()) == 1 })
 	a.SetPeers(nil)
 	testenv.Eventually(t, "the removed peer is disconnected", func() bool { return c.status(t, 1).LastError != "" })
-	testenv.Eventually(t, "left", func() bool { return len(a.Peers()) == 0 && len(c.heardNodes()) == 0 })
+	testenv.Eventually(t, "disconnected", func() bool { return len(a.Peers()) == 0 && len(c.inboundNodes()) == 0 })
 }
 
 // When a restarted peer connects, the node dials it back immediately instead of waiting for its backoff.
-func TestPeerThatDialsIsDialledBackAtOnce(t *testing.T) {
+func TestInboundConnectionSkipsBackoff(t *testing.T) {
 	free, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	l, o := quick(), options(2)
+	l, o := shortTimeouts(), options(2)
 	o.Listen = free.Addr().String()
 	free.Close()
 	l.backoffMin, l.backoffMax = time.Hour, time.Hour
-	a := boot(t, options(1), l)
+	a := startNode(t, options(1), l)
 	a.SetPeers(map[uint64]string{2: o.Listen})
 	testenv.Eventually(t, "refused", func() bool { return a.status(t, 2).LastError != "" })
-	b := boot(t, o, l)
+	b := startNode(t, o, l)
 	b.SetPeers(map[uint64]string{1: a.Addr()})
 	testenv.Eventually(t, "connected", func() bool { return a.status(t, 2).Connected })
 }
 
-func (n *node) heardNodes() (ids []uint64) {
+func (n *node) inboundNodes() (ids []uint64) {
 	n.Transport.mu.Lock()
 	defer n.Transport.mu.Unlock()
 	for id := range n.inbounds {
@@ -372,16 +372,16 @@ func (n *node) heardNodes() (ids []uint64) {
 
 // Messages that were queued for a failed connection are dropped, not sent on the next one.
 func TestQueueEndsWithItsConnection(t *testing.T) {
-	l := quick()
+	l := shortTimeouts()
 	l.backoffMin, l.backoffMax = 300*time.Millisecond, 300*time.Millisecond
-	a := boot(t, options(1), l)
+	a := startNode(t, options(1), l)
 	a.SetPeers(map[uint64]string{2: refusingAddr(t)})
 	testenv.Eventually(t, "refused", func() bool { return a.status(t, 2).LastError != "" })
 	a.Send("g", []*pb.Message{heartbeat(1, 2, 1)})
 	if !a.PeerMessage("other", 2, 1, nil) {
 		t.Error("peer message dropped")
 	}
-	testenv.Eventually(t, "told", func() bool { return a.told("g", 2) > 0 && a.told("other", 2) > 0 })
+	testenv.Eventually(t, "reported as unreachable", func() bool { return a.unreachableCount("g", 2) > 0 && a.unreachableCount("other", 2) > 0 })
 	if p := a.status(t, 2); p.QueuedBytes != 0 || p.Dropped != 2 {
 		t.Errorf("%+v", p)
 	}
@@ -412,19 +412,19 @@ func TestKeyIsNeededBeyondLoopback(t *testing.T) {
 
 // rejectedPair starts two nodes with options modified by fa and fb, and waits until the first has failed to connect to
 // the second.
-func refusedPair(t *testing.T, l limits, fa, fb func(*Options)) (a, b *node) {
+func rejectedPair(t *testing.T, l limits, fa, fb func(*Options)) (a, b *node) {
 	t.Helper()
 	oa, ob := options(1), options(2)
 	fa(&oa)
 	fb(&ob)
-	a, b = boot(t, oa, l), boot(t, ob, l)
+	a, b = startNode(t, oa, l), startNode(t, ob, l)
 	a.SetPeers(map[uint64]string{2: b.Addr()})
 	a.Send("g", []*pb.Message{heartbeat(1, 2, 1)})
-	testenv.Eventually(t, "refused", func() bool { return a.status(t, 2).LastError != "" && a.told("g", 2) > 0 })
+	testenv.Eventually(t, "refused", func() bool { return a.status(t, 2).LastError != "" && a.unreachableCount("g", 2) > 0 })
 	return a, b
 }
 
-func TestStrangersAreRefusedAndTheReasonIsNamed(t *testing.T) {
+func TestHandshakeRejectionsAreLogged(t *testing.T) {
 	nothing := func(*Options) {}
 	vet := func(o *Options) {
 		o.Vet = func(node, incarnation uint64) error {
@@ -432,9 +432,9 @@ func TestStrangersAreRefusedAndTheReasonIsNamed(t *testing.T) {
 		}
 	}
 	for name, c := range map[string]struct {
-		a, b           func(*Options)
-		logged, inside string // expected in the rejecting node's log, and in the dialer's LastError
-		dialler        bool   // the dialer is the one that rejects
+		a, b              func(*Options)
+		logged, lastError string // expected in the rejecting node's log, and in the dialer's LastError
+		dialerRejects     bool   // the dialer is the one that rejects
 	}{
 		"key": {nothing, func(o *Options) { o.Key = []byte("other") }, "peer has a different cluster key",
 			"different cluster key", true},
@@ -445,21 +445,21 @@ func TestStrangersAreRefusedAndTheReasonIsNamed(t *testing.T) {
 		"node": {nothing, func(o *Options) { o.Node = 3 }, "peer expects node 2, this is node 3", "node ID mismatch",
 			false},
 		"acceptor":   {nothing, vet, "node 1 was wiped: incarnation 101", "not accepted", false},
-		"dialler":    {vet, nothing, "node 2 was wiped: incarnation 102", "node 2 was wiped", true},
+		"dialer":     {vet, nothing, "node 2 was wiped: incarnation 102", "node 2 was wiped", true},
 		"both wiped": {vet, vet, "was wiped", "was wiped", true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a, b := refusedPair(t, quick(), c.a, c.b)
-			who := b
-			if c.dialler {
-				who = a
+			a, b := rejectedPair(t, shortTimeouts(), c.a, c.b)
+			rejecter := b
+			if c.dialerRejects {
+				rejecter = a
 			}
-			testenv.Eventually(t, c.logged, func() bool { return who.logged(c.logged) })
-			if p := a.status(t, 2); !strings.Contains(p.LastError, c.inside) || p.Connected {
+			testenv.Eventually(t, c.logged, func() bool { return rejecter.logged(c.logged) })
+			if p := a.status(t, 2); !strings.Contains(p.LastError, c.lastError) || p.Connected {
 				t.Errorf("status is %+v", p)
 			}
 			testenv.Eventually(t, "tried again", func() bool { return b.Counts().Rejected >= 3 })
-			if n := who.count(c.logged); n != 1 {
+			if n := rejecter.count(c.logged); n != 1 {
 				t.Errorf("logged %d times", n)
 			}
 			if b.Counts().Accepted != 0 || len(b.got("g")) != 0 {
@@ -505,15 +505,15 @@ func TestProofCoversTheHello(t *testing.T) {
 
 var errTest = errors.New("test")
 
-var _ net.Listener = (*failing)(nil)
+var _ net.Listener = (*flakyListener)(nil)
 
 // flakyListener is a listener whose first Accept fails.
-type failing struct {
+type flakyListener struct {
 	net.Listener
 	once sync.Once
 }
 
-func (f *failing) Accept() (net.Conn, error) {
+func (f *flakyListener) Accept() (net.Conn, error) {
 	var err error
 	f.once.Do(func() { err = errTest })
 	if err != nil {
@@ -522,14 +522,14 @@ func (f *failing) Accept() (net.Conn, error) {
 	return f.Listener.Accept()
 }
 
-func TestAcceptingGoesOnAfterAnError(t *testing.T) {
+func TestAcceptContinuesAfterError(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	o := options(2)
-	o.Listener = &failing{Listener: l}
-	a, b := boot(t, options(1), quick()), boot(t, o, quick())
+	o.Listener = &flakyListener{Listener: l}
+	a, b := startNode(t, options(1), shortTimeouts()), startNode(t, o, shortTimeouts())
 	a.SetPeers(map[uint64]string{2: b.Addr()})
 	testenv.Eventually(t, "connected", func() bool { return a.status(t, 2).Connected })
 	if !b.logged("accept failed err=test") {

@@ -12,7 +12,7 @@ import (
 )
 
 // flipBit flips a bit in a stored half message, byteOffset bytes from its start.
-func flipped(t *testing.T, fs *vfs.Mem, s *Shard, h *txn.Half, behind int) {
+func flipBit(t *testing.T, fs *vfs.Mem, s *Shard, h *txn.Half, byteOffset int) {
 	t.Helper()
 	raw, err := s.Message(nil, h.Position, int(h.Size))
 	if err != nil {
@@ -21,7 +21,7 @@ func flipped(t *testing.T, fs *vfs.Mem, s *Shard, h *txn.Half, behind int) {
 	for _, seg := range s.Log().Segments() {
 		b, err := vfs.ReadFile(fs, seg.Name, 1<<20)
 		if at := bytes.Index(b, raw); err == nil && at >= 0 {
-			err = fs.Flip(seg.Name, int64(at+behind), 3)
+			err = fs.Flip(seg.Name, int64(at+byteOffset), 3)
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -33,7 +33,7 @@ func flipped(t *testing.T, fs *vfs.Mem, s *Shard, h *txn.Half, behind int) {
 // be detected first, or it would spread to all of them.
 func TestCorruptMessagesAreNotStoredAgain(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
-	l := n.led()
+	l := n.awaitLeader()
 	m := n.members[l]
 	m.Command(entry.KindTopicPut, topicBody(t, txn.HalfTopic))
 	n.run(2)
@@ -46,7 +46,7 @@ func TestCorruptMessagesAreNotStoredAgain(t *testing.T) {
 		}
 	}
 	h, _ := m.Txn().Find(1)
-	flipped(t, n.disks[l], m.Shard, &h, int(h.Size)-3)
+	flipBit(t, n.disks[l], m.Shard, &h, int(h.Size)-3)
 	var damage *seglog.CorruptError
 	for offset := range int64(2) {
 		h, _ := m.Txn().Find(offset)
@@ -61,12 +61,12 @@ func TestCorruptMessagesAreNotStoredAgain(t *testing.T) {
 
 // With no other replica to repair from, a message in a corrupt entry is accepted if its body is intact, and is lost
 // otherwise.
-func TestTheOnlyCopyIsTakenAsItIs(t *testing.T) {
+func TestSingleReplicaAcceptsIntactBody(t *testing.T) {
 	fs := vfs.NewMem()
-	s := halves(t, fs, 2)
+	s := openWithHalves(t, fs, 2)
 	first, _ := s.Txn().Find(0)
 	second, _ := s.Txn().Find(1)
-	flipped(t, fs, s.Shard, &second, 120)
+	flipBit(t, fs, s.Shard, &second, 120)
 	if v, err := s.StoredReader().Message(first.Position, first.Size); err != nil || v.QueueOffset() != 0 {
 		t.Errorf("intact message next to a corrupt one: %v", err)
 	}

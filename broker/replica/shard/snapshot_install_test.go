@@ -14,12 +14,12 @@ import (
 
 // pair is a leader, which is the only voter, and a new replica that needs a snapshot from it.
 type pair struct {
-	t      *testing.T
-	leader Stepper
-	fresh  Stepper
-	sent   []func() // messages in flight
-	beats  int      // heartbeat responses from the new replica
-	disk   *vfs.Mem // the new replica's disk
+	t          *testing.T
+	leader     Stepper
+	fresh      Stepper
+	sent       []func() // messages in flight
+	heartbeats int      // heartbeat responses from the new replica
+	disk       *vfs.Mem // the new replica's disk
 }
 
 func newPair(t *testing.T) *pair {
@@ -43,7 +43,7 @@ func (p *pair) open(disk vfs.FS, id uint64, other *Stepper) Stepper {
 	o.Send = func(ms []*pb.Message) {
 		for _, m := range ms {
 			if m.GetType() == pb.MsgHeartbeatResp {
-				p.beats++
+				p.heartbeats++
 			}
 			sent := proto.Clone(m).(*pb.Message)
 			p.sent = append(p.sent, func() { other.Receive(sent) })
@@ -60,7 +60,7 @@ func (p *pair) open(disk vfs.FS, id uint64, other *Stepper) Stepper {
 }
 
 // run advances both replicas by ticks. Fetched snapshots are verified only if verify is set.
-func (p *pair) run(ticks int, check bool) {
+func (p *pair) run(ticks int, verify bool) {
 	p.t.Helper()
 	for range ticks {
 		p.leader.Tick(time.Now())
@@ -74,7 +74,7 @@ func (p *pair) run(ticks int, check bool) {
 				for s.SealPending() {
 					s.Seal()
 				}
-				if check && s.VerifyPending() {
+				if verify && s.VerifyPending() {
 					s.VerifySnapshot()
 				}
 			}
@@ -91,7 +91,7 @@ func (p *pair) run(ticks int, check bool) {
 }
 
 // addLearner adds the new replica to the group as a learner.
-func (p *pair) learn() {
+func (p *pair) addLearner() {
 	p.t.Helper()
 	id := uint64(2)
 	body, err := proto.Marshal(
@@ -102,7 +102,7 @@ func (p *pair) learn() {
 	p.leader.ChangeMembers(body)
 }
 
-func (p *pair) learned() {
+func (p *pair) checkCaughtUp() {
 	p.t.Helper()
 	if got, want := p.fresh.Applied(), p.leader.Applied(); got != want {
 		p.t.Fatalf("the new replica has applied entry %d of %d", got, want)
@@ -110,9 +110,9 @@ func (p *pair) learned() {
 }
 
 // A snapshot that arrives while the disk is full does not stop the replica. It is installed once there is free space.
-func TestASnapshotOnAFullDiskIsTakenLater(t *testing.T) {
+func TestSnapshotWaitsForDiskSpace(t *testing.T) {
 	p := newPair(t)
-	p.learn()
+	p.addLearner()
 	p.run(30, false)
 	if !p.fresh.VerifyPending() {
 		t.Fatal("no snapshot was fetched")
@@ -124,35 +124,35 @@ func TestASnapshotOnAFullDiskIsTakenLater(t *testing.T) {
 	}
 	p.disk.Capacity = 0
 	p.run(200, true)
-	p.learned()
+	p.checkCaughtUp()
 }
 
 // Verifying a snapshot does not block the loop. The replica keeps responding to heartbeats, so that the leader does
 // not offer the snapshot again.
-func TestAMemberAnswersWhileASnapshotIsChecked(t *testing.T) {
+func TestReplicaRespondsWhileVerifyingSnapshot(t *testing.T) {
 	p := newPair(t)
-	p.learn()
+	p.addLearner()
 	p.run(30, false)
 	if !p.fresh.VerifyPending() {
 		t.Fatal("no snapshot was fetched")
 	}
-	before, offered := p.beats, p.leader.snapshots.offered.Load()
+	before, offered := p.heartbeats, p.leader.snapshots.offered.Load()
 	p.run(3*maxQuietTicks, false)
-	if n := p.beats - before; n < maxQuietTicks {
+	if n := p.heartbeats - before; n < maxQuietTicks {
 		t.Errorf("%d heartbeat responses in %d ticks", n, 3*maxQuietTicks)
 	}
 	if p.leader.snapshots.offered.Load() != offered {
 		t.Error("the snapshot was offered again")
 	}
 	p.run(30, true)
-	p.learned()
+	p.checkCaughtUp()
 }
 
 // The sidecars of a snapshot's segments are built during verification, so that installation does not have to build
 // them.
-func TestSidecarsAreMadeBeforeASnapshotIsInstalled(t *testing.T) {
+func TestSidecarsAreBuiltBeforeSnapshotInstall(t *testing.T) {
 	p := newPair(t)
-	p.learn()
+	p.addLearner()
 	p.run(30, false)
 	p.fresh.VerifySnapshot()
 	names := p.disk.Names("data/incoming")
@@ -160,7 +160,7 @@ func TestSidecarsAreMadeBeforeASnapshotIsInstalled(t *testing.T) {
 		t.Fatalf("incoming holds %v", names)
 	}
 	p.run(30, true)
-	p.learned()
+	p.checkCaughtUp()
 	for _, seg := range p.fresh.Log().Segments() {
 		if seg.Sealed && !slices.Contains(p.disk.Names("data"), "data/"+sidecarOf(seg.Name)) {
 			t.Errorf("segment %s has no sidecar", seg.Name)

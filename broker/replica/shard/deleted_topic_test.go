@@ -11,7 +11,7 @@ import (
 )
 
 // A message for a queue of a deleted topic is not stored, and does not affect a new topic with the same name.
-func TestDeletedTopicsQueuesTakeNothing(t *testing.T) {
+func TestDeletedTopicRejectsMessages(t *testing.T) {
 	s := open(t, vfs.NewMem())
 	defer s.Close()
 	rng := rand.New(rand.NewPCG(5, 5))
@@ -40,7 +40,7 @@ func TestDeletedTopicsQueuesTakeNothing(t *testing.T) {
 
 // A topic is deleted and recreated while messages and an offset commit for the old one are pending. None of them may
 // end up in the new topic.
-func TestNothingOfADeletedTopicStandsBehindItsDeletion(t *testing.T) {
+func TestPendingWritesDoNotReachRecreatedTopic(t *testing.T) {
 	s := stepped(t, vfs.NewMem())
 	rng := rand.New(rand.NewPCG(1, 1))
 	s.Command(entry.KindTopicPut, topicBody(t, "orders"))

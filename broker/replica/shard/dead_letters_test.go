@@ -24,10 +24,10 @@ const (
 )
 
 // newLetterFixture returns a fixture that retains dead letters for 30 days.
-func letterGroup(t *testing.T) *reparkedGroup {
+func newLetterFixture(t *testing.T) *retentionFixture {
 	t.Helper()
-	g := &reparkedGroup{t: t, fs: vfs.NewMem(), now: time.Now(), rng: rand.New(rand.NewPCG(1, 1))}
-	g.opens(stepped(t, g.fs))
+	g := &retentionFixture{t: t, fs: vfs.NewMem(), now: time.Now(), rng: rand.New(rand.NewPCG(1, 1))}
+	g.attach(stepped(t, g.fs))
 	g.s.opts.LetterRetention = 30 * 24 * time.Hour
 	for _, name := range []string{"orders", lettersTopic, retriesTopic} {
 		g.s.Command(entry.KindTopicPut, topicBody(t, name))
@@ -36,14 +36,14 @@ func letterGroup(t *testing.T) *reparkedGroup {
 	return g
 }
 
-func (g *reparkedGroup) again() {
+func (g *retentionFixture) restartKeepingLetters() {
 	g.t.Helper()
 	g.restart()
 	g.s.opts.LetterRetention = 30 * 24 * time.Hour
 }
 
 // put stores a message with one property in the topic's queue 0, and returns its queue offset and log position.
-func (g *reparkedGroup) put(topic, body, name, value string) (offset, pos int64) {
+func (g *retentionFixture) put(topic, body, name, value string) (offset, pos int64) {
 	g.t.Helper()
 	q := g.s.Index().Lookup(topic).Queue(0)
 	b := &Batch{Done: func(*Batch) {}}
@@ -58,7 +58,7 @@ func (g *reparkedGroup) put(topic, body, name, value string) (offset, pos int64)
 }
 
 // expirePast stores other messages until retention has deleted the segment that contains pos.
-func (g *reparkedGroup) past(pos int64) {
+func (g *retentionFixture) expirePast(pos int64) {
 	g.t.Helper()
 	for range 10 {
 		if g.s.Log().FirstPos() > pos {
@@ -70,7 +70,7 @@ func (g *reparkedGroup) past(pos int64) {
 }
 
 // files returns the names of the dead-letter files and their sidecars.
-func (g *reparkedGroup) files() []string {
+func (g *retentionFixture) files() []string {
 	g.t.Helper()
 	names, err := g.fs.List("data")
 	if err != nil {
@@ -81,7 +81,7 @@ func (g *reparkedGroup) files() []string {
 
 // letters returns the bodies of all dead letters. It reads each by its offset, and checks that a key lookup finds it
 // too.
-func (g *reparkedGroup) letters() (bodies []string) {
+func (g *retentionFixture) letters() (bodies []string) {
 	g.t.Helper()
 	q := g.s.Index().Lookup(lettersTopic).Queue(0)
 	from, end, _ := q.Bounds()
@@ -106,7 +106,7 @@ func (g *reparkedGroup) letters() (bodies []string) {
 	return bodies
 }
 
-func (g *reparkedGroup) find(topic, key string) (positions []int64) {
+func (g *retentionFixture) find(topic, key string) (positions []int64) {
 	g.t.Helper()
 	err := g.s.Index().Find(topic, key, 10, func(pos int64) (bool, bool) {
 		positions = append(positions, pos)
@@ -120,8 +120,8 @@ func (g *reparkedGroup) find(topic, key string) (positions []int64) {
 
 // Dead letters outlive their segment and keep their offsets and keys. So does the first resent copy of a dead letter.
 // All other messages are deleted.
-func TestLettersOutliveTheirSegments(t *testing.T) {
-	g := letterGroup(t)
+func TestDeadLettersOutliveTheirSegments(t *testing.T) {
+	g := newLetterFixture(t)
 	_, order := g.put("orders", "an order", message.PropKeys, "o1")
 	var want []string
 	for i := range 5 {
@@ -129,7 +129,7 @@ func TestLettersOutliveTheirSegments(t *testing.T) {
 		g.put(lettersTopic, want[i], message.PropKeys, fmt.Sprint("k", i))
 		_, retry := g.put(retriesTopic, "a retry", message.PropKeys, "r")
 		_, resent := g.put(retriesTopic, "a copy", message.PropResentFrom, fmt.Sprint("letter-id-", i))
-		g.past(resent)
+		g.expirePast(resent)
 		for range 3 { // repeat after restarts
 			if _, err := g.s.RetainedLetter(order); !errors.Is(err, seglog.ErrCompacted) || order >= g.s.Log().FirstPos() {
 				t.Fatalf("the ordinary message at %d was not deleted; the log starts at %d: %v", order, g.s.Log().FirstPos(), err)
@@ -146,7 +146,7 @@ func TestLettersOutliveTheirSegments(t *testing.T) {
 			if _, err := g.s.RetainedLetter(retry); !errors.Is(err, seglog.ErrCompacted) {
 				t.Errorf("an ordinary retry was retained: %v", err)
 			}
-			g.again()
+			g.restartKeepingLetters()
 		}
 	}
 	if n := len(g.files()); n < 2*len(want) {
@@ -167,11 +167,11 @@ func TestLettersOutliveTheirSegments(t *testing.T) {
 
 // A missing or corrupt sidecar of a dead-letter file is rebuilt. If a dead-letter file itself is corrupt, it is
 // dropped along with all older ones, and the newer ones stay readable.
-func TestDamagedLetters(t *testing.T) {
-	g := letterGroup(t)
+func TestCorruptDeadLetterFiles(t *testing.T) {
+	g := newLetterFixture(t)
 	for i := range 3 {
 		_, pos := g.put(lettersTopic, fmt.Sprint("letter ", i), message.PropKeys, fmt.Sprint("k", i))
-		g.past(pos)
+		g.expirePast(pos)
 	}
 	files := g.files()
 	if len(files) != 6 {
@@ -188,7 +188,7 @@ func TestDamagedLetters(t *testing.T) {
 			}
 		}
 	}
-	g.again()
+	g.restartKeepingLetters()
 	if got := fmt.Sprint(g.letters()); got != "[letter 0 letter 1 letter 2]" {
 		t.Error(got)
 	}
@@ -199,7 +199,7 @@ func TestDamagedLetters(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g.again()
+	g.restartKeepingLetters()
 	if got := fmt.Sprint(g.letters()); got != "[letter 2]" {
 		t.Error(got)
 	}
@@ -207,8 +207,8 @@ func TestDamagedLetters(t *testing.T) {
 
 // All dead letters of a segment are selected for copying, across groups, even if there are more than one index read
 // returns.
-func TestAllLettersOfASegmentAreCopied(t *testing.T) {
-	g := letterGroup(t)
+func TestAllDeadLettersOfSegmentAreCopied(t *testing.T) {
+	g := newLetterFixture(t)
 	g.s.Command(entry.KindTopicPut, topicBody(t, message.DeadPrefix+"another"))
 	quiesce(t, g.s)
 	for _, topic := range []string{message.DeadPrefix + "another", lettersTopic} {
@@ -223,8 +223,8 @@ func TestAllLettersOfASegmentAreCopied(t *testing.T) {
 }
 
 // A copy that was resent to a lite topic is retained too, and can be found by its dead letter's ID.
-func TestCopiesInLiteTopicsAreKept(t *testing.T) {
-	g := letterGroup(t)
+func TestResentCopiesInLiteTopicsAreRetained(t *testing.T) {
+	g := newLetterFixture(t)
 	g.put(lettersTopic, "letter", message.PropKeys, "k")
 	chats := catalog.NewTopic("chats", 4)
 	chats.Attributes = map[string]string{catalog.MessageType: catalog.TypeLite}
@@ -234,7 +234,7 @@ func TestCopiesInLiteTopicsAreKept(t *testing.T) {
 	}
 	g.s.Command(entry.KindTopicPut, body)
 	quiesce(t, g.s)
-	say := func(text, name, value string) int64 {
+	sendLite := func(text, name, value string) int64 {
 		t.Helper()
 		props := message.AppendProperty(message.AppendProperty(nil, message.PropLiteTopic, "anna"), name, value)
 		b := &Batch{Done: func(*Batch) {}}
@@ -247,9 +247,9 @@ func TestCopiesInLiteTopicsAreKept(t *testing.T) {
 		}
 		return b.Items[0].Position
 	}
-	other := say("other", message.PropKeys, "k")
-	resent := say("a copy", message.PropResentFrom, "letter-id")
-	g.past(resent)
+	other := sendLite("other", message.PropKeys, "k")
+	resent := sendLite("a copy", message.PropResentFrom, "letter-id")
+	g.expirePast(resent)
 	for range 2 { // repeat after a restart
 		if v, err := g.s.RetainedLetter(resent); err != nil || string(v.Body()) != "a copy" {
 			t.Errorf("the copy: %v", err)
@@ -260,13 +260,13 @@ func TestCopiesInLiteTopicsAreKept(t *testing.T) {
 		if _, err := g.s.RetainedLetter(other); !errors.Is(err, seglog.ErrCompacted) {
 			t.Errorf("an ordinary message of the lite topic was retained: %v", err)
 		}
-		g.again()
+		g.restartKeepingLetters()
 	}
 }
 
 // Dead letters that exceed half of the log's size limit are deleted early, and an event reports it.
-func TestLettersTakeHalfOfTheRoom(t *testing.T) {
-	g := letterGroup(t)
+func TestDeadLettersAreLimitedToHalfTheLog(t *testing.T) {
+	g := newLetterFixture(t)
 	for i := range 40 {
 		g.put(lettersTopic, strings.Repeat("x", 60_000), message.PropKeys, fmt.Sprint("k", i))
 		if i%4 == 0 {
@@ -284,23 +284,23 @@ func TestLettersTakeHalfOfTheRoom(t *testing.T) {
 }
 
 // A replica that catches up from a snapshot also gets the retained dead letters.
-func TestAMemberThatWasAwayGetsTheLetters(t *testing.T) {
+func TestSnapshotIncludesDeadLetters(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
 	for _, s := range n.members {
 		s.opts.LetterRetention, s.opts.RetentionBytes = 30*24*time.Hour, 4*seglog.MinSegmentBytes
 	}
-	lead := n.members[n.led()]
+	lead := n.members[n.awaitLeader()]
 	for _, name := range []string{"orders", lettersTopic} {
 		lead.Command(entry.KindTopicPut, topicBody(t, name))
 		n.run(2)
 	}
-	var away uint64
+	var offline uint64
 	for _, id := range n.ids() {
 		if n.members[id] != lead {
-			away = id
+			offline = id
 		}
 	}
-	delete(n.members, away)
+	delete(n.members, offline)
 	rng := rand.New(rand.NewPCG(1, 1))
 	letters := batch(lead.Index().Lookup(lettersTopic), nil, 10, rng, func(*Batch) {})
 	lead.Submit(letters)
@@ -317,8 +317,8 @@ func TestAMemberThatWasAwayGetsTheLetters(t *testing.T) {
 	if pos := letters.Items[0].Position; pos >= lead.Log().FirstPos() {
 		t.Fatalf("the dead letter at %d is still in the log, which starts at %d", pos, lead.Log().FirstPos())
 	}
-	n.start(away, n.disks[away].Kill(), 1, 2, 3)
-	back := n.members[away]
+	n.start(offline, n.disks[offline].Kill(), 1, 2, 3)
+	back := n.members[offline]
 	for range 300 {
 		n.run(1)
 		if back.Applied() >= lead.Applied() {

@@ -11,10 +11,10 @@ import (
 
 // A checkpoint's queue ends survive a round trip, through the fast parser (cutEnds) if the JSON has the usual form,
 // and through encoding/json otherwise.
-func TestQueueEndsAreReadAsWritten(t *testing.T) {
+func TestQueueEndsRoundTrip(t *testing.T) {
 	for _, c := range []struct {
-		ends  []queueEnd
-		short bool
+		ends []queueEnd
+		fast bool
 	}{
 		{nil, false},
 		{[]queueEnd{{"orders", 0, 5, 1766577600000}, {"orders", 1, 0, 0}, {"%RETRY%g", math.MaxInt32, math.MaxInt64,
@@ -34,7 +34,7 @@ func TestQueueEndsAreReadAsWritten(t *testing.T) {
 		if err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%v:\n%+v %v", c.ends, got, err)
 		}
-		if ends, from, to := cutEnds(b[4:]); (to > from) != c.short || c.short && !slices.Equal(ends, c.ends) {
+		if ends, from, to := cutEnds(b[4:]); (to > from) != c.fast || c.fast && !slices.Equal(ends, c.ends) {
 			t.Errorf("%v: cutEnds returned %v, [%d, %d)", c.ends, ends, from, to)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // The loop, not raft, leaves a joint configuration. Raft would do so with an entry that the loop did not form.
-func TestChangesOfSeveralMembersAreEndedByTheLoop(t *testing.T) {
+func TestJointConfigurationIsLeftExplicitly(t *testing.T) {
 	cc := &pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{{}, {}}}
 	requireExplicitLeave(cc)
 	if auto, joint := cc.EnterJoint(); auto || !joint {
@@ -18,9 +18,9 @@ func TestChangesOfSeveralMembersAreEndedByTheLoop(t *testing.T) {
 }
 
 // A removed replica must learn that its removal was committed, although the leader sends it nothing afterwards.
-func TestWhoIsRemovedLearnsIt(t *testing.T) {
+func TestRemovedReplicaLearnsOfRemoval(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
-	lead := n.led()
+	lead := n.awaitLeader()
 	n.run(20)
 	gone := lead%3 + 1
 	done := removeReplica(t, n.members[lead], gone)
@@ -43,7 +43,7 @@ func TestWhoIsRemovedLearnsIt(t *testing.T) {
 // the next change would be validated against the old members.
 func TestStatusShowsMembershipChangeAtOnce(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
-	lead := n.led()
+	lead := n.awaitLeader()
 	n.run(20)
 	gone := lead%3 + 1
 	done := removeReplica(t, n.members[lead], gone)
@@ -59,12 +59,12 @@ func TestStatusShowsMembershipChangeAtOnce(t *testing.T) {
 }
 
 // NoLeaderSince is the time at which the leader was lost. Later failed elections do not change it.
-func TestSinceWhenNobodyLeads(t *testing.T) {
+func TestNoLeaderSince(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
 	if at := n.members[1].Status().NoLeaderSince; at != 0 {
 		t.Errorf("before the first election: %d, want 0 (not known)", at)
 	}
-	lead := n.led()
+	lead := n.awaitLeader()
 	n.run(20)
 	last := n.members[lead]
 	if at := last.Status().NoLeaderSince; at != 0 {
@@ -86,7 +86,7 @@ func TestSinceWhenNobodyLeads(t *testing.T) {
 			lost)
 	}
 	n.members = others
-	n.led()
+	n.awaitLeader()
 	n.run(20)
 	if st := last.Status(); st.Lead == 0 || st.NoLeaderSince != 0 {
 		t.Errorf("after reconnecting: leader %d, no leader since %d", st.Lead, st.NoLeaderSince)

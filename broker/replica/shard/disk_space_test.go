@@ -3,9 +3,9 @@ package shard
 import "testing"
 
 // A leader with a full disk transfers leadership to a replica that has free space, instead of rejecting sends.
-func TestALeaderWithoutRoomHandsOver(t *testing.T) {
+func TestLeaderWithFullDiskTransfersLeadership(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
-	first := n.led()
+	first := n.awaitLeader()
 	n.run(2 * diskReportEvery)
 	n.disks[first].Capacity = n.disks[first].Used()
 	n.run(minTransferInterval + 2*diskReportEvery)
