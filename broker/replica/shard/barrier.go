@@ -24,25 +24,13 @@ type reading struct {
 // and then clears its state, which can happen during the read.
 func (s *Shard) Barrier(ctx context.Context) error {
 	done := make(chan error, 1)
-	in := &s.inbox
-	in.mu.Lock()
-	if in.closed {
-		in.mu.Unlock()
-		return ErrStopped
-	}
-	if len(in.readers) >= 100*maxCommands {
-		in.mu.Unlock()
-		return ErrBusy
-	}
-	in.readers = append(in.readers, func(err error) { done <- err })
-	in.mu.Unlock()
-	in.notify()
-	select {
-	case err := <-done:
-		return err
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return s.inbox.enqueueAndWait(ctx, done, func(in *inbox) error {
+		if len(in.readers) >= MaxQueuedItems {
+			return ErrBusy
+		}
+		in.readers = append(in.readers, func(err error) { done <- err })
+		return nil
+	})
 }
 
 // advanceBarrier completes a confirmed read barrier and starts the next one. It reports whether

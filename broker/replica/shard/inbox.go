@@ -175,22 +175,31 @@ func (s *Shard) Do(ctx context.Context, kind entry.Kind, body []byte) error {
 }
 
 func (s *Shard) do(ctx context.Context, c command) error {
-	in := &s.inbox
+	return s.inbox.enqueueAndWait(ctx, c.done, func(in *inbox) error {
+		if len(in.commands) >= MaxQueuedItems {
+			return ErrBusy
+		}
+		s.guarded.noteCommand(c)
+		in.commands = append(in.commands, c)
+		return nil
+	})
+}
+
+// enqueueAndWait calls add with the inbox locked, wakes the loop, and waits for a result on done. It
+// returns immediately if the inbox is closed or add fails.
+func (in *inbox) enqueueAndWait(ctx context.Context, done <-chan error, add func(*inbox) error) error {
+	err := ErrStopped
 	in.mu.Lock()
-	if in.closed {
-		in.mu.Unlock()
-		return ErrStopped
+	if !in.closed {
+		err = add(in)
 	}
-	if len(in.commands) >= 100*maxCommands {
-		in.mu.Unlock()
-		return ErrBusy
-	}
-	s.guarded.noteCommand(c)
-	in.commands = append(in.commands, c)
 	in.mu.Unlock()
+	if err != nil {
+		return err
+	}
 	in.notify()
 	select {
-	case err := <-c.done:
+	case err := <-done:
 		return err
 	case <-ctx.Done():
 		return ctx.Err()
