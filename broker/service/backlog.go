@@ -83,7 +83,7 @@ func (s *Inspect) groupTopics(g *inspect.Group, saved []offset.Saved) []string {
 		retries = append(retries, pop.RetryTopic(t, g.Name))
 	}
 	for _, name := range retries {
-		if t := s.store.Index.Lookup(name); t != nil && t.Kept() > 0 {
+		if t := s.store.Index.Lookup(name); t != nil && t.MessageCount() > 0 {
 			topics = append(topics, name)
 		}
 	}
@@ -134,7 +134,7 @@ func (s *Inspect) groupTopic(g *inspect.Group, topic string) {
 	for id := range e.ReadQueues {
 		add(id, queues.Find(id))
 	}
-	for _, q := range queues.From(e.ReadQueues) {
+	for _, q := range queues.QueuesFrom(e.ReadQueues) {
 		add(q.ID, q)
 	}
 	s.markBlocked(g, &e, g.Queues[first:])
@@ -215,7 +215,7 @@ func (s *Inspect) countBacklog(g *inspect.Group, row *inspect.GroupQueue, k offs
 // oldest lowers *known to the time since which the message at offset has been waiting. A *known of
 // 0 counts as unset.
 func (s *Inspect) oldest(known *int64, q *queue.Queue, offset int64) {
-	stored, err := q.WaitsSince(offset)
+	stored, err := q.StoreTimeAt(offset)
 	if s.store.Unreadable(err) == nil && stored > 0 && (*known == 0 || stored < *known) {
 		*known = stored
 	}
@@ -224,7 +224,7 @@ func (s *Inspect) oldest(known *int64, q *queue.Queue, offset int64) {
 // head describes the message at the head of a queue that is consumed in order, through a queue lock
 // or an ordered pop. It returns nil for other queues.
 func (s *Inspect) head(k offset.Key, row *inspect.GroupQueue, q *queue.Queue, at int64) *inspect.Head {
-	h := inspect.Head{Offset: at, Since: s.store.Offsets.Moved(k) / 1000}
+	h := inspect.Head{Offset: at, Since: s.store.Offsets.ChangedAt(k) / 1000}
 	popped, ok := s.store.Deliveries.Head(delivery.Key(k))
 	if ok {
 		h.Offset, h.Client, h.Until, h.Times = popped.Offset, popped.Client, popped.UntilMillis, int32(popped.Times)

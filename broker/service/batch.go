@@ -237,7 +237,7 @@ func (s *Service) target(c *core.Client, h *SendHeader) (*target, *core.Error) {
 
 func (t *target) queue(id int32) (*queue.Queue, *core.Error) {
 	if id < 0 {
-		return t.byID[rand.Int32N(t.topic.Served())], nil
+		return t.byID[rand.Int32N(t.topic.UsableQueues())], nil
 	}
 	if int(id) >= len(t.byID) {
 		return nil, core.Reject(core.CodeInvalidParameter, "request queueId[%d] is illegal, topic:[%s] has %d queues",

@@ -26,7 +26,7 @@ func (s *Inspect) markBlocked(g *inspect.Group, e *catalog.Entry, rows []inspect
 		}
 		row.Blocked = cmp.Or(forbidden, row.Blocked)
 	}
-	if !e.ByPriority() || !slices.ContainsFunc(g.Members, func(m inspect.Member) bool { return !m.Pulls() }) {
+	if !e.IsPriority() || !slices.ContainsFunc(g.Members, func(m inspect.Member) bool { return !m.Pulls() }) {
 		return
 	}
 	if config, _ := s.store.Catalog.Group(g.Name); priority.Factor(config.Attributes) == 0 {
@@ -34,7 +34,7 @@ func (s *Inspect) markBlocked(g *inspect.Group, e *catalog.Entry, rows []inspect
 	}
 	ready := false
 	for i := range e.ReadQueues {
-		row := &rows[s.store.Opts.Priorities.At(i, e.ReadQueues)] // rows start with the read queues, by ID
+		row := &rows[s.store.Opts.Priorities.QueueAt(i, e.ReadQueues)] // rows start with the read queues, by ID
 		if ready && row.ReadySince > 0 {
 			row.Blocked = cmp.Or(row.Blocked, inspect.LowerPriority)
 		}

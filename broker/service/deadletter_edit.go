@@ -27,7 +27,7 @@ func (s *DeadLetters) applyChange(d *message.Draft, v message.View, c *inspect.L
 			return "", illegalChange("the new body has %d bytes, the limit is %d (log.maxMessageBytes)", n, limit)
 		}
 		var f message.Inflater
-		plain, cut, err := f.Plain(v, len(c.Body)+1)
+		plain, cut, err := f.Decompress(v, len(c.Body)+1)
 		if err != nil || cut || !bytes.Equal(plain, c.Body) {
 			names = append(names, "body")
 			d.Body, d.SysFlag = c.Body, d.SysFlag&^(message.FlagCompressed|message.FlagCompressionMask)

@@ -155,7 +155,7 @@ func (s *Inspect) Topic(name string) (inspect.Topic, bool) {
 	if !ok {
 		return inspect.Topic{}, false
 	}
-	t := s.topic(e, s.store.Offsets.OfTopic(name))
+	t := s.topic(e, s.store.Offsets.GroupsInTopic(name))
 	if t.LiteTopics > 0 {
 		t.Lites = s.lites.Newest(name, LitesShown)
 	}
@@ -172,7 +172,7 @@ func (s *Inspect) DueSoon(now int64) (soon inspect.Soon, err error) {
 		until = append(until, now+1000*seconds)
 	}
 	segments := s.store.Shard.Log().Segments()
-	n, err := s.store.Timers.Soon(now, until, func(seq uint64) int64 {
+	n, err := s.store.Timers.DueHistogram(now, until, func(seq uint64) int64 {
 		at, _ := slices.BinarySearchFunc(segments, seq,
 			func(g seglog.SegmentInfo, seq uint64) int { return cmp.Compare(g.Seq, seq) })
 		if at == len(segments) { // the segment was created after the list was taken
@@ -189,7 +189,7 @@ func (s *Inspect) DueSoon(now int64) (soon inspect.Soon, err error) {
 
 // ExpiredLeases describes the expired leases that have not been revived yet.
 func (s *Inspect) ExpiredLeases(now int64) (o inspect.ExpiredLeases) {
-	o.Leases, o.Since = s.store.Deliveries.Over(now)
+	o.Leases, o.Since = s.store.Deliveries.CountExpired(now)
 	return o
 }
 
@@ -223,7 +223,7 @@ func (s *Inspect) topic(e catalog.Entry, readers []string) inspect.Topic {
 		slices.Sort(t.Groups)
 		t.Groups = slices.Compact(t.Groups)
 	}
-	if e.ByPriority() {
+	if e.IsPriority() {
 		t.Priorities = s.orderOfPriorities()
 	}
 	for id := range max(e.ReadQueues, e.WriteQueues) {
@@ -265,7 +265,7 @@ func (s *Inspect) QueueRows(topic string, queueID int32, from int64, n int) (row
 // TopicGroups returns the groups that are online and subscribe to the topic, or have offsets in it
 // (code 300).
 func (s *Inspect) TopicGroups(topic string) []string {
-	return s.readers(topic, s.store.Offsets.OfTopic(topic))
+	return s.readers(topic, s.store.Offsets.GroupsInTopic(topic))
 }
 
 func (s *Inspect) readers(topic string, withOffsets []string) []string {

@@ -84,7 +84,7 @@ func testDeadLettersAreResentOnce(t *testing.T) {
 		t.Fatalf("%+v %v", list, err)
 	}
 	if d := list.Letters[0]; d.Topic != "orders" || d.UniqKey != "IDa" || d.Attempts != 1 || d.Resent != 0 ||
-		d.Bytes != 6 || d.Reason != message.DeadGivenUp {
+		d.Bytes != 6 || d.Reason != message.DeadRequested {
 		t.Errorf("%+v", d)
 	}
 	results := make(chan inspect.Resent, 5)

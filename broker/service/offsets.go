@@ -61,7 +61,7 @@ func (s *Offsets) Commit(o entry.Offset, done func(*core.Error)) {
 		}
 		return
 	}
-	if offset.IsReset(o.Client) || o.Begins() {
+	if offset.IsReset(o.Client) || o.IsInitial() {
 		o.Client = "client " + o.Client
 	}
 	if o.AtMicros == 0 {
@@ -96,7 +96,7 @@ func (s *Offsets) checkCommit(o *entry.Offset) *core.Error {
 			o.Offset,
 			o.Group, o.Topic, o.QueueID, end)
 	}
-	if k := (offset.Key{Group: o.Group, Topic: o.Topic, QueueID: o.QueueID}); !s.store.Offsets.Room(k) {
+	if k := (offset.Key{Group: o.Group, Topic: o.Topic, QueueID: o.QueueID}); !s.store.Offsets.CanCommit(k) {
 		return core.Reject(core.CodeSystemError,
 			"cannot store the offset of group [%s] in %s queue %d: the limit of %d offsets has been reached", o.Group,
 			o.Topic, o.QueueID, offset.Max)

@@ -333,7 +333,7 @@ func TestChangeInvisibleTime(t *testing.T) {
 		t.Errorf("counts %+v", n)
 	}
 	if _, err := changeOne(s,
-		&pop.ChangeRequest{AckRequest: *got[0].ack(c), InvisibleMillis: delivery.InvisibleMaxMillis + 1}); err == nil ||
+		&pop.ChangeRequest{AckRequest: *got[0].ack(c), InvisibleMillis: delivery.MaxInvisibleMillis + 1}); err == nil ||
 		err.Code != core.CodeInvalidParameter {
 		t.Errorf("invisible time above the maximum: %v", err)
 	}

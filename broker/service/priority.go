@@ -19,7 +19,7 @@ import (
 // (org.apache.rocketmq.broker.processor.SendMessageProcessor.sendMessage,
 // TopicMessageType.parseFromMessageProperty).
 func (p *Batch) prioritize(d *message.Draft, q *queue.Queue, props *sendProps) *queue.Queue {
-	n := priority.Of(props.priority)
+	n := priority.Parse(props.priority)
 	if n < 0 {
 		return q
 	}
@@ -79,7 +79,7 @@ func (s *Inspect) orderOfPriorities() string {
 
 // hasPriorities reports whether t is a priority topic, or the group's pop retry topic for one.
 func (s *Inspect) hasPriorities(t *catalog.Topic, group string) bool {
-	if t.ByPriority() {
+	if t.IsPriority() {
 		return true
 	}
 	origin, retries := strings.CutPrefix(t.Name, inspect.PopRetryPrefix(group))
@@ -87,7 +87,7 @@ func (s *Inspect) hasPriorities(t *catalog.Topic, group string) bool {
 		return false
 	}
 	e, ok := s.store.Catalog.Topic(origin)
-	return ok && e.ByPriority()
+	return ok && e.IsPriority()
 }
 
 // readySince returns the store time of the first message in q that the group has not popped, in

@@ -142,7 +142,7 @@ func TestTransactionOfDeletedTopicIsDiscarded(t *testing.T) {
 		Decision: TxnCommit}); err == nil || err.Code != core.CodeTopicNotExist {
 		t.Errorf("commit to a deleted topic: got %v, want CodeTopicNotExist", err)
 	}
-	if v := awaitMessage(t, s, c, txn.ParkTopic, 0); string(v.Body()) != "body orphan" {
+	if v := awaitMessage(t, s, c, txn.DiscardTopic, 0); string(v.Body()) != "body orphan" {
 		t.Errorf("the discarded message is %q", v.Body())
 	}
 }

@@ -48,7 +48,7 @@ func (s *Schedule) cancel(ctx context.Context, c *core.Client, topic, uniqKey st
 		return nil
 	case errors.Is(err, timer.ErrTooLate):
 		return s.tooLate(ctx, topic, uniqKey, due)
-	case errors.Is(err, timer.ErrCancelled):
+	case errors.Is(err, timer.ErrCanceled):
 		return core.RejectFor(core.RecallAlready, core.CodeIllegalOperation,
 			"recall failed, the message %.80s is already cancelled", uniqKey)
 	case errors.Is(err, shard.ErrNotScheduled):

@@ -337,7 +337,7 @@ func (s *Offsets) storeResets(commits []entry.Offset) *core.Error {
 }
 
 func (s *Offsets) withinOffsetLimit(commits []entry.Offset) bool {
-	return !slices.ContainsFunc(commits, func(o entry.Offset) bool { return !s.store.Offsets.Room(keyOf(&o)) })
+	return !slices.ContainsFunc(commits, func(o entry.Offset) bool { return !s.store.Offsets.CanCommit(keyOf(&o)) })
 }
 
 func keyOf(o *entry.Offset) offset.Key {

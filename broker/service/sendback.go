@@ -113,7 +113,7 @@ func (s *Service) prepareSendBack(b *SendBackRequest) (*sentBack, *core.Error) {
 	if limit < 0 {
 		limit = g.RetryMaxTimes
 	}
-	record := delivery.BackOf(v, b.Group, limit, b.DelayLevel)
+	record := delivery.NewSentBack(v, b.Group, limit, b.DelayLevel)
 	dead := record.To == entry.ToDeadLetter
 	h := SendHeader{
 		ProducerGroup: []byte(b.Group), QueueID: -1, Flag: v.Flag(), SysFlag: v.SysFlag(), BornTime: v.BornTime(),
@@ -136,7 +136,7 @@ func (b *SendBackRequest) reason() string {
 	case b.Reason != "" || b.ReasonUnknown:
 		return b.Reason
 	case b.DelayLevel < 0:
-		return message.DeadGivenUp
+		return message.DeadRequested
 	}
 	return message.DeadFailed
 }
@@ -163,12 +163,12 @@ func (s *Service) routeRetry(h *SendHeader) *core.Error {
 		limit = g.RetryMaxTimes
 	}
 	ordered := s.store.Locks.Any(s.store.Shard.LockNow(), name)
-	if delivery.RouteOwn(h.ReconsumeTimes, limit, ordered) == entry.ToRetry {
+	if delivery.RouteClientRetry(h.ReconsumeTimes, limit, ordered) == entry.ToRetry {
 		return nil
 	}
 	reason := message.DeadFailed
 	if ordered {
-		reason = message.DeadGivenUp
+		reason = message.DeadRequested
 	}
 	h.Topic, h.QueueID, h.Inner = []byte(DeadPrefix+name), -1, true
 	h.Properties = message.Without(h.Properties, message.PropDelay, message.PropDeadReason)

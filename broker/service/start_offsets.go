@@ -61,7 +61,7 @@ func (s *Offsets) recordStart(p *pull) {
 	}
 	o := entry.Offset{
 		Group: p.req.Group, Topic: p.req.Topic, QueueID: p.req.QueueID, Offset: p.req.Offset,
-		Client: entry.BegunBy(p.identity.ClientID), AtMicros: time.Now().UnixMicro(),
+		Client: entry.InitializedBy(p.identity.ClientID), AtMicros: time.Now().UnixMicro(),
 	}
 	if s.store.LeaderOnly() == nil && s.checkCommit(&o) == nil {
 		s.store.Shard.NoteOffset(&o)
@@ -76,12 +76,12 @@ func (s *Offsets) offsetsForNewQueues(old, t *catalog.Topic) (offsets []entry.Of
 		return nil
 	}
 	table, now := s.store.Offsets, time.Now().UnixMicro()
-	for _, group := range table.OfTopic(t.Name) {
+	for _, group := range table.GroupsInTopic(t.Name) {
 		for id := old.ReadQueues; id < t.ReadQueues; id++ {
 			k := offset.Key{Group: group, Topic: t.Name, QueueID: id}
-			if _, known := table.Get(k); !known && table.Room(k) {
+			if _, known := table.Get(k); !known && table.CanCommit(k) {
 				offsets = append(offsets, entry.Offset{
-					Group: group, Topic: t.Name, QueueID: id, Client: entry.BegunBy("add-queues"), AtMicros: now,
+					Group: group, Topic: t.Name, QueueID: id, Client: entry.InitializedBy("add-queues"), AtMicros: now,
 				})
 			}
 		}

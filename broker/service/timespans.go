@@ -68,7 +68,7 @@ func (s *Offsets) timeSpan(q *queue.Queue, committed, now int64) (t TimeSpan, er
 // even lower offset.
 func (s *Offsets) Correction(topic, compare string, without []string) map[int32]int64 {
 	out := map[int32]int64{}
-	for _, group := range s.store.Offsets.OfTopic(topic) {
+	for _, group := range s.store.Offsets.GroupsInTopic(topic) {
 		if slices.Contains(without, group) {
 			continue
 		}

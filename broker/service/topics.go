@@ -31,7 +31,7 @@ const (
 // closedTopics are the topics that clients may not send to.
 var closedTopics = map[string]bool{
 	core.DefaultTopic: true, timer.ScheduleTopic: true, txn.HalfTopic: true, "RMQ_SYS_TRANS_OP_HALF_TOPIC": true,
-	txn.ParkTopic: true, "SELF_TEST_TOPIC": true, "OFFSET_MOVED_EVENT": true, timer.WheelTopic: true,
+	txn.DiscardTopic: true, "SELF_TEST_TOPIC": true, "OFFSET_MOVED_EVENT": true, timer.WheelTopic: true,
 }
 
 // Admin manages topics, consumer groups and cluster-wide settings.
@@ -290,7 +290,7 @@ func (s *Admin) wantedTopics() []catalog.Topic {
 	want := []catalog.Topic{
 		topic(core.DefaultTopic, defaultQueues, 7), topic(timer.ScheduleTopic, int32(len(s.store.Opts.DelayLevels)), 6),
 		topic(timer.WheelTopic, 1, 6),
-		topic(txn.HalfTopic, 1, 6), topic("RMQ_SYS_TRANS_OP_HALF_TOPIC", 1, 6), topic(txn.ParkTopic, 1, 6),
+		topic(txn.HalfTopic, 1, 6), topic("RMQ_SYS_TRANS_OP_HALF_TOPIC", 1, 6), topic(txn.DiscardTopic, 1, 6),
 		topic("BenchmarkTest", benchmarkQueues, 6), topic(s.store.Opts.Cluster, 16, 7),
 		topic(s.store.Opts.Broker, 1, 7),
 		topic(s.store.Opts.Cluster+"_REPLY_TOPIC", 1, 6), topic("rmq_sys_REVIVE_LOG_"+s.store.Opts.Cluster, 8, 6),

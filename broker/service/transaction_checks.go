@@ -59,7 +59,7 @@ func (s *Transactions) checkHalves() {
 	for {
 		switch leads := s.store.Shard.Leads(); {
 		case !leads && !led.IsZero():
-			s.store.Txn.Forget()
+			s.store.Txn.DropSchedule()
 			led = time.Time{}
 		case leads && led.IsZero():
 			led = time.Now()
@@ -95,7 +95,7 @@ func (s *Transactions) checkDue(led time.Time) {
 // operator can find it (TransactionalMessageServiceImpl,
 // DefaultTransactionalMessageCheckListener.resolveDiscardMsg).
 func (s *Transactions) discard(h *txn.Half) {
-	s.end(s.store.Opts.Transactions.GiveUp(h), nil, func(err *core.Error) {
+	s.end(s.store.Opts.Transactions.DiscardRequest(h), nil, func(err *core.Error) {
 		if err != nil && !err.NotLeader() {
 			s.store.Opts.Log.Warn("cannot discard an undecided transaction; will retry",
 				"half", h.Offset, "group", h.Group, "err", err)
@@ -165,7 +165,7 @@ func (s *Transactions) newCheck(h *txn.Half) (*Check, error) {
 
 // Decide commits or rolls back a transaction on behalf of an operator.
 func (s *Transactions) Decide(ctx context.Context, offset, position int64, commit bool) *core.Error {
-	w := &txn.Wish{Offset: offset, Position: position, Decision: entry.TxnRollback, How: entry.TxnByAdmin}
+	w := &txn.EndRequest{Offset: offset, Position: position, Decision: entry.TxnRollback, How: entry.TxnByAdmin}
 	if commit {
 		w.Decision = entry.TxnCommit
 	}

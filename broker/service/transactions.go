@@ -17,7 +17,7 @@ import (
 
 // half redirects a transactional message to the half topic, where it waits for the producer's decision.
 func (p *Batch) half(d *message.Draft, it *shard.Item) *core.Error {
-	if err := p.s.store.Txn.Room(1); err != nil {
+	if err := p.s.store.Txn.CheckCapacity(1); err != nil {
 		return core.Reject(core.CodeSystemBusy, "[TOO MANY TRANSACTIONS] %v, try again", err)
 	}
 	p.more = p.s.Schedule.redirect(d, it, txn.HalfTopic, 0, p.more)
@@ -64,7 +64,7 @@ func (s *Transactions) End(e *EndTxn, done func(*core.Error)) {
 		done(nil)
 		return
 	}
-	w := txn.Wish{Offset: e.Offset, Position: e.Position, Group: e.Group, Decision: entry.TxnCommit,
+	w := txn.EndRequest{Offset: e.Offset, Position: e.Position, Group: e.Group, Decision: entry.TxnCommit,
 		How: entry.TxnByProducer}
 	switch e.Decision {
 	case TxnCommit:
@@ -86,7 +86,7 @@ func (s *Transactions) End(e *EndTxn, done func(*core.Error)) {
 	s.end(&w, e.Client, done)
 }
 
-func (s *Transactions) mayEnd(w *txn.Wish, may func(topic []byte) *core.Error) *core.Error {
+func (s *Transactions) mayEnd(w *txn.EndRequest, may func(topic []byte) *core.Error) *core.Error {
 	if may == nil {
 		return nil
 	}
@@ -102,7 +102,7 @@ func (s *Transactions) mayEnd(w *txn.Wish, may func(topic []byte) *core.Error) *
 }
 
 // end proposes a decision on a half message.
-func (s *Transactions) end(w *txn.Wish, c *core.Client, done func(*core.Error)) {
+func (s *Transactions) end(w *txn.EndRequest, c *core.Client, done func(*core.Error)) {
 	timeout := s.store.Opts.Transactions.TimeoutMillis
 	h, again, err := s.store.Txn.CanEnd(time.Now().UnixMilli(), timeout, w)
 	if again {
@@ -138,7 +138,7 @@ func (s *Transactions) appendOutcome(b *shard.Batch, h *txn.Half, d entry.TxnDec
 	if err != nil {
 		return s.store.Unreadable(err)
 	}
-	draft, err := txn.Ended(v, d)
+	draft, err := txn.FinalMessage(v, d)
 	if err != nil {
 		return core.Reject(core.CodeSystemError, "%v", err)
 	}
@@ -187,7 +187,7 @@ func (s *Transactions) parkIfScheduled(d *message.Draft, it *shard.Item) *core.E
 // endError converts the result of ending a transaction to the error for the client. Repeating a
 // decision counts as a success.
 func (s *Transactions) endError(err error) *core.Error {
-	var r *txn.Refusal
+	var r *txn.Rejection
 	switch {
 	case errors.Is(err, txn.ErrDecided):
 		return nil

@@ -163,7 +163,7 @@ func TestTransactionChecks(t *testing.T) {
 	}
 	discarded := map[string]bool{}
 	for i := range int64(2) {
-		v := awaitMessage(t, s, c, txn.ParkTopic, i)
+		v := awaitMessage(t, s, c, txn.DiscardTopic, i)
 		discarded[string(v.Body())] = true
 		if prop(v, "REAL_TOPIC") != "orders" {
 			t.Errorf("discarded with %q", v.Properties())

@@ -227,10 +227,10 @@ func (s *leases) settle(m *member, h handle, visible int64) {
 	if s.resets && s.chance(3) { // race a reset with the ack
 		s.reset(m, h.key.Topic, h.key.QueueID)
 	}
-	e := &delivery.Settle{Ack: h.ack, Client: h.client, VisibleMillis: visible}
+	e := &delivery.SettleRequest{Ack: h.ack, Client: h.client, VisibleMillis: visible}
 	s.requests.add(m)
 	m.shard.Submit(&shard.Batch{
-		Proposal: m.shard.SettleProposal(h.key, func() []*delivery.Settle { return []*delivery.Settle{e} }),
+		Proposal: m.shard.SettleProposal(h.key, func() []*delivery.SettleRequest { return []*delivery.SettleRequest{e} }),
 		Done: func(b *shard.Batch) {
 			s.requests.done(m)
 			if b.Err == nil || errors.Is(b.Err, shard.ErrNoEffect) {
@@ -240,7 +240,7 @@ func (s *leases) settle(m *member, h handle, visible int64) {
 	})
 }
 
-func (s *leases) settled(m *member, h handle, e *delivery.Settle) {
+func (s *leases) settled(m *member, h handle, e *delivery.SettleRequest) {
 	switch {
 	case errors.Is(e.Err, delivery.ErrSettled):
 		s.record(m, leaseAnswer{handle: h, outcome: outcomeSettled})

@@ -125,7 +125,7 @@ func (y *lites) pop(m *member, client string) {
 	next := min(max(first, at.Offset), end)
 	r := &entry.PopLease{Group: k.Group, Topic: k.Topic, QueueID: k.QueueID, Client: client, Order: true, From: next,
 		Next: next, PopMillis: plan.PopMillis, InvisibleMillis: y.between(200, 2500)}
-	for _, again := range plan.Again {
+	for _, again := range plan.Redeliveries {
 		r.Offsets = append(r.Offsets, again.Offset)
 	}
 	if len(r.Offsets) > 0 {
@@ -158,11 +158,11 @@ func (y *lites) ack(r *entry.PopLease) {
 			if m == nil || y.w.stopped {
 				return
 			}
-			e := &delivery.Settle{Ack: entry.PopAck{Start: r.From, PopMillis: r.PopMillis, Offset: offset},
+			e := &delivery.SettleRequest{Ack: entry.PopAck{Start: r.From, PopMillis: r.PopMillis, Offset: offset},
 				Client: r.Client}
 			y.requests.add(m)
 			m.shard.Submit(&shard.Batch{Proposal: m.shard.SettleProposal(keyOf(r),
-				func() []*delivery.Settle { return []*delivery.Settle{e} }),
+				func() []*delivery.SettleRequest { return []*delivery.SettleRequest{e} }),
 				Done: func(*shard.Batch) { y.requests.done(m) }})
 			m.turn()
 		})

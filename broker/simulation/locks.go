@@ -16,8 +16,8 @@ const (
 	lockers     = 3
 	lockQueues  = 2
 	lockGroup   = "ordered"
-	lockFor     = locks.ForMillis / 20   // ms
-	lockFresh   = locks.FreshMillis / 20 // ms
+	lockFor     = locks.DurationMillis / 20 // ms
+	lockFresh   = locks.FreshMillis / 20    // ms
 	lockTrust   = 1500 * milli
 	lockTimeout = 150 * milli // client's request timeout
 )

@@ -101,7 +101,7 @@ func (o *orders) plan(m *member, c *orderedClient, q *queue.Queue) (p shard.Plan
 		Next:      next,
 		PopMillis: plan.PopMillis, InvisibleMillis: o.between(200, 1200),
 	}
-	for _, again := range plan.Again {
+	for _, again := range plan.Redeliveries {
 		r.Offsets = append(r.Offsets, again.Offset)
 	}
 	if len(r.Offsets) > 0 {
@@ -140,10 +140,10 @@ func (o *orders) later(micros int64, do func(*member)) {
 
 // settle acks a message or, if visible is not 0, changes its invisible time.
 func (o *orders) settle(m *member, h handle, visible int64) {
-	e := &delivery.Settle{Ack: h.ack, Client: h.client, VisibleMillis: visible}
+	e := &delivery.SettleRequest{Ack: h.ack, Client: h.client, VisibleMillis: visible}
 	o.requests.add(m)
 	m.shard.Submit(&shard.Batch{
-		Proposal: m.shard.SettleProposal(h.key, func() []*delivery.Settle { return []*delivery.Settle{e} }),
+		Proposal: m.shard.SettleProposal(h.key, func() []*delivery.SettleRequest { return []*delivery.SettleRequest{e} }),
 		Done: func(b *shard.Batch) {
 			o.requests.done(m)
 			if b.Err != nil && !errors.Is(b.Err, shard.ErrNoEffect) {

@@ -87,7 +87,7 @@ func (s *priorities) send(m *member) {
 		s.sent++
 		id, n := fmt.Sprint(priorityName, "-", s.sent), strconv.Itoa(s.IntN(priorityMost+2))
 		ids = append(ids, id)
-		q, from := topic.Queue(priority.Queue(priority.Of([]byte(n)), e.WriteQueues)), len(b.Buf)
+		q, from := topic.Queue(priority.Queue(priority.Parse([]byte(n)), e.WriteQueues)), len(b.Buf)
 		b.Buf = message.Append(b.Buf, &message.Draft{Topic: []byte(e.Name), Body: []byte(id), QueueID: q.ID,
 			Properties: message.AppendProperty(nil, message.PropPriority, n), BornHost: host, StoreHost: host})
 		b.Items = append(b.Items, shard.Item{From: from, To: len(b.Buf), Queue: q, Producer: &s.producer})
@@ -117,16 +117,16 @@ func (s *priorities) pop(m *member, client int) {
 	p := priorityPlan{ends: make([]int64, e.ReadQueues), claimed: make([]int64, e.ReadQueues)}
 	name, room := fmt.Sprintf("%s%d-%d", priorityName, client, s.log.pops), s.between(1, 8)
 	for i := range e.ReadQueues {
-		q := topic.Queue(s.settings.At(i, e.ReadQueues))
+		q := topic.Queue(s.settings.QueueAt(i, e.ReadQueues))
 		p.claimed[q.ID], p.ends[q.ID], _ = q.Bounds()
 	}
 	var planned []shard.PlannedLease
 	for i := int32(0); i < e.ReadQueues && room > 0; i++ {
-		q := topic.Queue(s.settings.At(i, e.ReadQueues))
+		q := topic.Queue(s.settings.QueueAt(i, e.ReadQueues))
 		at := max(m.shard.PopPosition(priorityKey(q.ID)).Offset, p.claimed[q.ID])
 		if claimed, taken := s.claims[m][q.ID]; taken {
 			p.claimed[q.ID] = max(p.claimed[q.ID], claimed)
-			if priority.Bars(at, claimed, p.ends[q.ID]) && !s.w.conf.PassOver {
+			if priority.MustWait(at, claimed, p.ends[q.ID]) && !s.w.conf.PassOver {
 				s.w.covered(PriorityBarred)
 				break
 			}
@@ -191,14 +191,14 @@ func (s *priorities) acknowledge(r *entry.PopLease) {
 		if m == nil || s.w.stopped {
 			return
 		}
-		k, all := priorityKey(r.QueueID), make([]*delivery.Settle, len(r.Offsets))
+		k, all := priorityKey(r.QueueID), make([]*delivery.SettleRequest, len(r.Offsets))
 		for i, offset := range r.Offsets {
-			all[i] = &delivery.Settle{Client: r.Client,
+			all[i] = &delivery.SettleRequest{Client: r.Client,
 				Ack: entry.PopAck{Start: r.From, PopMillis: r.PopMillis, Offset: offset}}
 		}
 		s.requests.add(m)
 		m.shard.Submit(&shard.Batch{
-			Proposal: m.shard.SettleProposal(k, func() []*delivery.Settle { return all }),
+			Proposal: m.shard.SettleProposal(k, func() []*delivery.SettleRequest { return all }),
 			Done: func(b *shard.Batch) {
 				s.requests.done(m)
 				if b.Err != nil && !errors.Is(b.Err, shard.ErrNoEffect) {

@@ -64,7 +64,7 @@ func (l *priorityLog) lease(r *entry.PopLease) error {
 	}
 	p := l.plans[r.Client]
 	for i := range int32(len(p.ends)) {
-		before := l.s.settings.At(i, int32(len(p.ends)))
+		before := l.s.settings.QueueAt(i, int32(len(p.ends)))
 		if before == r.QueueID {
 			return nil
 		}
@@ -80,7 +80,7 @@ func (s *priorities) message(id string, v message.View) (known bool, err error) 
 	if id == "" || id[:1] != priorityName {
 		return false, nil
 	}
-	l, n := &s.log, priority.Of(message.Property(v.Properties(), message.PropPriority))
+	l, n := &s.log, priority.Parse(message.Property(v.Properties(), message.PropPriority))
 	may := slices.ContainsFunc(l.queues, func(queues int32) bool { return v.QueueID() == min(n, queues-1) })
 	if string(v.Topic()) != priorityTopic || !may || l.stored[id] {
 		return true, fmt.Errorf("%s with priority %d is stored in queue %d of %s; duplicate: %t", id, n, v.QueueID(),

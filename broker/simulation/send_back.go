@@ -193,7 +193,7 @@ func (c *backConsumer) sendBack(m *member, v message.View) {
 	if b.chance(5) {
 		level = -1
 	}
-	r := delivery.BackOf(v, backGroup, backTimes, level)
+	r := delivery.NewSentBack(v, backGroup, backTimes, level)
 	batch := &shard.Batch{Proposal: m.shard.SendBackProposal(&r)}
 	b.put(m, batch, v, r.To == entry.ToDeadLetter)
 	c.tries++
@@ -251,7 +251,7 @@ func (b *backs) put(m *member, batch *shard.Batch, v message.View, dead bool) {
 // sendItself sends the retry copy directly, as RocketMQ's client does when request code 36 fails.
 func (c *backConsumer) sendItself(m *member, v message.View) {
 	b, batch, a := c.b, &shard.Batch{}, attempt{idOf(v), v.ReconsumeTimes() + 1}
-	b.put(m, batch, v, delivery.RouteOwn(a.times, backTimes, false) == entry.ToDeadLetter)
+	b.put(m, batch, v, delivery.RouteClientRetry(a.times, backTimes, false) == entry.ToDeadLetter)
 	b.direct[a]++
 	b.w.covered(SentItself)
 	from := backAnswer{c.queue, v.QueueOffset()}

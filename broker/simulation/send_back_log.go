@@ -44,7 +44,7 @@ type backCopy struct {
 type dueCopy struct {
 	attempt
 	content uint64
-	to      entry.PopTo
+	to      entry.Destination
 }
 
 func (l *backLog) init(b *backs) {
@@ -141,7 +141,7 @@ func (b *backs) message(id string, v message.View) (known bool, err error) {
 	case name == backTopic:
 		l.keep(a, v)
 		return false, nil // an ordinary send
-	case timer.Parks(name):
+	case timer.IsParkingTopic(name):
 		return true, l.park(a, v)
 	case name == backRetry:
 		return true, l.retried(a, v)
@@ -157,7 +157,7 @@ func (l *backLog) keep(a attempt, v message.View) {
 }
 
 // takes reports whether v is a copy that the current entry must contain, and checks it off.
-func (l *backLog) takes(a attempt, v message.View, to entry.PopTo) bool {
+func (l *backLog) takes(a attempt, v message.View, to entry.Destination) bool {
 	i := slices.Index(l.due, dueCopy{a, contentOf(v), to})
 	if i >= 0 {
 		l.due = slices.Delete(l.due, i, i+1)

@@ -82,7 +82,7 @@ func (c *cancelling) step() bool {
 		}
 	case !c.ended:
 		return false
-	case errors.Is(c.err, timer.ErrCancelled) && c.tries == 1:
+	case errors.Is(c.err, timer.ErrCanceled) && c.tries == 1:
 		return c.submit()
 	}
 	c.answered(c.err)
@@ -136,7 +136,7 @@ func (t *timed) judgeCancel(resp cancelAnswer) {
 		if states[pending] > 0 {
 			w.violate("cancellation of %s was too late, but it is still pending", a.id)
 		}
-	case errors.Is(resp.err, timer.ErrCancelled), errors.Is(resp.err, shard.ErrNotScheduled):
+	case errors.Is(resp.err, timer.ErrCanceled), errors.Is(resp.err, shard.ErrNotScheduled):
 		if states[gone] == 0 {
 			w.violate("cancellation of %s returned [%v], but it is not canceled: %v", a.id, resp.err, states)
 		}

@@ -61,7 +61,7 @@ func (w *world) checkPending(m *member) {
 	if w.timed == nil || m.failed() != nil {
 		return
 	}
-	have, _, err := m.shard.Timers().Due(nil, timer.DueMax, 1<<20)
+	have, _, err := m.shard.Timers().Due(nil, timer.MaxDue, 1<<20)
 	if err != nil {
 		if !m.mayRefuse(err) {
 			w.violate("%s: cannot list pending timers: %v", m, err)
@@ -74,8 +74,8 @@ func (w *world) checkPending(m *member) {
 		return
 	}
 	for i, e := range have {
-		if e.Place() != want[i].place() {
-			w.violate("%s has a pending message %v, the log %v", m, e.Place(), want[i].place())
+		if e.Cursor() != want[i].place() {
+			w.violate("%s has a pending message %v, the log %v", m, e.Cursor(), want[i].place())
 		}
 	}
 }

@@ -228,7 +228,7 @@ func (w *world) addMessage(id string, v message.View) error {
 // explain passes a stored message to the model that accounts for it.
 func (w *world) explain(id string, v message.View) error {
 	if w.timed != nil && strings.HasPrefix(id, timedName) {
-		if timer.Parks(string(v.Topic())) {
+		if timer.IsParkingTopic(string(v.Topic())) {
 			return w.timed.log.park(id, v)
 		}
 		return w.timed.log.delivered(id, v)

@@ -60,7 +60,7 @@ type txnProducer struct {
 
 // endAnswer is the response to a request to end a transaction.
 type endAnswer struct {
-	wish txn.Wish
+	wish txn.EndRequest
 	half *half // the producer's view; nil if the request came from a check or from the broker
 	err  error
 }
@@ -98,7 +98,7 @@ func (p *txnProducer) step() {
 		return
 	}
 	topics := m.has(txn.HalfTopic, 1)
-	topics = m.has(txn.ParkTopic, 1) && topics
+	topics = m.has(txn.DiscardTopic, 1) && topics
 	if m.has(txnTopic, txnQueues) && topics {
 		for range p.t.between(1, 3) {
 			p.submit(m, p.pick())
@@ -194,7 +194,7 @@ func (t *txns) decide(h *half) {
 
 // operate schedules an operator's decision for an orphaned transaction.
 func (t *txns) operate(h *half) {
-	w := txn.Wish{Offset: h.offset, Position: h.position, Decision: entry.TxnCommit, How: entry.TxnByAdmin}
+	w := txn.EndRequest{Offset: h.offset, Position: h.position, Decision: entry.TxnCommit, How: entry.TxnByAdmin}
 	if t.chance(50) {
 		w.Decision = entry.TxnRollback
 	}
@@ -202,7 +202,7 @@ func (t *txns) operate(h *half) {
 }
 
 func (t *txns) endLater(h *half, d entry.TxnDecision) {
-	w := txn.Wish{Offset: h.offset, Position: h.position, Group: h.group, Decision: d, How: entry.TxnByProducer}
+	w := txn.EndRequest{Offset: h.offset, Position: h.position, Group: h.group, Decision: d, How: entry.TxnByProducer}
 	switch n := t.IntN(40); n {
 	case 0:
 		w.Group = "another"
@@ -216,7 +216,7 @@ func (t *txns) endLater(h *half, d entry.TxnDecision) {
 	t.w.after(t.between(0, int64(longest)), func() { t.endAnywhere(w, h) })
 }
 
-func (t *txns) endAnywhere(wish txn.Wish, h *half) {
+func (t *txns) endAnywhere(wish txn.EndRequest, h *half) {
 	m := t.w.anyLeader()
 	if m == nil || t.w.stopped {
 		return
@@ -232,7 +232,7 @@ func (t *txns) endAnywhere(wish txn.Wish, h *half) {
 }
 
 // end mimics the service's handling of a request to end a transaction.
-func (t *txns) end(m *member, wish txn.Wish, h *half) {
+func (t *txns) end(m *member, wish txn.EndRequest, h *half) {
 	answer := func(err error) { t.answered(m, endAnswer{wish, h, err}) }
 	open, again, err := m.shard.Txn().CanEnd(m.millis(), txnSettings.TimeoutMillis, &wish)
 	if again {
@@ -263,7 +263,7 @@ func (t *txns) putEnded(m *member, b *shard.Batch, open *txn.Half, d entry.TxnDe
 	if err != nil {
 		return false
 	}
-	draft, err := txn.Ended(v, d)
+	draft, err := txn.FinalMessage(v, d)
 	if err != nil {
 		t.w.violate("%s: %v", m, err)
 		return false
@@ -281,7 +281,7 @@ func (t *txns) tend(m *member) {
 	check, give, _ := m.shard.Txn().Due(m.millis(), txnSettings, 64)
 	for i := range give {
 		h := &give[i]
-		t.end(m, *txnSettings.GiveUp(h), nil)
+		t.end(m, *txnSettings.DiscardRequest(h), nil)
 	}
 	for i := range check {
 		h := check[i]
@@ -315,12 +315,12 @@ func (t *txns) onCheck(m *member, h *txn.Half) {
 	case n < 60:
 		d = entry.TxnRollback
 	}
-	wish := txn.Wish{Offset: h.Offset, Position: h.Position, Group: h.Group, Decision: d, How: entry.TxnByCheck}
+	wish := txn.EndRequest{Offset: h.Offset, Position: h.Position, Group: h.Group, Decision: d, How: entry.TxnByCheck}
 	t.w.after(t.between(0, 700*milli), func() { t.endAnywhere(wish, nil) })
 }
 
 func (t *txns) answered(m *member, resp endAnswer) {
-	var refused *txn.Refusal
+	var refused *txn.Rejection
 	switch {
 	case resp.err == nil, errors.Is(resp.err, txn.ErrDecided):
 		t.w.covered(EndsDone)

@@ -29,7 +29,7 @@ type loggedHalf struct {
 	content  uint64
 	queue    string            // destination queue
 	decision entry.TxnDecision // 0 while open
-	how      entry.TxnHow
+	how      entry.TxnSource
 	at       int64
 }
 
@@ -70,9 +70,9 @@ func (l *txnLog) end(e *entry.TxnEnd) error {
 	case e.AtMillis < max(h.StoredMillis, h.LastCheckMillis):
 		return fmt.Errorf("half message %d is ended at %d, stored at %d and checked at %d", e.Offset, e.AtMillis,
 			h.StoredMillis, h.LastCheckMillis)
-	case (e.Decision == entry.TxnParked) != (e.How == entry.TxnByLastCheck):
+	case (e.Decision == entry.TxnDiscarded) != (e.How == entry.TxnByLastCheck):
 		return fmt.Errorf("half message %d is ended with %d by %d", e.Offset, e.Decision, e.How)
-	case e.Decision == entry.TxnParked && h.Checks < txnSettings.ChecksMax &&
+	case e.Decision == entry.TxnDiscarded && h.Checks < txnSettings.ChecksMax &&
 		e.AtMillis-h.StoredMillis < txnSettings.MaxAgeMillis:
 		return fmt.Errorf("half message %d is discarded after only %d checks, %d ms old", e.Offset, h.Checks,
 			e.AtMillis-h.StoredMillis)
@@ -127,7 +127,7 @@ func (t *txns) message(id string, v message.View) (known bool, err error) {
 	switch string(v.Topic()) {
 	case txn.HalfTopic:
 		return true, t.log.open(id, v)
-	case txn.ParkTopic, txnTopic:
+	case txn.DiscardTopic, txnTopic:
 		return true, t.log.delivered(id, v)
 	}
 	return false, nil
@@ -175,7 +175,7 @@ func (l *txnLog) delivered(id string, v message.View) error {
 	if h.id != id || contentOf(v) != h.content {
 		return fmt.Errorf("%s is stored as the copy of half message %d, which is %s", id, h.Offset, h.id)
 	}
-	if (h.decision == entry.TxnParked) != (string(v.Topic()) == txn.ParkTopic) {
+	if (h.decision == entry.TxnDiscarded) != (string(v.Topic()) == txn.DiscardTopic) {
 		return fmt.Errorf("%s, ended with %d, is stored in topic %s", id, h.decision, v.Topic())
 	}
 	run := v.Properties()
@@ -235,7 +235,7 @@ func (l *txnLog) judge(resp *endAnswer) {
 		}
 		return
 	}
-	var r *txn.Refusal
+	var r *txn.Rejection
 	errors.As(resp.err, &r)
 	switch {
 	case !right: // an invalid request may get any rejection
@@ -256,7 +256,7 @@ func (t *txns) compare(m *member, all bool) {
 	if !all || w.result.Violation != "" {
 		return
 	}
-	open := m.shard.Txn().Open("", txn.OpenMax)
+	open := m.shard.Txn().Open("", txn.MaxOpen)
 	for _, h := range l.halves {
 		if h.decision == 0 {
 			want := h.Half

@@ -109,7 +109,7 @@ func (s *floorPull) answer(out []byte, f *wire.Frame) ([]byte, error) {
 		return nil, err
 	}
 	for b := out[at:]; len(b) > 0; b = b[binary.BigEndian.Uint32(b):] {
-		if !message.View(b[:binary.BigEndian.Uint32(b)]).Whole() {
+		if !message.View(b[:binary.BigEndian.Uint32(b)]).BodyIntact() {
 			return nil, fmt.Errorf("a message at offset %d is corrupt", from)
 		}
 	}

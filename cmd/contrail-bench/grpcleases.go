@@ -72,7 +72,7 @@ func (c *leasesConn) receive() error {
 	h2.EndMessage(c.out, 0)
 	for i := range int64(grpcBatch) {
 		v := message.View(c.stored[i*size : (i+1)*size])
-		if !v.Whole() {
+		if !v.BodyIntact() {
 			return errors.New("corrupt message")
 		}
 		c.encode(v, from+i)

@@ -81,7 +81,7 @@ func describeBackoff(g *catalog.Group) string {
 		return ""
 	}
 	var waits []string
-	for _, n := range delivery.Waits(g) {
+	for _, n := range delivery.RetryDelays(g) {
 		waits = append(waits, (time.Duration(n) * time.Millisecond).String())
 	}
 	return " (after " + strings.Join(waits, ", ") + ")"

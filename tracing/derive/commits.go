@@ -16,7 +16,7 @@ const (
 // committed derives an offset commit, which acknowledges the range since the previous commit. A
 // commit that only records the group's starting offset acknowledges nothing.
 func (d *Deriver) committed(o *entry.Offset) error {
-	if o.Begins() {
+	if o.IsInitial() {
 		return d.startOffset(o)
 	}
 	return d.moveOffset(o, OutcomeAcknowledged)
@@ -29,7 +29,7 @@ func (d *Deriver) startOffset(o *entry.Offset) error {
 	first := p.committed < 0 && p.acked < 0 && o.Offset > 0
 	p.committed = o.Offset
 	if first {
-		d.settle(o.Topic, o.Group, o.Begun(), o.QueueID, o.AtMicros/1000, OutcomeBegan, unknown, o.Offset)
+		d.settle(o.Topic, o.Group, o.Initiator(), o.QueueID, o.AtMicros/1000, OutcomeBegan, unknown, o.Offset)
 		d.out.Settlement(&d.settled)
 	}
 	return nil

@@ -153,7 +153,7 @@ func TestFirstCommitRange(t *testing.T) {
 func TestStartingOffset(t *testing.T) {
 	l, d := derivetest.NewLog(), derive.New(options)
 	begin := commit("g", 10)
-	begin.Client = entry.BegunBy("c1")
+	begin.Client = entry.InitializedBy("c1")
 	rows := derived(t, d, l.Append(1, []derivetest.Command{derivetest.Commit(begin)}))
 	if got := rows.Settlements; len(got) != 1 || got[0].Outcome != derive.OutcomeBegan || got[0].To != 10 ||
 		got[0].Client != "c1" {

@@ -24,7 +24,7 @@ const maxReportBytes = 4 << 20
 
 // reports derives the steps in a client trace message.
 func (d *Deriver) reports(v message.View) {
-	body, cut, err := d.inflater.Plain(v, maxReportBytes)
+	body, cut, err := d.inflater.Decompress(v, maxReportBytes)
 	if err != nil || cut {
 		d.counters.BadReports++
 		return

@@ -16,9 +16,9 @@ const (
 const errNoProducer = "no producer of the group is connected"
 
 var decisions = map[entry.TxnDecision]string{entry.TxnCommit: trail.StepCommit, entry.TxnRollback: trail.StepRollback,
-	entry.TxnParked: trail.StepDiscard}
+	entry.TxnDiscarded: trail.StepDiscard}
 
-var deciders = map[entry.TxnHow]string{entry.TxnByProducer: byProducer, entry.TxnByCheck: byCheck,
+var deciders = map[entry.TxnSource]string{entry.TxnByProducer: byProducer, entry.TxnByCheck: byCheck,
 	entry.TxnByLastCheck: byLastCheck, entry.TxnByAdmin: byAdmin}
 
 // ended derives a transaction's decision. The step identifies the half message by its log position.
@@ -28,7 +28,7 @@ func (d *Deriver) ended(e *entry.TxnEnd) error {
 		Source: sourceBroker, Detail: deciders[e.How],
 		Position: d.record.Pos, Broker: d.o.Broker, Place: e.Position,
 	}}
-	if e.Decision == entry.TxnParked {
+	if e.Decision == entry.TxnDiscarded {
 		d.step.Status, d.step.Error = statusError, "undecided"
 	}
 	d.out.Step(&d.step)

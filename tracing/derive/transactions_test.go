@@ -64,7 +64,7 @@ func TestTransactionSteps(t *testing.T) {
 		ended(entry.TxnEnd{Offset: 5, Position: 4711, AtMillis: 9, Decision: entry.TxnCommit, How: entry.TxnByCheck,
 			Client: "shop-7"}),
 		ended(entry.TxnEnd{Offset: 6, Position: 4800, AtMillis: 9, Decision: entry.TxnRollback, How: entry.TxnByAdmin}),
-		ended(entry.TxnEnd{Offset: 7, Position: 4900, AtMillis: 9, Decision: entry.TxnParked,
+		ended(entry.TxnEnd{Offset: 7, Position: 4900, AtMillis: 9, Decision: entry.TxnDiscarded,
 			How: entry.TxnByLastCheck}),
 	})
 	step := func(s trail.Step) trail.StoredStep {

@@ -49,7 +49,7 @@ func (s *messageService) messageRaw(c echo.Context) error {
 	}, offsetID(v))
 	body, compression := v.Body(), v.Compression()
 	if c.QueryParam("plain") == "1" {
-		if plain, note := new(message.Inflater).Whole(v); note == "" {
+		if plain, note := new(message.Inflater).OriginalBody(v); note == "" {
 			body, compression = plain, ""
 		}
 	}
@@ -116,7 +116,7 @@ func displayBody(v message.View) api.Body {
 	}
 	slices.Sort(b.Own)
 	var f message.Inflater
-	plain, truncated, err := f.Plain(v, maxBodyBytes)
+	plain, truncated, err := f.Decompress(v, maxBodyBytes)
 	b.Compression, b.Truncated = v.Compression(), truncated
 	if err != nil {
 		b.Error = clip(err.Error())

@@ -48,7 +48,7 @@ const (
 
 // letterReasons lists the reasons for dead-lettering. The last matches dead letters without a
 // recorded reason.
-var letterReasons = []string{message.DeadFailed, message.DeadTimeout, message.DeadGivenUp, reasonUnknown}
+var letterReasons = []string{message.DeadFailed, message.DeadTimeout, message.DeadRequested, reasonUnknown}
 
 const reasonUnknown = "unknown"
 

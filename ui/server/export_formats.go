@@ -163,7 +163,7 @@ func bodyOf(v message.View) exportedBody {
 	if v == nil {
 		return exportedBody{note: "no longer stored"}
 	}
-	body, note := new(message.Inflater).Whole(v)
+	body, note := new(message.Inflater).OriginalBody(v)
 	if note == "" && isText(body) {
 		return exportedBody{text: string(body), encoding: "text"}
 	}

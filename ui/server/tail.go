@@ -165,7 +165,7 @@ func tailLine(v message.View, broker string) api.TailedLine {
 		l.ID = offsetID(v)
 	}
 	var f message.Inflater
-	plain, cut, err := f.Plain(v, tailTextBytes)
+	plain, cut, err := f.Decompress(v, tailTextBytes)
 	for n := 0; cut && n < utf8.UTFMax && !utf8.Valid(plain); n++ { // truncation may have split a UTF-8 sequence
 		plain = plain[:len(plain)-1]
 	}

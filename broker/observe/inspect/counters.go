@@ -23,7 +23,7 @@ type TopicCount struct {
 	System          bool
 	Messages, Bytes int64
 	Sizes           [SizeBuckets]uint64
-	Queues          interface{ Kept() int64 } // counts the retained messages; may be nil
+	Queues          interface{ MessageCount() int64 } // counts the retained messages; may be nil
 }
 
 // Stored returns the number of messages that the topic retains.
@@ -31,7 +31,7 @@ func (c *TopicCount) Stored() int64 {
 	if c.Queues == nil {
 		return 0
 	}
-	return c.Queues.Kept()
+	return c.Queues.MessageCount()
 }
 
 // GroupLag describes a consumer group's progress in the broker groups that this process leads. If

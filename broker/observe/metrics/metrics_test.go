@@ -47,7 +47,7 @@ func (f *fakeSource) EachTopic(visit func(*inspect.TopicCount)) {
 
 type kept int64
 
-func (k kept) Kept() int64 { return int64(k) }
+func (k kept) MessageCount() int64 { return int64(k) }
 
 func example() Options {
 	latency := &RPCLatency{}

@@ -266,7 +266,7 @@ func bodyOf(v message.View) ([]byte, pb.Encoding) {
 		return b, pb.Encoding_GZIP
 	}
 	var f message.Inflater
-	if plain, cut, err := f.Plain(v, maxDecompressed); err == nil && !cut {
+	if plain, cut, err := f.Decompress(v, maxDecompressed); err == nil && !cut {
 		return plain, pb.Encoding_IDENTITY
 	}
 	if v.SysFlag()&message.FlagCompressionMask == 0 && message.Property(v.Properties(), propBornHost) != nil {

@@ -46,7 +46,7 @@ type commonSuffix struct {
 // properties in e.props.
 func (e *encoder) properties(dst, all []byte) []byte {
 	e.props.clear()
-	props, known := message.CutEnd(all, e.suffix.raw)
+	props, known := message.CutPropertySuffix(all, e.suffix.raw)
 	end := props
 	var host []byte // born host within the candidate suffix
 	for len(props) > 0 {
@@ -177,7 +177,7 @@ func (r *rareProperties) append(dst []byte) []byte {
 		dst = appendText(dst, systemTraceContext, r.trace)
 	}
 	if r.priority != nil {
-		if n := priority.Of(r.priority); n >= 0 {
+		if n := priority.Parse(r.priority); n >= 0 {
 			dst = appendNumber(dst, systemPriority, int64(n))
 		}
 	}

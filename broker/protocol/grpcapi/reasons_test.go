@@ -26,7 +26,7 @@ func TestDeadLetterReasons(t *testing.T) {
 	}{
 		"push":   {pb.ClientType_PUSH_CONSUMER, false, message.DeadFailed},
 		"simple": {pb.ClientType_SIMPLE_CONSUMER, false, message.DeadTimeout},
-		"fifo":   {pb.ClientType_PUSH_CONSUMER, true, message.DeadGivenUp},
+		"fifo":   {pb.ClientType_PUSH_CONSUMER, true, message.DeadRequested},
 	} {
 		t.Run(group, func(t *testing.T) {
 			g := catalog.NewGroup(group)

@@ -82,7 +82,7 @@ func backoffOf(g *catalog.Group) *pb.RetryPolicy {
 		return settings
 	}
 	var next []*durationpb.Duration
-	for _, n := range delivery.Waits(g) {
+	for _, n := range delivery.RetryDelays(g) {
 		next = append(next, millis(n))
 	}
 	settings.Strategy = &pb.RetryPolicy_CustomizedBackoff{CustomizedBackoff: &pb.CustomizedBackoff{Next: next}}

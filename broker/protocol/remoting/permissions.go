@@ -102,7 +102,7 @@ func sendNeeds(topicField, sysFlagField, batchField string) permission {
 		}
 		n.super = f.Code == wire.SendBatch || f.String(batchField) == "true" // no client sends trace batches
 		sysFlag, _ := f.Int(sysFlagField, 0)                                 // the handler rejects a malformed value
-		body, cut, err := new(message.Inflater).PlainBody(f.Body, int32(sysFlag), maxTraceBody)
+		body, cut, err := new(message.Inflater).DecompressBody(f.Body, int32(sysFlag), maxTraceBody)
 		if cut {
 			err = fmt.Errorf("the trace records exceed %d bytes", maxTraceBody)
 		}

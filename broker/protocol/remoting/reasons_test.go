@@ -40,13 +40,13 @@ func TestDeadLetterReasons(t *testing.T) {
 		want  string
 	}{
 		"sends-back":     {sendBack("0"), message.DeadFailed},
-		"wants-no-retry": {sendBack("-1"), message.DeadGivenUp},
+		"wants-no-retry": {sendBack("-1"), message.DeadRequested},
 		"sends-itself":   {sendsItself, message.DeadFailed},
 		"in-order": {func(c *client, group string) {
 			c.ok(wire.LockBatch, `{"consumerGroup":"`+group+
 				`","clientId":"one","mqSet":[{"topic":"orders","brokerName":"broker-a","queueId":0}]}`)
 			sendsItself(c, group)
-		}, message.DeadGivenUp},
+		}, message.DeadRequested},
 		"pops-and-says-nothing": {func(c *client, group string) { pops(c, group) }, message.DeadTimeout},
 		// This mimics ConsumeMessagePopConcurrentlyService.changePopInvisibleTime.
 		"pops-and-fails": {func(c *client, group string) {

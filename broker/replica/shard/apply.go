@@ -111,14 +111,14 @@ func (s *Shard) enterSegment(index uint64) error {
 		}
 	}
 	s.writer = s.index.Writer(seq)
-	s.lites.table.Segment(seq)
+	s.lites.table.StartSegment(seq)
 	return nil
 }
 
 // newSealJob captures the current state as the checkpoint for segment seq, whose last entry has
 // just been applied.
 func (s *Shard) newSealJob(seq uint64) sealJob {
-	s.writer.SetTimers(s.timers.Open(seq))
+	s.writer.SetTimers(s.timers.OpenRun(seq))
 	job := sealJob{seq, s.checkpoints.checkpoint(seq), s.generation}
 	s.lites.capture(job.state)
 	return job
@@ -209,7 +209,7 @@ func (s *Shard) applyCommand(k entry.Kind, body []byte, pos int64) error {
 
 func (s *Shard) deleteTopic(name string) {
 	if e, ok := s.catalog.Topic(name); ok {
-		s.index.Topic(name, e.CreatedPos).Kill()
+		s.index.Topic(name, e.CreatedPos).MarkDeleted()
 	}
 	if name == txn.HalfTopic { // offsets in a recreated half topic restart at 0
 		s.txn.Reset()
@@ -297,7 +297,7 @@ func (a *applier) selectQueue(v message.View) (ok bool, err error) {
 		a.parks, a.halves = false, false
 		return true, nil
 	}
-	a.queue, a.parks, a.halves = a.topic.Queue(id), timer.Parks(e.Name), e.Name == txn.HalfTopic
+	a.queue, a.parks, a.halves = a.topic.Queue(id), timer.IsParkingTopic(e.Name), e.Name == txn.HalfTopic
 	return true, nil
 }
 

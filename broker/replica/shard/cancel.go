@@ -17,7 +17,7 @@ var ErrNotScheduled = errors.New("no scheduled message has this key and due time
 // message is identified by its destination topic, its UNIQ_KEY and its due time in Unix
 // milliseconds. client is recorded in the log as the requester.
 //
-// It returns timer.ErrCancelled if the message is already canceled, and ErrNotScheduled if there is
+// It returns timer.ErrCanceled if the message is already canceled, and ErrNotScheduled if there is
 // no such message. It returns timer.ErrTooLate if the due time has passed; the message has then
 // been delivered, unless it was canceled earlier or never existed.
 func (s *Shard) CancelTimer(ctx context.Context, topic, uniqKey string, due int64, client string) error {
@@ -33,8 +33,8 @@ func (s *Shard) CancelTimer(ctx context.Context, topic, uniqKey string, due int6
 			return err
 		}
 		err = s.SubmitAndWait(ctx, b)
-		// ErrCancelled can also mean that the message was just reparked at another position, so look again.
-		if !errors.Is(err, timer.ErrCancelled) || try >= maxCancelRetries {
+		// ErrCanceled can also mean that the message was just reparked at another position, so look again.
+		if !errors.Is(err, timer.ErrCanceled) || try >= maxCancelRetries {
 			return err
 		}
 	}
@@ -53,9 +53,9 @@ func (s *scheduler) cancelProposal(topic, uniqKey string, due int64, client stri
 	if err != nil {
 		return nil, err
 	}
-	place := e.Place()
+	place := e.Cursor()
 	return &Batch{Proposal: &Proposal{
-		Keys: []uint64{placeKey(place)}, Precondition: func(int64) error { return s.timers.MayCancel(place) },
+		Keys: []uint64{placeKey(place)}, Precondition: func(int64) error { return s.timers.CanCancel(place) },
 		Commands: []Command{{entry.KindTimerCancel, entry.AppendTimerCancel(nil, place, client)}},
 	}}, nil
 }
@@ -67,7 +67,7 @@ func (s *scheduler) scheduled(topic, uniqKey string, due int64) (timer.Entry, er
 		return timer.Entry{}, err
 	}
 	none := ErrNotScheduled
-	if due <= s.timers.Reached() {
+	if due <= s.timers.HighWaterMark() {
 		none = timer.ErrTooLate
 	}
 	for i, e := range append(pending, cancelled...) {
@@ -77,7 +77,7 @@ func (s *scheduler) scheduled(topic, uniqKey string, due int64) (timer.Entry, er
 		case is && i < len(pending):
 			return e, nil
 		case is:
-			none = timer.ErrCancelled
+			none = timer.ErrCanceled
 		}
 	}
 	return timer.Entry{}, none

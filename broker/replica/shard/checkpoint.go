@@ -244,7 +244,7 @@ var errUnknownState = errors.New("checkpoint contains state that this version do
 // recover restores the state from the latest checkpoint. Raft then replays the later entries.
 func (s *checkpoints) recover() error {
 	if s.prefetch {
-		defer s.index.Ahead(s.sealed())()
+		defer s.index.Prefetch(s.sealed())()
 	}
 	c, err := s.loadCheckpoint()
 	if err != nil {
@@ -408,7 +408,7 @@ func (s *checkpoints) seal(job sealJob) error {
 		err = s.timers.Seal(job.seq, s.index.Timers(job.seq))
 	}
 	if err == nil {
-		s.lites.table.Sealed(job.seq)
+		s.lites.table.DropSealedRows(job.seq)
 		s.lites.encode(job.state)
 		err = s.saveCheckpoint(job.state)
 	}

@@ -69,7 +69,7 @@ func TestCheckpointFieldCounts(t *testing.T) {
 		reflect.TypeFor[catalog.Entry](): 2,
 		reflect.TypeFor[catalog.Group](): 15, reflect.TypeFor[catalog.RetryPolicy](): 3,
 		reflect.TypeFor[catalog.ExponentialRetryPolicy](): 3,
-		reflect.TypeFor[catalog.CustomizedRetryPolicy]():  1, reflect.TypeFor[catalog.GroupSubscribed](): 4,
+		reflect.TypeFor[catalog.CustomizedRetryPolicy]():  1, reflect.TypeFor[catalog.GroupSubscription](): 4,
 		reflect.TypeFor[offset.Key]():    3,
 		reflect.TypeFor[offset.Commit](): 3, reflect.TypeFor[offset.Saved](): 2, reflect.TypeFor[queueEnd](): 4,
 		reflect.TypeFor[locks.Lock](): 4, reflect.TypeFor[locks.Queue](): 3,

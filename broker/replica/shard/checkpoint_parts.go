@@ -171,7 +171,7 @@ func writeGroup(w *canonicalWriter, g *catalog.Group) {
 	w.numbers(int64(g.RetryQueues), int64(g.RetryMaxTimes), g.BrokerID, g.WhichBrokerWhenSlow, int64(g.SysFlag),
 		int64(g.ConsumeTimeoutMinutes))
 	writeRetry(w, g.RetryPolicy)
-	each(w, g.SubscriptionDataSet, func(w *canonicalWriter, s *catalog.GroupSubscribed) {
+	each(w, g.SubscriptionDataSet, func(w *canonicalWriter, s *catalog.GroupSubscription) {
 		w.names(s.Topic, s.ExpressionType, s.Expression)
 		w.numbers(s.Version)
 	})

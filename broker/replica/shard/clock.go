@@ -77,7 +77,7 @@ func (s *scheduler) followClock(now int64) *fireJob {
 	}
 	from, to := s.timers.Cursor(), timer.Cursor{Due: now}
 	s.scannedTo = max(now, from.Due)
-	if from.Due-now <= minRewind.Milliseconds() || s.timers.MayRewind(from, to) != nil {
+	if from.Due-now <= minRewind.Milliseconds() || s.timers.CanRewind(from, to) != nil {
 		return nil
 	}
 	replicas := slices.Concat(s.conf.GetVoters(), s.conf.GetLearners(), s.conf.GetVotersOutgoing())
@@ -92,7 +92,7 @@ func (s *scheduler) rewindBatch(job *fireJob) *Batch {
 	p := &Proposal{Keys: []uint64{fireKey},
 		Commands: []Command{{entry.KindTimerRewind, entry.AppendTimerFire(nil, job.from, job.to, 0)}}}
 	p.Precondition = func(int64) error {
-		if s.leaderTerm != job.term || s.timers.MayRewind(job.from, job.to) != nil {
+		if s.leaderTerm != job.term || s.timers.CanRewind(job.from, job.to) != nil {
 			return errStaleFire
 		}
 		return nil

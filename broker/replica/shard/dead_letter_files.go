@@ -76,11 +76,11 @@ func (s *letterKeeper) open(seq uint64) (*retained.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	err = s.index.LoadKept(seq, s.checkpoints.created)
+	err = s.index.LoadRetained(seq, s.checkpoints.created)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, queue.ErrSidecar) {
-		err = indexLetters(f, queue.NewKept(s.index), s.catalog)
+		err = indexLetters(f, queue.NewRetained(s.index), s.catalog)
 		if err == nil {
-			err = s.index.LoadKept(seq, s.checkpoints.created)
+			err = s.index.LoadRetained(seq, s.checkpoints.created)
 		}
 	}
 	if err != nil {
@@ -104,7 +104,7 @@ func indexLetters(f *retained.File, made *queue.Index, known *catalog.State) err
 
 func (s *letterKeeper) remove(seq uint64) error {
 	err := s.opts.FS.Remove(letterFile(s.opts.Dir, seq))
-	if also := queue.RemoveKept(s.opts.FS, s.opts.Dir, seq); !errors.Is(also, fs.ErrNotExist) {
+	if also := queue.RemoveRetained(s.opts.FS, s.opts.Dir, seq); !errors.Is(also, fs.ErrNotExist) {
 		err = errors.Join(err, also)
 	}
 	return err
@@ -230,7 +230,7 @@ func (s *letterKeeper) checkIncoming(k *check, known *catalog.State) error {
 		}
 		f, err := retained.Open(s.opts.FS, filepath.Join(dir, want.Name))
 		if err == nil {
-			made := queue.NewKept(queue.New(s.opts.FS, dir, s.opts.Log))
+			made := queue.NewRetained(queue.New(s.opts.FS, dir, s.opts.Log))
 			err = errors.Join(indexLetters(f, made, known), f.Close())
 		}
 		if errors.Is(err, retained.ErrDamaged) {
@@ -246,5 +246,5 @@ func (s *letterKeeper) checkIncoming(k *check, known *catalog.State) error {
 // isLetters reports whether name is the dead-letter file, or its sidecar, of a segment before first.
 func isLetters(name string, first uint64) bool {
 	seq, err := strconv.ParseUint(strings.TrimSuffix(name, filepath.Ext(name)), 10, 64)
-	return err == nil && seq < first && (filepath.Ext(name) == letterExt || filepath.Ext(name) == queue.KeptExt)
+	return err == nil && seq < first && (filepath.Ext(name) == letterExt || filepath.Ext(name) == queue.RetainedExt)
 }

@@ -73,7 +73,7 @@ func (s *letterKeeper) release(seg seglog.SegmentInfo, ended int64, now time.Tim
 		s.finish(<-s.ended)
 	}
 	if s.opts.LetterRetention <= s.opts.RetentionAge || s.opts.Bug.Is(inject.DropLetters) || seg.Seq <= s.copied ||
-		now.UnixMilli()-ended > s.opts.LetterRetention.Milliseconds() || !s.index.Any(message.DeadPrefix) {
+		now.UnixMilli()-ended > s.opts.LetterRetention.Milliseconds() || !s.index.HasMessages(message.DeadPrefix) {
 		return true
 	}
 	if !s.busy.Swap(true) {
@@ -114,7 +114,7 @@ func (s *letterKeeper) adopt(job *keepJob) error {
 	if err != nil {
 		return err
 	}
-	err = s.index.Keep(job.seg.Seq, job.index)
+	err = s.index.Retain(job.seg.Seq, job.index)
 	if err != nil {
 		return errors.Join(err, f.Close())
 	}
@@ -156,7 +156,7 @@ func (s *letterKeeper) copy(job *keepJob) (*queue.Index, error) {
 	if err != nil {
 		return nil, err
 	}
-	made := queue.NewKept(s.index)
+	made := queue.NewRetained(s.index)
 	r := rebuilder{index: made, catalog: s.catalog, writer: made.Writer(job.seg.Seq)}
 	err = s.copyRows(w, &r, rows)
 	if err != nil || w.Len() == 0 {
@@ -289,7 +289,7 @@ func (s *letterKeeper) expire(now time.Time) {
 		return
 	}
 	s.set(slices.Clone(files[n:]))
-	err := s.index.DropKept(files[n-1].Segment + 1)
+	err := s.index.DropRetained(files[n-1].Segment + 1)
 	for _, f := range files[:n] {
 		err = errors.Join(err, f.Close(), s.opts.FS.Remove(letterFile(s.opts.Dir, f.Segment)))
 	}

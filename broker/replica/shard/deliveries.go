@@ -107,5 +107,5 @@ func (s *guardedProposals) commit(k entry.Kind, o *entry.Offset) {
 		s.deliveries.ResetQueue(at)
 		return
 	}
-	s.deliveries.Passed(at, o.Offset)
+	s.deliveries.PruneSentBack(at, o.Offset)
 }

@@ -169,7 +169,7 @@ func TestInvalidLeaseStopsReplica(t *testing.T) {
 			s.EndSync()
 		}
 	}
-	if err := s.Failed(); err == nil || !strings.Contains(err.Error(), "from offset 7, those before 8 were popped") {
+	if err := s.Failed(); err == nil || !strings.Contains(err.Error(), "starts at offset 7, but offsets below 8 were already popped") {
 		t.Fatalf("%v", err)
 	}
 }
@@ -222,11 +222,11 @@ func TestLeasesSurviveFailover(t *testing.T) {
 // would stop every replica. The ack must wait for the reset and then be rejected as having no effect.
 func TestAckWaitsForOffsetReset(t *testing.T) {
 	s := openWithLeases(t, vfs.NewMem())
-	settle := &delivery.Settle{Ack: entry.PopAck{PopMillis: 1000, Offset: 1}, Client: "c"}
+	settle := &delivery.SettleRequest{Ack: entry.PopAck{PopMillis: 1000, Offset: 1}, Client: "c"}
 	var ended error
 	s.Command(entry.KindOffsetReset,
 		entry.AppendOffset(nil, &entry.Offset{Group: "g", Topic: "orders", QueueID: 1, Offset: 3}))
-	s.Submit(&Batch{Proposal: s.SettleProposal(popKey, func() []*delivery.Settle { return []*delivery.Settle{settle} }),
+	s.Submit(&Batch{Proposal: s.SettleProposal(popKey, func() []*delivery.SettleRequest { return []*delivery.SettleRequest{settle} }),
 		Done: func(b *Batch) { ended = b.Err }})
 	quiesce(t, s)
 	if !errors.Is(ended, ErrNoEffect) || !errors.Is(settle.Err, delivery.ErrSettled) {
@@ -246,7 +246,7 @@ func TestConcurrentAckInvalidatesPlannedPop(t *testing.T) {
 		PopMillis: 1000, InvisibleMillis: 1000, Offsets: []int64{0}}
 	mustApply(t, s, entry.KindPopLease, entry.AppendPopLease(nil, &r))
 	plan, err := s.Deliveries().PlanOrdered(1001, popKey, "a", 1, 0)
-	if err != nil || len(plan.Again) != 1 {
+	if err != nil || len(plan.Redeliveries) != 1 {
 		t.Fatalf("%+v: %v", plan, err)
 	}
 	again := r

@@ -142,7 +142,7 @@ func (j *fireJob) split(maxBytes int) (list []*fireJob) {
 			continue
 		}
 		part := *j
-		part.entries, part.from, part.to = j.entries[begun:i], from, j.entries[i-1].Place()
+		part.entries, part.from, part.to = j.entries[begun:i], from, j.entries[i-1].Cursor()
 		list = append(list, &part)
 		bytes, begun, from = int(e.Size), i, part.to
 	}
@@ -235,7 +235,7 @@ func (s *scheduler) fireBatch(job *fireJob, buf []byte) (*Batch, error) {
 	lost := map[string]int{}
 	for i := range job.entries {
 		e := &job.entries[i]
-		b.Proposal.Keys = append(b.Proposal.Keys, placeKey(e.Place()))
+		b.Proposal.Keys = append(b.Proposal.Keys, placeKey(e.Cursor()))
 		v, err := parked.message(job.entries[i:])
 		if errors.Is(err, errLost) { // skip it, so that it does not block the other messages
 			s.reportDamaged(e)
@@ -245,7 +245,7 @@ func (s *scheduler) fireBatch(job *fireJob, buf []byte) (*Batch, error) {
 			return nil, err
 		}
 		if it, ok := s.unpark(b, v); ok {
-			b.Items, places = append(b.Items, it), append(places, e.Place())
+			b.Items, places = append(b.Items, it), append(places, e.Cursor())
 		} else {
 			lost[string(message.Property(v.Properties(), message.PropRealTopic))]++
 		}
@@ -299,13 +299,13 @@ func (s *scheduler) checkFire(b *Batch, job *fireJob, places []timer.Cursor, now
 	pending := int64(len(job.entries))
 	if s.timers.Counts().Cancelled != job.cancelled {
 		for _, e := range job.entries {
-			if errors.Is(s.timers.MayCancel(e.Place()), timer.ErrCancelled) {
+			if errors.Is(s.timers.CanCancel(e.Cursor()), timer.ErrCanceled) {
 				pending--
 			}
 		}
 		kept := b.Items[:0]
 		for i, it := range b.Items {
-			if !errors.Is(s.timers.MayCancel(places[i]), timer.ErrCancelled) {
+			if !errors.Is(s.timers.CanCancel(places[i]), timer.ErrCanceled) {
 				kept = append(kept, it)
 			}
 		}

@@ -37,7 +37,7 @@ func TestSplitFireJob(t *testing.T) {
 			if bytes > 1000 && len(p.entries) > 1 {
 				t.Fatalf("part %d has %d bytes", i, bytes)
 			}
-			if last := p.entries[len(p.entries)-1].Place(); i < len(parts)-1 && p.to != last {
+			if last := p.entries[len(p.entries)-1].Cursor(); i < len(parts)-1 && p.to != last {
 				t.Fatalf("part %d ends at %v, its last entry is at %v", i, p.to, last)
 			}
 			all, from = append(all, p.entries...), p.to
@@ -94,7 +94,7 @@ func TestCancelBetweenFireJobs(t *testing.T) {
 	if n := s.Timers().Counts().Fired; n == 0 || n > 25 {
 		t.Fatalf("the first job fired %d messages, want 1 to 25", n)
 	}
-	mustApply(t, s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, all[30].Place(), "shop-7"))
+	mustApply(t, s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, all[30].Cursor(), "shop-7"))
 	for s.FirePending() {
 		s.Fire()
 		quiesce(t, s)

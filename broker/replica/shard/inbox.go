@@ -209,7 +209,7 @@ func (in *inbox) enqueueAndWait(ctx context.Context, done <-chan error, add func
 // NoteOffset records a consumer's offset commit in memory. It is proposed shortly afterwards,
 // batched with others.
 func (s *Shard) NoteOffset(o *entry.Offset) {
-	if s.offsets.Note(o) && !s.proposer.offsetsDue.Swap(true) {
+	if s.offsets.Stage(o) && !s.proposer.offsetsDue.Swap(true) {
 		s.inbox.notify()
 	}
 }

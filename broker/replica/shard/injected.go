@@ -45,7 +45,7 @@ func (s *checkpoints) injectForget() {
 	}
 	switch entry.Kind(s.opts.Bug.Kind) {
 	case entry.KindTimerCancel:
-		s.timers.ForgetCancelled()
+		s.timers.ForgetCanceled()
 	case entry.KindTxnEnd:
 		s.txn.ForgetDecided()
 	case entry.KindSentBack:

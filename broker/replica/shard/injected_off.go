@@ -21,6 +21,8 @@ func (*checkpoints) injectForget() {}
 
 func (*env) fireSpan(job *fireJob, _ timer.Cursor) (from, to timer.Cursor) { return job.from, job.to }
 
-func acksUnchecked(delivery.Key, int64, []*delivery.Settle) []entry.PopAcks { panic("unreachable") }
+func acksUnchecked(delivery.Key, int64, []*delivery.SettleRequest) []entry.PopAcks {
+	panic("unreachable")
+}
 
 func (*StoredReader) loadUnchecked(int64) error { panic("unreachable") }

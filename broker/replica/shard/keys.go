@@ -17,7 +17,7 @@ type keyReader struct {
 func (k *keyReader) index(w *queue.Writer, t *queue.Topic, v message.View, pos int64) (tagHash int32) {
 	w.AddLite(t, v, pos)
 	k.tag = nil
-	run, known := message.CutEnd(v.Properties(), k.unindexed)
+	run, known := message.CutPropertySuffix(v.Properties(), k.unindexed)
 	unindexed := run
 	for len(run) > 0 {
 		name, value, rest, ok := message.NextProperty(run)

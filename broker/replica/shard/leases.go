@@ -78,14 +78,14 @@ func (s *guardedProposals) planHolds(p *PlannedLease) bool {
 // calls take when it forms the entry, so everything that arrives until then shares the proposal.
 // Each Settle's Err is set if it has no effect. If none has an effect, the proposal is rejected
 // with ErrNoEffect.
-func (s *Shard) SettleProposal(k delivery.Key, take func() []*delivery.Settle) *Proposal {
+func (s *Shard) SettleProposal(k delivery.Key, take func() []*delivery.SettleRequest) *Proposal {
 	return s.NewSettler(take).Proposal(k)
 }
 
 // Settler builds successive SettleProposals, reusing its memory.
 type Settler struct {
 	s        *Shard
-	take     func() []*delivery.Settle
+	take     func() []*delivery.SettleRequest
 	queue    delivery.Key
 	proposal Proposal
 	records  delivery.Records
@@ -93,7 +93,7 @@ type Settler struct {
 }
 
 // NewSettler returns a Settler. See SettleProposal for take.
-func (s *Shard) NewSettler(take func() []*delivery.Settle) *Settler {
+func (s *Shard) NewSettler(take func() []*delivery.SettleRequest) *Settler {
 	t := &Settler{s: s, take: take}
 	t.proposal.Precondition = t.form
 	return t
@@ -156,7 +156,7 @@ func (r *Revival) Lease(l *delivery.Lease) {
 }
 
 // Copy removes the message at offset from the current lease, and adds its copy d to the batch.
-func (r *Revival) Copy(offset int64, to entry.PopTo, it Item, d *message.Draft) {
+func (r *Revival) Copy(offset int64, to entry.Destination, it Item, d *message.Draft) {
 	r.Put(it, d)
 	r.copies = append(r.copies, revivedCopy{len(r.records) - 1, offset})
 	r.take(offset, to)
@@ -165,7 +165,7 @@ func (r *Revival) Copy(offset int64, to entry.PopTo, it Item, d *message.Draft) 
 // Drop removes a message that no longer exists from the current lease.
 func (r *Revival) Drop(offset int64) { r.take(offset, entry.ToNothing) }
 
-func (r *Revival) take(offset int64, to entry.PopTo) {
+func (r *Revival) take(offset int64, to entry.Destination) {
 	last := &r.records[len(r.records)-1]
 	last.Messages = append(last.Messages, entry.Revived{Offset: offset, To: to})
 }
@@ -188,7 +188,7 @@ func (s *guardedProposals) checkRevival(r *Revival, now int64) error {
 	for i := range r.records {
 		p := &r.records[i]
 		p.AtMillis = now
-		if !s.opts.Bug.IsFor(inject.Unasked, uint8(entry.KindPopRevive)) && !s.deliveries.StillOver(p) {
+		if !s.opts.Bug.IsFor(inject.Unasked, uint8(entry.KindPopRevive)) && !s.deliveries.TrimRevival(p) {
 			continue
 		}
 		for _, v := range p.Messages {

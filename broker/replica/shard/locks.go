@@ -18,7 +18,7 @@ func (s *Shard) Lock(ctx context.Context, name, client string, queues []locks.Qu
 		return nil, err
 	}
 	if !s.LocksUpToDate(locks.FreshMillis, name, client, queues) {
-		if err := s.Do(ctx, entry.KindQueueLocks, s.LockBody(locks.ForMillis, name, client, queues)); err != nil {
+		if err := s.Do(ctx, entry.KindQueueLocks, s.LockBody(locks.DurationMillis, name, client, queues)); err != nil {
 			return nil, err
 		}
 	}

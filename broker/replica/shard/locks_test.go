@@ -25,20 +25,20 @@ func (n *trio) lock(client string, millis int64) bool {
 func TestQueueLocksSurviveFailover(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
 	l := n.awaitLeader()
-	if !n.lock("one", locks.ForMillis) || n.lock("two", locks.ForMillis) {
+	if !n.lock("one", locks.DurationMillis) || n.lock("two", locks.DurationMillis) {
 		t.Fatal("want the first client to get the lock and the second to be denied")
 	}
 	disk := n.stop(l)
 	n.awaitLeader()
-	if n.lock("two", locks.ForMillis) {
+	if n.lock("two", locks.DurationMillis) {
 		t.Fatal("two clients hold one queue after a failover")
 	}
 	n.start(l, disk, 1, 2, 3)
-	n.run(int(locks.ForMillis / TickInterval.Milliseconds()))
-	if !n.lock("two", locks.ForMillis) {
+	n.run(int(locks.DurationMillis / TickInterval.Milliseconds()))
+	if !n.lock("two", locks.DurationMillis) {
 		t.Error("a lock that was not renewed did not expire")
 	}
-	if n.lock("two", 0) || !n.lock("one", locks.ForMillis) {
+	if n.lock("two", 0) || !n.lock("one", locks.DurationMillis) {
 		t.Error("an unlocked queue could not be locked again")
 	}
 	clock, locks := n.members[l].Locks().Save()
@@ -52,7 +52,7 @@ func TestQueueLocksSurviveFailover(t *testing.T) {
 func TestLockWaitsForInFlightUnlock(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
 	n.awaitLeader()
-	n.lock("one", locks.ForMillis)
+	n.lock("one", locks.DurationMillis)
 	m := n.members[n.leader()]
 	if !m.LocksUpToDate(locks.FreshMillis, "g", "one", lockedQueues) {
 		t.Fatal("renewing a fresh lock requires a log record")

@@ -167,7 +167,7 @@ func TestCommitFailsIfTopicIsDeleted(t *testing.T) {
 	var ends []error
 	end := func() *Batch {
 		b := endBatch(s.Shard,
-			txn.Wish{Offset: 0, Position: h.Position, Group: "g", Decision: entry.TxnCommit, How: entry.TxnByProducer},
+			txn.EndRequest{Offset: 0, Position: h.Position, Group: "g", Decision: entry.TxnCommit, How: entry.TxnByProducer},
 			func(err error) { ends = append(ends, err) })
 		b.Put(Item{Queue: s.Index().Lookup("orders").Queue(0)},
 			&message.Draft{Topic: []byte("orders"), Body: []byte("paid"), BornHost: host, StoreHost: host})

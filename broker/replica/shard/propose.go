@@ -209,7 +209,7 @@ func (s *proposer) hasRoom(batches []*Batch, bytes int) bool {
 	if s.log.SegmentSpace() > n+ampleSpace {
 		return true
 	}
-	n += int64(min(s.offsets.Waiting(), maxOffsets)) * entry.OffsetMax
+	n += int64(min(s.offsets.Waiting(), maxOffsets)) * entry.MaxOffsetBytes
 	for _, c := range s.commands[:s.commandsNext()] {
 		n += int64(len(c.body))
 	}
@@ -219,7 +219,7 @@ func (s *proposer) hasRoom(batches []*Batch, bytes int) bool {
 		n += int64(len(b.Items)) * entry.OriginSize
 		for i := range b.Items {
 			if p := b.Items[i].Producer; p != nil && p != last {
-				n, last = n+entry.ProducerMax, p
+				n, last = n+entry.MaxProducerBytes, p
 			}
 		}
 	}
@@ -416,7 +416,7 @@ func (s *proposer) undo(p *inflightEntry) {
 			}
 		}
 	}
-	s.offsets.Untake(s.offsetCommits)
+	s.offsets.Requeue(s.offsetCommits)
 	for q, n := range back {
 		q.Next -= n
 	}

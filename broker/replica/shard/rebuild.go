@@ -21,7 +21,7 @@ type rebuilder struct {
 	catalog *catalog.State
 	writer  queue.Writer
 	dataPos int64
-	parked  timer.Open // the segment's timers
+	parked  timer.OpenRun // the segment's timers
 }
 
 func (r *rebuilder) entry(rec seglog.Record) error { return r.each(rec, r.message) }
@@ -63,7 +63,7 @@ func (r *rebuilder) message(at int, v message.View, _ entry.Origin) error {
 }
 
 func (r *rebuilder) park(topic string, v message.View, pos int64) error {
-	if !timer.Parks(topic) {
+	if !timer.IsParkingTopic(topic) {
 		return nil
 	}
 	e, ok := parkedEntry(v, pos)
@@ -76,7 +76,7 @@ func (r *rebuilder) park(topic string, v message.View, pos int64) error {
 // seal writes the sidecar of the segment that was indexed.
 func (r *rebuilder) seal(seq uint64) error {
 	parked := r.parked
-	r.parked = timer.Open{}
+	r.parked = timer.OpenRun{}
 	r.writer.SetTimers(&parked)
 	return r.index.Seal(seq)
 }
@@ -98,7 +98,7 @@ func (s *checkpoints) repairSidecar(seq uint64) {
 			err = r.seal(seq)
 		}
 		if err == nil {
-			err = s.index.Adopt(seq, made)
+			err = s.index.ReplaceSidecar(seq, made)
 		}
 		if err != nil {
 			s.opts.Log.Error("cannot rebuild corrupt sidecar; the next read or scrub will retry",

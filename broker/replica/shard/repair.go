@@ -279,7 +279,7 @@ func (s *repairer) repair(cause error) error {
 	s.leaderTerm, s.syncing = 0, nil
 	s.membership.abandon(ErrNotLeader)
 	s.membership.publishStatus() // before clearing the state, because readers check Leads after reading
-	s.offsets.Forget()
+	s.offsets.DropStaged()
 	s.snapshots.dropFetch()
 	s.snapshots.dropCheck()
 	s.sealing.Lock()

@@ -185,7 +185,7 @@ func (s *scheduler) reparkBatch(job *reparkJob) (*Batch, error) {
 	parked := s.newParkedReader()
 	for i, e := range entries {
 		list[i].Entry = e
-		b.Proposal.Keys = append(b.Proposal.Keys, placeKey(e.Place()))
+		b.Proposal.Keys = append(b.Proposal.Keys, placeKey(e.Cursor()))
 		v, err := parked.message(entries[i:])
 		if errors.Is(err, errLost) { // it will be deleted with its segment
 			s.reportDamaged(&e)
@@ -259,7 +259,7 @@ func (s *scheduler) checkRepark(b *Batch, job *reparkJob, list []reparked) error
 	pending := int64(0)
 	for i := range list {
 		e := &list[i]
-		if !s.timers.Pending(e.Place()) {
+		if !s.timers.Pending(e.Cursor()) {
 			continue
 		}
 		switch pending++; {

@@ -264,13 +264,13 @@ func TestReparkPrecondition(t *testing.T) {
 
 func (g *retentionFixture) cancel(e timer.Entry) {
 	g.t.Helper()
-	mustApply(g.t, g.s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, e.Place(), "shop-7"))
+	mustApply(g.t, g.s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, e.Cursor(), "shop-7"))
 }
 
 func (g *retentionFixture) fire(es []timer.Entry) {
 	g.t.Helper()
 	mustApply(g.t, g.s, entry.KindTimerFire,
-		entry.AppendTimerFire(nil, g.s.Timers().Cursor(), es[len(es)-1].Place(), int64(len(es))))
+		entry.AppendTimerFire(nil, g.s.Timers().Cursor(), es[len(es)-1].Cursor(), int64(len(es))))
 }
 
 // A fire job that was planned before a repark is stale and must be dropped, because it would skip the reparked

@@ -87,7 +87,7 @@ func (n *trio) randomWorkload(rng *rand.Rand, steps int) {
 			s.Command(entry.KindPopLease, leaseBody(next, 4))
 			next += 4
 		case 3:
-			s.Offsets().Note(&entry.Offset{Group: "billing", Topic: "orders", QueueID: 2, Offset: rng.Int64N(100)})
+			s.Offsets().Stage(&entry.Offset{Group: "billing", Topic: "orders", QueueID: 2, Offset: rng.Int64N(100)})
 		default:
 			s.Submit(batch(s.Index().Lookup("orders"), nil, 50, rng, func(*Batch) {}))
 		}

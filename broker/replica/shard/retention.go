@@ -53,7 +53,7 @@ func (s *Shard) PinnedSegment() (seq uint64) { return s.heldSeq.Load() }
 // held reports whether seg must be kept because it holds parked messages. It marks the segment for
 // reparking, and warns once if the messages are still there in the next retention pass.
 func (s *Shard) held(seg seglog.SegmentInfo) bool {
-	held, err := s.timers.Held(seg.Seq)
+	held, err := s.timers.HasPending(seg.Seq)
 	if err != nil {
 		s.opts.Log.Warn("cannot check segment for scheduled messages; keeping it", "segment", seg.Name,
 			"err", errors.Join(err, s.checkpoints.repairTimers(err)))
@@ -61,7 +61,7 @@ func (s *Shard) held(seg seglog.SegmentInfo) bool {
 	}
 	if held && s.heldSeq.Swap(seg.Seq) == seg.Seq && s.heldReported != seg.Seq {
 		s.heldReported = seg.Seq
-		n, err := s.timers.Segment(seg.Seq, seg.FirstPos, seg.EndPos)
+		n, err := s.timers.CountPending(seg.Seq, seg.FirstPos, seg.EndPos)
 		s.opts.Log.Warn("keeping expired segment because it holds scheduled messages that are not due yet",
 			"segment", seg.Name, "messages", n, "err", err)
 		s.event(journal.HeldByTimers, "segment", seg.Seq, "messages", n)

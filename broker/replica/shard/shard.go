@@ -204,8 +204,8 @@ func newShard(o Options) *Shard {
 		syncs: make(chan *seglog.PendingSync, 1), synced: make(chan *seglog.PendingSync, 1),
 	}
 	s.connect()
-	s.index.SetApart(&s.lites)
-	s.offsets.SetApart(s.lites.table)
+	s.index.SetLiteIndex(&s.lites)
+	s.offsets.SetLiteStore(s.lites.table)
 	s.inbox.wake = make(chan struct{}, 1)
 	s.slack = entrySlack
 	if o.SegmentBytes > 0 {
@@ -533,10 +533,10 @@ func (s *Shard) checkLeadership() {
 			return
 		}
 		s.leaderTerm = 0
-		s.txn.Forget()
-		s.deliveries.Forget()
+		s.txn.DropSchedule()
+		s.deliveries.DropSchedule()
 		if !s.opts.Bug.Is(inject.KeepNoted) {
-			s.offsets.Forget()
+			s.offsets.DropStaged()
 		}
 		s.membership.stepDown()
 		if s.opts.Bug.Is(inject.AnswerUncertain) {
@@ -557,7 +557,7 @@ func (s *Shard) startLeading(term uint64) {
 	s.membership.stepDown() // in case an earlier term ended within the same raft step
 	s.membership.rejectOrphans()
 	if !s.opts.Bug.Is(inject.KeepNoted) {
-		s.offsets.Forget() // discard commits that raced with an earlier step-down
+		s.offsets.DropStaged() // discard commits that raced with an earlier step-down
 	}
 	if s.born.Load() == 0 && s.newest.Load() != nil { // restored from a backup; the next entry sets born
 		s.wantSeal = true
@@ -585,7 +585,7 @@ func (s *Shard) resetCounters() {
 		c.Store(0)
 	}
 	for _, t := range s.index.Topics() {
-		t.ForgetCounts()
+		t.ResetCounts()
 	}
 }
 

@@ -114,7 +114,7 @@ func (s Stepper) Barrier() (done <-chan error) {
 }
 
 // CancelTimer returns the batch that Shard.CancelTimer submits after its barrier. If the batch
-// fails with timer.ErrCancelled, the caller should try again.
+// fails with timer.ErrCanceled, the caller should try again.
 func (s Stepper) CancelTimer(topic, uniqKey string, due int64) (*Batch, error) {
 	return s.scheduler.cancelProposal(topic, uniqKey, due, "")
 }

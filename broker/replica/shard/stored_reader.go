@@ -91,7 +91,7 @@ func (s *Shard) wholeMessage(pos int64, size int32) (message.View, error) {
 		return nil, err
 	}
 	v, err := parseAt(raw, pos)
-	if err == nil && !v.Whole() {
+	if err == nil && !v.BodyIntact() {
 		err = fmt.Errorf("message at position %d: %w", pos, errLost)
 	}
 	return v, err
@@ -118,7 +118,7 @@ func (s *stateTables) remapQueues(items []Item) {
 		if q.Topic != topic.Name {
 			topic, _ = s.catalog.Topic(q.Topic)
 		}
-		if n := topic.Served(); n > 0 && q.ID >= n && !q.Dead && !message.IsLite(q.ID) {
+		if n := topic.UsableQueues(); n > 0 && q.ID >= n && !q.Dead && !message.IsLite(q.ID) {
 			items[i].Queue = s.index.Topic(topic.Name, topic.CreatedPos).Queue(q.ID % n)
 		}
 	}

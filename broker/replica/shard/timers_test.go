@@ -69,7 +69,7 @@ func sealSome(t *testing.T, s Stepper, n int) {
 
 func pending(t *testing.T, s *Shard) []timer.Entry {
 	t.Helper()
-	all, _, err := s.Timers().Due(nil, timer.DueMax, 1_000_000)
+	all, _, err := s.Timers().Due(nil, timer.MaxDue, 1_000_000)
 	if err != nil || s.Timers().Counts().Pending() != int64(len(all)) {
 		t.Fatalf("%d of %+v: %v", len(all), s.Timers().Counts(), err)
 	}
@@ -93,18 +93,18 @@ func TestTimersSurviveRestart(t *testing.T) {
 		s, _ := openWithParked(t, fs, 2000)
 		all := pending(t, s.Shard)
 		if len(all) != 2000 ||
-			!slices.IsSortedFunc(all, func(a, b timer.Entry) int { return a.Place().Compare(b.Place()) }) {
+			!slices.IsSortedFunc(all, func(a, b timer.Entry) int { return a.Cursor().Compare(b.Cursor()) }) {
 			t.Fatalf("%d are pending", len(all))
 		}
 		sealSome(t, s, seals)
 		if got := pending(t, s.Shard); !slices.Equal(got, all) {
 			t.Fatalf("%d are pending after %d seals", len(got), seals)
 		}
-		mustApply(t, s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, all[50].Place(), "shop-7"))
-		mustApply(t, s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, all[1500].Place(), "shop-7"))
-		mustApply(t, s, entry.KindTimerFire, entry.AppendTimerFire(nil, timer.Cursor{}, all[99].Place(), 99))
+		mustApply(t, s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, all[50].Cursor(), "shop-7"))
+		mustApply(t, s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, all[1500].Cursor(), "shop-7"))
+		mustApply(t, s, entry.KindTimerFire, entry.AppendTimerFire(nil, timer.Cursor{}, all[99].Cursor(), 99))
 		// This timer has already fired, so the cancellation has no effect.
-		mustApply(t, s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, all[98].Place(), "shop-7"))
+		mustApply(t, s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, all[98].Cursor(), "shop-7"))
 		all = slices.Concat(all[100:1500], all[1501:])
 		if got := pending(t, s.Shard); !slices.Equal(got, all) {
 			t.Fatalf("%d are pending, want %d", len(got), len(all))
@@ -130,7 +130,7 @@ func TestTimerSidecarsAreRebuilt(t *testing.T) {
 	s, _ := openWithParked(t, fs, 2000)
 	all := pending(t, s.Shard)
 	sealSome(t, s, 2)
-	mustApply(t, s, entry.KindTimerFire, entry.AppendTimerFire(nil, timer.Cursor{}, all[99].Place(), 100))
+	mustApply(t, s, entry.KindTimerFire, entry.AppendTimerFire(nil, timer.Cursor{}, all[99].Cursor(), 100))
 	sealSome(t, s, 1)
 	fs = fs.Kill()
 	want := map[string][]byte{}
@@ -173,7 +173,7 @@ func TestTimerSidecarsAreRebuilt(t *testing.T) {
 func TestTimerBeforeCursorStopsReplica(t *testing.T) {
 	s, topic := openWithParked(t, vfs.NewMem(), 50)
 	all := pending(t, s.Shard)
-	mustApply(t, s, entry.KindTimerFire, entry.AppendTimerFire(nil, timer.Cursor{}, all[20].Place(), 21))
+	mustApply(t, s, entry.KindTimerFire, entry.AppendTimerFire(nil, timer.Cursor{}, all[20].Cursor(), 21))
 	s.Submit(parkedBatch(topic, 1, func(int) int64 { return all[20].Due - 1 }))
 	for range 5 {
 		s.Turn()
@@ -181,7 +181,7 @@ func TestTimerBeforeCursorStopsReplica(t *testing.T) {
 			s.EndSync()
 		}
 	}
-	if err := s.Failed(); err == nil || !strings.Contains(err.Error(), timer.ErrPast.Error()) {
+	if err := s.Failed(); err == nil || !strings.Contains(err.Error(), timer.ErrInconsistent.Error()) {
 		t.Fatalf("%v", err)
 	}
 }
@@ -217,7 +217,7 @@ func TestRetentionKeepsPendingTimers(t *testing.T) {
 		events[0]["code"] != journal.HeldByTimers || events[0]["segment"] != "1" || events[0]["messages"] != "1" {
 		t.Fatalf("%q", events)
 	}
-	mustApply(t, s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, pending(t, s.Shard)[0].Place(), "shop-7"))
+	mustApply(t, s, entry.KindTimerCancel, entry.AppendTimerCancel(nil, pending(t, s.Shard)[0].Cursor(), "shop-7"))
 	if err := s.retain(time.Now()); err != nil {
 		t.Fatal(err)
 	}
@@ -272,8 +272,8 @@ func TestSnapshotIncludesTimers(t *testing.T) {
 		quiesce(t, p.leader)
 	}
 	all := pending(t, p.leader.Shard)
-	mustApply(t, p.leader, entry.KindTimerFire, entry.AppendTimerFire(nil, timer.Cursor{}, all[99].Place(), 100))
-	mustApply(t, p.leader, entry.KindTimerCancel, entry.AppendTimerCancel(nil, all[100].Place(), "shop-7"))
+	mustApply(t, p.leader, entry.KindTimerFire, entry.AppendTimerFire(nil, timer.Cursor{}, all[99].Cursor(), 100))
+	mustApply(t, p.leader, entry.KindTimerCancel, entry.AppendTimerCancel(nil, all[100].Cursor(), "shop-7"))
 	oldest, err := p.leader.Timers().Oldest(math.MaxUint64, 10)
 	if err != nil || len(oldest) != 10 {
 		t.Fatal(oldest, err)
@@ -321,7 +321,7 @@ func withDueTimes(t *testing.T, b *Batch) *Batch {
 func TestPastDueTimesAreRaised(t *testing.T) {
 	s, topic := openWithParked(t, vfs.NewMem(), 50)
 	all := pending(t, s.Shard)
-	fired := all[20].Place()
+	fired := all[20].Cursor()
 	past := func(b *Batch) { // due before, at and after the last fired timer
 		s.Submit(withDueTimes(t, b))
 		quiesce(t, s)
@@ -376,7 +376,7 @@ func TestUnreadableTimersAreRebuilt(t *testing.T) {
 	all := pending(t, s.Shard)
 	sealSome(t, s, 2)
 	flipTimers(t, s, fs)
-	_, _, err := s.Timers().Due(nil, timer.DueMax, 10_000)
+	_, _, err := s.Timers().Due(nil, timer.MaxDue, 10_000)
 	if !errors.Is(err, queue.ErrSidecar) {
 		t.Fatalf("the corruption was not detected: %v", err)
 	}

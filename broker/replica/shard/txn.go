@@ -26,24 +26,24 @@ func (s *guardedProposals) openTxn(v message.View) error {
 }
 
 // EndProposal returns a proposal that ends a transaction as w requests. timeout is the transaction
-// check timeout, in milliseconds. The caller adds the resulting message (see txn.Ended) to the same
+// check timeout, in milliseconds. The caller adds the resulting message (see txn.FinalMessage) to the same
 // batch. The proposal may be rejected with a *txn.Refusal, txn.ErrDecided or txn.ErrClock.
-func (s *Shard) EndProposal(w *txn.Wish, client string, timeout int64) *Proposal {
+func (s *Shard) EndProposal(w *txn.EndRequest, client string, timeout int64) *Proposal {
 	end := entry.TxnEnd{Offset: w.Offset, Position: w.Position, Decision: w.Decision, How: w.How, Client: client}
 	d := &Proposal{Keys: []uint64{halfKey(w.Offset)}}
 	d.Precondition = func(now int64) error {
 		end.AtMillis = now / 1000
 		d.Commands = []Command{{entry.KindTxnEnd, entry.AppendTxnEnd(nil, &end)}}
-		return s.txn.MayEnd(end.AtMillis, timeout, w)
+		return s.txn.ValidateEnd(end.AtMillis, timeout, w)
 	}
 	return d
 }
 
 // RejectEnd returns a proposal that always fails, for a request that appears invalid. Going through
 // the loop confirms the rejection with a read barrier, in case this replica's state is stale.
-func (s *Shard) RejectEnd(w *txn.Wish, timeout int64) *Proposal {
+func (s *Shard) RejectEnd(w *txn.EndRequest, timeout int64) *Proposal {
 	return &Proposal{Keys: []uint64{halfKey(w.Offset)}, Precondition: func(now int64) error {
-		if err := s.txn.MayEnd(now/1000, timeout, w); err != nil {
+		if err := s.txn.ValidateEnd(now/1000, timeout, w); err != nil {
 			return err
 		}
 		return ErrBusy // the request has become valid, so the client should retry

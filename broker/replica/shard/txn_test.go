@@ -48,7 +48,7 @@ func openWithHalves(t *testing.T, fs vfs.FS, n int) Stepper {
 }
 
 // endBatch returns a batch that ends a transaction, as the service would submit it.
-func endBatch(s *Shard, w txn.Wish, done func(error)) *Batch {
+func endBatch(s *Shard, w txn.EndRequest, done func(error)) *Batch {
 	return &Batch{Proposal: s.EndProposal(&w, "c", 6000), Done: func(b *Batch) { done(b.Err) }}
 }
 
@@ -100,11 +100,11 @@ func TestFirstDecisionWins(t *testing.T) {
 	var ends []error
 	for _, d := range []entry.TxnDecision{entry.TxnCommit, entry.TxnRollback, entry.TxnCommit} {
 		m.Submit(endBatch(m.Shard,
-			txn.Wish{Offset: 0, Position: h.Position, Group: "g", Decision: d, How: entry.TxnByProducer},
+			txn.EndRequest{Offset: 0, Position: h.Position, Group: "g", Decision: d, How: entry.TxnByProducer},
 			func(err error) { ends = append(ends, err) }))
 	}
 	n.run(10)
-	var refusal *txn.Refusal
+	var refusal *txn.Rejection
 	if len(ends) != 3 || ends[0] != nil || !errors.As(ends[1], &refusal) || !errors.Is(ends[2], txn.ErrDecided) {
 		t.Fatalf("%v", ends)
 	}
@@ -127,7 +127,7 @@ func TestInvalidTransactionEndStopsReplica(t *testing.T) {
 			s.EndSync()
 		}
 	}
-	if err := s.Failed(); err == nil || !strings.Contains(err.Error(), "end of transaction 1: it is not open") {
+	if err := s.Failed(); err == nil || !strings.Contains(err.Error(), "cannot end transaction 1: it is not open") {
 		t.Fatalf("%v", err)
 	}
 }
@@ -159,7 +159,7 @@ func TestRetentionKeepsOpenTransactions(t *testing.T) {
 	h, _ := s.Txn().Find(0)
 	mustApply(t, s, entry.KindTxnEnd,
 		entry.AppendTxnEnd(nil,
-			&entry.TxnEnd{Offset: 0, Position: h.Position, Decision: entry.TxnParked, How: entry.TxnByLastCheck}))
+			&entry.TxnEnd{Offset: 0, Position: h.Position, Decision: entry.TxnDiscarded, How: entry.TxnByLastCheck}))
 	if err := s.retain(time.Now()); err != nil {
 		t.Fatal(err)
 	}

@@ -35,7 +35,7 @@ func (s *Shard) reportUnread(before map[*queue.Queue]int64) {
 		if first == was {
 			continue
 		}
-		for _, group := range s.offsets.OfTopic(q.Topic) {
+		for _, group := range s.offsets.GroupsInTopic(q.Topic) {
 			c, ok := s.offsets.Get(offset.Key{Group: group, Topic: q.Topic, QueueID: q.ID})
 			if from := max(c.Offset, was); ok && from < first {
 				s.opts.OnUnreadDeleted(Unread{group, q.Topic, q.ID, from, first})

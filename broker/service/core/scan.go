@@ -401,7 +401,7 @@ func (s *Store) evaluate(p *Scan, r *Run, rows []queue.Row, body *[]byte, from i
 		if kept > 0 && kept+len(m) > p.MaxBytes {
 			return true, nil
 		}
-		if !v.Whole() {
+		if !v.BodyIntact() {
 			return false, s.damaged(row.Pos)
 		}
 		kept += copy(b[kept:], m)

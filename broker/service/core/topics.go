@@ -22,7 +22,7 @@ func (s *Store) TopicQueues(e catalog.Entry) *queue.Topic {
 	if t := s.Index.Lookup(e.Name); t != nil {
 		return t
 	}
-	return queue.Gone(e.Name)
+	return queue.DeletedTopic(e.Name)
 }
 
 // Queue returns a queue of a topic, or an error if the topic does not exist or the queue ID is out
@@ -44,7 +44,7 @@ func (s *Store) Queue(topic string, queueID int32) (*queue.Queue, *Error) {
 
 var systemTopics = map[string]bool{
 	DefaultTopic: true, timer.ScheduleTopic: true, timer.WheelTopic: true, txn.HalfTopic: true,
-	"RMQ_SYS_TRANS_OP_HALF_TOPIC": true, txn.ParkTopic: true, TraceTopic: true, "BenchmarkTest": true,
+	"RMQ_SYS_TRANS_OP_HALF_TOPIC": true, txn.DiscardTopic: true, TraceTopic: true, "BenchmarkTest": true,
 	"OFFSET_MOVED_EVENT": true, "SELF_TEST_TOPIC": true, "CHECKPOINT_TOPIC": true,
 }
 

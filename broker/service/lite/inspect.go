@@ -170,7 +170,7 @@ func (s *Service) HasSubscriber(group, parent, liteTopic string) bool {
 
 // Consumed yields the queue IDs of the lite topics of parent that a group has consumed or subscribes to.
 func (s *Service) Consumed(group, parent string) iter.Seq[int32] {
-	ofGroup := func(p lite.Consumed) bool { return p.Group == group }
+	ofGroup := func(p lite.ConsumerOffset) bool { return p.Group == group }
 	return func(yield func(int32) bool) {
 		for l, offsets := range s.store.Shard.Lite().Snapshot().Oldest(parent) {
 			if (slices.ContainsFunc(offsets, ofGroup) || s.HasSubscriber(group, parent, l.Name)) && !yield(l.ID) {
@@ -207,7 +207,7 @@ func (s *Service) CachedLags(group, parent string) Lags {
 func (s *Service) Lags(group, parent string, top int) (all Lags) {
 	looked, kept := 0, s.store.Shard.Log().FirstPos()
 	for l, offsets := range s.store.Shard.Lite().Snapshot().Oldest(parent) {
-		at := slices.IndexFunc(offsets, func(p lite.Consumed) bool { return p.Group == group })
+		at := slices.IndexFunc(offsets, func(p lite.ConsumerOffset) bool { return p.Group == group })
 		consumed, micros := int64(0), int64(0)
 		if at >= 0 {
 			consumed, micros = offsets[at].Offset, offsets[at].AtMicros
@@ -261,7 +261,7 @@ func (s *Service) Newest(parent string, limit int) (list []inspect.LiteTopic) {
 		}
 		first := s.first(parent, l)
 		for _, g := range groups {
-			at := slices.IndexFunc(offsets, func(p lite.Consumed) bool { return p.Group == g })
+			at := slices.IndexFunc(offsets, func(p lite.ConsumerOffset) bool { return p.Group == g })
 			if at < 0 {
 				t.Unconsumed = l.End - first
 			} else {

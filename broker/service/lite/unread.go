@@ -109,7 +109,7 @@ type counter struct {
 
 const never = -1 // offset of a group that subscribes but has consumed nothing
 
-func (c *counter) visit(l lite.Topic, offsets []lite.Consumed) {
+func (c *counter) visit(l lite.Topic, offsets []lite.ConsumerOffset) {
 	if l.NewestPos < c.from || l.BornPos >= c.to {
 		return
 	}

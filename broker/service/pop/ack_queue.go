@@ -37,19 +37,19 @@ const (
 
 // ackOp holds the acks or invisible-time changes that one request makes in one queue.
 type ackOp struct {
-	acks    []delivery.Settle
+	acks    []delivery.SettleRequest
 	ordered bool
 	from    *core.Client
-	flush   func()                  // may be nil
-	done    func([]delivery.Settle) // receives acks with their results; the ackOp may then be reused
+	flush   func()                         // may be nil
+	done    func([]delivery.SettleRequest) // receives acks with their results; the ackOp may then be reused
 }
 
 // newAckOp returns an ackOp for a single message, using one allocation.
-func newAckOp(acks delivery.Settle, ordered bool, done func([]delivery.Settle)) *ackOp {
+func newAckOp(acks delivery.SettleRequest, ordered bool, done func([]delivery.SettleRequest)) *ackOp {
 	e := &struct {
 		ackOp
-		one [1]delivery.Settle
-	}{ackOp{ordered: ordered, done: done}, [1]delivery.Settle{acks}}
+		one [1]delivery.SettleRequest
+	}{ackOp{ordered: ordered, done: done}, [1]delivery.SettleRequest{acks}}
 	e.acks = e.one[:]
 	return &e.ackOp
 }
@@ -79,7 +79,7 @@ type ackQueue struct {
 
 	// State of the proposal in flight.
 	taken   []*ackOp
-	acks    []*delivery.Settle // the acks in taken
+	acks    []*delivery.SettleRequest // the acks in taken
 	settler *shard.Settler
 	batch   shard.Batch
 	done    func(*shard.Batch) // onDone, bound once to avoid allocations
@@ -93,8 +93,8 @@ var errTooMany = errors.New("too many pending acks")
 // never based on the state of a deposed leader.
 func (s *Service) enqueueAcks(k delivery.Key, e *ackOp) {
 	low, _ := s.store.Offsets.Applied(offset.Key(k))
-	if s.store.Deliveries.Again(k, max(low.Offset, 0), e.acks) {
-		late := func(m delivery.Settle) bool { return errors.Is(m.Err, delivery.ErrSettled) }
+	if s.store.Deliveries.MarkSettled(k, max(low.Offset, 0), e.acks) {
+		late := func(m delivery.SettleRequest) bool { return errors.Is(m.Err, delivery.ErrSettled) }
 		if slices.ContainsFunc(e.acks, late) {
 			s.store.Out.RecordAck(k.Group, time.Now().UnixMilli()) // late, but the consumer is alive
 		}
@@ -162,7 +162,7 @@ func (q *ackQueue) propose() {
 }
 
 // form returns the acks for the proposal. The shard calls it when it forms the log entry.
-func (q *ackQueue) form() []*delivery.Settle {
+func (q *ackQueue) form() []*delivery.SettleRequest {
 	q.take()
 	reset := q.s.deps.Resetting(q.key) // a reset drops all leases
 	for _, e := range q.taken {

@@ -20,7 +20,7 @@ import (
 // Limits on batch acks.
 const (
 	maxBatchAcks      = 4096 // messages per request
-	maxAckBitmapBytes = entry.LeaseSpanMax/8 + 1
+	maxAckBitmapBytes = entry.MaxLeaseSpan/8 + 1
 )
 
 // AckRequest acknowledges one popped message (code 200051).
@@ -65,7 +65,7 @@ func (r *AckRun) Add(h *Handle) {
 	a.Start, a.PopMillis, a.Offset = h.Start, h.PopMillis, h.Offset
 }
 
-func (r *AckRun) done(acks []delivery.Settle) {
+func (r *AckRun) done(acks []delivery.SettleRequest) {
 	var outcomes []*core.Error
 	for i := range acks {
 		if acks[i].Err == nil {
@@ -124,8 +124,8 @@ func (s *Service) Ack(r *AckRequest, done func(*core.Error)) {
 		}
 		return
 	}
-	e := newAckOp(delivery.Settle{Ack: ack, Client: clientID(r.Client)}, h.Ordered(),
-		func(acks []delivery.Settle) { done(s.ackError(acks[0].Err)) })
+	e := newAckOp(delivery.SettleRequest{Ack: ack, Client: clientID(r.Client)}, h.Ordered(),
+		func(acks []delivery.SettleRequest) { done(s.ackError(acks[0].Err)) })
 	e.from, e.flush = r.Client, r.Flush
 	s.enqueueAcks(k, e)
 }
@@ -134,9 +134,9 @@ func (s *Service) Ack(r *AckRequest, done func(*core.Error)) {
 func (s *Service) AckAll(r *AckRun) {
 	e := &r.op
 	rerr := s.store.LeaderOnly()
-	if rerr == nil && len(e.acks) > entry.AcksMax {
+	if rerr == nil && len(e.acks) > entry.MaxAcks {
 		rerr = core.Reject(core.CodeInvalidParameter, "%d acks for one queue exceed the limit of %d", len(e.acks),
-			entry.AcksMax)
+			entry.MaxAcks)
 	}
 	var valid ackOffsets
 	if rerr == nil {
@@ -262,10 +262,10 @@ func (s *Service) BatchAck(c *core.Client, acks []BatchAck, done func(*core.Erro
 		return
 	}
 	b := &batchDone{left: len(all), done: done}
-	one := func(acks []delivery.Settle) { b.one(s.ackError(acks[0].Err)) }
+	one := func(acks []delivery.SettleRequest) { b.one(s.ackError(acks[0].Err)) }
 	for i := range all {
 		a := &all[i]
-		s.enqueueAcks(a.key, newAckOp(delivery.Settle{Ack: a.ack, Client: clientID(c)}, a.ordered, one))
+		s.enqueueAcks(a.key, newAckOp(delivery.SettleRequest{Ack: a.ack, Client: clientID(c)}, a.ordered, one))
 	}
 }
 
@@ -334,20 +334,20 @@ func (b *batchDone) one(err *core.Error) {
 func (s *Service) ChangeInvisible(r *ChangeRequest, done func(Changed, *core.Error)) {
 	k, ack, h, rerr := s.checkAck(&r.AckRequest)
 	visible := max(r.InvisibleMillis, 1)
-	if rerr == nil && visible > delivery.InvisibleMaxMillis {
+	if rerr == nil && visible > delivery.MaxInvisibleMillis {
 		rerr = core.Reject(core.CodeInvalidParameter, "an invisible time of %d ms exceeds the limit of %d ms", visible,
-			int64(delivery.InvisibleMaxMillis))
+			int64(delivery.MaxInvisibleMillis))
 	}
 	if rerr != nil {
 		done(Changed{}, rerr)
 		return
 	}
 	s.reasons.startChange(k, ack.Offset, r.FailureReason)
-	e := delivery.Settle{Ack: ack, Client: clientID(r.Client), VisibleMillis: visible}
+	e := delivery.SettleRequest{Ack: ack, Client: clientID(r.Client), VisibleMillis: visible}
 	if r.Suspend && message.IsLite(k.QueueID) {
 		e.Client = entry.SuspendedBy(e.Client)
 	}
-	s.enqueueAcks(k, newAckOp(e, h.Ordered(), func(acks []delivery.Settle) {
+	s.enqueueAcks(k, newAckOp(e, h.Ordered(), func(acks []delivery.SettleRequest) {
 		at, err := acks[0].AtMillis, acks[0].Err
 		if err != nil {
 			s.reasons.finishChange(k, ack.Offset, r.FailureReason, 0)
@@ -385,7 +385,7 @@ func (s *Service) ackError(err error) *core.Error {
 	if rerr, ok := errors.AsType[*core.Error](err); ok {
 		return rerr
 	}
-	var r *delivery.Refusal
+	var r *delivery.Rejection
 	switch {
 	case errors.Is(err, errTooMany):
 		return core.Reject(core.CodeSystemBusy,

@@ -12,7 +12,7 @@ import (
 // attempts, and then acknowledges it. done follows the same rules as in Ack. If the group has no
 // retry topic yet, Bury blocks while the topic is created.
 func (s *Service) DeadLetter(r *AckRequest, attempts int32, done func(*core.Error)) {
-	s.deadLetter(r, attempts, message.DeadGivenUp, done)
+	s.deadLetter(r, attempts, message.DeadRequested, done)
 }
 
 // deadLetter stores the dead letter first and acknowledges the message afterwards. If the ack is
@@ -46,9 +46,9 @@ func (s *Service) deadLetter(r *AckRequest, attempts int32, reason string, done 
 // acknowledged. With Request.DeadLetterExhausted, a message that has no retries left is dead-lettered
 // (org.apache.rocketmq.proxy.grpc.v2.consumer.PopMessageResultFilterImpl). Both happen asynchronously; when
 // the acks are applied, the queue is unblocked and waiting pops are woken.
-func (p *popOp) discardUndeliverable(t *queuePlan, again []delivery.Again) bool {
+func (p *popOp) discardUndeliverable(t *queuePlan, again []delivery.Redelivery) bool {
 	g, _ := p.s.store.Catalog.Group(t.lease.Group)
-	var dead, passed []delivery.Again
+	var dead, passed []delivery.Redelivery
 	for _, a := range again {
 		if !p.s.passes(p.filter, t.queue, a.Offset) {
 			passed = append(passed, a)

@@ -109,7 +109,7 @@ type leaseStart struct {
 // redelivery is an ordered message that has been popped before.
 type redelivery struct {
 	queue int32
-	delivery.Again
+	delivery.Redelivery
 }
 
 // Retries returns how many times v, a message of the result, was delivered before. Ordered messages
@@ -163,7 +163,7 @@ func appendInfo(b []byte, kind string, queue int32) []byte {
 }
 
 // add appends the offsets of one lease and, for an ordered pop, its redelivery counts.
-func (p *popHeaders) add(kind string, l *entry.PopLease, again []delivery.Again) {
+func (p *popHeaders) add(kind string, l *entry.PopLease, again []delivery.Redelivery) {
 	p.starts = strconv.AppendInt(appendInfo(p.starts, kind, l.QueueID), l.From, 10)
 	p.offsets = appendInfo(p.offsets, kind, l.QueueID)
 	for i, offset := range l.Offsets {
@@ -180,7 +180,7 @@ func (p *popHeaders) add(kind string, l *entry.PopLease, again []delivery.Again)
 // count appends "type qo<queue>%<offset> times" for each redelivered message, followed by the
 // minimum count in the lease for clients that only read a per-queue count
 // (ConsumerOrderInfoManager.update).
-func (p *popHeaders) count(l *entry.PopLease, kind string, again []delivery.Again) {
+func (p *popHeaders) count(l *entry.PopLease, kind string, again []delivery.Redelivery) {
 	least, counted := 0, 0
 	for _, a := range again {
 		if a.Times <= 0 {

@@ -130,7 +130,7 @@ func (s *Service) hasMessage(r *NotifyRequest, k delivery.Key, bounds func() (fi
 		if err != nil || o.Blocked {
 			return false
 		}
-		if len(o.Again) > 0 {
+		if len(o.Redeliveries) > 0 {
 			return true
 		}
 	}

@@ -182,10 +182,10 @@ func (s *Service) check(req *Request) (*popOp, *core.Error) {
 			"the broker[%s] pop message's num is greater than %d: it is %d",
 			s.store.Opts.Broker, maxPopMessages, req.MaxMessages)
 	}
-	if req.InvisibleMillis <= 0 || req.InvisibleMillis > delivery.InvisibleMaxMillis {
+	if req.InvisibleMillis <= 0 || req.InvisibleMillis > delivery.MaxInvisibleMillis {
 		return nil, core.Reject(core.CodeInvalidParameter,
 			"the broker[%s] pop message's invisible time is %d ms: it must be from 1 to %d", s.store.Opts.Broker,
-			req.InvisibleMillis, int64(delivery.InvisibleMaxMillis))
+			req.InvisibleMillis, int64(delivery.MaxInvisibleMillis))
 	}
 	req.MaxMessages = max(req.MaxMessages, 1)
 	if err := s.checkSource(req.Group, req.Topic, req.QueueID); err != nil {

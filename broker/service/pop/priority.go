@@ -34,7 +34,7 @@ func (p *popOp) planRanked(queues *queue.Topic, n int32, kind string) {
 		if p.full() || p.barred {
 			return
 		}
-		q, had := queues.Queue(p.s.store.Opts.Priorities.At(i, n)), len(p.takes)
+		q, had := queues.Queue(p.s.store.Opts.Priorities.QueueAt(i, n)), len(p.takes)
 		if !p.planQueue(q, kind) {
 			p.barred = p.leavesBacklog(q)
 		} else if len(p.takes) > had {
@@ -48,7 +48,7 @@ func (p *popOp) planRanked(queues *queue.Topic, n int32, kind string) {
 func (p *popOp) leavesBacklog(q *queue.Queue) bool {
 	at := p.s.store.Shard.PopPosition(delivery.Key{Group: p.req.Group, Topic: q.Topic, QueueID: q.ID}).Offset
 	first, end, _ := q.Bounds()
-	return priority.Bars(max(at, first), p.wait.claimed(q), end)
+	return priority.MustWait(max(at, first), p.wait.claimed(q), end)
 }
 
 // claim records that w's lease on the locked queue q will end at offset next.
@@ -77,7 +77,7 @@ func (w *waiter) claimed(q *queue.Queue) int64 {
 func (s *Service) retryQueue(group, origin string, from int32) (*queue.Queue, error) {
 	topic := RetryTopic(origin, group)
 	if s.store.Opts.Priorities.SeparateRetries {
-		if e, ok := s.store.Catalog.Topic(origin); ok && e.ByPriority() {
+		if e, ok := s.store.Catalog.Topic(origin); ok && e.IsPriority() {
 			return s.deps.GroupQueueLike(topic, from, e.WriteQueues)
 		}
 	}

@@ -28,7 +28,7 @@ func (p *popOp) plan() {
 	p.millis, p.planErr, p.ranked, p.barred = time.Now().UnixMilli(), nil, false, false
 	e, ok := p.s.store.Catalog.Topic(p.req.Topic)
 	retryFirst := !p.req.Order && rand.Float64() >= retryLastFraction
-	if ok && !p.req.Order && e.ByPriority() {
+	if ok && !p.req.Order && e.IsPriority() {
 		retryFirst = p.choosePriorityOrder(retryFirst)
 	}
 	if retryFirst {
@@ -99,9 +99,9 @@ func (p *popOp) planQueue(q *queue.Queue, kind string) bool {
 	t := p.nextPlan()
 	t.queue, t.kind, t.position = q, kind, p.s.store.Shard.PopPosition(k)
 	p.recordPull(t, offset.Key(k))
-	if !t.position.Known && !p.s.store.Offsets.Room(offset.Key(k)) {
+	if !t.position.Known && !p.s.store.Offsets.CanCommit(offset.Key(k)) {
 		p.blocked(k, inspect.OffsetLimit)
-		p.planErr = &delivery.Refusal{Code: core.CodeSystemError,
+		p.planErr = &delivery.Rejection{Code: core.CodeSystemError,
 			Text: fmt.Sprintf("group [%s] cannot start popping %s queue %d: the limit of %d offsets has been reached",
 				k.Group, k.Topic, k.QueueID, offset.Max)}
 		p.wait.unlock(k.Topic, k.QueueID)
@@ -129,7 +129,7 @@ func (p *popOp) planQueue(q *queue.Queue, kind string) bool {
 	if err != nil || len(t.lease.Offsets) == 0 && t.filtered == 0 {
 		if err == nil && !t.position.Known { // store the starting offset, so that later messages count as lag
 			p.s.store.Shard.NoteOffset(&entry.Offset{Group: k.Group, Topic: k.Topic, QueueID: k.QueueID,
-				Offset: p.startOffset(t), Client: entry.BegunBy(p.identity.ClientID), AtMicros: time.Now().UnixMicro()})
+				Offset: p.startOffset(t), Client: entry.InitializedBy(p.identity.ClientID), AtMicros: time.Now().UnixMicro()})
 		}
 		p.wait.unlock(k.Topic, k.QueueID)
 		return true
@@ -156,11 +156,11 @@ func (p *popOp) blocked(k delivery.Key, reason string) {
 
 // blockReason classifies an error from planning a queue.
 func (p *popOp) blockReason(err error) string {
-	var r *delivery.Refusal
+	var r *delivery.Rejection
 	switch {
 	case !errors.As(err, &r):
 		return inspect.ReadFailed
-	case p.s.store.Deliveries.Counts().Leases >= delivery.LeasesMax:
+	case p.s.store.Deliveries.Counts().Leases >= delivery.MaxLeases:
 		return inspect.LeaseLimit
 	}
 	return inspect.PopModeConflict
@@ -269,13 +269,13 @@ func (p *popOp) planOrdered(t *queuePlan) error {
 	if err != nil || o.Blocked {
 		return err
 	}
-	if p.discardUndeliverable(t, o.Again) {
+	if p.discardUndeliverable(t, o.Redeliveries) {
 		return nil
 	}
 	p.millis = max(p.millis, o.PopMillis)
 	from := p.startOffset(t)
 	t.lease.From = from
-	for _, a := range o.Again {
+	for _, a := range o.Redeliveries {
 		if len(t.again) == 0 {
 			t.lease.From = a.Offset
 		}

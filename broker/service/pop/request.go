@@ -53,7 +53,7 @@ func (p *popOp) nextPlan() *queuePlan {
 type queuePlan struct {
 	queue    *queue.Queue
 	lease    entry.PopLease
-	again    []delivery.Again
+	again    []delivery.Redelivery
 	kind     string // handle type, such as kindNormal
 	position shard.PopPosition
 	filtered int
@@ -98,8 +98,8 @@ func (p *popOp) try() {
 func (p *popOp) foundNothing() {
 	p.s.store.Missed.Add(1)
 	p.drop()
-	var r *delivery.Refusal
-	full := p.s.store.Deliveries.Counts().Leases >= delivery.LeasesMax
+	var r *delivery.Rejection
+	full := p.s.store.Deliveries.Counts().Leases >= delivery.MaxLeases
 	// Other rejections are temporary conflicts between ordered and unordered pops, so the pop waits.
 	if errors.As(p.planErr, &r) && (full || r.Code == core.CodeSystemError) {
 		p.respond(&Result{Code: r.Code, Remark: r.Text, Rejection: core.Reject(r.Code, "%s", r.Text)})

@@ -54,7 +54,7 @@ func (s *Service) revive() {
 		}
 		if !s.store.Shard.Leads() {
 			if led {
-				s.store.Deliveries.Forget()
+				s.store.Deliveries.DropSchedule()
 			}
 			led = false
 			tick.Rest(reviveIdle)

@@ -5,19 +5,19 @@ import (
 	"strings"
 )
 
-// ignoredAttributes are the topic attributes of Apache RocketMQ that are stored but not acted on, with the value that
-// matches our behavior and what happens instead.
-var ignoredAttributes = []struct{ name, harmless, instead string }{
+// ignoredAttributes lists the topic attributes of Apache RocketMQ that Contrail stores but ignores. Each has the one
+// value that matches Contrail's behavior, and an explanation to show for any other value.
+var ignoredAttributes = []struct{ name, matchingValue, explanation string }{
 	{"cleanup.policy", "DELETE", "topics are never compacted"},
-	{"queue.type", "SimpleCQ", "there is one kind of queue"},
+	{"queue.type", "SimpleCQ", "there is only one queue type"},
 	{"reserve.time", "-1", "log.keepFor applies to all topics"},
 }
 
 // IgnoredAttributes returns a sentence for each attribute of t that has no effect.
 func (t *Topic) IgnoredAttributes() (notes []string) {
 	for _, a := range ignoredAttributes {
-		if value, ok := t.Attributes[a.name]; ok && value != a.harmless {
-			notes = append(notes, a.name+"="+value+" has no effect ("+a.instead+")")
+		if value, ok := t.Attributes[a.name]; ok && value != a.matchingValue {
+			notes = append(notes, a.name+"="+value+" has no effect ("+a.explanation+")")
 		}
 	}
 	if value, ok := t.Attributes[LiteExpiration]; ok {

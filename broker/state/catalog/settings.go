@@ -18,7 +18,7 @@ type Setting struct {
 func (s *State) PutSetting(body []byte) error {
 	var k Setting
 	if err := json.Unmarshal(body, &k); err != nil {
-		return fmt.Errorf("setting: %w", err)
+		return fmt.Errorf("decode setting: %w", err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -22,7 +22,8 @@ type State struct {
 	topics   map[string]*Entry // values are replaced, never modified
 	groups   map[string]*Group
 	settings map[string]*Setting
-	// deleted holds the names of topics whose deletion this process has applied. It is a hint, and not in snapshots.
+	// deleted holds the names of topics whose deletion this process has applied. It is only a hint and is not saved in
+	// snapshots.
 	deleted map[string]bool
 
 	version atomic.Uint64 // incremented on every change to a topic or group
@@ -41,7 +42,7 @@ func NewState() *State {
 func (s *State) PutTopic(body []byte, pos int64) (Entry, error) {
 	e := Entry{CreatedPos: pos}
 	if err := json.Unmarshal(body, &e.Topic); err != nil {
-		return e, fmt.Errorf("topic: %w", err)
+		return e, fmt.Errorf("decode topic: %w", err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -78,7 +79,7 @@ func (s *State) WasDeleted(name string) bool {
 func (s *State) PutGroup(body []byte) (Group, error) {
 	var g Group
 	if err := json.Unmarshal(body, &g); err != nil {
-		return g, fmt.Errorf("group: %w", err)
+		return g, fmt.Errorf("decode group: %w", err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

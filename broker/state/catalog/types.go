@@ -31,21 +31,21 @@ type Topic struct {
 
 // Group is RocketMQ's SubscriptionGroupConfig, with the same JSON field names.
 type Group struct {
-	Name                   string            `json:"groupName"`
-	ConsumeEnable          bool              `json:"consumeEnable"`
-	ConsumeFromMinEnable   bool              `json:"consumeFromMinEnable"`
-	ConsumeBroadcastEnable bool              `json:"consumeBroadcastEnable"`
-	ConsumeMessageOrderly  bool              `json:"consumeMessageOrderly"`
-	RetryQueues            int32             `json:"retryQueueNums"`
-	RetryMaxTimes          int32             `json:"retryMaxTimes"`
-	RetryPolicy            *RetryPolicy      `json:"groupRetryPolicy,omitempty"`
-	BrokerID               int64             `json:"brokerId"`
-	WhichBrokerWhenSlow    int64             `json:"whichBrokerWhenConsumeSlowly"`
-	NotifyIDsChangedEnable bool              `json:"notifyConsumerIdsChangedEnable"`
-	SysFlag                int32             `json:"groupSysFlag"`
-	ConsumeTimeoutMinutes  int32             `json:"consumeTimeoutMinute"`
-	SubscriptionDataSet    []GroupSubscribed `json:"subscriptionDataSet,omitempty"`
-	Attributes             map[string]string `json:"attributes,omitempty"`
+	Name                   string              `json:"groupName"`
+	ConsumeEnable          bool                `json:"consumeEnable"`
+	ConsumeFromMinEnable   bool                `json:"consumeFromMinEnable"`
+	ConsumeBroadcastEnable bool                `json:"consumeBroadcastEnable"`
+	ConsumeMessageOrderly  bool                `json:"consumeMessageOrderly"`
+	RetryQueues            int32               `json:"retryQueueNums"`
+	RetryMaxTimes          int32               `json:"retryMaxTimes"`
+	RetryPolicy            *RetryPolicy        `json:"groupRetryPolicy,omitempty"`
+	BrokerID               int64               `json:"brokerId"`
+	WhichBrokerWhenSlow    int64               `json:"whichBrokerWhenConsumeSlowly"`
+	NotifyIDsChangedEnable bool                `json:"notifyConsumerIdsChangedEnable"`
+	SysFlag                int32               `json:"groupSysFlag"`
+	ConsumeTimeoutMinutes  int32               `json:"consumeTimeoutMinute"`
+	SubscriptionDataSet    []GroupSubscription `json:"subscriptionDataSet,omitempty"`
+	Attributes             map[string]string   `json:"attributes,omitempty"`
 }
 
 // RetryPolicy is RocketMQ's GroupRetryPolicy.
@@ -68,8 +68,8 @@ type CustomizedRetryPolicy struct {
 	NextMillis []int64 `json:"next"`
 }
 
-// GroupSubscribed is one fixed subscription of a group (SimpleSubscriptionData).
-type GroupSubscribed struct {
+// GroupSubscription is one fixed subscription of a group (SimpleSubscriptionData).
+type GroupSubscription struct {
 	Topic          string `json:"topic"`
 	ExpressionType string `json:"expressionType"`
 	Expression     string `json:"expression"`
@@ -91,14 +91,14 @@ func NewGroup(name string) Group {
 	}
 }
 
-// ByPriority reports whether the topic's queues are popped in priority order.
-func (t *Topic) ByPriority() bool {
+// IsPriority reports whether the topic's queues are popped in priority order.
+func (t *Topic) IsPriority() bool {
 	return len(t.Attributes) > 0 && t.Attributes[MessageType] == TypePriority
 }
 
-// Served returns the number of queues that are both readable and writable. If the topic has no read
+// UsableQueues returns the number of queues that are both readable and writable. If the topic has no read
 // queues or no write queues, it returns the other count.
-func (t *Topic) Served() int32 {
+func (t *Topic) UsableQueues() int32 {
 	if t.ReadQueues == 0 || t.WriteQueues == 0 {
 		return max(t.ReadQueues, t.WriteQueues)
 	}

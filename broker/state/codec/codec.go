@@ -46,7 +46,7 @@ func (r *Reader) Err() error { return r.err }
 // End returns the first error, or a new error if any input is unread.
 func (r *Reader) End() error {
 	if n := len(r.rest); r.err == nil && n > 0 {
-		r.Failf("%d bytes too many", n)
+		r.Failf("%d unexpected trailing bytes", n)
 	}
 	return r.err
 }
@@ -55,7 +55,7 @@ func (r *Reader) End() error {
 func (r *Reader) Uint() uint64 {
 	v, n := binary.Uvarint(r.rest)
 	if n <= 0 || n > 1 && r.rest[n-1] == 0 {
-		r.Failf("no number in %d bytes", len(r.rest))
+		r.Failf("invalid varint with %d bytes left", len(r.rest))
 		return 0
 	}
 	r.rest = r.rest[n:]
@@ -68,11 +68,11 @@ func (r *Reader) Int() int64 {
 	return int64(v>>1) ^ -int64(v&1)
 }
 
-// Upto reads an unsigned number and fails if it exceeds limit. what describes the number in the error.
-func (r *Reader) Upto(limit uint64, what string) uint64 {
+// UintAtMost reads an unsigned number and fails if it exceeds limit. what describes the number in the error.
+func (r *Reader) UintAtMost(limit uint64, what string) uint64 {
 	v := r.Uint()
 	if v > limit {
-		r.Failf("%s is %d, the limit is %d", what, v, limit)
+		r.Failf("%s is %d, which exceeds the limit of %d", what, v, limit)
 		return 0
 	}
 	return v
@@ -81,14 +81,14 @@ func (r *Reader) Upto(limit uint64, what string) uint64 {
 // Count reads the length of a list whose elements take at least size bytes each. It fails if the
 // remaining input is too short for that many.
 func (r *Reader) Count(size int, what string) int {
-	return int(r.Upto(uint64(len(r.rest)/max(size, 1)), what))
+	return int(r.UintAtMost(uint64(len(r.rest)/max(size, 1)), what))
 }
 
 // Name reads a name.
 func (r *Reader) Name() string {
-	n := r.Count(1, "a name's length")
+	n := r.Count(1, "name length")
 	if n > len(r.rest) {
-		r.Failf("a name of %d bytes in %d", n, len(r.rest))
+		r.Failf("name of %d bytes exceeds the remaining %d bytes", n, len(r.rest))
 		return ""
 	}
 	s := string(r.rest[:n])
@@ -103,7 +103,7 @@ func (r *Reader) Names(what string) []string {
 	for range n {
 		s := r.Name()
 		if len(out) > 0 && r.err == nil && s <= out[len(out)-1] {
-			r.Failf("%s: %q does not come after %q", what, s, out[len(out)-1])
+			r.Failf("%s are not sorted: %q follows %q", what, s, out[len(out)-1])
 		}
 		out = append(out, s)
 	}

@@ -16,40 +16,39 @@ const (
 	CodeNoMessage      = 208
 )
 
-// Refusal is the error for a rejected request. It carries the RocketMQ response code and remark.
-type Refusal struct {
+// Rejection is the error for a rejected request. It carries the RocketMQ response code and remark.
+type Rejection struct {
 	Code int
 	Text string
 }
 
-func (r *Refusal) Error() string { return r.Text }
+func (r *Rejection) Error() string { return r.Text }
 
-func reject(code int, format string, args ...any) *Refusal {
-	return &Refusal{code, fmt.Sprintf(format, args...)}
+func reject(code int, format string, args ...any) *Rejection {
+	return &Rejection{code, fmt.Sprintf(format, args...)}
 }
 
-// Room describes where a pop starts and how many messages it may take.
-type Room struct {
+// PopWindow describes where a pop starts and how many messages it may take.
+type PopWindow struct {
 	From     int64 // offset to read from, if Known; otherwise use the group's consumer offset
 	Known    bool
 	Messages int // maximum number of messages; 0 if the in-flight limit is reached
 }
 
-// CanPop returns the starting offset and message limit for a pop of up to n messages. The error is
-// a *Refusal.
-func (t *Table) CanPop(k Key, n int) (Room, error) {
+// CanPop returns the starting offset and message limit for a pop of up to n messages. The error is a *Rejection.
+func (t *Table) CanPop(k Key, n int) (PopWindow, error) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	r := Room{Messages: min(n, entry.LeaseMessagesMax)}
+	r := PopWindow{Messages: min(n, entry.MaxLeaseMessages)}
 	if err := t.leasesFull(); err != nil {
-		return Room{}, err
+		return PopWindow{}, err
 	}
 	q, _ := t.find(k.Group, k.Topic, k.QueueID)
-	if q == nil || !q.popped() {
+	if q == nil || !q.hasInFlight() {
 		return r, nil
 	}
 	if q.ordered != nil {
-		return Room{}, reject(CodeSystemBusy, "%s: an ordered batch is in flight", k)
+		return PopWindow{}, reject(CodeSystemBusy, "%s: an ordered batch is in flight", k)
 	}
 	r.From, r.Known = q.next, true
 	r.Messages = max(min(r.Messages, t.inFlightMax-q.inFlight), 0)
@@ -57,65 +56,63 @@ func (t *Table) CanPop(k Key, n int) (Room, error) {
 }
 
 func (t *Table) leasesFull() error {
-	if t.leases >= LeasesMax {
-		return reject(CodeSystemBusy, "%d leases are in flight, the limit is %d", t.leases, LeasesMax)
+	if t.leases >= MaxLeases {
+		return reject(CodeSystemBusy, "too many leases in flight: %d (limit %d)", t.leases, MaxLeases)
 	}
 	return nil
 }
 
-// Again is a message that an ordered pop redelivers.
-type Again struct {
+// Redelivery is a message that an ordered pop redelivers.
+type Redelivery struct {
 	Offset int64
 	Times  int // consume count to report in this pop
 }
 
-// Ordered is the plan for an ordered pop.
-type Ordered struct {
-	Blocked bool // nothing can be popped until UntilMillis
-	Room         // limit for new messages; 0 while the queue has messages to redeliver
-	Again   []Again
+// OrderedPlan is the plan for an ordered pop.
+type OrderedPlan struct {
+	Blocked      bool // nothing can be popped until UntilMillis
+	PopWindow         // limit for new messages; 0 while the queue has messages to redeliver
+	Redeliveries []Redelivery
 
 	UntilMillis int64
 	PopMillis   int64 // pop time to record; later than the previous one, which invalidates the old handle
 }
 
-// PlanOrdered plans an ordered pop of up to n messages. The pop redelivers unacked messages if
-// there are any, and otherwise takes new ones. kept is the first offset that retention has not
-// deleted. The error is a *Refusal.
-func (t *Table) PlanOrdered(now int64, k Key, attempt string, n int, kept int64) (Ordered, error) {
+// PlanOrdered plans an ordered pop of up to n messages. The pop redelivers unacked messages if there are any, and
+// otherwise takes new ones. minOffset is the first offset that retention has not deleted. The error is a *Rejection.
+func (t *Table) PlanOrdered(now int64, k Key, attempt string, n int, minOffset int64) (OrderedPlan, error) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	n = min(n, entry.LeaseMessagesMax)
-	o := Ordered{PopMillis: now, Room: Room{Messages: n}}
+	n = min(n, entry.MaxLeaseMessages)
+	o := OrderedPlan{PopMillis: now, PopWindow: PopWindow{Messages: n}}
 	q, _ := t.find(k.Group, k.Topic, k.QueueID)
 	switch {
-	case q == nil || !q.popped():
+	case q == nil || !q.hasInFlight():
 		return o, t.leasesFull()
 	case q.ordered == nil:
-		return Ordered{}, reject(CodeSystemBusy, "%s: %d messages are in flight that were not popped in order", k,
+		return OrderedPlan{}, reject(CodeSystemBusy, "%s: cannot pop in order while %d messages from unordered pops are in flight", k,
 			q.inFlight)
 	}
 	b := q.ordered
 	blocked := b.blocked(now)
 	if blocked && !b.sameAttempt(attempt) {
-		return Ordered{Blocked: true, UntilMillis: b.unblockedAt()}, nil
+		return OrderedPlan{Blocked: true, UntilMillis: b.unblockedAt()}, nil
 	}
 	o.PopMillis = max(now, t.slots[b.slot].pop+1)
-	o.Again = b.next(n, blocked, b.sameAttempt(attempt), kept)
-	o.Room = (Room{q.next, true, n})
-	if blocked || len(o.Again) > 0 {
+	o.Redeliveries = b.next(n, blocked, b.sameAttempt(attempt), minOffset)
+	o.PopWindow = (PopWindow{q.next, true, n})
+	if blocked || len(o.Redeliveries) > 0 {
 		o.Messages = 0
 	}
 	return o, nil
 }
 
-// next returns up to n messages to redeliver, skipping offsets below kept. leasedOnly restricts
-// them to the messages of the last pop. same means that the client repeated its attempt, so consume
-// counts do not increase.
-func (b *batch) next(n int, leasedOnly, same bool, kept int64) (out []Again) {
+// next returns up to n messages to redeliver, skipping offsets below minOffset. leasedOnly restricts them to the
+// messages of the last pop. same means that the client repeated its attempt, so consume counts do not increase.
+func (b *batch) next(n int, leasedOnly, same bool, minOffset int64) (out []Redelivery) {
 	for i := range b.items {
 		it := &b.items[i]
-		if it.offset < kept {
+		if it.offset < minOffset {
 			continue
 		}
 		if len(out) == n || leasedOnly && !it.leased {
@@ -125,16 +122,16 @@ func (b *batch) next(n int, leasedOnly, same bool, kept int64) (out []Again) {
 		if it.leased && !same {
 			times++
 		}
-		out = append(out, Again{it.offset, times})
+		out = append(out, Redelivery{it.offset, times})
 	}
 	return out
 }
 
-// CanAck checks whether an ack can be applied. again is true if the ack has no effect because the
-// message was already acked, revived or leased again; the client still gets a success response
-// (AckMessageProcessor). low is the group's consumer offset, or 0 if it has none. The error is a
-// *Refusal and means that the message was never popped, or not with this handle.
-func (t *Table) CanAck(k Key, a entry.PopAck, low int64) (again bool, err error) {
+// CanAck checks whether an ack can be applied. stale is true if the ack has no effect because the message was already
+// acked, revived or leased again; the client still gets a success response (AckMessageProcessor). low is the group's
+// consumer offset, or 0 if it has none. The error is a *Rejection and means that the message was never popped, or not
+// with this handle.
+func (t *Table) CanAck(k Key, a entry.PopAck, low int64) (stale bool, err error) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	q, _ := t.find(k.Group, k.Topic, k.QueueID)
@@ -142,21 +139,21 @@ func (t *Table) CanAck(k Key, a entry.PopAck, low int64) (again bool, err error)
 }
 
 // canAck implements CanAck. q is the state for k, or nil if there is none.
-func (t *Table) canAck(q *queue, k Key, a entry.PopAck, low int64) (again bool, err error) {
+func (t *Table) canAck(q *queue, k Key, a entry.PopAck, low int64) (stale bool, err error) {
 	next := low
-	if q != nil && q.popped() {
+	if q != nil && q.hasInFlight() {
 		next = q.next
 	}
 	switch {
 	case a.Start < 0 || a.Offset < a.Start || a.PopMillis <= 0 || a.Offset >= next:
 		return false, reject(CodeNoMessage, "offset is illegal, key:%s@%s@%d, commit:%d, popped up to:%d", k.Topic,
 			k.Group, k.QueueID, a.Offset, next)
-	case q == nil || !q.popped():
+	case q == nil || !q.hasInFlight():
 		return true, nil
 	case t.isInFlight(q, a):
 		return false, nil
 	case t.neverIssued(q, a):
-		return false, reject(CodeMessageIllegal, "%s: offset %d was not popped at %d from offset %d", k, a.Offset,
+		return false, reject(CodeMessageIllegal, "%s: invalid handle for offset %d (pop time %d, start offset %d)", k, a.Offset,
 			a.PopMillis, a.Start)
 	}
 	return true, nil
@@ -213,21 +210,21 @@ func (t *Table) CanLease(r *entry.PopLease) error {
 	case q == nil:
 		return nil
 	case r.Order && len(q.leases) > 0:
-		return errors.New("messages are in flight that were not popped in order")
+		return errors.New("cannot pop in order while messages from unordered pops are in flight")
 	case r.Order:
 		_, err := t.merge(q, r)
 		return err
 	case q.ordered != nil:
 		return errors.New("an ordered batch is in flight")
-	case q.popped() && r.From < q.next:
-		return fmt.Errorf("from offset %d, those before %d were popped", r.From, q.next)
+	case q.hasInFlight() && r.From < q.next:
+		return fmt.Errorf("the pop starts at offset %d, but offsets below %d were already popped", r.From, q.next)
 	}
 	return nil
 }
 
-// StillOver removes the messages that are no longer in flight from r, and reports whether the rest
+// TrimRevival removes the messages that are no longer in flight from r, and reports whether the rest
 // is a valid, non-empty revival. Call it only when no unapplied record affects the queue.
-func (t *Table) StillOver(r *entry.PopRevive) bool {
+func (t *Table) TrimRevival(r *entry.PopRevive) bool {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	q, _ := t.find(r.Group, r.Topic, r.QueueID)

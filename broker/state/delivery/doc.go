@@ -18,7 +18,7 @@
 // dead-letter queue (request code 36) and that the group has not yet committed past.
 //
 // A log record either applies exactly or is an error. The leader therefore validates each record with
-// CanLease, CanAck, Settle, StillOver or CanSendBack, after all earlier records for the same queue have
+// CanLease, CanAck, Settle, TrimRevival or CanSendBack, after all earlier records for the same queue have
 // been applied. Every offset below a queue's next offset is either in exactly one lease or finished. The
 // output of Save depends only on the applied records. A queue with nothing in flight and nothing sent back
 // is removed from the table, because the consumer offset describes it fully.

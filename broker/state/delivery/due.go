@@ -2,8 +2,8 @@ package delivery
 
 import "github.com/contrailmq/contrail/broker/state/dueheap"
 
-// AgainMillis is how long Due waits before it returns an expired lease again.
-const AgainMillis = 5_000
+// DueRetryMillis is how long Due waits before it returns an expired lease again.
+const DueRetryMillis = 5_000
 
 // maxStaleItems is how far the heap may grow beyond twice the number of leases before stale items
 // are removed.
@@ -22,11 +22,11 @@ type Lease struct {
 	Offsets          []int64 // offsets still in flight
 }
 
-// Due returns the expired leases, whose messages must be revived, and the ordered queues that have
-// become unblocked, up to limit in total. next is the time of the next expiry, or 0 if there is
-// none; it is at or before now if limit truncated the result. A lease that still exists after
-// AgainMillis is returned again. An unblocked queue is returned only once.
-func (t *Table) Due(now int64, limit int) (over []Lease, free []Key, next int64) {
+// Due returns the expired leases, whose messages must be revived, and the ordered queues that have become unblocked,
+// up to limit in total. next is the time of the next expiry, or 0 if there is none; it is at or before now if limit
+// truncated the result. A lease that still exists after DueRetryMillis is returned again. An unblocked queue is
+// returned only once.
+func (t *Table) Due(now int64, limit int) (expired []Lease, unblocked []Key, next int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.schedule == nil {
@@ -37,22 +37,22 @@ func (t *Table) Due(now int64, limit int) (over []Lease, free []Key, next int64)
 		top, ok := t.schedule.heap.Top()
 		switch {
 		case !ok:
-			return over, free, 0
+			return expired, unblocked, 0
 		case t.slots[top.ID].wake != top.At:
 			t.schedule.heap.Pop()
 			continue
-		case top.At > now || len(over)+len(free) >= limit:
-			return over, free, top.At
+		case top.At > now || len(expired)+len(unblocked) >= limit:
+			return expired, unblocked, top.At
 		}
 		t.schedule.heap.Pop()
 		s := &t.slots[top.ID]
 		if s.count == 0 {
 			s.wake = 0
-			free = append(free, t.queues[s.queue].key)
+			unblocked = append(unblocked, t.queues[s.queue].key)
 			continue
 		}
-		over = append(over, t.leaseOf(top.ID))
-		t.wakeLocked(top.ID, now+AgainMillis)
+		expired = append(expired, t.leaseOf(top.ID))
+		t.wakeLocked(top.ID, now+DueRetryMillis)
 	}
 }
 
@@ -72,9 +72,9 @@ func (t *Table) leaseOf(i int32) Lease {
 	return l
 }
 
-// Over returns the number of leases that have expired at now, and the earliest of their expiry
+// CountExpired returns the number of leases that have expired at now, and the earliest of their expiry
 // times (0 if there are none). Times are Unix milliseconds.
-func (t *Table) Over(now int64) (leases, since int64) {
+func (t *Table) CountExpired(now int64) (leases, since int64) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	for i := range t.slots {
@@ -110,8 +110,8 @@ func (t *Table) Leases(k Key, limit int) []Lease {
 	return out
 }
 
-// Forget discards the expiry schedule, which only the leader needs. Due rebuilds it.
-func (t *Table) Forget() {
+// DropSchedule discards the expiry schedule, which only the leader needs. Due rebuilds it.
+func (t *Table) DropSchedule() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.schedule = nil

@@ -21,7 +21,7 @@ func (t *Table) ForgetLeases() {
 	defer t.mu.Unlock()
 	for n, q := range t.queues {
 		if q != nil && len(q.sent) == 0 {
-			t.forgetLocked(int32(n))
+			t.dropQueueLocked(int32(n))
 		}
 	}
 }

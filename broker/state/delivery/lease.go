@@ -25,7 +25,7 @@ func (t *Table) Lease(r *entry.PopLease) (low int64, err error) {
 	}
 	if err != nil {
 		t.dropIfEmpty(q, n)
-		return 0, fmt.Errorf("lease of %s: %w", q.key, err)
+		return 0, fmt.Errorf("lease for %s: %w", q.key, err)
 	}
 	t.counts.Popped += int64(len(r.Offsets))
 	low = t.low(q)
@@ -37,24 +37,26 @@ func (t *Table) Lease(r *entry.PopLease) (low int64, err error) {
 func checkLease(r *entry.PopLease) error {
 	n := len(r.Offsets)
 	switch {
-	case n > entry.LeaseMessagesMax:
-		return fmt.Errorf("lease of %d messages, the limit is %d", n, entry.LeaseMessagesMax)
-	case r.From < 0 || r.Next < r.From || r.Next-r.From > entry.LeaseSpanMax:
-		return fmt.Errorf("lease from offset %d to %d", r.From, r.Next)
+	case n > entry.MaxLeaseMessages:
+		return fmt.Errorf("lease has too many messages: %d (limit %d)", n, entry.MaxLeaseMessages)
+	case r.From < 0 || r.Next < r.From || r.Next-r.From > entry.MaxLeaseSpan:
+		return fmt.Errorf("lease has the invalid offset range %d to %d", r.From, r.Next)
 	case n > 0 && (r.Offsets[0] < r.From || r.Offsets[n-1] >= r.Next):
-		return fmt.Errorf("lease of offsets %d to %d among %d to %d", r.Offsets[0], r.Offsets[n-1], r.From, r.Next)
+		return fmt.Errorf("leased offsets %d to %d are outside the scanned range %d to %d",
+			r.Offsets[0], r.Offsets[n-1], r.From, r.Next)
 	}
 	for i := 1; i < n; i++ {
 		if r.Offsets[i] <= r.Offsets[i-1] {
-			return fmt.Errorf("lease of offset %d after %d", r.Offsets[i], r.Offsets[i-1])
+			return fmt.Errorf("leased offsets are not ascending: %d follows %d", r.Offsets[i], r.Offsets[i-1])
 		}
 	}
 	return checkTimes(r.PopMillis, r.InvisibleMillis)
 }
 
 func checkTimes(at, invisible int64) error {
-	if at <= 0 || at > math.MaxInt64/2 || invisible <= 0 || invisible > InvisibleMaxMillis {
-		return fmt.Errorf("lease at %d for %d ms, the limit is %d ms", at, invisible, int64(InvisibleMaxMillis))
+	if at <= 0 || at > math.MaxInt64/2 || invisible <= 0 || invisible > MaxInvisibleMillis {
+		return fmt.Errorf("invalid lease: pop time %d, invisible time %d ms (both must be positive, and the invisible time at most %d ms)",
+			at, invisible, int64(MaxInvisibleMillis))
 	}
 	return nil
 }
@@ -63,8 +65,8 @@ func (t *Table) lease(q *queue, n int32, r *entry.PopLease) error {
 	if q.ordered != nil {
 		return fmt.Errorf("an ordered batch is in flight")
 	}
-	if q.popped() && r.From < q.next {
-		return fmt.Errorf("from offset %d, those before %d were popped", r.From, q.next)
+	if q.hasInFlight() && r.From < q.next {
+		return fmt.Errorf("the pop starts at offset %d, but offsets below %d were already popped", r.From, q.next)
 	}
 	q.next = r.Next
 	if len(r.Offsets) > 0 {
@@ -167,7 +169,7 @@ func (t *Table) Ack(r *entry.PopAcks) (low int64, err error) {
 	defer t.mu.Unlock()
 	q, n := t.find(r.Group, r.Topic, r.QueueID)
 	if q == nil {
-		return 0, fmt.Errorf("acks of %s: nothing is in flight", Key{r.Group, r.Topic, r.QueueID})
+		return 0, fmt.Errorf("acks for %s: no messages are in flight", Key{r.Group, r.Topic, r.QueueID})
 	}
 	if err := t.checkAcks(q, r.Acks); err != nil {
 		return 0, err
@@ -187,7 +189,7 @@ func (t *Table) checkAcks(q *queue, acks []entry.PopAck) error {
 	for i := 0; i < len(acks); {
 		a, n := acks[i], 1
 		if i > 0 && CompareAcks(acks[i-1], a) >= 0 {
-			return fmt.Errorf("acks of %s: offset %d does not come after %d", q.key, a.Offset, acks[i-1].Offset)
+			return fmt.Errorf("acks for %s are not ascending: offset %d follows %d", q.key, a.Offset, acks[i-1].Offset)
 		}
 		if q.ordered == nil {
 			_, _, n = t.matchAcks(q, acks[i:])
@@ -195,7 +197,8 @@ func (t *Table) checkAcks(q *queue, acks []entry.PopAck) error {
 			n = 0
 		}
 		if n == 0 {
-			return fmt.Errorf("ack of %s: offset %d is not in flight in the lease %d of %d", q.key, a.Offset, a.Start,
+			return fmt.Errorf("ack for %s: offset %d is not in flight in the lease with start offset %d and pop time %d",
+				q.key, a.Offset, a.Start,
 				a.PopMillis)
 		}
 		i += n
@@ -245,7 +248,7 @@ func (t *Table) Change(r *entry.PopChange) (low int64, err error) {
 	}
 	q, n := t.find(r.Group, r.Topic, r.QueueID)
 	if q == nil {
-		return 0, fmt.Errorf("change of %s: nothing is in flight", Key{r.Group, r.Topic, r.QueueID})
+		return 0, fmt.Errorf("invisible time change for %s: no messages are in flight", Key{r.Group, r.Topic, r.QueueID})
 	}
 	ok := false
 	if q.ordered != nil {
@@ -254,15 +257,15 @@ func (t *Table) Change(r *entry.PopChange) (low int64, err error) {
 		ok = t.change(q, n, r)
 	}
 	if !ok {
-		return 0, fmt.Errorf("change of %s at %d: offset %d is not in flight in the lease %d of %d", q.key, r.AtMillis,
+		return 0, fmt.Errorf("invisible time change for %s at time %d: offset %d is not in flight in the lease with start offset %d and pop time %d",
+			q.key, r.AtMillis,
 			r.Offset, r.Start, r.PopMillis)
 	}
 	t.counts.Changed++
 	return t.low(q), nil
 }
 
-// change moves a message to a lease of its own, which invalidates its old handle. It reports
-// whether r was valid.
+// change moves a message to a new lease, which invalidates its old handle. It reports whether r was valid.
 func (t *Table) change(q *queue, n int32, r *entry.PopChange) bool {
 	at, m, ok := t.findInFlight(q, r.PopAck)
 	if !ok || r.AtMillis <= r.PopMillis {
@@ -306,30 +309,30 @@ func (t *Table) Revive(r *entry.PopRevive) (low int64, err error) {
 
 func (t *Table) canReviveLocked(q *queue, r *entry.PopRevive) error {
 	fail := func(format string, args ...any) error {
-		return fmt.Errorf("revival of %s: %s", Key{r.Group, r.Topic, r.QueueID}, fmt.Sprintf(format, args...))
+		return fmt.Errorf("revival for %s: %s", Key{r.Group, r.Topic, r.QueueID}, fmt.Sprintf(format, args...))
 	}
 	if q == nil || q.ordered != nil {
 		return fail("no lease is in flight")
 	}
 	at, ok := t.search(q, r.Start, r.PopMillis)
 	if !ok {
-		return fail("there is no lease %d of %d", r.Start, r.PopMillis)
+		return fail("no lease has start offset %d and pop time %d", r.Start, r.PopMillis)
 	}
 	i := q.leases[at]
 	if until := t.slots[i].until(); r.AtMillis < until {
-		return fail("at %d, the lease %d of %d ends at %d", r.AtMillis, r.Start, r.PopMillis, until)
+		return fail("time %d is too early: the lease with start offset %d and pop time %d expires at %d", r.AtMillis, r.Start, r.PopMillis, until)
 	}
 	last := int64(-1)
 	for _, v := range r.Messages {
 		m := t.message(i, v.Offset)
 		if m < 0 || t.slots[i].acked>>m&1 == 1 || v.Offset <= last || v.To < entry.ToRetry || v.To > entry.ToNothing {
-			return fail("offset %d is not in flight in the lease %d of %d, or cannot go to %d", v.Offset, r.Start,
+			return fail("offset %d is not in flight in the lease with start offset %d and pop time %d, or destination %d is invalid", v.Offset, r.Start,
 				r.PopMillis, v.To)
 		}
 		last = v.Offset
 	}
 	if len(r.Messages) == 0 {
-		return fail("nothing is named")
+		return fail("the record lists no messages")
 	}
 	return nil
 }

@@ -15,7 +15,7 @@ import (
 type batch struct {
 	slot    int32 // slot that holds the start offset, pop time, invisible time and client
 	attempt string
-	items   []orderedItem // 1 to LeaseMessagesMax messages, by ascending offset; popped before any new ones
+	items   []orderedItem // 1 to MaxLeaseMessages messages, by ascending offset; popped before any new ones
 }
 
 type orderedItem struct {
@@ -70,7 +70,7 @@ func (b *batch) sameAttempt(attempt string) bool { return attempt != "" && attem
 // leaseOrdered applies an ordered pop, replacing the queue's batch.
 func (t *Table) leaseOrdered(q *queue, n int32, r *entry.PopLease) error {
 	if len(q.leases) > 0 {
-		return errors.New("messages are in flight that were not popped in order")
+		return errors.New("cannot pop in order while messages from unordered pops are in flight")
 	}
 	items, err := t.merge(q, r)
 	if err != nil {
@@ -127,11 +127,11 @@ func (t *Table) redeliver(q *queue, b *batch, r *entry.PopLease) (items []ordere
 	blocked := b.blocked(r.PopMillis)
 	switch {
 	case blocked && !b.sameAttempt(r.Attempt):
-		return nil, nil, fmt.Errorf("it is blocked until %d", b.unblockedAt())
+		return nil, nil, fmt.Errorf("the queue is blocked until %d", b.unblockedAt())
 	case r.PopMillis <= t.slots[b.slot].pop:
-		return nil, nil, fmt.Errorf("at %d, after a pop at %d", r.PopMillis, t.slots[b.slot].pop)
+		return nil, nil, fmt.Errorf("pop time %d is not after the previous pop time %d", r.PopMillis, t.slots[b.slot].pop)
 	case r.Next < q.next || blocked && r.Next > q.next:
-		return nil, nil, fmt.Errorf("to offset %d, it was popped to %d", r.Next, q.next)
+		return nil, nil, fmt.Errorf("the pop ends at offset %d, but the previous pop ended at %d", r.Next, q.next)
 	}
 	fresh = r.Offsets
 	for _, it := range b.items {
@@ -145,7 +145,7 @@ func (t *Table) redeliver(q *queue, b *batch, r *entry.PopLease) (items []ordere
 			}
 			it.until, it.leased = r.PopMillis+r.InvisibleMillis, true
 		case len(fresh) > 0 || r.Next > q.next:
-			return nil, nil, fmt.Errorf("offset %d is passed over", it.offset)
+			return nil, nil, fmt.Errorf("the pop skips unacked offset %d", it.offset)
 		default:
 			it.leased = false
 		}

@@ -7,14 +7,14 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 )
 
-// LevelMax is the highest delay level of RocketMQ's default messageDelayLevel.
-const LevelMax = 18
+// MaxLevel is the highest delay level of RocketMQ's default messageDelayLevel.
+const MaxLevel = 18
 
-// RetryTimesDefault is the default for a group's retryMaxTimes.
-const RetryTimesDefault = 16
+// DefaultRetryTimes is the default for a group's retryMaxTimes.
+const DefaultRetryTimes = 16
 
-// levelMillis holds the delays of levels 1 to LevelMax. It is also the default retry policy.
-var levelMillis = [LevelMax]int64{
+// levelMillis holds the delays of levels 1 to MaxLevel. It is also the default retry policy.
+var levelMillis = [MaxLevel]int64{
 	1_000, 5_000, 10_000, 30_000, 60_000, 120_000, 180_000, 240_000, 300_000, 360_000, 420_000, 480_000, 540_000,
 	600_000,
 	1_200_000, 1_800_000, 3_600_000, 7_200_000,
@@ -24,30 +24,30 @@ var levelMillis = [LevelMax]int64{
 // (AbstractSendMessageProcessor.consumerSendMsgBack). reconsumeTimes is the number of retries so
 // far and maxTimes the limit. level is the delay level that the consumer requested; a negative
 // level requests the dead-letter queue.
-func Route(reconsumeTimes, maxTimes, level int32) entry.PopTo {
+func Route(reconsumeTimes, maxTimes, level int32) entry.Destination {
 	if level < 0 || reconsumeTimes >= maxTimes {
 		return entry.ToDeadLetter
 	}
 	return entry.ToRetry
 }
 
-// RouteOwn is like Route for a copy that a consumer sends to its retry topic itself
+// RouteClientRetry is like Route for a copy that a consumer sends to its retry topic itself
 // (SendMessageProcessor.handleRetryAndDLQ). times includes the current retry. Ordered consumers
 // send such a copy only after their last attempt, so it is always dead-lettered.
-func RouteOwn(times, maxTimes int32, ordered bool) entry.PopTo {
+func RouteClientRetry(times, maxTimes int32, ordered bool) entry.Destination {
 	if times > maxTimes || ordered {
 		return entry.ToDeadLetter
 	}
 	return entry.ToRetry
 }
 
-// Level returns the delay level of the next retry, at most LevelMax. It is the requested level if
+// Level returns the delay level of the next retry, at most MaxLevel. It is the requested level if
 // that is positive, and otherwise the number of retries so far plus 3.
 func Level(reconsumeTimes, requested int32) int32 {
 	if requested > 0 {
-		return min(requested, LevelMax)
+		return min(requested, MaxLevel)
 	}
-	return min(max(reconsumeTimes, 0), LevelMax-firstRetry) + firstRetry
+	return min(max(reconsumeTimes, 0), MaxLevel-firstRetry) + firstRetry
 }
 
 // orderedMillis is the default delay before an ordered queue's first message is retried
@@ -57,12 +57,12 @@ const orderedMillis = 1_000
 // firstRetry is the delay level of a message's first retry.
 const firstRetry = 3
 
-// Waits returns the delay before each of a group's retries, in milliseconds. The last value applies
+// RetryDelays returns the delay before each of a group's retries, in milliseconds. The last value applies
 // to all further retries. Unless the group has a customized policy, RocketMQ's defaults apply: a
 // fixed delay for ordered groups and the delay levels for others.
-func Waits(g *catalog.Group) []int64 {
+func RetryDelays(g *catalog.Group) []int64 {
 	if p := g.RetryPolicy; p != nil && p.Type == "CUSTOMIZED" && p.Customized != nil {
-		if own := withoutUnused(p.Customized.NextMillis); len(own) > 0 {
+		if own := trimLegacyZeros(p.Customized.NextMillis); len(own) > 0 {
 			return own
 		}
 	}
@@ -72,9 +72,9 @@ func Waits(g *catalog.Group) []int64 {
 	return levelMillis[firstRetry-1:]
 }
 
-// withoutUnused strips the two zero delays that the first release of `contrail group create
+// trimLegacyZeros strips the two zero delays that the first release of `contrail group create
 // --backoff` put before the requested ones.
-func withoutUnused(next []int64) []int64 {
+func trimLegacyZeros(next []int64) []int64 {
 	if len(next) > 2 && next[0] == 0 && next[1] == 0 {
 		return next[2:]
 	}

@@ -98,18 +98,18 @@ func (w *writer) names(all []*queue) {
 func (w *writer) queue(q *queue) {
 	w.name(q.key.Group)
 	w.name(q.key.Topic)
-	what := int64(0)
+	flags := int64(0)
 	if len(q.leases) > 0 {
-		what |= hasLeases
+		flags |= hasLeases
 	}
 	if q.ordered != nil {
-		what |= hasOrdered
+		flags |= hasOrdered
 	}
 	if len(q.sent) > 0 {
-		what |= hasSent
+		flags |= hasSent
 	}
-	w.uints(int64(uint32(q.key.QueueID)), what)
-	if q.popped() {
+	w.uints(int64(uint32(q.key.QueueID)), flags)
+	if q.hasInFlight() {
 		w.uints(q.next)
 	}
 	if len(q.leases) > 0 {

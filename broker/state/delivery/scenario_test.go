@@ -11,24 +11,24 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 )
 
-// words are a command's arguments. Group g, topic t, queue 0 and client c are meant unless they say otherwise.
-type words struct {
+// cmdArgs reads a scenario command's arguments. The defaults are group g, topic t, queue 0 and client c.
+type cmdArgs struct {
 	t *testing.T
 	d *datadriven.TestData
 }
 
-func (w words) number(key string, otherwise int64) int64 {
-	w.d.MaybeScanArgs(w.t, key, &otherwise)
-	return otherwise
+func (w cmdArgs) number(key string, fallback int64) int64 {
+	w.d.MaybeScanArgs(w.t, key, &fallback)
+	return fallback
 }
 
-func (w words) text(key, otherwise string) string {
-	w.d.MaybeScanArgs(w.t, key, &otherwise)
-	return otherwise
+func (w cmdArgs) text(key, fallback string) string {
+	w.d.MaybeScanArgs(w.t, key, &fallback)
+	return fallback
 }
 
-// offsets are like 3-5+9.
-func (w words) offsets(key string) (out []int64) {
+// offsets parses a list of offsets. For example, 3-5+9 means 3, 4, 5 and 9.
+func (w cmdArgs) offsets(key string) (out []int64) {
 	for _, part := range strings.Split(w.text(key, ""), "+") {
 		if part == "" {
 			continue
@@ -46,30 +46,30 @@ func (w words) offsets(key string) (out []int64) {
 	return out
 }
 
-func (w words) key() Key {
+func (w cmdArgs) key() Key {
 	return Key{w.text("group", "g"), w.text("topic", "t"), int32(w.number("queue", 0))}
 }
 
-func (w words) ack(offset int64) entry.PopAck {
+func (w cmdArgs) ack(offset int64) entry.PopAck {
 	return entry.PopAck{Start: w.number("start", offset), PopMillis: w.number("pop", 0), Offset: offset}
 }
 
-// TestScenarios: testdata/scenarios tells what each command means and answers.
+// TestScenarios runs the commands in testdata/scenarios and compares their output.
 func TestScenarios(t *testing.T) {
 	datadriven.Walk(t, "testdata/scenarios", func(t *testing.T, path string) {
 		table := New(10)
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
-			w := words{t, d}
-			if answer, ok := apply(table, w); ok {
-				return answer + "\n"
+			w := cmdArgs{t, d}
+			if output, ok := apply(table, w); ok {
+				return output + "\n"
 			}
-			return ask(table, w) + "\n"
+			return query(table, w) + "\n"
 		})
 	})
 }
 
-// apply changes the table.
-func apply(table *Table, w words) (answer string, ok bool) {
+// apply runs a command that applies a log record. ok is false for any other command.
+func apply(table *Table, w cmdArgs) (output string, ok bool) {
 	k, at := w.key(), w.number("at", 0)
 	switch w.d.Cmd {
 	case "pop":
@@ -78,7 +78,7 @@ func apply(table *Table, w words) (answer string, ok bool) {
 		if len(offsets) > 0 {
 			from, next = offsets[0], offsets[len(offsets)-1]+1
 		}
-		return low(leased(table, &entry.PopLease{
+		return formatLow(applyLease(table, &entry.PopLease{
 			Group: k.Group, Topic: k.Topic, QueueID: k.QueueID, Client: w.text("client", "c"),
 			Attempt: w.text("attempt", ""), Order: w.d.HasArg("ordered"),
 			From: w.number("from", from), Next: w.number("next", next), PopMillis: at,
@@ -89,9 +89,9 @@ func apply(table *Table, w words) (answer string, ok bool) {
 		for _, offset := range w.offsets("n") {
 			r.Acks = append(r.Acks, w.ack(offset))
 		}
-		return low(table.Ack(&r)), true
+		return formatLow(table.Ack(&r)), true
 	case "change":
-		return low(table.Change(&entry.PopChange{
+		return formatLow(table.Change(&entry.PopChange{
 			Group: k.Group, Topic: k.Topic, QueueID: k.QueueID, Client: w.text("client", "c"),
 			PopAck: w.ack(w.number("n", 0)), AtMillis: at, InvisibleMillis: w.number("for", 1000),
 		})), true
@@ -101,50 +101,50 @@ func apply(table *Table, w words) (answer string, ok bool) {
 		for _, offset := range w.offsets("n") {
 			r.Messages = append(r.Messages, entry.Revived{Offset: offset, To: entry.ToRetry})
 		}
-		return low(table.Revive(&r)), true
+		return formatLow(table.Revive(&r)), true
 	case "send-back":
-		return told(table.SendBack(&entry.SentBack{Group: k.Group, Topic: k.Topic, QueueID: k.QueueID,
+		return formatError(table.SendBack(&entry.SentBack{Group: k.Group, Topic: k.Topic, QueueID: k.QueueID,
 			Offset: w.number("n", 0), To: entry.ToRetry}, w.number("low", 0))), true
 	}
 	return "", false
 }
 
-func low(low int64, err error) string {
+func formatLow(low int64, err error) string {
 	if err != nil {
-		return told(err)
+		return formatError(err)
 	}
 	return fmt.Sprintf("low %d", low)
 }
 
-func told(err error) string {
+func formatError(err error) string {
 	switch e := err.(type) {
 	case nil:
 		return "ok"
-	case *Refusal:
+	case *Rejection:
 		return fmt.Sprintf("%d %s", e.Code, e.Text)
 	}
 	return "error: " + err.Error()
 }
 
-func ask(table *Table, w words) string {
+func query(table *Table, w cmdArgs) string {
 	k, at := w.key(), w.number("at", 0)
 	switch w.d.Cmd {
 	case "can-pop":
 		r, err := table.CanPop(k, int(w.number("max", 32)))
 		if err != nil {
-			return told(err)
+			return formatError(err)
 		}
 		return fmt.Sprintf("%d from %d, known %t", r.Messages, r.From, r.Known)
 	case "can-pop-ordered":
-		return planned(table, k, at, w)
+		return formatPlan(table, k, at, w)
 	case "can-ack":
-		again, err := table.CanAck(k, w.ack(w.number("n", 0)), w.number("low", 0))
-		return verdict("", again, err)
+		stale, err := table.CanAck(k, w.ack(w.number("n", 0)), w.number("low", 0))
+		return formatCheck("", stale, err)
 	case "can-change":
-		pop, again, err := mayChange(table, at, k, w.ack(w.number("n", 0)), w.number("low", 0))
-		return verdict(fmt.Sprintf(", at %d", pop), again, err)
-	case "passed":
-		table.Passed(k, w.number("to", 0))
+		pop, stale, err := tryChange(table, at, k, w.ack(w.number("n", 0)), w.number("low", 0))
+		return formatCheck(fmt.Sprintf(", at %d", pop), stale, err)
+	case "prune-sent-back":
+		table.PruneSentBack(k, w.number("to", 0))
 	case "reset":
 		table.ResetQueue(k)
 	case "delete-group":
@@ -154,53 +154,54 @@ func ask(table *Table, w words) string {
 	case "is-sent-back":
 		return fmt.Sprint(table.IsSentBack(k, w.number("n", 0)), table.SentBackIn(nil, k, 0, 100))
 	case "due":
-		return due(table.Due(at, int(w.number("limit", 10))))
-	case "forget":
-		table.Forget()
-	case "restart": // what a member has after it was started again
-		return told(table.Restore(table.Save()))
+		return formatDue(table.Due(at, int(w.number("limit", 10))))
+	case "drop-schedule":
+		table.DropSchedule()
+	case "restart": // simulate a restart of the replica
+		return formatError(table.Restore(table.Save()))
 	case "state":
-		return state(table, k)
+		return formatState(table, k)
 	default:
-		return "what?"
+		return "unknown command"
 	}
 	return "ok"
 }
 
-func verdict(more string, again bool, err error) string {
-	if again {
-		return "again"
+func formatCheck(more string, stale bool, err error) string {
+	if stale {
+		return "stale"
 	}
 	if err != nil {
-		return told(err)
+		return formatError(err)
 	}
 	return "ok" + more
 }
 
-func planned(table *Table, k Key, at int64, w words) string {
-	o, err := table.PlanOrdered(at, k, w.text("attempt", ""), int(w.number("max", 4)), w.number("kept", 0))
+func formatPlan(table *Table, k Key, at int64, w cmdArgs) string {
+	o, err := table.PlanOrdered(at, k, w.text("attempt", ""), int(w.number("max", 4)), w.number("min-offset", 0))
 	switch {
 	case err != nil:
-		return told(err)
+		return formatError(err)
 	case o.Blocked:
 		return fmt.Sprintf("blocked until %d", o.UntilMillis)
 	}
-	return fmt.Sprintf("at %d again %v, %d new from %d, known %t", o.PopMillis, o.Again, o.Messages, o.From, o.Known)
+	return fmt.Sprintf("pop time %d, redeliver %v, %d new from %d, known %t",
+		o.PopMillis, o.Redeliveries, o.Messages, o.From, o.Known)
 }
 
-func due(over []Lease, free []Key, next int64) string {
+func formatDue(expired []Lease, unblocked []Key, next int64) string {
 	var b strings.Builder
-	for _, l := range over {
-		fmt.Fprintf(&b, "%s: the lease %d of %d by %s with %v\n", l.Key, l.Start, l.PopMillis, l.Client, l.Offsets)
+	for _, l := range expired {
+		fmt.Fprintf(&b, "%s: expired lease (start %d, pop time %d, client %s) with offsets %v\n", l.Key, l.Start, l.PopMillis, l.Client, l.Offsets)
 	}
-	for _, k := range free {
-		fmt.Fprintf(&b, "%s: free\n", k)
+	for _, k := range unblocked {
+		fmt.Fprintf(&b, "%s: unblocked\n", k)
 	}
 	fmt.Fprintf(&b, "next %d", next)
 	return b.String()
 }
 
-func state(table *Table, k Key) string {
+func formatState(table *Table, k Key) string {
 	var b strings.Builder
 	c := table.Counts()
 	fmt.Fprintf(&b, "%d leases, %d in flight, %d sent back; popped %d, acked %d, changed %d, retried %d, dead %d, gone %d",
@@ -209,7 +210,7 @@ func state(table *Table, k Key) string {
 		fmt.Fprintf(&b, "\n%s: low %d, next %d, %d leases, %d in flight, %d sent back", s.Key, s.Low, s.Next, s.Leases,
 			s.InFlight, s.SentBack)
 		for _, l := range table.Leases(s.Key, 10) {
-			fmt.Fprintf(&b, "\n  %d of %d for %d by %s: %v", l.Start, l.PopMillis, l.InvisibleMillis, l.Client,
+			fmt.Fprintf(&b, "\n  start %d, pop time %d, invisible %d ms, client %s: %v", l.Start, l.PopMillis, l.InvisibleMillis, l.Client,
 				l.Offsets)
 		}
 	}

@@ -11,16 +11,16 @@ import (
 
 // Limits on the number of sent-back offsets that are remembered.
 const (
-	SentBackQueueMax = 1 << 16 // per group and queue
-	SentBackMax      = 1 << 20 // across all queues
+	MaxSentBackPerQueue = 1 << 16 // per group and queue
+	MaxSentBack         = 1 << 20 // across all queues
 )
 
 // ErrSentBack indicates that the message was already sent back. The request succeeds without any effect.
-var ErrSentBack = errors.New("it was sent back before")
+var ErrSentBack = errors.New("message was already sent back")
 
-// BackOf returns the record for a message that a consumer sends back. maxTimes and level are passed
+// NewSentBack returns the record for a message that a consumer sends back. maxTimes and level are passed
 // to Route.
-func BackOf(v message.View, group string, maxTimes, level int32) entry.SentBack {
+func NewSentBack(v message.View, group string, maxTimes, level int32) entry.SentBack {
 	return entry.SentBack{
 		Group: group, Topic: string(v.Topic()), QueueID: v.QueueID(), Offset: v.QueueOffset(),
 		To: Route(v.ReconsumeTimes(), maxTimes, level),
@@ -42,17 +42,17 @@ func (t *Table) SendBack(r *entry.SentBack, low int64) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if r.Offset < 0 || r.To != entry.ToRetry && r.To != entry.ToDeadLetter {
-		return fmt.Errorf("offset %d was sent back to %d", r.Offset, r.To)
+		return fmt.Errorf("invalid sent-back record: offset %d, destination %d", r.Offset, r.To)
 	}
 	if q, _ := t.find(r.Group, r.Topic, r.QueueID); q != nil && q.sentBack(r.Offset) {
-		return fmt.Errorf("%s: offset %d was sent back already", q.key, r.Offset)
+		return fmt.Errorf("%s: offset %d was already sent back", q.key, r.Offset)
 	}
 	t.counts.SentBacks++
-	if r.Offset < low || t.sent.Load() >= SentBackMax {
+	if r.Offset < low || t.sent.Load() >= MaxSentBack {
 		return nil
 	}
 	q, _ := t.findOrCreate(r.Group, r.Topic, r.QueueID)
-	if len(q.sent) >= SentBackQueueMax {
+	if len(q.sent) >= MaxSentBackPerQueue {
 		return nil
 	}
 	at, _ := slices.BinarySearch(q.sent, r.Offset)
@@ -93,8 +93,8 @@ func (t *Table) SentBackIn(dst []int64, k Key, from, to int64) []int64 {
 	return dst
 }
 
-// Passed discards the sent-back offsets below offset, which the group has committed.
-func (t *Table) Passed(k Key, offset int64) {
+// PruneSentBack discards the sent-back offsets below offset, which the group has committed.
+func (t *Table) PruneSentBack(k Key, offset int64) {
 	if !t.AnySentBack() {
 		return
 	}

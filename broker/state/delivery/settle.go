@@ -10,16 +10,16 @@ import (
 
 // ErrSettled indicates that the message is no longer in flight under the given handle. The request
 // succeeds without any effect.
-var ErrSettled = errors.New("acknowledged before")
+var ErrSettled = errors.New("message is no longer in flight")
 
-// Settle is a client's request for one popped message: an ack or, if VisibleMillis is set, a change
+// SettleRequest is a client's request for one popped message: an ack or, if VisibleMillis is set, a change
 // of its invisible time.
-type Settle struct {
+type SettleRequest struct {
 	Ack           entry.PopAck
 	Client        string
 	VisibleMillis int64 // new invisible time; 0 for an ack
 	AtMillis      int64 // time of the change, set by Table.Settle; part of the new handle
-	Err           error // why the request has no effect: ErrSettled or a *Refusal
+	Err           error // why the request has no effect: ErrSettled or a *Rejection
 }
 
 // Records holds the output of Table.Settle: one ack record per client, and the changes. Its memory
@@ -42,7 +42,7 @@ func (r *Records) nextAcks(k Key, client string, now int64) *entry.PopAcks {
 // milliseconds, and low is the group's consumer offset, or 0 if it has none. Requests that are
 // invalid, duplicated or without effect get their Err set. Requests with an Err produce no record.
 // Settle may reorder all.
-func (t *Table) Settle(k Key, now, low int64, all []*Settle, r *Records) {
+func (t *Table) Settle(k Key, now, low int64, all []*SettleRequest, r *Records) {
 	r.Acks, r.Changes = r.Acks[:0], r.Changes[:0]
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -51,7 +51,7 @@ func (t *Table) Settle(k Key, now, low int64, all []*Settle, r *Records) {
 		return
 	}
 	var acks *entry.PopAcks // the record being filled
-	order := func(a, b *Settle) int {
+	order := func(a, b *SettleRequest) int {
 		if a.Client != b.Client {
 			return strings.Compare(a.Client, b.Client)
 		}
@@ -69,8 +69,8 @@ func (t *Table) Settle(k Key, now, low int64, all []*Settle, r *Records) {
 		if e.Err != nil {
 			continue
 		}
-		again, err := t.canAck(q, k, e.Ack, low)
-		if err == nil && (again || e.Ack == last || seen != nil && seen[e.Ack]) {
+		stale, err := t.canAck(q, k, e.Ack, low)
+		if err == nil && (stale || e.Ack == last || seen != nil && seen[e.Ack]) {
 			err = ErrSettled
 		}
 		e.Err = err
@@ -98,8 +98,8 @@ func (t *Table) Settle(k Key, now, low int64, all []*Settle, r *Records) {
 
 // settleLease is the fast path of Settle, for one client that acks in-flight messages of one lease
 // in order. In any other case it returns false and leaves r empty.
-func (t *Table) settleLease(q *queue, now int64, all []*Settle, r *Records) bool {
-	if q == nil || q.ordered != nil || len(all) == 0 || len(all) > entry.LeaseMessagesMax {
+func (t *Table) settleLease(q *queue, now int64, all []*SettleRequest, r *Records) bool {
+	if q == nil || q.ordered != nil || len(all) == 0 || len(all) > entry.MaxLeaseMessages {
 		return false
 	}
 	record := r.nextAcks(q.key, all[0].Client, now)
@@ -120,9 +120,9 @@ func (t *Table) settleLease(q *queue, now int64, all []*Settle, r *Records) bool
 	return false
 }
 
-// Again sets Err to ErrSettled on the leading requests whose messages were already settled. It
+// MarkSettled sets Err to ErrSettled on the leading requests whose messages were already settled. It
 // reports whether every request now has an Err. Use CanAck for details about the others.
-func (t *Table) Again(k Key, low int64, all []Settle) bool {
+func (t *Table) MarkSettled(k Key, low int64, all []SettleRequest) bool {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	q, _ := t.find(k.Group, k.Topic, k.QueueID)
@@ -131,7 +131,7 @@ func (t *Table) Again(k Key, low int64, all []Settle) bool {
 		if e.Err != nil {
 			continue
 		}
-		if again, err := t.canAck(q, k, e.Ack, low); !again || err != nil {
+		if stale, err := t.canAck(q, k, e.Ack, low); !stale || err != nil {
 			return false
 		}
 		e.Err = ErrSettled

@@ -10,39 +10,40 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// Acks of one client share a record, changes come behind all acks, and what is said twice of a message, or of one that
-// is not in flight by its handle, is said so and recorded nowhere.
-func TestWhatClientsSayBecomesRecords(t *testing.T) {
+// Settle puts the acks of each client into one record and lists changes separately. Duplicate and invalid requests get
+// an error and produce no record.
+func TestSettleBuildsRecords(t *testing.T) {
 	table, k := New(0), Key{"g", "orders", 0}
 	lease := entry.PopLease{Group: "g", Topic: "orders", Client: "a", Next: 4, PopMillis: 100, InvisibleMillis: 1000,
 		Offsets: []int64{0, 1, 2, 3}}
 	if _, err := table.Lease(&lease); err != nil {
 		t.Fatal(err)
 	}
-	said := func(client string, offset, visible int64) *Settle {
-		return &Settle{Ack: entry.PopAck{PopMillis: 100, Offset: offset}, Client: client, VisibleMillis: visible}
+	request := func(client string, offset, visible int64) *SettleRequest {
+		return &SettleRequest{Ack: entry.PopAck{PopMillis: 100, Offset: offset}, Client: client, VisibleMillis: visible}
 	}
-	later, never := said("a", 3, 500), said("a", 9, 0)
-	reset := said("a", 0, 0)
+	later, never := request("a", 3, 500), request("a", 9, 0)
+	reset := request("a", 0, 0)
 	reset.Err = ErrSettled
-	again := said("b", 1, 0)
-	var made Records
-	table.Settle(k, 150, 0, []*Settle{said("c", 2, 0), said("c", 3, 9)}, &made) // nothing of these is left
-	table.Settle(k, 200, 0, []*Settle{later, said("b", 2, 0), never, said("a", 1, 0), said("a", 0, 0), again, reset},
-		&made)
-	acks, changes := made.Acks, made.Changes
+	again := request("b", 1, 0)
+	var records Records
+	table.Settle(k, 150, 0, []*SettleRequest{request("c", 2, 0), request("c", 3, 9)}, &records) // the next call must overwrite these records
+	table.Settle(k, 200, 0, []*SettleRequest{later, request("b", 2, 0), never, request("a", 1, 0), request("a", 0, 0), again, reset},
+		&records)
+	acks, changes := records.Acks, records.Changes
 	if len(acks) != 2 || acks[0].Client != "a" ||
 		!slices.Equal(acks[0].Acks, []entry.PopAck{{PopMillis: 100}, {PopMillis: 100, Offset: 1}}) ||
 		len(acks[1].Acks) != 1 || acks[1].AtMillis != 200 {
-		t.Errorf("acks: %+v", acks)
+		t.Errorf("wrong ack records: %+v", acks)
 	}
 	if len(changes) != 1 || changes[0].Offset != 3 || changes[0].AtMillis != 200 || later.AtMillis != 200 ||
 		changes[0].InvisibleMillis != 500 {
-		t.Errorf("changes: %+v", changes)
+		t.Errorf("wrong change records: %+v", changes)
 	}
-	var refused *Refusal
-	if !errors.As(never.Err, &refused) || refused.Code != CodeNoMessage || !errors.Is(again.Err, ErrSettled) {
-		t.Errorf("never popped: %v; acked by another client: %v", never.Err, again.Err)
+	var rejection *Rejection
+	if !errors.As(never.Err, &rejection) || rejection.Code != CodeNoMessage || !errors.Is(again.Err, ErrSettled) {
+		t.Errorf("got %v for an offset that was never popped and %v for a duplicate, want CodeNoMessage and ErrSettled",
+			never.Err, again.Err)
 	}
 	for i := range acks {
 		if _, err := table.Ack(&acks[i]); err != nil {
@@ -54,12 +55,13 @@ func TestWhatClientsSayBecomesRecords(t *testing.T) {
 	}
 }
 
-// Acks of one lease are looked at together. What is recorded and applied is what each of them alone would give.
-func TestAcksTogetherAreAcksOneByOne(t *testing.T) {
+// Settle validates the acks of one lease together. The result must be the same as validating and applying them one at
+// a time.
+func TestBatchedAcksMatchSingleAcks(t *testing.T) {
 	k := Key{"g", "orders", 0}
 	for seed := range uint64(2000) {
 		rng := rand.New(rand.NewPCG(seed, 0))
-		together, single := New(0), New(0)
+		batched, single := New(0), New(0)
 		var popped []entry.PopAck
 		for from := int64(0); from < 12; from += 4 {
 			lease := entry.PopLease{Group: "g", Topic: "orders", From: from, Next: from + 4, PopMillis: 100 + from/8,
@@ -70,32 +72,32 @@ func TestAcksTogetherAreAcksOneByOne(t *testing.T) {
 				}
 				popped = append(popped, entry.PopAck{Start: from, PopMillis: lease.PopMillis, Offset: offset})
 			}
-			for _, table := range []*Table{together, single} {
+			for _, table := range []*Table{batched, single} {
 				if _, err := table.Lease(&lease); err != nil {
 					t.Fatal(err)
 				}
 			}
 		}
 		for range 6 {
-			var all []*Settle
+			var all []*SettleRequest
 			var want []entry.PopAck
 			for at := rng.IntN(len(popped)); at >= 0 && at < len(popped) && rng.IntN(5) > 0; at += rng.IntN(4) - 1 {
-				all = append(all, &Settle{Ack: popped[at]})
+				all = append(all, &SettleRequest{Ack: popped[at]})
 				if again, err := single.CanAck(k, popped[at], 0); err == nil && !again {
 					want = append(want, popped[at])
 					mustAck(t, single, []entry.PopAcks{{Group: "g", Topic: "orders", Acks: popped[at : at+1]}})
 				}
 			}
-			var made Records
-			together.Settle(k, 200, 0, all, &made)
+			var records Records
+			batched.Settle(k, 200, 0, all, &records)
 			slices.SortFunc(want, CompareAcks)
-			if len(want) > 0 && (len(made.Acks) != 1 || !slices.Equal(made.Acks[0].Acks, want)) {
-				t.Fatalf("seed %d: %+v are recorded, expected %+v", seed, made.Acks, want)
+			if len(want) > 0 && (len(records.Acks) != 1 || !slices.Equal(records.Acks[0].Acks, want)) {
+				t.Fatalf("seed %d: recorded %+v, want %+v", seed, records.Acks, want)
 			}
-			mustAck(t, together, made.Acks)
-			got, _ := together.Get(k)
-			if other, _ := single.Get(k); got != other || together.Counts() != single.Counts() {
-				t.Fatalf("seed %d: %+v, one by one %+v", seed, got, other)
+			mustAck(t, batched, records.Acks)
+			got, _ := batched.Get(k)
+			if other, _ := single.Get(k); got != other || batched.Counts() != single.Counts() {
+				t.Fatalf("seed %d: state = %+v after batched acks, but %+v after single acks", seed, got, other)
 			}
 		}
 	}
@@ -110,11 +112,12 @@ func mustAck(t *testing.T, table *Table, records []entry.PopAcks) {
 	}
 }
 
-// A message that was retried as often as its group allows, or that its consumer gives up, becomes a dead letter.
-func TestWhereAMessageGoesThatIsSentBack(t *testing.T) {
+// A message is dead-lettered once it has used up its group's retries, or if its consumer requests that with a negative
+// level.
+func TestNewSentBack(t *testing.T) {
 	for _, c := range []struct {
 		times, level int32
-		to           entry.PopTo
+		to           entry.Destination
 	}{{0, 0, entry.ToRetry}, {2, 0, entry.ToRetry}, {3, 0, entry.ToDeadLetter}, {0, -1, entry.ToDeadLetter}} {
 		b := message.Append(nil, &message.Draft{Topic: []byte("orders"), ReconsumeTimes: c.times})
 		message.Place(b, 2, 7, 4711, 8)
@@ -123,30 +126,29 @@ func TestWhereAMessageGoesThatIsSentBack(t *testing.T) {
 			t.Fatal(err)
 		}
 		want := entry.SentBack{Group: "g", Topic: "orders", QueueID: 2, Offset: 7, To: c.to}
-		if r := BackOf(v, "g", 3, c.level); r != want {
-			t.Errorf("retried %d times, level %d: %+v", c.times, c.level, r)
+		if r := NewSentBack(v, "g", 3, c.level); r != want {
+			t.Errorf("%d retries, level %d: wrong record %+v", c.times, c.level, r)
 		}
 	}
 }
 
-// A copy that a consumer sends itself says how often it was retried, that time included.
-func TestWhereACopyGoesThatItsConsumerSends(t *testing.T) {
+// When a consumer sends a retry copy itself, the copy's retry count already includes that retry.
+func TestRouteClientRetry(t *testing.T) {
 	for _, c := range []struct {
 		times   int32
 		ordered bool
-		to      entry.PopTo
+		to      entry.Destination
 	}{{1, false, entry.ToRetry}, {3, false, entry.ToRetry}, {4, false, entry.ToDeadLetter},
 		{1, true, entry.ToDeadLetter}} {
-		if to := RouteOwn(c.times, 3, c.ordered); to != c.to {
-			t.Errorf("time %d, ordered %t: to %d", c.times, c.ordered, to)
+		if to := RouteClientRetry(c.times, 3, c.ordered); to != c.to {
+			t.Errorf("retry %d, ordered = %t: wrong destination %d", c.times, c.ordered, to)
 		}
 	}
 }
 
-// A leader whose clock is behind pops an ordered queue at an earlier time than the one before it. Whoever says again
-// that it acknowledged what was popped first is told that it is so, not that its handle is made up (the simulator, seed
-// 135 of the focus on ordered pops).
-func TestAckedAgainWhenTheNextPopIsOfAnEarlierTime(t *testing.T) {
+// If a new leader's clock is behind, its pop of an ordered queue can have an earlier time than the previous pop. A
+// repeated ack for the previous pop must still succeed, instead of being rejected as forged.
+func TestRepeatedAckAfterClockMovesBack(t *testing.T) {
 	table, k := New(0), Key{"g", "orders", 0}
 	pop := func(from, at int64) {
 		t.Helper()
@@ -163,9 +165,9 @@ func TestAckedAgainWhenTheNextPopIsOfAnEarlierTime(t *testing.T) {
 	}
 	pop(1, 1500)
 	if again, err := table.CanAck(k, first, 1); !again || err != nil {
-		t.Errorf("acknowledged before: again %t, %v", again, err)
+		t.Errorf("CanAck of a repeated ack = %t, %v, want true, nil", again, err)
 	}
 	if _, err := table.CanAck(k, entry.PopAck{Start: 1, PopMillis: 2000, Offset: 1}, 1); err == nil {
-		t.Error("the message in flight is acknowledged by a handle of a later pop than its own")
+		t.Error("CanAck accepted a handle with a later pop time than the message's lease")
 	}
 }

@@ -12,11 +12,11 @@ import (
 
 // Limits on leases.
 const (
-	LeasesMax = 1 << 20 // across all queues
-	// InFlightMax is the default limit on in-flight messages per group and queue (RocketMQ's
+	MaxLeases = 1 << 20 // across all queues
+	// DefaultMaxInFlight is the default limit on in-flight messages per group and queue (RocketMQ's
 	// popInflightMessageThreshold).
-	InFlightMax        = 10_000
-	InvisibleMaxMillis = 366 * 86_400_000
+	DefaultMaxInFlight = 10_000
+	MaxInvisibleMillis = 366 * 86_400_000
 )
 
 // Key identifies a consumer group and a queue.
@@ -25,7 +25,7 @@ type Key struct {
 	QueueID      int32
 }
 
-func (k Key) String() string { return fmt.Sprintf("%s in %s/%d", k.Group, k.Topic, k.QueueID) }
+func (k Key) String() string { return fmt.Sprintf("group %s in %s/%d", k.Group, k.Topic, k.QueueID) }
 
 func compareKeys(a, b Key) int {
 	return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.QueueID, b.QueueID))
@@ -41,7 +41,7 @@ type queue struct {
 	sent     []int64 // sent-back offsets, ascending
 }
 
-func (q *queue) popped() bool { return len(q.leases) > 0 || q.ordered != nil }
+func (q *queue) hasInFlight() bool { return len(q.leases) > 0 || q.ordered != nil }
 
 // slot stores one lease. It uses indexes instead of pointers, so the garbage collector does not
 // have to scan the slots.
@@ -83,9 +83,9 @@ type Table struct {
 }
 
 // New returns an empty table. inFlightMax limits the in-flight messages per group and queue; 0
-// selects InFlightMax.
+// selects DefaultMaxInFlight.
 func New(inFlightMax int) *Table {
-	t := &Table{inFlightMax: cmp.Or(inFlightMax, InFlightMax)}
+	t := &Table{inFlightMax: cmp.Or(inFlightMax, DefaultMaxInFlight)}
 	t.resetLocked()
 	return t
 }
@@ -160,7 +160,7 @@ func (t *Table) findOrCreate(group, topic string, id int32) (*queue, int32) {
 
 // dropIfEmpty removes q, whose index is n, if it has no in-flight or sent-back messages.
 func (t *Table) dropIfEmpty(q *queue, n int32) {
-	if !q.popped() && len(q.sent) == 0 {
+	if !q.hasInFlight() && len(q.sent) == 0 {
 		delete(t.at, q.key)
 		t.queues[n] = nil
 		t.spare = append(t.spare, n)
@@ -225,7 +225,7 @@ func (t *Table) offset(i int32, m int) int64 {
 // message returns the index in slot i of the message at offset, or -1 if the lease does not include it.
 func (t *Table) message(i int32, offset int64) int {
 	s := &t.slots[i]
-	if offset < s.start || offset-s.start > entry.LeaseSpanMax {
+	if offset < s.start || offset-s.start > entry.MaxLeaseSpan {
 		return -1
 	}
 	delta := uint32(offset - s.start)
@@ -253,31 +253,31 @@ func (t *Table) ResetQueue(k Key) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if n, ok := t.at[k]; ok {
-		t.forgetLocked(n)
+		t.dropQueueLocked(n)
 	}
 }
 
 // DropGroup discards the state of a deleted group.
 func (t *Table) DropGroup(group string) {
-	t.forgetAll(func(k Key) bool { return k.Group == group })
+	t.dropMatching(func(k Key) bool { return k.Group == group })
 }
 
 // DropTopic discards the state of a deleted topic.
 func (t *Table) DropTopic(topic string) {
-	t.forgetAll(func(k Key) bool { return k.Topic == topic })
+	t.dropMatching(func(k Key) bool { return k.Topic == topic })
 }
 
-func (t *Table) forgetAll(which func(Key) bool) {
+func (t *Table) dropMatching(which func(Key) bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for n, q := range t.queues {
 		if q != nil && which(q.key) {
-			t.forgetLocked(int32(n))
+			t.dropQueueLocked(int32(n))
 		}
 	}
 }
 
-func (t *Table) forgetLocked(n int32) {
+func (t *Table) dropQueueLocked(n int32) {
 	q := t.queues[n]
 	for _, i := range q.leases {
 		t.dropSlot(i)
@@ -323,7 +323,7 @@ func (t *Table) Get(k Key) (State, bool) {
 
 func (t *Table) state(q *queue) State {
 	s := State{Key: q.key, Leases: len(q.leases), InFlight: q.inFlight, SentBack: len(q.sent)}
-	if q.popped() {
+	if q.hasInFlight() {
 		s.Next, s.Low = q.next, t.low(q)
 	}
 	if q.ordered != nil {

@@ -7,8 +7,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestItemsComeInOrder: whatever is pushed and popped, Top is the least of what is there.
-func TestItemsComeInOrder(t *testing.T) {
+// After any sequence of pushes and pops, Top returns the smallest remaining item.
+func TestHeapOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		draw := rapid.Custom(func(t *rapid.T) Item {
 			return Item{rapid.Int64Range(0, 9).Draw(t, "at"), rapid.Int32Range(0, 9).Draw(t, "id")}
@@ -23,14 +23,14 @@ func TestItemsComeInOrder(t *testing.T) {
 			}
 			top, ok := h.Top()
 			if ok != (len(model) > 0) || h.Len() != len(model) {
-				t.Fatalf("%d items, expected %d", h.Len(), len(model))
+				t.Fatalf("Len() = %d, want %d", h.Len(), len(model))
 			}
 			if !ok {
 				continue
 			}
 			least := slices.MinFunc(model, order)
 			if top != least {
-				t.Fatalf("top is %v, expected %v", top, least)
+				t.Fatalf("Top() = %v, want %v", top, least)
 			}
 			i := slices.Index(model, least)
 			model = slices.Delete(model, i, i+1)

@@ -9,8 +9,8 @@ import (
 // Upper bounds on the encoded size of one Producer and one Offset, in bytes. They rely on the
 // services limiting name lengths.
 const (
-	ProducerMax = 1 << 10
-	OffsetMax   = 1 << 10
+	MaxProducerBytes = 1 << 10
+	MaxOffsetBytes   = 1 << 10
 )
 
 // Producer defines a producer ref: one connection of one producer group.
@@ -37,7 +37,7 @@ func AppendProducer(dst []byte, p *Producer) []byte {
 // DecodeProducer is the inverse of AppendProducer.
 func DecodeProducer(b []byte) (Producer, error) {
 	if len(b) < 4 {
-		return Producer{}, fmt.Errorf("%w: producer of %d bytes", ErrFormat, len(b))
+		return Producer{}, fmt.Errorf("%w: producer record is too short (%d bytes)", ErrFormat, len(b))
 	}
 	p := Producer{Ref: binary.LittleEndian.Uint32(b)}
 	b = b[4:]
@@ -60,19 +60,19 @@ type Offset struct {
 	AtMicros     int64  // time the broker received the commit, in Unix microseconds
 }
 
-// begunBy is the Client prefix of a commit that only sets a group's starting offset. The group did
-// not consume the earlier messages.
-const begunBy = "begun by "
+// initializedBy is the Client prefix of a commit that only sets a group's starting offset. The group did not consume
+// the earlier messages. The prefix is stored in the log and must not change.
+const initializedBy = "begun by "
 
-// BegunBy returns the Client value for a commit that only sets a group's starting offset. initiator
+// InitializedBy returns the Client value for a commit that only sets a group's starting offset. initiator
 // is the client or operation that chose the offset.
-func BegunBy(initiator string) string { return begunBy + initiator }
+func InitializedBy(initiator string) string { return initializedBy + initiator }
 
-// Begins reports whether o only sets a group's starting offset; see BegunBy.
-func (o *Offset) Begins() bool { return strings.HasPrefix(o.Client, begunBy) }
+// IsInitial reports whether o only sets a group's starting offset; see InitializedBy.
+func (o *Offset) IsInitial() bool { return strings.HasPrefix(o.Client, initializedBy) }
 
-// Begun returns the initiator of a commit for which Begins is true.
-func (o *Offset) Begun() string { return strings.TrimPrefix(o.Client, begunBy) }
+// Initiator returns the client or operation that chose the offset, if IsInitial is true.
+func (o *Offset) Initiator() string { return strings.TrimPrefix(o.Client, initializedBy) }
 
 // AppendOffset appends the encoding of o to dst. A KindOffsets body is a sequence of these.
 func AppendOffset(dst []byte, o *Offset) []byte {
@@ -96,7 +96,7 @@ func DecodeOffsets(b []byte, f func(*Offset) error) error {
 			}
 		}
 		if len(b) < 20 {
-			return fmt.Errorf("%w: offset commit is cut", ErrFormat)
+			return fmt.Errorf("%w: truncated offset commit", ErrFormat)
 		}
 		o.QueueID = int32(binary.LittleEndian.Uint32(b))
 		o.Offset = int64(binary.LittleEndian.Uint64(b[4:]))
@@ -118,11 +118,11 @@ func appendString(dst []byte, s string) []byte {
 
 func takeString(b []byte) (string, []byte, error) {
 	if len(b) < 2 {
-		return "", nil, fmt.Errorf("%w: string is cut", ErrFormat)
+		return "", nil, fmt.Errorf("%w: truncated string length", ErrFormat)
 	}
 	n := int(binary.LittleEndian.Uint16(b))
 	if len(b) < 2+n {
-		return "", nil, fmt.Errorf("%w: string of %d bytes in %d", ErrFormat, n, len(b)-2)
+		return "", nil, fmt.Errorf("%w: string of %d bytes exceeds the remaining %d bytes", ErrFormat, n, len(b)-2)
 	}
 	return string(b[2 : 2+n]), b[2+n:], nil
 }

@@ -9,19 +9,19 @@ import (
 
 // Limits on a single record.
 const (
-	LeaseMessagesMax = 64      // messages per lease or revival
-	AcksMax          = 1 << 12 // acks per record
-	LeaseSpanMax     = math.MaxInt32
+	MaxLeaseMessages = 64      // messages per lease or revival
+	MaxAcks          = 1 << 12 // acks per record
+	MaxLeaseSpan     = math.MaxInt32
 )
 
-// PopTo is the destination of a message that was sent back or whose lease expired.
-type PopTo uint8
+// Destination is the destination of a message that was sent back or whose lease expired.
+type Destination uint8
 
-// Values of PopTo.
+// Values of Destination.
 const (
-	ToRetry      PopTo = 1 // copied to the retry topic
-	ToDeadLetter PopTo = 2 // copied to the dead-letter queue
-	ToNothing    PopTo = 3 // not copied: the message or its topic was deleted
+	ToRetry      Destination = 1 // copied to the retry topic
+	ToDeadLetter Destination = 2 // copied to the dead-letter queue
+	ToNothing    Destination = 3 // not copied: the message or its topic was deleted
 )
 
 // PopLease records that a client popped messages from a queue and has InvisibleMillis to ack them.
@@ -81,7 +81,7 @@ func AppendPopLease(dst []byte, r *PopLease) []byte {
 // again does not allocate.
 func DecodePopLease(b []byte, r *PopLease) error {
 	if len(b) < popLeaseSize || b[0] > leaseOrder|leaseSparse {
-		return fmt.Errorf("%w: lease of %d bytes", ErrFormat, len(b))
+		return fmt.Errorf("%w: lease record of %d bytes is too short or has unknown flags", ErrFormat, len(b))
 	}
 	bits, n := b[0], int(binary.LittleEndian.Uint16(b[37:]))
 	r.Order, r.QueueID = bits&leaseOrder != 0, int32At(b, 1)
@@ -91,9 +91,10 @@ func DecodePopLease(b []byte, r *PopLease) error {
 		return err
 	}
 	sparse := bits&leaseSparse != 0
-	if n > LeaseMessagesMax || sparse && len(b) != 4*n || !sparse && len(b) > 0 {
-		return fmt.Errorf("%w: lease of %d messages in %d bytes, the limit is %d messages", ErrFormat, n, len(b),
-			LeaseMessagesMax)
+	if n > MaxLeaseMessages || sparse && len(b) != 4*n || !sparse && len(b) > 0 {
+		return fmt.Errorf("%w: invalid lease record: %d messages with %d bytes of offsets (limit %d messages)",
+			ErrFormat, n, len(b),
+			MaxLeaseMessages)
 	}
 	r.Offsets = slices.Grow(r.Offsets[:0], n)
 	for i := range n {
@@ -104,7 +105,7 @@ func DecodePopLease(b []byte, r *PopLease) error {
 		r.Offsets = append(r.Offsets, offset)
 	}
 	if sparse != r.sparse() {
-		return fmt.Errorf("%w: lease of %d messages that are one after the other", ErrFormat, n)
+		return fmt.Errorf("%w: lease of %d consecutive messages is marked as sparse", ErrFormat, n)
 	}
 	return nil
 }
@@ -146,7 +147,7 @@ func AppendPopAcks(dst []byte, r *PopAcks) []byte {
 // DecodePopAcks is the inverse of AppendPopAcks. It reuses r's memory.
 func DecodePopAcks(b []byte, r *PopAcks) error {
 	if len(b) < popAcksSize {
-		return fmt.Errorf("%w: acks of %d bytes", ErrFormat, len(b))
+		return fmt.Errorf("%w: ack record is too short (%d bytes)", ErrFormat, len(b))
 	}
 	r.QueueID, r.AtMillis = int32At(b, 0), int64At(b, 4)
 	n := int(binary.LittleEndian.Uint16(b[12:]))
@@ -154,8 +155,8 @@ func DecodePopAcks(b []byte, r *PopAcks) error {
 	if err != nil {
 		return err
 	}
-	if len(b) != popAckSize*n || n > AcksMax {
-		return fmt.Errorf("%w: %d acks in %d bytes, the limit is %d acks", ErrFormat, n, len(b), AcksMax)
+	if len(b) != popAckSize*n || n > MaxAcks {
+		return fmt.Errorf("%w: invalid ack record: %d acks in %d bytes (limit %d acks)", ErrFormat, n, len(b), MaxAcks)
 	}
 	r.Acks = slices.Grow(r.Acks[:0], n)
 	for ; len(b) > 0; b = b[popAckSize:] {
@@ -188,13 +189,13 @@ func AppendPopChange(dst []byte, r *PopChange) []byte {
 // DecodePopChange is the inverse of AppendPopChange. It reuses r's memory.
 func DecodePopChange(b []byte, r *PopChange) error {
 	if len(b) < popChangeSize {
-		return fmt.Errorf("%w: change of a lease of %d bytes", ErrFormat, len(b))
+		return fmt.Errorf("%w: invisible time change is too short (%d bytes)", ErrFormat, len(b))
 	}
 	r.QueueID, r.PopAck = int32At(b, 0), PopAck{int64At(b, 4), int64At(b, 12), int64At(b, 20)}
 	r.AtMillis, r.InvisibleMillis = int64At(b, 28), int64At(b, 36)
 	b, err := takeNames(b[popChangeSize:], &r.Group, &r.Topic, &r.Client)
 	if err == nil && len(b) > 0 {
-		err = fmt.Errorf("%w: %d bytes behind the change of a lease", ErrFormat, len(b))
+		err = fmt.Errorf("%w: %d unexpected bytes after an invisible time change", ErrFormat, len(b))
 	}
 	return err
 }
@@ -202,7 +203,7 @@ func DecodePopChange(b []byte, r *PopChange) error {
 // Revived is one message whose lease expired.
 type Revived struct {
 	Offset int64
-	To     PopTo
+	To     Destination
 }
 
 // PopRevive removes messages from an expired lease. Any retry or dead-letter copies are stored in
@@ -236,7 +237,7 @@ func AppendPopRevive(dst []byte, r *PopRevive) []byte {
 // DecodePopRevive is the inverse of AppendPopRevive. It reuses r's memory.
 func DecodePopRevive(b []byte, r *PopRevive) error {
 	if len(b) < popReviveSize {
-		return fmt.Errorf("%w: revival of %d bytes", ErrFormat, len(b))
+		return fmt.Errorf("%w: revival record is too short (%d bytes)", ErrFormat, len(b))
 	}
 	r.QueueID, r.Start, r.PopMillis, r.AtMillis = int32At(b, 0), int64At(b, 4), int64At(b, 12), int64At(b, 20)
 	n := int(binary.LittleEndian.Uint16(b[28:]))
@@ -244,15 +245,15 @@ func DecodePopRevive(b []byte, r *PopRevive) error {
 	if err != nil {
 		return err
 	}
-	if len(b) != revivedSize*n || n > LeaseMessagesMax {
-		return fmt.Errorf("%w: revival of %d messages in %d bytes, the limit is %d messages", ErrFormat, n, len(b),
-			LeaseMessagesMax)
+	if len(b) != revivedSize*n || n > MaxLeaseMessages {
+		return fmt.Errorf("%w: invalid revival record: %d messages in %d bytes (limit %d messages)", ErrFormat, n, len(b),
+			MaxLeaseMessages)
 	}
 	r.Messages = slices.Grow(r.Messages[:0], n)
 	for ; len(b) > 0; b = b[revivedSize:] {
-		m := Revived{int64At(b, 0), PopTo(b[8])}
+		m := Revived{int64At(b, 0), Destination(b[8])}
 		if m.To < ToRetry || m.To > ToNothing {
-			return fmt.Errorf("%w: revival to %d", ErrFormat, m.To)
+			return fmt.Errorf("%w: revival has the invalid destination %d", ErrFormat, m.To)
 		}
 		r.Messages = append(r.Messages, m)
 	}
@@ -266,7 +267,7 @@ type SentBack struct {
 	QueueID              int32
 	Offset               int64
 	AtMillis             int64
-	To                   PopTo
+	To                   Destination
 }
 
 const sentBackSize = 4 + 2*8 + 1
@@ -284,10 +285,10 @@ func AppendSentBack(dst []byte, r *SentBack) []byte {
 // DecodeSentBacks calls f for each record in a KindSentBack body and stops at the first error.
 func DecodeSentBacks(b []byte, f func(*SentBack) error) error {
 	for len(b) > 0 {
-		if len(b) < sentBackSize || PopTo(b[20]) < ToRetry || PopTo(b[20]) > ToDeadLetter {
-			return fmt.Errorf("%w: message that was sent back, of %d bytes", ErrFormat, len(b))
+		if len(b) < sentBackSize || Destination(b[20]) < ToRetry || Destination(b[20]) > ToDeadLetter {
+			return fmt.Errorf("%w: sent-back record of %d bytes is too short or has an invalid destination", ErrFormat, len(b))
 		}
-		r := SentBack{QueueID: int32At(b, 0), Offset: int64At(b, 4), AtMillis: int64At(b, 12), To: PopTo(b[20])}
+		r := SentBack{QueueID: int32At(b, 0), Offset: int64At(b, 4), AtMillis: int64At(b, 12), To: Destination(b[20])}
 		var err error
 		b, err = takeNames(b[sentBackSize:], &r.Group, &r.Topic, &r.Client)
 		if err != nil {
@@ -305,11 +306,11 @@ func DecodeSentBacks(b []byte, f func(*SentBack) error) error {
 func takeNames(b []byte, names ...*string) ([]byte, error) {
 	for _, s := range names {
 		if len(b) < 2 {
-			return nil, fmt.Errorf("%w: string is cut", ErrFormat)
+			return nil, fmt.Errorf("%w: truncated string length", ErrFormat)
 		}
 		n := int(binary.LittleEndian.Uint16(b))
 		if len(b) < 2+n {
-			return nil, fmt.Errorf("%w: string of %d bytes in %d", ErrFormat, n, len(b)-2)
+			return nil, fmt.Errorf("%w: string of %d bytes exceeds the remaining %d bytes", ErrFormat, n, len(b)-2)
 		}
 		if *s != string(b[2:2+n]) {
 			*s = string(b[2 : 2+n])

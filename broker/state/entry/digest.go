@@ -12,9 +12,9 @@ const MaxDigest = 32 << 20
 // digestOverhead approximates the memory that one entry or tally takes in addition to its bytes.
 const digestOverhead = 160
 
-// A Digest is a compact copy of consecutive entries, for a reader that only counts. It holds every command, but no
-// message bodies. Messages that one producer sent to one queue with the same tag and flags are folded into one [Tally],
-// so its size depends on the variety of the traffic rather than on its rate.
+// A Digest is a compact copy of consecutive entries, for readers that only need counts. It holds every command, but no
+// message bodies. Messages that one producer sent to one queue with the same tag and flags are merged into one
+// [Tally], so its size depends on the variety of the traffic rather than on its rate.
 //
 // The zero value is empty and ready to use. A Digest is not safe for concurrent use.
 type Digest struct {
@@ -30,7 +30,7 @@ type Digest struct {
 }
 
 type digestEntry struct {
-	record       Record // without Data
+	record       Record // Data is nil
 	now          int64
 	commands     span
 	commandCount int
@@ -47,8 +47,8 @@ type tallyKey struct {
 
 // A Tally counts one or more similar messages.
 type Tally struct {
-	First      message.View // without its body
-	Origin     Origin       // of First
+	First      message.View // the first of the messages, without its body
+	Origin     Origin       // origin of the first message
 	Messages   int64
 	BodyBytes  int64
 	LastOffset int64
@@ -59,7 +59,7 @@ type tally struct {
 	first span
 }
 
-// Reset empties the digest. It keeps its memory unless that is far more than it used.
+// Reset empties the digest. It keeps its buffers for reuse unless they are much larger than the data they held.
 func (d *Digest) Reset() {
 	if cap(d.data) > 4*len(d.data)+64<<10 {
 		*d = Digest{}
@@ -90,10 +90,11 @@ func (d *Digest) storeEntry() {
 	}
 }
 
-// AddMessage counts a message of the current entry. topic and tag are those of v, which the caller has already parsed.
+// AddMessage counts a message of the current entry. topic and tag are v's topic and tag, which the caller has already
+// parsed.
 //
-// Retries, dead letters and copies that the broker made are never folded, because their meaning depends on their
-// properties. Other messages in a holding topic are folded whatever their destination.
+// Retries, dead letters and copies made by the broker are never merged, because their meaning depends on their
+// properties. Other messages in a holding topic are merged regardless of their destination.
 func (d *Digest) AddMessage(v message.View, o Origin, topic string, tag []byte) {
 	if d.Overflowed {
 		return
@@ -119,8 +120,8 @@ func (d *Digest) AddMessage(v message.View, o Origin, topic string, tag []byte) 
 		Tally: Tally{Origin: o, Messages: 1, BodyBytes: int64(v.BodySize()), LastOffset: v.QueueOffset()}})
 }
 
-// Walk visits the digest in the order of the log. It calls entry with a batch that has only commands, and then tally
-// for each tally whose first message is in that entry. It stops at the first error of entry.
+// Walk visits the digest in log order. For each entry, it calls entry with a batch that has only the commands, and
+// then calls tally for each tally whose first message is in that entry. It stops if entry returns an error.
 func (d *Digest) Walk(entry func(*Record, *Batch) error, tally func(*Tally)) error {
 	var b Batch
 	for i := range d.entries {

@@ -83,7 +83,7 @@ func Decode(data []byte) (Batch, error) {
 		return Batch{}, nil
 	}
 	if len(data) < HeaderSize || data[0] != Version {
-		return Batch{}, fmt.Errorf("%w: version %d in %d bytes", ErrFormat, data[0], len(data))
+		return Batch{}, fmt.Errorf("%w: unsupported version %d or incomplete header (%d bytes)", ErrFormat, data[0], len(data))
 	}
 	le := binary.LittleEndian
 	b := Batch{
@@ -93,7 +93,8 @@ func Decode(data []byte) (Batch, error) {
 	}
 	commands, origins := uint64(le.Uint32(data[4:])), uint64(le.Uint32(data[20:]))
 	if HeaderSize+commands+origins > uint64(len(data)) || origins != uint64(b.MessageCount)*OriginSize {
-		return Batch{}, fmt.Errorf("%w: commands %d and origins %d bytes of %d", ErrFormat, commands, origins,
+		return Batch{}, fmt.Errorf("%w: invalid section lengths: %d bytes of commands and %d of origins in a payload of %d",
+			ErrFormat, commands, origins,
 			len(data))
 	}
 	b.commands = data[HeaderSize : HeaderSize+commands]
@@ -108,11 +109,11 @@ func (b *Batch) Commands(f func(Kind, []byte) error) error {
 	rest := b.commands
 	for i := 0; i < b.commandCount; i++ {
 		if len(rest) < 8 {
-			return fmt.Errorf("%w: command %d of %d is cut", ErrFormat, i, b.commandCount)
+			return fmt.Errorf("%w: command %d of %d is truncated", ErrFormat, i, b.commandCount)
 		}
 		n := uint64(binary.LittleEndian.Uint32(rest[4:]))
 		if 8+n > uint64(len(rest)) {
-			return fmt.Errorf("%w: command %d has %d bytes, %d left", ErrFormat, i, n, len(rest)-8)
+			return fmt.Errorf("%w: command %d has %d bytes, but only %d remain", ErrFormat, i, n, len(rest)-8)
 		}
 		if err := f(Kind(binary.LittleEndian.Uint16(rest)), rest[8:8+n]); err != nil {
 			return err

@@ -17,7 +17,7 @@ func stored(body string) []byte {
 		&message.Draft{Topic: []byte("orders"), Body: []byte(body), BornHost: host, StoreHost: host})
 }
 
-// payload is commands and messages as a shard forms them.
+// payload encodes offset commits and messages in the same way as a shard.
 func payload(commands []Offset, bodies []string) []byte {
 	var b Builder
 	for i := range commands {
@@ -31,7 +31,7 @@ func payload(commands []Offset, bodies []string) []byte {
 	return out
 }
 
-func TestPayloadComesBack(t *testing.T) {
+func TestPayloadRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var commands []Offset
 		for range rapid.IntRange(0, 5).Draw(t, "commands") {
@@ -44,44 +44,44 @@ func TestPayloadComesBack(t *testing.T) {
 		bodies := rapid.SliceOfN(rapid.String(), 0, 5).Draw(t, "bodies")
 		b, err := Decode(payload(commands, bodies))
 		if err != nil || b.NowMicros != 1234 || b.MessageCount != len(bodies) {
-			t.Fatalf("%+v %v", b, err)
+			t.Fatalf("Decode = %+v, %v, want the encoded time and message count", b, err)
 		}
 		n := 0
 		err = b.Commands(func(k Kind, body []byte) error {
 			return DecodeOffsets(body, func(o *Offset) error {
 				if k != KindOffsets || *o != commands[n] {
-					t.Fatalf("command %d: %+v, expected %+v", n, o, commands[n])
+					t.Fatalf("command %d = %+v, want %+v", n, o, commands[n])
 				}
 				n++
 				return nil
 			})
 		})
 		if err != nil || n != len(commands) {
-			t.Fatalf("%d of %d commands: %v", n, len(commands), err)
+			t.Fatalf("decoded %d commands, want %d; error: %v", n, len(commands), err)
 		}
 		n = 0
 		err = b.Messages(func(_ int, v message.View, o Origin) error {
 			if string(v.Body()) != bodies[n] || o.ProducerRef != uint32(n+1) || o.WaitedMicros != 7 {
-				t.Fatalf("message %d: %q from %+v", n, v.Body(), o)
+				t.Fatalf("message %d has the wrong body %q or origin %+v", n, v.Body(), o)
 			}
 			n++
 			return nil
 		})
 		if err != nil || n != len(bodies) {
-			t.Fatalf("%d of %d messages: %v", n, len(bodies), err)
+			t.Fatalf("decoded %d messages, want %d; error: %v", n, len(bodies), err)
 		}
 	})
 }
 
-func TestProducerComesBack(t *testing.T) {
+func TestProducerRoundTrip(t *testing.T) {
 	p := Producer{Ref: 9, Group: "g", ClientID: "c@1", Addr: "1.2.3.4:5", Language: "JAVA", Version: "V5_5_0",
 		Protocol: "remoting"}
 	if got, err := DecodeProducer(AppendProducer(nil, &p)); err != nil || got != p {
-		t.Fatalf("%+v %v", got, err)
+		t.Fatalf("decoded producer %+v differs from the original; error: %v", got, err)
 	}
 }
 
-// FuzzDecode: malformed bytes give an error, never a panic.
+// FuzzDecode checks that malformed input causes an error and never a panic.
 func FuzzDecode(f *testing.F) {
 	f.Add(payload(nil, nil))
 	f.Add(payload([]Offset{{Group: "g", Topic: "t"}}, []string{"x", "y"}))

@@ -19,9 +19,9 @@ const (
 	timerFireBytes = 2*cursorBytes + 8
 )
 
-// CancelClientMax is the maximum length of the client ID in a timer cancellation, in bytes. Longer
+// MaxCancelClientBytes is the maximum length of the client ID in a timer cancellation, in bytes. Longer
 // IDs are truncated.
-const CancelClientMax = 255
+const MaxCancelClientBytes = 255
 
 // AppendTimerFire appends a KindTimerFire body to dst: the cursors from and to (each due time 8,
 // position 8), then count 8.
@@ -32,7 +32,7 @@ func AppendTimerFire(dst []byte, from, to timer.Cursor, count int64) []byte {
 // DecodeTimerFire is the inverse of AppendTimerFire.
 func DecodeTimerFire(b []byte) (TimerFire, error) {
 	if len(b) != timerFireBytes {
-		return TimerFire{}, fmt.Errorf("%w: a timer's fire of %d bytes", ErrFormat, len(b))
+		return TimerFire{}, fmt.Errorf("%w: timer fire command has the invalid length %d", ErrFormat, len(b))
 	}
 	return TimerFire{cursorAt(b), cursorAt(b[cursorBytes:]), int64(binary.LittleEndian.Uint64(b[2*cursorBytes:]))}, nil
 }
@@ -40,14 +40,14 @@ func DecodeTimerFire(b []byte) (TimerFire, error) {
 // AppendTimerCancel appends a KindTimerCancel body to dst: the parked message's due time 8 and
 // position 8, then the ID of the canceling client, if known. The command has no effect if the
 // message was already fired or canceled.
-func AppendTimerCancel(dst []byte, place timer.Cursor, client string) []byte {
-	return append(appendCursor(dst, place), client[:min(len(client), CancelClientMax)]...)
+func AppendTimerCancel(dst []byte, cursor timer.Cursor, client string) []byte {
+	return append(appendCursor(dst, cursor), client[:min(len(client), MaxCancelClientBytes)]...)
 }
 
 // DecodeTimerCancel is the inverse of AppendTimerCancel. client aliases b.
-func DecodeTimerCancel(b []byte) (place timer.Cursor, client []byte, err error) {
-	if len(b) < cursorBytes || len(b) > cursorBytes+CancelClientMax {
-		return place, nil, fmt.Errorf("%w: a timer's cancel of %d bytes", ErrFormat, len(b))
+func DecodeTimerCancel(b []byte) (cursor timer.Cursor, client []byte, err error) {
+	if len(b) < cursorBytes || len(b) > cursorBytes+MaxCancelClientBytes {
+		return cursor, nil, fmt.Errorf("%w: timer cancel command has the invalid length %d", ErrFormat, len(b))
 	}
 	return cursorAt(b), b[cursorBytes:], nil
 }
@@ -71,7 +71,7 @@ func AppendTimerRepark(dst []byte, r TimerRepark) []byte {
 // DecodeTimerRepark is the inverse of AppendTimerRepark.
 func DecodeTimerRepark(b []byte) (TimerRepark, error) {
 	if len(b) != timerReparkBytes {
-		return TimerRepark{}, fmt.Errorf("%w: a timer's repark of %d bytes", ErrFormat, len(b))
+		return TimerRepark{}, fmt.Errorf("%w: timer repark command has the invalid length %d", ErrFormat, len(b))
 	}
 	le := binary.LittleEndian
 	return TimerRepark{int64(le.Uint64(b)), int64(le.Uint64(b[8:])), int64(le.Uint64(b[16:]))}, nil

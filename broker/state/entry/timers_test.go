@@ -8,24 +8,24 @@ import (
 	"github.com/contrailmq/contrail/broker/state/timer"
 )
 
-func TestTimerCommandsComeBack(t *testing.T) {
+func TestTimerCommandsRoundTrip(t *testing.T) {
 	f := TimerFire{timer.Cursor{Due: 1, Pos: 2}, timer.Cursor{Due: 1764500000123, Pos: 1 << 40}, 7}
 	if got, err := DecodeTimerFire(AppendTimerFire(nil, f.From, f.To, f.Count)); err != nil || got != f {
-		t.Errorf("%+v %v", got, err)
+		t.Errorf("decoded fire %+v differs from the original; error: %v", got, err)
 	}
 	for _, client := range []string{"", "shop-7@1"} {
 		if got, by, err := DecodeTimerCancel(AppendTimerCancel(nil, f.To, client)); err != nil || got != f.To ||
 			string(by) != client {
-			t.Errorf("%+v %q %v", got, by, err)
+			t.Errorf("decoded cancel %+v by %q differs from the original; error: %v", got, by, err)
 		}
 	}
 	r := TimerRepark{1 << 40, 1<<40 + 1, 3}
 	if got, err := DecodeTimerRepark(AppendTimerRepark(nil, r)); err != nil || got != r {
-		t.Errorf("%+v %v", got, err)
+		t.Errorf("decoded repark %+v differs from the original; error: %v", got, err)
 	}
 }
 
-// FuzzTimerCommands: what is taken comes back as it was; all else is an error.
+// FuzzTimerCommands checks that each input either fails with ErrFormat or encodes back to the same bytes.
 func FuzzTimerCommands(f *testing.F) {
 	f.Add(AppendTimerFire(nil, timer.Cursor{}, timer.Cursor{Due: 1}, 1))
 	f.Add(AppendTimerCancel(nil, timer.Cursor{Due: 1, Pos: 2}, "c"))
@@ -35,16 +35,16 @@ func FuzzTimerCommands(f *testing.F) {
 		fire, err := DecodeTimerFire(b)
 		if err == nil && !bytes.Equal(AppendTimerFire(nil, fire.From, fire.To, fire.Count), b) || err != nil &&
 			!errors.Is(err, ErrFormat) {
-			t.Fatalf("%x: %+v %v", b, fire, err)
+			t.Fatalf("input %x does not round-trip as a fire: %+v, %v", b, fire, err)
 		}
 		cancel, client, err := DecodeTimerCancel(b)
 		if err == nil && !bytes.Equal(AppendTimerCancel(nil, cancel, string(client)), b) || err != nil &&
 			!errors.Is(err, ErrFormat) {
-			t.Fatalf("%x: %+v %v", b, cancel, err)
+			t.Fatalf("input %x does not round-trip as a cancel: %+v, %v", b, cancel, err)
 		}
 		repark, err := DecodeTimerRepark(b)
 		if err == nil && !bytes.Equal(AppendTimerRepark(nil, repark), b) || err != nil && !errors.Is(err, ErrFormat) {
-			t.Fatalf("%x: %+v %v", b, repark, err)
+			t.Fatalf("input %x does not round-trip as a repark: %+v, %v", b, repark, err)
 		}
 	})
 }

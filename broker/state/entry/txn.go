@@ -10,20 +10,20 @@ type TxnDecision uint8
 
 // Values of TxnDecision.
 const (
-	TxnCommit   TxnDecision = 1 // the message was stored in its real topic
-	TxnRollback TxnDecision = 2
-	TxnParked   TxnDecision = 3 // discarded: the message was moved to TRANS_CHECK_MAX_TIME_TOPIC
+	TxnCommit    TxnDecision = 1 // the message was stored in its real topic
+	TxnRollback  TxnDecision = 2
+	TxnDiscarded TxnDecision = 3 // discarded: the message was moved to TRANS_CHECK_MAX_TIME_TOPIC
 )
 
-// TxnHow identifies what ended a transaction.
-type TxnHow uint8
+// TxnSource identifies what ended a transaction.
+type TxnSource uint8
 
-// Values of TxnHow.
+// Values of TxnSource.
 const (
-	TxnByProducer  TxnHow = 1 // the producer, on its own initiative (request code 37)
-	TxnByCheck     TxnHow = 2 // the producer, in reply to a check (request code 37)
-	TxnByLastCheck TxnHow = 3 // the broker, because the checks ran out or the message is too old
-	TxnByAdmin     TxnHow = 4
+	TxnByProducer  TxnSource = 1 // the producer, on its own initiative (request code 37)
+	TxnByCheck     TxnSource = 2 // the producer, in reply to a check (request code 37)
+	TxnByLastCheck TxnSource = 3 // the broker, because the checks ran out or the message is too old
+	TxnByAdmin     TxnSource = 4
 )
 
 // TxnEnd records the outcome of one transaction.
@@ -32,7 +32,7 @@ type TxnEnd struct {
 	Position int64 // log position of the half message
 	AtMillis int64 // time of the decision, by the leader's clock
 	Decision TxnDecision
-	How      TxnHow
+	How      TxnSource
 	Client   string // ID of the client that decided, or ""
 }
 
@@ -51,12 +51,13 @@ func AppendTxnEnd(dst []byte, e *TxnEnd) []byte {
 func DecodeTxnEnds(b []byte, f func(*TxnEnd) error) error {
 	for len(b) > 0 {
 		if len(b) < txnEndSize {
-			return fmt.Errorf("%w: end of a transaction of %d bytes", ErrFormat, len(b))
+			return fmt.Errorf("%w: transaction end record is too short (%d bytes)", ErrFormat, len(b))
 		}
 		e := TxnEnd{Offset: int64At(b, 0), Position: int64At(b, 8), AtMillis: int64At(b, 16),
-			Decision: TxnDecision(b[24]), How: TxnHow(b[25])}
-		if e.Decision < TxnCommit || e.Decision > TxnParked || e.How < TxnByProducer || e.How > TxnByAdmin {
-			return fmt.Errorf("%w: end of a transaction by %d with decision %d", ErrFormat, e.How, e.Decision)
+			Decision: TxnDecision(b[24]), How: TxnSource(b[25])}
+		if e.Decision < TxnCommit || e.Decision > TxnDiscarded || e.How < TxnByProducer || e.How > TxnByAdmin {
+			return fmt.Errorf("%w: transaction end record has an invalid source %d or decision %d",
+				ErrFormat, e.How, e.Decision)
 		}
 		var err error
 		e.Client, b, err = takeString(b[txnEndSize:])
@@ -93,7 +94,7 @@ func AppendTxnCheck(dst []byte, c *TxnCheck) []byte {
 func DecodeTxnChecks(b []byte, f func(*TxnCheck) error) error {
 	for len(b) > 0 {
 		if len(b) < txnCheckSize {
-			return fmt.Errorf("%w: check of a transaction of %d bytes", ErrFormat, len(b))
+			return fmt.Errorf("%w: transaction check record is too short (%d bytes)", ErrFormat, len(b))
 		}
 		c := TxnCheck{Offset: int64At(b, 0), Position: int64At(b, 8), AtMillis: int64At(b, 16), Times: int32At(b, 24)}
 		b = b[txnCheckSize:]

@@ -107,15 +107,15 @@ func (s *rows) find(from, offset int64) int64 {
 	return 0
 }
 
-// Segment sets the log segment for subsequent calls to Store.
-func (t *Table) Segment(seq uint64) {
+// StartSegment sets the log segment for subsequent calls to Store.
+func (t *Table) StartSegment(seq uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.rows.segment(seq)
 }
 
-// Sealed discards the rows of the segments up to and including seq, whose sidecars have been written.
-func (t *Table) Sealed(seq uint64) {
+// DropSealedRows discards the rows of the segments up to and including seq, whose sidecars have been written.
+func (t *Table) DropSealedRows(seq uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.rows.segments = slices.DeleteFunc(t.rows.segments, func(g *segmentRows) bool { return g.seq != 0 && g.seq <= seq })

@@ -19,8 +19,8 @@ import (
 // ± marks the difference from the previous lite topic. Nothing is saved while the table has no parents.
 const saveVersion = 1
 
-// ErrSaved indicates that the input to Restore is malformed.
-var ErrSaved = errors.New("lite: saved state is malformed")
+// ErrMalformed indicates that the input to Restore is malformed.
+var ErrMalformed = errors.New("lite: saved state is malformed")
 
 // Snapshot is an immutable copy of a Table. It can be read without locking.
 type Snapshot struct {
@@ -62,7 +62,7 @@ func (s *Snapshot) Encode() []byte {
 		for i := p.oldest; i != none; i = last.newer {
 			l := s.topics.at(i)
 			b = appendName(b, l.name)
-			b = appendNumbers(b, int64(l.id)-int64(last.id), l.end, l.newest-last.newest, l.newest-l.born,
+			b = appendNumbers(b, int64(l.id)-int64(last.id), l.end, l.newest-last.newest, l.newest-l.firstPos,
 				l.millis-last.millis)
 			b = s.appendOffsets(b, l, known)
 			last = l
@@ -155,7 +155,7 @@ func (t *Table) Restore(b []byte) error {
 		return nil
 	}
 	if b[0] != saveVersion {
-		return fmt.Errorf("%w: version %d", ErrSaved, b[0])
+		return fmt.Errorf("%w: unsupported version %d", ErrMalformed, b[0])
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -164,7 +164,7 @@ func (t *Table) Restore(b []byte) error {
 	for range d.count() {
 		name, next, n := d.name(), d.count(), d.count()
 		if d.bad || t.parents[name] != nil || n > len(d.b) {
-			return fmt.Errorf("%w: lite topics of %.100q", ErrSaved, name)
+			return fmt.Errorf("%w: invalid or duplicate parent topic %.100q", ErrMalformed, name)
 		}
 		p := &parent{byName: make(map[string]int32, n), byID: make(map[int32]int32, n), oldest: none, newest: none}
 		t.parents[name] = p
@@ -173,18 +173,18 @@ func (t *Table) Restore(b []byte) error {
 			l := topic{name: d.name(), row: none, firstOffset: none}
 			l.id, l.end = last.id+int32(d.number()), d.number()
 			l.newest = last.newest + d.number()
-			l.born = l.newest - d.number()
+			l.firstPos = l.newest - d.number()
 			l.millis = last.millis + d.number()
-			_, twice := p.byID[l.id]
-			_, named := p.byName[l.name]
-			if d.bad || twice || named || l.id < message.LiteQueues || l.end < 0 {
-				return fmt.Errorf("%w: queue %d of %.100q", ErrSaved, l.id, name)
+			_, duplicateID := p.byID[l.id]
+			_, duplicateName := p.byName[l.name]
+			if d.bad || duplicateID || duplicateName || l.id < message.LiteQueues || l.end < 0 {
+				return fmt.Errorf("%w: invalid or duplicate queue %d of %.100q", ErrMalformed, l.id, name)
 			}
 			last = l
 			var ok bool
 			l.firstOffset, groups, ok = t.restoreOffsets(d, &l, groups)
 			if !ok {
-				return fmt.Errorf("%w: places of queue %d of %.100q", ErrSaved, l.id, name)
+				return fmt.Errorf("%w: invalid consumer offsets in queue %d of %.100q", ErrMalformed, l.id, name)
 			}
 			i := t.topics.alloc()
 			*t.topics.edit(i) = l
@@ -195,7 +195,7 @@ func (t *Table) Restore(b []byte) error {
 		p.next = int32(next)
 	}
 	if d.bad || len(d.b) > 0 {
-		return fmt.Errorf("%w: %d bytes behind its end", ErrSaved, len(d.b))
+		return fmt.Errorf("%w: truncated, or followed by unexpected data (%d bytes left)", ErrMalformed, len(d.b))
 	}
 	return nil
 }

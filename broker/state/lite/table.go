@@ -9,19 +9,19 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// unknown is the value of topic.born if the first message's position is not known.
+// unknown is the value of topic.firstPos if the first message's position is not known.
 const unknown = -1
 
 // topic is a lite topic.
 type topic struct {
-	name         string
-	born, newest int64 // log positions of the first and the newest message
-	end          int64 // next offset
-	millis       int64 // store time of the newest message
-	row          int64 // row number of the newest message, or none after a restore
-	id           int32
-	older, newer int32 // neighbors in the parent's list, ordered by last write; none at the ends
-	firstOffset  int32 // head of the list of consumer offsets, or none
+	name             string
+	firstPos, newest int64 // log positions of the first and the newest message
+	end              int64 // next offset
+	millis           int64 // store time of the newest message
+	row              int64 // row number of the newest message, or none after a restore
+	id               int32
+	older, newer     int32 // neighbors in the parent's list, ordered by last write; none at the ends
+	firstOffset      int32 // head of the list of consumer offsets, or none
 }
 
 // parent holds the lite topics of one topic.
@@ -75,7 +75,7 @@ type Topic struct {
 func (t *Table) infoAt(i int32) Topic { return t.topics.at(i).info() }
 
 func (l *topic) info() Topic {
-	return Topic{Name: l.name, ID: l.id, End: l.end, BornPos: l.born, NewestPos: l.newest, LastMillis: l.millis}
+	return Topic{Name: l.name, ID: l.id, End: l.end, BornPos: l.firstPos, NewestPos: l.newest, LastMillis: l.millis}
 }
 
 // Find returns the lite topic with the given name.
@@ -171,7 +171,7 @@ func (t *Table) Store(parentName string, name []byte, id int32, offset int64, r 
 	}
 	l := t.topics.edit(i)
 	if l.end != offset {
-		return fmt.Errorf("lite topic %s of %s: message at position %d has offset %d, the queue %d ends at %d", l.name,
+		return fmt.Errorf("lite topic %s of %s: the message at position %d has offset %d, but queue %d ends at %d", l.name,
 			parentName, r.Pos, offset, id, l.end)
 	}
 	l.row = t.rows.add(r, offset, l.row)
@@ -190,7 +190,7 @@ func (t *Table) add(p *parent, name string, id int32, offset, pos int64) int32 {
 		pos = unknown
 	}
 	i := t.topics.alloc()
-	*t.topics.edit(i) = topic{name: name, id: id, end: offset, born: pos, row: none, older: none, newer: none,
+	*t.topics.edit(i) = topic{name: name, id: id, end: offset, firstPos: pos, row: none, older: none, newer: none,
 		firstOffset: none}
 	p.byName[name], p.byID[id] = i, i
 	p.messages += offset
@@ -263,30 +263,30 @@ func (t *Table) DropTopic(parentName string) {
 	delete(t.parents, parentName)
 }
 
-// ExpireMax is the maximum number of lite topics per parent that one call to Expire removes.
-const ExpireMax = 10_000
+// MaxExpiredPerCall is the maximum number of lite topics per parent that one call to Expire removes.
+const MaxExpiredPerCall = 10_000
 
-// Gone describes an expired lite topic and the groups that had offsets in it.
-type Gone struct {
+// Expired describes an expired lite topic and the groups that had offsets in it.
+type Expired struct {
 	Parent, Name string
 	ID           int32
 	Groups       []string
 }
 
-// Expire removes and returns the lite topics that were last written before their parent's cutoff.
-// since returns that cutoff in Unix milliseconds, or 0 if the parent's lite topics never expire.
-func (t *Table) Expire(since func(parentName string) (millis int64)) (gone []Gone) {
+// Expire removes and returns the lite topics that were last written before their parent's cutoff. cutoff returns that
+// time in Unix milliseconds, or 0 if the parent's lite topics never expire.
+func (t *Table) Expire(cutoff func(parentName string) (millis int64)) (expired []Expired) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for name, p := range t.parents {
-		limit := since(name)
-		for n := 0; n < ExpireMax && p.oldest != none && t.topics.at(p.oldest).millis < limit; n++ {
+		limit := cutoff(name)
+		for n := 0; n < MaxExpiredPerCall && p.oldest != none && t.topics.at(p.oldest).millis < limit; n++ {
 			l := t.topics.at(p.oldest)
-			g := Gone{Parent: name, Name: l.name, ID: l.id}
+			g := Expired{Parent: name, Name: l.name, ID: l.id}
 			t.eachOffset(l, func(group string, _ *groupOffset) { g.Groups = append(g.Groups, group) })
-			gone = append(gone, g)
+			expired = append(expired, g)
 			t.remove(p, p.oldest)
 		}
 	}
-	return gone
+	return expired
 }

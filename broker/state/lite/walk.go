@@ -2,8 +2,8 @@ package lite
 
 import "iter"
 
-// Consumed is a consumer group's committed offset in a lite topic.
-type Consumed struct {
+// ConsumerOffset is a consumer group's committed offset in a lite topic.
+type ConsumerOffset struct {
 	Group    string
 	Offset   int64
 	AtMicros int64
@@ -11,33 +11,33 @@ type Consumed struct {
 
 // Newest yields a parent's lite topics with their consumer offsets, most recently written first.
 // The slice is reused between iterations.
-func (s *Snapshot) Newest(parentName string) iter.Seq2[Topic, []Consumed] {
+func (s *Snapshot) Newest(parentName string) iter.Seq2[Topic, []ConsumerOffset] {
 	return s.walk(parentName, func(p *savedParent) int32 { return p.newest }, func(l *topic) int32 { return l.older })
 }
 
 // Oldest is like Newest, but in the opposite order.
-func (s *Snapshot) Oldest(parentName string) iter.Seq2[Topic, []Consumed] {
+func (s *Snapshot) Oldest(parentName string) iter.Seq2[Topic, []ConsumerOffset] {
 	return s.walk(parentName, func(p *savedParent) int32 { return p.oldest }, func(l *topic) int32 { return l.newer })
 }
 
 func (s *Snapshot) walk(parentName string, first func(*savedParent) int32,
-	next func(*topic) int32) iter.Seq2[Topic, []Consumed] {
-	return func(yield func(Topic, []Consumed) bool) {
+	next func(*topic) int32) iter.Seq2[Topic, []ConsumerOffset] {
+	return func(yield func(Topic, []ConsumerOffset) bool) {
 		for _, p := range s.parents {
 			if p.name != parentName {
 				continue
 			}
-			var places []Consumed
+			var offsets []ConsumerOffset
 			for i := first(&p); i != none; {
 				l := s.topics.at(i)
-				places = places[:0]
+				offsets = offsets[:0]
 				for k := l.firstOffset; k != none; k = s.offsets.at(k).next {
 					p := s.offsets.at(k)
 					if group := s.groups[p.group]; group != "" {
-						places = append(places, Consumed{group, p.offset, p.micros})
+						offsets = append(offsets, ConsumerOffset{group, p.offset, p.micros})
 					}
 				}
-				if !yield(l.info(), places) {
+				if !yield(l.info(), offsets) {
 					return
 				}
 				i = next(l)

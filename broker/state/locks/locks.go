@@ -10,8 +10,8 @@ import (
 
 // Lock durations, in milliseconds.
 const (
-	// ForMillis is how long a lock lasts without renewal (RebalanceLockManager).
-	ForMillis = 60_000
+	// DurationMillis is how long a lock lasts without renewal (RebalanceLockManager).
+	DurationMillis = 60_000
 	// FreshMillis is the remaining time that a lock needs for a renewal to be confirmed without
 	// writing a record. Clients trust a confirmation for 30 s
 	// (ProcessQueue.REBALANCE_LOCK_MAX_LIVE_TIME) and renew every 20 s, so every second renewal
@@ -77,7 +77,7 @@ func New() *Table { return &Table{held: map[lockKey]heldLock{}, countByGroup: ma
 func (l *Table) Apply(body []byte) error {
 	var r Record
 	if err := json.Unmarshal(body, &r); err != nil {
-		return fmt.Errorf("queue locks: %w", err)
+		return fmt.Errorf("decode queue lock record: %w", err)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -179,8 +179,8 @@ func (l *Table) Any(now int64, group string) bool {
 	return false
 }
 
-// UpToDate reports whether a lock request can be answered without a record: each queue must be
-// locked either by another client, or by this client for at least fresh more milliseconds.
+// UpToDate reports whether a lock request can be handled without writing a record. For that, each queue must be locked
+// either by another client, or by this client for at least fresh more milliseconds.
 func (l *Table) UpToDate(now, fresh int64, group, client string, queues []Queue) bool {
 	l.mu.RLock()
 	defer l.mu.RUnlock()

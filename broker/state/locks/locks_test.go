@@ -23,46 +23,46 @@ func apply(t *testing.T, l *Table, now, millis int64, client string, queues []Qu
 func TestLocks(t *testing.T) {
 	l := New()
 	q := []Queue{{"orders", "broker-a", 0}, {"orders", "broker-a", 1}}
-	if got := apply(t, l, 0, ForMillis, "a", q); len(got) != 2 {
+	if got := apply(t, l, 0, DurationMillis, "a", q); len(got) != 2 {
 		t.Fatal(got)
 	}
-	if got := apply(t, l, 1, ForMillis, "b", q); len(got) != 0 {
-		t.Fatal("two clients hold one queue", got)
+	if got := apply(t, l, 1, DurationMillis, "b", q); len(got) != 0 {
+		t.Fatal("a second client locked queues that were already locked:", got)
 	}
 	apply(t, l, 1, 0, "b", q)
 	apply(t, l, 1, 0, "a", q[:1])
-	if got := apply(t, l, 2, ForMillis, "b", q); len(got) != 1 {
+	if got := apply(t, l, 2, DurationMillis, "b", q); len(got) != 1 {
 		t.Fatal(got)
 	}
-	if got := apply(t, l, ForMillis+1, ForMillis, "b", q); len(got) != 2 {
-		t.Fatal("an expired lock holds", got)
+	if got := apply(t, l, DurationMillis+1, DurationMillis, "b", q); len(got) != 2 {
+		t.Fatal("an expired lock blocked another client, which got only", got)
 	}
 }
 
-// What is fresh, or another's, needs no record.
-func TestLocksThatAreSettled(t *testing.T) {
+// A lock request needs no record if the client's lock is still fresh, or if another client holds the lock.
+func TestUpToDate(t *testing.T) {
 	l := New()
 	q := []Queue{{"orders", "broker-a", 0}}
 	if l.UpToDate(0, FreshMillis, "g", "a", q) {
-		t.Error("a free queue")
+		t.Error("UpToDate = true for an unlocked queue")
 	}
-	apply(t, l, 0, ForMillis, "a", q)
-	for now, want := range map[int64]string{0: "a", ForMillis - 1: "a", ForMillis: ""} {
+	apply(t, l, 0, DurationMillis, "a", q)
+	for now, want := range map[int64]string{0: "a", DurationMillis - 1: "a", DurationMillis: ""} {
 		if got := l.Holder(now, "g", q[0]); got != want || l.Holder(now, "other", q[0]) != "" {
-			t.Errorf("after %d ms it is held by %q", now, got)
+			t.Errorf("after %d ms: wrong holder %q", now, got)
 		}
 	}
 	for now, want := range map[int64]bool{0: true, 20_000: true, 40_000: false} {
 		if l.UpToDate(now, FreshMillis, "g", "a", q) != want {
-			t.Errorf("after %d ms: %t", now, !want)
+			t.Errorf("after %d ms: wrong UpToDate result %t", now, !want)
 		}
 	}
-	if !l.UpToDate(40_000, FreshMillis, "g", "b", q) || l.UpToDate(ForMillis, FreshMillis, "g", "b", q) {
-		t.Error("for another client")
+	if !l.UpToDate(40_000, FreshMillis, "g", "b", q) || l.UpToDate(DurationMillis, FreshMillis, "g", "b", q) {
+		t.Error("UpToDate for another client must be true until the lock expires, and false afterward")
 	}
 }
 
-// Locks that nobody renews go, there is a limit of those that are held, and a copy is equal.
+// The number of locks is limited, a full table survives Save and Restore, and expired locks are purged.
 func TestLocksAreBounded(t *testing.T) {
 	l := New()
 	var queues []Queue
@@ -72,26 +72,26 @@ func TestLocksAreBounded(t *testing.T) {
 	// Encoding every queue as JSON is slow, so only the last ones go through Apply, except in the exhaustive tier.
 	filled := len(queues) - testenv.Size(100, 100, len(queues))
 	for _, q := range queues[:filled] {
-		l.putLocked(lockKey{"g", q}, heldLock{"a", 1000 + ForMillis})
+		l.putLocked(lockKey{"g", q}, heldLock{"a", 1000 + DurationMillis})
 	}
 	for range 2 {
-		if n := filled + len(apply(t, l, 1000, ForMillis, "a", queues[filled:])); n != Max || len(l.held) != Max {
-			t.Errorf("%d queues locked", n)
+		if n := filled + len(apply(t, l, 1000, DurationMillis, "a", queues[filled:])); n != Max || len(l.held) != Max {
+			t.Errorf("%d queues are locked, want Max", n)
 		}
 	}
-	again := New()
-	again.Restore(l.Save())
-	if !maps.Equal(again.held, l.held) || again.Clock() != l.Clock() {
-		t.Error("a copy differs")
+	restored := New()
+	restored.Restore(l.Save())
+	if !maps.Equal(restored.held, l.held) || restored.Clock() != l.Clock() {
+		t.Error("the restored table differs from the original")
 	}
-	apply(t, l, 1000+ForMillis+lockPurgeMillis, ForMillis, "b", queues[:1])
+	apply(t, l, 1000+DurationMillis+lockPurgeMillis, DurationMillis, "b", queues[:1])
 	if n := len(l.held); n != 1 {
-		t.Errorf("%d locks are kept", n)
+		t.Errorf("%d locks remain after the others expired, want 1", n)
 	}
 }
 
-// A group is ordered as long as somebody holds one of its queues.
-func TestAnyLockOfAGroup(t *testing.T) {
+// Any is true as long as a client of the group holds a lock.
+func TestAny(t *testing.T) {
 	l := New()
 	apply := func(now, millis int64, group, client string) {
 		b, err := json.Marshal(Record{Now: now, For: millis, Group: group, Client: client,
@@ -104,22 +104,22 @@ func TestAnyLockOfAGroup(t *testing.T) {
 		}
 	}
 	apply(1, 100, "g", "one")
-	apply(1, 100, "g", "two") // it is another's
+	apply(1, 100, "g", "two") // has no effect, because client one holds the lock
 	if !l.Any(50, "g") || l.Any(50, "other") || l.Any(101, "g") {
-		t.Error("while it is held")
+		t.Error("Any must be true only for the lock's group, and only until the lock expires")
 	}
 	clock, all := l.Save()
 	l.Reset()
 	if l.Any(50, "g") {
-		t.Error("after a reset")
+		t.Error("Any = true after Reset")
 	}
 	l.Restore(clock, all)
 	apply(60, 0, "g", "two")
 	if !l.Any(61, "g") {
-		t.Error("given back by who does not hold it")
+		t.Error("a client released a lock that it does not hold")
 	}
 	apply(60, 0, "g", "one")
 	if l.Any(61, "g") || len(l.countByGroup) != 0 {
-		t.Error("after it was given back")
+		t.Error("the group still has a lock after it was released")
 	}
 }

@@ -141,7 +141,7 @@ func appendHex(dst []byte, n uint32) []byte {
 func ParseOffsetID(id string) (netip.AddrPort, int64, error) {
 	raw, err := hex.DecodeString(strings.ToLower(id))
 	if err != nil || (len(raw) != 16 && len(raw) != 28) {
-		return netip.AddrPort{}, 0, fmt.Errorf("message: %q is no offset message id (32 or 56 hex digits)", id)
+		return netip.AddrPort{}, 0, fmt.Errorf("invalid offset message ID %q: must be 32 or 56 hex digits", id)
 	}
 	n := len(raw) - 8
 	return readHost(raw, n == 20), int64(binary.BigEndian.Uint64(raw[n:])), nil

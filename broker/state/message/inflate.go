@@ -42,24 +42,23 @@ type Inflater struct {
 
 const maxZstdWindow = 8 << 20 // limits zstd's memory use, which the sender would otherwise control
 
-// Plain returns v's body, decompressed if necessary and truncated to limit bytes, because a body
-// can expand a thousandfold. cut reports whether it was truncated. On error, plain holds the bytes
-// decoded so far. It is valid until the next call.
-func (f *Inflater) Plain(v View, limit int) (plain []byte, cut bool, err error) {
-	return f.PlainBody(v.Body(), v.SysFlag(), limit)
+// Decompress returns v's body, decompressed if necessary and truncated to limit bytes, because a body can expand a
+// thousandfold. On error, plain holds the bytes decoded so far. It is valid until the next call.
+func (f *Inflater) Decompress(v View, limit int) (plain []byte, truncated bool, err error) {
+	return f.DecompressBody(v.Body(), v.SysFlag(), limit)
 }
 
-// maxWholeBytes limits how far Whole decompresses a body.
-const maxWholeBytes = 64 << 20
+// maxOriginalBytes limits how far OriginalBody decompresses a body.
+const maxOriginalBytes = 64 << 20
 
-// Whole returns the complete body as the producer gave it to its client. If it cannot be decompressed, Whole returns
-// the stored bytes and a note that says so. The body is valid until the next call.
-func (f *Inflater) Whole(v View) (body []byte, note string) {
-	plain, cut, err := f.Plain(v, maxWholeBytes)
+// OriginalBody returns the complete body as the application sent it, before compression. If the body cannot be
+// decompressed, it returns the stored bytes and a note that explains why. The body is valid until the next call.
+func (f *Inflater) OriginalBody(v View) (body []byte, note string) {
+	plain, truncated, err := f.Decompress(v, maxOriginalBytes)
 	switch {
-	case cut:
+	case truncated:
 		return v.Body(), fmt.Sprintf("still compressed (%s) because it expands to more than %d MiB", v.Compression(),
-			maxWholeBytes>>20)
+			maxOriginalBytes>>20)
 	case err != nil:
 		return v.Body(), fmt.Sprintf("as stored: it is marked as compressed (%s) but cannot be decompressed",
 			v.Compression())
@@ -67,8 +66,8 @@ func (f *Inflater) Whole(v View) (body []byte, note string) {
 	return plain, ""
 }
 
-// PlainBody is like Plain for a body that is not stored yet.
-func (f *Inflater) PlainBody(body []byte, sysFlag int32, limit int) (plain []byte, cut bool, err error) {
+// DecompressBody is like Decompress for a body that is not stored yet.
+func (f *Inflater) DecompressBody(body []byte, sysFlag int32, limit int) (plain []byte, truncated bool, err error) {
 	kind := compression(body, sysFlag)
 	if kind == "" {
 		return body[:min(len(body), limit)], len(body) > limit, nil
@@ -83,7 +82,7 @@ func (f *Inflater) PlainBody(body []byte, sysFlag int32, limit int) (plain []byt
 		return f.out.Bytes()[:limit], true, nil
 	}
 	if err != nil {
-		err = fmt.Errorf("inflate a body of %d bytes (%s): %w", len(body), kind, err)
+		err = fmt.Errorf("decompress a body of %d bytes (%s): %w", len(body), kind, err)
 	}
 	return f.out.Bytes(), false, err
 }

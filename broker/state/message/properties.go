@@ -48,9 +48,9 @@ const (
 // Values of PropDeadReason, which describe the last delivery. The property is absent if the dead
 // letter predates it or the broker did not know the reason.
 const (
-	DeadFailed  = "failed"   // the consumer reported a failure on the last attempt
-	DeadTimeout = "timeout"  // the invisible time of the last attempt expired without an ack
-	DeadGivenUp = "given-up" // the consumer asked for the message to be dead-lettered
+	DeadFailed    = "failed"   // the consumer reported a failure on the last attempt
+	DeadTimeout   = "timeout"  // the invisible time of the last attempt expired without an ack
+	DeadRequested = "given-up" // the consumer asked for the message to be dead-lettered
 )
 
 // Separators in encoded properties.
@@ -93,9 +93,9 @@ func NextProperty(run []byte) (name, value, rest []byte, ok bool) {
 	return run[from:named], run[named+1:], nil, true
 }
 
-// CutEnd removes the trailing properties end from run. If run does not consist of other properties
-// followed by end, CutEnd returns it unchanged and false.
-func CutEnd(run, end []byte) (before []byte, ok bool) {
+// CutPropertySuffix removes the trailing properties end from run. If run does not consist of other properties
+// followed by end, CutPropertySuffix returns it unchanged and false.
+func CutPropertySuffix(run, end []byte) (before []byte, ok bool) {
 	n := len(run) - len(end)
 	if len(end) == 0 || n <= 0 || run[n-1] != ValueEnd || string(run[n:]) != string(end) {
 		return run, false

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// The other bytes are those that a search by words could take for separators.
-func TestPropertiesAreSplitAtTheirSeparatorsOnly(t *testing.T) {
+// NextProperty scans eight bytes at a time. The input includes bytes that such a scan could mistake for separators.
+func TestNextPropertyMatchesSimpleSplit(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 1))
 	const bytes = "\x01\x02\x00\x03\x80\x81\x82\x83\xffabcdefghijklmnopqrstuvwxyz"
 	for range 100_000 {

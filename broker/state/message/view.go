@@ -46,7 +46,7 @@ const (
 )
 
 // ErrTruncated indicates that the input ends in the middle of a message.
-var ErrTruncated = errors.New("message: bytes end inside the message")
+var ErrTruncated = errors.New("message: truncated")
 
 // View is an encoded stored message. Its methods read fields in place, without copying.
 type View []byte
@@ -58,11 +58,11 @@ func Parse(b []byte) (View, error) {
 	}
 	total := int(int32(binary.BigEndian.Uint32(b)))
 	if total < minSize || total > len(b) {
-		return nil, fmt.Errorf("message: total size %d of %d bytes: %w", total, len(b), ErrTruncated)
+		return nil, fmt.Errorf("message: invalid total size %d with %d bytes available: %w", total, len(b), ErrTruncated)
 	}
 	v := View(b[:total:total])
 	if m := v.Magic(); m != MagicV1 && m != MagicV2 {
-		return nil, fmt.Errorf("message: magic %#x", m)
+		return nil, fmt.Errorf("message: invalid magic number %#x", m)
 	}
 	at := v.bodyAt()
 	if at+4 > total {
@@ -70,7 +70,7 @@ func Parse(b []byte) (View, error) {
 	}
 	n := int(int32(binary.BigEndian.Uint32(v[at:])))
 	if n < 0 || n > total-at-4 {
-		return nil, fmt.Errorf("message: body length %d: %w", n, ErrTruncated)
+		return nil, fmt.Errorf("message: invalid body length %d: %w", n, ErrTruncated)
 	}
 	at += 4 + n
 	width := v.topicWidth()
@@ -79,7 +79,7 @@ func Parse(b []byte) (View, error) {
 	}
 	at += width + v.topicLen(at)
 	if at+2 > total || at+2+int(binary.BigEndian.Uint16(v[at:])) != total {
-		return nil, fmt.Errorf("message: properties do not end the message: %w", ErrTruncated)
+		return nil, fmt.Errorf("message: the properties length does not match the total size: %w", ErrTruncated)
 	}
 	return v, nil
 }
@@ -130,14 +130,14 @@ func (v View) EnvelopeSum() uint32 {
 	return checksum.Castagnoli(checksum.Castagnoli(0, v[:body]), v[body+v.BodySize():])
 }
 
-// Whole reports whether the body matches its stored checksum.
-func (v View) Whole() bool {
-	_, whole := v.CheckBody()
-	return whole
+// BodyIntact reports whether the body matches its stored checksum.
+func (v View) BodyIntact() bool {
+	_, intact := v.CheckBody()
+	return intact
 }
 
-// CheckBody is like Whole, but also returns the full 32-bit CRC of the body.
-func (v View) CheckBody() (sum uint32, whole bool) {
+// CheckBody is like BodyIntact, but also returns the full 32-bit CRC of the body.
+func (v View) CheckBody() (sum uint32, intact bool) {
 	sum = checksum.IEEE(v.Body())
 	return sum, sum&0x7fffffff == v.BodyCRC()
 }
@@ -176,8 +176,8 @@ func (v View) StoreHost() netip.AddrPort {
 // ReconsumeTimes returns the message's retry count.
 func (v View) ReconsumeTimes() int32 { return int32(binary.BigEndian.Uint32(v[v.afterHosts():])) }
 
-// PreparedOffset returns the queue offset of the half message from which this message was made, or
-// 0 if there is none.
+// PreparedOffset returns the queue offset of the half message that this message was copied from, or 0 if there is
+// none.
 func (v View) PreparedOffset() int64 { return int64(binary.BigEndian.Uint64(v[v.afterHosts()+4:])) }
 
 // BodySize returns the size of the stored body, which may be compressed.

@@ -23,42 +23,42 @@ type Commit struct {
 
 // Table holds the offsets of all consumer groups. Use New to create one.
 type Table struct {
-	mu      sync.RWMutex
-	applied map[Key]Commit
-	moved   map[Key]int64 // when the offset last changed (Unix µs), if it was committed again unchanged
-	noted   map[Key]Commit
-	dirty   []Key // noted but not yet proposed
-	queued  map[Key]bool
-	groups  map[string]map[Key]struct{} // keys of each group
-	apart   Apart
+	mu        sync.RWMutex
+	applied   map[Key]Commit
+	changedAt map[Key]int64 // when the offset last changed (Unix µs); set only if the same offset was committed again since
+	staged    map[Key]Commit
+	dirty     []Key // staged but not yet proposed
+	queued    map[Key]bool
+	groups    map[string]map[Key]struct{} // keys of each group
+	lite      LiteStore
 }
 
-// Apart is the separate store for offsets in lite topics, of which there can be millions. Those offsets do
+// LiteStore is the separate store for offsets in lite topics, of which there can be millions. Those offsets do
 // not appear in the Table's listings, and their commits become visible only once applied.
-type Apart interface {
-	Place(Key) (Commit, bool)
+type LiteStore interface {
+	Committed(Key) (Commit, bool)
 	Commit(Key, Commit)
 }
 
-// SetApart sets the store for offsets in lite topics. Call it once, before the table is used.
-func (t *Table) SetApart(a Apart) { t.apart = a }
+// SetLiteStore sets the store for offsets in lite topics. Call it once, before the table is used.
+func (t *Table) SetLiteStore(a LiteStore) { t.lite = a }
 
-func (t *Table) isApart(k Key) bool { return message.IsLite(k.QueueID) && t.apart != nil }
+func (t *Table) isLite(k Key) bool { return message.IsLite(k.QueueID) && t.lite != nil }
 
 // New returns an empty table.
 func New() *Table {
-	return &Table{applied: map[Key]Commit{}, moved: map[Key]int64{}, noted: map[Key]Commit{}, queued: map[Key]bool{},
+	return &Table{applied: map[Key]Commit{}, changedAt: map[Key]int64{}, staged: map[Key]Commit{}, queued: map[Key]bool{},
 		groups: map[string]map[Key]struct{}{}}
 }
 
-// Get returns a group's latest commit in a queue, whether noted or applied.
+// Get returns a group's latest commit in a queue, whether staged or applied.
 func (t *Table) Get(k Key) (Commit, bool) {
-	if t.isApart(k) {
-		return t.apart.Place(k)
+	if t.isLite(k) {
+		return t.lite.Committed(k)
 	}
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	if c, ok := t.noted[k]; ok {
+	if c, ok := t.staged[k]; ok {
 		return c, true
 	}
 	c, ok := t.applied[k]
@@ -67,8 +67,8 @@ func (t *Table) Get(k Key) (Commit, bool) {
 
 // Applied returns a group's latest applied commit in a queue, which is the same on every replica.
 func (t *Table) Applied(k Key) (Commit, bool) {
-	if t.isApart(k) {
-		return t.apart.Place(k)
+	if t.isLite(k) {
+		return t.lite.Committed(k)
 	}
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -76,22 +76,21 @@ func (t *Table) Applied(k Key) (Commit, bool) {
 	return c, ok
 }
 
-// Moved returns the time at which a group's offset last changed, in Unix microseconds, or 0 if it
-// has none. This can be earlier than the last commit, because some clients commit periodically
-// without consuming, and popping a message again also commits. After a restart, Moved falls back to
-// the time of the last commit.
-func (t *Table) Moved(k Key) int64 {
-	if t.isApart(k) {
-		c, _ := t.apart.Place(k)
+// ChangedAt returns the time at which a group's offset last changed, in Unix microseconds, or 0 if it has none. This
+// can be earlier than the last commit, because some clients commit periodically without consuming, and popping a
+// message again also commits. After a restart, it falls back to the time of the last commit.
+func (t *Table) ChangedAt(k Key) int64 {
+	if t.isLite(k) {
+		c, _ := t.lite.Committed(k)
 		return c.AtMicros
 	}
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	c, stored := t.applied[k]
-	if n, ok := t.noted[k]; ok && (!stored || n.Offset != c.Offset) {
+	if n, ok := t.staged[k]; ok && (!stored || n.Offset != c.Offset) {
 		return n.AtMicros
 	}
-	if at, ok := t.moved[k]; ok {
+	if at, ok := t.changedAt[k]; ok {
 		return at
 	}
 	return c.AtMicros
@@ -100,10 +99,10 @@ func (t *Table) Moved(k Key) int64 {
 // Max is the maximum number of offsets across all groups.
 const Max = 1_000_000
 
-// Room reports whether k can be committed: either it already has an offset, or the table holds
+// CanCommit reports whether k can be committed: either it already has an offset, or the table holds
 // fewer than Max.
-func (t *Table) Room(k Key) bool {
-	if t.isApart(k) {
+func (t *Table) CanCommit(k Key) bool {
+	if t.isLite(k) {
 		return true
 	}
 	t.mu.RLock()
@@ -111,26 +110,26 @@ func (t *Table) Room(k Key) bool {
 	if _, ok := t.groups[k.Group][k]; ok {
 		return true
 	}
-	return len(t.applied)+len(t.noted) < Max // a key in both maps briefly counts twice
+	return len(t.applied)+len(t.staged) < Max // a key in both maps briefly counts twice
 }
 
-// Note records a client's commit in memory. It reports whether the offset changed and must be
+// Stage records a client's commit in memory. It reports whether the offset changed and must be
 // proposed. It ignores commits to lite topics.
-func (t *Table) Note(o *entry.Offset) bool {
+func (t *Table) Stage(o *entry.Offset) bool {
 	k := Key{o.Group, o.Topic, o.QueueID}
-	if t.isApart(k) {
+	if t.isLite(k) {
 		return false
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	old, ok := t.noted[k]
+	old, ok := t.staged[k]
 	if !ok {
 		old, ok = t.applied[k]
 	}
 	if ok && old.Offset == o.Offset {
 		return false
 	}
-	t.noted[k] = Commit{o.Offset, o.AtMicros, o.Client}
+	t.staged[k] = Commit{o.Offset, o.AtMicros, o.Client}
 	t.indexLocked(k)
 	if !t.queued[k] {
 		t.queued[k] = true
@@ -148,15 +147,15 @@ func (t *Table) indexLocked(k Key) {
 	g[k] = struct{}{}
 }
 
-// Take appends up to limit noted commits that have not been proposed yet to dst, as a KindOffsets
-// body, and marks them as proposed.
+// Take appends up to limit staged commits that have not been proposed yet to dst, as a KindOffsets body, and marks
+// them as proposed.
 func (t *Table) Take(dst []byte, limit int) []byte {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	n := min(limit, len(t.dirty))
 	for _, k := range t.dirty[:n] {
 		delete(t.queued, k)
-		c, ok := t.noted[k]
+		c, ok := t.staged[k]
 		if !ok {
 			continue
 		}
@@ -169,13 +168,13 @@ func (t *Table) Take(dst []byte, limit int) []byte {
 	return dst
 }
 
-// Untake requeues the commits in body, which came from Take, after their proposal was rejected.
-func (t *Table) Untake(body []byte) {
+// Requeue requeues the commits in body, which came from Take, after their proposal was rejected.
+func (t *Table) Requeue(body []byte) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	_ = entry.DecodeOffsets(body, func(o *entry.Offset) error { // cannot fail: Take encoded body
 		k := Key{o.Group, o.Topic, o.QueueID}
-		if _, ok := t.noted[k]; ok && !t.queued[k] {
+		if _, ok := t.staged[k]; ok && !t.queued[k] {
 			t.queued[k] = true
 			t.dirty = append(t.dirty, k)
 		}
@@ -200,8 +199,8 @@ func (t *Table) Dirty() bool {
 // Apply stores a commit from the log.
 func (t *Table) Apply(o *entry.Offset) {
 	k, c := Key{o.Group, o.Topic, o.QueueID}, Commit{o.Offset, o.AtMicros, o.Client}
-	if t.isApart(k) {
-		t.apart.Commit(k, c)
+	if t.isLite(k) {
+		t.lite.Commit(k, c)
 		return
 	}
 	t.mu.Lock()
@@ -210,24 +209,24 @@ func (t *Table) Apply(o *entry.Offset) {
 	if !known {
 		t.indexLocked(k)
 	}
-	t.keepMovedLocked(k, old, known && old.Offset == c.Offset)
+	t.keepChangeTimeLocked(k, old, known && old.Offset == c.Offset)
 	t.applied[k] = c
-	if t.noted[k] == c {
-		delete(t.noted, k)
+	if t.staged[k] == c {
+		delete(t.staged, k)
 	}
 }
 
-// keepMovedLocked preserves the time at which k's offset last changed when a commit with the same
+// keepChangeTimeLocked preserves the time at which k's offset last changed when a commit with the same
 // offset is about to overwrite it.
-func (t *Table) keepMovedLocked(k Key, old Commit, unchanged bool) {
+func (t *Table) keepChangeTimeLocked(k Key, old Commit, unchanged bool) {
 	if !unchanged {
-		delete(t.moved, k)
-	} else if _, known := t.moved[k]; !known {
-		t.moved[k] = old.AtMicros
+		delete(t.changedAt, k)
+	} else if _, known := t.changedAt[k]; !known {
+		t.changedAt[k] = old.AtMicros
 	}
 }
 
-// DropGroup discards a group's applied and noted commits.
+// DropGroup discards a group's applied and staged commits.
 func (t *Table) DropGroup(group string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -253,8 +252,8 @@ func (t *Table) DropTopic(topic string) {
 
 func (t *Table) dropLocked(k Key) {
 	delete(t.applied, k)
-	delete(t.moved, k)
-	delete(t.noted, k)
+	delete(t.changedAt, k)
+	delete(t.staged, k)
 }
 
 // Saved is a commit together with its key, as stored in a checkpoint.
@@ -295,11 +294,11 @@ func (t *Table) Restore(saved []Saved) {
 	}
 }
 
-// Forget discards the commits that were noted but not applied. A replica calls it when it loses leadership.
-func (t *Table) Forget() {
+// DropStaged discards the commits that were staged but not applied. A replica calls it when it loses leadership.
+func (t *Table) DropStaged() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	clear(t.noted)
+	clear(t.staged)
 	clear(t.queued)
 	t.dirty = nil
 	for g, keys := range t.groups {
@@ -319,19 +318,19 @@ func (t *Table) Reset() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	clear(t.applied)
-	clear(t.moved)
-	clear(t.noted)
+	clear(t.changedAt)
+	clear(t.staged)
 	clear(t.queued)
 	clear(t.groups)
 	t.dirty = nil
 }
 
-// Group returns a group's latest commits, whether noted or applied, sorted by key.
+// Group returns a group's latest commits, whether staged or applied, sorted by key.
 func (t *Table) Group(group string) []Saved {
 	t.mu.RLock()
 	var out []Saved
 	for k := range t.groups[group] {
-		c, ok := t.noted[k]
+		c, ok := t.staged[k]
 		if !ok {
 			c, ok = t.applied[k]
 		}
@@ -356,8 +355,8 @@ func (t *Table) Groups() []string {
 	return out
 }
 
-// OfTopic returns the groups that have commits in a topic, in unspecified order.
-func (t *Table) OfTopic(topic string) []string {
+// GroupsInTopic returns the groups that have commits in a topic, in unspecified order.
+func (t *Table) GroupsInTopic(topic string) []string {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	var out []string
@@ -372,7 +371,7 @@ func (t *Table) OfTopic(topic string) []string {
 	return out
 }
 
-// ByTopic is like OfTopic for all topics at once.
+// ByTopic is like GroupsInTopic for all topics at once.
 func (t *Table) ByTopic() map[string][]string {
 	t.mu.RLock()
 	defer t.mu.RUnlock()

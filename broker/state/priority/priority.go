@@ -17,17 +17,17 @@ type Settings struct {
 	SeparateRetries bool // retries are also ordered by priority (useSeparateRetryQueue)
 }
 
-// At returns the ID of the i-th queue in pop order, for a topic with n queues.
-func (s *Settings) At(i, n int32) int32 {
+// QueueAt returns the ID of the i-th queue in pop order, for a topic with n queues.
+func (s *Settings) QueueAt(i, n int32) int32 {
 	if s.ZeroFirst {
 		return i
 	}
 	return n - 1 - i
 }
 
-// Of parses a priority. It returns -1 if value is not a valid priority, in which case the message
+// Parse parses a priority. It returns -1 if value is not a valid priority, in which case the message
 // can go to any queue.
-func Of(value []byte) int32 {
+func Parse(value []byte) int32 {
 	n, err := strconv.ParseInt(string(value), 10, 32)
 	if err != nil {
 		return -1
@@ -47,8 +47,7 @@ func Factor(attributes map[string]string) int {
 	return n
 }
 
-// Bars reports whether a pop must stop at a queue that another pop is reading, instead of moving on
-// to lower priorities. That is the case if the other pop will leave messages in the queue. from is
-// the group's next offset, claimed is where the other pop stops (0 if unknown), and end is the
-// queue's end offset.
-func Bars(from, claimed, end int64) bool { return max(from, claimed) < end }
+// MustWait reports whether a pop must stop at a queue that another pop is reading, instead of moving on to lower
+// priorities. That is the case if the other pop will leave messages in the queue. from is the group's next offset,
+// claimed is where the other pop stops (0 if unknown), and end is the queue's end offset.
+func MustWait(from, claimed, end int64) bool { return max(from, claimed) < end }

@@ -9,8 +9,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// TestRowsOfManyReaders: each gets its own rows, however many it asks for, also when they share blocks.
-func TestRowsOfManyReaders(t *testing.T) {
+// Concurrent readers get the correct rows for any read size, even when they share cached blocks.
+func TestConcurrentRowReads(t *testing.T) {
 	const queues, rows = 5, 1000
 	files := vfs.NewMem()
 	x := New(files, "log", slog.New(slog.DiscardHandler))
@@ -29,21 +29,21 @@ func TestRowsOfManyReaders(t *testing.T) {
 	if err := x.Seal(1); err != nil {
 		t.Fatal(err)
 	}
-	readAll := func(q int64, most int) error {
+	readAll := func(q int64, limit int) error {
 		var got []Row
 		for at := int64(0); at < rows; at += int64(len(got)) {
 			var err error
-			got, err = topic.Queue(int32(q)).Rows(got[:0], at, most)
+			got, err = topic.Queue(int32(q)).Rows(got[:0], at, limit)
 			if err != nil {
 				return err
 			}
-			if len(got) != min(most, int(rows-at)) {
-				t.Errorf("queue %d from %d: %d rows, %d were asked for", q, at, len(got), most)
+			if len(got) != min(limit, int(rows-at)) {
+				t.Errorf("queue %d from offset %d: got %d rows with a limit of %d", q, at, len(got), limit)
 				return nil
 			}
 			for i := range got {
 				if got[i] != row(q, at+int64(i)) {
-					t.Errorf("queue %d offset %d has %+v", q, at+int64(i), got[i])
+					t.Errorf("queue %d offset %d: wrong row %+v", q, at+int64(i), got[i])
 				}
 			}
 		}
@@ -51,9 +51,9 @@ func TestRowsOfManyReaders(t *testing.T) {
 	}
 	var readers sync.WaitGroup
 	for q := range int64(queues) {
-		for _, most := range []int{1, 7, 8, 32, 64, 100, 300} {
+		for _, limit := range []int{1, 7, 8, 32, 64, 100, 300} {
 			readers.Go(func() {
-				if err := readAll(q, most); err != nil {
+				if err := readAll(q, limit); err != nil {
 					t.Error(err)
 				}
 			})
@@ -61,7 +61,7 @@ func TestRowsOfManyReaders(t *testing.T) {
 	}
 	readers.Wait()
 
-	// A damaged row is told of, and is no longer damaged when the disk gives the right one again.
+	// A corrupt row causes an error but is not cached, so the read succeeds once the second flip restores the bit.
 	name := sidecarName("log", 1, ".idx")
 	x.segment(1).side.evictBlocks()
 	for _, damaged := range []bool{true, false} {
@@ -69,7 +69,7 @@ func TestRowsOfManyReaders(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := readAll(0, 32); errors.Is(err, ErrSidecar) != damaged {
-			t.Fatalf("damaged: %t, err %v", damaged, err)
+			t.Fatalf("damaged = %t, but the read returned %v", damaged, err)
 		}
 	}
 }

@@ -28,13 +28,13 @@ type Index struct {
 
 	damage chan uint64
 
-	apart    Apart
-	prefetch *prefetcher // used by the goroutine that loads segments; nil unless Ahead is active
+	lite     LiteIndex
+	prefetch *prefetcher // used by the goroutine that loads segments; nil unless Prefetch is active
 
 	mu       sync.RWMutex
 	topics   map[string]*Topic
 	segments []*segmentIndex // oldest first; the last one is open
-	kept     []*segmentIndex // kept segments, all older than segments; see kept.go
+	retained []*segmentIndex // retained segments, all older than segments; see retained.go
 }
 
 // Topic holds the queues of one topic.
@@ -42,14 +42,14 @@ type Topic struct {
 	Name       string
 	CreatedPos int64 // messages before this position belong to a deleted topic of the same name
 
-	// Messages and Bytes count the messages stored since startup or the last ForgetCounts.
+	// Messages and Bytes count the messages stored since startup or the last ResetCounts.
 	Messages, Bytes atomic.Int64
 	Sizes           Sizes
 
 	mu      sync.RWMutex
 	queues  map[int32]*Queue
 	dead    bool
-	apart   Apart
+	lite    LiteIndex
 	keySeed uint64 // hash state after the name and '#', the common prefix of the topic's keys
 }
 
@@ -66,19 +66,21 @@ func (t *Topic) Count(rows []Row) (bytes int64) {
 	return bytes
 }
 
-// ForgetCounts resets the topic's counters to zero.
-func (t *Topic) ForgetCounts() {
+// ResetCounts resets the topic's counters to zero.
+func (t *Topic) ResetCounts() {
 	t.Messages.Store(0)
 	t.Bytes.Store(0)
-	t.Sizes.Forget()
+	t.Sizes.Reset()
 }
 
-// Gone returns a placeholder for a deleted topic. It has no messages and accepts none.
-func Gone(name string) *Topic { return &Topic{Name: name, queues: map[int32]*Queue{}, dead: true} }
+// DeletedTopic returns a placeholder for a deleted topic. It has no messages and accepts none.
+func DeletedTopic(name string) *Topic {
+	return &Topic{Name: name, queues: map[int32]*Queue{}, dead: true}
+}
 
-// Kill marks the topic and its queues as deleted, including queues that are created later through a
+// MarkDeleted marks the topic and its queues as deleted, including queues that are created later through a
 // stale reference. Only the shard's goroutine may call it.
-func (t *Topic) Kill() {
+func (t *Topic) MarkDeleted() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.dead = true
@@ -102,7 +104,7 @@ type segmentIndex struct {
 	runs []openRun // runs to write to the sidecar when the segment is sealed
 	side *sidecar
 
-	timers *timer.Open // set from completion until sealing; nil if there are no parked messages
+	timers *timer.OpenRun // set from completion until sealing; nil if there are no parked messages
 }
 
 type openRun struct {
@@ -136,7 +138,7 @@ func (x *Index) Topic(name string, createdPos int64) *Topic {
 	defer x.mu.Unlock()
 	t = x.topics[name]
 	if t == nil {
-		t = &Topic{Name: name, CreatedPos: createdPos, queues: map[int32]*Queue{}, apart: x.apart,
+		t = &Topic{Name: name, CreatedPos: createdPos, queues: map[int32]*Queue{}, lite: x.lite,
 			keySeed: topicKeySeed(name)}
 		x.topics[name] = t
 	}
@@ -166,21 +168,21 @@ func (x *Index) Topics() []*Topic {
 // messages. Only the goroutine that applies the log may call it.
 func (x *Index) Reset() {
 	for _, t := range x.Topics() {
-		t.Kill()
+		t.MarkDeleted()
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	for _, s := range slices.Concat(x.kept, x.segments) {
+	for _, s := range slices.Concat(x.retained, x.segments) {
 		if s.side != nil {
 			s.side.file.(io.Closer).Close()
 		}
 	}
-	x.topics, x.segments, x.kept = map[string]*Topic{}, nil, nil
+	x.topics, x.segments, x.retained = map[string]*Topic{}, nil, nil
 }
 
 // Queue returns the queue with the given ID, creating it if necessary.
 func (t *Topic) Queue(id int32) *Queue {
-	if message.IsLite(id) && t.apart != nil {
+	if message.IsLite(id) && t.lite != nil {
 		return t.Lite(id, 0)
 	}
 	if q := t.Find(id); q != nil {
@@ -204,10 +206,10 @@ func (t *Topic) Find(id int32) *Queue {
 }
 
 // Queues returns the existing queues, sorted by ID.
-func (t *Topic) Queues() []*Queue { return t.From(math.MinInt32) }
+func (t *Topic) Queues() []*Queue { return t.QueuesFrom(math.MinInt32) }
 
-// From returns the existing queues whose ID is at least first, sorted by ID.
-func (t *Topic) From(first int32) []*Queue {
+// QueuesFrom returns the existing queues whose ID is at least first, sorted by ID.
+func (t *Topic) QueuesFrom(first int32) []*Queue {
 	t.mu.RLock()
 	var out []*Queue
 	for _, q := range t.queues {
@@ -220,8 +222,8 @@ func (t *Topic) From(first int32) []*Queue {
 	return out
 }
 
-// Kept returns the number of messages that the topic currently retains, excluding those of lite topics.
-func (t *Topic) Kept() (n int64) {
+// MessageCount returns the number of messages that the topic currently stores, excluding those of lite topics.
+func (t *Topic) MessageCount() (n int64) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	for _, q := range t.queues {
@@ -276,12 +278,12 @@ func (w Writer) Seq() uint64 {
 // end offset.
 func (w Writer) Add(q *Queue, offset int64, rows ...Row) error {
 	if offset != q.end { // no lock needed: only this goroutine writes q.end
-		return fmt.Errorf("queue %s/%d: message at position %d has offset %d, the queue ends at %d", q.Topic, q.ID,
+		return fmt.Errorf("queue %s/%d: the message at position %d has offset %d, but the queue ends at %d", q.Topic, q.ID,
 			rows[0].Pos, offset, q.end)
 	}
-	if begun := q.add(w.seg.seq, rows); begun != nil {
+	if started := q.add(w.seg.seq, rows); started != nil {
 		w.seg.mu.Lock()
-		w.seg.runs = append(w.seg.runs, openRun{q, begun})
+		w.seg.runs = append(w.seg.runs, openRun{q, started})
 		w.seg.mu.Unlock()
 	}
 	return nil
@@ -292,14 +294,14 @@ func (w Writer) AddKey(t *Topic, key []byte, pos int64) {
 	w.seg.keys.add(keyEntry{keyHash(t.keySeed, key), pos}, &w.seg.mu)
 }
 
-// Find calls accept with the position of each message that may have the key, newest first. It stops
-// once accept has taken limit positions or returns false for more.
+// Find calls accept with the position of each message that may have the key, newest first. It stops once accept has
+// returned take = true limit times, or when it returns more = false.
 func (x *Index) Find(topic, key string, limit int, accept func(pos int64) (take, more bool)) error {
 	h := keyHash(topicKeySeed(topic), []byte(key))
 	x.mu.RLock()
 	segs := x.segments
-	if len(x.kept) > 0 {
-		segs = slices.Concat(x.kept, segs)
+	if len(x.retained) > 0 {
+		segs = slices.Concat(x.retained, segs)
 	}
 	x.mu.RUnlock()
 	found := 0
@@ -369,7 +371,7 @@ func (x *Index) seal(seg *segmentIndex) error {
 	name := x.sidecarName(seg.seq)
 	e := sidecarEncoders.Get().(*sidecarEncoder)
 	defer sidecarEncoders.Put(e)
-	data, places := e.encode(seg)
+	data, offsets := e.encode(seg)
 	if err := vfs.WriteFileAtomic(x.fs, name, data); err != nil {
 		return fmt.Errorf("sidecar %s: %w", name, err)
 	}
@@ -378,7 +380,7 @@ func (x *Index) seal(seg *segmentIndex) error {
 		return err
 	}
 	for i, o := range seg.runs {
-		o.q.markSealed(o.r, side, places[i])
+		o.q.markSealed(o.r, side, offsets[i])
 	}
 	seg.mu.Lock()
 	seg.keys.free()
@@ -422,7 +424,7 @@ func (x *Index) Load(seq uint64, fired timer.Cursor, created func(topic string) 
 		r.seq, r.first, r.count, r.at = seq, d.first, d.count, d.at
 		r.side.Store(side)
 		if !topic.Queue(d.queue).load(r, d.lastMillis) {
-			return fmt.Errorf("%w: queue %s/%d goes on at %d", ErrSidecar, d.topic, d.queue, d.first)
+			return fmt.Errorf("%w: queue %s/%d has a gap or overlap at offset %d", ErrSidecar, d.topic, d.queue, d.first)
 		}
 	}
 	x.mu.Lock()
@@ -448,7 +450,7 @@ func (x *Index) topicForLoad(name []byte, created func(string) (int64, bool)) (t
 func (q *Queue) load(r *run, lastMillis int64) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.dropKeptIfGap(r.first)
+	q.dropRetainedIfGap(r.first)
 	if n := len(q.runs); n > 0 && q.runs[n-1].first+q.runs[n-1].count != r.first {
 		return false
 	}

@@ -13,8 +13,9 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// One sorter takes lists of any size in any order, with hashes that are spread, crowded into a bucket, or repeated.
-func TestKeysAreSortedByHashAndStayInTheOrderOfTheLog(t *testing.T) {
+// The test reuses one sorter for lists of many sizes, with hashes that are uniform, concentrated in a few buckets, or
+// identical.
+func TestKeySortIsStable(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	var sorter keySorter
 	for range 300 {
@@ -27,14 +28,14 @@ func TestKeysAreSortedByHashAndStayInTheOrderOfTheLog(t *testing.T) {
 		}
 		slices.SortStableFunc(want, func(a, b keyEntry) int { return cmp.Compare(a.hash, b.hash) })
 		if !slices.Equal(sorter.sort(&list), want) {
-			t.Fatalf("%d keys with the bits %x are not sorted", len(want), mask)
+			t.Fatalf("%d keys with hash mask %x are not sorted", len(want), mask)
 		}
 		list.free()
 	}
 }
 
-// Later segments use the memory of sealed ones. Each message keeps its row and its key, in open and in sealed segments.
-func TestSegmentsOfAnySizeKeepTheirRowsAndKeys(t *testing.T) {
+// Later segments reuse the memory of sealed ones. That must not corrupt any row or key, in open or sealed segments.
+func TestBufferReuseKeepsRowsAndKeys(t *testing.T) {
 	fs := vfs.NewMem()
 	if err := fs.MkdirAll("log"); err != nil {
 		t.Fatal(err)
@@ -51,7 +52,7 @@ func TestSegmentsOfAnySizeKeepTheirRowsAndKeys(t *testing.T) {
 			w.AddKey(topic, fmt.Append(nil, "key-", end), end)
 			end++
 		}
-		if err := x.Seal(uint64(i)); err != nil { // the one before
+		if err := x.Seal(uint64(i)); err != nil { // seal the previous segment
 			t.Fatal(err)
 		}
 		for at := int64(0); at < end; at += 7 {
@@ -63,17 +64,18 @@ func TestSegmentsOfAnySizeKeepTheirRowsAndKeys(t *testing.T) {
 			rows, rowErr := q.Rows(nil, at, 1)
 			right := slices.Equal(found, []int64{at}) && slices.Equal(rows, []Row{{Pos: at}})
 			if err != nil || rowErr != nil || !right {
-				t.Fatalf("segment %d, offset %d: key at %v, %v; rows %v, %v", i+1, at, found, err, rows, rowErr)
+				t.Fatalf("segment %d, offset %d: wrong key positions %v (error %v) or rows %v (error %v)",
+					i+1, at, found, err, rows, rowErr)
 			}
 		}
 	}
 	if err := x.Seal(8); err != nil || q.spareRows != nil {
-		t.Errorf("a queue without new messages keeps room for %d rows; %v", cap(q.spareRows), err)
+		t.Errorf("an idle queue keeps a spare buffer of %d rows, want none; error: %v", cap(q.spareRows), err)
 	}
 }
 
-// A steady queue uses the memory of its sealed rows again. After a burst it needs as little as before.
-func TestRowsKeepTheMemoryThatTheirQueueNeeds(t *testing.T) {
+// A queue with steady traffic reuses the buffer of its sealed rows. After a burst, it releases the large buffer.
+func TestRowBufferSizing(t *testing.T) {
 	fs := vfs.NewMem()
 	if err := fs.MkdirAll("log"); err != nil {
 		t.Fatal(err)
@@ -90,12 +92,12 @@ func TestRowsKeepTheMemoryThatTheirQueueNeeds(t *testing.T) {
 	first := segment(10_000)
 	segment(10_000)
 	if segment(10_000) != first {
-		t.Error("the third segment's rows are not in the memory of the first one's")
+		t.Error("the third segment did not reuse the first segment's row buffer")
 	}
 	for range 3 {
 		segment(1)
 	}
 	if kept := cap(q.spareRows) + cap(q.runs[len(q.runs)-1].rows); kept > 4 {
-		t.Errorf("room for %d rows, three segments after a burst", kept)
+		t.Errorf("buffers hold %d rows three segments after a burst, want at most 4", kept)
 	}
 }

@@ -9,20 +9,19 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// Apart is the separate index for the queues of lite topics. There can be millions of them, so
-// Index stores only their keys. For a lite topic, Topic.Queue returns a new Queue on each call that
-// reads from the Apart.
-type Apart interface {
+// LiteIndex is the separate index for the queues of lite topics. There can be millions of them, so Index stores only
+// their keys. For a lite topic, each call to Topic.Queue returns a new Queue that reads from the LiteIndex.
+type LiteIndex interface {
 	Bounds(topic string, id int32) (minOffset, maxOffset, lastMillis int64)
 	Rows(dst []Row, topic string, id int32, offset int64, n int) ([]Row, error)
 }
 
-// SetApart sets the index for lite topics. Call it once, before x is used.
-func (x *Index) SetApart(a Apart) { x.apart = a }
+// SetLiteIndex sets the index for lite topics. Call it once, before x is used.
+func (x *Index) SetLiteIndex(a LiteIndex) { x.lite = a }
 
 // Lite returns a temporary Queue for a lite topic, with next as the next offset to assign.
 func (t *Topic) Lite(id int32, next int64) *Queue {
-	return &Queue{Topic: t.Name, ID: id, Head: -1, Tail: -1, Next: next, Dead: !t.Live(), apart: t.apart}
+	return &Queue{Topic: t.Name, ID: id, Head: -1, Tail: -1, Next: next, Dead: !t.Live(), lite: t.lite}
 }
 
 // LiteRun is the number of consecutive offsets of a lite topic that share an index key.
@@ -45,10 +44,10 @@ func (w Writer) AddLite(t *Topic, v message.View, pos int64) {
 // topic. It is needed because lite queues cannot list their messages by segment.
 var ResentKey = []byte("\x00resent")
 
-// AddResent indexes a resent copy of a dead letter under the key letter and, in a lite topic, under
-// ResentKey.
-func (w Writer) AddResent(t *Topic, v message.View, letter []byte, pos int64) {
-	w.AddKey(t, letter, pos)
+// AddResent indexes a resent copy of a dead letter under originalKey, which identifies the dead letter. In a lite
+// topic, it also indexes the copy under ResentKey.
+func (w Writer) AddResent(t *Topic, v message.View, originalKey []byte, pos int64) {
+	w.AddKey(t, originalKey, pos)
 	if message.IsLite(v.QueueID()) {
 		w.AddKey(t, ResentKey, pos)
 	}

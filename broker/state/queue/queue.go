@@ -19,13 +19,13 @@ type Row struct {
 
 // run is a range of consecutive rows whose messages are in one segment.
 type run struct {
-	seq   uint64 // sequence number of the segment
-	first int64
-	count int64
-	rows  []Row                   // in memory until the segment is sealed
-	side  atomic.Pointer[sidecar] // holds the rows once the segment is sealed
-	at    int64                   // file offset of the rows in the sidecar
-	kept  bool                    // the messages outlive their segment; see kept.go
+	seq      uint64 // sequence number of the segment
+	first    int64
+	count    int64
+	rows     []Row                   // in memory until the segment is sealed
+	side     atomic.Pointer[sidecar] // holds the rows once the segment is sealed
+	at       int64                   // file offset of the rows in the sidecar
+	retained bool                    // the messages outlive their segment; see retained.go
 }
 
 // Queue is the index of one queue of a topic.
@@ -47,15 +47,15 @@ type Queue struct {
 	// Waiters is the number of long polls waiting on this queue.
 	Waiters atomic.Int32
 
-	apart      Apart                          // set only for the queue of a lite topic
-	storeTimes atomic.Pointer[storeTimeCache] // see WaitsSince
+	lite       LiteIndex                      // set only for the queue of a lite topic
+	storeTimes atomic.Pointer[storeTimeCache] // see StoreTimeAt
 }
 
 // Bounds returns the queue's first offset, the offset after its last message, and the newest store
 // time in Unix milliseconds (0 if it never had a message).
 func (q *Queue) Bounds() (minOffset, maxOffset, lastMillis int64) {
-	if q.apart != nil {
-		return q.apart.Bounds(q.Topic, q.ID)
+	if q.lite != nil {
+		return q.lite.Bounds(q.Topic, q.ID)
 	}
 	q.mu.RLock()
 	defer q.mu.RUnlock()
@@ -73,19 +73,19 @@ func (q *Queue) minLocked() int64 {
 func (q *Queue) add(seq uint64, rows []Row) *run {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	var begun *run
+	var started *run
 	n := len(q.runs)
 	if n == 0 || q.runs[n-1].seq != seq {
-		begun = &run{seq: seq, first: q.end}
+		started = &run{seq: seq, first: q.end}
 		if n > 0 && q.runs[n-1].seq == seq-1 { // expect about as many rows as in the previous segment
 			before := q.runs[n-1].count
-			begun.rows = q.spareRows
-			if room := int64(cap(q.spareRows)); room < before || room > 2*before { // don't hold on to an oversized buffer after a burst
-				begun.rows = make([]Row, 0, before+before/8)
+			started.rows = q.spareRows
+			if capacity := int64(cap(q.spareRows)); capacity < before || capacity > 2*before { // don't hold on to an oversized buffer after a burst
+				started.rows = make([]Row, 0, before+before/8)
 			}
 		}
 		q.spareRows = nil
-		q.runs = append(q.runs, begun)
+		q.runs = append(q.runs, started)
 		n++
 	}
 	open := q.runs[n-1]
@@ -97,7 +97,7 @@ func (q *Queue) add(seq uint64, rows []Row) *run {
 	open.count += int64(len(rows))
 	q.end += int64(len(rows))
 	q.last = rows[len(rows)-1].Millis
-	return begun
+	return started
 }
 
 // markSealed records that r's rows are now in side, at file offset at. If the queue continues in a
@@ -117,8 +117,8 @@ func (q *Queue) markSealed(r *run, side *sidecar, at int64) {
 // bounds or retention deletes it concurrently. Rows stops at the end of a run, so callers must call
 // it again for more.
 func (q *Queue) Rows(dst []Row, offset int64, n int) ([]Row, error) {
-	if q.apart != nil {
-		return q.apart.Rows(dst, q.Topic, q.ID, offset, n)
+	if q.lite != nil {
+		return q.lite.Rows(dst, q.Topic, q.ID, offset, n)
 	}
 	q.mu.RLock()
 	i := sort.Search(len(q.runs), func(i int) bool { return q.runs[i].first > offset }) - 1
@@ -171,14 +171,14 @@ func (q *Queue) OffsetByTime(millis int64, upper bool) (int64, error) {
 	return max(first, min(lo, end)), nil
 }
 
-// dropBefore removes the runs of the segments before seq. Kept runs remain unless that would leave
-// a gap after them.
+// dropBefore removes the runs of the segments before seq. Retained runs remain unless that would leave a gap after
+// them.
 func (q *Queue) dropBefore(seq uint64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	n := 0
 	for i, r := range q.runs {
-		if r.seq < seq && !r.kept {
+		if r.seq < seq && !r.retained {
 			n = i + 1
 		}
 	}

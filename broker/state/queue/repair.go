@@ -7,8 +7,8 @@ import (
 	"io"
 )
 
-// Damage returns a channel that reports segments whose sidecars were found to be corrupt. The
-// receiver should rebuild the sidecar and pass it to Adopt.
+// Damage returns a channel that reports segments whose sidecars were found to be corrupt. The receiver should rebuild
+// the sidecar and pass it to ReplaceSidecar.
 func (x *Index) Damage() <-chan uint64 { return x.damage }
 
 func (s *sidecar) damaged() error {
@@ -16,7 +16,7 @@ func (s *sidecar) damaged() error {
 	case s.damage <- s.seq:
 	default: // a report is already pending; a later read will report this one again
 	}
-	return fmt.Errorf("%w: checksum of a row of segment %d", ErrSidecar, s.seq)
+	return fmt.Errorf("%w: row checksum mismatch in segment %d", ErrSidecar, s.seq)
 }
 
 // Verify checks the checksum of the rows and keys in the sidecar of segment seq. It returns nil if
@@ -50,18 +50,17 @@ func (s *sidecar) verify() error {
 		}
 	}
 	if binary.LittleEndian.Uint32(want[:]) != sum.Sum32() {
-		return fmt.Errorf("%w: checksum of rows and keys of segment %d", ErrSidecar, s.seq)
+		return fmt.Errorf("%w: checksum mismatch in the rows or keys of segment %d", ErrSidecar, s.seq)
 	}
 	return nil
 }
 
-// Adopt replaces the corrupt sidecar of segment seq with the one in made, an index rebuilt from
-// that segment alone. The old file stays open for current readers and for the timers, which have
-// their own checksums.
-func (x *Index) Adopt(seq uint64, made *Index) error {
-	seg, fresh := x.segment(seq), made.segment(seq)
+// ReplaceSidecar replaces the corrupt sidecar of segment seq with the one in rebuilt, an index of that segment alone.
+// The old file stays open for current readers and for the timers, which have their own checksums.
+func (x *Index) ReplaceSidecar(seq uint64, rebuilt *Index) error {
+	seg, fresh := x.segment(seq), rebuilt.segment(seq)
 	if seg == nil || fresh == nil || fresh.side == nil {
-		return fmt.Errorf("queue: no sidecar of segment %d to take", seq)
+		return fmt.Errorf("queue: no sidecar to replace for segment %d", seq)
 	}
 	side := fresh.side
 	side.damage = x.damage

@@ -69,7 +69,7 @@ var sidecarEncoders = sync.Pool{New: func() any { return &sidecarEncoder{} }}
 
 // encode returns the contents of seg's sidecar, valid until the next call, and the file offset of
 // each run's rows.
-func (e *sidecarEncoder) encode(seg *segmentIndex) (data []byte, places []int64) {
+func (e *sidecarEncoder) encode(seg *segmentIndex) (data []byte, offsets []int64) {
 	le := binary.LittleEndian
 	parked := seg.timers.Sorted()
 	size := sidecarHeader + keyBytes*int(seg.keys.n.Load()) + int(timersSize(int64(len(parked))))
@@ -82,7 +82,7 @@ func (e *sidecarEncoder) encode(seg *segmentIndex) (data []byte, places []int64)
 	for _, o := range seg.runs {
 		r := o.r
 		at := int64(len(b))
-		places = append(places, at)
+		offsets = append(offsets, at)
 		for _, row := range r.rows {
 			b = le.AppendUint64(b, uint64(row.Pos))
 			b = le.AppendUint32(b, row.Size)
@@ -114,7 +114,7 @@ func (e *sidecarEncoder) encode(seg *segmentIndex) (data []byte, places []int64)
 	le.PutUint32(b[32:], sum)
 	le.PutUint32(b[36:], uint32(len(parked)))
 	le.PutUint32(b[28:], crc32.Update(crc32.Checksum(b[:28], castagnoli), castagnoli, dir))
-	return b, places
+	return b, offsets
 }
 
 // openSidecar opens the sidecar of segment seq and reads its directory into dirs. The directory is
@@ -147,7 +147,7 @@ func readSidecar(f vfs.File, seq uint64, dirs *directories) (*sidecar, error) {
 	runs, keys, dirLen := int(le.Uint32(h[16:])), int64(le.Uint32(h[20:])), int64(le.Uint32(h[24:]))
 	if le.Uint64(h) != sidecarMagic || le.Uint64(h[8:]) != seq || dirLen > maxDirectoryBytes ||
 		dirLen+keys*keyBytes+sidecarHeader > size {
-		return nil, fmt.Errorf("%w: header", ErrSidecar)
+		return nil, fmt.Errorf("%w: invalid header", ErrSidecar)
 	}
 	s := &sidecar{file: f, keys: keys, dirAt: size - dirLen, keysAt: size - dirLen - keys*keyBytes, seq: seq}
 	dirs.text = slices.Grow(dirs.text[:0], int(dirLen))[:dirLen]
@@ -156,7 +156,7 @@ func readSidecar(f vfs.File, seq uint64, dirs *directories) (*sidecar, error) {
 		return nil, fmt.Errorf("%w: %w", ErrSidecar, err)
 	}
 	if le.Uint32(h[28:]) != crc32.Update(crc32.Checksum(h[:28], castagnoli), castagnoli, dir) {
-		return nil, fmt.Errorf("%w: directory checksum", ErrSidecar)
+		return nil, fmt.Errorf("%w: directory checksum mismatch", ErrSidecar)
 	}
 	if err := s.decode(dirs, runs); err != nil {
 		return nil, err
@@ -167,7 +167,7 @@ func readSidecar(f vfs.File, seq uint64, dirs *directories) (*sidecar, error) {
 	}
 	n := int64(le.Uint32(h[36:]))
 	if s.rowsEnd+timersSize(n) != s.keysAt { // the only check of the timer count when it is 0
-		return nil, fmt.Errorf("%w: %d timers do not fill the place between rows and keys", ErrSidecar, n)
+		return nil, fmt.Errorf("%w: the timer count %d does not match the size of the timer section", ErrSidecar, n)
 	}
 	s.timers, err = readTimers(f, seq, n, s.keysAt)
 	return s, err
@@ -185,20 +185,20 @@ func (s *sidecar) decode(dirs *directories, runs int) error {
 	const fixed = 44 // bytes after the topic name
 	b := dirs.text
 	if runs > len(b)/(2+fixed) {
-		return fmt.Errorf("%w: directory is cut", ErrSidecar)
+		return fmt.Errorf("%w: truncated directory", ErrSidecar)
 	}
 	le := binary.LittleEndian
 	dirs.all = slices.Grow(dirs.all[:0], runs)[:runs]
 	for i := range dirs.all {
 		if len(b) < 2 || len(b) < 2+int(le.Uint16(b))+fixed {
-			return fmt.Errorf("%w: directory is cut", ErrSidecar)
+			return fmt.Errorf("%w: truncated directory", ErrSidecar)
 		}
 		n, d := 2+int(le.Uint16(b)), &dirs.all[i]
 		d.topic, b = b[2:n], b[n:]
 		d.queue, d.first, d.count = int32(le.Uint32(b)), int64(le.Uint64(b[4:])), int64(le.Uint64(b[12:]))
 		d.at, d.firstPos, d.lastMillis = int64(le.Uint64(b[20:])), int64(le.Uint64(b[28:])), int64(le.Uint64(b[36:]))
 		if d.count < 1 || d.at < sidecarHeader || d.at+d.count*rowBytes > s.keysAt {
-			return fmt.Errorf("%w: rows of %s/%d lie outside", ErrSidecar, d.topic, d.queue)
+			return fmt.Errorf("%w: the rows of %s/%d are out of bounds", ErrSidecar, d.topic, d.queue)
 		}
 		b = b[fixed:]
 	}

@@ -35,8 +35,8 @@ func (s *Sizes) Counts() (counts [len(SizeBounds) + 1]uint64) {
 	return counts
 }
 
-// Forget resets all counts to zero.
-func (s *Sizes) Forget() {
+// Reset resets all counts to zero.
+func (s *Sizes) Reset() {
 	for i := range s.counts {
 		s.counts[i].Store(0)
 	}

@@ -2,7 +2,7 @@ package queue
 
 import "testing"
 
-func TestSizesFallIntoTheirBuckets(t *testing.T) {
+func TestSizeBuckets(t *testing.T) {
 	var topic Topic
 	var rows []Row
 	total := int64(0)
@@ -12,12 +12,13 @@ func TestSizesFallIntoTheirBuckets(t *testing.T) {
 		total += int64(n)
 	}
 	if bytes := topic.Count(rows); bytes != total || topic.Bytes.Load() != total || topic.Messages.Load() != 13 {
-		t.Errorf("%d bytes, %d in all, %d messages", bytes, topic.Bytes.Load(), topic.Messages.Load())
+		t.Errorf("Count returned %d bytes and the topic has %d bytes in %d messages, want the total size of the 13 rows",
+			bytes, topic.Bytes.Load(), topic.Messages.Load())
 	}
 	if got, want := topic.Sizes.Counts(), [7]uint64{3, 2, 2, 1, 1, 2, 2}; got != want {
-		t.Errorf("%v, want %v", got, want)
+		t.Errorf("bucket counts = %v, want %v", got, want)
 	}
 	if n := testing.AllocsPerRun(100, func() { topic.Count(rows) }); n != 0 {
-		t.Errorf("%v allocations", n)
+		t.Errorf("got %v allocations, want 0", n)
 	}
 }

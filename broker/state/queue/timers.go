@@ -82,7 +82,7 @@ func readTimers(f vfs.File, seq uint64, n, end int64) (*timers, error) {
 	}
 	le, tail := binary.LittleEndian, len(index)-4
 	if le.Uint32(index[tail:]) != timersCRC(int(n), index[:tail]) {
-		return nil, fmt.Errorf("%w: checksum of the timers' fences", ErrSidecar)
+		return nil, fmt.Errorf("%w: checksum mismatch in the timer fences", ErrSidecar)
 	}
 	t := &timers{seq: seq, file: f, at: end - timersSize(n), n: int(n), last: decodeCursor(index[tail-16:])}
 	for range timerBlocks(n) {
@@ -124,7 +124,7 @@ type TimersError struct {
 }
 
 func (e *TimersError) Error() string {
-	return fmt.Sprintf("%v: checksum of block %d of the timers of segment %d", ErrSidecar, e.Block, e.Seq)
+	return fmt.Sprintf("%v: checksum mismatch in timer block %d of segment %d", ErrSidecar, e.Block, e.Seq)
 }
 
 // Unwrap returns ErrSidecar.
@@ -155,7 +155,7 @@ func (t *timers) verify(fired timer.Cursor) error {
 
 // SetTimers sets the timer entries to write to the segment's sidecar. Call it after the segment is
 // complete and before it is sealed.
-func (w Writer) SetTimers(o *timer.Open) {
+func (w Writer) SetTimers(o *timer.OpenRun) {
 	w.seg.mu.Lock()
 	w.seg.timers = o
 	w.seg.mu.Unlock()

@@ -14,14 +14,14 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// sealedWith is an index with one sealed segment: some rows, keys, and n parked messages. at is the position of the
-// first.
-func sealedWith(t *testing.T, fs *vfs.Mem, n int) (*Index, []timer.Entry) {
+// sealedIndex returns an index with one sealed segment that has 1000 rows and keys and n parked messages. It also
+// returns the sorted timer entries.
+func sealedIndex(t *testing.T, fs *vfs.Mem, n int) (*Index, []timer.Entry) {
 	t.Helper()
 	x := New(fs, "data", slog.New(slog.DiscardHandler))
 	w, r := x.Writer(1), rand.New(rand.NewPCG(1, 1))
 	topic := x.Topic("orders", 0)
-	var open timer.Open
+	var open timer.OpenRun
 	for i := range int64(1000) {
 		if err := w.Add(topic.Queue(int32(i%3)), i/3, Row{Pos: i * 100, Size: 90, Millis: i}); err != nil {
 			t.Fatal(err)
@@ -46,7 +46,7 @@ func load(fs vfs.FS, fired timer.Cursor) (*Index, error) {
 	return x, x.Load(1, fired, func(string) (int64, bool) { return 0, true })
 }
 
-func all(t *testing.T, r timer.Run) (entries []timer.Entry) {
+func readAllTimers(t *testing.T, r timer.Run) (entries []timer.Entry) {
 	t.Helper()
 	for i, fence := range r.Fences() {
 		before := len(entries)
@@ -55,56 +55,55 @@ func all(t *testing.T, r timer.Run) (entries []timer.Entry) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if entries[before].Place() != fence {
-			t.Errorf("block %d begins with %v, its fence is %v", i, entries[before].Place(), fence)
+		if entries[before].Cursor() != fence {
+			t.Errorf("block %d starts with %v, but its fence is %v", i, entries[before].Cursor(), fence)
 		}
 	}
-	if last := entries[len(entries)-1].Place(); last != r.Last() || len(entries) != r.Len() {
-		t.Errorf("%d entries to %v, expected %d to %v", len(entries), last, r.Len(), r.Last())
+	if last := entries[len(entries)-1].Cursor(); last != r.Last() || len(entries) != r.Len() {
+		t.Errorf("read %d entries ending at %v, want %d ending at %v", len(entries), last, r.Len(), r.Last())
 	}
 	return entries
 }
 
-func TestTimersOfASidecarComeBack(t *testing.T) {
+func TestSidecarTimersRoundTrip(t *testing.T) {
 	for _, n := range []int{1, 255, 256, 257, 1000} {
 		fs := vfs.NewMem()
-		x, want := sealedWith(t, fs, n)
-		if got := all(t, x.Timers(1)); !slices.Equal(got, want) {
-			t.Errorf("%d timers after the seal: %v", n, got)
+		x, want := sealedIndex(t, fs, n)
+		if got := readAllTimers(t, x.Timers(1)); !slices.Equal(got, want) {
+			t.Errorf("%d timers: wrong entries after Seal: %v", n, got)
 		}
 		x, err := load(fs, timer.Cursor{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := all(t, x.Timers(1)); !slices.Equal(got, want) {
-			t.Errorf("%d timers after a load: %v", n, got)
+		if got := readAllTimers(t, x.Timers(1)); !slices.Equal(got, want) {
+			t.Errorf("%d timers: wrong entries after Load: %v", n, got)
 		}
 		rows, err := x.Topic("orders", 0).Queue(0).Rows(nil, 300, 10)
 		if err != nil || len(rows) != 10 || rows[0].Pos != 90_000 {
-			t.Errorf("rows %v %v", rows, err)
+			t.Errorf("Rows = %v, %v, want 10 rows starting at position 90000", rows, err)
 		}
 		found := 0
 		if err := x.Find("orders", string([]byte{7, 1}), 10,
 			func(pos int64) (bool, bool) { found++; return pos == 26_300, true }); err != nil || found != 1 {
-			t.Errorf("%d keys %v", found, err)
+			t.Errorf("found %d keys, want 1; error: %v", found, err)
 		}
 	}
 }
 
-// A sidecar without parked messages has no section: those that older versions wrote are read, and are written as they
-// were.
-func TestASidecarWithoutTimers(t *testing.T) {
+// A sidecar without parked messages has no timer section, so its format is the same as in versions without timers.
+func TestSidecarWithoutTimers(t *testing.T) {
 	fs := vfs.NewMem()
-	x, _ := sealedWith(t, fs, 0)
+	x, _ := sealedIndex(t, fs, 0)
 	if x.Timers(1) != nil || x.Timers(2) != nil {
-		t.Error("there are timers")
+		t.Error("Timers returned a run, want nil")
 	}
 	if x, err := load(fs, timer.Cursor{}); err != nil || x.Timers(1) != nil {
-		t.Errorf("after a load: %v", err)
+		t.Errorf("Load failed or found timers: %v", err)
 	}
 	size := sidecarHeader + 1000*(rowBytes+keyBytes) + 3*(2+len("orders")+44)
 	if got := sidecarBytes(t, fs); len(got) != size || !slices.Equal(got[36:40], make([]byte, 4)) {
-		t.Errorf("%d bytes, expected %d", len(got), size)
+		t.Errorf("the sidecar has %d bytes, want %d and a timer count of 0", len(got), size)
 	}
 }
 
@@ -117,26 +116,26 @@ func sidecarBytes(t *testing.T, fs vfs.FS) []byte {
 	return b
 }
 
-// Whichever byte of the section is damaged, or of the count: what could fire is never read wrong. What was fired
-// already does not matter.
-func TestDamagedTimersAreFound(t *testing.T) {
+// Load detects corruption anywhere in the timer section or in the header's timer count. It skips only blocks whose
+// entries have all been fired.
+func TestCorruptTimersAreDetected(t *testing.T) {
 	fs := vfs.NewMem()
-	_, entries := sealedWith(t, fs, 600)
+	_, entries := sealedIndex(t, fs, 600)
 	name, from := filepath.Join("data", "000000000001.idx"), int64(sidecarHeader+1000*rowBytes)
-	places := []int64{36, 37, 38, 39}
+	offsets := []int64{36, 37, 38, 39}
 	for at := from; at < from+timersSize(600); at += 7 {
-		places = append(places, at)
+		offsets = append(offsets, at)
 	}
-	for _, at := range places {
+	for _, at := range offsets {
 		if err := fs.Flip(name, at, 3); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := load(fs, timer.Cursor{}); !errors.Is(err, ErrSidecar) {
-			t.Fatalf("byte %d is damaged: %v", at, err)
+			t.Fatalf("bit flipped in byte %d: got %v, want ErrSidecar", at, err)
 		}
-		if _, err := load(fs, entries[599].Place()); (at < 40 || at >= from+600*timerBytes) != errors.Is(err,
+		if _, err := load(fs, entries[599].Cursor()); (at < 40 || at >= from+600*timerBytes) != errors.Is(err,
 			ErrSidecar) {
-			t.Fatalf("byte %d is damaged, and all was fired: %v", at, err)
+			t.Fatalf("bit flipped in byte %d after all timers fired: unexpected result %v", at, err)
 		}
 		if err := fs.Flip(name, at, 3); err != nil {
 			t.Fatal(err)
@@ -153,7 +152,7 @@ func TestDamagedTimersAreFound(t *testing.T) {
 		t.Error(err)
 	}
 	if _, err := x.Timers(1).Read(nil, 1); !errors.Is(err, ErrSidecar) || !strings.Contains(err.Error(), "block 1") {
-		t.Errorf("damaged after the load: %v", err)
+		t.Errorf("block corrupted after Load: got %v, want ErrSidecar for block 1", err)
 	}
 }
 
@@ -176,13 +175,13 @@ func (f *bytesFile) ReadAt(p []byte, off int64) (int, error) {
 	return n, nil
 }
 
-// FuzzSidecar: no file makes a reader panic or read behind its end; timers that are read are in order if they were.
+// FuzzSidecar checks that no file causes a panic, and that reading a timer block can fail only with ErrSidecar.
 func FuzzSidecar(f *testing.F) {
 	for _, n := range []int{0, 3, 300} {
 		x := New(vfs.NewMem(), "data", slog.New(slog.DiscardHandler))
 		w := x.Writer(1)
 		topic := x.Topic("t", 0)
-		var open timer.Open
+		var open timer.OpenRun
 		for i := range int64(n) {
 			if err := errors.Join(open.Add(timer.Entry{Due: 100 - i%7, Pos: i}),
 				w.Add(topic.Queue(0), i, Row{Pos: i})); err != nil {

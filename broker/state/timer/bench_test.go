@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// drain fires everything in entries of 4096 messages.
+// drain fires all pending messages in batches of 4096.
 func drain(tb testing.TB, t *Table) (fired int) {
 	var batch []Entry
 	for {
@@ -31,7 +31,7 @@ func drain(tb testing.TB, t *Table) (fired int) {
 
 const million = 1_000_000
 
-// due times of a million messages: all at once, far apart, and as fixed delays come.
+// dues generates due times in three patterns: all at once, spread over a day, and a few fixed delays.
 var dues = map[string]func(i int, r *rand.Rand) int64{
 	"storm":  func(int, *rand.Rand) int64 { return 1000 },
 	"random": func(_ int, r *rand.Rand) int64 { return 1000 + r.Int64N(86_400_000) },
@@ -79,7 +79,7 @@ func BenchmarkDrain(b *testing.B) {
 					}
 					b.StartTimer()
 					if n := drain(b, t); n != million {
-						b.Fatalf("%d fired", n)
+						b.Fatalf("fired %d messages, want a million", n)
 					}
 				}
 				b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/million, "ns/message")
@@ -88,33 +88,33 @@ func BenchmarkDrain(b *testing.B) {
 	}
 }
 
-// madeUp is a sealed run that is on no disk: its memory is its fences.
-type madeUp struct {
+// syntheticRun is a sealed run that computes its entries, so that only its fences take memory.
+type syntheticRun struct {
 	first, n int64
 	fences   []Cursor
 }
 
-func newMadeUp(first, n int64) *madeUp {
-	r := &madeUp{first: first, n: n}
+func newSyntheticRun(first, n int64) *syntheticRun {
+	r := &syntheticRun{first: first, n: n}
 	for i := int64(0); i < n; i += BlockEntries {
 		e := r.entry(i)
-		r.fences = append(r.fences, e.Place())
+		r.fences = append(r.fences, e.Cursor())
 	}
 	return r
 }
 
-func (r *madeUp) entry(i int64) Entry { return Entry{Due: 1 + i, Pos: r.first + i} }
-func (r *madeUp) Len() int            { return int(r.n) }
-func (r *madeUp) Fences() []Cursor    { return r.fences }
-func (r *madeUp) Last() Cursor        { e := r.entry(r.n - 1); return e.Place() }
-func (r *madeUp) Read(dst []Entry, block int) ([]Entry, error) {
+func (r *syntheticRun) entry(i int64) Entry { return Entry{Due: 1 + i, Pos: r.first + i} }
+func (r *syntheticRun) Len() int            { return int(r.n) }
+func (r *syntheticRun) Fences() []Cursor    { return r.fences }
+func (r *syntheticRun) Last() Cursor        { e := r.entry(r.n - 1); return e.Cursor() }
+func (r *syntheticRun) Read(dst []Entry, block int) ([]Entry, error) {
 	for i := int64(block) * BlockEntries; i < min(r.n, int64(block+1)*BlockEntries); i++ {
 		dst = append(dst, r.entry(i))
 	}
 	return dst, nil
 }
 
-// Ten million messages that are pending in sealed segments cost little memory, also while they are looked through.
+// Ten million pending messages in sealed segments take little memory, even while Due reads them.
 func TestMemoryOfTenMillionPending(t *testing.T) {
 	heap := func() int64 {
 		var m runtime.MemStats
@@ -125,7 +125,7 @@ func TestMemoryOfTenMillionPending(t *testing.T) {
 	before := heap()
 	tab := New()
 	for i := range int64(1000) {
-		if err := tab.Attach(uint64(1+i), newMadeUp(i*10_000, 10_000)); err != nil {
+		if err := tab.Attach(uint64(1+i), newSyntheticRun(i*10_000, 10_000)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -138,12 +138,12 @@ func TestMemoryOfTenMillionPending(t *testing.T) {
 	used := heap() - before
 	t.Logf("%d KiB", used>>10)
 	if used > 20<<20 {
-		t.Errorf("%d bytes", used)
+		t.Errorf("used %d bytes, want at most 20 MiB", used)
 	}
 	runtime.KeepAlive(tab)
 }
 
-// BenchmarkOldest finds what is reparked next among a million messages of one sealed segment.
+// BenchmarkOldest finds the next messages to repark among a million in one sealed segment.
 func BenchmarkOldest(b *testing.B) {
 	for name, due := range dues {
 		b.Run(name, func(b *testing.B) {

@@ -17,7 +17,7 @@ type mergeItem struct {
 func (t *Table) Next() (due int64, ok bool, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.known {
+	if t.nextValid {
 		return t.next, t.next != 0, nil
 	}
 	next := int64(math.MaxInt64)
@@ -35,7 +35,7 @@ func (t *Table) Next() (due int64, ok bool, err error) {
 	if next == math.MaxInt64 {
 		next = 0
 	}
-	t.next, t.known = next, true
+	t.next, t.nextValid = next, true
 	return next, next != 0, nil
 }
 
@@ -53,16 +53,16 @@ func (t *Table) Due(dst []Entry, upTo int64, limit int) (due []Entry, to Cursor,
 		return dst[:before], to, err
 	}
 	if n := len(dst); n > before {
-		to = dst[n-1].Place()
+		to = dst[n-1].Cursor()
 	}
-	if c, ok := t.cancelled.floor(Cursor{upTo, math.MaxInt64}); ok && complete && to.Before(c) {
+	if c, ok := t.canceled.floor(Cursor{upTo, math.MaxInt64}); ok && complete && to.Before(c) {
 		to = c
 	}
 	return dst, to, nil
 }
 
-// Held reports whether segment seq has pending entries, in which case retention must not delete it.
-func (t *Table) Held(seq uint64) (bool, error) {
+// HasPending reports whether segment seq has pending entries, in which case retention must not delete it.
+func (t *Table) HasPending(seq uint64) (bool, error) {
 	pending, err := t.OldestPending(nil, seq, 1)
 	return len(pending) > 0, err
 }
@@ -80,8 +80,8 @@ func (t *Table) OldestPending(dst []Entry, seq uint64, limit int) ([]Entry, erro
 	return dst, nil
 }
 
-// Segment returns the number of pending entries in segment seq, which spans the log positions [from, to).
-func (t *Table) Segment(seq uint64, from, to int64) (pending int, err error) {
+// CountPending returns the number of pending entries in segment seq, which spans the log positions [from, to).
+func (t *Table) CountPending(seq uint64, from, to int64) (pending int, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, g := range t.segments {
@@ -99,7 +99,7 @@ func (t *Table) Segment(seq uint64, from, to int64) (pending int, err error) {
 			}
 			pending += s.len() - n - void
 		}
-		t.cancelled.each(func(c Cursor) {
+		t.canceled.each(func(c Cursor) {
 			if c.Pos >= from && c.Pos < to {
 				pending--
 			}
@@ -112,7 +112,7 @@ func (t *Table) Segment(seq uint64, from, to int64) (pending int, err error) {
 // of its segment.
 func (t *Table) countVoidLocked(s *source, n int, from int64) (void int, err error) {
 	voids := t.voidsLocked()
-	if !voids.reach(from) {
+	if !voids.mayExistFrom(from) {
 		return 0, nil
 	}
 	for ; n < s.len(); n++ {
@@ -170,7 +170,7 @@ func (t *Table) advance(m *mergeItem) (ok bool, err error) {
 		if err != nil {
 			return false, err
 		}
-		if !t.skippedLocked(m.e.Place()) {
+		if !t.skippedLocked(m.e.Cursor()) {
 			return true, nil
 		}
 	}
@@ -182,7 +182,7 @@ func siftDown(h []mergeItem, i int) {
 	for {
 		least := i
 		for _, child := range [...]int{2*i + 1, 2*i + 2} {
-			if child < len(h) && h[child].e.Place().Before(h[least].e.Place()) {
+			if child < len(h) && h[child].e.Cursor().Before(h[least].e.Cursor()) {
 				least = child
 			}
 		}
@@ -198,7 +198,7 @@ func siftDown(h []mergeItem, i int) {
 // key hash, in order. Hashes can collide, so the caller must check the entries against their
 // messages. Find reads all entries with that due time. It may be called from any goroutine and may
 // miss concurrent changes.
-func (t *Table) Find(due int64, key uint64) (pending, cancelled []Entry, err error) {
+func (t *Table) Find(due int64, key uint64) (pending, canceled []Entry, err error) {
 	var found []Entry
 	from := Cursor{due, math.MinInt64}
 	t.mu.Lock()
@@ -220,19 +220,19 @@ func (t *Table) Find(due int64, key uint64) (pending, cancelled []Entry, err err
 			return nil, nil, err
 		}
 	}
-	slices.SortFunc(found, func(a, b Entry) int { return a.Place().Compare(b.Place()) })
+	slices.SortFunc(found, func(a, b Entry) int { return a.Cursor().Compare(b.Cursor()) })
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, e := range found {
 		switch {
-		case !t.cursor.Before(e.Place()) || t.voidsLocked().has(e):
-		case t.cancelled.has(e.Place()):
-			cancelled = append(cancelled, e)
+		case !t.cursor.Before(e.Cursor()) || t.voidsLocked().has(e):
+		case t.canceled.has(e.Cursor()):
+			canceled = append(canceled, e)
 		default:
 			pending = append(pending, e)
 		}
 	}
-	return pending, cancelled, nil
+	return pending, canceled, nil
 }
 
 // appendMatches appends the entries of sorted that have the given due time and key. done reports

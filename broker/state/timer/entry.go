@@ -16,11 +16,11 @@ const (
 // the leader can increase it in place while it builds the raft entry.
 const (
 	DueDigits = 13
-	DueMax    = 9_999_999_999_999 // in the year 2286
+	MaxDue    = 9_999_999_999_999 // in the year 2286
 )
 
-// Parks reports whether topic is a parking topic.
-func Parks(topic string) bool { return topic == ScheduleTopic || topic == WheelTopic }
+// IsParkingTopic reports whether topic is a parking topic.
+func IsParkingTopic(topic string) bool { return topic == ScheduleTopic || topic == WheelTopic }
 
 // Entry is the index entry of one parked message.
 type Entry struct {
@@ -37,8 +37,8 @@ type Cursor struct {
 	Pos int64
 }
 
-// Place returns the entry's point in the firing order.
-func (e *Entry) Place() Cursor { return Cursor{e.Due, e.Pos} }
+// Cursor returns the entry's point in the firing order.
+func (e *Entry) Cursor() Cursor { return Cursor{e.Due, e.Pos} }
 
 // Compare orders by due time, then by position.
 func (c Cursor) Compare(d Cursor) int {
@@ -66,7 +66,7 @@ func KeyHash(topic, uniqKey []byte) uint64 {
 	return h * 0x9E3779B97F4A7C15
 }
 
-// AppendDue appends due to dst as DueDigits decimal digits. due must be between 1 and DueMax.
+// AppendDue appends due to dst as DueDigits decimal digits. due must be between 1 and MaxDue.
 func AppendDue(dst []byte, due int64) []byte {
 	n := len(dst)
 	dst = append(dst, "0000000000000"...)

@@ -2,9 +2,9 @@
 
 package timer
 
-// ForgetCancelled discards the set of canceled timers. It is an injected bug.
-func (t *Table) ForgetCancelled() {
+// ForgetCanceled discards the set of canceled timers. It is an injected bug.
+func (t *Table) ForgetCanceled() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.cancelled, t.known = set{}, false
+	t.canceled, t.nextValid = set{}, false
 }

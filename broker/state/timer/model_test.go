@@ -11,33 +11,33 @@ import (
 	"pgregory.net/rapid"
 )
 
-// model is the timer told naively: all entries in one list.
+// model is a simple reference implementation of Table that keeps all entries in one list.
 type model struct {
 	table    *Table
-	all      []modelled
+	all      []modelEntry
 	cursor   Cursor
 	reparked int64
 	counts   Counts
 	seq      uint64                // the open segment
-	sealed   map[uint64]*sealedRun // of those that were not dropped
-	dropped  uint64                // segments up to here
+	sealed   map[uint64]*sealedRun // runs of the sealed segments that have not been dropped
+	dropped  uint64                // number of the newest dropped segment
 	pos      int64
 }
 
-type modelled struct {
+type modelEntry struct {
 	Entry
-	seq       uint64
-	cancelled bool
-	passed    bool // before a rewind
+	seq      uint64
+	canceled bool
+	passed   bool // the cursor had passed the entry before a rewind
 }
 
-func (m *model) pending(keep func(*modelled) bool) (out []Entry) {
+func (m *model) pending(keep func(*modelEntry) bool) (out []Entry) {
 	for i := range m.all {
-		if e := &m.all[i]; !e.cancelled && !e.passed && e.Pos >= m.reparked && m.cursor.Before(e.Place()) && keep(e) {
+		if e := &m.all[i]; !e.canceled && !e.passed && e.Pos >= m.reparked && m.cursor.Before(e.Cursor()) && keep(e) {
 			out = append(out, e.Entry)
 		}
 	}
-	slices.SortFunc(out, func(a, b Entry) int { return a.Place().Compare(b.Place()) })
+	slices.SortFunc(out, func(a, b Entry) int { return a.Cursor().Compare(b.Cursor()) })
 	return out
 }
 
@@ -49,27 +49,27 @@ func (m *model) park(t *rapid.T) {
 		if err := m.table.Park(m.seq, e); err != nil {
 			t.Fatal(err)
 		}
-		m.all = append(m.all, modelled{e, m.seq, false, false})
+		m.all = append(m.all, modelEntry{e, m.seq, false, false})
 		m.counts.Scheduled++
 	}
 }
 
 func (m *model) fire(t *rapid.T) {
 	upTo, limit := m.cursor.Due+int64(rapid.IntRange(-1, 15).Draw(t, "up to")), rapid.IntRange(1, 700).Draw(t, "limit")
-	want := m.pending(func(e *modelled) bool { return e.Due <= upTo })
+	want := m.pending(func(e *modelEntry) bool { return e.Due <= upTo })
 	want = want[:min(limit, len(want))]
 	got, to, err := m.table.Due(nil, upTo, limit)
 	if err != nil || !slices.Equal(got, want) {
-		t.Fatalf("due up to %d: %v %v, expected %v", upTo, got, err, want)
+		t.Fatalf("Due(%d) = %v, %v, want %v", upTo, got, err, want)
 	}
-	if n := len(want); n > 0 && to.Before(want[n-1].Place()) || to.Before(m.cursor) || to != m.cursor && to.Due > upTo {
-		t.Fatalf("due up to %d reaches to %v", upTo, to)
+	if n := len(want); n > 0 && to.Before(want[n-1].Cursor()) || to.Before(m.cursor) || to != m.cursor && to.Due > upTo {
+		t.Fatalf("Due(%d) returned the invalid cursor %v", upTo, to)
 	}
-	left := m.pending(func(e *modelled) bool { return e.Due <= upTo && !to.Before(e.Place()) })
+	left := m.pending(func(e *modelEntry) bool { return e.Due <= upTo && !to.Before(e.Cursor()) })
 	if len(left) != len(want) {
-		t.Fatalf("a fire to %v passes %d messages, %d are fired", to, len(left), len(want))
+		t.Fatalf("moving the cursor to %v passes %d pending messages, but Due returned %d", to, len(left), len(want))
 	}
-	if to == m.cursor || rapid.Bool().Draw(t, "nothing comes of it") {
+	if to == m.cursor || rapid.Bool().Draw(t, "proposal fails") {
 		return
 	}
 	if err := m.table.Fire(m.cursor, to, int64(len(got))); err != nil {
@@ -89,7 +89,7 @@ func (m *model) rewind(t *rapid.T) {
 		t.Fatal(err)
 	}
 	for i := range m.all {
-		m.all[i].passed = m.all[i].passed || !m.cursor.Before(m.all[i].Place())
+		m.all[i].passed = m.all[i].passed || !m.cursor.Before(m.all[i].Cursor())
 	}
 	m.cursor = to
 }
@@ -103,17 +103,17 @@ func (m *model) cancel(t *rapid.T) {
 		var want error
 		switch {
 		case e.Pos < m.reparked:
-			want = ErrCancelled
-		case !m.cursor.Before(e.Place()) || e.passed:
+			want = ErrCanceled
+		case !m.cursor.Before(e.Cursor()) || e.passed:
 			want = ErrTooLate
-		case e.cancelled:
-			want = ErrCancelled
+		case e.canceled:
+			want = ErrCanceled
 		default:
-			e.cancelled = true
+			e.canceled = true
 			m.counts.Cancelled++
 		}
-		if err := m.table.Cancel(e.Place()); !errors.Is(err, want) {
-			t.Fatalf("cancel %v: %v, expected %v", e.Place(), err, want)
+		if err := m.table.Cancel(e.Cursor()); !errors.Is(err, want) {
+			t.Fatalf("Cancel(%v) = %v, want %v", e.Cursor(), err, want)
 		}
 	}
 }
@@ -121,16 +121,16 @@ func (m *model) cancel(t *rapid.T) {
 func (m *model) find(t *rapid.T) {
 	due, key := m.cursor.Due+int64(rapid.IntRange(0, 20).Draw(t, "due")), rapid.Uint64Range(1, 3).Draw(t, "key")
 	got, _, err := m.table.Find(due, key)
-	if want := m.pending(func(e *modelled) bool { return e.Due == due && e.Key == key }); err != nil ||
+	if want := m.pending(func(e *modelEntry) bool { return e.Due == due && e.Key == key }); err != nil ||
 		!slices.Equal(got, want) {
-		t.Fatalf("find %d: %v %v, expected %v", due, got, err, want)
+		t.Fatalf("Find(%d) = %v, %v, want %v", due, got, err, want)
 	}
 }
 
 func (m *model) soon(t *rapid.T) {
 	after := m.cursor.Due + int64(rapid.IntRange(0, 3).Draw(t, "after"))
 	until := []int64{after + 2, after + 9, after + 30}
-	got, err := m.table.Soon(after, until, func(seq uint64) int64 {
+	got, err := m.table.DueHistogram(after, until, func(seq uint64) int64 {
 		for _, e := range m.all {
 			if e.seq == seq {
 				return e.Pos
@@ -142,24 +142,24 @@ func (m *model) soon(t *rapid.T) {
 		t.Fatal(err)
 	}
 	for i, last := 0, after; i < len(until); last, i = until[i], i+1 {
-		want := m.pending(func(e *modelled) bool { return e.Due > last && e.Due <= until[i] })
+		want := m.pending(func(e *modelEntry) bool { return e.Due > last && e.Due <= until[i] })
 		if got[i] != int64(len(want)) {
-			t.Fatalf("%d are due after %d up to %d, expected %d", got[i], last, until[i], len(want))
+			t.Fatalf("%d messages are due in (%d, %d], want %d", got[i], last, until[i], len(want))
 		}
 	}
 }
 
-// repark parks the oldest again.
+// repark parks the pending messages with the lowest positions again.
 func (m *model) repark(t *rapid.T) {
 	seq, limit := rapid.Uint64Range(0, m.seq).Draw(t, "up to segment"), rapid.IntRange(1, 500).Draw(t, "limit")
-	want := m.pending(func(e *modelled) bool { return e.seq <= seq })
+	want := m.pending(func(e *modelEntry) bool { return e.seq <= seq })
 	slices.SortFunc(want, func(a, b Entry) int { return cmp.Compare(a.Pos, b.Pos) })
 	want = want[:min(limit, len(want))]
 	got, err := m.table.Oldest(seq, limit)
 	if err != nil || !slices.Equal(got, want) {
-		t.Fatalf("the oldest up to segment %d: %v %v, expected %v", seq, got, err, want)
+		t.Fatalf("Oldest(%d) = %v, %v, want %v", seq, got, err, want)
 	}
-	if len(got) == 0 || rapid.Bool().Draw(t, "nothing comes of it") {
+	if len(got) == 0 || rapid.Bool().Draw(t, "proposal fails") {
 		return
 	}
 	to := got[len(got)-1].Pos + 1
@@ -174,12 +174,12 @@ func (m *model) repark(t *rapid.T) {
 		if err := m.table.Park(m.seq, e); err != nil {
 			t.Fatal(err)
 		}
-		m.all = append(m.all, modelled{e, m.seq, false, false})
+		m.all = append(m.all, modelEntry{e, m.seq, false, false})
 		m.counts.Scheduled++
 	}
 }
 
-// end ends the open segment; it is sealed now or later.
+// end starts a new segment, and seals the previous ones either now or later.
 func (m *model) end(t *rapid.T) {
 	m.seq++
 	if rapid.Bool().Draw(t, "sealed later") {
@@ -190,7 +190,7 @@ func (m *model) end(t *rapid.T) {
 
 func (m *model) sealAll(t *rapid.T) {
 	for seq := m.dropped + 1; seq < m.seq; seq++ {
-		o := m.table.Open(seq)
+		o := m.table.OpenRun(seq)
 		if o == nil {
 			continue
 		}
@@ -201,15 +201,15 @@ func (m *model) sealAll(t *rapid.T) {
 	}
 }
 
-// drop takes segments from the front as retention does.
+// drop removes the oldest segments that have no pending messages, as retention does.
 func (m *model) drop(t *rapid.T) {
 	for seq := m.dropped + 1; seq < m.seq; seq++ {
-		want := m.pending(func(e *modelled) bool { return e.seq == seq })
-		held, err := m.table.Held(seq)
+		want := m.pending(func(e *modelEntry) bool { return e.seq == seq })
+		held, err := m.table.HasPending(seq)
 		if err != nil || held != (len(want) > 0) {
-			t.Fatalf("segment %d is held: %t %v, expected %d", seq, held, err, len(want))
+			t.Fatalf("HasPending(%d) = %t, %v, but the model has %d pending messages", seq, held, err, len(want))
 		}
-		if held || m.table.Open(seq) != nil {
+		if held || m.table.OpenRun(seq) != nil {
 			return
 		}
 		delete(m.sealed, seq)
@@ -218,72 +218,72 @@ func (m *model) drop(t *rapid.T) {
 	}
 }
 
-// restart restores what was saved and what is sealed. The log behind it would be applied again; here all is sealed
-// before.
+// restart rebuilds the table from its saved state and the sealed runs. It seals all segments first, so that no log
+// replay is needed.
 func (m *model) restart(t *rapid.T) {
 	m.seq++
 	m.sealAll(t)
 	saved := m.table.Save()
-	again := New()
-	if err := again.Restore(saved); err != nil {
+	restored := New()
+	if err := restored.Restore(saved); err != nil {
 		t.Fatal(err)
 	}
 	for seq := m.dropped + 1; seq < m.seq; seq++ {
 		if r := m.sealed[seq]; r != nil {
-			if err := again.Attach(seq, r); err != nil {
+			if err := restored.Attach(seq, r); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
-	if !bytes.Equal(again.Save(), saved) {
-		t.Fatal("what was restored is saved in another way")
+	if !bytes.Equal(restored.Save(), saved) {
+		t.Fatal("the restored table saves different bytes")
 	}
-	m.table = again
+	m.table = restored
 }
 
 func (m *model) check(t *rapid.T) {
-	all := m.pending(func(*modelled) bool { return true })
+	all := m.pending(func(*modelEntry) bool { return true })
 	if c := m.table.Counts(); c != m.counts || c.Pending() != int64(len(all)) {
-		t.Fatalf("counts %+v, expected %+v and %d pending", c, m.counts, len(all))
+		t.Fatalf("counts = %+v, want %+v and %d pending", c, m.counts, len(all))
 	}
 	next, ok, err := m.table.Next()
 	if err != nil || ok != (len(all) > 0) || ok && next != all[0].Due {
-		t.Fatalf("next %d %t %v, expected the first of %d", next, ok, err, len(all))
+		t.Fatalf("Next() = %d, %t, %v, want the earliest of %d pending messages", next, ok, err, len(all))
 	}
 	for seq := m.dropped + 1; seq <= m.seq; seq++ {
-		want := m.pending(func(e *modelled) bool { return e.seq == seq })
+		want := m.pending(func(e *modelEntry) bool { return e.seq == seq })
 		from, to := int64(math.MaxInt64), int64(0)
 		for _, e := range m.all {
 			if e.seq == seq {
 				from, to = min(from, e.Pos), max(to, e.Pos+1)
 			}
 		}
-		if n, err := m.table.Segment(seq, from, to); err != nil || n != len(want) {
-			t.Fatalf("segment %d: %d pending, %v, expected %d", seq, n, err, len(want))
+		if n, err := m.table.CountPending(seq, from, to); err != nil || n != len(want) {
+			t.Fatalf("segment %d: CountPending = %d, %v, want %d", seq, n, err, len(want))
 		}
 		if got, err := m.table.OldestPending(nil, seq, 10); err != nil ||
 			!slices.Equal(got, want[:min(10, len(want))]) {
-			t.Fatalf("segment %d: %v %v, expected %v", seq, got, err, want)
+			t.Fatalf("segment %d: OldestPending = %v, %v, want a prefix of %v", seq, got, err, want)
 		}
 	}
 }
 
-// Whatever happens in whatever order, what fires is what a list says, in order, once.
-func TestTableIsAList(t *testing.T) {
+// After any sequence of operations, the table fires the same messages as the model, in order and only once.
+func TestTableAgainstModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := &model{table: New(), seq: 1, sealed: map[uint64]*sealedRun{}}
 		t.Repeat(map[string]func(*rapid.T){
 			"park": m.park, "park more": m.park, "fire": m.fire, "fire more": m.fire, "cancel": m.cancel,
-			"rewind": m.rewind, "find": m.find, "soon": m.soon, "repark": m.repark,
+			"rewind": m.rewind, "find": m.find, "histogram": m.soon, "repark": m.repark,
 			"end a segment": m.end, "seal": m.sealAll, "drop": m.drop, "restart": m.restart, "": m.check,
 		})
 	})
 }
 
-// Members that sealed and dropped at other times save the same bytes.
+// Replicas that seal and drop segments at different times must save the same bytes.
 func TestSavedStateDoesNotDependOnSealsAndRetention(t *testing.T) {
 	var saved [][]byte
-	for member := range 3 {
+	for replica := range 3 {
 		tab := New()
 		for seq := uint64(1); seq <= 3; seq++ {
 			for i := range int64(10) {
@@ -292,20 +292,20 @@ func TestSavedStateDoesNotDependOnSealsAndRetention(t *testing.T) {
 				}
 			}
 		}
-		for i := range int64(10) { // all of the first segment, which is due last
+		for i := range int64(10) { // cancel all messages of the first segment, which are due last
 			if err := tab.Cancel(Cursor{300 + i, 1000 + i}); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if member > 0 {
+		if replica > 0 {
 			if err := sealSegment(tab, 1); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if held, err := tab.Held(1); held || err != nil {
-			t.Fatal("a segment with only cancelled messages is held", err)
+		if held, err := tab.HasPending(1); held || err != nil {
+			t.Fatal("HasPending is true for a segment with only canceled messages; error:", err)
 		}
-		if member > 1 {
+		if replica > 1 {
 			tab.DropBefore(2)
 		}
 		entries, to, err := tab.Due(nil, 150, 100)
@@ -322,7 +322,7 @@ func TestSavedStateDoesNotDependOnSealsAndRetention(t *testing.T) {
 	}
 }
 
-// FuzzRestore: what is taken is saved as it was; all else is an error, never a panic.
+// FuzzRestore checks that Restore either returns ErrMalformed, or loads a state that Save encodes to the same bytes.
 func FuzzRestore(f *testing.F) {
 	tab := New()
 	f.Add(tab.Save())
@@ -341,13 +341,13 @@ func FuzzRestore(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		tab := New()
 		if err := tab.Restore(b); err != nil {
-			if !errors.Is(err, ErrSaved) {
+			if !errors.Is(err, ErrMalformed) {
 				t.Fatal(err)
 			}
 			return
 		}
 		if !bytes.Equal(tab.Save(), b) {
-			t.Fatalf("%x is saved as %x", b, tab.Save())
+			t.Fatalf("input %x was saved as %x", b, tab.Save())
 		}
 	})
 }

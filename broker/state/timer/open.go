@@ -13,21 +13,21 @@ const (
 	maxMergedPiece = 1 << 16
 )
 
-// Open is the in-memory run of a segment that is not yet sealed. It consists of sorted pieces,
+// OpenRun is the in-memory run of a segment that is not yet sealed. It consists of sorted pieces,
 // newest last, and no longer changes once the segment is complete.
-type Open struct {
+type OpenRun struct {
 	pieces  []*source
 	n       int
 	lastPos int64
 }
 
 // Len returns the number of entries.
-func (o *Open) Len() int { return o.n }
+func (o *OpenRun) Len() int { return o.n }
 
 // Add inserts e, whose log position must be greater than that of every earlier entry.
-func (o *Open) Add(e Entry) error {
+func (o *OpenRun) Add(e Entry) error {
 	if o.n > 0 && e.Pos <= o.lastPos {
-		return fmt.Errorf("timer: a message at position %d is parked behind one at %d", e.Pos, o.lastPos)
+		return fmt.Errorf("timer: cannot park a message at position %d after one at position %d", e.Pos, o.lastPos)
 	}
 	last := len(o.pieces) - 1
 	if last < 0 || len(o.pieces[last].mem) == maxNewPiece {
@@ -36,7 +36,7 @@ func (o *Open) Add(e Entry) error {
 		last = len(o.pieces) - 1
 	}
 	p := o.pieces[last]
-	at := search(p.mem, e.Place())
+	at := search(p.mem, e.Cursor())
 	p.mem = slices.Insert(p.mem, at, e)
 	p.next = min(p.next, at)
 	o.n++
@@ -45,7 +45,7 @@ func (o *Open) Add(e Entry) error {
 }
 
 // merge repeatedly combines the last two pieces while their sizes allow it.
-func (o *Open) merge() {
+func (o *OpenRun) merge() {
 	for n := len(o.pieces); n > 1; n-- {
 		a, b := o.pieces[n-2], o.pieces[n-1]
 		if len(a.mem) > len(b.mem) || len(a.mem)+len(b.mem) > maxMergedPiece {
@@ -58,7 +58,7 @@ func (o *Open) merge() {
 func mergeTwo(a, b []Entry) []Entry {
 	out := make([]Entry, 0, len(a)+len(b))
 	for len(a) > 0 && len(b) > 0 {
-		if b[0].Place().Before(a[0].Place()) {
+		if b[0].Cursor().Before(a[0].Cursor()) {
 			out, b = append(out, b[0]), b[1:]
 		} else {
 			out, a = append(out, a[0]), a[1:]
@@ -68,7 +68,7 @@ func mergeTwo(a, b []Entry) []Entry {
 }
 
 // Sorted returns a sorted copy of all entries.
-func (o *Open) Sorted() []Entry {
+func (o *OpenRun) Sorted() []Entry {
 	if o == nil || o.n == 0 {
 		return nil
 	}

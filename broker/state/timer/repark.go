@@ -15,23 +15,24 @@ func (t *Table) Reparked() int64 {
 }
 
 // Repark voids all entries before log position to. The same raft entry then parks the n messages
-// that were pending in [from, to) again. Repark returns ErrPast unless the range is non-empty and
+// that were pending in [from, to) again. Repark returns ErrInconsistent unless the range is non-empty and
 // starts where the previous one ended.
 func (t *Table) Repark(from, to, n int64) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if from != t.reparked || from >= to {
-		return fmt.Errorf("%w: a repark from position %d to %d, reparked: %d", ErrPast, from, to, t.reparked)
+		return fmt.Errorf("%w: repark from position %d to %d, but the previous repark ended at %d",
+			ErrInconsistent, from, to, t.reparked)
 	}
-	t.reparked, t.known = to, false
-	t.cancelled.dropBefore(to)
+	t.reparked, t.nextValid = to, false
+	t.canceled.dropBefore(to)
 	t.counts.Reparked += n
 	return nil
 }
 
 // skippedLocked reports whether the entry at c is canceled or void.
 func (t *Table) skippedLocked(c Cursor) bool {
-	return c.Pos < t.reparked || t.cancelled.has(c) || t.rewinds.passed(c)
+	return c.Pos < t.reparked || t.canceled.has(c) || t.rewinds.passed(c)
 }
 
 // Pending reports whether an entry at c would still fire. It does not check that such an entry exists.
@@ -102,7 +103,7 @@ type oldest struct {
 
 func (o *oldest) add(t *Table, entries []Entry) {
 	for _, e := range entries {
-		if o.cutoff != 0 && e.Pos > o.cutoff || !t.pendingLocked(e.Place()) {
+		if o.cutoff != 0 && e.Pos > o.cutoff || !t.pendingLocked(e.Cursor()) {
 			continue
 		}
 		if len(o.entries) == 2*o.limit {

@@ -5,10 +5,10 @@ import (
 	"slices"
 )
 
-// RewindsMax is the maximum number of rewinds that the cursor has not yet caught up with.
-const RewindsMax = 256
+// MaxRewinds is the maximum number of rewinds that the cursor has not yet caught up with.
+const MaxRewinds = 256
 
-// rewind records where the cursor stood when it was moved back. The entries that it had passed stay fired.
+// rewind records where the cursor was before it was moved back. The entries that it had passed stay fired.
 type rewind struct {
 	through Cursor // the cursor before the rewind
 	pos     int64  // log position of the rewind; later entries are not affected
@@ -22,7 +22,7 @@ func (all rewinds) passed(c Cursor) bool {
 	return slices.ContainsFunc(all, func(r rewind) bool { return c.Pos < r.pos && !r.through.Before(c) })
 }
 
-// after returns the rewinds that the cursor has not caught up with at c.
+// after returns the rewinds that a cursor at c has not caught up with.
 func (all rewinds) after(c Cursor) (left rewinds) {
 	for _, r := range all {
 		if c.Before(r.through) {
@@ -32,8 +32,8 @@ func (all rewinds) after(c Cursor) (left rewinds) {
 	return left
 }
 
-// Reached returns the latest due time that the cursor has been at, even if it was moved back since.
-func (t *Table) Reached() int64 {
+// HighWaterMark returns the latest due time that the cursor has reached, even if it was moved back since.
+func (t *Table) HighWaterMark() int64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	due := t.cursor.Due
@@ -43,16 +43,17 @@ func (t *Table) Reached() int64 {
 	return due
 }
 
-// MayRewind returns the error that Rewind would return.
-func (t *Table) MayRewind(from, to Cursor) error {
+// CanRewind returns the error that Rewind would return.
+func (t *Table) CanRewind(from, to Cursor) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.mayRewindLocked(from, to)
+	return t.canRewindLocked(from, to)
 }
 
-func (t *Table) mayRewindLocked(from, to Cursor) error {
-	if from != t.cursor || !to.Before(from) || len(t.rewinds) >= RewindsMax {
-		return fmt.Errorf("%w: rewind %d from %v to %v, fired: %v", ErrPast, len(t.rewinds)+1, from, to, t.cursor)
+func (t *Table) canRewindLocked(from, to Cursor) error {
+	if from != t.cursor || !to.Before(from) || len(t.rewinds) >= MaxRewinds {
+		return fmt.Errorf("%w: rewind number %d from (%v) to (%v), but the cursor is at (%v)",
+			ErrInconsistent, len(t.rewinds)+1, from, to, t.cursor)
 	}
 	return nil
 }
@@ -62,7 +63,7 @@ func (t *Table) mayRewindLocked(from, to Cursor) error {
 func (t *Table) Rewind(from, to Cursor, pos int64) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if err := t.mayRewindLocked(from, to); err != nil {
+	if err := t.canRewindLocked(from, to); err != nil {
 		return err
 	}
 	t.rewinds, t.cursor = append(slices.Clone(t.rewinds), rewind{from, pos}), to
@@ -77,9 +78,9 @@ type voids struct {
 
 func (t *Table) voidsLocked() voids { return voids{t.reparked, t.rewinds} }
 
-func (v voids) has(e Entry) bool { return e.Pos < v.reparked || v.rewinds.passed(e.Place()) }
+func (v voids) has(e Entry) bool { return e.Pos < v.reparked || v.rewinds.passed(e.Cursor()) }
 
-// reach reports whether any entry at or after a position may be void.
-func (v voids) reach(pos int64) bool {
+// mayExistFrom reports whether any entry at or after position pos may be void.
+func (v voids) mayExistFrom(pos int64) bool {
 	return v.reparked > pos || len(v.rewinds) > 0 && v.rewinds[len(v.rewinds)-1].pos > pos
 }

@@ -58,7 +58,7 @@ func (t *Table) load(s *source, block int) error {
 	}
 	t.blocks++
 	if t.blocks > maxCachedBlocks {
-		t.forgetBlocks()
+		t.dropCachedBlocks()
 	}
 	b, err := s.run.Read(s.block[:0], block)
 	if err != nil {
@@ -69,7 +69,7 @@ func (t *Table) load(s *source, block int) error {
 	return nil
 }
 
-func (t *Table) forgetBlocks() {
+func (t *Table) dropCachedBlocks() {
 	for _, g := range t.segments {
 		for _, s := range g.sources() {
 			s.block, s.blockAt = nil, -1
@@ -99,7 +99,7 @@ func (t *Table) after(s *source, c Cursor) (int, error) {
 
 // search returns the index of the first entry in sorted that sorts after c.
 func search(sorted []Entry, c Cursor) int {
-	return sort.Search(len(sorted), func(i int) bool { return c.Before(sorted[i].Place()) })
+	return sort.Search(len(sorted), func(i int) bool { return c.Before(sorted[i].Cursor()) })
 }
 
 // firstPending advances s to its first pending entry and returns it. ok is false if there is none.
@@ -109,14 +109,14 @@ func (t *Table) firstPending(s *source) (e Entry, ok bool, err error) {
 		if err != nil {
 			return e, false, err
 		}
-		if !t.cursor.Before(e.Place()) {
+		if !t.cursor.Before(e.Cursor()) {
 			if err := t.seek(s); err != nil {
 				return e, false, err
 			}
 			s.next-- // compensate for the loop's increment
 			continue
 		}
-		if !t.skippedLocked(e.Place()) {
+		if !t.skippedLocked(e.Cursor()) {
 			s.head, s.headAt = e, s.next
 			return e, true, nil
 		}

@@ -22,7 +22,7 @@ const (
 	saveRewound  = 3
 	rewindBytes  = 24
 	savedNumbers = 5 // 8-byte fields in the version 1 header
-	placeBytes   = 16
+	cursorBytes  = 16
 )
 
 // savedHeader returns the number of bytes before the canceled entries.
@@ -33,8 +33,8 @@ func savedHeader(version byte) int {
 	return 1 + savedNumbers*8 + 4
 }
 
-// ErrSaved indicates that the input to Restore is malformed.
-var ErrSaved = errors.New("timer: saved state is malformed")
+// ErrMalformed indicates that the input to Restore is malformed.
+var ErrMalformed = errors.New("timer: saved state is malformed")
 
 // Save returns the canonical encoding of the table without its runs, or nil if nothing was ever parked.
 func (t *Table) Save() []byte {
@@ -52,13 +52,13 @@ func (t *Table) Save() []byte {
 	if len(t.rewinds) > 0 {
 		version = saveRewound
 	}
-	b := make([]byte, 1, savedHeader(version)+placeBytes*t.cancelled.n)
+	b := make([]byte, 1, savedHeader(version)+cursorBytes*t.canceled.n)
 	b[0] = version
 	for _, v := range numbers {
 		b = le.AppendUint64(b, uint64(v))
 	}
-	b = le.AppendUint32(b, uint32(t.cancelled.n))
-	t.cancelled.each(func(c Cursor) { b = le.AppendUint64(le.AppendUint64(b, uint64(c.Due)), uint64(c.Pos)) })
+	b = le.AppendUint32(b, uint32(t.canceled.n))
+	t.canceled.each(func(c Cursor) { b = le.AppendUint64(le.AppendUint64(b, uint64(c.Due)), uint64(c.Pos)) })
 	for _, r := range t.rewinds {
 		for _, v := range [...]int64{r.through.Due, r.through.Pos, r.pos} {
 			b = le.AppendUint64(b, uint64(v))
@@ -74,13 +74,14 @@ func (t *Table) Restore(b []byte) error {
 	}
 	header := savedHeader(b[0])
 	if len(b) < header || b[0] < saveVersion || b[0] > saveRewound {
-		return fmt.Errorf("%w: %d bytes, version %d", ErrSaved, len(b), b[0])
+		return fmt.Errorf("%w: too short (%d bytes) or unsupported version %d", ErrMalformed, len(b), b[0])
 	}
 	le := binary.LittleEndian
 	n := int(le.Uint32(b[header-4:]))
-	end := header + n*placeBytes
-	if n > CancelledMax || len(b) < end || (len(b) > end) != (b[0] == saveRewound) {
-		return fmt.Errorf("%w: %d cancelled in %d bytes, the limit is %d", ErrSaved, n, len(b), CancelledMax)
+	end := header + n*cursorBytes
+	if n > MaxCanceled || len(b) < end || (len(b) > end) != (b[0] == saveRewound) {
+		return fmt.Errorf("%w: %d canceled entries do not match the length of %d bytes or exceed the limit of %d",
+			ErrMalformed, n, len(b), MaxCanceled)
 	}
 	var v [savedNumbers + 2]int64
 	for i := range (header - 5) / 8 {
@@ -89,9 +90,9 @@ func (t *Table) Restore(b []byte) error {
 	cursor, reparked, counts := Cursor{v[0], v[1]}, v[5], Counts{v[2], v[3], v[4], v[6]}
 	if counts == (Counts{}) && cursor == (Cursor{}) || min(counts.Scheduled, counts.Fired, counts.Reparked) < 0 ||
 		counts.Cancelled < int64(n) || reparked < 0 || reparked == 0 && b[0] == saveReparked {
-		return fmt.Errorf("%w: counts %+v, reparked up to %d", ErrSaved, counts, reparked)
+		return fmt.Errorf("%w: invalid counts %+v or repark position %d", ErrMalformed, counts, reparked)
 	}
-	cancelled, err := restoreCanceled(b[header:end], cursor, reparked)
+	canceled, err := restoreCanceled(b[header:end], cursor, reparked)
 	if err != nil {
 		return err
 	}
@@ -101,19 +102,20 @@ func (t *Table) Restore(b []byte) error {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.cursor, t.reparked, t.counts, t.cancelled, t.known = cursor, reparked, counts, cancelled, false
+	t.cursor, t.reparked, t.counts, t.canceled, t.nextValid = cursor, reparked, counts, canceled, false
 	t.rewinds = rewinds
 	return nil
 }
 
 func restoreRewinds(b []byte, cursor Cursor) (all rewinds, err error) {
-	if len(b)%rewindBytes != 0 || len(b) > RewindsMax*rewindBytes {
-		return nil, fmt.Errorf("%w: rewinds of %d bytes", ErrSaved, len(b))
+	if len(b)%rewindBytes != 0 || len(b) > MaxRewinds*rewindBytes {
+		return nil, fmt.Errorf("%w: the rewind list has the invalid length %d", ErrMalformed, len(b))
 	}
 	for le := binary.LittleEndian; len(b) > 0; b = b[rewindBytes:] {
 		r := rewind{Cursor{int64(le.Uint64(b)), int64(le.Uint64(b[8:]))}, int64(le.Uint64(b[16:]))}
 		if !cursor.Before(r.through) {
-			return nil, fmt.Errorf("%w: a rewind from %v, fired: %v", ErrSaved, r.through, cursor)
+			return nil, fmt.Errorf("%w: a rewind starts at (%v), which is not after the cursor (%v)",
+				ErrMalformed, r.through, cursor)
 		}
 		all = append(all, r)
 	}
@@ -121,15 +123,16 @@ func restoreRewinds(b []byte, cursor Cursor) (all rewinds, err error) {
 }
 
 // restoreCanceled decodes the canceled set. Its entries must be ascending, after the cursor and not void.
-func restoreCanceled(b []byte, cursor Cursor, reparked int64) (cancelled set, err error) {
+func restoreCanceled(b []byte, cursor Cursor, reparked int64) (canceled set, err error) {
 	le, last := binary.LittleEndian, cursor
-	for ; len(b) > 0; b = b[placeBytes:] {
+	for ; len(b) > 0; b = b[cursorBytes:] {
 		c := Cursor{int64(le.Uint64(b)), int64(le.Uint64(b[8:]))}
 		if !last.Before(c) || c.Pos < reparked {
-			return set{}, fmt.Errorf("%w: cancelled: %v behind %v, reparked up to %d", ErrSaved, c, last, reparked)
+			return set{}, fmt.Errorf("%w: canceled entry (%v) is not after (%v) or is before the repark position %d",
+				ErrMalformed, c, last, reparked)
 		}
-		cancelled.add(c)
+		canceled.add(c)
 		last = c
 	}
-	return cancelled, nil
+	return canceled, nil
 }

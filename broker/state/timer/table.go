@@ -8,21 +8,21 @@ import (
 
 // Memory limits.
 const (
-	CancelledMax    = 1 << 20 // canceled entries that the cursor has not yet passed
+	MaxCanceled     = 1 << 20 // canceled entries that the cursor has not yet passed
 	maxCachedBlocks = 1024    // cached blocks of sealed runs, 8 KiB each
 )
 
 // Errors returned by Cancel. A reparked entry counts as canceled, although its message may be
 // pending at a new position.
 var (
-	ErrTooLate   = errors.New("timer: it was fired or passed over already")
-	ErrCancelled = errors.New("timer: it is cancelled already")
-	ErrFull      = errors.New("timer: too many cancelled messages wait for their due time")
+	ErrTooLate  = errors.New("timer: the message is already past its due time")
+	ErrCanceled = errors.New("timer: the message is already canceled")
+	ErrFull     = errors.New("timer: too many canceled messages are waiting for their due time")
 )
 
-// ErrPast indicates that the log is inconsistent with the table: a parked message would never fire,
+// ErrInconsistent indicates that the log is inconsistent with the table: a parked message would never fire,
 // or a fire, repark or rewind does not start where the previous one ended.
-var ErrPast = errors.New("timer: the log contradicts the cursor")
+var ErrInconsistent = errors.New("timer: the log is inconsistent with the timer state")
 
 // Counts holds totals since the broker group was created. A reparked message is counted in
 // Scheduled again.
@@ -47,19 +47,19 @@ type Table struct {
 	cursor    Cursor
 	reparked  int64   // entries before this log position are void
 	rewinds   rewinds // oldest first
-	cancelled set     // excludes void entries and those at or before the cursor
+	canceled  set     // excludes void entries and those at or before the cursor
 	counts    Counts
 	segments  []*segment  // oldest first
 	blocks    int         // blocks loaded since the cache was last cleared
 	next      int64       // cached due time of the first pending entry, or 0 if there is none
-	known     bool        // whether next is up to date
+	nextValid bool        // whether next is up to date
 	heap      []mergeItem // scratch space for mergeLocked
 }
 
 // segment holds the entries of one log segment, either in memory or as a sealed run.
 type segment struct {
 	seq    uint64
-	open   *Open
+	open   *OpenRun
 	sealed []*source // exactly one element if open is nil
 }
 
@@ -87,27 +87,28 @@ func (t *Table) Counts() Counts {
 	return t.counts
 }
 
-// Park adds the entry of a message stored in segment seq. It returns ErrPast if the entry is not
+// Park adds the entry of a message stored in segment seq. It returns ErrInconsistent if the entry is not
 // after the cursor, because it would never fire.
 func (t *Table) Park(seq uint64, e Entry) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if !t.cursor.Before(e.Place()) || e.Due < 1 {
-		return fmt.Errorf("%w: parked: %v, fired: %v", ErrPast, e.Place(), t.cursor)
+	if !t.cursor.Before(e.Cursor()) || e.Due < 1 {
+		return fmt.Errorf("%w: parked message (%v) is not after the cursor (%v)", ErrInconsistent, e.Cursor(), t.cursor)
 	}
 	g := t.lastLocked()
 	if g == nil || g.seq < seq {
-		g = &segment{seq: seq, open: &Open{}}
+		g = &segment{seq: seq, open: &OpenRun{}}
 		t.segments = append(t.segments, g)
 	}
 	if g.seq != seq || g.open == nil {
-		return fmt.Errorf("timer: a message is parked in segment %d, the newest is %d", seq, g.seq)
+		return fmt.Errorf("timer: cannot park a message in segment %d: the newest segment is %d, and it must still be open",
+			seq, g.seq)
 	}
 	if err := g.open.Add(e); err != nil {
 		return err
 	}
 	t.counts.Scheduled++
-	if t.known && (t.next == 0 || e.Due < t.next) {
+	if t.nextValid && (t.next == 0 || e.Due < t.next) {
 		t.next = e.Due
 	}
 	return nil
@@ -121,15 +122,15 @@ func (t *Table) lastLocked() *segment {
 }
 
 // Fire advances the cursor and records that the n pending entries in (from, to] were copied to
-// their real topics. It returns ErrPast unless from is the current cursor and to is after it.
+// their real topics. It returns ErrInconsistent unless from is the current cursor and to is after it.
 func (t *Table) Fire(from, to Cursor, n int64) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if from != t.cursor || !from.Before(to) {
-		return fmt.Errorf("%w: a fire from %v to %v, fired: %v", ErrPast, from, to, t.cursor)
+		return fmt.Errorf("%w: fire from (%v) to (%v), but the cursor is at (%v)", ErrInconsistent, from, to, t.cursor)
 	}
-	t.cursor, t.known, t.rewinds = to, false, t.rewinds.after(to)
-	t.cancelled.dropThrough(to)
+	t.cursor, t.nextValid, t.rewinds = to, false, t.rewinds.after(to)
+	t.canceled.dropThrough(to)
 	t.counts.Fired += n
 	kept := t.segments[:0]
 	for _, g := range t.segments {
@@ -142,21 +143,21 @@ func (t *Table) Fire(from, to Cursor, n int64) error {
 	return nil
 }
 
-// MayCancel returns the error that Cancel would return.
-func (t *Table) MayCancel(c Cursor) error {
+// CanCancel returns the error that Cancel would return.
+func (t *Table) CanCancel(c Cursor) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.mayCancelLocked(c)
+	return t.canCancelLocked(c)
 }
 
-func (t *Table) mayCancelLocked(c Cursor) error {
+func (t *Table) canCancelLocked(c Cursor) error {
 	switch { // check for a repark first: the cursor may have passed c while the copy is still pending
-	case c.Pos < t.reparked || t.cancelled.has(c):
-		return ErrCancelled
+	case c.Pos < t.reparked || t.canceled.has(c):
+		return ErrCanceled
 	case !t.cursor.Before(c) || t.rewinds.passed(c):
 		return ErrTooLate
-	case t.cancelled.n >= CancelledMax:
-		return fmt.Errorf("%w: %d, the limit is %d", ErrFull, t.cancelled.n, CancelledMax)
+	case t.canceled.n >= MaxCanceled:
+		return fmt.Errorf("%w: %d (limit %d)", ErrFull, t.canceled.n, MaxCanceled)
 	}
 	return nil
 }
@@ -167,20 +168,20 @@ func (t *Table) mayCancelLocked(c Cursor) error {
 func (t *Table) Cancel(c Cursor) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if err := t.mayCancelLocked(c); err != nil {
+	if err := t.canCancelLocked(c); err != nil {
 		return err
 	}
-	t.cancelled.add(c)
+	t.canceled.add(c)
 	t.counts.Cancelled++
 	if c.Due == t.next {
-		t.known = false
+		t.nextValid = false
 	}
 	return nil
 }
 
-// Open returns the in-memory run of segment seq, or nil if there is none. The run may be read once
+// OpenRun returns the in-memory run of segment seq, or nil if there is none. The run may be read once
 // the segment is complete.
-func (t *Table) Open(seq uint64) *Open {
+func (t *Table) OpenRun(seq uint64) *OpenRun {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, g := range t.segments {
@@ -200,10 +201,10 @@ func (t *Table) Attach(seq uint64, r Run) error {
 		return nil
 	}
 	if g := t.lastLocked(); g != nil && g.seq >= seq {
-		return fmt.Errorf("timer: segment %d is attached behind %d", seq, g.seq)
+		return fmt.Errorf("timer: cannot attach segment %d after segment %d", seq, g.seq)
 	}
 	t.segments = append(t.segments, &segment{seq: seq, sealed: []*source{sealedSource(r)}})
-	t.known = false
+	t.nextValid = false
 	return nil
 }
 
@@ -216,7 +217,7 @@ func (t *Table) Seal(seq uint64, r Run) error {
 			continue
 		}
 		if r == nil || r.Len() != g.open.Len() {
-			return fmt.Errorf("timer: %d messages are parked in segment %d, its sidecar has others", g.open.Len(), seq)
+			return fmt.Errorf("timer: the sidecar does not match the %d messages parked in segment %d", g.open.Len(), seq)
 		}
 		if !t.cursor.Before(r.Last()) {
 			t.segments = append(t.segments[:i:i], t.segments[i+1:]...)
@@ -229,7 +230,7 @@ func (t *Table) Seal(seq uint64, r Run) error {
 }
 
 // Replace replaces the unreadable sealed run of segment seq with o, which must hold the same entries.
-func (t *Table) Replace(seq uint64, o *Open) error {
+func (t *Table) Replace(seq uint64, o *OpenRun) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, g := range t.segments {
@@ -237,9 +238,9 @@ func (t *Table) Replace(seq uint64, o *Open) error {
 			continue
 		}
 		if n := g.sealed[0].len(); o.Len() != n {
-			return fmt.Errorf("timer: %d messages are parked in segment %d, its sidecar has %d", o.Len(), seq, n)
+			return fmt.Errorf("timer: %d messages are parked in segment %d, but its sidecar has %d", o.Len(), seq, n)
 		}
-		g.open, g.sealed, t.known = o, nil, false
+		g.open, g.sealed, t.nextValid = o, nil, false
 	}
 	return nil
 }
@@ -255,13 +256,13 @@ func (t *Table) DropBefore(seq uint64) {
 		n++
 	}
 	t.segments = append([]*segment(nil), t.segments[n:]...)
-	t.known = false
+	t.nextValid = false
 }
 
 // Reset empties the table.
 func (t *Table) Reset() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.cursor, t.reparked, t.rewinds, t.cancelled, t.counts = Cursor{}, 0, nil, set{}, Counts{}
-	t.segments, t.blocks, t.next, t.known, t.heap = nil, 0, 0, false, nil
+	t.cursor, t.reparked, t.rewinds, t.canceled, t.counts = Cursor{}, 0, nil, set{}, Counts{}
+	t.segments, t.blocks, t.next, t.nextValid, t.heap = nil, 0, 0, false, nil
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/contrailmq/contrail/broker/base/testenv"
 )
 
-// sealedRun is a run as a sidecar gives it.
+// sealedRun is an in-memory implementation of Run.
 type sealedRun struct {
 	entries []Entry
 	fences  []Cursor
@@ -23,39 +23,42 @@ type sealedRun struct {
 func seal(entries []Entry) *sealedRun {
 	r := &sealedRun{entries: entries}
 	for i := 0; i < len(entries); i += BlockEntries {
-		r.fences = append(r.fences, entries[i].Place())
+		r.fences = append(r.fences, entries[i].Cursor())
 	}
 	return r
 }
 
 func (r *sealedRun) Len() int         { return len(r.entries) }
 func (r *sealedRun) Fences() []Cursor { return r.fences }
-func (r *sealedRun) Last() Cursor     { return r.entries[len(r.entries)-1].Place() }
+func (r *sealedRun) Last() Cursor     { return r.entries[len(r.entries)-1].Cursor() }
 
 func (r *sealedRun) Read(dst []Entry, block int) ([]Entry, error) {
 	return append(dst, r.entries[block*BlockEntries:min(len(r.entries), (block+1)*BlockEntries)]...), r.fail
 }
 
-// sealSegment does what the shard does when a segment's sidecar was written.
+// sealSegment seals a segment, as the shard does after writing its sidecar.
 func sealSegment(t *Table, seq uint64) error {
-	o := t.Open(seq)
+	o := t.OpenRun(seq)
 	if o == nil {
 		return t.Seal(seq, nil)
 	}
 	return t.Seal(seq, seal(o.Sorted()))
 }
 
-// TestScenarios runs testdata. Commands, each with a line for each of what they do:
+// TestScenarios runs the commands in testdata/scenarios. The messages of segment n have positions 100n to 100n+99.
 //
-//	park seg=1          lines "due position key": what is stored in a segment
-//	next                the first due time
-//	due up-to=5 limit=2 what would be fired
-//	fire up-to=5        Due and Fire
-//	apply               lines "due position due position": a fire from, to
-//	cancel              lines "due position"
-//	find due=5 key=1
-//	repark seg=1 limit=2  Oldest and Repark
-//	seal seg=1, whose messages lie at positions 100 to 199 · drop before=2 · state · restart (Save, Restore, and all that was sealed)
+//	park seg=1             parks a message for each input line "due position key"
+//	next                   prints the first due time
+//	due up-to=5 limit=2    prints the entries that would be fired
+//	fire up-to=5           calls Due and then Fire
+//	apply                  calls Fire for each input line "due position due position"
+//	cancel                 cancels a message for each input line "due position"
+//	find due=5 key=1       calls Find
+//	repark seg=1 limit=2   calls Oldest and then Repark
+//	seal seg=1             seals a segment
+//	drop before=2          calls DropBefore
+//	state                  prints the counts and segments
+//	restart                saves and restores the table, and attaches the sealed runs
 func TestScenarios(t *testing.T) {
 	datadriven.Walk(t, "testdata/scenarios", func(t *testing.T, path string) {
 		s := &scenario{table: New()}
@@ -65,7 +68,7 @@ func TestScenarios(t *testing.T) {
 
 type scenario struct {
 	table *Table
-	runs  []Entry // of sealed segments, by Size: the segment
+	runs  []Entry // entries of sealed segments; Size holds the segment number
 }
 
 func (s *scenario) run(t *testing.T, d *datadriven.TestData) string {
@@ -81,7 +84,7 @@ func (s *scenario) run(t *testing.T, d *datadriven.TestData) string {
 	d.MaybeScanArgs(t, "up-to", &upTo)
 	d.MaybeScanArgs(t, "due", &due)
 	d.MaybeScanArgs(t, "limit", &limit)
-	say := func(err error) {
+	printErr := func(err error) {
 		if err != nil {
 			fmt.Fprintln(&out, err)
 		}
@@ -89,47 +92,47 @@ func (s *scenario) run(t *testing.T, d *datadriven.TestData) string {
 	switch d.Cmd {
 	case "park":
 		each(t, d.Input, func(v []int64) {
-			say(s.table.Park(seg, Entry{Due: v[0], Pos: v[1], Key: uint64(v[2]), Size: uint32(seg)}))
+			printErr(s.table.Park(seg, Entry{Due: v[0], Pos: v[1], Key: uint64(v[2]), Size: uint32(seg)}))
 		})
 	case "next":
 		next, ok, err := s.table.Next()
-		say(err)
+		printErr(err)
 		fmt.Fprintln(&out, next, ok)
 	case "due", "fire":
 		from := s.table.Cursor()
 		entries, to, err := s.table.Due(nil, upTo, limit)
-		say(err)
+		printErr(err)
 		list(&out, entries)
 		fmt.Fprintln(&out, "to:", to)
 		if d.Cmd == "fire" {
-			say(s.table.Fire(from, to, int64(len(entries))))
+			printErr(s.table.Fire(from, to, int64(len(entries))))
 		}
 	case "apply":
-		each(t, d.Input, func(v []int64) { say(s.table.Fire(Cursor{v[0], v[1]}, Cursor{v[2], v[3]}, 1)) })
+		each(t, d.Input, func(v []int64) { printErr(s.table.Fire(Cursor{v[0], v[1]}, Cursor{v[2], v[3]}, 1)) })
 	case "cancel":
-		each(t, d.Input, func(v []int64) { say(s.table.Cancel(Cursor{v[0], v[1]})) })
+		each(t, d.Input, func(v []int64) { printErr(s.table.Cancel(Cursor{v[0], v[1]})) })
 	case "find":
 		entries, _, err := s.table.Find(due, key)
-		say(err)
+		printErr(err)
 		list(&out, entries)
 	case "repark":
 		entries, err := s.table.Oldest(seg, limit)
-		say(err)
+		printErr(err)
 		list(&out, entries)
-		say(s.table.Repark(s.table.Reparked(), entries[len(entries)-1].Pos+1, int64(len(entries))))
+		printErr(s.table.Repark(s.table.Reparked(), entries[len(entries)-1].Pos+1, int64(len(entries))))
 	case "seal":
-		if o := s.table.Open(seg); o != nil {
+		if o := s.table.OpenRun(seg); o != nil {
 			s.runs = append(s.runs, o.Sorted()...)
 		}
-		say(sealSegment(s.table, seg))
+		printErr(sealSegment(s.table, seg))
 	case "drop":
 		s.table.DropBefore(before)
 	case "restart":
-		say(s.restart())
+		printErr(s.restart())
 	case "state":
 		s.state(&out)
 	default:
-		t.Fatalf("command %s", d.Cmd)
+		t.Fatalf("unknown command %s", d.Cmd)
 	}
 	return out.String()
 }
@@ -151,10 +154,10 @@ func (s *scenario) restart() error {
 
 func (s *scenario) state(out *strings.Builder) {
 	c := s.table.Counts()
-	fmt.Fprintf(out, "%+v pending %d, fired: %v\n", c, c.Pending(), s.table.Cursor())
+	fmt.Fprintf(out, "%+v pending %d, cursor: %v\n", c, c.Pending(), s.table.Cursor())
 	for _, g := range s.table.segments {
-		n, err := s.table.Segment(g.seq, int64(100*g.seq), int64(100*g.seq+100))
-		held, err2 := s.table.Held(g.seq)
+		n, err := s.table.CountPending(g.seq, int64(100*g.seq), int64(100*g.seq+100))
+		held, err2 := s.table.HasPending(g.seq)
 		fmt.Fprintf(out, "segment %d: sealed %t, pending %d, held %t\n", g.seq, g.open == nil, n, held)
 		if err := errors.Join(err, err2); err != nil {
 			fmt.Fprintln(out, err)
@@ -183,57 +186,57 @@ func list(out *strings.Builder, entries []Entry) {
 	}
 }
 
-// What a run cannot read is told, and changes nothing: the next try goes on.
-func TestReadErrorsAreTold(t *testing.T) {
+// A read error is returned to the caller and leaves the table unchanged, so that a retry can succeed.
+func TestReadErrorsAreReturned(t *testing.T) {
 	tab := New()
 	r := seal([]Entry{{Due: 1, Pos: 1}, {Due: 2, Pos: 2}})
 	if err := tab.Attach(1, r); err != nil {
 		t.Fatal(err)
 	}
-	r.fail = errors.New("the disk")
+	r.fail = errors.New("simulated disk error")
 	if _, _, err := tab.Next(); !errors.Is(err, r.fail) {
-		t.Errorf("next: %v", err)
+		t.Errorf("Next: got %v, want the read error", err)
 	}
 	if got, to, err := tab.Due(nil, 9, 9); !errors.Is(err, r.fail) || len(got) > 0 || to != (Cursor{}) {
-		t.Errorf("due: %v %v %v", got, to, err)
+		t.Errorf("Due = %v, %v, %v, want only the read error", got, to, err)
 	}
 	if _, _, err := tab.Find(1, 0); !errors.Is(err, r.fail) {
-		t.Errorf("find: %v", err)
+		t.Errorf("Find: got %v, want the read error", err)
 	}
-	if _, err := tab.Held(1); !errors.Is(err, r.fail) {
-		t.Errorf("held: %v", err)
+	if _, err := tab.HasPending(1); !errors.Is(err, r.fail) {
+		t.Errorf("HasPending: got %v, want the read error", err)
 	}
 	r.fail = nil
 	if got, _, err := tab.Due(nil, 9, 9); err != nil || len(got) != 2 {
-		t.Errorf("again: %v %v", got, err)
+		t.Errorf("Due after the error = %v, %v, want both entries", got, err)
 	}
 }
 
-// There is a limit of cancelled entries, and passing them makes room.
-func TestCancelledAreBounded(t *testing.T) {
+// The number of canceled entries is limited. Entries that the cursor has passed no longer count toward the limit.
+func TestCanceledSetIsBounded(t *testing.T) {
 	tab := New()
 	stride := int64(testenv.Size(1, 1, 7919)) // inserting in scattered order is much slower
-	for i := range int64(CancelledMax) {
-		if err := tab.Cancel(Cursor{i*stride%CancelledMax + 10, i}); err != nil {
+	for i := range int64(MaxCanceled) {
+		if err := tab.Cancel(Cursor{i*stride%MaxCanceled + 10, i}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	err := tab.Cancel(Cursor{CancelledMax + 100, 0})
-	if !errors.Is(err, ErrFull) || !strings.Contains(err.Error(), "1048576, the limit is 1048576") {
-		t.Fatalf("one more than the limit: %v", err)
+	err := tab.Cancel(Cursor{MaxCanceled + 100, 0})
+	if !errors.Is(err, ErrFull) || !strings.Contains(err.Error(), "1048576 (limit 1048576)") {
+		t.Fatalf("Cancel beyond the limit: got %v, want ErrFull with the count and the limit", err)
 	}
-	if n := tab.Counts().Cancelled; n != CancelledMax {
-		t.Errorf("%d counted", n)
+	if n := tab.Counts().Cancelled; n != MaxCanceled {
+		t.Errorf("canceled count = %d, want MaxCanceled", n)
 	}
-	again := New()
-	if err := again.Restore(tab.Save()); err != nil || again.cancelled.n != CancelledMax {
-		t.Fatalf("a copy has %d: %v", again.cancelled.n, err)
+	restored := New()
+	if err := restored.Restore(tab.Save()); err != nil || restored.canceled.n != MaxCanceled {
+		t.Fatalf("the restored table has %d canceled entries, want MaxCanceled; error: %v", restored.canceled.n, err)
 	}
 	if err := tab.Fire(Cursor{}, Cursor{10, math.MaxInt64}, 0); err != nil {
 		t.Fatal(err)
 	}
-	if err := tab.Cancel(Cursor{CancelledMax + 100, 0}); err != nil {
-		t.Errorf("after one was passed: %v", err)
+	if err := tab.Cancel(Cursor{MaxCanceled + 100, 0}); err != nil {
+		t.Errorf("Cancel after the cursor passed an entry: %v", err)
 	}
 }
 
@@ -247,7 +250,7 @@ func TestBlocksAreBounded(t *testing.T) {
 		}
 	}
 	if got, _, err := tab.Due(nil, math.MaxInt64, 10*runs); err != nil || len(got) != 2*runs {
-		t.Fatalf("%d due: %v", len(got), err)
+		t.Fatalf("got %d due entries, want all of them; error: %v", len(got), err)
 	}
 	kept := 0
 	for _, g := range tab.segments {
@@ -256,12 +259,13 @@ func TestBlocksAreBounded(t *testing.T) {
 		}
 	}
 	if kept == 0 || kept > maxCachedBlocks {
-		t.Errorf("%d blocks are kept", kept)
+		t.Errorf("%d blocks are cached, want 1 to maxCachedBlocks", kept)
 	}
 }
 
-// Readers may ask while the log is applied and segments are sealed and dropped; the race detector watches.
-func TestReadersMayAskAtAnyTime(t *testing.T) {
+// Other goroutines may query the table while messages are parked, sealed and fired. The test relies on the race
+// detector.
+func TestConcurrentReaders(t *testing.T) {
 	tab, stop := New(), make(chan struct{})
 	var readers sync.WaitGroup
 	for range 2 {
@@ -278,7 +282,7 @@ func TestReadersMayAskAtAnyTime(t *testing.T) {
 					t.Error(err)
 					return
 				}
-				_ = tab.MayCancel(Cursor{due, due})
+				_ = tab.CanCancel(Cursor{due, due})
 			}
 		})
 	}

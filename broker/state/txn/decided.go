@@ -2,9 +2,9 @@ package txn
 
 import "github.com/contrailmq/contrail/broker/state/entry"
 
-// DecidedMax is the number of recent decisions that are remembered, so that a repeated request
+// MaxDecided is the number of recent decisions that are remembered, so that a repeated request
 // succeeds and a conflicting one is rejected with the actual outcome.
-const DecidedMax = 1 << 16
+const MaxDecided = 1 << 16
 
 // Decided is a transaction that has ended.
 type Decided struct {
@@ -12,7 +12,7 @@ type Decided struct {
 	AtMillis         int64
 	Group            string // producer group
 	Decision         entry.TxnDecision
-	How              entry.TxnHow
+	How              entry.TxnSource
 }
 
 // ring is a circular buffer of the most recent decisions, in log order.
@@ -25,7 +25,7 @@ type ring struct {
 func newRing() ring { return ring{at: map[int64]int32{}} }
 
 func (r *ring) add(d Decided) {
-	if len(r.all) < DecidedMax {
+	if len(r.all) < MaxDecided {
 		r.at[d.Offset] = int32(len(r.all))
 		r.all = append(r.all, d)
 		return
@@ -33,7 +33,7 @@ func (r *ring) add(d Decided) {
 	delete(r.at, r.all[r.first].Offset)
 	r.at[d.Offset] = int32(r.first)
 	r.all[r.first] = d
-	r.first = (r.first + 1) % DecidedMax
+	r.first = (r.first + 1) % MaxDecided
 }
 
 func (r *ring) find(offset int64) *Decided {

@@ -19,8 +19,8 @@ func DefaultSettings() Settings {
 	return Settings{TimeoutMillis: 6_000, IntervalMillis: 30_000, ChecksMax: 15, MaxAgeMillis: 72 * 3_600_000}
 }
 
-// AgainMillis is how long Due waits before it returns a half message again if no check or end was applied.
-const AgainMillis = 5_000
+// DueRetryMillis is how long Due waits before it returns a half message again if no check or end was applied.
+const DueRetryMillis = 5_000
 
 // schedule orders the open half messages by due time. Items are not removed when a slot changes; an
 // item is stale if its time differs from the slot's wake time.
@@ -35,7 +35,7 @@ const maxStaleItems = 1024
 
 // Due returns the half messages that should be checked or discarded at now, up to limit in total.
 // next is the next due time, or 0 if no transaction is open; it is at or before now if limit
-// truncated the result. A half message is returned again after AgainMillis unless a check or end
+// truncated the result. A half message is returned again after DueRetryMillis unless a check or end
 // has been applied. Due builds the schedule on the first call and whenever the settings change.
 func (t *Table) Due(now int64, s Settings, limit int) (check, discard []Half, next int64) {
 	t.mu.Lock()
@@ -61,7 +61,7 @@ func (t *Table) Due(now int64, s Settings, limit int) (check, discard []Half, ne
 		} else {
 			check = append(check, h)
 		}
-		t.wakeLocked(top.ID, now+AgainMillis)
+		t.wakeLocked(top.ID, now+DueRetryMillis)
 	}
 }
 
@@ -70,9 +70,9 @@ func (s *Settings) shouldDiscard(now int64, h *Half) bool {
 	return h.Checks >= s.ChecksMax || now-h.StoredMillis >= s.MaxAgeMillis
 }
 
-// GiveUp returns the request that discards an undecided half message.
-func (s *Settings) GiveUp(h *Half) *Wish {
-	w := &Wish{Offset: h.Offset, Position: h.Position, Group: h.Group, Decision: entry.TxnParked,
+// DiscardRequest returns the request that discards an undecided half message.
+func (s *Settings) DiscardRequest(h *Half) *EndRequest {
+	w := &EndRequest{Offset: h.Offset, Position: h.Position, Group: h.Group, Decision: entry.TxnDiscarded,
 		How: entry.TxnByLastCheck}
 	if h.Checks < s.ChecksMax {
 		w.NotBefore = h.StoredMillis + s.MaxAgeMillis
@@ -93,13 +93,13 @@ func (s *Settings) dueTime(stored, immunity, checked int64, checks int32) int64 
 
 // Next returns the time at which h is next due, in Unix milliseconds, and whether it will then be
 // discarded instead of checked.
-func (s *Settings) Next(h *Half) (at int64, giveUp bool) {
+func (s *Settings) Next(h *Half) (at int64, discard bool) {
 	at = s.dueTime(h.StoredMillis, h.ImmunityMillis, h.LastCheckMillis, h.Checks)
 	return at, s.shouldDiscard(at, h)
 }
 
-// Forget discards the check schedule, which only the leader needs. Due rebuilds it.
-func (t *Table) Forget() {
+// DropSchedule discards the check schedule, which only the leader needs. Due rebuilds it.
+func (t *Table) DropSchedule() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.schedule = nil

@@ -119,22 +119,22 @@ func (t *Table) Restore(b []byte) error {
 
 func (t *Table) restoreLocked(r *codec.Reader) {
 	if v := r.Uint(); v != saveVersion {
-		r.Failf("transactions of version %d, this program knows %d", v, saveVersion)
+		r.Failf("unsupported transaction state version %d (expected %d)", v, saveVersion)
 	}
-	t.next = int64(r.Upto(math.MaxInt64, "the next offset"))
+	t.next = int64(r.UintAtMost(math.MaxInt64, "next offset"))
 	if t.next == 0 {
-		r.Failf("transactions that never were")
+		r.Failf("an empty table must be saved as zero bytes")
 	}
 	for _, n := range []*int64{&t.counts.Put, &t.counts.Committed, &t.counts.RolledBack, &t.counts.Parked,
 		&t.counts.ChecksAsked} {
-		*n = int64(r.Upto(math.MaxInt64, "a count"))
+		*n = int64(r.UintAtMost(math.MaxInt64, "counter"))
 	}
 	names := r.Names("producer groups")
 	used := make([]bool, len(names))
 	group := func() string {
 		g := r.Uint()
 		if g >= uint64(len(names)) {
-			r.Failf("group %d of %d", g, len(names))
+			r.Failf("group index %d is out of range (%d groups)", g, len(names))
 			return ""
 		}
 		used[g] = true
@@ -149,22 +149,22 @@ func (t *Table) restoreLocked(r *codec.Reader) {
 
 func (t *Table) restoreOpenLocked(r *codec.Reader, group func() string) {
 	h := Half{Offset: -1}
-	for range r.Count(minOpenBytes, "open transactions") {
+	for range r.Count(minOpenBytes, "open transaction count") {
 		gap := r.Uint()
 		if gap >= uint64(t.next-1-h.Offset) {
-			r.Failf("an open transaction at or after offset %d", t.next)
+			r.Failf("an open transaction is not below the next offset %d", t.next)
 		}
 		if r.Err() != nil {
 			return
 		}
 		h.Offset += int64(gap) + 1
 		h.Position += r.Int()
-		h.Size = int32(r.Upto(math.MaxInt32, "a size"))
+		h.Size = int32(r.UintAtMost(math.MaxInt32, "message size"))
 		h.Group = group()
 		h.StoredMillis += r.Int()
-		h.ImmunityMillis = int64(r.Upto(ImmunityMaxMillis, "a time before the first check"))
+		h.ImmunityMillis = int64(r.UintAtMost(MaxImmunityMillis, "check immunity time"))
 		h.LastCheckMillis = 0
-		h.Checks = int32(r.Upto(math.MaxInt32, "checks"))
+		h.Checks = int32(r.UintAtMost(math.MaxInt32, "checks"))
 		if h.Checks > 0 {
 			h.LastCheckMillis = h.StoredMillis + r.Int()
 		}
@@ -173,9 +173,9 @@ func (t *Table) restoreOpenLocked(r *codec.Reader, group func() string) {
 }
 
 func (t *Table) restoreDecidedLocked(r *codec.Reader, group func() string) {
-	n := r.Count(minDecidedBytes, "decided transactions")
-	if n > DecidedMax {
-		r.Failf("%d decided transactions, the limit is %d", n, DecidedMax)
+	n := r.Count(minDecidedBytes, "decided transaction count")
+	if n > MaxDecided {
+		r.Failf("too many decided transactions: %d (limit %d)", n, MaxDecided)
 	}
 	var d Decided
 	for range n {
@@ -183,12 +183,12 @@ func (t *Table) restoreDecidedLocked(r *codec.Reader, group func() string) {
 		d.Position += r.Int()
 		d.AtMillis += r.Int()
 		d.Group = group()
-		how := r.Upto(math.MaxUint8, "a decision")
-		d.Decision, d.How = entry.TxnDecision(how>>3), entry.TxnHow(how&7)
+		how := r.UintAtMost(math.MaxUint8, "decision byte")
+		d.Decision, d.How = entry.TxnDecision(how>>3), entry.TxnSource(how&7)
 		_, open := t.open[d.Offset]
 		if open || t.decided.find(d.Offset) != nil || d.Offset < 0 || d.Offset >= t.next ||
-			d.Decision < entry.TxnCommit || d.Decision > entry.TxnParked {
-			r.Failf("transaction %d is decided with %d", d.Offset, d.Decision)
+			d.Decision < entry.TxnCommit || d.Decision > entry.TxnDiscarded {
+			r.Failf("invalid or duplicate decided transaction: offset %d, decision %d", d.Offset, d.Decision)
 		}
 		if r.Err() != nil {
 			return

@@ -11,87 +11,87 @@ import (
 )
 
 var decisions = map[string]entry.TxnDecision{"commit": entry.TxnCommit, "rollback": entry.TxnRollback,
-	"park": entry.TxnParked}
+	"discard": entry.TxnDiscarded}
 
-var hows = map[string]entry.TxnHow{"producer": entry.TxnByProducer, "check": entry.TxnByCheck,
+var sources = map[string]entry.TxnSource{"producer": entry.TxnByProducer, "check": entry.TxnByCheck,
 	"last": entry.TxnByLastCheck, "admin": entry.TxnByAdmin}
 
-// words are a command's arguments; a half message n is at position 1000n and of group g unless they say otherwise.
-type words struct {
+// cmdArgs reads a scenario command's arguments. By default, half message n has position 1000*n and belongs to group g.
+type cmdArgs struct {
 	t *testing.T
 	d *datadriven.TestData
 }
 
-func (w words) number(key string, otherwise int64) int64 {
-	w.d.MaybeScanArgs(w.t, key, &otherwise)
-	return otherwise
+func (w cmdArgs) number(key string, fallback int64) int64 {
+	w.d.MaybeScanArgs(w.t, key, &fallback)
+	return fallback
 }
 
-func (w words) text(key, otherwise string) string {
-	w.d.MaybeScanArgs(w.t, key, &otherwise)
-	return otherwise
+func (w cmdArgs) text(key, fallback string) string {
+	w.d.MaybeScanArgs(w.t, key, &fallback)
+	return fallback
 }
 
-// TestScenarios: testdata/scenarios tells what each command means and answers.
+// TestScenarios runs the commands in testdata/scenarios and compares their output.
 func TestScenarios(t *testing.T) {
 	datadriven.Walk(t, "testdata/scenarios", func(t *testing.T, path string) {
 		table := New()
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
-			return run(table, words{t, d}) + "\n"
+			return run(table, cmdArgs{t, d}) + "\n"
 		})
 	})
 }
 
-func run(table *Table, w words) string {
+func run(table *Table, w cmdArgs) string {
 	offset := w.number("n", 0)
 	position, group := w.number("pos", 1000*offset), w.text("group", "g")
-	decision, how := decisions[w.text("as", "commit")], hows[w.text("by", "producer")]
+	decision, how := decisions[w.text("as", "commit")], sources[w.text("by", "producer")]
 	switch w.d.Cmd {
 	case "put":
-		return told(table.Put(&Half{Offset: offset, Position: position, Size: 100, Group: group,
+		return formatError(table.Put(&Half{Offset: offset, Position: position, Size: 100, Group: group,
 			StoredMillis: w.number("at", 0), ImmunityMillis: w.number("immunity", 0)}))
 	case "end":
-		return told(table.End(&entry.TxnEnd{Offset: offset, Position: position, AtMillis: w.number("at", 0),
+		return formatError(table.End(&entry.TxnEnd{Offset: offset, Position: position, AtMillis: w.number("at", 0),
 			Decision: decision, How: how}))
 	case "check":
-		return told(table.Check(&entry.TxnCheck{Offset: offset, AtMillis: w.number("at", 0),
+		return formatError(table.Check(&entry.TxnCheck{Offset: offset, AtMillis: w.number("at", 0),
 			Times: int32(w.number("times", 1)), Group: group}))
 	case "can-end":
-		_, again, err := table.CanEnd(w.number("at", 0), 6000,
-			&Wish{Offset: offset, Position: position, Group: group, Decision: decision, How: how})
-		if again {
-			return "again"
+		_, duplicate, err := table.CanEnd(w.number("at", 0), 6000,
+			&EndRequest{Offset: offset, Position: position, Group: group, Decision: decision, How: how})
+		if duplicate {
+			return "duplicate"
 		}
-		return told(err)
+		return formatError(err)
 	case "due":
 		return due(table, w)
-	case "forget":
-		table.Forget()
+	case "drop-schedule":
+		table.DropSchedule()
 		return "ok"
-	case "restart": // what a member has after it was started again
+	case "restart": // simulate a restart of the replica
 		b := table.Save()
-		return told(table.Restore(b))
+		return formatError(table.Restore(b))
 	case "state":
 		return state(table)
 	}
-	return "what?"
+	return "unknown command"
 }
 
-func told(err error) string {
-	switch e := err.(type) { //nolint:errorlint // what is answered is never wrapped
+func formatError(err error) string {
+	switch e := err.(type) { //nolint:errorlint // a Rejection is never wrapped
 	case nil:
 		return "ok"
-	case *Refusal:
+	case *Rejection:
 		return fmt.Sprintf("%d %s", e.Code, e.Text)
 	}
 	return "error: " + err.Error()
 }
 
-func due(table *Table, w words) string {
+func due(table *Table, w cmdArgs) string {
 	s := DefaultSettings()
 	s.ChecksMax = int32(w.number("max", int64(s.ChecksMax)))
-	check, give, next := table.Due(w.number("at", 0), s, int(w.number("limit", 10)))
-	return fmt.Sprintf("check%s, give up%s, next %d", offsets(check), offsets(give), next)
+	check, discard, next := table.Due(w.number("at", 0), s, int(w.number("limit", 10)))
+	return fmt.Sprintf("check%s, discard%s, next %d", offsets(check), offsets(discard), next)
 }
 
 func offsets(halves []Half) string {
@@ -108,14 +108,14 @@ func offsets(halves []Half) string {
 func state(table *Table) string {
 	c := table.Counts()
 	var b strings.Builder
-	fmt.Fprintf(&b, "open %d of %d, committed %d, rolled back %d, given up %d, checks %d", c.Open, c.Put, c.Committed,
+	fmt.Fprintf(&b, "open %d of %d, committed %d, rolled back %d, discarded %d, checks %d", c.Open, c.Put, c.Committed,
 		c.RolledBack, c.Parked, c.ChecksAsked)
 	for _, h := range table.Open("", 10) {
-		fmt.Fprintf(&b, "\n%d at %d of %s, stored %d, checks %d, last %d", h.Offset, h.Position, h.Group,
+		fmt.Fprintf(&b, "\noffset %d at position %d, group %s, stored %d, checks %d, last check %d", h.Offset, h.Position, h.Group,
 			h.StoredMillis, h.Checks, h.LastCheckMillis)
 	}
 	for _, g := range table.Groups() {
-		fmt.Fprintf(&b, "\n%s: %d, the oldest of %d", g.Group, g.Open, g.OldestStoredMillis)
+		fmt.Fprintf(&b, "\n%s: %d open, oldest stored at %d", g.Group, g.Open, g.OldestStoredMillis)
 	}
 	return b.String()
 }

@@ -12,17 +12,17 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// HalfTopic stores half messages, in queue 0. ParkTopic stores those that were discarded.
+// HalfTopic stores half messages, in queue 0. DiscardTopic stores those that were discarded.
 const (
-	HalfTopic = "RMQ_SYS_TRANS_HALF_TOPIC"
-	ParkTopic = "TRANS_CHECK_MAX_TIME_TOPIC"
+	HalfTopic    = "RMQ_SYS_TRANS_HALF_TOPIC"
+	DiscardTopic = "TRANS_CHECK_MAX_TIME_TOPIC"
 )
 
 // Limits and properties of half messages.
 const (
-	// OpenMax is the maximum number of open half messages; see Table.Room.
-	OpenMax           = 1 << 20
-	ImmunityMaxMillis = 366 * 86_400_000                 // maximum delay before the first check
+	// MaxOpen is the maximum number of open half messages; see Table.CheckCapacity.
+	MaxOpen           = 1 << 20
+	MaxImmunityMillis = 366 * 86_400_000                 // maximum delay before the first check
 	PropImmunity      = "CHECK_IMMUNITY_TIME_IN_SECONDS" // property that sets the delay before the first check
 )
 
@@ -51,7 +51,7 @@ func (c *Counts) of(d entry.TxnDecision) *int64 {
 		return &c.Committed
 	case entry.TxnRollback:
 		return &c.RolledBack
-	case entry.TxnParked:
+	case entry.TxnDiscarded:
 		return &c.Parked
 	}
 	return nil
@@ -111,26 +111,28 @@ func HalfOf(v message.View) Half {
 	}
 }
 
-// parseImmunity converts a PropImmunity value to milliseconds, capped at ImmunityMaxMillis. It
+// parseImmunity converts a PropImmunity value to milliseconds, capped at MaxImmunityMillis. It
 // returns 0 unless the value is a positive integer (TransactionalMessageUtil.getImmunityTime).
 func parseImmunity(seconds []byte) int64 {
 	n, err := strconv.ParseInt(string(seconds), 10, 64)
 	if err != nil || n <= 0 {
 		return 0
 	}
-	return min(n, ImmunityMaxMillis/1000) * 1000
+	return min(n, MaxImmunityMillis/1000) * 1000
 }
 
-// Put adds a stored half message. It does not enforce OpenMax, because the message is already in the log.
+// Put adds a stored half message. It does not enforce MaxOpen, because the message is already in the log.
 func (t *Table) Put(h *Half) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if h.Offset < t.next {
-		return fmt.Errorf("half message %d at position %d: its offset is not after %d", h.Offset, h.Position, t.next-1)
+		return fmt.Errorf("half message %d at position %d: its offset is not after the previous offset %d",
+			h.Offset, h.Position, t.next-1)
 	}
-	if h.Size < 0 || h.ImmunityMillis < 0 || h.ImmunityMillis > ImmunityMaxMillis {
-		return fmt.Errorf("half message %d: %d bytes, %d ms before its first check, the limit is %d", h.Offset, h.Size,
-			h.ImmunityMillis, int64(ImmunityMaxMillis))
+	if h.Size < 0 || h.ImmunityMillis < 0 || h.ImmunityMillis > MaxImmunityMillis {
+		return fmt.Errorf("half message %d has an invalid size (%d bytes) or check immunity time (%d ms, limit %d)",
+			h.Offset, h.Size,
+			h.ImmunityMillis, int64(MaxImmunityMillis))
 	}
 	t.next = h.Offset + 1
 	t.counts.Put++
@@ -177,19 +179,19 @@ func (t *Table) End(e *entry.TxnEnd) error {
 	defer t.mu.Unlock()
 	i, ok := t.open[e.Offset]
 	if !ok {
-		return fmt.Errorf("end of transaction %d: it is not open", e.Offset)
+		return fmt.Errorf("cannot end transaction %d: it is not open", e.Offset)
 	}
 	s := &t.slots[i]
 	if s.position != e.Position {
-		return fmt.Errorf("end of transaction %d: it names position %d, the half message is at %d", e.Offset,
+		return fmt.Errorf("cannot end transaction %d at position %d: the half message is at position %d", e.Offset,
 			e.Position, s.position)
 	}
 	if e.How < entry.TxnByProducer || e.How > entry.TxnByAdmin {
-		return fmt.Errorf("end of transaction %d: by %d", e.Offset, e.How)
+		return fmt.Errorf("cannot end transaction %d: unknown source %d", e.Offset, e.How)
 	}
 	n := t.counts.of(e.Decision)
 	if n == nil {
-		return fmt.Errorf("end of transaction %d: decision %d is unknown", e.Offset, e.Decision)
+		return fmt.Errorf("cannot end transaction %d: unknown decision %d", e.Offset, e.Decision)
 	}
 	*n++
 	t.decided.add(Decided{e.Offset, e.Position, e.AtMillis, t.groups[s.group].name, e.Decision, e.How})

@@ -77,7 +77,7 @@ func parseFormat(format string) (all []formatPart, err error) {
 
 // print writes one message in a single Write call.
 func (p *printer) print(m *Message) (err error) {
-	body, note := p.inflater.Whole(m.View)
+	body, note := p.inflater.OriginalBody(m.View)
 	if note != "" {
 		fmt.Fprintf(p.warnings, "message %q: the body is %s\n", idOf(m), note)
 	}

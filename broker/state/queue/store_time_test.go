@@ -7,8 +7,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-func TestAGroupThatStandsStillIsLookedUpOnce(t *testing.T) {
-	files := &reading{FS: vfs.NewMem()}
+func TestStoreTimeAtIsCached(t *testing.T) {
+	files := &readHookFS{FS: vfs.NewMem()}
 	x := New(files, "log", slog.New(slog.DiscardHandler))
 	q := x.Topic("orders", 0).Queue(0)
 	for n := range int64(4) {
@@ -19,25 +19,25 @@ func TestAGroupThatStandsStillIsLookedUpOnce(t *testing.T) {
 	if err := x.Seal(1); err != nil {
 		t.Fatal(err)
 	}
-	ask := func(offset, want int64, wantRead bool) {
+	check := func(offset, want int64, wantRead bool) {
 		t.Helper()
 		read := false
 		files.once = func() { read = true }
-		if got, err := q.WaitsSince(offset); err != nil || got != want || read != wantRead {
+		if got, err := q.StoreTimeAt(offset); err != nil || got != want || read != wantRead {
 			t.Errorf("offset %d: %d, %v, read %t; want %d, read %t", offset, got, err, read, want, wantRead)
 		}
 	}
-	ask(0, 1000, true)
-	ask(0, 1000, false)
-	ask(1, 1001, true)
-	ask(3, 1003, false)
-	ask(4, 0, false)
-	for range 2 { // as a consumer group with messages in flight is asked about
-		ask(0, 1000, false)
-		ask(1, 1001, false)
+	check(0, 1000, true)
+	check(0, 1000, false)
+	check(1, 1001, true)
+	check(3, 1003, false)
+	check(4, 0, false)
+	for range 2 { // a group with messages in flight is queried at two offsets
+		check(0, 1000, false)
+		check(1, 1001, false)
 	}
 	if err := x.DropBefore(2); err != nil {
 		t.Fatal(err)
 	}
-	ask(1, 0, false)
+	check(1, 0, false)
 }

@@ -10,35 +10,35 @@ import (
 )
 
 // ErrDecided indicates that the same decision was already made. The request succeeds without any effect.
-var ErrDecided = errors.New("it was decided the same before")
+var ErrDecided = errors.New("the same decision was already made")
 
 // ErrClock indicates that the clock stepped back to before a request's NotBefore time.
-var ErrClock = errors.New("the clock went back")
+var ErrClock = errors.New("the clock moved backward")
 
-// MayEnd is like CanEnd, but returns ErrDecided if the same decision was already made.
-func (t *Table) MayEnd(now, timeout int64, w *Wish) error {
-	_, again, err := t.CanEnd(now, timeout, w)
-	if err == nil && again {
+// ValidateEnd is like CanEnd, but returns ErrDecided if the same decision was already made.
+func (t *Table) ValidateEnd(now, timeout int64, w *EndRequest) error {
+	_, duplicate, err := t.CanEnd(now, timeout, w)
+	if err == nil && duplicate {
 		err = ErrDecided
 	}
 	return err
 }
 
-// Ended returns the message to store when the half message v is committed or discarded. A commit
-// yields the original message in its real topic and queue; a discard yields the half message in
-// ParkTopic. The draft aliases v.
-func Ended(v message.View, d entry.TxnDecision) (message.Draft, error) {
+// FinalMessage returns the message to store when the half message v is committed or discarded. A commit yields the
+// original message in its real topic and queue; a discard yields the half message in DiscardTopic. The draft aliases
+// v.
+func FinalMessage(v message.View, d entry.TxnDecision) (message.Draft, error) {
 	draft := message.DraftOf(v)
 	draft.SysFlag, draft.PreparedOffset = v.SysFlag()&^message.FlagTxMask, v.QueueOffset()
-	if d == entry.TxnParked {
-		draft.Topic, draft.QueueID = []byte(ParkTopic), 0
+	if d == entry.TxnDiscarded {
+		draft.Topic, draft.QueueID = []byte(DiscardTopic), 0
 		return draft, nil
 	}
 	topic, id := message.Property(draft.Properties, message.PropRealTopic),
 		message.Property(draft.Properties, message.PropRealQueueID)
 	queue, err := strconv.ParseInt(string(id), 10, 32)
 	if err != nil || len(topic) == 0 {
-		return draft, fmt.Errorf("half message %d has real topic %q and real queue %q", v.QueueOffset(), topic, id)
+		return draft, fmt.Errorf("half message %d has an invalid real topic %q or real queue %q", v.QueueOffset(), topic, id)
 	}
 	draft.Topic, draft.QueueID = topic, int32(queue)
 	draft.SysFlag |= message.FlagTxCommit

@@ -1,14 +1,14 @@
 package queue
 
-// storeTimeCache holds the most recent results of WaitsSince, newest first. It has space for two
+// storeTimeCache holds the most recent results of StoreTimeAt, newest first. It has space for two
 // consumer groups, each of which is queried at two offsets: its first in-flight message and its
 // first ready one.
 type storeTimeCache [4]struct{ offset, millis int64 }
 
-// WaitsSince returns the store time of the message at offset, in Unix milliseconds, or 0 if there
+// StoreTimeAt returns the store time of the message at offset, in Unix milliseconds, or 0 if there
 // is no such message. Every metrics scrape calls it for each queue with a backlog. Results are
 // cached, because a stalled consumer group would otherwise cause the same disk read each time.
-func (q *Queue) WaitsSince(offset int64) (int64, error) {
+func (q *Queue) StoreTimeAt(offset int64) (int64, error) {
 	if first, _, _ := q.Bounds(); offset < first {
 		return 0, nil
 	}

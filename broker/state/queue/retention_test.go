@@ -8,23 +8,23 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// reading is a file system that calls a function once, before a read of a sidecar.
-type reading struct {
+// readHookFS calls the function once, if it is set, before the next read of a sidecar.
+type readHookFS struct {
 	vfs.FS
 	once func()
 }
 
-type readFile struct {
+type readHookFile struct {
 	vfs.File
-	fs *reading
+	fs *readHookFS
 }
 
-func (r *reading) OpenRead(name string) (vfs.File, error) {
+func (r *readHookFS) OpenRead(name string) (vfs.File, error) {
 	f, err := r.FS.OpenRead(name)
-	return readFile{f, r}, err
+	return readHookFile{f, r}, err
 }
 
-func (f readFile) ReadAt(b []byte, off int64) (int, error) {
+func (f readHookFile) ReadAt(b []byte, off int64) (int, error) {
 	if do := f.fs.once; do != nil {
 		f.fs.once = nil
 		do()
@@ -32,11 +32,12 @@ func (f readFile) ReadAt(b []byte, off int64) (int, error) {
 	return f.File.ReadAt(b, off)
 }
 
-// TestRetentionTakesASegmentThatIsRead: a search by key, by time and by offset goes on with what is left.
-func TestRetentionTakesASegmentThatIsRead(t *testing.T) {
+// If retention deletes a segment during a search by key, time or offset, the search continues with the remaining
+// segments.
+func TestSearchDuringRetention(t *testing.T) {
 	const segments, each = 4, 10
-	fill := func() (*Index, *Queue, *reading) {
-		files := &reading{FS: vfs.NewMem()}
+	fill := func() (*Index, *Queue, *readHookFS) {
+		files := &readHookFS{FS: vfs.NewMem()}
 		x := New(files, "log", slog.New(slog.DiscardHandler))
 		topic := x.Topic("orders", 0)
 		q := topic.Queue(0)
@@ -78,10 +79,10 @@ func TestRetentionTakesASegmentThatIsRead(t *testing.T) {
 		x, q, files := fill()
 		want := map[string]string{"by key": "10 messages", "by time": "offset 30", "by offset": "0 rows"}[name]
 		if got, err := search(x, q); err != nil || got != want {
-			t.Errorf("%s: %s %v, expected %s", name, got, err, want)
+			t.Errorf("%s: got %s and error %v, want %s", name, got, err, want)
 		}
 		if files.once != nil {
-			t.Errorf("%s: nothing was read", name)
+			t.Errorf("%s: the search did not read a sidecar", name)
 		}
 	}
 }

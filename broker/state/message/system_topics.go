@@ -12,7 +12,8 @@ func IsTraceTopic[T ~string | ~[]byte](topic T) bool {
 	return string(topic) == "RMQ_SYS_TRACE_TOPIC" || len(topic) >= len(cloud) && string(topic[:len(cloud)]) == cloud
 }
 
-// IsHoldingTopic reports whether the broker keeps other topics' messages in a topic until they are due or committed.
+// IsHoldingTopic reports whether topic is an internal topic that holds other topics' messages until they are due or
+// committed.
 func IsHoldingTopic[T ~string | ~[]byte](topic T) bool {
 	switch string(topic) {
 	case "SCHEDULE_TOPIC_XXXX", "rmq_sys_wheel_timer", "RMQ_SYS_TRANS_HALF_TOPIC", "TRANS_CHECK_MAX_TIME_TOPIC":
@@ -31,14 +32,14 @@ func (v View) Destination() []byte {
 	return v.Topic()
 }
 
-// TraceSubject is the topic that a producer's trace record is about, or the group that a consumer's is about.
+// TraceSubject is the topic of a producer's trace record, or the consumer group of a consumer's trace record.
 type TraceSubject struct {
 	Name    string
 	IsGroup bool
 }
 
-// TraceSubjects yields the subject of each record in the plain body of a client's trace message. Package derive reads
-// the other fields.
+// TraceSubjects yields the subject of each record in the uncompressed body of a client's trace message. Package derive
+// parses the other fields.
 func TraceSubjects(body []byte) iter.Seq[TraceSubject] {
 	return func(yield func(TraceSubject) bool) {
 		for record := range bytes.SplitSeq(body, []byte{ValueEnd}) {

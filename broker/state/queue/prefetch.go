@@ -20,9 +20,9 @@ type openedSidecar struct {
 	err  error
 }
 
-// Ahead starts opening the sidecars of segments in the background, in the order in which they will be
+// Prefetch starts opening the sidecars of segments in the background, in the order in which they will be
 // loaded. Load opens any other sidecar itself. The caller must call end when it has finished loading.
-func (x *Index) Ahead(segments []uint64) (end func()) {
+func (x *Index) Prefetch(segments []uint64) (end func()) {
 	a := &prefetcher{opened: make(chan openedSidecar, maxPrefetch), free: make(chan directories, maxPrefetch),
 		stop: make(chan struct{})}
 	go func() {

@@ -27,60 +27,62 @@ func storedHalf(t *testing.T, offset int64, props ...string) message.View {
 	return v
 }
 
-// A committed half message becomes the message that its producer sent; one that was given up stays what it is,
-// elsewhere.
-func TestWhatAHalfMessageBecomes(t *testing.T) {
+// A committed half message becomes the message that its producer sent. A discarded one keeps its properties and moves
+// to DiscardTopic.
+func TestFinalMessage(t *testing.T) {
 	v := storedHalf(t, 5, message.PropTranMsg, "true", message.PropKeys, "k", message.PropRealTopic,
 		"orders", message.PropRealQueueID, "3")
-	d, err := Ended(v, entry.TxnCommit)
+	d, err := FinalMessage(v, entry.TxnCommit)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if run := message.PropertyMap(d.Properties); string(d.Topic) != "orders" || d.QueueID != 3 ||
 		d.PreparedOffset != 5 || d.SysFlag != message.FlagTxCommit || len(run) != 1 || run[message.PropKeys] != "k" {
-		t.Errorf("committed: %s queue %d, prepared %d, flags %d, %v", d.Topic, d.QueueID, d.PreparedOffset, d.SysFlag,
+		t.Errorf("wrong committed message: topic %s, queue %d, prepared offset %d, flags %d, properties %v",
+			d.Topic, d.QueueID, d.PreparedOffset, d.SysFlag,
 			run)
 	}
-	d, err = Ended(v, entry.TxnParked)
-	if run := message.PropertyMap(d.Properties); err != nil || string(d.Topic) != ParkTopic || d.QueueID != 0 ||
+	d, err = FinalMessage(v, entry.TxnDiscarded)
+	if run := message.PropertyMap(d.Properties); err != nil || string(d.Topic) != DiscardTopic || d.QueueID != 0 ||
 		d.PreparedOffset != 5 || d.SysFlag != 0 || run[message.PropRealTopic] != "orders" {
-		t.Errorf("given up: %s queue %d, prepared %d, flags %d, %v: %v", d.Topic, d.QueueID, d.PreparedOffset,
+		t.Errorf("wrong discarded message: topic %s, queue %d, prepared offset %d, flags %d, properties %v; error: %v",
+			d.Topic, d.QueueID, d.PreparedOffset,
 			d.SysFlag, run, err)
 	}
 }
 
-// A half message that does not say where it belongs cannot be committed; it can be given up.
-func TestAHalfMessageWithoutItsTopic(t *testing.T) {
+// A half message without a valid real topic and queue cannot be committed, but it can be discarded.
+func TestHalfMessageWithoutRealTopic(t *testing.T) {
 	for _, props := range [][]string{{}, {message.PropRealTopic, "orders"}, {message.PropRealQueueID, "1"},
 		{message.PropRealTopic, "orders", message.PropRealQueueID, "first"}} {
 		v := storedHalf(t, 0, props...)
-		if _, err := Ended(v, entry.TxnCommit); err == nil {
-			t.Errorf("%q is committed", props)
+		if _, err := FinalMessage(v, entry.TxnCommit); err == nil {
+			t.Errorf("a half message with properties %q was committed", props)
 		}
-		if _, err := Ended(v, entry.TxnParked); err != nil {
-			t.Errorf("%q: %v", props, err)
+		if _, err := FinalMessage(v, entry.TxnDiscarded); err != nil {
+			t.Errorf("discarding a half message with properties %q: %v", props, err)
 		}
 	}
 }
 
-// A half message is given up because of its age. When the leader's clock steps back between decision and entry, the
-// message waits on. One whose checks are used up does not wait for its age.
-func TestAClockThatStepsBackGivesUpNothing(t *testing.T) {
+// The leader decides to discard a half message because of its age, and its clock then steps back before the entry is
+// built. The message must stay open. A message that has used up its checks is discarded regardless of its age.
+func TestClockStepBackPreventsDiscard(t *testing.T) {
 	table, s := New(), DefaultSettings()
 	h := HalfOf(storedHalf(t, 0, message.PropRealTopic, "orders", message.PropRealQueueID, "1"))
 	if err := table.Put(&h); err != nil {
 		t.Fatal(err)
 	}
-	w := s.GiveUp(&h)
+	w := s.DiscardRequest(&h)
 	late := h.StoredMillis + s.MaxAgeMillis
 	if _, _, err := table.CanEnd(late-1, 0, w); err == nil {
-		t.Error("given up before its time")
+		t.Error("the half message was discarded before it reached the maximum age")
 	}
 	if _, _, err := table.CanEnd(late, 0, w); err != nil {
 		t.Error(err)
 	}
 	h.Checks = s.ChecksMax
-	if _, _, err := table.CanEnd(h.StoredMillis+1, 0, s.GiveUp(&h)); err != nil {
+	if _, _, err := table.CanEnd(h.StoredMillis+1, 0, s.DiscardRequest(&h)); err != nil {
 		t.Error(err)
 	}
 }

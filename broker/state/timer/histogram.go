@@ -6,13 +6,13 @@ import (
 	"sort"
 )
 
-// Soon returns a histogram of pending entries by due time. Element i counts those due in
-// (until[i-1], until[i]], with after as the first lower bound. The times are ascending Unix
-// milliseconds. first returns the first log position of a segment.
+// DueHistogram counts the pending entries by due time. Element i counts those due in (until[i-1], until[i]], with
+// after as the first lower bound. The times are ascending Unix milliseconds. first returns the first log position of a
+// segment.
 //
-// Soon reads sealed runs without holding the lock, at most one block per bound unless the run has
-// void entries. It may be called from any goroutine and may miss concurrent changes.
-func (t *Table) Soon(after int64, until []int64, first func(seq uint64) int64) ([]int64, error) {
+// DueHistogram reads sealed runs without holding the lock, at most one block per bound unless the run has void
+// entries. It may be called from any goroutine and may miss concurrent changes.
+func (t *Table) DueHistogram(after int64, until []int64, first func(seq uint64) int64) ([]int64, error) {
 	times := append([]int64{after}, until...)
 	upTo := make([]int64, len(times)) // cumulative count for each time
 	t.mu.Lock()
@@ -29,7 +29,7 @@ func (t *Table) Soon(after int64, until []int64, first func(seq uint64) int64) (
 	}
 	if len(t.segments) > 0 {
 		kept := first(t.segments[0].seq)
-		t.cancelled.each(func(c Cursor) {
+		t.canceled.each(func(c Cursor) {
 			for i, at := range times {
 				if c.Pos >= kept && c.Due <= at { // earlier segments were dropped, so their entries are not counted
 					upTo[i]--
@@ -53,7 +53,7 @@ func (t *Table) Soon(after int64, until []int64, first func(seq uint64) int64) (
 }
 
 func (t *Table) countLocked(upTo []int64, sorted []Entry, times []int64, from int64) {
-	if voids := t.voidsLocked(); voids.reach(from) {
+	if voids := t.voidsLocked(); voids.mayExistFrom(from) {
 		sorted = slices.DeleteFunc(slices.Clone(sorted), voids.has)
 	}
 	for i, at := range times {
@@ -65,7 +65,7 @@ func (t *Table) countLocked(upTo []int64, sorted []Entry, times []int64, from in
 // from is the first log position of r's segment.
 func countIn(upTo []int64, r Run, times []int64, voids voids, from int64) error {
 	fences := r.Fences()
-	if voids.reach(from) { // the run may have void entries, so each one must be checked
+	if voids.mayExistFrom(from) { // the run may have void entries, so each one must be checked
 		return countValid(upTo, r, times, voids)
 	}
 	var block []Entry

@@ -40,8 +40,8 @@ func (t *Table) findOffset(l *topic, group string) int32 {
 	return none
 }
 
-// Place implements offset.Apart. It returns the offset that a group committed in a lite topic.
-func (t *Table) Place(k offset.Key) (offset.Commit, bool) {
+// Committed implements offset.LiteStore. It returns the offset that a group committed in a lite topic.
+func (t *Table) Committed(k offset.Key) (offset.Commit, bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	i, ok := t.slot(k.Topic, k.QueueID)
@@ -56,8 +56,8 @@ func (t *Table) Place(k offset.Key) (offset.Commit, bool) {
 	return offset.Commit{Offset: p.offset, AtMicros: p.micros}, true
 }
 
-// Commit implements offset.Apart. It ignores commits to unknown lite topics, which can expire while
-// a commit is in flight.
+// Commit implements offset.LiteStore. It ignores commits to unknown lite topics, which can expire while a commit is in
+// flight.
 func (t *Table) Commit(k offset.Key, c offset.Commit) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
