@@ -1,5 +1,8 @@
-// The unmodified Node.js client of RocketMQ 5: suite.mjs ENDPOINT PREFIX. Topics PREFIXnormal, PREFIXfifo, PREFIXdelay and PREFIXtxn of these types must exist, and
-// groups PREFIXg-fifo, which consumes in order, and PREFIXg-push, with two retries after 1 and 2 s. Exit code 0 says that all checks held.
+// Tests the unmodified RocketMQ 5 Node.js client. Usage: suite.mjs ENDPOINT PREFIX.
+//
+// The topics PREFIXnormal, PREFIXfifo, PREFIXdelay and PREFIXtxn must exist with the matching message types. So must
+// the ordered group PREFIXg-fifo, and the group PREFIXg-push with two retries after 1 and 2 s. The exit code is 0 if
+// all checks pass.
 import { createRequire } from 'node:module'
 import assert from 'node:assert/strict'
 import { inspect } from 'node:util'
@@ -10,8 +13,8 @@ const base = { endpoints, namespace: '' }
 const COMMIT = 1 // TransactionResolution, which the package does not export
 const sleep = (ms) => new Promise((done) => setTimeout(done, ms))
 
-async function await_(what, done) {
-  for (const end = Date.now() + 90_000; !(await done()); await sleep(20)) assert(Date.now() < end, `not within 90 s: ${what}`)
+async function waitFor(what, done) {
+  for (const end = Date.now() + 90_000; !(await done()); await sleep(20)) assert(Date.now() < end, `timed out after 90 s waiting for: ${what}`)
 }
 
 async function using(client, run) {
@@ -28,10 +31,10 @@ const simple = (group, topic, filter, run) => using(new SimpleConsumer({ ...base
 const message = (topic, body, more = {}) => ({ topic, keys: [`key-${body}`], body: Buffer.from(body), ...more })
 const bodies = (list) => list.map((m) => m.body.toString()).sort()
 
-/** Takes what comes, until there are n messages, without acknowledging. */
+/** Receives at least n messages without acknowledging them. */
 async function receive(consumer, n, invisible) {
   const got = []
-  await await_(`${n} messages`, async () => {
+  await waitFor(`${n} messages`, async () => {
     got.push(...(await consumer.receive(32, invisible)))
     return got.length >= n
   })
@@ -48,7 +51,7 @@ async function normal() {
         assert.equal(r.messageId, r.transactionId)
         want.push(`m${i}`)
       }
-      const began = Date.now()
+      const start = Date.now()
       const got = await receive(c, 6, 10_000)
       assert.deepEqual(bodies(got), want)
       for (const m of got) {
@@ -60,7 +63,7 @@ async function normal() {
       for (const m of got.slice(0, 3)) await c.ack(m)
       await c.changeInvisibleDuration(got[3], 10_000)
       const again = await receive(c, 3, 15_000)
-      assert(Date.now() - began >= 10_000, 'it came again too soon')
+      assert(Date.now() - start >= 10_000, 'the message was redelivered too soon')
       assert.deepEqual(bodies(again), bodies(got.slice(3)))
       for (const m of again) {
         assert.equal(m.deliveryAttempt, 2)
@@ -76,7 +79,7 @@ async function fifo() {
   })
   const seen = []
   const c = new PushConsumer({ ...base, consumerGroup: `${prefix}g-fifo`, subscriptions: new Map([[topic, '*']]), messageListener: { consume: async (m) => (seen.push(m), ConsumeResult.SUCCESS) } })
-  await using(c, () => await_('10 in order', () => seen.length >= 10))
+  await using(c, () => waitFor('10 ordered messages', () => seen.length >= 10))
   assert.deepEqual(seen.map((m) => m.body.toString()), Array.from({ length: 10 }, (_, i) => `n${i}`))
   assert(seen.every((m) => m.properties.get('__SHARDINGKEY') === 'n-group' && m.messageGroup === 'n-group'))
 }
@@ -90,7 +93,7 @@ async function delays() {
       const r = await p.send(message(topic, 'recalled', { deliveryTimestamp: new Date(due) }))
       assert.equal((await p.recallMessage(topic, r.recallHandle)).messageId, r.messageId)
       const got = await receive(c, 1, 15_000)
-      assert(Date.now() >= due, 'it came early')
+      assert(Date.now() >= due, 'the message was delivered early')
       assert.deepEqual(bodies(got), ['late'])
       await c.ack(got[0])
       assert.equal((await c.receive(1, 15_000)).length, 0)
@@ -99,8 +102,8 @@ async function delays() {
 
 async function transactions() {
   const topic = `${prefix}txn`
-  const asked = []
-  const checker = { check: async (m) => (asked.push(m.body.toString()), COMMIT) }
+  const checks = []
+  const checker = { check: async (m) => (checks.push(m.body.toString()), COMMIT) }
   await producer(topic, { checker }, (p) =>
     simple('n-txn', topic, '*', async (c) => {
       for (const body of ['commit', 'rollback', 'orphan']) {
@@ -114,7 +117,7 @@ async function transactions() {
       assert.deepEqual(bodies(got), ['commit', 'orphan'])
       assert(got.every((m) => m.properties.get('__transactionId__')))
       for (const m of got) await c.ack(m)
-      assert.deepEqual(asked, ['orphan'])
+      assert.deepEqual(checks, ['orphan'])
     }))
 }
 
@@ -130,7 +133,7 @@ async function push() {
   await using(c, () =>
     producer(topic, {}, async (p) => {
       for (const body of ['good', 'once', 'poison']) await p.send(message(topic, body, { tag: 'n-push' }))
-      await await_('all attempts', () => attempts.poison?.length >= 3 && attempts.once?.length >= 2 && attempts.good)
+      await waitFor('all attempts', () => attempts.poison?.length >= 3 && attempts.once?.length >= 2 && attempts.good)
     }))
   assert.deepEqual(attempts, { good: [1], once: [1, 2], poison: [1, 2, 3] })
   await simple('n-dead', `%DLQ%${prefix}g-push`, '*', async (letters) => {

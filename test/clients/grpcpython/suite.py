@@ -1,5 +1,9 @@
-"""The unmodified Python client of RocketMQ 5: suite.py ENDPOINT PREFIX. Topics PREFIXnormal, PREFIXfifo, PREFIXdelay and PREFIXtxn of these types must exist,
-and groups PREFIXg-fifo, which consumes in order, and PREFIXg-push, with two retries after 1 and 2 s. Exit code 0 says that all checks held."""
+"""Tests the unmodified RocketMQ 5 Python client. Usage: suite.py ENDPOINT PREFIX.
+
+The topics PREFIXnormal, PREFIXfifo, PREFIXdelay and PREFIXtxn must exist with the matching message types. So must the
+ordered group PREFIXg-fifo, and the group PREFIXg-push with two retries after 1 and 2 s. The exit code is 0 if all
+checks pass.
+"""
 
 import os
 import sys
@@ -16,12 +20,12 @@ config = ClientConfiguration(endpoint, Credentials(), request_timeout=20)
 def wait(what, done):
     end = time.time() + 90
     while not done():
-        assert time.time() < end, f"not within 90 s: {what}"
+        assert time.time() < end, f"timed out after 90 s waiting for: {what}"
         time.sleep(0.02)
 
 
 class using:
-    """A client from its start to its end."""
+    """Context manager that starts a client and shuts it down."""
 
     def __init__(self, client):
         self.client = client
@@ -55,7 +59,7 @@ def bodies(messages):
 
 
 def receive(consumer, n, invisible):
-    """Takes what comes, until there are n messages, without acknowledging."""
+    """Receives at least n messages without acknowledging them."""
     got = []
 
     def enough():
@@ -75,7 +79,7 @@ def normal():
             m.add_property("n", str(i))
             assert p.send(m).message_id
             want.append(f"m{i}")
-        began = time.time()
+        start = time.time()
         got = receive(c, 6, 10)
         assert bodies(got) == want, bodies(got)
         for m in got:
@@ -85,7 +89,7 @@ def normal():
             c.ack(m)
         c.change_invisible_duration(got[3], 10)
         again = receive(c, 3, 15)
-        assert time.time() - began >= 10, "it came again too soon"
+        assert time.time() - start >= 10, "the message was redelivered too soon"
         assert bodies(again) == bodies(got[3:]), bodies(again)
         for m in again:
             assert m.delivery_attempt == 2, str(m)
@@ -114,7 +118,7 @@ def fifo():
         return ConsumeResult.SUCCESS
 
     with using(PushConsumer(config, prefix + "g-fifo", Listener(consume), {topic: FilterExpression()})):
-        wait("10 in order", lambda: len(seen) >= 10)
+        wait("10 ordered messages", lambda: len(seen) >= 10)
     assert seen == [f"p{i}" for i in range(10)], seen
 
 
@@ -126,19 +130,19 @@ def delays():
         r = p.send(message(topic, "recalled", delivery_timestamp=due))
         assert p.recall_message(topic, r.recall_handle) == r.message_id
         got = receive(c, 1, 15)
-        assert time.time() >= due, "it came early"
+        assert time.time() >= due, "the message was delivered early"
         assert bodies(got) == ["late"], bodies(got)
         c.ack(got[0])
-        assert not c.receive(1, 15), "the recalled one came"
+        assert not c.receive(1, 15), "the recalled message was delivered"
 
 
 def transactions():
     topic = prefix + "txn"
-    asked = []
+    checks = []
 
     class Checker(TransactionChecker):
         def check(self, message):
-            asked.append(message.body.decode())
+            checks.append(message.body.decode())
             return TransactionResolution.COMMIT
 
     with producer(topic, checker=Checker()) as p, simple("p-txn", topic) as c:
@@ -153,7 +157,7 @@ def transactions():
         assert bodies(got) == ["commit", "orphan"], bodies(got)
         for m in got:
             c.ack(m)
-        assert asked == ["orphan"], asked
+        assert checks == ["orphan"], checks
 
 
 def push():
@@ -173,7 +177,7 @@ def push():
     assert attempts == {"good": [1], "once": [1, 2], "poison": [1, 2, 3]}, attempts
     dead = f"%DLQ%{prefix}g-push"
 
-    def there():  # the topic is made with the first dead letter
+    def has_dead_letter():  # the topic does not exist until the first dead letter
         with simple("p-dead", dead) as c:
             try:
                 return "poison" in bodies(c.receive(1, 15))
@@ -181,10 +185,10 @@ def push():
                 assert dead in str(e), e
                 return False
 
-    wait("the dead letter", there)
+    wait("the dead letter", has_dead_letter)
 
 
 for run in (normal, fifo, delays, transactions, push):
     run()
     print("OK", run.__name__, flush=True)
-os._exit(0)  # the client leaves threads behind
+os._exit(0)  # the client leaves threads running, which would block a normal exit

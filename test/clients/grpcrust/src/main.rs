@@ -1,6 +1,10 @@
-//! The unmodified Rust client of RocketMQ 5: grpcrust ENDPOINT SCENARIO PREFIX. Topics PREFIXnormal, PREFIXfifo, PREFIXdelay and PREFIXtxn of these types must
-//! exist, and groups PREFIXg-fifo, which consumes in order, and PREFIXg-push, with two retries. TLS=1: with TLS; the client then believes the certificates in
-//! SSL_CERT_FILE. Exit code 0 says that all checks held. The client has no push consumer, cannot recall and cannot change an invisible time.
+//! Tests the unmodified RocketMQ 5 Rust client. Usage: grpcrust ENDPOINT SCENARIO PREFIX.
+//!
+//! The topics PREFIXnormal, PREFIXfifo, PREFIXdelay and PREFIXtxn must exist with the matching message types. So must
+//! the ordered group PREFIXg-fifo, and the group PREFIXg-push with two retries. Set TLS=1 to use TLS with the trusted
+//! certificates in SSL_CERT_FILE. The exit code is 0 if all checks pass.
+//!
+//! This client has no push consumer, and cannot recall messages or change an invisible time.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex};
@@ -14,7 +18,7 @@ use rocketmq::model::transaction::{Transaction, TransactionChecker, TransactionR
 use rocketmq::{Producer, SimpleConsumer};
 use tokio::time::timeout;
 
-const PATIENCE: Duration = Duration::from_secs(90);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(90);
 
 struct Suite {
     endpoint: String,
@@ -35,17 +39,17 @@ async fn main() {
     let s = Suite { endpoint: args[1].clone(), prefix: args[3].clone(), tls: std::env::var_os("TLS").is_some() };
     match args[2].as_str() {
         "all" => {
-            // They mostly wait.
-            tokio::join!(s.normal(), s.refusals(), s.empty(), s.fifo(), s.delays(), s.transactions(), s.dead_letters());
+            // The scenarios mostly wait, so they run concurrently.
+            tokio::join!(s.normal(), s.rejections(), s.empty(), s.fifo(), s.delays(), s.transactions(), s.dead_letters());
         }
         "normal" => s.normal().await,
-        "refusals" => s.refusals().await,
+        "refusals" => s.rejections().await,
         "empty" => s.empty().await,
         "fifo" => s.fifo().await,
         "delays" => s.delays().await,
         "transactions" => s.transactions().await,
         "dead-letters" => s.dead_letters().await,
-        other => panic!("no scenario {other}"),
+        other => panic!("unknown scenario {other}"),
     }
     println!("OK {}", args[2]);
 }
@@ -68,20 +72,20 @@ fn bodies(list: &[MessageView]) -> Vec<&str> {
     all
 }
 
-fn refused<T>(result: Result<T, ClientError>, code: &str, what: &str) {
+fn expect_rejected<T>(result: Result<T, ClientError>, code: &str, what: &str) {
     match result {
-        Ok(_) => panic!("{what}: not refused"),
+        Ok(_) => panic!("{what}: not rejected"),
         Err(e) => assert!(e.context().iter().any(|(k, v)| *k == "code" && v == code), "{what}: {e}, expected {code}"),
     }
 }
 
 impl Consumer {
-    /// Takes what comes, until there are n messages, without acknowledging.
+    /// Receives at least n messages without acknowledging them.
     async fn receive(&self, n: usize, invisible: u64) -> Vec<MessageView> {
-        let end = Instant::now() + PATIENCE;
+        let end = Instant::now() + WAIT_TIMEOUT;
         let mut got = self.batch(32, invisible).await;
         while got.len() < n {
-            assert!(Instant::now() < end, "{}: {:?} and no more within {PATIENCE:?}, expected {n}", self.topic, bodies(&got));
+            assert!(Instant::now() < end, "{}: received only {:?} within {WAIT_TIMEOUT:?}, expected {n}", self.topic, bodies(&got));
             got.extend(self.batch(32, invisible).await);
         }
         got
@@ -91,10 +95,10 @@ impl Consumer {
         self.client.receive_with(&self.topic, &self.filter, size, Duration::from_secs(invisible)).await.expect("receive")
     }
 
-    /// Gives up a receive that nothing came to.
-    async fn nothing(&self, seconds: u64) {
+    /// Checks that no message arrives for the given number of seconds.
+    async fn expect_nothing(&self, seconds: u64) {
         if let Ok(list) = timeout(Duration::from_secs(seconds), self.batch(32, 15)).await {
-            panic!("{}: {:?} came", self.topic, bodies(&list));
+            panic!("{}: unexpectedly received {:?}", self.topic, bodies(&list));
         }
     }
 
@@ -104,8 +108,8 @@ impl Consumer {
         }
     }
 
-    async fn end(self) {
-        self.client.shutdown().await.expect("end of the consumer");
+    async fn shutdown(self) {
+        self.client.shutdown().await.expect("shut down the consumer");
     }
 }
 
@@ -142,14 +146,15 @@ impl Suite {
         Ok(Consumer { client, topic: topic.into(), filter })
     }
 
-    /// Contents, filters, one batch; what is not acknowledged comes again after its invisible time, and not before.
+    /// Tests message contents, filters and batch sends, and that unacknowledged messages are redelivered only after
+    /// their invisible time.
     async fn normal(&self) {
         let topic = &format!("{}normal", self.prefix);
         let p = self.producer(topic, None).await.expect("producer");
         let all = self.consumer("r-all", topic, tags("r-a||r-b||r-c")).await.expect("consumer");
         let tagged = self.consumer("r-tag", topic, tags("r-a||r-b")).await.expect("consumer");
         let sql = self.consumer("r-sql", topic, FilterExpression::new(FilterType::Sql, "n > 5 AND color = 'red'")).await.expect("consumer");
-        let began = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs() as i64;
+        let start = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs() as i64;
         let build = |i: usize| {
             let properties = HashMap::from([("n", i.to_string()), ("color", ["red", "blue"][i % 2].to_string())]);
             message(topic, &format!("m{i:02}")).set_tag(["r-a", "r-b", "r-c"][i % 3]).set_properties(properties).build().unwrap()
@@ -160,8 +165,8 @@ impl Suite {
             assert_eq!(r.message_id(), r.transaction_id());
             ids.insert(format!("m{i:02}"), r.message_id().to_string());
         }
-        let receipts = p.batch_send((9..12).map(build).collect()).await.expect("send of a batch");
-        assert_eq!(receipts.len(), 3); // RocketMQ's proxy gives one, with all ids in it
+        let receipts = p.batch_send((9..12).map(build).collect()).await.expect("batch send");
+        assert_eq!(receipts.len(), 3); // RocketMQ's proxy returns a single receipt with all IDs
         for (i, r) in receipts.iter().enumerate() {
             ids.insert(format!("m{:02}", i + 9), r.message_id().to_string());
         }
@@ -175,7 +180,7 @@ impl Suite {
             assert_eq!(m.properties(), &HashMap::from([("n".into(), i.to_string()), ("color".into(), ["red", "blue"][i % 2].into())]));
             assert_eq!((m.topic(), m.tag(), m.keys()), (topic.as_str(), Some(["r-a", "r-b", "r-c"][i % 3]), [format!("key-m{i:02}")].as_slice()));
             assert_eq!((m.delivery_attempt(), m.message_group(), m.delivery_timestamp(), m.namespace()), (1, None, None, ""));
-            assert!(!m.born_host().is_empty() && (began..began + 60).contains(&m.born_timestamp()), "{m:?}");
+            assert!(!m.born_host().is_empty() && (start..start + 60).contains(&m.born_timestamp()), "{m:?}");
         }
         all.ack(&got[..6]).await;
         let list = tagged.receive(8, 15).await;
@@ -185,63 +190,65 @@ impl Suite {
         assert_eq!(bodies(&list), want(|i| *i > 5 && i % 2 == 0));
         sql.ack(&list).await;
         let again = all.receive(6, 15).await;
-        assert!(received.elapsed() >= Duration::from_secs(10), "came again after {:?}", received.elapsed());
+        assert!(received.elapsed() >= Duration::from_secs(10), "redelivered too early, after {:?}", received.elapsed());
         assert_eq!(bodies(&again), bodies(&got[6..]));
         assert!(again.iter().all(|m| m.delivery_attempt() == 2), "{again:?}");
         all.ack(&again).await;
-        all.nothing(2).await;
+        all.expect_nothing(2).await;
         for c in [all, tagged, sql] {
-            c.end().await;
+            c.shutdown().await;
         }
-        p.shutdown().await.expect("end of the producer");
+        p.shutdown().await.expect("shut down the producer");
     }
 
-    /// Those that the broker makes. This client leaves a message's type to it; most others look themselves.
-    async fn refusals(&self) {
+    /// The broker rejects invalid requests. Unlike most clients, this one leaves the check of the message type to the
+    /// broker.
+    async fn rejections(&self) {
         let topic = &format!("{}normal", self.prefix);
         let p = self.producer(topic, None).await.expect("producer");
         let m = || message(topic, "refused");
         for (what, code, m) in [
             ("tag with |", "ILLEGAL_MESSAGE_TAG", m().set_tag("a|b")),
             ("blank key", "ILLEGAL_MESSAGE_KEY", m().set_keys(vec![" "])),
-            ("the broker's property", "ILLEGAL_MESSAGE_PROPERTY_KEY", m().set_properties(HashMap::from([("UNIQ_KEY", "x")]))),
+            ("reserved property", "ILLEGAL_MESSAGE_PROPERTY_KEY", m().set_properties(HashMap::from([("UNIQ_KEY", "x")]))),
             ("large properties", "MESSAGE_PROPERTIES_TOO_LARGE", m().set_properties(HashMap::from([("x", "x".repeat(17 << 10))]))),
             ("many properties", "MESSAGE_PROPERTIES_TOO_LARGE", m().set_properties((0..129).map(|i| (format!("p{i}"), "x")).collect())),
             ("another type", "MESSAGE_PROPERTY_CONFLICT_WITH_TYPE", m().set_message_group("group")),
         ] {
-            refused(p.send(m.build().unwrap()).await, code, what);
+            expect_rejected(p.send(m.build().unwrap()).await, code, what);
         }
         let c = self.consumer("r-refused", topic, tags("*")).await.expect("consumer");
         for seconds in [1, 13 * 3600] {
-            refused(c.client.receive_with(topic, &c.filter, 1, Duration::from_secs(seconds)).await, "ILLEGAL_INVISIBLE_TIME", "invisible time");
+            expect_rejected(c.client.receive_with(topic, &c.filter, 1, Duration::from_secs(seconds)).await, "ILLEGAL_INVISIBLE_TIME", "invisible time");
         }
         let unknown = &format!("{}unknown", self.prefix);
-        refused(self.producer(unknown, None).await, "TOPIC_NOT_FOUND", "unknown topic");
-        refused(self.consumer("r-refused", unknown, tags("*")).await, "TOPIC_NOT_FOUND", "unknown topic");
-        c.end().await;
-        p.shutdown().await.expect("end of the producer");
+        expect_rejected(self.producer(unknown, None).await, "TOPIC_NOT_FOUND", "unknown topic");
+        expect_rejected(self.consumer("r-refused", unknown, tags("*")).await, "TOPIC_NOT_FOUND", "unknown topic");
+        c.shutdown().await;
+        p.shutdown().await.expect("shut down the producer");
     }
 
-    /// The client gives a receive no longer than it is to be held: it must be answered before, else nothing is an error.
+    /// The client's deadline for a receive equals its long-polling timeout. The broker must respond just before that,
+    /// or an empty poll would be an error.
     async fn empty(&self) {
         let topic = &format!("{}normal", self.prefix);
         let mut options = self.options();
         options.set_long_polling_timeout(Duration::from_secs(6));
         let c = self.consumer_with(options, "r-empty", topic, tags("r-none")).await.expect("consumer");
         for left in [2, 1, 0] {
-            let began = Instant::now();
+            let start = Instant::now();
             match c.client.receive_with(topic, &c.filter, 32, Duration::from_secs(15)).await {
                 Ok(list) => {
-                    assert!(list.is_empty() && began.elapsed() > Duration::from_millis(5800), "{:?} after {:?}", bodies(&list), began.elapsed());
+                    assert!(list.is_empty() && start.elapsed() > Duration::from_millis(5800), "{:?} after {:?}", bodies(&list), start.elapsed());
                     break;
                 }
-                Err(e) => assert!(left > 0, "{e}"), // the machine was busy for longer than is left
+                Err(e) => assert!(left > 0, "{e}"), // a busy machine can delay the response past the deadline
             }
         }
-        c.end().await;
+        c.shutdown().await;
     }
 
-    /// Two consumers of one group: what one has not acknowledged keeps what is behind it from the other.
+    /// Messages that one consumer has not acknowledged block later ones for the other consumer of its group.
     async fn fifo(&self) {
         let topic = &format!("{}fifo", self.prefix);
         let p = self.producer(topic, None).await.expect("producer");
@@ -257,18 +264,18 @@ impl Suite {
             let got = c.batch(3, 30).await;
             assert!(got.iter().all(|m| m.message_group() == Some("r-group") && m.delivery_attempt() == 1), "{got:?}");
             if seen.is_empty() {
-                b.nothing(2).await;
+                b.expect_nothing(2).await;
             }
             c.ack(&got).await;
             seen.extend(got.iter().map(|m| body(m).to_string()));
         }
         assert_eq!(seen, want);
-        a.end().await;
-        b.end().await;
-        p.shutdown().await.expect("end of the producer");
+        a.shutdown().await;
+        b.shutdown().await;
+        p.shutdown().await.expect("shut down the producer");
     }
 
-    /// Never early.
+    /// Delayed messages are never delivered early.
     async fn delays(&self) {
         let topic = &format!("{}delay", self.prefix);
         let p = self.producer(topic, None).await.expect("producer");
@@ -289,22 +296,22 @@ impl Suite {
         }
         assert_eq!(bodies(&got), ["d0", "d1", "d2"]);
         c.ack(&got).await;
-        c.nothing(1).await;
-        c.end().await;
-        p.shutdown().await.expect("end of the producer");
+        c.expect_nothing(1).await;
+        c.shutdown().await;
+        p.shutdown().await.expect("shut down the producer");
     }
 
-    /// Committed ones come, rolled back ones never, undecided ones are asked about.
+    /// Only committed messages are delivered, and the broker checks the status of undecided transactions.
     async fn transactions(&self) {
         let topic = &format!("{}txn", self.prefix);
-        let asked: Arc<Mutex<BTreeMap<String, Vec<String>>>> = Default::default();
-        let questions = asked.clone();
+        let checks: Arc<Mutex<BTreeMap<String, Vec<String>>>> = Default::default();
+        let recorded = checks.clone();
         let checker: Box<TransactionChecker> = Box::new(move |id, m| {
-            let mut asked = questions.lock().unwrap();
-            let of = asked.entry(body(&m).into()).or_default();
-            of.push(id);
-            match (body(&m), of.len()) {
-                ("orphan-commit", 2) => TransactionResolution::COMMIT, // the first time it does not know yet
+            let mut checks = recorded.lock().unwrap();
+            let transaction_ids = checks.entry(body(&m).into()).or_default();
+            transaction_ids.push(id);
+            match (body(&m), transaction_ids.len()) {
+                ("orphan-commit", 2) => TransactionResolution::COMMIT, // the first check returns UNKNOWN
                 ("orphan-rollback", _) => TransactionResolution::ROLLBACK,
                 _ => TransactionResolution::UNKNOWN,
             }
@@ -321,25 +328,25 @@ impl Suite {
                 _ => {}
             }
         }
-        let got = c.receive(2, 120).await; // longer than it takes until all are decided: neither comes twice
+        let got = c.receive(2, 120).await; // invisible until all are decided, so there are no redeliveries
         assert_eq!(bodies(&got), ["commit", "orphan-commit"]);
         for m in &got {
             assert_eq!(m.properties().get("__transactionId__"), Some(&ids[body(m)]));
         }
         c.ack(&got).await;
-        let end = Instant::now() + PATIENCE;
-        while !asked.lock().unwrap().contains_key("orphan-rollback") {
-            assert!(Instant::now() < end, "nobody asks about the one that is rolled back");
+        let end = Instant::now() + WAIT_TIMEOUT;
+        while !checks.lock().unwrap().contains_key("orphan-rollback") {
+            assert!(Instant::now() < end, "no status check for orphan-rollback");
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
-        c.nothing(3).await;
+        c.expect_nothing(3).await;
         let id = |body: &str, times: usize| (body.to_string(), vec![ids[body].clone(); times]);
-        assert_eq!(*asked.lock().unwrap(), BTreeMap::from([id("orphan-commit", 2), id("orphan-rollback", 1)]));
-        c.end().await;
-        p.shutdown().await.expect("end of the producer");
+        assert_eq!(*checks.lock().unwrap(), BTreeMap::from([id("orphan-commit", 2), id("orphan-rollback", 1)]));
+        c.shutdown().await;
+        p.shutdown().await.expect("shut down the producer");
     }
 
-    /// What is never acknowledged is a dead letter after its last attempt.
+    /// A message that is never acknowledged is dead-lettered after its last attempt.
     async fn dead_letters(&self) {
         let topic = &format!("{}normal", self.prefix);
         let p = self.producer(topic, None).await.expect("producer");
@@ -350,20 +357,20 @@ impl Suite {
             assert_eq!((bodies(&got), got[0].delivery_attempt()), (vec!["poison"], attempt));
         }
         let dead = &format!("%DLQ%{}g-push", self.prefix);
-        let end = Instant::now() + PATIENCE;
+        let end = Instant::now() + WAIT_TIMEOUT;
         let letters = loop {
-            c.nothing(1).await; // RocketMQ's proxy buries it when it is to be received once more
+            c.expect_nothing(1).await; // RocketMQ's proxy only dead-letters it on the next receive
             match self.consumer("r-dead", dead, tags("*")).await {
                 Ok(letters) => break letters,
-                Err(e) => assert!(Instant::now() < end, "no dead letter: {e}"), // the topic is made with the first one
+                Err(e) => assert!(Instant::now() < end, "no dead letter: {e}"), // the first dead letter creates the topic
             }
         };
         let got = letters.receive(1, 15).await;
         assert_eq!(bodies(&got), ["poison"]);
         assert_eq!(got[0].keys(), ["key-poison"]);
         letters.ack(&got).await;
-        letters.end().await;
-        c.end().await;
-        p.shutdown().await.expect("end of the producer");
+        letters.shutdown().await;
+        c.shutdown().await;
+        p.shutdown().await.expect("shut down the producer");
     }
 }

@@ -36,14 +36,17 @@ import org.apache.rocketmq.common.consumer.ConsumeFromWhere;
 import org.apache.rocketmq.common.message.MessageExt;
 
 /**
- * The unmodified Java client of RocketMQ 5: GrpcSuite ENDPOINT NAMESERVER PREFIX TLS. Topics PREFIXnormal, PREFIXfifo, PREFIXdelay and PREFIXtxn of these
- * types must exist, and groups PREFIXg-fifo, which consumes in order, and PREFIXg-push, with two retries after 1 and 2 s. Exit code 0 says that all checks held.
+ * Tests the unmodified RocketMQ 5 Java client (gRPC protocol). Usage: GrpcSuite ENDPOINT NAMESERVER PREFIX TLS.
+ *
+ * <p>The topics PREFIXnormal, PREFIXfifo, PREFIXdelay and PREFIXtxn must exist with the matching message types. So must
+ * the ordered group PREFIXg-fifo, and the group PREFIXg-push with two retries after 1 and 2 s. The exit code is 0 if
+ * all checks pass.
  */
 public final class GrpcSuite {
     private static final Duration POLL = Duration.ofSeconds(5);
     private static final Duration INVISIBLE = Duration.ofSeconds(15);
-    /** A new process loads its classes meanwhile, and on a busy machine that took 4.5 s. */
-    private static final Duration START = Duration.ofSeconds(20);
+    /** Request timeout. It includes class loading in a new JVM, which can take 4.5 s on a busy machine. */
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
 
     private final ClientServiceProvider provider = ClientServiceProvider.loadService();
     private final ClientConfiguration config;
@@ -51,7 +54,7 @@ public final class GrpcSuite {
     private final String prefix;
 
     private GrpcSuite(String endpoint, String nameServer, String prefix, boolean tls) {
-        this.config = ClientConfiguration.newBuilder().setEndpoints(endpoint).enableSsl(tls).setRequestTimeout(START).build();
+        this.config = ClientConfiguration.newBuilder().setEndpoints(endpoint).enableSsl(tls).setRequestTimeout(REQUEST_TIMEOUT).build();
         this.nameServer = nameServer;
         this.prefix = prefix;
     }
@@ -64,7 +67,7 @@ public final class GrpcSuite {
             s.delays();
             s.transactions();
             s.push();
-            s.cross();
+            s.crossProtocol();
             System.out.println("OK");
             System.exit(0);
         } catch (Throwable t) {
@@ -82,7 +85,7 @@ public final class GrpcSuite {
     private static void await(String what, BooleanSupplier done) throws InterruptedException {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
         while (!done.getAsBoolean()) {
-            check(System.nanoTime() < end, "not within 90 s: " + what);
+            check(System.nanoTime() < end, "timed out after 90 s waiting for: " + what);
             Thread.sleep(20);
         }
     }
@@ -112,7 +115,7 @@ public final class GrpcSuite {
             .setSubscriptionExpressions(Map.of(topic, filter)).setMessageListener(listener).build();
     }
 
-    /** Takes what comes, until there are n messages, without acknowledging. */
+    /** Receives at least n messages without acknowledging them. */
     private static List<MessageView> receive(SimpleConsumer c, int n, Duration invisible) throws InterruptedException {
         List<MessageView> got = new ArrayList<>();
         await(n + " messages", () -> {
@@ -129,7 +132,7 @@ public final class GrpcSuite {
     private static Set<String> bodies(List<MessageView> list) {
         Set<String> all = new TreeSet<>();
         for (MessageView m : list) {
-            check(all.add(body(m)), "twice: " + body(m));
+            check(all.add(body(m)), "delivered twice: " + body(m));
         }
         return all;
     }
@@ -140,7 +143,7 @@ public final class GrpcSuite {
         }
     }
 
-    /** Contents come as they were sent; what is not acknowledged comes again after its time, and no sooner. */
+    /** Messages arrive unchanged, and unacknowledged ones are redelivered only after their invisible time. */
     private void normal() throws Exception {
         String topic = prefix + "normal";
         try (Producer p = producer(topic); SimpleConsumer all = simple("j-all", topic, FilterExpression.SUB_ALL);
@@ -155,7 +158,7 @@ public final class GrpcSuite {
                     some.add("m" + i);
                 }
             }
-            long began = System.nanoTime();
+            long start = System.nanoTime();
             List<MessageView> got = receive(all, 10, Duration.ofSeconds(10));
             check(bodies(got).equals(want), "received " + bodies(got));
             for (MessageView m : got) {
@@ -164,8 +167,8 @@ public final class GrpcSuite {
             ack(all, got.subList(0, 5));
             all.changeInvisibleDuration(got.get(5), Duration.ofSeconds(10));
             List<MessageView> again = receive(all, 5, INVISIBLE);
-            check(System.nanoTime() - began >= TimeUnit.SECONDS.toNanos(10), "it came again too soon");
-            check(bodies(again).equals(bodies(got.subList(5, 10))), "again " + bodies(again));
+            check(System.nanoTime() - start >= TimeUnit.SECONDS.toNanos(10), "the message was redelivered too soon");
+            check(bodies(again).equals(bodies(got.subList(5, 10))), "redelivered " + bodies(again));
             check(again.stream().allMatch(m -> m.getDeliveryAttempt() == 2), "attempts of " + again);
             ack(all, again);
             List<MessageView> filtered = receive(sql, some.size(), INVISIBLE);
@@ -174,7 +177,7 @@ public final class GrpcSuite {
         }
     }
 
-    /** The messages of a group come in the order in which they were sent; one that fails is tried again before those behind it. */
+    /** The messages of a message group are delivered in the order in which they were sent. */
     private void fifo() throws Exception {
         String topic = prefix + "fifo";
         Map<String, List<String>> seen = new ConcurrentHashMap<>();
@@ -187,16 +190,16 @@ public final class GrpcSuite {
             seen.computeIfAbsent(m.getMessageGroup().get(), k -> Collections.synchronizedList(new ArrayList<>())).add(body(m));
             return ConsumeResult.SUCCESS;
         })) {
-            await("20 in order, " + seen, () -> seen.getOrDefault("j-group-0", List.of()).size() + seen.getOrDefault("j-group-1", List.of()).size() >= 20);
+            await("20 ordered messages, " + seen, () -> seen.getOrDefault("j-group-0", List.of()).size() + seen.getOrDefault("j-group-1", List.of()).size() >= 20);
         }
         for (String g : List.of("j-group-0", "j-group-1")) {
             List<String> list = seen.get(g);
-            check(list.size() == 10 && list.equals(list.stream().sorted().toList()), g + " came as " + list);
+            check(list.size() == 10 && list.equals(list.stream().sorted().toList()), g + " delivered as " + list);
         }
     }
 
-    /** Recall came with 5.0.8. */
-    private static boolean recalls() {
+    /** Reports whether the client supports recalls, which were added in 5.0.8. */
+    private static boolean supportsRecall() {
         try {
             SendReceipt.class.getMethod("getRecallHandle");
             return true;
@@ -206,7 +209,7 @@ public final class GrpcSuite {
     }
 
     private static void recall(Producer p, String topic, SendReceipt r) throws Exception {
-        if (recalls()) {
+        if (supportsRecall()) {
             String handle = (String) SendReceipt.class.getMethod("getRecallHandle").invoke(r);
             Object receipt = Producer.class.getMethod("recallMessage", String.class, String.class).invoke(p, topic, handle);
             Object id = Class.forName("org.apache.rocketmq.client.apis.producer.RecallReceipt").getMethod("getMessageId").invoke(receipt);
@@ -214,7 +217,7 @@ public final class GrpcSuite {
         }
     }
 
-    /** Never early; a recalled one never comes. */
+    /** Delayed messages are never delivered early, and a recalled one is not delivered at all. */
     private void delays() throws Exception {
         String topic = prefix + "delay";
         Map<String, Long> due = new ConcurrentHashMap<>();
@@ -227,21 +230,21 @@ public final class GrpcSuite {
                     recall(p, topic, r);
                 }
             }
-            Set<String> want = recalls() ? Set.of("d0", "d1") : Set.of("d0", "d1", "d2");
+            Set<String> want = supportsRecall() ? Set.of("d0", "d1") : Set.of("d0", "d1", "d2");
             List<MessageView> got = receive(c, want.size(), INVISIBLE);
             long now = System.currentTimeMillis();
             check(bodies(got).equals(want) && got.stream().allMatch(m -> now >= due.get(body(m))), "received " + bodies(got));
             ack(c, got);
-            check(c.receive(1, INVISIBLE).isEmpty(), "the recalled one came");
+            check(c.receive(1, INVISIBLE).isEmpty(), "the recalled message was delivered");
         }
     }
 
-    /** Committed ones come, rolled back ones never, undecided ones are asked about. */
+    /** Only committed messages are delivered, and the broker checks the status of undecided transactions. */
     private void transactions() throws Exception {
         String topic = prefix + "txn";
-        Map<String, Integer> asked = new ConcurrentHashMap<>();
+        Map<String, Integer> checks = new ConcurrentHashMap<>();
         try (Producer p = provider.newProducerBuilder().setClientConfiguration(config).setTopics(topic).setTransactionChecker(m -> {
-            int n = asked.merge(body(m), 1, Integer::sum);
+            int n = checks.merge(body(m), 1, Integer::sum);
             return body(m).equals("j-orphan") ? n > 1 ? TransactionResolution.COMMIT : TransactionResolution.UNKNOWN : TransactionResolution.ROLLBACK;
         }).build(); SimpleConsumer c = simple("j-txn", topic, FilterExpression.SUB_ALL)) {
             for (String body : List.of("j-commit", "j-rollback", "j-orphan", "j-lost")) {
@@ -256,12 +259,12 @@ public final class GrpcSuite {
             List<MessageView> got = receive(c, 2, Duration.ofSeconds(60));
             check(bodies(got).equals(Set.of("j-commit", "j-orphan")), "received " + bodies(got));
             ack(c, got);
-            await("the question about the lost one", () -> asked.containsKey("j-lost"));
-            check(asked.equals(Map.of("j-orphan", 2, "j-lost", 1)), "asked " + asked);
+            await("the status check of j-lost", () -> checks.containsKey("j-lost"));
+            check(checks.equals(Map.of("j-orphan", 2, "j-lost", 1)), "status checks: " + checks);
         }
     }
 
-    /** What fails comes again with its attempts counted, and is a dead letter after the last one. */
+    /** A failed message is redelivered with an increasing attempt number, up to the group's retry limit. */
     private void push() throws Exception {
         String topic = prefix + "normal";
         Map<String, List<Integer>> attempts = new ConcurrentHashMap<>();
@@ -279,7 +282,7 @@ public final class GrpcSuite {
     }
 
     /** A message sent by gRPC is consumed by a remoting push consumer, and the other way round. */
-    private void cross() throws Exception {
+    private void crossProtocol() throws Exception {
         String topic = prefix + "normal";
         Map<String, MessageExt> remoting = new ConcurrentHashMap<>();
         DefaultMQPushConsumer c = new DefaultMQPushConsumer(prefix + "j-remoting");
@@ -304,11 +307,11 @@ public final class GrpcSuite {
             String id = q.send(m).getMsgId();
             await("both by remoting, " + remoting.keySet(), () -> remoting.size() >= 2);
             MessageExt by = remoting.get("by-grpc");
-            check(by.getMsgId().equals(r.getMessageId().toString()) && by.getKeys().equals("key-by-grpc") && by.getUserProperty("color").equals("red"), "sent as " + r + ", came as " + by);
+            check(by.getMsgId().equals(r.getMessageId().toString()) && by.getKeys().equals("key-by-grpc") && by.getUserProperty("color").equals("red"), "sent as " + r + ", delivered as " + by);
             List<MessageView> got = receive(s, 2, INVISIBLE);
             check(bodies(got).equals(Set.of("by-grpc", "by-remoting")), "by gRPC " + bodies(got));
             MessageView view = got.stream().filter(x -> body(x).equals("by-remoting")).findFirst().get();
-            check(view.getMessageId().toString().equals(id) && view.getProperties().get("color").equals("blue") && view.getKeys().contains("key-by-remoting"), "sent as " + id + ", came as " + view);
+            check(view.getMessageId().toString().equals(id) && view.getProperties().get("color").equals("blue") && view.getKeys().contains("key-by-remoting"), "sent as " + id + ", delivered as " + view);
             ack(s, got);
         } finally {
             c.shutdown();

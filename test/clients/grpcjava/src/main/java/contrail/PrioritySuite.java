@@ -61,19 +61,19 @@ public final class PrioritySuite {
 
     private static void consume(SimpleConsumer c, Map<String, Integer> want) throws Exception {
         int last = QUEUES;
-        boolean told = false;
+        boolean paused = false;
         long end = System.nanoTime() + Duration.ofSeconds(90).toNanos();
         while (!want.isEmpty()) {
             if (System.nanoTime() > end) {
-                throw new IllegalStateException("not within 90 s: " + want.size() + " messages");
+                throw new IllegalStateException("timed out after 90 s waiting for: " + want.size() + " messages");
             }
-            for (MessageView m : received(c)) {
+            for (MessageView m : tryReceive(c)) {
                 String body = StandardCharsets.UTF_8.decode(m.getBody()).toString();
                 Integer priority = want.get(body);
                 if (priority != null && m.getDeliveryAttempt() == 1) {
                     int queue = Math.min(priority, QUEUES - 1);
                     if (queue > last) {
-                        throw new IllegalStateException("priority " + priority + " comes after " + last);
+                        throw new IllegalStateException("priority " + priority + " was delivered after " + last);
                     }
                     last = queue;
                 }
@@ -84,15 +84,15 @@ public final class PrioritySuite {
                     System.out.println("ack: " + e.getMessage());
                 }
             }
-            if (!told && want.size() <= MESSAGES / 2) {
-                told = true;
+            if (!paused && want.size() <= MESSAGES / 2) {
+                paused = true;
                 System.out.println("half");
                 System.in.read();
             }
         }
     }
 
-    private static List<MessageView> received(SimpleConsumer c) {
+    private static List<MessageView> tryReceive(SimpleConsumer c) {
         try {
             return c.receive(16, Duration.ofSeconds(10));
         } catch (ClientException | StatusRuntimeException e) {

@@ -24,18 +24,24 @@ import org.apache.rocketmq.client.apis.producer.Producer;
 import org.apache.rocketmq.shaded.io.grpc.StatusRuntimeException;
 
 /**
- * The unmodified Java client's LitePushConsumer: LiteSuite ENDPOINT PREFIX [failover]. Topic PREFIXlite of type LITE must exist, and group PREFIXg-lite that is
- * bound to it. Exit code 0 says that all checks held. With failover it sends to lite topics, and consumes them, until a line comes in, while brokers fail.
+ * Tests the unmodified Java client's LitePushConsumer. Usage: LiteSuite ENDPOINT PREFIX [failover].
+ *
+ * <p>The topic PREFIXlite must exist with the type LITE, and the group PREFIXg-lite must be bound to it. With
+ * "failover", the suite sends and consumes until it reads a line from standard input, while the test kills brokers. The
+ * exit code is 0 if all checks pass.
  */
 public final class LiteSuite {
-    /** A new process loads its classes meanwhile. */
-    private static final Duration START = Duration.ofSeconds(20);
+    /** Request timeout. It includes class loading in a new JVM. */
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
 
-    /** A lite topic that gets nothing for longer is named in the output. */
+    /** Longer gaps between two deliveries of a lite topic are printed. */
     private static final Duration PAUSE = Duration.ofSeconds(5);
 
-    /** A delivery that is lost with a node blocks its lite topic for 60 s. Leaders still move after the last restart. */
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    /**
+     * A delivery that is lost in a node failure blocks its lite topic for 60 s, and leadership can still move after the
+     * last restart.
+     */
+    private static final Duration WAIT_TIMEOUT = Duration.ofSeconds(90);
 
     private static final int LITE_TOPICS = 20;
 
@@ -43,12 +49,12 @@ public final class LiteSuite {
     private final ClientConfiguration config;
     private final String prefix;
     private final AtomicInteger acked = new AtomicInteger();
-    private final Map<String, List<String>> heard = new ConcurrentHashMap<>();
-    private final Map<String, Instant> lastHeard = new ConcurrentHashMap<>();
+    private final Map<String, List<String>> received = new ConcurrentHashMap<>();
+    private final Map<String, Instant> lastReceived = new ConcurrentHashMap<>();
     private final AtomicInteger failed = new AtomicInteger();
 
     private LiteSuite(String endpoint, String prefix) {
-        this.config = ClientConfiguration.newBuilder().setEndpoints(endpoint).enableSsl(false).setRequestTimeout(START).build();
+        this.config = ClientConfiguration.newBuilder().setEndpoints(endpoint).enableSsl(false).setRequestTimeout(REQUEST_TIMEOUT).build();
         this.prefix = prefix;
     }
 
@@ -74,22 +80,22 @@ public final class LiteSuite {
         Producer producer = provider.newProducerBuilder().setClientConfiguration(config).setTopics(topic).build();
         List<String> want = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
-            say(producer, topic, "dora", "dora" + i);
-            say(producer, topic, "emil", "emil" + i);
+            send(producer, topic, "dora", "dora" + i);
+            send(producer, topic, "emil", "emil" + i);
             want.add("dora" + i);
         }
         LitePushConsumer consumer = consumer(topic);
         consumer.subscribeLite("dora");
-        await("dora's messages in order", () -> want.equals(heard.get("dora")));
-        check(heard.size() == 1, "only dora is heard: " + heard);
+        await("dora's messages in order", () -> want.equals(received.get("dora")));
+        check(received.size() == 1, "want messages of dora only, got " + received);
         consumer.subscribeLite("emil", OffsetOption.MAX_OFFSET);
-        say(producer, topic, "emil", "now");
-        await("emil's newest message", () -> List.of("now").equals(heard.get("emil")));
+        send(producer, topic, "emil", "now");
+        await("emil's newest message", () -> List.of("now").equals(received.get("emil")));
         consumer.unsubscribeLite("dora");
-        say(producer, topic, "dora", "late");
-        say(producer, topic, "emil", "last");
-        await("emil's last message", () -> List.of("now", "last").equals(heard.get("emil")));
-        check(want.equals(heard.get("dora")), "dora was heard after the subscription ended: " + heard.get("dora"));
+        send(producer, topic, "dora", "late");
+        send(producer, topic, "emil", "last");
+        await("emil's last message", () -> List.of("now", "last").equals(received.get("emil")));
+        check(want.equals(received.get("dora")), "received messages of dora after unsubscribing: " + received.get("dora"));
         consumer.close();
         producer.close();
     }
@@ -99,16 +105,16 @@ public final class LiteSuite {
             String body = StandardCharsets.UTF_8.decode(m.getBody()).toString();
             String name = m.getLiteTopic().orElse("none");
             Instant now = Instant.now();
-            Instant before = lastHeard.put(name, now);
+            Instant before = lastReceived.put(name, now);
             if (before != null && Duration.between(before, now).compareTo(PAUSE) > 0) {
                 System.out.println(name + " paused from " + before + " to " + now);
             }
-            heard.computeIfAbsent(name, k -> new CopyOnWriteArrayList<>()).add(body);
+            received.computeIfAbsent(name, k -> new CopyOnWriteArrayList<>()).add(body);
             return ConsumeResult.SUCCESS;
         }).build();
     }
 
-    /** No message that was acknowledged may be missing, and each lite topic comes in order. */
+    /** Checks that every acknowledged message is consumed, in order within its lite topic. */
     private void failover() throws Exception {
         String topic = prefix + "lite";
         Producer producer = provider.newProducerBuilder().setClientConfiguration(config).setTopics(topic).build();
@@ -124,7 +130,7 @@ public final class LiteSuite {
             sent.add(senders.submit(() -> sendUntil(stop, producer, topic, name)));
         }
         while (System.in.available() == 0) {
-            System.out.println("progress " + acked + " " + heard.values().stream().mapToInt(List::size).sum());
+            System.out.println("progress " + acked + " " + received.values().stream().mapToInt(List::size).sum());
             Thread.sleep(200);
         }
         stop.set(true);
@@ -134,31 +140,31 @@ public final class LiteSuite {
             String name = "session-" + i;
             int n = sent.get(i).get();
             try {
-                await(n + " messages of " + name, () -> firsts(name) == n);
+                await(n + " messages of " + name, () -> countInOrder(name) == n);
             } catch (IllegalStateException e) {
                 throw new IllegalStateException(e.getMessage() + "; " + progress(), e);
             }
             total += n;
-            again += heard.get(name).size() - n;
+            again += received.get(name).size() - n;
         }
-        System.out.println(total + " messages in " + LITE_TOPICS + " lite topics, " + again + " came again, " + failed + " sends failed");
+        System.out.println(total + " messages in " + LITE_TOPICS + " lite topics, " + again + " redelivered, " + failed + " sends failed");
         consumer.close();
         producer.close();
     }
 
-    /** Tells whether one lite topic stands still or all do, and since when. */
+    /** Describes each lite topic's message count and last delivery, to show which ones are stuck. */
     private String progress() {
         List<String> all = new ArrayList<>();
-        heard.forEach((name, bodies) -> all.add(name + " had " + bodies.size() + ", the last at " + lastHeard.get(name)));
+        received.forEach((name, bodies) -> all.add(name + " had " + bodies.size() + ", the last at " + lastReceived.get(name)));
         return "at " + Instant.now() + ": " + all;
     }
 
-    /** Sends 0, 1, 2 and so on, each until it is acknowledged. */
+    /** Sends 0, 1, 2 and so on until stopped, retrying each until it succeeds. Returns the number sent. */
     private int sendUntil(AtomicBoolean stop, Producer producer, String topic, String name) throws Exception {
         int n = 0;
         while (!stop.get()) {
             try {
-                say(producer, topic, name, Integer.toString(n));
+                send(producer, topic, name, Integer.toString(n));
                 n++;
                 acked.incrementAndGet();
             } catch (ClientException | StatusRuntimeException e) {
@@ -169,12 +175,12 @@ public final class LiteSuite {
         return n;
     }
 
-    /** How many numbers of a lite topic came, each for the first time only after the one before it. */
-    private int firsts(String name) {
+    /** Counts a lite topic's distinct sequence numbers. Fails if one first appears before its predecessor. */
+    private int countInOrder(String name) {
         int next = 0;
-        for (String body : heard.getOrDefault(name, List.of())) {
+        for (String body : received.getOrDefault(name, List.of())) {
             int n = Integer.parseInt(body);
-            check(n <= next, name + ": " + n + " came before " + next);
+            check(n <= next, name + ": " + n + " was delivered before " + next);
             if (n == next) {
                 next++;
             }
@@ -182,13 +188,13 @@ public final class LiteSuite {
         return next;
     }
 
-    private void say(Producer producer, String topic, String liteTopic, String body) throws Exception {
+    private void send(Producer producer, String topic, String liteTopic, String body) throws Exception {
         producer.send(provider.newMessageBuilder().setTopic(topic).setLiteTopic(liteTopic).setBody(body.getBytes(StandardCharsets.UTF_8)).build());
     }
 
     private static void await(String what, BooleanSupplier done) throws InterruptedException {
-        for (long end = System.nanoTime() + PATIENCE.toNanos(); !done.getAsBoolean(); Thread.sleep(20)) {
-            check(System.nanoTime() < end, "not in time: " + what);
+        for (long end = System.nanoTime() + WAIT_TIMEOUT.toNanos(); !done.getAsBoolean(); Thread.sleep(20)) {
+            check(System.nanoTime() < end, "timed out waiting for: " + what);
         }
     }
 

@@ -35,7 +35,10 @@ import org.apache.rocketmq.tools.admin.api.MessageTrack;
 import org.apache.rocketmq.tools.command.MQAdminStartup;
 import org.apache.rocketmq.tools.command.message.QueryMsgByIdSubCommand;
 
-/** What operators do with the unmodified admin client and mqadmin, beside running consumers. Classes that moved in 5.x are not named. */
+/**
+ * Tests the unmodified admin client and mqadmin while consumers are running. Classes that moved to another package in
+ * 5.x are never referenced by name, so that this compiles against all versions.
+ */
 final class Admins extends Scenario {
     private static final int QUEUES = 4;
     private final DefaultMQAdminExt admin = new DefaultMQAdminExt(hook(), 30_000);
@@ -43,7 +46,7 @@ final class Admins extends Scenario {
 
     private Admins(String address, String prefix) throws Exception {
         super(address, prefix);
-        Path home = Files.createTempDirectory("rocketmq-home"); // older tools demand it
+        Path home = Files.createTempDirectory("rocketmq-home"); // older versions of the tools require it
         Files.writeString(Files.createDirectory(home.resolve("conf")).resolve("logback_tools.xml"), "<configuration/>");
         System.setProperty("rocketmq.home.dir", home.toString());
         client(admin, "admin");
@@ -64,22 +67,22 @@ final class Admins extends Scenario {
         }
     }
 
-    /** What was sent to each queue of a topic, by offset. */
-    private final class Filled {
+    /** A topic filled with messages. sent holds the send results by queue and offset. */
+    private final class FilledTopic {
         final String topic;
         final List<List<SendResult>> sent = new ArrayList<>();
         final String broker;
 
-        Filled(String name, int each) throws Exception {
+        FilledTopic(String name, int each) throws Exception {
             topic = prefix + name;
             broker = producerBroker();
             for (int q = 0; q < QUEUES; q++) {
                 sent.add(new ArrayList<>());
             }
-            more(each);
+            sendMore(each);
         }
 
-        void more(int each) throws Exception {
+        void sendMore(int each) throws Exception {
             for (int q = 0; q < QUEUES; q++) {
                 for (int i = 0; i < each; i++) {
                     SendResult r = producer.send(message(topic, body(q, sent.get(q).size())), queue(q));
@@ -93,8 +96,8 @@ final class Admins extends Scenario {
             return new MessageQueue(topic, broker, q);
         }
 
-        /** The bodies from an offset of each queue on. */
-        Set<String> from(int... offsets) {
+        /** Returns the bodies of all messages, starting at the given offset in each queue. */
+        Set<String> bodiesFrom(int... offsets) {
             Set<String> all = new TreeSet<>();
             for (int q = 0; q < QUEUES; q++) {
                 for (int i = offsets[q]; i < sent.get(q).size(); i++) {
@@ -113,12 +116,12 @@ final class Admins extends Scenario {
         return "q" + q + "-" + i;
     }
 
-    /** How often a consumer got what; it says to each message what it is told to say. */
+    /** A push consumer that counts deliveries by body. Its listener returns the result of handler. */
     private final class Reader {
         final Map<String, Integer> seen = new ConcurrentSkipListMap<>();
         final Map<String, MessageExt> last = new ConcurrentHashMap<>();
         final DefaultMQPushConsumer consumer;
-        volatile Function<MessageExt, Object> says = m -> ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
+        volatile Function<MessageExt, Object> handler = m -> ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
 
         Reader(String group, String tags, String... topics) throws Exception {
             consumer = consumer(group, group);
@@ -129,35 +132,38 @@ final class Admins extends Scenario {
         }
 
         Reader start() throws Exception {
-            consumer.registerMessageListener((MessageListenerConcurrently) (msgs, ctx) -> (ConsumeConcurrentlyStatus) took(msgs.get(0)));
+            consumer.registerMessageListener((MessageListenerConcurrently) (msgs, ctx) -> (ConsumeConcurrentlyStatus) onMessage(msgs.get(0)));
             consumer.start();
             return this;
         }
 
         Reader startOrdered() throws Exception {
-            consumer.registerMessageListener((MessageListenerOrderly) (msgs, ctx) -> (ConsumeOrderlyStatus) took(msgs.get(0)));
+            consumer.registerMessageListener((MessageListenerOrderly) (msgs, ctx) -> (ConsumeOrderlyStatus) onMessage(msgs.get(0)));
             consumer.start();
             return this;
         }
 
-        private Object took(MessageExt m) {
+        private Object onMessage(MessageExt m) {
             String body = new String(m.getBody());
             last.put(body, m);
             seen.merge(body, 1, Integer::sum);
-            return says.apply(m);
+            return handler.apply(m);
         }
 
-        /** The group's committed offsets of a topic become these; the client alone stores its first ones after ten seconds. */
-        void at(String topic, long each) throws InterruptedException {
+        /**
+         * Waits until the group's committed offset in every queue of the topic is each. It forces commits, because the
+         * client would make its first one only after ten seconds.
+         */
+        void awaitOffsets(String topic, long each) throws InterruptedException {
             String group = consumer.getConsumerGroup().substring(prefix.length());
-            await("the place of " + group, () -> {
+            await("the committed offsets of " + group, () -> {
                 consumer.getDefaultMQPushConsumerImpl().persistConsumerOffset();
                 return offsets(group, topic).equals(List.of(each, each, each, each));
             });
         }
 
-        /** Everything was seen so often, and nothing else was. */
-        void saw(String what, Map<String, Integer> expected) throws InterruptedException {
+        /** Waits until the delivery counts equal expected. */
+        void awaitSeen(String what, Map<String, Integer> expected) throws InterruptedException {
             await(what + ": seen " + seen + ", expected " + expected, () -> seen.equals(expected));
         }
     }
@@ -187,7 +193,7 @@ final class Admins extends Scenario {
         }
     }
 
-    /** A group's committed offsets in a topic, by queue. */
+    /** Returns a group's committed offsets in a topic, by queue. */
     private List<Long> offsets(String group, String topic) {
         try {
             Map<Integer, Long> found = new TreeMap<>();
@@ -210,13 +216,16 @@ final class Admins extends Scenario {
         }
     }
 
-    /** A group that gets another one's place (314) goes on exactly there: of a source that is offline, and of one that is online. */
+    /**
+     * A group with cloned offsets (request code 314) continues exactly from them, whether the source group is offline
+     * or online.
+     */
     private void clones() throws Exception {
-        Filled f = new Filled("cloned", 10);
-        Filled other = new Filled("cloned-too", 3);
+        FilledTopic f = new FilledTopic("cloned", 10);
+        FilledTopic other = new FilledTopic("cloned-too", 3);
         Reader source = new Reader("g-clone-from", "*", f.topic).start();
-        source.saw("the source has all", times(1, f.from(0, 0, 0, 0)));
-        source.at(f.topic, 10);
+        source.awaitSeen("the source group consumes everything", times(1, f.bodiesFrom(0, 0, 0, 0)));
+        source.awaitOffsets(f.topic, 10);
         for (int q = 0; q < QUEUES; q++) {
             admin.updateConsumeOffset(brokerAddr(), prefix + "g-clone-from", other.queue(q), q);
         }
@@ -226,16 +235,16 @@ final class Admins extends Scenario {
             admin.updateConsumeOffset(brokerAddr(), prefix + "g-clone-from", f.queue(q), 1 + 2 * q);
         }
         admin.cloneGroupOffset(prefix + "g-clone-from", prefix + "g-clone-offline", f.topic, true);
-        f.more(2);
+        f.sendMore(2);
         Reader offline = new Reader("g-clone-offline", "*", f.topic).start();
         Reader online = new Reader("g-clone-online", "*", f.topic).start();
-        offline.saw("a clone of an offline group", times(1, f.from(1, 3, 5, 7)));
-        online.saw("a clone of an online group", times(1, f.from(10, 10, 10, 10)));
+        offline.awaitSeen("a clone of an offline group", times(1, f.bodiesFrom(1, 3, 5, 7)));
+        online.awaitSeen("a clone of an online group", times(1, f.bodiesFrom(10, 10, 10, 10)));
         Reader unsubscribed = new Reader("g-clone-too", "*", other.topic);
         admin.cloneGroupOffset(prefix + "g-clone-from", prefix + "g-clone-too", other.topic, true);
-        unsubscribed.start().saw("a clone in another topic", times(1, other.from(0, 1, 2, 3)));
-        offline.at(f.topic, 12);
-        // The online source did not subscribe to the other topic: the first clone has no place there.
+        unsubscribed.start().awaitSeen("a clone in another topic", times(1, other.bodiesFrom(0, 1, 2, 3)));
+        offline.awaitOffsets(f.topic, 12);
+        // The online source did not subscribe to the other topic, so its clone has no offsets there.
         check(admin.examineConsumeStats(prefix + "g-clone-online").getOffsetTable().keySet().stream().noneMatch(q -> q.getTopic().equals(other.topic)),
             "a topic was cloned to which the online source does not subscribe");
         offline.consumer.shutdown();
@@ -243,13 +252,16 @@ final class Admins extends Scenario {
         unsubscribed.consumer.shutdown();
     }
 
-    /** One message is consumed once more, directly (309), and what the listener says comes back; nothing else changes. And how the client does (307). */
+    /**
+     * Consuming a message directly (request code 309) returns the listener's result and has no other effect. Also
+     * checks the consumer's running info (request code 307).
+     */
     private void direct() throws Exception {
-        Filled f = new Filled("direct", 5);
+        FilledTopic f = new FilledTopic("direct", 5);
         String group = prefix + "g-direct";
         Reader r = new Reader("g-direct", "*", f.topic).start();
-        r.saw("all", times(1, f.from(0, 0, 0, 0)));
-        r.at(f.topic, 5);
+        r.awaitSeen("all", times(1, f.bodiesFrom(0, 0, 0, 0)));
+        r.awaitOffsets(f.topic, 5);
         String client = clientOf("g-direct");
         Map<String, Function<MessageExt, Object>> cases = new TreeMap<>(Map.of(
             "CR_SUCCESS", m -> ConsumeConcurrentlyStatus.CONSUME_SUCCESS,
@@ -258,10 +270,10 @@ final class Admins extends Scenario {
             "CR_THROW_EXCEPTION", m -> {
                 throw new IllegalStateException("too hot for " + new String(m.getBody()));
             }));
-        Map<String, Integer> expected = times(1, f.from(0, 0, 0, 0));
+        Map<String, Integer> expected = times(1, f.bodiesFrom(0, 0, 0, 0));
         int i = 0;
         for (var c : cases.entrySet()) {
-            r.says = c.getValue();
+            r.handler = c.getValue();
             SendResult sent = f.sent.get(i).get(i);
             String id = i % 2 == 0 ? sent.getMsgId() : sent.getOffsetMsgId();
             var result = admin.consumeMessageDirectly(group, client, f.topic, id);
@@ -273,21 +285,21 @@ final class Admins extends Scenario {
                 && sent.getMsgId().equals(m.getProperty("UNIQ_KEY")), "consumed directly: " + m);
             i++;
         }
-        r.says = m -> ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
+        r.handler = m -> ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
         try {
             admin.consumeMessageDirectly(group, "nobody@1", f.topic, f.sent.get(0).get(0).getMsgId());
-            check(false, "a client that is not there consumed");
+            check(false, "an unknown client consumed the message");
         } catch (MQClientException e) {
-            check(e.getMessage().contains("not online"), "the client says " + e.getMessage());
+            check(e.getMessage().contains("not online"), "unexpected error: " + e.getMessage());
         }
         info(f, group, client);
-        f.more(1);
-        r.saw("one more of each, and what was consumed directly", sum(expected, times(1, f.from(5, 5, 5, 5))));
-        check(admin.examineTopicStats("%RETRY%" + group).getOffsetTable().values().stream().allMatch(o -> o.getMaxOffset() == 0), "it is retried");
+        f.sendMore(1);
+        r.awaitSeen("one new message per queue, plus the directly consumed ones", sum(expected, times(1, f.bodiesFrom(5, 5, 5, 5))));
+        check(admin.examineTopicStats("%RETRY%" + group).getOffsetTable().values().stream().allMatch(o -> o.getMaxOffset() == 0), "a directly consumed message was retried");
         r.consumer.shutdown();
     }
 
-    private void info(Filled f, String group, String client) throws Exception {
+    private void info(FilledTopic f, String group, String client) throws Exception {
         var info = admin.getConsumerRunningInfo(group, client, true);
         check(info.getJstack().contains("ConsumeMessageThread_") && info.getJstack().contains("TID:") && info.getJstack().contains("STATE:"), "stacks " + info.getJstack());
         check(info.getProperties().getProperty("PROP_CONSUME_TYPE").equals("CONSUME_PASSIVELY") && info.getProperties().getProperty("PROP_NAMESERVER_ADDR").contains(address.split(";")[0]),
@@ -301,37 +313,40 @@ final class Admins extends Scenario {
         }
         check(info.getStatusTable().containsKey(f.topic), "queues " + info.getMqTable().keySet() + ", status " + info.getStatusTable());
         String without = admin.getConsumerRunningInfo(group, client, false).getJstack();
-        check(without == null || without.isEmpty(), "stacks that nobody asked for");
+        check(without == null || without.isEmpty(), "got stack traces without requesting them");
     }
 
-    /** The same of an ordered consumer, whose answers have other names. */
+    /** Like direct, for an orderly consumer, whose listener returns different statuses. */
     private void directOrdered() throws Exception {
-        Filled f = new Filled("direct-ordered", 2);
+        FilledTopic f = new FilledTopic("direct-ordered", 2);
         Reader r = new Reader("g-direct-ordered", "*", f.topic);
-        r.says = m -> ConsumeOrderlyStatus.SUCCESS;
-        r.startOrdered().saw("all", times(1, f.from(0, 0, 0, 0)));
+        r.handler = m -> ConsumeOrderlyStatus.SUCCESS;
+        r.startOrdered().awaitSeen("all", times(1, f.bodiesFrom(0, 0, 0, 0)));
         String client = clientOf("g-direct-ordered");
         Map<String, ConsumeOrderlyStatus> cases = new TreeMap<>(Map.of("CR_SUCCESS", ConsumeOrderlyStatus.SUCCESS, "CR_LATER", ConsumeOrderlyStatus.SUSPEND_CURRENT_QUEUE_A_MOMENT));
         for (var c : cases.entrySet()) {
-            r.says = m -> c.getValue();
+            r.handler = m -> c.getValue();
             var result = admin.consumeMessageDirectly(prefix + "g-direct-ordered", client, f.topic, f.sent.get(1).get(1).getMsgId());
             check(result.getConsumeResult().toString().equals(c.getKey()) && result.isOrder(), "for " + c.getKey() + ": " + result);
         }
-        r.saw("two more of one", sum(times(1, f.from(0, 0, 0, 0)), Map.of(body(1, 1), 2)));
+        r.awaitSeen("two direct deliveries of one message", sum(times(1, f.bodiesFrom(0, 0, 0, 0)), Map.of(body(1, 1), 2)));
         r.consumer.shutdown();
     }
 
-    /** A running group is moved back to a time, another one in one queue: both get exactly that again. An offline one is moved, too. */
+    /**
+     * Resets one running group to a timestamp and another to an offset in one queue. Each must receive exactly those
+     * messages again. Then resets an offline group.
+     */
     private void resets() throws Exception {
-        Filled f = new Filled("moved", 6);
+        FilledTopic f = new FilledTopic("moved", 6);
         Reader byTime = new Reader("g-moved-time", "*", f.topic).start();
         Reader byQueue = new Reader("g-moved-queue", "*", f.topic).start();
         long middle = f.stored(QUEUES - 1, 5).getStoreTimestamp() + 1;
         sleepPast(middle);
-        f.more(4);
+        f.sendMore(4);
         for (Reader r : List.of(byTime, byQueue)) {
-            r.saw("all", times(1, f.from(0, 0, 0, 0)));
-            r.at(f.topic, 10);
+            r.awaitSeen("all", times(1, f.bodiesFrom(0, 0, 0, 0)));
+            r.awaitOffsets(f.topic, 10);
         }
         Map<MessageQueue, Long> to = admin.resetOffsetByTimestamp(f.topic, prefix + "g-moved-time", middle, true);
         Map<MessageQueue, Long> expected = new HashMap<>();
@@ -340,15 +355,15 @@ final class Admins extends Scenario {
         }
         check(to.equals(expected), "reset to " + to);
         boolean one = resetOneQueue("g-moved-queue", f.topic, 2, 7);
-        byTime.saw("what came after the time, again", sum(times(1, f.from(0, 0, 0, 0)), times(1, f.from(6, 6, 6, 6))));
-        byQueue.saw("what is in one queue, again", sum(times(1, f.from(0, 0, 0, 0)), one ? times(1, f.from(10, 10, 7, 10)) : Map.of()));
+        byTime.awaitSeen("redelivery of the messages after the timestamp", sum(times(1, f.bodiesFrom(0, 0, 0, 0)), times(1, f.bodiesFrom(6, 6, 6, 6))));
+        byQueue.awaitSeen("redelivery in one queue", sum(times(1, f.bodiesFrom(0, 0, 0, 0)), one ? times(1, f.bodiesFrom(10, 10, 7, 10)) : Map.of()));
         byTime.consumer.shutdown();
         byQueue.consumer.shutdown();
         admin.resetOffsetNew(prefix + "g-moved-time", f.topic, middle);
-        new Reader("g-moved-time", "*", f.topic).start().saw("a group that was offline", times(1, f.from(6, 6, 6, 6)));
+        new Reader("g-moved-time", "*", f.topic).start().awaitSeen("a group that was offline", times(1, f.bodiesFrom(6, 6, 6, 6)));
     }
 
-    /** False: this client cannot; 4.9.8 has no such reset. */
+    /** Resets one queue's offset. Returns false if the client does not support that, like 4.9.8. */
     private boolean resetOneQueue(String group, String topic, int queue, long offset) throws Exception {
         try {
             admin.getClass().getMethod("resetOffsetByQueueId", String.class, String.class, String.class, int.class, long.class)
@@ -359,17 +374,17 @@ final class Admins extends Scenario {
         }
     }
 
-    /** What became of one message in each kind of group that knows its topic. */
+    /** Checks the track type of one message for each kind of group that subscribes to its topic. */
     private void tracks() throws Exception {
-        Filled f = new Filled("tracked", 2);
+        FilledTopic f = new FilledTopic("tracked", 2);
         Reader gone = new Reader("g-track-gone", "*", f.topic).start();
-        gone.saw("all", times(1, f.from(0, 0, 0, 0)));
-        gone.at(f.topic, 2);
+        gone.awaitSeen("all", times(1, f.bodiesFrom(0, 0, 0, 0)));
+        gone.awaitOffsets(f.topic, 2);
         gone.consumer.shutdown();
         List<Reader> readers = new ArrayList<>(List.of(new Reader("g-track-all", "*", f.topic).start(), new Reader("g-track-other", "other", f.topic).start()));
         CountDownLatch never = new CountDownLatch(1);
         Reader stuck = new Reader("g-track-stuck", "*", f.topic);
-        stuck.says = m -> {
+        stuck.handler = m -> {
             try {
                 never.await();
             } catch (InterruptedException e) {
@@ -397,8 +412,8 @@ final class Admins extends Scenario {
             throw new IllegalStateException("tracks are " + found, e);
         }
         never.countDown();
-        stuck.at(f.topic, 2);
-        check("CONSUMED".equals(trackOf(m).get("g-track-stuck")), "the stuck one's track");
+        stuck.awaitOffsets(f.topic, 2);
+        check("CONSUMED".equals(trackOf(m).get("g-track-stuck")), "the track of the group that was stuck");
     }
 
     private Map<String, String> trackOf(MessageExt m) {
@@ -413,12 +428,12 @@ final class Admins extends Scenario {
         }
     }
 
-    /** How far a group is in each queue, as times. */
+    /** Checks the timestamps that describe a group's progress in each queue. */
     private void spans() throws Exception {
-        Filled f = new Filled("spans", 1);
+        FilledTopic f = new FilledTopic("spans", 1);
         for (int i = 0; i < 4; i++) {
             sleepPast(System.currentTimeMillis() + 2);
-            f.more(1);
+            f.sendMore(1);
         }
         int[] consumed = {0, 1, 3, 5};
         for (int q = 1; q < QUEUES; q++) {
@@ -437,7 +452,7 @@ final class Admins extends Scenario {
         }
     }
 
-    /** Without a hook mqadmin reads a file that is not there. */
+    /** A hook that does nothing. Without a hook, mqadmin tries to read a credentials file that does not exist. */
     private static final RPCHook unsigned = new RPCHook() {
         @Override
         public void doBeforeRequest(String addr, RemotingCommand request) {
@@ -448,7 +463,7 @@ final class Admins extends Scenario {
         }
     };
 
-    /** What mqadmin prints. */
+    /** Runs mqadmin and returns its output. */
     private String mqadmin(String... args) {
         List<String> all = new ArrayList<>(List.of(args));
         all.addAll(List.of("-n", address));
@@ -463,8 +478,8 @@ final class Admins extends Scenario {
         return text.toString();
     }
 
-    /** What mqadmin prints has a line with these words, one after the other. */
-    private static void line(String text, Object... words) {
+    /** Checks that text has a line that starts with the given words. */
+    private static void expectLine(String text, Object... words) {
         List<String> expected = new ArrayList<>();
         for (Object w : words) {
             expected.add(String.valueOf(w));
@@ -475,72 +490,72 @@ final class Admins extends Scenario {
         }), "no line " + expected + " in:\n" + text);
     }
 
-    /** What mqadmin 5.x does with users and policies; each command asks all brokers of the cluster. */
+    /** Tests the user and ACL commands of mqadmin 5.x. Each command goes to all brokers of the cluster. */
     static void users(String address, String prefix) throws Exception {
         try (Admins a = new Admins(address, prefix)) {
             String[] cluster = {"-c", "DefaultCluster"};
-            a.said("createUser", cluster, "-u", "mq-shop", "-p", "mq-shop's secret");
-            a.said("createUser", cluster, "-u", "mq-shop", "-p", "mq-shop's secret");
-            a.said("createAcl", cluster, "-s", "User:mq-shop", "-r", "Topic:orders*,Group:mq-*", "-a", "Pub,Sub", "-d", "Allow", "-i", "10.1.0.0/16");
-            line(a.said("listUser", cluster, "-f", "mq-"), "mq-shop", "null", "Normal", "enable");
-            line(a.said("getUser", cluster, "-u", "mq-shop"), "mq-shop", "null", "Normal", "enable");
-            line(a.said("getAcl", cluster, "-s", "User:mq-shop"), "User:mq-shop", "Custom", "Topic:orders*", "[Pub,", "Sub]", "[10.1.0.0/16]", "Allow");
-            a.said("updateUser", cluster, "-u", "mq-shop", "-s", "disable");
-            line(a.said("listUser", cluster), "mq-shop", "null", "Normal", "disable");
-            a.said("deleteAcl", cluster, "-s", "User:mq-shop", "-r", "Topic:orders*");
-            check(!a.said("listAcl", cluster, "-s", "mq-shop").contains("Topic:orders"), "the policy is still there");
-            a.said("deleteUser", cluster, "-u", "mq-shop");
-            check(!a.said("listUser", cluster).contains("mq-shop"), "the user is still there");
+            a.clusterCommand("createUser", cluster, "-u", "mq-shop", "-p", "mq-shop's secret");
+            a.clusterCommand("createUser", cluster, "-u", "mq-shop", "-p", "mq-shop's secret");
+            a.clusterCommand("createAcl", cluster, "-s", "User:mq-shop", "-r", "Topic:orders*,Group:mq-*", "-a", "Pub,Sub", "-d", "Allow", "-i", "10.1.0.0/16");
+            expectLine(a.clusterCommand("listUser", cluster, "-f", "mq-"), "mq-shop", "null", "Normal", "enable");
+            expectLine(a.clusterCommand("getUser", cluster, "-u", "mq-shop"), "mq-shop", "null", "Normal", "enable");
+            expectLine(a.clusterCommand("getAcl", cluster, "-s", "User:mq-shop"), "User:mq-shop", "Custom", "Topic:orders*", "[Pub,", "Sub]", "[10.1.0.0/16]", "Allow");
+            a.clusterCommand("updateUser", cluster, "-u", "mq-shop", "-s", "disable");
+            expectLine(a.clusterCommand("listUser", cluster), "mq-shop", "null", "Normal", "disable");
+            a.clusterCommand("deleteAcl", cluster, "-s", "User:mq-shop", "-r", "Topic:orders*");
+            check(!a.clusterCommand("listAcl", cluster, "-s", "mq-shop").contains("Topic:orders"), "the policy is still there");
+            a.clusterCommand("deleteUser", cluster, "-u", "mq-shop");
+            check(!a.clusterCommand("listUser", cluster).contains("mq-shop"), "the user is still there");
         }
     }
 
-    private String said(String command, String[] cluster, String... args) {
+    private String clusterCommand(String command, String[] cluster, String... args) {
         List<String> all = new ArrayList<>(List.of(command));
         all.addAll(List.of(cluster));
         all.addAll(List.of(args));
         return mqadmin(all.toArray(String[]::new));
     }
 
-    /** mqadmin's commands say what is so. */
+    /** Checks the output of common mqadmin commands. */
     private void commands() throws Exception {
-        Filled f = new Filled("commands", 4);
+        FilledTopic f = new FilledTopic("commands", 4);
         Reader r = new Reader("g-commands", "*", f.topic).start();
-        r.saw("all", times(1, f.from(0, 0, 0, 0)));
-        r.at(f.topic, 4);
+        r.awaitSeen("all", times(1, f.bodiesFrom(0, 0, 0, 0)));
+        r.awaitOffsets(f.topic, 4);
         String group = prefix + "g-commands";
-        line(mqadmin("consumerProgress"), group, 1);
+        expectLine(mqadmin("consumerProgress"), group, 1);
         r.consumer.shutdown();
         long middle = f.stored(QUEUES - 1, 3).getStoreTimestamp() + 1;
         sleepPast(middle);
-        f.more(3);
+        f.sendMore(3);
         String topics = mqadmin("topicList");
         for (String topic : List.of(f.topic, "%RETRY%" + group, "TBW102")) {
-            line(topics, topic);
+            expectLine(topics, topic);
         }
         String progress = mqadmin("consumerProgress", "-g", group);
         String status = mqadmin("topicStatus", "-t", f.topic);
         for (int q = 0; q < QUEUES; q++) {
-            line(progress, f.topic, f.broker, q, 7, 4, 3);
-            line(status, f.broker, q, 0, 7);
+            expectLine(progress, f.topic, f.broker, q, 7, 4, 3);
+            expectLine(status, f.broker, q, 0, 7);
         }
         check(progress.contains("Diff Total: 12"), "progress\n" + progress);
         SendResult sent = f.sent.get(3).get(2);
         String[] byId = new QueryMsgByIdSubCommand().buildCommandlineOptions(new Options()).hasOption("t") // since 5.2
             ? new String[] {"queryMsgById", "-i", sent.getOffsetMsgId(), "-t", f.topic} : new String[] {"queryMsgById", "-i", sent.getOffsetMsgId()};
         for (String text : List.of(mqadmin(byId), mqadmin("queryMsgByUniqueKey", "-t", f.topic, "-i", sent.getMsgId()))) {
-            line(text, "Topic:", f.topic);
-            line(text, "Keys:", "[key-" + body(3, 2) + "]");
-            line(text, "Queue", "ID:", 3);
-            line(text, "Queue", "Offset:", 2);
+            expectLine(text, "Topic:", f.topic);
+            expectLine(text, "Keys:", "[key-" + body(3, 2) + "]");
+            expectLine(text, "Queue", "ID:", 3);
+            expectLine(text, "Queue", "Offset:", 2);
         }
-        line(mqadmin("queryMsgByKey", "-t", f.topic, "-k", "key-" + body(3, 2)), sent.getMsgId(), 3, 2);
-        line(mqadmin("clusterList"), "DefaultCluster", f.broker, 0, brokerAddr());
+        expectLine(mqadmin("queryMsgByKey", "-t", f.topic, "-k", "key-" + body(3, 2)), sent.getMsgId(), 3, 2);
+        expectLine(mqadmin("clusterList"), "DefaultCluster", f.broker, 0, brokerAddr());
         mqadmin("cloneGroupOffset", "-s", group, "-d", prefix + "g-commands2", "-t", f.topic, "-o", "true");
         String reset = mqadmin("resetOffsetByTime", "-g", group, "-t", f.topic, "-s", String.valueOf(middle - 1_000_000));
         for (int q = 0; q < QUEUES; q++) {
-            line(reset, f.broker, q, 0);
+            expectLine(reset, f.broker, q, 0);
         }
-        new Reader("g-commands", "*", f.topic).start().saw("all again, after a reset by mqadmin", times(1, f.from(0, 0, 0, 0)));
-        new Reader("g-commands2", "*", f.topic).start().saw("a clone by mqadmin", times(1, f.from(4, 4, 4, 4)));
+        new Reader("g-commands", "*", f.topic).start().awaitSeen("all again, after a reset by mqadmin", times(1, f.bodiesFrom(0, 0, 0, 0)));
+        new Reader("g-commands2", "*", f.topic).start().awaitSeen("a clone by mqadmin", times(1, f.bodiesFrom(4, 4, 4, 4)));
     }
 }

@@ -9,7 +9,10 @@ import org.apache.rocketmq.client.producer.DefaultMQProducer;
 import org.apache.rocketmq.common.message.Message;
 import org.apache.rocketmq.common.message.MessageExt;
 
-/** A consumer with a bug: it gives up each payment in francs, a third of them. What it gives up are dead letters at once. */
+/**
+ * A consumer that fails every payment in Swiss francs, a third of the total. Failed messages are dead-lettered without
+ * a retry.
+ */
 final class Causes extends Scenario {
 
     private static final int PAYMENTS = 300;

@@ -15,14 +15,15 @@ import org.apache.rocketmq.common.message.Message;
 import org.apache.rocketmq.common.message.MessageExt;
 
 /**
- * Load while nodes fail. It runs until a line comes on standard input, and prints what happened, one event a line.
+ * Generates load while the test kills nodes. It runs until it reads from standard input, and prints one event per line.
+ * Message bodies have the form LANE-NUMBER, where a lane is one sender thread.
  *
- * <p>A body is LANE-NUMBER. Lines: "A millis lane number broker queue offset" for an acknowledged message, "F millis lane number
- * reason" for one that failed after the client's own tries, "C millis lane number broker queue offset" for a consumed one.
+ * <p>"A millis lane number broker queue offset" is an acknowledged send, "F millis lane number reason" is a send that
+ * failed despite the client's retries, and "C millis lane number broker queue offset" is a consumed message.
  */
 final class Chaos {
     private static final int LANES = 48;
-    private static final int ROUTE_MILLIS = Integer.getInteger("route", 30_000); // the client's own
+    private static final int ROUTE_MILLIS = Integer.getInteger("route", 30_000); // the client's default
     static final PrintStream OUT = new PrintStream(new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), 1 << 16), false);
 
     private Chaos() {}
@@ -33,7 +34,7 @@ final class Chaos {
         }
     }
 
-    static Thread untilAsked() {
+    static Thread watchStdin() {
         Thread t = new Thread(() -> {
             try {
                 System.in.read();
@@ -46,21 +47,21 @@ final class Chaos {
         return t;
     }
 
-    /** Sends RATE messages a second, given as the system property rate, with the client's own retries. */
+    /** Sends as many messages per second as the system property "rate" specifies, with the client's default retries. */
     static void produce(String address, String prefix) throws Exception {
         int rate = Integer.getInteger("rate", 2000);
         DefaultMQProducer p = new DefaultMQProducer(prefix + "p-chaos");
         p.setNamesrvAddr(address);
         p.setPollNameServerInterval(ROUTE_MILLIS);
         p.start();
-        Thread asked = untilAsked();
+        Thread stdinWatcher = watchStdin();
         Thread[] lanes = new Thread[LANES];
         for (int i = 0; i < LANES; i++) {
             int lane = i;
-            lanes[i] = new Thread(() -> lane(p, prefix + "chaos", lane, TimeUnit.SECONDS.toNanos(1) * LANES / rate, asked));
+            lanes[i] = new Thread(() -> lane(p, prefix + "chaos", lane, TimeUnit.SECONDS.toNanos(1) * LANES / rate, stdinWatcher));
             lanes[i].start();
         }
-        while (asked.isAlive()) {
+        while (stdinWatcher.isAlive()) {
             Thread.sleep(100);
             OUT.flush();
         }
@@ -71,21 +72,21 @@ final class Chaos {
         p.shutdown();
     }
 
-    private static void lane(DefaultMQProducer p, String topic, int lane, long every, Thread asked) {
+    private static void lane(DefaultMQProducer p, String topic, int lane, long intervalNanos, Thread stdinWatcher) {
         long next = System.nanoTime();
-        for (long n = 0; asked.isAlive(); n++) {
+        for (long n = 0; stdinWatcher.isAlive(); n++) {
             long wait = next - System.nanoTime();
             if (wait > 0) {
                 java.util.concurrent.locks.LockSupport.parkNanos(wait);
             } else if (wait < -TimeUnit.MILLISECONDS.toNanos(200)) {
-                next = System.nanoTime(); // what was missed while a node was away is not caught up
+                next = System.nanoTime(); // do not make up for sends missed during an outage
             }
-            next += every;
-            one(p, topic, lane, n);
+            next += intervalNanos;
+            sendOne(p, topic, lane, n);
         }
     }
 
-    private static void one(DefaultMQProducer p, String topic, int lane, long n) {
+    private static void sendOne(DefaultMQProducer p, String topic, int lane, long n) {
         Message m = new Message(topic, "t", (lane + "-" + n).getBytes());
         try {
             SendResult r = p.send(m);
@@ -96,11 +97,11 @@ final class Chaos {
         }
     }
 
-    /** An orderly consumer of the same topic. */
+    /** Runs an orderly consumer of the topic that produce sends to. */
     static void consume(String address, String prefix) throws Exception {
         DefaultMQPushConsumer c = startOrderly(address, prefix);
-        Thread asked = untilAsked();
-        while (asked.isAlive()) {
+        Thread stdinWatcher = watchStdin();
+        while (stdinWatcher.isAlive()) {
             Thread.sleep(100);
             OUT.flush();
         }

@@ -20,7 +20,7 @@ import org.apache.rocketmq.common.consumer.ConsumeFromWhere;
 import org.apache.rocketmq.common.message.Message;
 import org.apache.rocketmq.common.message.MessageExt;
 
-/** SQL92 filters, requests with replies, and resets of a group's place, with the unmodified client. */
+/** Tests SQL92 filters, request-reply messaging and offset resets with the unmodified client. */
 final class Consumers extends Scenario {
 
     private Consumers(String address, String prefix) {
@@ -30,7 +30,7 @@ final class Consumers extends Scenario {
     static void run(String address, String prefix) throws Exception {
         try (Consumers c = new Consumers(address, prefix)) {
             c.sql();
-            c.wrongSql();
+            c.invalidSql();
             c.requests();
             c.reset();
         }
@@ -59,7 +59,7 @@ final class Consumers extends Scenario {
         return numbers.mapToObj(n -> "m" + n).collect(Collectors.toSet());
     }
 
-    /** A consumer gets exactly what matches, from what is there and from what comes. */
+    /** A consumer receives exactly the messages that match its filter, both existing and new ones. */
     private void sql() throws Exception {
         String topic = prefix + "sql";
         DefaultMQProducer p = producer("p-sql");
@@ -70,13 +70,13 @@ final class Consumers extends Scenario {
         Map<String, Integer> seen = new ConcurrentHashMap<>();
         consumer("g-sql", "c-sql", topic, selector, seen).start();
         Set<String> expected = bodies(IntStream.rangeClosed(10, 29).filter(n -> n % 2 == 0));
-        await("what matches: " + seen, () -> seen.keySet().containsAll(expected));
+        await("matching messages: " + seen, () -> seen.keySet().containsAll(expected));
         for (int i = 100; i < 120; i++) {
             p.send(numbered(topic, i));
         }
         p.send(numbered(topic, 1001));
         expected.add("m1001");
-        await("what matches of what comes", () -> seen.containsKey("m1001"));
+        await("a new matching message", () -> seen.containsKey("m1001"));
         check(seen.keySet().equals(expected) && seen.values().stream().allMatch(n -> n == 1), "the filter let through " + seen);
 
         DefaultLitePullConsumer lite = new DefaultLitePullConsumer(prefix + "g-sql-lite", hook());
@@ -86,34 +86,35 @@ final class Consumers extends Scenario {
         lite.start();
         closers.add(lite::shutdown);
         Set<String> pulled = ConcurrentHashMap.newKeySet();
-        await("what matches by lite pull", () -> {
+        await("matching messages by lite pull", () -> {
             lite.poll(100).forEach(m -> pulled.add(new String(m.getBody())));
             return pulled.containsAll(expected);
         });
         check(pulled.equals(expected), "the filter let through " + pulled);
     }
 
-    /** A consumer with a wrong expression does not start, and says where it is wrong. */
-    private void wrongSql() throws Exception {
+    /** A consumer with an invalid expression fails to start, and the error has the position of the mistake. */
+    private void invalidSql() throws Exception {
         DefaultMQPushConsumer c = consumer("g-wrong", "c-wrong", prefix + "sql", MessageSelector.bySql("n > 5 AND\nn LIKE 3"), new ConcurrentHashMap<>());
         try {
             c.start();
         } catch (MQClientException e) {
-            check(e.getResponseCode() == 23 && e.getMessage().contains("line 2, column 3"), "the client says " + e.getMessage());
+            check(e.getResponseCode() == 23 && e.getMessage().contains("line 2, column 3"), "unexpected error: " + e.getMessage());
             return;
         }
-        check(false, "a wrong expression is accepted");
+        check(false, "an invalid expression was accepted");
     }
 
     /**
-     * A request is answered by whoever consumes it. On a busy machine one was not within 30 s. It was not seen why; the client leaves out a heartbeat that
-     * meets another one, and then its consumer has no queues for as long. So there is more time, and a failure tells what was consumed.
+     * Each request gets a reply from the consumer. The timeout is long because a reply once took more than 30 s on a
+     * busy machine. The likely cause is that the client skips a heartbeat that overlaps with another, which leaves its
+     * consumer without queues until the next one. A failure lists the consumed requests.
      */
     private void requests() throws Exception {
         String topic = prefix + "requests";
-        DefaultMQProducer asks = producer("p-asks");
-        DefaultMQProducer answers = producer("p-answers");
-        asks.send(numbered(topic, 0));
+        DefaultMQProducer requester = producer("p-asks");
+        DefaultMQProducer responder = producer("p-answers");
+        requester.send(numbered(topic, 0));
         DefaultMQPushConsumer c = new DefaultMQPushConsumer(prefix + "g-answers", hook(), new AllocateMessageQueueAveragely());
         client(c, "c-answers");
         c.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
@@ -123,7 +124,7 @@ final class Consumers extends Scenario {
             for (MessageExt m : msgs) {
                 consumed.add(new String(m.getBody()));
                 try {
-                    answers.send(MessageUtil.createReplyMessage(m, ("answer to " + new String(m.getBody())).getBytes()), 3000);
+                    responder.send(MessageUtil.createReplyMessage(m, ("answer to " + new String(m.getBody())).getBytes()), 3000);
                 } catch (Exception e) {
                     e.printStackTrace();
                 }
@@ -135,7 +136,7 @@ final class Consumers extends Scenario {
         for (int i = 0; i < 20; i++) {
             Message reply;
             try {
-                reply = asks.request(new Message(topic, "question", ("q" + i).getBytes()), 70_000);
+                reply = requester.request(new Message(topic, "question", ("q" + i).getBytes()), 70_000);
             } catch (RequestTimeoutException e) {
                 throw new IllegalStateException("no reply to q" + i + "; consumed: " + consumed, e);
             }
@@ -149,7 +150,7 @@ final class Consumers extends Scenario {
         client.getMQClientAPIImpl().invokeBrokerToResetOffset(broker, topic, group, millis, true, 5000);
     }
 
-    /** A group that is moved back gets the messages again: while it consumes, and when it is offline and comes back. */
+    /** A group whose offsets are reset receives the messages again, whether it is online or offline at the time. */
     private void reset() throws Exception {
         String topic = prefix + "reset";
         String group = prefix + "g-reset";
@@ -160,9 +161,9 @@ final class Consumers extends Scenario {
         Map<String, Integer> seen = new ConcurrentHashMap<>();
         DefaultMQPushConsumer c = consumer("g-reset", "c-reset", topic, MessageSelector.byTag("*"), seen);
         c.start();
-        await("all is consumed", () -> seen.size() == 40);
+        await("all messages are consumed", () -> seen.size() == 40);
         resetTo(p.getDefaultMQProducerImpl().getMqClientFactory(), topic, group, 0);
-        await("all is consumed again: " + seen, () -> seen.values().stream().allMatch(n -> n >= 2));
+        await("all messages are consumed again: " + seen, () -> seen.values().stream().allMatch(n -> n >= 2));
         c.shutdown();
         Thread.sleep(5);
         long middle = System.currentTimeMillis();
@@ -174,7 +175,7 @@ final class Consumers extends Scenario {
         resetTo(p.getDefaultMQProducerImpl().getMqClientFactory(), topic, group, middle);
         Map<String, Integer> later = new ConcurrentHashMap<>();
         consumer("g-reset", "c-reset2", topic, MessageSelector.byTag("*"), later).start();
-        await("what came after the time", () -> later.size() >= 20);
+        await("the messages after the timestamp", () -> later.size() >= 20);
         check(later.keySet().equals(bodies(IntStream.range(40, 60))), "a group that was offline got " + later);
     }
 }

@@ -18,12 +18,12 @@ import org.apache.rocketmq.client.producer.SendResult;
 import org.apache.rocketmq.common.message.Message;
 import org.apache.rocketmq.common.message.MessageExt;
 
-/** Delayed, scheduled and cancelled messages, retries and dead letters: contents, counts, intervals and order. */
+/** Tests delayed, scheduled and canceled messages, retries and dead letters. */
 final class Delays extends Scenario {
-    /** RocketMQ's delay levels, ms; only those that a test can wait for. */
+    /** RocketMQ's first delay levels in milliseconds. The others are too long for a test. */
     private static final long[] LEVELS = {0, 1_000, 5_000, 10_000};
-    /** How late a message may come on a busy machine; never may it come early. */
-    private static final long LATE = 5_000;
+    /** How late a message may arrive on a busy machine, in milliseconds. It must never arrive early. */
+    private static final long MAX_LATENESS = 5_000;
 
 
     private Delays(String address, String prefix) {
@@ -38,13 +38,13 @@ final class Delays extends Scenario {
         }
     }
 
-    /** A recall as the 5.5.0 client has it; older ones have none. */
+    /** Recalls a message. It uses reflection, because older clients lack the method. */
     private static String recall(DefaultMQProducer p, String topic, SendResult r) throws Exception {
         String handle = (String) SendResult.class.getMethod("getRecallHandle").invoke(r);
         return (String) DefaultMQProducer.class.getMethod("recallMessage", String.class, String.class).invoke(p, topic, handle);
     }
 
-    private static boolean recalls() {
+    private static boolean supportsRecall() {
         try {
             DefaultMQProducer.class.getMethod("recallMessage", String.class, String.class);
             return true;
@@ -78,18 +78,18 @@ final class Delays extends Scenario {
         Message past = message(topic, "past");
         put(past, "TIMER_DELIVER_MS", System.currentTimeMillis() - 60_000);
         p.send(past);
-        for (int i = 0; i < 4 && recalls(); i++) {
+        for (int i = 0; i < 4 && supportsRecall(); i++) {
             Message m = message(topic, "cancelled" + i);
             put(m, "TIMER_DELAY_MS", 6_000);
             SendResult r = p.send(m);
-            check(r.getMsgId().equals(recall(p, topic, r)), "recalled another message than " + r);
+            check(r.getMsgId().equals(recall(p, topic, r)), "the recall returned a different ID than " + r);
             boolean again = true;
             try {
                 recall(p, topic, r);
             } catch (java.lang.reflect.InvocationTargetException e) {
                 again = !(e.getCause() instanceof MQBrokerException b && b.getResponseCode() == 604);
             }
-            check(!again, "a message is recalled twice");
+            check(!again, "a second recall was not rejected with code 604");
         }
         DefaultMQPushConsumer c = consumer("g-delayed", "g-delayed");
         c.subscribe(topic, "*");
@@ -106,14 +106,14 @@ final class Delays extends Scenario {
         for (Map.Entry<String, Long> e : due.entrySet()) {
             MessageExt m = seen.get(e.getKey());
             long late = m.getStoreTimestamp() - e.getValue();
-            check(late >= 0, e.getKey() + " came " + -late + " ms early");
-            check(late < LATE, e.getKey() + " came " + late + " ms late");
-            check(m.getTopic().equals(topic) && m.getKeys().equals("key-" + e.getKey()) && "t".equals(m.getTags()), "came as " + m);
+            check(late >= 0, e.getKey() + " was delivered " + -late + " ms early");
+            check(late < MAX_LATENESS, e.getKey() + " was delivered " + late + " ms late");
+            check(m.getTopic().equals(topic) && m.getKeys().equals("key-" + e.getKey()) && "t".equals(m.getTags()), "delivered as " + m);
         }
-        check(twice.isEmpty(), "came twice: " + twice);
+        check(twice.isEmpty(), "delivered twice: " + twice);
         check(String.valueOf(seen.get("level3").getProperty("DELAY")).equals("3"), "without its delay level: " + seen.get("level3"));
-        Thread.sleep(Math.max(0, due.get("level3") - System.currentTimeMillis())); // by then what was cancelled would have come
-        check(seen.keySet().stream().noneMatch(b -> b.startsWith("cancelled")), "a cancelled message came: " + seen.keySet());
+        Thread.sleep(Math.max(0, due.get("level3") - System.currentTimeMillis())); // wait until the canceled messages would be due
+        check(seen.keySet().stream().noneMatch(b -> b.startsWith("cancelled")), "a canceled message was delivered: " + seen.keySet());
     }
 
     private static void put(Message m, String name, long value) {
@@ -126,7 +126,9 @@ final class Delays extends Scenario {
         }
     }
 
-    /** A message that fails each time is retried at the levels that the client names, and then is a dead letter. */
+    /**
+     * A message that always fails is retried at the delay levels that the client requests, and is then dead-lettered.
+     */
     private void retried() throws Exception {
         String topic = prefix + "poison";
         String group = "g-poison";
@@ -160,16 +162,19 @@ final class Delays extends Scenario {
         for (int i = 1; i <= 2; i++) {
             MessageExt m = attempts.get(i);
             long waited = m.getStoreTimestamp() - failed.get(i - 1);
-            check(waited >= LEVELS[i] && waited < LEVELS[i] + LATE, "attempt " + i + " came after " + waited + " ms");
+            check(waited >= LEVELS[i] && waited < LEVELS[i] + MAX_LATENESS, "attempt " + i + " was delivered after " + waited + " ms");
             check(m.getTopic().equals(topic) && m.getMsgId().equals(sent.getMsgId()) && m.getKeys().equals("key-poison"), "attempt " + m);
         }
         MessageExt d = dead.get(0);
         check(new String(d.getBody()).equals("poison") && d.getReconsumeTimes() == 3 && topic.equals(d.getProperty("RETRY_TOPIC")) && "failed".equals(d.getProperty("CONTRAIL_DEAD_REASON")), "dead letter " + d);
-        check(sent.getOffsetMsgId().equals(d.getProperty("ORIGIN_MESSAGE_ID")), "its origin is " + d.getProperty("ORIGIN_MESSAGE_ID") + ", sent as " + sent);
-        await("the others, " + good, () -> good.size() == 10);
+        check(sent.getOffsetMsgId().equals(d.getProperty("ORIGIN_MESSAGE_ID")), "ORIGIN_MESSAGE_ID is " + d.getProperty("ORIGIN_MESSAGE_ID") + ", sent as " + sent);
+        await("the other messages, " + good, () -> good.size() == 10);
     }
 
-    /** An ordered consumer tries again in place, nothing behind passes, and what it gives up is a dead letter at once. */
+    /**
+     * An orderly consumer retries a message in place, which blocks later ones. After the last retry it is dead-lettered
+     * immediately.
+     */
     private void ordered() throws Exception {
         String topic = prefix + "ordered";
         String group = "g-ordered";
@@ -194,7 +199,7 @@ final class Delays extends Scenario {
         c.start();
         List<MessageExt> dead = deadLetters(group, 1);
         check(new String(dead.get(0).getBody()).equals("m2") && topic.equals(dead.get(0).getProperty("RETRY_TOPIC")) && "given-up".equals(dead.get(0).getProperty("CONTRAIL_DEAD_REASON")), "dead letter " + dead);
-        await("what was behind it, " + order, () -> order.contains("m4"));
+        await("the later messages, " + order, () -> order.contains("m4"));
         check(order.equals(List.of("m0", "m1", "m2", "m2", "m2", "m3", "m4")), "consumed " + order);
     }
 }

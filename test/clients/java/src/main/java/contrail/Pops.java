@@ -16,7 +16,9 @@ import org.apache.rocketmq.client.producer.SendResult;
 import org.apache.rocketmq.common.message.MessageExt;
 import org.apache.rocketmq.remoting.protocol.RemotingCommand;
 
-/** Push consumers whose topic an operator put into POP mode: they share a queue, and what fails comes again and dies. 5.x only. */
+/**
+ * Tests push consumers that an operator has switched to POP mode: queue sharing, retries and dead letters. 5.x only.
+ */
 final class Pops extends Scenario {
 
     private Pops(String address, String prefix) {
@@ -35,17 +37,17 @@ final class Pops extends Scenario {
         }
     }
 
-    /** What an operator's tool sends. */
+    /** Sends an admin request to a broker and checks that it succeeds. */
     private static void admin(DefaultMQProducer p, String broker, int code, String body) throws Exception {
         RemotingCommand request = RemotingCommand.createRequestCommand(code, null);
         request.setBody(body.getBytes());
         var client = p.getDefaultMQProducerImpl().getMqClientFactory();
-        RemotingCommand answer = client.getMQClientAPIImpl().getRemotingClient().invokeSync(client.findBrokerAddressInPublish(broker), request, 10_000);
-        check(answer.getCode() == 0, "request " + code + ": code " + answer.getCode() + " " + answer.getRemark());
+        RemotingCommand response = client.getMQClientAPIImpl().getRemotingClient().invokeSync(client.findBrokerAddressInPublish(broker), request, 10_000);
+        check(response.getCode() == 0, "request " + code + ": code " + response.getCode() + " " + response.getRemark());
     }
 
-    /** Makes a group with few retries, and has it pop a topic. */
-    private void popping(DefaultMQProducer p, SendResult sent, String topic, String group) throws Exception {
+    /** Creates a group with two retries, and switches it to POP mode for the topic. */
+    private void enablePop(DefaultMQProducer p, SendResult sent, String topic, String group) throws Exception {
         String broker = sent.getMessageQueue().getBrokerName();
         admin(p, broker, 200, "{\"groupName\":\"" + prefix + group + "\",\"retryMaxTimes\":2}");
         admin(p, broker, 401, "{\"topic\":\"" + topic + "\",\"consumerGroup\":\"" + prefix + group + "\",\"mode\":\"POP\",\"popShareQueueNum\":0}");
@@ -58,12 +60,12 @@ final class Pops extends Scenario {
         return c;
     }
 
-    /** Two consumers work on the one queue of a topic at once, and each message comes to one of them, once. */
+    /** Two consumers share a topic's only queue, and each message is delivered once. */
     private void shared() throws Exception {
         String topic = prefix + "popped";
         DefaultMQProducer p = producer("p-popped");
         p.setDefaultTopicQueueNums(1);
-        popping(p, p.send(message(topic, "first")), topic, "g-popped");
+        enablePop(p, p.send(message(topic, "first")), topic, "g-popped");
         Map<String, AtomicInteger> seen = new ConcurrentHashMap<>();
         List<Set<String>> by = List.of(ConcurrentHashMap.newKeySet(), ConcurrentHashMap.newKeySet());
         for (int i = 0; i < 2; i++) {
@@ -91,24 +93,24 @@ final class Pops extends Scenario {
             return by.stream().allMatch(s -> s.size() > 20);
         });
         await("all of " + n, () -> seen.size() == n.get() + 1);
-        check(seen.values().stream().allMatch(i -> i.get() == 1), "came twice: " + seen);
+        check(seen.values().stream().allMatch(i -> i.get() == 1), "delivered twice: " + seen);
     }
 
-    /** What fails comes again when its time is over, with its count; what fails too often is a dead letter. */
+    /** A failed message is redelivered with an increasing retry count, and is dead-lettered after the last retry. */
     private void failing() throws Exception {
         String topic = prefix + "pop-poison";
         String group = "g-pop-poison";
         DefaultMQProducer p = producer("p-pop-poison");
         p.setDefaultTopicQueueNums(1);
         SendResult sent = p.send(message(topic, "poison"));
-        popping(p, sent, topic, group);
+        enablePop(p, sent, topic, group);
         p.send(message(topic, "weak"));
         for (int i = 0; i < 10; i++) {
             p.send(message(topic, "good" + i));
         }
         Map<String, Map<Integer, MessageExt>> attempts = new ConcurrentHashMap<>();
         DefaultMQPushConsumer c = consumer(group, "c-pop-poison", topic);
-        quick(c);
+        shortenRetryDelays(c);
         c.registerMessageListener((MessageListenerConcurrently) (msgs, ctx) -> {
             for (MessageExt m : msgs) {
                 String body = new String(m.getBody());
@@ -127,11 +129,11 @@ final class Pops extends Scenario {
             check(m.getTopic().equals(topic) && m.getMsgId().equals(sent.getMsgId()) && m.getKeys().equals("key-poison") && "t".equals(m.getTags()), "attempt " + m);
         }
         check(new String(d.getBody()).equals("poison") && d.getReconsumeTimes() == 3 && topic.equals(d.getProperty("RETRY_TOPIC")) && "failed".equals(d.getProperty("CONTRAIL_DEAD_REASON")), "dead letter " + d);
-        check(sent.getOffsetMsgId().equals(d.getProperty("ORIGIN_MESSAGE_ID")), "its origin is " + d.getProperty("ORIGIN_MESSAGE_ID") + ", sent as " + sent);
+        check(sent.getOffsetMsgId().equals(d.getProperty("ORIGIN_MESSAGE_ID")), "ORIGIN_MESSAGE_ID is " + d.getProperty("ORIGIN_MESSAGE_ID") + ", sent as " + sent);
     }
 
-    /** Has a consumer ask for what failed after a second; its own times begin with ten. */
-    private static void quick(DefaultMQPushConsumer c) throws Exception {
+    /** Sets all of a consumer's retry delays to one second. The client's defaults start at ten. */
+    private static void shortenRetryDelays(DefaultMQPushConsumer c) throws Exception {
         Field levels = c.getDefaultMQPushConsumerImpl().getClass().getDeclaredField("popDelayLevel");
         levels.setAccessible(true);
         Arrays.fill((int[]) levels.get(c.getDefaultMQPushConsumerImpl()), 1);

@@ -17,7 +17,10 @@ import org.apache.rocketmq.common.message.Message;
 import org.apache.rocketmq.common.message.MessageExt;
 import org.apache.rocketmq.remoting.RPCHook;
 
-/** What all scenarios need: clients of one name server whose names have one prefix, and checks. */
+/**
+ * Base class of the scenarios. It creates clients for one name server with a common name prefix, and provides
+ * assertions.
+ */
 abstract class Scenario implements AutoCloseable {
     final String address;
     final String prefix;
@@ -45,12 +48,12 @@ abstract class Scenario implements AutoCloseable {
     static void await(String what, BooleanSupplier done) throws InterruptedException {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
         while (!done.getAsBoolean()) {
-            check(System.nanoTime() < end, "not within 90 s: " + what);
+            check(System.nanoTime() < end, "timed out after 90 s waiting for: " + what);
             Thread.sleep(20);
         }
     }
 
-    /** Who the clients are, where the broker wants to know; null: nobody. */
+    /** Returns a hook that signs requests with the credentials in the environment, or null if there are none. */
     static RPCHook hook() {
         String name = System.getenv("ACCESS_KEY");
         return name == null ? null : new AclClientRPCHook(new SessionCredentials(name, System.getenv("SECRET_KEY")));
@@ -68,7 +71,10 @@ abstract class Scenario implements AutoCloseable {
         return started(new DefaultMQProducer(prefix + group, hook()), group);
     }
 
-    /** A client of this cluster, with time for its questions about routes: a virtual machine that just started may need seconds for its first connection. */
+    /**
+     * Configures a client for this cluster. The timeout is long, because a new JVM may need seconds for its first
+     * connection.
+     */
     <C extends ClientConfig> C client(C c, String instance) {
         c.setNamesrvAddr(address);
         c.setInstanceName(prefix + instance);
@@ -80,12 +86,12 @@ abstract class Scenario implements AutoCloseable {
         client(p, instance);
         p.setSendMsgTimeout(30_000);
         p.start();
-        p.getDefaultMQProducerImpl().getMqClientFactory().getMQAdminImpl().setTimeoutMillis(30_000); // route queries have their own
+        p.getDefaultMQProducerImpl().getMqClientFactory().getMQAdminImpl().setTimeoutMillis(30_000); // route queries have a separate timeout
         closers.add(p::shutdown);
         return p;
     }
 
-    /** A push consumer that begins with the first message; it is still to be told its topic, and started. */
+    /** Returns a push consumer that starts at the first offset. The caller must subscribe and start it. */
     DefaultMQPushConsumer consumer(String group, String instance) {
         DefaultMQPushConsumer c = new DefaultMQPushConsumer(prefix + group, hook(), new AllocateMessageQueueAveragely());
         client(c, instance);
@@ -95,8 +101,9 @@ abstract class Scenario implements AutoCloseable {
     }
 
     /**
-     * The dead letters of a group, when there are so many; the topic is made with the first of them.
-     * It begins with the first by its setting: a seek may be taken up by the pull that it interrupts, and is then lost (4.9.8).
+     * Waits for exactly n dead letters of a group and returns them. The topic does not exist until the first one is
+     * stored. The consumer uses CONSUME_FROM_FIRST_OFFSET instead of a seek, because in 4.9.8 a seek that interrupts a
+     * pull can be lost.
      */
     List<MessageExt> deadLetters(String group, int n) throws Exception {
         String topic = "%DLQ%" + prefix + group;

@@ -21,18 +21,21 @@ import org.apache.rocketmq.common.consumer.ConsumeFromWhere;
 import org.apache.rocketmq.common.message.Message;
 import org.apache.rocketmq.common.message.MessageExt;
 
-/** Plays parts of a staged incident, as the stager of the Go client does: produce|consume NAME=VALUE … [+ …]. */
+/**
+ * Simulates the applications in a staged incident, like the Go command stager, and takes the same arguments:
+ * produce|consume NAME=VALUE... [+ produce|consume NAME=VALUE...].
+ */
 public final class Stager {
 
-    private final Map<String, String> said = new HashMap<>();
+    private final Map<String, String> settings = new HashMap<>();
     private final Random random = new Random(1);
     private final AtomicBoolean blocked = new AtomicBoolean();
-    private Consumer<MessageExt> sends;
+    private Consumer<MessageExt> forward;
 
     private Stager(List<String> args) {
         for (String one : args) {
             String[] a = one.split("=", 2);
-            said.put(a[0], a[1]);
+            settings.put(a[0], a[1]);
         }
     }
 
@@ -40,8 +43,8 @@ public final class Stager {
         List<Thread> all = new ArrayList<>();
         for (List<String> left = List.of(args); !left.isEmpty(); ) {
             int end = left.contains("+") ? left.indexOf("+") : left.size();
-            List<String> part = left.subList(0, end);
-            Thread t = new Thread(() -> play(part.get(0), part.subList(1, part.size())));
+            List<String> role = left.subList(0, end);
+            Thread t = new Thread(() -> runRole(role.get(0), role.subList(1, role.size())));
             t.start();
             all.add(t);
             left = left.subList(Math.min(end + 1, left.size()), left.size());
@@ -49,16 +52,16 @@ public final class Stager {
         for (Thread t : all) {
             t.join();
         }
-        System.exit(0); // the client's threads would go on
+        System.exit(0); // the client's threads would keep the JVM alive
     }
 
-    private static void play(String name, List<String> args) {
+    private static void runRole(String name, List<String> args) {
         try {
             Stager s = new Stager(args);
             switch (name) {
                 case "produce" -> s.produce();
                 case "consume" -> s.consume();
-                default -> throw new IllegalArgumentException("no part " + name);
+                default -> throw new IllegalArgumentException("unknown role " + name);
             }
         } catch (Exception e) {
             e.printStackTrace();
@@ -66,38 +69,38 @@ public final class Stager {
         }
     }
 
-    /** Returns a setting. From the time in "then" (Unix milliseconds) on, then.NAME replaces NAME. */
-    private String text(String name, String otherwise) {
-        if (said.containsKey("then." + name) && System.currentTimeMillis() >= Long.parseLong(said.get("then"))) {
-            return said.get("then." + name);
+    /** Returns a setting. After the time in "then" (Unix milliseconds), then.NAME overrides NAME. */
+    private String text(String name, String fallback) {
+        if (settings.containsKey("then." + name) && System.currentTimeMillis() >= Long.parseLong(settings.get("then"))) {
+            return settings.get("then." + name);
         }
-        return said.getOrDefault(name, otherwise);
+        return settings.getOrDefault(name, fallback);
     }
 
-    private int number(String name, int otherwise) {
-        return Integer.parseInt(text(name, String.valueOf(otherwise)));
+    private int number(String name, int fallback) {
+        return Integer.parseInt(text(name, String.valueOf(fallback)));
     }
 
     /**
-     * Sends count messages (0: without end), one every so many ms, and prints their IDs. Keys are key-N; so many of ten
-     * messages as hot says have the key alone, and go to the queue of this key.
+     * Sends "count" messages (0 means no limit), one per "every" milliseconds, and prints their IDs. Keys have the form
+     * KEY-N, except that "hot" out of every ten messages have the plain key KEY and all go to one queue.
      */
     private void produce() throws Exception {
         DefaultMQProducer p = new DefaultMQProducer(text("group", "p-staged"));
-        p.setNamesrvAddr(said.get("ns"));
+        p.setNamesrvAddr(settings.get("ns"));
         p.setInstanceName(text("instance", "p"));
-        p.setSendMsgTimeout(30_000); // of a machine that other tests use, too
+        p.setSendMsgTimeout(30_000); // the machine may be busy with other tests
         p.setMqClientApiTimeout(30_000);
         p.start();
         long next = System.nanoTime();
         String key = text("key", "key");
         for (int i = 0; number("count", 1) == 0 || i < number("count", 1); i++) {
             byte[] body = new byte[number("bytes", 10)];
-            random.nextBytes(body); // else the client would compress it to nothing
+            random.nextBytes(body); // random, so that the client cannot compress it
             boolean hot = i % 10 < number("hot", 0);
-            Message m = new Message(said.get("topic"), text("tag", ""), hot ? key : key + "-" + i, body);
-            if (said.containsKey("property")) {
-                String[] property = said.get("property").split(":", 2);
+            Message m = new Message(settings.get("topic"), text("tag", ""), hot ? key : key + "-" + i, body);
+            if (settings.containsKey("property")) {
+                String[] property = settings.get("property").split(":", 2);
                 m.putUserProperty(property[0], property[1]);
             }
             try {
@@ -106,7 +109,7 @@ public final class Stager {
                 if (number("count", 1) > 0) {
                     throw e;
                 }
-                e.printStackTrace(); // without end it goes on: a busy machine may refuse one
+                e.printStackTrace(); // an endless producer continues, because a busy broker may reject a send
             }
             next += 1_000_000L * number("every", 0);
             long wait = next - System.nanoTime();
@@ -115,20 +118,20 @@ public final class Stager {
         p.shutdown();
     }
 
-    /** Gives what sends on to the topic that "to" names what its process has consumed. */
-    private Consumer<MessageExt> sender() throws Exception {
-        if (!said.containsKey("to")) {
+    /** Returns a function that forwards a consumed message to the topic in the "to" setting, if there is one. */
+    private Consumer<MessageExt> forwarder() throws Exception {
+        if (!settings.containsKey("to")) {
             return m -> { };
         }
-        DefaultMQProducer p = new DefaultMQProducer(said.get("group") + "-sends");
-        p.setNamesrvAddr(said.get("ns"));
+        DefaultMQProducer p = new DefaultMQProducer(settings.get("group") + "-sends");
+        p.setNamesrvAddr(settings.get("ns"));
         p.setInstanceName(text("instance", "c"));
         p.setSendMsgTimeout(30_000);
         p.setMqClientApiTimeout(30_000);
         p.start();
         return m -> {
             try {
-                p.send(new Message(said.get("to"), m.getBody()));
+                p.send(new Message(settings.get("to"), m.getBody()));
             } catch (Exception e) {
                 throw new IllegalStateException(e);
             }
@@ -136,26 +139,26 @@ public final class Stager {
     }
 
     /**
-     * Consumes with so many threads, each message in so many ms, and prints their IDs; it ends after count messages (0:
-     * never).
+     * Processes messages on "threads" threads, spending "takes" milliseconds on each, and prints their IDs. Returns
+     * after "count" messages (0 means never).
      */
     private void consume() throws Exception {
-        sends = sender();
-        DefaultMQPushConsumer c = new DefaultMQPushConsumer(said.get("group"));
-        c.setNamesrvAddr(said.get("ns"));
+        forward = forwarder();
+        DefaultMQPushConsumer c = new DefaultMQPushConsumer(settings.get("group"));
+        c.setNamesrvAddr(settings.get("ns"));
         c.setInstanceName(text("instance", "c"));
         c.setMqClientApiTimeout(30_000);
         c.setConsumeThreadMin(number("threads", 20));
         c.setConsumeThreadMax(number("threads", 20));
         c.setMaxReconsumeTimes(number("retries", 16));
-        c.setConsumeFromWhere("last".equals(said.get("from")) ? ConsumeFromWhere.CONSUME_FROM_LAST_OFFSET : ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
-        c.subscribe(said.get("topic"), text("tags", "*"));
+        c.setConsumeFromWhere("last".equals(settings.get("from")) ? ConsumeFromWhere.CONSUME_FROM_LAST_OFFSET : ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
+        c.subscribe(settings.get("topic"), text("tags", "*"));
         BlockingQueue<String> got = new LinkedBlockingQueue<>();
-        Predicate<List<MessageExt>> take = all -> all.stream().allMatch(m -> take(m, got));
-        if (said.containsKey("orderly")) {
-            c.registerMessageListener((MessageListenerOrderly) (all, x) -> take.test(all) ? ConsumeOrderlyStatus.SUCCESS : ConsumeOrderlyStatus.SUSPEND_CURRENT_QUEUE_A_MOMENT);
+        Predicate<List<MessageExt>> process = all -> all.stream().allMatch(m -> process(m, got));
+        if (settings.containsKey("orderly")) {
+            c.registerMessageListener((MessageListenerOrderly) (all, x) -> process.test(all) ? ConsumeOrderlyStatus.SUCCESS : ConsumeOrderlyStatus.SUSPEND_CURRENT_QUEUE_A_MOMENT);
         } else {
-            c.registerMessageListener((MessageListenerConcurrently) (all, x) -> take.test(all) ? ConsumeConcurrentlyStatus.CONSUME_SUCCESS : ConsumeConcurrentlyStatus.RECONSUME_LATER);
+            c.registerMessageListener((MessageListenerConcurrently) (all, x) -> process.test(all) ? ConsumeConcurrentlyStatus.CONSUME_SUCCESS : ConsumeConcurrentlyStatus.RECONSUME_LATER);
         }
         c.start();
         for (int i = 0; number("count", 0) == 0 || i < number("count", 0); i++) {
@@ -164,8 +167,11 @@ public final class Stager {
         c.shutdown();
     }
 
-    /** Keys that begin with fail are not consumed. With blocks, one message never finishes. */
-    private boolean take(MessageExt m, BlockingQueue<String> got) {
+    /**
+     * Processes one message and reports success. Messages whose key starts with the "fail" setting fail. If "blocks" is
+     * set, the call for one message never returns.
+     */
+    private boolean process(MessageExt m, BlockingQueue<String> got) {
         try {
             Thread.sleep(number("takes", 0));
             if (text("blocks", null) != null && !blocked.getAndSet(true)) {
@@ -177,7 +183,7 @@ public final class Stager {
         if (text("fail", null) != null && m.getKeys().startsWith(text("fail", null))) {
             return false;
         }
-        sends.accept(m);
+        forward.accept(m);
         return got.add(m.getMsgId());
     }
 }

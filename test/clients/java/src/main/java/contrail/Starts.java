@@ -7,14 +7,17 @@ import org.apache.rocketmq.client.producer.DefaultMQProducer;
 import org.apache.rocketmq.common.message.Message;
 import org.apache.rocketmq.common.message.MessageExt;
 
-/** A consumer that is the first thing its virtual machine starts, so that it starts slowly, and a message each 100 ms until it is told to end. */
+/**
+ * Tests a consumer that starts slowly, because it is the first client in its JVM. A producer then sends a message every
+ * 100 ms until the program reads from standard input.
+ */
 final class Starts {
 
     private Starts() {
     }
 
-    /** The consumer tells what it gets. */
-    static void stay(String address, String prefix, boolean broadcasting) throws Exception {
+    /** Runs the consumer and the producer, and prints each consumed message in the format of Chaos. */
+    static void run(String address, String prefix, boolean broadcasting) throws Exception {
         DefaultMQPushConsumer c = new DefaultMQPushConsumer(prefix + "g-starts");
         c.setNamesrvAddr(address);
         c.setMqClientApiTimeout(30_000);
@@ -30,14 +33,14 @@ final class Starts {
             return ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
         });
         c.start();
-        Thread asked = Chaos.untilAsked();
+        Thread stdinWatcher = Chaos.watchStdin();
         DefaultMQProducer p = new DefaultMQProducer(prefix + "p-starts");
         p.setNamesrvAddr(address);
         p.setInstanceName("producer");
         p.setMqClientApiTimeout(30_000);
         p.setSendMsgTimeout(30_000);
         p.start();
-        for (int n = 0; asked.isAlive(); n++) {
+        for (int n = 0; stdinWatcher.isAlive(); n++) {
             p.send(new Message(prefix + "starts", String.valueOf(n).getBytes()));
             Chaos.OUT.flush();
             Thread.sleep(100);

@@ -22,7 +22,8 @@ import org.apache.rocketmq.common.message.Message;
 import org.apache.rocketmq.common.message.MessageExt;
 
 /**
- * The unmodified Java client against a name server: Suite ADDRESS SCENARIO PREFIX. Exit code 0 says that all checks held.
+ * Runs test scenarios with the unmodified RocketMQ Java client (remoting protocol). Usage: Suite NAMESERVERS SCENARIO
+ * PREFIX. The exit code is 0 if all checks pass.
  */
 public final class Suite extends Scenario {
 
@@ -64,8 +65,8 @@ public final class Suite extends Scenario {
             case "second-half" -> secondHalf();
             case "chaos-produce" -> Chaos.produce(address, prefix);
             case "chaos-consume" -> Chaos.consume(address, prefix);
-            case "starts" -> Starts.stay(address, prefix, false);
-            case "starts-broadcasting" -> Starts.stay(address, prefix, true);
+            case "starts" -> Starts.run(address, prefix, false);
+            case "starts-broadcasting" -> Starts.run(address, prefix, true);
             default -> throw new IllegalArgumentException(scenario);
         }
     }
@@ -90,7 +91,10 @@ public final class Suite extends Scenario {
         return ConcurrentHashMap.newKeySet();
     }
 
-    /** Sync, async, one-way and batch sends; every message is consumed with its body, tag and keys. */
+    /**
+     * Messages sent synchronously, asynchronously, one-way and in a batch are all consumed. Also looks up messages by
+     * ID and by key.
+     */
     private void sends() throws Exception {
         String topic = name("sends");
         DefaultMQProducer p = producer("p-sends");
@@ -138,7 +142,7 @@ public final class Suite extends Scenario {
         check(p.queryMessage(topic, "key-sync3", 10, 0, Long.MAX_VALUE).getMessageList().size() == 1, "query by key");
     }
 
-    /** A body over the compression threshold comes back as it was. */
+    /** A body above the client's compression threshold arrives unchanged. */
     private void compressed() throws Exception {
         String topic = name("compressed");
         DefaultMQProducer p = producer("p-compressed");
@@ -149,7 +153,7 @@ public final class Suite extends Scenario {
         await("a compressed message", () -> seen.contains(body));
     }
 
-    /** A tag subscription gets its tags and nothing else. */
+    /** A consumer receives only the tags that it subscribes to. */
     private void tags() throws Exception {
         String topic = name("tags");
         DefaultMQProducer p = producer("p-tags");
@@ -160,7 +164,7 @@ public final class Suite extends Scenario {
         consumer("g-tags", "c-tags", topic, "a || c", seen).start();
         await("tagged messages", () -> seen.size() >= 40);
         p.send(message(topic, "a", "last"));
-        await("the last one", () -> seen.contains("last"));
+        await("the last message", () -> seen.contains("last"));
         check(seen.size() == 41 && !seen.contains("m1"), "tag filter let through " + seen.size());
     }
 
@@ -168,14 +172,14 @@ public final class Suite extends Scenario {
     private void broadcast() throws Exception {
         String topic = name("broadcast");
         DefaultMQProducer p = producer("p-broadcast");
-        p.send(message(topic, "t", "makes the topic"));
+        p.send(message(topic, "t", "creates the topic"));
         List<Set<String>> seen = List.of(set(), set());
         for (int i = 0; i < 2; i++) {
             DefaultMQPushConsumer c = consumer("g-broadcast", "c-broadcast" + i, topic, "*", seen.get(i));
             broadcasting(c);
             c.start();
         }
-        await("both broadcast consumers are there", () -> {
+        await("both broadcast consumers are running", () -> {
             try {
                 p.send(message(topic, "t", "probe"));
                 Thread.sleep(50);
@@ -188,11 +192,11 @@ public final class Suite extends Scenario {
             p.send(message(topic, "t", "m" + i));
         }
         for (Set<String> s : seen) {
-            await("a broadcast consumer has all", () -> s.size() >= 41);
+            await("a broadcast consumer receives every message", () -> s.size() >= 41);
         }
     }
 
-    /** The enum moved to another package in 5.x. */
+    /** Enables broadcasting. It uses reflection, because the MessageModel enum moved to another package in 5.x. */
     @SuppressWarnings({"unchecked", "rawtypes"})
     static void broadcasting(DefaultMQPushConsumer c) throws Exception {
         for (Method m : DefaultMQPushConsumer.class.getMethods()) {
@@ -202,7 +206,7 @@ public final class Suite extends Scenario {
         }
     }
 
-    /** A second consumer joins and one leaves while messages flow: nothing is lost. */
+    /** No message is lost when one consumer joins and another leaves under load. */
     private void rebalance() throws Exception {
         String topic = name("rebalance");
         DefaultMQProducer p = producer("p-rebalance");
@@ -229,7 +233,7 @@ public final class Suite extends Scenario {
         for (int i = 0; i < 40; i++) {
             p.send(message(topic, "t", "r" + n.getAndIncrement()));
         }
-        await("nothing is lost: " + n.get(), () -> {
+        await("all messages are consumed: " + n.get(), () -> {
             for (int i = 0; i < n.get(); i++) {
                 if (!one.contains("r" + i) && !two.contains("r" + i)) {
                     return false;
@@ -258,7 +262,7 @@ public final class Suite extends Scenario {
         });
     }
 
-    /** Sends 100, consumes them, stops: the offsets are kept by the broker. */
+    /** Consumes 100 messages and leaves 20 more unconsumed. The test restarts the broker and then runs secondHalf. */
     private void firstHalf() throws Exception {
         String topic = name("halves");
         DefaultMQProducer p = producer("p-halves");
@@ -269,7 +273,8 @@ public final class Suite extends Scenario {
         DefaultMQPushConsumer c = consumer("g-halves", "c-halves", topic, "*", seen);
         c.start();
         await("the first half", () -> seen.size() == 100);
-        // A message is seen before the client counts it as consumed, and a shutdown forgets what it has not counted.
+        // The listener sees a message before the client advances its offset, and a shutdown commits only the advanced
+        // offsets.
         await("the first half's offsets", () -> c.getDefaultMQPushConsumerImpl().getOffsetStore().cloneOffsetTable(topic).values().stream()
             .mapToLong(Long::longValue).sum() == 100);
         c.shutdown();
@@ -278,7 +283,7 @@ public final class Suite extends Scenario {
         }
     }
 
-    /** After a restart of the broker and of the client: only what was not consumed comes. */
+    /** After a restart of the broker and the client, only unconsumed messages are delivered. */
     private void secondHalf() throws Exception {
         String topic = name("halves");
         DefaultMQProducer p = producer("p-halves2");
@@ -288,6 +293,6 @@ public final class Suite extends Scenario {
         Set<String> seen = set();
         consumer("g-halves", "c-halves2", topic, "*", seen).start();
         await("the second half", () -> seen.size() >= 40);
-        check(seen.size() == 40 && seen.stream().noneMatch(s -> s.startsWith("before")), "offsets were not kept: " + seen);
+        check(seen.size() == 40 && seen.stream().noneMatch(s -> s.startsWith("before")), "the consumer offsets were lost: " + seen);
     }
 }

@@ -15,9 +15,12 @@ import org.apache.rocketmq.client.producer.TransactionSendResult;
 import org.apache.rocketmq.common.message.Message;
 import org.apache.rocketmq.common.message.MessageExt;
 
-/** Transactional messages: committed at once, rolled back, decided when asked, and decided by another producer of the group. */
+/**
+ * Tests transactions that are committed or rolled back immediately, by a status check, or by another producer of the
+ * group.
+ */
 final class Transactions extends Scenario {
-    private final Map<String, AtomicInteger> asked = new ConcurrentHashMap<>();
+    private final Map<String, AtomicInteger> checks = new ConcurrentHashMap<>();
 
     private Transactions(String address, String prefix) {
         super(address, prefix);
@@ -30,13 +33,16 @@ final class Transactions extends Scenario {
         }
     }
 
-    /** A producer decides by the body's first word, at once or when it is asked. */
+    /**
+     * Starts a producer that decides each transaction by the first word of its body, either immediately or in a status
+     * check.
+     */
     private TransactionMQProducer producer(String group, String instance) throws Exception {
         TransactionMQProducer p = new TransactionMQProducer(prefix + group, hook());
         p.setTransactionListener(new TransactionListener() {
             @Override
             public LocalTransactionState executeLocalTransaction(Message m, Object arg) {
-                return switch (word(m)) {
+                return switch (firstWord(m)) {
                     case "commit" -> LocalTransactionState.COMMIT_MESSAGE;
                     case "rollback" -> LocalTransactionState.ROLLBACK_MESSAGE;
                     default -> LocalTransactionState.UNKNOW;
@@ -46,9 +52,9 @@ final class Transactions extends Scenario {
             @Override
             public LocalTransactionState checkLocalTransaction(MessageExt m) {
                 String body = new String(m.getBody());
-                int times = asked.computeIfAbsent(body, b -> new AtomicInteger()).incrementAndGet();
-                check(m.getTopic().startsWith(prefix) && m.getTransactionId() != null, "asked about " + m);
-                return switch (word(m)) {
+                int times = checks.computeIfAbsent(body, b -> new AtomicInteger()).incrementAndGet();
+                check(m.getTopic().startsWith(prefix) && m.getTransactionId() != null, "status check for " + m);
+                return switch (firstWord(m)) {
                     case "later" -> LocalTransactionState.COMMIT_MESSAGE;
                     case "second" -> times < 2 ? LocalTransactionState.UNKNOW : LocalTransactionState.COMMIT_MESSAGE;
                     case "regret" -> LocalTransactionState.ROLLBACK_MESSAGE;
@@ -59,7 +65,7 @@ final class Transactions extends Scenario {
         return started(p, instance);
     }
 
-    private static String word(Message m) {
+    private static String firstWord(Message m) {
         return new String(m.getBody()).split("-")[0];
     }
 
@@ -69,8 +75,8 @@ final class Transactions extends Scenario {
         c.subscribe(topic, "*");
         c.registerMessageListener((MessageListenerConcurrently) (msgs, ctx) -> {
             for (MessageExt m : msgs) {
-                check(seen.add(new String(m.getBody())), "twice: " + new String(m.getBody()));
-                check(m.getTopic().equals(topic) && m.getKeys().startsWith("key-") && m.getProperty("TRAN_MSG") == null, "came as " + m);
+                check(seen.add(new String(m.getBody())), "delivered twice: " + new String(m.getBody()));
+                check(m.getTopic().equals(topic) && m.getKeys().startsWith("key-") && m.getProperty("TRAN_MSG") == null, "delivered as " + m);
             }
             return ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
         });
@@ -82,26 +88,26 @@ final class Transactions extends Scenario {
         String topic = prefix + "txn";
         TransactionMQProducer p = producer("p-txn", "p-txn");
         for (int i = 0; i < 5; i++) {
-            for (String word : List.of("commit", "rollback", "later", "second", "regret")) {
-                TransactionSendResult r = p.sendMessageInTransaction(message(topic, word + "-" + i), null);
+            for (String firstWord : List.of("commit", "rollback", "later", "second", "regret")) {
+                TransactionSendResult r = p.sendMessageInTransaction(message(topic, firstWord + "-" + i), null);
                 check(r.getTransactionId() != null && r.getMsgId() != null, "result " + r);
             }
         }
         Set<String> seen = consume("g-txn", topic);
         await("committed messages, " + seen, () -> seen.size() == 15);
         check(seen.stream().allMatch(b -> b.matches("(commit|later|second)-.*")), "seen " + seen);
-        await("all are asked about", () -> asked.size() == 15);
-        asked.forEach((body, times) -> check(times.get() == (body.startsWith("second") ? 2 : 1), body + " was asked about " + times + " times"));
+        await("all status checks", () -> checks.size() == 15);
+        checks.forEach((body, times) -> check(times.get() == (body.startsWith("second") ? 2 : 1), body + " was checked " + times + " times"));
     }
 
-    /** The producer that began it is gone: another one of its group is asked. */
+    /** If the original producer is gone, the status check goes to another producer of its group. */
     private void orphaned() throws Exception {
         String topic = prefix + "orphans";
         TransactionMQProducer gone = producer("p-orphans", "p-orphans-1");
         gone.sendMessageInTransaction(message(topic, "later-orphan"), null);
-        gone.shutdown(); // again at the end, which does nothing
-        TransactionMQProducer heir = producer("p-orphans", "p-orphans-2");
-        heir.sendMessageInTransaction(message(topic, "commit-heir"), null);
+        gone.shutdown(); // close shuts it down again, which has no effect
+        TransactionMQProducer successor = producer("p-orphans", "p-orphans-2");
+        successor.sendMessageInTransaction(message(topic, "commit-heir"), null);
         Set<String> seen = consume("g-orphans", topic);
         await("the orphan, " + seen, () -> seen.contains("later-orphan") && seen.contains("commit-heir"));
     }
