@@ -1,4 +1,4 @@
-// Package compare answers the question "what do these messages have in common?". It ranks the attribute values that
+// Package compare finds what a set of messages has in common. It ranks the attribute values that
 // are more frequent among chosen messages than among others, and clusters the chosen messages by them.
 //
 // A [Fact] is a message with its attributes. An attribute that is not listed is unknown, and one with an empty value

@@ -30,7 +30,7 @@ func (h *HeatMap) Divide(s *trail.Sample, from, to int64) {
 type HeatMap struct {
 	// Answer is found, nothing, failed or not-recorded.
 	Answer trail.Answer `json:"answer"`
-	// Reason explains an answer of failed or not-recorded.
+	// Reason explains a failed or not-recorded result.
 	Reason string `json:"reason"`
 	// Metric is the duration that is shown: wait, hold, total or store.
 	Metric string `json:"metric"`

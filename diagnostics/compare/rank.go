@@ -15,7 +15,7 @@ type Fact struct {
 // An Attribute is a name and a value. Some names, such as Key, can occur several times in a Fact.
 type Attribute struct{ Name, Value string }
 
-// An Outcome classifies an Answer.
+// An Outcome classifies a Result.
 type Outcome string
 
 // Outcomes.
@@ -36,8 +36,8 @@ const (
 	confidence  = 0.99 // probability that no finding is due to chance
 )
 
-// An Answer is the result of a comparison.
-type Answer struct {
+// An Result is the result of a comparison.
+type Result struct {
 	// Outcome is different, alike or too-few.
 	Outcome Outcome `json:"outcome"`
 	// Chosen is the number of chosen messages that were compared.
@@ -92,8 +92,8 @@ func count(facts []Fact) side {
 }
 
 // Rank compares the chosen messages with others.
-func Rank(chosen, others []Fact) Answer {
-	a := Answer{Outcome: Alike, Chosen: len(chosen), Others: len(others), Findings: []Finding{}}
+func Rank(chosen, others []Fact) Result {
+	a := Result{Outcome: Alike, Chosen: len(chosen), Others: len(others), Findings: []Finding{}}
 	if len(chosen) < MinChosen || len(others) == 0 || len(chosen)+len(others) < MinMessages {
 		a.Outcome = TooFew
 		return a

@@ -9,15 +9,15 @@ import (
 
 const sentences = catalog.Section("compare")
 
-// A Scope describes the data that an Answer was computed from.
+// A Scope describes the data that a Result was computed from.
 type Scope struct {
 	Set     string // the chosen messages
 	Sampled bool   // only some of the messages were read
 	Earlier bool   // the others are the messages of an earlier time
 }
 
-// Text summarizes the answer in a sentence.
-func (a *Answer) Text(l catalog.Locale, s Scope) string {
+// Text summarizes the result in a sentence.
+func (a *Result) Text(l catalog.Locale, s Scope) string {
 	values := catalog.Values("set", "set-"+s.Set, "chosen", a.Chosen, "others", a.Others, "needed", MinMessages)
 	code := "different"
 	switch {

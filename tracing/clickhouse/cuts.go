@@ -52,7 +52,7 @@ func (s *Store) Decide(ctx context.Context, c trail.Cut) (trail.Cut, error) {
 		}
 		if time.Now().After(until) {
 			return last, fmt.Errorf("trail store: ClickHouse accepted cut %d of %s (log %s), but this replica has only "+
-				"cut %d: start the replica that is down, or see \"A ClickHouse replica is lost\" in the operations manual",
+				"cut %d: start the replica that is down, or see \"If the trail stops at a lost cut\" in docs/trail.md",
 				c.Seq, c.Broker, c.Group, last.Seq)
 		}
 		select {

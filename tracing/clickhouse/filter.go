@@ -66,15 +66,14 @@ func (s *Store) queryFilter(q *trail.Query) *filter {
 // traceID is the SQL expression for a message's trace ID. It must match the by_trace index exactly.
 const traceID = "lower(hex(if(empty(trace_in), sipHash128Reference(id), trace_in)))"
 
-// parking is the SQL list of parking topics. Filtering on it uses the primary key, which starts
-// with the topic.
-var parking = "('" + trail.ScheduleTopic + "', '" + trail.WheelTopic + "')"
+// parkingTopics is the SQL list of parking topics. Filtering on it uses the primary key, which starts with the topic.
+var parkingTopics = "('" + trail.ScheduleTopic + "', '" + trail.WheelTopic + "')"
 
-// hiding is the SQL list of topics whose copies a step can identify by log position.
-var hiding = "('" + trail.ScheduleTopic + "', '" + trail.WheelTopic + "', '" + trail.HalfTopic + "')"
+// hiddenTopics is the SQL list of topics whose copies a step can identify by log position.
+var hiddenTopics = "('" + trail.ScheduleTopic + "', '" + trail.WheelTopic + "', '" + trail.HalfTopic + "')"
 
-// waitsFor matches the parked copies that are destined for the query's topic.
-var waitsFor = "(topic IN " + parking + " AND real_topic = {topic:String})"
+// parkedForTopic matches the parked copies that are destined for the query's topic.
+var parkedForTopic = "(topic IN " + parkingTopics + " AND real_topic = {topic:String})"
 
 // inTopic matches the messages that are stored in a topic or parked for it. When the query is for
 // retries or dead letters, it also matches those that were consumed from the topic.
@@ -82,7 +81,7 @@ func inTopic(f *filter, q *trail.Query) {
 	if q.Topic == "" {
 		return
 	}
-	term := "topic = {topic:String} OR " + waitsFor
+	term := "topic = {topic:String} OR " + parkedForTopic
 	if q.State == trail.StateHalf {
 		term = "real_topic = {topic:String}" // inState restricts the stored topic
 	}
@@ -100,9 +99,9 @@ func inTopic(f *filter, q *trail.Query) {
 // inState matches a trail.Query state. A message stops counting as scheduled as soon as it is due,
 // although the row of its fired copy arrives a little later.
 func (s *Store) inState(f *filter, state string) {
-	parked := "(topic IN " + parking + " AND timing IN ('" + trail.TimingParked + "', '" + trail.TimingRolled + "'))"
+	parked := "(topic IN " + parkingTopics + " AND timing IN ('" + trail.TimingParked + "', '" + trail.TimingRolled + "'))"
 	cancelled := fmt.Sprintf("id IN (SELECT id FROM %[1]s.messages WHERE topic IN %[2]s AND (broker, position) IN (SELECT broker, place FROM %[1]s.steps WHERE name = '%[3]s'))",
-		s.o.Database, parking, trail.StepCancel) // a cancel names only the newest copy, so match all copies by ID
+		s.o.Database, parkingTopics, trail.StepCancel) // a cancel names only the newest copy, so match all copies by ID
 	retry := "startsWith(real_topic, '" + trail.RetryPrefix + "')"
 	switch state {
 	case trail.StateScheduled:

@@ -17,8 +17,9 @@ const (
 	maxRateRows  = 50_000
 	maxEvents    = 1000
 	refusalsRead = 10_000 // recent rows to merge; pages poll often, and 100,000 rows took a second
-	// alike is a rejection's text with message IDs, offsets and times masked. The response code is kept.
-	alike = `concat(extract(text, '^code [0-9]+'), replaceRegexpAll(replaceRegexpOne(text, '^code [0-9]+', ''), '\\b([0-9]+|[0-9A-Fa-f]{16,})\\b', '…'))`
+	// maskedText is the SQL for a rejection's text with message IDs, offsets and times masked. The response code is
+	// kept.
+	maskedText = `concat(extract(text, '^code [0-9]+'), replaceRegexpAll(replaceRegexpOne(text, '^code [0-9]+', ''), '\\b([0-9]+|[0-9A-Fa-f]{16,})\\b', '…'))`
 )
 
 // Events implements trail.Reader. It returns the newest events first.
@@ -44,7 +45,7 @@ func (s *Store) Refusals(ctx context.Context, from, to int64, limit int, topic, 
 	}
 	newest := fmt.Sprintf("SELECT at, topic, group_name, client, addr, node, text, count, detail['requestCode'] AS code, %s AS alike,"+
 		" if(length(detail['%s'] AS all) <= %d, all, '') AS keys"+ // a truncated key would be useless
-		" FROM %s.happenings WHERE at >= %s AND at < %s AND kind = '%s' AND %s ORDER BY at DESC LIMIT %d", alike,
+		" FROM %s.happenings WHERE at >= %s AND at < %s AND kind = '%s' AND %s ORDER BY at DESC LIMIT %d", maskedText,
 		trail.DetailKeys, maxKeyBytes, s.o.Database,
 		microsParam("from"), microsParam("to"), trail.KindRefusal, f.where(), refusalsRead)
 	return collect(ctx, s, scanEvent,

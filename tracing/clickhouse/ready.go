@@ -26,10 +26,10 @@ func (s *Store) Ready(ctx context.Context) error {
 		s.mu.Unlock()
 		return fmt.Errorf("trail store: %w", err)
 	}
-	m := s.mu.making
+	m := s.mu.migrating
 	if m == nil {
 		m = &schemaRun{done: make(chan struct{})}
-		s.mu.making = m
+		s.mu.migrating = m
 		s.work.Go(func() { s.makeSchema(m) })
 	}
 	s.mu.Unlock()
@@ -57,9 +57,9 @@ func (s *Store) makeSchema(m *schemaRun) {
 		m.err = fmt.Errorf("trail store: %w", err)
 	}
 	s.mu.Lock()
-	s.mu.making, s.mu.ready, s.mu.unmade = nil, err == nil, ""
+	s.mu.migrating, s.mu.ready, s.mu.migrationError = nil, err == nil, ""
 	if err != nil {
-		s.mu.unmade = reason(err)
+		s.mu.migrationError = reason(err)
 	}
 	s.mu.Unlock()
 	close(m.done)

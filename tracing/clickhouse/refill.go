@@ -48,9 +48,9 @@ func (s *Store) CloseGaps(ctx context.Context, tokens ...string) error {
 		strings.Join(quoted, ", "))
 }
 
-// refilled names, for each table, the time and the other columns that identify a row in either replica. Rows that
-// come from one log entry or journal record may share a key, because they are always written together.
-var refilled = []struct{ table, time, key string }{
+// refillKeys lists, for each table, the time column and the other columns that identify a row in either replica. Rows
+// that come from one log entry or journal record may share a key, because they are always written together.
+var refillKeys = []struct{ table, time, key string }{
 	{"messages", "appended", "broker, position"},
 	{"settlements", "at", "broker, position"},
 	{"steps", "recorded", "broker, position"},
@@ -70,7 +70,7 @@ const (
 // RefillSlack after the gaps to both replicas; otherwise they would add rows again that were copied.
 func (s *Store) Refill(ctx context.Context, from *Store, gaps []Gap) error {
 	ctx, gaps = forWriter(ctx), slices.Clone(gaps)
-	theirs, err := from.Gaps(ctx) // before the rows, because the other replica may close a gap meanwhile
+	theirs, err := from.Gaps(ctx) // read these before the rows, because the other replica may close a gap during the copy
 	if err != nil {
 		return err
 	}
@@ -90,7 +90,7 @@ func (s *Store) Refill(ctx context.Context, from *Store, gaps []Gap) error {
 		for ; len(gaps) > 0 && gaps[0].FromMicros <= max(begin, end); gaps = gaps[1:] {
 			end, tokens = max(end, gaps[0].ToMicros), append(tokens, gaps[0].Token)
 		}
-		for _, t := range refilled {
+		for _, t := range refillKeys {
 			if err := s.refillTable(ctx, from, t.table, t.time, t.key, max(0, begin-RefillSlack),
 				end+RefillSlack); err != nil {
 				return err
@@ -135,8 +135,9 @@ func commonGaps(ours, theirs []Gap) (common []trail.Shipped) {
 	return common
 }
 
-// adoptCuts creates, for each log without a cut, an empty one at the other replica's position. An idle leader does not
-// notice that the store lost its cuts, and its successor would ship the entries again that the refill copies up to end.
+// adoptCuts creates an empty cut at the other replica's position for each log that has no cut here. Without it, the
+// next leader would ship the entries that the refill has copied a second time, because an idle leader does not notice
+// that the store lost its cuts.
 func (s *Store) adoptCuts(ctx context.Context, from *Store, end int64) error {
 	logs, err := collect(ctx, from, func(rows driver.Rows) (c trail.Cut, err error) {
 		err = rows.Scan(&c.Broker, &c.Group)
@@ -260,5 +261,5 @@ func (s *Store) copyMissing(ctx context.Context, from *Store, table, hash, where
 func (s *Store) Switched() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.mu.health.doubted, s.mu.ready = true, false
+	s.mu.health.failedSince, s.mu.ready = true, false
 }

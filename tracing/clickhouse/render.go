@@ -150,8 +150,8 @@ func functions(o *Options) template.FuncMap {
 		"destination": destination,
 		"stored":      stored,
 		"committed":   committed,
-		"parking":     func() string { return parking },
-		"hiding":      func() string { return hiding },
+		"parking":     func() string { return parkingTopics },
+		"hiding":      func() string { return hiddenTopics },
 		"attributes":  attributes,
 		"peer":        peer,
 		"noEvents": func() string {

@@ -26,7 +26,7 @@ func (s *Store) sampleCopies(ctx context.Context, q *trail.SampleQuery, out *tra
 		f.add("startsWith(topic, '" + trail.DeadPrefix + "')")
 	} else { // a failed first delivery produces exactly one such copy: a first retry or an immediate dead letter
 		f.add("(startsWith(topic, '" + trail.RetryPrefix + "') OR startsWith(topic, '" + trail.DeadPrefix + "')" +
-			" OR topic IN " + parking + " AND startsWith(real_topic, '" + trail.RetryPrefix + "'))")
+			" OR topic IN " + parkingTopics + " AND startsWith(real_topic, '" + trail.RetryPrefix + "'))")
 		f.add("reconsume_times = 1 AND timing IN ('', '" + trail.TimingParked + "') AND resent_from = ''")
 	}
 	if q.Group != "" {

@@ -125,7 +125,7 @@ func (s *Store) countWaiting(ctx context.Context, q *trail.Query, from, to, widt
 		return nil
 	}
 	f := &filter{}
-	f.add(waitsFor, arg("topic", q.Topic))
+	f.add(parkedForTopic, arg("topic", q.Topic))
 	return s.countFiltered(ctx, f, q, from, to, width, buckets)
 }
 

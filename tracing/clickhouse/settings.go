@@ -38,7 +38,7 @@ func (s *Store) withOptional(optional, base clickhouse.Settings) clickhouse.Sett
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for name, value := range optional {
-		if !s.mu.lacks[name] {
+		if !s.mu.unknownSettings[name] {
 			base[name] = value
 		}
 	}
@@ -47,7 +47,7 @@ func (s *Store) withOptional(optional, base clickhouse.Settings) clickhouse.Sett
 
 // learnSettings checks which of the optional settings the server supports.
 func (s *Store) learnSettings(ctx context.Context) error {
-	lacks := map[string]bool{}
+	unknownSettings := map[string]bool{}
 	for _, optional := range []clickhouse.Settings{optionalForQueries, optionalForRestore} {
 		for name := range optional {
 			var n uint64
@@ -56,11 +56,11 @@ func (s *Store) learnSettings(ctx context.Context) error {
 			if err := row.Scan(&n); err != nil {
 				return err
 			}
-			lacks[name] = n == 0
+			unknownSettings[name] = n == 0
 		}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.mu.lacks = lacks
+	s.mu.unknownSettings = unknownSettings
 	return nil
 }

@@ -49,13 +49,13 @@ type health struct {
 	up   bool
 	text string
 	at   time.Time
-	// doubted is set if a request has failed since the ping.
-	doubted bool
+	// failedSince is set if a request has failed since the ping.
+	failedSince bool
 }
 
 // stale reports whether it is time for another ping.
 func (h *health) stale() bool {
-	if h.up && !h.doubted {
+	if h.up && !h.failedSince {
 		return time.Since(h.at) >= healthyPingEvery
 	}
 	return time.Since(h.at) >= pingEvery
@@ -66,13 +66,13 @@ func (h *health) stale() bool {
 func (s *Store) Status() trail.Status {
 	st := s.Progress()
 	s.mu.Lock()
-	h, asking, unmade := s.mu.health, s.mu.asking, s.mu.unmade
+	h, pinging, migrationError := s.mu.health, s.mu.pinging, s.mu.migrationError
 	stale := h.stale()
-	if stale && !asking {
-		s.mu.asking = true
+	if stale && !pinging {
+		s.mu.pinging = true
 	}
 	s.mu.Unlock()
-	if stale && !asking {
+	if stale && !pinging {
 		pinged := make(chan health, 1)
 		go func() { pinged <- s.ping() }()
 		if h.at.IsZero() {
@@ -85,8 +85,8 @@ func (s *Store) Status() trail.Status {
 	if h.at.IsZero() {
 		h.text = "the store has not responded yet"
 	}
-	if h.up && unmade != "" { // a server without the tables counts as down
-		h.up, h.text = false, fmt.Sprintf("%s is reachable, but the trail's tables are not ready: %s", h.text, unmade)
+	if h.up && migrationError != "" { // a server without the tables counts as down
+		h.up, h.text = false, fmt.Sprintf("%s is reachable, but the trail's tables are not ready: %s", h.text, migrationError)
 	}
 	st.StoreUp, st.StoreText = h.up, h.text
 	return st
@@ -104,7 +104,7 @@ func (s *Store) ping() health {
 		s.retrySchema(ctx)
 	}
 	s.mu.Lock()
-	s.mu.health, s.mu.asking = h, false
+	s.mu.health, s.mu.pinging = h, false
 	s.mu.Unlock()
 	return h
 }
@@ -113,7 +113,7 @@ func (s *Store) ping() health {
 // would never recover.
 func (s *Store) retrySchema(ctx context.Context) {
 	s.mu.Lock()
-	failed := s.mu.unmade != ""
+	failed := s.mu.migrationError != ""
 	s.mu.Unlock()
 	if failed {
 		_ = s.Ready(ctx) // the next Status reports the result

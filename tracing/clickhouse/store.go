@@ -34,12 +34,12 @@ type Store struct {
 
 	mu struct {
 		sync.Mutex
-		ready  bool            // the schema is up to date
-		making *schemaRun      // the running migration, if any
-		unmade string          // why the last migration failed, if it did
-		lacks  map[string]bool // optional settings that the server does not know
-		health health
-		asking bool // a ping is in flight
+		ready           bool            // the schema is up to date
+		migrating       *schemaRun      // the running migration, if any
+		migrationError  string          // why the last migration failed, if it did
+		unknownSettings map[string]bool // optional settings that the server does not know
+		health          health
+		pinging         bool // a ping is in flight
 	}
 }
 
@@ -107,7 +107,7 @@ func (s *Store) Close() error {
 // changed, it also makes the next request check the schema again.
 func (s *Store) noteFailure(err error) {
 	s.mu.Lock()
-	s.mu.health.doubted = true
+	s.mu.health.failedSince = true
 	s.mu.Unlock()
 	var e *clickhouse.Exception
 	if isMissing(err) || errors.As(err, &e) && e.Code == codeUnknownSetting {

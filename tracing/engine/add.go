@@ -203,7 +203,7 @@ func usable(file string) error {
 	}
 	defer lib.Close()
 	if want := machines[runtime.GOARCH]; lib.Machine != want {
-		return fmt.Errorf("a library for %v, and this machine is %v", lib.Machine, want)
+		return fmt.Errorf("the library is built for %v, but this machine is %v", lib.Machine, want)
 	}
 	symbols, err := lib.DynamicSymbols()
 	if err != nil {
@@ -212,7 +212,7 @@ func usable(file string) error {
 	if !slices.ContainsFunc(symbols, func(s elf.Symbol) bool {
 		return s.Name == newestFunction && s.Section != elf.SHN_UNDEF
 	}) {
-		return fmt.Errorf("it has no function %s: not chDB's library, or one too old for this program", newestFunction)
+		return fmt.Errorf("function %s is missing: the file is not chDB's library, or is too old", newestFunction)
 	}
 	return nil
 }

@@ -108,7 +108,7 @@ func direct(registry string) downloader {
 // permanentError is a registry response that retrying would not change.
 type permanentError struct{ answer string }
 
-func (e *permanentError) Error() string { return "the registry answered " + e.answer }
+func (e *permanentError) Error() string { return "the registry responded with " + e.answer }
 
 func size(path string) int64 {
 	if info, err := os.Stat(path); err == nil {
@@ -149,7 +149,7 @@ func resume(ctx context.Context, url, part string, total int64, progress func(do
 	case resp.StatusCode == http.StatusRequestedRangeNotSatisfiable && total == 0:
 		return nil // the file is complete or corrupt; the digest check decides
 	case resp.StatusCode >= 500 || resp.StatusCode == http.StatusTooManyRequests:
-		return fmt.Errorf("the registry answered %s", resp.Status)
+		return fmt.Errorf("the registry responded with %s", resp.Status)
 	default:
 		return &permanentError{resp.Status}
 	}
@@ -178,7 +178,7 @@ func pump(to io.Writer, from io.Reader, done, total int64, progress func(done, t
 			}
 			done += int64(n)
 			if done > most {
-				return &permanentError{fmt.Sprintf("more than the %d bytes that the package has", most)}
+				return &permanentError{fmt.Sprintf("the download exceeds the package size of %d bytes", most)}
 			}
 			progress(done, total)
 		}

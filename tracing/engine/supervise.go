@@ -424,7 +424,7 @@ func (e *Engine) monitor(ctx context.Context, pid int) error {
 			hung++
 		}
 		if hung == e.opts.pings.missed || missed == starvedFactor*e.opts.pings.missed {
-			return fmt.Errorf("the engine did not answer %d pings: %w", missed, err)
+			return fmt.Errorf("the engine did not respond to %d pings: %w", missed, err)
 		}
 	}
 }

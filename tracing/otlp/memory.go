@@ -6,8 +6,8 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
-// known holds what later rows need to know about a sampled message.
-type known struct {
+// sampledMessage holds what later rows need to know about a sampled message.
+type sampledMessage struct {
 	id      string
 	topic   string
 	tag     string
@@ -25,7 +25,7 @@ type known struct {
 // wait holds what is needed for the spans that end a parked or half copy's wait.
 type wait struct {
 	key    waitKey
-	place  placeKey
+	place  positionKey
 	origin string // topic used in span names
 	begin  int64  // µs
 	stored int64  // µs
@@ -39,8 +39,8 @@ type waitKey struct {
 	attempt   uint16
 }
 
-// placeKey identifies a copy by its log position.
-type placeKey struct {
+// positionKey identifies a copy by its log position.
+type positionKey struct {
 	broker   string
 	position int64
 }
@@ -54,21 +54,21 @@ type queueKey struct {
 // memory indexes the most recently sampled messages.
 type memory struct {
 	max    int
-	queues map[queueKey][]*known // ordered by offset
-	byID   map[string]*known
-	waits  map[waitKey]*known
-	places map[placeKey]*known
-	order  []*known // ring buffer; once it is full, next is the oldest
+	queues map[queueKey][]*sampledMessage // ordered by offset
+	byID   map[string]*sampledMessage
+	waits  map[waitKey]*sampledMessage
+	places map[positionKey]*sampledMessage
+	order  []*sampledMessage // ring buffer; once it is full, next is the oldest
 	next   int
 }
 
 func newMemory(size int) *memory {
-	return &memory{max: size, queues: map[queueKey][]*known{}, byID: map[string]*known{}, waits: map[waitKey]*known{},
-		places: map[placeKey]*known{}}
+	return &memory{max: size, queues: map[queueKey][]*sampledMessage{}, byID: map[string]*sampledMessage{}, waits: map[waitKey]*sampledMessage{},
+		places: map[positionKey]*sampledMessage{}}
 }
 
 // add remembers a message. The messages of a queue must be added in offset order.
-func (m *memory) add(k *known) {
+func (m *memory) add(k *sampledMessage) {
 	if len(m.order) < m.max {
 		m.order = append(m.order, k)
 	} else {
@@ -88,7 +88,7 @@ func (m *memory) add(k *known) {
 }
 
 // rolled records that a parked copy has moved to a new log position.
-func (m *memory) rolled(key waitKey, to placeKey) {
+func (m *memory) rolled(key waitKey, to positionKey) {
 	if k := m.waits[key]; k != nil {
 		delete(m.places, k.wait.place)
 		k.wait.place = to
@@ -96,7 +96,7 @@ func (m *memory) rolled(key waitKey, to placeKey) {
 	}
 }
 
-func (m *memory) enqueue(k *known) {
+func (m *memory) enqueue(k *sampledMessage) {
 	key := queueKey{k.broker, k.topic, k.queue}
 	q := m.queues[key]
 	if n := len(q); n > 0 && q[n-1].offset >= k.offset {
@@ -105,7 +105,7 @@ func (m *memory) enqueue(k *known) {
 	m.queues[key] = append(q, k)
 }
 
-func (m *memory) forget(k *known) {
+func (m *memory) forget(k *sampledMessage) {
 	key := queueKey{k.broker, k.topic, k.queue}
 	if q := m.queues[key]; len(q) > 0 && q[0] == k {
 		q[0] = nil
@@ -127,7 +127,7 @@ func (m *memory) forget(k *known) {
 }
 
 // within returns the remembered messages in a range of a queue.
-func (m *memory) within(key queueKey, from, to int64) []*known {
+func (m *memory) within(key queueKey, from, to int64) []*sampledMessage {
 	q := m.queues[key]
 	i := sort.Search(len(q), func(i int) bool { return q[i].offset >= from })
 	j := sort.Search(len(q), func(i int) bool { return q[i].offset >= to })

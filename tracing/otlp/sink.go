@@ -132,13 +132,13 @@ func (s *Sink) stored(m *trail.StoredMessage) {
 		return
 	}
 	m = m.Clone() // the span and the memory retain its strings
-	k := &known{
+	k := &sampledMessage{
 		id: m.ID, topic: m.Topic, tag: m.Tag, broker: m.Broker, queue: m.QueueID, offset: m.QueueOffset,
 		attempt: uint16(m.ReconsumeTimes + 1), trace: traceID(&m.Message),
 	}
 	_, _ = hex.Decode(k.parent[:], []byte(m.ParentIn)) // stays zero if there is no parent
 	if m.Timing == trail.TimingRolled {
-		s.memory.rolled(waitKey{k.id, m.Owner(), k.attempt}, placeKey{m.Broker, m.Position})
+		s.memory.rolled(waitKey{k.id, m.Owner(), k.attempt}, positionKey{m.Broker, m.Position})
 		return
 	}
 	if m.Timing == trail.TimingDiscarded {
@@ -265,7 +265,7 @@ func (s *Sink) Settlement(c *trail.StoredSettlement) {
 // Step creates the span for a client report, or for a broker step on a parked or half copy.
 func (s *Sink) Step(r *trail.StoredStep) {
 	if r.Place > 0 {
-		s.ofPlace(r)
+		s.stepByPosition(r)
 		return
 	}
 	if r.AtMicros == 0 || (r.Name == trail.StepProcess && r.DurationMicros < 0) {

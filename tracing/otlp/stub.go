@@ -17,7 +17,7 @@ import (
 
 // stub returns a span with the attributes that all spans share, omitting empty ones. It retains the
 // caller's strings.
-func (s *Sink) stub(k *known, id, parent trace.SpanID, operation string, kind trace.SpanKind, begin, end int64,
+func (s *Sink) stub(k *sampledMessage, id, parent trace.SpanID, operation string, kind trace.SpanKind, begin, end int64,
 	node string,
 	more ...attribute.KeyValue) *tracetest.SpanStub {
 	attributes := append([]attribute.KeyValue{

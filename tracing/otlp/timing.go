@@ -20,8 +20,8 @@ const (
 	errorDead  = "max_reconsume_exceeded"
 )
 
-// copied describes the span of a stored copy.
-type copied struct {
+// copySpan describes the span of a stored copy.
+type copySpan struct {
 	step, name, owner, operation string
 	kind                         trace.SpanKind
 	parent                       trace.SpanID
@@ -29,8 +29,8 @@ type copied struct {
 
 // copyOf classifies a copy and sets its span IDs. For a parked or half copy it also sets k.wait.
 // For a fired copy it emits the span of the wait that has just ended.
-func (s *Sink) copyOf(k *known, m *trail.StoredMessage) copied {
-	c := copied{step: trail.StepStore, name: m.UserTopic(), owner: m.Owner(), kind: trace.SpanKindInternal,
+func (s *Sink) copyOf(k *sampledMessage, m *trail.StoredMessage) copySpan {
+	c := copySpan{step: trail.StepStore, name: m.UserTopic(), owner: m.Owner(), kind: trace.SpanKindInternal,
 		parent: k.parent}
 	key := waitKey{k.id, c.owner, k.attempt}
 	k.store = spanID(k.id, c.owner, k.attempt, trail.StepStore)
@@ -41,7 +41,7 @@ func (s *Sink) copyOf(k *known, m *trail.StoredMessage) copied {
 	case m.Timing == trail.TimingFired:
 		c.step, c.parent = trail.StepFire, spanID(k.id, c.owner, k.attempt, trail.StepSchedule)
 		k.store = spanID(k.id, c.owner, k.attempt, trail.StepFire)
-		s.waited(s.memory.waits[key], m.DueMicros)
+		s.emitWait(s.memory.waits[key], m.DueMicros)
 	case m.ResentFrom != "":
 		c.step, c.kind, c.operation, k.resent = stepResend, trace.SpanKindProducer, "send", true
 	case m.Dead():
@@ -58,7 +58,7 @@ func (s *Sink) copyOf(k *known, m *trail.StoredMessage) copied {
 		c.parent = spanID(k.id, "", k.attempt, trail.StepCommit)
 	}
 	if m.Timing == trail.TimingParked || m.Timing == trail.TimingHalf {
-		k.wait = &wait{key, placeKey{m.Broker, m.Position}, c.name, m.AppendedMicros, m.AppendedMicros, m.DueMicros,
+		k.wait = &wait{key, positionKey{m.Broker, m.Position}, c.name, m.AppendedMicros, m.AppendedMicros, m.DueMicros,
 			m.Node}
 		if m.ReceivedMicros > 0 {
 			k.wait.begin = m.ReceivedMicros
@@ -68,8 +68,8 @@ func (s *Sink) copyOf(k *known, m *trail.StoredMessage) copied {
 	return c
 }
 
-// waited creates the span of a finished wait.
-func (s *Sink) waited(k *known, end int64) {
+// emitWait creates the span of a scheduled or half copy's finished wait.
+func (s *Sink) emitWait(k *sampledMessage, end int64) {
 	if k == nil {
 		s.unmatched.Add(1)
 		return
@@ -83,23 +83,23 @@ func (s *Sink) waited(k *known, end int64) {
 	s.send(st)
 }
 
-// ofPlace creates the spans for a step that identifies its copy by log position. A miss is not
-// counted as unmatched, because the position does not reveal whether the message was sampled.
-func (s *Sink) ofPlace(r *trail.StoredStep) {
-	k := s.memory.places[placeKey{r.Broker, r.Place}]
+// stepByPosition creates the spans for a step that identifies its copy by log position. A miss is not counted as
+// unmatched, because the position does not reveal whether the message was sampled.
+func (s *Sink) stepByPosition(r *trail.StoredStep) {
+	k := s.memory.places[positionKey{r.Broker, r.Place}]
 	if k == nil {
 		return
 	}
 	r = r.Clone()
 	if r.Name == trail.StepCancel {
-		s.cancelled(k, r)
+		s.emitCancel(k, r)
 		return
 	}
-	s.decided(k, r)
+	s.emitDecision(k, r)
 }
 
-// decided creates the span of a transaction's decision or check.
-func (s *Sink) decided(k *known, r *trail.StoredStep) {
+// emitDecision creates the span of a transaction's decision or check.
+func (s *Sink) emitDecision(k *sampledMessage, r *trail.StoredStep) {
 	step, kind := r.Name, trace.SpanKindServer
 	age := attribute.Int64("rocketmq.transaction.age_ms", max(0, r.AtMicros-k.wait.stored)/1000)
 	more := []attribute.KeyValue{age, attribute.String("messaging.client.id", r.Client),
@@ -124,9 +124,9 @@ func statusOf(r *trail.StoredStep) sdk.Status {
 	return sdk.Status{}
 }
 
-// cancelled creates the spans of a canceled wait and of the cancellation.
-func (s *Sink) cancelled(k *known, r *trail.StoredStep) {
-	s.waited(k, min(r.AtMicros, k.wait.due))
+// emitCancel creates the spans of a canceled wait and of the cancellation.
+func (s *Sink) emitCancel(k *sampledMessage, r *trail.StoredStep) {
+	s.emitWait(k, min(r.AtMicros, k.wait.due))
 	s.send(s.stub(k, spanID(k.id, k.wait.key.owner, k.attempt, trail.StepCancel),
 		spanID(k.id, k.wait.key.owner, k.attempt, trail.StepSchedule), stepRecall,
 		trace.SpanKindServer, r.AtMicros, r.AtMicros, "", attribute.String("messaging.client.id", r.Client),

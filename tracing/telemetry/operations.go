@@ -12,29 +12,29 @@ import (
 )
 
 // Recovered reports that the log was opened and its state restored up to an entry.
-func Recovered(began time.Time, dir string, entry uint64, err error) {
-	operation("recover", began, err, attribute.String("contrail.log.dir", dir),
+func Recovered(start time.Time, dir string, entry uint64, err error) {
+	operation("recover", start, err, attribute.String("contrail.log.dir", dir),
 		attribute.Int64("contrail.log.entry", int64(entry)))
 }
 
 // EngineStarted reports that the embedded engine started, or failed to.
-func EngineStarted(began time.Time, library string, err error) {
-	operation("engine", began, err, attribute.String("contrail.engine.library", library))
+func EngineStarted(start time.Time, library string, err error) {
+	operation("engine", start, err, attribute.String("contrail.engine.library", library))
 }
 
 // Shipped reports that a trail block was written or abandoned. The tries argument includes failed writes.
-func Shipped(began time.Time, rows, bytes, tries int, err error) {
-	operation("ship", began, err, attribute.Int("contrail.block.rows", rows),
+func Shipped(start time.Time, rows, bytes, tries int, err error) {
+	operation("ship", start, err, attribute.Int("contrail.block.rows", rows),
 		attribute.Int("contrail.block.bytes", bytes), attribute.Int("contrail.block.tries", tries))
 }
 
 // Sealed reports that a segment's sidecar and checkpoint were written.
-func Sealed(began time.Time, segment uint64, err error) {
-	operation("seal", began, err, attribute.Int64("contrail.segment", int64(segment)))
+func Sealed(start time.Time, segment uint64, err error) {
+	operation("seal", start, err, attribute.Int64("contrail.segment", int64(segment)))
 }
 
 // operation records the span and duration of a finished operation.
-func operation(name string, began time.Time, err error, attributes ...attribute.KeyValue) {
+func operation(name string, start time.Time, err error, attributes ...attribute.KeyValue) {
 	p := current.Load()
 	if p == nil {
 		return
@@ -43,7 +43,7 @@ func operation(name string, began time.Time, err error, attributes ...attribute.
 	if err != nil {
 		outcome = "failed"
 	}
-	_, span := p.tracer.Start(context.Background(), "contrail "+name, trace.WithNewRoot(), trace.WithTimestamp(began),
+	_, span := p.tracer.Start(context.Background(), "contrail "+name, trace.WithNewRoot(), trace.WithTimestamp(start),
 		trace.WithAttributes(attributes...))
 	span.SetAttributes(attribute.String("contrail.outcome", outcome))
 	if err != nil {
@@ -51,14 +51,14 @@ func operation(name string, began time.Time, err error, attributes ...attribute.
 	}
 	span.End(trace.WithTimestamp(ended))
 	if p.meters != nil {
-		p.meters.operation.Record(context.Background(), ended.Sub(began).Seconds(),
+		p.meters.operation.Record(context.Background(), ended.Sub(start).Seconds(),
 			metric.WithAttributes(attribute.String("operation", name), attribute.String("outcome", outcome)))
 	}
 }
 
 // Served reports a request to the console's API. The route must be the template, so that search
 // terms are not exported.
-func Served(began time.Time, method, route string, status int) {
+func Served(start time.Time, method, route string, status int) {
 	p := current.Load()
 	if p == nil {
 		return
@@ -70,12 +70,12 @@ func Served(began time.Time, method, route string, status int) {
 	}
 	_, span := p.tracer.Start(context.Background(), method+" "+route, trace.WithNewRoot(),
 		trace.WithSpanKind(trace.SpanKindServer),
-		trace.WithTimestamp(began), trace.WithAttributes(attributes...))
+		trace.WithTimestamp(start), trace.WithAttributes(attributes...))
 	if status >= http.StatusInternalServerError {
 		span.SetStatus(codes.Error, http.StatusText(status))
 	}
 	span.End(trace.WithTimestamp(ended))
 	if p.meters != nil {
-		p.meters.request.Record(context.Background(), ended.Sub(began).Seconds(), metric.WithAttributes(attributes...))
+		p.meters.request.Record(context.Background(), ended.Sub(start).Seconds(), metric.WithAttributes(attributes...))
 	}
 }

@@ -18,8 +18,8 @@ const (
 	exportTimeout = 10 * time.Second
 )
 
-// queue wraps the SDK's batch processor to count dropped spans, which the SDK drops silently. It
-// admits no more spans than the processor can hold, so every drop happens here.
+// queue wraps the SDK's span batcher to count dropped spans, which the SDK drops silently. It
+// admits no more spans than the batcher can hold, so every drop happens here.
 type queue struct {
 	sdk.SpanProcessor
 	waiting                   atomic.Int64
@@ -37,7 +37,7 @@ func newQueue(to sdk.SpanExporter) *queue {
 // OnEnd implements sdk.SpanProcessor.
 func (q *queue) OnEnd(s sdk.ReadOnlySpan) {
 	if !s.SpanContext().IsSampled() {
-		return // the processor would skip it, so waiting would never be decremented
+		return // the batcher would skip it, so waiting would never be decremented
 	}
 	if q.waiting.Add(1) > maxQueue {
 		q.waiting.Add(-1)

@@ -117,13 +117,13 @@ func setup(t *testing.T, o Options) (shutdown func()) {
 }
 
 // operations reports one operation of each kind.
-func operations(began time.Time) {
-	Recovered(began, "data/log", 77, nil)
-	EngineStarted(began, "lib.so", errors.New("no such file"))
-	Shipped(began, 100, 2000, 3, nil)
-	Sealed(began, 5, nil)
-	Served(began, "GET", "/api/v1/topics/:topic", 503)
-	Served(began, "GET", "/api/v1/node", 200)
+func operations(start time.Time) {
+	Recovered(start, "data/log", 77, nil)
+	EngineStarted(start, "lib.so", errors.New("no such file"))
+	Shipped(start, 100, 2000, 3, nil)
+	Sealed(start, 5, nil)
+	Served(start, "GET", "/api/v1/topics/:topic", 503)
+	Served(start, "GET", "/api/v1/node", 200)
 }
 
 func overHTTP(t *testing.T, r *receiver) string {
@@ -153,15 +153,15 @@ func TestOperationsArrive(t *testing.T) {
 				Endpoint: serve(t, r), Protocol: protocol, Headers: map[string]string{"X-Token": "secret"},
 				Service: []attribute.KeyValue{attribute.String("service.name", "contrail")},
 			})
-			began := time.Now().Add(-time.Second)
-			operations(began)
+			start := time.Now().Add(-time.Second)
+			operations(start)
 			shutdown() // exports the queued spans
-			checkOperations(t, r, began)
+			checkOperations(t, r, start)
 		})
 	}
 }
 
-func checkOperations(t *testing.T, r *receiver, began time.Time) {
+func checkOperations(t *testing.T, r *receiver, start time.Time) {
 	t.Helper()
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -197,7 +197,7 @@ func checkOperations(t *testing.T, r *receiver, began time.Time) {
 		}
 		failed := s.Status.GetCode() == v1.Status_STATUS_CODE_ERROR
 		if failed != (w.failed != "") || s.Status.GetMessage() != w.failed ||
-			int64(s.StartTimeUnixNano) != began.UnixNano() || s.EndTimeUnixNano < s.StartTimeUnixNano+1e9 ||
+			int64(s.StartTimeUnixNano) != start.UnixNano() || s.EndTimeUnixNano < s.StartTimeUnixNano+1e9 ||
 			len(s.ParentSpanId) > 0 {
 			t.Errorf("%s: %v", s.Name, s)
 		}
@@ -323,11 +323,11 @@ func TestDropsAreCounted(t *testing.T) {
 	r, registry := &receiver{hold: make(chan struct{})}, prometheus.NewRegistry()
 	shutdown := setup(t, Options{Endpoint: overHTTP(t, r), Protocol: ProtocolHTTP, Registerer: registry})
 	const made = maxQueue + maxBatch + 1000
-	began := time.Now()
+	start := time.Now()
 	for i := range made {
-		Sealed(began, uint64(i), nil)
+		Sealed(start, uint64(i), nil)
 	}
-	if took := time.Since(began); took > 5*time.Second {
+	if took := time.Since(start); took > 5*time.Second {
 		t.Errorf("telling took %v while the receiver hung", took)
 	}
 	dropped := spansOf(t, registry, "process", "dropped")

@@ -7,7 +7,7 @@ const HistoryRows = 50_000
 
 // A History returns the rows of a past time range in bulk, for package review to analyze.
 type History interface {
-	// Past returns the coverage of a time range and the leaders of each broker group since its start.
+	// Past returns the coverage of a time range, and the leaders of each broker group from the start of that range on.
 	Past(ctx context.Context, fromMicros, toMicros int64) (Past, error)
 	// Period returns the rows of a time range. Messages are tallied in buckets of stepMicros.
 	Period(ctx context.Context, q HistoryQuery, stepMicros int64) (Period, error)
@@ -61,7 +61,7 @@ type Tally struct {
 // A Range holds the queue offsets from From up to, but not including, To.
 type Range struct{ From, To int64 }
 
-// Copies counts the stored copies of one message. The message has the store time of the first.
+// Copies is a message with the number of its stored copies. Its store time is that of the first copy.
 type Copies struct {
 	Message
 	Count      int64

@@ -79,7 +79,7 @@ type Lifecycle struct {
 	// time up to which the trail is complete, in Unix microseconds
 	ShippedTo   int64       `json:"shippedToMicros"`
 	SenderClock SenderClock `json:"senderClock"` // estimate of the producer's clock error
-	// offset changes that moved a group back to or before a copy, between two deliveries of that copy
+	// Offset resets and rewinds that explain why a copy was delivered to a group again.
 	Rewinds  []Settlement `json:"rewinds"`
 	Coverage Coverage     `json:"coverage"` // how complete the evidence is
 }
@@ -169,8 +169,8 @@ type Status struct {
 	LagEntries      uint64 `json:"lagEntries"`      // committed log entries that have not been shipped
 	RowsShipped     uint64 `json:"rowsShipped"`     // rows written to the store
 	RowsNotRecorded uint64 `json:"rowsNotRecorded"` // rows lost before they could be written
-	// When this process found that the machine had gone down while rows were being stored, in Unix microseconds; 0 if
-	// it had not. An unknown number of earlier rows may be lost.
+	// When this process detected that the machine had crashed or lost power while the store was open, in Unix
+	// microseconds; 0 if that did not happen. An unknown number of earlier rows may be lost.
 	CutMicros       int64  `json:"cutMicros"`
 	LastError       string `json:"lastError"`       // most recent shipping error; empty if none
 	LastErrorMicros int64  `json:"lastErrorMicros"` // time of that error, in Unix microseconds

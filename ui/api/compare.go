@@ -70,7 +70,7 @@ func (c *Comparison) Localize(l catalog.Locale) {
 	if c.Answer != trail.Found {
 		return
 	}
-	a := compare.Answer{Outcome: c.Outcome, Chosen: c.ChosenCompared, Others: c.OthersCompared}
+	a := compare.Result{Outcome: c.Outcome, Chosen: c.ChosenCompared, Others: c.OthersCompared}
 	for i := range c.Findings {
 		a.Findings = append(a.Findings, c.Findings[i].Finding)
 	}

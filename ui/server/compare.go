@@ -238,7 +238,7 @@ func selectionAttributes(q *comparison) (names []string) {
 	return names
 }
 
-func addFindings(out *api.Comparison, q *comparison, a compare.Answer) {
+func addFindings(out *api.Comparison, q *comparison, a compare.Result) {
 	out.Outcome, out.ChosenCompared, out.OthersCompared = a.Outcome, a.Chosen, a.Others
 	for _, f := range a.Findings {
 		out.Findings = append(out.Findings, api.CompareFound{Finding: f, Text: f.Text(catalog.Locale{}),

@@ -170,6 +170,7 @@ var schemaPrefixes = map[string]string{
 // API clients use them as type names.
 var releasedNames = map[string]string{
 	"Location":        "Place",
+	"Result":          "Answer",
 	"TrailEvent":      "TrailHappening",
 	"TrailLifecycle":  "TrailLife",
 	"TrailSampleInfo": "TrailLooked",
