@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/test/harness"
 )
 
@@ -42,7 +43,7 @@ func TestMessageLifecycle(t *testing.T) {
 func awaitTrail(t *testing.T, p *harness.Process, topic string, n int) (ids []string) {
 	t.Helper()
 	var found struct{ Messages []struct{ ID string } }
-	harness.Await(t, "the messages of "+topic+" in the trail", func() error {
+	testenv.Await(t, "the messages of "+topic+" in the trail", func() error {
 		err := harness.API(p.Console, "/messages?limit=100&topic="+topic, &found)
 		return harness.Unless(len(found.Messages) == n, "found %d of %d: %v", len(found.Messages), n, err)
 	})

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
@@ -23,7 +24,7 @@ func (n *Node) Contrail(args ...string) string {
 // AwaitStatus waits until the node reports a state of the cluster that satisfies ok.
 func (n *Node) AwaitStatus(what string, ok func(*inspect.Cluster) bool) {
 	n.c.t.Helper()
-	Await(n.c.t, what, func() error {
+	testenv.Await(n.c.t, what, func() error {
 		client := rpc.Client{Addr: n.Broker(), Timeout: 5 * time.Second}
 		defer client.Close()
 		f, err := client.Do(wire.BrokerClusterInfo, nil, nil)
@@ -61,13 +62,13 @@ func (c *Cluster) Balanced() bool {
 // AwaitBalanced waits until each node leads the broker group that prefers it.
 func (c *Cluster) AwaitBalanced() {
 	c.t.Helper()
-	Await(c.t, "each node to lead one broker group", func() error { return Unless(c.Balanced(), "not balanced") })
+	testenv.Await(c.t, "each node to lead one broker group", func() error { return Unless(c.Balanced(), "not balanced") })
 }
 
 // AwaitInSync waits until every console responds and the leaders report all replicas as in sync.
 func (c *Cluster) AwaitInSync() {
 	c.t.Helper()
-	Await(c.t, "all replicas to be in sync", func() error {
+	testenv.Await(c.t, "all replicas to be in sync", func() error {
 		inSync := 0
 		for _, n := range c.Nodes {
 			var body []byte

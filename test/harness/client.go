@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/child"
+	"github.com/contrailmq/contrail/broker/base/testenv"
 )
 
 // clientTimeout is how long a client program may take to finish.
@@ -88,7 +89,7 @@ func (c *Client) Exited() bool {
 // Await is like the function Await, but fails at once if the program exits before check succeeds.
 func (c *Client) Await(what string, check func() error) {
 	c.t.Helper()
-	Await(c.t, what, func() error {
+	testenv.Await(c.t, what, func() error {
 		exited := c.Exited()
 		err := check()
 		if err != nil && exited {

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/child"
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
@@ -97,8 +98,8 @@ func StartCluster(t testing.TB, o ClusterOptions) *Cluster {
 		}
 		n.Start()
 	}
-	if !c.AwaitLeaders(Timeout) {
-		t.Fatalf("a broker group has no leader after %v", Timeout)
+	if !c.AwaitLeaders(testenv.Timeout) {
+		t.Fatalf("a broker group has no leader after %v", testenv.Timeout)
 	}
 	return c
 }

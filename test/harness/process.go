@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/child"
+	"github.com/contrailmq/contrail/broker/base/testenv"
 )
 
 // A Process is a single node that runs `contrail serve`.
@@ -107,7 +108,7 @@ func (p *Process) Run() {
 	if err := p.cmd.Start(); err != nil {
 		p.t.Fatal(err)
 	}
-	Await(p.t, "the node to start", func() error {
+	testenv.Await(p.t, "the node to start", func() error {
 		return Unless(p.starts() > before, "it has not logged that it is ready")
 	})
 }
@@ -133,7 +134,7 @@ func (p *Process) Explain(what string) string {
 // AwaitExplained waits until the explanation of what contains one of the wanted texts, and returns it.
 func (p *Process) AwaitExplained(t testing.TB, what string, wants ...string) (text string) {
 	t.Helper()
-	Await(t, fmt.Sprintf("the explanation of %s to contain one of %q", what, wants), func() error {
+	testenv.Await(t, fmt.Sprintf("the explanation of %s to contain one of %q", what, wants), func() error {
 		text = p.Explain(what)
 		return Unless(slices.ContainsFunc(wants, func(w string) bool { return strings.Contains(text, w) }), "%s", text)
 	})

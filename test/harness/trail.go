@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
@@ -55,7 +56,7 @@ func (n *Node) Lifecycle(key string) (l Lifecycle, err error) {
 func (n *Node) AwaitConsumed(key, gaps string) {
 	t, want := n.c.t, Lifecycle{Copies: 1, Deliveries: 1, State: "consumed", Gaps: gaps}
 	t.Helper()
-	Await(t, fmt.Sprintf("the lifecycle of %s on node %d", key, n.ID), func() error {
+	testenv.Await(t, fmt.Sprintf("the lifecycle of %s on node %d", key, n.ID), func() error {
 		got, err := n.Lifecycle(key)
 		if err != nil {
 			return err
@@ -70,7 +71,7 @@ func (n *Node) AwaitConsumed(key, gaps string) {
 // AwaitLog waits until the node has logged a text.
 func (n *Node) AwaitLog(text string) {
 	n.c.t.Helper()
-	Await(n.c.t, fmt.Sprintf("node %d to log %q", n.ID, text), func() error {
+	testenv.Await(n.c.t, fmt.Sprintf("node %d to log %q", n.ID, text), func() error {
 		return Unless(strings.Contains(n.Log(), text), "not logged")
 	})
 }
@@ -78,9 +79,9 @@ func (n *Node) AwaitLog(text string) {
 // AwaitTrailReplica waits until the node's trail replica has everything that the cluster has recorded so far.
 func (n *Node) AwaitTrailReplica() {
 	n.c.t.Helper()
-	c, now := rpc.Client{Addr: n.Broker(), Timeout: Timeout}, time.Now().UnixMicro()
+	c, now := rpc.Client{Addr: n.Broker(), Timeout: testenv.Timeout}, time.Now().UnixMicro()
 	defer c.Close()
-	Await(n.c.t, fmt.Sprintf("the trail replica on node %d", n.ID), func() error {
+	testenv.Await(n.c.t, fmt.Sprintf("the trail replica on node %d", n.ID), func() error {
 		f, err := c.Do(wire.NodeFlow, nil, nil)
 		if err != nil {
 			return err

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/test/harness"
 )
 
@@ -37,7 +38,7 @@ func TestComparisonNamesCause(t *testing.T) {
 			harness.RunClient(t, command...)
 			group := name + "-g-causes"
 			const want = `100% of the retried messages have "CHF" in the property "currency"; 0% of the others.`
-			harness.Await(t, "the comparison to name the currency", func() error {
+			testenv.Await(t, "the comparison to name the currency", func() error {
 				var got comparison
 				err := harness.API(p.Console, "/compare?set=retried&group="+group, &got)
 				return harness.Unless(got.Text == want, "%+v, %v", got, err)

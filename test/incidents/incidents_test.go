@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/test/harness"
 )
 
@@ -72,7 +73,7 @@ func TestExpiredLeaseIsNotConsumed(t *testing.T) {
 	client.AwaitText("\n")
 	id, _, _ := strings.Cut(client.Output(), "\n")
 	delivered := false
-	harness.Await(t, "the second delivery", func() error {
+	testenv.Await(t, "the second delivery", func() error {
 		said := p.Explain(id)
 		if strings.Contains(said, "t-g-lapse: consumed") {
 			t.Fatalf("an unacknowledged message is reported as consumed:\n%s", said)

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/test/harness"
 )
 
@@ -73,7 +74,7 @@ func TestClusterNotifiesOnce(t *testing.T) {
 	counts := map[string]int{}
 	hook.await(t, counts, "firing disk-nearly-full node-2")
 	for _, n := range c.Nodes[:3] {
-		harness.Await(t, "each node to know of the notification", func() error {
+		testenv.Await(t, "each node to know of the notification", func() error {
 			return harness.Unless(knowsNotified(n, "node-2"), "node %d does not", n.ID)
 		})
 	}

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/test/harness"
 )
 
@@ -138,7 +139,7 @@ func found(p *harness.Process, key string) int {
 func awaitLifecycle(t *testing.T, p *harness.Process, key, group string) string {
 	t.Helper()
 	said := ""
-	for end := time.Now().Add(harness.Timeout); time.Now().Before(end); time.Sleep(200 * time.Millisecond) {
+	for end := time.Now().Add(testenv.Timeout); time.Now().Before(end); time.Sleep(200 * time.Millisecond) {
 		ids := searchTrail(p, "orders", key)
 		if len(ids) != 1 {
 			continue

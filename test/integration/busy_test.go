@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/child"
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/test/harness"
 )
@@ -21,7 +22,7 @@ func TestConsoleRespondsOnABusyMachine(t *testing.T) {
 	l := &harness.Load{Addr: p.Broker, Topic: "busy", Conns: harness.Queues}
 	stop, done := make(chan struct{}), make(chan struct{})
 	go func() { l.Run(stop); close(done) }()
-	harness.Await(t, "3,000 messages", func() error { return harness.Unless(len(l.Acked()) >= 3000, "too few") })
+	testenv.Await(t, "3,000 messages", func() error { return harness.Unless(len(l.Acked()) >= 3000, "too few") })
 	close(stop)
 	<-done
 	var total int64
@@ -40,7 +41,7 @@ func TestConsoleRespondsOnABusyMachine(t *testing.T) {
 		return harness.Unless(r.Answer == "found", "%s: %+v", path, r)
 	}
 	search := "/messages?key=key-" + l.Acked()[len(l.Acked())-1].ID
-	harness.Await(t, fmt.Sprint(total, " messages in the trail"), func() error { return found(search) })
+	testenv.Await(t, fmt.Sprint(total, " messages in the trail"), func() error { return found(search) })
 	_, logged, _ := strings.Cut(p.Log(), `msg="embedded engine is up" pid=`)
 	var engine int
 	if _, err := fmt.Sscan(logged, &engine); err != nil {
@@ -89,7 +90,7 @@ func TestConsoleRespondsOnABusyMachine(t *testing.T) {
 		t.Fatal(err)
 	}
 	killed := time.Now()
-	harness.Await(t, "the restarted engine", func() error {
+	testenv.Await(t, "the restarted engine", func() error {
 		if strings.Count(p.Log(), "embedded engine is up") < 2 {
 			return fmt.Errorf("it is not up")
 		}

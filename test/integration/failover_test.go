@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/test/harness"
 )
 
@@ -40,7 +41,7 @@ func TestFailover(t *testing.T) {
 	// The remoting clients must make progress in the given broker group, which is the one that changed its leader.
 	step := func(name, group string) {
 		t.Helper()
-		if !c.AwaitLeaders(harness.Timeout) {
+		if !c.AwaitLeaders(testenv.Timeout) {
 			t.Fatalf("a broker group has no leader %s", name)
 		}
 		now := time.Now().UnixMilli()

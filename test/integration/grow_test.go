@@ -20,6 +20,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/metadata"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/test/harness"
 )
@@ -47,7 +48,7 @@ func TestGrowthRaisesNoAlert(t *testing.T) {
 	}
 	for _, n := range c.Nodes[3:] {
 		n.Start()
-		if !n.AwaitAwake(harness.Timeout) {
+		if !n.AwaitAwake(testenv.Timeout) {
 			t.Fatalf("node %d did not start", n.ID)
 		}
 	}
@@ -71,11 +72,11 @@ func TestGrowthRaisesNoAlert(t *testing.T) {
 
 	counts := map[string]int{}
 	for _, n := range c.Nodes {
-		harness.Await(t, fmt.Sprint("node ", n.ID, " to be ready"), func() error {
+		testenv.Await(t, fmt.Sprint("node ", n.ID, " to be ready"), func() error {
 			_, err := harness.Get(n.Console, "/readyz?caughtUp")
 			return err
 		})
-		harness.Await(t, fmt.Sprint("node ", n.ID, " to route to four broker groups"), func() error {
+		testenv.Await(t, fmt.Sprint("node ", n.ID, " to route to four broker groups"), func() error {
 			queues, err := routeOf(t, n, "later")
 			return harness.Unless(len(queues) == 4, "%d queues, %v", len(queues), err)
 		})
@@ -113,7 +114,7 @@ func TestTheLastSurvivorIsSalvaged(t *testing.T) {
 	for i := range 10 {
 		survivor.Contrail("produce", "orders", fmt.Sprint("order-", i))
 	}
-	harness.Await(t, "the survivor to have all messages", func() error {
+	testenv.Await(t, "the survivor to have all messages", func() error {
 		var topic inspect.Topic
 		err := harness.API(survivor.Console, "/topics/orders", &topic)
 		return harness.Unless(topic.Messages == 10, "%d messages, %v", topic.Messages, err)
@@ -128,7 +129,7 @@ func TestTheLastSurvivorIsSalvaged(t *testing.T) {
 	if err := os.WriteFile(alone, []byte(conf), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), harness.Timeout)
+	ctx, cancel := context.WithTimeout(t.Context(), testenv.Timeout)
 	defer cancel()
 	out, err := exec.CommandContext(ctx, harness.Binary(t), "serve", "--config", alone).CombinedOutput()
 	if err == nil || !strings.Contains(string(out), "contrail backup salvage") {

@@ -21,6 +21,7 @@ import (
 	"github.com/ClickHouse/clickhouse-go/v2"
 	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/test/harness"
 )
@@ -137,7 +138,7 @@ func TestCorruptCheckpointIsReported(t *testing.T) {
 	t.Parallel()
 	p := harness.Start(t, harness.Options{Trail: "embedded"})
 	checkpoint := filepath.Join(p.Dir, "data", "trail", "ship", "ship.checkpoint")
-	for end := time.Now().Add(harness.Timeout); ; time.Sleep(50 * time.Millisecond) {
+	for end := time.Now().Add(testenv.Timeout); ; time.Sleep(50 * time.Millisecond) {
 		if _, err := os.Stat(checkpoint); err == nil {
 			break
 		}
@@ -155,7 +156,7 @@ func TestCorruptCheckpointIsReported(t *testing.T) {
 	}
 	p.Run()
 	var s struct{ Stopped string } // of trail.Status
-	for end := time.Now().Add(harness.Timeout); s.Stopped == ""; time.Sleep(50 * time.Millisecond) {
+	for end := time.Now().Add(testenv.Timeout); s.Stopped == ""; time.Sleep(50 * time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatalf("the trail reports no error: %+v", s)
 		}
@@ -197,7 +198,7 @@ func TestEngineKilledUnderLoad(t *testing.T) {
 func engineOf(t *testing.T, parent int) int {
 	t.Helper()
 	harness.Need(t, "pgrep", "procps")
-	for end := time.Now().Add(harness.Timeout); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
+	for end := time.Now().Add(testenv.Timeout); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
 		out, err := exec.Command("pgrep", "-P", strconv.Itoa(parent)).Output()
 		if err != nil {
 			continue
@@ -216,7 +217,7 @@ func TestGracefulStopAcksStoredMessages(t *testing.T) {
 	l := &harness.Load{Addr: p.Broker, Topic: loadTopic, Conns: 16}
 	stop, done := make(chan struct{}), make(chan struct{})
 	go func() { l.Run(stop); close(done) }()
-	for end := time.Now().Add(harness.Timeout); len(l.Acked()) < 2000; time.Sleep(time.Millisecond) {
+	for end := time.Now().Add(testenv.Timeout); len(l.Acked()) < 2000; time.Sleep(time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatal("no load")
 		}

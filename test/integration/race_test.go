@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/test/harness"
 )
 
@@ -26,7 +27,7 @@ func TestRaceBuiltNode(t *testing.T) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for _, c := range clients {
-		for end := time.Now().Add(harness.Timeout); !c.Exited() && time.Now().Before(end); <-tick.C {
+		for end := time.Now().Add(testenv.Timeout); !c.Exited() && time.Now().Before(end); <-tick.C {
 			for _, path := range []string{"/metrics", "/api/v1/overview", "/api/v1/groups", "/api/v1/topics",
 				"/api/v1/clients", "/api/v1/alarms"} {
 				if _, err := harness.Get(p.Console, path); err != nil {

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/state/message"
@@ -81,7 +82,7 @@ func checkReleased(t *testing.T, p *harness.Process, end int64, description stri
 	if len(want) < 1000 {
 		t.Fatalf("only %d lines in %s", len(want), description)
 	}
-	harness.Await(t, "all released data", func() error {
+	testenv.Await(t, "all released data", func() error {
 		got := released(t, p, end)
 		missing := slices.DeleteFunc(slices.Clone(want), func(l string) bool {
 			_, found := slices.BinarySearch(got, l)

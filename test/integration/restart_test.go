@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/test/harness"
@@ -60,7 +61,7 @@ func TestARestartedBrokerKnowsItsConsumers(t *testing.T) {
 // awaitPersisted waits until the broker has recorded on disk that a client is connected.
 func awaitPersisted(t *testing.T, p *harness.Process, clientID string) {
 	t.Helper()
-	harness.Await(t, "the client list to be written", func() error {
+	testenv.Await(t, "the client list to be written", func() error {
 		names, _ := filepath.Glob(filepath.Join(p.Dir, "data", "*", "clients.json"))
 		return harness.Unless(slices.ContainsFunc(names, func(name string) bool {
 			b, _ := os.ReadFile(name)

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/test/harness"
 )
 
@@ -27,7 +28,7 @@ func TestSoak(t *testing.T) {
 		n := c.Nodes[kills%len(c.Nodes)]
 		n.Kill()
 		kills++
-		if !c.AwaitLeaders(harness.Timeout) {
+		if !c.AwaitLeaders(testenv.Timeout) {
 			t.Fatalf("a broker group has no leader after node %d was killed", n.ID)
 		}
 		n.Start()

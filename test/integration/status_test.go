@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/test/harness"
 )
 
@@ -19,7 +20,7 @@ func TestClusterStatusWithoutALeader(t *testing.T) {
 	c.Nodes[1].Kill()
 	c.Nodes[2].Kill()
 	var got string
-	harness.Await(t, "all broker groups to have no leader", func() error {
+	testenv.Await(t, "all broker groups to have no leader", func() error {
 		got = status()
 		return harness.Unless(strings.Count(got, "\nNO LEADER since ") == len(harness.Groups), "%s", got)
 	})
@@ -37,7 +38,7 @@ func TestClusterStatusWithoutALeader(t *testing.T) {
 func awaitServing(t *testing.T, status func() string) {
 	t.Helper()
 	_, version, _ := strings.Cut(strings.TrimSpace(harness.Contrail(t, "--version")), "version ")
-	harness.Await(t, "three nodes with version "+version, func() error {
+	testenv.Await(t, "three nodes with version "+version, func() error {
 		got, told := status(), 0
 		for _, line := range strings.Split(got, "\n") {
 			if f := strings.Fields(line); len(f) > 3 && strings.HasPrefix(f[1], "node-") && f[2] == "serving" &&

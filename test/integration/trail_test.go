@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/test/harness"
 )
 
@@ -25,7 +26,7 @@ func TestTrailSurvivesTheLossOfANode(t *testing.T) {
 	}
 	replicasDown := func(want string) {
 		metric := regexp.MustCompile(`(?m)^contrail_trail_replicas_down\{.*\} ` + want + `$`)
-		harness.Await(t, want+" replicas to be down", func() error {
+		testenv.Await(t, want+" replicas to be down", func() error {
 			body, err := harness.Get(third.Console, "/metrics")
 			return harness.Unless(metric.Match(body), "not in the metrics: %v", err)
 		})
@@ -35,7 +36,7 @@ func TestTrailSurvivesTheLossOfANode(t *testing.T) {
 	standby.AwaitTrailReplica()
 
 	dir := filepath.Join(standby.Dir, "trail", "engine")
-	harness.Await(t, "the directory to be deleted", func() error { return os.RemoveAll(dir) })
+	testenv.Await(t, "the directory to be deleted", func() error { return os.RemoveAll(dir) })
 	standby.AwaitLog("the trail replica was refilled")
 	standby.AwaitTrailReplica()
 	replicasDown("0")
@@ -45,7 +46,7 @@ func TestTrailSurvivesTheLossOfANode(t *testing.T) {
 	third.Contrail("produce", "orders", "follows the acknowledgment in the log")
 	first.Kill()
 	killed := time.Now()
-	harness.Await(t, "the gap", func() error {
+	testenv.Await(t, "the gap", func() error {
 		l, err := third.Lifecycle("last")
 		if err != nil {
 			return err
