@@ -1,16 +1,17 @@
 #!/usr/bin/env bash
-# dist/contrail-VERSION-linux-ARCH.tar.gz for amd64 and arm64, or for those that are named: what a server needs, and the manual.
+# Usage: dist.sh VERSION [ARCH...]
+# Builds dist/contrail-VERSION-linux-ARCH.tar.gz, which holds the binary, the deployment files and the manual. The default is amd64 and arm64.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 version=$1
 shift
 [ $# -gt 0 ] || set -- amd64 arm64
 for arch in "$@"; do
-  case $arch in amd64 | arm64) ;; *) echo "make dist: ARCH is amd64 or arm64, not $arch" >&2; exit 1 ;; esac
+  case $arch in amd64 | arm64) ;; *) echo "make dist: invalid ARCH $arch: must be amd64 or arm64" >&2; exit 1 ;; esac
   name=contrail-$version-linux-$arch
   rm -rf "dist/$name" && mkdir -p "dist/$name"
   GOOS=linux GOARCH=$arch ${GO:-go} build -ldflags "-X main.version=$version" -o "dist/$name/contrail" ./cmd/contrail
-  # (whole, so that its links lead somewhere)
+  # Include the files that the manual links to, at the same paths as in the repository.
   mkdir -p "dist/$name"/{deploy,ui/api,alerts/prometheus,dashboards}
   cp -r deploy/{compose,helm,prometheus,grafana} "dist/$name/deploy/"
   cp ui/api/openapi.json "dist/$name/ui/api/" && cp alerts/prometheus/*.yaml "dist/$name/alerts/prometheus/" && cp dashboards/*.json "dist/$name/dashboards/"

@@ -1,28 +1,30 @@
 #!/usr/bin/env bash
-# Everything on this machine, for a first look: `make run`. Ctrl-C ends it; data stays under run/.
+# `make run` starts a single node and the demo workload on this machine. Ctrl-C stops both. The data remains in run/.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 mkdir -p run
-exec 9> run/run.lock # before the log is moved: it may be that of a running broker
-flock -n 9 || { echo "make run is running in this folder already: Ctrl-C ends it there. Its log is run/contrail.log." >&2; exit 1; }
-[ ! -s run/contrail.log ] || mv run/contrail.log run/contrail.log.1 # what the last run said is kept: it may have ended badly
+exec 9> run/run.lock # lock before rotating the log, which may belong to a running broker
+flock -n 9 || { echo "make run is already running in this directory; stop it with Ctrl-C in its terminal. Its log is run/contrail.log." >&2; exit 1; }
+[ ! -s run/contrail.log ] || mv run/contrail.log run/contrail.log.1 # keep the previous log, in case that run failed
 : > run/contrail.log
-serve() { # who kills the broker to see what happens sees it come back; one that cannot run says so with 1 to 127, at once
+# serve runs the broker and restarts it when it exits, so that users can kill it and watch it recover. An exit code from 1 to 127
+# within five seconds means that the broker cannot start, so serve gives up.
+serve() {
   server=
-  trap '' INT # Ctrl-C reaches all: who waits for the broker must not end before it
+  trap '' INT # Ctrl-C signals the whole process group, but this loop must outlive the broker
   trap 'kill $server 2>/dev/null || true; wait; exit 0' TERM
   while true; do
     local started=$SECONDS code=0
     bin/contrail serve --dir run/data >> run/contrail.log 2>&1 9>&- & server=$!
     wait $server || code=$?
     [ $code -eq 0 ] || [ $code -gt 128 ] || [ $((SECONDS - started)) -ge 5 ] || exit $code
-    sleep 0.5 # Ctrl-C may end the broker before this is told to end
-    echo "the broker ended; it is started again" >&2
+    sleep 0.5 # after Ctrl-C, the broker may exit before this loop receives TERM
+    echo "the broker exited; restarting it" >&2
   done
 }
 serve & broker=$!
 demo=
-stop() { trap - EXIT INT TERM; [ -z "$demo" ] || kill "$demo" 2>/dev/null || true; kill "$broker" 2>/dev/null || true; wait; echo "stopped; data is kept in run/data, the log is run/contrail.log"; exit "${1:-0}"; }
+stop() { trap - EXIT INT TERM; [ -z "$demo" ] || kill "$demo" 2>/dev/null || true; kill "$broker" 2>/dev/null || true; wait; echo "stopped; the data remains in run/data, and the log is run/contrail.log"; exit "${1:-0}"; }
 trap 'stop $?' EXIT
 trap stop INT TERM
 for _ in $(seq 300); do
@@ -33,12 +35,12 @@ done
 page=$(grep -o 'page=http://[^ ]*' run/contrail.log | tail -1 | cut -d= -f2)
 ns=$(curl -fsS --retry 20 --retry-delay 1 --retry-connrefused "${page}api/v1/node" | grep -o '"nameServer":"[^"]*"' | cut -d'"' -f4)
 addr=$(grep -o 'clientsDial=[^ ]*:10911' run/contrail.log | tail -1 | cut -d= -f2)
-create() { # again while the broker is started again
+create() { # retries, in case the broker is restarting
   for _ in $(seq 20); do bin/contrail "$1" create --broker "$addr" "${@:2}" >> run/demo.log 2>&1 && return; sleep 0.5; done
   tail -1 run/demo.log >&2
   return 1
 }
-for t in returns:fifo vouchers:delay gifts:transaction; do # gRPC clients want to be told what a topic takes
+for t in returns:fifo vouchers:delay gifts:transaction; do # gRPC clients need each topic's message type to be set
   create topic "${t%%:*}" --type "${t##*:}"
 done
 create group refunds --ordered --max-retries 2 --backoff 2s,5s
@@ -47,26 +49,26 @@ cat <<TXT
 
   Contrail is running.
 
-    page          $page
+    console       $page
     name server   $ns      (point your own RocketMQ clients here)
     gRPC          127.0.0.1:8081      (RocketMQ 5 clients)
     log           run/contrail.log
 
   What to look at
-    Overview      rates, who is behind (shipping is slow on purpose), the topic that nobody reads
-    Messages      search topic orders, open any message: its life from send to acknowledgement
-    Scheduled     reminders that wait; some are cancelled when the customer pays
-    Dead letters  invoices that can never be written; open one: its attempts, and how to resend it
-    Groups        loyalty comes and goes; its queues and members follow
+    Overview      message rates, lagging groups (shipping is slow on purpose) and a topic without consumers
+    Messages      search the topic orders, and open a message to see its lifecycle from send to acknowledgment
+    Scheduled     pending reminders; some are canceled when the customer pays
+    Dead letters  invoices that always fail; open one to see its attempts and resend it
+    Groups        the consumers of loyalty join and leave; watch its queues being reassigned
 
-  Other machines reach the name server and the broker, too, and access control is off (docs/access.md).
-  The first start fetches the trail engine's library (167 MB); until it is there the page says so and nothing is lost.
-  Ctrl-C ends it.
+  Other machines can reach the name server and the broker, and access control is off (see docs/access.md).
+  The first start downloads the trail engine's library (167 MB). The console shows the progress, and nothing is lost in the meantime.
+  Press Ctrl-C to stop.
 
 TXT
 wait -n $broker $demo || true
 trap - EXIT INT TERM
-echo "ended by itself; see run/contrail.log and run/demo.log" >&2
+echo "the broker or the demo exited unexpectedly; see run/contrail.log and run/demo.log" >&2
 kill $broker $demo 2>/dev/null || true
 wait
 exit 1

@@ -1,6 +1,6 @@
-# Three nodes with Prometheus, Alertmanager and Grafana, for programs in the same network (contrail_default):
+# Three nodes with Prometheus, Alertmanager and Grafana, for clients in the same Docker network (contrail_default):
 #
-#   export CONTRAIL_KEY=$(openssl rand -hex 32)      # keep it: the nodes' data is of no use without it
+#   export CONTRAIL_KEY=$(openssl rand -hex 32)      # save this key: it authenticates the nodes and encrypts stored user secrets
 #   docker compose -f deploy/compose/cluster.yaml up -d
 #
 # Name servers: node1:9876;node2:9876;node3:9876, gRPC: node1:8081. Consoles: http://localhost:8080 to 8082, Grafana: http://localhost:3000.
@@ -46,8 +46,8 @@ configs:
       dir: /var/lib/contrail
       console: {listen: "0.0.0.0:8080"}
       replication:
-        id: 1 # each node has its own from --id
-        key: ${CONTRAIL_KEY:?a secret of the nodes, as openssl rand -hex 32 gives}
+        id: 1 # overridden by each node's --id
+        key: ${CONTRAIL_KEY:?set it to the cluster key, which you can generate with openssl rand -hex 32}
         nodes:
           - {id: 1, listen: "node1:7911", nameServer: "node1:9876", grpc: "node1:8081", brokers: {broker-a: "node1:10911", broker-b: "node1:10921", broker-c: "node1:10931"}}
           - {id: 2, listen: "node2:7911", nameServer: "node2:9876", grpc: "node2:8081", brokers: {broker-a: "node2:10911", broker-b: "node2:10921", broker-c: "node2:10931"}}

@@ -1,5 +1,5 @@
-# One node for programs on this machine: docker compose -f deploy/compose/one.yaml up -d
-# The image is built from the package: see docs/installing.md.
+# A single node, for clients on this machine: docker compose -f deploy/compose/one.yaml up -d
+# Build the image from the release package first; see docs/installing.md.
 name: contrail
 services:
   contrail:

@@ -1,17 +1,18 @@
-# Alertmanager: one notification for each alarm of a cluster, and none of what follows from another one. Put your own receivers in place of the webhook.
+# Example Alertmanager configuration. It sends one notification per alert and cluster, and suppresses alerts that are a consequence of
+# another one. Replace the webhooks with your own receivers.
 route:
-  receiver: everybody
+  receiver: team
   group_by: [cluster, alarm]
   group_wait: 30s
   group_interval: 5m
   repeat_interval: 4h
   routes:
     - matchers: ['severity="critical"']
-      receiver: somebody-now
+      receiver: on-call
       repeat_interval: 1h
 
 inhibit_rules:
-  - source_matchers: ['alarm="cluster-down"'] # nobody watches: what is known is old
+  - source_matchers: ['alarm="cluster-down"'] # no node can be scraped, so the data behind these alerts is stale
     target_matchers: ['alarm=~"node-down|no-leader|member-out-of-sync"']
   - source_matchers: ['alarm="no-leader"']
     target_matchers: ['alarm=~"sends-fail|sends-slow|send-objective-.*|member-out-of-sync"']
@@ -27,9 +28,9 @@ inhibit_rules:
     equal: [cluster, consumer_group]
 
 receivers:
-  - name: somebody-now
+  - name: on-call
     webhook_configs:
       - url: http://127.0.0.1:9095/now
-  - name: everybody
+  - name: team
     webhook_configs:
       - url: http://127.0.0.1:9095/today

@@ -1,12 +1,12 @@
-# In the folder of the unpacked package: docker build -t contrail . The package is that of the image's architecture.
+# Unpack the release package for the image's architecture, and run this in its directory: docker build -t contrail .
 FROM debian:12-slim
 RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates && rm -rf /var/lib/apt/lists/*
 RUN groupadd --gid 10001 contrail && useradd --uid 10001 --gid 10001 --no-create-home --home-dir /var/lib/contrail contrail && install -d -o contrail /var/lib/contrail
 COPY contrail /usr/local/bin/
 RUN contrail --version
-# By number, because Kubernetes' runAsNonRoot cannot look up a name.
+# The user is numeric because Kubernetes' runAsNonRoot cannot verify a user name.
 USER 10001:10001
-# The engine's library stays with the data, so that it is fetched once.
+# Cache the trail engine's library on the data volume, so that it is downloaded only once.
 ENV CONTRAIL_CACHE=/var/lib/contrail/cache
 VOLUME /var/lib/contrail
 EXPOSE 9876 10911 8081 8080

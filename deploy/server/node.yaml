@@ -1,9 +1,9 @@
-# One of three nodes; the others differ in replication.id alone. docs/configuration.md tells every field.
+# Configuration for one node of a three-node cluster. The other nodes differ only in replication.id. See docs/configuration.md for all settings.
 dir: /var/lib/contrail
 console:
   listen: 0.0.0.0:8080
 access:
-  mode: observe # who would be refused is told; enforce refuses; off: whoever reaches a port may do everything
+  mode: observe # off allows everything; observe reports the requests that enforce would reject
   secretFile: /etc/contrail/admin.secret
 replication:
   id: 1

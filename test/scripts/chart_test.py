@@ -89,7 +89,7 @@ class Chart(unittest.TestCase):
 
     def test_harmful_upgrades_fail(self):
         self.deploy("{}")
-        self.assertRaisesRegex(RuntimeError, "node 2 would disappear", self.deploy, "nodes: 1")
+        self.assertRaisesRegex(RuntimeError, "node 2 is missing from nodeIds and retiredIds", self.deploy, "nodes: 1")
         self.assertRaisesRegex(RuntimeError, "add-group", self.deploy, "brokerGroups: [broker-a, broker-b, broker-c, broker-d]")
 
     def test_unquoted_off(self):

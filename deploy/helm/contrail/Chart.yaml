@@ -1,6 +1,6 @@
 apiVersion: v2
 name: contrail
-description: A message broker for Apache RocketMQ clients that tells where every message is
+description: A message broker for Apache RocketMQ clients that traces every message
 type: application
 version: 0.1.0
 appVersion: "0.1.0"

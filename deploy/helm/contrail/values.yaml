@@ -1,19 +1,20 @@
 image:
-  repository: contrail # built from the package's Dockerfile
+  repository: contrail # build it with the Dockerfile in the release package
   tag: latest
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# The number of pods. 3 survive the loss of one, 5 of two; 1 survives none.
+# The number of pods. A cluster of 3 tolerates the loss of one pod, and a cluster of 5 the loss of two. A single pod has no redundancy.
 nodes: 3
 # The node ID of each pod, in order. Empty means 1, 2, 3 and so on. A pod that lost its volume needs a new ID.
 nodeIds: []
-# IDs that no pod has any more. Keep them here for good.
+# Node IDs that are no longer in use. Never remove an ID from this list.
 retiredIds: []
 # The IDs that the cluster was first installed with. `helm upgrade` reads them from the release. Set them before you change
 # nodes or nodeIds if the chart is rendered without access to the cluster, as with `helm template` or Argo CD.
 founders: []
-# Fixed after the first install; add more with `contrail cluster add-group`. More groups spread the load over the nodes.
+# The broker groups, which clients see as broker names. More groups spread the load over the nodes. This list cannot change after the
+# first install; add groups with `contrail cluster add-group` instead.
 brokerGroups: [broker-a, broker-b, broker-c]
 
 storage:
@@ -24,31 +25,31 @@ resources:
   requests: {cpu: "1", memory: 2Gi}
   limits: {memory: 4Gi}
 
-# Where nodes may run. required: each on a host of its own, or it waits; preferred: if there are enough hosts.
+# Pod anti-affinity. With `required`, a pod stays pending until it can have a host to itself. With `preferred`, pods share a host if necessary.
 spread: required
 nodeSelector: {}
 tolerations: []
 
-# observe tells who would be refused; enforce refuses. See docs/access.md.
+# Access control: off, observe or enforce. `observe` only reports the requests that `enforce` would reject. See docs/access.md.
 access:
   mode: observe
-# A Secret with cluster.key and admin.secret. Empty: made at the first install, and kept.
+# The name of a Secret with the keys cluster.key and admin.secret. If empty, the first install generates one, which survives an uninstall.
 existingSecret: ""
 
-# A Secret with tls.crt and tls.key for clients. Empty: each node makes a certificate at its start.
+# The name of a Secret with tls.crt and tls.key for client connections. If empty, each node generates a self-signed certificate at startup.
 tlsSecret: ""
 
 trail:
-  # embedded, off, or clickhouse://user:password@host:port/database
+  # Where the trail is stored: embedded, off, or clickhouse://user:password@host:port/database
   engine: embedded
 
-# Names and addresses under which people open the console, besides the service's.
+# Additional host names and addresses at which users open the console. The Service's own names are always allowed.
 consoleHosts: []
 
-# Any other settings of docs/configuration.md, as in a node's file: {log: {keepFor: 7d}}
+# Any other settings from docs/configuration.md, in the format of a node's configuration file. Example: {log: {keepFor: 7d}}
 config: {}
 
-# Environment, volumes and identity of the pods, for example the credentials for log.store.
+# Extra environment variables and volumes for the pods, and their service account. Use them to supply credentials for log.store, for example.
 env: []
 envFrom: []
 extraVolumes: []

@@ -87,7 +87,7 @@ func TestLostKeyResetsAdminSecret(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, refusal := u.Guard.Check("admin", strings.TrimSpace(string(secret))); refusal != nil {
-		t.Error(refusal)
+	if _, denied := u.Guard.Check("admin", strings.TrimSpace(string(secret))); denied != nil {
+		t.Error(denied)
 	}
 }

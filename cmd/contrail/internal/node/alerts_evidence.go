@@ -27,7 +27,7 @@ func (a *alertSource) AddEvidence(ctx context.Context, x *engine.Alarm, f *engin
 		f.Examples = a.deadLetterExamples(x.Labels["consumer_group"], x.Rule == "dead-letters-expire")
 	}
 	if a.n.trail == nil {
-		f.HappeningsText = "the trail is disabled (trail.engine: off)"
+		f.HappeningsText = "no trail is kept (trail.engine: off)"
 		if len(f.Examples) == 0 && f.Group != nil {
 			f.ExamplesReason = f.HappeningsText
 		}

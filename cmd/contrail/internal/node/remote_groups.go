@@ -17,7 +17,7 @@ import (
 )
 
 // A cluster may have more nodes than a broker group has replicas, and raft messages reach only the replicas. A node
-// without a replica learns who leads the group from the reports that all nodes exchange every second, and copies the
+// without a replica learns the leader from the reports that all nodes exchange every second, and copies the
 // topic and consumer group settings from that leader. That is enough to route clients and forward their requests.
 
 const (

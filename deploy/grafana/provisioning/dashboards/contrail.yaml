@@ -5,4 +5,4 @@ providers:
     type: file
     allowUiUpdates: false
     options:
-      path: /var/lib/grafana/dashboards/contrail # the JSON files of dashboards/
+      path: /var/lib/grafana/dashboards/contrail # put the JSON files from dashboards/ here

@@ -6,4 +6,4 @@ datasources:
     url: http://127.0.0.1:9090
     isDefault: true
     jsonData:
-      timeInterval: 15s # the scrape interval: graphs of rates need to know it
+      timeInterval: 15s # must match the scrape interval, or rate graphs will be wrong

@@ -17,7 +17,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- .Values.existingSecret | default (printf "%s-keys" (include "contrail.name" .)) -}}
 {{- end }}
 
-{{/* A node's name: it stays when the pod gets another address. */}}
+{{/* A node's DNS name, which stays the same when the pod's IP address changes. */}}
 {{- define "contrail.host" -}}
 {{- $name := include "contrail.name" .root -}}
 {{- printf "%s-%d.%s-nodes.%s.svc" $name .node $name .root.Release.Namespace -}}
@@ -32,7 +32,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- join " " $ids -}}
 {{- end }}
 
-{{/* The replication section. An upgrade keeps the founders, and fails on changes that the cluster cannot follow. */}}
+{{/* The replication section. An upgrade preserves the initial members (founders), and fails if it would drop a node or change the broker groups. */}}
 {{- define "contrail.replication" -}}
 {{- $root := . -}}
 {{- $ids := splitList " " (include "contrail.ids" .) -}}
@@ -56,7 +56,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- range $old.nodes -}}
 {{- $oldIds = append $oldIds .id -}}
 {{- if not (has (toString .id) $all) -}}
-{{- fail (printf "node %v would disappear: move its replicas to other nodes, and add it to retiredIds" .id) -}}
+{{- fail (printf "node %v is missing from nodeIds and retiredIds: move its replicas to other nodes, and add it to retiredIds" .id) -}}
 {{- end -}}
 {{- end -}}
 {{- $oldGroups := keys (first $old.nodes).brokers | sortAlpha -}}
@@ -75,7 +75,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- toYaml $r -}}
 {{- end }}
 
-{{/* The configuration of all nodes; serve --id says which one a pod is. */}}
+{{/* The configuration that all nodes share. Each pod selects its own node with serve --id. */}}
 {{- define "contrail.config" -}}
 {{- $name := include "contrail.name" . -}}
 {{- $hosts := concat (list $name (printf "%s.%s" $name .Release.Namespace) (printf "%s.%s.svc" $name .Release.Namespace)) .Values.consoleHosts -}}
@@ -87,12 +87,12 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- $_ := set $c "grpc" (dict "cert" "/etc/contrail/tls/tls.crt" "key" "/etc/contrail/tls/tls.key") -}}
 {{- end -}}
 {{- $_ := set $c "replication" (include "contrail.replication" . | fromYaml) -}}
-{{- /* By default the first founder keeps the trail. If it is retired, the first pod does. */ -}}
+{{- /* By default the trail is stored on the first initial member. If that node is retired, use the first pod. */ -}}
 {{- $ids := splitList " " (include "contrail.ids" .) -}}
 {{- if and $c.replication.founders (not (has (first (sortAlpha $c.replication.founders)) $ids)) -}}
 {{- $_ := set $c.trail "node" (int (first $ids)) -}}
 {{- end -}}
-{{- /* The standby is the second founder. If that one is retired, it is the first pod that holds no other replica. */ -}}
+{{- /* The trail's standby replica is on the second initial member. If that node is retired, use the first pod that does not already store the trail. */ -}}
 {{- $founders := sortAlpha ($c.replication.founders | default list) -}}
 {{- if and (gt (len $founders) 1) (not (has (index $founders 1) $ids)) -}}
 {{- with without $ids (toString ($c.trail.node | default (first $founders))) -}}
@@ -100,7 +100,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end -}}
 {{- end -}}
 {{- $c = mergeOverwrite $c (deepCopy .Values.config) -}}
-{{- /* Helm reads an unquoted off as false, in keys too. */ -}}
+{{- /* Helm parses an unquoted off as false, in keys as well as values, so convert it back. */ -}}
 {{- range $section, $key := dict "access" "mode" "trail" "engine" -}}
 {{- if eq (toString (index $c $section $key)) "false" -}}
 {{- $_ := set (index $c $section) $key "off" -}}

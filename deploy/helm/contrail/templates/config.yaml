@@ -1,4 +1,4 @@
-# A Secret: the trail's address may hold a password.
+# The configuration is a Secret because the ClickHouse URL may contain a password.
 apiVersion: v1
 kind: Secret
 metadata:
@@ -16,7 +16,7 @@ metadata:
   name: {{ include "contrail.secret" . }}
   labels: {{- include "contrail.labels" . | nindent 4 }}
   annotations:
-    helm.sh/resource-policy: keep # the data of the nodes is of no use without it
+    helm.sh/resource-policy: keep # the cluster key is needed to decrypt the user secrets stored on the volumes
 {{- if $old }}
 data:
   cluster.key: {{ index $old.data "cluster.key" }}

@@ -6,16 +6,16 @@ metadata:
 spec:
   serviceName: {{ include "contrail.name" . }}-nodes
   replicas: {{ .Values.nodes }}
-  podManagementPolicy: Parallel # the first start needs all nodes; updates still take one after the other
+  podManagementPolicy: Parallel # a new cluster needs all nodes to start; updates still replace one pod at a time
   selector:
     matchLabels: {{- include "contrail.selector" . | nindent 6 }}
   template:
     metadata:
       labels: {{- include "contrail.labels" . | nindent 8 }}
       annotations:
-        contrail/config: {{ include "contrail.config" . | sha256sum }} # nodes read it at their start
+        contrail/config: {{ include "contrail.config" . | sha256sum }} # restarts the pods when the configuration changes
     spec:
-      terminationGracePeriodSeconds: 60 # leaderships are handed over, running requests answered
+      terminationGracePeriodSeconds: 60 # time to transfer leadership and finish requests in flight
       securityContext: {runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001, fsGroupChangePolicy: OnRootMismatch, seccompProfile: {type: RuntimeDefault}}
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets: {{- toYaml . | nindent 8 }}
@@ -67,7 +67,7 @@ spec:
             {{- end }}
           startupProbe: {httpGet: {path: /healthz, port: console}, periodSeconds: 5, failureThreshold: 120}
           livenessProbe: {httpGet: {path: /healthz, port: console}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
-          # The next pod is replaced when this one has what its leaders have.
+          # A pod is ready once its replicas have caught up with their leaders. A rolling update waits for that before it replaces the next pod.
           readinessProbe: {httpGet: {path: "/readyz?caughtUp", port: console}, periodSeconds: 5, timeoutSeconds: 5}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           volumeMounts:

@@ -1,4 +1,4 @@
-# The nodes' names. They are there before a node is ready: the first start of a cluster needs all of them.
+# Gives each node a DNS name. Names resolve before the pods are ready, because the nodes of a new cluster must reach each other to become ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -11,7 +11,7 @@ spec:
   ports:
     - {name: node, port: 7911}
 ---
-# For clients and people: name server, gRPC and console of any node.
+# The entry point for clients and users. It forwards to the name server, gRPC port and console of any node.
 apiVersion: v1
 kind: Service
 metadata:
@@ -49,7 +49,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
-  jobLabel: app.kubernetes.io/name # the alarms look for the job contrail
+  jobLabel: app.kubernetes.io/name # the alert rules expect the job name "contrail"
   selector:
     matchLabels:
       {{- include "contrail.selector" . | nindent 6 }}
