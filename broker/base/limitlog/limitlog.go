@@ -32,14 +32,14 @@ func New(log *slog.Logger, prefix string) *Log {
 }
 
 // Warn logs a warning, at most once per interval every for each key. If earlier warnings were
-// suppressed, their count is added as the "untold" attribute.
+// suppressed, their count is added as the "suppressed" attribute.
 func (l *Log) Warn(key string, every time.Duration, msg string, args ...any) {
 	suppressed, due := l.due(key, every, time.Now())
 	if !due {
 		return
 	}
 	if suppressed > 0 {
-		args = append(slices.Clip(args), "untold", suppressed)
+		args = append(slices.Clip(args), "suppressed", suppressed)
 	}
 	l.log.Warn(l.prefix+msg, args...)
 }

@@ -20,7 +20,7 @@ func TestFloodIsOneLine(t *testing.T) {
 		t.Fatal(got)
 	}
 	l.Warn("a", 0, "bad", "peer", "x")
-	if got := said.String(); !strings.HasSuffix(got, "peer=x untold=999\n") {
+	if got := said.String(); !strings.HasSuffix(got, "peer=x suppressed=999\n") {
 		t.Fatal(got)
 	}
 }

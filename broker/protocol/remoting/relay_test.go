@@ -611,7 +611,7 @@ func TestLostLinkLogIsRateLimited(t *testing.T) {
 		t.Fatalf("%d lines:\n%s", n, logged.String())
 	}
 	r.logLost(l, 0, 2, io.EOF)
-	if !strings.Contains(logged.String(), "unanswered=2 err=EOF untold=99") {
+	if !strings.Contains(logged.String(), "unanswered=2 err=EOF suppressed=99") {
 		t.Fatal(logged.String())
 	}
 }
