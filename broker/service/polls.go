@@ -249,7 +249,7 @@ func (p *polls) sweep() {
 			p.cond.Broadcast()
 			return
 		}
-		tick.Rest(wait)
+		tick.Rearm(wait)
 	}
 }
 

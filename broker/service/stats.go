@@ -28,7 +28,7 @@ func (s *Inspect) Stats() *stats.Stats { return s.stats }
 // group over the last minute.
 func (s *Inspect) GroupGetsPerSecond(group string, topics map[string]bool) (perSecond float64) {
 	for topic := range topics {
-		d, _ := s.stats.Over(StatGroupGet, topic+"@"+group)
+		d, _ := s.stats.Windows(StatGroupGet, topic+"@"+group)
 		perSecond += d.Minute.PerSecond()
 	}
 	return perSecond

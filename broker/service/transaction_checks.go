@@ -72,7 +72,7 @@ func (s *Transactions) checkHalves() {
 		case <-s.store.Stop:
 			return
 		}
-		tick.Rest(every)
+		tick.Rearm(every)
 	}
 }
 

@@ -79,7 +79,7 @@ func spawn(name, dir, addr string, argv ...string) (*target, error) {
 	defer logFile.Close()
 	cmd := exec.CommandContext(context.Background(), argv[0], argv[1:]...)
 	cmd.Stdout, cmd.Stderr = logFile, logFile
-	cmd.SysProcAttr = child.Bound()
+	cmd.SysProcAttr = child.KillWithParent()
 	if err := cmd.Start(); err != nil {
 		return nil, err
 	}

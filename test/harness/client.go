@@ -42,7 +42,7 @@ func StartClient(t testing.TB, command ...string) *Client {
 	stdout, stderr := create(c.stdout), create(c.stderr)
 	defer stdout.Close()
 	defer stderr.Close()
-	c.cmd.Stdout, c.cmd.Stderr, c.cmd.SysProcAttr = stdout, stderr, child.Bound()
+	c.cmd.Stdout, c.cmd.Stderr, c.cmd.SysProcAttr = stdout, stderr, child.KillWithParent()
 	c.cmd.Env = append(os.Environ(), "HOME="+dir) // the clients write logs and offsets there
 	stdin, err := c.cmd.StdinPipe()
 	if err == nil {

@@ -203,7 +203,7 @@ func (n *Node) Start() {
 	}
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Stdout, cmd.Stderr = n.log, n.log
-	cmd.SysProcAttr = child.Bound()
+	cmd.SysProcAttr = child.KillWithParent()
 	if err := cmd.Start(); err != nil {
 		n.c.t.Fatal(err)
 	}

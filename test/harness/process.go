@@ -104,7 +104,7 @@ func (p *Process) Run() {
 	before := p.starts()
 	p.cmd = exec.Command(p.program, "serve", "--config", p.conf)
 	p.cmd.Stdout, p.cmd.Stderr = p.log, p.log
-	p.cmd.SysProcAttr = child.Bound()
+	p.cmd.SysProcAttr = child.KillWithParent()
 	if err := p.cmd.Start(); err != nil {
 		p.t.Fatal(err)
 	}

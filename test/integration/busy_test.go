@@ -51,7 +51,7 @@ func TestConsoleRespondsOnABusyMachine(t *testing.T) {
 	p.Contrail(t, "group", "create", "busy")
 	for range 8 {
 		loop := exec.Command("sh", "-c", "while :; do :; done")
-		loop.SysProcAttr = child.Bound()
+		loop.SysProcAttr = child.KillWithParent()
 		if err := loop.Start(); err != nil {
 			t.Fatal(err)
 		}

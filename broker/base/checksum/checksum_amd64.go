@@ -10,18 +10,18 @@ import (
 
 const (
 	foldMin  = 128 // minimum input for fold, in bytes: four 256-bit registers
-	shortMax = 512 // from this many bytes, hash/crc32 is faster because it interleaves three sums
+	shortMax = 512 // hash/crc32 is faster for inputs of at least this many bytes, because it interleaves three sums
 )
 
 var (
 	castagnoli = crc32.MakeTable(crc32.Castagnoli)
 	hasCRC32C  = cpuid.CPU.Supports(cpuid.SSE42)
-	folds      = cpuid.CPU.Supports(cpuid.AVX2, cpuid.CLMUL, cpuid.VPCLMULQDQ) && !cpuid.CPU.Supports(cpuid.AVX512F)
+	canFold    = cpuid.CPU.Supports(cpuid.AVX2, cpuid.CLMUL, cpuid.VPCLMULQDQ) && !cpuid.CPU.Supports(cpuid.AVX512F)
 )
 
 // IEEE returns the CRC-32 of b, using the IEEE polynomial.
 func IEEE(b []byte) uint32 {
-	if !folds || len(b) < foldMin {
+	if !canFold || len(b) < foldMin {
 		return crc32.ChecksumIEEE(b)
 	}
 	whole := len(b) &^ 15
@@ -50,12 +50,12 @@ type factors struct {
 }
 
 var ieee = factors{
-	by128: ahead(128), by64: ahead(64), by32: ahead(32), by16: ahead(16),
+	by128: foldFactors(128), by64: foldFactors(64), by32: foldFactors(32), by16: foldFactors(16),
 	narrow:  [2]uint64{power(96), power(64)},
 	barrett: [2]uint64{0x1_f701_1641, crc32.IEEE<<1 | 1},
 }
 
-func ahead(bytes int) [2]uint64 { return [2]uint64{power(8*bytes + 32), power(8*bytes - 32)} }
+func foldFactors(bytes int) [2]uint64 { return [2]uint64{power(8*bytes + 32), power(8*bytes - 32)} }
 
 // power returns x^n modulo the IEEE polynomial.
 func power(n int) uint64 {

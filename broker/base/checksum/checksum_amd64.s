@@ -3,7 +3,7 @@
 #include "go_asm.h"
 #include "textflag.h"
 
-// FOLD moves acc ahead by the distance of k, and adds next.
+// FOLD folds acc forward by the distance that the factors in k encode, and XORs it with next.
 #define FOLD(k, next, acc, scratch) \
 	VPCLMULQDQ $0x00, k, acc, scratch \
 	VPCLMULQDQ $0x11, k, acc, acc     \
@@ -82,7 +82,7 @@ TEXT ·short(SB), NOSPLIT, $0-36
 	MOVQ b_len+16(FP), CX
 	NOTL AX
 
-	// Subtracting eights leaves the lowest three bits of the length as they are.
+	// Subtracting multiples of 8 did not change the lowest three bits of the length.
 	SUBQ $8, CX
 	JB   four
 

@@ -11,14 +11,14 @@ import (
 func compare(t *testing.T, sum uint32, b []byte) {
 	t.Helper()
 	if got, want := IEEE(b), crc32.ChecksumIEEE(b); got != want {
-		t.Fatalf("CRC-32 of %d bytes: %08x, the library has %08x", len(b), got, want)
+		t.Fatalf("CRC-32 of %d bytes = %08x, want %08x", len(b), got, want)
 	}
 	if got, want := Castagnoli(sum, b), crc32.Update(sum, castagnoli, b); got != want {
-		t.Fatalf("CRC-32C of %d bytes after %08x: %08x, the library has %08x", len(b), sum, got, want)
+		t.Fatalf("CRC-32C of %d bytes with initial sum %08x = %08x, want %08x", len(b), sum, got, want)
 	}
 }
 
-func TestSumsAreTheLibrarysAtEveryLengthAndAlignment(t *testing.T) {
+func TestMatchesStandardLibrary(t *testing.T) {
 	random := rand.NewChaCha8([32]byte{1})
 	b := make([]byte, 15<<20+7)
 	_, _ = random.Read(b)
@@ -31,8 +31,8 @@ func TestSumsAreTheLibrarysAtEveryLengthAndAlignment(t *testing.T) {
 	compare(t, 0, nil)
 }
 
-// The pages on both sides of the input are not readable.
-func TestNothingBesideTheInputIsRead(t *testing.T) {
+// The pages on both sides of the input are unreadable, so any out-of-bounds read crashes the test.
+func TestNoOutOfBoundsReads(t *testing.T) {
 	size := unix.Getpagesize()
 	pages, err := unix.Mmap(-1, 0, 3*size, unix.PROT_NONE, unix.MAP_ANON|unix.MAP_PRIVATE)
 	if err != nil {

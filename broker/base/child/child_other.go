@@ -4,5 +4,5 @@ package child
 
 import "syscall"
 
-// Bound returns nil on this platform, so children outlive a parent that is killed.
-func Bound() *syscall.SysProcAttr { return nil }
+// KillWithParent returns nil on this platform, so children outlive a parent that is killed.
+func KillWithParent() *syscall.SysProcAttr { return nil }

@@ -46,8 +46,8 @@ func isName(host string) bool {
 	return letters && len(host) <= maxNameLen
 }
 
-// Named reports whether addr has a host name instead of an IP address.
-func Named(addr string) bool {
+// HasName reports whether addr has a host name instead of an IP address.
+func HasName(addr string) bool {
 	host, _, err := net.SplitHostPort(addr)
 	return err == nil && !isIP(host)
 }
@@ -55,14 +55,15 @@ func Named(addr string) bool {
 // Listen returns the listen address for the advertised address addr. For a host name it uses all
 // interfaces, because the name may not resolve yet or may still resolve to an old address.
 func Listen(addr string) string {
-	if !Named(addr) {
+	if !HasName(addr) {
 		return addr
 	}
 	_, port, _ := net.SplitHostPort(addr)
 	return ":" + port
 }
 
-// Overlap reports whether listening on one address could keep a process from listening on the other.
+// Overlap reports whether two listen addresses conflict: they have the same port, and the same host or a wildcard
+// host.
 func Overlap(a, b string) bool {
 	hostA, portA, errA := net.SplitHostPort(a)
 	hostB, portB, errB := net.SplitHostPort(b)
@@ -73,9 +74,9 @@ func Overlap(a, b string) bool {
 	return hostA == hostB || all(hostA) || all(hostB)
 }
 
-// At parses addr as an IP address and port. If addr has a host name, own is used as the IP address.
-func At(addr string, own netip.Addr) (netip.AddrPort, error) {
-	if !Named(addr) {
+// AddrPort parses addr as an IP address and port. If addr has a host name, own is used as the IP address.
+func AddrPort(addr string, own netip.Addr) (netip.AddrPort, error) {
+	if !HasName(addr) {
 		return netip.ParseAddrPort(addr)
 	}
 	_, port, _ := net.SplitHostPort(addr)

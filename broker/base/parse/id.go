@@ -11,8 +11,8 @@ const (
 	goClientSuffix = 12
 )
 
-// ID returns a pasted message ID without the quotes, blanks and line breaks around or inside it. Producers may choose
-// any text as an ID, so text that does not have the form of a generated one is returned unchanged.
+// ID returns a pasted message ID without the quotes, spaces and line breaks around or inside it. Producers may choose
+// any text as an ID, so text that does not look like a generated ID is returned unchanged.
 func ID(text string) string {
 	if id := strings.Join(strings.Fields(unwrap(text)), ""); isGenerated(id) {
 		return id
@@ -25,7 +25,7 @@ func isGenerated(id string) bool {
 	return len(id) >= idDigitsMin && strings.Trim(id, "0123456789abcdefABCDEF-") == ""
 }
 
-// Spellings returns the letter cases in which a client may have written id, starting with id itself.
+// Spellings returns the upper- and lower-case variants in which a client may have written id, starting with id itself.
 func Spellings(id string) []string {
 	all := []string{id}
 	if !isGenerated(id) {

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// examples is the table that the console's parsers are tested against too.
+// examples loads the test cases that are shared with the console's parsers.
 func examples(t testing.TB) (e struct {
 	Now      time.Time
 	Times    map[string]time.Time
@@ -22,7 +22,7 @@ func examples(t testing.TB) (e struct {
 		err = json.Unmarshal(b, &e)
 	}
 	if err != nil || len(e.Times) == 0 || len(e.NotTimes) == 0 || len(e.IDs) == 0 {
-		t.Fatalf("no examples: %v", err)
+		t.Fatalf("load examples: %v", err)
 	}
 	return e
 }
@@ -61,12 +61,12 @@ func TestID(t *testing.T) {
 		"3f2b8c1e-9d4a-4b7c-8e1f-0a2b3c4d5e6f"} {
 		for _, typed := range []string{strings.ToUpper(stored), strings.ToLower(stored)} {
 			if !slices.Contains(Spellings(typed), stored) || !SameID(typed, stored) {
-				t.Errorf("%s does not find %s", typed, stored)
+				t.Errorf("typed ID %s does not match stored ID %s", typed, stored)
 			}
 		}
 	}
 	if SameID("order-a", "order-A") || len(Spellings("order-a")) != 1 {
-		t.Error("the case of an ID that a producer chose was ignored")
+		t.Error("IDs chosen by a producer must be case-sensitive")
 	}
 }
 
@@ -97,7 +97,7 @@ func TestSize(t *testing.T) {
 	}
 }
 
-// FuzzParse checks that no input panics, and that an accepted time is read back from its printed form.
+// FuzzParse checks that no input causes a panic, and that an accepted time can be printed and parsed again.
 func FuzzParse(f *testing.F) {
 	e := examples(f)
 	for text := range e.Times {
@@ -112,7 +112,7 @@ func FuzzParse(f *testing.F) {
 		}
 		printed := at.Format(time.RFC3339Nano)
 		if again, err := Time(printed, e.Now); err != nil || !again.Equal(at) {
-			t.Errorf("%q prints as %s, which is read as %v, %v", text, printed, again, err)
+			t.Errorf("%q is printed as %s, which parses as %v, %v", text, printed, again, err)
 		}
 	})
 }

@@ -14,8 +14,8 @@ const TimeExamples = `2026-11-24T15:04:05Z, "2026-11-24 15:04", 15:04, 10m (ago)
 const zonePattern = `\s*(Z|UTC|GMT|(?:UTC|GMT)?[+-]\d{1,2}(?::?\d{2})?(?: [A-Z]{2,5}| [+-]\d{2,4})?)?`
 
 var (
-	// Both expressions capture year, month, day, hour, minute, second, fraction and zone. The # and the colon before
-	// the fraction are mqadmin's. Backup names and RocketMQ's consumeTimestamp leave out separators.
+	// Both expressions capture year, month, day, hour, minute, second, fraction and zone. mqadmin writes a # before
+	// the time and a colon before the fraction. Backup names and RocketMQ's consumeTimestamp omit the separators.
 	separated = regexp.MustCompile(`^(\d{4})[-/.年](\d{1,2})[-/.月](\d{1,2})日?` +
 		`(?:(?:[T#_]|,?\s*)(\d{1,2}):(\d{2})(?::(\d{2})(?:[.,:](\d{1,9}))?)?)?` + zonePattern + `$`)
 	compact = regexp.MustCompile(`^(2\d{3})-?(\d{2})-?(\d{2})(?:T?(\d{2})(\d{2})(\d{2})(?:\.(\d{1,9}))?)?` +
@@ -23,12 +23,12 @@ var (
 	clockOnly = regexp.MustCompile(`^\d{1,2}:\d{2}`)
 	epoch     = regexp.MustCompile(`^(\d{9,19})(?:\.(\d{1,9}))?$`)
 	offset    = regexp.MustCompile(`([+-])(\d{1,2}?):?(\d{2})?(?: |$)`)
-	// lostPlus matches an offset whose + was decoded to a blank in a URL.
+	// lostPlus matches a zone offset whose + was turned into a space by URL decoding.
 	lostPlus = regexp.MustCompile(`(T\d{2}:[\d:.]+) (\d{2}:?\d{2})$`)
 )
 
 // Time parses a point in time. A time without a zone is in now's zone, a time without a date is today, and a duration
-// means that long ago.
+// such as 10m means that long before now.
 func Time(text string, now time.Time) (time.Time, error) {
 	s := unwrap(text)
 	if t, ok := calendar(strings.ToUpper(s), now); ok {
@@ -48,8 +48,8 @@ func Time(text string, now time.Time) (time.Time, error) {
 	return now.Add(-ago), nil
 }
 
-// Epoch parses seconds, milliseconds, microseconds or nanoseconds since 1970. The number of digits gives the unit,
-// which is unambiguous for the years 1973 to 2286.
+// Epoch parses seconds, milliseconds, microseconds or nanoseconds since 1970. The number of digits determines the
+// unit, which is unambiguous for the years 1973 to 2286.
 func Epoch(text string) (time.Time, bool) {
 	m := epoch.FindStringSubmatch(text)
 	if m == nil {
@@ -74,7 +74,7 @@ func Epoch(text string) (time.Time, bool) {
 	return time.Unix(n/perSecond, n%perSecond*unit+int64(billionths(m[2]))*unit/1e9), true
 }
 
-// calendar parses a date, a clock time or both, in upper case.
+// calendar parses a date, a time of day or both. s must be in upper case.
 func calendar(s string, now time.Time) (time.Time, bool) {
 	if clockOnly.MatchString(s) {
 		s = now.Format(time.DateOnly) + " " + s
@@ -89,7 +89,7 @@ func calendar(s string, now time.Time) (time.Time, bool) {
 	zone, ok := location(m[8], now.Location())
 	year, month, day := number(m[1]), time.Month(number(m[2])), number(m[3])
 	hour, minute, second := number(m[4]), number(m[5]), number(m[6])
-	// time.Date would carry February 30 over into March.
+	// Reject dates such as February 30, which time.Date would normalize to March.
 	if _, mo, d := time.Date(year, month, day, 0, 0, 0, 0, time.UTC).Date(); !ok || mo != month || d != day ||
 		hour > 23 || minute > 59 || second > 59 {
 		return time.Time{}, false
@@ -114,11 +114,11 @@ func location(text string, local *time.Location) (*time.Location, bool) {
 	return time.FixedZone("", seconds), hours <= 23 && minutes <= 59
 }
 
-// number converts a few digits that an expression matched. An empty match is 0.
+// number converts digits that a regular expression matched. An empty match is 0.
 func number(digits string) int {
 	n, _ := strconv.Atoi(digits)
 	return n
 }
 
-// billionths converts up to nine digits after a decimal point.
+// billionths converts up to nine digits after a decimal point to billionths, so "5" yields 500,000,000.
 func billionths(digits string) int { return number((digits + "000000000")[:9]) }

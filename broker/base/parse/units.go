@@ -42,8 +42,8 @@ func byName[V any](units map[string]V) map[string]V {
 	return out
 }
 
-// Duration parses numbers with units, such as 72h, 1d12h or "90 minutes". It rejects a lone M, which could mean minutes
-// or months, and any number but 0 without a unit.
+// Duration parses numbers with units, such as 72h, 1d12h or "90 minutes". It rejects the unit M, which could mean
+// minutes or months. Only 0 may be written without a unit.
 func Duration(text string) (time.Duration, error) {
 	invalid := fmt.Errorf("%.100q is not a duration such as 72h, 3d or 90s", text)
 	rest, negative := strings.CutPrefix(unwrap(text), "-")
@@ -87,7 +87,7 @@ func (f *DurationFlag) Set(text string) error {
 
 func (f *DurationFlag) String() string {
 	if *f == 0 {
-		return "0" // help shows no default for this
+		return "0" // the help text omits a default of "0"
 	}
 	return time.Duration(*f).String()
 }

@@ -21,7 +21,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// pair gives a wrapped connection and its other end.
+// pair returns a wrapped connection and its peer.
 func pair(t *testing.T) (net.Conn, *net.TCPConn) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -37,7 +37,7 @@ func pair(t *testing.T) (net.Conn, *net.TCPConn) {
 	return Wrap(c), peer.(*net.TCPConn)
 }
 
-func TestWhatAFullSocketTookArrivesInOrder(t *testing.T) {
+func TestTryWriteUntilFull(t *testing.T) {
 	c, peer := pair(t)
 	raw, err := peer.SyscallConn()
 	must(t, err)
@@ -59,11 +59,11 @@ func TestWhatAFullSocketTookArrivesInOrder(t *testing.T) {
 	must(t, peer.Close())
 	got, err := io.ReadAll(c)
 	if err != nil || len(sent) == 0 || !bytes.Equal(got, sent) {
-		t.Fatalf("%d bytes of %d arrived, or other ones: %v", len(got), len(sent), err)
+		t.Fatalf("the %d bytes received differ from the %d sent; error: %v", len(got), len(sent), err)
 	}
 }
 
-func TestAReadEndsAsThoseOfPackageNetDo(t *testing.T) {
+func TestReadErrorsMatchPackageNet(t *testing.T) {
 	for want, end := range map[error]func(c net.Conn, peer *net.TCPConn){
 		net.ErrClosed:          func(c net.Conn, _ *net.TCPConn) { c.Close() },
 		os.ErrDeadlineExceeded: func(c net.Conn, _ *net.TCPConn) { _ = c.SetReadDeadline(time.Now()) },
@@ -77,12 +77,12 @@ func TestAReadEndsAsThoseOfPackageNetDo(t *testing.T) {
 		n, err := c.Read(make([]byte, 1))
 		if n != 0 || !errors.Is(err, want) || !strings.HasPrefix(err.Error(), "read tcp 127.0.0.1:") ||
 			os.IsTimeout(err) != (want == os.ErrDeadlineExceeded) {
-			t.Errorf("%d bytes and %v, want %v", n, err, want)
+			t.Errorf("Read = %d, %v, want %v", n, err, want)
 		}
 	}
 }
 
-func TestAnEmptyReadIsNotTheEnd(t *testing.T) {
+func TestEmptyReadIsNotEOF(t *testing.T) {
 	c, _ := pair(t)
 	_, err := c.Read(nil)
 	must(t, err)

@@ -6,15 +6,14 @@ import (
 	"time"
 )
 
-// Every is the minimum interval between samples.
-const Every = 10 * time.Second
+// SampleInterval is the minimum interval between samples.
+const SampleInterval = 10 * time.Second
 
-// spans gives the sampling interval and the number of retained samples for the minute, hour and day
-// windows.
+// spans holds the sampling interval and the number of retained samples for the minute, hour and day windows.
 var spans = [...]struct {
-	every time.Duration
-	kept  int
-}{{Every, 6}, {10 * time.Minute, 6}, {time.Hour, 24}}
+	every   time.Duration
+	samples int
+}{{SampleInterval, 6}, {10 * time.Minute, 6}, {time.Hour, 24}}
 
 const maxSamples = 24
 
@@ -39,9 +38,9 @@ func (w Window) PerSecond() float64 {
 // Data holds a counter's windows for the last minute, hour and day.
 type Data struct{ Minute, Hour, Day Window }
 
-// Mornings holds a counter's totals at the start of today and of yesterday. A total is 0 if the
+// DayStartTotals holds a counter's totals at the start of today and of yesterday. A total is 0 if the
 // process started later.
-type Mornings struct{ Today, Yesterday int64 }
+type DayStartTotals struct{ Today, Yesterday int64 }
 
 // ring holds the sample times for one window. Each counter stores its totals at the same indexes.
 type ring struct {
@@ -51,8 +50,8 @@ type ring struct {
 
 type counter struct {
 	total    int64
-	kept     [len(spans)][maxSamples]int64
-	mornings Mornings
+	samples  [len(spans)][maxSamples]int64
+	dayStart DayStartTotals
 }
 
 // Stats keeps the totals of counters.
@@ -72,19 +71,19 @@ func New(now time.Time) *Stats {
 	return s
 }
 
-// Sample records the current totals, unless the previous sample is less than Every old. The
-// function each must call count once per counter. Counters that it omits are removed.
+// Sample records the current totals, unless the previous sample is less than SampleInterval old. It calls each, which
+// must call count once per counter. Counters that it omits are removed.
 func (s *Stats) Sample(now time.Time, each func(count func(name, key string, total int64))) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if now.Sub(s.last) < Every {
+	if now.Sub(s.last) < SampleInterval {
 		return
 	}
 	newDay := now.Local().YearDay() != s.last.Local().YearDay()
 	s.last = now
 	var slots [len(spans)]int // index for this sample in each ring, or -1 to skip that ring
 	for i := range s.rings {
-		slots[i] = s.rings[i].claimSlot(now, spans[i].every, spans[i].kept)
+		slots[i] = s.rings[i].claimSlot(now, spans[i].every, spans[i].samples)
 	}
 	seen := make(map[*counter]bool, len(s.counters))
 	each(func(name, key string, total int64) {
@@ -99,12 +98,12 @@ func (s *Stats) Sample(now time.Time, each func(count func(name, key string, tot
 		}
 		seen[c] = true
 		if newDay {
-			c.mornings = Mornings{Today: total, Yesterday: c.mornings.Today}
+			c.dayStart = DayStartTotals{Today: total, Yesterday: c.dayStart.Today}
 		}
 		c.total = total
 		for i, slot := range slots {
 			if slot >= 0 {
-				c.kept[i][slot] = total
+				c.samples[i][slot] = total
 			}
 		}
 	})
@@ -113,12 +112,12 @@ func (s *Stats) Sample(now time.Time, each func(count func(name, key string, tot
 
 // claimSlot returns the index at which to store a sample taken now, or -1 if the previous sample is
 // too recent.
-func (r *ring) claimSlot(now time.Time, every time.Duration, kept int) int {
-	if newest := (r.next + kept - 1) % kept; now.Sub(r.at[newest]) < every {
+func (r *ring) claimSlot(now time.Time, every time.Duration, samples int) int {
+	if newest := (r.next + samples - 1) % samples; now.Sub(r.at[newest]) < every {
 		return -1
 	}
 	at := r.next
-	r.at[at], r.next = now, (at+1)%kept
+	r.at[at], r.next = now, (at+1)%samples
 	return at
 }
 
@@ -130,9 +129,9 @@ func (r *ring) oldest() int {
 	return r.next
 }
 
-// Over returns a counter's windows. ok is false if the counter has never been incremented or has
+// Windows returns a counter's windows. ok is false if the counter has never been incremented or has
 // not been sampled yet.
-func (s *Stats) Over(name, key string) (d Data, ok bool) {
+func (s *Stats) Windows(name, key string) (d Data, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	c := s.counters[Key{name, key}]
@@ -141,17 +140,17 @@ func (s *Stats) Over(name, key string) (d Data, ok bool) {
 	}
 	for i, w := range []*Window{&d.Minute, &d.Hour, &d.Day} {
 		from := s.rings[i].oldest()
-		*w = Window{Sum: c.total - c.kept[i][from], For: s.last.Sub(s.rings[i].at[from])}
+		*w = Window{Sum: c.total - c.samples[i][from], For: s.last.Sub(s.rings[i].at[from])}
 	}
 	return d, true
 }
 
-// Mornings returns a counter's start-of-day totals, or zeros if the counter is unknown.
-func (s *Stats) Mornings(name, key string) Mornings {
+// DayStartTotals returns a counter's start-of-day totals, or zeros if the counter is unknown.
+func (s *Stats) DayStartTotals(name, key string) DayStartTotals {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if c := s.counters[Key{name, key}]; c != nil {
-		return c.mornings
+		return c.dayStart
 	}
-	return Mornings{}
+	return DayStartTotals{}
 }

@@ -5,12 +5,12 @@ import "time"
 // Next returns the time until the next wall-clock multiple of d. The result is never 0.
 func Next(d time.Duration) time.Duration { return next(d, 0) }
 
-func next(d, late time.Duration) time.Duration {
-	return d - time.Duration(time.Now().Add(-late).UnixNano())%d
+func next(d, offset time.Duration) time.Duration {
+	return d - time.Duration(time.Now().Add(-offset).UnixNano())%d
 }
 
-// Ticker delivers ticks at wall-clock multiples of a period. Unlike time.Ticker, it must be rearmed
-// with Rest after each tick. Ticks missed in the meantime are skipped.
+// Ticker delivers ticks at wall-clock multiples of a period. Unlike with time.Ticker, the caller must call Rearm after
+// each tick. Ticks missed in the meantime are skipped.
 type Ticker struct {
 	C <-chan time.Time
 
@@ -23,12 +23,12 @@ func NewTicker(d time.Duration) *Ticker {
 	return &Ticker{t.C, t}
 }
 
-// Rest rearms the ticker to fire at the next multiple of d.
-func (t *Ticker) Rest(d time.Duration) { t.RestLate(d, 0) }
+// Rearm makes the ticker fire at the next multiple of d.
+func (t *Ticker) Rearm(d time.Duration) { t.RearmOffset(d, 0) }
 
-// RestLate is like Rest, but offsets the tick by late, which must be less than d. Use it to stagger
-// work that several processes must not do at the same time.
-func (t *Ticker) RestLate(d, late time.Duration) { t.timer.Reset(next(d, late)) }
+// RearmOffset is like Rearm, but delays the tick by offset, which must be less than d. Use it to stagger work that
+// several processes must not do at the same time.
+func (t *Ticker) RearmOffset(d, offset time.Duration) { t.timer.Reset(next(d, offset)) }
 
 // Stop stops the ticker.
 func (t *Ticker) Stop() { t.timer.Stop() }

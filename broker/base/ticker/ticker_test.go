@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Tickers that began at different times tell the same moments, and one that was late goes on with the next of them.
-func TestTickersMeet(t *testing.T) {
+// Tickers that start at different times fire at multiples of the same period, even if they are rearmed late.
+func TestTicksAreAligned(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const period = 100 * time.Millisecond
 		var at []time.Time
@@ -15,13 +15,13 @@ func TestTickersMeet(t *testing.T) {
 			k := NewTicker(period)
 			<-k.C
 			time.Sleep(late)
-			k.Rest(period)
+			k.Rearm(period)
 			at = append(at, <-k.C)
 			k.Stop()
 		}
 		for i := range at[1:] {
 			if d := at[i+1].Sub(at[i]); d <= 0 || d%period != 0 {
-				t.Fatalf("ticks %d and %d are %s apart, their period is %s", i, i+1, d, period)
+				t.Fatalf("ticks %d and %d are %s apart, want a multiple of %s", i, i+1, d, period)
 			}
 		}
 	})

@@ -82,8 +82,8 @@ func (c *conn) runtimeRates(t map[string]string, n *inspect.Node) {
 		strconv.FormatInt(n.BytesIn, 10)
 	t["putMessageAverageSize"] = strconv.FormatFloat(float64(n.BytesIn)/float64(max(1, n.MessagesIn)), 'f', 1, 64)
 	counted, cluster := c.s.svc.Inspect.Stats(), c.s.opts.Cluster
-	putMornings, getMornings := counted.Mornings(service.StatBrokerPut, cluster),
-		counted.Mornings(service.StatBrokerGet, cluster)
+	putMornings, getMornings := counted.DayStartTotals(service.StatBrokerPut, cluster),
+		counted.DayStartTotals(service.StatBrokerGet, cluster)
 	t["msgPutTotalTodayMorning"], t["msgPutTotalYesterdayMorning"] = decimal(putMornings.Today),
 		decimal(putMornings.Yesterday)
 	t["msgGetTotalTodayMorning"], t["msgGetTotalYesterdayMorning"] = decimal(getMornings.Today),
@@ -103,7 +103,7 @@ func millis(d time.Duration) string { return strconv.FormatFloat(float64(d)/1e6,
 
 // distribution formats a latency histogram like RocketMQ's
 // StoreStatsService.getPutMessageDistributeTimeStringInfo.
-func distribution(times *stats.Times) string {
+func distribution(times *stats.Histogram) string {
 	parts := make([]string, len(putBuckets))
 	for i, b := range putBuckets {
 		parts[i] = fmt.Sprintf("[%s]:%d", b.name, times.Between(b.from, b.to))

@@ -26,7 +26,7 @@ func topicStats(c *conn, call *rpc.Call, f *wire.Frame) {
 	for _, q := range t.Queues {
 		table[queueKey{c.s.opts.Broker, q.ID, t.Name}] = topicOffset{q.LastStored, q.Max, q.Min}
 	}
-	d, _ := c.s.svc.Inspect.Stats().Over(service.StatTopicPut, t.Name)
+	d, _ := c.s.svc.Inspect.Stats().Windows(service.StatTopicPut, t.Name)
 	table.respondOffsetTable(call, `"topicPutTps":`+strconv.FormatFloat(d.Minute.PerSecond(), 'f', 2, 64))
 }
 

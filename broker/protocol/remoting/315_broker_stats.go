@@ -20,7 +20,7 @@ type statsItem struct {
 func brokerStats(c *conn, call *rpc.Call, f *wire.Frame) {
 	name, key := f.String("statsName"), f.String("statsKey")
 	counted := c.s.svc.Inspect.Stats()
-	d, ok := counted.Over(name, key)
+	d, ok := counted.Windows(name, key)
 	if !ok {
 		c.reject(call, service.Reject(service.CodeSystemError, "The stats <%s> <%s> not exist", name, key))
 		return
@@ -28,9 +28,9 @@ func brokerStats(c *conn, call *rpc.Call, f *wire.Frame) {
 	messages := d
 	switch name {
 	case service.StatTopicPutSize:
-		messages, _ = counted.Over(service.StatTopicPut, key)
+		messages, _ = counted.Windows(service.StatTopicPut, key)
 	case service.StatGroupGetSize:
-		messages, _ = counted.Over(service.StatGroupGet, key)
+		messages, _ = counted.Windows(service.StatGroupGet, key)
 	}
 	call.JSON(map[string]statsItem{
 		"statsMinute": statsOf(d.Minute, messages.Minute), "statsHour": statsOf(d.Hour, messages.Hour),

@@ -56,7 +56,7 @@ func TestExporterDashboardData(t *testing.T) {
 	}
 	c.ok(wire.UpdateConsumerOffset, "", "topic", "orders", "queueId", "0", "consumerGroup", "billing", "commitOffset",
 		"3")
-	b.svc.Inspect.SampleStats(time.Now().Add(stats.Every))
+	b.svc.Inspect.SampleStats(time.Now().Add(stats.SampleInterval))
 
 	t.Run("brokeruntime", func(t *testing.T) {
 		var info struct{ Table map[string]string }

@@ -39,7 +39,7 @@ func TestBrokerStats(t *testing.T) {
 	}
 	c.ok(wire.UpdateConsumerOffset, "", "topic", "orders", "queueId", "0", "consumerGroup", "billing", "commitOffset",
 		"5")
-	b.svc.Inspect.SampleStats(time.Now().Add(stats.Every))
+	b.svc.Inspect.SampleStats(time.Now().Add(stats.SampleInterval))
 
 	for _, want := range []struct {
 		name, key string

@@ -74,7 +74,7 @@ func (s *bootstrapper) openBootstrap() error {
 		return fmt.Errorf("%s: %w", s.bootstrapFile(), err)
 	}
 	f.received = map[uint64]bootstrapState{}
-	if f.Bootstrapped || s.opts.Bug.Is(inject.BootstrapUnasked) || s.opts.PeerMessage == nil ||
+	if f.Bootstrapped || s.opts.Bug.Is(inject.SkipBootstrapQuery) || s.opts.PeerMessage == nil ||
 		f.Restored == "" && s.belongs() {
 		f.Bootstrapped = true
 		return nil

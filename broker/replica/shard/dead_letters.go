@@ -72,7 +72,7 @@ func (s *letterKeeper) release(seg seglog.SegmentInfo, ended int64, now time.Tim
 	for len(s.ended) > 0 {
 		s.finish(<-s.ended)
 	}
-	if s.opts.LetterRetention <= s.opts.RetentionAge || s.opts.Bug.Is(inject.DropLetters) || seg.Seq <= s.copied ||
+	if s.opts.LetterRetention <= s.opts.RetentionAge || s.opts.Bug.Is(inject.DropDeadLetters) || seg.Seq <= s.copied ||
 		now.UnixMilli()-ended > s.opts.LetterRetention.Milliseconds() || !s.index.HasMessages(message.DeadPrefix) {
 		return true
 	}

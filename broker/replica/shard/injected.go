@@ -21,7 +21,7 @@ func (s *env) injected(bug inject.Bug, p *Proposal) bool {
 // injectEarlyAnswer completes proposals before their entry is applied.
 func (s *env) injectEarlyAnswer(batches []*Batch) {
 	for _, b := range batches {
-		if s.injected(inject.AnswerFormed, b.Proposal) {
+		if s.injected(inject.AckBeforeApply, b.Proposal) {
 			b.Done(b)
 			b.Done = func(*Batch) {}
 		}
@@ -30,17 +30,17 @@ func (s *env) injectEarlyAnswer(batches []*Batch) {
 
 // injectStrip removes a proposal's commands or its messages.
 func (s *env) injectStrip(b *Batch) {
-	if s.injected(inject.Bare, b.Proposal) {
+	if s.injected(inject.DropCommands, b.Proposal) {
 		b.Proposal.Commands = nil
 	}
-	if s.injected(inject.Alone, b.Proposal) {
+	if s.injected(inject.DropMessages, b.Proposal) {
 		b.Items = nil
 	}
 }
 
 // injectForget discards the restored state that commands of one kind produced.
 func (s *checkpoints) injectForget() {
-	if !s.opts.Bug.Is(inject.Forget) {
+	if !s.opts.Bug.Is(inject.ForgetCommands) {
 		return
 	}
 	switch entry.Kind(s.opts.Bug.Kind) {

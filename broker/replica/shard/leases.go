@@ -70,7 +70,7 @@ func (s *guardedProposals) planHolds(p *PlannedLease) bool {
 		return false
 	}
 	st, _ := s.deliveries.Get(k)
-	return s.opts.Bug.Is(inject.PlanByPlace) || st.InFlight > 0 || !p.Position.Known ||
+	return s.opts.Bug.Is(inject.SkipPopOffsetCheck) || st.InFlight > 0 || !p.Position.Known ||
 		p.Lease.From >= p.Position.Offset
 }
 
@@ -113,7 +113,7 @@ func (t *Settler) form(formed int64) error {
 	c, _ := t.s.offsets.Applied(offset.Key(t.queue))
 	all, r := t.take(), &t.records
 	t.s.deliveries.Settle(t.queue, now/1000, max(c.Offset, 0), all, r)
-	if t.s.opts.Bug.IsFor(inject.Unasked, uint8(entry.KindPopAck)) {
+	if t.s.opts.Bug.IsFor(inject.SkipPrecondition, uint8(entry.KindPopAck)) {
 		r.Acks = acksUnchecked(t.queue, now/1000, all)
 	}
 	t.proposal.Commands, t.bodies = t.proposal.Commands[:0], t.bodies[:0]
@@ -188,7 +188,7 @@ func (s *guardedProposals) checkRevival(r *Revival, now int64) error {
 	for i := range r.records {
 		p := &r.records[i]
 		p.AtMillis = now
-		if !s.opts.Bug.IsFor(inject.Unasked, uint8(entry.KindPopRevive)) && !s.deliveries.TrimRevival(p) {
+		if !s.opts.Bug.IsFor(inject.SkipPrecondition, uint8(entry.KindPopRevive)) && !s.deliveries.TrimRevival(p) {
 			continue
 		}
 		for _, v := range p.Messages {

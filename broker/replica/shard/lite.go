@@ -87,7 +87,7 @@ func (s *Shard) Lite() *lite.Table { return s.lites.table }
 // begin resets the leader's state at the start of a term. Messages from earlier terms are applied
 // or lost by then.
 func (s *liteTopics) begin() {
-	if s.opts.Bug.Is(inject.KeepForming) {
+	if s.opts.Bug.Is(inject.KeepLiteOffsets) {
 		return
 	}
 	clear(s.forming)

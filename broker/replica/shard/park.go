@@ -132,7 +132,7 @@ func (s *scheduler) mayFire(now int64) (upTo int64) {
 	s.scannedTo = max(s.scannedTo, now)
 	upTo = now
 	for _, p := range s.inflight {
-		if p.due != 0 && !s.opts.Bug.Is(inject.FireFormed) {
+		if p.due != 0 && !s.opts.Bug.Is(inject.FireIgnoringProposals) {
 			upTo = min(upTo, p.due-1)
 		}
 	}
@@ -152,7 +152,7 @@ func (s *scheduler) noteFire(k entry.Kind, body []byte) {
 // raiseDue makes sure that a parked message being added to p is due after everything already
 // scanned, rewriting the due time in stored if necessary.
 func (s *scheduler) raiseDue(p *inflightEntry, it *Item, stored []byte) {
-	if it.Due <= s.scannedTo && !s.opts.Bug.Is(inject.KeepDue) {
+	if it.Due <= s.scannedTo && !s.opts.Bug.Is(inject.KeepPastDue) {
 		it.Due = s.scannedTo + 1
 		timer.PutDue(stored[it.DueAt:], it.Due)
 	}

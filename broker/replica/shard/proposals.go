@@ -134,7 +134,7 @@ func (d *Proposal) bytes() (n int64) {
 // reject fails a proposal whose precondition does not hold, but only after a read barrier. A partitioned
 // leader may have stale state, and must not tell a client that something does not exist.
 func (s *guardedProposals) reject(b *Batch, why error) {
-	if s.opts.Bug.Is(inject.RefuseStale) {
+	if s.opts.Bug.Is(inject.RejectUnconfirmed) {
 		s.completeBatch(b, why)
 		return
 	}
@@ -148,10 +148,10 @@ func (s *guardedProposals) reject(b *Batch, why error) {
 
 // check returns an error if b cannot go into the entry being formed.
 func (s *guardedProposals) check(b *Batch, now int64) error {
-	if err := b.Proposal.Precondition(now); err != nil && !s.injected(inject.Unasked, b.Proposal) {
+	if err := b.Proposal.Precondition(now); err != nil && !s.injected(inject.SkipPrecondition, b.Proposal) {
 		return err
 	}
-	if !b.Proposal.AllowPartial && !s.opts.Bug.Is(inject.DropGone) &&
+	if !b.Proposal.AllowPartial && !s.opts.Bug.Is(inject.DropDeletedTopicMessages) &&
 		slices.ContainsFunc(b.Items, func(it Item) bool { return it.Queue.Dead }) {
 		return ErrGone
 	}

@@ -89,7 +89,7 @@ func (s *proposer) mayPropose() bool {
 // refer to deleted state or be attributed to a new topic with the same name.
 func (s *proposer) deletes(c *command) bool {
 	return c.kind == entry.KindTopicDelete || c.kind == entry.KindGroupDelete || c.kind == entry.KindOffsetReset &&
-		!s.opts.Bug.Is(inject.ResetBeside)
+		!s.opts.Bug.Is(inject.ResetSharesEntry)
 }
 
 func (s *proposer) deleting() bool {

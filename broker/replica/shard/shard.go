@@ -148,7 +148,7 @@ type Shard struct {
 // Counters holds the shard's totals since startup.
 type Counters struct {
 	Entries, Messages, Bytes atomic.Int64
-	PutTimes                 stats.Times // time from forming a message's entry to applying it
+	PutTimes                 stats.Histogram // time from forming a message's entry to applying it
 }
 
 // Open recovers the shard's state and starts its goroutines. A single replica is ready to serve when Open
@@ -339,7 +339,7 @@ func (s *Shard) loop() {
 		case now := <-tick.C:
 			s.reportStall(time.Since(now))
 			s.fail(s.tick(now))
-			tick.RestLate(TickInterval, s.tickDelay())
+			tick.RearmOffset(TickInterval, s.tickDelay())
 		case <-s.stop:
 			s.membership.abandon(ErrStopped)
 			s.stopLeading()
@@ -529,17 +529,17 @@ func (s *Shard) checkLeadership() {
 		s.startLeading(term)
 	}
 	if s.leaderTerm != 0 && (!leads || s.leaderTerm != term) {
-		if s.opts.Bug.Is(inject.ServeAfterDefeat) {
+		if s.opts.Bug.Is(inject.ServeAfterStepDown) {
 			return
 		}
 		s.leaderTerm = 0
 		s.txn.DropSchedule()
 		s.deliveries.DropSchedule()
-		if !s.opts.Bug.Is(inject.KeepNoted) {
+		if !s.opts.Bug.Is(inject.KeepStagedCommits) {
 			s.offsets.DropStaged()
 		}
 		s.membership.stepDown()
-		if s.opts.Bug.Is(inject.AnswerUncertain) {
+		if s.opts.Bug.Is(inject.AckUncertain) {
 			s.membership.completeOrphans(func(*inflightEntry) (bool, error) { return true, nil })
 		}
 		s.rejectAll(ErrNotLeader)
@@ -556,7 +556,7 @@ func (s *Shard) startLeading(term uint64) {
 	s.scheduler.scannedTo = max(s.scheduler.scannedTo, s.timers.Cursor().Due)
 	s.membership.stepDown() // in case an earlier term ended within the same raft step
 	s.membership.rejectOrphans()
-	if !s.opts.Bug.Is(inject.KeepNoted) {
+	if !s.opts.Bug.Is(inject.KeepStagedCommits) {
 		s.offsets.DropStaged() // discard commits that raced with an earlier step-down
 	}
 	if s.born.Load() == 0 && s.newest.Load() != nil { // restored from a backup; the next entry sets born

@@ -516,7 +516,7 @@ func (p *waits) sweep() {
 			wait = core.SweepEvery
 		}
 		p.mu.Unlock()
-		tick.Rest(wait)
+		tick.Rearm(wait)
 	}
 }
 

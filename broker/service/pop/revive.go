@@ -57,14 +57,14 @@ func (s *Service) revive() {
 				s.store.Deliveries.DropSchedule()
 			}
 			led = false
-			tick.Rest(reviveIdle)
+			tick.Rearm(reviveIdle)
 			continue
 		}
 		led = true
 		if s.reviveDue() {
-			tick.Rest(reviveEvery)
+			tick.Rearm(reviveEvery)
 		} else {
-			tick.Rest(reviveIdle)
+			tick.Rearm(reviveIdle)
 		}
 	}
 }

@@ -290,7 +290,7 @@ func (c *Config) Advertised() (dial string, at netip.AddrPort, err error) {
 		if err != nil {
 			return a, at, fmt.Errorf("remoting.advertise: %w", err)
 		}
-		at, err = hostport.At(a, OwnIP())
+		at, err = hostport.AddrPort(a, OwnIP())
 		return a, at, err
 	}
 	at, err = c.listening()

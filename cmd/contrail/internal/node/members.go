@@ -96,7 +96,7 @@ func (n *node) startMembers(ctx context.Context) error {
 }
 
 func (n *node) newMember(name, addr string) (*broker, error) {
-	store, err := hostport.At(addr, config.OwnIP())
+	store, err := hostport.AddrPort(addr, config.OwnIP())
 	if err != nil {
 		return nil, fmt.Errorf("broker group %s: this node's address: %w", name, err)
 	}

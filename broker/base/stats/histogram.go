@@ -15,14 +15,14 @@ var bounds = [...]time.Duration{
 	10 * time.Second,
 }
 
-// Times is a latency histogram. The zero value is ready to use.
-type Times struct {
+// Histogram is a latency histogram. The zero value is ready to use.
+type Histogram struct {
 	counts [len(bounds) + 1]atomic.Int64
 	max    atomic.Int64 // nanoseconds; written by a single goroutine
 }
 
 // Observe records n operations with the given duration. It must not be called concurrently.
-func (t *Times) Observe(took time.Duration, n int) {
+func (t *Histogram) Observe(took time.Duration, n int) {
 	t.counts[sort.Search(len(bounds), func(i int) bool { return took < bounds[i] })].Add(int64(n))
 	if int64(took) > t.max.Load() {
 		t.max.Store(int64(took))
@@ -30,11 +30,11 @@ func (t *Times) Observe(took time.Duration, n int) {
 }
 
 // Max returns the longest observed duration.
-func (t *Times) Max() time.Duration { return time.Duration(t.max.Load()) }
+func (t *Histogram) Max() time.Duration { return time.Duration(t.max.Load()) }
 
 // Between returns the number of observations in [lo, hi). Each limit must be a bucket bound or 0. A
 // hi of 0 means no upper limit.
-func (t *Times) Between(lo, hi time.Duration) (n int64) {
+func (t *Histogram) Between(lo, hi time.Duration) (n int64) {
 	for i := range t.counts {
 		from := time.Duration(0)
 		if i > 0 {
@@ -48,7 +48,7 @@ func (t *Times) Between(lo, hi time.Duration) (n int64) {
 }
 
 // Quantile returns the upper bound of the bucket that contains the given quantile, capped at Max.
-func (t *Times) Quantile(share float64) time.Duration {
+func (t *Histogram) Quantile(share float64) time.Duration {
 	var all int64
 	for i := range t.counts {
 		all += t.counts[i].Load()
