@@ -41,7 +41,7 @@ func (s *Offsets) planLiteReset(q ResetRequest, event *journal.Reset) (total Que
 		}
 		total.add(&p)
 		if p.To != p.Committed {
-			event.Moved(s.store.Opts.Broker, id, p.Committed, p.To)
+			event.AddQueue(s.store.Opts.Broker, id, p.Committed, p.To)
 			commits = append(commits,
 				entry.Offset{Group: q.Group, Topic: q.Topic, QueueID: id, Offset: p.To, Client: by, AtMicros: now})
 		}

@@ -315,7 +315,7 @@ func (s *Offsets) Reset(q ResetRequest) ([]QueueReset, *core.Error) {
 	}
 	event := journal.Reset{By: q.By}
 	for _, p := range offsets {
-		event.Moved(s.store.Opts.Broker, p.QueueID, p.Committed, p.To)
+		event.AddQueue(s.store.Opts.Broker, p.QueueID, p.Committed, p.To)
 		event.Again, event.Skipped = event.Again+p.Again, event.Skipped+p.Skipped
 	}
 	s.store.Event(event.Event(q.Topic, q.Group))
@@ -478,10 +478,10 @@ func (s *Offsets) checkClonable(group, topic string) *core.Error {
 func (s *Offsets) describeMove(r *journal.Reset, o *entry.Offset) {
 	c, ok := s.store.Offsets.Get(keyOf(o))
 	if !ok {
-		r.Moved(s.store.Opts.Broker, o.QueueID, -1, o.Offset)
+		r.AddQueue(s.store.Opts.Broker, o.QueueID, -1, o.Offset)
 		return
 	}
-	r.Moved(s.store.Opts.Broker, o.QueueID, c.Offset, o.Offset)
+	r.AddQueue(s.store.Opts.Broker, o.QueueID, c.Offset, o.Offset)
 	q, err := s.store.Queue(o.Topic, o.QueueID)
 	if err != nil {
 		return // the queue has been removed

@@ -10,7 +10,7 @@ import (
 
 func resetOf(seconds int, by string, queue int32, before, to int64) trail.Repeated {
 	r := trail.Reset{By: by, Again: max(0, before-to), Skipped: max(0, to-before)}
-	r.Moved("broker-a", queue, before, to)
+	r.AddQueue("broker-a", queue, before, to)
 	e := event(seconds, trail.AboutReset, "billing", "", "")
 	e.Topic, e.Detail = "orders", r.Detail()
 	e.Text = EventText(catalog.Locale{}, &e.Event)

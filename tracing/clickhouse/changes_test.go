@@ -83,7 +83,7 @@ func TestResetsAreNotMerged(t *testing.T) {
 	write(t, s, "t", func(b trail.Sink) {
 		for i := range int32(3) {
 			r := trail.Reset{By: "ann", Again: 40}
-			r.Moved("broker-a", i, 50, 10)
+			r.AddQueue("broker-a", i, 50, 10)
 			h := testEvent(trail.AboutReset, "orders", "billing", "", "back: 40 messages will be redelivered", int64(i))
 			h.Detail = r.Detail()
 			b.Event(&h)

@@ -4,8 +4,8 @@ package socket
 
 import "syscall"
 
-// This fallback uses syscall.Read and syscall.Write. Race builds need them, because they tell the
-// race detector about buffer accesses and the ordering between a write and its read.
+// This fallback uses syscall.Read and syscall.Write. Race builds need them, because they notify the
+// race detector of buffer accesses and of the ordering between a write and its read.
 
 func read(fd uintptr, b []byte) (int, error) { return syscall.Read(int(fd), b) }
 

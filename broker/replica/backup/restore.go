@@ -20,7 +20,7 @@ type Target struct {
 	shard.Options
 	Members       []uint64
 	Rate          int64             // maximum read rate, in bytes per second; 0 means unlimited
-	DropTopics    []string          // see shard.RestoreInput.Forget
+	DropTopics    []string          // see shard.RestoreInput.DropTopics
 	ExtraIdentity string            // see shard.RestoreInput.ExtraIdentity
 	Progress      func(bytes int64) // optional progress callback
 }

@@ -19,7 +19,7 @@ import (
 
 // liteTopics assigns queues to the messages of lite topics when an entry is formed, and maintains
 // the applied lite.Table. The index keeps no Queue for a lite topic, and reads them through the
-// queue.Apart interface instead.
+// queue.LiteIndex interface instead.
 type liteTopics struct {
 	*env
 	*stateTables
@@ -206,7 +206,7 @@ func (s *liteTopics) late(topic string, id int32, err error) bool {
 	return ok && l.BornPos < 0
 }
 
-// Bounds implements queue.Apart.
+// Bounds implements queue.LiteIndex.
 func (s *liteTopics) Bounds(parent string, id int32) (first, end, last int64) {
 	l, ok := s.table.Queue(parent, id)
 	if !ok {
@@ -254,7 +254,7 @@ func (s *liteTopics) firstOf(parent string, l lite.Topic, kept int64) int64 {
 	return found.offset
 }
 
-// Rows implements queue.Apart.
+// Rows implements queue.LiteIndex.
 func (s *liteTopics) Rows(dst []queue.Row, parent string, id int32, offset int64, n int) ([]queue.Row, error) {
 	all, first := s.table.Rows(dst, parent, id, offset, n)
 	if len(all) > len(dst) || offset >= first || n <= 0 || offset < 0 {

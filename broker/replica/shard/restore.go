@@ -129,7 +129,7 @@ func (m *restorer) makeLetters() error {
 // makeLog writes the entries, starting a new segment after the checkpoint's entry.
 func (m *restorer) makeLog(ctx context.Context) (err error) {
 	m.log, err = seglog.Open(m.opts.FS, m.opts.Dir, seglog.Options{SegmentBytes: m.opts.SegmentBytes, Foreground: true,
-		Now: m.opts.Now, Salt: m.opts.Salt, Begin: m.First.Begin(uint64(len(m.Letters)) + 2)})
+		Now: m.opts.Now, Salt: m.opts.Salt, Start: m.First.StartPoint(uint64(len(m.Letters)) + 2)})
 	if err != nil {
 		return err
 	}

@@ -27,7 +27,7 @@ func (s *guardedProposals) openTxn(v message.View) error {
 
 // EndProposal returns a proposal that ends a transaction as w requests. timeout is the transaction
 // check timeout, in milliseconds. The caller adds the resulting message (see txn.FinalMessage) to the same
-// batch. The proposal may be rejected with a *txn.Refusal, txn.ErrDecided or txn.ErrClock.
+// batch. The proposal may be rejected with a *txn.Rejection, txn.ErrDecided or txn.ErrClock.
 func (s *Shard) EndProposal(w *txn.EndRequest, client string, timeout int64) *Proposal {
 	end := entry.TxnEnd{Offset: w.Offset, Position: w.Position, Decision: w.Decision, How: w.How, Client: client}
 	d := &Proposal{Keys: []uint64{halfKey(w.Offset)}}

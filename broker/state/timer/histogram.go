@@ -28,10 +28,10 @@ func (t *Table) DueHistogram(after int64, until []int64, first func(seq uint64) 
 		}
 	}
 	if len(t.segments) > 0 {
-		kept := first(t.segments[0].seq)
+		firstPos := first(t.segments[0].seq)
 		t.canceled.each(func(c Cursor) {
 			for i, at := range times {
-				if c.Pos >= kept && c.Due <= at { // earlier segments were dropped, so their entries are not counted
+				if c.Pos >= firstPos && c.Due <= at { // earlier segments were dropped, so their entries are not counted
 					upTo[i]--
 				}
 			}

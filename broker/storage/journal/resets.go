@@ -35,8 +35,8 @@ const (
 	offsetsBytes = 3000 // size limit for Reset.Offsets; below MaxString
 )
 
-// Moved records that a queue's offset was reset. before is -1 if the group had no offset.
-func (r *Reset) Moved(broker string, queue int32, before, to int64) {
+// AddQueue records that a queue's offset was reset. before is -1 if the group had no offset.
+func (r *Reset) AddQueue(broker string, queue int32, before, to int64) {
 	was := strconv.FormatInt(before, 10)
 	if before < 0 {
 		was = "none"

@@ -9,7 +9,7 @@ func TestResetsAdd(t *testing.T) {
 	var sum Reset
 	for i := range int32(1000) {
 		one := Reset{By: "ann", Again: 2, Skipped: int64(i % 2)}
-		one.Moved("broker-a", i, 5, 3)
+		one.AddQueue("broker-a", i, 5, 3)
 		read, ok := ResetOf(one.Detail())
 		if !ok || read != one {
 			t.Fatalf("got %+v, want %+v", read, one)

@@ -53,10 +53,10 @@ func (s Segment) Size() int64 { return HeaderSize + s.End - s.Pos }
 // Offset returns the offset of log position pos within the encoded segment.
 func (s Segment) Offset(pos int64) int64 { return HeaderSize + pos - s.Pos }
 
-// Begin returns the starting point for a new log whose first segment has number seq and whose first
+// StartPoint returns the starting point for a new log whose first segment has number seq and whose first
 // entry is s.First.
-func (s Segment) Begin(seq uint64) seglog.Begin {
-	return seglog.Begin{Seq: seq, Index: s.First, Pos: s.Pos, TermBefore: s.TermBefore}
+func (s Segment) StartPoint(seq uint64) seglog.StartPoint {
+	return seglog.StartPoint{Seq: seq, Index: s.First, Pos: s.Pos, TermBefore: s.TermBefore}
 }
 
 func (s Segment) header() []byte {

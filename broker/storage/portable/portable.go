@@ -255,7 +255,7 @@ func (s Segment) Entry(r io.ReaderAt, pos int64) (seglog.Record, error) {
 }
 
 // Append appends an entry from Read to a replica's log, unless the log already has it. The log must
-// have been created with the first segment's Begin.
+// have been created with the first segment's StartPoint.
 func Append(log *seglog.Log, r seglog.Record) error {
 	if r.Index <= log.LastIndex() {
 		return nil

@@ -13,9 +13,9 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-func newLog(t *rapid.T, begin seglog.Begin) *seglog.Log {
+func newLog(t *rapid.T, start seglog.StartPoint) *seglog.Log {
 	l, err := seglog.Open(vfs.NewMem(), "log",
-		seglog.Options{SegmentBytes: seglog.MinSegmentBytes, Foreground: true, Begin: begin})
+		seglog.Options{SegmentBytes: seglog.MinSegmentBytes, Foreground: true, Start: start})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +65,7 @@ func TestReplicasEncodeIdentically(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rng := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 1))
 		all := entries(rng, 2+rng.IntN(60))
-		one, other := newLog(t, seglog.Begin{}), newLog(t, seglog.Begin{})
+		one, other := newLog(t, seglog.StartPoint{}), newLog(t, seglog.StartPoint{})
 		fill(t, one, all, rng)
 		fill(t, other, all, rng)
 		_, err := other.DropBefore(uint64(rng.IntN(len(all))))
@@ -97,7 +97,7 @@ func TestRestoredLogMatchesOriginal(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rng := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 1))
 		all := entries(rng, 2+rng.IntN(60))
-		source := newLog(t, seglog.Begin{})
+		source := newLog(t, seglog.StartPoint{})
 		fill(t, source, all, rng)
 		from := 1 + uint64(rng.IntN(len(all)))
 		var restored *seglog.Log
@@ -107,7 +107,7 @@ func TestRestoredLogMatchesOriginal(t *testing.T) {
 			s, err := Parse(stored)
 			must(t, err)
 			if restored == nil {
-				restored = newLog(t, s.Begin(7))
+				restored = newLog(t, s.StartPoint(7))
 			}
 			_, err = Read(bytes.NewReader(stored), func(r seglog.Record) error {
 				alone, err := s.Entry(bytes.NewReader(stored), r.Pos)
@@ -173,7 +173,7 @@ func TestCorruptionIsDetected(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rng := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 1))
 		all := entries(rng, 1+rng.IntN(5))
-		l := newLog(t, seglog.Begin{})
+		l := newLog(t, seglog.StartPoint{})
 		fill(t, l, all, rng)
 		good := write(t, l, 1, uint64(len(all)))
 		_, err := Read(bytes.NewReader(good), nil)

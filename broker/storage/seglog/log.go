@@ -29,8 +29,8 @@ type Options struct {
 	// true. If it returns false or is nil, the log fails. Copy-on-write file systems (ZFS, or btrfs
 	// after a snapshot) can run out of space even within a preallocated file.
 	Full func(err error) (again bool)
-	// Begin is the starting point of a newly created log. The default is segment 1, entry 1, position 0.
-	Begin Begin
+	// Start is the starting point of a newly created log. The default is segment 1, entry 1, position 0.
+	Start StartPoint
 	// Now and Salt let simulators make runs reproducible. They default to time.Now and rand.Uint32.
 	Now  func() time.Time
 	Salt func() uint32
@@ -38,8 +38,8 @@ type Options struct {
 	Bug inject.Switch
 }
 
-// Begin describes where a log's first entry goes.
-type Begin struct {
+// StartPoint describes where a log's first entry goes.
+type StartPoint struct {
 	Seq        uint64 // number of the first segment
 	Index      uint64
 	Pos        int64
@@ -290,8 +290,8 @@ func (o *Options) defaults() error {
 	if o.Salt == nil {
 		o.Salt = rand.Uint32
 	}
-	if o.Begin == (Begin{}) {
-		o.Begin = Begin{Seq: 1, Index: 1}
+	if o.Start == (StartPoint{}) {
+		o.Start = StartPoint{Seq: 1, Index: 1}
 	}
 	return nil
 }

@@ -72,7 +72,7 @@ func (l *Log) create() error {
 		return errors.New("no segments found")
 	}
 	// No lock is needed: either the preparer has not started, or the caller has paused it.
-	b := l.opts.Begin
+	b := l.opts.Start
 	s, err := l.newSegmentLocked(segmentHeader{seq: b.Seq, firstIndex: b.Index, firstPos: b.Pos, prevTerm: b.TermBefore,
 		createdMillis: l.opts.Now().UnixMilli()})
 	if err != nil {
