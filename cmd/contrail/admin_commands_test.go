@@ -100,6 +100,11 @@ func TestDLQCommands(t *testing.T) {
 			t.Errorf("reason %s: %v\n%s", reason, err, out)
 		}
 	}
+	// An invalid offset rejects the whole command, so the dead letter before it can still be resent below.
+	if _, err := runCommand("dlq", "resend", "billing", "0", "1x", "--broker", addr); err == nil ||
+		!strings.Contains(err.Error(), `"1x"`) {
+		t.Errorf("got %v, want an error that names the invalid offset", err)
+	}
 	for _, want := range []string{"1 of 1 resent", "0 of 1 resent"} {
 		if out, err := runCommand("dlq", "resend", "billing", "0", "--by", "li", "--broker", addr); err != nil ||
 			!strings.Contains(out, want) {

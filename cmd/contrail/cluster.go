@@ -31,7 +31,7 @@ func clusterCommand() *cobra.Command {
 	c.PersistentFlags().StringVar(&a.Addr, "broker", "127.0.0.1:10911",
 		"address of any node's broker port")
 	c.PersistentFlags().StringVar(&a.group, "group", "", "broker group (default: the one at --broker; all of them for status)")
-	c.PersistentFlags().StringVar(&a.output, "output", "text", "output format: text or json")
+	c.PersistentFlags().StringVar(&a.output, "output", "text", "output format of status: text or json")
 	c.AddCommand(
 		a.command("status", "Show nodes, broker groups, replicas and changes in progress",
 			func([]uint64) error { return a.status() }),

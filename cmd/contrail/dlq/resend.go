@@ -9,11 +9,18 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
 )
 
 // resend resends the dead letters at the given offsets and prints each outcome.
 func (w *Shell) resend(out io.Writer, group string, offsets []string, r admin.Resend) error {
+	parsed := make([]int64, len(offsets))
+	for i, o := range offsets {
+		n, err := strconv.ParseInt(o, 10, 64)
+		if err != nil || n < 0 {
+			return fmt.Errorf("invalid offset %q: must be a non-negative integer; nothing was resent", o)
+		}
+		parsed[i] = n
+	}
 	groups, err := w.Groups()
 	if err != nil {
 		return err
@@ -22,12 +29,7 @@ func (w *Shell) resend(out io.Writer, group string, offsets []string, r admin.Re
 		return fmt.Errorf("offsets are specific to a broker group; choose exactly one of %v with --groups", admin.GroupNames(groups))
 	}
 	var done []inspect.Resent
-	for _, o := range offsets {
-		n, err := strconv.ParseInt(o, 10, 64)
-		if err != nil || n < 0 {
-			return fmt.Errorf("invalid offset %q: must be a non-negative integer (%s before it already processed)", o,
-				format.Plural(len(done), "offset"))
-		}
+	for _, n := range parsed {
 		result, err := admin.ResendLetter(&groups[0], group, n, r)
 		if err != nil {
 			return errors.Join(w.showResent(out, done), fmt.Errorf("offset %d: %w", n, err))

@@ -39,7 +39,7 @@ func openUsers(t *testing.T, fs *vfs.Mem, key string) *cluster.Users {
 	}
 	n := &node{log: slog.New(slog.DiscardHandler), guard: g,
 		conf: config.Config{Dir: t.TempDir(), Access: config.Access{Admin: "admin"}}}
-	n.brokers.add(&broker{name: "b", svc: svc, notes: l})
+	n.brokers.add(&broker{name: "b", svc: svc, journal: l})
 	n.users = &cluster.Users{Guard: g, Conf: &n.conf, Log: n.log, Meta: n.meta}
 	if err := n.loadUsers(context.Background()); err != nil {
 		t.Fatal(err)

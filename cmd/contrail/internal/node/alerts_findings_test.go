@@ -17,7 +17,7 @@ func TestNodeWithoutConsoleSendsFindings(t *testing.T) {
 	alertInterval = 200 * time.Millisecond
 	t.Cleanup(func() { alertInterval = old })
 	url, notices := startWebhook(t)
-	n, _ := started(t, func(c *config.Config) {
+	n, _ := startNode(t, func(c *config.Config) {
 		c.Roles = []string{config.RoleBroker}
 		c.Alerts.Receivers = []config.AlertReceiver{{Type: config.Webhook, URL: url, Language: "zh"}}
 		c.Alerts.Rules = map[string]config.AlertRule{"group-offline": {Hold: new(config.Duration)}}
@@ -59,7 +59,7 @@ func TestNodeWithoutConsoleSendsFindings(t *testing.T) {
 
 func TestDiagnoserReportsIncompleteCoverage(t *testing.T) {
 	// Without a console and receivers nothing is analyzed, so the test can set the report.
-	n, _ := started(t, func(c *config.Config) { c.Roles = []string{config.RoleBroker} })
+	n, _ := startNode(t, func(c *config.Config) { c.Roles = []string{config.RoleBroker} })
 	if _, err := n.metaBroker().svc.Admin.EnsureGroup(t.Context(), "billing"); err != nil {
 		t.Fatal(err)
 	}

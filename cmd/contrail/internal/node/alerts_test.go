@@ -144,7 +144,7 @@ func TestGroupOfflineAlert(t *testing.T) {
 			}
 		}
 	}
-	n, stop := started(t, change)
+	n, stop := startNode(t, change)
 	svc := n.metaBroker().svc
 	admintest.SendWith(t, svc, "orders", "KEYS", "k1")
 	if _, err := svc.Admin.EnsureGroup(t.Context(), "billing"); err != nil {
@@ -171,7 +171,7 @@ func TestGroupOfflineAlert(t *testing.T) {
 		t.Errorf("%+v", f)
 	}
 	stop()
-	n, _ = started(t, change)
+	n, _ = startNode(t, change)
 	if all := n.consoleAlerts().View().Alarms; !slices.ContainsFunc(all,
 		func(a engine.Alarm) bool { return a.ID == fired.ID && a.State == engine.Firing }) {
 		t.Errorf("alerts after the restart: got %+v, want the same alert still firing", all)

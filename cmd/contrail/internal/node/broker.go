@@ -41,7 +41,7 @@ type broker struct {
 	grpc     atomic.Pointer[grpcapi.Member]  // nil until the port is open
 	// settings copied from the leader; nil if this node holds a replica (see remote_groups.go)
 	catalogCopy atomic.Pointer[catalogCopy]
-	notes       *journal.Log
+	journal     *journal.Log
 	advertised  string         // address that clients dial
 	store       netip.AddrPort // the same address with an IP, used in message IDs
 	registrar   atomic.Pointer[registrar.Registrar]
@@ -84,11 +84,11 @@ func (n *node) startBrokers(ctx context.Context) error {
 func (n *node) openBroker(ctx context.Context, b *broker, o service.Options) error {
 	var err error
 	n.hadLog = n.hadLog || !noLog(o.Dir)
-	b.notes, err = journal.Open(journal.Options{FS: vfs.OS{}, Dir: filepath.Join(b.dir, "notes")})
+	b.journal, err = journal.Open(journal.Options{FS: vfs.OS{}, Dir: filepath.Join(b.dir, "notes")})
 	if err != nil {
 		return err
 	}
-	b.onStop(func(context.Context) error { return b.notes.Close() })
+	b.onStop(func(context.Context) error { return b.journal.Close() })
 	err = n.configureTieredStorage(b, &o)
 	if err != nil {
 		return err
@@ -100,7 +100,7 @@ func (n *node) openBroker(ctx context.Context, b *broker, o service.Options) err
 		return err
 	}
 	telemetry.Recovered(start, o.Dir, b.svc.Shard().Applied(), nil)
-	b.journalStart = b.notes.Flushed()
+	b.journalStart = b.journal.Flushed()
 	b.onStop(func(context.Context) error { return b.svc.Close() })
 	n.log.Info("log recovered", "dir", o.Dir, "took", time.Since(start).Round(time.Millisecond),
 		"entry", b.svc.Shard().Applied())
@@ -154,11 +154,11 @@ func (b *broker) portStats() *rpc.Stats {
 }
 
 func (n *node) startRemoting(b *broker) error {
-	rejected := newRejectionAggregator(b.notes.AddEvent).rejected
+	rejected := newRejectionAggregator(b.journal.AddEvent).rejected
 	srv, err := remoting.Start(b.svc, remoting.Options{
 		Cluster: n.conf.Cluster, Broker: b.name, Listen: b.listen, VIP: n.conf.Remoting.VIP, Log: n.log,
 		Leader: n.leaderOf(b), Reserved: n.reservedAddresses(),
-		BeforeWrite: b.notes.Flush, OnResponse: n.latency.ObserveAll, OnEvent: b.record, OnReject: rejected,
+		BeforeWrite: b.journal.Flush, OnResponse: n.latency.ObserveAll, OnEvent: b.record, OnReject: rejected,
 		Node: n, Trail: &n.trailBackup, Alerts: n.handleAlertSync, Recall: b.loadClientRegistry(), Guard: n.guard,
 		Users: n.remotingUsers(), Signals: n.diagnosis.serveFrame,
 		TLS: n.tls, TLSOnly: n.conf.Remoting.TLS == config.TLSEnforcing, Nodes: n.peers.has,
@@ -230,11 +230,11 @@ func (b *broker) recordDelivery(d service.Delivery) {
 	if d.Client != nil {
 		n.Addr, n.Protocol = d.Client.AddrText(), d.Client.Protocol
 	}
-	b.notes.AddDelivery(&n)
+	b.journal.AddDelivery(&n)
 }
 
 func (b *broker) recordEntryTimes(index uint64, appended, synced, committed, acked int64, slowest uint64) {
-	b.notes.AddEntryTimes(journal.EntryTimes{
+	b.journal.AddEntryTimes(journal.EntryTimes{
 		Index: index, AppendedMicros: appended, SyncedMicros: synced, CommittedMicros: committed, AckedMicros: acked,
 		Slowest: slowest,
 	})
@@ -244,7 +244,7 @@ func (b *broker) recordEntryTimes(index uint64, appended, synced, committed, ack
 func (b *broker) record(e journal.Event) {
 	e.AtMicros = time.Now().UnixMicro()
 	e.Text = changes.EventText(catalog.Locale{}, &trail.Event{Kind: e.Kind, Text: e.Text, Detail: e.Detail})
-	b.notes.AddEvent(&e)
+	b.journal.AddEvent(&e)
 }
 
 var errNoBroker = errors.New("this node does not have the broker role")

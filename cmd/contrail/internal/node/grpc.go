@@ -77,7 +77,7 @@ func (n *node) grpcMembers() []*grpcapi.Member {
 // grpcMember returns the gRPC server's view of a replica.
 func (n *node) grpcMember(b *broker, rejected func(remoting.Rejection)) *grpcapi.Member {
 	return &grpcapi.Member{
-		Name: b.name, Service: b.svc, Clients: b.remoting.Load().Clients(), Flush: b.notes.Flush, Leader: n.grpcLeader(b),
+		Name: b.name, Service: b.svc, Clients: b.remoting.Load().Clients(), Flush: b.journal.Flush, Leader: n.grpcLeader(b),
 		Copied: b.copiedCatalog,
 		OnReject: func(c *service.Client, a grpcapi.CallInfo, err *service.Error) {
 			rejected(remoting.Rejection{Request: err.Code, Client: c.Identity().ClientID, Addr: c.AddrText(),

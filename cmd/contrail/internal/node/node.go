@@ -26,8 +26,8 @@ import (
 // Version and Revision identify the build. Set them before calling Serve.
 var Version, Revision = "dev", "unknown"
 
-// drainFor is how long shutdown waits for requests in flight.
-const drainFor = 10 * time.Second
+// shutdownTimeout is how long shutdown waits for requests in flight.
+const shutdownTimeout = 10 * time.Second
 
 // node holds the components of a server process. They stop in reverse start order.
 type node struct {
@@ -91,7 +91,7 @@ func Serve(ctx context.Context, c config.Config) error {
 		n.log.Info("stopping")
 		n.notifySystemd(daemon.SdNotifyStopping)
 	}
-	stopping, cancel := context.WithTimeout(context.Background(), drainFor)
+	stopping, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
 	defer cancel()
 	for i := len(n.stops) - 1; i >= 0; i-- {
 		err = errors.Join(err, n.stops[i](stopping))
@@ -103,7 +103,7 @@ func Serve(ctx context.Context, c config.Config) error {
 func (n *node) logReady() {
 	if n.conf.Is(config.RoleBroker) {
 		n.log.Info("ready: point clients at the name server", "nameServer", n.conf.ClientNameServers(n.metaBroker().store),
-			"console", n.consoleURL, "data", n.conf.Dir)
+			"page", n.consoleURL, "data", n.conf.Dir)
 	}
 }
 

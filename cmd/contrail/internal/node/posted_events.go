@@ -11,7 +11,7 @@ func (n *node) eventPoster() func(trail.Event) {
 		return nil
 	}
 	return func(h trail.Event) {
-		notes := n.metaBroker().notes
+		notes := n.metaBroker().journal
 		notes.AddEvent(&journal.Event{AtMicros: h.AtMicros, Kind: h.Kind, Topic: h.Topic, Group: h.Group, Text: h.Text,
 			Count: 1, Detail: h.Detail})
 		notes.Flush() // before the API reports success

@@ -156,7 +156,7 @@ func (n *node) startAddedGroup(ctx context.Context, g topology.Group) (err error
 	defer func() {
 		if err != nil {
 			n.routeRaftMessages(n.brokers.all())
-			stopping, cancel := context.WithTimeout(context.Background(), drainFor)
+			stopping, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
 			defer cancel()
 			_ = b.stop(stopping)
 		}

@@ -80,7 +80,7 @@ func (f *feed) skip(r *signals.Recorder) {
 		f.journal.Close()
 		r.Forget(f.b.name)
 	}
-	f.journal, f.record, f.complete = nil, f.b.notes.Flushed(), false
+	f.journal, f.record, f.complete = nil, f.b.journal.Flushed(), false
 }
 
 // advance reads everything that has been written since the last call. It takes the digest before it reads the journal
@@ -107,10 +107,10 @@ func (f *feed) advance(r *signals.Recorder) error {
 func (f *feed) readJournal(r *signals.Recorder) error {
 	if f.journal == nil {
 		f.record = max(f.record, f.b.journalStart)
-		f.journal = f.b.notes.NewReader(f.record)
+		f.journal = f.b.journal.NewReader(f.record)
 	}
-	f.b.notes.Flush()
-	for end := f.b.notes.Flushed(); f.record < end; {
+	f.b.journal.Flush()
+	for end := f.b.journal.Flushed(); f.record < end; {
 		next, err := f.journal.Read(feedChunk,
 			func(record *journal.Record) error { f.deriver.Journal(record, r); return nil },
 			func(gap journal.Gap) error {

@@ -17,8 +17,8 @@ import (
 // selfMetrics is the SDK's switch for counters of its own queues and exporters.
 const selfMetrics = "OTEL_GO_X_OBSERVABILITY"
 
-// farewell limits how long shutdown waits for each OTLP receiver, to leave time for client requests.
-const farewell = 2 * time.Second
+// otlpFlushTimeout limits how long shutdown waits for each OTLP receiver, to leave time for client requests.
+const otlpFlushTimeout = 2 * time.Second
 
 // startTelemetry runs first, so that startup itself is traced. Its metrics go to a separate
 // registry, which the console adds to /metrics later.
@@ -45,7 +45,7 @@ func (n *node) startTelemetry(ctx context.Context) error {
 		return err
 	}
 	n.onStop(func(ctx context.Context) error {
-		ctx, cancel := context.WithTimeout(ctx, farewell)
+		ctx, cancel := context.WithTimeout(ctx, otlpFlushTimeout)
 		defer cancel()
 		if err := stop(ctx); err != nil { // lost telemetry does not fail the shutdown
 			n.log.Warn("cannot flush telemetry at shutdown", "err", err)
@@ -85,7 +85,7 @@ func (n *node) startTee(ctx context.Context) (trail.Sink, error) {
 	}()
 	n.onStop(func(stopping context.Context) error {
 		cancel()
-		stopping, done := context.WithTimeout(stopping, farewell)
+		stopping, done := context.WithTimeout(stopping, otlpFlushTimeout)
 		defer done()
 		select {
 		case <-ended:

@@ -111,9 +111,9 @@ func freePort(t *testing.T) string {
 	return l.Addr().String()
 }
 
-// started starts a node with the broker and console roles in this process. By default its ClickHouse address is
+// startNode starts a node with the broker and console roles in this process. By default its ClickHouse address is
 // unreachable, so that no engine is needed.
-func started(t *testing.T, change func(*config.Config)) (n *node, stop func()) {
+func startNode(t *testing.T, change func(*config.Config)) (n *node, stop func()) {
 	t.Helper()
 	c := config.Default()
 	c.GRPC.Listen = ""
@@ -127,7 +127,7 @@ func started(t *testing.T, change func(*config.Config)) (n *node, stop func()) {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	n = &node{conf: c, log: slog.New(slog.DiscardHandler), flushTimeout: drainFor}
+	n = &node{conf: c, log: slog.New(slog.DiscardHandler), flushTimeout: shutdownTimeout}
 	if c.Trail.OTLP.Endpoint != "" {
 		// Message spans are exported as rows are derived, and deriving pauses while a write is being retried. Never
 		// start a write, so that the test does not depend on sending its messages before the first one.
@@ -138,7 +138,7 @@ func started(t *testing.T, change func(*config.Config)) (n *node, stop func()) {
 	stop = func() {
 		once.Do(func() {
 			cancel()
-			stopping, cancel := context.WithTimeout(context.Background(), drainFor)
+			stopping, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
 			defer cancel()
 			for _, f := range slices.Backward(n.stops) {
 				if err := f(stopping); err != nil {
@@ -176,7 +176,7 @@ func exchange(t *testing.T, n *node, id, traceparent string) {
 	if got := <-done; got != 1 {
 		t.Fatalf("%d messages", got)
 	}
-	n.brokers.first().notes.Flush()
+	n.brokers.first().journal.Flush()
 }
 
 func get(t *testing.T, n *node, path string) *http.Response {
@@ -215,7 +215,7 @@ func TestMessageAndProcessSpansAreExported(t *testing.T) {
 	m, p := httptest.NewServer(messages), httptest.NewServer(process)
 	defer m.Close()
 	defer p.Close()
-	n, stop := started(t, func(c *config.Config) {
+	n, stop := startNode(t, func(c *config.Config) {
 		c.Trail.OTLP.Endpoint, c.Trail.OTLP.Sample, c.Trail.OTLP.Headers = m.URL, 0,
 			map[string]string{"x-token": "trail"}
 		c.Telemetry.Endpoint, c.Telemetry.Headers = p.URL, map[string]string{"x-token": "process"}
@@ -264,7 +264,7 @@ func TestAbandonedBlockSpan(t *testing.T) {
 	process := &otlpServer{token: map[string]bool{}}
 	p := httptest.NewServer(process)
 	defer p.Close()
-	n, stop := started(t, func(c *config.Config) { c.Telemetry.Endpoint = p.URL })
+	n, stop := startNode(t, func(c *config.Config) { c.Telemetry.Endpoint = p.URL })
 	exchange(t, n, "ID-1", "")
 	for end := time.Now().Add(enginetest.Timeout); n.trail.store.Status().LastError == "" && time.Now().Before(end); {
 		time.Sleep(20 * time.Millisecond)
@@ -280,7 +280,7 @@ func TestEngineAndBlockSpans(t *testing.T) {
 	process := &otlpServer{token: map[string]bool{}}
 	p := httptest.NewServer(process)
 	defer p.Close()
-	n, stop := started(t, func(c *config.Config) {
+	n, stop := startNode(t, func(c *config.Config) {
 		c.Trail.Engine, c.Telemetry.Endpoint = config.TrailEmbedded, p.URL
 	})
 	process.await(t, "contrail engine")
@@ -332,7 +332,7 @@ func TestHungReceiverBlocksNothing(t *testing.T) {
 		return s.URL
 	}
 	defer close(release)
-	n, stop := started(t, func(c *config.Config) {
+	n, stop := startNode(t, func(c *config.Config) {
 		c.Trail.OTLP.Endpoint, c.Trail.OTLP.Sample, c.Telemetry.Endpoint = hang(&requests[0]), 1, hang(&requests[1])
 	})
 	exchange(t, n, "ID-1", "")
@@ -346,7 +346,7 @@ func TestHungReceiverBlocksNothing(t *testing.T) {
 	exchange(t, n, "ID-2", "")
 	began := time.Now()
 	stop() // fails the test on an error
-	if took := time.Since(began); took > 3*farewell {
+	if took := time.Since(began); took > 3*otlpFlushTimeout {
 		t.Errorf("shutdown took %v", took)
 	}
 }
@@ -356,7 +356,7 @@ func TestNoExportWithoutEndpoint(t *testing.T) {
 	s := httptest.NewServer(all)
 	defer s.Close()
 	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", s.URL)
-	n, stop := started(t, nil)
+	n, stop := startNode(t, nil)
 	exchange(t, n, "ID-1", "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01")
 	get(t, n, "/api/v1/topics/orders")
 	if families := scrape(t, n); counted(families, "contrail_otlp_spans_total") != -1 ||
@@ -427,7 +427,7 @@ func TestEveryMetricIsDocumented(t *testing.T) {
 			t.Errorf("docs/metrics.md: %s is not served", name)
 		}
 	}
-	n, _ := started(t, func(c *config.Config) { c.GRPC.Listen = freePort(t) })
+	n, _ := startNode(t, func(c *config.Config) { c.GRPC.Listen = freePort(t) })
 	exchange(t, n, "ID-1", "")
 	get(t, n, "/api/v1/topics/orders")
 	callGRPC(t, n)
@@ -485,7 +485,7 @@ func sameLabels(page, served []string) bool {
 }
 
 func TestDeliveryMetricsByTopicAndGroup(t *testing.T) {
-	n, _ := started(t, nil)
+	n, _ := startNode(t, nil)
 	exchange(t, n, "ID-1", "")
 	families := scrape(t, n)
 	labels := []string{"topic", "orders", "consumer_group", "billing", "is_retry", "false", "is_system", "false",

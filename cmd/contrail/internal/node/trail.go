@@ -173,7 +173,7 @@ const shipRetryInterval = time.Minute
 func (n *node) startShipper(ctx context.Context, t *trailStore, b *broker) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // shipping continues during shutdown
 	var ended sync.WaitGroup
-	release := shareJournal(b.notes, len(t.replicas))
+	release := shareJournal(b.journal, len(t.replicas))
 	for i, r := range t.replicas {
 		o := ship.Options{Release: release[i]}
 		if i == 0 { // spans are exported once
@@ -211,7 +211,7 @@ func (n *node) stopShippers() {
 }
 
 func (n *node) ship(ctx context.Context, t *trailReplica, b *broker, o ship.Options) error {
-	o.Log, o.Journal, o.Store, o.FS, o.Dir = b.svc.Shard(), b.notes, t.store, vfs.OS{}, n.shipDir(t, b)
+	o.Log, o.Journal, o.Store, o.FS, o.Dir = b.svc.Shard(), b.journal, t.store, vfs.OS{}, n.shipDir(t, b)
 	o.Broker, o.Node, o.Logger, o.Linger, o.Hold = b.name, n.conf.Node, n.log, n.linger, t.hold(n.members != nil)
 	if n.members != nil {
 		o.Logger = n.log.With("trail_node", t.node)

@@ -17,7 +17,7 @@ import (
 // shutdown.
 func TestQueryFlushesBufferedRows(t *testing.T) {
 	embedded := func(c *config.Config) { c.Trail.Engine = config.TrailEmbedded }
-	n, stop := started(t, embedded)
+	n, stop := startNode(t, embedded)
 	ctx, cancel := context.WithTimeout(t.Context(), enginetest.Timeout)
 	defer cancel()
 	for !n.trail.selected().readers.Ask() {
