@@ -22,7 +22,7 @@ func NewClient(addr netip.AddrPort, protocol string) *Client { return core.NewCl
 // Reject returns an Error with the given code and formatted text.
 func Reject(code int, format string, args ...any) *Error { return core.Reject(code, format, args...) }
 
-// RejectFor is like Refuse but also sets Reason.
+// RejectFor is like Reject but also sets Reason.
 func RejectFor(reason string, code int, format string, args ...any) *Error {
 	return core.RejectFor(reason, code, format, args...)
 }

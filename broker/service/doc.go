@@ -19,7 +19,7 @@
 // for the client and a cause for the broker's log.
 //
 // In a replicated broker group, operations must run on the leader. Other replicas reject them with
-// an Error whose NotLed method returns true. The exceptions are pulls with PullRequest.Follower set
+// an Error whose NotLeader method returns true. The exceptions are pulls with PullRequest.Follower set
 // and read-only views such as Inspect.
 //
 // Sends and pulls report their results through callbacks, which may run on the shard's goroutine or

@@ -92,7 +92,8 @@ func testOffloadedReadsDoNotBlockOthers(t *testing.T) {
 	ok(t, send(t, s, c, header("others", "1", 0), "new"))
 	s.Pop.Receive(longPop("others", "g"), func(r *pop.Result) { fresh <- r })
 	if r := <-fresh; r.Messages != 1 || len(popped) > 0 {
-		t.Errorf("pop of a local message: got %d messages and %d completed pops of offloaded ones, want 1 and 0", r.Messages, len(popped))
+		t.Errorf("pop of a local message: got %d messages and %d completed pops of offloaded ones, want 1 and 0",
+			r.Messages, len(popped))
 	}
 	store.gate.Store(nil)
 	close(gate)

@@ -96,7 +96,8 @@ func testLegacyRetriesAreDelivered(t *testing.T) {
 	}
 	r := pullOnce(s, &PullRequest{Client: c, Group: "G_Order_Topic", Topic: "%RETRY%G_Order_Topic"})
 	if got := parseAll(r.Body); len(got) != 1 || string(got[0].Body()) != "own" || r.NextBegin != 5 {
-		t.Errorf("the pull group that owns the retry topic got %d messages, next offset %d; want 1 and 5", len(got), r.NextBegin)
+		t.Errorf("the pull group that owns the retry topic got %d messages, next offset %d; want 1 and 5",
+			len(got), r.NextBegin)
 	}
 }
 

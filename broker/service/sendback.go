@@ -19,7 +19,7 @@ type SendBackRequest struct {
 	Group    string
 	Position int64 // log position of the message
 	// Authorize authorizes access to the message's topic, so that a group cannot obtain a message it may
-	// not read by sending it back. If May is nil, all topics are allowed.
+	// not read by sending it back. If it is nil, all topics are allowed.
 	Authorize         func(topic []byte) *core.Error
 	DelayLevel        int32 // 0 lets the broker choose; negative dead-letters the message
 	MaxReconsumeTimes int32 // if negative, the group's setting applies

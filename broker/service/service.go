@@ -83,9 +83,11 @@ func Open(ctx context.Context, o core.Options) (*Service, error) {
 	}
 	s := newService(core.NewStore(o))
 	opened, err := shard.Open(ctx, shard.Options{
-		FS: o.FS, Dir: o.Dir, ID: o.MemberID, Voters: o.Voters, Send: o.Send, PeerMessage: o.PeerMessage, OnLeaderChange: s.led,
-		SegmentBytes: o.SegmentBytes, Durable: o.Durable, RetentionAge: o.RetentionAge,
-		RetentionBytes: o.RetentionBytes, LetterRetention: o.DeadLetterRetention, Offloader: o.Offloader, LocalRetention: o.KeepLocal, Log: o.Log,
+		FS: o.FS, Dir: o.Dir, ID: o.MemberID, Voters: o.Voters, Send: o.Send, PeerMessage: o.PeerMessage,
+		OnLeaderChange: s.led,
+		SegmentBytes:   o.SegmentBytes, Durable: o.Durable, RetentionAge: o.RetentionAge,
+		RetentionBytes: o.RetentionBytes, LetterRetention: o.DeadLetterRetention,
+		Offloader: o.Offloader, LocalRetention: o.KeepLocal, Log: o.Log,
 		Stored:     s.polls.stored,
 		StoredLite: s.Lite.Stored, Times: o.Times, Digest: o.Digest,
 		Event: s.store.Event, OnUnreadDeleted: s.unread,

@@ -109,9 +109,9 @@ func (s *Offsets) startOffset(group string, q *queue.Queue) (at int64, known boo
 // pullLite marks the pulls of a DefaultLitePullConsumer, which commits in separate requests.
 const pullLite = 1 << 4
 
-// offsetAfterOverflow returns the offset at which a consumer continues after pulling past the end of a queue. Like Apache, it is the
-// end, unless that would skip messages that are new to the consumer: its offset may come from a deleted topic of the
-// same name, or from before a restore.
+// offsetAfterOverflow returns the offset at which a consumer continues after pulling past the end of a queue. As in
+// Apache RocketMQ, it is the end, unless that would skip messages that are new to the consumer: its offset may come
+// from a deleted topic of the same name, or from before a restore.
 func (s *Offsets) offsetAfterOverflow(p *pull, from, end int64) int64 {
 	recreated := s.store.Catalog.WasDeleted(p.req.Topic)
 	commits := p.req.SysFlag&(PullCommitOffset|pullLite) != 0

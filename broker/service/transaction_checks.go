@@ -43,7 +43,7 @@ const (
 	minCheckInterval  = 20 * time.Millisecond
 )
 
-// SetCheckerFinder sets the Asker used for transaction checks.
+// SetCheckerFinder sets the CheckerFinder used for transaction checks.
 func (s *Transactions) SetCheckerFinder(a CheckerFinder) { s.asker.Store(&a) }
 
 // checkHalves periodically checks undecided half messages while this replica is the leader. It runs

@@ -132,9 +132,9 @@ func beginOf(o *pb.OffsetOption) lite.Start {
 	case *pb.OffsetOption_Policy_:
 		switch k.Policy {
 		case pb.OffsetOption_MIN:
-			return lite.Start{Kind: lite.BeginFirst}
+			return lite.Start{Kind: lite.StartFirst}
 		case pb.OffsetOption_MAX:
-			return lite.Start{Kind: lite.BeginEnd}
+			return lite.Start{Kind: lite.StartEnd}
 		}
 	case *pb.OffsetOption_Offset:
 		return lite.Start{Kind: lite.StartOffset, Value: k.Offset}

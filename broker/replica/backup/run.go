@@ -47,7 +47,8 @@ type run struct {
 
 // Run makes a backup of all broker groups.
 func Run(ctx context.Context, o Options) (*Result, error) {
-	r := &run{Options: o, pace: pace{rate: o.Rate}, meter: ProgressMeter{Logf: o.Logf, Verb: "copied"}, healed: map[string]bool{}}
+	r := &run{Options: o, pace: pace{rate: o.Rate}, meter: ProgressMeter{Logf: o.Logf, Verb: "copied"},
+		healed: map[string]bool{}}
 	began := time.Now()
 	states, err := r.queryGroups(ctx)
 	if err != nil {

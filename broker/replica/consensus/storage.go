@@ -34,7 +34,7 @@ type cachedEntry struct {
 	pos int64
 }
 
-// put appends e, dropping what a new leader overwrote.
+// put appends e, first dropping any entries that it overwrites.
 func (r *recent) put(e *pb.Entry, pos int64) {
 	if len(r.entries) == 0 {
 		r.first = e.GetIndex()

@@ -131,8 +131,10 @@ func TestDeadLettersOutliveTheirSegments(t *testing.T) {
 		_, resent := g.put(retriesTopic, "a copy", message.PropResentFrom, fmt.Sprint("letter-id-", i))
 		g.expirePast(resent)
 		for range 3 { // repeat after restarts
-			if _, err := g.s.RetainedLetter(order); !errors.Is(err, seglog.ErrCompacted) || order >= g.s.Log().FirstPos() {
-				t.Fatalf("the ordinary message at %d was not deleted; the log starts at %d: %v", order, g.s.Log().FirstPos(), err)
+			if _, err := g.s.RetainedLetter(order); !errors.Is(err, seglog.ErrCompacted) ||
+				order >= g.s.Log().FirstPos() {
+				t.Fatalf("the ordinary message at %d was not deleted; the log starts at %d: %v",
+					order, g.s.Log().FirstPos(), err)
 			}
 			if got := g.letters(); !slices.Equal(got, want) {
 				t.Fatalf("got %q, want %q", got, want)

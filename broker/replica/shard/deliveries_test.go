@@ -169,7 +169,8 @@ func TestInvalidLeaseStopsReplica(t *testing.T) {
 			s.EndSync()
 		}
 	}
-	if err := s.Failed(); err == nil || !strings.Contains(err.Error(), "starts at offset 7, but offsets below 8 were already popped") {
+	if err := s.Failed(); err == nil ||
+		!strings.Contains(err.Error(), "starts at offset 7, but offsets below 8 were already popped") {
 		t.Fatalf("%v", err)
 	}
 }
@@ -226,8 +227,8 @@ func TestAckWaitsForOffsetReset(t *testing.T) {
 	var ended error
 	s.Command(entry.KindOffsetReset,
 		entry.AppendOffset(nil, &entry.Offset{Group: "g", Topic: "orders", QueueID: 1, Offset: 3}))
-	s.Submit(&Batch{Proposal: s.SettleProposal(popKey, func() []*delivery.SettleRequest { return []*delivery.SettleRequest{settle} }),
-		Done: func(b *Batch) { ended = b.Err }})
+	take := func() []*delivery.SettleRequest { return []*delivery.SettleRequest{settle} }
+	s.Submit(&Batch{Proposal: s.SettleProposal(popKey, take), Done: func(b *Batch) { ended = b.Err }})
 	quiesce(t, s)
 	if !errors.Is(ended, ErrNoEffect) || !errors.Is(settle.Err, delivery.ErrSettled) {
 		t.Errorf("%v, the ack: %v", ended, settle.Err)

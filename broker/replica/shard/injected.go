@@ -56,7 +56,7 @@ func (s *checkpoints) injectForget() {
 }
 
 // acksUnchecked returns a record for each ack without validating it.
-func acksUnchecked(k delivery.Key, now int64, all []*delivery.Settle) (out []entry.PopAcks) {
+func acksUnchecked(k delivery.Key, now int64, all []*delivery.SettleRequest) (out []entry.PopAcks) {
 	for _, e := range all {
 		e.Err = nil
 		if e.VisibleMillis == 0 {

@@ -144,8 +144,8 @@ func TestScheduledMessagesOutliveRetention(t *testing.T) {
 	for round := range 4 {
 		g.write()
 		if segs := g.s.Log().Segments(); segs[0].Seq <= first || len(segs) > 10 {
-			t.Fatalf("round %d: the log has %d segments starting at %d; it previously started at %d", round, len(segs), segs[0].Seq,
-				first)
+			t.Fatalf("round %d: the log has %d segments starting at %d; it previously started at %d",
+				round, len(segs), segs[0].Seq, first)
 		} else {
 			first = segs[0].Seq
 		}
@@ -238,10 +238,16 @@ func TestReparkPrecondition(t *testing.T) {
 			g.cancel(e[1])
 			g.cancel(e[2])
 		}, 0, 0},
-		"one is fired":               {func(g *retentionFixture, e []timer.Entry) { g.fire(e[:1]) }, 2, 2},
-		"one is about to fire":       {func(g *retentionFixture, e []timer.Entry) { g.s.scheduler.scannedTo = e[1].Due }, 0, 3},
-		"another term":               {func(g *retentionFixture, e []timer.Entry) { g.s.scheduler.reparking.later.term-- }, 0, 3},
-		"reparked by another leader": {func(g *retentionFixture, e []timer.Entry) { g.s.scheduler.reparking.later.from-- }, 0, 3},
+		"one is fired": {func(g *retentionFixture, e []timer.Entry) { g.fire(e[:1]) }, 2, 2},
+		"one is about to fire": {func(g *retentionFixture, e []timer.Entry) {
+			g.s.scheduler.scannedTo = e[1].Due
+		}, 0, 3},
+		"another term": {func(g *retentionFixture, e []timer.Entry) {
+			g.s.scheduler.reparking.later.term--
+		}, 0, 3},
+		"reparked by another leader": {func(g *retentionFixture, e []timer.Entry) {
+			g.s.scheduler.reparking.later.from--
+		}, 0, 3},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := newRetentionFixture(t, 3)

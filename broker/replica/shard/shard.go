@@ -50,8 +50,8 @@ type Options struct {
 	// messages. They must not block, and may drop messages. Both are nil for a single replica.
 	Send        func([]*pb.Message)
 	PeerMessage func(to uint64, kind PeerMessageKind, body []byte)
-	// SupportsFormat reports whether the replicas on these nodes can apply entries of a format version. It must not block.
-	// Nil means that they can.
+	// SupportsFormat reports whether the replicas on these nodes can apply entries of a format version.
+	// It must not block. Nil means that they can.
 	SupportsFormat func(format int, nodes []uint64) bool
 	// OnLeaderChange is called when the leader or term changes, and when this replica starts or stops serving
 	// as the leader. It must not block.

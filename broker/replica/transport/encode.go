@@ -179,9 +179,10 @@ func appendFields(dst []byte, m *pb.Message, snap int) []byte {
 }
 
 func fieldsOf(m *pb.Message) uint16 {
-	f := presenceBit(m.Type, hasType) | presenceBit(m.To, hasTo) | presenceBit(m.From, hasFrom) | presenceBit(m.Term, hasTerm) |
-		presenceBit(m.LogTerm, hasLogTerm) | presenceBit(m.Index, hasIndex) | presenceBit(m.Commit, hasCommit) | presenceBit(m.Vote, hasVote) |
-		presenceBit(m.Reject, hasReject) | presenceBit(m.RejectHint, hasRejectHint) | presenceBit(m.Snapshot, hasSnapshot)
+	f := presenceBit(m.Type, hasType) | presenceBit(m.To, hasTo) | presenceBit(m.From, hasFrom) |
+		presenceBit(m.Term, hasTerm) | presenceBit(m.LogTerm, hasLogTerm) | presenceBit(m.Index, hasIndex) |
+		presenceBit(m.Commit, hasCommit) | presenceBit(m.Vote, hasVote) | presenceBit(m.Reject, hasReject) |
+		presenceBit(m.RejectHint, hasRejectHint) | presenceBit(m.Snapshot, hasSnapshot)
 	if m.Context != nil {
 		f |= hasContext
 	}

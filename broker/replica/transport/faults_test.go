@@ -257,13 +257,14 @@ func TestInvalidFrameClosesConnection(t *testing.T) {
 		bytes  []byte
 		logged string
 	}{
-		"length":            {change(3, 0x7f), "exceeds the limit of 67108864"},
-		"kind":              {change(4, 9), "unknown frame kind 9; the highest known kind is 4"},
-		"group":             {change(5, 250), "group name of 250"},
-		"reserved":          {change(6, 1), "0x1 in a reserved field, expected 0"},
-		"checksum":          {change(40, 77), "checksum mismatch"},
-		"pong":              {appendPing(nil, kindPong, 1), "unexpected pong from the dialer"},
-		"wrong destination": {encodeFrame(t, newBuilder(), "g", heartbeat(1, 7, 1)), "raft message is addressed to node 7, this is node 2"},
+		"length":   {change(3, 0x7f), "exceeds the limit of 67108864"},
+		"kind":     {change(4, 9), "unknown frame kind 9; the highest known kind is 4"},
+		"group":    {change(5, 250), "group name of 250"},
+		"reserved": {change(6, 1), "0x1 in a reserved field, expected 0"},
+		"checksum": {change(40, 77), "checksum mismatch"},
+		"pong":     {appendPing(nil, kindPong, 1), "unexpected pong from the dialer"},
+		"wrong destination": {encodeFrame(t, newBuilder(), "g", heartbeat(1, 7, 1)),
+			"raft message is addressed to node 7, this is node 2"},
 		"unknown type": {encodeFrame(t, newBuilder(), "g", &pb.Message{Type: pb.MessageType(99).Enum(), To: new(uint64(2))}),
 			"invalid raft message: type 99"},
 		"no kind": {peerMessage.head, "empty peer message"},

@@ -65,7 +65,8 @@ func TestStreamIsBidirectional(t *testing.T) {
 	if err := c.Close(); err != nil {
 		t.Error(err)
 	}
-	testenv.Eventually(t, "the stream is no longer counted", func() bool { return from.Counts().Streams+to.Counts().Streams == 0 })
+	testenv.Eventually(t, "the stream is no longer counted",
+		func() bool { return from.Counts().Streams+to.Counts().Streams == 0 })
 }
 
 func TestStreamOverTLS(t *testing.T) {

@@ -381,7 +381,8 @@ func TestQueueEndsWithItsConnection(t *testing.T) {
 	if !a.PeerMessage("other", 2, 1, nil) {
 		t.Error("peer message dropped")
 	}
-	testenv.Eventually(t, "reported as unreachable", func() bool { return a.unreachableCount("g", 2) > 0 && a.unreachableCount("other", 2) > 0 })
+	testenv.Eventually(t, "reported as unreachable",
+		func() bool { return a.unreachableCount("g", 2) > 0 && a.unreachableCount("other", 2) > 0 })
 	if p := a.status(t, 2); p.QueuedBytes != 0 || p.Dropped != 2 {
 		t.Errorf("%+v", p)
 	}

@@ -15,7 +15,7 @@ type Identity struct {
 }
 
 // Client is one client connection. A protocol frontend creates it when it accepts the connection,
-// and calls End when the connection closes.
+// and calls Service.CancelPulls, which marks it closed, when the connection ends.
 type Client struct {
 	Addr      netip.AddrPort
 	Protocol  string // remoting or grpc

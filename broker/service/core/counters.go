@@ -119,7 +119,7 @@ func (o *OutCounters) RecordAck(group string, millis int64) {
 	g.answered.Store(millis)
 }
 
-// LastAckTime returns the time last recorded by Answered, in Unix ms, or 0 if there is none since
+// LastAckTime returns the time last recorded by RecordAck, in Unix ms, or 0 if there is none since
 // the process started.
 func (o *OutCounters) LastAckTime(group string) int64 {
 	o.mu.RLock()

@@ -84,7 +84,7 @@ func Reject(code int, format string, args ...any) *Error {
 	return &Error{Code: code, Text: fmt.Sprintf(format, args...)}
 }
 
-// RejectFor is like Refuse but also sets Reason.
+// RejectFor is like Reject but also sets Reason.
 func RejectFor(reason string, code int, format string, args ...any) *Error {
 	e := Reject(code, format, args...)
 	e.Reason = reason

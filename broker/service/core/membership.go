@@ -18,7 +18,7 @@ type Membership interface {
 // SetMembership sets the source of information about connected clients.
 func (s *Store) SetMembership(m Membership) { s.members.Store(&m) }
 
-// Membership returns the value set by SetMembership, or Nobody if there is none.
+// Membership returns the value set by SetMembership, or NoClients if there is none.
 func (s *Store) Membership() Membership {
 	if m := s.members.Load(); m != nil {
 		return *m

@@ -30,13 +30,13 @@ type Options struct {
 	// Offloader, if not nil, offloads segments older than KeepLocal to tiered storage.
 	Offloader    shard.Offloader
 	KeepLocal    time.Duration
-	MaxMessage   int             // maximum body size in bytes; default MaxMessageDefault
-	PullMessages int             // maximum messages per pull; default PullMessagesDefault
-	DelayLevels  []time.Duration // delays for the DELAY property; default DefaultDelayLevels
-	// MaxDelay is how far ahead a message may be scheduled. The default is MaxDelayDefault.
+	MaxMessage   int             // maximum body size in bytes; default service.MaxMessageDefault
+	PullMessages int             // maximum messages per pull; default service.PullMessagesDefault
+	DelayLevels  []time.Duration // delays for the DELAY property; default service.DefaultDelayLevels
+	// MaxDelay is how far ahead a message may be scheduled. The default is service.MaxDelayDefault.
 	MaxDelay      time.Duration
-	LiteTopicsMax int               // limit across all parent topics; default LiteTopicsMaxDefault
-	Aliases       map[string]string // property name aliases, see Aliased; default DefaultAliases
+	LiteTopicsMax int               // limit across all parent topics; default service.LiteTopicsMaxDefault
+	Aliases       map[string]string // property name aliases, see service.Aliased; default service.DefaultAliases
 	// Transactions controls when producers are asked about undecided half messages. The default is
 	// txn.DefaultSettings.
 	Transactions    txn.Settings

@@ -205,7 +205,7 @@ func (s *Store) copyRows(p *Scan, r *Run, body *[]byte) (full bool, err error) {
 }
 
 // take counts the n messages just read into the body at from, and removes those that fail the exact
-// tag comparison or p.Mine.
+// tag comparison or p.Accept.
 func (p *Scan) take(r *Run, body *[]byte, from, n int) {
 	if p.Accept == nil && (!p.Exact || p.Filter.tags == nil) {
 		r.Messages += n

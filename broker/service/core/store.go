@@ -54,7 +54,7 @@ type Store struct {
 	members atomic.Pointer[Membership]
 }
 
-// NewStore returns a Store without a shard. Call Opened before using it.
+// NewStore returns a Store without a shard. Call Attach before using it.
 func NewStore(o Options) *Store {
 	s := &Store{Opts: o, Stop: make(chan struct{})}
 	s.Histograms.init()

@@ -1,7 +1,7 @@
 // Package group tracks the connected producers and consumers by group, along with their
 // subscriptions. The state is kept in memory, since clients resend it in a heartbeat every 30
 // seconds. Until those heartbeats arrive, a broker that has just started relies on a saved
-// snapshot; see Recollection.
+// Snapshot.
 //
 // A member is a consumer on one connection. A group's subscription to a topic is the newest version
 // that any member has reported (org.apache.rocketmq.broker.client.ConsumerManager). When a group's
@@ -10,5 +10,5 @@
 // so that the broker can choose one for a transaction check.
 //
 // The package starts no goroutines and never reads the clock; callers pass the time in Unix ms. A Registry
-// is safe for concurrent use, and calls Conn.Notify and Registry.Happened without holding its lock.
+// is safe for concurrent use, and calls Conn.Notify and Registry.OnEvent without holding its lock.
 package group

@@ -9,7 +9,7 @@ type Sender struct {
 	Addr     string // ip:port of the connection that sent the message
 }
 
-// producer is the state of one producer group on a connection. A heartbeat does not say whether a
+// producer is the state of one producer group on a connection. A heartbeat does not show whether a
 // producer is transactional, so that is inferred from its behavior. A transactional producer
 // responds to every check (code 39), even if the outcome is still unknown, while a plain producer
 // only logs an error
@@ -95,7 +95,7 @@ func (p *producer) rank(now int64, id *Identity, s *Sender) int {
 // PickChecker picks the producer for a transaction check. It prefers the sender of the half message,
 // and otherwise rotates among the best-ranked producers of the group. sent reports whether it
 // picked the sender and the sender is responsive. ok is false if there is no candidate. The caller
-// must call Asked when it sends the check.
+// must call CheckSent when it sends the check.
 func (r *Registry) PickChecker(now int64, s Sender) (m Member, sent, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -101,7 +101,7 @@ type Registry struct {
 	turns     uint64 // number of times a producer was picked for a transaction check
 	restored  restoredState
 	quiet     atomic.Bool
-	// changes counts the changes that make an earlier Recollection out of date.
+	// changes counts the changes that make an earlier Snapshot out of date.
 	changes atomic.Int64
 	// OnEvent, if not nil, receives an event for each change. It must be set before use.
 	OnEvent func(journal.Event)
@@ -326,7 +326,7 @@ func (r *Registry) closeLocked(now int64, c Conn, e *effects, why string) {
 }
 
 // Expire removes connections without a recent heartbeat from their groups, and drops the
-// Recollection once it has expired.
+// restored snapshot once it has expired.
 func (r *Registry) Expire(now int64) {
 	var e effects
 	r.mu.Lock()

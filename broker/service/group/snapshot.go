@@ -8,10 +8,10 @@ import (
 // After a start, a broker does not know its consumers until their next heartbeats, which are 30 seconds
 // apart. Apache RocketMQ rejects their pulls until then, and the Go client releases all its queues for 20
 // seconds when it is told that its group has no consumers. To avoid this, the broker temporarily relies on
-// a Recollection, either saved before it stopped or received from another replica.
+// a Snapshot, either saved before it stopped or received from another replica.
 
 const (
-	// RestoredMillis is how long a Recollection is used: slightly longer than the heartbeat interval.
+	// RestoredMillis is how long a restored Snapshot is used: slightly longer than the heartbeat interval.
 	RestoredMillis = 35_000
 	// HeardMillis is how long after its start a broker can expect to have heard from every client.
 	// Clients take up to 30 seconds to learn its address, and up to 30 more to send a heartbeat.
@@ -31,13 +31,13 @@ type Snapshot struct {
 	Groups  []SnapshotGroup `json:"groups"`
 }
 
-// SnapshotGroup is a consumer group in a Recollection.
+// SnapshotGroup is a consumer group in a Snapshot.
 type SnapshotGroup struct {
 	ConsumerData          // latest settings, with the subscriptions of all members
 	ClientIDs    []string `json:"clientIds"`
 }
 
-// restoredState is the Recollection that a registry currently uses in addition to heartbeats.
+// restoredState is the Snapshot that a registry currently uses in addition to heartbeats.
 type restoredState struct {
 	until  int64 // expiry time, in Unix ms
 	now    bool

@@ -28,14 +28,14 @@ type Start struct {
 	Value int64
 }
 
-// StartKind selects how a Begin is interpreted.
+// StartKind selects how a Start is interpreted.
 type StartKind int
 
 // Values of StartKind (org.apache.rocketmq.common.lite.OffsetOption).
 const (
 	StartLast StartKind = iota
-	BeginFirst
-	BeginEnd
+	StartFirst
+	StartEnd
 	StartOffset // at offset Value
 	StartTail   // Value messages before the group's current offset
 	StartTime   // at the first message stored at or after Value, in Unix ms
@@ -129,7 +129,7 @@ func (s *Service) subscribeLocked(g Group, sub *Subscription) (out []Excluded, r
 			s.removeLocked(c, n)
 			c.noteLeft(g, n)
 			if had && g.ResetOnUnsubscribe {
-				resets = s.reset(resets, sub, n, Start{Kind: BeginFirst})
+				resets = s.reset(resets, sub, n, Start{Kind: StartFirst})
 			}
 		}
 	case SetAll:
@@ -192,7 +192,7 @@ func (s *Service) addAllLocked(c *session, g Group, sub *Subscription) (out []Ex
 				s.removeLocked(o, n)
 				out = append(out, Excluded{o.key.client, n})
 				if g.ResetOnExclude && begin == (Start{}) {
-					begin = Start{Kind: BeginFirst}
+					begin = Start{Kind: StartFirst}
 				}
 			}
 		}
@@ -229,9 +229,9 @@ func (s *Service) reset(resets []entry.Offset, sub *Subscription, n string, b St
 
 func (s *Service) startOffset(b Start, parent string, l lite.Topic, at int64, known bool) (to int64, ok bool) {
 	switch b.Kind {
-	case BeginFirst:
+	case StartFirst:
 		return 0, true
-	case BeginEnd:
+	case StartEnd:
 		return l.End, true
 	case StartOffset:
 		return min(max(b.Value, 0), l.End), true

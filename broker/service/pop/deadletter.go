@@ -10,7 +10,7 @@ import (
 
 // DeadLetter dead-letters a popped message that its consumer failed to process in the given number of
 // attempts, and then acknowledges it. done follows the same rules as in Ack. If the group has no
-// retry topic yet, Bury blocks while the topic is created.
+// retry topic yet, DeadLetter blocks while the topic is created.
 func (s *Service) DeadLetter(r *AckRequest, attempts int32, done func(*core.Error)) {
 	s.deadLetter(r, attempts, message.DeadRequested, done)
 }

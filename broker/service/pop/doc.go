@@ -29,5 +29,5 @@
 //
 // The package runs a few workers that resume pops, a sweeper that times out long polls, and a
 // goroutine that revives expired leases. Callbacks may run on these or on the shard's goroutine and
-// must not block. The package reaches the rest of the service through Needs.
+// must not block. The package reaches the rest of the service through Deps.
 package pop

@@ -88,9 +88,10 @@ func (s suite) retried() {
 	for i := 1; i <= 2; i++ {
 		m := seen.msgs[fmt.Sprint(i)]
 		waited := time.Duration(m.StoreTimestamp-seen.at[fmt.Sprint(i-1)].UnixMilli()) * time.Millisecond
-		check(waited >= time.Second-10*time.Millisecond && waited < time.Second+maxLateness, "attempt %d was delivered after %s", i,
-			waited)
-		check(m.MsgId == sent.MsgID && m.GetProperty("ORIGIN_MESSAGE_ID") == sent.OffsetMsgID, "retry has the wrong message IDs: %v", m)
+		check(waited >= time.Second-10*time.Millisecond && waited < time.Second+maxLateness,
+			"attempt %d was delivered after %s", i, waited)
+		check(m.MsgId == sent.MsgID && m.GetProperty("ORIGIN_MESSAGE_ID") == sent.OffsetMsgID,
+			"retry has the wrong message IDs: %v", m)
 	}
 	time.Sleep(time.Second) // the client only sees topics that exist when it starts
 	d := s.retryingConsumer("go-g-dead", "%DLQ%"+s.prefix+"go-g-poison", 16,

@@ -217,7 +217,8 @@ func (s suite) broadcast() {
 		send(p, message(topic, "t", fmt.Sprint("m", i)))
 	}
 	for i := range 40 {
-		await("both consumers receive every message", func() bool { return one.has(fmt.Sprint("m", i)) && two.has(fmt.Sprint("m", i)) })
+		await("both consumers receive every message",
+			func() bool { return one.has(fmt.Sprint("m", i)) && two.has(fmt.Sprint("m", i)) })
 	}
 }
 

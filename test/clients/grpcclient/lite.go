@@ -89,7 +89,8 @@ func (s *suite) lite() {
 		await("all messages of "+name, func() bool { return len(by.of(name)) >= len(want[name]) })
 		check(slices.Equal(by.of(name), want[name]), "%s: received %v", name, by.of(name))
 	}
-	check(failed && len(first.byTopic) == 1 && len(second.byTopic) == 2, "unexpected deliveries: %v and %v", first.byTopic, second.byTopic)
+	check(failed && len(first.byTopic) == 1 && len(second.byTopic) == 2,
+		"unexpected deliveries: %v and %v", first.byTopic, second.byTopic)
 	start := time.Now()
 	must(s.sendLite(p, "anna", "now"), "send")
 	await("a new message", func() bool { return slices.Contains(first.of("anna"), "now") })
@@ -101,7 +102,8 @@ func (s *suite) lite() {
 	check(!slices.Contains(second.of("ben"), "late"), "received a message of ben after unsubscribing")
 	err := two.SubscribeLite("no such name")
 	var status *rmq.ErrRpcStatus
-	check(errors.As(err, &status) && status.Code == 40020, "subscribing to a name with spaces: got %v, want code 40020", err)
+	check(errors.As(err, &status) && status.Code == 40020,
+		"subscribing to a name with spaces: got %v, want code 40020", err)
 	must(one.GracefulStop(), "stop")
 	must(two.GracefulStop(), "stop")
 }

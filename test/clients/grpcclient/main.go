@@ -371,7 +371,8 @@ func (s *suite) push() {
 	}
 	await("three attempts of the poison message",
 		func() bool { mu.Lock(); defer mu.Unlock(); return len(attempts["poison"]) >= 3 })
-	await("the retry of the message that fails once", func() bool { mu.Lock(); defer mu.Unlock(); return len(attempts["once"]) >= 2 })
+	await("the retry of the message that fails once",
+		func() bool { mu.Lock(); defer mu.Unlock(); return len(attempts["once"]) >= 2 })
 	dead := "%DLQ%" + s.prefix + "g-push"
 	await("the first dead letter creates the dead-letter topic", func() bool {
 		probe, err := rmq.NewProducer(s.config(""), rmq.WithTopics(dead))
