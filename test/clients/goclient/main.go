@@ -328,7 +328,7 @@ func (s suite) requests() {
 			for _, m := range msgs {
 				reply, err := consumer.CreateReplyMessage(m, nil)
 				must(err, "create reply")
-				reply.Body = []byte("answer to " + string(m.Body)) // CreateReplyMessage does not set the body
+				reply.Body = []byte("reply to " + string(m.Body)) // CreateReplyMessage does not set the body
 				send(responder, reply)
 			}
 			return consumer.ConsumeSuccess, nil
@@ -339,7 +339,7 @@ func (s suite) requests() {
 		m := message(topic, "question", fmt.Sprint("q", i))
 		reply, err := requester.Request(context.Background(), 30*time.Second, m)
 		must(err, "request")
-		check(string(reply.Body) == fmt.Sprint("answer to q", i), "reply %q", reply.Body)
+		check(string(reply.Body) == fmt.Sprint("reply to q", i), "reply %q", reply.Body)
 	}
 }
 
