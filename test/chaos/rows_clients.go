@@ -44,7 +44,7 @@ func clientRows() []*Row {
 // offsetsRace repeatedly pauses and kills the leader of one group while offsets are committed and read.
 func offsetsRace(r *Round) {
 	for i := 0; ; i++ {
-		l := r.Leader(harness.Groups[0])
+		l := r.CurrentLeader(harness.Groups[0])
 		if l == nil {
 			r.Fail("%s has no leader", harness.Groups[0])
 			return

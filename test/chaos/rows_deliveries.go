@@ -169,7 +169,7 @@ func failing(r *Round) {
 	kills := 0
 	for hop := range int64(retries + 1) {
 		f.await(hop*messages + messages/2)
-		if l := r.Leader(harness.Groups[0]); l != nil {
+		if l := r.CurrentLeader(harness.Groups[0]); l != nil {
 			l.Kill()
 			kills++
 			r.restart(l)

@@ -268,7 +268,7 @@ func leases(r *Round) {
 	}
 	kills := 0
 	for r.More(2 * time.Second) {
-		if l := r.Leader(harness.Groups[0]); l != nil {
+		if l := r.CurrentLeader(harness.Groups[0]); l != nil {
 			l.Kill()
 			kills++
 			time.Sleep(500 * time.Millisecond)

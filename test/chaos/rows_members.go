@@ -106,7 +106,7 @@ func (r *Round) requestChange(group string, add, remove int) (why string) {
 
 // group returns the leader's view of a broker group.
 func (r *Round) group(name string) (g inspect.BrokerGroup, ok bool) {
-	l := r.Leader(name)
+	l := r.CurrentLeader(name)
 	if l == nil {
 		return g, false
 	}

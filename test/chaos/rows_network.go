@@ -31,7 +31,7 @@ func networkRows() []*Row {
 // next returns broker group i, wrapping around, and its leader.
 func (r *Round) next(i int) (group string, leader *harness.Node) {
 	group = harness.Groups[i%len(harness.Groups)]
-	leader = r.Leader(group)
+	leader = r.CurrentLeader(group)
 	if leader == nil {
 		r.Fail("%s has no leader", group)
 	}

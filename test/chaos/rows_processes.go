@@ -35,7 +35,7 @@ func (r *Round) restart(n *harness.Node) {
 func killLeaders(r *Round) {
 	for i := 0; ; i++ {
 		g := harness.Groups[i%len(harness.Groups)]
-		if l := r.Leader(g); l != nil {
+		if l := r.CurrentLeader(g); l != nil {
 			at := time.Now()
 			l.Kill()
 			r.serving(g, at)
@@ -103,7 +103,7 @@ func killAll(r *Round) {
 
 func pauseLeader(r *Round) {
 	for {
-		l := r.Leader(harness.Groups[0])
+		l := r.CurrentLeader(harness.Groups[0])
 		if l == nil {
 			r.Fail("%s has no leader", harness.Groups[0])
 			return

@@ -219,7 +219,7 @@ func (t *timers) killWhenFired(c *Caller, n int64) {
 		if l == nil || l.Fired < n {
 			continue
 		}
-		leader := t.r.Leader(harness.Groups[0])
+		leader := t.r.CurrentLeader(harness.Groups[0])
 		if leader == nil {
 			continue
 		}
@@ -256,7 +256,7 @@ func cancelRace(r *Round) {
 	}
 	kills := 0
 	for r.More(2 * time.Second) {
-		l := r.Leader(harness.Groups[0])
+		l := r.CurrentLeader(harness.Groups[0])
 		if l == nil {
 			continue
 		}

@@ -261,7 +261,7 @@ func orphans(r *Round) {
 			go func() { defer wg.Done(); t.generation(w, 40) }()
 		}
 		if generations%2 == 1 {
-			if l := r.Leader(harness.Groups[0]); l != nil {
+			if l := r.CurrentLeader(harness.Groups[0]); l != nil {
 				time.Sleep(time.Duration(rand.IntN(300)) * time.Millisecond)
 				l.Kill()
 				kills++
@@ -377,7 +377,7 @@ func contradicted(r *Round) {
 	}
 	kills := 0
 	for r.More(3 * time.Second) {
-		if l := r.Leader(harness.Groups[0]); l != nil {
+		if l := r.CurrentLeader(harness.Groups[0]); l != nil {
 			l.Kill()
 			kills++
 			time.Sleep(500 * time.Millisecond)

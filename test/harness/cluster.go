@@ -309,8 +309,19 @@ func (n *Node) Leads(group string) bool {
 	return err == nil && f.Code == 0
 }
 
-// Leader returns the node that leads group, or nil.
-func (c *Cluster) Leader(group string) *Node {
+// Leader returns the node that leads group. It waits if an election is in progress, which can happen at any time on a
+// busy machine.
+func (c *Cluster) Leader(group string) (leader *Node) {
+	c.t.Helper()
+	testenv.Eventually(c.t, "a leader of "+group, func() bool {
+		leader = c.CurrentLeader(group)
+		return leader != nil
+	})
+	return leader
+}
+
+// CurrentLeader returns the node that leads group, or nil.
+func (c *Cluster) CurrentLeader(group string) *Node {
 	for _, n := range c.Nodes {
 		if n.Running() && n.Leads(group) {
 			return n
@@ -321,7 +332,7 @@ func (c *Cluster) Leader(group string) *Node {
 
 // Followers returns the nodes that do not lead group.
 func (c *Cluster) Followers(group string) (out []*Node) {
-	l := c.Leader(group)
+	l := c.CurrentLeader(group)
 	for _, n := range c.Nodes {
 		if n != l {
 			out = append(out, n)
@@ -335,7 +346,7 @@ func (c *Cluster) AwaitLeaders(timeout time.Duration) bool {
 	for end := time.Now().Add(timeout); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		led := 0
 		for _, g := range Groups {
-			if c.Leader(g) != nil {
+			if c.CurrentLeader(g) != nil {
 				led++
 			}
 		}

@@ -37,7 +37,7 @@ func TestTrailSurvivesTheLossOfANode(t *testing.T) {
 
 	dir := filepath.Join(standby.Dir, "trail", "engine")
 	testenv.Await(t, "the directory to be deleted", func() error { return os.RemoveAll(dir) })
-	standby.AwaitLog("the trail replica was refilled")
+	standby.AwaitLog("trail replica refilled")
 	standby.AwaitTrailReplica()
 	replicasDown("0")
 
@@ -75,7 +75,7 @@ func TestTrailSurvivesTheLossOfANode(t *testing.T) {
 		t.Fatal(err)
 	}
 	first.Start()
-	first.AwaitLog("the trail replica was refilled")
+	first.AwaitLog("trail replica refilled")
 	for _, n := range c.Nodes {
 		n.AwaitConsumed("last", "")
 	}
