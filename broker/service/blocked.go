@@ -15,8 +15,9 @@ import (
 // recentPull is how long an accepted pull or pop shows that a queue is being read. Long polls return sooner.
 const recentPull = 30 * time.Second
 
-// markBlocked sets Blocked in a group's rows of one topic. Reasons that follow from the configuration replace the
-// reason that the latest request recorded.
+// markBlocked sets Blocked, the reason why a group cannot read a queue, in the rows of one topic. A row may already
+// have a reason from the latest request. A disabled group or an unreadable topic always overrides it. An invalid filter
+// or disabled broadcasting does so only if the queue has had no pull for recentPull.
 func (s *Inspect) markBlocked(g *inspect.Group, e *catalog.Entry, rows []inspect.GroupQueue) {
 	forbidden, rejected := s.forbidden(g, e), s.rejected(g, e.Name)
 	for i := range rows {

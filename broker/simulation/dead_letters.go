@@ -4,9 +4,8 @@ import (
 	"time"
 )
 
-// lettersFor is the dead-letter retention (shard.Options.KeepLetters). It is long enough that every replica
+// lettersFor is the dead-letter retention (shard.Options.LetterRetention). It is long enough that every replica
 // must still have all dead letters at the end, unless some were dropped for lack of space or corrupted.
-
 const lettersFor = 365 * 24 * time.Hour
 
 // letters checks that m has every dead letter in the model.

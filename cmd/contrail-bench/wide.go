@@ -149,8 +149,8 @@ func (s *wideRun) routes() error {
 		topic, text string
 		rate        float64
 	}{
-		{topicOf(0, 1), "topics of one broker group", float64(s.clients*wideTopics) / routeInterval.Seconds()},
-		{wideTopic, fmt.Sprintf("a topic of all broker groups, %d KB each", size>>10),
+		{topicOf(0, 1), "the route of a topic in one broker group", float64(s.clients*wideTopics) / routeInterval.Seconds()},
+		{wideTopic, fmt.Sprintf("the route of a topic in all broker groups (%d KB per response)", size>>10),
 			float64(s.clients) / routeInterval.Seconds()},
 	} {
 		err := s.queryRoutes(t, share.topic, share.text, share.rate)

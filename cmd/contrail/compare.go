@@ -20,9 +20,10 @@ import (
 var compareFlags = []struct{ flag, param, help string }{
 	{"topic", "topic", "only messages in this topic"}, {"group", "group", "only messages delivered to this consumer group"},
 	{"against", "against", "baseline: rest (all other messages, the default) or earlier (an equally long range before --from)"},
-	{"tag", "tag", "for the set matching: messages with this tag"}, {"key", "key", "for the set matching: messages with this key"},
-	{"producer-group", "producerGroup", "for the set matching: messages sent by this producer group"},
-	{"client", "client", "for the set matching: messages sent by this client ID or address"},
+	{"tag", "tag", "if SET is matching: select messages with this tag"},
+	{"key", "key", "if SET is matching: select messages with this key"},
+	{"producer-group", "producerGroup", "if SET is matching: select messages sent by this producer group"},
+	{"client", "client", "if SET is matching: select messages sent by this client ID or address"},
 }
 
 func compareCommand() *cobra.Command {
@@ -59,7 +60,8 @@ func compareCommand() *cobra.Command {
 	}
 	s.Flags().StringVar(&from, "from", "", "start of the time range, such as 2026-11-24T15:04:05Z (default an hour ago)")
 	s.Flags().StringVar(&to, "to", "", "end of the time range (default now)")
-	s.Flags().Var((*parse.DurationFlag)(&least), "least", "for the sets late and slow: minimum duration (default: the slowest 5%)")
+	s.Flags().Var((*parse.DurationFlag)(&least), "least",
+		"if SET is late or slow: minimum time until delivery (late) or from delivery to ack (slow) (default: the slowest 5%)")
 	return s
 }
 

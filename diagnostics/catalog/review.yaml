@@ -9,8 +9,8 @@ phrase.coverage-starting:
   en: "there was no baseline yet"
   zh: "当时还没有基线"
 phrase.coverage-missing:
-  en: "a broker group was not running, had no leader or had no complete trail for part of that time"
-  zh: "其间有 Broker 组未运行、没有主节点，或消息轨迹不完整"
+  en: "a broker group was not running, changed or lacked a leader, or had an incomplete trail for part of that time"
+  zh: "其间有 Broker 组未运行、切换了主节点或没有主节点，或消息轨迹不完整"
 phrase.coverage-interrupted:
   en: "a broker group had just started, stalled or changed its leader"
   zh: "有 Broker 组刚刚启动、停顿或切换了主节点"

@@ -15,8 +15,7 @@
 //   - A rule compares the lower bound of the current hold time with the upper bound of the reference.
 //   - A consumer is slow only if its load cannot explain its hold time; see consumer.waitFromLoad.
 //   - If one of a subject's broker groups was not observed in a bucket, that subject's recent history is erased. No
-//
-// finding starts or ends until the history is long enough again, and existing ones are marked stale.
+//     finding starts or ends until the history is long enough again, and existing ones are marked stale.
 //
 // If the signals fit more than one cause, the finding names all of them instead of choosing one.
 //

@@ -100,7 +100,7 @@ func (p *params) limit() int {
 // reversedRange is the error for a range, in microseconds, that does not end after its start.
 func reversedRange(from, to int64) *problem {
 	text := func(micros int64) string { return time.UnixMicro(micros).UTC().Format(time.RFC3339Nano) }
-	return badParam("from", text(from), "a time before the parameter to ("+text(to)+")")
+	return badParam("from", text(from), "a time before the end of the range ("+text(to)+")")
 }
 
 // span returns the time range in Unix µs. By default it is the last hour.

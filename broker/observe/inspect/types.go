@@ -276,8 +276,8 @@ func Chosen(broker, client string) string {
 	return broker + clientFilterMark + client
 }
 
-// Choosers decodes a string made with Chosen or ByClient. The results are equal if the group's
-// subscriptions are consistent.
+// Choosers returns the filter expressions that the broker and the client applied, from a string made with Chosen or
+// prefixed with ByClient. With ByClient the broker did not filter, so broker is "*".
 func Choosers(noted string) (broker, client string) {
 	if own, ok := strings.CutPrefix(noted, ByClient); ok {
 		return "*", own

@@ -226,7 +226,8 @@ func (s *letterKeeper) checkIncoming(k *check, known *catalog.State) error {
 	for _, want := range k.Letters {
 		seq, ok := letterSeq(want.Name)
 		if !ok || seq >= k.First {
-			return fmt.Errorf("%w: dead letters in %q", errIncoming, want.Name)
+			return fmt.Errorf("%w: invalid dead-letter file %q: the name must identify a segment before %d",
+				errIncoming, want.Name, k.First)
 		}
 		f, err := retained.Open(s.opts.FS, filepath.Join(dir, want.Name))
 		if err == nil {

@@ -51,9 +51,13 @@ func (t *Table) CanRewind(from, to Cursor) error {
 }
 
 func (t *Table) canRewindLocked(from, to Cursor) error {
-	if from != t.cursor || !to.Before(from) || len(t.rewinds) >= MaxRewinds {
-		return fmt.Errorf("%w: rewind number %d from (%v) to (%v), but the cursor is at (%v)",
-			ErrInconsistent, len(t.rewinds)+1, from, to, t.cursor)
+	switch {
+	case from != t.cursor:
+		return fmt.Errorf("%w: rewind starts at (%v), but the cursor is at (%v)", ErrInconsistent, from, t.cursor)
+	case !to.Before(from):
+		return fmt.Errorf("%w: rewind from (%v) to (%v) does not move backward", ErrInconsistent, from, to)
+	case len(t.rewinds) >= MaxRewinds:
+		return fmt.Errorf("%w: the limit of %d rewinds has been reached", ErrInconsistent, MaxRewinds)
 	}
 	return nil
 }

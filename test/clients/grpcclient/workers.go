@@ -13,8 +13,7 @@ import (
 // workers runs push consumers of one group until standard input has data or is closed. It is configured through the
 // environment:
 //   - MILLIS is a comma-separated list with each consumer's processing time per message, in milliseconds. A value such
-//
-// as 20>3000 changes from 20 to 3000 at the time THEN (Unix milliseconds).
+//     as 20>3000 changes from 20 to 3000 at the time THEN (Unix milliseconds).
 //   - SENDS, if set, is a topic to which consumed messages are forwarded.
 func (s *suite) workers() {
 	send := func(*rmq.MessageView) {}

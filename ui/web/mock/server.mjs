@@ -340,7 +340,7 @@ function sendAction(req, res, url, fixture, allowed) {
   )
 }
 
-const readOnly = 'console.actions is false: it is read-only'
+const readOnly = 'console.actions is false'
 
 function histogram(all, from, to) {
   const step = Math.max(1, Math.ceil((to - from) / 60))

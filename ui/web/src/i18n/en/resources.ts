@@ -21,7 +21,7 @@ export const overview = {
   systemIn: 'system topics',
   out: 'out (all groups)',
   ratesNote:
-    '10-second averages. “In” is the total for the Topics page, including retries and dead letters. “System topics” covers client traces, pending scheduled messages and half messages. “Out” counts each delivery attempt to each group.',
+    '10-second averages. “In” counts messages stored in all topics except system topics, including retries and dead letters. “System topics” covers client traces, pending scheduled messages and half messages. “Out” counts each delivery attempt to each group.',
   ratesNoteLong:
     'Data from the trail. “In” includes system topics such as client traces. “Out” counts each delivery attempt to each group.',
   backlog: 'Total backlog',
