@@ -224,7 +224,7 @@ func (w *world) lost(m *member) {
 			c.reading = nil
 		}
 		if c.writing != nil && c.writing.m == m {
-			w.judge.maybe(c.number, c.writing)
+			w.judge.recordUncertain(c.number, c.writing)
 			c.writing = nil
 		}
 	}

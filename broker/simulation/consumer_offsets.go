@@ -31,11 +31,11 @@ func (c *client) noteSome(m *member) {
 			Client: name, AtMicros: m.now().UnixMicro()})
 		m.turn()
 	}
-	c.seeNoted(m)
+	c.checkVisibleCommit(m)
 }
 
-// seeNoted checks that the commit a leader shows was made in its own term or is in the log.
-func (c *client) seeNoted(m *member) {
+// checkVisibleCommit checks that the commit a leader shows was made in its own term or is in the log.
+func (c *client) checkVisibleCommit(m *member) {
 	got, ok := m.shard.Offsets().Get(offset.Key{Group: notedGroup, Topic: topic, QueueID: notedQueue})
 	if !ok || !m.leads() || notedTerm(got.Client) == m.shard.Status().Term {
 		return
@@ -52,8 +52,8 @@ func notedTerm(client string) uint64 {
 	return n
 }
 
-// addNoted adds a logged commit to the model.
-func (w *world) addNoted(o *entry.Offset, r entry.Record) error {
+// addLoggedCommit adds a logged commit to the model.
+func (w *world) addLoggedCommit(o *entry.Offset, r entry.Record) error {
 	t := &w.truth
 	if noted := notedTerm(o.Client); noted != r.Term {
 		return fmt.Errorf("entry %d of term %d holds commit %d, which was noted in term %d", r.Index, r.Term, o.Offset,

@@ -35,7 +35,7 @@ func (d *diskFaults) heal() { *d = diskFaults{dead: d.dead, power: d.power} }
 func (m *member) fs() vfs.FS {
 	var disk vfs.FS = m.disk
 	if c := m.w.conf; c.ForgetSync != "" || c.ForgetDir {
-		disk = forgetful{disk, c.ForgetSync, c.ForgetDir}
+		disk = syncSkippingFS{disk, c.ForgetSync, c.ForgetDir}
 	}
 	return &vfs.Fault{FS: disk, Hook: m.beforeOp}
 }
@@ -53,7 +53,7 @@ func (m *member) beforeOp(op vfs.Op, name string) error {
 		m.w.covered(Truncations)
 	}
 	m.arm(op, name)
-	if d.dead || d.stops(op) {
+	if d.dead || d.countDown(op) {
 		if !d.dead {
 			m.w.covered(CrashesInside)
 			m.w.logf("member %d crashes at %s %s", m.id+1, op, name)
@@ -82,8 +82,8 @@ func (m *member) arm(op vfs.Op, name string) {
 	}
 }
 
-// stops advances the countdown for a modifying operation, and reports whether it has expired.
-func (d *diskFaults) stops(op vfs.Op) bool {
+// countDown advances the countdown for a modifying operation, and reports whether it has expired.
+func (d *diskFaults) countDown(op vfs.Op) bool {
 	if d.countdown == 0 || op == vfs.OpRead || op == vfs.OpOpen {
 		return false
 	}
@@ -108,9 +108,9 @@ func (d *diskFaults) fails(op vfs.Op) bool {
 	return fails
 }
 
-// forgetful is a disk that skips the syncs of files whose name contains name, and optionally of
+// syncSkippingFS is a disk that skips the syncs of files whose name contains name, and optionally of
 // directories.
-type forgetful struct {
+type syncSkippingFS struct {
 	vfs.FS
 	name string
 	dirs bool
@@ -120,7 +120,7 @@ type unsynced struct{ vfs.File }
 
 func (unsynced) Sync() error { return nil }
 
-func (f forgetful) Create(name string) (vfs.File, error) {
+func (f syncSkippingFS) Create(name string) (vfs.File, error) {
 	file, err := f.FS.Create(name)
 	if err == nil && f.name != "" && strings.Contains(name, f.name) {
 		return unsynced{file}, nil
@@ -128,7 +128,7 @@ func (f forgetful) Create(name string) (vfs.File, error) {
 	return file, err
 }
 
-func (f forgetful) SyncDir(dir string) error {
+func (f syncSkippingFS) SyncDir(dir string) error {
 	if f.dirs {
 		return nil
 	}

@@ -159,9 +159,9 @@ func (w *world) flipParked(*member) {
 	if len(names) == 0 {
 		return
 	}
-	by := dice{w.rng}
+	by := randomSource{w.rng}
 	if w.timed != nil {
-		by = w.timed.dice
+		by = w.timed.randomSource
 	}
 	i, at := by.IntN(len(names)), by.between(90, flipWithin)
 	if err := m.disk.Flip(names[i], places[i]+at, uint(w.rng.IntN(8))); err == nil {

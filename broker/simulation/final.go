@@ -30,11 +30,11 @@ func (w *world) finish() {
 	}
 	w.run(w.now+second, never)
 	w.stopped = true
-	w.run(w.now+convergeTimeout, w.equal)
+	w.run(w.now+convergeTimeout, w.converged)
 	if w.result.Violation != "" {
 		return
 	}
-	if !w.equal() {
+	if !w.converged() {
 		w.violate("members have not converged %d s after the last message: %s", convergeTimeout/second, w.states())
 		return
 	}
@@ -94,9 +94,9 @@ func (w *world) states() (out []string) {
 	return out
 }
 
-// equal reports whether there is a leader, no request is outstanding, and all live replicas have
+// converged reports whether there is a leader, no request is outstanding, and all live replicas have
 // applied the same entries.
-func (w *world) equal() bool {
+func (w *world) converged() bool {
 	l := w.leader()
 	if l == nil {
 		return false
@@ -189,7 +189,7 @@ func (w *world) checkRows(m *member, q *queue.Queue, p queueKey, off int64) int6
 	for _, r := range rows {
 		raw, err := m.shard.Message(nil, r.Pos, int(r.Size))
 		if err != nil {
-			if !m.mayRefuse(err) {
+			if !m.isExcusedReadError(err) {
 				w.violate("%s: queue %d at %d: %v", m, queue, off, err)
 			}
 			return off + 1

@@ -32,7 +32,7 @@ const (
 // leases is the machine for pop leases.
 type leases struct {
 	w *world
-	dice
+	randomSource
 	log      leaseLog
 	requests outstanding
 	answers  []leaseAnswer
@@ -66,7 +66,7 @@ func (w *world) addLeases() {
 	if !w.has(FocusLeases, 0, 5) {
 		return
 	}
-	s := &leases{w: w, dice: dice{rand.New(rand.NewPCG(w.conf.Seed, 0x90b))}, requests: outstanding{}}
+	s := &leases{w: w, randomSource: randomSource{rand.New(rand.NewPCG(w.conf.Seed, 0x90b))}, requests: outstanding{}}
 	s.log.init(s)
 	w.machines = append(w.machines, s)
 	for i := range leaseClients {
@@ -259,14 +259,14 @@ func (s *leases) record(m *member, resp leaseAnswer) {
 	if resp.outcome == outcomeSettled {
 		s.w.covered(AckedAgain)
 	}
-	if s.w.current(m) {
-		s.log.judge(&resp)
+	if s.w.modelsAreCurrent(m) {
+		s.log.checkResponse(&resp)
 	}
 	s.answers = append(s.answers, resp)
 }
 
-// tend revives expired leases. It submits each revival after a delay, so that it can be stale.
-func (s *leases) tend(m *member) {
+// runBackground revives expired leases. It submits each revival after a delay, so that it can be stale.
+func (s *leases) runBackground(m *member) {
 	over, _, _ := m.shard.Deliveries().Due(m.millis(), 64)
 	slices.SortStableFunc(over, func(a, b delivery.Lease) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.QueueID, b.QueueID))

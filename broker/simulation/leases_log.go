@@ -277,9 +277,9 @@ func (s *leases) held() (out []int64) {
 	return out
 }
 
-// judge checks a response against the model. Its handle must have been issued, a confirmed ack must
+// checkResponse checks a response against the model. Its handle must have been issued, a confirmed ack must
 // be in the log, and a handle reported as settled must not be in flight.
-func (l *leaseLog) judge(resp *leaseAnswer) {
+func (l *leaseLog) checkResponse(resp *leaseAnswer) {
 	w, m := l.s.w, l.queue(resp.key.Topic, resp.key.QueueID).find(resp.ack.Offset)
 	switch {
 	case m == nil || !slices.Contains(m.handles, resp.ack):
@@ -344,6 +344,6 @@ func (s *leases) final() {
 		}
 	}
 	for i := range s.answers {
-		s.log.judge(&s.answers[i])
+		s.log.checkResponse(&s.answers[i])
 	}
 }

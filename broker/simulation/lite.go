@@ -30,7 +30,7 @@ const (
 // lites is the machine for lite topics.
 type lites struct {
 	w *world
-	dice
+	randomSource
 	log      liteLog
 	requests outstanding
 }
@@ -45,7 +45,7 @@ func (w *world) addLite() {
 	if !w.has(FocusLite, 2) {
 		return
 	}
-	y := &lites{w: w, dice: dice{rand.New(rand.NewPCG(w.conf.Seed, 0x11e))}, requests: outstanding{}}
+	y := &lites{w: w, randomSource: randomSource{rand.New(rand.NewPCG(w.conf.Seed, 0x11e))}, requests: outstanding{}}
 	y.log.init(y)
 	w.machines = append(w.machines, y)
 	for i := range liteClients {
@@ -169,7 +169,7 @@ func (y *lites) ack(r *entry.PopLease) {
 	}
 }
 
-func (y *lites) tend(*member) {}
+func (y *lites) runBackground(*member) {}
 
 func (y *lites) lost(m *member) { delete(y.requests, m) }
 

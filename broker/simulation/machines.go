@@ -21,8 +21,8 @@ type machine interface {
 	// compare checks a replica that has applied the whole log. Unless all is set, it may check only
 	// summaries.
 	compare(m *member, all bool)
-	// tend does the leader's background work. It is called every tendEvery.
-	tend(m *member)
+	// runBackground does the leader's background work. It is called every backgroundEvery.
+	runBackground(m *member)
 	// lost is called when a replica crashes, losing its outstanding requests.
 	lost(m *member)
 	// idle reports whether no request is outstanding and nothing is due on the leader's clock.
@@ -31,15 +31,15 @@ type machine interface {
 	final()
 }
 
-const tendEvery = 100 * milli
+const backgroundEvery = 100 * milli
 
-// dice is a machine's own random source, which keeps it from perturbing the rest of the run.
-type dice struct{ *rand.Rand }
+// randomSource is a machine's own random source, which keeps it from perturbing the rest of the run.
+type randomSource struct{ *rand.Rand }
 
 // between returns a random number in [from, to].
-func (d dice) between(from, to int64) int64 { return from + d.Int64N(to-from+1) }
+func (d randomSource) between(from, to int64) int64 { return from + d.Int64N(to-from+1) }
 
-func (d dice) chance(percent int) bool { return d.IntN(100) < percent }
+func (d randomSource) chance(percent int) bool { return d.IntN(100) < percent }
 
 // has reports whether the run includes a machine: if its focus is f, or if it has no focus and its
 // seed modulo 6 is in seeds. Runs with Config.Entries have only plain messages.
@@ -59,12 +59,12 @@ func (w *world) addMachines() {
 	w.addLite()
 }
 
-func (m *member) tend() {
+func (m *member) runBackground() {
 	if !m.leads() {
 		return
 	}
 	for _, x := range m.w.machines {
-		x.tend(m)
+		x.runBackground(m)
 	}
 	m.turn()
 }
@@ -110,6 +110,8 @@ func (m *member) has(name string, queues int32) bool {
 // millis returns the replica's clock in Unix milliseconds.
 func (m *member) millis() int64 { return m.now().UnixMilli() }
 
-// current reports whether the models include everything m has applied, so that its responses can be
+// modelsAreCurrent reports whether the models include everything m has applied, so that its responses can be
 // checked now.
-func (w *world) current(m *member) bool { return uint64(len(w.truth.entries)) >= m.shard.Committed() }
+func (w *world) modelsAreCurrent(m *member) bool {
+	return uint64(len(w.truth.entries)) >= m.shard.Committed()
+}

@@ -170,7 +170,7 @@ func (m *member) start() {
 		}
 	})
 	if len(m.w.machines) > 0 {
-		m.every(tendEvery, m.tend)
+		m.every(backgroundEvery, m.runBackground)
 	}
 	m.turn()
 }

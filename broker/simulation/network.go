@@ -64,9 +64,9 @@ func (n *network) corruptPiece(kind shard.PeerMessageKind, body []byte) []byte {
 	return out
 }
 
-// vet reports whether two replicas accept each other. Each remembers the incarnation that the other
+// acceptEachOther reports whether two replicas accept each other. Each remembers the incarnation that the other
 // had when they first met.
-func (n *network) vet(a, b *member) bool {
+func (n *network) acceptEachOther(a, b *member) bool {
 	for _, pair := range [][2]*member{{a, b}, {b, a}} {
 		known := &n.known[pair[0].id][pair[1].id]
 		if *known == 0 {
@@ -91,7 +91,7 @@ func (n *network) met(m *member) bool {
 }
 
 func (n *network) carry(from, to int, arrive func(*member)) {
-	if n.cut[from][to] || n.w.chance(n.drop) || !n.vet(n.w.members[from], n.w.members[to]) {
+	if n.cut[from][to] || n.w.chance(n.drop) || !n.acceptEachOther(n.w.members[from], n.w.members[to]) {
 		return
 	}
 	times := 1

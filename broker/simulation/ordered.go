@@ -25,7 +25,7 @@ const (
 // orders is the machine for ordered pops.
 type orders struct {
 	w *world
-	dice
+	randomSource
 	log      orderedLog
 	requests outstanding
 	answers  []leaseAnswer
@@ -43,7 +43,7 @@ func (w *world) addOrdered() {
 	if !w.has(FocusOrdered, 3) {
 		return
 	}
-	o := &orders{w: w, dice: dice{rand.New(rand.NewPCG(w.conf.Seed, 0x0d))}, requests: outstanding{}}
+	o := &orders{w: w, randomSource: randomSource{rand.New(rand.NewPCG(w.conf.Seed, 0x0d))}, requests: outstanding{}}
 	o.log.init(o)
 	w.machines = append(w.machines, o)
 	for i := range orderedClients {
@@ -162,13 +162,13 @@ func (o *orders) settle(m *member, h handle, visible int64) {
 }
 
 func (o *orders) record(m *member, resp leaseAnswer) {
-	if o.w.current(m) {
-		o.log.judge(&resp)
+	if o.w.modelsAreCurrent(m) {
+		o.log.checkResponse(&resp)
 	}
 	o.answers = append(o.answers, resp)
 }
 
-func (o *orders) tend(*member) {}
+func (o *orders) runBackground(*member) {}
 
 func (o *orders) lost(m *member) { delete(o.requests, m) }
 

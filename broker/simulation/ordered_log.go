@@ -159,8 +159,8 @@ func (o *orders) message(id string, v message.View) (known bool, err error) {
 
 func (o *orders) finish(entry.Record) error { return nil }
 
-// judge checks a response against the model.
-func (l *orderedLog) judge(resp *leaseAnswer) {
+// checkResponse checks a response against the model.
+func (l *orderedLog) checkResponse(resp *leaseAnswer) {
 	w, q := l.o.w, &l.queues[resp.key.QueueID]
 	m := q.given[resp.ack]
 	_, err := l.held(resp.key.QueueID, resp.ack)
@@ -213,6 +213,6 @@ func (o *orders) final() {
 		}
 	}
 	for i := range o.answers {
-		o.log.judge(&o.answers[i])
+		o.log.checkResponse(&o.answers[i])
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// judge records the register operations, so that porcupine can check them for linearizability.
-type judge struct {
+// registerHistory records the register operations, so that porcupine can check them for linearizability.
+type registerHistory struct {
 	histories map[offsetKey][]porcupine.Operation
 }
 
@@ -29,29 +29,29 @@ var register = porcupine.Model{
 }
 
 const (
-	judgeMax     = 2000 // longest history that is checked, per register
+	maxHistory   = 2000 // longest history that is checked, per register
 	judgeTimeout = 10 * time.Second
 )
 
-func (j *judge) add(key offsetKey, o porcupine.Operation) {
+func (j *registerHistory) add(key offsetKey, o porcupine.Operation) {
 	if j.histories == nil {
 		j.histories = map[offsetKey][]porcupine.Operation{}
 	}
 	j.histories[key] = append(j.histories[key], o)
 }
 
-func (j *judge) wrote(client int, wr *writing, now int64) {
+func (j *registerHistory) wrote(client int, wr *writing, now int64) {
 	j.add(wr.key, porcupine.Operation{ClientId: client, Input: registerInput{true, wr.value}, Call: wr.call,
 		Return: now})
 }
 
-// maybe records a write whose outcome is unknown.
-func (j *judge) maybe(client int, wr *writing) {
+// recordUncertain records a write whose outcome is unknown.
+func (j *registerHistory) recordUncertain(client int, wr *writing) {
 	j.add(wr.key, porcupine.Operation{ClientId: client, Input: registerInput{true, wr.value}, Call: wr.call,
 		Return: math.MaxInt64})
 }
 
-func (j *judge) read(client int, r *reading, got, now int64) {
+func (j *registerHistory) read(client int, r *reading, got, now int64) {
 	j.add(r.key, porcupine.Operation{ClientId: client, Input: registerInput{}, Call: r.call, Output: got, Return: now})
 }
 
@@ -60,11 +60,11 @@ func (j *judge) read(client int, r *reading, got, now int64) {
 func (w *world) checkRegisters() {
 	for _, c := range w.clients {
 		if c.writing != nil {
-			w.judge.maybe(c.number, c.writing)
+			w.judge.recordUncertain(c.number, c.writing)
 		}
 	}
 	for key, h := range w.judge.histories {
-		if len(h) > judgeMax {
+		if len(h) > maxHistory {
 			continue // too long, and a partial history cannot be checked
 		}
 		known := h[:0]

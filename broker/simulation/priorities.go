@@ -32,7 +32,7 @@ const (
 // priorities is the machine for pops by priority.
 type priorities struct {
 	w *world
-	dice
+	randomSource
 	settings priority.Settings
 	log      priorityLog
 	requests outstanding
@@ -46,7 +46,7 @@ func (w *world) addPriorities() {
 	if !w.has(FocusPriorities, 1) {
 		return
 	}
-	s := &priorities{w: w, dice: dice{rand.New(rand.NewPCG(w.conf.Seed, 0x9119))}, requests: outstanding{},
+	s := &priorities{w: w, randomSource: randomSource{rand.New(rand.NewPCG(w.conf.Seed, 0x9119))}, requests: outstanding{},
 		claims: map[*member]map[int32]int64{}, acked: map[string]bool{}}
 	s.settings.ZeroFirst = s.chance(30)
 	s.producer.Producer = entry.Producer{Ref: 9000, Group: priorityName, Addr: "1.2.3.4:5"}
@@ -210,7 +210,7 @@ func (s *priorities) acknowledge(r *entry.PopLease) {
 	})
 }
 
-func (s *priorities) tend(*member) {}
+func (s *priorities) runBackground(*member) {}
 
 func (s *priorities) lost(m *member) {
 	delete(s.requests, m)

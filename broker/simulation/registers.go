@@ -105,8 +105,8 @@ func (c *client) collect() {
 	}
 }
 
-// certainly records that all later reads of key must see the write at index, or a newer one.
-func (w *world) certainly(key offsetKey, index uint64) {
+// recordCertain records that all later reads of key must see the write at index, or a newer one.
+func (w *world) recordCertain(key offsetKey, index uint64) {
 	w.truth.certain[key] = max(w.truth.certain[key], index)
 }
 
@@ -118,7 +118,7 @@ func (c *client) wrote(wr *writing, err error) {
 		w.violate("commit %d was acknowledged and is not in the log", wr.value)
 	case err == nil:
 		w.covered(Writes)
-		w.certainly(wr.key, index)
+		w.recordCertain(wr.key, index)
 		w.judge.wrote(c.number, wr, w.now)
 	case definite(err):
 		w.truth.refused[wr.value] = true
@@ -126,7 +126,7 @@ func (c *client) wrote(wr *writing, err error) {
 			w.violate("commit %d was rejected (%v) but is in the log", wr.value, err)
 		}
 	default:
-		w.judge.maybe(c.number, wr)
+		w.judge.recordUncertain(c.number, wr)
 	}
 }
 
@@ -158,6 +158,6 @@ func (c *client) sawRead(r *reading) {
 		w.violate("%s reads commit %d of %s from entry %d, but entry %d was already visible", r.m, got.Offset,
 			r.key.group, index, r.floor)
 	}
-	w.certainly(r.key, index)
+	w.recordCertain(r.key, index)
 	w.judge.read(c.number, r, got.Offset, w.now)
 }

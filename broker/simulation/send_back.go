@@ -29,10 +29,10 @@ const (
 	backTimeout = 1500 * milli
 )
 
-// backs is the machine for sent-back messages.
-type backs struct {
+// sendBacks is the machine for sent-back messages.
+type sendBacks struct {
 	w *world
-	dice
+	randomSource
 	log       backLog
 	requests  outstanding
 	consumers []*backConsumer
@@ -59,7 +59,7 @@ type backQueue struct {
 
 // backConsumer consumes one queue sequentially.
 type backConsumer struct {
-	b       *backs
+	b       *sendBacks
 	queue   backQueue
 	cursor  int64 // next offset to consume; negative if it must be read from the broker
 	request *backRequest
@@ -80,7 +80,7 @@ func (w *world) addBacks() {
 	if !w.hasBacks() {
 		return
 	}
-	b := &backs{w: w, dice: dice{rand.New(rand.NewPCG(w.conf.Seed, 0x36))}, requests: outstanding{}, direct: map[attempt]int{}}
+	b := &sendBacks{w: w, randomSource: randomSource{rand.New(rand.NewPCG(w.conf.Seed, 0x36))}, requests: outstanding{}, direct: map[attempt]int{}}
 	b.log.init(b)
 	w.machines = append(w.machines, b)
 	for i := range int32(queues) {
@@ -91,7 +91,7 @@ func (w *world) addBacks() {
 
 func (w *world) hasBacks() bool { return w.has(FocusBacks, 2, 4) || w.has(FocusLetters) }
 
-func (b *backs) consume(q backQueue) {
+func (b *sendBacks) consume(q backQueue) {
 	c := &backConsumer{b: b, queue: q, cursor: -1}
 	b.consumers = append(b.consumers, c)
 	c.loop()
@@ -129,7 +129,7 @@ func (c *backConsumer) step() {
 	c.consumeNext(m)
 }
 
-func (b *backs) topics(m *member) bool {
+func (b *sendBacks) topics(m *member) bool {
 	all := m.has(timer.ScheduleTopic, levels)
 	all = m.has(backRetry, 1) && all
 	return m.has(backDead, 1) && all
@@ -206,14 +206,14 @@ func (c *backConsumer) sendBack(m *member, v message.View) {
 }
 
 // confirmed records the broker's confirmation of a send-back, whether or not the consumer receives it.
-func (b *backs) confirmed(m *member, resp backAnswer, err error) {
+func (b *sendBacks) confirmed(m *member, resp backAnswer, err error) {
 	b.w.covered(SentBackDone)
 	if err != nil {
 		b.w.covered(SentBackAgain)
 	}
 	b.answers = append(b.answers, resp)
-	if b.w.current(m) {
-		b.log.judge(resp)
+	if b.w.modelsAreCurrent(m) {
+		b.log.checkResponse(resp)
 	}
 }
 
@@ -231,7 +231,7 @@ func (c *backConsumer) submit(m *member, batch *shard.Batch, then func(error)) {
 }
 
 // put appends the next copy of a message: a scheduled retry or a dead letter.
-func (b *backs) put(m *member, batch *shard.Batch, v message.View, dead bool) {
+func (b *sendBacks) put(m *member, batch *shard.Batch, v message.View, dead bool) {
 	d := message.DraftOf(v)
 	d.ReconsumeTimes, d.PreparedOffset = v.ReconsumeTimes()+1, 0
 	d.Properties = message.Without(d.Properties, message.PropRealTopic, message.PropRealQueueID,
@@ -304,12 +304,12 @@ func (c *backConsumer) begin() {
 	}
 }
 
-func (b *backs) tend(*member) {}
+func (b *sendBacks) runBackground(*member) {}
 
-func (b *backs) lost(m *member) { delete(b.requests, m) }
+func (b *sendBacks) lost(m *member) { delete(b.requests, m) }
 
 // idle reports whether everything has been consumed and nothing is due.
-func (b *backs) idle(l *member) bool {
+func (b *sendBacks) idle(l *member) bool {
 	for _, c := range b.consumers {
 		if c.request != nil || c.cursor < int64(len(b.log.copies[c.queue])) {
 			return false

@@ -15,7 +15,7 @@ import (
 // retry that later reaches the retry topic once. Each message is thus in exactly one of its queue,
 // the timers, the retry topic and the dead letters.
 type backLog struct {
-	b      *backs
+	b      *sendBacks
 	copies map[backQueue][]*backCopy // by offset
 	waits  map[attempt]int           // scheduled retries that have not fired
 	dead   map[string]int
@@ -47,7 +47,7 @@ type dueCopy struct {
 	to      entry.Destination
 }
 
-func (l *backLog) init(b *backs) {
+func (l *backLog) init(b *sendBacks) {
 	*l = backLog{
 		b: b, copies: map[backQueue][]*backCopy{}, waits: map[attempt]int{}, dead: map[string]int{},
 		itself: map[attempt]int{}, low: map[backQueue]int64{},
@@ -79,7 +79,7 @@ func (l *backLog) isReplaced(a backAnswer) bool {
 	return c != nil && c.replaced
 }
 
-func (b *backs) command(k entry.Kind, body []byte, _ entry.Record) error {
+func (b *sendBacks) command(k entry.Kind, body []byte, _ entry.Record) error {
 	l := &b.log
 	switch k {
 	case entry.KindSentBack:
@@ -132,7 +132,7 @@ func (l *backLog) commit(o *entry.Offset) {
 	l.sent[q] = l.sent[q][at:]
 }
 
-func (b *backs) message(id string, v message.View) (known bool, err error) {
+func (b *sendBacks) message(id string, v message.View) (known bool, err error) {
 	if id == "" || id[:1] != backName {
 		return false, nil
 	}
@@ -156,8 +156,8 @@ func (l *backLog) keep(a attempt, v message.View) {
 	l.copies[q] = append(l.copies[q], &backCopy{attempt: a, content: contentOf(v)})
 }
 
-// takes reports whether v is a copy that the current entry must contain, and checks it off.
-func (l *backLog) takes(a attempt, v message.View, to entry.Destination) bool {
+// takeDueCopy reports whether v is a copy that the current entry must contain, and checks it off.
+func (l *backLog) takeDueCopy(a attempt, v message.View, to entry.Destination) bool {
 	i := slices.Index(l.due, dueCopy{a, contentOf(v), to})
 	if i >= 0 {
 		l.due = slices.Delete(l.due, i, i+1)
@@ -176,7 +176,7 @@ func (l *backLog) sentItself(a attempt) bool {
 
 func (l *backLog) park(a attempt, v message.View) error {
 	switch {
-	case l.takes(a, v, entry.ToRetry):
+	case l.takeDueCopy(a, v, entry.ToRetry):
 	case l.reparks && l.waits[a] > 0:
 		return nil // reparked
 	case !l.sentItself(a):
@@ -196,7 +196,7 @@ func (l *backLog) retried(a attempt, v message.View) error {
 }
 
 func (l *backLog) buried(a attempt, v message.View) error {
-	if !l.takes(a, v, entry.ToDeadLetter) && !l.sentItself(a) {
+	if !l.takeDueCopy(a, v, entry.ToDeadLetter) && !l.sentItself(a) {
 		return fmt.Errorf("%s is dead-lettered after %d retries without a send-back", a.id, a.times)
 	}
 	l.b.w.covered(DeadLetters)
@@ -205,7 +205,7 @@ func (l *backLog) buried(a attempt, v message.View) error {
 	return nil
 }
 
-func (b *backs) finish(entry.Record) error {
+func (b *sendBacks) finish(entry.Record) error {
 	l := &b.log
 	l.fires, l.reparks = false, false
 	if len(l.due) > 0 {
@@ -214,14 +214,14 @@ func (b *backs) finish(entry.Record) error {
 	return nil
 }
 
-// judge checks that a confirmed send-back is in the log.
-func (l *backLog) judge(resp backAnswer) {
+// checkResponse checks that a confirmed send-back is in the log.
+func (l *backLog) checkResponse(resp backAnswer) {
 	if c := l.find(resp.queue, resp.offset); c == nil || !c.spent {
 		l.b.w.violate("send-back of offset %d of %s was confirmed but is not in the log: %+v", resp.offset, resp.queue, c)
 	}
 }
 
-func (b *backs) compare(m *member, _ bool) {
+func (b *sendBacks) compare(m *member, _ bool) {
 	w, l := b.w, &b.log
 	if have := m.shard.Deliveries().Counts().SentBacks; have != l.counts {
 		w.violate("%s counts %d send-backs, the log has %d", m, have, l.counts)
@@ -234,10 +234,10 @@ func (b *backs) compare(m *member, _ bool) {
 }
 
 // final checks that each message is in exactly one place, and that consumers skipped none.
-func (b *backs) final() {
+func (b *sendBacks) final() {
 	l := &b.log
 	for _, resp := range b.answers {
-		l.judge(resp)
+		l.checkResponse(resp)
 	}
 	held := map[string]int{}
 	for _, c := range b.consumers {

@@ -13,7 +13,7 @@ import (
 
 // In half of the runs, producers schedule messages: just ahead, seconds ahead, many for the same
 // millisecond, or in the past on some replica's clock. Some are canceled, mostly around their due
-// time. timedLog checks the log, and judgeCancel the responses. Runs with Config.Entries have no
+// time. timedLog checks the log, and checkCancelResponse the responses. Runs with Config.Entries have no
 // scheduled messages.
 
 const (
@@ -26,7 +26,7 @@ const (
 // timed is the workload and checker for scheduled messages.
 type timed struct {
 	w *world
-	dice
+	randomSource
 	schedulers []*scheduler
 	log        timedLog
 	asked      map[string]*scheduled
@@ -66,7 +66,7 @@ func (w *world) addTimed() {
 	if w.conf.Entries != nil || !always && (w.conf.Focus != 0 || w.conf.Seed%2 == 0) {
 		return
 	}
-	t := &timed{w: w, dice: dice{rand.New(rand.NewPCG(w.conf.Seed, 0x71e))}, asked: map[string]*scheduled{},
+	t := &timed{w: w, randomSource: randomSource{rand.New(rand.NewPCG(w.conf.Seed, 0x71e))}, asked: map[string]*scheduled{},
 		bodyMax: 150, far: 5}
 	if w.conf.Seed%8 == 1 { // too much pending data for reparking to be worthwhile
 		t.bodyMax, t.far = 2500, 50

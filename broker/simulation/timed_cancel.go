@@ -108,14 +108,14 @@ func (c *cancelling) submit() bool {
 func (c *cancelling) answered(err error) {
 	w := c.t.w
 	resp := cancelAnswer{c.a, err}
-	if w.current(c.m) { // otherwise the model is behind; the final check covers it
-		c.t.judgeCancel(resp)
+	if w.modelsAreCurrent(c.m) { // otherwise the model is behind; the final check covers it
+		c.t.checkCancelResponse(resp)
 	}
 	c.t.answers = append(c.t.answers, resp)
 }
 
-// judgeCancel checks a cancellation's response against the model.
-func (t *timed) judgeCancel(resp cancelAnswer) {
+// checkCancelResponse checks a cancellation's response against the model.
+func (t *timed) checkCancelResponse(resp cancelAnswer) {
 	w, a := t.w, resp.a
 	states := t.log.states(a.id)
 	if resp.err == nil {

@@ -36,7 +36,7 @@ func (w *world) checkTimed() {
 		}
 	}
 	for _, resp := range t.answers {
-		t.judgeCancel(resp)
+		t.checkCancelResponse(resp)
 	}
 	now := w.leader().now().UnixMilli()
 	for _, c := range t.log.pending {
@@ -63,7 +63,7 @@ func (w *world) checkPending(m *member) {
 	}
 	have, _, err := m.shard.Timers().Due(nil, timer.MaxDue, 1<<20)
 	if err != nil {
-		if !m.mayRefuse(err) {
+		if !m.isExcusedReadError(err) {
 			w.violate("%s: cannot list pending timers: %v", m, err)
 		}
 		return

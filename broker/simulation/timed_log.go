@@ -114,7 +114,7 @@ func (l *timedLog) fire(f entry.TimerFire, r entry.Record) error {
 	if f.Count != int64(n) {
 		return fmt.Errorf("entry %d fires %d messages up to %v, %d are pending", r.Index, f.Count, f.To, n)
 	}
-	if err := l.inTime(f.To.Due, r); err != nil {
+	if err := l.checkNotEarly(f.To.Due, r); err != nil {
 		return err
 	}
 	l.fires = true
@@ -130,8 +130,8 @@ func (l *timedLog) fire(f entry.TimerFire, r entry.Record) error {
 	return nil
 }
 
-// inTime checks that the clock of the leader that formed a fire had reached the due time.
-func (l *timedLog) inTime(due int64, r entry.Record) error {
+// checkNotEarly checks that the clock of the leader that formed a fire had reached the due time.
+func (l *timedLog) checkNotEarly(due int64, r entry.Record) error {
 	w := l.t.w
 	leader, known := w.leaders[r.Term]
 	if latest := w.members[leader].latest.UnixMilli(); known && latest < due {
@@ -246,9 +246,9 @@ func (l *timedLog) delivered(id string, v message.View) error {
 	return fmt.Errorf("%s, due at %d, is delivered without being fired: %v", id, got.due, l.states(id))
 }
 
-// end checks that the entry contained every fired and reparked message. Fired messages may be
+// checkEntryComplete checks that the entry contained every fired and reparked message. Fired messages may be
 // missing if their topic had been deleted.
-func (l *timedLog) end(r entry.Record, topicThere bool) error {
+func (l *timedLog) checkEntryComplete(r entry.Record, topicThere bool) error {
 	if len(l.reparking) > 0 {
 		return fmt.Errorf("entry %d reparks %d messages that it does not park again, the first is %s", r.Index,
 			len(l.reparking), l.reparking[0].id)

@@ -67,7 +67,7 @@ func (w *world) observe(m *member) {
 	if s := m.shard.Status(); s.Leads {
 		w.led(m, s.Term)
 	}
-	w.checkWorks(m)
+	w.checkRunning(m)
 	m.disks.watched = true
 	defer func() { m.disks.watched = false }()
 	for m.read < m.shard.Committed() || w.conf.Bug.Is(inject.ReadPastCommit) {
@@ -77,7 +77,7 @@ func (w *world) observe(m *member) {
 			continue
 		}
 		if err != nil {
-			if !m.mayRefuse(err) {
+			if !m.isExcusedReadError(err) {
 				w.violate("%s: %v", m, err)
 			}
 			return
@@ -91,15 +91,15 @@ func (w *world) observe(m *member) {
 	w.compareMachines(m)
 }
 
-// mayRefuse reports whether err is an acceptable read failure, caused by a disk fault or
+// isExcusedReadError reports whether err is an acceptable read failure, caused by a disk fault or
 // corruption. Returning wrong data is never acceptable.
-func (m *member) mayRefuse(err error) bool {
+func (m *member) isExcusedReadError(err error) bool {
 	var damage *seglog.CorruptError
 	return errors.Is(err, errDisk) || m.damaged && errors.As(err, &damage) || m.shard.Failed() != nil
 }
 
-// checkWorks checks that m has stopped only because of a disk fault, if at all.
-func (w *world) checkWorks(m *member) {
+// checkRunning checks that m has stopped only because of a disk fault, if at all.
+func (w *world) checkRunning(m *member) {
 	var damage *seglog.CorruptError
 	if err := m.failed(); err != nil && !errors.Is(err, errDisk) && !errors.Is(err, vfs.ErrNoSpace) &&
 		!(m.damaged && errors.As(err, &damage)) {
@@ -161,7 +161,7 @@ func (w *world) add(r entry.Record) error {
 		}
 	}
 	if err == nil && w.timed != nil {
-		err = w.timed.log.end(r, w.truth.created(topic) != noTopic)
+		err = w.timed.log.checkEntryComplete(r, w.truth.created(topic) != noTopic)
 	}
 	return err
 }
@@ -184,7 +184,7 @@ func (w *world) addCommand(k entry.Kind, body []byte, r entry.Record) error {
 		return entry.DecodeOffsets(body, func(o *entry.Offset) error {
 			switch {
 			case o.Group == notedGroup:
-				return w.addNoted(o, r)
+				return w.addLoggedCommit(o, r)
 			case o.Topic == registerTopic:
 				return w.addRegisterWrite(o, r)
 			}

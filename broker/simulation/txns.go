@@ -31,7 +31,7 @@ var txnSettings = txn.Settings{TimeoutMillis: 300, IntervalMillis: 500, ChecksMa
 // txns is the machine for transactions.
 type txns struct {
 	w *world
-	dice
+	randomSource
 	log      txnLog
 	requests outstanding
 	sent     map[string]*half
@@ -69,7 +69,7 @@ func (w *world) addTxns() {
 	if !w.has(FocusTxns, 1, 4) {
 		return
 	}
-	t := &txns{w: w, dice: dice{rand.New(rand.NewPCG(w.conf.Seed, 0x2bc))}, requests: outstanding{}, sent: map[string]*half{}}
+	t := &txns{w: w, randomSource: randomSource{rand.New(rand.NewPCG(w.conf.Seed, 0x2bc))}, requests: outstanding{}, sent: map[string]*half{}}
 	t.log.init(t)
 	w.machines = append(w.machines, t)
 	for i := range txnProducers {
@@ -276,8 +276,8 @@ func (t *txns) putEnded(m *member, b *shard.Batch, open *txn.Half, d entry.TxnDe
 	return true
 }
 
-// tend checks open transactions, and discards those that have run out of checks or time.
-func (t *txns) tend(m *member) {
+// runBackground checks open transactions, and discards those that have run out of checks or time.
+func (t *txns) runBackground(m *member) {
 	check, give, _ := m.shard.Txn().Due(m.millis(), txnSettings, 64)
 	for i := range give {
 		h := &give[i]
@@ -302,8 +302,8 @@ func (t *txns) tend(m *member) {
 func (t *txns) onCheck(m *member, h *txn.Half) {
 	t.w.covered(HalfChecks)
 	t.log.asked(h)
-	if t.w.current(m) {
-		t.log.judgeAsked(h)
+	if t.w.modelsAreCurrent(m) {
+		t.log.checkSentCheck(h)
 	}
 	if a := t.sent[t.log.idOf(h.Offset)]; a == nil || a.orphan {
 		return
@@ -329,8 +329,8 @@ func (t *txns) answered(m *member, resp endAnswer) {
 	default:
 		return // no outcome, or an unknown one
 	}
-	if t.w.current(m) {
-		t.log.judge(&resp)
+	if t.w.modelsAreCurrent(m) {
+		t.log.checkResponse(&resp)
 	}
 	t.answers = append(t.answers, resp)
 }

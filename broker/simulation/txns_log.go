@@ -115,8 +115,8 @@ func (l *txnLog) check(c *entry.TxnCheck) error {
 
 func (l *txnLog) asked(h *txn.Half) { l.asks = append(l.asks, *h) }
 
-// judgeAsked checks that a check sent to a producer was counted in the log.
-func (l *txnLog) judgeAsked(before *txn.Half) {
+// checkSentCheck checks that a check sent to a producer was counted in the log.
+func (l *txnLog) checkSentCheck(before *txn.Half) {
 	if h := l.find(before.Offset); h == nil || h.Checks <= before.Checks {
 		l.t.w.violate("check of half message %d, after %d earlier checks, was sent but not counted: %+v",
 			before.Offset, before.Checks, h)
@@ -224,8 +224,8 @@ func (t *txns) held() (out []int64) {
 	return out
 }
 
-// judge checks a response against the model. Decisions are permanent, so this is valid at any later time.
-func (l *txnLog) judge(resp *endAnswer) {
+// checkResponse checks a response against the model. Decisions are permanent, so this is valid at any later time.
+func (l *txnLog) checkResponse(resp *endAnswer) {
 	w, wish := l.t.w, &resp.wish
 	h := l.find(wish.Offset)
 	right := h != nil && wish.Position == h.Position && (wish.Group == h.Group || wish.How == entry.TxnByAdmin)
@@ -293,9 +293,9 @@ func (t *txns) final() {
 		}
 	}
 	for i := range t.log.asks {
-		t.log.judgeAsked(&t.log.asks[i])
+		t.log.checkSentCheck(&t.log.asks[i])
 	}
 	for i := range t.answers {
-		t.log.judge(&t.answers[i])
+		t.log.checkResponse(&t.answers[i])
 	}
 }

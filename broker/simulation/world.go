@@ -67,7 +67,7 @@ type world struct {
 	lockers []*locker
 	leaders map[uint64]int // leader of each term
 	values  int64          // last register value written
-	judge   judge
+	judge   registerHistory
 	timed   *timed
 
 	lettersDropped bool // a replica dropped dead letters early for lack of space
