@@ -362,8 +362,13 @@ func (s *snapshots) snapshotOffered(m *pb.Message) error {
 		f.message = m
 		return nil
 	}
-	if meta.GetIndex() <= s.applied.Load() || len(m.GetSnapshot().GetData()) > maxManifestBytes {
-		return s.membership.stepRaft(m) // raft replies that the snapshot is not needed
+	if meta.GetIndex() <= s.applied.Load() {
+		return s.membership.stepRaft(m) // already applied; raft replies that the snapshot is not needed
+	}
+	if size := len(m.GetSnapshot().GetData()); size > maxManifestBytes {
+		s.opts.Log.Warn("snapshot rejected: the manifest is too large", "from", m.GetFrom(), "bytes", size,
+			"limit", maxManifestBytes)
+		return nil
 	}
 	if k := s.checking; k != nil { // the incoming directory is in use; the leader will repeat this offer
 		if k.message.GetFrom() != m.GetFrom() {

@@ -173,3 +173,27 @@ func TestSidecarsAreBuiltBeforeSnapshotInstall(t *testing.T) {
 func sidecarOf(segment string) string {
 	return segment[len("data/"):len(segment)-len(".seg")] + ".idx"
 }
+
+// Raft must never see a snapshot whose files were not verified, because it cannot back out of one.
+func TestOversizedManifestIsRejected(t *testing.T) {
+	p := newPair(t)
+	p.addLearner()
+	p.run(30, false)
+	if !p.fresh.VerifyPending() {
+		t.Fatal("no snapshot was fetched")
+	}
+	oversized := proto.Clone(p.fresh.snapshots.checking.message).(*pb.Message)
+	oversized.Snapshot.Data = make([]byte, maxManifestBytes+1)
+
+	p = newPair(t) // its learner has fetched nothing yet
+	p.addLearner()
+	if err := p.fresh.snapshots.snapshotOffered(oversized); err != nil {
+		t.Fatal(err)
+	}
+	p.fresh.Turn()
+	if err := p.fresh.Failed(); err != nil {
+		t.Fatalf("the replica stopped: %v", err)
+	}
+	p.run(60, true)
+	p.checkCaughtUp()
+}
