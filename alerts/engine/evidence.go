@@ -15,7 +15,7 @@ type Frozen struct {
 	// The consumer group with its most lagging queues; null if the alert is not about one.
 	Group      *inspect.Group `json:"group"`
 	QueuesMore int            `json:"queuesMore"` // number of the group's queues that were left out
-	Sharing    *Sharing       `json:"sharing"`    // null if the number of consumers is irrelevant
+	Sharing    *Sharing       `json:"sharing"`    // null unless the alert is about a group with consumers that do not use pop
 	// The broker group; null if the alert is not about one.
 	BrokerGroup     *inspect.BrokerGroup `json:"brokerGroup"`
 	Examples        []Example            `json:"examples"`         // some of the affected messages

@@ -8,7 +8,7 @@ verdict.delivered:
   en: "delivered to {client} at {since:time}, not acknowledged yet"
   zh: "已于 {since:time} 投递给 {client}，尚未确认"
 verdict.client-gone:
-  en: "delivered to {client} at {since:time}, which disconnected without acknowledging it; it will be delivered again"
+  en: "delivered to {client} at {since:time}, but the client disconnected without acknowledging it; it will be delivered again"
   zh: "已于 {since:time} 投递给 {client}，该消费者未确认即断开连接，消息将重新投递"
 verdict.delivered-blocked:
   en: "delivered to {client} at {since:time}, not acknowledged yet: {reason:phrase}"
@@ -549,7 +549,7 @@ role.fired: {en: "stored when due", zh: "到期写入"}
 role.half: {en: "half message", zh: "半事务消息"}
 role.committed: {en: "committed", zh: "已提交"}
 role.discarded: {en: "discarded", zh: "已丢弃"}
-role.retry: {en: "retry {retry} of", zh: "第 {retry} 次重试"}
+role.retry: {en: "retry {retry} for", zh: "第 {retry} 次重试"}
 role.dead: {en: "dead letter of", zh: "死信"}
 role.resent: {en: "resent to", zh: "重新发送给"}
 copy.waits: {en: "waiting", zh: "等待中"}

@@ -72,7 +72,8 @@ type Review struct {
 	Findings []findings.Finding `json:"findings"`
 	// Impact counts the affected messages, the most affected first. Affected fills it.
 	Impact []Impact `json:"impact"`
-	// Complete reports that there are no notes. Otherwise problems may be missing, and counts are lower bounds.
+	// Complete reports whether the review has no known gaps. If it is false, problems may be missing, counts are lower
+	// bounds, and the notes say why.
 	Complete bool `json:"complete"`
 	// Notes explains why the review is incomplete.
 	Notes []Note `json:"notes"`

@@ -22,7 +22,8 @@ const (
 // A chain is a consumer group that sends to a topic.
 type chain struct{ group, topic string }
 
-// chains determines which consumer groups a producer belongs to.
+// chains links a producer to the consumer groups that run in the same process or, if that is unknown, on the same
+// host. Shared trace IDs confirm a link.
 type chains struct {
 	ofProcess, ofHost map[string]map[string]bool // sets of groups, by process and by host
 	// unnamed is like ofHost, but has only the consumers whose process is unknown.

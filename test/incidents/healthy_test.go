@@ -134,7 +134,7 @@ type healthy struct {
 	p       *harness.Process
 	t       *testing.T
 	by      map[string]*stage
-	starts  map[string]func(i int) func() // starts a consumer, by client
+	starts  map[string]func(i int) func() // by client library; starts a consumer and returns its stop function
 	members map[string][]func()           // functions that stop the consumers
 	started int
 }

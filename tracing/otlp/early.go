@@ -9,7 +9,7 @@ import (
 
 // Limits on early deliveries.
 const (
-	// maxEarly limits the held deliveries. One poll of a shipper holds back only a few per group.
+	// maxEarly limits how many deliveries can wait for their messages, across all queues.
 	maxEarly    = 4096
 	earlyMicros = 10_000_000 // a delivery this much older than the newest is assumed to have missed its messages
 	maxQueues   = 100_000

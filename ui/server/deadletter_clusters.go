@@ -128,8 +128,8 @@ func letterMessageID(d *inspect.DeadLetter) string {
 	return d.Origin
 }
 
-// propertiesOfLetters adds the user properties of the dead letters, and of part of the baseline,
-// from the log.
+// propertiesOfLetters reads user properties from the log. It adds those of the dead letters to facts, and those of
+// the first maxBaselineProperties consumed messages to others.
 func (s *deadLetterService) propertiesOfLetters(ctx context.Context, letters []inspect.DeadLetter, facts, others []compare.Fact,
 	consumed []compare.Consumed) {
 	read := []map[int]map[string]string{{}, {}}

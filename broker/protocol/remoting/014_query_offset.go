@@ -9,8 +9,9 @@ import (
 )
 
 // queryOffset handles QUERY_CONSUMER_OFFSET, which returns a group's committed offset in a queue.
-// If the group has none, the response is QUERY_NOT_FOUND, except that it is offset 0 if
-// setZeroIfNotFound is true (the default) and retention has not deleted anything from the queue.
+// If the group has none, it returns 0 if setZeroIfNotFound is true (the default) and retention has not deleted anything
+// from the queue. If retention has, it returns the first remaining offset, provided that the group was already reading
+// the topic when that message was stored. Otherwise the response is QUERY_NOT_FOUND.
 func queryOffset(c *conn, call *rpc.Call, f *wire.Frame) {
 	a := args{f: f}
 	queueID := a.int32("queueId", 0)

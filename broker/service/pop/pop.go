@@ -184,7 +184,7 @@ func (s *Service) check(req *Request) (*popOp, *core.Error) {
 	}
 	if req.InvisibleMillis <= 0 || req.InvisibleMillis > delivery.MaxInvisibleMillis {
 		return nil, core.Reject(core.CodeInvalidParameter,
-			"the broker[%s] pop message's invisible time is %d ms: it must be from 1 to %d", s.store.Opts.Broker,
+			"broker %s: invalid invisible time %d ms: must be from 1 to %d ms", s.store.Opts.Broker,
 			req.InvisibleMillis, int64(delivery.MaxInvisibleMillis))
 	}
 	req.MaxMessages = max(req.MaxMessages, 1)

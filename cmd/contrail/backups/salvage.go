@@ -69,8 +69,10 @@ func (s *salvage) run(cmd *cobra.Command, o backup.Options) error {
 		return fmt.Errorf("no broker group found in %s; specify the node's data directory with --config or --dir", s.conf.Dir)
 	}
 	lock, err := vfs.OS{}.Lock(filepath.Join(s.conf.Dir, "LOCK"))
-	if err != nil {
-		return fmt.Errorf("stop the node first: %w", err)
+	if errors.Is(err, vfs.ErrLocked) {
+		return fmt.Errorf("the data directory is in use; stop the node first: %w", err)
+	} else if err != nil {
+		return fmt.Errorf("cannot lock the data directory: %w", err)
 	}
 	s.closers = append(s.closers, lock)
 	logs, moment := map[string]*shard.Stopped{}, int64(0)

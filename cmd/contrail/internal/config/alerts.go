@@ -130,9 +130,11 @@ func (r *AlertReceiver) check() error {
 	if r.Type == alertmanager && r.Secret+r.SecretFile != "" {
 		return fmt.Errorf("secret: only %s requests are signed; use headers to send a token", Webhook)
 	}
-	if r.Secret != "" && (r.SecretFile != "" || len(r.Secret) < minAlertSecret) {
-		return fmt.Errorf("secret: has %d bytes; set either secret or secretFile, with at least %d bytes", len(r.Secret),
-			minAlertSecret)
+	if r.Secret != "" && r.SecretFile != "" {
+		return errors.New("secret: set either secret or secretFile, not both")
+	}
+	if r.Secret != "" && len(r.Secret) < minAlertSecret {
+		return fmt.Errorf("secret: has %d bytes, but must have at least %d bytes", len(r.Secret), minAlertSecret)
 	}
 	for name, value := range r.Headers {
 		if !isHeaderName(name) || strings.ContainsAny(value, "\r\n\x00") {

@@ -99,7 +99,8 @@ func (f *feed) advance(r *signals.Recorder) error {
 	journalErr := f.readJournal(r)
 	err := f.deriver.Digest(f.digest, r) // even after a gap, because producers are defined only once
 	if f.digest.Overflowed {
-		err = fmt.Errorf("the digest of the log exceeded %d MiB", entry.MaxDigest>>20)
+		err = fmt.Errorf("the in-memory summary of new log entries reached its limit of %d MiB, so some entries were not counted",
+			entry.MaxDigest>>20)
 	}
 	return errors.Join(journalErr, err)
 }
