@@ -143,7 +143,8 @@ func brokerGroups(b Broker) (names []string) {
 	return names
 }
 
-// audit logs an action with its user and outcome. String values are truncated.
+// audit logs an action with its user and outcome. args holds additional key-value pairs for the log, in which long
+// strings are truncated.
 func (s *actionGate) audit(c echo.Context, act string, err error, args ...any) {
 	args = append([]any{"id", idOf(c.Request()), "act", act, "by", actor(c)}, args...)
 	for i, v := range args {
@@ -158,8 +159,8 @@ func (s *actionGate) audit(c echo.Context, act string, err error, args ...any) {
 	s.log.Info("console: action performed", args...)
 }
 
-// actor returns the name under which an action is recorded: the user's, or the client address if
-// access control is off.
+// actor returns the name under which an action is recorded: the user's name or, if sign-in is not required, "console"
+// and the client's address.
 func actor(c echo.Context) string {
 	if p := userOf(c.Request()); p != nil {
 		return p.Name

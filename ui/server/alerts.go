@@ -210,7 +210,7 @@ func (s *alertService) applyAction(c echo.Context, act *engine.Action) error {
 	return s.incident(c, id)
 }
 
-// firingAlerts returns the number of firing alerts and the most severe ones.
+// firingAlerts returns the number of firing alerts, and up to maxOverviewAlerts of them, most severe first.
 func (s *alertService) firingAlerts() (count int, worst []api.AlarmLine) {
 	if s.engine == nil {
 		return 0, nil

@@ -119,14 +119,14 @@ func consumedBy(g *inspect.Group) []string {
 	return topics
 }
 
-// findChanges fills in out. It also reads events from before the range, because a problem may have
-// started there.
+// findChanges fills in out with up to limit events of the range and the times at which the message flow changed. It
+// also reads events from before the range, because a problem may have started there.
 func (s *changeService) findChanges(ctx context.Context, out *api.WhatChanged, a scope, from, to int64, limit int) error {
 	rejected, err := s.trail.Refusals(ctx, from, to, maxListedRejections, a.topic, a.group)
 	if err != nil {
 		return err
 	}
-	l := newOnsetFinder(s.trail, a, from, to) // must follow a query, which brings the trail up to date
+	l := newOnsetFinder(s.trail, a, from, to) // must come after a trail query, which brings the trail up to date
 	events, err := queryEvents(ctx, s.trail, trail.ChangesQuery{FromMicros: l.from - minute, ToMicros: to, Topics: a.topics,
 		Groups: a.groups})
 	if err != nil {

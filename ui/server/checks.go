@@ -171,8 +171,8 @@ func (s *checkService) queryWithStacks(ctx context.Context, group string, m *ins
 	return first
 }
 
-// annotateResults adds each consumer's clock offset, and marks the consumers that have disconnected
-// since they were queried.
+// annotateResults sets the clock offset in each consumer's result, and marks a result as failed if its consumer is no
+// longer in g.
 func annotateResults(results map[string]groups.SelfReport, g *inspect.Group) {
 	connected := map[string]bool{}
 	for i := range g.Members {

@@ -53,8 +53,9 @@ func (s *actionGate) readChange(c echo.Context, into any) error {
 	return jsonBody(c, maxRequestBytes, into)
 }
 
-// jsonBody decodes a JSON request body. Requiring the JSON media type also blocks cross-site
-// requests, because browsers send it only after a CORS preflight, which this server never grants.
+// jsonBody decodes a JSON request body of at most limit bytes. It rejects unknown fields and accepts an empty body.
+// Requiring the JSON media type also blocks cross-site requests, because browsers send it only after a CORS preflight,
+// which this server never grants.
 func jsonBody(c echo.Context, limit int64, into any) error {
 	media, _, err := mime.ParseMediaType(c.Request().Header.Get("Content-Type"))
 	if err != nil || media != "application/json" {

@@ -127,7 +127,8 @@ func (s *sampleService) compare(c echo.Context) error {
 	return writeJSON(c, out)
 }
 
-// sides returns the selected messages and the others, and records the result of the sampling in out.
+// sides samples the range of q and splits the sample into the messages that q selects and those to compare them with.
+// It sets Answer, Reason, Looked and LeastMicros in out.
 func sides(ctx context.Context, reader trail.Samples, q *comparison, out *api.Comparison) (chosen,
 	others []compare.Consumed) {
 	stored := sampleOf(ctx, reader, q.SampleQuery)
@@ -167,7 +168,8 @@ func boxed(ctx context.Context, reader trail.Samples, q *comparison) []compare.C
 	return chosen
 }
 
-// withoutCopies returns the messages that were delivered and neither failed nor appear in copies.
+// withoutCopies returns the messages in all that were delivered to a group and did not fail, except those that have a
+// retry or dead letter for that group in copies.
 func withoutCopies(all, copies []compare.Consumed) (others []compare.Consumed) {
 	known := map[[2]string]bool{}
 	for i := range copies {
@@ -182,7 +184,9 @@ func withoutCopies(all, copies []compare.Consumed) (others []compare.Consumed) {
 	return others
 }
 
-// earlierBaseline returns the same selection from an earlier range, using the same latency threshold.
+// earlierBaseline returns the messages that q selects in the earlier range. If q sets no latency bounds, it uses the
+// threshold that was computed for the main range. If the earlier range yields no sample, it stores the answer and the
+// reason in out.
 func earlierBaseline(ctx context.Context, reader trail.Samples, q *comparison, out *api.Comparison) []compare.Consumed {
 	if q.Least == 0 && q.Most == 0 {
 		q.Least = out.LeastMicros
@@ -203,7 +207,8 @@ func sampleOf(ctx context.Context, reader trail.Samples, q trail.SampleQuery) tr
 	return got
 }
 
-// wholeSample samples all messages. It is for responses that show no keys or tags.
+// wholeSample returns a sample that is not filtered by the user's permissions. It is for responses that show no keys
+// or tags. A query error becomes a sample with the answer trail.Failed.
 func wholeSample(ctx context.Context, reader trail.Samples, q trail.SampleQuery) trail.Sample {
 	got, err := reader.Sample(ctx, q)
 	if err != nil {

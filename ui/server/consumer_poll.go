@@ -44,8 +44,8 @@ func (a *consumerCache) recent(g *inspect.Group) map[string]groups.SelfReport {
 	return out
 }
 
-// startPoll returns the consumers that are due for a poll, and marks the group as being polled if
-// there are any. It returns nil if a poll is already in progress.
+// startPoll returns up to maxPolledConsumers consumers that report processing times and are due for a poll, and marks
+// the group as being polled if there are any. It returns nil if a poll is already in progress.
 func (a *consumerCache) startPoll(g *inspect.Group) (members []*inspect.Member) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -101,7 +101,8 @@ type consumerPoller struct {
 	tasks    *taskGroup
 }
 
-// pollConsumers starts a background poll of the consumers whose cached results are old.
+// pollConsumers starts a background poll of the consumers whose cached results are missing or old. It does nothing if
+// the console is read-only.
 func (s *consumerPoller) pollConsumers(g *inspect.Group) {
 	if s.operator == nil || s.gate.readOnlyReason() != "" {
 		return
@@ -164,7 +165,8 @@ func (s *consumerPoller) queryConsumer(group string, m *inspect.Member, stacks b
 	return out
 }
 
-// addProcessingTimes extracts the thread count and mean processing time from a Java client's state.
+// addProcessingTimes copies the thread count and the mean processing time per message from a Java client's state to
+// out. The time stays unset if the client consumes in batches.
 func addProcessingTimes(out *groups.SelfReport, r *api.Running) {
 	out.Threads, _ = strconv.Atoi(r.Properties["PROP_THREADPOOL_CORE_SIZE"])
 	if batch, err := strconv.Atoi(r.Properties["consumeMessageBatchMaxSize"]); err == nil && batch > 1 {

@@ -109,7 +109,7 @@ func parseConsumeResult(response []byte) (api.Verified, error) {
 	return out, nil
 }
 
-// emptyRetries and emptyWait control how a client that returns an empty response is retried.
+// A client that returns an empty response is queried up to emptyRetries times in total, emptyWait apart.
 const emptyRetries = 8
 
 var emptyWait = 2 * time.Second

@@ -8,8 +8,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// addOmitted adds a gap for each broker group without a local replica, whose current state this
-// node does not know.
+// addOmitted adds a gap to c for each broker group that omitted returns. Those groups have no replica on this node, so
+// their current state is unknown here. omitted may be nil.
 func addOmitted(omitted func() []string, c *trail.Coverage) {
 	if omitted == nil {
 		return

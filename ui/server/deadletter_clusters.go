@@ -80,8 +80,9 @@ func (s *deadLetterService) clusterLetters(c echo.Context) error {
 	return writeJSON(c, out)
 }
 
-// sampleLetters returns the trail's records of the dead letters, and a baseline of messages that
-// the group consumed.
+// sampleLetters returns the trail's records of the group's dead letters, a baseline of messages that the group
+// consumed, and the trail's explanation if the sample is missing or incomplete. letters must be newest first and not
+// empty.
 func (s *deadLetterService) sampleLetters(ctx context.Context, group string, letters []inspect.DeadLetter) (known,
 	others []compare.Consumed, reason string) {
 	reader, ok := s.trail.(trail.Samples)

@@ -360,8 +360,8 @@ func (s *deadLetterService) resendChanged(c echo.Context) error {
 	return writeJSON(c, r)
 }
 
-// mayEdit requires Pub on a dead letter's original topic, because consumers see the edited copy as
-// a message of that topic.
+// mayEdit returns an error unless the user may send to a dead letter's original topic, because consumers see the
+// edited copy as a message of that topic.
 func (s *deadLetterService) mayEdit(c echo.Context, group string, l api.LetterRef) error {
 	if userOf(c.Request()) == nil {
 		return nil
@@ -370,8 +370,8 @@ func (s *deadLetterService) mayEdit(c echo.Context, group string, l api.LetterRe
 	if err != nil {
 		return lettersFailed(err)
 	}
-	// The list starts at the next dead letter if this one has expired. It is empty if the leader has
-	// one that this node has not applied yet.
+	// The list starts at the next dead letter if the requested one has expired. It is empty if the leader has stored
+	// the requested one but this node has not applied it yet.
 	if len(list.Letters) == 0 || list.Letters[0].Offset != l.Offset {
 		return notFound("no such dead letter on this node", fmt.Sprintf("%s offset %d", l.Broker, l.Offset))
 	}

@@ -42,15 +42,16 @@ type eventCache struct {
 
 	mu      sync.Mutex
 	all     []trail.Event
-	proof   trail.Proof // whether the trail is complete for the queried range
+	proof   trail.Proof // whether the trail is complete for the queried range; set only if no events were found
 	err     error
 	at      time.Time     // when all and err were set
 	running chan struct{} // closed when the query ends; nil if there is none
 	began   time.Time     // of the running query
 }
 
-// recent returns the overview's events within eventWait. If the trail takes longer it returns the
-// previous result, with errEventsSlow if that is too old to rely on.
+// recent returns the overview's events, from the cache if they were read less than eventTTL ago. Otherwise it waits up
+// to eventWait for a query. If the query takes longer it returns the previous result, with errEventsSlow if that is
+// older than eventMaxAge.
 func (l *eventCache) recent(ctx context.Context, now time.Time) ([]trail.Event, trail.Proof, error) {
 	l.mu.Lock()
 	if l.running == nil && (l.err != nil || now.Sub(l.at) >= eventTTL) {
@@ -133,8 +134,8 @@ func notableEvents(all []trail.Event, limit int) []trail.Event {
 	return folded(asRepeated(all), limit)
 }
 
-// folded merges repeated events and returns the newest. Without merging, a consumer that restarts
-// every few seconds would crowd out everything else.
+// folded merges repeated events and returns the newest limit of the merged events. Without merging, a consumer that
+// restarts every few seconds would crowd out everything else.
 func folded(events []trail.Repeated, limit int) []trail.Event {
 	merged := changes.Fold(events)
 	out := make([]trail.Event, 0, min(len(merged), limit))
@@ -172,8 +173,8 @@ func eventOf(c *changes.Change) trail.Event {
 	return h
 }
 
-// isNotable excludes a replica's transitions to following or to having no leader, which matter only
-// for that node.
+// isNotable reports whether an event is worth listing. All are, except those in which a replica becomes a follower or
+// loses its leader, which matter only for that node.
 func isNotable(h *trail.Event) bool {
 	state := h.Detail[trail.DetailState]
 	return h.Kind != trail.KindLeaderChange || state != trail.StateFollows && state != trail.StateNoLeader

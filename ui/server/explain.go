@@ -84,8 +84,8 @@ type explanation struct {
 	locale catalog.Locale // always in UTC, because the text is meant for tickets
 }
 
-// find resolves the subject. Exact matches come first, a group name and then a message ID, because
-// any text could be a key.
+// find determines what x.What names and adds its explanation. Unless kind restricts the search, it tries a consumer
+// group, then a message ID, and a key last, because any text could be a key.
 func (x *explanation) find(ctx context.Context, kind string) {
 	if kind == "" || kind == kindGroup {
 		if g, ok := x.s.broker.InspectGroup(x.What); ok {

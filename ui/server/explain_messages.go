@@ -18,7 +18,8 @@ func (x *explanation) text(code string, pairs ...any) string {
 	return verdict.Section.Text(x.locale, "explain."+code, catalog.Values(pairs...))
 }
 
-// textWithGap renders a sentence that names the gap in the trail because of which p does not hold.
+// textWithGap is like text for a sentence that describes a gap in the trail. The gap is the one that keeps p from
+// proving that the trail is complete.
 func (x *explanation) textWithGap(code string, p trail.Proof, pairs ...any) string {
 	values := catalog.Values(pairs...)
 	maps.Copy(values, verdict.GapValues(p.Gap()))
@@ -56,7 +57,7 @@ func (x *explanation) notFound(ctx context.Context, kind string, life *trail.Lif
 	x.similar(ctx)
 }
 
-// similar lists keys that contain the name.
+// similar adds a statement for each key that partially matches x.What.
 func (x *explanation) similar(ctx context.Context) {
 	if len(x.What) < minFindLength || len(x.What) > maxTextBytes {
 		return

@@ -158,7 +158,8 @@ type exportedBody struct {
 	note     string // how the decoded text differs from the body that was sent; empty if it does not
 }
 
-// bodyOf returns the whole decompressed body of v, which is nil if the message is no longer stored.
+// bodyOf returns the whole decompressed body of v as text or base64. v is nil if the message is no longer stored, in
+// which case the result has only a note.
 func bodyOf(v message.View) exportedBody {
 	if v == nil {
 		return exportedBody{note: "no longer stored"}

@@ -48,7 +48,7 @@ func (s *keyService) findPartial(ctx context.Context, text string) api.Found {
 			Limit:    maxFindResults})
 		out.Keys = slices.DeleteFunc(found.Keys, func(k trail.FoundKey) bool { return !canRead(ctx, k.Topic) })
 		out.Tags = slices.DeleteFunc(found.Tags, func(t trail.FoundTag) bool { return !canRead(ctx, t.Topic) })
-		if readsAll(ctx) { // guesses are modeled on the keys of all topics
+		if readsAll(ctx) { // guessed keys are derived from the keys of all topics
 			out.Guessed = found.Guessed
 		}
 	}

@@ -71,8 +71,8 @@ func (s *findingService) findingsOf(groups []inspect.Group, group, topic string,
 		func(f *findings.Finding) bool { return concerns(f, group, topic) })
 }
 
-// findingsWhere returns the active findings that match, with the summary of the named group and the coverage of the
-// named topic.
+// findingsWhere returns up to maxFindings active findings for which match returns true. group and topic do not filter
+// them: they select the group summary and the coverage in the result.
 func (s *findingService) findingsWhere(groups []inspect.Group, group, topic string, now time.Time,
 	match func(*findings.Finding) bool) api.Findings {
 	r := s.report()
@@ -92,8 +92,7 @@ func (s *findingService) findingsWhere(groups []inspect.Group, group, topic stri
 	return out
 }
 
-// outlierConsumers returns the overview's list of hung, slow or failing consumers, with one entry
-// per group.
+// outlierConsumers returns the overview's list of hung, slow or failing consumers, with at most one entry per group.
 func (s *findingService) outlierConsumers(worst []inspect.Group) (all []api.OddMember) {
 	r := s.report()
 	for _, f := range findings.Confirm(r.Active, worst) {

@@ -16,8 +16,9 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// Resolution of a group's queue history. Ranges up to finerSpan have workStepsFine steps and longer
-// ones workSteps, reduced if necessary to keep steps times queues below maxWorkRows.
+// Resolution of a group's queue history. A range up to finerSpan is divided into workStepsFine steps, and a longer one
+// into workSteps. The number is reduced, though not below minWorkSteps, so that steps times queues does not exceed
+// maxWorkRows. No step is shorter than minWorkStep.
 const (
 	workSteps       = 120
 	workStepsFine   = 240
@@ -34,7 +35,7 @@ type Retention interface {
 	DeletesAt(storedMillis int64) int64
 }
 
-// groupService serves the measurements of consumer groups.
+// groupService serves the backlog, throughput and per-consumer statistics of consumer groups.
 type groupService struct {
 	broker   Broker
 	trail    trail.Reader
@@ -43,7 +44,7 @@ type groupService struct {
 	slots    *querySlots
 }
 
-// groupWork serves the measurements of a group over a range.
+// groupWork serves a group's backlog, throughput and per-consumer statistics over a time range.
 func (s *groupService) groupWork(c echo.Context) error {
 	name, err := pathParam(c, "group")
 	if err != nil {

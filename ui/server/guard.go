@@ -70,7 +70,8 @@ func setSecurityHeaders(h http.Header, id string) {
 	h.Set("Cross-Origin-Resource-Policy", "same-origin")
 }
 
-// admit rejects requests with an unsupported method, an oversized URL or an unknown host name.
+// admit rejects requests with an unsupported method, an oversized URL or an unknown host name. POST is supported only
+// on the registered POST routes.
 func (s *Server) admit(r *http.Request) error {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead &&
 		(r.Method != http.MethodPost || !s.isPostRoute(r.URL.Path)) {
@@ -111,8 +112,8 @@ func (s *Server) allowedHost(r *http.Request) bool {
 	return s.hosts["*"] || s.hosts[host] || net.ParseIP(host) != nil
 }
 
-// isLocal reports whether a request comes from this machine and shows no sign of a proxy. By
-// default nginx adds no header, but it uses HTTP/1.0.
+// isLocal reports whether a request comes from a loopback address and shows no sign of a proxy. HTTP/1.0 counts as
+// such a sign, because by default nginx uses it and adds no forwarding header.
 func isLocal(r *http.Request) bool {
 	for name := range r.Header {
 		if strings.HasPrefix(name, "X-Forwarded-") || name == "Forwarded" || name == "X-Real-Ip" || name == "Via" {

@@ -102,8 +102,8 @@ func (s *keyService) journeyOf(ctx context.Context, key string, from, to int64) 
 	return out
 }
 
-// findingsOfStops returns the findings about the stops' topics and the groups that read them. It
-// includes an ended finding if it ended within the last hour and after the first stop.
+// findingsOfStops returns the findings about the topics in a key's journey and the groups that read them. It includes
+// an ended finding if it ended within the last hour and after the journey's first stop (a send or a rejected send).
 func (s *keyService) findingsOfStops(stops []journey.Stop, all []inspect.Topic, now time.Time) api.Findings {
 	topics, readers := map[string]bool{}, map[string]bool{}
 	for i := range stops {

@@ -107,8 +107,8 @@ func (s *messageService) recorded(ctx context.Context, id string) trail.Lifecycl
 	return life
 }
 
-// rebuild fills in a lifecycle from the log alone. If the trail reported a failure or a gap, that
-// answer is kept.
+// rebuild fills in a lifecycle from m, a message that was found in the log but not in the trail. The answer "nothing"
+// becomes "not recorded"; any other answer from the trail is kept.
 func rebuild(out *api.MessageLife, m trail.Message) {
 	out.Rebuilt = true
 	out.Life.Messages = []trail.Message{m}
@@ -178,9 +178,9 @@ func (s *messageService) addRejections(ctx context.Context, out *api.MessageLife
 	}
 }
 
-// steps counts the records that the trail should have by now, and those that it has. It expects one
-// for storing the message, one for the response to the producer, and for each group the delivery
-// and settlement that its verdict implies.
+// steps counts the records that the trail should have for a message by now, and how many of those it has. It expects
+// one for storing the message, one for the response to the producer, and for each group the delivery and the
+// settlement (such as an ack or a skip) that its verdict implies.
 func steps(l *api.MessageLife) (expected, recorded int) {
 	expected = 2
 	if !l.Rebuilt {
@@ -218,8 +218,8 @@ func implied(s verdict.State) (delivery, settlement bool) {
 	return false, false
 }
 
-// recordedOf returns 1 or 0 for whether a delivery and a settlement are recorded for the copy that
-// a verdict is about.
+// recordedOf looks for a delivery and a settlement of the copy that a verdict is about. Each result is 1 if the trail
+// has such a record, and 0 otherwise.
 func recordedOf(life *trail.Lifecycle, v *verdict.Verdict) (delivered, settled int) {
 	for i := range life.Deliveries {
 		if d := &life.Deliveries[i]; d.Group == v.Group &&

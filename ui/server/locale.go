@@ -32,7 +32,8 @@ func localeOf(c echo.Context) (catalog.Locale, error) {
 	return l, nil
 }
 
-// localize renders the text of one struct of a response. It also covers types that cannot import the catalog.
+// localize renders the text fields of part, a pointer to one struct in a response, in the locale l. Besides
+// implementations of catalog.Localizer, it handles two types whose packages cannot import the catalog.
 func localize(part any, l catalog.Locale) {
 	switch v := part.(type) {
 	case catalog.Localizer:

@@ -23,14 +23,14 @@ const (
 	leadPoints        = 4 // points before the range, to detect an onset at its very start
 )
 
-// onsetFinder finds the times at which the message flow series changed their level. It starts with
-// steps of a minute or more, and then refines each onset down to a few seconds.
+// onsetFinder finds onsets: the times at which a series, such as the rate of stored messages, moved to a new level. It
+// starts with steps of a minute or more, and then refines each onset down to a few seconds.
 type onsetFinder struct {
 	reader         trail.Changes // nil if the trail does not support these queries
 	scope          scope
 	from, to, step int64           // from and to are multiples of step
 	until          int64           // the trail has no data after this time
-	cache          map[int64]flows // cache of refinement queries, keyed by start plus step
+	cache          map[int64]flows // results of refinement queries, keyed by the sum of start time and step
 	live           bool            // the range ends at the present
 	resets         []changes.Change
 }

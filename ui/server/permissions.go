@@ -65,7 +65,8 @@ func (s *permissions) mayChange(c echo.Context, check func(People, string, strin
 	return nil
 }
 
-// unlessDenied wraps the handler of a POST route, and checks the topic or consumer group in its path.
+// unlessDenied wraps the handler of a POST route so that the request is rejected if a policy denies changes to the
+// topic or consumer group in its path. It returns h itself if the route has neither, or if it sends a message.
 func (s *permissions) unlessDenied(path string, h echo.HandlerFunc) echo.HandlerFunc {
 	param, check := "group", People.MayChangeGroup
 	switch {

@@ -10,8 +10,8 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// addOvertaken adds, for a message of a priority topic, the priorities that were delivered while it
-// waited. Trail errors are ignored, because the verdicts are correct without this.
+// addOvertaken adds to each verdict of a message in a priority topic the priorities of the messages that the group
+// received while this one waited. Trail errors are ignored, because the verdicts are correct without this.
 func (s *messageService) addOvertaken(ctx context.Context, out *api.MessageLife) {
 	reader, ok := s.trail.(trail.Priorities)
 	if !ok || out.Life.Answer == trail.Failed {

@@ -18,7 +18,8 @@ const (
 	propertiesTimeout = 700 * time.Millisecond
 )
 
-// readProperties adds the messages' user properties, which the trail does not store, from the log.
+// readProperties reads the user properties of each side's messages from the log, because the trail does not store
+// them, and adds them to the corresponding facts. It returns how many messages were read, and why others were not.
 func (s *sampleService) readProperties(c echo.Context, facts [][]compare.Fact,
 	sides ...[]compare.Consumed) api.CompareReadFrom {
 	ctx, cancel := context.WithTimeout(c.Request().Context(), propertiesTimeout)

@@ -31,8 +31,8 @@ func canRead(ctx context.Context, topic string) bool {
 	return !ok || readable(topic)
 }
 
-// readsAll reports whether the user may read every topic. It tests the timer's topic, which
-// requires exactly that.
+// readsAll reports whether the user may read every topic. It tests the system topic that holds scheduled messages,
+// because only such a user may read it.
 func readsAll(ctx context.Context) bool { return canRead(ctx, trail.WheelTopic) }
 
 // canSee reports whether the user may read a copy's topic, or the topic that it is a retry or dead letter of.
@@ -62,8 +62,8 @@ func hideCopies(ctx context.Context, l *trail.Lifecycle) (all bool) {
 	return false
 }
 
-// hideMatches removes the matches that the user may not see. The histogram of a search across topics counts them too,
-// so it is removed.
+// hideMatches removes the matches that the user may not see. If the search covers all topics and the user may not read
+// them all, it also adds a coverage gap and removes the histogram, which counts the hidden matches too.
 func hideMatches(ctx context.Context, q *trail.Query, m *trail.Matches) {
 	m.Messages = visible(ctx, m.Messages)
 	if m.Answer == trail.Found && len(m.Messages) == 0 {
@@ -97,7 +97,7 @@ func (t visibleTrail) Search(ctx context.Context, q trail.Query) (trail.Matches,
 			return page, err
 		}
 		all.Messages, all.Next = append(all.Messages, visible(ctx, page.Messages)...), page.Next
-		all.Coverage = page.Coverage // same range; truncated only if the last page is
+		all.Coverage = page.Coverage // the pages cover the same range, and only the last tells whether matches remain
 	}
 	hideMatches(ctx, &q, &all)
 	return all, err

@@ -15,8 +15,9 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// A review must respond within the 60-second timeout that is common in proxies. At these limits it
-// returns a partial result with a note.
+// A review must respond within the 60-second timeout that is common in proxies. reviewReplay limits the time spent
+// replaying the trail, and reviewTimeout the whole request. A review that reaches a limit returns a partial result
+// with a note.
 const (
 	reviewReplay  = 30 * time.Second
 	reviewTimeout = 50 * time.Second

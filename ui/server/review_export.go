@@ -81,7 +81,8 @@ func (s *reviewService) exportReview(c echo.Context) error {
 	})
 }
 
-// firstOf returns the first note and the total number of notes, because a trailer must be short.
+// firstOf returns the first note, followed by the total number of notes if there are several. The result goes into an
+// HTTP trailer, which must be short.
 func firstOf(notes []string) string {
 	if len(notes) == 1 {
 		return notes[0]

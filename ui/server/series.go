@@ -31,8 +31,8 @@ type series struct {
 	}
 }
 
-// add records a sample and returns the rates since the previous one. ok is false for the first
-// sample and after the clock has gone back.
+// add records a sample and returns the rates since the previous one. ok is false for the first sample, and if the
+// clock has not advanced since the previous one.
 func (s *series) add(c counters) (p api.Point, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -152,7 +152,7 @@ func (s *sessions) addFailure(now time.Time, key failureKey) {
 	}
 }
 
-// addrOf returns the peer address of a request, which is the proxy's address if there is one.
+// addrOf returns the peer address of a request. For a request that came through a proxy, that is the proxy's address.
 func addrOf(r *http.Request) netip.Addr {
 	a, _ := netip.ParseAddrPort(r.RemoteAddr) // on error, the zero address matches no network in a policy
 	return a.Addr().Unmap()
@@ -160,7 +160,7 @@ func addrOf(r *http.Request) netip.Addr {
 
 type userKey struct{}
 
-// userOf returns the request's authenticated user, or nil if sign-in is not required.
+// userOf returns the request's authenticated user, or nil if the request needs no sign-in.
 func userOf(r *http.Request) *User {
 	p, _ := r.Context().Value(userKey{}).(*User)
 	return p
@@ -201,8 +201,8 @@ const recheckEvery = 500 * time.Millisecond
 
 var errSignedOut = errors.New("the user was disabled, or its secret or rights changed")
 
-// whileAllowed returns r with a context that ends when its user loses access, so that streams and exports end too. The
-// caller must call stop.
+// whileAllowed returns r with a context that ends when its user loses access to the cluster or gets a new secret, so
+// that streams and exports end too. The caller must call stop.
 func (s *authenticator) whileAllowed(r *http.Request) (_ *http.Request, stop func()) {
 	user := userOf(r)
 	if user == nil {

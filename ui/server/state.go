@@ -126,7 +126,8 @@ func (s *overviewService) overview(c echo.Context) error {
 	return writeJSON(c, o)
 }
 
-// snapshotOf returns the backlog of a single requested group, or that of all groups as the overview lists it.
+// snapshotOf returns the current backlog. If single is set, it is that of groups[0]. Otherwise it is the total of all
+// non-system groups, with the groups that the overview lists.
 func snapshotOf(groups []inspect.Group, single bool) *api.Snapshot {
 	if single {
 		return &api.Snapshot{Lag: groups[0].LagMessages, Groups: groups}
@@ -148,8 +149,9 @@ func answerOf(n int, proof trail.Proof, err error) (trail.Answer, string) {
 	return trail.Found, ""
 }
 
-// unread returns the number of non-system topics, the names of the largest ones that have messages but no
-// consumer group, and the total number of those. Retry and dead-letter topics never count as unread.
+// unread returns the number of non-system topics, the names of up to maxUnread unread topics, largest first, and the
+// total number of unread topics. A topic is unread if it has messages but no consumer group. Retry and dead-letter
+// topics never count as unread.
 func unread(topics []inspect.Topic) (count int, names []string, all int) {
 	var found []inspect.Topic
 	for _, t := range topics {
@@ -171,8 +173,9 @@ func unread(topics []inspect.Topic) (count int, names []string, all int) {
 	return count, names, len(found)
 }
 
-// worst returns the groups with the largest backlogs, plus those with the oldest, because a group
-// can be stuck on a single message. The result is sorted by backlog, largest first.
+// worst returns the maxWorst non-system groups with the largest backlogs, plus up to maxWorst others whose messages
+// have waited longest, because a group can be stuck on a single message. The result is sorted by backlog, largest
+// first.
 func worst(groups []inspect.Group) []inspect.Group {
 	var found []inspect.Group
 	for _, g := range groups {

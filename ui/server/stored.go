@@ -203,9 +203,9 @@ func fromLog(v message.View, n inspect.Node) trail.Message {
 	return m
 }
 
-// setTiming infers whether a copy is waiting for the timer or was written by it, and clears the
-// fields that do not apply. This is a best guess: only the log entry, not the message,
-// distinguishes a timer's copy from one that a client forwarded.
+// setTiming infers whether a copy belongs to a transaction, is waiting for the timer or was written by the timer. It
+// also fills in a missing ID and clears the fields that do not apply. This is a best guess: only the log entry, not
+// the message, distinguishes a timer's copy from one that a client forwarded.
 func setTiming(m *trail.Message) {
 	if m.ID == "" {
 		m.ID = m.OriginID

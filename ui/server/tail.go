@@ -89,9 +89,9 @@ func (s *topicService) topicTail(c echo.Context) error {
 	return writeJSON(c, out)
 }
 
-// tailFrom parses the cursor after into an offset for each queue, and sets Next and Stored in out.
-// from is nil if there is no cursor or the number of queues has changed. A lite topic that expired
-// and was recreated has a new queue ID, and starts from the beginning.
+// tailFrom parses after, the cursor from an earlier response, into an offset for each queue. It sorts t.Queues, and
+// sets Next and Stored in out. from is nil if there is no cursor or the number of queues has changed. A lite topic
+// that expired and was recreated has a new queue ID, and starts from the beginning.
 func tailFrom(t *inspect.Topic, after string) (out api.TopicTail, from []int64, err error) {
 	slices.SortFunc(t.Queues, func(a, b inspect.Queue) int {
 		return cmp.Or(cmp.Compare(a.Broker, b.Broker), cmp.Compare(a.ID, b.ID))
@@ -133,8 +133,9 @@ func tailFrom(t *inspect.Topic, after string) (out api.TopicTail, from []int64, 
 	return out, from, nil
 }
 
-// shares returns how many messages to read from the end of each queue. If there are more new
-// messages than limit, each queue gets a proportional share.
+// shares returns how many messages to read from the end of each queue, keyed by its index in queues. If more than
+// limit messages are new since the offsets in from, each queue with new messages gets a proportional share of at least
+// one. If from is nil, each queue gets up to limit, within its equal part of firstReads.
 func shares(queues []inspect.Queue, from []int64, limit int64) map[int]int64 {
 	fresh, all := map[int]int64{}, int64(0)
 	for i, q := range queues {
