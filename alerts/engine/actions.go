@@ -121,7 +121,7 @@ func (b *Book) expireMutes(at int64) {
 	}
 }
 
-// muted returns the mute that covers a for the longest, or nil if a is not muted.
+// muted returns the mute that covers the alert and ends last, or nil if the alert is not muted.
 func (b *Book) muted(a *Alarm) (longest *Mute) {
 	for i := range b.mutes {
 		if m := &b.mutes[i]; m.matches(a) && (longest == nil || m.Until > longest.Until) {

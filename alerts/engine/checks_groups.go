@@ -32,8 +32,8 @@ func deletedSoon(l *evaluation, limit float64) (found []Finding) {
 		if g.DeletesAt == 0 {
 			continue
 		}
-		// Require that more than half of the retention time has passed. Otherwise a short retention
-		// would match every new message.
+		// Require that the oldest unconsumed message has spent more than half of its retention time. Otherwise a short
+		// retention would match every new message.
 		if left := l.secondsUntil(g.DeletesAt); left < limit && left < l.secondsSince(g.OldestWaiting) {
 			found = append(found, Finding{Labels: groupLabels(g.Name), Value: left, evidence: l.freezeGroup(g)})
 		}
@@ -43,8 +43,8 @@ func deletedSoon(l *evaluation, limit float64) (found []Finding) {
 
 const unreadWindow = 15 * time.Minute
 
-// deletedUnread sums the increases of each node's own counter, so that a node going down does not
-// lower the total.
+// deletedUnread finds groups for which retention deleted more than limit unconsumed messages within unreadWindow. It
+// sums the increases of each node's own counter, so that a node going down does not lower the total.
 func deletedUnread(l *evaluation, limit float64) (found []Finding) {
 	sums := map[string]float64{}
 	for i := range l.Nodes {
@@ -74,8 +74,8 @@ func (l *evaluation) freezeNamed(name string) func() Frozen {
 	return nil
 }
 
-// offline finds groups with a backlog and no consumers. The finding is uncertain while consumers
-// from before a broker restart may still reconnect.
+// offline finds groups with a backlog above limit and no consumers. The finding is uncertain while consumers from
+// before a broker restart may still reconnect.
 func offline(l *evaluation, limit float64) (found []Finding) {
 	for i := range l.Groups {
 		g := &l.Groups[i]
@@ -93,7 +93,8 @@ func offline(l *evaluation, limit float64) (found []Finding) {
 // legitimately take minutes.
 const minIdleSeconds = 300
 
-// stalled finds groups that have consumers and a backlog, but acknowledge nothing.
+// stalled finds groups that have consumers and a backlog above limit, but have acknowledged nothing for minIdleSeconds
+// although a message has been waiting that long.
 func stalled(l *evaluation, limit float64) (found []Finding) {
 	for i := range l.Groups {
 		g := &l.Groups[i]
@@ -137,7 +138,8 @@ func fallsBehind(l *evaluation, limit float64) (found []Finding) {
 	return found
 }
 
-// blocked reports, for each group and topic, the ordered queue that has been blocked the longest.
+// blocked returns a finding for each group and topic with an ordered queue that has been blocked for more than limit
+// seconds. Its value is the longest such time.
 func blocked(l *evaluation, limit float64) (found []Finding) {
 	for i := range l.Groups {
 		g := &l.Groups[i]
@@ -218,8 +220,8 @@ func countDeadLetters(g *Group) (recent, latest float64) {
 	return recent, latest
 }
 
-// unwindowed returns an uncertain finding if the group has dead letters on a node that is too old
-// to report recent counts. That keeps an existing alert from resolving.
+// unwindowed returns an uncertain finding if the group has dead letters on a node whose version is too old to report
+// recent counts. That keeps an existing alert from resolving.
 func unwindowed(g *Group) []Finding {
 	if !slices.ContainsFunc(g.Dead, func(d inspect.Dead) bool { return d.Total > 0 && !d.Windowed }) {
 		return nil
@@ -335,7 +337,8 @@ func exampleDue(m *inspect.Scheduled) Example {
 
 const minSends = 100 // sends in the window; the ratio is meaningless with fewer
 
-// sendRatio returns a check on the cluster-wide fraction of sends that the given counter covers.
+// sendRatio returns a check that matches if the sends that count selects, such as the failed ones, exceed the limit as
+// a fraction of all sends in the cluster within rateWindow.
 func sendRatio(name string, count func(*Sends) uint64) func(*evaluation, float64) []Finding {
 	return func(l *evaluation, limit float64) []Finding {
 		var all, bad float64

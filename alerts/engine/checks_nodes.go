@@ -109,7 +109,7 @@ func noLeader(l *evaluation, _ float64) (found []Finding) {
 	return found
 }
 
-// maxReplicaLag is the number of entries that may be in flight to a healthy replica.
+// maxReplicaLag is the number of log entries by which a replica may trail the leader and still count as in sync.
 const maxReplicaLag = 1000
 
 // outOfSync finds replicas that are unreachable or lag behind. Only a leader knows that, so the

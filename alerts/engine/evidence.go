@@ -88,8 +88,8 @@ func (s *Snapshot) freezeGroup(g *Group) func() Frozen {
 	}
 }
 
-// sharing returns the group's number of consumers, or nil if it has none or they pop. Queues is
-// left for Source.Prove to fill in, because the snapshot omits queues without a backlog.
+// sharing returns the group's number of consumers, or nil if it has none or they use pop consumption. Queues is left
+// for Source.AddEvidence to fill in, because the snapshot omits queues without a backlog.
 func sharing(g *Group) *Sharing {
 	if g.ConsumeType == popping || len(g.Members) == 0 {
 		return nil // pop consumers share all queues

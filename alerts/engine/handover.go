@@ -14,7 +14,8 @@ var stateOrder = []State{"", Pending, Firing, Resolved}
 // later reports whether state a comes after state b.
 func later(a, b State) bool { return slices.Index(stateOrder, a) > slices.Index(stateOrder, b) }
 
-// ahead returns the alerts for which b has recorded a later notification than other has.
+// ahead returns up to MaxBatch alerts for which b has notified a receiver of a later state than other has recorded. An
+// alert that other does not have counts only if it was last reported as firing.
 func (b *Book) ahead(other *savedState) (out []*Alarm) {
 	known := map[string]*Alarm{}
 	for _, a := range slices.Concat(other.Alarms, other.Past) {
@@ -27,7 +28,7 @@ func (b *Book) ahead(other *savedState) (out []*Alarm) {
 			case o != nil:
 				more = more || later(State(notified), State(o.Told[receiver]))
 			default:
-				more = more || State(notified) == Firing // other may just have expired a resolved alert
+				more = more || State(notified) == Firing // a resolved alert may be missing from other only because it has expired there
 			}
 		}
 		if more && len(out) < MaxBatch {

@@ -10,13 +10,14 @@ import (
 const (
 	MaxBatch            = 100            // alerts in one notification
 	resolvedRetryPeriod = 24 * time.Hour // how long a resolution is retried
-	// A standing receiver is sent the firing alerts at this interval, and resolved ones for this long.
+	// A receiver that expires alerts (see Receiver.Standing) is sent the firing alerts again every repeatInterval.
+	// Resolved alerts are included for repeatResolvedFor.
 	repeatInterval    = time.Minute
 	repeatResolvedFor = 15 * time.Minute
 )
 
-// queueNotifications marks every firing, unmuted alert as due for each receiver that has no entry
-// for it yet.
+// queueNotifications adds an empty entry to Told for each firing, unmuted alert and each receiver that has none yet.
+// The empty entry means that the first notification is outstanding.
 func (b *Book) queueNotifications() {
 	for _, a := range b.active {
 		if a.State != Firing || b.muted(a) != nil {
@@ -41,8 +42,9 @@ func (a *Alarm) setNotified(receiver string, state State) {
 	a.Told[receiver] = string(state)
 }
 
-// isUnsent reports whether the alert's current state still has to be sent to the receiver. A receiver that
-// was sent the firing state is also sent the resolution, even if the alert has been muted since.
+// isUnsent reports whether the alert's current state still has to be sent to the receiver. A receiver that was sent
+// the firing state is also sent the resolution, even if the alert has been muted since. A resolution is no longer sent
+// after resolvedRetryPeriod.
 func (b *Book) isUnsent(a *Alarm, receiver string, at int64) bool {
 	sent, known := a.Told[receiver]
 	if !known || sent == string(a.State) {

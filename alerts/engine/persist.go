@@ -35,9 +35,9 @@ func (b *Book) save() savedState {
 	return s
 }
 
-// restore replaces the Book's state with s. Firing alerts keep firing until an evaluation finds
-// that their condition has ended. Pending alerts are restored only if pending is set. After a
-// restart it is not, because their conditions went unobserved in the meantime.
+// restore replaces the Book's state with s. Firing alerts keep firing until an evaluation finds that their condition
+// has ended. Pending alerts are restored only if pending is true. The caller passes false after a restart, because
+// their conditions went unobserved in the meantime.
 func (b *Book) restore(now time.Time, s savedState, pending bool) error {
 	if s.Version != savedVersion {
 		return fmt.Errorf("unsupported alert state version %d: expected %d", s.Version, savedVersion)

@@ -49,9 +49,9 @@ var problemScores = []func(g *Group, now time.Time) float64{
 	},
 }
 
-// Report selects the consumer groups that a node reports to the alert coordinator. If there are too
-// many, each kind of problem gets an equal share for its worst groups, so thousands of lagging
-// groups cannot hide one that loses messages. The returned limit counts all groups with a problem,
+// Report selects the consumer groups that a node reports to the alert coordinator, and modifies all in doing so. If
+// there are more than maxReportedGroups, it takes the worst groups for each kind of problem in turn, so thousands of
+// lagging groups cannot hide one that loses messages. In the returned Limit, Used counts all groups with a problem,
 // including those that were left out.
 func Report(all []Group, now time.Time) ([]Group, Limit) {
 	all = slices.DeleteFunc(all, func(g Group) bool {

@@ -193,8 +193,8 @@ func (r *Runner) captureEvidence(fired []*Alarm, now time.Time) {
 	}
 }
 
-// persist writes the alert state to disk if it has changed. It is called before a change is published or
-// sent. A failed write does not hold back notifications, and is retried on the next call.
+// persist writes the alert state to disk if it has changed. It is called before a change is published or sent. A
+// failed write does not delay notifications, and is retried on the next call.
 func (r *Runner) persist() {
 	if !r.book.dirty {
 		return

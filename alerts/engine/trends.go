@@ -12,12 +12,12 @@ type Trends struct {
 	lastReport map[string]time.Time // when each node's report was last part of an evaluation
 }
 
-// Each rule has its own maxSeries, so a rule with many series cannot crowd out another. A series
-// has about maxPoints evenly spaced points.
+// maxSeries applies to each rule separately, so a rule with many series cannot crowd out another. A series has about
+// maxPoints evenly spaced points.
 const (
 	maxSeries          = 100_000
 	maxPoints          = 60
-	slopeWindowDivisor = 4 // a slope needs 1/slopeWindowDivisor of its window
+	slopeWindowDivisor = 4 // a slope is known once 1/slopeWindowDivisor of its window has been observed
 )
 
 type series struct {
@@ -64,7 +64,7 @@ func (t *Trends) getSeries(name string, window time.Duration) *series {
 	return s
 }
 
-// fullest returns the usage of the rule that has the most series.
+// fullest returns the largest number of series that any one rule has, as a Limit whose maximum is maxSeries.
 func (t *Trends) fullest() Limit {
 	l := Limit{Name: "alert-series", Max: maxSeries}
 	for _, n := range t.counts {
@@ -73,8 +73,8 @@ func (t *Trends) fullest() Limit {
 	return l
 }
 
-// add appends a point and drops those outside the window. To limit the number of points, it
-// overwrites the newest one while the last two are close together.
+// add appends a point and drops those outside the window, except for one that marks its start. To limit the number of
+// points, p replaces the newest point if it is less than window/maxPoints after the one before that.
 func (s *series) add(p point) {
 	if n := len(s.points); n > 1 && p.at.Sub(s.points[n-2].at) < s.window/maxPoints {
 		s.points[n-1] = p

@@ -36,8 +36,8 @@ func newWorker(r Receiver) *worker {
 	return &worker{receiver: r, jobs: make(chan []Alarm, 1), state: ReceiverState{Name: r.Name(), Kind: r.Kind()}}
 }
 
-// run sends batches until stop is closed, and then sends any batch that is still queued. ctx stays
-// valid for a grace period after that.
+// run sends batches until stop is closed, and then sends any batch that is still queued. ctx outlives stop by up to
+// shutdownGrace, so that the last batch can finish.
 func (w *worker) run(ctx context.Context, stop <-chan struct{}, sent chan<- sendResult) {
 	for {
 		select {

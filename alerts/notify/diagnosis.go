@@ -21,7 +21,8 @@ const (
 	maxSentenceBytes = 600
 )
 
-// diagnoseTimeout is the time after which a request starts no more lookups, so that slow ones cannot block alerts.
+// diagnoseTimeout limits the time that one notification spends looking up findings. No new lookup starts after it, so
+// that slow lookups cannot block alerts.
 const diagnoseTimeout = 5 * time.Second
 
 // A Diagnoser returns the ranked live findings and their coverage. The findings include at least those about the given
@@ -49,7 +50,8 @@ type Finding struct {
 	NextStep string   `json:"nextStep"`
 }
 
-// transactionRules have no labels. The findings about undecided transactions explain them.
+// transactionRules lists the rules about transactions. Their alerts have no labels to match findings by, so they get
+// all findings about undecided transactions.
 var transactionRules = []string{"half-message-old", "transaction-given-up"}
 
 func concerns(f *findings.Finding, a *engine.Alarm) bool {
@@ -62,7 +64,8 @@ func concerns(f *findings.Finding, a *engine.Alarm) bool {
 	return slices.Contains(f.Groups, a.Labels["consumer_group"])
 }
 
-// diagnose returns the diagnosis of each alert. It is nil for a resolved alert and for one that no finding can concern.
+// diagnose returns the diagnosis of each alert, in the same order. An element is nil if o.Diagnose is nil, if the
+// alert is not firing, or if it is not about a consumer group, a topic or transactions.
 func (o *Options) diagnose(alerts []engine.Alarm) []*Diagnosis {
 	type lookup struct {
 		active   []findings.Finding
@@ -125,8 +128,8 @@ func newDiagnosis(l catalog.Locale, a *engine.Alarm, active []findings.Finding, 
 	return d
 }
 
-// render replaces the texts of f with escaped and shortened ones in the given locale, and returns them. It does not
-// modify the maps and slices that f shares with other copies.
+// render replaces the texts of f with escaped and shortened ones in the given locale, and returns f in the form that a
+// notification carries. It does not modify the maps and slices that f shares with other copies.
 func render(l catalog.Locale, f *findings.Finding) Finding {
 	values := make(map[string]string, len(f.Values))
 	for name, value := range f.Values {
