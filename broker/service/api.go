@@ -82,10 +82,11 @@ type PullRequest struct {
 	// ByClient disables filtering on the broker, because the client filters by tag itself.
 	// Subscription then holds the last known expression, for reporting only.
 	ByClient bool
-	// OwnTags is the client's own expression, if another consumer in the group has since replaced the
-	// group's, which is in Subscription. It is empty if the two are the same.
+	// OwnTags is the client's own filter expression. It is set only if another consumer has since given the group a
+	// different expression, which is then in Subscription.
 	OwnTags string
-	// Exact compares the tags themselves and not only their hashes, for clients that do not compare them.
+	// Exact makes the broker compare the tags themselves and not only their hashes. It is for clients that do not
+	// check the tags of the messages they receive.
 	Exact bool
 	// Peek reads without consuming, as the console does. No group is involved and nothing is
 	// recorded in the delivery journal.

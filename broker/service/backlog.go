@@ -66,8 +66,9 @@ func (s *Inspect) unordered(g *inspect.Group, config *catalog.Group) (topics []s
 	return topics
 }
 
-// groupTopics returns the sorted topics that a group subscribes to or has offsets in, and its retry topics that hold
-// messages. A retry can arrive after the last consumer that would have read it is gone.
+// groupTopics returns, in sorted order, the topics that a group subscribes to or has offsets in, plus its retry topics
+// that have received messages. The retry topics are looked up separately because a retry can arrive after the group's
+// last consumer has left.
 func (s *Inspect) groupTopics(g *inspect.Group, saved []offset.Saved) []string {
 	var topics []string
 	for _, v := range saved {
@@ -140,14 +141,16 @@ func (s *Inspect) groupTopic(g *inspect.Group, topic string) {
 	s.markBlocked(g, &e, g.Queues[first:])
 }
 
-// consumes reports whether a group still wants the messages of a topic in which it has an offset. That is assumed
-// while it is offline.
+// consumes reports whether a group still wants the messages of a topic in which it has an offset. It returns false
+// only if the group is online and subscribes to other topics but not to this one. Retry topics always count as wanted.
 func consumes(g *inspect.Group, topic string) bool {
 	return !g.Online || len(g.Subscriptions) == 0 || strings.HasPrefix(topic, RetryPrefix) ||
 		slices.ContainsFunc(g.Subscriptions, func(s inspect.Subscription) bool { return s.Topic == topic })
 }
 
-// strandedRetries returns inspect.PopRetries if topic holds the retries of popped messages and no consumer pops.
+// strandedRetries returns inspect.PopRetries if topic is one of the group's pop retry topics and nothing will read it,
+// because all of the group's consumers pull and the original topic is not in pop mode. Otherwise, or if the group has
+// no consumers or is still waiting for some to reconnect, it returns "".
 func (s *Inspect) strandedRetries(g *inspect.Group, topic string) string {
 	origin, ok := strings.CutPrefix(topic, pop.RetryTopic("", g.Name))
 	if !ok || len(g.Members) == 0 || g.Awaited > 0 ||
@@ -212,8 +215,8 @@ func (s *Inspect) countBacklog(g *inspect.Group, row *inspect.GroupQueue, k offs
 	}
 }
 
-// oldest lowers *known to the time since which the message at offset has been waiting. A *known of
-// 0 counts as unset.
+// oldest sets *known to the store time of the message at offset, in Unix ms, if that is earlier or *known is 0. It
+// leaves *known unchanged if the store time cannot be read.
 func (s *Inspect) oldest(known *int64, q *queue.Queue, offset int64) {
 	stored, err := q.StoreTimeAt(offset)
 	if s.store.Unreadable(err) == nil && stored > 0 && (*known == 0 || stored < *known) {

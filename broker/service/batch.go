@@ -147,8 +147,8 @@ func (p *Batch) add(h *SendHeader, body []byte, token Token, err *core.Error) {
 	}
 }
 
-// describeRejected copies the topic and keys of a rejected message into its Result. Successful
-// sends avoid these allocations.
+// describeRejected copies the topic and keys of a message into its Result if err is not nil. Successful sends avoid
+// these allocations.
 func (p *Batch) describeRejected(at int, h *SendHeader, err *core.Error) {
 	if err != nil {
 		p.Results[at].Topic = string(h.Topic)
@@ -156,7 +156,7 @@ func (p *Batch) describeRejected(at int, h *SendHeader, err *core.Error) {
 	}
 }
 
-const maxRejectedKeysBytes = 1000 // length of Result.Keys
+const maxRejectedKeysBytes = 1000 // maximum length of Result.Keys
 
 // checkProducer limits the length of a producer group's name, because the trail stores it. RocketMQ
 // validates the name only in the client.
@@ -357,7 +357,8 @@ func (p *Batch) cancel(topic string, props *sendProps, batch bool) *core.Error {
 	return nil
 }
 
-// schedule parks a message until its delivery time, unless it is already due.
+// schedule redirects a message to a system topic where it waits for its delivery time, unless it is already due. It
+// rejects a delayed message that is part of a batch.
 func (p *Batch) schedule(d *message.Draft, it *shard.Item, props *sendProps, batch bool) *core.Error {
 	w, err := p.s.Schedule.planOf(props, time.Now().UnixMilli())
 	if err != nil || w.due == 0 {

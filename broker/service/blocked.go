@@ -12,12 +12,16 @@ import (
 	"github.com/contrailmq/contrail/broker/state/priority"
 )
 
-// recentPull is how long an accepted pull or pop shows that a queue is being read. Long polls return sooner.
+// recentPull is how long a queue counts as being read after an accepted pull or pop. A consumer that is long polling
+// sends its next request within this time.
 const recentPull = 30 * time.Second
 
 // markBlocked sets Blocked, the reason why a group cannot read a queue, in the rows of one topic. A row may already
-// have a reason from the latest request. A disabled group or an unreadable topic always overrides it. An invalid filter
-// or disabled broadcasting does so only if the queue has had no pull for recentPull.
+// have a reason from the latest request. A disabled group or an unreadable topic always overrides it. An invalid
+// filter or disabled broadcasting does so only if the queue has had no pull for recentPull.
+//
+// In a priority topic that the group pops by priority, a queue with waiting messages and no other reason is marked
+// LowerPriority if an unblocked queue that is served before it also has waiting messages.
 func (s *Inspect) markBlocked(g *inspect.Group, e *catalog.Entry, rows []inspect.GroupQueue) {
 	forbidden, rejected := s.forbidden(g, e), s.rejected(g, e.Name)
 	for i := range rows {
@@ -43,7 +47,8 @@ func (s *Inspect) markBlocked(g *inspect.Group, e *catalog.Entry, rows []inspect
 	}
 }
 
-// forbidden returns the setting that rejects every pull and pop of a topic by a group, or "".
+// forbidden returns inspect.GroupDisabled or inspect.TopicUnreadable if the group's or the topic's settings reject
+// every pull and pop. Otherwise it returns "".
 func (s *Inspect) forbidden(g *inspect.Group, e *catalog.Entry) string {
 	switch {
 	case !g.ConsumeEnable:
@@ -72,8 +77,10 @@ func (s *Inspect) rejected(g *inspect.Group, topic string) string {
 	return ""
 }
 
-// LiteQueue returns a group's position in one lite topic, which Group omits because there can be millions. It returns
-// false if the group is not bound to parent, or if this follower does not have the lite topic.
+// LiteQueue returns a group's position in one lite topic. Group does not list lite topics individually, because there
+// can be millions. LiteQueue returns false if parent does not exist, if the group is not bound to it, or if this
+// replica is a follower and does not have the lite topic. The leader reports a missing lite topic as
+// inspect.LiteExpired.
 func (s *Inspect) LiteQueue(group, parent string, id int32) (inspect.GroupQueue, bool) {
 	config, _ := s.store.Catalog.Group(group)
 	e, ok := s.store.Catalog.Topic(parent)

@@ -56,8 +56,8 @@ func (s *Inspect) listed() *topicList {
 	return l
 }
 
-// EachTopic calls visit with each topic's counters since the process started, in no particular
-// order. visit must not retain its argument.
+// EachTopic calls visit for each topic, in no particular order, with the topic's counters since the process started.
+// visit must not retain its argument.
 func (s *Inspect) EachTopic(visit func(*inspect.TopicCount)) {
 	var c inspect.TopicCount
 	for _, e := range s.listed().all {

@@ -67,9 +67,9 @@ func (s *Inspect) GroupLags() []inspect.GroupLag {
 	return out
 }
 
-// idleSince returns the later of the group's last ack and the time its longest-connected consumer
-// connected, so that a group that has just started is not considered idle. It returns 0 if the
-// group has no consumers.
+// idleSince returns the later of answered, the time of the group's last ack, and the time its longest-connected
+// consumer connected, so that a group that has just started is not considered idle. Times are in Unix ms. It returns 0
+// if the group has no consumers.
 func idleSince(g *inspect.Group, answered int64) int64 {
 	if len(g.Members) == 0 {
 		return 0

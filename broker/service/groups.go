@@ -41,7 +41,8 @@ func (s *Admin) PutGroup(ctx context.Context, g catalog.Group) *core.Error {
 	return nil
 }
 
-// DeleteGroup removes a group and its offsets.
+// DeleteGroup removes a group, its offsets and its pop retry topics. It does nothing if the group has neither settings
+// nor offsets.
 func (s *Admin) DeleteGroup(ctx context.Context, name string) *core.Error {
 	if _, ok := s.store.Catalog.Group(name); !ok && len(s.store.Offsets.Group(name)) == 0 {
 		return nil

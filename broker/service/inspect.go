@@ -74,7 +74,8 @@ func (s *Inspect) Flow() inspect.Flow {
 	return f
 }
 
-// counted returns Flow without the share of the system topics.
+// counted returns the totals for all topics, including system topics. Unlike Flow, it leaves SystemMessagesIn and
+// SystemBytesIn at 0.
 func (s *Inspect) counted() inspect.Flow {
 	return inspect.Flow{
 		MessagesIn: s.store.Shard.Counters().Messages.Load(), MessagesOut: s.store.MessageOut.Load(),
@@ -127,9 +128,9 @@ func inspectMember(id uint64, st *shard.Status) inspect.BrokerMember {
 	return m
 }
 
-// newest returns the log index that replica lag is measured against. A follower uses the leader's
-// last reported index instead of its own commit index, which may be behind, or may be newer than
-// the leader's report on the other replicas.
+// newest returns the log index that replica lag is measured against. On the leader, it is the commit index. A follower
+// uses the leader's own index from the leader's last progress report, if it has one, so that it compares values from
+// the same report. The follower's own commit index may be older or newer than that report.
 func newest(st *shard.Status) uint64 {
 	if lead, ok := st.Peer(st.Lead); ok && st.Lead != st.ID {
 		return lead.Match

@@ -24,8 +24,8 @@ func (s *Service) ReceiveLite(g lite.Group, req *pop.Request, done func(*pop.Res
 	s.Pop.Receive(req, done)
 }
 
-// resetLite stores new offsets for lite topics. It leaves no reset marks, because lite consumers
-// pop and do not track offsets themselves.
+// resetLite stores new offsets for lite topics. It leaves no reset marks (see resets.go), which tell pulling clients
+// about their new offset, because lite consumers pop and do not track offsets themselves.
 func (s *Offsets) resetLite(commits []entry.Offset) *core.Error {
 	s.resets.begin(commits)
 	defer s.resets.end(commits, false)

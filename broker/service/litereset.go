@@ -15,8 +15,8 @@ import (
 func isLite(t *catalog.Topic) bool { return t.Attributes[catalog.MessageType] == catalog.TypeLite }
 
 // planLiteReset plans a reset of all lite topics of q.Topic that the group has consumed or subscribes to. There may be
-// millions, so total sums them up in one row whose offsets count messages. Only lite topics that move get a commit
-// and are added to event.
+// millions, so the result is a single row, total, whose offsets and counts are the sums over those lite topics. Each
+// lite topic whose offset would change gets an element in commits and is added to event.
 func (s *Offsets) planLiteReset(q ResetRequest, event *journal.Reset) (total QueueReset, commits []entry.Offset,
 	err *core.Error) {
 	total = QueueReset{QueueID: inspect.AllLite}
@@ -49,7 +49,7 @@ func (s *Offsets) planLiteReset(q ResetRequest, event *journal.Reset) (total Que
 	return total, commits, nil
 }
 
-// add adds the counts of p to total.
+// add adds the offsets and counts of p to total, and widens total's time range to include that of p.
 func (total *QueueReset) add(p *QueueReset) {
 	total.Committed += p.Committed
 	total.To += p.To
@@ -63,7 +63,8 @@ func (total *QueueReset) add(p *QueueReset) {
 	}
 }
 
-// resetLiteTopics carries out planLiteReset and wakes the group's consumers.
+// resetLiteTopics performs the reset that planLiteReset plans, wakes the group's consumers and records an event. It
+// returns a single row with the totals.
 func (s *Offsets) resetLiteTopics(q ResetRequest) ([]QueueReset, *core.Error) {
 	event := journal.Reset{By: q.By}
 	total, commits, err := s.planLiteReset(q, &event)

@@ -103,8 +103,9 @@ func (s *Members) Change(add, remove uint64) *core.Error {
 	return nil
 }
 
-// startChange claims the right to change the replicas, and reports whether it got it. It waits up to
-// finishTimeout for the previous change, whose result a follower can show before this leader is done with it.
+// startChange sets s.changing and reports whether it succeeded. If a change is already in progress, it waits up to
+// finishTimeout for it to end, because a client may see the result of that change on a follower just before the leader
+// clears the flag.
 func (s *Members) startChange() bool {
 	for end := time.Now().Add(finishTimeout); !s.changing.CompareAndSwap(false, true); time.Sleep(shard.TickInterval / 5) {
 		if time.Now().After(end) {

@@ -20,13 +20,13 @@ type Offsets struct {
 	missing missingOffsets
 }
 
-// Query returns a group's committed offset (code 14). For a group without one, it returns 0 if
-// retention has not trimmed the queue and setZeroIfNotFound is set, or the first remaining offset
-// if the group was already reading the topic before that message was stored. Otherwise it returns
+// Query returns a group's committed offset (code 14). For a group without one, it returns 0 if retention has not
+// trimmed the queue and setZeroIfNotFound is set. If retention has trimmed the queue, it returns the first remaining
+// offset, provided that the group was already reading the topic before that message was stored. Otherwise it returns
 // CodeQueryNotFound.
 //
-// RocketMQ also returns CodeQueryNotFound for an empty queue. The consumer then asks for the end of the
-// queue and skips whatever arrived in between, such as the first message of a newly added queue.
+// Unlike Query, RocketMQ returns CodeQueryNotFound for a queue that has never had a message. The consumer then asks
+// for the end of the queue and skips whatever arrived in between, such as the first message of a newly added queue.
 func (s *Offsets) Query(group, topic string, queueID int32, setZeroIfNotFound bool) (int64, *core.Error) {
 	return s.store.AsLeader(func() (int64, *core.Error) { return s.query(group, topic, queueID, setZeroIfNotFound) })
 }

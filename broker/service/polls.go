@@ -74,7 +74,8 @@ func (s *Service) PendingPolls() int {
 	return len(s.polls.heap)
 }
 
-// hold makes r wait until its queue gets a message or its deadline passes.
+// hold makes r wait until its queue gets a message or its deadline passes. r is served without waiting if long polling
+// has ended, a limit on waiting pulls has been reached, or its client is closed.
 func (p *polls) hold(r *pull) {
 	if r.heldSince == 0 {
 		r.heldSince = time.Now().UnixMicro()
@@ -187,7 +188,8 @@ func (p *polls) work() {
 	}
 }
 
-// fetch serves a pull on its own goroutine, because it reads from tiered storage.
+// fetch serves a pull that reads from tiered storage, on its own goroutine. If long polling has ended or maxFetches
+// reads are already running, it responds with CodePullNotFound instead.
 func (p *polls) fetch(r *pull) {
 	p.mu.Lock()
 	closed := p.closed || p.fetching >= maxFetches

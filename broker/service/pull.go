@@ -214,8 +214,8 @@ func (s *Service) try(p *pull) *PullResult {
 		}
 	}
 	r.NextBegin = p.Next
-	// A pull that has used up its evaluation budget does not wait, so that it cannot monopolize the
-	// poll workers. The client pulls again immediately.
+	// A pull that has already evaluated its filter on core.EvaluateMax bytes does not wait, so that it cannot
+	// monopolize the poll workers. The client pulls again immediately.
 	if p.EvaluatedBytes < core.EvaluateMax {
 		r = s.noMessages(p, r)
 	}

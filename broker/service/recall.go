@@ -90,8 +90,9 @@ func (s *Schedule) tooLate(ctx context.Context, topic, uniqKey string, due int64
 		uniqKey, topic, due)
 }
 
-// cancelOf returns the scheduled message that a message with TIMER_DEL_UNIQKEY cancels. The property's
-// value is the key or, since RocketMQ 5.3.2, "topic+key". The timer properties give the due time.
+// cancelOf identifies the scheduled message to cancel, given the properties of a message that has TIMER_DEL_UNIQKEY.
+// That property's value is the UNIQ_KEY or, since RocketMQ 5.3.2, "topic+key". The timer properties give the due time,
+// which must be after now.
 func cancelOf(topic string, a *sendProps, now int64) (r recall, rejection *core.Error) {
 	r = recall{topic: topic, uniqKey: string(a.cancel)}
 	if real, key, ok := strings.Cut(r.uniqKey, "+"); ok {

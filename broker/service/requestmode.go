@@ -27,7 +27,7 @@ type RequestMode struct {
 	Topic    string `json:"topic"`
 	Group    string `json:"consumerGroup"`
 	Mode     string `json:"mode"`
-	PopShare int32  `json:"popShareQueueNum"` // number of other clients that a client shares its queues with; all if <= 0
+	PopShare int32  `json:"popShareQueueNum"` // number of other clients whose queues a client also pops; all if <= 0
 }
 
 // SetRequestMode sets a group's request mode for a topic (code 401).

@@ -44,7 +44,7 @@ type resets struct {
 	count atomic.Int64  // len(marks)+len(storing); lets pulls skip the lock when it is 0
 
 	mu      sync.Mutex
-	marks   map[offset.Key]int64 // new offset to send to the group
+	marks   map[offset.Key]int64 // new offset of each reset that the group has not picked up yet
 	storing map[offset.Key]int   // number of resets that are not committed yet
 }
 
@@ -231,8 +231,8 @@ func (s *Offsets) PlanReset(q ResetRequest) ([]QueueReset, *core.Error) {
 	return out, nil
 }
 
-// checkNotBroadcasting rejects a change to the offsets of a broadcasting group. The broker could only move the first
-// consumer that pulls.
+// checkNotBroadcasting rejects a change to the offsets of a broadcasting group. Each of its consumers keeps its own
+// offsets, and a reset would reach only the first one that pulls.
 func (s *Offsets) checkNotBroadcasting(group string) *core.Error {
 	if g, _ := s.store.Membership().Group(group); g.Model != "BROADCASTING" {
 		return nil
@@ -463,7 +463,8 @@ func (s *Offsets) Clone(from, to, topic, by string, wanted func(topic string) bo
 	return len(commits), nil
 }
 
-// checkClonable rejects a group whose offsets in topic are not in the offset table. An empty topic means all topics.
+// checkClonable returns an error if a group's offsets in topic cannot be cloned, because the group is broadcasting or
+// consumes the lite topics of topic. An empty topic means all topics.
 func (s *Offsets) checkClonable(group, topic string) *core.Error {
 	g, _ := s.store.Catalog.Group(group)
 	if parent := lite.GroupOf(&g).Parent; parent != "" && (topic == "" || topic == parent) {

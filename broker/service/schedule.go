@@ -192,9 +192,9 @@ func number(name string, value []byte) (int64, *core.Error) {
 	return n, nil
 }
 
-// park redirects a draft to a parking topic until it is due. The due time is written as the last
-// property, with a fixed width of 13 digits, so that the shard can raise it in place. The draft
-// must not contain any of brokerProperties. The added properties are built in scratch, which is
+// park redirects a draft to the system topic w.topic, where it waits until it is due. The due time is written as the
+// last property, with a fixed width of 13 digits, so that the shard can overwrite it with a later time without moving
+// any bytes. The draft must not contain any of brokerProperties. The added properties are built in scratch, which is
 // returned and may have grown.
 func (s *Schedule) park(d *message.Draft, it *shard.Item, w plan, scratch []byte) ([]byte, *core.Error) {
 	scratch = s.redirect(d, it, w.topic, w.queue, scratch)
@@ -305,8 +305,8 @@ func digits(run []byte, name string) int32 {
 	return int32(n)
 }
 
-// readProperties fills in a from the encoded properties run, in one pass. It returns an error if
-// the properties, plus the more bytes that the broker adds, exceed the size limit.
+// readProperties parses run, a message's encoded properties, into a in one pass. more is the size in bytes of the
+// properties that the broker will add. It returns an error if the two together exceed the size limit.
 func (s *Schedule) readProperties(a *sendProps, run []byte, more int) *core.Error {
 	if len(run)+more+1 > message.MaxProperties {
 		return core.Reject(core.CodeMessageIllegal,

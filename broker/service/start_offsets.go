@@ -51,7 +51,8 @@ func (p *missingOffsets) take(k offset.Key) bool {
 	return ok
 }
 
-// recordStart stores the offset of a group's first pull from a queue as its starting offset.
+// recordStart stores the offset of a group's first pull from a queue as its starting offset. It does so only if a
+// consumer has queried the group's offset in that queue and the group still has none.
 func (s *Offsets) recordStart(p *pull) {
 	if p.req.Peek || p.req.Follower || !s.missing.take(p.key()) {
 		return
@@ -109,9 +110,13 @@ func (s *Offsets) startOffset(group string, q *queue.Queue) (at int64, known boo
 // pullLite marks the pulls of a DefaultLitePullConsumer, which commits in separate requests.
 const pullLite = 1 << 4
 
-// offsetAfterOverflow returns the offset at which a consumer continues after pulling past the end of a queue. As in
-// Apache RocketMQ, it is the end, unless that would skip messages that are new to the consumer: its offset may come
-// from a deleted topic of the same name, or from before a restore.
+// offsetAfterOverflow returns the offset at which a consumer continues after pulling past the end of a queue whose
+// bounds are from and end. Apache RocketMQ returns the end, but that would skip unread messages if the consumer's
+// offset comes from a deleted topic of the same name, or from before a restore.
+//
+// If the topic was recreated or the consumer commits its offsets to the broker, the result is therefore the committed
+// offset, raised to at least from, provided that there is one and it is not past end. Otherwise the result is from for
+// a recreated topic and end for any other.
 func (s *Offsets) offsetAfterOverflow(p *pull, from, end int64) int64 {
 	recreated := s.store.Catalog.WasDeleted(p.req.Topic)
 	commits := p.req.SysFlag&(PullCommitOffset|pullLite) != 0

@@ -15,7 +15,7 @@ import (
 type TimeSpan struct {
 	QueueID        int32
 	Oldest, Newest int64
-	Consumed       int64 // store time of the last consumed message; Oldest if there is none
+	Consumed       int64 // store time of the last consumed message; equal to Oldest if nothing was consumed
 	Delay          int64 // age of the next unconsumed message in ms; 0 if there is none
 }
 
@@ -63,9 +63,9 @@ func (s *Offsets) timeSpan(q *queue.Queue, committed, now int64) (t TimeSpan, er
 	return t, err
 }
 
-// Correction returns, for each queue of a topic, the lowest valid offset committed by any group not
-// listed in without (code 308). The value is math.MaxInt64 if the group compare has committed an
-// even lower offset.
+// Correction returns, for each queue of a topic, the lowest offset committed by any group not listed in without (code
+// 308). Offsets before the queue's first remaining message are ignored. The value is math.MaxInt64 if the group named
+// by compare has committed an even lower offset.
 func (s *Offsets) Correction(topic, compare string, without []string) map[int32]int64 {
 	out := map[int32]int64{}
 	for _, group := range s.store.Offsets.GroupsInTopic(topic) {

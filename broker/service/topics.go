@@ -194,7 +194,8 @@ func (s *Admin) PutSetting(ctx context.Context, name string, value []byte) *core
 // Setting returns the value of a cluster-wide setting, or nil if it is not set.
 func (s *Admin) Setting(name string) []byte { return s.store.Catalog.Setting(name) }
 
-// DeleteTopic removes a topic with its messages and its groups' offsets.
+// DeleteTopic removes a topic with its messages, its groups' offsets and its pop retry topics. It rejects system
+// topics, and succeeds if the topic does not exist.
 func (s *Admin) DeleteTopic(ctx context.Context, name string) *core.Error {
 	if _, own := message.OwnerOf(name); !own { // a group's retry and dead-letter topics may exceed the length limit
 		if err := CheckTopicName(name); err != nil {

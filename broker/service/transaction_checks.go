@@ -103,9 +103,9 @@ func (s *Transactions) discard(h *txn.Half) {
 	})
 }
 
-// awaitingSender reports whether to postpone a check because the sender may be alive but unknown to
-// this new leader; producers send heartbeats only to the leader. The half message becomes due again
-// shortly. The grace period is at most two check intervals.
+// awaitingSender reports whether to postpone the check of a half message that was stored before this replica became
+// the leader at time led. Producers send heartbeats only to the leader, so the sender may be alive but not known here
+// yet. Checks are postponed for at most two check intervals after led. A postponed check becomes due again shortly.
 func (s *Transactions) awaitingSender(h *txn.Half, led time.Time) bool {
 	grace := min(group.HeardMillis, 2*s.store.Opts.Transactions.IntervalMillis)
 	return h.StoredMillis < led.UnixMilli() && time.Since(led).Milliseconds() < grace

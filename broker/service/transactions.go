@@ -60,7 +60,7 @@ type EndTxn struct {
 // repeating it is not an error. done is called once, from any goroutine and possibly before End
 // returns. It must not block.
 func (s *Transactions) End(e *EndTxn, done func(*core.Error)) {
-	if e.Decision == TxnUnknown { // the producer will be checked again later
+	if e.Decision == TxnUnknown { // the broker will send the producer another check later
 		done(nil)
 		return
 	}

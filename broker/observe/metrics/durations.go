@@ -34,8 +34,9 @@ func (s *scrape) durations(w *Waiting) {
 		1000*s.secondsSince(w.Over.Since), "queue_id", reviveQueue)
 }
 
-// emitHistograms emits all under one name. labels gives the names for the values in Histogram.Of,
-// followed by any storage labels.
+// emitHistograms emits one series for each histogram in all, under the same metric name. labels lists the label names:
+// first those whose values are in Histogram.Of, then optionally storage_type and storage_medium, which have fixed
+// values.
 func (s *scrape) emitHistograms(all []inspect.Histogram, name, suffix, help string, labels ...string) {
 	fixed := map[string]string{"storage_type": "local", "storage_medium": "disk"}
 	for i := range all {

@@ -59,8 +59,8 @@ const (
 	deadLettersHelp = "Dead letters of the group that are still retained."
 )
 
-// deleted tracks the messages that retention deleted before a group acknowledged them, in the
-// group's series or in _other.
+// deleted counts the messages that retention deleted before a group acknowledged them. It emits the group's own series
+// if there is one; the _other series is emitted by others.
 func (s *scrape) deleted(g *inspect.GroupLag) {
 	named := s.names[g.Name] != other
 	t := s.ledger.track(s.ledger.dead, [2]string{g.Name}, counts{g.Deleted}, named,
@@ -75,7 +75,8 @@ func (s *scrape) emitDeletedUnread(c counts, group string) {
 		float64(c[0]), "consumer_group", group)
 }
 
-// dead tracks a group's dead letters, in the group's series or in _other.
+// dead counts a group's dead letters. It emits the group's own series if there are any; the _other series are emitted
+// by others.
 func (s *scrape) dead(g *inspect.GroupLag) {
 	named, any, total := s.names[g.Name] != other, false, int64(0)
 	for _, d := range g.Dead {

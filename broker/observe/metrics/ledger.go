@@ -20,7 +20,7 @@ type ledger struct {
 	topics map[string]*topicTally
 	groups map[string]*groupCandidate
 	out    map[[2]string]*tally // by topic and consumer group
-	dead   map[[2]string]*tally // by consumer group and broker group; an empty broker group means deleted unread
+	dead   map[[2]string]*tally // by consumer group and broker group; with an empty broker group, counts messages deleted unread
 	sums   map[seriesKey]*sum
 	sizes  map[string]*typeSizes // by message type
 }
@@ -105,7 +105,7 @@ func (l *ledger) activeSums(family byte) []seriesKey {
 		switch {
 		case r.until > l.at:
 			out = append(out, k)
-		case family != familyIn: // these are few, and topics hold pointers to them
+		case family != familyIn: // familyIn sums are kept: they are few, and topics hold pointers to them
 			delete(l.sums, k)
 		}
 	}
@@ -231,7 +231,9 @@ const (
 	expiresAfter = 86_400_000 // ms; so does a dead letter that expires this soon
 )
 
-// hasProblem reports whether the group may be the subject of an alert.
+// hasProblem reports whether a group may be the subject of an alert: it has an old backlog, a backlog without
+// consumers, inconsistent subscriptions, shared client IDs, FIFO topics that it consumes without ordering, or dead
+// letters that expire soon. It is false for system groups and on a node that leads no broker group.
 func hasProblem(g *inspect.GroupLag, now int64) bool {
 	if !g.Leads || g.System {
 		return false
@@ -253,8 +255,8 @@ func (l *ledger) group(name string) string {
 	return name
 }
 
-// track updates the tally of a pair. The increase goes to the pair's own series if named is set,
-// and otherwise to the aggregate series k.
+// track records the current counter values, now, in the tally all[pair], creating it if necessary, and returns the
+// tally. Increases go to the pair's own series if named is true, and otherwise to the aggregate series k.
 func (l *ledger) track(all map[[2]string]*tally, pair [2]string, now counts, named bool, k seriesKey) *tally {
 	t := all[pair]
 	if t == nil {

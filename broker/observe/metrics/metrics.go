@@ -73,7 +73,8 @@ func New(o Options) (*Metrics, error) {
 	)
 }
 
-// gathered returns a Gatherer that emits size histograms for at most maxSized topics.
+// gathered returns a Gatherer for all metrics. If more than maxSized topics have received messages, it emits size
+// histograms per message type instead of per topic.
 func (m *Metrics) gathered(maxSized int) prometheus.GathererFunc {
 	return func() ([]*dto.MetricFamily, error) {
 		all, err := m.registry.Gather()

@@ -173,8 +173,8 @@ func (s *scrape) waiting() {
 		s.secondsSince(w.OldestHalf))
 }
 
-// rocketmqWaiting emits the same data under RocketMQ's names. A message enters the timer as soon as
-// it is stored, so the enqueue lag is always 0.
+// rocketmqWaiting emits the metrics of scheduled messages and transactions under RocketMQ's names. A message enters
+// the timer as soon as it is stored, so the enqueue lag is always 0.
 func (s *scrape) rocketmqWaiting(w *Waiting) {
 	late := s.secondsSince(w.NextDue)
 	for _, m := range []struct {

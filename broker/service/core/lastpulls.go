@@ -13,7 +13,8 @@ type LastPull struct {
 	Client string
 	Offset int64
 	Millis int64
-	// Next is the offset after the messages that the request returned, or 0 if it has returned none.
+	// Next is the offset at which the group continues after this request. It is 0 if the request has not finished or
+	// no such offset was recorded, as for a pop.
 	Next int64
 	// Blocked is the reason why the request returned nothing: a value of inspect.GroupQueue.Blocked, or empty.
 	Blocked string

@@ -42,8 +42,9 @@ func (s *Store) MessageAt(position int64) (message.View, error) {
 	return v, s.verifyMessageStart(index, position)
 }
 
-// TopicDeleted reports whether v belongs to a topic that has been deleted, even if a new one has its name. The bytes
-// stay in the log until retention removes them, but must not be served.
+// TopicDeleted reports whether v belongs to a topic that has been deleted. Such messages stay in the log until
+// retention removes them, but must not be served. A message stored before its topic was recreated also counts as
+// deleted, unless it is in a holding topic (see message.IsHoldingTopic).
 func (s *Store) TopicDeleted(v message.View) bool {
 	e, ok := s.Catalog.Topic(string(v.Destination()))
 	if message.IsHoldingTopic(v.Topic()) {

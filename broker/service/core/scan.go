@@ -364,8 +364,9 @@ func (s *Store) copyEvaluated(p *Scan, r *Run, body *[]byte) (full bool, err err
 	return false, nil
 }
 
-// runOf returns how many leading rows to read and evaluate together, and their total size. Beyond the
-// wanted number, it includes only rows that are contiguous in the log and so need no extra read.
+// runOf returns how many leading rows to read and evaluate together, and their total size. It takes at least one row,
+// and otherwise stays within evaluateRun bytes. After the first wanted rows, it adds only rows that are contiguous in
+// the log and so need no extra read.
 func runOf(rows []queue.Row, wanted int) (n, size int) {
 	for n < len(rows) {
 		if n > 0 && size+int(rows[n].Size) > evaluateRun {

@@ -7,8 +7,8 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// BackProperties returns the properties for the retry or dead-letter copy of v. A level of 0
-// selects the delay level from the number of retries so far.
+// BackProperties returns the properties for the retry copy of v or, if dead is true, for its dead letter. level is the
+// delay level of a retry; if it is 0, it is derived from the number of retries so far. A dead letter has no delay.
 func (s *Store) BackProperties(v message.View, level int32, dead bool) []byte {
 	run := v.Properties()
 	origin, first := message.Property(run, message.PropRetryTopic), message.Property(run, message.PropOriginMsgID)

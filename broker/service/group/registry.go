@@ -119,11 +119,10 @@ type effects struct {
 	events []journal.Event
 }
 
-// changed schedules a notification to all members of a group, including one that has just joined. A
-// client that starts slowly skips its first rebalance, because another thread is sending its first
-// heartbeat at that moment
-// (org.apache.rocketmq.client.impl.factory.MQClientInstance.sendHeartbeatToAllBrokerWithLock).
-// Without the notification, it would not rebalance for 20 seconds.
+// changed schedules a notification to all members of a group, including one that has just joined. The new member needs
+// it because a client that starts slowly skips its first rebalance while another of its threads is sending the first
+// heartbeat (org.apache.rocketmq.client.impl.factory.MQClientInstance.sendHeartbeatToAllBrokerWithLock). Without the
+// notification, it would not rebalance for 20 seconds.
 func (e *effects) changed(name string, g *consumers) {
 	conns := make([]Conn, 0, len(g.members))
 	for c := range g.members {
@@ -283,7 +282,7 @@ func (r *Registry) leaveLocked(now int64, c Conn, cl *client, name string, e *ef
 	e.record(&cl.id, journal.NewEvent(journal.ConsumerLeft, "reason", why).About("", name))
 }
 
-// Unregister removes a client from the named groups (code 35); empty names are ignored.
+// Unregister removes a client from the given producer group and consumer group (code 35). Either name may be empty.
 func (r *Registry) Unregister(now int64, c Conn, clientID, producer, consumer string) {
 	var e effects
 	r.mu.Lock()
@@ -359,15 +358,16 @@ func (r *Registry) Silence() { r.quiet.Store(true) }
 // Changes returns a counter that increases whenever a group's members or subscriptions change.
 func (r *Registry) Changes() int64 { return r.changes.Load() }
 
-// ConsumerIDs returns the sorted client IDs of a group's members, including recalled ones.
+// ConsumerIDs returns the sorted client IDs of a group's members, including those known only from the restored
+// snapshot.
 func (r *Registry) ConsumerIDs(name string) []string {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return r.idsLocked(name)
 }
 
-// Subscription returns a group's newest subscription to a topic. online reports whether the group
-// has members, including recalled ones.
+// Subscription returns a group's newest subscription to a topic. online reports whether the group has members,
+// including those known only from the restored snapshot.
 func (r *Registry) Subscription(name, topic string) (s Subscription, found, online bool) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
@@ -386,8 +386,9 @@ func (r *Registry) Subscription(name, topic string) (s Subscription, found, onli
 	return s, found, true
 }
 
-// OwnTags returns the member's own tag expression for a topic if it differs from groupExpr, the
-// group's expression. Otherwise it returns "".
+// OwnTags returns the tag expression with which the member on c subscribes to topic, if it differs from groupExpr, the
+// group's expression. It returns "" if they are the same, if the member does not filter by tag, or if the group has
+// only one member.
 func (r *Registry) OwnTags(c Conn, name, topic, groupExpr string) string {
 	r.mu.RLock()
 	defer r.mu.RUnlock()

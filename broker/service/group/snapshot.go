@@ -22,7 +22,8 @@ const (
 // to other replicas.
 type Snapshot struct {
 	AtMillis int64 `json:"atMillis"`
-	// Complete reports whether the source had been running long enough to hear from all clients.
+	// Complete reports whether the broker that took the snapshot had been running long enough to hear from all
+	// clients.
 	Complete bool `json:"complete"`
 	Live     bool `json:"-"` // live state, as opposed to a saved snapshot
 	// Stopped reports whether the broker shut down cleanly after the snapshot, having responded to
@@ -48,10 +49,10 @@ type restoredGroup struct {
 	ConsumerData
 	ids   map[string]bool // clients that have not been heard from yet
 	subs  map[string]Subscription
-	heard bool // at least one recalled client has been heard from
+	heard bool // at least one client from the snapshot has been heard from
 }
 
-// Snapshot returns a snapshot of the consumers, including recalled ones that have not sent a
+// Snapshot returns a snapshot of the consumers, including those from the restored snapshot that have not sent a
 // heartbeat yet.
 func (r *Registry) Snapshot(now int64) *Snapshot {
 	r.mu.RLock()
@@ -127,8 +128,8 @@ func (r *Registry) replaceRestored(next restoredState) {
 	r.runEffects(&e)
 }
 
-// restoredLocked returns the recalled state of a group, or nil if the group has no recalled
-// clients left to hear from.
+// restoredLocked returns a group's state from the restored snapshot. It returns nil if the snapshot does not list the
+// group, or if all the clients that it lists for the group have been heard from.
 func (r *Registry) restoredLocked(name string) *restoredGroup {
 	if k := r.restored.groups[name]; k != nil && len(k.ids) > 0 {
 		return k
@@ -136,8 +137,8 @@ func (r *Registry) restoredLocked(name string) *restoredGroup {
 	return nil
 }
 
-// Awaits reports whether client id is a recalled member of the group that has not been heard from
-// yet. If id is empty, it reports whether there is any such member.
+// Awaits reports whether the restored snapshot lists client id as a member of the group and that client has not been
+// heard from yet. If id is empty, it reports whether there is any such member.
 func (r *Registry) Awaits(name, id string) bool {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
@@ -145,8 +146,8 @@ func (r *Registry) Awaits(name, id string) bool {
 	return k != nil && (id == "" || k.ids[id])
 }
 
-// heardLocked removes a client from the recalled members, because its actual state is now known. It
-// reports whether the client was one of them.
+// heardLocked removes a client from a group's members in the restored snapshot, because its actual state is now known.
+// It reports whether the client was one of them.
 func (r *Registry) heardLocked(name, id string) (known bool) {
 	k := r.restored.groups[name]
 	if k == nil || !k.ids[id] {
@@ -157,16 +158,17 @@ func (r *Registry) heardLocked(name, id string) (known bool) {
 	return true
 }
 
-// dropStaleRestoredLocked is called when an unknown consumer joins a group. If no member from a saved
-// snapshot has reconnected yet, the consumers were probably restarted along with the broker and
-// have new IDs. The recalled members are then dropped, so that no queues are assigned to them.
+// dropStaleRestoredLocked is called when a consumer that is not in the restored snapshot joins a group. If none of the
+// group's members in that snapshot has reconnected yet, the consumers were probably restarted along with the broker
+// and have new IDs. The group is then dropped from the snapshot, so that no queues are assigned to the old IDs. This
+// applies only to a saved snapshot, not to another replica's live state.
 func (r *Registry) dropStaleRestoredLocked(name string) {
 	if k := r.restored.groups[name]; k != nil && !k.heard && !r.restored.now {
 		delete(r.restored.groups, name)
 	}
 }
 
-// idsLocked returns the sorted client IDs of a group's members, including recalled ones.
+// idsLocked returns the sorted client IDs of a group's members, including those known only from the restored snapshot.
 func (r *Registry) idsLocked(name string) (ids []string) {
 	if g := r.groups[name]; g != nil {
 		for _, m := range g.members {

@@ -101,8 +101,9 @@ type Lags struct {
 	Most, Oldest     []Lag // lite topics with the largest and the oldest backlog
 }
 
-// maxLagLookups limits how many lite topics Lags looks up the oldest unconsumed message for,
-// starting with the least recently written. For the rest it uses the time of the newest message.
+// maxLagLookups limits the number of lite topics for which Lags looks up the store time of the oldest unconsumed
+// message. Lags starts with the least recently written ones. For the rest it uses the store time of the newest message
+// instead.
 const maxLagLookups = 1000
 
 // Lag returns a group's backlog in one lite topic, or false if the lite topic does not exist.

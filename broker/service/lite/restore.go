@@ -17,8 +17,8 @@ func (s *Service) Subscribed(group, client string) []string {
 	return slices.DeleteFunc(slices.Collect(maps.Keys(c.topics)), func(n string) bool { return CheckName(n) != "" })
 }
 
-// noteLeft records an unsubscribe, so that Restore does not undo it. If a client unsubscribes from
-// more lite topics than its quota, restoring is disabled for the session instead.
+// noteLeft records that the client unsubscribed from liteTopic, so that Restore does not subscribe it again. If a
+// client unsubscribes from more lite topics than its quota, Restore is disabled for the whole session instead.
 func (c *session) noteLeft(g Group, liteTopic string) {
 	switch {
 	case c.whole || CheckName(liteTopic) != "":

@@ -74,7 +74,7 @@ type session struct {
 	seen   int64 // time of the last activity, in Unix ms
 
 	whole bool                // Restore is disabled: the client sent its full list, or unsubscribed too often
-	left  map[string]struct{} // lite topics unsubscribed from while whole is false
+	left  map[string]struct{} // lite topics that the client has unsubscribed from; nil once whole is true
 
 	ready      []string // FIFO queue of ready lite topics; its head is at index first
 	first      int

@@ -210,8 +210,9 @@ func (c *session) readyIfBehind(n string) {
 	}
 }
 
-// reset appends the offset reset that b calls for in lite topic n, if this replica is the leader
-// and the offset would change.
+// reset appends to resets the offset at which b makes the group start in lite topic n, and returns the slice. It
+// appends nothing if b is the zero value, the lite topic does not exist, this replica is not the leader, or the offset
+// cannot be determined or would not change.
 func (s *Service) reset(resets []entry.Offset, sub *Subscription, n string, b Start) []entry.Offset {
 	l, ok := s.store.Shard.Lite().Find(sub.Parent, n)
 	if b == (Start{}) || !ok || !s.store.Leads() {

@@ -18,8 +18,8 @@ type Unread struct {
 	Before           int64 // first log position after the deletion
 }
 
-// maxSearches limits, per count, how many partly deleted lite topics have their first remaining
-// message looked up.
+// maxSearches limits the index lookups in one counting pass. Each partly deleted lite topic with a backlog needs one,
+// to find its first remaining message.
 const maxSearches = 10_000
 
 // deletedRange holds the deleted log range that has not been counted yet, and the results of the previous count.

@@ -28,8 +28,8 @@ import (
 // Limits on ack batching.
 const (
 	maxPendingAcks = 1_000_000 // across all queues
-	// maxAcksPerProposal matches the number of commands that an entry may hold. Only a single ackOp
-	// may exceed it.
+	// maxAcksPerProposal matches the number of commands that an entry may hold. A proposal exceeds it only if it
+	// consists of a single, larger ackOp.
 	maxAcksPerProposal = 1000
 	maxSpareAckCap     = 128 // largest slice capacity of an ackQueue that is kept for reuse
 	maxSpareAckQueues  = 64  // ackQueues kept for reuse

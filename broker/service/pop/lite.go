@@ -19,8 +19,8 @@ type Ready interface {
 	Scope() string
 }
 
-// liteScope returns the scope in which one client's lite pops wait. Messages sent to lite topics
-// that the client does not subscribe to do not wake them.
+// liteScope returns the key of the scope in which one client's lite pops wait. Each client has its own scope, so its
+// pops are not woken by messages in lite topics that it does not subscribe to.
 func liteScope(group, parent, scope string) scopeKey { return scopeKey{group, parent + "\x00" + scope} }
 
 func (r *Request) scope() scopeKey {

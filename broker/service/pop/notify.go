@@ -83,14 +83,16 @@ func (s *Service) Available(r *NotifyRequest) bool {
 		s.hasMessages(&unordered, OldRetryTopic(r.Topic, r.Group), AnyQueue)
 }
 
-// Consumable reports whether a consumer group may read here. One that does not exist yet is created by its first pop.
+// Consumable reports whether a consumer group is allowed to consume from this broker group. That includes a group that
+// does not exist yet if automatic creation is enabled, because its first pop creates it.
 func (s *Service) Consumable(group string) bool {
 	g, ok := s.store.Catalog.Group(group)
 	return ok && g.ConsumeEnable || !ok && s.store.Opts.AutoCreateGroup
 }
 
-// Unpositioned reports whether a group has yet to take its starting position in a queue that retention has shortened.
-// Until a pop does that, new messages in the queue may be skipped.
+// Unpositioned reports whether topic has a read queue in which the group has no offset yet and retention has already
+// deleted messages. A pop with FromEnd starts at the last message of such a queue, so messages that arrive before the
+// group's first pop may be skipped.
 func (s *Service) Unpositioned(group, topic string) bool {
 	e, ok := s.store.Catalog.Topic(topic)
 	if !ok {

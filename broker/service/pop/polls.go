@@ -33,9 +33,9 @@ type scope struct {
 	locks   map[queueKey]lockState
 	waiting map[int32]*list.List // lists of *waiter, by queue ID
 	watched *watched
-	// Notification counters. news counts notifications for all queues, newsOf those for a single
-	// queue, and newsOfAll both kinds. A pop that finds nothing tries again instead of waiting if
-	// its count changed during the attempt, so no wakeup is lost.
+	// Notification counters. news counts the notifications that apply to every queue, newsOf those that apply to one
+	// queue, by queue ID, and newsOfAll both kinds. A pop that finds nothing tries again instead of waiting if the
+	// count from notificationsFor changed during its attempt, so no wakeup is lost.
 	news, newsOfAll uint64
 	newsOf          map[int32]uint64
 }

@@ -22,7 +22,7 @@ const (
 	maxPopMessages     = 32      // messages per pop
 	maxReplans         = 4       // consecutive retries after a stale plan
 	maxPollMillis      = 120_000 // longest long poll, in ms
-	maxRetryTopicBytes = 255     // length of a retry topic's name
+	maxRetryTopicBytes = 255     // maximum length of a retry topic's name
 	retryLastFraction  = 0.8     // fraction of pops that read the retry topic last instead of first
 	maxLateMillis      = 500     // how long after its deadline a pop is still served, in ms
 )

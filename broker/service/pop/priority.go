@@ -17,8 +17,9 @@ import (
 // messages ahead of high-priority ones. A pop therefore stops at a locked queue, unless the lock
 // holder is taking all of that queue's messages.
 
-// choosePriorityOrder decides whether this pop reads the queues in priority order, and returns
-// whether it reads retries first.
+// choosePriorityOrder decides at random, using the group's priority factor as a percentage, whether this pop reads the
+// queues in priority order, and sets p.ranked. It reports whether the pop reads retries first. If the pop does not use
+// priority order, that is retryFirst.
 func (p *popOp) choosePriorityOrder(retryFirst bool) bool {
 	g, _ := p.s.store.Catalog.Group(p.req.Group)
 	p.ranked = rand.IntN(100) < priority.Factor(g.Attributes)

@@ -15,7 +15,8 @@ import (
 // the group moves to gRPC clients, retries keep arriving there for up to two hours, so gRPC receives read that topic
 // too. Remoting pops do not, because their clients derive the topic from the handle type and know only three types.
 
-// planPullRetries takes retries that pull consumers left behind, unless one of those consumers is still online.
+// planPullRetries plans leases on the unread messages in %RETRY%group. It does so only for gRPC receives
+// (Request.Handles), and only if none of the group's online consumers pulls.
 func (p *popOp) planPullRetries() {
 	if !p.req.Handles || p.full() {
 		return
@@ -46,8 +47,9 @@ func (s *Service) hasPullConsumers(group string) bool {
 	return slices.ContainsFunc(g.Members, func(m inspect.Member) bool { return m.Pulls() })
 }
 
-// takePullRetries takes up to n messages, and stops at the first retry of another topic. The queue has one offset for
-// all topics, so skipping that message would lose it; a receive for its own topic takes it.
+// takePullRetries reads up to n messages from a queue of %RETRY%group. It stops at the first retry that belongs to
+// another existing topic: the group has a single offset in this queue for all topics, so skipping that message would
+// lose it. A later receive for the other topic takes it. Retries of deleted topics are skipped.
 func (p *popOp) takePullRetries(t *queuePlan, n int) error {
 	t.lease.From = p.startOffset(t)
 	t.lease.Next = t.lease.From

@@ -100,7 +100,8 @@ func (p *popOp) foundNothing() {
 	p.drop()
 	var r *delivery.Rejection
 	full := p.s.store.Deliveries.Counts().Leases >= delivery.MaxLeases
-	// Other rejections are temporary conflicts between ordered and unordered pops, so the pop waits.
+	// Only a rejection caused by a limit is reported. Any other is a temporary conflict between ordered and unordered
+	// pops, so the pop waits.
 	if errors.As(p.planErr, &r) && (full || r.Code == core.CodeSystemError) {
 		p.respond(&Result{Code: r.Code, Remark: r.Text, Rejection: core.Reject(r.Code, "%s", r.Text)})
 		return

@@ -53,10 +53,10 @@ func originOf(topic, group string) string {
 	return topic
 }
 
-// ownsOldRetry returns a predicate that selects the messages in a version 1 retry topic that belong
-// to group and topic. These are the messages that the group popped, except those it received only
-// because of a name collision. The exceptions are recognized by their original topic, which forms
-// the same retry topic name with another group.
+// ownsOldRetry returns a predicate that selects the messages in a version 1 retry topic that belong to group and
+// topic. A message qualifies if its ORIGIN_GROUP property names group, unless the group received it only because of a
+// name collision. Such a message is recognized by the topic of its original: that topic is not topic, but combined
+// with another group's name it yields the same retry topic name.
 func (s *Service) ownsOldRetry(topic, group string) func(message.View) bool {
 	return func(v message.View) bool {
 		if string(message.Property(v.Properties(), PropOriginGroup)) != group {

@@ -116,7 +116,7 @@ func isExponent(b []byte) bool {
 	return len(b) > 0
 }
 
-// isTrue parses b like java.lang.Boolean.valueOf.
+// isTrue reports whether b is "true", ignoring case, like java.lang.Boolean.valueOf.
 func isTrue(b []byte) bool {
 	return len(b) == 4 && b[0]|0x20 == 't' && b[1]|0x20 == 'r' && b[2]|0x20 == 'u' && b[3]|0x20 == 'e'
 }

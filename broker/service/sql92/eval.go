@@ -285,7 +285,8 @@ func compare(op op, a, b *value) (value, bool) {
 	return boolean(n == 0), ok
 }
 
-// order compares two non-null values. As in Java, it returns -1 for incompatible types.
+// order compares two non-null values and returns -1, 0 or 1. As in Java, it returns -1 for a boolean and a number. The
+// second result is false if a string cannot be converted for the comparison.
 func order(op op, a, b *value) (int, bool) {
 	if a.typ == typText && b.typ == typText {
 		if op == opEqual {
