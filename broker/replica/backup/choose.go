@@ -19,8 +19,9 @@ type RestorePlan struct {
 	Omitted []string // broker groups that did not exist yet at that time
 	Trail   []Trail
 
-	// limit is the time after which entries are dropped, in Unix microseconds. It is unlimited
-	// unless a time was requested, because the leaders' clocks differ.
+	// limit is the time after which entries are dropped, in Unix microseconds. It is math.MaxInt64 unless a time was
+	// requested. To cannot serve as the limit: the leaders' clocks differ, so it could cut off entries that belong to
+	// the backup.
 	limit int64
 }
 
@@ -77,8 +78,9 @@ type chooser struct {
 	loaded []*Manifest // newest first
 }
 
-// choose walks back from the newest backup to the oldest one that covers the requested time. The
-// checkpoints may have to come from still older backups.
+// choose walks back from the newest backup to the oldest one that covers the requested time, meaning that its Moment
+// is not before that time. Without a requested time, it picks the newest backup. The checkpoints may have to come from
+// still older backups.
 func (c *chooser) choose(ctx context.Context) (*RestorePlan, error) {
 	var cover *Manifest
 	for _, name := range slices.Backward(c.names) {
@@ -145,8 +147,9 @@ func (c *chooser) before(of *Group) *Group {
 	return nil
 }
 
-// state returns a record of the group whose checkpoint is not after the requested time. It tries an earlier
-// backup, then the covering backup, and finally an empty checkpoint if the log starts at entry 1.
+// state returns the record of a group whose checkpoint the restore starts from. That checkpoint must not be after the
+// requested time. of is the group's record in the backup that covers that time. state prefers a record from an earlier
+// backup, then of itself, and finally a copy of it with an empty checkpoint, if its log starts at entry 1.
 func (c *chooser) state(of *Group) (*Group, error) {
 	g := c.before(of)
 	if g != nil {

@@ -142,7 +142,8 @@ func (c *groupCopy) restart(ctx context.Context, cause error) error {
 	return nil
 }
 
-// copySegments lists the segments for all entries in c.out, and uploads the missing ones.
+// copySegments appends to c.out.Segments the segments that cover the replica's entries up to c.Applied. It uploads
+// those that the store does not have.
 func (c *groupCopy) copySegments(ctx context.Context) error {
 	for next := c.Runs[0].First; next <= c.Applied; {
 		s, err := c.segment(ctx, next)
@@ -177,7 +178,8 @@ func (c *groupCopy) segment(ctx context.Context, next uint64) (*Segment, error) 
 	return c.copy(ctx, want)
 }
 
-// runFrom returns the range from entry next to the end of the replica's segment.
+// runFrom returns the range from entry next to the end of the replica's segment that contains it. It returns ErrGone
+// if the replica does not have that entry.
 func (c *groupCopy) runFrom(next uint64) (portable.Segment, error) {
 	for _, run := range c.Runs {
 		if run.First <= next && next <= run.Last {

@@ -124,7 +124,8 @@ func readUnreferenced(ctx context.Context, s objects.Store, name string) (out []
 	return out, nil
 }
 
-// recordUnreferenced records the objects in dirs that are not known.
+// recordUnreferenced writes a list of the objects in dirs for which known returns false to unreferencedDir, which
+// starts their grace period.
 func (k *PruneResult) recordUnreferenced(ctx context.Context, s objects.Store, now time.Time, dirs []string,
 	known func(string) bool) error {
 	var fresh []string

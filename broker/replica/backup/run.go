@@ -159,8 +159,8 @@ func (s *state) choose(ctx context.Context) error {
 	}
 }
 
-// try asks the leader how far the backup must reach, and then prefers a follower that has applied
-// that much.
+// try makes one attempt to pick the replica to copy from. The first response from a leader fixes the backup's moment
+// and the entry that it must reach. try picks a follower that has applied that entry, or the leader if there is none.
 func (s *state) try(ctx context.Context) error {
 	leader, others, err := s.source.Members(ctx)
 	if err == nil && leader == nil {

@@ -78,7 +78,8 @@ type pace struct {
 	ahead time.Time
 }
 
-// spend charges bytes against the rate, and waits until the earlier charges are paid off.
+// spend limits the rate at which bytes are read. It waits until the bytes of all earlier calls are within the rate;
+// this call's bytes delay the next call. It returns an error if ctx is done.
 func (p *pace) spend(ctx context.Context, bytes int) error {
 	if p.rate <= 0 {
 		return context.Cause(ctx)

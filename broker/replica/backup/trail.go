@@ -48,8 +48,9 @@ type TrailSource interface {
 
 const trailTimeout = 2 * time.Minute // how long to wait for the trail to catch up with the log
 
-// trail copies the hours that are new or have grown. If the trail is unavailable or lagging, the
-// backup continues without it.
+// trail adds the trail to m. It uploads the hours that are new or whose row count has changed, and reuses the rest
+// from the previous backup. If the trail is unavailable or does not catch up within trailTimeout, the backup continues
+// without it.
 func (r *run) trail(ctx context.Context, m *Manifest) error {
 	if r.Trail == nil {
 		return nil

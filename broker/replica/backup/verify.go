@@ -65,8 +65,9 @@ func Verify(ctx context.Context, s objects.Store, logf func(string, ...any)) (*V
 	return out, nil
 }
 
-// verify reads an object, retrying once, and returns its index in c.Bad or -1. An unreachable store
-// is an error rather than evidence of damage.
+// verify reads an object, retrying once. If the object is missing or corrupt, verify appends it to c.Bad, writes a
+// damage marker to the store and returns its index in c.Bad. Otherwise it returns -1. An unreachable store is an error
+// rather than evidence of damage.
 func (c *VerifyResult) verify(ctx context.Context, s objects.Store, o Object) (bad int, err error) {
 	f := discard
 	if strings.HasSuffix(o.Name, ".seg") {

@@ -24,7 +24,7 @@ func (c *changes) put(e *pb.Entry) {
 	}
 }
 
-// passed reports whether advancing the commit index between from and to may commit a membership change.
+// passed reports whether advancing the commit index from index from to index to may commit a membership change.
 func (c *changes) passed(from, to uint64) bool {
 	if to <= from {
 		return false

@@ -223,12 +223,13 @@ func (n *Node) process(apply func(Committed) error) (more bool, err error) {
 	return true, nil
 }
 
-// onlyCommit reports whether m only carries a new commit index and can be dropped. The next append
-// or heartbeat carries the index anyway. Dropping these halves the messages per entry. Followers
-// apply slightly later, but clients do not read from them.
+// onlyCommit reports whether m only carries a new commit index and can be dropped. The next append or heartbeat
+// carries the index anyway. Dropping these halves the messages per entry, at the cost of followers applying slightly
+// later.
 //
-// Two kinds are still sent: the append that follows a heartbeat response, which detects lost entries, and
-// one that commits a membership change, because a removed member gets no further messages.
+// Such a message is still sent in three cases: if it follows a heartbeat response, because it then detects lost
+// entries; if it commits a membership change, because a removed member gets no further messages; and if its receiver
+// is not in raft's StateReplicate.
 func (n *Node) onlyCommit(m *pb.Message) (only bool) {
 	if m.GetType() != pb.MsgApp || len(m.Entries) > 0 || n.heartbeatAcks[m.GetTo()] ||
 		n.members.passed(n.opts.Log.HardState().Commit, m.GetCommit()) {
@@ -346,9 +347,11 @@ func (n *Node) install(snap *pb.Snapshot) error {
 	return nil
 }
 
-// overwrite truncates the log where entries conflict with it. The caller then writes the hard
-// state, whose commit index may refer to the new entries, and the entries last. In that order, a
-// crash never leaves a membership change in the log without the commit index that came with it.
+// overwrite records the membership changes among entries. If the log already has the index of
+// entries[0], it truncates the log from there. It does not append the entries: the caller next
+// writes the hard state, whose commit index may refer to the new entries, and appends them last. In
+// that order, a crash never leaves a membership change in the log without the commit index that
+// came with it.
 func (n *Node) overwrite(entries []*pb.Entry) error {
 	for _, e := range entries {
 		n.members.put(e)

@@ -79,8 +79,8 @@ func (p Topology) next() Topology {
 	return p
 }
 
-// AddGroup returns the topology with g added. Adding a group again with the same initial members
-// changes nothing, so the command can be retried.
+// AddGroup returns the topology with g added and one of its initial members as its preferred leader. Adding a group
+// again with the same initial members, in the same order, changes nothing, so the command can be retried.
 func (p Topology) AddGroup(c Cluster, g Group) (Topology, error) {
 	if err := CheckName(g.Name); err != nil {
 		return p, err

@@ -26,7 +26,7 @@ func (t *Transport) accept() {
 	}
 }
 
-// admit starts serving conn, or closes it if the connection limit has been reached.
+// admit starts serving conn, or closes it if the connection limit has been reached or the transport is closed.
 func (t *Transport) admit(conn net.Conn) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

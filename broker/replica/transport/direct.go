@@ -32,7 +32,8 @@ func (p *peer) sendDirect(w *writer) bool {
 	return w.writeDirect()
 }
 
-// writeDirect writes one message without blocking. The caller holds w.lock.
+// writeDirect writes the oldest queued raft message without blocking. It returns false if the writer goroutine must be
+// woken, because the message was not written or was written only in part. The caller holds w.lock.
 func (w *writer) writeDirect() bool {
 	if w.lock.closed || len(w.lock.rest) > 0 {
 		return false

@@ -104,7 +104,7 @@ func (b *builder) end(start int) {
 	binary.LittleEndian.PutUint32(b.head[start+8:], crc)
 }
 
-// endBuffer adds the unused part of head to bufs.
+// endBuffer appends to bufs the bytes of head that are not in bufs yet.
 func (b *builder) endBuffer() {
 	if n := len(b.head); n > b.used {
 		b.bufs = append(b.bufs, b.head[b.used:n:n])

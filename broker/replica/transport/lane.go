@@ -37,7 +37,7 @@ func (l *lane) push(it item) bool {
 	return true
 }
 
-// take moves items to dst until their total reaches size bytes.
+// take moves the oldest items to dst until their total size is at least size bytes or none are left, and returns dst.
 func (l *lane) take(dst []item, size int) []item {
 	for n := 0; l.first < len(l.items) && n < size; l.first++ {
 		it := l.items[l.first]

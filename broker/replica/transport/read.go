@@ -54,7 +54,8 @@ func (c *inbound) read() error {
 	}
 }
 
-// ended classifies a read error. Protocol errors count as malformed; network errors do not.
+// ended returns the error to log for a failed read, or nil if this node closed the connection. It counts protocol
+// errors, but not network errors, as malformed.
 func (c *inbound) ended(err error) error {
 	var broken net.Error
 	if errors.Is(err, net.ErrClosed) {
