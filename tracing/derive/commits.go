@@ -22,8 +22,8 @@ func (d *Deriver) committed(o *entry.Offset) error {
 	return d.moveOffset(o, OutcomeAcknowledged)
 }
 
-// startOffset derives a group's starting offset. The first time, it emits the preceding range with
-// OutcomeBegan.
+// startOffset records the offset at which a group starts consuming a queue. If that offset is positive and no earlier
+// progress is known, it emits a settlement with OutcomeBegan for the range before it.
 func (d *Deriver) startOffset(o *entry.Offset) error {
 	p := d.progress(o.Topic, o.Group, o.QueueID)
 	first := p.committed < 0 && p.acked < 0 && o.Offset > 0

@@ -252,8 +252,8 @@ func (d *Deriver) evictProducers() {
 // maxBriefTopics limits the topics that a Brief Deriver keeps.
 const maxBriefTopics = 4096
 
-// topic returns the state of a topic, creating it if needed. Rows use its name field, which avoids
-// copying the name.
+// topic returns the state of a topic, creating it if needed. Rows refer to the name in that state, which avoids
+// allocating a string for each message.
 func (d *Deriver) topic(name []byte) *topic {
 	if t := d.lastTopic; t != nil && t.name == string(name) {
 		return t
@@ -291,7 +291,7 @@ func (t *topic) queue(id int32) *queue {
 	return q
 }
 
-// checkOffset records a loss if a queue's offsets are not consecutive.
+// checkOffset records a loss if offset is beyond the next offset that was expected in the queue.
 func (d *Deriver) checkOffset(t *topic, id int32, offset int64) {
 	if message.IsLite(id) { // there may be millions of lite queues, so they are not tracked
 		return

@@ -8,7 +8,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Digest derives the rows of a digest. Its messages go to out.Tally, and have no offset message ID or trace context.
+// Digest derives the rows of a digest, a summary of log entries in which similar messages are only counted. Those
+// counts go to out.Tally, with a message row that has no offset message ID or trace context.
 func (d *Deriver) Digest(digest *entry.Digest, out trail.TallySink) error {
 	defer func() { d.record, d.out = nil, nil }()
 	return digest.Walk(func(r *entry.Record, b *entry.Batch) error {

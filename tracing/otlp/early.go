@@ -64,8 +64,8 @@ func (e *early) advance(key queueKey, offset int64) (ready []*trail.StoredDelive
 	return ready
 }
 
-// hold retains a delivery if its messages have not arrived yet. It also returns the number of
-// deliveries dropped for lack of space.
+// hold retains a delivery if its messages have not arrived yet. held is true in that case, even if the delivery had to
+// be dropped for lack of space. lost is the number of deliveries dropped, which may include older ones.
 func (e *early) hold(d *trail.StoredDelivery) (held bool, lost int) {
 	if e.queue(queueKey{d.Broker, d.Topic, d.QueueID}).next >= d.To {
 		return false, 0

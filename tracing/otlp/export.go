@@ -74,8 +74,8 @@ func (s *Sink) Run(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// export sends a batch. The exporter retries until the timeout. Spans that still fail are dropped;
-// their rows remain in ClickHouse.
+// export sends a batch and returns it emptied for reuse. The exporter retries until the timeout. Spans that still fail
+// are dropped; their rows remain in ClickHouse.
 func (s *Sink) export(ctx context.Context, batch []sdk.ReadOnlySpan) []sdk.ReadOnlySpan {
 	if len(batch) == 0 {
 		return batch

@@ -22,7 +22,8 @@ type sampledMessage struct {
 	parent  trace.SpanID // incoming parent span, or zero
 }
 
-// wait holds what is needed for the spans that end a parked or half copy's wait.
+// wait holds what is needed to create the spans when a parked (scheduled) or half (uncommitted transactional) copy
+// stops waiting.
 type wait struct {
 	key    waitKey
 	place  positionKey
@@ -87,7 +88,7 @@ func (m *memory) add(k *sampledMessage) {
 	}
 }
 
-// rolled records that a parked copy has moved to a new log position.
+// rolled records that a parked copy was parked again, which gives it a new log position.
 func (m *memory) rolled(key waitKey, to positionKey) {
 	if k := m.waits[key]; k != nil {
 		delete(m.places, k.wait.place)

@@ -142,7 +142,7 @@ func (s *Sink) stored(m *trail.StoredMessage) {
 		return
 	}
 	if m.Timing == trail.TimingDiscarded {
-		return // the discard step has the span
+		return // its span is created from the discard step instead
 	}
 	c := s.copyOf(k, m)
 	s.memory.add(k)

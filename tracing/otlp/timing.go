@@ -27,8 +27,8 @@ type copySpan struct {
 	parent                       trace.SpanID
 }
 
-// copyOf classifies a copy and sets its span IDs. For a parked or half copy it also sets k.wait.
-// For a fired copy it emits the span of the wait that has just ended.
+// copyOf describes the span of a stored copy, and sets k.store to that span's ID. For a parked or half copy it also
+// sets k.wait. For a fired copy it emits the span of the wait that has just ended.
 func (s *Sink) copyOf(k *sampledMessage, m *trail.StoredMessage) copySpan {
 	c := copySpan{step: trail.StepStore, name: m.UserTopic(), owner: m.Owner(), kind: trace.SpanKindInternal,
 		parent: k.parent}
@@ -68,7 +68,8 @@ func (s *Sink) copyOf(k *sampledMessage, m *trail.StoredMessage) copySpan {
 	return c
 }
 
-// emitWait creates the span of a scheduled or half copy's finished wait.
+// emitWait creates the span for the time that a scheduled copy waited, until end in Unix µs. k is nil if the copy is
+// not remembered, which is counted as unmatched.
 func (s *Sink) emitWait(k *sampledMessage, end int64) {
 	if k == nil {
 		s.unmatched.Add(1)

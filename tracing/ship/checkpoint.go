@@ -26,8 +26,8 @@ type boundary struct {
 // checkpoint is the shipper's durable progress. The deriver's state is saved in a separate file.
 type checkpoint struct {
 	Version int `json:"version"`
-	// Incarnation is a random ID that is part of every token, so that a re-created log does not
-	// reuse old tokens.
+	// Incarnation is a random ID that is part of the deduplication token of every block that this checkpoint tracks,
+	// so that a re-created log does not reuse old tokens.
 	Incarnation string   `json:"incarnation"`
 	Done        boundary `json:"done"`
 	// Logged is where the next ship_log row starts. It trails Done if the records since then

@@ -24,7 +24,8 @@ func (s *Shipper) Flush(ctx context.Context) error {
 	return s.Await(ctx, now)
 }
 
-// requestFlush asks both parts of the shipper to write everything recorded up to a time, in microseconds.
+// requestFlush asks this shipper, and the partLog shipper that it may be running, to write everything recorded up to a
+// time in Unix microseconds.
 func (s *Shipper) requestFlush(micros int64) {
 	for was := s.flushTo.Load(); was < micros && !s.flushTo.CompareAndSwap(was, micros); was = s.flushTo.Load() {
 	}
@@ -58,10 +59,10 @@ func (s *Shipper) shippedTo() int64 {
 	return s.mu.status.ShippedToMicros
 }
 
-// flushDue reports whether the current block should be written for a pending Flush. It waits until
-// the block reaches the requested time, so that one write is enough. It cannot wait for the sources
-// to be drained, because under load the newest entry is always waiting for its times. The pause
-// between writes to a slow store still applies.
+// flushDue reports whether the current block should be written for a pending Flush. It is true once the block reaches
+// the requested time, so that one write is enough, or once that time is more than EntryTimesTimeout ago. It does not
+// require the sources to be drained, because under load the newest entry is always waiting for its times from the
+// journal. The pause between writes to a slow store still applies.
 func (s *Shipper) flushDue(drained bool, pollStart time.Time) bool {
 	wanted := s.flushTarget()
 	if wanted <= s.shippedTo() || time.Since(s.wrote) < s.pace() {
@@ -70,7 +71,8 @@ func (s *Shipper) flushDue(drained bool, pollStart time.Time) bool {
 	return s.through(drained, pollStart) >= wanted || time.Since(time.UnixMicro(wanted)) > s.o.EntryTimesTimeout
 }
 
-// updateHeld records the time up to which rows are either stored or ready to be written on the next Flush.
+// updateHeld records the time up to which rows are either stored or ready to be written on the next Flush. It does
+// nothing unless Options.Hold returns a positive duration.
 func (s *Shipper) updateHeld(drained bool, pollStart time.Time) {
 	if s.hold() > 0 {
 		s.held.Store(s.through(drained, pollStart))

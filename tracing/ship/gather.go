@@ -278,11 +278,12 @@ func (s *Shipper) replay(saved savedState) error {
 	return nil
 }
 
-// redoIntent rebuilds the intent's block and writes it under its original token.
+// redoIntent rebuilds the block that was being written before a restart or a change of leader, which ends at
+// s.saved.Intent, and writes it under its original token.
 //
-// If retention has deleted some of the block's entries, it first checks ship_log to see whether the
-// block is already complete. If not, it writes the remaining rows under the same token, so that
-// tables that already have the block ignore them, and records the deleted entries as a hole.
+// If retention has deleted some of the block's entries, it first checks ship_log to see whether the block is already
+// complete. If not, it writes the remaining rows under the same token, so that tables that already have the block
+// ignore them, and records the deleted entries as a hole.
 func (s *Shipper) redoIntent(ctx context.Context) error {
 	to := *s.saved.Intent
 	if first := s.o.Log.First(); s.saved.Done.LogNext < first && s.saved.Done.LogNext < to.LogNext {
@@ -459,8 +460,8 @@ func (s *Shipper) addHole(h trail.Shipped) {
 		"count", h.NotRecorded, "topic", h.Topic, "reason", h.Reason)
 }
 
-// readLog reads one chunk of the log and reports whether it stopped at an entry that is waiting for
-// its times.
+// readLog reads one chunk of the log. It reports whether it stopped at an entry whose times (when it was synced,
+// committed and acknowledged) have not been read from the journal yet.
 func (s *Shipper) readLog(now time.Time) (waits bool, err error) {
 	if s.logDrained() {
 		return false, nil

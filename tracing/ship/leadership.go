@@ -33,7 +33,8 @@ var (
 
 // Parameters for shipping a replicated log.
 const (
-	// fenceAfter is how old a cut may be before it must be checked again ahead of a write.
+	// fenceAfter is how long a cut is assumed to still be the newest. After that, the store is queried again before a
+	// write.
 	fenceAfter = 10 * time.Second
 	// fenceTimeout limits each attempt to write, including that check.
 	fenceTimeout = 2 * time.Minute
@@ -43,7 +44,7 @@ const (
 	stepDownGrace = 5 * time.Second
 	// followerRetention is how long a former leader keeps journal records for their entry times.
 	followerRetention = 30 * time.Second
-	// replayStep is the initial number of entries that replayStart looks back.
+	// replayStep is the initial number of entries by which replayStart goes back in the log.
 	replayStep = 64
 )
 
@@ -80,8 +81,8 @@ type logShipping struct {
 // retainedFrom returns the first journal record that the log part may still need.
 func (r *logShipping) retainedFrom() uint64 { return math.MaxUint64 - r.hold.Load() }
 
-// retainFrom sets the first journal record that the log part needs, or math.MaxUint64 for none. The
-// value is stored inverted so that the zero value retains nothing.
+// retainFrom sets the first journal record that the log part needs, or math.MaxUint64 for none. It stores
+// math.MaxUint64 minus that value, so that the zero value retains nothing.
 func (r *logShipping) retainFrom(from uint64) { r.hold.Store(math.MaxUint64 - from) }
 
 // mergeStatus adds the log part's status to st. The log's lag counts only if this replica leads.
@@ -104,7 +105,8 @@ func (r *logShipping) mergeStatus(st *trail.Status, leads bool) {
 	}
 }
 
-// addStatus adds the status of one leadership to the totals.
+// addStatus adds the row counts in st, the status of one period as leader, to sum. It takes the lag and the shipped
+// time from st, and keeps the newer of the two last errors.
 func addStatus(sum *trail.Status, st trail.Status) {
 	sum.RowsShipped += st.RowsShipped
 	sum.RowsNotRecorded += st.RowsNotRecorded

@@ -11,8 +11,9 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Peer is the other replica of the trail. A shipper without a position starts at its peer's position and records what
-// it skipped as a hole, which the replica's node then refills from the peer (ADR 18).
+// Peer is the other replica of the trail store. A shipper that has no checkpoint yet starts where the peer's shipper
+// is, and records what it skipped as a hole. The node of its own trail replica then fills that hole by copying from
+// the peer (ADR 18).
 type Peer struct {
 	Store trail.Writer
 	Dir   string // directory with the checkpoint of the peer's shipper on this node
@@ -34,8 +35,8 @@ func (s *Shipper) release(seq uint64) {
 	s.o.Release(seq)
 }
 
-// skipJournal starts a new checkpoint at the peer's position in the journal. It holds no journal records while the
-// store is unreachable.
+// skipJournal starts a new checkpoint at the peer's position in the journal. While the store is unreachable, it does
+// not keep journal records from being deleted.
 func (s *Shipper) skipJournal(ctx context.Context) error {
 	if s.o.Peer == nil || s.o.Journal == nil {
 		return nil
@@ -61,7 +62,8 @@ func (s *Shipper) skipJournal(ctx context.Context) error {
 	})
 }
 
-// skipLog moves the first cut of a log to the peer's newest one. If the peer is unreachable the whole log is shipped.
+// skipLog makes a log that has no cut yet start at the end of the peer's newest cut, and records the skipped entries
+// as a hole. It skips nothing if the peer is unreachable or if those entries span less than minSkip.
 func (s *Shipper) skipLog(ctx context.Context) error {
 	if s.o.Peer == nil {
 		return nil

@@ -51,7 +51,8 @@ type Options struct {
 
 	// Peer is the other replica of the trail, which has a shipper of its own on this node; nil if there is none.
 	Peer *Peer
-	// Release reports that journal records before seq are no longer needed here. nil drops them from the journal.
+	// Release is called when this shipper no longer needs the journal records before seq. If Release is nil, the
+	// shipper deletes them from the journal itself.
 	Release func(seq uint64)
 
 	// A block is written when it has BlockRows rows (default 200,000) or BlockBytes bytes (default
@@ -115,7 +116,7 @@ type Shipper struct {
 	holes           []trail.Shipped
 	reader          *journal.Reader
 	times           timesQueue
-	credit          uint64      // lost entries already counted, to be offset against the messages later found lost
+	credit          uint64      // lost entries already counted in NotRecorded; subtracted when their messages are counted
 	journalAt       uint64      // the reader's position; behind at.JournalNext while it rereads entry times
 	redoing         *boundary   // end of the block being rebuilt after a restart or takeover
 	state           *savedState // deriver state to write with the next checkpoint, if any
@@ -247,8 +248,8 @@ func (s *Shipper) empty() bool { return s.block.Rows() == 0 && len(s.holes) == 0
 // one block per broker group.
 const maxHeldBytes = 32 << 20
 
-// due reports whether the current block should be written. The turn argument is when the current
-// poll started.
+// due reports whether the current block should be written. drained is the result of gather, and pollStart is when the
+// current poll started.
 func (s *Shipper) due(drained bool, pollStart time.Time) bool {
 	if s.empty() {
 		return false
@@ -256,9 +257,9 @@ func (s *Shipper) due(drained bool, pollStart time.Time) bool {
 	return s.full() || s.block.Bytes() >= maxHeldBytes || time.Since(s.began) >= s.linger() || s.flushDue(drained, pollStart)
 }
 
-// The cost of a write hardly depends on its size, so a store that is slow, because it serves
-// hundreds of broker groups or is merging parts, should get fewer and larger blocks. A block
-// therefore lingers for lingerWrites times the faster of the last two writes, up to maxLinger.
+// The cost of a write hardly depends on its size, so a store that is slow, because it serves hundreds of broker groups
+// or is merging parts, should get fewer and larger blocks. A block therefore collects rows for at least lingerWrites
+// times the duration of the faster of the last two writes. That product is capped at maxLinger.
 const (
 	lingerWrites = 4
 	maxLinger    = 10 * time.Second

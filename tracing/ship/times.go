@@ -6,7 +6,8 @@ import "github.com/contrailmq/contrail/broker/storage/journal"
 // the journal pauses.
 const maxPendingTimes = 1 << 16
 
-// timesQueue holds entry times from the journal, in index order, until their entries are read from the log.
+// timesQueue holds entry times from the journal, in index order, until their entries are read from the log. An entry's
+// times say when it was synced, committed and acknowledged.
 type timesQueue struct {
 	waiting []pendingTimes
 	from    int    // waiting[from:] is the live part

@@ -24,8 +24,8 @@ type burst struct {
 	from  int64 // time of the newest record read before the burst, in microseconds
 }
 
-// shouldSleep reports whether the shipper can afford to sleep, having read the records up to time
-// through, in microseconds.
+// shouldSleep reports whether the shipper can afford to sleep. through is the time of the newest record read, in Unix
+// microseconds.
 func (w burst) shouldSleep(now time.Time, through int64) bool {
 	worked := now.Sub(w.began)
 	covered := time.Duration(through-w.from) * time.Microsecond
@@ -42,7 +42,8 @@ func (s *Shipper) readThrough() int64 {
 	return s.at.LogMicros
 }
 
-// yield gives up the CPU in favor of sends. It does not sleep while a Flush is waiting.
+// yield lets other goroutines run. It sleeps for yieldSleep if the shipper can afford that and no Flush is waiting,
+// and otherwise only calls runtime.Gosched.
 func (s *Shipper) yield() {
 	if !s.burst.shouldSleep(time.Now(), s.readThrough()) || s.flushTarget() > s.shippedTo() {
 		runtime.Gosched()
