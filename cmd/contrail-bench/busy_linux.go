@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// busyCommand burns CPU at idle priority. It is a control: any process on the same machine slows the broker down by as
-// much as this one does.
+// busyCommand burns CPU at idle priority. It serves as an experimental control, showing how much the broker slows down
+// merely because another process runs on the same machine.
 func busyCommand() *cobra.Command {
 	return &cobra.Command{Use: "busy SHARE", Short: "Use a share of one core", Hidden: true, Args: cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {

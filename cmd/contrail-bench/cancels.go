@@ -173,7 +173,8 @@ func (s *timers) printCancels(first uint64, list []*cancelled, delivered map[uin
 	return nil
 }
 
-// keepAll disables retention by size, which would rewrite the pending messages.
+// keepAll disables retention by size in a configuration file, because retention would rewrite the pending scheduled
+// messages.
 func keepAll(conf string) error {
 	b, err := os.ReadFile(conf)
 	if err != nil {
@@ -182,7 +183,7 @@ func keepAll(conf string) error {
 	return os.WriteFile(conf, []byte(strings.Replace(string(b), "keepBytes: 8589934592", "keepBytes: 0", 1)), 0o644)
 }
 
-// pile sends scheduled messages until s.pending are pending.
+// pile sends scheduled messages until the node has at least s.pending that are not yet due.
 func (s *timers) pile() error {
 	if s.pending <= 0 {
 		return nil

@@ -31,8 +31,9 @@ func (c *catchup) print() {
 		fastest(c.moved, time.Second)/1e6)
 }
 
-// arrival returns when the first bytes arrived, and when nearly all of the original log had. The time from then until
-// the vote is spent on verification, indexing and newer messages.
+// arrival returns when the new replica had received its first MiB, and when it had received 98% of the original log,
+// both relative to its start. The time from then until it can vote is spent on verification, indexing and newer
+// messages.
 func (c *catchup) arrival() (began, ended time.Duration) {
 	for _, m := range c.moved {
 		if m.bytes > 1<<20 && began == 0 {

@@ -18,7 +18,7 @@ func median(v []float64) float64 {
 // whatever the distribution, each value is below the median with probability 1/2. ok is false for fewer than six
 // values.
 func medianBetween(v []float64) (low, high float64, ok bool) {
-	n, outside := len(v), -1 // values beyond each end
+	n, outside := len(v), -1 // outside is the number of values excluded at each end
 	for chance := heads(0, n); chance <= 0.025; chance += heads(outside+1, n) {
 		outside++
 	}

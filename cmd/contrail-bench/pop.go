@@ -121,7 +121,7 @@ func (c *popConn) once(group string) (n int, err error) {
 	})
 }
 
-// roundTrip writes c.out and passes n responses to each.
+// roundTrip writes c.out, reads n responses and calls each for every one of them.
 func (c *popConn) roundTrip(n int, each func(*wire.Frame) error) error {
 	if _, err := c.conn.Write(c.out); err != nil {
 		return err
@@ -134,7 +134,8 @@ func (c *popConn) roundTrip(n int, each func(*wire.Frame) error) error {
 	return nil
 }
 
-// acks encodes the requests that acknowledge the n messages of a pop response.
+// acks encodes into c.out the requests that acknowledge a pop response. It returns the number of messages and the
+// number of requests.
 func (c *popConn) acks(group string, f *wire.Frame) (n, requests int, err error) {
 	starts := map[int32]string{}
 	for _, one := range splitInfo(f.String("startOffsetInfo")) {
@@ -219,7 +220,8 @@ type queueInfo struct {
 	rest  string
 }
 
-// splitInfo reads "type queue rest;…".
+// splitInfo parses a pop response field such as startOffsetInfo, whose entries are separated by semicolons and have
+// the form "type queueID value".
 func splitInfo(text string) (out []queueInfo) {
 	for one := range strings.SplitSeq(text, ";") {
 		parts := strings.Fields(one)

@@ -22,7 +22,7 @@ func pick(ws []window, f func(window) float64) (out []float64) {
 	return out
 }
 
-// ratios divides the windows of two targets pair by pair.
+// ratios returns f(a[i]) / f(b[i]) for each pair of windows, skipping pairs whose divisor is not positive.
 func ratios(a, b []window, f func(window) float64) (out []float64) {
 	for i := range min(len(a), len(b)) {
 		if d := f(b[i]); d > 0 {

@@ -96,8 +96,8 @@ func (s *timers) run() error {
 	return nil
 }
 
-// sent runs a load for one window. It returns the acknowledged messages, and the node's CPU time per message and
-// memory.
+// sent runs a load for one window. It returns the number of acknowledged messages, the node's CPU time per message in
+// µs, and its resident memory in bytes.
 func (s *timers) sent(l load) (n uint64, micros float64, rss int64, err error) {
 	stop := make(chan struct{})
 	time.AfterFunc(s.window, func() { close(stop) })
@@ -230,7 +230,7 @@ func (s *timers) each(topic string, queue int, f func(message.View)) error {
 	}
 }
 
-// stormSend limits the time for sending a storm. Its messages are due two seconds later.
+// stormSend limits the time for sending the messages of the storm test. They are all due two seconds after this limit.
 const stormSend = 40 * time.Second
 
 // storm sends messages that are all due in the same millisecond, and measures their delivery.

@@ -188,7 +188,8 @@ func (s *trailRun) at(out io.Writer, rate int, targets []*target, r *row, e *eng
 	return c, err
 }
 
-// The engine is settled if it is nearly idle for settledFor. settled waits at most settledMost.
+// The engine counts as settled if it is nearly idle for settledFor. The function settled waits at most settledMost for
+// that.
 const (
 	settledFor  = 2 * time.Second
 	settledMost = time.Minute
@@ -242,7 +243,7 @@ func (s *trailRun) target(program, dir, trail string) (*target, error) {
 	return clusterTarget(program, dir, synced, trail)
 }
 
-// An engine runs queries that return one number.
+// An engine is a client of a node's embedded trail engine, for queries that return one number.
 type engine struct{ http.Client }
 
 // engineOf waits until the engine of the node in dir responds. On a new machine, its library is downloaded first.

@@ -334,7 +334,8 @@ func (s *wideRun) answered(took []hist) {
 		sum.quantile(0.99).Round(10*time.Microsecond))
 }
 
-// beat sends the heartbeats of every lanes-th client, spread evenly over time.
+// beat sends the heartbeats of the clients numbered lane, lane+lanes, lane+2*lanes and so on, spread evenly over time.
+// It calls begun once all of them have registered.
 func (s *wideRun) beat(t *target, lane, lanes int, stop chan struct{}, took *hist, begun func()) error {
 	var mine []*rpc.Client
 	once := sync.OnceFunc(begun)

@@ -31,8 +31,8 @@ const (
 	wideTrailWarm = 2 * time.Minute        // longest wait for two blocks per group, because the first block differs
 )
 
-// wideTrails lists the numbers of broker groups to measure: a small cluster, and more than nine nodes would reasonably
-// have.
+// wideTrails lists the numbers of broker groups to measure: that of a small cluster, and one that exceeds what a
+// nine-node cluster would reasonably have.
 var wideTrails = []int{3, 30}
 
 // trail measures the load on a cluster's trail store.

@@ -37,18 +37,18 @@ type group struct {
 	retries   *topic
 	queues    []*queue // the last one is the retry queue
 	consumers []*consumer
-	output    *topic // where consumers send on to, or nil
-	partner   *group // that depends on the same service, or nil
-	loaded    bool   // see shape
+	output    *topic // topic to which consumers forward what they process, or nil
+	partner   *group // another group that depends on the same service, or nil
+	loaded    bool   // copied from shape.loaded
 
 	threads  int
-	batch    int     // of simple consumers
+	batch    int     // messages per receive, for simple consumers
 	seconds  float64 // the mean processing time
-	spread   float64 // the standard deviation of its logarithm
+	spread   float64 // the standard deviation of the logarithm of the processing time
 	version  string
 	network  string
 	failures [3]float64 // the probability of a failure, by tag
-	// slowdown, if set, returns the processing time in seconds that replaces the usual one.
+	// slowdown, if set, returns a processing time in seconds, which replaces the usual one if it is longer.
 	slowdown func(c *consumer) float64
 	blocks   bool        // the next message never finishes
 	leased   []*consumer // simple consumers whose batch has not expired
@@ -66,10 +66,10 @@ type queue struct {
 	owner      *consumer
 	generation int
 	head       int64  // the lowest offset that the owner has not finished
-	done       []bool // from head to next
+	done       []bool // whether each offset from head up to next is finished
 	buffered   int
 	committed  int64
-	noted      int64 // the offset that the broker has heard but not yet logged
+	noted      int64 // the offset that the broker has received but not yet logged
 	notedAt    int64
 	loggedAt   int64
 }
@@ -78,7 +78,7 @@ type consumer struct {
 	g                 *group
 	id, addr, version string
 	started           int64
-	phase             int64 // of its periodic commit, in seconds
+	phase             int64 // offset of its commit within the five-second period, in seconds
 	jobs              []job
 	busy, holding     int
 	gone              bool
@@ -166,7 +166,8 @@ func (c *consumer) leave(crash bool) {
 	c.announce(trail.ConsumerLeft)
 }
 
-// abandon lets the lease of a push consumer's message run out. Those of simple consumers always do.
+// abandon schedules the expiry of the lease on a message that a push consumer will not finish. It does nothing for
+// other models; watch expires the leases of simple consumers.
 func (c *consumer) abandon(j job) {
 	if g := c.g; g.model == push {
 		g.w.at(g.w.now+g.w.rand.Int64N(50*second)+10*second, func() { g.expire(j) })
@@ -198,7 +199,7 @@ func (g *group) rebalance() {
 	}
 }
 
-// offer delivers a queue's waiting messages to consumers that have room.
+// offer delivers a queue's waiting messages to consumers that can accept more.
 func (g *group) offer(q *queue) {
 	for q.next < int64(len(q.topic.queues[q.id])) {
 		c, room := g.receiver(q)
@@ -295,7 +296,7 @@ func (c *consumer) work() {
 			continue
 		}
 		seconds := g.seconds
-		if w.now-c.started < 15*second { // its code is not compiled yet
+		if w.now-c.started < 15*second { // a new JVM is slower until its code is compiled
 			seconds *= 2
 		}
 		if g.slowdown != nil {
@@ -326,7 +327,7 @@ func (c *consumer) finish(j job) {
 	switch {
 	case g.model == pull:
 		g.finishPulled(j, m, fails)
-	case g.model == simple && c.expired: // the broker rejects it
+	case g.model == simple && c.expired: // the broker rejects an ack after the lease has expired
 	case fails:
 		g.settle(q, c.id, "invisible-changed", j.offset, j.offset+1, w.now)
 		w.at(w.now+backoff(m), func() { g.expire(j) })

@@ -18,23 +18,24 @@ type fault struct {
 	start   func(g *group, c *cause)
 }
 
-// A cause is an injected fault with the findings that are true of it.
+// A cause is an injected fault, with the codes of the findings that describe it correctly.
 type cause struct {
 	fault   string
 	group   *group
 	began   int64
-	at      int64    // when the deadline starts; a ramp must first reach the minimum severity
-	names   []string // codes that name it
+	at      int64    // start of the time allowed for diagnosis; for a gradual slowdown, when it becomes severe
+	names   []string // codes of the findings that identify this cause
 	narrows []string // codes that list it as one of two possible causes
 	effects []string // codes of its true consequences
-	// culprits, if not empty, are the only consumers that a naming finding may blame.
+	// culprits, if not empty, are the only consumers that a finding with a code in names may blame.
 	culprits []*consumer
-	values   map[string]string // that a naming finding must not contradict
+	values   map[string]string // values that a finding with a code in names must not contradict
 	// scalable reports that more consumers would do no harm.
 	scalable bool
 }
 
-// severity returns a processing time that is clearly a slowdown.
+// severity returns the shortest processing time that is clearly a slowdown, and a random one that is at least that
+// long. Both are in seconds.
 func (g *group) severity() (least, seconds float64) {
 	least = max(5*g.seconds, 0.5)
 	return least, g.w.logUniform(least, max(2*least, 8))

@@ -22,7 +22,7 @@ type topic struct {
 	phase   float64
 	noise   float64 // the standard deviation of a slow drift of the rate
 	drift   float64
-	burst   float64 // a factor
+	burst   float64 // multiplies the rate; 1 outside a burst
 	hot     float64 // the share of messages that go to queue 0 because of their key
 
 	carry float64 // the part of a message that is left over from the last second
@@ -83,7 +83,7 @@ func (t *topic) level() float64 {
 // plan schedules the arrivals of the next second.
 func (t *topic) plan() {
 	w := t.w
-	const memory = 0.97 // of the drift, per second
+	const memory = 0.97 // fraction of the drift that remains after a second
 	t.drift = memory*t.drift + math.Sqrt(1-memory*memory)*t.noise*w.rand.NormFloat64()
 	rate := t.level() * math.Exp(t.drift) * t.burst * t.weight()
 	if rate == 0 {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// A shape constrains the random group that a fault needs.
+// A shape holds a fault's requirements for the randomly generated group into which it is injected.
 type shape struct {
 	models       []model // nil allows all
 	minConsumers int

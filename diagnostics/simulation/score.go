@@ -28,10 +28,11 @@ type Outcome struct {
 // A Result describes how one cause was diagnosed.
 type Result struct {
 	Fault string
-	// Code is that of the finding that named the cause within the deadline or, failing that, of the first finding about
-	// its group. It is empty if there was none.
+	// Code is the code of the finding that identified the cause within the deadline. Failing that, it is the code of a
+	// finding that listed it as a possible cause, or else of the first finding about its group within the deadline. It
+	// is empty if there was none.
 	Code     string
-	Named    bool          // within the deadline
+	Named    bool          // a finding identified the cause within the deadline
 	Narrowed bool          // it was not named in time, but listed as one of two possible causes
 	After    time.Duration // until it was named; 0 if it never was
 }
@@ -105,7 +106,8 @@ func (c *cause) concerns(f *findings.Finding) bool {
 		len(f.Groups) == 0 && (len(f.Topics) == 0 || f.Topics[0] == g.topic.name || f.Topics[0] == g.name+"-output")
 }
 
-// agrees reports whether a finding blames only the right consumers and parts.
+// agrees reports whether a finding blames only the cause's culprits, if it has any, and contradicts none of its
+// values.
 func (c *cause) agrees(f *findings.Finding) bool {
 	for _, id := range f.Consumers {
 		if len(c.culprits) > 0 && !slices.ContainsFunc(c.culprits, func(one *consumer) bool { return one.id == id }) {

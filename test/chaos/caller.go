@@ -66,7 +66,8 @@ func (c *Caller) Once(code int32, fields []rpc.Field, body []byte) (*wire.Frame,
 	return nil, err
 }
 
-// Do retries until a replica responds or end has passed. unknown counts the attempts that may have taken effect.
+// Do retries the request until it gets a response that Once does not treat as an error, or end has passed. unknown
+// counts the failed attempts that may have taken effect.
 func (c *Caller) Do(end time.Time, code int32, fields []rpc.Field, body []byte) (f *wire.Frame, unknown int,
 	err error) {
 	for {

@@ -256,7 +256,8 @@ func healthOf(n *harness.Node) (h Health) {
 
 func (h Health) String() string { return fmt.Sprintf("%d MiB %d fd", h.RSSMiB, h.Files) }
 
-// logErrors returns up to three error lines from a node's log, ignoring those that contain an allowed text.
+// logErrors returns up to three error lines from a node's log after byte offset since, ignoring those that contain an
+// allowed text.
 func logErrors(n *harness.Node, since int, allowed ...string) (out []string) {
 	text := n.Log()
 	for _, line := range strings.Split(text[min(since, len(text)):], "\n") {
@@ -270,7 +271,8 @@ func logErrors(n *harness.Node, since int, allowed ...string) (out []string) {
 	return out
 }
 
-// Recovered waits until every broker group accepts messages again, and returns how long that took.
+// Recovered waits until every broker group has acknowledged a message after since. It returns the time elapsed since
+// then, and false if that reached the timeout first.
 func (p *Producers) Recovered(since time.Time, timeout time.Duration) (time.Duration, bool) {
 	for time.Since(since) < timeout {
 		all := true

@@ -190,7 +190,8 @@ func (p *Producers) worker(w int) {
 	}
 }
 
-// deliver sends a message until it is acknowledged or the attempts are used up.
+// deliver sends a message until it is acknowledged or the attempts are used up. With OneQueue set, it keeps trying
+// until the producers stop.
 func (p *Producers) deliver(s *Sent, turn int, clients map[string]*rpc.Client) {
 	last := ""
 	for s.Tries < p.Tries || p.OneQueue && !p.stopped() {
@@ -215,7 +216,8 @@ func (p *Producers) deliver(s *Sent, turn int, clients map[string]*rpc.Client) {
 	}
 }
 
-// choose returns the next queue, avoiding the broker group last.
+// choose returns the broker group and queue for a worker's next attempt. It avoids last, the group of the previous
+// failed attempt, unless OneQueue is set.
 func (p *Producers) choose(w, turn int, last string) (string, int64) {
 	if p.OneQueue {
 		return harness.Groups[w%len(harness.Groups)], int64(w/len(harness.Groups)) % harness.Queues

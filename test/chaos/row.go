@@ -91,7 +91,7 @@ func (r *Round) Fail(format string, args ...any) {
 	}
 }
 
-// More waits for d and reports whether there is time for another fault.
+// More waits for d, but not beyond r.Until, and reports whether there is time for another fault.
 func (r *Round) More(d time.Duration) bool {
 	time.Sleep(min(d, max(0, time.Until(r.Until))))
 	return time.Now().Before(r.Until)
@@ -181,7 +181,7 @@ func (r *Round) startLoad() error {
 	return nil
 }
 
-// ackedEnd returns an offset in the register's queue that is certainly stored.
+// ackedEnd returns the offset of a recently acknowledged message in the register's queue, or 0 if there is none.
 func (r *Round) ackedEnd() int64 {
 	r.P.mu.Lock()
 	defer r.P.mu.Unlock()

@@ -101,7 +101,8 @@ func (r *Round) awaitSealed(n *harness.Node, group string, count int) bool {
 	return false
 }
 
-// repaired waits until a replica has fetched its log again and votes.
+// repaired waits until a replica has set its damaged log aside, fetched the log again and can vote. It fails the round
+// after a minute.
 func (r *Round) repaired(n *harness.Node, group string) {
 	began := time.Now()
 	for time.Since(began) < 60*time.Second {

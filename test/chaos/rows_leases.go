@@ -16,7 +16,7 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// A lease is one delivery by pop.
+// A lease is one delivery of a message to a pop consumer, during which the message is invisible to other consumers.
 type lease struct {
 	id           string
 	topic        string // the original topic, or the group's retry topic for it
@@ -408,7 +408,7 @@ func (r *Round) manyLeases() {
 	p.report("many leases")
 }
 
-// popAll pops concurrently until it has most messages or no more arrive.
+// popAll pops concurrently until the number of leases reaches most, or no more messages arrive.
 func (p *popper) popAll(most int, invisible time.Duration) (all []lease) {
 	var mu sync.Mutex
 	var wg sync.WaitGroup

@@ -48,7 +48,8 @@ func killLeaders(r *Round) {
 	}
 }
 
-// serving measures how long a broker group accepted no messages after a fault that started at the given time.
+// serving waits until a broker group acknowledges a message that was sent after a fault at the given time, and notes
+// how long that took. It fails the round after 30 seconds.
 func (r *Round) serving(group string, at time.Time) {
 	for time.Since(at) < 30*time.Second {
 		if d := r.P.firstAck(group, at); d > 0 {

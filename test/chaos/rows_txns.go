@@ -283,7 +283,8 @@ func orphans(r *Round) {
 	r.data["finish"] = t.judge
 }
 
-// generation runs a producer that sends n half messages, ends about a tenth of them, and disconnects.
+// generation runs a producer that sends n half messages and disconnects. It ends at most a tenth of the transactions
+// itself.
 func (t *txnSet) generation(w, n int) {
 	c := t.r.Caller(harness.Groups[0], w)
 	defer c.Close()

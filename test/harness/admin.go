@@ -49,7 +49,7 @@ func Settled(s *inspect.Cluster, group string, replicas int) bool {
 		func(m inspect.BrokerMember) bool { return !m.Active || m.State == "learner" })
 }
 
-// Balanced reports whether each node leads the broker group that prefers it.
+// Balanced reports whether each broker group is led by its preferred node, which for Groups[i] is Nodes[i].
 func (c *Cluster) Balanced() bool {
 	for i, g := range Groups {
 		if !c.Nodes[i].Leads(g) {
@@ -59,7 +59,7 @@ func (c *Cluster) Balanced() bool {
 	return true
 }
 
-// AwaitBalanced waits until each node leads the broker group that prefers it.
+// AwaitBalanced waits until each broker group is led by its preferred node; see Balanced.
 func (c *Cluster) AwaitBalanced() {
 	c.t.Helper()
 	testenv.Await(c.t, "each node to lead one broker group", func() error { return Unless(c.Balanced(), "not balanced") })

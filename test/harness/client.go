@@ -86,7 +86,7 @@ func (c *Client) Exited() bool {
 	}
 }
 
-// Await is like the function Await, but fails at once if the program exits before check succeeds.
+// Await is like testenv.Await, but fails at once if the program exits before check succeeds.
 func (c *Client) Await(what string, check func() error) {
 	c.t.Helper()
 	testenv.Await(c.t, what, func() error {

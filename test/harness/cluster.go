@@ -69,7 +69,8 @@ type Node struct {
 	dead chan struct{} // closed when cmd has exited
 }
 
-// StartCluster runs three nodes until the test ends.
+// StartCluster runs three nodes, or one if o.Alone is set, until the test ends. It returns once every broker group has
+// a leader.
 func StartCluster(t testing.TB, o ClusterOptions) *Cluster {
 	t.Helper()
 	c := &Cluster{t: t, Dir: t.TempDir(), opts: o, Proxies: map[[2]int]*FaultyProxy{}}
@@ -235,7 +236,8 @@ func (n *Node) Stop() int {
 	return n.Wait(30 * time.Second)
 }
 
-// Wait waits for the process to exit and returns its exit code. After the timeout it kills the process and returns -1.
+// Wait waits for the process to exit and returns its exit code, or 0 if there is no process to wait for. After the
+// timeout it kills the process and returns -1.
 func (n *Node) Wait(timeout time.Duration) int {
 	n.mu.Lock()
 	cmd, dead := n.cmd, n.dead

@@ -147,8 +147,8 @@ func (p *FaultyProxy) read(from net.Conn, chunks chan<- chunk, back bool) {
 	}
 }
 
-// cut truncates b to the bytes that may pass before the connection is reset. left is that budget, or -1 if it is not
-// chosen yet.
+// cut truncates b to the bytes that may pass before the connection is reset. left is how many may still pass, or -1 if
+// that number is not chosen yet. cut also returns the new value of left.
 func (p *FaultyProxy) cut(b []byte, left int64) ([]byte, int64) {
 	n := p.breaks.Load()
 	if n == 0 {

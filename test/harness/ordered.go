@@ -116,7 +116,7 @@ func (l *OrderedLoad) Finish() (sent, consumed []Event) {
 	consumed = l.AwaitConsumed(sent)
 	l.Consumer.Stop()
 
-	last := map[Place]int64{} // by queue and lane
+	last := map[Place]int64{} // last offset, keyed by queue with the lane in place of the offset
 	for _, e := range sent {
 		if e.Kind != "A" {
 			continue
@@ -150,7 +150,8 @@ func (l *OrderedLoad) CheckNoFailedSends() {
 }
 
 // CreateOrderedTopic creates the topic of an OrderedLoad in every broker group. Left to automatic creation, the topic
-// can be missing from a group for good: the producer stops using the template's route once any group has the topic.
+// can be missing from a group for good: the producer stops using the route of the default topic (TBW102) once any
+// group has the topic.
 func (c *Cluster) CreateOrderedTopic() {
 	c.t.Helper()
 	c.Nodes[0].Contrail("topic", "create", "t-chaos", "--queues", "4")

@@ -51,8 +51,9 @@ func (n *Node) Lifecycle(key string) (l Lifecycle, err error) {
 		Gaps: strings.Join(slices.Compact(nodes), " ")}, nil
 }
 
-// AwaitConsumed waits until the message with a key reads as stored, delivered and consumed once, with gaps of exactly
-// these nodes. It fails the test at once if the message reads as skipped, or a row appears twice.
+// AwaitConsumed waits until the console reports the message with a key as stored, delivered and consumed once, and
+// Lifecycle.Gaps equals gaps. It fails the test at once if the message is reported as skipped, or as stored or
+// delivered more than once.
 func (n *Node) AwaitConsumed(key, gaps string) {
 	t, want := n.c.t, Lifecycle{Copies: 1, Deliveries: 1, State: "consumed", Gaps: gaps}
 	t.Helper()
