@@ -7,8 +7,9 @@ import (
 	"time"
 )
 
-// Limits on wrong secrets. Once one is reached, signatures from that address are not checked until the window ends.
-// Clients that have already authenticated are exempt, so one misconfigured client cannot stop its neighbors.
+// Limits on wrong secrets per wrongWindow. Once one is reached, requests from that address (for wrongPerUser, only
+// those for that user) are denied without checking their signature until the window ends. Clients that have already
+// authenticated are exempt, so one misconfigured client cannot lock out others at the same address.
 const (
 	wrongPerUser    = 100 // per user and address
 	wrongPerAddress = 1000
@@ -64,7 +65,7 @@ func (a *attempts) add(now time.Time, from netip.Addr, user string) {
 	}
 }
 
-// blocked reports whether an address has used up its attempts for a user.
+// blocked reports whether an address has used up its attempts, either for this user or for all users together.
 func (a *attempts) blocked(now time.Time, from netip.Addr, user string) bool {
 	if now.UnixMilli() > a.blockedUntil.Load() {
 		return false

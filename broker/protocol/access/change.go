@@ -18,8 +18,9 @@ const (
 	DropPolicies = "drop-policies"
 )
 
-// A Change is one modification of Rules, in the form that is sent to the leader of the meta group.
-// Fields that are nil or empty leave the current value unchanged.
+// A Change is one modification of Rules, in the form that is sent to the leader of the meta group. If Super, Disabled
+// or Secret is nil, the user's current value is unchanged. Defaults selects the user's default policies instead of its
+// own.
 type Change struct {
 	Kind     string   `json:"kind"`
 	User     string   `json:"user"`

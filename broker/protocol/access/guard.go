@@ -69,8 +69,8 @@ const (
 	recordInterval = time.Minute // minimum time between trail records for one pair
 )
 
-// remember adds a denial to the list that Recent returns. It reports whether the denial should also
-// be recorded in the trail, which is rate-limited per address and reason.
+// remember adds a denial to the list that Recent returns. It reports whether the denial should also be recorded in the
+// trail, which happens at most once per recordInterval for each address and reason.
 func (g *Guard) remember(from netip.Addr, r *Denial) (record bool) {
 	now := time.Now()
 	g.mu.Lock()
@@ -180,7 +180,8 @@ func (g *Guard) SetRules(r Rules) []error {
 	}
 }
 
-// Replaced returns a channel that is closed when the current rules are replaced. It is nil unless g enforces them.
+// Replaced returns a channel that is closed when the current rules are replaced. It returns nil unless g is in Enforce
+// mode.
 func (g *Guard) Replaced() <-chan struct{} {
 	if !g.Enforces() {
 		return nil
@@ -188,9 +189,10 @@ func (g *Guard) Replaced() <-chan struct{} {
 	return g.table.Load().replaced
 }
 
-// Decide runs the access check allowed for a client, and returns its denial, or nil. Before
-// denying, it refreshes the rules and repeats the check if they have changed. record reports
-// whether the caller should record the denial in the trail.
+// Decide calls allowed, which checks a request from the client at address from, and returns its denial, or nil. Before
+// denying, it refreshes the rules and repeats the check if they have changed. It counts the denial and adds it to the
+// list that Recent returns. record reports whether the caller should record the denial in the trail. Decide also
+// returns denials in Observe mode; the caller must consult Enforces.
 func (g *Guard) Decide(from netip.Addr, allowed func() *Denial) (denial *Denial, record bool) {
 	denial = allowed()
 	if denial == nil {
@@ -216,7 +218,7 @@ func (g *Guard) Decide(from netip.Addr, allowed func() *Denial) (denial *Denial,
 	return denial, g.remember(from, denial)
 }
 
-// Authentication errors. No error distinguishes a wrong secret from an unknown user.
+// Authentication errors. Neither these nor badSignature distinguish a wrong secret from an unknown user.
 var (
 	errUnsigned = &Denial{unknown: true,
 		Text: "the request is not signed: this broker has access control on; configure the client with an access key and a secret key"}
@@ -241,7 +243,8 @@ type Signed struct {
 	verified *Account // the last account whose signature was valid
 }
 
-// Authenticate verifies the signature of a remoting request and returns the account that signed it.
+// Authenticate verifies the signature of a remoting request and returns the account that signed it. It also returns a
+// denial if the account is disabled, or if the client's address has sent too many wrong secrets.
 func (g *Guard) Authenticate(s *Signed, f *wire.Frame) (*Account, *Denial) {
 	key, signature := f.Get(wire.AccessKeyField), f.Get(wire.SignatureField)
 	if len(key) == 0 || len(signature) == 0 {

@@ -141,8 +141,9 @@ func (r Rules) DropUser(name string) (Rules, error) {
 	return r, nil
 }
 
-// PutPolicies adds policies to a user, replacing any existing policy for the same resource. If add is true,
-// their actions are merged instead, which requires that both have the same decision and addresses.
+// PutPolicies adds policies to the named user's own policies or, if defaults is true, to its default policies. Each
+// replaces any existing policy for the same resource. If add is true, the actions of the new and the existing policy
+// are merged instead, which requires that both have the same Deny and From.
 func (r Rules) PutPolicies(name string, defaults bool, changed []Policy, add bool) (Rules, error) {
 	i, ok := r.find(name)
 	if !ok {
@@ -177,7 +178,8 @@ func (r Rules) PutPolicies(name string, defaults bool, changed []Policy, add boo
 	return r.with(i, true, u)
 }
 
-// DropPolicies removes a user's policy for a resource, or all of its policies if resource is "".
+// DropPolicies removes the named user's policy for a resource: its default policy if defaults is true, and its own
+// otherwise. If resource is "", it removes all policies of both kinds.
 func (r Rules) DropPolicies(name string, defaults bool, resource string) (Rules, error) {
 	i, ok := r.find(name)
 	if !ok {
@@ -206,8 +208,8 @@ func (u *User) list(defaults bool) *[]Policy {
 	return &u.Policies
 }
 
-// with returns the rules with u at index i. It replaces the user there if exists is true, and
-// inserts u otherwise.
+// with returns the next version of the rules, with u at index i. It replaces the user there if exists is true, and
+// inserts u otherwise. It returns r if nothing changes, and an error if the result would exceed maxRulesBytes.
 func (r Rules) with(i int, exists bool, u User) (Rules, error) {
 	n := Rules{Version: r.Version + 1, Users: slices.Clone(r.Users)}
 	if exists {

@@ -15,11 +15,12 @@ type Need struct {
 	Kind    Kind
 	Name    []byte
 	Actions Action
-	// own is set for a retry or dead-letter topic, which is normally authorized through its group.
-	// It is the need for the topic's own name. Policies that name such topics take precedence over
-	// those for the group.
+	// own is set for a retry or dead-letter topic, which is normally authorized through its consumer group. The
+	// enclosing Need then names the group, and own names the topic. Policies that name such topics take precedence
+	// over those for the group.
 	own *Need
-	// Traced marks a name from a client's trace record. Clients leave their namespace out of those.
+	// Traced is set if Name comes from a client's trace record. Clients omit their namespace there, so May also tries
+	// the name in each namespace that the user's policies mention.
 	Traced bool
 }
 
@@ -185,7 +186,8 @@ func (a *Account) readsAllTopics(actions Action, from netip.Addr) bool {
 	return !slices.ContainsFunc(a.policies[0], denies) && !slices.ContainsFunc(a.policies[1], denies)
 }
 
-// mayInSomeNamespace reports whether n is allowed within a namespace that one of the user's policies names.
+// mayInSomeNamespace reports whether n is allowed once its name is prefixed with a namespace, as in "ns%name". It
+// tries each namespace that one of the user's policies names.
 func (a *Account) mayInSomeNamespace(n *Need, from netip.Addr) bool {
 	for _, r := range slices.Concat(a.policies[:]...) {
 		if i := strings.IndexByte(r.name, '%'); i > 0 && r.kind == n.Kind {
@@ -260,7 +262,7 @@ func ParseNeed(resource, action string) (n Need, err error) {
 type Denial struct {
 	Text    string
 	unknown bool   // authentication failed, as opposed to authorization
-	guessed string // the user name for which a wrong secret was given
+	guessed string // user name of a request with a bad signature, which counts toward the limits on wrong secrets
 	reason  string // Text without the suffix from About; "" if there is none
 }
 

@@ -53,8 +53,8 @@ func (s *Server) checkConsumer(ctx context.Context, topic, group *pb.Resource) (
 	return c, topicName, groupName, st
 }
 
-// A pendingAck is the state of one message that is being acknowledged, dead-lettered or given a new
-// invisible time.
+// A pendingAck is the state of one message that is being acknowledged, dead-lettered or given a new invisible time.
+// Its release function must be called once the request has finished; see renewals.hold.
 type pendingAck struct {
 	req     pop.AckRequest
 	h       pop.Handle // the handle that req.Read points to
@@ -120,9 +120,9 @@ func (s *Server) ackLocal(ctx context.Context, c *client, topic, group string, r
 	return remote
 }
 
-// resolveReceipt decodes a receipt into k and returns the message's broker group. If this node
-// renews the message's lease, k gets the latest handle, and renewal is paused until the caller
-// calls k.release.
+// resolveReceipt decodes a receipt into k and returns the message's broker group. The status is non-nil if the receipt
+// is invalid or, on the leader, has expired. If this node renews the message's lease, k gets the latest handle, and
+// renewal is paused until the caller calls k.release.
 func (s *Server) resolveReceipt(ctx context.Context, topic, group, receipt string, now time.Time, k *pendingAck) (m *Member,
 	st *pb.Status) {
 	h, st := s.readReceipt(receipt)

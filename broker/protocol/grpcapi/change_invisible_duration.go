@@ -72,9 +72,10 @@ func (s *Server) changeLocal(c *client, m *Member, req *pop.AckRequest,
 		ReceiptHandle: s.receiptOf(changedHandle(*req.Read, a.to))}, true
 }
 
-// expiryReason returns the reason to record if a message's changed lease expires, or "" if it is
-// unknown. A push consumer, whose leases this node renews, only changes the invisible duration of a
-// message that it failed to process.
+// expiryReason returns the reason to record if a lease expires after the client has changed its duration. For a push
+// consumer it is DeadFailed, because such a consumer only changes the duration of a message that it failed to process.
+// For a simple consumer it is DeadTimeout, and otherwise "". renewed is true if this node renews the lease, which
+// implies a push consumer.
 func (c *client) expiryReason(renewed bool) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()

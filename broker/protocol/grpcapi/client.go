@@ -56,7 +56,7 @@ type client struct {
 	summary  *inspect.ClientSettings // summary of settings for the registries
 	streams  []*stream               // open telemetry streams, newest last
 	free     map[*Member][]*service.Client
-	inferred group.ConsumerData // derived from its receives while settings is nil
+	inferred group.ConsumerData // group and subscriptions seen in its receives; used while settings is nil
 	lastBeat int64              // last heartbeat to the registries, in Unix milliseconds
 	joined   map[string]bool    // broker groups in whose registries it is connected
 }
@@ -183,9 +183,9 @@ func (s *Server) addrOf(ctx context.Context, md metadata.MD) netip.AddrPort {
 	return netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port())
 }
 
-// acquire returns a service handle for m, which the caller has exclusive use of until it calls
-// release. The service needs a separate handle for each concurrent sender, and handles cannot be
-// shared between broker groups because they cache state that is specific to one log.
+// acquire returns a service handle for m: a service.Client that represents c in calls to m's service. The caller has
+// exclusive use of it until it calls release. The service needs a separate handle for each concurrent sender, and
+// handles cannot be shared between broker groups because they cache state that is specific to one log.
 func (c *client) acquire(m *Member) *service.Client {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -291,8 +291,8 @@ func (s *Server) expireIdle(now int64) {
 
 func (c *client) hasStream() bool { return c.stream() != nil }
 
-// stream returns the client's newest telemetry stream, or nil if it has none. It prefers the
-// client's own streams to mirrored ones.
+// stream returns the client's newest telemetry stream, or nil if it has none. It prefers the client's own streams to
+// those that another node opened on its behalf (see mirror.go).
 func (c *client) stream() (found *stream) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

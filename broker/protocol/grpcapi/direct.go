@@ -155,7 +155,7 @@ func (d *direct) account(signed, dateTime string, needs []access.Need) *access.A
 	return as
 }
 
-// known returns the client with key k, or nil if this is its first call.
+// known returns the client with key k, or nil if the server does not know it, as on its first call.
 func (d *direct) known(k callerKey) *caller {
 	if c := d.callers[k]; c != nil && !c.gone.Load() {
 		return c

@@ -76,7 +76,7 @@ const (
 	ackedStatus, ackedEntry                       = 1, 2
 	ackEntryID, ackEntryReceipt, ackedEntryStatus = 1, 2, 3
 
-	ackEntryBytes = 128 // lower bound for a typical entry, used to size the slice
+	ackEntryBytes = 128 // lower bound on the encoded size of a typical entry, used to size ackCall.entries
 )
 
 // ack is the fast path for AckMessage. It returns false if the call needs the regular handler.

@@ -249,7 +249,7 @@ func (l *activeReceives) remove(k *receiveCall) {
 	delete(l.all, k)
 }
 
-// stop responds to all waiting calls at shutdown, and rejects new ones.
+// stop responds to all waiting calls at shutdown, and makes add return false from then on.
 func (l *activeReceives) stop() {
 	l.mu.Lock()
 	l.stopped = true

@@ -72,7 +72,8 @@ func (t *lastTime) append(dst []byte, field protowire.Number, ms int64) []byte {
 	return append(dst, t.field...)
 }
 
-// shared holds the system properties that consecutive messages usually have in common.
+// shared holds the system properties that consecutive messages usually have in common, so that their encoding can be
+// reused.
 type shared struct {
 	storeHost netip.AddrPort
 	queueID   int32
@@ -147,7 +148,7 @@ type delivered struct {
 	// crc32 is set if the client's SDK accepts a CRC32 digest. Otherwise the digest is MD5, which
 	// all SDKs accept but which accounts for a seventh of the cost of a receive.
 	crc32 bool
-	// sum is the CRC-32 of the stored body, if sumKnown is set.
+	// sum is the CRC-32 of the stored body. It is valid only if sumKnown is set.
 	sum      uint32
 	sumKnown bool
 }

@@ -63,8 +63,8 @@ func (s *Server) EndTransaction(ctx context.Context, r *pb.EndTransactionRequest
 	return fail(last), nil
 }
 
-// endLocal ends the transaction if m's broker group has it. It returns false, having done nothing,
-// if this node is not the leader.
+// endLocal ends the transaction if m's broker group has it, and otherwise returns the status NOT_FOUND. It returns
+// false, having done nothing, if this node is not the leader.
 func (s *Server) endLocal(ctx context.Context, c *client, m *Member, topic string,
 	r *pb.EndTransactionRequest) (*pb.EndTransactionResponse, bool) {
 	offset, position, found, rejection := m.Service.Transactions.FindHalf(ctx, topic, r.GetTransactionId())

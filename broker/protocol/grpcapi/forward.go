@@ -69,9 +69,12 @@ func isNotLeader(st *pb.Status) bool {
 // response is implemented by all unary responses of the protocol.
 type response interface{ GetStatus() *pb.Status }
 
-// route runs a call on the leader of m's broker group. It calls local if this node is the leader,
-// and otherwise calls remote with a client for the leader. local returns false if it had no effect
-// because leadership was lost, and route then tries again. fail converts a status to a response.
+// route runs a call on the leader of m's broker group. It calls local if this node is the leader, and otherwise calls
+// remote with a client for the leader. local returns false if it had no effect because leadership was lost. fail
+// converts a status to a response.
+//
+// Attempts that had no effect are repeated for up to leaderWait, after which the call fails with HA_NOT_AVAILABLE. A
+// call that another node forwarded here is neither retried nor forwarded again; it fails with statusNotLeader.
 func route[A response](ctx context.Context, s *Server, c *client, m *Member, local func() (A, bool),
 	remote func(context.Context, pb.MessagingServiceClient) (A, error), fail func(*pb.Status) A) A {
 	giveUpAt := time.Now().Add(leaderWait)

@@ -59,9 +59,9 @@ func (s *Server) ofSettings(settings *pb.Settings) (needs []access.Need) {
 	return needs
 }
 
-// authorize authenticates a call and checks its permissions. It returns the user, which is "" if
-// access control is off, and a non-nil status if access is denied. Forwarded calls were already
-// checked by the forwarding node.
+// authorize authenticates a call and checks its permissions. It returns the user, which is "" if access control is off
+// or authentication failed, and a non-nil status if the call must be rejected. In observe mode, the status is always
+// nil. Forwarded calls were already checked by the forwarding node.
 func (s *Server) authorize(ctx context.Context, md metadata.MD, id string, needs []access.Need) (user string,
 	st *pb.Status) {
 	g := s.o.Guard
@@ -89,7 +89,7 @@ func (s *Server) authorize(ctx context.Context, md metadata.MD, id string, needs
 	return user, st
 }
 
-// knows reports whether a client has authenticated as user before.
+// knows reports whether the server has a client with this ID that has authenticated as user.
 func (s *Server) knows(user, id string) bool {
 	s.clients.mu.Lock()
 	defer s.clients.mu.Unlock()

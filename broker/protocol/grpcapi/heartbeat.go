@@ -69,8 +69,9 @@ func (c *client) beat() {
 	}
 }
 
-// ensureGroup creates a consumer group and its retry topic, if they are missing, in the broker groups that
-// this node leads. Callers that ignore the error leave it to be reported when the group consumes.
+// ensureGroup creates a consumer group and its retry topic, if they are missing, in the broker groups that this node
+// leads. It returns the last error other than a loss of leadership. A caller may ignore the error, because the group's
+// next receive or pull calls ensureGroup again and reports it.
 func (s *Server) ensureGroup(ctx context.Context, name string) (rejection *service.Error) {
 	for _, m := range s.o.Members() {
 		if !m.Service.Leads() {

@@ -20,9 +20,9 @@ const systemLiteTopic = 21
 // liteTimeout is the timeout for lite subscription calls to other nodes.
 const liteTimeout = 2 * time.Second
 
-// SyncLiteSubscription changes a client's subscriptions to lite topics. The client's group must be
-// bound to their parent topic. The change is sent to all nodes, so that a future leader has it too,
-// and the call succeeds once the leaders of all broker groups have accepted it.
+// SyncLiteSubscription changes a client's subscriptions to lite topics. The client's consumer group must be bound to
+// the parent topic of those lite topics. The change is sent to all nodes, so that a future leader has it too, and the
+// call succeeds once the leaders of all broker groups have accepted it.
 func (s *Server) SyncLiteSubscription(ctx context.Context,
 	r *pb.SyncLiteSubscriptionRequest) (*pb.SyncLiteSubscriptionResponse, error) {
 	return &pb.SyncLiteSubscriptionResponse{Status: s.syncLite(ctx, r)}, nil
@@ -76,7 +76,7 @@ func (s *Server) knownGroup(name string) (catalog.Group, bool) {
 	return catalog.Group{}, false
 }
 
-// checkBound checks that the group is bound to the topic.
+// checkBound checks that topic is the parent topic that the lite group is bound to.
 func checkBound(of lite.Group, group, topic string) *pb.Status {
 	if of.Parent == topic {
 		return nil
@@ -166,8 +166,8 @@ func (s *Server) subscribe(c *client, of lite.Group, sub *lite.Subscription) *pb
 	return nil
 }
 
-// notifyUnsubscribed tells a client that it has lost a lite topic. Only a node that the client has
-// its own telemetry stream to sends the notification.
+// notifyUnsubscribed tells a client that its subscription to the named lite topic has been removed. It does nothing
+// unless the client has its own telemetry stream to this node, as opposed to a mirrored one.
 func (s *Server) notifyUnsubscribed(key clientKey, name string) {
 	s.clients.mu.Lock()
 	c := s.clients.by[key]
@@ -181,8 +181,8 @@ func (s *Server) notifyUnsubscribed(key clientKey, name string) {
 	}
 }
 
-// broadcastLite sends a subscription change to the other nodes, and retries until the leaders of
-// all broker groups have accepted it.
+// broadcastLite sends a subscription change to the other nodes, and retries until the leaders of all broker groups
+// have accepted it. It fails if a node rejects the change, or with HA_NOT_AVAILABLE after leaderWait.
 func (s *Server) broadcastLite(ctx context.Context, c *client, r *pb.SyncLiteSubscriptionRequest) *pb.Status {
 	accepted := map[string]bool{s.o.Own: true}
 	giveUpAt := time.Now().Add(leaderWait)

@@ -22,8 +22,8 @@ const listLite pb.LiteSubscriptionAction = 100
 func (s *Server) listLiteStatus(c *client, group string) *pb.Status {
 	var names []string
 	for _, m := range s.o.Members() {
-		// All replicas on a node receive the same changes from the time they start, so use the
-		// first that has any.
+		// A subscription change is applied to every broker group on this node, so the list from the first group that
+		// has one is enough.
 		if len(names) == 0 {
 			names = m.Service.Lite.Subscribed(group, c.id)
 		}
@@ -31,8 +31,8 @@ func (s *Server) listLiteStatus(c *client, group string) *pb.Status {
 	return &pb.Status{Code: pb.Code_OK, Message: strings.Join(names, " ")}
 }
 
-// restoreLite starts fetching a client's lite subscriptions from the other nodes, once per client.
-// A receive that is waiting is woken when they arrive.
+// restoreLite starts fetching a client's lite subscriptions from the other nodes, once per client. It does nothing for
+// a wildcard group. A receive that is waiting is woken when the subscriptions arrive.
 func (s *Server) restoreLite(c *client, of lite.Group, group string) {
 	if of.Wildcard || !c.liteRestored.CompareAndSwap(false, true) {
 		return

@@ -18,7 +18,8 @@ type origin struct {
 	relayedMicros int64    // when the forwarded receive arrived, in Unix microseconds, or 0
 }
 
-// proxiedKey marks a relayed receive that did not share a connection with its client's telemetry stream.
+// proxiedKey is the metadata key that marks a forwarded receive which did not share a connection with its client's
+// telemetry stream, and so may have come through a proxy. See withOrigin.
 const proxiedKey = "x-contrail-proxied"
 
 // originOf returns the origin of a receive that has just arrived.
@@ -33,8 +34,9 @@ func (s *Server) originOf(ctx context.Context, c *client) origin {
 	return origin{conn, time.Now().UnixMicro()}
 }
 
-// directOrigin returns the origin of a receive that the client sent to this node over conn. The connection counts only
-// if the telemetry stream uses it too, because a proxy may close the connection of each call after the response.
+// directOrigin returns the origin of a receive that the client sent to this node over conn. The origin includes conn
+// only if the client's telemetry stream uses it too. Otherwise a closed connection does not imply a lost response,
+// because a proxy may close the connection of each call after the response.
 func (c *client) directOrigin(conn *h2.Conn) origin {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -44,8 +46,9 @@ func (c *client) directOrigin(conn *h2.Conn) origin {
 	return origin{}
 }
 
-// withOrigin marks a relayed receive as proxied unless conn also carries the client's telemetry stream. The leader then
-// keeps renewing its leases when that stream ends, because proxies close idle streams.
+// withOrigin adds proxiedKey to the outgoing context of a receive that is being forwarded, unless conn, on which it
+// arrived, also carries the client's telemetry stream. For such a receive, the leader keeps renewing the leases even
+// if the telemetry stream ends, because proxies close idle streams.
 func withOrigin(ctx context.Context, c *client, conn *h2.Conn) context.Context {
 	if c.directOrigin(conn).conn != nil {
 		return ctx

@@ -73,8 +73,8 @@ func shortField(b []byte) (field protowire.Number, text []byte) {
 	return protowire.Number(b[0] >> 3), b[2 : 2+int(b[1])]
 }
 
-// once sets *to to text. It returns false if text is nil or the field is repeated; merging repeated
-// fields is left to the protobuf library.
+// once sets *to to text. It returns false if text is nil or *to is already set, which means that the field occurs
+// twice. Merging such fields is left to the protobuf library.
 func once(to *[]byte, text []byte) bool {
 	if *to != nil || text == nil {
 		return false
@@ -189,8 +189,8 @@ func (p *sendRequest) born(field protowire.Number, text []byte, n uint64) bool {
 	return text == nil && n <= 1<<40
 }
 
-// valid reports whether checkMessage would accept the message. The caller checks the topic name and
-// the body size.
+// valid reports whether the message passes the checks of checkMessage and the fast path's stricter ones, such as
+// having no empty keys. It also sets p.kind and p.size. The caller checks the topic name and the body size.
 func (p *sendRequest) valid() bool {
 	if len(p.body) == 0 || len(p.topic) == 0 || !utf8.Valid(p.topic) || !utf8.Valid(p.namespace) ||
 		!cleanNonBlank(p.id) || len(p.id) > maxIDBytes || len(p.group) >= messageGroupBytes || len(p.context) > maxTraceContext ||

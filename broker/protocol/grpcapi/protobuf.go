@@ -49,8 +49,8 @@ func beginField(dst []byte, field protowire.Number) []byte {
 	return append(appendVarint(dst, uint64(field)<<3|uint64(protowire.BytesType)), 0, 0)
 }
 
-// endField sets the length of the field whose content starts at b[from]. The length includes more
-// bytes that the caller has yet to append.
+// endField sets the length of the field whose content starts at b[from]. The length is len(b)-from plus more, the
+// number of bytes that the caller has yet to append.
 func endField(b []byte, from, more int) []byte {
 	n := len(b) - from + more
 	if n < 1<<7 || n >= 1<<14 {

@@ -124,8 +124,8 @@ func (s *Server) dialed(e *pb.Endpoints, own string) string {
 	return addr
 }
 
-// brokerAt returns the endpoints of a broker group: the leader, followed by the other nodes, so
-// that a client whose connection breaks can fail over by itself. There is only one endpoint if the
+// brokerAt returns the endpoints of a broker group: the leader, followed by the other nodes that have an IP address of
+// the same family, so that a client whose connection breaks can fail over by itself. There is only one endpoint if the
 // leader has a DNS name, as SDKs require, or if Options.Front is set.
 func (s *Server) brokerAt(name, leader string) *pb.Broker {
 	front := s.o.Front != ""

@@ -69,8 +69,8 @@ func (l *receipts) of(s *Server, h *pop.Handle) []byte {
 	return l.text
 }
 
-// next is like of for the previous handle with its offset incremented. It re-encodes only the parts
-// that change.
+// next returns the receipt for l.handle with its offset incremented, and updates l.handle. It is faster than l.of,
+// because it re-encodes only the parts that change.
 func (l *receipts) next(s *Server) []byte {
 	l.handle.Offset++
 	at := len(l.plain) - 1
@@ -87,8 +87,8 @@ func (l *receipts) next(s *Server) []byte {
 	return l.text
 }
 
-// readNext reports whether receipt is for the previous handle with its offset incremented. If so,
-// l.handle is the receipt's handle.
+// readNext reports whether receipt is for the previous handle with its offset incremented. If so, l.handle is the
+// receipt's handle. If not, l.handle may have advanced anyway, and the caller must use l.read.
 func (l *receipts) readNext(s *Server, receipt []byte) bool {
 	const sum = 4 * sumGroups
 	if len(l.plain) == 0 || len(receipt) != len(l.text) || l.handle.Offset == math.MaxInt64 {

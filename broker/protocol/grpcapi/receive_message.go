@@ -150,13 +150,13 @@ func (s *Server) newReceiveSpec(names topicGroup, c *client, r *pb.ReceiveMessag
 	return w, nil
 }
 
-// pollTime returns how long to hold a receive. As in RocketMQ's ReceiveMessageActivity, that is the
-// client's long_polling_timeout, or else the time left minus half of the client's request timeout,
-// clamped to between 5 s and pollMax.
+// pollTime returns how long a receive may wait for messages. As in RocketMQ's ReceiveMessageActivity, that is the
+// client's long_polling_timeout, or else the time left minus half of the client's request timeout, clamped to between
+// 5 s and pollMax. The status is non-nil if less than 5 s is left until the call's deadline.
 //
-// Some SDKs, including Rust's, request a poll as long as the call's deadline. The poll is shortened
-// so that the response arrives in time (RocketMQ's PopRequest allows 50 ms). Otherwise an empty
-// poll would look like a timeout to the client.
+// Some SDKs, including Rust's, request a poll as long as the call's deadline. The poll is shortened so that the
+// response arrives in time (RocketMQ's PopRequest allows 50 ms). Otherwise an empty poll would look like a timeout to
+// the client.
 func pollTime(left time.Duration, r *pb.ReceiveMessageRequest, pollMax, requestTimeout time.Duration,
 	version string) (time.Duration, *pb.Status) {
 	if left == h2.Forever {
@@ -263,9 +263,10 @@ func (w *receiveSpec) receive(m *Member, h *service.Client, done func(*pop.Resul
 	m.Service.Pop.Receive(&req, done)
 }
 
-// wait starts a pop and waits for its result. It returns nil and no error if the server is stopping.
+// wait starts a pop and waits for its result. It returns errRoam if the receive should move to another broker group,
+// ctx.Err() if ctx is done first, and nil and no error if the server is stopping.
 //
-// If the caller gives up first, the pop's callback schedules any late messages for redelivery. No
+// If wait returns before the result arrives, the pop's callback schedules any late messages for redelivery. No
 // goroutine stays behind to wait for the result, because most canceled pops never produce one.
 func (s *Server) wait(ctx context.Context, c *client, m *Member, w *receiveSpec) (*pop.Result, error) {
 	h := c.acquire(m)        // exclusive to this call, so that its long poll can be canceled

@@ -82,8 +82,9 @@ func (l *renewals) any() bool {
 	return len(l.byReceipt) > 0
 }
 
-// tryHold is a non-blocking hold. It returns false if a renewal is in flight, and a nil r if this
-// node does not renew the message's lease.
+// tryHold is like hold, but does not wait. If ok is false, a renewal is in flight and nothing was paused. Otherwise r
+// is nil if this node does not renew the message's lease. If r is not nil, h is the latest handle, and the caller must
+// pass r to l.release.
 func (l *renewals) tryHold(receipt []byte, group, topic string) (r *renewal, h pop.Handle, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

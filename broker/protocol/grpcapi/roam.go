@@ -38,7 +38,9 @@ func (w *receiveSpec) available(m *Member) bool {
 			QueueID: pop.AnyQueue, Order: w.req.Order, Attempt: w.req.Attempt})
 }
 
-// choose returns the broker group to receive from: named, unless it has no messages and another one has.
+// choose returns the broker group to receive from. That is named, the one in the request, unless it has no
+// messages for w and another one has. It is always named if w does not roam, or if the consumer group still
+// needs a pop there to set its starting position (see pop.Service.Unpositioned).
 func (w *receiveSpec) choose(members []*Member, named *Member) *Member {
 	if len(members) < 2 || !w.roams() || w.available(named) ||
 		named.Service.Pop.Unpositioned(w.req.Group, w.req.Topic) {

@@ -28,7 +28,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
-// A Member is this node's entry point to one broker group, usually its local replica.
+// A Member is this node's entry point to one broker group, usually this node's replica of that group.
 type Member struct {
 	Name    string
 	Service *service.Service

@@ -89,8 +89,9 @@ func backoffOf(g *catalog.Group) *pb.RetryPolicy {
 	return settings
 }
 
-// approximateExponential replaces a list of delays with an exponential backoff that has the same first and longest
-// delay. The Node.js SDK ignores lists and fractions of a second, and would retry without waiting.
+// approximateExponential adapts a retry policy for the Node.js SDK, which ignores lists of delays and fractions of a
+// second, and would retry without waiting. It replaces a list with an exponential backoff that has the same first and
+// longest delay, and rounds both up to whole seconds.
 func approximateExponential(p *pb.RetryPolicy) {
 	e := p.GetExponentialBackoff()
 	if list := p.GetCustomizedBackoff().GetNext(); len(list) > 0 {

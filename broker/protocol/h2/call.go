@@ -67,8 +67,8 @@ const Forever time.Duration = math.MaxInt64
 
 func (c *Conn) localAddr() net.Addr { return c.nc.LocalAddr() }
 
-// run runs f on a worker goroutine. If the connection has too many running handlers, it blocks
-// until one returns.
+// run runs f on a worker goroutine. If the connection has too many running handlers, it blocks until one returns. If
+// the connection ends in the meantime, f is not run.
 func (c *Conn) run(f func()) {
 	c.mu.Lock()
 	// Handlers of canceled calls keep running until they notice, so they can outnumber the open streams.
@@ -154,8 +154,8 @@ func (c *Conn) Fallback(st *Stream, message []byte) {
 	})
 }
 
-// Resume is like Fallback for a call that has already used up spent of its timeout. The handler
-// gets only the remainder.
+// Resume is like Fallback for a call that has already been running for the duration spent. That duration is subtracted
+// from the handler's timeout.
 func (c *Conn) Resume(st *Stream, message []byte, spent time.Duration) {
 	st.spent = spent
 	c.Fallback(st, message)
@@ -191,8 +191,8 @@ func (c *Conn) spawn(st *Stream, f func()) bool {
 	return true
 }
 
-// Run runs f, which works on a direct call, on a worker goroutine. It blocks while the connection
-// has too many running handlers. Only the read goroutine may call it.
+// Run runs f, which works on a direct call, on a worker goroutine. It blocks while the connection has too many running
+// handlers, and does not run f if the connection ends in the meantime. Only the read goroutine may call it.
 func (c *Conn) Run(f func()) { c.run(f) }
 
 // Watch arranges for gone to be called if the direct call is canceled before it has a response. It
@@ -505,9 +505,9 @@ func (k *call) signal() {
 	}
 }
 
-// withhold applies backpressure for n received bytes. It returns how many of them a WINDOW_UPDATE
-// may acknowledge now, which is none while the handler is behind, and whether the client has
-// exceeded its window.
+// withhold applies backpressure for n received bytes. It returns how many of them a WINDOW_UPDATE may acknowledge now:
+// all of them, or none while the handler has windowBytes or more of unread messages. over reports whether the client
+// has exceeded its window.
 func (k *call) withhold(n int) (left int, over bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -518,8 +518,8 @@ func (k *call) withhold(n int) (left int, over bool) {
 	return 0, k.withheld > windowBytes
 }
 
-// next returns the next message, or nil if none has arrived, and the size of any WINDOW_UPDATE that
-// is now due.
+// next returns the next message and the size of any WINDOW_UPDATE that is now due. If no message is queued, p is nil
+// and err is k.end, which is nil while more may arrive.
 func (k *call) next() (p []byte, update int, err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

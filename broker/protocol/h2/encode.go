@@ -9,7 +9,7 @@ import (
 // table tracks the peer's HPACK dynamic table for the server's response headers. The first response
 // adds the common headers to it, and after that each takes one byte.
 type table struct {
-	kind, ok bool // whether it has content-type, and grpc-status: 0
+	kind, ok bool // whether it contains content-type (kind) and grpc-status: 0 (ok)
 	off      bool // the peer's table is too small to use
 	resize   bool // the next header block must start with a table size update
 }

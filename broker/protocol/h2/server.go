@@ -24,7 +24,7 @@ const (
 	windowBytes       = 1 << 20            // receive window, per stream and per connection
 	maxMessage        = 16 << 20           // one request message
 	maxBuffered       = 512 << 20
-	maxStreamQueue    = 64 << 10 // a stream's data blocked on flow control before its handler blocks
+	maxStreamQueue    = 64 << 10 // data queued on a stream for flow control, beyond which its handler blocks
 	outPauseBytes     = 16 << 20 // unsent output at which the server stops reading from the connection
 	outCloseBytes     = 64 << 20 // unsent output at which it closes the connection
 	maxRetainedOut    = 1 << 20
@@ -43,10 +43,11 @@ const (
 // Direct serves the frequent calls of one connection without a goroutine per call. Its methods are
 // called on the connection's read goroutine.
 type Direct interface {
-	// Call is offered each uncompressed single-message request. It returns false to pass the call
-	// to the method's regular handler. Only r.Stream remains valid after Call returns.
+	// Call is offered each uncompressed single-message request, unless the client's initial stream window is smaller
+	// than one frame. It returns false to pass the call to the method's regular handler. Only r.Stream remains valid
+	// after Call returns.
 	Call(r *Request) bool
-	// Flush is called after all frames from one read have been handled.
+	// Flush is called after all frames from one read have been handled, and before reading pauses.
 	Flush()
 }
 

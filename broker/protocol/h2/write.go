@@ -9,8 +9,8 @@ import (
 	"github.com/contrailmq/contrail/broker/base/socket"
 )
 
-// Reply calls f, which may call Respond for several direct calls, and sends all of the responses in
-// one write. It never blocks.
+// Reply calls f, which may call Respond for several direct calls, and sends all of the responses in one write. It
+// never blocks. f runs with the connection's lock held, and is not called if the connection has ended.
 func (c *Conn) Reply(f func()) { c.write(f) }
 
 // Respond completes a direct call with the message that encode appends. It must be called from
@@ -59,8 +59,8 @@ func (c *Conn) writeHeaders(st *Stream, fields []string) {
 	c.out = endHeaders(c.out, at, st.id)
 }
 
-// put appends a message to the output, or queues it on the stream if it does not fit in one frame
-// or the flow-control windows. c.mu must be held.
+// put appends a message to the output. It queues the message on the stream instead if earlier data is queued there, or
+// if the message exceeds one frame or a flow-control window. c.mu must be held.
 func (c *Conn) put(st *Stream, encode func(dst []byte) []byte) {
 	at := len(c.out)
 	c.out = BeginMessage(appendHead(c.out, 0, typeData, 0, st.id))
@@ -218,7 +218,7 @@ func (c *Conn) resetLocked(st *Stream, errCode code) {
 	c.closeLocked(st)
 }
 
-// write calls f with c.mu held to append frames, and then sends them.
+// write calls f with c.mu held to append frames, and then sends them. It does nothing if the connection has ended.
 func (c *Conn) write(f func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

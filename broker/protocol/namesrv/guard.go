@@ -6,11 +6,12 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// authorize reports whether request f may proceed. If not, it responds with NO_PERMISSION and the reason.
+// authorize reports whether request f may proceed. If not, it responds with NO_PERMISSION and the reason. In observe
+// mode, a denial is counted but the request proceeds.
 //
-// Route requests are always allowed. RocketMQ's name server has no access control, so some clients
-// do not sign them, including the pull consumer of rocketmq-client-go 2.1.2. A route only reveals
-// where a topic is, and the brokers still check access.
+// Route requests are always allowed. RocketMQ's name server has no access control, so some clients do not sign them,
+// including the pull consumer of rocketmq-client-go 2.1.2. A route only reveals where a topic is, and the brokers
+// still check access.
 func (s *Server) authorize(c *rpc.Conn, call *rpc.Call, f *wire.Frame) bool {
 	g := s.opts.Guard
 	if !g.On() || f.Code == wire.RouteInfo {

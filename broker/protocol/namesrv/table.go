@@ -36,7 +36,7 @@ type brokerGroup struct {
 	cluster string
 	addrs   map[int64]*registered
 	topics  map[string]catalog.Topic
-	version DataVersion // version of topics; zero if unknown or changed since
+	version DataVersion // version of the topics field; zero if unknown, or if topics changed after the last full registration
 	masked  bool        // write permission was removed with wipeWritePerm
 	term    uint64      // highest term in which a leader has registered
 	elects  bool        // a Contrail group, whose followers relay to an elected leader
@@ -66,8 +66,9 @@ func NewTable() *Table {
 	return &Table{groups: map[string]*brokerGroup{}, byTopic: map[string][]string{}, kv: map[string]map[string]string{}}
 }
 
-// Register registers a replica with its complete list of topics. owner identifies its connection
-// for Disconnected, and is nil for a broker in this process.
+// Register registers a replica with its complete list of topics. A follower's topics are used only if its broker group
+// has none yet. owner identifies the replica's connection for Disconnected, and is nil for a broker in this process.
+// Register fails if a limit would be exceeded, or if m claims to be the leader with a stale term.
 func (t *Table) Register(now int64, m Member, topics []catalog.Topic, owner any) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -175,8 +176,8 @@ func (t *Table) Leader(broker string) string {
 	return ""
 }
 
-// Topics applies changes to a registered broker group's topics. A topic with no queues is removed.
-// The changes are rejected if m's term is older than the leader's, because m has then been deposed.
+// Topics applies changes to a broker group's topics, and does nothing if the group is not registered. A topic with no
+// queues is removed. The changes are rejected if m's term is older than the leader's, because m has then been deposed.
 // New topics beyond MaxTopics are left out and reported as an error; the other changes still apply.
 func (t *Table) Topics(m Member, changed []catalog.Topic) error {
 	t.mu.Lock()

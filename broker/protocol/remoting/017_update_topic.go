@@ -15,10 +15,9 @@ import (
 
 const changeTimeout = 10 * time.Second
 
-// updateTopic handles UPDATE_AND_CREATE_TOPIC. The attributes field is a comma-separated list in
-// which "+k=v" sets an attribute and "-k" removes one. The field _ctrlChecked is a Contrail
-// extension: it rejects changes that would leave messages unreadable. The response is written once
-// the name servers know about the topic.
+// updateTopic handles UPDATE_AND_CREATE_TOPIC. The attributes field is a comma-separated list in which "+k=v" sets an
+// attribute and "-k" removes one. The field _ctrlChecked is a Contrail extension: if it is true, changes that would
+// leave messages unreadable are rejected. The response is written once the name servers know about the topic.
 func updateTopic(c *conn, call *rpc.Call, f *wire.Frame) {
 	start := time.Now()
 	err := c.changeTopic(f)
@@ -55,8 +54,8 @@ func (c *conn) changeTopic(f *wire.Frame) *service.Error {
 	return c.s.svc.Admin.PutTopic(ctx, t)
 }
 
-// attributes maps RocketMQ's topic attributes to their valid values, or to nil if any value is accepted.
-// Attributes that Contrail does not implement are stored anyway, so that tools can read them back.
+// attributes maps RocketMQ's topic attributes to their valid values, or to nil if changeAttribute accepts any
+// non-empty value. Attributes that Contrail does not implement are stored anyway, so that tools can read them back.
 var attributes = map[string][]string{
 	"message.type":   {"UNSPECIFIED", "NORMAL", "FIFO", "DELAY", "TRANSACTION", "MIXED", "LITE", "PRIORITY"},
 	"queue.type":     {"BatchCQ", "SimpleCQ"},

@@ -12,8 +12,9 @@ import (
 )
 
 // updateTopicList handles UPDATE_AND_CREATE_TOPIC_LIST, the batch form of updateTopic. The body is
-// {"topicConfigList":[TopicConfig]}, and omitted settings get RocketMQ's defaults. The names and
-// attributes of all topics are checked before any topic is changed.
+// {"topicConfigList":[TopicConfig]}, and omitted settings get RocketMQ's defaults. System topics and invalid
+// attributes are rejected before any topic is changed. After any other error, the topics earlier in the list remain
+// changed.
 func updateTopicList(c *conn, call *rpc.Call, f *wire.Frame) {
 	start := time.Now()
 	name, err := c.changeTopics(f)

@@ -45,8 +45,10 @@ func endTransaction(c *conn, call *rpc.Call, f *wire.Frame) {
 	})
 }
 
-// Producer implements service.CheckerFinder. It finds a producer that can respond to a transaction check.
-// If the original sender is connected to another replica, the check is routed through that replica.
+// Producer implements service.CheckerFinder. It finds a producer that can respond to a transaction check,
+// and returns its client ID and a function that sends it the check. sent reports whether it is the half
+// message's original sender and is not known to be unresponsive; ok is false if there is no producer. If
+// the original sender is connected to another replica, the check is routed through that replica.
 func (s *Server) Producer(of group.Sender) (client string, ask func(*service.Check), sent, ok bool) {
 	if _, here := s.clients.ConnByID(of.ClientID); !here && of.ClientID != "" {
 		if to, there := s.findRemote(of.ClientID); there {
@@ -68,8 +70,9 @@ func (s *Server) Producer(of group.Sender) (client string, ask func(*service.Che
 	}, sent, true
 }
 
-// Check sends a one-way CHECK_TRANSACTION_STATE request to the producer, which replies with
-// END_TRANSACTION. The body is the half message with its real topic restored.
+// Check sends a one-way CHECK_TRANSACTION_STATE request to the producer, which replies with END_TRANSACTION. The body
+// is the half message with its real topic restored. Nothing is sent if the producer lacks permission to publish to
+// that topic.
 func (c *conn) Check(k *service.Check) {
 	if !c.mayReceiveCheck(message.View(k.Message).Topic()) {
 		// The next check goes to another producer of the group.

@@ -8,14 +8,13 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// popMessage handles POP_MESSAGE (truncated to 3442 in binary headers), which leases up to 32
-// messages to the consumer for invisibleTime milliseconds. A queueId of -1 means any queue.
-// initMode is 0 to start a new group at the first message, or 1 to start at the end. bornTime is by
-// the client's clock.
+// popMessage handles POP_MESSAGE (truncated to 3442 in binary headers), which leases up to 32 messages to the consumer
+// for invisibleTime milliseconds. A queueId of -1 means any queue. initMode is 0 to start a new group at the first
+// message, or 1 to start at the end. bornTime is when the client created the request, according to its own clock.
 //
-// On success, the body holds the messages in their stored format. Messages from the retry topic
-// carry their original topic and a POP_CK property. The code is POLLING_TIMEOUT if no message
-// arrived within pollTime milliseconds, and POLLING_FULL if too many pops are already waiting.
+// On success, the body holds the messages in their stored format. Messages from the retry topic carry their original
+// topic and a POP_CK property. The code is POLLING_TIMEOUT if no message arrived within pollTime milliseconds, and
+// POLLING_FULL if too many pops are already waiting.
 func popMessage(c *conn, call *rpc.Call, f *wire.Frame) {
 	req := &pop.Request{Client: c.origin, ReceivedMicros: c.now()}
 	if err := c.parsePop(req, f); err != nil {

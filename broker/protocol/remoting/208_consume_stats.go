@@ -45,8 +45,10 @@ func consumeStats(c *conn, call *rpc.Call, f *wire.Frame) {
 	table.respondOffsetTable(call, `"consumeTps":`+strconv.FormatFloat(perSecond, 'f', 2, 64))
 }
 
-// consumeOffsetOf converts a group's progress in a queue to offsets. Tools subtract these offsets
-// to get the lag and the number of in-flight messages, so they are derived from those counts.
+// consumeOffsetOf converts a group's progress in a queue to the offsets that RocketMQ's tools expect. Tools compute
+// the lag as Broker minus Consumer and the number of in-flight messages as Pull minus Consumer, so Consumer and Pull
+// are derived from those two counts. If the group no longer subscribes to the topic, Consumer is instead its committed
+// offset, but at least the queue's first offset.
 func consumeOffsetOf(q *inspect.GroupQueue) consumeOffset {
 	consumed := q.Max - q.Lag
 	if q.Unsubscribed {

@@ -17,7 +17,7 @@ type Users interface {
 	Seal(user, secret string) []byte
 	// ChangeRules makes a change, and returns once it is committed and in effect on this node.
 	ChangeRules(c *access.Change) *service.Error
-	// MakeChange is the part of ChangeRules that runs on the leader of the meta group, which stores
+	// MakeChange is the part of ChangeRules that runs on the leader of the meta group, the broker group that stores
 	// the rules. On other nodes it fails with SERVICE_NOT_AVAILABLE.
 	MakeChange(ctx context.Context, c *access.Change) *service.Error
 }
@@ -56,8 +56,8 @@ func (c *conn) putUser(call *rpc.Call, f *wire.Frame, kind string) {
 	c.changeRules(call, change, u.Secret)
 }
 
-// oneOf parses a field with two valid values, no and yes, as a boolean, ignoring case. It returns
-// nil if the field is empty.
+// oneOf parses word, the value of the named field, as a boolean: false if it equals no and true if it equals yes,
+// ignoring case. It returns nil if word is empty, and an error for any other value.
 func oneOf(field, word, no, yes string) (*bool, error) {
 	is := strings.EqualFold(word, yes)
 	switch {

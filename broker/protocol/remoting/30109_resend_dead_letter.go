@@ -8,11 +8,12 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// resendDeadLetter delivers a dead letter to its consumer group again. The request is a Contrail extension.
+// resendDeadLetter handles a Contrail extension that delivers a dead letter to its consumer group again. The fields
+// consumerGroup and offset identify the dead letter. One that was already resent is sent again only if the field
+// "again" is true. The field "by" may name the user who requested it; see userName.
 //
-// The headers ensureConsumerGroup and offset are required. If again is true, a dead letter that was already resent is sent
-// again. For the header by, see userName. The response has code 0 and an inspect.Resent, whose outcome is "resent",
-// "already" or "missing", or code 26 if the group does not exist.
+// The response body is an inspect.Resent, whose outcome is "resent", "already" or "missing". The request fails with
+// SUBSCRIPTION_GROUP_NOT_EXIST if the group does not exist.
 func resendDeadLetter(c *conn, call *rpc.Call, f *wire.Frame) { resendLetter(c, call, f, nil) }
 
 // resendLetter implements resendDeadLetter and resendChanged. If change is nil, the dead letter is

@@ -31,8 +31,8 @@ func (c *conn) relaysFor(clientID string) bool {
 	return false
 }
 
-// notifyLeaderOfClose is called when the connection has closed. It drops the connection's relayed
-// pulls and pops and tells the leader to cancel them.
+// notifyLeaderOfClose is called when the connection has closed. If a pull or pop was ever relayed for it, it drops
+// those that are still pending and, if another replica is known to be the leader, tells that replica to cancel them.
 func (c *conn) notifyLeaderOfClose() {
 	if !c.relayedPoll.Load() {
 		return

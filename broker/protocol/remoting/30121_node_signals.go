@@ -7,8 +7,8 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// nodeSignals handles a request between nodes. The body names a bucket of time, and the response holds this node's
-// diagnostic signals for it. The request is never relayed.
+// nodeSignals handles a request between nodes. The body identifies a time interval (a bucket), and the response holds
+// this node's diagnostic signals for that interval. The request is never relayed.
 func nodeSignals(c *conn, call *rpc.Call, f *wire.Frame) {
 	if c.s.opts.Signals == nil {
 		c.reject(call, errNoCluster)

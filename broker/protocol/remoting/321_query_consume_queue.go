@@ -17,9 +17,9 @@ type queueEntry struct {
 	Eval     bool  `json:"eval"`
 }
 
-// queryConsumeQueue handles QUERY_CONSUME_QUEUE, which returns the log positions of up to count
-// messages of a queue, starting at offset index. If ensureConsumerGroup is given, the response also has
-// that group's subscription to the topic.
+// queryConsumeQueue handles QUERY_CONSUME_QUEUE, which returns the log positions of up to count messages of a queue,
+// starting at the queue offset in the index field. If consumerGroup is given and that group is online, the response
+// also has its subscription to the topic.
 func queryConsumeQueue(c *conn, call *rpc.Call, f *wire.Frame) {
 	a := args{f: f}
 	topic, group, queueID := f.String("topic"), f.String("consumerGroup"), a.int32("queueId", 0)

@@ -11,8 +11,9 @@ type deleteTopicListBody struct {
 	Names []string `json:"topicList"`
 }
 
-// deleteTopicList handles DELETE_TOPIC_IN_BROKER_LIST of RocketMQ 5.5.1. It deletes each topic as deleteTopic does, and
-// stops at the first error.
+// deleteTopicList handles DELETE_TOPIC_IN_BROKER_LIST of RocketMQ 5.5.1. If the list contains a system topic, it fails
+// with INVALID_PARAMETER and deletes nothing. Otherwise it deletes each topic as deleteTopic does, and stops at the
+// first error.
 func deleteTopicList(c *conn, call *rpc.Call, f *wire.Frame) {
 	var body deleteTopicListBody
 	if err := wire.Unmarshal(f.Body, &body); err != nil || len(body.Names) == 0 {

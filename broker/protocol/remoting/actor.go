@@ -23,12 +23,14 @@ func (c *conn) userName(f *wire.Frame) string {
 // actor returns the user's name, or else the client's address.
 func (c *conn) actor(f *wire.Frame) string { return cmp.Or(c.userName(f), c.origin.AddrText()) }
 
-// changeContext returns the context for a change to topics or groups. Its events name the actor.
+// changeContext returns the context for a change to topics or groups. It expires after changeTimeout and carries
+// c.actor(f), so that the change's events record who made it.
 func (c *conn) changeContext(f *wire.Frame) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(service.WithActor(context.Background(), c.actor(f)), changeTimeout)
 }
 
-// audit records which user made a change whose own event does not name one.
+// audit records an event with the given code and fields that names the user who requested a change. It is for changes
+// whose own events do not name a user. It does nothing if user is "".
 func (c *conn) audit(user, topic, code string, fields ...any) {
 	if user != "" {
 		c.s.svc.Record(journal.NewEvent(code, append(fields, "by", user)...).About(topic, ""))

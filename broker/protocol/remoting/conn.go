@@ -38,7 +38,7 @@ type conn struct {
 	acked          committedAcks                  // committed acks whose responses have not been written
 	notices        sync.Map                       // groups with a delayed Notify pending
 	signed         access.Signed                  // cached result of the last signature check
-	user           *access.Account                // user of the current request; nil for nodes or with access control off
+	user           *access.Account                // user of the current request, if any; nil with access control off
 	needs          needs                          // scratch space for permission checks
 	account        atomic.Pointer[access.Account] // last authenticated user
 	// busyUntil is when the client is assumed to have finished its round of heartbeats, in Unix
@@ -56,9 +56,9 @@ const (
 	pushedOpaque     = 0
 )
 
-// introduce records the client's language and version from its first frame. It also takes the
-// client ID from a request message, because a reply must be able to find the client before its
-// first heartbeat, which can take 31 s.
+// introduce records the client's language and version from its first frame. If the client's ID is still unknown and f
+// sends a request-reply message, it also takes the ID from that message. The reply must be able to find the client
+// before its first heartbeat, which can take 31 s.
 func (c *conn) introduce(f *wire.Frame) {
 	id := c.client.Identity()
 	if id.ClientID == "" && c.relayedClients == nil && (f.Code == wire.SendMessage || f.Code == wire.SendMessageV2) {

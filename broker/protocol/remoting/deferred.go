@@ -36,7 +36,7 @@ func (l *deferredCall) addPending(n int) {
 	}
 }
 
-// done responds with err, or with an empty success if err is nil.
+// done responds with an empty success if err is nil, and otherwise calls l.fail.
 func (l *deferredCall) done(err *service.Error) {
 	if err != nil {
 		l.fail(err)

@@ -12,11 +12,12 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 )
 
-// authorize reports whether request f may proceed. If not, it responds with NO_PERMISSION and the
-// reason. Every request is checked on its own; a connection has no login state.
+// authorize reports whether request f may proceed. If not, it responds with NO_PERMISSION and the reason. In observe
+// mode, a denied request still proceeds unless it is marked alwaysEnforce. Every request is checked on its own; a
+// connection has no login state.
 //
-// A relayed request is checked by the replica that the client is connected to. That replica signs
-// it again with the node key and adds the user's name.
+// A relayed request is checked by the replica that the client is connected to. That replica signs it again with the
+// node key and adds the user's name.
 func (c *conn) authorize(f *wire.Frame) bool {
 	c.user = nil
 	g := c.s.opts.Guard
@@ -137,9 +138,10 @@ func (c *conn) topicChecker(a access.Action) func(topic []byte) *service.Error {
 	}
 }
 
-// guardOtherTopics sets h.MaySend, which authorizes any other topics that the message's properties
-// refer to. The console sends with the node's identity rather than its user's, so its messages may
-// not refer to other topics at all.
+// guardOtherTopics sets h.AuthorizeSend, which authorizes any other topic that the message's properties refer to, as
+// they do when the message cancels a scheduled message. Such a reference contains a '+', so properties without one
+// need no check. The console sends with the node's identity rather than its user's, so its messages may not refer to
+// other topics at all.
 func (c *conn) guardOtherTopics(h *service.SendHeader) {
 	switch {
 	case !c.s.opts.Guard.Enforces() || bytes.IndexByte(h.Properties, '+') < 0:
@@ -189,8 +191,9 @@ func (c *conn) mayReceiveCheck(topic []byte) bool {
 	return ok && now.May(&need, c.rpc.Addr.Addr()) == nil
 }
 
-// countersigned returns a copy of f for relaying, in which the client's already verified signature
-// is replaced by this node's.
+// countersigned returns a copy of f for relaying, in which the client's already verified signature is replaced by this
+// node's, and the client's access key moves to userField. It returns f itself if the node has no identity to sign
+// with.
 func (c *conn) countersigned(f *wire.Frame) *wire.Frame {
 	as := c.s.opts.Guard.Identity()
 	if as == nil {

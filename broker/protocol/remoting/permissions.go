@@ -90,9 +90,10 @@ const (
 
 func (n *needs) replyTopic() string { return n.cluster + "_REPLY_TOPIC" }
 
-// sendNeeds returns the permission function for a send request with the given field names. Every
-// user may send trace records, but only about its own topics and groups, because the records become
-// part of the trail.
+// sendNeeds returns the permission function for a send request with the given field names. A send requires
+// permission to publish to its topic, which every user has by default for the trace topic. Trace records
+// become part of the trail, so sending them also requires permission for each topic and group that they
+// name.
 func sendNeeds(topicField, sysFlagField, batchField string) permission {
 	return func(n *needs, f *wire.Frame) {
 		topic := f.Get(topicField)

@@ -130,7 +130,8 @@ func (c *conn) respondPull(req *service.PullRequest, r *service.PullResult, code
 		w.Int("maxOffset", r.MaxOffset)
 		return w.End(len(r.Body))
 	}
-	// Both outcomes have a record in the delivery journal, which must be written before the response.
+	// A pull that delivers messages, or whose messages were all filtered out, has a record in the delivery journal.
+	// Delivery ensures that the record is written before the response.
 	if r.Messages > 0 || r.Code == service.CodePullRetryImmediately {
 		c.rpc.Delivery(write, r.Body, r.Tail)
 	} else {

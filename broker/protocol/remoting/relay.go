@@ -127,8 +127,8 @@ func (c *conn) rejectNotLeader(call *rpc.Call) {
 	call.Respond(service.CodeServiceNotAvailable, c.s.relay.noLeader(), nil, rpc.Field{Name: notLedField, Value: "true"})
 }
 
-// leadershipLost passes on a request that this replica could not complete because it lost
-// leadership. A request that was already relayed goes back to its sender.
+// leadershipLost relays a request that this replica could not complete because it lost leadership. If another replica
+// relayed the request here, it is rejected instead, with the marker that makes that replica retry.
 func (c *conn) leadershipLost(call *rpc.Call, f *wire.Frame) {
 	if c.relayed {
 		c.rejectNotLeader(call)
@@ -243,7 +243,7 @@ func (e *relayedCall) respond(f *wire.Frame) {
 	e.finish()
 }
 
-// fail responds with err when there is no response from the leader.
+// fail responds with err when there is no response from the leader, and counts the request as failed.
 func (e *relayedCall) fail(err *service.Error) {
 	e.conn.s.relay.stats.Failed.Add(1)
 	e.reject(err)

@@ -48,8 +48,8 @@ func newLink(r *relay, addr string) *link {
 	return l
 }
 
-// enqueue queues e for sending, or fails it if the link is full. It returns false, without taking
-// e, if the link has ended.
+// enqueue queues e for sending. If the link is full, a pull is served locally and any other request fails with
+// SYSTEM_BUSY. enqueue returns false only if the link has ended; the caller then remains responsible for e.
 func (l *link) enqueue(e *relayedCall) bool {
 	now := time.Now()
 	l.mu.Lock()
@@ -115,8 +115,8 @@ func (l *link) end() {
 	l.endLocked()
 }
 
-// endIdle closes the link if it has no requests in flight. It also checks l.bytes, because a
-// one-way request that is being written is in neither queue nor pending.
+// endIdle closes the link if it has no requests in flight. It also checks l.bytes, because a one-way request that is
+// being written is in neither l.queue nor l.pending.
 func (l *link) endIdle() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -264,8 +264,8 @@ func (l *link) respond(opaque int32, r *reply) {
 	l.cond.Signal()
 }
 
-// overdue removes and returns the written requests that have timed out. If stale is true, the link no
-// longer points to the leader, and all written pulls are returned as well. The silent result reports
+// overdue removes and returns the requests that were written to the link and have timed out. The caller sets stale if
+// the link no longer points to the leader; all written pulls are then returned as well. The silent result reports
 // whether a request timed out without any response arriving on the link since it was queued.
 func (l *link) overdue(now time.Time, stale bool) (late []*relayedCall, silent bool) {
 	l.mu.Lock()

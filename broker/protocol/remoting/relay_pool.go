@@ -72,7 +72,8 @@ func (r *relay) noLeader() string {
 		r.group)
 }
 
-// submit sends e to the leader, or queues it until there is one.
+// submit sends e to the leader. If there is no leader or no usable link to it, or earlier requests are still waiting
+// and e is not a pull, it passes e to retryLater.
 func (r *relay) submit(e *relayedCall) {
 	addr, ok := r.leader()
 	if !ok {

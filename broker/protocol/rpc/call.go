@@ -8,8 +8,8 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// A Call holds what is needed to respond to a request after its frame is no longer valid. Responses
-// to the zero Call are discarded.
+// A Call holds what is needed to respond to a request after its frame is no longer valid. Responses to a one-way
+// request or to the zero Call are discarded.
 type Call struct {
 	Conn    *Conn
 	Code    int32
@@ -91,8 +91,8 @@ func (c *Call) respond(code int, remark string, body []byte, fields []Field) {
 	})
 }
 
-// RecordResponse reports to Options.OnResponse a response that was written with Reply or Delivery
-// rather than through a Call.
+// RecordResponse reports to Options.OnResponse a response that was written with Reply or Delivery rather than through
+// a Call. code is the request code, response is the response code, and held is true for a long poll.
 func (c *Conn) RecordResponse(code, response int32, took time.Duration, held bool) {
 	c.s.recordResponses(code, response, took, held, 1)
 }

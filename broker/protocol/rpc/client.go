@@ -80,8 +80,8 @@ func (c *Client) Next() (*wire.Frame, error) {
 	return &c.frame, nil
 }
 
-// Connect connects to the server unless there is already a connection. Call it first to tell a
-// failure to connect from a request whose outcome is unknown.
+// Connect connects to the server unless there is already a connection. Calling it before Do or Start lets the caller
+// distinguish a failure to connect, after which nothing was sent, from a request whose outcome is unknown.
 func (c *Client) Connect() error {
 	if c.conn != nil {
 		return nil

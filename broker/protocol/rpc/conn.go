@@ -64,13 +64,14 @@ func (c *Conn) Delivery(f func(dst []byte) []byte, body []byte, tail vfs.Extent)
 	return c.reply(f, body, tail, false)
 }
 
-// Reply sends a response: f appends complete frames to dst. Reply never blocks, and returns false
-// if the connection is closed.
+// Reply sends a response: f appends complete frames to dst. f runs with the connection's lock held. Reply never
+// blocks. It returns false if the connection is closed, or if it closes the connection because the pending output
+// exceeds OutboundClose.
 func (c *Conn) Reply(f func(dst []byte) []byte) bool { return c.ReplyWith(f, nil) }
 
-// ReplyWith is like Reply, but the body of the last frame is passed separately. A large body is
-// written immediately from the caller's buffer, even while the connection is corked, because
-// copying it costs more than an extra write. The caller may reuse body after the call.
+// ReplyWith is like Reply, but the body of the last frame is passed separately. If no other output is pending, a large
+// body is written immediately from the caller's buffer, even while responses are being collected for a single write
+// (see cork), because copying it costs more than an extra write. The caller may reuse body after the call.
 func (c *Conn) ReplyWith(f func(dst []byte) []byte, body []byte) bool {
 	return c.reply(f, body, vfs.Extent{}, false)
 }
@@ -79,7 +80,8 @@ func (c *Conn) ReplyWith(f func(dst []byte) []byte, body []byte) bool {
 // caller must call Flush soon, because the connection's other responses may be held up until then.
 func (c *Conn) Queue(f func(dst []byte) []byte) bool { return c.reply(f, nil, vfs.Extent{}, true) }
 
-// Flush writes the pending responses. It never blocks.
+// Flush starts writing the pending responses. It never blocks. If the reader is handling frames, they are written when
+// it has finished.
 func (c *Conn) Flush() {
 	c.mu.Lock()
 	c.flushLocked()

@@ -35,7 +35,7 @@ const (
 	initialReadBytes = 4 << 10 // initial read buffer; it grows to readBytes once a read fills it
 	readBytes        = 64 << 10
 	maxRetainedOut   = 1 << 20
-	outboundShare    = maxDirectWrite // must not be less, because only the writer wakes a paused reader
+	outboundShare    = maxDirectWrite // must be at least maxDirectWrite, because only the write goroutine wakes a paused reader
 	maxDirectWrite   = 1 << 20        // largest output that is written without the write goroutine
 	minZeroCopyBody  = 8 << 10        // smallest body that is written without being copied
 )
@@ -46,7 +46,7 @@ type Handler interface {
 	Open(c *Conn)
 	// Frame handles one frame. The frame and its slices are only valid until Frame returns.
 	Frame(c *Conn, f *wire.Frame)
-	// Flush is called after all frames from one read have been handled.
+	// Flush is called after all frames from one read have been handled, and before reading pauses between two frames.
 	Flush(c *Conn)
 	Close(c *Conn)
 }

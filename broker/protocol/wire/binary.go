@@ -10,7 +10,8 @@ import (
 //
 //	code 2 | language 1 | version 2 | opaque 4 | flag 4 | remark length 4 | remark | ext length 4 | ext
 //
-// Each ext field is a 2-byte name length, the name, a 4-byte value length and the value.
+// ext holds the ext fields, the request's named arguments. Each is a 2-byte name length, the name, a 4-byte value
+// length and the value.
 func (f *Frame) decodeBinary(b []byte) error {
 	be := binary.BigEndian
 	if len(b) < 21 {

@@ -55,7 +55,8 @@ func Forward(dst []byte, f *Frame, opaque int32) Writer {
 	return w
 }
 
-// OpaqueAt is the index of the opaque in a binary frame, counting the length prefix.
+// OpaqueAt is the byte offset of the opaque (the request ID) in a binary frame, counted from the start of the length
+// prefix.
 const OpaqueAt = 13
 
 func begin(dst []byte, typ uint8, opaque, code, flag int32, remark string) Writer {

@@ -57,7 +57,7 @@ func (f *Frame) Oneway() bool { return f.Flag&FlagOneway != 0 }
 // Response reports whether f is a response.
 func (f *Frame) Response() bool { return f.Flag&FlagResponse != 0 }
 
-// Get returns the value of an ext field, or nil if it is absent.
+// Get returns the value of an ext field, or nil if it is absent or a JSON null.
 func (f *Frame) Get(name string) []byte {
 	for i := range f.Fields {
 		if string(f.Fields[i].Name) == name {

@@ -28,7 +28,8 @@ func (s *Sent) Append(dst []byte, more *Fixed) []byte {
 	return dst
 }
 
-// sentStart is a template for a binary response up to the value of msgId. Its opaque and lengths are zero.
+// sentStart is a template for a binary response up to, but not including, the value of msgId. Its opaque and lengths
+// are zero.
 var sentStart = func() [sentID]byte {
 	w := Response(nil, Binary, 0, 0, "")
 	w.Bytes("msgId", nil)

@@ -50,8 +50,8 @@ var releases = []struct {
 	{413, 5, 0, 0}, {433, 5, 1, 0}, {453, 5, 2, 0}, {473, 5, 3, 0}, {493, 5, 4, 0}, {513, 5, 5, 0},
 }
 
-// VersionName returns RocketMQ's name for a version ordinal, such as V5_5_0. A snapshot gets the
-// name of its release.
+// VersionName returns RocketMQ's name for a version ordinal, such as V5_5_0. A snapshot gets the name of its release.
+// An ordinal from before 4.1.0 is formatted as "V" and the number.
 func VersionName(ordinal int32) string {
 	i := sort.Search(len(releases), func(i int) bool { return releases[i].ordinal > ordinal+1 }) - 1
 	if i < 0 {
