@@ -38,7 +38,7 @@ type conn struct {
 	acked          committedAcks                  // committed acks whose responses have not been written
 	notices        sync.Map                       // groups with a delayed Notify pending
 	signed         access.Signed                  // cached result of the last signature check
-	user           *access.Account                // user of the current request, if any; nil with access control off
+	user           *access.Account                // current request's user; nil for a node's own request or with access control off
 	needs          needs                          // scratch space for permission checks
 	account        atomic.Pointer[access.Account] // last authenticated user
 	// busyUntil is when the client is assumed to have finished its round of heartbeats, in Unix
