@@ -102,7 +102,8 @@ func rate(n float64) string {
 	return number(n)
 }
 
-// percent never rounds to 0% or 100%, which would claim "none" or "all".
+// percent formats a share as a percentage. It never rounds a share between 0 and 1 to 0% or 100%, which would claim
+// "none" or "all".
 func percent(share float64) string {
 	if share > 0 && share < 0.01 {
 		return "<1%"

@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// Formatted returns a copy of values in which those that the template for code uses are written as in its English text.
+// Formatted returns a copy of values in which each value that the English template for code uses is formatted as its
+// placeholder specifies. Counts become plain numbers, without their nouns.
 func (s Section) Formatted(code string, values map[string]string) map[string]string {
 	out := make(map[string]string, len(values))
 	maps.Copy(out, values)

@@ -15,8 +15,9 @@ const (
 const Unknown = -1
 
 // Backlog finds when a backlog started to grow. in and out count the arrivals and acks in the same steps. last is the
-// backlog at their end, or Unknown. It excludes messages that the group never had to read, such as those stored before
-// it started. In the result, Before is 0 and After is the growth per step.
+// backlog at the end of the last step, or Unknown. If it is known, the earlier backlog is computed backward from it,
+// which excludes messages that the group never had to read, such as those stored before the group started. In the
+// result, Before is 0 and After is the growth per step.
 func Backlog(in, out Points, last float64) Onset {
 	n := min(len(in.Values), len(out.Values))
 	if n < minPoints {

@@ -42,7 +42,7 @@ func keyOf(h *trail.Event) key {
 }
 
 // Fold condenses events into changes, newest first. A repeating event becomes one change, and so do consumers that
-// join or leave together.
+// join or leave together. Events about retry topics are dropped.
 func Fold(events []trail.Repeated) []Change {
 	alike := map[key][]*trail.Repeated{}
 	for i := range events {
@@ -71,7 +71,8 @@ func compareKeys(a, b key) int {
 		strings.Compare(a.instance, b.instance), strings.Compare(a.text, b.text))
 }
 
-// foldAlike converts events with the same key to changes. A run of repeating events becomes one change.
+// foldAlike converts events with the same key to changes. A burst of events becomes one change, and so does a run of
+// at least minRepeats bursts, unless the events are about a topic.
 func foldAlike(k key, events []*trail.Repeated) (out []Change) {
 	slices.SortFunc(events, func(a, b *trail.Repeated) int { return cmp.Compare(a.AtMicros, b.AtMicros) })
 	var run []Change
@@ -185,7 +186,8 @@ func mergeByCause(all []Change) []Change {
 	return out
 }
 
-// causeKey is equal for changes that may have the same cause. It is empty for a change that is never combined.
+// causeKey returns a key that is equal for changes that may have the same cause. The key is empty for a change that is
+// never combined.
 func (c *Change) causeKey() [2]string {
 	switch c.Kind {
 	case Joined, Left:

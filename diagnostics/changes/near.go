@@ -13,8 +13,9 @@ const (
 	maxNear    = 3
 )
 
-// Near returns up to three changes that happened shortly before a time, or within its uncertainty, nearest first. It
-// skips alerts, which are effects and not causes.
+// Near returns up to three changes that started shortly before the time at, nearest first. within is the uncertainty
+// of that time, so changes up to that much later count too. Both are in microseconds. Near skips alerts, which are
+// effects and not causes.
 func Near(all []Change, at, within int64) []Change {
 	var near []Change
 	for _, c := range all {

@@ -48,7 +48,7 @@ const (
 	laterShiftFactor = 1.2    // factor by which a later shift must exceed an earlier one to be chosen
 )
 
-// Level finds when a series of counts moved to a new level. It ignores the points before the first message.
+// Level finds when a series of counts moved to a new level. It ignores leading zeros.
 func Level(p Points) Onset {
 	first := slices.IndexFunc(p.Values, func(v float64) bool { return v > 0 })
 	if first < 0 {

@@ -9,8 +9,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// WithRejections merges rejected requests into the changes, newest first, because they explain why a message never
-// arrived. They are not candidates for Near.
+// WithRejections returns the changes together with one change for each event in rejected, newest first. Rejected
+// requests are listed because they explain why a message never arrived. Do not pass the result to Near.
 func WithRejections(all []Change, rejected []trail.Event) []Change {
 	all = slices.Clone(all)
 	for i := range rejected {

@@ -91,7 +91,8 @@ func (m *Consumed) Duration(metric string) int64 {
 }
 
 // Choose splits messages into the chosen ones and the others. It drops messages that lack the duration on which the
-// set is based. least is the threshold that was applied to that duration.
+// set is based, and those without a group if the set depends on groups. Messages that the group's filter skipped are
+// never among the others. least is the lower bound that was applied to the duration.
 func Choose(all []Consumed, c *Choice) (chosen, others []Consumed, least int64) {
 	metric := c.metric()
 	all = slices.Clone(all)
@@ -144,7 +145,8 @@ func quantile(all []Consumed, metric string, q float64) int64 {
 	return max(1, values[min(len(values)-1, int(math.Ceil(q*float64(len(values)))))])
 }
 
-// Subsample returns at most MaxPerSide messages. The selection is pseudorandom but deterministic.
+// Subsample returns at most MaxPerSide messages. The selection is pseudorandom but deterministic. It reorders side in
+// place.
 func Subsample(side []Consumed) []Consumed {
 	slices.SortFunc(side, func(a, b Consumed) int {
 		return cmp.Or(cmp.Compare(scatter(a.Position), scatter(b.Position)), strings.Compare(a.Broker, b.Broker),

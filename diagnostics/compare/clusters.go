@@ -17,7 +17,7 @@ const (
 	nearlyAll   = 0.9 // share of a cluster that must have a value for it to be listed
 	// A value that half of the other messages have too does not define a cluster, because it would be mistaken for a
 	// cause.
-	minClusterBits = 1.0 // bits
+	minClusterBits = 1.0 // lowest score of a value that defines a cluster
 	maxShares      = 4
 )
 

@@ -13,7 +13,7 @@ type Consumed struct {
 	trail.Message
 	// Weight is the number of messages that this sampled message represents.
 	Weight float64
-	Group  string // empty if no group received it, or if groups are irrelevant
+	Group  string // empty if no group received the message, or if the value comes from ByMessage
 	// The consumer of the first delivery.
 	ClientID, Addr, ClientLanguage, ClientVersion string
 	SentMicros, SettledMicros                     int64 // first delivery and first ack; 0 if unknown
@@ -27,7 +27,7 @@ type queue struct {
 	id            int32
 }
 
-// An entry is a message in a queue, with the indexes of its Consumed values.
+// An entry is a message in a queue. all holds the indexes of its Consumed values in the result of Join.
 type entry struct {
 	offset int64
 	m      *trail.Message

@@ -36,7 +36,7 @@ const (
 	confidence  = 0.99 // probability that no finding is due to chance
 )
 
-// An Result is the result of a comparison.
+// A Result is the outcome of a comparison, with the attribute values that set the chosen messages apart.
 type Result struct {
 	// Outcome is different, alike or too-few.
 	Outcome Outcome `json:"outcome"`
@@ -91,7 +91,8 @@ func count(facts []Fact) side {
 	return s
 }
 
-// Rank compares the chosen messages with others.
+// Rank returns the attribute values that are significantly more frequent among the chosen messages than among the
+// others, highest score first.
 func Rank(chosen, others []Fact) Result {
 	a := Result{Outcome: Alike, Chosen: len(chosen), Others: len(others), Findings: []Finding{}}
 	if len(chosen) < MinChosen || len(others) == 0 || len(chosen)+len(others) < MinMessages {

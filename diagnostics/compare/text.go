@@ -21,7 +21,7 @@ func (a *Result) Text(l catalog.Locale, s Scope) string {
 	values := catalog.Values("set", "set-"+s.Set, "chosen", a.Chosen, "others", a.Others, "needed", MinMessages)
 	code := "different"
 	switch {
-	case a.Chosen == 0 && s.Sampled && s.Set != SetDead && s.Set != SetRetried: // these two are never sampled
+	case a.Chosen == 0 && s.Sampled && s.Set != SetDead && s.Set != SetRetried: // dead letters and retries are never sampled
 		code = "none-sampled"
 	case a.Chosen == 0:
 		code = "none"
@@ -65,8 +65,9 @@ func (f *Finding) Text(l catalog.Locale) string {
 	return sentences.Text(l, code, values)
 }
 
-// ClusterText describes a cluster of dead letters by its first shared value, which may be nil. compared reports whether
-// the cluster was fully compared with other messages.
+// ClusterText describes a cluster of dead letters by its first shared value, which may be nil. compared reports
+// whether the cluster was fully compared with other messages, in which case a nil value means that nothing sets it
+// apart.
 func ClusterText(l catalog.Locale, shared *Finding, compared bool) string {
 	switch {
 	case shared != nil:

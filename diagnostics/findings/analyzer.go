@@ -24,7 +24,7 @@ type Analyzer struct {
 	topics     map[string]*topic
 	checks     map[string]*checks // by producer group
 	observed   map[string]bool    // broker groups that were covered by some frame
-	missing    []string           // broker groups that the newest bucket lacks
+	missing    []string           // broker groups that no frame, or more than one, covered in the newest bucket
 
 	consumers, queues, parts int   // numbers currently tracked, which are checked against the limits
 	limited, interrupted     int64 // µs, when a limit was last reached and when signals were last missing
@@ -79,7 +79,7 @@ func (a *Analyzer) Step(endMicros int64, brokers []string, frames []signals.Fram
 	a.closeChecks()
 	if len(a.missing) > 0 {
 		a.interrupted = a.now
-		// A broker group that was never observed could hold a part of any subject.
+		// The queues of a broker group that was never observed are unknown, so any group or topic may be affected.
 		unknown := slices.ContainsFunc(a.missing, func(name string) bool { return !a.observed[name] })
 		a.interrupt(func(of []string) bool {
 			return unknown || slices.ContainsFunc(of,
@@ -102,7 +102,8 @@ func (a *Analyzer) cover(brokers []string, frames []signals.Frame) {
 	a.missing = slices.DeleteFunc(slices.Clone(brokers), func(name string) bool { return covered[name] == 1 })
 }
 
-// interrupt erases the recent history of each subject whose broker groups are affected.
+// interrupt erases the recent history of each consumer group, topic and producer group for whose broker groups
+// affected returns true.
 func (a *Analyzer) interrupt(affected func(brokers []string) bool) {
 	for _, g := range a.groups {
 		if affected(g.brokers) {
@@ -200,7 +201,7 @@ func (a *Analyzer) canJudge(f *Finding) bool {
 	return f.Code != Undecided || len(a.missing) == 0
 }
 
-// addBroker adds a broker group to a subject's list.
+// addBroker appends name to brokers unless it is already there.
 func addBroker(brokers []string, name string) []string {
 	if slices.Contains(brokers, name) {
 		return brokers

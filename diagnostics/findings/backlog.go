@@ -71,8 +71,8 @@ func (g *group) findBacklogCause(n normal) *Finding {
 	return f
 }
 
-// uneven reports whether a consumer with plenty of work completes far fewer messages than another. Overloaded consumers
-// of equal speed complete about the same number.
+// uneven reports whether a consumer that holds old messages completes less than 40% as many messages as the busiest
+// consumer. Overloaded consumers of equal speed complete about the same number.
 func (g *group) uneven() bool {
 	rate := func(c *consumer) float64 { return c.buckets.last(longWindow).rate(completed) }
 	best := 0.0
@@ -95,7 +95,9 @@ func (g *group) slowerBefore(usual normal, n int) bool {
 	return usual.known && quantile(0.5, holds) > max(2*usual.atLeast, 1.2*usual.atMost)+0.005
 }
 
-// hottest returns the queue that receives far more than its share of a topic and holds most of the backlog, or nil.
+// hottest returns the queue that receives far more than its share of a topic and holds at least half of the group's
+// backlog, along with its share of the topic's arrivals. It returns nil if there is no such queue, or if the consumers
+// share all queues.
 func (g *group) hottest() (hot *queue, share float64) {
 	if g.sharesQueues() {
 		return nil, 0

@@ -48,7 +48,9 @@ func (b *groupBaseline) normal() normal {
 	}
 }
 
-// learn adds a slot to the baseline if the group has had no finding for long enough.
+// learn updates the baseline, given the group's findings for the newest bucket. It adds a slot if the group has had no
+// finding for long enough. If the group has had findings for relearnAfter but keeps up with its messages, learn
+// discards the baseline, so that the current behavior becomes the new normal.
 func (g *group) learn(found []*Finding) {
 	b := &g.baseline
 	if slices.ContainsFunc(found, func(f *Finding) bool { return !f.unproven }) {
@@ -78,8 +80,8 @@ func (g *group) learn(found []*Finding) {
 	}
 }
 
-// nextSlot summarizes the buckets that are now old enough to enter the baseline. ok is false if no consumer was timed
-// in them.
+// nextSlot summarizes the buckets that are now old enough to enter the baseline. ok is false if they contain no hold
+// time for any consumer.
 func (g *group) nextSlot() (s groupSlot, ok bool) {
 	var lows, highs, stalls []float64
 	var done, failures float64

@@ -6,8 +6,8 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/signals"
 )
 
-// A share of failed attempts is reported from minFailureShare, and only if there are at least minFailures in the
-// window.
+// Failed attempts are reported only if they make up at least minFailureShare of all attempts, and if there are at
+// least minFailures of them in the window.
 const (
 	minFailureShare = 0.1
 	minFailures     = 8
@@ -80,7 +80,8 @@ type trait struct {
 	ofFailures, ofTraffic float64
 }
 
-// commonTrait returns the narrowest trait that at least 80% of the recent failures have.
+// commonTrait returns the narrowest trait that at least 80% of the recent failures have, and that is significantly
+// more common among them than in the group's traffic. ok is false if there is none.
 func (g *group) commonTrait(topics map[string]*topic) (best trait, ok bool) {
 	counts, failures := map[signals.Failure]float64{}, 0.0
 	for _, bucket := range g.failures {

@@ -87,7 +87,7 @@ type Finding struct {
 	Groups []string `json:"groups"`
 	// Topics lists the affected topics.
 	Topics    []string `json:"topics"`
-	Consumers []string `json:"consumers"` // the client IDs of the consumers at fault, at most maxNamed
+	Consumers []string `json:"consumers"` // the client IDs of the consumers at fault, at most 100
 	// Values holds the fields that the texts are rendered from. Durations are in microseconds, and rates per second.
 	Values map[string]string `json:"values"`
 
@@ -158,19 +158,20 @@ func (f *Finding) set(pairs ...any) *Finding {
 	return f
 }
 
-// addEvidence appends the catalog sentence code, with a link to page, and sets the values that it needs.
+// addEvidence appends the catalog sentence with the given code to the evidence, with a link to page. pairs holds the
+// names and values that the sentence needs.
 func (f *Finding) addEvidence(code, page string, pairs ...any) *Finding {
 	f.Evidence = append(f.Evidence, Statement{Code: code, Page: page})
 	return f.set(pairs...)
 }
 
-// setNext sets the next step to the catalog sentence code, with a link to page.
+// setNext sets the next step to the catalog sentence with the given code, with a link to page.
 func (f *Finding) setNext(code, page string) *Finding {
 	f.Next = Statement{Code: code, Page: page}
 	return f
 }
 
-// identify sets the ID.
+// identify derives the ID from the code, the groups and the subject, and also from the topics if there are no groups.
 func (f *Finding) identify() {
 	h := fnv.New64a()
 	fmt.Fprint(h, f.Groups, f.subject)
@@ -180,8 +181,8 @@ func (f *Finding) identify() {
 	f.ID = fmt.Sprintf("%s-%012x", f.Code, h.Sum64()>>16)
 }
 
-// rank sorts findings by severity. Among equals, one that spans groups comes first, then the one with the largest
-// backlog.
+// rank sorts findings by severity. Among equals, the one with the most groups comes first, then the one with the
+// largest backlog, then the oldest.
 func rank(all []Finding) {
 	slices.SortFunc(all, func(a, b Finding) int {
 		return cmp.Or(slices.Index(Severities, a.Severity)-slices.Index(Severities, b.Severity),
@@ -190,7 +191,7 @@ func rank(all []Finding) {
 	})
 }
 
-// list joins the first few names.
+// list joins up to four names with commas. If there are more, it shows the first three and the number of the others.
 func list(names []string) string {
 	const shown = 3
 	if len(names) <= shown+1 {

@@ -31,7 +31,7 @@ type group struct {
 	lastLeft int64     // µs; when a consumer last left
 	baseline groupBaseline
 
-	lingersSince int64 // µs; 0 unless a slowdown is reported from lingering messages
+	lingersSince int64 // µs; start of the slowdown that findLingering reports, or 0 if there is none
 	behindSince  int64 // µs; when the backlog started to grow, or 0 if that is not being reported
 	wasSlower    bool  // hold times had already risen before behindSince
 }
@@ -161,7 +161,8 @@ func (a *Analyzer) addQueue(g *group, s *signals.Queue) {
 	q.Queue, q.fresh, q.active = *s, true, a.now
 }
 
-// closeGroups appends the assembled bucket to each history, and drops subjects that have been idle for long.
+// closeGroups appends the assembled bucket to the history of each group, consumer and queue, and drops those that have
+// been idle for forgetAfter.
 func (a *Analyzer) closeGroups() {
 	for name, g := range a.groups {
 		g.now = a.now
@@ -258,7 +259,7 @@ func (g *group) interrupt() {
 	}
 }
 
-// start returns the start of the newest n buckets.
+// start returns the time at which the oldest of the newest n buckets starts, in microseconds.
 func (g *group) start(n int) int64 { return g.now - int64(n)*stepMicros }
 
 // sharesQueues reports whether the group's consumers pop from all queues instead of owning some.

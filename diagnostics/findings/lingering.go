@@ -120,7 +120,8 @@ func (g *group) findLingering(n normal, among []*consumer) (slow []*consumer, f 
 	}
 	hit := func(a *ages) bool { return y.hits(a) > 0 }
 	first := slices.IndexFunc(buckets, func(a ages) bool { return hit(&a) })
-	// typical is the highest edge that most lingering messages pass. A consumer that pauses has many quicker ones.
+	// typical is the highest edge that at least 60% of the slow messages exceed. A consumer that only pauses also has
+	// many messages that finish within that edge.
 	typical := y.edge
 	for typical+1 < len(signals.AgeEdges) && some.longer[typical+1] >= 0.6*some.longer[y.edge] {
 		typical++
@@ -142,7 +143,7 @@ func (g *group) findLingering(n normal, among []*consumer) (slow []*consumer, f 
 	g.lingersSince = since
 	members, others := groupPage(g.name, membersTab), without(among, slow)
 	rest, _ := g.recentAges(length, others...)
-	// how many of the others' messages would exceed the edge if they were slow too
+	// ifSlow is how many of the other consumers' messages would exceed the edge if those consumers were slow too.
 	ifSlow := y.hits(&some) / float64(some.messages) * float64(rest.messages)
 	f = g.finding(GroupSlow, Major, since, slow...).
 		set("hold", signals.AgeEdges[typical], "rate", ratio(float64(some.messages), float64(length)*stepSeconds)).

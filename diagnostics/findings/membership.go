@@ -21,8 +21,8 @@ type session struct {
 	joined, left int64
 }
 
-// updateMembership applies a bucket's events to a consumer, and reports whether it is online. A consumer joins and
-// leaves once on each node, not always in the same bucket.
+// updateMembership applies a bucket's events to a consumer, and reports whether it is online. Each node records the
+// consumer's join and departure separately, not always in the same bucket.
 func (g *group) updateMembership(c *consumer, n *signals.Consumer) (online bool) {
 	g.sessions = slices.DeleteFunc(g.sessions, func(l session) bool { return g.now-l.left > sessionsKept.Microseconds() })
 	isNew := len(c.buckets) == 0 && !c.judged

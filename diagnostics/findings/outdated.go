@@ -6,7 +6,7 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/signals"
 )
 
-// maxReportAge is the age from which a report no longer describes the present.
+// maxReportAge is the age after which a report no longer describes the present.
 const maxReportAge = 4 * signals.Step
 
 // MarkIfOutdated reports whether the analysis is too old to describe the present. If so, it marks the coverage as

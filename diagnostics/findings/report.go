@@ -58,7 +58,8 @@ type Summary struct {
 	UsualHoldMicros int64 `json:"usualHoldMicros"`
 	// Consumers summarizes each consumer.
 	Consumers []ConsumerSummary `json:"consumers"`
-	// Alike reports that every consumer with messages was timed, and that none is measurably slower than another.
+	// Alike reports that a hold time is known for every consumer with messages, and that none is measurably slower
+	// than its peers.
 	Alike bool `json:"alike"`
 }
 

@@ -91,7 +91,8 @@ func (s series[T]) count(test func(*T) bool) (n int) {
 	return n
 }
 
-// run returns the length of the newest run of buckets that pass test, tolerating single buckets that do not.
+// run returns the number of newest buckets that pass test. An isolated bucket that fails does not end the run and
+// counts toward its length; two in a row end it.
 func (s series[T]) run(test func(*T) bool) (n int) {
 	for i := len(s) - 1; i >= 0 && len(s)-i <= n+2; i-- {
 		if test(&s[i]) {
@@ -101,8 +102,9 @@ func (s series[T]) run(test func(*T) bool) (n int) {
 	return n
 }
 
-// sustained reports whether test holds throughout the long window. It tests the first bucket and then each pair of
-// buckets, so that a burst of up to 30 seconds cannot pass all tests.
+// sustained reports whether test holds throughout the long window. test receives a half-open range of indexes into s:
+// first the window's oldest bucket, and then each following pair of buckets, so that a burst of up to 30 seconds
+// cannot pass all tests. The result is false if s is shorter than the long window.
 func (s series[T]) sustained(test func(from, to int) bool) bool {
 	start := len(s) - longWindow
 	if start < 0 || !test(start, start+1) {

@@ -10,13 +10,14 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/signals"
 )
 
-// A hold time is elevated if it is slowFactor times the usual one, and at least minSlowdown seconds longer.
+// A hold time is elevated only if it is at least slowFactor times the usual one, and at least minSlowdown seconds
+// longer. See reference.threshold.
 const (
 	slowFactor  = 3
 	minSlowdown = 0.2
 )
 
-// headroom is how much more than its usual rate a consumer is assumed to handle.
+// headroom is the multiple of its usual rate that a consumer is assumed to be able to handle.
 const headroom = 1.15
 
 // warmUp is the number of buckets for which a new consumer may be slow because it is compiling code or opening
@@ -34,12 +35,12 @@ func (r reference) threshold() float64 {
 	return max(slowFactor*r.atLeast, 1.5*r.atMost, r.atMost+minSlowdown)
 }
 
-// capacity returns a lower bound for the rate that a consumer of the reference's speed can complete. It has at least
-// one thread, and is assumed to have a little headroom.
+// capacity returns a lower bound on the messages per second that a consumer of the reference's speed can complete.
+// Such a consumer has at least one thread, and is assumed to have a little headroom.
 func (r reference) capacity() float64 { return max(headroom*r.rate, ratio(0.5, r.atMost)) }
 
-// peerReference derives a reference from the last n buckets of the given consumers. ok is false if none of them was
-// timed.
+// peerReference derives a reference from the last n buckets of the given consumers. ok is false if none of them has a
+// known hold time and at least three completions in those buckets.
 func peerReference(among []*consumer, n int) (r reference, ok bool) {
 	var lows, highs []float64
 	for _, c := range among {
@@ -194,7 +195,7 @@ func (g *group) findSlow(n normal, among []*consumer) (slow []*consumer, f *Find
 	return slow, f
 }
 
-// fastest returns the half of the consumers with the shortest hold times.
+// fastest returns the faster half, rounded up, of the consumers whose hold time is known.
 func fastest(among []*consumer) []*consumer {
 	holds := map[*consumer]float64{}
 	timed := slices.DeleteFunc(slices.Clone(among), func(c *consumer) bool {
@@ -265,7 +266,7 @@ func (g *group) comparePeers(r reference, slow, others []*consumer) (reference, 
 	return p, peersFaster
 }
 
-// farSlower reports whether the slow consumers complete far fewer messages than all the others.
+// farSlower reports whether each consumer in slow completes less than a third as many messages as each one in others.
 func (g *group) farSlower(slow, others []*consumer) bool {
 	most, least := 0.0, math.Inf(1)
 	for _, c := range slow {
@@ -329,7 +330,8 @@ func (c *consumer) network() string {
 	return netip.PrefixFrom(addr, bits).Masked().String()
 }
 
-// describeLoad adds the evidence that load is not the cause, and the consequence for the backlog.
+// describeLoad adds evidence to f where it applies: that arrivals are normal, and that the backlog is growing or else
+// that the slowdown was gradual.
 func (g *group) describeLoad(f *Finding, n normal, slow []*consumer) {
 	recent := g.buckets.last(window)
 	in, out := recent.rate(arrived), recent.rate(processed)
@@ -344,7 +346,7 @@ func (g *group) describeLoad(f *Finding, n normal, slow []*consumer) {
 	}
 }
 
-// ramps reports whether the hold time rose in each third of the last 90 seconds.
+// ramps reports whether the median hold time rose by more than 20% from each third of the last 90 seconds to the next.
 func (c *consumer) ramps() bool {
 	recent := c.buckets.last(3 * window)
 	if len(recent) < 3*window {

@@ -129,7 +129,7 @@ func (g *group) findStuckQueues(n normal, among []*consumer) (blocked []*consume
 		if c.hungSince > 0 {
 			code, blocked = QueueStuck, append(blocked, c)
 		} else if returns := c.buckets.last(window - 2).sum(failed); hold < 0 && returns > 0 && !q.Shared {
-			// It has no other queue, but the messages that it returns for a retry show that it is working.
+			// The consumer has no other queue, but the messages that it returns for a retry show that it is working.
 		} else if hold < 0 || hold > float64(seconds(q.Oldest))/4 || q.Shared && hold > 3*n.atMost+minSlowdown {
 			continue
 		}
@@ -226,7 +226,7 @@ func (g *group) findUnreadQueues() *Finding {
 	if len(g.consumers) == 0 && g.lastLeft > 0 || g.now-g.lastLeft < window*stepMicros {
 		return nil
 	}
-	// Consumers that pop take nothing while they are full, and take low priorities last.
+	// Consumers that pop fetch nothing while their buffers are full, and read low-priority queues last.
 	busy := g.sharesQueues() && slices.ContainsFunc(g.consumers, func(c *consumer) bool {
 		return c.hungSince > 0 ||
 			c.buckets.last(longWindow).max(func(b *consumerBucket) float32 { return b.inFlight }) > 0 ||

@@ -40,8 +40,9 @@ func (r *Report) Current(groups []inspect.Group, nowMicros int64) []Finding {
 	return all
 }
 
-// Confirm returns the findings that the groups' settings do not rule out, with their English texts. Signals alone
-// cannot distinguish a stalled consumer from one that is not expected to commit.
+// Confirm returns the findings that the groups' settings and current state do not rule out, with their English texts.
+// It drops a finding about a single group that is not in groups. Signals alone cannot distinguish a stalled consumer
+// from one that is not expected to commit.
 func Confirm(found []Finding, groups []inspect.Group) []Finding { return confirm(found, groups, true) }
 
 // ConfirmPast is like Confirm for findings about an earlier time. It ignores the groups' present backlog and consumers.
