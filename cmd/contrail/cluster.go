@@ -125,7 +125,7 @@ func (a *clusterClient) addGroupCommand() *cobra.Command {
 	return c
 }
 
-// report prints done if err is nil, and otherwise returns err.
+// report prints done, followed by a pointer to "cluster status", if err is nil. Otherwise it returns err.
 func (a *clusterClient) report(done string, err error) error {
 	if err != nil {
 		return err

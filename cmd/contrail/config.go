@@ -68,7 +68,8 @@ func checkConfig(out io.Writer, file string) error {
 	return w.Flush()
 }
 
-// checkFiles checks that the files named in the settings can be read and are valid.
+// checkFiles checks that the secret files named in the settings can be read and are valid, and that the data directory
+// is not a file.
 func checkFiles(c *config.Config) error {
 	_, err := c.Replication.ClusterKey()
 	if c.Access.Mode != "off" && c.Access.SecretFile != "" {

@@ -228,7 +228,8 @@ func (g *groupCreator) applyFlags(old catalog.Group) catalog.Group {
 			old.Attributes = map[string]string{}
 		}
 		old.Attributes[lite.BindTopic] = g.lite
-		// Clients process a lite topic's messages concurrently unless their group is ordered.
+		// Clients process a lite topic's messages concurrently unless their group is ordered, so binding a group makes
+		// it ordered by default.
 		if g.lite != "" && !g.flagSet("ordered") {
 			old.ConsumeMessageOrderly = true
 		}

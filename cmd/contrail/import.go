@@ -172,9 +172,9 @@ func mismatchNote(differ bool) string {
 	return ""
 }
 
-// markExisting records that the item already exists in the broker groups in has, with the given
-// settings. It returns the broker groups of in that lack it; they get the existing settings rather
-// than the source's.
+// markExisting records in r that the item already exists, with the given settings, in the broker groups named by has.
+// It returns those of the target broker groups (the parameter in) that lack the item. They get the existing settings
+// rather than the source's.
 func (r *importResult) markExisting(settings string, has []string, in []inspect.BrokerGroup) (without []inspect.BrokerGroup) {
 	r.Outcome, r.Note = outcomeExists, ""
 	if settings != r.Settings {
@@ -191,8 +191,8 @@ func (r *importResult) markExisting(settings string, has []string, in []inspect.
 	return without
 }
 
-// create calls put for each broker group in in and records the outcome in r. In a dry run it only
-// records the outcome.
+// create calls put for each of the given broker groups, stops at the first error, and records the outcome in r. In a
+// dry run it only records the outcome. If there are no broker groups, r is unchanged.
 func (t *importer) create(r *importResult, in []inspect.BrokerGroup, put func(*inspect.BrokerGroup) error) {
 	if len(in) == 0 {
 		return

@@ -223,7 +223,8 @@ func (a *userClient) policies(name, decision string, resources []string) error {
 		rpc.Field{Name: "add", Value: "true"})
 }
 
-// splitResources also accepts resources that are separated by commas or semicolons, as mqadmin takes them.
+// splitResources returns the resources in args. One argument may hold several, separated by commas or semicolons, as
+// in mqadmin.
 func splitResources(args []string) (resources []string) {
 	for _, arg := range args {
 		for r := range strings.FieldsFuncSeq(arg, func(c rune) bool { return strings.ContainsRune(",;，；", c) }) {

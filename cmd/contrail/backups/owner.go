@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// chownToDirOwner makes the owner of dir the owner of everything in it, so that a node that does
-// not run as root can use the files. It does nothing unless the process runs as root.
+// chownToDirOwner makes the owner of dir the owner of everything in it, so that a node that does not run as root can
+// use the files. It does nothing unless the process runs as root and dir belongs to another user.
 func chownToDirOwner(dir string) error {
 	info, err := os.Stat(dir)
 	if err != nil {

@@ -208,8 +208,9 @@ func (r *restorer) group(cmd *cobra.Command, g *backup.GroupPlan) error {
 		id = 1
 	}
 	extraIdentity := ""
-	// All replicas must be restored the same way, because one without the trail would write it again. This text is
-	// part of the restored log's identity, so it must not change.
+	// All replicas must be restored the same way, because a node that was restored without the trail would derive it
+	// from the log and write it a second time. This text is part of the restored log's identity, so it must not
+	// change.
 	if r.trail {
 		extraIdentity = " with its trail"
 	}

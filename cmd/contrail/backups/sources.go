@@ -57,8 +57,9 @@ func sources(a *admin.Client) ([]backup.Source, *trailSource, error) {
 	return out, t, nil
 }
 
-// findReplicas queries the known addresses in turn until one reports a leader for the group. It also returns the
-// followers that are in sync.
+// findReplicas queries the known addresses in turn until one reports a leader for the group. It returns that leader
+// and the followers that are in sync. If no address reports one, leader is nil, and err is the error of the last
+// query, which may be nil.
 func findReplicas(known []string, group string) (leader backup.Member, others []backup.Member, err error) {
 	for _, addr := range known {
 		var groups []inspect.BrokerGroup

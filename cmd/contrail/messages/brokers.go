@@ -26,7 +26,8 @@ type Cluster struct {
 	NameServer string // semicolon-separated addresses; if empty, Broker is used
 }
 
-// brokerGroup is a connection to one broker group, together with its queue counts for a topic.
+// brokerGroup is a connection to one broker group, together with its numbers of readable and writable queues for a
+// topic.
 type brokerGroup struct {
 	group       string
 	read, write int32

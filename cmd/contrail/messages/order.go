@@ -11,11 +11,11 @@ import (
 // The rest identifies the producer.
 const idSuffixLen = 12
 
-// nextOf returns the queue whose first message should be delivered next, or nil if all queues are empty.
+// nextOf returns the queue whose first buffered message should be delivered next, or nil if no queue has one.
 //
-// Store times have millisecond resolution, so ties are broken by log position. Within one log
-// entry, however, messages are grouped by queue instead of in send order. A message therefore
-// yields to any buffered message that the same producer sent earlier.
+// Store times have millisecond resolution, so ties are broken by log position. Within one log entry, however, messages
+// are grouped by queue instead of in send order. If another queue has buffered a message with the same store time that
+// the same producer sent earlier, that queue therefore goes first.
 func nextOf(queues []*queueCursor) *queueCursor {
 	next := storedFirst(queues)
 	if next == nil {

@@ -74,7 +74,7 @@ type queueCursor struct {
 	broker    *brokerGroup
 	id        int32
 	next, end int64
-	views     []message.View // fetched but not yet delivered
+	views     []message.View // messages that were fetched but not yet delivered
 }
 
 // NewTail looks up the topic's queues and positions each one according to from.
@@ -240,7 +240,8 @@ func (t *Tail) Follow(ctx context.Context, handle func(*Message) (more bool), on
 	}
 }
 
-// isTransient reports whether err means that a broker is unreachable, busy or without a leader.
+// isTransient reports whether a retry may succeed. That is assumed for every error that is not a response from a
+// broker, and for responses that say that the broker is busy or unavailable.
 func isTransient(err error) bool {
 	var r *admin.BrokerError
 	return !errors.As(err, &r) || r.Code == service.CodeServiceNotAvailable || r.Code == service.CodeSystemBusy
@@ -274,7 +275,8 @@ func (t *Tail) oldest(ctx context.Context) (*Message, error) {
 			t.skip--
 			continue
 		}
-		// needed because the broker returns the last message's offset if all are older than since
+		// Check the store time again, because a lookup by time returns the offset of the last message if all messages
+		// are older than t.since.
 		if v.StoreTime() >= t.since && t.Matches(v) {
 			return &Message{v, first.broker.group}, nil
 		}

@@ -70,7 +70,8 @@ type OffsetReset struct {
 	service.QueueReset
 }
 
-// ResetFields returns the fields of an offset reset request.
+// ResetFields returns the fields of an offset reset request. A queue of -1 selects all queues. The target is offset if
+// it is not negative, and otherwise the Unix time millis, where -1 means the end of the queue.
 func ResetFields(group, topic string, queue int32, millis, offset int64) []rpc.Field {
 	return []rpc.Field{
 		{Name: "group", Value: group}, {Name: "topic", Value: topic}, {Name: "isForce", Value: "true"},

@@ -188,8 +188,8 @@ type Queues struct {
 }
 
 // UpdateTopic changes a topic's queue counts, one broker group at a time. In a broker group that lacks the topic, it
-// creates the topic with the settings from another group. It returns the names of the groups that it updated, and is
-// safe to repeat.
+// creates the topic with the settings from another group, unless q.Grow is set and q.Groups is empty. It fails if no
+// broker group has the topic. It returns the names of the groups that it updated, and is safe to repeat.
 func (a *Client) UpdateTopic(name string, q Queues) (done []string, err error) {
 	all, chosen, err := a.SelectGroups(q.Groups)
 	if err != nil {

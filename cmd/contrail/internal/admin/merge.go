@@ -68,7 +68,7 @@ func AddGroup(to, from *inspect.Group) {
 	}
 }
 
-// AddGroupLag is like AddGroup, but also merges the retention and dead-letter data.
+// AddGroupLag is like AddGroup, but also merges the leadership, activity, retention and dead-letter data.
 func AddGroupLag(to, from *inspect.GroupLag) {
 	AddGroup(&to.Group, &from.Group)
 	to.Leads = to.Leads || from.Leads

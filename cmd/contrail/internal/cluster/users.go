@@ -169,8 +169,8 @@ func (u *Users) loadRules(stored []byte) {
 	}
 }
 
-// FetchRules fetches the rules from the node at addr. It is used by nodes that have no replica of
-// the meta group.
+// FetchRules fetches the access rules from the node at addr and applies them. A failed request is ignored. It is used
+// by nodes that do not receive the meta group's log.
 func (u *Users) FetchRules(addr string) {
 	c := admin.BrokerAt(addr, ChangeTimeout)
 	defer c.Close()
@@ -222,8 +222,8 @@ func (u *Users) applyOrForward(ctx context.Context, c *access.Change) *service.E
 	return u.waitForVersion(ctx, f.Body)
 }
 
-// waitForVersion waits until this node enforces the given version of the rules, so that the caller
-// can rely on the change here.
+// waitForVersion waits until this node enforces the given JSON-encoded version of the rules, so that the caller can
+// rely on the change on this node. It returns nil even if ctx expires first, because the change is already committed.
 func (u *Users) waitForVersion(ctx context.Context, version []byte) *service.Error {
 	var v uint64
 	if err := json.Unmarshal(version, &v); err != nil {

@@ -37,7 +37,8 @@ type Config struct {
 		Listen    string `yaml:"listen"`
 		Advertise string `yaml:"advertise"` // host:port that clients dial; detected if empty
 		TLS       string `yaml:"tls"`       // like grpc.tls, and with the same certificate
-		// VIP also listens two ports lower, for old clients and RocketMQ's dashboard.
+		// VIP makes the broker also listen on the port number that is 2 lower, which old clients and RocketMQ's
+		// dashboard use.
 		VIP bool `yaml:"vipChannel"`
 	} `yaml:"remoting"`
 

@@ -10,7 +10,7 @@ import (
 // A Setting is the name of a setting with its formatted value and default.
 type Setting struct{ Name, Value, Default string }
 
-// secrets lists the settings whose values are never shown.
+// secrets lists the last name components of the settings whose values are never shown.
 var secrets = []string{"key", "secret", "headers"}
 
 // Differences returns the settings in which a differs from the defaults in b. Secrets are hidden.
@@ -64,8 +64,9 @@ const hidden = "xxxxx"
 // publicParams are the query parameters whose values are known not to be secrets.
 var publicParams = []string{"cluster", "secure", "user", "username", "region", "endpoint", "addressing"}
 
-// Redact hides the password and the query values in a URL. Other text is returned unchanged. It does not use url.Parse,
-// because a URL that fails to parse is just as likely to hold a password.
+// Redact hides the password in a URL, a user name that has no password, and the values of query parameters other than
+// publicParams. Text that is not a URL is returned unchanged. Redact does not use url.Parse, because a URL that fails
+// to parse is just as likely to hold a password.
 func Redact(text string) string {
 	scheme, rest, ok := strings.Cut(text, "://")
 	if !ok {
@@ -73,7 +74,7 @@ func Redact(text string) string {
 	}
 	at, query := strings.LastIndexByte(rest, '@'), strings.IndexByte(rest, '?')
 	if query >= 0 && at > query {
-		return scheme + "://" + hidden // the secret could be on either side
+		return scheme + "://" + hidden // the @ may end a password that contains ?, or be part of a query value
 	}
 	if at >= 0 {
 		user, _, hasPassword := strings.Cut(rest[:at], ":")

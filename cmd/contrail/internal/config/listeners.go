@@ -40,7 +40,8 @@ func (c *Config) listeners() (all []listener) {
 	return all
 }
 
-// checkListeners rejects addresses that no machine could listen on.
+// checkListeners rejects listen addresses that are malformed or use the same port. It also requires loopback for
+// debug.listen, and for traffic between nodes if there is no cluster key.
 func (c *Config) checkListeners() error {
 	all := c.listeners()
 	for i, l := range all {
@@ -97,9 +98,9 @@ func (c *Config) ProbeHosts() (err error) {
 	return err
 }
 
-// ReservedAddresses returns the addresses that a VIP port must leave alone: those of this node, those of the other
-// nodes, which may share the machine, and the defaults, which a node outside the cluster may be using, unless the user
-// asked for VIP ports.
+// ReservedAddresses returns the addresses that a VIP port (see Remoting.VIP) must not use. They are those of this node
+// and of the other nodes, which may share the machine. Unless the file sets remoting.vipChannel, they also include the
+// default addresses, which a node outside the cluster may be using.
 func (c *Config) ReservedAddresses() (all []string) {
 	reserved, defaults := c.listeners(), Default()
 	if !c.given["remoting.vipChannel"] {

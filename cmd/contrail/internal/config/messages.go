@@ -16,7 +16,8 @@ type Timers struct {
 	Levels   string   `yaml:"delayLevels"` // like RocketMQ's messageDelayLevel; empty selects its 18 levels
 	MaxDelay Duration `yaml:"maxDelay"`    // how far ahead a message may be scheduled
 
-	// Aliases maps other property names to those that schedule and cancel. The default is service.DefaultAliases.
+	// Aliases maps alternative message property names to the standard properties that schedule or cancel a message.
+	// The default is service.DefaultAliases.
 	Aliases map[string]string `yaml:"aliases"`
 }
 
@@ -68,7 +69,7 @@ func (c *Timers) Delays() (out []time.Duration, err error) {
 type transactionsConfig struct {
 	Timeout   Duration `yaml:"timeout"`       // before the first check
 	Interval  Duration `yaml:"checkInterval"` // between checks
-	ChecksMax int32    `yaml:"checksMax"`     // then the message goes to TRANS_CHECK_MAX_TIME_TOPIC
+	ChecksMax int32    `yaml:"checksMax"`     // number of checks after which the message goes to TRANS_CHECK_MAX_TIME_TOPIC
 }
 
 func defaultTransactions() transactionsConfig {

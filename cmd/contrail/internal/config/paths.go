@@ -21,8 +21,8 @@ func (c *Config) ExpandPaths() {
 	}
 }
 
-// expandHome replaces a leading ~ with the home directory. Earlier releases took it for a directory named ~, so a path
-// that exists under that name is left as it is: it holds the node's data.
+// expandHome replaces a leading ~ with the home directory. Earlier releases treated it as a directory literally named
+// ~, so if the unexpanded path exists, it is returned unchanged: it may hold the node's data.
 func expandHome(path string) string {
 	if path != "~" && !strings.HasPrefix(path, "~/") {
 		return path

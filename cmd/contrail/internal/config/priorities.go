@@ -9,7 +9,7 @@ import (
 // Priorities configures how topics of type PRIORITY are popped.
 type Priorities struct {
 	ZeroIsHighest   bool `yaml:"zeroIsHighest"`
-	RetriesFirst    int  `yaml:"retriesFirst"`    // percentage of pops
+	RetriesFirst    int  `yaml:"retriesFirst"`    // percentage of pops that read retries before new messages
 	SeparateRetries bool `yaml:"separateRetries"` // one retry queue for each priority
 }
 

@@ -92,7 +92,8 @@ func (r *reader) expandDotted(root *yaml.Node) {
 	}
 }
 
-// isFullName reports whether key names a setting, in whose path * stands for any name.
+// isFullName reports whether the dotted name key matches the dotted name setting, in which * matches any one
+// component.
 func isFullName(key, setting string) bool {
 	return slices.EqualFunc(strings.Split(key, "."), strings.Split(setting, "."),
 		func(k, s string) bool { return k == s || s == "*" })

@@ -74,10 +74,11 @@ func (c *Config) checkTrail() (err error) {
 var errNoClickhouse = errors.New("invalid trail.engine: must be embedded, off or " +
 	"clickhouse://user:password@host:port/database")
 
-// TrailNodes returns the nodes whose embedded engines keep the trail, trail.node first. A single node is node 0.
+// TrailNodes returns the nodes whose embedded engines store the trail, trail.node first. A single node is node 0.
 //
-// By default the standby is another founder, or the next node in a cluster that grew from one. The first founder is
-// the last choice among the founders, because trail.node is usually changed after that node was lost.
+// Unless trail.standbyNode is set, the standby is another initial member or, if there is none, the other node with the
+// lowest ID. The first initial member is the last choice among the initial members, because trail.node is usually
+// changed after that node was lost.
 func (c *Config) TrailNodes() []uint64 {
 	first := c.TrailNode()
 	if !c.Replication.On() || c.Trail.Replicas < 2 {
@@ -92,7 +93,8 @@ func (c *Config) TrailNodes() []uint64 {
 	return []uint64{first}
 }
 
-// StandbyShipDir is ShipDir for the trail replica on a node other than the original trail.node.
+// StandbyShipDir is like ShipDir, but for the checkpoints of shipping to the trail replica on the given node, which is
+// not the original trail.node.
 func (c *Config) StandbyShipDir(node uint64, broker string) string {
 	return filepath.Join(c.TrailDir(), fmt.Sprint("ship-", node), broker)
 }

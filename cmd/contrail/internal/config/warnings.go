@@ -9,8 +9,9 @@ import (
 	"github.com/contrailmq/contrail/broker/base/hostport"
 )
 
-// Warnings describes settings that a node accepts but probably does not read as intended. They fail `config check`.
-// A node only logs them, because a configuration that started with an earlier release must still start.
+// Warnings describes settings that a node accepts but that probably do not mean what the user intended. They make
+// "contrail config check" fail. A node only logs them, because a configuration that worked with an earlier release
+// must still work.
 func (c *Config) Warnings() (all []string) {
 	for _, s := range Differences(Config{}, Default()) {
 		if line, ok := c.blank[s.Name]; ok {

@@ -65,7 +65,8 @@ func (n *node) remotingUsers() remoting.Users {
 	return n.users
 }
 
-// loadUsers loads the stored users. It must run before any port opens.
+// loadUsers loads the stored users and, on a single node, creates the super user if there is none. It must run before
+// the broker ports open.
 func (n *node) loadUsers(ctx context.Context) error {
 	if n.users == nil {
 		return nil

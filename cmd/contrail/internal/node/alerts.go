@@ -217,7 +217,7 @@ func openFiles() (l engine.Limit) {
 	return l
 }
 
-// retriesByGroup sums deliveries by consumer group, and returns the groups that had retries.
+// retriesByGroup sums the deliveries of each non-system consumer group, and returns the groups that had retries.
 func retriesByGroup(all []inspect.Out) (out []engine.Out) {
 	sums := map[string]*engine.Out{}
 	for _, o := range all {
@@ -248,8 +248,8 @@ const maxActiveGroups = 100_000
 // activeWindow is how long a group counts as active after its last acknowledgment.
 const activeWindow = 10 * time.Minute
 
-// activeGroups returns the IdleSince time of each non-system group that was recently active and has no
-// backlog on this node.
+// activeGroups returns the IdleSince time of each non-system group that was active within activeWindow and has no
+// backlog on this node, for at most maxActiveGroups groups.
 func activeGroups(all []inspect.GroupLag, now time.Time) map[string]int64 {
 	since := map[string]int64{}
 	for i := range all {

@@ -39,7 +39,8 @@ func (a *alertSource) AddEvidence(ctx context.Context, x *engine.Alarm, f *engin
 	a.addRecentEvents(ctx, x, f)
 }
 
-// countQueues records how many queues the group's consumers share.
+// countQueues adds the number of read queues in the group's subscribed topics, excluding retry topics, to
+// f.Sharing.Queues.
 func (a *alertSource) countQueues(f *engine.Frozen) {
 	if f.Sharing == nil || f.Group == nil {
 		return
@@ -123,7 +124,8 @@ func isUnacked(g *inspect.Group, m *trail.Message) bool {
 	})
 }
 
-// addRecentEvents adds to f the recent events about the alert's group or topic, and those about the cluster itself.
+// addRecentEvents adds to f the recent events about the alert's group or topic, and those about the cluster itself
+// other than alerts. It adds at most engine.MaxEvents.
 func (a *alertSource) addRecentEvents(ctx context.Context, x *engine.Alarm, f *engine.Frozen) {
 	all, err := a.n.trail.store.Events(ctx, f.HappeningsSince*1000, f.At*1000, eventQueryLimit)
 	if err != nil {

@@ -36,7 +36,8 @@ func (n *node) diagnoser() notify.Diagnoser {
 		if group == "" || !coverage.Complete {
 			return active, coverage
 		}
-		// Findings are confirmed against the group's state, so missing state can hide them.
+		// Findings are confirmed against the consumer group's current state. If this node lacks some of that state,
+		// findings may be missing, so mark the coverage as incomplete.
 		if remote := n.remoteGroupNames(); len(remote) > 0 {
 			coverage.Incomplete("coverage-no-replica", "brokers", strings.Join(remote, ", "))
 		} else if len(groups) == 0 {

@@ -39,7 +39,8 @@ type broker struct {
 	svc      *service.Service
 	remoting atomic.Pointer[remoting.Server] // nil until the port is open; requests may arrive earlier
 	grpc     atomic.Pointer[grpcapi.Member]  // nil until the port is open
-	// settings copied from the leader; nil if this node holds a replica (see remote_groups.go)
+	// catalogCopy holds the topic and consumer group settings that were copied from the leader. It is nil if this node
+	// holds a replica. See remote_groups.go.
 	catalogCopy atomic.Pointer[catalogCopy]
 	journal     *journal.Log
 	advertised  string         // address that clients dial
@@ -196,7 +197,8 @@ func (n *node) startRemoting(b *broker) error {
 	return nil
 }
 
-// reservedAddresses returns the addresses in the configuration and those of broker groups that were added later.
+// reservedAddresses returns the addresses that a VIP port must not use: those in the configuration and those of broker
+// groups that were added later.
 func (n *node) reservedAddresses() []string {
 	all := n.conf.ReservedAddresses()
 	for _, g := range n.topology().Groups {

@@ -59,7 +59,8 @@ func (c consoleBroker) InspectNode() inspect.Node {
 	return n
 }
 
-// addNode adds the counters of one to n.
+// addNode merges one broker group's statistics into n. It sums the counters, and keeps the worst latency, the earliest
+// log time and the first error.
 func addNode(n, one *inspect.Node) {
 	n.Groups = append(n.Groups, one.Groups...)
 	n.LogBytes += one.LogBytes
@@ -198,8 +199,8 @@ func (c consoleBroker) InspectClient(id, addr string) (d inspect.ClientDetail, f
 	return d, found
 }
 
-// newest returns the record with the later heartbeat, combined with the more recent settings. For a
-// gRPC client it also merges the producer and consumer lists.
+// newest returns the record with the later heartbeat, combined with the more recent settings. For a gRPC client it
+// also keeps the earlier connection time and merges the producer and consumer lists.
 func newest(a, b inspect.ClientDetail) inspect.ClientDetail {
 	if b.Client.LastHeartbeat > a.Client.LastHeartbeat {
 		a, b = b, a

@@ -16,8 +16,8 @@ const (
 	leaderRetryDelay   = 5 * time.Second // how long an unresponsive leader is skipped
 )
 
-// freshBroker is a consoleBroker that gets consumer groups from the leaders. Only leaders serve
-// pulls, so a follower's record of consumer activity is stale.
+// freshBroker is a consoleBroker whose InspectGroup queries the leaders, because only leaders serve pulls and a
+// follower's record of consumer activity is stale. If a leader does not respond, it falls back to this node's replica.
 type freshBroker struct {
 	consoleBroker
 	failedAt sync.Map // time of the last failure, by address

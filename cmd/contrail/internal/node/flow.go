@@ -55,7 +55,8 @@ func (n *node) Flow() inspect.NodeFlow {
 // nodes may run different builds of one version.
 func fullVersion() string { return strings.TrimSuffix(Version+" "+Revision, " unknown") }
 
-// versionOf returns the version that another node reported recently, or "" if it has not responded.
+// versionOf returns the version that another node reported within reportMaxAge, or "" if there is no such report. If
+// the report has no version, it returns inspect.EarlierVersion.
 func (f *flow) versionOf(node uint64, now time.Time) string {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -289,7 +289,8 @@ func (n *node) startBalancer() {
 	n.onStop(func(context.Context) error { stop(); return nil })
 }
 
-// transferLeadership moves the leadership of all groups to other nodes before shutdown, so that no request fails.
+// transferLeadership tries to move the leadership of all groups to other nodes before shutdown, so that no request
+// fails. It waits for at most transferTimeout.
 func (n *node) transferLeadership(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
 	defer cancel()

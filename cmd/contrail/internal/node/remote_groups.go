@@ -59,8 +59,8 @@ func (n *node) ledGroups() (led []inspect.LedGroup) {
 	return led
 }
 
-// remoteGroup returns the leader's last report about b's group, and reports whether it shows that this node holds no
-// replica. The result's Leader is 0 if the report is stale.
+// remoteGroup returns the leader's last report about b's group. The boolean is true if that report shows that this
+// node holds no replica of the group. The result's Leader is 0 if the report is stale.
 func (n *node) remoteGroup(b *broker) (inspect.LedGroup, bool) {
 	n.leaders.mu.RLock()
 	r, ok := n.leaders.byGroup[b.name]

@@ -74,7 +74,8 @@ func (n *node) recordSignals(ctx context.Context, closed func(signals.Frame)) {
 	}
 }
 
-// skip discards the recorder's in-flight messages for this broker group and moves the feed to the end of the journal.
+// skip discards the recorder's in-flight messages for this broker group, moves the feed to the end of the journal, and
+// marks the current bucket as incomplete.
 func (f *feed) skip(r *signals.Recorder) {
 	if f.journal != nil {
 		f.journal.Close()
@@ -97,7 +98,8 @@ func (f *feed) advance(r *signals.Recorder) error {
 		f.deriver = derive.New(derive.Options{Broker: f.b.name, Brief: true})
 	}
 	journalErr := f.readJournal(r)
-	err := f.deriver.Digest(f.digest, r) // even after a gap, because producers are defined only once
+	// also after a gap, because a digest defines each producer only once and later entries refer to it
+	err := f.deriver.Digest(f.digest, r)
 	if f.digest.Overflowed {
 		err = fmt.Errorf("the in-memory summary of new log entries reached its limit of %d MiB, so some entries were not counted",
 			entry.MaxDigest>>20)

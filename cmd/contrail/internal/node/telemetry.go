@@ -14,7 +14,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// selfMetrics is the SDK's switch for counters of its own queues and exporters.
+// selfMetrics is the environment variable that makes the OpenTelemetry SDK report metrics about its own queues and
+// exporters.
 const selfMetrics = "OTEL_GO_X_OBSERVABILITY"
 
 // otlpFlushTimeout limits how long shutdown waits for each OTLP receiver, to leave time for client requests.

@@ -275,7 +275,9 @@ func (n *node) guessAddr(p *config.ReplicationNode, nth int) string {
 	return net.JoinHostPort(host, strconv.Itoa(last+portStep*nth))
 }
 
-// pickAddr finds an address on which this node can listen for a new group.
+// pickAddr returns an address on which this node can listen for a new broker group: the current one if the group is
+// already running, else requested if it is not empty, else the first free one of portTries candidates. It fails if the
+// requested address is in use.
 func (n *node) pickAddr(group, requested string) (string, error) {
 	if b := n.brokers.find(group); b != nil {
 		return b.listen, nil

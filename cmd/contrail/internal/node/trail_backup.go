@@ -28,7 +28,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/engine"
 )
 
-// trailBackupSource serves the embedded engine's trail to the backup command.
+// trailBackupSource serves the rows of the embedded trail engine to the backup command.
 type trailBackupSource struct {
 	trail       atomic.Pointer[trailStore] // nil until an embedded trail has started
 	unavailable atomic.Pointer[string]     // why there is nothing to copy

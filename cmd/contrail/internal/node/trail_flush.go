@@ -58,7 +58,8 @@ func (t *trailReplica) flush(ctx context.Context) error {
 	return all
 }
 
-// flushSoon starts a flush in the background, for callers that poll.
+// flushSoon starts a flush in the background and returns immediately. The caller can poll the status to see when the
+// rows have been written.
 func (t *trailReplica) flushSoon() {
 	go func() {
 		ctx, cancel := context.WithTimeout(context.Background(), defaultFlushTimeout)

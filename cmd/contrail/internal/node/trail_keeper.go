@@ -249,7 +249,7 @@ func (k *trailKeeper) run(ctx context.Context) {
 }
 
 // survey uses the nodes' reports to determine how complete the replica is. It records a gap for each node that has
-// stopped reporting, and closes the gap if the node returns and ships its journal.
+// stopped reporting and leads no broker group, and closes the gap if the node returns and ships its journal.
 func (k *trailKeeper) survey(ctx context.Context, now time.Time) (err error) {
 	n, s := k.n, inspect.TrailReplica{Current: true, ToMicros: now.UnixMicro()}
 	last := k.state.Load()

@@ -107,7 +107,8 @@ func (n *node) shipDir(r *trailReplica, b *broker) string {
 	return n.conf.ShipDir(b.name)
 }
 
-// shareJournal returns a ship.Options.Release for each replica. Records are dropped once all have released them.
+// shareJournal returns a ship.Options.Release function for each trail replica. A journal record is dropped once the
+// shippers of all replicas have released it.
 func shareJournal(j *journal.Log, replicas int) (release []func(uint64)) {
 	var mu sync.Mutex
 	needed := make([]uint64, replicas)
@@ -192,7 +193,8 @@ type selection struct {
 	replica *trailReplica
 	since   time.Time // zero before the first switch
 
-	// Offsets that keep the counters continuous across a switch. A jump in rows not recorded would raise an alert.
+	// shipped and notRecorded are added to the replica's RowsShipped and RowsNotRecorded, so that those counters do
+	// not jump at a switch. A jump in RowsNotRecorded would raise an alert.
 	shipped, notRecorded int64
 }
 
@@ -258,7 +260,8 @@ func (t *trailStore) switchReplica() {
 	t.store.Switched()
 }
 
-// better reports whether queries should move from one replica to another.
+// better reports whether queries should move from one replica to another. It prefers a replica that is up, then one
+// that is not being refilled, and then one that is ahead by more than trailBehind.
 func better(to, from inspect.TrailReplica) bool {
 	switch {
 	case !to.Up || !from.Up:

@@ -150,7 +150,7 @@ func (v *View) leaderlessGroups(id uint64) (groups []string) {
 	for i := range v.Groups {
 		g := &v.Groups[i]
 		member := slices.ContainsFunc(g.Members, func(m inspect.BrokerMember) bool { return m.ID == id })
-		cutOff := v.ledElsewhere(g) != nil // if so, only the queried node lacks a leader
+		cutOff := v.ledElsewhere(g) != nil // another replica knows a leader, so only the queried node lacks one
 		if g.Leader == 0 && member && (!cutOff || id == g.Member) {
 			groups = append(groups, g.Name)
 		}
