@@ -13,7 +13,8 @@ var ignoredAttributes = []struct{ name, matchingValue, explanation string }{
 	{"reserve.time", "-1", "log.keepFor applies to all topics"},
 }
 
-// IgnoredAttributes returns a sentence for each attribute of t that has no effect.
+// IgnoredAttributes returns an explanation for each attribute of t that has no effect. It omits attributes whose value
+// matches what Contrail does anyway.
 func (t *Topic) IgnoredAttributes() (notes []string) {
 	for _, a := range ignoredAttributes {
 		if value, ok := t.Attributes[a.name]; ok && value != a.matchingValue {

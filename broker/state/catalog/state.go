@@ -68,7 +68,8 @@ func (s *State) DeleteTopic(name string) {
 
 const maxDeletedNames = 10_000
 
-// WasDeleted reports whether an earlier topic of this name is known to have been deleted.
+// WasDeleted reports whether an earlier topic of this name is known to have been deleted. It can miss deletions,
+// because the names are not saved and are all forgotten when there are maxDeletedNames of them.
 func (s *State) WasDeleted(name string) bool {
 	s.mu.RLock()
 	defer s.mu.RUnlock()

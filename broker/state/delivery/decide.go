@@ -71,7 +71,7 @@ type Redelivery struct {
 // OrderedPlan is the plan for an ordered pop.
 type OrderedPlan struct {
 	Blocked      bool // nothing can be popped until UntilMillis
-	PopWindow         // limit for new messages; 0 while the queue has messages to redeliver
+	PopWindow         // where to read new messages and how many; none while the queue has messages to redeliver
 	Redeliveries []Redelivery
 
 	UntilMillis int64
@@ -129,8 +129,8 @@ func (b *batch) next(n int, leasedOnly, same bool, minOffset int64) (out []Redel
 
 // CanAck checks whether an ack can be applied. stale is true if the ack has no effect because the message was already
 // acked, revived or leased again; the client still gets a success response (AckMessageProcessor). low is the group's
-// consumer offset, or 0 if it has none. The error is a *Rejection and means that the message was never popped, or not
-// with this handle.
+// consumer offset, or 0 if it has none. The error is a *Rejection and means that the handle is malformed, or that the
+// message was never popped, or not with this handle.
 func (t *Table) CanAck(k Key, a entry.PopAck, low int64) (stale bool, err error) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -194,8 +194,8 @@ func (b *batch) find(offset int64) *orderedItem {
 	return nil
 }
 
-// CanLease checks whether a pop can be applied. The error describes what has changed since the pop
-// was planned.
+// CanLease checks whether a pop can be applied. The error describes why r is invalid, or what has changed since the
+// pop was planned.
 func (t *Table) CanLease(r *entry.PopLease) error {
 	t.mu.RLock()
 	defer t.mu.RUnlock()

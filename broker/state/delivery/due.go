@@ -72,8 +72,8 @@ func (t *Table) leaseOf(i int32) Lease {
 	return l
 }
 
-// CountExpired returns the number of leases that have expired at now, and the earliest of their expiry
-// times (0 if there are none). Times are Unix milliseconds.
+// CountExpired returns the number of leases that have expired at now, and the earliest of their expiry times (0 if
+// there are none). Ordered batches are not counted. Times are Unix milliseconds.
 func (t *Table) CountExpired(now int64) (leases, since int64) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()

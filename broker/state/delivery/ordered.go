@@ -189,7 +189,7 @@ func (t *Table) changeOrdered(q *queue, r *entry.PopChange) bool {
 	it := &q.ordered.items[at]
 	it.until = r.AtMillis + r.InvisibleMillis
 	// A suspension is not a failed attempt, so cancel out the increment that the next pop will make
-	// (MemoryConsumerOrderInfoManager.suspendQueue).
+	// (MemoryConsumerOrderInfoManager.suspendQueue). The count does not go below 0.
 	if _, ok := r.Suspended(); ok {
 		it.times = max(it.times, 1) - 1
 	}

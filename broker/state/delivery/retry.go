@@ -41,8 +41,8 @@ func RouteClientRetry(times, maxTimes int32, ordered bool) entry.Destination {
 	return entry.ToRetry
 }
 
-// Level returns the delay level of the next retry, at most MaxLevel. It is the requested level if
-// that is positive, and otherwise the number of retries so far plus 3.
+// Level returns the delay level of the next retry, at most MaxLevel. It is the requested level if that is positive,
+// and otherwise firstRetry plus reconsumeTimes, the number of retries so far.
 func Level(reconsumeTimes, requested int32) int32 {
 	if requested > 0 {
 		return min(requested, MaxLevel)
@@ -57,9 +57,10 @@ const orderedMillis = 1_000
 // firstRetry is the delay level of a message's first retry.
 const firstRetry = 3
 
-// RetryDelays returns the delay before each of a group's retries, in milliseconds. The last value applies
-// to all further retries. Unless the group has a customized policy, RocketMQ's defaults apply: a
-// fixed delay for ordered groups and the delay levels for others.
+// RetryDelays returns the delay before each of a group's retries, in milliseconds. The last value applies to all
+// further retries. Unless the group has a customized policy, RocketMQ's defaults apply: a fixed delay for ordered
+// groups and the delay levels from firstRetry on for others. RetryDelays ignores an exponential policy; see
+// Exponential.
 func RetryDelays(g *catalog.Group) []int64 {
 	if p := g.RetryPolicy; p != nil && p.Type == "CUSTOMIZED" && p.Customized != nil {
 		if own := trimLegacyZeros(p.Customized.NextMillis); len(own) > 0 {

@@ -120,8 +120,9 @@ func (t *Table) settleLease(q *queue, now int64, all []*SettleRequest, r *Record
 	return false
 }
 
-// MarkSettled sets Err to ErrSettled on the leading requests whose messages were already settled. It
-// reports whether every request now has an Err. Use CanAck for details about the others.
+// MarkSettled sets Err to ErrSettled on requests whose messages are no longer in flight under their handle. It skips
+// requests that already have an Err, and stops at the first request that is invalid or whose message is still in
+// flight. It reports whether every request now has an Err. Use CanAck for details about the remaining ones.
 func (t *Table) MarkSettled(k Key, low int64, all []SettleRequest) bool {
 	t.mu.RLock()
 	defer t.mu.RUnlock()

@@ -56,7 +56,8 @@ type slot struct {
 
 func (s *slot) until() int64 { return s.pop + s.invisible }
 
-// Counts holds current sizes (the int fields) and totals since the start of the log (the int64 fields).
+// Counts holds the current numbers of leases, in-flight messages, ordered batches and sent-back offsets (the int
+// fields), and totals since the start of the log (the int64 fields). An ordered batch also counts as one lease.
 type Counts struct {
 	Leases, InFlight, Ordered, SentBack                            int
 	Popped, Acked, Changed, Retried, DeadLettered, Gone, SentBacks int64

@@ -14,7 +14,7 @@ const (
 	MaxLeaseSpan     = math.MaxInt32
 )
 
-// Destination is the destination of a message that was sent back or whose lease expired.
+// Destination says where a message was copied after it was sent back or its lease expired.
 type Destination uint8
 
 // Values of Destination.
@@ -51,9 +51,9 @@ func (r *PopLease) sparse() bool {
 	return n > 0 && (r.Offsets[0] != r.From || r.Offsets[n-1] != r.From+int64(n)-1)
 }
 
-// AppendPopLease appends a KindPopLease body to dst: flags 1, queue 4, from 8, next 8, pop time 8,
-// invisible time 8, message count 2, group, topic, client, attempt. A sparse lease ends with each
-// message's offset relative to From, in 4 bytes.
+// AppendPopLease appends a KindPopLease body to dst. The fields, with their sizes in bytes, are: flags 1, queue 4,
+// from 8, next 8, pop time 8, invisible time 8, message count 2, and the strings group, topic, client and attempt. A
+// sparse lease ends with each message's offset relative to From, in 4 bytes.
 func AppendPopLease(dst []byte, r *PopLease) []byte {
 	dst = slices.Grow(dst, popLeaseSize+4*2+len(r.Group)+len(r.Topic)+len(r.Client)+len(r.Attempt))
 	bits := byte(0)

@@ -94,7 +94,8 @@ func (d *Digest) storeEntry() {
 // parsed.
 //
 // Retries, dead letters and copies made by the broker are never merged, because their meaning depends on their
-// properties. Other messages in a holding topic are merged regardless of their destination.
+// properties. Other messages in a holding topic (see message.IsHoldingTopic) are merged regardless of their
+// destination. All lite topics of a parent count as one queue.
 func (d *Digest) AddMessage(v message.View, o Origin, topic string, tag []byte) {
 	if d.Overflowed {
 		return

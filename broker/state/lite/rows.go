@@ -121,9 +121,9 @@ func (t *Table) DropSealedRows(seq uint64) {
 	t.rows.segments = slices.DeleteFunc(t.rows.segments, func(g *segmentRows) bool { return g.seq != 0 && g.seq <= seq })
 }
 
-// Rows appends up to n rows of a lite topic to dst, starting at offset, and returns offset as
-// first. If that row is not in memory, Rows appends nothing, and first is the lowest offset that is
-// in memory, or the topic's end offset if none is.
+// Rows appends up to n rows of a lite topic to dst, starting at offset. It returns the extended slice, and first
+// equals offset. If the row at offset is not in memory, Rows appends nothing, and first is the lowest offset that is
+// in memory, or the topic's end offset if none is. For an unknown lite topic, it returns dst and 0.
 func (t *Table) Rows(dst []queue.Row, parentName string, id int32, offset int64, n int) (all []queue.Row,
 	first int64) {
 	t.mu.RLock()

@@ -273,8 +273,9 @@ type Expired struct {
 	Groups       []string
 }
 
-// Expire removes and returns the lite topics that were last written before their parent's cutoff. cutoff returns that
-// time in Unix milliseconds, or 0 if the parent's lite topics never expire.
+// Expire removes and returns the lite topics that were last written before their parent's cutoff, up to
+// MaxExpiredPerCall per parent. cutoff returns that time in Unix milliseconds, or 0 if the parent's lite topics never
+// expire.
 func (t *Table) Expire(cutoff func(parentName string) (millis int64)) (expired []Expired) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -59,8 +59,9 @@ type heldLock struct {
 
 // Table holds the queue locks applied from the log.
 //
-// Expiry uses a logical clock, the highest Now of any record. The leader advances it no faster than real
-// time, and a new leader resumes from the last record, so clock skew never makes a lock expire early.
+// Expiry uses a logical clock, the highest Now of any record. The leader advances it no faster than real time, and a
+// new leader resumes from the last record, so clock skew never makes a lock expire early. The now parameters of the
+// methods are times on this clock, in milliseconds.
 //
 // Only one goroutine may call Apply, Restore and Reset. The other methods are safe for concurrent use.
 type Table struct {

@@ -43,7 +43,7 @@ type Inflater struct {
 const maxZstdWindow = 8 << 20 // limits zstd's memory use, which the sender would otherwise control
 
 // Decompress returns v's body, decompressed if necessary and truncated to limit bytes, because a body can expand a
-// thousandfold. On error, plain holds the bytes decoded so far. It is valid until the next call.
+// thousandfold. On error, plain holds the bytes decoded so far. plain is valid until the next call.
 func (f *Inflater) Decompress(v View, limit int) (plain []byte, truncated bool, err error) {
 	return f.DecompressBody(v.Body(), v.SysFlag(), limit)
 }
@@ -52,7 +52,8 @@ func (f *Inflater) Decompress(v View, limit int) (plain []byte, truncated bool, 
 const maxOriginalBytes = 64 << 20
 
 // OriginalBody returns the complete body as the application sent it, before compression. If the body cannot be
-// decompressed, it returns the stored bytes and a note that explains why. The body is valid until the next call.
+// decompressed or expands to more than maxOriginalBytes, OriginalBody returns the stored bytes and a note that
+// explains why. The body is valid until the next call.
 func (f *Inflater) OriginalBody(v View) (body []byte, note string) {
 	plain, truncated, err := f.Decompress(v, maxOriginalBytes)
 	switch {

@@ -63,9 +63,9 @@ const (
 // 16-bit integer on the wire.
 const MaxProperties = 32767
 
-// NextProperty decodes the first property in run and returns the remaining bytes. ok is false if
-// there are no more properties. The final ValueEnd is optional. As in Java, an item without a
-// NameEnd is skipped, so it does not become part of the next name.
+// NextProperty decodes the first property in run, a sequence of encoded properties, and returns the remaining bytes.
+// ok is false if there are no more properties. The final ValueEnd is optional. As in Java, an item without a NameEnd
+// is skipped, so it does not become part of the next name.
 func NextProperty(run []byte) (name, value, rest []byte, ok bool) {
 	from, named := 0, -1
 	for i := 0; i < len(run); i++ {
@@ -93,8 +93,8 @@ func NextProperty(run []byte) (name, value, rest []byte, ok bool) {
 	return run[from:named], run[named+1:], nil, true
 }
 
-// CutPropertySuffix removes the trailing properties end from run. If run does not consist of other properties
-// followed by end, CutPropertySuffix returns it unchanged and false.
+// CutPropertySuffix returns run without the suffix end, and true. Both are encoded properties. If end is empty, or run
+// does not consist of at least one other property followed by end, it returns run unchanged and false.
 func CutPropertySuffix(run, end []byte) (before []byte, ok bool) {
 	n := len(run) - len(end)
 	if len(end) == 0 || n <= 0 || run[n-1] != ValueEnd || string(run[n:]) != string(end) {

@@ -22,7 +22,8 @@ func IsHoldingTopic[T ~string | ~[]byte](topic T) bool {
 	return false
 }
 
-// Destination returns the topic that v belongs to: its own, or the one that it is waiting to be delivered to.
+// Destination returns the real topic of a message that is in a holding topic (see IsHoldingTopic). For any other
+// message, or if the real topic is not recorded, it returns v's own topic.
 func (v View) Destination() []byte {
 	if IsHoldingTopic(v.Topic()) {
 		if topic := Property(v.Properties(), PropRealTopic); len(topic) > 0 {

@@ -113,8 +113,8 @@ func (t *Table) CanCommit(k Key) bool {
 	return len(t.applied)+len(t.staged) < Max // a key in both maps briefly counts twice
 }
 
-// Stage records a client's commit in memory. It reports whether the offset changed and must be
-// proposed. It ignores commits to lite topics.
+// Stage records a client's commit in memory and reports whether it must be proposed. If the offset is unchanged or
+// belongs to a lite topic, Stage records nothing and returns false.
 func (t *Table) Stage(o *entry.Offset) bool {
 	k := Key{o.Group, o.Topic, o.QueueID}
 	if t.isLite(k) {
@@ -168,7 +168,8 @@ func (t *Table) Take(dst []byte, limit int) []byte {
 	return dst
 }
 
-// Requeue requeues the commits in body, which came from Take, after their proposal was rejected.
+// Requeue marks the commits in body, which came from Take, as not yet proposed, so that Take returns them again. Call
+// it after their proposal was rejected. Commits that are no longer staged are skipped.
 func (t *Table) Requeue(body []byte) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -216,8 +217,8 @@ func (t *Table) Apply(o *entry.Offset) {
 	}
 }
 
-// keepChangeTimeLocked preserves the time at which k's offset last changed when a commit with the same
-// offset is about to overwrite it.
+// keepChangeTimeLocked updates t.changedAt before the commit old is overwritten. If the offset is unchanged, it
+// preserves the time of the last change. Otherwise it removes the entry, because the new commit's own time applies.
 func (t *Table) keepChangeTimeLocked(k Key, old Commit, unchanged bool) {
 	if !unchanged {
 		delete(t.changedAt, k)

@@ -48,6 +48,6 @@ func Factor(attributes map[string]string) int {
 }
 
 // MustWait reports whether a pop must stop at a queue that another pop is reading, instead of moving on to lower
-// priorities. That is the case if the other pop will leave messages in the queue. from is the group's next offset,
+// priorities. That is the case if the other pop may leave messages in the queue. from is the group's next offset,
 // claimed is where the other pop stops (0 if unknown), and end is the queue's end offset.
 func MustWait(from, claimed, end int64) bool { return max(from, claimed) < end }

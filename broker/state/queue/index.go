@@ -294,8 +294,8 @@ func (w Writer) AddKey(t *Topic, key []byte, pos int64) {
 	w.seg.keys.add(keyEntry{keyHash(t.keySeed, key), pos}, &w.seg.mu)
 }
 
-// Find calls accept with the position of each message that may have the key, newest first. It stops once accept has
-// returned take = true limit times, or when it returns more = false.
+// Find calls accept with the position of each message that may have the key, newest first. accept reports whether the
+// message is a match (take) and whether to continue (more). Find stops after limit matches, or when more is false.
 func (x *Index) Find(topic, key string, limit int, accept func(pos int64) (take, more bool)) error {
 	h := keyHash(topicKeySeed(topic), []byte(key))
 	x.mu.RLock()

@@ -19,7 +19,8 @@ type LiteIndex interface {
 // SetLiteIndex sets the index for lite topics. Call it once, before x is used.
 func (x *Index) SetLiteIndex(a LiteIndex) { x.lite = a }
 
-// Lite returns a temporary Queue for a lite topic, with next as the next offset to assign.
+// Lite returns a temporary Queue for the lite topic with the given queue ID. next is the offset that its next message
+// will get.
 func (t *Topic) Lite(id int32, next int64) *Queue {
 	return &Queue{Topic: t.Name, ID: id, Head: -1, Tail: -1, Next: next, Dead: !t.Live(), lite: t.lite}
 }

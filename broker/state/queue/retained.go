@@ -41,7 +41,7 @@ func (x *Index) HasMessages(prefix string) bool {
 	return false
 }
 
-// Span returns the range of the queue's offsets that segment seq holds.
+// Span returns the first offset and the number of the queue's messages in segment seq, or zeros if it has none there.
 func (q *Queue) Span(seq uint64) (first, count int64) {
 	q.mu.RLock()
 	defer q.mu.RUnlock()

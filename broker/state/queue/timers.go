@@ -71,7 +71,8 @@ type timers struct {
 	last   timer.Cursor
 }
 
-// readTimers reads the fences of a timer section that has n entries and ends at file offset end.
+// readTimers reads the fences of a timer section that has n entries and ends at file offset end. It returns nil if n
+// is 0.
 func readTimers(f vfs.File, seq uint64, n, end int64) (*timers, error) {
 	if n == 0 {
 		return nil, nil

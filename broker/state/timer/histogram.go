@@ -6,8 +6,9 @@ import (
 	"sort"
 )
 
-// DueHistogram counts the pending entries by due time. Element i counts those due in (until[i-1], until[i]], with
-// after as the first lower bound. The times are ascending Unix milliseconds. first returns the first log position of a
+// DueHistogram counts the pending entries by due time. Element i of the result counts those due in (until[i-1],
+// until[i]], and element 0 those due in (after, until[0]]. The times are ascending Unix milliseconds. after must not
+// be before the cursor's due time, or fired entries are counted too. first returns the first log position of a
 // segment.
 //
 // DueHistogram reads sealed runs without holding the lock, at most one block per bound unless the run has void

@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// MaxRewinds is the maximum number of rewinds that the cursor has not yet caught up with.
+// MaxRewinds is the maximum number of outstanding rewinds. A rewind is outstanding until the cursor is back at the
+// point from which it was rewound.
 const MaxRewinds = 256
 
 // rewind records where the cursor was before it was moved back. The entries that it had passed stay fired.
@@ -22,7 +23,7 @@ func (all rewinds) passed(c Cursor) bool {
 	return slices.ContainsFunc(all, func(r rewind) bool { return c.Pos < r.pos && !r.through.Before(c) })
 }
 
-// after returns the rewinds that a cursor at c has not caught up with.
+// after returns the rewinds that are still outstanding when the cursor is at c: those that started from a later point.
 func (all rewinds) after(c Cursor) (left rewinds) {
 	for _, r := range all {
 		if c.Before(r.through) {
@@ -63,7 +64,8 @@ func (t *Table) canRewindLocked(from, to Cursor) error {
 }
 
 // Rewind moves the cursor back after a clock that was ahead has been corrected, so that new messages can be due before
-// the old cursor. pos is the log position of the command. Nothing that was parked before it fires a second time.
+// the old cursor. pos is the log position of the command. Entries that the old cursor had passed do not fire a second
+// time.
 func (t *Table) Rewind(from, to Cursor, pos int64) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -74,7 +76,8 @@ func (t *Table) Rewind(from, to Cursor, pos int64) error {
 	return nil
 }
 
-// voids identifies the entries that no longer count although they may be after the cursor.
+// voids identifies the entries that must not fire although they may be after the cursor: those before the repark
+// position, and those that the cursor had passed before a rewind.
 type voids struct {
 	reparked int64
 	rewinds  rewinds

@@ -20,8 +20,9 @@ var (
 	ErrFull     = errors.New("timer: too many canceled messages are waiting for their due time")
 )
 
-// ErrInconsistent indicates that the log is inconsistent with the table: a parked message would never fire,
-// or a fire, repark or rewind does not start where the previous one ended.
+// ErrInconsistent indicates that the log is inconsistent with the table: a parked message would never fire; a fire,
+// repark or rewind does not start where the previous one ended or moves in the wrong direction; or there are too many
+// rewinds.
 var ErrInconsistent = errors.New("timer: the log is inconsistent with the timer state")
 
 // Counts holds totals since the broker group was created. A reparked message is counted in
@@ -192,8 +193,8 @@ func (t *Table) OpenRun(seq uint64) *OpenRun {
 	return nil
 }
 
-// Attach adds the run of a sealed segment. Segments must be attached oldest first. r is nil if the
-// segment has no parked messages.
+// Attach adds the run of a sealed segment. Segments must be attached oldest first. Attach does nothing if r is nil,
+// which means that the segment has no parked messages, or if the cursor has passed all its entries.
 func (t *Table) Attach(seq uint64, r Run) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()

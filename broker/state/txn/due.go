@@ -33,10 +33,10 @@ type schedule struct {
 // stale items are removed.
 const maxStaleItems = 1024
 
-// Due returns the half messages that should be checked or discarded at now, up to limit in total.
-// next is the next due time, or 0 if no transaction is open; it is at or before now if limit
-// truncated the result. A half message is returned again after DueRetryMillis unless a check or end
-// has been applied. Due builds the schedule on the first call and whenever the settings change.
+// Due returns the half messages that should be checked or discarded at now, up to limit in total. next is the next due
+// time, or 0 if no transaction is open; it is at or before now if limit truncated the result. A half message is
+// returned again after DueRetryMillis unless a check or end has been applied. Due builds the schedule on the first
+// call, after DropSchedule, and whenever the settings change.
 func (t *Table) Due(now int64, s Settings, limit int) (check, discard []Half, next int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

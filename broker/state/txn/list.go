@@ -12,8 +12,9 @@ type slot struct {
 	wake             int64 // scheduled due time, or 0; used only by the leader and not saved
 	size, checks     int32
 	group            int32
-	sum              uint32 // not saved: the saved form must depend only on the log, and old checkpoints lack it
-	all, own         link   // links in the table's list and in the producer group's list
+	// see Half.Sum; not saved, because the saved form must depend only on the log and old checkpoints lack it
+	sum      uint32
+	all, own link // links in the table's list and in the producer group's list
 }
 
 type link struct{ prev, next int32 }

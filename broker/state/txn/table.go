@@ -39,7 +39,8 @@ type Half struct {
 	Sum             uint32 // CRC-32C of the stored message; 0 if unknown, such as after a restart
 }
 
-// Counts holds the current number of open transactions and totals since the start of the log.
+// Counts holds the current number of open transactions (Open) and totals since the start of the log. Put counts stored
+// half messages, and Parked counts discarded ones.
 type Counts struct {
 	Open                                            int
 	Put, Committed, RolledBack, Parked, ChecksAsked int64
