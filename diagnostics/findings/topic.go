@@ -9,7 +9,7 @@ import (
 // forwarder is a dimension derived from signals.Process: the consumer group that the sending process belongs to.
 const forwarder signals.Dimension = "forwarder"
 
-// maxValues limits the parts of one dimension of a topic.
+// maxValues limits the distinct values that are tracked for one dimension of a topic, such as its tags.
 const maxValues = 32
 
 // A topic holds the recent traffic of a topic.
@@ -33,7 +33,8 @@ type partKey struct {
 	value     string
 }
 
-// traffic is the history of a topic or of one of its parts.
+// traffic is the history of a topic or of one of its parts. A part is the messages that have one value in one
+// dimension, such as a tag.
 type traffic struct {
 	buckets series[trafficBucket]
 	slots   series[trafficSlot]
@@ -49,7 +50,8 @@ func bytes(b *trafficBucket) float32    { return b.bytes }
 // A trafficSlot summarizes half a minute.
 type trafficSlot struct {
 	rate float32 // messages per second
-	// steady is the rate of the median bucket, or the mean if that is lower. It is 0 if messages came in one burst.
+	// steady is the rate of a typical bucket (the 60th percentile), or the mean if that is lower. It is 0 if messages
+	// came in one burst.
 	steady float32
 	size   float32 // the mean size; -1 if there were no messages
 }

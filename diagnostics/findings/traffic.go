@@ -9,10 +9,11 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/signals"
 )
 
-// minExpected is the number of messages that the baseline must predict for the window before silence means anything.
+// minExpected is the number of messages that the baseline must predict for the window before a window without messages
+// counts as a stop.
 const minExpected = 14
 
-// dimensions are those in which a change is located, the most informative first.
+// dimensions lists the dimensions that are searched for the source of a change, the most informative first.
 var dimensions = []signals.Dimension{signals.Producer, signals.Tag, signals.Host, signals.Process, signals.Origin}
 
 // A change is a deviation of a topic's traffic, or of one part of it, from the baseline at the time it was found.
@@ -68,7 +69,7 @@ func (p *traffic) surged() bool {
 	got, expected := p.buckets.last(longWindow).sum(messages), high*longWindow*stepSeconds
 	return usual > 0 && got > max(1.8*usual*longWindow*stepSeconds, 1.3*expected, expected+6*math.Sqrt(expected)+20) &&
 		p.buckets.sustained(func(from, to int) bool {
-			// Each stretch must carry a fair part of the excess, or a burst amid noise would pass.
+			// Each part of the window must show some of the excess. Otherwise one burst in noisy traffic would pass.
 			return p.buckets[from:to].rate(messages) > max(1.5*usual, usual+0.3*(got/longWindow/stepSeconds-usual))
 		})
 }
@@ -88,7 +89,8 @@ func (p *traffic) resized() bool {
 	})
 }
 
-// sortedParts returns the parts of the complete dimensions, in the order in which they are preferred.
+// sortedParts returns the parts of the complete dimensions, in the order in which they are preferred. It leaves out
+// retries and resent messages, which do not come from producers.
 func (t *topic) sortedParts() []partKey {
 	keys := slices.DeleteFunc(slices.Collect(maps.Keys(t.parts)), func(k partKey) bool {
 		ofGroup := k.dimension == signals.Origin && (k.value == signals.OriginRetry || k.value == signals.OriginResend)
@@ -101,7 +103,8 @@ func (t *topic) sortedParts() []partKey {
 	return keys
 }
 
-// locate returns the part that accounts for most of a change in the topic's total, while the rest changed little.
+// locate returns the part that accounts for most of a change in the topic's total, while the rest changed little. It
+// returns the zero key if there is none. now and usual return the current and the baseline value.
 func (t *topic) locate(now, usual func(*traffic) float64) (best partKey) {
 	total, bestRest := now(&t.total)-usual(&t.total), 0.0
 	for _, key := range t.sortedParts() {
@@ -140,7 +143,7 @@ func (t *topic) findLoss() *change {
 		if rest < 0.6 && rest*p.low()*window*stepSeconds < minExpected {
 			continue
 		}
-		// Hosts and processes come and go. One is missed only if its traffic did not move to others.
+		// Hosts and processes come and go. One is reported as stopped only if its traffic did not move to others.
 		if key.dimension != signals.Producer && key.dimension != signals.Tag && key.dimension != signals.Origin &&
 			(lost < 0.7*p.usual() || p.usual() < 0.2*t.total.usual() || t.gained(key.dimension) > 0.3*p.usual()) {
 			continue
@@ -150,7 +153,8 @@ func (t *topic) findLoss() *change {
 	return nil
 }
 
-// gained returns the rate of the parts of a dimension that are newer than most of the baseline.
+// gained returns the total current rate of those parts of a dimension that had no steady traffic in the baseline, such
+// as new hosts.
 func (t *topic) gained(d signals.Dimension) (rate float64) {
 	for key, p := range t.parts {
 		if key.dimension == d && p.low() == 0 {

@@ -94,8 +94,9 @@ func (c *checker) problem(code string, n int64, tab string, f *findings.Finding)
 	c.linkFinding(f)
 }
 
-// addDiagnosed adds an item that is a problem only if a finding with one of the codes is active. Otherwise the item
-// states the measurement. It is fine if the signals are complete, and unknown if not.
+// addDiagnosed adds an item that is a problem only if a finding with one of the codes is active and is more severe
+// than a warning. Otherwise the item states the measurement, and is fine if the signals are complete and unknown if
+// not.
 func (c *checker) addDiagnosed(code string, n int64, tab string, measured Sentence, codes ...string) {
 	switch f := c.snap.find(codes...); {
 	case f != nil && f.Severity != findings.Warning:

@@ -192,7 +192,7 @@ func (c *checker) checkClients() {
 	c.checkClocks()
 }
 
-// checkClocks compares the time of each consumer's last pull by its own clock and by the broker's.
+// checkClocks looks for consumers whose clocks differ from the broker's by at least maxClockSkew. See ClockOf.
 func (c *checker) checkClocks() {
 	var ids []string
 	known, worst := 0, int64(0)

@@ -21,8 +21,8 @@ type Flow struct {
 	HotShare float64 `json:"hotShare"`
 	// HotLag is that queue's share of the backlog, from 0 to 1.
 	HotLag float64 `json:"hotLagShare"`
-	// Queues is the number of queues of the topic with the largest backlog. On a tie, the topic with more queues
-	// counts.
+	// Queues is the number of queues of the topic with the largest backlog. If topics tie, it is the highest number
+	// among them.
 	Queues int `json:"queues"`
 	// SpanMicros is the time that the rates cover. It is 0 if they are unknown.
 	SpanMicros int64 `json:"spanMicros"`

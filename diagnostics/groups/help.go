@@ -10,7 +10,8 @@ import (
 
 // Help describes a group's backlog and what to do about it.
 type Help struct {
-	// Answer is the next step of the group's most important finding. Without one, it describes the backlog.
+	// Answer reports a backlog in queues that no consumer reads, if there is one. Otherwise it is the next step of the
+	// group's most important finding or, without a finding, a description of the backlog.
 	Answer Sentence `json:"answer"`
 	// Notes lists further observations, such as a hot key or an empty topic.
 	Notes []Sentence `json:"notes"`
@@ -20,9 +21,10 @@ type Help struct {
 	Members int `json:"members"`
 	// More is the number of additional consumers that an overloaded group needs to keep up. It is 0 for other groups.
 	More int `json:"moreMembers"`
-	// Pace is the current time between two messages of one consumer. It is 0 unless the group is overloaded.
+	// Pace is the current average time that one consumer takes from one completed message to the next. It is 0 unless
+	// the group is overloaded.
 	Pace int64 `json:"paceMicros"`
-	// Needed is the time between two messages at which the consumers would keep up. It is 0 unless the group is
+	// Needed is the pace at which the current consumers would keep up with arrivals. It is 0 unless the group is
 	// overloaded.
 	Needed int64 `json:"neededMicros"`
 	// CaughtUp forecasts how long the backlog will last. It is 0 if the backlog is not shrinking, or if that is
@@ -57,7 +59,8 @@ func HelpOf(snap *Snapshot, f Flow) Help {
 	return h
 }
 
-// behindSeconds is how much work a group may have pending without being behind. Offsets are committed every 5 s.
+// behindSeconds is the largest backlog, in seconds of work at the group's current rate, that does not count as being
+// behind. Offsets are committed every 5 s.
 const behindSeconds = 15
 
 // behind reports whether the backlog is larger than the delay of commits explains.
@@ -69,7 +72,8 @@ func (snap *Snapshot) behind(f *Flow) bool {
 	return float64(f.Lag) > max(fewMessages, rate*behindSeconds)
 }
 
-// minRate is the lowest completion rate at which the 30 s of a summary contain enough messages to draw a conclusion.
+// minRate is the lowest number of completions per second at which the 30 s of a summary contain enough messages to
+// draw a conclusion.
 const minRate = 0.3
 
 // summarize returns the sentence for Help.Answer. Except for a stranded backlog, its text leaves out the backlog's

@@ -69,9 +69,9 @@ func atRank(all []weightedTime, rank int64) int64 {
 // maxCommitInterval is the longest expected time between two offset commits of a consumer, in microseconds.
 const maxCommitInterval = 10 * second
 
-// timeOfCommits estimates the time per message of a consumer that commits offsets. If it holds messages for much
-// longer than the commit interval, the time until the commit is accurate enough. Otherwise the time is estimated from
-// the observations.
+// timeOfCommits estimates the time per message of a consumer that commits offsets. until holds the times from delivery
+// to commit. If their median is much longer than the commit interval, they are accurate enough. Otherwise the time is
+// estimated from the observations.
 func timeOfCommits(until []weightedTime, observations []observation) Time {
 	if t := timeOf(until); t.Median > 2*maxCommitInterval {
 		t.How, t.Low = HowCommits, t.Median-maxCommitInterval

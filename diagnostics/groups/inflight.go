@@ -124,8 +124,8 @@ func (h *tracker) settled(s *trail.Settlement) {
 	}
 }
 
-// measurable reports whether the time from a delivery to a settlement reflects the consumer rather than a broker
-// stall.
+// measurable reports whether the time from a delivery to the settlement s reflects the consumer rather than a broker
+// stall. took is when the consumer received the message, in Unix microseconds.
 func (h *tracker) measurable(took int64, s *trail.Settlement) bool {
 	return !stalled(h.stalls, took, s.AtMicros)
 }

@@ -7,7 +7,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Rates do not show a group's capacity if stalls cover at least 1/paceStallShare of their time.
+// Rates do not show a group's capacity if broker stalls cover at least 1/paceStallShare of the time over which they
+// were measured.
 const paceStallShare = 10
 
 // uninterrupted returns the earliest step boundary between from and to, in µs, after which the measured rates are not

@@ -49,7 +49,8 @@ type Member struct {
 	Failed int64 `json:"failed"`
 	// Expired is the number of messages that it did not acknowledge in time.
 	Expired int64 `json:"expired"`
-	// Mark is hung, slow, loaded or failing if a finding says so, idle if it has no queues, and otherwise empty.
+	// Mark is hung, slow, loaded (it owns a hot queue) or failing if a finding says so, idle if it has no queues, and
+	// otherwise empty.
 	Mark string `json:"mark"`
 }
 
@@ -160,8 +161,8 @@ func (t *tally) addRates(w *trail.MemberWork) {
 	m.Retries, m.Failed = int64(w.Again), int64(w.SentBack)
 }
 
-// addHoldTimes adds the messages in flight and the hold times. The brokers' current counts take precedence over the
-// trail's.
+// addHoldTimes adds the messages in flight and the hold times. now holds the brokers' current counts of messages in
+// flight, by client ID. If the range is current, they replace the trail's counts for consumers that own queues.
 func (t *tally) addHoldTimes(now map[string]int64) {
 	for id, h := range t.holders {
 		i, ok := t.at[id]

@@ -9,11 +9,11 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 )
 
-// minWait is the shortest wait that is reported.
+// minWait is the shortest wait of a low-priority message that is reported, in microseconds.
 const minWait = second
 
-// overtaken names the priority that has waited longest while the trail shows deliveries of higher ones. The sentence is
-// empty if there is none.
+// overtaken returns a sentence about the priority that has waited longest while the trail shows deliveries of higher
+// ones. The sentence is empty if there is none, or if the range is in the past.
 func overtaken(snap *Snapshot) Sentence {
 	if !snap.Current() {
 		return Sentence{}

@@ -145,7 +145,7 @@ type Change struct {
 	Is int64 `json:"is"`
 }
 
-// Compare returns the items whose verdict or number differs, in report order.
+// Compare returns the items that are in both reports and whose verdict or number differs, in report order.
 func Compare(before, after *Report) (all []Change) {
 	was := map[string]*Item{}
 	for i := range before.Items {

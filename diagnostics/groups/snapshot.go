@@ -14,11 +14,11 @@ type Snapshot struct {
 	Group                           inspect.Group
 	Work                            trail.GroupWork
 	NoTrail                         string // why Work is missing, or empty
-	TrailOff                        bool   // Work is missing because no trail is recorded
+	TrailOff                        bool   // Work is missing because trail recording is turned off
 	FromMicros, ToMicros, NowMicros int64
 	StepMicros                      int64
 	SelfReports                     map[string]SelfReport // the consumers' own reports, by client ID
-	NotQueried                      string                // why the consumers may not be queried, or empty
+	NotQueried                      string                // why the consumers must not be queried, or empty
 	DeletesAt                       int64                 // when retention deletes the oldest unread message, in ms; 0 if unknown
 	HotKey                          HotKey                // of the queue that a hot-queue finding names
 	// Priorities maps each priority topic with a backlog to its priority order.
@@ -125,7 +125,8 @@ func refOf(q *inspect.GroupQueue) trail.QueueRef {
 // online returns the sorted, distinct client IDs of the online consumers.
 func (snap *Snapshot) online() []string { return snap.Group.ClientIDs() }
 
-// owners returns the current owner of each queue, according to the brokers' state.
+// owners returns the client ID of each queue's current owner, according to the brokers' state. It omits queues without
+// an online owner, and is empty if the consumers share all queues.
 func (snap *Snapshot) owners() map[trail.QueueRef]string {
 	online, owners := snap.online(), map[trail.QueueRef]string{}
 	if snap.shared() {
@@ -152,7 +153,8 @@ func (snap *Snapshot) queuesOfTopic() int {
 	return most
 }
 
-// subscribes reports whether the group subscribes to a topic. It may have offsets in topics that it no longer reads.
+// subscribes reports whether the group subscribes to a topic, which it assumes if no subscriptions are known. A group
+// may have offsets in topics that it no longer reads.
 func subscribes(g *inspect.Group, topic string) bool {
 	return len(g.Subscriptions) == 0 || slices.ContainsFunc(g.Subscriptions,
 		func(s inspect.Subscription) bool { return s.Topic == topic })

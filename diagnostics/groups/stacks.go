@@ -19,7 +19,8 @@ const (
 	maxBlocked    = 20
 )
 
-// BlockedThreads returns the name and top frame of each thread that is waiting for a lock.
+// BlockedThreads returns the name and top frame of each thread that is waiting for a lock, for up to maxBlocked
+// threads.
 func BlockedThreads(stacks string) (all []string) {
 	lines := strings.Split(stacks, "\n")
 	for i := 0; i+1 < len(lines) && len(all) < maxBlocked; i++ {

@@ -11,7 +11,7 @@ import (
 // A stalled broker records acks late. Consumers with messages in flight at that time would look slower than the
 // others, so those messages are not timed. Subtracting the stall would make them look too fast, because they kept
 // working.
-const stallShare = 4 // a message is not timed when stalls cover at least 1/stallShare of its time
+const stallShare = 4 // a message is not timed if stalls cover at least 1/stallShare of its hold time
 
 // merged sorts stalls and joins those that overlap. Replicas on the same host each report the same pause.
 func merged(stalls []trail.Stall) (apart []trail.Stall) {

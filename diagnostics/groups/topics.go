@@ -23,7 +23,8 @@ type Topic struct {
 // lite is the message type of lite topics, whose messages are not included in the topic's count.
 const lite = "LITE"
 
-// SilentTopics returns the group's empty and missing topics, and looks for similarly named ones in all.
+// SilentTopics returns the group's subscribed topics that are empty or missing. all lists every topic, and is also
+// searched for topics with similar names.
 func SilentTopics(g *inspect.Group, all []inspect.Topic) (silent []Topic) {
 	for _, s := range g.Subscriptions {
 		if isRetry(s.Topic) || slices.ContainsFunc(silent, func(t Topic) bool { return t.Name == s.Topic }) {
@@ -100,7 +101,7 @@ func (t *Topic) describe(nowMicros int64) []Sentence {
 	return all
 }
 
-// silentNotes describes the empty and missing topics, starting with those whose name may be misspelled.
+// silentNotes describes up to maxNames empty or missing topics, starting with those whose name may be misspelled.
 func (snap *Snapshot) silentNotes() (notes []Sentence) {
 	topics := slices.Clone(snap.Silent)
 	slices.SortStableFunc(topics, func(a, b Topic) int { return cmp.Compare(b.SimilarMessages, a.SimilarMessages) })

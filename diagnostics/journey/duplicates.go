@@ -15,10 +15,11 @@ const (
 	slowResponse = 2_900_000
 )
 
-// findDuplicates notes each run of sends that have the same topic, tag, producer group and body.
+// findDuplicates adds a note for each run of sends that have the same topic, tag, producer group and body, and that
+// follow each other within duplicateWindow. It also adds a note if bodies cannot be compared.
 func (j *Journey) findDuplicates() {
 	grouped := make([]bool, len(j.Stops))
-	var uncompared []string // topics
+	var uncompared []string // topics that already have a bodies-unknown note
 	for i := range j.Stops {
 		a := &j.Stops[i]
 		if grouped[i] || a.Kind != Sent {

@@ -36,7 +36,8 @@ type Stop struct {
 	Producer string `json:"producer"` // client ID
 	Copies   int    `json:"copies"`   // stored copies, including retries and dead letters
 	Text     string `json:"text"`     // the reason for a rejection
-	// Judged reports whether Verdicts is complete. It is false for older stops, whose verdicts are not looked up.
+	// Judged reports whether Verdicts is complete. It is false for older stops, whose verdicts are not looked up, and
+	// if the current state of the message's broker group is unknown.
 	Judged bool `json:"judged"`
 	// Verdicts holds the message's state in each consumer group.
 	Verdicts []verdict.Verdict `json:"verdicts"`
@@ -119,7 +120,8 @@ func (j *Journey) Annotate(topics []inspect.Topic, c *trail.Coverage, nowMicros 
 	}
 }
 
-// Summary counts the stops. Without a proof that the search was complete, the count is only a lower bound.
+// Summary returns a note with the numbers of sent and rejected messages. Without a proof that the search was complete,
+// they are only lower bounds.
 func (j *Journey) Summary(complete trail.Proof) Note {
 	sent := 0
 	for i := range j.Stops {

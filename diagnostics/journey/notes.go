@@ -62,7 +62,7 @@ func (j *Journey) findUnreadTopics(topics []inspect.Topic) {
 
 const groupsNamed = 3
 
-// readers returns the values that list a topic's groups.
+// readers returns the template values that list a topic's consumer groups, as pairs for catalog.Values.
 func readers(groups []string) []any {
 	if len(groups) <= groupsNamed {
 		named := strings.Join(groups, ", ")

@@ -9,13 +9,15 @@ import (
 )
 
 const (
-	// deliveryMargin ignores the races between queues that any unordered topic has, in microseconds.
+	// deliveryMargin is how much earlier, in microseconds, a later message must be delivered to count as overtaking.
+	// Small races between queues are normal in an unordered topic.
 	deliveryMargin = int64(time.Second / time.Microsecond)
 	// commitMargin allows for pull consumers, which commit every few seconds, and for the lag of the trail.
 	commitMargin = int64(trail.UsualLag / time.Microsecond)
 )
 
-// findOvertaking notes, once per topic and group, a message that a later one in another queue overtook.
+// findOvertaking adds a note, at most once per topic and group, if a message was overtaken by a later one in another
+// queue.
 func (j *Journey) findOvertaking(nowMicros int64) {
 	noted := map[[2]string]bool{}
 	for i := range j.Stops {

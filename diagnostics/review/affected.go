@@ -19,7 +19,8 @@ const (
 	// Redelivered means that a group received the same stored copy again, for example after a rebalance or a reset.
 	Redelivered = "redelivered"
 	SentTwice   = "sent-twice" // a producer stored the same ID and body more than once
-	// SameID is SentTwice for rows without a checksum, whose bodies are known only to have the same length.
+	// SameID replaces SentTwice if the trail has no checksums of the bodies, which are then known only to have the
+	// same length.
 	SameID = "same-id"
 	Late   = "late"
 )
@@ -89,8 +90,8 @@ type lister struct {
 
 var errTooManyLookups = errors.New("too many lookups")
 
-// Affected calls visit for each affected message, late ones last, and fills Impact. It returns only an error of visit.
-// If the trail fails or a limit is reached, it adds a note and stops.
+// Affected calls visit for each effect on a message, with late messages last, and fills Impact. It returns an error
+// only if visit does. If a trail query fails or a limit is reached, it adds a note and stops.
 func (r *Review) Affected(ctx context.Context, visit func(*Message) error) error {
 	l := &lister{Review: r, ctx: ctx, visit: visit, impact: map[reader]*Impact{}}
 	var err error
@@ -130,7 +131,8 @@ func (r *Review) Affected(ctx context.Context, visit func(*Message) error) error
 	return nil
 }
 
-// add counts an effect on a message and passes it on.
+// add completes effect with the fields of m, counts it and passes it to visit, unless its group or topic is outside
+// the query.
 func (l *lister) add(m *trail.Message, effect Message) error {
 	effect.Topic, effect.ID, effect.Keys, effect.Tag = m.UserTopic(), m.ID, m.Keys, m.Tag
 	if l.skips(effect.Group, effect.Topic) {
@@ -157,7 +159,8 @@ func (l *lister) add(m *trail.Message, effect Message) error {
 	return l.failure
 }
 
-// inParts runs a query once for each part of the message IDs.
+// inParts divides the message IDs into the given number of parts, runs query once for each part, and calls use for
+// each row. It adds a note if a result reaches the row limit.
 func (l *lister) inParts(parts int64, query func(context.Context, trail.HistoryQuery) ([]trail.Copies, error),
 	use func(*trail.Copies) error) error {
 	q := trail.HistoryQuery{FromMicros: l.FromMicros, ToMicros: l.ToMicros, Group: l.query.Group, Parts: int(parts)}
@@ -254,7 +257,7 @@ func (l *lister) redeliveries() error {
 		q := l.queues[ref]
 		for _, group := range slices.Sorted(maps.Keys(q.ledgers)) {
 			ledger := q.ledgers[group]
-			retries := strings.HasPrefix(ref.Topic, trail.RetryPrefix) // they may be of any topic
+			retries := strings.HasPrefix(ref.Topic, trail.RetryPrefix) // a retry topic holds messages of any topic
 			if l.skips(group, l.query.Topic) || !retries && l.skips(group, ref.Topic) {
 				continue
 			}
@@ -301,7 +304,7 @@ func (l *lister) redeliveriesOf(ref trail.QueueRef, group string, ledger *ledger
 	for _, r := range ledger.again {
 		wanted.add(r.From, r.To)
 	}
-	rest, open := ledger.again, []timed(nil) // the ranges that start after, and that include, the current offset
+	rest, open := ledger.again, []timed(nil) // rest starts after the current offset, and open includes it
 	found, err := l.lookUp(ref, wanted, 0, func(m *trail.Message) error {
 		for ; len(rest) > 0 && rest[0].From <= m.QueueOffset; rest = rest[1:] {
 			open = append(open, rest[0])

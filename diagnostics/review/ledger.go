@@ -89,7 +89,8 @@ func (l *ledger) deliver(d *trail.StoredDelivery, inRange bool) {
 			// The range of an ordered pop includes messages in flight that it did not return.
 			end, l.partial = d.From+1, l.partial || d.Messages > 1 && len(repeated) > 0
 		}
-		// Unless the group was reset, a receive returns an unfinished copy again only to retry an ordered message.
+		// Unless the group was reset, a gRPC consumer receives an unsettled offset again only when an ordered message
+		// is retried.
 		retry := d.Protocol == "grpc" && !l.settled.has(d.From) && d.From >= l.resetBelow
 		l.again = appendTimed(l.again, repeated, end, timed{at: d.SentMicros, retry: retry})
 		l.behind = appendTimed(l.behind, fresh, min(end, d.AgainTo), timed{at: d.SentMicros})
@@ -155,7 +156,8 @@ func (l *ledger) wants(m *trail.Message, subscription string) (wanted, known boo
 	return verdict.Received(f, m)
 }
 
-// settle records the first completion of each offset. Messages that were stored since promptMicros are on time.
+// settle records the first completion of each offset. Messages that were stored at or after promptMicros count as on
+// time, and so do those that a reset or the group's starting offset skipped.
 func (l *ledger) settle(q *queue, s *trail.Settlement, promptMicros int64) {
 	from := max(s.From, 0)
 	if n := len(l.delivered); n > 0 && (s.Outcome == reset || s.Outcome == rewound) {

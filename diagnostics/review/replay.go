@@ -17,8 +17,9 @@ import (
 const (
 	// maxRows limits the rows of one replay, and with them the memory of the ledgers.
 	maxRows = 5_000_000
-	// The first query reads firstPeriod, which matches the tables' sort order. Each later query reads twice as much,
-	// up to an hour, as long as the previous one had fewer than quietPeriod messages and was not truncated.
+	// The first query reads a period of length firstPeriod, which matches the tables' sort order. Each later query
+	// reads twice as long a period, up to an hour, as long as the previous one had fewer than quietPeriod messages and
+	// was not truncated.
 	firstPeriod = 10 * time.Minute
 	quietPeriod = 1_000_000
 )
@@ -28,7 +29,7 @@ type replayer struct {
 	*Review
 	recorder *signals.Recorder
 	analyzer *findings.Analyzer
-	active   map[string]*findings.Finding // by ID, each at its largest backlog
+	active   map[string]*findings.Finding // by ID, each in its most severe state with the largest backlog
 	found    []findings.Finding
 	// leaderless holds the broker groups in which a replica has reported that it has no leader.
 	leaderless map[string]bool
@@ -107,8 +108,8 @@ func drain[T any](list *[]T, before int64, at func(*T) int64, use func(*T)) (n i
 	return n
 }
 
-// bucket analyzes the bucket that starts at a time, and returns the number of its rows. Like a live node, it passes
-// each second's deliveries before its acknowledgements.
+// bucket analyzes the bucket that begins at start, and returns the number of its rows. Like a live node, it passes
+// each second's deliveries to the recorder before that second's acknowledgments.
 func (p *replayer) bucket(rows *trail.Period, start int64) (n int) {
 	const second = int64(time.Second / time.Microsecond)
 	end := start + step
@@ -209,7 +210,8 @@ func (p *replayer) tally(t *trail.Tally) {
 	}
 }
 
-// ledger returns a group's ledger of a queue, or nil for a lite topic.
+// ledger returns a queue, the group's ledger of that queue and the group's reading of its topic, creating them if
+// necessary. All three are nil for a lite topic.
 func (p *replayer) ledger(ref trail.QueueRef, group string, at int64) (*queue, *ledger, *reading) {
 	if message.IsLite(ref.QueueID) {
 		return nil, nil, nil
@@ -252,8 +254,8 @@ func (p *replayer) settlement(s *trail.Settlement) {
 	p.recorder.Settlement(&row)
 }
 
-// observe follows the findings and the analyzer's coverage after the bucket that starts at a time. exists reports
-// whether any broker group had been created by then.
+// observe updates the tracked findings and the periods without complete analysis, after the analyzer has processed the
+// bucket that begins at start. exists reports whether any broker group had been created by then.
 func (p *replayer) observe(start int64, exists bool) {
 	c := p.analyzer.Coverage()
 	if !exists {

@@ -43,9 +43,10 @@ type Query struct {
 	// found.
 	Group string
 	Topic string
-	Late  time.Duration // the wait from which a message is late
+	Late  time.Duration // the wait above which a message is late
 	Now   time.Time
-	// ReplayFor limits the time that Run spends on reading rows. The review then ends early.
+	// ReplayFor limits the time that Run spends on reading rows. If it runs out, the review covers only the start of
+	// the range.
 	ReplayFor time.Duration
 
 	// The current topics and consumer groups show which groups read a topic, and how they consume.
@@ -67,8 +68,8 @@ type Review struct {
 	ReadToMicros int64 `json:"readToMicros"`
 	// LateMicros is the wait above which a message counts as late.
 	LateMicros int64 `json:"lateMicros"`
-	// Findings lists the problems in the order of their start. Each shows its state at its largest backlog, and has an
-	// untilMicros of 0 if it lasted until ReadToMicros.
+	// Findings lists the problems in the order of their start. Each shows its most severe state with the largest
+	// backlog, and has an untilMicros of 0 if it lasted until ReadToMicros.
 	Findings []findings.Finding `json:"findings"`
 	// Impact counts the affected messages, the most affected first. Affected fills it.
 	Impact []Impact `json:"impact"`
@@ -86,7 +87,7 @@ type Review struct {
 	readers map[reader]*reading
 	settles map[string]bool  // the groups with a settlement in the replay
 	deleted map[string]int64 // when each group was deleted, unless it received messages again
-	// sent and failed count the producers' messages, and the retries and dead letters, in the range.
+	// sent counts the messages that producers sent in the range, and failed counts the retries and dead letters.
 	sent, failed int64
 }
 
@@ -185,7 +186,8 @@ func (r *Review) noteGaps(c *trail.Coverage) {
 	}
 }
 
-// skips reports whether a consumer group or topic is outside the query. group is empty for producers' duplicates.
+// skips reports whether a consumer group or topic is outside the query, or the group is a system group. group is empty
+// for producers' duplicates.
 func (r *Review) skips(group, topic string) bool {
 	g := r.groups[group]
 	return g != nil && g.System || r.query.Topic != "" && topic != r.query.Topic ||
