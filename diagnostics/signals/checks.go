@@ -14,8 +14,8 @@ const (
 	maxProducers = 500
 )
 
-// checks counts transaction checks. A decision names only the position of its half message, so the producer group of
-// each checked transaction is remembered until then.
+// checks counts transaction checks. The step that commits or rolls back a transaction names only the position of its
+// half message, so the producer group of each checked transaction is remembered until that step arrives.
 type checks struct {
 	counts  map[producerKey]*Checks
 	checked map[halfKey]producerKey

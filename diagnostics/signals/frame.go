@@ -35,7 +35,7 @@ type Frame struct {
 // Traffic counts messages and the bytes of their bodies.
 type Traffic struct{ Messages, Bytes int64 }
 
-// Add adds other to t.
+// Add adds the message and byte counts of other to t.
 func (t *Traffic) Add(other Traffic) {
 	t.Messages += other.Messages
 	t.Bytes += other.Bytes
@@ -118,7 +118,7 @@ type Consumer struct {
 	Ages  Ages
 }
 
-// AgeEdges are the hold times that Ages counts against.
+// AgeEdges are the thresholds with which Ages compares hold times.
 var AgeEdges = [...]time.Duration{150 * time.Millisecond, 350 * time.Millisecond, 800 * time.Millisecond,
 	1900 * time.Millisecond}
 
@@ -131,7 +131,7 @@ type Ages struct {
 	Within, Longer [len(AgeEdges)]int32
 }
 
-// Add adds other to a.
+// Add adds each counter of other to the same counter of a.
 func (a *Ages) Add(other *Ages) {
 	a.Messages += other.Messages
 	for i := range AgeEdges {
@@ -140,9 +140,10 @@ func (a *Ages) Add(other *Ages) {
 	}
 }
 
-// Hold sums samples of the time from delivery to acknowledgement. An acknowledgement is an exact sample. An offset
-// commit yields two bounds: the newest message below the offset took at most its age, and the message at the offset
-// takes at least its age.
+// Hold sums samples of the time from delivery to acknowledgment. AtLeast and AtMost are the sums of the samples' lower
+// and upper bounds, in microseconds. An individual acknowledgment is an exact sample. An offset commit yields two
+// bounds: the newest message below the offset took at most its age, and the message at the offset takes at least its
+// age.
 type Hold struct{ Samples, AtLeast, AtMost int64 }
 
 // A Queue describes a group's progress in one queue.

@@ -11,7 +11,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Limits on the messages in flight that are followed. At a limit, a delivery is merged into the previous one.
+// Limits on the spans that are tracked. At a limit, a delivery is merged into the previous one if the same consumer
+// received both. Otherwise it may go untracked.
 const (
 	maxSpans      = 250_000 // in all queues, including returned messages
 	maxQueueSpans = 2048
@@ -132,8 +133,8 @@ func (c *consumer) identify(d *trail.Delivery) {
 	}
 }
 
-// redeliver drops the spans that s replaces. A consumer that fetches its own messages again, as the Java client does
-// after two minutes, has still held them since the first delivery.
+// redeliver drops the spans from the first offset of s onward, because s replaces them. If a consumer fetches its own
+// messages again, as the Java client does after two minutes, s keeps the time of the first delivery.
 func (r *Recorder) redeliver(q *queue, s *span) {
 	i := q.find(s.from)
 	if i < len(q.spans) && q.spans[i].by == s.by && q.spans[i].left > 0 {

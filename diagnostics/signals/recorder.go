@@ -47,7 +47,8 @@ func (r *Recorder) Event(h *trail.Event) {
 }
 
 // Close ends the current bucket at endMicros and returns its frame. complete lists the broker groups whose rows were
-// all recorded on time.
+// all recorded on time. It becomes Frame.Brokers, unless a broker reported a long stall in the bucket, in which case
+// that list is empty.
 func (r *Recorder) Close(endMicros int64, complete []string) Frame {
 	f := Frame{EndMicros: endMicros, Brokers: complete, Untracked: r.untracked, Checks: r.checks.close()}
 	if r.stalled {
@@ -76,8 +77,8 @@ func (r *Recorder) Close(endMicros int64, complete []string) Frame {
 	return f
 }
 
-// Forget discards the messages in flight of a broker group. The caller uses it after rows were missed, and when the
-// node stops leading the broker group.
+// Forget discards what is known about a broker group's queues, including their messages in flight. The caller uses it
+// after rows were missed, and when the node stops leading the broker group.
 func (r *Recorder) Forget(broker string) {
 	r.forget(func(key logKey) bool { return key.broker == broker })
 }

@@ -54,8 +54,8 @@ func (q *queue) holding(offset int64) *span {
 	return nil
 }
 
-// complete records that n messages of a span were acknowledged or failed. unfinished is the last time at which
-// they were known not to be.
+// complete records that n messages of a span were acknowledged or failed. unfinished is the last time at which they
+// were known to be still in flight.
 func (q *queue) complete(sp *span, n, now, unfinished int64) {
 	sp.left -= int32(n)
 	q.Completed += n
@@ -104,7 +104,7 @@ func (q *queue) previousCommit(now int64) int64 {
 }
 
 // lastSilentDelivery returns the time of the newest delivery that was not followed by a commit before the one at now,
-// or 0 if there is none.
+// or 0 if there is none. The oldest message in flight was still unfinished at that time; see Ages.
 func (q *queue) lastSilentDelivery(now int64) int64 {
 	const merged = 300_000 // µs; the log keeps only the newest of commits that are this close
 	if i := sort.Search(len(q.spans), func(i int) bool { return q.spans[i].at > now-merged }); i > 0 {
@@ -149,7 +149,8 @@ func (r *Recorder) acknowledge(g *group, q *queue, s *trail.Settlement) {
 			sp.left = 0
 		}
 		if newest == nil && !q.exact && !q.retry && sp.by != nil {
-			// Only the oldest counts, because the others may have been waiting for it.
+			// Only the oldest span is counted, because later ones may have finished earlier and waited for it before
+			// the offset could move.
 			sp.by.Ages.count(q.lastSilentDelivery(s.AtMicros)-sp.at, s.AtMicros-sp.at)
 		}
 		newest = sp

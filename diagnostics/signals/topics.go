@@ -149,7 +149,7 @@ func (t *topic) countOrigin(origin string, size Traffic) {
 	t.origins[origin].Add(size)
 }
 
-// maxValue is the length at which tags and other client-chosen strings are cut.
+// maxValue is the length in bytes to which tags and other client-chosen strings are truncated.
 const maxValue = 128
 
 func clip(s string) string { return s[:min(len(s), maxValue)] }

@@ -66,6 +66,7 @@ type link struct {
 
 // groupsOf returns the consumer groups that run in the same process as a producer. If the process of the producer or
 // the consumers is unknown, it matches by host instead. If traces confirm some of the groups, it returns only those.
+// It returns nil if several groups match only by host and no trace confirms any of them.
 func (c *chains) groupsOf(f *trail.ClientCount) (list []link) {
 	p := locationOf(f.Client, f.Addr)
 	groups, proof := c.ofProcess[p.process], Process

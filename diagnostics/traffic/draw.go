@@ -128,7 +128,7 @@ func (d *drawing) senders(l *Input) map[[2]string][]nodeKey {
 			d.add(lineKey{by, to}, f.Count, c.proof).Traced = c.traced
 			nodes = append(nodes, by)
 		}
-		// An unnamed producer gets no node if it certainly runs in a consumer's process.
+		// A producer without a producer group gets no node if it certainly runs in a consumer's process.
 		if producerGroup(f) != "" || len(groups) == 0 || groups[0].proof == Host {
 			nodes = append([]nodeKey{sender}, nodes...)
 			d.add(lineKey{sender, to}, f.Count, Recorded)

@@ -55,8 +55,8 @@ func senderName(f *trail.ClientCount) string {
 	return host
 }
 
-// producerGroup returns the producer's group, or "" for a gRPC client, which has none. RocketMQ stores the topic in
-// its place.
+// producerGroup returns the producer's group, or "" for a gRPC client, which has none. For such a client, the recorded
+// group is the name of the topic, as in RocketMQ.
 func producerGroup(f *trail.ClientCount) string {
 	if f.Group == f.Topic && strings.Count(f.Client, "@") == 3 {
 		return ""

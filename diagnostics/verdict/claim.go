@@ -15,7 +15,8 @@ type claim struct {
 	state State
 	// code selects the sentence. It defaults to the state.
 	code string
-	// because is the deciding evidence. It is shown only if the proof holds; plain records go to facts.add.
+	// because is the deciding evidence. It is shown only if the proof holds or unacknowledged is set. Evidence that
+	// needs no proof is passed to facts.add instead.
 	because Evidence
 	since   int64
 	client  string
@@ -25,12 +26,14 @@ type claim struct {
 	unacknowledged bool
 }
 
-// unknown returns a claim that the state cannot be determined even if the evidence is complete.
+// unknown returns a claim that the state cannot be determined even if the evidence is complete. If proof does not
+// hold, the verdict names the gap instead of because.
 func unknown(because Evidence, proof trail.Proof) claim {
 	return claim{state: Unknown, because: because, proof: proof}
 }
 
-// conclude completes the verdict. It is the only function that sets a verdict's state.
+// conclude turns a claim into a verdict. If the claim's proof does not hold, the state is Unknown and the gap is added
+// to the evidence. This is the only function that sets a verdict's state.
 func (f *facts) conclude(c claim) Verdict {
 	v := f.verdict
 	v.Code = cmp.Or(c.code, string(c.state))
@@ -70,7 +73,7 @@ func (f *facts) conclude(c claim) Verdict {
 	return v
 }
 
-// compareByTime orders events by time, followed by statements about the present.
+// compareByTime orders evidence by time. Statements about the present, whose time is 0, come last.
 func compareByTime(a, b Evidence) int {
 	if (a.AtMicros == 0) != (b.AtMicros == 0) {
 		return cmp.Compare(b.AtMicros, a.AtMicros)

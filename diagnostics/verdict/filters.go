@@ -30,9 +30,9 @@ func Accepts(subscription, tag string) (accepts, known bool) {
 	return Matches(broker, tag) && Matches(client, tag), isTags(broker) && isTags(client)
 }
 
-// filtersOut is like FiltersOut, but also reports whether the result is known. A delivery lists a limited number of
-// skipped offsets. Beyond the last of them a tag expression can still be evaluated, but an SQL92 expression needs
-// properties that the trail does not have.
+// filtersOut is like FiltersOut, but also reports whether the result is known. passed is true if the delivery skipped
+// m. A delivery lists a limited number of skipped offsets. Beyond the last of them a tag expression can still be
+// evaluated, but an SQL92 expression needs properties that the trail does not have.
 func filtersOut(d *trail.Delivery, m *trail.Message) (passed, known bool) {
 	broker, client := inspect.Choosers(d.Subscription)
 	if m.Owner() == "" && isTags(client) && !Matches(client, m.Tag) || slices.Contains(d.Skipped, m.QueueOffset) {
@@ -50,7 +50,8 @@ func filtersOut(d *trail.Delivery, m *trail.Message) (passed, known bool) {
 	return false, false
 }
 
-// ListSkipped adds the copies that each delivery left out to its list of skipped offsets.
+// ListSkipped extends the Skipped list of each delivery in l with the offsets of the copies that the delivery is known
+// to have filtered out.
 func ListSkipped(l *trail.Lifecycle) {
 	for i := range l.Deliveries {
 		d := &l.Deliveries[i]
@@ -92,7 +93,8 @@ func Matches(expression, tag string) bool {
 }
 
 // filteredOut returns the claim for a copy that a delivery filtered out. It names the filter that the delivery
-// recorded, because the group's subscription may have changed since.
+// recorded, because the group's subscription may have changed since. If that filter does not explain why the copy was
+// skipped, the claim is Unknown.
 func (f *facts) filteredOut(d *trail.Delivery, proof trail.Proof) claim {
 	broker, client := inspect.Choosers(d.Subscription)
 	code := "filtered"
@@ -121,7 +123,8 @@ func (f *facts) filteredOut(d *trail.Delivery, proof trail.Proof) claim {
 
 func (f *facts) tagged() string { return choose(f.m.Tag != "", "tag", "no-tag") }
 
-// subscriptionsDiffer looks for two consumers that were online at the time of d, only one of which accepts the copy.
+// subscriptionsDiffer looks for two online consumers that were already connected at the time of d, only one of which
+// accepts the copy's tag.
 func (f *facts) subscriptionsDiffer(d *trail.Delivery) (Evidence, bool) {
 	var accepts, rejects *inspect.Member
 	for i := range f.g.Members {

@@ -12,7 +12,8 @@ import (
 )
 
 const (
-	// idleAfter is how long a queue with messages can go without a pull or pop. Clients rebalance every 20 s.
+	// idleAfter is how long a queue with messages can go without a pull or pop before that is reported. Clients
+	// rebalance every 20 s.
 	idleAfter = 30 * time.Second
 	// headAfter is how long the first message of an ordered queue can take before it counts as blocking the queue.
 	headAfter = 10 * time.Second

@@ -20,8 +20,8 @@ type Wait struct {
 // minWait is the shortest wait that is reported.
 const minWait = 1_000_000 // µs
 
-// WaitOf returns how long the deciding copy waited for delivery to the group. ok is false if that is less than
-// minWait.
+// WaitOf returns how long the deciding copy waited for delivery to the group. ok is false if the wait is unknown or
+// shorter than a second, or if the copy is hidden or a dead letter.
 func WaitOf(v *Verdict, life *trail.Lifecycle, nowMicros int64) (w Wait, ok bool) {
 	m := copyAt(life, &v.Where)
 	if m == nil || m.Hidden() || m.Dead() {
@@ -71,7 +71,8 @@ func (v *Verdict) Overtaken(w Wait, order string, taken []trail.TakenOfQueue) {
 	slices.SortStableFunc(v.Evidence, compareByTime)
 }
 
-// Before reports whether queue has a higher priority than other.
+// Before reports whether queue has a higher priority than other. Higher queue IDs have higher priority unless order is
+// inspect.ZeroFirst.
 func Before(order string, queue, other int32) bool {
 	if order == inspect.ZeroFirst {
 		return queue < other

@@ -46,7 +46,7 @@ func repeat(cause string, at int64, client string, pairs ...any) Repeat {
 }
 
 // Duplicates records that v's message is a producer's resend of the message that original describes. It does nothing
-// unless the group received both. id identifies the original message.
+// unless the group received both, or if a resend is already recorded. id identifies the original message.
 func (v *Verdict) Duplicates(original *Verdict, id string) {
 	known := slices.ContainsFunc(v.Repeats, func(r Repeat) bool { return r.Cause == ProducerRetry })
 	if v.Attempts > 0 && original.Attempts > 0 && !known {

@@ -145,7 +145,8 @@ func (s *Send) canProduce(m *trail.Message) bool {
 	return false
 }
 
-// returnedFor reports whether the group that owns m returned a copy of s at the time m was stored.
+// returnedFor reports whether the group that owns m sent back a copy of s, or let its lease expire, within clockSlack
+// of the time at which m was stored.
 func (s *Send) returnedFor(m *trail.Message) bool {
 	c := copiesFor(&s.life, m.Owner())
 	return slices.ContainsFunc(s.life.Settlements, func(r trail.Settlement) bool {

@@ -60,7 +60,8 @@ func (f *facts) missed() (claim, bool) {
 		}
 	}
 	unread := f.life.UnreadMicros(&f.m, f.g.Name)
-	if message.IsLite(f.m.QueueID) && last != nil { // the event does not list the offsets of lite topics
+	// for lite topics, the deletion event lists no offsets, so a settlement takes precedence
+	if message.IsLite(f.m.QueueID) && last != nil {
 		unread = 0
 	}
 	if q := f.queue; q != nil && !q.FromFollower && !message.IsLite(q.QueueID) && q.Min <= f.m.QueueOffset {

@@ -57,8 +57,8 @@ func deliveryOutcome(d *trail.Delivery, copies []trail.Message) string {
 	return "delivered"
 }
 
-// settlementOutcome returns the code of a settlement's outcome. An offset that passes an undelivered message does not
-// acknowledge it.
+// settlementOutcome returns the code of a settlement's outcome. It returns "passed" for an acknowledgment without an
+// earlier delivery, because the offset then merely moved past the message.
 func settlementOutcome(s *trail.Settlement, copies []trail.Message, l *trail.Lifecycle) string {
 	if s.Outcome != "acknowledged" {
 		return s.Outcome

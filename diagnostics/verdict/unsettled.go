@@ -59,7 +59,7 @@ func (f *facts) committedPast() claim {
 func (f *facts) delivered(d *trail.Delivery) claim {
 	f.describeOffset()
 	c := claim{state: Delivered, since: d.SentMicros, client: d.Client, proof: f.currentState().And(f.allSettlements())}
-	if f.queue == nil || f.m.QueueOffset >= f.queue.Max { // the topic's deletion may be missing
+	if f.queue == nil || f.m.QueueOffset >= f.queue.Max { // the topic may have been deleted without a record in the trail
 		c.proof = f.allEvidence()
 	}
 	if f.gone(d.Client) {

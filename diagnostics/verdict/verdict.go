@@ -33,7 +33,7 @@ const (
 	NotSubscribed State = "not-subscribed"
 )
 
-// order lists the states that need attention first.
+// order lists all states, starting with those that most need attention.
 var order = []State{Dead, Delivered, Offline, Waiting, Retrying, Expired, Deleted, Unknown, Skipped, Discarded,
 	Undecided, Scheduled, RolledBack, Cancelled, FilteredOut, Consumed, NotSubscribed}
 
@@ -106,7 +106,8 @@ type Location struct {
 }
 
 // Of returns a verdict for each send of a message and each group that is not a system group, ordered by need for
-// attention. m is the message if life has no copies. nowMillis is the broker's clock.
+// attention. Sends to topics that a group does not read are omitted, but every group gets at least one verdict. m is
+// used as the only copy if life has none. nowMillis is the current time by the broker's clock.
 func Of(m trail.Message, life trail.Lifecycle, groups []inspect.Group, nowMillis int64) []Verdict {
 	if len(life.Messages) == 0 {
 		life.Messages = []trail.Message{m}
@@ -124,7 +125,8 @@ func Of(m trail.Message, life trail.Lifecycle, groups []inspect.Group, nowMillis
 	return all
 }
 
-// ofGroup omits the sends to topics that the group does not read, but returns at least one verdict.
+// ofGroup returns a group's verdict for each send. It omits the sends to topics that the group does not read, but
+// returns at least one verdict.
 func ofGroup(sends []Send, g *inspect.Group, now int64) []Verdict {
 	all := make([]Verdict, len(sends))
 	for i := range sends {
