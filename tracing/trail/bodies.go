@@ -4,8 +4,8 @@ package trail
 // from the zero in rows of earlier versions.
 func BodySumOf(crc uint32) uint32 { return crc | 1<<31 }
 
-// SameBody reports whether two copies have equal bodies, judging by their sizes and checksums. If that cannot be
-// determined because a checksum is missing, both results are false.
+// SameBody reports whether two copies have equal bodies, judging by their sizes and checksums. If the sizes are equal
+// and a checksum is missing, both results are false.
 func SameBody(a, b *Message) (same, known bool) {
 	if a.BodyBytes != b.BodyBytes {
 		return false, true

@@ -46,6 +46,6 @@ type Changes interface {
 
 // TopicEvents reports when topics were created, changed and deleted.
 type TopicEvents interface {
-	// TopicEvents returns those events for the given topics, newest first.
+	// TopicEvents returns the creation, change and deletion events of the given topics since fromMicros, newest first.
 	TopicEvents(ctx context.Context, topics []string, fromMicros int64) ([]Event, error)
 }

@@ -124,7 +124,8 @@ func (m *Message) TransactionTiming() string {
 	return ""
 }
 
-// In reports whether the copy is in the offsets [from, to) of a queue. Rows of earlier versions have no broker group.
+// In reports whether the copy is in the offsets [from, to) of a queue. An empty broker group name on either side
+// matches any, because rows of earlier versions have none.
 func (m *Message) In(broker, topic string, queue int32, from, to int64) bool {
 	return topic == m.Topic && queue == m.QueueID && from <= m.QueueOffset && m.QueueOffset < to &&
 		(broker == m.Broker || broker == "" || m.Broker == "")

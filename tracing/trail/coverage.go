@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Sources of evidence, in addition to SourceLog, which holds messages, settlements and the broker's steps.
+// Sources of evidence other than SourceLog. SourceLog holds messages, settlements and the broker's steps.
 const (
 	SourceJournal = "notes" // the delivery journal: deliveries and events
 	SourceState   = "state" // the broker's current topics, groups and offsets
@@ -65,7 +65,7 @@ func FailedMatches(reason string) Matches {
 		Coverage: Uncovered(GapFailed, reason)}
 }
 
-// Add records gaps that c does not have yet. It does not modify copies of c.
+// Add appends the gaps that c does not have yet. Other Coverage values that were copied from c are not affected.
 func (c *Coverage) Add(gaps ...Gap) {
 	for _, g := range gaps {
 		if !slices.Contains(c.Gaps, g) {
@@ -111,7 +111,7 @@ func (p Proof) Gap() Gap {
 	return p.gap
 }
 
-// And returns a proof that holds if both p and q do.
+// And returns a proof that holds if both p and q do. Otherwise it returns the first of them that does not hold.
 func (p Proof) And(q Proof) Proof {
 	if p.holds {
 		return q
@@ -119,7 +119,8 @@ func (p Proof) And(q Proof) Proof {
 	return p
 }
 
-// Absence returns the answer, and its reason, of a query that found no rows.
+// Absence returns the Answer and the reason for a query that found no rows: Nothing if the proof holds, Failed if the
+// query failed, and otherwise NotRecorded.
 func (p Proof) Absence() (Answer, string) {
 	switch g := p.Gap(); {
 	case p.holds:
@@ -131,7 +132,7 @@ func (p Proof) Absence() (Answer, string) {
 	}
 }
 
-// Prove checks that c includes all the evidence in n.
+// Prove returns a proof that holds if c includes all the evidence in n. Otherwise the proof names the first gap.
 func (c *Coverage) Prove(n Need) Proof {
 	if gaps := c.Missing(n); len(gaps) > 0 {
 		return Proof{gap: gaps[0]}
@@ -147,7 +148,8 @@ func (c *Coverage) CurrentState(broker string) Proof {
 	return c.Prove(Need{Broker: broker, Source: SourceState, FromMicros: c.FromMicros})
 }
 
-// Missing returns the gaps that affect n.
+// Missing returns the gaps that affect n, except for shipping delays within n.Lag. It adds a GapUnchecked if c covers
+// nothing, starts later than n, or does not include the broker group of n.
 func (c *Coverage) Missing(n Need) (gaps []Gap) {
 	for _, g := range c.Gaps {
 		behind := g.Code == GapBehind || g.Code == GapStopped

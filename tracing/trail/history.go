@@ -28,7 +28,7 @@ type History interface {
 // A HistoryQuery selects rows from FromMicros up to, but not including, ToMicros.
 type HistoryQuery struct {
 	FromMicros, ToMicros int64
-	Group                string // limits deliveries, settlements and failures; empty for all consumer groups
+	Group                string // restricts deliveries, settlements and failures to one consumer group; empty for all
 	// Failures and Repeats partition the message IDs into Parts sets and return set number Part. If
 	// Parts is 0, they return everything.
 	Part, Parts int
@@ -52,7 +52,7 @@ type Period struct {
 }
 
 // A Tally counts the messages of one bucket that are in one queue and have the same producer, tag and timing. The
-// message has their highest offset and their earliest store time.
+// embedded Message describes them, and has their highest offset and their earliest store time.
 type Tally struct {
 	Message
 	FirstOffset, Messages, Bytes int64

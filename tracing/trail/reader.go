@@ -90,7 +90,7 @@ const AboutTopic = journal.EventKindTopic
 // DeletedUnread is the kind of events about messages that retention deleted before a group consumed them.
 const (
 	DeletedUnread = journal.EventKindDeletedUnread
-	DetailBefore  = journal.DetailBefore // detail key in events about lite topics
+	DetailBefore  = journal.DetailBefore // for lite topics, the detail key of the log position before which messages were deleted
 )
 
 // Reset describes an offset reset, as recorded in an event's details. Events from older versions
@@ -134,7 +134,7 @@ func (l *Lifecycle) UnreadMicros(m *Message, group string) int64 {
 	return 0
 }
 
-// DeletedMicros returns when the copy was removed by the deletion of its topic, or 0 if it was not.
+// DeletedMicros returns when the copy was removed by the deletion of its topic, or 0 if no such deletion is recorded.
 func (l *Lifecycle) DeletedMicros(m *Message) int64 {
 	for i := range l.Events {
 		if h := &l.Events[i]; h.Kind == AboutTopic && h.Code() == TopicDeleted && h.Topic == m.Topic &&

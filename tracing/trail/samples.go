@@ -9,9 +9,9 @@ type SampleQuery struct {
 	// Copies, if set to StateRetried or StateDead, samples a consumer group's retries or dead
 	// letters instead, along with their original messages.
 	Copies string
-	// Parts is the number of intervals into which the range is divided. Only a short window of a
-	// busy interval is read. If Parts is 0, a small default is used and the messages have the fields
-	// that comparisons need; otherwise they have little more than their topic, tag and timestamps.
+	// Parts is the number of intervals into which the range is divided. Only a short window of a busy interval is
+	// read. If Parts is 0, a small default is used and the messages have the fields that comparisons need; otherwise
+	// they have little more than their topic, tag and timestamps.
 	Parts int
 }
 
