@@ -129,10 +129,8 @@ func displayBody(v message.View) api.Body {
 
 // kindOf classifies a body as json, text or binary, and returns it as a string unless it is binary.
 func kindOf(plain []byte, truncated bool) (kind, text string) {
-	if truncated { // truncation may have split a UTF-8 sequence
-		for n := 0; n < utf8.UTFMax && len(plain) > 0 && !utf8.Valid(plain[max(0, len(plain)-utf8.UTFMax):]); n++ {
-			plain = plain[:len(plain)-1]
-		}
+	if truncated {
+		plain = trimPartialRune(plain)
 	}
 	switch {
 	case !isText(plain):
@@ -141,6 +139,19 @@ func kindOf(plain []byte, truncated bool) (kind, text string) {
 		return "json", string(plain)
 	}
 	return "text", string(plain)
+}
+
+// trimPartialRune removes the incomplete UTF-8 sequence that truncation may have left at the end of b.
+func trimPartialRune(b []byte) []byte {
+	for i := len(b) - 1; i >= max(0, len(b)-utf8.UTFMax); i-- {
+		if utf8.RuneStart(b[i]) {
+			if !utf8.FullRune(b[i:]) {
+				return b[:i]
+			}
+			break
+		}
+	}
+	return b
 }
 
 func isText(b []byte) bool {

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/labstack/echo/v4"
 
@@ -167,8 +166,8 @@ func tailLine(v message.View, broker string) api.TailedLine {
 	}
 	var f message.Inflater
 	plain, cut, err := f.Decompress(v, tailTextBytes)
-	for n := 0; cut && n < utf8.UTFMax && !utf8.Valid(plain); n++ { // truncation may have split a UTF-8 sequence
-		plain = plain[:len(plain)-1]
+	if cut {
+		plain = trimPartialRune(plain)
 	}
 	if err == nil && isText(plain) {
 		l.Kind, l.Text = "text", string(plain)
