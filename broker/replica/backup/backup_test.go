@@ -585,6 +585,24 @@ func TestPruneDeletesUnreferencedObjects(t *testing.T) {
 	restored(t, s, time.Time{}).checkMessages(c.sent)
 }
 
+// A list of unreferenced objects whose name is not a time counts as expired, and must not make pruning fail.
+func TestPruneWithMisnamedList(t *testing.T) {
+	c, s := newCluster(t), store()
+	c.send(100)
+	c.backup(s)
+	inUse, _, err := referenced(t.Context(), s)
+	if err != nil || len(inUse) == 0 {
+		t.Fatalf("got %d referenced objects, %v", len(inUse), err)
+	}
+	list, _ := json.Marshal(slices.Sorted(maps.Keys(inUse)))
+	if err := s.Put(t.Context(), unreferencedDir+"/copy", bytes.NewReader(list), int64(len(list))); err != nil {
+		t.Fatal(err)
+	}
+	if pruned, err := Prune(t.Context(), s, RetentionPolicy{Newest: 2}, time.Now()); err != nil || pruned.Objects != 0 {
+		t.Fatalf("got %+v, %v; want nothing deleted", pruned, err)
+	}
+}
+
 func TestParseRetentionPolicy(t *testing.T) {
 	for text, want := range map[string]RetentionPolicy{"7": {Newest: 7}, "14d": {Age: 14 * 24 * time.Hour},
 		"12h": {Age: 12 * time.Hour}} {

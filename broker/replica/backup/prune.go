@@ -87,8 +87,8 @@ func (k *PruneResult) sweep(ctx context.Context, s objects.Store, now time.Time)
 		if err != nil {
 			return err
 		}
-		at, err := time.Parse(nameLayout, n.Name)
-		due := err != nil || now.Sub(at) >= gracePeriod
+		at, parseErr := time.Parse(nameLayout, n.Name)
+		due := parseErr != nil || now.Sub(at) >= gracePeriod
 		for _, o := range old {
 			switch {
 			case named[o]:
