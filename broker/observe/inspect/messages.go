@@ -13,7 +13,7 @@ type Scheduled struct {
 	Position int64  `json:"position"`             // position in the broker group's log
 	Level    int32  `json:"delayLevel,omitempty"` // delay level, if the message uses one
 	Attempts int32  `json:"attempts,omitempty"`   // for a retry, the number of earlier attempts
-	Bytes    int32  `json:"bytes"`                // message size in bytes
+	Bytes    int32  `json:"bytes"`                // body size in bytes
 	Handle   string `json:"recallHandle"`         // handle with which to cancel the message
 }
 
@@ -47,7 +47,7 @@ type Transaction struct {
 	LastCheck int64  `json:"lastCheckAt,omitempty"` // time of the last check, Unix ms
 	NextCheck int64  `json:"nextCheckAt"`           // time of the next check, Unix ms
 	GiveUp    bool   `json:"givenUpThen"`           // whether it will be discarded at nextCheckAt instead of checked
-	Bytes     int32  `json:"bytes"`                 // message size in bytes
+	Bytes     int32  `json:"bytes"`                 // body size in bytes
 }
 
 // TransactionList holds the oldest open transactions, and totals for all transactions.
@@ -83,7 +83,7 @@ type DeadLetter struct {
 	Stored   int64  `json:"storedAt"`               // when it was dead-lettered, Unix ms
 	Born     int64  `json:"bornAt"`                 // when the producer created it, Unix ms
 	Position int64  `json:"position"`               // position in the broker group's log
-	Bytes    int32  `json:"bytes"`                  // message size in bytes
+	Bytes    int32  `json:"bytes"`                  // body size in bytes
 	Resent   int64  `json:"resentAt,omitempty"`     // when it was resent, Unix ms; absent if never
 	ResentBy string `json:"resentBy,omitempty"`     // who resent it
 	Change   string `json:"resentChange,omitempty"` // how the resent copy differs from it

@@ -22,9 +22,15 @@ func (s *Server) EndTransaction(ctx context.Context, r *pb.EndTransactionRequest
 	topic, st := s.checkTopic(r.GetTopic())
 	switch {
 	case st != nil:
-	case blank(r.GetMessageId()) || len(r.GetMessageId()) > maxIDBytes:
+	case len(r.GetMessageId()) > maxIDBytes:
+		st = statusf(pb.Code_ILLEGAL_MESSAGE_ID, "message id of %d bytes exceeds the limit of %d",
+			len(r.GetMessageId()), maxIDBytes)
+	case blank(r.GetMessageId()):
 		st = statusf(pb.Code_ILLEGAL_MESSAGE_ID, "message id cannot be empty")
-	case blank(r.GetTransactionId()) || len(r.GetTransactionId()) > maxIDBytes:
+	case len(r.GetTransactionId()) > maxIDBytes:
+		st = statusf(pb.Code_INVALID_TRANSACTION_ID, "transaction id of %d bytes exceeds the limit of %d",
+			len(r.GetTransactionId()), maxIDBytes)
+	case blank(r.GetTransactionId()):
 		st = statusf(pb.Code_INVALID_TRANSACTION_ID, "transaction id cannot be empty")
 	}
 	if st != nil {

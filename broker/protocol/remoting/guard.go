@@ -92,12 +92,12 @@ const (
 
 // describeResources names the resources of an unauthenticated request, for the error message.
 func (c *conn) describeResources(f *wire.Frame) string {
+	var names []string
 	if len(f.Body) <= maxDescribedBody {
 		c.computeNeeds(f, true)
-	}
-	var names []string
-	for i := range c.needs.list[:min(len(c.needs.list), maxDescribedResources)] {
-		names = append(names, c.needs.list[i].String())
+		for i := range c.needs.list[:min(len(c.needs.list), maxDescribedResources)] {
+			names = append(names, c.needs.list[i].String())
+		}
 	}
 	if len(names) == 0 {
 		return "request " + strconv.Itoa(int(f.Code))
