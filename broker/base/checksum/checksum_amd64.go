@@ -32,7 +32,7 @@ func IEEE(b []byte) uint32 {
 	return crc32.Update(sum, crc32.IEEETable, b[whole:])
 }
 
-// Castagnoli returns the CRC-32C sum updated with b. The initial sum is 0.
+// Castagnoli returns the CRC-32C sum updated with b. Pass a sum of 0 to start a new checksum.
 func Castagnoli(sum uint32, b []byte) uint32 {
 	if !hasCRC32C || len(b) >= shortMax {
 		return crc32.Update(sum, castagnoli, b)

@@ -63,7 +63,7 @@ func Listen(addr string) string {
 }
 
 // Overlap reports whether two listen addresses conflict: they have the same port, and the same host or a wildcard
-// host.
+// host. Invalid addresses and port 0 never conflict.
 func Overlap(a, b string) bool {
 	hostA, portA, errA := net.SplitHostPort(a)
 	hostB, portB, errB := net.SplitHostPort(b)

@@ -20,7 +20,8 @@ func ID(text string) string {
 	return text
 }
 
-// isGenerated reports whether id is a long hexadecimal number or a UUID.
+// isGenerated reports whether id consists of at least idDigitsMin hexadecimal digits and hyphens, as the IDs that
+// clients and brokers generate do.
 func isGenerated(id string) bool {
 	return len(id) >= idDigitsMin && strings.Trim(id, "0123456789abcdefABCDEF-") == ""
 }
@@ -40,5 +41,6 @@ func Spellings(id string) []string {
 	return all
 }
 
-// SameID reports whether two IDs name the same message. Letter case matters only in IDs that producers chose.
+// SameID reports whether two IDs name the same message. It ignores letter case in IDs that look generated (see
+// isGenerated), and compares all others exactly.
 func SameID(a, b string) bool { return a == b || isGenerated(a) && strings.EqualFold(a, b) }

@@ -97,7 +97,8 @@ func calendar(s string, now time.Time) (time.Time, bool) {
 	return time.Date(year, month, day, hour, minute, second, billionths(m[7]), zone), true
 }
 
-// location returns the zone that text names, or local if text is empty.
+// location returns the zone that text names, or local if text is empty. The second result is false if the zone's
+// offset is invalid.
 func location(text string, local *time.Location) (*time.Location, bool) {
 	if text == "" {
 		return local, true

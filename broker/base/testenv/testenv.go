@@ -1,4 +1,5 @@
-// Package testenv adapts tests to the tier they run in. Only tests import it.
+// Package testenv adapts tests to the tier they run in: short, normal or exhaustive. It also has helpers that wait for
+// a condition. Only tests import it.
 package testenv
 
 import (

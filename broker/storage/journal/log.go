@@ -160,7 +160,8 @@ func (l *Log) endFile() error {
 	return l.writer.End(l.file, size)
 }
 
-// capSize removes the oldest files until the total is within TotalBytes. The caller must hold l.stateMu.
+// capSize removes the oldest files until the total is within TotalBytes or only the newest file is left. The caller
+// must hold l.stateMu.
 func (l *Log) capSize() {
 	var total int64
 	for _, f := range l.files {
@@ -180,7 +181,7 @@ func (l *Log) removeFirst() {
 	l.files = l.files[1:]
 }
 
-// DropBefore removes the files that hold only records before seq.
+// DropBefore removes the files that hold only records before seq. It never removes the newest file.
 func (l *Log) DropBefore(seq uint64) {
 	l.stateMu.Lock()
 	defer l.stateMu.Unlock()
@@ -335,7 +336,7 @@ func (l *Log) recordWrite(buf []byte, next uint64, err error) {
 	l.flushed = next
 }
 
-// Flushed returns the sequence number that follows the last flushed record.
+// Flushed returns the sequence number before which every record has been either written or lost.
 func (l *Log) Flushed() uint64 {
 	l.stateMu.Lock()
 	defer l.stateMu.Unlock()

@@ -35,7 +35,8 @@ const (
 	offsetsBytes = 3000 // size limit for Reset.Offsets; below MaxString
 )
 
-// AddQueue records that a queue's offset was reset. before is -1 if the group had no offset.
+// AddQueue records that a queue's offset was reset from before to to. before is -1 if the group had no offset. The
+// caller updates Again and Skipped.
 func (r *Reset) AddQueue(broker string, queue int32, before, to int64) {
 	was := strconv.FormatInt(before, 10)
 	if before < 0 {
@@ -46,7 +47,8 @@ func (r *Reset) AddQueue(broker string, queue int32, before, to int64) {
 	r.appendOffsets(fmt.Sprintf("%s/%d %s→%d", broker, queue, was, to))
 }
 
-// Add merges o into r. Tools reset offsets one queue at a time, so one operation can produce many resets.
+// Add adds the counts and offsets of o to r. Tools reset offsets one queue at a time, so one operation can produce
+// many resets.
 func (r *Reset) Add(o *Reset) {
 	r.Queues, r.Again, r.Skipped, r.Fresh = r.Queues+o.Queues, r.Again+o.Again, r.Skipped+o.Skipped, r.Fresh+o.Fresh
 	r.appendOffsets(o.Offsets)
@@ -81,8 +83,8 @@ func (r *Reset) Detail() map[string]string {
 	return d
 }
 
-// ResetOf decodes a Reset from event details. It returns false for events from older versions,
-// which lack them.
+// ResetOf decodes a Reset from event details. It returns false if a count is missing or invalid, as in events from
+// older versions.
 func ResetOf(detail map[string]string) (r Reset, ok bool) {
 	n := func(name string) int64 {
 		v, err := strconv.ParseInt(detail[name], 10, 64)

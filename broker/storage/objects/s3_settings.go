@@ -14,7 +14,7 @@ import (
 )
 
 // virtualHostOnly matches the endpoints of Aliyun OSS, Huawei OBS and Tencent COS, which reject path-style requests.
-// The only group that matches holds the region.
+// It has one capture group per provider, which holds the region.
 var virtualHostOnly = regexp.MustCompile(`^(?:(?:s3\.)?oss-([a-z0-9-]+?)(?:-internal)?\.aliyuncs\.com|` +
 	`obs\.([a-z0-9-]+)\.myhuaweicloud\.(?:com|eu)|cos(?:-internal)?\.([a-z0-9-]+)\.(?:myqcloud\.com|tencentcos\.cn))$`)
 

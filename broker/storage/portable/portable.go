@@ -66,8 +66,8 @@ func Write(w io.Writer, log *seglog.Log, s Segment) error {
 	return o.End()
 }
 
-// EncodeChunk returns an encoded segment that starts at entry first and ends at entry last or after roughly sizeHint
-// bytes, whichever comes first. It contains at least one entry.
+// EncodeChunk returns an encoded segment that starts at entry first and ends at entry last, at the end of the log, or
+// after roughly sizeHint bytes, whichever comes first. It contains at least one entry.
 func EncodeChunk(log *seglog.Log, first, last uint64, sizeHint int) ([]byte, error) {
 	var records []seglog.Record
 	next, err := log.ReadThrough(first, last, sizeHint, func(r seglog.Record) error {

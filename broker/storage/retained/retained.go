@@ -263,7 +263,8 @@ func (f *File) message(p location, size int64) ([]byte, error) {
 	return b, nil
 }
 
-// Each calls do for every message, in position order.
+// Each calls do for every message, in position order. It stops at the first read error, checksum mismatch or error
+// from do.
 func (f *File) Each(do func(pos int64, message []byte) error) error {
 	for i, p := range f.locations {
 		b, err := f.message(p, f.size(i))

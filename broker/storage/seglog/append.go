@@ -57,9 +57,10 @@ func (l *Log) SetHardState(h HardState) error {
 	return nil
 }
 
-// Mark writes a local record after the newest entry if that entry has been synced. The record
-// proves that the entry was durable, so recovery reports corruption at the end of the log instead
-// of truncating it as a torn tail. Mark does not sync. The writer calls it when idle.
+// Mark writes a local record after the newest entry, if that entry is the last record and has been synced. The record
+// proves that the entry was durable, so recovery reports corruption at the end of the log instead of truncating it as
+// a torn tail. Mark does nothing if the record does not fit in the active segment, and it does not sync. The writer
+// calls it when idle.
 func (l *Log) Mark() error {
 	if err := l.writable(); err != nil || !l.unmarked || l.Dirty() {
 		return err
@@ -127,8 +128,8 @@ func (l *Log) prepareAppend(n int, entry bool) error {
 		return l.roll()
 	}
 	if s := l.active; entry && s.mu.last >= s.firstIndex {
-		// An entry's segment is chosen by the span in which the entry ends. Segment boundaries are
-		// then the same on every replica, even though their local records differ.
+		// Log positions are divided into ranges of l.span() bytes, and an entry that ends in a new range starts a new
+		// segment. Segment boundaries are then the same on every replica, even though their local records differ.
 		if span := l.span(); (s.mu.endPos+RecordSize(n)-1)/span > (s.mu.endPos-1)/span {
 			return l.roll()
 		}

@@ -94,8 +94,8 @@ type Log struct {
 	syncs   SyncStats
 }
 
-// SyncStats counts fdatasync calls. Micros is a latency histogram: bucket i counts the syncs that
-// took less than 2^i µs and do not fit a lower bucket.
+// SyncStats counts fdatasync calls. Micros is a latency histogram: bucket i counts the syncs that took less than 2^i
+// µs and do not fit a lower bucket. The last bucket also counts all slower ones.
 type SyncStats struct {
 	Count  atomic.Int64
 	Micros [24]atomic.Int64

@@ -326,9 +326,9 @@ func (c *scanner) advance(h recordHeader, data []byte) {
 	c.at += size
 }
 
-// classifyEnd decides whether the unreadable record at c.at is the clean end of the log, a torn
-// tail or corruption. It is corruption if a later record was written after this offset had been
-// synced. A cause of io.EOF means that the header at c.at is all zeros.
+// classifyEnd decides whether the unreadable record at c.at is the clean end of the log, a torn tail or corruption. It
+// is corruption if a later record was written after this offset had been synced. A cause of io.EOF means that the
+// header at c.at is all zeros or past the end of the file.
 func (c *scanner) classifyEnd(cause error) error {
 	step := max(min(1<<20, c.size-c.at), 0)
 	buf := make([]byte, step+RecordHeaderSize)

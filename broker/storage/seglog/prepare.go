@@ -206,9 +206,9 @@ func (l *Log) newSegmentLocked(h segmentHeader) (*segment, error) {
 	return s, nil
 }
 
-// HasSpace reports whether an entry of n bytes can be appended: it fits in the active segment, the
-// next segment is prepared, or the file system has space for 1.25 segments. Only the writer
-// goroutine may call it.
+// HasSpace reports whether an entry of n bytes can be appended: it fits in the active segment, the next segment is
+// prepared, or the file system has space for 1.25 segments. It also returns true if the free space cannot be
+// determined. Only the writer goroutine may call it.
 func (l *Log) HasSpace(n int64) bool {
 	if l.SegmentSpace() >= n || l.prepare.ready.Load() {
 		return true

@@ -170,8 +170,8 @@ func (l *Log) Contains(pos int64) (index uint64, dataPos int64, err error) {
 	return s.firstIndex + uint64(i), pos - int64(at-t.offsets[i]) + RecordHeaderSize, nil
 }
 
-// PositionOf returns the position of the entry at index, which must have been flushed. Only the
-// writer goroutine may call it.
+// PositionOf returns the position of the entry at index, which must have been flushed. Goroutines other than the
+// writer may call it only for entries that can no longer be truncated.
 func (l *Log) PositionOf(index uint64) (int64, error) {
 	s, err := l.byIndex(index)
 	if err != nil {

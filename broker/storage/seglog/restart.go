@@ -56,8 +56,9 @@ type Salvaged struct {
 // whose recorded vote may have been lost.
 const blockedVote = math.MaxUint64
 
-// Salvage reads the intact record headers in the newest segment of a log that cannot be opened. Header
-// checksums include the segment's salt, so any header that it finds was written by this replica.
+// Salvage reads the intact record headers in the newest segment of a log that cannot be opened. Header checksums
+// include the segment's salt, so any header that it finds was written by this replica. If there is no segment or the
+// newest one has no valid segment header, the result's Known is false.
 func Salvage(fs vfs.FS, dir string) (Salvaged, error) {
 	names, err := fs.List(dir)
 	if err != nil {

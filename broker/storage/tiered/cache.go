@@ -64,7 +64,7 @@ func (c *Cache) prefetch(k key, load func() ([]byte, error)) {
 	go c.fill(b, load)
 }
 
-// getOrCreate returns the block for k. mine reports that the block is new and that the caller must fill it.
+// getOrCreate returns the block for k. created reports that the block is new and that the caller must fill it.
 func (c *Cache) getOrCreate(k key) (b *block, created bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -75,8 +75,8 @@ func (f *FS) buildStub(name string, size int64) (*stub, error) {
 	return n, nil
 }
 
-// uploadAndVerify uploads the segment and verifies it by reading it back. The object may already exist from an
-// earlier attempt. If verification fails, copy deletes the object and tries once more.
+// uploadAndVerify uploads the segment and verifies it by reading it back. The object may already exist from an earlier
+// attempt. If verification fails, uploadAndVerify deletes the object and tries once more.
 func (f *FS) uploadAndVerify(ctx context.Context, name string, n *stub) error {
 	for try := 0; ; try++ {
 		err := f.put(ctx, name, n)
@@ -123,8 +123,8 @@ func (f *FS) verify(ctx context.Context, n *stub) error {
 	return nil
 }
 
-// replaceWithStub replaces the segment's file with its stub, provided that it is still the file
-// that was uploaded.
+// replaceWithStub replaces the segment's file with its stub, provided that it is still the file that was uploaded.
+// Otherwise it schedules the uploaded object for deletion and returns ErrSegmentChanged.
 func (f *FS) replaceWithStub(name string, n *stub) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -17,8 +17,8 @@ const (
 	OpTruncate Op = "truncate"
 )
 
-// Fault wraps a file system to inject errors. Hook is called before each operation and can fail it
-// by returning an error. Hook may be called concurrently.
+// Fault wraps a file system to inject errors. Hook is called before each operation that has an Op constant, and can
+// fail it by returning an error. Hook may be called concurrently.
 type Fault struct {
 	FS
 	Hook func(op Op, name string) error
