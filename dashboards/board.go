@@ -19,7 +19,7 @@ type Panel struct {
 	Unit         string
 	Number       bool // show the latest value as a stat instead of a graph
 	Queries      []Query
-	Bad          float64 // threshold from which values are red; 0 for none
+	Bad          float64 // values at or above this threshold are shown in red; 0 for none
 	Page         string  // optional console path, in which {label} stands for a label's value
 }
 

@@ -59,7 +59,7 @@ func (b *Board) JSON() ([]byte, error) {
 	return append(out, '\n'), err
 }
 
-// numberWidth divides the row's width evenly among its stat panels.
+// numberWidth returns the width of each of the row's stat panels, which share the grid's width evenly.
 func (r *Row) numberWidth() uint32 {
 	n := uint32(0)
 	for _, p := range r.Panels {
@@ -137,7 +137,8 @@ func query(i int, q Query) *prometheus.DataqueryBuilder {
 
 var placeholder = regexp.MustCompile(`\{(\w+)\}`)
 
-// link returns the console URL for the series that the user clicked.
+// link converts a console path to the URL template of a Grafana data link. Grafana replaces each {label} with that
+// label's value in the series that the user clicked.
 func link(page string) string {
 	return "http://${console}" + placeholder.ReplaceAllString(page, "$${__field.labels.$1:percentencode}")
 }

@@ -23,8 +23,8 @@ const (
 	quiet   = `cluster="c",consumer_group="quiet"`
 )
 
-// idle returns the series of a group with a backlog of five messages, given its idle time and the
-// age of its oldest message.
+// idle returns the series of a group with a backlog of five messages. seconds is its idle time and millis is the age
+// of its oldest unacknowledged message, both as values in promtool's notation.
 func idle(group, seconds, millis string) []string {
 	return []string{`rocketmq_consumer_lag_messages{` + group + `,is_system="false"} 5x15`,
 		`contrail_group_idle_seconds{` + group + `} ` + seconds,

@@ -6,7 +6,8 @@ const consumers = `max by (cluster, consumer_group) (contrail_group_members)`
 // backlog is the number of unacknowledged messages of each group.
 const backlog = `sum by (cluster, consumer_group) (rocketmq_consumer_lag_messages{is_system="false"})`
 
-// namedBacklog is backlog without the _other series, which sums a changing set of groups.
+// namedBacklog is like backlog, but excludes the series with consumer_group="_other". That series sums the groups
+// beyond the metrics limit, and the set of those groups changes over time.
 const namedBacklog = `sum by (cluster, consumer_group) (rocketmq_consumer_lag_messages{is_system="false",consumer_group!="_other"})`
 
 // groups holds the rules about consumer groups.

@@ -15,7 +15,8 @@ var deferred = []Rule{
 		Severity: Major,
 		Expr: `max by (cluster) (contrail_transactions_total{outcome="given_up"})
   - max by (cluster) (contrail_transactions_total{outcome="given_up"} offset 15m) > 0`,
-		// The expression uses max because every replica counts these, and may restart from a lower value.
+		// The expression uses max because every replica counts the same discarded transactions, and a replica's
+		// counter may be lower after a restart.
 		Summary: `Half messages discarded in the last 15m: {{ printf "%.0f" $value }} (threshold 0)`,
 		Page:    "/transactions?tab=parked",
 	},

@@ -16,7 +16,7 @@ type Severity string
 // Severities.
 const (
 	Critical Severity = "critical" // messages are rejected, lost or stuck; page someone now
-	Major    Severity = "major"    // may become critical unless it is handled today
+	Major    Severity = "major"    // may become critical unless it is handled the same day
 	Warning  Severity = "warning"  // can wait
 )
 
@@ -47,7 +47,7 @@ func (r *Rule) Meaning(l catalog.Locale) string { return Text.Text(l, r.ID+".mea
 // FirstStep returns the first thing to check.
 func (r *Rule) FirstStep(l catalog.Locale) string { return Text.Text(l, r.ID+".first-step", nil) }
 
-// Description returns the English meaning and first step, for the Prometheus annotation of that name.
+// Description returns the English meaning and first step, for the Prometheus annotation "description".
 func (r *Rule) Description() string {
 	return r.Meaning(catalog.Locale{}) + " " + r.FirstStep(catalog.Locale{})
 }

@@ -7,7 +7,7 @@ type Access struct {
 	Unknown int64        `json:"unknown"` // unauthenticated requests to this node since it started
 	// Requests to this node since it started that the user was not permitted to make.
 	Forbidden int64 `json:"forbidden"`
-	// Clients that this node rejected (or would have, in observe mode), newest first.
+	// Clients that this node rejected, or would have rejected in observe mode, newest first.
 	Refused []RefusedClient `json:"refused"`
 }
 

@@ -41,7 +41,7 @@ type LetterRef struct {
 // ResendLetters is a request to redeliver dead letters to their consumer group.
 type ResendLetters struct {
 	Letters []LetterRef `json:"letters"`         // 1 to 100 dead letters
-	Again   bool        `json:"again,omitempty"` // whether to include those that were already resent
+	Again   bool        `json:"again,omitempty"` // whether to also resend dead letters that were already resent
 }
 
 // ResendChanged is a request to redeliver an edited copy of a dead letter. Absent fields keep their values.

@@ -5,7 +5,7 @@ type GroupAdd struct {
 	Name string `json:"name"` // name of the new broker group
 	// Nodes for its replicas; by default the cluster's initial members.
 	Nodes []uint64 `json:"nodes,omitempty"`
-	// Ip:port of each replica, by node ID; by default the nodes choose.
+	// Client address of each replica, as IP:PORT, by node ID; by default each node chooses one.
 	Addresses map[uint64]string `json:"addresses,omitempty"`
 }
 

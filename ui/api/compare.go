@@ -23,8 +23,9 @@ type Comparison struct {
 	Looked         trail.SampleInfo  `json:"looked"`         // how the range was sampled
 	Earlier        *trail.SampleInfo `json:"earlier"`        // how the baseline was sampled, if it is an earlier range
 	LeastMicros    int64             `json:"leastMicros"`    // latency threshold of the selection in µs
-	Properties     CompareReadFrom   `json:"properties"`     // how many messages had their user properties compared
-	Coverage       trail.Coverage    `json:"coverage"`       // how completely the trail covers the requested range
+	// how many messages were read from the log to compare their user properties
+	Properties CompareReadFrom `json:"properties"`
+	Coverage   trail.Coverage  `json:"coverage"` // how completely the trail covers the requested range
 }
 
 // CompareFound is an attribute value that is more frequent among the selected messages.

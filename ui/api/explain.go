@@ -34,8 +34,9 @@ type Found struct {
 	ToMicros   int64            `json:"toMicros"`         // end of the range, Unix µs
 	Keys       []trail.FoundKey `json:"keys"`             // matching keys
 	Tags       []trail.FoundTag `json:"tags"`             // matching tags from the last hour
-	Guessed    []string         `json:"guessed"`          // whole keys that were also tried, modeled on existing keys
-	Coverage   trail.Coverage   `json:"coverage"`         // how completely the trail covers the requested range
+	// whole keys that were also looked up, formed by fitting the search text into the pattern of existing keys
+	Guessed  []string       `json:"guessed"`
+	Coverage trail.Coverage `json:"coverage"` // how completely the trail covers the requested range
 }
 
 // Explanation is a plain-text account of a message, a key or a consumer group.

@@ -9,12 +9,13 @@ import (
 // Findings lists the problems of the cluster, of one consumer group or of one topic.
 type Findings struct {
 	Active []findings.Finding `json:"active"` // current findings, most important first
-	// Findings that ended in the requested range and since this node started, newest first.
+	// Findings that ended in the requested range, newest first. Those that ended before this node started are not
+	// included.
 	Ended        []findings.Finding `json:"ended"`
 	Omitted      int                `json:"omitted"`      // number of active findings beyond the limit
 	EndedOmitted int                `json:"endedOmitted"` // number of ended findings beyond the limit
 	Coverage     findings.Coverage  `json:"coverage"`     // whether an empty list means that there is no problem
-	// The last half minute of the requested group; null if there are no signals for it.
+	// Summary of the requested consumer group's last 30 seconds; null if no measurements were recorded for it.
 	Group    *findings.Summary `json:"group"`
 	Snapshot *Snapshot         `json:"snapshot,omitempty"` // present if the request has snapshot=1
 }
@@ -23,15 +24,17 @@ type Findings struct {
 // both is consistent.
 type Snapshot struct {
 	Lag int64 `json:"lagMessages"` // backlog of the requested group, or of all non-system groups
-	// The requested group, or else the groups that the overview lists as worst.
+	// The requested consumer group or, if none was requested, the groups with the largest or oldest backlogs, as in
+	// the overview.
 	Groups []inspect.Group `json:"groups"`
 }
 
-// ReviewMessages is the most messages of each effect that a Review lists.
+// ReviewMessages is the maximum number of messages that a Review lists for each effect, such as dead-lettered or late.
 const ReviewMessages = 250
 
 // Review describes what went wrong in a past time range.
 type Review struct {
-	Review   review.Review    `json:"review"`   // the problems of the range and their impact
-	Messages []review.Message `json:"messages"` // the first affected messages of each effect; the export lists all
+	Review review.Review `json:"review"` // the problems of the range and their impact
+	// the first affected messages for each effect, such as dead-lettered or late; the export lists all
+	Messages []review.Message `json:"messages"`
 }

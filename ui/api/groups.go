@@ -5,18 +5,19 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// GroupWork holds the measurements of a consumer group over a time range. Its causes and advice quote findings.
+// GroupWork holds the measurements of a consumer group over a time range. The causes and advice in it are taken from
+// findings.
 type GroupWork struct {
 	Group string `json:"group"` // consumer group name
-	// found, nothing (no consumer received a message), failed or not-recorded
+	// Result of the trail query: found, nothing (no consumer received a message), failed or not-recorded.
 	Answer     trail.Answer `json:"answer"`
 	Reason     string       `json:"reason,omitempty"` // why the result is missing or incomplete
 	FromMicros int64        `json:"fromMicros"`       // start of the range, Unix µs
 	ToMicros   int64        `json:"toMicros"`         // end of the range, Unix µs
-	// Whether the range reaches the present; if not, a quoted finding may have ended.
+	// Whether the range extends to the present; if not, a finding that this response refers to may have ended since.
 	Current    bool  `json:"current"`
 	StepMicros int64 `json:"stepMicros"` // length of one step of the time series in µs
-	// Μs sampled at the end of each step; 0 if whole steps were read.
+	// Length in µs of the sample that was read at the end of each step; 0 if whole steps were read.
 	Slice   int64           `json:"sliceMicros"`
 	Counted int64           `json:"countedMicros"` // start of the period that consumer rates cover, Unix µs
 	Members groups.Members  `json:"members"`       // throughput and latency of each consumer

@@ -8,9 +8,9 @@ import (
 
 const statusUnreported = -1
 
-// Records converts a message lifecycle to RocketMQ-style trace records: Pub for a send, Receive for each
-// stored copy, SubBefore for each delivery, SubAfter for each processing result that a client reported, Ack
-// for each settlement, Recall for a cancellation, and EndTransaction for each transaction decision. Retries
+// Records converts a message lifecycle to RocketMQ-style trace records: Pub for a send, Receive for each stored copy,
+// SubBefore for each delivery, SubAfter for each processing result that a client reported, Ack for each acknowledgment
+// or other outcome of a delivery, Recall for a cancellation, and EndTransaction for each transaction decision. Retries
 // are listed under the original topic, as RocketMQ clients report them.
 func Records(life *trail.Lifecycle, storeHost string) []TraceRecord {
 	out := []TraceRecord{}
@@ -50,8 +50,8 @@ func Records(life *trail.Lifecycle, storeHost string) []TraceRecord {
 	return out
 }
 
-// recordInRange returns the record and retry count of the copy that lies in an offset range of a
-// queue. If no copy does, it returns last.
+// recordInRange returns the record and retry count of the stored copy whose offset is in the range [from, to) of a
+// queue. If there is no such copy, it returns last and 0.
 func recordInRange(life *trail.Lifecycle, last TraceRecord, storeHost, broker, topic string, queue int32,
 	from, to int64) (TraceRecord, int) {
 	for i := range life.Messages {

@@ -57,7 +57,7 @@ type MessageLife struct {
 	Life trail.Lifecycle `json:"life"` // what the trail recorded about the message
 	// The message in the broker's log; null if it was deleted.
 	Stored *trail.Message `json:"stored"`
-	// Number of steps that should have been recorded by now.
+	// Number of lifecycle steps that the trail should have recorded by now.
 	Expected int               `json:"stepsExpected"`
 	Recorded int               `json:"stepsRecorded"` // number of those steps that were recorded
 	Verdicts []verdict.Verdict `json:"verdicts"`      // the message's state for each consumer group
@@ -71,7 +71,7 @@ type MessageLife struct {
 	Leaders       []trail.Leadership `json:"leaders"`
 	LeadersReason string             `json:"leadersReason"` // why the leaders are unknown; empty if they are known
 	Now           int64              `json:"now"`           // the node's current time, Unix ms
-	// set if the trail has no row for it and only the log was used
+	// Whether the trail has no row for the message, so that its lifecycle was rebuilt from the broker's log alone.
 	Rebuilt bool `json:"rebuilt"`
 	// Link to the message's trace in an external tracing tool.
 	TraceURL string `json:"traceUrl,omitempty"`

@@ -65,9 +65,10 @@ func (w *Writer) Sheet(name string, head ...string) error {
 	return w.row(cells, styleHead)
 }
 
-// Row adds a row to the open sheet. A cell may be a string, an integer, a float64, a bool or a
-// time.Time, which is shown in UTC. Nil, the zero time, NaN and infinities leave the cell empty.
-// Other values are formatted with fmt.Sprint.
+// Row adds a row to the open sheet. A cell may be a string, an int, int32, int64 or uint32, a float64, a bool or a
+// time.Time, which is shown in UTC. Nil, the zero time, the Unix epoch, NaN and infinities leave the cell empty. Other
+// values are formatted with fmt.Sprint and written as text, as are integers with more than 15 digits. Text that is too
+// long for a cell is truncated.
 func (w *Writer) Row(cells ...any) error {
 	if w.part == nil {
 		return errors.New("xlsx: no sheet is open")

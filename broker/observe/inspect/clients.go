@@ -25,7 +25,7 @@ type ClientSettings struct {
 	ClientType     string    `json:"clientType"`           // for example PRODUCER, PUSH_CONSUMER or SIMPLE_CONSUMER
 	RequestTimeout int64     `json:"requestTimeoutMillis"` // request timeout in ms
 	UserAgent      UserAgent `json:"userAgent"`            // the client's SDK and host
-	// Key that signs the client's calls, or empty; not verified while access control is off.
+	// Access key with which the client signs its calls, or empty; it is not verified while access control is off.
 	AccessKey    string      `json:"accessKey"`
 	Backoff      *Backoff    `json:"backoff"`      // retry policy, if any
 	Publishing   *Publishing `json:"publishing"`   // producer settings; null for a consumer

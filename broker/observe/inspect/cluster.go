@@ -51,7 +51,7 @@ type ClusterChange struct {
 	Group string   `json:"group,omitempty"`
 	Node  uint64   `json:"node,omitempty"`  // target node of drain, undrain and prefer
 	By    uint64   `json:"by,omitempty"`    // for drain, the node that takes over the replicas
-	Nodes []uint64 `json:"nodes,omitempty"` // for add-group, the initial members; all nodes if empty
+	Nodes []uint64 `json:"nodes,omitempty"` // for add-group, the group's initial members; if empty, those of the cluster
 	// Addrs holds, for add-group, the client address of each replica. If it is empty, the nodes choose.
 	Addrs map[uint64]string `json:"addrs,omitempty"`
 	// Relayed is set by a node that forwards the change to the leader of the meta group.

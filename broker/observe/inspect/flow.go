@@ -33,9 +33,10 @@ func (f Flow) Since(then Flow) Flow {
 // NodeFlow is the report that each node periodically provides to the other nodes.
 type NodeFlow struct {
 	Flow
-	Version string     `json:"version"`          // the node's Contrail version
-	Format  int        `json:"format,omitempty"` // the newest format version that it understands; 0 before version 7
-	Led     []LedGroup `json:"led,omitempty"`
+	Version string `json:"version"` // the node's Contrail version
+	// the newest log format version that the node can read; 0 if that is older than version 7
+	Format int        `json:"format,omitempty"`
+	Led    []LedGroup `json:"led,omitempty"`
 	// Trail is nil only in reports of versions that have a single trail replica.
 	Trail *TrailReport `json:"trail,omitempty"`
 }
@@ -58,7 +59,7 @@ type TrailProgress struct {
 // TrailReplica is the state of a trail replica.
 type TrailReplica struct {
 	Up        bool  `json:"up"`
-	Current   bool  `json:"current"`   // no node lags in shipping to it
+	Current   bool  `json:"current"`   // every node has shipped its recent rows to this replica
 	Refilling bool  `json:"refilling"` // it has gaps that the other replica may fill
 	ToMicros  int64 `json:"toMicros"`  // every row up to this time is stored or reported as a gap
 }
@@ -66,6 +67,7 @@ type TrailReplica struct {
 // LedGroup is a broker group as its leader sees it.
 type LedGroup struct {
 	BrokerGroup
-	// Catalog changes whenever a topic or consumer group of the broker group does.
+	// Catalog is a version number that changes whenever the settings of a topic or consumer group in the broker group
+	// change.
 	Catalog uint64 `json:"catalog"`
 }

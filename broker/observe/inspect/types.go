@@ -22,7 +22,8 @@ type Node struct {
 	LogEndPos    int64    `json:"logEndPosition"`   // position after the last byte of the log
 	CommitIndex  uint64   `json:"commitIndex"`      // index of the last committed log entry
 	AppliedIndex uint64   `json:"appliedIndex"`     // index of the last applied log entry
-	// When writes are acknowledged: fdatasync or page-cache.
+	// When writes are acknowledged: fdatasync (once they are on stable storage) or page-cache (once they are in the
+	// operating system's cache).
 	SyncMode  string `json:"syncMode"`
 	DiskTotal int64  `json:"diskTotalBytes"` // size of the log's file system in bytes
 	DiskFree  int64  `json:"diskFreeBytes"`  // free space on it in bytes
@@ -57,9 +58,9 @@ type BrokerGroup struct {
 	// Why writes are rejected; absent if they are accepted.
 	Stopped string         `json:"stopped,omitempty"`
 	Members []BrokerMember `json:"members"` // the group's replicas
-	// When this node lost the leader, Unix ms; absent if there is one or none has been seen since startup.
+	// When this node stopped knowing a leader, Unix ms; absent if it knows one, or has not known one since it started.
 	NoLeaderSince int64 `json:"noLeaderSince,omitempty"`
-	// set if this node has no replica of the group, in which case leader and members come from the leader's report
+	// Whether this node has no replica of the group, in which case leader and members come from the leader's report.
 	Elsewhere bool `json:"elsewhere,omitempty"`
 }
 
@@ -76,11 +77,13 @@ const MemberUnled = "unled"
 type BrokerMember struct {
 	ID   uint64 `json:"id"`   // ID of the replica, which is also its node's ID
 	Addr string `json:"addr"` // address that clients connect to
-	// leader, replicating, probing, snapshot, learner, unknown, or unled if the group has no leader
+	// State of the replica: leader, replicating, probing, snapshot, learner, unknown, or unled if the group has no
+	// leader.
 	State      string `json:"state"`
 	Active     bool   `json:"active"`     // whether the replica responded recently
 	MatchIndex uint64 `json:"matchIndex"` // last log entry that it is known to have; 0 if unknown
-	// Entries behind the leader; -1 if unknown, as when it was down before the leader was elected.
+	// Number of log entries that the replica is behind the leader; -1 if unknown, for example if it has been down
+	// since before the leader was elected.
 	LagEntries int64 `json:"lagEntries"`
 }
 
@@ -204,15 +207,17 @@ type GroupQueue struct {
 	Head        *Head  `json:"head,omitempty"`   // first unconsumed message, if the queue is consumed in order
 	// Store time of the oldest undelivered message, Unix ms; only for priority topics and their retries.
 	ReadySince int64 `json:"readySinceAt,omitempty"`
-	// Why no consumer of the group reads this queue: not-readable or pop-retries.
+	// Why no consumer of the group reads this queue: not-readable (its ID is not below the topic's number of read
+	// queues) or pop-retries (it holds retries of pop consumers, but all consumers now pull); absent otherwise.
 	Stranded string `json:"stranded,omitempty"`
-	// set if the group has an offset here but no longer subscribes to the topic; the lag is then 0
+	// Whether the group has an offset in this queue but no longer subscribes to the topic; the lag is then 0.
 	Unsubscribed bool `json:"unsubscribed,omitempty"`
 	// Offset after the last message that the latest pull or pop returned; absent if unknown.
 	Next int64 `json:"nextOffset,omitempty"`
 	// Code for why pulls or pops return nothing, such as group-disabled; absent if no reason is known.
 	Blocked string `json:"blocked,omitempty"`
-	// set if a follower produced this row; only the leader knows about pulls and pops
+	// Whether a follower produced this row, in which case it lacks the data about pulls and pops that only the leader
+	// has.
 	FromFollower bool `json:"fromFollower,omitempty"`
 }
 
