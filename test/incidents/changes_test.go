@@ -26,8 +26,8 @@ type seriesOnset struct {
 
 type beside struct{ Kind, Text string }
 
-// TestOnsetNamesDeployment runs groups that keep up until a deployment makes their consumers hang. The response must
-// give the time of the onset, and the deployment near it.
+// TestOnsetNamesDeployment runs groups that keep up until a deployment makes their consumers hang. GET /changes must
+// report when the backlog started to grow, and list the deployment as a nearby event.
 func TestOnsetNamesDeployment(t *testing.T) {
 	t.Parallel()
 	p := harness.Start(t, harness.Options{Trail: "embedded"})
@@ -87,7 +87,7 @@ func awaitOnline(t *testing.T, p *harness.Process, group string) {
 	}
 }
 
-// awaitSeries polls GET /changes until a series satisfies is.
+// awaitSeries polls GET /changes until the predicate is returns true for the named series of the group.
 func awaitSeries(t *testing.T, p *harness.Process, group, series string, is func(*seriesOnset) bool) {
 	t.Helper()
 	var last struct{ Series []seriesOnset }

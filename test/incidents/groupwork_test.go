@@ -58,10 +58,10 @@ type fault struct {
 	group  string
 	queues int
 	parts  []string // the consumers, named GROUP-0 and so on, and the producer
-	code   string   // of the finding, or of the sentence if no finding reports the fault
+	code   string   // code of the finding, or of the sentence if no finding reports the fault
 	says   string   // a regular expression for the text of a sentence with that code
 	mark   string   // expected mark of the last consumer
-	item   string   // the check item that must be a problem, or empty
+	item   string   // code of the group check's item that must report a problem; if empty, no item may
 	tab    string   // the tab of the group's page with the evidence
 }
 
@@ -89,7 +89,7 @@ func faults(client string) []fault {
 	}
 }
 
-// cast returns the stager's arguments for the fault.
+// cast returns the arguments that make a stager program run the fault's consumers and producer.
 func (f *fault) cast() (parts []string) {
 	for i, part := range f.parts {
 		role := fmt.Sprintf("consume group=%s instance=%s-%d", f.group, f.group, i)
@@ -194,7 +194,7 @@ func awaitOwned(t *testing.T, p *harness.Process, group string, queues int) {
 	}
 }
 
-// await waits until the fault is named.
+// await waits until the console diagnoses the fault; see named.
 func (f *fault) await(t *testing.T, p *harness.Process) {
 	for end := time.Now().Add(2 * time.Minute); ; time.Sleep(time.Second) {
 		err := f.named(t, p)
@@ -234,7 +234,8 @@ func (f *fault) named(t *testing.T, p *harness.Process) error {
 	return nil
 }
 
-// marks reports whether exactly the expected consumer is marked.
+// marks reports whether exactly one consumer has the expected mark and no other is marked. If no mark is expected, it
+// reports whether none is marked.
 func (f *fault) marks(w *groupWork) bool {
 	marked := 0
 	for _, m := range w.Members.List {

@@ -147,7 +147,8 @@ func (h *healthy) member(client string) []string {
 	return []string{"takes=5", "topic=calm-" + client, "group=calm-" + client, fmt.Sprint("instance=m", h.started)}
 }
 
-// look checks that there are no alerts, marks or problems.
+// look checks that no alert is firing or pending, that no consumer is marked as faulty, and that the group checks find
+// no problem.
 func (h *healthy) look(when string) {
 	h.t.Helper()
 	a := ask[alertList](h.t, h.p, "/alarms")
@@ -169,7 +170,7 @@ func (h *healthy) look(when string) {
 	}
 }
 
-// sendsOn waits until the map has lines from the groups to the topics that their processes send to.
+// sendsOn waits until the traffic map has edges from the consumer groups to the topics that their processes send to.
 func (h *healthy) sendsOn() {
 	type line struct{ FromKind, From, ToKind, To, Proof string }
 	want := []line{{"group", "billing-java", "topic", "java-paid", "process"},

@@ -10,11 +10,12 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// An offset can pass a message for many reasons. It is consumed only if it was delivered to a consumer that accepts
-// it.
+// A group's offset can move past a message for many reasons. The message counts as consumed only if it was delivered
+// to a consumer whose subscription matches it.
 func TestWhyAMessageWasNotConsumed(t *testing.T) {
 	stages(t, harness.Options{}, func(s *stage) {
-		// A client that shuts down at its last message may not commit it. The reset would skip that one, too.
+		// A client that shuts down right after its last message may not commit it, and the reset below would then skip
+		// that message too. So keep the consumer running until all are reported as consumed.
 		first := s.done("produce", "topic=orders", "tag=paid", "count=20")
 		leave := s.begin("consume", "topic=orders", "group=billing", "instance=billing-1")
 		for _, id := range first {

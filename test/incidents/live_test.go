@@ -28,12 +28,13 @@ func (f *finding) subjects() []string {
 	return f.Groups
 }
 
-// A liveIncident has a topic and a group of its own. Its parts are consumers and, if they start with "every",
-// producers. Their settings change at the time of the fault; see the stagers.
+// A liveIncident is a fault with a topic and a consumer group of its own. Each element of parts holds the settings of
+// one consumer or, if it starts with "every", of a producer. Settings with the prefix "then." take effect at the time
+// of the fault; see the stager programs.
 type liveIncident struct {
 	name  string
 	parts []string
-	codes []string // the first must be found, and the others may
+	codes []string // finding codes; the first must be reported, and the others are allowed
 }
 
 var liveIncidents = []liveIncident{

@@ -13,7 +13,8 @@ import (
 
 func TestMain(m *testing.M) { testenv.Main(m) }
 
-// stage is a node on which one official client plays the parts of an incident.
+// stage is a node on which one official client reproduces an incident. The client runs as a stager, a test program
+// that acts as the producers and consumers (the "parts") that its arguments describe.
 type stage struct {
 	*harness.Process
 	t      *testing.T
@@ -47,13 +48,13 @@ func (s *stage) command(part string, args []string) []string {
 	return slices.Concat(s.stager, []string{part}, args, []string{"ns=" + s.NameServer})
 }
 
-// begin starts a part, which runs until the test ends or the returned function is called.
+// begin starts one producer or consumer, which runs until the test ends or the returned function is called.
 func (s *stage) begin(part string, args ...string) (kill func()) {
 	s.t.Helper()
 	return harness.StartClient(s.t, s.command(part, args)...).Kill
 }
 
-// cast starts one program that plays several parts at the same time.
+// cast starts one stager process that runs several producers and consumers at the same time.
 func (s *stage) cast(parts ...string) (kill func()) {
 	s.t.Helper()
 	all := s.together(parts)
@@ -64,7 +65,7 @@ func (s *stage) together(parts []string) []string {
 	return strings.Fields(strings.Join(parts, " ns="+s.NameServer+" + "))
 }
 
-// done plays a part to its end and returns the message IDs that it printed.
+// done runs one producer or consumer to completion and returns the message IDs that it printed.
 func (s *stage) done(part string, args ...string) []string {
 	s.t.Helper()
 	return strings.Fields(harness.RunClient(s.t, s.command(part, args)...))
@@ -89,8 +90,9 @@ func ask[T any](t *testing.T, p *harness.Process, path string) (v T) {
 	return v
 }
 
-// grpcWorkers builds the gRPC client and returns a function that starts consumers. millis lists their processing
-// times.
+// grpcWorkers builds the gRPC client and returns a function that starts consumers. prefix is the prefix of their topic
+// and group names, millis lists their processing times in milliseconds, and sends names a topic that they also send
+// to, if any.
 func grpcWorkers(t *testing.T, p *harness.Process) func(prefix, millis, sends string) *harness.Client {
 	program := harness.GoClient(t, "grpcclient")
 	return func(prefix, millis, sends string) *harness.Client {

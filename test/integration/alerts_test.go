@@ -43,7 +43,7 @@ func (h alertHook) await(t *testing.T, counts map[string]int, want string) {
 	}
 }
 
-// knowsNotified reports whether a node lists the alert about instance as sent to the webhook.
+// knowsNotified reports whether n lists a firing alert about the node named instance as already sent to the webhook.
 func knowsNotified(n *harness.Node, instance string) bool {
 	var a struct {
 		Firing []struct {
@@ -61,8 +61,8 @@ func knowsNotified(n *harness.Node, instance string) bool {
 	return false
 }
 
-// TestClusterNotifiesOnce checks that only the alert coordinator sends notifications. When it is killed, its successor
-// reports that, and does not repeat earlier alerts.
+// TestClusterNotifiesOnce checks that only the alert coordinator sends notifications. When the coordinator is killed,
+// its successor reports that the node is down, and does not repeat earlier alerts.
 func TestClusterNotifiesOnce(t *testing.T) {
 	t.Parallel()
 	hook := alertHook{make(chan string, 1000)}

@@ -102,7 +102,7 @@ func TestTheTrailIsRestored(t *testing.T) {
 		if !without && after != before {
 			t.Errorf("before:\n%s\nafter:\n%s", before, after)
 		}
-		if strings.Contains(after, `"sentMicros"`) == without { // the log has no deliveries
+		if strings.Contains(after, `"sentMicros"`) == without { // deliveries are not in the log, so a rebuilt trail lacks them
 			t.Errorf("without the trail: %v; got\n%s", without, after)
 		}
 		if got := found(again, "order-late"); got != 0 {

@@ -16,7 +16,9 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// TestConsoleRespondsOnABusyMachine runs eight busy loops beside a node that holds 3,000 consumed messages.
+// TestConsoleRespondsOnABusyMachine checks the console's response times while eight busy loops compete with a node
+// that holds at least 3,000 messages. The load must not cause a restart of the trail engine, and search must work
+// again within 30 seconds after the engine is killed.
 func TestConsoleRespondsOnABusyMachine(t *testing.T) {
 	p := harness.Start(t, harness.Options{Trail: "embedded"})
 	l := &harness.Load{Addr: p.Broker, Topic: "busy", Conns: harness.Queues}
@@ -61,7 +63,8 @@ func TestConsoleRespondsOnABusyMachine(t *testing.T) {
 	limits := map[string]time.Duration{"/overview": 2 * time.Second, groupFindings: 2 * time.Second,
 		"/map": 8 * time.Second, search: 5 * time.Second}
 	slowest := map[string]time.Duration{}
-	for end := time.Now().Add(25 * time.Second); time.Now().Before(end); { // the supervisor pings every 20 s
+	// longer than the 20 s between the supervisor's pings of the engine
+	for end := time.Now().Add(25 * time.Second); time.Now().Before(end); {
 		for path := range limits {
 			began := time.Now()
 			// The overview's events may not be known yet, and findings have no answer field.

@@ -82,7 +82,7 @@ func leads(s *inspect.Cluster, node uint64, group string) bool {
 	return slices.Contains(s.Nodes[node-1].Leads, group)
 }
 
-// post changes something through the API of a node, which must succeed.
+// post sends a POST request to the API of node 2, and fails the test unless it succeeds.
 func post(t *testing.T, c *harness.Cluster, path, body string) {
 	t.Helper()
 	answer, err := http.Post("http://"+c.Nodes[1].Console+"/api/v1"+path, "application/json", strings.NewReader(body))

@@ -38,7 +38,8 @@ func TestFailover(t *testing.T) {
 		harness.StartClient(t, javaLite.Command(t, "contrail.LiteSuite", c.Endpoints(), "java-", "failover")...),
 	}
 	began := time.Now()
-	// The remoting clients must make progress in the given broker group, which is the one that changed its leader.
+	// step waits until all clients have made progress. The remoting clients must do so in the given broker group,
+	// which is the one whose leader changed.
 	step := func(name, group string) {
 		t.Helper()
 		if !c.AwaitLeaders(testenv.Timeout) {

@@ -105,7 +105,8 @@ func routeOf(t *testing.T, n *harness.Node, topic string) ([]*pb.MessageQueue, e
 	return route.GetMessageQueues(), err
 }
 
-// TestTheLastSurvivorIsSalvaged follows the manual after two of three nodes were lost for good.
+// TestTheLastSurvivorIsSalvaged follows the manual's procedure for the permanent loss of two of three nodes: it makes
+// a backup from the remaining node's data directory and restores it into a new cluster.
 func TestTheLastSurvivorIsSalvaged(t *testing.T) {
 	t.Parallel()
 	old := harness.StartCluster(t, harness.ClusterOptions{})

@@ -55,7 +55,8 @@ func count(conn driver.Conn, query string, args ...any) (uint64, bool) {
 	return n, err == nil
 }
 
-// shipped waits until the trail holds want messages of the load's topic, and no message twice.
+// shipped waits until the trail holds want messages of the load's topic. It fails the test if a message is missing or
+// stored twice, or if any row is reported as not recorded.
 func shipped(t *testing.T, p *harness.Process, want int64) {
 	t.Helper()
 	conn := trailOf(t, p)
@@ -78,8 +79,8 @@ func shipped(t *testing.T, p *harness.Process, want int64) {
 	}
 }
 
-// check reads all queues. Every acknowledged message must be at its offset, and every stored message must have been
-// sent.
+// check reads all queues and returns the number of stored messages. Every acknowledged message must be at its offset,
+// and every stored message must have the ID prefix that the load uses.
 func check(t *testing.T, p *harness.Process, l *harness.Load, acked []harness.Acked) (total int64) {
 	t.Helper()
 	where := map[[2]int64]string{}
@@ -142,7 +143,7 @@ func TestCorruptCheckpointIsReported(t *testing.T) {
 		if _, err := os.Stat(checkpoint); err == nil {
 			break
 		}
-		// Rows are held back until the trail is queried.
+		// Rows stay buffered until the trail is queried, so send a query to make the node write a checkpoint.
 		if r, err := http.Get("http://" + p.Console + "/api/v1/messages?topic=orders"); err == nil {
 			r.Body.Close()
 		}
@@ -155,7 +156,7 @@ func TestCorruptCheckpointIsReported(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.Run()
-	var s struct{ Stopped string } // of trail.Status
+	var s struct{ Stopped string } // the Stopped field of trail.Status
 	for end := time.Now().Add(testenv.Timeout); s.Stopped == ""; time.Sleep(50 * time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatalf("the trail reports no error: %+v", s)

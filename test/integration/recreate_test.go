@@ -25,7 +25,8 @@ func TestTopicDeletedUnderLoad(t *testing.T) {
 		return e.Kind == "A" && e.Millis > refreshed
 	})
 	load.Producer.Stop()
-	// The first event of a lane after the deletion may belong to a send that started before it.
+	// A lane is one of the producer's sequences of ordered sends. Skip each lane's first event after the deletion,
+	// because it may belong to a send that started before the deletion.
 	started := map[int64]bool{}
 	var sent []harness.Event
 	for _, e := range load.Producer.Events() {

@@ -43,7 +43,7 @@ func TestReleasedData(t *testing.T) {
 	}
 }
 
-// TestReleasedBackup does the same for a backup that a release wrote.
+// TestReleasedBackup is like TestReleasedData, but restores a backup that a release wrote.
 func TestReleasedBackup(t *testing.T) {
 	t.Parallel()
 	t.Run("ffa14c17", func(t *testing.T) {
@@ -66,7 +66,8 @@ const (
 	endOfSecondRelease = 1798310916000
 )
 
-// checkReleased waits until the node returns every line of the description file. With -say it writes the file first.
+// checkReleased waits until the node returns every line of the description file, except for scheduled messages that
+// have become due. With -say it writes the file first.
 func checkReleased(t *testing.T, p *harness.Process, end int64, description string) {
 	if *say {
 		time.Sleep(30 * time.Second) // there is no description to wait for yet; timers fire and the trail catches up
@@ -166,7 +167,8 @@ func released(t *testing.T, p *harness.Process, releasedEnd int64) (lines []stri
 	return slices.Compact(lines)
 }
 
-// stored is the first offset of a queue, and how many messages it had then with a hash of all of them.
+// stored describes a queue: its first offset, the number of messages that were stored by the time releasedEnd, and a
+// hash of those messages.
 func stored(t *testing.T, broker, topic string, queue int32, releasedEnd int64) string {
 	c := rpc.Client{Addr: broker, Timeout: 10 * time.Second}
 	defer c.Close()

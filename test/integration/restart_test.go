@@ -52,7 +52,7 @@ func TestARestartedBrokerKnowsItsConsumers(t *testing.T) {
 			rpc.Field{Name: "queueOffset", Value: "0"}, rpc.Field{Name: "maxMsgNums", Value: "32"},
 			rpc.Field{Name: "sysFlag", Value: "0"}, rpc.Field{Name: "commitOffset", Value: "0"},
 			rpc.Field{Name: "suspendTimeoutMillis", Value: "0"}, rpc.Field{Name: "subVersion", Value: "7"})
-		if pull.Code != 19 { // nothing new
+		if pull.Code != 19 { // PULL_NOT_FOUND: the pull was accepted, and there are no new messages
 			t.Errorf("%s: pull: got code %d %s", name, pull.Code, pull.Remark)
 		}
 	}

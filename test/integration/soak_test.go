@@ -14,8 +14,8 @@ import (
 
 var soakFor = flag.Duration("soak", 30*time.Second, "how long TestSoak runs")
 
-// TestSoak kills one node after the other while a consumer fails every message once. The client accounts for every
-// message and every retry.
+// TestSoak kills and restarts one node after another while a consumer fails every message once. The client checks that
+// every message and every retry arrives.
 func TestSoak(t *testing.T) {
 	t.Parallel()
 	c := harness.StartCluster(t, harness.ClusterOptions{})

@@ -41,7 +41,7 @@ func TestTrailSurvivesTheLossOfANode(t *testing.T) {
 	standby.AwaitTrailReplica()
 	replicasDown("0")
 
-	// Nothing reads the trail now, so the leader holds this delivery record back when it dies.
+	// Nothing queries the trail now, so this delivery record is still buffered on the leader when it is killed.
 	consume("last")
 	third.Contrail("produce", "orders", "follows the acknowledgment in the log")
 	first.Kill()
@@ -69,7 +69,8 @@ func TestTrailSurvivesTheLossOfANode(t *testing.T) {
 	}
 	replicasDown("1")
 
-	// The node returns from a power loss. It ships its journal, which closes the standby's gap, and is refilled.
+	// Restart the node as if after a power loss. It ships its delivery journal, which closes the standby's gap, and
+	// its own trail replica is refilled from the standby.
 	marker := filepath.Join(first.Dir, "trail", "engine", "contrail.open")
 	if err := os.WriteFile(marker, []byte("an earlier boot"), 0o600); err != nil {
 		t.Fatal(err)
