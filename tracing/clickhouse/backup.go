@@ -85,7 +85,8 @@ type Until struct {
 	Positions map[string]int64 `json:"positions"` // end of each broker group's log, exclusive
 }
 
-// where returns the SQL condition for the rows before that point.
+// where returns the SQL condition for the rows up to u. If log is set, rows are selected by their log position, unless
+// they have no broker group. All other rows are selected by the given time column.
 func (u *Until) where(log bool, column string) string {
 	before := fmt.Sprintf("toUnixTimestamp64Micro(%s) <= %d", column, u.Micros)
 	if !log {
@@ -125,8 +126,8 @@ func (s *Store) restore(ctx context.Context, of Slice, where string, r io.Reader
 	return nil
 }
 
-// insertWhere inserts the rows of r that match a condition. They pass through a staging table, so that the rollups do
-// not count the others.
+// insertWhere inserts the rows of r that match a condition into a table. All rows are first loaded into a staging
+// table, so that the rollups do not count those that do not match.
 func (s *Store) insertWhere(ctx context.Context, into, token, where string, r io.Reader) error {
 	db, table := s.o.Database, "taken_back_"+into
 	settings := s.withOptional(optionalForRestore, clickhouse.Settings{

@@ -20,19 +20,19 @@ func NewBlock() *Block {
 	return b
 }
 
-// Message adds a row.
+// Message adds a row for the messages table.
 func (b *Block) Message(m *trail.StoredMessage) { b.messages.add(m) }
 
-// Delivery adds a row.
+// Delivery adds a row for the deliveries table for each offset bucket that d touches.
 func (b *Block) Delivery(d *trail.StoredDelivery) { b.deliveries.add(d) }
 
-// Settlement adds a row.
+// Settlement adds a row for the settlements table for each offset bucket that s touches.
 func (b *Block) Settlement(s *trail.StoredSettlement) { b.settlements.add(s) }
 
-// Step adds a row.
+// Step adds a row for the steps table.
 func (b *Block) Step(s *trail.StoredStep) { b.steps.add(s) }
 
-// Event adds a row.
+// Event adds a row for the happenings table.
 func (b *Block) Event(h *trail.Event) { b.events.add(h) }
 
 // Rows returns the number of rows. A range counts once for each offset bucket that it touches.

@@ -21,7 +21,8 @@ type shipping struct {
 	extents []extent
 }
 
-// An extent is the time range of one source that one node has shipped. It starts at 0 unless earlier blocks are gone.
+// An extent is the time range of one source (the log or the journal) of a broker group that one node has shipped. It
+// starts at 0 unless the records of earlier blocks are gone.
 type extent struct {
 	node, broker, source string
 	from, to             int64
@@ -46,8 +47,8 @@ func (s *Store) extents(ctx context.Context) ([]extent, error) {
 		micros("min(from_time)"), micros("max(to_time)"), s.o.Database))
 }
 
-// Reading the extents scans ship_log, which grows by a few rows a second. From largeShipLog rows on, queries that pages
-// repeat every few seconds share one result for extentsFor.
+// Reading the extents scans ship_log, which grows by a few rows a second. Console pages repeat their queries every few
+// seconds, so once ship_log has largeShipLog rows, the extents are cached for extentsFor.
 const (
 	largeShipLog = 100_000
 	extentsFor   = time.Minute
@@ -139,7 +140,7 @@ func behindGap(shippedTo int64) trail.Gap {
 }
 
 func holeText(h *trail.Shipped) string {
-	if h.NotRecorded == 1 && h.To == 0 { // without positions, the 1 only marks the row as a gap
+	if h.NotRecorded == 1 && h.To == 0 { // in a row without positions, a count of 1 only marks the row as a gap
 		return fmt.Sprintf("gap on %s between %s and %s: %s", h.Node, timestamp(h.FromMicros), timestamp(h.ToMicros),
 			h.Reason)
 	}

@@ -121,7 +121,8 @@ func (s *Store) inState(f *filter, state string) {
 	}
 }
 
-// byID matches a message ID or an offset message ID. The two cannot always be told apart.
+// byID returns the SQL condition and its arguments for a message ID or an offset message ID. The two cannot always be
+// told apart, so an ID that could be either matches both ways.
 func byID(id string) (string, []any) {
 	term, args := idIs(id)
 	storeKey, position, ok := splitOffsetID(id)
@@ -132,7 +133,8 @@ func byID(id string) (string, []any) {
 		append(args, arg("position", position), arg("storeKey", storeKey))
 }
 
-// idIs matches a message ID in every letter case that clients write. Unlike upper(id), a list can use the index.
+// idIs returns the SQL condition and its arguments for a message ID in every letter case that clients write. It lists
+// the spellings because upper(id) could not use the index.
 func idIs(id string) (term string, args []any) {
 	var names []string
 	for i, spelling := range parse.Spellings(id) {

@@ -80,7 +80,8 @@ func (s *Store) Find(ctx context.Context, q trail.FindQuery) (found trail.Parts,
 
 const contains = "positionCaseInsensitiveUTF8(key, {text:String}) > 0"
 
-// keys returns the matching keys, newest first, from a subquery with the columns key, topic, at and text.
+// keys returns the matching keys, newest first. rows is a subquery with the columns key, topic, at and text, which is
+// the condition on those rows, and how is the SQL expression for FoundKey.How.
 func (s *Store) keys(ctx context.Context, how, rows, which string, limit int, args []any) ([]trail.FoundKey, error) {
 	return collect(ctx, s, func(rows driver.Rows) (k trail.FoundKey, err error) {
 		err = rows.Scan(&k.Key, &k.How, &k.Topic, &k.AtMicros, &k.Text)

@@ -70,9 +70,9 @@ func inTimeRange(column, from string) string {
 	return fmt.Sprintf("%s >= %s AND %s < %s", column, microsParam(from), column, microsParam("to"))
 }
 
-// newlySettled counts acknowledged offsets. When a group switches from pop to pull, its commit
-// covers offsets that were already acknowledged individually, so large ranges count only their new
-// part. Small ranges count in full, because individual acks arrive in any order.
+// newlySettled is the SQL aggregate that counts acknowledged offsets. When a group switches from pop to pull, its
+// commit covers offsets that were already acknowledged individually, so ranges of more than 64 offsets count only
+// their new part. Smaller ranges count in full, because individual acks arrive in any order.
 const newlySettled = "toUInt64(sumIf(if(to_offset - from_offset > 64, to_offset - again_to, to_offset - from_offset)," +
 	" outcome = 'acknowledged' AND from_offset >= 0))"
 
@@ -145,8 +145,8 @@ func (a *groupQuery) sample(ctx context.Context) error {
 	return err
 }
 
-// reported summarizes the processing reported in client traces. It first checks the rollup, which
-// is cheap, to see whether there is any.
+// reported summarizes the processing reported in client traces. It first checks the rollup, which is cheap, to see
+// whether the group has any such reports.
 func (a *groupQuery) reported(ctx context.Context) error {
 	var any uint64
 	err := a.s.query(ctx, func(rows driver.Rows) error { return rows.Scan(&any) },

@@ -26,7 +26,8 @@ func (s *Store) Past(ctx context.Context, from, to int64) (trail.Past, error) {
 		if _, done := past.Leaders[e.broker]; done || e.broker == "" {
 			continue
 		}
-		// A leader that failed is known to have ended only from its successor, which may be elected after the range.
+		// Read up to the present: the end of a failed leader's term is known only from its successor's election, which
+		// may come after the range.
 		leaders, err := s.Leaders(ctx, e.broker, from, time.Now().UnixMicro())
 		if err != nil {
 			return trail.Past{}, err
@@ -90,7 +91,8 @@ func (s *Store) Period(ctx context.Context, q trail.HistoryQuery, step int64) (p
 		},
 		func(ctx context.Context) (err error) {
 			columns := strings.Replace(stepColumns, micros("at"), micros("recorded"), 1)
-			// A decision counts only if its transaction was checked. Most are not, and would use up the limit.
+			// Select commits, rollbacks and discards only for transactions that were checked. Most transactions are
+			// never checked, and their steps would use up the row limit.
 			checked := fmt.Sprintf("(name = '%[1]s' OR name IN ('%[2]s', '%[3]s', '%[4]s') AND place IN (SELECT place"+
 				" FROM %[5]s.steps WHERE name = '%[1]s' AND recorded >= %[6]s - INTERVAL 10 MINUTE AND recorded < %[7]s))",
 				trail.StepCheck, trail.StepCommit, trail.StepRollback, trail.StepDiscard, s.o.Database,

@@ -94,8 +94,8 @@ func (s *Store) lifecycle(ctx context.Context, id string, l *trail.Lifecycle) er
 	return err
 }
 
-// afterTopicDeleted reports whether a row belongs to a different message at the same offset,
-// because the topic was deleted and created again before time at.
+// afterTopicDeleted reports whether a row of a topic with time at was recorded after that topic was deleted. Such a
+// row belongs to a different message at the same offset, in a new topic of the same name.
 func afterTopicDeleted(l *trail.Lifecycle, topic string, at int64) bool {
 	i := slices.IndexFunc(l.Messages, func(m trail.Message) bool { return m.Topic == topic })
 	if i < 0 {
@@ -210,8 +210,9 @@ func (s *Store) settlementsOf(ctx context.Context, messages []trail.Message) ([]
 			f.where(), maxRanges), f.args...)
 }
 
-// rewindsOf returns the offset changes that can explain why a copy was delivered to a group again. It queries only if
-// that happened. Unlike other settlements, these do not contain the copy's offset.
+// rewindsOf returns the resets and rewinds that can explain why a copy was delivered to a group again. It runs no
+// query if no copy was delivered twice to the same group. Unlike other settlements, these do not contain the copy's
+// offset.
 func (s *Store) rewindsOf(ctx context.Context, l *trail.Lifecycle) ([]trail.Settlement, error) {
 	f := &filter{}
 	var repeated []string

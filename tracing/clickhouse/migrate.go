@@ -23,7 +23,7 @@ func (s *Store) exec(ctx context.Context, format string, args ...any) error {
 	return s.conn.Exec(ctx, fmt.Sprintf(format, args...))
 }
 
-// migrate brings the tables up to date. It runs no DDL if they already are, because ON CLUSTER
+// migrate brings the tables and their TTLs up to date. It runs no DDL if they already are, because ON CLUSTER
 // statements wait for every server.
 func (s *Store) migrate(ctx context.Context) error {
 	applied, err := s.applied(ctx)
@@ -87,7 +87,7 @@ func (s *Store) applied(ctx context.Context) (map[int]string, error) {
 	return sums, rows.Err()
 }
 
-// check rejects a database whose migrations do not match this version's.
+// check rejects a database that has a migration that this version does not know, or one whose checksum differs.
 func (s *Store) check(applied map[int]string) error {
 	for n := range applied {
 		if n > len(s.migrations) {
@@ -197,7 +197,8 @@ func (s *Store) waitForLock(ctx context.Context) error {
 	}
 }
 
-// ttlTables lists the tables that have a TTL, and the column that it is based on.
+// ttlTables lists the tables that have a TTL, with the column that the TTL is based on. long is set for tables whose
+// retention is extended by keepLonger.
 var ttlTables = []struct {
 	table, column string
 	long          bool

@@ -13,10 +13,11 @@ import (
 )
 
 const (
-	minRateStep  = time.Minute
-	maxRateRows  = 50_000
-	maxEvents    = 1000
-	refusalsRead = 10_000 // recent rows to merge; pages poll often, and 100,000 rows took a second
+	minRateStep = time.Minute
+	maxRateRows = 50_000
+	maxEvents   = 1000
+	// number of recent rejections that Refusals merges; the console polls often, and 100,000 rows took a second
+	refusalsRead = 10_000
 	// maskedText is the SQL for a rejection's text with message IDs, offsets and times masked. The response code is
 	// kept.
 	maskedText = `concat(extract(text, '^code [0-9]+'), replaceRegexpAll(replaceRegexpOne(text, '^code [0-9]+', ''), '\\b([0-9]+|[0-9A-Fa-f]{16,})\\b', '…'))`

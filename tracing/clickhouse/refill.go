@@ -24,7 +24,7 @@ type Gap struct {
 // inheritedPrefix starts the tokens of gaps that both replicas have.
 const inheritedPrefix = "inherited/"
 
-// Final reports whether the other replica is known to lack the same rows.
+// Final reports whether the other replica is known to lack the same rows, so that Refill cannot close the gap.
 func (g *Gap) Final() bool { return strings.HasPrefix(g.Token, inheritedPrefix) }
 
 // Gaps lists all gaps.
@@ -137,7 +137,8 @@ func commonGaps(ours, theirs []Gap) (common []trail.Shipped) {
 
 // adoptCuts creates an empty cut at the other replica's position for each log that has no cut here. Without it, the
 // next leader would ship the entries that the refill has copied a second time, because an idle leader does not notice
-// that the store lost its cuts.
+// that the store lost its cuts. It returns an error if the other replica's newest cut of such a log ends at or after
+// the time end.
 func (s *Store) adoptCuts(ctx context.Context, from *Store, end int64) error {
 	logs, err := collect(ctx, from, func(rows driver.Rows) (c trail.Cut, err error) {
 		err = rows.Scan(&c.Broker, &c.Group)
@@ -257,7 +258,8 @@ func (s *Store) copyMissing(ctx context.Context, from *Store, table, hash, where
 	return nil
 }
 
-// Switched makes the store check its server again, because Options.Dial now leads to another one.
+// Switched makes the store ping its server early and check the schema again. Call it when Options.Dial starts to
+// connect to a different server.
 func (s *Store) Switched() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -19,11 +19,12 @@ const (
 	maxCounts      = 4_000  // buckets in the histogram used to place the windows
 )
 
-// slots divides a time range into n intervals. If an interval has more than most/n messages, only a
-// window around its median message is read. The counts are in ascending order, and each covers
-// width microseconds.
+// slots divides a time range into n intervals. If an interval has more than most/n messages, only a window around its
+// median message is read. counts is a histogram of the messages in ascending order of time, with buckets of width
+// microseconds.
 func slots(counts []trail.Bucket, width, from, to int64, most float64, n int) []trail.SamplePart {
-	stored := func(until int64) (sum float64) { // messages before a time, assuming an even spread within each count
+	// stored returns the number of messages before a time, assuming an even spread within each bucket
+	stored := func(until int64) (sum float64) {
 		for _, c := range counts {
 			sum += float64(c.Count) * float64(min(max(until-c.AtMicros, 0), width)) / float64(width)
 		}
@@ -124,7 +125,8 @@ func (s *Store) plan(ctx context.Context, q *trail.SampleQuery) (*plan, error) {
 	return p, nil
 }
 
-// busiest returns the topics to sample, busiest first.
+// busiest returns the topics to sample, busiest first, up to the limit most. It records the numbers of topics in
+// p.info.
 func (s *Store) busiest(ctx context.Context, q *trail.SampleQuery, p *plan, most int) ([]string, error) {
 	f := &filter{args: []any{arg("from", p.info.FromMicros), arg("to", p.info.ToMicros)}}
 	f.add(minutesOf)

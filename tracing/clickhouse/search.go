@@ -91,8 +91,8 @@ func (s *Store) window(ctx context.Context, f *filter, from, to int64, limit int
 	return collect(ctx, s, scanMessage, sql, args...)
 }
 
-// histogram counts all matches in the query's time range. It reads whole minutes from the rollup if
-// the query filters by nothing but the topic.
+// histogram counts all matches in the query's time range. It reads whole minutes from the rollup if the query filters
+// by nothing but the topic and the buckets are at least a minute wide.
 func (s *Store) histogram(ctx context.Context, q *trail.Query) ([]trail.Bucket, error) {
 	width := max(1, (q.ToMicros-q.FromMicros+histogramBuckets-1)/histogramBuckets)
 	rolled := width >= time.Minute.Microseconds() &&
@@ -119,7 +119,8 @@ func (s *Store) histogram(ctx context.Context, q *trail.Query) ([]trail.Bucket, 
 	})
 }
 
-// countWaiting adds the copies parked for the topic, which the rollup counts under their parking topic.
+// countWaiting adds the copies that are parked for the query's topic to the buckets. The rollup counts those under
+// their parking topic instead.
 func (s *Store) countWaiting(ctx context.Context, q *trail.Query, from, to, width int64, buckets []trail.Bucket) error {
 	if q.Topic == "" {
 		return nil

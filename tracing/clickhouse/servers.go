@@ -17,12 +17,12 @@ import (
 	"github.com/ClickHouse/clickhouse-go/v2"
 )
 
-// servers tracks the failures of ClickHouse replicas. The replica whose last failure is oldest is
-// tried first.
+// servers tracks the failures of ClickHouse replicas. Replicas that never failed are tried first, followed by those
+// whose last failure is oldest.
 type servers struct {
 	sync.Mutex
 	failed map[string]time.Time // time of the last failure, by host:port
-	empty  string               // the last one that reported a missing table or database
+	empty  string               // the server that most recently reported a missing table or database
 }
 
 // dial connects to the first server that responds. It divides the timeout among the servers, so
@@ -95,7 +95,8 @@ func (t transport) RoundTrip(r *http.Request) (resp *http.Response, err error) {
 		resp, err = t.watched(r)
 	}
 	if err != nil || resp.StatusCode != http.StatusOK {
-		// The driver abandons a connection whose first request fails. This also closes it when it becomes idle.
+		// The driver abandons a connection whose first request fails, so close it here. If it is still in use, it is
+		// closed when it becomes idle.
 		t.CloseIdleConnections()
 	}
 	if u, ok := r.Context().Value(usageKey{}).(*usage); ok && err == nil {

@@ -103,8 +103,8 @@ func (s *Store) Close() error {
 	return s.conn.Close()
 }
 
-// noteFailure schedules an early ping. If the error shows that the server's data or version has
-// changed, it also makes the next request check the schema again.
+// noteFailure schedules an early ping after a failed request. If the error reports a missing table or database or an
+// unknown setting, the server's data or version has changed, so it also makes the next request check the schema again.
 func (s *Store) noteFailure(err error) {
 	s.mu.Lock()
 	s.mu.health.failedSince = true
