@@ -62,9 +62,9 @@ func ChildOptionsFromEnv() (o ChildOptions, ok bool, err error) {
 	return o, true, nil
 }
 
-// RunChild is the main function of the child process. Call it before doing anything else, because
-// it re-executes the binary with the same arguments (see confine). It returns when ctx is done or
-// when the parent closes the child's standard input, which also happens if the parent dies.
+// RunChild is the main function of the child process. Call it before doing anything else, because it re-executes the
+// binary with the same arguments (see confine). It returns if the engine cannot start, when ctx is done, or when the
+// parent closes the child's standard input, which also happens if the parent dies.
 func RunChild(ctx context.Context, o ChildOptions) error {
 	ready := os.NewFile(3, "ready")
 	fail := func(err error) error {

@@ -35,8 +35,9 @@ const (
 
 var errNoLandlock = errors.New("no Landlock")
 
-// confine restricts the process and re-executes it, and returns nil in the re-executed process. If Landlock
-// is unavailable it only logs a warning, and the read-only socket relies on its other protections.
+// confine restricts the process and re-executes it, so it returns nil only in the re-executed process. If Landlock is
+// unavailable, it logs a warning and re-executes without restrictions, and the read-only socket relies on its other
+// protections.
 func confine(o ChildOptions) error {
 	if os.Getenv(confinedEnv) != "" {
 		return nil

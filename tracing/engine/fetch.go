@@ -85,10 +85,10 @@ func DefaultCacheDir() (string, error) {
 	return filepath.Join(dir, "contrail"), nil
 }
 
-// Fetch returns the path of the engine's library, downloading it into cacheDir if necessary. An
-// empty cacheDir means DefaultCacheDir. If progress is not nil, it is called with the bytes
-// downloaded. When several processes fetch at once, one downloads and the others wait. If the
-// package file is already in cacheDir, no registry is needed.
+// Fetch returns the path of the engine's library, downloading it into cacheDir if necessary. A library that Add
+// installed takes precedence over the pinned release. An empty cacheDir means DefaultCacheDir. If progress is not nil,
+// it is called with the bytes downloaded. When several processes fetch at once, one downloads and the others wait. If
+// the package file is already in cacheDir, no registry is needed.
 func Fetch(ctx context.Context, cacheDir string, progress func(done, total int64)) (libPath string, err error) {
 	if err := supported(); err != nil {
 		return "", err
@@ -119,7 +119,7 @@ func supported() error {
 		return ErrPlatform
 	}
 	if _, err := os.Stat(loaders[runtime.GOARCH]); err != nil {
-		return ErrPlatform // musl
+		return ErrPlatform // no glibc, as on systems that use musl
 	}
 	return nil
 }
@@ -166,8 +166,8 @@ func (f fetcher) fetch(ctx context.Context) (string, error) {
 	return lib, nil
 }
 
-// library returns the path of the pinned library, and added that of a user-supplied one. Both names include
-// the pinned version, so that a later release does not pick up a library chosen for this one.
+// library returns the path of the pinned library, and added returns the path of a user-supplied one. Both names
+// include the pinned version, so that a later release does not pick up a library chosen for this one.
 func (f fetcher) library() string { return filepath.Join(f.dir, "libchdb-"+f.version+".so") }
 func (f fetcher) added() string   { return filepath.Join(f.dir, "libchdb-"+f.version+"-added.so") }
 
@@ -188,8 +188,8 @@ const (
 	extractFile = ".extract-*"
 )
 
-// cached reports whether the library is in the cache. A file gets its final name only after its
-// digest is verified, so checking the size is enough.
+// cached reports whether the library is in the cache. A file gets its final name only after its digest is verified, so
+// checking the size is enough.
 func (f fetcher) cached(lib string) bool {
 	n := size(lib)
 	return n > 0 && (f.memberBytes == 0 || n == f.memberBytes)

@@ -151,7 +151,7 @@ func (f *front) prepare(s *session, q *request) error {
 // markOf returns the SQL comment by which KILL finds a statement.
 func markOf(n uint64) string { return fmt.Sprintf("/* contrail:%d */", n) }
 
-// unmarked removes that comment from an error, because the client did not write it.
+// unmarked removes the comment of markOf(n) from an error's text, because the client did not write it.
 func unmarked(err error, n uint64) error {
 	e := asException(err)
 	text := strings.ReplaceAll(strings.ReplaceAll(e.Text, " "+markOf(n), ""), markOf(n), "")

@@ -33,7 +33,7 @@ func (f *front) insert(ctx context.Context, s *session, q *request, n uint64, wa
 	go func() {
 		err := feed(sink, q.data, wait)
 		if err != nil {
-			cancel(err) // kill the statement first, or it would take EOF for the end of the rows
+			cancel(err) // kill the statement before closing the pipe, or it would treat EOF as the end of the rows
 			poison(sink)
 		}
 		_ = sink.Close()
@@ -74,7 +74,8 @@ func assignments(settings []setting) string {
 	return strings.Join(parts, ", ")
 }
 
-// stall is how long a client may block its session while sending a body or receiving a response.
+// stall is how long a single read of a request body, or write of a response, may block. It keeps an unresponsive
+// client from occupying a session.
 const stall = 2 * time.Minute
 
 // waiter is called with true before each read from the client, and with false after the last.
@@ -83,8 +84,8 @@ type waiter func(more bool)
 // noDeadline is the waiter for bodies that are already in memory.
 func noDeadline(bool) {}
 
-// feed copies the body into the pipe. It returns an error if the body is truncated. If the engine
-// stops reading, feed drains the rest.
+// feed copies the body into the pipe. It returns an error if the body is truncated. If the engine stops reading, feed
+// drains the rest of the body, and returns an error if that is maxDrainBytes or more.
 func feed(sink io.Writer, body io.Reader, wait waiter) error {
 	buffer := make([]byte, 256<<10)
 	defer wait(false)

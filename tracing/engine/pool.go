@@ -132,7 +132,8 @@ func (p *pool) take(ctx context.Context) (*session, error) {
 	}
 }
 
-// put returns a session to the pool.
+// put returns a session to the pool. A session that cannot be reused is closed, and a later take opens its
+// replacement.
 func (p *pool) put(s *session) {
 	if s.spent || s.stuck() {
 		s.conn.close()

@@ -64,8 +64,8 @@ func (r *readGate) change() {
 	r.changed = make(chan struct{})
 }
 
-// wait blocks until the next change, and reports whether it timed out or ctx ended instead. The
-// caller must hold the lock, which is released while waiting.
+// wait blocks until the next change. It returns true if the timeout fired or ctx ended first. The caller must hold the
+// lock, which is released while waiting.
 func (r *readGate) wait(ctx context.Context, timeout <-chan time.Time) (over bool) {
 	changed := r.changed
 	r.Unlock()
@@ -79,8 +79,8 @@ func (r *readGate) wait(ctx context.Context, timeout <-chan time.Time) (over boo
 	return true
 }
 
-// flushWriters requests a flush, unless one was requested recently, and waits for the writers to
-// complete it.
+// flushWriters requests a flush, unless one was requested within readFresh, and waits for the writers to complete the
+// latest one. It gives up after r.timeout, and marks the writers that have not finished as late.
 func (r *readGate) flushWriters(ctx context.Context) {
 	r.Lock()
 	defer r.Unlock()
@@ -103,8 +103,8 @@ func (r *readGate) flushWriters(ctx context.Context) {
 	}
 }
 
-// behind reports whether any writer has yet to complete the given flush. If late is set, it marks
-// those writers as late.
+// behind reports whether any writer that is not already late has yet to complete the given flush. If late is set, it
+// marks those writers as late.
 func (r *readGate) behind(number uint64, late bool) (any bool) {
 	for _, w := range r.writers {
 		if !w.late && w.done < number {
@@ -193,7 +193,7 @@ const (
 	readersNever = 5 * time.Minute // retry interval for an older engine that lacks the protocol
 )
 
-// Ask reports whether queries currently trigger a flush. Rows may be held back only while it is true.
+// Ask reports whether queries currently trigger a flush. The writer may delay writing rows only while it is true.
 func (r *Readers) Ask() bool { return r.asks.Load() }
 
 var errNoReaders = errors.New("the engine does not support flush requests")

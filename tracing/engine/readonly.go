@@ -17,7 +17,8 @@ import (
 var readOnlyStatements = map[string]bool{"SELECT": true, "WITH": true, "SHOW": true, "DESCRIBE": true, "DESC": true,
 	"EXPLAIN": true, "EXISTS": true}
 
-// harmless lists the settings that affect only the result.
+// harmless lists the settings that a request on the read-only socket may set freely, because they affect only its own
+// result.
 var harmless = map[string]bool{
 	"session_timezone": true, "extremes": true, "limit": true, "offset": true, "log_comment": true,
 	"join_use_nulls":          true,

@@ -190,7 +190,8 @@ func (q *request) takeText(text string, body io.Reader) error {
 	return q.check()
 }
 
-// takeInline parses a statement that may have INSERT data after its FORMAT clause.
+// takeInline parses a statement that may have INSERT data after its FORMAT clause. more is the unread rest of the
+// body, or nil if text holds all of it.
 func (q *request) takeInline(text string, more io.Reader) error {
 	q.statement = inspect(text)
 	inline := q.takesRows() && q.format != ""

@@ -193,7 +193,8 @@ func inspect(text string) statement {
 	return st
 }
 
-// call records the token before an opening parenthesis.
+// call handles the token before an opening parenthesis. A word is recorded as the name of a called function, and a
+// quoted identifier makes the statement ambiguous.
 func (st *statement) call(name string, word bool) {
 	switch {
 	case word:

@@ -195,7 +195,7 @@ func (e *Engine) dial(ctx context.Context, name string) (net.Conn, error) {
 	return d.DialContext(ctx, "unix", filepath.Join(e.opts.Sockets, name))
 }
 
-// Close shuts the child down gracefully and waits for it to exit.
+// Close shuts the child down and waits for it to exit. It kills a child that does not exit within endTimeout.
 func (e *Engine) Close() error {
 	e.cancel(errors.New("closed"))
 	<-e.done
@@ -222,8 +222,8 @@ const (
 	endTimeout   = 15 * time.Second // graceful shutdown, after which the child is killed
 )
 
-// supervise restarts the child whenever it exits. It stays on one OS thread, because
-// PR_SET_PDEATHSIG kills the child when the thread that started it exits.
+// supervise restarts the child whenever it exits, with exponential backoff, until ctx is done. It stays on one OS
+// thread, because PR_SET_PDEATHSIG kills the child when the thread that started it exits.
 func (e *Engine) supervise(ctx context.Context) {
 	defer close(e.done)
 	runtime.LockOSThread()
@@ -282,7 +282,8 @@ func (e *Engine) child(ctx context.Context) error {
 	}
 }
 
-// start starts the child. Closing lifeline asks it to exit, and it reports on ready when it is serving.
+// start starts the child. Closing lifeline asks the child to exit. The child writes one line to the ready pipe when it
+// is serving or has failed to start.
 func (e *Engine) start() (cmd *exec.Cmd, lifeline io.Closer, ready *os.File, err error) {
 	o := e.opts
 	options, err := json.Marshal(ChildOptions{
@@ -336,8 +337,8 @@ func environment() []string {
 // only add the work of a start. The wait is bounded because a starved child may also hang.
 const starvedFactor = 10
 
-// watchCPU returns a function that reports whether a thread of the child has since spent at least a quarter of the time
-// waiting for a CPU. The threads of a child that is deadlocked or stopped sleep instead.
+// watchCPU returns a function that reports whether some thread of the child has spent at least a quarter of the time
+// since the call to watchCPU waiting for a CPU. The threads of a child that is deadlocked or stopped sleep instead.
 func (e *Engine) watchCPU(pid int) (starved func() bool) {
 	began, before := time.Now(), e.opts.pings.cpuWaits(pid)
 	return func() bool {
@@ -374,7 +375,8 @@ func (e *Engine) awaitReady(ctx context.Context, pid int, ready *os.File) (err e
 	return fmt.Errorf("the engine was not ready: %w", err)
 }
 
-// end stops the child, gracefully if possible, and returns why with the exit status added.
+// end stops the child, gracefully if possible, and returns the error why. If the child exits with an error by itself,
+// that error is appended.
 func (e *Engine) end(cmd *exec.Cmd, lifeline io.Closer, ended <-chan error, why error) error {
 	_ = lifeline.Close()
 	select {
@@ -404,7 +406,7 @@ func (e *Engine) monitor(ctx context.Context, pid int) error {
 	}}
 	tick := time.NewTicker(e.opts.pings.every)
 	defer tick.Stop()
-	missed, hung := 0, 0 // pings in a row without a response, and those that starvation does not explain
+	missed, hung := 0, 0 // consecutive failed pings, and those of them that a shortage of CPU does not explain
 	for {
 		select {
 		case <-ctx.Done():

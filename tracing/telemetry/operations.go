@@ -56,8 +56,8 @@ func operation(name string, start time.Time, err error, attributes ...attribute.
 	}
 }
 
-// Served reports a request to the console's API. The route must be the template, so that search
-// terms are not exported.
+// Served reports a request to the console's API. route must be the route's pattern and not the actual URL, so that
+// search terms are not exported.
 func Served(start time.Time, method, route string, status int) {
 	p := current.Load()
 	if p == nil {
