@@ -165,7 +165,8 @@ func (t *try) done(b *shard.Batch) {
 	}
 }
 
-// unsent discounts an attempt that was definitely not stored.
+// unsent removes one attempt from a message's send count, because the attempt was definitely not stored. It reports a
+// violation if the message is now stored more often than it was sent.
 func (w *world) unsent(id, why string) {
 	w.truth.sent[id]--
 	if w.truth.sent[id] < w.truth.stored[id] {

@@ -17,7 +17,7 @@ type diskFaults struct {
 	watched   bool // the checker is reading, so inject no faults
 	// countdown is the number of modifying disk operations until the machine crashes; 0 means never.
 	countdown  int
-	power      bool // that crash is a power loss
+	power      bool // the crash at the end of the countdown is a power loss
 	atTruncate bool // start the countdown at the next segment truncation
 	atInstall  bool // start the countdown when a snapshot is installed
 	dead       bool // the machine has crashed; all operations fail until it restarts
@@ -108,8 +108,8 @@ func (d *diskFaults) fails(op vfs.Op) bool {
 	return fails
 }
 
-// syncSkippingFS is a disk that skips the syncs of files whose name contains name, and optionally of
-// directories.
+// syncSkippingFS is a disk that skips Sync on the files it creates whose path contains the name field, if that is not
+// empty. If dirs is set, it also skips directory syncs.
 type syncSkippingFS struct {
 	vfs.FS
 	name string

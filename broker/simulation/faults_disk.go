@@ -136,8 +136,8 @@ func (w *world) flip(m *member) {
 	}
 }
 
-// flipParked flips a bit, on the running leader, in a message that will soon be copied. The
-// corruption must not reach the copy.
+// flipParked flips a bit on the running leader, in or near a message that the broker will later copy, such as a
+// scheduled, half or leased message. The corruption must not reach the copy.
 func (w *world) flipParked(*member) {
 	m := w.leader()
 	held := w.held()

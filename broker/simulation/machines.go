@@ -41,8 +41,8 @@ func (d randomSource) between(from, to int64) int64 { return from + d.Int64N(to-
 
 func (d randomSource) chance(percent int) bool { return d.IntN(100) < percent }
 
-// has reports whether the run includes a machine: if its focus is f, or if it has no focus and its
-// seed modulo 6 is in seeds. Runs with Config.Entries have only plain messages.
+// has reports whether the run includes the machine for focus f. It does if the run's focus is f, or if the run has no
+// focus and its seed modulo 6 is in seeds. Runs with Config.Entries have no machines.
 func (w *world) has(f Focus, seeds ...uint64) bool {
 	if w.conf.Entries != nil {
 		return false

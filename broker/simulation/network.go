@@ -64,8 +64,8 @@ func (n *network) corruptPiece(kind shard.PeerMessageKind, body []byte) []byte {
 	return out
 }
 
-// acceptEachOther reports whether two replicas accept each other. Each remembers the incarnation that the other
-// had when they first met.
+// acceptEachOther reports whether two replicas accept each other's messages. Each remembers the incarnation that the
+// other had when they first met, and rejects the other if its disk has been wiped since.
 func (n *network) acceptEachOther(a, b *member) bool {
 	for _, pair := range [][2]*member{{a, b}, {b, a}} {
 		known := &n.known[pair[0].id][pair[1].id]

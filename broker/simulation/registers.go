@@ -23,7 +23,7 @@ type reading struct {
 	m     *member
 	done  <-chan error
 	key   offsetKey
-	floor uint64 // oldest entry that the read may return
+	floor uint64 // the read must see the write in the entry with this index, or a later one
 	call  int64
 }
 

@@ -233,7 +233,8 @@ func (b *sendBacks) compare(m *member, _ bool) {
 	}
 }
 
-// final checks that each message is in exactly one place, and that consumers skipped none.
+// final checks that each message is in exactly one place, apart from copies that consumers sent themselves or sent
+// back late, and that consumers skipped none.
 func (b *sendBacks) final() {
 	l := &b.log
 	for _, resp := range b.answers {

@@ -19,8 +19,8 @@ type Config struct {
 	Faults time.Duration // length of the fault phase in simulated time; default 5 to 15 s
 	Focus  Focus         // concentrates the run on one class of faults, to find rare bugs
 	Bug    inject.Switch
-	// Injected bugs outside the shard. ForgetSync skips syncs of files whose name contains it, and
-	// ForgetDir skips directory syncs. SkipBarrier reads without a barrier. NoVet accepts wiped replicas.
+	// Injected bugs outside the shard. ForgetSync skips syncs of files whose name contains this string, and ForgetDir
+	// skips directory syncs. SkipBarrier reads without a barrier. NoVet accepts wiped replicas.
 	ForgetSync  string
 	ForgetDir   bool
 	SkipBarrier bool

@@ -80,8 +80,7 @@ func (s *Shard) complete(p *inflightEntry) {
 	}
 }
 
-// slowest returns the ID of the active voter whose log is furthest behind, or 0 if there are no
-// other replicas.
+// slowest returns the ID of the other active voter whose log is furthest behind, or 0 if there is none.
 func (s *Shard) slowest() (id uint64) {
 	if s.alone() {
 		return 0

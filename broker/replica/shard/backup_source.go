@@ -96,7 +96,7 @@ func (o *BackupSource) runs(applied uint64) (runs []portable.Segment, err error)
 	return runs, err
 }
 
-// hold opens the file of the newest checkpoint.
+// hold opens the file of the newest checkpoint and adds it to o.held, unless it is already there.
 func (o *BackupSource) hold() (CheckpointInfo, error) {
 	s := o.s
 	s.sealing.Lock() // keeps the file and s.newest consistent

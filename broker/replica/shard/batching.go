@@ -62,8 +62,8 @@ func (g *batching) completed(messages, waiting int, now int64) {
 	g.want, g.until = messages+waiting, now+min(wait, maxBatchWait)
 }
 
-// shouldWait reports whether to delay the next entry, given the numbers of pending messages and
-// in-flight entries.
+// shouldWait reports whether to delay the next entry, given the numbers of pending messages and in-flight entries. If
+// so, it also arranges to wake the loop when the wait ends.
 func (g *batching) shouldWait(messages, inflight int, now int64) bool {
 	switch {
 	case g.backoffLeft > 0:

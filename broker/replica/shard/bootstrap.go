@@ -61,9 +61,9 @@ type bootstrapState struct {
 
 func (s *bootstrapper) bootstrapFile() string { return filepath.Join(s.opts.Dir, bootstrapFile) }
 
-// openBootstrap loads or creates the bootstrap file. A replica that has a log or is being repaired
-// already belongs to a group. A replica that is not an initial member joins through a membership
-// change instead.
+// openBootstrap loads or creates the bootstrap file. A replica that has a log or is being repaired already belongs to
+// a group and needs no bootstrap, unless it was restored from a backup. Nor does a single replica. A replica that is
+// not an initial member joins through a membership change instead.
 func (s *bootstrapper) openBootstrap() error {
 	f := &s.bootstrapState
 	b, err := vfs.ReadFile(s.opts.FS, s.bootstrapFile(), maxBootstrapBytes)

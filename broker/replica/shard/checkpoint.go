@@ -172,8 +172,8 @@ func (c *checkpoint) encode() ([]byte, error) {
 	return b, nil
 }
 
-// readFile returns the checkpoint file, which must be that of c. Unlike c, the file includes the
-// lite topics.
+// readFile returns the contents of the checkpoint file, or an error if the file no longer holds checkpoint c. Unlike
+// c, the file includes the lite topics.
 func (s *checkpoints) readFile(c *checkpoint) ([]byte, error) {
 	b, err := vfs.ReadFile(s.opts.FS, s.checkpointName(), maxCheckpointBytes)
 	if err != nil {
@@ -380,8 +380,8 @@ type sealJob struct {
 	generation int // generation of the state; the job is obsolete once that changes
 }
 
-// sealer is the goroutine that writes sidecars and checkpoints. It retries a failed job every
-// second. In the meantime, a restart would only have more entries to replay.
+// sealer is the goroutine that writes sidecars and checkpoints. It retries a failed job every second until the shard
+// stops. In the meantime, a restart would only have more entries to replay.
 func (s *checkpoints) sealer() {
 	defer s.workers.Done()
 	for job := range s.seals {

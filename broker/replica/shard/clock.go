@@ -31,8 +31,8 @@ type clockWatch struct {
 	off      atomic.Int64 // see ClockJump
 }
 
-// ClockJump returns the size of the clock's largest recent jump, or how far the clock is behind the newest entry of the
-// log if that is more. It is 0 if the clock can be trusted.
+// ClockJump returns the size of the clock's largest recent jump, or how far the clock is behind the newest applied
+// entry if that is more. Differences below minJump are ignored, so it is 0 if the clock can be trusted.
 func (s *Shard) ClockJump() time.Duration { return time.Duration(s.clock.off.Load()) }
 
 // watchClock compares the time that has passed since the previous tick on the wall clock and on the monotonic clock.

@@ -66,8 +66,8 @@ type keepJob struct {
 // keepFor returns the retention period of dead letters, which is at least that of other messages.
 func (o *Options) keepFor() time.Duration { return max(o.LetterRetention, o.RetentionAge) }
 
-// release reports whether seg can be deleted without losing dead letters that must be retained. If
-// not, it starts copying them.
+// release reports whether seg can be deleted without losing dead letters that must be retained. If not, it starts
+// copying them, unless a copy job is already running. ended is the segment's end time, in Unix milliseconds.
 func (s *letterKeeper) release(seg seglog.SegmentInfo, ended int64, now time.Time) bool {
 	for len(s.ended) > 0 {
 		s.finish(<-s.ended)
@@ -145,8 +145,8 @@ func (s *letterKeeper) expediteRetention() {
 	}
 }
 
-// copy writes the dead-letter file of one segment and its sidecar. It returns nil if there is
-// nothing to copy.
+// copy writes the dead-letter file of one segment and its sidecar, and returns the index of the copied messages. The
+// index is nil if there is nothing to copy or the log has been replaced.
 func (s *letterKeeper) copy(job *keepJob) (*queue.Index, error) {
 	rows, err := s.candidates(job.seg, rowsAtOnce)
 	if err != nil || len(rows) == 0 {

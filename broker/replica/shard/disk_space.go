@@ -28,7 +28,8 @@ type diskReport struct {
 	ticks    int // age of the report
 }
 
-// hasSpaceToLead reports whether this replica's disk has space for two and a half segments.
+// hasSpaceToLead reports whether this replica's disk has space for two and a half segments. It also returns true if
+// the free space cannot be determined.
 func (s *membership) hasSpaceToLead() bool {
 	_, free, err := s.opts.FS.Usage(s.opts.Dir)
 	return err != nil || free >= 2*s.opts.SegmentBytes+s.opts.SegmentBytes/2
@@ -79,8 +80,8 @@ func (r *diskReports) full(id uint64) bool {
 	return ok && !w.hasSpace
 }
 
-// transferIfFull transfers leadership if this replica has no space for another segment. It is
-// called on each tick.
+// transferIfFull transfers leadership if this replica has no space for another segment and a caught-up voter has
+// reported that it has space. It is called on each tick.
 func (s *membership) transferIfFull() {
 	r := &s.disks
 	r.age()

@@ -207,8 +207,8 @@ func (s *scheduler) fireStep(jobs []*fireJob) {
 	s.Submit(b)
 }
 
-// fireEnded lets the loop scan for due timers again. After an unexpected error, the scan waits for
-// the next tick.
+// fireEnded lets the loop scan for due timers again. After an error other than errStaleFire or ErrNotLeader, the scan
+// waits for the next tick.
 func (s *scheduler) fireEnded(err error) {
 	if err != nil && !errors.Is(err, errStaleFire) && !errors.Is(err, ErrNotLeader) {
 		s.firing.paused.Store(true)

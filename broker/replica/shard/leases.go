@@ -74,10 +74,9 @@ func (s *guardedProposals) planHolds(p *PlannedLease) bool {
 		p.Lease.From >= p.Position.Offset
 }
 
-// SettleProposal returns a proposal that records acks and visibility changes for queue k. The loop
-// calls take when it forms the entry, so everything that arrives until then shares the proposal.
-// Each Settle's Err is set if it has no effect. If none has an effect, the proposal is rejected
-// with ErrNoEffect.
+// SettleProposal returns a proposal that records acks and visibility changes for queue k. The loop calls take to get
+// the requests when it forms the entry, so all requests that arrive until then share the proposal. A request's Err is
+// set if it has no effect. If none has an effect, the proposal is rejected with ErrNoEffect.
 func (s *Shard) SettleProposal(k delivery.Key, take func() []*delivery.SettleRequest) *Proposal {
 	return s.NewSettler(take).Proposal(k)
 }
@@ -129,7 +128,7 @@ func (t *Settler) form(formed int64) error {
 	return nil
 }
 
-// add adds the command whose body was appended to t.bodies.
+// add adds a command to the proposal. bodies is t.bodies with the command's body appended, and replaces t.bodies.
 func (t *Settler) add(kind entry.Kind, bodies []byte) {
 	t.proposal.Commands = append(t.proposal.Commands, Command{kind, bodies[len(t.bodies):]})
 	t.bodies = bodies

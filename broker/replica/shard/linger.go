@@ -30,9 +30,9 @@ func (l *lingering) recordEntry(messages int, now int64) {
 	l.formed, l.held = now, messages
 }
 
-// completed sets the next target and deadline when the latest entry completes with waiting messages
-// already pending. The wait is at most twice as long as that entry took, so a very fast disk keeps
-// its low latency.
+// completed sets the next target and deadline when the latest entry completes. waiting is the number of messages
+// already pending. The wait is at most twice as long as that entry took, so a very fast disk keeps its low latency.
+// Below minLingerRate there is no wait.
 func (l *lingering) completed(waiting int, now int64) {
 	l.want, l.until = l.held+waiting, 0
 	if l.rate >= minLingerRate {

@@ -195,9 +195,9 @@ func (s *liteTopics) gone(topic string, id int32) bool {
 	return !ok
 }
 
-// late reports whether err, from applying a record, can be ignored because the lite topic expired
-// and lost its leases while the record was in flight, and was then recreated by a message that was
-// also in flight.
+// late reports whether err, from applying a lease, ack or visibility change, can be ignored. That is the case if the
+// lite topic was recreated after it expired: the expiry discarded the leases that the record refers to, and a message
+// that was already in flight then created the topic again.
 func (s *liteTopics) late(topic string, id int32, err error) bool {
 	if err == nil || !message.IsLite(id) {
 		return false

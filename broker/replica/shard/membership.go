@@ -112,7 +112,8 @@ func (st *Status) Peer(id uint64) (Peer, bool) {
 	return st.Peers[i], true
 }
 
-// CanLead reports whether this replica is the leader and could transfer leadership to replica id now.
+// CanLead reports whether this replica is the leader and could transfer leadership to replica id now. That replica
+// must be another voter that has caught up and has disk space.
 func (st *Status) CanLead(id uint64) bool {
 	p, ok := st.Peer(id)
 	return ok && st.Leads && id != st.ID && !p.Learner && !p.Full && p.CaughtUp(st.Commit)

@@ -92,9 +92,10 @@ func (r *parkedReader) read(entries []timer.Entry) ([]byte, error) {
 	return r.raw[:e.Size], nil
 }
 
-// message returns the message of entries[0] after verifying its checksum. A plain read verifies nothing,
-// and the copy that is stored gets fresh checksums on every replica, which would hide corruption for good.
-// A mismatch starts a repair from the other replicas, and the message is read again later.
+// message returns the message of entries[0] after verifying its checksum. A plain read verifies nothing, and the copy
+// that is stored gets fresh checksums on every replica, which would hide corruption for good. A mismatch starts a
+// repair from the other replicas, and the message is read again later. If there is no other voter, a mismatch returns
+// errLost.
 func (r *parkedReader) message(entries []timer.Entry) (message.View, error) {
 	s, e := r.s, &entries[0]
 	raw, err := r.read(entries)

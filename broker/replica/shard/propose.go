@@ -58,8 +58,8 @@ type inflightEntry struct {
 	due       int64 // earliest due time of its parked messages, in Unix milliseconds; 0 if none
 }
 
-// entrySlack is the space reserved for an entry's header, origins, producer definitions and repark
-// records. With ampleSpace free in the segment as well, hasRoom skips its exact calculation.
+// entrySlack is the space reserved for an entry's header, origins, producer definitions and repark records. If the
+// active segment has room for the messages, the slack and ampleSpace, hasRoom skips its exact calculation.
 const (
 	entrySlack = 256 << 10
 	ampleSpace = 8 << 20 // more than the commands of one entry can take
@@ -83,10 +83,10 @@ func (s *proposer) mayPropose() bool {
 	return s.pendingFull()
 }
 
-// deletes reports whether c deletes a topic, a group or a queue's leases. Such a command gets an
-// entry of its own, and nothing else is proposed until it is applied. Otherwise, messages, offsets
-// or lease records prepared against the old state could follow it in the log, where they would
-// refer to deleted state or be attributed to a new topic with the same name.
+// deletes reports whether c deletes a topic or a group, or resets offsets, which deletes the queue's leases. Such a
+// command gets an entry of its own, and nothing else is proposed until it is applied. Otherwise, messages, offsets or
+// lease records prepared against the old state could follow it in the log, where they would refer to deleted state or
+// be attributed to a new topic with the same name.
 func (s *proposer) deletes(c *command) bool {
 	return c.kind == entry.KindTopicDelete || c.kind == entry.KindGroupDelete || c.kind == entry.KindOffsetReset &&
 		!s.opts.Bug.Is(inject.ResetSharesEntry)
@@ -340,9 +340,9 @@ func (s *proposer) collectOffsets() {
 	}
 }
 
-// define adds a command that maps p's reference number to the producer's identity. That is needed
-// once per segment and term. Near the end of a segment it is repeated in every entry, because the
-// entry may land in the next segment.
+// define adds a command that maps p's reference number to the producer's identity. That is needed once per segment and
+// term. seq is the active segment, and near reports that it is almost full. In that case the command is repeated in
+// every entry, because the entry may land in the next segment.
 func (s *proposer) define(p *Producer, seq uint64, near bool) {
 	if p == nil || p.formed == s.formed || p.definedIn == seq && p.term == s.leaderTerm && !near {
 		return

@@ -378,11 +378,10 @@ func (s *repairer) checkCatchUp() error {
 	return nil
 }
 
-// onSnapshotNeeded handles a snapshot request from a replica that lost its log. Raft believes that
-// the replica still has everything it acknowledged, so the snapshot must reach at least that far.
-// If the latest checkpoint does not, the leader ends the active segment to get a new one. Repeated
-// requests reuse that checkpoint, so a replica with a full disk cannot make the leader end a
-// segment each time.
+// onSnapshotNeeded handles a snapshot request from a replica that lost its log. Raft believes that the replica still
+// has everything it acknowledged, so the snapshot must reach at least that far. If the latest checkpoint does not, or
+// does not list the replica as a member, the leader ends the active segment to get a new one. Repeated requests reuse
+// that checkpoint, so a replica with a full disk cannot make the leader end a segment each time.
 func (s *repairer) onSnapshotNeeded(a peerMessage) {
 	if s.leaderTerm == 0 || len(a.body) != 8 {
 		return

@@ -39,7 +39,7 @@ type reparking struct {
 	paused      atomic.Bool   // the last repark failed; cleared by the next tick
 	freed       atomic.Bool   // the segment has no pending timers left
 	futile      atomic.Bool   // reparking would free no space; cleared by the next retention pass
-	reportedSeq atomic.Uint64 // last segment for which futile was reported
+	reportedSeq atomic.Uint64 // last segment for which a TimersFull event was emitted
 
 	// found caches the timers to repark next, by position, from a scan in term foundIn up to
 	// segment foundTo. Only the reparker uses it.
@@ -224,8 +224,8 @@ func (s *scheduler) parkAgain(b *Batch, v message.View, due int64) (Item, error)
 	return it, nil
 }
 
-// reparkedProperties returns run with propRolls incremented and the due time moved to the end,
-// where raiseDue can rewrite it. The count is omitted if it would make the properties too long.
+// reparkedProperties returns a copy of the encoded properties run, with propRolls incremented and the due time moved
+// to the end, where raiseDue can rewrite it. The count is omitted if it would make the properties too long.
 func reparkedProperties(run []byte, due int64) []byte {
 	kept, reparks := make([]byte, 0, len(run)+len(propRolls)+maxRollDigits), int64(0)
 	for rest := run; ; {

@@ -10,8 +10,9 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
-// retain deletes whole segments: those whose newest message is older than RetentionAge, and the oldest
-// while the log exceeds RetentionBytes. It deletes only segments that a checkpoint covers. With tiered
+// retain deletes whole segments: those whose newest message is older than RetentionAge, and the oldest while the log
+// and the dead-letter files exceed RetentionBytes. It deletes only segments that a checkpoint covers, and stops at the
+// first one that has pending timers, an open transaction, or dead letters that have yet to be copied. With tiered
 // storage only the age limit deletes segments, and the size limit offloads them instead.
 func (s *Shard) retain(now time.Time) error {
 	segs := s.log.Segments()

@@ -72,9 +72,9 @@ type Options struct {
 	// LiteTTL returns how long a topic's lite topics are kept after their last message, in
 	// milliseconds; 0 means forever. The default is LiteTTL.
 	LiteTTL func(*catalog.Topic) int64
-	// Times is called on the leader with the times, in Unix microseconds, at which an entry was
-	// formed, synced, committed and acknowledged. slowest is the voter that was furthest behind, or
-	// 0 for a single replica.
+	// Times is called on the leader with the times, in Unix microseconds, at which an entry with messages or guarded
+	// proposals was formed, synced, committed and acknowledged. synced is 0 unless Durable is set. slowest is the
+	// other active voter that was furthest behind, or 0 if there is none.
 	Times func(index uint64, formed, synced, committed, answered int64, slowest uint64)
 	// Event receives the events that the console shows.
 	Event func(journal.Event)
@@ -589,8 +589,8 @@ func (s *Shard) resetCounters() {
 	}
 }
 
-// flushPeriodically marks pending offset commits as due. Without Options.Durable, it also starts
-// the background fsync.
+// flushPeriodically marks pending offset commits as due. With Options.Durable, it also records in the log that the
+// newest entry is synced (see seglog.Log.Mark). Without it, it starts the background fsync.
 func (s *Shard) flushPeriodically(now time.Time) error {
 	if s.offsets.Dirty() && now.Sub(s.proposer.lastOffsets) >= offsetsEvery {
 		s.proposer.offsetsDue.Store(true)

@@ -349,8 +349,8 @@ func (f *fetch) index() uint64       { return f.message.GetSnapshot().GetMetadat
 func (f *fetch) done() bool          { return f.file == len(f.Files) }
 func (f *fetch) want() *manifestFile { return &f.Files[f.file] }
 
-// snapshotOffered starts fetching the files in a snapshot's manifest. Raft gets m only after they
-// have been verified.
+// snapshotOffered starts fetching the files in a snapshot's manifest. Raft gets m only after they have been verified,
+// unless this replica has already applied the snapshot's last entry.
 func (s *snapshots) snapshotOffered(m *pb.Message) error {
 	meta := m.GetSnapshot().GetMetadata()
 	f := s.fetch

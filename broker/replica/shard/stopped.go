@@ -13,7 +13,7 @@ import (
 // Stopped is the log of a replica that is not running, opened so that it can be backed up.
 type Stopped struct {
 	*BackupSource
-	// NewestMicros is the time of the last entry.
+	// NewestMicros is the time of the last entry, in Unix microseconds.
 	NewestMicros int64
 }
 
