@@ -250,8 +250,12 @@ func (t *importer) report(out io.Writer, done []importResult) error {
 		}
 	})
 	if n := own[outcomeRejected] + users[outcomeRejected]; err == nil && n > 0 {
+		items := len(done)
+		for _, count := range settings {
+			items -= count
+		}
 		err = fmt.Errorf("%d of %s rejected; any others were imported, and it is safe to run import again", n,
-			format.Plural(len(done)-len(settings), "item"))
+			format.Plural(items, "item"))
 	}
 	return err
 }

@@ -214,7 +214,8 @@ func (c *Change) join(other *Change) {
 	if c.Client != "" {
 		names = Instance(c.Client)
 	}
-	if own := Instance(other.Client); strings.Count(names, ", ") < maxNames-1 && !strings.Contains(names, own) {
+	if own := Instance(other.Client); strings.Count(names, ", ") < maxNames-1 &&
+		!slices.Contains(strings.Split(names, ", "), own) {
 		names += ", " + own
 	}
 	detail := map[string]string{trail.DetailCode: c.Detail[trail.DetailCode], detailClients: names}

@@ -2,6 +2,7 @@ package groups
 
 import (
 	"cmp"
+	"net"
 	"slices"
 	"strings"
 
@@ -243,8 +244,10 @@ func (t *tally) addReported(r *trail.ReportedWork) {
 }
 
 func hostOf(addr string) string {
-	host, _, _ := strings.Cut(addr, ":")
-	return host
+	if host, _, err := net.SplitHostPort(addr); err == nil {
+		return host
+	}
+	return addr
 }
 
 // sortMembers puts unhealthy consumers first and offline ones last.

@@ -1,6 +1,10 @@
 package groups
 
-import "github.com/contrailmq/contrail/broker/observe/inspect"
+import (
+	"slices"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+)
 
 // Verdicts of a check's items.
 const (
@@ -148,7 +152,7 @@ type Change struct {
 // Compare returns the items that are in both reports and whose verdict or number differs, in report order.
 func Compare(before, after *Report) (all []Change) {
 	was := map[string]*Item{}
-	for i := range before.Items {
+	for i := range slices.Backward(before.Items) { // the first item with a code wins, as it does below
 		was[before.Items[i].Code] = &before.Items[i]
 	}
 	for i := range after.Items {

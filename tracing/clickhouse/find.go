@@ -92,7 +92,10 @@ func (s *Store) keys(ctx context.Context, how, rows, which string, limit int, ar
 
 // guessKeys builds candidate keys by inserting the search number into the patterns of recent keys.
 func (s *Store) guessKeys(ctx context.Context, args []any) ([]string, error) {
-	return collect(ctx, s, func(rows driver.Rows) (key string, err error) { return key, rows.Scan(&key) },
+	return collect(ctx, s, func(rows driver.Rows) (key string, err error) {
+		err = rows.Scan(&key)
+		return key, err
+	},
 		fmt.Sprintf("SELECT concat(shape[1], {text:String}, shape[2]) FROM (SELECT %s AS shape FROM"+
 			" (SELECT arrayJoin(keys) AS key FROM %s.messages WHERE %s AND NOT startsWith(topic, 'RMQ_SYS_') LIMIT 500 BY topic))"+
 			" WHERE length(shape) = 2 GROUP BY shape ORDER BY count() DESC, shape LIMIT %d", shapeOf, s.o.Database,

@@ -463,6 +463,9 @@ func (l *lineLog) Write(p []byte) (int, error) {
 			l.log.Info("embedded engine output", "line", string(l.rest))
 		}
 		l.rest = l.rest[:0]
+		if b != '\n' {
+			l.rest = append(l.rest, b)
+		}
 	}
 	return len(p), nil
 }
