@@ -218,7 +218,7 @@ func (s *Schedule) redirect(d *message.Draft, it *shard.Item, topic string, queu
 func propertiesFit(d *message.Draft) *core.Error {
 	if n := len(d.Properties) + len(d.More) + 1; n > message.MaxProperties {
 		return core.Reject(core.CodeMessageIllegal,
-			"the message is illegal: msg properties length limit %dB, these have %dB including those that the broker adds",
+			"the message is illegal: msg properties length limit %dB, but the properties have %dB after the broker adds its own",
 			message.MaxProperties, n)
 	}
 	return nil

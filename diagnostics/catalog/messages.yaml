@@ -589,8 +589,8 @@ note.at-least:
   en: "at least {sent:count|message|messages} sent{rejections:phrase}; there may be more, because {gap:phrase}"
   zh: "至少发送了 {sent:number} 条消息{rejections:phrase}；可能还有更多，因为{gap:phrase}"
 note.uncounted:
-  en: "whether any message was stored is unknown, because {gap:phrase}{rejections:phrase}"
-  zh: "是否存储过消息未知，因为{gap:phrase}{rejections:phrase}"
+  en: "no stored messages found{rejections:phrase}; whether any message was stored is unknown, because {gap:phrase}"
+  zh: "未找到已存储的消息{rejections:phrase}；是否存储过消息未知，因为{gap:phrase}"
 
 # Explanations of messages and keys.
 story.born: {en: "born", zh: "生成"}

@@ -150,8 +150,8 @@ func TestSummaryNeedsCoverage(t *testing.T) {
 	for want, got := range map[string]Note{
 		"0 messages sent":            none.Summary(full.Complete()),
 		"1 message sent, 1 rejected": one.Summary(full.Complete()),
-		"whether any message was stored is unknown, because no trail is kept": none.Summary(off.Complete()),
-		"at least 1 message sent, 1 rejected; there may be more":              one.Summary(trail.Proof{}),
+		"no stored messages found; whether any message was stored is unknown, because no trail is kept": none.Summary(off.Complete()),
+		"at least 1 message sent, 1 rejected; there may be more":                                        one.Summary(trail.Proof{}),
 	} {
 		if !strings.HasPrefix(got.Text, want) {
 			t.Errorf("got %q, want %q", got.Text, want)

@@ -59,7 +59,8 @@ func wantNotes(t *testing.T, r *Review, want ...string) {
 	}
 }
 
-// steady has two gRPC consumers take turns at a message every interval, around the five minutes.
+// steady returns a history with one message per interval, before, during and after the range of fiveMinutes. Two gRPC
+// consumers receive the messages alternately. hold returns the time from delivery to ack, in microseconds.
 func steady(interval int64, hold func(at int64, client string) int64) *history {
 	h := &history{}
 	for at := epoch - 11*minute; at < epoch+7*minute; at += interval {

@@ -14,7 +14,7 @@ import (
 
 const (
 	deadline    = 60 * second  // within which a cause should be named
-	observation = 180 * second // for which findings are checked after the last cause started
+	observation = 180 * second // how long findings are checked after the last cause starts
 )
 
 // An Outcome is the result of one generated incident.

@@ -19,7 +19,7 @@ const (
 	Host     Proof = "host"     // the consumer and the producer run on the same host
 )
 
-// A chain is a consumer group that sends to a topic.
+// A chain links a consumer group to a topic that a producer in the same process, or on the same host, sends to.
 type chain struct{ group, topic string }
 
 // chains links a producer to the consumer groups that run in the same process or, if that is unknown, on the same

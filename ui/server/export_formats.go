@@ -218,7 +218,7 @@ func (e *export) csv() {
 		}
 		b := bodyOf(d.stored)
 		if safeCell(b.text) != b.text {
-			b.addNote("an apostrophe was added in front so that spreadsheets do not run it as a formula")
+			b.addNote("an apostrophe was added in front of the body so that spreadsheets do not run the body as a formula")
 		}
 		return row(append(cells, b.text, b.encoding, d.Reason, b.note))
 	}

@@ -34,7 +34,7 @@ func (r *receiver) check(field string) error {
 			return fmt.Errorf("%s.headers: invalid name %q: use only letters, digits, - and _", field, name)
 		}
 		if strings.ContainsAny(r.Headers[name], "\r\n\x00") {
-			return fmt.Errorf("%s.headers.%s: the value must not contain a line break", field, name)
+			return fmt.Errorf("%s.headers.%s: the value must not contain a line break or a NUL byte", field, name)
 		}
 	}
 	if r.Endpoint == "" {
