@@ -1,6 +1,10 @@
 package groups
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+)
 
 func TestIdenticalReportsWithSeveralFindingsDoNotDiffer(t *testing.T) {
 	r := &Report{Items: []Item{{Code: ItemFindings, Verdict: Problem, Number: 1}, {Code: ItemFindings, Verdict: Fine}}}
@@ -9,11 +13,12 @@ func TestIdenticalReportsWithSeveralFindingsDoNotDiffer(t *testing.T) {
 	}
 }
 
-func TestHostOf(t *testing.T) {
-	for addr, want := range map[string]string{"10.0.0.7:4711": "10.0.0.7", "10.0.0.7": "10.0.0.7",
-		"[fd00::7]:4711": "fd00::7", "fd00::7": "fd00::7"} {
-		if got := hostOf(addr); got != want {
-			t.Errorf("hostOf(%q) = %q, want %q", addr, got, want)
+func TestReportedTimesMatchAConsumerByHost(t *testing.T) {
+	for addr, id := range map[string]string{"10.0.0.7:4711": "10.0.0.7@1", "[fd00::7]:4711": "fd00::7@1", "fd00::7": "fd00::7@1"} {
+		consumers := tally{list: []Member{{ClientID: id}}}
+		consumers.addReported(&trail.ReportedWork{Addr: addr, Messages: minForMedian, P50: 1000})
+		if got := consumers.list[0].Processing.Median; got != 1000 {
+			t.Errorf("report from %s: consumer %s has median %d, want 1000", addr, id, got)
 		}
 	}
 }
