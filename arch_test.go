@@ -23,10 +23,10 @@ var allowed = map[string][]string{
 	"tracing":     {"tracing/", "broker/base/", "broker/storage/", "broker/state/entry", "broker/state/message"},
 	"diagnostics": {"diagnostics/", "tracing/trail", "broker/observe/inspect", "broker/state/message"},
 	"alerts": {"alerts/", "tracing/trail", "broker/observe/inspect", "broker/storage/vfs", "diagnostics/catalog",
-		"diagnostics/findings"},
+		"diagnostics/findings", "broker/state/registry", "broker/base/parse"},
 	"dashboards": {"dashboards/", "alerts/", "diagnostics/catalog", "broker/base/testenv"},
 	"ui": {"ui/", "alerts/", "diagnostics/", "tracing/trail", "broker/observe/inspect",
-		"broker/state/message", "broker/base/parse"},
+		"broker/state/message", "broker/state/registry", "broker/base/parse"},
 	"cmd":  {"broker/", "tracing/", "diagnostics/", "alerts/", "ui/", "cmd/contrail/"},
 	"test": {"test/", "broker/"},
 }

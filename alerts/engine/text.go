@@ -11,6 +11,36 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 )
 
+// Title names the problem in a few words.
+func (a *Alarm) Title(l catalog.Locale) string {
+	r, _ := rules.Find(a.Rule)
+	return r.Title(l)
+}
+
+// Meaning explains the usual causes and consequences of the alert. It may be empty.
+func (a *Alarm) Meaning(l catalog.Locale) string {
+	r, _ := rules.Find(a.Rule)
+	return r.Meaning(l)
+}
+
+// Severity returns the alert's urgency.
+func (a *Alarm) Severity() rules.Severity {
+	r, _ := rules.Find(a.Rule)
+	return r.Severity
+}
+
+// Name returns the alert's name in Prometheus and Alertmanager.
+func (a *Alarm) Name() string {
+	r, _ := rules.Find(a.Rule)
+	return r.Alert
+}
+
+// Unit returns the unit of the alert's value and threshold.
+func (a *Alarm) Unit() string {
+	c, _ := CheckOf(a.Rule)
+	return c.Unit
+}
+
 // Summary describes the problem, its subject and its size in one sentence.
 func (a *Alarm) Summary(l catalog.Locale) string {
 	if !rules.Text.Has(a.Rule + ".summary") {

@@ -57,6 +57,7 @@ type Options struct {
 	Reports  Reports             // if nil, check reports are not saved
 	People   People              // if nil, no sign-in is required
 	Access   Access              // nil if access control is off
+	Registry Registry            // if nil, alert rules and descriptions cannot be stored
 	Static   fs.FS               // the built web application; if nil, only the API is served
 	Metrics  http.Handler        // if nil, /metrics is not served
 	// Findings returns the latest result of live diagnosis, or nil if there is none yet. It is optional.
@@ -119,6 +120,9 @@ func newServer(o Options) (*Server, error) {
 	}
 	if o.Trail == nil {
 		o.Trail = noTrail{}
+	}
+	if o.Registry == nil {
+		o.Registry = noRegistry{}
 	}
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)

@@ -151,6 +151,7 @@ func init() {
 		wire.NodeSignals:   {do: nodeSignals, by: anyReplica, needs: nodeOnly},
 		wire.NodeAlerts:    {do: nodeAlerts, by: anyReplica, needs: nodeOnly},
 		wire.Rules:         {do: rules, by: anyReplica, needs: nodeOnly, alwaysEnforce: true},
+		wire.Registry:      {do: nodeRegistry, by: anyReplica, needs: nodeOnly, alwaysEnforce: true},
 		wire.ChangeRules:   {do: storeRules, by: anyReplica, needs: nodeOnly, alwaysEnforce: true},
 		wire.InspectTopics: {do: inspectTopics, by: leader, needs: inspectTopicsNeeds, slow: true},
 		wire.InspectGroups: {do: inspectGroups, by: leader, needs: ofAllGroups, slow: true},

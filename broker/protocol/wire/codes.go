@@ -135,6 +135,7 @@ const (
 	ResendChanged       = 30119
 	Backup              = 30120
 	NodeSignals         = 30121
+	Registry            = 30122
 )
 
 // wide maps the low 16 bits of each code that does not fit in a binary header to the full code.

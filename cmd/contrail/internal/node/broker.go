@@ -75,7 +75,7 @@ func (n *node) startBrokers(ctx context.Context) error {
 	if err := n.openBroker(ctx, b, n.serviceOptions(b)); err != nil {
 		return err
 	}
-	if err := n.loadUsers(ctx); err != nil {
+	if err := errors.Join(n.openRegistry(), n.loadUsers(ctx)); err != nil {
 		return err
 	}
 	return n.startRemoting(b)
@@ -160,7 +160,8 @@ func (n *node) startRemoting(b *broker) error {
 		Cluster: n.conf.Cluster, Broker: b.name, Listen: b.listen, VIP: n.conf.Remoting.VIP, Log: n.log,
 		Leader: n.leaderOf(b), Reserved: n.reservedAddresses(),
 		BeforeWrite: b.journal.Flush, OnResponse: n.latency.ObserveAll, OnEvent: b.record, OnReject: rejected,
-		Node: n, Trail: &n.trailBackup, Alerts: n.handleAlertSync, Recall: b.loadClientRegistry(), Guard: n.guard,
+		Node: n, Trail: &n.trailBackup, Alerts: n.handleAlertSync, Registry: n.objects.Handle,
+		Recall: b.loadClientRegistry(), Guard: n.guard,
 		Users: n.remotingUsers(), Signals: n.diagnosis.serveFrame,
 		TLS: n.tls, TLSOnly: n.conf.Remoting.TLS == config.TLSEnforcing, Nodes: n.peers.has,
 		Peers: n.peerTLS(),

@@ -51,7 +51,7 @@ func (n *node) startConsole() error {
 		Post:    n.eventPoster(), People: n.consoleAuthenticator(), Access: n.consoleAccess(), Static: page, Metrics: m.Handler(),
 		Hosts: n.conf.Console.Hosts, TraceURL: n.conf.Console.TraceURL, Log: n.log, Version: Version,
 		Served: telemetry.Served, LocalMetrics: n.conf.Console.LocalMetrics, Omitted: n.remoteGroupNames,
-		Findings: n.diagnosis.report.Load,
+		Findings: n.diagnosis.report.Load, Registry: &n.objects,
 	})
 	if err != nil {
 		return errors.Join(err, l.Close())

@@ -82,7 +82,7 @@ func (n *node) startMembers(ctx context.Context) error {
 	n.routeRaftMessages(n.brokers.all())
 	n.setPeers()
 	n.startBalancer()
-	if err := n.loadUsers(ctx); err != nil {
+	if err := errors.Join(n.openRegistry(), n.loadUsers(ctx)); err != nil {
 		return err
 	}
 	for _, b := range n.brokers.all() {

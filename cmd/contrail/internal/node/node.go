@@ -43,6 +43,7 @@ type node struct {
 	registry    *prometheus.Registry // metrics of the process's own telemetry
 	stops       []func(context.Context) error
 	topo        cluster.TopologyStore // cluster topology
+	objects     cluster.Registry      // alert rules, receivers and descriptions
 	guard       *access.Guard         // nil if access control is off
 	users       *cluster.Users        // nil without a guard
 	cert        tls.Certificate

@@ -59,7 +59,7 @@ func (f *reconciler) reconcile(ctx context.Context, now time.Time) {
 	}
 }
 
-// fetchFromPeers fetches the topology and the users from other nodes if this node does not receive the
+// fetchFromPeers fetches the topology, the users and the registry from other nodes if this node does not receive the
 // meta group's log.
 func (f *reconciler) fetchFromPeers(now time.Time) {
 	n := f.n
@@ -78,6 +78,7 @@ func (f *reconciler) fetchFromPeers(now time.Time) {
 		if n.users != nil {
 			n.users.FetchRules(p.Brokers[n.metaBroker().name])
 		}
+		n.objects.Fetch(p.Brokers[n.metaBroker().name])
 		known, err := topology.Parse(b)
 		if err == nil {
 			err = n.topo.Update(known)

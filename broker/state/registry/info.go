@@ -1,0 +1,25 @@
+package registry
+
+import "encoding/json"
+
+// Kinds of the objects that describe topics and consumer groups. Each has the name of its topic or group, and an [Info]
+// as its Spec.
+const (
+	KindTopic = "topic"
+	KindGroup = "consumer group"
+)
+
+// Info is what operators record about a topic or consumer group. It does not affect the broker.
+type Info struct {
+	Description string `json:"description"` // what the topic or group is for
+	Team        string `json:"team"`        // the team that owns it, which alert rules and receivers can select
+	Runbook     string `json:"runbook"`     // http or https URL of its runbook
+}
+
+// Info returns the description of a topic or consumer group, which is empty if none is stored.
+func (s *State) Info(kind, name string) (info Info) {
+	if o, ok := s.Get(kind, name); ok {
+		_ = json.Unmarshal(o.Spec, &info) // an unreadable description counts as none
+	}
+	return info
+}

@@ -1,0 +1,26 @@
+package node
+
+import (
+	"fmt"
+
+	"github.com/contrailmq/contrail/broker/protocol/access"
+	"github.com/contrailmq/contrail/broker/storage/vfs"
+)
+
+// openRegistry makes the registry in the meta group's log available. It must run before the broker ports open.
+func (n *node) openRegistry() error {
+	if err := (vfs.OS{}).MkdirAll(n.conf.Dir); err != nil {
+		return fmt.Errorf("dir: %w", err)
+	}
+	key, err := n.receiptKey()
+	if err != nil {
+		return err
+	}
+	n.objects.Sealer, err = access.NewSealer(key)
+	if err != nil {
+		return err
+	}
+	n.objects.Log, n.objects.Meta = n.log, n.meta
+	n.objects.Ready.Store(true)
+	return nil
+}

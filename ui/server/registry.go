@@ -1,0 +1,51 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"net/http"
+
+	"github.com/labstack/echo/v4"
+
+	"github.com/contrailmq/contrail/broker/state/registry"
+)
+
+// Registry stores the objects that operators edit, in the cluster's replicated log.
+type Registry interface {
+	// Current returns the newest state that this node knows.
+	Current() *registry.State
+	// Change commits a change. Once it has returned nil, Current includes the change.
+	Change(ctx context.Context, c *registry.Change) error
+	// Seal encrypts a secret of the named object, and Unseal decrypts it.
+	Seal(name, secret string) []byte
+	Unseal(name string, sealed []byte) (string, error)
+}
+
+// noRegistry is the Registry of a console that is not connected to a broker.
+type noRegistry struct{}
+
+var errNoRegistry = readOnlyError("this console is not connected to a broker")
+
+func (noRegistry) Current() *registry.State                       { return &registry.State{} }
+func (noRegistry) Change(context.Context, *registry.Change) error { return errNoRegistry }
+func (noRegistry) Seal(string, string) []byte                     { return nil }
+func (noRegistry) Unseal(string, []byte) (string, error)          { return "", errNoRegistry }
+
+// saveEdits commits edits under the name of the request's user, and returns any error as a problem.
+func saveEdits(c echo.Context, r Registry, edits ...registry.Edit) error {
+	err := r.Change(c.Request().Context(), &registry.Change{By: actor(c), Edits: edits})
+	var conflict *registry.ConflictError
+	var p *problem
+	switch {
+	case err == nil || errors.As(err, &p):
+		return err
+	case errors.As(err, &conflict):
+		return &problem{Status: http.StatusConflict, Title: "nothing was saved", Detail: err.Error(),
+			Next: "load the current version and make your change again, or choose another name"}
+	case responseCode(err) == responseInvalid:
+		return &problem{Status: http.StatusBadRequest, Title: "nothing was saved", Detail: err.Error(),
+			Next: "correct the request"}
+	}
+	return &problem{Status: http.StatusServiceUnavailable, Title: "the change may not have been saved",
+		Detail: err.Error(), Next: "check the cluster's status, and try again", Cause: err}
+}
