@@ -9,7 +9,6 @@ import (
 
 	"github.com/contrailmq/contrail/alerts/engine"
 	"github.com/contrailmq/contrail/alerts/prometheus"
-	"github.com/contrailmq/contrail/alerts/rules"
 )
 
 // expireAfter is how long Alertmanager keeps an alert firing without hearing of it again. As in
@@ -20,19 +19,9 @@ const expireAfter = 4 * time.Minute
 // cluster, rather than one for a load balancer.
 type Alertmanager struct{ o Options }
 
-// NewAlertmanager returns a receiver for the Alertmanager at o.URL, which may include a path prefix.
-func NewAlertmanager(o Options) (*Alertmanager, error) {
-	u, err := Address(o.URL)
-	if err != nil {
-		return nil, err
-	}
-	o.URL = strings.TrimSuffix(u.String(), "/") + "/api/v2/alerts"
-	return &Alertmanager{o}, nil
-}
-
 // Name, Kind and Standing implement engine.Receiver.
 func (m *Alertmanager) Name() string   { return m.o.Name }
-func (m *Alertmanager) Kind() string   { return "alertmanager" }
+func (m *Alertmanager) Kind() string   { return KindAlertmanager }
 func (m *Alertmanager) Standing() bool { return true }
 
 // postable is the PostableAlert type of Alertmanager's API v2.
@@ -54,25 +43,33 @@ func (m *Alertmanager) Send(ctx context.Context, alerts []engine.Alarm) error {
 	if err != nil {
 		return err
 	}
-	return m.o.post(ctx, m.o.URL, body, nil)
+	_, err = m.o.post(ctx, m.o.URL, body, nil)
+	return err
 }
 
 // postable converts an alert. It uses the same labels as the Prometheus rules, so that routes,
 // silences and inhibitions apply to both.
 func (m *Alertmanager) postable(a *engine.Alarm, d *Diagnosis) postable {
-	r, _ := rules.Find(a.Rule)
-	l := m.o.Locale
+	w := m.o.wording(a)
+	if !isBuiltIn(a) { // Alertmanager's templates put annotations into chat messages without escaping them
+		w = w.plain()
+	}
 	p := postable{
-		Labels: map[string]string{"alertname": r.Alert, "severity": string(r.Severity), "alarm": r.ID,
-			"cluster": m.o.Cluster},
+		Labels:   map[string]string{"cluster": m.o.Cluster},
 		StartsAt: formatTime(a.Fired), EndsAt: formatTime(a.Resolved), GeneratorURL: m.o.page(a),
-		Annotations: map[string]string{"summary": a.Summary(l), "description": r.Meaning(l) + " " + a.FirstStep(l),
-			"runbook_url": prometheus.Runbook + r.ID},
+		Annotations: map[string]string{"summary": w.summary},
+	}
+	if description := strings.TrimSpace(w.meaning + " " + w.firstStep); description != "" {
+		p.Annotations["description"] = description
+	}
+	if isBuiltIn(a) {
+		p.Annotations["runbook_url"] = prometheus.Runbook + a.Rule
 	}
 	if d != nil { // in the description, because existing notification templates show no other long annotation
-		p.Annotations["description"] = d.Text + "\n" + p.Annotations["description"]
+		p.Annotations["description"] = strings.TrimSuffix(d.Text+"\n"+p.Annotations["description"], "\n")
 	}
 	maps.Copy(p.Labels, a.Labels)
+	p.Labels["alertname"], p.Labels["severity"], p.Labels["alarm"] = w.name, string(w.severity), a.Rule
 	if p.GeneratorURL != "" {
 		p.Annotations["page"] = p.GeneratorURL
 	}

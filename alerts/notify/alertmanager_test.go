@@ -59,7 +59,8 @@ func startAlertmanager(t *testing.T) string {
 // it once resolved.
 func TestAlertmanagerIntegration(t *testing.T) {
 	url := startAlertmanager(t)
-	m, err := NewAlertmanager(Options{Name: "am", URL: url + "/", Console: "https://contrail.example", Cluster: "shop"})
+	m, err := New(KindAlertmanager, Options{Name: "am", URL: url + "/",
+		Console: "https://contrail.example", Cluster: "shop"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,6 +1,7 @@
-// Package notify sends alert notifications to Alertmanager (API v2) and to webhooks.
+// Package notify sends alert notifications to Alertmanager (API v2), webhooks, DingTalk, Feishu,
+// WeCom, Slack and e-mail.
 //
-// Both implement [engine.Receiver]. Send makes a single attempt; the engine retries and tracks what
+// [New] returns an [engine.Receiver]. Send makes a single attempt; the engine retries and tracks what
 // each receiver has accepted. A notification states the problem, its subject, its start time, the
 // value and the threshold, the usual cause, the first thing to check, and a link to the console. A
 // firing alert also carries the live findings that concern it; see [Diagnosis].
@@ -13,6 +14,10 @@
 // Any 2xx status counts as accepted. An alert may be delivered twice, so receivers that open
 // tickets should deduplicate by ID and state.
 //
-// URLs come only from the configuration, and redirects are not followed. Only the start of a
-// response is read. Secrets never appear in logs or errors.
+// Chat services and e-mail receive one plain-text message per Send, so that a retry never repeats a
+// part that has arrived. The message is shortened to the service's size limit and says what it left
+// out. Text from users and clients is rewritten so that it cannot become a mention, a link or markup.
+//
+// Redirects are not followed, and only the start of a response is read.
+// Secrets never appear in logs or errors.
 package notify

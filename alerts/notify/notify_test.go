@@ -30,11 +30,11 @@ func offline(state engine.State) engine.Alarm {
 }
 
 // hook starts a server with the given handler and returns a Webhook that posts to it.
-func hook(t *testing.T, handler http.HandlerFunc) *Webhook {
+func hook(t *testing.T, handler http.HandlerFunc) engine.Receiver {
 	t.Helper()
 	s := httptest.NewServer(handler)
 	t.Cleanup(s.Close)
-	w, err := NewWebhook(Options{Name: "pager", URL: s.URL + "/hook?token=secret", Secret: []byte("s3cret"),
+	w, err := New(KindWebhook, Options{Name: "pager", URL: s.URL + "/hook?token=secret", Secret: []byte("s3cret-s3cret-s3cret"),
 		Console: "https://contrail.example/", Cluster: "shop", Headers: map[string]string{"Authorization": "Bearer x"}})
 	if err != nil {
 		t.Fatal(err)
@@ -46,7 +46,7 @@ func TestWebhookPayload(t *testing.T) {
 	var got Payload
 	w := hook(t, func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
-		if want := Signature([]byte("s3cret"), r.Header.Get("X-Contrail-Timestamp"), body); !hmac.Equal([]byte(want),
+		if want := Signature([]byte("s3cret-s3cret-s3cret"), r.Header.Get("X-Contrail-Timestamp"), body); !hmac.Equal([]byte(want),
 			[]byte(r.Header.Get("X-Contrail-Signature"))) {
 			t.Errorf("signed %s, want %s", r.Header.Get("X-Contrail-Signature"), want)
 		}
@@ -139,12 +139,12 @@ func TestWebhookErrors(t *testing.T) {
 func TestAddresses(t *testing.T) {
 	for _, bad := range []string{"", "alerts.example:9093", "file:///etc/passwd", "ftp://x/y", "http://", "http://a b/",
 		"http://user:secret@ho st/"} {
-		if _, err := Address(bad); err == nil || strings.Contains(err.Error(), "secret") {
+		if _, err := parseHTTPURL(bad); err == nil || strings.Contains(err.Error(), "secret") {
 			t.Errorf("%q: %v", bad, err)
 		}
 	}
 	for _, good := range []string{"http://127.0.0.1:9093", "https://hooks.example/T1/B2?x=y"} {
-		if _, err := Address(good); err != nil {
+		if _, err := parseHTTPURL(good); err != nil {
 			t.Errorf("%q: %v", good, err)
 		}
 	}

@@ -9,12 +9,61 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 )
 
-// page returns the URL of the alert's console page, or "" if no console URL is configured.
-func (o *Options) page(a *engine.Alarm) string {
+// templates is the catalog section with the text of notifications.
+const templates = catalog.Section("notifications")
+
+// wording is what a notification says about one alert. Any of it may come from a user. The text leaves out the lines
+// for an empty meaning, firstStep, team or diagnosis.
+type wording struct {
+	name                               string // in Prometheus and Alertmanager
+	severity                           rules.Severity
+	title, summary, meaning, firstStep string
+	team, diagnosis                    string
+}
+
+// wording returns the alert's text in the receiver's language, without the team and the diagnosis.
+func (o *Options) wording(a *engine.Alarm) wording {
+	l := o.Locale
+	if isTest(a) {
+		return testWording(l, a)
+	}
+	return wording{name: a.Name(), severity: a.Severity(), title: a.Title(l), summary: a.Summary(l),
+		meaning: a.Meaning(l), firstStep: a.FirstStep(l)}
+}
+
+// plain returns w with its text made safe for a chat or an e-mail, and shortened.
+func (w wording) plain() wording {
+	w.title, w.team = plain(w.title, maxNameBytes), plain(w.team, maxNameBytes/2)
+	w.summary = plain(w.summary, maxSentenceBytes)
+	w.meaning, w.firstStep = plain(w.meaning, 2*maxSentenceBytes), plain(w.firstStep, 2*maxSentenceBytes)
+	lines := strings.Split(w.diagnosis, "\n")
+	for i := range lines {
+		lines[i] = plain(lines[i], 2*maxSentenceBytes)
+	}
+	w.diagnosis = strings.Join(lines, "\n")
+	return w
+}
+
+// isBuiltIn reports whether the alert's rule is part of Contrail rather than written by a user.
+func isBuiltIn(a *engine.Alarm) bool {
+	_, ok := rules.Find(a.Rule)
+	return ok
+}
+
+// listPage returns the URL of the console's list of alerts, or "" if no console URL is configured.
+func (o *Options) listPage() string {
 	if o.Console == "" {
 		return ""
 	}
-	return strings.TrimSuffix(o.Console, "/") + "/alarms/" + a.ID
+	return strings.TrimSuffix(o.Console, "/") + "/alarms"
+}
+
+// page returns the URL of the alert's console page, or "" if no console URL is configured.
+func (o *Options) page(a *engine.Alarm) string {
+	if o.Console == "" || isTest(a) { // a test has no page of its own
+		return o.listPage()
+	}
+	return o.listPage() + "/" + a.ID
 }
 
 func formatTime(millis int64) string {
@@ -24,22 +73,20 @@ func formatTime(millis int64) string {
 	return time.UnixMilli(millis).UTC().Format(time.RFC3339)
 }
 
-// text renders a notification as readable text. d may be nil.
-func (o *Options) text(a *engine.Alarm, r *rules.Rule, d *Diagnosis) string {
+func (o *Options) severityText(s rules.Severity) string {
+	return rules.Text.Text(o.Locale, string(s), nil)
+}
+
+// text renders one alert as readable text, without a link.
+func (o *Options) text(a *engine.Alarm, w wording) string {
 	code := "firing"
-	if a.State == engine.Resolved {
+	switch {
+	case isTest(a):
+		code = "test"
+	case a.State == engine.Resolved:
 		code = "resolved"
 	}
-	l := o.Locale
-	values := catalog.Values("severity", r.Severity, "title", r.Title(l),
-		"summary", a.Summary(l), "meaning", r.Meaning(l), "firstStep", a.FirstStep(l), "since", formatTime(a.Since),
-		"until", formatTime(a.Seen), "lasted", time.Duration(a.Seen-a.Since)*time.Millisecond)
-	if d != nil {
-		values["diagnosis"] = d.Text
-	}
-	text := rules.Text.Text(l, code, values)
-	if page := o.page(a); page != "" {
-		text += "\n" + page
-	}
-	return text
+	return templates.Text(o.Locale, code, catalog.Values("severity", o.severityText(w.severity), "title", w.title,
+		"summary", w.summary, "meaning", w.meaning, "firstStep", w.firstStep, "team", w.team, "diagnosis", w.diagnosis,
+		"since", formatTime(a.Since), "until", formatTime(a.Seen), "lasted", time.Duration(a.Seen-a.Since)*time.Millisecond))
 }

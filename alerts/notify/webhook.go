@@ -10,23 +10,14 @@ import (
 	"strings"
 
 	"github.com/contrailmq/contrail/alerts/engine"
-	"github.com/contrailmq/contrail/alerts/rules"
 )
 
 // Webhook posts notifications to an HTTP endpoint.
 type Webhook struct{ o Options }
 
-// NewWebhook returns a receiver that posts to o.URL.
-func NewWebhook(o Options) (*Webhook, error) {
-	if _, err := Address(o.URL); err != nil {
-		return nil, err
-	}
-	return &Webhook{o}, nil
-}
-
 // Name, Kind and Standing implement engine.Receiver.
 func (w *Webhook) Name() string   { return w.o.Name }
-func (w *Webhook) Kind() string   { return "webhook" }
+func (w *Webhook) Kind() string   { return KindWebhook }
 func (w *Webhook) Standing() bool { return false }
 
 // Payload is the body of a webhook request. It lists alerts that have fired or resolved. Times are
@@ -61,6 +52,8 @@ type Notice struct {
 	Messages   []string          `json:"messages"` // IDs of example messages
 	// Diagnosis is set for firing alerts about a consumer group, a topic or transactions.
 	Diagnosis *Diagnosis `json:"diagnosis,omitempty"`
+	// Test is set for a test notification, which is never followed by a resolution.
+	Test bool `json:"test,omitempty"`
 }
 
 // Send implements engine.Receiver.
@@ -84,26 +77,36 @@ func (w *Webhook) Send(ctx context.Context, alerts []engine.Alarm) error {
 		headers["X-Contrail-Timestamp"], headers["X-Contrail-Signature"] = timestamp,
 			Signature(w.o.Secret, timestamp, body)
 	}
-	return w.o.post(ctx, w.o.URL, body, headers)
+	_, err = w.o.post(ctx, w.o.URL, body, headers)
+	return err
 }
 
 func (w *Webhook) notice(a *engine.Alarm, d *Diagnosis) (Notice, string) {
-	r, _ := rules.Find(a.Rule)
-	c, _ := engine.CheckOf(a.Rule)
-	l := w.o.Locale
+	words := w.o.wording(a)
 	n := Notice{
-		ID: a.ID, State: string(a.State), Rule: r.ID, Alert: r.Alert, Severity: string(r.Severity), Title: r.Title(l),
-		Labels: a.Labels, Summary: a.Summary(l),
-		Value: a.Value, Threshold: a.Threshold, Unit: c.Unit, Since: formatTime(a.Since), FiredAt: formatTime(a.Fired),
+		ID: a.ID, State: string(a.State), Rule: a.Rule, Alert: words.name, Severity: string(words.severity),
+		Title: words.title, Labels: a.Labels, Summary: words.summary,
+		Value: a.Value, Threshold: a.Threshold, Unit: a.Unit(), Since: formatTime(a.Since), FiredAt: formatTime(a.Fired),
 		ResolvedAt: formatTime(a.Resolved),
-		Meaning:    r.Meaning(l), FirstStep: a.FirstStep(l), Page: w.o.page(a), Messages: []string{}, Diagnosis: d,
+		Meaning:    words.meaning, FirstStep: words.firstStep, Page: w.o.page(a), Messages: []string{}, Diagnosis: d,
+		Test: isTest(a),
 	}
 	if a.Frozen != nil {
 		for _, m := range a.Frozen.Examples {
 			n.Messages = append(n.Messages, m.ID)
 		}
 	}
-	return n, w.o.text(a, &r, d)
+	if !isBuiltIn(a) { // the text is often forwarded to a chat as it is
+		words = words.plain()
+	}
+	if d != nil {
+		words.diagnosis = d.Text
+	}
+	text := w.o.text(a, words)
+	if n.Page != "" {
+		text += "\n" + n.Page
+	}
+	return n, text
 }
 
 // Signature returns the value of the X-Contrail-Signature header. To prevent replays, a receiver

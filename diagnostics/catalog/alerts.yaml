@@ -535,15 +535,6 @@ add-queues:
   zh: "{consumers} 个消费者分担 {queues} 个队列，再增加消费者也分不到队列。如果处理变慢，请先查明原因；如果只是流量上升，请先增加队列，再增加消费者。"
 
 # The text of a notification.
-firing:
-  en: "[{severity:phrase}] {title}\n{summary}\nSince {since}.{diagnosis:if|with-diagnosis}\n{meaning}\nFirst step: {firstStep}"
-  zh: "[{severity:phrase}] {title}\n{summary}\n开始于 {since}。{diagnosis:if|with-diagnosis}\n{meaning}\n处理建议：{firstStep}"
-with-diagnosis:
-  en: "\n{diagnosis}"
-  zh: "\n{diagnosis}"
-resolved:
-  en: "[resolved] {title}\nIt was: {summary}\nFrom {since} to {until}, {lasted:duration}."
-  zh: "[已恢复] {title}\n告警内容：{summary}\n{since} 至 {until}，持续 {lasted:duration}。"
 critical:
   en: "critical"
   zh: "紧急"

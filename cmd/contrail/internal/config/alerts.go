@@ -32,11 +32,13 @@ type Alerts struct {
 // AlertReceiver is a destination for alert notifications.
 type AlertReceiver struct {
 	Name       string            `yaml:"name"`
-	Type       string            `yaml:"type"` // alertmanager or webhook
+	Type       string            `yaml:"type"` // one of notify.Kinds
 	URL        string            `yaml:"url"`
-	Secret     string            `yaml:"secret"`     // key for signing webhook requests
+	Secret     string            `yaml:"secret"`     // signing key, or the SMTP password
 	SecretFile string            `yaml:"secretFile"` // alternative to Secret
 	Headers    map[string]string `yaml:"headers"`    // added to each request; never logged
+	From       string            `yaml:"from"`       // sender of e-mail
+	To         []string          `yaml:"to"`         // recipients of e-mail
 	Language   string            `yaml:"language"`   // of the text: en (the default) or zh
 }
 
@@ -73,11 +75,9 @@ func (v *threshold) UnmarshalYAML(n *yaml.Node) error {
 
 // Receiver types and limits.
 const (
-	alertmanager   = "alertmanager"
-	Webhook        = "webhook"
-	maxReceivers   = 16
-	maxAlertHold   = 24 * time.Hour
-	minAlertSecret = 16 // in bytes
+	Webhook      = notify.KindWebhook
+	maxReceivers = 16
+	maxAlertHold = 24 * time.Hour
 )
 
 func defaultAlerts() Alerts {
@@ -100,7 +100,7 @@ func (c *Alerts) check() error {
 	names := map[string]bool{}
 	for i := range c.Receivers {
 		r := &c.Receivers[i]
-		if err := r.check(); err != nil {
+		if err := r.check(c.PageURL); err != nil {
 			return fmt.Errorf("alerts.receivers[%d].%w", i, err)
 		}
 		if names[r.shownName()] {
@@ -117,32 +117,26 @@ func (c *Alerts) check() error {
 	return nil
 }
 
-func (r *AlertReceiver) check() error {
-	if r.Type != alertmanager && r.Type != Webhook {
-		return fmt.Errorf("type: %q must be %s or %s", r.Type, alertmanager, Webhook)
-	}
-	if _, err := notify.Address(r.URL); err != nil {
-		return fmt.Errorf("url: %w", err)
-	}
-	if _, err := catalog.ParseLanguage(r.Language); err != nil {
-		return fmt.Errorf("language: %w", err)
-	}
-	if r.Type == alertmanager && r.Secret+r.SecretFile != "" {
-		return fmt.Errorf("secret: only %s requests are signed; use headers to send a token", Webhook)
-	}
+// check validates the receiver without reading its secret file.
+func (r *AlertReceiver) check(pageURL string) error {
 	if r.Secret != "" && r.SecretFile != "" {
 		return errors.New("secret: set either secret or secretFile, not both")
 	}
-	if r.Secret != "" && len(r.Secret) < minAlertSecret {
-		return fmt.Errorf("secret: has %d bytes, but must have at least %d bytes", len(r.Secret), minAlertSecret)
+	o := notify.Options{Secret: []byte(r.Secret), Console: pageURL}
+	if r.SecretFile != "" {
+		o.Secret = make([]byte, notify.MinWebhookSecret) // a placeholder; OpenReceivers checks the real secret
 	}
-	for name, value := range r.Headers {
-		if !isHeaderName(name) || strings.ContainsAny(value, "\r\n\x00") {
-			return fmt.Errorf("headers: %q must have only letters, digits, - and _ in its name, and no line break in its value",
-				name)
-		}
+	_, err := r.open(o)
+	return err
+}
+
+// open adds the receiver's settings other than its name and secret to o, and returns the receiver.
+func (r *AlertReceiver) open(o notify.Options) (_ engine.Receiver, err error) {
+	o.URL, o.Headers, o.From, o.To = r.URL, r.Headers, r.From, r.To
+	if o.Locale, err = catalog.ParseLanguage(r.Language); err != nil {
+		return nil, fmt.Errorf("language: %w", err)
 	}
-	return nil
+	return notify.New(r.Type, o)
 }
 
 // shownName returns the receiver's name for the console and the log. It defaults to the host,
@@ -203,31 +197,23 @@ func (c *Alerts) Settings() []engine.Setting {
 func (c *Alerts) OpenReceivers(cluster string, diagnose notify.Diagnoser) (all []engine.Receiver, err error) {
 	for i := range c.Receivers {
 		r := &c.Receivers[i]
-		o := notify.Options{Name: r.shownName(), URL: r.URL, Secret: []byte(r.Secret), Headers: r.Headers,
-			Console: c.PageURL, Cluster: cluster, Diagnose: diagnose}
-		o.Locale, err = catalog.ParseLanguage(r.Language)
-		if err != nil {
-			return nil, fmt.Errorf("alerts.receivers[%d].language: %w", i, err)
-		}
+		secret := r.Secret
 		if r.SecretFile != "" {
-			secret, err := ReadSecret(r.SecretFile)
-			if err != nil {
+			if secret, err = ReadSecret(r.SecretFile); err != nil {
 				return nil, fmt.Errorf("alerts.receivers[%d].secretFile: %w", i, err)
 			}
-			o.Secret = []byte(secret)
-			if len(o.Secret) < minAlertSecret {
+			if secret == "" {
+				return nil, fmt.Errorf("alerts.receivers[%d].secretFile: %s is empty", i, r.SecretFile)
+			}
+			if r.Type == Webhook && len(secret) < notify.MinWebhookSecret {
 				return nil, fmt.Errorf("alerts.receivers[%d].secretFile: the secret has %d bytes, but needs at least %d", i,
-					len(o.Secret), minAlertSecret)
+					len(secret), notify.MinWebhookSecret)
 			}
 		}
-		var one engine.Receiver
-		if r.Type == alertmanager {
-			one, err = notify.NewAlertmanager(o)
-		} else {
-			one, err = notify.NewWebhook(o)
-		}
+		one, err := r.open(notify.Options{Name: r.shownName(), Secret: []byte(secret), Console: c.PageURL,
+			Cluster: cluster, Diagnose: diagnose})
 		if err != nil {
-			return nil, errors.Join(fmt.Errorf("alerts.receivers[%d].url", i), err)
+			return nil, fmt.Errorf("alerts.receivers[%d].%w", i, err)
 		}
 		all = append(all, one)
 	}

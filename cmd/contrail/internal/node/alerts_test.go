@@ -51,7 +51,7 @@ func TestInvalidAlertSettings(t *testing.T) {
 		"pageURL: contrail.example": {"pageURL", `"contrail.example"`,
 			"https://"},
 		"receivers: [{type: mail, url: 'http://x'}]": {"receivers[0].type", `"mail"`,
-			"must be alertmanager or webhook"},
+			"must be one of alertmanager, webhook"},
 		"receivers: [{type: webhook, url: 'file:///etc/passwd'}]": {"receivers[0].url",
 			"http://host:port/path"},
 		"receivers: [{type: webhook, url: 'https://user:hidden@:'}]": {"receivers[0].url"},
