@@ -55,7 +55,7 @@ var yamlBlock = regexp.MustCompile("(?s)```yaml\n(.*?)```")
 // The YAML examples must load. The one that starts with "alerting" is for Prometheus.
 func TestDocExamplesLoad(t *testing.T) {
 	seen := 0
-	for _, page := range []string{"configuration.md", "monitoring.md"} {
+	for _, page := range []string{"configuration.md", "monitoring.md", "notifications.md"} {
 		b, err := os.ReadFile("../../../../docs/" + page)
 		if err != nil {
 			t.Fatal(err)
