@@ -16,20 +16,8 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/service/lite"
 	"github.com/contrailmq/contrail/broker/state/catalog"
-	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
-)
-
-// messageTypes are the valid topic types. RocketMQ 5 clients and the gRPC port reject messages that
-// do not match their topic's type.
-var messageTypes = []string{"NORMAL", "FIFO", "DELAY", "TRANSACTION", catalog.TypePriority, "MIXED", catalog.TypeLite}
-
-// Bounds on how long a lite topic may be idle before it expires. See
-// org.apache.rocketmq.common.TopicAttributes and BrokerConfig.minLiteTTl.
-const (
-	minLiteExpiry = 15 * time.Minute
-	maxLiteExpiry = 30 * 24 * time.Hour
 )
 
 // topicCreator runs "topic create".
@@ -51,9 +39,9 @@ func (w *brokerClient) createTopicCommand() *cobra.Command {
 			return n.run(cmd.OutOrStdout(), args[0])
 		},
 	}
-	c.Flags().Int32Var(&n.queues, "queues", 8, "number of queues in each broker group")
+	c.Flags().Int32Var(&n.queues, "queues", admin.DefaultQueues, "number of queues in each broker group")
 	c.Flags().StringVar(&n.kind, "type", "NORMAL", "message type that RocketMQ 5 clients may send: "+
-		strings.Join(messageTypes, ", "))
+		strings.Join(admin.MessageTypes, ", "))
 	c.Flags().Var((*parse.DurationFlag)(&n.expire), "lite-expires",
 		"with --type LITE: delete a lite topic after this long without writes, 15m to 720h (default never)")
 	return c
@@ -61,12 +49,12 @@ func (w *brokerClient) createTopicCommand() *cobra.Command {
 
 func (n *topicCreator) run(out io.Writer, name string) error {
 	kind := strings.ToUpper(n.kind)
-	if !slices.Contains(messageTypes, kind) {
-		return fmt.Errorf("invalid --type %q: must be one of %s", n.kind, strings.Join(messageTypes, ", "))
+	if !slices.Contains(admin.MessageTypes, kind) {
+		return fmt.Errorf("invalid --type %q: must be one of %s", n.kind, strings.Join(admin.MessageTypes, ", "))
 	}
-	if n.expire != 0 && (kind != catalog.TypeLite || n.expire < minLiteExpiry || n.expire > maxLiteExpiry) {
-		return fmt.Errorf("invalid --lite-expires %s: must be between %s and %s, and requires --type LITE", n.expire, minLiteExpiry,
-			maxLiteExpiry)
+	if n.expire != 0 && (kind != catalog.TypeLite || n.expire < admin.MinLiteExpiry || n.expire > admin.MaxLiteExpiry) {
+		return fmt.Errorf("invalid --lite-expires %s: must be between %s and %s, and requires --type LITE", n.expire, admin.MinLiteExpiry,
+			admin.MaxLiteExpiry)
 	}
 	if n.queues < 1 || n.queues > service.QueuesMax {
 		return fmt.Errorf("invalid --queues %d: must be between 1 and %d", n.queues, service.QueuesMax)
@@ -80,7 +68,7 @@ func (n *topicCreator) run(out io.Writer, name string) error {
 		return err
 	}
 	t := catalog.NewTopic(name, n.queues)
-	t.Attributes = map[string]string{typeAttribute: kind}
+	t.Attributes = map[string]string{catalog.MessageType: kind}
 	if n.expire > 0 {
 		t.Attributes[catalog.LiteExpiration] = strconv.Itoa(int(n.expire / time.Minute))
 	}
@@ -94,14 +82,7 @@ func (n *topicCreator) run(out io.Writer, name string) error {
 		if _, exists := has[chosen[i].Name]; exists {
 			continue
 		}
-		err := n.CopyGroups(all, source, &chosen[i])
-		if err == nil {
-			err = admin.PutTopic(&chosen[i], t, admin.Queues{})
-		}
-		if err == nil {
-			err = admin.InitOffsets(all, source, &chosen[i], &t)
-		}
-		if err != nil {
+		if err := n.CreateTopicIn(all, source, &chosen[i], &t); err != nil {
 			return fmt.Errorf("topic %s in %s: %w", name, chosen[i].Name, err)
 		}
 		has[chosen[i].Name] = t
@@ -113,7 +94,7 @@ func (n *topicCreator) run(out io.Writer, name string) error {
 // checkExisting returns the existing topic t, or an error if the flags ask for a different type or
 // queue count. Clients and stored messages depend on both, so "topic create" never changes them.
 func (n *topicCreator) checkExisting(t catalog.Topic, kind string) (catalog.Topic, error) {
-	if was := messageType(&t); n.flagSet("type") && was != kind {
+	if was := admin.MessageType(&t); n.flagSet("type") && was != kind {
 		return t,
 			fmt.Errorf("topic %s already exists with type %s, and --type %s would reject its producers; to change it anyway, run mqadmin updateTopic -a +message.type=%s",
 				t.Name, was, kind, kind)
@@ -191,17 +172,13 @@ func (g *groupCreator) run(out io.Writer, name string) error {
 	return err
 }
 
-// maxGroupName is RocketMQ's TopicValidator.GROUP_MAX_LENGTH. The broker still accepts longer names
-// from older clients.
-const maxGroupName = 120
-
 func (g *groupCreator) check(name string) error {
-	if _, own := message.OwnerOf(name); own || service.IsSystemGroup(name) {
+	if admin.IsReservedGroup(name) {
 		return fmt.Errorf("invalid consumer group %s: the name is reserved", name)
 	}
-	if len(name) > maxGroupName {
+	if len(name) > admin.MaxGroupName {
 		return fmt.Errorf("invalid consumer group %.40s…: the name has %d bytes, and RocketMQ clients accept at most %d",
-			name, len(name), maxGroupName)
+			name, len(name), admin.MaxGroupName)
 	}
 	if g.retries < 0 {
 		return fmt.Errorf("invalid --max-retries %d: must not be negative", g.retries)

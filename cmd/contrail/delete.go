@@ -4,14 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
-	"github.com/contrailmq/contrail/broker/protocol/rpc"
-	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
@@ -66,7 +63,7 @@ func (w *brokerClient) deleteTopic(out io.Writer, name string, apply, force bool
 		return cmp.Or(err, fmt.Errorf("topic %s has online consumers in group %s; stop them first, or pass --force",
 			name, online))
 	}
-	return w.delete(out, what, apply, func(g *inspect.BrokerGroup) error { return dropTopic(g, name) })
+	return w.delete(out, what, apply, func(g *inspect.BrokerGroup) error { return w.DeleteTopicIn(g, name) })
 }
 
 // onlineSubscriber returns a consumer group that is online and subscribes to t, or "" if there is none.
@@ -76,17 +73,11 @@ func (w *brokerClient) onlineSubscriber(t *inspect.Topic) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		if g.Online && slices.ContainsFunc(g.Subscriptions,
-			func(s inspect.Subscription) bool { return s.Topic == t.Name }) {
+		if admin.SubscribesOnline(&g, t.Name) {
 			return name, nil
 		}
 	}
 	return "", nil
-}
-
-func dropTopic(g *inspect.BrokerGroup, name string) error {
-	_, err := admin.RequestGroup(g, wire.DeleteTopicInBroker, nil, rpc.Field{Name: "topic", Value: name})
-	return err
 }
 
 func (w *brokerClient) deleteGroup(out io.Writer, name string, apply bool) error {
@@ -94,17 +85,8 @@ func (w *brokerClient) deleteGroup(out io.Writer, name string, apply bool) error
 	if err != nil {
 		return err
 	}
-	if g.System {
-		return &admin.BrokerError{Code: service.CodeNoPermission,
-			Text: fmt.Sprintf("consumer group %s is a system group and cannot be deleted", name)}
-	}
-	switch {
-	case len(g.Members) > 0:
-		return fmt.Errorf("consumer group %s has %s online, including %q; stop them first, or they will create the group again",
-			name, format.Plural(len(g.ClientIDs()), "consumer"), g.Members[0].ClientID)
-	case g.Online:
-		return fmt.Errorf("consumer group %s had consumers before the broker's recent restart, and they may reconnect; try again in a minute",
-			name)
+	if err := admin.CheckGroupDeletion(&g); err != nil {
+		return err
 	}
 	dead, err := w.topics(message.DeadPrefix + name)
 	if err != nil {
@@ -116,16 +98,7 @@ func (w *brokerClient) deleteGroup(out io.Writer, name string, apply bool) error
 	}
 	what := fmt.Sprintf("consumer group %s with its offsets (%s waiting) and %s", name,
 		format.Plural(g.LagMessages, "message"), format.Plural(letters, "dead letter"))
-	return w.delete(out, what, apply, func(b *inspect.BrokerGroup) error {
-		for _, prefix := range []string{message.RetryPrefix, message.DeadPrefix} { // like mqadmin deleteSubGroup
-			if err := dropTopic(b, prefix+name); err != nil {
-				return err
-			}
-		}
-		// Delete the group last, so that the command can be run again after a failure.
-		_, err := admin.RequestGroup(b, wire.DeleteGroup, nil, rpc.Field{Name: "groupName", Value: name})
-		return err
-	})
+	return w.delete(out, what, apply, func(b *inspect.BrokerGroup) error { return w.DeleteGroupIn(b, name) })
 }
 
 // delete calls deleteIn for each selected broker group, or only prints what would be deleted if

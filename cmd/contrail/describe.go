@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,23 +10,13 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/delivery"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
 )
 
-const typeAttribute = "message.type"
-
-// messageType returns the topic's message type. A missing type counts as NORMAL, and so does
-// UNSPECIFIED, which RocketMQ's dashboard sets by default.
-func messageType(t *catalog.Topic) string {
-	if kind := t.Attributes[typeAttribute]; kind != "UNSPECIFIED" {
-		return cmp.Or(kind, "NORMAL")
-	}
-	return "NORMAL"
-}
-
 // describeTopic summarizes a topic's type, its queue counts and any unusual settings.
 func describeTopic(t *catalog.Topic) string {
-	words := []string{messageType(t)}
+	words := []string{admin.MessageType(t)}
 	if t.ReadQueues == t.WriteQueues {
 		words = append(words, format.Plural(t.ReadQueues, "queue"))
 	} else {

@@ -154,7 +154,7 @@ func (t *importer) topic(name string, exists, local *rocketmq.Settings, in []ins
 	case local.System[name]:
 		r.Outcome, r.Note = outcomeSkipped, "the name belongs to a system topic in this cluster"
 		return r
-	case !slices.Contains(messageTypes, messageType(&wanted)):
+	case !slices.Contains(admin.MessageTypes, admin.MessageType(&wanted)):
 		r.Outcome, r.Note = outcomeSkipped, "this topic type is not supported"
 		return r
 	case wanted.ReadQueues < wanted.WriteQueues:

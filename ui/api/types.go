@@ -133,12 +133,12 @@ type Progress struct {
 
 // Topics is a list of topics.
 type Topics struct {
-	Topics []inspect.Topic `json:"topics"` // all topics
+	Topics []DescribedTopic `json:"topics"` // all topics
 }
 
 // Groups is a list of consumer groups.
 type Groups struct {
-	Groups []inspect.Group `json:"groups"` // all consumer groups
+	Groups []DescribedGroup `json:"groups"` // all consumer groups
 }
 
 // Clients is a list of client connections.

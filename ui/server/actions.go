@@ -21,6 +21,7 @@ type Operator interface {
 	Resets
 	Waiting
 	Consumers
+	Definer
 	// As returns an Operator whose changes are recorded under a user's name.
 	As(user string) Operator
 	// Send sends a message to a topic.

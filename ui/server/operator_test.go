@@ -11,6 +11,7 @@ import (
 
 // fakeOperator serves fixed data and records the calls that it receives.
 type fakeOperator struct {
+	fakeDefiner
 	mu       sync.Mutex
 	letters  map[string][]inspect.DeadLetter // by broker group, ascending
 	first    int64                           // first offset that retention has kept

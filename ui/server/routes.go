@@ -70,7 +70,8 @@ func (s *Server) apiHandlers(perms *permissions) (gets, posts map[string]echo.Ha
 		broker: o.Broker, engine: o.Alarms, changes: changes, groups: groups, keys: keys, messages: messages,
 		slots: s.slots,
 	}
-	state := &stateService{broker: o.Broker, trail: o.Trail, slots: s.slots}
+	state := &stateService{broker: o.Broker, registry: o.Registry, trail: o.Trail, slots: s.slots}
+	definitions := &definitionService{operator: o.Operator, registry: o.Registry, gate: gate, perms: perms, slots: s.slots}
 	overview := &overviewService{
 		broker: o.Broker, cluster: o.Cluster, trail: o.Trail, alerts: alerts,
 		events: &eventCache{trail: o.Trail, tasks: s.tasks}, findings: findings, series: &s.live.series,
@@ -94,6 +95,8 @@ func (s *Server) apiHandlers(perms *permissions) (gets, posts map[string]echo.Ha
 		"/groups/:group/checks":            checks.checks,
 		"/groups/:group/checks/:id":        checks.checkReport,
 		"/groups/:group/checks/:id/export": checks.exportReport,
+		"/definitions":                     definitions.list,
+		"/definitions/export":              definitions.export,
 		"/clients":                         state.clients,
 		"/clients/:client":                 state.client,
 		"/messages":                        search.searchMessages,
@@ -137,6 +140,9 @@ func (s *Server) apiHandlers(perms *permissions) (gets, posts map[string]echo.Ha
 		"/groups/:group/offsets/clone":        resets.cloneOffsets,
 		"/groups/:group/checks":               checks.checkGroup,
 		"/groups/:group/checks/:id/delete":    checks.deleteReport,
+		"/definitions/apply":                  definitions.apply,
+		"/definitions/delete":                 definitions.delete,
+		"/definitions/parse":                  definitions.parse,
 		"/clients/running":                    consumers.clientRunning,
 		"/messages/:id/verify":                consumers.verifyMessage,
 		"/scheduled/cancel":                   scheduled.cancelScheduled,

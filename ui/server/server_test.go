@@ -118,7 +118,8 @@ func TestResponsesMatchOpenAPI(t *testing.T) {
 		Publishing: &inspect.Publishing{}, Subscription: &inspect.Subscribed{}}
 	empty.broker.store(1000, 0, 0, nil, "UNIQ_KEY", "ID1")
 	formats := map[string]string{"/api/v1/explain": "?what=billing", "/api/v1/find": "?what=8841",
-		"/api/v1/compare": "?set=retried", "/api/v1/review/export": "?format=csv",
+		"/api/v1/definitions/export": "?kind=topic&format=xlsx",
+		"/api/v1/compare":            "?set=retried", "/api/v1/review/export": "?format=csv",
 		"/api/v1/groups/{group}/checks/{id}/export": "?format=json",
 		"/api/v1/dead-letters/{group}/export":       "?format=jsonl"}
 	replace := strings.NewReplacer("{topic}", "orders", "{group}", "billing", "{id}", "ID1",

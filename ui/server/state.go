@@ -11,6 +11,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 )
@@ -25,16 +26,25 @@ const (
 
 // stateService serves the broker's current state, and the trail's events and rates.
 type stateService struct {
-	broker Broker
-	trail  trail.Reader
-	slots  *querySlots
+	broker   Broker
+	registry Registry
+	trail    trail.Reader
+	slots    *querySlots
 }
 
 func (s *stateService) node(c echo.Context) error        { return writeJSON(c, s.broker.InspectNode()) }
 func (s *stateService) trailStatus(c echo.Context) error { return writeJSON(c, s.trail.Status()) }
 
 func (s *stateService) topics(c echo.Context) error {
-	return writeJSON(c, api.Topics{Topics: s.broker.InspectTopics()})
+	var out api.Topics
+	for _, t := range s.broker.InspectTopics() {
+		out.Topics = append(out.Topics, api.DescribedTopic{Topic: t, ResourceInfo: s.info(registry.KindTopic, t.Name)})
+	}
+	return writeJSON(c, out)
+}
+
+func (s *stateService) info(kind, name string) api.ResourceInfo {
+	return api.ResourceInfo(s.registry.Current().Info(kind, name))
 }
 
 func (s *stateService) topic(c echo.Context) error {
@@ -46,11 +56,15 @@ func (s *stateService) topic(c echo.Context) error {
 	if !ok {
 		return notFound("no such topic", name)
 	}
-	return writeJSON(c, t)
+	return writeJSON(c, api.DescribedTopic{Topic: t, ResourceInfo: s.info(registry.KindTopic, name)})
 }
 
 func (s *stateService) groups(c echo.Context) error {
-	return writeJSON(c, api.Groups{Groups: s.broker.InspectGroups()})
+	var out api.Groups
+	for _, g := range s.broker.InspectGroups() {
+		out.Groups = append(out.Groups, api.DescribedGroup{Group: g, ResourceInfo: s.info(registry.KindGroup, g.Name)})
+	}
+	return writeJSON(c, out)
 }
 
 func (s *stateService) group(c echo.Context) error {
@@ -62,7 +76,7 @@ func (s *stateService) group(c echo.Context) error {
 	if !ok {
 		return notFound("no such consumer group", name)
 	}
-	return writeJSON(c, g)
+	return writeJSON(c, api.DescribedGroup{Group: g, ResourceInfo: s.info(registry.KindGroup, name)})
 }
 
 func (s *stateService) clients(c echo.Context) error {

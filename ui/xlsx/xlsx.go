@@ -1,5 +1,5 @@
-// Package xlsx writes Excel workbooks as a stream, without keeping rows in memory. Strings are
-// always written as text and never interpreted as formulas.
+// Package xlsx writes Excel workbooks as a stream, without keeping rows in memory, and reads the text of small ones.
+// Strings are always written as text and never interpreted as formulas.
 //
 //	w := xlsx.New(out)
 //	err := w.Sheet("Dead letters", "topic", "attempts", "stored")

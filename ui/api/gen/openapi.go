@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"maps"
 	"path/filepath"
 	"reflect"
 	"strings"
@@ -128,6 +129,13 @@ func (b *builder) addStruct(t reflect.Type) {
 	describe(schema, withAPIName(comments[t.Name()], t.Name(), name))
 	for i := range t.NumField() {
 		field := t.Field(i)
+		if field.Anonymous { // as in JSON, the fields of an embedded struct become fields of this one
+			b.addStruct(field.Type)
+			embedded := b.schemas[schemaName(field.Type)]
+			maps.Copy(properties, embedded["properties"].(map[string]object))
+			required = append(required, embedded["required"].([]string)...)
+			continue
+		}
 		key, options, _ := strings.Cut(field.Tag.Get("json"), ",")
 		if key == "-" || !field.IsExported() {
 			continue

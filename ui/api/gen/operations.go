@@ -102,7 +102,7 @@ var sections = []section{
 		{
 			path: "/topics/{topic}", id: "topic",
 			summary:  "Get a topic with its queues",
-			response: inspect.Topic{}, params: params{topicName},
+			response: api.DescribedTopic{}, params: params{topicName},
 		},
 		{
 			path: "/topics/{topic}/tail", id: "topicTail",
@@ -126,6 +126,39 @@ var sections = []section{
 			request: api.SendMessage{}, response: api.SentMessage{}, params: params{topicName},
 		},
 	}},
+	{"Managing topics and consumer groups", []operation{
+		{
+			path: "/definitions", id: "definitions",
+			summary:  "Get the settings of topics and consumer groups",
+			response: api.Definitions{},
+			params: params{
+				{"topic", "Name of the only topic to return."},
+				{"group", "Name of the only consumer group to return."},
+				{"defaults", "Set to 1 to include settings that have their default value."},
+			},
+		},
+		{
+			path: "/definitions/apply", id: "applyDefinitions",
+			summary: "Create or change topics and consumer groups, or preview that",
+			request: api.ApplyDefinitions{}, response: api.ResourceChanges{},
+		},
+		{
+			path: "/definitions/delete", id: "deleteDefinitions",
+			summary: "Delete topics and consumer groups, or preview what would be lost",
+			request: api.DeleteDefinitions{}, response: api.ResourceChanges{},
+		},
+		{
+			path: "/definitions/export", id: "exportDefinitions",
+			summary:  "Download the settings of all topics or all consumer groups as a spreadsheet",
+			response: "", mediaType: download,
+			params: params{{"kind", "topic or group. Required."}, {"format", "csv or xlsx. Required."}},
+		},
+		{
+			path: "/definitions/parse", id: "parseDefinitions",
+			summary: "Read topics or consumer groups from a CSV, XLSX or RocketMQ exportMetadata file, without applying them",
+			request: api.ParseDefinitions{}, response: api.ParsedDefinitions{},
+		},
+	}},
 	{"Consumer groups", []operation{
 		{
 			path: "/groups", id: "groups",
@@ -135,7 +168,7 @@ var sections = []section{
 		{
 			path: "/groups/{group}", id: "group",
 			summary:  "Get a consumer group with its queues and consumers",
-			response: inspect.Group{}, params: params{groupName},
+			response: api.DescribedGroup{}, params: params{groupName},
 		},
 		{
 			path: "/groups/{group}/work", id: "groupWork",

@@ -279,7 +279,9 @@ func PutTopic(g *inspect.BrokerGroup, t catalog.Topic, q Queues, more ...rpc.Fie
 	}
 	var attributes []string
 	for k, v := range t.Attributes {
-		attributes = append(attributes, "+"+k+"="+v)
+		if !strings.HasPrefix(k, requestModePrefix) {
+			attributes = append(attributes, "+"+k+"="+v)
+		}
 	}
 	field := func(name string, n int32) rpc.Field { return rpc.Field{Name: name, Value: strconv.Itoa(int(n))} }
 	_, err := RequestGroup(g, wire.UpdateTopic, nil, append(more, rpc.Field{Name: "topic", Value: t.Name},
@@ -313,7 +315,7 @@ func (a *Client) CopyGroups(all []inspect.BrokerGroup, source string, to *inspec
 		if _, ok := existing[name]; ok {
 			continue
 		}
-		if err := PutGroup(to, &config); err != nil {
+		if err := PutGroup(to, &config, a.Actor()); err != nil {
 			return err
 		}
 	}

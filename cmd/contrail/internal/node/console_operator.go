@@ -12,6 +12,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/manage"
 	"github.com/contrailmq/contrail/cmd/contrail/messages"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server"
@@ -28,6 +29,23 @@ type consoleOperator struct {
 func (c consoleOperator) As(user string) server.Operator {
 	c.By = user
 	return c
+}
+
+// Definitions and the following methods implement server.Definer.
+func (c consoleOperator) Definitions(withDefaults bool) (api.Definitions, error) {
+	return manage.Manager{Client: c.Client}.Definitions(withDefaults)
+}
+
+func (c consoleOperator) PlanApply(r *api.ApplyDefinitions) ([]server.Step, error) {
+	return manage.Manager{Client: c.Client}.PlanApply(r)
+}
+
+func (c consoleOperator) PlanDelete(r *api.DeleteDefinitions) ([]server.Step, error) {
+	return manage.Manager{Client: c.Client}.PlanDelete(r)
+}
+
+func (c consoleOperator) ParseMetadata(file []byte) (api.ParsedDefinitions, error) {
+	return manage.Manager{Client: c.Client}.ParseMetadata(file)
 }
 
 // groupNamed returns the broker group with the given name.

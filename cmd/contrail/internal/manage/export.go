@@ -1,0 +1,60 @@
+package manage
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/definition"
+)
+
+// Definitions implements server.Definer.
+func (m Manager) Definitions(withDefaults bool) (out api.Definitions, err error) {
+	s, err := m.snapshot()
+	if err != nil {
+		return out, err
+	}
+	out.Topics, err = definitions[api.TopicDefinition](&s.topics, len(s.brokerGroups), withDefaults)
+	if err == nil {
+		out.Groups, err = definitions[api.GroupDefinition](&s.groups, len(s.brokerGroups), withDefaults)
+	}
+	return out, err
+}
+
+// definitions returns the definitions of k.existing, in a cluster with the given number of broker groups. Applying
+// them to that cluster changes nothing.
+func definitions[D definition.Definition, C any](k *kind[C], brokerGroups int, withDefaults bool) (out []D, err error) {
+	defaults := k.values(new(k.initial("")))
+	for _, name := range slices.Sorted(maps.Keys(k.existing)) {
+		have := k.existing[name]
+		values := definition.Values{"name": name}
+		if len(have) < brokerGroups {
+			values["brokerGroups"] = strings.Join(slices.Sorted(maps.Keys(have)), ",")
+		}
+		var varies []string
+		for _, s := range k.settings {
+			distinct := map[string]bool{}
+			for _, c := range have {
+				values[s.name] = s.get(&c)
+				distinct[values[s.name]] = true
+			}
+			if len(distinct) > 1 {
+				varies = append(varies, s.name)
+			}
+			if len(distinct) > 1 || !withDefaults && !isQueueCount(s.name) && values[s.name] == defaults[s.name] {
+				delete(values, s.name)
+			}
+		}
+		if values[readQueues] == values[queues] {
+			delete(values, readQueues)
+		}
+		values["varies"] = strings.Join(varies, ",")
+		d, err := definition.From[D](values)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, d)
+	}
+	return out, nil
+}

@@ -1,0 +1,111 @@
+package definition
+
+import (
+	"bytes"
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/simplifiedchinese"
+	"golang.org/x/text/encoding/unicode"
+
+	"github.com/contrailmq/contrail/ui/xlsx"
+)
+
+// DecodeText converts a text file to UTF-8. It recognizes UTF-8, UTF-16 and GBK, in which spreadsheet programs save CSV
+// files on Chinese systems.
+func DecodeText(file []byte) (string, error) {
+	var from encoding.Encoding
+	switch {
+	case bytes.HasPrefix(file, []byte("\xfe\xff")), len(file) > 1 && file[0] == 0:
+		from = unicode.UTF16(unicode.BigEndian, unicode.UseBOM)
+	case bytes.HasPrefix(file, []byte("\xff\xfe")), len(file) > 1 && file[1] == 0:
+		from = unicode.UTF16(unicode.LittleEndian, unicode.UseBOM)
+	case utf8.Valid(file):
+		from = encoding.Nop
+	case looksLikeGBK(file):
+		from = simplifiedchinese.GB18030
+	default:
+		return "", errEncoding
+	}
+	text, err := from.NewDecoder().Bytes(file)
+	if err != nil || bytes.IndexByte(text, 0) >= 0 || from != encoding.Nop && bytes.ContainsRune(text, utf8.RuneError) {
+		return "", errEncoding
+	}
+	return strings.TrimLeft(string(text), "\ufeff"), nil
+}
+
+var errEncoding = errors.New("it is not text in UTF-8, UTF-16 or GBK; save it as CSV UTF-8 or as XLSX")
+
+// looksLikeGBK reports whether most of the non-ASCII characters in file are in GBK's range for common characters, in
+// which both bytes are above 0xA0. An accented letter of a Western encoding that is followed by a plain letter is also
+// valid GBK, but outside that range.
+func looksLikeGBK(file []byte) bool {
+	common, rare := 0, 0
+	for i := 0; i < len(file); i++ {
+		if file[i] < utf8.RuneSelf {
+			continue
+		}
+		if i++; i < len(file) && file[i-1] > 0xA0 && file[i] > 0xA0 {
+			common++
+		} else {
+			rare++
+		}
+	}
+	return common > 2*rare
+}
+
+// maxCSVCells limits the cells of a CSV file.
+const maxCSVCells = 4 << 20
+
+// readCSV splits text into rows, with the separator that finds the most known column names.
+func readCSV(text string, columns map[string]string) ([]xlsx.Row, error) {
+	text = strings.ReplaceAll(text, "\r\n", "\n")
+	if !strings.Contains(text, "\n") {
+		text = strings.ReplaceAll(text, "\r", "\n")
+	}
+	text = strings.TrimRight(text, "\x1a")
+	best, most := ',', 0
+	for _, separator := range ",;\t|，" {
+		rows, _ := splitCSV(text, separator, maxHeaderRow) // a wrong separator may cause errors
+		if _, known := findHeader(rows, columns); known > most {
+			best, most = separator, known
+		}
+	}
+	return splitCSV(text, best, maxCSVCells)
+}
+
+// splitCSV returns up to limit rows that are not empty. After an error, it also returns the rows before it.
+func splitCSV(text string, separator rune, limit int) (rows []xlsx.Row, err error) {
+	r := csv.NewReader(strings.NewReader(text))
+	// Trimming would also swallow tabs that separate empty cells.
+	r.Comma, r.FieldsPerRecord, r.TrimLeadingSpace = separator, -1, separator != '\t'
+	for count := 0; len(rows) < limit; {
+		cells, err := r.Read()
+		if errors.Is(err, io.EOF) {
+			break
+		} else if err != nil {
+			return rows, fmt.Errorf("%w; enclose such a cell in quotes, and double the quotes inside it", err)
+		}
+		if count += len(cells); count > maxCSVCells {
+			return rows, fmt.Errorf("it has more than %d cells", maxCSVCells)
+		}
+		if slices.ContainsFunc(cells, func(s string) bool { return cleanCell(s) != "" }) {
+			line, _ := r.FieldPos(0)
+			rows = append(rows, xlsx.Row{Number: line, Cells: cells})
+		}
+	}
+	for _, row := range rows {
+		for i, cell := range row.Cells {
+			if len(cell) > 1 && cell[0] == '\'' && strings.ContainsRune("=+-@\t\r", rune(cell[1])) {
+				row.Cells[i] = cell[1:] // an export adds the apostrophe so that the text is not run as a formula
+			}
+		}
+	}
+	return rows, nil
+}

@@ -1,0 +1,214 @@
+package definition
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"golang.org/x/text/width"
+
+	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/xlsx"
+)
+
+// maxHeaderRow is the number of rows that are searched for the header, which may follow a title.
+const maxHeaderRow = 20
+
+// A Table holds the definitions in a spreadsheet.
+type Table[D Definition] struct {
+	Definitions []D
+	Rows        []int    // the row number of each definition
+	Ignored     []string // the columns and sheets that were not read
+}
+
+// Other names of columns, in the form that fold returns. They include RocketMQ's field names and the console's labels.
+var (
+	commonAliases = map[string]string{
+		"name":         "名称 名字",
+		"description":  "desc remark remarks comment 描述 说明 备注",
+		"team":         "owner owningteam 团队 所属团队 负责团队",
+		"runbook":      "runbookurl runbooklink 运维手册 处理手册 手册链接",
+		"brokerGroups": "brokergroup broker组",
+	}
+	topicAliases = map[string]string{
+		"name":        "topic topics topicname 主题 主题名 主题名称 topic名称",
+		"type":        "messagetype topictype 类型 消息类型",
+		"queues":      "writequeues writequeuenums queuenum queuenums queuecount 队列 队列数 队列数量 队列个数 写队列数 写队列个数",
+		"readQueues":  "readqueuenums 读队列数 读队列个数",
+		"permission":  "perm permissions 权限",
+		"liteExpires": "过期时间",
+	}
+	groupAliases = map[string]string{
+		"name":        "group groups groupname groupid consumergroup consumergroupname 消费组 消费者组 消费组名 消费组名称 消费者组名称",
+		"maxRetries":  "retries retrymaxtimes 重试次数 最大重试次数",
+		"ordered":     "consumemessageorderly 顺序消费 是否顺序消费",
+		"backoff":     "retrydelays 重试间隔",
+		"consume":     "consumeenable 允许消费 是否允许消费",
+		"broadcast":   "consumebroadcastenable 允许广播 允许广播消费 是否允许广播",
+		"retryQueues": "retryqueuenums 重试队列数",
+	}
+)
+
+// chineseValues translates the values of the settings that are chosen from a list.
+var chineseValues = map[string]map[string]string{
+	"type": {"普通": "NORMAL", "顺序": "FIFO", "定时": "DELAY", "延时": "DELAY", "定时/延时": "DELAY", "事务": "TRANSACTION",
+		"优先级": "PRIORITY", "混合": "MIXED", "轻量": "LITE"},
+	"permission": {"读写": "read-write", "发布+订阅": "read-write", "只读": "read-only", "订阅": "read-only",
+		"只写": "write-only", "发布": "write-only", "禁止读写": "none"},
+}
+
+// columnsOf maps the folded names of columns to settings.
+func columnsOf[D Definition]() map[string]string {
+	columns, own := map[string]string{}, groupAliases
+	if _, ok := any(new(D)).(*api.TopicDefinition); ok {
+		own = topicAliases
+	}
+	for _, name := range Names[D]() {
+		for alias := range strings.FieldsSeq(fold(name) + " " + commonAliases[name] + " " + own[name]) {
+			columns[alias] = name
+		}
+	}
+	return columns
+}
+
+// fold reduces a column name to its lower-case letters and digits, without any remark in parentheses.
+func fold(name string) string {
+	name, _, _ = strings.Cut(width.Fold.String(name), "(")
+	return strings.Map(func(r rune) rune {
+		if unicode.IsLetter(r) || unicode.IsDigit(r) {
+			return unicode.ToLower(r)
+		}
+		return -1
+	}, name)
+}
+
+func cleanCell(text string) string {
+	return strings.TrimFunc(text, func(r rune) bool { return unicode.IsSpace(r) || r == '\u200b' || r == '\ufeff' })
+}
+
+// findHeader returns the index of the first row with the most known columns, and their number. Only rows with a name
+// column count, so the number is 0 if there is no header.
+func findHeader(rows []xlsx.Row, columns map[string]string) (index, known int) {
+	for i, row := range rows[:min(len(rows), maxHeaderRow)] {
+		found := map[string]bool{}
+		for _, cell := range row.Cells {
+			if name, ok := columns[fold(cell)]; ok {
+				found[name] = true
+			}
+		}
+		if found["name"] && len(found) > known {
+			index, known = i, len(found)
+		}
+		if known > 1 { // a title such as "Topics" matches one column at most
+			break
+		}
+	}
+	return index, known
+}
+
+// ReadTable reads definitions from a CSV or XLSX file. An empty cell leaves its setting unspecified. In a workbook, it
+// reads the first sheet that lists this kind of definition.
+func ReadTable[D Definition](file []byte) (t Table[D], err error) {
+	sheets, err := readSheets(file, columnsOf[D]())
+	if err != nil {
+		return t, err
+	}
+	var unread []string
+	var firstErr error
+	for _, s := range sheets {
+		if len(s.Rows) == 0 {
+			continue
+		}
+		header, err := headerOf[D](s.Rows)
+		if firstErr = cmp.Or(firstErr, err); err != nil || t.Rows != nil {
+			unread = append(unread, s.Name)
+			continue
+		}
+		if t, err = readRows[D](s.Rows[header], s.Rows[header+1:]); err != nil {
+			return t, err
+		}
+	}
+	if t.Rows == nil {
+		return t, cmp.Or(firstErr, errors.New("it has no entries"))
+	}
+	t.Ignored = append(t.Ignored, unread...)
+	return t, nil
+}
+
+func readSheets(file []byte, columns map[string]string) ([]xlsx.Sheet, error) {
+	switch {
+	case bytes.HasPrefix(file, []byte("PK\x03\x04")):
+		return xlsx.Read(file)
+	case bytes.HasPrefix(file, []byte("\xd0\xcf\x11\xe0")):
+		return nil, errors.New("it is an XLS or password-protected workbook; save it as XLSX without a password")
+	}
+	text, err := DecodeText(file)
+	if err != nil {
+		return nil, err
+	}
+	rows, err := readCSV(text, columns)
+	return []xlsx.Sheet{{Rows: rows}}, err
+}
+
+// headerOf returns the index of the header. It rejects a header that fits the other kind of definition better, because
+// a list of groups would otherwise be imported as topics with default settings.
+func headerOf[D Definition](rows []xlsx.Row) (int, error) {
+	own, other, lists := columnsOf[D](), columnsOf[api.TopicDefinition](), "topics, not consumer groups"
+	if _, ok := any(new(D)).(*api.TopicDefinition); ok {
+		other, lists = columnsOf[api.GroupDefinition](), "consumer groups, not topics"
+	}
+	index, known := findHeader(rows, own)
+	if _, otherKnown := findHeader(rows, other); otherKnown > known {
+		return 0, errors.New("it lists " + lists)
+	}
+	if known == 0 {
+		return 0, fmt.Errorf("none of its first %d rows is a header with a name column; the columns are %s", maxHeaderRow,
+			strings.Join(Names[D](), ", "))
+	}
+	return index, nil
+}
+
+func readRows[D Definition](header xlsx.Row, rows []xlsx.Row) (t Table[D], err error) {
+	columns, names := columnsOf[D](), make([]string, len(header.Cells))
+	for i, cell := range header.Cells {
+		name := columns[fold(cell)]
+		if first := slices.Index(names, name); name != "" && first >= 0 {
+			return t, fmt.Errorf("row %d: the columns %.40q and %.40q both give the %s", header.Number, header.Cells[first],
+				cell, name)
+		}
+		if names[i] = name; name == "" && cleanCell(cell) != "" {
+			t.Ignored = append(t.Ignored, cleanCell(cell))
+		}
+	}
+	for _, row := range rows {
+		if slices.Equal(row.Cells, header.Cells) { // files that were joined repeat the header
+			continue
+		}
+		var d D
+		empty := true
+		for i, cell := range row.Cells {
+			switch cell = cleanCell(cell); {
+			case cell == "":
+			case i >= len(names):
+				return t, fmt.Errorf("row %d: %.40q is in column %d, which has no header", row.Number, cell, i+1)
+			case names[i] != "":
+				empty = false
+				if err := Set(&d, names[i], cmp.Or(chineseValues[names[i]][strings.TrimSuffix(cell, "消息")], cell)); err != nil {
+					return t, fmt.Errorf("row %d: %w", row.Number, err)
+				}
+			case cleanCell(header.Cells[i]) == "":
+				if column := fmt.Sprintf("#%d", i+1); !slices.Contains(t.Ignored, column) {
+					t.Ignored = append(t.Ignored, column)
+				}
+			}
+		}
+		if !empty {
+			t.Definitions, t.Rows = append(t.Definitions, d), append(t.Rows, row.Number)
+		}
+	}
+	return t, nil
+}

@@ -1,0 +1,248 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/labstack/echo/v4"
+
+	"github.com/contrailmq/contrail/broker/state/registry"
+	"github.com/contrailmq/contrail/ui/api"
+)
+
+// Limits of one batch of topics and consumer groups.
+const (
+	maxBatchEntries = 50_000
+	maxBatchBytes   = 16 << 20
+	batchTimeout    = 5 * time.Minute // no further change is started after this time
+	maxListedErrors = 5               // in the summary of an invalid batch
+)
+
+var applyModes = []string{api.ModeCreate, api.ModeUpdate, api.ModeMerge, api.ModeReplace}
+
+// A batch is a list of planned changes to topics and consumer groups.
+type batch struct {
+	steps         []Step
+	edits         map[int]registry.Edit // by index in steps
+	dryRun, force bool
+}
+
+func (s *definitionService) apply(c echo.Context) error {
+	var r api.ApplyDefinitions
+	if err := s.gate.readLargeAction(c, maxBatchBytes, &r); err != nil {
+		return err
+	}
+	if !slices.Contains(applyModes, r.Mode) {
+		return badParam("mode", r.Mode, oneOf(applyModes...))
+	}
+	if err := checkCount("topics and groups", len(r.Topics)+len(r.Groups), maxBatchEntries); err != nil {
+		return err
+	}
+	steps, err := s.operator.As(actor(c)).PlanApply(&r)
+	if err != nil {
+		return settingsUnavailable(err)
+	}
+	b, state := &batch{steps, map[int]registry.Edit{}, r.DryRun, r.Force}, s.registry.Current()
+	for i := range steps {
+		step := &steps[i]
+		if step.Error != "" {
+			continue
+		}
+		switch edit, err := planInfo(state, step, &r); {
+		case err != nil:
+			step.Error = err.Error()
+		case edit != nil:
+			b.edits[i], step.InfoPending = *edit, true
+			if step.Action == api.ActionNone {
+				step.Action = api.ActionUpdate
+			}
+		}
+	}
+	return s.run(c, b)
+}
+
+func (s *definitionService) delete(c echo.Context) error {
+	var r api.DeleteDefinitions
+	if err := s.gate.readLargeAction(c, maxBatchBytes, &r); err != nil {
+		return err
+	}
+	if err := checkCount("topics and groups", len(r.Topics)+len(r.Groups), maxBatchEntries); err != nil {
+		return err
+	}
+	steps, err := s.operator.As(actor(c)).PlanDelete(&r)
+	if err != nil {
+		return settingsUnavailable(err)
+	}
+	b, state := &batch{steps, map[int]registry.Edit{}, r.DryRun, r.Force}, s.registry.Current()
+	for i := range steps {
+		step := &steps[i]
+		if o, ok := state.Get(registryKinds[step.Kind], step.Name); ok && step.Error == "" {
+			b.edits[i], step.InfoPending = registry.Edit{Kind: o.Kind, Name: o.Name}, true
+		}
+	}
+	return s.run(c, b)
+}
+
+// run validates a batch as a whole, and then previews or executes it.
+func (s *definitionService) run(c echo.Context, b *batch) error {
+	out := api.ResourceChanges{DryRun: b.dryRun}
+	invalid := s.validate(c, b)
+	switch {
+	case invalid != nil && !b.dryRun:
+		return invalid
+	case invalid != nil:
+		out.Error = invalid.Detail
+	case !b.dryRun:
+		out.Error = s.execute(c, b)
+	}
+	for i := range b.steps {
+		out.Changes = append(out.Changes, b.steps[i].ResourceChange)
+	}
+	return writeJSON(c, out)
+}
+
+// validate sets the status of each step to planned or invalid, and returns a problem if the batch must not run.
+func (s *definitionService) validate(c echo.Context, b *batch) *problem {
+	p := &problem{Status: http.StatusBadRequest, Title: "nothing was changed",
+		Next: "correct the request; a dry run lists every invalid entry"}
+	var reasons []string
+	for i := range b.steps {
+		step := &b.steps[i]
+		check := People.MayChangeGroup
+		if step.Kind == api.KindTopic {
+			check = People.MayChangeTopic
+		}
+		if step.Action != api.ActionNone {
+			if err := s.perms.mayChange(c, check, step.Name); err != nil {
+				step.Error, p.Status, p.Next = err.Error(), http.StatusForbidden, problemOf(err).Next
+			}
+		}
+		if step.Error == "" && step.NeedsForce && !b.force && !b.dryRun {
+			step.Error = "changing its type would reject its producers; use force to change it anyway"
+			if step.Action == api.ActionDelete {
+				step.Error = "it has online consumers; stop them first, or use force"
+			}
+		}
+		step.Status = api.StatusPlanned
+		if step.Error != "" {
+			step.Status = api.StatusInvalid
+			reasons = append(reasons, fmt.Sprintf("%s %q: %s", step.Kind, clip(step.Name), step.Error))
+		}
+	}
+	if n := len(reasons); n > 0 {
+		p.Detail = strings.Join(reasons[:min(n, maxListedErrors)], "; ")
+		if n > maxListedErrors {
+			p.Detail += fmt.Sprintf("; and %d more", n-maxListedErrors)
+		}
+		return p
+	}
+	if err := s.checkRegistrySize(c, b); err != nil {
+		p.Detail, p.Next = err.Error(), "shorten the descriptions, or try again"
+		return p
+	}
+	return nil
+}
+
+// checkRegistrySize returns an error if the registry would reject the batch's edits. They are saved last, when it is
+// too late to reject the batch.
+func (s *definitionService) checkRegistrySize(c echo.Context, b *batch) error {
+	if len(b.edits) == 0 {
+		return nil
+	}
+	change := registry.Change{By: actor(c)}
+	for _, e := range b.edits {
+		change.Edits = append(change.Edits, e)
+	}
+	next, err := s.registry.Current().Apply(&change, time.Now())
+	if err == nil {
+		_, err = next.Encode()
+	}
+	return err
+}
+
+// execute applies the steps in order until one fails, and then saves the descriptions of those that are complete. It
+// returns the reason why the batch is incomplete, or "".
+func (s *definitionService) execute(c echo.Context, b *batch) (failure string) {
+	_ = http.NewResponseController(c.Response()).SetWriteDeadline(time.Now().Add(batchTimeout + streamTimeout))
+	ctx, cancel := context.WithTimeout(c.Request().Context(), batchTimeout)
+	defer cancel()
+	for i := range b.steps {
+		step := &b.steps[i]
+		if failure == "" && len(step.Pending) > 0 && ctx.Err() != nil {
+			failure = fmt.Sprintf("the request was canceled or reached its time limit of %v", batchTimeout)
+		}
+		step.Status = api.StatusDone
+		if failure != "" && step.Action != api.ActionNone {
+			step.Status = api.StatusNotStarted
+		} else if err := applyStep(step); err != nil {
+			step.Status, step.Error = api.StatusFailed, clip(err.Error())
+			failure = fmt.Sprintf("%s %q: %s", step.Kind, step.Name, step.Error)
+		}
+	}
+	if err := s.saveInfo(c, b); err != nil {
+		failure = cmp.Or(failure, "descriptions, teams and runbooks: "+err.Error())
+	}
+	for i := range b.steps {
+		s.auditStep(c, &b.steps[i])
+	}
+	return failure
+}
+
+// applyStep applies a step in one broker group after another, moving each from Pending to Applied.
+func applyStep(step *Step) error {
+	for len(step.Pending) > 0 {
+		name := step.Pending[0]
+		if err := step.Apply(name); err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+		step.Applied, step.Pending = append(step.Applied, name), step.Pending[1:]
+	}
+	return nil
+}
+
+// saveInfo commits the registry edits of the completed steps, even if the client has disconnected.
+func (s *definitionService) saveInfo(c echo.Context, b *batch) error {
+	var edits []registry.Edit
+	var steps []*Step
+	for i := range b.steps {
+		if e, ok := b.edits[i]; ok && b.steps[i].Status == api.StatusDone {
+			edits, steps = append(edits, e), append(steps, &b.steps[i])
+		}
+	}
+	if len(edits) == 0 {
+		return nil
+	}
+	request := c.Request()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(request.Context()), requestTimeout)
+	defer cancel()
+	c.SetRequest(request.WithContext(ctx))
+	defer c.SetRequest(request)
+	err := saveEdits(c, s.registry, edits...)
+	for _, step := range steps {
+		if step.InfoPending = err != nil; step.InfoPending {
+			step.Status, step.Error = api.StatusFailed, "description, team and runbook: "+clip(err.Error())
+		}
+	}
+	return err
+}
+
+func (s *definitionService) auditStep(c echo.Context, step *Step) {
+	if step.Action == api.ActionNone || step.Status == api.StatusNotStarted {
+		return
+	}
+	var err error
+	if step.Error != "" {
+		err = &problem{Title: step.Status, Detail: step.Error}
+	}
+	var changes []string
+	for _, v := range step.Settings {
+		changes = append(changes, fmt.Sprintf("%s: %q to %q", v.Name, v.From, v.To))
+	}
+	s.gate.audit(c, step.Action+" "+step.Kind, err, step.Kind, step.Name, "changes", strings.Join(changes, ", "),
+		"brokerGroups", strings.Join(step.Applied, ","))
+}

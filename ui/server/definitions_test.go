@@ -1,0 +1,190 @@
+package server
+
+import (
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/netip"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/state/registry"
+	"github.com/contrailmq/contrail/ui/api"
+)
+
+// fakeDefiner plans each entry as a change in two broker groups. It fails for the topic "flaky" in the second.
+type fakeDefiner struct {
+	applied []string
+}
+
+func (f *fakeDefiner) Definitions(bool) (api.Definitions, error) {
+	return api.Definitions{Topics: []api.TopicDefinition{{Name: "orders", Queues: new(int32(4))}}}, nil
+}
+
+func (f *fakeDefiner) step(i int, name, action string) Step {
+	return Step{
+		api.ResourceChange{Kind: api.KindTopic, Name: name, Index: i, Action: action, NeedsForce: name == "busy",
+			Pending: []string{"a", "b"}},
+		func(in string) error {
+			if name == "flaky" && in == "b" {
+				return errors.New("no leader")
+			}
+			f.applied = append(f.applied, name+"@"+in)
+			return nil
+		}}
+}
+
+func (f *fakeDefiner) PlanApply(r *api.ApplyDefinitions) (steps []Step, err error) {
+	for i, d := range r.Topics {
+		steps = append(steps, f.step(i, d.Name, api.ActionUpdate))
+	}
+	return steps, nil
+}
+
+func (f *fakeDefiner) PlanDelete(r *api.DeleteDefinitions) (steps []Step, err error) {
+	for i, name := range r.Topics {
+		steps = append(steps, f.step(i, name, api.ActionDelete))
+	}
+	return steps, nil
+}
+
+func (f *fakeDefiner) ParseMetadata([]byte) (api.ParsedDefinitions, error) {
+	return api.ParsedDefinitions{}, rejection{responseInvalid, "invalid JSON"}
+}
+
+// infoRegistry is a Registry in memory.
+type infoRegistry struct {
+	noRegistry
+	state registry.State
+}
+
+func (r *infoRegistry) Current() *registry.State { return new(r.state) }
+
+func (r *infoRegistry) Change(_ context.Context, c *registry.Change) error {
+	next, err := r.state.Apply(c, time.Now())
+	if err == nil {
+		r.state = *next
+	}
+	return err
+}
+
+func withDefiner(t *testing.T, change func(*Options)) (*console, *fakeOperator, *infoRegistry) {
+	o, r := &fakeOperator{}, &infoRegistry{}
+	return newConsole(t, func(options *Options) {
+		if options.Operator, options.Registry = o, r; change != nil {
+			change(options)
+		}
+	}), o, r
+}
+
+func TestInfoIsStoredReturnedAndDeleted(t *testing.T) {
+	c, _, r := withDefiner(t, nil)
+	for _, fields := range []string{`"team":" shop ","runbook":"https://wiki.example.com/x"`, `"description":"订单"`} {
+		decode[api.ResourceChanges](t, post(c, "/definitions/apply", `{"mode":"update","topics":[{"name":"orders",`+fields+`}]}`))
+	}
+	want := api.ResourceInfo{Description: "订单", Team: "shop", Runbook: "https://wiki.example.com/x"}
+	if got := decode[api.DescribedTopic](t, c.get(t, "/api/v1/topics/orders")); got.ResourceInfo != want || got.Name != "orders" {
+		t.Errorf("got %+v, want orders with %+v", got, want)
+	}
+	if o, _ := r.state.Get(registry.KindTopic, "orders"); !strings.HasPrefix(o.ChangedBy, "console, ") {
+		t.Errorf("the change is recorded under %q", o.ChangedBy)
+	}
+	decode[api.ResourceChanges](t, post(c, "/definitions/delete", `{"topics":["orders"]}`))
+	if len(r.state.Objects) != 0 {
+		t.Errorf("the description outlived its topic: %+v", r.state.Objects)
+	}
+}
+
+func TestInvalidBatchChangesNothing(t *testing.T) {
+	c, o, r := withDefiner(t, nil)
+	for entry, want := range map[string]string{
+		`{"name":"x","runbook":"javascript:alert(1)"}`:          "http://",
+		`{"name":"x","team":"a\nb"}`:                            "control characters",
+		`{"name":"x","team":"` + strings.Repeat("队", 65) + `"}`: "65 characters, and the limit is 64",
+		`{"name":"busy"}`:                                       "force",
+	} {
+		wantProblem(t, post(c, "/definitions/apply", `{"mode":"merge","topics":[{"name":"good","team":"a"},`+entry+`]}`),
+			http.StatusBadRequest, "nothing was changed", want)
+	}
+	preview := decode[api.ResourceChanges](t, post(c, "/definitions/apply",
+		`{"mode":"merge","dryRun":true,"topics":[{"name":"good","team":"a"},{"name":"x","runbook":"ftp://x"}]}`))
+	if preview.Error == "" || preview.Changes[0].Status != api.StatusPlanned || preview.Changes[1].Status != api.StatusInvalid {
+		t.Errorf("got the preview %+v", preview)
+	}
+	decode[api.ResourceChanges](t, post(c, "/definitions/delete", `{"dryRun":true,"topics":["orders"]}`))
+	if len(o.applied) != 0 || r.state.Version != 0 {
+		t.Errorf("applied %v and stored %+v", o.applied, r.state)
+	}
+}
+
+func TestFailedBatchReportsItsProgress(t *testing.T) {
+	c, _, r := withDefiner(t, nil)
+	result := decode[api.ResourceChanges](t, post(c, "/definitions/apply",
+		`{"mode":"merge","topics":[{"name":"first","team":"a"},{"name":"flaky","team":"a"},{"name":"last","team":"a"}]}`))
+	var got []string
+	for _, v := range result.Changes {
+		got = append(got, fmt.Sprint(v.Status, v.Applied, v.Pending, v.InfoPending))
+	}
+	want := []string{"done[a b] [] false", "failed[a] [b] true", "not-started[] [a b] true"}
+	if !slices.Equal(got, want) || !strings.Contains(result.Error, "b: no leader") {
+		t.Errorf("got %q and the error %q, want %q", got, result.Error, want)
+	}
+	if all := r.state.Objects; len(all) != 1 || all[0].Name != "first" {
+		t.Errorf("stored %+v, want only the description of the completed topic", all)
+	}
+}
+
+// denyingUsers denies changes to the topic "payroll".
+type denyingUsers struct{ *fakeUsers }
+
+func (denyingUsers) MayChangeTopic(_, topic string, _ netip.Addr) error {
+	if topic == "payroll" {
+		return errors.New("denied by Topic:payroll")
+	}
+	return nil
+}
+
+func TestBatchesHonorPoliciesAndReadOnlyConsoles(t *testing.T) {
+	users := denyingUsers{&fakeUsers{by: map[string]User{"root": {Name: "root", MayChange: true}}}}
+	guarded, o, _ := withDefiner(t, func(o *Options) { o.People = users })
+	readOnly, _, _ := withDefiner(t, func(o *Options) { o.NoChanges = "console.actions is false" })
+	auth := "Basic " + base64.StdEncoding.EncodeToString([]byte("root:rootroot"))
+	for path, body := range map[string]string{
+		"/definitions/apply":  `{"mode":"merge","topics":[{"name":"orders"},{"name":"payroll"}]}`,
+		"/definitions/delete": `{"topics":["orders","payroll"]}`,
+	} {
+		wantProblem(t, post(guarded, path, body, "Authorization", auth), http.StatusForbidden, "denied by Topic:payroll")
+		wantProblem(t, post(readOnly, path, body), http.StatusForbidden, "read-only")
+	}
+	if len(o.applied) != 0 {
+		t.Errorf("applied %v", o.applied)
+	}
+}
+
+func TestExportedListsCanBeImported(t *testing.T) {
+	c, _, _ := withDefiner(t, nil)
+	const text = "=1+1, \"引号\"\n_x0041_"
+	decode[api.ResourceChanges](t, post(c, "/definitions/apply",
+		fmt.Sprintf(`{"mode":"update","topics":[{"name":"orders","description":%q}]}`, text)))
+	parse := func(file []byte) string {
+		return `{"kind":"topic","file":"` + base64.StdEncoding.EncodeToString(file) + `"}`
+	}
+	want := []api.TopicDefinition{{Name: "orders", Queues: new(int32(4)), Description: new(text)}}
+	for _, format := range []string{"csv", "xlsx"} {
+		file := c.get(t, "/api/v1/definitions/export?kind=topic&format="+format).Body.Bytes()
+		if format == "csv" && !strings.Contains(string(file), `"'=1+1`) {
+			t.Errorf("the description is a formula in %q", file)
+		}
+		got := decode[api.ParsedDefinitions](t, post(c, "/definitions/parse", parse(file)))
+		if len(got.Topics) != 1 || !reflect.DeepEqual(got.Topics[0].Description, want[0].Description) ||
+			*got.Topics[0].Queues != 4 || len(got.Ignored) != 0 {
+			t.Errorf("%s: got %+v", format, got)
+		}
+	}
+	wantProblem(t, post(c, "/definitions/parse", parse([]byte("\ufeff {"))), http.StatusBadRequest, "invalid JSON")
+}
