@@ -16,6 +16,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
+	"github.com/contrailmq/contrail/ui/api"
 )
 
 // offsetReset runs "group reset-offset".
@@ -32,7 +33,7 @@ func groupCommand() *cobra.Command {
 	c := &cobra.Command{Use: "group", Short: "Manage consumer groups and their offsets"}
 	w.addressFlags(c.PersistentFlags())
 	c.AddCommand(w.listGroupsCommand(), w.showGroupCommand(), w.createGroupCommand(), w.resetCommand(),
-		w.deleteGroupCommand(), checkGroupCommand())
+		w.deleteGroupCommand(), checkGroupCommand(), annotateCommand(api.KindGroup, "consumer group", "billing"))
 	return c
 }
 

@@ -66,7 +66,7 @@ func rootCommand() *cobra.Command {
 	c.AddCommand(compareCommand(), mapCommand())
 	c.AddCommand(messages.ProduceCommand(), messages.ConsumeCommand())
 	c.AddCommand(findingsCommand(), reviewCommand(), explainCommand(), alertsCommand())
-	c.AddCommand(changesCommand())
+	c.AddCommand(changesCommand(), exportCommand(), applyCommand())
 	c.AddCommand(backupCommands()...)
 	addExamples(c)
 	for _, sub := range c.Commands() {

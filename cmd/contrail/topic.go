@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/ui/api"
 
 	"github.com/spf13/cobra"
 )
@@ -44,7 +45,7 @@ func topicCommand() *cobra.Command {
 	}
 	add.Flags().Int32Var(&to, "to", 0, "new number of queues in each broker group")
 	c.AddCommand(w.listTopicsCommand(), w.showTopicCommand(), w.createTopicCommand(), update, add,
-		w.deleteTopicCommand())
+		w.deleteTopicCommand(), annotateCommand(api.KindTopic, "topic", "orders"))
 	return c
 }
 

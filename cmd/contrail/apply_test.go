@@ -1,0 +1,112 @@
+package main
+
+import (
+	"context"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/state/registry"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin/admintest"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/manage"
+	"github.com/contrailmq/contrail/ui/server"
+)
+
+// definingOperator is a server.Operator that can only manage topics and consumer groups.
+type definingOperator struct {
+	manage.Manager
+	otherActions
+}
+
+type otherActions struct{ server.Operator }
+
+func (o definingOperator) As(string) server.Operator { return o }
+
+// idleBroker has the methods that the console's sampler calls.
+type idleBroker struct{ server.Broker }
+
+func (idleBroker) InspectNode() inspect.Node      { return inspect.Node{} }
+func (idleBroker) InspectTopics() []inspect.Topic { return nil }
+func (idleBroker) InspectGroups() []inspect.Group { return nil }
+
+type localRegistry struct {
+	server.Registry
+	state atomic.Pointer[registry.State]
+}
+
+func (r *localRegistry) Current() *registry.State { return r.state.Load() }
+
+func (r *localRegistry) Change(_ context.Context, c *registry.Change) error {
+	next, err := r.Current().Apply(c, time.Now())
+	if err == nil {
+		r.state.Store(next)
+	}
+	return err
+}
+
+func TestExportAndApply(t *testing.T) {
+	addr, _ := admintest.StartBroker(t)
+	objects := &localRegistry{}
+	objects.state.Store(&registry.State{})
+	console, err := server.New(server.Options{Broker: idleBroker{}, Registry: objects,
+		Operator: definingOperator{Manager: manage.Manager{Client: admin.Client{Addr: addr}}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer console.Close()
+	site := httptest.NewServer(console)
+	defer site.Close()
+	run := func(args ...string) (string, error) { return runCommand(append(args, "--server", site.URL)...) }
+	apply := func(text string, flags ...string) (string, error) {
+		name := filepath.Join(t.TempDir(), "contrail.yaml")
+		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return run(append([]string{"apply", "-f", name}, flags...)...)
+	}
+	wantExport := func(want string) {
+		t.Helper()
+		if out, err := run("export"); err != nil || out != want {
+			t.Fatalf("export: %v\n%s\nwant\n%s", err, out, want)
+		}
+	}
+	const before = "topics:\n  - name: orders\n    queues: 1\ngroups:\n  - name: billing\n"
+	const after = "topics:\n  - name: \"007\"\n    type: FIFO\n    queues: 4\n    description: |-\n      a: b\n      订单\n" +
+		"  - name: orders\n    queues: 1\ngroups:\n  - name: billing\n    maxRetries: 0\n    backoff: 1s,1m\n    team: payments\n"
+	for text, want := range map[string]string{
+		"topic:\n":                                                 `line 1: unknown key "topic"`,
+		"topics:\n  - name: a\n    queue: 4\n":                     `line 3: unknown key "queue"`,
+		"topics:\n  - name: a\n    name: b\n":                      "line 3: the key \"name\" is repeated",
+		"topics:\n  - name: a\n---\ngroups: []\n":                  "only one YAML document",
+		"topics:\n  - name: a\n  - name: b\n    queues: 0\n":       `line 3: topic "b": invalid queues "0"`,
+		"topics:\n  - name: a\n  - name: orders\n    type: FIFO\n": "pass --force",
+	} {
+		if _, err := apply(text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v, want %q", text, err, want)
+		}
+	}
+	if out, err := apply(after, "--dry-run"); err != nil || !strings.Contains(out, "1 to create, 1 to change, 1 unchanged") {
+		t.Errorf("dry run: %v\n%s", err, out)
+	}
+	wantExport(before)
+	for _, want := range []string{"1 created, 1 changed, 1 unchanged", "0 created, 0 changed, 3 unchanged"} {
+		if out, err := apply(after); err != nil || !strings.Contains(out, want) {
+			t.Errorf("got %v and\n%s\nwant %q", err, out, want)
+		}
+		wantExport(after)
+	}
+	if out, err := apply("groups:\n  - name: billing\n"); err != nil || !strings.Contains(out, `maxRetries: "0" -> "16"`) {
+		t.Errorf("resetting a group: %v\n%s", err, out)
+	}
+	if out, err := run("group", "annotate", "billing", "--team", "shop"); err != nil {
+		t.Errorf("annotate: %v\n%s", err, out)
+	}
+	topics, _, _ := strings.Cut(after, "groups:")
+	wantExport(topics + "groups:\n  - name: billing\n    team: shop\n")
+}
