@@ -143,6 +143,7 @@ func isDialError(err error) bool {
 	st, ok := status.FromError(err)
 	return ok && st.Code() == codes.Unavailable &&
 		(strings.Contains(st.Message(), "while dialing") ||
+			strings.Contains(st.Message(), "authentication handshake failed") ||
 			strings.Contains(st.Message(), "error reading server preface"))
 }
 

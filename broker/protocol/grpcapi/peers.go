@@ -25,7 +25,7 @@ var dialBackoff = backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1
 // mirrored streams, one per client. When the pool is full, the connection that has been idle
 // longest is closed. If none is idle, lanes to the same node share a connection.
 type peers struct {
-	tls bool // use TLS, so that encrypted client traffic is not forwarded in plaintext
+	tls *tls.Config // nil for plaintext
 	mu  sync.Mutex
 	by  map[peerLane]*peerConn
 }
@@ -44,13 +44,23 @@ type peerConn struct {
 	used time.Time
 }
 
-// credentials returns the transport credentials for connections to other nodes. A forwarded call is
-// authenticated by its signature, not by TLS. The peer's certificate is not verified, because it is
-// issued for the names that clients dial. An attacker who can intercept traffic between nodes can
-// therefore read forwarded calls, so that network must be protected.
+// peerTLS returns the TLS configuration for connections to other nodes. A node that offers TLS also forwards with it,
+// so that encrypted client traffic does not continue in plaintext. A forwarded call is authenticated by its signature.
+// Without PeerTLS the peer's certificate is not verified, so an attacker who can intercept traffic between nodes can
+// read forwarded calls.
+func (o *Options) peerTLS() *tls.Config {
+	switch {
+	case o.TLS == nil:
+		return nil
+	case o.PeerTLS != nil:
+		return o.PeerTLS
+	}
+	return &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12}
+}
+
 func (p *peers) credentials() credentials.TransportCredentials {
-	if p.tls {
-		return credentials.NewTLS(&tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12})
+	if p.tls != nil {
+		return credentials.NewTLS(p.tls)
 	}
 	return insecure.NewCredentials()
 }

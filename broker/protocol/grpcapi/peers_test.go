@@ -1,9 +1,12 @@
 package grpcapi
 
 import (
+	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"testing"
 
+	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 	"google.golang.org/grpc/connectivity"
 )
 
@@ -47,5 +50,23 @@ func TestOnlyIdleConnectionsToNodesAreClosed(t *testing.T) {
 	get("127.0.0.1:100", 0)
 	if !closed(next) {
 		t.Error("the only idle connection was not closed")
+	}
+}
+
+// A peer whose certificate is rejected receives no call, so the caller may try another node.
+func TestPeerCertificateIsVerified(t *testing.T) {
+	b := start(t)
+	for _, verifying := range []*tls.Config{nil, {RootCAs: x509.NewCertPool()}} {
+		o := Options{TLS: certificate(t), PeerTLS: verifying}
+		p := peers{tls: o.peerTLS()}
+		defer p.close()
+		c, err := p.get(b.server.Addr().String(), 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = c.QueryRoute(as("p"), &pb.QueryRouteRequest{})
+		if rejected := verifying != nil; (err != nil) != rejected || isDialError(err) != rejected {
+			t.Errorf("verifying %t: %v", rejected, err)
+		}
 	}
 }

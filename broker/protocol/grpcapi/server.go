@@ -20,6 +20,7 @@ import (
 	healthpb "google.golang.org/grpc/health/grpc_health_v1"
 	"google.golang.org/grpc/reflection"
 
+	"github.com/contrailmq/contrail/broker/base/sniff"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/protocol/access"
 	"github.com/contrailmq/contrail/broker/protocol/h2"
@@ -112,6 +113,8 @@ type Options struct {
 	Guard *access.Guard
 	// TLSOnly rejects plaintext connections.
 	TLSOnly bool
+	// PeerTLS, if set, verifies the certificates of other nodes. It applies only if TLS is set.
+	PeerTLS *tls.Config
 	// MaxDelay is how far ahead a message may be scheduled.
 	MaxDelay   time.Duration
 	Reflection bool
@@ -138,11 +141,10 @@ func StandardConsuming() Consuming {
 
 // Server limits.
 const (
-	maxPeerResponse  = 16 << 20 // largest response from another node, in bytes
-	handshakeTimeout = 10 * time.Second
-	maxClients       = 100_000
-	maxIDBytes       = 255
-	drainTimeout     = 5 * time.Second // wait for calls in flight at shutdown
+	maxPeerResponse = 16 << 20 // largest response from another node, in bytes
+	maxClients      = 100_000
+	maxIDBytes      = 255
+	drainTimeout    = 5 * time.Second // wait for calls in flight at shutdown
 )
 
 // Server implements the MessagingService.
@@ -152,7 +154,7 @@ type Server struct {
 	o         Options
 	calls     *h2.Server
 	health    *health.Server
-	listener  *sniffer
+	listener  *sniff.Listener
 	clients   clients
 	renewals  renewals
 	receiving activeReceives
@@ -190,7 +192,7 @@ func Start(o Options) (*Server, error) {
 		return nil, fmt.Errorf("gRPC: %w", err)
 	}
 	s.calls, s.listener = h2.New(serving), newSniffer(l, o.TLS, o.TLSOnly, o.Log)
-	s.clients.by, s.peers.tls = map[clientKey]*client{}, o.TLS != nil
+	s.clients.by, s.peers.tls = map[clientKey]*client{}, o.peerTLS()
 	s.renewals.init()
 	s.receiving.all = map[*receiveCall]struct{}{}
 	pb.RegisterMessagingServiceServer(s.calls, s)

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
+
+	"github.com/contrailmq/contrail/broker/base/sniff"
 )
 
 // logBuffer is a log that is safe to read while it is being written.
@@ -65,7 +67,7 @@ func exchange(t *testing.T, addr, text string) string {
 	if _, err := c.Write([]byte(text)); err != nil {
 		t.Fatal(err)
 	}
-	_ = c.SetReadDeadline(time.Now().Add(5 * time.Second)) // shorter than handshakeTimeout
+	_ = c.SetReadDeadline(time.Now().Add(5 * time.Second)) // shorter than the handshake timeout
 	b, err := io.ReadAll(c)
 	if err != nil && !strings.Contains(err.Error(), "reset") {
 		t.Fatalf("the connection was not closed: %v", err)
@@ -169,10 +171,10 @@ func TestEnforcedTLS(t *testing.T) {
 	}
 }
 
-// A client is served even if more than maxPendingConns handshakes are stalled.
+// A client is served even if more than sniff.MaxPending handshakes are stalled.
 func TestStalledHandshakes(t *testing.T) {
 	addr, _ := sniffing(t, certificate(t), false)
-	for i := range maxPendingConns + 500 {
+	for i := range sniff.MaxPending + 500 {
 		c, err := net.Dial("tcp", addr)
 		if err != nil {
 			t.Fatal(err)
