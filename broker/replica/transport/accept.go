@@ -1,7 +1,6 @@
 package transport
 
 import (
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -38,12 +37,7 @@ func (t *Transport) admit(conn net.Conn) {
 			"limit", t.limits.conns)
 		return
 	}
-	addr := conn.RemoteAddr().String()
-	conn = socket.Wrap(conn)
-	if t.tls != nil {
-		conn = tls.Server(conn, t.tls)
-	}
-	c := newInbound(t, conn, addr)
+	c := newInbound(t, socket.Wrap(conn), conn.RemoteAddr().String())
 	t.conns[c] = struct{}{}
 	t.wg.Add(1)
 	go c.run()
@@ -73,7 +67,11 @@ func (c *inbound) run() {
 }
 
 func (c *inbound) handshake() error {
-	if err := c.conn.SetDeadline(time.Now().Add(c.t.limits.handshake)); err != nil {
+	err := c.socket.SetDeadline(time.Now().Add(c.t.limits.handshake))
+	if err != nil {
+		return err
+	}
+	if c.conn, err = c.t.negotiate(c.socket); err != nil {
 		return err
 	}
 	h, err := c.t.id.accept(c.conn)
@@ -96,8 +94,13 @@ func (c *inbound) logRejected(err error) {
 	c.t.counts.refused.Add(1)
 	key := "handshake"
 	var r *rejection
-	if errors.As(err, &r) {
+	switch {
+	case errors.As(err, &r):
 		key = fmt.Sprint("refused ", r.node, " ", byte(r.verdict))
+	case errors.Is(err, errPlaintext), errors.Is(err, errNoTLS):
+		key = "TLS mode"
+	case usesTLS(c.conn):
+		key = "TLS"
 	}
 	c.t.limited.Warn(key, rejectedEvery, "connection rejected", "addr", c.addr, "err", err)
 }
@@ -111,19 +114,21 @@ func (c *inbound) takeOver() {
 	c.t.inbounds[c.node] = c
 	c.t.mu.Unlock()
 	if old != nil {
-		old.conn.Close()
+		old.socket.Close()
 		<-old.done
 	}
 }
 
-func (t *Transport) hasInbound(node uint64) bool {
+// inboundState reports whether node's connection to this node is up, and if so, whether it is in plaintext.
+func (t *Transport) inboundState(node uint64) (up, plaintext bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.inbounds[node] != nil
+	c := t.inbounds[node]
+	return c != nil, c != nil && !usesTLS(c.conn)
 }
 
 func (c *inbound) cleanup() {
-	c.conn.Close()
+	c.socket.Close()
 	if c.stream != nil {
 		c.stream.Close()
 	}

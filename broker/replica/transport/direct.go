@@ -69,7 +69,8 @@ func unwritten(bufs net.Buffers, n int) net.Buffers {
 	return bufs
 }
 
-// share enables direct writes, unless the connection uses TLS.
+// share enables direct writes, unless the connection uses TLS. A direct write goes to the file descriptor, so it would
+// bypass the encryption.
 func (w *writer) share() {
 	tc, ok := w.conn.(*net.TCPConn)
 	if !ok {

@@ -2,7 +2,6 @@ package transport
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -40,6 +39,7 @@ type peer struct {
 	groups             map[string]struct{} // groups that have queued messages since the last connection ended
 	ended              bool
 	connected          bool
+	secured            bool // the latest connection uses TLS
 	since              time.Time
 	lastError          string
 	lastErrorAt        time.Time
@@ -205,32 +205,18 @@ func (p *peer) once() error {
 }
 
 func (p *peer) connectAndServe(ctx context.Context, addr string) error {
-	d := net.Dialer{Timeout: p.t.limits.handshake, KeepAliveConfig: keepAlive}
-	raw, err := d.DialContext(ctx, "tcp", addr)
+	conn, socket, err := p.t.dial(ctx, addr)
 	if err != nil {
 		return err
 	}
-	defer raw.Close()
-	defer context.AfterFunc(ctx, func() { raw.Close() })()
-	limitUnsent(raw)
-	conn := raw
-	if p.t.tls != nil {
-		conn = tls.Client(raw, p.tlsFor(addr))
-	}
+	defer socket.Close()
+	defer context.AfterFunc(ctx, func() { socket.Close() })()
+	limitUnsent(socket)
 	if err := p.handshake(conn); err != nil {
 		return err
 	}
-	p.markConnected(addr)
-	return p.serve(ctx, conn)
-}
-
-// tlsFor returns the TLS configuration for addr. ServerName defaults to addr's host.
-func (p *peer) tlsFor(addr string) *tls.Config {
-	c := p.t.tls.Clone()
-	if host, _, err := net.SplitHostPort(addr); err == nil && c.ServerName == "" {
-		c.ServerName = host
-	}
-	return c
+	p.markConnected(addr, usesTLS(conn))
+	return p.serve(ctx, conn, socket)
 }
 
 func (p *peer) handshake(conn net.Conn) error {
@@ -244,12 +230,12 @@ func (p *peer) handshake(conn net.Conn) error {
 }
 
 // markConnected records and logs a successful connection.
-func (p *peer) markConnected(addr string) {
+func (p *peer) markConnected(addr string, secured bool) {
 	p.traffic.connects.Add(1)
 	p.mu.Lock()
-	p.connected, p.since = true, time.Now()
+	p.connected, p.secured, p.since = true, secured, time.Now()
 	p.mu.Unlock()
-	p.t.opts.Log.Info("node transport: connected", "peer", p.id, "addr", addr)
+	p.t.opts.Log.Info("node transport: connected", "peer", p.id, "addr", addr, "tls", secured)
 }
 
 // lost handles a failed connection or attempt. It drops the queued messages, records err and

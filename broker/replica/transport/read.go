@@ -17,10 +17,12 @@ const (
 	maxInternedGroups = 1024     // group names interned per connection
 )
 
-// inbound is an accepted connection. Only its own goroutine uses fields other than conn and done.
+// inbound is an accepted connection. Other goroutines use only socket and done, and conn once the handshake has
+// added the connection to Transport.inbounds.
 type inbound struct {
 	t        *Transport
-	conn     net.Conn
+	socket   net.Conn
+	conn     net.Conn // plaintext or TLS on top of socket; set in the handshake
 	addr     string
 	node     uint64 // the dialer's node ID
 	purpose  uint8
@@ -33,8 +35,8 @@ type inbound struct {
 	done     chan struct{}     // closed once no more messages will be delivered
 }
 
-func newInbound(t *Transport, conn net.Conn, addr string) *inbound {
-	return &inbound{t: t, conn: conn, addr: addr, groups: map[string]string{}, done: make(chan struct{})}
+func newInbound(t *Transport, socket net.Conn, addr string) *inbound {
+	return &inbound{t: t, socket: socket, addr: addr, groups: map[string]string{}, done: make(chan struct{})}
 }
 
 // read processes frames until the connection ends. It returns nil for a clean close.

@@ -14,6 +14,7 @@ type PeerStatus struct {
 	Connected bool          // this node's connection to the peer is up
 	Since     time.Time     // when Connected last changed
 	Inbound   bool          // the peer's connection to this node is up
+	Plaintext bool          // a connection in either direction is up and does not use TLS
 	RoundTrip time.Duration // round-trip time of the latest ping; 0 before the first pong
 	// QueuedBytes and QueuedMessages cover both lanes, including messages that are being written.
 	QueuedBytes, QueuedMessages     int64
@@ -57,7 +58,8 @@ func (t *Transport) Peers() []PeerStatus {
 	var all []PeerStatus
 	for _, p := range *t.peers.Load() {
 		s := p.status()
-		s.Inbound = t.hasInbound(p.id)
+		up, plaintext := t.inboundState(p.id)
+		s.Inbound, s.Plaintext = up, s.Plaintext || plaintext
 		all = append(all, s)
 	}
 	slices.SortFunc(all, func(a, b PeerStatus) int { return cmp.Compare(a.ID, b.ID) })
@@ -74,6 +76,7 @@ func (p *peer) status() PeerStatus {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s.Addr, s.Connected, s.Since, s.LastError, s.LastErrorAt = p.addr, p.connected, p.since, p.lastError, p.lastErrorAt
+	s.Plaintext = p.connected && !p.secured
 	s.QueuedBytes = int64(p.raft.bytes + p.peerMessages.bytes)
 	s.QueuedMessages = int64(p.raft.messages + p.peerMessages.messages)
 	return s

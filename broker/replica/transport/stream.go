@@ -2,7 +2,6 @@ package transport
 
 import (
 	"context"
-	"crypto/tls"
 	"fmt"
 	"net"
 	"sync"
@@ -14,6 +13,7 @@ import (
 // keep-alives detect a dead node much sooner.
 type stream struct {
 	net.Conn
+	socket   net.Conn // see Transport.dial
 	t        *Transport
 	node     uint64
 	inbound  bool
@@ -64,7 +64,7 @@ func (c *stream) Close() error {
 		defer c.t.mu.Unlock()
 		delete(c.t.streams, c)
 	})
-	return c.Conn.Close()
+	return c.socket.Close()
 }
 
 // extendDeadline extends the idle deadline, at most once a second.
@@ -100,7 +100,7 @@ func (c *inbound) acceptStream() error {
 	if c.purpose != forStream || c.t.opts.Stream == nil {
 		return reject(c.conn, &rejection{noStreams, c.node, "this node does not accept streams"})
 	}
-	s := &stream{Conn: c.conn, t: c.t, node: c.node, inbound: true}
+	s := &stream{Conn: c.conn, socket: c.socket, t: c.t, node: c.node, inbound: true}
 	if err := c.t.open(s); err != nil {
 		return reject(c.conn, &rejection{manyStreams, c.node, err.Error()})
 	}
@@ -129,7 +129,7 @@ func (t *Transport) Dial(ctx context.Context, node uint64) (net.Conn, error) {
 	err := t.checkStreamLimit(s)
 	t.mu.Unlock()
 	if err == nil {
-		err = s.connect(ctx, p, addr)
+		err = s.connect(ctx, addr)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("node transport: stream to node %d at %s: %w", node, addr, err)
@@ -137,23 +137,17 @@ func (t *Transport) Dial(ctx context.Context, node uint64) (net.Conn, error) {
 	return s, nil
 }
 
-func (c *stream) connect(ctx context.Context, p *peer, addr string) error {
+func (c *stream) connect(ctx context.Context, addr string) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, c.t.limits.handshake)
 	defer cancel()
-	d := net.Dialer{KeepAliveConfig: keepAlive}
-	conn, err := d.DialContext(ctx, "tcp", addr)
-	if err != nil {
+	if c.Conn, c.socket, err = c.t.dial(ctx, addr); err != nil {
 		return err
-	}
-	c.Conn = conn
-	if c.t.tls != nil {
-		c.Conn = tls.Client(conn, p.tlsFor(addr))
 	}
 	if err := c.t.open(c); err != nil {
-		conn.Close()
+		c.socket.Close()
 		return err
 	}
-	leave := context.AfterFunc(ctx, func() { conn.Close() })
+	leave := context.AfterFunc(ctx, func() { c.socket.Close() })
 	err = c.t.id.dial(c.Conn, c.node, forStream)
 	if !leave() && err == nil {
 		err = ctx.Err()

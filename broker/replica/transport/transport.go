@@ -61,6 +61,9 @@ type Options struct {
 	Key []byte
 	// TLS, if set, is used in both directions. The minimum version is always TLS 1.3.
 	TLS *tls.Config
+	// AllowPlaintext lets a node with TLS communicate with nodes without it, so that a running cluster can enable TLS
+	// one node at a time.
+	AllowPlaintext bool
 	// Vet is called during each handshake, in both directions, after the peer has proved the key.
 	// An error rejects the peer.
 	Vet func(node, incarnation uint64) error
@@ -196,7 +199,7 @@ func (t *Transport) SetPeers(addrs map[uint64]string) {
 		if now[id] == nil {
 			p.stop()
 			if c := t.inbounds[id]; c != nil {
-				c.conn.Close()
+				c.socket.Close()
 			}
 		}
 	}
@@ -250,10 +253,10 @@ func (t *Transport) Close() error {
 		p.stop()
 	}
 	for c := range t.conns {
-		c.conn.Close()
+		c.socket.Close()
 	}
 	for c := range t.streams {
-		c.Conn.Close()
+		c.socket.Close()
 	}
 	t.mu.Unlock()
 	t.cancel()

@@ -45,8 +45,8 @@ type writer struct {
 	lock     writeLock
 }
 
-// serve writes queued messages until the connection ends.
-func (p *peer) serve(ctx context.Context, conn net.Conn) error {
+// serve writes queued messages to conn until the connection ends. See Transport.dial for socket.
+func (p *peer) serve(ctx context.Context, conn, socket net.Conn) error {
 	w := &writer{p: p, conn: conn}
 	w.b.reset()
 	if tc, ok := conn.(*tls.Conn); ok {
@@ -57,7 +57,7 @@ func (p *peer) serve(ctx context.Context, conn net.Conn) error {
 	go func() {
 		defer close(silent)
 		readErr = p.readPongs(conn)
-		conn.Close() // unblocks a pending write
+		socket.Close() // unblocks a pending write
 	}()
 	w.share()
 	err := w.run(ctx, silent)
@@ -66,7 +66,7 @@ func (p *peer) serve(ctx context.Context, conn net.Conn) error {
 	case <-silent:
 		return readErr // the reader failed first
 	default:
-		conn.Close()
+		socket.Close()
 		<-silent
 		return err
 	}
