@@ -10,9 +10,11 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"strconv"
 	"sync/atomic"
+	"syscall"
 	"time"
 )
 
@@ -66,6 +68,8 @@ func ChildOptionsFromEnv() (o ChildOptions, ok bool, err error) {
 // binary with the same arguments (see confine). It returns if the engine cannot start, when ctx is done, or when the
 // parent closes the child's standard input, which also happens if the parent dies.
 func RunChild(ctx context.Context, o ChildOptions) error {
+	// SIGHUP makes a node reload its certificates, and commands such as "pkill -HUP contrail" reach this process too.
+	signal.Ignore(syscall.SIGHUP)
 	ready := os.NewFile(3, "ready")
 	fail := func(err error) error {
 		if ready != nil {

@@ -64,6 +64,20 @@ func TestCloseAndStartAgain(t *testing.T) {
 	}
 }
 
+// SIGHUP, which makes a node reload its certificates, does not stop its engine.
+func TestEngineIgnoresSIGHUP(t *testing.T) {
+	t.Parallel()
+	e := enginetest.New(t, t.TempDir())
+	conn, pid := connect(t, enginetest.Client(e)), e.Pid()
+	if err := syscall.Kill(pid, syscall.SIGHUP); err != nil {
+		t.Fatal(err)
+	}
+	run(t, conn, "SELECT sleep(0.1)") // a signal that kills the process does so during this query
+	if e.Pid() != pid {
+		t.Errorf("the engine was restarted: its process ID changed from %d to %d", pid, e.Pid())
+	}
+}
+
 // A second engine on the same data directory fails with a reason and keeps retrying.
 func TestSecondEngineOnTheSameData(t *testing.T) {
 	t.Parallel()
