@@ -19,6 +19,8 @@ var nodeChecks = []Check{
 		window: diskWindow / slopeWindowDivisor},
 	{Rule: "log-store-down", leaderless: true, find: logStoreDown},
 	{Rule: "clock-jumped", Unit: UnitSeconds, leaderless: true, find: clockJumped},
+	{Rule: "certificate-expiring", Unit: UnitSeconds, Below: true, leaderless: true, find: certificateExpiring},
+	{Rule: "certificate-reload-failed", leaderless: true, find: certificateReloadFailed},
 	{Rule: "limit-near", Unit: UnitShare, leaderless: true, find: limitNear},
 	{Rule: "files-near-limit", Unit: UnitShare, leaderless: true, find: filesNear},
 	{Rule: "clients-refused", Unit: UnitClosed, leaderless: true, find: clientsRejected, window: rateWindow},
@@ -96,6 +98,47 @@ func clockJumped(l *evaluation, limit float64) []Finding {
 		return []Finding{{Labels: nodeLabels(n.Name), Value: seconds,
 			evidence: freezeFacts(Fact{Name: "heard", Value: millis(n.At), Unit: UnitTime})}}
 	})
+}
+
+// forEachCertificate returns a finding for each certificate that match selects, with the value that it returns. It skips
+// generated certificates, which need no renewal.
+func forEachCertificate(l *evaluation, match func(*inspect.Certificate) (float64, bool)) []Finding {
+	return forEachNode(l, func(n *Node) (found []Finding) {
+		for i := range n.Certificates {
+			c := &n.Certificates[i]
+			if value, ok := match(c); ok && !c.Generated {
+				found = append(found, Finding{Labels: map[string]string{"node_id": n.Name, "certificate": c.Use},
+					Value: value, evidence: certificateFacts(c)})
+			}
+		}
+		return found
+	})
+}
+
+func certificateFacts(c *inspect.Certificate) func() Frozen {
+	facts := []Fact{{Name: "certificateSubject", Unit: UnitText, Text: c.Subject},
+		{Name: "certificateFile", Unit: UnitText, Text: c.File},
+		{Name: "certificateExpiry", Unit: UnitTime, Value: float64(c.ExpiresAt)}}
+	if c.ExpiringCA != "" {
+		facts = append(facts, Fact{Name: "expiringCA", Unit: UnitText, Text: c.ExpiringCA})
+	}
+	if c.ReloadError != "" {
+		facts = append(facts, Fact{Name: "why", Unit: UnitText, Text: c.ReloadError})
+	}
+	return freezeFacts(facts...)
+}
+
+// certificateExpiring finds certificates that expire within limit and are in the last quarter of their lifetime.
+// Without the second condition, a short-lived certificate that is renewed on schedule would always match.
+func certificateExpiring(l *evaluation, limit float64) []Finding {
+	return forEachCertificate(l, func(c *inspect.Certificate) (float64, bool) {
+		left, lifetime := max(0, float64(c.ExpiresAt-l.At.UnixMilli())/1000), float64(c.ExpiresAt-c.ValidFrom)/1000
+		return left, left < min(limit, lifetime/4)
+	})
+}
+
+func certificateReloadFailed(l *evaluation, _ float64) []Finding {
+	return forEachCertificate(l, func(c *inspect.Certificate) (float64, bool) { return 0, c.ReloadError != "" })
 }
 
 func brokerGroupLabels(name string) map[string]string { return map[string]string{"broker_group": name} }

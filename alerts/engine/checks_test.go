@@ -167,6 +167,10 @@ var symptoms = map[string]symptom{
 		nodes(func(n *Node, _ int) { n.StoreFailure = "access denied" }), ofNode2, 0},
 	"clock-jumped": {nodes(func(n *Node, _ int) { n.ClockJump = 10_000 }),
 		nodes(func(n *Node, _ int) { n.ClockJump = 3_600_000 }), ofNode2, 0},
+	"certificate-expiring": {certificate(90*24*time.Hour, 14*24*time.Hour, ""),
+		certificate(90*24*time.Hour, 14*24*time.Hour-time.Second, ""), ofCertificate, 0},
+	"certificate-reload-failed": {certificate(time.Hour, time.Hour, ""),
+		certificate(time.Hour, time.Hour, "private key does not match public key"), ofCertificate, 0},
 	"no-leader": {func(*Snapshot, int) {}, func(s *Snapshot, _ int) { s.Brokers[0].Leader = 0 }, ofBrokerA, 0},
 	"member-out-of-sync": {
 		func(s *Snapshot, _ int) { s.Brokers[0].Members[1].LagEntries = maxReplicaLag },
@@ -203,6 +207,31 @@ var symptoms = map[string]symptom{
 		nodes(func(n *Node, _ int) { n.Trail.RowsNotRecorded = 5 }),
 		nodes(func(n *Node, s int) { n.Trail.RowsNotRecorded = uint64(s) }), ofNode2, 30,
 	},
+}
+
+var ofCertificate = map[string]string{"node_id": "node-2", "certificate": "console"}
+
+// certificate gives node 2 a console certificate, and a generated certificate that has expired.
+func certificate(lifetime, left time.Duration, reloadError string) func(*Snapshot, int) {
+	return func(s *Snapshot, _ int) {
+		end := s.At.Add(left)
+		s.Nodes[1].Certificates = []inspect.Certificate{{Use: inspect.UseClients, Generated: true, ExpiresAt: 1000},
+			{Use: inspect.UseConsole, ValidFrom: end.Add(-lifetime).UnixMilli(), ExpiresAt: end.UnixMilli(),
+				ReloadError: reloadError}}
+	}
+}
+
+// A short-lived certificate raises an alert only if its renewal is overdue, and an expired one has no time left.
+func TestShortLivedCertificate(t *testing.T) {
+	if found := findings("certificate-expiring", 0, certificate(24*time.Hour, 8*time.Hour, "")); len(found) != 0 {
+		t.Errorf("with a third of its lifetime left: %+v", found)
+	}
+	for left, want := range map[time.Duration]float64{5 * time.Hour: 5 * 3600, -time.Hour: 0} {
+		found := findings("certificate-expiring", 0, certificate(24*time.Hour, left, ""))
+		if len(found) != 1 || found[0].Value != want {
+			t.Errorf("with %v left: %+v", left, found)
+		}
+	}
 }
 
 // backups sets the ages of the last successful and failed backups on one node, while the other node

@@ -53,6 +53,8 @@ type Node struct {
 
 	Trail   *trail.Status   `json:"trail"` // nil if the trail is disabled
 	Backups inspect.Backups `json:"backups"`
+
+	Certificates []inspect.Certificate `json:"certificates,omitempty"`
 }
 
 // Sends counts send requests.

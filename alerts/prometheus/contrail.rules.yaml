@@ -447,6 +447,31 @@ groups:
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#clock-jumped
           summary: The clock of {{ $labels.node_id }} jumped, or is behind its log, by {{ $value | humanizeDuration }}
+      - alert: ContrailCertificateExpiring
+        expr: |-
+          clamp_min(min by (cluster, node_id, certificate) (contrail_certificate_expiry_timestamp_seconds) - time(), 0) < 1209600
+          and on (cluster, node_id, certificate)
+          contrail_certificate_expiry_timestamp_seconds - time() < contrail_certificate_lifetime_seconds / 4
+        for: 5m
+        labels:
+          alarm: certificate-expiring
+          severity: major
+        annotations:
+          description: After the certificate or its CA expires, clients and nodes that verify it cannot open new connections. Renew the certificate and replace its files. The node loads them without a restart.
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
+          runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#certificate-expiring
+          summary: The {{ $labels.certificate }} certificate of {{ $labels.node_id }} has {{ $value | humanizeDuration }} of validity left (threshold 336h)
+      - alert: ContrailCertificateReloadFailed
+        expr: max by (cluster, node_id, certificate) (contrail_certificate_reload_failing) == 1
+        for: 5m
+        labels:
+          alarm: certificate-reload-failed
+          severity: major
+        annotations:
+          description: The node still uses the previous certificate, but it may fail to start with these files. Read the reason in the alert or the node's log, and fix the files before the node restarts.
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query (printf "contrail_leader{cluster=%q,node_id=%q}" $labels.cluster $labels.node_id) }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
+          runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#certificate-reload-failed
+          summary: '{{ $labels.node_id }} cannot load the files of its {{ $labels.certificate }} certificate'
       - alert: ContrailLimitNear
         expr: max by (cluster, node_id, limit) (contrail_limit_used / contrail_limit_max) > 0.8
         for: 3m

@@ -818,6 +818,72 @@ tests:
               page: http://10.0.0.1:8080/
               runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#clock-jumped
               summary: The clock of n1 jumped, or is behind its log, by 1h 0m 0s
+  - name: certificate-expiring
+    interval: 1m
+    input_series:
+      - series: contrail_build_info{instance="10.0.0.2:8080"}
+        values: 1x1000
+      - series: contrail_leader{cluster="c",node_id="n1",instance="10.0.0.1:8080"}
+        values: "0x1000"
+      - series: contrail_certificate_expiry_timestamp_seconds{cluster="c",node_id="n1",certificate="console"}
+        values: 86760x10
+      - series: contrail_certificate_lifetime_seconds{cluster="c",node_id="n1",certificate="console"}
+        values: 7776000x10
+      - series: contrail_certificate_expiry_timestamp_seconds{cluster="c",node_id="n1",certificate="replication"}
+        values: 43200x10
+      - series: contrail_certificate_lifetime_seconds{cluster="c",node_id="n1",certificate="replication"}
+        values: 86400x10
+      - series: contrail_certificate_expiry_timestamp_seconds{cluster="c",node_id="n2",certificate="console"}
+        values: 1300000x10
+      - series: contrail_certificate_lifetime_seconds{cluster="c",node_id="n2",certificate="console"}
+        values: 7776000x10
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: ContrailCertificateExpiring
+        exp_alerts: []
+      - eval_time: 6m
+        alertname: ContrailCertificateExpiring
+        exp_alerts:
+          - exp_labels:
+              alarm: certificate-expiring
+              certificate: console
+              cluster: c
+              node_id: n1
+              severity: major
+            exp_annotations:
+              description: After the certificate or its CA expires, clients and nodes that verify it cannot open new connections. Renew the certificate and replace its files. The node loads them without a restart.
+              page: http://10.0.0.1:8080/
+              runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#certificate-expiring
+              summary: The console certificate of n1 has 1d 0h 0m 0s of validity left (threshold 336h)
+  - name: certificate-reload-failed
+    interval: 1m
+    input_series:
+      - series: contrail_build_info{instance="10.0.0.2:8080"}
+        values: 1x1000
+      - series: contrail_leader{cluster="c",node_id="n1",instance="10.0.0.1:8080"}
+        values: "0x1000"
+      - series: contrail_certificate_reload_failing{cluster="c",node_id="n1",certificate="console"}
+        values: 1x10
+      - series: contrail_certificate_reload_failing{cluster="c",node_id="n2",certificate="console"}
+        values: 1x2 0x7
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: ContrailCertificateReloadFailed
+        exp_alerts: []
+      - eval_time: 6m
+        alertname: ContrailCertificateReloadFailed
+        exp_alerts:
+          - exp_labels:
+              alarm: certificate-reload-failed
+              certificate: console
+              cluster: c
+              node_id: n1
+              severity: major
+            exp_annotations:
+              description: The node still uses the previous certificate, but it may fail to start with these files. Read the reason in the alert or the node's log, and fix the files before the node restarts.
+              page: http://10.0.0.1:8080/
+              runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#certificate-reload-failed
+              summary: n1 cannot load the files of its console certificate
   - name: no-leader
     interval: 1m
     input_series:

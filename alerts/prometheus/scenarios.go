@@ -170,6 +170,18 @@ var scenarios = []scenario{
 		summary: "The clock of n1 jumped, or is behind its log, by 1h 0m 0s", series: []string{
 			`contrail_clock_jump_seconds{cluster="c",node_id="n1"} 3600x5`,
 			`contrail_clock_jump_seconds{cluster="c",node_id="n2"} 0x5`}},
+	{id: "certificate-expiring", at: "6m", labels: labels{"cluster": "c", "node_id": "n1", "certificate": "console"},
+		summary: "The console certificate of n1 has 1d 0h 0m 0s of validity left (threshold 336h)", series: []string{
+			`contrail_certificate_expiry_timestamp_seconds{cluster="c",node_id="n1",certificate="console"} 86760x10`,
+			`contrail_certificate_lifetime_seconds{cluster="c",node_id="n1",certificate="console"} 7776000x10`,
+			`contrail_certificate_expiry_timestamp_seconds{cluster="c",node_id="n1",certificate="replication"} 43200x10`,
+			`contrail_certificate_lifetime_seconds{cluster="c",node_id="n1",certificate="replication"} 86400x10`,
+			`contrail_certificate_expiry_timestamp_seconds{cluster="c",node_id="n2",certificate="console"} 1300000x10`,
+			`contrail_certificate_lifetime_seconds{cluster="c",node_id="n2",certificate="console"} 7776000x10`}},
+	{id: "certificate-reload-failed", at: "6m", labels: labels{"cluster": "c", "node_id": "n1", "certificate": "console"},
+		summary: "n1 cannot load the files of its console certificate", series: []string{
+			`contrail_certificate_reload_failing{cluster="c",node_id="n1",certificate="console"} 1x10`,
+			`contrail_certificate_reload_failing{cluster="c",node_id="n2",certificate="console"} 1x2 0x7`}},
 	{id: "no-leader", at: "2m", labels: labels{"cluster": "c", "broker_group": "a"},
 		summary: "a has no leader and cannot store messages", series: []string{
 			`contrail_broker_group_has_leader{cluster="c",broker_group="a",node_id="n1"} 0x5`,

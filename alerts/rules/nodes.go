@@ -93,6 +93,25 @@ max by (cluster, node_id) (contrail_disk_free_bytes offset 2h) >= 0`,
 		Page:      "/",
 	},
 	{
+		ID: "certificate-expiring", Alert: "ContrailCertificateExpiring", Severity: Major,
+		Hold:      5 * minute,
+		Threshold: 14 * 24 * 3600,
+		Expr: `clamp_min(min by (cluster, node_id, certificate) (contrail_certificate_expiry_timestamp_seconds) - time(), 0) < LIMIT
+and on (cluster, node_id, certificate)
+contrail_certificate_expiry_timestamp_seconds - time() < contrail_certificate_lifetime_seconds / 4`,
+		Where:   []string{"node_id", "certificate"},
+		Summary: `The {{ $labels.certificate }} certificate of {{ $labels.node_id }} has {{ $value | humanizeDuration }} of validity left (threshold LIMIT)`,
+		Page:    "/",
+	},
+	{
+		ID: "certificate-reload-failed", Alert: "ContrailCertificateReloadFailed", Severity: Major,
+		Hold:    5 * minute,
+		Expr:    `max by (cluster, node_id, certificate) (contrail_certificate_reload_failing) == 1`,
+		Where:   []string{"node_id", "certificate"},
+		Summary: `{{ $labels.node_id }} cannot load the files of its {{ $labels.certificate }} certificate`,
+		Page:    "/",
+	},
+	{
 		ID: "limit-near", Alert: "ContrailLimitNear", Severity: Major,
 		Hold:      3 * minute,
 		Threshold: 0.8,

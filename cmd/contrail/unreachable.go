@@ -1,6 +1,7 @@
 package main
 
 import (
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -22,9 +23,16 @@ var addressFlags = []struct{ name, wants string }{
 	{"server", "the address of a node's console, such as http://127.0.0.1:8080"},
 }
 
-// withNextStep adds a hint to err if the command could not reach the address in one of its flags. Other
-// errors are returned unchanged, including failures to reach an address that the cluster supplied.
+// withNextStep adds a hint to err if the command could not reach the address in one of its flags, or could not
+// verify a certificate. Other errors are returned unchanged, including failures to reach an address that the cluster
+// supplied.
 func withNextStep(c *cobra.Command, err error) error {
+	if _, ok := errors.AsType[x509.HostnameError](err); ok {
+		return fmt.Errorf("%w; dial a name in the certificate, or pass --ca-file and --tls-server-name", err)
+	}
+	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
+		return fmt.Errorf("%w; pass the CA that issued the node's certificate with --ca-file or $%s", err, caFileEnv)
+	}
 	if c == nil || !isUnreachable(err) {
 		return err
 	}

@@ -21,7 +21,7 @@ import (
 // credentialFlags are the global flags that control how commands authenticate.
 type credentialFlags struct {
 	accessKey, secretFile string
-	tls                   bool
+	tls                   tlsFlags
 }
 
 const (
@@ -33,7 +33,7 @@ func (i *credentialFlags) define(c *cobra.Command) {
 	f := c.PersistentFlags()
 	f.StringVar(&i.accessKey, "access-key", "", "user name, for a cluster with access control (default $"+
 		accessKeyEnv+")")
-	f.BoolVar(&i.tls, "tls", false, "connect to brokers with TLS, without verifying their certificates")
+	i.tls.define(f)
 	f.StringVar(&i.secretFile, "secret-file", "", "file that holds the user's secret (default: the secret in $"+secretKeyEnv+
 		")")
 }
@@ -55,12 +55,13 @@ func (i *credentialFlags) apply() error {
 		return fmt.Errorf("incomplete credentials: both --access-key (got %q) and a secret (--secret-file or $%s) are required",
 			as.AccessKey, secretKeyEnv)
 	}
-	to := &admin.Identity{User: as}
+	secured, err := i.tls.config()
+	if err != nil {
+		return err
+	}
+	to := &admin.Identity{User: as, TLS: secured}
 	if as.AccessKey != "" {
 		to.As = as
-	}
-	if i.tls {
-		to.TLS = admin.InsecureTLSConfig()
 	}
 	admin.CurrentIdentity.Store(to)
 	return nil

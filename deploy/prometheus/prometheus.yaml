@@ -18,5 +18,8 @@ scrape_configs:
   - job_name: contrail # the alert rules expect this job name
     # With access.mode: enforce, authenticate as a user with the Get permission on the cluster:
     # basic_auth: {username: prometheus, password_file: /etc/prometheus/contrail.secret}
+    # If the consoles have certificates (console.cert), use HTTPS:
+    # scheme: https
+    # tls_config: {ca_file: /etc/prometheus/contrail-ca.crt}
     static_configs:
       - targets: ["10.0.0.1:8080", "10.0.0.2:8080", "10.0.0.3:8080"] # console.listen of each node

@@ -412,6 +412,32 @@ clock-jumped.first-step:
   en: "Check the time synchronization of all nodes."
   zh: "检查所有节点的时间同步。"
 
+certificate-expiring.title:
+  en: "A certificate is expiring or has expired"
+  zh: "证书即将过期或已过期"
+certificate-expiring.summary:
+  en: "The {certificate} certificate of {node_id} has {value:duration} of validity left (threshold {threshold:duration})"
+  zh: "{node_id} 的 {certificate} 证书剩余有效期为 {value:duration}（阈值 {threshold:duration}）"
+certificate-expiring.meaning:
+  en: "After the certificate or its CA expires, clients and nodes that verify it cannot open new connections."
+  zh: "证书或其 CA 过期后，校验该证书的客户端和节点将无法建立新连接。"
+certificate-expiring.first-step:
+  en: "Renew the certificate and replace its files. The node loads them without a restart."
+  zh: "续签证书并替换文件，节点会自动加载，无需重启。"
+
+certificate-reload-failed.title:
+  en: "A certificate cannot be reloaded"
+  zh: "证书无法重新加载"
+certificate-reload-failed.summary:
+  en: "{node_id} cannot load the files of its {certificate} certificate"
+  zh: "{node_id} 无法加载 {certificate} 证书的文件"
+certificate-reload-failed.meaning:
+  en: "The node still uses the previous certificate, but it may fail to start with these files."
+  zh: "节点仍在使用之前的证书，但重启时可能因这些文件而无法启动。"
+certificate-reload-failed.first-step:
+  en: "Read the reason in the alert or the node's log, and fix the files before the node restarts."
+  zh: "在告警或节点日志中查看原因，并在节点重启前修复文件。"
+
 limit-near.title:
   en: "A limit is nearly reached"
   zh: "接近上限"

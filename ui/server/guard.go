@@ -40,6 +40,9 @@ func (s *Server) guard(next http.Handler) http.Handler {
 			s.writeProblem(w, r, err)
 			return
 		}
+		if s.divertPlaintext(w, r) {
+			return
+		}
 		r, err := s.auth.authenticate(r)
 		if err != nil {
 			s.writeProblem(w, r, err)

@@ -66,6 +66,8 @@ type Options struct {
 	Omitted func() []string
 	// LocalMetrics serves /metrics to this machine without sign-in.
 	LocalMetrics bool
+	// HTTPSOnly redirects or rejects plaintext requests, except health checks.
+	HTTPSOnly bool
 	// Hosts lists the accepted host names in addition to IP addresses, localhost and the machine's
 	// name. "*" accepts any name.
 	Hosts []string

@@ -245,7 +245,7 @@ func (s *authenticator) isPublic(r *http.Request) bool {
 
 // identify returns the user of a request, from its session cookie or its HTTP Basic credentials.
 func (s *authenticator) identify(r *http.Request) (User, error) {
-	if c, err := r.Cookie(sessionCookie); err == nil {
+	if c, err := r.Cookie(cookieName(r)); err == nil {
 		if then, ok := s.sessions.find(time.Now(), c.Value); ok {
 			if now, ok := s.users.Person(then.Name, addrOf(r)); ok && now.Mark == then.Mark {
 				return now, nil
@@ -315,17 +315,27 @@ func (s *authenticator) beginSession(c echo.Context) error {
 }
 
 func (s *authenticator) endSession(c echo.Context) error {
-	if k, err := c.Cookie(sessionCookie); err == nil {
+	if k, err := c.Cookie(cookieName(c.Request())); err == nil {
 		s.sessions.end(k.Value)
 	}
 	setCookie(c, "", -1)
 	return writeJSON(c, api.Session{Needed: s.users != nil})
 }
 
+// cookieName returns the name of the session cookie. HTTPS has its own, because a browser does not let a plaintext page
+// replace a Secure cookie: with one name, signing in with HTTPS would prevent signing in with HTTP on the same host.
+// The prefix makes browsers accept the cookie only from this host and over HTTPS.
+func cookieName(r *http.Request) string {
+	if r.TLS != nil {
+		return "__Host-" + sessionCookie
+	}
+	return sessionCookie
+}
+
 func setCookie(c echo.Context, value string, seconds int) {
 	r := c.Request()
 	c.SetCookie(&http.Cookie{
-		Name: sessionCookie, Value: value, Path: "/", MaxAge: seconds, HttpOnly: true, SameSite: http.SameSiteStrictMode,
+		Name: cookieName(r), Value: value, Path: "/", MaxAge: seconds, HttpOnly: true, SameSite: http.SameSiteStrictMode,
 		Secure: r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https",
 	})
 }

@@ -43,6 +43,8 @@ type Node struct {
 	// Size of a recent clock jump, or how far the clock is behind the log, in ms.
 	ClockJump int64         `json:"clockJumpMillis,omitempty"`
 	Groups    []BrokerGroup `json:"brokerGroups"` // the broker groups known to this node
+	// The TLS certificates that the node presents.
+	Certificates []Certificate `json:"certificates,omitempty"`
 }
 
 // BrokerGroup is a replicated log, as seen from the responding node.

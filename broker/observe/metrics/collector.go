@@ -30,6 +30,7 @@ func (c *gatherer) gather(maxSized int) []*dto.MetricFamily {
 	s.front()
 	s.trail()
 	s.backups()
+	s.tls()
 	s.waiting()
 	dropped := c.dropped.Add(s.dropped)
 	s.emitOwn("metrics_series_dropped_total", "Series dropped from scrapes because their metric family was too large.",

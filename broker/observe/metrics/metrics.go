@@ -36,6 +36,8 @@ type Options struct {
 	Trail             func() Trail
 	Waiting           func() Waiting // scheduled messages and transactions
 	Backups           func() inspect.Backups
+	Certificates      func() []inspect.Certificate
+	PlaintextPeers    func() int // nil on a single node
 	Latency           *RPCLatency
 	Proxy             bool // the node serves gRPC clients
 	Version, Revision string

@@ -121,7 +121,11 @@ func example() Options {
 					Commits: one("orders", ""), Topics: one("success", "false"), Groups: one("failure", "")}}
 		},
 		Latency: latency, Version: "v1", Revision: "abc",
-		Backups: func() inspect.Backups { return inspect.Backups{Succeeded: 7_000, Failed: 9_000} },
+		Backups:        func() inspect.Backups { return inspect.Backups{Succeeded: 7_000, Failed: 9_000} },
+		PlaintextPeers: func() int { return 2 },
+		Certificates: func() []inspect.Certificate {
+			return []inspect.Certificate{{Use: inspect.UseConsole, ValidFrom: 1_000, ExpiresAt: 9_000}}
+		},
 	}
 }
 

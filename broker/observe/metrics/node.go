@@ -141,6 +141,30 @@ func (s *scrape) backups() {
 	}
 }
 
+// tls emits the metrics of certificates and of encryption between nodes. A generated certificate is omitted, because it
+// needs no renewal.
+func (s *scrape) tls() {
+	if s.o.PlaintextPeers != nil {
+		s.emitOwn("replication_plaintext_peers", "Other nodes with which a replication connection is up without TLS.", gauge,
+			float64(s.o.PlaintextPeers()))
+	}
+	if s.o.Certificates == nil {
+		return
+	}
+	for _, c := range s.o.Certificates() {
+		if c.Generated {
+			continue
+		}
+		s.emitOwn("certificate_expiry_timestamp_seconds",
+			"Time at which the certificate in use, or a CA that it depends on, expires, in Unix seconds.", gauge,
+			float64(c.ExpiresAt)/1000, "certificate", c.Use)
+		s.emitOwn("certificate_lifetime_seconds", "Length of the validity period that ends at the expiry time.", gauge,
+			float64(c.ExpiresAt-c.ValidFrom)/1000, "certificate", c.Use)
+		s.emitOwn("certificate_reload_failing", "1 if the certificate's files cannot be loaded, so an earlier one is in use.",
+			gauge, boolValue(c.ReloadError != ""), "certificate", c.Use)
+	}
+}
+
 // waiting emits the metrics of scheduled messages and transactions.
 func (s *scrape) waiting() {
 	if s.o.Waiting == nil {

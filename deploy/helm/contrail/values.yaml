@@ -38,6 +38,15 @@ existingSecret: ""
 
 # The name of a Secret with tls.crt and tls.key for client connections. If empty, each node generates a self-signed certificate at startup.
 tlsSecret: ""
+# More uses of tlsSecret. Each mode is disabled, permissive or enforcing. In a running cluster, change a mode by one step for
+# each upgrade. See docs/tls.md for the names that the certificate needs.
+tls:
+  # HTTPS for the console. With enforcing, set serviceMonitor.tlsConfig too.
+  console: disabled
+  # Mutual TLS between nodes. The Secret also needs ca.crt.
+  replication: disabled
+  # Verify the other nodes' broker and gRPC ports with ca.crt. Enable this only after all pods use tlsSecret.
+  verifyNodes: false
 
 trail:
   # Where the trail is stored: embedded, off, or clickhouse://user:password@host:port/database
@@ -59,3 +68,5 @@ serviceAccountName: ""
 serviceMonitor:
   enabled: false
   labels: {}
+  # If set, Prometheus scrapes with HTTPS. Example: {serverName: mq.example.com, ca: {secret: {name: mq-tls, key: ca.crt}}}
+  tlsConfig: {}

@@ -17,10 +17,18 @@ type Identity struct {
 	TLS  *tls.Config      // nil disables TLS
 }
 
+// Verifying returns the TLS configuration if it verifies servers against given CAs, and otherwise nil. i may be nil.
+func (i *Identity) Verifying() *tls.Config {
+	if i == nil || i.TLS == nil || i.TLS.RootCAs == nil {
+		return nil
+	}
+	return i.TLS
+}
+
 var CurrentIdentity atomic.Pointer[Identity] // this process's identity; nil means anonymous
 
-// InsecureTLSConfig returns a TLS configuration that does not verify the server's certificate. A broker's certificate
-// is issued for the name that its clients dial, which may differ from the address used here.
+// InsecureTLSConfig returns a TLS configuration that does not verify the server's certificate. It is used when
+// no CA is given, because a broker's certificate is self-signed by default.
 func InsecureTLSConfig() *tls.Config {
 	return &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12} //nolint:gosec // see above
 }

@@ -14,7 +14,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"strings"
 	"time"
 
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
@@ -107,15 +106,13 @@ func (c *Console) Download(ctx context.Context, path string, query url.Values, w
 
 // open sends a request and returns the response if its status is 200.
 func (c *Console) open(ctx context.Context, method, path string, body io.Reader) (*http.Response, error) {
-	address := strings.TrimSuffix(c.Server, "/") + path
 	as := admin.CurrentIdentity.Load()
 	signed := as != nil && as.User.AccessKey != ""
-	if !strings.Contains(c.Server, "://") { // accept host:port, as other address flags do
-		if signed {
-			return nil, fmt.Errorf("--server %q must start with https:// or http:// when credentials are used", c.Server)
-		}
-		address = "http://" + address
+	address, err := c.baseURL(signed, as.Verifying() != nil)
+	if err != nil {
+		return nil, err
 	}
+	address += path
 	req, err := http.NewRequestWithContext(ctx, method, address, body)
 	if err != nil {
 		return nil, fmt.Errorf("--server %q: %w", c.Server, err)
@@ -132,7 +129,7 @@ func (c *Console) open(ctx context.Context, method, path string, body io.Reader)
 	if signed {
 		req.SetBasicAuth(as.User.AccessKey, as.User.SecretKey)
 	}
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := send(req, as.Verifying())
 	if err != nil {
 		return nil, err
 	}

@@ -46,6 +46,10 @@ type Config struct {
 
 	Console struct {
 		Listen string `yaml:"listen"`
+		// Cert and Key are PEM files. Without them, the console serves only plain HTTP.
+		Cert string `yaml:"cert"`
+		Key  string `yaml:"key"`
+		TLS  string `yaml:"tls"` // permissive, enforcing or disabled
 		// Actions is false for a console that is read-only.
 		Actions bool `yaml:"actions"`
 		// AllowChanges lets the API modify the cluster, topics, groups and messages. It defaults to
@@ -133,6 +137,7 @@ func Default() Config {
 	c.GRPC.InvisibleMin, c.GRPC.InvisibleMax, c.GRPC.PollMax, c.GRPC.ReceiveMax = Duration(10*time.Second),
 		Duration(12*time.Hour), Duration(20*time.Second), 32
 	c.GRPC.TLS, c.Remoting.TLS, c.Remoting.VIP = tlsPermissive, tlsPermissive, true
+	c.Console.TLS, c.Replication.TLS.Mode = tlsPermissive, tlsPermissive
 	c.Access.Mode, c.Access.Admin = "off", "admin"
 	c.Console.Actions, c.Console.LocalMetrics = true, true
 	c.Console.MetricsTopics, c.Console.MetricsGroups = 2000, 1000
@@ -210,7 +215,7 @@ func (c *Config) Check() error {
 	}
 	if err := errors.Join(c.Timers.check(), c.Transactions.check(), c.Priorities.check(), c.Replication.check(),
 		c.GRPC.check(),
-		checkTLS("remoting.tls", c.Remoting.TLS), c.checkAccess(), c.Alerts.check(),
+		c.checkTLS(), c.checkAccess(), c.Alerts.check(),
 		checkTraceURL(c.Console.TraceURL)); err != nil {
 		return err
 	}

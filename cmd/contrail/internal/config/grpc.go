@@ -1,8 +1,6 @@
 package config
 
 import (
-	"crypto/tls"
-	"errors"
 	"fmt"
 	"net"
 	"time"
@@ -18,6 +16,7 @@ type grpcConfig struct {
 	// Cert and Key are PEM files. Without them, the node generates a self-signed certificate when it starts.
 	Cert       string `yaml:"cert"`
 	Key        string `yaml:"key"`
+	CA         string `yaml:"ca"`         // verifies the Cert of other nodes; empty disables verification
 	TLS        string `yaml:"tls"`        // permissive, enforcing or disabled, like RocketMQ's tls.server.mode
 	Reflection bool   `yaml:"reflection"` // enables gRPC server reflection
 
@@ -50,34 +49,9 @@ func (c *grpcConfig) checkConsuming() error {
 	return nil
 }
 
-const (
-	tlsPermissive = "permissive" // accepts both TLS and plaintext
-	TLSEnforcing  = "enforcing"
-	TLSDisabled   = "disabled"
-)
-
-func checkTLS(field, mode string) error {
-	if mode != tlsPermissive && mode != TLSEnforcing && mode != TLSDisabled {
-		return fmt.Errorf("invalid %s %q: must be permissive, enforcing or disabled", field, mode)
-	}
-	return nil
-}
-
 func (c *grpcConfig) check() error {
-	if (c.Cert == "") != (c.Key == "") {
-		return fmt.Errorf("grpc.cert (%q) and grpc.key (%q) must be set together", c.Cert, c.Key)
-	}
-	if err := errors.Join(checkTLS("grpc.tls", c.TLS), c.checkConsuming()); err != nil {
+	if err := c.checkConsuming(); err != nil {
 		return err
-	}
-	if c.TLS == TLSDisabled && c.Cert != "" {
-		return fmt.Errorf("grpc.cert is %q, but grpc.tls is disabled: enable TLS or remove the certificate",
-			c.Cert)
-	}
-	if c.Cert != "" {
-		if _, err := tls.LoadX509KeyPair(c.Cert, c.Key); err != nil {
-			return fmt.Errorf("grpc.cert, grpc.key: %w", err)
-		}
 	}
 	for field, addr := range map[string]string{"listen": c.Listen, "advertise": c.Advertise} {
 		if addr == "" {

@@ -11,7 +11,9 @@ import (
 func (c *Config) paths() map[string]*string {
 	return map[string]*string{"dir": &c.Dir, "log.store": &c.Log.Store, "grpc.cert": &c.GRPC.Cert,
 		"grpc.key": &c.GRPC.Key, "access.secretFile": &c.Access.SecretFile,
-		"replication.keyFile": &c.Replication.KeyFile}
+		"replication.keyFile": &c.Replication.KeyFile, "grpc.ca": &c.GRPC.CA, "console.cert": &c.Console.Cert,
+		"console.key": &c.Console.Key, "replication.tls.cert": &c.Replication.TLS.Cert,
+		"replication.tls.key": &c.Replication.TLS.Key, "replication.tls.ca": &c.Replication.TLS.CA}
 }
 
 // ExpandPaths replaces a leading ~ in paths with the home directory.

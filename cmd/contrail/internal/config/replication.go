@@ -11,7 +11,7 @@ import (
 	"github.com/contrailmq/contrail/broker/base/hostport"
 )
 
-// Replication lists the nodes of a cluster. It is the same on every node, except for ID.
+// Replication lists the nodes of a cluster. It is the same on every node, except for ID and TLS.
 type Replication struct {
 	ID uint64 `yaml:"id"` // this node
 	// Key authenticates nodes to each other. It may be empty only on loopback.
@@ -22,6 +22,8 @@ type Replication struct {
 	Leaders map[string]uint64 `yaml:"leaders"`
 	// Founders lists the cluster's initial members, by default all nodes. The others are added by membership changes.
 	Founders []uint64 `yaml:"founders"`
+
+	TLS ReplicationTLS `yaml:"tls"`
 
 	loadedKey []byte // see LoadKey
 }

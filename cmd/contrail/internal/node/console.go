@@ -15,6 +15,7 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 	"github.com/contrailmq/contrail/tracing/telemetry"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
@@ -39,19 +40,21 @@ func (n *node) startConsole() error {
 	if err != nil {
 		return err
 	}
-	l, err := net.Listen("tcp", n.conf.Console.Listen)
+	l, scheme, err := n.listenConsole()
 	if err != nil {
 		return fmt.Errorf("console.listen: %w", err)
 	}
 	tools := admin.Client{Addr: n.metaBroker().store.String()}
 	console, err := server.New(server.Options{
-		Broker: &freshBroker{consoleBroker: b}, Flow: n.clusterFlow, Cluster: consoleAdmin{n, tools},
+		Broker: brokerWithCertificates{&freshBroker{consoleBroker: b}, n}, Flow: n.clusterFlow,
+		Cluster:  consoleAdmin{n, tools},
 		Operator: consoleOperator{b, tools}, NoChanges: n.readOnlyReason(l.Addr()), Trail: reader, Alarms: n.consoleAlerts(),
 		Reports: &reports{fs: vfs.OS{}, dir: filepath.Join(n.conf.Dir, "checks")},
 		Post:    n.eventPoster(), People: n.consoleAuthenticator(), Access: n.consoleAccess(), Static: page, Metrics: m.Handler(),
 		Hosts: n.conf.Console.Hosts, TraceURL: n.conf.Console.TraceURL, Log: n.log, Version: Version,
 		Served: telemetry.Served, LocalMetrics: n.conf.Console.LocalMetrics, Omitted: n.remoteGroupNames,
-		Findings: n.diagnosis.report.Load, Registry: &n.objects,
+		HTTPSOnly: n.conf.Console.TLS == config.TLSEnforcing,
+		Findings:  n.diagnosis.report.Load, Registry: &n.objects,
 	})
 	if err != nil {
 		return errors.Join(err, l.Close())
@@ -67,7 +70,7 @@ func (n *node) startConsole() error {
 		}
 	}()
 	n.onStop(func(ctx context.Context) error { return errors.Join(console.Close(), h.Shutdown(ctx)) })
-	n.consoleURL = "http://" + l.Addr().String() + "/"
+	n.consoleURL = scheme + "://" + l.Addr().String() + "/"
 	n.log.Info("console listens", "page", n.consoleURL)
 	return nil
 }
@@ -128,9 +131,12 @@ func (c consoleAdmin) ChangeQueues(topic string, q api.QueuesChange) ([]string, 
 // metrics creates the metrics that the console serves at /metrics.
 func (n *node) metrics(b consoleBroker) (*metrics.Metrics, error) {
 	o := metrics.Options{Source: b, Front: n.portTotals, Latency: &n.latency, Waiting: b.waiting, Version: Version,
-		Backups: n.backups.get,
-		Proxy:   n.conf.GRPC.Listen != "", Revision: Revision,
+		Backups: n.backups.get, Certificates: n.certificates,
+		Proxy: n.conf.GRPC.Listen != "", Revision: Revision,
 		Topics: n.conf.Console.MetricsTopics, Groups: n.conf.Console.MetricsGroups}
+	if n.members != nil {
+		o.PlaintextPeers = n.members.plaintextPeers
+	}
 	if n.trail != nil {
 		o.Trail = func() metrics.Trail {
 			s := n.trail.health()

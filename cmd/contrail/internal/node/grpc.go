@@ -2,21 +2,13 @@ package node
 
 import (
 	"cmp"
-	"crypto/ecdsa"
-	"crypto/elliptic"
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
-	"crypto/tls"
-	"crypto/x509"
-	"crypto/x509/pkix"
 	"errors"
 	"fmt"
-	"math/big"
-	"net"
 	"os"
 	"path/filepath"
-	"strconv"
 	"time"
 
 	"go.opentelemetry.io/otel"
@@ -43,7 +35,8 @@ func (n *node) startGRPC() error {
 		front = n.conf.GRPC.Advertise
 	}
 	s, err := grpcapi.Start(grpcapi.Options{
-		Listen: listen, TLS: n.certificate(n.conf.GRPC.TLS, "h2"), Key: key, Members: n.grpcMembers,
+		Listen: listen, TLS: n.clientPortTLS(n.conf.GRPC.TLS, "h2"), PeerTLS: n.verifiedPeerTLS(),
+		Key: key, Members: n.grpcMembers,
 		MaxDelay:   time.Duration(n.conf.Timers.MaxDelay),
 		Reflection: n.conf.GRPC.Reflection, Log: n.log, Meters: otel.GetMeterProvider(), Own: advertise,
 		Others: n.grpcOthers, Front: front, TLSOnly: n.conf.GRPC.TLS == config.TLSEnforcing, Guard: n.guard,
@@ -136,50 +129,4 @@ func (n *node) receiptKey() ([]byte, error) {
 	key = make([]byte, receiptKeyBytes)
 	_, _ = rand.Read(key)
 	return key, vfs.WriteFileAtomic(vfs.OS{}, path, key)
-}
-
-// certificate returns the TLS configuration for a port, or nil if mode disables TLS.
-func (n *node) certificate(mode string, protocols ...string) *tls.Config {
-	if mode == config.TLSDisabled {
-		return nil
-	}
-	return &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: protocols, Certificates: []tls.Certificate{n.cert}}
-}
-
-// keyPair loads the configured certificate or generates a self-signed one. Most RocketMQ 5 clients
-// use TLS by default but do not verify the certificate.
-func (n *node) keyPair() (tls.Certificate, error) {
-	if n.conf.GRPC.Cert != "" {
-		pair, err := tls.LoadX509KeyPair(n.conf.GRPC.Cert, n.conf.GRPC.Key)
-		if err != nil {
-			err = fmt.Errorf("grpc.cert, grpc.key: %w", err)
-		}
-		return pair, err
-	}
-	_, advertise := n.conf.GRPCAddresses()
-	host, _, _ := net.SplitHostPort(advertise)
-	return selfSigned(host)
-}
-
-func selfSigned(host string) (tls.Certificate, error) {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		return tls.Certificate{}, err
-	}
-	now := time.Now()
-	t := &x509.Certificate{
-		SerialNumber: big.NewInt(now.UnixNano()),
-		Subject:      pkix.Name{CommonName: "contrail, self-signed " + strconv.FormatInt(now.Unix(), 10)},
-		NotBefore:    now.Add(-24 * time.Hour), NotAfter: now.AddDate(10, 0, 0),
-		KeyUsage:    x509.KeyUsageDigitalSignature,
-		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
-		DNSNames:    []string{"localhost"},
-	}
-	if ip := net.ParseIP(host); ip != nil {
-		t.IPAddresses = []net.IP{ip}
-	} else if host != "" {
-		t.DNSNames = append(t.DNSNames, host)
-	}
-	der, err := x509.CreateCertificate(rand.Reader, t, t, &key.PublicKey, key)
-	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, err
 }

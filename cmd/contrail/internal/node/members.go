@@ -57,6 +57,7 @@ func (n *node) startMembers(ctx context.Context) error {
 	m.net, err = transport.Start(transport.Options{
 		Cluster: n.conf.Cluster, Node: r.ID, Incarnation: ident.Incarnation(),
 		Listen: hostport.Listen(r.Node(r.ID).Listen), Key: key,
+		TLS: n.replicationTLS(), AllowPlaintext: n.conf.Replication.TLS.Mode != config.TLSEnforcing,
 		Vet:     ident.Vet,
 		Message: m.message, PeerMessage: m.peerMessage, Unreachable: m.unreachable, Stream: n.serveStream, Log: n.log,
 	})

@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"os/signal"
 	"runtime"
 	"runtime/debug"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
@@ -19,6 +21,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/access"
 	"github.com/contrailmq/contrail/broker/protocol/namesrv"
 	"github.com/contrailmq/contrail/broker/storage/tiered"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/certs"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
@@ -42,12 +45,13 @@ type node struct {
 	trailBackup trailBackupSource
 	registry    *prometheus.Registry // metrics of the process's own telemetry
 	stops       []func(context.Context) error
-	topo        cluster.TopologyStore // cluster topology
-	objects     cluster.Registry      // alert rules, receivers and descriptions
-	guard       *access.Guard         // nil if access control is off
-	users       *cluster.Users        // nil without a guard
-	cert        tls.Certificate
-	tls         *tls.Config // for the remoting ports; nil if TLS is disabled
+	topo        cluster.TopologyStore    // cluster topology
+	objects     cluster.Registry         // alert rules, receivers and descriptions
+	guard       *access.Guard            // nil if access control is off
+	users       *cluster.Users           // nil without a guard
+	certs       map[string]*certs.Source // by use; the map does not change after startTLS
+	hangups     chan os.Signal           // receives SIGHUP
+	tls         *tls.Config              // for the remoting ports; nil if TLS is disabled
 	flow        flow
 	diagnosis   diagnosis
 	leaders     leaderReports
@@ -74,13 +78,16 @@ const defaultGCPercent = 300
 // garbage grow to about 4 x 32 MiB, and hardly affects a large heap.
 const ballastBytes = 32 << 20
 
-// Serve runs a node until ctx is canceled, and returns once it has shut down.
+// Serve runs a node until ctx is canceled, and returns once it has shut down. SIGHUP reloads its certificates.
 func Serve(ctx context.Context, c config.Config) error {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(defaultGCPercent)
 		defer runtime.KeepAlive(make([]byte, ballastBytes))
 	}
 	n := &node{conf: c, peers: peersOf(&c), log: slog.New(slog.NewTextHandler(os.Stderr, nil))}
+	n.hangups = make(chan os.Signal, 1)
+	signal.Notify(n.hangups, syscall.SIGHUP)
+	defer signal.Stop(n.hangups)
 	for _, warning := range c.Warnings() {
 		n.log.Warn("questionable configuration", "problem", warning)
 	}

@@ -2,28 +2,81 @@ package node
 
 import (
 	"crypto/tls"
+	"net"
 
+	"github.com/contrailmq/contrail/broker/base/limitlog"
+	"github.com/contrailmq/contrail/broker/base/sniff"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
-// startTLS loads the certificate for the client ports, and sets the identity that this node uses
-// for requests to other nodes.
-func (n *node) startTLS() (err error) {
-	n.cert, err = n.keyPair()
-	if err != nil {
+// startTLS loads the certificates, and sets the identity that this node uses for requests to other nodes.
+func (n *node) startTLS() error {
+	if err := n.loadCertificates(); err != nil {
 		return err
 	}
-	n.tls = n.certificate(n.conf.Remoting.TLS)
+	n.watchCertificates()
+	n.tls = n.clientPortTLS(n.conf.Remoting.TLS)
 	admin.CurrentIdentity.Store(&admin.Identity{As: n.guard.Identity(), TLS: n.peerTLS()})
 	return nil
 }
 
-// peerTLS returns the TLS configuration for dialing other nodes' broker ports. It is nil unless TLS
-// is enforced.
-func (n *node) peerTLS() *tls.Config {
-	if n.conf.Remoting.TLS != config.TLSEnforcing {
+// clientPortTLS returns the TLS configuration for a port that serves clients, or nil if mode disables TLS.
+func (n *node) clientPortTLS(mode string, protocols ...string) *tls.Config {
+	if mode == config.TLSDisabled {
 		return nil
 	}
-	return admin.InsecureTLSConfig()
+	return n.certs[inspect.UseClients].ServerConfig(protocols...)
+}
+
+// verifiedPeerTLS returns a configuration that verifies the client ports of other nodes, or nil without grpc.ca.
+func (n *node) verifiedPeerTLS() *tls.Config {
+	if n.conf.GRPC.CA == "" {
+		return nil
+	}
+	return n.certs[inspect.UseClients].PeerConfig()
+}
+
+// peerTLS returns the TLS configuration for dialing other nodes' brokers and name servers, or nil for plaintext.
+func (n *node) peerTLS() *tls.Config {
+	switch verified := n.verifiedPeerTLS(); {
+	case n.conf.Remoting.TLS == config.TLSDisabled:
+		return nil
+	case verified != nil:
+		return verified
+	case n.conf.Remoting.TLS == config.TLSEnforcing:
+		return admin.InsecureTLSConfig()
+	}
+	return nil
+}
+
+// replicationTLS returns the configuration for mutual TLS on the replication port, or nil for plaintext.
+func (n *node) replicationTLS() *tls.Config {
+	if s := n.certs[inspect.UseReplication]; s != nil {
+		return s.PeerConfig()
+	}
+	return nil
+}
+
+// plaintextPeers returns the number of other nodes with which a replication connection is up without TLS.
+func (m *members) plaintextPeers() (count int) {
+	for _, p := range m.net.Peers() {
+		if p.Plaintext {
+			count++
+		}
+	}
+	return count
+}
+
+// listenConsole opens the console's port and returns its preferred URL scheme. With a certificate, the port accepts both
+// TLS and plaintext even if HTTPS is enforced, because health checks and redirects use plaintext.
+func (n *node) listenConsole() (l net.Listener, scheme string, err error) {
+	l, err = net.Listen("tcp", n.conf.Console.Listen)
+	s := n.certs[inspect.UseConsole]
+	if err != nil || s == nil {
+		return l, "http", err
+	}
+	o := sniff.Options{TLS: s.ServerConfig("http/1.1"), Warnings: limitlog.New(n.log, "console: ")}
+	return sniff.Listen(l, o), "https", nil
 }

@@ -83,10 +83,25 @@ app.kubernetes.io/instance: {{ .Release.Name }}
   "console" (dict "listen" "0.0.0.0:8080" "hosts" $hosts)
   "access" (dict "mode" .Values.access.mode "secretFile" "/etc/contrail/keys/admin.secret")
   "trail" (dict "engine" .Values.trail.engine) -}}
-{{- if .Values.tlsSecret -}}
-{{- $_ := set $c "grpc" (dict "cert" "/etc/contrail/tls/tls.crt" "key" "/etc/contrail/tls/tls.key") -}}
-{{- end -}}
 {{- $_ := set $c "replication" (include "contrail.replication" . | fromYaml) -}}
+{{- /* An upgrade with --reuse-values from an older chart has no tls section. */ -}}
+{{- $tls := merge (deepCopy (.Values.tls | default dict)) (dict "console" "disabled" "replication" "disabled") -}}
+{{- if .Values.tlsSecret -}}
+{{- $pair := dict "cert" "/etc/contrail/tls/tls.crt" "key" "/etc/contrail/tls/tls.key" -}}
+{{- $ca := "/etc/contrail/tls/ca.crt" -}}
+{{- $_ := set $c "grpc" (deepCopy $pair) -}}
+{{- if $tls.verifyNodes -}}
+{{- $_ := set $c.grpc "ca" $ca -}}
+{{- end -}}
+{{- if ne $tls.console "disabled" -}}
+{{- $_ := set $c "console" (merge (dict "tls" $tls.console) $pair $c.console) -}}
+{{- end -}}
+{{- if ne $tls.replication "disabled" -}}
+{{- $_ := set $c.replication "tls" (merge (dict "mode" $tls.replication "ca" $ca) $pair) -}}
+{{- end -}}
+{{- else if or $tls.verifyNodes (ne $tls.console "disabled") (ne $tls.replication "disabled") -}}
+{{- fail "tls.console, tls.replication and tls.verifyNodes require tlsSecret" -}}
+{{- end -}}
 {{- /* By default the trail is stored on the first initial member. If that node is retired, use the first pod. */ -}}
 {{- $ids := splitList " " (include "contrail.ids" .) -}}
 {{- if and $c.replication.founders (not (has (first (sortAlpha $c.replication.founders)) $ids)) -}}

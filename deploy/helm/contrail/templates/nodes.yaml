@@ -65,6 +65,7 @@ spec:
             {{- range $n, $group := .Values.brokerGroups }}
             - {name: broker-{{ $n }}, containerPort: {{ add 10911 (mul 10 $n) }}}
             {{- end }}
+          # The console answers health checks in plain HTTP even if it enforces HTTPS.
           startupProbe: {httpGet: {path: /healthz, port: console}, periodSeconds: 5, failureThreshold: 120}
           livenessProbe: {httpGet: {path: /healthz, port: console}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
           # A pod is ready once its replicas have caught up with their leaders. A rolling update waits for that before it replaces the next pod.

@@ -55,5 +55,10 @@ spec:
       {{- include "contrail.selector" . | nindent 6 }}
       contrail/console: "true"
   endpoints:
-    - {port: console, interval: 15s}
+    - port: console
+      interval: 15s
+      {{- with .Values.serviceMonitor.tlsConfig }}
+      scheme: https
+      tlsConfig: {{- toYaml . | nindent 8 }}
+      {{- end }}
 {{- end }}

@@ -41,6 +41,7 @@ export const alerts = {
     topic: 'Topic',
     broker_group: 'Broker group',
     node_id: 'Node',
+    certificate: 'Certificate',
     instance: 'Node',
     limit: 'Limit',
     member: 'Replica',
@@ -117,6 +118,10 @@ export const alerts = {
     lastError: 'Last error',
     backup: 'Latest backup',
     backupFailed: 'Backup failed',
+    certificateSubject: 'Subject',
+    certificateFile: 'File',
+    certificateExpiry: 'Expiry',
+    expiringCA: 'CA that expires first',
   } as Record<string, string>,
   timeline: 'Timeline',
   historyKinds: {

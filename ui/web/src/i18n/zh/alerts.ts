@@ -40,6 +40,7 @@ export const alerts: typeof en = {
     topic: '主题',
     broker_group: 'Broker 组',
     node_id: '节点',
+    certificate: '证书',
     instance: '节点',
     limit: '上限',
     member: '副本',
@@ -116,6 +117,10 @@ export const alerts: typeof en = {
     lastError: '最近错误',
     backup: '最新备份',
     backupFailed: '备份失败',
+    certificateSubject: '证书主体',
+    certificateFile: '文件',
+    certificateExpiry: '到期时间',
+    expiringCA: '最先到期的 CA',
   },
   timeline: '时间线',
   historyKinds: {
