@@ -29,7 +29,11 @@ func (t *Transport) accept() {
 func (t *Transport) admit(conn net.Conn) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.closed || len(t.conns) >= t.limits.conns {
+	if t.closed {
+		conn.Close()
+		return
+	}
+	if len(t.conns) >= t.limits.conns {
 		conn.Close()
 		t.counts.refused.Add(1)
 		t.limited.Warn("too many", rejectedEvery, "connection rejected: too many connections", "addr", conn.RemoteAddr(),

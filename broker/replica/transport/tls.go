@@ -13,7 +13,7 @@ import (
 )
 
 var (
-	errPeerHasNoTLS = errors.New("the peer closed the connection in the TLS handshake; it may not have TLS enabled")
+	errPeerHasNoTLS = errors.New("the peer closed the connection in the TLS handshake; it has no TLS, or is stopping")
 	errPlaintext    = errors.New("the peer did not start a TLS handshake, but this node enforces TLS")
 	errNoTLS        = errors.New("the peer started a TLS handshake, but TLS is not enabled on this node")
 )
