@@ -48,6 +48,33 @@ describe('states', () => {
       assert.match(await page.locator('[data-test=empty] pre').textContent(), /rocketmq-client-go/)
       await screenshot(page, 'empty')
     }))
+  it('creates a topic, and previews a deletion that then fails midway', () =>
+    withoutErrors('demo', '/topics', async (page) => {
+      const control = (name) => page.locator(`[data-test=${name}]`)
+      const applied = () =>
+        page.waitForRequest((r) => r.method() === 'POST' && !r.postDataJSON().dryRun).then((r) => r.postDataJSON())
+      await control('create').click()
+      await control('name').fill('orders')
+      await control('save').click()
+      await control('act-failed').getByText('already exists').waitFor()
+      await control('name').fill('refunds')
+      await control('queues').fill('4')
+      const [creation] = await Promise.all([applied(), control('save').click()])
+      assert.deepEqual(creation, { mode: 'create', topics: [{ name: 'refunds', queues: 4 }] })
+
+      await page.getByLabel('Select orders', { exact: true }).check()
+      await page.getByLabel('Select payments', { exact: true }).check()
+      await control('delete').click()
+      await control('changes').getByText('stored messages').first().waitFor()
+      await control('type-name').fill('delete-2')
+      assert.equal(await control('confirm').isDisabled(), true)
+      await control('force').check()
+      await screenshot(page, 'delete-topics')
+      await control('confirm').click()
+      await control('changes').getByText('Applied in: broker-a. Not confirmed: broker-b.').waitFor()
+      await control('retry').click()
+      await page.getByLabel('Type payments to confirm').waitFor()
+    }))
   it('shows nothing before sign-in or after sign-out', async () => {
     const errors = await withMock('locked', '/groups', async (page) => {
       await page.locator('[data-test=sign-in]').waitFor()

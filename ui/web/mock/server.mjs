@@ -28,6 +28,7 @@ import {
   makeTrail,
   minute,
 } from './data.mjs'
+import { changeDefinitions, definitions, described } from './definitions.mjs'
 import { makeReport, makeActivity, groupResponse } from './groups.mjs'
 import { makeLifecycle } from './lifecycle.mjs'
 
@@ -196,6 +197,8 @@ function deadLetters(all, q) {
   }
 }
 
+const existing = (fixture, now) => ({ topic: makeTopics(fixture, now), group: makeGroups(fixture, now) })
+
 const queuesOf = (fixture, now, group) => makeGroups(fixture, now).find((g) => g.name === group)?.queues ?? []
 
 /**
@@ -240,6 +243,7 @@ function actionResponse(url, body, fixture, now) {
       everyMicros: 0,
       detail: {},
     }
+  if (name === 'definitions') return changeDefinitions(existing(fixture, now), arg, body)
   if (name === 'access') return { secret: ['create', 'set-secret'].includes(body.act) ? 'MADE-UP' : '' }
   if (name === 'topics' && part === 'send')
     return {
@@ -459,17 +463,18 @@ function respond(url, fixture, now, language) {
   if (name === 'review') return makeReview(empty ? [] : makeGroups(fixture, now), now, language === 'zh')
   if (name === 'node') return makeNode(now, started)
   if (name === 'trail') return makeTrail(now)
+  if (name === 'definitions') return definitions(existing(fixture, now), q)
   if (name === 'topics' && part === 'tail') return tail(fixture, arg, q)
   if (name === 'topics' && arg)
-    return (!empty && one(makeTopics(fixture, now), 'name')) || notFound('no such topic', arg)
+    return (!empty && described(one(makeTopics(fixture, now), 'name'))) || notFound('no such topic', arg)
   if (name === 'topics')
-    return { topics: empty ? [] : makeTopics(fixture, now).map((t) => ({ ...t, queues: undefined })) }
+    return { topics: empty ? [] : makeTopics(fixture, now).map((t) => described({ ...t, queues: undefined })) }
   if (name === 'groups' && part && !empty && one(makeGroups(fixture, now), 'name'))
     return groupResponse(fixture, now, arg, part, id, q, language === 'zh')
   if (name === 'groups' && arg)
-    return (!empty && one(makeGroups(fixture, now), 'name')) || notFound('no such consumer group', arg)
+    return (!empty && described(one(makeGroups(fixture, now), 'name'))) || notFound('no such consumer group', arg)
   if (name === 'groups')
-    return { groups: empty ? [] : makeGroups(fixture, now).map((g) => ({ ...g, queues: undefined })) }
+    return { groups: empty ? [] : makeGroups(fixture, now).map((g) => described({ ...g, queues: undefined })) }
   if (name === 'clients' && arg) {
     const client = makeClients(fixture, now).find(
       (c) => c.clientId === arg && (!q.get('addr') || c.addr === q.get('addr')),

@@ -16,6 +16,7 @@ import type { Column } from '../components/column'
 import { ChoiceFilter, TextFilter, ToggleFilter } from '../components/filters'
 import { Age } from '../components/inline'
 import { Table } from '../components/table'
+import { ListActions, useSelection } from './manage/list'
 import { GroupState } from './overview/lists'
 import { Rate, useTotals } from './topics'
 
@@ -142,6 +143,7 @@ export function GroupsPage() {
   }
   const only = lists[params.state ?? '']
   const rows = only ? all.filter(only) : all
+  const selection = useSelection(rows, columns, params.q)
   const open = (g: Group, newTab: boolean) =>
     newTab
       ? void window.open(`/groups/${encodeURIComponent(g.name)}`, '_blank', 'noopener')
@@ -166,6 +168,7 @@ export function GroupsPage() {
         {query.data && (
           <span className="say">{t.groups.summary(count(all.length), count(all.filter((g) => g.online).length))}</span>
         )}
+        <ListActions kind="group" selection={selection} />
       </div>
       <div className="strip">
         <TextFilter label={t.groups.title} />
@@ -176,7 +179,8 @@ export function GroupsPage() {
         {() => (
           <Table
             rows={rows}
-            columns={columns}
+            columns={selection.columns}
+            onToggle={selection.toggle}
             rowKey={(g) => g.name}
             label={t.groups.title}
             name="groups"

@@ -14,6 +14,7 @@ import type { Column } from '../components/column'
 import { ChoiceFilter, TextFilter, ToggleFilter } from '../components/filters'
 import { Age, GroupName, Swatch } from '../components/inline'
 import { Table } from '../components/table'
+import { ListActions, useSelection } from './manage/list'
 
 export function permission(perm: number, t: Dictionary): string {
   const words = [perm & 4 ? t.topics.read : '', perm & 2 ? t.topics.write : '', perm & 1 ? t.topics.inherit : '']
@@ -164,6 +165,7 @@ export function TopicsPage() {
   const system = params.system === '1'
   const all = useMemo(() => (query.data?.topics ?? []).filter((r) => system || !r.system), [query.data, system])
   const rows = useMemo(() => (params.state === 'unread' ? all.filter(isUnconsumed) : all), [all, params.state])
+  const selection = useSelection(rows, columns, params.q)
   const open = (r: Topic, newTab: boolean) =>
     newTab
       ? void window.open(`/topics/${encodeURIComponent(r.name)}`, '_blank', 'noopener')
@@ -182,6 +184,7 @@ export function TopicsPage() {
       <div className="head">
         <h1>{t.topics.title}</h1>
         {query.data && <span className="say">{t.topics.summary(count(all.length), count(messageCount))}</span>}
+        <ListActions kind="topic" selection={selection} />
       </div>
       <div className="strip">
         <TextFilter label={t.topics.title} />
@@ -192,7 +195,8 @@ export function TopicsPage() {
         {() => (
           <Table
             rows={rows}
-            columns={columns}
+            columns={selection.columns}
+            onToggle={selection.toggle}
             rowKey={(r) => r.name}
             label={t.topics.title}
             name="topics"

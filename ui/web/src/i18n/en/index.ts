@@ -17,6 +17,7 @@ import {
   verify,
 } from './operations'
 import { keyTimeline } from './key-timeline'
+import { manage } from './manage'
 import { map } from './map'
 import { lifecycle, messages } from './messages'
 import { clients, groups, eventKinds, overview, topics } from './resources'
@@ -38,6 +39,7 @@ export const en = {
   messages,
   lifecycle,
   keyTimeline,
+  manage,
   map,
   scheduled,
   deadLetters: { ...deadLetters, resendOptions, causes, notes },

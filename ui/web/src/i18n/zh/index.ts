@@ -18,6 +18,7 @@ import {
   verify,
 } from './operations'
 import { keyTimeline } from './key-timeline'
+import { manage } from './manage'
 import { map } from './map'
 import { lifecycle, messages } from './messages'
 import { clients, groups, eventKinds, overview, topics } from './resources'
@@ -39,6 +40,7 @@ export const zh: typeof en = {
   messages,
   lifecycle,
   keyTimeline,
+  manage,
   map,
   scheduled,
   deadLetters: { ...deadLetters, resendOptions, causes, notes },

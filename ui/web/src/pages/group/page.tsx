@@ -3,6 +3,7 @@ import { useParams } from '@tanstack/react-router'
 import { useMemo, useState } from 'react'
 import { ApiError, path } from '../../api/client'
 import { useAlerts } from '../../api/actions'
+import { useGroupInfo } from '../../api/definitions'
 import { useFindings } from '../../api/findings'
 import { useGroupActivity } from '../../api/groups'
 import { useTopics } from '../../api/queries'
@@ -25,6 +26,7 @@ import { ActionButton } from '../../components/dialog'
 import { Findings } from '../../components/findings'
 import { Tabs, tabsId, useTabsInView } from '../../components/panel'
 import { Freshness, AppLink, GroupName } from '../../components/inline'
+import { About, DetailActions, isManageable } from '../manage/detail'
 import { Summaries, SummariesPlaceholder } from './summaries'
 import { GroupCheckTab } from './check'
 import { CloneDialog } from './clone'
@@ -80,6 +82,7 @@ function GroupDetail({ group, updatedAt }: { group: Group; updatedAt: number }) 
   const { range } = useRange()
   const activityQuery = useGroupActivity(group.name, range)
   const activity = activityQuery.data
+  const info = useGroupInfo(group.name).data
   const [dialog, setDialog] = useState<'reset' | 'clone' | undefined>()
   const tab = tabIds.find((x) => x === params.tab) ?? 'queues'
   useTabsInView(activity !== undefined)
@@ -112,6 +115,7 @@ function GroupDetail({ group, updatedAt }: { group: Group; updatedAt: number }) 
           <AppLink to="/messages" className="act" search={{ group: group.name }}>
             {t.groups.search}
           </AppLink>
+          {isManageable(group) && <DetailActions kind="group" name={group.name} />}
           <button
             type="button"
             className="act quiet"
@@ -126,6 +130,7 @@ function GroupDetail({ group, updatedAt }: { group: Group; updatedAt: number }) 
           </button>
         </span>
       </div>
+      <About info={info} />
       <Findings group={group.name} />
       {activity ? <Summaries activity={activity} /> : <SummariesPlaceholder error={activityQuery.error} />}
       <BlockedQueues group={group} />

@@ -24,6 +24,7 @@ import { Tabs } from '../../components/panel'
 import { Age, Freshness, AppLink, GroupName, Swatch, TopicName } from '../../components/inline'
 import { Findings } from '../../components/findings'
 import { Table } from '../../components/table'
+import { About, DetailActions, isManageable } from '../manage/detail'
 import { NoRows, Summary } from '../messages/status'
 import { useMessageColumns } from '../messages/columns'
 import { useOpenMessage } from '../messages/page'
@@ -127,6 +128,7 @@ function TopicDetail({ topic, updatedAt }: { topic: Topic; updatedAt: number }) 
               {t.topics.send.open}
             </ActionButton>
           )}
+          {isManageable(topic) && <DetailActions kind="topic" name={topic.name} />}
           <button
             type="button"
             className="act quiet"
@@ -141,6 +143,7 @@ function TopicDetail({ topic, updatedAt }: { topic: Topic; updatedAt: number }) 
           </button>
         </span>
       </div>
+      <About info={topic} />
       <Findings topic={topic.name} />
       {topic.groups.length === 0 && !topic.system && <LookalikeWarning name={topic.name} />}
       <TopicRates topic={topic.name} />
