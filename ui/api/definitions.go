@@ -202,7 +202,7 @@ type ParsedDefinitions struct {
 	Topics []TopicDefinition `json:"topics"` // the topics
 	Groups []GroupDefinition `json:"groups"` // the consumer groups
 	Rows   []int             `json:"rows"`   // for a CSV or XLSX file, the row number of each entry
-	// Columns, sheets and attributes that were not imported.
+	// Columns, sheets, total rows and attributes that were not imported.
 	Ignored []string `json:"ignored"`
 	Skipped []string `json:"skipped"` // system topics and groups that were left out
 	// Whether queue counts are totals of all source brokers, as in the exportMetadata file of a whole cluster.

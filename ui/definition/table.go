@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 
@@ -22,7 +23,7 @@ const maxHeaderRow = 20
 type Table[D Definition] struct {
 	Definitions []D
 	Rows        []int    // the row number of each definition
-	Ignored     []string // the columns and sheets that were not read
+	Ignored     []string // the columns, sheets and total row that were not read
 }
 
 // Other names of columns, in the form that fold returns. They include RocketMQ's field names and the console's labels.
@@ -172,10 +173,46 @@ func headerOf[D Definition](rows []xlsx.Row) (int, error) {
 	return index, nil
 }
 
+// endsWithTotal reports whether the last row is named like a total and holds the sum of a column.
+func endsWithTotal(rows []xlsx.Row, nameColumn int) bool {
+	cell := func(row xlsx.Row, column int) string {
+		if column >= len(row.Cells) {
+			return ""
+		}
+		return cleanCell(row.Cells[column])
+	}
+	if len(rows) < 3 {
+		return false
+	}
+	last := rows[len(rows)-1]
+	if !slices.Contains([]string{"total", "sum", "合计", "总计", "汇总"}, fold(cell(last, nameColumn))) {
+		return false
+	}
+	for column := range last.Cells {
+		rest, _ := strconv.Atoi(cell(last, column)) // other text counts as 0
+		if rest == 0 {
+			continue
+		}
+		for _, row := range rows[:len(rows)-1] {
+			n, _ := strconv.Atoi(cell(row, column))
+			rest -= n
+		}
+		if rest == 0 {
+			return true
+		}
+	}
+	return false
+}
+
 func readRows[D Definition](header xlsx.Row, rows []xlsx.Row) (t Table[D], err error) {
 	columns, names := columnsOf[D](), make([]string, len(header.Cells))
 	for i, cell := range header.Cells {
 		name := columns[fold(cell)]
+		// An alias yields to the column that has the setting's own name, as in "description,remark".
+		if fold(cell) != fold(name) && name != "name" &&
+			slices.ContainsFunc(header.Cells, func(other string) bool { return fold(other) == fold(name) }) {
+			name = ""
+		}
 		if first := slices.Index(names, name); name != "" && first >= 0 {
 			return t, fmt.Errorf("row %d: the columns %.40q and %.40q both give the %s", header.Number, header.Cells[first],
 				cell, name)
@@ -183,6 +220,9 @@ func readRows[D Definition](header xlsx.Row, rows []xlsx.Row) (t Table[D], err e
 		if names[i] = name; name == "" && cleanCell(cell) != "" {
 			t.Ignored = append(t.Ignored, cleanCell(cell))
 		}
+	}
+	if column := slices.Index(names, "name"); endsWithTotal(rows, column) {
+		t.Ignored, rows = append(t.Ignored, cleanCell(rows[len(rows)-1].Cells[column])), rows[:len(rows)-1]
 	}
 	for _, row := range rows {
 		if slices.Equal(row.Cells, header.Cells) { // files that were joined repeat the header

@@ -84,6 +84,17 @@ func TestReadTableReportsRowsAndIgnoredColumns(t *testing.T) {
 	}
 }
 
+func TestReadTableIgnoresTotalsAndRedundantAliases(t *testing.T) {
+	got, err := ReadTable[api.TopicDefinition]([]byte("name,queues,Remark,description\na,2,x,y\nb,3\nTotal,5\n"))
+	if err != nil || len(got.Definitions) != 2 || *got.Definitions[0].Description != "y" ||
+		!slices.Equal(got.Ignored, []string{"Remark", "Total"}) {
+		t.Errorf("got %+v, %v", got, err)
+	}
+	if got, err := ReadTable[api.TopicDefinition]([]byte("name,queues\na,2\nb,3\ntotal,4\n")); len(got.Definitions) != 3 {
+		t.Errorf("a topic named total: got %+v, %v", got, err)
+	}
+}
+
 func TestReadTableRejects(t *testing.T) {
 	for file, want := range map[string]string{
 		"":                             "no entries",

@@ -33,6 +33,7 @@ type Definer interface {
 // A Step is the planned change to one topic or consumer group.
 type Step struct {
 	api.ResourceChange
+	Missing bool // set by PlanDelete if the Error is that the topic or group does not exist
 	// Apply makes the change in one of the Pending broker groups.
 	Apply func(brokerGroup string) error
 }

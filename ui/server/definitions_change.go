@@ -81,8 +81,9 @@ func (s *definitionService) delete(c echo.Context) error {
 	b, state := &batch{steps, map[int]registry.Edit{}, r.DryRun, r.Force}, s.registry.Current()
 	for i := range steps {
 		step := &steps[i]
-		if o, ok := state.Get(registryKinds[step.Kind], step.Name); ok && step.Error == "" {
-			b.edits[i], step.InfoPending = registry.Edit{Kind: o.Kind, Name: o.Name}, true
+		if o, ok := state.Get(registryKinds[step.Kind], step.Name); ok && (step.Error == "" || step.Missing) {
+			// A description outlives its topic or group if a command deleted that, or an earlier batch failed.
+			b.edits[i], step.InfoPending, step.Error = registry.Edit{Kind: o.Kind, Name: o.Name}, true, ""
 		}
 	}
 	return s.run(c, b)

@@ -48,7 +48,11 @@ func (f *fakeDefiner) PlanApply(r *api.ApplyDefinitions) (steps []Step, err erro
 
 func (f *fakeDefiner) PlanDelete(r *api.DeleteDefinitions) (steps []Step, err error) {
 	for i, name := range r.Topics {
-		steps = append(steps, f.step(i, name, api.ActionDelete))
+		step := f.step(i, name, api.ActionDelete)
+		if name == "gone" {
+			step.Error, step.Missing, step.Pending = "it does not exist", true, nil
+		}
+		steps = append(steps, step)
 	}
 	return steps, nil
 }
@@ -98,6 +102,13 @@ func TestInfoIsStoredReturnedAndDeleted(t *testing.T) {
 	if len(r.state.Objects) != 0 {
 		t.Errorf("the description outlived its topic: %+v", r.state.Objects)
 	}
+}
+
+func TestLeftoverInfoCanBeDeleted(t *testing.T) {
+	c, _, r := withDefiner(t, nil)
+	r.state.Objects = []registry.Object{{Kind: registry.KindTopic, Name: "gone", Spec: []byte(`{"team":"a"}`)}}
+	decode[api.ResourceChanges](t, post(c, "/definitions/delete", `{"topics":["gone"]}`))
+	wantProblem(t, post(c, "/definitions/delete", `{"topics":["gone"]}`), http.StatusBadRequest, "does not exist")
 }
 
 func TestInvalidBatchChangesNothing(t *testing.T) {

@@ -41,7 +41,7 @@ func (m Manager) PlanDelete(r *api.DeleteDefinitions) (steps []server.Step, err 
 				Apply:          func(in string) error { return remove(&m.Client, named(c.brokerGroups, in), name) },
 			}
 			if err := plan(&step); err != nil {
-				step.Error, step.Pending = err.Error(), nil
+				step.Error, step.Pending, step.Missing = err.Error(), nil, errors.Is(err, errMissing)
 			}
 			steps = append(steps, step)
 		}

@@ -125,8 +125,8 @@ func rejectRepeats(steps []server.Step) {
 	seen := map[[2]string]bool{}
 	for i := range steps {
 		key := [2]string{steps[i].Kind, steps[i].Name}
-		if seen[key] && steps[i].Error == "" {
-			steps[i].Error = "it is listed more than once"
+		if seen[key] {
+			steps[i].Error, steps[i].Missing = "it is listed more than once", false
 		}
 		seen[key] = true
 	}
