@@ -9,13 +9,14 @@ type ResourceInfo struct {
 	Runbook     string `json:"runbook,omitempty"`     // http or https URL of its runbook
 }
 
-// DescribedTopic is a topic with its description, team and runbook.
+// DescribedTopic is the state of a topic. Only /topics and /topics/{topic} return its description, team and runbook.
 type DescribedTopic struct {
 	inspect.Topic
 	ResourceInfo
 }
 
-// DescribedGroup is a consumer group with its description, team and runbook.
+// DescribedGroup is the state of a consumer group. Only /groups and /groups/{group} return its description, team and
+// runbook.
 type DescribedGroup struct {
 	inspect.Group
 	ResourceInfo

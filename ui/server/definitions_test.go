@@ -28,9 +28,9 @@ func (f *fakeDefiner) Definitions(bool) (api.Definitions, error) {
 
 func (f *fakeDefiner) step(i int, name, action string) Step {
 	return Step{
-		api.ResourceChange{Kind: api.KindTopic, Name: name, Index: i, Action: action, NeedsForce: name == "busy",
+		ResourceChange: api.ResourceChange{Kind: api.KindTopic, Name: name, Index: i, Action: action, NeedsForce: name == "busy",
 			Pending: []string{"a", "b"}},
-		func(in string) error {
+		Apply: func(in string) error {
 			if name == "flaky" && in == "b" {
 				return errors.New("no leader")
 			}

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"maps"
 	"path/filepath"
 	"reflect"
 	"strings"
 
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/ui/api"
 )
 
@@ -103,6 +103,9 @@ func (b *builder) schema(t reflect.Type) object {
 	case reflect.Map:
 		return object{"type": "object", "additionalProperties": b.schema(t.Elem())}
 	case reflect.Struct:
+		if wider, ok := extendedTypes[t]; ok {
+			t = wider
+		}
 		b.addStruct(t)
 		return object{"$ref": "#/components/schemas/" + schemaName(t)}
 	case reflect.String:
@@ -121,23 +124,25 @@ func (b *builder) addStruct(t reflect.Type) {
 		return
 	}
 	// Register the schema before visiting its fields, so that recursive types terminate.
-	properties, required := map[string]object{}, []string{}
+	properties := map[string]object{}
 	schema := object{"type": "object", "properties": properties}
 	dir := strings.TrimPrefix(t.PkgPath(), module)
 	b.schemas[name], b.packages[name] = schema, dir
-	comments := b.commentsIn(dir)
-	describe(schema, withAPIName(comments[t.Name()], t.Name(), name))
-	for i := range t.NumField() {
-		field := t.Field(i)
-		if field.Anonymous { // as in JSON, the fields of an embedded struct become fields of this one
-			b.addStruct(field.Type)
-			embedded := b.schemas[schemaName(field.Type)]
-			maps.Copy(properties, embedded["properties"].(map[string]object))
-			required = append(required, embedded["required"].([]string)...)
-			continue
-		}
+	describe(schema, withAPIName(b.commentsIn(dir)[t.Name()], t.Name(), name))
+	schema["required"] = b.addFields(properties, t)
+}
+
+// addFields adds the fields of t to properties, and returns the names of the required ones. As in JSON, the fields of
+// an embedded struct count as fields of t.
+func (b *builder) addFields(properties map[string]object, t reflect.Type) []string {
+	required, comments := []string{}, b.commentsIn(strings.TrimPrefix(t.PkgPath(), module))
+	for field := range t.Fields() {
 		key, options, _ := strings.Cut(field.Tag.Get("json"), ",")
 		if key == "-" || !field.IsExported() {
+			continue
+		}
+		if field.Anonymous {
+			required = append(required, b.addFields(properties, field.Type)...)
 			continue
 		}
 		properties[key] = b.schema(field.Type)
@@ -146,7 +151,7 @@ func (b *builder) addStruct(t reflect.Type) {
 			required = append(required, key)
 		}
 	}
-	schema["required"] = required
+	return required
 }
 
 func (b *builder) commentsIn(dir string) map[string]string {
@@ -177,11 +182,19 @@ var schemaPrefixes = map[string]string{
 // releasedNames keeps the published schema names of Go types that were renamed, because generated
 // API clients use them as type names.
 var releasedNames = map[string]string{
+	"DescribedGroup":  "Group",
+	"DescribedTopic":  "Topic",
 	"Location":        "Place",
 	"Result":          "Answer",
 	"TrailEvent":      "TrailHappening",
 	"TrailLifecycle":  "TrailLife",
 	"TrailSampleInfo": "TrailLooked",
+}
+
+// extendedTypes maps a type to the one that adds optional fields to it in some responses. Both share one schema.
+var extendedTypes = map[reflect.Type]reflect.Type{
+	reflect.TypeFor[inspect.Group](): reflect.TypeFor[api.DescribedGroup](),
+	reflect.TypeFor[inspect.Topic](): reflect.TypeFor[api.DescribedTopic](),
 }
 
 func schemaName(t reflect.Type) string {

@@ -8,7 +8,7 @@ type S = components['schemas']
 
 export type Kind = 'topic' | 'group'
 export type Definition = S['TopicDefinition'] & S['GroupDefinition']
-export type ResourceInfo = S['ResourceInfo']
+export type ResourceInfo = Pick<S['Topic'], 'description' | 'team' | 'runbook'>
 export type ResourceChange = S['ResourceChange']
 export type ResourceChanges = S['ResourceChanges']
 export type ParsedDefinitions = S['ParsedDefinitions']
