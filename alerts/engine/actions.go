@@ -16,6 +16,8 @@ type Mute struct {
 	Until  int64             `json:"untilAt"` // end of the mute, Unix ms
 	By     string            `json:"by"`      // who muted the alert
 	Reason string            `json:"reason"`  // why it was muted
+	// Name of the silence, if that is what covers the alert. Rule and labels are then empty.
+	Silence string `json:"silence,omitempty"`
 }
 
 func (m *Mute) matches(a *Alarm) bool {
@@ -36,7 +38,7 @@ var (
 // ParseError converts an error message from another node back to one of the errors above, or to a
 // new error if none matches.
 func ParseError(text string) error {
-	for _, err := range []error{ErrNoAlert, ErrNotFiring, ErrMutesFull} {
+	for _, err := range []error{ErrNoAlert, ErrNotFiring, ErrMutesFull, ErrSilenced} {
 		if err.Error() == text {
 			return err
 		}
@@ -86,6 +88,9 @@ func (b *Book) Act(now time.Time, act *Action) error {
 	case DoMute:
 		return b.mute(a, at, act)
 	case DoUnmute:
+		if b.muted(a) != nil && !slices.ContainsFunc(b.mutes, func(m Mute) bool { return m.matches(a) }) {
+			return ErrSilenced
+		}
 		b.mutes = slices.DeleteFunc(slices.Clone(b.mutes), func(m Mute) bool { return m.matches(a) })
 		b.addHistory(a, Moment{At: at, Kind: MomentUnmuted, By: act.By})
 	default:
@@ -121,11 +126,16 @@ func (b *Book) expireMutes(at int64) {
 	}
 }
 
-// muted returns the mute that covers the alert and ends last, or nil if the alert is not muted.
+// muted returns the mute or silence that covers the alert and ends last, or nil if the alert is not muted.
 func (b *Book) muted(a *Alarm) (longest *Mute) {
 	for i := range b.mutes {
 		if m := &b.mutes[i]; m.matches(a) && (longest == nil || m.Until > longest.Until) {
 			longest = m
+		}
+	}
+	for i := range b.silences {
+		if s := &b.silences[i]; a.matches(s.match) && (longest == nil || s.mute.Until > longest.Until) {
+			longest = &s.mute
 		}
 	}
 	return longest

@@ -8,18 +8,6 @@ import (
 	"github.com/contrailmq/contrail/alerts/rules"
 )
 
-// Units of a rule's values and thresholds.
-const (
-	UnitSeconds   = "seconds"
-	UnitMessages  = "messages"
-	UnitPerSecond = "messages/s"
-	UnitPerMinute = "messages/min"
-	UnitClosed    = "connections/s"
-	UnitShare     = "share" // a fraction from 0 to 1
-	UnitRows      = "rows"
-	UnitNone      = "" // the rule is a yes-or-no condition without a threshold
-)
-
 // Check implements one rule of alerts/rules.
 type Check struct {
 	Rule       string // rule ID
@@ -39,20 +27,13 @@ type evaluation struct {
 	trends *Trends
 }
 
-// PrometheusOnly lists the rules that the engine does not evaluate. They need an outside observer,
-// days of history, or history from before the current coordinator took over.
-var PrometheusOnly = []string{
-	"cluster-down", "node-restarts", "leaders-change", "send-objective-burns", "send-objective-leaks", "topic-quiet",
-	"metrics-cut",
-}
-
-// checks implements every rule that is not in PrometheusOnly, which a test verifies.
+// checks implements every rule that is not marked PrometheusOnly, which a test verifies.
 var checks = withThresholds(slices.Concat(groupChecks, messageChecks, nodeChecks))
 
 func withThresholds(all []Check) []Check {
 	for i := range all {
 		r, _ := rules.Find(all[i].Rule)
-		all[i].Threshold = r.Threshold
+		all[i].Unit, all[i].Threshold = r.Unit, r.Threshold
 	}
 	return all
 }
@@ -79,25 +60,28 @@ func Defaults() []Setting {
 	return out
 }
 
-// Evaluate applies the enabled rules to a snapshot. Pass the same trends with each successive snapshot.
+// Evaluate applies the enabled built-in rules to a snapshot. Pass the same trends with each successive snapshot.
 func Evaluate(s *Snapshot, trends *Trends, settings []Setting) []Result {
 	trends.begin(s.At)
 	l := &evaluation{s, trends}
 	var out []Result
 	for _, set := range settings {
 		c, ok := CheckOf(set.Rule)
-		if !ok || set.Off {
+		if !ok || set.disabled() {
 			continue
 		}
 		if s.Leaderless && !c.leaderless {
-			out = append(out, Result{Rule: set.Rule, Unknown: true})
+			out = append(out, Result{Rule: set.Rule, Unknown: true, NoData: NoDataLeader})
 			continue
 		}
 		trends.rule = set.Rule
-		found := c.find(l, set.Threshold)
+		found := l.narrow(c.find(l, set.widest(c.Below)), &set, &c)
 		worstFirst(found, c.Below)
-		out = append(out, Result{Rule: set.Rule, Partial: s.Partial && !c.leaderless || s.At.Sub(trends.started) < c.window,
-			Findings: found})
+		result := Result{Rule: set.Rule, Partial: s.At.Sub(trends.started) < c.window, Findings: found}
+		if s.Partial && !c.leaderless {
+			result.Partial, result.NoData = true, NoDataNodes
+		}
+		out = append(out, result)
 	}
 	for i := range s.Nodes {
 		if n := &s.Nodes[i]; s.isCurrent(n) {

@@ -9,21 +9,21 @@ import (
 
 // groupChecks implements the rules about consumer groups.
 var groupChecks = []Check{
-	{Rule: "unread-deleted", Unit: UnitMessages, find: deletedUnread, window: unreadWindow},
-	{Rule: "unread-deleted-soon", Unit: UnitSeconds, Below: true, find: deletedSoon},
-	{Rule: "group-offline", Unit: UnitMessages, find: offline},
-	{Rule: "group-stalled", Unit: UnitMessages, find: stalled},
-	{Rule: "group-late", Unit: UnitSeconds, find: late},
-	{Rule: "group-falls-behind", Unit: UnitPerSecond, find: fallsBehind,
+	{Rule: "unread-deleted", find: deletedUnread, window: unreadWindow},
+	{Rule: "unread-deleted-soon", Below: true, find: deletedSoon},
+	{Rule: "group-offline", find: offline},
+	{Rule: "group-stalled", find: stalled},
+	{Rule: "group-late", find: late},
+	{Rule: "group-falls-behind", find: fallsBehind,
 		window: backlogWindow / slopeWindowDivisor},
-	{Rule: "ordered-queue-blocked", Unit: UnitSeconds, find: blocked},
+	{Rule: "ordered-queue-blocked", find: blocked},
 	{Rule: "subscriptions-differ", find: subscriptionsDiffer},
 	{Rule: "client-id-shared", find: sharedIDs},
 	{Rule: "order-not-kept", find: unordered},
-	{Rule: "many-retries", Unit: UnitShare, find: manyRetries, window: retriesWindow},
-	{Rule: "dead-letters", Unit: UnitMessages, find: deadLetters},
-	{Rule: "many-dead-letters", Unit: UnitPerMinute, find: manyDeadLetters},
-	{Rule: "dead-letters-expire", Unit: UnitSeconds, Below: true, find: deadLettersExpire},
+	{Rule: "many-retries", find: manyRetries, window: retriesWindow},
+	{Rule: "dead-letters", find: deadLetters},
+	{Rule: "many-dead-letters", find: manyDeadLetters},
+	{Rule: "dead-letters-expire", Below: true, find: deadLettersExpire},
 }
 
 func deletedSoon(l *evaluation, limit float64) (found []Finding) {
@@ -272,12 +272,12 @@ func deadLettersExpire(l *evaluation, limit float64) (found []Finding) {
 
 // messageChecks implements the rules about transactions, scheduled messages and sends.
 var messageChecks = []Check{
-	{Rule: "half-message-old", Unit: UnitSeconds, find: oldHalfMessage},
-	{Rule: "transaction-given-up", Unit: UnitMessages, find: discardedTransactions, window: discardWindow},
-	{Rule: "scheduled-late", Unit: UnitSeconds, find: scheduledLate},
-	{Rule: "sends-fail", Unit: UnitShare,
+	{Rule: "half-message-old", find: oldHalfMessage},
+	{Rule: "transaction-given-up", find: discardedTransactions, window: discardWindow},
+	{Rule: "scheduled-late", find: scheduledLate},
+	{Rule: "sends-fail",
 		find: sendRatio("failed", func(s *Sends) uint64 { return s.Failed }), window: rateWindow},
-	{Rule: "sends-slow", Unit: UnitShare,
+	{Rule: "sends-slow",
 		find: sendRatio("slow", func(s *Sends) uint64 { return s.Slow }), window: rateWindow},
 }
 

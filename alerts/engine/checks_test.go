@@ -251,7 +251,7 @@ func backups(succeeded, failed time.Duration) func(*Snapshot, int) {
 func TestNoBackupAlertsWithoutBackups(t *testing.T) {
 	tried := nodes(func(n *Node, _ int) { n.Backups = inspect.Backups{Failed: start.UnixMilli(), Why: "no space"} })
 	for _, rule := range []string{"backup-old", "backup-failed"} {
-		if found := findings(rule, 0, tried); len(found) != 0 {
+		if found := findingsOf(rule, 0, tried); len(found) != 0 {
 			t.Errorf("%s: %+v", rule, found)
 		}
 	}
@@ -260,7 +260,7 @@ func TestNoBackupAlertsWithoutBackups(t *testing.T) {
 // After a restart, a node that has not reported yet may know of a newer backup than the coordinator does.
 func TestBackupAlertWaitsForReports(t *testing.T) {
 	for _, away := range []bool{false, true} {
-		found := findings("backup-failed", 0, func(s *Snapshot, n int) {
+		found := findingsOf("backup-failed", 0, func(s *Snapshot, n int) {
 			backups(2*time.Hour, time.Hour)(s, n)
 			s.Nodes[0].At, s.Nodes[0].Away = time.Time{}, away
 		})
@@ -284,9 +284,9 @@ func due(late time.Duration) func(*Snapshot, int) {
 	}
 }
 
-// findings evaluates a series of healthy snapshots that spans the given number of seconds, after applying change to
+// findingsOf evaluates a series of healthy snapshots that spans the given number of seconds, after applying change to
 // each. It returns the rule's findings in the last one.
-func findings(rule string, seconds int, change func(*Snapshot, int)) []Finding {
+func findingsOf(rule string, seconds int, change func(*Snapshot, int)) []Finding {
 	trends, settings := NewTrends(), Defaults()
 	var last []Result
 	for at := 0; at <= seconds; at += int(evalInterval.Seconds()) {
@@ -300,7 +300,7 @@ func findings(rule string, seconds int, change func(*Snapshot, int)) []Finding {
 
 // engineRules returns the rules that the engine evaluates.
 func engineRules() []rules.Rule {
-	return slices.DeleteFunc(rules.All(), func(r rules.Rule) bool { return slices.Contains(PrometheusOnly, r.ID) })
+	return slices.DeleteFunc(rules.All(), func(r rules.Rule) bool { return r.PrometheusOnly })
 }
 
 func TestRules(t *testing.T) {
@@ -310,10 +310,10 @@ func TestRules(t *testing.T) {
 			if !ok {
 				t.Fatal("the rule has no entry in symptoms")
 			}
-			if found := findings(r.ID, y.seconds, y.ok); len(found) != 0 {
+			if found := findingsOf(r.ID, y.seconds, y.ok); len(found) != 0 {
 				t.Errorf("findings below the threshold: %+v", found)
 			}
-			found := findings(r.ID, y.seconds, y.bad)
+			found := findingsOf(r.ID, y.seconds, y.bad)
 			if len(found) != 1 || !maps.Equal(found[0].Labels, y.labels) || found[0].Unsure {
 				t.Fatalf("found %+v, want one of %v", found, y.labels)
 			}
@@ -330,15 +330,15 @@ func TestRules(t *testing.T) {
 
 func TestUnknownLagIsOutOfSync(t *testing.T) {
 	unknown := func(s *Snapshot, _ int) { s.Brokers[0].Members[1].LagEntries = -1 }
-	if found := findings("member-out-of-sync", 0, unknown); len(found) != 1 {
+	if found := findingsOf("member-out-of-sync", 0, unknown); len(found) != 1 {
 		t.Errorf("found %+v", found)
 	}
 }
 
 // Each check's threshold must also appear in the rule's PromQL expression.
 func TestThresholdsMatchPromQL(t *testing.T) {
-	if len(Checks()) != len(engineRules()) || len(engineRules())+len(PrometheusOnly) != len(rules.All()) {
-		t.Errorf("%d checks for %d rules; %d rules are Prometheus-only", len(Checks()), len(engineRules()), len(PrometheusOnly))
+	if len(Checks()) != len(engineRules()) {
+		t.Errorf("%d checks for %d rules", len(Checks()), len(engineRules()))
 	}
 	bound := regexp.MustCompile(`([<>]|==) ([\d.]+)(?: \* ([\d.]+))?`)
 	for _, r := range engineRules() {
@@ -347,7 +347,7 @@ func TestThresholdsMatchPromQL(t *testing.T) {
 			t.Errorf("%s: no check", r.ID)
 			continue
 		}
-		if c.Unit == UnitNone {
+		if c.Unit == rules.UnitNone {
 			continue
 		}
 		var possible []string
@@ -385,7 +385,7 @@ func TestStalledGroup(t *testing.T) {
 			g.LagMessages, g.OldestWaiting = 0, 0
 		}), 0},
 	} {
-		if found := findings("group-stalled", 600, x.change); len(found) != x.want {
+		if found := findingsOf("group-stalled", 600, x.change); len(found) != x.want {
 			t.Errorf("%s: %+v", name, found)
 		}
 	}
@@ -405,7 +405,7 @@ func TestStalledGroupAcrossRestart(t *testing.T) {
 		"stalled again after an ack":     {time.Hour, time.Hour, "[false]"},
 	} {
 		unsure := []bool{}
-		for _, f := range findings("group-stalled", 0, groupWith(func(g *Group, s *Snapshot, _ int) {
+		for _, f := range findingsOf("group-stalled", 0, groupWith(func(g *Group, s *Snapshot, _ int) {
 			g.OldestWaiting = s.At.Add(-time.Hour).UnixMilli()
 			if x.idle > 0 {
 				g.IdleSince = s.At.Add(-x.idle).UnixMilli()
@@ -424,7 +424,7 @@ func TestStalledGroupAcrossRestart(t *testing.T) {
 
 func TestHealthyClusterHasNoFindings(t *testing.T) {
 	for _, r := range engineRules() {
-		if found := findings(r.ID, 7200, func(*Snapshot, int) {}); len(found) != 0 {
+		if found := findingsOf(r.ID, 7200, func(*Snapshot, int) {}); len(found) != 0 {
 			t.Errorf("%s: %+v", r.ID, found)
 		}
 	}
@@ -496,12 +496,12 @@ func TestRestartKeepsWindowedAlert(t *testing.T) {
 
 // Findings are uncertain while consumers may still reconnect, and when a node's report is stale.
 func TestUncertainFindings(t *testing.T) {
-	found := findings("group-offline", 0,
+	found := findingsOf("group-offline", 0,
 		groupWith(func(g *Group, _ *Snapshot, _ int) { g.Online, g.Awaited = false, 2 }))
 	if len(found) != 1 || !found[0].Unsure {
 		t.Errorf("consumers may reconnect: %+v", found)
 	}
-	found = findings("disk-nearly-full", 0,
+	found = findingsOf("disk-nearly-full", 0,
 		nodes(func(n *Node, _ int) { n.DiskFree, n.At = 0, n.At.Add(-time.Minute) }))
 	if len(found) != 1 || !found[0].Unsure {
 		t.Errorf("stale node report: %+v", found)

@@ -8,6 +8,10 @@
 // notifies the receivers. Every other node keeps a copy of the alert state, so that it can display
 // it and take over.
 //
+// Users add their own rules, overrides, receivers and silences through a policy.Policy, which the
+// Runner applies at each evaluation. Only rules on the trail need queries, and those run in the
+// background.
+//
 // Missing data never changes an alert: it neither fires nor resolves. When an alert fires, its
 // evidence is captured ([Frozen]), so that its page still shows the cause hours later.
 //

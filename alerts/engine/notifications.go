@@ -16,15 +16,15 @@ const (
 	repeatResolvedFor = 15 * time.Minute
 )
 
-// queueNotifications adds an empty entry to Told for each firing, unmuted alert and each receiver that has none yet.
-// The empty entry means that the first notification is outstanding.
+// queueNotifications adds an empty entry to Told for each firing, unmuted alert and each receiver that it is routed
+// to and that has none yet. The empty entry means that the first notification is outstanding.
 func (b *Book) queueNotifications() {
 	for _, a := range b.active {
 		if a.State != Firing || b.muted(a) != nil {
 			continue
 		}
 		for _, r := range b.receivers {
-			if _, known := a.Told[r]; !known {
+			if _, known := a.Told[r]; !known && b.routed(a, r) {
 				a.setNotified(r, "")
 				b.dirty = true
 			}
@@ -50,18 +50,20 @@ func (b *Book) isUnsent(a *Alarm, receiver string, at int64) bool {
 	if !known || sent == string(a.State) {
 		return false
 	}
-	muted := b.muted(a) != nil
+	muted := b.muted(a) != nil || !b.routed(a, receiver) // the route may have changed since the alert was queued
 	if a.State == Resolved {
 		return !(muted && sent == "") && at-a.Resolved <= resolvedRetryPeriod.Milliseconds()
 	}
 	return a.State == Firing && !muted
 }
 
-// Unsent returns up to MaxBatch alerts whose current state the receiver has not accepted yet, oldest first.
+// Unsent returns up to MaxBatch alerts whose current state the receiver has not accepted yet, or that are due to
+// be repeated, oldest first.
 func (b *Book) Unsent(receiver string, now time.Time) (unsent []Alarm) {
 	b.queueNotifications()
+	at := now.UnixMilli()
 	for _, a := range slices.Backward(b.all()) {
-		if len(unsent) < MaxBatch && b.isUnsent(a, receiver, now.UnixMilli()) {
+		if len(unsent) < MaxBatch && (b.isUnsent(a, receiver, at) || b.isRepeatDue(a, receiver, at)) {
 			unsent = append(unsent, *a)
 		}
 	}
@@ -88,7 +90,16 @@ func (b *Book) Standing(receiver string, now time.Time) (all []Alarm) {
 func (b *Book) MarkSent(receiver string, sent []Alarm, now time.Time) {
 	for i := range sent {
 		a := b.find(sent[i].ID)
-		if a == nil || a.Told[receiver] == string(sent[i].State) {
+		if a == nil {
+			continue
+		}
+		if route := b.routes[receiver]; route != nil && route.Every > 0 {
+			notified := map[string]int64{} // published views share the old map
+			maps.Copy(notified, a.Notified)
+			notified[receiver] = now.UnixMilli()
+			a.Notified, b.dirty = notified, true
+		}
+		if a.Told[receiver] == string(sent[i].State) {
 			continue
 		}
 		a.setNotified(receiver, sent[i].State)

@@ -42,7 +42,7 @@ func (b *Book) restore(now time.Time, s savedState, pending bool) error {
 	if s.Version != savedVersion {
 		return fmt.Errorf("unsupported alert state version %d: expected %d", s.Version, savedVersion)
 	}
-	b.active, b.resolved, b.mutes, b.omitted = map[string]*Alarm{}, s.Past, s.Mutes, map[string]int{}
+	b.active, b.resolved, b.mutes = map[string]*Alarm{}, s.Past, s.Mutes
 	for _, a := range s.Alarms {
 		if len(b.active) < maxActive && (a.State == Firing || pending) {
 			a.Kept = now.UnixMilli()
@@ -57,7 +57,7 @@ func (b *Book) restore(now time.Time, s savedState, pending bool) error {
 func (b *Book) fingerprint() string {
 	h := fnv.New128a()
 	for _, a := range b.all() {
-		fmt.Fprintln(h, a.ID, a.State, len(a.History), a.Told)
+		fmt.Fprintln(h, a.ID, a.State, len(a.History), a.Told, a.Notified)
 		if n := len(a.History); n > 0 {
 			fmt.Fprintln(h, a.History[n-1].At)
 		}

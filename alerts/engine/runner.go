@@ -5,10 +5,12 @@ import (
 	"encoding/json"
 	"errors"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/contrailmq/contrail/alerts/policy"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -17,8 +19,8 @@ type Source interface {
 	// Coordinator returns the name of the alert coordinator, or "" if none is known, and whether it
 	// is this node.
 	Coordinator() (coordinator string, isSelf bool)
-	// Snapshot collects the current state of the cluster.
-	Snapshot(ctx context.Context) (*Snapshot, error)
+	// Snapshot collects the current state of the cluster, with the data that the rules of p need.
+	Snapshot(ctx context.Context, p *policy.Policy) (*Snapshot, error)
 	// AddEvidence adds the evidence that needs extra queries, such as example messages and recent
 	// events, to f.
 	AddEvidence(ctx context.Context, a *Alarm, f *Frozen)
@@ -43,12 +45,17 @@ type Receiver interface {
 type Options struct {
 	Settings   []Setting
 	KeepFiring time.Duration
-	Receivers  []Receiver
-	Source     Source
-	FS         vfs.FS
-	File       string // path of the alert state file
-	Every      time.Duration
-	Log        *slog.Logger
+	Receivers  []Receiver // those of the configuration file, which get every alert
+	// Policy returns the users' current rules, receivers and silences, and the same pointer until they change. If it is
+	// nil, there are none. Open returns the Receiver for one of the policy's routes.
+	Policy func() *policy.Policy
+	Open   func(*policy.Route) (Receiver, error)
+	Trail  Searcher // nil if there is no trail
+	Source Source
+	FS     vfs.FS
+	File   string // path of the alert state file
+	Every  time.Duration
+	Log    *slog.Logger
 }
 
 // Timeouts and limits of the Runner's loop.
@@ -65,7 +72,10 @@ const (
 type Runner struct {
 	o              Options
 	book           *Book
+	policy         *policy.Policy
+	settings       []Setting // Options.Settings with the policy applied
 	trends         *Trends
+	counter        trailCounter
 	wasCoordinator bool // this node was the coordinator at the last tick
 	persistFailed  bool // the last write of the state file failed
 	workers        []*worker
@@ -74,6 +84,7 @@ type Runner struct {
 	view           atomic.Pointer[View]
 	copied         atomic.Pointer[[]byte]
 	ctx            context.Context
+	sending        context.Context // outlives ctx by up to shutdownGrace
 	cancel         context.CancelFunc
 	wg             sync.WaitGroup
 }
@@ -91,20 +102,23 @@ func Start(o Options) *Runner {
 		names = append(names, r.Name())
 	}
 	r := &Runner{o: o, book: NewBook(o.Settings, o.KeepFiring, names), trends: NewTrends(),
-		sent: make(chan sendResult, len(names)), actions: make(chan actionRequest, maxQueuedActions)}
+		policy: &policy.Policy{}, settings: o.Settings,
+		counter: trailCounter{searcher: o.Trail, slots: make(chan struct{}, maxTrailQueries)},
+		sent:    make(chan sendResult), actions: make(chan actionRequest, maxQueuedActions)}
 	if err := r.book.read(o.FS, o.File, time.Now()); err != nil {
 		o.Log.Error("alerts: cannot read the state file; moved it aside, so firing alerts will be sent again",
 			"aside", o.File+".damaged", "err", errors.Join(err, o.FS.Rename(o.File, o.File+".damaged")))
 	}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
+	var cancelSends context.CancelFunc
+	r.sending, cancelSends = context.WithCancel(context.Background())
 	for _, receiver := range o.Receivers {
-		r.workers = append(r.workers, newWorker(receiver))
+		w := r.startWorker()
+		w.receiver, w.state = receiver, ReceiverState{Name: receiver.Name(), Kind: receiver.Kind()}
+		r.workers = append(r.workers, w)
 	}
+	r.configure(time.Now())
 	r.publish(View{})
-	sendCtx, cancelSends := context.WithCancel(context.Background())
-	for _, w := range r.workers {
-		r.wg.Go(func() { w.run(sendCtx, r.ctx.Done(), r.sent) })
-	}
 	r.wg.Go(func() {
 		defer cancelSends()
 		r.run()
@@ -146,6 +160,7 @@ func (r *Runner) run() {
 
 // tick evaluates the rules once or, on a follower, copies the coordinator's state.
 func (r *Runner) tick(now time.Time) {
+	r.configure(now)
 	coordinator, isSelf := r.o.Source.Coordinator()
 	if !isSelf {
 		r.follow(now, coordinator, nil)
@@ -157,7 +172,7 @@ func (r *Runner) tick(now time.Time) {
 	v := View{At: now, Speaker: coordinator}
 	ctx, cancel := context.WithTimeout(r.ctx, snapshotTimeout)
 	defer cancel()
-	s, err := r.o.Source.Snapshot(ctx)
+	s, err := r.o.Source.Snapshot(ctx, r.policy)
 	if err != nil {
 		if r.ctx.Err() != nil {
 			return
@@ -167,7 +182,9 @@ func (r *Runner) tick(now time.Time) {
 		r.publish(v)
 		return
 	}
-	fired, resolved := r.book.Step(now, Evaluate(s, r.trends, r.o.Settings))
+	s.Policy = r.policy
+	fired, resolved := r.book.Step(now, slices.Concat(Evaluate(s, r.trends, r.settings),
+		evaluateUserRules(s, r.policy, r.book.activeLabels()), r.counter.evaluate(r.ctx, &r.wg, r.policy, now)))
 	r.captureEvidence(fired, now)
 	r.persist()
 	for _, a := range append(fired, resolved...) {
@@ -209,11 +226,12 @@ func (r *Runner) persist() {
 
 // sharedState is the state that the coordinator sends to the other nodes.
 type sharedState struct {
-	At        time.Time       `json:"at"`
-	Speaker   string          `json:"speaker"`
-	Failed    string          `json:"failed"`
-	Receivers []ReceiverState `json:"receivers"`
-	Book      savedState      `json:"book"`
+	At        time.Time          `json:"at"`
+	Speaker   string             `json:"speaker"`
+	Failed    string             `json:"failed"`
+	Receivers []ReceiverState    `json:"receivers"`
+	Book      savedState         `json:"book"`
+	Outcomes  map[string]Outcome `json:"outcomes,omitempty"` // by rule
 }
 
 // follow replaces this node's alert state with the coordinator's, after forwarding act if it is not
@@ -249,6 +267,7 @@ func (r *Runner) follow(now time.Time, coordinator string, act *Action) error {
 	}
 	r.book.dirty = r.book.dirty || r.book.fingerprint() != before
 	r.persist()
+	r.book.outcomes = c.Outcomes
 	v := r.book.view()
 	v.At, v.Speaker, v.Failed, v.Receivers = c.At, c.Speaker, c.Failed, c.Receivers
 	r.view.Store(&v)
@@ -276,7 +295,10 @@ func (r *Runner) Copy() ([]byte, error) {
 		return *b, nil
 	}
 	c := sharedState{At: v.At, Speaker: v.Speaker, Failed: v.Failed, Receivers: v.Receivers,
-		Book: savedState{Version: savedVersion, Mutes: v.Mutes}}
+		Book: savedState{Version: savedVersion, Mutes: v.Mutes}, Outcomes: map[string]Outcome{}}
+	for i := range v.Rules {
+		c.Outcomes[v.Rules[i].Rule] = v.Rules[i].Outcome
+	}
 	for i := range v.Alarms {
 		a := v.Alarms[i]
 		a.Muted = nil

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/contrailmq/contrail/alerts/policy"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -40,7 +41,7 @@ func (w *fixture) Coordinator() (string, bool) {
 	return w.coordinator, w.own
 }
 
-func (w *fixture) Snapshot(context.Context) (*Snapshot, error) {
+func (w *fixture) Snapshot(context.Context, *policy.Policy) (*Snapshot, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	s := healthy(0)

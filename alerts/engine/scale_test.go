@@ -18,10 +18,10 @@ func TestSeriesLimitIsPerRule(t *testing.T) {
 		s.Coordinator, s.Nodes[0].Out = "node-1", out
 		s.Nodes[1].Sends.Failed = uint64(seconds * 50)
 	}
-	if found := findings("sends-fail", 10, failing); len(found) != 1 {
+	if found := findingsOf("sends-fail", 10, failing); len(found) != 1 {
 		t.Errorf("failing sends: %+v", found)
 	}
-	if found := findings("limit-near", 10, failing); len(found) != 1 || found[0].Labels["limit"] != "alert-series" {
+	if found := findingsOf("limit-near", 10, failing); len(found) != 1 || found[0].Labels["limit"] != "alert-series" {
 		t.Errorf("the full rule is not reported: %+v", found)
 	}
 }
@@ -59,7 +59,7 @@ func TestOldRetriesAreNotReported(t *testing.T) {
 // A new coordinator hears from the other nodes only after its first evaluation. Their totals are not new events.
 func TestNewCoordinatorIgnoresOldTotals(t *testing.T) {
 	for _, rule := range []string{"unread-deleted", "dead-letters"} {
-		found := findings(rule, 30, func(s *Snapshot, seconds int) {
+		found := findingsOf(rule, 30, func(s *Snapshot, seconds int) {
 			if seconds == 0 {
 				s.Nodes[1], s.Groups = Node{Name: "node-2"}, nil
 				return

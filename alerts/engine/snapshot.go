@@ -3,7 +3,9 @@ package engine
 import (
 	"time"
 
+	"github.com/contrailmq/contrail/alerts/policy"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -25,6 +27,21 @@ type Snapshot struct {
 	Halves    inspect.TransactionList // includes the oldest open transactions
 	Scheduled inspect.ScheduledList   // includes the messages that are due next
 	Nodes     []Node
+
+	// Policy holds the users' rules; nil means that there are none. The fields after it are needed only if the policy
+	// has a rule that uses them.
+	Policy *policy.Policy
+	// Topics and AllGroups come from the coordinator's own replicas. Remote is set if it lacks some broker groups.
+	Topics    []inspect.Topic
+	AllGroups []inspect.Group
+	Remote    bool
+	// Rates and Findings come from live diagnosis. SignalsComplete reports that no signals are missing.
+	Rates           map[string]findings.Summary
+	Findings        []findings.Finding
+	SignalsComplete bool
+
+	reported map[string]*Group   // see groupsByName
+	topicsOf map[string][]string // see subjectOf
 }
 
 // Group is a consumer group as the leaders of its broker groups report it.

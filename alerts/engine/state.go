@@ -9,6 +9,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/contrailmq/contrail/alerts/policy"
+	"github.com/contrailmq/contrail/alerts/rules"
 )
 
 // State is the state of an alert.
@@ -24,6 +27,7 @@ const (
 // Limits of the alert state.
 const (
 	maxActive         = 1000 // pending and firing alerts
+	maxUserActive     = 700  // the number of those at which users' rules get no more, which leaves room for built-in ones
 	maxPerRule        = 100  // pending and firing alerts of one rule
 	maxResolved       = 200  // resolved alerts
 	resolvedRetention = 30 * 24 * time.Hour
@@ -50,6 +54,14 @@ type Alarm struct {
 	History      []Moment          `json:"history"`      // events of the alert, oldest first; empty in lists
 	// Last state that each receiver accepted; empty if the first notification is outstanding.
 	Told map[string]string `json:"told"`
+	// When each receiver with a repeat interval last accepted the alert, Unix ms.
+	Notified map[string]int64 `json:"notifiedAt,omitempty"`
+	// Team that owns the consumer group or topic; absent if none is recorded.
+	Team string `json:"team,omitempty"`
+	// Severity that a user's rule or override sets; absent if the built-in severity applies.
+	Level string `json:"level,omitempty"`
+	// The alert's rule, if a user wrote it.
+	User *UserRule `json:"user,omitempty"`
 }
 
 // Acknowledged records that someone is handling an alert.
@@ -84,6 +96,10 @@ type Setting struct {
 	Off       bool
 	Hold      time.Duration
 	Threshold float64
+	Severity  rules.Severity // empty if the built-in severity applies
+	User      *policy.Rule   // nil for a built-in rule
+
+	scoped []*policy.Compiled // overrides for some consumer groups, from the least to the most specific
 }
 
 // Book holds the alert state: active and resolved alerts, mutes, and what each receiver has been
@@ -91,23 +107,24 @@ type Setting struct {
 type Book struct {
 	settings   map[string]Setting
 	keepFiring time.Duration
+	order      []string // the rules in display order
 	receivers  []string
+	routes     map[string]*policy.Route // by receiver; nil for one that gets every alert
+	policy     *policy.Policy
+	silences   []activeSilence
 
 	active   map[string]*Alarm // pending and firing, by alertKey
 	resolved []*Alarm          // resolved, oldest first
 	mutes    []Mute
-	omitted  map[string]int // by rule, findings dropped at the limits in the last Step
-	dirty    bool           // there are changes that have not been written to disk
+	outcomes map[string]Outcome // by rule, for the last Step
+	dirty    bool               // there are changes that have not been written to disk
 }
 
 // NewBook returns an empty Book. A firing alert resolves only after its condition has been absent
 // for keepFiring, so a flapping condition causes a single notification.
 func NewBook(settings []Setting, keepFiring time.Duration, receivers []string) *Book {
-	b := &Book{settings: map[string]Setting{}, keepFiring: keepFiring, receivers: receivers,
-		active: map[string]*Alarm{}, omitted: map[string]int{}}
-	for _, s := range settings {
-		b.settings[s.Rule] = s
-	}
+	b := &Book{keepFiring: keepFiring, receivers: receivers, active: map[string]*Alarm{}}
+	b.configure(settings, &policy.Policy{})
 	return b
 }
 
@@ -133,6 +150,15 @@ func (b *Book) all() []*Alarm {
 	slices.SortFunc(out,
 		func(x, y *Alarm) int { return cmp.Or(cmp.Compare(y.Since, x.Since), cmp.Compare(x.ID, y.ID)) })
 	return out
+}
+
+// activeLabels returns the labels of the pending and firing alerts, by rule.
+func (b *Book) activeLabels() map[string][]map[string]string {
+	labels := map[string][]map[string]string{}
+	for _, a := range b.active {
+		labels[a.Rule] = append(labels[a.Rule], a.Labels)
+	}
+	return labels
 }
 
 func (b *Book) find(id string) *Alarm {

@@ -203,8 +203,8 @@ func TestFindingFlood(t *testing.T) {
 		t.Fatalf("%d alerts fired, want 1", len(fired))
 	}
 	fired, resolved := b.Step(now.Add(time.Minute), flood(10*maxPerRule))
-	if len(fired) != maxPerRule-1 || len(resolved) != 0 || b.omitted["dead"] != 9*maxPerRule {
-		t.Errorf("%d fired, %d resolved, %d omitted", len(fired), len(resolved), b.omitted["dead"])
+	if len(fired) != maxPerRule-1 || len(resolved) != 0 || b.outcomes["dead"].Omitted != 9*maxPerRule {
+		t.Errorf("%d fired, %d resolved, %d omitted", len(fired), len(resolved), b.outcomes["dead"].Omitted)
 	}
 }
 

@@ -15,14 +15,24 @@ type Finding struct {
 	Unsure bool
 	// evidence captures the evidence for the finding. It is called only when the alert fires.
 	evidence func() Frozen
+	setting  *Setting  // replaces the rule's, if an override applies to the subject
+	user     *UserRule // set by a rule that a user wrote
 }
 
 // Result is the outcome of evaluating one rule.
 type Result struct {
 	Rule     string
-	Unknown  bool // the rule could not be evaluated
-	Partial  bool // some data is missing, so there may be more findings
+	Unknown  bool   // the rule could not be evaluated
+	Partial  bool   // some data is missing, so there may be more findings
+	NoData   string // why data is missing; one of the NoData constants
 	Findings []Finding
+	Omitted  int // further matches that Findings leaves out
+}
+
+// Outcome describes how complete the last evaluation of a rule was.
+type Outcome struct {
+	Omitted int    `json:"omitted,omitempty"` // findings dropped at the limits
+	NoData  string `json:"noData,omitempty"`  // why data was missing; one of the NoData constants, or empty
 }
 
 // Step applies the results of one evaluation, and returns the alerts that fired or resolved because of it.
@@ -30,19 +40,22 @@ func (b *Book) Step(now time.Time, results []Result) (fired, resolved []*Alarm) 
 	at := now.UnixMilli()
 	b.expireMutes(at)
 	evaluated := map[string]bool{}
+	b.outcomes = map[string]Outcome{}
 	for _, r := range results {
 		s, ok := b.settings[r.Rule]
-		if !ok || s.Off {
+		if !ok || s.disabled() {
 			continue
 		}
 		evaluated[r.Rule] = true
 		if r.Unknown || r.Partial {
 			b.keepAlive(r.Rule, at)
 		}
-		if r.Unknown {
-			continue
+		outcome := Outcome{Omitted: r.Omitted, NoData: r.NoData}
+		if !r.Unknown {
+			more, omitted := b.applyFindings(s, r.Findings, at)
+			fired, outcome.Omitted = append(fired, more...), outcome.Omitted+omitted
 		}
-		fired = append(fired, b.applyFindings(s, r.Findings, at)...)
+		b.outcomes[r.Rule] = outcome
 	}
 	for key, a := range b.active {
 		if a.Kept == at && evaluated[a.Rule] {
@@ -70,8 +83,11 @@ func (b *Book) keepAlive(rule string, at int64) {
 
 // applyFindings updates and creates the alerts of one rule. Existing alerts come first, so that a
 // flood of new findings cannot displace them.
-func (b *Book) applyFindings(s Setting, findings []Finding, at int64) (fired []*Alarm) {
-	slots := maxPerRule
+func (b *Book) applyFindings(s Setting, findings []Finding, at int64) (fired []*Alarm, omitted int) {
+	slots, limit := maxPerRule, maxActive
+	if s.User != nil {
+		limit = maxUserActive
+	}
 	var others []Finding
 	for _, f := range findings {
 		a := b.active[alertKey(s.Rule, f.Labels)]
@@ -84,42 +100,44 @@ func (b *Book) applyFindings(s Setting, findings []Finding, at int64) (fired []*
 		if f.Unsure {
 			continue
 		}
-		a.Seen, a.Value, a.Threshold = at, f.Value, s.Threshold
-		if b.fireIfDue(a, s, &f, at) {
+		if b.update(a, cmp.Or(f.setting, &s), &f, at) {
 			fired = append(fired, a)
 		}
 	}
-	b.omitted[s.Rule] = 0
 	for _, f := range others {
 		if f.Unsure {
 			continue
 		}
-		if slots <= 0 || len(b.active) >= maxActive {
-			b.omitted[s.Rule]++
+		if slots <= 0 || len(b.active) >= limit {
+			omitted++
 			continue
 		}
 		slots--
-		a := b.newAlert(s, &f, at)
-		if b.fireIfDue(a, s, &f, at) {
+		a := b.newAlert(s.Rule, f.Labels, at)
+		if b.update(a, cmp.Or(f.setting, &s), &f, at) {
 			fired = append(fired, a)
 		}
 	}
-	return fired
+	return fired, omitted
 }
 
-func (b *Book) newAlert(s Setting, f *Finding, at int64) *Alarm {
-	key := alertKey(s.Rule, f.Labels)
+func (b *Book) newAlert(rule string, labels map[string]string, at int64) *Alarm {
+	key := alertKey(rule, labels)
 	a := &Alarm{
-		ID: alertID(key, at), Rule: s.Rule, State: Pending, Labels: f.Labels, Value: f.Value, Threshold: s.Threshold,
-		Since: at, Seen: at, Kept: at,
+		ID: alertID(key, at), Rule: rule, State: Pending, Labels: labels, Since: at, Kept: at,
 		History: []Moment{{At: at, Kind: MomentBegan}}, Told: map[string]string{},
 	}
 	b.active[key] = a
 	return a
 }
 
-// fireIfDue fires a pending alert whose condition has lasted for the hold time, and reports whether it did.
-func (b *Book) fireIfDue(a *Alarm, s Setting, f *Finding, at int64) bool {
+// update records a finding in its alert. It fires a pending alert whose condition has lasted for the hold time, and
+// reports whether it did.
+func (b *Book) update(a *Alarm, s *Setting, f *Finding, at int64) bool {
+	a.Seen, a.Value, a.Threshold, a.User = at, f.Value, s.Threshold, f.user
+	if a.State == Pending { // a receiver identifies a firing alert by its severity and team too, so they stay fixed
+		a.Level, a.Team = string(s.Severity), b.policy.Team(a.Labels["consumer_group"], a.Labels["topic"])
+	}
 	if a.State != Pending || at-a.Since < s.Hold.Milliseconds() {
 		return false
 	}

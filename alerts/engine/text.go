@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"maps"
 	"net/url"
 	"regexp"
@@ -9,58 +10,89 @@ import (
 
 	"github.com/contrailmq/contrail/alerts/rules"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 )
 
 // Title names the problem in a few words.
 func (a *Alarm) Title(l catalog.Locale) string {
+	if a.User != nil {
+		return cmp.Or(a.User.Rule.Title, a.User.Rule.Name)
+	}
 	r, _ := rules.Find(a.Rule)
 	return r.Title(l)
 }
 
 // Meaning explains the usual causes and consequences of the alert. It may be empty.
 func (a *Alarm) Meaning(l catalog.Locale) string {
-	r, _ := rules.Find(a.Rule)
+	r, ok := rules.Find(a.Rule)
+	if !ok {
+		return ""
+	}
 	return r.Meaning(l)
 }
 
 // Severity returns the alert's urgency.
 func (a *Alarm) Severity() rules.Severity {
 	r, _ := rules.Find(a.Rule)
-	return r.Severity
+	return cmp.Or(rules.Severity(a.Level), r.Severity)
 }
+
+// UserAlertName is the name in Alertmanager of the alerts of all rules that users write.
+const UserAlertName = "ContrailUserRule"
 
 // Name returns the alert's name in Prometheus and Alertmanager.
 func (a *Alarm) Name() string {
+	if a.User != nil {
+		return UserAlertName
+	}
 	r, _ := rules.Find(a.Rule)
 	return r.Alert
 }
 
 // Unit returns the unit of the alert's value and threshold.
 func (a *Alarm) Unit() string {
+	if a.User != nil {
+		return a.User.Rule.Unit()
+	}
 	c, _ := CheckOf(a.Rule)
 	return c.Unit
 }
 
 // Summary describes the problem, its subject and its size in one sentence.
 func (a *Alarm) Summary(l catalog.Locale) string {
-	if !rules.Text.Has(a.Rule + ".summary") {
+	code := a.Rule + ".summary"
+	if a.User != nil {
+		if a.User.Finding != "" {
+			f := findings.Finding{Code: a.User.Finding, Values: a.User.Values}
+			f.Localize(l)
+			return f.Title
+		}
+		code = "user." + a.User.Rule.Signal + a.User.Rule.Event + ".summary"
+	}
+	if !rules.Text.Has(code) {
 		return a.Rule
 	}
 	values := catalog.Values("value", a.Value, "threshold", a.Threshold)
-	switch c, _ := CheckOf(a.Rule); c.Unit {
-	case UnitSeconds:
+	switch a.Unit() {
+	case rules.UnitSeconds:
 		values = catalog.Values("value", a.Value*1e6, "threshold", a.Threshold*1e6)
-	case UnitShare: // the catalog's whole percentages would hide a threshold such as 0.5%
+	case rules.UnitShare: // the catalog's whole percentages would hide a threshold such as 0.5%
 		values = catalog.Values("value", percent(a.Value), "threshold", percent(a.Threshold))
 	}
 	maps.Copy(values, a.Labels)
-	return rules.Text.Text(l, a.Rule+".summary", values)
+	if a.User != nil {
+		values["tag"], values["window"] = a.User.Rule.Tag, a.User.Rule.Window
+	}
+	return rules.Text.Text(l, code, values)
 }
 
 func percent(share float64) string { return strconv.FormatFloat(share*100, 'g', 4, 64) + "%" }
 
 // FirstStep returns the rule's first step, or more specific advice if the group's consumers and queues are known.
 func (a *Alarm) FirstStep(l catalog.Locale) string {
+	if a.User != nil {
+		return a.User.Rule.FirstStep
+	}
 	if a.Rule != "group-falls-behind" || a.Frozen == nil || a.Frozen.Sharing == nil || a.Frozen.Sharing.Queues == 0 {
 		r, _ := rules.Find(a.Rule)
 		return r.FirstStep(l)
@@ -78,6 +110,15 @@ var placeholder = regexp.MustCompile(`\{\w+\}`)
 // Page returns the console path of the alert's subject.
 func (a *Alarm) Page() string {
 	r, _ := rules.Find(a.Rule)
+	switch {
+	case a.User == nil:
+	case a.Labels["consumer_group"] != "":
+		r.Page = "/groups/{consumer_group}"
+	case a.Labels["topic"] != "":
+		r.Page = "/topics/{topic}"
+	default:
+		r.Page = "/"
+	}
 	return placeholder.ReplaceAllStringFunc(r.Page,
 		func(label string) string { return url.PathEscape(a.Labels[strings.Trim(label, "{}")]) })
 }

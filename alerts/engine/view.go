@@ -20,14 +20,15 @@ type View struct {
 type RuleState struct {
 	Setting
 	Firing, Pending int
-	Omitted         int   // findings dropped at the limits
-	LastFired       int64 // Unix ms; 0 if not in the retained history
+	Outcome
+	LastFired int64 // Unix ms; 0 if not in the retained history
 }
 
 // ReceiverState is the delivery status of a notification receiver.
 type ReceiverState struct {
 	Name      string `json:"name"`      // receiver name
-	Kind      string `json:"kind"`      // alertmanager or webhook
+	Kind      string `json:"kind"`      // alertmanager, webhook, dingtalk, feishu, wecom, slack or email
+	Stored    bool   `json:"stored"`    // whether it was created through the API rather than in the configuration file
 	Sent      int64  `json:"sentAt"`    // last success since the coordinator started, Unix ms; 0 if none
 	FailedAt  int64  `json:"failedAt"`  // last failure since the last success, Unix ms; 0 if none
 	LastError string `json:"lastError"` // error of that failure
@@ -38,10 +39,12 @@ type ReceiverState struct {
 func (b *Book) view() View {
 	v := View{Mutes: b.mutes}
 	counts := map[string]*RuleState{}
-	for _, c := range checks {
-		if s, ok := b.settings[c.Rule]; ok {
-			counts[c.Rule] = &RuleState{Setting: s, Omitted: b.omitted[c.Rule]}
+	for id, s := range b.settings {
+		outcome, evaluated := b.outcomes[id]
+		if !evaluated && s.User != nil && !s.Off {
+			outcome.NoData = NoDataWaiting
 		}
+		counts[id] = &RuleState{Setting: s, Outcome: outcome}
 	}
 	for _, a := range b.all() {
 		one := *a
@@ -49,7 +52,7 @@ func (b *Book) view() View {
 		v.Alarms = append(v.Alarms, one)
 		r := counts[a.Rule]
 		if r == nil {
-			continue // this version does not have the rule
+			continue // the rule was deleted, or this version does not have it
 		}
 		r.LastFired = max(r.LastFired, a.Fired)
 		switch a.State {
@@ -61,10 +64,8 @@ func (b *Book) view() View {
 			}
 		}
 	}
-	for _, c := range checks {
-		if r := counts[c.Rule]; r != nil {
-			v.Rules = append(v.Rules, *r)
-		}
+	for _, id := range b.order {
+		v.Rules = append(v.Rules, *counts[id])
 	}
 	return v
 }

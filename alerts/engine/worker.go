@@ -3,6 +3,8 @@ package engine
 import (
 	"context"
 	"time"
+
+	"github.com/contrailmq/contrail/alerts/policy"
 )
 
 // Timeouts and backoff of notifications.
@@ -16,8 +18,10 @@ const (
 // worker sends notifications to one receiver. Only its run goroutine calls Send. The Runner's
 // goroutine owns all fields below jobs.
 type worker struct {
+	jobs       chan job
+	stop       func() // ends run after the batch that it has
 	receiver   Receiver
-	jobs       chan []Alarm
+	route      *policy.Route // nil for a receiver of the configuration file
 	busy       bool
 	next       time.Time // earliest time of the next attempt
 	lastRepeat time.Time // when all standing alerts were last sent
@@ -32,8 +36,18 @@ type sendResult struct {
 	err    error
 }
 
-func newWorker(r Receiver) *worker {
-	return &worker{receiver: r, jobs: make(chan []Alarm, 1), state: ReceiverState{Name: r.Name(), Kind: r.Kind()}}
+// A job is a batch of alerts to send.
+type job struct {
+	to     Receiver
+	alerts []Alarm
+}
+
+// startWorker starts a worker that has no receiver yet.
+func (r *Runner) startWorker() *worker {
+	running, stop := context.WithCancel(r.ctx)
+	w := &worker{jobs: make(chan job, 1), stop: stop}
+	r.wg.Go(func() { w.run(r.sending, running.Done(), r.sent) })
+	return w
 }
 
 // run sends batches until stop is closed, and then sends any batch that is still queued. ctx outlives stop by up to
@@ -41,25 +55,28 @@ func newWorker(r Receiver) *worker {
 func (w *worker) run(ctx context.Context, stop <-chan struct{}, sent chan<- sendResult) {
 	for {
 		select {
-		case alerts := <-w.jobs:
-			sent <- w.try(ctx, alerts)
+		case j := <-w.jobs:
+			w.try(ctx, j, sent)
 			continue
 		case <-stop:
 		}
 		select {
-		case alerts := <-w.jobs:
-			sent <- w.try(ctx, alerts)
+		case j := <-w.jobs:
+			w.try(ctx, j, sent)
 		default:
 		}
 		return
 	}
 }
 
-func (w *worker) try(ctx context.Context, alerts []Alarm) sendResult {
-	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
+func (w *worker) try(ctx context.Context, j job, sent chan<- sendResult) {
+	attempt, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
-	err := w.receiver.Send(ctx, alerts)
-	return sendResult{w, alerts, time.Now(), err}
+	err := j.to.Send(attempt, j.alerts)
+	select {
+	case sent <- sendResult{w, j.alerts, time.Now(), err}:
+	case <-ctx.Done():
+	}
 }
 
 // finish waits for the notifications in flight at shutdown and records their results, so that they
@@ -85,13 +102,16 @@ func (r *Runner) send(now time.Time) {
 			continue
 		}
 		alerts := r.book.Unsent(w.receiver.Name(), now)
+		if !w.receiver.Standing() && w.waitsForMore(alerts, now) {
+			continue
+		}
 		if w.receiver.Standing() && (len(alerts) > 0 || now.Sub(w.lastRepeat) >= repeatInterval) {
 			alerts = r.book.Standing(w.receiver.Name(), now)
 			w.lastRepeat = now
 		}
 		if len(alerts) > 0 {
 			w.busy = true
-			w.jobs <- alerts
+			w.jobs <- job{w.receiver, alerts}
 		}
 	}
 	r.persist()
@@ -111,7 +131,7 @@ func (r *Runner) recordResult(s sendResult) {
 	w := s.worker
 	w.busy = false
 	if s.err == nil {
-		w.state = ReceiverState{Name: w.state.Name, Kind: w.state.Kind, Sent: s.at.UnixMilli()}
+		w.state = ReceiverState{Name: w.state.Name, Kind: w.state.Kind, Stored: w.state.Stored, Sent: s.at.UnixMilli()}
 		r.book.MarkSent(w.state.Name, s.alerts, s.at)
 		r.persist()
 		return

@@ -68,6 +68,9 @@ func (m *Alertmanager) postable(a *engine.Alarm, d *Diagnosis) postable {
 	if d != nil { // in the description, because existing notification templates show no other long annotation
 		p.Annotations["description"] = strings.TrimSuffix(d.Text+"\n"+p.Annotations["description"], "\n")
 	}
+	if a.Team != "" {
+		p.Labels["team"] = a.Team
+	}
 	maps.Copy(p.Labels, a.Labels)
 	p.Labels["alertname"], p.Labels["severity"], p.Labels["alarm"] = w.name, string(w.severity), a.Rule
 	if p.GeneratorURL != "" {

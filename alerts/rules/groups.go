@@ -14,6 +14,7 @@ const namedBacklog = `sum by (cluster, consumer_group) (rocketmq_consumer_lag_me
 var groups = []Rule{
 	{
 		ID: "unread-deleted", Alert: "ContrailUnreadDeleted", Severity: Critical,
+		Unit:    UnitMessages,
 		Expr:    `sum by (cluster, consumer_group) (increase(contrail_group_deleted_unread_total[15m])) > 0`,
 		Where:   []string{"consumer_group"},
 		Summary: `Messages that retention deleted before {{ $labels.consumer_group }} acknowledged them: {{ printf "%.0f" $value }} (threshold 0 in 15m)`,
@@ -21,6 +22,7 @@ var groups = []Rule{
 	},
 	{
 		ID: "unread-deleted-soon", Alert: "ContrailUnreadDeletedSoon",
+		Unit:     UnitSeconds,
 		Severity: Critical, Hold: 2 * minute,
 		Threshold: 4 * 3600,
 		Expr: `min by (cluster, consumer_group) (contrail_group_deletion_seconds) < LIMIT
@@ -33,6 +35,7 @@ min by (cluster, consumer_group) (contrail_group_deletion_seconds)
 	},
 	{
 		ID: "group-offline", Alert: "ContrailGroupOffline",
+		Unit:     UnitMessages,
 		Severity: Critical, Hold: 2 * minute,
 		Expr:    backlog + " > 0\nand on (cluster, consumer_group)\n" + consumers + ` == 0`,
 		Where:   []string{"consumer_group"},
@@ -41,6 +44,7 @@ min by (cluster, consumer_group) (contrail_group_deletion_seconds)
 	},
 	{
 		ID: "group-stalled", Alert: "ContrailGroupStalled",
+		Unit:     UnitMessages,
 		Severity: Critical, Hold: 5 * minute,
 		// Deliveries do not show progress, because a hung client keeps fetching messages. The last
 		// condition ignores a backlog that has only just arrived.
@@ -55,6 +59,7 @@ max by (cluster, consumer_group) (rocketmq_consumer_lag_latency_milliseconds{is_
 	},
 	{
 		ID: "group-late", Alert: "ContrailGroupLate", Severity: Major,
+		Unit:      UnitSeconds,
 		Hold:      3 * minute,
 		Threshold: 300,
 		Expr: `max by (cluster, consumer_group) (rocketmq_consumer_lag_latency_milliseconds{is_system="false"}) / 1000 > LIMIT
@@ -66,6 +71,7 @@ and on (cluster, consumer_group)
 	},
 	{
 		ID: "group-falls-behind", Alert: "ContrailGroupFallsBehind",
+		Unit:     UnitPerSecond,
 		Severity: Warning, Hold: 10 * minute,
 		Threshold: 1,
 		Expr:      "deriv(\n  " + namedBacklog + "[30m:1m]\n) > LIMIT",
@@ -75,6 +81,7 @@ and on (cluster, consumer_group)
 	},
 	{
 		ID: "ordered-queue-blocked", Alert: "ContrailOrderedQueueBlocked",
+		Unit:     UnitSeconds,
 		Severity: Critical, Hold: minute,
 		Threshold: 60,
 		Expr:      `max by (cluster, consumer_group, topic) (contrail_group_blocked_seconds) > LIMIT`,
@@ -108,6 +115,7 @@ and on (cluster, consumer_group)
 	},
 	{
 		ID: "many-retries", Alert: "ContrailManyRetries", Severity: Warning,
+		Unit:      UnitShare,
 		Hold:      15 * minute,
 		Threshold: 0.05,
 		Expr: `sum by (cluster, consumer_group) (rate(rocketmq_messages_out_total{is_retry="true"}[10m]))
@@ -122,6 +130,7 @@ and on (cluster, consumer_group)
 var deadLetters = []Rule{
 	{
 		ID: "dead-letters", Alert: "ContrailDeadLetters", Severity: Major,
+		Unit:    UnitMessages,
 		Expr:    `sum by (cluster, consumer_group) (increase(contrail_group_dead_letters_total[15m])) > 0`,
 		Where:   []string{"consumer_group"},
 		Summary: `Messages that {{ $labels.consumer_group }} dead-lettered in the last 15m: {{ printf "%.0f" $value }} (threshold 0)`,
@@ -129,6 +138,7 @@ var deadLetters = []Rule{
 	},
 	{
 		ID: "many-dead-letters", Alert: "ContrailManyDeadLetters",
+		Unit:     UnitPerMinute,
 		Severity: Critical, Hold: 5 * minute,
 		Threshold: 10,
 		Expr:      `sum by (cluster, consumer_group) (rate(contrail_group_dead_letters_total[5m])) * 60 > LIMIT`,
@@ -138,6 +148,7 @@ var deadLetters = []Rule{
 	},
 	{
 		ID: "dead-letters-expire", Alert: "ContrailDeadLettersExpire",
+		Unit:      UnitSeconds,
 		Severity:  Warning,
 		Threshold: 24 * 3600,
 		Expr:      `min by (cluster, consumer_group) (contrail_group_dead_letters_deletion_seconds) < LIMIT`,

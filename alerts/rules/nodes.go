@@ -4,10 +4,11 @@ package rules
 var nodes = []Rule{
 	{
 		ID: "cluster-down", Alert: "ContrailClusterDown", Severity: Critical, Hold: minute,
-		Expr:    `max by (job) (up{job="contrail"}) == 0`,
-		Where:   []string{"job"},
-		Summary: `No node of job {{ $labels.job }} is responding to Prometheus`,
-		Page:    "/",
+		PrometheusOnly: true,
+		Expr:           `max by (job) (up{job="contrail"}) == 0`,
+		Where:          []string{"job"},
+		Summary:        `No node of job {{ $labels.job }} is responding to Prometheus`,
+		Page:           "/",
 	},
 	{
 		ID: "node-down", Alert: "ContrailNodeDown", Severity: Major, Hold: 2 * minute,
@@ -18,10 +19,11 @@ var nodes = []Rule{
 	},
 	{
 		ID: "node-restarts", Alert: "ContrailNodeRestarts", Severity: Major,
-		Expr:    `max by (cluster, node_id) (changes(contrail_start_time_seconds[1h])) > 2`,
-		Where:   []string{"node_id"},
-		Summary: `{{ $labels.node_id }} started {{ $value }} times in the last hour (threshold 2)`,
-		Page:    "/",
+		PrometheusOnly: true,
+		Expr:           `max by (cluster, node_id) (changes(contrail_start_time_seconds[1h])) > 2`,
+		Where:          []string{"node_id"},
+		Summary:        `{{ $labels.node_id }} started {{ $value }} times in the last hour (threshold 2)`,
+		Page:           "/",
 	},
 	{
 		ID: "log-failed", Alert: "ContrailLogFailed", Severity: Critical,
@@ -40,11 +42,12 @@ var nodes = []Rule{
 	},
 	{
 		ID: "leaders-change", Alert: "ContrailLeadersChange",
-		Severity: Warning,
-		Expr:     `sum by (cluster, broker_group) (changes(contrail_broker_group_leads[30m])) > 6`,
-		Where:    []string{"broker_group"},
-		Summary:  `Leadership of {{ $labels.broker_group }} was gained or lost {{ $value }} times in 30m (threshold 6)`,
-		Page:     "/",
+		PrometheusOnly: true,
+		Severity:       Warning,
+		Expr:           `sum by (cluster, broker_group) (changes(contrail_broker_group_leads[30m])) > 6`,
+		Where:          []string{"broker_group"},
+		Summary:        `Leadership of {{ $labels.broker_group }} was gained or lost {{ $value }} times in 30m (threshold 6)`,
+		Page:           "/",
 	},
 	{
 		ID: "member-out-of-sync", Alert: "ContrailMemberOutOfSync",
@@ -56,6 +59,7 @@ var nodes = []Rule{
 	},
 	{
 		ID: "disk-nearly-full", Alert: "ContrailDiskNearlyFull", Severity: Critical,
+		Unit:      UnitShare,
 		Hold:      3 * minute,
 		Threshold: 0.85,
 		Expr:      `max by (cluster, node_id) (1 - contrail_disk_free_bytes / contrail_disk_size_bytes) > LIMIT`,
@@ -65,6 +69,7 @@ var nodes = []Rule{
 	},
 	{
 		ID: "disk-filling", Alert: "ContrailDiskFilling", Severity: Major,
+		Unit:      UnitShare,
 		Hold:      15 * minute,
 		Threshold: 0.6,
 		Expr: `max by (cluster, node_id) (1 - contrail_disk_free_bytes / contrail_disk_size_bytes) > LIMIT
@@ -86,6 +91,7 @@ max by (cluster, node_id) (contrail_disk_free_bytes offset 2h) >= 0`,
 	},
 	{
 		ID: "clock-jumped", Alert: "ContrailClockJumped", Severity: Major,
+		Unit:      UnitSeconds,
 		Threshold: 10,
 		Expr:      `max by (cluster, node_id) (contrail_clock_jump_seconds) > LIMIT`,
 		Where:     []string{"node_id"},
@@ -94,6 +100,7 @@ max by (cluster, node_id) (contrail_disk_free_bytes offset 2h) >= 0`,
 	},
 	{
 		ID: "certificate-expiring", Alert: "ContrailCertificateExpiring", Severity: Major,
+		Unit:      UnitSeconds,
 		Hold:      5 * minute,
 		Threshold: 14 * 24 * 3600,
 		Expr: `clamp_min(min by (cluster, node_id, certificate) (contrail_certificate_expiry_timestamp_seconds) - time(), 0) < LIMIT
@@ -113,6 +120,7 @@ contrail_certificate_expiry_timestamp_seconds - time() < contrail_certificate_li
 	},
 	{
 		ID: "limit-near", Alert: "ContrailLimitNear", Severity: Major,
+		Unit:      UnitShare,
 		Hold:      3 * minute,
 		Threshold: 0.8,
 		Expr:      `max by (cluster, node_id, limit) (contrail_limit_used / contrail_limit_max) > LIMIT`,
@@ -122,6 +130,7 @@ contrail_certificate_expiry_timestamp_seconds - time() < contrail_certificate_li
 	},
 	{
 		ID: "files-near-limit", Alert: "ContrailFilesNearLimit",
+		Unit:     UnitShare,
 		Severity: Major, Hold: 3 * minute,
 		Threshold: 0.8,
 		Expr:      `process_open_fds{job="contrail"} / process_max_fds{job="contrail"} > LIMIT`,
@@ -131,6 +140,7 @@ contrail_certificate_expiry_timestamp_seconds - time() < contrail_certificate_li
 	},
 	{
 		ID: "clients-refused", Alert: "ContrailClientsRefused", Severity: Warning,
+		Unit:    UnitClosed,
 		Hold:    5 * minute,
 		Expr:    `sum by (cluster, node_id) (rate(contrail_connections_total{outcome=~"refused|over_budget|stalled"}[5m])) > 0`,
 		Where:   []string{"node_id"},
@@ -139,6 +149,7 @@ contrail_certificate_expiry_timestamp_seconds - time() < contrail_certificate_li
 	},
 	{
 		ID: "backup-old", Alert: "ContrailBackupOld", Severity: Major,
+		Unit:      UnitSeconds,
 		Hold:      5 * minute,
 		Threshold: 26 * 3600,
 		Expr:      `time() - max by (cluster) (contrail_backup_last_success_timestamp_seconds) > LIMIT`,
@@ -167,6 +178,7 @@ or max by (cluster, node_id) (1 - contrail_trail_store_up) == 1`,
 	},
 	{
 		ID: "trail-behind", Alert: "ContrailTrailBehind", Severity: Warning,
+		Unit:      UnitSeconds,
 		Hold:      5 * minute,
 		Threshold: 60,
 		Expr:      `max by (cluster, node_id) (contrail_trail_lag_seconds) > LIMIT`,
@@ -176,6 +188,7 @@ or max by (cluster, node_id) (1 - contrail_trail_store_up) == 1`,
 	},
 	{
 		ID: "trail-lossy", Alert: "ContrailTrailLossy", Severity: Warning,
+		Unit:    UnitRows,
 		Expr:    `sum by (cluster, node_id) (increase(contrail_trail_rows_not_recorded_total[15m])) > 0`,
 		Where:   []string{"node_id"},
 		Summary: `Rows of {{ $labels.node_id }} that will never reach the trail: {{ printf "%.0f" $value }} (threshold 0 in 15m)`,
@@ -183,9 +196,10 @@ or max by (cluster, node_id) (1 - contrail_trail_store_up) == 1`,
 	},
 	{
 		ID: "metrics-cut", Alert: "ContrailMetricsCut", Severity: Warning,
-		Expr:    `sum by (cluster, node_id) (increase(contrail_metrics_series_dropped_total[15m])) > 0`,
-		Where:   []string{"node_id"},
-		Summary: `Series that {{ $labels.node_id }} dropped from scrapes in the last 15m: {{ printf "%.0f" $value }} (threshold 0)`,
-		Page:    "/topics",
+		PrometheusOnly: true,
+		Expr:           `sum by (cluster, node_id) (increase(contrail_metrics_series_dropped_total[15m])) > 0`,
+		Where:          []string{"node_id"},
+		Summary:        `Series that {{ $labels.node_id }} dropped from scrapes in the last 15m: {{ printf "%.0f" $value }} (threshold 0)`,
+		Page:           "/topics",
 	},
 }

@@ -4,6 +4,7 @@ package rules
 var deferred = []Rule{
 	{
 		ID: "half-message-old", Alert: "ContrailHalfMessageOld",
+		Unit:     UnitSeconds,
 		Severity: Major, Hold: minute,
 		Threshold: 180, // by default, a transaction is discarded after 7.5 minutes
 		Expr:      `max by (cluster) (contrail_transactions_oldest_age_seconds) > LIMIT`,
@@ -12,6 +13,7 @@ var deferred = []Rule{
 	},
 	{
 		ID: "transaction-given-up", Alert: "ContrailTransactionGivenUp",
+		Unit:     UnitMessages,
 		Severity: Major,
 		Expr: `max by (cluster) (contrail_transactions_total{outcome="given_up"})
   - max by (cluster) (contrail_transactions_total{outcome="given_up"} offset 15m) > 0`,
@@ -22,6 +24,7 @@ var deferred = []Rule{
 	},
 	{
 		ID: "scheduled-late", Alert: "ContrailScheduledLate", Severity: Major,
+		Unit:      UnitSeconds,
 		Hold:      2 * minute,
 		Threshold: 5,
 		Expr:      `max by (cluster) (contrail_scheduled_late_seconds) > LIMIT`,
@@ -34,6 +37,7 @@ var deferred = []Rule{
 var sends = []Rule{
 	{
 		ID: "sends-fail", Alert: "ContrailSendsFail", Severity: Critical, Hold: 3 * minute,
+		Unit:      UnitShare,
 		Threshold: 0.005,
 		Expr:      ErrorRatio("5m") + ` > LIMIT`,
 		Summary:   `{{ $value | humanizePercentage }} of all sends are failing (threshold LIMIT)`,
@@ -41,6 +45,7 @@ var sends = []Rule{
 	},
 	{
 		ID: "sends-slow", Alert: "ContrailSendsSlow", Severity: Major, Hold: 5 * minute,
+		Unit:      UnitShare,
 		Threshold: 0.05,
 		Expr:      SlowRatio + ` > LIMIT`,
 		Summary:   `{{ $value | humanizePercentage }} of all sends take longer than 100ms (threshold LIMIT)`,
@@ -48,21 +53,24 @@ var sends = []Rule{
 	},
 	{
 		ID: "send-objective-burns", Alert: "ContrailSendObjectiveBurns",
-		Severity: Critical,
-		Expr:     burns("1h", "5m", 14.4) + "\nor\n" + burns("6h", "30m", 6),
-		Summary:  `{{ $value | humanizePercentage }} of all sends failed; at this rate the 30-day error budget will be spent within 5 days (objective 99.9%)`,
-		Page:     "/",
+		PrometheusOnly: true,
+		Severity:       Critical,
+		Expr:           burns("1h", "5m", 14.4) + "\nor\n" + burns("6h", "30m", 6),
+		Summary:        `{{ $value | humanizePercentage }} of all sends failed; at this rate the 30-day error budget will be spent within 5 days (objective 99.9%)`,
+		Page:           "/",
 	},
 	{
 		ID: "send-objective-leaks", Alert: "ContrailSendObjectiveLeaks",
-		Severity: Warning,
-		Expr:     burns("1d", "2h", 3) + "\nor\n" + burns("3d", "6h", 1),
-		Summary:  `{{ $value | humanizePercentage }} of all sends failed; at this rate the 30-day error budget will run out early (objective 99.9%)`,
-		Page:     "/",
+		PrometheusOnly: true,
+		Severity:       Warning,
+		Expr:           burns("1d", "2h", 3) + "\nor\n" + burns("3d", "6h", 1),
+		Summary:        `{{ $value | humanizePercentage }} of all sends failed; at this rate the 30-day error budget will run out early (objective 99.9%)`,
+		Page:           "/",
 	},
 	{
 		ID: "topic-quiet", Alert: "ContrailTopicQuiet",
-		Severity: Major, Hold: 10 * minute,
+		PrometheusOnly: true,
+		Severity:       Major, Hold: 10 * minute,
 		Expr: `max by (cluster, topic) (rate(rocketmq_messages_in_total{is_system="false",topic!~"%.*|_other"}[30m]))
   / (max by (cluster, topic) (rate(rocketmq_messages_in_total{is_system="false",topic!~"%.*|_other"}[30m] offset 1w)) > 1)
   < 0.3`,

@@ -20,14 +20,29 @@ const (
 	Warning  Severity = "warning"  // can wait
 )
 
+// Units of a rule's values and thresholds.
+const (
+	UnitSeconds   = "seconds"
+	UnitMessages  = "messages"
+	UnitPerSecond = "messages/s"
+	UnitPerMinute = "messages/min"
+	UnitClosed    = "connections/s"
+	UnitShare     = "share" // a fraction from 0 to 1
+	UnitRows      = "rows"
+	UnitNone      = "" // the rule is a yes-or-no condition without a threshold
+)
+
 // Rule is an alert rule.
 type Rule struct {
 	ID       string // kebab-case; also the anchor of its section in docs/runbook.md
 	Alert    string // alert name in Prometheus
 	Severity Severity
 	Hold     time.Duration // how long the condition must last before the alert fires
-	// Threshold is in seconds, messages or a fraction, depending on the rule. It replaces the word
-	// LIMIT in Expr and Summary.
+	// PrometheusOnly marks a rule that the nodes do not evaluate. It needs an outside observer, days of history, or
+	// history from before the current coordinator took over.
+	PrometheusOnly bool
+	Unit           string // of Threshold; not set if PrometheusOnly is
+	// Threshold replaces the word LIMIT in Expr and Summary.
 	Threshold float64
 	Expr      string   // PromQL that returns one series for each affected subject
 	Where     []string // labels that identify the subject

@@ -22,6 +22,7 @@ func alertsCommand() *cobra.Command {
 		},
 	}
 	c.flags(a)
+	a.AddCommand(c.ruleCommand(), c.receiverCommand(), c.silenceCommand())
 	a.Flags().BoolVar(&all, "all", false, "also list pending and resolved alerts")
 	return a
 }
@@ -42,7 +43,7 @@ func printAlerts(w io.Writer, v *api.Alarms, all bool) {
 			if state == "resolved" {
 				writeRow(w, "", "resolved at", formatMicros(l.Alarm.Resolved*1000))
 			}
-			if r := rules[l.Alarm.Rule]; r != nil && state == "firing" {
+			if r := rules[l.Alarm.Rule]; r != nil && r.FirstStep != "" && state == "firing" {
 				writeRow(w, "", "first step", "", r.FirstStep)
 			}
 		}
@@ -55,6 +56,11 @@ func printAlerts(w io.Writer, v *api.Alarms, all bool) {
 	if len(v.Firing) == 0 {
 		writeRow(w, "no alerts firing", fmt.Sprintf("%s evaluated at %s", format.Plural(len(v.Rules), "rule"),
 			formatMicros(v.Looked*1000)))
+	}
+	for i := range v.Rules {
+		if r := &v.Rules[i]; r.NoData != "" {
+			writeRow(w, "no data", r.Severity, "", r.Title+": "+r.NoDataText)
+		}
 	}
 	if v.Silent != "" {
 		writeRow(w, "note", v.Silent)

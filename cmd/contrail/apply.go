@@ -35,6 +35,7 @@ type applyOptions struct{ dryRun, force bool }
 // manifestSections lists the sections in the order in which they are written and applied.
 var manifestSections = []manifestSection{
 	{keys: []string{"topics", "groups"}, export: exportDefinitions, apply: applyDefinitions},
+	{keys: []string{rulesKey}, export: exportRules, apply: applyRules},
 }
 
 func manifestKeys() (keys []string) {
@@ -52,8 +53,8 @@ func exportCommand() *cobra.Command {
 	var console apiclient.Console
 	var file string
 	c := &cobra.Command{
-		Use: "export", Short: "Write topics and consumer groups as YAML, for version control", Args: argsFromUse,
-		Long:    "Write topics and consumer groups as YAML, in the form that \"apply\" reads. The output is sorted by name, and leaves out system topics, system groups and default settings.",
+		Use: "export", Short: "Write topics, consumer groups and alert rules as YAML, for version control", Args: argsFromUse,
+		Long:    "Write topics, consumer groups and alert rules as YAML, in the form that \"apply\" reads. The output is sorted by name, and leaves out system topics, system groups and default settings.",
 		Example: "  contrail export -f contrail.yaml",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			all := map[string]*yaml.Node{}
@@ -84,8 +85,8 @@ func applyCommand() *cobra.Command {
 	var file string
 	var o applyOptions
 	c := &cobra.Command{
-		Use: "apply", Short: "Create and change topics and consumer groups to match a YAML file", Args: argsFromUse,
-		Long:    "Create and change topics and consumer groups to match a YAML file, such as the output of \"export\". A setting that an entry leaves out is reset to its default, except for queue counts. Nothing is ever deleted, and nothing is changed if any entry is invalid.",
+		Use: "apply", Short: "Create and change topics, consumer groups and alert rules to match a YAML file", Args: argsFromUse,
+		Long:    "Create and change topics, consumer groups and alert rules to match a YAML file, such as the output of \"export\". A setting that an entry leaves out is reset to its default, except for queue counts. Nothing is ever deleted, and nothing is changed if any entry is invalid.",
 		Example: "  contrail apply -f contrail.yaml --dry-run\n  contrail apply -f contrail.yaml",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			lists, err := openManifest(file, cmd.InOrStdin())

@@ -109,4 +109,17 @@ func TestExportAndApply(t *testing.T) {
 	}
 	topics, _, _ := strings.Cut(after, "groups:")
 	wantExport(topics + "groups:\n  - name: billing\n    team: shop\n")
+
+	const rules = "alertRules:\n  - name: big\n    type: signal\n    signal: backlog\n    threshold: \"500\"\n"
+	if _, err := apply("topics:\n  - name: new\nalertRules:\n  - name: big\n    signal: size\n    threshold: 1\n"); err == nil ||
+		!strings.Contains(err.Error(), `line 4: alert rule "big": signal: "size"`) {
+		t.Errorf("got %v for an invalid rule", err)
+	}
+	if out, err := run("alerts", "rule", "set", "big", "--signal", "Backlog", "--threshold", "500"); out != "alert rule big: created\n" {
+		t.Errorf("rule set: %v\n%s", err, out)
+	}
+	wantExport(topics + "groups:\n  - name: billing\n    team: shop\n" + rules)
+	if out, err := apply(strings.ReplaceAll(rules, `"`, "")); err != nil || !strings.Contains(out, "0 changed, 1 unchanged") {
+		t.Errorf("applying the rule again: %v\n%s", err, out)
+	}
 }

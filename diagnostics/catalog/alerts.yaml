@@ -570,3 +570,53 @@ major:
 warning:
   en: "warning"
   zh: "提示"
+
+# Alerts of the rules that users write.
+user.backlog.summary:
+  en: "The backlog of {consumer_group} is {value:count|message|messages} (threshold {threshold:number})"
+  zh: "{consumer_group} 堆积了 {value:number} 条消息（阈值 {threshold:number}）"
+user.age.summary:
+  en: "The oldest message that {consumer_group} has not acknowledged is {value:duration} old (threshold {threshold:duration})"
+  zh: "{consumer_group} 最早未确认的消息已等待 {value:duration}（阈值 {threshold:duration}）"
+user.arrival-rate.summary:
+  en: "Messages arrive for {consumer_group} at {value:rate} per second (threshold {threshold:rate})"
+  zh: "{consumer_group} 每秒新增 {value:rate} 条消息（阈值 {threshold:rate}）"
+user.failure-share.summary:
+  en: "{value} of the recent attempts of {consumer_group} failed (threshold {threshold})"
+  zh: "{consumer_group} 最近的消费失败率为 {value}（阈值 {threshold}）"
+user.dead-letters.summary:
+  en: "{consumer_group} dead-lettered {value:count|message|messages} in the last 5 min (threshold {threshold:number})"
+  zh: "{consumer_group} 最近 5 分钟产生了 {value:number} 条死信（阈值 {threshold:number}）"
+user.silence.summary:
+  en: "{topic} has received no message for {value:duration} (threshold {threshold:duration})"
+  zh: "{topic} 已有 {value:duration}没有收到消息（阈值 {threshold:duration}）"
+user.stored.summary:
+  en: "{topic} received {value:count|message|messages}{tag:if|user.tag} in {window} (threshold {threshold:number})"
+  zh: "{topic} 在 {window} 内收到 {value:number} 条消息{tag:if|user.tag}（阈值 {threshold:number}）"
+user.retried.summary:
+  en: "{value:count|retry|retries} of messages{topic:if|user.topic}{tag:if|user.tag}{consumer_group:if|user.group} in {window} (threshold {threshold:number})"
+  zh: "{window} 内发生 {value:number} 次重试{topic:if|user.topic}{tag:if|user.tag}{consumer_group:if|user.group}（阈值 {threshold:number}）"
+user.dead-lettered.summary:
+  en: "{value:count|message|messages}{topic:if|user.topic}{tag:if|user.tag} {value:plural|was|were} dead-lettered{consumer_group:if|user.group} in {window} (threshold {threshold:number})"
+  zh: "{window} 内产生 {value:number} 条死信{topic:if|user.topic}{tag:if|user.tag}{consumer_group:if|user.group}（阈值 {threshold:number}）"
+user.topic: {en: " of {topic}", zh: "，主题为 {topic}"}
+user.tag: {en: " tagged {tag}", zh: "，Tag 为 {tag}"}
+user.group: {en: " by {consumer_group}", zh: "，消费组为 {consumer_group}"}
+
+# Why a rule lacks data.
+no-data.no-leader: {en: "The first broker group has no leader.", zh: "第一个 Broker 组没有 Leader。"}
+no-data.missing-nodes: {en: "The leader of a broker group has not reported.", zh: "有 Broker 组的 Leader 未上报数据。"}
+no-data.too-many-groups:
+  en: "More than 5,000 consumer groups have a backlog, and only the worst are checked."
+  zh: "有堆积的消费组超过 5000 个，只检查了最严重的部分。"
+no-data.no-replica:
+  en: "The node that evaluates alerts has no replica of some broker groups."
+  zh: "执行告警规则的节点缺少部分 Broker 组的副本。"
+no-data.missing-signals: {en: "Live diagnosis is missing some signals.", zh: "实时诊断缺少部分信号。"}
+no-data.trail-off: {en: "The trail is off.", zh: "轨迹未开启。"}
+no-data.trail-down: {en: "The trail cannot be queried.", zh: "无法查询轨迹。"}
+no-data.trail-gap: {en: "The trail is behind, or has a gap in the rule's window.", zh: "轨迹有延迟，或在规则的时间窗口内有缺失。"}
+no-data.too-slow:
+  en: "The query took more than 5 s, and is retried every 5 min. Use a shorter window."
+  zh: "查询超过 5 秒，每 5 分钟重试一次。请缩短时间窗口。"
+no-data.waiting: {en: "The rule has no recent result yet.", zh: "规则还没有最新的结果。"}

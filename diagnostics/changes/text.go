@@ -25,6 +25,9 @@ func EventText(l catalog.Locale, h *trail.Event) string {
 	fields := h.Fields()
 	section, code := Events, fields[trail.DetailCode]
 	if code == trail.AlertFired || code == trail.AlertResolved {
+		if title := fields["title"]; title != "" { // a user wrote the rule
+			return title
+		}
 		section, code = alerts, fields[detailRule]+".title"
 	}
 	if !section.Has(code) {

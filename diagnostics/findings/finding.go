@@ -56,6 +56,15 @@ const (
 	Undecided      = "transactions-undecided"
 )
 
+// Codes lists the codes of all findings.
+var Codes = []string{
+	ConsumerHung, GroupHung, MessageBlocks, QueueStuck, QueueUnread, ConsumerPausing, ConsumerSlow, VersionSlow,
+	RolloutSlow, NetworkSlow, GroupSlow, BusiestSlow, SharedDependency, ConsumerFailing, RetryStorm, AcksTooLate,
+	ConsumerRestarts, ConsumerUnlike, NoConsumers, ConsumersMissing, Overloaded, HotQueue, FallingBehind, BacklogOld,
+	ConsumingDisabled, SubscriptionsVary, SharedClientID, TrafficStopped, TrafficDropped, TrafficSurged, SizeChanged,
+	NotForwarding, Undecided,
+}
+
 // Codes of the next steps that recommend more capacity. They follow only an Overloaded finding.
 const (
 	AddConsumers = "add-consumers"

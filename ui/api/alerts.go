@@ -1,7 +1,10 @@
 package api
 
 import (
+	"cmp"
+
 	"github.com/contrailmq/contrail/alerts/engine"
+	"github.com/contrailmq/contrail/alerts/policy"
 	"github.com/contrailmq/contrail/alerts/rules"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 )
@@ -47,6 +50,15 @@ type AlarmRule struct {
 	Omitted   int     `json:"omitted"`     // number of alerts dropped because there were too many
 	LastFired int64   `json:"lastFiredAt"` // when it last fired, Unix ms; 0 if not in the retained history
 	Fired     int     `json:"fired"`       // number of times it fired in the retained history
+	// Why the last evaluation lacked data: no-leader, missing-nodes, too-many-groups, no-replica, missing-signals,
+	// trail-off, trail-down, trail-gap, too-slow or waiting; empty if it did not.
+	NoData string `json:"noData"`
+	// The same reason as a sentence.
+	NoDataText string `json:"noDataText"`
+	// Whether it is a built-in rule about consumer groups, which can be overridden for some of them.
+	PerGroup bool `json:"perGroup"`
+	// The rule's definition, if a user wrote it.
+	User *policy.Rule `json:"user,omitempty"`
 }
 
 // Incident is one alert in full detail.
@@ -62,12 +74,18 @@ type Incident struct {
 
 // Localize implements catalog.Localizer.
 func (a *AlarmLine) Localize(l catalog.Locale) {
-	r, _ := rules.Find(a.Alarm.Rule)
-	a.Title, a.Text = r.Title(l), a.Alarm.Summary(l)
+	a.Title, a.Text = a.Alarm.Title(l), a.Alarm.Summary(l)
 }
 
 // Localize implements catalog.Localizer.
 func (a *AlarmRule) Localize(l catalog.Locale) {
+	if a.NoData != "" {
+		a.NoDataText = rules.Text.Text(l, "no-data."+a.NoData, nil)
+	}
+	if a.User != nil {
+		a.Title, a.FirstStep = cmp.Or(a.User.Title, a.User.Name), a.User.FirstStep
+		return
+	}
 	r, _ := rules.Find(a.ID)
 	a.Title, a.Meaning, a.FirstStep = r.Title(l), r.Meaning(l), r.FirstStep(l)
 }

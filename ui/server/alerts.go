@@ -1,11 +1,13 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/labstack/echo/v4"
@@ -46,7 +48,7 @@ func (s *alertService) listAlerts(c echo.Context) error {
 		a.Looked = 0
 	}
 	if len(a.Receivers) == 0 {
-		a.Silent = "alerts.receivers is empty, so alerts appear only in the console"
+		a.Silent = "there is no receiver, so alerts appear only in the console"
 	}
 	hold := map[string]time.Duration{}
 	for i := range v.Rules {
@@ -73,8 +75,7 @@ func (s *alertService) listAlerts(c echo.Context) error {
 
 // alertLine returns an alert without its evidence and history, for use in a list.
 func alertLine(a *engine.Alarm) api.AlarmLine {
-	r, _ := rules.Find(a.Rule)
-	line := api.AlarmLine{Alarm: *a, Severity: string(r.Severity)}
+	line := api.AlarmLine{Alarm: *a, Severity: string(a.Severity())}
 	line.Localize(catalog.Locale{})
 	line.Alarm.Frozen, line.Alarm.History = nil, nil
 	return line
@@ -84,9 +85,12 @@ func alertRule(v *engine.View, s *engine.RuleState) api.AlarmRule {
 	r, _ := rules.Find(s.Rule)
 	check, _ := engine.CheckOf(s.Rule)
 	out := api.AlarmRule{
-		ID: s.Rule, Alert: r.Alert, Severity: string(r.Severity), Unit: check.Unit, Below: check.Below,
+		ID: s.Rule, Alert: r.Alert, Severity: string(cmp.Or(s.Severity, r.Severity)), Unit: check.Unit, Below: check.Below,
 		Threshold: s.Threshold, Hold: s.Hold.Milliseconds(), Off: s.Off, Firing: s.Firing, Pending: s.Pending,
-		Omitted: s.Omitted, LastFired: s.LastFired,
+		Omitted: s.Omitted, LastFired: s.LastFired, NoData: s.NoData, PerGroup: slices.Contains(r.Where, "consumer_group"),
+	}
+	if s.User != nil {
+		out.User, out.Alert, out.Unit = s.User, engine.UserAlertName, s.User.Unit()
 	}
 	out.Localize(catalog.Locale{})
 	for i := range v.Alarms {
@@ -124,6 +128,10 @@ func (s *alertService) incident(c echo.Context, id string) error {
 			out.Rule = alertRule(v, &v.Rules[i])
 		}
 	}
+	if out.Rule.ID == "" && a.User != nil { // the rule has been deleted
+		out.Rule = alertRule(v, &engine.RuleState{Setting: engine.Setting{Rule: a.Rule, Off: true, User: &a.User.Rule}})
+	}
+	out.Rule.Severity, out.Rule.Threshold = string(a.Severity()), a.Threshold // an override may apply
 	for i := range v.Alarms {
 		if o := &v.Alarms[i]; o.ID != id && len(out.Related) < maxRelatedAlerts && related(&a, o) {
 			out.Related = append(out.Related, alertLine(o))
@@ -199,6 +207,9 @@ func (s *alertService) applyAction(c echo.Context, act *engine.Action) error {
 	case errors.Is(err, engine.ErrNotFiring):
 		return &problem{Status: http.StatusConflict, Title: "the action is not possible for this alert",
 			Detail: "the alert is not firing", Next: "reload the alert"}
+	case errors.Is(err, engine.ErrSilenced):
+		return &problem{Status: http.StatusConflict, Title: "cannot unmute the alert", Detail: err.Error(),
+			Next: "change or delete the silence"}
 	case errors.Is(err, engine.ErrMutesFull):
 		return &problem{Status: http.StatusConflict, Title: "cannot mute the alert",
 			Detail: fmt.Sprintf("the limit of %d mutes has been reached", engine.MaxMutes), Next: "unmute other alerts"}
@@ -219,7 +230,7 @@ func (s *alertService) firingAlerts() (count int, worst []api.AlarmLine) {
 	for _, severity := range []rules.Severity{rules.Critical, rules.Major, rules.Warning} {
 		for i := range v.Alarms {
 			a := &v.Alarms[i]
-			if r, _ := rules.Find(a.Rule); a.State != engine.Firing || r.Severity != severity {
+			if a.State != engine.Firing || a.Severity() != severity {
 				continue
 			}
 			count++

@@ -39,13 +39,19 @@ func saveEdits(c echo.Context, r Registry, edits ...registry.Edit) error {
 	switch {
 	case err == nil || errors.As(err, &p):
 		return err
-	case errors.As(err, &conflict):
-		return &problem{Status: http.StatusConflict, Title: "nothing was saved", Detail: err.Error(),
-			Next: "load the current version and make your change again, or choose another name"}
-	case responseCode(err) == responseInvalid:
-		return &problem{Status: http.StatusBadRequest, Title: "nothing was saved", Detail: err.Error(),
-			Next: "correct the request"}
+	case errors.As(err, &conflict) || responseCode(err) == responseInvalid:
+		return rejectedEdits(err)
 	}
 	return &problem{Status: http.StatusServiceUnavailable, Title: "the change may not have been saved",
 		Detail: err.Error(), Next: "check the cluster's status, and try again", Cause: err}
+}
+
+// rejectedEdits returns the problem for edits that cannot be applied.
+func rejectedEdits(err error) error {
+	var conflict *registry.ConflictError
+	if errors.As(err, &conflict) {
+		return &problem{Status: http.StatusConflict, Title: "nothing was saved", Detail: err.Error(),
+			Next: "load the current version and make your change again, or choose another name"}
+	}
+	return &problem{Status: http.StatusBadRequest, Title: "nothing was saved", Detail: err.Error(), Next: "correct the request"}
 }

@@ -39,6 +39,10 @@ func (s *Server) apiHandlers(perms *permissions) (gets, posts map[string]echo.Ha
 	poller := &consumerPoller{operator: o.Operator, gate: gate, tasks: s.tasks}
 	access := &accessService{access: o.Access, signInRequired: o.People != nil, gate: gate}
 	alerts := &alertService{engine: o.Alarms, gate: gate}
+	alerting := &alertingService{
+		registry: o.Registry, engine: o.Alarms, testReceiver: o.TestReceiver, trail: o.Trail, gate: gate, perms: perms,
+		slots: s.slots,
+	}
 	cluster := &clusterService{broker: o.Broker, cluster: o.Cluster, gate: gate}
 	consumers := &consumerService{broker: o.Broker, operator: o.Operator, gate: gate, perms: perms}
 	resets := &resetService{broker: o.Broker, operator: o.Operator, gate: gate, perms: perms}
@@ -122,6 +126,7 @@ func (s *Server) apiHandlers(perms *permissions) (gets, posts map[string]echo.Ha
 		"/compare":                         samples.compare,
 		"/heatmap":                         samples.heatMap,
 		"/map":                             samples.trafficMap,
+		"/alerting":                        alerting.list,
 		"/session":                         s.auth.session,
 		"/actions":                         gate.actions,
 		"/access":                          access.listUsers,
@@ -151,6 +156,9 @@ func (s *Server) apiHandlers(perms *permissions) (gets, posts map[string]echo.Ha
 		"/dead-letters/:group/resend-changed": letters.resendChanged,
 		"/changes":                            changes.postChange,
 		"/session":                            s.auth.beginSession,
+		"/alerting":                           alerting.change,
+		"/alerting/preview":                   alerting.preview,
+		"/alerting/receivers/:name/test":      alerting.sendTest,
 		"/session/end":                        s.auth.endSession,
 		"/access/users/:user":                 access.changeAccess,
 	}

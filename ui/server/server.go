@@ -62,6 +62,8 @@ type Options struct {
 	Metrics  http.Handler        // if nil, /metrics is not served
 	// Findings returns the latest result of live diagnosis, or nil if there is none yet. It is optional.
 	Findings func() *findings.Report
+	// TestReceiver sends a test notification to a receiver on behalf of a user. It is nil if alerting is disabled.
+	TestReceiver func(ctx context.Context, name, by string) error
 	// Omitted returns the broker groups that have no replica on this node. It is optional.
 	Omitted func() []string
 	// LocalMetrics serves /metrics to this machine without sign-in.

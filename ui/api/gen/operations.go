@@ -448,6 +448,26 @@ var sections = []section{
 			summary: "Resume the notifications of an alert",
 			request: api.None{}, response: api.Incident{}, params: params{alertID},
 		},
+		{
+			path: "/alerting", id: "alerting",
+			summary:  "List the alert rules, receivers and silences that users have created",
+			response: api.Alerting{},
+		},
+		{
+			path: "/alerting", id: "changeAlerting",
+			summary: "Save and delete alert rules, receivers and silences, all or none",
+			request: api.ChangeAlerting{}, response: api.AlertingChanged{},
+		},
+		{
+			path: "/alerting/preview", id: "previewRule",
+			summary: "Show when a trail rule would have fired over the last day",
+			request: api.PreviewRule{}, response: api.RulePreview{},
+		},
+		{
+			path: "/alerting/receivers/{name}/test", id: "testReceiver",
+			summary: "Send a test notification from the responding node",
+			request: api.None{}, response: api.None{}, params: params{{"name", "Receiver name."}},
+		},
 	}},
 	{"Sessions and access control", []operation{
 		{

@@ -15,6 +15,7 @@ import (
 
 	"github.com/contrailmq/contrail/alerts/engine"
 	"github.com/contrailmq/contrail/alerts/notify"
+	"github.com/contrailmq/contrail/alerts/rules"
 	"github.com/contrailmq/contrail/broker/base/parse"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 )
@@ -155,10 +156,10 @@ func (r *AlertRule) check(id string) error {
 		return fmt.Errorf("alerts.rules: unknown rule %q: must be one of %s", id, strings.Join(ruleNames(), ", "))
 	}
 	if t := r.Threshold; t != nil &&
-		(c.Unit == engine.UnitNone || math.IsNaN(float64(*t)) || *t < 0 || math.IsInf(float64(*t), 0) ||
-			c.Unit == engine.UnitShare && *t > 1) {
-		allowed := map[string]string{engine.UnitNone: "omitted, because the rule has no threshold", engine.UnitShare: "between 0% and 100%",
-			engine.UnitSeconds: "a duration of at least 0s"}[c.Unit]
+		(c.Unit == rules.UnitNone || math.IsNaN(float64(*t)) || *t < 0 || math.IsInf(float64(*t), 0) ||
+			c.Unit == rules.UnitShare && *t > 1) {
+		allowed := map[string]string{rules.UnitNone: "omitted, because the rule has no threshold", rules.UnitShare: "between 0% and 100%",
+			rules.UnitSeconds: "a duration of at least 0s"}[c.Unit]
 		if allowed == "" {
 			allowed = "a number of at least 0 (" + c.Unit + ")"
 		}

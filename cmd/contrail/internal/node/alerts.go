@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/alerts/engine"
+	"github.com/contrailmq/contrail/alerts/policy"
 	"github.com/contrailmq/contrail/alerts/rules"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
@@ -23,6 +24,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/ui/server"
 )
 
@@ -43,6 +45,8 @@ type alertSource struct {
 	leaderlessSince time.Time // when the meta group lost its leader; the alert loop owns this field and the next
 	lastSent        time.Time // when this node last sent its report to the alert coordinator
 	retries         engine.RetryFilter
+	configured      []engine.Receiver // from alerts.receivers
+	policies        policyCache
 
 	mu      sync.Mutex
 	reports map[string]engine.Node
@@ -58,22 +62,27 @@ func (n *node) startAlerts() error {
 	if err != nil {
 		return err
 	}
-	a := &alertSource{n: n, broker: n.consoleBroker(), reports: map[string]engine.Node{}}
+	a := &alertSource{n: n, broker: n.consoleBroker(), reports: map[string]engine.Node{}, configured: receivers}
 	dir := filepath.Join(n.conf.Dir, "alerts")
 	if err := (vfs.OS{}).MkdirAll(dir); err != nil {
 		return fmt.Errorf("alerts: %w", err)
 	}
+	var searcher engine.Searcher
+	if n.trail != nil {
+		searcher = n.trail.store
+	}
 	r := engine.Start(engine.Options{
 		Settings: c.Settings(), KeepFiring: time.Duration(c.KeepFiring), Receivers: receivers, Source: a, FS: vfs.OS{},
 		File: filepath.Join(dir, "book.json"), Every: alertInterval, Log: n.log,
+		Policy: a.policy, Open: a.openReceiver, Trail: searcher,
 	})
 	a.runner.Store(r)
 	n.alerts.Store(a)
 	n.onStop(func(context.Context) error { return r.Close() })
-	if len(receivers) == 0 {
-		n.log.Warn("alerts.receivers is empty, so alerts appear only in the console")
+	if len(receivers)+len(a.policy().Routes) == 0 {
+		n.log.Warn("there is no receiver, so alerts appear only in the console")
 	}
-	return nil
+	return n.registry.Register(n.newRuleMetrics(r.View))
 }
 
 // consoleAlerts returns the console's view of the alerts, or nil if alerting is off.
@@ -115,7 +124,7 @@ func (a *alertSource) Coordinator() (coordinator string, own bool) {
 }
 
 // Snapshot implements engine.Source.
-func (a *alertSource) Snapshot(context.Context) (*engine.Snapshot, error) {
+func (a *alertSource) Snapshot(_ context.Context, p *policy.Policy) (*engine.Snapshot, error) {
 	n := a.n
 	s := &engine.Snapshot{At: time.Now(), Leaderless: n.members != nil && !n.metaBroker().svc.Leads(),
 		Coordinator: n.conf.Node, Brokers: a.broker.InspectNode().Groups}
@@ -139,6 +148,7 @@ func (a *alertSource) Snapshot(context.Context) (*engine.Snapshot, error) {
 			s.Groups[i].IdleSince = max(s.Groups[i].IdleSince, s.Nodes[j].Active[s.Groups[i].Name])
 		}
 	}
+	a.addPolicyData(s, p)
 	s.Halves = a.broker.InspectTransactions("", engine.MaxExamples)
 	var err error
 	s.Scheduled, err = a.broker.InspectScheduled(engine.MaxExamples)
@@ -347,14 +357,16 @@ func (a *alertSource) storeReport(one *engine.Node) bool {
 
 // RecordEvent implements engine.Source. It records an event when an alert fires or resolves.
 func (a *alertSource) RecordEvent(x *engine.Alarm) {
-	r, _ := rules.Find(x.Rule)
 	code := journal.AlertFired
 	if x.State == engine.Resolved {
 		code = journal.AlertResolved
 	}
-	h := journal.NewEvent(code, "alarm", x.ID, "rule", x.Rule, "severity", r.Severity).
+	h := journal.NewEvent(code, "alarm", x.ID, "rule", x.Rule, "severity", x.Severity()).
 		About(x.Labels["topic"], x.Labels["consumer_group"])
-	for _, label := range []string{"broker_group", "member", "node_id", "instance", "limit"} {
+	if x.User != nil {
+		h.Detail["title"] = x.Title(catalog.Locale{})
+	}
+	for _, label := range []string{"broker_group", "member", "node_id", "instance", "limit", "certificate"} {
 		if v := x.Labels[label]; v != "" {
 			h.Detail["where"] = strings.TrimSpace(h.Detail["where"] + " " + v)
 		}

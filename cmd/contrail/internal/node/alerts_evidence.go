@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/alerts/engine"
+	"github.com/contrailmq/contrail/alerts/policy"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -23,7 +24,8 @@ const (
 func (a *alertSource) AddEvidence(ctx context.Context, x *engine.Alarm, f *engine.Frozen) {
 	a.countQueues(f)
 	f.HappeningsSince = time.UnixMilli(f.At).Add(-eventLookback).UnixMilli()
-	if x.Rule == "dead-letters" || x.Rule == "many-dead-letters" || x.Rule == "dead-letters-expire" {
+	if x.Rule == "dead-letters" || x.Rule == "many-dead-letters" || x.Rule == "dead-letters-expire" ||
+		x.User != nil && x.User.Rule.Signal == policy.SignalDeadLetters {
 		f.Examples = a.deadLetterExamples(x.Labels["consumer_group"], x.Rule == "dead-letters-expire")
 	}
 	if a.n.trail == nil {

@@ -10,10 +10,10 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/findings"
 )
 
-// needsFindings reports whether this node shows findings in its console or may send them in notifications. Any node
+// needsFindings reports whether this node shows findings in its console or may need them for alerts. Any node
 // can become the alert coordinator, so each must build its baselines in advance.
 func (n *node) needsFindings() bool {
-	return n.conf.Is(config.RoleConsole) || n.conf.Alerts.Enabled && len(n.conf.Alerts.Receivers) > 0
+	return n.conf.Is(config.RoleConsole) || n.conf.Alerts.Enabled
 }
 
 // diagnoser returns the source of the findings in notifications. They are the same as on a consumer group's page.

@@ -54,7 +54,7 @@ func (n *node) startConsole() error {
 		Hosts: n.conf.Console.Hosts, TraceURL: n.conf.Console.TraceURL, Log: n.log, Version: Version,
 		Served: telemetry.Served, LocalMetrics: n.conf.Console.LocalMetrics, Omitted: n.remoteGroupNames,
 		HTTPSOnly: n.conf.Console.TLS == config.TLSEnforcing,
-		Findings:  n.diagnosis.report.Load, Registry: &n.objects,
+		Findings:  n.diagnosis.report.Load, Registry: &n.objects, TestReceiver: n.receiverTester(),
 	})
 	if err != nil {
 		return errors.Join(err, l.Close())

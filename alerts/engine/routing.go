@@ -1,0 +1,139 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/contrailmq/contrail/alerts/policy"
+)
+
+// configure applies the current policy to the Book and to the set of workers.
+func (r *Runner) configure(now time.Time) {
+	p := r.policy
+	if r.o.Policy != nil {
+		p = r.o.Policy()
+	}
+	if p != r.policy {
+		r.policy, r.settings = p, withPolicy(r.o.Settings, p)
+		r.book.configure(r.settings, p)
+		r.updateWorkers(p.Routes)
+		for _, err := range p.Invalid {
+			r.o.Log.Warn("alerts: invalid stored object", "err", err)
+		}
+	}
+	r.book.startSilences(now)
+}
+
+// updateWorkers starts, updates and stops the workers of the stored receivers. The receivers of the configuration file
+// keep their workers, and take precedence if a name is used twice.
+func (r *Runner) updateWorkers(routes []*policy.Route) {
+	old := map[string]*worker{}
+	for _, w := range r.workers[len(r.o.Receivers):] {
+		old[w.state.Name] = w
+	}
+	r.workers = slices.Clip(r.workers[:len(r.o.Receivers)])
+	for _, route := range routes {
+		if slices.ContainsFunc(r.o.Receivers, func(c Receiver) bool { return c.Name() == route.Name }) {
+			r.o.Log.Warn("alerts: a stored receiver is ignored, because alerts.receivers has one of the same name",
+				"receiver", route.Name)
+			continue
+		}
+		w := old[route.Name]
+		delete(old, route.Name)
+		if w == nil {
+			w = r.startWorker()
+		}
+		if w.route == nil || w.route.Version != route.Version {
+			w.receiver, w.next = r.open(route), time.Time{}
+			w.state = ReceiverState{Name: route.Name, Kind: route.Type, Sent: w.state.Sent, Stored: true}
+			if broken, ok := w.receiver.(brokenReceiver); ok {
+				w.state.LastError = broken.err.Error()
+			}
+		}
+		w.route = route
+		r.workers = append(r.workers, w)
+	}
+	for _, w := range old {
+		w.stop()
+	}
+	r.book.receivers, r.book.routes = nil, map[string]*policy.Route{}
+	for _, w := range r.workers {
+		r.book.receivers, r.book.routes[w.state.Name] = append(r.book.receivers, w.state.Name), w.route
+	}
+}
+
+func (r *Runner) open(route *policy.Route) Receiver {
+	receiver, err := r.o.Open(route)
+	if err != nil {
+		return brokenReceiver{route, err}
+	}
+	return receiver
+}
+
+// brokenReceiver stands for a stored receiver that cannot be used, for example because the cluster's key has changed.
+// Its notifications stay outstanding until the receiver is corrected.
+type brokenReceiver struct {
+	route *policy.Route
+	err   error
+}
+
+func (b brokenReceiver) Name() string                        { return b.route.Name }
+func (b brokenReceiver) Kind() string                        { return b.route.Type }
+func (b brokenReceiver) Standing() bool                      { return false }
+func (b brokenReceiver) Send(context.Context, []Alarm) error { return b.err }
+
+// configure replaces the Book's settings and policy.
+func (b *Book) configure(settings []Setting, p *policy.Policy) {
+	b.policy, b.settings, b.order = p, map[string]Setting{}, nil
+	for _, s := range settings {
+		b.settings[s.Rule], b.order = s, append(b.order, s.Rule)
+	}
+}
+
+// An activeSilence is a silence during one of its periods.
+type activeSilence struct {
+	match *policy.Match
+	mute  Mute
+}
+
+// startSilences determines the silences that apply from now until the next call.
+func (b *Book) startSilences(now time.Time) {
+	b.silences = nil
+	for _, s := range b.policy.Silences {
+		if from, until, active := s.Period(now); active {
+			b.silences = append(b.silences, activeSilence{&s.Match,
+				Mute{Labels: map[string]string{}, From: from, Until: until, By: s.By, Reason: s.Reason, Silence: s.Name}})
+		}
+	}
+}
+
+// ErrSilenced is returned for an attempt to unmute an alert that only a silence covers.
+var ErrSilenced = errors.New("a silence covers the alert")
+
+func (a *Alarm) matches(m *policy.Match) bool {
+	return m.Matches(a.Rule, string(a.Severity()), a.Team, a.Labels)
+}
+
+// routed reports whether a receiver gets an alert.
+func (b *Book) routed(a *Alarm, receiver string) bool {
+	route := b.routes[receiver]
+	return route == nil || a.matches(&route.Match)
+}
+
+// isRepeatDue reports whether a firing alert must be sent to a receiver again because nobody has acknowledged it.
+func (b *Book) isRepeatDue(a *Alarm, receiver string, at int64) bool {
+	route := b.routes[receiver]
+	return route != nil && route.Every > 0 && a.State == Firing && a.Told[receiver] == string(Firing) &&
+		at-max(a.Notified[receiver], a.Fired) >= route.Every.Milliseconds() && a.Acknowledged == nil &&
+		b.muted(a) == nil && b.routed(a, receiver)
+}
+
+// waitsForMore reports whether a receiver's unsent alerts are all too recent to be sent, so that further ones can join
+// the same notification.
+func (w *worker) waitsForMore(unsent []Alarm, now time.Time) bool {
+	return w.route != nil && len(unsent) < MaxBatch && !slices.ContainsFunc(unsent, func(a Alarm) bool {
+		return now.Sub(time.UnixMilli(max(a.Fired, a.Resolved))) >= w.route.Wait
+	})
+}

@@ -1,0 +1,147 @@
+package engine
+
+import (
+	"context"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/contrailmq/contrail/alerts/policy"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// Limits on the cost of trail rules.
+const (
+	trailTimeout    = 5 * time.Second // for one query
+	maxTrailQueries = 2               // at a time
+	// A rule is queried ten times per window, but at least once a minute.
+	trailQueriesPerWindow = 10
+	maxTrailInterval      = time.Minute
+	slowRulePause         = 5 * time.Minute // after a query has timed out
+	maxCountAge           = 3 * time.Minute
+)
+
+// Searcher is the part of trail.Reader that trail rules need.
+type Searcher interface {
+	Search(ctx context.Context, q trail.Query) (trail.Matches, error)
+}
+
+// TrailQuery returns the search for the messages that a trail rule counts in a time range.
+func TrailQuery(r *policy.Rule, from, to time.Time) trail.Query {
+	states := map[string]string{policy.EventRetried: trail.StateRetried, policy.EventDeadLettered: trail.StateDead}
+	return trail.Query{Topic: r.Topic, Group: r.Group, Tag: r.Tag, State: states[r.Event], FromMicros: from.UnixMicro(),
+		ToMicros: to.UnixMicro(), Limit: MaxExamples}
+}
+
+// trailCounter runs the queries of trail rules in the background, so that a slow one delays no evaluation. The
+// Runner's goroutine owns it.
+type trailCounter struct {
+	searcher Searcher // nil if there is no trail
+	slots    chan struct{}
+	rules    map[policy.Rule]*trailRule // an edited rule has a new key, and so starts without a count
+}
+
+type trailRule struct {
+	last    trailCount
+	pending chan trailCount // nil unless a query is waiting or running
+}
+
+// A trailCount is the result of one query.
+type trailCount struct {
+	at       time.Time // the end of the counted window
+	count    float64
+	examples []Example
+	noData   string // why count may be too low
+}
+
+// evaluate starts the queries that are due, and returns the results of the trail rules from their latest counts.
+func (t *trailCounter) evaluate(ctx context.Context, wg *sync.WaitGroup, p *policy.Policy, now time.Time) (out []Result) {
+	current := map[policy.Rule]*trailRule{}
+	for _, r := range p.Rules {
+		if r.Off || r.Type != policy.TypeTrail {
+			continue
+		}
+		if t.searcher == nil {
+			out = append(out, Result{Rule: r.ID(), Unknown: true, NoData: NoDataTrailOff})
+			continue
+		}
+		state := t.rules[r.Rule]
+		if state == nil {
+			state = &trailRule{}
+		}
+		current[r.Rule] = state
+		select {
+		case state.last = <-state.pending:
+			state.pending = nil
+		default:
+		}
+		if state.pending == nil && now.Sub(state.last.at) >= state.last.interval(r) {
+			pending := make(chan trailCount, 1)
+			state.pending = pending
+			wg.Go(func() { pending <- t.count(ctx, r) })
+		}
+		out = append(out, state.last.result(r, now))
+	}
+	t.rules = current
+	return out
+}
+
+// interval returns the time from c to the rule's next query.
+func (c *trailCount) interval(r *policy.Compiled) time.Duration {
+	if c.noData == NoDataTooSlow {
+		return slowRulePause
+	}
+	return min(r.Within/trailQueriesPerWindow, maxTrailInterval)
+}
+
+func (c *trailCount) result(r *policy.Compiled, now time.Time) Result {
+	result := Result{Rule: r.ID(), NoData: c.noData}
+	switch {
+	case c.noData != NoDataTooSlow && now.Sub(c.at) > maxCountAge:
+		result.Unknown, result.NoData = true, NoDataWaiting
+	case c.count > *r.Limit: // a gap can only have lowered the count
+		labels, examples := map[string]string{}, c.examples
+		for name, value := range map[string]string{"consumer_group": r.Group, "topic": r.Topic} {
+			if value != "" {
+				labels[name] = value
+			}
+		}
+		result.Findings = []Finding{{Labels: labels, Value: c.count, user: &UserRule{Rule: r.Rule},
+			evidence: func() Frozen { return Frozen{Examples: examples} }}}
+	default:
+		result.Unknown = c.noData != ""
+	}
+	return result
+}
+
+// count runs a rule's query. It is called on a goroutine of its own.
+func (t *trailCounter) count(ctx context.Context, r *policy.Compiled) trailCount {
+	select {
+	case t.slots <- struct{}{}:
+		defer func() { <-t.slots }()
+	case <-ctx.Done():
+		return trailCount{}
+	}
+	ctx, cancel := context.WithTimeout(ctx, trailTimeout)
+	defer cancel()
+	c := trailCount{at: time.Now()}
+	m, err := t.searcher.Search(ctx, TrailQuery(&r.Rule, c.at.Add(-r.Within), c.at))
+	if err != nil || m.Answer == trail.Failed {
+		if c.noData = NoDataTrailDown; ctx.Err() != nil {
+			c.noData = NoDataTooSlow
+		}
+		return c
+	}
+	if !m.Coverage.Complete().Holds() {
+		c.noData = NoDataTrailGap
+	}
+	for _, b := range m.Histogram {
+		c.count += float64(b.Count)
+	}
+	for i := range m.Messages {
+		one := &m.Messages[i]
+		c.examples = append(c.examples, Example{ID: one.ID, Topic: one.Topic, Keys: strings.Join(one.Keys, " "),
+			Broker: one.Broker, QueueID: one.QueueID, Offset: one.QueueOffset, Stored: one.AppendedMicros / 1000})
+	}
+	return c
+}

@@ -1,0 +1,139 @@
+package policy
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/contrailmq/contrail/broker/state/registry"
+)
+
+// Kinds of the registry objects that this package defines.
+const (
+	KindRule     = "alert rule"
+	KindReceiver = "receiver"
+	KindSilence  = "silence"
+)
+
+// Limits on the number of objects.
+const (
+	MaxRules      = 2000
+	MaxTrailRules = 50 // each one queries ClickHouse
+	MaxReceivers  = 100
+	MaxSilences   = 200
+)
+
+// Policy holds the valid rules, receivers and silences of one version of the registry. It is immutable, and the zero
+// value is empty.
+type Policy struct {
+	Rules     []*Compiled            // sorted by name; without the overrides
+	Overrides map[string][]*Compiled // by built-in rule, from the least to the most specific
+	Routes    []*Route
+	Silences  []*Schedule
+	// Invalid explains each object that was left out, for example because a newer version wrote it.
+	Invalid []error
+
+	teams map[teamKey]string
+}
+
+type teamKey struct{ kind, name string }
+
+// Load returns the policy that a state of the registry defines.
+func Load(s *registry.State) *Policy {
+	p := &Policy{Overrides: map[string][]*Compiled{}, teams: map[teamKey]string{}}
+	for i := range s.Objects {
+		if err := p.add(s, &s.Objects[i]); err != nil {
+			p.Invalid = append(p.Invalid, fmt.Errorf("%s %q is ignored: %w", s.Objects[i].Kind, s.Objects[i].Name, err))
+		}
+	}
+	for _, overrides := range p.Overrides {
+		slices.SortFunc(overrides, func(a, b *Compiled) int { return compareScopes(&a.Rule, &b.Rule) })
+	}
+	return p
+}
+
+func (p *Policy) add(s *registry.State, o *registry.Object) error {
+	switch o.Kind {
+	case registry.KindTopic, registry.KindGroup:
+		p.teams[teamKey{o.Kind, o.Name}] = s.Info(o.Kind, o.Name).Team
+	case KindRule:
+		var r Rule
+		if err := json.Unmarshal(o.Spec, &r); err != nil {
+			return err
+		}
+		c, err := r.Compile()
+		switch {
+		case err != nil:
+			return err
+		case c.Type == TypeOverride:
+			p.Overrides[c.BuiltIn] = append(p.Overrides[c.BuiltIn], c)
+		default:
+			p.Rules = append(p.Rules, c)
+		}
+	case KindReceiver:
+		r := &Route{Version: o.Version}
+		err := json.Unmarshal(o.Spec, &r.StoredReceiver)
+		if err == nil {
+			r.Wait, r.Every, err = r.intervals()
+		}
+		if err != nil {
+			return err
+		}
+		p.Routes = append(p.Routes, r)
+	case KindSilence:
+		var silence Silence
+		if err := json.Unmarshal(o.Spec, &silence); err != nil {
+			return err
+		}
+		schedule, err := silence.schedule()
+		if err != nil {
+			return err
+		}
+		schedule.By = o.ChangedBy
+		p.Silences = append(p.Silences, schedule)
+	}
+	return nil
+}
+
+// CheckLimits returns an error if a change adds objects beyond the limit for their kind.
+func CheckLimits(before, after *registry.State) error {
+	for _, l := range []struct {
+		name  string
+		limit int
+		count func(*registry.State) int
+	}{
+		{"alert rules", MaxRules, func(s *registry.State) int { return len(s.List(KindRule)) }},
+		{"trail rules", MaxTrailRules, countTrailRules},
+		{"receivers", MaxReceivers, func(s *registry.State) int { return len(s.List(KindReceiver)) }},
+		{"silences", MaxSilences, func(s *registry.State) int { return len(s.List(KindSilence)) }},
+	} {
+		if n := l.count(after); n > l.limit && n > l.count(before) {
+			return fmt.Errorf("there would be %d %s: the limit is %d", n, l.name, l.limit)
+		}
+	}
+	return nil
+}
+
+func countTrailRules(s *registry.State) (n int) {
+	for _, o := range s.List(KindRule) {
+		var r Rule
+		if json.Unmarshal(o.Spec, &r) == nil && r.Type == TypeTrail {
+			n++
+		}
+	}
+	return n
+}
+
+// Team returns the team that owns a consumer group or, if group is empty, a topic.
+func (p *Policy) Team(group, topic string) string {
+	if group != "" {
+		return p.teams[teamKey{registry.KindGroup, group}]
+	}
+	return p.teams[teamKey{registry.KindTopic, topic}]
+}
+
+// Uses reports whether an enabled rule has the given type or signal.
+func (p *Policy) Uses(typeOrSignal string) bool {
+	return slices.ContainsFunc(p.Rules,
+		func(r *Compiled) bool { return !r.Off && (r.Type == typeOrSignal || r.Signal == typeOrSignal) })
+}

@@ -1,0 +1,297 @@
+package policy
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/contrailmq/contrail/alerts/rules"
+	"github.com/contrailmq/contrail/broker/base/parse"
+	"github.com/contrailmq/contrail/diagnostics/findings"
+)
+
+// IDPrefix precedes a rule's name in its ID, which keeps it apart from the IDs of built-in rules.
+const IDPrefix = "user-"
+
+// Values of Rule.Type.
+const (
+	TypeOverride = "override"
+	TypeSignal   = "signal"
+	TypeFinding  = "finding"
+	TypeTrail    = "trail"
+)
+
+// Values of Rule.Signal.
+const (
+	SignalBacklog     = "backlog"
+	SignalAge         = "age"
+	SignalArrivals    = "arrival-rate"
+	SignalFailures    = "failure-share"
+	SignalDeadLetters = "dead-letters"
+	SignalSilence     = "silence"
+)
+
+// signalUnits holds the unit of each signal.
+var signalUnits = map[string]string{
+	SignalBacklog: rules.UnitMessages, SignalAge: rules.UnitSeconds, SignalArrivals: rules.UnitPerSecond,
+	SignalFailures: rules.UnitShare, SignalDeadLetters: rules.UnitMessages, SignalSilence: rules.UnitSeconds,
+}
+
+// Values of Rule.Event.
+const (
+	EventStored       = "stored"
+	EventRetried      = "retried"
+	EventDeadLettered = "dead-lettered"
+)
+
+// Limits of a rule's durations.
+const (
+	MaxHold   = 24 * time.Hour
+	minWindow = time.Minute
+	maxWindow = time.Hour
+)
+
+// Rule is an alert rule that a user wrote, or an override of a built-in rule.
+type Rule struct {
+	// Unique name. The rule's ID is the name with the prefix "user-".
+	Name string `json:"name"`
+	// override, signal, finding or trail.
+	Type string `json:"type"`
+	// For an override, the ID of the built-in rule.
+	BuiltIn string `json:"builtIn,omitempty"`
+	// For a signal rule: backlog, age, arrival-rate, failure-share, dead-letters or silence.
+	Signal string `json:"signal,omitempty"`
+	// For a finding rule, the finding's code; absent for any critical or major finding.
+	Finding string `json:"finding,omitempty"`
+	// For a trail rule, what happened to the messages that it counts: stored, retried or dead-lettered.
+	Event string `json:"event,omitempty"`
+	// For a trail rule, the tag of the messages that it counts.
+	Tag string `json:"tag,omitempty"`
+	// For a trail rule, the time over which it counts, from 1m to 1h.
+	Window string `json:"window,omitempty"`
+	// Consumer groups to which the rule applies. Except in a trail rule, * stands for any text.
+	Group string `json:"group,omitempty"`
+	// Topics to which the rule applies, written like group. A consumer group matches if it consumes such a topic.
+	Topic string `json:"topic,omitempty"`
+	// Team to whose consumer groups or topics the rule applies.
+	Team string `json:"team,omitempty"`
+	// Value that must be exceeded, such as 500, 5m or 20%.
+	Threshold string `json:"threshold,omitempty"`
+	// How long the condition must last before the alert fires, such as 2m.
+	Hold string `json:"hold,omitempty"`
+	// critical, major or warning. The default is major, or for an override the built-in rule's severity.
+	Severity string `json:"severity,omitempty"`
+	// Whether the rule is disabled. For an override, whether it disables the built-in rule for the groups that it selects.
+	Off bool `json:"off,omitempty"`
+	// Title of the rule's alerts; the default is the name.
+	Title string `json:"title,omitempty"`
+	// What to do when the alert fires.
+	FirstStep string `json:"firstStep,omitempty"`
+}
+
+// ID returns the rule's ID in alerts.
+func (r *Rule) ID() string { return IDPrefix + r.Name }
+
+// Unit returns the unit of the rule's threshold.
+func (r *Rule) Unit() string {
+	switch r.Type {
+	case TypeOverride:
+		builtIn, _ := rules.Find(r.BuiltIn)
+		return builtIn.Unit
+	case TypeTrail:
+		return rules.UnitMessages
+	}
+	return signalUnits[r.Signal]
+}
+
+// Selects reports whether the rule applies to a subject.
+func (r *Rule) Selects(s *Subject) bool {
+	return (r.Group == "" || s.Group != "" && Glob(r.Group, s.Group)) && (r.Team == "" || r.Team == s.Team) &&
+		(r.Topic == "" || slices.ContainsFunc(s.Topics, func(topic string) bool { return Glob(r.Topic, topic) }))
+}
+
+// Scoped reports whether the rule applies to only some subjects.
+func (r *Rule) Scoped() bool { return r.Group+r.Topic+r.Team != "" }
+
+// compareScopes orders rules from the least to the most specific. A group counts for more than a topic, and a topic for
+// more than a team. A name counts for more than a pattern, and a long pattern for more than a short one.
+func compareScopes(a, b *Rule) int {
+	weight := func(pattern string) int {
+		if pattern != "" && !strings.Contains(pattern, "*") {
+			return math.MaxInt
+		}
+		return len(pattern) - strings.Count(pattern, "*")
+	}
+	return cmp.Or(cmp.Compare(weight(a.Group), weight(b.Group)), cmp.Compare(weight(a.Topic), weight(b.Topic)),
+		cmp.Compare(weight(a.Team), weight(b.Team)), cmp.Compare(a.Name, b.Name))
+}
+
+// Compiled is a valid Rule with its values parsed.
+type Compiled struct {
+	Rule
+	Limit  *float64       // Threshold in the rule's unit; nil if it is not set
+	For    *time.Duration // Hold; nil if it is not set
+	Within time.Duration  // Window
+}
+
+// Normalize validates the rule, and trims and lowercases its fields where needed. An error starts with a field's name.
+func (r *Rule) Normalize() error {
+	_, err := r.Compile()
+	return err
+}
+
+// Compile is like Normalize, but also returns the parsed rule.
+func (r *Rule) Compile() (*Compiled, error) {
+	err := cmp.Or(text("name", &r.Name, maxPatternBytes), CheckName(r.Name),
+		choose("type", &r.Type, []string{TypeOverride, TypeSignal, TypeFinding, TypeTrail}),
+		text("group", &r.Group, maxPatternBytes), text("topic", &r.Topic, maxPatternBytes),
+		text("team", &r.Team, maxPatternBytes), text("tag", &r.Tag, maxPatternBytes),
+		text("threshold", &r.Threshold, maxPatternBytes), text("hold", &r.Hold, maxPatternBytes),
+		text("window", &r.Window, maxPatternBytes), text("title", &r.Title, maxTitleBytes),
+		text("firstStep", &r.FirstStep, maxTextBytes))
+	if err == nil && r.Severity != "" {
+		err = choose("severity", &r.Severity, Severities)
+	}
+	if err == nil {
+		err = cmp.Or(r.checkUnused(), r.checkType())
+	}
+	if err != nil {
+		return nil, err
+	}
+	c := &Compiled{Rule: *r}
+	if r.Threshold != "" {
+		limit, err := ParseThreshold(r.Threshold, r.Unit())
+		if err != nil {
+			return nil, fmt.Errorf("threshold: %w", err)
+		}
+		c.Limit = &limit
+	}
+	if r.Hold != "" {
+		hold, err := duration("hold", r.Hold, 0, MaxHold)
+		if err != nil {
+			return nil, err
+		}
+		c.For = &hold
+	}
+	if r.Type == TypeTrail {
+		c.Within, err = duration("window", r.Window, minWindow, maxWindow)
+	}
+	return c, err
+}
+
+// checkUnused rejects fields that the rule's type would ignore.
+func (r *Rule) checkUnused() error {
+	for _, f := range []struct {
+		name, value string
+		used        bool
+	}{
+		{"builtIn", r.BuiltIn, r.Type == TypeOverride}, {"signal", r.Signal, r.Type == TypeSignal},
+		{"finding", r.Finding, r.Type == TypeFinding}, {"event", r.Event, r.Type == TypeTrail},
+		{"tag", r.Tag, r.Type == TypeTrail}, {"window", r.Window, r.Type == TypeTrail},
+		{"team", r.Team, r.Type != TypeTrail}, {"title", r.Title, r.Type != TypeOverride},
+		{"firstStep", r.FirstStep, r.Type != TypeOverride},
+	} {
+		if f.value != "" && !f.used {
+			return fmt.Errorf("%s: does not apply to a rule of type %s", f.name, r.Type)
+		}
+	}
+	return nil
+}
+
+func (r *Rule) checkType() error {
+	if r.Threshold == "" && (r.Type == TypeSignal || r.Type == TypeTrail) {
+		return errors.New("threshold: is required")
+	}
+	switch r.Type {
+	case TypeOverride:
+		return r.checkOverride()
+	case TypeSignal:
+		err := choose("signal", &r.Signal, slices.Sorted(maps.Keys(signalUnits)))
+		if err == nil && r.Signal == SignalSilence && r.Group != "" {
+			return errors.New("group: silence is measured for topics; select them with topic or team")
+		}
+		return err
+	case TypeFinding:
+		if r.Threshold != "" {
+			return errors.New("threshold: a finding rule has none")
+		}
+		if r.Finding == "" {
+			return nil
+		}
+		return choose("finding", &r.Finding, findings.Codes)
+	}
+	err := choose("event", &r.Event, []string{EventStored, EventRetried, EventDeadLettered})
+	switch {
+	case err != nil:
+		return err
+	case strings.Contains(r.Group+r.Topic, "*"):
+		return errors.New("topic: a trail rule needs the exact names of its topic and group, without *")
+	case r.Event == EventStored && r.Group != "":
+		return errors.New("group: messages are stored in a topic, not in a consumer group")
+	case r.Group+r.Topic == "":
+		return errors.New("topic: a trail rule needs a topic or a consumer group")
+	}
+	return nil
+}
+
+func (r *Rule) checkOverride() error {
+	var ids []string
+	for _, builtIn := range rules.All() {
+		if !builtIn.PrometheusOnly {
+			ids = append(ids, builtIn.ID)
+		}
+	}
+	if err := choose("builtIn", &r.BuiltIn, ids); err != nil {
+		return err
+	}
+	if builtIn, _ := rules.Find(r.BuiltIn); r.Scoped() && !slices.Contains(builtIn.Where, "consumer_group") {
+		return fmt.Errorf("group: %s is not about consumer groups, so leave group, topic and team empty", r.BuiltIn)
+	}
+	if r.Threshold+r.Hold+r.Severity == "" && !r.Off {
+		return errors.New("threshold: an override must set threshold, hold, severity or off")
+	}
+	return nil
+}
+
+func duration(field, value string, least, most time.Duration) (time.Duration, error) {
+	d, err := parse.Duration(value)
+	if err != nil || d < least || d > most {
+		return 0, fmt.Errorf("%s: %q must be a duration from %s to %s, such as 5m", field, value, short(least), short(most))
+	}
+	return d, nil
+}
+
+// short formats a duration without its trailing zero units.
+func short(d time.Duration) string {
+	return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(d.String())
+}
+
+// ParseThreshold parses a threshold in the given unit. Seconds may be written as a duration, and a share as a percentage.
+func ParseThreshold(value, unit string) (float64, error) {
+	number, scale, most, want := value, 1.0, math.MaxFloat64, "a number of at least 0 ("+unit+"), such as 500"
+	switch unit {
+	case rules.UnitNone:
+		return 0, errors.New("this rule has no threshold")
+	case rules.UnitSeconds:
+		if d, err := parse.Duration(value); err == nil && d >= 0 {
+			return d.Seconds(), nil
+		}
+		want = "a duration, such as 90s or 5m"
+	case rules.UnitShare:
+		if percent, ok := strings.CutSuffix(strings.ReplaceAll(value, "％", "%"), "%"); ok {
+			number, scale = strings.TrimSpace(percent), 100
+		}
+		most, want = 1, "a share from 0% to 100%, such as 20%"
+	}
+	f, err := strconv.ParseFloat(number, 64)
+	if f /= scale; err != nil || !(f >= 0 && f <= most) {
+		return 0, fmt.Errorf("%q must be %s", value, want)
+	}
+	return f, nil
+}

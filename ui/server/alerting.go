@@ -1,0 +1,259 @@
+package server
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/labstack/echo/v4"
+
+	"github.com/contrailmq/contrail/alerts/engine"
+	"github.com/contrailmq/contrail/alerts/notify"
+	"github.com/contrailmq/contrail/alerts/policy"
+	"github.com/contrailmq/contrail/broker/state/registry"
+	"github.com/contrailmq/contrail/diagnostics/findings"
+	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/ui/api"
+)
+
+const (
+	maxAlertingBytes   = 4 << 20 // of a request, which may hold all rules
+	maxCredentialBytes = 2048    // of a receiver's URL or secret
+)
+
+// alertingService serves the alert rules, receivers and silences that users create.
+type alertingService struct {
+	registry     Registry
+	engine       Alerts                                           // may be nil
+	testReceiver func(ctx context.Context, name, by string) error // may be nil
+	trail        trail.Reader
+	gate         *actionGate
+	perms        *permissions
+	slots        *querySlots
+}
+
+// specOf decodes an object. policy.Load reports those that cannot be decoded.
+func specOf[T any](o *registry.Object) (spec T) {
+	_ = json.Unmarshal(o.Spec, &spec)
+	return spec
+}
+
+func revisionOf(o *registry.Object) api.Revision {
+	return api.Revision{Version: o.Version, By: o.ChangedBy, At: o.ChangedAt}
+}
+
+func (s *alertingService) list(c echo.Context) error {
+	state := s.registry.Current()
+	p, out := policy.Load(state), api.Alerting{Findings: findings.Codes}
+	for _, err := range p.Invalid {
+		out.Ignored = append(out.Ignored, err.Error())
+	}
+	for _, o := range state.List(policy.KindRule) {
+		out.Rules = append(out.Rules, api.SavedRule{Rule: specOf[policy.Rule](&o), Revision: revisionOf(&o)})
+	}
+	for _, o := range state.List(policy.KindReceiver) {
+		r := specOf[policy.StoredReceiver](&o)
+		out.Receivers = append(out.Receivers,
+			api.SavedReceiver{Receiver: r.Receiver, Host: r.Host, HasSecret: len(r.Secret) > 0, Revision: revisionOf(&o)})
+	}
+	for _, o := range state.List(policy.KindSilence) {
+		saved := api.SavedSilence{Silence: specOf[policy.Silence](&o), Revision: revisionOf(&o)}
+		if i := slices.IndexFunc(p.Silences, func(s *policy.Schedule) bool { return s.Name == o.Name }); i >= 0 {
+			_, _, saved.Active = p.Silences[i].Period(time.Now())
+		}
+		out.Silences = append(out.Silences, saved)
+	}
+	return writeJSON(c, out)
+}
+
+func (s *alertingService) change(c echo.Context) error {
+	var b api.ChangeAlerting
+	if err := s.gate.readLargeAction(c, maxAlertingBytes, &b); err != nil {
+		return err
+	}
+	if user := userOf(c.Request()); user != nil && !user.Super && len(b.Receivers)+len(b.DeleteReceivers) > 0 {
+		return &problem{Status: http.StatusForbidden, Title: "only super users can change receivers",
+			Detail: "user " + user.Name, Next: "ask a super user to make the change"}
+	}
+	before := s.registry.Current()
+	edits, err := s.edits(c, before, &b)
+	if err != nil {
+		return err
+	}
+	after, err := before.Apply(&registry.Change{Edits: edits}, time.Now())
+	if err == nil {
+		err = policy.CheckLimits(before, after)
+	}
+	if err != nil {
+		return rejectedEdits(err)
+	}
+	var out api.AlertingChanged
+	for _, e := range edits {
+		out.Changes = append(out.Changes, api.AlertingChange{Kind: e.Kind, Name: e.Name, Action: editAction(before, after, &e)})
+	}
+	if b.DryRun {
+		return writeJSON(c, out)
+	}
+	err = saveEdits(c, s.registry, edits...)
+	for _, change := range out.Changes {
+		if change.Action != "none" {
+			s.gate.audit(c, change.Action+" "+change.Kind, err, "name", change.Name)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return writeJSON(c, out)
+}
+
+func editAction(before, after *registry.State, e *registry.Edit) string {
+	old, existed := before.Get(e.Kind, e.Name)
+	now, exists := after.Get(e.Kind, e.Name)
+	switch {
+	case old.Version == now.Version:
+		return "none"
+	case !existed:
+		return "create"
+	case !exists:
+		return "delete"
+	}
+	return "update"
+}
+
+func invalidObject(kind, name string, err error) error {
+	return &problem{Status: http.StatusBadRequest, Title: fmt.Sprintf("invalid %s %q", kind, clip(name)),
+		Detail: err.Error(), Next: "correct it and try again; nothing was saved"}
+}
+
+// edits validates a request and converts it to edits of the registry.
+func (s *alertingService) edits(c echo.Context, state *registry.State, b *api.ChangeAlerting) (edits []registry.Edit, err error) {
+	add := func(kind, name string, spec any, ifVersion *uint64) {
+		text, _ := json.Marshal(spec) // these types always encode
+		edits = append(edits, registry.Edit{Kind: kind, Name: name, Spec: text, IfVersion: ifVersion})
+	}
+	for _, r := range b.Rules {
+		if err := r.Rule.Normalize(); err != nil {
+			return nil, invalidObject(policy.KindRule, r.Rule.Name, err)
+		}
+		if err := s.mayCount(c, &r.Rule); err != nil {
+			return nil, err
+		}
+		add(policy.KindRule, r.Rule.Name, r.Rule, r.IfVersion)
+	}
+	for _, r := range b.Receivers {
+		stored, err := s.sealReceiver(state, &r)
+		if err != nil {
+			return nil, invalidObject(policy.KindReceiver, r.Receiver.Name, err)
+		}
+		add(policy.KindReceiver, stored.Name, stored, r.IfVersion)
+	}
+	for _, r := range b.Silences {
+		err := r.Silence.Normalize()
+		if until := r.Silence.Until; err == nil && until != 0 && until <= time.Now().UnixMilli() {
+			err = fmt.Errorf("untilAt: %s has already passed", time.UnixMilli(until).UTC().Format(time.RFC3339))
+		}
+		if err != nil {
+			return nil, invalidObject(policy.KindSilence, r.Silence.Name, err)
+		}
+		add(policy.KindSilence, r.Silence.Name, r.Silence, r.IfVersion)
+	}
+	for _, list := range []struct {
+		kind  string
+		names []string
+	}{{policy.KindRule, b.DeleteRules}, {policy.KindReceiver, b.DeleteReceivers}, {policy.KindSilence, b.DeleteSilences}} {
+		for _, name := range list.names {
+			if _, ok := state.Get(list.kind, name); !ok {
+				return nil, notFound("no such "+list.kind, name)
+			}
+			edits = append(edits, registry.Edit{Kind: list.kind, Name: name})
+		}
+	}
+	return edits, nil
+}
+
+// mayCount returns an error if r is a trail rule about messages that the user may not read. Its alerts would show their
+// keys.
+func (s *alertingService) mayCount(c echo.Context, r *policy.Rule) error {
+	if r.Type != policy.TypeTrail {
+		return nil
+	}
+	if r.Group != "" {
+		if err := s.perms.mayReadNamed(c, trail.RetryPrefix+r.Group); err != nil {
+			return err
+		}
+	}
+	return s.perms.mayReadNamed(c, r.Topic)
+}
+
+// sealReceiver validates a receiver, and returns it with its URL and secret encrypted.
+func (s *alertingService) sealReceiver(state *registry.State, r *api.SaveReceiver) (*policy.StoredReceiver, error) {
+	r.Receiver.Type, r.URL = strings.ToLower(strings.TrimSpace(r.Receiver.Type)), strings.TrimSpace(r.URL)
+	if err := r.Receiver.Normalize(); err != nil {
+		return nil, err
+	}
+	name := r.Receiver.Name
+	if s.engine != nil && slices.ContainsFunc(s.engine.View().Receivers,
+		func(other engine.ReceiverState) bool { return other.Name == name && !other.Stored }) {
+		return nil, errors.New("name: alerts.receivers in the configuration file already has a receiver of this name")
+	}
+	old, _ := state.Get(policy.KindReceiver, name)
+	stored := specOf[policy.StoredReceiver](&old)
+	stored.Receiver = r.Receiver
+	if len(r.URL) > maxCredentialBytes || r.Secret != nil && len(*r.Secret) > maxCredentialBytes {
+		return nil, fmt.Errorf("url: the URL and the secret must each have at most %d bytes", maxCredentialBytes)
+	}
+	if r.URL != "" {
+		u, err := url.Parse(r.URL)
+		if err != nil {
+			return nil, errors.New("url: is not a valid URL") // the parser's error would repeat it
+		}
+		if u.Host != stored.Host { // never send a stored password to another server
+			stored.Secret = nil
+		}
+		stored.Host, stored.URL = u.Host, s.registry.Seal(name, r.URL)
+	}
+	if stored.URL == nil {
+		return nil, errors.New("url: is required")
+	}
+	if r.Secret != nil {
+		if stored.Secret = nil; strings.TrimSpace(*r.Secret) != "" {
+			stored.Secret = s.registry.Seal(name, strings.TrimSpace(*r.Secret))
+		}
+	}
+	_, err := notify.OpenStored(&stored, s.registry.Unseal, notify.Options{})
+	return &stored, err
+}
+
+// ErrNoReceiver is returned by Options.TestReceiver for an unknown name.
+var ErrNoReceiver = errors.New("no such receiver")
+
+func (s *alertingService) sendTest(c echo.Context) error {
+	name, err := pathParam(c, "name")
+	if err == nil {
+		err = s.gate.readAction(c, &api.None{})
+	}
+	if err != nil {
+		return err
+	}
+	if s.testReceiver == nil {
+		return errAlertsDisabled
+	}
+	ctx, cancel := context.WithTimeout(c.Request().Context(), requestTimeout)
+	defer cancel()
+	err = s.testReceiver(ctx, name, actor(c))
+	s.gate.audit(c, "test receiver", err, "name", name)
+	switch {
+	case errors.Is(err, ErrNoReceiver):
+		return notFound("no such receiver", name)
+	case err != nil:
+		return &problem{Status: http.StatusBadGateway, Title: "the test notification was not delivered",
+			Detail: err.Error(), Next: "check the receiver's URL and secret, and that this node can reach it"}
+	}
+	return writeJSON(c, api.None{})
+}

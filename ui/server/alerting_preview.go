@@ -1,0 +1,107 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/labstack/echo/v4"
+
+	"github.com/contrailmq/contrail/alerts/engine"
+	"github.com/contrailmq/contrail/alerts/policy"
+	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/ui/api"
+)
+
+const previewHours = 24
+
+// preview applies a trail rule to the last day.
+func (s *alertingService) preview(c echo.Context) error {
+	var b api.PreviewRule
+	if err := jsonBody(c, maxRequestBytes, &b); err != nil {
+		return err
+	}
+	rule, err := b.Rule.Compile()
+	if err == nil && rule.Type != policy.TypeTrail {
+		err = errors.New("type: only a trail rule has a history to preview")
+	}
+	if err != nil {
+		return invalidObject(policy.KindRule, b.Rule.Name, err)
+	}
+	if err := s.mayCount(c, &rule.Rule); err != nil {
+		return err
+	}
+	ctx, done, err := s.slots.acquire(c, requestTimeout)
+	if err != nil {
+		return err
+	}
+	defer done()
+	// One more hour fills the first window.
+	from := time.Now().Truncate(time.Minute).Add(-(previewHours + 1) * time.Hour)
+	perMinute, err := countMinutes(ctx, s.trail, &rule.Rule, from, previewHours+1)
+	if err != nil {
+		return &problem{Status: http.StatusServiceUnavailable, Title: "cannot read the trail",
+			Detail: clip(trail.ErrorText(err)), Next: "try again, or save the rule without a preview", Cause: err}
+	}
+	out := replayRule(rule, from, perMinute)
+	coverage := s.trail.Coverage(ctx, from.UnixMicro(), from.Add((previewHours+1)*time.Hour).UnixMicro())
+	out.Complete = coverage.Complete().Holds()
+	return writeJSON(c, out)
+}
+
+// countMinutes returns the number of messages that a rule counts in each minute of some hours. A search of one hour has
+// a histogram bucket for each minute.
+func countMinutes(ctx context.Context, reader trail.Reader, r *policy.Rule, from time.Time, hours int) ([]uint64, error) {
+	counts := make([]uint64, 60*hours)
+	for hour := range time.Duration(hours) {
+		q := engine.TrailQuery(r, from.Add(hour*time.Hour), from.Add((hour+1)*time.Hour))
+		q.Limit = 1
+		m, err := reader.Search(ctx, q)
+		if err == nil && m.Answer == trail.Failed {
+			err = errors.New(m.Reason)
+		}
+		if err != nil {
+			return nil, err
+		}
+		for _, b := range m.Histogram {
+			if i := int(time.UnixMicro(b.AtMicros).Sub(from) / time.Minute); i >= 0 && i < len(counts) {
+				counts[i] += b.Count
+			}
+		}
+	}
+	return counts, nil
+}
+
+// replayRule applies a rule to the counts of each minute since from. The result omits the first hour.
+func replayRule(r *policy.Compiled, from time.Time, perMinute []uint64) api.RulePreview {
+	const skipped = 60
+	window, hold := int(r.Within.Round(time.Minute)/time.Minute), time.Duration(0)
+	if r.For != nil {
+		hold = *r.For
+	}
+	out := api.RulePreview{From: from.Add(time.Hour).UnixMilli(), Threshold: *r.Limit}
+	var sum uint64
+	above := time.Duration(0) // how long the count has been above the threshold
+	for i, n := range perMinute {
+		if sum += n; i >= window {
+			sum -= perMinute[i-window]
+		}
+		if above += time.Minute; float64(sum) <= *r.Limit {
+			above = 0
+		}
+		if i < skipped {
+			continue
+		}
+		out.Counts = append(out.Counts, sum)
+		start, last := from.Add(time.Duration(i)*time.Minute).UnixMilli(), len(out.Firing)-1
+		switch {
+		case above <= hold:
+		case last >= 0 && out.Firing[last].Until == start:
+			out.Firing[last].Until += time.Minute.Milliseconds()
+		default:
+			out.Firing = append(out.Firing, api.RulePeriod{From: start, Until: start + time.Minute.Milliseconds()})
+		}
+	}
+	return out
+}
