@@ -8,8 +8,7 @@ export const alerts = {
   critical: (n: number) => `${n} critical`,
   pendingCount: (n: number) => `${n} pending`,
   noReceiver: 'Alerts are not being sent because no receiver is configured.',
-  noReceiverText:
-    'They appear only in the console. Add an Alertmanager or a webhook under alerts.receivers in the configuration.',
+  noReceiverText: 'They appear only in the console. Add a receiver on the Receivers tab.',
   off: 'Alerting is disabled (alerts.enabled is false).',
   failed: (why: string) => `These alerts may be out of date: ${why}`,
   evaluatedBy: (node: string) => `evaluated by ${node}`,
@@ -64,7 +63,6 @@ export const alerts = {
   omitted: (n: string) => `${counted(n, 'more alert')} omitted`,
   firstStep: 'First step',
   prometheus: 'Prometheus alert name',
-  override: 'Override this rule in the node configuration',
   receivers: 'Receivers',
   receiver: 'Receiver',
   kind: 'Type',

@@ -1,4 +1,5 @@
 import { access } from './access'
+import { alerting } from './alerting'
 import { alerts } from './alerts'
 import { analysis, resendOptions, causes, notes } from './analysis'
 import { changes } from './changes'
@@ -27,6 +28,7 @@ export const en = {
   ...common,
   analysis,
   access,
+  alerting,
   alerts,
   changes,
   findings,

@@ -1,5 +1,6 @@
 import type { en } from '../en'
 import { access } from './access'
+import { alerting } from './alerting'
 import { alerts } from './alerts'
 import { analysis, resendOptions, causes, notes } from './analysis'
 import { changes } from './changes'
@@ -28,6 +29,7 @@ export const zh: typeof en = {
   ...common,
   analysis,
   access,
+  alerting,
   alerts,
   changes,
   findings,

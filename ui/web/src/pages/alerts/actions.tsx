@@ -26,7 +26,7 @@ export function AlertActions({ detail: i }: { detail: AlertDetail }) {
           {w.ack}
         </ActionButton>
       )}
-      {i.alarm.muted ? (
+      {i.alarm.muted && !i.alarm.muted.silence ? (
         <ActionButton test="unmute" onClick={unmute}>
           {w.unmute}
         </ActionButton>

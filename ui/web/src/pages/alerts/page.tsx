@@ -96,15 +96,24 @@ function StatusLine({ alerts: a }: { alerts: AlertList }) {
   )
 }
 
-/** Warns if notifications are not being sent or the alerts may be out of date. */
+/** Warns if notifications are not being sent, rules lack data, or the alerts may be out of date. */
 function Warnings({ alerts: a }: { alerts: AlertList }) {
   const t = useT()
   const w = t.alerts
+  const blind = a.rules.filter((r) => r.noData && r.noData !== 'waiting').length
   return (
     <>
       {a.silent && (
         <div className="heads" role="alert" data-test="silent">
           <b className="warn">! {a.rules.length ? w.noReceiver : w.off}</b> {a.rules.length > 0 && w.noReceiverText}
+        </div>
+      )}
+      {blind > 0 && (
+        <div className="heads" role="alert" data-test="no-data">
+          <b className="warn">? {t.alerting.rulesWithoutData(blind)}</b>{' '}
+          <AppLink to="/alerts" search={{ tab: 'rules' }}>
+            {w.tabs.rules}
+          </AppLink>
         </div>
       )}
       {a.failed && (

@@ -1,53 +1,62 @@
-// The Receivers tab: delivery status and active mutes.
+// The Receivers tab: receivers with their delivery status, scheduled silences and active mutes.
+import { useState } from 'react'
+import { testReceiver, useAlerting, type SavedReceiver } from '../../api/alerting'
 import type { AlertList } from '../../api/types'
 import { useT } from '../../i18n'
 import { count } from '../../lib/format'
 import { Time, TimeAge } from '../../components/inline'
+import { ActionButton, InlineError } from '../../components/dialog'
+import { EditButtons, MatchSummary, NewButton } from './form'
 import { AlertLabels } from './labels'
+import { ReceiverDialog } from './receiver-dialog'
+import { Silences } from './silences'
 
 export function Receivers({ alerts: a }: { alerts: AlertList }) {
   const t = useT()
   const w = t.alerts
+  const alerting = useAlerting().data
+  // The delivery states follow a change only at the next evaluation, so the saved receivers decide what is listed.
+  const rows: Row[] = [
+    ...a.receivers
+      .filter((r) => !r.stored || !alerting)
+      .map((state) => ({ name: state.name, kind: state.kind, state })),
+    ...(alerting?.receivers ?? []).map((saved) => ({
+      name: saved.receiver.name,
+      kind: saved.receiver.type,
+      state: a.receivers.find((r) => r.stored && r.name === saved.receiver.name),
+      saved,
+    })),
+  ]
   return (
     <div style={{ paddingTop: 12 }}>
-      <h2 className="pad" style={{ paddingBottom: 0 }}>
-        {w.receivers}
-      </h2>
-      {a.receivers.length === 0 && <p className="pad warn">! {w.noReceiver}</p>}
-      {a.receivers.length > 0 && (
+      <div className="row between pad" style={{ paddingBottom: 0 }}>
+        <h2>{w.receivers}</h2>
+        <NewButton
+          label={t.alerting.newReceiver}
+          test="new-receiver"
+          dialog={(close) => <ReceiverDialog close={close} />}
+        />
+      </div>
+      {rows.length === 0 && <p className="pad warn">! {w.noReceiver}</p>}
+      {rows.length > 0 && (
         <table className="plain-table" data-test="receivers">
           <thead>
             <tr>
-              <th scope="col">{w.receiver}</th>
-              <th scope="col">{w.kind}</th>
-              <th scope="col">{w.state}</th>
-              <th scope="col" className="num">
-                {w.lastSent}
-              </th>
+              {[w.receiver, w.kind, w.title, w.state, w.lastSent, t.alerting.actions].map((label) => (
+                <th key={label} scope="col">
+                  {label}
+                </th>
+              ))}
             </tr>
           </thead>
           <tbody>
-            {a.receivers.map((r) => (
-              <tr key={r.name}>
-                <td>{r.name}</td>
-                <td>{r.kind}</td>
-                <td style={{ overflowWrap: 'anywhere' }}>
-                  {r.lastError ? (
-                    <span className="bad">✕ {w.deliveryFailed(count(r.tries), r.lastError)}</span>
-                  ) : r.sentAt ? (
-                    <span className="ok">✓ {w.ok}</span>
-                  ) : (
-                    <span className="dim">{w.nothingSent}</span>
-                  )}
-                </td>
-                <td className="num">
-                  <TimeAge ms={r.sentAt} />
-                </td>
-              </tr>
+            {rows.map((row) => (
+              <ReceiverRow key={`${row.name} ${!row.saved}`} {...row} />
             ))}
           </tbody>
         </table>
       )}
+      <Silences silences={alerting?.silences ?? []} />
       <h2 className="pad" style={{ marginTop: 24, paddingBottom: 0 }}>
         {w.mutes}
       </h2>
@@ -83,5 +92,63 @@ export function Receivers({ alerts: a }: { alerts: AlertList }) {
         </table>
       )}
     </div>
+  )
+}
+
+type Row = { name: string; kind: string; state?: AlertList['receivers'][number]; saved?: SavedReceiver }
+
+function ReceiverRow({ name, kind, state, saved }: Row) {
+  const t = useT()
+  const w = t.alerts
+  const [test, setTest] = useState<{ busy?: boolean; sent?: boolean; error?: unknown }>({})
+  const sendTest = () => {
+    setTest({ busy: true })
+    testReceiver(name).then(
+      () => setTest({ sent: true }),
+      (error: unknown) => setTest({ error }),
+    )
+  }
+  return (
+    <tr>
+      <td>{name}</td>
+      <td>
+        {t.alerting.receiverTypes[kind] ?? kind}{' '}
+        <span className="dim">{saved ? saved.host : !state?.stored && t.alerting.fromFile}</span>
+      </td>
+      <td>
+        <MatchSummary match={saved?.receiver.match ?? {}} />
+      </td>
+      <td style={{ overflowWrap: 'anywhere' }}>
+        {state?.lastError ? (
+          <span className="bad">
+            ✕ {state.tries ? w.deliveryFailed(count(state.tries), state.lastError) : state.lastError}
+          </span>
+        ) : state?.sentAt ? (
+          <span className="ok">✓ {w.ok}</span>
+        ) : (
+          !test.sent && <span className="dim">{w.nothingSent}</span>
+        )}
+        {test.sent && <div role="status">✓ {t.alerting.testSent}</div>}
+        <InlineError error={test.error} />
+      </td>
+      <td>
+        <TimeAge ms={state?.sentAt ?? 0} />
+      </td>
+      <td>
+        <span className="row">
+          <ActionButton test="send-test" disabled={test.busy} onClick={sendTest}>
+            {t.alerting.sendTest}
+          </ActionButton>
+          {saved && (
+            <EditButtons
+              name={name}
+              edit={(close) => <ReceiverDialog saved={saved} close={close} />}
+              deletion={{ deleteReceivers: [name] }}
+              warning={t.alerting.deleteReceiverText}
+            />
+          )}
+        </span>
+      </td>
+    </tr>
   )
 }

@@ -1,20 +1,45 @@
 // The Rules tab: each rule's condition and how often it has fired.
 import { useMemo } from 'react'
+import { useAlerting, type SavedRule } from '../../api/alerting'
 import type { AlertRule } from '../../api/types'
 import { useUrl } from '../../app/url'
 import { useT } from '../../i18n'
 import { count } from '../../lib/format'
-import { Fact } from '../../components/states'
 import type { Column } from '../../components/column'
-import { Panel } from '../../components/panel'
-import { CodeBlock, TimeAge } from '../../components/inline'
+import { TimeAge } from '../../components/inline'
 import { Table } from '../../components/table'
+import { NewButton } from './form'
 import { formatCondition, Severity } from './labels'
+import { RuleDialog } from './rule-dialog'
+import { RulePanel } from './rule-panel'
 
-export function Rules({ rules, updatedAt }: { rules: AlertRule[]; updatedAt: number }) {
+/** Stands for a saved rule until the next evaluation lists it. */
+const unevaluated = ({ rule }: SavedRule): AlertRule => ({
+  id: `user-${rule.name}`,
+  title: rule.title ?? rule.name,
+  severity: rule.severity ?? 'major',
+  off: rule.off ?? false,
+  noData: rule.off ? '' : 'waiting',
+  user: rule,
+  ...{ alert: '', meaning: '', firstStep: '', unit: '', noDataText: '', below: false, perGroup: false },
+  ...{ threshold: 0, holdMillis: 0, firing: 0, pending: 0, omitted: 0, lastFiredAt: 0, fired: 0 },
+})
+
+/** Returns the users' saved rules, followed by the built-in ones. */
+function listRules(evaluated: AlertRule[], saved: SavedRule[] | undefined): AlertRule[] {
+  if (!saved) return evaluated
+  const byName = new Map(evaluated.map((r) => [r.user?.name, r]))
+  const own = saved.filter((s) => s.rule.type !== 'override').map((s) => byName.get(s.rule.name) ?? unevaluated(s))
+  return [...own, ...evaluated.filter((r) => !r.user)]
+}
+
+export function Rules({ rules: evaluated, updatedAt }: { rules: AlertRule[]; updatedAt: number }) {
   const t = useT()
   const w = t.alerts
   const [params, set] = useUrl()
+  const alerting = useAlerting().data
+  const saved = alerting?.rules
+  const rules = useMemo(() => listRules(evaluated, saved), [evaluated, saved])
   const selected = rules.find((r) => r.id === params.sel)
   const columns = useMemo<Column<AlertRule>[]>(
     () => [
@@ -33,7 +58,15 @@ export function Rules({ rules, updatedAt }: { rules: AlertRule[]; updatedAt: num
         grow: 2,
         unsortable: true,
         value: (r) => r.title,
-        render: (r) => r.title,
+        render: (r) => {
+          const overrides = saved?.filter((s) => s.rule.builtIn === r.id).length ?? 0
+          return (
+            <>
+              {r.title} {r.user && <span className="tag">{t.alerting.ownRule}</span>}
+              {overrides > 0 && <span className="tag">{t.alerting.overrideCount(overrides)}</span>}
+            </>
+          )
+        },
       },
       {
         id: 'condition',
@@ -42,16 +75,26 @@ export function Rules({ rules, updatedAt }: { rules: AlertRule[]; updatedAt: num
         grow: 1,
         unsortable: true,
         value: (r) => formatCondition(r, t),
-        render: (r) => <span className={r.off ? 'dim' : ''}>{r.off ? w.ruleOff : formatCondition(r, t)}</span>,
+        render: (r) => (
+          <span className={r.off ? 'dim' : ''}>{r.off ? w.ruleOff : r.alert && formatCondition(r, t)}</span>
+        ),
       },
       {
         id: 'firing',
         label: w.state,
-        width: 110,
+        width: 170,
         unsortable: true,
         value: (r) => r.firing,
-        render: (r) =>
-          r.firing ? <span className="bad">{t.firing(r.firing)}</span> : r.pending ? w.states.pending : '',
+        render: (r) => (
+          <>
+            {r.firing ? <span className="bad">{t.firing(r.firing)}</span> : r.pending ? w.states.pending : ''}{' '}
+            {r.noData && (
+              <span className="warn" title={r.noDataText}>
+                ? {t.alerting.noData}
+              </span>
+            )}
+          </>
+        ),
       },
       {
         id: 'often',
@@ -72,11 +115,19 @@ export function Rules({ rules, updatedAt }: { rules: AlertRule[]; updatedAt: num
         render: (r) => <TimeAge ms={r.lastFiredAt} />,
       },
     ],
-    [t, w],
+    [t, w, saved],
   )
   return (
     <div className="split">
       <div className="grow fill">
+        <div className="row wrap pad">
+          <NewButton label={t.alerting.newRule} test="new-rule" dialog={(close) => <RuleDialog close={close} />} />
+          {alerting?.ignored.map((why) => (
+            <span key={why} className="warn">
+              ! {why}
+            </span>
+          ))}
+        </div>
         <Table
           rows={rules}
           columns={columns}
@@ -88,31 +139,7 @@ export function Rules({ rules, updatedAt }: { rules: AlertRule[]; updatedAt: num
           updatedAt={updatedAt}
         />
       </div>
-      {selected && <RulePanel rule={selected} close={() => set({ sel: undefined })} />}
+      {selected && <RulePanel rule={selected} saved={saved ?? []} close={() => set({ sel: undefined })} />}
     </div>
-  )
-}
-
-function RulePanel({ rule: r, close }: { rule: AlertRule; close: () => void }) {
-  const t = useT()
-  const w = t.alerts
-  const hold = r.holdMillis ? `${r.holdMillis / 1000}s` : '0s'
-  const yaml = `alerts:\n  rules:\n    ${r.id}: {${r.unit ? `threshold: ${r.threshold}, ` : ''}hold: ${hold}}
-    # or: {off: true}`
-  return (
-    <Panel title={r.title} close={close}>
-      <p style={{ marginTop: 0 }}>{r.meaning}</p>
-      <dl className="facts">
-        <Fact name={w.firstStep} value={r.firstStep} />
-        <Fact name={w.condition} value={r.off ? w.ruleOff : formatCondition(r, t)} />
-        <Fact name={w.prometheus} value={r.alert} mono />
-        <Fact
-          name={w.state}
-          value={r.omitted > 0 ? <span className="warn">{w.omitted(count(r.omitted))}</span> : undefined}
-        />
-      </dl>
-      <h2 style={{ margin: '16px 0 6px' }}>{w.override}</h2>
-      <CodeBlock text={yaml} label={w.override} />
-    </Panel>
   )
 }

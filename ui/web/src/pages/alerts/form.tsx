@@ -1,0 +1,172 @@
+// Parts of the dialogs for rules, receivers and silences.
+import { useState, type ReactNode } from 'react'
+import { useRefetchAll } from '../../api/actions'
+import { alertingPath, changeAlerting, type AlertingRequest, type AlertMatch } from '../../api/alerting'
+import { useT } from '../../i18n'
+import { describeMatch, severities, type MatchForm } from '../../lib/alerting'
+import { ActionButton, CopyCommandButtons, Dialog, InlineError } from '../../components/dialog'
+import { TextField } from '../../components/text-field'
+
+type SaveProps = {
+  title: string
+  request: AlertingRequest
+  close: () => void
+  children: ReactNode
+  deletes?: boolean
+  secret?: boolean // the request holds a secret, so it is not offered for copying
+}
+
+/** A dialog that sends a request and closes on success. */
+export function SaveDialog({ title, request, close, children, deletes, secret }: SaveProps) {
+  const t = useT()
+  const refetchAll = useRefetchAll()
+  const [state, setState] = useState<{ busy: boolean; error?: unknown }>({ busy: false })
+  const save = async () => {
+    setState({ busy: true })
+    try {
+      await changeAlerting(request)
+      close()
+    } catch (error) {
+      setState({ busy: false, error })
+    }
+    refetchAll()
+  }
+  const actions = (
+    <>
+      <div style={{ flexBasis: '100%' }}>
+        <InlineError error={state.error} />
+      </div>
+      {!secret && <CopyCommandButtons path={alertingPath} body={request} />}
+      <button type="button" className="act" onClick={close}>
+        {t.actions.cancel}
+      </button>
+      <ActionButton primary danger={deletes} test="save" disabled={state.busy} onClick={() => void save()}>
+        {deletes ? t.alerting.delete : t.alerting.save}
+      </ActionButton>
+    </>
+  )
+  return (
+    <Dialog title={title} close={close} actions={actions} busy={state.busy} size={deletes ? 480 : 720}>
+      {children}
+    </Dialog>
+  )
+}
+
+type RowProps = { name: string; edit: (close: () => void) => ReactNode; deletion: AlertingRequest; warning: string }
+
+/** The Edit and Delete buttons of a stored object, with their dialogs. */
+export function EditButtons({ name, edit, deletion, warning }: RowProps) {
+  const w = useT().alerting
+  const [open, setOpen] = useState<'edit' | 'delete'>()
+  const close = () => setOpen(undefined)
+  return (
+    <>
+      <ActionButton test="edit" onClick={() => setOpen('edit')}>
+        {w.edit}
+      </ActionButton>
+      <ActionButton test="delete" onClick={() => setOpen('delete')}>
+        {w.delete}
+      </ActionButton>
+      {open === 'edit' && edit(close)}
+      {open === 'delete' && (
+        <SaveDialog title={w.deleteTitle(name)} request={deletion} close={close} deletes>
+          <p>{warning}</p>
+        </SaveDialog>
+      )}
+    </>
+  )
+}
+
+/** A button that opens the dialog for a new object. */
+export function NewButton(p: { label: string; test: string; dialog: (close: () => void) => ReactNode }) {
+  const [open, setOpen] = useState(false)
+  return (
+    <>
+      <ActionButton test={p.test} onClick={() => setOpen(true)}>
+        {p.label}
+      </ActionButton>
+      {open && p.dialog(() => setOpen(false))}
+    </>
+  )
+}
+
+/** Places fields side by side. */
+export function FieldRow({ children }: { children: ReactNode }) {
+  return (
+    <div style={{ display: 'grid', gridAutoFlow: 'column', gridAutoColumns: 'minmax(0, 1fr)', gap: 12 }}>
+      {children}
+    </div>
+  )
+}
+
+type Choices = { label: string; options: string[]; names: Record<string, string> }
+
+export function Choice(p: Choices & { value: string; onChange: (v: string) => void; test: string }) {
+  return (
+    <label className="field">
+      <span>{p.label}</span>
+      <select className="input" value={p.value} onChange={(e) => p.onChange(e.target.value)} data-test={p.test}>
+        {p.options.map((o) => (
+          <option key={o} value={o}>
+            {p.names[o] ?? o}
+          </option>
+        ))}
+      </select>
+    </label>
+  )
+}
+
+export function Checkboxes(p: Choices & { value: string[]; onChange: (v: string[]) => void }) {
+  const toggle = (option: string) => p.onChange(p.options.filter((o) => p.value.includes(o) !== (o === option)))
+  return (
+    <div className="field" role="group" aria-label={p.label}>
+      <span>{p.label}</span>
+      <div className="row wrap" style={{ gap: 12, minHeight: 28 }}>
+        {p.options.map((o) => (
+          <label key={o}>
+            <input type="checkbox" checked={p.value.includes(o)} onChange={() => toggle(o)} /> {p.names[o] ?? o}
+          </label>
+        ))}
+      </div>
+    </div>
+  )
+}
+
+/** The fields that select the alerts of a receiver or silence. */
+export function MatchFields({ value: m, onChange }: { value: MatchForm; onChange: (m: MatchForm) => void }) {
+  const t = useT()
+  const w = t.alerting
+  const label = (name: string) => (
+    <TextField
+      label={t.alerts.labels[name]}
+      value={m.labels[name] ?? ''}
+      onChange={(v) => onChange({ ...m, labels: { ...m.labels, [name]: v } })}
+    />
+  )
+  return (
+    <>
+      <p className="dim">{w.matchText}</p>
+      <FieldRow>
+        <TextField label={w.match.teams} value={m.teams} onChange={(teams) => onChange({ ...m, teams })} test="teams" />
+        <Checkboxes
+          label={w.match.severities}
+          options={severities}
+          names={t.alerts.severities}
+          value={m.severities}
+          onChange={(v) => onChange({ ...m, severities: v })}
+        />
+      </FieldRow>
+      <FieldRow>
+        {label('consumer_group')}
+        {label('topic')}
+        <TextField label={w.match.rules} value={m.rules} onChange={(rules) => onChange({ ...m, rules })} />
+      </FieldRow>
+    </>
+  )
+}
+
+export function MatchSummary({ match }: { match: AlertMatch }) {
+  const t = useT()
+  const conditions = describeMatch(match, { ...t.alerts.labels, ...t.alerts.severities, ...t.alerting.match })
+  return <>{conditions.join(' · ') || t.alerting.allAlerts}</>
+}

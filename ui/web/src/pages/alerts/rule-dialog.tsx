@@ -1,0 +1,93 @@
+// The dialog that creates or edits an alert rule, or an override of a built-in rule.
+import { useState } from 'react'
+import { useAlerting, type SavedRule, type UserRule } from '../../api/alerting'
+import type { AlertRule } from '../../api/types'
+import { useT } from '../../i18n'
+import { fieldsOf, ruleTypes, severities, signals, trailEvents, withFields, type RuleField } from '../../lib/alerting'
+import { TextField } from '../../components/text-field'
+import { Choice, FieldRow, SaveDialog } from './form'
+import { formatCondition } from './labels'
+import { RulePreviewChart } from './rule-preview'
+
+type Props = { saved?: SavedRule; builtIn?: AlertRule; close: () => void }
+type TextKey = Exclude<RuleField, 'off'>
+
+const defaults = { name: '', type: 'signal', signal: 'backlog', event: 'dead-lettered', window: '5m' }
+const examples: Record<string, string> = {
+  seconds: '5m',
+  share: '20%',
+  age: '5m',
+  silence: '10m',
+  'failure-share': '20%',
+}
+
+export function RuleDialog({ saved, builtIn, close }: Props) {
+  const t = useT()
+  const w = t.alerting
+  const findingCodes = useAlerting().data?.findingCodes ?? []
+  const [version] = useState(saved?.revision.version ?? 0) // a later change by another user must be a conflict
+  const [r, setRule] = useState<UserRule>({
+    ...defaults,
+    ...(builtIn && { type: 'override', builtIn: builtIn.id }),
+    ...saved?.rule,
+  })
+  const fields = fieldsOf(r, builtIn)
+  const rule = withFields(r, fields)
+  const set = (key: TextKey) => (value: string) => setRule({ ...r, [key]: value })
+  const text = (key: TextKey, hint?: string) =>
+    fields.includes(key) && (
+      <TextField label={w.fields[key]} hint={hint} value={r[key] ?? ''} onChange={set(key)} test={key} />
+    )
+  const choice = (key: TextKey, options: string[], names: Record<string, string>) =>
+    fields.includes(key) && (
+      <Choice
+        label={w.fields[key]}
+        options={options}
+        names={names}
+        value={r[key] ?? ''}
+        onChange={set(key)}
+        test={key}
+      />
+    )
+  const example = examples[builtIn?.unit ?? rule.signal ?? ''] ?? '100'
+  const title = builtIn ? w.overrideTitle(builtIn.title) : saved ? w.editTitle(saved.rule.name) : w.newRule
+  return (
+    <SaveDialog title={title} request={{ rules: [{ rule, ifVersion: version }] }} close={close}>
+      {builtIn && <p>{w.overrideText(formatCondition(builtIn, t))}</p>}
+      <FieldRow>
+        {!saved && text('name')}
+        {!builtIn && choice('type', [...ruleTypes], w.ruleTypes)}
+      </FieldRow>
+      <FieldRow>
+        {choice('signal', signals, w.signals)}
+        {choice('event', trailEvents, w.events)}
+        {choice('finding', ['', ...findingCodes], { '': w.anyFinding })}
+        {text('threshold', w.suchAs(example))}
+        {text('window', w.windowRange)}
+      </FieldRow>
+      {fields.includes('topic') && <p className="dim">{r.type === 'trail' ? w.trailScopeText : w.scopeText}</p>}
+      <FieldRow>
+        {text('group')}
+        {text('topic')}
+        {text('team')}
+        {text('tag')}
+      </FieldRow>
+      <FieldRow>
+        {text('hold', w.suchAs('2m'))}
+        {choice('severity', ['', ...severities], {
+          ...t.alerts.severities,
+          '': w.defaultValue(t.alerts.severities[builtIn?.severity ?? 'major']),
+        })}
+      </FieldRow>
+      <FieldRow>
+        {text('title', w.optional)}
+        {text('firstStep', w.optional)}
+      </FieldRow>
+      <label className="checks">
+        <input type="checkbox" checked={r.off ?? false} onChange={(e) => setRule({ ...r, off: e.target.checked })} />{' '}
+        <span>{builtIn ? w.disableBuiltIn : w.disable}</span>
+      </label>
+      {r.type === 'trail' && <RulePreviewChart rule={rule} />}
+    </SaveDialog>
+  )
+}

@@ -1,0 +1,85 @@
+// Shows when a trail rule would have fired over the last day.
+import { useState } from 'react'
+import { previewRule, type RulePreview, type UserRule } from '../../api/alerting'
+import { useT } from '../../i18n'
+import { count } from '../../lib/format'
+import { InlineError } from '../../components/dialog'
+import { Time } from '../../components/inline'
+
+const minute = 60_000
+const height = 64
+
+export function RulePreviewChart({ rule }: { rule: UserRule }) {
+  const w = useT().alerting
+  const { type, event, tag, window, group, topic, threshold, hold } = rule
+  const condition: UserRule = { name: 'preview', type, event, tag, window, group, topic, threshold, hold }
+  const key = JSON.stringify(condition)
+  const [state, setState] = useState<{ key?: string; busy?: boolean; preview?: RulePreview; error?: unknown }>({})
+  const current = state.key === key ? state : {} // a preview of an earlier condition would mislead
+  const load = () => {
+    setState({ key, busy: true })
+    previewRule(condition).then(
+      (preview) => setState({ key, preview }),
+      (error: unknown) => setState({ key, error }),
+    )
+  }
+  if (current.preview) return <Chart preview={current.preview} />
+  return (
+    <>
+      <button type="button" className="act" onClick={load} disabled={current.busy} data-test="preview">
+        {w.preview}
+      </button>
+      <InlineError error={current.error} />
+    </>
+  )
+}
+
+function Chart({ preview: p }: { preview: RulePreview }) {
+  const w = useT().alerting
+  const width = p.counts.length
+  const highest = Math.max(...p.counts)
+  const y = (n: number) => height - 1 - ((height - 4) * n) / Math.max(1, highest, p.threshold)
+  const summary = w.wouldFire(p.firing.length, count(highest))
+  return (
+    <div data-test="preview-chart">
+      <p>
+        {summary} {!p.complete && <span className="warn">? {w.previewIncomplete}</span>}
+      </p>
+      <svg
+        viewBox={`0 0 ${width} ${height}`}
+        preserveAspectRatio="none"
+        style={{ width: '100%', height, display: 'block' }}
+        role="img"
+        aria-label={summary}
+      >
+        {p.firing.map((f) => (
+          <rect
+            key={f.fromAt}
+            x={(f.fromAt - p.fromAt) / minute}
+            width={Math.max(4, (f.untilAt - f.fromAt) / minute)}
+            height={height}
+            fill="var(--bad)"
+            opacity={0.25}
+          />
+        ))}
+        <g fill="none">
+          <path
+            d={`M0 ${y(p.threshold)}H${width}`}
+            stroke="var(--bad)"
+            strokeDasharray="4 4"
+            vectorEffect="non-scaling-stroke"
+          />
+          <polyline
+            points={p.counts.map((n, i) => `${i},${y(n)}`).join(' ')}
+            stroke="var(--send)"
+            vectorEffect="non-scaling-stroke"
+          />
+        </g>
+      </svg>
+      <div className="row between dim" style={{ fontSize: 11 }}>
+        <Time ms={p.fromAt} />
+        <Time ms={p.fromAt + width * minute} />
+      </div>
+    </div>
+  )
+}
