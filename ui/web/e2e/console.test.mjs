@@ -3,6 +3,9 @@
 // address. TOPIC, KEY and ID identify a recently sent message; by default one is looked up through
 // the API.
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import { json } from 'node:stream/consumers'
 import { after, before, describe, it } from 'node:test'
 import { api, base, axeViolations, grpcConsumer, launch, open, settled, screenshot } from './helpers.mjs'
 
@@ -435,6 +438,55 @@ describe('console', () => {
       await screenshot(page, 'alarm')
     }))
 
+  it('creates a trail rule, which notifies only the receiver of its group’s team', () =>
+    withPage({}, async (page) => {
+      const notified = new Set()
+      const hook = createServer(async (request, response) => {
+        for (const a of (await json(request)).alarms) notified.add(`${request.url} ${a.rule}`)
+        response.end()
+      })
+      await once(hook.listen(0, '127.0.0.1').unref(), 'listening')
+      const control = (name) => page.locator(`[data-test=${name}]`)
+      const fill = async (values) => {
+        for (const [name, value] of Object.entries(values)) await control(name).fill(value)
+      }
+      const save = async () => {
+        await control('save').click()
+        await control('dialog').waitFor({ state: 'detached' })
+      }
+      const team = { mode: 'update', groups: [{ name: 'invoicing', team: 'finance' }] }
+      assert.ok((await page.request.post(base + '/api/v1/definitions/apply', { data: team })).ok())
+
+      await page.goto(base + '/alerts?tab=rules')
+      await control('new-rule').click()
+      await control('type').selectOption('trail')
+      await fill({ name: 'lost-invoices', group: 'invoicing', threshold: '0', window: '10m' })
+      await control('preview').click()
+      await control('preview-chart').waitFor()
+      await screenshot(page, 'rule-dialog')
+      await save()
+      await page.locator('.vt-body [role=row]', { hasText: 'lost-invoices' }).waitFor()
+
+      await page.getByRole('tab', { name: 'Receivers' }).click()
+      for (const name of ['finance', 'search']) {
+        await control('new-receiver').click()
+        await fill({ name, teams: name, url: `http://127.0.0.1:${hook.address().port}/${name}` })
+        await save()
+      }
+      await page.locator('[data-test=receivers] tr', { hasText: 'search' }).locator('[data-test=send-test]').click()
+      await page.getByText('The receiver accepted the test.').waitFor()
+      await eventually(() => notified.has('/finance user-lost-invoices'), 90_000)
+      assert.deepEqual(
+        [...notified].filter((n) => n.startsWith('/search')),
+        ['/search contrail:test'],
+      )
+      const { alarm } = (await api('/alerts')).firing.find((l) => l.alarm.rule === 'user-lost-invoices')
+      await page.goto(`${base}/alerts/${alarm.id}`)
+      await page.locator('[data-test=examples] tbody tr').first().waitFor()
+      await screenshot(page, 'user-alert')
+      hook.close()
+    }))
+
   it('pausing stops the stream', () =>
     withPage({}, async (page) => {
       await page.goto(base + '/')
@@ -498,6 +550,8 @@ describe('axe finds nothing serious', () => {
     reset: ['/groups/crm', 'reset', 'reset-preview'],
     clone: ['/groups/crm', 'clone', 'clone-go'],
     send: ['/topics/orders', 'send', 'send-go'],
+    rule: ['/alerts?tab=rules', 'new-rule', 'save'],
+    silence: ['/alerts?tab=told', 'new-silence', 'save'],
   }
   for (const [name, [url, button, expected]] of Object.entries(dialogs)) {
     it('dialog-' + name, () =>

@@ -97,6 +97,9 @@ const ruleOf =
       firing: mine.filter((a) => a.state === 'firing').length,
       pending: mine.filter((a) => a.state === 'pending').length,
       omitted: 0,
+      noData: '',
+      noDataText: '',
+      perGroup: true,
       lastFiredAt: Math.max(0, ...mine.map((a) => a.firedAt)),
       fired: mine.length,
     }
@@ -113,7 +116,7 @@ export function alertList(fixture, now) {
   const of = (state) => list.filter((a) => a.state === state).map(summaryOf)
   const receivers = fixture.messages.length
     ? [
-        { name: 'pager', kind: 'webhook', sentAt: now - 7 * minute, failedAt: 0, lastError: '', tries: 0 },
+        { name: 'pager', kind: 'webhook', stored: true, sentAt: now - 7 * minute, failedAt: 0, lastError: '', tries: 0 },
         {
           name: 'alerts.example:9093',
           kind: 'alertmanager',
@@ -129,7 +132,7 @@ export function alertList(fixture, now) {
     now,
     speaker: 'node-1',
     failed: '',
-    silent: receivers.length ? '' : 'alerts.receivers is empty',
+    silent: receivers.length ? '' : 'there is no receiver',
     receivers,
     firing: of('firing'),
     pending: of('pending'),
@@ -178,4 +181,24 @@ export function runAlertAction(fixture, now, id, action, body) {
     text,
   })
   return alertDetail(fixture, now, id)
+}
+
+/** Returns the stored rules, receivers and silences. */
+export function alerting(fixture, now) {
+  const revision = { version: 3, changedBy: 'admin', changedAt: now - 90 * minute }
+  const some = (...all) => (fixture.messages.length ? all.map((one) => ({ ...one, revision })) : [])
+  const match = { teams: ['payments'], labels: { consumer_group: hostile.key } }
+  return {
+    rules: some(
+      { rule: { name: 'nightly', type: 'override', builtIn: 'group-late', group: 'nightly-*', threshold: '2h' } },
+      { rule: { name: 'big', type: 'signal', signal: 'backlog', threshold: '5000', title: hostile.key } },
+    ),
+    receivers: some({ receiver: { name: 'pager', type: 'webhook', match }, host: 'pager.example', hasSecret: true }),
+    silences: some({
+      silence: { name: 'nights', reason: 'batch jobs', match, start: '22:00', end: '06:00', zone: 'Asia/Shanghai' },
+      active: false,
+    }),
+    findingCodes: ['consumer-hung', 'retry-storm'],
+    ignored: [],
+  }
 }

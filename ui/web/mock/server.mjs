@@ -6,7 +6,7 @@ import { createServer } from 'node:http'
 import { extname, join, normalize } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { runAlertAction, alertList, firing, alertDetail } from './alerts.mjs'
+import { runAlertAction, alerting, alertList, firing, alertDetail } from './alerts.mjs'
 import { causes, compare, heatmap } from './analysis.mjs'
 import { makeFindings, makeReview } from './findings.mjs'
 import { trafficMap } from './map.mjs'
@@ -487,6 +487,7 @@ function respond(url, fixture, now, language) {
       alertDetail(fixture, now, arg, language === 'zh') ||
       notFound('no such alert, or it resolved more than 30 days ago', arg)
     )
+  if (name === 'alerting') return alerting(fixture, now)
   if (name === 'alerts') return alertList(fixture, now)
   if (name === 'changes') return makeChanges(now, empty)
   if (name === 'keys')
