@@ -223,11 +223,11 @@ func certificate(lifetime, left time.Duration, reloadError string) func(*Snapsho
 
 // A short-lived certificate raises an alert only if its renewal is overdue, and an expired one has no time left.
 func TestShortLivedCertificate(t *testing.T) {
-	if found := findings("certificate-expiring", 0, certificate(24*time.Hour, 8*time.Hour, "")); len(found) != 0 {
+	if found := findingsOf("certificate-expiring", 0, certificate(24*time.Hour, 8*time.Hour, "")); len(found) != 0 {
 		t.Errorf("with a third of its lifetime left: %+v", found)
 	}
 	for left, want := range map[time.Duration]float64{5 * time.Hour: 5 * 3600, -time.Hour: 0} {
-		found := findings("certificate-expiring", 0, certificate(24*time.Hour, left, ""))
+		found := findingsOf("certificate-expiring", 0, certificate(24*time.Hour, left, ""))
 		if len(found) != 1 || found[0].Value != want {
 			t.Errorf("with %v left: %+v", left, found)
 		}

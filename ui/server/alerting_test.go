@@ -58,7 +58,7 @@ func TestChangeAlerting(t *testing.T) {
 		{"ann", `{"deleteReceivers":["hook"]}`, 403, "only super users", 3},
 		{"ann", `{"deleteRules":["big","small"]}`, 404, "small", 3},
 	} {
-		w := post(c, "/api/v1/alerting", step.body, basicAuth(step.user)...)
+		w := post(c, "/alerting", step.body, basicAuth(step.user)...)
 		body := w.Body.String()
 		if w.Code != step.status || !strings.Contains(body, step.want) || strings.Contains(body, "TOKEN") ||
 			r.state.Version != step.version {
@@ -77,7 +77,7 @@ func TestChangeAlerting(t *testing.T) {
 	if all := list(); all.Rules[0].Revision.By != "root" || all.Receivers[0].Host != "hooks.example" || !all.Receivers[0].HasSecret {
 		t.Errorf("got %+v", all)
 	}
-	post(c, "/api/v1/alerting", receiver+`,"url":"https://other.example/"}]}`, basicAuth("root")...)
+	post(c, "/alerting", receiver+`,"url":"https://other.example/"}]}`, basicAuth("root")...)
 	if got := list().Receivers[0]; got.Host != "other.example" || got.HasSecret {
 		t.Errorf("after a change of host: got %+v, want no secret", got)
 	}
@@ -99,11 +99,11 @@ func TestRulePreview(t *testing.T) {
 	}
 	body, _ := json.Marshal(api.PreviewRule{Rule: policy.Rule{Name: "r", Type: "trail", Event: "stored", Topic: "orders",
 		Window: "5m", Threshold: "10", Hold: "1m"}})
-	if w := post(c, "/api/v1/alerting/preview", string(body), basicAuth("ann")...); w.Code != http.StatusForbidden {
+	if w := post(c, "/alerting/preview", string(body), basicAuth("ann")...); w.Code != http.StatusForbidden {
 		t.Errorf("got status %d for a user who may not read the topic", w.Code)
 	}
 	var got api.RulePreview
-	w := post(c, "/api/v1/alerting/preview", string(body), basicAuth("root")...)
+	w := post(c, "/alerting/preview", string(body), basicAuth("root")...)
 	if err := json.Unmarshal(w.Body.Bytes(), &got); err != nil || len(got.Counts) != 24*60 {
 		t.Fatalf("%v: %s", err, w.Body)
 	}
