@@ -269,8 +269,9 @@ func TestTrailRules(t *testing.T) {
 		answer(1, trail.Gap{Code: trail.GapLost, ToMicros: time.Now().Add(time.Hour).UnixMicro()})
 		s.wantFiring(t, firing)
 		s.wantNoData(t, NoDataTooSlow, NoDataTrailGap)
-		answer(10)
+		answer(10, trail.Gap{Code: trail.GapTruncated}) // only the list of examples is cut short
 		s.wantFiring(t)
+		s.wantNoData(t, NoDataTooSlow, "")
 		n := 0
 		for range slowQueries.Range {
 			n++
@@ -279,6 +280,13 @@ func TestTrailRules(t *testing.T) {
 			t.Errorf("the slow rule was queried %d times, want 1", n)
 		}
 	})
+}
+
+func TestDeadLettersOfAGroupAreSelectedByTheirTopic(t *testing.T) {
+	q := TrailQuery(&policy.Rule{Event: policy.EventDeadLettered, Topic: "orders", Group: "billing"}, time.Now(), time.Now())
+	if q.Group != "" || q.StoredIn != "%DLQ%billing" || q.Topic != "orders" {
+		t.Errorf("got query %+v", q)
+	}
 }
 
 var anyBacklog = policy.Rule{Name: "backlog", Type: "signal", Signal: "backlog", Threshold: "0"}

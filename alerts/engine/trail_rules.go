@@ -2,6 +2,7 @@ package engine
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -28,9 +29,17 @@ type Searcher interface {
 
 // TrailQuery returns the search for the messages that a trail rule counts in a time range.
 func TrailQuery(r *policy.Rule, from, to time.Time) trail.Query {
-	states := map[string]string{policy.EventRetried: trail.StateRetried, policy.EventDeadLettered: trail.StateDead}
-	return trail.Query{Topic: r.Topic, Group: r.Group, Tag: r.Tag, State: states[r.Event], FromMicros: from.UnixMicro(),
-		ToMicros: to.UnixMicro(), Limit: MaxExamples}
+	q := trail.Query{Topic: r.Topic, Tag: r.Tag, FromMicros: from.UnixMicro(), ToMicros: to.UnixMicro(), Limit: MaxExamples}
+	switch r.Event {
+	case policy.EventRetried:
+		q.State, q.Group = trail.StateRetried, r.Group
+	case policy.EventDeadLettered:
+		q.State = trail.StateDead
+		if r.Group != "" { // Query.Group selects by delivery, and a dead letter is not delivered to its group
+			q.StoredIn = trail.DeadPrefix + r.Group
+		}
+	}
+	return q
 }
 
 // trailCounter runs the queries of trail rules in the background, so that a slow one delays no evaluation. The
@@ -132,7 +141,9 @@ func (t *trailCounter) count(ctx context.Context, r *policy.Compiled) trailCount
 		}
 		return c
 	}
-	if !m.Coverage.Complete().Holds() {
+	// The histogram counts all matches, even if the list of messages is truncated.
+	if slices.ContainsFunc(m.Coverage.Missing(trail.Need{FromMicros: m.Coverage.FromMicros, Lag: trail.UsualLag}),
+		func(g trail.Gap) bool { return g.Code != trail.GapTruncated }) {
 		c.noData = NoDataTrailGap
 	}
 	for _, b := range m.Histogram {

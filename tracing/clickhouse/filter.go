@@ -42,6 +42,7 @@ func (s *Store) queryFilter(q *trail.Query) *filter {
 	f := &filter{}
 	inTopic(f, q)
 	s.inState(f, q.State)
+	f.equal("topic", "storedIn", q.StoredIn)
 	f.equal("tag", "tag", q.Tag)
 	f.equal("producer_group", "producerGroup", q.ProducerGroup)
 	if q.ID != "" {

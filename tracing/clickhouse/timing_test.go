@@ -111,6 +111,9 @@ func TestSearchByState(t *testing.T) {
 		{"dead", trail.Query{State: trail.StateDead}, []string{"ID000000 %DLQ%billing"}},
 		{"dead, by the topic it was consumed from", trail.Query{State: trail.StateDead, Topic: "orders", Key: "key-0"},
 			[]string{"ID000000 %DLQ%billing"}},
+		{"dead, by its group", trail.Query{State: trail.StateDead, Topic: "orders", StoredIn: "%DLQ%billing"},
+			[]string{"ID000000 %DLQ%billing"}},
+		{"dead, another group", trail.Query{State: trail.StateDead, Topic: "orders", StoredIn: "%DLQ%audit"}, nil},
 		{"dead, another topic", trail.Query{State: trail.StateDead, Topic: "shipments"}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -26,6 +26,7 @@ type Query struct {
 	Topic, ID, Key, Tag, ProducerGroup, Client, Group string
 	Trace                                             string // a trace ID, as returned by TraceIDOf
 	State                                             string
+	StoredIn                                          string // the exact topic in which the copy is stored
 	FromMicros, ToMicros                              int64
 	Limit                                             int    // at most 1000; the default is 100
 	Before                                            string // pagination cursor, from Matches.Next
