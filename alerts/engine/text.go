@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/contrailmq/contrail/alerts/policy"
 	"github.com/contrailmq/contrail/alerts/rules"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/findings"
@@ -18,7 +19,10 @@ func (a *Alarm) Title(l catalog.Locale) string {
 	if a.User != nil {
 		return cmp.Or(a.User.Rule.Title, a.User.Rule.Name)
 	}
-	r, _ := rules.Find(a.Rule)
+	r, ok := rules.Find(a.Rule)
+	if !ok { // a user's alert loses User when it passes through a node of an older version
+		return a.Rule
+	}
 	return r.Title(l)
 }
 
@@ -42,7 +46,7 @@ const UserAlertName = "ContrailUserRule"
 
 // Name returns the alert's name in Prometheus and Alertmanager.
 func (a *Alarm) Name() string {
-	if a.User != nil {
+	if strings.HasPrefix(a.Rule, policy.IDPrefix) {
 		return UserAlertName
 	}
 	r, _ := rules.Find(a.Rule)

@@ -97,6 +97,7 @@ func (r *Runner) finish() {
 
 // send gives the outstanding notifications to each worker that is idle and not backing off.
 func (r *Runner) send(now time.Time) {
+	r.book.queueNotifications(r.book.receivers...) // also for the workers that cannot send now
 	for _, w := range r.workers {
 		if w.busy || now.Before(w.next) {
 			continue

@@ -167,7 +167,7 @@ func wantInOrder(t *testing.T, text string, parts ...string) {
 
 func late(group string) engine.Alarm {
 	a := offline(engine.Firing)
-	a.ID, a.Rule, a.Labels = "id-"+group, "group-late", map[string]string{"consumer_group": group, "team": "payments"}
+	a.ID, a.Rule, a.Team, a.Labels = "id-"+group, "group-late", "payments", map[string]string{"consumer_group": group}
 	return a
 }
 
@@ -213,7 +213,7 @@ func TestAnOversizedAlertLosesOnlyDetails(t *testing.T) {
 func TestUsersTextStaysTextInChats(t *testing.T) {
 	const name = "@all <!channel> <at user_id=\"all\">\n[critical] [x](https://evil.com)"
 	a, custom := late(name), late("x")
-	a.ID, a.Labels["team"], custom.Rule = "a1", name, name // the summary of an unknown rule is its ID
+	a.ID, a.Team, custom.Rule = "a1", name, name // the summary of an unknown rule is its ID
 	for _, kind := range chatKinds {
 		text := sendToBot(t, kind, Options{Diagnose: returning(complete, hung(name, "@所有人 www.evil.test"))}, a, custom)
 		wantInOrder(t, text, "＠all", "evil[.]com", "Team: ＠all", "Finding: ", "＠所有人", "/alarms/a1", "＠all")

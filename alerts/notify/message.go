@@ -66,7 +66,7 @@ func (o *Options) entries(alerts []engine.Alarm) []entry {
 	for i, d := range o.diagnose(alerts) {
 		a := &alerts[i]
 		w := o.wording(a)
-		w.team = a.Labels["team"]
+		w.team = a.Team
 		if d != nil {
 			w.diagnosis = d.Text
 		}

@@ -113,7 +113,7 @@ func (m *ruleMetrics) Collect(out chan<- prometheus.Metric) {
 			continue
 		}
 		blind := 0
-		if r.NoData != "" {
+		if r.NoData != "" || v.Failed != "" { // after a failure, the outcome is that of an earlier evaluation
 			blind = 1
 		}
 		for desc, value := range map[*prometheus.Desc]int{m.firing: r.Firing, m.pending: r.Pending, m.blind: blind} {
