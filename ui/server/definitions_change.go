@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -114,12 +115,8 @@ func (s *definitionService) validate(c echo.Context, b *batch) *problem {
 	var reasons []string
 	for i := range b.steps {
 		step := &b.steps[i]
-		check := People.MayChangeGroup
-		if step.Kind == api.KindTopic {
-			check = People.MayChangeTopic
-		}
 		if step.Action != api.ActionNone {
-			if err := s.perms.mayChange(c, check, step.Name); err != nil {
+			if err := s.perms.mayChange(c, step.checkPolicies, step.Name); err != nil {
 				step.Error, p.Status, p.Next = err.Error(), http.StatusForbidden, problemOf(err).Next
 			}
 		}
@@ -147,6 +144,15 @@ func (s *definitionService) validate(c echo.Context, b *batch) *problem {
 		return p
 	}
 	return nil
+}
+
+// checkPolicies returns an error if a policy denies the step to a user. name is that of the step's topic or group.
+func (s *Step) checkPolicies(users People, user, name string, from netip.Addr) error {
+	mayChange := users.MayChangeGroup
+	if s.Kind == api.KindTopic {
+		mayChange = users.MayChangeTopic
+	}
+	return cmp.Or(mayChange(user, name, from), users.MayCreateOrDelete(user, &s.ResourceChange, from))
 }
 
 // checkRegistrySize returns an error if the registry would reject the batch's edits. They are saved last, when it is

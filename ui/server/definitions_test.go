@@ -172,6 +172,8 @@ func TestBatchesHonorPoliciesAndReadOnlyConsoles(t *testing.T) {
 		wantProblem(t, post(guarded, path, body, "Authorization", auth), http.StatusForbidden, "denied by Topic:payroll")
 		wantProblem(t, post(readOnly, path, body), http.StatusForbidden, "read-only")
 	}
+	wantProblem(t, post(guarded, "/definitions/delete", `{"topics":["orders","ledger"]}`, "Authorization", auth),
+		http.StatusForbidden, "denied by Topic:ledger")
 	if len(o.applied) != 0 {
 		t.Errorf("applied %v", o.applied)
 	}

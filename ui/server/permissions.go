@@ -51,7 +51,7 @@ func (s *permissions) mayReadNamed(c echo.Context, topic string) error {
 	return s.mayRead(c.Request(), []byte(topic))
 }
 
-// mayChange returns an error if a policy denies changes to the named resource. check is one of the
+// mayChange returns an error if a policy denies changes to the named resource. check is usually one of the
 // MayChange methods of People.
 func (s *permissions) mayChange(c echo.Context, check func(People, string, string, netip.Addr) error, name string) error {
 	user := userOf(c.Request())

@@ -44,6 +44,9 @@ type People interface {
 	MayChangeTopic(name, topic string, from netip.Addr) error
 	MayChangeGroup(name, group string, from netip.Addr) error
 	MayChangeMessages(name, topic string, from netip.Addr) error
+	// MayCreateOrDelete returns an error if change creates or deletes a topic or consumer group, and a policy denies
+	// that action on it.
+	MayCreateOrDelete(name string, change *api.ResourceChange, from netip.Addr) error
 }
 
 // Session limits (OWASP ASVS 5.0, V7).

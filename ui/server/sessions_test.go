@@ -228,6 +228,14 @@ func (p *fakeUsers) MayChangeTopic(string, string, netip.Addr) error    { return
 func (p *fakeUsers) MayChangeGroup(string, string, netip.Addr) error    { return nil }
 func (p *fakeUsers) MayChangeMessages(string, string, netip.Addr) error { return nil }
 
+// MayCreateOrDelete denies deleting the topic "ledger".
+func (p *fakeUsers) MayCreateOrDelete(_ string, change *api.ResourceChange, _ netip.Addr) error {
+	if change.Action == api.ActionDelete && change.Name == "ledger" {
+		return errors.New("denied by Topic:ledger")
+	}
+	return nil
+}
+
 func TestLocalRequestsWithoutSignIn(t *testing.T) {
 	local := func(r *http.Request) { r.RemoteAddr = "127.0.0.1:4000" }
 	p := &fakeUsers{by: map[string]User{}}

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -21,6 +22,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/access"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
@@ -105,6 +107,25 @@ func (u *Users) MayChangeGroup(name, group string, from netip.Addr) error {
 // MayChangeMessages implements server.People.
 func (u *Users) MayChangeMessages(name, topic string, from netip.Addr) error {
 	return u.notDenied(name, access.OfTopic([]byte(topic), access.Pub|access.Update), from)
+}
+
+// MayCreateOrDelete implements server.People. Deleting a consumer group also deletes its retry and dead-letter topics,
+// which a policy may name.
+func (u *Users) MayCreateOrDelete(name string, change *api.ResourceChange, from netip.Addr) error {
+	action := access.Create
+	if change.Action == api.ActionDelete {
+		action = access.Delete
+	} else if change.Action != api.ActionCreate {
+		return nil
+	}
+	if change.Kind == api.KindTopic {
+		return u.notDenied(name, access.OfTopic([]byte(change.Name), action), from)
+	}
+	if err := u.notDenied(name, access.OfGroup([]byte(change.Name), action), from); err != nil || action != access.Delete {
+		return err
+	}
+	return cmp.Or(u.notDenied(name, access.OfTopic([]byte(message.RetryPrefix+change.Name), action), from),
+		u.notDenied(name, access.OfTopic([]byte(message.DeadPrefix+change.Name), action), from))
 }
 
 func (u *Users) notDenied(name string, need access.Need, from netip.Addr) error {
