@@ -77,7 +77,11 @@ func readCSV(text string, columns map[string]string) ([]xlsx.Row, error) {
 			best, most = separator, known
 		}
 	}
-	return splitCSV(text, best, maxCSVCells)
+	rows, err := splitCSV(text, best, xlsx.MaxReadRows+1)
+	if len(rows) > xlsx.MaxReadRows {
+		return nil, fmt.Errorf("it has more than %d rows", xlsx.MaxReadRows)
+	}
+	return rows, err
 }
 
 // splitCSV returns up to limit rows that are not empty. After an error, it also returns the rows before it.
@@ -95,8 +99,14 @@ func splitCSV(text string, separator rune, limit int) (rows []xlsx.Row, err erro
 		if count += len(cells); count > maxCSVCells {
 			return rows, fmt.Errorf("it has more than %d cells", maxCSVCells)
 		}
-		if slices.ContainsFunc(cells, func(s string) bool { return cleanCell(s) != "" }) {
-			line, _ := r.FieldPos(0)
+		line, _ := r.FieldPos(0)
+		if len(cells) > xlsx.MaxReadColumns { // spreadsheet programs may pad rows with thousands of empty cells
+			if hasText(cells[xlsx.MaxReadColumns:]) {
+				return rows, fmt.Errorf("row %d has %d columns, and the limit is %d", line, len(cells), xlsx.MaxReadColumns)
+			}
+			cells = cells[:xlsx.MaxReadColumns]
+		}
+		if hasText(cells) {
 			rows = append(rows, xlsx.Row{Number: line, Cells: cells})
 		}
 	}
@@ -108,4 +118,8 @@ func splitCSV(text string, separator rune, limit int) (rows []xlsx.Row, err erro
 		}
 	}
 	return rows, nil
+}
+
+func hasText(cells []string) bool {
+	return slices.ContainsFunc(cells, func(s string) bool { return cleanCell(s) != "" })
 }

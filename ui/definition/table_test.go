@@ -35,7 +35,8 @@ func workbook(t *testing.T, rows string) string {
 		"xl/_rels/workbook.xml.rels": `<Relationships><Relationship Id="sheet" Target="/xl/worksheets/sheet2.xml"/>` +
 			`<Relationship Id="s" Type="x/sharedStrings" Target="sharedStrings.xml"/></Relationships>`,
 		"xl/sharedStrings.xml": `<sst><si><t>Topic</t></si><si><t>Queues</t></si><si><t>Type</t></si><si><t>Team</t></si>` +
-			`<si><r><t>ord</t></r><r><t>ers</t></r></si><si><t>FIFO</t></si><si><t>支付</t><rPh><t>zhifu</t></rPh></si></sst>`,
+			`<si><r><t>ord</t></r><r><t>ers</t></r></si><si><t>FIFO</t></si><si><t>支付</t><rPh><t>zhifu</t></rPh></si>` +
+			`<si><t>` + strings.Repeat("x", 30_000) + `</t></si></sst>`,
 		"xl/worksheets/sheet2.xml": `<worksheet><sheetData><row r="2"><c r="B2" t="s"><v>0</v></c><c r="C2" t="s"><v>1</v></c>` +
 			`<c r="E2" t="s"><v>2</v></c><c r="F2" t="s"><v>3</v></c></row>` + rows + `</sheetData></worksheet>`,
 	} {
@@ -61,6 +62,7 @@ func TestReadTableAsPeopleSaveIt(t *testing.T) {
 		"semicolons": "sep=;\r\n NAME ;Write Queues;Type;TEAM;\r\n;;;;\r\n\r\norders ; 16,0;FIFO; \"支付\";\r\n",
 		"title":      "Topics\n\nname,queues,type,team\norders,１６,FIFO,支付\nname,queues,type,team\n",
 		"CR":         "name,queues,type,team\rorders,16,FIFO,支付\r",
+		"padded":     strings.ReplaceAll("name,queues,type,team\norders,16,FIFO,支付\n", "\n", strings.Repeat(",", 16_380)+"\n"),
 		"Chinese":    chinese,
 		"GBK":        encode(t, simplifiedchinese.GBK, chinese),
 		"UTF-16": encode(t, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM),
@@ -112,6 +114,22 @@ func TestReadTableRejects(t *testing.T) {
 	} {
 		if _, err := ReadTable[api.TopicDefinition]([]byte(file)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.40q: got %v, want %q", file, err, want)
+		}
+	}
+}
+
+// A small file must not be able to exhaust the memory or the CPU of the node that reads it.
+func TestReadTableLimits(t *testing.T) {
+	for want, file := range map[string]string{
+		"more than 100000 rows": "name\n" + strings.Repeat("a\n", 100_000),
+		"row 1 has 301 columns": "name" + strings.Repeat(",x", 300),
+		"16 MiB of text":        workbook(t, strings.Repeat(`<row><c t="s"><v>7</v></c></row>`, 600)),
+		"more than 64 deep":     workbook(t, strings.Repeat("<a>", 100)),
+		"text exceeds 1 MiB":    workbook(t, "<row"+strings.Repeat(` a=""`, 300_000)+"/>"),
+		"closed by </b>":        workbook(t, "<a></b>"),
+	} {
+		if _, err := ReadTable[api.TopicDefinition]([]byte(file)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
 		}
 	}
 }

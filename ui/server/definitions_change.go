@@ -18,7 +18,7 @@ import (
 
 // Limits of one batch of topics and consumer groups.
 const (
-	maxBatchEntries = 50_000
+	MaxBatchEntries = 50_000
 	maxBatchBytes   = 16 << 20
 	batchTimeout    = 5 * time.Minute // no further change is started after this time
 	maxListedErrors = 5               // in the summary of an invalid batch
@@ -41,7 +41,7 @@ func (s *definitionService) apply(c echo.Context) error {
 	if !slices.Contains(applyModes, r.Mode) {
 		return badParam("mode", r.Mode, oneOf(applyModes...))
 	}
-	if err := checkCount("topics and groups", len(r.Topics)+len(r.Groups), maxBatchEntries); err != nil {
+	if err := checkCount("topics and groups", len(r.Topics)+len(r.Groups), MaxBatchEntries); err != nil {
 		return err
 	}
 	steps, err := s.operator.As(actor(c)).PlanApply(&r)
@@ -72,7 +72,7 @@ func (s *definitionService) delete(c echo.Context) error {
 	if err := s.gate.readLargeAction(c, maxBatchBytes, &r); err != nil {
 		return err
 	}
-	if err := checkCount("topics and groups", len(r.Topics)+len(r.Groups), maxBatchEntries); err != nil {
+	if err := checkCount("topics and groups", len(r.Topics)+len(r.Groups), MaxBatchEntries); err != nil {
 		return err
 	}
 	steps, err := s.operator.As(actor(c)).PlanDelete(&r)

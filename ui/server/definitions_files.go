@@ -107,8 +107,8 @@ func (s *definitionService) parse(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	if n := len(out.Topics) + len(out.Groups); n > maxBatchEntries {
-		return unreadableFile(fmt.Errorf("it has %d entries, and the limit is %d", n, maxBatchEntries))
+	if n := len(out.Topics) + len(out.Groups); n > MaxBatchEntries {
+		return unreadableFile(fmt.Errorf("it has %d entries, and the limit is %d", n, MaxBatchEntries))
 	}
 	return writeJSON(c, out)
 }

@@ -15,9 +15,11 @@ import (
 
 // Limits on a workbook that is read.
 const (
+	MaxReadRows    = 100_000 // in one sheet, without empty rows
+	MaxReadColumns = 256
+	maxReadCells   = 4 << 20  // including the empty cells in front of others
 	maxReadBytes   = 64 << 20 // of all parts together, after decompression
-	maxReadColumns = 256
-	maxReadCells   = 4 << 20 // including the empty cells in front of others
+	maxReadText    = 16 << 20 // bytes in all cells together; a shared string counts each time it is used
 )
 
 // A Sheet is the text of one worksheet.
@@ -58,8 +60,9 @@ type cell struct {
 type reader struct {
 	zip    *zip.Reader
 	budget int64 // bytes that may still be decompressed
-	cells  int
-	shared []richText
+	shared []string
+
+	elements, cells, textBytes int // read so far
 }
 
 // Read returns the visible sheets of a workbook. Numbers are returned as they are stored, without their display format,
@@ -124,7 +127,10 @@ func (r *reader) readParts() (map[string]string, error) {
 			if err := r.decode(name, &table); err != nil {
 				return nil, err
 			}
-			r.shared = table.Items
+			r.shared = make([]string, len(table.Items))
+			for i, item := range table.Items {
+				r.shared[i] = item.String()
+			}
 		}
 	}
 	return parts, nil
@@ -137,12 +143,8 @@ func (r *reader) read(name string, use func(*xml.Decoder) error) error {
 		return fmt.Errorf("not an XLSX workbook: %w", err)
 	}
 	defer f.Close()
-	limited := &io.LimitedReader{R: f, N: r.budget}
-	err = use(xml.NewDecoder(limited))
-	if r.budget = limited.N; r.budget == 0 {
-		return fmt.Errorf("the workbook exceeds %d MiB after decompression", maxReadBytes>>20)
-	}
-	return err
+	limited := &io.LimitedReader{R: f}
+	return use(xml.NewTokenDecoder(&limitedTokens{r: r, in: limited, raw: xml.NewDecoder(limited)}))
 }
 
 func (r *reader) decode(name string, into any) error {
@@ -186,10 +188,16 @@ func (r *reader) addCell(rows []Row, number, column int, c *cell) ([]Row, error)
 	if len(rows) == 0 || rows[len(rows)-1].Number != number {
 		rows = append(rows, Row{Number: number})
 	}
+	if len(rows) > MaxReadRows {
+		return nil, fmt.Errorf("the limit is %d rows", MaxReadRows)
+	}
+	if r.textBytes += len(text); r.textBytes > maxReadText {
+		return nil, fmt.Errorf("the cells hold more than %d MiB of text", maxReadText>>20)
+	}
 	row := &rows[len(rows)-1]
 	missing := max(0, column-len(row.Cells))
-	if r.cells += missing; column > maxReadColumns || r.cells > maxReadCells {
-		return nil, fmt.Errorf("the limits are %d columns and %d cells", maxReadColumns, maxReadCells)
+	if r.cells += missing; column > MaxReadColumns || r.cells > maxReadCells {
+		return nil, fmt.Errorf("the limits are %d columns and %d cells", MaxReadColumns, maxReadCells)
 	}
 	row.Cells = append(row.Cells, make([]string, missing)...)
 	row.Cells[column-1] = text
@@ -213,7 +221,7 @@ func (r *reader) text(c *cell) (string, error) {
 		if err != nil || i < 0 || i >= len(r.shared) {
 			return "", fmt.Errorf("shared string %.20q does not exist", *c.Value)
 		}
-		return r.shared[i].String(), nil
+		return r.shared[i], nil
 	}
 	return richText{Text: *c.Value}.String(), nil
 }

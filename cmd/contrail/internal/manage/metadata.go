@@ -11,6 +11,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server"
 )
 
 // ParseMetadata implements server.Definer. It also reads a broker's topics.json and subscriptionGroup.json, which have
@@ -32,6 +33,10 @@ func (m Manager) ParseMetadata(file []byte) (out api.ParsedDefinitions, err erro
 		return out, &admin.BrokerError{Code: service.CodeInvalidParameter,
 			Text: "it has no entries in topicConfigTable or subscriptionGroupTable"}
 	}
+	if n := len(source.Topics) + len(groups); n > server.MaxBatchEntries {
+		return out, &admin.BrokerError{Code: service.CodeInvalidParameter,
+			Text: fmt.Sprintf("it has %d entries, and the limit is %d", n, server.MaxBatchEntries)}
+	}
 	s, err := m.snapshot()
 	if err != nil {
 		return out, err
@@ -44,7 +49,7 @@ func (m Manager) ParseMetadata(file []byte) (out api.ParsedDefinitions, err erro
 		}
 		t.ReadQueues = max(t.ReadQueues, t.WriteQueues) // as in "contrail import"
 		s.topics.existing[name] = map[string]catalog.Topic{"": t}
-		out.Ignored = admin.Union(out.Ignored, t.IgnoredAttributes())
+		out.Ignored = append(out.Ignored, t.IgnoredAttributes()...)
 	}
 	for name, g := range groups {
 		if admin.IsReservedGroup(name) {
@@ -54,6 +59,8 @@ func (m Manager) ParseMetadata(file []byte) (out api.ParsedDefinitions, err erro
 		s.groups.existing[name] = map[string]group{"": g}
 	}
 	slices.Sort(out.Skipped)
+	slices.Sort(out.Ignored)
+	out.Ignored = slices.Compact(out.Ignored)
 	var topicErr, groupErr error
 	out.Topics, topicErr = definitions[api.TopicDefinition](&s.topics, 1, true)
 	out.Groups, groupErr = definitions[api.GroupDefinition](&s.groups, 1, true)
