@@ -262,7 +262,7 @@ func TestTrailRules(t *testing.T) {
 		answer(11)
 		const firing = "major 11 messages of orders tagged refund were dead-lettered in 1m (threshold 10)"
 		s.wantFiring(t, firing)
-		s.wantNoData(t, NoDataTooSlow, "")
+		s.wantNoData(t, NoDataTrailDown, "")
 		if f := s.runner.View().Alarms[0].Frozen; len(f.Examples) != 1 || f.Examples[0].Keys != "order-1" {
 			t.Errorf("got evidence %+v, want the key order-1", f)
 		}
@@ -276,8 +276,8 @@ func TestTrailRules(t *testing.T) {
 		for range slowQueries.Range {
 			n++
 		}
-		if n != 1 {
-			t.Errorf("the slow rule was queried %d times, want 1", n)
+		if n != 2 {
+			t.Errorf("the slow rule was queried %d times, want 2", n)
 		}
 	})
 }

@@ -208,6 +208,24 @@ func TestFindingFlood(t *testing.T) {
 	}
 }
 
+func TestUnsentResolutionsOutlastTheLimit(t *testing.T) {
+	b, now := NewBook(nil, 0, []string{"hook"}), time.UnixMilli(1_700_000_000_000)
+	for i := range 2 * maxResolved {
+		b.resolved = append(b.resolved, &Alarm{ID: fmt.Sprint(i), State: Resolved, Resolved: now.UnixMilli(),
+			Told: map[string]string{"hook": string(Firing)}})
+	}
+	sent := 0
+	for range 2*maxResolved/MaxBatch + 1 {
+		b.Step(now, nil)
+		unsent := b.Unsent("hook", now)
+		b.MarkSent("hook", unsent, now)
+		sent += len(unsent)
+	}
+	if sent != 2*maxResolved || len(b.resolved) != maxResolved {
+		t.Errorf("sent %d resolutions and kept %d alerts, want %d and %d", sent, len(b.resolved), 2*maxResolved, maxResolved)
+	}
+}
+
 func TestResolvedAlertsExpire(t *testing.T) {
 	b, now := newBook(), time.UnixMilli(1_700_000_000_000)
 	for i := range maxResolved + 10 {

@@ -135,8 +135,13 @@ func (b *Book) newAlert(rule string, labels map[string]string, at int64) *Alarm 
 // reports whether it did.
 func (b *Book) update(a *Alarm, s *Setting, f *Finding, at int64) bool {
 	a.Seen, a.Value, a.Threshold, a.User = at, f.Value, s.Threshold, f.user
-	if a.State == Pending { // a receiver identifies a firing alert by its severity and team too, so they stay fixed
-		a.Level, a.Team = string(s.Severity), b.policy.Team(a.Labels["consumer_group"], a.Labels["topic"])
+	// An Alertmanager identifies a firing alert by its severity and team too, so they stay fixed. An alert without a team
+	// is the exception, because no team would otherwise ever hear of it.
+	if a.State == Pending {
+		a.Level = string(s.Severity)
+	}
+	if a.State == Pending || a.Team == "" {
+		a.Team = b.policy.Team(a.Labels["consumer_group"], a.Labels["topic"])
 	}
 	if a.State != Pending || at-a.Since < s.Hold.Milliseconds() {
 		return false
@@ -167,9 +172,14 @@ func (b *Book) resolveIfDue(a *Alarm, key string, at int64, enabled bool) (resol
 	return true
 }
 
-// expireResolved drops the resolved alerts that exceed the limits on number and age.
+// expireResolved drops the resolved alerts that exceed the limits on number and age. Up to maxActive more are kept
+// while their resolutions are unsent, because deleting a rule can resolve that many at once.
 func (b *Book) expireResolved(at int64) {
-	n := max(0, len(b.resolved)-maxResolved)
+	n := max(0, len(b.resolved)-maxResolved-maxActive)
+	for n < len(b.resolved)-maxResolved &&
+		!slices.ContainsFunc(b.receivers, func(r string) bool { return b.resolved[n].Told[r] == string(Firing) }) {
+		n++
+	}
 	for n < len(b.resolved) && at-b.resolved[n].Resolved > resolvedRetention.Milliseconds() {
 		n++
 	}

@@ -18,7 +18,7 @@ const (
 	// A rule is queried ten times per window, but at least once a minute.
 	trailQueriesPerWindow = 10
 	maxTrailInterval      = time.Minute
-	slowRulePause         = 5 * time.Minute // after a query has timed out
+	slowRulePause         = 5 * time.Minute // after two queries in a row have timed out
 	maxCountAge           = 3 * time.Minute
 )
 
@@ -51,8 +51,9 @@ type trailCounter struct {
 }
 
 type trailRule struct {
-	last    trailCount
-	pending chan trailCount // nil unless a query is waiting or running
+	last     trailCount
+	timedOut bool            // the last query timed out
+	pending  chan trailCount // nil unless a query is waiting or running
 }
 
 // A trailCount is the result of one query.
@@ -80,8 +81,13 @@ func (t *trailCounter) evaluate(ctx context.Context, wg *sync.WaitGroup, p *poli
 		}
 		current[r.Rule] = state
 		select {
-		case state.last = <-state.pending:
-			state.pending = nil
+		case c := <-state.pending:
+			if c.noData == NoDataTooSlow && !state.timedOut { // the store may only have been starting
+				c.noData, state.timedOut = NoDataTrailDown, true
+			} else {
+				state.timedOut = c.noData == NoDataTooSlow
+			}
+			state.last, state.pending = c, nil
 		default:
 		}
 		if state.pending == nil && now.Sub(state.last.at) >= state.last.interval(r) {

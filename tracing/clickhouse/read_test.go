@@ -1,6 +1,7 @@
 package clickhouse
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -152,6 +153,7 @@ func TestSearchHistogram(t *testing.T) {
 		{"a topic", trail.Query{Topic: "other"}, at, at + n*7_654_321, n / 3},
 		{"edges within minutes", trail.Query{}, at + 100*7_654_321, at + 2500*7_654_321, 2400},
 		{"a filter that the rollup does not know", trail.Query{Tag: "paid"}, at, at + n*7_654_321, n},
+		{"more buckets", trail.Query{Topic: "other", Buckets: 300}, at, at + n*7_654_321, n / 3},
 		{"buckets shorter than a minute", trail.Query{}, at, at + 100*7_654_321, 100},
 	} {
 		c.q.FromMicros, c.q.ToMicros, c.q.Limit = c.from, c.to, 1
@@ -166,7 +168,7 @@ func TestSearchHistogram(t *testing.T) {
 				t.Errorf("%s: bucket %d at %d", c.name, i, b.AtMicros)
 			}
 		}
-		if sum != c.want || len(m.Histogram) != histogramBuckets {
+		if sum != c.want || len(m.Histogram) != cmp.Or(c.q.Buckets, histogramBuckets) {
 			t.Errorf("%s: %d in %d buckets, want %d", c.name, sum, len(m.Histogram), c.want)
 		}
 	}

@@ -1,6 +1,7 @@
 package clickhouse
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -94,10 +95,11 @@ func (s *Store) window(ctx context.Context, f *filter, from, to int64, limit int
 // histogram counts all matches in the query's time range. It reads whole minutes from the rollup if the query filters
 // by nothing but the topic and the buckets are at least a minute wide.
 func (s *Store) histogram(ctx context.Context, q *trail.Query) ([]trail.Bucket, error) {
-	width := max(1, (q.ToMicros-q.FromMicros+histogramBuckets-1)/histogramBuckets)
+	n := int64(cmp.Or(q.Buckets, histogramBuckets))
+	width := max(1, (q.ToMicros-q.FromMicros+n-1)/n)
 	rolled := width >= time.Minute.Microseconds() &&
-		*q == trail.Query{Topic: q.Topic, FromMicros: q.FromMicros, ToMicros: q.ToMicros, Limit: q.Limit}
-	buckets := make([]trail.Bucket, 0, histogramBuckets)
+		*q == trail.Query{Topic: q.Topic, FromMicros: q.FromMicros, ToMicros: q.ToMicros, Limit: q.Limit, Buckets: q.Buckets}
+	buckets := make([]trail.Bucket, 0, n)
 	for at := q.FromMicros; at < q.ToMicros; at += width {
 		buckets = append(buckets, trail.Bucket{AtMicros: at})
 	}

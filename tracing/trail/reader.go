@@ -29,6 +29,7 @@ type Query struct {
 	StoredIn                                          string // the exact topic in which the copy is stored
 	FromMicros, ToMicros                              int64
 	Limit                                             int    // at most 1000; the default is 100
+	Buckets                                           int    // of the histogram; the default is 60
 	Before                                            string // pagination cursor, from Matches.Next
 }
 

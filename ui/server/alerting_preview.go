@@ -32,42 +32,42 @@ func (s *alertingService) preview(c echo.Context) error {
 	if err := s.mayCount(c, &rule.Rule); err != nil {
 		return err
 	}
+	if rule.Topic == "" && !readsAll(c.Request().Context()) { // the search would withhold its counts
+		return invalidObject(policy.KindRule, rule.Name, errors.New("topic: is required for a preview, because you may not read all topics"))
+	}
 	ctx, done, err := s.slots.acquire(c, requestTimeout)
 	if err != nil {
 		return err
 	}
 	defer done()
-	// One more hour fills the first window.
-	from := time.Now().Truncate(time.Minute).Add(-(previewHours + 1) * time.Hour)
-	perMinute, err := countMinutes(ctx, s.trail, &rule.Rule, from, previewHours+1)
+	to := time.Now().Truncate(time.Minute).Add(time.Minute)
+	from := to.Add(-(previewHours + 1) * time.Hour) // one more hour fills the first window
+	perMinute, err := countMinutes(ctx, s.trail, &rule.Rule, from, to)
 	if err != nil {
 		return &problem{Status: http.StatusServiceUnavailable, Title: "cannot read the trail",
 			Detail: clip(trail.ErrorText(err)), Next: "try again, or save the rule without a preview", Cause: err}
 	}
 	out := replayRule(rule, from, perMinute)
-	coverage := s.trail.Coverage(ctx, from.UnixMicro(), from.Add((previewHours+1)*time.Hour).UnixMicro())
+	coverage := s.trail.Coverage(ctx, from.UnixMicro(), to.Add(-time.Minute).UnixMicro())
 	out.Complete = coverage.Complete().Holds()
 	return writeJSON(c, out)
 }
 
-// countMinutes returns the number of messages that a rule counts in each minute of some hours. A search of one hour has
-// a histogram bucket for each minute.
-func countMinutes(ctx context.Context, reader trail.Reader, r *policy.Rule, from time.Time, hours int) ([]uint64, error) {
-	counts := make([]uint64, 60*hours)
-	for hour := range time.Duration(hours) {
-		q := engine.TrailQuery(r, from.Add(hour*time.Hour), from.Add((hour+1)*time.Hour))
-		q.Limit = 1
-		m, err := reader.Search(ctx, q)
-		if err == nil && m.Answer == trail.Failed {
-			err = errors.New(m.Reason)
-		}
-		if err != nil {
-			return nil, err
-		}
-		for _, b := range m.Histogram {
-			if i := int(time.UnixMicro(b.AtMicros).Sub(from) / time.Minute); i >= 0 && i < len(counts) {
-				counts[i] += b.Count
-			}
+// countMinutes returns the number of messages that a rule counts in each minute of a time range.
+func countMinutes(ctx context.Context, reader trail.Reader, r *policy.Rule, from, to time.Time) ([]uint64, error) {
+	q := engine.TrailQuery(r, from, to)
+	q.Limit, q.Buckets = 1, int(to.Sub(from)/time.Minute)
+	m, err := reader.Search(ctx, q)
+	if err == nil && m.Answer == trail.Failed {
+		err = errors.New(m.Reason)
+	}
+	if err != nil {
+		return nil, err
+	}
+	counts := make([]uint64, q.Buckets)
+	for _, b := range m.Histogram {
+		if i := int(time.UnixMicro(b.AtMicros).Sub(from) / time.Minute); i >= 0 && i < len(counts) {
+			counts[i] = b.Count
 		}
 	}
 	return counts, nil

@@ -88,7 +88,7 @@ func TestRulePreview(t *testing.T) {
 	var burst time.Time // three minutes with six messages each
 	c.trail.search = func(q trail.Query) (m trail.Matches, _ error) {
 		if from := time.UnixMicro(q.FromMicros); burst.IsZero() {
-			burst = from.Add(5*time.Hour - time.Minute) // across two queries
+			burst = from.Add(5*time.Hour - time.Minute)
 		}
 		for i := range time.Duration(3) {
 			if at := burst.Add(i * time.Minute).UnixMicro(); q.FromMicros <= at && at < q.ToMicros {

@@ -113,7 +113,9 @@ func (m *ruleMetrics) Collect(out chan<- prometheus.Metric) {
 			continue
 		}
 		blind := 0
-		if r.NoData != "" || v.Failed != "" { // after a failure, the outcome is that of an earlier evaluation
+		// After a failure, the outcome is that of an earlier evaluation. A rule that the limit on alerts shuts out would
+		// also look healthy.
+		if r.NoData != "" || v.Failed != "" || r.Omitted > 0 && r.Firing == 0 {
 			blind = 1
 		}
 		for desc, value := range map[*prometheus.Desc]int{m.firing: r.Firing, m.pending: r.Pending, m.blind: blind} {

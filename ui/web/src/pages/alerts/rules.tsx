@@ -120,7 +120,7 @@ export function Rules({ rules: evaluated, updatedAt }: { rules: AlertRule[]; upd
   return (
     <div className="split">
       <div className="grow fill">
-        <div className="row wrap pad">
+        <div className="row wrap" style={{ padding: '8px var(--gutter)' }}>
           <NewButton label={t.alerting.newRule} test="new-rule" dialog={(close) => <RuleDialog close={close} />} />
           {alerting?.ignored.map((why) => (
             <span key={why} className="warn">
