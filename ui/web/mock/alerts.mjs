@@ -116,7 +116,15 @@ export function alertList(fixture, now) {
   const of = (state) => list.filter((a) => a.state === state).map(summaryOf)
   const receivers = fixture.messages.length
     ? [
-        { name: 'pager', kind: 'webhook', stored: true, sentAt: now - 7 * minute, failedAt: 0, lastError: '', tries: 0 },
+        {
+          name: 'pager',
+          kind: 'webhook',
+          stored: true,
+          sentAt: now - 7 * minute,
+          failedAt: 0,
+          lastError: '',
+          tries: 0,
+        },
         {
           name: 'alerts.example:9093',
           kind: 'alertmanager',
