@@ -196,7 +196,7 @@ func TestSignalAndFindingRules(t *testing.T) {
 		s.wantFiring(t, all...)
 		s.wantNoData(t, "", "", "", "", "")
 
-		s.set(func() { s.snapshot = Snapshot{Partial: true} })
+		s.set(func() { s.snapshot = Snapshot{Partial: true, Groups: []Group{lagging("billing", "orders", 150, 0)}} })
 		after(time.Minute)
 		s.wantFiring(t, all...)
 		s.wantNoData(t, NoDataSignals, NoDataNodes, NoDataSignals, NoDataSignals, NoDataNodes)

@@ -52,7 +52,7 @@ func (b *Book) Step(now time.Time, results []Result) (fired, resolved []*Alarm) 
 		}
 		outcome := Outcome{Omitted: r.Omitted, NoData: r.NoData}
 		if !r.Unknown {
-			more, omitted := b.applyFindings(s, r.Findings, at)
+			more, omitted := b.applyFindings(s, &r, at)
 			fired, outcome.Omitted = append(fired, more...), outcome.Omitted+omitted
 		}
 		b.outcomes[r.Rule] = outcome
@@ -83,13 +83,13 @@ func (b *Book) keepAlive(rule string, at int64) {
 
 // applyFindings updates and creates the alerts of one rule. Existing alerts come first, so that a
 // flood of new findings cannot displace them.
-func (b *Book) applyFindings(s Setting, findings []Finding, at int64) (fired []*Alarm, omitted int) {
+func (b *Book) applyFindings(s Setting, r *Result, at int64) (fired []*Alarm, omitted int) {
 	slots, limit := maxPerRule, maxActive
 	if s.User != nil {
 		limit = maxUserActive
 	}
 	var others []Finding
-	for _, f := range findings {
+	for _, f := range r.Findings {
 		a := b.active[alertKey(s.Rule, f.Labels)]
 		if a == nil {
 			others = append(others, f)
@@ -97,7 +97,7 @@ func (b *Book) applyFindings(s Setting, findings []Finding, at int64) (fired []*
 		}
 		slots--
 		a.Kept = at
-		if f.Unsure {
+		if f.Unsure || a.State == Firing && r.NoData == NoDataNodes { // the value would cover only some broker groups
 			continue
 		}
 		if b.update(a, cmp.Or(f.setting, &s), &f, at) {

@@ -3,6 +3,7 @@ package policy
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/contrailmq/contrail/broker/state/registry"
@@ -130,6 +131,12 @@ func (p *Policy) Team(group, topic string) string {
 		return p.teams[teamKey{registry.KindGroup, group}]
 	}
 	return p.teams[teamKey{registry.KindTopic, topic}]
+}
+
+// Teams returns the sorted names of the teams that own a topic or consumer group.
+func (p *Policy) Teams() []string {
+	teams := slices.Compact(slices.Sorted(maps.Values(p.teams)))
+	return slices.DeleteFunc(teams, func(team string) bool { return team == "" })
 }
 
 // Uses reports whether an enabled rule has the given type or signal.

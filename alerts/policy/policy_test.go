@@ -50,6 +50,7 @@ func TestInvalidRules(t *testing.T) {
 		"this rule has no threshold":        {Type: TypeOverride, BuiltIn: "node-down", Threshold: "1"},
 		"an override must set":              {Type: TypeOverride, BuiltIn: "group-late"},
 		"needs a topic or a consumer group": {Type: TypeTrail, Event: EventRetried, Threshold: "1", Window: "5m"},
+		"must be one tag":                   {Type: TypeTrail, Event: EventStored, Topic: "a", Tag: "x || y", Threshold: "1", Window: "5m"},
 		"exact names":                       {Type: TypeTrail, Event: EventStored, Topic: "a*", Threshold: "1", Window: "5m"},
 		"from 1m to 1h":                     {Type: TypeTrail, Event: EventStored, Topic: "a", Threshold: "1", Window: "2h"},
 	} {

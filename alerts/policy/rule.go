@@ -232,6 +232,8 @@ func (r *Rule) checkType() error {
 		return err
 	case strings.Contains(r.Group+r.Topic, "*"):
 		return errors.New("topic: a trail rule needs the exact names of its topic and group, without *")
+	case strings.Contains(r.Tag, "||") || r.Tag == "*":
+		return errors.New("tag: must be one tag, not a filter expression; leave it empty for all tags")
 	case r.Event == EventStored && r.Group != "":
 		return errors.New("group: messages are stored in a topic, not in a consumer group")
 	case r.Group+r.Topic == "":
@@ -251,7 +253,7 @@ func (r *Rule) checkOverride() error {
 		return err
 	}
 	if builtIn, _ := rules.Find(r.BuiltIn); r.Scoped() && !slices.Contains(builtIn.Where, "consumer_group") {
-		return fmt.Errorf("group: %s is not about consumer groups, so leave group, topic and team empty", r.BuiltIn)
+		return fmt.Errorf("builtIn: %s is not about consumer groups, so leave group, topic and team empty", r.BuiltIn)
 	}
 	if r.Threshold+r.Hold+r.Severity == "" && !r.Off {
 		return errors.New("threshold: an override must set threshold, hold, severity or off")

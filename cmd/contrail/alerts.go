@@ -40,6 +40,9 @@ func printAlerts(w io.Writer, v *api.Alarms, all bool) {
 		for i := range lines {
 			l := &lines[i]
 			writeRow(w, state, l.Severity, formatMicros(l.Alarm.Since*1000), l.Text, l.Alarm.ID)
+			if m := l.Alarm.Muted; m != nil && state == "firing" {
+				writeRow(w, "", "muted until", formatMicros(m.Until*1000), m.Reason)
+			}
 			if state == "resolved" {
 				writeRow(w, "", "resolved at", formatMicros(l.Alarm.Resolved*1000))
 			}
@@ -60,6 +63,11 @@ func printAlerts(w io.Writer, v *api.Alarms, all bool) {
 	for i := range v.Rules {
 		if r := &v.Rules[i]; r.NoData != "" {
 			writeRow(w, "no data", r.Severity, "", r.Title+": "+r.NoDataText)
+		}
+	}
+	for _, r := range v.Receivers {
+		if r.LastError != "" {
+			writeRow(w, "not sent", "", "", "receiver "+r.Name+": "+r.LastError)
 		}
 	}
 	if v.Silent != "" {

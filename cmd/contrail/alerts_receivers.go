@@ -118,6 +118,9 @@ func (c *consoleClient) silenceCommand() *cobra.Command {
 			if s.From, s.Until, err = parsePeriod(from, until, time.Now()); err != nil {
 				return err
 			}
+			if until+s.Start+s.End == "" {
+				return errors.New("pass --until, or --start, --end and --zone for a recurring silence")
+			}
 			return c.changeAlerting(cmd, &api.ChangeAlerting{Silences: []api.SaveSilence{{Silence: s}}})
 		},
 	}
@@ -128,7 +131,7 @@ func (c *consoleClient) silenceCommand() *cobra.Command {
 	f.StringVar(&s.Start, "start", "", "time of day at which a recurring silence starts, such as 22:00")
 	f.StringVar(&s.End, "end", "", "time of day at which it ends")
 	f.StringSliceVar(&s.Days, "days", nil, "days on which it starts, such as sat,sun (default every day)")
-	f.StringVar(&s.Zone, "zone", "", "time zone of --start and --end, such as Asia/Shanghai")
+	f.StringVar(&s.Zone, "zone", "", "time zone of --start and --end, such as Asia/Shanghai (required with them)")
 	matchFlags(set, &s.Match)
 	x := &cobra.Command{Use: "silence", Short: "Suppress notifications at planned times", RunE: rejectUnknown}
 	x.AddCommand(set, c.listAlerting("silence", printSilences),

@@ -144,7 +144,16 @@ func (c *consoleClient) changeAlerting(cmd *cobra.Command, b *api.ChangeAlerting
 	for _, change := range changed.Changes {
 		fmt.Fprintf(cmd.OutOrStdout(), "%s %s: %s\n", change.Kind, change.Name, pastActions[change.Action])
 	}
+	printWarnings(cmd.ErrOrStderr(), changed)
 	return nil
+}
+
+func printWarnings(w io.Writer, changed api.AlertingChanged) {
+	for _, change := range changed.Changes {
+		if change.Warning != "" {
+			fmt.Fprintf(w, "warning: %s %s: %s\n", change.Kind, change.Name, change.Warning)
+		}
+	}
 }
 
 var pastActions = map[string]string{"create": "created", "update": "changed", "delete": "deleted", "none": "unchanged"}
@@ -183,6 +192,9 @@ func applyRules(ctx context.Context, c *apiclient.Console, lists map[string]*yam
 		if err != nil {
 			return err
 		}
+		if slices.ContainsFunc(b.Rules, func(other api.SaveRule) bool { return other.Rule.Name == r.Name }) {
+			return fmt.Errorf("line %d: alert rule %q appears twice", entry.Line, r.Name)
+		}
 		b.Rules = append(b.Rules, api.SaveRule{Rule: r})
 	}
 	changed, err := postAlerting(ctx, c, &b)
@@ -195,6 +207,7 @@ func applyRules(ctx context.Context, c *apiclient.Console, lists map[string]*yam
 			fmt.Fprintf(out, "%s %s %s\n", change.Action, change.Kind, change.Name)
 		}
 	}
+	printWarnings(out, changed)
 	summary := "alert rules: %d created, %d changed, %d unchanged\n"
 	if o.dryRun {
 		summary = "alert rules: %d to create, %d to change, %d unchanged\n"

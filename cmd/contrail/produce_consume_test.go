@@ -354,6 +354,12 @@ func TestProduceAndConsumeAcrossBrokerGroups(t *testing.T) {
 			t.Errorf("one broker group has %q, want 4 messages", got)
 		}
 	}
+	// The command exits after one message from broker-a, but the backlog must include broker-b.
+	s.ok("", append(at, "consume", "shipments", "--group", "packers", "--count", "1")...)
+	backlog := strings.Count(shells[1].ok("", "consume", "shipments"), "\n")
+	if got := shells[1].ok("", "group", "show", "packers"); !strings.HasPrefix(got, fmt.Sprintf("packers: %d messages", backlog)) {
+		t.Errorf("got %s, want a backlog of %d", got, backlog)
+	}
 	register("broker-c", "127.0.0.1:1") // nothing listens on this port
 	out := s.ok(strings.Repeat("x\n", 24), append(at, "produce", "shipments", "--tag", "away")...)
 	if strings.Count(out, "\n") != 24 || strings.Contains(out, "broker-c") {

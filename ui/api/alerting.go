@@ -84,6 +84,8 @@ type AlertingChange struct {
 	Kind   string `json:"kind"`   // alert rule, receiver or silence
 	Name   string `json:"name"`   // the object's name
 	Action string `json:"action"` // create, update, delete or none
+	// Why the object may not do what was intended, such as a topic that does not exist.
+	Warning string `json:"warning,omitempty"`
 }
 
 // PreviewRule is a request to apply a trail rule to the past.

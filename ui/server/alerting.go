@@ -32,6 +32,7 @@ type alertingService struct {
 	registry     Registry
 	engine       Alerts                                           // may be nil
 	testReceiver func(ctx context.Context, name, by string) error // may be nil
+	broker       Broker
 	trail        trail.Reader
 	gate         *actionGate
 	perms        *permissions
@@ -94,8 +95,10 @@ func (s *alertingService) change(c echo.Context) error {
 		return rejectedEdits(err)
 	}
 	var out api.AlertingChanged
+	warn := s.warner(before)
 	for _, e := range edits {
-		out.Changes = append(out.Changes, api.AlertingChange{Kind: e.Kind, Name: e.Name, Action: editAction(before, after, &e)})
+		out.Changes = append(out.Changes, api.AlertingChange{Kind: e.Kind, Name: e.Name, Action: editAction(before, after, &e),
+			Warning: warn(&e)})
 	}
 	if b.DryRun {
 		return writeJSON(c, out)

@@ -55,6 +55,9 @@ func TestChangeAlerting(t *testing.T) {
 		{"root", receiver + `,"url":"ftp://hooks.example/TOKEN"}]}`, 400, "url: ", 2},
 		{"root", receiver + `,"url":"https://hooks.example/TOKEN","secret":"TOKEN-0123456789"}]}`, 200, `"create"`, 3},
 		{"root", receiver + `}]}`, 200, `"none"`, 3},
+		{"root", `{"dryRun":true,"rules":[{"rule":` + rule + `"5","topic":"ordrs"}}]}`, 200, "knows no topic", 3},
+		{"root", receiver + `}]}`, 200, "belongs to the team", 3},
+		{"root", receiver + `,"url":"https://other.example/"}],"dryRun":true}`, 200, "its secret was removed", 3},
 		{"ann", `{"deleteReceivers":["hook"]}`, 403, "only super users", 3},
 		{"ann", `{"deleteRules":["big","small"]}`, 404, "small", 3},
 	} {

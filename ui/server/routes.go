@@ -40,8 +40,8 @@ func (s *Server) apiHandlers(perms *permissions) (gets, posts map[string]echo.Ha
 	access := &accessService{access: o.Access, signInRequired: o.People != nil, gate: gate}
 	alerts := &alertService{engine: o.Alarms, gate: gate}
 	alerting := &alertingService{
-		registry: o.Registry, engine: o.Alarms, testReceiver: o.TestReceiver, trail: o.Trail, gate: gate, perms: perms,
-		slots: s.slots,
+		registry: o.Registry, engine: o.Alarms, testReceiver: o.TestReceiver, broker: o.Broker, trail: o.Trail,
+		gate: gate, perms: perms, slots: s.slots,
 	}
 	cluster := &clusterService{broker: o.Broker, cluster: o.Cluster, gate: gate}
 	consumers := &consumerService{broker: o.Broker, operator: o.Operator, gate: gate, perms: perms}

@@ -57,8 +57,12 @@ func Join(c Cluster, group, topic string, fromEnd bool, f Filter) (*Member, erro
 		}
 		m.brokers = append(m.brokers, broker)
 		hasOffsets, err := m.inspectGroup(broker)
-		if err == nil && fromEnd && !hasOffsets {
-			err = m.skipToEnd(broker)
+		switch {
+		case err != nil || hasOffsets:
+		case fromEnd:
+			err = m.startAt(broker, wire.MaxOffset)
+		case len(all) > 1: // the backlog would omit any broker group that the command exits before it reads
+			err = m.startAt(broker, wire.MinOffset)
 		}
 		if err != nil {
 			m.Close()
@@ -113,16 +117,16 @@ func (m *Member) checkConflicts(g *inspect.Group) error {
 	return nil
 }
 
-// skipToEnd sets the group's offsets to the end of each queue.
-func (m *Member) skipToEnd(broker *brokerGroup) error {
+// startAt sets the group's offset in each queue to the result of a request: wire.MinOffset or wire.MaxOffset.
+func (m *Member) startAt(broker *brokerGroup, request int32) error {
 	for id := range broker.read {
 		queue := []rpc.Field{field("topic", m.topic), number("queueId", id)}
-		end, err := broker.number(wire.MaxOffset, "offset", queue...)
+		offset, err := broker.number(request, "offset", queue...)
 		if err != nil {
 			return err
 		}
 		f, err := broker.do(wire.UpdateConsumerOffset, nil,
-			append(queue, field("consumerGroup", m.group), number("commitOffset", end))...)
+			append(queue, field("consumerGroup", m.group), number("commitOffset", offset))...)
 		if err != nil {
 			return err
 		}

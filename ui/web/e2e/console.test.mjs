@@ -471,7 +471,13 @@ describe('console', () => {
       for (const name of ['finance', 'search']) {
         await control('new-receiver').click()
         await fill({ name, teams: name, url: `http://127.0.0.1:${hook.address().port}/${name}` })
-        await save()
+        if (name === 'finance') {
+          await save()
+          continue
+        }
+        await control('save').click()
+        await page.getByText('no topic or consumer group belongs to the team "search"').waitFor()
+        await control('saved').click()
       }
       await page.locator('[data-test=receivers] tr', { hasText: 'search' }).locator('[data-test=send-test]').click()
       await page.getByText('The receiver accepted the test.').waitFor()

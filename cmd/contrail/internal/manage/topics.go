@@ -135,6 +135,9 @@ func (s *snapshot) checkTopicName(name string) error {
 }
 
 func invalidName(name string, limit int) error {
+	if name != "" && len(name) <= limit {
+		return errors.New("invalid name: must have only the characters A-Z, a-z, 0-9, _, -, % and |")
+	}
 	return fmt.Errorf("invalid name of %d bytes: must have 1 to %d of the characters A-Z, a-z, 0-9, _, -, %% and |",
 		len(name), limit)
 }

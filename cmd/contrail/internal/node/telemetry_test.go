@@ -19,6 +19,7 @@ import (
 	"time"
 
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
+	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
@@ -29,6 +30,8 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/contrailmq/contrail/alerts/engine"
+	"github.com/contrailmq/contrail/alerts/policy"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
@@ -401,7 +404,7 @@ func documented(t *testing.T) map[string][]string {
 }
 
 // docs/metrics.md must list exactly the metrics in the testdata lists, which other packages check against their
-// registries. A running node must not serve any metric or label that is missing from the page.
+// registries, and those of users' alert rules. A running node must not serve any metric or label that is missing from the page.
 func TestEveryMetricIsDocumented(t *testing.T) {
 	docs, listed := documented(t), map[string]bool{}
 	for _, file := range []string{"../../../../broker/observe/metrics/testdata/metrics.txt",
@@ -420,6 +423,20 @@ func TestEveryMetricIsDocumented(t *testing.T) {
 			if got, ok := docs[words[0]]; !ok || !sameLabels(got, want) {
 				t.Errorf("docs/metrics.md: %s has labels %v, want %v (documented: %v)", words[0], got, want, ok)
 			}
+		}
+	}
+	ruleRegistry := prometheus.NewRegistry()
+	ruleRegistry.MustRegister((&node{}).newRuleMetrics(func() *engine.View {
+		return &engine.View{Rules: []engine.RuleState{{Setting: engine.Setting{Rule: "user-r", User: &policy.Rule{}}}}}
+	}))
+	families, err := ruleRegistry.Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, f := range families {
+		listed[f.GetName()] = true
+		if got, want := docs[f.GetName()], []string{"rule", "severity"}; !sameLabels(got, want) {
+			t.Errorf("docs/metrics.md: %s has labels %v, want %v", f.GetName(), got, want)
 		}
 	}
 	for name := range docs {

@@ -5,6 +5,7 @@ type Names = Record<string, string>
 
 export const alerting = {
   save: 'Save',
+  savedBut: (warning: string) => `Saved, but ${warning}.`,
   edit: 'Edit',
   delete: 'Delete',
   actions: 'Actions',

@@ -2,6 +2,7 @@ import type { alerting as english } from '../en/alerting'
 
 export const alerting: typeof english = {
   save: '保存',
+  savedBut: (warning) => `已保存，但请注意：${warning}`,
   edit: '编辑',
   delete: '删除',
   actions: '操作',

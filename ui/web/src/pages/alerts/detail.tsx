@@ -73,14 +73,14 @@ function AlertState({ detail: { alarm: a } }: { detail: AlertDetail }) {
   )
 }
 
-function AlertFacts({ detail: { alarm: a, rule: r, firstStep } }: { detail: AlertDetail }) {
+function AlertFacts({ detail: { alarm: a, rule: r, firstStep, text } }: { detail: AlertDetail }) {
   const t = useT()
   const w = t.alerts
   return (
     <section>
-      <p style={{ margin: '4px 0 12px' }}>{r.meaning}</p>
+      <p style={{ margin: '4px 0 12px' }}>{r.meaning || text}</p>
       <dl className="facts">
-        <Fact name={w.firstStep} value={<b>{firstStep}</b>} />
+        <Fact name={w.firstStep} value={firstStep && <b>{firstStep}</b>} />
         {r.unit !== '' && <Fact name={w.value} value={formatValue(a.value, r.unit, t)} />}
         <Fact name={w.condition} value={formatCondition({ ...r, threshold: a.threshold }, t)} />
         <Fact name={w.since} value={<TimeAge ms={a.sinceAt} />} />

@@ -16,21 +16,38 @@ type SaveProps = {
   secret?: boolean // the request holds a secret, so it is not offered for copying
 }
 
-/** A dialog that sends a request and closes on success. */
+/** A dialog that sends a request and closes on success, unless the server has a warning to show. */
 export function SaveDialog({ title, request, close, children, deletes, secret }: SaveProps) {
   const t = useT()
   const refetchAll = useRefetchAll()
-  const [state, setState] = useState<{ busy: boolean; error?: unknown }>({ busy: false })
+  const [state, setState] = useState<{ busy: boolean; error?: unknown; warning?: string }>({ busy: false })
   const save = async () => {
     setState({ busy: true })
     try {
-      await changeAlerting(request)
-      close()
+      const warning = (await changeAlerting(request)).changes.find((c) => c.warning)?.warning
+      if (warning) setState({ busy: false, warning })
+      else close()
     } catch (error) {
       setState({ busy: false, error })
     }
     refetchAll()
   }
+  if (state.warning)
+    return (
+      <Dialog
+        title={title}
+        close={close}
+        actions={
+          <button type="button" className="act" onClick={close} data-test="saved">
+            {t.close}
+          </button>
+        }
+      >
+        <p className="warn" role="alert">
+          ! {t.alerting.savedBut(state.warning)}
+        </p>
+      </Dialog>
+    )
   const actions = (
     <>
       <div style={{ flexBasis: '100%' }}>

@@ -8,6 +8,7 @@ import { Time } from '../../components/inline'
 
 const minute = 60_000
 const height = 64
+const minMark = 8 // minutes; a shorter period would be invisible
 
 export function RulePreviewChart({ rule }: { rule: UserRule }) {
   const w = useT().alerting
@@ -55,8 +56,8 @@ function Chart({ preview: p }: { preview: RulePreview }) {
         {p.firing.map((f) => (
           <rect
             key={f.fromAt}
-            x={(f.fromAt - p.fromAt) / minute}
-            width={Math.max(4, (f.untilAt - f.fromAt) / minute)}
+            x={Math.min(width - minMark, (f.fromAt - p.fromAt) / minute)}
+            width={Math.max(minMark, (f.untilAt - f.fromAt) / minute)}
             height={height}
             fill="var(--bad)"
             opacity={0.25}

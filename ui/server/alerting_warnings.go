@@ -1,0 +1,58 @@
+package server
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/contrailmq/contrail/alerts/policy"
+	"github.com/contrailmq/contrail/broker/state/registry"
+)
+
+// warner returns a function that describes a likely mistake in a valid edit of state, or returns "".
+func (s *alertingService) warner(state *registry.State) func(*registry.Edit) string {
+	owners := sync.OnceValue(func() []string { return policy.Load(state).Teams() })
+	unknownTeam := func(patterns ...string) string {
+		for _, pattern := range patterns {
+			if pattern != "" && !slices.ContainsFunc(owners(), func(team string) bool { return policy.Glob(pattern, team) }) {
+				return fmt.Sprintf("no topic or consumer group belongs to the team %q", pattern)
+			}
+		}
+		return ""
+	}
+	return func(e *registry.Edit) string {
+		edited := &registry.Object{Spec: e.Spec}
+		switch {
+		case len(e.Spec) == 0:
+			return ""
+		case e.Kind == policy.KindRule:
+			r := specOf[policy.Rule](edited)
+			return cmp.Or(s.unknownName(&r), unknownTeam(r.Team))
+		case e.Kind == policy.KindSilence:
+			return unknownTeam(specOf[policy.Silence](edited).Match.Teams...)
+		}
+		stored, _ := state.Get(e.Kind, e.Name)
+		old, r := specOf[policy.StoredReceiver](&stored), specOf[policy.StoredReceiver](edited)
+		if len(old.Secret) > 0 && len(r.Secret) == 0 && old.Host != r.Host {
+			return "its secret was removed, because the host changed"
+		}
+		return unknownTeam(r.Match.Teams...)
+	}
+}
+
+// unknownName reports a topic or consumer group that a rule names in full, but that this node does not know.
+func (s *alertingService) unknownName(r *policy.Rule) string {
+	if r.Topic != "" && !strings.Contains(r.Topic, "*") {
+		if _, ok := s.broker.InspectTopic(r.Topic); !ok {
+			return fmt.Sprintf("this node knows no topic %q", r.Topic)
+		}
+	}
+	if r.Group != "" && !strings.Contains(r.Group, "*") {
+		if _, ok := s.broker.InspectGroup(r.Group); !ok {
+			return fmt.Sprintf("this node knows no consumer group %q", r.Group)
+		}
+	}
+	return ""
+}
