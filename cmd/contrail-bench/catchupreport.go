@@ -7,7 +7,7 @@ import (
 
 // print writes the latencies of each phase, and how fast the replica caught up.
 func (c *catchup) print() {
-	kind := "segments as files"
+	kind := "segment files"
 	if c.whole {
 		kind = "entries"
 	}

@@ -106,7 +106,7 @@ func (f *facts) waiting() claim {
 	if c.because.Code == "" {
 		c.code, c.because = "", offline
 	} else {
-		f.add(offline) // starting a consumer would not be enough
+		f.add(offline) // secondary, because the obstacle would block delivery even with a consumer online
 	}
 	return c
 }

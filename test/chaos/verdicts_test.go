@@ -59,7 +59,7 @@ func TestTimersVerdict(t *testing.T) {
 	}
 }
 
-// The checks of transactions detect each injected error.
+// The chaos test's transaction assertions detect each injected error.
 func TestTransactionsVerdict(t *testing.T) {
 	one := func(plan int32, asked int64, commits, rollbacks int64) *half {
 		h := &half{acked: true, plan: plan}

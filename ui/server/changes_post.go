@@ -56,7 +56,7 @@ func (s *changeService) postedEvent(b *api.PostChange, now time.Time) (h trail.E
 	}
 	if at.Before(now.Add(-maxPostedAge)) || at.After(now.Add(maxPostedSkew)) {
 		return h, badParam("time", fmt.Sprint(b.Time),
-			fmt.Sprintf("Unix ms from %d days ago until now (%d)", int(maxPostedAge.Hours()/24),
+			fmt.Sprintf("a Unix time in ms within the last %d days (the current time is %d)", int(maxPostedAge.Hours()/24),
 				now.UnixMilli()))
 	}
 	return trail.Event{AtMicros: min(at.UnixMicro(), now.UnixMicro()), Kind: trail.KindDeploy, Topic: b.Topic,

@@ -83,7 +83,7 @@ func TestNonGRPCClients(t *testing.T) {
 	}
 	for range 20 {
 		if got := exchange(t, addr, "GET / HT"); !strings.HasPrefix(got, "HTTP/1.1 505 ") ||
-			!strings.HasSuffix(got, "This port speaks gRPC, which is HTTP/2: RocketMQ 5 clients.\n") {
+			!strings.HasSuffix(got, "This port serves gRPC (over HTTP/2) for RocketMQ 5 clients.\n") {
 			t.Errorf("half a request of HTTP/1 is answered %q", got)
 		}
 	}

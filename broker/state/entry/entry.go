@@ -130,7 +130,7 @@ func (b *Batch) Messages(f func(at int, v message.View, o Origin) error) error {
 	for i := 0; i < b.MessageCount; i++ {
 		v, err := message.Parse(rest)
 		if err != nil {
-			return fmt.Errorf("entry: message %d of %d: %w", i, b.MessageCount, err)
+			return fmt.Errorf("entry: message %d of %d: %w", i+1, b.MessageCount, err)
 		}
 		o := b.origins[i*OriginSize:]
 		if err := f(at, v, Origin{binary.LittleEndian.Uint32(o), binary.LittleEndian.Uint32(o[4:])}); err != nil {

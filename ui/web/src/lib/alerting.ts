@@ -6,6 +6,12 @@ export const signals = ['backlog', 'age', 'arrival-rate', 'failure-share', 'dead
 export const trailEvents = ['dead-lettered', 'retried', 'stored']
 export const severities = ['critical', 'major', 'warning']
 export const receiverTypes = ['webhook', 'dingtalk', 'feishu', 'wecom', 'slack', 'email', 'alertmanager']
+/** Names of the receiver types that are the same in every language. */
+export const untranslatedTypes: Record<string, string> = {
+  webhook: 'Webhook',
+  slack: 'Slack',
+  alertmanager: 'Alertmanager',
+}
 export const weekdays = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun']
 
 export type RuleField = keyof UserRule

@@ -85,13 +85,10 @@ export const alerting = {
 
   newReceiver: 'New receiver',
   receiverTypes: {
-    webhook: 'Webhook',
     dingtalk: 'DingTalk',
     feishu: 'Feishu',
     wecom: 'WeCom',
-    slack: 'Slack',
     email: 'E-mail',
-    alertmanager: 'Alertmanager',
   } as Names,
   password: 'Password',
   keepUrl: (host: string) => `Leave it empty to keep the stored URL on ${host}.`,

@@ -77,13 +77,10 @@ export const alerting: typeof english = {
 
   newReceiver: '新建接收方',
   receiverTypes: {
-    webhook: 'Webhook',
     dingtalk: '钉钉',
     feishu: '飞书',
     wecom: '企业微信',
-    slack: 'Slack',
     email: '邮件',
-    alertmanager: 'Alertmanager',
   },
   password: '密码',
   keepUrl: (host) => `留空则沿用已保存的地址（${host}）。`,

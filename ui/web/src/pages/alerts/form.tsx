@@ -13,7 +13,7 @@ type SaveProps = {
   close: () => void
   children: ReactNode
   deletes?: boolean
-  secret?: boolean // the request holds a secret, so it is not offered for copying
+  secret?: boolean // hides "Copy as curl", because the request contains a secret
 }
 
 /** A dialog that sends a request and closes on success, unless the server has a warning to show. */
@@ -107,7 +107,7 @@ export function NewButton(p: { label: string; test: string; dialog: (close: () =
   )
 }
 
-/** Places fields side by side. */
+/** Lays out fields side by side. */
 export function FieldRow({ children }: { children: ReactNode }) {
   return (
     <div style={{ display: 'grid', gridAutoFlow: 'column', gridAutoColumns: 'minmax(0, 1fr)', gap: 12 }}>

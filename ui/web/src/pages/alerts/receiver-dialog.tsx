@@ -2,7 +2,7 @@
 import { useState } from 'react'
 import type { SavedReceiver } from '../../api/alerting'
 import { useT } from '../../i18n'
-import { matchForm, matchOf, receiverTypes, splitList } from '../../lib/alerting'
+import { matchForm, matchOf, receiverTypes, splitList, untranslatedTypes } from '../../lib/alerting'
 import { TextField } from '../../components/text-field'
 import { Choice, FieldRow, MatchFields, SaveDialog } from './form'
 
@@ -52,7 +52,7 @@ export function ReceiverDialog({ saved, close }: { saved?: SavedReceiver; close:
     >
       <FieldRow>
         {!old && <TextField {...field('name')} />}
-        <Choice {...field('type')} options={receiverTypes} names={w.receiverTypes} />
+        <Choice {...field('type')} options={receiverTypes} names={{ ...untranslatedTypes, ...w.receiverTypes }} />
         <Choice {...field('language')} options={['en', 'zh']} names={{ en: 'English', zh: '中文' }} />
       </FieldRow>
       <TextField

@@ -3,6 +3,7 @@ import { useState } from 'react'
 import { testReceiver, useAlerting, type SavedReceiver } from '../../api/alerting'
 import type { AlertList } from '../../api/types'
 import { useT } from '../../i18n'
+import { untranslatedTypes } from '../../lib/alerting'
 import { count } from '../../lib/format'
 import { Time, TimeAge } from '../../components/inline'
 import { ActionButton, InlineError } from '../../components/dialog'
@@ -15,7 +16,7 @@ export function Receivers({ alerts: a }: { alerts: AlertList }) {
   const t = useT()
   const w = t.alerts
   const alerting = useAlerting().data
-  // The delivery states follow a change only at the next evaluation, so the saved receivers decide what is listed.
+  // List the saved receivers, because the delivery states are updated only at the next evaluation.
   const rows: Row[] = [
     ...a.receivers
       .filter((r) => !r.stored || !alerting)
@@ -112,7 +113,7 @@ function ReceiverRow({ name, kind, state, saved }: Row) {
     <tr>
       <td>{name}</td>
       <td>
-        {t.alerting.receiverTypes[kind] ?? kind}{' '}
+        {t.alerting.receiverTypes[kind] ?? untranslatedTypes[kind] ?? kind}{' '}
         <span className="dim">{saved ? saved.host : !state?.stored && t.alerting.fromFile}</span>
       </td>
       <td>

@@ -13,7 +13,7 @@ import { formatCondition, Severity } from './labels'
 import { RuleDialog } from './rule-dialog'
 import { RulePanel } from './rule-panel'
 
-/** Stands for a saved rule until the next evaluation lists it. */
+/** Returns a placeholder row for a saved rule that has not been evaluated yet. */
 const unevaluated = ({ rule }: SavedRule): AlertRule => ({
   id: `user-${rule.name}`,
   title: rule.title ?? rule.name,
