@@ -179,7 +179,7 @@ func TestPostChange(t *testing.T) {
 		`{"text":"x","group":"none"}`: "consumer group",
 		`{"text":"x","topic":"none"}`: "topic",
 		`{"text":"x","time":5}`:       "7 days",
-		fmt.Sprintf(`{"text":"x","time":%d}`, time.Now().Add(time.Hour).UnixMilli()): "until now",
+		fmt.Sprintf(`{"text":"x","time":%d}`, time.Now().Add(time.Hour).UnixMilli()): "the current time",
 		`{"text":"` + strings.Repeat("x", 600) + `"}`:                                "512",
 		`{"text":"x","who":"me"}`:                                                    "who",
 	} {
