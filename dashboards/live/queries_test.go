@@ -21,11 +21,12 @@ import (
 )
 
 // rare lists the families that exist only in special conditions: with several log segments, a
-// blocked ordered queue, or after a backup. Their names and labels are taken from the golden file
-// of the metrics tests.
+// blocked ordered queue or a configured certificate, or after a backup. Their names and labels are
+// taken from the golden file of the metrics tests.
 var rare = []string{"contrail_group_deletion_seconds", "contrail_group_dead_letters_deletion_seconds",
 	"contrail_group_blocked_seconds", "contrail_backup_last_success_timestamp_seconds",
-	"contrail_backup_last_failure_timestamp_seconds"}
+	"contrail_backup_last_failure_timestamp_seconds", "contrail_certificate_expiry_timestamp_seconds",
+	"contrail_certificate_lifetime_seconds", "contrail_certificate_reload_failing"}
 
 // mayMiss lists the labels whose queried values may be absent: a healthy node returns no errors and
 // fires no alerts, and clients start fetching retries only after half a minute.
@@ -112,7 +113,7 @@ func (w *fixture) served() (served, error) {
 	list, failed := os.ReadFile(root + "/broker/observe/metrics/testdata/metrics.txt")
 	for line := range strings.Lines(string(list)) {
 		if f := strings.Fields(line); slices.Contains(rare, f[0]) {
-			labels := map[string]string{"cluster": "DefaultCluster"}
+			labels := map[string]string{"cluster": "DefaultCluster", "node_id": ""}
 			for _, l := range strings.Split(strings.Join(f[2:], ""), ",") { // some have none
 				labels[l] = ""
 			}
