@@ -1,6 +1,7 @@
 package shard
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -19,7 +20,7 @@ var ErrNotScheduled = errors.New("no scheduled message has this key and due time
 //
 // It returns timer.ErrCanceled if the message is already canceled, and ErrNotScheduled if there is
 // no such message. It returns timer.ErrTooLate if the due time has passed; the message has then
-// been delivered, unless it was canceled earlier or never existed.
+// been delivered and is in the index, unless it was canceled earlier or never existed.
 func (s *Shard) CancelTimer(ctx context.Context, topic, uniqKey string, due int64, client string) error {
 	if err := s.Barrier(ctx); err != nil {
 		return err
@@ -28,6 +29,11 @@ func (s *Shard) CancelTimer(ctx context.Context, topic, uniqKey string, due int6
 		b, err := s.scheduler.cancelProposal(topic, uniqKey, due, client)
 		if errors.Is(err, seglog.ErrCompacted) && try < maxCancelRetries {
 			continue // the message was reparked and its old segment deleted
+		}
+		if errors.Is(err, timer.ErrTooLate) {
+			// The loop advances the timer cursor before it indexes the delivered messages, and it may be between
+			// the two steps now. A second barrier waits until it has applied the whole entry.
+			return cmp.Or(s.Barrier(ctx), err)
 		}
 		if err != nil {
 			return err
