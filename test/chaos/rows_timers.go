@@ -244,12 +244,12 @@ func cancelRace(r *Round) {
 			defer wg.Done()
 			c := r.Caller(harness.Groups[0], w)
 			defer c.Close()
-			for {
+			for lead := time.Duration(0); ; {
 				select {
 				case <-stop:
 					return
 				default:
-					t.raceSome(c, 60)
+					lead = t.raceSome(c, 60, lead)
 				}
 			}
 		}()
@@ -272,15 +272,20 @@ func cancelRace(r *Round) {
 	r.data["finish"] = func() { t.outcomes(); t.judge() }
 }
 
-// raceSome schedules n messages and cancels them at their due times, some ms before or after.
-func (t *timers) raceSome(c *Caller, n int) {
+// raceSome schedules n messages and sends a cancel for each at about lead before its due time. It returns the lead for
+// the next call.
+//
+// A cancel takes much longer to commit on a busy machine, where a fixed lead makes all of them too late. The lead
+// therefore grows with every late cancel and shrinks with every timely one, which keeps them close to the deadline.
+func (t *timers) raceSome(c *Caller, n int, lead time.Duration) time.Duration {
+	const step = 5 * time.Millisecond
 	type pair struct {
 		id, handle string
 		at         time.Time
 	}
 	var pairs []pair
 	for range n {
-		due := time.Now().Add(time.Second + time.Duration(rand.IntN(500))*time.Millisecond)
+		due := time.Now().Add(time.Second + lead + time.Duration(rand.IntN(500))*time.Millisecond)
 		id, fields := t.schedule(due.UnixMilli())
 		f, err := c.Once(wire.SendMessageV2, fields, bodyOf(id, 60))
 		if err != nil || f.Code != 0 {
@@ -292,9 +297,17 @@ func (t *timers) raceSome(c *Caller, n int) {
 	}
 	slices.SortFunc(pairs, func(a, b pair) int { return a.at.Compare(b.at) })
 	for _, p := range pairs {
-		time.Sleep(time.Until(p.at))
-		t.cancelled(p.id, t.recall(c, p.handle))
+		time.Sleep(time.Until(p.at.Add(-lead)))
+		outcome := t.recall(c, p.handle)
+		t.cancelled(p.id, outcome)
+		switch outcome {
+		case service.RecallTooLate:
+			lead += step
+		case service.RecallCancelled:
+			lead = max(0, lead-step)
+		}
 	}
+	return lead
 }
 
 // recall cancels a message, retrying while the outcome is unknown.
