@@ -115,6 +115,11 @@ type Body struct {
 	Properties  map[string]string `json:"properties"`  // all message properties
 	Own         []string          `json:"own"`         // names of the user-defined properties
 	Error       string            `json:"error"`       // why the body could not be decompressed
+	// The Protobuf message type from which text was converted to JSON; absent if the body was not converted.
+	ProtobufType string `json:"protobufType,omitempty"`
+	// Whether text omits Protobuf fields that the topic's schema does not define.
+	UnknownFields bool   `json:"unknownFields,omitempty"`
+	SchemaError   string `json:"schemaError,omitempty"` // why the body could not be decoded with the topic's schema
 }
 
 // Tick is one event of the live stream.

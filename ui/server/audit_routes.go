@@ -43,6 +43,7 @@ var auditedRoutes = map[string]auditedRoute{
 	"POST /tokens":                             {audit.KindChange, "token.create"},
 	"POST /tokens/:id/revoke":                  {audit.KindChange, "token.revoke"},
 	"POST /topics/:topic/queues":               {audit.KindChange, "topic.update"},
+	"POST /topics/:topic/schema":               {audit.KindChange, "schema.set"},
 	"POST /topics/:topic/send":                 {audit.KindChange, "message.send"},
 	"POST /transactions/decide":                {audit.KindChange, "transaction.decide"},
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/hex"
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"slices"
@@ -18,13 +17,11 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/bodies"
 )
 
-// Limits on displayed bodies. A compressed body can expand a thousandfold.
-const (
-	maxBodyBytes = 4 << 20
-	maxHexBytes  = 4 << 10
-)
+// maxHexBytes limits the hex dump of a body.
+const maxHexBytes = 4 << 10
 
 // messageBody returns a message's body and properties for display.
 func (s *messageService) messageBody(c echo.Context) error {
@@ -32,7 +29,7 @@ func (s *messageService) messageBody(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	return writeJSON(c, displayBody(v))
+	return writeJSON(c, displayBody(v, s.store.schemas.Of(v)))
 }
 
 // messageRaw returns the body as it is stored, or decompressed with plain=1. It is always a download, so that a
@@ -107,8 +104,8 @@ func (s *messageService) requestedMessage(c echo.Context) (message.View, error) 
 	return nil, gone(id, &life)
 }
 
-// displayBody decompresses and classifies a message's body.
-func displayBody(v message.View) api.Body {
+// displayBody decodes a message's body. schema may be nil.
+func displayBody(v message.View, schema *bodies.Schema) api.Body {
 	b := api.Body{StoredBytes: v.BodySize(), Properties: map[string]string{}}
 	for name, value := range message.PropertyMap(v.Properties()) {
 		b.Properties[strings.ToValidUTF8(name, "?")] = strings.ToValidUTF8(value, "?")
@@ -117,53 +114,10 @@ func displayBody(v message.View) api.Body {
 		}
 	}
 	slices.Sort(b.Own)
-	var f message.Inflater
-	plain, truncated, err := f.Decompress(v, maxBodyBytes)
-	b.Compression, b.Truncated = v.Compression(), truncated
-	if err != nil {
-		b.Error = clip(err.Error())
-	}
-	b.Bytes = len(plain)
-	b.Hex = hex.EncodeToString(plain[:min(len(plain), maxHexBytes)])
-	b.Kind, b.Text = kindOf(plain, b.Truncated)
+	d := new(bodies.Decoder).Decode(v, schema)
+	b.Compression, b.Truncated, b.Bytes = v.Compression(), d.Truncated, len(d.Plain)
+	b.Hex = hex.EncodeToString(d.Plain[:min(len(d.Plain), maxHexBytes)])
+	b.Kind, b.Text, b.ProtobufType, b.UnknownFields = d.Kind, string(d.Text), d.Type, d.UnknownFields
+	b.Error, b.SchemaError = causeText(d.Err), causeText(d.SchemaErr)
 	return b
-}
-
-// kindOf classifies a body as json, text or binary, and returns it as a string unless it is binary.
-func kindOf(plain []byte, truncated bool) (kind, text string) {
-	if truncated {
-		plain = trimPartialRune(plain)
-	}
-	switch {
-	case !isText(plain):
-		return "binary", ""
-	case !truncated && len(plain) > 0 && json.Valid(plain):
-		return "json", string(plain)
-	}
-	return "text", string(plain)
-}
-
-// trimPartialRune removes the incomplete UTF-8 sequence that truncation may have left at the end of b.
-func trimPartialRune(b []byte) []byte {
-	for i := len(b) - 1; i >= max(0, len(b)-utf8.UTFMax); i-- {
-		if utf8.RuneStart(b[i]) {
-			if !utf8.FullRune(b[i:]) {
-				return b[:i]
-			}
-			break
-		}
-	}
-	return b
-}
-
-func isText(b []byte) bool {
-	if !utf8.Valid(b) {
-		return false
-	}
-	for _, c := range b {
-		if c < ' ' && c != '\n' && c != '\r' && c != '\t' {
-			return false
-		}
-	}
-	return true
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/ui/bodies"
 	"github.com/contrailmq/contrail/ui/xlsx"
 )
 
@@ -165,7 +166,7 @@ func bodyOf(v message.View) exportedBody {
 		return exportedBody{note: "no longer stored"}
 	}
 	body, note := new(message.Inflater).OriginalBody(v)
-	if note == "" && isText(body) {
+	if note == "" && bodies.IsText(body) {
 		return exportedBody{text: string(body), encoding: "text"}
 	}
 	return exportedBody{base64.StdEncoding.EncodeToString(body), "base64", note}

@@ -7,6 +7,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/contrailmq/contrail/ui/bodies"
 )
 
 // A decompression bomb is truncated at the limit, is marked as truncated, and uses bounded memory.
@@ -17,9 +19,9 @@ func TestDecompressionLimit(t *testing.T) {
 		c.broker.store(1000, 0, flag, stored, "UNIQ_KEY", "ID1")
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		b := displayBody(c.broker.stored[1000])
+		b := displayBody(c.broker.stored[1000], nil)
 		runtime.ReadMemStats(&after)
-		if !b.Truncated || b.Bytes != maxBodyBytes || b.Kind != "text" || !strings.HasPrefix(b.Text, "éé") {
+		if !b.Truncated || b.Bytes != bodies.MaxBytes || b.Kind != "text" || !strings.HasPrefix(b.Text, "éé") {
 			t.Errorf("%s: truncated %v, %d bytes, %s %s", kind, b.Truncated, b.Bytes, b.Kind, b.Error)
 		}
 		if used := after.TotalAlloc - before.TotalAlloc; used > 64<<20 {

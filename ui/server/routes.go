@@ -36,7 +36,7 @@ func (s *Server) apiHandlers(o Options, perms *permissions) (gets, posts map[str
 	gate := &actionGate{
 		hasCluster: o.Cluster != nil, hasOperator: o.Operator != nil, log: o.Log, noChanges: o.NoChanges,
 	}
-	store := &messageStore{broker: o.Broker}
+	store := &messageStore{broker: o.Broker, schemas: s.schemas}
 	poller := &consumerPoller{operator: o.Operator, cache: &s.polled, gate: gate, tasks: s.tasks}
 	access := &accessService{access: o.Access, signInRequired: o.People != nil, gate: gate}
 	tokens := &tokenService{users: s.o.People, registry: s.o.Registry, gate: gate}
@@ -49,7 +49,8 @@ func (s *Server) apiHandlers(o Options, perms *permissions) (gets, posts map[str
 	consumers := &consumerService{broker: o.Broker, operator: o.Operator, gate: gate, perms: perms}
 	resets := &resetService{broker: o.Broker, operator: o.Operator, gate: gate, perms: perms}
 	scheduled := &scheduledService{broker: o.Broker, operator: o.Operator, gate: gate, perms: perms}
-	topics := &topicService{broker: o.Broker, operator: o.Operator, gate: gate, perms: perms}
+	topics := &topicService{broker: o.Broker, operator: o.Operator, gate: gate, perms: perms, schemas: s.schemas}
+	schemas := &schemaService{broker: o.Broker, registry: o.Registry, gate: gate, perms: perms, store: store}
 	search := &searchService{trail: o.Trail, perms: perms, slots: s.slots}
 	messages := &messageService{
 		broker: o.Broker, omitted: o.Omitted, traceURL: o.TraceURL, trail: o.Trail, perms: perms, slots: s.slots,
@@ -95,6 +96,7 @@ func (s *Server) apiHandlers(o Options, perms *permissions) (gets, posts map[str
 		"/topics":                          state.topics,
 		"/topics/:topic":                   state.topic,
 		"/topics/:topic/tail":              topics.topicTail,
+		"/topics/:topic/schema":            schemas.get,
 		"/groups":                          state.groups,
 		"/groups/:group":                   state.group,
 		"/groups/:group/work":              groups.groupWork,
@@ -149,6 +151,7 @@ func (s *Server) apiHandlers(o Options, perms *permissions) (gets, posts map[str
 		"/cluster/retention":                  cluster.changeRetention,
 		"/topics/:topic/queues":               cluster.changeQueues,
 		"/topics/:topic/send":                 topics.sendMessage,
+		"/topics/:topic/schema":               schemas.set,
 		"/groups/:group/offsets/plan":         resets.planReset,
 		"/groups/:group/offsets/reset":        resets.resetOffsets,
 		"/groups/:group/offsets/clone":        resets.cloneOffsets,

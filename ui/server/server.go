@@ -22,6 +22,7 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/bodies"
 )
 
 // Broker provides read access to the broker in this process.
@@ -110,6 +111,7 @@ type Server struct {
 	live       *live
 	events     *eventCaches
 	polled     consumerCache
+	schemas    *bodies.Schemas
 	tasks      *taskGroup
 }
 
@@ -153,6 +155,7 @@ func newServer(o Options) (*Server, error) {
 		tokens: tokenService{users: o.People, registry: o.Registry}}
 	s.oidc = oidcFlow{provider: o.Provider, users: external, auth: s.auth, calls: make(chan struct{}, maxProviderCalls)}
 	s.events = &eventCaches{trail: o.Trail, tasks: s.tasks}
+	s.schemas = bodies.NewSchemas(o.Registry.Current)
 	s.slots = newQuerySlots(s.tasks.ctx)
 	if o.Flow == nil {
 		o.Flow = func() inspect.Flow {

@@ -12,6 +12,7 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/ui/bodies"
 )
 
 // Limits on searching for a message whose topic is unknown. Each index lookup is fast, but there
@@ -23,7 +24,8 @@ const (
 
 // messageStore finds messages in the broker's log.
 type messageStore struct {
-	broker Broker
+	broker  Broker
+	schemas *bodies.Schemas // may be nil
 }
 
 // stored finds a message in the local logs: at the positions that the trail recorded, at the position in an

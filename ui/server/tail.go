@@ -13,6 +13,7 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/bodies"
 )
 
 // Limits on tailing a topic and on test messages.
@@ -30,6 +31,7 @@ type topicService struct {
 	operator Operator // may be nil
 	gate     *actionGate
 	perms    *permissions
+	schemas  *bodies.Schemas
 }
 
 // topicTail returns the messages stored since the previous request. The console polls it every
@@ -83,7 +85,7 @@ func (s *topicService) topicTail(c echo.Context) error {
 			cmp.Compare(uniqueKey(a), uniqueKey(b))) // within one log entry, messages are grouped by queue
 	})
 	for _, v := range all[max(0, len(all)-limit):] {
-		out.Messages = append(out.Messages, tailLine(v, brokers[&v[0]]))
+		out.Messages = append(out.Messages, tailLine(v, brokers[&v[0]], s.schemas.Of(v)))
 	}
 	return writeJSON(c, out)
 }
@@ -154,7 +156,7 @@ func shares(queues []inspect.Queue, from []int64, limit int64) map[int]int64 {
 	return fresh
 }
 
-func tailLine(v message.View, broker string) api.TailedLine {
+func tailLine(v message.View, broker string, schema *bodies.Schema) api.TailedLine {
 	run := v.Properties()
 	l := api.TailedLine{ID: uniqueKey(v), Broker: broker, QueueID: v.QueueID(), QueueOffset: v.QueueOffset(),
 		StoredAt: v.StoreTime(), Bytes: v.BodySize(), Kind: "binary",
@@ -166,10 +168,15 @@ func tailLine(v message.View, broker string) api.TailedLine {
 	}
 	var f message.Inflater
 	plain, cut, err := f.Decompress(v, tailTextBytes)
-	if cut {
-		plain = trimPartialRune(plain)
+	if schema != nil {
+		if b := new(bodies.Decoder).Decode(v, schema); b.Type != "" {
+			plain, cut = b.Text[:min(len(b.Text), tailTextBytes)], len(b.Text) > tailTextBytes
+		}
 	}
-	if err == nil && isText(plain) {
+	if cut {
+		plain = bodies.TrimPartialRune(plain)
+	}
+	if err == nil && bodies.IsText(plain) {
 		l.Kind, l.Text = "text", string(plain)
 	}
 	return l

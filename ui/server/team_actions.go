@@ -172,7 +172,7 @@ func (t *teamScope) isRemote(brokerGroup string) bool {
 // mayLookUp returns an error unless the user sees the message that the broker finds for an ID. The broker takes the
 // position from anything that looks like an offset message ID.
 func (t *teamScope) mayLookUp(ctx context.Context, brokerGroup, id string) error {
-	_, found := (&messageStore{teamBroker{t}}).stored(ctx, id, nil)
+	_, found := (&messageStore{broker: teamBroker{t}}).stored(ctx, id, nil)
 	if _, position, err := message.ParseOffsetID(id); found && err == nil && len(t.broker.MessagesAt(ctx, position)) > 0 {
 		found = t.seesPosition(ctx, brokerGroup, position)
 	}

@@ -123,6 +123,16 @@ var sections = []section{
 			},
 		},
 		{
+			path: "/topics/{topic}/schema", id: "topicSchema",
+			summary:  "Get the Protobuf schema with which a topic's bodies are decoded",
+			response: api.TopicSchema{}, params: params{topicName},
+		},
+		{
+			path: "/topics/{topic}/schema", id: "setTopicSchema",
+			summary: "Set or delete a topic's Protobuf schema, or try one on the newest messages",
+			request: api.SetTopicSchema{}, response: api.TopicSchema{}, params: params{topicName},
+		},
+		{
 			path: "/topics/{topic}/queues", id: "changeQueues",
 			summary: "Change a topic's number of queues, or extend it to more broker groups",
 			request: api.QueuesChange{}, response: api.Changed{}, params: params{topicName},

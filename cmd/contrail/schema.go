@@ -1,0 +1,139 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/spf13/cobra"
+
+	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
+	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/bodies"
+)
+
+func schemaPath(topic string) string { return "/api/v1/topics/" + url.PathEscape(topic) + "/schema" }
+
+func schemaCommand() *cobra.Command {
+	var c consoleClient
+	s := &cobra.Command{Use: "schema", Short: "Manage the Protobuf descriptors with which a topic's bodies are decoded"}
+	c.flags(s)
+	var dryRun bool
+	remove := &cobra.Command{
+		Use: "delete TOPIC", Short: "Delete a topic's schema; its messages are not affected", Args: argsFromUse,
+		Example: "  contrail schema delete orders",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return c.changeSchema(cmd, args[0], &api.SetTopicSchema{Delete: true, DryRun: dryRun})
+		},
+	}
+	remove.Flags().BoolVar(&dryRun, "dry-run", false, "show the result without changing anything")
+	s.AddCommand(c.setSchemaCommand(), remove, &cobra.Command{
+		Use: "show TOPIC", Short: "Show a topic's schema", Args: argsFromUse, Example: "  contrail schema show orders",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			var schema api.TopicSchema
+			return c.call(cmd, schemaPath(args[0]), nil, &schema, func(w io.Writer) { printSchema(w, &schema) })
+		},
+	})
+	return s
+}
+
+func (c *consoleClient) setSchemaCommand() *cobra.Command {
+	var r api.SetTopicSchema
+	var file string
+	set := &cobra.Command{
+		Use: "set TOPIC", Short: "Set a topic's schema, and try it on the newest messages", Args: argsFromUse,
+		Example: "  contrail schema set orders --descriptors shop.binpb --type shop.Order --tag-type refund=shop.Refund",
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			if file == "" && r.Type == "" && len(r.TagTypes) == 0 {
+				return errors.New("pass at least one of --descriptors, --type and --tag-type")
+			}
+			if file != "" {
+				if r.DescriptorSet, err = readDescriptors(file); err != nil {
+					return fmt.Errorf("--descriptors: %w", err)
+				}
+			}
+			return c.changeSchema(cmd, args[0], &r)
+		},
+	}
+	f := set.Flags()
+	f.StringVar(&file, "descriptors", "", "file written by protoc --include_imports --descriptor_set_out (default: the stored descriptors)")
+	f.StringVar(&r.Type, "type", "", "message type of the bodies; optional if the descriptors define only one")
+	f.StringToStringVar(&r.TagTypes, "tag-type", nil, "TAG=TYPE: message type of the bodies with one tag; can be repeated")
+	f.BoolVar(&r.DryRun, "dry-run", false, "try the schema without saving it")
+	return set
+}
+
+func readDescriptors(name string) ([]byte, error) {
+	f, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	b, err := io.ReadAll(io.LimitReader(f, bodies.MaxDescriptorBytes+1))
+	switch {
+	case err != nil:
+		return nil, err
+	case len(b) == 0:
+		return nil, fmt.Errorf("%s is empty", name)
+	case len(b) > bodies.MaxDescriptorBytes:
+		return nil, fmt.Errorf("%s exceeds the limit of %d bytes", name, bodies.MaxDescriptorBytes)
+	}
+	return b, nil
+}
+
+func (c *consoleClient) changeSchema(cmd *cobra.Command, topic string, r *api.SetTopicSchema) error {
+	if err := checkOutput(c.output); err != nil {
+		return err
+	}
+	body, err := c.Post(cmd.Context(), schemaPath(topic), r)
+	if err != nil {
+		return err
+	}
+	if c.output == "json" {
+		_, err = cmd.OutOrStdout().Write(body)
+		return err
+	}
+	var schema api.TopicSchema
+	if err := json.Unmarshal(body, &schema); err != nil {
+		return fmt.Errorf("cannot decode the response from %s: %w", schemaPath(topic), err)
+	}
+	w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 4, 2, ' ', 0)
+	printSchema(w, &schema)
+	if r.DryRun {
+		fmt.Fprintln(w, "dry run: nothing was changed")
+	}
+	return w.Flush()
+}
+
+func printSchema(w io.Writer, s *api.TopicSchema) {
+	if !s.Defined {
+		writeRow(w, "topic "+s.Topic+" has no schema")
+		return
+	}
+	if s.Type != "" {
+		writeRow(w, "type", s.Type)
+	}
+	for _, tag := range slices.Sorted(maps.Keys(s.TagTypes)) {
+		writeRow(w, "tag "+tag, s.TagTypes[tag])
+	}
+	writeRow(w, "available", strings.Join(s.Types, ", "))
+	if s.ChangedAt != 0 {
+		writeRow(w, "changed", formatMillis(s.ChangedAt)+" by "+s.ChangedBy)
+	}
+	if t := s.Trial; t != nil {
+		writeRow(w, "decoded", fmt.Sprintf("%d of %s", t.Decoded, format.Plural(t.Messages, "recent message")))
+		if t.UnknownFields > 0 {
+			writeRow(w, "warning", "fields that the schema does not define are in "+format.Plural(t.UnknownFields, "message"))
+		}
+		if t.Error != "" {
+			writeRow(w, "warning", t.Error)
+		}
+	}
+}
