@@ -71,6 +71,9 @@ func (s *DeadLetters) applyChange(d *message.Draft, v message.View, c *inspect.L
 		return "", illegalChange("the requested changes match the dead letter as it is")
 	}
 	what = strings.Join(names, ", ")
+	if _, ambiguous := message.ReplayOf(what); ambiguous {
+		what = "property " + what
+	}
 	if len(what) > maxChangeSummaryBytes {
 		what = strings.ToValidUTF8(what[:maxChangeSummaryBytes], "") + "…"
 	}

@@ -270,12 +270,41 @@ func (s *DeadLetters) resend(group, topic string, w *resendOp, r inspect.Resent,
 	s.store.Shard.Submit(b)
 }
 
+// checkLite returns an error unless a copy can be stored in a lite topic.
+func (s *DeadLetters) checkLite(parent, name string) *core.Error {
+	if _, rejection := s.lite.Parent(parent); rejection != nil {
+		return rejection
+	}
+	return s.lite.CheckQuota(parent, name)
+}
+
+// resentProperties returns the properties for a copy that only one group receives, in the topic to. from is the offset
+// message ID that the copy refers to.
+func (s *DeadLetters) resentProperties(run []byte, group, to, from, by string, lite bool) []byte {
+	run = message.Without(run, slices.Concat(s.store.DefaultPropertyNames, brokerProperties)...)
+	run = message.Without(run, message.PropDelay, message.PropWait, message.PropResentFrom, message.PropResentBy,
+		message.PropResentChange, message.PropDeadReason)
+	if lite {
+		run = message.Without(run, message.PropRetryTopic)
+	}
+	if to != RetryPrefix+group {
+		run = message.AppendProperty(message.Without(run, pop.PropOriginGroup), pop.PropOriginGroup, group)
+	}
+	run = message.AppendProperty(run, message.PropResentFrom, from)
+	return message.AppendProperty(run, message.PropResentBy, by)
+}
+
+// resentDraft returns a copy of v for the topic to, with a retry count of zero.
+func (s *DeadLetters) resentDraft(v message.View, to string, properties []byte) message.Draft {
+	d := message.DraftOf(v)
+	d.Topic, d.Properties, d.More = []byte(to), properties, s.store.DefaultProperties
+	d.StoreHost, d.ReconsumeTimes = s.store.Opts.StoreHost, 0
+	return d
+}
+
 func (s *DeadLetters) resendBatch(group, topic string, w *resendOp) (*shard.Batch, *core.Error) {
 	if w.lite != "" {
-		if _, rejection := s.lite.Parent(topic); rejection != nil {
-			return nil, rejection
-		}
-		if rejection := s.lite.CheckQuota(topic, w.lite); rejection != nil {
+		if rejection := s.checkLite(topic, w.lite); rejection != nil {
 			return nil, rejection
 		}
 	}
@@ -284,21 +313,7 @@ func (s *DeadLetters) resendBatch(group, topic string, w *resendOp) (*shard.Batc
 		return nil, core.TopicMissing(topic)
 	}
 	v := w.letter
-	run := message.Without(v.Properties(),
-		append(s.store.DefaultPropertyNames[:len(s.store.DefaultPropertyNames):len(s.store.DefaultPropertyNames)], brokerProperties...)...)
-	run = message.Without(run, message.PropDelay, message.PropWait, message.PropResentFrom, message.PropResentBy,
-		message.PropResentChange, message.PropDeadReason)
-	if w.lite != "" {
-		run = message.Without(run, message.PropRetryTopic)
-	}
-	if topic != RetryPrefix+group {
-		run = message.AppendProperty(message.Without(run, pop.PropOriginGroup), pop.PropOriginGroup, group)
-	}
-	run = message.AppendProperty(run, message.PropResentFrom, letterID(v))
-	run = message.AppendProperty(run, message.PropResentBy, w.by)
-	d := message.DraftOf(v)
-	d.Topic, d.Properties, d.More, d.StoreHost, d.ReconsumeTimes = []byte(t.Name), run, s.store.DefaultProperties,
-		s.store.Opts.StoreHost, 0
+	d := s.resentDraft(v, topic, s.resentProperties(v.Properties(), group, topic, letterID(v), w.by, w.lite != ""))
 	if w.change != nil {
 		told, rejection := s.applyChange(&d, v, w.change)
 		if rejection != nil {

@@ -36,6 +36,7 @@ type Service struct {
 	Transactions *Transactions
 	Schedule     *Schedule
 	DeadLetters  *DeadLetters
+	Replays      *Replays
 	Pop          *pop.Service
 	Lite         *lite.Service
 	Members      *Members
@@ -130,6 +131,7 @@ func newService(st *core.Store) *Service {
 	s.Lite = lite.New(st, lite.Deps{Wake: s.Pop.WakeLite, Reset: s.Offsets.resetLite, Unread: s.unreadLite})
 	s.Inspect.lites, s.Offsets.lites = s.Lite, s.Lite
 	s.DeadLetters = &DeadLetters{store: st, admin: s.Admin, pop: s.Pop, lite: s.Lite}
+	s.Replays = &Replays{store: st, letters: s.DeadLetters}
 	s.Inspect.deadLetters = s.DeadLetters
 	s.polls.init(s)
 	return s

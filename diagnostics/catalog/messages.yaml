@@ -359,6 +359,9 @@ fact.dead:
 fact.resent:
   en: "{user:phrase} resent the dead letter to {group}"
   zh: "{user:phrase} 将死信消息重新发送给 {group}"
+fact.replayed:
+  en: "{user:phrase} replayed the message to {group} (replay {replay})"
+  zh: "{user:phrase} 向 {group} 重放了该消息（重放任务 {replay}）"
 fact.resent-changed:
   en: "{user:phrase} changed the resent copy: {what}"
   zh: "{user:phrase} 修改了重新发送的消息：{what}"
@@ -512,6 +515,9 @@ repeat.invisible-expired:
 repeat.resend:
   en: "delivered again to {client}: {user:phrase} resent the dead letter"
   zh: "{user:phrase} 重新发送了死信消息，再次投递给 {client}"
+repeat.replay:
+  en: "delivered again to {client}: {user:phrase} replayed it (replay {replay})"
+  zh: "{user:phrase} 重放了该消息（重放任务 {replay}），再次投递给 {client}"
 repeat.reset:
   en: "delivered again to {client}: {user:phrase} reset the offsets at {at:time}"
   zh: "{user:phrase} 于 {at:time} 重置了消费位点，重新投递给 {client}"
@@ -554,6 +560,7 @@ role.committed: {en: "committed", zh: "已提交"}
 role.discarded: {en: "discarded", zh: "已丢弃"}
 role.retry: {en: "retry {retry} for", zh: "第 {retry} 次重试"}
 role.dead: {en: "dead letter of", zh: "死信"}
+role.replayed: {en: "replayed to", zh: "重放给"}
 role.resent: {en: "resent to", zh: "重新发送给"}
 copy.waits: {en: "waiting", zh: "等待中"}
 copy.overdue: {en: "overdue", zh: "已过投递时间"}

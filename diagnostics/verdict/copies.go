@@ -100,8 +100,12 @@ func (f *facts) describeCopies() {
 	}
 	if a := f.copies.resent; a != nil {
 		by, user := cmp.Or(a.ResentBy, "somebody"), choose(a.ResentBy != "", "by", "some-user")
-		f.add(fact("resent", a.AppendedMicros, "by", by, "user", user, "group", f.g.Name))
-		if a.ResentChange != "" {
+		if id := a.Replay(); id != "" {
+			f.add(fact("replayed", a.AppendedMicros, "by", by, "user", user, "group", f.g.Name, "replay", id))
+		} else {
+			f.add(fact("resent", a.AppendedMicros, "by", by, "user", user, "group", f.g.Name))
+		}
+		if a.ResentChange != "" && a.Replay() == "" {
 			f.add(fact("resent-changed", a.AppendedMicros, "by", by, "user", user, "what", a.ResentChange))
 		}
 	}

@@ -15,7 +15,8 @@ const (
 	RoleDiscarded = "discarded" // moved to the discard topic because the transaction never ended
 	RoleRetry     = "retry"
 	RoleDead      = "dead"
-	RoleResent    = "resent" // a dead letter that was resent to its group
+	RoleResent    = "resent"   // a dead letter that was resent to its group
+	RoleReplayed  = "replayed" // stored for one group by a replay
 )
 
 // States of a scheduled or half copy.
@@ -43,7 +44,7 @@ type Copy struct {
 	From int64 `json:"from"`
 	// Broker is the broker group that stores it.
 	Broker string `json:"broker"`
-	// Role is sent, scheduled, fired, half, committed, discarded, retry, dead or resent.
+	// Role is sent, scheduled, fired, half, committed, discarded, retry, dead, resent or replayed.
 	Role string `json:"role"`
 	// Group is the consumer group of a retry or dead letter.
 	Group string `json:"group"`
@@ -66,7 +67,7 @@ type Copy struct {
 	// State is the outcome of a scheduled or half copy: waits, overdue, fired, cancelled, rolled, undecided, committed,
 	// rolled-back, discarded or unknown. It is empty for other copies.
 	State string `json:"state"`
-	// By is the user who resent the dead letter.
+	// By is the user who resent the dead letter or started the replay.
 	By string `json:"by"`
 	// Change lists the parts that were edited before resending. It is empty if there are none.
 	Change string `json:"change"`
@@ -99,6 +100,8 @@ func (s *Send) lineage(nowMillis int64) (copies []Copy) {
 			Change: m.ResentChange, Send: s.Number,
 		}
 		switch {
+		case m.Replay() != "":
+			c.Change = ""
 		case m.Parked():
 			c.To, c.State = m.RealTopic, waitState(life, i, nowMillis)
 		case m.Timing == trail.TimingHalf:
@@ -119,6 +122,8 @@ func roleOf(m *trail.Message) string {
 	switch {
 	case m.Dead():
 		return RoleDead
+	case m.Replay() != "":
+		return RoleReplayed
 	case m.ResentFrom != "":
 		return RoleResent
 	case m.Owner() != "":

@@ -16,6 +16,7 @@ const (
 	ConsumerFailure  = "consumer-failure"  // the consumer returned it for a retry
 	InvisibleExpired = "invisible-expired" // it was popped and not acknowledged in time
 	Resend           = "resend"            // its dead letter was resent
+	Replay           = "replay"            // a user replayed it
 	OffsetReset      = "reset"             // an offset reset moved the group back
 	Rewind           = "rewind"            // a client committed an earlier offset
 	Failover         = "failover"          // the leader changed before the offset was committed
@@ -25,8 +26,8 @@ const (
 
 // A Repeat is a delivery of a message that the group had already received.
 type Repeat struct {
-	// Cause is producer-retry, consumer-failure, invisible-expired, resend, reset, rewind, failover, rebalance or
-	// unknown.
+	// Cause is producer-retry, consumer-failure, invisible-expired, resend, replay, reset, rewind, failover,
+	// rebalance or unknown.
 	Cause string `json:"cause"`
 	// AtMicros is the time of the delivery. It is 0 if unknown.
 	AtMicros int64 `json:"atMicros"`
@@ -107,6 +108,8 @@ func (f *facts) cause(p, d handoff) (string, []any) {
 		return h.copy == d.copy && h.SentMicros < d.SentMicros
 	}); first && d.copy.Owner() != "" {
 		switch {
+		case d.copy.Replay() != "":
+			return Replay, []any{"by", d.copy.ResentBy, "user", choose(d.copy.ResentBy != "", "by", "some-user"), "replay", d.copy.Replay()}
 		case d.copy.ResentFrom != "":
 			return Resend, []any{"by", d.copy.ResentBy, "user", choose(d.copy.ResentBy != "", "by", "some-user")}
 		case returned(leaseExpired) || d.copy.PopGroup != "" && !returned(sentBack):

@@ -131,6 +131,12 @@ func (m *Message) In(broker, topic string, queue int32, from, to int64) bool {
 		(broker == m.Broker || broker == "" || m.Broker == "")
 }
 
+// Replay returns the ID of the replay that stored the copy, or "" if none did.
+func (m *Message) Replay() string {
+	id, _ := message.ReplayOf(m.ResentChange)
+	return id
+}
+
 // Dead reports whether the copy is a dead letter.
 func (m *Message) Dead() bool { return strings.HasPrefix(m.Topic, DeadPrefix) }
 

@@ -56,10 +56,10 @@ type Message struct {
 	// for a pop retry, the consumer group, which the name %RETRY%group_topic leaves ambiguous
 	PopGroup string `json:"popGroup"`
 
-	// for a resent dead letter, the offset message ID of the dead letter
+	// the offset message ID of the dead letter that was resent, or of the first copy of a replayed message
 	ResentFrom string `json:"resentFrom"`
-	ResentBy   string `json:"resentBy"` // user who resent the dead letter
-	// what was edited when the dead letter was resent, such as "body, tag"; empty if nothing
+	ResentBy   string `json:"resentBy"` // user who resent the dead letter or started the replay
+	// what was edited when the dead letter was resent, such as "body, tag"; for a replayed copy, "replay:" and the replay's ID
 	ResentChange string `json:"resentChange"`
 
 	OriginID   string `json:"originId"`   // ID of the original message; empty if this is the original

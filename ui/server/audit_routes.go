@@ -58,6 +58,12 @@ var auditedRoutes = map[string]auditedRoute{
 	"GET /groups/:group/checks/:id/export": {audit.KindExport, "report.export"},
 	"GET /review/export":                   {audit.KindExport, "review.export"},
 
+	"POST /groups/:group/replays":            {audit.KindChange, "replay.start"},
+	"POST /groups/:group/replays/:id/stop":   {audit.KindChange, "replay.stop"},
+	"POST /groups/:group/replays/:id/resume": {audit.KindChange, "replay.resume"},
+	"GET /groups/:group/replays/:id/export":  {audit.KindExport, "replay.export"},
+	"POST /groups/:group/replays/preview":    {},
+
 	// These change nothing in the cluster. Sign-ins have records of their own.
 	"POST /alerting/preview":           {},
 	"POST /definitions/parse":          {},

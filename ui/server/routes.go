@@ -77,6 +77,10 @@ func (s *Server) apiHandlers(o Options, perms *permissions) (gets, posts map[str
 		broker: o.Broker, engine: o.Alarms, changes: changes, groups: groups, keys: keys, messages: messages,
 		slots: s.slots,
 	}
+	replays := &replayService{
+		broker: o.Broker, trail: o.Trail, registry: o.Registry, deliver: o.DeliverReplay, gate: gate, perms: perms,
+		slots: s.slots,
+	}
 	auditLog := &auditService{log: o.Audit, slots: s.slots}
 	state := &stateService{broker: o.Broker, registry: o.Registry, trail: o.Trail, slots: s.slots}
 	definitions := &definitionService{operator: o.Operator, registry: o.Registry, gate: gate, perms: perms, slots: s.slots}
@@ -177,6 +181,12 @@ func (s *Server) apiHandlers(o Options, perms *permissions) (gets, posts map[str
 		"/access/apply":                       access.applyUsers,
 		"/access/users/:user":                 access.changeAccess,
 	}
+	gets["/replays"] = replays.list
+	gets["/groups/:group/replays/:id/export"] = replays.export
+	posts["/groups/:group/replays"] = replays.start
+	posts["/groups/:group/replays/preview"] = replays.preview
+	posts["/groups/:group/replays/:id/stop"] = replays.stop
+	posts["/groups/:group/replays/:id/resume"] = replays.resume
 	// /alarms is the former name of /alerts, and remains as an alias.
 	for _, base := range []string{"/alerts", "/alarms"} {
 		gets[base] = alerts.listAlerts

@@ -23,6 +23,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/bodies"
+	"github.com/contrailmq/contrail/ui/replay"
 )
 
 // Broker provides read access to the broker in this process.
@@ -71,6 +72,8 @@ type Options struct {
 	TestReceiver func(ctx context.Context, name, by string) error
 	// ReplayRule tries a rule that does not use the trail on the last day. It is nil if alerting is disabled.
 	ReplayRule func(*policy.Compiled) (*engine.Replay, error)
+	// DeliverReplay passes a batch of a replay to a broker group. If it is nil, there are no replays.
+	DeliverReplay replay.DeliverFunc
 	// Omitted returns the broker groups that have no replica on this node. It is optional.
 	Omitted func() []string
 	// LocalMetrics serves /metrics to this machine without sign-in.

@@ -146,6 +146,7 @@ func init() {
 			needs: ofGroup("consumerGroup", access.Update)},
 		wire.ResendChanged: {do: resendChanged, by: leader, needs: ofGroup("consumerGroup", access.Update)},
 		wire.Backup:        {do: copyForBackup, by: anyReplica, needs: superOnly},
+		wire.Replay:        {do: replayMessages, by: leader, needs: nodeOnly},
 		wire.Recollection:  {do: recollection, by: anyReplica, needs: nodeOnly},
 		wire.ClientGone:    {do: relayedClientGone, by: anyReplica, needs: nodeOnly},
 		wire.InspectGroup: {do: inspectGroup, by: leader,

@@ -145,6 +145,9 @@ const (
 	RetentionLoss = 30131
 )
 
+// Replay is the request code with which a node delivers stored messages to a consumer group again.
+const Replay = 30140
+
 // wide maps the low 16 bits of each code that does not fit in a binary header to the full code.
 var (
 	wide      = map[int32]int32{}

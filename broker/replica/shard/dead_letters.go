@@ -238,8 +238,9 @@ func (s *letterKeeper) copyRows(w *retained.Writer, r *rebuilder, rows []queue.R
 		if err != nil {
 			return err
 		}
+		_, replayed := message.ReplayOf(string(message.Property(v.Properties(), message.PropResentChange)))
 		if !strings.HasPrefix(string(v.Topic()), message.DeadPrefix) &&
-			message.Property(v.Properties(), message.PropResentFrom) == nil {
+			(replayed || message.Property(v.Properties(), message.PropResentFrom) == nil) {
 			continue
 		}
 		err = errors.Join(r.keep(v), w.Add(row.Pos, v))

@@ -19,3 +19,15 @@ func nameSet(names string) map[string]bool {
 	}
 	return m
 }
+
+// ReplayPrefix starts the value of PropResentChange in a replayed copy. The ID of the replay follows it. The summary of
+// the edits to a dead letter never starts like this.
+const ReplayPrefix = "replay:"
+
+// ReplayOf returns the ID of the replay that a value of PropResentChange names, and reports whether it names one.
+func ReplayOf(change string) (id string, ok bool) {
+	if id, ok = strings.CutPrefix(change, ReplayPrefix); !ok {
+		return "", false
+	}
+	return id, true
+}

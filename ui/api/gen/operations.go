@@ -368,6 +368,36 @@ var sections = []section{
 			request: api.ResendChanged{}, response: api.ResentLetter{}, params: params{groupName},
 		},
 	}},
+	{"Replays", []operation{
+		{
+			path: "/groups/{group}/replays/preview", id: "previewReplay",
+			summary: "Show which messages a replay would deliver to a consumer group",
+			request: api.ReplayRequest{}, response: api.ReplayPreview{}, params: params{groupName},
+		},
+		{
+			path: "/groups/{group}/replays", id: "startReplay",
+			summary: "Deliver selected messages to a consumer group again",
+			request: api.ReplayRequest{}, response: api.Replay{}, params: params{groupName},
+		},
+		{
+			path: "/replays", id: "replays", summary: "List replays and their progress", response: api.Replays{},
+			params: params{{"group", "Only the replays to this consumer group."}},
+		},
+		{
+			path: "/groups/{group}/replays/{id}/stop", id: "stopReplay", summary: "Stop a replay",
+			request: api.None{}, response: api.Replay{}, params: params{groupName, {"id", "The ID of the replay."}},
+		},
+		{
+			path: "/groups/{group}/replays/{id}/resume", id: "resumeReplay",
+			summary: "Continue a replay, skip the wait for its first message, or change its rate",
+			request: api.ResumeReplay{}, response: api.Replay{}, params: params{groupName, {"id", "The ID of the replay."}},
+		},
+		{
+			path: "/groups/{group}/replays/{id}/export", id: "exportReplay",
+			summary: "Download the messages of a replay as CSV, each with its outcome", response: "", mediaType: download,
+			params: params{groupName, {"id", "The ID of the replay."}},
+		},
+	}},
 	{"Diagnosis", []operation{
 		{
 			path: "/findings", id: "findings",

@@ -39,6 +39,31 @@ async function withMock(mode, url, test, options = {}) {
 
 const withoutErrors = async (...args) => assert.deepEqual(await withMock(...args), [])
 
+describe('replays', () => {
+  const control = (page, name) => page.locator(`[data-test="${name}"]`)
+  it('starts only what was previewed', () =>
+    withoutErrors('demo', '/groups/billing', async (page) => {
+      await control(page, 'replay').click()
+      assert.equal(await control(page, 'confirm').isDisabled(), true)
+      await control(page, 'preview').click()
+      await control(page, 'consumer-10.0.3.7@41').check()
+      assert.equal(await control(page, 'confirm').isDisabled(), true)
+      await control(page, 'preview').click()
+      assert.match(await control(page, 'plan').textContent(), /12.468 messages.*No longer stored: 12.*still online/)
+      await screenshot(page, 'replay-preview')
+      const [request] = await Promise.all([
+        page.waitForRequest((r) => r.url().endsWith('/billing/replays')),
+        control(page, 'confirm').click(),
+      ])
+      assert.deepEqual(request.postDataJSON().selection.consumers, ['10.0.3.7@41'])
+      await control(page, 'replay-state').getByText('Running').waitFor()
+      assert.deepEqual(await axeViolations(page), [])
+      await screenshot(page, 'replays')
+    }))
+  it('explains an empty list', () =>
+    withoutErrors('empty', '/replays', (page) => page.getByText('No replays').waitFor()))
+})
+
 describe('cluster page', () => {
   const control = (page, ...names) => page.locator(names.map((name) => `[data-test=${name}]`).join(' '))
   /** Confirms the open dialog, and returns the path and body of its request. */

@@ -32,6 +32,7 @@ import {
 } from './data.mjs'
 import { changeDefinitions, definitions, described } from './definitions.mjs'
 import { makeReport, makeActivity, groupResponse } from './groups.mjs'
+import { listReplays, postReplay } from './replays.mjs'
 import { makeLifecycle } from './lifecycle.mjs'
 
 const { values: args } = parseArgs({
@@ -245,6 +246,7 @@ function actionResponse(url, body, fixture, now) {
       everyMicros: 0,
       detail: {},
     }
+  if (part === 'replays') return postReplay(action, body, now)
   if (name === 'cluster') return changeCluster(arg, body, now, problem)
   if (name === 'definitions') return changeDefinitions(existing(fixture, now), arg, body)
   if (name === 'access') return { secret: ['create', 'set-secret'].includes(body.act) ? 'MADE-UP' : '' }
@@ -465,6 +467,7 @@ function respond(url, fixture, now, language) {
   }
   if (name === 'review') return makeReview(empty ? [] : makeGroups(fixture, now), now, language === 'zh')
   if (name === 'cluster') return makeCluster(fixture, now, language === 'zh')
+  if (name === 'replays') return listReplays(fixture, now)
   if (name === 'node') return makeNode(now, started)
   if (name === 'trail') return makeTrail(now)
   if (name === 'definitions') return definitions(existing(fixture, now), q)

@@ -57,7 +57,8 @@ func (n *node) startConsole() error {
 		Served: telemetry.Served, LocalMetrics: n.conf.Console.LocalMetrics, Omitted: n.remoteGroupNames,
 		HTTPSOnly: n.conf.Console.TLS == config.TLSEnforcing, Provider: sso.New(&n.conf.Console.OIDC),
 		Findings: n.diagnosis.report.Load, Registry: &n.objects, TestReceiver: n.receiverTester(),
-		ReplayRule: n.ruleReplayer(),
+		ReplayRule:    n.ruleReplayer(),
+		DeliverReplay: n.deliverReplay,
 	})
 	if err != nil {
 		return errors.Join(err, l.Close())

@@ -171,6 +171,7 @@ func (n *node) start(ctx context.Context) error {
 		n.pollReports()
 		n.startDiagnosis(ctx)
 		n.followCatalogs()
+		n.startReplays(ctx)
 		if err := n.startAlerts(); err != nil {
 			return err
 		}

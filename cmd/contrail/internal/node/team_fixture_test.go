@@ -136,7 +136,7 @@ func newTeamFixture(t *testing.T) *teamFixture {
 		secrets: map[string]string{"admin": strings.TrimSpace(string(secret))},
 		values: map[string]map[string]string{"alpha": {"team": "alpha"}, "omega": {"team": "omega"}, "ghost": {
 			"team": "ghost", "alert": "0123456789ab", "report": "1", "position": "7", "half": "7", "halfPosition": "7",
-			"offsetID": "7F00000100000001000000000000000A", "handle": "AAAA", "token": "0123456789"}}}
+			"offsetID": "7F00000100000001000000000000000A", "handle": "AAAA", "token": "0123456789", "replay": "abcdefghij"}}}
 	dial := func(topics ...string) *remotingClient {
 		return dialClient(t, n.metaBroker().store.String(), wire.Credentials{AccessKey: "admin",
 			SecretKey: f.secrets["admin"]}, topics...)
@@ -228,5 +228,12 @@ func (f *teamFixture) findValues(team string) {
 	half := call[inspect.TransactionList](f, "admin", "/transactions?topic="+team+"-orders").Halves[0]
 	values["half"], values["halfPosition"] = strconv.FormatInt(half.Offset, 10), strconv.FormatInt(half.Position, 10)
 	values["token"] = call[api.CreatedToken](f, team+"-user", `/tokens {"name":"`+team+`-token"}`).Token.ID
+	// The replay keeps waiting for its trial, because the group does not read its retry topic.
+	values["replay"] = call[api.Replay](f, team+"-user", f.expand(team,
+		`/groups/$team-billing/replays {"selection":{"ids":["$team-id-3"]},"reason":"$team-replay"}`)).ID
+	testenv.Eventually(f.t, "the replayed copy is in the trail", func() bool {
+		_, text := f.request("admin", "/messages/"+team+"-id-3")
+		return strings.Contains(text, "replay:"+values["replay"])
+	})
 	values["report"] = call[struct{ ID string }](f, team+"-user", "/groups/"+team+"-billing/checks {}").ID
 }

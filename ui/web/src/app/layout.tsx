@@ -69,6 +69,7 @@ const entries: {
       | 'scheduled'
       | 'transactions'
       | 'dead'
+      | 'replays'
       | 'topics'
       | 'groups'
       | 'clients'
@@ -87,6 +88,7 @@ const entries: {
   { name: 'scheduled', to: '/scheduled' },
   { name: 'transactions', to: '/transactions' },
   { name: 'dead', to: '/dlq' },
+  { name: 'replays', to: '/replays' },
   { name: 'topics', to: '/topics' },
   { name: 'groups', to: '/groups' },
   { name: 'clients', to: '/clients' },

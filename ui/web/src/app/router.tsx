@@ -19,6 +19,7 @@ import { MessagesPage } from '../pages/messages/page'
 import { OverviewPage } from '../pages/overview/page'
 import { GroupDeadLettersPage } from '../pages/dead-letters/group'
 import { DeadLettersPage } from '../pages/dead-letters/page'
+import { ReplaysPage } from '../pages/replays/page'
 import { ReviewPage } from '../pages/review/page'
 import { ScheduledPage } from '../pages/scheduled/page'
 import { TransactionsPage } from '../pages/transactions/page'
@@ -81,6 +82,7 @@ const tree = root.addChildren([
   page('/transactions', TransactionsPage),
   page('/dlq', DeadLettersPage),
   page('/dlq/$group', GroupDeadLettersPage),
+  page('/replays', ReplaysPage),
   page('/topics', TopicsPage),
   page('/topics/$topic', TopicPage),
   page('/groups', GroupsPage),

@@ -8,6 +8,7 @@ export const common = {
     analysis: 'Analysis',
     map: 'Map',
     review: 'Review',
+    replays: 'Replays',
     scheduled: 'Scheduled',
     transactions: 'Transactions',
     dead: 'Dead letters',

@@ -24,6 +24,7 @@ import { manage } from './manage'
 import { map } from './map'
 import { lifecycle, messages } from './messages'
 import { clients, groups, eventKinds, overview, topics } from './resources'
+import { replays } from './replays'
 import { review } from './review'
 import { teams } from './teams'
 import { tokens } from './tokens'
@@ -38,6 +39,7 @@ export const en = {
   changes,
   cluster,
   findings,
+  replays,
   review,
   teams,
   tokens,

@@ -8,6 +8,7 @@ export const common: typeof en = {
     analysis: '分析',
     map: '流向图',
     review: '复盘',
+    replays: '消息重放',
     scheduled: '定时',
     transactions: '事务',
     dead: '死信',

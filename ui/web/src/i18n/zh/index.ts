@@ -25,6 +25,7 @@ import { manage } from './manage'
 import { map } from './map'
 import { lifecycle, messages } from './messages'
 import { clients, groups, eventKinds, overview, topics } from './resources'
+import { replays } from './replays'
 import { review } from './review'
 import { teams } from './teams'
 import { tokens } from './tokens'
@@ -39,6 +40,7 @@ export const zh: typeof en = {
   changes,
   cluster,
   findings,
+  replays,
   review,
   teams,
   tokens,

@@ -23,6 +23,7 @@ import { age, count, duration, rate } from '../../lib/format'
 import { consumerCount } from '../../lib/consumers'
 import { resolve, stepFor } from '../../lib/range'
 import { StatusMessage, Loaded } from '../../components/states'
+import { ReplayButton } from '../replays/dialog'
 import { ActionButton } from '../../components/dialog'
 import { Findings } from '../../components/findings'
 import { Tabs, tabsId, useTabsInView } from '../../components/panel'
@@ -113,6 +114,7 @@ function GroupDetail({ group, updatedAt }: { group: Group; updatedAt: number }) 
           <ActionButton test="clone" needs={onGroup(group.name, 'update')} onClick={() => setDialog('clone')}>
             {t.clone.open}
           </ActionButton>
+          <ReplayButton group={group.name} />
           <AppLink to="/messages" className="act" search={{ group: group.name }}>
             {t.groups.search}
           </AppLink>

@@ -210,7 +210,7 @@ export function describeState(m: MessageRow, t: Dictionary, zone: Zone): string 
   const state = isDeadLetter(m)
     ? [w.dead(owner)]
     : m.resentFrom
-      ? [w.resent(owner)]
+      ? [m.resentChange.startsWith('replay:') ? t.replays.mark(owner) : w.resent(owner)]
       : owner
         ? [w.retry(m.reconsumeTimes, owner)]
         : []

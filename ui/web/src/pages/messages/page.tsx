@@ -2,6 +2,7 @@
 import { useNavigate } from '@tanstack/react-router'
 import { useCallback, useEffect, useMemo, useState } from 'react'
 import { path, type Params } from '../../api/client'
+import type { ReplaySelection } from '../../api/replays'
 import { now } from '../../app/live'
 import { copy } from '../../app/toast'
 import { rangeParamsOf, useRange, useUrl, type UrlParams } from '../../app/url'
@@ -17,6 +18,7 @@ import { Tabs } from '../../components/panel'
 import { SimilarKeys } from '../../components/similar-keys'
 import { Age, AppLink } from '../../components/inline'
 import { Table } from '../../components/table'
+import { ReplayButton } from '../replays/dialog'
 import { NoRows, Summary } from './status'
 import { useMessageColumns } from './columns'
 import { Filters, FilterInput, filterNames, type FilterName } from './filters'
@@ -38,6 +40,13 @@ function queryOf(params: UrlParams, tab: Tab): Params | undefined {
   for (const f of filterNames) if (params[f]) q[f] = params[f]
   if (tab === 'id') q.id = params.id
   return q
+}
+
+/** Returns the replay selection that matches a search. */
+function selectionOf(params: UrlParams, tab: Tab): ReplaySelection {
+  const { topic, tag, key, trace, producerGroup, client, group, state } = params
+  const id = tab === 'id' ? params.id : undefined
+  return { by: 'stored', topic, id, tag, key, trace, producerGroup, client, deliveredTo: group, state }
 }
 
 export function useOpenMessage() {
@@ -103,6 +112,7 @@ export function MessagesPage() {
           <button type="button" className="act quiet" onClick={refresh}>
             {t.refresh} <kbd>r</kbd>
           </button>
+          {rows.length > 0 && <ReplayButton selection={selectionOf(params, tab)} />}
           <CopyButtons query={query} window={window} />
         </span>
       </div>

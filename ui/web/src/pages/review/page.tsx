@@ -14,6 +14,7 @@ import { PastFindings } from '../../components/findings'
 import { Tabs } from '../../components/panel'
 import { Time } from '../../components/inline'
 import { FilterInput } from '../messages/filters'
+import { ReplayButton } from '../replays/dialog'
 import { AffectedTable, ImpactTable } from './tables'
 
 const thresholds = { '10s': 10e6, '30s': 30e6, '5m': 300e6, '30m': 1800e6 }
@@ -64,6 +65,12 @@ export function ReviewPage() {
           <button type="button" className="act quiet" onClick={() => void copy(command(), t.lifecycle.cliCopied)}>
             {t.copyAsCli}
           </button>
+          {!!shown?.impact.length && (
+            <ReplayButton
+              group={params.group}
+              selection={{ by: 'effect', effect: 'dead-lettered', topic: params.topic, lateMicros: shown.lateMicros }}
+            />
+          )}
           {shown && (
             <Menu position="bottom-end" shadow="md">
               <Menu.Target>

@@ -1,0 +1,265 @@
+package replay
+
+import (
+	"cmp"
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/base/parse"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/diagnostics/review"
+	"github.com/contrailmq/contrail/diagnostics/verdict"
+	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/ui/api"
+)
+
+// Trail is the part of the trail that replays use.
+type Trail interface {
+	trail.Reader
+	trail.Selector
+	trail.History
+	trail.Deadlines
+}
+
+// Broker describes the current topics and consumer groups.
+type Broker interface {
+	InspectTopics() []inspect.Topic
+	InspectGroups() []inspect.Group
+}
+
+// A DeliverFunc passes a batch to the leader of a broker group, and returns the outcome of each message.
+type DeliverFunc func(brokerGroup string, b *inspect.ReplayBatch) ([]string, error)
+
+// Sources holds what a replay reads from and writes to.
+type Sources struct {
+	Trail   Trail
+	Broker  Broker
+	Deliver DeliverFunc
+}
+
+const maxReasonBytes = 500
+
+var (
+	effects = []string{review.DeadLettered, review.Retried, review.Redelivered, review.SentTwice, review.SameID, review.Late}
+	states  = []string{"", trail.StateFired, trail.StateRetried, trail.StateDead}
+)
+
+// A Plan is a validated request with its messages.
+type Plan struct {
+	Job       Job
+	Consumers []trail.Acknowledger // all that acknowledged messages in the range
+	Warnings  []string
+	Selected
+}
+
+// Plan validates a request for a consumer group, fills in its defaults, and selects its messages. It calls mayRead for
+// each topic before it reads anything about that topic.
+func (s *Sources) Plan(ctx context.Context, g *inspect.Group, r api.ReplayRequest, mayRead func(topic string) error) (*Plan, error) {
+	if err := normalize(&r, time.Now()); err != nil {
+		return nil, err
+	}
+	if g.Model == "BROADCASTING" {
+		return nil, invalid("consumer group %s broadcasts, so its consumers do not read the retry topic that a replay uses", g.Name)
+	}
+	p := &Plan{Job: Job{Replay: api.Replay{Group: g.Name, Request: r, Topics: topicsOf(g)}}}
+	j, sel := &p.Job, &p.Job.Request.Selection
+	switch {
+	case len(j.Topics) == 0:
+		return nil, invalid("consumer group %s has not consumed any topic", g.Name)
+	case sel.Topic == "":
+	case slices.Contains(j.Topics, sel.Topic):
+		j.Topics = []string{sel.Topic}
+	default:
+		return nil, invalid("consumer group %s does not consume topic %.200q; it consumes %s", g.Name, sel.Topic, some(j.Topics))
+	}
+	for _, topic := range j.Topics {
+		if err := mayRead(topic); err != nil {
+			return nil, err
+		}
+	}
+	var err error
+	if sel.By == api.SelectAcknowledged {
+		if p.Consumers, err = s.Trail.Acknowledgers(ctx, g.Name, j.Topics, sel.FromMicros, sel.ToMicros); err != nil {
+			return nil, err
+		}
+		if sel.Consumers, err = matchConsumers(sel.Consumers, p.Consumers); err != nil {
+			return nil, err
+		}
+	}
+	if j.Subscriptions, err = s.subscriptions(ctx, g, j); err != nil {
+		return nil, err
+	}
+	if p.Selected, err = s.Select(ctx, j); err != nil {
+		return nil, err
+	}
+	j.Selected, j.Incomplete = int64(len(p.Messages)), p.Incomplete
+	p.warn(g)
+	return p, nil
+}
+
+// normalize checks a request and fills in its defaults.
+func normalize(r *api.ReplayRequest, now time.Time) error {
+	sel := &r.Selection
+	for _, word := range []*string{&sel.By, &sel.Effect, &sel.State} {
+		*word = strings.ToLower(strings.TrimSpace(*word))
+	}
+	sel.Topic, sel.ID, r.Reason = strings.TrimSpace(sel.Topic), parse.ID(sel.ID), strings.TrimSpace(r.Reason)
+	sel.IDs, sel.Consumers = cleaned(sel.IDs, parse.ID), cleaned(sel.Consumers, strings.TrimSpace)
+	switch {
+	case sel.By != "":
+	case len(sel.IDs) > 0:
+		sel.By = api.SelectIDs
+	case sel.Effect != "":
+		sel.By = api.SelectEffect
+	default:
+		sel.By = api.SelectAcknowledged
+	}
+	sel.ToMicros = min(cmp.Or(sel.ToMicros, now.UnixMicro()), now.UnixMicro())
+	r.Rate = cmp.Or(r.Rate, DefaultRate)
+	if sel.Trace != "" {
+		id, ok := trail.ParseTraceID(sel.Trace)
+		if !ok {
+			return invalid("invalid trace ID %.100q: must be 32 or 16 hex digits, or a SkyWalking trace ID", sel.Trace)
+		}
+		sel.Trace = id.String()
+	}
+	at := func(micros int64) string { return time.UnixMicro(micros).UTC().Format(time.RFC3339) }
+	switch by := sel.By; {
+	case !slices.Contains([]string{api.SelectAcknowledged, api.SelectStored, api.SelectEffect, api.SelectIDs}, by):
+		return invalid("invalid selection %.100q: must be acknowledged, stored, effect or ids", by)
+	case sel.FromMicros <= 0 && by != api.SelectIDs:
+		return invalid("the time range needs a start")
+	case sel.FromMicros >= sel.ToMicros:
+		return invalid("the time range starts at %s, which is not before its end at %s", at(sel.FromMicros), at(sel.ToMicros))
+	case len(sel.Consumers) > 0 && by != api.SelectAcknowledged:
+		return invalid("consumers can be given only when selecting acknowledged messages")
+	case (len(sel.IDs) > 0) != (by == api.SelectIDs) || len(sel.IDs) > MaxIDs:
+		return invalid("got %d message IDs: selecting by ids needs 1 to %d, and other selections take none", len(sel.IDs), MaxIDs)
+	case slices.Contains(effects, sel.Effect) != (by == api.SelectEffect) || sel.Effect != "" && by != api.SelectEffect:
+		return invalid("invalid effect %.100q: selecting by effect needs one of %s, and other selections take none",
+			sel.Effect, strings.Join(effects, ", "))
+	case !slices.Contains(states, sel.State):
+		return invalid("messages in the state %.100q cannot be replayed: the state must be fired, retried or dead", sel.State)
+	case len(r.Reason) > maxReasonBytes:
+		return invalid("the reason has %d bytes, and the limit is %d", len(r.Reason), maxReasonBytes)
+	}
+	return checkRate(r.Rate)
+}
+
+// cleaned returns the distinct, non-empty results of clean, sorted.
+func cleaned(all []string, clean func(string) string) (kept []string) {
+	for _, text := range all {
+		if text = clean(strings.TrimSpace(text)); text != "" {
+			kept = append(kept, text)
+		}
+	}
+	slices.Sort(kept)
+	return slices.Compact(kept)
+}
+
+// some lists up to ten names for an error message.
+func some(names []string) string {
+	if len(names) > 10 {
+		names = append(names[:10:10], "...")
+	}
+	return strings.Join(names, ", ")
+}
+
+// topicsOf returns the topics to which a group subscribes or in which it has offsets, without its retry topics.
+func topicsOf(g *inspect.Group) []string {
+	var topics []string
+	for _, s := range g.Subscriptions {
+		topics = append(topics, s.Topic)
+	}
+	for i := range g.Queues {
+		topics = append(topics, g.Queues[i].Topic)
+	}
+	return cleaned(topics, func(topic string) string {
+		if _, own := message.OwnerOf(topic); own {
+			return ""
+		}
+		return topic
+	})
+}
+
+// matchConsumers replaces patterns with the client IDs that they match. A pattern without a match is an error, because a
+// misspelled name would otherwise leave that consumer's messages out silently.
+func matchConsumers(patterns []string, all []trail.Acknowledger) ([]string, error) {
+	var known, matched []string
+	for _, a := range all {
+		if a.Client != "" {
+			known = append(known, a.Client)
+		}
+	}
+	for _, pattern := range patterns {
+		re, err := regexp.Compile("^" + strings.ReplaceAll(regexp.QuoteMeta(pattern), `\*`, ".*") + "$")
+		if err != nil {
+			return nil, invalid("invalid consumer %.200q: %v", pattern, err)
+		}
+		found := slices.DeleteFunc(slices.Clone(known), func(client string) bool { return !re.MatchString(client) })
+		if len(found) == 0 {
+			return nil, invalid("no consumer %.200q acknowledged messages in the time range; those that did: %s", pattern,
+				cmp.Or(some(known), "none"))
+		}
+		matched = append(matched, found...)
+	}
+	if matched = cleaned(matched, strings.TrimSpace); len(matched) > MaxConsumers {
+		return nil, invalid("%d consumers match, and the limit is %d", len(matched), MaxConsumers)
+	}
+	return matched, nil
+}
+
+// subscriptions returns the filters for a job's messages. An acknowledged range includes the messages that were filtered
+// out at the time, so that selection uses the filters of its time range. The others use the current filters if the group
+// has any.
+func (s *Sources) subscriptions(ctx context.Context, g *inspect.Group, j *Job) (all []inspect.Subscription, err error) {
+	sel := &j.Request.Selection
+	for _, topic := range j.Topics {
+		current := slices.DeleteFunc(slices.Clone(g.Subscriptions), func(s inspect.Subscription) bool { return s.Topic != topic })
+		var recorded []string
+		if sel.By == api.SelectAcknowledged || len(current) == 0 {
+			recorded, err = s.Trail.Subscriptions(ctx, topic, g.Name, max(0, sel.FromMicros-time.Minute.Microseconds()), sel.ToMicros)
+			if err != nil {
+				return nil, err
+			}
+		}
+		if len(recorded) == 0 {
+			all = append(all, current...)
+		}
+		for _, text := range recorded {
+			_, expression := inspect.Choosers(text)
+			sub := inspect.Subscription{Topic: topic, Type: "SQL92", Expression: cmp.Or(strings.TrimSpace(expression), "*")}
+			if _, isTags := verdict.Accepts(expression, ""); isTags {
+				sub.Type = "TAG"
+			}
+			if !slices.Contains(all, sub) {
+				all = append(all, sub)
+			}
+		}
+	}
+	return all, nil
+}
+
+// warn fills in the plan's warnings.
+func (p *Plan) warn(g *inspect.Group) {
+	j := &p.Job
+	add := func(code string, applies bool) {
+		if applies {
+			p.Warnings = append(p.Warnings, code)
+		}
+	}
+	add(api.ReplayIncomplete, p.Incomplete)
+	add(api.ReplayStillOnline, slices.ContainsFunc(g.ClientIDs(), func(id string) bool {
+		return slices.Contains(j.Request.Selection.Consumers, id)
+	}))
+	add(api.ReplayOffline, !g.Online)
+	add(api.ReplayNoRetryReader, g.ConsumeType == "CONSUME_ACTIVELY" && slices.ContainsFunc(g.Members,
+		func(m inspect.Member) bool { return m.Pulls() }) && !slices.ContainsFunc(g.Subscriptions,
+		func(s inspect.Subscription) bool { return s.Topic == message.RetryPrefix+g.Name }))
+	add(api.ReplayFiltersDiffer, len(j.Subscriptions) > len(slices.CompactFunc(slices.Clone(j.Subscriptions),
+		func(a, b inspect.Subscription) bool { return a.Topic == b.Topic })))
+}

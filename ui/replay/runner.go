@@ -1,0 +1,237 @@
+package replay
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/state/registry"
+	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/ui/api"
+)
+
+const (
+	pollInterval     = 500 * time.Millisecond // between checks for new jobs
+	retryInterval    = time.Second            // after a failed step
+	maxTrialInterval = 15 * time.Second       // between checks of a trial, which can last for hours
+	saveInterval     = 2 * time.Second
+	batchesPerSec    = 10
+)
+
+// A Runner works on the active jobs while its node leads the first broker group.
+type Runner struct {
+	Sources
+	Registry Registry
+	Leads    func() bool
+	Log      *slog.Logger
+}
+
+// Run returns when ctx has ended and all jobs have been interrupted.
+func (r *Runner) Run(ctx context.Context) {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	working := map[string]chan struct{}{} // closed when the job's goroutine has ended
+	var seen *registry.State
+	var jobs []Job
+	for sleep(ctx, pollInterval) {
+		if !r.Leads() {
+			continue
+		}
+		if s := r.Registry.Current(); s != seen {
+			seen, jobs = s, Jobs(s)
+		}
+		for id, ended := range working {
+			select {
+			case <-ended:
+				delete(working, id)
+			default:
+			}
+		}
+		for _, j := range jobs {
+			if j.Active() && working[j.ID] == nil {
+				ended := make(chan struct{})
+				working[j.ID] = ended
+				wg.Go(func() { defer close(ended); (&work{Runner: r, job: j}).run(ctx) })
+			}
+		}
+	}
+}
+
+// work is the state of the goroutine that works on one job. The progress in job can be ahead of the stored job.
+type work struct {
+	*Runner
+	job           Job
+	remaining     []trail.Message
+	selected      bool // whether remaining has been computed
+	saved         time.Time
+	unsaved       bool
+	trialInterval time.Duration
+}
+
+func (w *work) run(ctx context.Context) {
+	for ctx.Err() == nil && w.Leads() {
+		stored, ok := Get(w.Registry.Current(), w.job.ID)
+		if !ok || !stored.Active() {
+			break
+		}
+		w.job.State, w.job.Request.Rate = stored.State, stored.Request.Rate
+		pause, err := w.step(ctx)
+		if _, permanent := errors.AsType[*InvalidError](err); permanent {
+			err = w.end(ctx, api.ReplayStopped, api.ReplayFailed, err.Error())
+		} else if err == nil && (stored.Cause == api.ReplayRetrying || w.unsaved && time.Since(w.saved) >= saveInterval) {
+			err = w.save(ctx, func(j *Job) { j.Cause, j.Detail = "", "" })
+		}
+		if err != nil && ctx.Err() == nil {
+			pause = retryInterval
+			if detail := fmt.Sprintf("%.300s", err); stored.Detail != detail {
+				w.Log.Warn("replay is delayed", "replay", w.job.ID, "group", w.job.Group, "err", err)
+				_ = w.save(ctx, func(j *Job) { j.Cause, j.Detail = api.ReplayRetrying, detail }) // repeated after the next step
+			}
+		}
+		sleep(ctx, pause)
+	}
+	if w.unsaved {
+		_ = w.save(ctx, func(*Job) {}) // if this fails, the next run repeats the batches and counts them again
+	}
+}
+
+var errBehind = errors.New("waiting for the trail to reach the end of the time range")
+
+// step does the next piece of work, and returns how long to wait before the following one.
+func (w *work) step(ctx context.Context) (time.Duration, error) {
+	j := &w.job
+	switch {
+	case !w.selected:
+		all, err := w.Select(ctx, j)
+		if err != nil {
+			return 0, err
+		}
+		if all.Behind {
+			return 0, errBehind
+		}
+		w.remaining = slices.DeleteFunc(all.Messages, func(m trail.Message) bool { return cursorOf(&m).compare(j.Handled) <= 0 })
+		j.Selected, j.Incomplete = j.Counts.Sum()+int64(len(w.remaining)), all.Incomplete
+		w.selected, w.unsaved = true, true
+		return 0, nil
+	case j.State == api.ReplayTrying && j.TrialID != "":
+		w.trialInterval = min(w.trialInterval+w.trialInterval/2+pollInterval, maxTrialInterval)
+		return 0, w.awaitTrial(ctx)
+	case len(w.remaining) == 0:
+		w.Log.Info("replay is done", "replay", j.ID, "group", j.Group, "replayed", j.Counts.Replayed, "selected", j.Selected)
+		return 0, w.end(ctx, api.ReplayDone, "", "")
+	case j.State == api.ReplayTrying:
+		return 0, w.startTrial(ctx)
+	}
+	began := time.Now()
+	stored, err := w.deliver(min(len(w.remaining), inspect.MaxReplayBatch, max(1, j.Request.Rate/batchesPerSec)))
+	return time.Duration(stored)*time.Second/time.Duration(j.Request.Rate) - time.Since(began), err
+}
+
+// deliver handles the next n messages, and returns how many of them were stored for the group.
+func (w *work) deliver(n int) (stored int64, err error) {
+	outcomes, err := w.Send(&w.job, w.remaining[:n], false)
+	if err != nil {
+		return 0, err
+	}
+	before := w.job.Counts.Replayed
+	w.advance(outcomes)
+	return w.job.Counts.Replayed - before, nil
+}
+
+// advance counts the outcomes of the next messages, and removes those messages.
+func (w *work) advance(outcomes []string) {
+	for _, outcome := range outcomes {
+		Count(&w.job.Counts, outcome)
+		w.job.Handled, w.remaining, w.unsaved = cursorOf(&w.remaining[0]), w.remaining[1:], true
+	}
+}
+
+// startTrial passes over the messages that cannot be replayed, and delivers the first that can.
+func (w *work) startTrial(ctx context.Context) error {
+	outcomes, err := w.Send(&w.job, w.remaining[:min(len(w.remaining), inspect.MaxReplayBatch)], true)
+	if err != nil {
+		return err
+	}
+	first := slices.IndexFunc(outcomes, func(o string) bool { return o == inspect.ReplayReady || o == inspect.ReplayDone })
+	if first < 0 {
+		w.advance(outcomes)
+		return nil
+	}
+	w.advance(outcomes[:first])
+	id := w.remaining[0].ID
+	if stored, err := w.deliver(1); stored == 0 {
+		return err
+	}
+	w.job.TrialID = id
+	return w.save(ctx, func(*Job) {})
+}
+
+// awaitTrial waits for the next check of the trial, unless a user ends the trial first. It then continues the job if the
+// group has consumed the first message, and stops it if the group has failed to.
+func (w *work) awaitTrial(ctx context.Context) error {
+	for end := time.Now().Add(w.trialInterval); time.Now().Before(end); {
+		if j, _ := Get(w.Registry.Current(), w.job.ID); j.State != api.ReplayTrying || !sleep(ctx, pollInterval) {
+			return nil
+		}
+	}
+	life, err := w.Trail.Lifecycle(ctx, w.job.TrialID)
+	if err != nil {
+		return err
+	}
+	switch consumed, failed := trialResult(&life, &w.job); {
+	case failed:
+		return w.end(ctx, api.ReplayStopped, api.ReplayTrialFailed, "")
+	case consumed:
+		return w.save(ctx, func(j *Job) { j.State = api.ReplayRunning })
+	}
+	return nil
+}
+
+// trialResult reports whether the group has acknowledged the copy that a job stored, and whether it has failed on it.
+func trialResult(life *trail.Lifecycle, j *Job) (consumed, failed bool) {
+	var trial *trail.Message
+	for i := range life.Messages {
+		m := &life.Messages[i]
+		switch {
+		case m.Owner() != j.Group:
+		case m.ResentFrom != "" && (m.Replay() == j.ID || m.Replay() == "" && m.AppendedMicros > j.Handled.Micros):
+			trial, failed = m, false // a dead letter's copy does not name the replay
+		case trial != nil && m.ResentFrom == "":
+			failed = true // a retry or dead letter follows
+		}
+	}
+	for _, s := range life.Settlements {
+		if trial != nil && s.Group == j.Group && trial.In(s.Broker, s.Topic, s.QueueID, s.From, s.To) {
+			consumed = consumed || s.Outcome == "acknowledged"
+			failed = failed || s.Outcome == "sent-back" || s.Outcome == "lease-expired"
+		}
+	}
+	return consumed, failed
+}
+
+func (w *work) end(ctx context.Context, state, cause, detail string) error {
+	return w.save(ctx, func(j *Job) { j.State, j.Cause, j.Detail = state, cause, detail })
+}
+
+// save stores the progress. It also applies change, unless a user has stopped the job in the meantime.
+func (w *work) save(ctx context.Context, change func(*Job)) error {
+	_, err := update(ctx, w.Registry, w.job.ID, func(j *Job) error {
+		if w.job.Handled.compare(j.Handled) >= 0 { // another leader may have got further
+			j.Handled, j.Counts, j.Selected = w.job.Handled, w.job.Counts, w.job.Selected
+			j.TrialID, j.Incomplete = w.job.TrialID, w.job.Incomplete
+		}
+		if j.Active() {
+			change(j)
+		}
+		return nil
+	})
+	if err == nil {
+		w.saved, w.unsaved = time.Now(), false
+	}
+	return err
+}

@@ -1,0 +1,207 @@
+package replay
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/base/parse"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/diagnostics/review"
+	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/ui/api"
+)
+
+const (
+	idsPerQuery   = 2000
+	reviewTimeout = 30 * time.Second
+)
+
+// Selected holds the messages of a job.
+type Selected struct {
+	// Messages has the newest selected copy of each message, oldest first.
+	Messages []trail.Message
+	Coverage trail.Coverage
+	// Incomplete reports that evidence is lost, and Behind that it has not reached the trail yet.
+	Incomplete, Behind bool
+}
+
+// Select returns all messages of a job, including those that it has already handled.
+func (s *Sources) Select(ctx context.Context, j *Job) (Selected, error) {
+	sel := &j.Request.Selection
+	// Read the coverage first. Rows that are shipped after the query has run must not count as evidence for it.
+	out := Selected{Coverage: s.Trail.Coverage(ctx, sel.FromMicros, sel.ToMicros)}
+	need := trail.Need{Source: trail.SourceLog, FromMicros: max(sel.FromMicros, out.Coverage.FromMicros), ToMicros: sel.ToMicros}
+	for _, g := range out.Coverage.Missing(need) {
+		if g.Code == trail.GapBehind || g.Code == trail.GapStopped || g.Code == trail.GapFailed {
+			out.Behind = true
+		} else if sel.By != api.SelectIDs {
+			out.Incomplete = true
+		}
+	}
+	q := trail.Selection{Group: j.Group, Topics: j.Topics, Acknowledged: sel.By == api.SelectAcknowledged, Consumers: sel.Consumers,
+		Query: trail.Query{ID: sel.ID, Key: sel.Key, Tag: sel.Tag, ProducerGroup: sel.ProducerGroup, Client: sel.Client,
+			Group: sel.DeliveredTo, Trace: sel.Trace, State: sel.State, FromMicros: sel.FromMicros, ToMicros: sel.ToMicros}}
+	chunks := [][]string{nil}
+	switch sel.By {
+	case api.SelectIDs:
+		chunks[0] = []string{}
+		for _, id := range sel.IDs {
+			chunks[0] = append(chunks[0], parse.Spellings(id)...)
+		}
+	case api.SelectEffect:
+		ids, complete, err := s.affected(ctx, j)
+		if err != nil {
+			return out, err
+		}
+		q.Query.FromMicros = 0 // a message may be older than the effect on it
+		chunks, out.Incomplete = slices.Collect(slices.Chunk(ids, idsPerQuery)), out.Incomplete || !complete
+	}
+	for _, q.IDs = range chunks {
+		for after := (*trail.Message)(nil); ; {
+			page, err := s.Trail.Select(ctx, &q, after)
+			if errors.Is(err, trail.ErrTooLarge) {
+				return out, invalid("the selection is too large: %v", err)
+			}
+			if err != nil {
+				return out, err
+			}
+			if out.Messages = append(out.Messages, page...); len(out.Messages) > MaxMessages {
+				return out, errTooMany
+			}
+			if len(page) < trail.HistoryRows {
+				break
+			}
+			after = &page[len(page)-1]
+		}
+	}
+	out.Messages = newestCopies(out.Messages)
+	if sel.By == api.SelectIDs {
+		for _, id := range sel.IDs {
+			if !slices.ContainsFunc(out.Messages, func(m trail.Message) bool { return parse.SameID(id, m.ID) }) {
+				return out, invalid("the trail has no message %.100q in %s that matches the selection", id, some(j.Topics))
+			}
+		}
+	}
+	return out, nil
+}
+
+var errTooMany = invalid("the selection exceeds the limit of %d messages: replay it in shorter time ranges", MaxMessages)
+
+// newestCopies sorts copies by store time, and keeps only the last of each message. A message that a producer stored
+// twice counts as two.
+func newestCopies(all []trail.Message) []trail.Message {
+	slices.SortFunc(all, func(a, b trail.Message) int { return cursorOf(&a).compare(cursorOf(&b)) })
+	type identity struct{ id, topic, first string }
+	seen, kept := make(map[identity]bool, len(all)), len(all)
+	for i := len(all) - 1; i >= 0; i-- {
+		m := &all[i]
+		key := identity{m.ID, m.UserTopic(), m.OffsetID}
+		if m.Owner() != "" {
+			key.first = cmp.Or(m.OriginID, m.OffsetID)
+		}
+		if !seen[key] {
+			seen[key] = true
+			kept--
+			all[kept] = *m
+		}
+	}
+	return all[kept:]
+}
+
+// affected returns the IDs of the messages in a review's impact list.
+func (s *Sources) affected(ctx context.Context, j *Job) (ids []string, complete bool, err error) {
+	sel := &j.Request.Selection
+	q := review.Query{Group: j.Group, Topic: sel.Topic, FromMicros: sel.FromMicros, ToMicros: sel.ToMicros, Now: time.Now(),
+		Late: cmp.Or(time.Duration(sel.LateMicros)*time.Microsecond, review.DefaultLate), ReplayFor: reviewTimeout,
+		Topics: s.Broker.InspectTopics(), Groups: s.Broker.InspectGroups()}
+	if err := q.Validate(); err != nil {
+		return nil, false, invalid("%v", err)
+	}
+	r, err := review.Run(ctx, s.Trail, q)
+	if err != nil {
+		return nil, false, err
+	}
+	err = r.Affected(ctx, func(m *review.Message) error {
+		if m.Effect == sel.Effect {
+			ids = append(ids, m.ID)
+		}
+		if len(ids) > MaxMessages {
+			return errTooMany
+		}
+		return nil
+	})
+	slices.Sort(ids)
+	return slices.Compact(ids), r.Complete, cmp.Or(err, ctx.Err())
+}
+
+// Send passes some of a job's messages to their broker groups, and returns the outcome of each. It takes at most
+// inspect.MaxReplayBatch messages.
+func (s *Sources) Send(j *Job, messages []trail.Message, dryRun bool) ([]string, error) {
+	byBroker := map[string][]int{}
+	for i := range messages {
+		byBroker[messages[i].Broker] = append(byBroker[messages[i].Broker], i)
+	}
+	outcomes := make([]string, len(messages))
+	for name, indexes := range byBroker {
+		b := inspect.ReplayBatch{Replay: j.ID, Group: j.Group, By: j.By, Again: j.Request.Again, DryRun: dryRun,
+			Subscriptions: j.Subscriptions}
+		for _, i := range indexes {
+			m := &messages[i]
+			b.Copies = append(b.Copies, inspect.StoredCopy{Topic: m.Topic, QueueID: m.QueueID, Offset: m.QueueOffset, Position: m.Position})
+		}
+		got, err := s.Deliver(name, &b)
+		if err != nil {
+			return nil, err
+		}
+		if len(got) != len(indexes) {
+			return nil, errors.New("broker group " + name + " returned the wrong number of outcomes")
+		}
+		for k, i := range indexes {
+			outcomes[i] = got[k]
+		}
+	}
+	return outcomes, nil
+}
+
+// Check calls visit with each message and its current outcome, without changing anything. It stops when ctx ends.
+func (s *Sources) Check(ctx context.Context, j *Job, all []trail.Message, visit func(api.ReplayMessage) error) error {
+	for messages := range slices.Chunk(all, inspect.MaxReplayBatch) {
+		outcomes, err := s.Send(j, messages, true)
+		if err != nil {
+			return err
+		}
+		for i, outcome := range outcomes {
+			m := &messages[i]
+			err := visit(api.ReplayMessage{ID: m.ID, Topic: m.UserTopic(), Keys: m.Keys, Tag: m.Tag, AtMicros: m.AppendedMicros, Outcome: outcome})
+			if err != nil {
+				return err
+			}
+		}
+		if ctx.Err() != nil {
+			break
+		}
+	}
+	return nil
+}
+
+// Count adds an outcome to c, and returns the new count of that outcome.
+func Count(c *api.ReplayCounts, outcome string) int64 {
+	n := &c.Rejected
+	switch outcome {
+	case inspect.ReplayReady, inspect.ReplayDone:
+		n = &c.Replayed
+	case inspect.ReplayAlready:
+		n = &c.Already
+	case inspect.ReplayMissing:
+		n = &c.Missing
+	case inspect.ReplayFiltered:
+		n = &c.Filtered
+	case inspect.ReplayPending:
+		n = &c.Pending
+	}
+	*n++
+	return *n
+}
