@@ -26,6 +26,8 @@ type SendHeader struct {
 	// BornHost is the address of the original sender if the message is a copy. Otherwise it is the
 	// zero value.
 	BornHost netip.AddrPort
+	// User is the authenticated sender, for its quota. It is empty if access control is off.
+	User string
 	// Inner marks a send by the broker itself, which may write to any topic.
 	Inner bool
 	// AuthorizeSend authorizes access to another topic that the properties refer to. If it is nil, all

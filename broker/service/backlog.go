@@ -41,6 +41,7 @@ func (s *Inspect) Group(name string) (inspect.Group, bool) {
 	if of != "" {
 		s.groupLites(&g, of)
 	}
+	s.describeControls(&g)
 	return g, true
 }
 
@@ -172,7 +173,7 @@ func (s *Inspect) groupLites(g *inspect.Group, parent string) {
 	all := s.lites.CachedLags(g.Name, parent)
 	_, written, _ := s.store.Shard.Lite().Totals(parent)
 	g.Queues = append(g.Queues, inspect.GroupQueue{Broker: s.store.Opts.Broker, Topic: parent, QueueID: inspect.AllLite,
-		Max: max(written, all.Messages), Committed: -1, Lag: all.Messages})
+		Max: max(written, all.Messages), Committed: -1, Lag: all.Messages, OldestWaiting: all.SinceMillis})
 	g.LagMessages += all.Messages
 	if at := all.SinceMillis; at > 0 && (g.OldestWaiting == 0 || at < g.OldestWaiting) {
 		g.OldestWaiting = at
@@ -209,7 +210,10 @@ func (s *Inspect) countBacklog(g *inspect.Group, row *inspect.GroupQueue, k offs
 	}
 	g.LagMessages += row.Lag
 	row.Head = s.head(k, row, q, at)
-	s.oldest(&g.OldestWaiting, q, at)
+	s.oldest(&row.OldestWaiting, q, at)
+	if at := row.OldestWaiting; at > 0 && (g.OldestWaiting == 0 || at < g.OldestWaiting) {
+		g.OldestWaiting = at
+	}
 	if ready < row.Max {
 		s.oldest(&g.OldestReady, q, ready)
 	}

@@ -277,6 +277,9 @@ func (p *Batch) put(at int, t *target, h *SendHeader, body []byte, producer *sha
 	} else {
 		err = p.putOne(&d, t, q, producer, h.ReceivedMicros, false)
 	}
+	if quotas := p.s.store.Opts.Controls.Quotas(); quotas != nil && err == nil {
+		err = checkQuotas(quotas, t.topic.Name, h, len(p.batch.Items)-from)
+	}
 	if err != nil {
 		p.batch.Items, p.batch.Buf = p.batch.Items[:from], p.batch.Buf[:bytes]
 		return err

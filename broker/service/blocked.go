@@ -104,5 +104,10 @@ func (s *Inspect) LiteQueue(group, parent string, id int32) (inspect.GroupQueue,
 		row.Blocked = inspect.LiteUnsubscribed
 	}
 	row.Blocked = cmp.Or(s.forbidden(&g, &e), row.Blocked)
+	if c := s.store.Opts.Controls.Group(group); c != nil {
+		now := time.Now().UnixMilli()
+		g.RateLimit = c.RateLimit(now)
+		s.markControlled(c, &g, &row, now)
+	}
 	return row, true
 }

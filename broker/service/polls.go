@@ -24,6 +24,7 @@ type polls struct {
 	// byQueue and byClient index the same pulls.
 	byQueue  map[*queue.Queue]map[*pull]struct{}
 	byClient map[*core.Client]map[*pull]struct{}
+	gated    map[*pull]struct{} // the waiting pulls that a pause or a rate limit holds back
 	heap     core.WaitHeap[*pull]
 	ready    []*pull
 	cond     sync.Cond
@@ -37,7 +38,7 @@ type polls struct {
 
 func (p *polls) init(s *Service) {
 	p.s, p.byQueue, p.byClient = s, map[*queue.Queue]map[*pull]struct{}{}, map[*core.Client]map[*pull]struct{}{}
-	p.cond.L, p.kick = &p.mu, make(chan struct{}, 1)
+	p.cond.L, p.kick, p.gated = &p.mu, make(chan struct{}, 1), map[*pull]struct{}{}
 }
 
 func (p *polls) start() {
@@ -97,6 +98,9 @@ func (p *polls) hold(r *pull) {
 	}
 	add(p.byQueue, r.Queue, r)
 	add(p.byClient, c, r)
+	if r.gated {
+		p.gated[r] = struct{}{}
+	}
 	heap.Push(&p.heap, r)
 	if len(p.heap) == 1 {
 		p.wake()
@@ -104,7 +108,7 @@ func (p *polls) hold(r *pull) {
 	r.Queue.Waiters.Add(1)
 	// A message, a new leader or a reset may have arrived before the waiter was registered.
 	_, end, _ := r.Queue.Bounds()
-	if end > r.Next || p.s.leaderAvailable(r) || p.s.Offsets.isReset(r) {
+	if end > r.Next && !r.gated || p.s.leaderAvailable(r) || p.s.Offsets.isReset(r) {
 		p.removeLocked(r)
 		p.readyLocked(r)
 	}
@@ -130,6 +134,9 @@ func remove[K comparable](m map[K]map[*pull]struct{}, k K, r *pull) {
 func (p *polls) removeLocked(r *pull) {
 	remove(p.byQueue, r.Queue, r)
 	remove(p.byClient, r.req.Client, r)
+	if r.gated {
+		delete(p.gated, r)
+	}
 	heap.Remove(&p.heap, r.At)
 	r.Queue.Waiters.Add(-1)
 }
@@ -144,8 +151,10 @@ func (p *polls) readyLocked(r *pull) {
 func (p *polls) stored(q *queue.Queue) {
 	p.mu.Lock()
 	for r := range p.byQueue[q] {
-		p.removeLocked(r)
-		p.readyLocked(r)
+		if !r.gated {
+			p.removeLocked(r)
+			p.readyLocked(r)
+		}
 	}
 	p.mu.Unlock()
 	p.s.Pop.Stored(q)
@@ -183,7 +192,11 @@ func (p *polls) work() {
 		p.ready = append(p.ready[:0], p.ready[len(batch):]...)
 		p.mu.Unlock()
 		for _, r := range batch {
-			p.retry(r)
+			if r.gated && p.s.offloaded(r) {
+				p.fetch(r)
+			} else {
+				p.retry(r)
+			}
 		}
 	}
 }
@@ -220,7 +233,8 @@ func (p *polls) retry(r *pull) {
 	p.hold(r)
 }
 
-// sweep periodically responds to the pulls whose deadline has passed. It also samples the statistics.
+// sweep periodically responds to the pulls whose deadline has passed, and retries the gated ones. It also samples the
+// statistics.
 func (p *polls) sweep() {
 	defer p.workers.Done()
 	tick := ticker.NewTicker(core.SweepEvery)
@@ -241,6 +255,8 @@ func (p *polls) sweep() {
 			r.due = true
 			p.readyLocked(r)
 		}
+		offset := core.SweepOffset(len(p.gated) > 0)
+		p.retryGatedLocked(now.UnixMilli())
 		p.swept = p.closed
 		wait := core.SweepIdle
 		if len(p.heap) > 0 {
@@ -251,7 +267,7 @@ func (p *polls) sweep() {
 			p.cond.Broadcast()
 			return
 		}
-		tick.Rearm(wait)
+		tick.RearmOffset(wait, offset)
 	}
 }
 

@@ -30,7 +30,8 @@ type pull struct {
 
 	heldSince int64 // when it first waited, in Unix µs; 0 if it never did
 	core.Waiting
-	due bool // must not wait any longer
+	due   bool // must not wait any longer
+	gated bool // its last attempt was held back by a pause or a rate limit
 }
 
 // Pull reads messages and passes the result to done, either right away or after long polling. done
@@ -158,6 +159,7 @@ func (s *Service) checkPullGroup(req *PullRequest) *core.Error {
 
 // try makes one attempt to serve p. It returns nil if the pull should wait.
 func (s *Service) try(p *pull) *PullResult {
+	p.gated = false
 	from, end, _ := p.Queue.Bounds()
 	r := &PullResult{MinOffset: from, MaxOffset: end, NextBegin: p.Next}
 	if p.heldSince > 0 {
@@ -183,7 +185,7 @@ func (s *Service) try(p *pull) *PullResult {
 	}
 	if p.Next < end {
 		start := time.Now()
-		err := s.store.Scan(&p.Scan, &r.Run)
+		err := s.scan(p, &r.Run)
 		s.store.ObserveRead(time.Since(start))
 		if err != nil || r.Messages == 0 {
 			if now, end, _ := p.Queue.Bounds(); p.Next < now { // deleted by retention during the read

@@ -69,6 +69,7 @@ func rootCommand() *cobra.Command {
 	c.AddCommand(findingsCommand(), reviewCommand(), explainCommand(), alertsCommand())
 	c.AddCommand(changesCommand(), exportCommand(), applyCommand())
 	c.AddCommand(auditCommand())
+	c.AddCommand(quotaCommand())
 	c.AddCommand(backupCommands()...)
 	addExamples(c)
 	for _, sub := range c.Commands() {

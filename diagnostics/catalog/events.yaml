@@ -41,6 +41,27 @@ group-deleted:
 offsets-reset:
   en: "{effect:phrase} ({queues:count|queue|queues}, by {by}{from:if|reset-copied})"
   zh: "{effect:phrase}（{queues:number} 个队列，操作者 {by}{from:if|reset-copied}）"
+group-paused:
+  en: "{by} paused {queue:if|scope-queue|scope-wide}{until:if|with-end}: {reason}"
+  zh: "{by} 暂停了{queue:if|scope-queue|scope-wide}{until:if|with-end}：{reason}"
+group-resumed:
+  en: "{by} resumed {queue:if|scope-queue|scope-wide}"
+  zh: "{by} 恢复了{queue:if|scope-queue|scope-wide}"
+rate-limit-set:
+  en: "{by} limited deliveries to {perSecond} per second{ramp:if|with-ramp}{reason:if|with-note}"
+  zh: "{by} 将投递速率限制为每秒 {perSecond} 条{ramp:if|with-ramp}{reason:if|with-note}"
+rate-limit-removed:
+  en: "{by} removed the rate limit"
+  zh: "{by} 取消了消费限流"
+quota-set:
+  en: "{by} set a send quota of {perSecond} per second{user:if|for-user}{reportOnly:if|only-reported}{reason:if|with-note}"
+  zh: "{by} 将发送配额{user:if|for-user}设为每秒 {perSecond} 条{reportOnly:if|only-reported}{reason:if|with-note}"
+quota-removed:
+  en: "{by} removed the send quota{user:if|for-user}"
+  zh: "{by} 取消了发送配额{user:if|for-user}"
+queue-unblocked:
+  en: "{by} unblocked queue {queue} of {broker} by dead-lettering the message at offset {offset}"
+  zh: "{by} 将位点 {offset} 的消息转入死信队列，解除了 {broker} 队列 {queue} 的阻塞"
 dead-letter-resent:
   en: "the dead letter at offset {offset} was resent by {by}{changes:if|with-edits}"
   zh: "{by} 重发了位点 {offset} 的死信{changes:if|with-edits}"
@@ -269,6 +290,33 @@ heartbeat-timeout:
 with-ignored:
   en: "; {ignored}"
   zh: "；{ignored}"
+scope-queue:
+  en: "deliveries from queue {queue} of {pausedTopic} in {broker}"
+  zh: " {broker} 上 {pausedTopic} 队列 {queue} 的投递"
+scope-wide:
+  en: "{pausedTopic:if|scope-topic|scope-group}"
+  zh: "{pausedTopic:if|scope-topic|scope-group}"
+scope-topic:
+  en: "deliveries from {pausedTopic}"
+  zh: "主题 {pausedTopic} 的投递"
+scope-group:
+  en: "all deliveries"
+  zh: "全部投递"
+with-end:
+  en: " until {until:time}"
+  zh: "，至 {until:time} 结束"
+with-ramp:
+  en: ", with a ramp-up of {ramp:duration}"
+  zh: "，预热 {ramp:duration}"
+with-note:
+  en: ": {reason}"
+  zh: "：{reason}"
+for-user:
+  en: " for user {user}"
+  zh: "（用户 {user}）"
+only-reported:
+  en: " (report only)"
+  zh: "（仅统计，不拒绝）"
 with-edits:
   en: "; changed: {changes}"
   zh: "，修改了 {changes}"

@@ -16,6 +16,8 @@ type Report struct {
 	Groups   map[string]Summary // by name, for the groups that have a full window of signals
 	// Crowded holds the topics that have too many tags, producers or hosts to follow each of them.
 	Crowded map[string]bool
+	// Sends holds the recent rate of messages per second, for the topics that have a full window of signals.
+	Sends map[string]float64
 }
 
 // Coverage describes the analyzed signals. An empty list of findings means "no problem" only if it is complete.
@@ -118,14 +120,17 @@ func (g *group) summary() Summary {
 // Report returns the current findings and those that have ended.
 func (a *Analyzer) Report() *Report {
 	r := &Report{Active: a.Active(), Ended: slices.Clone(a.ended), Coverage: a.Coverage(),
-		Groups: map[string]Summary{}, Crowded: map[string]bool{}}
+		Groups: map[string]Summary{}, Crowded: map[string]bool{}, Sends: map[string]float64{}}
 	slices.SortStableFunc(r.Ended, func(x, y Finding) int { return cmp.Compare(y.UntilMicros, x.UntilMicros) })
 	for name, g := range a.groups {
 		if len(g.buckets) >= window {
 			r.Groups[name] = g.summary()
 		}
 	}
-	for name := range a.topics {
+	for name, t := range a.topics {
+		if len(t.total.buckets) >= window {
+			r.Sends[name] = t.total.buckets.last(window).rate(messages)
+		}
 		if a.Crowded(name) {
 			r.Crowded[name] = true
 		}

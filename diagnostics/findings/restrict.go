@@ -28,7 +28,8 @@ func (r *Report) Restrict(v Visibility) *Report {
 		return visible
 	}
 	out := &Report{Active: restrict(r.Active), Ended: restrict(r.Ended), Coverage: r.Coverage,
-		Groups: maps.Clone(r.Groups), Crowded: maps.Clone(r.Crowded)}
+		Groups: maps.Clone(r.Groups), Crowded: maps.Clone(r.Crowded), Sends: maps.Clone(r.Sends)}
+	maps.DeleteFunc(out.Sends, func(name string, _ float64) bool { return !v.SeesTopic(name) })
 	maps.DeleteFunc(out.Groups, func(name string, _ Summary) bool { return !v.SeesGroup(name) })
 	maps.DeleteFunc(out.Crowded, func(name string, _ bool) bool { return !v.SeesTopic(name) })
 	return out

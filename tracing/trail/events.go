@@ -30,6 +30,16 @@ const (
 	AlertResolved   = journal.AlertResolved
 )
 
+// Codes of the events that the console records when it changes a pause, a rate limit or a quota.
+const (
+	GroupPaused      = journal.GroupPaused
+	GroupResumed     = journal.GroupResumed
+	RateLimitSet     = journal.RateLimitSet
+	RateLimitRemoved = journal.RateLimitRemoved
+	QuotaSet         = journal.QuotaSet
+	QuotaRemoved     = journal.QuotaRemoved
+)
+
 // Codes lists the codes of each kind of event.
 var Codes = journal.Codes
 

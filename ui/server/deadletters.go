@@ -49,7 +49,8 @@ const (
 
 // letterReasons lists the reasons for dead-lettering. The last matches dead letters without a
 // recorded reason.
-var letterReasons = []string{message.DeadFailed, message.DeadTimeout, message.DeadRequested, reasonUnknown}
+var letterReasons = []string{message.DeadFailed, message.DeadTimeout, message.DeadRequested, message.DeadUnblocked,
+	reasonUnknown}
 
 const reasonUnknown = "unknown"
 

@@ -61,6 +61,10 @@ func (s *Server) apiHandlers(o Options, perms *permissions) (gets, posts map[str
 		slots: s.slots, store: store,
 	}
 	findings := &findingService{broker: o.Broker, latest: o.Findings}
+	controls := &controlService{
+		broker: o.Broker, controls: o.Controls, registry: o.Registry, access: o.Access, findings: findings, gate: gate,
+		perms: perms,
+	}
 	groups := &groupService{broker: o.Broker, trail: o.Trail, findings: findings, poller: poller, slots: s.slots}
 	checks := &checkService{
 		broker: o.Broker, reports: o.Reports, gate: gate, groups: groups, perms: perms, poller: poller,
@@ -108,6 +112,7 @@ func (s *Server) apiHandlers(o Options, perms *permissions) (gets, posts map[str
 		"/groups/:group/checks":            checks.checks,
 		"/groups/:group/checks/:id":        checks.checkReport,
 		"/groups/:group/checks/:id/export": checks.exportReport,
+		"/controls":                        controls.list,
 		"/definitions":                     definitions.list,
 		"/definitions/export":              definitions.export,
 		"/clients":                         state.clients,
@@ -161,6 +166,11 @@ func (s *Server) apiHandlers(o Options, perms *permissions) (gets, posts map[str
 		"/groups/:group/offsets/clone":        resets.cloneOffsets,
 		"/groups/:group/checks":               checks.checkGroup,
 		"/groups/:group/checks/:id/delete":    checks.deleteReport,
+		"/groups/:group/pause":                controls.pause,
+		"/groups/:group/resume":               controls.resume,
+		"/groups/:group/rate-limit":           controls.setRateLimit,
+		"/groups/:group/unblock":              controls.unblock,
+		"/quotas":                             controls.setQuota,
 		"/definitions/apply":                  definitions.apply,
 		"/definitions/delete":                 definitions.delete,
 		"/definitions/parse":                  definitions.parse,

@@ -64,6 +64,7 @@ type Options struct {
 	Access   Access              // nil if access control is off
 	Registry Registry            // if nil, alert rules and descriptions cannot be stored
 	Audit    Audit               // if nil, nothing is recorded in the audit log
+	Controls Controls            // if nil, there are no pauses, rate limits or quotas
 	Static   fs.FS               // the built web application; if nil, only the API is served
 	Metrics  http.Handler        // if nil, /metrics is not served
 	// Findings returns the latest result of live diagnosis, or nil if there is none yet. It is optional.

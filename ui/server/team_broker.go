@@ -160,6 +160,8 @@ func (t *teamScope) restrictGroup(g *inspect.Group) bool {
 	g.HiddenTopics = len(subscriptions) < len(g.Subscriptions) || slices.ContainsFunc(g.Queues,
 		func(q inspect.GroupQueue) bool { return !q.Unsubscribed && !t.SeesTopic(q.Topic) })
 	g.Queues, g.Subscriptions = queues, subscriptions
+	visible := func(p *inspect.Pause) bool { return p.Topic == "" || t.SeesTopic(p.Topic) }
+	g.Pauses, g.PastPauses = only(g.Pauses, visible), only(g.PastPauses, visible)
 	g.Unordered = only(g.Unordered, func(name *string) bool { return t.SeesTopic(*name) })
 	g.Members = only(g.Members, func(m *inspect.Member) bool {
 		m.Subscriptions = t.subscriptions(m.Subscriptions)

@@ -21,6 +21,7 @@ var teamRoutes = map[string][]string{
 		"/session", "/session/oidc", "/session/oidc/callback", "/tokens",
 		"/actions", "/openapi.json", "/overview", "/node", "/trail", "/live",
 		"/topics", "/topics/:topic", "/topics/:topic/tail", "/definitions", "/definitions/export",
+		"/controls",
 		"/groups", "/groups/:group", "/groups/:group/work", "/groups/:group/check", "/groups/:group/checks",
 		"/groups/:group/checks/:id", "/groups/:group/checks/:id/export", "/clients", "/clients/:client",
 		"/messages", "/messages/stream", "/messages/:id", "/messages/:id/body", "/messages/:id/raw", "/keys/:key",
@@ -35,6 +36,7 @@ var teamRoutes = map[string][]string{
 		"/session", "/session/end", "/tokens", "/tokens/:id/revoke", "/topics/:topic/queues", "/topics/:topic/send",
 		"/groups/:group/offsets/plan", "/groups/:group/offsets/reset", "/groups/:group/offsets/clone",
 		"/groups/:group/checks", "/groups/:group/checks/:id/delete",
+		"/groups/:group/pause", "/groups/:group/resume", "/groups/:group/rate-limit", "/groups/:group/unblock",
 		"/definitions/apply", "/definitions/delete", "/definitions/parse", "/clients/running", "/messages/:id/verify",
 		"/topics/:topic/schema",
 		"/groups/:group/replays", "/groups/:group/replays/preview", "/groups/:group/replays/:id/stop",
@@ -47,7 +49,7 @@ var teamRoutes = map[string][]string{
 }
 
 // clusterRoutes lists the API paths that, with everything below them, are deliberately not for team users.
-var clusterRoutes = []string{"/access", "/alerting/receivers", "/audit", "/cluster"}
+var clusterRoutes = []string{"/access", "/alerting/receivers", "/audit", "/cluster", "/quotas"}
 
 func isTeamRoute(method, path string) bool {
 	if method == http.MethodHead {

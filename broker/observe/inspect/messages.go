@@ -91,7 +91,7 @@ type DeadLetter struct {
 	Resent   int64  `json:"resentAt,omitempty"`     // when it was resent, Unix ms; absent if never
 	ResentBy string `json:"resentBy,omitempty"`     // who resent it
 	Change   string `json:"resentChange,omitempty"` // how the resent copy differs from it
-	Reason   string `json:"reason,omitempty"`       // failed, timeout or given-up; absent if unknown
+	Reason   string `json:"reason,omitempty"`       // failed, timeout, given-up or unblocked; absent if unknown
 }
 
 // LetterChange describes how the resent copy of a dead letter differs from the original. Unset

@@ -181,6 +181,16 @@ type Group struct {
 	// Whether the group also reads topics that the user may not see. They count toward its totals, but their queues and
 	// subscriptions are not listed.
 	HiddenTopics bool `json:"hiddenTopics,omitempty"`
+
+	Pauses     Pauses `json:"pauses,omitempty"`     // the pauses that are in effect
+	PastPauses Pauses `json:"pastPauses,omitempty"` // the most recent pauses that have ended
+	// Number of unacknowledged messages in paused queues. They are part of lagMessages.
+	PausedMessages int64 `json:"pausedMessages,omitempty"`
+	// When retention will delete the oldest message in a paused queue, Unix ms; absent if unknown.
+	PausedDeletesAt int64 `json:"pausedDeletesAt,omitempty"`
+	// While there is a pause, the age of the oldest unacknowledged message in the queues that are not paused, in ms.
+	UnpausedAge int64           `json:"unpausedAgeMillis,omitempty"`
+	RateLimit   *RateLimitState `json:"rateLimit,omitempty"` // the limit on the delivery rate, if any
 }
 
 // Pulls reports whether the consumer is a remoting client that did not announce that it pops.
@@ -212,6 +222,8 @@ type GroupQueue struct {
 	LastPull    int64  `json:"lastPullAt"`       // time of the last pull, Unix ms
 	LastPullOff int64  `json:"lastPullOffset"`   // offset requested by the last pull
 	Head        *Head  `json:"head,omitempty"`   // first unconsumed message, if the queue is consumed in order
+	// Store time of the oldest unacknowledged message, Unix ms; absent if there is none.
+	OldestWaiting int64 `json:"oldestWaitingAt,omitempty"`
 	// Store time of the oldest undelivered message, Unix ms; only for priority topics and their retries.
 	ReadySince int64 `json:"readySinceAt,omitempty"`
 	// Why no consumer of the group reads this queue: not-readable (its ID is not below the topic's number of read
@@ -242,6 +254,8 @@ const (
 	OtherTopicsRetry  = "other-topics-retry" // the next retry is for a topic that the receive did not request
 	ReadFailed        = "read-failed"        // the log or tiered storage returned an error
 	LiteUnsubscribed  = "lite-unsubscribed"  // no consumer of the group subscribes to the lite topic
+	Paused            = "paused"             // an operator has paused the group, the topic or the queue
+	RateLimited       = "rate-limited"       // the group receives messages as fast as its rate limit allows
 	LiteExpired       = "lite-expired"       // the lite topic no longer exists
 )
 

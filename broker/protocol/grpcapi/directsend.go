@@ -107,6 +107,7 @@ func (d *direct) add(r *h2.Request, c *caller, w *topicRoute, m *Member) {
 	d.header.Topic = append(d.header.Topic[:0], w.name...)
 	d.header.ProducerGroup, d.header.ReceivedMicros = d.header.Topic, d.readAt.UnixMicro()
 	d.sendRequest.header(&d.header)
+	d.header.User = c.callerKey.user
 	item := batchItem{by: c.client, topic: w.name, from: len(l.text)}
 	l.text = append(l.text, d.sendRequest.id...)
 	item.idEnd = len(l.text)

@@ -236,7 +236,7 @@ func (s *Server) storeLocal(c *client, m *Member, topic string, queue int32, lis
 	for i, msg := range list {
 		w.header.Topic, w.header.ProducerGroup, w.header.ReceivedMicros = []byte(topic), []byte(topic), received
 		header(&w.header, msg)
-		w.header.QueueID = queue
+		w.header.QueueID, w.header.User = queue, c.user
 		p.Add(&w.header, msg.GetBody(), service.Token{Opaque: int32(i)})
 	}
 	p.Submit(func(*service.Batch) { w.done <- struct{}{} })

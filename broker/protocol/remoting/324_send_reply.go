@@ -58,7 +58,7 @@ func (c *conn) replyTo(call *rpc.Call, f *wire.Frame) {
 			"the topic[%s] sending message is forbidden: its permission is %d", t.Name, t.Perm))
 		return
 	}
-	h.ReceivedMicros = c.now()
+	h.ReceivedMicros, h.User = c.now(), c.sender()
 	c.guardOtherTopics(h)
 	r := &pendingReply{conn: c, origin: c.origin, call: *call, left: 2}
 	p := c.s.svc.Batch(c.origin)

@@ -152,6 +152,8 @@ func init() {
 		wire.InspectGroup: {do: inspectGroup, by: leader,
 			needs: ofGroup("consumerGroup", access.Get), slow: true},
 		wire.NodeFlow:      {do: nodeFlow, by: anyReplica, needs: nodeOnly},
+		wire.UnblockQueue:  {do: unblockQueue, by: leader, needs: nodeOnly},
+		wire.NodeControls:  {do: nodeControls, by: anyReplica, needs: nodeOnly, alwaysEnforce: true},
 		wire.NodeSignals:   {do: nodeSignals, by: anyReplica, needs: nodeOnly},
 		wire.NodeAlerts:    {do: nodeAlerts, by: anyReplica, needs: nodeOnly},
 		wire.Rules:         {do: rules, by: anyReplica, needs: nodeOnly, alwaysEnforce: true},

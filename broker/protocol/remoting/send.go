@@ -53,7 +53,7 @@ func (k *savedFrames) release() {
 // current socket read have been handled (see Server.Flush), or earlier if it is full.
 func (c *conn) send(f *wire.Frame, err error) {
 	c.addToBatch(f, err, func(t service.Token) {
-		c.header.ReceivedMicros = c.now()
+		c.header.ReceivedMicros, c.header.User = c.now(), c.sender()
 		c.guardOtherTopics(&c.header)
 		c.batch.Add(&c.header, f.Body, t)
 	})
@@ -208,3 +208,11 @@ func isPlainSuccess(r *service.Result) bool {
 }
 
 var traceable = wire.Fix("MSG_REGION", "DefaultRegion", "TRACE_ON", "true")
+
+// sender returns the name of the current request's user, or "" if it has none.
+func (c *conn) sender() string {
+	if c.user == nil {
+		return ""
+	}
+	return c.user.Name
+}

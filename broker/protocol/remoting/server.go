@@ -64,6 +64,8 @@ type Options struct {
 	// Registry serves requests from other nodes for the registry. If it is nil, they are rejected.
 	Registry func(body []byte) ([]byte, *service.Error)
 	Audit    AuditOptions
+	// Controls serves requests from other nodes about pauses, rate limits and quotas. If it is nil, they are rejected.
+	Controls func(body []byte) ([]byte, *service.Error)
 	// Signals serves requests from other nodes for diagnostic signals. If it is nil, they are rejected.
 	Signals func(body []byte) ([]byte, *service.Error)
 	// Recall lists the consumers that were connected before this start. It is nil if they are unknown.

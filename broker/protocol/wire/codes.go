@@ -50,6 +50,7 @@ const (
 	DeleteTopicInNameServer = 216
 	RegisterTopic           = 217
 	KVList                  = 219
+	ResetClientOffset       = 220
 	ClientConsumerStatus    = 221
 	ResetOffset             = 222
 	ConsumerStatus          = 223
@@ -147,6 +148,12 @@ const (
 
 // Replay is the request code with which a node delivers stored messages to a consumer group again.
 const Replay = 30140
+
+// Request codes of Contrail's extensions that control the flow of messages.
+const (
+	NodeControls = 30160
+	UnblockQueue = 30161
+)
 
 // wide maps the low 16 bits of each code that does not fit in a binary header to the full code.
 var (

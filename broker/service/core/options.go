@@ -8,6 +8,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"github.com/contrailmq/contrail/broker/replica/shard"
+	"github.com/contrailmq/contrail/broker/service/control"
 	"github.com/contrailmq/contrail/broker/state/priority"
 	"github.com/contrailmq/contrail/broker/state/txn"
 	"github.com/contrailmq/contrail/broker/storage/journal"
@@ -47,6 +48,8 @@ type Options struct {
 	AutoCreateGroup bool
 	TraceTopic      bool // provide the topic RMQ_SYS_TRACE_TOPIC
 	Log             *slog.Logger
+	// Controls holds the pauses, rate limits and quotas. It may be nil.
+	Controls *control.Controls
 
 	// MemberID is the ID of this replica (default 1), and Voters lists the broker group's initial
 	// replicas. Send and PeerMessage deliver messages to the other replicas; see shard.Options.

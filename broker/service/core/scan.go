@@ -35,6 +35,7 @@ type Scan struct {
 	MaxBytes       int
 	Exact          bool    // compare the tags themselves, not only their hashes
 	Next           int64   // next offset to examine
+	End            int64   // if not 0, the offset at which the scan stops
 	Filtered       int     // number of messages skipped
 	Skipped        []int64 // their offsets, up to maxSkipped
 	EvaluatedBytes int     // message bytes evaluated with SQL92 in the last scan
@@ -121,7 +122,7 @@ func (s *Store) Scan(p *Scan, r *Run) error {
 	r.buffer = body
 	scanned := 0
 	p.EvaluatedBytes = 0
-	for scanned < ScanRows && r.Messages < p.MaxMessages {
+	for scanned < ScanRows && r.Messages < p.MaxMessages && (p.End == 0 || p.Next < p.End) {
 		var err error
 		p.rows, err = p.Queue.Rows(p.rows[:0], p.Next, p.rowsNext(r.Messages))
 		if err != nil {
@@ -157,10 +158,14 @@ func (s *Store) Scan(p *Scan, r *Run) error {
 // rowsNext returns how many index rows to fetch next. Without a filter it fetches no more than are
 // still needed.
 func (p *Scan) rowsNext(taken int) int {
-	if p.Filter.hashes == nil && p.Filter.sql == nil {
-		return min(rowsAtATime, p.MaxMessages-taken)
+	n := rowsAtATime
+	if p.End != 0 {
+		n = int(min(rowsAtATime, p.End-p.Next))
 	}
-	return rowsAtATime
+	if p.Filter.hashes == nil && p.Filter.sql == nil {
+		return min(n, p.MaxMessages-taken)
+	}
+	return n
 }
 
 // copyRows appends the messages in p.rows that match the tag filter to the body.

@@ -1,6 +1,9 @@
 package core
 
-import "time"
+import (
+	"math/rand/v2"
+	"time"
+)
 
 // Limits and intervals for long polling.
 const (
@@ -53,3 +56,15 @@ func (h *WaitHeap[W]) Pop() any {
 	w.wait().At = -1
 	return w
 }
+
+// SweepOffset returns by how much to delay the next sweep. If requests are waiting for a rate limit, the delay is
+// random, so that the node's broker groups take turns at being first to the tokens.
+func SweepOffset(gated bool) time.Duration {
+	if !gated {
+		return 0
+	}
+	return rand.N(SweepEvery / 5)
+}
+
+// Shuffle puts waiting requests in random order.
+func Shuffle[T any](s []T) { rand.Shuffle(len(s), func(i, j int) { s[i], s[j] = s[j], s[i] }) }

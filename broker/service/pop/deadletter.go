@@ -65,15 +65,7 @@ func (p *popOp) discardUndeliverable(t *queuePlan, again []delivery.Redelivery) 
 	}
 	c := core.NewClient(p.req.Client.Addr, p.req.Client.Protocol)
 	c.SetIdentity(p.identity)
-	l := t.key() // copied because t is reused while the goroutine below runs
-	request := func(offset int64) *AckRequest {
-		h := Handle{
-			Start: last[0].Start, PopMillis: last[0].PopMillis, InvisibleMillis: last[0].InvisibleMillis,
-			Revive: reviveOrdered,
-			Type:   kindNormal, Broker: p.s.store.Opts.Broker, QueueID: l.QueueID, Offset: offset,
-		}
-		return &AckRequest{Client: c, Group: l.Group, Topic: l.Topic, QueueID: l.QueueID, Offset: offset, Read: &h}
-	}
+	request := func(offset int64) *AckRequest { return p.s.orderedAck(c, &last[0], offset) }
 	for _, a := range passed {
 		l := entry.PopLease{Topic: t.lease.Topic, QueueID: t.lease.QueueID, From: a.Offset, Next: a.Offset + 1}
 		p.delivered(&queuePlan{lease: l, filtered: 1, skipped: []int64{a.Offset}}, 0)
@@ -115,4 +107,33 @@ func (s *Service) deadLetterSync(r *AckRequest, attempts int32) {
 		s.store.Opts.Log.Warn("cannot dead-letter an ordered message; the next receive will retry",
 			"group", r.Group, "topic", r.Topic, "queue", r.QueueID, "offset", r.Offset, "err", err)
 	}
+}
+
+// maxHeadAttempts limits how often DeadLetterHead tries to acknowledge a message that is being popped again.
+const maxHeadAttempts = 5
+
+// DeadLetterHead dead-letters and acknowledges the first in-flight message of an ordered queue on behalf of an
+// operator, and waits until both are committed. It does nothing if that message is no longer at offset.
+func (s *Service) DeadLetterHead(c *core.Client, k delivery.Key, offset int64) *core.Error {
+	for range maxHeadAttempts { // another pop of the message invalidates the handle, and the ack then has no effect
+		head, ok := s.store.Deliveries.Head(k)
+		last := s.store.Deliveries.Leases(k, 1)
+		if !ok || head.Offset != offset || len(last) == 0 {
+			return nil
+		}
+		done := make(chan *core.Error, 1)
+		s.deadLetter(s.orderedAck(c, &last[0], offset), int32(head.Times)+1, message.DeadUnblocked,
+			func(err *core.Error) { done <- err })
+		if err := <-done; err != nil {
+			return err
+		}
+	}
+	return core.Reject(core.CodeSystemBusy, "the message is in the dead-letter queue, but still blocks its queue; try again")
+}
+
+// orderedAck returns the ack for a message in the lease of an ordered queue.
+func (s *Service) orderedAck(c *core.Client, l *delivery.Lease, offset int64) *AckRequest {
+	h := Handle{Start: l.Start, PopMillis: l.PopMillis, InvisibleMillis: l.InvisibleMillis, Revive: reviveOrdered,
+		Type: kindNormal, Broker: s.store.Opts.Broker, QueueID: l.QueueID, Offset: offset}
+	return &AckRequest{Client: c, Group: l.Group, Topic: l.Topic, QueueID: l.QueueID, Offset: offset, Read: &h}
 }

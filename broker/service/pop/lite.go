@@ -55,7 +55,7 @@ func (s *Service) notifyUnblocked(k delivery.Key) {
 func (p *popOp) planReady() {
 	p.millis, p.planErr = time.Now().UnixMilli(), nil
 	var later []*queue.Queue
-	for !p.full() && p.planErr == nil {
+	for !p.full() && p.planErr == nil && !p.gated {
 		q := p.req.Ready.Take()
 		if q == nil {
 			break
@@ -64,7 +64,7 @@ func (p *popOp) planReady() {
 		free := p.planQueue(q, kindNormal)
 		if len(p.takes) > n {
 			p.ready = append(p.ready, q)
-		} else if p.planErr != nil || !free { // failed, or locked by another pop
+		} else if p.planErr != nil || !free || p.gated { // failed, locked by another pop, or held back
 			later = append(later, q)
 		}
 	}

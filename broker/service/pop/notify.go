@@ -63,6 +63,9 @@ func (n *notification) try() {
 		return
 	}
 	n.wait.startAttempt()
+	if g := n.s.store.Opts.Controls.Group(n.req.Group); g != nil && g.Pausing(time.Now().UnixMilli()) {
+		n.wait.gate()
+	}
 	if n.s.Available(n.req) {
 		n.respond(true, false)
 		return
@@ -118,7 +121,8 @@ func (s *Service) hasMessages(r *NotifyRequest, topic string, id int32) bool {
 		from, to = id, id+1
 	}
 	for queues := s.store.TopicQueues(e); from < to; from++ {
-		if s.hasMessage(r, delivery.Key{Group: r.Group, Topic: topic, QueueID: from}, queues.Queue(from).Bounds) {
+		k := delivery.Key{Group: r.Group, Topic: topic, QueueID: from}
+		if s.hasMessage(r, k, queues.Queue(from).Bounds) && !s.paused(r, k) {
 			return true
 		}
 	}

@@ -69,6 +69,7 @@ type waits struct {
 	spare    []*scope // unused scopes, without locks or waiters
 	topics   map[string]*watched
 	byClient map[*core.Client]map[*waiter]struct{}
+	gated    map[*scope]struct{} // scopes in which a pause or a rate limit held back a pop since the last sweep
 	heap     core.WaitHeap[*waiter]
 	ready    []func()
 	cond     sync.Cond
@@ -96,6 +97,7 @@ type waiter struct {
 func (p *waits) init(s *Service) {
 	p.s, p.scopes, p.topics, p.byClient = s, map[scopeKey]*scope{}, map[string]*watched{},
 		map[*core.Client]map[*waiter]struct{}{}
+	p.gated = map[*scope]struct{}{}
 	p.cond.L, p.kick, p.stop, p.reviving = &p.mu, make(chan struct{}, 1), make(chan struct{}),
 		make(chan struct{}, maxRevivals)
 }
@@ -239,6 +241,7 @@ func (w *waiter) end() {
 	}
 	p.unwatchLocked(in)
 	delete(p.scopes, in.scopeKey)
+	delete(p.gated, in)
 	if len(p.spare) < maxSpareScopes {
 		clear(in.locks)
 		clear(in.newsOf)
@@ -515,8 +518,9 @@ func (p *waits) sweep() {
 		if len(p.heap) > 0 {
 			wait = core.SweepEvery
 		}
+		offset := core.SweepOffset(p.notifyGatedLocked())
 		p.mu.Unlock()
-		tick.Rearm(wait)
+		tick.RearmOffset(wait, offset)
 	}
 }
 

@@ -113,18 +113,24 @@ func (p *popOp) planQueue(q *queue.Queue, kind string) bool {
 		InvisibleMillis: p.req.InvisibleMillis,
 	}
 	var err error
-	if t.lease.Order {
+	room := p.reserve(t)
+	switch {
+	case room == 0:
+	case t.lease.Order:
 		t.lease.Attempt = p.req.Attempt
-		err = p.planOrdered(t)
-	} else {
-		err = p.planNormal(t)
+		err = p.planOrdered(t, room)
+	default:
+		err = p.planNormal(t, room)
 	}
 	if err != nil {
+		p.giveBack(room)
 		p.planErr = err
 		p.blocked(k, p.blockReason(err))
 		if t.bytes > 0 { // discard what was read before the error
 			*p.body = (*p.body)[:p.size()-t.bytes]
 		}
+	} else {
+		p.giveBack(room - len(t.lease.Offsets))
 	}
 	if err != nil || len(t.lease.Offsets) == 0 && t.filtered == 0 {
 		if err == nil && !t.position.Known { // store the starting offset, so that later messages count as lag
@@ -166,8 +172,8 @@ func (p *popOp) blockReason(err error) string {
 	return inspect.PopModeConflict
 }
 
-func (p *popOp) planNormal(t *queuePlan) error {
-	room, err := p.s.store.Deliveries.CanPop(t.key(), int(p.req.MaxMessages)-p.messages)
+func (p *popOp) planNormal(t *queuePlan, most int) error {
+	room, err := p.s.store.Deliveries.CanPop(t.key(), most)
 	if err != nil {
 		return err
 	}
@@ -262,10 +268,9 @@ func (p *popOp) append(t *queuePlan, r *core.Run) {
 
 // planOrdered plans a lease on an ordered queue: the messages to redeliver if there are any, and
 // otherwise new ones.
-func (p *popOp) planOrdered(t *queuePlan) error {
+func (p *popOp) planOrdered(t *queuePlan, most int) error {
 	first, _, _ := t.queue.Bounds()
-	o, err := p.s.store.Deliveries.PlanOrdered(p.millis, t.key(), p.req.Attempt, int(p.req.MaxMessages)-p.messages,
-		first)
+	o, err := p.s.store.Deliveries.PlanOrdered(p.millis, t.key(), p.req.Attempt, most, first)
 	if err != nil || o.Blocked {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/replica/shard"
+	"github.com/contrailmq/contrail/broker/service/control"
 	"github.com/contrailmq/contrail/broker/service/core"
 	"github.com/contrailmq/contrail/broker/state/delivery"
 	"github.com/contrailmq/contrail/broker/state/entry"
@@ -33,6 +34,8 @@ type popOp struct {
 	ready    []*queue.Queue // lite topics in the plan
 	ranked   bool           // queues are read in priority order
 	barred   bool           // stopped at a higher-priority queue that another pop has locked
+	controls *control.Group // the group's pauses and rate limit; nil if it has none
+	gated    bool           // they held back at least one queue
 
 	// Inline storage for the first queuePlan. When there is a backlog, one queue usually fills the
 	// response.
@@ -86,6 +89,7 @@ func (p *popOp) try() {
 		return
 	}
 	p.wait.startAttempt()
+	p.controls, p.gated = p.s.store.Opts.Controls.Group(p.req.Group), false
 	p.plan()
 	if len(p.takes) == 0 {
 		p.foundNothing()
@@ -150,6 +154,9 @@ func (p *popOp) propose() {
 
 // onProposalDone continues the pop after its leases were applied or rejected.
 func (p *popOp) onProposalDone(err error) {
+	if err != nil {
+		p.giveBack(p.messages)
+	}
 	switch {
 	case err == nil:
 		p.leased()

@@ -39,6 +39,17 @@ const (
 	ChangePosted           = "change-posted"
 )
 
+// Codes of events about pauses, rate limits and quotas.
+const (
+	GroupPaused      = "group-paused"
+	GroupResumed     = "group-resumed"
+	RateLimitSet     = "rate-limit-set"
+	RateLimitRemoved = "rate-limit-removed"
+	QuotaSet         = "quota-set"
+	QuotaRemoved     = "quota-removed"
+	QueueUnblocked   = "queue-unblocked"
+)
+
 // Codes of events about retention and scheduled messages.
 const (
 	RetentionChanged   = "retention-changed"
@@ -129,6 +140,7 @@ var Codes = map[string][]string{
 	"group":              {GroupCreated, GroupChanged, GroupDeleted},
 	EventKindReset:       {OffsetsReset},
 	"dead-letter-resent": {DeadLetterResent},
+	"control":            {GroupPaused, GroupResumed, RateLimitSet, RateLimitRemoved, QuotaSet, QuotaRemoved, QueueUnblocked},
 	"verify":             {MessageVerified},
 	"access":             {UserCreated, UserChanged, UserDeleted, PoliciesChanged, SecretsReencrypted},
 	"admin": {LeaderMoveRequested, ReplicaChangeRequested, ClusterChangeRequested,

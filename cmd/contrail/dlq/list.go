@@ -29,7 +29,7 @@ type listFilter struct {
 const reasonUnknown = "unknown"
 
 var (
-	reasons     = []string{message.DeadFailed, message.DeadTimeout, message.DeadRequested, reasonUnknown}
+	reasons     = []string{message.DeadFailed, message.DeadTimeout, message.DeadRequested, message.DeadUnblocked, reasonUnknown}
 	reasonNames = strings.Join(reasons, ", ")
 )
 

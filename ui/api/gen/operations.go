@@ -208,6 +208,36 @@ var sections = []section{
 			request: api.CloneOffsets{}, response: api.Changed{}, params: params{groupName},
 		},
 		{
+			path: "/controls", id: "controls",
+			summary:  "List the pauses, rate limits and send quotas that are in effect",
+			response: api.Controls{},
+		},
+		{
+			path: "/groups/{group}/pause", id: "pauseGroup",
+			summary: "Stop deliveries to a group, or those from one of its topics or queues",
+			request: api.PauseGroup{}, response: api.PausesChanged{}, params: params{groupName},
+		},
+		{
+			path: "/groups/{group}/resume", id: "resumeGroup",
+			summary: "End a group's pauses, or those of one of its topics or queues",
+			request: api.ResumeGroup{}, response: api.PausesChanged{}, params: params{groupName},
+		},
+		{
+			path: "/groups/{group}/rate-limit", id: "setRateLimit",
+			summary: "Set or remove the limit on a group's delivery rate across the cluster",
+			request: api.SetRateLimit{}, response: api.RateLimitChanged{}, params: params{groupName},
+		},
+		{
+			path: "/quotas", id: "setQuota",
+			summary: "Set or remove the send quota of a topic or a user",
+			request: api.SetQuota{}, response: api.QuotaChanged{},
+		},
+		{
+			path: "/groups/{group}/unblock", id: "unblockQueue",
+			summary: "Move the message that blocks an ordered queue to the dead-letter queue",
+			request: api.UnblockQueue{}, response: api.QueueUnblocked{}, params: params{groupName},
+		},
+		{
 			path: "/groups/{group}/check", id: "groupCheckNow",
 			summary:  "Check a group for common problems, without querying its consumers or saving a report",
 			response: groups.Report{}, params: params{groupName},

@@ -92,7 +92,7 @@ func deadLetterParams(extra ...param) params {
 		byTag, byKey, byID,
 		{"state", "Filter by state: open (not resent) or resent."},
 		{"attempts", "Filter by number of delivery attempts."},
-		{"reason", "Filter by reason: failed, timeout, given-up or unknown."},
+		{"reason", "Filter by reason: failed, timeout, given-up, unblocked or unknown."},
 		{"from", "Only messages dead-lettered at or after this time."},
 		{"to", "Only messages dead-lettered before this time."},
 	}, extra...)

@@ -54,6 +54,13 @@ func AddGroup(to, from *inspect.Group) {
 	to.SharedIDs, to.Unordered = Union(to.SharedIDs, from.SharedIDs), Union(to.Unordered, from.Unordered)
 	to.MessagesOut += from.MessagesOut
 	to.Awaited = max(to.Awaited, from.Awaited)
+	to.PausedMessages += from.PausedMessages
+	to.PausedDeletesAt = Earlier(to.PausedDeletesAt, from.PausedDeletesAt)
+	to.UnpausedAge = max(to.UnpausedAge, from.UnpausedAge)
+	if len(to.Pauses)+len(to.PastPauses) == 0 { // every node that has them has the same ones
+		to.Pauses, to.PastPauses = from.Pauses, from.PastPauses
+	}
+	to.RateLimit = cmp.Or(to.RateLimit, from.RateLimit)
 	to.Queues = append(to.Queues, from.Queues...)
 	for _, m := range from.Members { // a client connects to every broker group, so remove duplicates
 		if !slices.ContainsFunc(to.Members, func(k inspect.Member) bool { return k.ClientID == m.ClientID }) {

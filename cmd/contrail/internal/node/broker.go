@@ -79,6 +79,7 @@ func (n *node) startBrokers(ctx context.Context) error {
 	if err := errors.Join(n.openRegistry(), n.loadUsers(ctx)); err != nil {
 		return err
 	}
+	n.applyControls()
 	return n.startRemoting(b)
 }
 
@@ -142,7 +143,7 @@ func (n *node) serviceOptions(b *broker) service.Options {
 		PullMessages:    c.Log.PullMessages,
 		AutoCreateTopic: c.Log.AutoTopic, AutoCreateGroup: c.Log.AutoGroup, TraceTopic: c.Log.TraceTopic, Log: n.log,
 		Delivered: b.recordDelivery, Times: b.recordEntryTimes, OnEvent: b.record,
-		Sealed: telemetry.Sealed, Digest: true,
+		Sealed: telemetry.Sealed, Digest: true, Controls: &n.controls,
 	}
 }
 
@@ -165,7 +166,7 @@ func (n *node) startRemoting(b *broker) error {
 		Users: n.remotingUsers(), Signals: n.diagnosis.serveFrame,
 		TLS: n.tls, TLSOnly: n.conf.Remoting.TLS == config.TLSEnforcing, Nodes: n.peers.has,
 		Peers: n.peerTLS(), Retention: n.changeRetention, RetentionLoss: n.retentionLossHandler(b),
-		Audit: n.remotingAudit(),
+		Audit: n.remotingAudit(), Controls: n.serveControls,
 	})
 	if err != nil {
 		return fmt.Errorf("%w (remoting.listen)", err)

@@ -59,6 +59,7 @@ func (n *node) startConsole() error {
 		Findings: n.diagnosis.report.Load, Registry: &n.objects, TestReceiver: n.receiverTester(),
 		ReplayRule:    n.ruleReplayer(),
 		DeliverReplay: n.deliverReplay,
+		Controls:      consoleControls{n, tools},
 	})
 	if err != nil {
 		return errors.Join(err, l.Close())

@@ -86,6 +86,7 @@ func (n *node) startMembers(ctx context.Context) error {
 	if err := errors.Join(n.openRegistry(), n.loadUsers(ctx)); err != nil {
 		return err
 	}
+	n.syncControls(false) // this node may have been down when a group was paused
 	for _, b := range n.brokers.all() {
 		if err := n.startRemoting(b); err != nil {
 			return err

@@ -20,6 +20,7 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/metrics"
 	"github.com/contrailmq/contrail/broker/protocol/access"
 	"github.com/contrailmq/contrail/broker/protocol/namesrv"
+	"github.com/contrailmq/contrail/broker/service/control"
 	"github.com/contrailmq/contrail/broker/storage/tiered"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/certs"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
@@ -54,6 +55,7 @@ type node struct {
 	hangups     chan os.Signal           // receives SIGHUP
 	tls         *tls.Config              // for the remoting ports; nil if TLS is disabled
 	flow        flow
+	controls    control.Controls // pauses, rate limits and quotas
 	diagnosis   diagnosis
 	leaders     leaderReports
 	backups     backupStatus
@@ -153,6 +155,7 @@ func (n *node) start(ctx context.Context) error {
 		if err := n.startBrokers(ctx); err != nil {
 			return err
 		}
+		n.followControls()
 		n.startAudit()
 		if err := n.startGRPC(); err != nil {
 			return err

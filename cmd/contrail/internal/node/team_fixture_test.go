@@ -177,7 +177,9 @@ func (f *teamFixture) addTraffic(team string, c *remotingClient) {
 	f.administer(team, `/definitions/apply {"mode":"create","topics":[
 		{"name":"$team-orders","queues":1,"type":"MIXED","team":"$team","description":"$team-description"}],
 		"groups":[{"name":"$team-billing","team":"$team"},{"name":"$team-idle","team":"$team"}]}`,
-		`/changes {"text":"$team-deploy","topic":"$team-orders"}`)
+		`/changes {"text":"$team-deploy","topic":"$team-orders"}`,
+		`/groups/$team-billing/rate-limit {"perSecond":1000000,"reason":"$team-ceiling"}`,
+		`/quotas {"topic":"$team-orders","perSecond":1000000,"reason":"$team-quota"}`)
 	topic, group, values := team+"-orders", team+"-billing", f.values[team]
 	f.consumers = append(f.consumers, c)
 	c.join(team+"-client", group, topic, "shared")

@@ -91,6 +91,9 @@ func (f *teamFixture) probeOwnTeam(p probe) {
 	if p.want == forbidden {
 		wantStatus = http.StatusForbidden
 	}
+	if p.want == notBlocked {
+		wantStatus = http.StatusConflict
+	}
 	if status, text := f.asAlpha(line); p.want != public && (status != wantStatus || !strings.Contains(text, want)) {
 		f.t.Errorf("%s: want status %d and %s, got %d and %.1500s", line, wantStatus, want, status, text)
 	}

@@ -9,8 +9,9 @@ type probe struct {
 }
 
 const (
-	forbidden = "this is not available to team users"
-	public    = "" // the operation precedes signing in, so it is only checked for leaks
+	forbidden  = "this is not available to team users"
+	notBlocked = "is not blocked" // the request is allowed, but the fixture has no blocked queue
+	public     = ""               // the operation precedes signing in, so it is only checked for leaks
 )
 
 const (
@@ -168,6 +169,14 @@ var teamProbes = []probe{
 		"queueId":0,"offset":0}]}`, `"moved"`},
 	{"cloneOffsets", `/groups/alpha-idle/offsets/clone {"from":"$team-billing"}`, "broker-a"},
 	{"setTopicSchema", `/topics/$team-orders/schema {"delete":true}`, `"defined":false`},
+	{"pauseGroup", `/groups/$team-idle/pause {"reason":"$team-upgrade","forMillis":60000}`, "$team-upgrade"},
+	{"pauseGroup", `/groups/alpha-mixed/pause {"topic":"$team-orders","reason":"r","dryRun":true}`, "$team-orders"},
+	{"setRateLimit", `/groups/$team-idle/rate-limit {"perSecond":5,"reason":"$team-database"}`, "$team-database"},
+	{"controls", "/controls", "$team-ceiling"},
+	{"controls", "/controls", "$team-quota"},
+	{"resumeGroup", `/groups/$team-idle/resume {}`, "$team-upgrade"},
+	{"unblockQueue", billing + `/unblock {"topic":"$team-orders","queueId":0,"dryRun":true}`, notBlocked},
+	{"setQuota", `/quotas {"topic":"alpha-orders","perSecond":1}`, forbidden},
 	{"changeQueues", `/topics/$team-orders/queues {"readQueues":2,"writeQueues":2}`, "broker-a"},
 	{"parseDefinitions", `/definitions/parse {"kind":"topic","file":"bmFtZQpmaWxlZAo="}`, "filed"},
 	{"applyDefinitions", `/definitions/apply {"mode":"merge","topics":[{"name":"$team-new"}]}`, `"done"`},

@@ -1,0 +1,124 @@
+package api
+
+import "github.com/contrailmq/contrail/broker/observe/inspect"
+
+// PauseScope selects what to pause or resume. Without any field it selects the whole consumer group.
+type PauseScope struct {
+	Topic string `json:"topic,omitempty"` // one topic of the group, with its retries
+	// Broker group of a single queue. It may be omitted if the group reads the queue ID in only one broker group.
+	Broker  string `json:"brokerGroup,omitempty"`
+	QueueID *int32 `json:"queueId,omitempty"` // a single queue of the topic
+}
+
+// PauseGroup is a request to stop deliveries to a consumer group. It replaces the reason and end time of a pause with
+// the same scope.
+type PauseGroup struct {
+	PauseScope
+	Reason string `json:"reason"` // why, for the people who will see the pause; up to 512 bytes
+	// When to resume automatically, Unix ms. Without it and forMillis, the pause lasts until it is resumed.
+	Until     int64 `json:"untilAt,omitempty"`
+	ForMillis int64 `json:"forMillis,omitempty"` // how long to pause, in ms, instead of untilAt
+	DryRun    bool  `json:"dryRun,omitempty"`    // only report the effect
+}
+
+// ResumeGroup is a request to end all pauses within a scope.
+type ResumeGroup struct {
+	PauseScope
+	DryRun bool `json:"dryRun,omitempty"` // only report the effect
+}
+
+// PausesChanged is the effect of pausing or resuming.
+type PausesChanged struct {
+	Changed   inspect.Pauses `json:"changed"`   // the pause that starts, or those that end; empty if nothing was paused
+	Pauses    inspect.Pauses `json:"pauses"`    // the group's pauses that are in effect after the change
+	Queues    int            `json:"queues"`    // number of queues in which deliveries stop, or start again
+	Consumers int            `json:"consumers"` // number of connected consumers in the group
+	Backlog   int64          `json:"backlog"`   // unacknowledged messages in those queues
+	// Messages of the backlog that are known to have been delivered. Consumers still process them during a pause.
+	InFlight int64 `json:"inFlight"`
+	// When retention will delete the first message that the pause holds back, Unix ms; absent if that is unknown or
+	// after the end of the pause.
+	DeletesAt int64 `json:"deletesAt,omitempty"`
+	// The group's rate limit, which applies to the backlog after a pause; absent if it has none.
+	RateLimit *inspect.RateLimitState `json:"rateLimit,omitempty"`
+	ControlOutcome
+}
+
+// ControlOutcome reports how far a change of a pause, rate limit or quota has taken effect.
+type ControlOutcome struct {
+	DryRun bool `json:"dryRun"` // whether this is a preview, and nothing was changed
+	// IDs of the nodes that did not confirm the change, because they are unreachable or run an older version. A node
+	// applies it as soon as it is back or upgraded.
+	Unconfirmed []uint64 `json:"unconfirmedNodes,omitempty"`
+}
+
+// SetRateLimit is a request to limit the rate at which the cluster delivers messages to a consumer group.
+type SetRateLimit struct {
+	PerSecond *float64 `json:"perSecond"` // messages per second, from 0.01 to 10,000,000; 0 removes the limit
+	// Time in which the rate rises from a tenth of the limit to all of it after a pause or an outage, in ms; up to 24 h.
+	RampMillis int64  `json:"rampMillis,omitempty"`
+	Reason     string `json:"reason,omitempty"` // why; up to 512 bytes
+	DryRun     bool   `json:"dryRun,omitempty"` // only report the effect
+}
+
+// RateLimitChanged is the effect of changing a rate limit.
+type RateLimitChanged struct {
+	Before  *inspect.RateLimit `json:"before,omitempty"` // the previous limit, if any
+	After   *inspect.RateLimit `json:"after,omitempty"`  // the new limit; absent if it is removed
+	Backlog int64              `json:"backlog"`          // the group's unacknowledged messages
+	// Recent rate at which messages arrive for the group; absent if unknown.
+	Arrivals *float64 `json:"arrivalsPerSecond,omitempty"`
+	// Least time in which the new limit lets the group clear its backlog, in ms; absent if it has none or never will.
+	CatchUpMillis int64 `json:"catchUpMillis,omitempty"`
+	ControlOutcome
+}
+
+// SetQuota is a request to limit the rate at which the cluster accepts messages for a topic or from a user.
+type SetQuota struct {
+	Topic      string   `json:"topic,omitempty"`      // the topic to limit
+	User       string   `json:"user,omitempty"`       // the user to limit, instead of a topic; needs access control
+	PerSecond  *float64 `json:"perSecond"`            // messages per second, from 0.01 to 10,000,000; 0 removes the quota
+	ReportOnly bool     `json:"reportOnly,omitempty"` // count the messages over the quota, but accept them
+	Reason     string   `json:"reason,omitempty"`     // why; up to 512 bytes
+	DryRun     bool     `json:"dryRun,omitempty"`     // only report the effect
+}
+
+// QuotaChanged is the effect of changing a quota.
+type QuotaChanged struct {
+	Before *inspect.Quota `json:"before,omitempty"` // the previous quota, if any
+	After  *inspect.Quota `json:"after,omitempty"`  // the new quota; absent if it is removed
+	// Recent rate of sends that the quota applies to, including rejected ones; absent if unknown.
+	Sends *float64 `json:"sendsPerSecond,omitempty"`
+	ControlOutcome
+}
+
+// Controls lists the pauses, rate limits and quotas that are in effect.
+type Controls struct {
+	Groups []GroupControls      `json:"groups"` // the consumer groups with a pause or a rate limit, by name
+	Quotas []inspect.QuotaState `json:"quotas"` // the send quotas
+}
+
+// GroupControls holds the pauses and the rate limit of one consumer group.
+type GroupControls struct {
+	Group     string                  `json:"group"`               // consumer group name
+	Pauses    inspect.Pauses          `json:"pauses,omitempty"`    // the pauses that are in effect
+	RateLimit *inspect.RateLimitState `json:"rateLimit,omitempty"` // the limit on its delivery rate, if any
+}
+
+// UnblockQueue is a request to move the message that blocks an ordered queue to the dead-letter queue.
+type UnblockQueue struct {
+	Topic string `json:"topic"` // topic of the queue
+	// Broker group of the queue. It may be omitted if the group reads the queue ID in only one broker group.
+	Broker  string `json:"brokerGroup,omitempty"`
+	QueueID int32  `json:"queueId"` // queue ID
+	// Offset of the blocking message, from the preview; required unless dryRun is set. If the queue has moved on, the
+	// request is rejected, so repeating it never dead-letters a second message.
+	Offset *int64 `json:"offset,omitempty"`
+	DryRun bool   `json:"dryRun,omitempty"` // only report the blocking message
+}
+
+// QueueUnblocked describes the message that blocks, or blocked, an ordered queue.
+type QueueUnblocked struct {
+	Broker string `json:"brokerGroup"` // broker group of the queue
+	inspect.Unblock
+}
