@@ -241,10 +241,11 @@ func (p *polls) sweep() {
 	defer tick.Stop()
 	for {
 		var now time.Time
+		kicked := false
 		select {
 		case now = <-tick.C:
 		case <-p.kick:
-			now = time.Now()
+			now, kicked = time.Now(), true
 		}
 		p.s.Inspect.SampleStats(now)
 		p.s.Inspect.rates.sample(now, p.s.Inspect.totals())
@@ -256,7 +257,9 @@ func (p *polls) sweep() {
 			p.readyLocked(r)
 		}
 		offset := core.SweepOffset(len(p.gated) > 0)
-		p.retryGatedLocked(now.UnixMilli())
+		if !kicked { // a gated pull kicks the sweeper when it waits again
+			p.retryGatedLocked(now.UnixMilli())
+		}
 		p.swept = p.closed
 		wait := core.SweepIdle
 		if len(p.heap) > 0 {

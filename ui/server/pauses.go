@@ -107,7 +107,7 @@ func checkScope(scope *api.PauseScope) error {
 }
 
 // firstDeletion returns when retention deletes the first message that a new pause holds back, or 0 if that is unknown or
-// after the pause. Without a backlog, that is a message that arrives now.
+// after the pause.
 func (s *controlService) firstDeletion(g *inspect.Group, p *inspect.Pause, now int64) int64 {
 	retention, ok := s.broker.(Retention)
 	if !ok {

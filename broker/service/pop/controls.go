@@ -54,14 +54,12 @@ func (w *waiter) gate() {
 	p.gated[w.scope] = struct{}{}
 }
 
-// notifyGatedLocked wakes the gated scopes, and reports whether there were any.
-func (p *waits) notifyGatedLocked() bool {
-	gated := len(p.gated) > 0
+// notifyGatedLocked wakes the gated scopes.
+func (p *waits) notifyGatedLocked() {
 	for in := range p.gated {
 		p.notifyLocked(in, AnyQueue)
 	}
 	clear(p.gated)
-	return gated
 }
 
 // paused reports whether a queue that a request for r.Topic reads is paused.

@@ -504,10 +504,11 @@ func (p *waits) sweep() {
 	defer tick.Stop()
 	for {
 		var now time.Time
+		kicked := false
 		select {
 		case now = <-tick.C:
 		case <-p.kick:
-			now = time.Now()
+			now, kicked = time.Now(), true
 		case <-p.stop:
 			return
 		}
@@ -518,7 +519,10 @@ func (p *waits) sweep() {
 		if len(p.heap) > 0 {
 			wait = core.SweepEvery
 		}
-		offset := core.SweepOffset(p.notifyGatedLocked())
+		offset := core.SweepOffset(len(p.gated) > 0)
+		if !kicked { // a gated pop kicks the sweeper when it waits again
+			p.notifyGatedLocked()
+		}
 		p.mu.Unlock()
 		tick.RearmOffset(wait, offset)
 	}
