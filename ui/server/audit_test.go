@@ -62,6 +62,7 @@ func auditedConsole(t *testing.T) (*console, *fakeAudit) {
 	return newConsole(t, func(o *Options) {
 		withOperator(&fakeOperator{letters: lettersOf(2, "broker-a")})(o)
 		o.Audit, o.Registry, o.Cluster = log, &sealingRegistry{}, &fakeCluster{}
+		o.Controls = &fakeControls{}
 		o.People = &fakeUsers{by: map[string]User{"root": {Name: "root", MayChange: true, Super: true}, "ann": {Name: "ann"}}}
 	}), log
 }
