@@ -512,3 +512,37 @@ func TestTrendsCounterReset(t *testing.T) {
 		t.Error("an unused series was not dropped")
 	}
 }
+
+// A pause silences the rules about lag, but not the one about retention.
+func TestPausedGroupRaisesOnlyTheRetentionAlert(t *testing.T) {
+	matching := func(change func(g *Group)) (ids []string) {
+		s := healthy(0)
+		g, hourAgo := &s.Groups[0], s.At.Add(-time.Hour).UnixMilli()
+		g.OldestWaiting, g.IdleSince, g.Answered, g.DeletesAt = hourAgo, hourAgo, hourAgo, s.At.Add(time.Minute).UnixMilli()
+		g.Queues[0].Head = &inspect.Head{Since: hourAgo}
+		change(g)
+		for _, r := range rules.All() {
+			if slices.Contains([]string{"group-offline", "group-stalled", "group-late", "ordered-queue-blocked", "unread-deleted-soon"}, r.ID) &&
+				len((&evaluation{Snapshot: s}).find(&r, r.Threshold)) > 0 {
+				ids = append(ids, r.ID)
+			}
+		}
+		return ids
+	}
+	pause := func(g *Group) {
+		g.Pauses, g.PausedMessages, g.Queues[0].Blocked = inspect.Pauses{{}}, 3, inspect.Paused
+	}
+	for _, c := range []struct {
+		change func(g *Group)
+		want   string
+	}{
+		{func(*Group) {}, "[unread-deleted-soon group-stalled group-late ordered-queue-blocked]"},
+		{pause, "[unread-deleted-soon]"},
+		{func(g *Group) { pause(g); g.Online = false }, "[unread-deleted-soon]"},
+		{func(g *Group) { pause(g); g.PausedMessages, g.UnpausedAge = 2, 400_000 }, "[unread-deleted-soon group-stalled group-late]"},
+	} {
+		if got := fmt.Sprint(matching(c.change)); got != c.want {
+			t.Errorf("got %s, want %s", got, c.want)
+		}
+	}
+}

@@ -11,10 +11,14 @@ import (
 
 // groupReaders reads the measures of consumer groups.
 var groupReaders = map[*rules.Measure]reader{
-	rules.Backlog:       ofGroup(func(_ *evaluation, g *Group) reading { return valueOf(g.LagMessages) }),
+	rules.Backlog:       ofGroup(func(_ *evaluation, g *Group) reading { return valueOf(g.LagMessages - g.PausedMessages) }),
 	rules.BacklogGrowth: {kind: eachGroup, read: backlogGrowth, evidence: groupEvidence},
-	rules.OldestAge: ofGroup(func(l *evaluation, g *Group) reading {
-		return reading{value: l.secondsSince(g.OldestWaiting), known: g.OldestWaiting != 0}
+	rules.OldestAge:     ofGroup(oldestAge),
+	rules.UnpausedAge: ofGroup(func(l *evaluation, g *Group) reading {
+		if len(g.Pauses) > 0 {
+			return valueOf(float64(g.UnpausedAge) / 1000)
+		}
+		return oldestAge(l, g)
 	}),
 	rules.Connected: ofGroup(connected),
 	rules.Idle:      ofGroup(idleTime),
@@ -155,10 +159,19 @@ func idleTime(l *evaluation, g *Group) reading {
 
 func backlogGrowth(l *evaluation, t *target, m *rules.Measure) (r reading) {
 	r.value, r.known = l.trends.slope("backlog/"+t.name, m.Window, m.History, float64(t.group.LagMessages))
+	if len(t.group.Pauses) > 0 || t.group.PastPauses.LastEnd(l.At.UnixMilli()) > l.At.Add(-m.Window).UnixMilli() {
+		return reading{}
+	}
 	return r
 }
 
-func isBlocked(q *inspect.GroupQueue) bool { return q.Head != nil && q.Head.Since > 0 }
+func oldestAge(l *evaluation, g *Group) reading {
+	return reading{value: l.secondsSince(g.OldestWaiting), known: g.OldestWaiting != 0}
+}
+
+func isBlocked(q *inspect.GroupQueue) bool {
+	return q.Head != nil && q.Head.Since > 0 && q.Blocked != inspect.Paused
+}
 
 // eachBlockedTopic has a target for each group and each of its topics with a blocked queue.
 var eachBlockedTopic = kind{

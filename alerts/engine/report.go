@@ -91,17 +91,26 @@ func Report(all []Group, now time.Time) ([]Group, Limit) {
 	queuesLeft := maxReportedQueues
 	for _, g := range order[:min(len(order), maxReportedGroups)] {
 		g.Queues = worstQueues(g.Queues, min(max(queuesLeft, 1), maxQueuesPerGroup))
+		g.PastPauses = lastEnded(g.PastPauses)
 		queuesLeft -= len(g.Queues)
 		reported = append(reported, *g)
 	}
 	return reported, limit
 }
 
+// lastEnded returns only the pause that ended last, which is all that the rules need.
+func lastEnded(past inspect.Pauses) inspect.Pauses {
+	if len(past) == 0 {
+		return nil
+	}
+	return inspect.Pauses{slices.MaxFunc(past, func(a, b inspect.Pause) int { return cmp.Compare(a.Until, b.Until) })}
+}
+
 // worstQueues returns up to n queues with a backlog: the longest blocked ones first, then the largest.
 func worstQueues(queues []inspect.GroupQueue, n int) []inspect.GroupQueue {
 	queues = slices.DeleteFunc(queues, func(q inspect.GroupQueue) bool { return q.Lag == 0 })
 	blockedSince := func(q *inspect.GroupQueue) int64 {
-		if q.Head == nil || q.Head.Since == 0 {
+		if !isBlocked(q) {
 			return math.MaxInt64
 		}
 		return q.Head.Since

@@ -84,7 +84,8 @@ groups:
           summary: Messages that {{ $labels.consumer_group }} has not acknowledged will be deleted in {{ $value | humanizeDuration }} (threshold 4h)
       - alert: ContrailGroupOffline
         expr: |-
-          sum by (cluster, consumer_group) (rocketmq_consumer_lag_messages{is_system="false"}) > 0
+          (sum by (cluster, consumer_group) (rocketmq_consumer_lag_messages{is_system="false"}) - sum by (cluster, consumer_group) (contrail_group_paused_messages)
+            or sum by (cluster, consumer_group) (rocketmq_consumer_lag_messages{is_system="false"})) > 0
           and on (cluster, consumer_group)
           max by (cluster, consumer_group) (contrail_group_members) == 0
         for: 2m
@@ -98,11 +99,13 @@ groups:
           summary: 'No consumer of {{ $labels.consumer_group }} is connected; backlog: {{ printf "%.0f" $value }} (threshold 0)'
       - alert: ContrailGroupStalled
         expr: |-
-          sum by (cluster, consumer_group) (rocketmq_consumer_lag_messages{is_system="false"}) > 0
+          (sum by (cluster, consumer_group) (rocketmq_consumer_lag_messages{is_system="false"}) - sum by (cluster, consumer_group) (contrail_group_paused_messages)
+            or sum by (cluster, consumer_group) (rocketmq_consumer_lag_messages{is_system="false"})) > 0
           and on (cluster, consumer_group)
           min by (cluster, consumer_group) (contrail_group_idle_seconds) > 300
           and on (cluster, consumer_group)
-          max by (cluster, consumer_group) (rocketmq_consumer_lag_latency_milliseconds{is_system="false"}) / 1000 > 300
+          (max by (cluster, consumer_group) (contrail_group_unpaused_age_seconds)
+            or max by (cluster, consumer_group) (rocketmq_consumer_lag_latency_milliseconds{is_system="false"}) / 1000) > 300
         for: 5m
         labels:
           alarm: group-stalled
@@ -114,7 +117,8 @@ groups:
           summary: 'The consumers of {{ $labels.consumer_group }} are connected but have acknowledged nothing for 5m; backlog: {{ printf "%.0f" $value }} (threshold 0)'
       - alert: ContrailGroupLate
         expr: |-
-          max by (cluster, consumer_group) (rocketmq_consumer_lag_latency_milliseconds{is_system="false"}) / 1000 > 300
+          (max by (cluster, consumer_group) (contrail_group_unpaused_age_seconds)
+            or max by (cluster, consumer_group) (rocketmq_consumer_lag_latency_milliseconds{is_system="false"}) / 1000) > 300
           and on (cluster, consumer_group)
           max by (cluster, consumer_group) (contrail_group_members) > 0
         for: 3m
@@ -127,7 +131,9 @@ groups:
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#group-late
           summary: The oldest message that {{ $labels.consumer_group }} has not acknowledged is {{ $value | humanizeDuration }} old (threshold 5m)
       - alert: ContrailGroupFallsBehind
-        expr: (deriv(sum by (cluster, consumer_group) (rocketmq_consumer_lag_messages{is_system="false",consumer_group!="_other"})[30m:1m]) and on (cluster, consumer_group) rocketmq_consumer_lag_messages{is_system="false",consumer_group!="_other"} offset 450s) > 1
+        expr: |-
+          (deriv(sum by (cluster, consumer_group) (rocketmq_consumer_lag_messages{is_system="false",consumer_group!="_other"})[30m:1m]) and on (cluster, consumer_group) rocketmq_consumer_lag_messages{is_system="false",consumer_group!="_other"} offset 450s
+            unless on (cluster, consumer_group) max_over_time(contrail_group_paused_messages[30m])) > 1
         for: 10m
         labels:
           alarm: group-falls-behind

@@ -104,6 +104,128 @@ tests:
               page: http://10.0.0.2:8080/groups/billing
               runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#group-offline
               summary: 'No consumer of billing is connected; backlog: 7 (threshold 0)'
+  - name: group-offline
+    interval: 1m
+    input_series:
+      - series: contrail_build_info{instance="10.0.0.2:8080"}
+        values: 1x1000
+      - series: contrail_leader{cluster="c",node_id="n1",instance="10.0.0.1:8080"}
+        values: "0x1000"
+      - series: rocketmq_consumer_lag_messages{cluster="c",consumer_group="paused",is_system="false"}
+        values: 50x15
+      - series: rocketmq_consumer_lag_latency_milliseconds{cluster="c",consumer_group="paused",is_system="false"}
+        values: 900000x15
+      - series: contrail_group_idle_seconds{cluster="c",consumer_group="paused"}
+        values: 900x15
+      - series: contrail_group_members{cluster="c",consumer_group="paused"}
+        values: "0x15"
+      - series: contrail_group_paused_messages{cluster="c",consumer_group="paused"}
+        values: 50x15
+      - series: contrail_group_unpaused_age_seconds{cluster="c",consumer_group="paused"}
+        values: "0x15"
+      - series: rocketmq_consumer_lag_messages{cluster="c",consumer_group="billing",is_system="false"}
+        values: 7x10
+      - series: contrail_group_members{cluster="c",consumer_group="billing"}
+        values: "0x10"
+      - series: contrail_group_paused_messages{cluster="c",consumer_group="billing"}
+        values: 5x10
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: ContrailGroupOffline
+        exp_alerts: []
+      - eval_time: 5m
+        alertname: ContrailGroupOffline
+        exp_alerts:
+          - exp_labels:
+              alarm: group-offline
+              cluster: c
+              consumer_group: billing
+              severity: critical
+            exp_annotations:
+              description: All consumers of the group have stopped or cannot reach the brokers. Start the consumers, or check their logs for why they cannot connect.
+              page: http://10.0.0.2:8080/groups/billing
+              runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#group-offline
+              summary: 'No consumer of billing is connected; backlog: 2 (threshold 0)'
+  - name: group-late
+    interval: 1m
+    input_series:
+      - series: contrail_build_info{instance="10.0.0.2:8080"}
+        values: 1x1000
+      - series: contrail_leader{cluster="c",node_id="n1",instance="10.0.0.1:8080"}
+        values: "0x1000"
+      - series: rocketmq_consumer_lag_messages{cluster="c",consumer_group="paused",is_system="false"}
+        values: 50x15
+      - series: rocketmq_consumer_lag_latency_milliseconds{cluster="c",consumer_group="paused",is_system="false"}
+        values: 900000x15
+      - series: contrail_group_idle_seconds{cluster="c",consumer_group="paused"}
+        values: 900x15
+      - series: contrail_group_members{cluster="c",consumer_group="paused"}
+        values: 1x15
+      - series: contrail_group_paused_messages{cluster="c",consumer_group="paused"}
+        values: 50x15
+      - series: contrail_group_unpaused_age_seconds{cluster="c",consumer_group="paused"}
+        values: "0x15"
+      - series: rocketmq_consumer_lag_latency_milliseconds{cluster="c",consumer_group="billing",is_system="false"}
+        values: 900000x10
+      - series: contrail_group_members{cluster="c",consumer_group="billing"}
+        values: 1x10
+      - series: contrail_group_unpaused_age_seconds{cluster="c",consumer_group="billing"}
+        values: 400x10
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: ContrailGroupLate
+        exp_alerts: []
+      - eval_time: 5m
+        alertname: ContrailGroupLate
+        exp_alerts:
+          - exp_labels:
+              alarm: group-late
+              cluster: c
+              consumer_group: billing
+              severity: major
+            exp_annotations:
+              description: The consumers are slower than the producers, or one message is blocking a queue. Check on the group's page whether one queue is behind or all are.
+              page: http://10.0.0.2:8080/groups/billing
+              runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#group-late
+              summary: The oldest message that billing has not acknowledged is 6m 40s old (threshold 5m)
+  - name: unread-deleted-soon
+    interval: 1m
+    input_series:
+      - series: contrail_build_info{instance="10.0.0.2:8080"}
+        values: 1x1000
+      - series: contrail_leader{cluster="c",node_id="n1",instance="10.0.0.1:8080"}
+        values: "0x1000"
+      - series: rocketmq_consumer_lag_messages{cluster="c",consumer_group="paused",is_system="false"}
+        values: 50x15
+      - series: rocketmq_consumer_lag_latency_milliseconds{cluster="c",consumer_group="paused",is_system="false"}
+        values: 900000x15
+      - series: contrail_group_idle_seconds{cluster="c",consumer_group="paused"}
+        values: 900x15
+      - series: contrail_group_members{cluster="c",consumer_group="paused"}
+        values: 1x15
+      - series: contrail_group_paused_messages{cluster="c",consumer_group="paused"}
+        values: 50x15
+      - series: contrail_group_unpaused_age_seconds{cluster="c",consumer_group="paused"}
+        values: "0x15"
+      - series: contrail_group_deletion_seconds{cluster="c",consumer_group="paused"}
+        values: 600x10
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: ContrailUnreadDeletedSoon
+        exp_alerts: []
+      - eval_time: 5m
+        alertname: ContrailUnreadDeletedSoon
+        exp_alerts:
+          - exp_labels:
+              alarm: unread-deleted-soon
+              cluster: c
+              consumer_group: paused
+              severity: critical
+            exp_annotations:
+              description: The group is so far behind that its oldest unread message has used more than half of its retention time. If the group cannot catch up in time, extend the retention with contrail cluster retention. Then find out why it is behind.
+              page: http://10.0.0.2:8080/groups/paused
+              runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#unread-deleted-soon
+              summary: Messages that paused has not acknowledged will be deleted in 10m 0s (threshold 4h)
   - name: group-stalled
     interval: 1m
     input_series:
@@ -111,6 +233,18 @@ tests:
         values: 1x1000
       - series: contrail_leader{cluster="c",node_id="n1",instance="10.0.0.1:8080"}
         values: "0x1000"
+      - series: rocketmq_consumer_lag_messages{cluster="c",consumer_group="paused",is_system="false"}
+        values: 50x15
+      - series: rocketmq_consumer_lag_latency_milliseconds{cluster="c",consumer_group="paused",is_system="false"}
+        values: 900000x15
+      - series: contrail_group_idle_seconds{cluster="c",consumer_group="paused"}
+        values: 900x15
+      - series: contrail_group_members{cluster="c",consumer_group="paused"}
+        values: 1x15
+      - series: contrail_group_paused_messages{cluster="c",consumer_group="paused"}
+        values: 50x15
+      - series: contrail_group_unpaused_age_seconds{cluster="c",consumer_group="paused"}
+        values: "0x15"
       - series: rocketmq_consumer_lag_messages{cluster="c",consumer_group="billing",is_system="false"}
         values: 5x15
       - series: contrail_group_idle_seconds{cluster="c",consumer_group="billing"}
@@ -187,6 +321,10 @@ tests:
         values: "0x1000"
       - series: rocketmq_consumer_lag_messages{cluster="c",consumer_group="billing",is_system="false"}
         values: 0+300x60
+      - series: rocketmq_consumer_lag_messages{cluster="c",consumer_group="paused",is_system="false"}
+        values: 0+300x60
+      - series: contrail_group_paused_messages{cluster="c",consumer_group="paused"}
+        values: 0+300x25
       - series: rocketmq_consumer_lag_messages{cluster="c",consumer_group="fine",is_system="false"}
         values: 9000x60
     alert_rule_test:

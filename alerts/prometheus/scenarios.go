@@ -20,6 +20,7 @@ type labels = map[string]string
 const (
 	billing = `cluster="c",consumer_group="billing"`
 	fine    = `cluster="c",consumer_group="fine"`
+	onHold  = `cluster="c",consumer_group="paused"`
 	quiet   = `cluster="c",consumer_group="quiet"`
 )
 
@@ -29,6 +30,15 @@ func idle(group, seconds, millis string) []string {
 	return []string{`rocketmq_consumer_lag_messages{` + group + `,is_system="false"} 5x15`,
 		`contrail_group_idle_seconds{` + group + `} ` + seconds,
 		`rocketmq_consumer_lag_latency_milliseconds{` + group + `,is_system="false"} ` + millis}
+}
+
+// paused returns the series of a group that is paused with 50 messages, all of which are in paused queues. members is its
+// number of consumers.
+func paused(members string) []string {
+	return []string{`rocketmq_consumer_lag_messages{` + onHold + `,is_system="false"} 50x15`,
+		`rocketmq_consumer_lag_latency_milliseconds{` + onHold + `,is_system="false"} 900000x15`,
+		`contrail_group_idle_seconds{` + onHold + `} 900x15`, `contrail_group_members{` + onHold + `} ` + members + `x15`,
+		`contrail_group_paused_messages{` + onHold + `} 50x15`, `contrail_group_unpaused_age_seconds{` + onHold + `} 0x15`}
 }
 
 func ofGroup() labels { return labels{"cluster": "c", "consumer_group": "billing"} }
@@ -58,9 +68,20 @@ var scenarios = []scenario{
 			`rocketmq_consumer_lag_messages{` + fine + `,is_system="false",node_id="n1"} 9x10`,
 			`contrail_group_members{` +
 				fine + `,node_id="n1"} 0x10`, `contrail_group_members{` + fine + `,node_id="n2"} 1x10`}},
+	{id: "group-offline", at: "5m", labels: ofGroup(),
+		summary: "No consumer of billing is connected; backlog: 2 (threshold 0)", series: append(paused("0"),
+			`rocketmq_consumer_lag_messages{`+billing+`,is_system="false"} 7x10`, `contrail_group_members{`+billing+`} 0x10`,
+			`contrail_group_paused_messages{`+billing+`} 5x10`)},
+	{id: "group-late", at: "5m", labels: ofGroup(),
+		summary: "The oldest message that billing has not acknowledged is 6m 40s old (threshold 5m)", series: append(paused("1"),
+			`rocketmq_consumer_lag_latency_milliseconds{`+billing+`,is_system="false"} 900000x10`,
+			`contrail_group_members{`+billing+`} 1x10`, `contrail_group_unpaused_age_seconds{`+billing+`} 400x10`)},
+	{id: "unread-deleted-soon", at: "5m", labels: labels{"cluster": "c", "consumer_group": "paused"},
+		summary: "Messages that paused has not acknowledged will be deleted in 10m 0s (threshold 4h)",
+		series:  append(paused("1"), `contrail_group_deletion_seconds{`+onHold+`} 600x10`)},
 	{id: "group-stalled", at: "11m", labels: ofGroup(),
 		summary: "The consumers of billing are connected but have acknowledged nothing for 5m; backlog: 5 (threshold 0)",
-		series: slices.Concat(idle(billing, "0+60x15", "0+60000x15"),
+		series: slices.Concat(paused("1"), idle(billing, "0+60x15", "0+60000x15"),
 			idle(fine, "0+60x4 0+10x11", "0+60000x15"), // acknowledges occasionally
 			idle(quiet, "0+60x15", "1000x15"))},        // has no old messages
 	{id: "group-late", at: "5m", labels: ofGroup(),
@@ -73,6 +94,8 @@ var scenarios = []scenario{
 	{id: "group-falls-behind", at: "45m", labels: ofGroup(),
 		summary: "The backlog of billing is growing by 5 messages per second (threshold 1)", series: []string{
 			`rocketmq_consumer_lag_messages{` + billing + `,is_system="false"} 0+300x60`,
+			`rocketmq_consumer_lag_messages{` + onHold + `,is_system="false"} 0+300x60`,
+			`contrail_group_paused_messages{` + onHold + `} 0+300x25`, // resumed within the window
 			`rocketmq_consumer_lag_messages{` + fine + `,is_system="false"} 9000x60`}},
 	{id: "ordered-queue-blocked", at: "2m", labels: labels{"cluster": "c", "consumer_group": "billing",
 		"topic": "orders"}, summary: "A queue of orders has been blocked for billing for 1m 40s (threshold 1m)",

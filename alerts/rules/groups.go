@@ -37,7 +37,7 @@ var groups = []Rule{
 		Value: Backlog,
 		// Deliveries do not show progress, because a hung client keeps fetching messages. One message can legitimately
 		// take minutes, and a backlog that has only just arrived does not count.
-		If:      []Comparison{{Measure: Idle, Op: Above, Number: 300}, {Measure: OldestAge, Op: Above, Number: 300}},
+		If:      []Comparison{{Measure: Idle, Op: Above, Number: 300}, {Measure: UnpausedAge, Op: Above, Number: 300}},
 		Summary: `The consumers of {{ $labels.consumer_group }} are connected but have acknowledged nothing for 5m; backlog: {{ printf "%.0f" $value }} (threshold 0)`,
 		Page:    "/groups/{consumer_group}",
 	},
@@ -46,7 +46,7 @@ var groups = []Rule{
 		Unit:      UnitSeconds,
 		Hold:      3 * minute,
 		Threshold: 300,
-		Value:     OldestAge,
+		Value:     UnpausedAge,
 		// group-offline covers groups without consumers.
 		If:      []Comparison{{Measure: Connected, Op: Above, Number: 0}},
 		Summary: `The oldest message that {{ $labels.consumer_group }} has not acknowledged is {{ $value | humanizeDuration }} old (threshold LIMIT)`,

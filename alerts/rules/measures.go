@@ -22,18 +22,27 @@ var (
 // the set of those groups changes over time.
 const namedLag = `rocketmq_consumer_lag_messages{is_system="false",consumer_group!="_other"}`
 
-const deliveries = `sum BY (increase(rocketmq_messages_out_total[WINDOW]))`
+const (
+	lag        = `sum BY (rocketmq_consumer_lag_messages{is_system="false"})`
+	oldestAge  = `max BY (rocketmq_consumer_lag_latency_milliseconds{is_system="false"}) / 1000`
+	deliveries = `sum BY (increase(rocketmq_messages_out_total[WINDOW]))`
+)
 
 // Measures of a consumer group. Times are in seconds.
 var (
-	// Backlog is the number of unacknowledged messages.
-	Backlog = &Measure{Where: ofGroup, Query: `sum BY (rocketmq_consumer_lag_messages{is_system="false"})`}
-	// BacklogGrowth is the trend of the backlog, in messages per second.
+	// Backlog is the number of unacknowledged messages in the queues that are not paused.
+	Backlog = &Measure{Where: ofGroup, Query: `(` + lag + ` - sum BY (contrail_group_paused_messages)
+  or ` + lag + `)`}
+	// BacklogGrowth is the trend of the backlog, in messages per second. It has no value if the group was paused within
+	// the window.
 	BacklogGrowth = &Measure{Where: ofGroup, Window: 30 * minute, History: 450 * time.Second,
-		Query: `(deriv(sum BY (` + namedLag + `)[WINDOW:1m]) and ON ` + namedLag + ` offset HISTORY)`}
+		Query: `(deriv(sum BY (` + namedLag + `)[WINDOW:1m]) and ON ` + namedLag + ` offset HISTORY
+  unless ON max_over_time(contrail_group_paused_messages[WINDOW]))`}
 	// OldestAge is the age of the oldest unacknowledged message.
-	OldestAge = &Measure{Where: ofGroup,
-		Query: `max BY (rocketmq_consumer_lag_latency_milliseconds{is_system="false"}) / 1000`}
+	OldestAge = &Measure{Where: ofGroup, Query: oldestAge}
+	// UnpausedAge is like OldestAge for the queues that are not paused.
+	UnpausedAge = &Measure{Where: ofGroup, Query: `(max BY (contrail_group_unpaused_age_seconds)
+  or ` + oldestAge + `)`}
 	// Connected is positive if the group has a consumer.
 	Connected = &Measure{Where: ofGroup, Query: `max BY (contrail_group_members)`}
 	// Idle is how long the group has had consumers but no ack.
@@ -43,7 +52,7 @@ var (
 	// DeletedUnread counts the messages that retention deleted before the group acknowledged them.
 	DeletedUnread = &Measure{Where: ofGroup, Window: 15 * minute,
 		Query: `sum BY (increase(contrail_group_deleted_unread_total[WINDOW]))`}
-	// Blocked is the longest time for which an ordered queue of a topic has been blocked.
+	// Blocked is the longest time for which an ordered queue of a topic has been blocked. Paused queues do not count.
 	Blocked = &Measure{Where: ofGroupTopic, Query: `max BY (contrail_group_blocked_seconds)`}
 	// SubscriptionsDiffer is 1 if the consumers have different subscriptions.
 	SubscriptionsDiffer = &Measure{Where: ofGroup, YesNo: true,

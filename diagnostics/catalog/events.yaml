@@ -47,6 +47,9 @@ group-paused:
 group-resumed:
   en: "{by} resumed {queue:if|scope-queue|scope-wide}"
   zh: "{by} 恢复了{queue:if|scope-queue|scope-wide}"
+pause-expired:
+  en: "the pause of {queue:if|scope-queue|scope-wide} reached its end time"
+  zh: "对{queue:if|scope-queue|scope-wide}的暂停已到期"
 rate-limit-set:
   en: "{by} limited deliveries to {perSecond} per second{ramp:if|with-ramp}{reason:if|with-note}"
   zh: "{by} 将投递速率限制为每秒 {perSecond} 条{ramp:if|with-ramp}{reason:if|with-note}"

@@ -75,6 +75,30 @@ backlog-old:
 consuming-disabled:
   en: "{group}: consuming is disabled."
   zh: "{group}：消费已被禁用。"
+group-paused:
+  en: "{topic:if|paused-part|paused-all} is paused by {by}{until:if|paused-until}."
+  zh: "{topic:if|paused-part|paused-all} 已被 {by} 暂停{until:if|paused-until}。"
+paused-too-long:
+  en: "{topic:if|paused-part|paused-all} is paused by {by}{until:if|paused-until}, but retention will delete the first waiting message at {deletesAt:time}."
+  zh: "{topic:if|paused-part|paused-all} 已被 {by} 暂停{until:if|paused-until}，但最早的未消费消息将在 {deletesAt:time} 过期删除。"
+paused-all:
+  en: "{group}"
+  zh: "{group}"
+paused-part:
+  en: "{group}: {queue:if|paused-queue|paused-topic}"
+  zh: "{group}：{queue:if|paused-queue|paused-topic}"
+paused-topic:
+  en: "topic {topic}"
+  zh: "主题 {topic}"
+paused-queue:
+  en: "queue {queue} of {topic} on {broker}"
+  zh: "{topic} 在 {broker} 上的队列 {queue}"
+paused-until:
+  en: " until {until:time}"
+  zh: "，至 {until:time} 结束"
+rate-limited:
+  en: "{group} is held to the rate limit of {limit:rate} messages per second that {by} set."
+  zh: "{group} 正受限流约束：{by} 设置的上限为每秒 {limit:rate} 条。"
 subscriptions-differ:
   en: "{group}: the consumers have different subscriptions."
   zh: "{group}：订阅关系不一致。"
@@ -198,6 +222,27 @@ differs-in-version:
 backlog-waits:
   en: "{backlog:count|message is|messages are} waiting."
   zh: "有 {backlog:number} 条消息在等待。"
+pause-reason:
+  en: "Reason: {note}"
+  zh: "原因：{note}"
+pause-holds:
+  en: "{held:count|message is|messages are} waiting in paused queues."
+  zh: "已暂停的队列中有 {held:number} 条消息在等待。"
+more-pauses:
+  en: "The group has {others:count|other pause|other pauses}."
+  zh: "该消费组另有 {others:number} 项暂停。"
+pause-deletes:
+  en: "Retention will delete the first waiting message at {deletesAt:time}."
+  zh: "最早的未消费消息将在 {deletesAt:time} 过期删除。"
+ramping-up:
+  en: "The rate is ramping up, and is now {allowed:rate} per second."
+  zh: "正在预热，当前速率为每秒 {allowed:rate} 条。"
+above-limit:
+  en: "Messages arrive at {in:rate} per second, so the backlog cannot shrink."
+  zh: "消息以每秒 {in:rate} 条到达，堆积不会减少。"
+blocking-message:
+  en: "The queue is consumed in order, so all later messages wait for this message."
+  zh: "该队列为顺序消费，后续消息都在等待这条消息。"
 one-owner:
   en: "Only {consumer} can read that queue, so more consumers would not help."
   zh: "该队列只能由 {consumer} 消费，增加消费者没有用。"
@@ -316,6 +361,18 @@ wait:
 enable-consuming:
   en: "Enable consuming in the group's settings if this is not intended."
   zh: "如果不是有意为之，请在消费组配置中启用消费。"
+resume:
+  en: "Resume the group when the reason no longer applies: contrail group resume {group}"
+  zh: "暂停原因消除后，请恢复消费：contrail group resume {group}"
+resume-or-keep:
+  en: "Resume the group in time (contrail group resume {group}), or raise the retention (contrail cluster retention)."
+  zh: "请及时恢复消费（contrail group resume {group}），或延长消息保留时间（contrail cluster retention）。"
+raise-limit:
+  en: "Raise or remove the limit if the backlog is not acceptable: contrail group limit {group} RATE. More consumers will not help."
+  zh: "如果不能接受堆积，请调高或取消限流：contrail group limit {group} RATE。增加消费者没有作用。"
+unblock-queue:
+  en: "Find out why that message does not finish. If it cannot be fixed now, move it to the dead-letter queue: contrail group unblock {group} --topic {topic} --broker-group {broker} --queue {queue}"
+  zh: "请查明这条消息为何处理不完。如果暂时无法修复，可将其转入死信队列：contrail group unblock {group} --topic {topic} --broker-group {broker} --queue {queue}"
 align-subscriptions:
   en: "Bring all consumers to the same subscription, or move the different ones to a group of their own."
   zh: "让所有消费者使用相同的订阅关系，或把不同的消费者移到单独的组。"

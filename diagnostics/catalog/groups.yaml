@@ -266,8 +266,8 @@ next-blocked:
   en: "Read the thread stacks in the report, then restart these consumers."
   zh: "查看报告中的线程堆栈，然后重启这些消费者。"
 next-head:
-  en: "Open the message to see how often it failed, and on which consumer."
-  zh: "打开该消息，查看它失败了多少次、在哪个消费者上失败。"
+  en: "Open the message to see how often it failed, and on which consumer. To dead-letter it, use contrail group unblock."
+  zh: "打开该消息，查看它失败了多少次、在哪个消费者上失败。可用 contrail group unblock 将其转入死信队列。"
 next-idle:
   en: "Add queues to the topic, or stop these consumers."
   zh: "增加该主题的队列数，或停掉这些消费者。"

@@ -132,6 +132,15 @@ step.members-differ:
 step.filtered-by-another:
   en: "Give all consumers of the group the same subscription, then reset the offsets."
   zh: "请统一组内所有消费者的订阅关系，然后重置消费位点。"
+step.paused:
+  en: "Resume the group when the reason no longer applies: contrail group resume {group}"
+  zh: "暂停原因消除后，请恢复消费：contrail group resume {group}"
+step.behind-paused:
+  en: "Resume the paused topic: contrail group resume {group}"
+  zh: "请恢复已暂停的主题：contrail group resume {group}"
+step.rate-limited:
+  en: "Wait, or raise the limit: contrail group limit {group} RATE"
+  zh: "请等待，或调高限流上限：contrail group limit {group} RATE"
 step.group-disabled:
   en: "Set consumeEnable to true for the group."
   zh: "请将消费组的 consumeEnable 设为 true。"
@@ -178,8 +187,8 @@ step.lite-unsubscribed:
   en: "Have a consumer of the group subscribe to the lite topic before it expires."
   zh: "请在轻量主题过期之前，让组内的消费者订阅它。"
 step.ordered-head:
-  en: "Find out why message {head} is not completing."
-  zh: "请排查消息 {head} 为何迟迟未消费完成。"
+  en: "Find out why message {head} is not completing, or dead-letter it with contrail group unblock."
+  zh: "请排查消息 {head} 为何迟迟未消费完成，或用 contrail group unblock 将其转入死信队列。"
 step.lock-held:
   en: "Wait for the lock to expire; another consumer then takes over the queue."
   zh: "请等待队列锁过期，之后其他消费者会接管该队列。"
@@ -385,6 +394,30 @@ fact.txn-discard:
   zh: "事务没有结果，消息已移入 TRANS_CHECK_MAX_TIME_TOPIC"
 
 # Evidence of why a pull or pop does not reach a message.
+fact.paused:
+  en: "{group} is paused by {by}{until:if|phrase.pause-until}: {note}"
+  zh: "{group} 已被 {by} 暂停{until:if|phrase.pause-until}：{note}"
+fact.behind-paused:
+  en: "it waits behind a message of a topic that is paused for {group}"
+  zh: "排在它前面的消息所属的主题已对 {group} 暂停"
+fact.rate-limited:
+  en: "{group} is held to the rate limit of {limit:rate} messages per second that {by} set"
+  zh: "{group} 正受限流约束，{by} 设置的上限为每秒 {limit:rate} 条"
+fact.pause-started:
+  en: "{by} paused deliveries{until:if|phrase.pause-until}: {note}"
+  zh: "{by} 暂停了投递{until:if|phrase.pause-until}：{note}"
+fact.pause-ended:
+  en: "{by:if|phrase.pause-resumed|phrase.pause-expired}"
+  zh: "{by:if|phrase.pause-resumed|phrase.pause-expired}"
+phrase.pause-until:
+  en: " until {until:time}"
+  zh: "，至 {until:time} 结束"
+phrase.pause-resumed:
+  en: "{by} ended the pause"
+  zh: "{by} 结束了暂停"
+phrase.pause-expired:
+  en: "the pause reached its end time"
+  zh: "暂停已到期"
 fact.group-disabled:
   en: "consumption is disabled for {group}"
   zh: "{group} 已被禁止消费"

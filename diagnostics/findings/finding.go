@@ -42,6 +42,9 @@ const (
 	FallingBehind     = "falling-behind" // the cause is unknown
 	BacklogOld        = "backlog-old"    // the cause is unknown
 	ConsumingDisabled = "consuming-disabled"
+	GroupPaused       = "group-paused"
+	PausedTooLong     = "paused-too-long" // retention is about to delete paused messages
+	RateLimited       = "rate-limited"
 	SubscriptionsVary = "subscriptions-differ"
 	SharedClientID    = "client-id-shared"
 )
@@ -62,7 +65,7 @@ var Codes = []string{
 	RolloutSlow, NetworkSlow, GroupSlow, BusiestSlow, SharedDependency, ConsumerFailing, RetryStorm, AcksTooLate,
 	ConsumerRestarts, ConsumerUnlike, NoConsumers, ConsumersMissing, Overloaded, HotQueue, FallingBehind, BacklogOld,
 	ConsumingDisabled, SubscriptionsVary, SharedClientID, TrafficStopped, TrafficDropped, TrafficSurged, SizeChanged,
-	NotForwarding, Undecided,
+	NotForwarding, Undecided, GroupPaused, PausedTooLong, RateLimited,
 }
 
 // Codes of the next steps that recommend more capacity. They follow only an Overloaded finding.

@@ -17,7 +17,7 @@ const oldBacklog = 5 * time.Minute
 // state of the given consumer groups, and adds the problems that only this state shows. Findings about other groups are
 // left out.
 func (r *Report) Current(groups []inspect.Group, nowMicros int64) []Finding {
-	all := Confirm(r.Active, groups)
+	all := confirm(r.Active, groups, true, nowMicros)
 	has := map[string][]string{} // codes by group
 	for i := range all {
 		f := &all[i]
@@ -43,14 +43,17 @@ func (r *Report) Current(groups []inspect.Group, nowMicros int64) []Finding {
 // Confirm returns the findings that the groups' settings and current state do not rule out, with their English texts.
 // It drops a finding about a single group that is not in groups. Signals alone cannot distinguish a stalled consumer
 // from one that is not expected to commit.
-func Confirm(found []Finding, groups []inspect.Group) []Finding { return confirm(found, groups, true) }
+func Confirm(found []Finding, groups []inspect.Group) []Finding {
+	return confirm(found, groups, true, 0)
+}
 
 // ConfirmPast is like Confirm for findings about an earlier time. It ignores the groups' present backlog and consumers.
 func ConfirmPast(found []Finding, groups []inspect.Group) []Finding {
-	return confirm(found, groups, false)
+	return confirm(found, groups, false, 0)
 }
 
-func confirm(found []Finding, groups []inspect.Group, present bool) []Finding {
+// confirm implements Confirm and ConfirmPast. nowMicros is 0 if the time is not known.
+func confirm(found []Finding, groups []inspect.Group, present bool, nowMicros int64) []Finding {
 	byName := map[string]*inspect.Group{}
 	for i := range found {
 		for _, name := range found[i].Groups {
@@ -65,8 +68,12 @@ func confirm(found []Finding, groups []inspect.Group, present bool) []Finding {
 	var all []Finding
 	for _, f := range found {
 		active := present && f.UntilMicros == 0
-		if len(f.Groups) == 1 && !confirms(byName[f.Groups[0]], &f, active) {
+		if len(f.Groups) == 1 && (!confirms(byName[f.Groups[0]], &f, active) ||
+			intended(byName[f.Groups[0]], &f, active, cmp.Or(nowMicros, f.DetectedMicros))) {
 			continue
+		}
+		if active && f.BlocksQueue() {
+			f.OfferUnblock(byName[f.Groups[0]])
 		}
 		if len(f.Groups) == 1 && active && f.Values["backlog"] != "" {
 			// Signals know only the queues that were read since the last change of leader.
@@ -128,12 +135,20 @@ func fromState(g *inspect.Group, has []string, s Summary, now int64) (found []*F
 		f.Consumers = g.SharedIDs
 		f.addEvidence("same-queues", groupPage(g.Name, queuesTab)).setNext("set-instance-names", groupPage(g.Name, membersTab))
 	}
-	age := time.Duration(now-g.OldestWaiting*1000) * time.Microsecond
+	oldest := g.OldestWaiting
+	if len(g.Pauses) > 0 {
+		describePause(add(GroupPaused, Warning, 0), g, now)
+		oldest = now/1000 - g.UnpausedAge
+	}
+	age := time.Duration(now-oldest*1000) * time.Microsecond
 	switch {
 	case g.LagMessages == 0 || g.Model == "BROADCASTING":
 	case !g.ConsumeEnable:
 		add(ConsumingDisabled, Major, 0).addEvidence("backlog-waits", groupPage(g.Name, queuesTab)).
 			setNext("enable-consuming", groupPage(g.Name, queuesTab))
+	case PauseExplains(g):
+	case limited(g):
+		describeLimit(add(RateLimited, Warning, 0), g, s, age)
 	case !g.Online:
 		// A client may pull or pop without ever sending a heartbeat.
 		since := cmp.Or(g.LastSeen, g.OldestWaiting)
@@ -142,7 +157,7 @@ func fromState(g *inspect.Group, has []string, s Summary, now int64) (found []*F
 			offlineFinding(add(NoConsumers, Critical, g.LastSeen))
 		}
 	case len(has) == 0 && g.OldestWaiting > 0 && age > oldBacklog:
-		f := add(BacklogOld, Major, g.OldestWaiting).set("age", age.Round(time.Second))
+		f := add(BacklogOld, Major, oldest).set("age", age.Round(time.Second))
 		if gain := s.Completions - s.Arrivals; gain > 0.05*s.Completions {
 			f.Severity = Warning
 			f.addEvidence("catching-up", groupPage(g.Name, queuesTab), "in", s.Arrivals, "out", s.Completions, "remaining",

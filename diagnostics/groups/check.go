@@ -213,9 +213,16 @@ func (c *checker) checkBacklog() {
 	f := c.snap.find(findings.Overloaded, findings.FallingBehind, findings.ConsumersMissing, findings.BacklogOld,
 		findings.ConsumingDisabled)
 	c.r.Backlog = stuck || f != nil && f.Severity != findings.Warning || c.snap.behind(&c.flow) || lag > 0 && !c.r.Online
-	switch {
+	switch control := c.snap.control(); {
 	case c.g.Model == broadcasting:
 		c.unknown(ItemBacklog, onQueues, "help-broadcast")
+	case control != nil && control.Severity == findings.Warning && !stuck:
+		c.r.Backlog = false
+		c.add(ItemBacklog, Fine, lag, onQueues, quote(findingTitle, control), quote(findingNext, control))
+		c.linkFinding(control)
+	case control != nil && !stuck:
+		c.r.Backlog = true
+		c.problem(ItemBacklog, lag, onQueues, control)
 	case !c.r.Backlog:
 		c.fine(ItemBacklog, lag, onQueues, "check-no-backlog", "lag", lag)
 	case f != nil && !stuck:

@@ -49,6 +49,9 @@ func (c *checker) checkQueues() {
 // unread and there is no finding yet, the result is Unknown rather than Fine.
 func (c *checker) checkOwners() {
 	gaps, open, measured := c.owners.gaps, c.owners.gapOpen, c.owners.Answer
+	if f := c.snap.control(); f != nil && open { // the queues are meant to be unread
+		measured = quote(findingTitle, f)
+	}
 	if gaps > 0 && !open && len(c.snap.Work.Holes) == 0 {
 		measured = newSentence("check-gaps-ended", "gaps", gaps)
 	}

@@ -29,6 +29,14 @@ func (snap *Snapshot) find(codes ...string) *findings.Finding {
 	return nil
 }
 
+// control returns the finding about the pause or rate limit that explains the group's whole backlog, or nil.
+func (snap *Snapshot) control() *findings.Finding {
+	if findings.PauseExplains(&snap.Group) {
+		return snap.find(findings.PausedTooLong, findings.GroupPaused)
+	}
+	return snap.find(findings.RateLimited)
+}
+
 // signalsComplete reports whether the signals are current and complete. Only then does the lack of a finding rule out
 // its problem.
 func (snap *Snapshot) signalsComplete() bool {

@@ -96,6 +96,10 @@ func (h *Help) summarize(snap *Snapshot, behind bool) Sentence {
 			return quote(findingNext, f)
 		}
 	}
+	if f := snap.control(); f != nil && (f.Code != findings.RateLimited || h.CaughtUp == 0) {
+		h.CaughtUp = 0
+		return quote(findingNext, f)
+	}
 	s, lag := snap.Diagnosis.Summary, h.Flow.Lag
 	if s != nil && snap.signalsComplete() && h.Members > 0 && s.Arrivals+s.Completions > 0 {
 		pairs := []any{"in", s.Arrivals, "out", s.Completions, "lag", lag}

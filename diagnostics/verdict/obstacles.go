@@ -39,6 +39,8 @@ func (f *facts) obstacle() (Evidence, bool) {
 	case code == inspect.GroupDisabled || code == inspect.TopicUnreadable:
 	case q.Stranded != "":
 		code = q.Stranded
+	case !q.Unsubscribed && (code == inspect.Paused || code == inspect.RateLimited):
+		return f.controlled(), true
 	case !f.g.Online:
 		return Evidence{}, false
 	case q.Unsubscribed:

@@ -41,6 +41,11 @@ func Timeline(locale catalog.Locale, copies []trail.Message, l *trail.Lifecycle)
 		s := &l.Settlements[i]
 		add(s.AtMicros, text(settlementOutcome(s, copies, l)), s.Group, s.Client)
 	}
+	for i := range l.Events {
+		if e := &l.Events[i]; isPauseEvent(e) {
+			add(e.AtMicros, eventSection.Text(locale, e.Code(), e.Detail), e.Group, "")
+		}
+	}
 	slices.SortStableFunc(all, func(a, b Event) int { return cmp.Compare(a.AtMicros, b.AtMicros) })
 	return all
 }

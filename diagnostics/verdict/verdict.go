@@ -136,6 +136,7 @@ func ofGroup(sends []Send, g *inspect.Group, now int64) []Verdict {
 		f.describeCopies()
 		f.verdict.Repeats = f.repeats()
 		all[i] = f.conclude(f.classify())
+		f.describePauses(&all[i])
 		if original := sends[i].duplicates; original > 0 {
 			all[i].Duplicates(&all[original-1], sends[original-1].OffsetID)
 		}

@@ -40,6 +40,13 @@ const (
 	QuotaRemoved     = journal.QuotaRemoved
 )
 
+// KindControl is the kind of those events. PauseExpired is the code of one that is never recorded, but is added to the
+// timelines of messages.
+const (
+	KindControl  = "control"
+	PauseExpired = "pause-expired"
+)
+
 // Codes lists the codes of each kind of event.
 var Codes = journal.Codes
 

@@ -87,7 +87,13 @@ func (s *findingService) findingsWhere(groups []inspect.Group, group, topic stri
 		out.Group = &summary
 	}
 	for i := range out.Active {
-		s.linkMessage(&out.Active[i])
+		f := &out.Active[i]
+		if group == "" && f.BlocksQueue() { // the list of groups has no queues
+			if g, ok := s.broker.InspectGroup(f.Groups[0]); ok {
+				f.OfferUnblock(&g)
+			}
+		}
+		s.linkMessage(f)
 	}
 	return out
 }
@@ -108,15 +114,18 @@ func concerns(f *findings.Finding, group, topic string) bool {
 	return (group == "" || slices.Contains(f.Groups, group)) && (topic == "" || slices.Contains(f.Topics, topic))
 }
 
-// linkMessage points a finding's next step at the message that it is about, if the log still has that message.
+// linkMessage points a finding's next step, or its evidence, at the message that it is about, if the log still has that message.
 func (s *findingService) linkMessage(f *findings.Finding) {
-	if f.Next.Code != findings.OpenMessage {
+	link := &f.Next
+	if i := slices.IndexFunc(f.Evidence, func(e findings.Statement) bool { return e.Code == findings.BlockingMessage }); i >= 0 {
+		link = &f.Evidence[i]
+	} else if f.Next.Code != findings.OpenMessage {
 		return
 	}
 	queue, _ := strconv.ParseInt(f.Values["queue"], 10, 32)
 	offset, _ := strconv.ParseInt(f.Values["offset"], 10, 64)
 	read, err := s.broker.Read(f.Values["broker"], f.Values["topic"], int32(queue), offset, 1)
 	if err == nil && len(read) == 1 && read[0].QueueOffset() == offset {
-		f.Next.Page = "/messages/" + string(message.AppendOffsetID(nil, read[0].StoreHost(), read[0].Position()))
+		link.Page = "/messages/" + string(message.AppendOffsetID(nil, read[0].StoreHost(), read[0].Position()))
 	}
 }

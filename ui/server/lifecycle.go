@@ -77,7 +77,8 @@ func (s *messageService) lifecycle(ctx context.Context, id string) api.MessageLi
 		return out
 	}
 	s.store.addBodySums(ctx, out.Life.Messages)
-	out.Verdicts = verdict.Of(out.Life.Messages[0], out.Life, s.groupsOf(&out.Life), out.Now)
+	groups := s.groupsOf(&out.Life)
+	out.Verdicts = verdict.Of(out.Life.Messages[0], out.Life, groups, out.Now)
 	if t, _ := s.broker.InspectTopic(out.Life.Messages[0].UserTopic()); t.HiddenGroups { // never claim that no group reads it
 		out.Life.Coverage.Add(trail.Gap{Code: trail.GapHiddenGroups, Source: trail.SourceState})
 	}
@@ -89,6 +90,7 @@ func (s *messageService) lifecycle(ctx context.Context, id string) api.MessageLi
 	slices.Reverse(out.Life.Events) // notableEvents expects newest first
 	out.Life.Events = notableEvents(out.Life.Events, maxEventsRead)
 	slices.Reverse(out.Life.Events)
+	verdict.AddPauses(&out.Life, groups, out.Now)
 	s.addOvertaken(ctx, &out)
 	out.Clock = verdict.ClockOf(&out.Life)
 	out.Expected, out.Recorded = steps(&out)

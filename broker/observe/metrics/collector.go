@@ -31,6 +31,7 @@ func (c *gatherer) gather(maxSized int) []*dto.MetricFamily {
 	s.trail()
 	s.backups()
 	s.audit()
+	s.quotas()
 	s.tls()
 	s.waiting()
 	dropped := c.dropped.Add(s.dropped)

@@ -52,6 +52,7 @@ func (s *scrape) groupLag(g *inspect.GroupLag) {
 			float64(g.DeletesAt-s.node.Now)/1000, group...)
 	}
 	s.blocked(g)
+	s.groupControls(g)
 }
 
 const (
@@ -185,7 +186,7 @@ func (s *scrape) blocked(g *inspect.GroupLag) {
 	since, topics := map[string]int64{}, []string{}
 	for i := range g.Queues {
 		q := &g.Queues[i]
-		if q.Head == nil {
+		if q.Head == nil || q.Blocked == inspect.Paused {
 			continue
 		}
 		if _, known := since[q.Topic]; !known {

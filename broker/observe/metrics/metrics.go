@@ -37,6 +37,7 @@ type Options struct {
 	Trail             func() Trail
 	Waiting           func() Waiting // scheduled messages and transactions
 	Audit             func() audit.Stats
+	Quotas            func() []inspect.QuotaState // with this node's own counters
 	Backups           func() inspect.Backups
 	Certificates      func() []inspect.Certificate
 	PlaintextPeers    func() int // nil on a single node

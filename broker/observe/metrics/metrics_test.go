@@ -84,6 +84,7 @@ func example() Options {
 							{Topic: "orders", QueueID: 1, Max: 5, Committed: 5}}}},
 				{Leads: true, DeletesAt: 70_000, IdleSince: 4_000,
 					Group: inspect.Group{Name: "two", OldestWaiting: 9_000, Awaited: 1, Consistent: true,
+						Pauses: inspect.Pauses{{}}, PausedMessages: 1, UnpausedAge: 500, RateLimit: &inspect.RateLimitState{Allowed: 20},
 						Queues: []inspect.GroupQueue{
 							{Broker: "a", Topic: "%RETRY%two", Max: 1, Lag: 1},
 							{Broker: "a", Topic: "orders", Max: 10, Committed: -1, Lag: 10,
@@ -125,6 +126,9 @@ func example() Options {
 		Audit:          func() audit.Stats { return audit.Stats{Stored: 5, Lost: 2, Pending: 1} },
 		Backups:        func() inspect.Backups { return inspect.Backups{Succeeded: 7_000, Failed: 9_000} },
 		PlaintextPeers: func() int { return 2 },
+		Quotas: func() []inspect.QuotaState {
+			return []inspect.QuotaState{{User: "shop", Quota: inspect.Quota{PerSecond: 50}, Rejected: 4, Reported: 6}}
+		},
 		Certificates: func() []inspect.Certificate {
 			return []inspect.Certificate{{Use: inspect.UseConsole, ValidFrom: 1_000, ExpiresAt: 9_000}}
 		},
@@ -272,6 +276,11 @@ func TestValues(t *testing.T) {
 		{7, "contrail_group_dead_letters_kept", []string{"consumer_group=billing"}},
 		{20, "contrail_group_dead_letters_deletion_seconds", []string{"consumer_group=billing", "broker_group=a"}},
 		{7, "contrail_group_blocked_seconds", []string{"consumer_group=two", "topic=orders"}},
+		{1, "contrail_group_paused_messages", []string{"consumer_group=two"}},
+		{0.5, "contrail_group_unpaused_age_seconds", []string{"consumer_group=two"}},
+		{20, "contrail_group_rate_limit", []string{"consumer_group=two"}},
+		{50, "contrail_quota_limit", []string{"kind=user", "name=shop"}},
+		{4, "contrail_quota_exceeded_messages_total", []string{"name=shop", "outcome=rejected"}},
 		{1, "contrail_broker_group_leads", []string{"broker_group=a"}},
 		{0, "contrail_broker_group_leads", []string{"broker_group=b"}},
 		{1, "contrail_broker_group_has_leader", []string{"broker_group=a"}},

@@ -140,7 +140,8 @@ func (c consoleAdmin) ChangeQueues(topic string, q api.QueuesChange) ([]string, 
 func (n *node) metrics(b consoleBroker) (*metrics.Metrics, error) {
 	o := metrics.Options{Source: b, Front: n.portTotals, Latency: &n.latency, Waiting: b.waiting, Version: Version,
 		Backups: n.backups.get, Audit: n.audit.Stats, Certificates: n.certificates,
-		Proxy: n.conf.GRPC.Listen != "", Revision: Revision,
+		Quotas: func() []inspect.QuotaState { return n.controls.Quotas().States(true) },
+		Proxy:  n.conf.GRPC.Listen != "", Revision: Revision,
 		Topics: n.conf.Console.MetricsTopics, Groups: n.conf.Console.MetricsGroups}
 	if n.members != nil {
 		o.PlaintextPeers = n.members.plaintextPeers
