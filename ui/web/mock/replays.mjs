@@ -4,7 +4,12 @@ import { hostile } from './data.mjs'
 const none = { replayed: 0, already: 0, missing: 0, filtered: 0, pending: 0, rejected: 0 }
 
 function replay(id, at, fields) {
-  const selection = { by: 'acknowledged', fromMicros: (at - 900e3) * 1000, toMicros: at * 1000, consumers: ['10.0.3.7@41'] }
+  const selection = {
+    by: 'acknowledged',
+    fromMicros: (at - 900e3) * 1000,
+    toMicros: at * 1000,
+    consumers: ['10.0.3.7@41'],
+  }
   return {
     id,
     group: 'billing',
@@ -36,7 +41,14 @@ export function postReplay(action, body, now) {
   if (action !== 'preview') return replay('k3j5h2q7xa', now, { state: 'trying' })
   const selected = body.selection.consumers?.length ? 12_480 : 31_002
   const consumer = (client, offsets) => ({ client, offsets, firstMicros: (now - 800e3) * 1000, lastMicros: now * 1000 })
-  const example = (outcome, key) => ({ id: 'AC1100020001', topic: 'orders', keys: [key], tag: '', atMicros: 1, outcome })
+  const example = (outcome, key) => ({
+    id: 'AC1100020001',
+    topic: 'orders',
+    keys: [key],
+    tag: '',
+    atMicros: 1,
+    outcome,
+  })
   return {
     request: body,
     topics: ['orders'],

@@ -202,7 +202,12 @@ function ReplayDialog({ group: given, selection = {}, close }: Props & { close: 
           numeric
           test="rate"
         />
-        <TextField label={w.reason} value={form.reason} onChange={(v) => setForm({ ...form, reason: v })} test="reason" />
+        <TextField
+          label={w.reason}
+          value={form.reason}
+          onChange={(v) => setForm({ ...form, reason: v })}
+          test="reason"
+        />
       </div>
       {checkbox('trial', w.trial, form.trial, (trial) => setForm({ ...form, trial }))}
       {checkbox('again', w.again, form.again, (again) => select({ again }))}
@@ -216,12 +221,15 @@ function ReplayDialog({ group: given, selection = {}, close }: Props & { close: 
                 <>
                   <span className="mono">{c.client}</span>{' '}
                   <span className="dim">
-                    {w.offsets(count(c.offsets))}, <Time ms={c.firstMicros / 1000} /> – <Time ms={c.lastMicros / 1000} />
+                    {w.offsets(count(c.offsets))}, <Time ms={c.firstMicros / 1000} /> –{' '}
+                    <Time ms={c.lastMicros / 1000} />
                   </span>
                 </>,
                 form.consumers.includes(c.client),
                 (on) =>
-                  select({ consumers: on ? [...form.consumers, c.client] : form.consumers.filter((x) => x !== c.client) }),
+                  select({
+                    consumers: on ? [...form.consumers, c.client] : form.consumers.filter((x) => x !== c.client),
+                  }),
               ),
             )}
           </div>
