@@ -61,6 +61,11 @@ cat <<TXT
     Dead letters  invoices that always fail; open one to see its attempts and resend it
     Groups        the consumers of loyalty join and leave; watch its queues being reassigned
 
+  What to fix
+    After 30 s, the consumer accounting-v2 starts to acknowledge orders without booking them. On the page of the group accounting,
+    pause the group, which makes the demo roll v2 back. Replay what v2 acknowledged, resume the group, and reconcile it.
+    run/demo.log says when every lost order has been booked.
+
   Other machines can reach the name server and the broker, and access control is off (see docs/access.md).
   The first start downloads the trail engine's library (167 MB). The console shows the progress, and nothing is lost in the meantime.
   Press Ctrl-C to stop.

@@ -7,6 +7,7 @@
 //   - loyalty reads all orders. It is online for 25 s and offline for 20 s.
 //   - crm reads scheduled reminders for unpaid orders, some of which are canceled.
 //   - invoicing retries some invoices and dead-letters others.
+//   - accounting books paid orders, and reporting reads the bookings. A bad release of accounting loses half of them.
 //   - points reads transactional messages, some of which are decided only when the broker checks them.
 //
 // The services in grpc.go use the gRPC client.
@@ -58,7 +59,7 @@ func run(ctx context.Context, nameServer, endpoint string, every time.Duration) 
 	}
 	defer s.close()
 	for _, open := range []func() error{s.billing, s.shipping, s.crm, s.invoicing,
-		func() error { return s.credit(ctx) }} {
+		func() error { return s.credit(ctx) }, func() error { return s.accounting(ctx) }} {
 		if err := open(); err != nil {
 			return err
 		}
@@ -71,7 +72,7 @@ func run(ctx context.Context, nameServer, endpoint string, every time.Duration) 
 			}
 		}()
 	}
-	fmt.Printf("the shop is open: an order every %s, topics orders, payments, shipments, reminders, points, groups billing, shipping, loyalty, invoicing, crm, points\n",
+	fmt.Printf("the shop is open: an order every %s, topics orders, payments, shipments, reminders, points, bookings, groups billing, shipping, loyalty, invoicing, crm, points, accounting, reporting\n",
 		every)
 	return s.sell(ctx, every)
 }

@@ -61,7 +61,7 @@ func (s *shop) open() error {
 	for _, t := range []struct {
 		producer int
 		topic    string
-	}{{0, orders}, {1, payments}, {2, shipments}, {0, reminders}, {0, points}} {
+	}{{0, orders}, {1, payments}, {2, shipments}, {0, reminders}, {0, points}, {1, bookings}} {
 		if err := s.first(t.producer, t.topic); err != nil {
 			return err
 		}
