@@ -64,7 +64,7 @@ func rootCommand() *cobra.Command {
 	c.AddCommand(serveCommand(), configCommand(), clusterCommand(), topicCommand(), groupCommand(), userCommand(),
 		messageCommand(), scheduleCommand(), txnCommand(), dlqCommand(), importCommand(), logCommand(), engineCommand())
 	c.AddCommand(schemaCommand())
-	c.AddCommand(compareCommand(), mapCommand(), tokenCommand(), replayCommand())
+	c.AddCommand(compareCommand(), mapCommand(), tokenCommand(), replayCommand(), maskingCommand())
 	c.AddCommand(messages.ProduceCommand(), messages.ConsumeCommand())
 	c.AddCommand(findingsCommand(), reviewCommand(), explainCommand(), alertsCommand())
 	c.AddCommand(changesCommand(), exportCommand(), applyCommand())

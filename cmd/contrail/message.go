@@ -32,6 +32,7 @@ type consoleClient struct {
 
 func (c *consoleClient) flags(cmd *cobra.Command) {
 	cmd.PersistentFlags().StringVar(&c.Server, "server", "http://127.0.0.1:8080", "URL of a running node's console")
+	cmd.PersistentFlags().BoolVar(&c.Unmask, "unmask", false, apiclient.UnmaskUsage)
 	cmd.PersistentFlags().StringVar(&c.output, "output", "text", "output format: text or json")
 	cmd.PersistentFlags().StringVar(&c.Language, "lang", os.Getenv("CONTRAIL_LANG"),
 		"language of events and diagnoses: en or zh; defaults to CONTRAIL_LANG, then en")
@@ -53,6 +54,27 @@ func (c *consoleClient) call(cmd *cobra.Command, path string, query url.Values, 
 		return err
 	}
 	if err := json.Unmarshal(b, into); err != nil {
+		return fmt.Errorf("cannot decode the response from %s: %w", path, err)
+	}
+	w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 4, 2, ' ', 0)
+	text(w)
+	return w.Flush()
+}
+
+// send is like call, for a POST request.
+func (c *consoleClient) send(cmd *cobra.Command, path string, request, into any, text func(io.Writer)) error {
+	if err := checkOutput(c.output); err != nil {
+		return err
+	}
+	body, err := c.Post(cmd.Context(), path, request)
+	if err != nil {
+		return err
+	}
+	if c.output == "json" {
+		_, err = cmd.OutOrStdout().Write(body)
+		return err
+	}
+	if err := json.Unmarshal(body, into); err != nil {
 		return fmt.Errorf("cannot decode the response from %s: %w", path, err)
 	}
 	w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 4, 2, ' ', 0)

@@ -8,7 +8,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -88,27 +87,6 @@ func (c *replayClient) change(cmd *cobra.Command, id, action string, body any) e
 	}
 	var r api.Replay
 	return c.send(cmd, path+action, body, &r, func(w io.Writer) { printReplays(w, r) })
-}
-
-// send is like call, for a POST request.
-func (c *replayClient) send(cmd *cobra.Command, path string, request, into any, text func(io.Writer)) error {
-	if err := checkOutput(c.output); err != nil {
-		return err
-	}
-	body, err := c.Post(cmd.Context(), path, request)
-	if err != nil {
-		return err
-	}
-	if c.output == "json" {
-		_, err = cmd.OutOrStdout().Write(body)
-		return err
-	}
-	if err := json.Unmarshal(body, into); err != nil {
-		return fmt.Errorf("cannot decode the response from %s: %w", path, err)
-	}
-	w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 4, 2, ' ', 0)
-	text(w)
-	return w.Flush()
 }
 
 func (c *replayClient) startCommand() *cobra.Command {

@@ -525,6 +525,9 @@ fact.truncated:
 fact.restricted:
   en: "only the topics that you may read were searched"
   zh: "只搜索了你有权读取的主题"
+fact.masked:
+  en: "the keys of some topics are masked and were not searched"
+  zh: "部分主题的 Key 已脱敏，未参与搜索"
 fact.hidden-groups:
   en: "consumer groups that you may not see read this topic"
   zh: "有你无权查看的消费组在消费该主题"

@@ -144,6 +144,9 @@ func (s *Store) query(ctx context.Context, f func(driver.Rows) error, sql string
 		return err
 	}
 	settings := s.limits()
+	if topics := trail.HiddenKeysOf(ctx); len(topics) > 0 {
+		sql = s.hideKeys(topics, sql, settings)
+	}
 	if r := trail.RestrictionOf(ctx); r != nil {
 		var err error
 		if sql, err = s.restrict(r, sql, settings); err != nil {

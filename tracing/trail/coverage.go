@@ -26,6 +26,7 @@ const (
 	GapLeaderChange = "led-anew"      // a leader failed, and the end of its journal may be missing
 	GapTruncated    = "truncated"     // the result reached its size limit
 	GapRestricted   = "restricted"    // the user may not read every topic
+	GapMasked       = "masked"        // the keys of some topics are hidden from the user
 	GapHiddenGroups = "hidden-groups" // consumer groups that the user may not see read the topic
 	GapOmitted      = "omitted"       // this node has no replica of the broker group
 	GapNoLeader     = "no-leader"     // the broker group has no leader that this node can reach

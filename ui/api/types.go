@@ -105,6 +105,9 @@ type TraceRecord struct {
 
 // Body holds a message's body and properties for display. Reading it does not affect consumers.
 type Body struct {
+	// What a masking rule hides: properties (some properties or the keys), fields (also fields of the body, which is then
+	// uncompressed JSON) or body (also the whole body). Absent if no rule applies.
+	Masked      string            `json:"masked,omitempty"`
 	StoredBytes int               `json:"storedBytes"` // size of the stored body in bytes
 	Bytes       int               `json:"bytes"`       // size after decompression, up to 4 MiB
 	Compression string            `json:"compression"` // compression algorithm, such as zlib; empty if none

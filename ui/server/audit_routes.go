@@ -10,6 +10,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"github.com/contrailmq/contrail/broker/state/audit"
+	"github.com/contrailmq/contrail/ui/masking"
 )
 
 // An auditedRoute describes how the requests of one route are recorded. With the zero value, only denials are.
@@ -63,6 +64,7 @@ var auditedRoutes = map[string]auditedRoute{
 	"GET /groups/:group/checks/:id/export": {audit.KindExport, "report.export"},
 	"GET /review/export":                   {audit.KindExport, "review.export"},
 
+	"POST /topics/:topic/masking":            {audit.KindChange, "masking.set"},
 	"POST /groups/:group/replays":            {audit.KindChange, "replay.start"},
 	"POST /groups/:group/replays/:id/stop":   {audit.KindChange, "replay.stop"},
 	"POST /groups/:group/replays/:id/resume": {audit.KindChange, "replay.resume"},
@@ -133,7 +135,9 @@ func (s *Server) describeRoute(r *http.Request, response http.Header, record *au
 		query := r.URL.Query()
 		names := slices.Sorted(maps.Keys(query))
 		for _, name := range names[:min(len(names), maxAuditedParams)] {
-			if name != tokenDetail && record.Details[name] == "" { // a client must not replace what the node knows
+			if name == "key" && s.masks.of(s.o.Registry.Current()).KeyTopics() != nil { // the audit log is not masked
+				record.Detail(name, masking.Mask)
+			} else if name != tokenDetail && record.Details[name] == "" { // a client must not replace what the node knows
 				record.Detail(name, query.Get(name))
 			}
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/bodies"
+	"github.com/contrailmq/contrail/ui/masking"
 )
 
 // maxHexBytes limits the hex dump of a body.
@@ -38,6 +39,9 @@ func (s *messageService) messageRaw(c echo.Context) error {
 	v, err := s.readableMessage(c)
 	if err != nil {
 		return err
+	}
+	if masking.StateOf(v) == masking.BodyHidden {
+		return maskedProblem("a masking rule hides this message's body")
 	}
 	name := strings.Map(func(r rune) rune {
 		if r < 0x80 && (unicode.IsLetter(r) || unicode.IsDigit(r) || r == '-') {
@@ -106,7 +110,7 @@ func (s *messageService) requestedMessage(c echo.Context) (message.View, error) 
 
 // displayBody decodes a message's body. schema may be nil.
 func displayBody(v message.View, schema *bodies.Schema) api.Body {
-	b := api.Body{StoredBytes: v.BodySize(), Properties: map[string]string{}}
+	b := api.Body{StoredBytes: v.BodySize(), Properties: map[string]string{}, Masked: masking.StateOf(v)}
 	for name, value := range message.PropertyMap(v.Properties()) {
 		b.Properties[strings.ToValidUTF8(name, "?")] = strings.ToValidUTF8(value, "?")
 		if !message.Reserved[name] && utf8.ValidString(name+value) {

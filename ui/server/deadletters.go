@@ -254,6 +254,9 @@ func (s *deadLetterService) walkLetters(c echo.Context, p *params, before map[st
 		return group, nil, err
 	}
 	o, err := requireOperator(s.operator)
+	if err == nil && p.text("key") != "" && p.text("topic") == "" {
+		err = requireKeys(c.Request().Context(), s.topicsOf(group)...)
+	}
 	if err != nil {
 		return group, nil, err
 	}
@@ -262,6 +265,20 @@ func (s *deadLetterService) walkLetters(c echo.Context, p *params, before map[st
 		return group, nil, lettersFailed(err)
 	}
 	return group, w, nil
+}
+
+// topicsOf returns the topics that a group's dead letters can come from. If the group has no offsets, that may be any.
+func (s *deadLetterService) topicsOf(group string) (topics []string) {
+	g, _ := s.broker.InspectGroup(group)
+	for i := range g.Queues {
+		if isUserTopic(g.Queues[i].Topic) {
+			topics = append(topics, g.Queues[i].Topic)
+		}
+	}
+	if len(topics) == 0 {
+		return []string{message.DeadPrefix + group}
+	}
+	return topics
 }
 
 func lettersFailed(err error) error { return brokerFailed("cannot read the dead letters", err) }
@@ -371,7 +388,7 @@ func (s *deadLetterService) resendChanged(c echo.Context) error {
 // mayEdit returns an error unless the user may send to a dead letter's original topic, because consumers see the
 // edited copy as a message of that topic.
 func (s *deadLetterService) mayEdit(c echo.Context, group string, l api.LetterRef) error {
-	if userOf(c.Request()) == nil {
+	if userOf(c.Request()) == nil && len(maskOf(c.Request().Context())) == 0 {
 		return nil
 	}
 	list, err := s.operator.DeadLetters(l.Broker, group, l.Offset, 1)
@@ -384,7 +401,9 @@ func (s *deadLetterService) mayEdit(c echo.Context, group string, l api.LetterRe
 	if len(list.Letters) == 0 || list.Letters[0].Offset != l.Offset || t != nil && !t.SeesTopic(list.Letters[0].Topic) {
 		return notFound("no such dead letter on this node", fmt.Sprintf("%s offset %d", l.Broker, l.Offset))
 	}
-	return s.perms.maySend(c.Request(), list.Letters[0].Topic)
+	// An edit of the masked copy would replace the real values with the mask.
+	return cmp.Or(s.perms.maySend(c.Request(), list.Letters[0].Topic),
+		requireUnmasked(c.Request().Context(), list.Letters[0].Topic, "editing a dead letter"))
 }
 
 func resendOne(l api.LetterRef, to Letters, group string, change *inspect.LetterChange, again bool,

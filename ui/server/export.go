@@ -133,12 +133,15 @@ func (e *export) run(ctx context.Context) error {
 		if reason := e.limitReached(ctx, n); reason != "" {
 			return e.finish(reason)
 		}
+		d = redacted(ctx, d)
 		l := exported{DeadLetter: &d}
 		if e.body != nil {
 			l.stored = e.body(ctx, &d)
 		}
 		if e.lifecycle != nil {
-			l.lifecycle = e.lifecycle(ctx, &d)
+			if l.lifecycle = e.lifecycle(ctx, &d); l.lifecycle != nil {
+				l.lifecycle = redacted(ctx, l.lifecycle)
+			}
 		}
 		if err := e.write(&l); err != nil {
 			return err

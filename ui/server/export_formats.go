@@ -13,6 +13,7 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/ui/bodies"
+	"github.com/contrailmq/contrail/ui/masking"
 	"github.com/contrailmq/contrail/ui/xlsx"
 )
 
@@ -166,6 +167,12 @@ func bodyOf(v message.View) exportedBody {
 		return exportedBody{note: "no longer stored"}
 	}
 	body, note := new(message.Inflater).OriginalBody(v)
+	switch masking.StateOf(v) {
+	case masking.BodyHidden:
+		return exportedBody{note: "hidden by a masking rule"}
+	case masking.BodyFields:
+		return exportedBody{string(body), "text", "fields are masked"}
+	}
 	if note == "" && bodies.IsText(body) {
 		return exportedBody{text: string(body), encoding: "text"}
 	}

@@ -53,6 +53,7 @@ func (s *keyService) findPartial(ctx context.Context, text string) api.Found {
 		}
 	}
 	out.Coverage = s.trail.Coverage(ctx, out.FromMicros, out.ToMicros)
+	addMaskedGap(ctx, &out.Coverage)
 	out.Answer, out.Reason = answerOf(len(out.Keys)+len(out.Tags), out.Coverage.Complete(), err)
 	if out.Answer == trail.Nothing && !readsAll(ctx) {
 		out.Reason = partlySearched

@@ -8,6 +8,7 @@ import (
 
 	"github.com/contrailmq/contrail/alerts/engine"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/diagnostics/changes"
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/diagnostics/review"
@@ -76,6 +77,9 @@ func hideMatches(ctx context.Context, q *trail.Query, m *trail.Matches) {
 			m.Answer, m.Reason = trail.NotRecorded, notSearched
 		}
 	}
+	if q.Key != "" && (q.Topic == "" || message.IsHoldingTopic(q.Topic)) && addMaskedGap(ctx, &m.Coverage) && m.Answer == trail.Nothing {
+		m.Answer, m.Reason = trail.NotRecorded, keysMasked
+	}
 	if q.Topic == "" && !readsAll(ctx) {
 		m.Coverage.Add(trail.Gap{Code: trail.GapRestricted, Reason: partlySearched})
 		if t := teamOf(ctx); t == nil || !t.readsAllVisible() {
@@ -126,8 +130,22 @@ func redacted[T any](ctx context.Context, v T) T {
 	return filled(reflect.ValueOf(v), visit).Interface().(T)
 }
 
-// redactor returns a visitor for filled that removes keys and tags, or nil if the user may read everything.
+// redactor returns a visitor for filled that applies the masking rules and the user's rights, or nil if the user sees
+// everything.
 func redactor(ctx context.Context) func(any) {
+	rules, byRights := maskOf(ctx), rightsRedactor(ctx)
+	if len(rules) == 0 {
+		return byRights
+	}
+	return func(part any) {
+		if maskPart(rules, part); byRights != nil {
+			byRights(part)
+		}
+	}
+}
+
+// rightsRedactor returns a visitor that removes keys and tags, or nil if the user may read everything.
+func rightsRedactor(ctx context.Context) func(any) {
 	if ctx.Value(readableKey{}) == nil {
 		return nil
 	}

@@ -72,7 +72,12 @@ func (s *replayService) withPlan(c echo.Context, respond func(context.Context, *
 		return err
 	}
 	defer done()
-	p, err := from.Plan(ctx, &g, r, func(topic string) error { return s.perms.mayRead(c.Request(), []byte(topic)) })
+	p, err := from.Plan(ctx, &g, r, func(topic string) error {
+		if err := s.perms.mayRead(c.Request(), []byte(topic)); err != nil || r.Selection.Key == "" {
+			return err
+		}
+		return requireKeys(ctx, topic)
+	})
 	if err != nil {
 		return replayProblem(err)
 	}
@@ -204,6 +209,9 @@ func (s *replayService) export(c echo.Context) error {
 		return err
 	}
 	from, err := s.sources()
+	if err == nil && j.Request.Selection.Key != "" {
+		err = requireKeys(c.Request().Context(), j.Topics...)
+	}
 	if err != nil {
 		return err
 	}

@@ -10,7 +10,7 @@ func (s *Server) routes() *echo.Echo {
 	e.HTTPErrorHandler = s.handleError
 	perms := &permissions{users: s.o.People}
 	gets, posts := s.apiHandlers(s.o, perms)
-	e.Use(s.admitTeams)
+	e.Use(s.admitTeams, s.applyMasking)
 	v1 := e.Group(apiPrefix)
 	for path, h := range gets {
 		h = s.observed(s.withOmittedHeader(s.orTeamHandler(h, path, perms)))
@@ -191,6 +191,9 @@ func (s *Server) apiHandlers(o Options, perms *permissions) (gets, posts map[str
 		"/access/apply":                       access.applyUsers,
 		"/access/users/:user":                 access.changeAccess,
 	}
+	masks := &maskingService{broker: s.o.Broker, registry: o.Registry, schemas: s.schemas, cache: &s.masks, gate: gate}
+	gets["/masking"] = masks.list
+	posts["/topics/:topic/masking"] = masks.set
 	gets["/replays"] = replays.list
 	gets["/groups/:group/replays/:id/export"] = replays.export
 	posts["/groups/:group/replays"] = replays.start

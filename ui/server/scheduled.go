@@ -90,6 +90,9 @@ func (s *scheduledService) transactions(c echo.Context) error {
 		if key != "" && !canRead(c.Request().Context(), h.Topic) {
 			return true
 		}
+		if key != "" && topic == "" && maskOf(c.Request().Context()).HidesKeys(h.Topic) {
+			list.Incomplete = true
+		}
 		return topic != "" && h.Topic != topic || key != "" && !message.HasKey(h.Keys, key) || id != "" &&
 			!parse.SameID(id, h.UniqKey)
 	})

@@ -60,6 +60,10 @@ func (s *schemaService) set(c echo.Context) error {
 	if _, ok := s.broker.InspectTopic(topic); !ok && old == nil {
 		return notFound("no such topic", topic)
 	}
+	// A schema names the fields, so another one could move a value out of a masked field.
+	if err := requireUnmasked(c.Request().Context(), topic, "changing its schema"); err != nil {
+		return err
+	}
 	var schema *bodies.Schema
 	edit := registry.Edit{Kind: bodies.RegistryKind, Name: topic}
 	if r.Delete {

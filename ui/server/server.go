@@ -114,6 +114,7 @@ type Server struct {
 	slots      *querySlots
 	live       *live
 	events     *eventCaches
+	masks      maskingCache
 	polled     consumerCache
 	schemas    *bodies.Schemas
 	tasks      *taskGroup

@@ -13,6 +13,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/bodies"
+	"github.com/contrailmq/contrail/ui/masking"
 )
 
 // Limits on searching for a message whose topic is unknown. Each index lookup is fast, but there
@@ -160,9 +161,17 @@ func (s *messageStore) addBodySums(ctx context.Context, copies []trail.Message) 
 			continue
 		}
 		if v, ok := s.at(ctx, m.OffsetID, m.Position); ok {
-			m.BodySum = trail.BodySumOf(v.BodyCRC())
+			m.BodySum = bodySumOf(v)
 		}
 	}
+}
+
+// bodySumOf returns the checksum of the stored body, or 0 if v has a masked one.
+func bodySumOf(v message.View) uint32 {
+	if state := masking.StateOf(v); state == masking.BodyFields || state == masking.BodyHidden {
+		return 0
+	}
+	return trail.BodySumOf(v.BodyCRC())
 }
 
 // fromLog converts a stored message to a trail row. The producer's client ID and the times of the
@@ -173,7 +182,7 @@ func fromLog(v message.View, n inspect.Node) trail.Message {
 		QueueOffset: v.QueueOffset(),
 		Position:    v.Position(), StoredBytes: uint32(len(v)), BodyBytes: uint32(v.BodySize()), SysFlag: v.SysFlag(),
 		ReconsumeTimes: v.ReconsumeTimes(),
-		ProducerAddr:   v.BornHost().String(), BodySum: trail.BodySumOf(v.BodyCRC()), BornMicros: v.BornTime() * 1000,
+		ProducerAddr:   v.BornHost().String(), BodySum: bodySumOf(v), BornMicros: v.BornTime() * 1000,
 		AppendedMicros: v.StoreTime() * 1000,
 	}
 	if len(n.Groups) <= 1 {

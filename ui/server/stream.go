@@ -35,7 +35,7 @@ func (s *searchService) messagesStream(c echo.Context) error {
 	h.Set("X-Accel-Buffering", "no") // disable buffering in nginx
 	c.Response().WriteHeader(http.StatusOK)
 	send := func(line api.Progress) error {
-		body, err := marshalLine(line)
+		body, err := marshalLine(redacted(ctx, line))
 		if err != nil {
 			return err
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/bodies"
+	"github.com/contrailmq/contrail/ui/masking"
 )
 
 // Limits on tailing a topic and on test messages.
@@ -165,6 +166,10 @@ func tailLine(v message.View, broker string, schema *bodies.Schema) api.TailedLi
 	}
 	if l.ID == "" {
 		l.ID = offsetID(v)
+	}
+	if masking.StateOf(v) == masking.BodyHidden {
+		l.Kind, l.Text = "text", masking.Mask
+		return l
 	}
 	var f message.Inflater
 	plain, cut, err := f.Decompress(v, tailTextBytes)

@@ -26,7 +26,7 @@ var teamRoutes = map[string][]string{
 		"/groups/:group/checks/:id", "/groups/:group/checks/:id/export", "/clients", "/clients/:client",
 		"/messages", "/messages/stream", "/messages/:id", "/messages/:id/body", "/messages/:id/raw", "/keys/:key",
 		"/topics/:topic/schema",
-		"/replays", "/groups/:group/replays/:id/export",
+		"/replays", "/groups/:group/replays/:id/export", "/masking",
 		"/find", "/scheduled", "/scheduled/next", "/transactions",
 		"/dead-letters/:group", "/dead-letters/:group/clusters", "/dead-letters/:group/export",
 		"/findings", "/explain", "/review", "/review/export", "/changes", "/happenings", "/rates", "/compare",
@@ -49,7 +49,7 @@ var teamRoutes = map[string][]string{
 }
 
 // clusterRoutes lists the API paths that, with everything below them, are deliberately not for team users.
-var clusterRoutes = []string{"/access", "/alerting/receivers", "/audit", "/cluster", "/quotas"}
+var clusterRoutes = []string{"/access", "/alerting/receivers", "/audit", "/cluster", "/quotas", "/topics/:topic/masking"}
 
 func isTeamRoute(method, path string) bool {
 	if method == http.MethodHead {
@@ -77,15 +77,21 @@ func (s *Server) admitTeams(next echo.HandlerFunc) echo.HandlerFunc {
 	}
 }
 
-// orTeamHandler returns a handler that calls h, except that it serves a team user with services that are created for the
-// request and have only restricted sources. Creating them takes a few microseconds.
+// orTeamHandler returns a handler that calls h, unless the user is a team user or masking rules apply. It then uses
+// services that are created for the request and have only restricted and masked sources, which takes a few microseconds.
 func (s *Server) orTeamHandler(h echo.HandlerFunc, path string, perms *permissions) echo.HandlerFunc {
 	return func(c echo.Context) error {
-		t := teamOf(c.Request().Context())
-		if t == nil {
+		o, t, rules := s.o, teamOf(c.Request().Context()), maskOf(c.Request().Context())
+		if t == nil && len(rules) == 0 {
 			return h(c)
 		}
-		gets, posts := s.apiHandlers(t.options(s.o), perms)
+		if t != nil {
+			o = t.options(o)
+		}
+		if len(rules) > 0 {
+			o = maskedOptions(o, rules, s.schemas)
+		}
+		gets, posts := s.apiHandlers(o, perms)
 		if c.Request().Method == http.MethodPost {
 			return posts[path](c)
 		}

@@ -43,6 +43,7 @@ func exportCommand(args cobra.PositionalArgs) *cobra.Command {
 		RunE:    func(cmd *cobra.Command, args []string) error { return e.run(cmd, args[0]) },
 	}
 	f := c.Flags()
+	f.BoolVar(&e.console.Unmask, "unmask", false, apiclient.UnmaskUsage)
 	f.StringVar(&e.console.Server, "server", "http://127.0.0.1:8080", "URL of a running node's console")
 	f.StringVar(&e.file, "file", "", "file to write (default standard output)")
 	f.StringVar(&e.format, "format", "", "jsonl, json, csv or xlsx (default the file's extension, or jsonl)")

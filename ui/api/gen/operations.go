@@ -398,6 +398,13 @@ var sections = []section{
 			request: api.ResendChanged{}, response: api.ResentLetter{}, params: params{groupName},
 		},
 	}},
+	{"Masking", []operation{
+		{path: "/masking", id: "masking", summary: "List the masking rules", response: api.Masking{}},
+		{
+			path: "/topics/{topic}/masking", id: "setMasking", summary: "Set or delete a topic's masking rule",
+			request: api.SetMasking{}, response: api.MaskingTrial{}, params: params{topicName},
+		},
+	}},
 	{"Replays", []operation{
 		{
 			path: "/groups/{group}/replays/preview", id: "previewReplay",

@@ -39,6 +39,38 @@ async function withMock(mode, url, test, options = {}) {
 
 const withoutErrors = async (...args) => assert.deepEqual(await withMock(...args), [])
 
+describe('masking', () => {
+  const control = (page, name) => page.locator(`[data-test="${name}"]`)
+  it('tries a rule before saving it', () =>
+    withoutErrors('demo', '/topics/orders', async (page) => {
+      await control(page, 'masking').click()
+      await control(page, 'fields').fill('card.number； emial')
+      const [request] = await Promise.all([
+        page.waitForRequest((r) => r.method() === 'POST'),
+        control(page, 'preview').click(),
+      ])
+      assert.deepEqual(request.postDataJSON().rule.fields, ['card.number', 'emial'])
+      await control(page, 'plan').getByText('None of them has emial').waitFor()
+      await screenshot(page, 'masking-rule')
+    }))
+  it('unmasks only the page on which the user asks', () =>
+    withoutErrors('demo', '/groups', async (page) => {
+      const topics = [{ topic: 'orders', rule: { keys: true }, mayUnmask: true }]
+      await page.route('**/api/v1/masking', (route) => route.fulfill({ json: { topics, mayChange: false } }))
+      await page.goto(base + '/messages')
+      const unmasks = async (path, action) => {
+        const [request] = await Promise.all([page.waitForRequest((r) => r.url().includes('/api/v1' + path)), action()])
+        return request.url().includes('unmask=1')
+      }
+      await control(page, 'masked').getByText('Some values in orders are masked.').waitFor()
+      await settled(page)
+      assert.equal(await unmasks('/messages/stream', () => control(page, 'unmask').click()), true)
+      await screenshot(page, 'masking-unmasked')
+      assert.equal(await unmasks('/transactions', () => page.locator('nav a[href^="/transactions"]').click()), false)
+      assert.equal(await unmasks('/messages/stream', () => page.goBack()), false)
+    }))
+})
+
 describe('replays', () => {
   const control = (page, name) => page.locator(`[data-test="${name}"]`)
   it('starts only what was previewed', () =>

@@ -246,6 +246,7 @@ function actionResponse(url, body, fixture, now) {
       everyMicros: 0,
       detail: {},
     }
+  if (part === 'masking') return { rule: body.rule, messages: 100, hidden: 2, unmatched: ['emial'] }
   if (part === 'replays') return postReplay(action, body, now)
   if (name === 'cluster') return changeCluster(arg, body, now, problem)
   if (name === 'definitions') return changeDefinitions(existing(fixture, now), arg, body)
@@ -468,6 +469,7 @@ function respond(url, fixture, now, language) {
   if (name === 'review') return makeReview(empty ? [] : makeGroups(fixture, now), now, language === 'zh')
   if (name === 'cluster') return makeCluster(fixture, now, language === 'zh')
   if (name === 'replays') return listReplays(fixture, now)
+  if (name === 'masking') return { topics: [], mayChange: true }
   if (name === 'node') return makeNode(now, started)
   if (name === 'trail') return makeTrail(now)
   if (name === 'definitions') return definitions(existing(fixture, now), q)

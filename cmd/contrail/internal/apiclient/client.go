@@ -27,6 +27,9 @@ const (
 	maxResponseBytes = 64 << 20
 )
 
+// UnmaskUsage is the help text of the flag for Console.Unmask.
+const UnmaskUsage = "show the values that masking rules hide; needs the right, and is audited"
+
 // Console is a client for one node's console.
 type Console struct {
 	Server string
@@ -34,6 +37,8 @@ type Console struct {
 	Timeout time.Duration
 	// Language is the language of the text in responses: en, zh or a tag such as zh-CN. "" means English.
 	Language string
+	// Unmask asks for the values that masking rules hide.
+	Unmask bool
 	// Omitted lists the broker groups missing from the last response because the node has no
 	// replica of them.
 	Omitted string
@@ -117,6 +122,11 @@ func (c *Console) open(ctx context.Context, method, path string, body io.Reader)
 	req, err := http.NewRequestWithContext(ctx, method, address, body)
 	if err != nil {
 		return nil, fmt.Errorf("--server %q: %w", c.Server, err)
+	}
+	if c.Unmask {
+		q := req.URL.Query()
+		q.Set(api.UnmaskParam, "1")
+		req.URL.RawQuery = q.Encode()
 	}
 	if c.Language != "" {
 		if _, err := catalog.ParseLanguage(c.Language); err != nil {

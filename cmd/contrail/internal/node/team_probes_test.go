@@ -192,6 +192,8 @@ var teamProbes = []probe{
 	{"signIn", `/session {"name":"alpha-user","secret":"$secret"}`, `"restricted":true`},
 	{"signOut", `/session/end {}`, `"needed":true`},
 
+	{"masking", "/masking", `"topics":[`},
+	{"setMasking", `/topics/alpha-orders/masking {"rule":{"keys":true},"dryRun":true}`, forbidden},
 	{"access", "/access", forbidden},
 	{"accessRight", "/access/right?user=admin&resource=Topic:shared&action=Sub", forbidden},
 	{"changeAccess", `/access/users/alpha-user {"act":"set-teams","teams":["other"]}`, forbidden},

@@ -15,9 +15,17 @@ export class ApiError extends Error {
   }
 }
 
+/** Holds the path of the page on which the user has asked for the values that masking rules hide. */
+export const unmasking: { page?: string } = {}
+
+/** Matches the API paths whose responses can have keys, properties or bodies. */
+const contentPaths =
+  /^\/(messages|keys|find|explain|compare|review|scheduled|transactions|dead-letters|reconcil|bod|alerts\/|topics\/[^/]+\/|groups\/[^/]+\/replays)/
+
 export function path(name: string, params: Params = {}): string {
   const q = new URLSearchParams()
   for (const [k, v] of Object.entries(params)) if (v !== undefined && v !== '') q.set(k, String(v))
+  if (unmasking.page && unmasking.page === location.pathname && contentPaths.test(name)) q.set('unmask', '1')
   const s = q.toString()
   return base + name + (s ? '?' + s : '')
 }
@@ -83,7 +91,7 @@ export const lastAction = { at: 0 }
 export async function post<T>(name: string, body: unknown, signal?: AbortSignal): Promise<T> {
   const init = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
   try {
-    return (await (await request(base + name, signal, init)).json()) as T
+    return (await (await request(path(name), signal, init)).json()) as T
   } finally {
     lastAction.at = Date.now()
   }

@@ -11,6 +11,7 @@ import { StatusMessage } from '../components/states'
 import { TopBar } from './top-bar'
 import { ShortcutHelp } from './shortcut-help'
 import { useKeys } from './keyboard'
+import { Masked } from './masking'
 import { CommandPalette } from './palette'
 import { prefs, usePrefs } from './prefs'
 import { useToast } from './toast'
@@ -45,7 +46,7 @@ export function Layout({ children }: { children: ReactNode }) {
             <p>{t.teams.unavailableText}</p>
           </StatusMessage>
         ) : (
-          children
+          <Masked pathname={pathname}>{children}</Masked>
         )}
       </main>
       {overlay === 'palette' && <CommandPalette close={() => setOverlay(undefined)} />}

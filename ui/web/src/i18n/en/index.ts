@@ -22,6 +22,7 @@ import {
 import { keyTimeline } from './key-timeline'
 import { manage } from './manage'
 import { map } from './map'
+import { masking } from './masking'
 import { lifecycle, messages } from './messages'
 import { clients, groups, eventKinds, overview, topics } from './resources'
 import { replays } from './replays'
@@ -53,6 +54,7 @@ export const en = {
   keyTimeline,
   manage,
   map,
+  masking,
   scheduled,
   deadLetters: { ...deadLetters, resendOptions, causes, notes },
   actions,

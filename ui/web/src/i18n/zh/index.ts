@@ -23,6 +23,7 @@ import {
 import { keyTimeline } from './key-timeline'
 import { manage } from './manage'
 import { map } from './map'
+import { masking } from './masking'
 import { lifecycle, messages } from './messages'
 import { clients, groups, eventKinds, overview, topics } from './resources'
 import { replays } from './replays'
@@ -54,6 +55,7 @@ export const zh: typeof en = {
   keyTimeline,
   manage,
   map,
+  masking,
   scheduled,
   deadLetters: { ...deadLetters, resendOptions, causes, notes },
   actions,

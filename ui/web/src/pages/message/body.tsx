@@ -64,6 +64,7 @@ function BodyView({ id, body: b, position }: { id: string; body: Body; position?
     'tree' | 'text' | 'hex'
   )[]
   const view = views.find((v) => v === params.view) ?? views[0]
+  if (b.masked === 'body') return <StatusMessage tone="none" title={t.masking.hiddenBody} />
   return (
     <>
       <div className="legend">

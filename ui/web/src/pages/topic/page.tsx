@@ -20,6 +20,7 @@ import { consumerCount } from '../../lib/consumers'
 import { resolve, stepFor } from '../../lib/range'
 import { ApiError } from '../../api/client'
 import { StatusMessage, Loaded } from '../../components/states'
+import { MaskingButton } from './masking'
 import { ActionButton } from '../../components/dialog'
 import { Tabs } from '../../components/panel'
 import { Age, Freshness, AppLink, GroupName, Swatch, TopicName } from '../../components/inline'
@@ -139,6 +140,7 @@ function TopicDetail({ topic, updatedAt }: { topic: Topic; updatedAt: number }) 
               {t.topics.send.open}
             </ActionButton>
           )}
+          {isManageable(topic) && <MaskingButton topic={topic.name} />}
           {isManageable(topic) && <DetailActions kind="topic" name={topic.name} />}
           <button
             type="button"

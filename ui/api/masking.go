@@ -1,0 +1,47 @@
+package api
+
+// UnmaskParam is the query parameter with which any request asks for the values that masking rules hide.
+const UnmaskParam = "unmask"
+
+// MaskingRule says what to hide in the messages of one topic.
+type MaskingRule struct {
+	// Fields of JSON or Protobuf bodies, such as card.number. They match at any depth, and ignore letter case, - and _.
+	// With any field, a body that cannot be parsed is hidden entirely.
+	Fields      []string `json:"fields,omitempty"`
+	Properties  []string `json:"properties,omitempty"`  // names of user properties, or * for all
+	Keys        bool     `json:"keys,omitempty"`        // whether to hide the message keys
+	Body        bool     `json:"body,omitempty"`        // whether to hide the whole body
+	UnmaskUsers []string `json:"unmaskUsers,omitempty"` // users who may ask for the hidden values, in addition to super users
+	UnmaskTeams []string `json:"unmaskTeams,omitempty"` // teams whose members may ask for them
+}
+
+// TopicMasking is the masking rule of a topic.
+type TopicMasking struct {
+	Topic     string      `json:"topic"`     // topic name
+	Rule      MaskingRule `json:"rule"`      // what is hidden; only super users get the lists of users and teams
+	MayUnmask bool        `json:"mayUnmask"` // whether the caller may ask for the hidden values
+	ChangedBy string      `json:"changedBy"` // who last changed the rule
+	ChangedAt int64       `json:"changedAt"` // when, Unix ms
+}
+
+// Masking lists the masking rules.
+type Masking struct {
+	Topics    []TopicMasking `json:"topics"`    // the topics that have a rule, by name
+	MayChange bool           `json:"mayChange"` // whether the caller may change rules
+}
+
+// SetMasking sets or deletes the masking rule of a topic.
+type SetMasking struct {
+	Rule   MaskingRule `json:"rule,omitempty"`   // the new rule, which replaces the old one
+	Delete bool        `json:"delete,omitempty"` // whether to delete the rule instead
+	DryRun bool        `json:"dryRun,omitempty"` // whether to try the rule without saving it
+}
+
+// MaskingTrial is the result of applying a rule to the newest messages of its topic.
+type MaskingTrial struct {
+	Rule     MaskingRule `json:"rule"`     // the rule as it is stored
+	Messages int         `json:"messages"` // number of messages tried
+	Hidden   int         `json:"hidden"`   // number of those whose body is hidden entirely
+	// The rule's fields and properties that none of the messages has. They may be misspelled.
+	Unmatched []string `json:"unmatched"`
+}

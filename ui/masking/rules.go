@@ -1,0 +1,177 @@
+// Package masking hides parts of messages from the users of the console and the API. A [Rule] names the body fields, the
+// properties and the keys to hide in one topic.
+//
+// When in doubt, the package hides: a body that it cannot parse, a rule that it cannot read, and a retry whose original
+// topic it cannot tell. It does no I/O, and its types are immutable.
+package masking
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/broker/state/registry"
+	"github.com/contrailmq/contrail/ui/api"
+)
+
+// RegistryKind is the kind of the registry objects that hold rules. Their name is the topic.
+const RegistryKind = "masking"
+
+// Mask replaces a hidden value.
+const Mask = "***"
+
+// Limits of a rule.
+const (
+	MaxEntries    = 200 // in each list
+	maxEntryBytes = 255
+)
+
+// A Rule is a compiled api.MaskingRule.
+type Rule struct {
+	api.MaskingRule
+	paths      [][]string      // of Fields, as folded names
+	properties map[string]bool // by folded name
+}
+
+// hideAll is the rule for messages whose own rule is unknown.
+var hideAll = &Rule{MaskingRule: api.MaskingRule{Body: true, Keys: true, Properties: []string{"*"}},
+	properties: map[string]bool{"*": true}}
+
+// alwaysShown lists the properties that the trail records or that identify a message, so that hiding them in the stored
+// message would hide nothing.
+var alwaysShown = []string{message.PropTags, message.PropUniqKey}
+
+// Compile validates a rule, and returns it with its lists trimmed, sorted and free of duplicates.
+func Compile(spec api.MaskingRule) (*Rule, error) {
+	r := &Rule{MaskingRule: spec, properties: map[string]bool{}}
+	for _, list := range []*[]string{&r.Fields, &r.Properties, &r.UnmaskUsers, &r.UnmaskTeams} {
+		var kept []string
+		for _, entry := range *list {
+			entry = strings.TrimSpace(entry)
+			if len(entry) > maxEntryBytes || strings.ContainsFunc(entry, unicode.IsControl) {
+				return nil, fmt.Errorf("invalid name %.60q: must have at most %d bytes and no control characters", entry, maxEntryBytes)
+			}
+			if entry != "" {
+				kept = append(kept, entry)
+			}
+		}
+		slices.Sort(kept)
+		if *list = slices.Compact(kept); len(*list) > MaxEntries {
+			return nil, fmt.Errorf("a list has %d names, and the limit is %d", len(*list), MaxEntries)
+		}
+	}
+	for _, field := range r.Fields {
+		path, err := parsePath(field)
+		if err != nil {
+			return nil, err
+		}
+		r.paths = append(r.paths, path)
+	}
+	for _, name := range r.Properties {
+		switch upper := strings.ToUpper(name); {
+		case upper == message.PropKeys:
+			r.Keys = true
+		case slices.Contains(alwaysShown, upper) || message.Reserved[name]:
+			return nil, fmt.Errorf("property %s is a system property, and cannot be masked", name)
+		}
+		r.properties[fold(name)] = true
+	}
+	if len(r.Fields)+len(r.Properties) == 0 && !r.Keys && !r.Body {
+		return nil, errors.New("the rule hides nothing: it needs a field, a property, the keys or the body")
+	}
+	return r, nil
+}
+
+// fold returns the form in which names are compared, so that cardNumber, card_number and Card-Number are equal.
+func fold(name string) string {
+	return strings.Map(func(r rune) rune {
+		if r == '_' || r == '-' || r == ' ' {
+			return -1
+		}
+		return unicode.ToLower(r)
+	}, name)
+}
+
+// parsePath splits a field such as card.number, $.items[*].price or /card/number into folded names. Arrays have no name,
+// so a path applies to all their elements.
+func parsePath(field string) ([]string, error) {
+	var path []string
+	text := strings.TrimPrefix(strings.NewReplacer("[*]", "", "[]", "").Replace(field), "$.")
+	if rest, ok := strings.CutPrefix(text, "/"); ok {
+		text = strings.ReplaceAll(rest, "/", ".")
+	}
+	for name := range strings.SplitSeq(text, ".") {
+		if strings.ContainsAny(name, "[],") || name != "*" && strings.Contains(name, "*") {
+			return nil, fmt.Errorf("invalid field %q: must be names separated by dots, such as card.number, in which * is any one name", field)
+		}
+		if name != "" {
+			path = append(path, fold(name))
+		}
+	}
+	if len(path) == 0 {
+		return nil, fmt.Errorf("invalid field %q: it has no name", field)
+	}
+	return path, nil
+}
+
+// Rules holds rules by topic.
+type Rules map[string]*Rule
+
+// Stored returns the rules in a registry.
+func Stored(s *registry.State) Rules {
+	all := Rules{}
+	for _, o := range s.List(RegistryKind) {
+		var spec api.MaskingRule
+		all[o.Name] = hideAll
+		if json.Unmarshal(o.Spec, &spec) == nil {
+			if r, err := Compile(spec); err == nil {
+				all[o.Name] = r
+			}
+		}
+	}
+	return all
+}
+
+// KeyTopics returns the topics whose keys are hidden, sorted.
+func (rs Rules) KeyTopics() (topics []string) {
+	for topic, r := range rs {
+		if r.Keys {
+			topics = append(topics, topic)
+		}
+	}
+	slices.Sort(topics)
+	return topics
+}
+
+// HidesKeys reports whether the keys of a topic's messages are hidden. A trace topic holds the keys of all topics, and a
+// retry or dead-letter topic may hold any topic's messages, so theirs are hidden if any topic's are.
+func (rs Rules) HidesKeys(topic string) bool {
+	if _, owned := message.OwnerOf(topic); !owned && !message.IsTraceTopic(topic) {
+		return rs[topic] != nil && rs[topic].Keys
+	}
+	for _, r := range rs {
+		if r.Keys {
+			return true
+		}
+	}
+	return false
+}
+
+// MayUnmask reports whether the rule gives a user, or one of the user's teams, the right to see what it hides.
+func (r *Rule) MayUnmask(user string, teams []string) bool {
+	return slices.Contains(r.UnmaskUsers, user) || slices.ContainsFunc(teams, func(t string) bool { return slices.Contains(r.UnmaskTeams, t) })
+}
+
+// AnyNamed reports whether one of the names matches an entry in a rule's list of properties.
+func AnyNamed(names map[string]bool, entry string) bool {
+	for name := range names {
+		if entry == "*" || fold(name) == fold(entry) {
+			return true
+		}
+	}
+	return false
+}
