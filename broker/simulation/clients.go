@@ -135,6 +135,7 @@ func (t *try) make(ids []string) {
 		t.at = append(t.at, queueKey{e.Name, e.CreatedPos, q})
 		body := id + " " + strings.Repeat("x", rng.IntN(2000))
 		props := message.AppendProperty(nil, message.PropUniqKey, id)
+		props = t.c.w.rec.tagged(props, id)
 		b.Buf = message.Append(b.Buf, &message.Draft{
 			Topic: []byte(e.Name), Body: []byte(body), Properties: props, QueueID: q, BornHost: host, StoreHost: host,
 		})

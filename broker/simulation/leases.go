@@ -163,7 +163,7 @@ func (s *leases) plan(m *member, client string, q *queue.Queue) (p shard.Planned
 		PopMillis: m.millis(), InvisibleMillis: s.between(200, 1500),
 	}
 	for offset := r.From; offset < r.Next; offset++ {
-		if !s.chance(3) { // the rest simulate messages that a filter skips
+		if s.w.rec == nil && !s.chance(3) || s.w.rec.accepts(k.Topic, k.QueueID, offset) { // a filter skips the rest
 			r.Offsets = append(r.Offsets, offset)
 		}
 	}
@@ -182,6 +182,7 @@ func (s *leases) pop(m *member, planned []shard.PlannedLease) {
 			return
 		}
 		for _, p := range planned {
+			m.recordPop(p.Lease)
 			for _, offset := range p.Lease.Offsets {
 				h := handle{keyOf(p.Lease),
 					entry.PopAck{Start: p.Lease.From, PopMillis: p.Lease.PopMillis, Offset: offset}, p.Lease.Client}
@@ -329,6 +330,7 @@ func (s *leases) copyOf(m *member, r *shard.Revival, offset int64, v message.Vie
 	}
 	d := message.DraftOf(v)
 	d.Topic, d.QueueID, d.ReconsumeTimes, d.PreparedOffset = []byte(name), 0, v.ReconsumeTimes()+1, 0
+	d.Properties = s.w.rec.derived(d.Properties, v, leaseTopic, leaseGroup)
 	r.Copy(offset, to, shard.Item{Queue: m.shard.Index().Lookup(name).Queue(0)}, &d)
 }
 

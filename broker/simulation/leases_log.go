@@ -127,6 +127,7 @@ func (s *leases) command(k entry.Kind, body []byte, _ entry.Record) error {
 func (l *leaseLog) reset(o *entry.Offset) {
 	q := l.queue(o.Topic, o.QueueID)
 	l.s.w.covered(LeasesReset)
+	l.s.w.rec.reset(o)
 	for _, m := range q.messages {
 		m.state, m.reset = leaseFresh, true
 	}
@@ -140,6 +141,7 @@ func (l *leaseLog) lease(r *entry.PopLease) error {
 		return fmt.Errorf("%s/%d is popped from %d to %d, but the next offset is %d and the queue ends at %d", r.Topic, r.QueueID, r.From,
 			r.Next, q.next, len(q.messages))
 	}
+	l.s.w.rec.leased(r)
 	for offset := r.From; offset < r.Next; offset++ {
 		q.messages[offset].state = leasePassed
 	}
@@ -173,6 +175,7 @@ func (l *leaseLog) ack(r *entry.PopAcks) error {
 			l.s.w.covered(LateAcked)
 		}
 		m.state = leaseAcked
+		l.s.w.rec.set(r.Topic, r.QueueID, a.Offset, Consumed)
 		q.remove(a.Offset)
 		l.counts.Acked++
 		l.counts.InFlight--
@@ -214,6 +217,7 @@ func (l *leaseLog) revive(r *entry.PopRevive) error {
 			l.counts.DeadLettered++
 		default:
 			l.counts.Gone++
+			l.s.w.rec.set(r.Topic, r.QueueID, v.Offset, Expired)
 			continue
 		}
 		l.due = append(l.due, dueCopy{attempt{m.id, m.times + 1}, m.content, v.To})

@@ -47,6 +47,9 @@ func (w *world) has(f Focus, seeds ...uint64) bool {
 	if w.conf.Entries != nil {
 		return false
 	}
+	if w.conf.Record {
+		return f == FocusBacks || f == FocusLeases
+	}
 	return w.conf.Focus == f || w.conf.Focus == 0 && slices.Contains(seeds, w.conf.Seed%6)
 }
 

@@ -38,6 +38,7 @@ type member struct {
 	gone         bool // it has been shut down permanently
 	damaged      bool // bits on its disk have been flipped
 
+	journal      memberJournal
 	disks        diskFaults
 	slow         bool // syncs are slow
 	slowSeal     bool // sidecars and checkpoints are slow
@@ -60,6 +61,7 @@ func (m *member) raft() uint64 { return uint64(m.id) + 1 }
 func (m *member) forget() {
 	m.disk, m.wiped, m.read = vfs.NewMem(), true, 0
 	m.incarnation++
+	m.journal = memberJournal{shipped: m.journal.shipped}
 }
 
 type peerMessage struct {
@@ -69,7 +71,11 @@ type peerMessage struct {
 }
 
 func newMember(w *world, id int) *member {
-	return &member{w: w, id: id, disk: vfs.NewMem(), skew: w.between(-5*second, 5*second)}
+	m := &member{w: w, id: id, disk: vfs.NewMem(), skew: w.between(-5*second, 5*second)}
+	if w.conf.Record {
+		m.skew = m.skew/20 + recordingStart.Sub(epoch).Microseconds()
+	}
+	return m
 }
 
 // epoch is the wall-clock time at which a run starts.
@@ -98,6 +104,8 @@ func (m *member) options() shard.Options {
 		Salt:    m.w.rng.Uint32,
 		Bug:     m.w.conf.Bug,
 		Event:   m.onEvent,
+
+		OnLeaderChange: m.recordLeaderChange, OnUnreadDeleted: m.recordUnread,
 	}
 }
 
@@ -150,6 +158,7 @@ func (m *member) start() {
 		false, false, false,
 		false, 0
 	m.outbox, m.peerMessages, m.waiting = nil, nil, nil
+	m.openJournal()
 	awaitsCatchUp := m.catchesUp()
 	s, err := shard.OpenStepped(m.options())
 	if err != nil {
@@ -161,6 +170,9 @@ func (m *member) start() {
 		m.lostLog("at its start")
 	}
 	m.read = min(m.read, s.Committed())
+	if m.w.rec != nil {
+		m.every(shipEvery, m.shipJournal)
+	}
 	m.w.logf("member %d starts: entries %d to %d, applied %d", m.id+1, s.Log().FirstIndex(), s.Log().LastIndex(),
 		s.Committed())
 	m.every(int64(shard.TickInterval/time.Microsecond), m.tick)
@@ -366,6 +378,7 @@ func (m *member) crash(power bool) {
 	m.generation++
 	m.w.covered(Crashes)
 	m.disks.restart()
+	m.crashJournal(power)
 	if power {
 		m.w.covered(PowerLosses)
 		m.w.logf("member %d: power loss", m.id+1)

@@ -59,11 +59,12 @@ type backQueue struct {
 
 // backConsumer consumes one queue sequentially.
 type backConsumer struct {
-	b       *sendBacks
-	queue   backQueue
-	cursor  int64 // next offset to consume; negative if it must be read from the broker
-	request *backRequest
-	tries   int // attempts to send the current message back
+	b        *sendBacks
+	queue    backQueue
+	cursor   int64 // next offset to consume; negative if it must be read from the broker
+	request  *backRequest
+	received int64 // position of the message that it received last
+	tries    int   // attempts to send the current message back
 }
 
 // backRequest is a consumer's outstanding request.
@@ -119,6 +120,9 @@ func (c *backConsumer) step() {
 		return
 	}
 	if b.chance(4) && !b.w.stopped { // the consumer crashes and is replaced
+		if c.tries > 0 {
+			b.w.rec.abandoned(c.queue.topic, c.queue.id, c.cursor)
+		}
 		c.cursor, c.tries = -1, 0
 	}
 	if c.cursor < 0 {
@@ -150,6 +154,9 @@ func (c *backConsumer) consumeNext(m *member) {
 	from, end, _ := q.Bounds()
 	for ; c.cursor < from; c.cursor++ { // deleted by retention
 		b.log.consumed(c.queue, c.cursor)
+		if c.tries > 0 {
+			b.w.rec.abandoned(c.queue.topic, c.queue.id, c.cursor)
+		}
 	}
 	if c.cursor >= end {
 		return
@@ -157,6 +164,7 @@ func (c *backConsumer) consumeNext(m *member) {
 	// Skip a message that was already sent back, unless this consumer is still retrying that request.
 	if sent := m.shard.Deliveries().SentBackIn(nil, c.key(), c.cursor, c.cursor+1); len(sent) > 0 && c.tries == 0 {
 		b.w.covered(SentPassed)
+		m.recordPull(c.key(), c.cursor, false)
 		c.done(m)
 		return
 	}
@@ -165,9 +173,14 @@ func (c *backConsumer) consumeNext(m *member) {
 		return
 	}
 	v, err := m.message(rows[0].Pos, int32(rows[0].Size))
+	if err == nil && (c.tries == 0 || c.received != v.Position()) {
+		c.received = v.Position()
+		m.recordPull(c.key(), c.cursor, true)
+	}
 	switch {
 	case err != nil:
 	case c.tries == 0 && (b.w.stopped || !b.chance(40)):
+		b.w.rec.set(c.queue.topic, c.queue.id, c.cursor, Consumed)
 		b.log.consumed(c.queue, c.cursor)
 		c.done(m)
 	case c.tries > 0 && !b.w.stopped && b.chance(5):
@@ -236,6 +249,7 @@ func (b *sendBacks) put(m *member, batch *shard.Batch, v message.View, dead bool
 	d.ReconsumeTimes, d.PreparedOffset = v.ReconsumeTimes()+1, 0
 	d.Properties = message.Without(d.Properties, message.PropRealTopic, message.PropRealQueueID,
 		message.PropTimerOutMillis)
+	d.Properties = b.w.rec.derived(d.Properties, v, backTopic, "")
 	name, level, it := backDead, int32(0), shard.Item{}
 	if !dead {
 		name, level, it.Due = timer.ScheduleTopic, b.Int32N(levels), m.millis()+b.between(20, 500)

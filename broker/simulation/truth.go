@@ -133,6 +133,7 @@ func (w *world) compare(m *member, r entry.Record) error {
 	}
 	t.entries = append(t.entries, e)
 	w.show(m, r)
+	w.rec.entry(r)
 	return w.add(r)
 }
 
@@ -219,6 +220,7 @@ func (w *world) addMessage(id string, v message.View) error {
 		return fmt.Errorf("%s: message %s has offset %d, expected %d", p, id, v.QueueOffset(), want)
 	}
 	t.queues[p] = append(t.queues[p], id)
+	w.rec.stored(v)
 	if name == topic {
 		t.all = append(t.all, Stored{id, p.queue, v.QueueOffset(), v.Position()})
 	}

@@ -29,6 +29,9 @@ type Config struct {
 	// Entries is called for each entry that a replica applies, in that replica's order. The data is
 	// valid only during the call.
 	Entries func(member int, r entry.Record)
+	// Record runs the consumers that pull and pop with a delivery journal on each replica, and sets Result.Recording.
+	// The replicas' clocks then differ by less than a second, as the trail requires.
+	Record  bool
 	History bool // record a readable history in Result.History
 	Disk    bool // include every disk operation in the history
 	Log     slog.Handler
@@ -41,6 +44,7 @@ type Result struct {
 	LongestMs int64 // longest gap between two acknowledgments
 	History   []string
 	Truth     Truth
+	Recording *Recording // nil unless Config.Record is set and the run passed
 }
 
 const (
@@ -69,6 +73,7 @@ type world struct {
 	values  int64          // last register value written
 	judge   registerHistory
 	timed   *timed
+	rec     *recorder // nil unless Config.Record is set
 
 	lettersDropped bool // a replica dropped dead letters early for lack of space
 
@@ -207,10 +212,14 @@ func Run(c Config) (result Result) {
 	w.run(int64(c.Faults)/micro, never)
 	w.finish()
 	w.result.Truth = w.truth.export()
+	w.result.Recording = w.rec.finish()
 	return w.result
 }
 
 func (w *world) begin() {
+	if w.conf.Record {
+		w.rec = newRecorder(w)
+	}
 	w.truth.init()
 	w.net.init(w)
 	w.addMachines()
@@ -237,6 +246,10 @@ func (w *world) begin() {
 	}
 	if w.has(FocusLeases, 0, 5) {
 		w.addProducer(0, leaseName, leaseTopic, 400*milli)
+	}
+	if w.conf.Record { // more messages for the consumers
+		w.addProducer(1, backName, backTopic, 300*milli)
+		w.addProducer(1, leaseName, leaseTopic, 300*milli)
 	}
 	if w.has(FocusOrdered, 3) {
 		w.addProducer(0, orderedName, orderedTopic, 400*milli)

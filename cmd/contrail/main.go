@@ -65,6 +65,7 @@ func rootCommand() *cobra.Command {
 		messageCommand(), scheduleCommand(), txnCommand(), dlqCommand(), importCommand(), logCommand(), engineCommand())
 	c.AddCommand(schemaCommand())
 	c.AddCommand(compareCommand(), mapCommand(), tokenCommand(), replayCommand(), maskingCommand())
+	c.AddCommand(reconcileCommand(), statementsCommand())
 	c.AddCommand(messages.ProduceCommand(), messages.ConsumeCommand())
 	c.AddCommand(findingsCommand(), reviewCommand(), explainCommand(), alertsCommand())
 	c.AddCommand(changesCommand(), exportCommand(), applyCommand())

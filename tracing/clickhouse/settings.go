@@ -33,6 +33,16 @@ func (s *Store) limits() clickhouse.Settings {
 	})
 }
 
+// streamLimits returns the settings for a query whose result is streamed. Its text may hold long lists.
+func (s *Store) streamLimits() clickhouse.Settings {
+	settings := s.limits()
+	delete(settings, "max_result_rows")
+	delete(settings, "wait_end_of_query")
+	settings["max_execution_time"], settings["max_query_size"] = int(streamTimeout.Seconds()), maxRestrictedSQL
+	settings["max_ast_elements"] = 1 << 20
+	return settings
+}
+
 // withOptional adds the optional settings that the server supports to base and returns base.
 func (s *Store) withOptional(optional, base clickhouse.Settings) clickhouse.Settings {
 	s.mu.Lock()

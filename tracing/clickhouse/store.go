@@ -49,6 +49,7 @@ const (
 	maxIdleConns  = 4
 	dialTimeout   = 5 * time.Second
 	queryTimeout  = 10 * time.Second
+	streamTimeout = 45 * time.Second
 	insertTimeout = 60 * time.Second
 	ddlTimeout    = 2 * time.Minute
 )
@@ -138,12 +139,23 @@ func arg(name string, value any) any { return clickhouse.Named(name, value) }
 
 // query runs a query and calls f for each row. It returns an error unless the result is complete.
 func (s *Store) query(ctx context.Context, f func(driver.Rows) error, sql string, args ...any) error {
-	ctx, cancel := context.WithTimeout(ctx, queryTimeout+time.Second)
+	return s.queryWith(ctx, queryTimeout, s.limits, f, sql, args...)
+}
+
+// stream is like query, but for results of any length, which the server sends while it computes them. It can fail after
+// it has called f.
+func (s *Store) stream(ctx context.Context, f func(driver.Rows) error, sql string, args ...any) error {
+	return s.queryWith(ctx, streamTimeout, s.streamLimits, f, sql, args...)
+}
+
+func (s *Store) queryWith(ctx context.Context, timeout time.Duration, limits func() clickhouse.Settings,
+	f func(driver.Rows) error, sql string, args ...any) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout+time.Second)
 	defer cancel()
 	if err := s.Ready(ctx); err != nil {
 		return err
 	}
-	settings := s.limits()
+	settings := limits()
 	if topics := trail.HiddenKeysOf(ctx); len(topics) > 0 {
 		sql = s.hideKeys(topics, sql, settings)
 	}

@@ -14,8 +14,8 @@ import (
 
 const openName = "contrail.open"
 
-// bootID returns the kernel's boot ID, or "" if it is unavailable.
-func bootID() string {
+// BootID returns the kernel's boot ID, or "" if it is unavailable.
+func BootID() string {
 	b, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	return strings.TrimSpace(string(b))
 }

@@ -124,7 +124,7 @@ func Start(ctx context.Context, o Options) (*Engine, error) {
 			return nil, fmt.Errorf("embedded engine: %w", err)
 		}
 	}
-	cut, err := markOpen(o.Dir, bootID())
+	cut, err := markOpen(o.Dir, BootID())
 	if err != nil {
 		return nil, fmt.Errorf("embedded engine: %w", err)
 	}

@@ -47,6 +47,13 @@ const (
 	PauseExpired = "pause-expired"
 )
 
+// The event of a node's start has the detail DetailJournal with the value JournalIntact if the machine has kept running
+// since the previous start. The previous process cannot have lost any record of its delivery journals then.
+const (
+	DetailJournal = "journal"
+	JournalIntact = "intact"
+)
+
 // Codes lists the codes of each kind of event.
 var Codes = journal.Codes
 

@@ -70,11 +70,16 @@ var auditedRoutes = map[string]auditedRoute{
 	"POST /groups/:group/replays/:id/resume": {audit.KindChange, "replay.resume"},
 	"GET /groups/:group/replays/:id/export":  {audit.KindExport, "replay.export"},
 	"POST /groups/:group/replays/preview":    {},
+	"POST /reconciliation/daily":             {audit.KindChange, "statements.change"},
+	"GET /reconciliation/daily/export":       {audit.KindExport, "statements.export"},
+	"GET /reconciliation/export":             {audit.KindExport, "reconciliation.export"},
+	"POST /reconciliation/keys/export":       {audit.KindExport, "reconciliation.export-keys"},
 
 	// These change nothing in the cluster. Sign-ins have records of their own.
 	"POST /alerting/preview":           {},
 	"POST /definitions/parse":          {},
 	"POST /groups/:group/offsets/plan": {},
+	"POST /reconciliation/keys":        {},
 	"POST /session":                    {},
 	"POST /session/end":                {},
 }

@@ -73,6 +73,10 @@ func (s *Server) apiHandlers(o Options, perms *permissions) (gets, posts map[str
 	changes := &changeService{broker: o.Broker, post: o.Post, trail: o.Trail, gate: gate, slots: s.slots}
 	samples := &sampleService{trail: o.Trail, perms: perms, slots: s.slots, store: store}
 	reviews := &reviewService{broker: o.Broker, omitted: o.Omitted, trail: o.Trail, slots: s.slots}
+	reconciler := &reconcileService{
+		broker: o.Broker, stored: o.StoredBetween, omitted: o.Omitted, trail: o.Trail, perms: perms, slots: s.slots,
+	}
+	statements := &statementService{registry: o.Registry, reconciler: reconciler, gate: gate, perms: perms}
 	keys := &keyService{
 		broker: o.Broker, omitted: o.Omitted, trail: o.Trail, findings: findings, messages: messages,
 		slots: s.slots, store: store,
@@ -134,6 +138,11 @@ func (s *Server) apiHandlers(o Options, perms *permissions) (gets, posts map[str
 		"/explain":                         explain.explain,
 		"/review":                          reviews.review,
 		"/review/export":                   reviews.exportReview,
+		"/reconciliation":                  reconciler.statement,
+		"/reconciliation/messages":         reconciler.messages,
+		"/reconciliation/daily":            statements.list,
+		"/reconciliation/daily/export":     statements.export,
+		"/reconciliation/export":           reconciler.export,
 		"/changes":                         changes.whatChanged,
 		"/happenings":                      state.listEvents,
 		"/rates":                           state.rates,
@@ -174,6 +183,9 @@ func (s *Server) apiHandlers(o Options, perms *permissions) (gets, posts map[str
 		"/definitions/apply":                  definitions.apply,
 		"/definitions/delete":                 definitions.delete,
 		"/definitions/parse":                  definitions.parse,
+		"/reconciliation/daily":               statements.change,
+		"/reconciliation/keys":                reconciler.keys,
+		"/reconciliation/keys/export":         reconciler.exportKeys,
 		"/clients/running":                    consumers.clientRunning,
 		"/messages/:id/verify":                consumers.verifyMessage,
 		"/scheduled/cancel":                   scheduled.cancelScheduled,

@@ -77,6 +77,9 @@ type Options struct {
 	DeliverReplay replay.DeliverFunc
 	// Omitted returns the broker groups that have no replica on this node. It is optional.
 	Omitted func() []string
+	// StoredBetween returns the offsets that each queue of a topic got in a period, according to this node's logs. If it
+	// is nil, there is no reconciliation.
+	StoredBetween func(topic string, fromMillis, toMillis int64) ([]inspect.QueueSpan, error)
 	// LocalMetrics serves /metrics to this machine without sign-in.
 	LocalMetrics bool
 	// HTTPSOnly redirects or rejects plaintext requests, except health checks.

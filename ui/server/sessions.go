@@ -221,11 +221,12 @@ func (s *authenticator) authenticate(r *http.Request) (*http.Request, error) {
 	if err != nil {
 		return r, err
 	}
-	if r.Method == http.MethodPost && !user.MayChange && user.TokenID != "" {
+	changes := r.Method == http.MethodPost && !isKeyLookup(r.URL.Path)
+	if changes && !user.MayChange && user.TokenID != "" {
 		return r, &problem{Status: http.StatusForbidden, Title: "you have read-only access",
 			Detail: "token " + user.TokenID + " of user " + user.Name, Next: "use a token that may make changes"}
 	}
-	if r.Method == http.MethodPost && !user.MayChange && !strings.HasPrefix(r.URL.Path, tokensPath) {
+	if changes && !user.MayChange && !strings.HasPrefix(r.URL.Path, tokensPath) {
 		on := "the cluster"
 		if user.Restricted {
 			on = "your topics and consumer groups"

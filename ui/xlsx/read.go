@@ -58,21 +58,25 @@ type cell struct {
 }
 
 type reader struct {
-	zip    *zip.Reader
-	budget int64 // bytes that may still be decompressed
-	shared []string
+	zip     *zip.Reader
+	budget  int64 // bytes that may still be decompressed
+	shared  []string
+	maxRows int
 
 	elements, cells, textBytes int // read so far
 }
 
 // Read returns the visible sheets of a workbook. Numbers are returned as they are stored, without their display format,
 // and a formula as its last calculated result.
-func Read(file []byte) ([]Sheet, error) {
+func Read(file []byte) ([]Sheet, error) { return ReadRows(file, MaxReadRows) }
+
+// ReadRows is like Read, with another limit on the rows of a sheet.
+func ReadRows(file []byte, maxRows int) ([]Sheet, error) {
 	z, err := zip.NewReader(bytes.NewReader(file), int64(len(file)))
 	if err != nil {
 		return nil, fmt.Errorf("not an XLSX workbook: %w", err)
 	}
-	r := &reader{zip: z, budget: maxReadBytes}
+	r := &reader{zip: z, budget: maxReadBytes, maxRows: maxRows}
 	var book struct {
 		Sheets []struct {
 			Name  string `xml:"name,attr"`
@@ -188,8 +192,8 @@ func (r *reader) addCell(rows []Row, number, column int, c *cell) ([]Row, error)
 	if len(rows) == 0 || rows[len(rows)-1].Number != number {
 		rows = append(rows, Row{Number: number})
 	}
-	if len(rows) > MaxReadRows {
-		return nil, fmt.Errorf("the limit is %d rows", MaxReadRows)
+	if len(rows) > r.maxRows {
+		return nil, fmt.Errorf("the limit is %d rows", r.maxRows)
 	}
 	if r.textBytes += len(text); r.textBytes > maxReadText {
 		return nil, fmt.Errorf("the cells hold more than %d MiB of text", maxReadText>>20)

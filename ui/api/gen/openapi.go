@@ -177,13 +177,14 @@ func describe(schema object, text string) {
 
 // schemaPrefixes keeps the schema names of these packages from colliding with types of the same name elsewhere.
 var schemaPrefixes = map[string]string{
-	"alerts/policy":        "Alerting",
-	"broker/state/audit":   "Audit",
-	"tracing/trail":        "Trail",
-	"diagnostics/groups":   "Group",
-	"diagnostics/findings": "Diagnosis",
-	"diagnostics/review":   "Past",
-	"diagnostics/traffic":  "Flow",
+	"alerts/policy":         "Alerting",
+	"broker/state/audit":    "Audit",
+	"tracing/trail":         "Trail",
+	"diagnostics/groups":    "Group",
+	"diagnostics/findings":  "Diagnosis",
+	"diagnostics/reconcile": "Reconciled",
+	"diagnostics/review":    "Past",
+	"diagnostics/traffic":   "Flow",
 }
 
 // releasedNames keeps the published schema names of Go types that were renamed, because generated

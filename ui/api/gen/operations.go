@@ -435,6 +435,7 @@ var sections = []section{
 			params: params{groupName, {"id", "The ID of the replay."}},
 		},
 	}},
+	{"Reconciliation", reconcileOperations},
 	{"Diagnosis", []operation{
 		{
 			path: "/findings", id: "findings",

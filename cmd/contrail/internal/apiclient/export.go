@@ -1,9 +1,12 @@
 package apiclient
 
 import (
+	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -17,10 +20,31 @@ import (
 
 // Export downloads an export to a file, or to the command's output if file is empty or "-". If the export is
 // incomplete, it keeps the file and returns an error.
-func (c *Console) Export(cmd *cobra.Command, path string, q url.Values, file string) (err error) {
+func (c *Console) Export(cmd *cobra.Command, path string, q url.Values, file string) error {
+	return export(cmd, q, file, func(w io.Writer) (http.Header, error) { return c.Download(cmd.Context(), path, q, w) })
+}
+
+// ExportPost is like Export, for a POST request with body as JSON.
+func (c *Console) ExportPost(cmd *cobra.Command, path string, q url.Values, body any, file string) error {
+	b, err := json.Marshal(body)
+	if err != nil {
+		return err
+	}
+	return export(cmd, q, file, func(w io.Writer) (http.Header, error) {
+		resp, err := c.open(cmd.Context(), http.MethodPost, path+"?"+q.Encode(), bytes.NewReader(b))
+		if err != nil {
+			return nil, err
+		}
+		defer resp.Body.Close()
+		_, err = io.Copy(w, resp.Body)
+		return resp.Trailer, err
+	})
+}
+
+func export(cmd *cobra.Command, q url.Values, file string, fetch func(io.Writer) (http.Header, error)) (err error) {
 	var truncated string
 	download := func(w io.Writer) error {
-		trailer, err := c.Download(cmd.Context(), path, q, w)
+		trailer, err := fetch(w)
 		truncated, _ = url.QueryUnescape(trailer.Get(api.TruncatedTrailer))
 		return err
 	}

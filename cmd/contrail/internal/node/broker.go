@@ -188,7 +188,8 @@ func (n *node) startRemoting(b *broker) error {
 	b.svc.Admin.OnTopicChange(reg.Changed)
 	first := b == n.brokers.first() // record start and stop once per node, not once per broker group
 	if first {
-		b.record(journal.NewEvent(journal.NodeStarted, "node", n.conf.Node, "version", Version))
+		b.record(journal.NewEvent(journal.NodeStarted, "node", n.conf.Node, "version", Version, trail.DetailJournal,
+			n.journalState()))
 	}
 	b.onStop(func(context.Context) error {
 		if first {

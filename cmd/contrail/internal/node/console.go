@@ -60,6 +60,7 @@ func (n *node) startConsole() error {
 		ReplayRule:    n.ruleReplayer(),
 		DeliverReplay: n.deliverReplay,
 		Controls:      consoleControls{n, tools},
+		StoredBetween: b.storedBetween,
 	})
 	if err != nil {
 		return errors.Join(err, l.Close())

@@ -166,6 +166,7 @@ func (n *node) start(ctx context.Context) error {
 		n.recordStartChanges()
 		n.startReconciler(ctx)
 		n.followUsers(ctx)
+		n.startStatements(ctx)
 		n.followRetention()
 		if err := n.followKeys(ctx); err != nil {
 			return err

@@ -13,6 +13,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/tracing/engine"
+	"github.com/contrailmq/contrail/tracing/trail"
 )
 
 const (
@@ -24,14 +26,25 @@ const (
 // lastStart records the version and the settings that a node started with.
 type lastStart struct {
 	Version  string            `json:"version"`
-	Settings map[string]string `json:"settings"` // non-default settings, without secrets
+	Settings map[string]string `json:"settings"`       // non-default settings, without secrets
+	Boot     string            `json:"boot,omitempty"` // the kernel's boot ID
+}
+
+// journalState returns trail.JournalIntact if the machine has not restarted since the node's last start, and "" if it
+// has or if that is unknown. It must be called before recordStartChanges.
+func (n *node) journalState() string {
+	before, err := readStarted(filepath.Join(n.conf.Dir, startedFile))
+	if err != nil || !n.hadLog || before.Boot == "" || before.Boot != engine.BootID() {
+		return ""
+	}
+	return trail.JournalIntact
 }
 
 // recordStartChanges records an event if the version or the settings changed since the last start, and saves
 // the current ones.
 func (n *node) recordStartChanges() {
 	name := filepath.Join(n.conf.Dir, startedFile)
-	now := lastStart{Version: Version, Settings: map[string]string{}}
+	now := lastStart{Version: Version, Settings: map[string]string{}, Boot: engine.BootID()}
 	for _, s := range config.Differences(n.conf, config.Default()) {
 		now.Settings[s.Name] = s.Value
 	}

@@ -24,6 +24,17 @@ var reviewProbes = []probe{
 	{"review", "/review", "$team-key-0"},
 	{"review", "/review?group=$team-billing", "$team-key-0"},
 	{"exportReview", "/review/export?format=csv", "$team-key-0"},
+	{"reconcile", "/reconciliation?topic=$team-orders&group=$team-billing", `"row":"dead","reason":"dead"`},
+	{"reconcile", "/reconciliation?topic=shared&group=$team-billing", `"rows"`},
+	{"reconciledMessages", "/reconciliation/messages?topic=$team-orders&group=alpha-billing", "$team-key-0"},
+	{"exportReconciliation", "/reconciliation/export?topic=$team-orders&group=$team-billing&format=csv", "$team-key-0"},
+	{"reconcileKeys", `/reconciliation/keys?topic=$team-orders&group=$team-billing {"keys":["$team-key-0"]}`,
+		`"key":"$team-key-0","fate":"dead"`},
+	{"exportKeyFates", `/reconciliation/keys/export?topic=$team-orders&group=$team-billing&format=csv {"keys":["$team-key-0"]}`, "$team-key-0,dead"},
+	{"changeDailyStatements", `/reconciliation/daily {"topic":"$team-orders","group":"$team-billing"}`, `"keepDays":400`},
+	{"changeDailyStatements", `/reconciliation/daily {"topic":"shared","group":"$team-billing"}`, `"keepDays":400`},
+	{"dailyStatements", "/reconciliation/daily", "$team-billing"},
+	{"exportDailyStatements", "/reconciliation/daily/export?topic=$team-orders&group=$team-billing&format=csv", "day,topic"},
 }
 
 // teamProbes has at least one probe for each other operation. The probes run in this order.

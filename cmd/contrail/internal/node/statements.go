@@ -1,0 +1,44 @@
+package node
+
+import (
+	"context"
+	"errors"
+
+	"github.com/contrailmq/contrail/diagnostics/reconcile"
+	"github.com/contrailmq/contrail/ui/daily"
+)
+
+// startStatements makes the daily statements whenever this node leads the meta group.
+func (n *node) startStatements(ctx context.Context) {
+	if n.trail == nil {
+		return
+	}
+	r := &daily.Runner{Registry: &n.objects, Reconcile: n.statement, Log: n.log,
+		Leads: func() bool { return n.metaBroker().svc.Leads() }}
+	ctx, cancel := context.WithCancel(ctx)
+	done := make(chan struct{})
+	go func() { defer close(done); r.Run(ctx) }()
+	n.onStop(func(ctx context.Context) error {
+		cancel()
+		select {
+		case <-done:
+		case <-ctx.Done(): // a request to another node is still waiting for its response
+		}
+		return nil
+	})
+}
+
+// statement implements daily.Runner.Reconcile.
+func (n *node) statement(ctx context.Context, topic, group string, from, to int64) (*reconcile.Statement, error) {
+	b := &freshBroker{consoleBroker: n.consoleBroker()}
+	g, groupExists := b.InspectGroup(group)
+	if _, topicExists := b.InspectTopic(topic); !topicExists || !groupExists {
+		return nil, errors.New("the topic or the consumer group does not exist")
+	}
+	r, err := reconcile.Open(ctx, n.trail.store, reconcile.Query{Topic: topic, Group: g, FromMicros: from, ToMicros: to,
+		Log: b.storedBetween, Omitted: n.remoteGroupNames()})
+	if err != nil {
+		return nil, err
+	}
+	return r.Statement(ctx)
+}

@@ -1,0 +1,223 @@
+# Reconciliation: the result of a statement, the names of its rows, and the reasons within each row.
+statement.balanced:
+  en: "{group} consumed every message that {topic} stored in this period ({stored:number})."
+  zh: "{topic} 在该时段存储的 {stored:number} 条消息已全部被 {group} 消费。"
+statement.balanced-filtered:
+  en: "{group} consumed every message that matches its filter. It filtered out {filtered:number} of {stored:number}."
+  zh: "符合过滤条件的消息已全部被 {group} 消费。{stored:number} 条中有 {filtered:number} 条被过滤。"
+statement.empty:
+  en: "{topic} stored no messages in this period."
+  zh: "{topic} 在该时段没有存储消息。"
+statement.missed:
+  en: "{n:number} of {stored:count|message|messages} {n:plural|was|were} dead-lettered, skipped or deleted unread in {group}."
+  zh: "{stored:number} 条消息中有 {n:number} 条在 {group} 中进入死信队列、被跳过或未消费即过期。"
+statement.unknown:
+  en: "The outcome of {n:number} of {stored:count|message|messages} in {group} is unknown."
+  zh: "{stored:number} 条消息中有 {n:number} 条在 {group} 中的结果未知。"
+statement.inexact:
+  en: "The period may have had more than {stored:count|message|messages}, because neither the log nor the trail covers all of it."
+  zh: "日志和消息轨迹都未能覆盖整个时段，该时段的消息可能多于 {stored:number} 条。"
+statement.repeated:
+  en: "{group} received {n:number} of {stored:count|message|messages} more than once without a replay. None was lost."
+  zh: "{stored:number} 条消息中有 {n:number} 条在未重放的情况下被 {group} 重复消费，没有消息丢失。"
+statement.pending:
+  en: "{group} has yet to consume {n:number} of {stored:count|message|messages}. None was lost."
+  zh: "{stored:number} 条消息中有 {n:number} 条尚待 {group} 消费，没有消息丢失。"
+row.once:
+  en: "Consumed once"
+  zh: "消费一次"
+row.repeated:
+  en: "Consumed more than once"
+  zh: "消费多次"
+row.filtered:
+  en: "Filtered"
+  zh: "已过滤"
+row.dead:
+  en: "Dead-lettered"
+  zh: "进入死信队列"
+row.skipped:
+  en: "Skipped"
+  zh: "已跳过"
+row.expired:
+  en: "Expired unread"
+  zh: "未消费即过期"
+row.pending:
+  en: "Pending"
+  zh: "待消费"
+row.unknown:
+  en: "Unknown"
+  zh: "未知"
+row.not-sent:
+  en: "Not sent"
+  zh: "未发送"
+once.first-attempt:
+  en: "Acknowledged at the first attempt."
+  zh: "首次投递即被确认。"
+once.retried:
+  en: "Acknowledged after an attempt that failed or timed out."
+  zh: "消费失败或超时后，重试成功。"
+once.resent:
+  en: "Acknowledged after the dead letter was resent."
+  zh: "死信重发后被确认。"
+once.replayed:
+  en: "Acknowledged only after a replay."
+  zh: "重放后才被确认。"
+repeated.replayed:
+  en: "Replayed on purpose, and consumed again."
+  zh: "主动重放后再次被消费。"
+repeated.resent:
+  en: "Consumed again because the dead letter was resent."
+  zh: "因死信重发而再次被消费。"
+repeated.reset:
+  en: "Consumed again after the group's offset moved back."
+  zh: "消费位点回退后再次被消费。"
+repeated.redelivered:
+  en: "Delivered again before the acknowledgment was stored, as after a rebalance, a restart or a leader change."
+  zh: "确认写入之前被再次投递，常见于重平衡、重启或主节点切换之后。"
+repeated.redelivered.next:
+  en: "Check that the consumer handles duplicates."
+  zh: "请确认消费者已做幂等处理。"
+repeated.sent-twice:
+  en: "The producer sent the same message more than once, and the group consumed each."
+  zh: "生产者多次发送了同一条消息，消费组逐条消费了它们。"
+repeated.sent-twice.next:
+  en: "Check that the consumer handles duplicates."
+  zh: "请确认消费者已做幂等处理。"
+filtered.filtered:
+  en: "The subscription did not match."
+  zh: "不符合订阅的过滤条件。"
+dead.dead:
+  en: "In the group's dead-letter queue."
+  zh: "位于消费组的死信队列中。"
+dead.dead.next:
+  en: "Fix the cause, then resend the dead letters."
+  zh: "请先排除原因，再重发死信。"
+skipped.reset:
+  en: "An offset reset moved the group past them."
+  zh: "重置消费位点时被跳过。"
+skipped.reset.next:
+  en: "Replay them if they are still needed."
+  zh: "如仍需要，请重放这些消息。"
+skipped.before-group:
+  en: "The group started at a later offset."
+  zh: "消费组从更靠后的位点开始消费。"
+skipped.before-group.next:
+  en: "Replay them if they are still needed."
+  zh: "如仍需要，请重放这些消息。"
+skipped.moved:
+  en: "A client moved the offset past them without receiving them."
+  zh: "客户端未收到这些消息，就将位点移到了它们之后。"
+skipped.moved.next:
+  en: "Replay them if they are still needed."
+  zh: "如仍需要，请重放这些消息。"
+expired.expired:
+  en: "Retention deleted them before the group consumed them."
+  zh: "消费组消费之前，已因超过保留期限被删除。"
+expired.expired.next:
+  en: "Export the keys and have the producer send them again."
+  zh: "请导出 Key，并由生产者重新发送。"
+pending.waiting:
+  en: "Waiting in the queue."
+  zh: "在队列中等待投递。"
+pending.delivered:
+  en: "Delivered, and not acknowledged yet."
+  zh: "已投递，尚未确认。"
+pending.retrying:
+  en: "An attempt failed, and the retry is not consumed yet."
+  zh: "消费失败，重试尚未完成。"
+pending.resent:
+  en: "The dead letter was resent, and is not consumed yet."
+  zh: "死信已重发，尚未被消费。"
+pending.replayed:
+  en: "Replayed, and the replayed copy is not consumed yet."
+  zh: "已重放，重放的副本尚未被消费。"
+pending.not-subscribed:
+  en: "The group has no subscription and no offsets for this topic."
+  zh: "消费组未订阅该主题，也没有该主题的消费位点。"
+pending.not-subscribed.next:
+  en: "Check the names of the topic and the group."
+  zh: "请检查主题和消费组的名称。"
+unknown.unrecorded:
+  en: "The log has them but the trail does not, because {gap}."
+  zh: "日志中有这些消息，但消息轨迹中没有，因为{gap}。"
+unknown.uncounted:
+  en: "Consumed at least once, but possibly more often, because {gap}."
+  zh: "至少消费了一次，但可能不止一次，因为{gap}。"
+unknown.incomplete:
+  en: "Records may be missing, because {gap}."
+  zh: "记录可能缺失，因为{gap}。"
+unknown.incomplete.next:
+  en: "Check these keys in the consumer's own records."
+  zh: "请在消费者自己的记录中核对这些 Key。"
+unknown.not-found:
+  en: "The trail has no message with the key, but {gap}."
+  zh: "消息轨迹中没有该 Key 的消息，但{gap}。"
+unknown.unlisted:
+  en: "An SQL92 filter skipped more than 64 messages in one response, and the trail lists only the first 64."
+  zh: "SQL92 过滤条件在一次响应中跳过了 64 条以上的消息，而消息轨迹只记录前 64 条。"
+unknown.broadcast:
+  en: "Delivered, but broadcasting consumers do not report what they consume."
+  zh: "已投递，但广播模式的消费者不上报消费进度。"
+unknown.ambiguous-retry:
+  en: "Several messages have the same ID, and a retry may belong to any of them."
+  zh: "多条消息的 ID 相同，无法确定重试属于哪一条。"
+unknown.returned:
+  en: "An attempt failed, and the trail has neither a retry nor a dead letter."
+  zh: "消费失败，但消息轨迹中既没有重试也没有死信。"
+unknown.passed-over:
+  en: "The broker skipped them although they match the filter."
+  zh: "这些消息符合过滤条件，却被 Broker 跳过。"
+unknown.unsettled:
+  en: "The group's offset is past them, but the trail has no acknowledgment."
+  zh: "消费位点已越过这些消息，但消息轨迹中没有确认记录。"
+not-sent.never:
+  en: "The topic stored no message with the key in this period, and the trail has none within 24 hours of it."
+  zh: "主题在该时段没有存储该 Key 的消息，前后 24 小时的消息轨迹中也没有。"
+not-sent.never.next:
+  en: "Check the producer's log. Open the key to look for it in other topics and among rejected sends."
+  zh: "请检查生产者日志。打开该 Key 可在其他主题和被拒绝的发送中查找。"
+not-sent.other-period:
+  en: "Stored outside this period."
+  zh: "存储时间不在该时段内。"
+not-sent.other-period.next:
+  en: "Choose a longer period."
+  zh: "请扩大时间范围。"
+not-sent.scheduled:
+  en: "Sent as a scheduled message, which is not due yet or was canceled."
+  zh: "已作为定时消息发送，但尚未到期或已被取消。"
+not-sent.uncommitted:
+  en: "Sent in a transaction that was not committed."
+  zh: "已作为事务消息发送，但事务未提交。"
+cli.period:
+  en: "Stored from {from:time} to {to:time}, as of {asOf:time}."
+  zh: "存储时间：{from:time} 至 {to:time}，统计截至 {asOf:time}。"
+cli.total:
+  en: "Stored"
+  zh: "存储总数"
+cli.counted:
+  en: "The log still has {inLog:number} of them. The others were counted from the trail."
+  zh: "日志中仍保留其中的 {inLog:number} 条，其余根据消息轨迹统计。"
+cli.gap:
+  en: "Gap in the evidence: {gap}."
+  zh: "证据缺口：{gap}。"
+cli.topic-deleted:
+  en: "The topic was deleted at {at:time}. Earlier messages are not included."
+  zh: "主题于 {at:time} 被删除，此前的消息未统计。"
+cli.export:
+  en: "To list the keys of a row, add --row ROW, and --file FILE to export them."
+  zh: "添加 --row ROW 可列出某一行的 Key，再添加 --file FILE 可导出。"
+cli.keys:
+  en: "Looked up {n:count|key|keys}{column:if|cli.column}."
+  zh: "已查询 {n:number} 个 Key{column:if|cli.column}。"
+cli.column:
+  en: " from the column \"{column}\""
+  zh: "（来自“{column}”列）"
+cli.duplicates:
+  en: "{n:count|repeated key was|repeated keys were} left out."
+  zh: "已忽略 {n:number} 个重复的 Key。"
+cli.ignored:
+  en: "These rows were not read as keys: {rows}."
+  zh: "以下各行未作为 Key 读取：{rows}。"
+cli.more-keys:
+  en: "There are more. Export all of them with --file."
+  zh: "还有更多，可用 --file 导出全部。"

@@ -1,0 +1,52 @@
+package reconcile
+
+import "github.com/contrailmq/contrail/tracing/trail"
+
+// gaps holds the gaps of one broker group by source, without the usual shipping delay.
+type gaps struct {
+	log, journal, state gapList
+	// behind and unrecorded explain unknown outcomes that no reported gap does.
+	behind, unrecorded trail.Gap
+}
+
+type gapList []trail.Gap
+
+// between returns the first gap that overlaps a time range, or nil. If until is 0, it means now.
+func (l gapList) between(from, until int64) *trail.Gap {
+	for i := range l {
+		if g := &l[i]; (g.ToMicros == 0 || g.ToMicros >= from) && (until == 0 || g.FromMicros <= until) {
+			return g
+		}
+	}
+	return nil
+}
+
+// gapsOf returns the gaps of a broker group, or those of all if broker is empty.
+func (r *Reconciliation) gapsOf(broker string) *gaps {
+	if g := r.gaps[broker]; g != nil {
+		return g
+	}
+	missing := func(source string) gapList {
+		return r.coverage.Missing(trail.Need{Broker: broker, Source: source, FromMicros: r.coverage.FromMicros,
+			Lag: trail.UsualLag})
+	}
+	g := &gaps{log: missing(trail.SourceLog), journal: missing(trail.SourceJournal), state: missing(trail.SourceState),
+		behind:     trail.Gap{Code: trail.GapBehind, Broker: broker, FromMicros: r.coverage.ToMicros - usualLag},
+		unrecorded: trail.Gap{Code: trail.GapUnrecorded, Broker: broker, Source: trail.SourceLog}}
+	r.gaps[broker] = g
+	return g
+}
+
+// anywhere returns a gap of any source since a time, or nil.
+func (g *gaps) anywhere(since int64) *trail.Gap {
+	return first(g.log.between(since, 0), g.journal.between(since, 0), g.state.between(since, 0))
+}
+
+func first(gaps ...*trail.Gap) *trail.Gap {
+	for _, g := range gaps {
+		if g != nil {
+			return g
+		}
+	}
+	return nil
+}

@@ -1,0 +1,186 @@
+package reconcile
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// NotSent is the fate of a key that no message of the period has. It is not a row of a statement.
+const NotSent Row = "not-sent"
+
+// Fates lists the fates of keys.
+var Fates = append(slices.Clip(Rows), NotSent)
+
+// Reasons that only keys have.
+const (
+	SentTwice   = "sent-twice"   // Repeated: the producer stored the same message ID more than once
+	Never       = "never"        // NotSent: the topic has no message with the key within KeyMargin of the period
+	OtherPeriod = "other-period" // NotSent: it has one outside the period
+	Scheduled   = "scheduled"    // NotSent: a scheduled message has not reached the topic, or was canceled
+	Uncommitted = "uncommitted"  // NotSent: a transaction is open, was rolled back or was discarded
+	NotFound    = "not-found"    // Unknown: the trail has no message with the key, but has a gap
+)
+
+const (
+	// KeyMargin is how far before and after the period a key is still found.
+	KeyMargin = 24 * time.Hour
+	// MaxKeys limits the keys of one lookup, and MaxKeyMessages the messages that have them.
+	MaxKeys        = 200_000
+	MaxKeyMessages = 1_000_000
+)
+
+// ErrTooManyMessages reports that a lookup exceeds MaxKeyMessages.
+var ErrTooManyMessages = fmt.Errorf("more than %d messages have these keys", MaxKeyMessages)
+
+// A Fate is what became of the messages with one key. Its outcome is that of the message that most needs attention,
+// except that Times is the sum for all of them.
+type Fate struct {
+	Key string
+	Outcome
+	Messages     int    // number of messages that were stored with the key in the period
+	ID           string // ID of the message that decides the outcome
+	StoredMicros int64  // when that message was stored
+}
+
+// urgency lists the rows, starting with those that most need attention.
+var urgency = []Row{Dead, Expired, Skipped, Unknown, Pending, Repeated, Once, Filtered}
+
+// hit is a message of the period that has one of the keys.
+type hit struct {
+	Position
+	fate   *Fate
+	id     string
+	stored int64
+}
+
+func compareHits(a, b hit) int {
+	return cmp.Or(cmp.Compare(a.Broker, b.Broker), cmp.Compare(a.QueueID, b.QueueID), cmp.Compare(a.Offset, b.Offset),
+		cmp.Compare(a.fate.Key, b.fate.Key))
+}
+
+// Fates returns the fate of each key, in the same order. The keys must be distinct.
+func (r *Reconciliation) Fates(ctx context.Context, keys []string) ([]Fate, error) {
+	fates := make([]Fate, len(keys))
+	hits, err := r.findKeys(ctx, keys, fates)
+	if err != nil {
+		return nil, err
+	}
+	var spans []trail.Span
+	for _, h := range hits {
+		spans = extend(spans, h.Broker, h.QueueID, h.Offset)
+	}
+	type send struct {
+		fate *Fate
+		id   string
+	}
+	consumed := map[send]bool{}
+	err = r.classify(ctx, spans, func(span *trail.Span, offset, _ int64, o *Outcome) error {
+		for ; len(hits) > 0 && hits[0].Position == (Position{span.Broker, span.QueueID, offset}); hits = hits[1:] {
+			h, outcome := &hits[0], *o
+			if o.Row == Once && consumed[send{h.fate, h.id}] {
+				outcome.Row, outcome.Reason = Repeated, SentTwice
+			}
+			if o.Times > 0 {
+				consumed[send{h.fate, h.id}] = true
+			}
+			h.fate.add(h, outcome)
+		}
+		return nil
+	})
+	return fates, err
+}
+
+func (f *Fate) add(h *hit, o Outcome) {
+	times, replayed := f.Times+o.Times, f.Replayed || o.Replayed
+	if f.Messages == 0 || slices.Index(urgency, o.Row) < slices.Index(urgency, f.Row) {
+		f.Outcome, f.ID, f.StoredMicros = o, h.id, h.stored
+	}
+	f.Messages, f.Times, f.Replayed = f.Messages+1, times, replayed
+}
+
+// findKeys returns the messages of the period that have the keys, in order. It sets the fates as if there were none.
+func (r *Reconciliation) findKeys(ctx context.Context, keys []string, fates []Fate) (hits []hit, err error) {
+	absent := Outcome{Row: NotSent, Reason: Never}
+	gap, err := r.absenceGap(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if gap != nil {
+		absent = Outcome{Row: Unknown, Reason: NotFound, Gap: gap}
+	}
+	byKey := make(map[string]*Fate, len(keys))
+	for i, key := range keys {
+		fates[i] = Fate{Key: key, Outcome: absent}
+		byKey[key] = &fates[i]
+	}
+	q := r.period
+	q.FromMicros = max(q.FromMicros-KeyMargin.Microseconds(), r.topicDeleted)
+	q.ToMicros += KeyMargin.Microseconds()
+	err = r.source.WithKeys(ctx, q, keys, func(key string, m *trail.Message) error {
+		f := byKey[key]
+		switch {
+		case f == nil:
+		case m.Topic == q.Topic && r.contains(m):
+			if len(hits) == MaxKeyMessages {
+				return ErrTooManyMessages
+			}
+			hits = append(hits, hit{Position{m.Broker, m.QueueID, m.QueueOffset}, f, m.ID, m.AppendedMicros})
+		case gap != nil: // the gap may hide another message with the key
+		case m.Topic == q.Topic:
+			f.Reason, f.ID, f.StoredMicros = OtherPeriod, m.ID, m.AppendedMicros
+		case f.Reason == Never && m.Parked():
+			f.Reason, f.ID, f.StoredMicros = Scheduled, m.ID, m.AppendedMicros
+		case f.Reason == Never:
+			f.Reason, f.ID, f.StoredMicros = Uncommitted, m.ID, m.AppendedMicros
+		}
+		return nil
+	})
+	if errors.Is(err, ErrTooManyMessages) {
+		err = ErrTooManyMessages
+	}
+	slices.SortFunc(hits, compareHits)
+	return slices.CompactFunc(hits, func(a, b hit) bool { return compareHits(a, b) == 0 }), err
+}
+
+// absenceGap returns the gap that prevents the claim that a key was not sent in the period, or nil. A gap in the trail
+// does not if the trail has as many messages as the log.
+func (r *Reconciliation) absenceGap(ctx context.Context) (*trail.Gap, error) {
+	recorded, err := r.source.Stored(ctx, r.period)
+	missing := int64(0)
+	for _, s := range r.spans {
+		missing += s.To - s.From
+	}
+	for _, s := range recorded {
+		missing -= min(s.Messages, s.To-s.From)
+	}
+	if err != nil || missing <= 0 && r.exact {
+		return nil, err
+	}
+	return r.unrecorded(&queue{gaps: r.gapsOf("")}, r.period.FromMicros).Gap, nil
+}
+
+// contains reports whether a message of the topic belongs to the period.
+func (r *Reconciliation) contains(m *trail.Message) bool {
+	i, ok := slices.BinarySearchFunc(r.spans, trail.Span{Broker: m.Broker, QueueID: m.QueueID}, compareQueues)
+	return ok && r.spans[i].From <= m.QueueOffset && m.QueueOffset < r.spans[i].To
+}
+
+// Totals counts the keys that have each fate.
+func Totals(fates []Fate) []RowTotal {
+	totals := make([]RowTotal, len(Fates))
+	for i := range fates {
+		totals[slices.Index(Fates, fates[i].Row)].add(&fates[i].Outcome, 1)
+	}
+	for i := range totals {
+		totals[i].Row = Fates[i]
+		totals[i].sort()
+		totals[i].render()
+	}
+	return totals
+}

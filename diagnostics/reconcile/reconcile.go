@@ -1,0 +1,289 @@
+package reconcile
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// A Query selects the messages that a topic stored from FromMicros up to, but not including, ToMicros. Both are rounded
+// down to milliseconds, the precision of the log's index.
+type Query struct {
+	Topic                string
+	Group                inspect.Group // the consumer group's current state
+	FromMicros, ToMicros int64
+	// Log returns the offsets that each queue of a topic got in a period.
+	Log     func(topic string, fromMillis, toMillis int64) ([]inspect.QueueSpan, error)
+	Omitted []string // broker groups that Log and Group know nothing about
+}
+
+const (
+	// clockSlack is how far the clocks of a broker group's replicas may differ, in microseconds.
+	clockSlack = 1_000_000
+	// timeMargin widens the period when messages are read by offset, because store times can step back.
+	timeMargin = int64(10 * time.Minute / time.Microsecond)
+	usualLag   = int64(trail.UsualLag / time.Microsecond)
+)
+
+// A Reconciliation holds what is needed to classify any message of a period. It is not safe for concurrent use.
+type Reconciliation struct {
+	source   trail.Ledger
+	query    Query
+	period   trail.LedgerQuery
+	coverage trail.Coverage
+	asOf     int64 // later records are ignored, because the trail may have only some of them
+
+	spans        []trail.Span // the messages to account for, ordered by broker group and queue
+	inLog        int64
+	exact        bool
+	topicDeleted int64
+
+	queues        map[queueKey]*queue
+	gaps          map[string]*gaps // by broker group
+	subscribed    bool
+	copiesMissing bool // the group's retry topics have messages that the trail lacks
+	marks         []mark
+	tags          *tagTable // of the marks
+}
+
+type queueKey struct {
+	broker, topic string
+	id            int32
+}
+
+// queue is what is known about the group and one queue, other than the records of individual messages.
+type queue struct {
+	*gaps
+	min        int64  // oldest retained offset
+	committed  int64  // -1 if the group has no offset
+	lastCommit int64  // in microseconds
+	reached    int64  // the offset after the highest that the group's requests have read
+	next       int64  // the offset after the latest pull or pop
+	filter     string // the subscription of its last delivery, or else the group's
+	unread     []unread
+	chains     map[int64]*chain // by the offset of the original message
+}
+
+// unread is a range that retention deleted before the group had consumed it.
+type unread struct {
+	trail.Range
+	at int64
+}
+
+// Open determines which messages the period has, and judges the group's copies of them. It returns ErrTooManyCopies if
+// there are too many to hold in memory.
+func Open(ctx context.Context, source trail.Ledger, q Query) (*Reconciliation, error) {
+	r := &Reconciliation{source: source, query: q, queues: map[queueKey]*queue{}, gaps: map[string]*gaps{},
+		period: trail.LedgerQuery{Topic: q.Topic, Group: q.Group.Name, FromMicros: q.FromMicros / 1000 * 1000,
+			ToMicros: q.ToMicros}}
+	basis, err := source.Basis(ctx, r.period)
+	if err != nil {
+		return nil, err
+	}
+	r.setBasis(&basis)
+	r.setGroup()
+	for _, step := range []func(context.Context) error{r.findSpans, r.findReached, r.checkCopies, r.judgeCopies} {
+		if err := step(ctx); err != nil {
+			return nil, err
+		}
+	}
+	return r, nil
+}
+
+// setBasis fixes the period and the moment that the result describes.
+func (r *Reconciliation) setBasis(b *trail.Basis) {
+	r.coverage, r.asOf = b.Coverage, b.Coverage.ToMicros
+	if r.asOf-b.ShippedToMicros <= usualLag { // a longer delay is a gap, which must not shorten the period unnoticed
+		r.asOf = min(r.asOf, b.ShippedToMicros)
+	}
+	for _, name := range r.query.Omitted {
+		r.coverage.Add(trail.Gap{Code: trail.GapOmitted, Broker: name, Source: trail.SourceState})
+	}
+	p := &r.period
+	for i := range b.Events {
+		e := &b.Events[i]
+		if e.Kind == trail.AboutTopic { // the offsets started again from 0
+			r.topicDeleted, p.FromMicros = e.AtMicros, (e.AtMicros+999)/1000*1000
+		}
+	}
+	p.ToMicros = max(p.FromMicros, min(p.ToMicros, r.asOf)/1000*1000)
+	for i := range b.Events {
+		e := &b.Events[i]
+		fields := e.Fields()
+		id, _ := strconv.ParseInt(fields["queue"], 10, 32)
+		first, _ := strconv.ParseInt(fields["firstOffset"], 10, 64)
+		if last, err := strconv.ParseInt(fields["lastOffset"], 10, 64); err == nil && e.Kind == trail.DeletedUnread {
+			q := r.queue("", e.Topic, int32(id)) // the event does not name the broker group
+			q.unread = append(q.unread, unread{trail.Range{From: first, To: last + 1}, e.AtMicros})
+		}
+	}
+}
+
+func (r *Reconciliation) setGroup() {
+	g := &r.query.Group
+	filter := ""
+	for _, s := range g.Subscriptions {
+		if s.Topic == r.query.Topic {
+			r.subscribed, filter = true, s.Expression
+		}
+	}
+	for i := range g.Queues {
+		state := &g.Queues[i]
+		q := r.queue(state.Broker, state.Topic, state.QueueID)
+		q.min, q.committed, q.lastCommit, q.next = state.Min, state.Committed, state.LastCommit*1000, state.Next
+		if state.Topic == r.query.Topic {
+			r.subscribed, q.filter = true, filter
+		}
+	}
+}
+
+// queue returns the state of a queue, creating it if necessary.
+func (r *Reconciliation) queue(broker, topic string, id int32) *queue {
+	key := queueKey{broker, topic, id}
+	q := r.queues[key]
+	if q == nil {
+		q = &queue{gaps: r.gapsOf(broker), committed: -1}
+		if anywhere := r.queues[queueKey{"", topic, id}]; anywhere != nil {
+			q.unread = anywhere.unread
+		}
+		r.queues[key] = q
+	}
+	return q
+}
+
+// findSpans determines the offsets of the period. The log decides for the messages that it still has.
+func (r *Reconciliation) findSpans(ctx context.Context) error {
+	p := r.period
+	recorded, err := r.source.Stored(ctx, p)
+	if err != nil {
+		return err
+	}
+	logged, err := r.query.Log(p.Topic, p.FromMicros/1000, p.ToMicros/1000)
+	if err != nil {
+		return err
+	}
+	inTrail := map[queueKey]trail.Span{}
+	for _, s := range recorded {
+		inTrail[queueKey{s.Broker, p.Topic, s.QueueID}] = s
+	}
+	counted := func(broker string) bool { // by the trail alone
+		return r.gapsOf(broker).log.between(p.FromMicros, p.ToMicros) == nil
+	}
+	r.exact = !slices.ContainsFunc(r.query.Omitted, func(broker string) bool { return !counted(broker) })
+	for _, l := range logged {
+		key := queueKey{l.Broker, p.Topic, l.QueueID}
+		span := trail.Span{Broker: l.Broker, QueueID: l.QueueID, Range: trail.Range{From: l.From, To: l.To}}
+		trimmed := l.From == l.Min && l.Min > 0
+		if s, ok := inTrail[key]; ok {
+			if trimmed {
+				span.From = min(span.From, s.From)
+			}
+			if trimmed && l.To == l.Min && s.To < l.To || l.To == l.Max && s.To > l.To { // or this replica lags
+				span.To = s.To
+			}
+		}
+		delete(inTrail, key)
+		r.exact = r.exact && (!trimmed || counted(l.Broker))
+		r.inLog += l.To - l.From
+		r.queue(l.Broker, p.Topic, l.QueueID).min = l.Min
+		if span.From < span.To {
+			r.spans = append(r.spans, span)
+		}
+	}
+	for _, s := range inTrail {
+		r.spans = append(r.spans, s)
+	}
+	slices.SortFunc(r.spans, compareQueues)
+	return nil
+}
+
+func compareQueues(a, b trail.Span) int {
+	return cmp.Or(cmp.Compare(a.Broker, b.Broker), cmp.Compare(a.QueueID, b.QueueID))
+}
+
+// untilNow returns the query for the records of a topic from the given time until the moment that the result describes.
+func (r *Reconciliation) untilNow(topic string, from int64) trail.LedgerQuery {
+	return trail.LedgerQuery{Topic: topic, Group: r.period.Group, FromMicros: from, ToMicros: r.asOf}
+}
+
+// widened returns the query for the messages at the period's offsets.
+func (r *Reconciliation) widened() trail.LedgerQuery {
+	q := r.period
+	q.FromMicros, q.ToMicros = max(q.FromMicros-timeMargin, r.topicDeleted), q.ToMicros+timeMargin
+	return q
+}
+
+func (r *Reconciliation) findReached(ctx context.Context) error {
+	spans, err := r.source.Reached(ctx, r.untilNow(r.period.Topic, r.period.FromMicros))
+	for _, s := range spans {
+		q := r.queue(s.Broker, r.period.Topic, s.QueueID)
+		q.reached, q.filter = s.To, s.Subscription
+	}
+	return err
+}
+
+// checkCopies sets copiesMissing. A gap after a message was consumed can hide a replay of it. That would make every
+// earlier message unknown, but the offsets of the retry topics show whether any copy is missing at all.
+func (r *Reconciliation) checkCopies(ctx context.Context) error {
+	if len(r.gapsOf("").log) == 0 {
+		return nil
+	}
+	for _, topic := range r.period.RetryTopics() {
+		q := r.untilNow(topic, r.period.FromMicros)
+		q.ToMicros = q.ToMicros / 1000 * 1000
+		recorded, err := r.source.Stored(ctx, q)
+		if err != nil {
+			return err
+		}
+		logged, err := r.query.Log(topic, q.FromMicros/1000, q.ToMicros/1000)
+		if err != nil {
+			return err
+		}
+		for _, s := range recorded {
+			r.copiesMissing = r.copiesMissing || s.Messages < s.To-s.From
+		}
+		for _, l := range logged {
+			r.copiesMissing = r.copiesMissing || l.From < l.To && !slices.ContainsFunc(recorded, func(s trail.Span) bool {
+				return s.Broker == l.Broker && s.QueueID == l.QueueID && s.From <= l.From && s.To >= l.To
+			})
+		}
+	}
+	return nil
+}
+
+// classify calls visit with the outcome of each message in the spans, in order. stored is 0 if it is unknown.
+func (r *Reconciliation) classify(ctx context.Context, spans []trail.Span,
+	visit func(span *trail.Span, offset, stored int64, o *Outcome) error) error {
+	var o Outcome
+	for _, spans := range chunksOf(spans) {
+		c := r.allocate(spans)
+		if err := r.readMessages(ctx, c); err != nil {
+			return err
+		}
+		if err := r.readRecords(ctx, r.period.Topic, c); err != nil {
+			return err
+		}
+		for i := range c.spans {
+			span := &c.spans[i]
+			q, previous := r.queue(span.Broker, r.period.Topic, span.QueueID), r.period.FromMicros
+			marks := c.marks[span.QueueID].marks
+			for j := range marks {
+				m, offset := &marks[j], span.From+int64(j)
+				if m.stored == 0 {
+					o = r.unrecorded(q, previous)
+				} else {
+					o, previous = r.outcome(q, offset, m), m.stored
+				}
+				if err := visit(span, offset, m.stored, &o); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
+}

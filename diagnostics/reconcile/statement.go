@@ -1,0 +1,209 @@
+package reconcile
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/contrailmq/contrail/diagnostics/verdict"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// A Row is what became of a message in one consumer group.
+type Row string
+
+// Rows.
+const (
+	Once     Row = "once"     // consumed once
+	Repeated Row = "repeated" // consumed more than once
+	Filtered Row = "filtered"
+	Dead     Row = "dead" // dead-lettered
+	Skipped  Row = "skipped"
+	Expired  Row = "expired" // deleted by retention before it was consumed
+	Pending  Row = "pending"
+	Unknown  Row = "unknown"
+)
+
+// Rows lists the rows in the order of a statement.
+var Rows = []Row{Once, Repeated, Filtered, Dead, Skipped, Expired, Pending, Unknown}
+
+// Reasons, which subdivide the rows. Filtered, Dead and Expired have only the reason that is named like the row.
+const (
+	FirstAttempt = "first-attempt" // Once
+	Retried      = "retried"       // Once: after an attempt that failed or timed out
+	Resent       = "resent"        // Once, Repeated and Pending: its dead letter was resent
+	Replayed     = "replayed"      // Once, Repeated and Pending
+	Redelivered  = "redelivered"   // Repeated: it was delivered again before its acknowledgment was stored
+	Reset        = "reset"         // Repeated: the offset moved back; Skipped: a reset moved it forward
+
+	BeforeGroup = "before-group" // Skipped: the group started at a later offset
+	Moved       = "moved"        // Skipped: a client moved the offset past it
+
+	Waiting       = "waiting" // Pending
+	Delivered     = "delivered"
+	Retrying      = "retrying"
+	NotSubscribed = "not-subscribed"
+
+	// These reasons for Unknown come with a gap.
+	Unrecorded = "unrecorded" // the trail lacks the message
+	Uncounted  = "uncounted"  // it was consumed, but it is unknown how often
+	Incomplete = "incomplete" // records that decide the outcome may be missing
+
+	// These reasons for Unknown are limits of what the trail records.
+	Unlisted   = "unlisted"        // an SQL92 filter skipped more messages than a delivery lists
+	Broadcast  = "broadcast"       // broadcasting consumers acknowledge nothing
+	Ambiguous  = "ambiguous-retry" // a retry may belong to another message with the same ID
+	Returned   = "returned"        // it failed, and the trail has neither a retry nor a dead letter
+	PassedOver = "passed-over"     // the broker skipped it although it matches the filter
+	Unsettled  = "unsettled"       // the offset is past it, but no acknowledgment is recorded
+)
+
+// An Outcome is the result for one message.
+type Outcome struct {
+	Row      Row
+	Reason   string
+	Gap      *trail.Gap // the cause of an unknown outcome, if it is a gap
+	Times    int        // how often the group consumed the message, as far as is known
+	Replayed bool       // whether the message was replayed to the group
+}
+
+// A Statement accounts for the messages that a topic stored in a period.
+type Statement struct {
+	Topic      string `json:"topic"`      // topic name
+	Group      string `json:"group"`      // consumer group name
+	FromMicros int64  `json:"fromMicros"` // start of the period, in Unix microseconds
+	// end of the period, exclusive, in Unix microseconds; a few seconds earlier than requested if the trail does not have
+	// the newest messages yet
+	ToMicros   int64 `json:"toMicros"`
+	AsOfMicros int64 `json:"asOfMicros"` // the moment that the rows describe, in Unix microseconds
+	Stored     int64 `json:"stored"`     // number of messages stored in the period, which is the sum of the rows
+	// how many of them the log still has, by its own index; the others were counted from the trail's offsets
+	InLog int64 `json:"inLog"`
+	// whether stored is certain; false if the log no longer has the whole period and the trail has a gap in it
+	Exact bool `json:"exact"`
+	// Whether the group consumed or filtered every message, and none twice other than by a replay or a resend.
+	Balanced bool               `json:"balanced"`
+	Text     string             `json:"text"`     // the result in one sentence
+	Rows     []RowTotal         `json:"rows"`     // all eight rows, including the empty ones
+	Gaps     []verdict.Evidence `json:"gaps"`     // gaps in the evidence since the start of the period, as text
+	Coverage trail.Coverage     `json:"coverage"` // how complete the evidence is
+	// when the topic was last deleted, in Unix microseconds, if that moved the start of the period; otherwise 0
+	TopicDeletedMicros int64 `json:"topicDeletedMicros"`
+}
+
+// A RowTotal is one row of a statement.
+type RowTotal struct {
+	Row      Row           `json:"row"`      // once, repeated, filtered, dead, skipped, expired, pending or unknown
+	Text     string        `json:"text"`     // name of the row
+	Messages int64         `json:"messages"` // number of messages
+	Replayed int64         `json:"replayed"` // how many of them were replayed to the group
+	Reasons  []ReasonTotal `json:"reasons"`  // the row's messages by reason, most frequent first
+}
+
+// A ReasonTotal counts the messages that are in a row for the same reason.
+type ReasonTotal struct {
+	Row      Row        `json:"row"`           // the row that it belongs to
+	Reason   string     `json:"reason"`        // code of the reason, such as retried, replayed or reset
+	Messages int64      `json:"messages"`      // number of messages
+	Gap      *trail.Gap `json:"gap,omitempty"` // the gap that makes the messages unknown
+	Text     string     `json:"text"`          // the reason as a sentence
+	Next     string     `json:"next"`          // what to do; empty if there is nothing to do
+}
+
+// Messages returns the number of messages in a row.
+func (s *Statement) Messages(row Row) int64 {
+	for i := range s.Rows {
+		if s.Rows[i].Row == row {
+			return s.Rows[i].Messages
+		}
+	}
+	return 0
+}
+
+// accidental returns the number of messages that were consumed more than once, other than on purpose.
+func (s *Statement) accidental() (n int64) {
+	for _, row := range s.Rows {
+		for _, r := range row.Reasons {
+			if row.Row == Repeated && r.Reason != Replayed && r.Reason != Resent {
+				n += r.Messages
+			}
+		}
+	}
+	return n
+}
+
+// Statement classifies every message of the period.
+func (r *Reconciliation) Statement(ctx context.Context) (*Statement, error) {
+	counts := map[Outcome]*int64{}
+	var last Outcome
+	var count *int64
+	err := r.classify(ctx, r.spans, func(_ *trail.Span, _, _ int64, o *Outcome) error {
+		if count == nil || *o != last { // neighbors usually have the same outcome
+			last, count = *o, counts[*o]
+			if count == nil {
+				count = new(int64)
+				counts[last] = count
+			}
+		}
+		*count++
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	s := r.Header()
+	for o, n := range counts {
+		s.Rows[slices.Index(Rows, o.Row)].add(&o, *n)
+	}
+	for i := range s.Rows {
+		s.Rows[i].sort()
+	}
+	s.Balanced = s.Exact && s.accidental() == 0 &&
+		s.Messages(Once)+s.Messages(Repeated)+s.Messages(Filtered) == s.Stored
+	s.Render()
+	return s, nil
+}
+
+// Header returns a statement with the period, the count and the gaps, but with empty rows.
+func (r *Reconciliation) Header() *Statement {
+	s := &Statement{Topic: r.period.Topic, Group: r.period.Group, FromMicros: r.period.FromMicros,
+		ToMicros: r.period.ToMicros, AsOfMicros: r.asOf, InLog: r.inLog, Exact: r.exact, Coverage: r.coverage,
+		TopicDeletedMicros: r.topicDeleted}
+	for _, span := range r.spans {
+		s.Stored += span.To - span.From
+	}
+	for _, row := range Rows {
+		s.Rows = append(s.Rows, RowTotal{Row: row})
+	}
+	for _, source := range []string{"", trail.SourceState} {
+		for _, g := range r.coverage.Missing(trail.Need{Source: source, FromMicros: s.FromMicros, Lag: trail.UsualLag}) {
+			s.Gaps = append(s.Gaps, verdict.GapEvidence(g))
+		}
+	}
+	return s
+}
+
+func (t *RowTotal) add(o *Outcome, n int64) {
+	t.Messages += n
+	if o.Replayed {
+		t.Replayed += n
+	}
+	for i := range t.Reasons {
+		r := &t.Reasons[i]
+		if r.Reason == o.Reason && (r.Gap == o.Gap || r.Gap != nil && o.Gap != nil && *r.Gap == *o.Gap) {
+			r.Messages += n
+			return
+		}
+	}
+	t.Reasons = append(t.Reasons, ReasonTotal{Row: o.Row, Reason: o.Reason, Gap: o.Gap, Messages: n})
+}
+
+func (t *RowTotal) sort() {
+	slices.SortFunc(t.Reasons, func(a, b ReasonTotal) int {
+		order := cmp.Or(cmp.Compare(b.Messages, a.Messages), cmp.Compare(a.Reason, b.Reason))
+		if order == 0 && a.Gap != nil && b.Gap != nil {
+			return cmp.Compare(a.Gap.FromMicros, b.Gap.FromMicros)
+		}
+		return order
+	})
+}

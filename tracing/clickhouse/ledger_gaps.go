@@ -1,0 +1,117 @@
+package clickhouse
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// refineJournalGaps decides which leaders' journals are really incomplete, by the records of the nodes' starts. A
+// journal survives the death of its process, though not that of its machine, and is shipped in order.
+func (s *Store) refineJournalGaps(ctx context.Context, past *trail.Past) error {
+	earliest := past.Coverage.FromMicros
+	for _, leaders := range past.Leaders {
+		if len(leaders) > 0 {
+			earliest = min(earliest, leaders[0].FromMicros)
+		}
+	}
+	events, err := collect(ctx, s, scanEvent, fmt.Sprintf("SELECT %s FROM %s.happenings WHERE kind IN ('start', '%s') AND"+
+		" at >= %s ORDER BY at LIMIT %d", eventColumns, s.o.Database, trail.KindLeaderChange, microsParam("from"),
+		trail.HistoryRows), arg("from", earliest))
+	if err != nil {
+		return err
+	}
+	c := &past.Coverage
+	if n := len(events); n == trail.HistoryRows {
+		c.Add(trail.Gap{Code: trail.GapTruncated, Source: trail.SourceJournal, FromMicros: events[n-1].AtMicros})
+	}
+	for broker, leaders := range past.Leaders {
+		for i := 0; i+1 < len(leaders); i++ {
+			l := &leaders[i]
+			if !l.Stopped && survived(events, broker, l) {
+				c.Gaps = slices.DeleteFunc(c.Gaps, func(g trail.Gap) bool {
+					return g.Code == trail.GapLeaderChange && g.Broker == broker && g.ToMicros == leaders[i+1].FromMicros
+				})
+			}
+		}
+		c.Add(unrecordedTerms(events, broker, leaders)...)
+	}
+	return nil
+}
+
+// startSlack is how long after its first event about a leader a node may record its start, in microseconds.
+const startSlack = 2_000_000
+
+// survived reports whether the trail has the whole journal of a leader that did not step down. It does if the node's
+// next start found the journal intact, and the trail has a record that the new process added to that journal.
+func survived(events []trail.Event, broker string, l *trail.Leadership) bool {
+	var resumed int64
+	if l.Term > 0 { // a single node has no terms, and is queried only after it has shipped its journals
+		i := slices.IndexFunc(events, func(e trail.Event) bool {
+			return e.Node == l.Node && e.Detail[trail.DetailBroker] == broker && e.AtMicros > l.FromMicros
+		})
+		if i < 0 {
+			return false
+		}
+		resumed = events[i].AtMicros
+	}
+	// A node can take part in an election before it records its start, so the first start may be the leader's own.
+	intact := false
+	for i := range events {
+		e := &events[i]
+		switch {
+		case e.Kind != "start" || e.Node != l.Node && l.Node != "" || e.AtMicros <= l.ToMicros:
+		case intact && e.AtMicros > resumed+startSlack:
+			return true
+		case e.Detail[trail.DetailJournal] != trail.JournalIntact:
+			return false
+		default:
+			intact = true
+		}
+	}
+	return intact
+}
+
+// unrecordedTerms returns a gap for each term whose leader is known only from its followers, unless that node's journal
+// shows that it never served. A leader that loses power soon after its election loses the record of that too.
+func unrecordedTerms(events []trail.Event, broker string, leaders []trail.Leadership) (gaps []trail.Gap) {
+	termOf := func(e *trail.Event) uint64 {
+		if e.Detail[trail.DetailBroker] != broker {
+			return 0
+		}
+		term, _ := strconv.ParseUint(e.Detail[trail.DetailTerm], 10, 64)
+		return term
+	}
+	seen := map[uint64]bool{0: true}
+	for _, l := range leaders {
+		seen[l.Term] = true
+	}
+	for i := range events {
+		e := &events[i]
+		term, node := termOf(e), e.Detail[trail.DetailLeader]
+		if seen[term] || e.Detail[trail.DetailState] != trail.StateFollows || len(leaders) > 0 && term < leaders[0].Term &&
+			e.AtMicros >= leaders[0].FromMicros {
+			continue
+		}
+		seen[term] = true
+		next := slices.IndexFunc(events, func(k trail.Event) bool {
+			lost := k.Kind == "start" && k.Detail[trail.DetailJournal] != trail.JournalIntact
+			return k.Node == node && (lost && k.AtMicros > e.AtMicros-maxClockSkew || termOf(&k) > term)
+		})
+		if next >= 0 && events[next].Kind != "start" {
+			continue
+		}
+		g := trail.Gap{Code: trail.GapLeaderChange, Broker: broker, Source: trail.SourceJournal,
+			FromMicros: e.AtMicros - maxClockSkew}
+		if j := slices.IndexFunc(leaders, func(l trail.Leadership) bool { return l.Term > term }); j >= 0 {
+			g.ToMicros = leaders[j].FromMicros
+		} else {
+			g.Code = trail.GapBehind // it still leads, and has not shipped its journal yet
+		}
+		gaps = append(gaps, g)
+	}
+	return gaps
+}

@@ -1,0 +1,69 @@
+package api
+
+import "github.com/contrailmq/contrail/diagnostics/reconcile"
+
+// Reconciliation accounts for every message that a topic stored in a period, for one consumer group.
+type Reconciliation struct {
+	reconcile.Statement
+}
+
+// A ReconciledMessage is one stored message with what a consumer group did with it.
+type ReconciledMessage struct {
+	ID     string   `json:"id"`     // message ID; empty if the trail lacks the message
+	Topic  string   `json:"topic"`  // topic name
+	Keys   []string `json:"keys"`   // message keys
+	Tag    string   `json:"tag"`    // message tag
+	Row    string   `json:"row"`    // once, repeated, filtered, dead, skipped, expired, pending or unknown
+	Reason string   `json:"reason"` // code of the reason within the row
+	Times  int      `json:"times"`  // how often the group is known to have consumed it
+	// whether it was replayed to the group
+	Replayed     bool   `json:"replayed"`
+	Gap          string `json:"gap,omitempty"` // code of the gap that makes the row unknown
+	StoredMicros int64  `json:"storedMicros"`  // when it was stored, in Unix microseconds; 0 if the trail lacks it
+	Broker       string `json:"broker"`        // broker group name
+	QueueID      int32  `json:"queueId"`       // queue number
+	QueueOffset  int64  `json:"queueOffset"`   // offset in the queue
+}
+
+// ReconciledMessages is one page of the messages of a reconciliation.
+type ReconciledMessages struct {
+	Messages []ReconciledMessage `json:"messages"`       // ordered by broker group, queue and offset
+	Next     string              `json:"next,omitempty"` // cursor for the next page; absent on the last page
+}
+
+// KeyList holds the business keys to look up. Set either keys or file.
+type KeyList struct {
+	Keys []string `json:"keys,omitempty"` // the keys
+	File string   `json:"file,omitempty"` // a CSV, XLSX or text file, in Base64
+	// name or number, from 1, of the file's column that has the keys; by default it is detected
+	Column string `json:"column,omitempty"`
+}
+
+// KeyFates reports what became of each key in a list.
+type KeyFates struct {
+	FromMicros int64  `json:"fromMicros"` // start of the period, in Unix microseconds
+	ToMicros   int64  `json:"toMicros"`   // end of the period, exclusive, in Unix microseconds
+	AsOfMicros int64  `json:"asOfMicros"` // the moment that the fates describe, in Unix microseconds
+	Column     string `json:"column"`     // header of the file's column that was read; empty if it has none
+	Duplicates int    `json:"duplicates"` // number of repeated keys in the list, which are reported once
+	// numbers of the first 20 rows of the file that were not read as keys, such as titles and totals
+	IgnoredRows []int `json:"ignoredRows"`
+	// number of keys with each fate, in the field messages; the fates are the rows of a statement, and not-sent
+	Totals []reconcile.RowTotal `json:"totals"`
+	Fates  []KeyFate            `json:"fates"` // one for each distinct key, in the order of the list
+}
+
+// A KeyFate is what became of the messages with one key. If there are several, the one that most needs attention decides.
+type KeyFate struct {
+	Topic    string `json:"topic"`    // topic name
+	Key      string `json:"key"`      // the key
+	Fate     string `json:"fate"`     // a row of a statement, or not-sent
+	Reason   string `json:"reason"`   // code of the reason
+	Messages int    `json:"messages"` // number of messages that were stored with the key in the period
+	Times    int    `json:"times"`    // how often the group is known to have consumed them, in total
+	// whether any of them was replayed to the group
+	Replayed     bool   `json:"replayed"`
+	Gap          string `json:"gap,omitempty"` // code of the gap that makes the fate unknown
+	ID           string `json:"id"`            // ID of the deciding message; empty if there is none
+	StoredMicros int64  `json:"storedMicros"`  // when that message was stored, in Unix microseconds
+}
