@@ -118,8 +118,8 @@ step.deleted:
   en: "Have the producer send it again."
   zh: "请让生产者重新发送。"
 step.skipped:
-  en: "To consume it, reset the group's offsets to a time before it was stored."
-  zh: "如需消费该消息，请将消费位点重置到它的存储时间之前。"
+  en: "To consume it, replay it to the group, or reset the group's offsets to a time before it was stored."
+  zh: "如需消费该消息，请向该消费组重放它，或将消费位点重置到它的存储时间之前。"
 step.undecided:
   en: "Check that a producer of the group is online and that its transaction checker returns a result."
   zh: "请确认生产者组有在线的生产者，且事务回查能返回明确结果。"

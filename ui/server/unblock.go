@@ -5,6 +5,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/masking"
 )
 
 // unblock moves the message that blocks an ordered queue to the group's dead-letter queue.
@@ -43,6 +44,8 @@ func (s *controlService) unblock(c echo.Context) error {
 	}
 	if s.perms.mayReadNamed(c, b.Topic) != nil {
 		u.Keys = ""
+	} else if maskOf(c.Request().Context()).HidesKeys(b.Topic) {
+		u.Keys = masking.Mask
 	}
 	return writeJSON(c, api.QueueUnblocked{Broker: b.Broker, Unblock: u})
 }

@@ -53,7 +53,7 @@ func TestMasking(t *testing.T) {
 	f := newTeamFixture(t)
 	ready := time.Now()
 	f.values["omega"]["secret"] = f.secrets["alpha-user"]
-	sent := call[api.SentMessage](f, "admin", `/topics/omega-orders/send {"keys":["omega-key-json"],"tag":"json",
+	sent := call[api.SentMessage](f, "admin", `/topics/omega-orders/send {"keys":"omega-key-json","tag":"json",
 		"properties":{"origin":"omega-property","shop":"7"},"body":"{\"card\":{\"number\":\"omega-field\"},\"total\":12}"}`)
 	f.values["omega"]["json"] = sent.ID
 	testenv.Eventually(t, "a review covers the traffic", func() bool {

@@ -178,7 +178,6 @@ func (f *teamFixture) addTraffic(team string, c *remotingClient) {
 		{"name":"$team-orders","queues":1,"type":"MIXED","team":"$team","description":"$team-description"}],
 		"groups":[{"name":"$team-billing","team":"$team"},{"name":"$team-idle","team":"$team"}]}`,
 		`/changes {"text":"$team-deploy","topic":"$team-orders"}`,
-		`/groups/$team-billing/rate-limit {"perSecond":1000000,"reason":"$team-ceiling"}`,
 		`/quotas {"topic":"$team-orders","perSecond":1000000,"reason":"$team-quota"}`)
 	topic, group, values := team+"-orders", team+"-billing", f.values[team]
 	f.consumers = append(f.consumers, c)
@@ -193,6 +192,7 @@ func (f *teamFixture) addTraffic(team string, c *remotingClient) {
 	c.send(team, topic, "half", message.FlagTxPrepared, message.PropTranMsg, "true")
 	c.consume(group, topic)
 	c.consume(group, "shared")
+	f.administer(team, `/groups/$team-billing/rate-limit {"perSecond":1000000,"reason":"$team-ceiling"}`)
 	c.do(wire.UpdateConsumerOffset, "", "consumerGroup", team+"-idle", "topic", topic, "queueId", "0", "commitOffset", "1")
 	if c.try(wire.SendMessage, "x", "producerGroup", team+"-producers", "topic", topic, "queueId", "99",
 		"properties", "KEYS\x01"+team+"-key-rejected\x02").Code == 0 {
