@@ -58,3 +58,18 @@ func API(address, path string, v any) error {
 	}
 	return json.Unmarshal(body, v)
 }
+
+// Post sends a JSON request to /api/v1 + path, and decodes the response into v. Any status but 200 is an error.
+func Post(address, path, request string, v any) error {
+	client := http.Client{Timeout: time.Minute}
+	r, err := client.Post("http://"+address+"/api/v1"+path, "application/json", strings.NewReader(request))
+	if err != nil {
+		return err
+	}
+	defer r.Body.Close()
+	body, err := io.ReadAll(r.Body)
+	if err != nil || r.StatusCode != http.StatusOK {
+		return fmt.Errorf("POST %s: %s: %s (%v)", path, r.Status, body, err)
+	}
+	return json.Unmarshal(body, v)
+}

@@ -40,6 +40,7 @@ func main() {
 		"slow":         {s.slow},
 		"workers":      {s.workers},
 		"causes":       {s.causes},
+		"ledger":       {s.ledger},
 
 		"lite":          {s.lite},
 		"lite-failover": {s.liteFailover},

@@ -158,8 +158,8 @@ func (p role) failed() consumer.ConsumeResult {
 	return consumer.ConsumeRetryLater
 }
 
-// consume processes messages on "threads" goroutines, spending "takes" milliseconds on each, and prints their IDs. It
-// returns after "count" messages (0 means never). Messages whose key starts with the "fail" setting fail. If "blocks"
+// consume processes messages on "threads" goroutines, spending "takes" milliseconds on each, and prints their IDs, or with
+// print=keys their keys. It returns after "count" messages (0 means never). Messages whose key starts with the "fail" setting fail. If "blocks"
 // is set, the handler for one message never returns.
 func (p role) consume() {
 	send := p.forwarder()
@@ -186,7 +186,11 @@ func (p role) consume() {
 					return p.failed(), nil
 				}
 				send(m)
-				fmt.Println(m.MsgId)
+				if p["print"] == "keys" {
+					fmt.Println(strings.TrimSpace(m.GetKeys()))
+				} else {
+					fmt.Println(m.MsgId)
+				}
 				got <- struct{}{}
 			}
 			return consumer.ConsumeSuccess, nil
