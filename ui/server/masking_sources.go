@@ -181,6 +181,8 @@ func maskPart(rules masking.Rules, part any) {
 		list(v.Topic, &v.Keys)
 	case *api.ReplayMessage:
 		list(v.Topic, &v.Keys)
+	case *api.ReconciledMessage:
+		list(v.Topic, &v.Keys)
 	case *api.Replay:
 		if v.Request.Selection.Key != "" && slices.ContainsFunc(v.Topics, rules.HidesKeys) {
 			v.Request.Selection.Key = masking.Mask

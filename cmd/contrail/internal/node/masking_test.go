@@ -125,6 +125,7 @@ func (f *teamFixture) checkMaskedResults() {
 		{"viewer", "/find?what=omega-key", `"answer":"not-recorded"`},
 		{"viewer", `/dead-letters/omega-billing/resend-changed {"broker":"broker-a","offset":0,"tags":"x"}`, masked},
 		{"viewer", `/groups/omega-billing/replays/preview {"selection":{"fromMicros":1,"key":"omega-key-2"}}`, masked},
+		{"viewer", `/reconciliation/keys?topic=omega-orders&group=omega-billing {"keys":["omega-key-0"]}`, masked},
 		{"viewer", `/topics/omega-orders/schema {"delete":true}`, masked},
 		{"viewer", "/messages/$json/raw?unmask=1", "you may not unmask"},
 		{"omega-user", "/messages/$json/raw", `"***"`},
