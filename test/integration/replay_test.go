@@ -48,7 +48,7 @@ func TestRepairOfABadDeployment(t *testing.T) {
 	t.Parallel()
 	c := harness.StartCluster(t, harness.ClusterOptions{Trail: "embedded"})
 	c.AwaitBalanced()
-	node, began := c.Nodes[2], time.Now().Add(-time.Minute).Format(time.RFC3339)
+	node := c.Nodes[2]
 	run := func(args ...string) string { return harness.Contrail(t, append(args, "--server", node.Console)...) }
 	node.Contrail("topic", "create", "orders", "--queues", "2")
 	all := []*deployment{
@@ -86,6 +86,15 @@ func TestRepairOfABadDeployment(t *testing.T) {
 		return []string{"produce", "ns=" + node.NameServer, "topic=orders", "instance=" + key, "key=" + key, "tag=" + tag,
 			"count=" + strconv.Itoa(n), "every=10"}
 	}
+	// After a rebalance, the long poll of a queue's previous owner still receives one batch, which the client discards.
+	// The broker cannot tell that from a second delivery, so the story starts after one message in each queue.
+	harness.RunClient(t, append([]string{stager}, produce("first", "paid", 6)...)...)
+	for _, d := range all {
+		awaitGroup(d, "has acknowledged the first messages", func(g *inspect.Group) bool {
+			return drained(g) && strings.Count(d.good.Output()+d.bad.Output(), "first") >= 6
+		})
+	}
+	began := time.Now().Format(time.RFC3339Nano)
 	const paid, unpaid, late = 240, 60, 30
 	harness.RunClient(t, slices.Concat([]string{stager}, produce("order", "paid", paid), []string{"+"}, produce("unpaid-order", "new", unpaid))...)
 	for _, d := range all {
