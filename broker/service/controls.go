@@ -132,11 +132,21 @@ func (s *Inspect) markControlled(c *control.Group, g *inspect.Group, row *inspec
 			paused = s.firstPausedRetry(c, q, next, 1, now) == next
 		}
 	}
+	limited := g.RateLimit != nil && g.RateLimit.Limiting
+	if h := row.Head; h != nil {
+		own := slices.DeleteFunc(slices.Clone(c.Pauses()), func(p inspect.Pause) bool {
+			return !p.Covers(row.Broker, row.Topic, origin, row.QueueID)
+		})
+		h.Since = max(h.Since, own.LastEnd(now)) // time in a pause is not time without progress
+		if (paused || limited) && h.Until == 0 && row.LastPull > 0 && row.Next <= h.Offset {
+			row.Head = nil // the message has not been delivered, so it is not what holds up the queue
+		}
+	}
 	switch {
 	case row.Blocked == inspect.GroupDisabled || row.Blocked == inspect.TopicUnreadable: // resuming would not help
 	case paused:
 		row.Blocked = inspect.Paused
-	case row.Blocked == "" && row.Lag > row.InFlight && g.RateLimit != nil && g.RateLimit.Limiting && row.Head == nil:
+	case row.Blocked == "" && row.Lag > row.InFlight && limited && row.Head == nil:
 		row.Blocked = inspect.RateLimited
 	}
 	return paused

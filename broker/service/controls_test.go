@@ -328,3 +328,22 @@ func TestUnblockOrderedPull(t *testing.T) {
 		}
 	})
 }
+
+func TestPausedOrderedQueueIsNotBlocked(t *testing.T) {
+	withControls(t, func(t *testing.T, s *controlled) {
+		queues := []locks.Queue{{Topic: "orders", Broker: "broker-a"}}
+		if held, err := s.LockQueues(context.Background(), "g", "holder", queues); len(held) != 1 {
+			t.Fatal(held, err)
+		}
+		commit(t, s.Service, "g", 2)
+		s.pause(inspect.Pause{Until: time.Now().Add(25 * time.Second).UnixMilli()})
+		<-s.longPull("orders", 0, 2)
+		if _, err := s.unblock(2); err == nil || !strings.Contains(err.Text, "is not blocked") {
+			t.Errorf("during the pause: got %v", err)
+		}
+		<-s.longPull("orders", 0, 2)
+		if _, err := s.unblock(2); err == nil || !strings.Contains(err.Text, "made progress") {
+			t.Errorf("right after the pause: got %v", err)
+		}
+	})
+}

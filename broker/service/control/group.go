@@ -33,6 +33,9 @@ func (g *Group) PausesTopics(now int64) bool {
 	})
 }
 
+// Limited reports whether the group has a rate limit.
+func (g *Group) Limited() bool { return g.limiter != nil }
+
 // Take reserves up to n deliveries under the rate limit, and returns their number. The caller must have messages to
 // deliver, because a result of 0 makes the other nodes give up part of their share.
 func (g *Group) Take(now int64, n int) int {

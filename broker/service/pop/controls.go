@@ -22,6 +22,9 @@ func (p *popOp) reserve(t *queuePlan) int {
 		p.gate()
 		return 0
 	}
+	if !p.controls.Limited() {
+		return room
+	}
 	// An empty or blocked queue must not count as demand for the rate limit.
 	if !p.s.hasMessage(&NotifyRequest{Order: t.lease.Order, Attempt: p.req.Attempt}, k, t.queue.Bounds) {
 		return 0
