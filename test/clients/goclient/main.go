@@ -39,6 +39,8 @@ func main() {
 		"first-half":   {s.firstHalf},
 		"second-half":  {s.secondHalf},
 		"shell":        {s.shell},
+		"watch":        {s.watch},
+		"emit":         {s.emit},
 		"soak":         {s.soak},
 	}
 	check(scenarios[os.Args[2]] != nil, "unknown scenario %s", os.Args[2])

@@ -39,6 +39,8 @@ func main() {
 		"lapse":        {s.lapse},
 		"slow":         {s.slow},
 		"workers":      {s.workers},
+		"watch":        {s.watch},
+		"emit":         {s.emit},
 		"causes":       {s.causes},
 		"ledger":       {s.ledger},
 
