@@ -269,6 +269,7 @@ describe('states', () => {
     '/alerts',
     '/access',
     '/audit',
+    '/controls',
   ]) {
     it(`empty ${page} shows an empty state`, () =>
       withoutErrors('empty', page, async (p) => {
@@ -795,6 +796,70 @@ describe('states', () => {
       }
     }
   })
+})
+
+describe('pauses, limits and quotas', () => {
+  const control = (page, name) => page.locator(`[data-test=${name}]`).first()
+  /** Waits for the preview to show text, confirms the dialog, and returns the path and body of the real request. */
+  async function confirm(page, text, name) {
+    await control(page, 'preview').getByText(text).waitFor()
+    await screenshot(page, 'controls-' + name)
+    const [request] = await Promise.all([
+      page.waitForRequest((r) => r.method() === 'POST' && !r.postDataJSON().dryRun),
+      control(page, 'confirm').click(),
+    ])
+    await control(page, 'dialog').waitFor({ state: 'detached' })
+    return [new URL(request.url()).pathname.replace('/api/v1', ''), request.postDataJSON()]
+  }
+
+  it('previews and sends each change', () =>
+    withoutErrors('demo', '/groups/shipping', async (page) => {
+      await control(page, 'pause').click()
+      await control(page, 'preview').getByText('retention starts to delete').waitFor()
+      assert.ok(await control(page, 'confirm').isDisabled(), 'a pause needs a reason')
+      await control(page, 'topic').selectOption('shipments')
+      await control(page, 'queue').selectOption('broker-a/1')
+      await control(page, 'reason').fill('migration')
+      await control(page, 'length').fill('1 h 30 min')
+      assert.deepEqual(await confirm(page, 'Deliveries stop in 1 queue,', 'pause'), [
+        '/groups/shipping/pause',
+        { topic: 'shipments', brokerGroup: 'broker-a', queueId: 1, forMillis: 5_400_000, reason: 'migration' },
+      ])
+      await control(page, 'limit').click()
+      await control(page, 'rate').fill('600/min')
+      assert.deepEqual(await confirm(page, 'the backlog will grow', 'limit'), [
+        '/groups/shipping/rate-limit',
+        { perSecond: 10, rampMillis: 0, reason: '' },
+      ])
+      await control(page, 'unblock').click()
+      const [path, { offset }] = await confirm(page, 'order-4711', 'unblock')
+      assert.ok(path === '/groups/shipping/unblock' && offset > 0)
+      await page.goto(base + '/groups/mailer?do=resume')
+      assert.deepEqual(await confirm(page, 'at up to 200 per second', 'resume'), ['/groups/mailer/resume', {}])
+      await screenshot(page, 'controls-group')
+      await page.goto(base + '/topics/orders?do=quota')
+      await control(page, 'rate').fill('100')
+      await control(page, 'report-only').uncheck()
+      assert.deepEqual(await confirm(page, 'about 310 messages per second will be rejected', 'quota'), [
+        '/quotas',
+        { topic: 'orders', perSecond: 100, reportOnly: false, reason: '' },
+      ])
+    }))
+  for (const [colorScheme, locale] of [
+    ['light', 'en-GB'],
+    ['dark', 'zh-CN'],
+  ])
+    it(`is accessible, ${colorScheme} and in ${locale}`, () =>
+      withoutErrors(
+        'demo',
+        '/controls',
+        async (page) => {
+          await control(page, 'pause-line').getByText('<img src=x').waitFor()
+          assert.deepEqual(await axeViolations(page), [])
+          await screenshot(page, `controls-${colorScheme}`)
+        },
+        { colorScheme, locale, axe: true },
+      ))
 })
 
 describe('audit log', () => {

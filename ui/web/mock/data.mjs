@@ -1,5 +1,7 @@
 // Mock data for a demo shop: topics, groups, clients and messages. It is deterministic for a given
 // start time, and follows openapi.json.
+import { controlsOf } from './controls.mjs'
+
 export function random(seed) {
   let a = seed >>> 0
   return () => {
@@ -204,7 +206,10 @@ const perQueueLag = {
 }
 
 export function makeGroups(state, now) {
-  const groups = Object.keys(topicsByGroup).map((name) => makeGroup(name, state, now))
+  const groups = Object.keys(topicsByGroup).map((name) => ({
+    ...makeGroup(name, state, now),
+    ...controlsOf(name, now),
+  }))
   for (let i = 0; i < state.many; i++) {
     groups.push({
       ...makeGroup('mailer', state, now),

@@ -13,6 +13,7 @@ import { makeFindings, makeReview } from './findings.mjs'
 import { trafficMap } from './map.mjs'
 import { makeChanges } from './changes.mjs'
 import { changeCluster, makeCluster } from './cluster.mjs'
+import { changeControl, controlActions, makeControls } from './controls.mjs'
 import {
   hostile,
   makeClient,
@@ -249,6 +250,13 @@ function actionResponse(url, body, fixture, now) {
   if (part === 'masking') return { rule: body.rule, messages: 100, hidden: 2, unmatched: ['emial'] }
   if (part === 'replays') return postReplay(action, body, now)
   if (name === 'cluster') return changeCluster(arg, body, now, problem)
+  if (name === 'quotas' || (name === 'groups' && controlActions.includes(part)))
+    return changeControl(
+      part,
+      makeGroups(fixture, now).find((g) => g.name === arg),
+      body,
+      now,
+    )
   if (name === 'definitions') return changeDefinitions(existing(fixture, now), arg, body)
   if (name === 'access') return { secret: ['create', 'set-secret'].includes(body.act) ? 'MADE-UP' : '' }
   if (name === 'topics' && part === 'send')
@@ -470,6 +478,7 @@ function respond(url, fixture, now, language) {
   if (name === 'cluster') return makeCluster(fixture, now, language === 'zh')
   if (name === 'replays') return listReplays(fixture, now)
   if (name === 'masking') return { topics: [], mayChange: true }
+  if (name === 'controls') return makeControls(now, empty)
   if (name === 'node') return makeNode(now, started)
   if (name === 'trail') return makeTrail(now)
   if (name === 'definitions') return definitions(existing(fixture, now), q)

@@ -103,7 +103,8 @@ function Sidebar() {
   const { wide } = usePrefs()
   const overview = useOverview().data
   const attention =
-    overview?.worst.filter((g) => (!g.online && g.lagMessages > 0) || !g.subscriptionsConsistent).length ?? 0
+    overview?.worst.filter((g) => (!g.online && g.lagMessages > (g.pausedMessages ?? 0)) || !g.subscriptionsConsistent)
+      .length ?? 0
   const teamUser = useIsTeamUser()
   const shown = entries.filter((e) => !teamUser || !isClusterPage(e.to))
   const firing = overview?.alarmsFiring ?? 0

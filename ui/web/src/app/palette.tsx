@@ -39,6 +39,7 @@ function useCommands(): Command[] {
     go(t.pages.dead, '/dlq', 'g d'),
     go(t.pages.topics, '/topics', 'g t'),
     go(t.groupsLong, '/groups', 'g c'),
+    go(t.controls.title, '/controls', ''),
     go(t.pages.clients, '/clients', 'g p'),
     ...(teamUser ? [] : [go(t.pages.cluster, '/cluster', 'g n'), go(t.pages.audit, '/audit', '')]),
     go(t.pages.alerts, '/alerts', 'g w'),

@@ -10,6 +10,7 @@ import { AnalysisPage } from '../pages/analysis/page'
 import { AuditPage } from '../pages/audit/page'
 import { ClientsPage } from '../pages/clients/page'
 import { ClusterPage } from '../pages/cluster/page'
+import { ControlsPage } from '../pages/controls/page'
 import { GroupPage } from '../pages/group/page'
 import { GroupsPage } from '../pages/groups'
 import { KeyPage } from '../pages/keys/page'
@@ -87,6 +88,7 @@ const tree = root.addChildren([
   page('/topics/$topic', TopicPage),
   page('/groups', GroupsPage),
   page('/groups/$group', GroupPage),
+  page('/controls', ControlsPage),
   page('/cluster', ClusterPage),
   page('/clients', ClientsPage),
   page('/access', AccessPage),

@@ -83,5 +83,5 @@ const blockedAfterMillis = 15_000
 /** Returns the queues that are blocked by their first message, longest-blocked first. */
 export const blockedQueues = (group: Group, now: number) =>
   (group.queues ?? [])
-    .filter((q) => q.head && now - q.head.sinceAt >= blockedAfterMillis)
+    .filter((q) => q.head && q.blocked !== 'paused' && now - q.head.sinceAt >= blockedAfterMillis)
     .sort((a, b) => a.head!.sinceAt - b.head!.sinceAt)

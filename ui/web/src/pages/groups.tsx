@@ -14,13 +14,14 @@ import { rateOf, samplesOf, trendOf } from '../lib/counters'
 import { Loaded, StatusMessage } from '../components/states'
 import type { Column } from '../components/column'
 import { ChoiceFilter, TextFilter, ToggleFilter } from '../components/filters'
-import { Age } from '../components/inline'
+import { Age, AppLink } from '../components/inline'
 import { Table } from '../components/table'
 import { ListActions, useSelection } from './manage/list'
 import { GroupState } from './overview/lists'
 import { Rate, useTotals } from './topics'
 
-export const needsAttention = (g: Group) => (!g.online && g.lagMessages > 0) || !g.subscriptionsConsistent
+export const needsAttention = (g: Group) =>
+  (!g.online && g.lagMessages > (g.pausedMessages ?? 0)) || !g.subscriptionsConsistent
 
 function useColumns(polled: number): Column<Group>[] {
   const t = useT()
@@ -174,6 +175,9 @@ export function GroupsPage() {
         <TextFilter label={t.groups.title} />
         <ChoiceFilter name="state" label={t.groups.state} defaultValue="all" options={states} />
         <ToggleFilter name="system" label={t.groups.system} />
+        <AppLink to="/controls" className="act quiet">
+          {t.controls.title}
+        </AppLink>
       </div>
       <Loaded query={query}>
         {() => (

@@ -6,6 +6,7 @@ import { audit } from './audit'
 import { changes } from './changes'
 import { cluster } from './cluster'
 import { common } from './common'
+import { controls } from './controls'
 import { check, activity } from './diagnosis'
 import { findings } from './findings'
 import {
@@ -39,6 +40,7 @@ export const en = {
   audit,
   changes,
   cluster,
+  controls,
   findings,
   replays,
   review,

@@ -56,6 +56,10 @@ export const deadLetters = {
       long: 'the last delivery was not acknowledged in time, and no retries remained',
     },
     'given-up': { short: 'sent by consumer', long: 'the consumer sent the message to the dead-letter queue itself' },
+    unblocked: {
+      short: 'unblocked a queue',
+      long: 'an operator moved the message out of an ordered queue that it blocked',
+    },
     unknown: { short: 'unknown', long: 'unknown: no reason was recorded' },
   } as Record<string, { short: string; long: string }>,
   expires: 'The oldest expires at',

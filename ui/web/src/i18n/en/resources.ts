@@ -120,6 +120,7 @@ export const eventKinds: Record<string, string> = {
   throttle: 'throttled',
   reset: 'offset reset',
   config: 'configuration',
+  control: 'flow control',
   'dead-letter-resent': 'dead letter resent',
   'timer-lost': 'scheduled message lost',
   'timer-full': 'scheduled message limit',

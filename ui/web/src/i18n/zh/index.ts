@@ -7,6 +7,7 @@ import { audit } from './audit'
 import { changes } from './changes'
 import { cluster } from './cluster'
 import { common } from './common'
+import { controls } from './controls'
 import { check, activity } from './diagnosis'
 import { findings } from './findings'
 import {
@@ -40,6 +41,7 @@ export const zh: typeof en = {
   audit,
   changes,
   cluster,
+  controls,
   findings,
   replays,
   review,

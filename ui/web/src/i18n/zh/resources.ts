@@ -111,6 +111,7 @@ export const eventKinds: typeof en.eventKinds = {
   throttle: '限流',
   reset: '重置消费进度',
   config: '配置',
+  control: '流量控制',
   'dead-letter-resent': '死信重发',
   'timer-lost': '定时消息丢失',
   'timer-full': '定时消息达到上限',

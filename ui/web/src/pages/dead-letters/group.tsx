@@ -22,7 +22,7 @@ import { deadLetterKey } from './fields'
 import { ResendDialog, type ResendCandidate, type ResendTarget } from './resend'
 import { DeadLetterTable } from './table'
 
-const reasons = ['failed', 'timeout', 'given-up', 'unknown']
+const reasons = ['failed', 'timeout', 'given-up', 'unblocked', 'unknown']
 
 /** Reads the filter from the URL. If the URL has no time range, all retained dead letters match. */
 function useFilter(): DeadLetterFilter {

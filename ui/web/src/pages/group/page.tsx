@@ -28,6 +28,7 @@ import { ActionButton } from '../../components/dialog'
 import { Findings } from '../../components/findings'
 import { Tabs, tabsId, useTabsInView } from '../../components/panel'
 import { Freshness, AppLink, GroupName } from '../../components/inline'
+import { GroupControls } from '../controls/lines'
 import { About, DetailActions, isManageable } from '../manage/detail'
 import { Summaries, SummariesPlaceholder } from './summaries'
 import { GroupCheckTab } from './check'
@@ -108,6 +109,12 @@ function GroupDetail({ group, updatedAt }: { group: Group; updatedAt: number }) 
           >
             {t.check.run}
           </button>
+          <ActionButton test="pause" needs={onGroup(group.name, 'update')} onClick={() => set({ do: 'pause' })}>
+            {t.controls.pause}
+          </ActionButton>
+          <ActionButton test="limit" needs={onGroup(group.name, 'update')} onClick={() => set({ do: 'limit' })}>
+            {t.controls.limitRate}
+          </ActionButton>
           <ActionButton test="reset" needs={onGroup(group.name, 'update')} onClick={() => setDialog('reset')}>
             {t.reset.open}
           </ActionButton>
@@ -139,6 +146,7 @@ function GroupDetail({ group, updatedAt }: { group: Group; updatedAt: number }) 
           {t.teams.hiddenTopics}
         </p>
       )}
+      <GroupControls group={group} />
       <Findings group={group.name} />
       {activity ? <Summaries activity={activity} /> : <SummariesPlaceholder error={activityQuery.error} />}
       <BlockedQueues group={group} />
@@ -172,6 +180,7 @@ function StatusLine({ group: g }: { group: Group }) {
       to: '/alerts/$id',
       params: { id: l.alarm.id },
     }))
+  if (g.pauses?.length) parts.push({ text: t.controls.paused, tone: 'warn' })
   if (!g.consumeEnable) parts.push({ text: t.groups.disabled, tone: 'bad' })
   parts.push(
     g.lagMessages

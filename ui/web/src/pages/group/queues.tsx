@@ -27,7 +27,8 @@ export function Queues({ group }: { group: Group }) {
         value: (q) => q.topic,
         render: (q) => (
           <span className="cut">
-            <Swatch name={q.topic} /> <TopicName name={q.topic} />
+            <Swatch name={q.topic} /> <TopicName name={q.topic} />{' '}
+            {q.blocked === 'paused' && <span className="tag warn">{t.controls.paused}</span>}
           </span>
         ),
       },

@@ -9,6 +9,7 @@ import { Age, AppLink, GroupName, Swatch, Time, TopicName } from '../../componen
 
 export function GroupState({ group }: { group: Group }) {
   const t = useT()
+  if (group.pauses?.length) return <span className="tag warn">{t.controls.paused}</span>
   if (group.online) return <span className="tag ok">✓ {t.groups.online}</span>
   return (
     <span className={group.lagMessages ? 'tag bad' : 'tag'}>

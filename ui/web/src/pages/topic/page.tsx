@@ -26,6 +26,7 @@ import { Tabs } from '../../components/panel'
 import { Age, Freshness, AppLink, GroupName, Swatch, TopicName } from '../../components/inline'
 import { Findings } from '../../components/findings'
 import { Table } from '../../components/table'
+import { TopicQuota } from '../controls/lines'
 import { About, DetailActions, isManageable } from '../manage/detail'
 import { NoRows, Summary } from '../messages/status'
 import { useMessageColumns } from '../messages/columns'
@@ -141,6 +142,11 @@ function TopicDetail({ topic, updatedAt }: { topic: Topic; updatedAt: number }) 
             </ActionButton>
           )}
           {isManageable(topic) && <MaskingButton topic={topic.name} />}
+          {isManageable(topic) && (
+            <ActionButton test="quota" needs="cluster" onClick={() => set({ do: 'quota' })}>
+              {t.controls.setQuota}
+            </ActionButton>
+          )}
           {isManageable(topic) && <DetailActions kind="topic" name={topic.name} />}
           <button
             type="button"
@@ -157,6 +163,7 @@ function TopicDetail({ topic, updatedAt }: { topic: Topic; updatedAt: number }) 
         </span>
       </div>
       <About info={topic} />
+      <TopicQuota topic={topic.name} />
       <Findings topic={topic.name} />
       {topic.groups.length === 0 && !topic.hiddenGroups && !topic.system && <LookalikeWarning name={topic.name} />}
       <TopicRates topic={topic.name} />
