@@ -92,5 +92,5 @@ func comparisonBasis(a *api.Comparison) string {
 		text += fmt.Sprintf("; sampled %.2g%% of %s in %s", 100*a.Looked.Share, format.Plural(a.Looked.Stored, "message"),
 			format.Plural(a.Looked.Moments, "time slice"))
 	}
-	return text + fmt.Sprintf("; read the properties of %d", a.Properties.Read)
+	return text + fmt.Sprintf("; read the properties and bodies of %d", a.Properties.Read)
 }

@@ -113,6 +113,24 @@ has-time:
 has-property:
   en: "have {quoted} in the property {property}"
   zh: "属性 {property} 为 {quoted}"
+has-field:
+  en: "have {value} in the body field {field}"
+  zh: "消息体字段 {field} 为 {value}"
+lacks-field:
+  en: "do not have the body field {field}"
+  zh: "消息体中没有字段 {field}"
+has-bodyFormat-JSON:
+  en: "have a JSON body"
+  zh: "消息体为 JSON"
+has-bodyFormat-Protobuf:
+  en: "have a Protobuf body"
+  zh: "消息体为 Protobuf"
+has-bodyFormat-text:
+  en: "have a text body that is not valid JSON"
+  zh: "消息体是文本，但不是合法的 JSON"
+has-bodyFormat-binary:
+  en: "have a binary body that cannot be decoded"
+  zh: "消息体是无法解码的二进制数据"
 lacks-property:
   en: "do not have the property {property}"
   zh: "没有属性 {property}"

@@ -50,7 +50,7 @@ type Result struct {
 
 // A Finding is an attribute value that is more frequent among the chosen messages than among the others.
 type Finding struct {
-	// Attribute is the attribute's name, such as tag, client or property:region.
+	// Attribute is the attribute's name, such as tag, client, property:region or body:customer.country.
 	Attribute string `json:"attribute"`
 	// Value is the attribute's value. It is empty if the messages lack the attribute.
 	Value string `json:"value"`
@@ -127,10 +127,10 @@ func Rank(chosen, others []Fact) Result {
 }
 
 // attributeRank breaks ties in favor of the attribute that is more useful to a person, such as a group before its only
-// client. User properties come first.
+// client. User properties and body fields come first.
 func attributeRank(attribute string) int {
 	return slices.Index([]string{Tag, Key, Topic, Group, ClientVersion, Client, ProducerGroup, ProducerVersion,
-		Producer, ClientHost, ProducerHost, Queue, Broker, Size, Attempts, Type, Time}, attribute)
+		Producer, ClientHost, ProducerHost, Queue, Broker, BodyFormat, Size, Attempts, Type, Time}, attribute)
 }
 
 // limitFindings keeps the best values of each attribute, up to a total of maxFindings.

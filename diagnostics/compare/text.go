@@ -50,11 +50,19 @@ func (f *Finding) Text(l catalog.Locale) string {
 	property, isProperty := strings.CutPrefix(f.Attribute, PropertyPrefix)
 	values := catalog.Values("attribute", f.Attribute, "value", f.Value, "quoted", strconv.Quote(f.Value),
 		"property", strconv.Quote(property))
+	field, isField := strings.CutPrefix(f.Attribute, FieldPrefix)
+	values["field"] = field
 	if l.Zone == nil {
 		values["utc"] = "true"
 	}
 	code := "has-" + f.Attribute
 	switch {
+	case isField && f.Value == "":
+		code = "lacks-field"
+	case isField:
+		code = "has-field"
+	case f.Attribute == BodyFormat:
+		code += "-" + f.Value
 	case isProperty && f.Value == "":
 		code = "lacks-property"
 	case isProperty:

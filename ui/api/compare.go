@@ -23,7 +23,7 @@ type Comparison struct {
 	Looked         trail.SampleInfo  `json:"looked"`         // how the range was sampled
 	Earlier        *trail.SampleInfo `json:"earlier"`        // how the baseline was sampled, if it is an earlier range
 	LeastMicros    int64             `json:"leastMicros"`    // latency threshold of the selection in µs
-	// how many messages were read from the log to compare their user properties
+	// how many messages were read from the log to compare their user properties and bodies
 	Properties CompareReadFrom `json:"properties"`
 	Coverage   trail.Coverage  `json:"coverage"` // how completely the trail covers the requested range
 }
@@ -34,11 +34,13 @@ type CompareFound struct {
 	Text    string          `json:"text"`    // one-sentence summary
 	// Parameters for GET /messages that find such messages; empty if the attribute is not searchable.
 	Search map[string]string `json:"search"`
+	// For a body field, the condition with which GET /topics/{topic}/search finds such messages.
+	Where string `json:"where,omitempty"`
 }
 
-// CompareReadFrom reports how many messages were read from the log to compare their user properties.
+// CompareReadFrom reports how many messages were read from the log to compare their user properties and bodies.
 type CompareReadFrom struct {
-	Read int    `json:"messagesRead"`     // number of messages whose properties were read
+	Read int    `json:"messagesRead"`     // number of messages whose properties and bodies were read
 	Of   int    `json:"messagesCompared"` // number of messages in the comparison
 	Why  string `json:"why"`              // why some were not read
 }

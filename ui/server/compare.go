@@ -248,7 +248,7 @@ func addFindings(out *api.Comparison, q *comparison, a compare.Result) {
 	out.Outcome, out.ChosenCompared, out.OthersCompared = a.Outcome, a.Chosen, a.Others
 	for _, f := range a.Findings {
 		out.Findings = append(out.Findings, api.CompareFound{Finding: f, Text: f.Text(catalog.Locale{}),
-			Search: searchFor(q, &f)})
+			Search: searchFor(q, &f), Where: f.Condition()})
 	}
 	out.Localize(catalog.Locale{})
 }

@@ -64,7 +64,7 @@ func (s *deadLetterService) clusterLetters(c echo.Context) error {
 	defer stop()
 	s.propertiesOfLetters(readCtx, letters, facts, others, consumed)
 	if readCtx.Err() != nil && reason == "" {
-		reason = fmt.Sprintf("not all message properties could be read within %v", letterReadTimeout)
+		reason = fmt.Sprintf("not all properties and bodies could be read within %v", letterReadTimeout)
 	}
 	out.Compared, out.Reason = len(others), reason
 	if len(others) < compare.MinMessages {
@@ -129,17 +129,17 @@ func letterMessageID(d *inspect.DeadLetter) string {
 	return d.Origin
 }
 
-// propertiesOfLetters reads user properties from the log. It adds those of the dead letters to facts, and those of
+// propertiesOfLetters reads user properties and bodies from the log. It adds those of the dead letters to facts, and those of
 // the first maxBaselineProperties consumed messages to others.
 func (s *deadLetterService) propertiesOfLetters(ctx context.Context, letters []inspect.DeadLetter, facts, others []compare.Fact,
 	consumed []compare.Consumed) {
-	read := []map[int]map[string]string{{}, {}}
+	read := s.store.newContents(ctx)
 	for i := range consumed[:min(len(consumed), maxBaselineProperties)] {
 		if ctx.Err() != nil {
 			break
 		}
 		if v, ok := s.store.at(ctx, consumed[i].ID, consumed[i].Position); ok {
-			read[1][i] = message.PropertyMap(v.Properties())
+			read.add(1, i, v)
 		}
 	}
 	for i := range letters {
@@ -147,10 +147,10 @@ func (s *deadLetterService) propertiesOfLetters(ctx context.Context, letters []i
 			break
 		}
 		if v := s.store.letterBody(ctx, &letters[i]); v != nil {
-			read[0][i] = message.PropertyMap(v.Properties())
+			read.add(0, i, v)
 		}
 	}
-	compare.AddProperties([][]compare.Fact{facts, others}, read)
+	read.addTo(facts, others)
 }
 
 func clusterOf(letters []inspect.DeadLetter, part *compare.Cluster, group string) api.LetterCluster {
@@ -158,7 +158,7 @@ func clusterOf(letters []inspect.DeadLetter, part *compare.Cluster, group string
 	q := comparison{SampleQuery: trail.SampleQuery{Group: group}, Choice: compare.Choice{Set: compare.SetDead}}
 	for _, f := range part.Shares {
 		out.Shares = append(out.Shares, api.CompareFound{Finding: f, Text: f.Text(catalog.Locale{}),
-			Search: searchFor(&q, &f)})
+			Search: searchFor(&q, &f), Where: f.Condition()})
 	}
 	for _, i := range part.Members { // newest first
 		d := &letters[i]

@@ -47,6 +47,34 @@ func TestDeadLetterClusters(t *testing.T) {
 	}
 }
 
+// These dead letters have two causes that only their bodies show.
+func TestDeadLetterClustersByBody(t *testing.T) {
+	o := &fakeOperator{letters: lettersOf(300, "broker-a")}
+	f := &sampledTrail{fakeTrail: &fakeTrail{}, stored: []trail.Sample{consumedSample(200, 5000, "paid")}}
+	c := newConsole(t, func(p *Options) { withOperator(o)(p); p.Trail = f })
+	for i := range o.letters["broker-a"] {
+		d := &o.letters["broker-a"][i]
+		d.Tags, d.Topic, d.Keys = "paid", "orders", ""
+		body := fmt.Sprintf(`{"id":%d,"price":{"currency":"CHF"}}`, i)
+		if i%3 == 0 {
+			body = body[:10]
+		}
+		place(c, newMessage("%DLQ%billing", 0, []byte(body), nil), d.Offset, d.Position)
+	}
+	for i := range int64(200) {
+		c.broker.store(5000+i, i, 0, fmt.Appendf(nil, `{"id":%d,"price":{"currency":"EUR"}}`, i), "UNIQ_KEY", fmt.Sprint("ID", 5000+i))
+	}
+	var got []string
+	for _, x := range decode[api.LetterClusters](t, c.get(t, "/api/v1/dead-letters/billing/clusters")).Clusters {
+		got = append(got, fmt.Sprint(x.Letters, " ", x.Text, " ", x.Shares[0].Where))
+	}
+	want := `200 They have "CHF" in the body field price.currency. body.price.currency == "CHF"|` +
+		`100 They have a text body that is not valid JSON. `
+	if strings.Join(got, "|") != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestDeadLetterClustersWithoutTrail(t *testing.T) {
 	o := &fakeOperator{letters: lettersOf(60, "broker-a", "broker-b")}
 	c := newConsole(t, func(p *Options) { withOperator(o)(p); p.Trail = nil })

@@ -7,29 +7,27 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/diagnostics/compare"
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// Limits on reading user properties, which takes one log read per message.
+// Limits on reading user properties and bodies, which takes one log read per message.
 const (
 	maxPropertyReads  = 500 // messages on each side of a comparison
-	propertiesTimeout = 700 * time.Millisecond
+	propertiesTimeout = 1500 * time.Millisecond
 )
 
-// readProperties reads the user properties of each side's messages from the log, because the trail does not store
-// them, and adds them to the corresponding facts. It returns how many messages were read, and why others were not.
+// readProperties reads the user properties and bodies of each side's messages from the log, and adds them to the
+// corresponding facts. It returns how many messages were read, and why others were not.
 func (s *sampleService) readProperties(c echo.Context, facts [][]compare.Fact,
 	sides ...[]compare.Consumed) api.CompareReadFrom {
 	ctx, cancel := context.WithTimeout(c.Request().Context(), propertiesTimeout)
 	defer cancel()
 	out := api.CompareReadFrom{}
-	read := make([]map[int]map[string]string, len(sides))
+	read := s.store.newContents(ctx)
 	forbidden := map[string]bool{}
 	for n, side := range sides {
 		out.Of += len(side)
-		read[n] = map[int]map[string]string{}
 		for i := range side[:min(len(side), maxPropertyReads)] {
 			m := &side[i].Message
 			denied, known := forbidden[m.Destination()]
@@ -40,13 +38,12 @@ func (s *sampleService) readProperties(c echo.Context, facts [][]compare.Fact,
 			if denied || ctx.Err() != nil {
 				continue
 			}
-			if v, ok := s.store.at(ctx, m.ID, m.Position); ok {
-				read[n][i] = message.PropertyMap(v.Properties())
+			if v, ok := s.store.at(ctx, m.ID, m.Position); ok && read.add(n, i, v) {
 				out.Read++
 			}
 		}
 	}
-	compare.AddProperties(facts, read)
+	read.addTo(facts[0], facts[1])
 	out.Why = whyNotRead(&out, ctx.Err() != nil, forbidden)
 	return out
 }
