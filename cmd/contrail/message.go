@@ -94,7 +94,7 @@ func messageCommand() *cobra.Command {
 	var c consoleClient
 	m := &cobra.Command{Use: "message", Short: "Search for messages and show their lifecycles"}
 	c.flags(m)
-	m.AddCommand(c.showCommand(), c.searchCommand())
+	m.AddCommand(c.showCommand(), c.searchCommand(), c.grepCommand())
 	return m
 }
 

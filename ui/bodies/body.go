@@ -47,16 +47,16 @@ type Decoder struct {
 //
 // The slices in the result are valid until the next call, and may alias v.
 func (d *Decoder) Decode(v message.View, schema *Schema) Body {
-	b := d.convert(v, schema)
+	b := d.Convert(v, schema)
 	if b.Kind == "" {
 		b.Kind, b.Text = Classify(b.Plain, b.Truncated || b.Err != nil)
 	}
 	return b
 }
 
-// convert is Decode without classification, which a text search does not need. It sets Kind and Text only if it
+// Convert is Decode without classification, which a text search does not need. It sets Kind and Text only if it
 // converts the body from Protobuf.
-func (d *Decoder) convert(v message.View, schema *Schema) (b Body) {
+func (d *Decoder) Convert(v message.View, schema *Schema) (b Body) {
 	b.Plain, b.Truncated, b.Err = d.inflater.Decompress(v, MaxBytes)
 	if schema == nil || b.Err != nil || isJSONDocument(b.Plain) {
 		return b

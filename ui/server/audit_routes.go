@@ -53,10 +53,11 @@ var auditedRoutes = map[string]auditedRoute{
 	"POST /topics/:topic/send":                 {audit.KindChange, "message.send"},
 	"POST /transactions/decide":                {audit.KindChange, "transaction.decide"},
 
-	"GET /messages/:id/body":  {audit.KindRead, "message.read"},
-	"GET /messages/:id/raw":   {audit.KindRead, "message.download"},
-	"GET /topics/:topic/tail": {audit.KindRead, "message.browse"},
-	"POST /clients/running":   {audit.KindRead, "client.inspect"},
+	"GET /messages/:id/body":    {audit.KindRead, "message.read"},
+	"GET /messages/:id/raw":     {audit.KindRead, "message.download"},
+	"GET /topics/:topic/search": {audit.KindRead, "message.search"},
+	"GET /topics/:topic/tail":   {audit.KindRead, "message.browse"},
+	"POST /clients/running":     {audit.KindRead, "client.inspect"},
 
 	"GET /audit/export":                    {audit.KindExport, "audit.export"},
 	"GET /dead-letters/:group/export":      {audit.KindExport, "dead-letter.export"},

@@ -50,6 +50,7 @@ func (s *Server) apiHandlers(o Options, perms *permissions) (gets, posts map[str
 	resets := &resetService{broker: o.Broker, operator: o.Operator, gate: gate, perms: perms}
 	scheduled := &scheduledService{broker: o.Broker, operator: o.Operator, gate: gate, perms: perms}
 	topics := &topicService{broker: o.Broker, operator: o.Operator, gate: gate, perms: perms, schemas: s.schemas}
+	bodySearch := &bodySearchService{ranges: o.Ranges, perms: perms, store: store, running: s.scans, tasks: s.tasks}
 	schemas := &schemaService{broker: o.Broker, registry: o.Registry, gate: gate, perms: perms, store: store}
 	search := &searchService{trail: o.Trail, perms: perms, slots: s.slots}
 	messages := &messageService{
@@ -109,6 +110,7 @@ func (s *Server) apiHandlers(o Options, perms *permissions) (gets, posts map[str
 		"/topics/:topic":                   state.topic,
 		"/topics/:topic/tail":              topics.topicTail,
 		"/topics/:topic/schema":            schemas.get,
+		"/topics/:topic/search":            bodySearch.search,
 		"/groups":                          state.groups,
 		"/groups/:group":                   state.group,
 		"/groups/:group/work":              groups.groupWork,

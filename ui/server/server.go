@@ -65,6 +65,7 @@ type Options struct {
 	Registry Registry            // if nil, alert rules and descriptions cannot be stored
 	Audit    Audit               // if nil, nothing is recorded in the audit log
 	Controls Controls            // if nil, there are no pauses, rate limits or quotas
+	Ranges   Ranges              // if nil, bodies cannot be searched
 	Static   fs.FS               // the built web application; if nil, only the API is served
 	Metrics  http.Handler        // if nil, /metrics is not served
 	// Findings returns the latest result of live diagnosis, or nil if there is none yet. It is optional.
@@ -120,6 +121,7 @@ type Server struct {
 	masks      maskingCache
 	polled     consumerCache
 	schemas    *bodies.Schemas
+	scans      chan struct{} // semaphore for searches inside bodies
 	tasks      *taskGroup
 }
 
@@ -163,7 +165,7 @@ func newServer(o Options) (*Server, error) {
 		tokens: tokenService{users: o.People, registry: o.Registry}}
 	s.oidc = oidcFlow{provider: o.Provider, users: external, auth: s.auth, calls: make(chan struct{}, maxProviderCalls)}
 	s.events = &eventCaches{trail: o.Trail, tasks: s.tasks}
-	s.schemas = bodies.NewSchemas(o.Registry.Current)
+	s.schemas, s.scans = bodies.NewSchemas(o.Registry.Current), make(chan struct{}, maxBodySearches)
 	s.slots = newQuerySlots(s.tasks.ctx)
 	if o.Flow == nil {
 		o.Flow = func() inspect.Flow {

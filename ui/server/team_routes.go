@@ -25,7 +25,7 @@ var teamRoutes = map[string][]string{
 		"/groups", "/groups/:group", "/groups/:group/work", "/groups/:group/check", "/groups/:group/checks",
 		"/groups/:group/checks/:id", "/groups/:group/checks/:id/export", "/clients", "/clients/:client",
 		"/messages", "/messages/stream", "/messages/:id", "/messages/:id/body", "/messages/:id/raw", "/keys/:key",
-		"/topics/:topic/schema",
+		"/topics/:topic/schema", "/topics/:topic/search",
 		"/replays", "/groups/:group/replays/:id/export", "/masking",
 		"/reconciliation", "/reconciliation/messages", "/reconciliation/export", "/reconciliation/daily",
 		"/reconciliation/daily/export",

@@ -160,6 +160,8 @@ func init() {
 		wire.Registry:      {do: nodeRegistry, by: anyReplica, needs: nodeOnly, alwaysEnforce: true},
 		wire.Audit:         {do: nodeAudit, by: anyReplica, needs: nodeOnly, alwaysEnforce: true},
 		wire.ChangeRules:   {do: storeRules, by: anyReplica, needs: nodeOnly, alwaysEnforce: true},
+		wire.DescribeRange: {do: describeRange, by: leader, needs: nodeOnly, slow: true, alwaysEnforce: true},
+		wire.ReadRange:     {do: readRange, by: leader, needs: nodeOnly, slow: true, alwaysEnforce: true},
 		wire.InspectTopics: {do: inspectTopics, by: leader, needs: inspectTopicsNeeds, slow: true},
 		wire.InspectGroups: {do: inspectGroups, by: leader, needs: ofAllGroups, slow: true},
 		wire.PopMessage: {do: popMessage, by: leader,

@@ -149,6 +149,12 @@ const (
 // Replay is the request code with which a node delivers stored messages to a consumer group again.
 const Replay = 30140
 
+// Request codes of Contrail's extensions for searches inside bodies.
+const (
+	DescribeRange = 30150
+	ReadRange     = 30151
+)
+
 // Request codes of Contrail's extensions that control the flow of messages.
 const (
 	NodeControls = 30160

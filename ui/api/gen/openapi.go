@@ -104,6 +104,9 @@ func (b *builder) schema(t reflect.Type) object {
 	case reflect.Pointer:
 		return object{"anyOf": []object{b.schema(t.Elem()), {"type": "null"}}}
 	case reflect.Slice:
+		if t == reflect.TypeFor[[]byte]() {
+			return object{"type": "string", "contentEncoding": "base64"}
+		}
 		return object{"type": "array", "items": b.schema(t.Elem())}
 	case reflect.Map:
 		return object{"type": "object", "additionalProperties": b.schema(t.Elem())}

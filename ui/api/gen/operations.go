@@ -123,6 +123,22 @@ var sections = []section{
 			},
 		},
 		{
+			path: "/topics/{topic}/search", id: "searchBodies",
+			summary:  "Search inside the bodies of a topic's messages, and stream the matches and the progress",
+			response: api.BodySearch{}, mediaType: "application/x-ndjson",
+			params: params{
+				topicName,
+				{"text", "Text that the body must contain. At least one of text and where is required."},
+				{"matchCase", "Set to 1 to distinguish upper and lower case in text."},
+				{"where", "CEL condition on body, text, properties, tag and keys, such as body.amount > 100."},
+				{"lite", "In a topic of type LITE, the only lite topic to search."},
+				from, to, limit,
+				{"maxBytes", "Stop after reading this much. Default: 10GiB."},
+				{"timeout", "Stop after this long, up to 1h. Default: 1m."},
+				{"next", "Value of next in an earlier response, to continue that search in its range."},
+			},
+		},
+		{
 			path: "/topics/{topic}/schema", id: "topicSchema",
 			summary:  "Get the Protobuf schema with which a topic's bodies are decoded",
 			response: api.TopicSchema{}, params: params{topicName},

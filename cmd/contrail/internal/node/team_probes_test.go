@@ -52,6 +52,8 @@ var teamProbes = []probe{
 	{"topic", "/topics/%25DLQ%25$team-billing", `"messages":2`},
 	{"topicTail", "/topics/$team-orders/tail", "$team-body-4"},
 	{"topicTail", "/topics/%25DLQ%25alpha-mixed/tail", "$team-body-0"},
+	{"searchBodies", "/topics/$team-orders/search?text=-BODY-4", "$team-key-4"},
+	{"searchBodies", "/topics/%25DLQ%25alpha-mixed/search?where=true", "$team-key-0"},
 	{"topicSchema", "/topics/$team-orders/schema", `"defined":false`},
 	{"definitions", "/definitions?defaults=1", "$team-description"},
 	{"exportDefinitions", "/definitions/export?kind=topic&format=csv", "$team-description"},

@@ -1,0 +1,117 @@
+package search
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"cel.dev/cel-go/cel"
+
+	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/bodies"
+)
+
+// A Query says which messages to find. A message must contain Text and meet Condition, if they are not empty.
+type Query struct {
+	Text      string
+	MatchCase bool
+	Condition string // in CEL
+}
+
+// A Matcher applies a Query to messages. It is not safe for concurrent use.
+type Matcher struct {
+	finder    *finder     // nil without text
+	condition cel.Program // nil without a condition
+	decoder   bodies.Decoder
+	body      bodies.Body // of the current message
+	values    map[string]any
+}
+
+// NewMatcher compiles a query. It fails if the condition is invalid.
+func NewMatcher(q Query) (m *Matcher, err error) {
+	m = &Matcher{values: map[string]any{}}
+	if q.Text != "" {
+		m.finder = newFinder(q.Text, q.MatchCase)
+	}
+	if strings.TrimSpace(q.Condition) != "" {
+		m.condition, err = compileCondition(q.Condition)
+	}
+	return m, err
+}
+
+// A verdict is the result of applying a query to one message.
+type verdict struct {
+	matches bool
+	excerpt api.Excerpt // set if the message matches
+	// gap is the code of the reason why a message that does not match could not be fully examined, or
+	// api.NoteMissingField. detail says more.
+	gap, detail string
+	work        int // an estimate of the effort, in bytes of plain text search
+}
+
+// conditionWork is the effort of evaluating a condition and of converting Protobuf, relative to searching the body.
+const conditionWork = 20
+
+func (m *Matcher) match(ctx context.Context, v message.View, schema *bodies.Schema) (out verdict) {
+	m.body = m.decoder.Convert(v, schema)
+	b := &m.body
+	in, at, size := decoded(b), 0, 0
+	out.work = len(v) + len(in) + conditionWork*len(b.Text)
+	if m.finder != nil {
+		size = len(m.finder.text)
+		if in, at = m.finder.find(in); at < 0 && b.UnknownFields {
+			in, at = m.finder.find(b.Plain)
+		}
+		if at < 0 {
+			out.gap = bodyGap(b)
+			return out
+		}
+	}
+	if m.condition != nil {
+		out.work *= conditionWork
+		if out.matches, out.gap, out.detail = m.meetsCondition(ctx, v); !out.matches {
+			return out
+		}
+	}
+	out.matches, out.excerpt = true, excerpt(in, at, size)
+	return out
+}
+
+func (m *Matcher) meetsCondition(ctx context.Context, v message.View) (ok bool, gap, detail string) {
+	clear(m.values)
+	s := subject{v: v, body: &m.body, values: m.values}
+	ok, err := evaluate(ctx, m.condition, &s)
+	switch {
+	case ok:
+		return true, "", ""
+	case s.usedBody && bodyGap(s.body) != "":
+		return false, bodyGap(s.body), ""
+	case err == nil:
+		return false, "", ""
+	case s.notJSON && s.body.SchemaErr != nil:
+		return false, api.GapNotJSON, s.body.SchemaErr.Error()
+	case s.notJSON:
+		return false, api.GapNotJSON, ""
+	}
+	if name, missing := missingField(err); missing {
+		return false, api.NoteMissingField, clip(name)
+	}
+	return false, api.GapConditionFailed, clip(err.Error())
+}
+
+// bodyGap returns the reason why only part of a body is available, or "".
+func bodyGap(b *bodies.Body) string {
+	switch {
+	case b.Err != nil:
+		return api.GapCorrupt
+	case b.Truncated:
+		return api.GapTruncated
+	}
+	return ""
+}
+
+// clip shortens an error text, which may quote a body.
+func clip(text string) string {
+	return fmt.Sprintf("%.200s", printable([]byte(text[:min(len(text), 800)])))
+}
