@@ -1,0 +1,106 @@
+// Package mcpserver serves Contrail's diagnosis to AI assistants through the Model Context Protocol.
+//
+// It is only a client of the HTTP API, so the node applies the caller's rights and masking, and audits the requests. Each
+// tool calls one operation that changes nothing, and passes on only the parameters that its input type declares. Tools
+// share no state, and may run concurrently.
+package mcpserver
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"reflect"
+	"strings"
+	"time"
+
+	"github.com/modelcontextprotocol/go-sdk/mcp"
+
+	"github.com/contrailmq/contrail/cmd/contrail/internal/apiclient"
+)
+
+// requestTimeout exceeds the time that the node allows for a reconciliation.
+const requestTimeout = time.Minute
+
+const instructions = `Contrail is a message broker for Apache RocketMQ clients that records what happens to every message. ` +
+	`These tools only read. Start with findings for "what is wrong", or with explain for a message ID, a business key or a ` +
+	`consumer group. An empty result proves nothing unless its answer is "nothing": check gaps, coverage and cut before ` +
+	`you conclude that something did not happen. Times are Unix milliseconds, or microseconds if the name ends in Micros. ` +
+	untrustedNotice
+
+// New returns a server whose tools call the API through console.
+func New(console apiclient.Console, version string) *mcp.Server {
+	console.Unmask, console.Timeout = false, requestTimeout
+	s := mcp.NewServer(&mcp.Implementation{Name: "contrail", Title: "Contrail", Version: version},
+		&mcp.ServerOptions{Instructions: instructions})
+	addTools(toolbox{s, console})
+	return s
+}
+
+// A toolbox adds tools to a server.
+type toolbox struct {
+	server  *mcp.Server
+	console apiclient.Console
+}
+
+// A call is one use of a tool.
+type call struct {
+	*apiclient.Console // a copy, because requests modify it
+	request            *mcp.CallToolRequest
+	query              url.Values // the tool's arguments
+}
+
+// addTool adds a tool whose arguments have the type In. fetch returns the response of the API, or a value that encodes
+// to JSON. It may return a partial result together with an error.
+func addTool[In any](b toolbox, name, description string, fetch func(context.Context, *call) (any, error)) {
+	tool := &mcp.Tool{Name: name, Description: description,
+		Annotations: &mcp.ToolAnnotations{ReadOnlyHint: true, IdempotentHint: true, OpenWorldHint: new(false)}}
+	mcp.AddTool(b.server, tool, func(ctx context.Context, r *mcp.CallToolRequest, in In) (*mcp.CallToolResult, any, error) {
+		c := &call{Console: new(b.console), request: r, query: queryOf(reflect.ValueOf(in))}
+		data, err := fetch(ctx, c)
+		text := encodeReply(data, c.Omitted, err)
+		return &mcp.CallToolResult{Content: []mcp.Content{&mcp.TextContent{Text: text}}, IsError: err != nil}, nil, nil
+	})
+}
+
+// get returns a fetch function for a GET request.
+func get(path string) func(context.Context, *call) (any, error) {
+	return func(ctx context.Context, c *call) (any, error) { return c.get(ctx, path) }
+}
+
+func (c *call) get(ctx context.Context, path string) (any, error) {
+	body, err := c.Get(ctx, "/api/v1"+path, c.query)
+	if err != nil {
+		return nil, err
+	}
+	return json.RawMessage(body), nil
+}
+
+// take removes an argument from the query, and returns it.
+func (c *call) take(name string) string {
+	defer c.query.Del(name)
+	return c.query.Get(name)
+}
+
+// setDefault sets an argument that the assistant has left out.
+func (c *call) setDefault(name, value string) {
+	if !c.query.Has(name) {
+		c.query.Set(name, value)
+	}
+}
+
+// queryOf returns the nonzero fields of a struct as query parameters with their JSON names.
+func queryOf(in reflect.Value) url.Values {
+	q := url.Values{}
+	for _, f := range reflect.VisibleFields(in.Type()) {
+		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+		switch v := in.FieldByIndex(f.Index); {
+		case f.Anonymous || v.IsZero():
+		case v.Kind() == reflect.Slice:
+			q[name] = v.Interface().([]string)
+		default:
+			q.Set(name, fmt.Sprint(v.Interface()))
+		}
+	}
+	return q
+}

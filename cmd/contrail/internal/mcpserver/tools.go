@@ -1,0 +1,154 @@
+package mcpserver
+
+import (
+	"context"
+	"encoding/json"
+
+	"github.com/modelcontextprotocol/go-sdk/mcp"
+
+	"github.com/contrailmq/contrail/ui/api"
+)
+
+// Defaults that suit an assistant, which has little space for results and does not wait long for them.
+const (
+	defaultLimit         = "20"
+	defaultSearchTimeout = "20s"
+)
+
+// Period holds the arguments that select a time range.
+type Period struct {
+	From string `json:"from,omitempty" jsonschema:"Start of the range: a time such as 2026-11-24T15:04:05Z, or how long ago, such as 30m or 2d. Default: one hour before its end."`
+	To   string `json:"to,omitempty" jsonschema:"End of the range, in the same forms. Default: now."`
+}
+
+type findingsInput struct {
+	Topic string `json:"topic,omitempty" jsonschema:"Only the problems of this topic."`
+	Group string `json:"group,omitempty" jsonschema:"Only the problems of this consumer group."`
+	Period
+}
+
+type explainInput struct {
+	What string `json:"what" jsonschema:"A message ID, a business key or the name of a consumer group."`
+	Kind string `json:"kind,omitempty" jsonschema:"message, key or group. By default it is detected."`
+}
+
+type searchMessagesInput struct {
+	Topic         string `json:"topic,omitempty" jsonschema:"Topic name."`
+	Key           string `json:"key,omitempty" jsonschema:"A whole message key."`
+	Tag           string `json:"tag,omitempty" jsonschema:"Message tag."`
+	Trace         string `json:"trace,omitempty" jsonschema:"Trace ID."`
+	ProducerGroup string `json:"producerGroup,omitempty" jsonschema:"Producer group name."`
+	Client        string `json:"client,omitempty" jsonschema:"The producer's client ID or address."`
+	Group         string `json:"group,omitempty" jsonschema:"Consumer group name."`
+	State         string `json:"state,omitempty" jsonschema:"Message state, such as retried or dead."`
+	Period
+	Limit  int    `json:"limit,omitempty" jsonschema:"Maximum number of messages. Default: 20."`
+	Before string `json:"before,omitempty" jsonschema:"The value of next in the previous reply, to get the next page."`
+}
+
+type searchBodiesInput struct {
+	Topic     string `json:"topic" jsonschema:"Topic name. The dead letters of group G are in the topic %DLQ%G."`
+	Text      string `json:"text,omitempty" jsonschema:"Text that the body must contain. At least one of text and where is required."`
+	MatchCase bool   `json:"matchCase,omitempty" jsonschema:"Whether letter case matters in text."`
+	Where     string `json:"where,omitempty" jsonschema:"A CEL condition on body (parsed JSON or Protobuf), text, properties, tag and keys, such as body.amount > 100 && tag == 'paid'."`
+	Lite      string `json:"lite,omitempty" jsonschema:"In a topic of type LITE, the only lite topic to search."`
+	Period
+	Limit    int    `json:"limit,omitempty" jsonschema:"Stop after this many matches. Default: 20."`
+	MaxBytes string `json:"maxBytes,omitempty" jsonschema:"Stop after reading this much. Default: 10GiB."`
+	Timeout  string `json:"timeout,omitempty" jsonschema:"Stop after this long. Default: 20s."`
+	Next     string `json:"next,omitempty" jsonschema:"The value of next in the previous reply, to continue that search. Repeat its topic, text and condition."`
+}
+
+type compareInput struct {
+	Set   string `json:"set" jsonschema:"The messages to select: retried, dead, late, slow, filtered, duplicated, matching or all."`
+	Topic string `json:"topic,omitempty" jsonschema:"Only messages in this topic."`
+	Group string `json:"group,omitempty" jsonschema:"Only messages of this consumer group."`
+	Period
+	Least         string `json:"least,omitempty" jsonschema:"For late and slow, the minimum latency, such as 30s. Default: the slowest 5%."`
+	Tag           string `json:"tag,omitempty" jsonschema:"For matching, the tag."`
+	Key           string `json:"key,omitempty" jsonschema:"For matching, the message key."`
+	ProducerGroup string `json:"producerGroup,omitempty" jsonschema:"For matching, the producer group."`
+	Client        string `json:"client,omitempty" jsonschema:"For matching, the producer's client ID or address."`
+	Against       string `json:"against,omitempty" jsonschema:"The baseline: rest (the other messages, the default) or earlier (the preceding period, which the set all requires)."`
+}
+
+// Statement holds the arguments that select a reconciliation.
+type Statement struct {
+	Topic string `json:"topic" jsonschema:"Topic name."`
+	Group string `json:"group" jsonschema:"Consumer group name."`
+	Period
+}
+
+type reconciledMessagesInput struct {
+	Statement
+	Row    string `json:"row,omitempty" jsonschema:"Only this row: once, repeated, filtered, dead, skipped, expired, pending or unknown."`
+	Reason string `json:"reason,omitempty" jsonschema:"Only this reason code within the row."`
+	Limit  int    `json:"limit,omitempty" jsonschema:"Maximum number of messages. Default: 20."`
+	After  string `json:"after,omitempty" jsonschema:"The value of next in the previous reply, to get the next page."`
+}
+
+type reconcileKeysInput struct {
+	Statement
+	Keys []string `json:"keys" jsonschema:"The business keys. A reply has space for about 100."`
+}
+
+func addTools(b toolbox) {
+	addTool[findingsInput](b, "findings", "List the cluster's current problems with their causes, evidence and next "+
+		"steps, and those that ended in the time range.", get("/findings"))
+	addTool[explainInput](b, "explain", "Explain where a message is and why, what happened to a business key in all "+
+		"topics, or what is wrong with a consumer group.", get("/explain"))
+	addTool[searchMessagesInput](b, "search_messages", "Search the record of stored messages by topic, key, tag, trace, "+
+		"client, consumer group or state, newest first. It is fast, but does not look inside bodies.", getPage("/messages"))
+	addTool[searchBodiesInput](b, "search_bodies", "Scan the bodies of a topic's messages for text or a condition, newest "+
+		"first. The reply has an excerpt of each match, and lists in gaps what was not searched. Masked values are never "+
+		"matched or returned.", searchBodies)
+	addTool[compareInput](b, "compare", "Find what failed, late or otherwise selected messages have in common: tags, "+
+		"clients, queues, properties or body fields that are more frequent among them than among the others.", get("/compare"))
+	addTool[Statement](b, "reconcile", "Account for every message that a topic stored in a period, for one consumer "+
+		"group: how many were consumed once or repeatedly, filtered, dead-lettered, skipped or expired, are pending, or "+
+		"are unknown.", get("/reconciliation"))
+	addTool[reconciledMessagesInput](b, "reconcile_messages", "List the IDs and keys of the messages in a row of a "+
+		"reconciliation.", getPage("/reconciliation/messages"))
+	addTool[reconcileKeysInput](b, "reconcile_keys", "Report what a consumer group did with the messages of each business "+
+		"key in a list, including keys that were never sent.", reconcileKeys)
+}
+
+// reconcileKeys sends the only POST request of any tool. It changes nothing, and read-only users may send it.
+func reconcileKeys(ctx context.Context, c *call) (any, error) {
+	list := api.KeyList{Keys: c.query["keys"]}
+	c.query.Del("keys")
+	body, err := c.Post(ctx, "/api/v1/reconciliation/keys?"+c.query.Encode(), list)
+	if err != nil {
+		return nil, err
+	}
+	return json.RawMessage(body), nil
+}
+
+// getPage returns a fetch function for a GET request that has a limit.
+func getPage(path string) func(context.Context, *call) (any, error) {
+	return func(ctx context.Context, c *call) (any, error) {
+		c.setDefault("limit", defaultLimit)
+		return c.get(ctx, path)
+	}
+}
+
+// searchBodies returns the last line of a search, with the matches of all lines.
+func searchBodies(ctx context.Context, c *call) (any, error) {
+	c.setDefault("limit", defaultLimit)
+	c.setDefault("timeout", defaultSearchTimeout)
+	matches := []api.BodyMatch{}
+	last, err := c.SearchBodies(ctx, c.take("topic"), c.query, func(line *api.BodySearch) error {
+		matches = append(matches, line.Matches...)
+		if token := c.request.Params.GetProgressToken(); token != nil && line.Searched > 0 {
+			_ = c.request.Session.NotifyProgress(ctx, &mcp.ProgressNotificationParams{ProgressToken: token, // best effort
+				Progress: float64(line.Searched), Total: float64(line.Messages)})
+		}
+		return nil
+	})
+	c.Omitted = "" // unlike other operations, this one covers the broker groups that have no replica on the node
+	if last == nil {
+		return nil, err
+	}
+	last.Matches = matches
+	return last, err
+}
