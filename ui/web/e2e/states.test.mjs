@@ -96,6 +96,56 @@ describe('replays', () => {
     withoutErrors('empty', '/replays', (page) => page.getByText('No replays').waitFor()))
 })
 
+describe('body search', () => {
+  const control = (page, name) => page.locator(`[data-test=${name}]`)
+  const path = '/topics/orders/search'
+  it('states what a canceled search covered, and continues it', () =>
+    withoutErrors('demo', path, async (page) => {
+      await control(page, 'text').fill(' slow ')
+      await screenshot(page, 'body-search-start')
+      await page.keyboard.press('Enter')
+      await control(page, 'answer')
+        .getByText(/Searching: 120.000 of 480.000/)
+        .waitFor()
+      await control(page, 'cancel').click()
+      assert.match(await control(page, 'coverage').textContent(), /360,000 messages have not been searched/)
+      assert.equal(await page.locator('mark').count(), 3)
+      await screenshot(page, 'body-search-canceled')
+      await control(page, 'resume').click()
+      await page.getByText('The whole time range was searched.').waitFor()
+      assert.equal(await page.locator('mark').count(), 12)
+    }))
+  it('shows gaps, an empty range and errors', async () => {
+    const options = { axe: true, colorScheme: 'dark', locale: 'zh-CN' }
+    const gaps = async (page) => {
+      await control(page, 'coverage').getByText('无法解压').waitFor()
+      assert.deepEqual(await axeViolations(page), [])
+      await screenshot(page, 'body-search-dark-zh')
+    }
+    await withoutErrors('demo', path + '?text=13800138000&where=body.amount>100', gaps, options)
+    await withoutErrors('empty', path + '?text=a', async (page) => {
+      await page.getByText('No messages were stored').waitFor()
+      await screenshot(page, 'body-search-empty')
+    })
+    await withMock('error', path + '?text=a', (page) => control(page, 'act-failed').waitFor())
+  })
+  it('previews a schema before it saves it', () =>
+    withoutErrors('demo', path, async (page) => {
+      await control(page, 'schema').click()
+      await page.getByText('Changed by ann').waitFor()
+      await control(page, 'file').setInputFiles({ name: 'a.binpb', mimeType: 'a/b', buffer: Buffer.from([10, 255]) })
+      await control(page, 'preview').click()
+      await control(page, 'trial').getByText('19 of 20').waitFor()
+      await screenshot(page, 'body-search-schema')
+      const [request] = await Promise.all([
+        page.waitForRequest((r) => r.method() === 'POST'),
+        control(page, 'confirm').click(),
+      ])
+      const want = { descriptorSet: 'Cv8=', type: 'shop.Order', tagTypes: { refund: 'shop.Refund' }, dryRun: false }
+      assert.deepEqual(request.postDataJSON(), want)
+    }))
+})
+
 describe('cluster page', () => {
   const control = (page, ...names) => page.locator(names.map((name) => `[data-test=${name}]`).join(' '))
   /** Confirms the open dialog, and returns the path and body of its request. */

@@ -9,6 +9,7 @@ import { parseArgs } from 'node:util'
 import { runAlertAction, alerting, alertList, firing, alertDetail } from './alerts.mjs'
 import { causes, compare, heatmap } from './analysis.mjs'
 import { searchAudit } from './audit.mjs'
+import { sendBodySearch, topicSchema } from './bodies.mjs'
 import { makeFindings, makeReview } from './findings.mjs'
 import { trafficMap } from './map.mjs'
 import { makeChanges } from './changes.mjs'
@@ -259,6 +260,7 @@ function actionResponse(url, body, fixture, now) {
     )
   if (name === 'definitions') return changeDefinitions(existing(fixture, now), arg, body)
   if (name === 'access') return { secret: ['create', 'set-secret'].includes(body.act) ? 'MADE-UP' : '' }
+  if (name === 'topics' && part === 'schema') return topicSchema(arg, now, body)
   if (name === 'topics' && part === 'send')
     return {
       id: fixture.messages.at(-1)?.id ?? 'NEW',
@@ -482,6 +484,7 @@ function respond(url, fixture, now, language) {
   if (name === 'node') return makeNode(now, started)
   if (name === 'trail') return makeTrail(now)
   if (name === 'definitions') return definitions(existing(fixture, now), q)
+  if (name === 'topics' && part === 'schema') return topicSchema(arg, now)
   if (name === 'topics' && part === 'tail') return tail(fixture, arg, q)
   if (name === 'topics' && arg)
     return (!empty && described(one(makeTopics(fixture, now), 'name'))) || notFound('no such topic', arg)
@@ -787,6 +790,8 @@ createServer((req, res) => {
   if (url.pathname === '/api/v1/actions' && mode === 'readonly') return sendJson(res, { allowed: false, why: readOnly })
   if (url.pathname === '/api/v1/live') return sendLive(req, res, fixture)
   if (url.pathname === '/api/v1/messages/stream') return sendStream(res, fixture, url)
+  if (/^\/api\/v1\/topics\/[^/]+\/search$/.test(url.pathname))
+    return sendBodySearch(res, fixture, url.searchParams, req.headers['contrail-language'] === 'zh')
   if (url.pathname.endsWith('/raw'))
     return res
       .writeHead(200, { 'content-type': 'application/octet-stream', 'content-disposition': 'attachment' })

@@ -1,6 +1,7 @@
 // API calls that read and change the settings of topics and consumer groups.
 import { useQuery } from '@tanstack/react-query'
 import { useId } from 'react'
+import { toBase64 } from '../lib/base64'
 import { get, post } from './client'
 import type { components } from './schema'
 
@@ -66,8 +67,5 @@ export const useGroupInfo = (name: string) =>
 export const maxImportBytes = 8 << 20
 
 export async function parseFile(kind: Kind, file: File): Promise<ParsedDefinitions> {
-  const bytes = new Uint8Array(await file.arrayBuffer())
-  let binary = ''
-  for (let i = 0; i < bytes.length; i += 0x8000) binary += String.fromCharCode(...bytes.subarray(i, i + 0x8000))
-  return post('/definitions/parse', { kind, file: btoa(binary) })
+  return post('/definitions/parse', { kind, file: await toBase64(file) })
 }

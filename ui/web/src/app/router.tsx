@@ -8,6 +8,7 @@ import { AlertPage } from '../pages/alerts/detail'
 import { AlertsPage } from '../pages/alerts/page'
 import { AnalysisPage } from '../pages/analysis/page'
 import { AuditPage } from '../pages/audit/page'
+import { BodySearchPage } from '../pages/body-search/page'
 import { ClientsPage } from '../pages/clients/page'
 import { ClusterPage } from '../pages/cluster/page'
 import { ControlsPage } from '../pages/controls/page'
@@ -86,6 +87,7 @@ const tree = root.addChildren([
   page('/replays', ReplaysPage),
   page('/topics', TopicsPage),
   page('/topics/$topic', TopicPage),
+  page('/topics/$topic/search', BodySearchPage),
   page('/groups', GroupsPage),
   page('/groups/$group', GroupPage),
   page('/controls', ControlsPage),

@@ -26,7 +26,7 @@ export const analysis = {
     store: 'Send to store',
   } as Record<string, string>,
   alikeText:
-    'No tag, key, queue, client, producer, size or property is much more frequent in these messages than in the others. The cause may be elsewhere, so check the consumer group and the events at that time.',
+    'No tag, key, queue, client, producer, size, property or body field is much more frequent in these messages than in the others. The cause may be elsewhere, so check the consumer group and the events at that time.',
   tooFewText: (least: number) =>
     `A comparison needs at least 3 selected messages and ${counted(least, 'message')} in total. Choose a longer time range.`,
   emptySetText: (n: string) => `${counted(n, 'other message was', 'other messages were')} examined.`,
@@ -49,7 +49,7 @@ export const analysis = {
     `Only the ${n} busiest of ${all} topics are included. Select a topic or group to analyze the others.`,
   threshold: (d: string) => `The slowest 5% took ${d} or longer.`,
   properties: (n: string, why: string) =>
-    `User properties were read from ${counted(n, 'message')}${why ? `: ${why}` : ''}.`,
+    `Properties and bodies were read from ${counted(n, 'message')}${why ? `: ${why}` : ''}.`,
   took: (d: string) => `The query took ${d}.`,
   heat: 'Latency heat map',
   heatHint: 'Drag to select messages to analyze.',
@@ -63,6 +63,7 @@ export const analysis = {
   anyTopic: 'Topic: any',
   anyGroup: 'Consumer group: any',
   attributes: {
+    bodyFormat: 'Body format',
     topic: 'Topic',
     tag: 'Tag',
     key: 'Key',

@@ -3,6 +3,7 @@ import { alerting } from './alerting'
 import { alerts } from './alerts'
 import { analysis, resendOptions, causes, notes } from './analysis'
 import { audit } from './audit'
+import { bodies } from './bodies'
 import { changes } from './changes'
 import { cluster } from './cluster'
 import { common } from './common'
@@ -38,6 +39,7 @@ export const en = {
   alerting,
   alerts,
   audit,
+  bodies,
   changes,
   cluster,
   controls,

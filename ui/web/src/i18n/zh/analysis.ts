@@ -43,7 +43,7 @@ export const analysis: typeof en = {
   sampled: (share, n, parts) => `从 ${n} 条消息中抽样 ${share} 条，分布在 ${parts} 个时间片内，可能遗漏少见的情况。`,
   topics: (n, all) => `仅包含 ${all} 个主题中最繁忙的 ${n} 个：要看其他主题，请选择主题或消费组。`,
   threshold: (d) => `最慢的 5% 耗时不低于 ${d}。`,
-  properties: (n, why) => `自定义属性读取自 ${n} 条消息${why ? `：${why}` : ''}。`,
+  properties: (n, why) => `自定义属性和消息体读取自 ${n} 条消息${why ? `：${why}` : ''}。`,
   took: (d) => `查询耗时 ${d}。`,
   heat: '耗时热力图',
   heatHint: '拖动框选要分析的消息。',
@@ -57,6 +57,7 @@ export const analysis: typeof en = {
   anyTopic: '主题：不限',
   anyGroup: '消费组：不限',
   attributes: {
+    bodyFormat: '消息体格式',
     topic: '主题',
     tag: 'Tag',
     key: 'Key',

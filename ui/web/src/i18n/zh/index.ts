@@ -4,6 +4,7 @@ import { alerting } from './alerting'
 import { alerts } from './alerts'
 import { analysis, resendOptions, causes, notes } from './analysis'
 import { audit } from './audit'
+import { bodies } from './bodies'
 import { changes } from './changes'
 import { cluster } from './cluster'
 import { common } from './common'
@@ -39,6 +40,7 @@ export const zh: typeof en = {
   alerting,
   alerts,
   audit,
+  bodies,
   changes,
   cluster,
   controls,

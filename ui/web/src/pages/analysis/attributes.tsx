@@ -1,6 +1,7 @@
 // The attributes that distinguish the selected messages from the others, most significant first.
 import type { AttributeFinding, Comparison } from '../../api/types'
 import { useZone } from '../../app/prefs'
+import { useUrl } from '../../app/url'
 import { useT } from '../../i18n'
 import { count, duration, truncateMiddle, shorten } from '../../lib/format'
 import { AppLink } from '../../components/inline'
@@ -42,6 +43,7 @@ function Row({ found }: { found: AttributeFinding }) {
   // Drop from and to, because AppLink adds the page's current time range.
   const search = Object.fromEntries(Object.entries(found.search).filter(([k]) => k !== 'from' && k !== 'to'))
   const id = f.examples[0]
+  const [{ topic }] = useUrl()
   return (
     <tr>
       <td>
@@ -61,6 +63,14 @@ function Row({ found }: { found: AttributeFinding }) {
           <>
             <AppLink to="/messages" search={search}>
               {t.analysis.search}
+            </AppLink>{' '}
+            ·{' '}
+          </>
+        )}
+        {found.where && topic && (
+          <>
+            <AppLink to="/topics/$topic/search" params={{ topic }} search={{ where: found.where }}>
+              {t.bodies.title}
             </AppLink>{' '}
             ·{' '}
           </>

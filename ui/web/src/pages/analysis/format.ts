@@ -4,6 +4,7 @@ import type { Dictionary } from '../../i18n'
 import { stamp, type Zone } from '../../lib/time'
 
 const prefix = 'property:'
+const fieldPrefix = 'body:'
 
 /** Formats a percentage without rounding a partial share to 0% or 100%. */
 export function percent(n: number, of: number): string {
@@ -18,7 +19,9 @@ type AttributeValue = { attribute: string; value: string }
 export const attributeLabel = (f: AttributeValue, t: Dictionary) =>
   f.attribute.startsWith(prefix)
     ? t.analysis.property(f.attribute.slice(prefix.length))
-    : (t.analysis.attributes[f.attribute] ?? f.attribute)
+    : f.attribute.startsWith(fieldPrefix)
+      ? t.bodies.field(f.attribute.slice(fieldPrefix.length))
+      : (t.analysis.attributes[f.attribute] ?? f.attribute)
 
 export function valueLabel(f: AttributeValue, t: Dictionary, zone: Zone): string {
   if (f.value === '') return t.analysis.noValue

@@ -5,11 +5,14 @@ import { useBody } from '../../api/queries'
 import type { Body, Message } from '../../api/types'
 import { useUrl } from '../../app/url'
 import { useT } from '../../i18n'
+import { userTopic } from '../../lib/copies'
 import { bytes } from '../../lib/format'
+import { parseExact } from '../../lib/exact-json'
 import { hexDump } from '../../lib/hex'
 import { StatusMessage, Loaded } from '../../components/states'
 import { ChoiceFilter } from '../../components/filters'
 import { CopyButton } from '../../components/inline'
+import { SchemaButton } from '../topic/schema'
 import { Tree } from './json'
 
 function LoadPrompt({ label, load }: { label: string; load: () => void }) {
@@ -43,20 +46,27 @@ export function BodyTab(p: Props) {
   if (!requested) return <LoadPrompt label={t.lifecycle.showBody} load={load} />
   return (
     <Loaded query={query}>
-      {(b) => <BodyView id={p.id} body={b} position={p.copies.length > 1 ? p.copies[0].position : undefined} />}
+      {(b) => (
+        <BodyView
+          id={p.id}
+          topic={p.copies[0] && userTopic(p.copies[0])}
+          body={b}
+          position={p.copies.length > 1 ? p.copies[0].position : undefined}
+        />
+      )}
     </Loaded>
   )
 }
 
 function parsed(b: Body): unknown {
   try {
-    return b.kind === 'json' ? JSON.parse(b.text) : undefined
+    return b.kind === 'json' ? parseExact(b.text) : undefined
   } catch {
     return undefined
   }
 }
 
-function BodyView({ id, body: b, position }: { id: string; body: Body; position?: number }) {
+function BodyView({ id, topic, body: b, position }: { id: string; topic?: string; body: Body; position?: number }) {
   const t = useT()
   const [params] = useUrl()
   const tree = parsed(b)
@@ -76,6 +86,13 @@ function BodyView({ id, body: b, position }: { id: string; body: Body; position?
         />
         <span>{t.lifecycle.bodySize(bytes(b.bytes), bytes(b.storedBytes))}</span>
         {b.compression && <span>{t.lifecycle.compressed(b.compression)}</span>}
+        {b.protobufType && <span>{t.bodies.decodedAs(b.protobufType)}</span>}
+        {b.unknownFields && <span className="warn">! {t.bodies.unknownFields}</span>}
+        {b.schemaError && (
+          <span className="warn">
+            ! {t.bodies.notDecoded}: {b.schemaError}
+          </span>
+        )}
         {b.truncated && <span className="warn">! {t.lifecycle.truncated}</span>}
         {b.error && (
           <span className="bad">
@@ -85,6 +102,7 @@ function BodyView({ id, body: b, position }: { id: string; body: Body; position?
         {!b.text && b.bytes > 0 && <span>{t.lifecycle.noText}</span>}
         {view === 'hex' && <span>{t.lifecycle.hexLimit}</span>}
         <span className="grow" />
+        {topic && (b.kind === 'binary' || b.schemaError || b.unknownFields) && <SchemaButton topic={topic} />}
         {b.text && <CopyButton text={b.text} label={t.lifecycle.body} />}
         <a className="act" href={path(`/messages/${encodeURIComponent(id)}/raw`, { position, plain: 1 })} download>
           {t.lifecycle.download}

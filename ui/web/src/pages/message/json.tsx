@@ -4,6 +4,7 @@ import type { MessageLifecycle } from '../../api/types'
 import { download } from '../../app/toast'
 import { useT } from '../../i18n'
 import { CodeBlock } from '../../components/inline'
+import { exactNumber } from '../../lib/exact-json'
 import { copiesOf } from '../../lib/waterfall/model'
 
 export function Tree({ value }: { value: unknown }) {
@@ -26,7 +27,7 @@ function Branch({ name, value, depth }: { name?: string; value: unknown; depth: 
       <span className="k">{name}</span>:{' '}
     </>
   )
-  if (value === null || typeof value !== 'object')
+  if (value === null || typeof value !== 'object' || exactNumber(value))
     return (
       <div>
         {key}
@@ -84,7 +85,7 @@ function Branch({ name, value, depth }: { name?: string; value: unknown; depth: 
 
 function Leaf({ value }: { value: unknown }) {
   if (typeof value === 'string') return <span className="s">{JSON.stringify(value)}</span>
-  if (typeof value === 'number') return <span className="n">{String(value)}</span>
+  if (exactNumber(value)) return <span className="n">{exactNumber(value)}</span>
   return <span className="z">{String(value)}</span>
 }
 

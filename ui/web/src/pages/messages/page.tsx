@@ -104,6 +104,11 @@ export function MessagesPage() {
               {t.keyTimeline.open}
             </AppLink>
           )}
+          {params.topic && (
+            <AppLink to="/topics/$topic/search" params={{ topic: params.topic }} className="act">
+              {t.bodies.title}
+            </AppLink>
+          )}
           {search.at > 0 && (
             <span className="dim" style={{ fontSize: 12 }}>
               <Age ms={search.at} />

@@ -136,6 +136,11 @@ function TopicDetail({ topic, updatedAt }: { topic: Topic; updatedAt: number }) 
               {t.topics.search}
             </AppLink>
           )}
+          {readable && (
+            <AppLink to="/topics/$topic/search" className="act" params={{ topic: topic.name }}>
+              {t.bodies.title}
+            </AppLink>
+          )}
           {!topic.system && (
             <ActionButton test="send" needs={onTopic(topic.name, 'send')} onClick={() => setSending(true)}>
               {t.topics.send.open}
