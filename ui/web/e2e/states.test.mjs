@@ -315,6 +315,7 @@ describe('states', () => {
     '/analysis',
     '/map',
     '/review',
+    '/reconciliation',
     '/transactions',
     '/alerts',
     '/access',
@@ -1039,3 +1040,53 @@ function scroll() {
     requestAnimationFrame(step)
   })
 }
+
+describe('reconciliation page', () => {
+  const control = (page, name) => page.locator(`[data-test=${name}]`)
+  const url = '/reconciliation?group=billing&topic=orders'
+
+  it('opens from a group, and lists and exports a row', () =>
+    withoutErrors('demo', '/groups/billing', async (page) => {
+      await page.getByRole('link', { name: 'Reconcile', exact: true }).click()
+      await control(page, 'answer').getByText('7 of 1,204,321 messages were dead-lettered').waitFor()
+      await page.getByRole('button', { name: 'Dead-lettered' }).click()
+      await page.getByRole('link', { name: 'order-1006' }).waitFor()
+      assert.deepEqual(await axeViolations(page), [])
+      await screenshot(page, 'reconciliation')
+      await control(page, 'export').click()
+      assert.match(
+        await page.getByRole('menuitem', { name: 'CSV' }).getAttribute('href'),
+        /reconciliation\/export\?topic=\w+&group=billing&from=\d+&to=\d+&row=dead&format=csv$/,
+      )
+    }))
+
+  it('looks up pasted keys', () =>
+    withoutErrors('demo', url + '&tab=keys', async (page) => {
+      await control(page, 'keys').fill('order-1\n<b>lost</b>\norder-2')
+      await control(page, 'look-up').click()
+      await control(page, 'answer').getByText('Keys that billing consumed: 2 of 3.').waitFor()
+      await screenshot(page, 'reconciliation-keys')
+      await page.getByRole('button', { name: 'Not sent' }).click()
+      await page.getByRole('link', { name: 'order-1' }).waitFor({ state: 'detached' })
+      await page.getByRole('link', { name: '<b>lost</b>' }).waitFor()
+    }))
+
+  it('previews what a shorter retention of daily statements deletes', () =>
+    withoutErrors(
+      'demo',
+      url + '&tab=daily',
+      async (page) => {
+        await page.locator('.vt-body [role=row]').first().waitFor()
+        await screenshot(page, 'reconciliation-daily-zh')
+        await control(page, 'keep').click()
+        await control(page, 'days').fill('10')
+        await control(page, 'preview').getByText('20 份对账单将被永久删除').waitFor()
+        const [request] = await Promise.all([
+          page.waitForRequest((r) => r.method() === 'POST' && !r.postDataJSON().dryRun),
+          control(page, 'confirm').click(),
+        ])
+        assert.deepEqual(request.postDataJSON(), { topic: 'orders', group: 'billing', zone: 'UTC', keepDays: 10 })
+      },
+      { locale: 'zh-CN', colorScheme: 'dark' },
+    ))
+})

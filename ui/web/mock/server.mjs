@@ -35,6 +35,7 @@ import {
 import { changeDefinitions, definitions, described } from './definitions.mjs'
 import { makeReport, makeActivity, groupResponse } from './groups.mjs'
 import { listReplays, postReplay } from './replays.mjs'
+import { reconciliation, reconciliationAction } from './reconciliation.mjs'
 import { makeLifecycle } from './lifecycle.mjs'
 
 const { values: args } = parseArgs({
@@ -212,6 +213,7 @@ const queuesOf = (fixture, now, group) => makeGroups(fixture, now).find((g) => g
  */
 function actionResponse(url, body, fixture, now) {
   const [name, arg, part, action] = url.pathname.slice('/api/v1/'.length).split('/').map(decodeURIComponent)
+  if (name === 'reconciliation') return reconciliationAction(arg, url.searchParams, body)
   if (name === 'dead-letters') {
     if (part === 'resend-changed')
       return {
@@ -477,6 +479,7 @@ function respond(url, fixture, now, language) {
     }
   }
   if (name === 'review') return makeReview(empty ? [] : makeGroups(fixture, now), now, language === 'zh')
+  if (name === 'reconciliation') return reconciliation(arg, q, empty, now, language === 'zh')
   if (name === 'cluster') return makeCluster(fixture, now, language === 'zh')
   if (name === 'replays') return listReplays(fixture, now)
   if (name === 'masking') return { topics: [], mayChange: true }

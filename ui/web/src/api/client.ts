@@ -97,6 +97,14 @@ export async function post<T>(name: string, body: unknown, signal?: AbortSignal)
   }
 }
 
+/** Sends a query that is too large for a URL. Unlike post, it is not an action. */
+export const query = (name: string, params: Params, body: unknown): Promise<Response> =>
+  request(path(name, params), undefined, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify(body),
+  })
+
 /** Reads newline-delimited JSON as it arrives. */
 export async function stream<T>(
   name: string,

@@ -67,6 +67,7 @@ const entries: {
       | 'analysis'
       | 'map'
       | 'review'
+      | 'reconciliation'
       | 'scheduled'
       | 'transactions'
       | 'dead'
@@ -83,6 +84,7 @@ const entries: {
   { name: 'overview', to: '/' },
   { name: 'alerts', to: '/alerts' },
   { name: 'review', to: '/review' },
+  { name: 'reconciliation', to: '/reconciliation' },
   { name: 'messages', to: '/messages' },
   { name: 'analysis', to: '/analysis' },
   { name: 'map', to: '/map' },

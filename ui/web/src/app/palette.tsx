@@ -34,6 +34,7 @@ function useCommands(): Command[] {
     go(t.pages.map, '/map', 'g f'),
     go(t.pages.review, '/review', 'g r'),
     go(t.pages.replays, '/replays', ''),
+    go(t.pages.reconciliation, '/reconciliation', ''),
     go(t.pages.scheduled, '/scheduled', 'g s'),
     go(t.pages.transactions, '/transactions', 'g x'),
     go(t.pages.dead, '/dlq', 'g d'),

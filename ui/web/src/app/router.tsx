@@ -22,6 +22,7 @@ import { OverviewPage } from '../pages/overview/page'
 import { GroupDeadLettersPage } from '../pages/dead-letters/group'
 import { DeadLettersPage } from '../pages/dead-letters/page'
 import { ReplaysPage } from '../pages/replays/page'
+import { ReconciliationPage } from '../pages/reconciliation/page'
 import { ReviewPage } from '../pages/review/page'
 import { ScheduledPage } from '../pages/scheduled/page'
 import { TransactionsPage } from '../pages/transactions/page'
@@ -79,6 +80,7 @@ const tree = root.addChildren([
   page('/analysis', AnalysisPage),
   page('/map', MapPage),
   page('/review', ReviewPage),
+  page('/reconciliation', ReconciliationPage),
   page('/keys/$key', KeyPage),
   page('/scheduled', ScheduledPage),
   page('/transactions', TransactionsPage),

@@ -4,6 +4,7 @@ const paths = {
   messages: 'M3 5h14v10H3zM3 6l7 5 7-5',
   analysis: 'M4 16V9M8 16V4M12 16v-5M16 16V7',
   replays: 'M4 9V8a3 3 0 0 1 3-3h9M13.5 2.5L16 5l-2.5 2.5M16 11v1a3 3 0 0 1-3 3H4M6.5 12.5L4 15l2.5 2.5',
+  reconciliation: 'M3 5.5l1.5 1.5L7 4.5M3 10.5l1.5 1.5L7 9.5M10 6h7M10 11h7M3 16h14',
   review: 'M3.5 10a6.5 6.5 0 1 0 2-4.7L3.5 7M3.5 3.5V7H7M10 6.5V10l2.5 1.5',
   map: 'M3 4h5v4H3zM12 8h5v4h-5zM3 12h5v4H3zM8 6h2v8H8M10 10h2',
   topics: 'M4 5h12M4 10h12M4 15h8',

@@ -7,6 +7,7 @@ export const common = {
     messages: 'Messages',
     analysis: 'Analysis',
     map: 'Map',
+    reconciliation: 'Reconciliation',
     review: 'Review',
     replays: 'Replays',
     scheduled: 'Scheduled',

@@ -28,6 +28,7 @@ import { masking } from './masking'
 import { lifecycle, messages } from './messages'
 import { clients, groups, eventKinds, overview, topics } from './resources'
 import { replays } from './replays'
+import { reconciliation } from './reconciliation'
 import { review } from './review'
 import { teams } from './teams'
 import { tokens } from './tokens'
@@ -45,6 +46,7 @@ export const en = {
   controls,
   findings,
   replays,
+  reconciliation,
   review,
   teams,
   tokens,

@@ -7,6 +7,7 @@ export const common: typeof en = {
     messages: '消息',
     analysis: '分析',
     map: '流向图',
+    reconciliation: '对账',
     review: '复盘',
     replays: '消息重放',
     scheduled: '定时',

@@ -29,6 +29,7 @@ import { masking } from './masking'
 import { lifecycle, messages } from './messages'
 import { clients, groups, eventKinds, overview, topics } from './resources'
 import { replays } from './replays'
+import { reconciliation } from './reconciliation'
 import { review } from './review'
 import { teams } from './teams'
 import { tokens } from './tokens'
@@ -46,6 +47,7 @@ export const zh: typeof en = {
   controls,
   findings,
   replays,
+  reconciliation,
   review,
   teams,
   tokens,

@@ -125,6 +125,9 @@ function GroupDetail({ group, updatedAt }: { group: Group; updatedAt: number }) 
           <AppLink to="/messages" className="act" search={{ group: group.name }}>
             {t.groups.search}
           </AppLink>
+          <AppLink to="/reconciliation" className="act" search={{ group: group.name }}>
+            {t.reconciliation.open}
+          </AppLink>
           {isManageable(group) && <DetailActions kind="group" name={group.name} />}
           <button
             type="button"

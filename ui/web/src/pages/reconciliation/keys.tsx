@@ -1,0 +1,169 @@
+// The lookup of a list of business keys, which are pasted or read from a file.
+import { useMutation } from '@tanstack/react-query'
+import { useMemo, useState } from 'react'
+import { micros } from '../../api/analysis'
+import { base64, maxImportBytes } from '../../api/definitions'
+import { exportKeys, lookUpKeys, type KeyFate, type KeyFates, type KeyList, type Pair } from '../../api/reconciliation'
+import { download } from '../../app/toast'
+import { useRange } from '../../app/url'
+import type { Column } from '../../components/column'
+import { InlineError } from '../../components/dialog'
+import { AppLink, Time } from '../../components/inline'
+import { Table } from '../../components/table'
+import { useT } from '../../i18n'
+import { count } from '../../lib/format'
+import { useOpenMessage } from '../messages/page'
+import { ExportMenu, toneOf, Totals } from './totals'
+
+export function KeysTab({ pair }: { pair: Pair }) {
+  const w = useT().reconciliation
+  const { range } = useRange()
+  const [text, setText] = useState('')
+  const [file, setFile] = useState<File>()
+  const [column, setColumn] = useState('')
+  const source = file ?? new Blob([text])
+  const lookup = useMutation({
+    mutationFn: async () => {
+      const list: KeyList = { file: await base64(source), column }
+      return { list, result: await lookUpKeys({ ...pair, ...micros(range) }, list) }
+    },
+  })
+  const tooLarge = source.size > maxImportBytes
+  return (
+    <>
+      <form
+        className="pad key-lookup"
+        onSubmit={(e) => {
+          e.preventDefault()
+          lookup.mutate()
+        }}
+      >
+        <label className="field">
+          <span>{w.paste}</span>
+          <textarea
+            className="input lines mono"
+            value={text}
+            disabled={!!file}
+            spellCheck={false}
+            onChange={(e) => setText(e.target.value)}
+            data-test="keys"
+          />
+        </label>
+        <label className="field">
+          <span>{w.file}</span>
+          <input type="file" accept=".csv,.tsv,.txt,.xlsx" onChange={(e) => setFile(e.target.files?.[0])} />
+        </label>
+        <label className="field">
+          <span>{w.column}</span>
+          <input
+            className="input"
+            value={column}
+            placeholder={w.detected}
+            onChange={(e) => setColumn(e.target.value)}
+          />
+        </label>
+        <div className="row">
+          <button
+            type="submit"
+            className="act primary"
+            data-test="look-up"
+            disabled={source.size === 0 || tooLarge || lookup.isPending}
+          >
+            {lookup.isPending ? w.lookingUp : w.lookUp}
+          </button>
+          <span className={tooLarge ? 'bad' : 'dim'}>{tooLarge ? w.tooLarge : w.usesRange}</span>
+        </div>
+        <InlineError error={lookup.error} />
+      </form>
+      {lookup.data && <Fates pair={pair} {...lookup.data} />}
+    </>
+  )
+}
+
+function Fates({ pair, list, result }: { pair: Pair; list: KeyList; result: KeyFates }) {
+  const t = useT()
+  const w = t.reconciliation
+  const openMessage = useOpenMessage()
+  const [selected, select] = useState<{ row: string; reason?: string }>()
+  const save = useMutation({
+    mutationFn: async (format: string) => {
+      const period = { ...pair, from: result.fromMicros, to: result.toMicros }
+      download(`keys.${format}`, 'application/octet-stream', await exportKeys(period, list, format))
+    },
+  })
+  const rows = useMemo(
+    () =>
+      result.fates.filter((f) => !selected || (f.fate === selected.row && (selected.reason ?? f.reason) === f.reason)),
+    [result, selected],
+  )
+  const columns = useMemo<Column<KeyFate>[]>(() => {
+    const names = Object.fromEntries(result.totals.map((r) => [r.row, r.text]))
+    return [
+      {
+        id: 'key',
+        label: w.key,
+        width: 180,
+        grow: 1,
+        value: (f) => f.key,
+        render: (f) => (
+          <AppLink to="/keys/$key" params={{ key: f.key }} className="cut mono">
+            {f.key}
+          </AppLink>
+        ),
+      },
+      {
+        id: 'fate',
+        label: w.outcome,
+        width: 200,
+        value: (f) => names[f.fate],
+        render: (f) => <span className={toneOf(f.fate, 1)}>{names[f.fate]}</span>,
+      },
+      { id: 'reason', label: w.why, width: 200, value: (f) => w.reasons[f.reason] ?? f.reason },
+      { id: 'messages', label: w.messages, width: 100, right: true, value: (f) => f.messages },
+      { id: 'times', label: w.times, width: 130, right: true, value: (f) => f.times },
+      {
+        id: 'stored',
+        label: w.storedAt,
+        width: 160,
+        value: (f) => f.storedMicros,
+        render: (f) => (f.storedMicros ? <Time ms={f.storedMicros / 1000} /> : <span className="dim">–</span>),
+      },
+    ]
+  }, [result, w])
+  const consumed = result.fates.filter((f) => f.fate === 'once' || f.fate === 'repeated').length
+  return (
+    <>
+      <p data-test="answer" role="status" className="sentence">
+        {w.keysConsumed(pair.group, count(consumed), count(result.fates.length))}
+      </p>
+      <div className="strip">
+        <span className="dim grow">
+          <Time ms={result.fromMicros / 1000} /> – <Time ms={result.toMicros / 1000} />
+          {result.column && ` · ${w.readColumn(result.column)}`}
+          {result.duplicates > 0 && ` · ${w.duplicates(count(result.duplicates))}`}
+          {result.ignoredRows.length > 0 && ` · ${w.ignored(result.ignoredRows.join(', '))}`}
+        </span>
+        <InlineError error={save.error} />
+        <ExportMenu label={w.exportAll} onClick={save.mutate} />
+      </div>
+      <Totals
+        rows={result.totals.filter((r) => r.messages > 0)}
+        heading={w.tabs.keys}
+        selected={selected?.row}
+        onSelect={(row, reason) =>
+          select(row === selected?.row && reason === selected.reason ? undefined : { row, reason })
+        }
+      />
+      <div className="fill" style={{ minHeight: 300, marginTop: 12 }}>
+        <Table
+          rows={rows}
+          columns={columns}
+          rowKey={(f) => f.key}
+          label={w.tabs.keys}
+          name="key-fates"
+          open={(f, tab) => f.id && openMessage({ id: f.id }, tab)}
+        />
+      </div>
+    </>
+  )
+}
