@@ -34,8 +34,9 @@ type derived struct {
 	mark  mark
 }
 
-func (d *derived) dead() bool   { return strings.HasPrefix(d.Topic, trail.DeadPrefix) }
-func (d *derived) parked() bool { return trail.IsParkingTopic(d.Topic) }
+func (d *derived) position() Position { return Position{d.Broker, d.QueueID, d.QueueOffset} }
+func (d *derived) dead() bool         { return strings.HasPrefix(d.Topic, trail.DeadPrefix) }
+func (d *derived) parked() bool       { return trail.IsParkingTopic(d.Topic) }
 
 // judgeCopies attaches the group's copies to the messages of the period, and reads their records.
 func (r *Reconciliation) judgeCopies(ctx context.Context) error {
@@ -140,21 +141,15 @@ func (r *Reconciliation) readCopies(ctx context.Context, topic string, copies []
 		spans = extend(spans, d.Broker, d.QueueID, d.QueueOffset)
 	}
 	for _, spans := range chunksOf(spans) {
-		c := r.allocate(spans)
-		last, n := c.spans[len(c.spans)-1], 0
-		for ; n < len(copies); n++ {
-			d := copies[n]
-			if d.Broker != last.Broker || d.QueueID > last.QueueID || d.QueueID == last.QueueID && d.QueueOffset >= last.To {
-				break
-			}
-			c.store(d.QueueID, d.QueueOffset, d.AppendedMicros, d.Tag)
+		c, n := r.allocate(spans), 0
+		for ; n < len(copies) && c.includes(copies[n].position()); n++ {
+			c.store(copies[n].QueueID, copies[n].QueueOffset, copies[n].AppendedMicros, copies[n].Tag)
 		}
 		if err := r.readRecords(ctx, topic, c); err != nil {
 			return err
 		}
 		for _, d := range copies[:n] {
-			marks, _ := c.within(d.QueueID, d.QueueOffset, d.QueueOffset+1)
-			d.mark = marks[0]
+			d.mark = *c.at(d.position())
 		}
 		copies = copies[n:]
 	}
@@ -207,13 +202,24 @@ func sameRun(a, b *trail.Link) bool {
 	return a.ResentFrom == b.ResentFrom && a.ResentChange == b.ResentChange
 }
 
-// failed reports whether l is followed by a copy for the next attempt. If a send-back fails, RocketMQ's clients send
-// that copy themselves, and no settlement records the failure.
+// failed reports whether l has failed although no settlement says so. If a send-back fails, RocketMQ's clients send the
+// copy for the next attempt themselves. That can also leave two copies for one attempt, and a single copy for the next
+// attempt shows only that one of them failed.
 func (c *chain) failed(l *trail.Link) bool {
-	return slices.ContainsFunc(c.copies, func(d *derived) bool {
-		return sameRun(&d.Link, l) && d.AppendedMicros+clockSlack >= l.AppendedMicros &&
-			(d.ReconsumeTimes == l.ReconsumeTimes+1 || d.dead() && d.ReconsumeTimes > l.ReconsumeTimes && !c.retried(l))
-	})
+	followed := false
+	for _, d := range c.copies {
+		switch {
+		case !sameRun(&d.Link, l):
+		case d.ReconsumeTimes == l.ReconsumeTimes && &d.Link != l:
+			if d.mark.sentBack > 0 || d.mark.accepted() && d.QueueOffset < l.QueueOffset {
+				return false
+			}
+		case d.AppendedMicros+clockSlack >= l.AppendedMicros:
+			followed = followed || d.ReconsumeTimes == l.ReconsumeTimes+1 ||
+				d.dead() && d.ReconsumeTimes > l.ReconsumeTimes && !c.retried(l)
+		}
+	}
+	return followed
 }
 
 // retried reports whether a copy other than a dead letter is for a later attempt than l.

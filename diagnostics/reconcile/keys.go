@@ -54,9 +54,9 @@ var urgency = []Row{Dead, Expired, Skipped, Unknown, Pending, Repeated, Once, Fi
 // hit is a message of the period that has one of the keys.
 type hit struct {
 	Position
-	fate   *Fate
-	id     string
-	stored int64
+	fate    *Fate
+	id, tag string
+	stored  int64
 }
 
 func compareHits(a, b hit) int {
@@ -80,20 +80,28 @@ func (r *Reconciliation) Fates(ctx context.Context, keys []string) ([]Fate, erro
 		id   string
 	}
 	consumed := map[send]bool{}
-	err = r.classify(ctx, spans, func(span *trail.Span, offset, _ int64, o *Outcome) error {
-		for ; len(hits) > 0 && hits[0].Position == (Position{span.Broker, span.QueueID, offset}); hits = hits[1:] {
-			h, outcome := &hits[0], *o
+	for _, spans := range chunksOf(spans) {
+		c, n := r.allocate(spans), 0
+		for ; n < len(hits) && c.includes(hits[n].Position); n++ {
+			c.store(hits[n].QueueID, hits[n].Offset, hits[n].stored, hits[n].tag)
+		}
+		if err := r.readRecords(ctx, r.period.Topic, c); err != nil {
+			return nil, err
+		}
+		for i := range hits[:n] {
+			h := &hits[i]
+			o := r.outcome(r.queue(h.Broker, r.period.Topic, h.QueueID), h.Offset, c.at(h.Position))
 			if o.Row == Once && consumed[send{h.fate, h.id}] {
-				outcome.Row, outcome.Reason = Repeated, SentTwice
+				o.Row, o.Reason = Repeated, SentTwice
 			}
 			if o.Times > 0 {
 				consumed[send{h.fate, h.id}] = true
 			}
-			h.fate.add(h, outcome)
+			h.fate.add(h, o)
 		}
-		return nil
-	})
-	return fates, err
+		hits = hits[n:]
+	}
+	return fates, nil
 }
 
 func (f *Fate) add(h *hit, o Outcome) {
@@ -130,7 +138,7 @@ func (r *Reconciliation) findKeys(ctx context.Context, keys []string, fates []Fa
 			if len(hits) == MaxKeyMessages {
 				return ErrTooManyMessages
 			}
-			hits = append(hits, hit{Position{m.Broker, m.QueueID, m.QueueOffset}, f, m.ID, m.AppendedMicros})
+			hits = append(hits, hit{Position{m.Broker, m.QueueID, m.QueueOffset}, f, m.ID, m.Tag, m.AppendedMicros})
 		case gap != nil: // the gap may hide another message with the key
 		case m.Topic == q.Topic:
 			f.Reason, f.ID, f.StoredMicros = OtherPeriod, m.ID, m.AppendedMicros

@@ -114,6 +114,17 @@ func (c *chunk) within(queue int32, from, to int64) ([]mark, int64) {
 	return s.marks[from-s.From : to-s.From], from
 }
 
+// includes reports whether c has a mark for a message.
+func (c *chunk) includes(p Position) bool { return p.Broker == c.spans[0].Broker && c.at(p) != nil }
+
+// at returns the mark of a message of the chunk's broker group, or nil.
+func (c *chunk) at(p Position) *mark {
+	if marks, _ := c.within(p.QueueID, p.Offset, p.Offset+1); len(marks) > 0 {
+		return &marks[0]
+	}
+	return nil
+}
+
 // store records that a message exists.
 func (c *chunk) store(queue int32, offset, at int64, tag string) {
 	marks, _ := c.within(queue, offset, offset+1)

@@ -211,7 +211,7 @@ func (s *Store) WithKeys(ctx context.Context, q trail.LedgerQuery, keys []string
 	var key string
 	var m trail.Message
 	row := func(rows driver.Rows) error {
-		if err := rows.Scan(&key, &m.ID, &m.Broker, &m.Topic, &m.QueueID, &m.QueueOffset, &m.Timing,
+		if err := rows.Scan(&key, &m.ID, &m.Broker, &m.Topic, &m.QueueID, &m.QueueOffset, &m.Tag, &m.Timing,
 			&m.AppendedMicros); err != nil {
 			return err
 		}
@@ -222,7 +222,7 @@ func (s *Store) WithKeys(ctx context.Context, q trail.LedgerQuery, keys []string
 		for bytes := 0; n < len(keys) && bytes < maxKeyListBytes; n++ {
 			bytes += len(keys[n]) + 1
 		}
-		err := s.stream(ctx, row, fmt.Sprintf("SELECT one_key, id, broker, topic, queue_id, queue_offset, timing, %s"+
+		err := s.stream(ctx, row, fmt.Sprintf("SELECT one_key, id, broker, topic, queue_id, queue_offset, tag, timing, %s"+
 			" FROM %s.messages ARRAY JOIN keys AS one_key WHERE (topic = {topic:String} OR topic IN %s AND"+
 			" real_topic = {topic:String}) AND %s AND one_key IN %s", micros("appended"), s.o.Database, holdingTopics,
 			inTimeRange("appended", "from"), sqlList(keys[:n])), ledgerArgs(q)...)

@@ -29,7 +29,8 @@ type Ledger interface {
 	// Identify visits the messages at some offsets of a span. It sets only QueueOffset, ID, Keys and Tag.
 	Identify(ctx context.Context, q LedgerQuery, span Span, offsets []int64, visit func(*Message)) error
 	// WithKeys visits each message that was stored in the period with one of the keys, once for each such key. That
-	// includes the scheduled and half messages for the topic. It sets only the location, ID, Timing and AppendedMicros.
+	// includes the scheduled and half messages for the topic. It sets only the location, ID, Tag, Timing and
+	// AppendedMicros.
 	WithKeys(ctx context.Context, q LedgerQuery, keys []string, visit func(key string, m *Message) error) error
 }
 
