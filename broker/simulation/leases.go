@@ -72,7 +72,7 @@ func (w *world) addLeases() {
 	for i := range leaseClients {
 		s.loop(fmt.Sprint(leaseName, i))
 	}
-	s.resets = s.chance(40)
+	s.resets = s.chance(40) || w.conf.Record && w.conf.Seed%2 == 1
 	if s.resets {
 		s.resetSometimes()
 	}
@@ -100,8 +100,12 @@ func (s *leases) reset(m *member, name string, id int32) {
 		return
 	}
 	_, end, _ := t.Queue(id).Bounds()
+	back := s.between(0, 10)
+	if s.w.conf.Record { // more resets that skip messages
+		back /= 3
+	}
 	m.shard.Command(entry.KindOffsetReset, entry.AppendOffset(nil, &entry.Offset{
-		Group: leaseGroup, Topic: name, QueueID: id, Offset: max(end-s.between(0, 10), 0),
+		Group: leaseGroup, Topic: name, QueueID: id, Offset: max(end-back, 0),
 		Client: "reset", AtMicros: m.now().UnixMicro(),
 	}))
 }

@@ -25,7 +25,8 @@ for version in "${versions[@]}"; do
   fi
   echo "ClickHouse $version"
   # The server runs one statement at a time. Tests that only apply to the embedded engine skip themselves.
-  CONTRAIL_TEST_CLICKHOUSE=$address go test -short -tags integration -parallel 1 -count 1 -timeout 10m .. || failed+=("$version")
+  CONTRAIL_TEST_CLICKHOUSE=$address go test -short -tags integration -parallel 1 -count 1 -timeout 10m -p 1 .. \
+    ../../../cmd/contrail/internal/reconciletest || failed+=("$version")
   input=${server[1]}
   exec {input}>&- # the server exits when its standard input is closed
   wait

@@ -1,0 +1,115 @@
+package reconciletest
+
+import (
+	"flag"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/diagnostics/reconcile"
+	"github.com/contrailmq/contrail/tracing/clickhouse"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+var (
+	benchMessages = flag.Int64("messages", 10_000_000, "number of messages in BenchmarkReconcile")
+	benchBatch    = flag.Int64("batch", 32, "number of messages in each delivery and acknowledgment of BenchmarkReconcile")
+)
+
+// retryEvery is the distance between two offsets of a queue that fail once.
+const retryEvery = 1000
+
+func keyOf(n int64) string { return fmt.Sprint("order-", 1_000_000_000+n) }
+
+// fill stores a trail in which the group has consumed every message, in batches. It returns the number of retries.
+func fill(t testing.TB, queues int32, perQueue, batch int64) (*clickhouse.Store, reconcile.Query, int64) {
+	store, start := openStore(t), time.Now().Add(-12*time.Hour).UnixMilli()*1000
+	block, n, retries := store.NewBlock(), int64(0), int64(0)
+	settle := func(m *trail.Message, from, to int64, outcome string) {
+		block.Settlement(&trail.StoredSettlement{Settlement: trail.Settlement{Broker: "a", Topic: m.Topic,
+			QueueID: m.QueueID, From: from, To: to, Group: "billing", Outcome: outcome, AtMicros: m.AppendedMicros + 2000,
+			Position: m.Position}})
+	}
+	consume := func(m *trail.Message, from int64) {
+		block.Delivery(&trail.StoredDelivery{Delivery: trail.Delivery{Broker: "a", Topic: m.Topic, QueueID: m.QueueID,
+			From: from, To: m.QueueOffset + 1, Group: "billing", Protocol: "remoting", Subscription: "*",
+			SentMicros: m.AppendedMicros + 1000}})
+		settle(m, from, m.QueueOffset+1, "acknowledged")
+	}
+	for offset := range perQueue {
+		for queue := range queues {
+			n++
+			m := trail.StoredMessage{Message: trail.Message{ID: fmt.Sprintf("7F0000010001%020X", n*7919), Broker: "a",
+				Topic: "orders", Tag: "paid", Keys: []string{keyOf(n)}, QueueID: queue, QueueOffset: offset, Position: n * 200,
+				AppendedMicros: start + n*4000}}
+			block.Message(&m)
+			if offset%batch == batch-1 || offset == perQueue-1 {
+				consume(&m.Message, offset-offset%batch)
+			}
+			if offset%retryEvery == retryEvery-1 {
+				settle(&m.Message, offset, offset+1, "sent-back")
+				m.Topic, m.OriginTopic, m.QueueID, m.QueueOffset, m.ReconsumeTimes = retryTopic, "orders", 0, retries, 1
+				m.Position, retries = m.Position+100, retries+1
+				block.Message(&m)
+				consume(&m.Message, m.QueueOffset)
+			}
+		}
+		if block.Rows() > 250_000 || offset == perQueue-1 {
+			must(t, store.Write(t.Context(), fmt.Sprint(start, offset), block))
+			block.Reset()
+		}
+	}
+	log := func(topic string, _, _ int64) (all []inspect.QueueSpan, _ error) {
+		for queue := range queues {
+			all = append(all, inspect.QueueSpan{Broker: "a", QueueID: queue, To: perQueue, Max: perQueue})
+		}
+		return all, nil
+	}
+	return store, reconcile.Query{Topic: "orders", Group: inspect.Group{Name: "billing"}, FromMicros: start,
+		ToMicros: time.Now().UnixMicro(), Log: log}, retries
+}
+
+func checkStatement(t testing.TB, store *clickhouse.Store, q reconcile.Query, messages, retries int64) {
+	r, err := reconcile.Open(t.Context(), store, q)
+	must(t, err)
+	s, err := r.Statement(t.Context())
+	must(t, err)
+	if once := s.Rows[0]; once.Messages != messages || len(once.Reasons) != 2 || once.Reasons[1].Messages != retries {
+		t.Fatalf("got %+v, want %d consumed once, with %d retries", s.Rows, messages, retries)
+	}
+}
+
+// A chunk ends in the middle of a queue, a batch and a bucket of the trail.
+func TestSeveralChunks(t *testing.T) {
+	const queues, perQueue = 3, 180_001
+	store, q, retries := fill(t, queues, perQueue, 700)
+	checkStatement(t, store, q, queues*perQueue, retries)
+}
+
+func BenchmarkReconcile(b *testing.B) {
+	const queues, keys = 16, 100_000
+	perQueue := *benchMessages / queues
+	store, q, retries := fill(b, queues, perQueue, *benchBatch)
+	b.Run("statement", func(b *testing.B) {
+		for b.Loop() {
+			checkStatement(b, store, q, queues*perQueue, retries)
+		}
+	})
+	b.Run("keys", func(b *testing.B) {
+		list := make([]string, keys)
+		for i := range list { // spread over the whole period; the last ones were never sent
+			list[i] = keyOf(1 + int64(i)*(*benchMessages/keys+1))
+		}
+		for b.Loop() {
+			r, err := reconcile.Open(b.Context(), store, q)
+			must(b, err)
+			fates, err := r.Fates(b.Context(), list)
+			must(b, err)
+			totals := reconcile.Totals(fates)
+			if once, notSent := totals[0].Messages, totals[len(totals)-1].Messages; once+notSent != keys || once < notSent {
+				b.Fatalf("got %+v", totals)
+			}
+		}
+	})
+}

@@ -1,0 +1,77 @@
+package reconciletest
+
+import (
+	"context"
+	"net"
+	"testing"
+	"time"
+
+	"github.com/contrailmq/contrail/diagnostics/reconcile"
+	"github.com/contrailmq/contrail/tracing/clickhouse"
+	"github.com/contrailmq/contrail/tracing/engine/enginetest"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+func TestMain(m *testing.M) { enginetest.Main(m) }
+
+// openStore returns an empty trail that is always up to date, and in which nothing expires.
+func openStore(t testing.TB) *clickhouse.Store {
+	t.Helper()
+	c := enginetest.Pooled(t, "migrations")
+	o := clickhouse.Options{Addr: c.Addr[0], Database: c.Auth.Database, User: c.Auth.Username, Password: c.Auth.Password,
+		KeepFor: 20_000 * 24 * time.Hour}
+	if c.DialContext != nil {
+		o.Dial = func(ctx context.Context) (net.Conn, error) { return c.DialContext(ctx, "") }
+	}
+	s, err := clickhouse.Open(t.Context(), o)
+	must(t, err)
+	t.Cleanup(func() { _ = s.Close() })
+	must(t, s.Ready(t.Context()))
+	s.Follow(func() trail.Status { return trail.Status{ShippedToMicros: time.Now().UnixMicro()} })
+	return s
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// run returns a reconciliation with its statement and all its messages, and checks that those agree.
+func run(t *testing.T, s *clickhouse.Store, q reconcile.Query) (*reconcile.Reconciliation, *reconcile.Statement,
+	[]reconcile.Message) {
+	t.Helper()
+	r, err := reconcile.Open(t.Context(), s, q)
+	must(t, err)
+	statement, err := r.Statement(t.Context())
+	must(t, err)
+	all, listed := list(t, r, reconcile.Selection{Limit: 1 << 30}), map[reconcile.Row]int64{}
+	for _, m := range all {
+		listed[m.Row]++
+	}
+	for _, row := range statement.Rows {
+		if row.Messages != listed[row.Row] {
+			t.Errorf("row %s counts %d messages and lists %d", row.Row, row.Messages, listed[row.Row])
+		}
+		for _, reason := range row.Reasons {
+			if reason.Text == "" {
+				t.Errorf("%s.%s has no text", row.Row, reason.Reason)
+			}
+		}
+	}
+	if int64(len(all)) != statement.Stored {
+		t.Errorf("the rows add up to %d, want %d", len(all), statement.Stored)
+	}
+	return r, statement, all
+}
+
+func list(t *testing.T, r *reconcile.Reconciliation, s reconcile.Selection) (all []reconcile.Message) {
+	t.Helper()
+	_, err := r.List(t.Context(), s, func(m *reconcile.Message) error {
+		all = append(all, *m)
+		return nil
+	})
+	must(t, err)
+	return all
+}

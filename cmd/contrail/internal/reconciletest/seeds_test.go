@@ -1,0 +1,6 @@
+//go:build !exhaustive
+
+package reconciletest
+
+// usualSeeds is the number of seeds that TestMatchesSimulator runs by default.
+const usualSeeds = 6

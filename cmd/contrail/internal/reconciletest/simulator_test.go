@@ -1,0 +1,220 @@
+package reconciletest
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/simulation"
+	"github.com/contrailmq/contrail/broker/storage/journal"
+	"github.com/contrailmq/contrail/diagnostics/reconcile"
+	"github.com/contrailmq/contrail/diagnostics/verdict"
+	"github.com/contrailmq/contrail/tracing/clickhouse"
+	"github.com/contrailmq/contrail/tracing/derive"
+	"github.com/contrailmq/contrail/tracing/derive/derivetest"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+var (
+	seeds = flag.Uint64("seeds", usualSeeds, "number of seeds to run")
+	from  = flag.Uint64("from", 1, "the first seed")
+)
+
+// TestMatchesSimulator reconciles the topics of a group that pulls and a group that pops, after crashes, power losses,
+// partitions, retention and offset resets. In every fourth run, a part of the log is also lost before it is shipped.
+func TestMatchesSimulator(t *testing.T) {
+	rows := map[reconcile.Row]int{}
+	for seed := *from; seed < *from+*seeds; seed++ {
+		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
+			result := simulation.Run(simulation.Config{Seed: seed, Record: true})
+			if result.Violation != "" {
+				t.Fatal(result.Violation)
+			}
+			rec, store := result.Recording, openStore(t)
+			derived := ship(t, store, rec, seed)
+			for i := range rec.Accounts {
+				a := &rec.Accounts[i]
+				_, statement, all := run(t, store, reconcile.Query{Topic: a.Topic, Group: a.Group, Log: rec.StoredBetween,
+					FromMicros: rec.Start.UnixMicro(), ToMicros: rec.End.UnixMicro()})
+				compare(t, a, statement, all, derived)
+				for _, row := range statement.Rows {
+					rows[row.Row] += int(row.Messages)
+					if row.Messages > 0 && row.Row != reconcile.Once {
+						t.Logf("%s: %d %s", a.Topic, row.Messages, row.Row)
+					}
+				}
+			}
+		})
+	}
+	t.Logf("messages by row: %v", rows)
+	if *seeds < usualSeeds || t.Failed() {
+		return
+	}
+	for _, row := range reconcile.Rows {
+		if rows[row] == 0 {
+			t.Errorf("no message is in the row %s", row)
+		}
+	}
+	if rows[reconcile.Unknown] > rows[reconcile.Once] {
+		t.Error("more messages are unknown than consumed")
+	}
+}
+
+// ship derives the trail of a run and stores it. It returns the rows.
+func ship(t *testing.T, store *clickhouse.Store, rec *simulation.Recording, seed uint64) *derivetest.Rows {
+	block, rows := store.NewBlock(), &derivetest.Rows{}
+	var shipped []trail.Shipped
+	record := func(s trail.Shipped) {
+		s.AtMicros, s.Broker = time.Now().UnixMicro(), simulation.RecordedBroker
+		shipped = append(shipped, s)
+	}
+	for _, j := range rec.Journals {
+		for _, sink := range []trail.Sink{block, rows} {
+			d := derive.New(derive.Options{Broker: simulation.RecordedBroker, Node: j.Node})
+			for i := range j.Records {
+				d.Journal(&j.Records[i], sink)
+			}
+		}
+		for _, h := range j.Holes {
+			record(trail.Shipped{Node: j.Node, Source: trail.SourceJournal, From: int64(h.From), To: int64(h.To),
+				FromMicros: newest(j.Records[:h.After]), ToMicros: h.AtMicros, NotRecorded: h.To - h.From})
+		}
+		record(trail.Shipped{Node: j.Node, Source: trail.SourceJournal, ToMicros: newest(j.Records)})
+	}
+	lostFrom, lostTo := 0, 0
+	if seed%4 == 0 {
+		lostFrom = 1 + rand.New(rand.NewPCG(seed, 0)).IntN(len(rec.Entries)*9/10)
+		lostTo = lostFrom + len(rec.Entries)/20
+	}
+	for i, sink := range []trail.Sink{block, rows} {
+		d, before := derive.New(derive.Options{Broker: simulation.RecordedBroker}), int64(-1)
+		for n := range rec.Entries {
+			if lostFrom <= n && n < lostTo {
+				before = d.Micros()
+				continue
+			}
+			must(t, d.Record(&rec.Entries[n], journal.EntryTimes{}, sink))
+			if before >= 0 && d.Micros() > before && i == 0 {
+				record(trail.Shipped{Node: "node-1", Source: trail.SourceLog, FromMicros: before, ToMicros: d.Micros(),
+					NotRecorded: uint64(lostTo - lostFrom)})
+				before = -1
+			}
+		}
+	}
+	record(trail.Shipped{Node: "node-1", Source: trail.SourceLog, ToMicros: rec.End.UnixMicro()})
+	must(t, store.Write(t.Context(), fmt.Sprint("rows/", seed, time.Now()), block))
+	must(t, store.Record(t.Context(), fmt.Sprint("log/", seed, time.Now()), shipped))
+	return rows
+}
+
+func newest(records []journal.Record) (at int64) {
+	for i := range records {
+		at = max(at, records[i].Delivery.SentMicros, records[i].Event.AtMicros)
+	}
+	return at
+}
+
+func compare(t *testing.T, a *simulation.Account, s *reconcile.Statement, all []reconcile.Message, rows *derivetest.Rows) {
+	if s.Stored != int64(len(a.Messages)) && s.Exact {
+		t.Errorf("%s: the statement has %d messages, want %d", a.Topic, s.Stored, len(a.Messages))
+	}
+	truth := map[reconcile.Position]*simulation.Fate{}
+	for i := range a.Messages {
+		f := &a.Messages[i]
+		truth[reconcile.Position{Broker: simulation.RecordedBroker, QueueID: f.Queue, Offset: f.Offset}] = f
+	}
+	for i := range all {
+		m := &all[i]
+		f := truth[m.Position]
+		problem := ""
+		switch {
+		case f == nil || m.ID != "" && (m.ID != f.ID || !slices.Equal(m.Keys, []string{"key-" + f.ID})):
+			problem = "it is another message"
+		case m.Row == reconcile.Unknown:
+			if m.Gap == nil || !slices.Contains(s.Coverage.Gaps, *m.Gap) || m.Gap.Code == trail.GapBehind ||
+				m.Gap.ToMicros > 0 && m.Gap.ToMicros < m.StoredMicros-time.Second.Microseconds() {
+				problem = "it is unknown outside a reported gap"
+			}
+		case !slices.Contains(allowedRows(f), m.Row):
+			problem = "the row is wrong"
+		case m.Row == reconcile.Repeated && m.Times < f.Times && len(s.Gaps) == 0:
+			problem = "it was consumed more often"
+		default:
+			problem = disagreement(&a.Group, m, f.Position, lifecycle(rows, m.ID, s.Coverage))
+		}
+		if problem != "" {
+			t.Errorf("%s: %s\n got %+v, gap %+v\nwant %+v\ngaps %+v", a.Topic, problem, *m, m.Gap, f, s.Coverage.Gaps)
+		}
+	}
+}
+
+// allowedRows returns the rows that are true of a message.
+func allowedRows(f *simulation.Fate) []reconcile.Row {
+	switch {
+	case f.State == simulation.Dead:
+		return []reconcile.Row{reconcile.Dead}
+	case f.State == simulation.Consumed && f.Times > 1:
+		return []reconcile.Row{reconcile.Repeated}
+	case f.Abandoned && f.State != simulation.Pending: // the failed attempt looks like a successful one
+		return []reconcile.Row{reconcile.Once, reconcile.Repeated, reconcile.Row(f.State)}
+	case f.State == simulation.Consumed:
+		return []reconcile.Row{reconcile.Once}
+	case f.State == simulation.Filtered && f.Passed: // if a group pops, the recorded range of a reset starts too early
+		return []reconcile.Row{reconcile.Filtered, reconcile.Skipped}
+	case f.Deleted && (f.State == simulation.Skipped || f.State == simulation.Expired):
+		// It was deleted unread, and a reset or the consumer's next commit moved past it.
+		return []reconcile.Row{reconcile.Expired, reconcile.Skipped}
+	}
+	return []reconcile.Row{reconcile.Row(f.State)}
+}
+
+// lifecycle returns the records of a message ID. Package verdict ignores those that are about other messages.
+func lifecycle(rows *derivetest.Rows, id string, coverage trail.Coverage) trail.Lifecycle {
+	life := trail.Lifecycle{Answer: trail.Found, Coverage: coverage, Events: rows.Happenings}
+	for i := range rows.Messages {
+		if rows.Messages[i].ID == id {
+			life.Messages = append(life.Messages, rows.Messages[i].Message)
+		}
+	}
+	includes := func(topic string, queue int32, from, to int64) bool {
+		return slices.ContainsFunc(life.Messages, func(m trail.Message) bool { return m.In("", topic, queue, from, to) })
+	}
+	for i := range rows.Deliveries {
+		if d := &rows.Deliveries[i]; includes(d.Topic, d.QueueID, d.From, d.To) {
+			life.Deliveries = append(life.Deliveries, d.Delivery)
+		}
+	}
+	slices.SortStableFunc(life.Deliveries, func(a, b trail.Delivery) int { return int(a.SentMicros - b.SentMicros) })
+	for i := range rows.Settlements {
+		if s := &rows.Settlements[i]; includes(s.Topic, s.QueueID, s.From, s.To) {
+			life.Settlements = append(life.Settlements, s.Settlement)
+		}
+	}
+	return life
+}
+
+var rowsOfVerdicts = map[verdict.State][]reconcile.Row{
+	verdict.Consumed: {reconcile.Once, reconcile.Repeated}, verdict.FilteredOut: {reconcile.Filtered},
+	verdict.Dead: {reconcile.Dead}, verdict.Skipped: {reconcile.Skipped}, verdict.Expired: {reconcile.Expired},
+	verdict.Waiting: {reconcile.Pending}, verdict.Offline: {reconcile.Pending}, verdict.Delivered: {reconcile.Pending},
+	verdict.Retrying: {reconcile.Pending}, verdict.Unknown: reconcile.Rows,
+}
+
+// disagreement returns how the verdict on the message at a log position contradicts its row, or "" if it does not.
+func disagreement(g *inspect.Group, m *reconcile.Message, position int64, life trail.Lifecycle) string {
+	sends := verdict.Sends(&life)
+	for _, v := range verdict.Of(life.Messages[0], life, []inspect.Group{*g}, time.Now().UnixMilli()) {
+		if sends[v.Send-1].Position != position {
+			continue
+		}
+		if slices.Contains(rowsOfVerdicts[v.State], m.Row) {
+			return ""
+		}
+		return fmt.Sprintf("its verdict is %s (%s)", v.State, v.Because)
+	}
+	return "it has no verdict"
+}
