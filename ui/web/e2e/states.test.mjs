@@ -1047,7 +1047,7 @@ describe('reconciliation page', () => {
 
   it('opens from a group, and lists and exports a row', () =>
     withoutErrors('demo', '/groups/billing', async (page) => {
-      await page.getByRole('link', { name: 'Reconcile', exact: true }).click()
+      await page.locator('.head').getByRole('link', { name: 'Reconcile' }).click()
       await control(page, 'answer').getByText('7 of 1,204,321 messages were dead-lettered').waitFor()
       await page.getByRole('button', { name: 'Dead-lettered' }).click()
       await page.getByRole('link', { name: 'order-1006' }).waitFor()

@@ -7,7 +7,7 @@ export const common = {
     messages: 'Messages',
     analysis: 'Analysis',
     map: 'Map',
-    reconciliation: 'Reconciliation',
+    reconciliation: 'Reconcile',
     review: 'Review',
     replays: 'Replays',
     scheduled: 'Scheduled',

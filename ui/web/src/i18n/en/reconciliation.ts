@@ -21,6 +21,7 @@ export const reconciliation = {
   gaps: (n: string) => `Gaps in the evidence (${n})`,
   gap: (text: string) => `${text[0].toUpperCase()}${text.slice(1)}.`,
   topicDeleted: 'The topic was deleted and created again. Earlier messages are not included.',
+  replayed: (n: string) => `Replayed on purpose: ${n}`,
   openDeadLetters: 'Open the dead letters',
   exportAll: 'Export all',
   exportRow: 'Export this row',

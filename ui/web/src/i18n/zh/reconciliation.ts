@@ -21,6 +21,7 @@ export const reconciliation: typeof en = {
   gaps: (n) => `证据缺口（${n}）`,
   gap: (text) => `${text}。`,
   topicDeleted: '主题曾被删除并重新创建，此前的消息未统计。',
+  replayed: (n) => `其中 ${n} 条为主动重放`,
   openDeadLetters: '查看死信',
   exportAll: '导出全部',
   exportRow: '导出此行',

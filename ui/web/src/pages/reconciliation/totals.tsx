@@ -61,6 +61,7 @@ export function Totals({ rows, heading, selected, onSelect, action, total }: Tot
                     {reason.text} <span className="dim">{reason.next}</span> {action?.(r.row)}
                   </div>
                 ))}
+                {r.replayed > 0 && <div className="dim">{w.replayed(count(r.replayed))}</div>}
               </td>
             </tr>
           ))}
