@@ -68,13 +68,4 @@ export const maxImportBytes = 8 << 20
 
 export async function parseFile(kind: Kind, file: File): Promise<ParsedDefinitions> {
   return post('/definitions/parse', { kind, file: await toBase64(file) })
-export async function base64(file: Blob): Promise<string> {
-  const bytes = new Uint8Array(await file.arrayBuffer())
-  let binary = ''
-  for (let i = 0; i < bytes.length; i += 0x8000) binary += String.fromCharCode(...bytes.subarray(i, i + 0x8000))
-  return btoa(binary)
-}
-
-export async function parseFile(kind: Kind, file: File): Promise<ParsedDefinitions> {
-  return post('/definitions/parse', { kind, file: await base64(file) })
 }

@@ -2,7 +2,7 @@
 import { useMutation } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 import { micros } from '../../api/analysis'
-import { base64, maxImportBytes } from '../../api/definitions'
+import { maxImportBytes } from '../../api/definitions'
 import { exportKeys, lookUpKeys, type KeyFate, type KeyFates, type KeyList, type Pair } from '../../api/reconciliation'
 import { download } from '../../app/toast'
 import { useRange } from '../../app/url'
@@ -11,6 +11,7 @@ import { InlineError } from '../../components/dialog'
 import { AppLink, Time } from '../../components/inline'
 import { Table } from '../../components/table'
 import { useT } from '../../i18n'
+import { toBase64 } from '../../lib/base64'
 import { count } from '../../lib/format'
 import { useOpenMessage } from '../messages/page'
 import { ExportMenu, toneOf, Totals } from './totals'
@@ -24,7 +25,7 @@ export function KeysTab({ pair }: { pair: Pair }) {
   const source = file ?? new Blob([text])
   const lookup = useMutation({
     mutationFn: async () => {
-      const list: KeyList = { file: await base64(source), column }
+      const list: KeyList = { file: await toBase64(source), column }
       return { list, result: await lookUpKeys({ ...pair, ...micros(range) }, list) }
     },
   })
