@@ -22,8 +22,8 @@ const (
 	// A statement with messages that are not consumed is made again every reviseInterval, until reviseFor after its day.
 	reviseInterval   = 6 * time.Hour
 	reviseFor        = 3 * 24 * time.Hour
-	retryInterval    = 10 * time.Minute // after a failure
-	catchUpDays      = 31               // how far back missing statements are made
+	retryInterval    = 2 * time.Minute // after a failure
+	catchUpDays      = 31              // how far back missing statements are made
 	statementTimeout = 10 * time.Minute
 )
 

@@ -237,5 +237,6 @@ func (f *teamFixture) findValues(team string) {
 		_, text := f.request("admin", "/messages/"+team+"-id-3")
 		return strings.Contains(text, "replay:"+values["replay"])
 	})
+	f.administer(team, `/reconciliation/daily {"topic":"$team-orders","group":"$team-billing"}`)
 	values["report"] = call[struct{ ID string }](f, team+"-user", "/groups/"+team+"-billing/checks {}").ID
 }
