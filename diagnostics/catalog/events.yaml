@@ -51,14 +51,14 @@ pause-expired:
   en: "the pause of {queue:if|scope-queue|scope-wide} reached its end time"
   zh: "对{queue:if|scope-queue|scope-wide}的暂停已到期"
 rate-limit-set:
-  en: "{by} limited deliveries to {perSecond} per second{ramp:if|with-ramp}{reason:if|with-note}"
-  zh: "{by} 将投递速率限制为每秒 {perSecond} 条{ramp:if|with-ramp}{reason:if|with-note}"
+  en: "{by} limited deliveries to {perSecond:rate} per second{ramp:if|with-ramp}{reason:if|with-note}"
+  zh: "{by} 将投递速率限制为每秒 {perSecond:rate} 条{ramp:if|with-ramp}{reason:if|with-note}"
 rate-limit-removed:
   en: "{by} removed the rate limit"
   zh: "{by} 取消了消费限流"
 quota-set:
-  en: "{by} set a send quota of {perSecond} per second{user:if|for-user}{reportOnly:if|only-reported}{reason:if|with-note}"
-  zh: "{by} 将发送配额{user:if|for-user}设为每秒 {perSecond} 条{reportOnly:if|only-reported}{reason:if|with-note}"
+  en: "{by} set a send quota of {perSecond:rate} per second{user:if|for-user}{reportOnly:if|only-reported}{reason:if|with-note}"
+  zh: "{by} 将发送配额{user:if|for-user}设为每秒 {perSecond:rate} 条{reportOnly:if|only-reported}{reason:if|with-note}"
 quota-removed:
   en: "{by} removed the send quota{user:if|for-user}"
   zh: "{by} 取消了发送配额{user:if|for-user}"

@@ -81,6 +81,15 @@ group-paused:
 paused-too-long:
   en: "{topic:if|paused-part|paused-all} is paused by {by}{until:if|paused-until}, but retention will delete the first waiting message at {deletesAt:time}."
   zh: "{topic:if|paused-part|paused-all} 已被 {by} 暂停{until:if|paused-until}，但最早的未消费消息将在 {deletesAt:time} 过期删除。"
+quota-exceeded:
+  en: "{user:if|quota-user|quota-topic} is over the send quota of {limit:rate} messages per second that {by} set."
+  zh: "{user:if|quota-user|quota-topic} 超出了 {by} 设置的发送配额（每秒 {limit:rate} 条）。"
+quota-user:
+  en: "User {user}"
+  zh: "用户 {user}"
+quota-topic:
+  en: "Topic {topic}"
+  zh: "主题 {topic}"
 paused-all:
   en: "{group}"
   zh: "{group}"
@@ -240,6 +249,12 @@ ramping-up:
 above-limit:
   en: "Messages arrive at {in:rate} per second, so the backlog cannot shrink."
   zh: "消息以每秒 {in:rate} 条到达，堆积不会减少。"
+quota-rejects:
+  en: "About {over:rate} messages per second are rejected with a flow-control error."
+  zh: "每秒约有 {over:rate} 条消息因流控被拒绝。"
+quota-reports:
+  en: "About {over:rate} messages per second are over it. They are accepted, because the quota only reports."
+  zh: "每秒约有 {over:rate} 条消息超额。该配额仅统计，消息仍被接收。"
 blocking-message:
   en: "The queue is consumed in order, so all later messages wait for this message."
   zh: "该队列为顺序消费，后续消息都在等待这条消息。"
@@ -370,6 +385,9 @@ resume-or-keep:
 raise-limit:
   en: "Raise or remove the limit if the backlog is not acceptable: contrail group limit {group} RATE. More consumers will not help."
   zh: "如果不能接受堆积，请调高或取消限流：contrail group limit {group} RATE。增加消费者没有作用。"
+raise-quota:
+  en: "Find out why the senders are this fast, or raise the quota with contrail quota set."
+  zh: "请查明发送速率为何这么高，或用 contrail quota set 调高配额。"
 unblock-queue:
   en: "Find out why that message does not finish. If it cannot be fixed now, move it to the dead-letter queue: contrail group unblock {group} --topic {topic} --broker-group {broker} --queue {queue}"
   zh: "请查明这条消息为何处理不完。如果暂时无法修复，可将其转入死信队列：contrail group unblock {group} --topic {topic} --broker-group {broker} --queue {queue}"

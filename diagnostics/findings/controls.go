@@ -10,7 +10,8 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 )
 
-// This file has the findings about pauses and rate limits, which replace those about the backlog that they cause.
+// This file has the findings about quotas, pauses and rate limits. The last two replace the findings about the backlog
+// that they cause.
 
 const (
 	// deletionWarning is how long before retention deletes a paused message that becomes critical. It matches the
@@ -121,6 +122,36 @@ func describeLimit(f *Finding, g *inspect.Group, s Summary, age time.Duration) {
 		}
 	}
 	f.setNext("raise-limit", queues+"&do=limit")
+}
+
+// WithQuotas returns the ranked findings with one added for each quota that senders are exceeding.
+func WithQuotas(all []Finding, quotas []inspect.QuotaState) []Finding {
+	for i := range quotas {
+		q := &quotas[i]
+		if q.Over == 0 {
+			continue
+		}
+		f := newFinding(QuotaExceeded, Major, 0).set("by", q.By, "limit", q.PerSecond, "over", q.Over, "user", q.User)
+		where := "/controls"
+		if f.subject = q.User; q.Topic != "" {
+			f.Topics, where = []string{q.Topic}, topicPage(q.Topic)
+			f.set("topic", q.Topic)
+		}
+		if q.ReportOnly {
+			f.Severity = Warning
+			f.addEvidence("quota-reports", where)
+		} else {
+			f.addEvidence("quota-rejects", where)
+		}
+		if q.Reason != "" {
+			f.addEvidence("pause-reason", where, "note", q.Reason)
+		}
+		f.setNext("raise-quota", where).identify()
+		f.Localize(catalog.Locale{})
+		all = append(all, *f)
+	}
+	rank(all)
+	return all
 }
 
 // Unblock is the code of the next step that offers to dead-letter the message at the head of an ordered queue.

@@ -70,3 +70,16 @@ func TestOnlyAnOrderedQueueIsOfferedUnblocking(t *testing.T) {
 		t.Errorf("got %+v for a queue that is not ordered", next)
 	}
 }
+
+func TestExceededQuotasAreFindings(t *testing.T) {
+	found := WithQuotas(nil, []inspect.QuotaState{
+		{Topic: "mail", Quota: inspect.Quota{PerSecond: 5}, Within: 4, Rejected: 7},
+		{Topic: "orders", Quota: inspect.Quota{PerSecond: 5, ReportOnly: true}, Over: 1},
+		{User: "importer", Quota: inspect.Quota{PerSecond: 50, By: "ann"}, Over: 31},
+	})
+	if len(found) != 2 || found[0].Severity != Major || found[1].Severity != Warning || found[1].Topics[0] != "orders" ||
+		found[0].Title != "User importer is over the send quota of 50 messages per second that ann set." ||
+		!strings.Contains(found[0].Evidence[0].Text, "31 messages per second are rejected") {
+		t.Errorf("got %+v", found)
+	}
+}

@@ -56,6 +56,7 @@ const (
 	TrafficSurged  = "traffic-surged"
 	SizeChanged    = "size-changed"
 	NotForwarding  = "not-forwarding"
+	QuotaExceeded  = "quota-exceeded"
 	Undecided      = "transactions-undecided"
 )
 
@@ -65,7 +66,7 @@ var Codes = []string{
 	RolloutSlow, NetworkSlow, GroupSlow, BusiestSlow, SharedDependency, ConsumerFailing, RetryStorm, AcksTooLate,
 	ConsumerRestarts, ConsumerUnlike, NoConsumers, ConsumersMissing, Overloaded, HotQueue, FallingBehind, BacklogOld,
 	ConsumingDisabled, SubscriptionsVary, SharedClientID, TrafficStopped, TrafficDropped, TrafficSurged, SizeChanged,
-	NotForwarding, Undecided, GroupPaused, PausedTooLong, RateLimited,
+	NotForwarding, Undecided, GroupPaused, PausedTooLong, RateLimited, QuotaExceeded,
 }
 
 // Codes of the next steps that recommend more capacity. They follow only an Overloaded finding.

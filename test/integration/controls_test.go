@@ -187,6 +187,12 @@ func TestFlowControls(t *testing.T) {
 			t.Errorf("want rejections with %s, got:\n%s", code, out)
 		}
 	}
+	testenv.Eventually(t, "a finding names the quota", func() bool {
+		harness.RunClient(t, "env", "BODIES=1 2 3", w.remoting, w.servers, "emit", "")
+		var found struct{ Active []struct{ Code string } }
+		return harness.API(w.node.Console, "/findings?topic=normal", &found) == nil &&
+			strings.Contains(fmt.Sprint(found), "quota-exceeded")
+	})
 	w.console("quota set 1/min --topic normal --report-only")
 	w.emit("reported")
 	testenv.Await(t, "the messages over the quota are counted", func() error {

@@ -85,10 +85,21 @@ func (s *controlService) list(c echo.Context) error {
 			out.Groups = append(out.Groups, g)
 		}
 	}
-	out.Quotas = only(s.controls.Quotas(), func(q *inspect.QuotaState) bool {
-		return t == nil || q.User == t.user.Name || q.Topic != "" && t.SeesTopic(q.Topic)
-	})
+	out.Quotas = s.controls.Quotas()
 	return writeJSON(c, out)
+}
+
+// teamControls shows a team user only its own quota and those of its topics. The other methods take a group, for which
+// the handlers check the user's rights.
+type teamControls struct {
+	Controls
+	t *teamScope
+}
+
+func (c teamControls) Quotas() []inspect.QuotaState {
+	return only(c.Controls.Quotas(), func(q *inspect.QuotaState) bool {
+		return q.User == c.t.user.Name || q.Topic != "" && c.t.SeesTopic(q.Topic)
+	})
 }
 
 // storedControl returns an object of the registry with its version. The object is nil if there is none or it cannot be

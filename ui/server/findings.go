@@ -18,8 +18,9 @@ const maxFindings = 100
 
 // findingService serves the findings of live diagnosis.
 type findingService struct {
-	broker Broker
-	latest func() *findings.Report // may be nil
+	broker   Broker
+	latest   func() *findings.Report // may be nil
+	controls Controls                // may be nil
 }
 
 // listFindings serves findings from memory, so it is quick even if the trail is slow or down.
@@ -77,8 +78,11 @@ func (s *findingService) findingsWhere(groups []inspect.Group, group, topic stri
 	match func(*findings.Finding) bool) api.Findings {
 	r := s.report()
 	out := api.Findings{Coverage: r.CoverageOf(topic)}
-	out.Active = slices.DeleteFunc(r.Current(groups, now.UnixMicro()),
-		func(f findings.Finding) bool { return !match(&f) })
+	out.Active = r.Current(groups, now.UnixMicro())
+	if s.controls != nil {
+		out.Active = findings.WithQuotas(out.Active, s.controls.Quotas())
+	}
+	out.Active = slices.DeleteFunc(out.Active, func(f findings.Finding) bool { return !match(&f) })
 	if n := len(out.Active); n > maxFindings {
 		out.Active, out.Omitted = out.Active[:maxFindings], n-maxFindings
 	}

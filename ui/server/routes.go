@@ -61,7 +61,7 @@ func (s *Server) apiHandlers(o Options, perms *permissions) (gets, posts map[str
 		broker: o.Broker, omitted: o.Omitted, operator: o.Operator, trail: o.Trail, gate: gate, perms: perms,
 		slots: s.slots, store: store,
 	}
-	findings := &findingService{broker: o.Broker, latest: o.Findings}
+	findings := &findingService{broker: o.Broker, latest: o.Findings, controls: o.Controls}
 	controls := &controlService{
 		broker: o.Broker, controls: o.Controls, registry: o.Registry, access: o.Access, findings: findings, gate: gate,
 		perms: perms,

@@ -109,6 +109,9 @@ func (t *teamScope) options(o Options) Options {
 	if o.Operator != nil {
 		o.Operator = teamOperator{o.Operator, t}
 	}
+	if o.Controls != nil {
+		o.Controls = teamControls{o.Controls, t}
+	}
 	if o.Alarms != nil {
 		o.Alarms = teamAlerts{o.Alarms, t}
 	}

@@ -1,9 +1,6 @@
 package inspect
 
-import (
-	"slices"
-	"strings"
-)
+import "strings"
 
 // Kinds of the registry objects that control the flow of messages.
 const (
@@ -80,11 +77,6 @@ func (all Pauses) LastEnd(now int64) (at int64) {
 		}
 	}
 	return at
-}
-
-// PausedThroughout reports whether the whole group is paused, rather than some of its topics or queues.
-func (g *Group) PausedThroughout() bool {
-	return slices.ContainsFunc(g.Pauses, func(p Pause) bool { return p.Topic == "" })
 }
 
 // OriginOf returns the topic whose retries a group's pop retry topic holds. It returns any other topic unchanged.

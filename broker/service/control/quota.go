@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 )
@@ -26,8 +27,9 @@ func newQuota(kind, name string, spec inspect.Quota, l *limiter) *Quota {
 	} else {
 		q.state.Topic = name
 	}
-	q.text = fmt.Sprintf("[QUOTA EXCEEDED] %s %s is over its send quota of %v messages per second; "+
-		"the message was not stored; send more slowly, or ask for a higher quota", subject, name, spec.PerSecond)
+	q.text = fmt.Sprintf("[QUOTA EXCEEDED] %s %s is over its send quota of %s messages per second; "+
+		"the message was not stored; send more slowly, or ask for a higher quota", subject, name,
+		strconv.FormatFloat(rounded(spec.PerSecond), 'f', -1, 64))
 	return q
 }
 

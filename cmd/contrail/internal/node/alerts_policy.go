@@ -11,6 +11,7 @@ import (
 	"github.com/contrailmq/contrail/alerts/notify"
 	"github.com/contrailmq/contrail/alerts/policy"
 	"github.com/contrailmq/contrail/broker/state/registry"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/ui/server"
 )
 
@@ -78,7 +79,7 @@ func (a *alertSource) addPolicyData(s *engine.Snapshot, uses func(string) bool) 
 		return
 	}
 	s.Rates = report.Groups
-	s.Findings = report.Current(s.AllGroups, s.At.UnixMicro())
+	s.Findings = findings.WithQuotas(report.Current(s.AllGroups, s.At.UnixMicro()), a.n.controls.Quotas().States(false))
 	coverage := report.Coverage
 	coverage.MarkIfOutdated(s.Findings, s.At)
 	s.SignalsComplete = coverage.Complete

@@ -39,7 +39,7 @@ export function ControlsPage() {
               <p>{w.noneText}</p>
             </StatusMessage>
           ) : (
-            <ul className="list pad">
+            <ul className="list" style={{ margin: '0 var(--gutter)' }}>
               {groups.map((g) => (
                 <GroupLines key={g.group} group={g.group} pauses={g.pauses} limit={g.rateLimit ?? undefined} named />
               ))}
