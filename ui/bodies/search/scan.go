@@ -22,7 +22,7 @@ const (
 	checkWork      = 64 << 10 // effort between two readings of the clock; see verdict.work
 	reportInterval = 200 * time.Millisecond
 	// A scan pauses after each burst of work, so that it never keeps a core from the broker for long.
-	burst = 500 * time.Microsecond
+	burst = time.Millisecond
 )
 
 // A Scan is one request of a search.

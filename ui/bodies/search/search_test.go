@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -125,6 +126,25 @@ func FuzzFind(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestIndexAgreesWithTheLibrary(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	random := func(n int) (s string) {
+		for range n {
+			s += []string{"a", "A", "b", "@", "`", "订"}[r.IntN(6)]
+		}
+		return s
+	}
+	for range 5000 {
+		text, body := random(1+r.IntN(5)), random(r.IntN(100))
+		for matchCase, want := range map[bool]int{true: strings.Index(body, text),
+			false: strings.Index(strings.ToLower(body), strings.ToLower(text))} {
+			if got := newFinder(text, matchCase).index([]byte(body)); got != want {
+				t.Fatalf("%q in %q, matchCase %v: got %d, want %d", text, body, matchCase, got, want)
+			}
+		}
+	}
 }
 
 func TestLowerASCII(t *testing.T) {

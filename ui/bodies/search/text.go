@@ -12,6 +12,9 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
+// each times a byte is a word with eight copies of that byte.
+const each = 0x0101010101010101
+
 // A finder finds one text in bodies.
 type finder struct {
 	text      []byte
@@ -35,11 +38,35 @@ func newFinder(text string, matchCase bool) *finder {
 // find returns the offset of the text in body, or -1. If the text is there only once JSON's escape sequences have been
 // replaced, in is that form of the body, and is valid until the next call. Otherwise in is body.
 func (f *finder) find(body []byte) (in []byte, at int) {
-	if at = bytes.Index(f.fold(body), f.text); at >= 0 || bytes.IndexByte(body, '\\') < 0 {
+	if at = f.index(body); at >= 0 || bytes.IndexByte(body, '\\') < 0 {
 		return body, at
 	}
 	f.unescaped = appendUnescaped(f.unescaped[:0], body)
-	return f.unescaped, bytes.Index(f.fold(f.unescaped), f.text)
+	return f.unescaped, f.index(f.unescaped)
+}
+
+// index returns the offset of the text in b, or -1. It tests eight offsets at a time for the text's first and last byte,
+// and looks closer only if both are there. bytes.Index tests one at a time, and needs b in lower case.
+func (f *finder) index(b []byte) int {
+	const caseBits = 0x20 * each
+	n, i := len(f.text), 0
+	first, last := uint64(f.text[0])*each|caseBits, uint64(f.text[n-1])*each|caseBits
+	// wasted keeps the time linear if those two bytes are everywhere.
+	for wasted := 0; !f.foldAll && i+n+7 <= len(b) && wasted < len(b); i += 8 {
+		x := (binary.LittleEndian.Uint64(b[i:]) | caseBits) ^ first
+		x |= (binary.LittleEndian.Uint64(b[i+n-1:]) | caseBits) ^ last
+		if (x-each)&^x&(0x80*each) == 0 { // no byte of x is zero
+			continue
+		}
+		if at := bytes.Index(f.fold(b[i:i+n+7]), f.text); at >= 0 {
+			return i + at
+		}
+		wasted += n + 32
+	}
+	if at := bytes.Index(f.fold(b[i:]), f.text); at >= 0 {
+		return i + at
+	}
+	return -1
 }
 
 // fold returns b in lower case, as far as f ignores case. Every character keeps its offset.
@@ -63,7 +90,6 @@ func (f *finder) fold(b []byte) []byte {
 
 // lowerASCII converts the ASCII letters in b to lower case, eight bytes at a time.
 func lowerASCII(b []byte) {
-	const each = 0x0101010101010101
 	for ; len(b) >= 8; b = b[8:] {
 		x := binary.LittleEndian.Uint64(b)
 		low := x & (0x7f * each)
