@@ -205,7 +205,8 @@ func (s *Store) Identify(ctx context.Context, q trail.LedgerQuery, span trail.Sp
 // maxKeyListBytes limits the keys in one query. Escaping makes them up to four times as long.
 const maxKeyListBytes = 3 << 20
 
-// WithKeys implements trail.Ledger.
+// WithKeys implements trail.Ledger. Keys contain no spaces, so they are sent as one string. A list of 100,000 constants
+// would exceed the query's memory limit.
 func (s *Store) WithKeys(ctx context.Context, q trail.LedgerQuery, keys []string,
 	visit func(string, *trail.Message) error) error {
 	var key string
@@ -224,8 +225,9 @@ func (s *Store) WithKeys(ctx context.Context, q trail.LedgerQuery, keys []string
 		}
 		err := s.stream(ctx, row, fmt.Sprintf("SELECT one_key, id, broker, topic, queue_id, queue_offset, tag, timing, %s"+
 			" FROM %s.messages ARRAY JOIN keys AS one_key WHERE (topic = {topic:String} OR topic IN %s AND"+
-			" real_topic = {topic:String}) AND %s AND one_key IN %s", micros("appended"), s.o.Database, holdingTopics,
-			inTimeRange("appended", "from"), sqlList(keys[:n])), ledgerArgs(q)...)
+			" real_topic = {topic:String}) AND %s AND one_key IN (SELECT arrayJoin(splitByChar(' ', materialize%s)))",
+			micros("appended"), s.o.Database, holdingTopics, inTimeRange("appended", "from"),
+			sqlList([]string{strings.Join(keys[:n], " ")})), ledgerArgs(q)...)
 		if err != nil {
 			return err
 		}

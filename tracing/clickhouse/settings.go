@@ -39,7 +39,6 @@ func (s *Store) streamLimits() clickhouse.Settings {
 	delete(settings, "max_result_rows")
 	delete(settings, "wait_end_of_query")
 	settings["max_execution_time"], settings["max_query_size"] = int(streamTimeout.Seconds()), maxRestrictedSQL
-	settings["max_ast_elements"] = 1 << 20
 	return settings
 }
 
