@@ -3,6 +3,7 @@ package service
 import (
 	"cmp"
 	"errors"
+	"math"
 	"slices"
 	"strings"
 	"sync"
@@ -118,26 +119,40 @@ func (s *Replays) examine(b *inspect.ReplayBatch, r *replayed) *core.Error {
 	r.id, r.lite, r.size = text(run, message.PropUniqKey), text(run, message.PropLiteTopic), len(v)
 	retry := strings.HasPrefix(r.topic, RetryPrefix)
 	if retry {
-		r.topic = cmp.Or(text(run, message.PropRetryTopic), pop.OriginOf(r.topic, b.Group))
+		r.topic = cmp.Or(text(run, message.PropRetryTopic),
+			strings.TrimPrefix(inspect.OriginOf(b.Group, r.topic), pop.OldRetryTopic("", b.Group)))
 	} else if !message.IsLite(r.copy.QueueID) {
 		r.lite = ""
 	}
 	if retry || r.lite != "" && message.Property(run, message.PropResentFrom) != nil {
 		r.origin = cmp.Or(text(run, message.PropOriginMsgID), r.origin)
 	}
-	at := s.store.Shard.PopPosition(delivery.Key{Group: b.Group, Topic: r.copy.Topic, QueueID: r.copy.QueueID})
+	_, isReplay := message.ReplayOf(text(run, message.PropResentChange))
+	resent := !isReplay && message.Property(run, message.PropResentFrom) != nil
 	subscribed, rejection := s.subscribed(b.Subscriptions, r.copy.Topic, v)
 	switch {
 	case rejection != nil:
 		return rejection
 	case !subscribed:
 		*r.outcome = inspect.ReplayFiltered
-	case at.Known && r.copy.Offset >= at.Offset:
+	case s.pending(b.Group, r.copy):
 		*r.outcome = inspect.ReplayPending
+	case resent && !b.Again && !b.Acknowledged: // the selection that resent the dead letter now finds its copy
+		*r.outcome = inspect.ReplayAlready
 	case len(s.properties(b, r, v, ""))+len(s.store.DefaultProperties) >= message.MaxProperties:
 		*r.outcome = inspect.ReplayRejected
 	}
 	return nil
+}
+
+// pending reports whether a group has yet to receive a copy, or has popped it without acknowledging it.
+func (s *Replays) pending(group string, c inspect.StoredCopy) bool {
+	k := delivery.Key{Group: group, Topic: c.Topic, QueueID: c.QueueID}
+	if at := s.store.Shard.PopPosition(k); at.Known && c.Offset >= at.Offset {
+		return true
+	}
+	return slices.ContainsFunc(s.store.Deliveries.Leases(k, math.MaxInt),
+		func(l delivery.Lease) bool { return slices.Contains(l.Offsets, c.Offset) })
 }
 
 // subscribed reports whether v matches a subscription to its topic, or the topic has none.

@@ -87,6 +87,9 @@ func TestReplay(t *testing.T) {
 	letter := []inspect.StoredCopy{copyOf(awaitMessage(t, s, c, "%DLQ%g", 0))}
 	check(inspect.ReplayBatch{Replay: "four", Group: "g", Copies: letter}, "replayed")
 	check(inspect.ReplayBatch{Replay: "five", Group: "g", Copies: letter}, "already")
+	resent := []inspect.StoredCopy{copyOf(awaitMessage(t, s, c, "%RETRY%g", 4))}
+	check(inspect.ReplayBatch{Group: "g", DryRun: true, Copies: resent}, "already")
+	check(inspect.ReplayBatch{Group: "g", DryRun: true, Copies: resent, Acknowledged: true}, "ready")
 	if list, err := s.DeadLetters.List("g", 0, 1); err != nil || list.Letters[0].ResentBy != "li" || list.Letters[0].Change != "" {
 		t.Errorf("the replayed dead letter is listed as %+v, %v", list, err)
 	}

@@ -687,6 +687,12 @@ explain.hidden:
 explain.restricted:
   en: "Only the topics that you may read were searched."
   zh: "只搜索了你有权读取的主题。"
+explain.masked-unknown:
+  en: "Nothing that you can search is named {what}, but it may be a masked key."
+  zh: "在你能搜索的范围内没有找到 {what}，但它可能是已脱敏的 Key。"
+explain.masked:
+  en: "The keys of some topics are masked and were not searched. If you have the right, repeat the request unmasked."
+  zh: "部分主题的 Key 已脱敏，未参与搜索。如有权限，请以查看原文的方式重试。"
 explain.no-such-group:
   en: "No consumer group is called {what}."
   zh: "没有名为 {what} 的消费组。"

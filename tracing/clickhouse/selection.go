@@ -60,28 +60,58 @@ func (s *Store) Select(ctx context.Context, sel *trail.Selection, after *trail.M
 	return all, err
 }
 
+// acknowledgedRanges has the ranges that the group acknowledged in the time range.
+//
+// After a leader change, the start of a queue's first commit may be unknown. It is then where the previous settlement
+// of that queue ended. If the trail has none, it is older than the queue's messages in the trail.
+const acknowledgedRanges = `(
+SELECT broker, topic, queue_id, from_offset, to_offset, client FROM $settlements AND $acked AND from_offset >= 0
+UNION ALL
+SELECT broker, topic, queue_id, greatest(previous_end, to_offset - $most), to_offset, client FROM (
+	SELECT $queue AS q, broker, topic, queue_id, to_offset, client, position FROM $settlements AND $acked AND from_offset < 0
+) AS open ASOF LEFT JOIN (
+	SELECT $queue AS q, to_offset AS previous_end, position AS previous_position FROM $settlements
+		AND outcome IN ('acknowledged', 'began', 'reset', 'rewound') AND at < $to
+		AND $queue IN (SELECT $queue FROM $settlements AND $acked AND from_offset < 0)
+) AS previous ON open.q = previous.q AND open.position > previous.previous_position)`
+
+// failedRanges has the ranges that the group sent back, unless it has moved back to them since.
+const failedRanges = `(
+SELECT broker, topic, queue_id, from_offset, to_offset FROM (
+	SELECT $queue AS q, broker, topic, queue_id, from_offset, to_offset, position FROM $settlements
+		AND outcome = 'sent-back' AND from_offset >= 0 AND at < $to
+) AS failed LEFT JOIN (
+	SELECT $queue AS q, argMax(to_offset, position) AS rewound_to, max(position) AS rewound_position FROM $settlements
+		AND outcome = 'rewound' AND at < $to GROUP BY q
+) AS rewound USING q WHERE position > rewound_position OR from_offset < rewound_to OR rewound_position = 0)`
+
+// maxOpenRange limits a range with an unknown start. It exceeds the number of messages in any selection.
+const maxOpenRange = "1000000"
+
 // acknowledgedBy restricts f to the copies that the group's consumers acknowledged in the time range.
 //
 // A remoting consumer acknowledges by committing an offset, which also passes the messages that it has sent back. An
-// ordered one stores the dead letter itself, which leaves no sent-back settlement.
+// ordered one stores the dead letter itself just before it commits, which leaves no sent-back settlement.
 func (s *Store) acknowledgedBy(f *filter, consumers []string) {
-	const offsets = "(broker, topic, queue_id, queue_offset) IN (SELECT broker, topic, queue_id," +
-		" arrayJoin(range(from_offset, to_offset)) FROM $db.%s WHERE group_name = {owner:String} AND " + groupTopics +
-		" AND piece = 0 AND from_offset >= 0 AND %s)"
-	acked := "outcome = 'acknowledged' AND " + inTimeRange("at", "from")
-	term := fmt.Sprintf(offsets, "settlements", acked)
+	const ofGroup = " WHERE group_name = {owner:String} AND " + groupTopics + " AND piece = 0"
+	in := func(ranges string) string {
+		return "(broker, topic, queue_id, queue_offset) IN (SELECT broker, topic, queue_id," +
+			" arrayJoin(range(greatest(from_offset, 0), to_offset)) FROM " + ranges + ")"
+	}
+	term := in(acknowledgedRanges)
 	if len(consumers) > 0 {
 		// If a settlement does not name its consumer, the consumer that received the message has made it.
 		const theirs = "has({consumers:Array(String)}, client)"
-		term = fmt.Sprintf("(%s OR %s AND %s)", fmt.Sprintf(offsets, "settlements", acked+" AND "+theirs),
-			fmt.Sprintf(offsets, "settlements", acked+" AND client = ''"),
-			fmt.Sprintf(offsets, "deliveries", theirs+" AND sent >= $from - INTERVAL 1 HOUR AND sent < $to"))
+		term = fmt.Sprintf("(%s OR %s AND %s)", in(acknowledgedRanges+" WHERE "+theirs), in(acknowledgedRanges+" WHERE client = ''"),
+			in("$db.deliveries"+ofGroup+" AND "+theirs+" AND sent >= $from - INTERVAL 1 HOUR AND sent < $to"))
 		f.args = append(f.args, arg("consumers", consumers))
 	}
-	term += " AND appended < $to AND NOT " + fmt.Sprintf(offsets, "settlements", "outcome = 'sent-back' AND at < $to") +
+	term += " AND appended < $to AND NOT " + in(failedRanges) +
 		" AND (origin_topic != '' OR id NOT IN (SELECT id FROM $db.messages WHERE topic = {dead:String}" +
-		" AND has({topics:Array(String)}, origin_topic) AND appended < $to))"
-	f.add(strings.NewReplacer("$db", s.o.Database, "$from", microsParam("from"), "$to", microsParam("to")).Replace(term))
+		" AND has({topics:Array(String)}, origin_topic) AND appended >= $from - INTERVAL 1 MINUTE AND appended < $to))"
+	f.add(strings.NewReplacer("$settlements", s.o.Database+".settlements"+ofGroup, "$db", s.o.Database,
+		"$acked", "outcome = 'acknowledged' AND "+inTimeRange("at", "from"), "$queue", "cityHash64(broker, topic, queue_id)",
+		"$most", maxOpenRange, "$from", microsParam("from"), "$to", microsParam("to")).Replace(term))
 }
 
 // Acknowledgers implements trail.Selector.
@@ -89,8 +119,8 @@ func (s *Store) Acknowledgers(ctx context.Context, group string, topics []string
 	all, err := collect(ctx, s, func(rows driver.Rows) (a trail.Acknowledger, err error) {
 		err = rows.Scan(&a.Client, &a.Offsets, &a.FirstMicros, &a.LastMicros)
 		return a, err
-	}, fmt.Sprintf("SELECT toString(client) AS consumer, toInt64(sum(to_offset - from_offset)), %s, %s FROM %s.settlements"+
-		" WHERE group_name = {owner:String} AND %s AND piece = 0 AND from_offset >= 0 AND outcome = 'acknowledged' AND %s"+
+	}, fmt.Sprintf("SELECT toString(client) AS consumer, toInt64(sumIf(to_offset - from_offset, from_offset >= 0)), %s, %s FROM %s.settlements"+
+		" WHERE group_name = {owner:String} AND %s AND piece = 0 AND outcome = 'acknowledged' AND %s"+
 		" GROUP BY consumer ORDER BY consumer LIMIT %d", micros("min(at)"), micros("max(at)"), s.o.Database, groupTopics,
 		inTimeRange("at", "from"), maxAcknowledgers+1), selectionArgs(group, topics, from, to)...)
 	if len(all) > maxAcknowledgers {

@@ -67,6 +67,30 @@ func TestSelect(t *testing.T) {
 	}
 }
 
+func TestSelectAfterALeaderChangeAndAReset(t *testing.T) {
+	s := openPooled(t)
+	write(t, s, "selection", func(b trail.Sink) {
+		w, position := &deadlineRows{Sink: b}, int64(0)
+		settle := func(outcome string, from, to, when int64) {
+			position++
+			w.settle(outcome, "orders", from, to, when, func(s *trail.StoredSettlement) { s.Position = position })
+		}
+		for i, id := range []string{"old", "failed-before-the-reset", "failed-again", "after-the-election", "unread"} {
+			w.message(id, "orders", int64(i), 0)
+		}
+		settle("sent-back", 1, 3, 1)
+		settle("acknowledged", 0, 3, 2)
+		settle("rewound", 1, 1, 3)
+		settle("sent-back", 2, 3, 11)
+		settle("acknowledged", -1, 4, 12)
+	})
+	all, err := s.Select(t.Context(), &trail.Selection{Group: "billing", Topics: []string{"orders"}, Acknowledged: true,
+		Consumers: []string{"c1"}, Query: trail.Query{FromMicros: at + 10*second, ToMicros: at + 20*second}}, nil)
+	if err != nil || len(all) != 2 || all[0].ID != "failed-before-the-reset" || all[1].ID != "after-the-election" {
+		t.Errorf("got %+v, %v", all, err)
+	}
+}
+
 func TestHiddenKeys(t *testing.T) {
 	s := openPooled(t)
 	write(t, s, "hidden", func(b trail.Sink) {

@@ -147,7 +147,7 @@ func (s *Sources) Send(j *Job, messages []trail.Message, dryRun bool) ([]string,
 	outcomes := make([]string, len(messages))
 	for name, indexes := range byBroker {
 		b := inspect.ReplayBatch{Replay: j.ID, Group: j.Group, By: j.By, Again: j.Request.Again, DryRun: dryRun,
-			Subscriptions: j.Subscriptions}
+			Subscriptions: j.Subscriptions, Acknowledged: j.Request.Selection.By == api.SelectAcknowledged}
 		for _, i := range indexes {
 			m := &messages[i]
 			b.Copies = append(b.Copies, inspect.StoredCopy{Topic: m.Topic, QueueID: m.QueueID, Offset: m.QueueOffset, Position: m.Position})

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -58,6 +59,11 @@ func (s *bodySearchService) search(c echo.Context) error {
 	if err := cmp.Or(p.err, err); err != nil {
 		return err
 	}
+	if usesKeys.MatchString(p.values.Get("where")) {
+		if err := requireKeys(c.Request().Context(), topic); err != nil {
+			return err
+		}
+	}
 	if s.ranges == nil {
 		_, err := requireOperator(nil)
 		return err
@@ -95,6 +101,9 @@ func (s *bodySearchService) search(c echo.Context) error {
 	}
 	return err
 }
+
+// usesKeys matches a condition that may refer to the variable keys.
+var usesKeys = regexp.MustCompile(`(^|[^.\w"'])keys\b`)
 
 // transform returns the request's transform, extended to hide the retries and dead letters that a team user does not see.
 func (s *bodySearchService) transform(ctx context.Context, topic string) bodies.Transform {

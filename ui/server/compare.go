@@ -103,6 +103,9 @@ func (s *sampleService) compare(c echo.Context) error {
 	defer done()
 	out := api.Comparison{Set: q.Set, Outcome: compare.TooFew, Answer: trail.NotRecorded, Reason: noTrailText}
 	out.Coverage = s.trail.Coverage(ctx, q.FromMicros, q.ToMicros)
+	if q.Key != "" && q.Topic == "" {
+		addMaskedGap(ctx, &out.Coverage)
+	}
 	reader, ok := s.trail.(trail.Samples)
 	if !ok {
 		return writeJSON(c, out)
@@ -122,6 +125,7 @@ func (s *sampleService) compare(c echo.Context) error {
 	}
 	without := selectionAttributes(&q)
 	facts := [][]compare.Fact{factsOf(chosen, width, without), factsOf(others, width, without)}
+	dropMaskedKeys(ctx, facts...)
 	out.Properties = s.readProperties(c, facts, chosen, others)
 	addFindings(&out, &q, compare.Rank(facts[0], facts[1]))
 	return writeJSON(c, out)

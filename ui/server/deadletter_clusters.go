@@ -60,6 +60,7 @@ func (s *deadLetterService) clusterLetters(c echo.Context) error {
 	defer done()
 	known, consumed, reason := s.sampleLetters(ctx, group, letters)
 	facts, others := letterFacts(letters, known, consumed)
+	dropMaskedKeys(ctx, facts, others)
 	readCtx, stop := context.WithTimeout(c.Request().Context(), letterReadTimeout)
 	defer stop()
 	s.propertiesOfLetters(readCtx, letters, facts, others, consumed)

@@ -109,7 +109,7 @@ func (x *explanation) find(ctx context.Context, kind string) {
 	if kind == "" || kind == kindKey {
 		now := time.Now()
 		j := x.s.keys.journeyOf(ctx, x.What, now.Add(-journeyRange).UnixMicro(), now.UnixMicro())
-		if len(j.Stops) > 0 || j.Answer != trail.Nothing {
+		if len(j.Stops) > 0 || j.Answer != trail.Nothing && j.Reason != keysMasked {
 			x.key(ctx, &j)
 			return
 		}

@@ -51,6 +51,12 @@ func (x *explanation) notFound(ctx context.Context, kind string, life *trail.Lif
 			}
 		}
 	}
+	if (kind == "" || kind == kindKey) && addMaskedGap(ctx, &trail.Coverage{}) {
+		if code == "" || kind == kindKey {
+			x.Title = x.text("masked-unknown", "what", clip(x.What))
+		}
+		x.add(x.text("masked"), "")
+	}
 	if kind != kindGroup && !readsAll(ctx) {
 		x.add(x.text("restricted"), "")
 	}

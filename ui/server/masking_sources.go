@@ -12,6 +12,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/changes"
+	"github.com/contrailmq/contrail/diagnostics/compare"
 	"github.com/contrailmq/contrail/diagnostics/groups"
 	"github.com/contrailmq/contrail/diagnostics/review"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -219,4 +220,19 @@ type maskedReports struct {
 func (r maskedReports) OfGroup(group string) ([]groups.Report, error) {
 	all, err := r.Reports.OfGroup(group)
 	return only(all, func(one *groups.Report) bool { *one = maskReport(r.rules, *one); return true }), err
+}
+
+// dropMaskedKeys removes the keys from all sides of a comparison if any message's keys are hidden. That message would
+// otherwise count as one without keys.
+func dropMaskedKeys(ctx context.Context, sides ...[]compare.Fact) {
+	rules := maskOf(ctx)
+	hidden := func(f compare.Fact) bool {
+		return slices.ContainsFunc(f.Attributes, func(a compare.Attribute) bool { return a.Name == compare.Topic && rules.HidesKeys(a.Value) })
+	}
+	if len(rules) == 0 || !slices.ContainsFunc(slices.Concat(sides...), hidden) {
+		return
+	}
+	for _, facts := range sides {
+		copy(facts, compare.Without(facts, compare.Key))
+	}
 }

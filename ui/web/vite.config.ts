@@ -11,7 +11,7 @@ export default defineConfig({
     license: { fileName: 'licenses.md' },
     target: 'es2022',
     assetsInlineLimit: 0,
-    chunkSizeWarningLimit: 1300,
+    chunkSizeWarningLimit: 1500,
     reportCompressedSize: true,
   },
 })

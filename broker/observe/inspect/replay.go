@@ -10,6 +10,8 @@ type ReplayBatch struct {
 	By     string `json:"by"`
 	// Again also delivers the messages that another replay has delivered.
 	Again bool `json:"again"`
+	// Acknowledged reports that the copies were selected because the group acknowledged them.
+	Acknowledged bool `json:"acknowledged"`
 	// DryRun stores nothing, and reports ReplayReady for the messages that would be delivered.
 	DryRun bool `json:"dryRun"`
 	// A message is delivered only if it matches one of the subscriptions to its topic, or if there is none.

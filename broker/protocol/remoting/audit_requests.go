@@ -45,7 +45,7 @@ var auditedRequests = map[int32]*auditedRequest{
 	wire.BrokerClusterChange: {audit.KindChange, "cluster.change", topologySubject, ""},
 	wire.UpdateBrokerConfig:  {audit.KindChange, "cluster.configure", wholeBrokerGroup, ""},
 	wire.Retention:           {audit.KindChange, "cluster.set-retention", retentionSubject, ""},
-	wire.QueryMessage:        {audit.KindRead, "message.read", named("topic", "topic"), "key"},
+	wire.QueryMessage:        {audit.KindRead, "message.read", named("topic", "topic"), ""}, // the key may be masked
 	wire.ViewMessage:         {audit.KindRead, "message.read", viewSubject, "offset"},
 	wire.Backup:              {audit.KindExport, "cluster.backup", backupSubject, ""},
 }

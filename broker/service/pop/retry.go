@@ -92,6 +92,3 @@ func RetriesOf(topic, group string) func(message.View) bool {
 		return from != "" && from != of
 	}
 }
-
-// OriginOf returns the original topic of a group's pop retry topic. Any other topic is returned unchanged.
-func OriginOf(topic, group string) string { return originOf(topic, group) }

@@ -6,6 +6,7 @@
 package search
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"slices"
@@ -148,7 +149,8 @@ func (s *Scan) search(ctx context.Context, src *source) (work int, ok bool) {
 	case result.matches:
 		s.matches = append(s.matches, matchOf(v, stored, src.Broker, result.excerpt))
 		s.Cursor.Matched++
-	case v != nil && &v[0] != &stored[0]: // whatever the verdict, it may be due to what is missing from the copy
+	case v != nil && &v[0] != &stored[0] && (s.Matcher.condition != nil || !bytes.Equal(v.Body(), stored.Body())):
+		// Whatever the verdict, it may be due to what is missing from the copy.
 		s.addGap(api.GapMasked, "", v)
 		if result.gap == api.GapConditionFailed || result.gap == api.NoteMissingField {
 			s.addGap(result.gap, result.detail, v)

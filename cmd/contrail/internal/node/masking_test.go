@@ -1,4 +1,6 @@
-//go:build integration
+// Under the race detector this test would take minutes, and TestTeamIsolation already calls the same operations.
+
+//go:build !race
 
 package node
 
@@ -122,6 +124,9 @@ func (f *teamFixture) checkMaskedResults() {
 		{"viewer", "/dead-letters/omega-billing?key=omega-key-0", masked},
 		{"viewer", "/keys/omega-key-0", `"answer":"not-recorded"`},
 		{"viewer", "/keys/omega-key-rejected", `"answer":"not-recorded"`},
+		{"viewer", "/topics/omega-orders/search?where=size(keys)==0", masked},
+		{"viewer", "/explain?what=omega-key-0", "may be a masked key"},
+		{"viewer", "/explain?what=omega-orders", "is a topic"},
 		{"viewer", "/find?what=omega-key", `"answer":"not-recorded"`},
 		{"viewer", `/dead-letters/omega-billing/resend-changed {"broker":"broker-a","offset":0,"tags":"x"}`, masked},
 		{"viewer", `/groups/omega-billing/replays/preview {"selection":{"fromMicros":1,"key":"omega-key-2"}}`, masked},
