@@ -119,14 +119,13 @@ func (c *replayClient) startCommand() *cobra.Command {
 				*f.into = at.UnixMicro()
 			}
 			sel.LateMicros = late.Microseconds()
-			if !apply {
-				var p api.ReplayPreview
-				return c.send(cmd, replaysPath(args[0])+"/preview", r, &p, func(w io.Writer) { printReplayPreview(w, args[0], &p) })
+			if apply {
+				return c.start(cmd, args[0], &r)
 			}
-			var started api.Replay
-			return c.send(cmd, replaysPath(args[0]), r, &started, func(w io.Writer) {
-				fmt.Fprintf(w, "Started replay %s of %s to %s. To follow it, run: contrail replay list %[3]s\n", started.ID,
-					format.Plural(started.Selected, "selected message"), started.Group)
+			var p api.ReplayPreview
+			return c.send(cmd, replaysPath(args[0])+"/preview", r, &p, func(w io.Writer) {
+				printReplayPreview(w, args[0], &p)
+				fmt.Fprintln(w, "\nThis was a dry run; pass --yes to start the replay.")
 			})
 		},
 	}
@@ -154,12 +153,37 @@ func (c *replayClient) startCommand() *cobra.Command {
 	return start
 }
 
+// start starts a replay, unless its preview shows that there is nothing to deliver.
+func (c *replayClient) start(cmd *cobra.Command, group string, r *api.ReplayRequest) error {
+	var p api.ReplayPreview
+	body, err := c.Post(cmd.Context(), replaysPath(group)+"/preview", r)
+	if err == nil {
+		err = json.Unmarshal(body, &p)
+	}
+	if err != nil {
+		return err
+	}
+	n := p.Counts.Replayed + p.Selected - p.Counts.Sum()
+	if n == 0 {
+		return fmt.Errorf("nothing to replay: %s", cmp.Or(skippedText(&p.Counts), "the selection is empty"))
+	}
+	for _, code := range p.Warnings {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", cmp.Or(replayWarnings[code], code))
+	}
+	var started api.Replay
+	return c.send(cmd, replaysPath(group), p.Request, &started, func(w io.Writer) {
+		fmt.Fprintf(w, "Started replay %s of up to %s to %s. To follow it, run: contrail replay list %[3]s\n", started.ID,
+			format.Plural(n, "message"), group)
+	})
+}
+
 var replayWarnings = map[string]string{
-	api.ReplayIncomplete:    "The trail has gaps in this time range, so the selection may miss messages.",
-	api.ReplayStillOnline:   "A selected consumer is still online, and may receive the replayed messages. Stop it first.",
-	api.ReplayOffline:       "No consumer is online. The messages will wait in the group's retry topic.",
-	api.ReplayNoRetryReader: "The group's consumers do not read its retry topic, so they will not receive the messages.",
-	api.ReplayFiltersDiffer: "The group had several subscriptions to one topic. A message that matches any of them is replayed.",
+	api.ReplayUnacknowledged: "The consumers hold messages that they have not acknowledged yet, and the selection does not include those. Wait a few seconds after pausing the group, and preview again with a later end.",
+	api.ReplayIncomplete:     "The trail has gaps in this time range, so the selection may miss messages.",
+	api.ReplayStillOnline:    "A selected consumer is still online, and may receive the replayed messages. Stop it first.",
+	api.ReplayOffline:        "No consumer is online. The messages will wait in the group's retry topic.",
+	api.ReplayNoRetryReader:  "The group's consumers do not read its retry topic, so they will not receive the messages.",
+	api.ReplayFiltersDiffer:  "The group had several subscriptions to one topic. A message that matches any of them is replayed.",
 }
 
 // skippedText describes the messages that a replay does not deliver.
@@ -210,7 +234,6 @@ func printReplayPreview(w io.Writer, group string, p *api.ReplayPreview) {
 			writeRow(w, m.ID, m.Topic, strings.Join(m.Keys, " "))
 		}
 	}
-	fmt.Fprintln(w, "\nThis was a dry run; pass --yes to start the replay.")
 }
 
 func printReplays(w io.Writer, all ...api.Replay) {

@@ -132,7 +132,7 @@ func normalize(r *api.ReplayRequest, now time.Time) error {
 	case !slices.Contains([]string{api.SelectAcknowledged, api.SelectStored, api.SelectEffect, api.SelectIDs}, by):
 		return invalid("invalid selection %.100q: must be acknowledged, stored, effect or ids", by)
 	case sel.FromMicros <= 0 && by != api.SelectIDs:
-		return invalid("the time range needs a start")
+		return invalid("the time range needs a start (--from, or fromMicros in the API)")
 	case sel.FromMicros >= sel.ToMicros:
 		return invalid("the time range starts at %s, which is not before its end at %s", at(sel.FromMicros), at(sel.ToMicros))
 	case len(sel.Consumers) > 0 && by != api.SelectAcknowledged:
@@ -256,6 +256,11 @@ func (p *Plan) warn(g *inspect.Group) {
 	add(api.ReplayStillOnline, slices.ContainsFunc(g.ClientIDs(), func(id string) bool {
 		return slices.Contains(j.Request.Selection.Consumers, id)
 	}))
+	sel := &j.Request.Selection
+	add(api.ReplayUnacknowledged, sel.By == api.SelectAcknowledged && time.Since(time.UnixMicro(sel.ToMicros)) < time.Minute &&
+		slices.ContainsFunc(g.Queues, func(q inspect.GroupQueue) bool {
+			return q.InFlight > 0 && slices.Contains(j.Topics, q.Topic) && (len(sel.Consumers) == 0 || slices.Contains(sel.Consumers, q.Client))
+		}))
 	add(api.ReplayOffline, !g.Online)
 	add(api.ReplayNoRetryReader, g.ConsumeType == "CONSUME_ACTIVELY" && slices.ContainsFunc(g.Members,
 		func(m inspect.Member) bool { return m.Pulls() }) && !slices.ContainsFunc(g.Subscriptions,

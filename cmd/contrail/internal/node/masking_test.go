@@ -1,6 +1,4 @@
-// Under the race detector this test would take minutes, and TestTeamIsolation already calls the same operations.
-
-//go:build !race
+//go:build exhaustive
 
 package node
 

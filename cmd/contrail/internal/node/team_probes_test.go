@@ -163,7 +163,7 @@ var teamProbes = []probe{
 	{"previewReplay", billing + `/replays/preview {"selection":{"fromMicros":1,"topic":"$team-orders"}}`, `"replayed":1,"already":1,`},
 	{"previewReplay", billing + `/replays/preview {"selection":{"fromMicros":1,"consumers":["$team-cl*"]}}`, `"replayed":3,`},
 	{"previewReplay", `/groups/alpha-mixed/replays/preview {"selection":{"by":"stored","fromMicros":1,"key":"common-key",
-		"topic":"$team-orders"}}`, `"pending":1,`},
+		"topic":"$team-orders"}}`, `"replayed":4,`},
 	{"previewReplay", `/groups/alpha-billing/replays/preview {"selection":{"by":"stored","fromMicros":1,
 		"deliveredTo":"$team-billing"}}`, "$team-key-3"},
 	{"startReplay", billing + `/replays {"selection":{"ids":["$team-id-2"]},"reason":"mine"}`, "mine"},

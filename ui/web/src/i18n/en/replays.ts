@@ -53,6 +53,8 @@ export const replays = {
   warnings: {
     incomplete: 'The trail has gaps in this time range, so the selection may miss messages.',
     'still-online': 'A selected consumer is still online, and may receive the replayed messages. Stop it first.',
+    unacknowledged:
+      'The consumers hold messages that they have not acknowledged yet, and the selection does not include those. Wait a few seconds after pausing the group, and preview again with a later end.',
     offline: "No consumer is online. The messages will wait in the group's retry topic.",
     'no-retry-reader': "The group's consumers do not read its retry topic, so they will not receive the messages.",
     'filters-differ': 'The group had several subscriptions to one topic. A message that matches any is replayed.',
