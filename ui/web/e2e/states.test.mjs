@@ -982,7 +982,7 @@ describe('user management and accessibility', () => {
       await page.locator('[data-test=create]').waitFor()
       assert.equal(await page.locator('nav a[href^="/cluster"], nav a[href^="/access"]').count(), 0)
       await page.goto(base + '/topics/orders')
-      await page.getByRole('link', { name: 'Search' }).waitFor()
+      await page.getByRole('link', { name: 'Search messages' }).waitFor()
       assert.equal(await page.locator('[data-test=send], [data-test=edit], [data-test=delete]').count(), 0)
       await page.goto(base + '/access')
       await page.getByText('This page is about the whole cluster').waitFor()

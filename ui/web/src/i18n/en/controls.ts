@@ -77,8 +77,10 @@ export const controls = {
   quotaRemoved: 'Sends will no longer be limited or counted by this quota.',
   sendsUnknown: 'The current send rate is not known. A report-only quota measures it.',
   sendsWithin: (rate: string) => `The current send rate of ${rate} per second is within the quota.`,
-  sendsReported: (rate: string) => `At the current send rate, about ${rate} messages per second will be reported.`,
-  sendsRejected: (rate: string) => `At the current send rate, about ${rate} messages per second will be rejected.`,
+  sendsReported: (rate: string) =>
+    `At the current send rate, about ${counted(rate, 'message')} per second will be reported.`,
+  sendsRejected: (rate: string) =>
+    `At the current send rate, about ${counted(rate, 'message')} per second will be rejected.`,
   overNow: (rate: string) => `${rate} per second over the quota`,
   rejectingNow: (rate: string) => `rejecting ${rate} per second`,
   quotaCounts: (within: string, rejected: string, reported: string) =>
