@@ -28,7 +28,11 @@ var (
 // partitions, retention and offset resets. In every fourth run, a part of the log is also lost before it is shipped.
 func TestMatchesSimulator(t *testing.T) {
 	rows := map[reconcile.Row]int{}
-	for seed := *from; seed < *from+*seeds; seed++ {
+	n := *seeds
+	if testing.Short() {
+		n = min(n, 2)
+	}
+	for seed := *from; seed < *from+n; seed++ {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			result := simulation.Run(simulation.Config{Seed: seed, Record: true})
 			if result.Violation != "" {
@@ -51,7 +55,7 @@ func TestMatchesSimulator(t *testing.T) {
 		})
 	}
 	t.Logf("messages by row: %v", rows)
-	if *seeds < usualSeeds || t.Failed() {
+	if n < usualSeeds || t.Failed() {
 		return
 	}
 	for _, row := range reconcile.Rows {
