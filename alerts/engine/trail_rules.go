@@ -24,7 +24,7 @@ const (
 	maxCountAge           = 3 * time.Minute
 )
 
-// Trail answers the queries of trail rules.
+// Trail runs the queries of trail rules.
 type Trail interface {
 	trail.Deadlines
 	Search(ctx context.Context, q trail.Query) (trail.Matches, error)

@@ -20,7 +20,7 @@ import (
 
 // A replayed message is stored like a resent dead letter: as a copy in the group's retry topic, or in its lite topic.
 // The copy's CONTRAIL_RESENT_FROM property is the offset message ID of the message's first copy, and
-// CONTRAIL_RESENT_CHANGE names the replay. The first of these is indexed, so the log itself records what has been
+// CONTRAIL_RESENT_CHANGE names the replay. The first of these is indexed, so the log itself records which messages were
 // replayed, and a batch whose outcome is unknown can be repeated.
 
 // replayEntryBytes is the size at which the copies of a batch are submitted, so that they fit in a log entry.

@@ -11,15 +11,15 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
-// With Config.Record, each replica writes a real delivery journal, as a node does. The journal has a disk of its own,
-// which crashes with the replica's, and it is read every shipEvery. A power loss can destroy what has not been read.
+// With Config.Record, each replica writes a real delivery journal, as a node does. The journal has a separate disk,
+// which crashes with the replica's, and it is read every shipEvery. A power loss can destroy unread records.
 
 const shipEvery = second
 
 // RecordedBroker is the name of the broker group in a Recording.
 const RecordedBroker = "broker-a"
 
-// A Journal holds what a shipper would have read from one replica's delivery journal.
+// A Journal holds the records that a shipper would have read from one replica's delivery journal.
 type Journal struct {
 	Node    string
 	Records []journal.Record

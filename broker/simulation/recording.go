@@ -45,7 +45,7 @@ type Fate struct {
 	// the ack of a consumer that pops.
 	Times int
 	// Abandoned is set if a consumer that pulls failed to process it, and gave up before the broker confirmed the
-	// send-back. The broker cannot tell that from a success.
+	// send-back. The broker cannot distinguish that from a success.
 	Abandoned bool
 	// Deleted is set if retention has deleted the copy for the latest attempt.
 	Deleted bool

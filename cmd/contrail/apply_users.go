@@ -35,7 +35,7 @@ type manifestPolicy struct {
 	Default  bool     `json:"default,omitempty"`
 }
 
-// exportUsers returns nothing for a team user, who may not list users.
+// exportUsers returns nothing for a team user, because team users may not list users.
 func exportUsers(ctx context.Context, c *apiclient.Console) (map[string]*yaml.Node, error) {
 	var session api.Session
 	b, err := c.Get(ctx, "/api/v1/session", nil)

@@ -59,7 +59,7 @@ func maskingCommand() *cobra.Command {
 	return m
 }
 
-// hiddenText lists what a rule hides.
+// hiddenText lists the values that a rule hides.
 func hiddenText(r *api.MaskingRule) string {
 	var parts []string
 	if r.Keys {

@@ -136,7 +136,7 @@ func AddBodies(sides [2][]Fact, read [2]map[int]Body) {
 // distinctFields returns up to maxFields names of the fields whose presence or values differ most between the sides.
 // Choosing the most frequent ones instead would miss the one field that matters in a wide body.
 func distinctFields(read [2]map[int]Body) []string {
-	excess := map[Attribute]int{} // the difference in frequency, scaled to an integer; "" stands for any value
+	excess := map[Attribute]int{} // the difference in frequency, scaled to an integer; "" matches any value
 	for s, weight := range []int{max(1, len(read[1])), -len(read[0])} {
 		for _, b := range read[s] {
 			for i, a := range b.fields {

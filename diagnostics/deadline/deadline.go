@@ -82,7 +82,7 @@ func complete(c *trail.Coverage) bool {
 	return c.Prove(trail.Need{Source: trail.SourceLog, FromMicros: c.FromMicros, ToMicros: c.ToMicros}).Holds()
 }
 
-// acceptedTags returns those of the wanted tags that every subscription accepts. An empty list stands for all tags, in
+// acceptedTags returns those of the wanted tags that every subscription accepts. An empty list means all tags, in
 // the argument and in the result. known is false if a subscription is not a list of tags, or if no tag is left.
 func acceptedTags(subscriptions, wanted []string) (tags []string, known bool) {
 	tags = slices.Clone(wanted)

@@ -8,7 +8,7 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 )
 
-// HiddenName stands for a topic or consumer group that the reader may not see.
+// HiddenName replaces the name of a topic or consumer group that the reader may not see.
 const HiddenName = "…"
 
 // Visibility reports which topics and consumer groups a reader may see.
@@ -44,7 +44,7 @@ func (f *Finding) restrict(v Visibility) bool {
 	switch {
 	case f.Code == Undecided:
 		visible = v.SeesGroup(f.Values["producer"])
-	case f.Code == SharedDependency: // each of its groups also has a finding of its own
+	case f.Code == SharedDependency: // each of its groups also has a separate finding
 		visible = len(groups) > 1
 	case f.Code == NotForwarding:
 		visible = len(groups)+len(topics) > 0

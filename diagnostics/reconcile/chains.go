@@ -202,7 +202,7 @@ func sameRun(a, b *trail.Link) bool {
 	return a.ResentFrom == b.ResentFrom && a.ResentChange == b.ResentChange
 }
 
-// failed reports whether l has failed although no settlement says so. If a send-back fails, RocketMQ's clients send the
+// failed reports whether l has failed although no settlement records the failure. If a send-back fails, RocketMQ's clients send the
 // copy for the next attempt themselves. That can also leave two copies for one attempt, and a single copy for the next
 // attempt shows only that one of them failed.
 func (c *chain) failed(l *trail.Link) bool {

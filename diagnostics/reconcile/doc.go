@@ -13,5 +13,5 @@
 // evidence overlaps a gap is unknown. In addition, this package counts how often a message was consumed, which needs
 // more evidence than the fact that it was.
 //
-// The package does no I/O of its own, reads no clock and starts no goroutines.
+// The package does no direct I/O, reads no clock and starts no goroutines.
 package reconcile

@@ -30,7 +30,7 @@ const (
 	usualLag   = int64(trail.UsualLag / time.Microsecond)
 )
 
-// A Reconciliation holds what is needed to classify any message of a period. It is not safe for concurrent use.
+// A Reconciliation holds the evidence needed to classify any message of a period. It is not safe for concurrent use.
 type Reconciliation struct {
 	source   trail.Ledger
 	query    Query
@@ -56,7 +56,7 @@ type queueKey struct {
 	id            int32
 }
 
-// queue is what is known about the group and one queue, other than the records of individual messages.
+// queue holds the group's state in one queue, other than the records of individual messages.
 type queue struct {
 	*gaps
 	min        int64  // oldest retained offset

@@ -60,7 +60,7 @@ FROM (
 ) GROUP BY message HAVING max(copy_original)`
 
 // unmatchedSQL judges each message ID. The join finds the first occurrence of each key in the other topic that is not
-// too early, and gives a time of 0 if there is none. A message without keys joins with an empty one.
+// too early, and returns a time of 0 if there is none. A message without keys joins with an empty one.
 const unmatchedSQL = `
 SELECT message, min(stored) + {within:Int64} AS deadline, min(keyless) AS unchecked,
 	max(NOT keyless AND (seen = 0 OR seen > stored + {within:Int64})) AS missed, 0 AS exempt

@@ -65,7 +65,7 @@ type AccessChanged struct {
 	Secret string `json:"secret,omitempty"` // the generated secret, if any; it cannot be retrieved again
 }
 
-// ApplyUsers is a request to give several users exactly the listed settings and policies.
+// ApplyUsers is a request to set several users to exactly the listed settings and policies.
 type ApplyUsers struct {
 	Users  []AccessUser `json:"users"`            // those that do not exist are created with a random secret
 	DryRun bool         `json:"dryRun,omitempty"` // reports the changes without making them

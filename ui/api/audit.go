@@ -1,4 +1,4 @@
 package api
 
-// CommandAgent is the User-Agent of the contrail command, by which the audit log tells it from other API clients.
+// CommandAgent is the User-Agent of the contrail command. The audit log uses it to identify that client.
 const CommandAgent = "contrail-cli"

@@ -14,7 +14,7 @@ type PauseScope struct {
 // the same scope.
 type PauseGroup struct {
 	PauseScope
-	Reason string `json:"reason"` // why, for the people who will see the pause; up to 512 bytes
+	Reason string `json:"reason"` // the reason, which is shown with the pause; up to 512 bytes
 	// When to resume automatically, Unix ms. Without it and forMillis, the pause lasts until it is resumed.
 	Until     int64 `json:"untilAt,omitempty"`
 	ForMillis int64 `json:"forMillis,omitempty"` // how long to pause, in ms, instead of untilAt

@@ -3,7 +3,7 @@ package api
 // UnmaskParam is the query parameter with which any request asks for the values that masking rules hide.
 const UnmaskParam = "unmask"
 
-// MaskingRule says what to hide in the messages of one topic.
+// MaskingRule lists the values to hide in the messages of one topic.
 type MaskingRule struct {
 	// Fields of JSON or Protobuf bodies, such as card.number. They match at any depth, and ignore letter case, - and _.
 	// With any field, a body that cannot be parsed is hidden entirely.
@@ -11,16 +11,16 @@ type MaskingRule struct {
 	Properties  []string `json:"properties,omitempty"`  // names of user properties, or * for all
 	Keys        bool     `json:"keys,omitempty"`        // whether to hide the message keys
 	Body        bool     `json:"body,omitempty"`        // whether to hide the whole body
-	UnmaskUsers []string `json:"unmaskUsers,omitempty"` // users who may ask for the hidden values, in addition to super users
-	UnmaskTeams []string `json:"unmaskTeams,omitempty"` // teams whose members may ask for them
+	UnmaskUsers []string `json:"unmaskUsers,omitempty"` // users allowed to unmask, in addition to super users
+	UnmaskTeams []string `json:"unmaskTeams,omitempty"` // teams whose members are allowed to unmask
 }
 
 // TopicMasking is the masking rule of a topic.
 type TopicMasking struct {
 	Topic     string      `json:"topic"`     // topic name
-	Rule      MaskingRule `json:"rule"`      // what is hidden; only super users get the lists of users and teams
+	Rule      MaskingRule `json:"rule"`      // the rule; only super users get the lists of users and teams
 	MayUnmask bool        `json:"mayUnmask"` // whether the caller may ask for the hidden values
-	ChangedBy string      `json:"changedBy"` // who last changed the rule
+	ChangedBy string      `json:"changedBy"` // user that last changed the rule
 	ChangedAt int64       `json:"changedAt"` // when, Unix ms
 }
 

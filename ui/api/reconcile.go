@@ -7,7 +7,7 @@ type Reconciliation struct {
 	reconcile.Statement
 }
 
-// A ReconciledMessage is one stored message with what a consumer group did with it.
+// A ReconciledMessage is one stored message with its outcome in a consumer group.
 type ReconciledMessage struct {
 	ID     string   `json:"id"`     // message ID; empty if the trail lacks the message
 	Topic  string   `json:"topic"`  // topic name

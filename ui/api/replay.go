@@ -12,7 +12,7 @@ const (
 
 // ReplaySelection selects the messages of a replay.
 type ReplaySelection struct {
-	// What the time range selects: acknowledged (messages that the group acknowledged; the default), stored (the matches
+	// How messages are selected: acknowledged (messages that the group acknowledged; the default), stored (the matches
 	// of a search), effect (an impact list of a review) or ids (the listed messages).
 	By         string `json:"by,omitempty"`
 	FromMicros int64  `json:"fromMicros,omitempty"` // start of the range, in Unix microseconds; not needed with ids
@@ -79,7 +79,7 @@ const (
 	ReplayIncomplete     = "incomplete"      // the trail has gaps, so the selection may miss messages
 )
 
-// ReplayPreview describes what a replay would do.
+// ReplayPreview describes the expected result of a replay.
 type ReplayPreview struct {
 	// The request with its defaults, end time and consumers filled in. Start the replay with it to get the same messages.
 	Request  ReplayRequest `json:"request"`
@@ -116,7 +116,7 @@ type Replay struct {
 	ID        string        `json:"id"`        // ID of the replay
 	Group     string        `json:"group"`     // consumer group that receives the messages
 	Topics    []string      `json:"topics"`    // topics from which messages are selected
-	Request   ReplayRequest `json:"request"`   // what was requested
+	Request   ReplayRequest `json:"request"`   // the original request
 	By        string        `json:"by"`        // user who started it
 	StartedAt int64         `json:"startedAt"` // when it was started, Unix ms
 	UpdatedAt int64         `json:"updatedAt"` // when its state or progress last changed, Unix ms

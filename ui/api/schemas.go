@@ -1,6 +1,6 @@
 package api
 
-// TopicSchema says how the Protobuf bodies of a topic are decoded.
+// TopicSchema describes how the Protobuf bodies of a topic are decoded.
 type TopicSchema struct {
 	Topic   string `json:"topic"`   // topic name
 	Defined bool   `json:"defined"` // whether the topic has a schema
@@ -8,7 +8,7 @@ type TopicSchema struct {
 	Type      string            `json:"type"`
 	TagTypes  map[string]string `json:"tagTypes"`  // message type by tag
 	Types     []string          `json:"types"`     // all message types that the descriptors define
-	ChangedBy string            `json:"changedBy"` // who last changed the schema; empty in a dry run
+	ChangedBy string            `json:"changedBy"` // user that last changed the schema; empty in a dry run
 	ChangedAt int64             `json:"changedAt"` // when it was last changed, Unix ms; 0 in a dry run
 	// How the schema decodes the topic's newest messages; present after a change or a dry run by a user who may read them.
 	Trial *SchemaTrial `json:"trial,omitempty"`

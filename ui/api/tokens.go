@@ -18,7 +18,7 @@ type Tokens struct {
 // Token describes an API token, without its secret.
 type Token struct {
 	ID        string `json:"id"`        // identifies the token; it is also the token's second part
-	Name      string `json:"name"`      // what the token is for
+	Name      string `json:"name"`      // the token's purpose
 	User      string `json:"user"`      // the user whose rights it has
 	ReadOnly  bool   `json:"readOnly"`  // whether it is limited to GET requests
 	State     string `json:"state"`     // active, expired, or invalid if its user can no longer sign in or has a new secret
@@ -29,7 +29,7 @@ type Token struct {
 
 // CreateToken is a request for a new API token.
 type CreateToken struct {
-	Name      string `json:"name"`                // what the token is for; at most 100 characters
+	Name      string `json:"name"`                // the token's purpose; at most 100 characters
 	User      string `json:"user,omitempty"`      // the caller by default; only a super user can name another user
 	ReadOnly  bool   `json:"readOnly,omitempty"`  // limits the token to GET requests
 	ExpiresIn string `json:"expiresIn,omitempty"` // a duration from 1m to 366d; 30d by default

@@ -105,7 +105,7 @@ type TraceRecord struct {
 
 // Body holds a message's body and properties for display. Reading it does not affect consumers.
 type Body struct {
-	// What a masking rule hides: properties (some properties or the keys), fields (also fields of the body, which is then
+	// The parts that a masking rule hides: properties (some properties or the keys), fields (also fields of the body, which is then
 	// uncompressed JSON) or body (also the whole body). Absent if no rule applies.
 	Masked      string            `json:"masked,omitempty"`
 	StoredBytes int               `json:"storedBytes"` // size of the stored body in bytes

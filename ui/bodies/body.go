@@ -1,4 +1,4 @@
-// Package bodies interprets the bodies of stored messages. It decompresses them, tells JSON from text and binary data,
+// Package bodies interprets the bodies of stored messages. It decompresses them, classifies them as JSON, text or binary,
 // and converts Protobuf to JSON with the [Schema] that users have stored for a topic.
 //
 // Bodies come from producers and are not trusted, so each step has a size limit. The package starts no goroutines.

@@ -89,7 +89,7 @@ func Pack(file []byte) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// A Schema says how to decode the Protobuf bodies of a topic. It is immutable, and safe for concurrent use.
+// A Schema describes how to decode the Protobuf bodies of a topic. It is immutable, and safe for concurrent use.
 type Schema struct {
 	spec  Spec
 	types map[string]protoreflect.MessageDescriptor // by full name
@@ -245,7 +245,7 @@ type Schemas struct {
 type cachedSchema struct {
 	*Schema
 	version   uint64
-	changedAt int64 // tells equal versions apart after a restore
+	changedAt int64 // distinguishes equal versions after a restore
 }
 
 // NewSchemas returns the schemas of the registry whose newest state current returns.

@@ -9,7 +9,7 @@ import (
 	"github.com/contrailmq/contrail/ui/bodies"
 )
 
-// What a masked copy has in place of its body.
+// States of a masked copy's body.
 const (
 	BodyKept   = "properties" // the stored body; only properties or keys are masked
 	BodyFields = "fields"     // the body as uncompressed JSON, with some fields masked
@@ -20,7 +20,7 @@ const (
 // producer cannot set that field.
 var states = []string{"", BodyKept, BodyFields, BodyHidden}
 
-// StateOf returns what v has in place of its body, or "" if v is not a masked copy.
+// StateOf returns the state of v's body, or "" if v is not a masked copy.
 func StateOf(v message.View) string {
 	if i := -v.PreparedOffset(); 0 < i && i < int64(len(states)) {
 		return states[i]
@@ -67,6 +67,7 @@ func (rs Rules) Apply(v message.View, schemas *bodies.Schemas) message.View {
 			value = []byte(Mask)
 		}
 		// Keys are removed rather than replaced, so that the mask is not taken for a key that all messages share.
+		// A property is also dropped if masks that are longer than their values would exceed the size limit.
 		removed := string(name) == message.PropKeys && r.Keys
 		if !removed && len(d.Properties)+len(name)+len(value)+2 < message.MaxProperties {
 			d.Properties = message.AppendProperty(d.Properties, string(name), string(value))

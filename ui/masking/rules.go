@@ -161,7 +161,7 @@ func (rs Rules) HidesKeys(topic string) bool {
 	return false
 }
 
-// MayUnmask reports whether the rule gives a user, or one of the user's teams, the right to see what it hides.
+// MayUnmask reports whether the rule allows the user, or one of the user's teams, to see the hidden values.
 func (r *Rule) MayUnmask(user string, teams []string) bool {
 	return slices.Contains(r.UnmaskUsers, user) || slices.ContainsFunc(teams, func(t string) bool { return slices.Contains(r.UnmaskTeams, t) })
 }

@@ -34,7 +34,7 @@ type Broker interface {
 // A DeliverFunc passes a batch to the leader of a broker group, and returns the outcome of each message.
 type DeliverFunc func(brokerGroup string, b *inspect.ReplayBatch) ([]string, error)
 
-// Sources holds what a replay reads from and writes to.
+// Sources holds a replay's connections to the trail and the broker.
 type Sources struct {
 	Trail   Trail
 	Broker  Broker

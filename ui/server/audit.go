@@ -22,7 +22,7 @@ type Audit interface {
 	Search(ctx context.Context, q audit.Query) (audit.Result, error)
 }
 
-// A requestAudit collects what the audit log records about one request, and records it just before the response starts.
+// A requestAudit collects the audit data of one request, and records it just before the response starts.
 // The route determines the kind and action (see auditedRoutes), and the status determines the outcome, so a handler
 // needs no code to be audited. It may add details and the values that it changed.
 type requestAudit struct {
@@ -32,7 +32,7 @@ type requestAudit struct {
 
 	user    string
 	tokenID string         // of the API token that authenticated the user, if any
-	record  audit.Record   // what the handler has added
+	record  audit.Record   // the fields that the handler added
 	items   []audit.Record // one for each entry of a batch; they replace record
 	problem *problem       // the error response, if any
 	handled bool           // whether the request reached the router
@@ -81,7 +81,7 @@ const (
 )
 
 // recordSignIn records an attempt to sign in, which succeeded if err is nil. user is the name that the client gave, and
-// method says how it proved that name. The text of err must not contain a secret.
+// method is the authentication method. The text of err must not contain a secret.
 //
 // Identical attempts are aggregated, so it can be called for credentials that come with every request.
 func recordSignIn(r *http.Request, user, method string, err error) {
@@ -112,7 +112,7 @@ func (a *requestAudit) add(r audit.Record) {
 // tokenDetail is the name of the detail that holds requestAudit.tokenID.
 const tokenDetail = "withTokenId"
 
-// origin returns a record of who sent the request, and from where.
+// origin returns a record with the request's user, address and client.
 func (a *requestAudit) origin() audit.Record {
 	r := a.request
 	record := audit.Record{User: a.user, Via: audit.ViaAPI, Client: r.UserAgent(), RequestID: idOf(r)}

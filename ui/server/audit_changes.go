@@ -24,7 +24,7 @@ import (
 // reason, details and changes.
 func auditRecord(c echo.Context) *audit.Record { return &auditOf(c.Request()).record }
 
-// auditItem gives one entry of a batch a record of its own.
+// auditItem adds a separate audit record for one entry of a batch.
 func auditItem(c echo.Context, item audit.Record) {
 	a := auditOf(c.Request())
 	a.items = append(a.items, item)
@@ -182,7 +182,7 @@ func userValues(users []api.AccessUser, name string) audit.Values {
 	return values
 }
 
-// userActions gives the acts of the API the actions that the same changes have if mqadmin makes them.
+// userActions maps the API's "act" values to the audit actions that mqadmin's equivalent requests use.
 var userActions = map[string]string{api.AccessCreate: "user.create", api.AccessDelete: "user.delete",
 	api.AccessAllow: "user.set-policy", api.AccessDeny: "user.set-policy", api.AccessRevoke: "user.revoke"}
 
@@ -198,7 +198,7 @@ func auditUser(c echo.Context, act string, before, after audit.Values, newSecret
 	}
 }
 
-// auditUsers gives each user that a batch has changed a record of its own.
+// auditUsers adds a separate audit record for each user that a batch changed.
 func auditUsers(c echo.Context, changes []api.UserApplied, before, after []api.AccessUser) {
 	for _, u := range changes {
 		auditItem(c, audit.Record{Action: "user." + u.Action, Resource: audit.Resource("user", u.Name),

@@ -76,7 +76,7 @@ var auditedRoutes = map[string]auditedRoute{
 	"GET /reconciliation/export":             {audit.KindExport, "reconciliation.export"},
 	"POST /reconciliation/keys/export":       {audit.KindExport, "reconciliation.export-keys"},
 
-	// These change nothing in the cluster. Sign-ins have records of their own.
+	// These change nothing in the cluster. Sign-ins are recorded separately.
 	"POST /alerting/preview":           {},
 	"POST /definitions/parse":          {},
 	"POST /groups/:group/offsets/plan": {},
@@ -85,7 +85,7 @@ var auditedRoutes = map[string]auditedRoute{
 	"POST /session/end":                {},
 }
 
-// batchActions lists the actions of the routes that record each change as an item of its own. A request without items
+// batchActions lists the actions of the routes that record each change as a separate item. A request without items
 // has changed nothing, as when a script applies the same file again and again.
 var batchActions = []string{"alerting.change", "definitions.apply", "user.apply"}
 
@@ -137,13 +137,13 @@ func (s *Server) describeRoute(r *http.Request, response http.Header, record *au
 			record.Detail(name, value)
 		}
 	}
-	if route.kind == audit.KindExport { // the parameters say what was exported
+	if route.kind == audit.KindExport { // the parameters identify the exported data
 		query := r.URL.Query()
 		names := slices.Sorted(maps.Keys(query))
 		for _, name := range names[:min(len(names), maxAuditedParams)] {
 			if name == "key" && s.masks.of(s.o.Registry.Current()).KeyTopics() != nil { // the audit log is not masked
 				record.Detail(name, masking.Mask)
-			} else if name != tokenDetail && record.Details[name] == "" { // a client must not replace what the node knows
+			} else if name != tokenDetail && record.Details[name] == "" { // a query parameter must not overwrite a detail that the node set
 				record.Detail(name, query.Get(name))
 			}
 		}

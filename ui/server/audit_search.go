@@ -91,7 +91,7 @@ func (s *auditService) search(c echo.Context) error {
 	return writeJSON(c, result)
 }
 
-// export streams all matching records, newest first. If any may be missing, the last row and a trailer say why.
+// export streams all matching records, newest first. If any may be missing, the last row and a trailer report the reason.
 func (s *auditService) export(c echo.Context) error {
 	p, out := paramsOf(c), bufio.NewWriter(c.Response())
 	var file auditFile

@@ -42,7 +42,7 @@ func (c *contents) add(side, i int, v message.View) bool {
 	return true
 }
 
-// addTo adds what has been collected to the facts of the two sides.
+// addTo adds the collected attributes to the facts of the two sides.
 func (c *contents) addTo(chosen, others []compare.Fact) {
 	compare.AddProperties([][]compare.Fact{chosen, others}, c.properties[:])
 	compare.AddBodies([2][]compare.Fact{chosen, others}, c.bodies)

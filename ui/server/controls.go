@@ -35,7 +35,7 @@ type Controls interface {
 
 // Limits on changes of controls.
 const (
-	maxControls     = 1000 // objects of each kind, which bounds what the nodes exchange
+	maxControls     = 1000 // objects of each kind, which bounds the size of the nodes' usage reports
 	editAttempts    = 5    // when another change got in first, or this node's copy of the registry was behind
 	editRetryDelay  = 200 * time.Millisecond
 	maxReasonLength = maxTextBytes
@@ -52,7 +52,7 @@ type controlService struct {
 	perms    *permissions
 }
 
-// read checks that changes are possible and decodes the request body.
+// read checks that the console accepts changes and decodes the request body.
 func (s *controlService) read(c echo.Context, into any) error {
 	if err := s.gate.readAction(c, into); err != nil {
 		return err

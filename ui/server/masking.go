@@ -22,7 +22,7 @@ import (
 
 // Masking is applied at the sources, like the restriction of a team user (ADR 20). A request's handlers get a broker that
 // returns masked copies of messages and a trail without the hidden keys, so no condition, comparison or export can
-// depend on a hidden value. Only what was stored before the request, such as an alert's evidence, is masked in the
+// depend on a hidden value. Only data that was captured before the request, such as an alert's evidence, is masked in the
 // response instead (see maskPart).
 
 type maskKey struct{}
@@ -49,7 +49,7 @@ func (m *maskingCache) of(s *registry.State) masking.Rules {
 	return m.rules
 }
 
-// mayUnmask reports whether a user has the right to see what a rule hides. Without sign-in, anyone has.
+// mayUnmask reports whether a user may see the values that a rule hides. It is always true if sign-in is off.
 func mayUnmask(user *User, r *masking.Rule) bool {
 	return user == nil || user.Super || r.MayUnmask(user.Name, user.Teams)
 }
@@ -85,7 +85,7 @@ func (s *Server) applyMasking(next echo.HandlerFunc) echo.HandlerFunc {
 	}
 }
 
-// liftRules returns the rules that remain for a user who asks for unmasked values, and adds an audit record.
+// liftRules removes the rules that the user may unmask, returns the rest, and adds an audit record.
 func liftRules(c echo.Context, all masking.Rules) (masking.Rules, error) {
 	r, remaining := c.Request(), maps.Clone(all)
 	var lifted []string

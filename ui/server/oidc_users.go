@@ -108,7 +108,7 @@ func (u *externalUsers) Person(name string, from netip.Addr) (User, bool) {
 	return user, found
 }
 
-// any returns nil if check does for one of the cluster users that name stands for, and otherwise the first error.
+// any returns nil if check succeeds for one of the cluster users that name maps to, and otherwise the first error.
 func (u *externalUsers) any(name string, check func(local string) error) error {
 	if !isExternal(name) {
 		return check(name)

@@ -71,9 +71,9 @@ func (s *permissions) maySearch(c echo.Context, topic string) error {
 
 // A changeCheck decides whether a user may make one kind of change to a named topic or consumer group.
 type changeCheck struct {
-	// cluster is for a user who views the whole cluster, and whom only a policy that denies the change can stop.
+	// cluster checks a user with cluster-wide access. It fails only if a policy denies the change.
 	cluster func(users People, user, name string, from netip.Addr) error
-	// team is for a team user, who needs a right on the topic or group.
+	// team checks that a team user has a right on the topic or group.
 	team func(t *teamScope, name string) error
 }
 

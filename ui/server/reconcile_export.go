@@ -120,7 +120,7 @@ func (f *tableFile) row(record any, cells ...any) error {
 	return writeCSV(f.out, texts)
 }
 
-// end finishes the file. If note is not empty, it says why the file is incomplete.
+// end finishes the file. If note is not empty, it explains why the file is incomplete.
 func (f *tableFile) end(note string) (err error) {
 	if note != "" {
 		f.c.Response().Header().Set(api.TruncatedTrailer, url.QueryEscape(note))

@@ -117,7 +117,7 @@ func (s *schemaService) describeStored(topic string, schema *bodies.Schema) api.
 	return out
 }
 
-// schemaValues returns what the audit log records of a schema, which may be nil.
+// schemaValues returns the audited values of a schema, which may be nil.
 func schemaValues(schema *bodies.Schema) audit.Values {
 	if schema == nil {
 		return nil

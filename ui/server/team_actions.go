@@ -11,7 +11,7 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// teamOperator restricts an Operator's lists and plans to what a team user sees. The handlers check the user's rights
+// teamOperator restricts an Operator's lists and plans to a team user's topics and groups. The handlers check the user's rights
 // before they call its other methods.
 type teamOperator struct {
 	Operator

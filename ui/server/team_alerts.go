@@ -21,7 +21,7 @@ const (
 	topicLabel = "topic"
 )
 
-// teamAlerts restricts the alert state to what a team user sees.
+// teamAlerts restricts the alert state to a team user's topics and groups.
 type teamAlerts struct {
 	all Alerts
 	t   *teamScope

@@ -61,7 +61,7 @@ func isTeamRoute(method, path string) bool {
 	return slices.Contains(teamRoutes[method], path)
 }
 
-// admitTeams is middleware that gives a team user's request its scope, and rejects it unless its route is in teamRoutes.
+// admitTeams is middleware that attaches the user's scope to a team user's request, and rejects it unless its route is in teamRoutes.
 // That includes /metrics and /debug.
 func (s *Server) admitTeams(next echo.HandlerFunc) echo.HandlerFunc {
 	return func(c echo.Context) error {

@@ -30,7 +30,7 @@ const (
 	defaultTokenLifetime = 30 * 24 * time.Hour
 	minTokenLifetime     = time.Minute
 	maxTokenLifetime     = 366 * 24 * time.Hour
-	keepExpiredTokens    = 30 * 24 * time.Hour // so that a caller can still be told that its token expired
+	keepExpiredTokens    = 30 * 24 * time.Hour // so that an expired token is reported as expired rather than unknown
 	maxTokensPerUser     = 50
 	maxTokens            = 5000
 	maxTokenNameChars    = 100

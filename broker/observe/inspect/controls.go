@@ -16,11 +16,11 @@ type Pause struct {
 	Broker  string `json:"brokerGroup,omitempty"` // broker group of the paused queue; absent unless one queue is paused
 	QueueID int32  `json:"queueId"`               // ID of the paused queue; meaningful only with brokerGroup
 	Reason  string `json:"reason"`                // why it was paused
-	By      string `json:"by"`                    // who paused it
+	By      string `json:"by"`                    // user that paused it
 	Since   int64  `json:"sinceAt"`               // when the pause started, Unix ms
 	// When the pause ends or ended, Unix ms; absent if it lasts until it is resumed.
 	Until     int64  `json:"untilAt,omitempty"`
-	ResumedBy string `json:"resumedBy,omitempty"` // who ended the pause; absent if it is active or reached its end time
+	ResumedBy string `json:"resumedBy,omitempty"` // user that ended the pause; absent if it is active or reached its end time
 }
 
 // Active reports whether the pause is in effect at now, in Unix ms. It ignores Since, and a resumed pause is never
@@ -88,7 +88,7 @@ type RateLimit struct {
 	// Time in which the rate rises from a tenth of the limit to all of it after a pause or an outage, in ms; 0 for none.
 	RampMillis int64  `json:"rampMillis"`
 	Reason     string `json:"reason"`  // why it was set
-	By         string `json:"by"`      // who set it
+	By         string `json:"by"`      // user that set the limit
 	Since      int64  `json:"sinceAt"` // when it was set, Unix ms
 }
 
@@ -105,7 +105,7 @@ type Quota struct {
 	PerSecond  float64 `json:"perSecond"`  // the limit, in messages per second
 	ReportOnly bool    `json:"reportOnly"` // whether messages over the quota are only counted, and not rejected
 	Reason     string  `json:"reason"`     // why it was set
-	By         string  `json:"by"`         // who set it
+	By         string  `json:"by"`         // user that set the quota
 	Since      int64   `json:"sinceAt"`    // when it was set, Unix ms
 }
 

@@ -26,11 +26,11 @@ type ClusterProblem struct {
 	Node     uint64            `json:"node,omitempty"`        // ID of the affected node, if there is one
 	Group    string            `json:"brokerGroup,omitempty"` // the affected broker group, if there is one
 	Values   map[string]string `json:"values,omitempty"`      // values from which text and next were rendered
-	Text     string            `json:"text"`                  // what is wrong
+	Text     string            `json:"text"`                  // description of the problem
 	Next     string            `json:"next"`                  // what to do about it
 }
 
-// NodeHealth is what the responding node knows about a node.
+// NodeHealth is a node's health as seen by the responding node.
 type NodeHealth struct {
 	ID        uint64 `json:"id"`        // node ID
 	Name      string `json:"name"`      // node name
@@ -45,7 +45,7 @@ type NodeHealth struct {
 	Status *NodeStatus `json:"status,omitempty"`
 }
 
-// NodeStatus is what a node reports about itself.
+// NodeStatus is the status that a node reports about itself.
 type NodeStatus struct {
 	StartedAt int64 `json:"startedAt"`      // start time of the process, Unix ms
 	DiskTotal int64 `json:"diskTotalBytes"` // size of the log's file system in bytes; 0 if unknown

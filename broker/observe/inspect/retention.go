@@ -56,7 +56,7 @@ type RetentionChange struct {
 	KeepFor     string `json:"keepFor,omitempty"`            // retention time of messages, such as 72h or 7d
 	KeepBytes   string `json:"keepBytes,omitempty"`          // size limit of each log, such as 200GiB; 0 for none
 	KeepLetters string `json:"keepDeadLettersFor,omitempty"` // retention time of dead letters, such as 30d
-	DryRun      bool   `json:"dryRun,omitempty"`             // only report what the change would delete
+	DryRun      bool   `json:"dryRun,omitempty"`             // preview the deletions without applying the change
 	// Apply the change even if it deletes stored messages, or if a broker group cannot report what it would delete.
 	Force bool `json:"force,omitempty"`
 	// If present, the change is rejected unless the stored setting has this version.

@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// SetUsers gives each of the users exactly the listed type, state, teams and policies, and leaves all others alone. It
+// SetUsers sets each listed user to exactly the given type, state, teams and policies, and leaves all others alone. It
 // creates those that do not exist, and only they take the secret from the list. If one is invalid, nothing changes.
 func (r Rules) SetUsers(users []User) (Rules, error) {
 	next, seen := Rules{Version: r.Version, Users: slices.Clone(r.Users)}, map[string]bool{}

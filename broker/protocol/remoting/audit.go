@@ -70,7 +70,7 @@ type auditSubject struct {
 	before  audit.Values
 }
 
-// auditRecord returns a record of who sent request f, which another replica may have relayed.
+// auditRecord returns a record with the user and address of request f, which another replica may have relayed.
 func (c *conn) auditRecord(f *wire.Frame) audit.Record {
 	r := c.rpc.AuditRecord(f)
 	r.Address = c.origin.Addr.Addr().Unmap().String()

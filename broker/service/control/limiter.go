@@ -148,7 +148,7 @@ func (l *limiter) usageLocked(now int64) Usage {
 // step sets the rate at which the bucket fills, given the latest usage of the other nodes that are reachable. resumed
 // is when the group's last pause ended, or 0.
 //
-// The cluster's rate is divided by max-min fairness: a node that has tokens to spare keeps what it uses, and those that
+// The cluster's rate is divided by max-min fairness: a node that has tokens to spare keeps its current share, and those that
 // ran out share the rest equally. The reports are slightly out of date, so the shares alone would be off whenever
 // demand moves. Every node therefore also tracks the difference between what the cluster has used and what it should
 // have used, and corrects the rate by up to half until the difference is gone.

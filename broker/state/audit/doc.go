@@ -1,4 +1,4 @@
-// Package audit implements the audit log: who changed, read or exported what, who signed in, and who was denied.
+// Package audit implements the audit log, which records changes, reads, exports, sign-ins and denied requests.
 //
 // Each node passes its records to a [Recorder], which aggregates repeats and queues the records until the leader of
 // the meta group has committed them with [Store.Append]. The Store keeps them in compressed pages, each of which is a

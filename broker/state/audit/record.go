@@ -50,11 +50,11 @@ const ActionRequest = "request"
 type Record struct {
 	ID     uint64 `json:"id"`               // unique number, in the order in which records were stored
 	At     int64  `json:"at"`               // when it happened, Unix ms
-	Count  int64  `json:"count"`            // number of identical requests that the record stands for
+	Count  int64  `json:"count"`            // number of identical requests merged into the record
 	LastAt int64  `json:"lastAt,omitempty"` // time of the last of these if there are several, Unix ms
 	Kind   string `json:"kind"`             // change, sign-in, denial, read, export or loss
-	Action string `json:"action"`           // what was requested, such as topic.delete
-	// What it applies to, written as in a policy, such as Topic:orders.
+	Action string `json:"action"`           // the requested action, such as topic.delete
+	// The affected resource, written as in a policy, such as Topic:orders.
 	Resource string `json:"resource,omitempty"`
 	Outcome  string `json:"outcome"`          // ok, failed, denied or unknown
 	Reason   string `json:"reason,omitempty"` // why the outcome is not ok

@@ -150,7 +150,7 @@ func (s *Scan) search(ctx context.Context, src *source) (work int, ok bool) {
 		s.matches = append(s.matches, matchOf(v, stored, src.Broker, result.excerpt))
 		s.Cursor.Matched++
 	case v != nil && &v[0] != &stored[0] && (s.Matcher.condition != nil || !bytes.Equal(v.Body(), stored.Body())):
-		// Whatever the verdict, it may be due to what is missing from the copy.
+		// The stored message might match on a value that the masked copy lacks.
 		s.addGap(api.GapMasked, "", v)
 		if result.gap == api.GapConditionFailed || result.gap == api.NoteMissingField {
 			s.addGap(result.gap, result.detail, v)

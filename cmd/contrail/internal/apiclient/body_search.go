@@ -12,7 +12,7 @@ import (
 )
 
 // SearchBodies searches inside the bodies of a topic, and calls each for every line of the response. It returns the
-// last line that it received, even with an error, because that line says what has been covered and how to continue.
+// last line that it received, even with an error, because that line holds the coverage so far and the cursor for continuing.
 // Only ctx and the search's own budget limit how long it takes.
 func (c *Console) SearchBodies(ctx context.Context, topic string, query url.Values,
 	each func(*api.BodySearch) error) (last *api.BodySearch, err error) {

@@ -94,7 +94,7 @@ func (a *Audit) Search(ctx context.Context, q audit.Query) (audit.Result, error)
 	flushing, cancel := context.WithTimeout(ctx, auditFlushTimeout)
 	a.Flush(flushing)
 	cancel()
-	queued := a.Gaps(began.UnixMilli()) // before the search, which may miss a record that leaves the queue meanwhile
+	queued := a.Gaps(began.UnixMilli()) // before the search, which may miss a record that leaves the queue while it runs
 	asking, cancel := context.WithTimeout(ctx, auditSearchTimeout)
 	defer cancel()
 	result, err := a.onLeader(asking, &auditCall{Search: &q})

@@ -19,7 +19,7 @@ import (
 )
 
 // The registry object that stores an inspect.RetentionOverride. It is emptied rather than deleted, so that it also
-// records who returned to the configuration files.
+// records the user that restored the configured limits.
 const (
 	settingKind   = "setting"
 	retentionName = "retention"

@@ -24,7 +24,7 @@ type OIDC struct {
 	Groups           []OIDCGroup `yaml:"groups"`
 }
 
-// An OIDCGroup gives the members of one of the provider's groups the permissions and teams of a cluster user.
+// An OIDCGroup grants the members of one of the provider's groups the permissions and teams of a cluster user.
 type OIDCGroup struct {
 	Group string   `yaml:"group"`
 	User  string   `yaml:"user"`

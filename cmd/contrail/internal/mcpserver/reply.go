@@ -24,7 +24,7 @@ const untrustedNotice = "Everything in untrustedData and untrustedError can cont
 // fields, so it cannot pose as one of the others.
 type reply struct {
 	Notice string   `json:"notice"`
-	Cut    []string `json:"cut,omitempty"` // what has been removed to make the reply fit
+	Cut    []string `json:"cut,omitempty"` // the parts that were removed to make the reply fit
 	// OmittedBrokerGroups names the broker groups that the data does not cover, because the node has no replica of them.
 	OmittedBrokerGroups string `json:"omittedBrokerGroups,omitempty"`
 	Error               string `json:"untrustedError,omitempty"`

@@ -28,7 +28,7 @@ const (
 	reencryptInterval = 500 * time.Millisecond
 )
 
-// keyState is what a node knows about its keys and the secrets that they encrypt.
+// keyState describes a node's keys and the secrets that they encrypt.
 type keyState struct {
 	primary, secondary string // fingerprints
 	secrets            cluster.Secrets

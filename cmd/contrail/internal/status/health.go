@@ -30,7 +30,7 @@ func (v *View) summary(w io.Writer) {
 // oneLine keeps an error message from breaking a table.
 func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
 
-// details prints the disks, the trail, the certificates, the retention and the last backup. A question mark stands for
+// details prints the disks, the trail, the certificates, the retention and the last backup. A question mark indicates
 // a value that a node did not report.
 func (v *View) details(w io.Writer) {
 	fmt.Fprintln(w, "\nNODE\tDISK USED\tFREE\tLOG\tTRAIL")

@@ -1,4 +1,4 @@
-// /audit: who changed, read or exported what, who signed in, and who was denied.
+// /audit: the audit log of changes, reads, exports, sign-ins and denied requests.
 import { Menu } from '@mantine/core'
 import { useCallback, useMemo } from 'react'
 import { auditBounds, useAudit, type AuditFilter, type AuditGap, type AuditRecord } from '../../api/audit'

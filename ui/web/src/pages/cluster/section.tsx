@@ -36,7 +36,7 @@ export function PlainTable({ label, columns, children }: { label: string; column
   )
 }
 
-/** Stands for a value that a node has not reported. */
+/** A placeholder for a value that a node has not reported. */
 export function Unknown() {
   return <span className="dim nowrap">? {useT().unknown}</span>
 }

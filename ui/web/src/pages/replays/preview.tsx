@@ -1,4 +1,4 @@
-// What a replay would do.
+// The preview of a replay.
 import type { ReactNode } from 'react'
 import type { ReplayPreview } from '../../api/replays'
 import { AppLink } from '../../components/inline'
