@@ -35,6 +35,9 @@ func TestMonitoring(t *testing.T) {
 	w := newFixture(t)
 	run(t, w.contrail, "group", "create", "--broker", w.broker, "archive")
 	w.resetOffset(t, "earliest") // creates a backlog for a group without consumers
+	// Some metrics exist only while a group is paused.
+	run(t, w.contrail, "group", "create", "--broker", w.broker, "held")
+	run(t, w.contrail, "group", "pause", "--server", "http://"+w.console, "held", "--reason", "test")
 	t.Run("queries", w.testQueries)
 	t.Run("alert fires and resolves", w.testAlert)
 }
