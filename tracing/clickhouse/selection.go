@@ -106,7 +106,7 @@ func (s *Store) acknowledgedBy(f *filter, consumers []string) {
 			in("$db.deliveries"+ofGroup+" AND "+theirs+" AND sent >= $from - INTERVAL 1 HOUR AND sent < $to"))
 		f.args = append(f.args, arg("consumers", consumers))
 	}
-	term += " AND appended < $to AND NOT " + in(failedRanges) +
+	term += " AND appended < $to AND NOT (" + in(failedRanges) + ")" +
 		" AND (origin_topic != '' OR id NOT IN (SELECT id FROM $db.messages WHERE topic = {dead:String}" +
 		" AND has({topics:Array(String)}, origin_topic) AND appended >= $from - INTERVAL 1 MINUTE AND appended < $to))"
 	f.add(strings.NewReplacer("$settlements", s.o.Database+".settlements"+ofGroup, "$db", s.o.Database,
