@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/diagnostics/reconcile"
 	"github.com/contrailmq/contrail/tracing/clickhouse"
@@ -82,7 +83,8 @@ func checkStatement(t testing.TB, store *clickhouse.Store, q reconcile.Query, me
 
 // A chunk ends in the middle of a queue, a batch and a bucket of the trail.
 func TestSeveralChunks(t *testing.T) {
-	const queues, perQueue = 3, 180_001
+	const queues = 3
+	perQueue := int64(testenv.Size(5_001, 180_001, 180_001))
 	store, q, retries := fill(t, queues, perQueue, 700)
 	checkStatement(t, store, q, queues*perQueue, retries)
 }
