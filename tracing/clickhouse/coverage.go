@@ -198,6 +198,9 @@ func (s *Store) coverLifecycle(ctx context.Context, l *trail.Lifecycle) error {
 			return err
 		}
 		c.Add(sh.journalGaps(m, leaders)...)
+		if err := s.addUnrecordedTerms(ctx, m.Broker, leaders, &c); err != nil {
+			return err
+		}
 	}
 	l.Coverage = c
 	return nil

@@ -18,15 +18,10 @@ func (s *Store) refineJournalGaps(ctx context.Context, past *trail.Past) error {
 			earliest = min(earliest, leaders[0].FromMicros)
 		}
 	}
-	events, err := collect(ctx, s, scanEvent, fmt.Sprintf("SELECT %s FROM %s.happenings WHERE kind IN ('start', '%s') AND"+
-		" at >= %s ORDER BY at LIMIT %d", eventColumns, s.o.Database, trail.KindLeaderChange, microsParam("from"),
-		trail.HistoryRows), arg("from", earliest))
+	c := &past.Coverage
+	events, err := s.startsAndElections(ctx, earliest, c)
 	if err != nil {
 		return err
-	}
-	c := &past.Coverage
-	if n := len(events); n == trail.HistoryRows {
-		c.Add(trail.Gap{Code: trail.GapTruncated, Source: trail.SourceJournal, FromMicros: events[n-1].AtMicros})
 	}
 	for broker, leaders := range past.Leaders {
 		for i := 0; i+1 < len(leaders); i++ {
@@ -40,6 +35,27 @@ func (s *Store) refineJournalGaps(ctx context.Context, past *trail.Past) error {
 		c.Add(unrecordedTerms(events, broker, leaders)...)
 	}
 	return nil
+}
+
+// startsAndElections returns the nodes' starts and leader changes since a time. It adds a gap to c if there are too many.
+func (s *Store) startsAndElections(ctx context.Context, from int64, c *trail.Coverage) ([]trail.Event, error) {
+	events, err := collect(ctx, s, scanEvent, fmt.Sprintf("SELECT %s FROM %s.happenings WHERE kind IN ('start', '%s') AND"+
+		" at >= %s ORDER BY at LIMIT %d", eventColumns, s.o.Database, trail.KindLeaderChange, microsParam("from"),
+		trail.HistoryRows), arg("from", from))
+	if n := len(events); n == trail.HistoryRows {
+		c.Add(trail.Gap{Code: trail.GapTruncated, Source: trail.SourceJournal, FromMicros: events[n-1].AtMicros})
+	}
+	return events, err
+}
+
+// addUnrecordedTerms adds the gaps of unrecordedTerms to c. It runs a query only if a term is missing between two leaders.
+func (s *Store) addUnrecordedTerms(ctx context.Context, broker string, leaders []trail.Leadership, c *trail.Coverage) error {
+	if n := len(leaders); n < 2 || leaders[n-1].Term-leaders[0].Term < uint64(n) {
+		return nil
+	}
+	events, err := s.startsAndElections(unrestricted(ctx), leaders[0].FromMicros, c)
+	c.Add(unrecordedTerms(events, broker, leaders)...)
+	return err
 }
 
 // startSlack is how long after its first event about a leader a node may record its start, in microseconds.
@@ -97,11 +113,11 @@ func unrecordedTerms(events []trail.Event, broker string, leaders []trail.Leader
 			continue
 		}
 		seen[term] = true
-		next := slices.IndexFunc(events, func(k trail.Event) bool {
-			lost := k.Kind == "start" && k.Detail[trail.DetailJournal] != trail.JournalIntact
-			return k.Node == node && (lost && k.AtMicros > e.AtMicros-maxClockSkew || termOf(&k) > term)
-		})
-		if next >= 0 && events[next].Kind != "start" {
+		later := slices.IndexFunc(events, func(k trail.Event) bool { return k.Node == node && termOf(&k) > term })
+		if later >= 0 && !slices.ContainsFunc(events, func(k trail.Event) bool {
+			return k.Node == node && k.Kind == "start" && k.Detail[trail.DetailJournal] != trail.JournalIntact &&
+				k.AtMicros > e.AtMicros-maxClockSkew && k.AtMicros <= events[later].AtMicros+startSlack
+		}) {
 			continue
 		}
 		g := trail.Gap{Code: trail.GapLeaderChange, Broker: broker, Source: trail.SourceJournal,

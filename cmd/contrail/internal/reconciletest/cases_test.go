@@ -220,3 +220,31 @@ func TestRecreatedTopic(t *testing.T) {
 		t.Errorf("got %+v in %+v", all, s)
 	}
 }
+
+// A leader that loses power soon after its election loses the records of both the election and its deliveries. After
+// the reboot, it can record the next election before it records its start.
+func TestLeaderKnownOnlyFromAFollower(t *testing.T) {
+	f := newFixture()
+	change := func(node, state, leader string, term uint64) {
+		f.event(node, trail.KindLeaderChange, trail.LeaderChange("a", state, leader, term))
+	}
+	change("n1", trail.StateLeads, "n1", 1)
+	from := f.tick()
+	m := f.send("pulled")
+	change("n1", trail.StateStops, "n1", 1)
+	change("n1", trail.StateFollows, "n2", 2)
+	f.settle(m, "acknowledged")
+	change("n2", trail.StateNoLeader, "", 3)
+	f.event("n2", "start", nil)
+	change("n1", trail.StateLeads, "n1", 3)
+	store, q := f.open(t)
+	q.FromMicros = from
+	if _, _, all := run(t, store, q); describe(&all[0].Outcome) != "unknown incomplete 0 led-anew" {
+		t.Errorf("got %q, want unknown because of the leader change", describe(&all[0].Outcome))
+	}
+	life, err := store.Lifecycle(t.Context(), m.ID)
+	must(t, err)
+	if !slices.ContainsFunc(life.Coverage.Gaps, func(g trail.Gap) bool { return g.Code == trail.GapLeaderChange }) {
+		t.Errorf("the lifecycle has no gap for the leader change: %+v", life.Coverage.Gaps)
+	}
+}
