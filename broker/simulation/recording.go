@@ -51,6 +51,8 @@ type Fate struct {
 	Deleted bool
 	// Passed is set if an offset reset moved the group to a later offset after that copy had been settled.
 	Passed bool
+	// Reopened is set if a pop had filtered that copy out before an offset reset moved the group back to it.
+	Reopened bool
 }
 
 // State is the state of a stored copy in a consumer group.
@@ -104,13 +106,14 @@ type recorded struct {
 }
 
 type recordedCopy struct {
-	of      *recorded
-	queue   backQueue
-	offset  int64 // -1 while it is parked
-	attempt int32
-	wanted  bool
-	passed  bool // a reset moved the group to a later offset after the copy had been settled
-	state   State
+	of       *recorded
+	queue    backQueue
+	offset   int64 // -1 while it is parked
+	attempt  int32
+	wanted   bool
+	passed   bool // a reset moved the group to a later offset after the copy had been settled
+	reopened bool // a reset moved the group back to the copy after a pop had filtered it out
+	state    State
 }
 
 func newRecorder(w *world) *recorder {
@@ -229,7 +232,7 @@ func (r *recorder) reset(o *entry.Offset) {
 		case c.offset < o.Offset:
 			c.passed = true
 		case c.offset >= o.Offset && (c.state == Skipped || c.state == Filtered):
-			c.state = Pending
+			c.state, c.reopened = Pending, c.reopened || c.state == Filtered
 		}
 	}
 }
@@ -276,7 +279,7 @@ func (r *recorder) account(leader *member, group, topic, retry string) Account {
 	for _, m := range r.sent[topic] {
 		f, c := m.Fate, m.latest
 		f.State, f.Deleted = c.state, c.offset >= 0 && c.offset < first[c.queue]
-		f.Passed = c.passed
+		f.Passed, f.Reopened = c.passed, c.reopened
 		if m.dead {
 			f.State = Dead
 		} else if f.State == Pending && f.Deleted {

@@ -115,7 +115,12 @@ func (r *Reconciliation) missed(q *queue, offset int64, m *mark) (Outcome, bool)
 	if acked > 0 {
 		gap = first(gap, q.journal.between(from, acked+clockSlack))
 	}
-	switch deleted := q.deletedUnread(offset, m); {
+	deleted := q.deletedUnread(offset, m)
+	// A deletion event starts at the group's oldest unacknowledged message, so it includes those that later pops skipped.
+	if filtered && m.deliveries == 0 && m.flags&(ruledOut|passedOver) == ruledOut {
+		deleted = 0
+	}
+	switch {
 	case last == byReset:
 		return proven(Skipped, Reset, gap), true
 	case deleted > 0:

@@ -3,6 +3,7 @@ package verdict
 import (
 	"slices"
 
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -49,6 +50,13 @@ func (f *facts) consumed() (claim, bool) {
 	return claim{}, false
 }
 
+// StillFilters reports whether a group's filter is still the one of a delivery, as far as its subscriptions show.
+func StillFilters(g *inspect.Group, d *trail.Delivery) bool {
+	return !slices.ContainsFunc(g.Subscriptions, func(s inspect.Subscription) bool {
+		return s.Topic == d.Topic && s.Expression != d.Subscription
+	})
+}
+
 // missed is the rule for a copy that the group moved past without consuming it.
 func (f *facts) missed() (claim, bool) {
 	var last *trail.Settlement
@@ -75,6 +83,12 @@ func (f *facts) missed() (claim, bool) {
 			filtered = nil
 		}
 		last = nil
+	}
+	// A deletion event starts at the group's oldest unacknowledged message, so it includes those that later pops skipped.
+	if filtered != nil && len(f.deliveries) == 0 && f.popped(filtered) && StillFilters(f.g, filtered) {
+		if accepts, known := Accepts(filtered.Subscription, f.m.Tag); !accepts || !known {
+			unread = 0
+		}
 	}
 	current := f.allSettlements().And(f.currentState()) // the offset may have moved back
 	// If a delivery were missing from the trail, the acknowledgment would mean that the copy was consumed after all.

@@ -102,6 +102,22 @@ func TestConsumedRequiresDelivery(t *testing.T) {
 	}
 }
 
+// Retention reports the offsets from a group's oldest unacknowledged message on, including those that pops skipped.
+func TestDeletionAfterAPopFilteredTheMessage(t *testing.T) {
+	d := delivery()
+	d.Protocol, d.Subscription, d.Filtered, d.Skipped = "grpc", "shipped", 1, []int64{100}
+	life := trail.Lifecycle{Deliveries: []trail.Delivery{d}, Events: []trail.Event{{AtMicros: 4_000_000,
+		Kind: trail.DeletedUnread, Topic: "orders", Group: "billing",
+		Text: "31 messages of queue 2, offsets 90 to 120, were deleted by retention"}}}
+	for filter, want := range map[string]State{"shipped": FilteredOut, "paid": Expired} {
+		g := group(121)
+		g.Queues[0].Min, g.Subscriptions[0].Expression = 121, filter
+		if v := judge(paid, life, []inspect.Group{g}, 60_000)[0]; v.State != want {
+			t.Errorf("the group now subscribes to %s: got %s, want %s", filter, v.State, want)
+		}
+	}
+}
+
 // For lite topics, the retention event has no offsets. A message was deleted unread if the log now starts after it and
 // no record shows that the group consumed it.
 func TestDeletedMessagesOfLiteTopics(t *testing.T) {

@@ -169,6 +169,8 @@ func allowedRows(f *simulation.Fate) []reconcile.Row {
 		return []reconcile.Row{reconcile.Once}
 	case f.State == simulation.Filtered && f.Passed: // if a group pops, the recorded range of a reset starts too early
 		return []reconcile.Row{reconcile.Filtered, reconcile.Skipped}
+	case f.Reopened && f.State == simulation.Expired: // it was deleted before the same filter could skip it again
+		return []reconcile.Row{reconcile.Filtered, reconcile.Expired, reconcile.Skipped}
 	case f.Deleted && (f.State == simulation.Skipped || f.State == simulation.Expired):
 		// It was deleted unread, and a reset or the consumer's next commit moved past it.
 		return []reconcile.Row{reconcile.Expired, reconcile.Skipped}
