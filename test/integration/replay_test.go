@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"net/url"
+	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
@@ -117,7 +118,13 @@ func TestRepairOfABadDeployment(t *testing.T) {
 		return list, err
 	}
 	replay := func(d *deployment, more ...string) string {
-		return run(append([]string{"replay", "start", d.group, "--from", began, "--consumer", d.badID}, more...)...)
+		args := append([]string{"replay", "start", d.group, "--from", began, "--consumer", d.badID, "--server", node.Console}, more...)
+		var out []byte
+		testenv.Await(t, "contrail replay start", func() (err error) { // on a busy machine, the trail's queries can time out
+			out, err = exec.Command(harness.Binary(t), args...).CombinedOutput()
+			return harness.Unless(err == nil, "%v: %s", err, out)
+		})
+		return string(out)
 	}
 	for _, d := range all {
 		lost, _ := ledgerOf(d.bad)
@@ -126,7 +133,7 @@ func TestRepairOfABadDeployment(t *testing.T) {
 		}
 	}
 	for _, d := range all {
-		replay(d, "--yes", "--skip-trial", "--rate", "2")
+		replay(d, "--yes", "--skip-trial", "--rate", "1")
 	}
 	testenv.Await(t, "the replays to be under way", func() error {
 		list, err := replays()

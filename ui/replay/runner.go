@@ -82,7 +82,7 @@ func (w *work) run(ctx context.Context) {
 		w.job.State, w.job.Request.Rate = stored.State, stored.Request.Rate
 		pause, err := w.step(ctx)
 		if _, permanent := errors.AsType[*InvalidError](err); permanent {
-			err = w.end(ctx, api.ReplayStopped, api.ReplayFailed, err.Error())
+			err = w.end(ctx, api.ReplayStopped, api.ReplayFailed, trail.ErrorText(err))
 		} else if err == nil && (stored.Cause == api.ReplayRetrying || w.unsaved && time.Since(w.saved) >= saveInterval) {
 			err = w.save(ctx, func(j *Job) { j.Cause, j.Detail = "", "" })
 		}

@@ -289,7 +289,7 @@ func brokerFailed(title string, err error) error {
 	if errors.As(err, &p) {
 		return p
 	}
-	return &problem{Status: 502, Title: title, Detail: clip(err.Error()), Next: "try again",
+	return &problem{Status: 502, Title: title, Detail: clip(trail.ErrorText(err)), Next: "try again",
 		Cause: err}
 }
 

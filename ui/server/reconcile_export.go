@@ -15,6 +15,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"github.com/contrailmq/contrail/diagnostics/reconcile"
+	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/xlsx"
 )
@@ -48,7 +49,7 @@ func (s *reconcileService) export(c echo.Context) error {
 		})
 		switch {
 		case err != nil:
-			return file.end("the export stopped early: " + clip(err.Error()))
+			return file.end("the export stopped early: " + clip(trail.ErrorText(err)))
 		case more:
 			return file.end(fmt.Sprintf("the export reached its limit of %d messages; choose a shorter period",
 				maxReconcileExport))
