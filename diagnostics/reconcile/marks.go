@@ -140,8 +140,8 @@ func (c *chunk) store(queue int32, offset, at int64, tag string) {
 	marks[0].stored, marks[0].tag = at, n
 }
 
-func (r *Reconciliation) readMessages(ctx context.Context, c *chunk) error {
-	return r.source.Messages(ctx, r.widened(), c.spans, func(m *trail.Message) {
+func (r *Reconciliation) readMessages(ctx context.Context, q trail.LedgerQuery, c *chunk) error {
+	return r.source.Messages(ctx, q, c.spans, func(m *trail.Message) {
 		c.store(m.QueueID, m.QueueOffset, m.AppendedMicros, m.Tag)
 	})
 }

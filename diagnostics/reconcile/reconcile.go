@@ -212,8 +212,9 @@ func (r *Reconciliation) untilNow(topic string, from int64) trail.LedgerQuery {
 }
 
 // widened returns the query for the messages at the period's offsets.
-func (r *Reconciliation) widened() trail.LedgerQuery {
-	q := r.period
+func (r *Reconciliation) widened() trail.LedgerQuery { return r.widen(r.period) }
+
+func (r *Reconciliation) widen(q trail.LedgerQuery) trail.LedgerQuery {
 	q.FromMicros, q.ToMicros = max(q.FromMicros-timeMargin, r.topicDeleted), q.ToMicros+timeMargin
 	return q
 }
@@ -256,13 +257,13 @@ func (r *Reconciliation) checkCopies(ctx context.Context) error {
 	return nil
 }
 
-// classify calls visit with the outcome of each message in the spans, in order. stored is 0 if it is unknown.
-func (r *Reconciliation) classify(ctx context.Context, spans []trail.Span,
+// classify calls visit with the outcome of each message in a slice, in order. stored is 0 if it is unknown.
+func (r *Reconciliation) classify(ctx context.Context, part slice,
 	visit func(span *trail.Span, offset, stored int64, o *Outcome) error) error {
 	var o Outcome
-	for _, spans := range chunksOf(spans) {
+	for _, spans := range chunksOf(part.spans) {
 		c := r.allocate(spans)
-		if err := r.readMessages(ctx, c); err != nil {
+		if err := r.readMessages(ctx, part.stored, c); err != nil {
 			return err
 		}
 		if err := r.readRecords(ctx, r.period.Topic, c); err != nil {

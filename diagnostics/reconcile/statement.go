@@ -137,7 +137,7 @@ func (r *Reconciliation) Statement(ctx context.Context) (*Statement, error) {
 	counts := map[Outcome]*int64{}
 	var last Outcome
 	var count *int64
-	err := r.classify(ctx, r.spans, func(_ *trail.Span, _, _ int64, o *Outcome) error {
+	visit := func(_ *trail.Span, _, _ int64, o *Outcome) error {
 		if count == nil || *o != last { // neighbors usually have the same outcome
 			last, count = *o, counts[*o]
 			if count == nil {
@@ -147,9 +147,15 @@ func (r *Reconciliation) Statement(ctx context.Context) (*Statement, error) {
 		}
 		*count++
 		return nil
-	})
+	}
+	parts, err := r.slicesByTime(ctx)
 	if err != nil {
 		return nil, err
+	}
+	for _, part := range parts {
+		if err := r.classify(ctx, part, visit); err != nil {
+			return nil, err
+		}
 	}
 	s := r.Header()
 	for o, n := range counts {
