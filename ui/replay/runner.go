@@ -82,13 +82,13 @@ func (w *work) run(ctx context.Context) {
 		w.job.State, w.job.Request.Rate = stored.State, stored.Request.Rate
 		pause, err := w.step(ctx)
 		if _, permanent := errors.AsType[*InvalidError](err); permanent {
-			err = w.end(ctx, api.ReplayStopped, api.ReplayFailed, trail.ErrorText(err))
+			err = w.end(ctx, api.ReplayStopped, api.ReplayFailed, err.Error())
 		} else if err == nil && (stored.Cause == api.ReplayRetrying || w.unsaved && time.Since(w.saved) >= saveInterval) {
 			err = w.save(ctx, func(j *Job) { j.Cause, j.Detail = "", "" })
 		}
 		if err != nil && ctx.Err() == nil {
 			pause = retryInterval
-			if detail := fmt.Sprintf("%.300s", err); stored.Detail != detail {
+			if detail := fmt.Sprintf("%.300s", trail.ErrorText(err)); stored.Detail != detail {
 				w.Log.Warn("replay is delayed", "replay", w.job.ID, "group", w.job.Group, "err", err)
 				_ = w.save(ctx, func(j *Job) { j.Cause, j.Detail = api.ReplayRetrying, detail }) // repeated after the next step
 			}
