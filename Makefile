@@ -1,5 +1,5 @@
 .DEFAULT_GOAL := help
-.PHONY: help build console dist release run cluster cluster-stop bench clean
+.PHONY: help build console dist release run cluster cluster-stop bench compare clean
 .PHONY: test test-integration test-all test-deps prepare library
 .PHONY: lint lint-go lint-web unit unit-go unit-web smoke
 .PHONY: tools lint-extra race integration incidents browser states e2e secured
@@ -43,18 +43,23 @@ dist: ## build the server packages for amd64 and arm64; ARCH=arm64 builds one
 release: ## tag the current commit as VERSION=v1.2.3
 	@deploy/release.sh $(VERSION)
 
-run: build ## run one node with demo traffic, and print the console URL
+run: bin/contrail bin/contrail-demo ## run one node with demo traffic, and print the console URL
 	@deploy/run.sh
 
-cluster: build ## run three replicated nodes on this machine, and print their console URLs
+cluster: bin/contrail bin/contrail-demo ## run three replicated nodes on this machine, and print their console URLs
 	@deploy/cluster.sh start
 
 cluster-stop: ## stop those nodes; their data stays in run/cluster
 	@deploy/cluster.sh stop
 
-bench: bin/contrail bin/contrail-bench ## measure CPU time per message; docs/measuring.md shows how to compare with Apache RocketMQ
+bench: bin/contrail bin/contrail-bench ## measure CPU time per message in each scenario, and startup and recovery times
 	bin/contrail-bench run
 	bin/contrail-bench life
+
+compare: bin/contrail bin/contrail-bench ## compare with Apache RocketMQ, NATS and Kafka; needs Java and Maven; TABLE holds more flags
+	@cmd/contrail-bench/peers/compare.sh 1 fdatasync $(TABLE)
+	@cmd/contrail-bench/peers/compare.sh 1 page-cache $(TABLE)
+	@cmd/contrail-bench/peers/compare.sh 3 fdatasync $(TABLE)
 
 clean: ## remove build output; data in run/ stays
 	rm -rf bin $(UI)/dist/* $(UI)/node_modules
@@ -92,6 +97,7 @@ lint-go:
 	$(STATICCHECK) -tags integration,exhaustive ./...
 	cd test/clients && $(GOVET) ./...
 	cd cmd/contrail-demo && $(GOVET) ./...
+	cd cmd/contrail-bench && $(GOVET) ./...
 	$(GOTEST) .
 
 lint-web: $(UI)/dist/index.html ## the console's part of lint
@@ -102,6 +108,7 @@ unit: unit-go unit-web ## unit and property tests, fuzz corpora and a short simu
 unit-go: library
 	$(GOTEST) -p 4 $(PACKAGES)
 	cd cmd/contrail-demo && $(GOTEST) ./...
+	cd cmd/contrail-bench && $(GOTEST) ./...
 
 unit-web: $(UI)/dist/index.html ## the console's part of unit
 	cd $(UI) && npm run --silent test
@@ -121,6 +128,7 @@ lint-extra: ## lint the shell scripts and the Go modules beside the main one
 	git ls-files '*.sh' .ci/run | xargs shellcheck --severity=warning
 	cd test/clients && $(STATICCHECK) ./...
 	cd cmd/contrail-demo && $(STATICCHECK) ./...
+	cd cmd/contrail-bench && $(STATICCHECK) ./...
 
 race: library ## every package of the main module under the race detector
 	$(GOTEST) -count=1 -race -short -tags integration -p 4 $(PACKAGES)
@@ -150,6 +158,7 @@ tools-all:
 
 lint-darwin: ## go vet for macOS
 	GOOS=darwin GOARCH=arm64 $(GOVET) ./...
+	cd cmd/contrail-bench && GOOS=darwin GOARCH=arm64 $(GOVET) .
 
 exhaustive: library ## Go tests at full size, and those that need root
 	$(GOTEST) -count=1 -tags integration,exhaustive -p 3 $(filter-out ./test/chaos,$(PACKAGES))
@@ -208,7 +217,7 @@ bin/contrail: FORCE
 	$(GOBUILD) -ldflags "-X main.version=$(VERSION)" -o $@ ./cmd/contrail
 
 bin/contrail-bench: FORCE
-	$(GOBUILD) -o $@ ./cmd/contrail-bench
+	cd cmd/contrail-bench && $(GOBUILD) -o ../../$@ .
 
 bin/contrail-demo: FORCE
 	cd cmd/contrail-demo && $(GOBUILD) -o ../../$@ .

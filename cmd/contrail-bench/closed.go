@@ -18,6 +18,7 @@ type load struct {
 	rate     int // messages per second in total; selects an open loop if > 0
 	size     int // body size in bytes
 	json     bool
+	keyed    int          // if > 0, each request has this many messages, each with a key
 	due      func() int64 // returns the next delivery time in ms; nil for normal messages
 }
 
@@ -48,11 +49,17 @@ func produce(addr string, l load, measuring *atomic.Bool, stop chan struct{}) (*
 		}()
 	}
 	wg.Wait()
+	for i, err := range errs {
+		if err != nil {
+			return nil, fmt.Errorf("connection %d to %s: %w", i, addr, err)
+		}
+	}
+	return sum(results), nil
+}
+
+func sum(results []result) *result {
 	total := &result{}
 	for i := range results {
-		if errs[i] != nil {
-			return nil, fmt.Errorf("connection %d to %s: %w", i, addr, errs[i])
-		}
 		total.messages += results[i].messages
 		total.refused += results[i].refused
 		total.latencies.merge(&results[i].latencies)
@@ -60,7 +67,7 @@ func produce(addr string, l load, measuring *atomic.Bool, stop chan struct{}) (*
 			total.refusal = results[i].refusal
 		}
 	}
-	return total, nil
+	return total
 }
 
 // closedConn keeps inFlight requests outstanding. After each read, it replaces the completed ones with a single write.
@@ -71,6 +78,9 @@ func closedConn(addr string, l load, i int, measuring *atomic.Bool, stop chan st
 	}
 	defer conn.Close()
 	t := newTemplate(l.topic, i%l.queues, l.size, l.json, l.due != nil)
+	if l.keyed > 0 {
+		t = newKeyedTemplate(l.topic, i%l.queues, l.size, l.keyed)
+	}
 	sent := make([]time.Time, l.inFlight)
 	free := make([]uint32, l.inFlight)
 	for s := range free {
@@ -78,13 +88,8 @@ func closedConn(addr string, l load, i int, measuring *atomic.Bool, stop chan st
 	}
 	in := frameReader{conn: conn}
 	var out []byte
-	for stopping := false; ; {
-		select {
-		case <-stop:
-			stopping = true
-		default:
-		}
-		if !stopping {
+	for {
+		if !stopped(stop) {
 			out = out[:0]
 			now := time.Now()
 			for _, slot := range free {
@@ -102,6 +107,7 @@ func closedConn(addr string, l load, i int, measuring *atomic.Bool, stop chan st
 		if len(free) == l.inFlight {
 			return nil
 		}
+		_ = conn.SetReadDeadline(time.Now().Add(stallTimeout))
 		if err := in.next(func(f *wire.Frame) error {
 			slot := uint32(f.Opaque) - 1_000_000_000
 			if int(slot) >= l.inFlight {
@@ -120,7 +126,7 @@ func (r *result) count(f *wire.Frame, sent time.Time, measuring *atomic.Bool) {
 	if !measuring.Load() {
 		return
 	}
-	if f.Code != 0 {
+	if stored := f.Code == 0 || f.Code >= 10 && f.Code <= 12; !stored { // 10 to 12 report a slow disk or follower
 		r.refused++
 		r.refusal = fmt.Sprintf("code %d: %.200s", f.Code, f.Remark)
 		return

@@ -21,6 +21,7 @@ const initialNodes = 3
 type layout struct {
 	groups   []string
 	spare    int    // nodes that are configured but not started
+	grpc     bool   // whether the nodes serve gRPC
 	settings string // additional YAML for each node
 }
 
@@ -40,6 +41,7 @@ type clusterNode struct {
 	listen     string
 	nameServer string
 	console    string
+	grpcAddr   string
 	brokers    []string
 	conf       string
 	dir        string
@@ -94,7 +96,7 @@ func (c *cluster) newNode(id int) (*clusterNode, error) {
 		conf:    filepath.Join(c.dir, name+".yaml"),
 		brokers: make([]string, len(c.groups)),
 	}
-	addrs := []*string{&n.listen, &n.nameServer, &n.console}
+	addrs := []*string{&n.listen, &n.nameServer, &n.console, &n.grpcAddr}
 	for i := range n.brokers {
 		addrs = append(addrs, &n.brokers[i])
 	}
@@ -113,18 +115,28 @@ func (c *cluster) text(i int) string {
 	var b strings.Builder
 	n := c.nodes[i]
 	fmt.Fprintf(&b, "node: node-%d\ndir: %s\nconsole: {listen: %q}\n%s", i+1, n.dir, n.console, c.settings)
-	if p := os.Getenv("BENCH_DEBUG"); p != "" {
-		fmt.Fprintf(&b, "debug: {listen: \"127.0.0.1:%s%d\"}\n", p, i+1)
-	}
+	b.WriteString(debugSetting(i + 1))
 	fmt.Fprintf(&b, "replication:\n  id: %d\n  founders: [1, 2, 3]\n  nodes:\n", i+1)
 	for k, other := range c.nodes {
-		fmt.Fprintf(&b, "    - {id: %d, listen: %q, nameServer: %q, brokers: {", k+1, other.listen, other.nameServer)
+		fmt.Fprintf(&b, "    - {id: %d, listen: %q, nameServer: %q, ", k+1, other.listen, other.nameServer)
+		if c.grpc {
+			fmt.Fprintf(&b, "grpc: %q, ", other.grpcAddr)
+		}
+		b.WriteString("brokers: {")
 		for g, addr := range other.brokers {
 			fmt.Fprintf(&b, "%s: %q, ", c.groups[g], addr)
 		}
 		b.WriteString("}}\n")
 	}
 	return b.String()
+}
+
+// debugSetting returns the setting for a node's pprof port, if BENCH_DEBUG has all but the last digit of that port.
+func debugSetting(node int) string {
+	if p := os.Getenv("BENCH_DEBUG"); p != "" {
+		return fmt.Sprintf("debug: {listen: \"127.0.0.1:%s%d\"}\n", p, node)
+	}
+	return ""
 }
 
 func (c *cluster) start(i int) error {
@@ -189,7 +201,12 @@ func (c *cluster) settled(timeout time.Duration) error {
 // clusterTarget starts a cluster as one target. Messages go to its leader, and the CPU time of all three nodes is
 // counted. trail is the trail.engine setting.
 func clusterTarget(binary, dir string, m mode, trail string) (*target, error) {
-	c, err := startCluster(binary, dir, oneGroup(m, trail))
+	return leaderTarget(binary, dir, oneGroup(m, trail))
+}
+
+// leaderTarget is like clusterTarget for any layout.
+func leaderTarget(binary, dir string, l layout) (*target, error) {
+	c, err := startCluster(binary, dir, l)
 	if err != nil {
 		return nil, err
 	}
@@ -197,7 +214,8 @@ func clusterTarget(binary, dir string, m mode, trail string) (*target, error) {
 		c.stop()
 		return nil, err
 	}
-	t := &target{name: "contrail", addr: c.nodes[0].addr, pid: c.nodes[0].pid, stop: c.stop}
+	t := &target{name: "contrail", addr: c.nodes[0].addr, pid: c.nodes[0].pid, stop: c.stop,
+		follower: c.nodes[1].addr, grpc: c.nodes[0].grpcAddr}
 	for _, n := range c.nodes[1:] {
 		t.others = append(t.others, n.pid)
 	}

@@ -1,8 +1,10 @@
-// Command contrail-bench benchmarks any broker that speaks RocketMQ's protocols. It reports the server's CPU time per
-// message, the throughput and the latencies, and compares them with a floor and with other brokers in the same run.
+// Command contrail-bench measures the CPU time per message, the throughput and the latencies of Contrail, and compares
+// them with those of other brokers in the same run. It is a separate module, so that the clients of those brokers stay
+// out of the product.
 //
-// A target is a server with its process ID. A floor is a server in this program that does only the unavoidable work:
-// it reads frames, parses headers, appends with group commit and responds. A window is one measured period. Because a
-// machine's speed drifts, targets take turns (A, B, A, B) and ratios are computed pair by pair. Steal is the CPU time
-// that the hypervisor withheld from this machine.
+// The table command measures whole systems with default settings. The other commands isolate one cost each.
+//
+// A target is a server with its process IDs, and a peer is a target other than Contrail. A window is one measured
+// period. Because a machine's speed drifts, targets take turns (A, B, A, B) and ratios are computed pair by pair. Steal
+// is the CPU time that the hypervisor withheld from this machine.
 package main

@@ -1,9 +1,12 @@
 package main
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"net"
+	"regexp"
+	"slices"
 	"strconv"
 	"time"
 
@@ -16,50 +19,80 @@ import (
 type template struct {
 	bytes    []byte
 	opaqueAt int
-	keyAt    int // offset of the last 16 hex digits of UNIQ_KEY
-	dueAt    int // offset of the 13 digits of TIMER_DELIVER_MS; 0 for a normal message
+	keysAt   [][]int // for each message, the offsets of the 16 hex digits that end its UNIQ_KEY and its key
+	dueAt    int     // offset of the 13 digits of TIMER_DELIVER_MS; 0 for a normal message
 }
 
 const (
 	keyPrefix   = "7F00000100002A9F" // the rest is a counter
 	dueProperty = "TIMER_DELIVER_MS\x01"
-	dueMark     = "9999999999999"
+	// Placeholders in a template.
+	keyMark    = "0123456789ABCDEF"
+	dueMark    = "9999999999999"
+	opaqueMark = 0x7a7a7a7a
+
+	commonProperties = "UNIQ_KEY\x01" + keyPrefix + keyMark + "\x02WAIT\x01true\x02TAGS\x01TagA\x02"
 )
 
 // newTemplate encodes SEND_MESSAGE_V2 for one queue. The header is JSON, or binary as in the Java client's benchmark.
 func newTemplate(topic string, queue, size int, json, timed bool) template {
+	properties := commonProperties
+	if timed {
+		properties += dueProperty + dueMark + "\x02"
+	}
+	t := encodeSend(wire.SendMessageV2, topic, queue, json, properties, bodyOf(size), 1)
+	if timed {
+		t.dueAt = index(t.bytes, dueProperty+dueMark) + len(dueProperty)
+	}
+	return t
+}
+
+// newKeyedTemplate encodes a request with a JSON header for n messages that each have a key.
+func newKeyedTemplate(topic string, queue, size, n int) template {
+	const properties = commonProperties + "KEYS\x01order-" + keyMark + "\x02"
+	if n == 1 {
+		return encodeSend(wire.SendMessageV2, topic, queue, true, properties, bodyOf(size), 1)
+	}
+	// A message of a batch has its size, an unused magic number and checksum, a flag, the body and the properties.
+	m := binary.BigEndian.AppendUint32(nil, uint32(22+size+len(properties)))
+	m = binary.BigEndian.AppendUint32(append(m, make([]byte, 12)...), uint32(size))
+	m = append(binary.BigEndian.AppendUint16(append(m, bodyOf(size)...), uint16(len(properties))), properties...)
+	return encodeSend(wire.SendBatch, topic, queue, true, "WAIT\x01true\x02", bytes.Repeat(m, n), n)
+}
+
+// encodeSend returns the template of a send request for n messages.
+func encodeSend(code int32, topic string, queue int, json bool, properties string, body []byte, n int) template {
 	typ := uint8(wire.Binary)
 	if json {
 		typ = wire.JSON
 	}
-	const opaqueMark = 0x7a7a7a7a
-	w := wire.Request(nil, typ, opaqueMark, wire.SendMessageV2)
-	mark, more := "0123456789ABCDEF", ""
-	if timed {
-		more = dueProperty + dueMark + "\x02"
-	}
+	w := wire.Request(nil, typ, opaqueMark, code)
 	for _, f := range [][2]string{
 		{"a", "bench_producer"}, {"b", topic}, {"c", "TBW102"}, {"d", "4"}, {"e", strconv.Itoa(queue)}, {"f", "0"},
-		{"g", strconv.FormatInt(time.Now().UnixMilli(), 10)}, {"h", "0"},
-		{"i", "UNIQ_KEY\x01" + keyPrefix + mark + "\x02WAIT\x01true\x02TAGS\x01TagA\x02" + more}, {"j", "0"},
-		{"k", "false"}, {"m", "false"},
+		{"g", strconv.FormatInt(time.Now().UnixMilli(), 10)}, {"h", "0"}, {"i", properties}, {"j", "0"},
+		{"k", "false"}, {"m", strconv.FormatBool(code == wire.SendBatch)},
 	} {
 		w.String(f[0], f[1])
 	}
-	b := w.End(size)
-	for i := range size {
-		b = append(b, byte('a'+i%26))
-	}
-	t := template{bytes: b, keyAt: index(b, keyPrefix+mark) + len(keyPrefix)}
-	if timed {
-		t.dueAt = index(b, dueProperty+dueMark) + len(dueProperty)
-	}
+	t := template{bytes: append(w.End(len(body)), body...), opaqueAt: 8 + 5}
 	if json {
-		t.opaqueAt = index(b, strconv.Itoa(opaqueMark))
-	} else {
-		t.opaqueAt = 8 + 5
+		t.opaqueAt = index(t.bytes, strconv.Itoa(opaqueMark))
 	}
+	var marks []int
+	for _, m := range regexp.MustCompile(keyMark).FindAllIndex(t.bytes, -1) {
+		marks = append(marks, m[0])
+	}
+	t.keysAt = slices.Collect(slices.Chunk(marks, len(marks)/n))
 	return t
+}
+
+// bodyOf returns a message body of the given size.
+func bodyOf(size int) []byte {
+	b := make([]byte, size)
+	for i := range b {
+		b[i] = byte('a' + i%26)
+	}
+	return b
 }
 
 func index(b []byte, s string) int {
@@ -82,9 +115,14 @@ func (t *template) append(dst []byte, opaque uint32, key uint64, json bool) []by
 		binary.BigEndian.PutUint32(m[t.opaqueAt:], opaque)
 	}
 	const digits = "0123456789ABCDEF"
-	for i := 15; i >= 0; i-- {
-		m[t.keyAt+i] = digits[key&15]
-		key >>= 4
+	for n, offsets := range t.keysAt {
+		first, number := m[offsets[0]:][:len(keyMark)], key*tableBatch+uint64(n)
+		for i := range first {
+			first[i] = digits[number>>(60-4*i)&15]
+		}
+		for _, offset := range offsets[1:] {
+			copy(m[offset:], first)
+		}
 	}
 	return dst
 }
@@ -162,15 +200,15 @@ func dialAsClient(addr string, i int) (net.Conn, error) {
 	return conn, nil
 }
 
-func createTopic(addr, topic string, queues int) error {
+func createTopic(addr, topic string, queues int, more ...rpc.Field) error {
 	c := rpc.Client{Addr: addr, Timeout: 10 * time.Second}
 	defer c.Close()
 	n := strconv.Itoa(queues)
-	f, err := c.Do(wire.UpdateTopic, []rpc.Field{
+	f, err := c.Do(wire.UpdateTopic, append([]rpc.Field{
 		{Name: "topic", Value: topic}, {Name: "defaultTopic", Value: "TBW102"}, {Name: "readQueueNums", Value: n},
 		{Name: "writeQueueNums", Value: n}, {Name: "perm", Value: "6"}, {Name: "topicFilterType", Value: "SINGLE_TAG"},
 		{Name: "topicSysFlag", Value: "0"}, {Name: "order", Value: "false"},
-	}, nil)
+	}, more...), nil)
 	if err == nil && f.Code != 0 {
 		err = fmt.Errorf("create topic %s at %s: code %d %s", topic, addr, f.Code, f.Remark)
 	}

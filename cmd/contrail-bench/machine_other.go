@@ -8,12 +8,9 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// These commands need Linux's scheduler interfaces.
-func busyCommand() *cobra.Command    { return onLinux("busy") }
-func machineCommand() *cobra.Command { return onLinux("machine") }
-
-func onLinux(name string) *cobra.Command {
-	return &cobra.Command{Use: name, Hidden: true, RunE: func(*cobra.Command, []string) error {
+// machineCommand needs Linux's scheduler interfaces.
+func machineCommand() *cobra.Command {
+	return &cobra.Command{Use: "machine", Hidden: true, RunE: func(*cobra.Command, []string) error {
 		return errors.New("this command requires Linux")
 	}}
 }

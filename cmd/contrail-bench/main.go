@@ -20,36 +20,11 @@ func main() {
 }
 
 func root() *cobra.Command {
-	c := &cobra.Command{Use: "contrail-bench", Short: "Benchmark Contrail against a minimal server and other brokers",
+	c := &cobra.Command{Use: "contrail-bench", Short: "Benchmark Contrail against other brokers",
 		SilenceUsage: true, SilenceErrors: true}
-	c.AddCommand(floorCommand(), listCommand(), runCommand(), lifeCommand(), idleCommand(), failoverCommand(),
-		catchupCommand(), trailCommand(), questionsCommand(), busyCommand(), machineCommand(), timersCommand(),
-		stateCommand(), grpcCommand(), grpcFloorCommand(), liteCommand(), wideCommand())
-	return c
-}
-
-func floorCommand() *cobra.Command {
-	var listen, dir string
-	var sync, follow, messages, pull bool
-	var followers []string
-	c := &cobra.Command{Use: "floor", Short: "Run the floor: a server that does only the unavoidable work", Args: cobra.NoArgs,
-		RunE: func(*cobra.Command, []string) error {
-			if follow {
-				return followFloor(listen, dir, sync)
-			}
-			if pull {
-				return servePullFloor(listen, dir)
-			}
-			return serveFloor(listen, dir, sync, messages, followers)
-		}}
-	c.Flags().StringVar(&listen, "listen", "127.0.0.1:0", "address")
-	c.Flags().StringVar(&dir, "dir", "floor", "directory for the log")
-	c.Flags().BoolVar(&sync, "sync", false, "call fdatasync before responding")
-	c.Flags().StringSliceVar(&followers, "followers", nil,
-		"addresses of two followers; respond once a majority has the data")
-	c.Flags().BoolVar(&follow, "follow", false, "run as a follower")
-	c.Flags().BoolVar(&pull, "pull", false, "serve pulls instead of sends")
-	c.Flags().BoolVar(&messages, "messages", false, "store and index whole messages, not only their bodies")
+	c.AddCommand(tableCommand(), listCommand(), runCommand(), lifeCommand(), idleCommand(), failoverCommand(),
+		catchupCommand(), trailCommand(), questionsCommand(), machineCommand(), timersCommand(),
+		stateCommand(), grpcCommand(), liteCommand(), wideCommand())
 	return c
 }
 
@@ -61,7 +36,7 @@ func listCommand() *cobra.Command {
 				fmt.Fprintf(cmd.OutOrStdout(), "%-4s %s\n", s.name, s.text)
 			}
 			fmt.Fprint(cmd.OutOrStdout(),
-				"\nSeparate commands: life, idle, failover and catchup (9), timers (7), trail (10), questions, state, grpc, lite, wide, machine\n")
+				"\nSeparate commands: table, life, idle, failover and catchup (9), timers (7), trail (10), questions, state, grpc, lite, wide, machine\n")
 		}}
 }
 
@@ -73,7 +48,6 @@ type settings struct {
 	peerOthers                    []int
 	warm, window                  time.Duration
 	backlog                       uint64
-	noFloor                       bool
 	touchGiB                      int64
 }
 
@@ -98,8 +72,14 @@ func runCommand() *cobra.Command {
 	c.Flags().StringVar(&s.out, "out", "", "write all windows as JSON lines to this file")
 	c.Flags().Int64Var(&s.touchGiB, "touch", 0,
 		"GiB of free memory to touch before each window, for virtual machines whose host reclaims unused memory")
-	c.Flags().BoolVar(&s.noFloor, "no-floor", false, "do not measure the floor")
+	acceptNoFloor(c)
 	return c
+}
+
+// acceptNoFloor keeps scripts working that pass the former flag --no-floor.
+func acceptNoFloor(c *cobra.Command) {
+	c.Flags().Bool("no-floor", false, "has no effect")
+	c.Flags().Lookup("no-floor").Hidden = true
 }
 
 func (s *settings) run(cmd *cobra.Command, args []string) error {
@@ -173,12 +153,9 @@ func (s *settings) targets(sc *scenario, dir string) (out []*target, err error) 
 			return out, err
 		}
 		out = append(out, t)
-	}
-	if sc.pop == noPop && !s.noFloor {
-		floors, err := sc.startFloors(dir)
-		out = append(out, floors...)
-		if err != nil {
-			return out, err
+		if sc.viaFollower {
+			out = append(out, &target{name: t.name + "-leader", addr: t.addr, pid: t.pid, others: t.others, stop: func() {}})
+			t.addr = t.follower
 		}
 	}
 	if s.joins(sc) {

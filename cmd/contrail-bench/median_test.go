@@ -27,17 +27,17 @@ func TestComparePrintsInterval(t *testing.T) {
 	line := func(micros ...float64) string {
 		for _, m := range micros {
 			r.Windows["contrail"] = append(r.Windows["contrail"], window{CPUMicros: m})
-			r.Windows["floor"] = append(r.Windows["floor"], window{CPUMicros: 2})
+			r.Windows["before"] = append(r.Windows["before"], window{CPUMicros: 2})
 		}
 		var out strings.Builder
-		r.compare(&out, "contrail", "floor")
+		r.compare(&out, "contrail", "before")
 		return out.String()
 	}
-	if got := line(3, 2, 9, 4, 5); got != "  contrail / floor: CPU 2.00 [1.00..4.50]\n" {
+	if got := line(3, 2, 9, 4, 5); got != "  contrail / before: CPU 2.00 [1.00..4.50]\n" {
 		t.Errorf("five pairs: %q", got)
 	}
 	if got := line(4, 4, 4, 4); got !=
-		"  contrail / floor: CPU 2.00 [1.00..4.50]   (median of CPU, 95%: 1.50 to 2.50)\n" {
+		"  contrail / before: CPU 2.00 [1.00..4.50]   (median of CPU, 95%: 1.50 to 2.50)\n" {
 		t.Errorf("nine pairs: %q", got)
 	}
 }

@@ -56,17 +56,25 @@ func cpuOf(pid int) (time.Duration, error) {
 
 const schedulerClock = 2 // CPUCLOCK_SCHED of Linux
 
-// childrenCPU returns the CPU time of a process's running children.
-func childrenCPU(pid int) (sum time.Duration) {
+// childrenOf returns the IDs of a process's running children.
+func childrenOf(pid int) (ids []int) {
 	lists, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid))
 	for _, list := range lists {
 		b, _ := os.ReadFile(list)
 		for _, child := range strings.Fields(string(b)) {
 			if id, err := strconv.Atoi(child); err == nil {
-				cpu, _ := cpuOf(id) // 0 if it has exited
-				sum += cpu
+				ids = append(ids, id)
 			}
 		}
+	}
+	return ids
+}
+
+// childrenCPU returns the CPU time of a process's running children.
+func childrenCPU(pid int) (sum time.Duration) {
+	for _, id := range childrenOf(pid) {
+		cpu, _ := cpuOf(id) // 0 if it has exited
+		sum += cpu
 	}
 	return sum
 }

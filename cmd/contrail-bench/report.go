@@ -40,12 +40,12 @@ func p999(w window) float64  { return w.P999 }
 // print writes the medians of each target and contrail's ratios to the others, pair by pair: median [lowest..highest].
 func (r *row) print(out io.Writer) {
 	fmt.Fprintf(out, "\n%s  %s\n", r.Scenario, r.Text)
-	fmt.Fprintf(out, "  %-10s %12s %10s %10s %8s %8s %8s %8s %7s %8s\n", "target", "msg/s", "CPU us", "gen us",
+	fmt.Fprintf(out, "  %-15s %12s %10s %10s %8s %8s %8s %8s %7s %8s\n", "target", "msg/s", "CPU us", "gen us",
 		"p50 ms", "p99", "p999", "max", "steal%", "RSS MiB")
 	for _, name := range r.order {
 		ws := r.Windows[name]
 		m := func(f func(window) float64) float64 { return median(pick(ws, f)) }
-		fmt.Fprintf(out, "  %-10s %12.0f %10.2f %10.2f %8.2f %8.2f %8.2f %8.1f %7.1f %8.0f", name, m(speed), m(cpu),
+		fmt.Fprintf(out, "  %-15s %12.0f %10.2f %10.2f %8.2f %8.2f %8.2f %8.1f %7.1f %8.0f", name, m(speed), m(cpu),
 			m(func(w window) float64 { return w.OwnMicros }), m(func(w window) float64 { return w.P50 }), m(p99),
 			m(p999),
 			slices.Max(pick(ws, func(w window) float64 { return w.Max })), m(func(w window) float64 { return w.Steal }),
@@ -57,11 +57,6 @@ func (r *row) print(out io.Writer) {
 	}
 	for _, other := range r.order[1:] {
 		r.compare(out, r.order[0], other)
-	}
-	for _, name := range r.order[1:] {
-		if strings.HasPrefix(name, "floor-") { // compare the fuller floors with the minimal one
-			r.compare(out, name, "floor")
-		}
 	}
 }
 

@@ -1,10 +1,10 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,9 +18,10 @@ type scenario struct {
 	load load // what producers send
 	pull int  // if > 0, store a backlog and pull batches of this size
 
-	follow     bool // consume what is produced
-	replicated bool // three replicas, acknowledged by a majority
-	pop        acking
+	follow      bool // consume what is produced
+	replicated  bool // three replicas, acknowledged by a majority
+	viaFollower bool // send to a follower, and compare that with sending to the leader
+	pop         acking
 }
 
 const topic, queues = "contrail_bench", 4
@@ -40,50 +41,64 @@ func openLoad(rate int) load {
 }
 
 var scenarios = []scenario{
-	{"1a", "pipelined produce, page cache, 4x64, 1 KB", pageCache, produceLoad(4, 64, 1024), 0, false, false, noPop},
-	{"1b", "pipelined produce, page cache, 4x64, 128 B", pageCache, produceLoad(4, 64, 128), 0, false, false, noPop},
-	{"1c", "pipelined produce, page cache, 4x64, 1 KB, JSON headers", pageCache, inJSON(produceLoad(4, 64, 1024)), 0,
-		false, false, noPop},
-	{"2a", "durable produce, fdatasync, 4x64, 1 KB", synced, produceLoad(4, 64, 1024), 0, false, false, noPop},
-	{"2b", "durable produce, fdatasync, 16x1, 1 KB", synced, produceLoad(16, 1, 1024), 0, false, false, noPop},
-	{"3a", "three replicas, fdatasync on a majority, 4x64, 1 KB", synced, produceLoad(4, 64, 1024), 0, false, true,
-		noPop},
-	{"3b", "three replicas, fdatasync on a majority, 4x256, 1 KB", synced, produceLoad(4, 256, 1024), 0, false, true,
-		noPop},
-	{"3c", "three replicas, fdatasync on a majority, 4x64, 128 B", synced, produceLoad(4, 64, 128), 0, false, true,
-		noPop},
-	{"4a", "one in flight, page cache, 16x1, 1 KB", pageCache, produceLoad(16, 1, 1024), 0, false, false, noPop},
-	{"4b", "one in flight, page cache, 64x1, 1 KB", pageCache, produceLoad(64, 1, 1024), 0, false, false, noPop},
-	{"4c", "three replicas, one in flight, fdatasync on a majority, 16x1, 1 KB", synced, produceLoad(16, 1, 1024), 0,
-		false, true, noPop},
-	{"4d", "three replicas, one in flight, fdatasync on a majority, 64x1, 1 KB", synced, produceLoad(64, 1, 1024), 0,
-		false, true, noPop},
-	{"5a", "open loop 1,000/s, page cache, 1 KB", pageCache, openLoad(1000), 0, false, false, noPop},
-	{"5b", "open loop 8,000/s, page cache, 1 KB", pageCache, openLoad(8000), 0, false, false, noPop},
-	{"5c", "open loop 20,000/s, page cache, 1 KB", pageCache, openLoad(20000), 0, false, false, noPop},
-	{"5d", "open loop 4,000/s, fdatasync, 1 KB", synced, openLoad(4000), 0, false, false, noPop},
-	{"5e", "three replicas, open loop 2,000/s, fdatasync on a majority, 1 KB", synced, openLoad(2000), 0, false, true,
-		noPop},
-	{"5f", "three replicas, open loop 4,000/s, fdatasync on a majority, 1 KB", synced, openLoad(4000), 0, false, true,
-		noPop},
-	{"5g", "three replicas, open loop 8,000/s, fdatasync on a majority, 1 KB", synced, openLoad(8000), 0, false, true,
-		noPop},
-	{"5h", "three replicas, open loop 20,000/s, fdatasync on a majority, 1 KB", synced, openLoad(20000), 0, false, true,
-		noPop},
-	{"5i", "three replicas, open loop 2,000/s, page cache of a majority, 1 KB", pageCache, openLoad(2000), 0, false,
-		true, noPop},
-	{"5j", "three replicas, open loop 4,000/s, page cache of a majority, 1 KB", pageCache, openLoad(4000), 0, false,
-		true, noPop},
-	{"6a", "hot pull, 32 per request, 1 KB", pageCache, produceLoad(4, 64, 1024), 32, false, false, noPop},
-	{"6b", "hot pull, up to 512 per request, 1 KB", pageCache, produceLoad(4, 64, 1024), 512, false, false, noPop},
-	{"6c", "hot pull, 32 per request, interleaved queues, 1 KB", pageCache, produceLoad(16, 1, 1024),
-		32, false, false, noPop},
-	{"6d", "pop 32 with one ack per message, 16 connections, 1 KB", pageCache, produceLoad(4, 64, 1024), 32, false, false,
-		ackEach},
-	{"6e", "pop 32 with one batched ack, 16 connections, 1 KB", pageCache, produceLoad(4, 64, 1024), 32, false, false,
-		ackAll},
-	{"6f", "pop 32 with one ack per message, fdatasync, 16 connections, 1 KB", synced, produceLoad(4, 64, 1024), 32, false,
-		false, ackEach},
+	{name: "1a", text: "pipelined produce, page cache, 4x64, 1 KB",
+		mode: pageCache, load: produceLoad(4, 64, 1024)},
+	{name: "1b", text: "pipelined produce, page cache, 4x64, 128 B",
+		mode: pageCache, load: produceLoad(4, 64, 128)},
+	{name: "1c", text: "pipelined produce, page cache, 4x64, 1 KB, JSON headers",
+		mode: pageCache, load: inJSON(produceLoad(4, 64, 1024))},
+	{name: "2a", text: "durable produce, fdatasync, 4x64, 1 KB",
+		mode: synced, load: produceLoad(4, 64, 1024)},
+	{name: "2b", text: "durable produce, fdatasync, 16x1, 1 KB",
+		mode: synced, load: produceLoad(16, 1, 1024)},
+	{name: "3a", text: "three replicas, fdatasync on a majority, 4x64, 1 KB",
+		mode: synced, load: produceLoad(4, 64, 1024), replicated: true},
+	{name: "3b", text: "three replicas, fdatasync on a majority, 4x256, 1 KB",
+		mode: synced, load: produceLoad(4, 256, 1024), replicated: true},
+	{name: "3c", text: "three replicas, fdatasync on a majority, 4x64, 128 B",
+		mode: synced, load: produceLoad(4, 64, 128), replicated: true},
+	{name: "3d", text: "three replicas, through a follower and to the leader, 4x64, 1 KB",
+		mode: synced, load: produceLoad(4, 64, 1024), replicated: true, viaFollower: true},
+	{name: "4a", text: "one in flight, page cache, 16x1, 1 KB",
+		mode: pageCache, load: produceLoad(16, 1, 1024)},
+	{name: "4b", text: "one in flight, page cache, 64x1, 1 KB",
+		mode: pageCache, load: produceLoad(64, 1, 1024)},
+	{name: "4c", text: "three replicas, one in flight, fdatasync on a majority, 16x1, 1 KB",
+		mode: synced, load: produceLoad(16, 1, 1024), replicated: true},
+	{name: "4d", text: "three replicas, one in flight, fdatasync on a majority, 64x1, 1 KB",
+		mode: synced, load: produceLoad(64, 1, 1024), replicated: true},
+	{name: "5a", text: "open loop 1,000/s, page cache, 1 KB",
+		mode: pageCache, load: openLoad(1000)},
+	{name: "5b", text: "open loop 8,000/s, page cache, 1 KB",
+		mode: pageCache, load: openLoad(8000)},
+	{name: "5c", text: "open loop 20,000/s, page cache, 1 KB",
+		mode: pageCache, load: openLoad(20000)},
+	{name: "5d", text: "open loop 4,000/s, fdatasync, 1 KB",
+		mode: synced, load: openLoad(4000)},
+	{name: "5e", text: "three replicas, open loop 2,000/s, fdatasync on a majority, 1 KB",
+		mode: synced, load: openLoad(2000), replicated: true},
+	{name: "5f", text: "three replicas, open loop 4,000/s, fdatasync on a majority, 1 KB",
+		mode: synced, load: openLoad(4000), replicated: true},
+	{name: "5g", text: "three replicas, open loop 8,000/s, fdatasync on a majority, 1 KB",
+		mode: synced, load: openLoad(8000), replicated: true},
+	{name: "5h", text: "three replicas, open loop 20,000/s, fdatasync on a majority, 1 KB",
+		mode: synced, load: openLoad(20000), replicated: true},
+	{name: "5i", text: "three replicas, open loop 2,000/s, page cache of a majority, 1 KB",
+		mode: pageCache, load: openLoad(2000), replicated: true},
+	{name: "5j", text: "three replicas, open loop 4,000/s, page cache of a majority, 1 KB",
+		mode: pageCache, load: openLoad(4000), replicated: true},
+	{name: "6a", text: "hot pull, 32 per request, 1 KB",
+		mode: pageCache, load: produceLoad(4, 64, 1024), pull: 32},
+	{name: "6b", text: "hot pull, up to 512 per request, 1 KB",
+		mode: pageCache, load: produceLoad(4, 64, 1024), pull: 512},
+	{name: "6c", text: "hot pull, 32 per request, interleaved queues, 1 KB",
+		mode: pageCache, load: produceLoad(16, 1, 1024), pull: 32},
+	{name: "6d", text: "pop 32 with one ack per message, 16 connections, 1 KB",
+		mode: pageCache, load: produceLoad(4, 64, 1024), pull: 32, pop: ackEach},
+	{name: "6e", text: "pop 32 with one batched ack, 16 connections, 1 KB",
+		mode: pageCache, load: produceLoad(4, 64, 1024), pull: 32, pop: ackAll},
+	{name: "6f", text: "pop 32 with one ack per message, fdatasync, 16 connections, 1 KB",
+		mode: synced, load: produceLoad(4, 64, 1024), pull: 32, pop: ackEach},
 }
 
 // A window holds the measurements of one target over one period.
@@ -108,18 +123,20 @@ func (s *scenario) measure(t *target, warm, length time.Duration) (window, error
 	stop, done := make(chan struct{}), make(chan error, 1)
 	var r *result
 	var wg sync.WaitGroup
+	following, stopFollowing := context.WithCancel(context.Background())
 	for q := range queues {
 		if s.follow {
 			wg.Add(1)
 			go func() {
 				defer wg.Done()
-				if err := follow(t, q, stop); err != nil {
+				if err := follow(following, t, q); err != nil {
 					fmt.Fprintln(os.Stderr, "contrail-bench: consumer:", err)
 				}
 			}()
 		}
 	}
 	defer wg.Wait()
+	defer stopFollowing()
 	go func() {
 		var err error
 		if s.pop != noPop {
@@ -184,43 +201,12 @@ func (s *scenario) startBroker(binary, dir, name string) (*target, error) {
 	return t, nil
 }
 
-// startFloors starts the floors for a scenario. An open loop is compared with a floor that has the same number of
-// replicas, and pulls with the pull floor. A closed loop is compared with the single-process floor, and with one that
-// stores whole messages on the scenario's number of replicas.
-func (s *scenario) startFloors(dir string) ([]*target, error) {
-	if s.replicated && s.load.rate > 0 {
-		t, err := startFloorGroup(dir, "floor", s.mode)
-		return []*target{t}, err
-	}
-	if s.pull > 0 {
-		t, err := startFloor(dir, "floor", s.mode, "--pull")
-		return []*target{t}, err
-	}
-	one, err := startFloor(dir, "floor", s.mode)
-	if err != nil || s.load.rate > 0 {
-		return []*target{one}, err
-	}
-	var whole *target
-	if s.replicated {
-		whole, err = startFloorGroup(dir, "floor-3", s.mode, "--messages")
-	} else {
-		whole, err = startFloor(dir, "floor-msg", s.mode, "--messages")
-	}
-	if err != nil {
-		return []*target{one}, err
-	}
-	return []*target{one, whole}, nil
-}
-
 // primed is how many 1 KB messages a server stores before it is measured, because the first segment of a new log is
 // not prepared in advance like later ones.
 const primed = 160 << 10
 
 // prepare creates the topic and, for pulls, a backlog of about n messages per queue.
 func (s *scenario) prepare(t *target, n uint64) error {
-	if strings.HasPrefix(t.name, "floor") { // a floor prepares all its files alike
-		return nil
-	}
 	if err := createTopic(t.addr, topic, queues); err != nil {
 		return err
 	}

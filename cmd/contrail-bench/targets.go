@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -26,7 +25,8 @@ type target struct {
 
 	others []int // other processes whose CPU time counts
 
-	keepsNothing bool // a floor that does not track clients
+	grpc     string // gRPC address, if the target has one besides addr
+	follower string // broker address of a follower, if the target is a cluster of Contrail
 
 	consumed [queues]atomic.Int64 // offsets of the benchmark's consumer
 }
@@ -93,50 +93,6 @@ func spawn(name, dir, addr string, argv ...string) (*target, error) {
 		b, _ := os.ReadFile(logFile.Name())
 		return nil, errors.Join(err, fmt.Errorf("%s wrote: %s", name, b))
 	}
-	return t, nil
-}
-
-func startFloor(dir, name string, m mode, more ...string) (*target, error) {
-	addr, err := freeAddr()
-	if err != nil {
-		return nil, err
-	}
-	self, err := os.Executable()
-	if err != nil {
-		return nil, err
-	}
-	return spawn(name, dir, addr,
-		append([]string{self, "floor", "--listen", addr, "--dir", filepath.Join(dir, name),
-			fmt.Sprintf("--sync=%t", m == synced)}, more...)...)
-}
-
-// startFloorGroup starts a floor of three processes.
-func startFloorGroup(dir, name string, m mode, more ...string) (*target, error) {
-	var followers []*target
-	var addrs []string
-	stop := func() {
-		for _, f := range followers {
-			f.stop()
-		}
-	}
-	for i := range 2 {
-		f, err := startFloor(dir, fmt.Sprintf("%s-follower%d", name, i+1), m, "--follow")
-		if err != nil {
-			stop()
-			return nil, err
-		}
-		followers, addrs = append(followers, f), append(addrs, f.addr)
-	}
-	t, err := startFloor(dir, name, m, append(more, "--followers", strings.Join(addrs, ","))...)
-	if err != nil {
-		stop()
-		return nil, err
-	}
-	for _, f := range followers {
-		t.others = append(t.others, f.pid)
-	}
-	leader := t.stop
-	t.stop = func() { leader(); stop() }
 	return t, nil
 }
 

@@ -5,19 +5,14 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
-
-	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
 const withTrail = "with trail" // a target's name
@@ -26,11 +21,8 @@ const withTrail = "with trail" // a target's name
 // 10).
 type trailRun struct {
 	settings
-	rates     []int
-	members   int
-	busy      float64
-	touchGiB  int64
-	elsewhere bool
+	rates   []int
+	members int
 }
 
 func trailCommand() *cobra.Command {
@@ -50,10 +42,6 @@ func trailCommand() *cobra.Command {
 	c.Flags().IntVar(&s.members, "members", 1,
 		"replicas in the broker group: 1 or 3; 3 runs six brokers and needs more than two cores")
 	c.Flags().Int64Var(&s.touchGiB, "touch", 0, "GiB of free memory to touch before each window (see run --touch)")
-	c.Flags().Float64Var(&s.busy, "busy", 0,
-		"also measure without the trail while another process uses this share of a core")
-	c.Flags().BoolVar(&s.elsewhere, "elsewhere", false,
-		"also measure with a simulated remote ClickHouse that discards the rows")
 	return c
 }
 
@@ -73,19 +61,6 @@ func (s *trailRun) run(out io.Writer) error {
 		r.Text += "; before: another version, with a trail"
 		engines["before"], r.order = "embedded", append(r.order, "before")
 	}
-	if s.busy > 0 {
-		r.Text += fmt.Sprintf("; busy: no trail, while another process uses %g of a core", s.busy)
-		engines["busy"], r.order = "off", append(r.order, "busy")
-	}
-	if s.elsewhere {
-		address, stop, err := remoteStore(filepath.Join(dir, "with-trail", "node1", "trail", "run", "engine.sock"))
-		if err != nil {
-			return err
-		}
-		defer stop()
-		r.Text += "; elsewhere: with a trail, its ClickHouse on another machine"
-		engines["elsewhere"], r.order = address, append(r.order, "elsewhere")
-	}
 	var targets []*target
 	var e *engine
 	for _, name := range r.order {
@@ -99,7 +74,7 @@ func (s *trailRun) run(out io.Writer) error {
 		}
 		defer t.stop()
 		t.name = name
-		if name == withTrail { // the remote store needs it too
+		if name == withTrail {
 			e, err = engineOf(filepath.Join(dir, "with-trail", "node1"))
 			if err != nil {
 				return err
@@ -122,9 +97,6 @@ func (s *trailRun) run(out io.Writer) error {
 			return err
 		}
 		costs = append(costs, c)
-	}
-	if s.elsewhere {
-		fmt.Fprintf(out, "%d MB of rows were sent to the remote store\n", dropped.Load()/1e6)
 	}
 	printCosts(out, costs)
 	return nil
@@ -218,11 +190,7 @@ func (s *trailRun) measure(rate int, targets []*target, r *row) error {
 			if err != nil {
 				return err
 			}
-			share := 0.0
-			if t.name == "busy" {
-				share = s.busy
-			}
-			w, err := withBusyProcess(share, func() (window, error) { return sc.measure(t, s.warm, s.window) })
+			w, err := sc.measure(t, s.warm, s.window)
 			if err != nil {
 				return err
 			}
@@ -241,55 +209,6 @@ func (s *trailRun) target(program, dir, trail string) (*target, error) {
 		return startContrail(program, dir, "node1", synced, trail)
 	}
 	return clusterTarget(program, dir, synced, trail)
-}
-
-// An engine is a client of a node's embedded trail engine, for queries that return one number.
-type engine struct{ http.Client }
-
-// engineOf waits until the engine of the node in dir responds. On a new machine, its library is downloaded first.
-func engineOf(dir string) (*engine, error) {
-	socket := filepath.Join(dir, "trail", "run", "engine-ro.sock")
-	e := &engine{http.Client{Timeout: 10 * time.Second,
-		Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			return (&net.Dialer{}).DialContext(ctx, "unix", socket)
-		}}}}
-	for began := time.Now(); ; time.Sleep(200 * time.Millisecond) {
-		if _, err := e.query("SELECT 1"); err == nil || time.Since(began) > 3*time.Minute {
-			return e, err
-		}
-	}
-}
-
-// awaitTables waits until the trail's tables exist. Creating them costs the engine a second of CPU time.
-func (e *engine) awaitTables() error {
-	for began := time.Now(); ; time.Sleep(200 * time.Millisecond) {
-		_, err := e.query("SELECT count() FROM contrail.messages")
-		if err == nil || time.Since(began) > time.Minute {
-			return err
-		}
-	}
-}
-
-// merged counts the messages that were merged at least once.
-func (e *engine) merged() (int64, error) {
-	return e.query("SELECT sum(rows) FROM system.parts WHERE active AND level > 0 AND database = 'contrail' AND " +
-		"table = 'messages'")
-}
-
-func (e *engine) query(query string) (int64, error) {
-	a, err := e.Post("http://engine/", "text/plain", strings.NewReader(query))
-	if err != nil {
-		return 0, err
-	}
-	defer a.Body.Close()
-	b, err := io.ReadAll(io.LimitReader(a.Body, 1<<16))
-	if err != nil {
-		return 0, err
-	}
-	if a.StatusCode != http.StatusOK {
-		return 0, fmt.Errorf("engine: %s: %s", a.Status, b)
-	}
-	return strconv.ParseInt(strings.TrimSpace(string(b)), 10, 64)
 }
 
 // completeness waits for the trail to catch up, and prints its counts next to the number of consumed messages.
@@ -318,47 +237,12 @@ func completeness(out io.Writer, e *engine) error {
 // followed counts the messages consumed from the target with the trail, over all windows.
 var followed atomic.Uint64
 
-// follow consumes one queue with long polls and offset commits until stop is closed.
-func follow(t *target, q int, stop chan struct{}) error {
-	conn, err := net.Dial("tcp", t.addr)
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
-	go func() { <-stop; conn.Close() }()
-	in := frameReader{conn: conn}
-	offset := t.consumed[q].Load()
-	var out []byte
-	for {
-		out = pullFrom(out[:0], topic, q, 32, offset, 7, 5000)
-		if _, err := conn.Write(out); err != nil {
-			return ended(stop, err)
+// follow consumes one queue until ctx ends, from where the previous window stopped.
+func follow(ctx context.Context, t *target, q int) error {
+	return followQueue(ctx, t.addr, topic, q, t.consumed[q].Load(), func(n uint64, next int64) {
+		if t.name == withTrail {
+			followed.Add(n)
 		}
-		for answered := false; !answered; {
-			if err := in.next(func(f *wire.Frame) error {
-				answered = true
-				if f.Code == 19 || f.Code == 20 {
-					return nil
-				}
-				n, err := pulled(f, &offset)
-				if t.name == withTrail {
-					followed.Add(n)
-				}
-				t.consumed[q].Store(offset)
-				return err
-			}); err != nil {
-				return ended(stop, err)
-			}
-		}
-	}
-}
-
-// ended ignores the error of a connection that was closed at the end of the window.
-func ended(stop chan struct{}, err error) error {
-	select {
-	case <-stop:
-		return nil
-	default:
-		return err
-	}
+		t.consumed[q].Store(next)
+	})
 }

@@ -1,0 +1,314 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+)
+
+// Protocols of the table's rows.
+const (
+	viaRemoting = "remoting"
+	viaGRPC     = "gRPC"
+	viaNative   = "" // the only protocol of NATS and of Kafka
+)
+
+// The load of every row. A connection has up to tableInFlight single messages or tableBatches batches in flight, if the
+// protocol allows that many.
+const (
+	tableBodyBytes = 1024
+	tableBatch     = 32
+	tableInFlight  = 64
+	tableBatches   = 8
+)
+
+// A workload is a protocol and a batch size.
+type workload struct {
+	protocol string
+	batch    int // messages per request
+}
+
+func (w workload) inFlight() int {
+	if w.batch > 1 {
+		return tableBatches
+	}
+	return tableInFlight
+}
+
+// A system is a broker that the table can measure.
+type system struct {
+	name      string
+	workloads []workload
+	// open prepares the system for a workload. The caller must call the result's close.
+	open func(workload) (*deployment, error)
+}
+
+// A peer is a running broker that the user has named.
+type peer struct {
+	addrs []string
+	pids  []int
+}
+
+// tableRun holds the flags of the table command.
+type tableRun struct {
+	contrail, before, ack        string
+	nodes                        int
+	warm, duration               time.Duration
+	touchGiB                     int64
+	rocketmq, proxy, nats, kafka peer
+}
+
+func tableCommand() *cobra.Command {
+	var s tableRun
+	c := &cobra.Command{
+		Use:   "table [WORD ...]",
+		Short: "Measure whole systems with default settings; each message is sent and consumed once",
+		Long: "Measure whole systems with default settings; each message is sent and consumed once.\n\n" +
+			"Words such as remoting, grpc, single or batch select the rows that have all of them. Start each peer with the " +
+			"number of nodes and the durability that --nodes and --ack name.",
+		RunE: func(cmd *cobra.Command, words []string) error {
+			ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
+			defer stop()
+			return s.run(ctx, cmd.OutOrStdout(), cmd.ErrOrStderr(), words)
+		},
+	}
+	f := c.Flags()
+	f.StringVar(&s.contrail, "contrail", "bin/contrail", "path of the contrail program")
+	f.StringVar(&s.before, "before", "", "another contrail program to compare with")
+	f.IntVar(&s.nodes, "nodes", 1, "number of replicas: 1 or 3")
+	f.StringVar(&s.ack, "ack", string(synced), "when a send is acknowledged: fdatasync or page-cache")
+	f.DurationVar(&s.warm, "warm", 20*time.Second, "how long to send before each row is measured")
+	f.DurationVar(&s.duration, "duration", time.Minute, "how long to send for each row")
+	f.Int64Var(&s.touchGiB, "touch", 0, "GiB of free memory to touch before each row (see run --touch)")
+	for _, p := range s.peers() {
+		f.StringSliceVar(&p.addrs, p.flag, nil, p.usage)
+		f.IntSliceVar(&p.pids, p.flag+"-pid", nil, "IDs of the processes behind --"+p.flag)
+	}
+	return c
+}
+
+type peerFlag struct {
+	*peer
+	flag, usage string
+}
+
+func (s *tableRun) peers() []peerFlag {
+	return []peerFlag{
+		{&s.rocketmq, "rocketmq", "address of a master broker of Apache RocketMQ that is named broker-a"},
+		{&s.proxy, "rocketmq-proxy", "gRPC address of that broker's proxy"},
+		{&s.nats, "nats", "addresses of all NATS servers, with JetStream enabled"},
+		{&s.kafka, "kafka", "addresses of Kafka brokers"},
+	}
+}
+
+func (s *tableRun) check() error {
+	var errs []error
+	if s.nodes != 1 && s.nodes != initialNodes {
+		errs = append(errs, fmt.Errorf("invalid --nodes %d: must be 1 or %d", s.nodes, initialNodes))
+	}
+	if s.ack = strings.ToLower(s.ack); mode(s.ack) != synced && mode(s.ack) != pageCache {
+		errs = append(errs, fmt.Errorf("invalid --ack %q: must be %s or %s", s.ack, synced, pageCache))
+	}
+	if s.warm <= 0 || s.duration <= 0 {
+		errs = append(errs, fmt.Errorf("invalid --warm %s or --duration %s: both must be positive", s.warm, s.duration))
+	}
+	if len(s.proxy.addrs) > 0 && len(s.rocketmq.addrs) == 0 {
+		errs = append(errs, errors.New("--rocketmq-proxy requires --rocketmq"))
+	}
+	for _, p := range s.peers() {
+		least := s.nodes
+		if p.peer == &s.proxy {
+			least = 1
+		}
+		if len(p.addrs) > 0 && len(p.pids) < least {
+			errs = append(errs, fmt.Errorf("--%s-pid names %d processes: it must name all of them, at least %d", p.flag,
+				len(p.pids), least))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+var (
+	remotingWorkloads = []workload{{viaRemoting, 1}, {viaRemoting, tableBatch}}
+	grpcWorkloads     = []workload{{viaGRPC, 1}, {viaGRPC, tableBatch}}
+)
+
+const contrailName = "Contrail"
+
+// systems returns the systems to measure, starting with Contrail.
+func (s *tableRun) systems() []system {
+	version := func(name, binary string) system {
+		return system{name, slices.Concat(remotingWorkloads, grpcWorkloads), func(w workload) (*deployment, error) {
+			return deployContrail(binary, s.nodes, mode(s.ack), w.protocol)
+		}}
+	}
+	running := func(name string, workloads []workload, d driver, pids ...[]int) system {
+		return system{name, workloads, func(workload) (*deployment, error) {
+			return &deployment{driver: d, pids: slices.Concat(pids...), close: func() {}}, nil
+		}}
+	}
+	all := []system{version(contrailName, s.contrail)}
+	if s.before != "" {
+		all = append(all, version("Contrail, before", s.before))
+	}
+	if p := s.rocketmq; len(p.addrs) > 0 {
+		broker := remotingDriver{p.addrs[0]}
+		all = append(all, running("Apache RocketMQ", remotingWorkloads, broker, p.pids))
+		if len(s.proxy.addrs) > 0 {
+			all = append(all, running("Apache RocketMQ", grpcWorkloads, grpcDriver{broker, s.proxy.addrs[0]}, p.pids, s.proxy.pids))
+		}
+	}
+	if p := s.nats; len(p.addrs) > 0 {
+		all = append(all, running("NATS JetStream", []workload{{viaNative, 1}}, natsDriver{p.addrs, s.nodes}, p.pids))
+	}
+	if p := s.kafka; len(p.addrs) > 0 {
+		all = append(all, running("Kafka", []workload{{viaNative, 1}, {viaNative, tableBatch}},
+			kafkaDriver{p.addrs, s.nodes, mode(s.ack)}, p.pids))
+	}
+	return all
+}
+
+// A tableRow is a workload of a system, with its result.
+type tableRow struct {
+	system *system
+	workload
+	measurement
+}
+
+// plan returns the rows that have all the words. Each row of Contrail is followed by those that it is compared with, so
+// that the machine's speed has little time to drift between them.
+func plan(systems []system, words []string) (rows []*tableRow) {
+	for _, own := range systems[0].workloads {
+		kind := "single"
+		if own.batch > 1 {
+			kind = "batch"
+		}
+		if slices.ContainsFunc(words, func(w string) bool { return !strings.EqualFold(w, kind) && !strings.EqualFold(w, own.protocol) }) {
+			continue
+		}
+		for i := range systems {
+			for _, w := range systems[i].workloads {
+				if w == own || w == (workload{viaNative, own.batch}) && own.protocol == viaRemoting {
+					rows = append(rows, &tableRow{system: &systems[i], workload: w})
+				}
+			}
+		}
+	}
+	return rows
+}
+
+func (s *tableRun) run(ctx context.Context, out, progress io.Writer, words []string) error {
+	if err := s.check(); err != nil {
+		return err
+	}
+	rows := plan(s.systems(), words)
+	if len(rows) == 0 {
+		return fmt.Errorf("no row has all of %q: the words are remoting, grpc, single and batch", words)
+	}
+	var failures []error
+	for i, r := range rows {
+		fmt.Fprintf(progress, "measuring %s, %s (%d of %d)\n", r.name(), r.sends(), i+1, len(rows))
+		if err := s.measure(ctx, r); err != nil {
+			failures = append(failures, fmt.Errorf("%s, %s: %w", r.name(), r.sends(), err))
+		}
+		if ctx.Err() != nil {
+			rows = rows[:i]
+			break
+		}
+	}
+	fmt.Fprintf(out, "\nNodes: %d. Acknowledged after: %s. Each row sent for %s, after a warm-up of %s.\n\n", s.nodes, s.ack,
+		s.duration, s.warm)
+	printTable(out, rows)
+	for _, note := range s.differences() {
+		fmt.Fprintf(out, "\n%s\n", note)
+	}
+	return errors.Join(failures...)
+}
+
+// differences describes how the work of each peer differs from Contrail's.
+func (s *tableRun) differences() (notes []string) {
+	if len(s.rocketmq.addrs) > 0 && s.nodes > 1 && mode(s.ack) == synced {
+		notes = append(notes, "Apache RocketMQ's followers confirm a message before they sync it.")
+	}
+	if len(s.nats.addrs) > 0 {
+		notes = append(notes, "NATS messages have no ID, tag or key, and the consumer requests 500 at a time instead of 32.")
+	}
+	if len(s.kafka.addrs) > 0 {
+		notes = append(notes, "Kafka's producer has only 5 requests in flight per connection, and its consumer fetches up to "+
+			"1 MiB per partition instead of 32 messages.")
+	}
+	return notes
+}
+
+func (s *tableRun) measure(ctx context.Context, r *tableRow) error {
+	d, err := r.system.open(r.workload)
+	if err != nil {
+		return err
+	}
+	defer d.close()
+	topic := fmt.Sprintf("bench_%d_%d", os.Getpid(), time.Now().UnixMilli())
+	r.measurement, err = d.measure(ctx, topic, r.workload, s.warm, s.duration, s.touchGiB<<30)
+	return err
+}
+
+func (r *tableRow) name() string {
+	if r.protocol == viaNative {
+		return r.system.name
+	}
+	return r.system.name + ", " + r.protocol
+}
+
+func (r *tableRow) sends() string {
+	if r.batch == 1 {
+		return "single"
+	}
+	return fmt.Sprint("batches of ", r.batch)
+}
+
+// comparable reports whether a row has a result that rejected requests, which also cost CPU time, have not distorted.
+func (r *tableRow) comparable() bool { return r.messages > 100*r.rejected*uint64(r.batch) }
+
+// printTable writes the rows as Markdown. The ratio of a row compares it with the preceding row of Contrail.
+func printTable(out io.Writer, rows []*tableRow) {
+	fmt.Fprintln(out, "| System | Sends | Messages/s | p99 of sends | CPU per message | Trail engine's part | Contrail's CPU / this | Steal | Other programs |")
+	fmt.Fprintln(out, "|---|---|--:|--:|--:|--:|--:|--:|--:|")
+	var own *tableRow
+	var notes []string
+	for _, r := range rows {
+		if r.system.name == contrailName {
+			own = r
+		}
+		if r.messages == 0 {
+			fmt.Fprintf(out, "| %s | %s | failed | | | | | | |\n", r.name(), r.sends())
+			continue
+		}
+		engine, ratio := "", ""
+		if r.engineCPU > 0 {
+			engine = fmt.Sprintf("%.1f µs", r.perMessage(r.engineCPU))
+		}
+		if r != own && own.comparable() && r.comparable() {
+			ratio = fmt.Sprintf("%.2f", own.perMessage(own.cpu)/r.perMessage(r.cpu))
+		}
+		fmt.Fprintf(out, "| %s | %s | %.0f | %.1f ms | %.1f µs | %s | %s | %.0f%% | %.2f cores |\n", r.name(), r.sends(),
+			float64(r.messages)/r.took.Seconds(), r.p99.Seconds()*1000, r.perMessage(r.cpu), engine, ratio, r.steal, r.otherCores)
+		if r.rejected > 0 {
+			notes = append(notes, fmt.Sprintf("%s, %s: %d requests were rejected (%s).", r.name(), r.sends(), r.rejected, r.rejection))
+		}
+		if !r.settled {
+			notes = append(notes, fmt.Sprintf("%s, %s: still busy %s after the last message, so its CPU time is too low.", r.name(),
+				r.sends(), settledMost))
+		}
+	}
+	for _, note := range notes {
+		fmt.Fprintf(out, "\n%s\n", note)
+	}
+}

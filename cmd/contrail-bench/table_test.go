@@ -1,0 +1,116 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"os"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func allPeers() *tableRun {
+	p := peer{addrs: []string{"127.0.0.1:1"}, pids: []int{1}}
+	return &tableRun{nodes: 1, ack: "fdatasync", warm: 1, duration: 1, rocketmq: p, proxy: p, nats: p, kafka: p}
+}
+
+func TestEachRowFollowsTheOneThatItIsComparedWith(t *testing.T) {
+	for words, want := range map[string][]string{
+		"single": {"Contrail, remoting", "Apache RocketMQ, remoting", "NATS JetStream", "Kafka", "Contrail, gRPC",
+			"Apache RocketMQ, gRPC"},
+		"Batch REMOTING": {"Contrail, remoting", "Apache RocketMQ, remoting", "Kafka"},
+		"amqp":           nil,
+	} {
+		var got []string
+		for _, r := range plan(allPeers().systems(), strings.Fields(words)) {
+			got = append(got, r.name())
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, want %q", words, got, want)
+		}
+	}
+}
+
+func TestTableRatiosAndWarnings(t *testing.T) {
+	rows := plan(allPeers().systems(), []string{"single"})
+	for i, cpu := range []time.Duration{20, 100, 40, 0, 0, 300} { // Kafka and Contrail's gRPC failed
+		if cpu > 0 {
+			rows[i].measurement = measurement{messages: 1000, took: time.Second, cpu: cpu * time.Millisecond, settled: i != 2}
+		}
+	}
+	rows[2].rejected = 9
+	var out strings.Builder
+	printTable(&out, rows)
+	for _, want := range []string{
+		"| Apache RocketMQ, remoting | single | 1000 | 0.0 ms | 100.0 µs |  | 0.20 |",
+		"| NATS JetStream | single | 1000 | 0.0 ms | 40.0 µs |  | 0.50 |", "| Kafka | single | failed |",
+		"| Apache RocketMQ, gRPC | single | 1000 | 0.0 ms | 300.0 µs |  |  |", "NATS JetStream, single: still busy",
+	} {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("no %q in\n%s", want, &out)
+		}
+	}
+	if rows[2].rejected = 10; rows[2].comparable() {
+		t.Error("a row with 1% rejections has a ratio")
+	}
+}
+
+// The CPU time of a cluster would be too low if a process were left out.
+func TestPeerNeedsAllItsProcesses(t *testing.T) {
+	s := allPeers()
+	if err := s.check(); err != nil {
+		t.Error(err)
+	}
+	s.nodes = 3
+	if err := s.check(); err == nil || !strings.Contains(err.Error(), "--nats-pid names 1 processes") {
+		t.Errorf("got %v", err)
+	}
+}
+
+// lossyDriver acknowledges ten messages for each call, and delivers all but a given number.
+type lossyDriver struct {
+	driver
+	stored chan uint64
+	lose   uint64
+}
+
+func (d *lossyDriver) createTopic(context.Context, string) error { return nil }
+func (d *lossyDriver) deleteTopic(context.Context, string) error { return nil }
+
+func (d *lossyDriver) produce(_ string, _ int, _ workload, stop chan struct{}, r *result) error {
+	<-stop
+	r.messages = 10
+	d.stored <- r.messages - d.lose
+	return nil
+}
+
+func (d *lossyDriver) consume(ctx context.Context, _ string, consumed *atomic.Uint64) error {
+	for {
+		select {
+		case n := <-d.stored:
+			time.Sleep(time.Second)
+			consumed.Add(n)
+		case <-ctx.Done():
+			return errors.New("canceled")
+		}
+	}
+}
+
+func TestMeasurementLastsUntilEverythingIsConsumed(t *testing.T) {
+	measure := func(lose uint64) (m measurement, err error) {
+		synctest.Test(t, func(t *testing.T) {
+			d := deployment{driver: &lossyDriver{stored: make(chan uint64, queues), lose: lose}, pids: []int{os.Getpid()}}
+			m, err = d.measure(t.Context(), "t", workload{}, time.Second, 10*time.Second, 0)
+		})
+		return m, err
+	}
+	if m, err := measure(0); err != nil || m.messages != 10*queues || m.took.Round(time.Second) != (10+queues)*time.Second {
+		t.Errorf("got %+v, %v", m, err)
+	}
+	if _, err := measure(1); err == nil || !strings.Contains(err.Error(), "the consumer has 36 of 40 messages") {
+		t.Errorf("got %v, want an error about the lost messages", err)
+	}
+}
