@@ -217,7 +217,7 @@ func sampleOf(ctx context.Context, reader trail.Samples, q trail.SampleQuery) tr
 func wholeSample(ctx context.Context, reader trail.Samples, q trail.SampleQuery) trail.Sample {
 	got, err := reader.Sample(ctx, q)
 	if err != nil {
-		got = trail.Sample{Answer: trail.Failed, Reason: clip(err.Error())}
+		got = trail.Sample{Answer: trail.Failed, Reason: clip(trail.ErrorText(err))}
 	}
 	return got
 }

@@ -71,7 +71,7 @@ func (s *reviewService) withReview(c echo.Context, p *params, timeout time.Durat
 	r, err := review.Run(ctx, history, q)
 	if err != nil {
 		return &problem{Status: http.StatusServiceUnavailable, Title: "cannot read the trail",
-			Detail: clip(err.Error()), Next: "check the trail's status on the console's overview, or choose a shorter range"}
+			Detail: clip(trail.ErrorText(err)), Next: "check the trail's status on the console's overview, or choose a shorter range"}
 	}
 	return respond(ctx, r)
 }

@@ -38,7 +38,7 @@ func (s *searchService) scheduled(c echo.Context) error {
 	}
 	m, err := schedule.Scheduled(ctx, q)
 	if err != nil {
-		m = trail.FailedMatches(clip(err.Error()))
+		m = trail.FailedMatches(clip(trail.ErrorText(err)))
 	}
 	hideMatches(ctx, &q, &m)
 	return writeJSON(c, m)
@@ -58,7 +58,7 @@ func (s *searchService) searchMessages(c echo.Context) error {
 	defer done()
 	m, err := visibleTrail{s.trail}.Search(ctx, q)
 	if err != nil {
-		m = trail.FailedMatches(clip(err.Error()))
+		m = trail.FailedMatches(clip(trail.ErrorText(err)))
 	}
 	return writeJSON(c, m)
 }

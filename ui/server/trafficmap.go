@@ -36,7 +36,7 @@ func (s *sampleService) trafficMap(c echo.Context) error {
 	l := traffic.Input{ToMicros: to}
 	l.Traffic, err = reader.Traffic(ctx, from, to)
 	if err != nil {
-		out.Answer, out.Reason = trail.Failed, clip(err.Error())
+		out.Answer, out.Reason = trail.Failed, clip(trail.ErrorText(err))
 		return writeJSON(c, out)
 	}
 	out.FromMicros = l.Traffic.FromMicros
