@@ -42,7 +42,8 @@ var errLimit = errors.New("the limit has been reached")
 func (r *Reconciliation) List(ctx context.Context, s Selection, visit func(*Message) error) (more bool, err error) {
 	var batch []Message
 	listed := 0
-	err = r.classify(ctx, slice{after(r.spans, s.After), r.widened()}, func(span *trail.Span, offset, stored int64, o *Outcome) error {
+	rest := []slice{{after(r.spans, s.After), r.widened()}}
+	err = r.classify(ctx, rest, func(span *trail.Span, offset, stored int64, o *Outcome) error {
 		if s.Row != "" && o.Row != s.Row || s.Reason != "" && o.Reason != s.Reason {
 			return nil
 		}

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -48,7 +49,7 @@ const (
 	popped     flags = 1 << iota // it is acknowledged individually rather than by an offset
 	unlisted                     // a delivery may or may not have filtered it out
 	passedOver                   // the last delivery that skipped it has a filter that accepts it
-	ruledOut                     // that delivery was a pop, and the group has not changed its filter since
+	ruledOut                     // that delivery was a pop, and verdict.RuledOut holds for it
 )
 
 // A chunk is a part of one topic in one broker group whose marks are in memory together.
@@ -162,8 +163,7 @@ func (r *Reconciliation) readRecords(ctx context.Context, topic string, c *chunk
 	message := trail.Message{Topic: topic}
 	err := r.source.Deliveries(ctx, q, c.spans, func(d *trail.Delivery) {
 		d.Topic = topic
-		pop := pops || d.Protocol == "grpc"
-		c.deliver(d, &message, pop, pop && verdict.StillFilters(&r.query.Group, d))
+		c.deliver(&r.query.Group, d, &message, pops || d.Protocol == "grpc")
 	})
 	if err != nil {
 		return err
@@ -174,9 +174,8 @@ func (r *Reconciliation) readRecords(ctx context.Context, topic string, c *chunk
 // predates reports whether a record cannot be about the message. It may belong to an earlier topic of the same name.
 func (m *mark) predates(at int64) bool { return m.stored == 0 || at < m.stored-clockSlack }
 
-// deliver folds a delivery into the marks. message is scratch space that has the chunk's topic. final is set if the
-// group will never receive the messages that the delivery skipped.
-func (c *chunk) deliver(d *trail.Delivery, message *trail.Message, pop, final bool) {
+// deliver folds a delivery into the marks. message is scratch space that has the chunk's topic.
+func (c *chunk) deliver(g *inspect.Group, d *trail.Delivery, message *trail.Message, pop bool) {
 	marks, from := c.within(d.QueueID, d.From, d.To)
 	unfiltered := d.Filtered == 0 && (d.Subscription == "" || d.Subscription == "*")
 	for i := range marks {
@@ -197,7 +196,7 @@ func (c *chunk) deliver(d *trail.Delivery, message *trail.Message, pop, final bo
 			m.flags |= unlisted
 		case !received && at > m.filteredAt:
 			m.filteredAt, m.flags = at, m.flags&^(passedOver|ruledOut)
-			if final {
+			if pop && verdict.RuledOut(g, d, message.Tag) {
 				m.flags |= ruledOut
 			}
 			if accepts, known := verdict.Accepts(d.Subscription, message.Tag); accepts && known {

@@ -257,34 +257,49 @@ func (r *Reconciliation) checkCopies(ctx context.Context) error {
 	return nil
 }
 
-// classify calls visit with the outcome of each message in a slice, in order. stored is 0 if it is unknown.
-func (r *Reconciliation) classify(ctx context.Context, part slice,
-	visit func(span *trail.Span, offset, stored int64, o *Outcome) error) error {
-	var o Outcome
-	for _, spans := range chunksOf(part.spans) {
-		c := r.allocate(spans)
-		if err := r.readMessages(ctx, part.stored, c); err != nil {
-			return err
-		}
-		if err := r.readRecords(ctx, r.period.Topic, c); err != nil {
-			return err
-		}
-		for i := range c.spans {
-			span := &c.spans[i]
-			q, previous := r.queue(span.Broker, r.period.Topic, span.QueueID), r.period.FromMicros
-			marks := c.marks[span.QueueID].marks
-			for j := range marks {
-				m, offset := &marks[j], span.From+int64(j)
-				if m.stored == 0 {
-					o = r.unrecorded(q, previous)
-				} else {
-					o, previous = r.outcome(q, offset, m), m.stored
-				}
-				if err := visit(span, offset, m.stored, &o); err != nil {
-					return err
-				}
+// A visitor receives the outcome of a message. stored is 0 if it is unknown.
+type visitor func(span *trail.Span, offset, stored int64, o *Outcome) error
+
+// classify visits each message of the slices, in order.
+func (r *Reconciliation) classify(ctx context.Context, parts []slice, visit visitor) error {
+	lastStored := map[*queue]int64{}
+	for _, part := range parts {
+		for _, spans := range chunksOf(part.spans) {
+			c := r.allocate(spans)
+			if err := r.readMessages(ctx, part.stored, c); err != nil {
+				return err
+			}
+			if err := r.readRecords(ctx, r.period.Topic, c); err != nil {
+				return err
+			}
+			if err := r.classifyChunk(c, lastStored, visit); err != nil {
+				return err
 			}
 		}
+	}
+	return nil
+}
+
+// classifyChunk visits each message of c. lastStored has the store time of the last recorded message that was visited
+// in each queue, which tells which gap explains the unrecorded ones after it.
+func (r *Reconciliation) classifyChunk(c *chunk, lastStored map[*queue]int64, visit visitor) error {
+	var o Outcome
+	for i := range c.spans {
+		span := &c.spans[i]
+		q := r.queue(span.Broker, r.period.Topic, span.QueueID)
+		marks, previous := c.marks[span.QueueID].marks, cmp.Or(lastStored[q], r.period.FromMicros)
+		for j := range marks {
+			m, offset := &marks[j], span.From+int64(j)
+			if m.stored == 0 {
+				o = r.unrecorded(q, previous)
+			} else {
+				o, previous = r.outcome(q, offset, m), m.stored
+			}
+			if err := visit(span, offset, m.stored, &o); err != nil {
+				return err
+			}
+		}
+		lastStored[q] = previous
 	}
 	return nil
 }

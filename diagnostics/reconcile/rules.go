@@ -117,7 +117,7 @@ func (r *Reconciliation) missed(q *queue, offset int64, m *mark) (Outcome, bool)
 	}
 	deleted := q.deletedUnread(offset, m)
 	// A deletion event starts at the group's oldest unacknowledged message, so it includes those that later pops skipped.
-	if filtered && m.deliveries == 0 && m.flags&(ruledOut|passedOver) == ruledOut {
+	if filtered && m.deliveries == 0 && m.flags&ruledOut != 0 {
 		deleted = 0
 	}
 	switch {

@@ -7,10 +7,13 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
+// maxSlices limits the number of queries.
+const maxSlices = 1000
+
 // A slice is a part of the period's messages.
 type slice struct {
 	spans  []trail.Span
-	stored trail.LedgerQuery // a period that includes the store time of each of them
+	stored trail.LedgerQuery // a time range that covers these messages' store times
 }
 
 // slicesByTime divides the period's messages into slices that fill about one chunk each.
@@ -45,6 +48,3 @@ func (r *Reconciliation) slicesByTime(ctx context.Context) (all []slice, err err
 	q.ToMicros = r.period.ToMicros
 	return append(all, slice{rest, r.widen(q)}), nil
 }
-
-// maxSlices limits the number of queries.
-const maxSlices = 1000

@@ -134,10 +134,14 @@ func (s *Statement) accidental() (n int64) {
 
 // Statement classifies every message of the period.
 func (r *Reconciliation) Statement(ctx context.Context) (*Statement, error) {
+	parts, err := r.slicesByTime(ctx)
+	if err != nil {
+		return nil, err
+	}
 	counts := map[Outcome]*int64{}
 	var last Outcome
 	var count *int64
-	visit := func(_ *trail.Span, _, _ int64, o *Outcome) error {
+	err = r.classify(ctx, parts, func(_ *trail.Span, _, _ int64, o *Outcome) error {
 		if count == nil || *o != last { // neighbors usually have the same outcome
 			last, count = *o, counts[*o]
 			if count == nil {
@@ -147,15 +151,9 @@ func (r *Reconciliation) Statement(ctx context.Context) (*Statement, error) {
 		}
 		*count++
 		return nil
-	}
-	parts, err := r.slicesByTime(ctx)
+	})
 	if err != nil {
 		return nil, err
-	}
-	for _, part := range parts {
-		if err := r.classify(ctx, part, visit); err != nil {
-			return nil, err
-		}
 	}
 	s := r.Header()
 	for o, n := range counts {

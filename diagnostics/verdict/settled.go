@@ -50,10 +50,18 @@ func (f *facts) consumed() (claim, bool) {
 	return claim{}, false
 }
 
-// StillFilters reports whether a group's filter is still the one of a delivery, as far as its subscriptions show.
-func StillFilters(g *inspect.Group, d *trail.Delivery) bool {
+// RuledOut reports whether a group has no use for a message with the given tag, which the delivery d skipped. That is
+// the case if the filter of d explains the skip, and the group's current filter is the same or also rejects the tag.
+func RuledOut(g *inspect.Group, d *trail.Delivery, tag string) bool {
+	if accepts, known := Accepts(d.Subscription, tag); accepts && known {
+		return false
+	}
 	return !slices.ContainsFunc(g.Subscriptions, func(s inspect.Subscription) bool {
-		return s.Topic == d.Topic && s.Expression != d.Subscription
+		if s.Topic != d.Topic || s.Expression == d.Subscription {
+			return false
+		}
+		accepts, known := Accepts(s.Expression, tag)
+		return accepts || !known
 	})
 }
 
@@ -85,10 +93,8 @@ func (f *facts) missed() (claim, bool) {
 		last = nil
 	}
 	// A deletion event starts at the group's oldest unacknowledged message, so it includes those that later pops skipped.
-	if filtered != nil && len(f.deliveries) == 0 && f.popped(filtered) && StillFilters(f.g, filtered) {
-		if accepts, known := Accepts(filtered.Subscription, f.m.Tag); !accepts || !known {
-			unread = 0
-		}
+	if filtered != nil && len(f.deliveries) == 0 && f.popped(filtered) && RuledOut(f.g, filtered, f.m.Tag) {
+		unread = 0
 	}
 	current := f.allSettlements().And(f.currentState()) // the offset may have moved back
 	// If a delivery were missing from the trail, the acknowledgment would mean that the copy was consumed after all.

@@ -109,7 +109,8 @@ func TestDeletionAfterAPopFilteredTheMessage(t *testing.T) {
 	life := trail.Lifecycle{Deliveries: []trail.Delivery{d}, Events: []trail.Event{{AtMicros: 4_000_000,
 		Kind: trail.DeletedUnread, Topic: "orders", Group: "billing",
 		Text: "31 messages of queue 2, offsets 90 to 120, were deleted by retention"}}}
-	for filter, want := range map[string]State{"shipped": FilteredOut, "paid": Expired} {
+	for filter, want := range map[string]State{"shipped": FilteredOut, "shipped || new": FilteredOut, "paid": Expired,
+		"price > 3": Expired} {
 		g := group(121)
 		g.Queues[0].Min, g.Subscriptions[0].Expression = 121, filter
 		if v := judge(paid, life, []inspect.Group{g}, 60_000)[0]; v.State != want {

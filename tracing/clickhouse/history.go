@@ -47,6 +47,9 @@ func (s *Store) Past(ctx context.Context, from, to int64) (trail.Past, error) {
 			return trail.Past{}, err
 		}
 		past.Coverage.Add(sh.journalGaps(&first, leaders)...)
+		if err := s.addUnrecordedTerms(ctx, e.broker, leaders, &past.Coverage); err != nil {
+			return trail.Past{}, err
+		}
 	}
 	return past, nil
 }

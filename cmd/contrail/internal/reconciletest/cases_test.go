@@ -244,7 +244,11 @@ func TestLeaderKnownOnlyFromAFollower(t *testing.T) {
 	}
 	life, err := store.Lifecycle(t.Context(), m.ID)
 	must(t, err)
-	if !slices.ContainsFunc(life.Coverage.Gaps, func(g trail.Gap) bool { return g.Code == trail.GapLeaderChange }) {
-		t.Errorf("the lifecycle has no gap for the leader change: %+v", life.Coverage.Gaps)
+	past, err := store.Past(t.Context(), from, f.tick())
+	must(t, err)
+	for name, gaps := range map[string][]trail.Gap{"lifecycle": life.Coverage.Gaps, "review": past.Coverage.Gaps} {
+		if !slices.ContainsFunc(gaps, func(g trail.Gap) bool { return g.Code == trail.GapLeaderChange }) {
+			t.Errorf("the %s has no gap for the leader change: %+v", name, gaps)
+		}
 	}
 }
