@@ -72,7 +72,6 @@ func TestPeerNeedsAllItsProcesses(t *testing.T) {
 
 // lossyDriver acknowledges ten messages for each call, and delivers all but a given number.
 type lossyDriver struct {
-	driver
 	stored chan uint64
 	lose   uint64
 }
