@@ -28,7 +28,12 @@ type Slice struct {
 	Table string `json:"table"`
 	Hour  int64  `json:"hour"` // start of the hour, in Unix seconds
 	Rows  uint64 `json:"rows"`
+	// Revision changes when earlier copies of the same rows must not be reused.
+	Revision int `json:"revision,omitempty"`
 }
+
+// sliceRevision is the Revision of every slice. Copies of revision 0 can lack rows from the last second of their hour.
+const sliceRevision = 1
 
 const (
 	copyTimeout = 30 * time.Minute // per slice
@@ -39,7 +44,7 @@ const (
 func (s *Store) Slices(ctx context.Context) (all []Slice, err error) {
 	for _, t := range backupTables {
 		err = s.query(ctx, func(rows driver.Rows) error {
-			one := Slice{Table: t.name}
+			one := Slice{Table: t.name, Revision: sliceRevision}
 			err := rows.Scan(&one.Hour, &one.Rows)
 			all = append(all, one)
 			return err
@@ -61,9 +66,11 @@ func (s *Store) Copy(ctx context.Context, of Slice) (io.ReadCloser, error) {
 		}
 		ctx = clickhouse.Context(ctx, clickhouse.WithSettings(clickhouse.Settings{"max_threads": 1,
 			"max_execution_time": int(copyTimeout.Seconds()), "max_memory_usage": copyMemory}))
+		// The bounds must have the column's precision. Given "column < DateTime", ClickHouse's minmax indexes skip the
+		// granules that start in the last second before the bound.
 		r, err := s.conn.(formats).QueryFormat(ctx, "Native", fmt.Sprintf(
-			"SELECT * FROM %s.%s WHERE %s AND %s >= toDateTime(%d, 'UTC') AND %s < toDateTime(%d, 'UTC')", s.o.Database,
-			t.name, t.where, t.time, of.Hour, t.time, of.Hour+3600))
+			"SELECT * FROM %s.%s WHERE %s AND %[4]s >= toDateTime64(%[5]d, 6, 'UTC') AND %[4]s < toDateTime64(%[6]d, 6, 'UTC')",
+			s.o.Database, t.name, t.where, t.time, of.Hour, of.Hour+3600))
 		if err != nil {
 			return nil, fmt.Errorf("trail store: %w", err)
 		}

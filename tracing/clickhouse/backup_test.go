@@ -86,3 +86,39 @@ func TestRestore(t *testing.T) {
 		t.Error("Restore accepted an unknown table")
 	}
 }
+
+// Each row belongs to exactly one slice, also if its block or its second is at the start of an hour.
+func TestRestoreAcrossAnHour(t *testing.T) {
+	from, to := openPooled(t), openPooled(t)
+	const blocks, perBlock, hour = 12, 331, int64(3600e6)
+	start := at/hour*hour - 2e6
+	for n := range blocks {
+		write(t, from, fmt.Sprint("block", n), func(b trail.Sink) {
+			for i := n * perBlock; i < (n+1)*perBlock; i++ {
+				m := testMessage(i)
+				m.AppendedMicros = start + int64(i)*1000
+				b.Message(&m)
+			}
+		})
+	}
+	list, err := from.Slices(t.Context())
+	if err != nil || len(list) != 2 || list[0].Rows != 2000 {
+		t.Fatalf("Slices = %+v, %v; want two, the first with 2000 rows", list, err)
+	}
+	for _, one := range list {
+		r, err := from.Copy(t.Context(), one)
+		if err != nil {
+			t.Fatal(err)
+		}
+		err = to.Restore(t.Context(), one, &Until{Positions: map[string]int64{"broker-a": 1 << 40}}, r)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Close()
+	}
+	for _, sql := range []string{"SELECT count() FROM %s.messages", "SELECT sum(count) FROM %s.rollup_minute"} {
+		if got := count(t, to, fmt.Sprintf(sql, to.o.Database)); got != blocks*perBlock {
+			t.Errorf(sql+" = %d, want %d", to.o.Database, got, blocks*perBlock)
+		}
+	}
+}

@@ -621,6 +621,7 @@ func TestParseRetentionPolicy(t *testing.T) {
 type fakeTrail struct {
 	unavailable string
 	rows        map[int64]string
+	revision    int
 	copied      int
 }
 
@@ -630,7 +631,7 @@ func (h *fakeTrail) States(context.Context) ([]TrailState, error) {
 
 func (h *fakeTrail) Slices(context.Context) (out []TrailSlice, err error) {
 	for _, hour := range slices.Sorted(maps.Keys(h.rows)) {
-		out = append(out, TrailSlice{"messages", hour, uint64(len(h.rows[hour]))})
+		out = append(out, TrailSlice{"messages", hour, uint64(len(h.rows[hour])), h.revision})
 	}
 	return out, nil
 }
@@ -692,6 +693,12 @@ func TestTrailIsCopiedByHour(t *testing.T) {
 		got, err := io.ReadAll(z)
 		if err != nil || string(got) != want {
 			t.Errorf("%q, %v", got, err)
+		}
+	}
+	h.revision, h.copied = 1, 0
+	for range 2 {
+		if _, err = Run(t.Context(), o); err != nil || h.copied != 3 {
+			t.Fatalf("after a new revision, %d hours were copied, want 3: %v", h.copied, err)
 		}
 	}
 	h.unavailable = "a server keeps it"

@@ -27,6 +27,8 @@ type TrailSlice struct {
 	Table string `json:"table"`
 	Hour  int64  `json:"hour"` // start of the hour, in Unix seconds
 	Rows  uint64 `json:"rows"`
+	// Revision is set by the node. A backup reuses only those earlier copies that have the same revision.
+	Revision int `json:"revision,omitempty"`
 }
 
 // TrailState reports how far a node has written the trail.
