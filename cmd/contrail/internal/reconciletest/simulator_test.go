@@ -27,7 +27,7 @@ var (
 // TestMatchesSimulator reconciles the topics of a group that pulls and a group that pops, after crashes, power losses,
 // partitions, retention and offset resets. In every fourth run, a part of the log is also lost before it is shipped.
 func TestMatchesSimulator(t *testing.T) {
-	rows := map[reconcile.Row]int{}
+	rows, whole := map[reconcile.Row]int{}, map[reconcile.Row]int{}
 	n := *seeds
 	if testing.Short() {
 		n = min(n, 2)
@@ -47,6 +47,9 @@ func TestMatchesSimulator(t *testing.T) {
 				compare(t, a, statement, all, derived)
 				for _, row := range statement.Rows {
 					rows[row.Row] += int(row.Messages)
+					if !losesLog(seed) {
+						whole[row.Row] += int(row.Messages)
+					}
 					if row.Messages > 0 && row.Row != reconcile.Once {
 						t.Logf("%s: %d %s", a.Topic, row.Messages, row.Row)
 					}
@@ -54,7 +57,7 @@ func TestMatchesSimulator(t *testing.T) {
 			}
 		})
 	}
-	t.Logf("messages by row: %v", rows)
+	t.Logf("messages by row: %v; in the runs with the whole log: %v", rows, whole)
 	if n < usualSeeds || t.Failed() {
 		return
 	}
@@ -63,10 +66,16 @@ func TestMatchesSimulator(t *testing.T) {
 			t.Errorf("no message is in the row %s", row)
 		}
 	}
-	if rows[reconcile.Unknown] > rows[reconcile.Once] {
-		t.Error("more messages are unknown than consumed")
+	// "Unknown" is never wrong inside a gap, so check that gaps do not excuse most answers. The runs that lose a part of
+	// the log are left out, because such a loss makes the fate of nearly every earlier message unknown.
+	if whole[reconcile.Unknown] > whole[reconcile.Once] {
+		t.Errorf("with the whole log, %d messages are unknown and only %d consumed once", whole[reconcile.Unknown],
+			whole[reconcile.Once])
 	}
 }
+
+// losesLog reports whether a part of the run's log is lost before it is shipped.
+func losesLog(seed uint64) bool { return seed%4 == 0 }
 
 // ship derives the trail of a run and stores it. It returns the rows.
 func ship(t *testing.T, store *clickhouse.Store, rec *simulation.Recording, seed uint64) *derivetest.Rows {
@@ -90,7 +99,7 @@ func ship(t *testing.T, store *clickhouse.Store, rec *simulation.Recording, seed
 		record(trail.Shipped{Node: j.Node, Source: trail.SourceJournal, ToMicros: newest(j.Records)})
 	}
 	lostFrom, lostTo := 0, 0
-	if seed%4 == 0 {
+	if losesLog(seed) {
 		lostFrom = 1 + rand.New(rand.NewPCG(seed, 0)).IntN(len(rec.Entries)*9/10)
 		lostTo = lostFrom + len(rec.Entries)/20
 	}
