@@ -68,7 +68,9 @@ clean: ## remove build output; data in run/ stays
 
 TEST        := lint unit smoke
 INTEGRATION := lint-extra race integration incidents 'browser -j2'
-ALL         := lint-darwin exhaustive more-clients live-incidents 'versions OF=all' 'simulation -j2' chaos-quick 'fuzz FUZZ=2s' upgrade backup containers installed arm
+# The stages after those with a + mostly wait, which leaves CPU time for the background.
+ALL         := chaos-quick exhaustive '+simulation -j2' +lint-darwin live-incidents more-clients backup upgrade \
+               'versions OF=all' 'fuzz FUZZ=2s' containers installed arm
 
 test: ## lint, unit tests and one end-to-end pass; needs only Go and Node
 	@test/scripts/stages.sh $(TEST)
@@ -76,8 +78,9 @@ test: ## lint, unit tests and one end-to-end pass; needs only Go and Node
 test-integration: tools ## race detector, official clients, failover, incidents, browser
 	@test/scripts/stages.sh $(INTEGRATION)
 
-test-all: tools-all ## both of the above and every slow test; needs root
-	@test/scripts/stages.sh --keep-going $(TEST) $(INTEGRATION) $(ALL)
+# The slow tests come first, because CI does not run them and so they are the most likely to fail.
+test-all: tools-all ## every slow test, then both of the above; needs root
+	@test/scripts/stages.sh --keep-going $(ALL) $(TEST) $(INTEGRATION)
 
 test-deps: ## install the Debian packages for test-integration, or with TIER=all for test-all; needs root
 	@test/scripts/deps.sh install $(or $(TIER),integration)

@@ -3,6 +3,9 @@
 #
 # Runs make targets one after the other and prints the result and the time of each. A stage may carry variables, as in
 # 'fuzz FUZZ=2s'. The first failure ends the run, unless --keep-going is given.
+#
+# A stage that starts with + runs in the background at the lowest priority, and its output is printed at the end. Use
+# this only for a stage that does not depend on timing.
 set -uo pipefail
 cd "$(dirname "$0")/../.." || exit 1
 keep_going=false
@@ -10,17 +13,38 @@ if [ "$1" = --keep-going ]; then
   keep_going=true
   shift
 fi
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
 
-summary='' status=0
-line() { printf '%-16s %-6s %3d min %02d s' "$1" "$2" $(($3 / 60)) $(($3 % 60)); }
+line() { printf '%-16s %-6s %3d min %02d s\n' "$1" "$2" $(($3 / 60)) $(($3 % 60)); }
+
+# run NICENESS STAGE runs a stage and adds its line to the summary.
+run() {
+  local arguments started=$SECONDS result=ok
+  echo "=== make $2"
+  read -ra arguments <<< "$2"
+  nice -n "$1" make "${arguments[@]}" || result=FAILED
+  line "${arguments[0]}" $result $((SECONDS - started)) >> "$work/summary"
+  [ $result = ok ]
+}
+
+status=0 background=()
 for stage in "$@"; do
-  echo "=== make $stage"
-  read -ra arguments <<< "$stage"
-  started=$SECONDS result=ok
-  make "${arguments[@]}" || result=FAILED status=1
-  summary+=$(line "${arguments[0]}" $result $((SECONDS - started)))$'\n'
-  [ $result = ok ] || $keep_going || break
+  if [[ $stage == +* ]]; then
+    # Bash makes a background job ignore Ctrl-C unless the job resets the signal.
+    (trap - INT; run 19 "${stage#+}" > "$work/${#background[@]}" 2>&1) &
+    background+=($!)
+  elif ! run 0 "$stage"; then
+    status=1
+    $keep_going || break
+  fi
+done
+for i in "${!background[@]}"; do
+  wait "${background[i]}" || status=1
+  cat "$work/$i"
 done
 [ $status = 0 ] && result=ok || result=FAILED
-printf '\n%s%s\n' "$summary" "$(line total $result $SECONDS)"
+echo
+cat "$work/summary"
+line total $result $SECONDS
 exit $status

@@ -1,34 +1,42 @@
 #!/usr/bin/env bash
-# Runs this package's tests against other versions of ClickHouse: test.sh 24.8 25.8, or test.sh all. They come as chDB, the library that the
-# embedded engine is, from PyPI, and are kept beside it.
+# Usage: test.sh VERSION... or test.sh all
+#
+# Runs the trail's tests against other versions of ClickHouse. Each version is downloaded from PyPI as a build of chDB,
+# and is cached beside the embedded engine.
 set -euo pipefail
 cd "$(dirname "$0")"
 declare -A package=([24.8]=chdb==3.1.2 [25.5]=chdb==3.4.1 [25.8]=chdb==3.7.2 [26.1]=chdb-core==26.1.0 [26.3]=chdb-core==26.3.0 [26.11]=chdb-core==26.11.1)
 cache=${CONTRAIL_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/contrail}
-versions=("$@")
-[ "$*" = all ] && versions=(24.8 25.5 25.8 26.1 26.3 26.11)
-failed=()
+[ "$*" != all ] || set -- 26.11 25.8 25.5 26.1 24.8 26.3 # slowest first
+for version in "$@"; do
+  [ -n "${package[$version]:-}" ] || { echo "unknown ClickHouse version $version: must be one of ${!package[*]}" >&2; exit 1; }
+done
+if [ $# -gt 1 ]; then
+  # A version keeps about one core busy.
+  printf '%s\n' "$@" | xargs -n 1 -P "$(getconf _NPROCESSORS_ONLN)" ./test.sh
+  exit
+fi
+
+version=$1
 data=$(mktemp -d)
 trap 'rm -rf "$data"' EXIT
-for version in "${versions[@]}"; do
-  [ -n "${package[$version]:-}" ] || { echo "ClickHouse $version: possible are ${!package[*]}" >&2; exit 1; }
-  python=$cache/clickhouse-$version/bin/python
-  if [ ! -e "$cache/clickhouse-$version/complete" ]; then
-    python3 -m venv --clear "$cache/clickhouse-$version"
-    "$python" -m pip install --quiet --disable-pip-version-check --no-deps --only-binary :all: "${package[$version]}"
-    touch "$cache/clickhouse-$version/complete"
-  fi
-  coproc server { exec "$python" server.py "$data/$version"; }
-  if ! read -r address <&"${server[0]}"; then
-    echo "ClickHouse $version does not start" >&2
-    exit 1
-  fi
-  echo "ClickHouse $version"
-  # The server runs one statement at a time. Tests that only apply to the embedded engine skip themselves.
-  CONTRAIL_TEST_CLICKHOUSE=$address go test -short -tags integration -parallel 1 -count 1 -timeout 10m -p 1 .. \
-    ../../../cmd/contrail/internal/reconciletest || failed+=("$version")
-  input=${server[1]}
-  exec {input}>&- # the server exits when its standard input is closed
-  wait
-done
-[ ${#failed[@]} = 0 ] || { echo "failed on ClickHouse ${failed[*]}" >&2; exit 1; }
+python=$cache/clickhouse-$version/bin/python
+if [ ! -e "$cache/clickhouse-$version/complete" ]; then
+  python3 -m venv --clear "$cache/clickhouse-$version"
+  "$python" -m pip install --quiet --disable-pip-version-check --no-deps --only-binary :all: "${package[$version]}"
+  touch "$cache/clickhouse-$version/complete"
+fi
+coproc server { exec "$python" server.py "$data/$version"; }
+if ! read -r address <&"${server[0]}"; then
+  echo "ClickHouse $version does not start" >&2
+  exit 1
+fi
+# The server runs one statement at a time. Tests that only apply to the embedded engine skip themselves.
+status=0
+output=$(CONTRAIL_TEST_CLICKHOUSE=$address go test -vet=off -short -tags integration -parallel 1 -count 1 -timeout 20m -p 1 .. \
+  ../../../cmd/contrail/internal/reconciletest 2>&1) || status=1
+printf 'ClickHouse %s\n%s\n' "$version" "$output"
+input=${server[1]}
+exec {input}>&- # the server exits when its standard input is closed
+wait
+exit $status
