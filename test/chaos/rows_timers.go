@@ -272,19 +272,20 @@ func cancelRace(r *Round) {
 	r.data["finish"] = func() { t.outcomes(); t.judge() }
 }
 
-// raceSome schedules n messages and sends a cancel for each at about lead before its due time. It returns the lead for
+// raceSome schedules up to n messages and sends a cancel for each at about lead before its due time. It returns the lead for
 // the next call.
 //
 // A cancel takes much longer to commit on a busy machine, where a fixed lead makes all of them too late. The lead
 // therefore grows with every late cancel and shrinks with every timely one, which keeps them close to the deadline.
 func (t *timers) raceSome(c *Caller, n int, lead time.Duration) time.Duration {
-	const step = 5 * time.Millisecond
+	const minStep, maxLead = 5 * time.Millisecond, 2 * time.Second
 	type pair struct {
 		id, handle string
 		at         time.Time
 	}
 	var pairs []pair
-	for range n {
+	// The first cancel is due after a second. Scheduling for longer would make it, and all that queue behind it, late.
+	for end := time.Now().Add(800 * time.Millisecond); n > 0 && time.Now().Before(end); n-- {
 		due := time.Now().Add(time.Second + lead + time.Duration(rand.IntN(500))*time.Millisecond)
 		id, fields := t.schedule(due.UnixMilli())
 		f, err := c.Once(wire.SendMessageV2, fields, bodyOf(id, 60))
@@ -300,9 +301,9 @@ func (t *timers) raceSome(c *Caller, n int, lead time.Duration) time.Duration {
 		time.Sleep(time.Until(p.at.Add(-lead)))
 		outcome := t.recall(c, p.handle)
 		t.cancelled(p.id, outcome)
-		switch outcome {
+		switch step := max(minStep, lead/4); outcome {
 		case service.RecallTooLate:
-			lead += step
+			lead = min(maxLead, lead+step)
 		case service.RecallCancelled:
 			lead = max(0, lead-step)
 		}
