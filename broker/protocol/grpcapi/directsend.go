@@ -18,11 +18,11 @@ import (
 // A topicRoute caches where a topic's messages can be stored. It is valid until the catalog of any
 // broker group changes.
 type topicRoute struct {
-	name         string
-	members      []*Member
-	catalogs     []catalogVersion // parallel to members
-	normal, fifo []destination    // nil if the topic does not accept the message type
-	maxBody      int
+	name               string
+	members            []*Member
+	catalogs           []catalogVersion // parallel to members
+	normal, fifo, lite []destination    // nil if the topic does not accept the message type
+	maxBody            int
 }
 
 // A sendBatch holds the sends from one socket read that go to one broker group.
@@ -70,16 +70,19 @@ func (d *direct) send(r *h2.Request) bool {
 	if c == nil {
 		return false
 	}
-	dests := w.normal
-	if d.sendRequest.kind == pb.MessageType_FIFO {
-		dests = w.fifo
+	dests, key := w.normal, []byte(nil)
+	switch d.sendRequest.kind {
+	case pb.MessageType_FIFO:
+		dests, key = w.fifo, d.sendRequest.group
+	case pb.MessageType_LITE:
+		dests, key = w.lite, d.sendRequest.lite
 	}
 	if len(dests) == 0 {
 		return false
 	}
 	var p destination
-	if g := d.sendRequest.group; len(g) > 0 {
-		p, d.header.QueueID = hashed(dests, string(g))
+	if len(key) > 0 {
+		p, d.header.QueueID = hashed(dests, string(key))
 	} else {
 		p = dests[rand.IntN(len(dests))]
 		d.header.QueueID = rand.Int32N(p.queues)
@@ -162,6 +165,7 @@ func (d *direct) topicRoute() *topicRoute {
 	}
 	w.normal = d.destinations(topic, pb.MessageType_NORMAL)
 	w.fifo = d.destinations(topic, pb.MessageType_FIFO)
+	w.lite = d.destinations(topic, pb.MessageType_LITE)
 	if len(d.routes) >= maxCachedRoutes {
 		clear(d.routes)
 	}

@@ -9,15 +9,17 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/service/lite"
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
 // sendRequest is a SendMessageRequest that is parsed in place, for the fast path. It handles only
-// the common case: a single valid message of type NORMAL or FIFO. For anything else, read returns
+// the common case: a single valid message of type NORMAL, FIFO or LITE. For anything else, read returns
 // false and the regular handler takes over.
 type sendRequest struct {
 	namespace, topic, body        []byte
 	id, tag, group, context, host []byte
+	lite                          []byte
 	keys                          [][]byte
 	names, values                 [][]byte // user properties
 	kind                          pb.MessageType
@@ -159,13 +161,15 @@ func (p *sendRequest) system(field protowire.Number, text []byte, n uint64) bool
 		return text == nil
 	case systemMessageType:
 		p.kind = pb.MessageType(n)
-		return text == nil && (p.kind == pb.MessageType_NORMAL || p.kind == pb.MessageType_FIFO)
+		return text == nil && (p.kind == pb.MessageType_NORMAL || p.kind == pb.MessageType_FIFO || p.kind == pb.MessageType_LITE)
 	case systemBornTimestamp:
 		return text != nil && fields(text, p.born)
 	case systemBornHost:
 		return once(&p.host, text)
 	case systemMessageGroup:
 		return once(&p.group, text)
+	case systemLiteTopic:
+		return once(&p.lite, text)
 	case systemTraceContext:
 		return once(&p.context, text)
 	}
@@ -197,9 +201,16 @@ func (p *sendRequest) valid() bool {
 		len(p.host) > maxIDBytes || p.bornNanos >= 1e9 || p.kind == pb.MessageType_MESSAGE_TYPE_UNSPECIFIED {
 		return false
 	}
-	p.kind = pb.MessageType_NORMAL // as in typeOf, the properties overrule the declared type
-	if len(p.group) > 0 {
+	switch { // as in typeOf, the properties overrule the declared type
+	case p.kind == pb.MessageType_LITE || len(p.lite) > 0:
+		if len(p.group) > 0 || lite.CheckName(string(p.lite)) != "" {
+			return false
+		}
+		p.kind = pb.MessageType_LITE
+	case len(p.group) > 0:
 		p.kind = pb.MessageType_FIFO
+	default:
+		p.kind = pb.MessageType_NORMAL
 	}
 	if len(p.tag) > 0 && (!cleanNonBlank(p.tag) || bytes.IndexByte(p.tag, '|') >= 0) || len(p.group) > 0 && !cleanNonBlank(p.group) ||
 		!clean(p.context) || !clean(p.host) {
@@ -282,6 +293,7 @@ func (p *sendRequest) header(h *service.SendHeader) {
 		props = append(props, message.ValueEnd)
 	}
 	put(message.PropShardingKey, p.group)
+	put(message.PropLiteTopic, p.lite)
 	put(message.PropTraceContext, p.context)
 	put(propBornHost, p.host)
 	put(message.PropProducerGroup, h.ProducerGroup)

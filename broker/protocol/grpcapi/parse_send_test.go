@@ -36,7 +36,7 @@ func matchesHandler(t *testing.T, b []byte) bool {
 	if string(p.topic) != m.GetTopic().GetName() || string(p.namespace) != m.GetTopic().GetResourceNamespace() ||
 		string(p.body) != string(m.GetBody()) || p.kind != typeOf(m.GetSystemProperties()) ||
 		string(p.group) != m.GetSystemProperties().GetMessageGroup() ||
-		string(p.id) != m.GetSystemProperties().GetMessageId() {
+		string(p.lite) != m.GetSystemProperties().GetLiteTopic() || string(p.id) != m.GetSystemProperties().GetMessageId() {
 		t.Fatalf("%+v\n%v", p, m)
 	}
 	local, remote := &service.SendHeader{ProducerGroup: p.topic}, &service.SendHeader{ProducerGroup: p.topic}
@@ -85,6 +85,12 @@ func anyMessage(r *rand.Rand) *pb.Message {
 	if r.IntN(5) > 0 {
 		sp.BornTimestamp = &timestamppb.Timestamp{Seconds: r.Int64N(1 << 33), Nanos: r.Int32N(1e9)}
 	}
+	if r.IntN(5) == 0 {
+		sp.LiteTopic = maybe(r)
+	}
+	if r.IntN(10) == 0 {
+		sp.MessageType = pb.MessageType_LITE
+	}
 	if r.IntN(10) == 0 {
 		sp.DeliveryTimestamp = timestamppb.Now()
 	}
@@ -121,6 +127,12 @@ func TestReadInPlace(t *testing.T) {
 	b, err := proto.Marshal(&pb.SendMessageRequest{Messages: []*pb.Message{usual}})
 	if err != nil || !matchesHandler(t, b) {
 		t.Errorf("the fast path declined a typical message: %v", err)
+	}
+	sp := usual.SystemProperties
+	sp.MessageGroup, sp.MessageType, sp.LiteTopic = nil, pb.MessageType_LITE, new("session-7")
+	b, err = proto.Marshal(&pb.SendMessageRequest{Messages: []*pb.Message{usual}})
+	if err != nil || !matchesHandler(t, b) {
+		t.Errorf("the fast path declined a message of a lite topic: %v", err)
 	}
 }
 
