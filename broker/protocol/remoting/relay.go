@@ -220,7 +220,7 @@ func (e *relayedCall) timeout() time.Duration {
 	return relayTimeout + e.hold
 }
 
-// respond passes the leader's response f to the client.
+// respond queues the leader's response f for the client. The link flushes the client's connection.
 func (e *relayedCall) respond(f *wire.Frame) {
 	c := e.conn
 	switch {
@@ -228,7 +228,7 @@ func (e *relayedCall) respond(f *wire.Frame) {
 	case f.Code != service.CodeSuccess && e.call.Withhold != nil:
 		e.call.Withhold(int(f.Code), string(f.Remark))
 	default:
-		c.rpc.Reply(func(dst []byte) []byte {
+		c.rpc.Queue(func(dst []byte) []byte {
 			w := wire.Response(dst, e.call.Type, e.call.Opaque, f.Code, string(f.Remark))
 			for _, field := range f.Fields {
 				w.Field(field.Name, field.Value)

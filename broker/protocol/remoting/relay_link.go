@@ -180,7 +180,9 @@ func (l *link) write(conn net.Conn) error {
 
 // read handles frames from the leader until the connection ends.
 func (l *link) read(conn net.Conn) error {
-	in := bufio.NewReaderSize(conn, linkReadBuffer)
+	clients := &flushingReader{leader: conn}
+	defer clients.flush()
+	in := bufio.NewReaderSize(clients, linkReadBuffer)
 	var f wire.Frame
 	var buf []byte
 	for {
@@ -206,9 +208,37 @@ func (l *link) read(conn net.Conn) error {
 			continue
 		}
 		if e := l.takePending(f.Opaque); e != nil {
+			client := e.conn.rpc // a retry hands e to another goroutine
 			l.r.handleResponse(e, &f)
+			clients.add(client)
 		}
 	}
+}
+
+// A flushingReader reads from the leader. Before each read, it flushes the client connections that have received
+// responses since the previous one, so that a client gets all of them in one write.
+type flushingReader struct {
+	leader    io.Reader
+	unflushed []*rpc.Conn
+}
+
+func (r *flushingReader) add(c *rpc.Conn) {
+	if n := len(r.unflushed); n == 0 || r.unflushed[n-1] != c { // flushing a connection twice is harmless
+		r.unflushed = append(r.unflushed, c)
+	}
+}
+
+func (r *flushingReader) flush() {
+	for _, c := range r.unflushed {
+		c.Flush()
+	}
+	clear(r.unflushed)
+	r.unflushed = r.unflushed[:0]
+}
+
+func (r *flushingReader) Read(p []byte) (int, error) {
+	r.flush()
+	return r.leader.Read(p)
 }
 
 // takePending removes and returns the request with the given opaque, or returns nil if it is no
