@@ -3,7 +3,7 @@
 .PHONY: test test-integration test-all test-deps prepare library
 .PHONY: lint lint-go lint-web unit unit-go unit-web smoke
 .PHONY: tools lint-extra race integration incidents browser states e2e secured
-.PHONY: tools-all lint-darwin exhaustive more-clients live-incidents diagnosis versions simulation sim injected chaos chaos-quick fuzz upgrade backup containers installed arm
+.PHONY: tools-all lint-darwin exhaustive more-clients live-incidents diagnosis versions sharded simulation sim injected chaos chaos-quick fuzz upgrade backup containers installed arm
 MAKEFLAGS += --no-print-directory
 
 GO      ?= go
@@ -70,7 +70,7 @@ TEST        := lint unit smoke
 INTEGRATION := lint-extra race integration incidents 'browser -j2'
 # The stages after those with a + mostly wait, which leaves CPU time for the background.
 ALL         := chaos-quick exhaustive '+simulation -j2' +lint-darwin live-incidents more-clients backup upgrade \
-               'versions OF=all' 'fuzz FUZZ=2s' containers installed arm
+               'versions OF=all' sharded 'fuzz FUZZ=2s' containers installed arm
 
 test: ## lint, unit tests and one end-to-end pass; needs only Go and Node
 	@test/scripts/stages.sh $(TEST)
@@ -178,13 +178,16 @@ diagnosis: ## print the confusion matrix of INCIDENTS (5000) generated incidents
 versions: ## the trail on other ClickHouse versions: OF="24.8 25.8" or OF=all
 	@tracing/clickhouse/versions/test.sh $(OF)
 
+sharded: library ## the trail's queries through Distributed tables
+	CONTRAIL_TEST_SHARDED=1 $(GOTEST) -count=1 -short -tags integration ./tracing/clickhouse ./cmd/contrail/internal/reconciletest
+
 simulation: sim injected ## sim and injected; each uses one core
 
 sim: ## the simulator: SEEDS (2000) runs from seed FROM (1); SUMMARY=FILE keeps the totals
 	$(GO) test ./broker/simulation -count=1 -timeout 0 -v -seeds $(SEEDS) -from $(FROM) $(if $(SUMMARY),-summary $(abspath $(SUMMARY)))
 
 injected: ## check that the simulator finds each injected bug
-	$(GOTEST) -count=1 -tags injectbugs ./broker/simulation
+	$(GOTEST) -timeout 0 -count=1 -tags injectbugs ./broker/simulation
 
 chaos: bin/contrail ## the fault matrix on three nodes, reported in chaos-report.md: ROWS=7,9 selects, SECONDS_PER_ROW=20; needs root
 	@test/scripts/chaos.sh

@@ -107,8 +107,13 @@ func TestClickHouseAddress(t *testing.T) {
 		o.Cluster != "main" {
 		t.Fatalf("replicas: %+v %v", o, err)
 	}
+	o, err = config.ClickHouseAddress("clickhouse://me:a;b@a1:8123,a2:8123; b1:8123/trail?cluster=main")
+	if err != nil || o.Addr != "a1:8123,a2:8123;b1:8123" || o.Password != "a;b" {
+		t.Errorf("two shards: %+v, %v", o, err)
+	}
 	for _, wrong := range []string{
 		"mysql://me:secret@ch", "clickhouse://me:secret@", "clickhouse://me:secret@ch1:8123,/trail?cluster=main",
+		"clickhouse://me:secret@ch1:8123;ch2:8123/trail", "clickhouse://me:secret@ch1:8123;/trail?cluster=main",
 		"clickhouse://me:secret@ch1:x,ch2:1?cluster=main",
 		"clickhouse://me:secret@ch1:8123,ch2:8123/trail", // without a cluster, rows would be scattered across the servers
 	} {

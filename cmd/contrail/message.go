@@ -171,6 +171,9 @@ func printLifecycle(w io.Writer, locale catalog.Locale, l *api.MessageLife) {
 	for i := range l.Verdicts {
 		printVerdict(w, &l.Verdicts[i], len(l.Sends) > 1, locale)
 	}
+	if reason := l.Life.Coverage.PartialReason(); reason != "" {
+		writeRow(w, "warning", reason)
+	}
 	writeRow(w, "recorded", fmt.Sprintf("%d of %s", l.Recorded, format.Plural(l.Expected, "step")))
 }
 

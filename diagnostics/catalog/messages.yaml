@@ -216,6 +216,9 @@ step.not-yet:
 step.trail-silent:
   en: "Try again when the trail is available."
   zh: "请在消息轨迹恢复后重试。"
+step.shard-down:
+  en: "Restore the ClickHouse shard, and try again."
+  zh: "请恢复该 ClickHouse 分片后重试。"
 step.trail-off:
   en: "Set trail.engine to record deliveries."
   zh: "请配置 trail.engine 以记录投递情况。"
@@ -495,6 +498,9 @@ fact.unchecked:
 fact.trail-silent:
   en: "the trail is unavailable ({detail})"
   zh: "消息轨迹不可用（{detail}）"
+fact.shard-down:
+  en: "a ClickHouse shard is unreachable, so records may be missing"
+  zh: "有 ClickHouse 分片无法访问，记录可能不完整"
 fact.trail-off:
   en: "no trail is kept (trail.engine: off)"
   zh: "未开启消息轨迹（trail.engine: off）"

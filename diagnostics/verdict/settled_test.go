@@ -80,6 +80,8 @@ func TestConsumedRequiresDelivery(t *testing.T) {
 			Delivered, "", "delivered to c1"},
 		{"a gap in the trail", trail.Lifecycle{Settlements: settlement(40, 150, acknowledged, "c1"),
 			Coverage: gap(trail.GapLost, trail.SourceJournal, 0)}, 150, Unknown, "hole", "unknown: "},
+		{"a shard is down", trail.Lifecycle{Settlements: settlement(40, 150, acknowledged, "c1"),
+			Coverage: gap(trail.GapShardDown, "", 0)}, 150, Unknown, "shard-down", "unknown: "},
 		{"the trail is behind", trail.Lifecycle{Settlements: settlement(40, 150, acknowledged, "c1"),
 			Coverage: gap(trail.GapBehind, "", 4_900_000)}, 150,
 			Unknown, "not-yet", "unknown: "},

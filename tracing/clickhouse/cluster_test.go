@@ -5,12 +5,8 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
-	"net/http/httputil"
-	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -18,11 +14,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/tracing/engine/enginetest"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// replica is a fake cluster member. It forwards statements to the test server after removing the
-// clauses that need a real cluster.
+// replica is a fake cluster member. It records statements, and can block or reject them.
 type replica struct {
 	*httptest.Server
 	mu         sync.Mutex
@@ -32,29 +28,11 @@ type replica struct {
 	hold       func(statement string) bool // selects statements to block; may be nil
 }
 
-var clusterWords = []struct {
-	word *regexp.Regexp
-	with string
-}{
-	{regexp.MustCompile(` ON CLUSTER (main|'eu-1')`), ""},
-	{regexp.MustCompile(`clusterAllReplicas\('[\w-]+', system\.tables\)`), "system.tables"},
-	{regexp.MustCompile(`system\.clusters`),
-		`values('cluster String, shard_num UInt32', ('main', 1), ('main', 1), ('wide', 1), ('wide', 2))`},
-	{regexp.MustCompile(`ENGINE = Replicated`), "ENGINE = "},
-	{regexp.MustCompile(`replicated_deduplication_window = (\d+), replicated_deduplication_window_seconds = \d+`),
-		"non_replicated_deduplication_window = $1"},
-}
-
 // newReplica starts a fake replica and returns the options for connecting to it.
 func newReplica(t testing.TB, o Options) (*replica, Options) {
 	t.Helper()
 	r := &replica{}
-	to := &http.Transport{}
-	if dial := o.Dial; dial != nil {
-		to.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) }
-	}
-	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: o.Addr})
-	proxy.Transport = to
+	member := enginetest.NewMember(t, o.Addr, o.Dial)
 	r.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 		body, _ := io.ReadAll(q.Body)
 		if r.readOnly.Load() && strings.Contains(q.URL.Query().Get("query")+string(body), "INSERT INTO") {
@@ -69,14 +47,10 @@ func newReplica(t testing.TB, o Options) (*replica, Options) {
 				http.Error(w, "Code: 81. DB::Exception: Database does not exist. (UNKNOWN_DATABASE)", 404)
 				return
 			}
-			for _, c := range clusterWords {
-				body = c.word.ReplaceAll(body, []byte(c.with))
-			}
 		}
 		q.Body, q.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
-		proxy.ServeHTTP(w, q)
+		member.ServeHTTP(w, q)
 	}))
-	t.Cleanup(to.CloseIdleConnections)
 	t.Cleanup(r.Close)
 	o.Dial, o.Addr, o.Cluster = nil, strings.TrimPrefix(r.URL, "http://"), "main"
 	return r, o
@@ -248,12 +222,11 @@ func TestEmptyReplicaIsAvoided(t *testing.T) {
 	}
 }
 
-func TestClusterNamesAndShards(t *testing.T) {
-	_, o := newReplica(t, testOptions(t))
-	o.Cluster = "wide"
-	if err := open(t, o).Ready(t.Context()); err == nil || !strings.Contains(err.Error(), "has 2 shards") {
-		t.Errorf("two shards: %v", err)
-	}
+func TestClusterNameWithHyphen(t *testing.T) {
+	r, o := newReplica(t, testOptions(t))
 	o.Cluster = "eu-1"
 	ready(t, open(t, o))
+	if !slices.ContainsFunc(r.recorded(), func(sql string) bool { return strings.Contains(sql, "ON CLUSTER 'eu-1'") }) {
+		t.Error("no statement has the quoted name")
+	}
 }

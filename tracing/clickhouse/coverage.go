@@ -70,7 +70,7 @@ func (s *Store) recentExtents(ctx context.Context) ([]extent, error) {
 	for _, e := range all {
 		rows += e.rows
 	}
-	if err == nil && rows >= largeShipLog {
+	if err == nil && rows >= largeShipLog && !partialOf(ctx).skips() {
 		s.cachedExtents.Store(&cachedExtents{all, time.Now()})
 	}
 	return all, err

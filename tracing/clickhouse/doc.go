@@ -2,6 +2,8 @@
 // block writer, and the queries behind the console. It needs only an address or a dialer, and uses
 // nearly the same SQL for the embedded engine, a single server and a replicated cluster.
 //
+// In a sharded cluster, each broker group is written directly to one shard, and queries read Distributed tables.
+//
 // Rows are encoded in ClickHouse's Native format as they are added to a Block, without allocating.
 // Every insert has a deduplication token, so repeating it has no effect. The rollup_minute table
 // holds per-minute sums, which materialized views maintain.

@@ -31,6 +31,7 @@ func (s *Store) Lifecycle(ctx context.Context, id string) (trail.Lifecycle, erro
 		Steps:  []trail.Step{},
 		Events: []trail.Event{}, NotRecorded: []trail.Shipped{}, ShippedTo: s.completeTo(ctx),
 	}
+	ctx, partial := withPartial(ctx)
 	err := s.lifecycle(ctx, id, &l)
 	switch {
 	case err != nil:
@@ -46,6 +47,7 @@ func (s *Store) Lifecycle(ctx context.Context, id string) (trail.Lifecycle, erro
 	default:
 		l.Answer = trail.Found
 	}
+	partial.mark(&l.Answer, &l.Reason, &l.Coverage)
 	return l, nil
 }
 

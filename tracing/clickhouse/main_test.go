@@ -57,7 +57,11 @@ func open(t testing.TB, o Options) *Store {
 // the timeout of the query that would otherwise trigger it.
 func openPooled(t testing.TB) *Store {
 	t.Helper()
-	s := open(t, pooledOptions(t))
+	o := pooledOptions(t)
+	if os.Getenv(enginetest.ShardedEnv) != "" {
+		o = sharded(t, o, enginetest.Sharded)
+	}
+	s := open(t, o)
 	ready(t, s)
 	return s
 }

@@ -2,19 +2,23 @@ package clickhouse
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net"
 	"regexp"
+	"strings"
 	"time"
+
+	"github.com/ClickHouse/clickhouse-go/v2"
 )
 
 // Options configures a Store.
 type Options struct {
 	Dial  func(ctx context.Context) (net.Conn, error) // connects to an embedded engine; if nil, Addr is dialed
 	Alone bool                                        // set if no other process uses the store, as with an embedded engine
-	// Addr is the host:port of the HTTP interface. Separate several replicas with commas.
+	// Addr is the host:port of the HTTP interface. Separate replicas with commas, and shards with semicolons.
 	Addr string
 	// OwnHeader, if set, is the HTTP header that marks the writer's own requests. The embedded engine makes
 	// queries wait until writers have flushed, and must exempt these to avoid a deadlock.
@@ -45,6 +49,32 @@ var (
 	identifier  = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]{0,62}$`)
 	clusterName = regexp.MustCompile(`^[A-Za-z0-9_.-]{1,63}$`)
 )
+
+// shards returns the addresses of each shard's replicas.
+func (o *Options) shards() (all [][]string) {
+	for shard := range strings.SplitSeq(o.Addr, ";") {
+		all = append(all, strings.Split(shard, ","))
+	}
+	return all
+}
+
+func (o *Options) sharded() bool { return strings.Contains(o.Addr, ";") }
+
+// driverOptions returns the options for a connection to any of the given servers.
+func (o *Options) driverOptions(addrs []string) *clickhouse.Options {
+	options := &clickhouse.Options{
+		Protocol: clickhouse.HTTP, Addr: addrs,
+		Auth:         clickhouse.Auth{Database: "default", Username: o.User, Password: o.Password},
+		MaxOpenConns: maxConns, MaxIdleConns: maxIdleConns, DialTimeout: dialTimeout, ReadTimeout: ddlTimeout,
+	}
+	if o.Secure {
+		options.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
+	}
+	if o.Dial != nil {
+		options.DialContext = func(ctx context.Context, _ string) (net.Conn, error) { return o.Dial(ctx) }
+	}
+	return options
+}
 
 // Check returns the error that Open would return for these options.
 func (o Options) Check() error {
@@ -80,6 +110,9 @@ func (o Options) withDefaults() (Options, error) {
 	if o.Cluster != "" && !clusterName.MatchString(o.Cluster) {
 		errs = append(errs, fmt.Errorf("trail store: cluster %q: must be at most 63 letters, digits, _, - or . characters",
 			o.Cluster))
+	}
+	if o.sharded() && o.Cluster == "" {
+		errs = append(errs, errors.New("trail store: several shards need the name of their cluster"))
 	}
 	if o.KeepFor < minKeepFor {
 		errs = append(errs, fmt.Errorf("trail store: invalid keepFor %s: must be at least %s", o.KeepFor, minKeepFor))

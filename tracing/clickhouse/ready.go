@@ -48,10 +48,16 @@ func (s *Store) makeSchema(m *schemaRun) {
 	defer cancel()
 	err := s.learnSettings(ctx)
 	if err == nil {
-		err = s.checkShards(ctx)
+		err = s.checkShardCount(ctx)
+	}
+	if err == nil {
+		err = s.checkShardMacros(ctx)
 	}
 	if err == nil {
 		err = s.migrate(ctx)
+	}
+	if err == nil {
+		err = s.updateDistributed(ctx)
 	}
 	if err != nil {
 		m.err = fmt.Errorf("trail store: %w", err)

@@ -41,6 +41,10 @@ func views(o *Options) (migration, error) {
 		return migration{}, err
 	}
 	statements, err := render(name, string(b), o)
+	if o.sharded() {
+		all := distributedViews(o)
+		statements, b = append(statements, all...), append(b, strings.Join(all, ";")...)
+	}
 	return migration{viewsNumber, "views", sumOf(b), statements}, err
 }
 

@@ -26,7 +26,11 @@ func TestRestriction(t *testing.T) {
 
 	t.Run("names", func(t *testing.T) {
 		many := []string{"topic-2"}
-		for i := range 20_000 { // more than ClickHouse's default limit on the size of a query
+		names := 20_000 // more than ClickHouse's default limit on the size of a query
+		if s.shards != nil {
+			names = 5000 // still more; the plan for 20,000 exceeds the memory limit, as docs/trail-shards.md says
+		}
+		for i := range names {
 			many = append(many, fmt.Sprint("another-topic-", i))
 		}
 		for _, c := range []struct {

@@ -47,6 +47,7 @@ func (s *Store) Search(ctx context.Context, q trail.Query) (trail.Matches, error
 	}
 	u := &usage{}
 	ctx = context.WithValue(ctx, usageKey{}, u)
+	ctx, partial := withPartial(ctx)
 	m := trail.Matches{Messages: []trail.Message{}, Histogram: []trail.Bucket{}}
 	err := s.searchWindows(ctx, &q, f, to, &m)
 	if err == nil {
@@ -56,6 +57,7 @@ func (s *Store) Search(ctx context.Context, q trail.Query) (trail.Matches, error
 		m.Histogram, err = s.histogram(ctx, &q)
 	}
 	s.setAnswer(ctx, &q, &m, err)
+	partial.mark(&m.Answer, &m.Reason, &m.Coverage)
 	m.RowsRead, m.BytesRead, m.ElapsedMicros = u.rows.Load(), u.bytes.Load(), time.Since(began).Microseconds()
 	return m, nil
 }

@@ -88,6 +88,9 @@ func (s *Store) Status() trail.Status {
 	if h.up && migrationError != "" { // a server without the tables counts as down
 		h.up, h.text = false, fmt.Sprintf("%s is reachable, but the trail's tables are not ready: %s", h.text, migrationError)
 	}
+	if problem := s.shardProblem(); problem != "" {
+		h.up, h.text = false, problem
+	}
 	st.StoreUp, st.StoreText = h.up, h.text
 	return st
 }
@@ -110,12 +113,12 @@ func (s *Store) ping() health {
 }
 
 // retrySchema retries a failed migration. Without it, a node with no rows to ship and no queries
-// would never recover.
+// would never recover. It also gives a new shard its tables, which queries need even if no broker group writes there.
 func (s *Store) retrySchema(ctx context.Context) {
 	s.mu.Lock()
 	failed := s.mu.migrationError != ""
 	s.mu.Unlock()
-	if failed {
+	if failed || s.isShard {
 		_ = s.Ready(ctx) // the next Status reports the result
 	}
 }

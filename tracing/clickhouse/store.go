@@ -2,12 +2,10 @@ package clickhouse
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
-	"strings"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,11 +16,15 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Store is the trail in one ClickHouse database. It implements trail.Reader and trail.Writer.
+// Store is the trail in one ClickHouse database. It implements trail.Reader and trail.Writer. In a
+// sharded cluster, rows must be written through WriterOf.
 type Store struct {
 	o             Options
 	conn          driver.Conn
+	addrs         []string // the servers that conn can connect to
 	servers       *servers // nil if there is only one
+	shards        []*Store // the stores that write to each shard; nil unless the cluster is sharded
+	isShard       bool     // whether this is one of another store's shards
 	migrations    []migration
 	views         migration
 	progress      atomic.Pointer[progress]
@@ -60,8 +62,18 @@ func Open(_ context.Context, o Options) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Store{o: o}
-	s.lifetime, s.end = context.WithCancel(context.Background())
+	s, err := newStore(o, slices.Concat(o.shards()...))
+	if err == nil && o.sharded() {
+		if err = s.openShards(); err != nil {
+			return nil, errors.Join(err, s.Close())
+		}
+	}
+	return s, err
+}
+
+// newStore returns a store that connects to the first of the given servers that responds.
+func newStore(o Options, addrs []string) (s *Store, err error) {
+	s = &Store{o: o, addrs: addrs}
 	s.views, err = views(&o)
 	if err != nil {
 		return nil, err
@@ -70,28 +82,19 @@ func Open(_ context.Context, o Options) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	options := &clickhouse.Options{
-		Protocol: clickhouse.HTTP, Addr: strings.Split(o.Addr, ","),
-		Auth:         clickhouse.Auth{Database: "default", Username: o.User, Password: o.Password},
-		MaxOpenConns: maxConns, MaxIdleConns: maxIdleConns, DialTimeout: dialTimeout, ReadTimeout: ddlTimeout,
-	}
-	if o.Secure {
-		options.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
-	}
-	if len(options.Addr) > 1 {
+	options := o.driverOptions(addrs)
+	if len(addrs) > 1 {
 		s.servers = &servers{failed: map[string]time.Time{}}
 		options.DialStrategy = s.servers.dial
 	}
 	options.TransportFunc = func(t *http.Transport) (http.RoundTripper, error) {
 		return transport{t, s.servers, o.OwnHeader, time.Now()}, nil
 	}
-	if o.Dial != nil {
-		options.DialContext = func(ctx context.Context, _ string) (net.Conn, error) { return o.Dial(ctx) }
-	}
 	s.conn, err = clickhouse.Open(options)
 	if err != nil {
 		return nil, fmt.Errorf("trail store: %w", err)
 	}
+	s.lifetime, s.end = context.WithCancel(context.Background())
 	return s, nil
 }
 
@@ -101,7 +104,11 @@ func (s *Store) Close() error {
 	s.end()
 	s.mu.Unlock()
 	s.work.Wait()
-	return s.conn.Close()
+	err := s.conn.Close()
+	for _, shard := range s.shards {
+		err = errors.Join(err, shard.Close())
+	}
+	return err
 }
 
 // noteFailure schedules an early ping after a failed request. If the error reports a missing table or database or an
@@ -130,6 +137,8 @@ const (
 	codeMemory          = 241
 	codeNoKeeper        = 225
 	codeReadOnly        = 242
+	codeNoReplica       = 279
+	codeReplicasStale   = 369
 	codeAccessDenied    = 497
 	codeKeeperFailed    = 999
 )
@@ -166,10 +175,9 @@ func (s *Store) queryWith(ctx context.Context, timeout time.Duration, limits fun
 		}
 		ctx = context.WithValue(ctx, usageKey{}, &usage{}) // the number of scanned rows would reveal hidden matches
 	}
-	limited := clickhouse.Context(ctx, clickhouse.WithSettings(settings))
-	rows, err := s.conn.Query(limited, sql, args...)
-	for try := 0; try <= maxIdleConns && errors.Is(err, errDead) && ctx.Err() == nil; try++ { // every idle connection may lead to the dead server
-		rows, err = s.conn.Query(limited, sql, args...)
+	rows, err := s.start(ctx, settings, sql, args)
+	if partialOf(ctx).startSkipping(err) {
+		rows, err = s.start(ctx, settings, sql, args)
 	}
 	if err != nil {
 		s.noteFailure(err)
@@ -185,6 +193,20 @@ func (s *Store) queryWith(ctx context.Context, timeout time.Duration, limits fun
 		return fmt.Errorf("trail store: %w", err)
 	}
 	return nil
+}
+
+// start starts a query on a server that responds.
+func (s *Store) start(ctx context.Context, settings clickhouse.Settings, sql string, args []any) (driver.Rows, error) {
+	if s.shards != nil {
+		sql = s.distribute(ctx, sql, settings)
+	}
+	ctx = clickhouse.Context(ctx, clickhouse.WithSettings(settings))
+	rows, err := s.conn.Query(ctx, sql, args...)
+	// Every idle connection may lead to the dead server.
+	for try := 0; try <= maxIdleConns && errors.Is(err, errDead) && ctx.Err() == nil; try++ {
+		rows, err = s.conn.Query(ctx, sql, args...)
+	}
+	return rows, asShardDown(err)
 }
 
 // reason returns a user-facing explanation of why a query failed.

@@ -42,7 +42,7 @@ func (s *messageService) message(c echo.Context) error {
 		return err
 	}
 	defer done()
-	life := s.lifecycle(ctx, id)
+	life := s.lifecycle(trail.AllowPartial(ctx), id)
 	if life.Life.Reason == messageHidden {
 		return mayNotRead(messageHidden)
 	}

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"reflect"
@@ -110,7 +111,13 @@ func (t visibleTrail) Search(ctx context.Context, q trail.Query) (trail.Matches,
 			return page, err
 		}
 		all.Messages, all.Next = append(all.Messages, visible(ctx, page.Messages)...), page.Next
-		all.Coverage = page.Coverage // the pages cover the same range, and only the last tells whether matches remain
+		// The pages cover the same range, and only the last tells whether matches remain.
+		partial := cmp.Or(all.Coverage.PartialReason(), page.Coverage.PartialReason())
+		all.Coverage = page.Coverage
+		if partial != "" {
+			all.Reason = partial
+			all.Coverage.Add(trail.Gap{Code: trail.GapShardDown, Reason: partial})
+		}
 	}
 	hideMatches(ctx, &q, &all)
 	return all, err

@@ -56,7 +56,7 @@ func (s *searchService) searchMessages(c echo.Context) error {
 		return err
 	}
 	defer done()
-	m, err := visibleTrail{s.trail}.Search(ctx, q)
+	m, err := visibleTrail{s.trail}.Search(trail.AllowPartial(ctx), q)
 	if err != nil {
 		m = trail.FailedMatches(clip(trail.ErrorText(err)))
 	}

@@ -92,7 +92,7 @@ func newSearch(q trail.Query) *search {
 
 // run searches slices of doubling length and sends the matches. The last line has the totals.
 func (s *search) run(ctx context.Context, reader trail.Reader, send func(api.Progress) error) error {
-	began := time.Now()
+	ctx, began := trail.AllowPartial(ctx), time.Now()
 	to := s.q.ToMicros
 	for n := int64(1); to > s.q.FromMicros; n *= 2 {
 		from := s.sliceFrom(to, n)
@@ -107,6 +107,9 @@ func (s *search) run(ctx context.Context, reader trail.Reader, send func(api.Pro
 	}
 	if s.done.Next != "" && s.done.Answer != trail.Failed && to > s.q.FromMicros && s.q.Before == "" {
 		s.count(ctx, reader, to)
+	}
+	if reason := s.done.Coverage.PartialReason(); reason != "" && s.done.Answer != trail.Failed {
+		s.done.Reason = reason
 	}
 	s.done.ElapsedMicros = time.Since(began).Microseconds()
 	return send(api.Progress{Done: &s.done})
@@ -175,5 +178,8 @@ func (s *search) count(ctx context.Context, reader trail.Reader, to int64) {
 	q.ToMicros, q.Limit = to, 1
 	if m, err := reader.Search(ctx, q); err == nil {
 		s.add(&m)
+		if reason := m.Coverage.PartialReason(); reason != "" {
+			s.done.Coverage.Add(trail.Gap{Code: trail.GapShardDown, Reason: reason})
+		}
 	}
 }

@@ -26,6 +26,8 @@ RESERVED = {"query", "database", "default_format", "client_protocol_version", "q
 HELLO = "SELECT displayName(), version(), revision(), timezone()"
 FIRST_WITH_SERIALIZATION = 54454  # protocol revision whose blocks have a flag in each column's header
 
+CLUSTERS = os.path.abspath(os.path.join(os.path.dirname(__file__), "../../engine/enginetest/clusters.xml"))
+
 ONE_AT_A_TIME = threading.Lock()
 
 
@@ -136,7 +138,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 def main():
     parent = os.dup(0)
     os.dup2(os.open(os.devnull, os.O_RDONLY), 0)  # some versions look there for an INSERT's rows
-    Handler.connection_to_engine = chdb.connect(sys.argv[1])
+    Handler.connection_to_engine = chdb.connect(f"{sys.argv[1]}?config-file={CLUSTERS}")
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
     threading.Thread(target=server.serve_forever, daemon=True).start()
     print("%s:%d" % server.server_address, flush=True)

@@ -92,6 +92,9 @@ func Start(t testing.TB) *engine.Engine {
 	shared.once.Do(func() {
 		shared.dir, shared.err = os.MkdirTemp("", "engine")
 		if shared.err == nil {
+			shared.err = defineClusters(filepath.Join(shared.dir, "data"))
+		}
+		if shared.err == nil {
 			shared.engine, shared.err = launch(shared.dir)
 		}
 	})

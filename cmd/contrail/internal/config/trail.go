@@ -25,14 +25,15 @@ const (
 var clickhouseURL = regexp.MustCompile(`^(clickhouse://(?:[^/?#]*@)?)([^/?#@]+)(.*)$`)
 
 // ClickHouseAddress parses clickhouse://user:password@host:port/database?cluster=…&secure=true. The port is that of
-// the HTTP interface. The replicas of a cluster are separated by commas: host:port,host:port. Errors never quote the
+// the HTTP interface. Commas separate the replicas of a shard, and semicolons separate shards. Errors never quote the
 // whole URL, because it may contain a password.
 func ClickHouseAddress(text string) (o clickhouse.Options, err error) {
 	parts := clickhouseURL.FindStringSubmatch(text)
 	if parts == nil {
 		return o, errNoClickhouse
 	}
-	for host := range strings.SplitSeq(parts[2], ",") {
+	o.Addr = strings.ReplaceAll(parts[2], " ", "")
+	for host := range strings.SplitSeq(strings.ReplaceAll(o.Addr, ";", ","), ",") {
 		u, err := url.Parse(parts[1] + host + parts[3])
 		if strings.Contains(parts[3], "@") && (err != nil || strings.Contains(u.Path+u.Fragment, "@")) {
 			return o, errors.New("trail.engine: write /, ? and # in the password as %2F, %3F and %23")
@@ -47,9 +48,8 @@ func ClickHouseAddress(text string) (o clickhouse.Options, err error) {
 		o.Database, o.Cluster = strings.Trim(u.Path, "/"), q.Get("cluster")
 		o.Secure, _ = strconv.ParseBool(q.Get("secure"))
 	}
-	o.Addr = parts[2]
-	if strings.Contains(o.Addr, ",") && o.Cluster == "" {
-		return o, fmt.Errorf("trail.engine: %s lists several servers; they must be replicas of one cluster, named with ?cluster=",
+	if strings.ContainsAny(o.Addr, ",;") && o.Cluster == "" {
+		return o, fmt.Errorf("trail.engine: %s lists several servers; they must belong to one cluster, named with ?cluster=",
 			o.Addr)
 	}
 	return o, nil

@@ -39,10 +39,7 @@ import (
 )
 
 // TestMain runs the trail's engine instead when this process was started as its child.
-func TestMain(m *testing.M) {
-	enginetest.Child()
-	os.Exit(m.Run())
-}
+func TestMain(m *testing.M) { enginetest.Main(m) }
 
 // otlpServer is an OTLP/HTTP receiver that keeps the spans it gets.
 type otlpServer struct {

@@ -212,7 +212,7 @@ func (n *node) stopShippers() {
 }
 
 func (n *node) ship(ctx context.Context, t *trailReplica, b *broker, o ship.Options) error {
-	o.Log, o.Journal, o.Store, o.FS, o.Dir = b.svc.Shard(), b.journal, t.store, vfs.OS{}, n.shipDir(t, b)
+	o.Log, o.Journal, o.Store, o.FS, o.Dir = b.svc.Shard(), b.journal, t.store.WriterOf(b.name), vfs.OS{}, n.shipDir(t, b)
 	o.Broker, o.Node, o.Logger, o.Linger, o.Hold = b.name, n.conf.Node, n.log, n.linger, t.hold(n.members != nil)
 	if n.members != nil {
 		o.Logger = n.log.With("trail_node", t.node)

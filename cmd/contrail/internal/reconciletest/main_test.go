@@ -3,6 +3,7 @@ package reconciletest
 import (
 	"context"
 	"net"
+	"os"
 	"testing"
 	"time"
 
@@ -22,6 +23,9 @@ func openStore(t testing.TB) *clickhouse.Store {
 		KeepFor: 20_000 * 24 * time.Hour}
 	if c.DialContext != nil {
 		o.Dial = func(ctx context.Context) (net.Conn, error) { return c.DialContext(ctx, "") }
+	}
+	if os.Getenv(enginetest.ShardedEnv) != "" {
+		o.Addr, o.Dial, o.Cluster = enginetest.Shards(t, o.Addr, o.Dial), nil, enginetest.Sharded
 	}
 	s, err := clickhouse.Open(t.Context(), o)
 	must(t, err)

@@ -130,6 +130,7 @@ export const lifecycle = {
   copies: (n: number) => `${n} stored copies`,
   notInLog: 'This message is no longer in the broker’s log. The details below come from the trail.',
   notInTrail: 'This message is not in the trail yet. The details below come from the broker’s log.',
+  shardDown: 'A ClickHouse shard is unreachable, so some records of this message may be missing.',
   trailBehind: (d: string) => `The trail is ${d} behind.`,
   results: {
     nothing: 'Message not found',

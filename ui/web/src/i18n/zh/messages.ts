@@ -121,6 +121,7 @@ export const lifecycle: typeof en.lifecycle = {
   copies: (n) => `存储了 ${n} 份`,
   notInLog: 'Broker 日志中已无此消息，以下为轨迹的记录。',
   notInTrail: '轨迹中尚无此消息，以下为 Broker 日志的内容。',
+  shardDown: '有 ClickHouse 分片无法访问，此消息的部分记录可能缺失。',
   trailBehind: (d) => `轨迹落后 ${cn(d)}。`,
   results: {
     nothing: '未找到消息',

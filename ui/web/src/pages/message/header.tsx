@@ -127,6 +127,8 @@ function Notes({ lifecycle }: { lifecycle: MessageLifecycle }) {
       text: `? ${t.lifecycle.results['not-recorded']}. ${l.reason ?? t.lifecycle.results.notRecordedText}`,
     })
   else if (l.messages.length === 0) notes.push({ tone: 'warn', text: `! ${t.lifecycle.notInTrail}` })
+  if (l.answer === 'found' && l.coverage.gaps.some((g) => g.code === 'shard-down'))
+    notes.push({ tone: 'warn', text: `! ${t.lifecycle.shardDown}` })
   if (l.messages.length > 0 && lifecycle.stored === null)
     notes.push({ tone: 'none', text: `? ${t.lifecycle.notInLog}` })
   if (behind > maxTrailLagMicros) notes.push({ tone: 'warn', text: `! ${t.lifecycle.trailBehind(duration(behind))}` })

@@ -1,0 +1,153 @@
+package clickhouse
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+	"sync/atomic"
+
+	"github.com/ClickHouse/clickhouse-go/v2"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// allShards is the suffix of the Distributed table that reads a table on every shard.
+const allShards = "_all"
+
+// updateDistributed creates the Distributed tables that are missing, and replaces those whose columns or cluster are
+// out of date. They hold no data, so they are not part of the numbered migrations.
+func (s *Store) updateDistributed(ctx context.Context) error {
+	if !s.o.sharded() {
+		return nil
+	}
+	var tables []struct {
+		Name    string `ch:"name"`
+		Engine  string `ch:"engine_full"`
+		Columns string `ch:"columns"`
+	}
+	err := s.conn.Select(ctx, &tables, "SELECT name, engine_full, columns FROM system.tables INNER JOIN (SELECT table,"+
+		" arrayStringConcat(arraySort((c, i) -> i, groupArray(concat('\"', name, '\" ', type)), groupArray(position)), ', ') AS columns"+
+		" FROM system.columns WHERE database = {db:String} GROUP BY table) AS c ON c.table = name WHERE database = {db:String}",
+		arg("db", s.o.Database))
+	if err != nil {
+		return err
+	}
+	columns, engines := map[string]string{}, map[string]string{}
+	for _, t := range tables {
+		columns[t.Name], engines[t.Name] = t.Columns, t.Engine
+	}
+	for _, t := range ttlTables {
+		all := t.table + allShards
+		if columns[all] == columns[t.table] && strings.HasPrefix(engines[all], "Distributed('"+s.o.Cluster+"'") {
+			continue
+		}
+		// Declare every column as an ordinary one, and leave it to the shards to compute their ALIAS columns. If a
+		// Distributed table has such a column, ClickHouse can mix up the columns of a result.
+		if err := s.conn.Exec(s.ddl(ctx), createDistributed(&s.o, t.table, "("+columns[t.table]+")")); err != nil {
+			return fmt.Errorf("create table %s: %w", all, err)
+		}
+	}
+	return nil
+}
+
+// createDistributed returns the statement that creates the Distributed table for a table or a view. The structure is a
+// list of columns or an AS clause.
+func createDistributed(o *Options, table, structure string) string {
+	return fmt.Sprintf("CREATE OR REPLACE TABLE %[1]s.%[2]s%[3]s %[4]s %[5]s ENGINE = Distributed('%[6]s', '%[1]s', '%[2]s')",
+		o.Database, table, allShards, onCluster(o), structure, o.Cluster)
+}
+
+// distributedViews returns the statements that give other tools the spans of all shards. Each shard joins its own rows,
+// because a join across shards would copy a whole table for every query.
+func distributedViews(o *Options) []string {
+	return []string{createDistributed(o, "otel_traces", "AS "+o.Database+".otel_traces"),
+		fmt.Sprintf("CREATE OR REPLACE VIEW %[1]s.otel_traces%[2]s_trace_id_ts %[3]s AS"+
+			" SELECT TraceId, toDateTime(min(Timestamp)) AS Start, toDateTime(max(Timestamp)) AS End"+
+			" FROM %[1]s.otel_traces%[2]s GROUP BY TraceId", o.Database, allShards, onCluster(o))}
+}
+
+// distribute rewrites a query to read all shards, and adds the settings that this needs.
+func (s *Store) distribute(ctx context.Context, sql string, settings clickhouse.Settings) string {
+	// A subquery must see all shards too: a client's report about a message can be stored by another broker group.
+	settings["distributed_product_mode"] = "global"
+	// Prefer the first replica of a shard, which normally receives the writes. Never read one that lags further behind
+	// than the coverage allows for, as one does after an outage.
+	settings["load_balancing"] = "in_order"
+	settings["max_replica_delay_for_distributed_queries"] = toleratedLag / 1_000_000
+	settings["fallback_to_stale_replicas_for_distributed_queries"] = 0
+	// Notice a dead or frozen server well before the query times out. One try is too few, because the first may use a
+	// pooled connection that has broken.
+	settings["connections_with_failover_max_tries"], settings["handshake_timeout_ms"] = 2, 1000
+	// Set this in either case, because the user's profile may skip shards silently.
+	settings["skip_unavailable_shards"] = 0
+	if partialOf(ctx).skips() {
+		settings["skip_unavailable_shards"] = 1
+	}
+	return regexp.MustCompile(`\b`+s.o.Database+`\.\w+`).ReplaceAllStringFunc(sql, func(name string) string {
+		if _, ok := visibleRows[name[len(s.o.Database)+1:]]; ok { // every table that queries read
+			return name + allShards
+		}
+		return name
+	})
+}
+
+// A partial records that the queries for one result have started to skip unreachable shards.
+//
+// ClickHouse does not report whether it skipped a shard. The queries therefore require all shards until one of them
+// fails, and the result is marked from then on. A nil *partial never skips.
+type partial struct{ skipping atomic.Bool }
+
+type partialKey struct{}
+
+// withPartial returns a context whose queries may skip unreachable shards, if the caller has allowed that. Pass the
+// result of the queries to partial.mark.
+func withPartial(ctx context.Context) (context.Context, *partial) {
+	if !trail.PartialAllowed(ctx) {
+		return ctx, nil
+	}
+	p := &partial{}
+	return context.WithValue(ctx, partialKey{}, p), p
+}
+
+func partialOf(ctx context.Context) *partial {
+	p, _ := ctx.Value(partialKey{}).(*partial)
+	return p
+}
+
+func (p *partial) skips() bool { return p != nil && p.skipping.Load() }
+
+// startSkipping reports whether a query that failed with err should be repeated without the unreachable shards.
+func (p *partial) startSkipping(err error) bool {
+	if p == nil || !errors.Is(err, errShardDown) {
+		return false
+	}
+	p.skipping.Store(true)
+	return true
+}
+
+// mark updates a result if shards may have been skipped. The gap applies to every broker group and time, because the
+// list of a shard's broker groups is stored on that shard.
+func (p *partial) mark(answer *trail.Answer, reason *string, c *trail.Coverage) {
+	if !p.skips() || *answer == trail.Failed {
+		return
+	}
+	*reason = "the result is partial, because " + errShardDown.Error()
+	c.Gaps = append([]trail.Gap{{Code: trail.GapShardDown, Reason: *reason}}, c.Gaps...)
+	if *answer == trail.Nothing {
+		*answer = trail.NotRecorded
+	}
+}
+
+// errShardDown means that no replica of a shard is both reachable and up to date. ClickHouse does not report which shard
+// it is, but Status names those that this node cannot reach.
+var errShardDown = errors.New("a ClickHouse shard is unreachable or behind")
+
+// asShardDown returns errShardDown if that is what err means, and otherwise err.
+func asShardDown(err error) error {
+	if e, ok := errors.AsType[*clickhouse.Exception](err); ok && (e.Code == codeNoReplica || e.Code == codeReplicasStale) {
+		return errShardDown
+	}
+	return err
+}

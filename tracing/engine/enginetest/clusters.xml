@@ -1,0 +1,18 @@
+<!--
+  Two clusters of two shards, for the engine of a test. A shard at tcp_port is the engine itself, which reads it without
+  a connection. The embedded engine may not open connections at all, so the shard that is down has a malformed name,
+  which fails to resolve without a DNS request.
+-->
+<clickhouse>
+  <tcp_port>9000</tcp_port>
+  <remote_servers>
+    <sharded>
+      <shard><replica><host>127.0.0.1</host><port>9000</port></replica></shard>
+      <shard><replica><host>127.0.0.1</host><port>9000</port></replica></shard>
+    </sharded>
+    <degraded>
+      <shard><replica><host>127.0.0.1</host><port>9000</port></replica></shard>
+      <shard><replica><host>no..server</host><port>9000</port></replica></shard>
+    </degraded>
+  </remote_servers>
+</clickhouse>
