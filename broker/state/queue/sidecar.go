@@ -252,12 +252,19 @@ func (s *sidecar) find(h uint64) ([]int64, error) {
 	return out, nil
 }
 
+// lowerBound returns the index of the first key whose hash is at least h.
+//
+// Each probe is a system call. Hashes are uniformly distributed, so the distance between a probed hash and h predicts
+// how many keys lie between them, which takes about six probes instead of twenty. Many copies of one key break that
+// assumption, so the search falls back to bisection after maxGuesses.
 func (s *sidecar) lowerBound(h uint64) (int64, error) {
-	lo, hi := int64(0), s.keys
+	const maxGuesses = 10
+	keysPerHash := float64(s.keys) / (1 << 64)
+	lo, hi, guess := int64(0), s.keys, int64(float64(h)*keysPerHash)
 	for step := 0; lo < hi; step++ {
 		mid := lo + (hi-lo)/2
-		if step == 0 { // hashes are uniformly distributed, so interpolate the first probe
-			mid = min(hi-1, int64(float64(h)/float64(1<<63)/2*float64(s.keys)))
+		if step < maxGuesses {
+			mid = min(max(lo, guess), hi-1)
 		}
 		k, err := s.key(mid)
 		if err != nil {
@@ -268,6 +275,7 @@ func (s *sidecar) lowerBound(h uint64) (int64, error) {
 		} else {
 			hi = mid
 		}
+		guess = mid + int64((float64(h)-float64(k.hash))*keysPerHash)
 	}
 	return lo, nil
 }
