@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sort"
+	"sync"
 
 	"github.com/contrailmq/contrail/broker/state/message"
 )
@@ -166,7 +167,7 @@ func (t *Table) Restore(b []byte) error {
 		if d.bad || t.parents[name] != nil || n > len(d.b) {
 			return fmt.Errorf("%w: invalid or duplicate parent topic %.100q", ErrMalformed, name)
 		}
-		p := &parent{byName: make(map[string]int32, n), byID: make(map[int32]int32, n), oldest: none, newest: none}
+		p := &parent{oldest: none, newest: none}
 		t.parents[name] = p
 		last := topic{}
 		for range n {
@@ -175,10 +176,8 @@ func (t *Table) Restore(b []byte) error {
 			l.newest = last.newest + d.number()
 			l.firstPos = l.newest - d.number()
 			l.millis = last.millis + d.number()
-			_, duplicateID := p.byID[l.id]
-			_, duplicateName := p.byName[l.name]
-			if d.bad || duplicateID || duplicateName || l.id < message.LiteQueues || l.end < 0 {
-				return fmt.Errorf("%w: invalid or duplicate queue %d of %.100q", ErrMalformed, l.id, name)
+			if d.bad || l.id < message.LiteQueues || l.end < 0 {
+				return fmt.Errorf("%w: invalid queue %d of %.100q", ErrMalformed, l.id, name)
 			}
 			last = l
 			var ok bool
@@ -188,16 +187,36 @@ func (t *Table) Restore(b []byte) error {
 			}
 			i := t.topics.alloc()
 			*t.topics.edit(i) = l
-			p.byName[l.name], p.byID[l.id] = i, i
 			p.messages += l.end
 			t.link(p, i)
 		}
 		p.next = int32(next)
+		if t.index(p, n); len(p.byName) != n || len(p.byID) != n {
+			return fmt.Errorf("%w: duplicate lite topic name or queue in %.100q", ErrMalformed, name)
+		}
 	}
 	if d.bad || len(d.b) > 0 {
 		return fmt.Errorf("%w: truncated, or followed by unexpected data (%d bytes left)", ErrMalformed, len(d.b))
 	}
 	return nil
+}
+
+// index builds the two maps of a parent with n lite topics. They are filled concurrently, because with a million lite
+// topics their cache misses are most of a restart.
+func (t *Table) index(p *parent, n int) {
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		p.byName = make(map[string]int32, n)
+		for i := p.oldest; i != none; i = t.topics.at(i).newer {
+			p.byName[t.topics.at(i).name] = i
+		}
+	})
+	byID := make(map[int32]int32, n)
+	for i := p.oldest; i != none; i = t.topics.at(i).newer {
+		byID[t.topics.at(i).id] = i
+	}
+	wg.Wait()
+	p.byID = byID
 }
 
 // restoreOffsets decodes the consumer offsets of l and returns the head of their list. groups maps
