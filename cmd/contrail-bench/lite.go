@@ -16,7 +16,6 @@ import (
 
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 	"github.com/spf13/cobra"
-	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
@@ -181,6 +180,10 @@ func (s *liteRun) make() error {
 	if err != nil {
 		return err
 	}
+	cpuBefore, err := s.cpu()
+	if err != nil {
+		return err
+	}
 	var next atomic.Int64
 	var running sync.WaitGroup
 	errs := make([]error, grpcConns*liteInFlight)
@@ -202,9 +205,21 @@ func (s *liteRun) make() error {
 	if err := errors.Join(errs...); err != nil {
 		return err
 	}
-	fmt.Fprintf(s.out, "%d lite topics created in %s: %.0f/s\n", s.topics, took.Round(time.Millisecond),
-		float64(s.topics)/took.Seconds())
+	cpuAfter, err := s.cpu()
+	if err != nil {
+		return err
+	}
+	each := func(i int) float64 { return float64((cpuAfter[i] - cpuBefore[i]).Microseconds()) / float64(s.topics) }
+	fmt.Fprintf(s.out, "%d lite topics created in %s: %.0f/s, with %.1f µs of CPU each in the node and %.1f µs in the load generator\n",
+		s.topics, took.Round(time.Millisecond), float64(s.topics)/took.Seconds(), each(0), each(1))
 	return s.memory("a message in each", before)
+}
+
+// cpu returns the CPU time that the node and this process have used.
+func (s *liteRun) cpu() ([2]time.Duration, error) {
+	node, err := cpuOf(s.node.pid)
+	own, ownErr := cpuOf(os.Getpid())
+	return [2]time.Duration{node, own}, errors.Join(err, ownErr)
 }
 
 func (s *liteRun) memory(with string, before int64) error {
@@ -226,39 +241,15 @@ func (s *liteRun) subscribe(ctx context.Context, group string, action pb.LiteSub
 	return err
 }
 
-// receive waits for messages, acknowledges them and returns their number.
+// receive waits for messages, acknowledges them and returns their number. It calls delivered once for each message,
+// before the acknowledgment.
 func (s *liteRun) receive(ctx context.Context, c pb.MessagingServiceClient, group string, delivered func()) (int, error) {
-	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
-	defer cancel()
-	stream, err := c.ReceiveMessage(ctx, &pb.ReceiveMessageRequest{Group: &pb.Resource{Name: group},
-		MessageQueue: &pb.MessageQueue{Topic: &pb.Resource{Name: liteTopic}, Broker: &pb.Broker{Name: "broker-a"}},
-		BatchSize:    32, InvisibleDuration: durationpb.New(time.Minute),
-		LongPollingTimeout: durationpb.New(5 * time.Second)})
-	if err != nil {
-		return 0, err
-	}
-	ack := &pb.AckMessageRequest{Group: &pb.Resource{Name: group}, Topic: &pb.Resource{Name: liteTopic}}
-	for {
-		a, err := stream.Recv()
-		if errors.Is(err, io.EOF) {
-			break
-		}
-		if err != nil {
-			return 0, err
-		}
-		if sp := a.GetMessage().GetSystemProperties(); sp != nil {
+	return receiveAndAck(ctx, c, liteTopic, group, func(ctx context.Context, c pb.MessagingServiceClient, ack *pb.AckMessageRequest) error {
+		for range ack.Entries {
 			delivered()
-			ack.Entries = append(ack.Entries, &pb.AckMessageEntry{ReceiptHandle: sp.GetReceiptHandle()})
 		}
-	}
-	if len(ack.Entries) == 0 {
-		return 0, nil
-	}
-	r, err := c.AckMessage(ctx, ack)
-	if err == nil && r.GetStatus().GetCode() != pb.Code_OK {
-		err = fmt.Errorf("ack: %v", r.GetStatus())
-	}
-	return len(ack.Entries), err
+		return ackTogether(ctx, c, ack)
+	})
 }
 
 // deliver measures how long a message to one of many subscribed lite topics takes from the send to the client.
