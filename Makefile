@@ -68,7 +68,7 @@ clean: ## remove build output; data in run/ stays
 
 TEST        := lint unit smoke
 INTEGRATION := lint-extra race integration incidents 'browser -j2'
-# The stages after those with a + mostly wait, which leaves CPU time for the background.
+# A + runs a stage in the background. The stages that follow are not limited by the CPU.
 ALL         := chaos-quick exhaustive '+simulation -j2' +lint-darwin live-incidents more-clients backup upgrade \
                'versions OF=all' sharded 'fuzz FUZZ=2s' containers installed arm
 

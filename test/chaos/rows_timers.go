@@ -284,7 +284,7 @@ func (t *timers) raceSome(c *Caller, n int, lead time.Duration) time.Duration {
 		at         time.Time
 	}
 	var pairs []pair
-	// The first cancel is due after a second. Scheduling for longer would make it, and all that queue behind it, late.
+	// Stop scheduling before the first cancel is due. Otherwise that cancel and the following ones would all be late.
 	for end := time.Now().Add(800 * time.Millisecond); n > 0 && time.Now().Before(end); n-- {
 		due := time.Now().Add(time.Second + lead + time.Duration(rand.IntN(500))*time.Millisecond)
 		id, fields := t.schedule(due.UnixMilli())

@@ -87,7 +87,7 @@ func TestRestore(t *testing.T) {
 	}
 }
 
-// Each row belongs to exactly one slice, also if its block or its second is at the start of an hour.
+// A backup includes the rows of the last second of an hour, and those of a block that spans two hours.
 func TestRestoreAcrossAnHour(t *testing.T) {
 	from, to := openPooled(t), openPooled(t)
 	const blocks, perBlock, hour = 12, 331, int64(3600e6)

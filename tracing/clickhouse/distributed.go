@@ -59,8 +59,8 @@ func createDistributed(o *Options, table, structure string) string {
 		o.Database, table, allShards, onCluster(o), structure, o.Cluster)
 }
 
-// distributedViews returns the statements that give other tools the spans of all shards. Each shard joins its own rows,
-// because a join across shards would copy a whole table for every query.
+// distributedViews returns the statements that expose the spans of all shards to other tools. Each shard joins its own
+// rows, because a join across shards would copy a whole table for every query.
 func distributedViews(o *Options) []string {
 	return []string{createDistributed(o, "otel_traces", "AS "+o.Database+".otel_traces"),
 		fmt.Sprintf("CREATE OR REPLACE VIEW %[1]s.otel_traces%[2]s_trace_id_ts %[3]s AS"+
@@ -72,21 +72,21 @@ func distributedViews(o *Options) []string {
 func (s *Store) distribute(ctx context.Context, sql string, settings clickhouse.Settings) string {
 	// A subquery must see all shards too: a client's report about a message can be stored by another broker group.
 	settings["distributed_product_mode"] = "global"
-	// Prefer the first replica of a shard, which normally receives the writes. Never read one that lags further behind
-	// than the coverage allows for, as one does after an outage.
+	// Prefer the first replica of a shard, which normally receives the writes. Reject a replica that is more than
+	// toleratedLag behind, because the result would look complete although it lacks recent rows.
 	settings["load_balancing"] = "in_order"
 	settings["max_replica_delay_for_distributed_queries"] = toleratedLag / 1_000_000
 	settings["fallback_to_stale_replicas_for_distributed_queries"] = 0
 	// Notice a dead or frozen server well before the query times out. One try is too few, because the first may use a
 	// pooled connection that has broken.
 	settings["connections_with_failover_max_tries"], settings["handshake_timeout_ms"] = 2, 1000
-	// Set this in either case, because the user's profile may skip shards silently.
+	// Always set this, because the ClickHouse user's profile may enable it and so hide a missing shard.
 	settings["skip_unavailable_shards"] = 0
 	if partialOf(ctx).skips() {
 		settings["skip_unavailable_shards"] = 1
 	}
 	return regexp.MustCompile(`\b`+s.o.Database+`\.\w+`).ReplaceAllStringFunc(sql, func(name string) string {
-		if _, ok := visibleRows[name[len(s.o.Database)+1:]]; ok { // every table that queries read
+		if _, ok := visibleRows[name[len(s.o.Database)+1:]]; ok { // visibleRows has a key for each table that queries read
 			return name + allShards
 		}
 		return name
@@ -101,8 +101,8 @@ type partial struct{ skipping atomic.Bool }
 
 type partialKey struct{}
 
-// withPartial returns a context whose queries may skip unreachable shards, if the caller has allowed that. Pass the
-// result of the queries to partial.mark.
+// withPartial returns a context whose queries may skip unreachable shards, if the caller has allowed that. The caller
+// must pass its result to partial.mark.
 func withPartial(ctx context.Context) (context.Context, *partial) {
 	if !trail.PartialAllowed(ctx) {
 		return ctx, nil
@@ -144,7 +144,7 @@ func (p *partial) mark(answer *trail.Answer, reason *string, c *trail.Coverage) 
 // it is, but Status names those that this node cannot reach.
 var errShardDown = errors.New("a ClickHouse shard is unreachable or behind")
 
-// asShardDown returns errShardDown if that is what err means, and otherwise err.
+// asShardDown converts ClickHouse's errors for an unavailable shard to errShardDown. It returns other errors unchanged.
 func asShardDown(err error) error {
 	if e, ok := errors.AsType[*clickhouse.Exception](err); ok && (e.Code == codeNoReplica || e.Code == codeReplicasStale) {
 		return errShardDown

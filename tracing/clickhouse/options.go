@@ -112,7 +112,7 @@ func (o Options) withDefaults() (Options, error) {
 			o.Cluster))
 	}
 	if o.sharded() && o.Cluster == "" {
-		errs = append(errs, errors.New("trail store: several shards need the name of their cluster"))
+		errs = append(errs, errors.New("trail store: the address lists several shards, but no cluster is named"))
 	}
 	if o.KeepFor < minKeepFor {
 		errs = append(errs, fmt.Errorf("trail store: invalid keepFor %s: must be at least %s", o.KeepFor, minKeepFor))

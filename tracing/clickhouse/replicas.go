@@ -16,7 +16,7 @@ func (s *Store) checkNoReplicaHasTables(ctx context.Context) error {
 		return nil
 	}
 	where := fmt.Sprintf("database = '%s' AND name = '%s'", s.o.Database, migrationsTable)
-	if s.o.sharded() { // a new shard is empty, and gets tables of its own
+	if s.o.sharded() { // check only this shard, because a new shard has no tables yet
 		name, err := shardName(ctx, s.conn)
 		if err != nil {
 			return err

@@ -50,7 +50,7 @@ func (s *Store) checkShardCount(ctx context.Context) error {
 }
 
 // checkShardMacros returns an error unless Options.Addr groups the servers as their shard macros do. A block that is
-// retried on another shard would be stored twice, and replicas that pass for shards would be read twice. Servers that do
+// retried on another shard would be stored twice, and replicas that are listed as shards would be read twice. Servers that do
 // not respond are not checked.
 func (s *Store) checkShardMacros(ctx context.Context) error {
 	if !s.o.sharded() {
@@ -99,7 +99,7 @@ func shardName(ctx context.Context, conn driver.Conn) (name string, err error) {
 	return name, err
 }
 
-// shardProblem returns why the first unavailable shard cannot be written, or "" if all are available.
+// shardProblem describes the first unavailable shard. It returns "" if all shards are available.
 func (s *Store) shardProblem() string {
 	statuses := make([]trail.Status, len(s.shards))
 	var wg sync.WaitGroup // the first call to Status waits for a ping
@@ -150,7 +150,7 @@ func (s *Store) locate(ctx context.Context, broker string) (int, error) {
 	}
 	for i, err := range errs {
 		if err != nil {
-			return 0, fmt.Errorf("cannot tell whether %s has the rows of broker group %s: %w", s.describeShard(i), broker, err)
+			return 0, fmt.Errorf("cannot check whether %s has the rows of broker group %s: %w", s.describeShard(i), broker, err)
 		}
 	}
 	return initialShard(broker, len(s.shards)), nil

@@ -113,7 +113,7 @@ func (s *Store) ping() health {
 }
 
 // retrySchema retries a failed migration. Without it, a node with no rows to ship and no queries
-// would never recover. It also gives a new shard its tables, which queries need even if no broker group writes there.
+// would never recover. It also creates the tables of a new shard, which queries need even if it stays empty.
 func (s *Store) retrySchema(ctx context.Context) {
 	s.mu.Lock()
 	failed := s.mu.migrationError != ""

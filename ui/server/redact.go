@@ -111,7 +111,7 @@ func (t visibleTrail) Search(ctx context.Context, q trail.Query) (trail.Matches,
 			return page, err
 		}
 		all.Messages, all.Next = append(all.Messages, visible(ctx, page.Messages)...), page.Next
-		// The pages cover the same range, and only the last tells whether matches remain.
+		// The pages cover the same range, and only the last reports whether matches remain.
 		partial := cmp.Or(all.Coverage.PartialReason(), page.Coverage.PartialReason())
 		all.Coverage = page.Coverage
 		if partial != "" {

@@ -208,7 +208,7 @@ func (l *link) read(conn net.Conn) error {
 			continue
 		}
 		if e := l.takePending(f.Opaque); e != nil {
-			client := e.conn.rpc // a retry hands e to another goroutine
+			client := e.conn.rpc // read this first, because a retry passes e to another goroutine
 			l.r.handleResponse(e, &f)
 			clients.add(client)
 		}

@@ -202,7 +202,7 @@ func (t *Table) Restore(b []byte) error {
 }
 
 // index builds the two maps of a parent with n lite topics. They are filled concurrently, because with a million lite
-// topics their cache misses are most of a restart.
+// topics, filling them is a large part of a restart.
 func (t *Table) index(p *parent, n int) {
 	var wg sync.WaitGroup
 	wg.Go(func() {

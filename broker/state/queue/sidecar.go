@@ -255,7 +255,7 @@ func (s *sidecar) find(h uint64) ([]int64, error) {
 // lowerBound returns the index of the first key whose hash is at least h.
 //
 // Each probe is a system call. Hashes are uniformly distributed, so the distance between a probed hash and h predicts
-// how many keys lie between them, which takes about six probes instead of twenty. Many copies of one key break that
+// how many keys lie between them, and a search takes about five probes. Many copies of one key break that
 // assumption, so the search falls back to bisection after maxGuesses.
 func (s *sidecar) lowerBound(h uint64) (int64, error) {
 	const maxGuesses = 10

@@ -58,10 +58,10 @@ var splitBy = map[string]string{"messages": "position", "deliveries": "sent", "s
 
 var distributedTable = regexp.MustCompile(`FROM (\w+)\.\w+_all\b`)
 
-// A Member stands in for one server of a ClickHouse cluster. It forwards statements to a single server, without the
+// A Member simulates one server of a ClickHouse cluster. It forwards statements to a single server, without the
 // clauses that need Keeper.
 //
-// Distributed tables are real, but both of their shards read the same table. A filter gives each shard half of the
+// Distributed tables are real, but both of their shards read the same table. A filter assigns each shard half of the
 // rows, without regard to broker groups, so a query is only correct if it combines the shards properly.
 type Member struct {
 	Shard string // the value of the shard macro; the default is "1"

@@ -67,7 +67,7 @@ func TestMatchesSimulator(t *testing.T) {
 		}
 	}
 	// "Unknown" is never wrong inside a gap, so check that gaps do not excuse most answers. The runs that lose a part of
-	// the log are left out, because such a loss makes the fate of nearly every earlier message unknown.
+	// the log are left out, because such a loss makes the outcome of most earlier messages unknown.
 	if whole[reconcile.Unknown] > whole[reconcile.Once] {
 		t.Errorf("with the whole log, %d messages are unknown and only %d consumed once", whole[reconcile.Unknown],
 			whole[reconcile.Once])
