@@ -472,6 +472,7 @@ export function makeLifecycle(m, i, now, state, happenings) {
   const life = {
     answer: 'found',
     ...out,
+    coverage: { fromMicros: m.appendedMicros, toMicros: now * 1000, brokers: [m.broker], gaps: [] },
     traceId: m.traceIn || 'c1c6a2f0e04d7b7d39bb8a5c7d1f0a11',
     shippedToMicros: (now - 1100) * 1000,
     happenings: happenings.filter((h) => h.group && h.atMicros > m.appendedMicros).slice(0, 3),

@@ -634,6 +634,7 @@ function message(fixture, id, part, now) {
         steps: [],
         happenings: [],
         notRecorded: [],
+        coverage: { fromMicros: 0, toMicros: now * 1000, brokers: [], gaps: [] },
         traceId: '',
         shippedToMicros: (now - 1100) * 1000,
       },
