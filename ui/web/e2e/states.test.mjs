@@ -372,6 +372,30 @@ describe('states', () => {
         await screenshot(page, 'hostile-body')
       },
     ))
+  it('warns that a lifecycle may be incomplete while a shard is down', () =>
+    withoutErrors('demo', '/messages?topic=orders', async (page) => {
+      await page.route(/\/api\/v1\/messages\/[0-9A-F]+(\?|$)/, async (route) => {
+        const json = await (await route.fetch()).json()
+        json.life.coverage.gaps.push({ code: 'shard-down' })
+        await route.fulfill({ json })
+      })
+      await page.locator('.vt-body [role=row]').first().dblclick()
+      await page.getByText('A ClickHouse shard is unreachable').waitFor()
+      await screenshot(page, 'message-shard-down')
+    }))
+  it('handles a key that is pressed as soon as the rows appear', () =>
+    withoutErrors('demo', '/nope', async (page) => {
+      // The observer runs before React's deferred effects, as a key press can on a busy machine.
+      await page.addInitScript(() =>
+        new MutationObserver((_, observer) => {
+          if (!document.querySelector('.vt-body [role=row]')) return
+          observer.disconnect()
+          window.dispatchEvent(new KeyboardEvent('keydown', { key: 'j' }))
+        }).observe(document, { childList: true, subtree: true }),
+      )
+      await page.goto(base + '/messages?topic=orders')
+      await page.locator('.vt-body [role=row][aria-selected=true]').waitFor()
+    }))
   it('reports that a busy topic is sampled, and sends a test message', () =>
     withoutErrors('demo', '/topics/orders?tab=live', async (page) => {
       await page.locator('.vt-body [role=row]').first().waitFor()

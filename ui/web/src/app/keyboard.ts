@@ -1,6 +1,6 @@
 // A single global keyboard listener. Each key goes to the most recently registered map that handles
 // it.
-import { useEffect, useRef } from 'react'
+import { useLayoutEffect, useRef } from 'react'
 
 export type KeyMap = Record<string, (e: KeyboardEvent) => void>
 
@@ -50,12 +50,16 @@ function dispatch(key: string, e: KeyboardEvent): boolean {
 
 if (typeof window !== 'undefined') window.addEventListener('keydown', handleKeyDown)
 
+/**
+ * Handles keys while the component is mounted. It uses layout effects because other effects run after
+ * the browser has painted, and a key pressed in between would act on the previous state.
+ */
 export function useKeys(map: KeyMap, enabled = true) {
   const ref = useRef(map)
-  useEffect(() => {
+  useLayoutEffect(() => {
     ref.current = map
   })
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (!enabled) return
     maps.push(ref)
     return () => void maps.splice(maps.indexOf(ref), 1)

@@ -1,7 +1,7 @@
 // A uPlot line chart. All charts on a page share one cursor, and dragging narrows the page's time
 // range.
 import { useComputedColorScheme } from '@mantine/core'
-import { useEffect, useMemo, useRef, useState } from 'react'
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'react'
 import uPlot from 'uplot'
 import { useChanges, type Change } from '../api/changes'
 import { useChangeScope, useIsFirstChart } from '../app/chart-markers'
@@ -182,7 +182,7 @@ function Plot(p: LineChartProps & MarkerProps & { zone: Zone; onCursor: (i: numb
   const scheme = useComputedColorScheme('light')
   const [width, setWidth] = useState(0)
   const latest = useRef(p)
-  useEffect(() => {
+  useLayoutEffect(() => {
     latest.current = p
   })
   const data = useMemo(

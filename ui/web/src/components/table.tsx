@@ -14,6 +14,7 @@ import {
   useCallback,
   useEffect,
   useId,
+  useLayoutEffect,
   useMemo,
   useRef,
   useState,
@@ -157,7 +158,7 @@ export function Table<R>(p: TableProps<R>) {
     else (p.onSelect ?? ((r: R) => p.open?.(r, false)))(rows[i].original)
   }
   const latest = useRef(click)
-  useEffect(() => {
+  useLayoutEffect(() => {
     latest.current = click
   })
   const onClick = useCallback((i: number, e: React.MouseEvent) => latest.current(i, e), [])
