@@ -27,6 +27,7 @@ type conn struct {
 	relayedClients map[string]*service.Client // if the peer is a replica: its clients, by address
 	lane           int                        // index of the relay connection for this client's requests
 	relayedPoll    atomic.Bool                // whether a pull or pop was ever relayed for this client
+	toRelay        []*relayedCall             // requests from the current read that are not yet submitted to the relay
 	frame          *wire.Frame                // request being handled, while a request.do handler runs
 	subjects       []auditSubject             // of frame, if it is being recorded in the audit log
 	batchFrames    *savedFrames               // raw frames of batch; nil with a single replica

@@ -117,8 +117,20 @@ func (c *conn) maybeRelay(f *wire.Frame) bool {
 		c.rejectNotLeader(&call)
 		return true
 	}
-	c.relay(f)
+	if e := c.newRelayedCall(f); e != nil {
+		c.toRelay = append(c.toRelay, e)
+	}
 	return true
+}
+
+// submitRelayed sends the requests that maybeRelay has collected from one socket read. If each were sent as soon as it
+// is parsed, they would reach the leader in fragments, and it would write smaller log entries.
+func (c *conn) submitRelayed() {
+	for _, e := range c.toRelay {
+		c.s.relay.submit(e)
+	}
+	clear(c.toRelay)
+	c.toRelay = c.toRelay[:0]
 }
 
 // rejectNotLeader rejects a relayed request with a marker that tells the relaying replica that the
@@ -152,6 +164,13 @@ func (c *conn) relayRaw(raw []byte) {
 
 // relay sends f to the leader.
 func (c *conn) relay(f *wire.Frame) {
+	if e := c.newRelayedCall(f); e != nil {
+		c.s.relay.submit(e)
+	}
+}
+
+// newRelayedCall prepares f for the leader. If f cannot be relayed, it rejects f and returns nil.
+func (c *conn) newRelayedCall(f *wire.Frame) *relayedCall {
 	e := &relayedCall{conn: c, lane: c.lane, call: c.newCall(f), retryUntil: time.Now().Add(leaderWait)}
 	if requests[f.Code].slow {
 		e.lane = slowLane
@@ -160,7 +179,7 @@ func (c *conn) relay(f *wire.Frame) {
 		e.pull = &service.PullRequest{Client: c.client, ReceivedMicros: time.Now().UnixMicro()}
 		if err := c.parsePull(e.pull, f); err != nil {
 			e.reject(err)
-			return
+			return nil
 		}
 	}
 	if e.pull != nil || requests[f.Code].longPoll {
@@ -174,12 +193,12 @@ func (c *conn) relay(f *wire.Frame) {
 	e.frame, rejection = c.encodeRelayed(f)
 	if rejection != nil {
 		e.reject(rejection)
-		return
+		return nil
 	}
 	if e.blocksShutdown() {
 		c.rpc.AddPending(1)
 	}
-	c.s.relay.submit(e)
+	return e
 }
 
 // blocksShutdown reports whether a graceful shutdown waits for the response. It does not wait for
@@ -190,8 +209,9 @@ func (e *relayedCall) blocksShutdown() bool {
 
 // encodeRelayed encodes f for the leader, with the relay's fields added.
 func (c *conn) encodeRelayed(f *wire.Frame) ([]byte, *service.Error) {
+	f.Fields = slices.Grow(f.Fields, 3) // the connection reuses f, so this rarely allocates
 	own := *f
-	own.Fields = append(slices.Clip(f.Fields), wire.Field{Name: []byte(relayedField), Value: []byte(c.s.opts.Broker)},
+	own.Fields = append(f.Fields, wire.Field{Name: []byte(relayedField), Value: []byte(c.s.opts.Broker)},
 		wire.Field{Name: []byte(fromField), Value: []byte(c.client.AddrText())})
 	if id := c.client.Identity().ClientID; id != "" {
 		own.Fields = append(own.Fields, wire.Field{Name: []byte(clientField), Value: []byte(id)})

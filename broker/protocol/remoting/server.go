@@ -230,7 +230,9 @@ func (c *conn) call(r *request, f *wire.Frame) {
 		c.rejectUnsupported(&call)
 		return
 	}
-	c.submit() // keep earlier sends ahead of this request
+	// Keep earlier requests ahead of this one.
+	c.submit()
+	c.submitRelayed()
 	c.frame = f
 	if r.audit != nil {
 		c.watch(r.audit, &call, f)
@@ -243,6 +245,7 @@ func (c *conn) call(r *request, f *wire.Frame) {
 func (s *Server) Flush(c *rpc.Conn) {
 	k := c.Data.(*conn)
 	k.submit()
+	k.submitRelayed()
 	k.readAt = 0
 }
 
