@@ -110,7 +110,58 @@ func (r *topicRun) warmAndMeasure(ctx context.Context, warm, duration time.Durat
 		return m, err
 	}
 	r.idleCores = min(r.idleCores, idle)
-	return r.period(ctx, duration)
+	mergedBefore, err := r.merged()
+	if err != nil {
+		return m, err
+	}
+	if m, err = r.period(ctx, duration); err != nil || len(r.engines) == 0 {
+		return m, err
+	}
+	return m, r.addPendingMerges(ctx, &m, mergedBefore)
+}
+
+// merged returns the number of messages that were merged at least once, summed over the replicas of the trail.
+func (r *topicRun) merged() (total int64, err error) {
+	for _, e := range r.engines {
+		n, err := e.merged()
+		if err != nil {
+			return 0, err
+		}
+		total += n
+	}
+	return total, nil
+}
+
+// addPendingMerges corrects m so that it includes one merge of each of its messages. The engine merges only every few
+// minutes, so a period can end before any merge, or include the merge of earlier messages. The cost of merging a message
+// is measured by merging all of them.
+func (r *topicRun) addPendingMerges(ctx context.Context, m *measurement, mergedBefore int64) error {
+	mergedAfter, err := r.merged()
+	if err != nil {
+		return err
+	}
+	before, err := r.sample()
+	if err != nil {
+		return err
+	}
+	for _, e := range r.engines {
+		if err := e.mergeAll(ctx); err != nil {
+			return err
+		}
+	}
+	after, err := r.sample()
+	if err != nil {
+		return err
+	}
+	replicas := int64(len(r.engines))
+	m.addMerges(after.children-before.children, replicas*int64(r.sent), replicas*int64(m.messages)-(mergedAfter-mergedBefore))
+	return nil
+}
+
+// addMerges adds the CPU time of merging pending rows, given that merging all rows took cpu. pending may be negative.
+func (m *measurement) addMerges(cpu time.Duration, all, pending int64) {
+	share := time.Duration(float64(cpu) * float64(pending) / float64(all))
+	m.cpu, m.engineCPU = m.cpu+share, m.engineCPU+share
 }
 
 // A systemUsage is a sample of the CPU time of a system.

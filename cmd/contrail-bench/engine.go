@@ -12,16 +12,21 @@ import (
 	"time"
 )
 
-// An engine is a client of a node's embedded trail engine, for queries that return one number.
-type engine struct{ http.Client }
+// An engine is a client of a node's embedded trail engine.
+type engine struct{ readOnly, readWrite *http.Client }
+
+func socketClient(path string, timeout time.Duration) *http.Client {
+	return &http.Client{Timeout: timeout,
+		Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+			return (&net.Dialer{}).DialContext(ctx, "unix", path)
+		}}}
+}
 
 // engineOf waits until the engine of the node in dir responds. On a new machine, its library is downloaded first.
 func engineOf(dir string) (*engine, error) {
-	socket := filepath.Join(dir, "trail", "run", "engine-ro.sock")
-	e := &engine{http.Client{Timeout: 10 * time.Second,
-		Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			return (&net.Dialer{}).DialContext(ctx, "unix", socket)
-		}}}}
+	run := filepath.Join(dir, "trail", "run")
+	e := &engine{socketClient(filepath.Join(run, "engine-ro.sock"), 10*time.Second),
+		socketClient(filepath.Join(run, "engine.sock"), time.Hour)}
 	for began := time.Now(); ; time.Sleep(200 * time.Millisecond) {
 		if _, err := e.query("SELECT 1"); err == nil || time.Since(began) > 3*time.Minute {
 			return e, err
@@ -45,18 +50,38 @@ func (e *engine) merged() (int64, error) {
 		"table = 'messages'")
 }
 
+// mergeAll merges all parts of the tables that grow with the number of messages.
+func (e *engine) mergeAll(ctx context.Context) error {
+	for _, table := range []string{"messages", "deliveries", "settlements"} {
+		if _, err := post(ctx, e.readWrite, "OPTIMIZE TABLE contrail."+table+" FINAL"); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// query runs a query that returns one number.
 func (e *engine) query(query string) (int64, error) {
-	a, err := e.Post("http://engine/", "text/plain", strings.NewReader(query))
+	text, err := post(context.Background(), e.readOnly, query)
 	if err != nil {
 		return 0, err
 	}
-	defer a.Body.Close()
-	b, err := io.ReadAll(io.LimitReader(a.Body, 1<<16))
+	return strconv.ParseInt(strings.TrimSpace(text), 10, 64)
+}
+
+func post(ctx context.Context, c *http.Client, statement string) (string, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://engine/", strings.NewReader(statement))
 	if err != nil {
-		return 0, err
+		return "", err
 	}
-	if a.StatusCode != http.StatusOK {
-		return 0, fmt.Errorf("engine: %s: %s", a.Status, b)
+	response, err := c.Do(request)
+	if err != nil {
+		return "", err
 	}
-	return strconv.ParseInt(strings.TrimSpace(string(b)), 10, 64)
+	defer response.Body.Close()
+	b, err := io.ReadAll(io.LimitReader(response.Body, 1<<16))
+	if err == nil && response.StatusCode != http.StatusOK {
+		err = fmt.Errorf("engine: %s: %s", response.Status, b)
+	}
+	return string(b), err
 }

@@ -47,6 +47,7 @@ func liteCommand() *cobra.Command {
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			s.out = cmd.OutOrStdout()
+			collectRarely()
 			return s.run()
 		}}
 	c.Flags().StringVar(&s.binary, "contrail", "bin/contrail", "path of the contrail program")

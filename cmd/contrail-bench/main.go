@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"time"
@@ -27,6 +28,10 @@ func root() *cobra.Command {
 		stateCommand(), grpcCommand(), liteCommand(), wideCommand())
 	return c
 }
+
+// collectRarely makes this process collect garbage rarely, which leaves more CPU time to the servers. The client libraries
+// allocate a lot but keep little, so by default grpc-go spends a quarter of its time in the collector.
+func collectRarely() { debug.SetGCPercent(1600) }
 
 func listCommand() *cobra.Command {
 	return &cobra.Command{Use: "list",

@@ -78,6 +78,7 @@ func tableCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, words []string) error {
 			ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 			defer stop()
+			collectRarely()
 			return s.run(ctx, cmd.OutOrStdout(), cmd.ErrOrStderr(), words)
 		},
 	}
@@ -86,7 +87,7 @@ func tableCommand() *cobra.Command {
 	f.StringVar(&s.before, "before", "", "another contrail program to compare with")
 	f.IntVar(&s.nodes, "nodes", 1, "number of replicas: 1 or 3")
 	f.StringVar(&s.ack, "ack", string(synced), "when a send is acknowledged: fdatasync or page-cache")
-	f.DurationVar(&s.warm, "warm", 20*time.Second, "how long to send before each row is measured")
+	f.DurationVar(&s.warm, "warm", 30*time.Second, "how long to send before each row is measured")
 	f.DurationVar(&s.duration, "duration", time.Minute, "how long to send for each row")
 	f.Int64Var(&s.touchGiB, "touch", 0, "GiB of free memory to touch before each row (see run --touch)")
 	for _, p := range s.peers() {

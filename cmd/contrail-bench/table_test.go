@@ -113,3 +113,15 @@ func TestMeasurementLastsUntilEverythingIsConsumed(t *testing.T) {
 		t.Errorf("got %v, want an error about the lost messages", err)
 	}
 }
+
+func TestEachMessageIsChargedOneMerge(t *testing.T) {
+	// Merging costs 2 µs per row. The warm-up sent 500 messages, and the period sent 1,000 at 5 µs each.
+	for _, mergedInPeriod := range []int64{0, 400, 1000, 1500} {
+		engine := 5*time.Millisecond + time.Duration(mergedInPeriod)*2*time.Microsecond
+		m := measurement{messages: 1000, cpu: 20*time.Millisecond + engine, engineCPU: engine}
+		m.addMerges(3*time.Millisecond, 1500, 1000-mergedInPeriod)
+		if all, engine := m.perMessage(m.cpu), m.perMessage(m.engineCPU); all != 27 || engine != 7 {
+			t.Errorf("with %d merged in the period: %v µs, of which the engine used %v; want 27 and 7", mergedInPeriod, all, engine)
+		}
+	}
+}
