@@ -91,7 +91,7 @@ type relayedCall struct {
 
 // maybeRelay relays f if only the leader can serve it and this replica is a follower. It reports
 // whether f has been relayed or rejected; if not, the caller must handle it. It also sets c.origin
-// and c.relayed for f.
+// and c.relayed for f. A relayed request may stay in c.toRelay until submitRelayed is called.
 func (c *conn) maybeRelay(f *wire.Frame) bool {
 	c.origin = c.client
 	mark := f.Get(relayedField)
@@ -109,6 +109,7 @@ func (c *conn) maybeRelay(f *wire.Frame) bool {
 		return true
 	}
 	if c.s.isLeader() {
+		c.submitRelayed() // this replica may have been elected during the current read
 		return false
 	}
 	c.submit() // keep earlier sends ahead of this request
@@ -119,6 +120,11 @@ func (c *conn) maybeRelay(f *wire.Frame) bool {
 	}
 	if e := c.newRelayedCall(f); e != nil {
 		c.toRelay = append(c.toRelay, e)
+		if e.pull != nil {
+			// The relay may serve a pull locally. The reader must see that response before it handles the next
+			// frame, so that it can pause for a slow client.
+			c.submitRelayed()
+		}
 	}
 	return true
 }

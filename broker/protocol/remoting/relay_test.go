@@ -1,6 +1,7 @@
 package remoting
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/limitlog"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/offset"
@@ -361,6 +363,35 @@ func TestPullWithoutLeader(t *testing.T) {
 	}
 	if n := fs[0].server.Relay(); n.LocalPulls.Load() == 0 || n.Failed.Load() == 0 {
 		t.Fatalf("counted %d pulls, %d failures", n.LocalPulls.Load(), n.Failed.Load())
+	}
+}
+
+// Pulls that a follower serves itself pause the connection when their responses pile up, instead of closing it.
+func TestPipelinedPullsWithoutLeader(t *testing.T) {
+	t.Parallel()
+	const size = 4 << 20
+	g := startTrio(t)
+	l := g.follow()
+	fs := g.followers()
+	fs[0].client().ok(wire.SendMessageV2, strings.Repeat("x", size), sendFields("orders")...)
+	g.follow()
+	l.crash()
+	fs[1].crash()
+	g.await("the replica to lose its leader", func() bool { return fs[0].svc.Leader() == 0 })
+	// Pipeline enough pulls to exceed the limit twice, after a request that enlarges the connection's read buffer.
+	const pulls = 2 * rpc.OutboundClose / size
+	c := fs[0].raw()
+	c.send(wire.Binary, 1, wire.PullMessage, strings.Repeat(" ", 32<<10), pullFields("g", "orders", 0)...)
+	c.read()
+	frames := bytes.Repeat(framed(0, wire.PullMessage, "", pullFields("g", "orders", 0)...), pulls)
+	if _, err := c.c.Write(frames); err != nil {
+		t.Fatal(err)
+	}
+	g.await("the connection to pause", func() bool { return fs[0].server.Stats().Stalled.Load() > 0 })
+	for i := range pulls {
+		if a := c.read(); a.Code != service.CodeSuccess || len(a.Body) < size {
+			t.Fatalf("pull %d: code %d, %d bytes", i, a.Code, len(a.Body))
+		}
 	}
 }
 

@@ -241,7 +241,7 @@ func (c *conn) call(r *request, f *wire.Frame) {
 	c.frame, c.subjects = nil, nil
 }
 
-// Flush implements rpc.Handler. It submits the batch of sends from the last socket read.
+// Flush implements rpc.Handler. It submits the sends and the relayed requests from the last socket read.
 func (s *Server) Flush(c *rpc.Conn) {
 	k := c.Data.(*conn)
 	k.submit()
