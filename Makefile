@@ -59,6 +59,7 @@ bench: bin/contrail bin/contrail-bench ## measure CPU time per message in each s
 compare: bin/contrail bin/contrail-bench ## compare with Apache RocketMQ, NATS and Kafka; needs Java and Maven; TABLE holds more flags
 	@cmd/contrail-bench/peers/compare.sh 1 fdatasync $(TABLE)
 	@cmd/contrail-bench/peers/compare.sh 1 page-cache $(TABLE)
+	@PEERS=nats cmd/contrail-bench/peers/compare.sh 3 fdatasync $(TABLE)
 	@cmd/contrail-bench/peers/compare.sh 3 fdatasync $(TABLE)
 
 clean: ## remove build output; data in run/ stays
