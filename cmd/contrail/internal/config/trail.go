@@ -33,13 +33,14 @@ func ClickHouseAddress(text string) (o clickhouse.Options, err error) {
 		return o, errNoClickhouse
 	}
 	o.Addr = strings.ReplaceAll(parts[2], " ", "")
-	for host := range strings.SplitSeq(strings.ReplaceAll(o.Addr, ";", ","), ",") {
+	hosts := strings.Split(strings.ReplaceAll(o.Addr, ";", ","), ",")
+	for i, host := range hosts {
 		u, err := url.Parse(parts[1] + host + parts[3])
 		if strings.Contains(parts[3], "@") && (err != nil || strings.Contains(u.Path+u.Fragment, "@")) {
 			return o, errors.New("trail.engine: write /, ? and # in the password as %2F, %3F and %23")
 		}
 		if err != nil || u.Host == "" {
-			return o, errNoClickhouse
+			return o, invalidServer(hosts, i)
 		}
 		q := u.Query()
 		password, _ := u.User.Password()
@@ -52,7 +53,33 @@ func ClickHouseAddress(text string) (o clickhouse.Options, err error) {
 		return o, fmt.Errorf("trail.engine: %s lists several servers; they must belong to one cluster, named with ?cluster=",
 			o.Addr)
 	}
-	return o, nil
+	return o, checkShardsDisjoint(o.Addr)
+}
+
+// invalidServer returns the error for a URL that cannot be parsed with hosts[i]. It does not quote the host, which is a
+// user and a password if the URL lacks an @.
+func invalidServer(hosts []string, i int) error {
+	if hosts[i] == "" {
+		return fmt.Errorf("invalid trail.engine: server %d of %d is empty; remove the extra comma or semicolon", i+1, len(hosts))
+	}
+	if _, err := url.Parse("//" + hosts[i]); err != nil && len(hosts) > 1 {
+		return fmt.Errorf("invalid trail.engine: server %d of %d must be host:port, with a numeric port", i+1, len(hosts))
+	}
+	return errNoClickhouse
+}
+
+// checkShardsDisjoint returns an error if a list of servers has the same one in two shards.
+func checkShardsDisjoint(list string) error {
+	shardOf := map[string]int{}
+	for shard, replicas := range strings.Split(strings.ToLower(list), ";") {
+		for host := range strings.SplitSeq(replicas, ",") {
+			if other, ok := shardOf[host]; ok && other != shard {
+				return fmt.Errorf("invalid trail.engine: %s is listed in shards %d and %d", host, other+1, shard+1)
+			}
+			shardOf[host] = shard
+		}
+	}
+	return nil
 }
 
 // checkTrail runs the checks that the trail store makes when a node opens it.
