@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"os/signal"
 	"slices"
@@ -131,8 +132,28 @@ func (s *tableRun) check() error {
 			least = 1
 		}
 		if len(p.addrs) > 0 && len(p.pids) < least {
-			errs = append(errs, fmt.Errorf("--%s-pid names %d processes: it must name all of them, at least %d", p.flag,
-				len(p.pids), least))
+			errs = append(errs, fmt.Errorf("--%s requires --%[1]s-pid with the IDs of all its processes: got %d, want at least %d",
+				p.flag, len(p.pids), least))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// checkPeersRunning reports a wrong address or process ID before minutes are spent on Contrail's rows.
+func (s *tableRun) checkPeersRunning() error {
+	var errs []error
+	for _, p := range s.peers() {
+		for _, addr := range p.addrs {
+			if conn, err := net.DialTimeout("tcp", addr, 5*time.Second); err != nil {
+				errs = append(errs, fmt.Errorf("--%s: %w", p.flag, err))
+			} else {
+				conn.Close()
+			}
+		}
+		for _, pid := range p.pids {
+			if _, err := cpuOf(pid); err != nil {
+				errs = append(errs, fmt.Errorf("--%s-pid %d: %w", p.flag, pid, err))
+			}
 		}
 	}
 	return errors.Join(errs...)
@@ -213,7 +234,10 @@ func (s *tableRun) run(ctx context.Context, out, progress io.Writer, words []str
 	}
 	rows := plan(s.systems(), words)
 	if len(rows) == 0 {
-		return fmt.Errorf("no row has all of %q: the words are remoting, grpc, single and batch", words)
+		return fmt.Errorf("invalid row filter %q: must be remoting or grpc, single or batch, or one of each", words)
+	}
+	if err := s.checkPeersRunning(); err != nil {
+		return err
 	}
 	var failures []error
 	for i, r := range rows {

@@ -65,8 +65,21 @@ func TestPeerNeedsAllItsProcesses(t *testing.T) {
 		t.Error(err)
 	}
 	s.nodes = 3
-	if err := s.check(); err == nil || !strings.Contains(err.Error(), "--nats-pid names 1 processes") {
+	if err := s.check(); err == nil || !strings.Contains(err.Error(), "--nats-pid with the IDs of all its processes: got 1, want at least 3") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestStoppedPeerIsReportedBeforeMeasuring(t *testing.T) {
+	addr, err := freeAddr()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := tableRun{nodes: 1, ack: string(synced), warm: time.Second, duration: time.Second, nats: peer{[]string{addr}, []int{1 << 23}}}
+	var out strings.Builder
+	err = s.run(t.Context(), &out, &out, nil)
+	if err == nil || !strings.Contains(err.Error(), "--nats: ") || !strings.Contains(err.Error(), "--nats-pid ") || out.Len() > 0 {
+		t.Errorf("got %v after the output %q", err, out.String())
 	}
 }
 
