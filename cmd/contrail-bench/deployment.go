@@ -133,7 +133,7 @@ func (r *topicRun) merged() (total int64, err error) {
 }
 
 // addPendingMerges corrects m so that it includes the first merge of each of its messages. The engine merges only every
-// few minutes, so a period can end before any merge, or include the merge of earlier messages. The cost of merging a
+// minute or more, so a period can end before any merge, or include the merge of earlier messages. The cost of merging a
 // message is measured by merging all of them. The much smaller tables of deliveries and settlements are assumed to be
 // merged when the messages are.
 func (r *topicRun) addPendingMerges(ctx context.Context, m *measurement, mergedBefore int64) error {
@@ -159,8 +159,9 @@ func (r *topicRun) addPendingMerges(ctx context.Context, m *measurement, mergedB
 	return nil
 }
 
-// addMerges adds the CPU time of merging pending rows, given that merging all rows took cpu. pending is negative if
-// the period also merged rows of the warm-up.
+// addMerges adds the fraction pending/all of cpu to m, where cpu is the time that merging all rows took. pending is the
+// number of rows that the period inserted minus those that it merged. It can be negative, because a period may also
+// merge rows of the warm-up.
 func (m *measurement) addMerges(cpu time.Duration, all, pending int64) {
 	share := time.Duration(float64(cpu) * float64(pending) / float64(all))
 	m.cpu, m.engineCPU = m.cpu+share, m.engineCPU+share

@@ -121,8 +121,8 @@ func (c *conn) maybeRelay(f *wire.Frame) bool {
 	if e := c.newRelayedCall(f); e != nil {
 		c.toRelay = append(c.toRelay, e)
 		if e.pull != nil {
-			// The relay may serve a pull locally. The reader must see that response before it handles the next
-			// frame, so that it can pause for a slow client.
+			// The relay may serve a pull locally. Submit it now, so that the connection's read loop counts
+			// the response and can pause for a slow client before it handles the next frame.
 			c.submitRelayed()
 		}
 	}
@@ -215,7 +215,7 @@ func (e *relayedCall) blocksShutdown() bool {
 
 // encodeRelayed encodes f for the leader, with the relay's fields added.
 func (c *conn) encodeRelayed(f *wire.Frame) ([]byte, *service.Error) {
-	f.Fields = slices.Grow(f.Fields, 3) // the connection reuses f, so this rarely allocates
+	f.Fields = slices.Grow(f.Fields, 3) // for the fields below; the connection reuses f, so this rarely allocates
 	own := *f
 	own.Fields = append(f.Fields, wire.Field{Name: []byte(relayedField), Value: []byte(c.s.opts.Broker)},
 		wire.Field{Name: []byte(fromField), Value: []byte(c.client.AddrText())})
