@@ -1,6 +1,6 @@
 # Events of the journal. The codes are defined in broker/storage/journal/events.go. A node stores the English text.
-# Earlier versions parse the stored text of consumer-joined, consumer-left, topic-created, topic-deleted, unread-deleted
-# and broker-stalled, so these must not change.
+# Earlier versions parse the stored text of consumer-joined, consumer-left, topic-created, topic-deleted,
+# unread-deleted, broker-stalled and log-replayed, so these must not change.
 
 # Clients and consumer groups.
 client-connected:
@@ -156,6 +156,9 @@ node-reachable:
 broker-stalled:
   en: "the broker stalled for {duration}: a slow disk, or too little CPU"
   zh: "Broker 停顿了 {duration}：磁盘过慢或 CPU 不足"
+log-replayed:
+  en: "the broker spent {duration} replaying its log at startup"
+  zh: "Broker 启动时重放日志，耗时 {duration}"
 clock-jumped-forward:
   en: "the system clock jumped forward by {duration}"
   zh: "系统时钟向前跳变了 {duration}"

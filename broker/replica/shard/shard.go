@@ -325,6 +325,7 @@ func (s *Shard) loop() {
 	s.membership.looping.Store(true)
 	tick := ticker.NewTicker(TickInterval)
 	defer tick.Stop()
+	replay := replayProgress{applied: s.applied.Load(), last: s.log.LastIndex()}
 	for {
 		select {
 		case <-s.inbox.wake:
@@ -340,7 +341,7 @@ func (s *Shard) loop() {
 			s.scheduler.firing.wakeAt = 0
 		case <-s.proposer.batching.timer.C:
 		case now := <-tick.C:
-			s.reportStall(time.Since(now))
+			s.reportStall(time.Since(now), replay.advance(s.applied.Load()))
 			s.fail(s.tick(now))
 			tick.RearmOffset(TickInterval, s.tickDelay())
 		case <-s.stop:
@@ -379,21 +380,6 @@ func (s *Shard) stopLeading() {
 	st := s.Status()
 	st.Leads, st.Peers = false, nil
 	s.status.Store(&st)
-}
-
-// stallThreshold is the tick delay that is reported as a stall. A leader that stalls for an
-// election timeout loses its leadership.
-const stallThreshold = 500 * time.Millisecond
-
-// reportStall logs a late tick. A stall, caused by a slow disk or a lack of CPU, is the usual
-// explanation for an unexpected leader change.
-func (s *Shard) reportStall(late time.Duration) {
-	if late < stallThreshold {
-		return
-	}
-	s.opts.Log.Warn("broker group stalled: the disk is slow or the CPU is overloaded", "dir", s.opts.Dir,
-		"for", late.Round(time.Millisecond))
-	s.event(journal.BrokerStalled, "duration", late.Round(time.Millisecond))
 }
 
 // turn is one iteration of the loop. It drains the inbox, handles reported corruption and messages

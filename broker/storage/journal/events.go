@@ -74,6 +74,7 @@ const (
 	NodeUnreachable    = "node-unreachable"
 	NodeReachable      = "node-reachable"
 	BrokerStalled      = "broker-stalled"
+	LogReplayed        = "log-replayed"
 	ClockJumpedForward = "clock-jumped-forward"
 	ClockJumpedBack    = "clock-jumped-back"
 	LogFailed          = "log-failed"
@@ -157,7 +158,7 @@ var Codes = map[string][]string{
 	"config":               {SettingsChanged, RetentionChanged},
 	"node-silent":          {NodeUnreachable},
 	"node-heard":           {NodeReachable},
-	"held-up":              {BrokerStalled},
+	"held-up":              {BrokerStalled, LogReplayed},
 	"clock-jump":           {ClockJumpedForward, ClockJumpedBack},
 	"log-failed":           {LogFailed},
 	"log-damaged":          {LogDamaged},
