@@ -20,3 +20,22 @@ func TestShardListErrors(t *testing.T) {
 		}
 	}
 }
+
+func TestMisplacedPasswordIsNotQuoted(t *testing.T) {
+	for text, want := range map[string]string{
+		"clickhouse://ch:8123;user=me;password=hunter2/db":           "options must follow a ?",
+		"clickhouse://ch:8123;user=me;password=hunter2/db?cluster=c": "options must follow a ?",
+		"clickhouse://ch:8123/db;password=hunter2":                   "options must follow a ?",
+		"clickhouse://ch:8123/db&password=hunter2":                   "options must follow a ?",
+		"clickhouse://me:a/b=hunter2@ch:8123/db":                     "in the password as %2F",
+		"clickhouse://me:1,hunter2/db":                               "lists 2 servers",
+	} {
+		_, err := ClickHouseAddress(text)
+		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
+			t.Errorf("%s: got %v, want %q", text, err, want)
+		}
+	}
+	if o, err := ClickHouseAddress("clickhouse://me:aGk=@ch:8123/db"); err != nil || o.Password != "aGk=" {
+		t.Errorf("a password with an equals sign: got %q, %v", o.Password, err)
+	}
+}
