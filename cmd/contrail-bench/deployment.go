@@ -132,8 +132,8 @@ func (r *topicRun) merged() (total int64, err error) {
 	return total, nil
 }
 
-// addPendingMerges corrects m so that it includes the first merge of each of its messages. The engine merges only every
-// minute or more, so a period can end before any merge, or include the merge of earlier messages. The cost of merging a
+// addPendingMerges corrects m so that it includes the first merge of each of its messages. A minute or more can pass
+// between merges, so a period can end before any merge, or include the merge of earlier messages. The cost of merging a
 // message is measured by merging all of them. The much smaller tables of deliveries and settlements are assumed to be
 // merged when the messages are.
 func (r *topicRun) addPendingMerges(ctx context.Context, m *measurement, mergedBefore int64) error {

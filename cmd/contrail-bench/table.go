@@ -105,10 +105,10 @@ type peerFlag struct {
 
 func (s *tableRun) peers() []peerFlag {
 	return []peerFlag{
-		{&s.rocketmq, "rocketmq", "address of a master broker of Apache RocketMQ that is named broker-a"},
-		{&s.proxy, "rocketmq-proxy", "gRPC address of that broker's proxy"},
-		{&s.nats, "nats", "addresses of all NATS servers, with JetStream enabled"},
-		{&s.kafka, "kafka", "addresses of Kafka brokers"},
+		{&s.rocketmq, "rocketmq", "host:port of a master broker of Apache RocketMQ that is named broker-a"},
+		{&s.proxy, "rocketmq-proxy", "gRPC host:port of that broker's proxy"},
+		{&s.nats, "nats", "host:port of all NATS servers, with JetStream enabled"},
+		{&s.kafka, "kafka", "host:port of Kafka brokers"},
 	}
 }
 
@@ -131,6 +131,17 @@ func (s *tableRun) check() error {
 		if p.peer == &s.proxy {
 			least = 1
 		}
+		for i, addr := range p.addrs {
+			// The address is not quoted, because a URL may contain a password.
+			if _, port, err := net.SplitHostPort(addr); err != nil || port == "" || strings.ContainsAny(addr, "/@") {
+				errs = append(errs, fmt.Errorf("invalid --%s: address %d must be host:port, without a scheme or a user", p.flag, i+1))
+			}
+		}
+		for _, pid := range p.pids {
+			if pid < 1 {
+				errs = append(errs, fmt.Errorf("invalid --%s-pid %d: must be positive", p.flag, pid))
+			}
+		}
 		if len(p.addrs) > 0 && len(p.pids) < least {
 			errs = append(errs, fmt.Errorf("--%s requires --%[1]s-pid with the IDs of all its processes: got %d, want at least %d",
 				p.flag, len(p.pids), least))
@@ -152,7 +163,7 @@ func (s *tableRun) checkPeersRunning() error {
 		}
 		for _, pid := range p.pids {
 			if _, err := cpuOf(pid); err != nil {
-				errs = append(errs, fmt.Errorf("--%s-pid %d: %w", p.flag, pid, err))
+				errs = append(errs, fmt.Errorf("--%s-pid %d: no such process", p.flag, pid))
 			}
 		}
 	}

@@ -138,3 +138,14 @@ func TestEachMessageIsChargedOneMerge(t *testing.T) {
 		}
 	}
 }
+
+func TestInvalidPeerFlags(t *testing.T) {
+	for _, addr := range []string{"localhost", "localhost:", "nats://localhost", "nats://u:secret@localhost:4222", "secret@localhost:4222"} {
+		s := allPeers()
+		s.nats = peer{addrs: []string{addr}, pids: []int{0}}
+		const want = "invalid --nats: address 1 must be host:port, without a scheme or a user\ninvalid --nats-pid 0: must be positive"
+		if err := s.check(); err == nil || err.Error() != want {
+			t.Errorf("%s: got %v", addr, err)
+		}
+	}
+}
