@@ -31,8 +31,9 @@ import (
 // codes are rejected locally.
 //
 // There are several connections (lanes) to the leader. Each client connection uses one lane, which
-// preserves the order of its requests. Slow administrative requests use a separate lane, so that
-// they do not delay messages.
+// preserves the order of its requests while the leader stays the same. If this replica is elected,
+// it may serve a new request before one that it relayed earlier. Slow administrative requests use a
+// separate lane, so that they do not delay messages.
 //
 // A relayed request ends in one of four ways:
 //

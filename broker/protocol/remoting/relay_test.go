@@ -378,7 +378,7 @@ func TestPipelinedPullsWithoutLeader(t *testing.T) {
 	l.crash()
 	fs[1].crash()
 	g.await("the replica to lose its leader", func() bool { return fs[0].svc.Leader() == 0 })
-	// Pipeline enough pulls to exceed the limit twice, after a request that enlarges the connection's read buffer.
+	// Pipeline enough pulls for responses of twice the limit, after a request that enlarges the connection's read buffer.
 	const pulls = 2 * rpc.OutboundClose / size
 	c := fs[0].raw()
 	c.send(wire.Binary, 1, wire.PullMessage, strings.Repeat(" ", 32<<10), pullFields("g", "orders", 0)...)
