@@ -176,7 +176,6 @@ func Open(ctx context.Context, o Options) (*Shard, error) {
 	go s.checkpoints.sealer()
 	go s.snapshots.server()
 	go s.loop()
-	s.inbox.notify()
 	if !alone {
 		return s, nil
 	}
@@ -323,9 +322,12 @@ func (s *Shard) Close() error {
 func (s *Shard) loop() {
 	defer close(s.stopped)
 	s.membership.looping.Store(true)
+	// The first turn replays the committed entries. Start the ticker after it, so that it is not reported as a stall.
+	began := time.Now()
+	s.turn()
+	s.reportReplay(time.Since(began))
 	tick := ticker.NewTicker(TickInterval)
 	defer tick.Stop()
-	replay := replayProgress{applied: s.applied.Load(), last: s.log.LastIndex()}
 	for {
 		select {
 		case <-s.inbox.wake:
@@ -341,7 +343,7 @@ func (s *Shard) loop() {
 			s.scheduler.firing.wakeAt = 0
 		case <-s.proposer.batching.timer.C:
 		case now := <-tick.C:
-			s.reportStall(time.Since(now), replay.advance(s.applied.Load()))
+			s.reportStall(time.Since(now))
 			s.fail(s.tick(now))
 			tick.RearmOffset(TickInterval, s.tickDelay())
 		case <-s.stop:

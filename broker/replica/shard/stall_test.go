@@ -15,28 +15,12 @@ func TestStallEventHasItsDuration(t *testing.T) {
 	var got journal.Event
 	s := &Shard{}
 	s.opts = Options{Log: slog.New(slog.DiscardHandler), Event: func(e journal.Event) { got = e }}
-	for replaying, code := range map[bool]string{false: journal.BrokerStalled, true: journal.LogReplayed} {
-		s.reportStall(607*time.Millisecond, replaying)
-		if got.Kind != "held-up" || got.Detail["code"] != code || got.Detail["duration"] != "607ms" {
-			t.Errorf("replaying=%v: got %+v", replaying, got)
-		}
-	}
-}
-
-func TestReplayProgress(t *testing.T) {
-	p := replayProgress{applied: 10, last: 20}
-	for _, step := range []struct {
-		name    string
-		applied uint64
-		want    bool
-	}{
-		{"committed entries", 15, true},
-		{"waiting for a leader", 15, false},
-		{"the remaining entries and a new one", 21, true},
-		{"only new entries", 30, false},
+	for code, report := range map[string]func(time.Duration){
+		journal.BrokerStalled: s.reportStall, journal.LogReplayed: s.reportReplay,
 	} {
-		if got := p.advance(step.applied); got != step.want {
-			t.Errorf("%s: got %v, want %v", step.name, got, step.want)
+		report(607 * time.Millisecond)
+		if got.Kind != "held-up" || got.Detail["code"] != code || got.Detail["duration"] != "607ms" {
+			t.Errorf("%s: got %+v", code, got)
 		}
 	}
 }
