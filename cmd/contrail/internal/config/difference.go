@@ -84,17 +84,19 @@ func Redact(text string) string {
 		}
 		rest = userinfo + rest[at:]
 	}
-	if path, query, ok := strings.Cut(rest, "?"); ok {
+	if i := strings.IndexAny(rest, "?#"); i >= 0 {
+		path, query := rest[:i+1], rest[i+1:]
 		params := strings.Split(query, "&")
 		for i, p := range params {
-			switch name, _, ok := strings.Cut(p, "="); {
+			switch name, value, ok := strings.Cut(p, "="); {
 			case !ok:
 				params[i] = hidden
-			case !slices.Contains(publicParams, name):
+			// With a wrong separator, such as a semicolon, a value includes the next parameter.
+			case !slices.Contains(publicParams, name) || strings.Contains(value, "="):
 				params[i] = name + "=" + hidden
 			}
 		}
-		rest = path + "?" + strings.Join(params, "&")
+		rest = path + strings.Join(params, "&")
 	}
 	return scheme + "://" + rest
 }

@@ -101,6 +101,8 @@ func TestSecretsInURLsAreNotShown(t *testing.T) {
 	for text, want := range map[string]string{
 		"clickhouse://u:SECRET@a:1,b:2/db?cluster=c": "clickhouse://u:xxxxx@a:1,b:2/db?cluster=c",
 		"clickhouse://h/db?user=u&password=SECRET":   "clickhouse://h/db?user=u&password=xxxxx",
+		"clickhouse://h/db?user=u;password=SECRET":   "clickhouse://h/db?user=xxxxx",
+		"clickhouse://h/db#password=SECRET":          "clickhouse://h/db#password=xxxxx",
 		"clickhouse://h/db?password=SEC&RET":         "clickhouse://h/db?password=xxxxx&xxxxx",
 		"clickhouse://h/db?password=SEC@RET":         "clickhouse://xxxxx",
 		"clickhouse://u:p@ss/SECRET@h/db":            "clickhouse://u:xxxxx@h/db",

@@ -34,16 +34,13 @@ func ClickHouseAddress(text string) (o clickhouse.Options, err error) {
 	}
 	o.Addr = strings.ReplaceAll(parts[2], " ", "")
 	hosts := strings.Split(strings.ReplaceAll(o.Addr, ";", ","), ",")
-	path, _, _ := strings.Cut(parts[3], "?")
 	for i, host := range hosts {
 		u, err := url.Parse(parts[1] + host + parts[3])
 		if strings.Contains(parts[3], "@") && (err != nil || strings.Contains(u.Path+u.Fragment, "@")) {
 			return o, errors.New("trail.engine: write /, ? and # in the password as %2F, %3F and %23")
 		}
-		// JDBC-style properties would be taken for hosts or a database name, which errors and logs quote.
-		if strings.Contains(o.Addr+path, "=") {
-			return o, errors.New("invalid trail.engine: options must follow a ? and be separated by &, " +
-				"as in clickhouse://host:8123/contrail?cluster=main&secure=true")
+		if strings.Contains(o.Addr, "=") || strings.Contains(strings.ToLower(parts[1]), ";password=") {
+			return o, errMisplacedOption
 		}
 		if err != nil || u.Host == "" {
 			return o, invalidServer(hosts, i)
@@ -55,12 +52,20 @@ func ClickHouseAddress(text string) (o clickhouse.Options, err error) {
 		o.Database, o.Cluster = strings.Trim(u.Path, "/"), q.Get("cluster")
 		o.Secure, _ = strconv.ParseBool(q.Get("secure"))
 	}
+	if strings.Contains(o.Database+o.Cluster, "=") {
+		return o, errMisplacedOption
+	}
 	if strings.ContainsAny(o.Addr, ",;") && o.Cluster == "" {
 		return o, fmt.Errorf("trail.engine lists %d servers; they must belong to one cluster, named with ?cluster=",
 			len(hosts))
 	}
 	return o, checkShardsDisjoint(o.Addr)
 }
+
+// errMisplacedOption rejects options such as JDBC's ;password=, which would otherwise become part of a host, database or
+// cluster name. Errors and logs quote those names.
+var errMisplacedOption = errors.New("invalid trail.engine: options must follow a ? and be separated by &, " +
+	"as in clickhouse://host:8123/contrail?cluster=main&secure=true")
 
 // invalidServer returns the error for a URL that cannot be parsed with hosts[i]. It does not quote the host, because
 // that may contain a password if the URL lacks an @.

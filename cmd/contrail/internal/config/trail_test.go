@@ -27,6 +27,8 @@ func TestMisplacedPasswordIsNotQuoted(t *testing.T) {
 		"clickhouse://ch:8123;user=me;password=hunter2/db?cluster=c": "options must follow a ?",
 		"clickhouse://ch:8123/db;password=hunter2":                   "options must follow a ?",
 		"clickhouse://ch:8123/db&password=hunter2":                   "options must follow a ?",
+		"clickhouse://ch:8123;user=me;password=p@hunter2/db":         "options must follow a ?",
+		"clickhouse://ch:8123/db?cluster=c,password=hunter2":         "options must follow a ?",
 		"clickhouse://me:a/b=hunter2@ch:8123/db":                     "in the password as %2F",
 		"clickhouse://me:1,hunter2/db":                               "lists 2 servers",
 	} {
@@ -35,7 +37,16 @@ func TestMisplacedPasswordIsNotQuoted(t *testing.T) {
 			t.Errorf("%s: got %v, want %q", text, err, want)
 		}
 	}
-	if o, err := ClickHouseAddress("clickhouse://me:aGk=@ch:8123/db"); err != nil || o.Password != "aGk=" {
+	if o, err := ClickHouseAddress("clickhouse://me:aGk=@ch:8123/db#env=prod"); err != nil || o.Password != "aGk=" {
 		t.Errorf("a password with an equals sign: got %q, %v", o.Password, err)
+	}
+}
+
+// Released versions start with such a URL and ignore the options, so it is not an error.
+func TestSemicolonBetweenOptionsIsReported(t *testing.T) {
+	c := load(t, "trail: {engine: 'clickhouse://ch:8123/db?secure=true;password=hunter2'}")
+	got := c.Warnings()
+	if len(got) != 1 || !strings.Contains(got[0], "separate options with &") || strings.Contains(got[0], "hunter2") {
+		t.Errorf("got %q", got)
 	}
 }

@@ -32,6 +32,10 @@ func (c *Config) Warnings() (all []string) {
 				l.setting, l.addr))
 		}
 	}
+	if _, query, _ := strings.Cut(c.Trail.Engine, "?"); strings.Contains(query, ";") {
+		all = append(all, "trail.engine: options that contain a semicolon are ignored; "+
+			"separate options with &, and write a semicolon in a value as %3B")
+	}
 	for _, addr := range c.NameServer.Addresses {
 		if err := hostport.Check(addr); err != nil {
 			all = append(all, "nameServer.addresses: "+err.Error())
