@@ -164,9 +164,12 @@ func TestRepairOfABadDeployment(t *testing.T) {
 		}
 		d.good.Kill()
 		d.bad.Kill()
-		// The restarted node lists the killed consumers for a few more seconds. A consumer that started now would get
-		// different member lists from the brokers, and would process messages twice as it released and reacquired queues.
-		awaitGroup(d, "is offline", func(g *inspect.Group) bool { return len(g.Members) == 0 && g.Awaited == 0 })
+		// The restarted node lists the killed consumers for a while. A remoting consumer that started now would get
+		// different member lists from the brokers, and could process messages twice as it released and reacquired queues.
+		// gRPC consumers do not divide the queues, so the test does not wait two minutes for the killed ones to expire.
+		if d.group == "billing" {
+			awaitGroup(d, "is offline", func(g *inspect.Group) bool { return len(g.Members) == 0 && g.Awaited == 0 })
+		}
 		if text := replay(d); !strings.HasPrefix(text, "Would replay 0 of") {
 			t.Errorf("a second replay to %s would deliver messages again:\n%s", d.group, text)
 		}
