@@ -322,7 +322,8 @@ func (s *Shard) Close() error {
 func (s *Shard) loop() {
 	defer close(s.stopped)
 	s.membership.looping.Store(true)
-	// The first turn replays the committed entries. Start the ticker after it, so that it is not reported as a stall.
+	// The first turn replays the log's committed entries. Start the ticker afterward, so that a long replay is not
+	// reported as a stall.
 	began := time.Now()
 	s.turn()
 	s.reportReplay(time.Since(began))

@@ -65,8 +65,8 @@ const hidden = "xxxxx"
 var publicParams = []string{"cluster", "secure", "user", "username", "region", "endpoint", "addressing"}
 
 // Redact hides the password in a URL, a user name that has no password, and the values of query parameters other than
-// publicParams. Text that is not a URL is returned unchanged. Redact does not use url.Parse, because a URL that fails
-// to parse is just as likely to hold a password.
+// publicParams. It treats a fragment like a query. Text that is not a URL is returned unchanged. Redact does not use
+// url.Parse, because a URL that fails to parse is just as likely to hold a password.
 func Redact(text string) string {
 	scheme, rest, ok := strings.Cut(text, "://")
 	if !ok {
