@@ -2,6 +2,7 @@
 // all marked changes.
 import type { Change, SeriesOnset, ChangesResponse } from '../api/changes'
 import { useT } from '../i18n'
+import { displayKind } from '../lib/changes'
 import { count, shorten } from '../lib/format'
 import { AppLink, GroupName, Time, TopicName } from './inline'
 
@@ -112,7 +113,7 @@ export function ChangeList({ response }: { response: ChangesResponse }) {
                 </>
               )}
             </span>
-            <span className="tag">{t.changes.kinds[c.kind] ?? t.eventKinds[c.kind] ?? c.kind}</span>
+            <span className="tag">{t.changes.kinds[c.kind] ?? t.eventKinds[displayKind(c)] ?? c.kind}</span>
             <span className="grow intext" style={{ overflowWrap: 'anywhere' }}>
               <ChangeSummary change={c} />
               {c.kind === 'refusal' && <RejectedKeys detail={c.detail} />}

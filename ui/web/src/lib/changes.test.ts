@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { Change, SeriesOnset } from '../api/changes'
-import { nearest, onsetFor } from './changes'
+import { displayKind, nearest, onsetFor } from './changes'
 
 const change = (of: Partial<Change>): Change => ({
   atMicros: 0,
@@ -37,4 +37,10 @@ it('finds the mark under the pointer', () => {
   const all = [change({ atMicros: 10 }), change({ atMicros: 14 }), change({ atMicros: 90 })]
   expect(nearest(all, 13, 6, (c) => c.atMicros)?.atMicros).toBe(14)
   expect(nearest(all, 50, 6, (c) => c.atMicros)).toBeUndefined()
+})
+
+it('does not label a log replay as a stall', () => {
+  expect(displayKind({ kind: 'held-up', detail: { code: 'log-replayed' } })).toBe('start')
+  expect(displayKind({ kind: 'held-up', detail: { code: 'broker-stalled' } })).toBe('held-up')
+  expect(displayKind({ kind: 'held-up', detail: {} })).toBe('held-up')
 })

@@ -40,3 +40,11 @@ export function nearest(all: Change[], at: number, maxDistance: number, x: (c: C
     if (Math.abs(x(c) - at) <= maxDistance && (!best || Math.abs(x(c) - at) < Math.abs(x(best) - at))) best = c
   return best
 }
+
+/**
+ * Returns the kind that decides an event's label and color. A log replay is stored with the kind of a stall, so that
+ * analyses exclude its time, but it is a normal part of startup.
+ */
+export function displayKind(event: Pick<Change, 'kind' | 'detail'>): string {
+  return event.detail.code === 'log-replayed' ? 'start' : event.kind
+}

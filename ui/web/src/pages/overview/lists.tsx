@@ -3,6 +3,7 @@ import { useState } from 'react'
 import type { Group, TrailEvent, Overview } from '../../api/types'
 import { useT } from '../../i18n'
 import { laggingGroups, unconsumedTopicCount } from '../../lib/backlog'
+import { displayKind } from '../../lib/changes'
 import { count, duration } from '../../lib/format'
 import { RejectedKeys, ResetOffsets } from '../../components/changes'
 import { Age, AppLink, GroupName, Swatch, Time, TopicName } from '../../components/inline'
@@ -138,12 +139,13 @@ function AlertLink({ event }: { event: TrailEvent }) {
 
 export function EventLine({ event }: { event: TrailEvent }) {
   const t = useT()
+  const kind = displayKind(event)
   return (
     <li>
       <span className="dim mono" style={{ minWidth: 60 }}>
         <Time ms={event.atMicros / 1000} />
       </span>
-      <span className={'tag ' + (tones[event.kind] ?? '')}>{t.eventKinds[event.kind] ?? event.kind}</span>
+      <span className={'tag ' + (tones[kind] ?? '')}>{t.eventKinds[kind] ?? kind}</span>
       <span className="grow intext" style={{ overflowWrap: 'anywhere' }}>
         {event.kind.startsWith('alarm') ? <AlertLink event={event} /> : event.text}
         {event.kind === 'refusal' && <RejectedKeys detail={event.detail} />}{' '}
