@@ -2,7 +2,9 @@ package config
 
 import (
 	"fmt"
+	"net/url"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -64,6 +66,17 @@ const hidden = "xxxxx"
 // publicParams are the query parameters whose values are known not to be secrets.
 var publicParams = []string{"cluster", "secure", "user", "username", "region", "endpoint", "addressing"}
 
+// passwordOption matches a JDBC-style password before the query. It is impossible to tell where that password ends.
+var passwordOption = regexp.MustCompile(`(?i)^[^?#]*[;&,](password|pwd)=`)
+
+// isPublicParam reports whether a query parameter is safe to show. With a wrong separator, the value of a public
+// parameter includes the next parameter, or a password.
+func isPublicParam(name, value string) bool {
+	value, err := url.QueryUnescape(value)
+	return err == nil && slices.Contains(publicParams, name) && !strings.Contains(value, "=") &&
+		(name == "endpoint" || !strings.Contains(value, ":"))
+}
+
 // Redact hides the password in a URL, a user name that has no password, and the values of query parameters other than
 // publicParams. It treats a fragment like a query. Text that is not a URL is returned unchanged. Redact does not use
 // url.Parse, because a URL that fails to parse is just as likely to hold a password.
@@ -71,6 +84,9 @@ func Redact(text string) string {
 	scheme, rest, ok := strings.Cut(text, "://")
 	if !ok {
 		return text
+	}
+	if passwordOption.MatchString(rest) {
+		return scheme + "://" + hidden
 	}
 	at, query := strings.LastIndexByte(rest, '@'), strings.IndexByte(rest, '?')
 	if query >= 0 && at > query {
@@ -88,11 +104,10 @@ func Redact(text string) string {
 		path, query := rest[:i+1], rest[i+1:]
 		params := strings.Split(query, "&")
 		for i, p := range params {
-			switch name, value, ok := strings.Cut(p, "="); {
-			case !ok:
+			switch name, value, _ := strings.Cut(p, "="); {
+			case strings.Trim(value, "=") == "": // this may be the end of a password that contains &
 				params[i] = hidden
-			// With a wrong separator, such as a semicolon, a value includes the next parameter.
-			case !slices.Contains(publicParams, name) || strings.Contains(value, "="):
+			case !isPublicParam(name, value):
 				params[i] = name + "=" + hidden
 			}
 		}

@@ -32,8 +32,8 @@ func (c *Config) Warnings() (all []string) {
 				l.setting, l.addr))
 		}
 	}
-	if _, query, _ := strings.Cut(c.Trail.Engine, "?"); strings.Contains(query, ";") {
-		all = append(all, "trail.engine: options that contain a semicolon are ignored; "+
+	if c.ignoresTrailOptions() {
+		all = append(all, "trail.engine: an option is ignored because of a wrong separator; "+
 			"separate options with &, and write a semicolon in a value as %3B")
 	}
 	for _, addr := range c.NameServer.Addresses {
