@@ -54,19 +54,21 @@ func ClickHouseAddress(text string) (o clickhouse.Options, err error) {
 	return o, checkShardsDisjoint(o.Addr)
 }
 
-// These patterns detect a password that was split at one of its own characters, so that a part of it would be used,
-// and logged, as a host. They are narrow because released versions accept an @ in the fragment and a semicolon in the
-// password.
+// An unescaped # or @ in a password can make url.Parse return part of the password as the host, and hosts are logged.
+// These patterns detect that mistake. They must stay narrow, because released versions accept an @ in the fragment and
+// a semicolon in the password.
 var (
-	serverAfterAt   = regexp.MustCompile(`@.*[:/]`)                          // user:1#word@host:8123
-	optionsBeforeAt = regexp.MustCompile(`^clickhouse://[^:;]+(:\d+)?;\w+=`) // host:8123;password=pass@word
+	// serverAfterAt matches a fragment that contains the real server, as in user:1#word@host:8123.
+	serverAfterAt = regexp.MustCompile(`@.*[:/]`)
+	// optionsBeforeAt matches credentials that are really a server and its options, as in host:8123;password=p@word.
+	optionsBeforeAt = regexp.MustCompile(`^clickhouse://[^:;]+(:\d+)?;\w+=`)
 )
 
 // knownOption matches an option that ClickHouseAddress reads, at the start of a parameter or after a wrong separator.
 var knownOption = regexp.MustCompile(`(^|[;,? ])(cluster|secure|user|username|password)=`)
 
-// clickhouseOptions parses the query of a ClickHouse URL, and reports whether a wrong separator hid an option that
-// ClickHouseAddress reads.
+// clickhouseOptions parses the query of a ClickHouse URL. It also reports whether a supported option is ignored because
+// the options are not separated by &. For example, secure=true,password=x sets neither option.
 func clickhouseOptions(query string) (q url.Values, ignored bool) {
 	q, _ = url.ParseQuery(query) // skips parameters that contain a semicolon
 	for param := range strings.SplitSeq(query, "&") {
@@ -77,7 +79,7 @@ func clickhouseOptions(query string) (q url.Values, ignored bool) {
 	for name := range q {
 		switch value := q.Get(name); {
 		case (name == "user" || name == "username") && strings.Contains(value, "="):
-			q.Del(name) // the value may include the password, and ClickHouse quotes user names in errors
+			q.Del(name) // as in user=me,password=x; the password must not be sent as part of the user name
 			ignored = true
 		case name != "password" && knownOption.MatchString(value):
 			ignored = true
@@ -86,7 +88,7 @@ func clickhouseOptions(query string) (q url.Values, ignored bool) {
 	return q, ignored
 }
 
-// ignoresTrailOptions reports whether a wrong separator hides an option in trail.engine.
+// ignoresTrailOptions reports whether an option in trail.engine is ignored because of a wrong separator.
 func (c *Config) ignoresTrailOptions() bool {
 	address, _, _ := strings.Cut(c.Trail.Engine, "#")
 	_, query, _ := strings.Cut(address, "?")

@@ -66,11 +66,12 @@ const hidden = "xxxxx"
 // publicParams are the query parameters whose values are known not to be secrets.
 var publicParams = []string{"cluster", "secure", "user", "username", "region", "endpoint", "addressing"}
 
-// passwordOption matches a JDBC-style password before the query. It is impossible to tell where that password ends.
+// passwordOption matches a JDBC-style password before the query, as in host:8123;password=x. Such a password has no
+// clear end, so Redact hides everything after the scheme.
 var passwordOption = regexp.MustCompile(`(?i)^[^?#]*[;&,](password|pwd)=`)
 
-// isPublicParam reports whether a query parameter is safe to show. With a wrong separator, the value of a public
-// parameter includes the next parameter, or a password.
+// isPublicParam reports whether a query parameter is safe to show. A value that contains = or : is not, because it may
+// include a password, as in user=me,password=x or user=me:x. An endpoint may contain a colon, because it is a URL.
 func isPublicParam(name, value string) bool {
 	value, err := url.QueryUnescape(value)
 	return err == nil && slices.Contains(publicParams, name) && !strings.Contains(value, "=") &&
@@ -88,9 +89,9 @@ func Redact(text string) string {
 	if passwordOption.MatchString(rest) {
 		return scheme + "://" + hidden
 	}
-	at, query := strings.LastIndexByte(rest, '@'), strings.IndexByte(rest, '?')
+	at, query := strings.LastIndexByte(rest, '@'), strings.IndexAny(rest, "?#")
 	if query >= 0 && at > query {
-		return scheme + "://" + hidden // the @ may end a password that contains ?, or be part of a query value
+		return scheme + "://" + hidden // the @ may end a password that contains ? or #, or be part of the query or fragment
 	}
 	if at >= 0 {
 		user, _, hasPassword := strings.Cut(rest[:at], ":")

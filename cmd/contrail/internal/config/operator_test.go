@@ -105,6 +105,7 @@ func TestSecretsInURLsAreNotShown(t *testing.T) {
 		"clickhouse://h/db?user=u:SECRET":            "clickhouse://h/db?user=xxxxx",
 		"clickhouse://h/db?user=u%26pwd%3DSECRET":    "clickhouse://h/db?user=xxxxx",
 		"clickhouse://h/db?password=SEC&RET==":       "clickhouse://h/db?password=xxxxx&xxxxx",
+		"clickhouse://u:SECRET@h/db#ops@example.com": "clickhouse://xxxxx",
 		"clickhouse://h/db;password=SECRET":          "clickhouse://xxxxx",
 		"clickhouse://h:1;pwd=SEC@RET/db":            "clickhouse://xxxxx",
 		"s3://b/env=a?endpoint=http://h:1":           "s3://b/env=a?endpoint=http://h:1",

@@ -34,7 +34,7 @@ func (c *Config) Warnings() (all []string) {
 	}
 	if c.ignoresTrailOptions() {
 		all = append(all, "trail.engine: an option is ignored because of a wrong separator; "+
-			"separate options with &, and write a semicolon in a value as %3B")
+			"separate options with &, write a semicolon in a value as %3B, and put a user name that contains = before the @")
 	}
 	for _, addr := range c.NameServer.Addresses {
 		if err := hostport.Check(addr); err != nil {

@@ -42,8 +42,8 @@ export function nearest(all: Change[], at: number, maxDistance: number, x: (c: C
 }
 
 /**
- * Returns the kind that decides an event's label and color. A log replay is stored with the kind of a stall, so that
- * analyses exclude its time, but it is a normal part of startup.
+ * Returns the event kind that selects the label and color. The broker records a log replay as a stall ('held-up'),
+ * because it serves no requests during either. A replay is a normal part of startup, so it is shown as 'start'.
  */
 export function displayKind(event: Pick<Change, 'kind' | 'detail'>): string {
   return event.detail.code === 'log-replayed' ? 'start' : event.kind
