@@ -23,6 +23,9 @@ type Query struct {
 	// Log returns the offsets that each queue of a topic got in a period.
 	Log     func(topic string, fromMillis, toMillis int64) ([]inspect.QueueSpan, error)
 	Omitted []string // broker groups that Log and Group know nothing about
+	// Progress may be nil. It is told how much of the work is done, in arbitrary units. It may be called from any
+	// goroutine, but not concurrently.
+	Progress func(done, total int64)
 }
 
 const (

@@ -49,6 +49,12 @@ type Query struct {
 	// ReplayFor limits the time that Run spends on reading rows. If it runs out, the review covers only the start of
 	// the range.
 	ReplayFor time.Duration
+	// Exhaustive also searches for producers' duplicates in a range with more than ten million messages. That search
+	// reads every message.
+	Exhaustive bool
+	// Progress may be nil. It is told how much of the work is done, in arbitrary units. It may be called from any
+	// goroutine, but not concurrently.
+	Progress func(done, total int64)
 
 	// The current topics and consumer groups show which groups read a topic, and how they consume.
 	Topics []inspect.Topic
