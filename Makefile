@@ -49,9 +49,8 @@ cluster: bin/contrail bin/contrail-demo ## run three replicated nodes on this ma
 cluster-stop: ## stop those nodes; their data stays in run/cluster
 	@deploy/cluster.sh stop
 
-bench: bin/contrail bin/contrail-bench ## measure CPU time per message in each scenario, and startup and recovery times
-	bin/contrail-bench run
-	bin/contrail-bench life
+bench: bin/contrail bin/contrail-bench ## run one node for an hour at 25,000 messages a second; STEADY holds more flags
+	@bin/contrail-bench steady $(STEADY)
 
 compare: bin/contrail bin/contrail-bench ## compare with Apache RocketMQ, NATS and Kafka; needs Java and Maven; TABLE holds more flags
 	@cmd/contrail-bench/peers/compare.sh 1 fdatasync $(TABLE)

@@ -17,64 +17,49 @@ const clusterGroup = "broker-a"
 
 const initialNodes = 3
 
-// A layout describes the configuration of a cluster.
-type layout struct {
-	groups   []string
-	spare    int    // nodes that are configured but not started
-	grpc     bool   // whether the nodes serve gRPC
-	settings string // additional YAML for each node
-}
-
-// oneGroup returns a layout with one broker group, so that the work of only one leader is measured.
-func oneGroup(m mode, trail string) layout {
-	return layout{groups: []string{clusterGroup}, settings: loadedSettings(8<<30, m, trail)}
-}
-
-func loadedSettings(keepBytes int64, m mode, trail string) string {
-	return fmt.Sprintf("roles: %s\nlog: {ack: %s, keepFor: 24h, keepBytes: %d}\ntrail: {engine: %q}\n",
-		rolesWith(trail), m, keepBytes, trail)
-}
-
-// A clusterNode is one process of a cluster. target.addr is the address of its replica of the first broker group.
+// A clusterNode is one process of a cluster. target.addr is the address of its replica.
 type clusterNode struct {
 	*target
 	listen     string
 	nameServer string
 	console    string
 	grpcAddr   string
-	brokers    []string
 	conf       string
 	dir        string
 }
 
 // cluster is several nodes on this machine.
 type cluster struct {
-	layout
 	binary, dir string
+	settings    string // additional YAML for each node
 	nodes       []*clusterNode
 }
 
-func startCluster(binary, dir string, l layout) (*cluster, error) {
-	c := &cluster{layout: l, binary: binary, dir: dir}
-	if err := c.configure(); err != nil {
-		return nil, err
+// startDefaultCluster starts three nodes with one broker group as one target. Messages go to the leader, and the CPU time
+// of all nodes counts.
+func startDefaultCluster(binary, dir, settings string) (*target, error) {
+	c := &cluster{binary: binary, dir: dir, settings: settings}
+	err := c.configure()
+	for i := 0; err == nil && i < initialNodes; i++ {
+		err = c.start(i)
 	}
-	for i := range initialNodes {
-		if err := c.start(i); err != nil {
-			c.stop()
-			return nil, err
-		}
+	if err == nil {
+		err = c.settled(90 * time.Second)
 	}
-	if _, err := c.leader(30 * time.Second); err != nil {
+	if err != nil {
 		c.stop()
 		return nil, err
 	}
-	return c, nil
+	t := &target{name: "contrail", addr: c.nodes[0].addr, pid: c.nodes[0].pid, stop: c.stop, grpc: c.nodes[0].grpcAddr}
+	for _, n := range c.nodes[1:] {
+		t.others = append(t.others, n.pid)
+	}
+	return t, nil
 }
 
 // configure writes the configuration files.
 func (c *cluster) configure() error {
-	for i := range initialNodes + c.spare {
+	for i := range initialNodes {
 		n, err := c.newNode(i + 1)
 		if err != nil {
 			return err
@@ -93,21 +78,15 @@ func (c *cluster) newNode(id int) (*clusterNode, error) {
 	name := fmt.Sprintf("node%d", id)
 	n := &clusterNode{
 		target: &target{name: name, stop: func() {}}, dir: filepath.Join(c.dir, name),
-		conf:    filepath.Join(c.dir, name+".yaml"),
-		brokers: make([]string, len(c.groups)),
+		conf: filepath.Join(c.dir, name+".yaml"),
 	}
-	addrs := []*string{&n.listen, &n.nameServer, &n.console, &n.grpcAddr}
-	for i := range n.brokers {
-		addrs = append(addrs, &n.brokers[i])
-	}
-	for _, a := range addrs {
+	for _, a := range []*string{&n.listen, &n.nameServer, &n.console, &n.grpcAddr, &n.addr} {
 		var err error
 		*a, err = freeAddr()
 		if err != nil {
 			return nil, err
 		}
 	}
-	n.addr = n.brokers[0]
 	return n, nil
 }
 
@@ -118,15 +97,8 @@ func (c *cluster) text(i int) string {
 	b.WriteString(debugSetting(i + 1))
 	fmt.Fprintf(&b, "replication:\n  id: %d\n  founders: [1, 2, 3]\n  nodes:\n", i+1)
 	for k, other := range c.nodes {
-		fmt.Fprintf(&b, "    - {id: %d, listen: %q, nameServer: %q, ", k+1, other.listen, other.nameServer)
-		if c.grpc {
-			fmt.Fprintf(&b, "grpc: %q, ", other.grpcAddr)
-		}
-		b.WriteString("brokers: {")
-		for g, addr := range other.brokers {
-			fmt.Fprintf(&b, "%s: %q, ", c.groups[g], addr)
-		}
-		b.WriteString("}}\n")
+		fmt.Fprintf(&b, "    - {id: %d, listen: %q, nameServer: %q, grpc: %q, brokers: {%s: %q}}\n", k+1, other.listen,
+			other.nameServer, other.grpcAddr, clusterGroup, other.addr)
 	}
 	return b.String()
 }
@@ -157,7 +129,7 @@ func (c *cluster) stop() {
 
 var masterOf = regexp.MustCompile(`"?0"?:"([^"]+)"`)
 
-// leader polls the name servers for the leader of the first broker group, and returns its index.
+// leader polls the name servers for the leader of the broker group, and returns its index.
 func (c *cluster) leader(timeout time.Duration) (int, error) {
 	for end := time.Now().Add(timeout); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
 		for _, n := range c.nodes {
@@ -172,7 +144,7 @@ func (c *cluster) leader(timeout time.Duration) (int, error) {
 func (c *cluster) leaderBy(nameServer string) (int, bool) {
 	client := rpc.Client{Addr: nameServer, Timeout: time.Second}
 	defer client.Close()
-	f, err := client.Do(wire.RouteInfo, []rpc.Field{{Name: "topic", Value: c.groups[0]}}, nil)
+	f, err := client.Do(wire.RouteInfo, []rpc.Field{{Name: "topic", Value: clusterGroup}}, nil)
 	if err != nil || f.Code != 0 {
 		return 0, false
 	}
@@ -196,28 +168,4 @@ func (c *cluster) settled(timeout time.Duration) error {
 		}
 	}
 	return errors.New("the broker group's leader did not move to node 1")
-}
-
-// clusterTarget starts a cluster as one target. Messages go to its leader, and the CPU time of all three nodes is
-// counted. trail is the trail.engine setting.
-func clusterTarget(binary, dir string, m mode, trail string) (*target, error) {
-	return leaderTarget(binary, dir, oneGroup(m, trail))
-}
-
-// leaderTarget is like clusterTarget for any layout.
-func leaderTarget(binary, dir string, l layout) (*target, error) {
-	c, err := startCluster(binary, dir, l)
-	if err != nil {
-		return nil, err
-	}
-	if err := c.settled(60 * time.Second); err != nil {
-		c.stop()
-		return nil, err
-	}
-	t := &target{name: "contrail", addr: c.nodes[0].addr, pid: c.nodes[0].pid, stop: c.stop,
-		follower: c.nodes[1].addr, grpc: c.nodes[0].grpcAddr}
-	for _, n := range c.nodes[1:] {
-		t.others = append(t.others, n.pid)
-	}
-	return t, nil
 }

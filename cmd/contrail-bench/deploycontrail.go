@@ -30,9 +30,7 @@ func deployContrail(binary string, nodes int, m mode, protocol string) (_ *deplo
 	}()
 	start, settings := startDefaultNode, fmt.Sprintf("log: {ack: %s}\n", m)
 	if nodes > 1 {
-		start = func(binary, dir, settings string) (*target, error) {
-			return leaderTarget(binary, dir, layout{groups: []string{clusterGroup}, grpc: true, settings: settings})
-		}
+		start = startDefaultCluster
 	}
 	if t, err = start(binary, dir, settings); err != nil {
 		return nil, err
@@ -58,6 +56,18 @@ func deployContrail(binary string, nodes int, m mode, protocol string) (_ *deplo
 	return d, nil
 }
 
+// settled waits until the engine of a node is idle.
+func settled(pid int) {
+	for end := time.Now().Add(settledMost); time.Now().Before(end); {
+		before := childrenCPU(pid)
+		time.Sleep(settledFor)
+		if childrenCPU(pid)-before < settledFor/20 {
+			return
+		}
+	}
+}
+
+// startDefaultNode starts a single node whose data is in dir/node1. settings is additional YAML.
 func startDefaultNode(binary, dir, settings string) (_ *target, err error) {
 	var nameServer, broker, grpc, console string
 	for _, addr := range []*string{&nameServer, &broker, &grpc, &console} {
@@ -66,7 +76,7 @@ func startDefaultNode(binary, dir, settings string) (_ *target, err error) {
 		}
 	}
 	file := filepath.Join(dir, "node1.yaml")
-	text := fmt.Sprintf("dir: %s\nnameServer: {listen: %q}\nremoting: {listen: %[3]q, advertise: %[3]q}\n"+
+	text := fmt.Sprintf("dir: %q\nnameServer: {listen: %q}\nremoting: {listen: %[3]q, advertise: %[3]q}\n"+
 		"grpc: {listen: %[4]q, advertise: %[4]q}\nconsole: {listen: %q}\n%s%s", filepath.Join(dir, "node1"), nameServer, broker,
 		grpc, console, settings, debugSetting(1))
 	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
@@ -74,7 +84,7 @@ func startDefaultNode(binary, dir, settings string) (_ *target, err error) {
 	}
 	t, err := spawn("node1", dir, broker, binary, "serve", "--config", file)
 	if err == nil {
-		t.grpc = grpc
+		t.grpc, t.console = grpc, console
 	}
 	return t, err
 }

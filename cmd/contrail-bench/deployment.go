@@ -21,6 +21,29 @@ type driver interface {
 	consume(ctx context.Context, topic string, consumed *atomic.Uint64) error
 }
 
+// A result holds the counts and latencies of sends.
+type result struct {
+	messages  uint64
+	refused   uint64
+	latencies hist
+	refusal   string
+}
+
+func sum(results []result) *result {
+	total := &result{}
+	for i := range results {
+		total.messages += results[i].messages
+		total.refused += results[i].refused
+		total.latencies.merge(&results[i].latencies)
+		if results[i].refusal != "" {
+			total.refusal = results[i].refusal
+		}
+	}
+	return total
+}
+
+var keys atomic.Uint64 // counter for message IDs and keys
+
 // A deployment is a running system.
 type deployment struct {
 	driver
@@ -51,6 +74,9 @@ const (
 	stallTimeout = time.Minute
 	// quietCores is the CPU use above 1.5 times the baseline that still counts as idle.
 	quietCores = 0.05
+	// A system has settled when it has been idle for settledFor. The benchmark waits at most settledMost for that.
+	settledFor  = 2 * time.Second
+	settledMost = time.Minute
 )
 
 // measure warms the system up, touches that many bytes of memory, and measures a workload on a new topic.

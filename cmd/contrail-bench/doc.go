@@ -1,10 +1,9 @@
-// Command contrail-bench measures the CPU time per message, the throughput and the latencies of Contrail, and compares
-// them with those of other brokers in the same run. It is a separate module, so that the clients of those brokers stay
-// out of the product.
+// Command contrail-bench produces the manual's performance figures. It is a separate module, so that the clients of other
+// brokers stay out of the product.
 //
-// The table command measures whole systems with default settings. The other commands isolate one cost each.
+// The steady command runs one node for an hour at a fixed rate, with traffic that resembles an application's. The table
+// command compares Contrail at full load with other brokers, which are called peers. The questions command times console
+// queries on a large trail.
 //
-// A target is a server with its process IDs, and a peer is a target other than Contrail. A window is one measured
-// period. Because a machine's speed drifts, targets take turns (A, B, A, B) and ratios are computed pair by pair. Steal
-// is the CPU time that the hypervisor withheld from this machine.
+// Steal is the CPU time that the hypervisor withheld from this machine.
 package main

@@ -12,7 +12,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
-	"github.com/contrailmq/contrail/broker/state/timer"
+	"github.com/contrailmq/contrail/broker/state/message"
 )
 
 // A template is an encoded send request. Each message is a copy with its own opaque and UNIQ_KEY.
@@ -20,53 +20,31 @@ type template struct {
 	bytes    []byte
 	opaqueAt int
 	keysAt   [][]int // for each message, the offsets of the 16 hex digits that end its UNIQ_KEY and its key
-	dueAt    int     // offset of the 13 digits of TIMER_DELIVER_MS; 0 for a normal message
 }
 
 const (
-	keyPrefix   = "7F00000100002A9F" // the rest is a counter
-	dueProperty = "TIMER_DELIVER_MS\x01"
+	keyPrefix = "7F00000100002A9F" // the rest is a counter
 	// Placeholders in a template.
 	keyMark    = "0123456789ABCDEF"
-	dueMark    = "9999999999999"
 	opaqueMark = 0x7a7a7a7a
-
-	commonProperties = "UNIQ_KEY\x01" + keyPrefix + keyMark + "\x02WAIT\x01true\x02TAGS\x01TagA\x02"
 )
 
-// newTemplate encodes SEND_MESSAGE_V2 for one queue. The header is JSON, or binary as in the Java client's benchmark.
-func newTemplate(topic string, queue, size int, json, timed bool) template {
-	properties := commonProperties
-	if timed {
-		properties += dueProperty + dueMark + "\x02"
-	}
-	t := encodeSend(wire.SendMessageV2, topic, queue, json, properties, bodyOf(size), 1)
-	if timed {
-		t.dueAt = index(t.bytes, dueProperty+dueMark) + len(dueProperty)
-	}
-	return t
-}
-
-// newKeyedTemplate encodes a request with a JSON header for n messages that each have a key.
-func newKeyedTemplate(topic string, queue, size, n int) template {
-	const properties = commonProperties + "KEYS\x01order-" + keyMark + "\x02"
+// newTemplate encodes a request with a JSON header for n messages that each have a key.
+func newTemplate(topic string, queue, size, n int) template {
+	const properties = "UNIQ_KEY\x01" + keyPrefix + keyMark + "\x02WAIT\x01true\x02TAGS\x01TagA\x02KEYS\x01order-" + keyMark + "\x02"
 	if n == 1 {
-		return encodeSend(wire.SendMessageV2, topic, queue, true, properties, bodyOf(size), 1)
+		return encodeSend(wire.SendMessageV2, topic, queue, properties, bodyOf(size), 1)
 	}
 	// A message of a batch has its size, an unused magic number and checksum, a flag, the body and the properties.
 	m := binary.BigEndian.AppendUint32(nil, uint32(22+size+len(properties)))
 	m = binary.BigEndian.AppendUint32(append(m, make([]byte, 12)...), uint32(size))
 	m = append(binary.BigEndian.AppendUint16(append(m, bodyOf(size)...), uint16(len(properties))), properties...)
-	return encodeSend(wire.SendBatch, topic, queue, true, "WAIT\x01true\x02", bytes.Repeat(m, n), n)
+	return encodeSend(wire.SendBatch, topic, queue, "WAIT\x01true\x02", bytes.Repeat(m, n), n)
 }
 
 // encodeSend returns the template of a send request for n messages.
-func encodeSend(code int32, topic string, queue int, json bool, properties string, body []byte, n int) template {
-	typ := uint8(wire.Binary)
-	if json {
-		typ = wire.JSON
-	}
-	w := wire.Request(nil, typ, opaqueMark, code)
+func encodeSend(code int32, topic string, queue int, properties string, body []byte, n int) template {
+	w := wire.Request(nil, wire.JSON, opaqueMark, code)
 	for _, f := range [][2]string{
 		{"a", "bench_producer"}, {"b", topic}, {"c", "TBW102"}, {"d", "4"}, {"e", strconv.Itoa(queue)}, {"f", "0"},
 		{"g", strconv.FormatInt(time.Now().UnixMilli(), 10)}, {"h", "0"}, {"i", properties}, {"j", "0"},
@@ -74,10 +52,8 @@ func encodeSend(code int32, topic string, queue int, json bool, properties strin
 	} {
 		w.String(f[0], f[1])
 	}
-	t := template{bytes: append(w.End(len(body)), body...), opaqueAt: 8 + 5}
-	if json {
-		t.opaqueAt = index(t.bytes, strconv.Itoa(opaqueMark))
-	}
+	t := template{bytes: append(w.End(len(body)), body...)}
+	t.opaqueAt = bytes.Index(t.bytes, []byte(strconv.Itoa(opaqueMark)))
 	var marks []int
 	for _, m := range regexp.MustCompile(keyMark).FindAllIndex(t.bytes, -1) {
 		marks = append(marks, m[0])
@@ -95,25 +71,12 @@ func bodyOf(size int) []byte {
 	return b
 }
 
-func index(b []byte, s string) int {
-	for i := range b {
-		if len(b)-i >= len(s) && string(b[i:i+len(s)]) == s {
-			return i
-		}
-	}
-	panic("bench: template lacks " + s)
-}
-
 // append adds one request.
-func (t *template) append(dst []byte, opaque uint32, key uint64, json bool) []byte {
+func (t *template) append(dst []byte, opaque uint32, key uint64) []byte {
 	at := len(dst)
 	dst = append(dst, t.bytes...)
 	m := dst[at:]
-	if json {
-		strconv.AppendUint(m[t.opaqueAt:t.opaqueAt], uint64(opaque), 10) // ten digits, like the placeholder
-	} else {
-		binary.BigEndian.PutUint32(m[t.opaqueAt:], opaque)
-	}
+	strconv.AppendUint(m[t.opaqueAt:t.opaqueAt], uint64(opaque), 10) // ten digits, like the placeholder
 	const digits = "0123456789ABCDEF"
 	for n, offsets := range t.keysAt {
 		first, number := m[offsets[0]:][:len(keyMark)], key*tableBatch+uint64(n)
@@ -125,11 +88,6 @@ func (t *template) append(dst []byte, opaque uint32, key uint64, json bool) []by
 		}
 	}
 	return dst
-}
-
-// setDue sets the delivery time, in ms, of the last request in dst.
-func (t *template) setDue(dst []byte, due int64) {
-	timer.PutDue(dst[len(dst)-len(t.bytes)+t.dueAt:], due)
 }
 
 // A frameReader splits a stream into frames.
@@ -173,6 +131,34 @@ func (a *frameReader) next(f func(*wire.Frame) error) error {
 	}
 }
 
+// awaitHeartbeat waits for the response to a connection's first request, which is a heartbeat.
+func (a *frameReader) awaitHeartbeat() (err error) {
+	_ = a.conn.SetReadDeadline(time.Now().Add(stallTimeout))
+	for answered := false; err == nil && !answered; {
+		err = a.next(func(f *wire.Frame) error {
+			answered = answered || f.Response()
+			if f.Response() && f.Code != 0 {
+				return fmt.Errorf("heartbeat: code %d %s", f.Code, f.Remark)
+			}
+			return nil
+		})
+	}
+	return err
+}
+
+// eachMessage calls f for each message in the body of a pull's response, and returns their number.
+func eachMessage(body []byte, f func(message.View)) (n uint64, err error) {
+	for ; len(body) > 4; n++ {
+		size := int(binary.BigEndian.Uint32(body))
+		if size < 4 || size > len(body) {
+			return n, fmt.Errorf("message of %d bytes in %d", size, len(body))
+		}
+		f(message.View(body[:size]))
+		body = body[size:]
+	}
+	return n, nil
+}
+
 // dialAsClient connects and identifies itself with a heartbeat, as clients do.
 func dialAsClient(addr string, i int) (net.Conn, error) {
 	conn, err := net.Dial("tcp", addr)
@@ -182,16 +168,8 @@ func dialAsClient(addr string, i int) (net.Conn, error) {
 	body := fmt.Sprintf(`{"clientID":"127.0.0.1@bench%d","producerDataSet":[{"groupName":"bench_producer"}],`+
 		`"consumerDataSet":[]}`, i)
 	w := wire.Request(nil, wire.JSON, 1, wire.Heartbeat)
-	_, err = conn.Write(append(w.End(len(body)), body...))
-	in, answered := frameReader{conn: conn}, false
-	for err == nil && !answered {
-		err = in.next(func(f *wire.Frame) error {
-			answered = true
-			if f.Code != 0 {
-				return fmt.Errorf("heartbeat: code %d %s", f.Code, f.Remark)
-			}
-			return nil
-		})
+	if _, err = conn.Write(append(w.End(len(body)), body...)); err == nil {
+		err = (&frameReader{conn: conn}).awaitHeartbeat()
 	}
 	if err != nil {
 		conn.Close()

@@ -15,19 +15,18 @@ type grpcDriver struct {
 }
 
 func (d grpcDriver) produce(topic string, conn int, w workload, stop chan struct{}, r *result) error {
-	l := &grpcLoad{target: &target{addr: d.grpcAddr}, firstClient: grpcConns + conn, stop: stop}
+	l := &grpcLoad{addr: d.grpcAddr, firstClient: grpcConns + conn, stop: stop}
 	defer l.close()
 	if err := l.connect(); err != nil {
 		return err
 	}
-	l.measuring.Store(true)
 	l.each(w.inFlight(), sender(topic, w.batch))
 	*r = l.result
 	return l.err
 }
 
 func (d grpcDriver) consume(ctx context.Context, topic string, consumed *atomic.Uint64) error {
-	l := &grpcLoad{target: &target{addr: d.grpcAddr}, stop: make(chan struct{})}
+	l := &grpcLoad{addr: d.grpcAddr, stop: make(chan struct{})}
 	defer l.close()
 	if err := l.dial(); err != nil {
 		return err
@@ -35,7 +34,7 @@ func (d grpcDriver) consume(ctx context.Context, topic string, consumed *atomic.
 	go l.heartbeat(ctx)
 	defer context.AfterFunc(ctx, l.close)() // closing fails the pending calls, so l.each returns
 	l.each(grpcReceivers, func(ctx context.Context, c pb.MessagingServiceClient) (int, error) {
-		n, err := receiveAndAck(ctx, c, topic, topic+"_group", ackTogether)
+		n, err := receiveAndAck(ctx, c, topic, topic+"_group")
 		consumed.Add(uint64(n))
 		return n, err
 	})

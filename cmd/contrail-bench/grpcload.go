@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
@@ -18,13 +17,17 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 )
 
-// A grpcLoad holds the clients of one target.
+const (
+	grpcConns     = 4 // of the consumers
+	grpcReceivers = 4 // calls in flight per connection
+)
+
+// A grpcLoad holds the clients of one server.
 type grpcLoad struct {
-	target      *target
+	addr        string
 	firstClient int // number in the client ID of the first connection
 	conns       []*grpc.ClientConn
 	clients     []pb.MessagingServiceClient
-	measuring   atomic.Bool
 	stop        chan struct{}
 	mu          sync.Mutex
 	result      result
@@ -46,7 +49,7 @@ func (l *grpcLoad) dial() error {
 
 // connect adds a connection.
 func (l *grpcLoad) connect() error {
-	c, err := grpc.NewClient(l.target.addr, grpc.WithTransportCredentials(insecure.NewCredentials()),
+	c, err := grpc.NewClient(l.addr, grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(64<<20)))
 	if err == nil {
 		l.conns, l.clients = append(l.conns, c), append(l.clients, pb.NewMessagingServiceClient(c))
@@ -131,7 +134,7 @@ func (l *grpcLoad) count(n int, took time.Duration, err error) bool {
 		l.err = err
 		return false
 	}
-	if l.measuring.Load() && n > 0 {
+	if n > 0 {
 		l.result.messages += uint64(n)
 		l.result.latencies.add(took)
 	}
@@ -166,23 +169,14 @@ func sender(topic string, n int) grpcCall {
 	}
 }
 
-// grpcReceive uses several groups, so that none of them runs out of messages during the window.
-func grpcReceive(l *grpcLoad, inFlight int, settle acker) {
-	var turn atomic.Int64
-	groups := int64(2 * inFlight)
-	l.each(inFlight, func(ctx context.Context, c pb.MessagingServiceClient) (int, error) {
-		return receiveAndAck(ctx, c, grpcTopic, fmt.Sprint("bench_grpc_", turn.Add(1)%groups), settle)
-	})
-}
-
-// receiveAndAck waits for up to grpcBatch messages, acknowledges them and returns their number.
-func receiveAndAck(ctx context.Context, c pb.MessagingServiceClient, topic, group string, settle acker) (int, error) {
+// receiveAndAck waits for up to pullMessages messages, acknowledges them and returns their number.
+func receiveAndAck(ctx context.Context, c pb.MessagingServiceClient, topic, group string) (int, error) {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	ack := &pb.AckMessageRequest{Group: &pb.Resource{Name: group}, Topic: &pb.Resource{Name: topic}}
 	stream, err := c.ReceiveMessage(ctx, &pb.ReceiveMessageRequest{
 		Group: ack.Group, MessageQueue: &pb.MessageQueue{Topic: ack.Topic, Broker: &pb.Broker{Name: "broker-a"}},
-		BatchSize: grpcBatch, InvisibleDuration: durationpb.New(time.Minute),
+		BatchSize: pullMessages, InvisibleDuration: durationpb.New(time.Minute),
 		FilterExpression:   &pb.FilterExpression{Type: pb.FilterType_TAG, Expression: "*"},
 		LongPollingTimeout: durationpb.New(5 * time.Second),
 	})
@@ -207,30 +201,9 @@ func receiveAndAck(ctx context.Context, c pb.MessagingServiceClient, topic, grou
 	if len(ack.Entries) == 0 {
 		return 0, nil
 	}
-	return len(ack.Entries), settle(ctx, c, ack)
-}
-
-// An acker acknowledges received messages.
-type acker func(context.Context, pb.MessagingServiceClient, *pb.AckMessageRequest) error
-
-func ackTogether(ctx context.Context, c pb.MessagingServiceClient, ack *pb.AckMessageRequest) error {
 	r, err := c.AckMessage(ctx, ack)
 	if err == nil && r.GetStatus().GetCode() != pb.Code_OK {
 		err = fmt.Errorf("ack: %v", r.GetStatus())
 	}
-	return err
-}
-
-// ackSingly sends one concurrent request per message.
-func ackSingly(ctx context.Context, c pb.MessagingServiceClient, ack *pb.AckMessageRequest) error {
-	var calls sync.WaitGroup
-	errs := make([]error, len(ack.Entries))
-	for i, e := range ack.Entries {
-		calls.Go(func() {
-			errs[i] = ackTogether(ctx, c, &pb.AckMessageRequest{Group: ack.Group, Topic: ack.Topic,
-				Entries: []*pb.AckMessageEntry{e}})
-		})
-	}
-	calls.Wait()
-	return errors.Join(errs...)
+	return len(ack.Entries), err
 }

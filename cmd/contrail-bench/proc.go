@@ -19,7 +19,6 @@ type usage struct {
 	steal uint64        // ticks, all cores
 	all   uint64        // total ticks, all cores
 	busy  uint64        // ticks used by any process, all cores
-	rss   int64         // bytes
 }
 
 const tick = 10 * time.Millisecond // USER_HZ is 100 on Linux
@@ -39,7 +38,6 @@ func read(pid int, others ...int) (usage, error) {
 		return u, err
 	}
 	u.steal, u.all, u.busy = machine()
-	u.rss = rssOf(pid)
 	return u, nil
 }
 
@@ -104,21 +102,6 @@ func machine() (steal, all, busy uint64) {
 func foreign(a, b usage, servers time.Duration) float64 {
 	rest := time.Duration(b.busy-a.busy)*tick - (b.own - a.own) - servers
 	return max(0, rest.Seconds()/b.at.Sub(a.at).Seconds())
-}
-
-// writtenBy returns the bytes that a process has written to storage.
-func writtenBy(pid int) int64 {
-	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid))
-	if err != nil {
-		return 0
-	}
-	for line := range strings.Lines(string(b)) {
-		if n, ok := strings.CutPrefix(line, "write_bytes: "); ok {
-			written, _ := strconv.ParseInt(strings.TrimSpace(n), 10, 64)
-			return written
-		}
-	}
-	return 0
 }
 
 func rssOf(pid int) int64 {

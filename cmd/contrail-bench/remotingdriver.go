@@ -11,6 +11,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/broker/state/message"
 )
 
 // A remotingDriver sends with JSON headers, as the Java and Go clients do, and consumes with long-polling pulls.
@@ -33,29 +34,67 @@ func (d remotingDriver) deleteTopic(_ context.Context, topic string) error {
 	return err
 }
 
-func (d remotingDriver) produce(topic string, conn int, w workload, stop chan struct{}, r *result) error {
-	var measuring atomic.Bool
-	measuring.Store(true)
-	l := load{topic: topic, queues: queues, inFlight: w.inFlight(), size: tableBodyBytes, json: true, keyed: w.batch}
-	err := closedConn(d.addr, l, conn, &measuring, stop, r)
-	r.messages *= uint64(w.batch)
-	return err
+// produce keeps the workload's requests in flight. After each read, it replaces the completed ones with a single write.
+func (d remotingDriver) produce(topic string, i int, w workload, stop chan struct{}, r *result) error {
+	conn, err := dialAsClient(d.addr, i)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	const firstOpaque = 1_000_000_000 // the template has space for ten digits
+	t := newTemplate(topic, i, tableBodyBytes, w.batch)
+	sent, free := make([]time.Time, w.inFlight()), make([]uint32, w.inFlight())
+	for slot := range free {
+		free[slot] = uint32(slot)
+	}
+	in := frameReader{conn: conn}
+	var out []byte
+	for {
+		if !stopped(stop) {
+			out = out[:0]
+			now := time.Now()
+			for _, slot := range free {
+				out, sent[slot] = t.append(out, firstOpaque+slot, keys.Add(1)), now
+			}
+			free = free[:0]
+			if _, err := conn.Write(out); err != nil {
+				return err
+			}
+		}
+		if len(free) == len(sent) {
+			return nil
+		}
+		_ = conn.SetReadDeadline(time.Now().Add(stallTimeout))
+		if err := in.next(func(f *wire.Frame) error {
+			slot := uint32(f.Opaque) - firstOpaque
+			if int(slot) >= len(sent) {
+				return fmt.Errorf("response to unknown request %d", f.Opaque)
+			}
+			free = append(free, slot)
+			if f.Code == 0 || f.Code >= 10 && f.Code <= 12 { // 10 to 12 report a slow disk or follower
+				r.messages += uint64(w.batch)
+				r.latencies.add(time.Since(sent[slot]))
+			} else {
+				r.refused, r.refusal = r.refused+1, fmt.Sprintf("code %d: %.200s", f.Code, f.Remark)
+			}
+			return nil
+		}); err != nil {
+			return err
+		}
+	}
 }
 
 func (d remotingDriver) consume(ctx context.Context, topic string, consumed *atomic.Uint64) error {
 	g, ctx := errgroup.WithContext(ctx)
 	for q := range queues {
-		g.Go(func() error {
-			return followQueue(ctx, d.addr, topic, q, 0, func(n uint64, _ int64) { consumed.Add(n) })
-		})
+		g.Go(func() error { return d.follow(ctx, topic, q, consumed) })
 	}
 	return g.Wait()
 }
 
-// followQueue consumes a queue from an offset with long polls and offset commits, until ctx ends. It calls got with the
-// number of messages in each response, and the next offset.
-func followQueue(ctx context.Context, addr, topic string, queue int, offset int64, got func(n uint64, next int64)) error {
-	conn, err := net.Dial("tcp", addr)
+// follow consumes a queue with long polls and offset commits, until ctx ends.
+func (d remotingDriver) follow(ctx context.Context, topic string, queue int, consumed *atomic.Uint64) error {
+	conn, err := net.Dial("tcp", d.addr)
 	if err != nil {
 		return err
 	}
@@ -63,17 +102,22 @@ func followQueue(ctx context.Context, addr, topic string, queue int, offset int6
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	in := frameReader{conn: conn}
 	var out []byte
-	for err == nil {
-		out = pullFrom(out[:0], topic, queue, 32, offset, 7, 5000)
+	for offset := int64(0); err == nil; {
+		out = appendPull(out[:0], topic, queue, offset)
 		_, err = conn.Write(out)
 		for answered := false; !answered && err == nil; {
 			err = in.next(func(f *wire.Frame) error {
 				answered = true
-				if f.Code == 19 || f.Code == 20 { // nothing new, or nothing that matches
+				if f.Code == codePullNotFound || f.Code == codePullNoneMatch {
 					return nil
+				} else if f.Code != 0 {
+					return fmt.Errorf("pull: code %d %s", f.Code, f.Remark)
 				}
-				n, err := pulled(f, &offset)
-				got(n, offset)
+				n, err := eachMessage(f.Body, func(message.View) {})
+				consumed.Add(n)
+				if err == nil {
+					offset, err = f.Int("nextBeginOffset", 0)
+				}
 				return err
 			})
 		}
@@ -82,4 +126,18 @@ func followQueue(ctx context.Context, addr, topic string, queue int, offset int6
 		return nil
 	}
 	return err
+}
+
+// appendPull appends a long-polling pull that carries its subscription and commits the offset.
+func appendPull(dst []byte, topic string, queue int, offset int64) []byte {
+	w := wire.Request(dst, wire.Binary, 1, wire.PullMessage)
+	for _, f := range [][2]string{{"consumerGroup", "bench_consumer"}, {"topic", topic}, {"sysFlag", "7"},
+		{"suspendTimeoutMillis", "5000"}, {"subscription", "*"}, {"subVersion", "0"}, {"expressionType", "TAG"}} {
+		w.String(f[0], f[1])
+	}
+	w.Int("queueId", int64(queue))
+	w.Int("queueOffset", offset)
+	w.Int("commitOffset", offset)
+	w.Int("maxMsgNums", pullMessages)
+	return w.End(0)
 }

@@ -7,10 +7,9 @@ import (
 	"io"
 	"net"
 	"os"
-	"os/signal"
+	"runtime/debug"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -26,6 +25,7 @@ const (
 // The load of every row. A connection has up to tableInFlight single messages or tableBatches batches in flight, if the
 // protocol allows that many.
 const (
+	queues         = 4 // also the number of connections
 	tableBodyBytes = 1024
 	tableBatch     = 32
 	tableInFlight  = 64
@@ -77,9 +77,11 @@ func tableCommand() *cobra.Command {
 			"Words such as remoting, grpc, single or batch select the rows that have all of them. Start each peer with the " +
 			"number of nodes and the durability that --nodes and --ack name.",
 		RunE: func(cmd *cobra.Command, words []string) error {
-			ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
+			ctx, stop := interruptible(cmd)
 			defer stop()
-			collectRarely()
+			// The client libraries allocate a lot but keep little, so by default grpc-go spends a quarter of its time in the
+			// garbage collector. That time is better left to the servers.
+			debug.SetGCPercent(1600)
 			return s.run(ctx, cmd.OutOrStdout(), cmd.ErrOrStderr(), words)
 		},
 	}
@@ -90,7 +92,7 @@ func tableCommand() *cobra.Command {
 	f.StringVar(&s.ack, "ack", string(synced), "when a send is acknowledged: fdatasync or page-cache")
 	f.DurationVar(&s.warm, "warm", 30*time.Second, "how long to send before each row is measured")
 	f.DurationVar(&s.duration, "duration", time.Minute, "how long to send for each row")
-	f.Int64Var(&s.touchGiB, "touch", 0, "GiB of free memory to touch before each row (see run --touch)")
+	f.Int64Var(&s.touchGiB, "touch", 0, "GiB of free memory to touch before each row, for virtual machines whose host reclaims unused memory")
 	for _, p := range s.peers() {
 		f.StringSliceVar(&p.addrs, p.flag, nil, p.usage)
 		f.IntSliceVar(&p.pids, p.flag+"-pid", nil, "IDs of the processes behind --"+p.flag)

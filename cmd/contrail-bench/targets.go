@@ -10,7 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"sync"
-	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/child"
@@ -21,14 +21,13 @@ type target struct {
 	name string
 	addr string
 	pid  int
-	stop func()
+	stop func() // kills the server
+	// shutDown lets a single server stop cleanly, and waits for that.
+	shutDown func()
 
 	others []int // other processes whose CPU time counts
 
-	grpc     string // gRPC address, if the target has one besides addr
-	follower string // broker address of a follower, if the target is a cluster of Contrail
-
-	consumed [queues]atomic.Int64 // offsets of the benchmark's consumer
+	grpc, console string // further addresses, if they are known
 }
 
 // A mode selects when a server acknowledges.
@@ -86,6 +85,11 @@ func spawn(name, dir, addr string, argv ...string) (*target, error) {
 	t := &target{name: name, addr: addr, pid: cmd.Process.Pid}
 	t.stop = func() {
 		_ = cmd.Process.Kill()
+		_ = cmd.Wait()
+	}
+	t.shutDown = func() {
+		defer time.AfterFunc(stallTimeout, func() { _ = cmd.Process.Kill() }).Stop()
+		_ = cmd.Process.Signal(syscall.SIGTERM)
 		_ = cmd.Wait()
 	}
 	if err := waitFor(addr, 60*time.Second); err != nil {

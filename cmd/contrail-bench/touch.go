@@ -7,9 +7,9 @@ import (
 )
 
 // touchMemory writes to n bytes of new memory and frees them. If a virtual machine's host reclaims unused memory, the
-// first use of each page is expensive (17 µs was measured, and a 1 KB message uses a third of a page). A window would
+// first use of each page is expensive (17 µs was measured, and a 1 KB message uses a third of a page). A row would
 // then measure the growth of the page cache instead of the broker. Touching the memory first removes that cost for all
-// targets.
+// systems.
 func touchMemory(n int64) error {
 	const chunk = 256 << 20
 	var held [][]byte
