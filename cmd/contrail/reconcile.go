@@ -36,16 +36,15 @@ type reconcileFlags struct {
 
 func reconcileCommand() *cobra.Command {
 	var f reconcileFlags
-	f.Timeout = time.Minute
 	x := &cobra.Command{
 		Use: "reconcile", Args: argsFromUse,
 		Short: "Account for every message of a topic in a consumer group, or for a list of keys",
 		Example: "  contrail reconcile --topic orders --group billing --from 24h\n" +
 			"  contrail reconcile --topic orders --group billing --from 24h --row skipped --file skipped.csv\n" +
 			"  contrail reconcile --topic orders --group billing --from 24h --keys orders.xlsx --file fates.xlsx",
-		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd) },
 	}
 	f.flags(x)
+	f.runsJobs(x, f.run)
 	x.Flags().StringVar(&f.topic, "topic", "", "topic whose messages to account for (required)")
 	x.Flags().StringVar(&f.group, "group", "", "consumer group (required)")
 	x.Flags().StringVar(&f.from, "from", "", `start, such as 24h or "2026-11-24 15:04" (default an hour before --to)`)

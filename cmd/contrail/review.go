@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"slices"
 	"strconv"
 	"time"
 
@@ -23,24 +24,26 @@ type reviewFlags struct {
 	from, to, group, topic string
 	file, format           string
 	late                   time.Duration
+	exhaustive             bool
 }
 
 func reviewCommand() *cobra.Command {
 	f := reviewFlags{late: review.DefaultLate}
-	f.Timeout = time.Minute
 	x := &cobra.Command{
 		Use: "review", Args: argsFromUse,
 		Short: "Show what went wrong in a past time range, and which messages it affected",
 		Example: "  contrail review --from 10:00 --to 10:30\n" +
 			"  contrail review --from 2h --group billing --late 5m --file affected.xlsx",
-		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd) },
 	}
 	f.flags(x)
+	f.runsJobs(x, f.run)
 	x.Flags().StringVar(&f.from, "from", "", `start, such as 2h or "2026-11-24 15:04" (default an hour before --to)`)
 	x.Flags().StringVar(&f.to, "to", "", "end (default now)")
 	x.Flags().StringVar(&f.group, "group", "", "review only this consumer group")
 	x.Flags().StringVar(&f.topic, "topic", "", "review only this topic")
 	x.Flags().Var((*parse.DurationFlag)(&f.late), "late", "minimum wait for a message to count as late")
+	x.Flags().BoolVar(&f.exhaustive, "exhaustive", false,
+		"search for producers' duplicates even among more than ten million messages, as an export always does")
 	x.Flags().StringVar(&f.file, "file", "", "write all affected messages to this file; - means standard output")
 	x.Flags().StringVar(&f.format, "format", "", "csv, jsonl or xlsx (default the file's extension, or csv)")
 	return x
@@ -59,6 +62,9 @@ func (f *reviewFlags) run(cmd *cobra.Command) error {
 		q.Set(name, strconv.FormatInt(at.UnixMicro(), 10))
 	}
 	if f.file == "" && f.format == "" {
+		if f.exhaustive {
+			q.Set("exhaustive", "1")
+		}
 		var r api.Review
 		return f.call(cmd, "/api/v1/review", q, &r, func(w io.Writer) { printReview(w, f.Locale(), &r) })
 	}
@@ -73,9 +79,13 @@ func printReview(w io.Writer, locale catalog.Locale, out *api.Review) {
 	}
 	duration := func(micros int64) string { return locale.Duration(time.Duration(micros) * time.Microsecond) }
 	fmt.Fprintln(w, text("review", "from", r.FromMicros, "to", r.ToMicros))
-	if len(r.Findings) == 0 && r.Complete {
+	switch {
+	case len(r.Findings) > 0:
+	case slices.ContainsFunc(r.Impact, func(i review.Impact) bool { return i.Late+i.DeadLettered > 0 }):
+		fmt.Fprintln(w, "\n"+text("review-harmed"))
+	case r.Complete:
 		fmt.Fprintln(w, "\n"+text("review-none"))
-	} else if len(r.Findings) == 0 {
+	default:
 		fmt.Fprintln(w, "\n"+text("review-unknown"))
 	}
 	for i := range r.Findings {

@@ -65,12 +65,20 @@ incomplete:
   en: "Live diagnosis is incomplete. {reason}"
   zh: "实时诊断不完整。{reason}"
 
+# The progress of contrail reconcile and contrail review.
+job-waiting: {en: "Waiting for other queries. Ctrl-C cancels.", zh: "正在等待其他查询结束。按 Ctrl-C 取消。"}
+job-started: {en: "Reading the trail. Ctrl-C cancels.", zh: "正在读取消息轨迹。按 Ctrl-C 取消。"}
+job-progress: {en: "Reading the trail: {percent}%. Ctrl-C cancels.", zh: "正在读取消息轨迹：{percent}%。按 Ctrl-C 取消。"}
+
 # contrail review.
 review: {en: "Review of {from:time} to {to:time}", zh: "复盘：{from:time} 至 {to:time}"}
 review-none: {en: "No problem started in this range.", zh: "该时间段内没有出现新问题。"}
 review-unknown:
   en: "No problem was found, but the review is incomplete; see the notes."
   zh: "未发现问题，但复盘结果不完整，请查看说明。"
+review-harmed:
+  en: "Messages were late or dead-lettered, although this node recorded no finding."
+  zh: "有消息延迟或进入死信队列，但本节点没有记录相应的诊断结果。"
 review-ended:
   en: "Started {since:time} and ended by {until:time}"
   zh: "开始于 {since:time}，到 {until:time} 已结束"

@@ -24,7 +24,7 @@ const (
 	reviseFor        = 3 * 24 * time.Hour
 	retryInterval    = 2 * time.Minute // after a failure
 	catchUpDays      = 31              // how far back missing statements are made
-	statementTimeout = 10 * time.Minute
+	statementTimeout = time.Hour
 )
 
 // Registry stores the schedules and statements.

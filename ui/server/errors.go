@@ -6,8 +6,6 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"github.com/contrailmq/contrail/broker/base/parse"
-	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
 )
 
@@ -23,20 +21,8 @@ func (s *Server) handleError(err error, c echo.Context) {
 
 // writeProblem logs err and responds with it as a problem.
 func (s *Server) writeProblem(w http.ResponseWriter, r *http.Request, err error) {
-	p := call.ProblemOf(err)
-	call.AuditOf(r).Problem = p
-	level := s.o.Log.Debug
-	if p.Status >= 500 {
-		level = s.o.Log.Warn
-	}
-	level("console: request failed", "id", call.RequestIDOf(r), "path", call.Clip(r.URL.Path), "status", p.Status,
-		"err", call.Clip(err.Error()), "cause", call.CauseText(p.Cause))
-	fields := parse.FieldErrors(err)
-	for i := range fields {
-		fields[i].Detail = call.HideTokens(fields[i].Detail)
-	}
-	body, _ := json.Marshal(api.Problem{Type: "about:blank", Title: p.Title, Status: p.Status, Detail: p.Detail,
-		Next: p.Next, ID: call.RequestIDOf(r), Fields: fields})
+	p := call.ReportProblem(s.o.Log, r, err)
+	body, _ := json.Marshal(p)
 	h := w.Header()
 	h.Set("Content-Type", "application/problem+json")
 	h.Set("Cache-Control", "no-store")

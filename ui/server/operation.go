@@ -102,6 +102,7 @@ type Handler struct {
 	Method, MediaType string
 	Parameters        []Parameter
 	Request, Response reflect.Type // nil if there is none
+	Job               bool         // whether a client can ask for a stream of api.JobLine instead of Response
 	maxBody           int64
 	run               func(c *call.Call, maxBody int64) error
 }
@@ -148,6 +149,36 @@ func postJSON[P, B, O any](f func(*call.Call, *P, *B) (*O, error)) Handler {
 			return err
 		}
 		return call.WriteJSON(c.Echo, text)
+	})
+}
+
+// getJob and postJob are for a handler that calls AcquireJob. It may be called twice for one request.
+func getJob[P, O any](f func(*call.Call, *P) (*O, error)) Handler {
+	return postJob(func(c *call.Call, in *P, _ *call.None) (*O, error) { return f(c, in) })
+}
+
+func postJob[P, B, O any](f func(*call.Call, *P, *B) (*O, error)) Handler {
+	h := newHandler[P, B, O](call.MediaJSON, func(c *call.Call, in *P, body *B) error {
+		return c.RespondToJob(func() ([]byte, error) {
+			out, err := f(c, in, body)
+			if err != nil {
+				return nil, err
+			}
+			return c.Encode(out, true)
+		})
+	})
+	h.Job = true
+	return h
+}
+
+// getFileJob and postFileJob are the same for a download, which always runs as a job.
+func getFileJob[P any](f func(*call.Call, *P, *call.Download) error) Handler {
+	return postFileJob(func(c *call.Call, in *P, _ *call.None, file *call.Download) error { return f(c, in, file) })
+}
+
+func postFileJob[P, B any](f func(*call.Call, *P, *B, *call.Download) error) Handler {
+	return postFile(func(c *call.Call, in *P, body *B, file *call.Download) error {
+		return c.RunExportJob(func() error { return f(c, in, body, file) })
 	})
 }
 

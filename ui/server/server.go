@@ -67,6 +67,7 @@ func newServer(o call.Options) (*Server, error) {
 	s.Schemas = bodies.NewSchemas(o.Registry.Current)
 	s.Requests, s.LiveStreams = call.NewSlots("concurrent requests", call.MaxRequests), call.NewSlots("live streams", call.MaxSubscribers)
 	s.Queries, s.HeavyQueries = call.NewSlots("concurrent trail queries", call.MaxQueries), call.NewSlots("large queries", call.MaxHeavyQueries)
+	s.LongJobs = call.NewSlots("long jobs", call.MaxLongJobs)
 	s.BodySearches = call.NewSlots("concurrent searches inside bodies", call.MaxBodySearches)
 	if o.Flow == nil {
 		o.Flow = func() inspect.Flow {

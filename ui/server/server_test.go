@@ -48,7 +48,10 @@ func conforms(schemas map[string]any, schema map[string]any, v any, at string) e
 				return fmt.Errorf("%s has no %s", at, name)
 			}
 		}
-		properties, _ := schema["properties"].(map[string]any)
+		properties, listed := schema["properties"].(map[string]any)
+		if !listed && schema["additionalProperties"] == nil {
+			return nil // any object, such as the result of a job
+		}
 		for name, value := range m {
 			p, ok := properties[name].(map[string]any)
 			if !ok {
@@ -145,7 +148,7 @@ func TestResponsesMatchOpenAPI(t *testing.T) {
 				continue // covered by TestLiveTicks
 			}
 			for name, console := range map[string]*console{"empty": empty, "full": full} {
-				w := console.get(t, replace.Replace(path)+formats[path])
+				w := console.get(t, replace.Replace(path)+formats[path], "Accept", media)
 				if w.Code != http.StatusOK && !(name == "empty" && w.Code == http.StatusServiceUnavailable) {
 					t.Errorf("%s %s: %d %s", name, path, w.Code, w.Body)
 					continue

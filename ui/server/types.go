@@ -27,6 +27,7 @@ type (
 const (
 	MediaFile   = call.MediaFile
 	MediaJSON   = call.MediaJSON
+	MediaLines  = call.MediaLines
 	RightCreate = call.RightCreate
 	RightDelete = call.RightDelete
 	RightList   = call.RightList

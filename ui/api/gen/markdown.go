@@ -39,7 +39,11 @@ func writeOperation(b *bytes.Buffer, op *server.Operation) {
 	case "":
 		b.WriteString(" Response: a redirect.\n")
 	case server.MediaJSON:
-		fmt.Fprintf(b, " Response: %s.\n", typeLabel(op.Response))
+		label := typeLabel(op.Response)
+		if op.Job {
+			label += ", or a [job](#jobs)"
+		}
+		fmt.Fprintf(b, " Response: %s.\n", label)
 	case server.MediaFile:
 		b.WriteString(" Response: a file.\n")
 	default:

@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"errors"
+	"maps"
 	"path/filepath"
 	"reflect"
 	"regexp"
@@ -19,6 +20,10 @@ const description = "The HTTP API of a Contrail node. GET requests read state. P
 	"node allows them; they must have a JSON body and must not come from another origin. Times are Unix " +
 	"microseconds in fields that end in Micros, and Unix milliseconds otherwise. Time parameters accept Unix " +
 	"seconds, milliseconds or microseconds, RFC 3339, a date and time in UTC, or an age such as 2d."
+
+const jobDescription = "Success. If the Accept header starts with " + server.MediaLines + ", the request runs as a job, " +
+	"with a longer time limit. The response is then a progress line about once a second, and a last line with the result " +
+	"or a problem. Closing the request cancels the job."
 
 // object is a JSON object.
 type object = map[string]any
@@ -73,6 +78,11 @@ func (b *builder) operation(op *server.Operation, tag string) object {
 	} else {
 		responses["200"] = object{"description": "Success", "content": content(op.MediaType, op.Response)}
 	}
+	if op.Job {
+		both := content(op.MediaType, op.Response)
+		maps.Copy(both, content(server.MediaLines, reflect.TypeFor[api.JobLine]()))
+		responses["200"] = object{"description": jobDescription, "content": both}
+	}
 	o := object{"operationId": op.ID, "summary": op.Summary, "tags": []string{tag}, "responses": responses}
 	if op.Summary == "" {
 		o["deprecated"], o["summary"] = true, "Alias of "+basePath+template(strings.Replace(op.Path, "/alarms", "/alerts", 1))
@@ -100,6 +110,9 @@ func (b *builder) schema(t reflect.Type) object {
 	case reflect.Pointer:
 		return object{"anyOf": []object{b.schema(t.Elem()), {"type": "null"}}}
 	case reflect.Slice, reflect.Array:
+		if t == reflect.TypeFor[json.RawMessage]() {
+			return object{"type": "object"}
+		}
 		if t == reflect.TypeFor[[]byte]() {
 			return object{"type": "string", "contentEncoding": "base64"}
 		}

@@ -24,6 +24,7 @@ type Call struct {
 	User    *User      // nil if the request needs no sign-in
 	Team    *TeamScope // nil unless the user is a team user
 	Locale  catalog.Locale
+	job     job
 	cleanup []func()
 }
 
@@ -31,10 +32,14 @@ type Call struct {
 func (c *Call) atEnd(f func()) { c.cleanup = append(c.cleanup, f) }
 
 // End releases the call's resources.
-func (c *Call) End() {
-	for _, f := range slices.Backward(c.cleanup) {
+func (c *Call) End() { c.endAfter(0) }
+
+// endAfter releases all but the first n of the call's resources.
+func (c *Call) endAfter(n int) {
+	for _, f := range slices.Backward(c.cleanup[n:]) {
 		f()
 	}
+	c.cleanup = c.cleanup[:n]
 }
 
 // AllowWriting moves the write deadline, so that the handler has time for more work and the client for reading its result.
@@ -81,5 +86,5 @@ type Shared struct {
 
 	TopicRates, GroupRates Meter
 
-	Requests, LiveStreams, Queries, HeavyQueries, BodySearches *slots
+	Requests, LiveStreams, Queries, HeavyQueries, LongJobs, BodySearches *slots
 }

@@ -91,6 +91,9 @@ type partWriter struct{ c *Call }
 
 func (w partWriter) Write(part []byte) (int, error) {
 	w.c.AllowWriting(0)
+	if w.c.job.isExport { // HTTP/2 resets a stream at its deadline, even while the handler is computing the next part
+		defer w.c.AllowWriting(JobTimeout)
+	}
 	return w.c.Echo.Response().Write(part)
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"strings"
 
@@ -84,6 +85,24 @@ func ProblemOf(err error) *Problem {
 	}
 	return &Problem{Status: http.StatusInternalServerError, Title: "internal error",
 		Detail: "the node's log has the cause under this request ID", Next: "try again", Cause: err}
+}
+
+// ReportProblem logs the error of a request, and returns it as the client gets it.
+func ReportProblem(log *slog.Logger, r *http.Request, err error) *api.Problem {
+	p := ProblemOf(err)
+	AuditOf(r).Problem = p
+	level := log.Debug
+	if p.Status >= 500 {
+		level = log.Warn
+	}
+	level("console: request failed", "id", RequestIDOf(r), "path", Clip(r.URL.Path), "status", p.Status,
+		"err", Clip(err.Error()), "cause", CauseText(p.Cause))
+	fields := parse.FieldErrors(err)
+	for i := range fields {
+		fields[i].Detail = HideTokens(fields[i].Detail)
+	}
+	return &api.Problem{Type: "about:blank", Title: p.Title, Status: p.Status, Detail: p.Detail, Next: p.Next,
+		ID: RequestIDOf(r), Fields: fields}
 }
 
 func ReadOnlyError(reason string) error {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/state/registry"
@@ -15,14 +16,16 @@ const (
 	MaxRequests     = 256
 	MaxQueries      = 16 // trail queries; fewer already saturate a two-core store
 	MaxHeavyQueries = 2  // queries that hold many messages in memory
+	MaxLongJobs     = 1  // heavy queries that have outlasted their usual time limit, in addition to those
 	MaxBodySearches = 2
 	MaxSubscribers  = 64 // live streams
 )
 
 // slots is a semaphore in which each team has a share.
 type slots struct {
-	what  string
-	limit int
+	what    string
+	limit   int
+	waiting atomic.Int32 // callers that are blocked in await
 
 	mu    sync.Mutex
 	Used  int
@@ -62,6 +65,24 @@ func (s *slots) Take(user *User) (release func(), retry <-chan struct{}, err err
 	}, nil, nil
 }
 
+// await takes a slot for a user, and waits for one until ctx ends.
+func (s *slots) await(ctx context.Context, user *User) (release func(), err error) {
+	for err == nil {
+		release, retry, full := s.Take(user)
+		if full == nil {
+			return release, nil
+		}
+		s.waiting.Add(1)
+		select {
+		case <-retry:
+		case <-ctx.Done():
+			err = ctx.Err()
+		}
+		s.waiting.Add(-1)
+	}
+	return nil, err
+}
+
 // Hold takes a slot until the call ends, or fails immediately if none is free.
 func (c *Call) Hold(s *slots) error {
 	release, _, err := s.Take(c.User)
@@ -78,27 +99,27 @@ func (c *Call) Acquire(timeout time.Duration) (context.Context, error) {
 		return nil, err
 	}
 	c.AllowWriting(timeout)
+	return c.withTimeout(timeout), nil
+}
+
+func (c *Call) withTimeout(timeout time.Duration) context.Context {
 	ctx, cancel := context.WithTimeout(c.Ctx, timeout)
 	stop := context.AfterFunc(c.Tasks.Ctx, cancel)
 	c.atEnd(func() { stop(); cancel() })
-	return ctx, nil
+	return ctx
 }
 
-// AcquireHeavy is like acquire, but also waits for one of the few slots for memory-intensive queries. The wait counts
+// AcquireHeavy is like Acquire, but also waits for one of the few slots for memory-intensive queries. The wait counts
 // toward the timeout.
 func (c *Call) AcquireHeavy(timeout time.Duration) (context.Context, error) {
 	ctx, err := c.Acquire(timeout)
-	for err == nil {
-		release, retry, full := c.HeavyQueries.Take(c.User)
-		if full == nil {
-			c.atEnd(release)
-			return ctx, nil
-		}
-		select {
-		case <-retry:
-		case <-ctx.Done():
-			err = ctx.Err()
-		}
+	if err != nil {
+		return nil, err
 	}
-	return nil, err
+	release, err := c.HeavyQueries.await(ctx, c.User)
+	if err != nil {
+		return nil, err
+	}
+	c.atEnd(release)
+	return ctx, nil
 }

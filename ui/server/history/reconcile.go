@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
 	"slices"
 	"strconv"
@@ -17,7 +18,7 @@ import (
 	"github.com/contrailmq/contrail/ui/server/call"
 )
 
-// reconcileTimeout keeps a reconciliation within the 60-second timeout that is common in proxies.
+// reconcileTimeout keeps a reconciliation that is not a job within the 60-second timeout that is common in proxies.
 const reconcileTimeout = 50 * time.Second
 
 // A pair names a topic and a consumer group.
@@ -33,11 +34,14 @@ type pairRange struct {
 
 type statementQuery struct {
 	pairRange
-	Step call.Duration `query:"step" doc:"Also divide the rows into intervals of this length. It is raised to a second, and to keep them below about 200."`
+	Step call.Duration `query:"step" doc:"Also divide the rows into intervals of this length. It is raised to a second, to keep them below about 200, and above 5s to a multiple of 5s."`
 }
 
 // maxIntervals limits the intervals of a statement.
 const maxIntervals = 200
+
+// cellMicros is the length of the intervals for which the trail keeps totals. A step that is a multiple of it can use them.
+const cellMicros = int64(5 * time.Second / time.Microsecond)
 
 func Reconcile(c *call.Call, in *statementQuery) (*api.Reconciliation, error) {
 	ctx, r, err := openReconciliation(c, &in.pairRange, reconcileTimeout)
@@ -47,6 +51,9 @@ func Reconcile(c *call.Call, in *statementQuery) (*api.Reconciliation, error) {
 	step := in.Step.Or(0)
 	if step > 0 {
 		step = max(step, time.Second.Microseconds(), (in.ToMicros-in.FromMicros)/maxIntervals)
+	}
+	if step > cellMicros {
+		step = (min(step, math.MaxInt64-cellMicros) + cellMicros - 1) / cellMicros * cellMicros
 	}
 	statement, parts, err := r.OverTime(ctx, step)
 	if err != nil {
@@ -145,11 +152,12 @@ func openReconciliation(c *call.Call, in *pairRange, timeout time.Duration) (con
 	if err != nil {
 		return nil, nil, err
 	}
-	q := reconcile.Query{Topic: in.Topic, Log: c.StoredBetween, FromMicros: in.FromMicros, ToMicros: in.ToMicros}
+	q := reconcile.Query{Topic: in.Topic, Log: c.StoredBetween, FromMicros: in.FromMicros, ToMicros: in.ToMicros,
+		Progress: c.Progress}
 	if c.Omitted != nil {
 		q.Omitted = c.Omitted()
 	}
-	ctx, err := c.AcquireHeavy(timeout)
+	ctx, err := c.AcquireJob(timeout)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -2,6 +2,7 @@ package history
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -55,7 +56,7 @@ func ExportReconciliation(c *call.Call, in *rowExport, file *call.Download) erro
 	})
 	switch {
 	case err != nil:
-		return table.end("the export stopped early: " + call.Clip(trail.ErrorText(err)))
+		return table.end("the export stopped early: " + call.Clip(trail.ErrorText(cmp.Or(context.Cause(ctx), err))))
 	case more:
 		return table.end(fmt.Sprintf("the export reached its limit of %d messages; choose a shorter period", maxReconcileExport))
 	}

@@ -15,9 +15,9 @@ import (
 	"github.com/contrailmq/contrail/ui/server/consumption"
 )
 
-// A review must respond within the 60-second timeout that is common in proxies. reviewReplay limits the time spent
-// replaying the trail, and reviewTimeout the whole request. A review that reaches a limit returns a partial result
-// with a note.
+// A review that is not a job must respond within the 60-second timeout that is common in proxies. reviewReplay limits
+// the time spent replaying the trail, and reviewTimeout the whole request. A review that reaches a limit returns a
+// partial result with a note.
 const (
 	reviewReplay  = 30 * time.Second
 	reviewTimeout = 50 * time.Second
@@ -29,7 +29,12 @@ type reviewRange struct {
 	Late string `query:"late" doc:"Delay from which a message counts as late. Default: 30s."`
 }
 
-func Review(c *call.Call, in *reviewRange) (*api.Review, error) {
+type reviewRequest struct {
+	reviewRange
+	Exhaustive call.Flag `query:"exhaustive" doc:"If 1, search for producers' duplicates even in a range with more than ten million messages, which reads every message."`
+}
+
+func Review(c *call.Call, in *reviewRequest) (*api.Review, error) {
 	ctx, r, err := runReview(c, in, reviewTimeout)
 	if err != nil {
 		return nil, err
@@ -48,7 +53,7 @@ func Review(c *call.Call, in *reviewRange) (*api.Review, error) {
 }
 
 // runReview runs a review, and returns it with the context for further queries.
-func runReview(c *call.Call, in *reviewRange, timeout time.Duration) (context.Context, *review.Review, error) {
+func runReview(c *call.Call, in *reviewRequest, timeout time.Duration) (context.Context, *review.Review, error) {
 	q, err := reviewQuery(c, in)
 	if err != nil {
 		return nil, nil, err
@@ -58,7 +63,7 @@ func runReview(c *call.Call, in *reviewRange, timeout time.Duration) (context.Co
 		return nil, nil, &call.Problem{Status: http.StatusServiceUnavailable, Title: "a review needs the trail", Detail: call.NoTrailText,
 			Next: "enable it with trail.engine, or run contrail findings for recent problems"}
 	}
-	ctx, err := c.AcquireHeavy(timeout)
+	ctx, err := c.AcquireJob(timeout)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -70,10 +75,14 @@ func runReview(c *call.Call, in *reviewRange, timeout time.Duration) (context.Co
 	return ctx, r, nil
 }
 
-func reviewQuery(c *call.Call, in *reviewRange) (review.Query, error) {
+func reviewQuery(c *call.Call, in *reviewRequest) (review.Query, error) {
 	q := review.Query{Group: in.Group, Topic: in.Topic, Late: review.DefaultLate, Now: time.Now(),
 		ReplayFor: reviewReplay, Topics: c.Broker.InspectTopics(), Groups: c.Broker.InspectGroups(),
-		Findings: consumption.FindingsReport(c), FromMicros: in.FromMicros, ToMicros: in.ToMicros}
+		Findings: consumption.FindingsReport(c), FromMicros: in.FromMicros, ToMicros: in.ToMicros,
+		Exhaustive: bool(in.Exhaustive), Progress: c.Progress}
+	if c.IsJob() {
+		q.ReplayFor = call.JobTimeout
+	}
 	if c.Omitted != nil {
 		q.Omitted = c.Omitted()
 	}

@@ -18,7 +18,9 @@ function operation(method, path) {
 
 /** Checks a value, or each line of a stream, and returns the media type. */
 function check(what, { content }, value) {
-  const [[type, { schema }]] = Object.entries(content)
+  const types = Object.keys(content) // a job has two
+  const type = Array.isArray(value) ? types.at(-1) : types[0]
+  const { schema } = content[type]
   const validate = schema.$ref ? ajv.getSchema('api' + schema.$ref) : ajv.compile(schema)
   for (const one of type === 'application/x-ndjson' ? value : [value])
     if (!validate(one)) assert.fail(`${what} contradicts the OpenAPI document: ${JSON.stringify(validate.errors)}`)

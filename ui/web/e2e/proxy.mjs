@@ -39,7 +39,7 @@ function lookUp(responses, method, path, query) {
 /**
  * Starts the proxy. The keys of `responses` look like "/findings?group=billing", "POST /quotas" or "*", and a test may
  * change them at any time. A value is a response or a function that returns one. A stream is an array of its lines, and
- * stalls after them unless the last one is `done`. `failure` is rejected if a replacement is invalid.
+ * stalls after them unless the last one is `done` or ends a job. `failure` is rejected if a replacement is invalid.
  */
 export async function startProxy(node, responses) {
   let fail
@@ -56,7 +56,8 @@ export async function startProxy(node, responses) {
     to.writeHead(status, { 'content-type': checkResponse(from.method, path, status, json) })
     if (!Array.isArray(json)) return to.end(JSON.stringify(json))
     for (const line of json) to.write(JSON.stringify(line) + '\n')
-    if (json.at(-1).done) to.end()
+    const { done, result, problem } = json.at(-1)
+    if (done || result || problem) to.end()
   }
 
   const server = createServer((from, to) => {

@@ -1,6 +1,6 @@
 // Package apiclient is a client for the HTTP API of a running node's console.
 //
-// Except for downloads, responses are limited in time and size. An error response becomes an error
+// Except for downloads and jobs, responses are limited in time and size. An error response becomes an error
 // that includes the reason and the suggested next step.
 package apiclient
 
@@ -35,6 +35,9 @@ type Console struct {
 	Server string
 	// Timeout limits Get and Post. The default is 30 seconds.
 	Timeout time.Duration
+	// OnProgress, if set, makes Get and Post ask for a job, to which Timeout does not apply. It is called with each
+	// progress report, and with nil after the last.
+	OnProgress func(*api.JobProgress)
 	// Language is the language of the text in responses: en, zh or a tag such as zh-CN. "" means English.
 	Language string
 	// Unmask asks for the values that masking rules hide.
@@ -88,6 +91,9 @@ func (c *Console) Post(ctx context.Context, path string, body any) ([]byte, erro
 }
 
 func (c *Console) do(ctx context.Context, method, path string, body io.Reader) ([]byte, error) {
+	if c.OnProgress != nil {
+		return c.runJob(ctx, method, path, body)
+	}
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(c.Timeout, timeout))
 	defer cancel()
 	resp, err := c.open(ctx, method, path, body)
@@ -111,6 +117,11 @@ func (c *Console) Download(ctx context.Context, path string, query url.Values, w
 
 // open sends a request and returns the response if its status is 200.
 func (c *Console) open(ctx context.Context, method, path string, body io.Reader) (*http.Response, error) {
+	return c.openAccepting(ctx, method, path, body, "")
+}
+
+// openAccepting is like open, and asks for a media type unless that is empty.
+func (c *Console) openAccepting(ctx context.Context, method, path string, body io.Reader, mediaType string) (*http.Response, error) {
 	as := admin.CurrentIdentity.Load()
 	signed := as != nil && as.User.AccessKey != ""
 	hasToken := as != nil && as.Token != ""
@@ -135,6 +146,9 @@ func (c *Console) open(ctx context.Context, method, path string, body io.Reader)
 		req.Header.Set(api.LanguageHeader, c.Language)
 	}
 	req.Header.Set("User-Agent", api.CommandAgent)
+	if mediaType != "" {
+		req.Header.Set("Accept", mediaType)
+	}
 	if body != nil {
 		req.Header.Set("Content-Type", "application/json")
 	}

@@ -1,6 +1,7 @@
 // The HTTP client, and the only module that calls fetch. Network failures and error responses are
 // thrown as ApiError.
 import { prefs } from '../app/prefs'
+import type { components } from './schema'
 import type { Problem } from './types'
 import { basePath } from '../lib/base-path'
 
@@ -113,15 +114,49 @@ export async function stream<T>(
   onLine: (line: T) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  const response = await request(path(name, params), signal)
+  await readLines(await request(path(name, params), signal), onLine)
+}
+
+async function readLines<T>(response: Response, onLine: (line: T) => void): Promise<void> {
   const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader()
   let rest = ''
   for (;;) {
     const { done, value } = await reader.read()
     if (done) break
-    const lines = (rest + value).split('\n')
+    const lines = value.split('\n') // without rest, which can have many megabytes
+    lines[0] = rest + lines[0]
     rest = lines.pop()!
     for (const line of lines) if (line.trim()) onLine(JSON.parse(line) as T)
   }
   if (rest.trim()) onLine(JSON.parse(rest) as T)
+}
+
+type JobLine = components['schemas']['JobLine']
+export type JobProgress = components['schemas']['JobProgress']
+const jobType = 'application/x-ndjson'
+
+/** Sends a query as a job, with POST if it has a body. During an upgrade, an older node may send only the result. */
+export async function runJob<T>(
+  name: string,
+  params: Params,
+  body: unknown,
+  onProgress: (progress: JobProgress) => void,
+  signal: AbortSignal,
+): Promise<T> {
+  const url = path(name, params)
+  const headers = { accept: jobType }
+  const init = body
+    ? { method: 'POST', headers: { ...headers, 'content-type': 'application/json' }, body: JSON.stringify(body) }
+    : { headers }
+  const response = await request(url, signal, init)
+  if (response.headers.get('content-type') !== jobType) return (await response.json()) as T
+  let last: JobLine = {}
+  try {
+    await readLines<JobLine>(response, (line) => (line.progress ? onProgress(line.progress) : (last = line)))
+  } catch (e) {
+    if (signal.aborted) throw e
+    throw new ApiError(unreachable(e instanceof Error ? e.message : String(e)), url)
+  }
+  if (last.result) return last.result as T
+  throw new ApiError(last.problem ?? unreachable(''), url)
 }

@@ -3,6 +3,7 @@ import { useInfiniteQuery, useQuery } from '@tanstack/react-query'
 import type { Range } from '../lib/range'
 import { micros } from './analysis'
 import { get, post, query } from './client'
+import type { Job } from './jobs'
 import type { components } from './schema'
 
 type Schemas = components['schemas']
@@ -22,29 +23,29 @@ export type Period = Pair & { from: number; to: number }
 // A reconciliation is expensive, so it is never refetched automatically.
 const once = { staleTime: Infinity, retry: false }
 
-export const useStatement = (pair: Pair, range: Range) =>
+export const useStatement = (job: Job, pair: Pair, range: Range) =>
   useQuery({
     queryKey: ['reconciliation', pair, range],
     ...once,
-    queryFn: ({ signal }) => get<Statement>('/reconciliation', { ...pair, ...micros(range) }, signal),
+    queryFn: ({ signal }) => job.run<Statement>('/reconciliation', { ...pair, ...micros(range) }, { signal }),
   })
 
-export const useRowMessages = (selection: Period & { row: string; reason?: string }) =>
+export const useRowMessages = (job: Job, selection: Period & { row: string; reason?: string }) =>
   useInfiniteQuery({
     queryKey: ['reconciled-messages', selection],
     ...once,
     initialPageParam: '',
     queryFn: ({ signal, pageParam }) =>
-      get<Schemas['ReconciledMessages']>(
+      job.run<Schemas['ReconciledMessages']>(
         '/reconciliation/messages',
         { ...selection, limit: 500, after: pageParam },
-        signal,
+        { signal },
       ),
     getNextPageParam: (page) => page.next,
   })
 
-export const lookUpKeys = async (period: Period, list: KeyList) =>
-  (await (await query('/reconciliation/keys', period, list)).json()) as KeyFates
+export const lookUpKeys = (job: Job, period: Period, list: KeyList) =>
+  job.run<KeyFates>('/reconciliation/keys', period, { body: list })
 
 export const exportKeys = async (period: Period, list: KeyList, format: string) =>
   (await query('/reconciliation/keys/export', { ...period, format }, list)).blob()

@@ -2,7 +2,7 @@
 import { useQuery } from '@tanstack/react-query'
 import type { Range } from '../lib/range'
 import { micros } from './analysis'
-import { get } from './client'
+import type { Job } from './jobs'
 import type { components } from './schema'
 
 export type Review = components['schemas']['Review']
@@ -11,10 +11,10 @@ export type Affected = components['schemas']['PastMessage']
 export type ReviewScope = { group?: string; topic?: string; late?: string }
 
 /** Loads the review of a time range. A review is expensive, so it is never refetched automatically. */
-export const useReview = (range: Range, scope: ReviewScope) =>
+export const useReview = (job: Job, range: Range, scope: ReviewScope, exhaustive?: string) =>
   useQuery({
-    queryKey: ['review', range, scope],
+    queryKey: ['review', range, scope, exhaustive],
     staleTime: Infinity,
     retry: false,
-    queryFn: ({ signal }) => get<Review>('/review', { ...micros(range), ...scope }, signal),
+    queryFn: ({ signal }) => job.run<Review>('/review', { ...micros(range), ...scope, exhaustive }, { signal }),
   })

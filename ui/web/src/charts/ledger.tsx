@@ -1,6 +1,7 @@
 // The ledger's picture: what one consumer group did with a topic's messages, by the time at which they were stored.
 import { useNavigate } from '@tanstack/react-router'
 import { useState, type ReactNode } from 'react'
+import { Canceled, useJob } from '../api/jobs'
 import { useLedger, type Ledger } from '../api/ledger'
 import { useRates } from '../api/queries'
 import type { Pair } from '../api/reconciliation'
@@ -9,15 +10,18 @@ import { useNow } from '../app/live'
 import { useZone } from '../app/prefs'
 import { useRange, useUrl, type UrlParams } from '../app/url'
 import { AppLink, Time } from '../components/inline'
+import { JobBar } from '../components/job'
 import { useT } from '../i18n'
 import { compact, count } from '../lib/format'
 import { bars, totals, type Outcome } from '../lib/ledger'
 import { resolve, stepFor } from '../lib/range'
 import { clock, date } from '../lib/time'
 
-// A reconciliation reads every message of its range. Above these numbers it is not repeated, and not started unasked.
-const maxRepeated = 100_000
-const maxUnasked = 1_000_000
+// Above these numbers of messages, a reconciliation is not repeated, and not started unasked.
+const maxRepeated = 2_000_000
+const maxUnasked = 20_000_000
+// The trail keeps totals for intervals of this length. Every longer round step is a multiple of it.
+const minStepSeconds = 5
 
 export function TopicLedgerChart({ topic }: { topic: Topic }) {
   const reconcilable = !topic.system && !topic.name.startsWith('%') && topic.attributes?.['message.type'] !== 'LITE'
@@ -67,7 +71,8 @@ function Account({ pair, choice }: { pair: Pair; choice: ReactNode }) {
   const [asked, setAsked] = useState(false)
   const enabled = !!size && (size <= maxUnasked || asked)
   const repeats = enabled && size <= maxRepeated
-  const query = useLedger(pair, range, stepFor(to - from, 72, 1), enabled, repeats)
+  const job = useJob()
+  const query = useLedger(job, pair, range, stepFor(to - from, 72, minStepSeconds), enabled, repeats)
   const s = query.error ? undefined : query.data
   return (
     <section className="ledger-chart" data-test="ledger-chart">
@@ -99,11 +104,20 @@ function Account({ pair, choice }: { pair: Pair; choice: ReactNode }) {
             </AppLink>
           ))}
       </div>
-      {s?.stored ? (
+      {job.progress && !(s && repeats) ? (
+        <JobBar job={job} />
+      ) : s?.stored ? (
         <Bars statement={s} />
       ) : (
         <p className="dim">
-          {query.error ? (
+          {query.error instanceof Canceled ? (
+            <>
+              {t.job.canceled}{' '}
+              <button type="button" className="act" onClick={() => void query.refetch()}>
+                {t.retry}
+              </button>
+            </>
+          ) : query.error ? (
             `? ${query.error.message}`
           ) : rates.error ? (
             `? ${t.trail.down}`

@@ -1,6 +1,7 @@
 // Components for empty, loading and error states.
 import type { ReactNode } from 'react'
 import { ApiError } from '../api/client'
+import { Canceled } from '../api/jobs'
 import { useT } from '../i18n'
 
 type Tone = 'bad' | 'warn' | 'none' | 'ok'
@@ -48,17 +49,17 @@ export function ErrorState({ error, retry }: { error: unknown; retry?: () => voi
   const t = useT()
   const p = error instanceof ApiError ? error.problem : undefined
   const unreachable = p?.type === 'unreachable'
+  const actions = retry && (
+    <button type="button" className="act" onClick={retry}>
+      {t.retry}
+    </button>
+  )
+  if (error instanceof Canceled) return <StatusMessage title={t.job.canceled} actions={actions} />
   return (
     <StatusMessage
       tone="bad"
       title={unreachable ? t.problem.unreachable : (p?.title ?? String(error))}
-      actions={
-        retry && (
-          <button type="button" className="act" onClick={retry}>
-            {t.retry}
-          </button>
-        )
-      }
+      actions={actions}
     >
       <dl className="facts" style={{ marginTop: 10 }}>
         <Fact name={t.problem.reason} value={p?.detail} />
@@ -122,6 +123,12 @@ export function Loaded<T>({
 function StaleBanner({ error }: { error: unknown }) {
   const t = useT()
   const p = error instanceof ApiError ? error.problem : undefined
+  if (error instanceof Canceled)
+    return (
+      <div className="strip dim" role="status">
+        {t.job.canceled}
+      </div>
+    )
   return (
     <div className="strip bad" role="alert">
       ✕ {p?.type === 'unreachable' ? t.problem.unreachable : (p?.title ?? String(error))} {p?.id}

@@ -140,6 +140,13 @@ export const common = {
     copyAbsoluteLink: 'Copy link with absolute times',
     copyLink: 'Copy link',
   },
+  job: {
+    waiting: 'Waiting for other queries to finish',
+    started: 'Reading the trail',
+    progress: (percent: number) => `Reading the trail: ${percent}%`,
+    cancel: 'Cancel',
+    canceled: 'Canceled',
+  },
   problem: {
     unreachable: 'Cannot reach the server',
     unreachableNext:

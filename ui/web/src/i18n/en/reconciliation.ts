@@ -9,7 +9,7 @@ export const reconciliation = {
   choose: 'Choose a consumer group and a topic.',
   chooseText: 'Every message that the topic stored in the time range is then counted in exactly one row.',
   tabs: { statement: 'Statement', keys: 'Keys', daily: 'Daily statements' },
-  loading: 'Reading the trail. Millions of messages take several seconds.',
+  loading: 'Reading the trail.',
   widen: 'Choose a longer time range at the top of the page.',
   asOf: 'as of',
   outcome: 'Outcome',

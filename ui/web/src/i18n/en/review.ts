@@ -3,13 +3,15 @@ import { counted } from './plural'
 export const review = {
   title: 'Review',
   subtitle: 'Problems in the selected time range',
-  loading: 'Reading the trail. A busy range can take up to a minute.',
+  loading: 'Reading the trail.',
   group: 'Consumer group',
   topic: 'Topic',
   lateAfter: 'Late after',
   none: 'No problems started in this range.',
   noneAffected: 'No messages were late, retried, duplicated or dead-lettered.',
   unknown: 'No problems were found, but the review is incomplete.',
+  harmed: 'Messages were late or dead-lettered, although this node recorded no finding.',
+  searchDuplicates: 'Search for duplicates',
   incomplete: (n: string) => `Why this review is incomplete (${n})`,
   problems: (n: number, complete: boolean): string =>
     n > 0

@@ -138,6 +138,13 @@ export const common: typeof en = {
     copyAbsoluteLink: '复制链接（绝对时间）',
     copyLink: '复制链接',
   },
+  job: {
+    waiting: '正在等待其他查询结束',
+    started: '正在读取消息轨迹',
+    progress: (percent: number) => `正在读取消息轨迹：${percent}%`,
+    cancel: '取消',
+    canceled: '已取消',
+  },
   problem: {
     unreachable: '无法连接服务端',
     unreachableNext: '请确认 contrail 正在运行，且此处能访问其 Web 端口。页面会自动重试。',

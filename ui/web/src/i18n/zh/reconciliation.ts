@@ -9,7 +9,7 @@ export const reconciliation: typeof en = {
   choose: '请选择消费组和主题。',
   chooseText: '主题在所选时段内存储的每条消息都会计入且只计入一行。',
   tabs: { statement: '对账单', keys: '业务 Key', daily: '每日对账单' },
-  loading: '正在读取消息轨迹。数百万条消息需要几秒钟。',
+  loading: '正在读取消息轨迹。',
   widen: '请在页面顶部选择更长的时间范围。',
   asOf: '统计截至',
   outcome: '结果',

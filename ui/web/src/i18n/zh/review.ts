@@ -3,13 +3,15 @@ import type { review as english } from '../en/review'
 export const review: typeof english = {
   title: '复盘',
   subtitle: '所选时间段内发生了什么问题',
-  loading: '正在读取消息轨迹。记录较多时最长需要一分钟。',
+  loading: '正在读取消息轨迹。',
   group: '消费组',
   topic: '主题',
   lateAfter: '延迟阈值',
   none: '该时间段内没有出现新问题。',
   noneAffected: '没有消息延迟、重试、重复或进入死信队列。',
   unknown: '未发现问题，但复盘结果不完整。',
+  harmed: '有消息延迟或进入死信队列，但本节点没有记录相应的诊断结果。',
+  searchDuplicates: '查找重复发送',
   incomplete: (n) => `复盘结果不完整的原因（${n}）`,
   problems: (n, complete) => (n > 0 ? `发现 ${n} 个问题。` : complete ? '该时间段内没有出现新问题。' : '未发现问题。'),
   affected: (complete, dead, retried, duplicated, late) =>

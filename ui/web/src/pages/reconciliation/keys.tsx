@@ -3,12 +3,14 @@ import { useMutation } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 import { micros } from '../../api/analysis'
 import { maxImportBytes } from '../../api/definitions'
+import { Canceled, useJob } from '../../api/jobs'
 import { exportKeys, lookUpKeys, type KeyFate, type KeyFates, type KeyList, type Pair } from '../../api/reconciliation'
 import { download } from '../../app/toast'
 import { useRange } from '../../app/url'
 import type { Column } from '../../components/column'
 import { InlineError } from '../../components/dialog'
 import { AppLink, Time } from '../../components/inline'
+import { JobBar } from '../../components/job'
 import { Table } from '../../components/table'
 import { useT } from '../../i18n'
 import { toBase64 } from '../../lib/base64'
@@ -25,10 +27,11 @@ export function KeysTab({ pair }: { pair: Pair }) {
   const [sheet, setSheet] = useState('')
   const workbook = !!file?.name.toLowerCase().endsWith('.xlsx')
   const source = file ?? new Blob([text])
+  const job = useJob()
   const lookup = useMutation({
     mutationFn: async () => {
       const list: KeyList = { file: await toBase64(source), column, sheet: workbook ? sheet : '' }
-      return { list, result: await lookUpKeys({ ...pair, ...micros(range) }, list) }
+      return { list, result: await lookUpKeys(job, { ...pair, ...micros(range) }, list) }
     },
   })
   const tooLarge = source.size > maxImportBytes
@@ -87,8 +90,9 @@ export function KeysTab({ pair }: { pair: Pair }) {
           </button>
           <span className={tooLarge ? 'bad' : 'dim'}>{tooLarge ? w.tooLarge : w.usesRange}</span>
         </div>
-        <InlineError error={lookup.error} />
+        {!(lookup.error instanceof Canceled) && <InlineError error={lookup.error} />}
       </form>
+      <JobBar job={job} />
       {lookup.data && <Fates pair={pair} {...lookup.data} />}
     </>
   )

@@ -1,6 +1,7 @@
 // The statement for the selected time range, and the messages of one of its rows.
 import { useMemo } from 'react'
 import { path } from '../../api/client'
+import { useJob } from '../../api/jobs'
 import {
   useRowMessages,
   useStatement,
@@ -13,6 +14,7 @@ import { copy } from '../../app/toast'
 import { useRange, useUrl } from '../../app/url'
 import type { Column } from '../../components/column'
 import { AppLink, Time } from '../../components/inline'
+import { JobBar } from '../../components/job'
 import { Loaded, StatusMessage } from '../../components/states'
 import { Table } from '../../components/table'
 import { useT } from '../../i18n'
@@ -23,10 +25,11 @@ import { ExportMenu, Totals } from './totals'
 
 export function StatementTab({ pair }: { pair: Pair }) {
   const w = useT().reconciliation
-  const query = useStatement(pair, useRange().range)
+  const job = useJob()
+  const query = useStatement(job, pair, useRange().range)
   return (
     <>
-      {query.isPending && <p className="dim pad">{w.loading}</p>}
+      <JobBar job={job}>{query.isPending && <p className="dim pad">{w.loading}</p>}</JobBar>
       <Loaded query={query}>{(s) => <Result statement={s} />}</Loaded>
     </>
   )
@@ -118,7 +121,8 @@ function Result({ statement: s }: { statement: Statement }) {
 function RowMessages({ selection, label }: { selection: Period & { row: string; reason?: string }; label: string }) {
   const t = useT()
   const w = t.reconciliation
-  const query = useRowMessages(selection)
+  const job = useJob()
+  const query = useRowMessages(job, selection)
   const openMessage = useOpenMessage()
   const rows = useMemo(() => query.data?.pages.flatMap((p) => p.messages) ?? [], [query.data])
   const columns = useMemo<Column<ReconciledMessage>[]>(
@@ -167,6 +171,7 @@ function RowMessages({ selection, label }: { selection: Period & { row: string; 
   )
   return (
     <div className="fill" style={{ minHeight: 300, marginTop: 12 }}>
+      <JobBar job={job} />
       <Loaded query={query} rows={4}>
         {() => (
           <Table

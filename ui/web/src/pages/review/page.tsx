@@ -2,6 +2,7 @@
 import { Menu } from '@mantine/core'
 import { micros } from '../../api/analysis'
 import { path } from '../../api/client'
+import { useJob } from '../../api/jobs'
 import { useReview, type Review, type ReviewScope } from '../../api/review'
 import { useRange, useUrl } from '../../app/url'
 import { useT } from '../../i18n'
@@ -13,6 +14,7 @@ import { ChoiceFilter } from '../../components/filters'
 import { PastFindings } from '../../components/findings'
 import { Tabs } from '../../components/panel'
 import { Time } from '../../components/inline'
+import { JobBar } from '../../components/job'
 import { FilterInput } from '../messages/filters'
 import { ReplayButton } from '../replays/dialog'
 import { AffectedTable, ImpactTable } from './tables'
@@ -25,7 +27,8 @@ export function ReviewPage() {
   const { range } = useRange()
   const [params, set] = useUrl()
   const scope: ReviewScope = { group: params.group, topic: params.topic, late: params.late }
-  const query = useReview(range, scope)
+  const job = useJob()
+  const query = useReview(job, range, scope, params.exhaustive)
   const shown = query.data?.review
   // The export and the CLI command use the range that is displayed, even if it was selected as a
   // relative range.
@@ -33,7 +36,7 @@ export function ReviewPage() {
     shown && shown.toMicros > shown.fromMicros ? { from: shown.fromMicros, to: shown.toMicros } : micros(range)
   const command = () =>
     cli(
-      ['review'],
+      params.exhaustive === '1' ? ['review', '--exhaustive'] : ['review'],
       { from: new Date(bounds().from / 1000).toISOString(), to: new Date(bounds().to / 1000).toISOString(), ...scope },
       location.origin,
     )
@@ -106,7 +109,7 @@ export function ReviewPage() {
           options={Object.entries(thresholds).map(([id, wait]) => ({ id, label: duration(wait) }))}
         />
       </div>
-      {query.isPending && <p className="dim pad">{w.loading}</p>}
+      <JobBar job={job}>{query.isPending && <p className="dim pad">{w.loading}</p>}</JobBar>
       <Loaded query={query} rows={6}>
         {(r) => <Result {...r} />}
       </Loaded>
@@ -120,6 +123,7 @@ function Result({ review, messages }: Review) {
   const sum = (field: 'deadLettered' | 'retried' | 'duplicated' | 'late') =>
     review.impact.reduce((n, i) => n + i[field], 0)
   const total = sum('deadLettered') + sum('retried') + sum('duplicated') + sum('late')
+  const harmed = review.findings.length === 0 && sum('deadLettered') + sum('late') > 0
   const tab = params.tab === 'messages' ? 'messages' : 'impact'
   const notes = review.notes.length > 0 && (
     <details className="findings" data-test="notes" open={review.notes.length <= 3}>
@@ -127,7 +131,17 @@ function Result({ review, messages }: Review) {
       <ul>
         {review.notes.map((n) => (
           <li key={n.text} className="dim">
-            {n.text}
+            {n.text}{' '}
+            {n.code === 'duplicates-not-searched' && (
+              <button
+                type="button"
+                className="act"
+                data-test="exhaustive"
+                onClick={() => set({ exhaustive: '1' }, false)}
+              >
+                {w.searchDuplicates}
+              </button>
+            )}
           </li>
         ))}
       </ul>
@@ -150,7 +164,7 @@ function Result({ review, messages }: Review) {
   return (
     <>
       <p data-test="answer" role="status" className="sentence">
-        {w.problems(review.findings.length, review.complete)}{' '}
+        {harmed ? w.harmed : w.problems(review.findings.length, review.complete)}{' '}
         {(total > 0 || review.complete) &&
           w.affected(
             review.complete,

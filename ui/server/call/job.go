@@ -1,0 +1,151 @@
+package call
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/contrailmq/contrail/ui/api"
+)
+
+// A job is a request that may outlast its operation's usual time limit. It lives only as long as its request, so no node
+// stores it, and closing the request cancels it.
+//
+// A job starts in one of the slots for heavy queries. Once it is past the usual limit, it moves to a slot for long jobs.
+// If none is free, it stays until another request waits for a heavy slot. It then yields: it stops, waits for a slot for
+// long jobs, and starts again. Jobs therefore never block the heavy slots for longer than other requests can.
+type job struct {
+	active   bool            // false if the request has the usual limit
+	isExport bool            // whether the response is a file
+	repeated bool            // whether it has yielded, and now holds a slot for long jobs
+	attempt  context.Context // the last result of AcquireJob; nil before that
+
+	progress atomic.Pointer[api.JobProgress] // nil until the request has been validated
+}
+
+// JobTimeout limits a job, including its waits for slots.
+const JobTimeout = time.Hour
+
+// jobTick is the interval at which a job reports its progress, and checks whether it must leave its slot.
+const jobTick = time.Second
+
+// statusCanceled is the status that proxies log for a request that its client closed.
+const statusCanceled = 499
+
+// ErrYielded is the cause with which a job's context ends when another request needs its slot.
+var ErrYielded = errors.New("another long job is running, and other requests are waiting")
+
+// IsJob reports whether the request has JobTimeout instead of its usual time limit.
+func (c *Call) IsJob() bool { return c.job.active }
+
+// Progress records how much of the request's work is done. Any goroutine may call it.
+func (c *Call) Progress(done, total int64) {
+	c.job.progress.Store(&api.JobProgress{Done: done, Total: total})
+}
+
+// AcquireJob is AcquireHeavy for an operation that can run as a job. usual is its time limit otherwise. The handler must
+// have validated the request, and must not use the audit record afterward, because the response may start at any time.
+func (c *Call) AcquireJob(usual time.Duration) (context.Context, error) {
+	j := &c.job
+	if !j.active {
+		ctx, err := c.AcquireHeavy(usual)
+		j.attempt = ctx
+		return ctx, err
+	}
+	ctx, err := c.Acquire(JobTimeout)
+	if err != nil || j.repeated {
+		return ctx, err
+	}
+	release, err := c.awaitSlot(ctx, c.HeavyQueries)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	began, moved := time.Now(), false
+	stop := everyTick(func() {
+		if moved || time.Since(began) < usual {
+			return
+		}
+		if releaseLong, _, err := c.LongJobs.Take(c.User); err == nil {
+			release()
+			release, moved = releaseLong, true
+		} else if c.HeavyQueries.waiting.Load() > 0 {
+			cancel(ErrYielded)
+		}
+	})
+	c.atEnd(func() { stop(); cancel(nil); release() })
+	j.attempt = ctx
+	return ctx, nil
+}
+
+// awaitSlot takes a slot, and reports the wait as the job's progress.
+func (c *Call) awaitSlot(ctx context.Context, s *slots) (release func(), err error) {
+	c.job.progress.Store(&api.JobProgress{Waiting: true})
+	defer c.Progress(0, 0)
+	return s.await(ctx, c.User)
+}
+
+// RunExportJob runs a handler that writes a file as a job. A file has no place for progress, and an export that yields
+// after it has started its file cannot start again.
+func (c *Call) RunExportJob(work func() error) error {
+	c.job.isExport = true
+	c.atEnd(func() { c.AllowWriting(0) })
+	return c.runJob(work)
+}
+
+// runJob calls work, and calls it again if it had to yield.
+func (c *Call) runJob(work func() error) error {
+	j := &c.job
+	j.active, c.Ctx = true, c.withTimeout(JobTimeout)
+	fileStarted := func() bool { return j.isExport && c.Echo.Response().Committed }
+	before := len(c.cleanup)
+	err := work()
+	if j.attempt != nil && errors.Is(context.Cause(j.attempt), ErrYielded) && !fileStarted() {
+		c.endAfter(before)
+		var release func()
+		if release, err = c.awaitSlot(c.Ctx, c.LongJobs); err == nil {
+			c.atEnd(release)
+			j.repeated = true
+			err = work()
+		}
+	}
+	// A handler that is interrupted may return a partial result. Only the time limit makes that the job's result.
+	switch cause := context.Cause(c.Ctx); {
+	case fileStarted():
+		return err
+	case c.Tasks.Ctx.Err() != nil:
+		return &Problem{Status: http.StatusServiceUnavailable, Title: "the job was interrupted", Detail: "the node is stopping",
+			Next: "try again, or use another node"}
+	case errors.Is(cause, ErrSignedOut):
+		return &Problem{Status: http.StatusUnauthorized, Title: "the job was interrupted", Detail: cause.Error(), Next: "sign in again"}
+	case errors.Is(cause, context.Canceled):
+		return &Problem{Status: statusCanceled, Title: "the job was canceled", Detail: "the client closed the request", Next: "try again"}
+	case cause != nil && err != nil:
+		return &Problem{Status: http.StatusServiceUnavailable, Title: "the job timed out",
+			Detail: fmt.Sprintf("the limit is %v", JobTimeout), Next: "choose a shorter period", Cause: err}
+	}
+	return err
+}
+
+// everyTick calls f from a new goroutine every jobTick. stop waits for that goroutine, and may be called repeatedly.
+func everyTick(f func()) (stop func()) {
+	quit := make(chan struct{})
+	var running sync.WaitGroup
+	running.Go(func() {
+		tick := time.NewTicker(jobTick)
+		defer tick.Stop()
+		for {
+			select {
+			case <-tick.C:
+				f()
+			case <-quit:
+				return
+			}
+		}
+	})
+	return sync.OnceFunc(func() { close(quit); running.Wait() })
+}
