@@ -44,6 +44,7 @@ const (
 	plain unit = iota // a count, or a time.Duration
 	inBytes
 	inMillis
+	inPercent
 )
 
 // A scale is a printed unit and its size.
@@ -68,6 +69,8 @@ func (u unit) format(c *types.Const) string {
 	switch {
 	case u == inBytes:
 		scales = byteScales
+	case u == inPercent:
+		return thousands(n) + "%"
 	case u == inMillis:
 		n, scales = n*int64(time.Millisecond), timeScales
 	case c.Type().String() == "time.Duration":
@@ -124,13 +127,11 @@ var limits = []struct {
 		{"Canceled scheduled messages that are not due yet", "broker/state/timer.MaxCanceled", plain},
 		{"Lite topics", "broker/service.LiteTopicsMaxDefault", plain},
 		{"Subscriptions to lite topics", "broker/service/lite.SubscriptionsMax", plain},
-		{"Data waiting to be stored", "broker/replica/shard.PendingBytes", inBytes},
 		{"Waiting pulls", "broker/service.PollsMax", plain},
 		{"Waiting pops", "broker/service/pop.maxPolls", plain},
 	}},
 	{"Clients", []limit{
 		{"Connections to one port", "broker/protocol/rpc.MaxConns", plain},
-		{"Incomplete remoting frames of all connections", "broker/protocol/rpc.MaxInbound", inBytes},
 		{"Remoting frame", "broker/protocol/wire.MaxFrame", inBytes},
 		{"List elements in its JSON body", "broker/protocol/wire.maxBodyElements", plain},
 		{"Nesting of its JSON body", "broker/protocol/wire.maxBodyDepth", plain},
@@ -146,6 +147,12 @@ var limits = []struct {
 		{"Messages in a gRPC send", "broker/protocol/grpcapi.maxSendMessages", plain},
 		{"Messages in a gRPC ack", "broker/protocol/grpcapi.maxAckEntries", plain},
 		{"Renewal of a push consumer's lease", "broker/protocol/grpcapi.maxRenewTime", plain},
+	}},
+	{"Memory", []limit{
+		{"Live heap (`heap_bytes`), of the broker's [memory](configuration.md#memory). Beyond it, sends and new topics and groups are rejected", "broker/base/memory.heapPercent", inPercent},
+		{"Connections (`connection_bytes`), at 32 to 96 KiB each", "broker/base/memory.connectionsPercent", inPercent},
+		{"Each of: requests in progress (`call_bytes`), long polls (`poll_bytes`), incomplete requests (`inbound_bytes`), unstored messages (`pending_bytes`), unread responses (`outbound_bytes`)", "broker/base/memory.accountPercent", inPercent},
+		{"Each of the last three", "broker/base/memory.MaxBuffers", inBytes},
 	}},
 	{"Cluster", []limit{
 		{"Nodes", "cmd/contrail/internal/config.maxNodes", plain},

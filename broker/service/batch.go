@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
+	"unsafe"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/replica/shard"
@@ -36,6 +37,7 @@ type Batch struct {
 	queue    int32                          // queue ID of the current request
 	more     []byte                         // scratch space for the properties that the broker adds
 	ids      []byte                         // backing store of the TransactionIDs in Results
+	building int                            // bytes counted in memory.Limits.Writes before Submit
 	done     func(*Batch)
 }
 
@@ -77,6 +79,8 @@ const (
 	maxBatchMessages    = 16_384   // messages per request; a stored message is much larger than its batch encoding
 	maxDeferred         = 10_000   // requests waiting for topic creation or to cancel a message
 	maxDeferredBytes    = 64 << 20 // total size of the requests waiting for topic creation
+	countEvery          = 256      // messages of a request after which the memory of its batch is counted again
+	deferredStackBytes  = 8 << 10  // stack of the goroutine that waits with them
 )
 
 // Batch returns an empty Batch for client c from a pool.
@@ -90,20 +94,23 @@ func (s *Service) Batch(c *core.Client) *Batch {
 // several clients.
 func (p *Batch) From(c *core.Client) { p.client = c }
 
+// Hold counts n bytes that the caller keeps until the batch has completed toward the limit on pending writes. Call it
+// before Submit.
+func (p *Batch) Hold(n int) { p.batch.Overhead += n }
+
 // Release returns the batch to the pool.
 func (p *Batch) Release() {
-	if cap(p.batch.Buf) > maxPooledBatchBytes {
-		p.batch.Buf = nil
-	}
-	if cap(p.ids) > maxPooledBatchBytes {
-		p.ids = nil
+	p.s.Memory().Writes.Release(&p.building)
+	clear(p.batch.Items) // also if the batch is dropped, because the shard may still point to an item
+	// A pooled batch keeps the capacity of its largest use, which would crowd out other sends.
+	if n := cap(p.batch.Buf); n > maxPooledBatchBytes || n > 4*len(p.batch.Buf)+1<<10 && !p.s.Memory().Writes.Ample() {
+		return
 	}
 	clear(p.Results)
-	clear(p.batch.Items)
 	clear(p.deferred)
 	p.Results, p.spans, p.deferred, p.cancels, p.client, p.done = p.Results[:0], p.spans[:0], p.deferred[:0], p.cancels[:0],
 		nil, nil
-	p.topic = nil
+	p.topic, p.batch.Overhead = nil, 0
 	p.batch.Buf, p.batch.Items, p.batch.Err, p.ids = p.batch.Buf[:0], p.batch.Items[:0], nil, p.ids[:0]
 	p.s.batches.Put(p)
 }
@@ -171,6 +178,9 @@ func checkProducer(group []byte) *core.Error {
 
 // deferSend saves a copy of a request until its topic has been created.
 func (p *Batch) deferSend(at int, h *SendHeader, body []byte, producer *shard.Producer) *core.Error {
+	if !p.s.Memory().Writes.Admit() {
+		return p.s.store.Reject(shard.ErrBusy)
+	}
 	l := deferredSend{h: h.clone(), client: p.client, body: append([]byte(nil), body...), producer: producer, result: at}
 	requests, bytes := p.s.deferred.Add(1), p.s.deferredBytes.Add(l.bytes())
 	if requests > maxDeferred || bytes > maxDeferredBytes {
@@ -396,6 +406,10 @@ func (p *Batch) putBatch(d *message.Draft, t *target, q *queue.Queue, producer *
 			return core.Reject(core.CodeMessageIllegal, "the message is illegal: the batch has more than %d messages",
 				maxBatchMessages)
 		}
+		// Many small messages take far more memory than their request.
+		if n%countEvery == countEvery-1 && !p.s.Memory().Writes.Grow(&p.building, p.batch.Memory()) {
+			return p.s.store.Reject(shard.ErrBusy)
+		}
 		if len(body) < 22 {
 			return core.Reject(core.CodeMessageIllegal, "the message is illegal: message %d of the batch is truncated", n)
 		}
@@ -430,11 +444,21 @@ var brokerProperties = []string{message.PropRealTopic, message.PropRealQueueID, 
 // returns, and must not block.
 func (p *Batch) Submit(done func(*Batch)) {
 	p.done = done
-	if len(p.deferred)+len(p.cancels) > 0 {
-		go p.submitDeferred()
+	p.Hold(cap(p.Results)*int(unsafe.Sizeof(Result{})+unsafe.Sizeof(span{})) + cap(p.ids))
+	if len(p.deferred)+len(p.cancels) == 0 {
+		p.submit()
 		return
 	}
-	p.submit()
+	held := p.batch.Memory() + deferredStackBytes + cap(p.deferred)*int(unsafe.Sizeof(deferredSend{}))
+	for i := range p.deferred {
+		held += int(p.deferred[i].bytes())
+	}
+	p.s.Memory().Writes.Add(held)
+	go func() {
+		p.resolveDeferred()
+		p.s.Memory().Writes.Add(-held)
+		p.submit()
+	}()
 }
 
 // Later calls f after all batches of the same log entry have completed. It may only be called from
@@ -448,6 +472,7 @@ func (p *Batch) Later(f func()) {
 }
 
 func (p *Batch) submit() {
+	p.s.Memory().Writes.Release(&p.building)
 	if len(p.batch.Items) == 0 {
 		p.done(p)
 		return
@@ -456,8 +481,8 @@ func (p *Batch) submit() {
 	p.s.store.Shard.Submit(&p.batch)
 }
 
-// submitDeferred creates the missing topics, performs the cancellations and then submits the batch.
-func (p *Batch) submitDeferred() {
+// resolveDeferred creates the missing topics, adds their messages and performs the cancellations.
+func (p *Batch) resolveDeferred() {
 	for i := range p.deferred {
 		l := &p.deferred[i]
 		err := p.s.Admin.createFor(&l.h)
@@ -477,7 +502,6 @@ func (p *Batch) submitDeferred() {
 		p.s.releaseDeferred(l)
 	}
 	p.cancelNow()
-	p.submit()
 }
 
 // cancelNow performs the batch's cancellations and fills in their results.

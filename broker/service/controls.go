@@ -18,8 +18,11 @@ import (
 // group may receive messages again.
 
 // scan reads the messages for a pull, as far as its group's pauses and rate limit allow. It sets p.gated if they allow
-// none.
+// none, or if the node holds too many unread responses.
 func (s *Service) scan(p *pull, r *core.Run) error {
+	if p.gated = !p.req.Peek && !s.Memory().Output.Grow(&p.held, core.ScanBytes); p.gated {
+		return nil
+	}
 	g := s.store.Opts.Controls.Group(p.req.Group)
 	if g == nil || p.req.Peek {
 		p.End, p.MaxMessages = 0, int(p.req.MaxMessages)
@@ -68,6 +71,9 @@ func (s *Inspect) firstPausedRetry(g *control.Group, q *queue.Queue, from, n, no
 
 // retryGatedLocked retries the gated pulls whose groups may receive messages again, in random order.
 func (p *polls) retryGatedLocked(now int64) {
+	if p.s.Memory().Output.Full() {
+		return
+	}
 	first := len(p.ready)
 	for r := range p.gated {
 		if g := p.s.store.Opts.Controls.Group(r.req.Group); g == nil || !p.s.pullPaused(g, r, now) && g.Ready(now) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/service/core"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/entry"
@@ -29,6 +30,9 @@ func (s *Admin) PutGroup(ctx context.Context, g catalog.Group) *core.Error {
 		return core.Reject(core.CodeSystemError, "cannot create group[%s]: the limit of %d groups has been reached",
 			g.Name,
 			GroupsMax)
+	}
+	if !ok && !s.store.Opts.Memory.Heap.Admit() {
+		return s.store.Reject(shard.ErrNoMemory)
 	}
 	if err := s.store.Do(ctx, entry.KindGroupPut, g); err != nil {
 		return err

@@ -84,10 +84,10 @@ func (p *polls) hold(r *pull) {
 	}
 	c := r.req.Client
 	p.mu.Lock()
-	if p.closed { // the workers may have exited
+	if p.closed || !p.s.Memory().Polls.Admit() { // the workers may have exited, and their queue takes memory too
 		p.mu.Unlock()
 		r.due = true
-		r.done(p.s.try(r))
+		p.s.serve(r)
 		return
 	}
 	if len(p.heap) >= PollsMax || len(p.byClient[c]) >= core.PollsPerClient || (c != nil && c.Closed()) {
@@ -102,6 +102,7 @@ func (p *polls) hold(r *pull) {
 		p.gated[r] = struct{}{}
 	}
 	heap.Push(&p.heap, r)
+	p.s.Memory().Polls.Add(r.memory())
 	if len(p.heap) == 1 {
 		p.wake()
 	}
@@ -138,6 +139,7 @@ func (p *polls) removeLocked(r *pull) {
 		delete(p.gated, r)
 	}
 	heap.Remove(&p.heap, r.At)
+	p.s.Memory().Polls.Add(-r.memory())
 	r.Queue.Waiters.Add(-1)
 }
 
@@ -226,11 +228,9 @@ func (p *polls) fetch(r *pull) {
 }
 
 func (p *polls) retry(r *pull) {
-	if answer := p.s.try(r); answer != nil {
-		r.done(answer)
-		return
+	if !p.s.serve(r) {
+		p.hold(r)
 	}
-	p.hold(r)
 }
 
 // sweep periodically responds to the pulls whose deadline has passed, and retries the gated ones. It also samples the

@@ -30,10 +30,14 @@ type pull struct {
 	core.Scan
 
 	heldSince int64 // when it first waited, in Unix µs; 0 if it never did
+	held      int   // bytes counted in memory.Limits.Output during an attempt
 	core.Waiting
 	due   bool // must not wait any longer
-	gated bool // its last attempt was held back by a pause or a rate limit
+	gated bool // its last attempt was held back by a pause, a rate limit or a lack of memory
 }
+
+// memory approximates the bytes that p takes while it waits.
+func (p *pull) memory() int { return 1<<10 + 2*len(p.req.Subscription) }
 
 // Pull reads messages and passes the result to done, either right away or after long polling. done
 // is called once, unless CancelPulls drops the request, and must not block for long. The caller
@@ -57,11 +61,19 @@ func (s *Service) Pull(req *PullRequest, done func(*PullResult)) {
 		s.polls.fetch(p)
 		return
 	}
-	if r := s.try(p); r != nil {
-		done(r)
-		return
+	if !s.serve(p) {
+		s.polls.hold(p)
 	}
-	s.polls.hold(p)
+}
+
+// serve makes one attempt to respond to p. It returns false if the pull should wait.
+func (s *Service) serve(p *pull) bool {
+	r := s.try(p)
+	if r != nil {
+		p.done(r)
+	}
+	s.Memory().Output.Release(&p.held)
+	return r != nil
 }
 
 // offloaded reports whether the next message is in tiered storage. Reading it inline would delay
@@ -121,6 +133,8 @@ func (s *Service) checkPull(req *PullRequest) (*pull, *core.Error) {
 	}}
 	if req.Peek {
 		p.Group = ""
+	} else {
+		p.Held = &p.held
 	}
 	if req.Client != nil {
 		p.identity = req.Client.Identity()
@@ -138,8 +152,9 @@ func (s *Service) checkPullGroup(req *PullRequest) *core.Error {
 	}
 	if !known {
 		made, err := s.Admin.createGroup(req.Group)
-		if made == nil && err == nil || err.NotLeader() || err != nil && errors.Is(err.Cause, shard.ErrNoSpace) {
-			return nil // the group cannot be stored now (slow commit, lost leadership or full disk), but reads continue
+		if made == nil && err == nil || err.NotLeader() ||
+			err != nil && (errors.Is(err.Cause, shard.ErrNoSpace) || errors.Is(err.Cause, shard.ErrNoMemory)) {
+			return nil // the group cannot be stored now (slow commit, lost leadership, full disk or heap), but reads continue
 		}
 		if err != nil {
 			return err
@@ -187,6 +202,7 @@ func (s *Service) try(p *pull) *PullResult {
 	if p.Next < end {
 		start := time.Now()
 		err := s.scan(p, &r.Run)
+		p.gated, p.Starved = p.gated || p.Starved, false
 		s.store.ObserveRead(time.Since(start))
 		if err != nil || r.Messages == 0 {
 			if now, end, _ := p.Queue.Bounds(); p.Next < now { // deleted by retention during the read

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/memory"
 	"github.com/contrailmq/contrail/broker/base/stats"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/service/core"
@@ -88,7 +89,7 @@ func Open(ctx context.Context, o core.Options) (*Service, error) {
 		OnLeaderChange: s.led,
 		SegmentBytes:   o.SegmentBytes, Durable: o.Durable, RetentionAge: o.RetentionAge,
 		RetentionBytes: o.RetentionBytes, LetterRetention: o.DeadLetterRetention, Retention: o.Retention,
-		Offloader: o.Offloader, LocalRetention: o.KeepLocal, Log: o.Log,
+		Offloader: o.Offloader, LocalRetention: o.KeepLocal, Log: o.Log, Memory: s.Memory(),
 		Stored:     s.polls.stored,
 		StoredLite: s.Lite.Stored, Times: o.Times, Digest: o.Digest,
 		Event: s.store.Event, OnUnreadDeleted: s.unread,
@@ -156,6 +157,9 @@ func (s *Service) Shard() *shard.Shard { return s.store.Shard }
 
 // Options returns the options passed to Open, with the defaults filled in.
 func (s *Service) Options() core.Options { return s.store.Opts }
+
+// Memory returns the node's limits on memory.
+func (s *Service) Memory() *memory.Limits { return s.store.Opts.Memory }
 
 // MaxMessage returns the maximum size of a message body, in bytes.
 func (s *Service) MaxMessage() int { return s.store.Opts.MaxMessage }

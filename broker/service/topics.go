@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/service/core"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/entry"
@@ -145,6 +146,9 @@ func (s *Admin) putTopicLocked(ctx context.Context, t catalog.Topic) *core.Error
 		return core.Reject(core.CodeSystemError, "cannot create topic[%s]: the limit of %d topics has been reached",
 			t.Name,
 			TopicsMax)
+	}
+	if !ok && !s.store.Opts.Memory.Heap.Admit() {
+		return s.store.Reject(shard.ErrNoMemory)
 	}
 	var restarts []entry.Offset
 	if !ok {

@@ -157,7 +157,7 @@ func describeBrokers(c *config.Config, say func(string, ...any)) error {
 			break
 		}
 		say("keeps the trail for %v in an embedded engine with up to %v of memory", c.Trail.KeepFor,
-			c.Trail.MemoryBytes)
+			c.MemoryBudget().Engine)
 	default:
 		o, err := c.TrailServer()
 		if err != nil {

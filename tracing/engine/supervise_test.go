@@ -264,7 +264,7 @@ func TestChildLowersItsPriority(t *testing.T) {
 		}
 	}
 	if score, err := os.ReadFile("/proc/" + pid + "/oom_score_adj"); err != nil ||
-		strings.TrimSpace(string(score)) != "500" {
+		strings.TrimSpace(string(score)) != "1000" {
 		t.Errorf("oom_score_adj %q, %v", score, err)
 	}
 }

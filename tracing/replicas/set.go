@@ -43,6 +43,7 @@ type Options struct {
 	OnPowerLoss func()
 	Log         *slog.Logger
 
+	BlockBytes   int           // see ship.Options
 	Linger       time.Duration // see ship.Options
 	FlushTimeout time.Duration // limits the last flush in StopShipping; the default is 2 s
 }

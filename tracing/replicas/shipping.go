@@ -73,7 +73,7 @@ func (t *Set) StopShipping(ctx context.Context) {
 func (t *Set) Ship(g BrokerGroup) {
 	ctx, release := t.shipping, shareJournal(g.Journal, len(t.replicas))
 	for i, r := range t.replicas {
-		o := ship.Options{Release: release[i], Restarted: g.Restarted}
+		o := ship.Options{Release: release[i], Restarted: g.Restarted, BlockBytes: t.o.BlockBytes}
 		if i == 0 { // spans are exported once
 			o.Tee, o.Shipped = t.tee, telemetry.Shipped
 		}

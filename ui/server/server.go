@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"errors"
 	"log/slog"
 	"net"
@@ -66,8 +67,9 @@ func newServer(o call.Options) (*Server, error) {
 	s.Events = &call.EventCaches{Trail: o.Trail, Tasks: s.Tasks}
 	s.Schemas = bodies.NewSchemas(o.Registry.Current)
 	s.Requests, s.LiveStreams = call.NewSlots("concurrent requests", call.MaxRequests), call.NewSlots("live streams", call.MaxSubscribers)
-	s.Queries, s.HeavyQueries = call.NewSlots("concurrent trail queries", call.MaxQueries), call.NewSlots("large queries", call.MaxHeavyQueries)
 	s.LongJobs = call.NewSlots("long jobs", call.MaxLongJobs)
+	heavy := min(cmp.Or(o.HeavyQueryLimit, call.MaxHeavyQueries), call.MaxHeavyQueries)
+	s.Queries, s.HeavyQueries = call.NewSlots("concurrent trail queries", call.MaxQueries), call.NewSlots("large queries", heavy)
 	s.BodySearches = call.NewSlots("concurrent searches inside bodies", call.MaxBodySearches)
 	if o.Flow == nil {
 		o.Flow = func() inspect.Flow {

@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 
+	"github.com/contrailmq/contrail/broker/base/memory"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/audit"
 )
@@ -106,7 +107,10 @@ func example() Options {
 			},
 			sizes: map[string]sizes{"orders": {7, 2, 1}},
 		},
-		Front: func() Front { return Front{Connections: 3, ConnectionsMax: 20_000, Malformed: 1, Frames: 9} },
+		Front: func() Front {
+			return Front{Connections: 3, ConnectionsMax: 20_000, Malformed: 1, Frames: 9, MemoryBytes: 1 << 30,
+				Memory: memory.NewLimits(1000).Accounts()}
+		},
 		Trail: func() Trail {
 			return Trail{StoreUp: true, ShippedToMicros: 5_000_000, LagMicros: 1_500_000, RowsShipped: 8,
 				RowsNotRecorded: 2}
@@ -240,6 +244,8 @@ func TestValues(t *testing.T) {
 		{1, "rocketmq_rpc_latency", []string{"request_code=9999", "response_code=77"}},
 		{1, "rocketmq_rpc_latency", []string{"protocol_type=grpc", "request_code=send_message",
 			"response_code=ha_not_available"}},
+		{1 << 30, "contrail_memory_budget_bytes", []string{"part=total"}},
+		{120, "contrail_limit_max", []string{"limit=pending_bytes"}},
 		{3, "contrail_limit_used", []string{"limit=connections"}},
 		{20_000, "contrail_limit_max", []string{"limit=connections"}},
 		{1, "contrail_connections_total", []string{"outcome=malformed"}}, {9, "contrail_frames_total", nil},

@@ -80,6 +80,14 @@ func (s *scrape) front() {
 			s.emitOwn("limit_max", "Configured maximum of a limited resource.", gauge, float64(l.Max), "limit", l.Name)
 		}
 	}
+	for _, a := range f.Memory {
+		s.emitOwn("limit_reached_total", "Times that a limit on memory slowed or rejected a client.", counter,
+			float64(a.Reached()), "limit", a.Name)
+	}
+	for part, bytes := range map[string]int64{"total": f.MemoryBytes, "broker": f.BrokerBytes, "engine": f.EngineBytes} {
+		s.emitOwn("memory_budget_bytes", "The node's memory budget, and the parts of the broker and the embedded engine.",
+			gauge, float64(bytes), "part", part)
+	}
 	for _, c := range []struct {
 		outcome string
 		n       int64

@@ -3,6 +3,7 @@ package metrics
 import (
 	"strings"
 
+	"github.com/contrailmq/contrail/broker/base/memory"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/registry"
 )
@@ -20,10 +21,11 @@ type Source interface {
 
 // Front holds the statistics of the client-facing port: resource usage, limits and rejections.
 type Front struct {
-	Connections, ConnectionsMax   int64
-	InboundBytes, InboundBytesMax int64 // buffered for incomplete frames
-	HeldPulls, HeldPullsMax       int64
-	PendingBytes, PendingBytesMax int64 // of requests waiting for the log
+	Connections, ConnectionsMax int64
+	HeldPulls, HeldPullsMax     int64
+
+	MemoryBytes, BrokerBytes, EngineBytes int64 // the node's memory budget and its parts
+	Memory                                []*memory.Account
 
 	Accepted, Refused, Malformed, TimedOut, OverBudget, Stalled int64 // connections, by outcome
 	Frames, BytesIn, BytesOut, Writes                           int64
@@ -39,11 +41,13 @@ type Limit struct {
 	Used, Max int64
 }
 
-// Limits returns the port's limits and the registry's budgets, with their usage.
+// Limits returns the port's limits, the limits on memory and the registry's budgets, with their usage.
 func (f Front) Limits() []Limit {
 	all := []Limit{
-		{"connections", f.Connections, f.ConnectionsMax}, {"inbound_bytes", f.InboundBytes, f.InboundBytesMax},
-		{"held_pulls", f.HeldPulls, f.HeldPullsMax}, {"pending_bytes", f.PendingBytes, f.PendingBytesMax},
+		{"connections", f.Connections, f.ConnectionsMax}, {"held_pulls", f.HeldPulls, f.HeldPullsMax},
+	}
+	for _, a := range f.Memory {
+		all = append(all, Limit{a.Name, a.Used(), a.Limit()})
 	}
 	for _, u := range f.Budgets {
 		all = append(all, Limit{strings.TrimSuffix("budget:"+u.Kind+":"+u.Team, ":"), u.Bytes, u.Limit})

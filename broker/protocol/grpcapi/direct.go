@@ -29,6 +29,7 @@ type direct struct {
 	header       service.SendHeader
 	members      []*Member // cached for the current read; nil until first used
 	readAt       time.Time // time of the current read, set together with members
+	throttled    bool      // whether the current read has waited for memory, if that was necessary
 	routes       map[string]*topicRoute
 	callers      map[callerKey]*caller
 	last         *caller
@@ -57,9 +58,11 @@ type caller struct {
 }
 
 const (
-	maxCachedCallers = 64 // cached clients per connection
-	sendPath         = "/apache.rocketmq.v2.MessagingService/SendMessage"
-	ackPath          = "/apache.rocketmq.v2.MessagingService/AckMessage"
+	maxCachedCallers  = 64 // cached clients per connection
+	largeRequestBytes = 4 << 10
+	sendCallBytes     = 2 << 10 // approximate memory of a send's stream and batchItem
+	sendPath          = "/apache.rocketmq.v2.MessagingService/SendMessage"
+	ackPath           = "/apache.rocketmq.v2.MessagingService/AckMessage"
 
 	receivePath = "/apache.rocketmq.v2.MessagingService/ReceiveMessage"
 )
@@ -76,13 +79,24 @@ func (s *Server) direct(c *h2.Conn) h2.Direct {
 
 // Call implements h2.Direct. It returns false if the call needs the regular handler.
 func (d *direct) Call(r *h2.Request) bool {
+	if r.Path == sendPath && !d.throttled {
+		d.conn.Throttle(&d.s.o.Memory.Writes)
+		d.throttled = true
+	}
 	if d.members == nil {
 		d.members, d.readAt = d.s.o.Members(), time.Now()
 	}
 	switch r.Path {
 	case sendPath:
-		return d.send(r)
+		served := d.send(r)
+		if len(r.Message) > largeRequestBytes { // do not keep its buffer alive
+			d.sendRequest, d.header = sendRequest{}, service.SendHeader{}
+		}
+		return served
 	case ackPath:
+		if len(r.Message) > largeRequestBytes {
+			d.conn.Hold(r.Stream, 2*len(r.Message))
+		}
 		return d.ack(r)
 	case receivePath:
 		return d.receive(r)
@@ -188,9 +202,10 @@ func (c *caller) handle(m *Member) *service.Client {
 func (d *direct) Flush() {
 	for i, l := range d.sendBatches {
 		d.sendBatches[i] = nil
+		l.batch.Hold(cap(l.text) + sendCallBytes*len(l.items))
 		l.batch.Submit(l.stored)
 	}
-	d.sendBatches, d.members = d.sendBatches[:0], nil
+	d.sendBatches, d.members, d.throttled = d.sendBatches[:0], nil, false
 }
 
 // recordSend records the metrics for a send on the fast path, which bypasses the gRPC interceptors.

@@ -225,8 +225,11 @@ func (l *sendBatch) needsForward(i int, r *service.Result) bool {
 func (l *sendBatch) release() {
 	clear(l.streams)
 	clear(l.items)
+	// A pooled batch keeps the capacity of its largest use, which would crowd out other sends.
+	n := cap(l.text)
+	keep := n <= maxPooledBatchBytes && (n <= 4*len(l.text) || l.s.o.Memory.Writes.Ample())
 	*l = sendBatch{streams: l.streams[:0], items: l.items[:0], text: l.text[:0]}
-	if cap(l.text) <= maxPooledBatchBytes {
+	if keep {
 		sendBatches.Put(l)
 	}
 }

@@ -70,6 +70,7 @@ func (s *Server) pull(g grpc.ServerStreamingServer[pb.PullMessageResponse], c *c
 	select {
 	case res := <-got:
 		defer res.Release()
+		defer s.holdResponse(res.Body)()
 		return s.respondPull(g, c, res)
 	case <-ctx.Done():
 		q.m.Service.CancelPulls(h)

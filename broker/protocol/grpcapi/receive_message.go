@@ -355,6 +355,7 @@ func receiveStatus(err *service.Error) *pb.Status {
 // deliver streams the popped messages and their receipts to the client, and nacks any that it could
 // not send.
 func (s *Server) deliver(ctx context.Context, to h2.Writer, c *client, m *Member, w *receiveSpec, r *pop.Result) error {
+	defer s.holdResponse(r.Body)()
 	e := newEncoder()
 	defer encoders.Put(e)
 	o := s.handout(c, m, w, r)
@@ -365,6 +366,13 @@ func (s *Server) deliver(ctx context.Context, to h2.Writer, c *client, m *Member
 	}
 	o.nack(rest)
 	return err
+}
+
+// holdResponse counts messages and their encoded form as output, while a handler waits for the client to read them.
+func (s *Server) holdResponse(messages []byte) (release func()) {
+	n := cap(messages) + len(messages)
+	s.o.Memory.Output.Add(n)
+	return func() { s.o.Memory.Output.Add(-n) }
 }
 
 // nack schedules redelivery of the messages in rest, which did not reach the client. If there are

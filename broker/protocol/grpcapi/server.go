@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/memory"
 	"github.com/contrailmq/contrail/broker/state/audit"
 
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
@@ -134,8 +135,9 @@ type Options struct {
 	// Consuming limits consumers' requests. The zero value means StandardConsuming.
 	Consuming Consuming
 	// Sent, if not nil, is called for each SendMessage with its status code and duration.
-	Sent func(code int32, micros int64)
-	Log  *slog.Logger
+	Sent   func(code int32, micros int64)
+	Log    *slog.Logger
+	Memory *memory.Limits // may be nil
 }
 
 // Consuming holds the limits on consumers' requests.
@@ -192,8 +194,9 @@ func Start(o Options) (*Server, error) {
 	if o.Consuming == (Consuming{}) {
 		o.Consuming = StandardConsuming()
 	}
+	o.Memory = o.Memory.OrDefault()
 	s := &Server{o: o, warnings: limitlog.New(o.Log, ""), health: health.NewServer(), stop: make(chan struct{})}
-	serving := h2.Options{Codec: encoding.GetCodecV2("proto"), Direct: s.direct, Log: o.Log}
+	serving := h2.Options{Codec: encoding.GetCodecV2("proto"), Direct: s.direct, Log: o.Log, Memory: o.Memory}
 	if o.Meters != nil {
 		var err error
 		s.meters, err = newMeters(o.Meters)

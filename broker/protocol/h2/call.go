@@ -22,6 +22,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/contrailmq/contrail/broker/base/bounded"
+	"github.com/contrailmq/contrail/broker/base/memory"
 )
 
 const identity = "identity"
@@ -69,21 +70,30 @@ const Forever time.Duration = math.MaxInt64
 
 func (c *Conn) localAddr() net.Addr { return c.nc.LocalAddr() }
 
-// run runs f on a worker goroutine. If the connection has too many running handlers, it blocks until one returns. If
-// the connection ends in the meantime, f is not run.
-func (c *Conn) run(f func()) {
+// run runs f on a worker goroutine, and counts it and its request of size bytes toward account a. If the connection has
+// too many running handlers, it blocks until one returns. If the connection ends in the meantime, f is not run, and run
+// returns false.
+func (c *Conn) run(a *memory.Account, size int, f func()) bool {
 	c.mu.Lock()
 	// Handlers of canceled calls keep running until they notice, so they can outnumber the open streams.
 	many := c.running >= MaxStreams
 	c.mu.Unlock()
 	if many && !c.pauseUntil(func() bool { return c.running < MaxStreams }) {
-		return
+		return false
 	}
 	c.mu.Lock()
 	c.running++
 	c.mu.Unlock()
+	c.startHandler(a, size, f)
+	return true
+}
+
+// startHandler starts a handler that c.running already includes.
+func (c *Conn) startHandler(a *memory.Account, size int, f func()) {
+	a.Add(handlerMemory(size))
 	c.s.work(func() {
 		f()
+		a.Add(-handlerMemory(size))
 		c.handlerDone()
 	})
 }
@@ -133,13 +143,18 @@ func (c *Conn) runUnary(st *Stream, p []byte) {
 		c.reject(st, codes.Internal, "%v", err)
 		return
 	}
-	c.run(func() { c.unary(ctx, st, p) })
+	c.run(c.s.accountOf(st.method), len(p), func() { c.unary(ctx, st, p) })
 }
 
 // Fallback passes a direct call to its method's regular handler. Any goroutine may call it instead
 // of Respond. The caller must not modify message, the call's request, afterward.
 func (c *Conn) Fallback(st *Stream, message []byte) {
-	c.spawn(st, func() {
+	a := c.s.accountOf(st.method)
+	if !a.Admit() {
+		c.write(func() { c.close(st, exhausted(a)) })
+		return
+	}
+	c.spawn(st, a, len(message), func() {
 		k, err := c.newCall(st)
 		if err != nil {
 			c.write(func() { c.close(st, &trailer{code: codes.Internal, text: err.Error()}) })
@@ -167,7 +182,7 @@ func (c *Conn) Resume(st *Stream, message []byte, spent time.Duration) {
 // client. The call ends with f's error. Any goroutine may call Stream instead of Respond. It
 // returns false, without calling f, if the call has been canceled.
 func (c *Conn) Stream(st *Stream, f func(context.Context, Writer) error) bool {
-	return c.spawn(st, func() {
+	return c.spawn(st, &c.s.o.Memory.Calls, 0, func() {
 		ctx, cancel := context.WithCancel(context.Background())
 		defer cancel()
 		if !c.Watch(st, cancel) {
@@ -178,24 +193,21 @@ func (c *Conn) Stream(st *Stream, f func(context.Context, Writer) error) bool {
 	})
 }
 
-// spawn continues a direct call by running f on a worker goroutine. It returns false if the call has ended.
-func (c *Conn) spawn(st *Stream, f func()) bool {
+// spawn continues a direct call by running f like run, but never blocks. It returns false if the call has ended.
+func (c *Conn) spawn(st *Stream, a *memory.Account, size int, f func()) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if st.closed || c.ended {
 		return false
 	}
 	c.running++
-	c.s.work(func() {
-		defer c.handlerDone()
-		f()
-	})
+	c.startHandler(a, size, f)
 	return true
 }
 
 // Run runs f, which works on a direct call, on a worker goroutine. It blocks while the connection has too many running
 // handlers, and does not run f if the connection ends in the meantime. Only the read goroutine may call it.
-func (c *Conn) Run(f func()) { c.run(f) }
+func (c *Conn) Run(f func()) { c.run(&c.s.o.Memory.Calls, 0, f) }
 
 // Watch arranges for gone to be called if the direct call is canceled before it has a response. It
 // returns false if that has already happened. gone must not block or use the connection.
@@ -211,7 +223,9 @@ func (c *Conn) Watch(st *Stream, gone func()) bool {
 
 // unary runs the handler of a unary method and sends its response.
 func (c *Conn) unary(ctx context.Context, st *Stream, p []byte) {
-	decode := func(v any) error { return c.s.decode(p, st.header.encoding, v) }
+	inflated := 0
+	defer func() { c.s.o.Memory.Calls.Add(-inflated) }()
+	decode := func(v any) error { return c.s.decode(p, st.header.encoding, v, &inflated) }
 	sent := &callMetadata{c: c, st: st}
 	a, err := st.method.unary.Handler(st.method.impl, grpc.NewContextWithServerTransportStream(ctx, sent), decode,
 		c.s.o.Unary)
@@ -234,6 +248,10 @@ func (c *Conn) cancel(st *Stream) {
 
 // runStream starts the handler of a call that receives its messages while it runs.
 func (c *Conn) runStream(st *Stream, end bool) {
+	a := c.s.accountOf(st.method)
+	if c.open.Load() > ownStreams && !c.admit(st, a) {
+		return
+	}
 	k, err := c.newCall(st)
 	if err != nil {
 		c.reject(st, codes.Internal, "%v", err)
@@ -243,7 +261,7 @@ func (c *Conn) runStream(st *Stream, end bool) {
 	if end {
 		c.receive(st, nil, true)
 	}
-	c.run(k.run)
+	c.run(a, 0, k.run)
 }
 
 // runServerStream starts the handler of a call with one request and a stream of responses. It takes
@@ -256,7 +274,9 @@ func (c *Conn) runServerStream(st *Stream, p []byte) {
 	}
 	k.put(p)
 	k.close(io.EOF)
-	c.run(k.run)
+	if !c.run(c.s.accountOf(st.method), len(p), k.run) {
+		k.free()
+	}
 }
 
 func (c *Conn) newCall(st *Stream) (*call, error) {
@@ -284,15 +304,16 @@ func (k *call) run() {
 // as many.
 const maxRequestElements = 1 << 18
 
-// decode unmarshals the length-prefixed message p into v.
-func (s *Server) decode(p []byte, compressor string, v any) error {
+// decode unmarshals the length-prefixed message p into v. If p is compressed, it counts the result toward
+// Memory.Calls and adds that to inflated, which the caller must release.
+func (s *Server) decode(p []byte, compressor string, v any, inflated *int) error {
 	b := p[prefixBytes:]
 	switch {
 	case p[0] > 1:
 		return status.Errorf(codes.Internal, "invalid compression flag %d: must be 0 or 1", p[0])
 	case p[0] == 1:
 		var err error
-		b, err = decompress(b, compressor)
+		b, err = s.inflate(b, compressor, inflated)
 		if err != nil {
 			return err
 		}
@@ -340,7 +361,7 @@ func (c *Conn) send(ctx context.Context, st *Stream, fields []string, v any, now
 	defer b.Free()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !c.wait(ctx, st) {
+	if !c.wait(ctx, st, b.Len()) {
 		return canceledError(ctx)
 	}
 	c.writeHeaders(st, fields)
@@ -348,6 +369,7 @@ func (c *Conn) send(ctx context.Context, st *Stream, fields []string, v any, now
 	if now {
 		c.sendLocked()
 	}
+	c.countOutput()
 	return nil
 }
 
@@ -368,11 +390,13 @@ func canceledError(ctx context.Context) error {
 	return status.Error(codes.Canceled, "the client canceled the call or disconnected")
 }
 
-// wait blocks until more data may be queued on st. It returns false if the call has ended. c.mu
+// wait blocks until size more bytes may be queued on st. It returns false if the call has ended. c.mu
 // must be held.
-func (c *Conn) wait(ctx context.Context, st *Stream) bool {
+func (c *Conn) wait(ctx context.Context, st *Stream, size int) bool {
 	busy := func() bool { return !c.ended && !st.closed && (len(st.queue) > maxStreamQueue || c.backlogged()) }
 	if busy() {
+		c.s.o.Memory.Output.Add(size)
+		defer c.s.o.Memory.Output.Add(-size)
 		c.sendLocked()
 		stop := context.AfterFunc(ctx, func() {
 			c.mu.Lock()
@@ -487,10 +511,10 @@ func (k *call) put(p []byte) {
 	k.signal()
 }
 
-// addUnreadLocked adds n, which may be negative, to the call's and the server's counts of buffered bytes.
+// addUnreadLocked adds n, which may be negative, to the call's and the node's counts of buffered bytes.
 func (k *call) addUnreadLocked(n int) {
 	k.unread += n
-	k.c.s.buffered.Add(int64(n))
+	k.c.s.o.Memory.Input.Add(n)
 }
 
 // close marks the end of the received messages. err is io.EOF if the client ended the stream normally.
@@ -561,7 +585,10 @@ func (k *call) RecvMsg(v any) error {
 			})
 		}
 		if p != nil {
-			return k.c.s.decode(p, k.compressor, v)
+			inflated := 0
+			err := k.c.s.decode(p, k.compressor, v, &inflated)
+			k.c.s.o.Memory.Calls.Add(-inflated)
+			return err
 		}
 		select {
 		case <-k.wake:
@@ -612,10 +639,11 @@ func EndMessage(b []byte, at int) {
 func (k *call) SendAll(messages []byte) error {
 	k.c.mu.Lock()
 	defer k.c.mu.Unlock()
-	if !k.c.wait(k.ctx, k.st) {
+	if !k.c.wait(k.ctx, k.st, len(messages)) {
 		return canceledError(k.ctx)
 	}
 	k.c.writeHeaders(k.st, k.header)
 	k.c.putAll(k.st, messages)
+	k.c.countOutput()
 	return nil
 }

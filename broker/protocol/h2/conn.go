@@ -15,13 +15,14 @@ import (
 
 // A Conn is one client connection.
 type Conn struct {
-	s      *Server
-	nc     net.Conn
-	raw    syscall.RawConn       // for non-blocking writes; if nil, only the write goroutine writes
-	try    func(fd uintptr) bool // tryWrite, bound once so that a write allocates nothing
-	direct Direct                // nil if Options.Direct is not set
-	active atomic.Bool           // whether there was activity since the last idle check
-	open   atomic.Int32          // number of open streams
+	s       *Server
+	nc      net.Conn
+	raw     syscall.RawConn       // for non-blocking writes; if nil, only the write goroutine writes
+	try     func(fd uintptr) bool // tryWrite, bound once so that a write allocates nothing
+	direct  Direct                // nil if Options.Direct is not set
+	active  atomic.Bool           // whether there was activity since the last idle check
+	stalled atomic.Bool           // no output was accepted since closeIfStalled set this
+	open    atomic.Int32          // number of open streams
 
 	// The following fields belong to the read goroutine.
 	streams   map[uint32]*Stream
@@ -40,6 +41,9 @@ type Conn struct {
 	cond          sync.Cond // signaled when output drains, or a call or the connection ends
 	out           []byte
 	spareOut      []byte
+	sending       int  // capacity of the buffer that the write goroutine is writing
+	queued        int  // sum of Stream.queued
+	held          int  // bytes counted in Memory.Output
 	writing       bool // whether the write goroutine is running
 	corked        bool // the read goroutine is handling frames and will flush afterward
 	ended         bool
@@ -91,6 +95,8 @@ func (c *Conn) read() {
 	defer c.finish()
 	c.sendSettings()
 	buf, n, begun := make([]byte, initialReadBytes), 0, false
+	input := &c.s.o.Memory.Input
+	defer func() { input.Add(-extraReadBytes(len(buf))) }()
 	_ = c.nc.SetReadDeadline(time.Now().Add(prefaceTimeout))
 	for {
 		m, err := c.nc.Read(buf[n:])
@@ -118,11 +124,13 @@ func (c *Conn) read() {
 			c.fail(err)
 			return
 		}
-		if filled && len(buf) < readBytes {
-			bigger := make([]byte, readBytes)
-			n = copy(bigger, rest)
-			buf = bigger
-			continue
+		size := minReadBytes
+		if input.Ample() {
+			size = readBytes
+		}
+		if filled && len(buf) < size || len(buf) > size && len(rest) == 0 {
+			input.Add(extraReadBytes(size) - extraReadBytes(len(buf)))
+			buf = make([]byte, size)
 		}
 		n = copy(buf, rest)
 	}
@@ -158,7 +166,11 @@ func (c *Conn) finish() {
 	c.end()
 	for _, st := range c.streams {
 		c.drop(st)
-		c.s.buffered.Add(-int64(len(st.in)))
+		c.setInput(st, nil)
+		c.count(st, 0)
+	}
+	for _, st := range c.spare {
+		c.count(st, 0)
 	}
 }
 
@@ -180,7 +192,8 @@ func (c *Conn) endLocked() {
 	if c.ended {
 		return
 	}
-	c.ended = true
+	c.ended, c.out, c.spareOut = true, nil, nil
+	c.countOutput()
 	c.cond.Broadcast()
 	if c.raw != nil {
 		_ = c.nc.Close()
@@ -386,13 +399,19 @@ func (c *Conn) checkIdle() {
 		c.out = nil
 	}
 	c.spareOut = nil
+	c.countOutput()
 	switch {
 	case c.idle >= deadChecks:
 		c.endLocked()
 	case c.idle == idleChecks:
-		c.out = append(appendHead(c.out, 8, typePing, 0, 0), "contrail"...)
-		c.sendLocked()
+		c.sendPing()
 	}
+}
+
+// sendPing makes the peer send a frame. c.mu must be held.
+func (c *Conn) sendPing() {
+	c.out = append(appendHead(c.out, pingBytes, typePing, 0, 0), "contrail"...)
+	c.sendLocked()
 }
 
 const drainPing = "draining"

@@ -12,12 +12,13 @@
 //     PING may be delayed, by up to 10 ms, to share a write with the next response.
 //   - No response waits for another stream's flow-control window.
 //   - Memory is allocated as bytes arrive, never for a length that the peer merely announces.
-//   - Unsent responses, partial messages, headers and concurrent calls are limited. At a limit, the server
+//   - Unsent responses, partial messages, headers and concurrent calls are limited, and count toward
+//     Options.Memory. At a limit, the server
 //     stops reading from the connection, or rejects the call with an error that names the limit.
 //   - A handler's context is canceled when its stream ends, for any reason.
 //   - A stream error ends only that stream. Any other error closes the connection with a GOAWAY
 //     frame that describes it.
 //
 // Each connection has a read goroutine. It has a write goroutine only while the socket's buffer is
-// full, or for each write if it uses TLS. One more goroutine checks for idle connections.
+// full, or for each write if it uses TLS. One more goroutine checks for idle and stalled connections.
 package h2

@@ -128,13 +128,13 @@ func TestUnreadMessages(t *testing.T) {
 	}
 	r.pinged()
 	const taken = maxStreamQueue/size + 3 // read before its responses fill the queue
-	if n := s.buffered.Load(); n < (count-taken)*size || n > count*int64(len(ask)) {
+	if n := s.o.Memory.Input.Used(); n < (count-taken)*size || n > count*int64(len(ask))+readBytes {
 		t.Errorf("%d bytes are counted of %d messages", n, count)
 	}
 	r.must(r.WriteRSTStream(1, http2.ErrCodeCancel))
 	within(t, "the handler's end", s.over)
 	s.stop(0)
-	if n := s.buffered.Load(); n != 0 {
+	if n := s.o.Memory.Input.Used(); n != 0 {
 		t.Errorf("%d bytes are counted of a call that is over", n)
 	}
 }

@@ -402,8 +402,10 @@ func FuzzFrames(f *testing.F) {
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 		defer cancel()
 		s.Shutdown(ctx)
-		if n := s.buffered.Load(); n != 0 {
-			t.Errorf("%d bytes are buffered of a client that has gone", n)
+		for _, a := range s.o.Memory.Accounts() {
+			if n := a.Used(); n != 0 {
+				t.Errorf("%s: %d bytes are counted for a client that has gone", a.Name, n)
+			}
 		}
 	})
 }

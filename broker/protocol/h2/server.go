@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/encoding"
 
 	"github.com/contrailmq/contrail/broker/base/limitlog"
+	"github.com/contrailmq/contrail/broker/base/memory"
 )
 
 // Server limits. Sizes are in bytes.
@@ -23,10 +24,10 @@ const (
 	maxHeaderBlock    = 3 * maxHeaderBytes // encoded header block of one call
 	windowBytes       = 1 << 20            // receive window, per stream and per connection
 	maxMessage        = 16 << 20           // one request message
-	maxBuffered       = 512 << 20
-	maxStreamQueue    = 64 << 10 // data queued on a stream for flow control, beyond which its handler blocks
-	outPauseBytes     = 16 << 20 // unsent output at which the server stops reading from the connection
-	outCloseBytes     = 64 << 20 // unsent output at which it closes the connection
+	maxStreamQueue    = 64 << 10           // data queued on a stream for flow control, beyond which its handler blocks
+	outPauseBytes     = 16 << 20           // unsent output at which the server stops reading from the connection
+	outCloseBytes     = 64 << 20           // unsent output at which it closes the connection
+	outShareBytes     = 64 << 10           // unsent output that a connection may have even if memory is tight
 	maxRetainedOut    = 1 << 20
 	writeChunk        = 256 << 10 // output that a peer must read within writeTimeout
 	initialReadBytes  = 4 << 10   // initial read buffer; it grows to readBytes once a read fills it
@@ -59,14 +60,15 @@ type Options struct {
 	// Direct, if not nil, returns the Direct handler for a new connection.
 	Direct func(*Conn) Direct
 	Log    *slog.Logger
+	Memory *memory.Limits // may be nil
 }
 
 // A Server serves gRPC. It implements grpc.ServiceRegistrar; register all services before calling Serve.
 type Server struct {
-	o        Options
-	methods  map[string]*method // by path
-	info     map[string]grpc.ServiceInfo
-	buffered atomic.Int64 // bytes of received messages that are incomplete or unread
+	o         Options
+	methods   map[string]*method // by path
+	info      map[string]grpc.ServiceInfo
+	inflating chan struct{} // semaphore for decompressing messages
 
 	mu    sync.Mutex
 	conns map[*Conn]struct{}
@@ -90,7 +92,9 @@ type method struct {
 
 // New returns a server with no services.
 func New(o Options) *Server {
-	return &Server{o: o, methods: map[string]*method{}, info: map[string]grpc.ServiceInfo{},
+	o.Memory = o.Memory.OrDefault()
+	return &Server{o: o, inflating: make(chan struct{}, maxInflating),
+		methods: map[string]*method{}, info: map[string]grpc.ServiceInfo{},
 		conns: map[*Conn]struct{}{}, stop: make(chan struct{}), jobs: make(chan func()),
 		late:     lateAcks{delay: ackDelay},
 		warnings: limitlog.New(o.Log, "gRPC: ")}
@@ -156,10 +160,17 @@ func (s *Server) start(nc net.Conn) {
 		_ = nc.Close()
 		return
 	}
+	if !s.o.Memory.Connections.Admit() {
+		s.all.Go(func() { _ = nc.Close() }) // closing a TLS connection can block
+		return
+	}
 	c := newConn(s, nc)
 	s.conns[c] = struct{}{}
+	fixed := c.fixedBytes()
+	s.o.Memory.Connections.Add(fixed)
 	s.all.Go(func() {
 		c.read()
+		s.o.Memory.Connections.Add(-fixed)
 		s.mu.Lock()
 		delete(s.conns, c)
 		s.mu.Unlock()
@@ -175,14 +186,23 @@ func (s *Server) each(f func(*Conn)) (n int) {
 	return len(s.conns)
 }
 
-// checkIdle periodically checks all connections for inactivity, until the server stops.
+// checkIdle periodically checks all connections for inactivity and for memory that they should give up, until the server stops.
 func (s *Server) checkIdle() {
 	t := time.NewTicker(idleCheckInterval)
 	defer t.Stop()
+	stalls := time.NewTicker(memory.StallTimeout)
+	defer stalls.Stop()
 	for {
 		select {
 		case <-s.stop:
 			return
+		case <-stalls.C:
+			if s.o.Memory.Output.Full() {
+				s.each((*Conn).closeIfStalled)
+			}
+			if s.o.Memory.Calls.Tight() {
+				s.each((*Conn).wakeToForget)
+			}
 		case <-t.C:
 			s.each((*Conn).checkIdle)
 		}

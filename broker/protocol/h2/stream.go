@@ -18,6 +18,7 @@ type Stream struct {
 	// The following fields belong to the read goroutine.
 	header   header
 	in       []byte // incomplete message data
+	counted  int    // bytes counted in Memory.Calls
 	consumed int    // bytes read since the last WINDOW_UPDATE
 	call     *call  // receives messages as they arrive; nil if the call has a single request
 	// rejected is set once the call has failed. Further input is ignored.
@@ -29,6 +30,7 @@ type Stream struct {
 	cancel      context.CancelFunc // called when the stream ends; may be nil
 	sendWindow  int                // stream-level flow-control window
 	queue       []byte             // data blocked on flow control
+	queued      int                // memory of queue, including the part that was sent
 	blocked     bool               // whether the stream is in Conn.waiting
 	headersSent bool               // whether response headers were sent
 	halfClosed  bool               // the client has ended its side; set by the read goroutine
@@ -141,6 +143,7 @@ func (c *Conn) begin(f *frame) {
 	st.header, c.header = c.header, st.header
 	h, end := &st.header, f.has(flagEndStream)
 	st.halfClosed = end
+	c.count(st, streamBytes+h.bytes&^511) // rounded, so that it rarely changes when st is reused
 	// REFUSED_STREAM tells the client that it can safely retry.
 	if c.open.Add(1) > MaxStreams || c.refuseNew {
 		c.resetStream(st, codeRefused)
@@ -149,6 +152,8 @@ func (c *Conn) begin(f *frame) {
 	switch {
 	case h.bytes > maxHeaderBytes:
 		c.reject(st, codes.ResourceExhausted, "headers of %d bytes exceed the limit of %d", h.bytes, maxHeaderBytes)
+		return
+	case !c.admit(st, &c.s.o.Memory.Calls):
 		return
 	case !h.post:
 		c.rejectHTTP(st, "405", "gRPC requests must use POST")
@@ -173,7 +178,7 @@ func (c *Conn) newStream(id uint32) *Stream {
 	if n := len(c.spare); n > 0 {
 		st, c.spare = c.spare[n-1], c.spare[:n-1]
 		st.header.reset()
-		*st = Stream{header: st.header, in: st.in[:0]}
+		*st = Stream{header: st.header, counted: st.counted}
 	} else {
 		st = &Stream{}
 	}
@@ -190,9 +195,11 @@ func (c *Conn) forget(over []*Stream) {
 			continue
 		}
 		delete(c.streams, st.id)
-		c.s.buffered.Add(-int64(len(st.in)))
-		if st.done && st.cancel == nil && len(c.spare) < maxSpareStreams && cap(st.in) <= frameBytes {
+		c.setInput(st, nil)
+		if st.done && st.cancel == nil && len(c.spare) < maxSpareStreams && c.s.o.Memory.Calls.Ample() {
 			c.spare = append(c.spare, st)
+		} else {
+			c.count(st, 0)
 		}
 	}
 }
@@ -268,13 +275,12 @@ func (c *Conn) receive(st *Stream, p []byte, end bool) {
 		c.mu.Unlock()
 	}
 	if len(st.in) > 0 || !end && len(p) > 0 {
-		if c.s.buffered.Add(int64(len(p))) > maxBuffered {
-			c.s.buffered.Add(-int64(len(p)))
+		if !c.buffer(st, p) {
+			c.setInput(st, nil)
 			c.abort(st, codes.ResourceExhausted, "incomplete messages of all calls exceed the limit of %d bytes",
-				maxBuffered)
+				c.s.o.Memory.Input.Limit())
 			return
 		}
-		st.in = append(st.in, p...)
 		p = st.in
 	}
 	if st.call != nil {
@@ -292,6 +298,9 @@ func (c *Conn) receive(st *Stream, p []byte, end bool) {
 		c.reject(st, codes.Internal, "the stream ended in the middle of a message")
 	default:
 		c.dispatch(st, p)
+	}
+	if end || st.rejected {
+		c.setInput(st, nil)
 	}
 }
 
@@ -333,12 +342,7 @@ func (c *Conn) feed(st *Stream, p []byte, end bool) {
 		p = p[prefixBytes+n:]
 	}
 	if len(st.in) > 0 && len(p) < len(from) {
-		c.s.buffered.Add(int64(len(p) - len(from)))
-		// Release a large buffer, because the stream may be long-lived.
-		if cap(st.in) > frameBytes {
-			st.in = nil
-		}
-		st.in = append(st.in[:0], p...)
+		c.setInput(st, append([]byte(nil), p...)) // release the buffer, because the stream may be long-lived
 	}
 	switch {
 	case end && len(p) > 0:
@@ -352,11 +356,18 @@ func (c *Conn) feed(st *Stream, p []byte, end bool) {
 func (c *Conn) dispatch(st *Stream, p []byte) {
 	if p[0] == 0 && c.direct != nil && c.initialWindow >= frameBytes {
 		c.request = Request{st.method.path, p[prefixBytes:], st, &st.header}
-		if c.direct.Call(&c.request) {
+		served := c.direct.Call(&c.request)
+		c.request.Message = nil
+		if served {
 			return
 		}
 	}
-	p = append([]byte(nil), p...)
+	if !c.admit(st, c.s.accountOf(st.method)) {
+		return
+	}
+	if len(st.in) == 0 { // p is part of the read buffer
+		p = append([]byte(nil), p...)
+	}
 	if st.method.stream != nil {
 		c.runServerStream(st, p)
 		return

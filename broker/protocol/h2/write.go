@@ -73,9 +73,8 @@ func (c *Conn) put(st *Stream, encode func(dst []byte) []byte) {
 		setSize(c.out, at)
 		return
 	}
-	st.queue = append(st.queue, data...)
+	c.enqueue(st, data)
 	c.out = c.out[:at]
-	c.await(st)
 	c.sendWaiting()
 }
 
@@ -90,8 +89,7 @@ func (c *Conn) putAll(st *Stream, messages []byte) {
 		messages = messages[n:]
 	}
 	if len(messages) > 0 {
-		st.queue = append(st.queue, messages...)
-		c.await(st)
+		c.enqueue(st, messages)
 	}
 }
 
@@ -108,11 +106,20 @@ func (c *Conn) sendFrame(st *Stream, data []byte) int {
 	return n
 }
 
-func (c *Conn) await(st *Stream) {
+// enqueue keeps data until flow control allows it to be sent. c.mu must be held.
+func (c *Conn) enqueue(st *Stream, data []byte) {
+	st.queue = append(st.queue, data...)
+	grown := max(cap(st.queue)-st.queued, 0)
+	st.queued, c.queued = st.queued+grown, c.queued+grown
 	if !st.blocked {
 		st.blocked = true
 		c.waiting = append(c.waiting, st)
 	}
+}
+
+func (c *Conn) dropQueue(st *Stream) {
+	c.queued -= st.queued
+	st.queue, st.queued = nil, 0
 }
 
 // close ends a response with trailer t, after any queued data. c.mu must be held.
@@ -146,7 +153,8 @@ func (c *Conn) closeLocked(st *Stream) {
 	if st.closed {
 		return
 	}
-	st.closed, st.queue = true, nil
+	st.closed = true
+	c.dropQueue(st)
 	if st.cancel != nil {
 		st.cancel()
 	}
@@ -164,13 +172,17 @@ func (c *Conn) sendWaiting() {
 			if !st.closed {
 				n := c.sendFrame(st, st.queue)
 				st.queue = st.queue[n:]
-				sent = sent || n > 0
+				if n > 0 {
+					sent = true
+					c.stalled.Store(false)
+				}
 			}
 			if len(st.queue) > 0 && !st.closed {
 				left = append(left, st)
 				continue
 			}
-			st.blocked, st.queue = false, nil
+			st.blocked = false
+			c.dropQueue(st)
 			c.cond.Broadcast()
 			if st.trailer != nil && !st.closed {
 				c.closeNow(st)
@@ -236,16 +248,18 @@ func (c *Conn) checkBacklog() {
 	}
 }
 
-func (c *Conn) backlogged() bool { return len(c.out) > outPauseBytes }
+func (c *Conn) backlogged() bool {
+	return len(c.out) > outPauseBytes || len(c.out) > outShareBytes && c.s.o.Memory.Output.Tight()
+}
 
 // sendLocked writes the pending output without blocking, and starts the write goroutine for
 // whatever the socket does not accept.
 func (c *Conn) sendLocked() {
 	c.checkBacklog()
-	if len(c.out) > outCloseBytes && !c.ended {
-		c.s.warnings.Warn("unread", warnInterval, "connection closed: the client is not reading its responses", "peer", c.RemoteAddr(),
-			"limit", outCloseBytes)
-		c.endLocked()
+	c.countOutput()
+	if len(c.out) > outCloseBytes || (c.writing || c.queued > 0) && len(c.out)+c.queued > outShareBytes &&
+		c.s.o.Memory.Output.Overdrawn() {
+		c.endUnread()
 	}
 	if len(c.out) == 0 || c.corked || c.writing || c.ended {
 		return
@@ -260,17 +274,19 @@ func (c *Conn) sendLocked() {
 
 // writeNow writes without blocking, and reports whether all output was written.
 func (c *Conn) writeNow() bool {
+	large := len(c.out) > outShareBytes
 	_ = c.raw.Write(c.try) // on failure, writeRest sees the same error or waits
 	if len(c.out) > 0 {
 		return false
 	}
-	if cap(c.out) > maxRetainedOut {
-		c.out = nil
+	c.out = c.reusable(c.out)
+	if large {
 		c.cond.Broadcast() // wake goroutines that are waiting for the backlog to clear
 	}
 	if len(c.waiting) > 0 { // these streams may have been held back by the backlog
 		c.sendWaiting()
 	}
+	c.countOutput()
 	return len(c.out) == 0
 }
 
@@ -290,12 +306,14 @@ func (c *Conn) writeRest() {
 		}
 		b := c.out
 		if len(b) == 0 || c.ended {
-			c.writing = false
+			c.writing, c.out = false, c.reusable(b)
+			c.countOutput()
 			c.cond.Broadcast()
 			c.mu.Unlock()
 			return
 		}
-		c.out, c.spareOut = c.spareOut[:0], nil
+		c.out, c.spareOut, c.sending = c.spareOut[:0], nil, cap(b)
+		c.countOutput()
 		c.cond.Broadcast()
 		c.mu.Unlock()
 		err := c.writeChunks(b)
@@ -303,9 +321,7 @@ func (c *Conn) writeRest() {
 			c.end()
 		}
 		c.mu.Lock()
-		if cap(b) <= maxRetainedOut {
-			c.spareOut = b[:0]
-		}
+		c.spareOut, c.sending = c.reusable(b), 0
 		c.mu.Unlock()
 	}
 }
@@ -322,6 +338,7 @@ func (c *Conn) writeChunks(b []byte) error {
 		b = b[n:]
 		// A peer that accepts data is alive, even while reading from it is paused.
 		c.active.Store(true)
+		c.stalled.Store(false)
 	}
 	return nil
 }

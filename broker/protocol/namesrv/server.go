@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/memory"
 	"github.com/contrailmq/contrail/broker/protocol/access"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
@@ -28,6 +29,7 @@ const (
 type Options struct {
 	Listen string
 	Log    *slog.Logger
+	Memory *memory.Limits // may be nil
 	// AcceptBrokers allows brokers in other processes to register. Without a Guard they are not
 	// authenticated, so enable it only on a trusted network.
 	AcceptBrokers bool
@@ -61,7 +63,7 @@ func Start(o Options) (*Server, error) {
 	s := &Server{opts: o, table: NewTable()}
 	var err error
 	s.rpc, err = rpc.Listen(rpc.Options{Name: "name server", Listen: o.Listen, Handler: s, Log: o.Log,
-		OnResponse: o.OnResponse, TLS: o.TLS, TLSOnly: o.TLSOnly, Nodes: o.Nodes})
+		OnResponse: o.OnResponse, TLS: o.TLS, TLSOnly: o.TLSOnly, Nodes: o.Nodes, Memory: o.Memory})
 	if err != nil {
 		return nil, err
 	}

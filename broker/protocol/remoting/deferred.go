@@ -17,12 +17,14 @@ type deferredCall struct {
 	relayed      bool
 	raw          []byte // copy of the frame, to relay if leadership is lost; nil if it cannot be relayed
 	topic, group string
+	size         int // bytes of the request
 }
 
 // deferCall saves the state needed to respond to f later. A graceful shutdown waits for the
 // response, unless the request is a long poll.
 func (c *conn) deferCall(call *rpc.Call, f *wire.Frame, topic, group string) *deferredCall {
-	l := &deferredCall{c: c, call: *call, origin: c.origin, relayed: c.relayed, topic: topic, group: group}
+	l := &deferredCall{c: c, call: *call, origin: c.origin, relayed: c.relayed, topic: topic, group: group,
+		size: len(f.Raw)}
 	if c.s.relay != nil && !c.relayed {
 		l.raw = bytes.Clone(f.Raw)
 	}
@@ -33,6 +35,7 @@ func (c *conn) deferCall(call *rpc.Call, f *wire.Frame, topic, group string) *de
 func (l *deferredCall) addPending(n int) {
 	if !isLongPoll(l.call.Code) {
 		l.c.rpc.AddPending(n)
+		l.c.s.svc.Memory().Calls.Add(n * 2 * l.size) // the parsed request and raw
 	}
 }
 

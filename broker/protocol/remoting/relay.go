@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/memory"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
@@ -55,7 +56,7 @@ import (
 // are redelivered when their lease expires.
 //
 // Memory is bounded by maxLinkRequests and maxLinkBytes per lane, and by maxWaiting and
-// maxWaitingBytes for requests that are waiting for a leader.
+// maxWaitingBytes for requests that are waiting for a leader. Both count toward the node's memory.Limits.
 const (
 	relayedField = "_ctrlRelayed"
 	fromField    = "_ctrlFrom"
@@ -90,6 +91,19 @@ type relayedCall struct {
 	written    bool                 // whether any part of it may have reached the leader
 }
 
+// relayedCallBytes approximates the memory of a relayedCall without its frame.
+const relayedCallBytes = 512
+
+// account returns the account that e's memory counts toward.
+func (e *relayedCall) account(l *memory.Limits) *memory.Account {
+	if e.pull != nil || isLongPoll(e.call.Code) {
+		return &l.Polls
+	}
+	return &l.Writes
+}
+
+func (e *relayedCall) memory() int { return relayedCallBytes + cap(e.frame) }
+
 // maybeRelay relays f if only the leader can serve it and this replica is a follower. It reports
 // whether f has been relayed or rejected; if not, the caller must handle it. It also sets c.origin
 // and c.relayed for f. A relayed request may stay in c.toRelay until submitRelayed is called.
@@ -118,6 +132,9 @@ func (c *conn) maybeRelay(f *wire.Frame) bool {
 		call := c.rpc.Call(f)
 		c.rejectNotLeader(&call)
 		return true
+	}
+	if len(c.toRelay) == 0 && stopsOf(int(f.Code), 0) == StopsSending {
+		c.rpc.Throttle(&c.s.svc.Memory().Writes)
 	}
 	if e := c.newRelayedCall(f); e != nil {
 		c.toRelay = append(c.toRelay, e)

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/memory"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
@@ -36,16 +37,27 @@ type link struct {
 	queue        []*relayedCall // not yet written; entries with a nil conn are responses to the leader
 	pending      map[int32]*relayedCall
 	lastOpaque   int32
-	bytes        int // total size of the frames in queue and pending
+	bytes        int                     // total size of the frames in queue and pending
+	held         map[*memory.Account]int // what those requests count toward each account
 	lastResponse time.Time
 	conn         net.Conn
 	ended        bool
 }
 
 func newLink(r *relay, addr string) *link {
-	l := &link{r: r, addr: addr, pending: map[int32]*relayedCall{}}
+	l := &link{r: r, addr: addr, pending: map[int32]*relayedCall{}, held: map[*memory.Account]int{}}
 	l.cond.L = &l.mu
 	return l
+}
+
+// count adds e to the link's memory if sign is 1, and removes it if sign is -1. l.mu must be held.
+func (l *link) count(e *relayedCall, sign int) {
+	l.bytes += sign * len(e.frame)
+	if l.held != nil { // otherwise drain has released everything
+		a, n := e.account(l.r.memory), sign*e.memory()
+		a.Add(n)
+		l.held[a] += n
+	}
 }
 
 // enqueue queues e for sending. If the link is full, a pull is served locally and any other request fails with
@@ -59,13 +71,19 @@ func (l *link) enqueue(e *relayedCall) bool {
 	}
 	if len(l.pending)+len(l.queue) >= maxLinkRequests || l.bytes > 0 && l.bytes+len(e.frame) > maxLinkBytes {
 		l.mu.Unlock()
-		e.busy(maxLinkRequests, maxLinkBytes)
+		e.busy(maxLinkBytes)
+		return true
+	}
+	if a := e.account(l.r.memory); !a.Admit() {
+		l.mu.Unlock()
+		e.busy(a.Limit())
 		return true
 	}
 	l.lastOpaque++
 	binary.BigEndian.PutUint32(e.frame[wire.OpaqueAt:], uint32(l.lastOpaque))
 	e.queuedAt, e.deadline, e.written = now, now.Add(e.timeout()), false
-	l.queue, l.bytes = append(l.queue, e), l.bytes+len(e.frame)
+	l.queue = append(l.queue, e)
+	l.count(e, 1)
 	if !e.call.Oneway {
 		l.pending[l.lastOpaque] = e
 	}
@@ -74,14 +92,14 @@ func (l *link) enqueue(e *relayedCall) bool {
 	return true
 }
 
-func (e *relayedCall) busy(requests, bytes int) {
+func (e *relayedCall) busy(bytes int64) {
 	if e.pull != nil {
 		e.pullLocally()
 		return
 	}
 	e.fail(service.Reject(service.CodeSystemBusy,
 		"[TOO MANY REQUESTS ARE RELAYED] too many requests are waiting for the leader (the limits are %d requests and %d bytes), try again",
-		requests, bytes))
+		maxLinkRequests, bytes))
 }
 
 // run dials the leader and serves the link until it ends.
@@ -156,12 +174,12 @@ func (l *link) write(conn net.Conn) error {
 			return nil
 		}
 		frames = frames[:0]
-		oneway := 0
+		var oneway []*relayedCall
 		for _, e := range l.queue {
 			e.written = true
 			frames = append(frames, e.frame)
 			if e.call.Oneway {
-				oneway += len(e.frame)
+				oneway = append(oneway, e)
 			}
 		}
 		clear(l.queue)
@@ -173,7 +191,9 @@ func (l *link) write(conn net.Conn) error {
 			return err
 		}
 		l.mu.Lock()
-		l.bytes -= oneway
+		for _, e := range oneway {
+			l.count(e, -1)
+		}
 		l.mu.Unlock()
 	}
 }
@@ -250,7 +270,7 @@ func (l *link) takePending(opaque int32) *relayedCall {
 	e := l.pending[opaque]
 	if e != nil {
 		delete(l.pending, opaque)
-		l.bytes -= len(e.frame)
+		l.count(e, -1)
 	}
 	return e
 }
@@ -290,7 +310,9 @@ func (l *link) respond(opaque int32, r *reply) {
 	if l.ended || l.bytes+len(frame) > maxLinkBytes {
 		return
 	}
-	l.queue, l.bytes = append(l.queue, &relayedCall{call: rpc.Call{Oneway: true}, frame: frame}), l.bytes+len(frame)
+	e := &relayedCall{call: rpc.Call{Oneway: true}, frame: frame}
+	l.queue = append(l.queue, e)
+	l.count(e, 1)
 	l.cond.Signal()
 }
 
@@ -305,7 +327,7 @@ func (l *link) overdue(now time.Time, stale bool) (late []*relayedCall, silent b
 			late = append(late, e)
 			silent = silent || e.queuedAt.After(l.lastResponse) && now.After(e.deadline)
 			delete(l.pending, opaque)
-			l.bytes -= len(e.frame)
+			l.count(e, -1)
 		}
 	}
 	return late, silent
@@ -318,7 +340,7 @@ func (l *link) forget(c *conn) {
 	for opaque, e := range l.pending {
 		if e.conn == c && (e.pull != nil || isLongPoll(e.call.Code)) {
 			delete(l.pending, opaque)
-			l.bytes -= len(e.frame)
+			l.count(e, -1)
 		}
 	}
 }
@@ -334,6 +356,9 @@ func (l *link) drain() (unsent, unknown []*relayedCall) {
 			unknown = append(unknown, e)
 		}
 	}
-	l.queue, l.pending = nil, nil
+	for a, n := range l.held {
+		a.Add(-n)
+	}
+	l.queue, l.pending, l.held = nil, nil, nil
 	return unsent, unknown
 }

@@ -3,13 +3,14 @@ package remoting
 import (
 	"testing"
 
+	"github.com/contrailmq/contrail/broker/base/memory"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 )
 
 // endIdle closes a link only if it has no request queued or being written.
 func TestOnlyIdleLinksEnd(t *testing.T) {
 	oneway := &relayedCall{call: rpc.Call{Oneway: true}, frame: make([]byte, 64)}
-	l := newLink(nil, "")
+	l := newLink(&relay{memory: memory.NewLimits(1 << 30)}, "")
 	if !l.enqueue(oneway) {
 		t.Fatal("the request was not queued")
 	}

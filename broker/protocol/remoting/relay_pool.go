@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/limitlog"
+	"github.com/contrailmq/contrail/broker/base/memory"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/service/group"
@@ -37,6 +38,7 @@ type relay struct {
 	leads  func() bool                        // reports whether this replica is the leader
 	client func(id string) (group.Conn, bool) // looks up a client that is connected to this replica
 	stats  RelayStats
+	memory *memory.Limits
 
 	warnings *limitlog.Log
 	tls      *tls.Config // for connections to the leader; nil for plaintext
@@ -57,10 +59,10 @@ type linkKey struct {
 	lane int
 }
 
-func newRelay(o Options, leads func() bool, client func(id string) (group.Conn, bool)) *relay {
+func newRelay(o Options, limits *memory.Limits, leads func() bool, client func(id string) (group.Conn, bool)) *relay {
 	r := &relay{
 		group: o.Broker, leader: o.Leader, leads: leads, client: client, warnings: limitlog.New(o.Log, ""),
-		tls: o.Peers, links: map[linkKey]*link{}, kick: make(chan struct{}, 1), stop: make(chan struct{}),
+		memory: limits, tls: o.Peers, links: map[linkKey]*link{}, kick: make(chan struct{}, 1), stop: make(chan struct{}),
 	}
 	r.running.Add(1)
 	go r.run()
@@ -114,8 +116,9 @@ func (r *relay) retryLater(e *relayedCall) {
 	}
 	r.mu.Lock()
 	keep := !r.closed && time.Now().Before(e.retryUntil) && len(r.waiting) < maxWaiting &&
-		(r.bytes == 0 || r.bytes+len(e.frame) <= maxWaitingBytes)
+		(r.bytes == 0 || r.bytes+len(e.frame) <= maxWaitingBytes) && e.account(r.memory).Admit()
 	if keep {
+		e.account(r.memory).Add(e.memory())
 		r.waiting, r.bytes = append(r.waiting, e), r.bytes+len(e.frame)
 	}
 	r.mu.Unlock()
@@ -222,6 +225,7 @@ func (r *relay) retryWaiting() {
 	r.waiting, r.bytes, r.retrying = nil, 0, true
 	r.mu.Unlock()
 	for _, e := range waiting {
+		e.account(r.memory).Add(-e.memory())
 		addr, ok := r.leader()
 		var l *link
 		if ok {
@@ -279,6 +283,7 @@ func (r *relay) close() {
 	r.mu.Unlock()
 	close(r.stop)
 	for _, e := range waiting {
+		e.account(r.memory).Add(-e.memory())
 		r.retryLater(e)
 	}
 	r.running.Wait()

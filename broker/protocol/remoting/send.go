@@ -41,8 +41,9 @@ func (k *savedFrames) frame(i int) []byte {
 	return k.raw[from:k.ends[i]]
 }
 
-func (k *savedFrames) release() {
-	if cap(k.raw) <= maxPooledFrameBytes {
+// release returns k to the pool, unless it is too large. Without ample memory, it must also have been well used.
+func (k *savedFrames) release(ample bool) {
+	if n := cap(k.raw); n <= maxPooledFrameBytes && (ample || n <= 4*len(k.raw)) {
 		k.raw, k.ends = k.raw[:0], k.ends[:0]
 		savedFramesPool.Put(k)
 	}
@@ -68,6 +69,7 @@ func (c *conn) addToBatch(f *wire.Frame, err error, add func(service.Token)) {
 		return
 	}
 	if c.batch == nil {
+		c.rpc.Throttle(&c.s.svc.Memory().Writes)
 		c.batch = c.s.svc.Batch(c.client)
 		if c.s.relay != nil {
 			c.batchFrames = savedFramesPool.Get().(*savedFrames)
@@ -101,6 +103,9 @@ func (c *conn) submit() {
 	if p := c.batch; p != nil {
 		frames := c.batchFrames
 		c.batch, c.batchFrames = nil, nil
+		if frames != nil {
+			p.Hold(cap(frames.raw) + 8*cap(frames.ends))
+		}
 		received := c.readAt
 		c.rpc.AddPending(1)
 		p.Submit(func(p *service.Batch) { c.respondBatch(p, frames, received) })
@@ -145,7 +150,7 @@ func (c *conn) respondBatch(p *service.Batch, frames *savedFrames, received int6
 	}
 	c.rpc.AddPending(-1)
 	if frames != nil {
-		frames.release()
+		frames.release(c.s.svc.Memory().Writes.Ample())
 	}
 	p.Release()
 }

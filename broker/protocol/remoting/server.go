@@ -151,12 +151,13 @@ func Start(svc *service.Service, o Options) (*Server, error) {
 	svc.SetMembership(s.clients)
 	svc.Transactions.SetCheckerFinder(s)
 	if o.Leader != nil {
-		s.relay = newRelay(o, svc.Leads, s.clients.ConnByID)
+		s.relay = newRelay(o, svc.Memory(), svc.Leads, s.clients.ConnByID)
 	}
 	var err error
 	s.rpc, err = rpc.Listen(rpc.Options{
 		Name: "broker", Listen: o.Listen, Also: vipOf(o), Handler: s, Log: o.Log, BeforeWrite: o.BeforeWrite,
 		OnResponse: o.OnResponse, OnDrained: s.endPolls, TLS: o.TLS, TLSOnly: o.TLSOnly, Nodes: o.Nodes,
+		Memory: svc.Memory(),
 	})
 	if err != nil {
 		if s.relay != nil {
@@ -263,6 +264,11 @@ func (c *conn) call(r *request, f *wire.Frame) {
 		c.rejectUnsupported(&call)
 		return
 	}
+	if calls := &c.s.svc.Memory().Calls; c.rpc.Pipelining() && !calls.Admit() {
+		c.rejectFor(&call, "", "", service.Reject(service.CodeSystemBusy,
+			"[TOO MANY REQUESTS WAIT] requests in progress have reached the limit of %d bytes; try again", calls.Limit()))
+		return
+	}
 	// Keep earlier requests ahead of this one.
 	c.submit()
 	c.submitRelayed()
@@ -280,6 +286,9 @@ func (s *Server) Flush(c *rpc.Conn) {
 	k.submit()
 	k.submitRelayed()
 	k.readAt = 0
+	// These refer to the read buffer, which may be large.
+	k.header, k.needs.notDenied = service.SendHeader{}, nil
+	clear(k.needs.list)
 }
 
 // Close implements rpc.Handler.

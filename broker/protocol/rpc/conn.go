@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -35,7 +36,9 @@ type Conn struct {
 	writing bool
 	stopped bool        // the reader has seen the shutdown and handles no more requests
 	corked  bool        // the reader is handling frames and will flush afterward
-	held    int         // bytes of responses that are pending or being written
+	paused  bool        // the reader is waiting for output to drain
+	sending []byte      // the output that the write goroutine is writing
+	held    int         // bytes of the output buffers, as counted in Memory.Output
 	full    atomic.Bool // too much output is pending, so reading must pause
 
 	// direct holds the arguments and result of writeNow's write, and is guarded by mu. Its function
@@ -49,7 +52,11 @@ type Conn struct {
 
 	inFlight atomic.Int64 // requests that will get their response asynchronously
 
-	reserved int64 // bytes of the MaxInbound budget held by this connection
+	stalled atomic.Bool // the write goroutine has made no progress since closeStalled set this
+
+	// The following fields belong to the read goroutine.
+	fixed    int // bytes counted in Memory.Connections
+	reserved int // bytes counted in Memory.Input
 	deadline time.Time
 }
 
@@ -65,8 +72,8 @@ func (c *Conn) Delivery(f func(dst []byte) []byte, body []byte, tail vfs.Extent)
 }
 
 // Reply sends a response: f appends complete frames to dst. f runs with the connection's lock held. Reply never
-// blocks. It returns false if the connection is closed, or if it closes the connection because the pending output
-// exceeds OutboundClose.
+// blocks. It returns false if the connection is closed, or if it closes the connection because too much output
+// is pending.
 func (c *Conn) Reply(f func(dst []byte) []byte) bool { return c.ReplyWith(f, nil) }
 
 // ReplyWith is like Reply, but the body of the last frame is passed separately. If no other output is pending, a large
@@ -91,6 +98,7 @@ func (c *Conn) Flush() {
 func (c *Conn) flushLocked() {
 	if len(c.out) > 0 && !c.corked && !c.writing && !c.ended {
 		c.writeNow(nil, vfs.Extent{})
+		c.countOutput()
 	}
 }
 
@@ -100,39 +108,30 @@ func (c *Conn) reply(f func(dst []byte) []byte, body []byte, tail vfs.Extent, qu
 		c.mu.Unlock()
 		return false
 	}
-	first, before := len(c.out) == 0, len(c.out)
+	first := len(c.out) == 0
 	c.out = f(c.out)
-	c.hold(len(c.out) - before + len(body))
 	if first && !queued && !c.writing && (!c.corked || c.raw != nil && len(body) >= minZeroCopyBody) {
 		c.writeNow(body, tail)
 	} else {
 		c.out = append(c.out, body...)
 	}
-	over := len(c.out) > OutboundClose
+	c.countOutput()
+	over := len(c.out) > OutboundClose || len(c.out) > outboundShare && c.s.opts.Memory.Output.Overdrawn()
 	if c.backlogged() {
 		c.full.Store(true)
 	}
 	c.ended = over
 	c.mu.Unlock()
 	if over {
-		c.s.stats.OverBudget.Add(1)
-		c.s.warn("connection closed: the client is not reading its responses", "peer", c.Addr, "limit", OutboundClose)
-		c.End()
+		c.endUnread()
 	}
 	return !over
-}
-
-// hold adds n to the count of pending output bytes; n is negative after a write. mu must be held.
-func (c *Conn) hold(n int) {
-	n = max(n, -c.held) // finish may already have released everything
-	c.held += n
-	c.s.stats.Outbound.Add(int64(n))
 }
 
 // backlogged reports whether reading must pause, either because this connection has too much pending
 // output, or because all connections together do and this one exceeds its share. mu must be held.
 func (c *Conn) backlogged() bool {
-	return len(c.out) > OutboundPause || c.held > outboundShare && c.s.stats.Outbound.Load() > MaxOutboundTotal
+	return len(c.out) > OutboundPause || len(c.out)+len(c.sending) > outboundShare && c.s.opts.Memory.Output.Tight()
 }
 
 // cork holds back responses until uncork, so that the responses to one read are sent in one write.
@@ -165,15 +164,13 @@ func (c *Conn) writeNow(body []byte, tail vfs.Extent) {
 	d.body, d.tail = nil, vfs.Extent{}
 	c.s.stats.Writes.Add(1)
 	c.s.stats.BytesOut.Add(int64(n))
-	c.hold(-n)
 	waited := min(n, len(c.out))
 	c.out = append(c.out[:copy(c.out, c.out[waited:])], body[n-waited:]...)
-	if len(c.out) > 0 {
+	if len(c.out) > 0 || c.paused {
 		c.cond.Broadcast()
-		return
 	}
-	if cap(c.out) > maxRetainedOut {
-		c.out = nil
+	if len(c.out) == 0 {
+		c.out = c.reusable(c.out)
 	}
 }
 
@@ -194,7 +191,10 @@ func (c *Conn) writeDirect(fd uintptr) bool {
 
 // AddPending counts n requests that will get their response after Frame has returned, so that
 // Shutdown waits for them. Call it with -n after responding.
-func (c *Conn) AddPending(n int) { c.inFlight.Add(int64(n)) }
+func (c *Conn) AddPending(n int) {
+	c.inFlight.Add(int64(n))
+	c.s.opts.Memory.Calls.Add(n * callBytes)
+}
 
 // pending reports whether closing the connection could lose a response. That includes the time before the
 // reader has stopped, because it may be handling a request that has not been counted yet.
@@ -238,7 +238,7 @@ func (c *Conn) write() {
 			return
 		}
 		b := c.out
-		c.out, c.spare, c.writing = c.spare[:0], nil, true
+		c.out, c.spare, c.sending, c.writing = c.spare[:0], nil, b, true
 		stream := c.stream
 		c.cond.Broadcast() // the reader may be waiting for out to drain
 		c.mu.Unlock()
@@ -247,21 +247,28 @@ func (c *Conn) write() {
 			return
 		}
 		c.mu.Lock()
-		c.hold(-len(b))
-		c.cond.Broadcast() // the reader may be waiting for held to drop
-		if cap(b) <= maxRetainedOut {
-			c.spare = b[:0]
+		c.sending, c.spare = nil, c.reusable(b)
+		if len(c.out) == 0 {
+			c.out = c.reusable(c.out)
 		}
+		c.countOutput()
+		c.cond.Broadcast() // the reader may be waiting for this write
 		c.mu.Unlock()
 	}
 }
 
 func (c *Conn) send(stream net.Conn, b []byte) bool {
 	_ = stream.SetWriteDeadline(time.Now().Add(WriteTimeout))
-	n, err := stream.Write(b)
-	c.s.stats.Writes.Add(1)
-	c.s.stats.BytesOut.Add(int64(n))
-	return err == nil
+	for chunk := range slices.Chunk(b, writeChunk) {
+		n, err := stream.Write(chunk)
+		c.s.stats.Writes.Add(1)
+		c.s.stats.BytesOut.Add(int64(n))
+		if err != nil {
+			return false
+		}
+		c.stalled.Store(false)
+	}
+	return true
 }
 
 // read is the read goroutine. It handles frames until the connection ends.
@@ -318,15 +325,21 @@ func (c *Conn) read() {
 		case !unfinished:
 			since = time.Now()
 		}
-		buf, n = c.compact(buf, rest, need)
-		if buf == nil {
-			c.s.stats.OverBudget.Add(1)
-			c.s.warn("connection closed: incomplete frames of all connections exceed the memory limit", "peer", c.Addr,
-				"limit", MaxInbound)
-			return
+		size, fits := c.nextBufferSize(len(buf), len(rest), need, filled)
+		missing := 0
+		if !fits {
+			if !c.rejectFrame(&f, rest) {
+				return
+			}
+			missing, rest, since = need-len(rest), nil, time.Time{}
 		}
-		if filled && len(buf) < readBytes {
-			buf = append(buf[:n], make([]byte, readBytes-n)...)
+		if size != len(buf) {
+			c.reserve(size - initialReadBytes)
+			buf, f = make([]byte, size), wire.Frame{} // f must not keep the old buffer alive
+		}
+		n = copy(buf, rest)
+		if missing > 0 && !c.skip(missing) {
+			return
 		}
 	}
 }
@@ -377,42 +390,6 @@ func (c *Conn) pauseForOutput() bool {
 	return ok
 }
 
-// compact moves rest, an incomplete frame, to the front of the buffer, and returns the buffer and
-// the length of rest. The buffer grows only as bytes arrive. The result is nil if growing it would
-// exceed MaxInbound.
-func (c *Conn) compact(buf, rest []byte, need int) ([]byte, int) {
-	if len(rest) == 0 && len(buf) > readBytes {
-		c.reserve(0)
-		return make([]byte, readBytes), 0
-	}
-	if len(rest) < len(buf) {
-		n := copy(buf, rest)
-		if n < len(buf) {
-			return buf, n
-		}
-	}
-	size := min(max(2*len(buf), readBytes), max(need, readBytes))
-	if size <= len(rest) {
-		size = len(rest) + readBytes
-	}
-	if !c.reserve(int64(size)) {
-		return nil, 0
-	}
-	bigger := make([]byte, size)
-	return bigger, copy(bigger, rest)
-}
-
-// reserve sets the connection's share of the MaxInbound budget to n bytes, and reports whether that
-// was possible.
-func (c *Conn) reserve(n int64) bool {
-	if c.s.stats.Inbound.Add(n-c.reserved) > MaxInbound && n > c.reserved {
-		c.s.stats.Inbound.Add(c.reserved - n)
-		return false
-	}
-	c.reserved = n
-	return true
-}
-
 // setDeadline sets the read deadline: FrameTimeout after the start of an incomplete frame, or else
 // IdleTimeout from now. Changing a deadline is costly, so differences of less than a second are ignored.
 func (c *Conn) setDeadline(since time.Time) error {
@@ -448,8 +425,10 @@ func (c *Conn) waitForOutput() bool {
 	defer c.mu.Unlock()
 	for c.backlogged() && !c.ended {
 		c.s.stats.Stalled.Add(1)
+		c.paused = true
 		c.cond.Wait()
 	}
+	c.paused = false
 	c.full.Store(false)
 	return !c.ended
 }
@@ -457,9 +436,11 @@ func (c *Conn) waitForOutput() bool {
 func (c *Conn) finish() {
 	c.End()
 	c.mu.Lock()
-	c.hold(-c.held)
+	c.out, c.spare = nil, nil
+	c.countOutput()
 	c.mu.Unlock()
 	c.reserve(0)
+	c.holdFixed(-c.fixed)
 	c.s.removeConn(c)
 	c.s.opts.Handler.Close(c)
 }

@@ -6,7 +6,8 @@
 // meantime are sent in one write.
 //
 // A connection is closed if it sends a malformed frame, leaves a frame incomplete for FrameTimeout, stays
-// idle for IdleTimeout, or exceeds a memory budget. These cases are counted, and all but idleness are
+// idle for IdleTimeout, or leaves too many responses unread. These cases are counted, and all but idleness are
 // logged at a limited rate. Memory is allocated as bytes arrive, never for a length that the peer merely
-// announces. The server stops reading from a client that does not read its responses.
+// announces, and is counted in Options.Memory. A frame that does not fit is skipped and gets the response SYSTEM_BUSY.
+// The server stops reading from a client that does not read its responses.
 package rpc

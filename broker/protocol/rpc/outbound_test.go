@@ -76,7 +76,7 @@ func TestOutboundLimit(t *testing.T) {
 	}
 }
 
-// Peers that do not read their responses make the server buffer at most MaxOutboundTotal in total, plus outboundShare
+// Peers that do not read their responses make the server buffer at most half of Memory.Output, plus outboundShare
 // and one response per peer. The memory is released when they disconnect.
 func TestTotalOutboundLimit(t *testing.T) {
 	const peers = 12
@@ -106,18 +106,19 @@ func TestTotalOutboundLimit(t *testing.T) {
 			blocked = blocked && (c.ended || c.writing && c.backlogged())
 			c.mu.Unlock()
 		}
-		most = max(most, s.Stats().Outbound.Load())
+		most = max(most, s.opts.Memory.Output.Used())
 		return blocked && s.Stats().Stalled.Load() >= peers
 	})
-	if limit := int64(MaxOutboundTotal + peers*(outboundShare+bigResponse)); most > limit || most < MaxOutboundTotal {
+	half := s.opts.Memory.Output.Limit() / 2
+	if limit := half + peers*(outboundShare+bigResponse); most > limit || most < half {
 		t.Errorf("%d bytes waited, the limit is %d", most, limit)
 	}
 	for _, peer := range deaf {
 		peer.Close()
 	}
-	for deadline := time.Now().Add(time.Minute); s.Stats().Outbound.Load() != 0; time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); s.opts.Memory.Output.Used() != 0; time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("%d bytes are held by connections that are gone", s.Stats().Outbound.Load())
+			t.Fatalf("%d bytes are held by connections that are gone", s.opts.Memory.Output.Used())
 		}
 	}
 }

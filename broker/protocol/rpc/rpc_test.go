@@ -128,7 +128,7 @@ func TestAnnouncedLengthTakesNoMemory(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if n := s.Stats().Inbound.Load(); n != 0 {
+	if n := s.opts.Memory.Input.Used(); n != 0 {
 		t.Fatalf("%d bytes are reserved for lengths that were only announced", n)
 	}
 }

@@ -15,29 +15,27 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/limitlog"
+	"github.com/contrailmq/contrail/broker/base/memory"
 	"github.com/contrailmq/contrail/broker/base/socket"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
 // Timeouts and limits. Sizes are in bytes.
 const (
-	IdleTimeout   = 120 * time.Second
-	FrameTimeout  = 30 * time.Second
-	warnInterval  = time.Second // between warnings of the same kind
-	WriteTimeout  = 30 * time.Second
-	MaxConns      = 20_000
-	MaxInbound    = 256 << 20 // incomplete frames, across all connections
-	OutboundPause = 64 << 20  // pending output at which reading from a connection pauses
-	OutboundClose = 128 << 20 // pending output at which a connection is closed
-	// MaxOutboundTotal limits the pending output of all connections. Beyond it, reading pauses on
-	// each connection that has more than outboundShare.
-	MaxOutboundTotal = 256 << 20
-	initialReadBytes = 4 << 10 // initial read buffer; it grows to readBytes once a read fills it
+	IdleTimeout      = 120 * time.Second
+	FrameTimeout     = 30 * time.Second
+	warnInterval     = time.Second // between warnings of the same kind
+	WriteTimeout     = 30 * time.Second
+	MaxConns         = 20_000
+	OutboundPause    = 64 << 20  // pending output at which reading from a connection pauses
+	OutboundClose    = 128 << 20 // pending output at which a connection is closed
+	initialReadBytes = 4 << 10   // initial read buffer; it grows to readBytes once a read fills it
 	readBytes        = 64 << 10
 	maxRetainedOut   = 1 << 20
-	outboundShare    = maxDirectWrite // must be at least maxDirectWrite, because only the write goroutine wakes a paused reader
-	maxDirectWrite   = 1 << 20        // largest output that is written without the write goroutine
-	minZeroCopyBody  = 8 << 10        // smallest body that is written without being copied
+	outboundShare    = 64 << 10  // pending output that a connection may have even if memory is tight
+	writeChunk       = 256 << 10 // output that counts as progress of a slow client
+	maxDirectWrite   = 1 << 20   // largest output that is written without the write goroutine
+	minZeroCopyBody  = 8 << 10   // smallest body that is written without being copied
 )
 
 // A Handler processes the frames of a Server's connections. Its methods are called on the
@@ -59,6 +57,7 @@ type Options struct {
 	Also    string
 	Handler Handler
 	Log     *slog.Logger
+	Memory  *memory.Limits // may be nil
 	// FrameTimeout and IdleTimeout default to the constants of the same names.
 	FrameTimeout, IdleTimeout time.Duration
 	// TLS is used for clients that start a TLS handshake; as in RocketMQ, one port accepts both TLS
@@ -81,32 +80,35 @@ type Options struct {
 
 // Stats holds a server's counters.
 type Stats struct {
-	Conns, Accepted, Refused, Malformed, TimedOut, OverBudget     atomic.Int64
-	Frames, BytesIn, BytesOut, Writes, Inbound, Outbound, Stalled atomic.Int64
+	Conns, Accepted, Refused, Malformed, TimedOut, OverBudget atomic.Int64
+	Frames, BytesIn, BytesOut, Writes, Stalled                atomic.Int64
 }
 
 // A Server serves one port.
 type Server struct {
-	opts     Options
-	listener net.Listener
-	also     net.Listener // listener for Options.Also, or nil
-	stats    Stats
-	mu       sync.Mutex
-	conns    map[*Conn]struct{}
-	closed   bool
-	draining atomic.Bool // set by Shutdown to stop reading
-	wg       sync.WaitGroup
-	warnings *limitlog.Log
+	opts       Options
+	listener   net.Listener
+	also       net.Listener // listener for Options.Also, or nil
+	stats      Stats
+	mu         sync.Mutex
+	conns      map[*Conn]struct{}
+	closed     bool
+	draining   atomic.Bool // set by Shutdown to stop reading
+	wg         sync.WaitGroup
+	warnings   *limitlog.Log
+	stopChecks func() // stops the search for stalled clients; nil if it has not been started
 }
 
 // Listen opens the port and starts serving.
 func Listen(o Options) (*Server, error) {
 	o.FrameTimeout, o.IdleTimeout = cmp.Or(o.FrameTimeout, FrameTimeout), cmp.Or(o.IdleTimeout, IdleTimeout)
+	o.Memory = o.Memory.OrDefault()
 	l, err := net.Listen("tcp", o.Listen)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", o.Name, err)
 	}
 	s := &Server{opts: o, listener: l, conns: map[*Conn]struct{}{}, warnings: limitlog.New(o.Log, o.Name+": ")}
+	s.stopChecks = sync.OnceFunc(Repeat(memory.StallTimeout, s.closeStalled))
 	s.wg.Add(1)
 	go s.accept(l)
 	s.listenAlso()
@@ -150,6 +152,9 @@ func (s *Server) Close() error {
 	}
 	s.mu.Unlock()
 	err := s.closeListeners()
+	if s.stopChecks != nil {
+		s.stopChecks()
+	}
 	s.wg.Wait()
 	return err
 }
@@ -222,7 +227,7 @@ func (s *Server) accept(l net.Listener) {
 func (s *Server) start(nc net.Conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.closed || len(s.conns) >= MaxConns {
+	if s.closed || len(s.conns) >= MaxConns || !s.opts.Memory.Connections.Admit() {
 		s.stats.Refused.Add(1)
 		nc.Close()
 		return
@@ -231,6 +236,7 @@ func (s *Server) start(nc net.Conn) {
 	nc = socket.Wrap(nc)
 	c := &Conn{s: s, conn: nc, stream: nc, Addr: netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port())}
 	c.cond.L = &c.mu
+	c.holdFixed(connBytes)
 	c.direct.write = c.writeDirect
 	if sc, ok := nc.(syscall.Conn); ok {
 		c.raw, _ = sc.SyscallConn()

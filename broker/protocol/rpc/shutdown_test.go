@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/limitlog"
+	"github.com/contrailmq/contrail/broker/base/memory"
 )
 
 // unscheduled is a connection that pauses its reader at a chosen point until resume is closed, as
@@ -44,7 +45,8 @@ func (noPort) Close() error { return nil }
 func shutDownBeside(u *unscheduled, before func()) <-chan error {
 	s := &Server{listener: noPort{}, conns: map[*Conn]struct{}{},
 		warnings: limitlog.New(slog.New(slog.DiscardHandler), ""),
-		opts:     Options{Handler: echo{make(chan struct{}, 1), make(chan struct{}, 1)}, IdleTimeout: IdleTimeout}}
+		opts: Options{Handler: echo{make(chan struct{}, 1), make(chan struct{}, 1)}, IdleTimeout: IdleTimeout,
+			Memory: memory.NewLimits(1 << 30)}}
 	u.resume = make(chan struct{})
 	s.start(u)
 	before()

@@ -56,6 +56,7 @@ func (c *Conn) startTLS(first []byte) error {
 	if err := t.Handshake(); err != nil {
 		return err
 	}
+	c.holdFixed(tlsBytes)
 	c.deadline = time.Time{}
 	c.mu.Lock()
 	c.stream, c.raw = t, nil

@@ -159,9 +159,9 @@ func askLender(t *testing.T, tail func([]byte) vfs.Extent) {
 		}
 		c.Close()
 	}
-	for end := time.Now().Add(10 * time.Second); s.Stats().Outbound.Load() != 0; time.Sleep(time.Millisecond) {
+	for end := time.Now().Add(10 * time.Second); s.opts.Memory.Output.Used() != 0; time.Sleep(time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatalf("%d bytes are still counted as waiting", s.Stats().Outbound.Load())
+			t.Fatalf("%d bytes are still counted as waiting", s.opts.Memory.Output.Used())
 		}
 	}
 }

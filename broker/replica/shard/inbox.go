@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"unsafe"
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
+	"github.com/contrailmq/contrail/broker/base/memory"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/queue"
@@ -16,18 +18,18 @@ import (
 
 // Size limits.
 const (
-	EntryBytes   = 1 << 20   // approximate maximum size of the messages in one entry
-	PendingBytes = 256 << 20 // bytes of uncompleted batches above which Submit fails with ErrBusy
-	maxInflight  = 8         // entries proposed but not yet applied
-	maxCommands  = 1000      // commands per entry
-	CommandMax   = 1 << 20   // maximum size of one command, and roughly of all commands in an entry
-	maxOffsets   = 2000      // offset commits per entry
-	maxPeerBytes = 64 << 20  // bytes of queued messages from peers; the excess is dropped
+	EntryBytes   = 1 << 20  // approximate maximum size of the messages in one entry
+	maxInflight  = 8        // entries proposed but not yet applied
+	maxCommands  = 1000     // commands per entry
+	CommandMax   = 1 << 20  // maximum size of one command, and roughly of all commands in an entry
+	maxOffsets   = 2000     // offset commits per entry
+	maxPeerBytes = 64 << 20 // bytes of queued messages from peers; the excess is dropped
 )
 
 // Errors with which a Batch or a command can fail.
 var (
 	ErrBusy      = errors.New("too many writes are pending")
+	ErrNoMemory  = fmt.Errorf("%w: the node is short of memory", ErrBusy)
 	ErrNoSpace   = errors.New("no space left for the log")
 	ErrBehind    = errors.New("too many segment indexes are waiting to be written; see the broker's log")
 	ErrGone      = errors.New("topic was deleted while the write was pending")
@@ -53,8 +55,18 @@ type Batch struct {
 	Proposal *Proposal // optional precondition and commands
 	Err      error     // the result; set before Done is called
 	Done     func(*Batch)
+	Overhead int       // bytes that the submitter holds until Done, apart from Buf and Items
+	counted  int       // bytes that Submit added to memory.Limits.Writes
 	later    *[]func() // set when the batch completes as part of an entry; cleared by Submit
 }
+
+// Memory returns the bytes that b takes until it completes, including the copy of its messages in a log entry.
+func (b *Batch) Memory() int {
+	return batchOverhead + cap(b.Buf) + len(b.Buf) + cap(b.Items)*int(unsafe.Sizeof(Item{})) + b.Overhead
+}
+
+// batchOverhead approximates the fixed memory of a batch, with its callbacks and its proposal.
+const batchOverhead = 1 << 10
 
 // Later calls f after all batches of the same entry have completed. It may only be called from Done.
 func (b *Batch) Later(f func()) {
@@ -108,7 +120,7 @@ type inbox struct {
 	mu            sync.Mutex
 	batches       []*Batch
 	proposals     []*Batch
-	bytes         int // total size of all submitted batches that have not completed
+	memory        *memory.Limits
 	commands      []command
 	messages      []*pb.Message
 	peerMessages  []peerMessage
@@ -131,10 +143,14 @@ func (s *intake) Submit(b *Batch) {
 		b.Err = ErrStopped
 	case s.full.Load():
 		b.Err = ErrNoSpace
-	case in.bytes > PendingBytes || b.Proposal != nil && in.openProposals >= maxProposals:
+	case b.Proposal == nil && !in.memory.Heap.Admit():
+		b.Err = ErrNoMemory
+	// Leases and acks have no messages, so consumers continue while senders are rejected.
+	case len(b.Buf) > 0 && !in.memory.Writes.Admit() || b.Proposal != nil && in.openProposals >= maxProposals:
 		b.Err = ErrBusy
 	default:
-		in.bytes += len(b.Buf)
+		b.counted = b.Memory()
+		in.memory.Writes.Add(b.counted)
 		list := &in.batches
 		if b.Proposal != nil {
 			list = &in.proposals
@@ -157,13 +173,6 @@ func (in *inbox) notify() {
 	case in.wake <- struct{}{}:
 	default:
 	}
-}
-
-// Pending returns the total size, in bytes, of the batches that have been submitted and not completed.
-func (s *Shard) Pending() int {
-	s.inbox.mu.Lock()
-	defer s.inbox.mu.Unlock()
-	return s.inbox.bytes
 }
 
 // Do proposes a command and waits until it is applied.
@@ -249,10 +258,10 @@ func (s *pipeline) drain(in *inbox) {
 }
 
 func (s *intake) releaseBatch(b *Batch) {
-	s.inbox.mu.Lock()
-	s.inbox.bytes -= len(b.Buf)
+	s.inbox.memory.Writes.Add(-b.counted)
 	if b.Proposal != nil {
+		s.inbox.mu.Lock()
 		s.inbox.openProposals--
+		s.inbox.mu.Unlock()
 	}
-	s.inbox.mu.Unlock()
 }

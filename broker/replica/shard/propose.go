@@ -444,7 +444,9 @@ func (s *proposer) finish(p *inflightEntry, err error) {
 	clear(p.batches)
 	p.batches = p.batches[:0]
 	if err == nil { // raft may still reference the payload of a failed entry
-		s.buffers = append(s.buffers, p.payload)
+		if cap(p.payload) <= 2*EntryBytes || len(s.buffers) < 2 || s.inbox.memory.Heap.Ample() {
+			s.buffers = append(s.buffers, p.payload)
+		}
 		p.payload = nil
 		s.spareEntries = append(s.spareEntries, p)
 	}

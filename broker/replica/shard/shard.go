@@ -13,6 +13,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/base/limitlog"
+	"github.com/contrailmq/contrail/broker/base/memory"
 	"github.com/contrailmq/contrail/broker/base/stats"
 	"github.com/contrailmq/contrail/broker/base/ticker"
 	"github.com/contrailmq/contrail/broker/replica/consensus"
@@ -52,6 +53,7 @@ type Options struct {
 	Offloader      Offloader
 	LocalRetention time.Duration
 	Log            *slog.Logger
+	Memory         *memory.Limits // may be nil
 	// Send delivers raft messages to the other replicas, and PeerMessage delivers the shard's own
 	// messages. They must not block, and may drop messages. Both are nil for a single replica.
 	Send        func([]*pb.Message)
@@ -130,14 +132,15 @@ type Shard struct {
 	copies      BackupSource
 
 	// The loop.
-	ready     chan struct{} // closed when this replica first leads
-	stopped   chan struct{} // closed when the loop exits
-	campaigns bool          // this is the only replica, so it campaigns as soon as it has replayed its log
-	reading   reading
-	clock     clockWatch
-	stalls    *limitlog.Log
-	rows      []queue.Row // reusable buffer for applier.rows
-	sealLater *sealJob    // seal job that a Stepper has to retry
+	ready      chan struct{} // closed when this replica first leads
+	stopped    chan struct{} // closed when the loop exits
+	campaigns  bool          // this is the only replica, so it campaigns as soon as it has replayed its log
+	reading    reading
+	clock      clockWatch
+	stalls     *limitlog.Log
+	rows       []queue.Row // reusable buffer for applier.rows
+	shortTicks int         // consecutive ticks at which the heap was full
+	sealLater  *sealJob    // seal job that a Stepper has to retry
 
 	// Syncing the log; see sync.go.
 	syncs          chan *seglog.PendingSync
@@ -214,7 +217,7 @@ func newShard(o Options) *Shard {
 	s.connect()
 	s.index.SetLiteIndex(&s.lites)
 	s.offsets.SetLiteStore(s.lites.table)
-	s.inbox.wake = make(chan struct{}, 1)
+	s.inbox.wake, s.inbox.memory = make(chan struct{}, 1), o.Memory.OrDefault()
 	s.slack = entrySlack
 	if o.SegmentBytes > 0 {
 		s.slack = min(entrySlack, o.SegmentBytes/8)
@@ -457,6 +460,7 @@ func (s *Shard) tick(now time.Time) error {
 	s.membership.refreshPeers()
 	s.membership.reportDiskSpace()
 	s.membership.transferIfFull()
+	s.sealIfShortOfMemory()
 	s.reading.ticks++
 	if err := errors.Join(s.markMetadata(), s.flushPeriodically(now)); err != nil {
 		return err

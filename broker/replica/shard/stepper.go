@@ -5,6 +5,7 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
+	"github.com/contrailmq/contrail/broker/base/memory"
 	"github.com/contrailmq/contrail/broker/state/entry"
 )
 
@@ -125,7 +126,7 @@ func (s Stepper) Step(m *pb.Message) { s.Receive(m) }
 // QueueSizes reports the sizes of the shard's in-memory queues, so that a simulation can check that they
 // are bounded.
 type QueueSizes struct {
-	// Bytes is the size of the uncompleted batches, and PeerBytes that of the queued messages from peers.
+	// Bytes is the memory of the uncompleted batches, and PeerBytes the size of the queued messages from peers.
 	Bytes, PeerBytes                                         int
 	Pending, Inflight, Commands, Readers, Buffers, Proposals int
 	// Timed is the number of timers buffered for firing or reparking.
@@ -136,7 +137,7 @@ type QueueSizes struct {
 func (s Stepper) QueueSizes() QueueSizes {
 	in := &s.inbox
 	return QueueSizes{
-		in.bytes, in.peerBytes, len(s.pending) + len(in.batches) + len(s.proposals.waiting) + len(in.proposals),
+		int(in.memory.Writes.Used()), in.peerBytes, len(s.pending) + len(in.batches) + len(s.proposals.waiting) + len(in.proposals),
 		len(s.inflight),
 		len(s.commands) + len(in.commands) + len(s.changes),
 		len(s.readers) + len(in.readers) + len(s.reading.waiting), len(s.proposer.buffers), len(s.proposer.spareEntries),
@@ -153,7 +154,7 @@ func (s Stepper) Bootstrapped() bool { return s.bootstrap.bootstrapped() }
 
 // Upper bounds for the fields of QueueSizes.
 const (
-	MaxQueuedBytes     = PendingBytes
+	MaxQueuedBytes     = memory.MaxBuffers
 	MaxQueuedPeerBytes = maxPeerBytes
 	MaxQueuedItems     = 100 * maxCommands
 )

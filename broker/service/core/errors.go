@@ -112,6 +112,10 @@ func (s *Store) Reject(err error) *Error {
 		return &Error{Code: CodeSystemError, Text: OutcomeUnknown + " the leader of broker group " + s.Opts.Broker +
 			" changed or stopped during the write; it may or may not be stored, and a retry may create a duplicate",
 			Cause: err}
+	case errors.Is(err, shard.ErrNoMemory):
+		return &Error{Code: CodeSystemBusy, Cause: err,
+			Text: fmt.Sprintf("[SHORT OF MEMORY] the broker's heap has reached its limit of %d bytes (memoryBytes); try again",
+				s.Opts.Memory.Heap.Limit())}
 	case errors.Is(err, shard.ErrBusy):
 		return &Error{Code: CodeSystemBusy,
 			Text: "[TOO MANY MESSAGES WAIT] the broker's buffer for pending writes is full; try again", Cause: err}

@@ -7,6 +7,7 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
+	"github.com/contrailmq/contrail/broker/base/memory"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/service/control"
 	"github.com/contrailmq/contrail/broker/state/priority"
@@ -48,6 +49,8 @@ type Options struct {
 	AutoCreateGroup bool
 	TraceTopic      bool // provide the topic RMQ_SYS_TRACE_TOPIC
 	Log             *slog.Logger
+	// Memory holds the node's limits on memory. It may be nil.
+	Memory *memory.Limits
 	// Controls holds the pauses, rate limits and quotas. It may be nil.
 	Controls *control.Controls
 

@@ -39,6 +39,10 @@ type Scan struct {
 	Filtered       int     // number of messages skipped
 	Skipped        []int64 // their offsets, up to maxSkipped
 	EvaluatedBytes int     // message bytes evaluated with SQL92 in the last scan
+	// Held, if not nil, is the scan's part of memory.Limits.Output. The scan raises it before it reads more than
+	// ScanBytes at once, and stops early with Starved set if that fails.
+	Held    *int
+	Starved bool
 
 	rows []queue.Row // only valid during a scan
 	sent []int64     // offsets at or after Next that the group sent back
@@ -155,6 +159,12 @@ func (s *Store) Scan(p *Scan, r *Run) error {
 	return nil
 }
 
+// mayRead reports whether there is memory for size bytes of messages, and for their copy in a response.
+func (s *Store) mayRead(p *Scan, size int) bool {
+	p.Starved = size > ScanBytes && p.Held != nil && !s.Opts.Memory.Output.Grow(p.Held, 2*size)
+	return !p.Starved
+}
+
 // rowsNext returns how many index rows to fetch next. Without a filter it fetches no more than are
 // still needed.
 func (p *Scan) rowsNext(taken int) int {
@@ -186,7 +196,7 @@ func (s *Store) copyRows(p *Scan, r *Run, body *[]byte) (full bool, err error) {
 			size += int(rows[j].Size)
 			j++
 		}
-		if j == i {
+		if j == i || !s.mayRead(p, size) {
 			return true, nil
 		}
 		from, some := len(*body), r.Messages
@@ -352,6 +362,9 @@ func (s *Store) copyEvaluated(p *Scan, r *Run, body *[]byte) (full bool, err err
 	defer scratches.Put(scratch)
 	for rows := p.rows; len(rows) > 0; {
 		n, size := runOf(rows, p.MaxMessages-r.Messages)
+		if !s.mayRead(p, size) {
+			return true, nil
+		}
 		from := len(*body)
 		if err := s.readRows(rows[:n], size, body); err != nil {
 			return false, err

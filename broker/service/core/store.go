@@ -56,6 +56,7 @@ type Store struct {
 
 // NewStore returns a Store without a shard. Call Attach before using it.
 func NewStore(o Options) *Store {
+	o.Memory = o.Memory.OrDefault()
 	s := &Store{Opts: o, Stop: make(chan struct{})}
 	s.Histograms.init()
 	s.addDefaultProperty(message.PropCluster, o.Cluster)

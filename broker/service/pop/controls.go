@@ -3,6 +3,7 @@ package pop
 import (
 	"time"
 
+	"github.com/contrailmq/contrail/broker/service/core"
 	"github.com/contrailmq/contrail/broker/state/delivery"
 )
 
@@ -14,6 +15,11 @@ import (
 // lease; see popOp.giveBack.
 func (p *popOp) reserve(t *queuePlan) int {
 	room := int(p.req.MaxMessages) - p.messages
+	// A pop also waits while the node holds too many unread responses.
+	if p.held == 0 && !p.s.store.Opts.Memory.Output.Grow(&p.held, core.ScanBytes) {
+		p.gate()
+		return 0
+	}
 	if p.controls == nil {
 		return room
 	}

@@ -20,6 +20,7 @@ const (
 	maxSpawned     = 10_000 // pops running on their own goroutine
 	maxSpareScopes = 64     // scopes kept for reuse
 	AnyQueue       = -1
+	waiterBytes    = 3 << 10 // approximate memory of a waiting request, including that of its protocol
 )
 
 // scopeKey identifies a scope.
@@ -87,6 +88,7 @@ type waiter struct {
 	client *core.Client
 	queue  int32
 	core.Waiting
+	extra int            // memory of the request in addition to waiterBytes
 	since int64          // when the request first waited, in Unix µs; 0 if it never did
 	seen  uint64         // notification count at the start of the last attempt
 	elem  *list.Element  // element in scope.waiting
@@ -379,6 +381,7 @@ func (p *waits) removeLocked(w *waiter) {
 		return
 	}
 	heap.Remove(&p.heap, w.At)
+	p.s.store.Opts.Memory.Polls.Add(-waiterBytes - w.extra)
 	waiting := w.scope.waiting[w.queue]
 	waiting.Remove(w.elem)
 	if waiting.Len() == 0 {
@@ -407,7 +410,7 @@ func (w *waiter) hold() (code int) {
 		p.readyLocked(w.again)
 		return 0
 	case len(p.heap) >= maxPolls, waiting != nil && waiting.Len() >= pollsPerQueue,
-		len(p.byClient[w.client]) >= core.PollsPerClient:
+		len(p.byClient[w.client]) >= core.PollsPerClient, !p.s.store.Opts.Memory.Polls.Admit():
 		return core.CodePollingFull
 	}
 	if w.since == 0 {
@@ -423,6 +426,7 @@ func (w *waiter) hold() (code int) {
 	}
 	p.byClient[w.client][w] = struct{}{}
 	heap.Push(&p.heap, w)
+	p.s.store.Opts.Memory.Polls.Add(waiterBytes + w.extra)
 	if len(p.heap) == 1 {
 		select {
 		case p.kick <- struct{}{}:

@@ -161,7 +161,7 @@ func (s *Service) Receive(req *Request, done func(*Result)) {
 	}
 	p.done = done
 	p.wait.begin(s, req.Client, req.scope(), req.QueueID, pollUntil(req.BornMillis, req.PollMillis))
-	p.wait.again = p.begin
+	p.wait.again, p.wait.extra = p.begin, 2*len(req.Expression)
 	p.wait.over = func(code int) { p.respond(&Result{Code: code}) }
 	p.begin()
 }

@@ -209,7 +209,7 @@ func (p *popOp) takeRun(t *queuePlan, from int64, n int) error {
 	}
 	u, r := &core.Scan{
 		Queue: t.queue, Filter: p.filter, Group: t.lease.Group, MaxMessages: n, MaxBytes: core.ScanBytes - p.size(),
-		Exact: true, Next: from,
+		Exact: true, Next: from, Held: &p.held,
 	}, &core.Run{}
 	if t.kind == kindRetryOld {
 		u.Accept = p.s.ownsOldRetry(p.req.Topic, t.lease.Group)
@@ -225,6 +225,9 @@ func (p *popOp) takeRun(t *queuePlan, from int64, n int) error {
 		p.s.store.Opts.Log.Error("pop failed", "topic", t.lease.Topic, "queue", t.lease.QueueID, "offset", u.Next,
 			"err", err)
 		return err
+	}
+	if u.Starved {
+		p.gate()
 	}
 	t.lease.Next, t.filtered, t.skipped = u.Next, u.Filtered, u.Skipped
 	if r.Messages > 0 {

@@ -25,6 +25,7 @@ type popOp struct {
 	// The current plan.
 	takes    []*queuePlan
 	body     *[]byte
+	held     int       // bytes counted for body in memory.Limits.Output
 	sums     core.Sums // checksums of the messages in body
 	messages int
 	millis   int64 // pop time, in Unix ms
@@ -126,6 +127,7 @@ func (p *popOp) drop() {
 		p.wait.unlock(t.lease.Topic, t.lease.QueueID)
 	}
 	p.requeueReady()
+	p.s.store.Opts.Memory.Output.Release(&p.held)
 	p.takes, p.messages, p.rest = p.oneTake[:0], 0, 0
 	if p.body != nil {
 		core.PutBody(p.body)
@@ -147,6 +149,10 @@ func (p *popOp) propose() {
 			}
 		}
 		return holds(now)
+	}
+	if p.body != nil { // the response's size is known now
+		p.s.store.Opts.Memory.Output.Add(cap(*p.body) - p.held)
+		p.held = cap(*p.body)
 	}
 	p.s.store.Shard.Submit(&shard.Batch{Proposal: d,
 		Done: func(b *shard.Batch) { p.s.waits.run(func() { p.onProposalDone(b.Err) }) }})

@@ -276,9 +276,10 @@ func (l *Log) roll() error {
 		return err
 	}
 	old := l.active
-	if err := l.writeTable(old); err != nil {
+	tableErr := l.writeTable(old)
+	if tableErr != nil {
 		l.opts.Log.Warn("failed to write the entry table; it will be rebuilt from the segment when needed", "segment", old.name,
-			"err", err)
+			"err", tableErr)
 	}
 	h := segmentHeader{
 		seq: old.seq + 1, firstIndex: old.mu.last + 1, firstPos: old.mu.endPos, prevTerm: l.lastTerm(),
@@ -291,6 +292,10 @@ func (l *Log) roll() error {
 	segs := append(append([]*segment(nil), *l.segments.Load()...), s)
 	l.segments.Store(&segs)
 	l.activate(s)
+	old.mu.Lock()
+	old.mu.saved = tableErr == nil
+	old.mu.Unlock()
+	l.cached.add(old)
 	return nil
 }
 
@@ -331,9 +336,6 @@ func (l *Log) TruncateFrom(index uint64) error {
 		}
 	}
 	s := l.active
-	if err := l.load(s); err != nil {
-		return err
-	}
 	s.mu.Lock()
 	at := s.mu.table.offsets[index-s.firstIndex]
 	h, _, err := readRecord(s, int64(at), nil)
@@ -392,7 +394,7 @@ func (l *Log) truncate(s *segment, end uint32) error {
 func (l *Log) dropActive() error {
 	segs := *l.segments.Load()
 	gone, s := segs[len(segs)-1], segs[len(segs)-2]
-	if err := l.load(s); err != nil {
+	if err := l.pin(s); err != nil {
 		return err
 	}
 	rest := append([]*segment(nil), segs[:len(segs)-1]...)

@@ -70,6 +70,7 @@ type Log struct {
 	lock io.Closer
 
 	segments atomic.Pointer[[]*segment] // oldest first; copy-on-write
+	cached   tableCache
 
 	// The following fields are owned by the writer goroutine.
 	active        *segment
@@ -250,30 +251,6 @@ func (l *Log) Close() error {
 		err = errors.Join(err, l.lock.Close())
 	}
 	return err
-}
-
-// load reads a sealed segment's entry table into memory if it is not already loaded.
-func (l *Log) load(s *segment) error {
-	s.mu.RLock()
-	loaded := s.mu.loaded
-	s.mu.RUnlock()
-	if loaded {
-		return nil
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.mu.loaded {
-		return nil
-	}
-	t, err := l.readTable(s)
-	if err != nil {
-		t, err = l.scanSealed(s)
-	}
-	if err != nil {
-		return err
-	}
-	s.mu.table, s.mu.loaded = t, true
-	return nil
 }
 
 var discard = slog.New(slog.DiscardHandler)

@@ -70,12 +70,10 @@ func (l *Log) ReadThrough(index, last uint64, maxBytes int, f func(Record) error
 		if err != nil {
 			return index, err
 		}
-		if err := l.load(s); err != nil {
-			return index, l.compactedOr(s, err)
+		at, err := l.offsetOfEntry(s, index)
+		if err != nil {
+			return index, err
 		}
-		s.mu.RLock()
-		at := int64(s.mu.table.offsets[index-s.firstIndex])
-		s.mu.RUnlock()
 		var h recordHeader
 		h, buf, err = l.readEntry(s, at, index, buf)
 		if err != nil {
@@ -181,23 +179,20 @@ func (l *Log) Contains(pos int64) (index uint64, dataPos int64, err error) {
 	if err != nil {
 		return 0, 0, err
 	}
-	if err := l.load(s); err != nil {
-		return 0, 0, err
+	found := false
+	err = l.withOffsets(s, func(t *table) {
+		at := uint32(s.offsetOfLocked(pos))
+		i := sort.Search(len(t.offsets), func(i int) bool { return t.offsets[i] > at }) - 1
+		// Local records occur only between entries, so within an entry file offsets and positions
+		// advance together.
+		if found = i >= 0 && pos < s.mu.endPos; found {
+			index, dataPos = s.firstIndex+uint64(i), pos-int64(at-t.offsets[i])+RecordHeaderSize
+		}
+	})
+	if err == nil && !found {
+		err = ErrUnavailable
 	}
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	if pos >= s.mu.endPos {
-		return 0, 0, ErrUnavailable
-	}
-	t := &s.mu.table
-	at := uint32(s.offsetOfLocked(pos))
-	i := sort.Search(len(t.offsets), func(i int) bool { return t.offsets[i] > at }) - 1
-	if i < 0 {
-		return 0, 0, ErrUnavailable
-	}
-	// Local records occur only between entries, so within an entry file offsets and positions
-	// advance together.
-	return s.firstIndex + uint64(i), pos - int64(at-t.offsets[i]) + RecordHeaderSize, nil
+	return index, dataPos, err
 }
 
 // PositionOf returns the position of the entry at index, which must have been flushed. Goroutines other than the
@@ -207,12 +202,10 @@ func (l *Log) PositionOf(index uint64) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	if err := l.load(s); err != nil {
+	at, err := l.offsetOfEntry(s, index)
+	if err != nil {
 		return 0, err
 	}
-	s.mu.RLock()
-	at := int64(s.mu.table.offsets[index-s.firstIndex])
-	s.mu.RUnlock()
 	h, err := readHeader(s, at)
 	return h.pos, l.compactedOr(s, damageAt(s, at, err))
 }

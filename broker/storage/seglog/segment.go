@@ -19,11 +19,13 @@ type segment struct {
 
 	mu struct {
 		sync.RWMutex
-		table  table
-		loaded bool
-		end    uint32 // file offset just past the last record
-		endPos int64
-		last   uint64 // index of the last entry; firstIndex-1 if the segment is empty
+		table   table
+		loaded  bool // table is in memory, except for its offsets if evicted is set
+		evicted bool
+		saved   bool   // the segment is sealed and its table is on disk, so the offsets may be evicted
+		end     uint32 // file offset just past the last record
+		endPos  int64
+		last    uint64 // index of the last entry; firstIndex-1 if the segment is empty
 	}
 }
 

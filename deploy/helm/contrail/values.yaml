@@ -22,6 +22,7 @@ storage:
   size: 100Gi
   className: ""
 
+# Each node takes its memory budget from the memory limit. Keep that at 1Gi or more with the embedded trail engine.
 resources:
   requests: {cpu: "1", memory: 2Gi}
   limits: {memory: 4Gi}

@@ -71,6 +71,8 @@ type Options struct {
 	DeliverReplay replay.DeliverFunc
 	// Omitted returns the broker groups that have no replica on this node. It is optional.
 	Omitted func() []string
+	// HeavyQueryLimit lowers MaxHeavyQueries on a node with little memory. 0 leaves it.
+	HeavyQueryLimit int
 	// StoredBetween returns the offsets that each queue of a topic got in a period, according to this node's logs. If it
 	// is nil, there is no reconciliation.
 	StoredBetween func(topic string, fromMillis, toMillis int64) ([]inspect.QueueSpan, error)

@@ -20,6 +20,7 @@ func TestCheckErrors(t *testing.T) {
 		"roles: [console]":                           "console requires broker",
 		"roles: []":                                  "roles: must list at least one",
 		"log: {ack: maybe}":                          `invalid log.ack "maybe": must be fdatasync or page-cache`,
+		"memoryBytes: 1":                             "memoryBytes 1: must be at least 268435456",
 		"trail: {memoryBytes: 1}":                    "trail.memoryBytes 1: must be at least 536870912",
 		"log: {maxMessageBytes: 5}":                  "log.maxMessageBytes 5: must be between 1024",
 		"log: {pullMessages: 500}":                   "log.pullMessages 500: must be between 1 and 160",

@@ -24,6 +24,8 @@ type Config struct {
 	Node    string   `yaml:"node"`    // name of this process
 	Roles   []string `yaml:"roles"`   // namesrv, broker, console
 	Dir     string   `yaml:"dir"`     // data directory
+	// MemoryBytes is the memory budget of the node and its embedded engine. 0 means all that is available.
+	MemoryBytes Size `yaml:"memoryBytes"`
 
 	NameServer struct {
 		Listen    string   `yaml:"listen"`
@@ -120,7 +122,7 @@ func Default() Config {
 	c.Transactions = defaultTransactions()
 	c.Alerts = defaultAlerts()
 	c.Audit = defaultAudit()
-	c.Trail.Engine, c.Trail.KeepFor, c.Trail.MemoryBytes = TrailEmbedded, Duration(7*24*time.Hour), 1<<30
+	c.Trail.Engine, c.Trail.KeepFor = TrailEmbedded, Duration(7*24*time.Hour)
 	c.Trail.Replicas = 2
 	c.Trail.OTLP.Protocol, c.Trail.OTLP.Sample, c.Telemetry.Protocol = telemetry.ProtocolHTTP, sampleDefault,
 		telemetry.ProtocolHTTP
@@ -168,9 +170,8 @@ func (c *Config) Check() error {
 	if err := c.checkTelemetry(); err != nil {
 		return err
 	}
-	if n := c.Trail.MemoryBytes; n < 512<<20 {
-		return fmt.Errorf("invalid trail.memoryBytes %d: must be at least %d, or merges of large parts fail", n,
-			512<<20)
+	if err := c.checkMemory(); err != nil {
+		return err
 	}
 	if n := c.Log.MaxMessage; n < 1<<10 || n > 15<<20 {
 		return fmt.Errorf("invalid log.maxMessageBytes %d: must be between %d and %d", n, 1<<10, 15<<20)

@@ -158,7 +158,7 @@ func (n *node) serviceOptions(b *broker) service.Options {
 		PullMessages:    c.Log.PullMessages,
 		AutoCreateTopic: c.Log.AutoTopic, AutoCreateGroup: c.Log.AutoGroup, TraceTopic: c.Log.TraceTopic, Log: n.log,
 		Delivered: b.recordDelivery, Times: b.recordEntryTimes, OnEvent: b.record,
-		Sealed: telemetry.Sealed, Digest: true, Controls: &n.controls,
+		Sealed: telemetry.Sealed, Digest: true, Controls: &n.controls, Memory: n.memory,
 	}
 }
 

@@ -11,7 +11,6 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/observe/metrics"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
-	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
@@ -59,11 +58,12 @@ func (n *node) startConsole() error {
 		HTTPSOnly: n.conf.Console.TLS == config.TLSEnforcing, Provider: sso.New(&n.conf.Console.OIDC),
 		Mapping:  n.conf.Console.OIDC.Mapping(),
 		Findings: n.diagnosis.report.Load, Registry: &n.objects, TestReceiver: n.receiverTester(),
-		BasePath:      n.conf.Console.BasePath,
-		ReplayRule:    n.ruleReplayer(),
-		DeliverReplay: n.deliverReplay,
-		Controls:      consoleControls{n, operator.Client},
-		StoredBetween: b.storedBetween,
+		BasePath:        n.conf.Console.BasePath,
+		ReplayRule:      n.ruleReplayer(),
+		DeliverReplay:   n.deliverReplay,
+		Controls:        consoleControls{n, operator.Client},
+		StoredBetween:   b.storedBetween,
+		HeavyQueryLimit: n.heavyQueries(),
 	})
 	if err != nil {
 		return errors.Join(err, l.Close())
@@ -171,7 +171,8 @@ func (n *node) metrics(b consoleBroker) (*metrics.Metrics, error) {
 
 // portTotals sums the port counters of all broker groups.
 func (n *node) portTotals() (sum metrics.Front) {
-	sum.Budgets = n.objects.Current().Usage()
+	sum.Budgets, sum.Memory = n.objects.Current().Usage(), n.memory.Accounts()
+	sum.MemoryBytes, sum.BrokerBytes, sum.EngineBytes = int64(n.budget.Total), int64(n.budget.Broker), int64(n.budget.Engine)
 	if n.guard != nil {
 		sum.Unknown, sum.Forbidden = n.guard.Unknown.Load(), n.guard.Forbidden.Load()
 	}
@@ -179,12 +180,8 @@ func (n *node) portTotals() (sum metrics.Front) {
 		s := b.portStats()
 		sum.Connections += s.Conns.Load()
 		sum.ConnectionsMax += rpc.MaxConns
-		sum.InboundBytes += s.Inbound.Load()
-		sum.InboundBytesMax += rpc.MaxInbound
 		sum.HeldPulls += int64(b.svc.PendingPolls())
 		sum.HeldPullsMax += service.PollsMax
-		sum.PendingBytes += int64(b.svc.Shard().Pending())
-		sum.PendingBytesMax += shard.PendingBytes
 		sum.Accepted += s.Accepted.Load()
 		sum.Refused += s.Refused.Load()
 		sum.Malformed += s.Malformed.Load()

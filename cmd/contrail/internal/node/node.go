@@ -8,8 +8,6 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
-	"runtime"
-	"runtime/debug"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -17,6 +15,7 @@ import (
 	"github.com/coreos/go-systemd/v22/daemon"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/contrailmq/contrail/broker/base/memory"
 	"github.com/contrailmq/contrail/broker/observe/metrics"
 	"github.com/contrailmq/contrail/broker/protocol/access"
 	"github.com/contrailmq/contrail/broker/protocol/namesrv"
@@ -37,6 +36,8 @@ const shutdownTimeout = 10 * time.Second
 // node holds the components of a server process. They stop in reverse start order.
 type node struct {
 	conf        config.Config
+	budget      config.MemoryBudget
+	memory      *memory.Limits
 	peers       *peers
 	log         *slog.Logger
 	names       *namesrv.Server
@@ -78,21 +79,8 @@ type node struct {
 
 func (n *node) onStop(f func(context.Context) error) { n.stops = append(n.stops, f) }
 
-// defaultGCPercent is the default GOGC percentage. Most allocations are short-lived, and the live heap is
-// small compared with the page cache that the log needs.
-const defaultGCPercent = 300
-
-// ballastBytes is the size of an allocation that is never touched. Without it, a small heap is
-// collected and returned to the OS constantly, which is expensive on virtual machines. It lets
-// garbage grow to about 4 x 32 MiB, and hardly affects a large heap.
-const ballastBytes = 32 << 20
-
 // Serve runs a node until ctx is canceled, and returns once it has shut down. SIGHUP reloads its certificates.
 func Serve(ctx context.Context, c config.Config) error {
-	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(defaultGCPercent)
-		defer runtime.KeepAlive(make([]byte, ballastBytes))
-	}
 	n := &node{conf: c, peers: peersOf(&c), log: slog.New(slog.NewTextHandler(os.Stderr, nil))}
 	slog.SetDefault(n.log) // for packages without a logger of their own
 	n.hangups = make(chan os.Signal, 1)
@@ -101,6 +89,10 @@ func Serve(ctx context.Context, c config.Config) error {
 	for _, warning := range c.Warnings() {
 		n.log.Warn("questionable configuration", "problem", warning)
 	}
+	n.divideMemory()
+	governing, stopGoverning := context.WithCancel(context.WithoutCancel(ctx))
+	defer stopGoverning()
+	go memory.Govern(governing, n.memory, n.log)
 	err := n.start(ctx)
 	if err == nil {
 		n.notifySystemd(daemon.SdNotifyReady)
@@ -198,7 +190,7 @@ func (n *node) startNameServer() error {
 	var err error
 	n.names, err = namesrv.Start(namesrv.Options{Listen: n.conf.NameServer.Listen, Log: n.log, AcceptBrokers: accept,
 		Guard: n.guard, Cluster: n.conf.Cluster, TLS: n.tls, TLSOnly: n.conf.Remoting.TLS == config.TLSEnforcing,
-		Nodes: n.peers.has, OwnBroker: n.isOwnBroker, Audit: n.auditRecorder()})
+		Nodes: n.peers.has, OwnBroker: n.isOwnBroker, Audit: n.auditRecorder(), Memory: n.memory})
 	if err != nil {
 		return fmt.Errorf("%w (nameServer.listen)", err)
 	}

@@ -122,6 +122,7 @@ func startNode(t *testing.T, change func(*config.Config)) (n *node, stop func())
 		// start a write, so that the test does not depend on sending its messages before the first one.
 		n.linger = time.Hour
 	}
+	n.divideMemory()
 	err := n.start(ctx)
 	var once sync.Once
 	stop = func() {

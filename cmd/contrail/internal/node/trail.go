@@ -22,8 +22,9 @@ func (n *node) startTrail(ctx context.Context) error {
 		return nil
 	}
 	o := replicas.Options{Node: c.Node, Dir: c.TrailDir(), Nodes: c.TrailNodes(), KeepFor: time.Duration(c.Trail.KeepFor),
-		MemoryBytes: int64(c.Trail.MemoryBytes), HadRows: n.hadLog, ShipDir: c.ShipDir, StandbyShipDir: c.StandbyShipDir,
-		OnPowerLoss: n.onTrailPowerLoss, Log: n.log, Linger: n.linger, FlushTimeout: n.flushTimeout}
+		MemoryBytes: int64(n.budget.Engine), HadRows: n.hadLog, ShipDir: c.ShipDir, StandbyShipDir: c.StandbyShipDir,
+		OnPowerLoss: n.onTrailPowerLoss, Log: n.log, Linger: n.linger, FlushTimeout: n.flushTimeout,
+		BlockBytes: n.trailBlockBytes()}
 	if c.Trail.Engine != config.TrailEmbedded {
 		server, err := c.TrailServer()
 		if err != nil {

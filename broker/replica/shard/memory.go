@@ -1,0 +1,26 @@
+package shard
+
+import "time"
+
+// A leader ends its active segment early if the heap has been full for shortOfMemoryFor, and the segment holds at least
+// minEarlySealBytes.
+const (
+	shortOfMemoryFor  = 10 * time.Second
+	minEarlySealBytes = 16 << 20
+)
+
+// sealIfShortOfMemory frees the index of the active segment. While the heap is full, sends are rejected, so the segment
+// would never fill up and be sealed.
+func (s *Shard) sealIfShortOfMemory() {
+	if s.leaderTerm == 0 || !s.inbox.memory.Heap.Full() {
+		s.shortTicks = 0
+		return
+	}
+	if s.shortTicks++; s.shortTicks%int(shortOfMemoryFor/TickInterval) != 0 {
+		return
+	}
+	all := s.log.Segments()
+	if active := all[len(all)-1]; active.EndPos-active.FirstPos >= minEarlySealBytes {
+		s.wantSeal = true
+	}
+}
