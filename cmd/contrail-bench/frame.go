@@ -77,12 +77,8 @@ func (t *template) append(dst []byte, opaque uint32, key uint64) []byte {
 	dst = append(dst, t.bytes...)
 	m := dst[at:]
 	strconv.AppendUint(m[t.opaqueAt:t.opaqueAt], uint64(opaque), 10) // ten digits, like the placeholder
-	const digits = "0123456789ABCDEF"
 	for n, offsets := range t.keysAt {
-		first, number := m[offsets[0]:][:len(keyMark)], key*tableBatch+uint64(n)
-		for i := range first {
-			first[i] = digits[number>>(60-4*i)&15]
-		}
+		first := appendHex(m[offsets[0]:offsets[0]], "", key*tableBatch+uint64(n), len(keyMark), upperHex)
 		for _, offset := range offsets[1:] {
 			copy(m[offset:], first)
 		}

@@ -2,8 +2,8 @@ package main
 
 import (
 	"encoding/binary"
-	"fmt"
 	"net"
+	"strconv"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/protocol/wire"
@@ -17,6 +17,7 @@ type javaClient struct {
 	conn      net.Conn
 	in        frameReader
 	out       []byte
+	fields    []byte // scratch space
 	heartbeat []byte // the body of a heartbeat
 	beatAt    time.Time
 }
@@ -46,17 +47,19 @@ func dialJavaClient(addr, heartbeat string) (*javaClient, error) {
 func (c *javaClient) beat(now time.Time) {
 	if now.Sub(c.beatAt) >= heartbeatInterval {
 		c.beatAt = now
-		c.add(wire.Heartbeat, heartbeatOpaque, 0, c.heartbeat, "")
+		c.add(wire.Heartbeat, heartbeatOpaque, 0, nil, c.heartbeat)
 	}
 }
 
-// add adds a frame. The format and its arguments are the members of the JSON object extFields.
-func (c *javaClient) add(code, opaque, flag int32, body []byte, format string, args ...any) {
+// add adds a frame. fields holds the members of the JSON object extFields. Frequent requests are built without package
+// fmt, which would take a third of the generator's CPU time.
+func (c *javaClient) add(code, opaque, flag int32, fields, body []byte) {
 	start := len(c.out)
-	b := fmt.Appendf(append(c.out, make([]byte, 8)...), `{"code":%d,"extFields":{`, code)
-	b = fmt.Appendf(b, format, args...)
-	b = fmt.Appendf(b, `},"flag":%d,"language":"JAVA","opaque":%d,"serializeTypeCurrentRPC":"JSON","version":%d}`, flag, opaque,
-		wire.OwnVersion)
+	b := appendNumber(append(c.out, make([]byte, 8)...), `{"code":`, int64(code))
+	b = append(append(b, `,"extFields":{`...), fields...)
+	b = appendNumber(b, `},"flag":`, int64(flag))
+	b = appendNumber(b, `,"language":"JAVA","opaque":`, int64(opaque))
+	b = append(appendNumber(b, `,"serializeTypeCurrentRPC":"JSON","version":`, wire.OwnVersion), '}')
 	header := len(b) - start - 8
 	binary.BigEndian.PutUint32(b[start:], uint32(4+header+len(body)))
 	binary.BigEndian.PutUint32(b[start+4:], uint32(header))
@@ -71,4 +74,20 @@ func (c *javaClient) flush() error {
 	_, err := c.conn.Write(c.out)
 	c.out = c.out[:0]
 	return err
+}
+
+// appendNumber appends text and then n in decimal.
+func appendNumber(dst []byte, text string, n int64) []byte {
+	return strconv.AppendInt(append(dst, text...), n, 10)
+}
+
+const lowerHex, upperHex = "0123456789abcdef", "0123456789ABCDEF"
+
+// appendHex appends text and then the last digits of n in hex.
+func appendHex(dst []byte, text string, n uint64, digits int, alphabet string) []byte {
+	dst = append(dst, text...)
+	for i := digits - 1; i >= 0; i-- {
+		dst = append(dst, alphabet[n>>(4*i)&15])
+	}
+	return dst
 }

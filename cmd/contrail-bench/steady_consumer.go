@@ -47,13 +47,12 @@ func (g *consumerGroup) retryTopic() string { return "%RETRY%" + g.name }
 // is pulled once per pullInterval, or at once if a full response is waiting. One goroutine does all the work.
 type pushConsumer struct {
 	*javaClient
-	group      *consumerGroup
-	recorder   *intervalRecorder
-	subVersion int64
-	queues     []*pulledQueue
-	opaque     int32
-	pending    map[int32]func(*wire.Frame) error // response handlers, by opaque
-	commitAt   time.Time
+	group    *consumerGroup
+	recorder *intervalRecorder
+	queues   []*pulledQueue
+	opaque   int32
+	pending  map[int32]func(*wire.Frame) error // response handlers, by opaque
+	commitAt time.Time
 }
 
 type pulledQueue struct {
@@ -61,6 +60,7 @@ type pulledQueue struct {
 	id              int
 	next, committed int64
 	sendingBack     []int64 // offsets of the failed messages that the broker has not taken back yet, in ascending order
+	pullFields      []byte  // those that never change
 	pulling         bool
 	notBefore       time.Time // of the next pull, after an error
 }
@@ -75,14 +75,18 @@ func dialPushConsumer(addr string, g *consumerGroup, i int, recorder *intervalRe
 	if err != nil {
 		return nil, err
 	}
-	c := &pushConsumer{javaClient: client, group: g, recorder: recorder, subVersion: version,
-		pending: map[int32]func(*wire.Frame) error{}}
+	c := &pushConsumer{javaClient: client, group: g, recorder: recorder, pending: map[int32]func(*wire.Frame) error{}}
 	const share = steadyQueues / steadyConsumers
 	for id := range share {
 		c.queues = append(c.queues, &pulledQueue{topic: steadyTopic, id: i*share + id})
 	}
 	if i == 0 {
 		c.queues = append(c.queues, &pulledQueue{topic: g.retryTopic()})
+	}
+	for _, q := range c.queues {
+		q.pullFields = fmt.Appendf(nil, `"consumerGroup":%q,"topic":%q,"queueId":"%d","maxMsgNums":"%d","maxMsgBytes":"262144",`+
+			`"suspendTimeoutMillis":"%d","subVersion":"%d","expressionType":"TAG","bname":"broker-a"`,
+			g.name, q.topic, q.id, pullMessages, pullHold.Milliseconds(), version)
 	}
 	return c, nil
 }
@@ -114,8 +118,8 @@ func (c *pushConsumer) tick(now time.Time) {
 	if now.Sub(c.commitAt) >= commitInterval {
 		c.commitAt = now
 		for _, q := range c.queues {
-			c.add(wire.UpdateConsumerOffset, heartbeatOpaque, wire.FlagOneway, nil,
-				`"consumerGroup":%q,"topic":%q,"queueId":"%d","commitOffset":"%d"`, c.group.name, q.topic, q.id, c.commit(q))
+			c.add(wire.UpdateConsumerOffset, heartbeatOpaque, wire.FlagOneway, fmt.Appendf(nil,
+				`"consumerGroup":%q,"topic":%q,"queueId":"%d","commitOffset":"%d"`, c.group.name, q.topic, q.id, c.commit(q)), nil)
 		}
 	}
 	for _, q := range c.queues {
@@ -153,21 +157,21 @@ func (c *pushConsumer) handle(f *wire.Frame) error {
 		delete(c.pending, f.Opaque)
 		return handler(f)
 	case !f.Response() && !f.Oneway():
-		c.add(codeNotSupported, f.Opaque, wire.FlagResponse, nil, "")
+		c.add(codeNotSupported, f.Opaque, wire.FlagResponse, nil, nil)
 	}
 	return nil
 }
 
 func (c *pushConsumer) pull(q *pulledQueue) {
 	q.pulling = true
-	sysFlag, commit := 2, c.commit(q) // 2 allows a long poll, and 1 commits
+	sysFlag, commit := int64(2), c.commit(q) // 2 allows a long poll, and 1 commits
 	if commit > 0 {
 		sysFlag |= 1
 	}
-	c.add(wire.PullMessage, c.expect(func(f *wire.Frame) error { return c.pulled(q, f) }), 0, nil,
-		`"consumerGroup":%q,"topic":%q,"queueId":"%d","queueOffset":"%d","maxMsgNums":"%d","maxMsgBytes":"262144","sysFlag":"%d",`+
-			`"commitOffset":"%d","suspendTimeoutMillis":"%d","subVersion":"%d","expressionType":"TAG","bname":"broker-a"`,
-		c.group.name, q.topic, q.id, q.next, pullMessages, sysFlag, commit, pullHold.Milliseconds(), c.subVersion)
+	b := appendNumber(append(c.fields[:0], q.pullFields...), `,"queueOffset":"`, q.next)
+	b = appendNumber(b, `","sysFlag":"`, sysFlag)
+	c.fields = append(appendNumber(b, `","commitOffset":"`, commit), '"')
+	c.add(wire.PullMessage, c.expect(func(f *wire.Frame) error { return c.pulled(q, f) }), 0, c.fields, nil)
 }
 
 func (c *pushConsumer) pulled(q *pulledQueue, f *wire.Frame) (err error) {
@@ -218,6 +222,6 @@ func (c *pushConsumer) sendBack(q *pulledQueue, offset, position int64, id strin
 			return fmt.Errorf("send-back: code %d %s", f.Code, f.Remark)
 		}
 		return nil
-	}), 0, nil, `"group":%q,"offset":"%d","delayLevel":"0","originMsgId":%q,"originTopic":%q,"maxReconsumeTimes":"16",`+
-		`"unitMode":"false","bname":"broker-a"`, c.group.name, position, id, q.topic)
+	}), 0, fmt.Appendf(nil, `"group":%q,"offset":"%d","delayLevel":"0","originMsgId":%q,"originTopic":%q,"maxReconsumeTimes":"16",`+
+		`"unitMode":"false","bname":"broker-a"`, c.group.name, position, id, q.topic), nil)
 }

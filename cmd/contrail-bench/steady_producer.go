@@ -67,9 +67,9 @@ func newPacedProducer(c *javaClient, idPrefix string, recorder *intervalRecorder
 		random: rand.NewChaCha8(seed)}
 }
 
-// key returns the key of message n. It is random, but can be computed again for a query.
-func (p *pacedProducer) key(n uint64) string {
-	return fmt.Sprintf("order-%016x", maphash.Comparable(p.keySeed, n))
+// appendKey appends the key of message n. It is random, but can be computed again for a query.
+func (p *pacedProducer) appendKey(dst []byte, n uint64) []byte {
+	return appendHex(dst, "order-", maphash.Comparable(p.keySeed, n), 16, lowerHex)
 }
 
 // run sends all messages of the schedule. It returns when all have a response, and fails if none arrives for stallTimeout.
@@ -122,12 +122,17 @@ const opaqueMask = 1<<31 - 1
 // to the next queue in turn.
 func (p *pacedProducer) addMessage(n uint64, now time.Time, body []byte) {
 	month := time.Date(now.Year(), now.Month(), 1, 0, 0, 0, 0, time.UTC)
-	p.add(wire.SendMessageV2, int32(n&opaqueMask), 0, body,
-		`"a":"shop","b":"`+steadyTopic+`","c":"TBW102","d":"4","e":"%d","f":"0","g":"%d","h":"0",`+
-			`"i":"KEYS\u0001%s\u0002UNIQ_KEY\u0001%s%08X%04X\u0002WAIT\u0001true\u0002TAGS\u0001%s\u0002`+
-			`traceparent\u000100-%016x%016x-%016x-01\u0002","j":"0","k":"false","m":"false","n":"broker-a"`,
-		n%steadyQueues, now.UnixMilli(), p.key(n), p.idPrefix, now.Sub(month).Milliseconds(), uint16(n),
-		steadyTags[rand.IntN(len(steadyTags))], p.random.Uint64(), p.random.Uint64(), p.random.Uint64())
+	b := appendNumber(p.fields[:0], `"a":"shop","b":"`+steadyTopic+`","c":"TBW102","d":"4","e":"`, int64(n%steadyQueues))
+	b = appendNumber(b, `","f":"0","g":"`, now.UnixMilli())
+	b = p.appendKey(append(b, `","h":"0","i":"KEYS\u0001`...), n)
+	b = append(b, `\u0002UNIQ_KEY\u0001`...)
+	b = appendHex(b, p.idPrefix, uint64(now.Sub(month).Milliseconds())<<16|n&0xffff, 12, upperHex)
+	b = append(append(b, `\u0002WAIT\u0001true\u0002TAGS\u0001`...), steadyTags[rand.IntN(len(steadyTags))]...)
+	b = appendHex(b, `\u0002traceparent\u000100-`, p.random.Uint64(), 16, lowerHex)
+	b = appendHex(b, "", p.random.Uint64(), 16, lowerHex)
+	b = appendHex(b, "-", p.random.Uint64(), 16, lowerHex)
+	p.fields = append(b, `-01\u0002","j":"0","k":"false","m":"false","n":"broker-a"`...)
+	p.add(wire.SendMessageV2, int32(n&opaqueMask), 0, p.fields, body)
 }
 
 func (p *pacedProducer) read(s sendSchedule) error {

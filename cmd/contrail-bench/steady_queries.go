@@ -97,7 +97,7 @@ func (l *steadyLoad) recently() time.Time {
 // explainKey looks up the key of a random message of the run.
 func (l *steadyLoad) explainKey(ctx context.Context) error {
 	p := l.producers[0]
-	key := p.key(rand.Uint64N(max(1, p.stored.Load())))
+	key := string(p.appendKey(nil, rand.Uint64N(max(1, p.stored.Load()))))
 	var result struct{ Kind, Title, Text string }
 	err := l.console.get(ctx, "/explain?what="+key, &result)
 	if err == nil && (result.Kind != "key" || !strings.Contains(result.Text, steadyTopic)) {

@@ -76,7 +76,7 @@ func TestProducerCountsStallsRejectionsAndLosses(t *testing.T) {
 			if median := events.latencies.quantile(0.5); median < 4*time.Second {
 				t.Errorf("the median latency is %s, although all messages were due 4 s before the server read any", median)
 			}
-			for name, pattern := range map[string]string{"KEYS": p.key(99), "UNIQ_KEY": "0A00000A03E812345678[0-9A-F]{8}0063",
+			for name, pattern := range map[string]string{"KEYS": string(p.appendKey(nil, 99)), "UNIQ_KEY": "0A00000A03E812345678[0-9A-F]{8}0063",
 				"traceparent": "00-[0-9a-f]{32}-[0-9a-f]{16}-01"} {
 				if value := message.Property(properties, name); !regexp.MustCompile("^" + pattern + "$").Match(value) {
 					t.Errorf("%s is %q", name, value)
