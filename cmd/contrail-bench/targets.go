@@ -99,34 +99,3 @@ func spawn(name, dir, addr string, argv ...string) (*target, error) {
 	}
 	return t, nil
 }
-
-// startContrail runs a single node. trail is its trail.engine setting.
-func startContrail(binary, dir, name string, m mode, trail string) (*target, error) {
-	conf, addr, err := writeConfig(dir, name, m, trail)
-	if err != nil {
-		return nil, err
-	}
-	return spawn(name, dir, addr, binary, "serve", "--config", conf)
-}
-
-// rolesWith returns a node's roles. It has a console only if it has a trail.
-func rolesWith(trail string) string {
-	if trail == "off" {
-		return "[namesrv, broker]"
-	}
-	return "[namesrv, broker, console]"
-}
-
-func writeConfig(dir, name string, m mode, trail string) (file, addr string, err error) {
-	var addrs [3]string
-	for i := range addrs {
-		addrs[i], err = freeAddr()
-		if err != nil {
-			return "", "", err
-		}
-	}
-	file = filepath.Join(dir, name+".yaml")
-	text := fmt.Sprintf("dir: %s\nroles: %s\nnameServer: {listen: %q}\nremoting: {listen: %q, advertise: %q}\ngrpc: {listen: \"\"}\nconsole: {listen: %q}\nlog: {ack: %s, keepFor: 24h, keepBytes: 8589934592}\ntrail: {engine: %q}\n",
-		filepath.Join(dir, name), rolesWith(trail), addrs[0], addrs[1], addrs[1], addrs[2], m, trail)
-	return file, addrs[1], os.WriteFile(file, []byte(text), 0o644)
-}

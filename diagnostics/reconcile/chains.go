@@ -2,179 +2,24 @@ package reconcile
 
 import (
 	"cmp"
-	"context"
-	"errors"
-	"fmt"
-	"maps"
 	"slices"
-	"strings"
 
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/tracing/trail/fate"
 )
 
-// MaxCopies limits the retries, dead letters and other copies of a period's messages.
-const MaxCopies = 500_000
-
-// ErrTooManyCopies reports that a period exceeds MaxCopies.
-var ErrTooManyCopies = fmt.Errorf("the period's messages have more than %d retries, dead letters and replayed copies",
-	MaxCopies)
-
 // A chain is a message of the topic, with the copies that the broker derived from it for the group.
 type chain struct {
 	original  trail.Link
-	copies    []*derived // oldest first
-	ambiguous bool       // one of the copies may belong to another message with the same ID
-}
-
-// derived is a retry, a dead letter, or a resent or replayed copy.
-type derived struct {
-	trail.Link
-	queue *queue
-	mark  mark
-}
-
-func (d *derived) position() Position { return Position{d.Broker, d.QueueID, d.QueueOffset} }
-func (d *derived) dead() bool         { return strings.HasPrefix(d.Topic, trail.DeadPrefix) }
-func (d *derived) parked() bool       { return trail.IsParkingTopic(d.Topic) }
-
-// judgeCopies attaches the group's copies to the messages of the period, and reads their records.
-func (r *Reconciliation) judgeCopies(ctx context.Context) error {
-	byID, err := r.findChains(ctx)
-	if err != nil || len(byID) == 0 {
-		return err
-	}
-	byTopic, count := map[string][]*derived{}, 0
-	err = r.source.Derived(ctx, r.widened(), func(l *trail.Link) error {
-		if l.AppendedMicros >= r.asOf || len(byID[l.ID]) == 0 {
-			return nil
-		}
-		d := &derived{Link: *l, queue: r.queue(l.Broker, l.Topic, l.QueueID)}
-		if !attach(byID[l.ID], d) {
-			return nil
-		}
-		if !d.dead() && !d.parked() {
-			byTopic[d.Topic] = append(byTopic[d.Topic], d)
-		}
-		if count++; count > MaxCopies {
-			return ErrTooManyCopies
-		}
-		return nil
-	})
-	for _, topic := range slices.Sorted(maps.Keys(byTopic)) {
-		if err == nil {
-			err = r.readCopies(ctx, topic, byTopic[topic])
-		}
-	}
-	return tooMany(err)
-}
-
-// tooMany removes the wrapping that a Ledger adds to ErrTooManyCopies.
-func tooMany(err error) error {
-	if errors.Is(err, ErrTooManyCopies) {
-		return ErrTooManyCopies
-	}
-	return err
-}
-
-// findChains returns the messages that have copies, by ID. It includes those just outside the period, because a
-// producer's retry can put messages with the same ID on both sides of its boundary.
-func (r *Reconciliation) findChains(ctx context.Context) (map[string][]*chain, error) {
-	byID, count := map[string][]*chain{}, 0
-	err := r.source.Originals(ctx, r.widened(), func(l *trail.Link) error {
-		q := r.queue(l.Broker, l.Topic, l.QueueID)
-		if q.chains == nil {
-			q.chains = map[int64]*chain{}
-		}
-		if q.chains[l.QueueOffset] == nil {
-			c := &chain{original: *l}
-			q.chains[l.QueueOffset], byID[l.ID] = c, append(byID[l.ID], c)
-		}
-		if count++; count > MaxCopies {
-			return ErrTooManyCopies
-		}
-		return nil
-	})
-	return byID, tooMany(err)
-}
-
-// attach adds d to the chain that it was derived from, and reports whether there is exactly one. The chains have the
-// same message ID as d.
-func attach(chains []*chain, d *derived) bool {
-	has := func(c *chain, offsetID string) bool {
-		return offsetID != "" && (c.original.OffsetID == offsetID ||
-			slices.ContainsFunc(c.copies, func(k *derived) bool { return k.OffsetID == offsetID }))
-	}
-	if slices.ContainsFunc(chains, func(c *chain) bool { return has(c, d.OffsetID) }) {
-		return false // the trail has the row twice
-	}
-	chains = slices.DeleteFunc(slices.Clone(chains), func(c *chain) bool {
-		return c.original.AppendedMicros > d.AppendedMicros+clockSlack
-	})
-	for _, clue := range []func(*chain) bool{ // most reliable first
-		func(c *chain) bool { return has(c, d.ResentFrom) },
-		func(c *chain) bool { return has(c, d.OriginID) },
-		func(c *chain) bool { return c.original.Broker == d.Broker },
-	} {
-		if len(chains) > 1 && slices.ContainsFunc(chains, clue) {
-			chains = slices.DeleteFunc(chains, func(c *chain) bool { return !clue(c) })
-		}
-	}
-	if len(chains) == 1 {
-		chains[0].copies = append(chains[0].copies, d)
-		return true
-	}
-	for _, c := range chains {
-		c.ambiguous = true
-	}
-	return false
-}
-
-// readCopies sets the marks of the copies in one retry topic.
-func (r *Reconciliation) readCopies(ctx context.Context, topic string, copies []*derived) error {
-	slices.SortFunc(copies, func(a, b *derived) int {
-		return cmp.Or(cmp.Compare(a.Broker, b.Broker), cmp.Compare(a.QueueID, b.QueueID),
-			cmp.Compare(a.QueueOffset, b.QueueOffset))
-	})
-	var spans []trail.Span
-	for _, d := range copies {
-		spans = extend(spans, d.Broker, d.QueueID, d.QueueOffset)
-	}
-	n := 0 // of the copies in the current chunk
-	fill := func(c *chunk) error {
-		for n = 0; n < len(copies) && c.includes(copies[n].position()); n++ {
-			c.store(copies[n].QueueID, copies[n].QueueOffset, copies[n].AppendedMicros, copies[n].Tag)
-		}
-		return nil
-	}
-	return r.eachChunk(ctx, topic, spans, chunkMessages, fill, func(c *chunk) error {
-		for _, d := range copies[:n] {
-			d.mark = *c.at(d.position())
-			d.mark.events = slices.Clone(d.mark.events) // the next chunk reuses the memory
-		}
-		copies = copies[n:]
-		return nil
-	})
-}
-
-// maxSpanGap is the number of unwanted offsets from which another query is cheaper than reading them.
-const maxSpanGap = chunkMessages / 8
-
-// extend adds an offset to spans. Offsets must be added in order.
-func extend(spans []trail.Span, broker string, queue int32, offset int64) []trail.Span {
-	if n := len(spans) - 1; n >= 0 && spans[n].Broker == broker && spans[n].QueueID == queue &&
-		offset-spans[n].To < maxSpanGap {
-		spans[n].To = offset + 1
-		return spans
-	}
-	return append(spans, trail.Span{Broker: broker, QueueID: queue, Range: trail.Range{From: offset, To: offset + 1}})
+	copies    []*stored // oldest first
+	ambiguous bool      // one of the copies may belong to another message with the same ID
 }
 
 // deciding returns the copy that determines the outcome: the dead letter unless it was resent, and otherwise the copy
 // for the latest attempt.
-func (c *chain) deciding() *derived {
-	var retry, dead *derived
+func (c *chain) deciding() *stored {
+	var retry, dead *stored
 	for _, d := range c.copies {
 		switch {
 		case d.dead():
@@ -189,7 +34,7 @@ func (c *chain) deciding() *derived {
 }
 
 // purpose returns Resent or Replayed if an operator had the copy or its predecessor created, and otherwise "".
-func (d *derived) purpose() string {
+func (d *stored) purpose() string {
 	switch _, replayed := message.ReplayOf(d.ResentChange); {
 	case d.ResentFrom == "":
 		return ""
@@ -227,7 +72,7 @@ func (c *chain) failed(l *trail.Link) bool {
 
 // retried reports whether a copy other than a dead letter is for a later attempt than l.
 func (c *chain) retried(l *trail.Link) bool {
-	return slices.ContainsFunc(c.copies, func(d *derived) bool {
+	return slices.ContainsFunc(c.copies, func(d *stored) bool {
 		return !d.dead() && sameRun(&d.Link, l) && d.ReconsumeTimes > l.ReconsumeTimes
 	})
 }

@@ -5,13 +5,15 @@
 // A message that the trail lacks is therefore counted as unknown instead of being overlooked. Only for messages that
 // retention has deleted do the ranges come from the trail.
 //
-// The ranges are processed in chunks. For each offset of a chunk, the trail's deliveries and settlements are collected
-// in a mark, from which package fate decides the outcome. The group's retries, dead letters and resent
-// or replayed copies are judged first in the same way, and each is attached to the message that it was derived from.
+// The period is processed in slices of bounded size. Deliveries and settlements are ranges too, so neighbors with the
+// same records share an outcome, which package fate decides once for all of them. The trail's totals show that those
+// messages exist, and stand in for the records of routine ones. Only the exceptions are read one by one: messages that a
+// filter was applied to, those around a gap, and those with retries, dead letters and resent or replayed copies. Such
+// copies are attached to the message that they were derived from, and judged in the same way.
 //
 // As in package verdict, the group's newest copy decides, and an outcome whose
 // evidence overlaps a gap is unknown. In addition, this package counts how often a message was consumed, which needs
 // more evidence than the fact that it was.
 //
-// The package does no direct I/O, reads no clock and starts no goroutines.
+// The package does no direct I/O and reads no clock. Its goroutines end before the call that started them returns.
 package reconcile

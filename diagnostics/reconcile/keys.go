@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -54,54 +56,93 @@ var urgency = []Row{Dead, Expired, Skipped, Unknown, Pending, Repeated, Once, Fi
 // hit is a message of the period that has one of the keys.
 type hit struct {
 	Position
-	fate    *Fate
-	id, tag string
-	stored  int64
+	fate             *Fate
+	id, tag          string
+	stored, position int64
+	outcome          Outcome
 }
 
 func compareHits(a, b hit) int {
-	return cmp.Or(cmp.Compare(a.Broker, b.Broker), cmp.Compare(a.QueueID, b.QueueID), cmp.Compare(a.Offset, b.Offset),
-		cmp.Compare(a.fate.Key, b.fate.Key))
+	return cmp.Or(comparePositions(a.Position, b.Position), cmp.Compare(a.fate.Key, b.fate.Key))
 }
+
+// hitsAtOnce is the number of messages whose copies and records are read together.
+const hitsAtOnce = 5000
 
 // Fates returns the fate of each key, in the same order. The keys must be distinct.
 func (r *Reconciliation) Fates(ctx context.Context, keys []string) ([]Fate, error) {
 	fates := make([]Fate, len(keys))
 	hits, err := r.findKeys(ctx, keys, fates)
+	if err == nil {
+		err = r.judgeHits(ctx, hits)
+	}
 	if err != nil {
 		return nil, err
-	}
-	var spans []trail.Span
-	for _, h := range hits {
-		spans = extend(spans, h.Broker, h.QueueID, h.Offset)
 	}
 	type send struct {
 		fate *Fate
 		id   string
 	}
 	consumed := map[send]bool{}
-	n := 0 // of the hits in the current chunk
-	fill := func(c *chunk) error {
-		for n = 0; n < len(hits) && c.includes(hits[n].Position); n++ {
-			c.store(hits[n].QueueID, hits[n].Offset, hits[n].stored, hits[n].tag)
+	slices.SortFunc(hits, compareHits)
+	hits = slices.CompactFunc(hits, func(a, b hit) bool { return compareHits(a, b) == 0 })
+	for i := range hits {
+		h, o := &hits[i], hits[i].outcome
+		if (o.Row == Once || AtLeastOnce(o.Row, o.Reason)) && consumed[send{h.fate, h.id}] {
+			o.Row, o.Reason = Repeated, SentTwice
 		}
-		return nil
+		if o.Times > 0 {
+			consumed[send{h.fate, h.id}] = true
+		}
+		h.fate.add(h, o)
 	}
-	return fates, r.eachChunk(ctx, r.period.Topic, spans, chunkMessages, fill, func(c *chunk) error {
-		for i := range hits[:n] {
-			h := &hits[i]
-			o := r.outcome(r.queue(h.Broker, r.period.Topic, h.QueueID), h.Offset, c.at(h.Position))
-			if (o.Row == Once || AtLeastOnce(o.Row, o.Reason)) && consumed[send{h.fate, h.id}] {
-				o.Row, o.Reason = Repeated, SentTwice
-			}
-			if o.Times > 0 {
-				consumed[send{h.fate, h.id}] = true
-			}
-			h.fate.add(h, o)
-		}
-		hits = hits[n:]
-		return nil
+	return fates, nil
+}
+
+// judgeHits sets the outcomes of hits.
+func (r *Reconciliation) judgeHits(ctx context.Context, hits []hit) error {
+	slices.SortFunc(hits, func(a, b hit) int {
+		return cmp.Or(cmp.Compare(a.Broker, b.Broker), cmp.Compare(a.position, b.position))
 	})
+	running, ctx := errgroup.WithContext(ctx)
+	running.SetLimit(workers)
+	for from, to := 0, 0; from < len(hits) && ctx.Err() == nil; from = to {
+		for to < len(hits) && to-from < hitsAtOnce && hits[to].Broker == hits[from].Broker {
+			to++
+		}
+		part := hits[from:to]
+		running.Go(func() error { return r.judgeTogether(ctx, part) })
+		r.progress(int64(len(hits)+from), int64(2*len(hits))) // finding them was the first half
+	}
+	stopped := ctx.Err()
+	return cmp.Or(running.Wait(), stopped)
+}
+
+// judgeTogether sets the outcomes of hits in one log, which are ordered by position.
+func (r *Reconciliation) judgeTogether(ctx context.Context, hits []hit) error {
+	of := trail.Origins{Broker: hits[0].Broker, Positions: trail.Range{From: hits[0].position, To: hits[len(hits)-1].position + 1}}
+	originals := make([]*stored, len(hits))
+	for i := range hits {
+		h := &hits[i]
+		of.Only = append(of.Only, h.position)
+		originals[i] = &stored{queue: r.queue(h.Broker, r.period.Topic, h.QueueID), Link: trail.Link{Broker: h.Broker,
+			Topic: r.period.Topic, Tag: h.tag, QueueID: h.QueueID, QueueOffset: h.Offset, AppendedMicros: h.stored, Position: h.position}}
+	}
+	chains, err := r.chainsOf(ctx, r.period, of, originals)
+	if err == nil {
+		err = r.readMarks(ctx, slices.Clone(originals))
+	}
+	for i := 0; err == nil && i < len(hits); i++ {
+		d := originals[i]
+		if k, ok := slices.BinarySearchFunc(chains[d.QueueID], d.QueueOffset, func(c *chain, offset int64) int {
+			return cmp.Compare(c.original.QueueOffset, offset)
+		}); ok {
+			hits[i].outcome = r.chainOutcome(d.queue, &d.mark, chains[d.QueueID][k])
+		} else {
+			hits[i].outcome = r.single(d.queue, d.QueueOffset, &d.mark)
+		}
+	}
+	return err
 }
 
 func (f *Fate) add(h *hit, o Outcome) {
@@ -112,13 +153,10 @@ func (f *Fate) add(h *hit, o Outcome) {
 	f.Messages, f.Times, f.Replayed = f.Messages+1, times, replayed
 }
 
-// findKeys returns the messages of the period that have the keys, in order. It sets the fates as if there were none.
+// findKeys returns the messages of the period that have the keys. It sets the fates as if there were none.
 func (r *Reconciliation) findKeys(ctx context.Context, keys []string, fates []Fate) (hits []hit, err error) {
 	absent := Outcome{Row: NotSent, Reason: Never}
-	gap, err := r.absenceGap(ctx)
-	if err != nil {
-		return nil, err
-	}
+	gap := r.absenceGap()
 	if gap != nil {
 		absent = Outcome{Row: Unknown, Reason: NotFound, Gap: gap}
 	}
@@ -138,7 +176,8 @@ func (r *Reconciliation) findKeys(ctx context.Context, keys []string, fates []Fa
 			if len(hits) == MaxKeyMessages {
 				return ErrTooManyMessages
 			}
-			hits = append(hits, hit{Position{m.Broker, m.QueueID, m.QueueOffset}, f, m.ID, m.Tag, m.AppendedMicros})
+			hits = append(hits, hit{Position{m.Broker, m.QueueID, m.QueueOffset}, f, m.ID, m.Tag, m.AppendedMicros, m.Position, Outcome{}})
+			r.progress(int64(min(len(hits), len(keys))), int64(2*len(keys)))
 		case gap != nil: // the gap may hide another message with the key
 		case m.Topic == q.Topic:
 			f.Reason, f.ID, f.StoredMicros = OtherPeriod, m.ID, m.AppendedMicros
@@ -152,25 +191,20 @@ func (r *Reconciliation) findKeys(ctx context.Context, keys []string, fates []Fa
 	if errors.Is(err, ErrTooManyMessages) {
 		err = ErrTooManyMessages
 	}
-	slices.SortFunc(hits, compareHits)
-	return slices.CompactFunc(hits, func(a, b hit) bool { return compareHits(a, b) == 0 }), err
+	return hits, err
 }
 
 // absenceGap returns the gap that prevents the claim that a key was not sent in the period, or nil. A gap in the trail
 // does not if the trail has as many messages as the log.
-func (r *Reconciliation) absenceGap(ctx context.Context) (*trail.Gap, error) {
-	recorded, err := r.source.Stored(ctx, r.period)
-	missing := int64(0)
-	for _, s := range r.spans {
-		missing += s.To - s.From
+func (r *Reconciliation) absenceGap() *trail.Gap {
+	missing := sizeOf(r.spans)
+	for _, t := range r.recorded {
+		missing -= min(t.Messages, t.To-t.From)
 	}
-	for _, s := range recorded {
-		missing -= min(s.Messages, s.To-s.From)
+	if missing <= 0 && r.exact {
+		return nil
 	}
-	if err != nil || missing <= 0 && r.exact {
-		return nil, err
-	}
-	return r.unrecorded(&queue{gaps: r.gapsOf("")}, r.period.FromMicros).Gap, nil
+	return r.unrecorded(&queue{gaps: r.gapsOf("")}, r.period.FromMicros).Gap
 }
 
 // contains reports whether a message of the topic belongs to the period.

@@ -2,7 +2,7 @@ package reconcile
 
 import (
 	"context"
-	"errors"
+	"math"
 	"slices"
 
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -36,35 +36,89 @@ type Selection struct {
 // identifyBatch is the number of messages whose IDs and keys are read together.
 const identifyBatch = 20_000
 
-var errLimit = errors.New("the limit has been reached")
+// A match is a run that a Selection chooses. It shares its outcome with others, because there may be a million.
+type match struct {
+	Position
+	messages, first, last int64
+	outcome               *Outcome
+}
 
 // List calls visit for the selected messages, ordered by broker group, queue and offset. It reports whether more than
 // s.Limit messages are selected.
 func (r *Reconciliation) List(ctx context.Context, s Selection, visit func(*Message) error) (more bool, err error) {
-	var batch []Message
-	listed := 0
-	rest := []slice{{after(r.spans, s.After), r.widened()}}
-	err = r.classify(ctx, rest, func(span *trail.Span, offset, stored int64, o *Outcome) error {
-		if s.Row != "" && o.Row != s.Row || s.Reason != "" && o.Reason != s.Reason || s.Consumer != "" && o.Consumer != s.Consumer {
-			return nil
-		}
-		if listed == s.Limit {
-			return errLimit
-		}
-		if n := len(batch); n == identifyBatch || n > 0 && (batch[0].Broker != span.Broker || batch[0].QueueID != span.QueueID) {
-			if err := r.identify(ctx, batch, visit); err != nil {
-				return err
-			}
-			batch = batch[:0]
-		}
-		listed++
-		batch = append(batch, Message{Position: Position{span.Broker, span.QueueID, offset}, Outcome: *o, StoredMicros: stored})
-		return nil
-	})
-	if more = errors.Is(err, errLimit); err != nil && !more {
+	matches, err := r.firstMatches(ctx, s, int64(s.Limit)+1)
+	if err != nil {
 		return false, err
 	}
-	return more, r.identify(ctx, batch, visit)
+	var batch []Message
+	window, listed := r.period, 0
+	for _, m := range matches {
+		for i := range m.messages {
+			if more = listed == s.Limit; more {
+				break
+			}
+			if n := len(batch); n == identifyBatch || n > 0 && (batch[0].Broker != m.Broker || batch[0].QueueID != m.QueueID) {
+				if err := r.identify(ctx, window, batch, visit); err != nil {
+					return false, err
+				}
+				batch = batch[:0]
+			}
+			if len(batch) == 0 {
+				window.FromMicros, window.ToMicros = math.MaxInt64, 0
+			}
+			if m.first > 0 {
+				window.FromMicros, window.ToMicros = min(window.FromMicros, m.first), max(window.ToMicros, m.last+1)
+			}
+			batch, listed = append(batch, Message{Position: Position{m.Broker, m.QueueID, m.Offset + i}, Outcome: *m.outcome}), listed+1
+		}
+	}
+	return more, r.identify(ctx, window, batch, visit)
+}
+
+// firstMatches returns the runs with the first selected messages, in order. As soon as it has enough, it skips the
+// messages that come after them.
+func (r *Reconciliation) firstMatches(ctx context.Context, s Selection, wanted int64) (all []match, err error) {
+	var end *Position
+	outcomes, held := map[Outcome]*Outcome{}, int64(0)
+	trim := func() {
+		slices.SortFunc(all, func(a, b match) int { return comparePositions(a.Position, b.Position) })
+		held = 0
+		for i := range all {
+			m := &all[i]
+			if m.messages = min(m.messages, wanted-held); held+m.messages == wanted {
+				all, end = all[:i+1], &Position{m.Broker, m.QueueID, m.Offset + m.messages}
+				held = wanted * 3 / 4 // so that the next sort is due after a quarter as many more
+				return
+			}
+			held += m.messages
+		}
+	}
+	clip := func(span trail.Span) trail.Span {
+		if end != nil && comparePositions(Position{span.Broker, span.QueueID, span.From}, *end) >= 0 {
+			span.To = span.From
+		} else if end != nil && span.Broker == end.Broker && span.QueueID == end.QueueID {
+			span.To = min(span.To, end.Offset)
+		}
+		return span
+	}
+	err = r.classify(ctx, after(r.spans, s.After), 0, clip, func(runs []run) {
+		for i := range runs {
+			o := runs[i].Outcome
+			if s.Row != "" && o.Row != s.Row || s.Reason != "" && o.Reason != s.Reason || s.Consumer != "" && o.Consumer != s.Consumer ||
+				end != nil && comparePositions(runs[i].Position, *end) >= 0 {
+				continue
+			}
+			if outcomes[o] == nil {
+				outcomes[o] = new(o)
+			}
+			all, held = append(all, match{runs[i].Position, runs[i].messages, runs[i].first, runs[i].last, outcomes[o]}), held+runs[i].messages
+		}
+		if held >= wanted {
+			trim()
+		}
+	})
+	trim()
+	return all, err
 }
 
 // after returns the parts of ordered spans that follow a position.
@@ -84,26 +138,22 @@ func after(spans []trail.Span, p *Position) (rest []trail.Span) {
 	return rest
 }
 
-// identify adds the IDs and keys to messages of one queue, and passes them to visit.
-func (r *Reconciliation) identify(ctx context.Context, batch []Message, visit func(*Message) error) error {
-	if len(batch) == 0 {
-		return nil
-	}
-	offsets, q := make([]int64, len(batch)), r.widened()
-	q.FromMicros, q.ToMicros = q.ToMicros, q.FromMicros
+// identify adds the IDs, keys and store times to messages of one queue that were stored in a window, and passes them to
+// visit.
+func (r *Reconciliation) identify(ctx context.Context, window trail.LedgerQuery, batch []Message, visit func(*Message) error) (err error) {
+	offsets := make([]int64, len(batch))
 	for i := range batch {
 		offsets[i] = batch[i].Offset
-		if at := batch[i].StoredMicros; at > 0 {
-			q.FromMicros, q.ToMicros = min(q.FromMicros, at), max(q.ToMicros, at+1)
-		}
 	}
-	span := trail.Span{Broker: batch[0].Broker, QueueID: batch[0].QueueID,
-		Range: trail.Range{From: offsets[0], To: offsets[len(offsets)-1] + 1}}
-	err := r.source.Identify(ctx, q, span, offsets, func(m *trail.Message) {
-		if i, ok := slices.BinarySearch(offsets, m.QueueOffset); ok {
-			batch[i].ID, batch[i].Keys, batch[i].Tag = m.ID, m.Keys, m.Tag
-		}
-	})
+	if len(batch) > 0 && window.FromMicros < window.ToMicros {
+		span := trail.Span{Broker: batch[0].Broker, QueueID: batch[0].QueueID,
+			Range: trail.Range{From: offsets[0], To: offsets[len(offsets)-1] + 1}}
+		err = r.source.Identify(ctx, window, span, offsets, func(m *trail.Message) {
+			if i, ok := slices.BinarySearch(offsets, m.QueueOffset); ok {
+				batch[i].ID, batch[i].Keys, batch[i].Tag, batch[i].StoredMicros = m.ID, m.Keys, m.Tag, m.AppendedMicros
+			}
+		})
+	}
 	for i := 0; err == nil && i < len(batch); i++ {
 		err = visit(&batch[i])
 	}

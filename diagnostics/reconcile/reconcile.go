@@ -3,8 +3,11 @@ package reconcile
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 	"strconv"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
@@ -43,17 +46,21 @@ type Reconciliation struct {
 	coverage trail.Coverage
 	asOf     int64 // later records are ignored, because the trail may have only some of them
 
-	spans        []trail.Span // the messages to account for, ordered by broker group and queue
+	spans        []trail.Span  // the messages to account for, ordered by broker group and queue
+	recorded     []trail.Tally // what the trail has of them, by queue
 	inLog        int64
 	exact        bool
 	topicDeleted int64
 
-	queues        map[queueKey]*queue
-	gaps          map[string]*gaps // by broker group
 	subscribed    bool
 	copiesMissing bool // the group's retry topics have messages that the trail lacks
-	marks         []mark
-	events        []fate.Event // backs the marks
+	copies        copyIndex
+	activity      map[queueKey]map[int64]activity // by the number of the activityStep
+	chunkLimit    atomic.Int64                    // the number of messages whose records are expected to fit into memory
+
+	mu     sync.Mutex // guards queues and gaps, whose values do not change after Open
+	queues map[queueKey]*queue
+	gaps   map[string]*gaps // by broker group
 }
 
 type queueKey struct {
@@ -66,7 +73,6 @@ type queue struct {
 	*gaps
 	fate.Queue
 	unread []unread
-	chains map[int64]*chain // by the offset of the original message
 }
 
 // unread is a range that retention deleted before the group had consumed it.
@@ -75,19 +81,21 @@ type unread struct {
 	at int64
 }
 
-// Open determines which messages the period has, and judges the group's copies of them. It returns ErrTooManyCopies if
-// there are too many to hold in memory.
+// Open determines which messages the period has, and where the group's copies of them are. Like the methods of a
+// Reconciliation, it can return ErrTooManyCopies.
 func Open(ctx context.Context, source trail.Ledger, q Query) (*Reconciliation, error) {
 	r := &Reconciliation{source: source, query: q, queues: map[queueKey]*queue{}, gaps: map[string]*gaps{},
+		activity: map[queueKey]map[int64]activity{},
 		period: trail.LedgerQuery{Topic: q.Topic, Group: q.Group.Name, FromMicros: q.FromMicros / 1000 * 1000,
 			ToMicros: q.ToMicros}}
+	r.chunkLimit.Store(math.MaxInt32)
 	basis, err := source.Basis(ctx, r.period)
 	if err != nil {
 		return nil, err
 	}
 	r.setBasis(&basis)
 	r.setGroup()
-	for _, step := range []func(context.Context) error{r.findSpans, r.findReached, r.checkCopies, r.judgeCopies} {
+	for _, step := range []func(context.Context) error{r.findSpans, r.findActivity, r.checkCopies, r.indexCopies} {
 		if err := step(ctx); err != nil {
 			return nil, err
 		}
@@ -141,6 +149,8 @@ func (r *Reconciliation) setGroup() {
 
 // queue returns the state of a queue, creating it if necessary.
 func (r *Reconciliation) queue(broker, topic string, id int32) *queue {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	key := queueKey{broker, topic, id}
 	q := r.queues[key]
 	if q == nil {
@@ -155,9 +165,9 @@ func (r *Reconciliation) queue(broker, topic string, id int32) *queue {
 }
 
 // findSpans determines the offsets of the period. The log decides for the messages that it still has.
-func (r *Reconciliation) findSpans(ctx context.Context) error {
+func (r *Reconciliation) findSpans(ctx context.Context) (err error) {
 	p := r.period
-	recorded, err := r.source.Stored(ctx, p)
+	r.recorded, err = r.source.Stored(ctx, p, 0)
 	if err != nil {
 		return err
 	}
@@ -166,8 +176,8 @@ func (r *Reconciliation) findSpans(ctx context.Context) error {
 		return err
 	}
 	inTrail := map[queueKey]trail.Span{}
-	for _, s := range recorded {
-		inTrail[queueKey{s.Broker, p.Topic, s.QueueID}] = s
+	for _, t := range r.recorded {
+		inTrail[queueKey{t.Broker, p.Topic, t.QueueID}] = trail.Span{Broker: t.Broker, QueueID: t.QueueID, Range: t.Range}
 	}
 	counted := func(broker string) bool { // by the trail alone
 		return r.gapsOf(broker).log.between(p.FromMicros, p.ToMicros) == nil
@@ -217,15 +227,6 @@ func (r *Reconciliation) widen(q trail.LedgerQuery) trail.LedgerQuery {
 	return q
 }
 
-func (r *Reconciliation) findReached(ctx context.Context) error {
-	spans, err := r.source.Reached(ctx, r.untilNow(r.period.Topic, r.period.FromMicros))
-	for _, s := range spans {
-		q := r.queue(s.Broker, r.period.Topic, s.QueueID)
-		*q.Survey = fate.Survey{Reached: s.To, Filter: s.Subscription}
-	}
-	return err
-}
-
 // checkCopies sets copiesMissing. A gap after a message was consumed can hide a replay of it. That would make every
 // earlier message unknown, but the offsets of the retry topics show whether any copy is missing at all.
 func (r *Reconciliation) checkCopies(ctx context.Context) error {
@@ -235,7 +236,7 @@ func (r *Reconciliation) checkCopies(ctx context.Context) error {
 	for _, topic := range r.period.RetryTopics() {
 		q := r.untilNow(topic, r.period.FromMicros)
 		q.ToMicros = q.ToMicros / 1000 * 1000
-		recorded, err := r.source.Stored(ctx, q)
+		recorded, err := r.source.Stored(ctx, q, 0)
 		if err != nil {
 			return err
 		}
@@ -247,7 +248,7 @@ func (r *Reconciliation) checkCopies(ctx context.Context) error {
 			r.copiesMissing = r.copiesMissing || s.Messages < s.To-s.From
 		}
 		for _, l := range logged {
-			r.copiesMissing = r.copiesMissing || l.From < l.To && !slices.ContainsFunc(recorded, func(s trail.Span) bool {
+			r.copiesMissing = r.copiesMissing || l.From < l.To && !slices.ContainsFunc(recorded, func(s trail.Tally) bool {
 				return s.Broker == l.Broker && s.QueueID == l.QueueID && s.From <= l.From && s.To >= l.To
 			})
 		}
@@ -255,43 +256,28 @@ func (r *Reconciliation) checkCopies(ctx context.Context) error {
 	return nil
 }
 
-// A visitor receives the outcome of a message. stored is 0 if it is unknown.
-type visitor func(span *trail.Span, offset, stored int64, o *Outcome) error
-
-// classify visits each message of the slices, in order.
-func (r *Reconciliation) classify(ctx context.Context, parts []slice, visit visitor) error {
-	lastStored := map[*queue]int64{}
-	for _, part := range parts {
-		err := r.eachChunk(ctx, r.period.Topic, part.spans, chunkMessages,
-			func(c *chunk) error { return r.readMessages(ctx, part.stored, c) },
-			func(c *chunk) error { return r.classifyChunk(c, lastStored, visit) })
-		if err != nil {
-			return err
+// nextLimit returns the lowest offset above the given one at which the group's state can change an outcome.
+func (q *queue) nextLimit(offset int64) int64 {
+	next := int64(math.MaxInt64)
+	for _, limit := range [...]int64{q.Min, q.End, q.Committed, q.Next, q.Survey.Reached} {
+		if limit > offset {
+			next = min(next, limit)
 		}
 	}
-	return nil
+	for i := 0; offset < q.Min && i < len(q.unread); i++ {
+		for _, limit := range [...]int64{q.unread[i].From, q.unread[i].To} {
+			if limit > offset {
+				next = min(next, limit)
+			}
+		}
+	}
+	return next
 }
 
-// classifyChunk visits each message of c. lastStored has the store time of the last recorded message that was visited
-// in each queue, which tells which gap explains the unrecorded ones after it.
-func (r *Reconciliation) classifyChunk(c *chunk, lastStored map[*queue]int64, visit visitor) error {
-	var o Outcome
-	for i := range c.spans {
-		span := &c.spans[i]
-		q := r.queue(span.Broker, r.period.Topic, span.QueueID)
-		marks, previous := c.marks[span.QueueID].marks, cmp.Or(lastStored[q], r.period.FromMicros)
-		for j := range marks {
-			m, offset := &marks[j], span.From+int64(j)
-			if m.stored == 0 {
-				o = r.unrecorded(q, previous)
-			} else {
-				o, previous = r.outcome(q, offset, m), m.stored
-			}
-			if err := visit(span, offset, m.stored, &o); err != nil {
-				return err
-			}
-		}
-		lastStored[q] = previous
-	}
-	return nil
+// changesBetween reports whether a gap ends, or retention deleted messages, in a time range. Messages that were stored on
+// either side of such a moment can have different outcomes.
+func (q *queue) changesBetween(from, to int64) bool {
+	ends := func(g trail.Gap) bool { return from <= g.ToMicros && g.ToMicros <= to }
+	return slices.ContainsFunc(q.log, ends) || slices.ContainsFunc(q.journal, ends) || slices.ContainsFunc(q.state, ends) ||
+		slices.ContainsFunc(q.unread, func(u unread) bool { return from <= u.at && u.at <= to })
 }

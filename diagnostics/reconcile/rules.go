@@ -26,16 +26,6 @@ func (r *Reconciliation) unrecorded(q *queue, after int64) Outcome {
 		Gap: first(q.log.between(after-clockSlack, r.period.ToMicros+clockSlack), fallback)}
 }
 
-// outcome returns the outcome of a message of the topic.
-func (r *Reconciliation) outcome(q *queue, offset int64, m *mark) Outcome {
-	if q.chains != nil {
-		if c := q.chains[offset]; c != nil {
-			return r.chainOutcome(q, m, c)
-		}
-	}
-	return r.single(q, offset, m)
-}
-
 // single returns the outcome of a message of which the group has no other copy.
 func (r *Reconciliation) single(q *queue, offset int64, m *mark) Outcome {
 	total := tally{since: m.stored}

@@ -1,50 +1,161 @@
 package reconcile
 
 import (
+	"cmp"
 	"context"
+	"math"
 	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// maxSlices limits the number of queries.
-const maxSlices = 1000
+// The usual size of a slice. With its records, it takes about 50 MB.
+const (
+	sliceMessages = 50_000_000
+	sliceCopies   = 80_000
+	sliceCells    = 50_000 // of each kind
+)
 
-// A slice is a part of the period's messages.
+// workers is the number of slices that are classified at once, so that one is read while the other is judged.
+const workers = 2
+
+// A slice is the part of the period's messages that one broker group stored in a window of time. The trail is sorted by
+// time first, so reading one queue after the other would scan it once for each.
 type slice struct {
-	spans  []trail.Span
-	stored trail.LedgerQuery // a time range that covers these messages' store times
+	window  trail.LedgerQuery
+	spans   []trail.Span // in different queues
+	tallies map[int32][]trail.Tally
+	after   map[int32]int64 // the store time of the last message before each span that the trail has
+	origins trail.Origins
 }
 
-// slicesByTime divides the period's messages into slices that fill about one chunk each.
-//
-// The trail is sorted by time first, so reading one queue over the whole period scans the rows of all queues. Doing that
-// for each chunk would take quadratic time.
-func (r *Reconciliation) slicesByTime(ctx context.Context) (all []slice, err error) {
-	rest, messages := slices.Clone(r.spans), int64(0)
-	for _, s := range rest {
-		messages += s.To - s.From
+// A slicer divides spans into slices, in the order of time.
+type slicer struct {
+	*Reconciliation
+	step  int64        // of the tallies
+	rest  []trail.Span // what is not in a slice yet
+	after map[queueKey]int64
+	// clip returns the part of a span that is still wanted.
+	clip func(trail.Span) trail.Span
+	emit func(*slice)
+}
+
+// eachSlice calls use for each slice of ordered spans, from several goroutines. No tally of a slice crosses a multiple of
+// stepMicros, unless that is 0.
+func (r *Reconciliation) eachSlice(ctx context.Context, spans []trail.Span, stepMicros int64, clip func(trail.Span) trail.Span,
+	use func(context.Context, *slice) error) error {
+	running, inner := errgroup.WithContext(ctx)
+	running.SetLimit(workers)
+	s := slicer{r, tallyStep(stepMicros), slices.Clone(spans), map[queueKey]int64{}, clip,
+		func(part *slice) { running.Go(func() error { return use(inner, part) }) }}
+	err := s.divide(inner, r.period, r.recorded)
+	return cmp.Or(running.Wait(), err)
+}
+
+// tallyStep returns a step of at most a minute that divides the given one, if there is one in whole seconds.
+func tallyStep(step int64) int64 {
+	a, b := time.Minute.Microseconds(), step
+	for b > 0 {
+		a, b = b, a%b
 	}
-	from, to := r.period.FromMicros, r.period.ToMicros
-	n := min(messages/(chunkMessages*3/4)+1, maxSlices)
-	q := r.period
-	for i := int64(1); i < n; i++ {
-		q.ToMicros = from + (to-from)/n*i
-		stored, err := r.source.Stored(ctx, q)
+	if step > 0 && (step <= time.Minute.Microseconds() || a < time.Second.Microseconds()) {
+		return step
+	}
+	return a
+}
+
+// divide slices a window, whose messages the tallies count.
+func (s *slicer) divide(ctx context.Context, window trail.LedgerQuery, tallies []trail.Tally) error {
+	length := window.ToMicros - window.FromMicros
+	width := length / int64(math.Ceil(s.load(tallies, length)))
+	for _, unit := range []int64{time.Minute.Microseconds(), trail.CellMicros, 1000} { // aligned windows are cheaper to read
+		if width >= 2*unit || unit == 1000 {
+			width = max(width/unit, 1) * unit
+			break
+		}
+	}
+	for part := window; part.FromMicros < window.ToMicros && s.unfinished(); part.FromMicros = part.ToMicros {
+		if part.ToMicros = min(window.ToMicros, (part.FromMicros/width+1)*width); length < 2*width {
+			part.ToMicros = window.ToMicros
+		}
+		tallies, err := s.source.Stored(ctx, part, s.step)
+		if err == nil && part != window && s.load(tallies, part.ToMicros-part.FromMicros) >= 2 {
+			err = s.divide(ctx, part, tallies)
+		} else if err == nil {
+			s.cut(part, tallies)
+		}
 		if err != nil {
-			return nil, err
+			return err
 		}
-		part := slice{stored: r.widen(q)}
-		for _, s := range stored {
-			if k, ok := slices.BinarySearchFunc(rest, s, compareQueues); ok {
-				span := rest[k]
-				span.To = min(max(s.To, span.From), span.To)
-				part.spans, rest[k].From = append(part.spans, span), span.To
-			}
-		}
-		slices.SortFunc(part.spans, compareQueues)
-		all, q.FromMicros = append(all, part), q.ToMicros
 	}
-	q.ToMicros = r.period.ToMicros
-	return append(all, slice{rest, r.widen(q)}), nil
+	return nil
+}
+
+// load returns the size of a window, in slices. It is at least 1.
+func (s *slicer) load(tallies []trail.Tally, length int64) float64 {
+	var messages, copies float64
+	for _, t := range tallies {
+		messages += float64(t.Messages)
+	}
+	for broker, positions := range positionsOf(tallies) {
+		n, _ := s.copies.within(broker, positions)
+		copies += n
+	}
+	cells := min(messages, float64(length/min(s.step, trail.CellMicros))*float64(len(s.spans)))
+	return max(1, messages/sliceMessages, copies/sliceCopies, cells/sliceCells)
+}
+
+// positionsOf returns the part of each broker group's log that has the tallied messages.
+func positionsOf(tallies []trail.Tally) map[string]trail.Range {
+	all := map[string]trail.Range{}
+	for _, t := range tallies {
+		p, ok := all[t.Broker]
+		if !ok {
+			p = t.Positions
+		}
+		all[t.Broker] = trail.Range{From: min(p.From, t.Positions.From), To: max(p.To, t.Positions.To)}
+	}
+	return all
+}
+
+func (s *slicer) unfinished() bool {
+	return slices.ContainsFunc(s.rest, func(span trail.Span) bool { span = s.clip(span); return span.From < span.To })
+}
+
+// cut emits the slices of a window. The last window also gets the offsets that no tally includes.
+func (s *slicer) cut(window trail.LedgerQuery, tallies []trail.Tally) {
+	byQueue := map[queueKey][]trail.Tally{}
+	for _, t := range tallies {
+		key := queueKey{t.Broker, window.Topic, t.QueueID}
+		byQueue[key] = append(byQueue[key], t)
+	}
+	byBroker := map[string]*slice{}
+	for i, span := range s.rest {
+		key := queueKey{span.Broker, window.Topic, span.QueueID}
+		after, end := cmp.Or(s.after[key], s.period.FromMicros), span.From
+		for _, t := range byQueue[key] {
+			end, s.after[key] = max(end, t.To), max(s.after[key], t.LastMicros)
+		}
+		if window.ToMicros < s.period.ToMicros {
+			span.To = min(span.To, end)
+		}
+		s.rest[i].From = span.To
+		if span = s.clip(span); span.From >= span.To {
+			continue
+		}
+		part := byBroker[span.Broker]
+		if part == nil {
+			part = &slice{window: window, tallies: map[int32][]trail.Tally{}, after: map[int32]int64{}}
+			byBroker[span.Broker] = part
+		}
+		part.spans, part.tallies[span.QueueID], part.after[span.QueueID] = append(part.spans, span), byQueue[key], after
+	}
+	positions := positionsOf(tallies)
+	for broker, part := range byBroker {
+		part.origins = trail.Origins{Broker: broker, Positions: positions[broker]}
+		s.emit(part)
+	}
 }

@@ -143,32 +143,20 @@ func (r *Reconciliation) Statement(ctx context.Context) (*Statement, error) {
 // OverTime is like Statement, but also divides the rows into intervals of stepMicros, unless that is 0. A message that
 // the trail lacks has no known time, and is in no interval.
 func (r *Reconciliation) OverTime(ctx context.Context, stepMicros int64) (*Statement, []Part, error) {
-	parts, err := r.slicesByTime(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	byTime := timeline{step: stepMicros, counts: map[Part]int64{}}
-	counts := map[Outcome]*int64{}
-	var last Outcome
-	var count *int64
-	err = r.classify(ctx, parts, func(_ *trail.Span, _, stored int64, o *Outcome) error {
-		byTime.add(stored, o)
-		if o.Consumer = ""; count == nil || *o != last { // neighbors usually have the same outcome
-			last, count = *o, counts[*o]
-			if count == nil {
-				count = new(int64)
-				counts[last] = count
-			}
+	byTime, counts := timeline{}, map[Outcome]int64{}
+	err := r.classify(ctx, r.spans, stepMicros, func(s trail.Span) trail.Span { return s }, func(runs []run) {
+		for i := range runs {
+			byTime.add(&runs[i], stepMicros)
+			runs[i].Consumer = ""
+			counts[runs[i].Outcome] += runs[i].messages
 		}
-		*count++
-		return nil
 	})
 	if err != nil {
 		return nil, nil, err
 	}
 	s := r.Header()
 	for o, n := range counts {
-		s.Rows[slices.Index(Rows, o.Row)].add(&o, *n)
+		s.Rows[slices.Index(Rows, o.Row)].add(&o, n)
 	}
 	for i := range s.Rows {
 		s.Rows[i].sort()
@@ -183,10 +171,7 @@ func (r *Reconciliation) OverTime(ctx context.Context, stepMicros int64) (*State
 func (r *Reconciliation) Header() *Statement {
 	s := &Statement{Topic: r.period.Topic, Group: r.period.Group, FromMicros: r.period.FromMicros,
 		ToMicros: r.period.ToMicros, AsOfMicros: r.asOf, InLog: r.inLog, Exact: r.exact, Coverage: r.coverage,
-		TopicDeletedMicros: r.topicDeleted}
-	for _, span := range r.spans {
-		s.Stored += span.To - span.From
-	}
+		Stored: sizeOf(r.spans), TopicDeletedMicros: r.topicDeleted}
 	for _, row := range Rows {
 		s.Rows = append(s.Rows, RowTotal{Row: row})
 	}

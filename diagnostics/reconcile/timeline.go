@@ -13,39 +13,24 @@ type Part struct {
 	Messages   int64  `json:"messages"`         // number of messages
 }
 
-// A timeline counts messages by the interval in which they were stored. Intervals start at multiples of step.
-type timeline struct {
-	step   int64
-	counts map[Part]int64 // keyed by the fields other than Messages
-	run    Part           // the latest neighbors that are alike
-}
+// A timeline counts messages by the interval in which they were stored. It is keyed by the fields other than Messages.
+type timeline map[Part]int64
 
-func (t *timeline) add(stored int64, o *Outcome) {
-	if t.step == 0 || stored == 0 {
+// add counts a run in the interval that starts at a multiple of step.
+func (t timeline) add(r *run, step int64) {
+	if step == 0 || r.first == 0 {
 		return
 	}
-	p := Part{FromMicros: stored - stored%t.step, Row: o.Row, Messages: t.run.Messages}
-	if o.Row == Pending {
-		p.Reason = o.Reason
+	p := Part{FromMicros: r.first - r.first%step, Row: r.Row}
+	if r.Row == Pending {
+		p.Reason = r.Reason
 	}
-	if p != t.run {
-		t.flush()
-		t.run, t.run.Messages = p, 0
-	}
-	t.run.Messages++
+	t[p] += r.messages
 }
 
-func (t *timeline) flush() {
-	if key := t.run; key.Messages > 0 {
-		key.Messages = 0
-		t.counts[key] += t.run.Messages
-	}
-}
-
-// parts ends the count. The result is ordered by time, and then like a statement.
-func (t *timeline) parts() (all []Part) {
-	t.flush()
-	for p, n := range t.counts {
+// parts returns the counts, ordered by time and then like a statement.
+func (t timeline) parts() (all []Part) {
+	for p, n := range t {
 		p.Messages = n
 		all = append(all, p)
 	}

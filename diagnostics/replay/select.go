@@ -114,7 +114,7 @@ func newestCopies(all []trail.Message) []trail.Message {
 func (s *Sources) affected(ctx context.Context, j *Job) (ids []string, complete bool, err error) {
 	sel := &j.Request.Selection
 	q := review.Query{Group: j.Group, Topic: sel.Topic, FromMicros: sel.FromMicros, ToMicros: sel.ToMicros, Now: time.Now(),
-		Late: cmp.Or(time.Duration(sel.LateMicros)*time.Microsecond, review.DefaultLate), ReplayFor: reviewTimeout,
+		Effect: sel.Effect, Late: cmp.Or(time.Duration(sel.LateMicros)*time.Microsecond, review.DefaultLate), ReplayFor: reviewTimeout,
 		Topics: s.Broker.InspectTopics(), Groups: s.Broker.InspectGroups()}
 	if err := q.Validate(); err != nil {
 		return nil, false, invalid("%v", err)

@@ -22,13 +22,14 @@ const (
 )
 
 const (
-	// maxLookups limits the messages that one review reads by offset.
+	// maxLookups limits the messages that one review reads by offset, unless the query is exhaustive.
 	maxLookups   = 2_000_000
+	identifyCost = 10 // a message that is read without its ID and keys counts as this fraction of one
 	maxImpact    = 1000
-	queryRanges  = 100       // offset ranges per lookup query
-	nearby       = 256       // ranges at most this many offsets apart are read as one
-	repeatsPart  = 2_000_000 // messages in one search for repeated IDs
-	failuresPart = trail.HistoryRows / 2
+	queryRanges  = 100 // offset ranges per lookup query
+	nearby       = 256 // ranges at most this many offsets apart are read as one
+	// maxRepeatSearch limits the messages among which duplicates are searched, unless the query is exhaustive.
+	maxRepeatSearch = 10_000_000
 )
 
 // A Message is one effect on one message.
@@ -81,7 +82,9 @@ type lister struct {
 	visit   func(*Message) error
 	failure error // the error that visit returned
 	impact  map[reader]*Impact
+	listed  map[string]int // by effect
 	lookups int
+	chosen  int64 // late messages that are read although they could be counted
 }
 
 var errTooManyLookups = errors.New("too many lookups")
@@ -89,11 +92,15 @@ var errTooManyLookups = errors.New("too many lookups")
 // Affected calls visit for each effect on a message, with late messages last, and fills Impact. It returns an error
 // only if visit does. If a trail query fails or a limit is reached, it adds a note and stops.
 func (r *Review) Affected(ctx context.Context, visit func(*Message) error) error {
-	l := &lister{Review: r, ctx: ctx, visit: visit, impact: map[reader]*Impact{}}
+	l := &lister{Review: r, ctx: ctx, visit: visit, impact: map[reader]*Impact{}, listed: map[string]int{}}
 	var err error
-	for _, list := range []func() error{l.failures, l.repeats, l.redeliveries, l.late} {
-		if err == nil && r.FromMicros < r.ToMicros {
-			err = list()
+	for _, step := range []struct {
+		effects []string
+		list    func() error
+	}{{[]string{DeadLettered, Retried}, l.failures}, {[]string{SentTwice, SameID}, l.repeats},
+		{[]string{Redelivered, Retried}, l.redeliveries}, {[]string{Late}, l.late}} {
+		if err == nil && r.FromMicros < r.ToMicros && (r.query.Effect == "" || slices.Contains(step.effects, r.query.Effect)) {
+			err = step.list()
 		}
 	}
 	if err == nil {
@@ -127,12 +134,28 @@ func (r *Review) Affected(ctx context.Context, visit func(*Message) error) error
 	return nil
 }
 
-// add completes effect with the fields of m, counts it and passes it to visit, unless its group or topic is outside
-// the query.
+// add counts and lists an effect on m.
 func (l *lister) add(m *trail.Message, effect Message) error {
+	effect.Topic = m.UserTopic()
+	l.count(&effect, 1)
+	return l.list(m, effect)
+}
+
+// list completes effect with the fields of m and passes it to visit, unless its group or topic is outside the query.
+func (l *lister) list(m *trail.Message, effect Message) error {
 	effect.Topic, effect.ID, effect.Keys, effect.Tag = m.UserTopic(), m.ID, m.Keys, m.Tag
-	if l.skips(effect.Group, effect.Topic) {
+	if l.skips(effect.Group, effect.Topic) || l.query.Examples > 0 && (l.listed[effect.Effect] == l.query.Examples || m.ID == "") {
 		return nil
+	}
+	l.listed[effect.Effect]++
+	l.failure = l.visit(&effect)
+	return l.failure
+}
+
+// count counts n messages with an effect, unless its group or topic is outside the query.
+func (l *lister) count(effect *Message, n int64) {
+	if l.skips(effect.Group, effect.Topic) {
+		return
 	}
 	key := reader{effect.Group, effect.Topic}
 	i := l.impact[key]
@@ -142,53 +165,47 @@ func (l *lister) add(m *trail.Message, effect Message) error {
 	}
 	switch effect.Effect {
 	case DeadLettered:
-		i.DeadLettered++
+		i.DeadLettered += n
 	case Retried:
-		i.Retried++
+		i.Retried += n
 	case Late:
-		i.Late++
+		i.Late += n
 		i.LongestMicros = max(i.LongestMicros, effect.WaitedMicros)
 	default:
-		i.Duplicated++
+		i.Duplicated += n
 	}
-	l.failure = l.visit(&effect)
-	return l.failure
 }
 
-// inParts divides the message IDs into the given number of parts, runs query once for each part, and calls use for
-// each row. It adds a note if a result reaches the row limit.
-func (l *lister) inParts(parts int64, query func(context.Context, trail.HistoryQuery) ([]trail.Copies, error),
-	use func(*trail.Copies) error) error {
-	q := trail.HistoryQuery{FromMicros: l.FromMicros, ToMicros: l.ToMicros, Group: l.query.Group, Parts: int(parts)}
-	for ; q.Part < q.Parts; q.Part++ {
-		all, err := query(l.ctx, q)
-		if err != nil {
-			return err
-		}
-		for i := range all {
-			if err := use(&all[i]); err != nil {
-				return err
-			}
-		}
-		if len(all) == trail.HistoryRows {
-			l.note("too-many-messages")
-		}
-	}
-	return nil
+func (l *lister) reviewed() trail.HistoryQuery {
+	return trail.HistoryQuery{FromMicros: l.FromMicros, ToMicros: l.ToMicros, Group: l.query.Group, Topic: l.query.Topic}
 }
 
 func (l *lister) failures() error {
-	return l.inParts((l.failed+failuresPart-1)/failuresPart, l.history.Failures, func(c *trail.Copies) error {
-		effect := Message{Effect: Retried, Group: c.Owner(), AtMicros: c.AppendedMicros, Times: c.Count}
+	effectOf := func(c *trail.Copies) Message {
+		effect := Message{Effect: Retried, Group: c.Owner(), Topic: c.UserTopic(), AtMicros: c.AppendedMicros, Times: c.Count}
 		if c.Dead() {
 			effect.Effect = DeadLettered
 		}
-		return l.add(&c.Message, effect)
+		return effect
+	}
+	found := false
+	err := l.history.CountFailures(l.ctx, l.reviewed(), func(c *trail.Copies) error {
+		found = true
+		l.count(new(effectOf(c)), c.Count)
+		return nil
 	})
+	if err != nil || !found {
+		return err
+	}
+	return l.history.Failures(l.ctx, l.reviewed(), l.query.Examples, func(c *trail.Copies) error { return l.list(&c.Message, effectOf(c)) })
 }
 
 func (l *lister) repeats() error {
-	return l.inParts((l.sent+repeatsPart-1)/repeatsPart, l.history.Repeats, func(c *trail.Copies) error {
+	if l.sent > maxRepeatSearch && !l.query.Exhaustive && l.query.Effect == "" {
+		l.note("duplicates-not-searched", "messages", l.sent, "limit", maxRepeatSearch)
+		return nil
+	}
+	return l.history.Repeats(l.ctx, l.reviewed(), func(c *trail.Copies) error {
 		if l.query.Group != "" && l.readers[reader{l.query.Group, c.Topic}] == nil {
 			return nil
 		}
@@ -204,11 +221,12 @@ func (l *lister) sortedQueues() []trail.QueueRef {
 	return slices.SortedFunc(maps.Keys(l.queues), trail.CompareQueues)
 }
 
-// lookUp calls use for each message at the wanted offsets of a queue that was stored at or after since. It returns how
-// many it found.
-func (l *lister) lookUp(ref trail.QueueRef, wanted offsets, since int64, use func(*trail.Message) error) (found int64,
+// lookUp calls use for each message at the wanted offsets of a queue that was stored in a period. It returns how
+// many it found. It leaves out IDs and keys once an effect has enough examples.
+func (l *lister) lookUp(ref trail.QueueRef, wanted trail.Offsets, period trail.HistoryQuery, effect string,
+	use func(*trail.Message) error) (found int64,
 	err error) {
-	var ranges []trail.Range
+	var ranges trail.Offsets
 	for _, r := range wanted {
 		if n := len(ranges); n > 0 && r.From-ranges[n-1].To <= nearby {
 			ranges[n-1].To = r.To
@@ -217,31 +235,26 @@ func (l *lister) lookUp(ref trail.QueueRef, wanted offsets, since int64, use fun
 		}
 	}
 	for len(ranges) > 0 {
-		if l.lookups >= maxLookups {
+		if l.lookups >= maxLookups*identifyCost && !l.query.Exhaustive {
 			return found, errTooManyLookups
 		}
 		// A query asks for no more offsets than it may return, so that the server sorts few rows.
-		var batch []trail.Range
-		for room := int64(trail.HistoryRows); len(ranges) > 0 && len(batch) < queryRanges && room > 0; {
-			r := trail.Range{From: ranges[0].From, To: min(ranges[0].To, ranges[0].From+room)}
-			batch, room, ranges[0].From = append(batch, r), room-(r.To-r.From), r.To
-			if r.To == ranges[0].To {
-				ranges = ranges[1:]
-			}
+		identify := l.query.Examples == 0 || l.listed[effect] < l.query.Examples
+		size, cost := int64(trail.HistoryRows), identifyCost
+		if !identify {
+			size, cost = size*identifyCost, 1
+		} else if l.query.Examples > 0 && found == 0 {
+			size /= identifyCost
 		}
-		all, err := l.history.AtOffsets(l.ctx, ref, batch, since, l.ToMicros)
-		if err != nil {
-			return found, err
-		}
-		l.lookups += len(all)
-		for i := range all {
-			if !wanted.has(all[i].QueueOffset) {
-				continue
+		err := l.history.AtOffsets(l.ctx, period, ref, ranges.Take(size, queryRanges), identify, func(m *trail.Message) error {
+			if l.lookups += cost; !wanted.Has(m.QueueOffset) {
+				return nil
 			}
 			found++
-			if err := use(&all[i]); err != nil {
-				return found, err
-			}
+			return use(m)
+		})
+		if err != nil {
+			return found, err
 		}
 	}
 	return found, nil
@@ -283,12 +296,12 @@ func (l *lister) confirmEarlier(ref trail.QueueRef, group string, ledger *ledger
 	slices.SortFunc(ledger.behind, byOffset)
 	span := trail.Range{From: ledger.behind[0].From, To: ledger.behind[len(ledger.behind)-1].To}
 	ranges, err := l.history.Delivered(l.ctx, ref, group, span, l.past.Coverage.FromMicros)
-	var earlier offsets
+	var earlier trail.Offsets
 	for _, r := range ranges {
-		earlier.add(r.From, r.To)
+		earlier.Add(r.From, r.To)
 	}
 	for _, b := range ledger.behind {
-		repeated, _ := earlier.split(b.From, b.To)
+		repeated, _ := earlier.Split(b.From, b.To)
 		ledger.again = appendTimed(ledger.again, repeated, b.To, b)
 	}
 	return err
@@ -296,12 +309,18 @@ func (l *lister) confirmEarlier(ref trail.QueueRef, group string, ledger *ledger
 
 func (l *lister) redeliveriesOf(ref trail.QueueRef, group string, ledger *ledger) error {
 	slices.SortFunc(ledger.again, byOffset)
-	var wanted offsets
+	var wanted trail.Offsets
 	for _, r := range ledger.again {
-		wanted.add(r.From, r.To)
+		wanted.Add(r.From, r.To)
 	}
 	rest, open := ledger.again, []timed(nil) // rest starts after the current offset, and open includes it
-	found, err := l.lookUp(ref, wanted, 0, func(m *trail.Message) error {
+	// If there are both kinds, the one with fewer examples decides whether IDs are read.
+	needsExamples := Redelivered
+	if slices.ContainsFunc(rest, func(r timed) bool { return r.retry }) &&
+		(l.listed[Retried] < l.listed[Redelivered] || !slices.ContainsFunc(rest, func(r timed) bool { return !r.retry })) {
+		needsExamples = Retried
+	}
+	found, err := l.lookUp(ref, wanted, trail.HistoryQuery{ToMicros: l.ToMicros}, needsExamples, func(m *trail.Message) error {
 		for ; len(rest) > 0 && rest[0].From <= m.QueueOffset; rest = rest[1:] {
 			open = append(open, rest[0])
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/tracing/trail/fate"
 )
 
 const (
@@ -28,6 +29,9 @@ type history struct {
 	gaps        []trail.Gap
 	leaders     []trail.Leadership
 	lookupErr   error
+	read        int // messages that were read by offset
+	merges      bool
+	twin        bool // the topic has a second queue, with the same rows
 	periods     int
 }
 
@@ -72,27 +76,76 @@ func oldest[T any](all []T, q trail.HistoryQuery, at func(T) int64) (found []T) 
 	return found[:min(len(found), trail.HistoryRows)]
 }
 
-func (h *history) Period(_ context.Context, q trail.HistoryQuery, _ int64) (p trail.Period, err error) {
+var (
+	acknowledged = fate.Acknowledged.Outcome()
+	reset        = fate.Reset.Outcome()
+	rewound      = fate.Rewound.Outcome()
+)
+
+func twice[T any](rows []T, change func(*T)) (all []T) {
+	for _, row := range rows {
+		all = append(all, row, row)
+		change(&all[len(all)-1])
+	}
+	return all
+}
+
+func (h *history) Period(_ context.Context, q trail.HistoryQuery) (p trail.Period, err error) {
 	h.periods++
-	for _, m := range oldest(h.messages, q, func(m trail.Message) int64 { return m.AppendedMicros }) {
-		p.Tallies = append(p.Tallies, trail.Tally{Message: m, FirstOffset: m.QueueOffset, Messages: 1, Bytes: 100})
+	for _, m := range h.messages {
+		at, n := m.AppendedMicros, len(p.Tallies)
+		if m.Topic != "orders" || at < q.FromMicros || at >= q.ToMicros {
+			continue
+		}
+		if n == 0 || floor(p.Tallies[n-1].FirstMicros) != floor(at) {
+			p.Tallies, n = append(p.Tallies, trail.Tally{QueueRef: trail.QueueRef{Broker: m.Broker, Topic: m.Topic},
+				Range: trail.Range{From: m.QueueOffset}, Whole: true, FirstMicros: at}), n+1
+		}
+		t := &p.Tallies[n-1]
+		t.To, t.Messages, t.LastMicros = m.QueueOffset+1, t.Messages+1, at
 	}
 	p.Deliveries = oldest(h.deliveries, q, func(d trail.StoredDelivery) int64 { return d.SentMicros })
-	p.Settlements = oldest(h.settlements, q, func(s trail.Settlement) int64 { return s.AtMicros })
+	for _, s := range oldest(h.settlements, q, func(s trail.Settlement) int64 { return s.AtMicros }) {
+		p.Settlements = append(p.Settlements, trail.MergedSettlement{Settlement: s, FirstMicros: s.AtMicros})
+		if h.merges { // as far as a cell can blur it
+			merged := &p.Settlements[len(p.Settlements)-1]
+			merged.FirstMicros, merged.AtMicros = floor(s.AtMicros), floor(s.AtMicros)+step-1
+			if s.Outcome == "sent-back" {
+				merged.To += 100
+			}
+		}
+	}
+	if h.twin {
+		p.Tallies = twice(p.Tallies, func(t *trail.Tally) { t.QueueID++ })
+		p.Deliveries = twice(p.Deliveries, func(d *trail.StoredDelivery) { d.QueueID++ })
+		p.Settlements = twice(p.Settlements, func(s *trail.MergedSettlement) { s.QueueID++ })
+	}
 	p.Events = oldest(h.events, q, func(e trail.Event) int64 { return e.AtMicros })
 	return p, nil
 }
 
-func (h *history) AtOffsets(_ context.Context, _ trail.QueueRef, ranges []trail.Range, from,
-	to int64) (found []trail.Message, err error) {
+func (h *history) AtOffsets(_ context.Context, q trail.HistoryQuery, _ trail.QueueRef, ranges []trail.Range, _ bool,
+	visit func(*trail.Message) error) error {
+	err := h.lookupErr
 	for _, r := range ranges {
 		for _, m := range h.messages[r.From:r.To] {
-			if m.AppendedMicros >= from && m.AppendedMicros < to {
-				found = append(found, m)
+			if err == nil && m.AppendedMicros >= q.FromMicros && m.AppendedMicros < q.ToMicros {
+				h.read++
+				err = visit(&m)
 			}
 		}
 	}
-	return found, h.lookupErr
+	return err
+}
+
+func (h *history) Settled(_ context.Context, q trail.HistoryQuery, _ trail.QueueRef, groups []string, _ []trail.Range,
+	visit func(*trail.Settlement, trail.Range) error) (err error) {
+	for _, s := range h.settlements {
+		if err == nil && s.AtMicros >= q.FromMicros && s.AtMicros < q.ToMicros && slices.Contains(groups, s.Group) {
+			err = visit(&s, trail.Range{From: s.From, To: s.To})
+		}
+	}
+	return err
 }
 
 func (h *history) Delivered(_ context.Context, _ trail.QueueRef, group string, _ trail.Range,
@@ -105,12 +158,23 @@ func (h *history) Delivered(_ context.Context, _ trail.QueueRef, group string, _
 	return found, nil
 }
 
-func (h *history) Failures(context.Context, trail.HistoryQuery) ([]trail.Copies, error) {
-	return h.failures, nil
+func visitAll(all []trail.Copies, visit func(*trail.Copies) error) (err error) {
+	for i := 0; err == nil && i < len(all); i++ {
+		err = visit(&all[i])
+	}
+	return err
 }
 
-func (h *history) Repeats(context.Context, trail.HistoryQuery) ([]trail.Copies, error) {
-	return h.repeats, nil
+func (h *history) Failures(_ context.Context, _ trail.HistoryQuery, _ int, visit func(*trail.Copies) error) error {
+	return visitAll(h.failures, visit)
+}
+
+func (h *history) CountFailures(_ context.Context, _ trail.HistoryQuery, visit func(*trail.Copies) error) error {
+	return visitAll(h.failures, func(c *trail.Copies) error { return visit(&trail.Copies{Message: c.Message, Count: 1}) })
+}
+
+func (h *history) Repeats(_ context.Context, _ trail.HistoryQuery, visit func(*trail.Copies) error) error {
+	return visitAll(h.repeats, visit)
 }
 
 // fiveMinutes returns the query for the five minutes after epoch, a day later.

@@ -1,10 +1,21 @@
 package review
 
 import (
-	"maps"
+	"cmp"
+	"math"
 	"slices"
+	"sort"
 
 	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/tracing/trail/fate"
+)
+
+const (
+	// exactLate is the number of late messages that are read even if they are only counted. Beyond it, a longest wait can
+	// be too short by up to two buckets.
+	exactLate = 50_000
+	// settledAtOnce limits the offsets, summed over the groups, whose settlements are in memory together.
+	settledAtOnce = 1 << 20
 )
 
 // late lists the messages that were stored in the range and waited too long.
@@ -17,13 +28,17 @@ func (l *lister) late() error {
 		t := &l.query.Topics[i]
 		groupsOf[t.Name] = append(groupsOf[t.Name], t.Groups...)
 	}
-	for _, ref := range l.sortedQueues() {
+	queues := l.sortedQueues()
+	for i, ref := range queues {
+		l.progress(lateFrom, lateTo, int64(i), int64(len(queues)))
 		q := l.queues[ref]
 		if q.stored.To == 0 {
 			continue
 		}
-		ledgers := map[string]*ledger{}
-		for _, group := range slices.Sorted(slices.Values(groupsOf[ref.Topic])) {
+		// The messages after end cannot have waited long enough yet.
+		end := q.storedSince(l.ReadToMicros-l.LateMicros, q.stored.To)
+		var doubts []*waits
+		for _, group := range slices.Compact(slices.Sorted(slices.Values(groupsOf[ref.Topic]))) {
 			switch reading := l.readers[reader{group, ref.Topic}]; {
 			case l.skips(group, ref.Topic):
 			case l.broadcasts(group):
@@ -32,34 +47,147 @@ func (l *lister) late() error {
 				l.note("no-acknowledgements", "group", group)
 			case reading == nil || !reading.delivered:
 				l.note("inactive", "group", group, "topic", ref.Topic)
-			case q.ledgers[group] == nil:
-				ledgers[group] = &ledger{}
 			default:
-				ledgers[group] = q.ledgers[group]
+				w := &waits{ledger: cmp.Or(q.ledgers[group], &ledger{}), group: group, reading: reading}
+				if _, w.doubtful = w.prompt.Split(q.stored.From, end); len(w.doubtful) > 0 {
+					doubts = append(doubts, w)
+				}
 			}
 		}
-		if err := l.lateIn(ref, q, ledgers); err != nil {
+		if err := l.lateIn(ref, q, doubts); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (l *lister) lateIn(ref trail.QueueRef, q *queue, ledgers map[string]*ledger) error {
-	// The messages after end cannot have waited long enough yet.
-	end := q.storedSince(l.ReadToMicros-l.LateMicros, q.stored.To)
-	var wanted offsets
-	for _, ledger := range ledgers {
-		slices.SortFunc(ledger.slow, byOffset)
-		_, doubtful := ledger.onTime.split(q.stored.From, end)
-		for _, r := range doubtful {
-			wanted.add(r.From, r.To)
+// lateIn finds the late messages of a queue. It decides as much as it can from the merged settlements, then from the
+// individual ones, and reads the remaining messages.
+func (l *lister) lateIn(ref trail.QueueRef, q *queue, doubts []*waits) error {
+	for counted := false; ; {
+		var doubtful trail.Offsets
+		count := !counted && l.onlyCounts()
+		for _, w := range doubts {
+			if count {
+				w.complete(q, w.completions, l.LateMicros)
+				w.doubtful = l.countLate(ref, q, w, w.doubtful)
+			}
+			doubtful.AddAll(w.doubtful)
+		}
+		if counted = counted || count; len(doubtful) == 0 {
+			return nil
+		}
+		if err := l.lateAmong(ref, q, doubts, doubtful.Take(max(settledAtOnce/int64(len(doubts)), 1), math.MaxInt)); err != nil {
+			return err
 		}
 	}
-	groups := slices.Sorted(maps.Keys(ledgers))
-	_, err := l.lookUp(ref, wanted, l.FromMicros, func(m *trail.Message) error {
-		for _, group := range groups {
-			if effect, late := l.lateFor(group, ledgers[group], m); late {
+}
+
+// onlyCounts reports whether enough late messages have been chosen for listing.
+func (l *lister) onlyCounts() bool {
+	return l.query.Examples > 0 && l.chosen >= max(exactLate, int64(l.query.Examples))
+}
+
+// waits tells when one group first settled each of some offsets of a queue.
+type waits struct {
+	*ledger
+	*reading
+	group    string
+	doubtful trail.Offsets // not decided yet
+	onTime   trail.Offsets // settled in time, or never meant for the group
+	slow     []timed       // settled, and possibly late; ordered by offset
+}
+
+// A completion is a settlement that ends the wait of the messages in a range.
+type completion struct {
+	timed
+	kind fate.Kind
+	open bool // the start of the range is unknown
+}
+
+// complete fills in w from the settlements of some offsets. Messages count as on time if a reset or the group's starting
+// offset skipped them.
+func (w *waits) complete(q *queue, all []completion, lateMicros int64) {
+	slices.SortStableFunc(all, func(a, b completion) int { return cmp.Compare(a.at, b.at) })
+	var settled trail.Offsets
+	w.onTime, w.slow = nil, w.slow[:0]
+	for _, c := range all {
+		from := max(c.From, 0)
+		if c.open && c.kind == fate.Acknowledged { // a first commit also passes the messages from before the group started
+			from = w.first(c.To)
+			w.onTime.Add(0, from)
+		}
+		_, fresh := settled.Split(from, c.To)
+		for _, r := range fresh {
+			prompt := r.From
+			if c.kind != fate.Reset && c.kind != fate.Began {
+				prompt = max(q.storedSince(c.at-lateMicros, r.To), r.From)
+			}
+			if w.onTime.Add(prompt, r.To); r.From < prompt {
+				w.slow = append(w.slow, timed{Range: trail.Range{From: r.From, To: prompt}, at: c.at})
+			}
+		}
+		settled.Add(max(c.From, 0), c.To)
+	}
+	slices.SortFunc(w.slow, byOffset)
+}
+
+// settledAt returns the time at which an offset that is not on time was settled, or 0, and the next offset for which that
+// differs.
+func (w *waits) settledAt(offset int64) (at, next int64) {
+	switch i := sort.Search(len(w.slow), func(i int) bool { return w.slow[i].To > offset }); {
+	case i == len(w.slow):
+		return 0, math.MaxInt64
+	case w.slow[i].From <= offset:
+		return w.slow[i].at, w.slow[i].To
+	default:
+		return 0, w.slow[i].From
+	}
+}
+
+// lateAmong decides the lowest doubtful offsets of a queue, by the exact times of their settlements.
+func (l *lister) lateAmong(ref trail.QueueRef, q *queue, doubts []*waits, doubtful trail.Offsets) error {
+	var groups []string
+	for _, w := range doubts {
+		groups = append(groups, w.group)
+	}
+	completions := map[string][]completion{}
+	period := trail.HistoryQuery{FromMicros: max(l.past.Coverage.FromMicros, q.createdMicros), ToMicros: l.ReadToMicros}
+	err := l.history.Settled(l.ctx, period, ref, groups, doubtful, func(s *trail.Settlement, part trail.Range) error {
+		if kind := fate.KindOf(s.Outcome); kind.Advances() || kind.Returns() {
+			completions[s.Group] = append(completions[s.Group], completion{timed{Range: part, at: s.AtMicros}, kind, s.From < 0})
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	var wanted trail.Offsets
+	unread := make([]trail.Offsets, len(doubts)) // the messages that decide for each group
+	for i, w := range doubts {
+		w.complete(q, completions[w.group], l.LateMicros)
+		var slow trail.Offsets
+		for end := doubtful[len(doubtful)-1].To; len(w.doubtful) > 0 && w.doubtful[0].From < end; {
+			r := w.doubtful.Take(end-w.doubtful[0].From, 1)[0]
+			_, ranges := w.onTime.Split(r.From, r.To)
+			slow.AddAll(ranges)
+		}
+		unread[i] = l.countLate(ref, q, w, slow)
+		wanted.AddAll(unread[i])
+	}
+	_, err = l.lookUp(ref, wanted, q.storedAround(wanted, l.FromMicros, l.ToMicros), Late, func(m *trail.Message) error {
+		for i, w := range doubts {
+			if !unread[i].Has(m.QueueOffset) {
+				continue
+			}
+			effect, late := l.waited(w, ref.Broker, m.QueueOffset, m.AppendedMicros)
+			if !late {
+				continue
+			}
+			switch wanted, known := w.wants(m, w.subscription); {
+			case !known:
+				l.note("filter-unknown", "group", w.group, "topic", m.Topic)
+			case wanted:
 				if err := l.add(m, effect); err != nil {
 					return err
 				}
@@ -70,33 +198,62 @@ func (l *lister) lateIn(ref trail.QueueRef, q *queue, ledgers map[string]*ledger
 	return err
 }
 
-// lateFor reports whether a message is known to have been late for a group.
-func (l *lister) lateFor(group string, ledger *ledger, m *trail.Message) (Message, bool) {
-	if ledger.onTime.has(m.QueueOffset) {
-		return Message{}, false
+// countLate counts the messages that are late whatever their tags and exact store times, once enough late messages have been
+// chosen for listing. It returns the other offsets.
+func (l *lister) countLate(ref trail.QueueRef, q *queue, w *waits, all trail.Offsets) (unread trail.Offsets) {
+	for len(all) > 0 {
+		r := &all[0]
+		bucket, inBucket := q.bucketOf(r.From)
+		_, sameSettlement := w.settledAt(r.From)
+		unfiltered, sameDeliveries := w.unfiltered(r.From, w.subscription)
+		next, onTime := min(r.To, inBucket, sameSettlement, sameDeliveries), false
+		if i := w.onTime.After(r.From); i < len(w.onTime) && w.onTime[i].From <= r.From {
+			next, onTime = min(next, w.onTime[i].To), true
+		} else if i < len(w.onTime) {
+			next = min(next, w.onTime[i].From)
+		}
+		var first, last Message
+		late := !onTime && bucket != nil && bucket.whole && bucket.first >= l.FromMicros && unfiltered
+		if late {
+			first, late = l.waited(w, ref.Broker, r.From, bucket.first)
+		}
+		if late {
+			last, late = l.waited(w, ref.Broker, r.From, bucket.last)
+		}
+		switch {
+		case late && l.onlyCounts():
+			if last.Topic = ref.Topic; r.From == bucket.From {
+				last.WaitedMicros = first.WaitedMicros
+			}
+			l.count(&last, next-r.From)
+		case late:
+			l.chosen += next - r.From
+			fallthrough
+		default:
+			unread.Add(r.From, next)
+		}
+		all.Take(next-r.From, 1)
 	}
-	effect := Message{Effect: Late, Group: group, AtMicros: m.AppendedMicros, Times: 1}
-	until, reading := ledger.settledAt(m.QueueOffset), l.readers[reader{group, m.Topic}]
+	return unread
+}
+
+// waited reports whether a message that is not on time is known to have been late, provided that the group wanted it.
+func (l *lister) waited(w *waits, broker string, offset, stored int64) (Message, bool) {
+	effect := Message{Effect: Late, Group: w.group, AtMicros: stored, Times: 1}
+	until, _ := w.settledAt(offset)
 	if until == 0 {
 		// A group that started later may never have been meant to read this message.
-		startedLater := len(ledger.delivered) == 0 && len(ledger.settled) == 0 && reading.since > m.AppendedMicros
-		if startedLater || ledger.passed(m.QueueOffset) {
+		startedLater := len(w.ledger.delivered) == 0 && len(w.settled) == 0 && w.since > stored
+		if startedLater || w.passed(offset) {
 			return Message{}, false
 		}
 		until, effect.Pending = l.ReadToMicros, true
-		if deleted := l.deleted[group]; deleted > 0 {
+		if deleted := l.deleted[w.group]; deleted > 0 {
 			until, effect.Pending = deleted, false
 		}
 	}
-	effect.WaitedMicros = until - m.AppendedMicros
+	effect.WaitedMicros = until - stored
 	// A gap in the log could hide an earlier acknowledgment. The gap is reported separately.
-	need := trail.Need{Broker: m.Broker, Source: trail.SourceLog, FromMicros: m.AppendedMicros, ToMicros: until}
-	if effect.WaitedMicros <= l.LateMicros || !l.past.Coverage.Prove(need).Holds() {
-		return Message{}, false
-	}
-	wanted, known := ledger.wants(m, reading.subscription)
-	if !known {
-		l.note("filter-unknown", "group", group, "topic", m.Topic)
-	}
-	return effect, wanted && known
+	need := trail.Need{Broker: broker, Source: trail.SourceLog, FromMicros: stored, ToMicros: until}
+	return effect, effect.WaitedMicros > l.LateMicros && l.past.Coverage.Prove(need).Holds()
 }

@@ -2,6 +2,7 @@ package review
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"sort"
 
@@ -9,32 +10,52 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail/fate"
 )
 
-// Outcomes of settlements.
-var (
-	acknowledged = fate.Acknowledged.Outcome()
-	reset        = fate.Reset.Outcome()
-	rewound      = fate.Rewound.Outcome()
-	began        = fate.Began.Outcome()
-)
-
 // A queue holds what was stored in one queue, and what each consumer group did with it.
 type queue struct {
-	stored  trail.Range // in the reviewed range
-	marks   []mark      // one for each bucket with messages, oldest first
-	ledgers map[string]*ledger
+	stored        trail.Range // in the reviewed range
+	buckets       []bucket    // those with messages, oldest first
+	createdMicros int64       // when an earlier topic of the same name was deleted, or 0
+	ledgers       map[string]*ledger
 }
 
-// A mark is the first offset that was stored in a bucket.
-type mark struct{ bucket, offset int64 }
+// A bucket is the messages that a queue stored in one step of time.
+type bucket struct {
+	trail.Range
+	first, last int64 // store times
+	whole       bool  // the trail has each offset exactly once, and no other bucket has one of them
+}
 
 // storedSince returns the lowest offset known to have been stored at or after the given time, or end if there is none
 // below end.
 func (q *queue) storedSince(micros, end int64) int64 {
-	i := sort.Search(len(q.marks), func(i int) bool { return q.marks[i].bucket >= micros })
-	if i == len(q.marks) {
+	i := sort.Search(len(q.buckets), func(i int) bool { return q.buckets[i].first >= micros })
+	if i == len(q.buckets) {
 		return end
 	}
-	return min(q.marks[i].offset, end)
+	return min(q.buckets[i].From, end)
+}
+
+// bucketOf returns the bucket with an offset, or nil, and the next offset for which that differs.
+func (q *queue) bucketOf(offset int64) (*bucket, int64) {
+	switch i := sort.Search(len(q.buckets), func(i int) bool { return q.buckets[i].To > offset }); {
+	case i == len(q.buckets):
+		return nil, math.MaxInt64
+	case q.buckets[i].From <= offset:
+		return &q.buckets[i], q.buckets[i].To
+	default:
+		return nil, q.buckets[i].From
+	}
+}
+
+// storedAround narrows a time range to the buckets that overlap some offsets.
+func (q *queue) storedAround(wanted trail.Offsets, from, to int64) (period trail.HistoryQuery) {
+	period.FromMicros = to
+	for _, b := range q.buckets {
+		if i := wanted.After(b.From); i < len(wanted) && wanted[i].From < b.To {
+			period.FromMicros, period.ToMicros = min(period.FromMicros, max(b.first, from)), max(period.ToMicros, min(b.last+1, to))
+		}
+	}
+	return period
 }
 
 // A ledger records one consumer group's deliveries and completions in one queue.
@@ -43,18 +64,17 @@ type ledger struct {
 	lastClient string
 	// resetBelow is the end of the delivered offsets when the group's position was last moved.
 	resetBelow int64
-	// overlaps reports that offsets below the last commit have been delivered since that commit.
-	overlaps bool
 	// partial reports that an ordered pop redelivered several messages, and that only the first one's offset is known.
 	partial   bool
-	delivered offsets
+	delivered trail.Offsets
 	// filters holds the subscription of each delivered range, sorted by offset. Adjacent ranges with the same filter
 	// are merged.
 	filters []trail.Delivery
-	settled offsets
-	onTime  offsets // settled in time, or never meant for the group
-	slow    []timed // settled, and possibly late
-	again   []timed // delivered again in the reviewed range
+	settled trail.Offsets
+	prompt  trail.Offsets // certainly acknowledged in time
+	// completions holds the merged settlements that may concern other offsets, each with its earliest time.
+	completions []completion
+	again       []timed // delivered again in the reviewed range
 	// behind holds deliveries in the reviewed range that went back to offsets from before the replay. The group may or
 	// may not have received those before.
 	behind []timed
@@ -79,8 +99,7 @@ func (l *ledger) repeatsRow(d *trail.Delivery) bool {
 
 // deliver records a delivery. inRange reports whether it happened in the reviewed range.
 func (l *ledger) deliver(d *trail.StoredDelivery, inRange bool) {
-	repeated, fresh := l.delivered.split(d.From, d.To)
-	l.overlaps = l.overlaps || d.From < d.AgainTo || l.settled.has(d.From)
+	repeated, fresh := l.delivered.Split(d.From, d.To)
 	if inRange && d.Messages > 0 {
 		end := d.To
 		if int64(d.Messages)+int64(d.Filtered) < d.To-d.From {
@@ -89,14 +108,14 @@ func (l *ledger) deliver(d *trail.StoredDelivery, inRange bool) {
 		}
 		// Unless the group was reset, a gRPC consumer receives an unsettled offset again only when an ordered message
 		// is retried.
-		retry := d.Protocol == "grpc" && !l.settled.has(d.From) && d.From >= l.resetBelow
+		retry := d.Protocol == "grpc" && !l.settled.Has(d.From) && d.From >= l.resetBelow
 		l.again = appendTimed(l.again, repeated, end, timed{at: d.SentMicros, retry: retry})
 		l.behind = appendTimed(l.behind, fresh, min(end, d.AgainTo), timed{at: d.SentMicros})
 	}
 	for _, r := range fresh {
 		l.addFilter(&d.Delivery, r)
 	}
-	l.delivered.add(d.From, d.To)
+	l.delivered.Add(d.From, d.To)
 }
 
 // appendTimed appends a copy of like for each part of ranges that is below end.
@@ -155,49 +174,46 @@ func (l *ledger) wants(m *trail.Message, subscription string) (wanted, known boo
 	return k == fate.Received, k != fate.Unlisted
 }
 
-// settle records the first completion of each offset. Messages that were stored at or after promptMicros count as on
-// time, and so do those that a reset or the group's starting offset skipped.
-func (l *ledger) settle(q *queue, s *trail.Settlement, promptMicros int64) {
-	from, kind := max(s.From, 0), fate.KindOf(s.Outcome)
-	if n := len(l.delivered); n > 0 && (s.Outcome == reset || s.Outcome == rewound) {
-		l.resetBelow = l.delivered[n-1].To
+// unfiltered reports whether the group wanted every message around an offset, and returns the next offset for which that
+// or passed can differ. subscription applies if no delivery covers the offset.
+func (l *ledger) unfiltered(offset int64, subscription string) (all bool, next int64) {
+	d, next := &trail.Delivery{Subscription: subscription}, int64(math.MaxInt64)
+	if i := l.filterAfter(offset); i < len(l.filters) && l.filters[i].From <= offset {
+		d, next = &l.filters[i], l.filters[i].To
+	} else if i < len(l.filters) {
+		next = l.filters[i].From
 	}
-	switch {
-	case kind == fate.Reset || kind == fate.Began:
-		_, fresh := l.settled.split(from, s.To)
-		for _, r := range fresh {
-			l.onTime.add(r.From, r.To)
-		}
-	case kind == fate.Acknowledged || kind.Returns():
-		start := from
-		if s.From < 0 { // a first commit also passes the messages from before the group started
-			start = l.first(s.To)
-			l.onTime.add(0, start)
-		}
-		_, fresh := l.settled.split(start, s.To)
-		for _, r := range fresh {
-			prompt := max(q.storedSince(promptMicros, r.To), r.From)
-			l.onTime.add(prompt, r.To)
-			if r.From < prompt && r.From < q.stored.To && prompt > q.stored.From {
-				l.slow = append(l.slow, timed{Range: trail.Range{From: r.From, To: prompt}, at: s.AtMicros})
-			}
-		}
-	default:
-		return
-	}
-	l.settled.add(from, s.To)
+	return fate.Unfiltered(d), next
 }
 
-// settledAt returns the time at which an offset that is not on time was settled, or 0. slow must be sorted.
-func (l *ledger) settledAt(offset int64) int64 {
-	i := sort.Search(len(l.slow), func(i int) bool { return l.slow[i].To > offset })
-	if i < len(l.slow) && l.slow[i].From <= offset {
-		return l.slow[i].at
+// settle records a settlement. It counts as prompt for the messages that were stored at or after promptMicros.
+func (l *ledger) settle(q *queue, s *trail.MergedSettlement, promptMicros int64) {
+	from, kind := max(s.From, 0), fate.KindOf(s.Outcome)
+	if n := len(l.delivered); n > 0 && (kind == fate.Reset || kind == fate.Rewound) {
+		l.resetBelow = l.delivered[n-1].To
 	}
-	return 0
+	if !kind.Advances() && !kind.Returns() {
+		return
+	}
+	prompt := s.To
+	if kind == fate.Acknowledged || kind == fate.LeaseExpired {
+		prompt = max(q.storedSince(promptMicros, s.To), from)
+		l.prompt.Add(prompt, s.To)
+	}
+	if from < prompt && len(q.buckets) > 0 && prompt > q.buckets[0].From {
+		l.completions = append(l.completions, completion{timed{Range: trail.Range{From: from, To: s.To}, at: s.FirstMicros}, kind, s.From < 0})
+	}
+	if kind != fate.SentBack { // its range has holes
+		l.settled.Add(from, s.To)
+	}
+}
+
+// size returns the number of ranges that l holds.
+func (l *ledger) size() int {
+	return len(l.delivered) + len(l.settled) + len(l.prompt) + 2*(len(l.again)+len(l.behind)+len(l.completions)) + 16*len(l.filters)
 }
 
 // passed reports whether the group went past an offset without a delivery that covers it.
 func (l *ledger) passed(offset int64) bool {
-	return !l.delivered.has(offset) && l.delivered.after(offset) < len(l.delivered)
+	return !l.delivered.Has(offset) && l.delivered.After(offset) < len(l.delivered)
 }

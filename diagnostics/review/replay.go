@@ -7,16 +7,16 @@ import (
 
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/tracing/trail/fate"
 )
 
 const (
-	// maxRows limits the rows of one replay, and with them the memory of the ledgers.
-	maxRows = 5_000_000
-	// The first query reads a period of length firstPeriod, which matches the tables' sort order. Each later query
-	// reads twice as long a period, up to an hour, as long as the previous one had fewer than quietPeriod messages and
-	// was not truncated.
+	// maxRanges limits the memory of the ledgers, to about 100 MB.
+	maxRanges = 5_000_000
+	// The first query reads a period of length firstPeriod, which matches the tables' sort order. Each later query reads
+	// a period that should fill its longest list by two thirds, but at most maxGrowth times as long a period.
 	firstPeriod = 10 * time.Minute
-	quietPeriod = 1_000_000
+	maxGrowth   = 6
 )
 
 // A replayer passes rows to the ledgers.
@@ -26,10 +26,17 @@ type replayer struct{ *Review }
 func (r *Review) replay(ctx context.Context, start, end int64) error {
 	p := replayer{r}
 	deadline := time.Now().Add(r.query.ReplayFor)
-	at, length, rows := start, firstPeriod.Microseconds(), 0
-	for at < end && rows < maxRows && (at == start || time.Now().Before(deadline)) {
-		q := trail.HistoryQuery{FromMicros: at, ToMicros: min(at+length, end), Group: r.query.Group}
-		period, err := r.history.Period(ctx, q, step)
+	q := trail.HistoryQuery{Group: r.query.Group}
+	for name := range r.groups {
+		if r.broadcasts(name) {
+			q.Broadcasting = append(q.Broadcasting, name)
+		}
+	}
+	at, length := start, firstPeriod.Microseconds()
+	for at < end && r.size() < maxRanges && (at == start || time.Now().Before(deadline)) {
+		r.progress(0, replayTo, at-start, end-start)
+		q.FromMicros, q.ToMicros = at, min(at+length, end)
+		period, err := r.history.Period(ctx, q)
 		if err != nil {
 			return err
 		}
@@ -37,18 +44,10 @@ func (r *Review) replay(ctx context.Context, start, end int64) error {
 		if whole == at {
 			break
 		}
-		var messages int64
-		for i := range period.Tallies {
-			messages += period.Tallies[i].Messages
-		}
-		switch {
-		case whole < q.ToMicros:
-			length = whole - at
-		case messages < quietPeriod:
-			length = min(2*length, time.Hour.Microseconds())
-		}
+		rows := max(len(period.Tallies), len(period.Deliveries), len(period.Settlements), len(period.Events), 1)
+		length = max(step, floor(min((whole-at)*(trail.HistoryRows*2/3)/int64(rows), maxGrowth*(whole-at))))
 		for ; at < whole; at += step {
-			rows += p.bucket(&period, at)
+			p.bucket(&period, at)
 		}
 	}
 	r.ReadToMicros = at
@@ -59,12 +58,23 @@ func (r *Review) replay(ctx context.Context, start, end int64) error {
 	return nil
 }
 
+// size returns the number of ranges in memory.
+func (r *Review) size() (n int) {
+	for _, q := range r.queues {
+		n += 2 * len(q.buckets)
+		for _, l := range q.ledgers {
+			n += l.size()
+		}
+	}
+	return n
+}
+
 // completeUntil returns the end of the last bucket for which the period has all rows. A list that hit the row limit
 // ends early.
 func completeUntil(p *trail.Period, end int64) int64 {
 	const last = trail.HistoryRows - 1
 	if len(p.Tallies) > last {
-		end = min(end, floor(p.Tallies[last].AppendedMicros))
+		end = min(end, floor(p.Tallies[last].FirstMicros))
 	}
 	if len(p.Deliveries) > last {
 		end = min(end, floor(p.Deliveries[last].SentMicros))
@@ -78,27 +88,24 @@ func completeUntil(p *trail.Period, end int64) int64 {
 	return end
 }
 
-// drain removes the rows before a time from the front of a list, passes them to use, and returns their number.
-func drain[T any](list *[]T, before int64, at func(*T) int64, use func(*T)) (n int) {
-	for ; n < len(*list) && at(&(*list)[n]) < before; n++ {
-		use(&(*list)[n])
+// drain removes the rows before a time from the front of a list, and passes them to use.
+func drain[T any](list *[]T, before int64, at func(*T) int64, use func(*T)) {
+	for ; len(*list) > 0 && at(&(*list)[0]) < before; *list = (*list)[1:] {
+		use(&(*list)[0])
 	}
-	*list = (*list)[n:]
-	return n
 }
 
-// bucket reads the bucket whose start time is start, and returns the number of its rows. It applies each second's deliveries
-// before that second's acknowledgments.
-func (p *replayer) bucket(rows *trail.Period, start int64) (n int) {
+// bucket reads the bucket whose start time is start. It applies each second's deliveries before that second's
+// acknowledgments.
+func (p *replayer) bucket(rows *trail.Period, start int64) {
 	const second = int64(time.Second / time.Microsecond)
 	end := start + step
-	n = drain(&rows.Tallies, end, func(t *trail.Tally) int64 { return t.AppendedMicros }, p.tally)
+	drain(&rows.Tallies, end, func(t *trail.Tally) int64 { return t.FirstMicros }, p.tally)
 	for until := start + second; until <= end; until += second {
-		n += drain(&rows.Events, until, func(h *trail.Event) int64 { return h.AtMicros }, p.event)
-		n += drain(&rows.Deliveries, until, func(d *trail.StoredDelivery) int64 { return d.SentMicros }, p.delivery)
-		n += drain(&rows.Settlements, until, func(s *trail.Settlement) int64 { return s.AtMicros }, p.settlement)
+		drain(&rows.Events, until, func(h *trail.Event) int64 { return h.AtMicros }, p.event)
+		drain(&rows.Deliveries, until, func(d *trail.StoredDelivery) int64 { return d.SentMicros }, p.delivery)
+		drain(&rows.Settlements, until, func(s *trail.MergedSettlement) int64 { return s.AtMicros }, p.settlement)
 	}
-	return n
 }
 
 func (p *replayer) inRange(micros int64) bool { return micros >= p.FromMicros && micros < p.ToMicros }
@@ -109,6 +116,7 @@ func (p *replayer) event(h *trail.Event) {
 	}
 	if h.Code() == trail.TopicDeleted { // if it is created again, its offsets start at 0
 		maps.DeleteFunc(p.queues, func(ref trail.QueueRef, _ *queue) bool { return ref.Topic == h.Topic })
+		p.recreated[h.Topic] = h.AtMicros
 	}
 	if h.Code() == trail.GroupDeleted {
 		p.deleted[h.Group] = h.AtMicros
@@ -119,33 +127,30 @@ func (p *replayer) queue(broker, topic string, id int32) *queue {
 	ref := trail.QueueRef{Broker: broker, Topic: topic, QueueID: id}
 	q := p.queues[ref]
 	if q == nil {
-		q = &queue{ledgers: map[string]*ledger{}}
+		q = &queue{createdMicros: p.recreated[topic], ledgers: map[string]*ledger{}}
 		p.queues[ref] = q
 	}
 	return q
 }
 
 func (p *replayer) tally(t *trail.Tally) {
-	inRange := p.inRange(t.AppendedMicros)
+	inRange := p.inRange(t.FirstMicros)
+	if inRange && !p.skips("", t.Topic) {
+		p.sent += t.Messages
+	}
 	switch {
-	case t.Owner() != "" && inRange:
-		p.failed += t.Messages
-	case t.Owner() != "" || t.Hidden() || message.IsTraceTopic(t.Topic) || t.AppendedMicros < p.FromMicros:
+	case message.IsTraceTopic(t.Topic) || t.FirstMicros < p.FromMicros:
 	case message.IsLite(t.QueueID):
 		if inRange && !p.skips("", t.Topic) {
-			p.sent += t.Messages
 			p.note("lite-topic", "topic", t.Topic)
 		}
 	default:
-		q, bucket := p.queue(t.Broker, t.Topic, t.QueueID), floor(t.AppendedMicros)
-		if n := len(q.marks); n > 0 && q.marks[n-1].bucket == bucket {
-			q.marks[n-1].offset = min(q.marks[n-1].offset, t.FirstOffset)
-		} else {
-			q.marks = append(q.marks, mark{bucket, t.FirstOffset})
+		q, b := p.queue(t.Broker, t.Topic, t.QueueID), bucket{t.Range, t.FirstMicros, t.LastMicros, t.Whole}
+		if n := len(q.buckets); n > 0 && b.From < q.buckets[n-1].To {
+			b.whole, q.buckets[n-1].whole = false, false
 		}
-		if inRange {
-			p.sent += t.Messages
-			q.stored = trail.Range{From: q.marks[0].offset, To: max(q.stored.To, t.QueueOffset+1)}
+		if q.buckets = append(q.buckets, b); inRange {
+			q.stored = trail.Range{From: q.buckets[0].From, To: max(q.stored.To, t.To)}
 		}
 	}
 }
@@ -177,11 +182,11 @@ func (p *replayer) delivery(d *trail.StoredDelivery) {
 	l.deliver(d, p.inRange(d.SentMicros) && !p.broadcasts(d.Group))
 }
 
-func (p *replayer) settlement(s *trail.Settlement) {
+func (p *replayer) settlement(s *trail.MergedSettlement) {
 	q, l, _ := p.ledger(trail.QueueRef{Broker: s.Broker, Topic: s.Topic, QueueID: s.QueueID}, s.Group, s.AtMicros)
 	if l == nil {
 		return
 	}
-	p.settles[s.Group] = p.settles[s.Group] || s.Outcome != began
+	p.settles[s.Group] = p.settles[s.Group] || fate.KindOf(s.Outcome) != fate.Began
 	l.settle(q, s, s.AtMicros-p.LateMicros)
 }

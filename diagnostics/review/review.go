@@ -35,7 +35,17 @@ const (
 	maxNotes    = 100
 )
 
-var step = live.Step.Microseconds()
+const step = trail.CellMicros
+
+// Progress is reported in thousandths. These are the points that the longer steps reach.
+const replayTo, lateFrom, lateTo = 400, 600, 1000
+
+// progress reports that a step is partly done.
+func (r *Review) progress(from, to, done, total int64) {
+	if r.query.Progress != nil {
+		r.query.Progress(from+(to-from)*done/max(total, 1), lateTo)
+	}
+}
 
 // A Query selects what to review.
 type Query struct {
@@ -50,8 +60,12 @@ type Query struct {
 	// the range.
 	ReplayFor time.Duration
 	// Exhaustive also searches for producers' duplicates in a range with more than ten million messages. That search
-	// reads every message.
+	// reads every message. It also lifts the limit on the messages that are read by offset.
 	Exhaustive bool
+	// Examples, unless it is 0, is the number of messages with each effect that Affected lists. It counts all of them.
+	Examples int
+	// Effect, unless it is empty, allows Affected to leave out the messages with other effects.
+	Effect string
 	// Progress may be nil. It is told how much of the work is done, in arbitrary units. It may be called from any
 	// goroutine, but not concurrently.
 	Progress func(done, total int64)
@@ -88,16 +102,16 @@ type Review struct {
 	// Notes explains why the review is incomplete.
 	Notes []Note `json:"notes"`
 
-	query   Query
-	history trail.History
-	past    trail.Past
-	groups  map[string]*inspect.Group
-	queues  map[trail.QueueRef]*queue
-	readers map[reader]*reading
-	settles map[string]bool  // the groups with a settlement in the replay
-	deleted map[string]int64 // when each group was deleted, unless it received messages again
-	// sent counts the messages that producers sent in the range, and failed counts the retries and dead letters.
-	sent, failed int64
+	query     Query
+	history   trail.History
+	past      trail.Past
+	groups    map[string]*inspect.Group
+	queues    map[trail.QueueRef]*queue
+	readers   map[reader]*reading
+	settles   map[string]bool  // the groups with a settlement in the replay
+	deleted   map[string]int64 // when each group was deleted, unless it received messages again
+	recreated map[string]int64 // when each topic was deleted
+	sent      int64            // the messages that producers sent in the range
 }
 
 // A reader is a consumer group that reads a topic.
@@ -167,7 +181,7 @@ func Run(ctx context.Context, history trail.History, q Query) (*Review, error) {
 	r := &Review{FromMicros: floor(q.FromMicros), ToMicros: min(floor(q.ToMicros+step-1), q.newest()),
 		LateMicros: q.Late.Microseconds(), Complete: true, query: q, history: history,
 		groups: map[string]*inspect.Group{}, queues: map[trail.QueueRef]*queue{}, readers: map[reader]*reading{},
-		settles: map[string]bool{}, deleted: map[string]int64{}}
+		settles: map[string]bool{}, deleted: map[string]int64{}, recreated: map[string]int64{}}
 	for i := range q.Groups {
 		r.groups[q.Groups[i].Name] = &q.Groups[i]
 	}

@@ -324,3 +324,57 @@ func TestARangeBeforeTheFirstStartIsNotCalledHealthy(t *testing.T) {
 	r, _ := run(t, &history{}, q)
 	wantNotes(t, r, "not-analyzed")
 }
+
+// Counting by ranges gives the same numbers as listing every message, and reads a fraction of them.
+func TestABacklogIsCountedWithoutReadingIt(t *testing.T) {
+	const batch = 32
+	h, random := &history{merges: true, twin: true}, rand.New(rand.NewPCG(1, 1))
+	for at := epoch - minute; at < epoch+6*minute; at += 1000 {
+		h.store(at, "")
+	}
+	for from := int64(0); from < 300_000; from += batch { // it falls behind, and never gets to the last messages
+		at := h.messages[from+batch-1].AppendedMicros + from*300
+		h.deliver(at, "billing", "c", from, from+batch)
+		if failed := from + random.Int64N(3*batch); failed < from+batch {
+			h.settle(at+1000, "billing", "sent-back", failed, failed+1)
+		}
+		h.settle(at+2*second, "billing", acknowledged, from, from+batch)
+	}
+	q := fiveMinutes()
+	listed, all := run(t, h, q)
+	h.read, q.Examples = 0, 10
+	counted, examples := run(t, h, q)
+	want, got := listed.Impact[0], counted.Impact[0]
+	if want.Late != 2*int64(len(all)) || len(all) < 200_000 || got.Late != want.Late || got.LongestMicros > want.LongestMicros ||
+		got.LongestMicros < want.LongestMicros-2*step || len(examples) != 10 || h.read > 150_000 || !counted.Complete {
+		t.Errorf("got %+v with %d examples after reading %d messages, want %+v", got, len(examples), h.read, want)
+	}
+}
+
+func TestASendBackEndsTheWait(t *testing.T) {
+	h := &history{}
+	h.store(epoch, "")
+	h.store(epoch, "")
+	h.deliver(epoch+second, "billing", "c", 0, 2)
+	h.settle(epoch+2*second, "billing", "sent-back", 1, 2)
+	h.settle(epoch+minute, "billing", acknowledged, 0, 2)
+	_, all := run(t, h, fiveMinutes())
+	wantMessages(t, all, "late billing ID0")
+}
+
+func TestDuplicatesAmongManyMessagesAreSearchedOnRequest(t *testing.T) {
+	h := steady(second, quick)
+	h.repeats = []trail.Copies{{Message: trail.Message{ID: "B", Topic: "orders", BodySum: 1}, Count: 2}}
+	for exhaustive, want := range map[bool]int{false: 0, true: 1} {
+		q, found := fiveMinutes(), 0
+		q.Exhaustive = exhaustive
+		r, err := Run(t.Context(), h, q)
+		if err == nil {
+			r.sent = maxRepeatSearch + 1
+			err = r.Affected(t.Context(), func(*Message) error { found++; return nil })
+		}
+		if err != nil || found != want || r.Complete != exhaustive || !exhaustive && r.Notes[0].Code != "duplicates-not-searched" {
+			t.Errorf("exhaustive: %v: found %d with the notes %+v: %v", exhaustive, found, r.Notes, err)
+		}
+	}
+}

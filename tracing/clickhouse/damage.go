@@ -25,7 +25,7 @@ const (
 // Permanent reports whether a table or view is part of the schema, rather than a lock or a staging table.
 func Permanent(name string) bool {
 	return name == migrationsTable || name == "ship_cuts" || name == "ship_log" || hasRows(name) ||
-		name == RollupTable || slices.Contains(rollupViews, name) || strings.HasPrefix(name, "otel_traces")
+		name == PlacesTable || slices.Contains(placesViews, name) || name == RollupTable || slices.Contains(rollupViews, name) || strings.HasPrefix(name, "otel_traces")
 }
 
 // Retention returns how long a table keeps its rows with a given Options.KeepFor, or 0 if they never expire.

@@ -62,9 +62,13 @@ func (s *Store) Find(ctx context.Context, q trail.FindQuery) (found trail.Parts,
 			if err != nil || len(found.Guessed) == 0 {
 				return err
 			}
+			places, err := s.placesOfKeys(ctx, found.Guessed, q.FromMicros, q.ToMicros)
+			if err != nil {
+				return err
+			}
 			sent, err = s.keys(ctx, "'"+trail.KeySent+"'", fmt.Sprintf(
-				"SELECT arrayJoin(keys) AS key, topic, appended AS at, '' AS text FROM %s.messages WHERE hasAny(keys, {guessed:Array(String)}) AND %s",
-				s.o.Database, inTimeRange("appended", "from")), "has({guessed:Array(String)}, key)", q.Limit,
+				"SELECT arrayJoin(keys) AS key, topic, appended AS at, '' AS text FROM %s.messages WHERE hasAny(keys, {guessed:Array(String)}) AND %s AND %s",
+				s.o.Database, places, inTimeRange("appended", "from")), "has({guessed:Array(String)}, key)", q.Limit,
 				append(slices.Clone(args), arg("guessed", found.Guessed)))
 			return err
 		},

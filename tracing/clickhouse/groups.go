@@ -36,15 +36,16 @@ type groupQuery struct {
 // GroupWork implements trail.Groups.
 func (s *Store) GroupWork(ctx context.Context, q trail.GroupQuery) (trail.GroupWork, error) {
 	q.Topics = q.Topics[:min(len(q.Topics), trail.MaxGroupTopics)]
-	q.StepMicros = max(q.StepMicros, time.Second.Microseconds())
+	if q.StepMicros = max(q.StepMicros, time.Second.Microseconds()); q.StepMicros > trail.CellMicros {
+		q.StepMicros = (q.StepMicros + trail.CellMicros - 1) / trail.CellMicros * trail.CellMicros
+	}
 	a := &groupQuery{s: s, q: q}
 	a.out.WorkMicros = max(q.FromMicros, q.ToMicros-groupWorkSpan.Microseconds())
 	a.out.SampleMicros = max(q.FromMicros, q.ToMicros-groupSampleSpan.Microseconds())
 	if len(q.Topics) == 0 {
 		return a.out, nil
 	}
-	a.args = []any{arg("group", q.Group), arg("from", q.FromMicros), arg("to", q.ToMicros),
-		arg("work", a.out.WorkMicros), arg("sample", a.out.SampleMicros)}
+	a.args = []any{arg("group", q.Group), arg("from", q.FromMicros), arg("to", q.ToMicros), arg("sample", a.out.SampleMicros)}
 	for i, topic := range q.Topics {
 		name := fmt.Sprint("topic", i)
 		a.args = append(a.args, arg(name, topic))
@@ -54,7 +55,6 @@ func (s *Store) GroupWork(ctx context.Context, q trail.GroupQuery) (trail.GroupW
 	if err != nil {
 		return a.out, err
 	}
-	a.args = append(a.args, arg("step", a.q.StepMicros))
 	err = parallel(ctx, []func(context.Context) error{a.members, a.sample, a.reported, a.taken, a.settled, a.arrived,
 		a.changes, a.stalls, a.holes})
 	return a.out, err
@@ -73,11 +73,17 @@ func inTimeRange(column, from string) string {
 // newlySettled is the SQL aggregate that counts acknowledged offsets. When a group switches from pop to pull, its
 // commit covers offsets that were already acknowledged individually, so ranges of more than 64 offsets count only
 // their new part. Smaller ranges count in full, because individual acks arrive in any order.
-const newlySettled = "toUInt64(sumIf(if(to_offset - from_offset > 64, to_offset - again_to, to_offset - from_offset)," +
-	" outcome = 'acknowledged' AND from_offset >= 0))"
+const newlySettled = "sumIf(if(to_offset - from_offset > 64, to_offset - again_to, to_offset - from_offset), from_offset >= 0)"
 
-func stepOf(column string) string {
-	return fmt.Sprintf("intDiv(%s, {step:Int64}) * {step:Int64}", micros(column))
+// recently returns a subquery with the totals of the period that WorkMicros starts.
+func (a *groupQuery) recently(q totals) string {
+	return q.sql(a.s.o.Database, a.out.WorkMicros, a.q.ToMicros, 0)
+}
+
+// byStep returns a subquery with the totals of the part of each step that is read.
+func (a *groupQuery) byStep(q totals) string {
+	q.where += " AND " + a.slices(cellTimes[q.table])
+	return q.sql(a.s.o.Database, a.q.FromMicros, a.q.ToMicros, a.q.StepMicros)
 }
 
 func (a *groupQuery) members(ctx context.Context) error {
@@ -85,11 +91,11 @@ func (a *groupQuery) members(ctx context.Context) error {
 		err = rows.Scan(&m.Client, &m.Addr, &m.Language, &m.Version, &m.Protocol, &m.FirstMicros, &m.LastMicros,
 			&m.Deliveries, &m.Taken, &m.Again, &m.PassedOver)
 		return m, err
-	}, fmt.Sprintf("SELECT client, argMax(addr, sent), argMax(language, sent), argMax(version, sent), argMax(protocol, sent), %s, %s,"+
-		" countIf(messages > 0), toUInt64(sum(messages)), toUInt64(sumIf(messages, startsWith(topic, '%s'))), toUInt64(sum(filtered))"+
-		" FROM %s.deliveries WHERE %s AND %s GROUP BY client ORDER BY client LIMIT %d",
-		micros("min(sent)"), micros("max(sent)"), trail.RetryPrefix, a.s.o.Database, a.ofGroup(),
-		inTimeRange("sent", "work"), maxGroupMembers), a.args...)
+	}, fmt.Sprintf("SELECT client, argMax(addr, z), argMax(language, z), argMax(version, z), argMax(protocol, z), %s, %s,"+
+		" sum(responses), sum(n), sumIf(n, startsWith(topic, '%s')), sum(f) FROM %s GROUP BY client ORDER BY client LIMIT %d",
+		micros("min(a)"), micros("max(z)"), trail.RetryPrefix, a.recently(totals{"deliveries", a.ofGroup(),
+			"topic, client, addr, language, version, protocol", "min(sent) AS a, max(sent) AS z, countIf(messages > 0) AS responses," +
+				" sum(messages) AS n, sum(filtered) AS f"}), maxGroupMembers), a.args...)
 	if err != nil {
 		return err
 	}
@@ -108,9 +114,9 @@ func (a *groupQuery) members(ctx context.Context) error {
 		}
 		all[i].Acknowledged, all[i].SentBack = acknowledged, sentBack
 		return err
-	}, fmt.Sprintf("SELECT client, %s, countIf(outcome = 'sent-back')"+
-		" FROM %s.settlements WHERE %s AND %s AND client != '' GROUP BY client ORDER BY client LIMIT %d",
-		newlySettled, a.s.o.Database, a.ofGroup(), inTimeRange("at", "work"), maxGroupMembers), a.args...)
+	}, fmt.Sprintf("SELECT client, toUInt64(sumIf(newly, outcome = 'acknowledged')), sumIf(n, outcome = 'sent-back')"+
+		" FROM %s GROUP BY client ORDER BY client LIMIT %d", a.recently(totals{"settlements", a.ofGroup() + " AND client != ''",
+		"client, outcome", newlySettled + " AS newly, count() AS n"}), maxGroupMembers), a.args...)
 	a.out.Members = all
 	return err
 }
@@ -169,9 +175,9 @@ func (a *groupQuery) taken(ctx context.Context) (err error) {
 	a.out.Taken, err = collect(ctx, a.s, func(rows driver.Rows) (t trail.TakenStep, err error) {
 		err = rows.Scan(&t.Broker, &t.Topic, &t.QueueID, &t.AtMicros, &t.Client, &t.FirstMicros, &t.LastMicros, &t.To)
 		return t, err
-	}, fmt.Sprintf("SELECT broker, topic, queue_id, %s AS t, client, %s AS first, %s, max(to_offset) FROM %s.deliveries"+
-		" WHERE %s AND %s GROUP BY broker, topic, queue_id, t, client ORDER BY broker, topic, queue_id, t, first",
-		stepOf("sent"), micros("min(sent)"), micros("max(sent)"), a.s.o.Database, a.ofGroup(), a.slices("sent")),
+	}, fmt.Sprintf("SELECT broker, topic, queue_id, t, client, %s AS first, %s, max(hi) FROM %s"+
+		" GROUP BY broker, topic, queue_id, t, client ORDER BY broker, topic, queue_id, t, first", micros("min(a)"), micros("max(z)"),
+		a.byStep(totals{"deliveries", a.ofGroup(), "broker, topic, queue_id, client", "min(sent) AS a, max(sent) AS z, max(to_offset) AS hi"})),
 		a.args...)
 	return err
 }
@@ -180,9 +186,10 @@ func (a *groupQuery) settled(ctx context.Context) (err error) {
 	a.out.Settled, err = collect(ctx, a.s, func(rows driver.Rows) (t trail.SettledStep, err error) {
 		err = rows.Scan(&t.Broker, &t.Topic, &t.QueueID, &t.AtMicros, &t.From, &t.To, &t.Acknowledged)
 		return t, err
-	}, fmt.Sprintf("SELECT broker, topic, queue_id, %s AS t, argMin(from_offset, (at, position)), argMax(to_offset, (at, position)), %s FROM %s.settlements"+
-		" WHERE %s AND %s AND outcome != 'invisible-changed' GROUP BY broker, topic, queue_id, t ORDER BY broker, topic, queue_id, t",
-		stepOf("at"), newlySettled, a.s.o.Database, a.ofGroup(), a.slices("at")), a.args...)
+	}, fmt.Sprintf("SELECT broker, topic, queue_id, t, argMin(lo, p), argMax(hi, e), toUInt64(sumIf(newly, outcome = 'acknowledged'))"+
+		" FROM %s GROUP BY broker, topic, queue_id, t ORDER BY broker, topic, queue_id, t", a.byStep(totals{"settlements",
+		a.ofGroup() + " AND outcome != 'invisible-changed'", "broker, topic, queue_id, outcome", "argMin(from_offset, position) AS lo," +
+			" argMax(to_offset, position) AS hi, min(position) AS p, max(position) AS e, " + newlySettled + " AS newly"})), a.args...)
 	return err
 }
 
@@ -190,9 +197,9 @@ func (a *groupQuery) arrived(ctx context.Context) (err error) {
 	a.out.Arrived, err = collect(ctx, a.s, func(rows driver.Rows) (t trail.ArrivedStep, err error) {
 		err = rows.Scan(&t.Broker, &t.Topic, &t.QueueID, &t.AtMicros, &t.From, &t.To, &t.LastStore)
 		return t, err
-	}, fmt.Sprintf("SELECT broker, topic, queue_id, %s AS t, min(queue_offset), max(queue_offset) + 1, %s FROM %s.messages"+
-		" WHERE %s AND %s GROUP BY broker, topic, queue_id, t ORDER BY broker, topic, queue_id, t",
-		stepOf("appended"), micros("max(appended)"), a.s.o.Database, a.inTopics(), a.slices("appended")), a.args...)
+	}, fmt.Sprintf("SELECT broker, topic, queue_id, t, min(lo), max(hi) + 1, %s FROM %s"+
+		" GROUP BY broker, topic, queue_id, t ORDER BY broker, topic, queue_id, t", micros("max(z)"), a.byStep(totals{"messages",
+		a.inTopics(), "broker, topic, queue_id", "min(queue_offset) AS lo, max(queue_offset) AS hi, max(appended) AS z"})), a.args...)
 	return err
 }
 

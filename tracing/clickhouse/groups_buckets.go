@@ -53,7 +53,7 @@ func longerStep(step, span, messages int64) int64 {
 // slices returns the SQL condition that limits a time column to the part of each bucket that is read.
 func (a *groupQuery) slices(column string) string {
 	if a.out.SliceMicros == 0 {
-		return inTimeRange(column, "from")
+		return "1"
 	}
 	step, minute := a.q.StepMicros, a.out.SliceMicros
 	newest := (a.q.ToMicros - 1) / minute
@@ -66,5 +66,5 @@ func (a *groupQuery) slices(column string) string {
 	for _, m := range slices.Compact(minutes) {
 		of = append(of, fmt.Sprint(m*minute/time.Second.Microseconds()))
 	}
-	return fmt.Sprintf("%s AND toStartOfMinute(%s) IN (%s)", inTimeRange(column, "from"), column, strings.Join(of, ", "))
+	return fmt.Sprintf("toStartOfMinute(%s) IN (%s)", column, strings.Join(of, ", "))
 }

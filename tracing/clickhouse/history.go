@@ -10,7 +10,9 @@ import (
 
 	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
 
+	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/tracing/trail/fate"
 )
 
 var _ trail.History = (*Store)(nil)
@@ -63,87 +65,118 @@ func (s *Store) firstTerm(ctx context.Context, broker string, from, to int64) (t
 }
 
 func historyArgs(q trail.HistoryQuery) []any {
-	return []any{arg("from", q.FromMicros), arg("to", q.ToMicros), arg("group", q.Group)}
+	return []any{arg("from", q.FromMicros), arg("to", q.ToMicros), arg("group", q.Group), arg("topic", q.Topic)}
 }
 
 // Period implements trail.History.
-func (s *Store) Period(ctx context.Context, q trail.HistoryQuery, step int64) (p trail.Period, err error) {
-	args := append(historyArgs(q), arg("step", step))
-	oldest := func(columns, table, at, where string) string {
-		return fmt.Sprintf("SELECT %s FROM %s.%s WHERE %s AND %s ORDER BY %s LIMIT %d", columns, s.o.Database, table,
-			inTimeRange(at, "from"), where, at, trail.HistoryRows)
+func (s *Store) Period(ctx context.Context, q trail.HistoryQuery) (p trail.Period, err error) {
+	oldest := func(ctx context.Context, row func(driver.Rows) error, sql, order string) error {
+		return s.stream(ctx, row, fmt.Sprintf("SELECT * FROM (%s) ORDER BY %s LIMIT %d", sql, order, trail.HistoryRows),
+			historyArgs(q)...)
 	}
 	ranges := "piece = 0"
 	if q.Group != "" {
 		ranges += " AND group_name = {group:String}"
 	}
 	err = parallel(ctx, []func(context.Context) error{
-		func(ctx context.Context) (err error) {
-			p.Tallies, err = collect(ctx, s, scanTally, s.talliesSQL(), args...)
-			return err
+		func(ctx context.Context) error {
+			var t trail.Tally
+			sent := "NOT startsWith(topic, '%') AND pop_group = '' AND timing IN ('', '" + trail.TimingFired + "')"
+			return oldest(ctx, appending(&p.Tallies, &t, tallyFields(&t)...), talliesSQL(s.o.Database, sent,
+				fmt.Sprintf("toInt32(least(queue_id, %d))", message.LiteQueues), q.FromMicros, q.ToMicros, trail.CellMicros), "earliest")
+		},
+		func(ctx context.Context) error {
+			var d trail.StoredDelivery
+			return oldest(ctx, appending(&p.Deliveries, &d, &d.Broker, &d.Topic, &d.QueueID, &d.Group, &d.Protocol,
+				&d.Subscription, &d.From, &d.To, &d.AgainTo, &d.Client, &d.Messages, &d.Filtered, &d.Skipped, &d.SentMicros),
+				s.mergedDeliveries(q, ranges), "time, first")
+		},
+		func(ctx context.Context) error {
+			var t trail.MergedSettlement
+			return oldest(ctx, appending(&p.Settlements, &t, &t.Broker, &t.Topic, &t.QueueID, &t.Group, &t.Outcome, &t.From,
+				&t.To, &t.AtMicros, &t.FirstMicros), s.mergedSettlements(q, ranges), "time")
 		},
 		func(ctx context.Context) (err error) {
-			p.Deliveries, err = collect(ctx, s, scanReplayed, oldest(replayedColumns, "deliveries", "sent", ranges),
-				args...)
-			return err
-		},
-		func(ctx context.Context) (err error) {
-			p.Settlements, err = collect(ctx, s, scanSettlement, oldest(settlementColumns, "settlements", "at", ranges),
-				args...)
-			return err
-		},
-		func(ctx context.Context) (err error) {
-			kinds := fmt.Sprintf("kind IN ('%s', 'group')", trail.AboutTopic)
-			p.Events, err = collect(ctx, s, scanEvent, oldest(eventColumns, "happenings", "at", kinds), args...)
+			p.Events, err = collect(ctx, s, scanEvent, fmt.Sprintf("SELECT %s FROM %s.happenings WHERE %s AND kind IN ('%s', 'group')"+
+				" ORDER BY at LIMIT %d", eventColumns, s.o.Database, inTimeRange("at", "from"), trail.AboutTopic, trail.HistoryRows),
+				historyArgs(q)...)
 			return err
 		},
 	})
 	return p, err
 }
 
-var replayedColumns = "broker, topic, queue_id, from_offset, to_offset, again_to, group_name, client, addr, language," +
-	" version, protocol, messages, filtered, skipped, subscription, " + micros("sent")
-
-func scanReplayed(rows driver.Rows) (d trail.StoredDelivery, err error) {
-	err = rows.Scan(&d.Broker, &d.Topic, &d.QueueID, &d.From, &d.To, &d.AgainTo, &d.Group, &d.Client, &d.Addr,
-		&d.Language, &d.Version, &d.Protocol, &d.Messages, &d.Filtered, &d.Skipped, &d.Subscription, &d.SentMicros)
-	return d, err
+// appending returns a function that scans a row into fields of v, and appends a copy of v to a list.
+func appending[T any](list *[]T, v *T, fields ...any) func(driver.Rows) error {
+	return visiting(v, fields, func(v *T) error { *list = append(*list, *v); return nil })
 }
 
-// tallyKey lists the columns that the messages of a tally share. All lite topics of a topic count as one queue.
-const tallyKey = "broker, topic, toInt32(least(queue_id, 1048576)), tag, producer_group, producer_client, producer_addr," +
-	" sys_flag, timing, real_topic, origin_topic, pop_group, substring(resent_from, 1, 1)"
-
-func (s *Store) talliesSQL() string {
-	return fmt.Sprintf("SELECT %[1]s, %[2]s AS earliest, min(queue_offset), max(queue_offset), toInt64(count()),"+
-		" toInt64(sum(body_bytes)) FROM %[3]s.messages WHERE %[4]s GROUP BY %[5]s, %[1]s ORDER BY earliest LIMIT %[6]d",
-		tallyKey, micros("min(appended)"), s.o.Database, inTimeRange("appended", "from"), stepOf("appended"),
-		trail.HistoryRows)
+// mergedDeliveries returns the query for trail.Period.Deliveries. Deliveries with an SQL92 filter are not merged if they
+// skipped anything, because only they list the skipped offsets.
+func (s *Store) mergedDeliveries(q trail.HistoryQuery, where string) string {
+	const keys = "broker, topic, queue_id, group_name, protocol, subscription"
+	const byTags = `match(subscription, '^[^\\s\x27"=<>()|]*( *\\|\\| *[^\\s\x27"=<>()|]+)*$') AND lower(subscription) != 'true'`
+	cells := totals{"deliveries", where, keys, "sum(messages) AS n," +
+		" sum(filtered) AS f, min(sent) AS a, max(again_to > from_offset) AS again," +
+		" " + links}.sql(s.o.Database, q.FromMicros, q.ToMicros, trail.CellMicros)
+	plain := fmt.Sprintf("(NOT again AND "+linked+" AND n + f = hi - lo AND (f = 0 OR %s)"+
+		" OR ifNull(group_name IN %s, 0))", byTags, sqlList(q.Broadcasting))
+	return fmt.Sprintf("SELECT %[1]s, lo AS first, hi, lo + 0, toLowCardinality(''), toUInt32(n), toUInt32(f), emptyArrayInt64(), %[2]s AS time"+
+		" FROM %[3]s WHERE %[4]s UNION ALL SELECT %[1]s, from_offset, to_offset, again_to, client, messages, filtered, skipped, %[5]s"+
+		" FROM %[6]s.deliveries WHERE %[7]s AND %[8]s AND (toStartOfTenMinutes(sent), %[9]s, %[1]s) IN"+
+		" (SELECT toStartOfTenMinutes(a), intDiv(t, %[10]d), %[1]s FROM %[3]s WHERE NOT %[4]s)", keys, micros("a"), cells, plain,
+		micros("sent"), s.o.Database, where, inTimeRange("sent", "from"), cellOf("sent"), trail.CellMicros)
 }
 
-func scanTally(rows driver.Rows) (t trail.Tally, err error) {
-	err = rows.Scan(&t.Broker, &t.Topic, &t.QueueID, &t.Tag, &t.ProducerGroup, &t.ProducerClient, &t.ProducerAddr,
-		&t.SysFlag, &t.Timing, &t.RealTopic, &t.OriginTopic, &t.PopGroup, &t.ResentFrom, &t.AppendedMicros,
-		&t.FirstOffset, &t.QueueOffset, &t.Messages, &t.Bytes)
-	return t, err
+// mergedSettlements returns the query for trail.Period.Settlements. It reads the rows of a cell only if they are not one
+// run of acknowledgments. With the starts and the ends of ranges sorted separately, their union has a gap wherever a start
+// is greater than the previous end.
+func (s *Store) mergedSettlements(q trail.HistoryQuery, where string) string {
+	const keys = "broker, topic, queue_id, group_name, outcome"
+	cells := totals{"settlements", where + " AND NOT " + outcomeIn(fate.LeaseChanged), keys,
+		"min(at) AS a, max(at) AS z, " + links}.sql(s.o.Database, q.FromMicros, q.ToMicros, trail.CellMicros)
+	acked := outcomeIn(fate.Acknowledged)
+	plain := "(" + acked + " AND lo >= 0 AND " + linked + " OR " + outcomeIn(fate.SentBack) + ")"
+	// A range that cannot be merged has a group of its own.
+	return fmt.Sprintf("SELECT %[1]s, lo, hi, %[2]s AS time, %[12]s FROM %[3]s WHERE %[4]s UNION ALL SELECT %[1]s, first, next, time, since FROM"+
+		" (SELECT %[1]s, %[5]s AS time, %[13]s AS since, arraySort(groupArray(from_offset)) AS starts, arraySort(groupArray(to_offset)) AS ends,"+
+		" arrayMap((a, b) -> a > b, arrayPopFront(starts), arrayPopBack(ends)) AS gaps FROM %[6]s.settlements WHERE %[7]s AND %[8]s"+
+		" AND (toStartOfTenMinutes(at), %[9]s, %[1]s) IN (SELECT toStartOfTenMinutes(z), intDiv(t, %[10]d), %[1]s FROM %[3]s WHERE NOT %[4]s)"+
+		" GROUP BY %[1]s, %[9]s, if(%[11]s AND from_offset >= 0, 0, position))"+
+		" ARRAY JOIN arrayFilter((x, gap) -> gap, starts, arrayPushFront(gaps, 1)) AS first,"+
+		" arrayFilter((x, gap) -> gap, ends, arrayPushBack(gaps, 1)) AS next", keys, micros("z"), cells, plain, micros("max(at)"),
+		s.o.Database, where, inTimeRange("at", "from"), cellOf("at"), trail.CellMicros, acked, micros("a"), micros("min(at)"))
+}
+
+// Settled implements trail.History.
+func (s *Store) Settled(ctx context.Context, q trail.HistoryQuery, queue trail.QueueRef, groups []string, ranges []trail.Range,
+	visit func(*trail.Settlement, trail.Range) error) error {
+	return s.settlements(ctx, ofQueue(q, queue), groups, spansIn(queue, ranges), visit)
 }
 
 // AtOffsets implements trail.History.
-func (s *Store) AtOffsets(ctx context.Context, queue trail.QueueRef, ranges []trail.Range, from,
-	to int64) ([]trail.Message, error) {
-	terms := make([]string, len(ranges))
-	for i, r := range ranges {
-		terms[i] = fmt.Sprintf("queue_offset >= %d AND queue_offset < %d", r.From, r.To)
+func (s *Store) AtOffsets(ctx context.Context, q trail.HistoryQuery, queue trail.QueueRef, ranges []trail.Range, identify bool,
+	visit func(*trail.Message) error) error {
+	m := trail.Message{Broker: queue.Broker, Topic: queue.Topic, QueueID: queue.QueueID}
+	columns, fields := "", []any{&m.QueueOffset, &m.AppendedMicros, &m.Tag, &m.OriginTopic}
+	if identify {
+		columns, fields = ", id, keys", append(fields, &m.ID, &m.Keys)
 	}
-	return collect(ctx, s, func(rows driver.Rows) (m trail.Message, err error) {
-		m.Broker, m.Topic, m.QueueID = queue.Broker, queue.Topic, queue.QueueID
-		err = rows.Scan(&m.QueueOffset, &m.AppendedMicros, &m.ID, &m.Keys, &m.Tag, &m.OriginTopic)
-		return m, err
-	}, fmt.Sprintf("SELECT queue_offset, %s, id, keys, tag, origin_topic FROM %s.messages WHERE topic = {topic:String}"+
-		" AND queue_id = %d AND broker = {broker:String} AND %s AND (%s) ORDER BY queue_offset, appended DESC"+
-		" LIMIT 1 BY queue_offset LIMIT %d", micros("appended"), s.o.Database, queue.QueueID,
-		inTimeRange("appended", "from"), strings.Join(terms, " OR "), trail.HistoryRows),
-		arg("topic", queue.Topic), arg("broker", queue.Broker), arg("from", from), arg("to", to))
+	spans := spansIn(queue, ranges)
+	return s.stream(ctx, visiting(&m, fields, visit), fmt.Sprintf("SELECT queue_offset, %s, tag, origin_topic%s FROM %s.messages"+
+		" WHERE %s AND %s ORDER BY queue_offset, appended DESC LIMIT 1 BY queue_offset", micros("appended"), columns, s.o.Database,
+		storedInPeriod, atOffsets(spans)), ledgerArgs(ofQueue(q, queue), spans...)...)
+}
+
+func spansIn(queue trail.QueueRef, ranges []trail.Range) (spans []trail.Span) {
+	for _, r := range ranges {
+		spans = append(spans, trail.Span{Broker: queue.Broker, QueueID: queue.QueueID, Range: r})
+	}
+	return spans
+}
+
+func ofQueue(q trail.HistoryQuery, queue trail.QueueRef) trail.LedgerQuery {
+	return trail.LedgerQuery{Topic: queue.Topic, FromMicros: q.FromMicros, ToMicros: q.ToMicros}
 }
 
 // Delivered implements trail.History.
@@ -159,42 +192,73 @@ func (s *Store) Delivered(ctx context.Context, queue trail.QueueRef, group strin
 		arg("topic", queue.Topic), arg("broker", queue.Broker), arg("group", group), arg("before", before))
 }
 
-func partOf(q trail.HistoryQuery) string {
-	return fmt.Sprintf("%s AND cityHash64(id) %% %d = %d", inTimeRange("appended", "from"), max(q.Parts, 1), q.Part)
-}
-
-// copiesColumns are the aggregates that scanCopies reads after the ID, the topic, the origin topic, the group of a pop
+// copiesColumns are the aggregates that visitCopies reads after the ID, the topic, the origin topic, the group of a pop
 // retry and the body's checksum. Copies are counted by their positions, because a refill can store a row twice.
 var copiesColumns = fmt.Sprintf("any(keys), any(tag), toInt64(uniqExact(broker, position)) AS copies, %s AS earliest, %s", micros("min(appended)"),
 	micros("max(appended)"))
 
-func scanCopies(rows driver.Rows) (c trail.Copies, err error) {
-	err = rows.Scan(&c.ID, &c.Topic, &c.OriginTopic, &c.PopGroup, &c.BodySum, &c.Keys, &c.Tag, &c.Count,
-		&c.AppendedMicros, &c.LastMicros)
-	return c, err
+func visitCopies(visit func(*trail.Copies) error) func(driver.Rows) error {
+	var c trail.Copies
+	return visiting(&c, []any{&c.ID, &c.Topic, &c.OriginTopic, &c.PopGroup, &c.BodySum, &c.Keys, &c.Tag, &c.Count,
+		&c.AppendedMicros, &c.LastMicros}, visit)
 }
 
-// Failures implements trail.History.
-func (s *Store) Failures(ctx context.Context, q trail.HistoryQuery) ([]trail.Copies, error) {
-	owned := "(startsWith(destination, '" + trail.RetryPrefix + "') OR startsWith(destination, '" +
-		trail.DeadPrefix + "'))"
-	if q.Group != "" {
-		owned += fmt.Sprintf(" AND (pop_group = {group:String} OR destination IN (concat('%s', {group:String}),"+
-			" concat('%s', {group:String})))", trail.RetryPrefix, trail.DeadPrefix)
+// failedTo is the SQL for the topic to which a failure sent a copy.
+const failedTo = "if(timing = '" + trail.TimingParked + "', real_topic, topic)"
+
+// failures returns the table and the condition for the copies that failures created in topics with some prefixes.
+func (s *Store) failures(q trail.HistoryQuery, prefixes ...string) string {
+	var owned []string
+	for _, prefix := range prefixes {
+		term := fmt.Sprintf("(startsWith(topic, '%[1]s') AND timing = '' OR topic IN %[2]s AND timing = '%[3]s' AND"+
+			" startsWith(real_topic, '%[1]s'))", prefix, parkingTopics, trail.TimingParked)
+		if q.Group != "" {
+			term += fmt.Sprintf(" AND (pop_group = {group:String} OR %s = concat('%s', {group:String}))", failedTo, prefix)
+		}
+		owned = append(owned, term)
 	}
-	return collect(ctx, s, scanCopies, fmt.Sprintf("SELECT id, toString(if(timing = '%s', real_topic, topic)) AS destination,"+
-		" origin_topic, pop_group, toUInt32(0), %s FROM %s.messages WHERE (startsWith(topic, '%%') OR topic IN ('%s', '%s'))"+
-		" AND %s AND %s AND timing IN ('', '%[1]s') AND resent_from = '' GROUP BY id, destination, origin_topic, pop_group"+
-		" ORDER BY earliest LIMIT %[8]d", trail.TimingParked, copiesColumns, s.o.Database, trail.ScheduleTopic,
-		trail.WheelTopic, partOf(q), owned, trail.HistoryRows), historyArgs(q)...)
+	sql := fmt.Sprintf("%s.messages WHERE (%s) AND %s AND resent_from = ''", s.o.Database, strings.Join(owned, " OR "),
+		inTimeRange("appended", "from"))
+	if q.Topic != "" {
+		sql += " AND (origin_topic = {topic:String} OR origin_topic = '' AND " + failedTo + " = {topic:String})"
+	}
+	return sql
+}
+
+// attemptsEach is the number of copies among which Failures looks for each message that it is to return.
+const attemptsEach = 20
+
+// Failures implements trail.History.
+func (s *Store) Failures(ctx context.Context, q trail.HistoryQuery, limit int, visit func(*trail.Copies) error) error {
+	rows := s.failures(q, trail.RetryPrefix, trail.DeadPrefix)
+	if limit > 0 {
+		oldest := func(prefix string) string {
+			return fmt.Sprintf("(SELECT id FROM %s ORDER BY appended LIMIT %d)", s.failures(q, prefix), limit*attemptsEach)
+		}
+		rows += " AND id IN (" + oldest(trail.RetryPrefix) + " UNION ALL " + oldest(trail.DeadPrefix) + ")"
+	}
+	return s.stream(ctx, visitCopies(visit), fmt.Sprintf("SELECT id, %s AS destination, origin_topic, pop_group, toUInt32(0), %s"+
+		" FROM %s GROUP BY id, destination, origin_topic, pop_group ORDER BY earliest", failedTo, copiesColumns, rows), historyArgs(q)...)
+}
+
+// CountFailures implements trail.History.
+func (s *Store) CountFailures(ctx context.Context, q trail.HistoryQuery, visit func(*trail.Copies) error) error {
+	var c trail.Copies
+	return s.stream(ctx, visiting(&c, []any{&c.Topic, &c.OriginTopic, &c.PopGroup, &c.Count}, visit),
+		fmt.Sprintf("SELECT destination, origin_topic, pop_group, toInt64(count()) FROM (SELECT %s AS destination, origin_topic,"+
+			" pop_group FROM %s GROUP BY destination, origin_topic, pop_group, cityHash64(id))"+
+			" GROUP BY destination, origin_topic, pop_group", failedTo, s.failures(q, trail.RetryPrefix, trail.DeadPrefix)),
+		historyArgs(q)...)
 }
 
 // Repeats implements trail.History. The inner query groups by a hash, which takes a fraction of the memory.
-func (s *Store) Repeats(ctx context.Context, q trail.HistoryQuery) ([]trail.Copies, error) {
-	const hash = "cityHash64(topic, id, body_sum, body_bytes)"
-	sent := fmt.Sprintf("%s.messages WHERE %s AND %s AND pop_group = ''", s.o.Database, userTopics, partOf(q))
-	return collect(ctx, s, scanCopies, fmt.Sprintf("SELECT id, topic, '', '', body_sum, %[1]s FROM %[2]s AND %[3]s IN"+
+func (s *Store) Repeats(ctx context.Context, q trail.HistoryQuery, visit func(*trail.Copies) error) error {
+	const hash = "bitXor(cityHash64(id), toUInt64(cityHash64(topic)))"
+	sent := fmt.Sprintf("%s.messages WHERE %s AND %s AND pop_group = ''", s.o.Database, userTopics, inTimeRange("appended", "from"))
+	if q.Topic != "" {
+		sent += " AND topic = {topic:String}"
+	}
+	return s.stream(ctx, visitCopies(visit), fmt.Sprintf("SELECT id, topic, '', '' AS no_group, body_sum, %[1]s FROM %[2]s AND %[3]s IN"+
 		" (SELECT %[3]s AS h FROM %[2]s GROUP BY h HAVING count() > 1) GROUP BY topic, id, body_sum, body_bytes"+
-		" HAVING copies > 1 ORDER BY earliest LIMIT %[4]d", copiesColumns, sent, hash, trail.HistoryRows),
-		historyArgs(q)...)
+		" HAVING copies > 1 ORDER BY earliest", copiesColumns, sent, hash), historyArgs(q)...)
 }

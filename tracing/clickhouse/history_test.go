@@ -1,6 +1,8 @@
 package clickhouse
 
 import (
+	"errors"
+	"fmt"
 	"slices"
 	"testing"
 
@@ -45,23 +47,25 @@ func TestHistory(t *testing.T) {
 		b.Event(&trail.Event{AtMicros: start, Kind: trail.KindRefusal})
 	})
 	q := trail.HistoryQuery{FromMicros: start, ToMicros: start + 10*second}
-	p, err := s.Period(ctx, q, 5*second)
+	p, err := s.Period(ctx, q)
 	if err != nil || len(p.Tallies) != 3 || len(p.Deliveries) != 1 || len(p.Settlements) != 1 ||
 		len(p.Events) != 1 {
 		t.Fatalf("period %+v: %v", p, err)
 	}
-	if got := p.Tallies[0]; got.Messages != 3 || got.Bytes != 30 || got.FirstOffset != 0 || got.QueueOffset != 2 ||
-		got.AppendedMicros != start || got.ProducerClient != first.ProducerClient ||
-		p.Tallies[2].QueueID != message.LiteQueues || p.Deliveries[0].AgainTo != 120 {
+	want := trail.Tally{QueueRef: queue, Range: trail.Range{To: 3}, Messages: 3, Whole: true, FirstMicros: start,
+		LastMicros: start + 2*second, Positions: trail.Range{From: first.Position, To: first.Position + 3}}
+	if p.Tallies[0] != want || p.Tallies[1].Whole || p.Tallies[2].QueueID != message.LiteQueues || p.Deliveries[0].AgainTo != 120 {
 		t.Errorf("period %+v", p)
 	}
 	q.Group = "shipping"
-	p, err = s.Period(ctx, q, 5*second)
+	p, err = s.Period(ctx, q)
 	if err != nil || len(p.Deliveries)+len(p.Settlements) != 0 {
 		t.Errorf("another group's period %+v: %v", p, err)
 	}
 
-	found, err := s.AtOffsets(ctx, queue, []trail.Range{{From: 1, To: 2}, {From: 6, To: 9}}, 0, q.ToMicros)
+	var found []trail.Message
+	err = s.AtOffsets(ctx, q, queue, []trail.Range{{From: 1, To: 2}, {From: 6, To: 9}}, true,
+		func(m *trail.Message) error { found = append(found, *m); return nil })
 	if err != nil || len(found) != 2 || found[0].ID != "A" || found[1].QueueOffset != 6 ||
 		!slices.Equal(found[0].Keys, first.Keys) {
 		t.Errorf("messages %+v: %v", found, err)
@@ -71,15 +75,14 @@ func TestHistory(t *testing.T) {
 		t.Errorf("delivered %v: %v", ranges, err)
 	}
 
-	q = trail.HistoryQuery{FromMicros: start, ToMicros: start + 20*second, Parts: 3}
-	var failures, repeats []trail.Copies
-	for ; q.Part < q.Parts; q.Part++ {
-		f, err := s.Failures(ctx, q)
-		r, repeatsErr := s.Repeats(ctx, q)
-		if err != nil || repeatsErr != nil {
-			t.Fatal(err, repeatsErr)
-		}
-		failures, repeats = append(failures, f...), append(repeats, r...)
+	q = trail.HistoryQuery{FromMicros: start, ToMicros: start + 20*second}
+	var failures, repeats, counts, others []trail.Copies
+	into := func(list *[]trail.Copies) func(*trail.Copies) error {
+		return func(c *trail.Copies) error { *list = append(*list, *c); return nil }
+	}
+	err = errors.Join(s.Failures(ctx, q, 1, into(&failures)), s.Repeats(ctx, q, into(&repeats)), s.CountFailures(ctx, q, into(&counts)))
+	if err != nil || len(counts) != 2 || counts[0].Count != 1 || counts[1].Count != 1 {
+		t.Fatalf("counts %+v: %v", counts, err)
 	}
 	if len(failures) != 2 || failures[0].Owner() != "billing" || failures[0].Count != 2 || !failures[1].Dead() ||
 		failures[1].UserTopic() != "orders" {
@@ -88,9 +91,47 @@ func TestHistory(t *testing.T) {
 	if len(repeats) != 1 || repeats[0].ID != "A" || repeats[0].Count != 2 || repeats[0].LastMicros != start+second {
 		t.Errorf("repeats %+v", repeats)
 	}
-	failures, err = s.Failures(ctx, trail.HistoryQuery{FromMicros: start, ToMicros: q.ToMicros, Group: "shipping"})
-	if err != nil || len(failures) != 1 {
-		t.Errorf("failures of one group %+v: %v", failures, err)
+	q.Group, q.Topic = "shipping", "orders"
+	if err = s.Failures(ctx, q, 0, into(&others)); err != nil || len(others) != 1 {
+		t.Errorf("failures of one group %+v: %v", others, err)
+	}
+}
+
+func TestPeriodMergesOnlyAdjacentRanges(t *testing.T) {
+	s, start := openPooled(t), at-at%trail.CellMicros
+	write(t, s, "ranges", func(b trail.Sink) {
+		for queue, c := range []struct {
+			subscription string
+			ranges       []int64
+		}{
+			{"*", []int64{0, 200, 200, 300, 300, 301}}, {"*", []int64{0, 10, 11, 20}}, {"*", []int64{0, 10, 5, 10, 15, 20}},
+			{"a || 订单", []int64{0, 10, 10, 20}}, {"a > 1", []int64{0, 10, 10, 20}},
+		} {
+			for i := 0; i < len(c.ranges); i += 2 {
+				d, ack := someDelivery, someSettlement
+				d.QueueID, d.From, d.To, d.AgainTo, d.SentMicros = int32(queue), c.ranges[i], c.ranges[i+1], c.ranges[i], start+int64(10*queue+i)
+				d.Subscription, d.Messages, d.Filtered = c.subscription, uint32(d.To-d.From), 0
+				if c.subscription != "*" {
+					d.Messages, d.Filtered = d.Messages-1, 1
+				}
+				ack.QueueID, ack.From, ack.To, ack.AtMicros = d.QueueID, d.From, d.To, d.SentMicros
+				b.Delivery(&d)
+				b.Settlement(&ack)
+			}
+		}
+	})
+	p, err := s.Period(t.Context(), trail.HistoryQuery{FromMicros: start, ToMicros: start + trail.CellMicros})
+	var delivered, settled []string
+	for _, d := range p.Deliveries {
+		delivered = append(delivered, fmt.Sprintf("%d:%d-%d", d.QueueID, d.From, d.To))
+	}
+	for _, s := range p.Settlements {
+		settled = append(settled, fmt.Sprintf("%d:%d-%d", s.QueueID, s.From, s.To))
+	}
+	slices.Sort(settled)
+	if got := fmt.Sprint(delivered, settled); err != nil || got != "[0:0-301 1:0-10 1:11-20 2:0-10 2:5-10 2:15-20 3:0-20 4:0-10 4:10-20]"+
+		" [0:0-301 1:0-10 1:11-20 2:0-10 2:15-20 3:0-20 4:0-20]" {
+		t.Errorf("got %s: %v", got, err)
 	}
 }
 

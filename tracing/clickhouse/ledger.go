@@ -3,7 +3,8 @@ package clickhouse
 import (
 	"context"
 	"fmt"
-	"strconv"
+	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -47,188 +48,173 @@ func (s *Store) Basis(ctx context.Context, q trail.LedgerQuery) (trail.Basis, er
 	return b, err
 }
 
-func scanSpan(rows driver.Rows) (s trail.Span, err error) {
-	err = rows.Scan(&s.Broker, &s.QueueID, &s.From, &s.To, &s.Messages, &s.Subscription)
-	return s, err
-}
-
 // Stored implements trail.Ledger.
-func (s *Store) Stored(ctx context.Context, q trail.LedgerQuery) (all []trail.Span, err error) {
-	err = s.stream(ctx, func(rows driver.Rows) error {
-		span, err := scanSpan(rows)
-		all = append(all, span)
-		return err
-	}, fmt.Sprintf("SELECT broker, queue_id, min(queue_offset), max(queue_offset) + 1, toInt64(count()), ''"+
-		" FROM %s.messages WHERE %s GROUP BY broker, queue_id", s.o.Database, storedInPeriod), ledgerArgs(q)...)
+func (s *Store) Stored(ctx context.Context, q trail.LedgerQuery, step int64) (all []trail.Tally, err error) {
+	var t trail.Tally
+	err = s.stream(ctx, visiting(&t, tallyFields(&t), func(t *trail.Tally) error { all = append(all, *t); return nil }),
+		talliesSQL(s.o.Database, "topic = {topic:String}", "queue_id", q.FromMicros, q.ToMicros, step)+
+			" ORDER BY broker, queue, lowest", ledgerArgs(q)...)
 	return all, err
 }
 
-// Reached implements trail.Ledger.
-func (s *Store) Reached(ctx context.Context, q trail.LedgerQuery) ([]trail.Span, error) {
-	return collect(ctx, s, scanSpan, fmt.Sprintf("SELECT broker, queue_id, min(from_offset), max(to_offset), toInt64(0),"+
-		" toString(argMax(subscription, sent)) FROM %s.deliveries WHERE topic = {topic:String}"+
-		" AND group_name = {group:String} AND %s GROUP BY broker, queue_id",
-		s.o.Database, inTimeRange("sent", "from")), ledgerArgs(q)...)
-}
-
-// derivedFrom returns the condition for the group's copies of the topic's messages. The name of a pop retry topic can
-// belong to several groups.
-func derivedFrom(q trail.LedgerQuery) string {
-	retries := q.RetryTopics()
-	return fmt.Sprintf("(topic IN %s OR topic IN %s AND pop_group = {group:String} OR topic IN %s AND real_topic IN %s)"+
-		" AND origin_topic IN ({topic:String}, '') AND appended >= %s",
-		sqlList([]string{retries[0], trail.DeadPrefix + q.Group}), sqlList(retries[1:]), parkingTopics,
-		sqlList(retries), microsParam("from"))
-}
-
-func (s *Store) links(ctx context.Context, q trail.LedgerQuery, where string, visit func(*trail.Link) error) error {
-	var l trail.Link
-	return s.stream(ctx, func(rows driver.Rows) error {
-		if err := rows.Scan(&l.ID, &l.OffsetID, &l.OriginID, &l.ResentFrom, &l.ResentChange, &l.Broker, &l.Topic, &l.Tag,
-			&l.QueueID, &l.ReconsumeTimes, &l.QueueOffset, &l.AppendedMicros); err != nil {
-			return err
+// Cells implements trail.Ledger.
+func (s *Store) Cells(ctx context.Context, q trail.LedgerQuery, spans []trail.Span, step int64, visit func(*trail.Cell) error) error {
+	where, overlaps := "topic = {topic:String} AND group_name = {group:String} AND piece = 0", "1"
+	if spans != nil {
+		var queues, from, to []int64
+		for _, s := range spans {
+			queues, from, to = append(queues, int64(s.QueueID)), append(from, s.From), append(to, s.To)
 		}
-		return visit(&l)
-	}, fmt.Sprintf("SELECT id, offset_id, origin_id, resent_from, resent_change, broker, topic, tag, queue_id,"+
-		" reconsume_times, queue_offset, %s FROM %s.messages WHERE %s", micros("appended"), s.o.Database, where), ledgerArgs(q)...)
+		where += " AND broker IN ({broker:String}, '') AND queue_id IN " + numberList(queues)
+		of := func(values []int64) string {
+			return "transform(queue_id, CAST(" + numberArray(queues) + ", 'Array(Int32)'), CAST(" + numberArray(values) + ", 'Array(Int64)'), toInt64(0))"
+		}
+		overlaps = "next > " + of(from) + " AND first < " + of(to)
+	}
+	cells := func(table, keys, columns, filtered string) string {
+		at := cellTimes[table]
+		rows := totals{table, where, "broker, queue_id, client, " + keys, links + ", min(" + at + ") AS a, max(" + at + ") AS z" + filtered}
+		whole := "sum(links) = intHash32(next) - intHash32(first) AND first >= 0"
+		if filtered != "" {
+			whole += " AND sum(f) = 0"
+		}
+		return fmt.Sprintf("SELECT broker, queue_id, client, %s, min(lo) AS first, max(hi) AS next, %s, %s, %s FROM %s"+
+			" GROUP BY broker, queue_id, client, %s, t HAVING %s", columns, whole, micros("min(a)"), micros("max(z)"),
+			rows.sql(s.o.Database, q.FromMicros, q.ToMicros, step), keys, overlaps)
+	}
+	var c trail.Cell
+	const none = "toLowCardinality('')"
+	return s.stream(ctx, visiting(&c, []any{&c.Broker, &c.QueueID, &c.Client, &c.Outcome, &c.Protocol, &c.Subscription, &c.From, &c.To,
+		&c.Whole, &c.FirstMicros, &c.LastMicros}, visit),
+		cells("deliveries", "protocol, subscription", none+" AS kind, protocol, subscription", ", sum(filtered) AS f")+" UNION ALL "+
+			cells("settlements", "outcome", "outcome, "+none+" AS a1, "+none+" AS a2", ""), ledgerArgs(q, spans...)...)
 }
 
-// Originals implements trail.Ledger.
-func (s *Store) Originals(ctx context.Context, q trail.LedgerQuery, visit func(*trail.Link) error) error {
-	return s.links(ctx, q, fmt.Sprintf("%s AND id IN (SELECT id FROM %s.messages WHERE %s)", storedInPeriod,
-		s.o.Database, derivedFrom(q)), visit)
-}
+// maxTerms limits the spans in one call of atOffsets. The server tests each row against all of them.
+const maxTerms = 64
 
-// Derived implements trail.Ledger.
-func (s *Store) Derived(ctx context.Context, q trail.LedgerQuery, visit func(*trail.Link) error) error {
-	return s.links(ctx, q, derivedFrom(q)+" ORDER BY appended, position", visit)
-}
-
-// inSpans returns the condition for the rows in any of the spans. within returns the condition for one range.
-func inSpans(spans []trail.Span, within func(trail.Range) string) string {
+// atOffsets returns the condition for the messages in any of the spans.
+func atOffsets(spans []trail.Span) string {
 	terms := make([]string, len(spans))
 	for i, span := range spans {
-		terms[i] = fmt.Sprintf("queue_id = %d AND %s", span.QueueID, within(span.Range))
+		terms[i] = fmt.Sprintf("queue_id = %d AND queue_offset >= %d AND queue_offset < %d", span.QueueID, span.From, span.To)
 	}
 	return "broker IN ({broker:String}, '') AND (" + strings.Join(terms, " OR ") + ")"
 }
 
-func atOffsets(r trail.Range) string {
-	return fmt.Sprintf("queue_offset >= %d AND queue_offset < %d", r.From, r.To)
+// inBuckets returns the condition for the pieces in the buckets that the spans touch, and for the ranges that have no
+// bucket.
+func inBuckets(spans []trail.Span) string {
+	var numbers []string
+	lowest, highest := int64(math.MaxInt64), int64(0)
+	for _, s := range spans {
+		first, last := s.From/bucketSize, (s.To-1)/bucketSize
+		numbers = append(numbers, fmt.Sprintf("%d_%d_%d", s.QueueID, first, last+1))
+		lowest, highest = min(lowest, first), max(highest, last)
+	}
+	return fmt.Sprintf("broker IN ({broker:String}, '') AND (bucket BETWEEN %d AND %d OR bucket = %d) AND (queue_id, bucket) IN"+
+		" (SELECT toInt32(n[1]), arrayJoin(arrayPushBack(range(n[2], n[3]), %[3]d)) FROM (SELECT arrayMap(toInt64,"+
+		" splitByChar('_', arrayJoin(%s))) AS n))", lowest, highest, noBucket, arrayOf(numbers))
 }
 
-// overlapping matches one piece of each stored range that overlaps r: its first, or the one in the first bucket of r.
-func overlapping(r trail.Range) string {
-	first := r.From / bucketSize
-	return fmt.Sprintf("(bucket > %[1]d AND bucket <= %[2]d AND piece = 0 OR bucket IN (%[1]d, %[3]d))", first,
-		(r.To-1)/bucketSize, noBucket)
+// pieceOf returns the part of a range for which its piece in a bucket stands.
+func pieceOf(from, to, bucket int64) trail.Range {
+	if bucket == noBucket {
+		return trail.Range{From: from, To: to}
+	}
+	return trail.Range{From: max(from, bucket*bucketSize), To: min(to, (bucket+1)*bucketSize)}
 }
 
 // Messages implements trail.Ledger.
 func (s *Store) Messages(ctx context.Context, q trail.LedgerQuery, spans []trail.Span, visit func(*trail.Message)) error {
 	var m trail.Message
-	fields := []any{&m.QueueID, &m.QueueOffset, &m.AppendedMicros, &m.Tag}
-	return s.stream(ctx, func(rows driver.Rows) error {
-		err := rows.Scan(fields...)
-		if err == nil {
-			visit(&m)
-		}
-		return err
-	}, fmt.Sprintf("SELECT queue_id, queue_offset, %s, toString(tag) FROM %s.messages WHERE %s AND %s", micros("appended"),
-		s.o.Database, storedInPeriod, inSpans(spans, atOffsets)), ledgerArgs(q, spans...)...)
-}
-
-// Deliveries implements trail.Ledger. The skipped offsets are transferred as text, because the driver takes much
-// longer for an array, even an empty one.
-func (s *Store) Deliveries(ctx context.Context, q trail.LedgerQuery, spans []trail.Span, visit func(*trail.Delivery)) error {
-	var d trail.Delivery
-	var skipped string
-	fields := []any{&d.QueueID, &d.From, &d.To, &d.SentMicros, &d.Client, &d.Protocol, &d.Filtered, &d.Subscription,
-		&skipped}
-	return s.stream(ctx, func(rows driver.Rows) error {
-		if err := rows.Scan(fields...); err != nil {
+	row := visiting(&m, []any{&m.QueueID, &m.QueueOffset, &m.AppendedMicros, &m.Tag}, func(m *trail.Message) error {
+		visit(m)
+		return nil
+	})
+	for spans := range slices.Chunk(spans, maxTerms) {
+		err := s.stream(ctx, row, fmt.Sprintf("SELECT queue_id, queue_offset, %s, tag FROM %s.messages WHERE %s AND %s",
+			micros("appended"), s.o.Database, storedInPeriod, atOffsets(spans)), ledgerArgs(q, spans...)...)
+		if err != nil {
 			return err
 		}
-		d.Skipped = d.Skipped[:0]
-		for text := range strings.FieldsSeq(skipped) {
-			offset, err := strconv.ParseInt(text, 10, 64)
-			if err != nil {
-				return err
-			}
-			d.Skipped = append(d.Skipped, offset)
-		}
-		visit(&d)
-		return nil
-	}, fmt.Sprintf("SELECT queue_id, from_offset, to_offset, %s, toString(client), toString(protocol), filtered,"+
-		" toString(subscription), arrayStringConcat(skipped, ' ') FROM %s.deliveries WHERE topic = {topic:String}"+
-		" AND group_name = {group:String} AND %s AND %s", micros("sent"), s.o.Database, inTimeRange("sent", "from"),
-		inSpans(spans, overlapping)), ledgerArgs(q, spans...)...)
+	}
+	return nil
+}
+
+// Deliveries implements trail.Ledger.
+func (s *Store) Deliveries(ctx context.Context, q trail.LedgerQuery, spans []trail.Span,
+	visit func(*trail.Delivery, trail.Range) error) error {
+	var d trail.Delivery
+	var bucket int64
+	fields := []any{&bucket, &d.QueueID, &d.From, &d.To, &d.SentMicros, &d.Client, &d.Protocol, &d.Filtered, &d.Subscription,
+		&d.Skipped}
+	return s.stream(ctx, visiting(&d, fields, func(d *trail.Delivery) error { return visit(d, pieceOf(d.From, d.To, bucket)) }),
+		fmt.Sprintf("SELECT bucket, queue_id, from_offset, to_offset, %s, client, protocol, filtered, subscription, skipped"+
+			" FROM %s.deliveries WHERE topic = {topic:String} AND group_name = {group:String} AND %s AND %s", micros("sent"),
+			s.o.Database, inTimeRange("sent", "from"), inBuckets(spans)), ledgerArgs(q, spans...)...)
 }
 
 // Settlements implements trail.Ledger.
 func (s *Store) Settlements(ctx context.Context, q trail.LedgerQuery, spans []trail.Span,
-	visit func(*trail.Settlement)) error {
+	visit func(*trail.Settlement, trail.Range) error) error {
+	return s.settlements(ctx, q, []string{q.Group}, spans, visit)
+}
+
+func (s *Store) settlements(ctx context.Context, q trail.LedgerQuery, groups []string, spans []trail.Span,
+	visit func(*trail.Settlement, trail.Range) error) error {
 	var t trail.Settlement
-	fields := []any{&t.QueueID, &t.From, &t.To, &t.Outcome, &t.Client, &t.AtMicros, &t.Position}
-	return s.stream(ctx, func(rows driver.Rows) error {
-		err := rows.Scan(fields...)
-		if err == nil {
-			visit(&t)
-		}
-		return err
-	}, fmt.Sprintf("SELECT queue_id, from_offset, to_offset, toString(outcome), toString(client), %s, position"+
-		" FROM %s.settlements WHERE topic = {topic:String} AND group_name = {group:String} AND %s AND %s", micros("at"),
-		s.o.Database, inTimeRange("at", "from"), inSpans(spans, overlapping)), ledgerArgs(q, spans...)...)
+	var bucket int64
+	fields := []any{&bucket, &t.Group, &t.QueueID, &t.From, &t.To, &t.Outcome, &t.Client, &t.AtMicros, &t.Position}
+	return s.stream(ctx, visiting(&t, fields, func(t *trail.Settlement) error { return visit(t, pieceOf(t.From, t.To, bucket)) }),
+		fmt.Sprintf("SELECT bucket, group_name, queue_id, from_offset, to_offset, outcome, client, %s, position"+
+			" FROM %s.settlements WHERE topic = {topic:String} AND group_name IN %s AND %s AND %s", micros("at"),
+			s.o.Database, sqlList(groups), inTimeRange("at", "from"), inBuckets(spans)), ledgerArgs(q, spans...)...)
 }
 
 // Identify implements trail.Ledger.
 func (s *Store) Identify(ctx context.Context, q trail.LedgerQuery, span trail.Span, offsets []int64,
 	visit func(*trail.Message)) error {
-	where := inSpans([]trail.Span{span}, atOffsets)
+	where := atOffsets([]trail.Span{span})
 	if int64(len(offsets)) < span.To-span.From {
-		var list []byte
-		for _, offset := range offsets {
-			list = strconv.AppendInt(append(list, ','), offset, 10)
-		}
-		where += " AND queue_offset IN (" + string(list[1:]) + ")"
+		where += " AND queue_offset IN " + numberList(offsets)
 	}
 	return s.stream(ctx, func(rows driver.Rows) error {
 		var m trail.Message
-		err := rows.Scan(&m.QueueOffset, &m.ID, &m.Keys, &m.Tag)
+		err := rows.Scan(&m.QueueOffset, &m.ID, &m.Keys, &m.Tag, &m.AppendedMicros)
 		if err == nil {
 			visit(&m)
 		}
 		return err
-	}, fmt.Sprintf("SELECT queue_offset, id, keys, tag FROM %s.messages WHERE %s AND %s", s.o.Database, storedInPeriod,
-		where), ledgerArgs(q, span)...)
+	}, fmt.Sprintf("SELECT queue_offset, id, keys, tag, %s FROM %s.messages WHERE %s AND %s", micros("appended"),
+		s.o.Database, storedInPeriod, where), ledgerArgs(q, span)...)
 }
 
 // maxKeyListBytes limits the keys in one query. Escaping makes them up to four times as long.
 const maxKeyListBytes = 3 << 20
 
-// WithKeys implements trail.Ledger. Keys contain no spaces, so they are sent as one string. A list of 100,000 constants
-// would exceed the query's memory limit.
+// WithKeys implements trail.Ledger.
 func (s *Store) WithKeys(ctx context.Context, q trail.LedgerQuery, keys []string,
 	visit func(string, *trail.Message) error) error {
 	var key string
 	var m trail.Message
-	row := func(rows driver.Rows) error {
-		if err := rows.Scan(&key, &m.ID, &m.Broker, &m.Topic, &m.QueueID, &m.QueueOffset, &m.Tag, &m.Timing,
-			&m.AppendedMicros); err != nil {
-			return err
-		}
-		return visit(key, &m)
-	}
+	row := visiting(&m, []any{&key, &m.ID, &m.Broker, &m.Topic, &m.QueueID, &m.QueueOffset, &m.Position, &m.Tag, &m.Timing,
+		&m.AppendedMicros}, func(m *trail.Message) error { return visit(key, m) })
 	for len(keys) > 0 {
 		n := 0
 		for bytes := 0; n < len(keys) && bytes < maxKeyListBytes; n++ {
 			bytes += len(keys[n]) + 1
 		}
-		err := s.stream(ctx, row, fmt.Sprintf("SELECT one_key, id, broker, topic, queue_id, queue_offset, tag, timing, %s"+
-			" FROM %s.messages ARRAY JOIN keys AS one_key WHERE (topic = {topic:String} OR topic IN %s AND"+
-			" real_topic = {topic:String}) AND %s AND one_key IN (SELECT arrayJoin(splitByChar(' ', materialize%s)))",
-			micros("appended"), s.o.Database, holdingTopics, inTimeRange("appended", "from"),
-			sqlList([]string{strings.Join(keys[:n], " ")})), ledgerArgs(q)...)
+		places, err := s.placesOfKeys(ctx, keys[:n], q.FromMicros, q.ToMicros)
+		if err != nil {
+			return err
+		}
+		// Only the rows with a wanted key reach arrayJoin, which would otherwise copy every column of every row.
+		err = s.stream(ctx, row, fmt.Sprintf("WITH wanted AS (SELECT arrayJoin(%s)) SELECT arrayJoin(arrayFilter(k -> k IN wanted, keys)),"+
+			" id, broker, topic, queue_id, queue_offset, position, tag, timing, %s FROM %s.messages WHERE"+
+			" (topic = {topic:String} OR topic IN %s AND real_topic = {topic:String}) AND %s AND indexHint(%s) AND arrayExists(k -> k IN wanted, keys)",
+			arrayOf(keys[:n]), micros("appended"), s.o.Database, holdingTopics, inTimeRange("appended", "from"), places),
+			ledgerArgs(q)...)
 		if err != nil {
 			return err
 		}

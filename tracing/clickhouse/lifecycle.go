@@ -136,6 +136,11 @@ func parallel(ctx context.Context, all []func(context.Context) error) error {
 func (s *Store) copies(ctx context.Context, id string) ([]trail.Message, error) {
 	now := time.Now()
 	term, args := idIs(id)
+	places, err := s.placesOfID(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	term += " AND " + places
 	if born, ok := bornAt(id, now); ok && now.Sub(born)+bornSlack < s.o.KeepFor {
 		after := born.Add(-bornSlack)
 		found, err := s.find(ctx, term+" AND appended >= "+microsParam("after"),
@@ -157,11 +162,14 @@ func (s *Store) copies(ctx context.Context, id string) ([]trail.Message, error) 
 			return err
 		})
 	}
-	err := parallel(ctx, queries)
+	err = parallel(ctx, queries)
 	if err != nil || len(byID) > 0 || len(byPosition) == 0 || byPosition[0].ID == id {
 		return byID, err
 	}
-	return s.find(ctx, "id = {id:String}", arg("id", byPosition[0].ID))
+	if places, err = s.placesOfID(ctx, byPosition[0].ID); err != nil {
+		return nil, err
+	}
+	return s.find(ctx, "id = {id:String} AND "+places, arg("id", byPosition[0].ID))
 }
 
 func (s *Store) find(ctx context.Context, where string, args ...any) ([]trail.Message, error) {

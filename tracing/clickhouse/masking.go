@@ -31,7 +31,6 @@ func (s *Store) hideKeys(topics []string, sql string, settings clickhouse.Settin
 	if !strings.Contains(sql, "keys") && !strings.Contains(sql, "detail") && !strings.Contains(sql, "SELECT *") {
 		return sql
 	}
-	settings["max_query_size"] = maxRestrictedSQL
 	settings["asterisk_include_materialized_columns"], settings["asterisk_include_alias_columns"] = 1, 1
 	list := sqlList(topics)
 	return regexp.MustCompile(`\b`+s.o.Database+`\.(messages|happenings)\b`).ReplaceAllStringFunc(sql, func(table string) string {

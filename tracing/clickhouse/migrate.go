@@ -163,7 +163,9 @@ func (s *Store) withGapForLostTables(ctx context.Context, migrate func() error) 
 		arg("db", s.o.Database)).Scan(&present)
 	for _, t := range ttlTables {
 		if err == nil && !slices.Contains(present, t.table) {
-			lost, err = append(lost, t.table), s.checkNoReplicaHas(ctx, t.table)
+			if err = s.checkNoReplicaHas(ctx, t.table); t.table != PlacesTable { // its migration marks what it lacks
+				lost = append(lost, t.table)
+			}
 		}
 	}
 	if err != nil {
@@ -190,15 +192,15 @@ var errIncomplete = errors.New("the trail's tables are incomplete")
 // rollupViews lists the materialized views that fill the rollup.
 var rollupViews = []string{"rollup_minute_store", "rollup_minute_deliver", "rollup_minute_ack", "rollup_minute_steps"}
 
-// writtenColumns returns the columns that inserts write to, as TABLE.COLUMN. For the rollup table and its views,
-// it lists only the minute column.
+// writtenColumns returns the columns that inserts write to, as TABLE.COLUMN. For the materialized views and their
+// tables, it lists only the minute column.
 func writtenColumns() (all []string) {
 	for _, t := range append(NewBlock().tables[:], &newShipped().table, &newCuts().table) {
 		for _, f := range t.fields {
 			all = append(all, t.name+"."+f.name)
 		}
 	}
-	for _, name := range append(rollupViews, RollupTable) {
+	for _, name := range slices.Concat(rollupViews, placesViews, []string{RollupTable, PlacesTable}) {
 		all = append(all, name+".minute")
 	}
 	return all
@@ -297,6 +299,7 @@ var ttlTables = []struct {
 	{"messages", "appended", false}, {"deliveries", "sent", false}, {"settlements", "at", false},
 	{"steps", "recorded", false},
 	{"happenings", "at", false}, {"ship_log", "at", true}, {"rollup_minute", "minute", true},
+	{PlacesTable, "minute + 60", false},
 }
 
 // updateTTL alters the tables whose TTL differs from Options.KeepFor.
@@ -320,7 +323,7 @@ func (s *Store) updateTTL(ctx context.Context) error {
 	}
 	for _, a := range ttlTables {
 		want := ttl(a.column, &s.o, a.long)
-		if strings.Contains(full[a.table], want+" ") {
+		if engine, ok := full[a.table]; !ok || strings.Contains(engine, want+" ") {
 			continue
 		}
 		err := s.exec(s.ddl(ctx), "ALTER TABLE %s.%s %s MODIFY TTL %s", s.o.Database, a.table, onCluster(&s.o), want)

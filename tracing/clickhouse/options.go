@@ -66,7 +66,7 @@ func (o *Options) driverOptions(addrs []string) *clickhouse.Options {
 	options := &clickhouse.Options{
 		Protocol: clickhouse.HTTP, Addr: addrs,
 		Auth:         clickhouse.Auth{Database: "default", Username: o.User, Password: o.Password},
-		MaxOpenConns: maxConns, MaxIdleConns: maxIdleConns, DialTimeout: dialTimeout, ReadTimeout: ddlTimeout,
+		MaxOpenConns: maxConns, MaxIdleConns: maxIdleConns, DialTimeout: dialTimeout, ReadTimeout: longestStream,
 		// Otherwise a server that has started its response reports an error in the body, after status 200. The driver
 		// ignores the body of a statement's response, and would take a failed ON CLUSTER statement for a success.
 		Settings: clickhouse.Settings{"wait_end_of_query": 1},

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ClickHouse/clickhouse-go/v2"
 	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
 )
 
@@ -12,8 +11,8 @@ import (
 // default a server accepts 128 KiB for each and 1 MiB in all, and escaping can make a value several times as long.
 const maxParameterBytes = 16 << 10
 
-// inlineLarge moves large values from a query's parameters into its text, and adds the setting that this needs.
-func inlineLarge(sql string, args []any, settings clickhouse.Settings) (string, []any) {
+// inlineLarge moves large values from a query's parameters into its text.
+func inlineLarge(sql string, args []any) (string, []any) {
 	args = slices.DeleteFunc(slices.Clone(args), func(a any) bool {
 		named, _ := a.(driver.NamedValue)
 		values, isList := named.Value.([]string)
@@ -31,7 +30,7 @@ func inlineLarge(sql string, args []any, settings clickhouse.Settings) (string, 
 		if isList {
 			literal, kind = "["+literal[1:len(literal)-1]+"]", "Array(String)"
 		}
-		sql, settings["max_query_size"] = strings.ReplaceAll(sql, "{"+named.Name+":"+kind+"}", literal), maxRestrictedSQL
+		sql = strings.ReplaceAll(sql, "{"+named.Name+":"+kind+"}", literal)
 		return true
 	})
 	return sql, args

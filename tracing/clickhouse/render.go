@@ -145,6 +145,10 @@ func functions(o *Options) template.FuncMap {
 		"ttl":           func(column string) string { return "TTL " + ttl(column, o, false) },
 		"ttlLong":       func(column string) string { return "TTL " + ttl(column, o, true) },
 		"bucketSize":    func() string { return strconv.Itoa(bucketSize) },
+		"cell":          cellOf,
+		"nameHash":      nameHash,
+		"idHash":        idHash,
+		"blockOf":       blockOf,
 		"start":         func() string { return startOf("received", "appended") },
 		"bucket": func(micros string) string {
 			return "toUInt8(least(255, floor(log2(greatest(" + micros +

@@ -11,9 +11,6 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// maxRestrictedSQL limits a restricted query, which repeats the permitted names for each table that it reads.
-const maxRestrictedSQL = 16 << 20
-
 // holdingTopics is the SQL list of the topics that hold messages on behalf of other topics.
 var holdingTopics = sqlList([]string{trail.ScheduleTopic, trail.WheelTopic, trail.HalfTopic, trail.DiscardTopic})
 
@@ -37,6 +34,7 @@ var visibleRows = map[string]string{
 		") AND (kind != '" + trail.AboutReset + "' OR detail['from'] = '' OR detail['from'] IN $groups)" +
 		" AND (detail['otherTopic'] = '' OR detail['otherTopic'] IN $topics)" +
 		" OR topic = '' AND group_name IN $groups AND kind != '" + trail.KindRefusal + "'",
+	PlacesTable: "hash = 0 OR topic IN $topics OR topic IN " + holdingTopics,
 	// Only a record of lost messages has a topic.
 	"ship_log": "topic = '' OR topic IN $topics OR topic IN " + holdingTopics,
 }
@@ -68,11 +66,10 @@ func (s *Store) restrict(r *trail.Restriction, sql string, settings clickhouse.S
 	if err != nil {
 		return "", err
 	}
-	if len(sql) > maxRestrictedSQL {
+	if len(sql) > maxSQL {
 		return "", fmt.Errorf("trail store: the names of your %d topics and %d consumer groups make the query %d bytes "+
-			"long, and the limit is %d", len(r.Topics), len(r.Groups), len(sql), maxRestrictedSQL)
+			"long, and the limit is %d", len(r.Topics), len(r.Groups), len(sql), maxSQL)
 	}
-	settings["max_query_size"] = maxRestrictedSQL
 	settings["asterisk_include_materialized_columns"], settings["asterisk_include_alias_columns"] = 1, 1
 	return sql, nil
 }

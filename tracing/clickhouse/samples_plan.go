@@ -1,6 +1,7 @@
 package clickhouse
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -97,10 +98,7 @@ func (s *Store) plan(ctx context.Context, q *trail.SampleQuery) (*plan, error) {
 	from := max(q.FromMicros, time.Now().Add(-s.o.KeepFor).UnixMicro())
 	to := max(q.ToMicros, from+1)
 	p := &plan{info: trail.SampleInfo{FromMicros: from, ToMicros: to, Share: 1}}
-	parts := q.Parts
-	if parts == 0 {
-		parts = defaultWindows
-	}
+	parts := cmp.Or(q.Parts, q.Windows, defaultWindows)
 	topics, err := s.busiest(ctx, q, p, maxGranules/parts)
 	if err != nil || len(topics) == 0 {
 		return p, err

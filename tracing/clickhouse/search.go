@@ -46,20 +46,41 @@ func (s *Store) Search(ctx context.Context, q trail.Query) (trail.Matches, error
 		to = min(to, c.micros+1)
 	}
 	u := &usage{}
-	ctx = context.WithValue(ctx, usageKey{}, u)
+	if len(trail.HiddenKeysOf(ctx)) == 0 || q.Key == "" { // the number of scanned rows would reveal a hidden key
+		ctx = context.WithValue(ctx, usageKey{}, u)
+	}
 	ctx, partial := withPartial(ctx)
 	m := trail.Matches{Messages: []trail.Message{}, Histogram: []trail.Bucket{}}
-	err := s.searchWindows(ctx, &q, f, to, &m)
+	places, err := s.placesOfQuery(ctx, &q)
+	if f.add(places); err == nil {
+		err = s.searchWindows(ctx, &q, f, to, &m)
+	}
 	if err == nil {
 		err = s.markCancelled(ctx, m.Messages)
 	}
 	if err == nil && q.Before == "" {
-		m.Histogram, err = s.histogram(ctx, &q)
+		m.Histogram, err = s.histogram(ctx, &q, places)
 	}
 	s.setAnswer(ctx, &q, &m, err)
 	partial.mark(&m.Answer, &m.Reason, &m.Coverage)
 	m.RowsRead, m.BytesRead, m.ElapsedMicros = u.rows.Load(), u.bytes.Load(), time.Since(began).Microseconds()
 	return m, nil
+}
+
+// placesOfQuery returns a condition that narrows down a search for a key or an ID.
+func (s *Store) placesOfQuery(ctx context.Context, q *trail.Query) (string, error) {
+	storeKey, position, isOffsetID := splitOffsetID(q.ID)
+	switch {
+	case q.Key != "":
+		return s.placesOfKeys(ctx, []string{q.Key}, q.FromMicros, q.ToMicros)
+	case q.ID == "":
+		return "1", nil
+	}
+	places, err := s.placesOfID(ctx, q.ID)
+	if isOffsetID {
+		places = fmt.Sprintf("(%s OR position = %d AND store_key = %s)", places, position, sqlList([]string{storeKey}))
+	}
+	return places, err
 }
 
 // searchWindows searches backward in time until it has q.Limit messages.
@@ -97,7 +118,7 @@ func (s *Store) window(ctx context.Context, f *filter, from, to int64, limit int
 
 // histogram counts all matches in the query's time range. It reads whole minutes from the rollup if the query filters
 // by nothing but the topic and the buckets are at least a minute wide.
-func (s *Store) histogram(ctx context.Context, q *trail.Query) ([]trail.Bucket, error) {
+func (s *Store) histogram(ctx context.Context, q *trail.Query, places string) ([]trail.Bucket, error) {
 	n := int64(cmp.Or(q.Buckets, histogramBuckets))
 	width := max(1, (q.ToMicros-q.FromMicros+n-1)/n)
 	rolled := width >= time.Minute.Microseconds() &&
@@ -111,7 +132,9 @@ func (s *Store) histogram(ctx context.Context, q *trail.Query) ([]trail.Bucket, 
 		buckets = append(buckets, trail.Bucket{AtMicros: at})
 	}
 	if !rolled {
-		return buckets, s.countMessages(ctx, q, q.FromMicros, q.ToMicros, width, buckets)
+		f := s.queryFilter(q)
+		f.add(places)
+		return buckets, s.countFiltered(ctx, f, q, q.FromMicros, q.ToMicros, width, buckets)
 	}
 	minute := time.Minute.Microseconds()
 	first, last := (q.FromMicros+minute-1)/minute*minute, q.ToMicros/minute*minute

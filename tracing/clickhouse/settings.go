@@ -2,6 +2,7 @@ package clickhouse
 
 import (
 	"context"
+	"time"
 
 	"github.com/ClickHouse/clickhouse-go/v2"
 )
@@ -10,13 +11,19 @@ import (
 const (
 	queryMemory = 400 << 20
 	queryRows   = 100_000
+	// maxSQL allows for long lists, such as the permitted names that a restricted query repeats for each table.
+	maxSQL = 16 << 20
 )
 
-// optionalForQueries and optionalForRestore are settings that not every version knows. A server rejects a query with
+// These are settings that not every version knows. A server rejects a query with
 // an unknown setting, so they are only sent to servers that list them.
 var (
 	optionalForQueries = clickhouse.Settings{
 		"query_plan_max_limit_for_lazy_materialization": 1000, // since 25.4; makes queries cheaper
+	}
+	optionalForInserts = clickhouse.Settings{
+		// Since 25.9. The first merge builds these filters, and the trail's own lookups do not need them before.
+		"exclude_materialize_skip_indexes_on_insert": "by_id, by_key",
 	}
 	optionalForRestore = clickhouse.Settings{
 		// Version 26.1 ignores the deduplication token of an INSERT SELECT unless the query sorts by every column.
@@ -28,17 +35,17 @@ var (
 func (s *Store) limits() clickhouse.Settings {
 	return s.withOptional(optionalForQueries, clickhouse.Settings{
 		"max_execution_time": int(queryTimeout.Seconds()), "max_memory_usage": queryMemory,
-		"max_result_rows": queryRows,
-		"max_threads":     2, "result_overflow_mode": "throw", "timeout_overflow_mode": "throw",
+		"max_result_rows": queryRows, "max_query_size": maxSQL, "max_ast_elements": 1_000_000,
+		"max_threads": 2, "result_overflow_mode": "throw", "timeout_overflow_mode": "throw",
 	})
 }
 
-// streamLimits returns the settings for a query whose result is streamed. Its text may hold long lists.
-func (s *Store) streamLimits() clickhouse.Settings {
+// streamLimits returns the settings for a query whose result is streamed. It groups and sorts on the disk when it has to.
+func (s *Store) streamLimits(timeout time.Duration) clickhouse.Settings {
 	settings := s.limits()
 	delete(settings, "max_result_rows")
-	settings["wait_end_of_query"] = 0
-	settings["max_execution_time"], settings["max_query_size"] = int(streamTimeout.Seconds()), maxRestrictedSQL
+	settings["wait_end_of_query"], settings["max_execution_time"] = 0, max(1, int(timeout.Seconds()))
+	settings["max_bytes_before_external_group_by"], settings["max_bytes_before_external_sort"] = queryMemory/3, queryMemory/3
 	return settings
 }
 
@@ -54,10 +61,10 @@ func (s *Store) withOptional(optional, base clickhouse.Settings) clickhouse.Sett
 	return base
 }
 
-// learnSettings checks which of the optional settings the server supports.
+// learnSettings checks which of the optional settings the server supports, and how it encodes blocks.
 func (s *Store) learnSettings(ctx context.Context) error {
 	unknownSettings := map[string]bool{}
-	for _, optional := range []clickhouse.Settings{optionalForQueries, optionalForRestore} {
+	for _, optional := range []clickhouse.Settings{optionalForQueries, optionalForInserts, optionalForRestore} {
 		for name := range optional {
 			var n uint64
 			row := s.conn.QueryRow(ctx, "SELECT count() FROM system.settings WHERE name = {name:String}",
@@ -68,8 +75,12 @@ func (s *Store) learnSettings(ctx context.Context) error {
 			unknownSettings[name] = n == 0
 		}
 	}
+	version, err := s.conn.ServerVersion()
+	if err != nil {
+		return err
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.mu.unknownSettings = unknownSettings
+	s.mu.unknownSettings, s.mu.revision = unknownSettings, int(version.Revision)
 	return nil
 }

@@ -42,6 +42,7 @@ type Store struct {
 		migrating       *schemaRun      // the running migration, if any
 		migrationError  string          // why the last migration failed, if it did
 		unknownSettings map[string]bool // optional settings that the server does not know
+		revision        int             // of the Native format in responses
 		health          health
 		pinging         bool // a ping is in flight
 		stale           staleness
@@ -54,7 +55,8 @@ const (
 	maxIdleConns  = 4
 	dialTimeout   = 5 * time.Second
 	queryTimeout  = 10 * time.Second
-	streamTimeout = 45 * time.Second
+	streamTimeout = 45 * time.Second // unless the context has a deadline
+	longestStream = time.Hour
 	insertTimeout = 60 * time.Second
 	ddlTimeout    = 2 * time.Minute
 )
@@ -181,21 +183,25 @@ func arg(name string, value any) any { return clickhouse.Named(name, value) }
 
 // query runs a query and calls f for each row. It returns an error unless the result is complete.
 func (s *Store) query(ctx context.Context, f func(driver.Rows) error, sql string, args ...any) error {
-	return s.queryWith(ctx, queryTimeout, (*Store).limits, f, sql, args...)
+	return s.queryWith(ctx, queryTimeout, false, f, sql, args...)
 }
 
 // stream is like query, but for results of any length, which the server sends while it computes them. It can fail after
-// it has called f.
+// it has called f. The rows can only be scanned, and only into the types that nativeRows knows.
 func (s *Store) stream(ctx context.Context, f func(driver.Rows) error, sql string, args ...any) error {
-	return s.queryWith(ctx, streamTimeout, (*Store).streamLimits, f, sql, args...)
+	timeout := streamTimeout
+	if deadline, ok := ctx.Deadline(); ok {
+		timeout = min(time.Until(deadline)+time.Second, longestStream)
+	}
+	return s.queryWith(ctx, timeout, true, f, sql, args...)
 }
 
-func (s *Store) queryWith(ctx context.Context, timeout time.Duration, limits func(*Store) clickhouse.Settings,
-	f func(driver.Rows) error, sql string, args ...any) error {
+func (s *Store) queryWith(ctx context.Context, timeout time.Duration, streamed bool, f func(driver.Rows) error, sql string,
+	args ...any) error {
 	if s.route != nil {
 		to, err := s.route(ctx)
 		if err == nil {
-			err = to.queryWith(ctx, timeout, limits, f, sql, args...)
+			err = to.queryWith(ctx, timeout, streamed, f, sql, args...)
 		}
 		if after, _ := s.route(ctx); err == nil && after != to {
 			return ErrSwitching
@@ -207,7 +213,10 @@ func (s *Store) queryWith(ctx context.Context, timeout time.Duration, limits fun
 	if err := s.Ready(ctx); err != nil {
 		return err
 	}
-	settings := limits(s)
+	settings, open := s.limits(), s.conn.Query
+	if streamed {
+		settings, open = s.streamLimits(timeout), s.queryNative
+	}
 	if topics := trail.HiddenKeysOf(ctx); len(topics) > 0 {
 		sql = s.hideKeys(topics, sql, settings)
 	}
@@ -218,9 +227,9 @@ func (s *Store) queryWith(ctx context.Context, timeout time.Duration, limits fun
 		}
 		ctx = context.WithValue(ctx, usageKey{}, &usage{}) // the number of scanned rows would reveal hidden matches
 	}
-	rows, err := s.start(ctx, settings, sql, args)
+	rows, err := s.start(ctx, open, settings, sql, args)
 	if partialOf(ctx).startSkipping(err) {
-		rows, err = s.start(ctx, settings, sql, args)
+		rows, err = s.start(ctx, open, settings, sql, args)
 	}
 	if err != nil {
 		s.noteFailure(err)
@@ -239,16 +248,17 @@ func (s *Store) queryWith(ctx context.Context, timeout time.Duration, limits fun
 }
 
 // start starts a query on a server that responds.
-func (s *Store) start(ctx context.Context, settings clickhouse.Settings, sql string, args []any) (driver.Rows, error) {
+func (s *Store) start(ctx context.Context, open func(context.Context, string, ...any) (driver.Rows, error),
+	settings clickhouse.Settings, sql string, args []any) (driver.Rows, error) {
 	if s.shards != nil {
 		sql = s.distribute(ctx, sql, settings)
 	}
-	sql, args = inlineLarge(sql, args, settings)
+	sql, args = inlineLarge(sql, args)
 	ctx = clickhouse.Context(ctx, clickhouse.WithSettings(settings))
-	rows, err := s.conn.Query(ctx, sql, args...)
+	rows, err := open(ctx, sql, args...)
 	// Every idle connection may lead to the dead server.
 	for try := 0; try <= maxIdleConns && errors.Is(err, errDead) && ctx.Err() == nil; try++ {
-		rows, err = s.conn.Query(ctx, sql, args...)
+		rows, err = open(ctx, sql, args...)
 	}
 	return rows, asShardDown(err)
 }

@@ -282,8 +282,8 @@ func TestKeepForFollowsTheOptions(t *testing.T) {
 	s := open(t, o)
 	ready(t, s)
 	n := count(t, s, "SELECT count() FROM system.tables WHERE database = {db:String} AND position(engine_full, 'toIntervalSecond(345600)') > 0", arg("db", o.Database))
-	if n != 5 {
-		t.Errorf("%d tables keep rows for 96 h, want 5", n)
+	if n != 6 {
+		t.Errorf("%d tables keep rows for 96 h, want 6", n)
 	}
 }
 
@@ -303,7 +303,7 @@ func TestClusterMigrations(t *testing.T) {
 	tables := 0
 	for _, m := range append(all, v) {
 		for _, sql := range m.statements {
-			if !strings.Contains(sql, "ON CLUSTER main") {
+			if !strings.Contains(sql, "ON CLUSTER main") && !strings.HasPrefix(sql, "INSERT") {
 				t.Errorf("%s: not on the cluster: %.80s", m.name, sql)
 			}
 			if strings.Contains(sql, "ENGINE") {
@@ -316,7 +316,7 @@ func TestClusterMigrations(t *testing.T) {
 			}
 		}
 	}
-	if tables != 8 {
+	if tables != 9 {
 		t.Errorf("%d tables", tables)
 	}
 }

@@ -49,7 +49,6 @@ func (s *Store) uptimes(ctx context.Context, from int64) (all []trail.Leadership
 // lastStored returns the store time of the last message in a time range, or 0.
 func (s *Store) lastStored(ctx context.Context, from, to int64) (at int64, err error) {
 	err = s.query(ctx, func(rows driver.Rows) error { return rows.Scan(&at) },
-		fmt.Sprintf("SELECT %s FROM %s.messages WHERE %s", micros("max(appended)"), s.o.Database,
-			inTimeRange("appended", "from")), arg("from", from), arg("to", to))
+		"SELECT "+micros("max(z)")+" FROM "+totals{"messages", "1", "broker", "max(appended) AS z"}.sql(s.o.Database, from, to, 0))
 	return at, err
 }

@@ -69,7 +69,7 @@ func (s *Store) insert(ctx context.Context, token string, t *table) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, insertTimeout)
 	defer cancel()
-	ctx = clickhouse.Context(ctx, clickhouse.WithSettings(clickhouse.Settings{
+	ctx = clickhouse.Context(ctx, clickhouse.WithSettings(s.withOptional(optionalForInserts, clickhouse.Settings{
 		"insert_deduplication_token": token + "/" + t.name, "insert_deduplicate": 1, "async_insert": 0,
 		"deduplicate_blocks_in_dependent_materialized_views": 1, "max_execution_time": int(insertTimeout / time.Second),
 		// Compiling the rollups' expressions for each small block costs the server more than running them.
@@ -77,7 +77,7 @@ func (s *Store) insert(ctx context.Context, token string, t *table) error {
 		"max_partitions_per_insert_block": 0, // a block may span months after an outage or on a quiet node
 		"max_insert_block_size":           maxInsertRows, "min_insert_block_size_rows": maxInsertRows,
 		"min_insert_block_size_bytes": 0,
-	}))
+	})))
 	body := t.body()
 	var to inserter = s.conn
 	err := to.InsertFormat(ctx, "Native", fmt.Sprintf("INSERT INTO %s.%s (%s)", s.o.Database, t.name, t.columns()),

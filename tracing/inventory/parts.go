@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -114,31 +115,49 @@ func describe(table, dir string, b blocks) Part {
 // readPart reads the description and checksum of a part.
 func readPart(table, dir string, b blocks) (Part, error) {
 	p, sum := describe(table, dir, b), crc32.New(castagnoli)
-	entries, err := os.ReadDir(dir)
-	if err != nil {
+	if err := p.addFiles(dir, sum, true); err != nil {
 		return p, err
 	}
+	p.Sum = sum.Sum32()
+	return p, nil
+}
+
+// addFiles adds the files of a part, or of one of its projections, to its size and to a checksum.
+func (p *Part) addFiles(dir string, sum io.Writer, top bool) error {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return err
+	}
 	for _, e := range entries {
+		name := filepath.Join(dir, e.Name())
 		info, err := e.Info()
 		if err != nil {
-			return p, err
+			return err
+		}
+		if e.IsDir() {
+			fmt.Fprintln(sum, e.Name())
+			if err := p.addFiles(name, sum, false); err != nil {
+				return err
+			}
+			continue
 		}
 		p.Bytes += info.Size()
 		fmt.Fprintln(sum, e.Name(), info.Size())
-		if info.Size() > maxSummedBytes || e.IsDir() {
-			f, err := os.Open(filepath.Join(dir, e.Name())) // it must be readable too
+		if info.Size() > maxSummedBytes {
+			f, err := os.Open(name) // it must be readable too
 			if err != nil {
-				return p, err
+				return err
 			}
 			_ = f.Close()
 			continue
 		}
-		data, err := os.ReadFile(filepath.Join(dir, e.Name()))
+		data, err := os.ReadFile(name)
 		if err != nil {
-			return p, err
+			return err
 		}
 		_, _ = sum.Write(data)
 		switch bounds := strings.HasPrefix(e.Name(), "minmax_"); {
+		case !top:
 		case e.Name() == "count.txt":
 			p.Empty = string(data) == "0"
 		case bounds && len(data) == 16: // DateTime64(6)
@@ -148,8 +167,7 @@ func readPart(table, dir string, b blocks) (Part, error) {
 			p.ToMicros = int64(binary.LittleEndian.Uint32(data[4:])) * 1e6
 		}
 	}
-	p.Sum = sum.Sum32()
-	return p, nil
+	return nil
 }
 
 // deniesItsRows reports whether a part that has rows claims to be empty. The engine would delete it before it can be checked.

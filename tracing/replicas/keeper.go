@@ -190,6 +190,10 @@ func (k *keeper) recordLoss(ctx context.Context, store *clickhouse.Store) error 
 	from := max(0, now.Add(-k.keepFor()).UnixMicro())
 	if !k.stamp.Lost {
 		cause, from = "the machine stopped unexpectedly", max(from, k.stamp.SyncedMicros)
+		// A message can have survived without its place, and a refill would not notice.
+		if err := store.DistrustPlaces(ctx, now.UnixMicro()); err != nil {
+			return err
+		}
 	}
 	if err := store.Record(ctx, "lost/"+rand.Text(), k.gapRows(cause, from, now.UnixMicro(), bothSources...)); err != nil {
 		return err

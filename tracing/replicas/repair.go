@@ -246,6 +246,11 @@ func (k *keeper) recordDamage(ctx context.Context, store *clickhouse.Store, loss
 	var gaps []trail.Shipped
 	var rollupFrom, rollupTo, lostTotalsFrom int64
 	for _, l := range losses {
+		if l.Table == clickhouse.PlacesTable {
+			if err := store.DistrustPlaces(ctx, l.ToMicros); err != nil {
+				return err
+			}
+		}
 		sources, since := clickhouse.MissingAfterLoss(l.Table, l.FromMicros)
 		// After a power loss, the engine falls back on the parts from which the newest ones were merged. The rest is in
 		// the gap that recordLoss reports.

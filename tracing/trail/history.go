@@ -5,33 +5,40 @@ import "context"
 // HistoryRows is the maximum number of rows of one kind that a History returns from one call.
 const HistoryRows = 50_000
 
-// A History returns the rows of a past time range in bulk, for package review to analyze.
+// A History returns the rows of a past time range in bulk, for package review to analyze. A row that is passed to a
+// callback is valid only during the call.
 type History interface {
 	// Past returns the coverage of a time range, and the leaders of each broker group from the start of that range on.
 	Past(ctx context.Context, fromMicros, toMicros int64) (Past, error)
-	// Period returns the rows of a time range. Messages are tallied in buckets of stepMicros.
-	Period(ctx context.Context, q HistoryQuery, stepMicros int64) (Period, error)
-	// AtOffsets returns the messages in some ranges of one queue, ordered by offset. If the topic was deleted and
-	// created again, it returns the newest message at each offset.
-	AtOffsets(ctx context.Context, queue QueueRef, ranges []Range, fromMicros, toMicros int64) ([]Message, error)
+	// Period sums up a time range whose bounds are multiples of CellMicros.
+	Period(ctx context.Context, q HistoryQuery) (Period, error)
+	// Settled visits the settlements of a time range that overlap some ranges of one queue. It may visit others too. A
+	// settlement can be visited several times, each time for another part of its range.
+	Settled(ctx context.Context, q HistoryQuery, queue QueueRef, groups []string, ranges []Range,
+		visit func(s *Settlement, part Range) error) error
+	// AtOffsets visits the messages of a time range in some ranges of one queue, ordered by offset. If the topic was
+	// deleted and created again, it visits the newest message at each offset. ID and Keys are set only if identify is.
+	AtOffsets(ctx context.Context, q HistoryQuery, queue QueueRef, ranges []Range, identify bool, visit func(*Message) error) error
 	// Delivered returns the ranges of a queue that a consumer group received before a time, around the given range.
 	// Neighboring deliveries are merged, so a range may include up to 256 offsets that were skipped between them.
 	Delivered(ctx context.Context, queue QueueRef, group string, around Range, beforeMicros int64) ([]Range, error)
-	// Failures returns the retries and dead letters that were created in a time range. Topic is the retry or
-	// dead-letter topic, even for a retry that was parked first.
-	Failures(ctx context.Context, q HistoryQuery) ([]Copies, error)
-	// Repeats returns the messages that producers stored more than once in a time range, with the same ID, body length
-	// and BodySum.
-	Repeats(ctx context.Context, q HistoryQuery) ([]Copies, error)
+	// Failures visits the messages of which retries or dead letters were created in a time range, oldest first. Topic
+	// is the retry or dead-letter topic, even for a retry that was parked first. If limit is not 0, it may leave out all
+	// but that many of each of the two kinds.
+	Failures(ctx context.Context, q HistoryQuery, limit int, visit func(*Copies) error) error
+	// CountFailures counts those messages. It sets only Topic, OriginTopic, PopGroup and Count.
+	CountFailures(ctx context.Context, q HistoryQuery, visit func(*Copies) error) error
+	// Repeats visits the messages that producers stored more than once in a time range, with the same ID, body length
+	// and BodySum. Unlike the other methods, it reads every message of the range.
+	Repeats(ctx context.Context, q HistoryQuery, visit func(*Copies) error) error
 }
 
 // A HistoryQuery selects rows from FromMicros up to, but not including, ToMicros.
 type HistoryQuery struct {
 	FromMicros, ToMicros int64
-	Group                string // restricts deliveries, settlements and failures to one consumer group; empty for all
-	// Failures and Repeats partition the message IDs into Parts sets and return set number Part. If
-	// Parts is 0, they return everything.
-	Part, Parts int
+	Group                string   // restricts deliveries, settlements and failures to one consumer group; empty for all
+	Topic                string   // restricts failures and repeats to the messages of one topic; empty for all
+	Broadcasting         []string // groups whose repeated deliveries are of no interest
 }
 
 // Past describes the evidence for a time range.
@@ -42,23 +49,25 @@ type Past struct {
 	Leaders map[string][]Leadership
 }
 
-// A Period holds the rows of a time range, oldest first. A list with HistoryRows rows may be truncated.
+// A Period sums up a time range in cells of CellMicros. Its lists are oldest first, and one with HistoryRows rows may be
+// truncated.
 type Period struct {
-	Tallies     []Tally
-	Deliveries  []StoredDelivery
-	Settlements []Settlement
-	Events      []Event // only those about consumers, groups, leaders, stalls and topics
+	// Tallies has the messages that producers sent. All lite topics of a topic count as one queue.
+	Tallies []Tally
+	// Deliveries has one row, with the time of the first and no client, for a group's deliveries in a cell and a queue
+	// if they follow each other without a gap or a repetition. It has all other deliveries individually.
+	Deliveries []StoredDelivery
+	// Settlements merges the adjacent acknowledgments of a cell. All send-backs of a cell are one row, whose range also
+	// includes the offsets between them. Changes of leases are left out.
+	Settlements []MergedSettlement
+	Events      []Event // only those about groups and topics
 }
 
-// A Tally counts the messages of one bucket that are in one queue and have the same producer, tag and timing. The
-// embedded Message describes them, and has their highest offset and their earliest store time.
-type Tally struct {
-	Message
-	FirstOffset, Messages, Bytes int64
+// A MergedSettlement stands for settlements that happened from FirstMicros to AtMicros.
+type MergedSettlement struct {
+	Settlement
+	FirstMicros int64
 }
-
-// A Range holds the queue offsets from From up to, but not including, To.
-type Range struct{ From, To int64 }
 
 // Copies is a message with the number of its stored copies. Its store time is that of the first copy.
 type Copies struct {

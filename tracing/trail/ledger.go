@@ -8,25 +8,30 @@ import "context"
 type Ledger interface {
 	// Basis returns the state of the evidence from the start of the period until now.
 	Basis(ctx context.Context, q LedgerQuery) (Basis, error)
-	// Stored returns, for each queue of q.Topic, the lowest and highest offsets that were stored in the period.
-	Stored(ctx context.Context, q LedgerQuery) ([]Span, error)
-	// Reached returns, for each queue of q.Topic, the lowest and highest offsets that the group's requests read in the
-	// period.
-	Reached(ctx context.Context, q LedgerQuery) ([]Span, error)
-	// Originals visits the messages that were stored in the period and have the ID of a copy that Derived visits.
-	Originals(ctx context.Context, q LedgerQuery, visit func(*Link) error) error
-	// Derived visits the group's retries, dead letters and other copies of messages of the topic, from the start of the
-	// period until now, oldest first.
-	Derived(ctx context.Context, q LedgerQuery, visit func(*Link) error) error
+	// Stored tallies the period's messages by queue and by intervals that start at multiples of stepMicros, or only by
+	// queue if that is 0. The result is ordered by broker group, queue and offset.
+	Stored(ctx context.Context, q LedgerQuery, stepMicros int64) ([]Tally, error)
+	// Cells sums up the group's deliveries and settlements in the period, by intervals that start at multiples of
+	// stepMicros. Unless spans is nil, it may leave out the cells that do not overlap them.
+	Cells(ctx context.Context, q LedgerQuery, spans []Span, stepMicros int64, visit func(*Cell) error) error
+	// CountCopies counts the group's retries, dead letters and other copies of messages of the topic, from the start of
+	// the period until now. It divides the log positions of their originals into ranges of the given width.
+	CountCopies(ctx context.Context, q LedgerQuery, width int64) ([]CopyCount, error)
+	// Derived visits some of those copies. Loose ones are visited oldest first.
+	Derived(ctx context.Context, q LedgerQuery, of *Origins, visit func(*Link) error) error
+	// Originals visits the messages that were stored in the period and have the position, or if of is nil the ID, to
+	// which a copy that Derived visits refers.
+	Originals(ctx context.Context, q LedgerQuery, of *Origins, visit func(*Link) error) error
 	// Messages visits the messages in the spans that were stored in the period. It sets only QueueID, QueueOffset,
 	// AppendedMicros and Tag.
 	Messages(ctx context.Context, q LedgerQuery, spans []Span, visit func(*Message)) error
-	// Deliveries visits the group's deliveries in the period that overlap the spans. It may visit others too. It sets
-	// only the queue, the range, the client, the protocol, the time and the fields about filtering.
-	Deliveries(ctx context.Context, q LedgerQuery, spans []Span, visit func(*Delivery)) error
+	// Deliveries visits the group's deliveries in the period that overlap the spans. It may visit others too. A delivery
+	// can be visited several times, each time for another part of its range. It sets only the queue, the range, the
+	// client, the protocol, the time and the fields about filtering.
+	Deliveries(ctx context.Context, q LedgerQuery, spans []Span, visit func(d *Delivery, part Range) error) error
 	// Settlements is like Deliveries. It sets only the queue, the range, the outcome, the client, the time and the position.
-	Settlements(ctx context.Context, q LedgerQuery, spans []Span, visit func(*Settlement)) error
-	// Identify visits the messages at some offsets of a span. It sets only QueueOffset, ID, Keys and Tag.
+	Settlements(ctx context.Context, q LedgerQuery, spans []Span, visit func(s *Settlement, part Range) error) error
+	// Identify visits the messages at some offsets of a span. It sets only QueueOffset, ID, Keys, Tag and AppendedMicros.
 	Identify(ctx context.Context, q LedgerQuery, span Span, offsets []int64, visit func(*Message)) error
 	// WithKeys visits each message that was stored in the period with one of the keys, once for each such key. That
 	// includes the scheduled and half messages for the topic. It sets only the location, ID, Tag, Timing and
@@ -56,20 +61,64 @@ type Basis struct {
 }
 
 // A Span is a range of offsets in one queue. The spans that are passed to one call of a Ledger must be in the same
-// broker group and in different queues.
+// broker group.
 type Span struct {
 	Broker  string
 	QueueID int32
 	Range
-	Messages     int64  // number of rows in the range; set only by Ledger.Stored
-	Subscription string // filter of the last delivery; set only by Ledger.Reached
+}
+
+// CellMicros is the length of the intervals for which the trail keeps totals. A query whose bounds and step are
+// multiples of it reads no individual rows.
+const CellMicros = 5_000_000
+
+// A Tally sums up the messages that one queue stored in an interval.
+type Tally struct {
+	QueueRef
+	Range                         // from their lowest offset to the one after their highest
+	Messages                int64 // number of rows
+	Whole                   bool  // the trail has each offset of the range exactly once
+	FirstMicros, LastMicros int64 // the earliest and the latest store time
+	Positions               Range // in the log
+}
+
+// A Cell sums up one consumer's deliveries, or its settlements with one outcome, in a queue and an interval.
+type Cell struct {
+	Span                           // from their lowest offset to the one after their highest
+	Outcome                 string // empty for deliveries
+	Client                  string
+	Protocol, Subscription  string // of deliveries
+	Whole                   bool   // they include each offset of the range exactly once, and filtered nothing out
+	FirstMicros, LastMicros int64
+}
+
+// Origins selects copies by the log position of their original, which they have in Message.OriginID.
+//
+// A nil *Origins selects the *loose* copies instead, which have to be matched by message ID: all those with an ID of
+// which some copy does not name its original. That happens if a client stores a retry itself, or has forwarded a retry
+// with its properties to the topic.
+type Origins struct {
+	Broker    string
+	Positions Range
+	Only      []int64 // if not nil, only these positions
+	Minutes   []int64 // the minutes in which the copies were stored, as in CopyCount
+}
+
+// A CopyCount counts the copies that were stored in one minute and whose originals are in one range of a log.
+type CopyCount struct {
+	Broker   string
+	Loose    bool  // these copies do not name their originals
+	Position int64 // start of the range
+	Minute   int64 // in Unix seconds
+	Copies   int64
 }
 
 // A Link holds the fields of a Message that connect a copy to the message from which the broker derived it.
 type Link struct {
-	ID, OffsetID, OriginID, ResentFrom string
-	ResentChange                       string
-	Broker, Topic, Tag                 string
-	QueueID, ReconsumeTimes            int32
-	QueueOffset, AppendedMicros        int64
+	ID, OffsetID, OriginID      string // set only for loose copies and their originals
+	ResentFrom, ResentChange    string
+	Broker, Topic, Tag          string
+	QueueID, ReconsumeTimes     int32
+	QueueOffset, AppendedMicros int64
+	Position, OriginPosition    int64
 }

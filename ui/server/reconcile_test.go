@@ -37,16 +37,17 @@ func (*ledgerTrail) Basis(_ context.Context, q trail.LedgerQuery) (trail.Basis, 
 	return trail.Basis{Coverage: trail.Coverage{FromMicros: q.FromMicros, ToMicros: now}, ShippedToMicros: now}, nil
 }
 
-func (*ledgerTrail) Stored(context.Context, trail.LedgerQuery) ([]trail.Span, error) {
-	return []trail.Span{{Broker: "broker-a", Range: trail.Range{To: 3}, Messages: 3}}, nil
+func (*ledgerTrail) Stored(context.Context, trail.LedgerQuery, int64) ([]trail.Tally, error) {
+	return []trail.Tally{{QueueRef: trail.QueueRef{Broker: "broker-a"}, Range: trail.Range{To: 3}, Messages: 3, Whole: true,
+		FirstMicros: ledgerStored, LastMicros: ledgerStored}}, nil
 }
 
-func (*ledgerTrail) Reached(context.Context, trail.LedgerQuery) ([]trail.Span, error) {
+func (*ledgerTrail) Cells(_ context.Context, _ trail.LedgerQuery, _ []trail.Span, _ int64, visit func(*trail.Cell) error) error {
+	return visit(&trail.Cell{Span: trail.Span{Broker: "broker-a", Range: trail.Range{To: 1}}, LastMicros: time.Now().UnixMicro()})
+}
+
+func (*ledgerTrail) CountCopies(context.Context, trail.LedgerQuery, int64) ([]trail.CopyCount, error) {
 	return nil, nil
-}
-
-func (*ledgerTrail) Originals(context.Context, trail.LedgerQuery, func(*trail.Link) error) error {
-	return nil
 }
 
 func (*ledgerTrail) Messages(_ context.Context, _ trail.LedgerQuery, _ []trail.Span, visit func(*trail.Message)) error {
@@ -61,15 +62,14 @@ func (l *ledgerTrail) Identify(ctx context.Context, q trail.LedgerQuery, _ trail
 	return l.Messages(ctx, q, nil, visit)
 }
 
-func (*ledgerTrail) Deliveries(_ context.Context, _ trail.LedgerQuery, _ []trail.Span, visit func(*trail.Delivery)) error {
-	visit(&trail.Delivery{To: 1, SentMicros: ledgerStored})
-	return nil
+func (*ledgerTrail) Deliveries(_ context.Context, _ trail.LedgerQuery, _ []trail.Span,
+	visit func(*trail.Delivery, trail.Range) error) error {
+	return visit(&trail.Delivery{To: 1, SentMicros: ledgerStored}, trail.Range{To: 1})
 }
 
 func (l *ledgerTrail) Settlements(_ context.Context, _ trail.LedgerQuery, _ []trail.Span,
-	visit func(*trail.Settlement)) error {
-	visit(&trail.Settlement{To: 1, Outcome: "acknowledged", AtMicros: ledgerStored})
-	return l.err
+	visit func(*trail.Settlement, trail.Range) error) error {
+	return errors.Join(visit(&trail.Settlement{To: 1, Outcome: "acknowledged", AtMicros: ledgerStored}, trail.Range{To: 1}), l.err)
 }
 
 func (*ledgerTrail) WithKeys(_ context.Context, _ trail.LedgerQuery, _ []string,

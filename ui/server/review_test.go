@@ -28,17 +28,24 @@ func (p *pastTrail) Past(_ context.Context, from, to int64) (trail.Past, error) 
 	return trail.Past{Coverage: trail.Coverage{FromMicros: from, ToMicros: to, Gaps: p.gaps}}, p.err
 }
 
-func (p *pastTrail) Period(_ context.Context, q trail.HistoryQuery, _ int64) (trail.Period, error) {
-	m := trail.Message{Topic: "%DLQ%billing", AppendedMicros: q.FromMicros}
-	return trail.Period{Tallies: []trail.Tally{{Message: m, Messages: 1}}}, nil
+func (p *pastTrail) Period(context.Context, trail.HistoryQuery) (trail.Period, error) {
+	return trail.Period{}, nil
 }
 
-func (p *pastTrail) Failures(context.Context, trail.HistoryQuery) (all []trail.Copies, err error) {
-	for i := range 300 {
-		all = append(all, trail.Copies{Count: 1, Message: trail.Message{ID: fmt.Sprint("ID", i), Topic: "%DLQ%billing",
+func (p *pastTrail) CountFailures(_ context.Context, _ trail.HistoryQuery, visit func(*trail.Copies) error) error {
+	return visit(&trail.Copies{Count: 300, Message: trail.Message{Topic: "%DLQ%billing", OriginTopic: "orders"}})
+}
+
+func (p *pastTrail) Failures(_ context.Context, _ trail.HistoryQuery, _ int, visit func(*trail.Copies) error) (err error) {
+	for i := 0; err == nil && i < 300; i++ {
+		err = visit(&trail.Copies{Count: 1, Message: trail.Message{ID: fmt.Sprint("ID", i), Topic: "%DLQ%billing",
 			OriginTopic: "orders", Keys: []string{"=secret()"}, Tag: "secret", AppendedMicros: 1_700_000_000_000_000}})
 	}
-	return all, nil
+	return err
+}
+
+func (*pastTrail) Repeats(context.Context, trail.HistoryQuery, func(*trail.Copies) error) error {
+	return nil
 }
 
 func reviewConsole(t *testing.T) (*console, *pastTrail) {

@@ -52,7 +52,8 @@ var needsKeeper = []struct {
 		"non_replicated_deduplication_window = $1"},
 }
 
-// splitBy holds the column that decides which shard a row of each table appears to be on.
+// splitBy holds the column that decides which shard a row of each table appears to be on. Both shards have the
+// whole index of keys, because its rows cannot be assigned to their messages.
 var splitBy = map[string]string{"messages": "position", "deliveries": "sent", "settlements": "position",
 	"steps": "position", "happenings": "at", "ship_log": "block", "rollup_minute": "minute"}
 

@@ -45,13 +45,19 @@ func (k Kind) Advances() bool { return k == Acknowledged || k == Reset || k == B
 // Returns reports whether k hands a copy back to the broker, which then stores a retry or a dead letter.
 func (k Kind) Returns() bool { return k == SentBack || k == LeaseExpired }
 
-// Passage returns the effect of a delivery on m, whose offset must be in the delivery's range.
+// Unfiltered reports whether a delivery handed every message in its range to the application, whatever its tag.
+func Unfiltered(d *trail.Delivery) bool {
+	return d.Filtered == 0 && (d.Subscription == "" || d.Subscription == "*")
+}
+
+// Passage returns the effect of a delivery on m, whose offset must be in the delivery's range. m may be nil if the delivery
+// is unfiltered.
 //
 // A delivery lists a limited number of skipped offsets. Beyond the last of them a tag expression can still be
 // evaluated, but an SQL92 expression needs properties that the trail does not have. The broker compares only the hashes
 // of tags for a pull, so the client's own tags are checked even if the broker sent the message.
 func Passage(d *trail.Delivery, m *trail.Message) Kind {
-	if d.Filtered == 0 && (d.Subscription == "" || d.Subscription == "*") {
+	if Unfiltered(d) {
 		return Received
 	}
 	broker, client := message.SplitFilters(d.Subscription)

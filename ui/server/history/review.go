@@ -35,17 +35,13 @@ type reviewRequest struct {
 }
 
 func Review(c *call.Call, in *reviewRequest) (*api.Review, error) {
-	ctx, r, err := runReview(c, in, reviewTimeout)
+	ctx, r, err := runReview(c, in, api.ReviewMessages, reviewTimeout)
 	if err != nil {
 		return nil, err
 	}
 	var out api.Review
-	listed := map[string]int{}
 	err = r.Affected(ctx, func(m *review.Message) error {
-		if listed[m.Effect] < api.ReviewMessages {
-			listed[m.Effect]++
-			out.Messages = append(out.Messages, *m)
-		}
+		out.Messages = append(out.Messages, *m)
 		return nil
 	})
 	out.Review = *r
@@ -53,7 +49,7 @@ func Review(c *call.Call, in *reviewRequest) (*api.Review, error) {
 }
 
 // runReview runs a review, and returns it with the context for further queries.
-func runReview(c *call.Call, in *reviewRequest, timeout time.Duration) (context.Context, *review.Review, error) {
+func runReview(c *call.Call, in *reviewRequest, examples int, timeout time.Duration) (context.Context, *review.Review, error) {
 	q, err := reviewQuery(c, in)
 	if err != nil {
 		return nil, nil, err
@@ -67,6 +63,7 @@ func runReview(c *call.Call, in *reviewRequest, timeout time.Duration) (context.
 	if err != nil {
 		return nil, nil, err
 	}
+	q.Examples = examples
 	r, err := review.Run(ctx, history, q)
 	if err != nil {
 		return nil, nil, &call.Problem{Status: http.StatusServiceUnavailable, Title: "cannot read the trail",
@@ -81,7 +78,7 @@ func reviewQuery(c *call.Call, in *reviewRequest) (review.Query, error) {
 		Findings: consumption.FindingsReport(c), FromMicros: in.FromMicros, ToMicros: in.ToMicros,
 		Exhaustive: bool(in.Exhaustive), Progress: c.Progress}
 	if c.IsJob() {
-		q.ReplayFor = call.JobTimeout
+		q.ReplayFor = call.JobTimeout * 3 / 4
 	}
 	if c.Omitted != nil {
 		q.Omitted = c.Omitted()

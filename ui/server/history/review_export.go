@@ -35,7 +35,7 @@ type reviewExport struct {
 
 // ExportReview streams every affected message of a past range.
 func ExportReview(c *call.Call, in *reviewExport, file *call.Download) error {
-	ctx, r, err := runReview(c, &reviewRequest{reviewRange: in.reviewRange, Exhaustive: true}, call.StreamTimeout)
+	ctx, r, err := runReview(c, &reviewRequest{reviewRange: in.reviewRange, Exhaustive: true}, 0, call.StreamTimeout)
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,9 @@ import (
 	"github.com/contrailmq/contrail/ui/server/call"
 )
 
+// A range with more than busyMessages is sampled at only busyWindows moments. Each moment costs a read in every busy queue.
+const busyMessages, busyWindows = 5_000_000, 3
+
 // TrafficMap returns the flow of messages between producers, topics and consumer groups.
 func TrafficMap(c *call.Call, in *call.TimeRange) (*api.TrafficMap, error) {
 	from, to := in.FromMicros, min(in.ToMicros, time.Now().UnixMicro())
@@ -32,7 +35,14 @@ func TrafficMap(c *call.Call, in *call.TimeRange) (*api.TrafficMap, error) {
 		return &out, nil
 	}
 	out.FromMicros = l.Traffic.FromMicros
-	sample := wholeSample(ctx, samples, trail.SampleQuery{FromMicros: out.FromMicros, ToMicros: to})
+	q, sent := trail.SampleQuery{FromMicros: out.FromMicros, ToMicros: to}, uint64(0)
+	for _, f := range l.Traffic.Sent {
+		sent += f.Count
+	}
+	if sent > busyMessages {
+		q.Windows = busyWindows
+	}
+	sample := wholeSample(ctx, samples, q)
 	l.Consumed = compare.Join(sample.Messages, &sample)
 	out.Map, out.Looked = traffic.Draw(&l), sample.Looked
 	out.Answer, out.Reason = trail.Found, ""

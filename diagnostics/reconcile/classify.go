@@ -1,0 +1,271 @@
+package reconcile
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sort"
+	"sync"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/tracing/trail/fate"
+)
+
+// A run is a range of adjacent messages with the same outcome.
+type run struct {
+	Position    // of the first
+	messages    int64
+	first, last int64 // bounds of their store times; 0 if the trail lacks them
+	Outcome
+}
+
+const (
+	runsAtOnce     = 4096
+	messagesAtOnce = 1 << 18 // that are read individually
+)
+
+// classify passes each message of ordered spans to visit, in runs. The runs are in no particular order, but visit and clip
+// are never called concurrently. No run crosses a multiple of stepMicros, unless that is 0.
+func (r *Reconciliation) classify(ctx context.Context, spans []trail.Span, stepMicros int64, clip func(trail.Span) trail.Span,
+	visit func([]run)) error {
+	var mu sync.Mutex
+	done, total := int64(0), sizeOf(spans)
+	flush := func(runs []run) {
+		mu.Lock()
+		defer mu.Unlock()
+		visit(runs)
+		for i := range runs {
+			done += runs[i].messages
+		}
+		r.progress(done, total)
+	}
+	lockedClip := func(s trail.Span) trail.Span {
+		mu.Lock()
+		defer mu.Unlock()
+		return clip(s)
+	}
+	return r.eachSlice(ctx, spans, stepMicros, lockedClip, func(ctx context.Context, s *slice) error {
+		c := classifier{Reconciliation: r, slice: s, step: stepMicros, flush: flush}
+		defer func() { flush(c.runs) }()
+		return c.run(ctx)
+	})
+}
+
+func (r *Reconciliation) progress(done, total int64) {
+	if r.query.Progress != nil {
+		r.query.Progress(done, total)
+	}
+}
+
+// A classifier classifies one slice.
+type classifier struct {
+	*Reconciliation
+	slice  *slice
+	step   int64
+	chains map[int32][]*chain // ordered by offset
+	mark   mark
+	runs   []run
+	flush  func([]run)
+}
+
+func (c *classifier) run(ctx context.Context) (err error) {
+	s := c.slice
+	since := s.window.FromMicros
+	if slices.ContainsFunc(s.spans, func(span trail.Span) bool { return !tiled(span.Range, s.tallies[span.QueueID]) }) {
+		// Store times can step back, so the messages that no tally has may be outside the window.
+		s.window = c.widen(s.window)
+		tallies, err := c.source.Stored(ctx, s.window, trail.CellMicros)
+		if err != nil {
+			return err
+		}
+		tallies = slices.DeleteFunc(tallies, func(t trail.Tally) bool {
+			return !slices.ContainsFunc(s.spans, func(span trail.Span) bool {
+				return span.Broker == t.Broker && span.QueueID == t.QueueID && span.From < t.To && t.From < span.To
+			})
+		})
+		for _, t := range tallies {
+			since = min(since, t.FirstMicros)
+		}
+		s.origins.Positions = positionsOf(tallies)[s.origins.Broker]
+	}
+	if c.chains, err = c.chainsOf(ctx, s.window, s.origins, nil); err != nil {
+		return err
+	}
+	return c.eachChunk(ctx, c.untilNow(c.period.Topic, since-clockSlack), s.spans, c.chains,
+		func(k *chunk) error { return c.chunk(ctx, k) })
+}
+
+// tiled reports whether whole tallies cover a range without overlapping.
+func tiled(r trail.Range, tallies []trail.Tally) bool {
+	for i, t := range tallies {
+		if !t.Whole || t.From > r.From || i > 0 && t.From < tallies[i-1].To {
+			return false
+		}
+		r.From = max(r.From, t.To)
+	}
+	return r.From >= r.To
+}
+
+// A cursor is the next offset to classify in a span.
+type cursor struct {
+	trail.Span
+	queue   *queue
+	records *records
+	chains  []*chain
+	tallies []trail.Tally
+}
+
+// chunk classifies the messages by their tallies, except for one part of each span, whose messages it reads.
+func (c *classifier) chunk(ctx context.Context, k *chunk) error {
+	cursors := map[int32]*cursor{}
+	var detailed []trail.Span
+	for _, span := range k.spans {
+		at := &cursor{span, c.queue(span.Broker, c.period.Topic, span.QueueID), k.records[span.QueueID], c.chains[span.QueueID],
+			c.slice.tallies[span.QueueID]}
+		cursors[span.QueueID] = at
+		if span.Range = at.exceptions(); span.From < span.To {
+			c.byTallies(at, span.From)
+			detailed = append(detailed, span)
+		}
+	}
+	for _, spans := range chunksOf(detailed, messagesAtOnce) {
+		if err := c.byMessages(ctx, spans, cursors); err != nil {
+			return err
+		}
+	}
+	for _, at := range cursors {
+		c.byTallies(at, at.To)
+	}
+	return ctx.Err()
+}
+
+// exceptions returns a range that includes all messages whose outcomes can depend on their own tags or store times.
+func (at *cursor) exceptions() trail.Range {
+	if !fate.Unfiltered(&trail.Delivery{Subscription: at.queue.Survey.Filter}) {
+		return at.Range
+	}
+	all := trail.Range{From: at.To, To: at.From}
+	add := func(from, to int64) {
+		if from, to = max(from, at.From), min(to, at.To); from < to {
+			all = trail.Range{From: min(all.From, from), To: max(all.To, to)}
+		}
+	}
+	covered := at.From
+	for i, t := range at.tallies {
+		add(covered, t.From)
+		if i > 0 && t.From < covered {
+			add(t.From, covered)
+		}
+		if covered = max(covered, t.To); !t.Whole || at.queue.changesBetween(t.FirstMicros-clockSlack, t.LastMicros) {
+			add(t.From, t.To)
+		}
+	}
+	add(covered, at.To)
+	deliveries := at.records.deliveries.all
+	for i := range deliveries {
+		if d := &deliveries[i]; d.filtered != nil {
+			add(d.From, d.To)
+		}
+	}
+	// An offset can be moved past messages that do not exist yet. A delivery proves that they did.
+	for i := range at.records.settlements.all {
+		s := &at.records.settlements.all[i]
+		if !s.event.Kind.Advances() {
+			continue
+		}
+		end := min(s.To, at.To)
+		t := sort.Search(len(at.tallies), func(t int) bool { return at.tallies[t].From >= end }) - 1
+		if t < 0 || s.event.At >= at.tallies[t].LastMicros-clockSlack {
+			continue
+		}
+		d := sort.Search(len(deliveries), func(d int) bool { return deliveries[d].From >= end }) - 1
+		if d < 0 || deliveries[d].To < end || deliveries[d].event.At > s.event.At+clockSlack {
+			add(max(s.From, at.tallies[t].From), end)
+		}
+	}
+	return all
+}
+
+// byTallies classifies the messages up to an offset.
+func (c *classifier) byTallies(at *cursor, to int64) {
+	for _, t := range at.tallies {
+		if at.From >= t.From && at.From < min(t.To, to) {
+			c.alike(at, min(t.To, to), t.FirstMicros, t.LastMicros, "")
+		}
+	}
+}
+
+// byMessages reads and classifies the messages of spans.
+func (c *classifier) byMessages(ctx context.Context, spans []trail.Span, cursors map[int32]*cursor) error {
+	type message struct {
+		stored int64
+		tag    string
+	}
+	found := map[int32][]message{}
+	for _, s := range spans {
+		found[s.QueueID] = make([]message, s.To-s.From)
+	}
+	err := c.source.Messages(ctx, c.slice.window, spans, func(m *trail.Message) {
+		if list := found[m.QueueID]; list != nil {
+			if i := m.QueueOffset - cursors[m.QueueID].From; i >= 0 && i < int64(len(list)) {
+				list[i] = message{m.AppendedMicros, m.Tag}
+			}
+		}
+	})
+	if err != nil {
+		return err
+	}
+	for id, list := range found {
+		at := cursors[id]
+		for _, m := range list {
+			if m.stored > 0 {
+				c.alike(at, at.From+1, m.stored, m.stored, m.tag)
+			} else {
+				c.add(at, at.From+1, 0, 0, c.unrecorded(at.queue, c.slice.after[id]))
+			}
+		}
+	}
+	return nil
+}
+
+// alike classifies the messages up to an offset, which differ only in their records and copies.
+func (c *classifier) alike(at *cursor, to, first, last int64, tag string) {
+	m := &c.mark
+	m.stored, m.tag, c.slice.after[at.QueueID] = first, tag, last
+	for at.From < to {
+		for len(at.chains) > 0 && at.chains[0].original.QueueOffset < at.From {
+			at.chains = at.chains[1:]
+		}
+		next := min(to, at.records.fill(m, at.From), at.queue.nextLimit(at.From))
+		if len(at.chains) > 0 {
+			if k := at.chains[0]; k.original.QueueOffset == at.From {
+				c.add(at, at.From+1, first, last, c.chainOutcome(at.queue, m, k))
+				continue
+			}
+			next = min(next, at.chains[0].original.QueueOffset)
+		}
+		c.add(at, next, first, last, c.single(at.queue, at.From, m))
+	}
+}
+
+// add gives the messages up to an offset an outcome.
+func (c *classifier) add(at *cursor, to, first, last int64, o Outcome) {
+	p := Position{at.Broker, at.QueueID, at.From}
+	at.From = to
+	if n := len(c.runs); n > 0 {
+		r := &c.runs[n-1]
+		if r.Offset+r.messages == p.Offset && r.QueueID == p.QueueID && r.Outcome == o && (c.step == 0 || r.first/c.step == first/c.step) {
+			r.messages, r.first, r.last = r.messages+to-p.Offset, min(r.first, first), max(r.last, last)
+			return
+		}
+		if n == runsAtOnce {
+			c.flush(c.runs)
+			c.runs = c.runs[:0]
+		}
+	}
+	c.runs = append(c.runs, run{p, to - p.Offset, first, last, o})
+}
+
+func comparePositions(a, b Position) int {
+	return cmp.Or(cmp.Compare(a.Broker, b.Broker), cmp.Compare(a.QueueID, b.QueueID), cmp.Compare(a.Offset, b.Offset))
+}

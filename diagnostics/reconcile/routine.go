@@ -1,0 +1,141 @@
+package reconcile
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/tracing/trail/fate"
+)
+
+// Most messages are routine: one consumer received them once, without a filter, and then acknowledged them once. The
+// trail's totals for each few seconds show that, so their deliveries and settlements need not be read.
+
+// activityStep is the precision with which findActivity notes when a range of offsets has records.
+const activityStep = int64(10 * time.Minute / time.Microsecond)
+
+// activity is a range of offsets that has records in a range of time.
+type activity struct {
+	trail.Range
+	first, last int64
+}
+
+// findActivity fills the surveys and activities of the topic's queues.
+func (r *Reconciliation) findActivity(ctx context.Context) error {
+	latest := map[*queue]int64{}
+	q := r.untilNow(r.period.Topic, r.widened().FromMicros-clockSlack)
+	return r.source.Cells(ctx, q, nil, activityStep, func(c *trail.Cell) error {
+		q := r.queue(c.Broker, r.period.Topic, c.QueueID)
+		if c.Outcome == "" && c.LastMicros >= r.period.FromMicros {
+			if latest[q] == 0 {
+				q.Survey.Reached = c.To
+			}
+			if q.Survey.Reached = max(q.Survey.Reached, c.To); c.LastMicros >= latest[q] {
+				q.Survey.Filter, latest[q] = c.Subscription, c.LastMicros
+			}
+		}
+		key := queueKey{c.Broker, r.period.Topic, c.QueueID}
+		if r.activity[key] == nil {
+			r.activity[key] = map[int64]activity{}
+		}
+		a, ok := r.activity[key][c.FirstMicros/activityStep]
+		if !ok {
+			a = activity{c.Range, c.FirstMicros, c.LastMicros}
+		}
+		r.activity[key][c.FirstMicros/activityStep] = activity{trail.Range{From: min(a.From, c.From), To: max(a.To, c.To)},
+			min(a.first, c.FirstMicros), max(a.last, c.LastMicros)}
+		return nil
+	})
+}
+
+// active narrows a query for the records of some spans of the topic to the time that has any.
+func (r *Reconciliation) active(q trail.LedgerQuery, spans []trail.Span) trail.LedgerQuery {
+	from, to := int64(math.MaxInt64), int64(0)
+	for _, s := range spans {
+		for _, broker := range [...]string{s.Broker, ""} { // rows of old versions name none
+			for _, a := range r.activity[queueKey{broker, q.Topic, s.QueueID}] {
+				if a.From < s.To && s.From < a.To {
+					from, to = min(from, a.first), max(to, a.last)
+				}
+			}
+		}
+	}
+	const cell = trail.CellMicros
+	q.FromMicros, q.ToMicros = max(q.FromMicros, from)/cell*cell, min(q.ToMicros, to/cell*cell+cell)
+	return q
+}
+
+// addRoutine adds a delivery and an acknowledgment to c for each range of routine messages, and returns the other offsets
+// of each queue. Messages with copies are never routine.
+func (r *Reconciliation) addRoutine(ctx context.Context, q trail.LedgerQuery, c *chunk,
+	chains map[int32][]*chain) (map[int32]trail.Offsets, error) {
+	cells, count := map[int32][]trail.Cell{}, 0
+	err := r.source.Cells(ctx, q, c.spans, trail.CellMicros, func(cell *trail.Cell) error {
+		if cells[cell.QueueID], count = append(cells[cell.QueueID], *cell), count+2; count > MaxRecords {
+			return errTooManyRecords
+		}
+		return nil
+	})
+	others := map[int32]trail.Offsets{}
+	for _, s := range c.spans {
+		q, e := r.queue(s.Broker, r.period.Topic, s.QueueID), c.records[s.QueueID]
+		deliveries, acks, unusual := q.sortCells(cells[s.QueueID])
+		for _, k := range chains[s.QueueID] {
+			unusual.Add(k.original.QueueOffset, k.original.QueueOffset+1)
+		}
+		var routine trail.Offsets
+		for len(deliveries) > 0 && len(acks) > 0 {
+			d, a := deliveries[0], acks[0]
+			_, parts := unusual.Split(max(d.From, a.From, s.From), min(d.To, a.To, s.To))
+			delivery := &trail.Delivery{Client: d.Client, Protocol: d.Protocol, SentMicros: max(d.LastMicros, a.LastMicros)}
+			// Within one cell, the order is unknown. An offset that was committed just before the delivery was committed
+			// again after it, because commits are cumulative.
+			if (d.Client == a.Client || q.Popped(delivery)) && d.FirstMicros <= a.LastMicros {
+				for _, part := range parts {
+					routine.Add(part.From, part.To)
+					e.deliveries.all = append(e.deliveries.all, record{Range: part, event: q.Delivery(delivery, nil)})
+					e.settlements.all = append(e.settlements.all, record{Range: part, event: fate.Settlement(
+						&trail.Settlement{Outcome: a.Outcome, Client: a.Client, AtMicros: delivery.SentMicros})})
+				}
+			}
+			if d.To < a.To {
+				deliveries = deliveries[1:]
+			} else {
+				acks = acks[1:]
+			}
+		}
+		_, others[s.QueueID] = routine.Split(s.From, s.To)
+	}
+	return others, err
+}
+
+// sortCells returns the cells of routine deliveries and acknowledgments in the order of offsets, and the offsets that have
+// other records or several of a kind.
+func (q *queue) sortCells(cells []trail.Cell) (deliveries, acks []*trail.Cell, unusual trail.Offsets) {
+	slices.SortFunc(cells, func(a, b trail.Cell) int { return cmp.Compare(a.From, b.From) })
+	for _, u := range q.unread {
+		unusual.Add(u.From, u.To)
+	}
+	var deliveredTo, ackedTo int64
+	for i := range cells {
+		c, list, end := &cells[i], &deliveries, &deliveredTo
+		if c.Outcome != "" {
+			list, end = &acks, &ackedTo
+		}
+		// Near the start of a gap, the exact time of a record decides whether the gap matters.
+		nearGap := func(g trail.Gap) bool {
+			return c.FirstMicros-trail.CellMicros <= g.FromMicros && g.FromMicros <= c.LastMicros+trail.CellMicros+clockSlack
+		}
+		if !c.Whole || c.Outcome != "" && fate.KindOf(c.Outcome) != fate.Acknowledged || !fate.Unfiltered(&trail.Delivery{Subscription: c.Subscription}) ||
+			slices.ContainsFunc(q.log, nearGap) || slices.ContainsFunc(q.journal, nearGap) {
+			unusual.Add(c.From, c.To)
+			continue
+		}
+		unusual.Add(c.From, min(c.To, *end))
+		*list, *end = append(*list, c), max(*end, c.To)
+	}
+	return deliveries, acks, unusual
+}

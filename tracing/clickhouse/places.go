@@ -1,0 +1,122 @@
+package clickhouse
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
+
+	"github.com/contrailmq/contrail/broker/base/parse"
+)
+
+// The table of places is the index of keys and message IDs. A bloom filter must be read in full to find its few
+// candidates, whereas a lookup here reads one granule of each part. It only narrows down the query of the messages, which
+// still compares the names themselves.
+
+// PlacesTable is the name of that table.
+const PlacesTable = "places"
+
+var placesViews = []string{"places_of_keys", "places_of_ids"}
+
+const (
+	// blockSize is the number of offsets in one place, which is the number of rows in a granule.
+	blockSize = 8192
+	// Beyond maxPlaces, a condition lists only their minutes, and beyond maxMinutes it matches everything.
+	maxPlaces  = 20_000
+	maxMinutes = 50_000
+)
+
+// nameHash returns the SQL for the hash of a key. Its 44 bits give a false match in one of a thousand lookups among ten
+// billion keys. It is never 0.
+func nameHash(name string) string { return "greatest(bitShiftRight(cityHash64(" + name + "), 20), 1)" }
+
+// idHash is like nameHash for a message ID. It leaves out the digits that change within about four seconds.
+func idHash(id string) string {
+	return nameHash(fmt.Sprintf("if(length(%[1]s) >= 32, substring(%[1]s, 1, length(%[1]s) - 7), %[1]s)", id))
+}
+
+func blockOf(offset string) string { return fmt.Sprintf("intDiv(%s, %d)", offset, blockSize) }
+
+// placesOfID returns a condition that holds for all messages with an ID, in any letter case.
+func (s *Store) placesOfID(ctx context.Context, id string) (string, error) {
+	return s.places(ctx, idHash("name"), arrayOf(parse.Spellings(id)), 0, math.MaxInt64)
+}
+
+// placesOfKeys returns a condition that holds for all messages of a time range that have one of the keys.
+func (s *Store) placesOfKeys(ctx context.Context, keys []string, from, to int64) (string, error) {
+	return s.places(ctx, nameHash("name"), arrayOf(keys), from, to)
+}
+
+// arrayOf returns the SQL for an array of texts. A long list is sent as one string, because 100,000 constants would exceed
+// the query's memory limit. Its texts must not contain spaces, as keys never do.
+func arrayOf(texts []string) string {
+	if list := sqlList(texts); len(texts) <= 100 {
+		return "[" + list[1:len(list)-1] + "]"
+	}
+	return "splitByChar(' ', materialize" + sqlList([]string{strings.Join(texts, " ")}) + ")"
+}
+
+// places looks up the hash of each name in an array.
+func (s *Store) places(ctx context.Context, hash, names string, from, to int64) (string, error) {
+	const lastTime = math.MaxUint32
+	var exact []string
+	var unindexed int64
+	minutes := map[int64]bool{}
+	err := s.stream(ctx, func(rows driver.Rows) error {
+		var marker bool
+		var topic string
+		var minute, block int64
+		var queue int32
+		err := rows.Scan(&marker, &topic, &minute, &queue, &block)
+		if marker {
+			unindexed = max(unindexed, minute+120) // its whole minute, and one more for a replica that was behind
+			return err
+		}
+		if minutes[minute] = true; len(exact) <= maxPlaces {
+			exact = append(exact, fmt.Sprintf("%s,%d,%d,%d)", strings.TrimSuffix(sqlList([]string{topic}), ")"), minute, queue, block))
+		}
+		return err
+	}, fmt.Sprintf("SELECT DISTINCT hash = 0, topic, toInt64(minute), queue_id, block FROM %s.%s WHERE hash IN (SELECT"+
+		" arrayJoin(arrayPushBack(arrayMap(name -> %s, %s), 0))) AND (hash = 0 OR minute BETWEEN toDateTime(%d, 'UTC') AND"+
+		" toDateTime(%d, 'UTC'))", s.o.Database, PlacesTable, hash, names, max(from/1e6-60, 0), min(to/1e6, lastTime)))
+	where := "0"
+	switch {
+	case len(minutes) > maxMinutes:
+		return "1", err
+	case len(exact) > maxPlaces:
+		where = inMinutes(slices.Sorted(maps.Keys(minutes)))
+	case len(exact) > 0:
+		where = "(topic, toStartOfMinute(appended), queue_id, " + blockOf("queue_offset") + ") IN (" + strings.Join(exact, ",") + ")"
+	}
+	if unindexed*1e6 > from {
+		where = fmt.Sprintf("(%s OR toStartOfMinute(appended) < toDateTime(%d, 'UTC'))", where, unindexed)
+	}
+	return where, err
+}
+
+// inMinutes returns the condition for the messages of some minutes, which are in Unix seconds.
+func inMinutes(minutes []int64) string { return "toStartOfMinute(appended) IN " + numberList(minutes) }
+
+// numberList returns numbers as the right side of IN.
+func numberList(numbers []int64) string {
+	if len(numbers) == 0 {
+		return "(NULL)"
+	}
+	var list []byte
+	for _, n := range numbers {
+		list = strconv.AppendInt(append(list, ','), n, 10)
+	}
+	return "(" + string(list[1:]) + ")"
+}
+
+func numberArray(numbers []int64) string { return "[" + strings.Trim(numberList(numbers), "()") + "]" }
+
+// DistrustPlaces records that the index may lack messages up to a time. Lookups then search those without it.
+func (s *Store) DistrustPlaces(ctx context.Context, toMicros int64) error {
+	return s.exec(forWriter(ctx), "INSERT INTO %s.%s (minute) SELECT toDateTime(%d, 'UTC')", s.o.Database, PlacesTable, toMicros/1e6)
+}

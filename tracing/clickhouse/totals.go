@@ -1,0 +1,81 @@
+package clickhouse
+
+import (
+	"fmt"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// cellOf returns the SQL for the number of the cell that contains a time.
+func cellOf(column string) string {
+	return fmt.Sprintf("intDiv(%s, %d)", micros(column), trail.CellMicros)
+}
+
+// A totals query aggregates a time range of a table. If one of the table's projections has its columns and aggregates, it
+// reads individual rows only for the partial cells at both ends.
+type totals struct {
+	table, where string
+	keys         string // columns to group by
+	sums         string // aggregates, each with an alias
+}
+
+// cellTimes holds the column by which each table with projections is divided into cells.
+var cellTimes = map[string]string{"messages": "appended", "deliveries": "sent", "settlements": "at"}
+
+// sql returns a subquery with the keys, the sums and the column t, which is the start of the step, or 0 if step is 0. It
+// can have several rows with the same keys and t, so the caller must aggregate them again.
+func (q totals) sql(database string, from, to, step int64) string {
+	const cell = trail.CellMicros
+	at := cellTimes[q.table]
+	part := func(time, when string) string {
+		t := "toInt64(0)"
+		if step > 0 {
+			t = fmt.Sprintf("toInt64(intDiv(%s, %d) * %[2]d)", time, step)
+		}
+		return fmt.Sprintf("SELECT %[1]s, %[2]s AS t, %[3]s FROM %[4]s.%[5]s WHERE (%[6]s) AND (%[7]s) GROUP BY %[1]s, t",
+			q.keys, t, q.sums, database, q.table, q.where, when)
+	}
+	first, end := (from+cell-1)/cell*cell, to/cell*cell
+	if first >= end || step%cell != 0 {
+		return "(" + part(micros(at), between(at, from, to)) + ")"
+	}
+	sql := part(fmt.Sprintf("%s * %d", cellOf(at), cell), inCells(q.table, first, end))
+	if from < first || end < to {
+		sql += " UNION ALL " + part(micros(at), between(at, from, first)+" OR "+between(at, end, to))
+	}
+	return "(" + sql + ")"
+}
+
+// inCells returns the condition for the cells that overlap a time range. It also limits the time in the table's own
+// order, for the parts that have no projections.
+func inCells(table string, from, to int64) string {
+	at, order, width := cellTimes[table], "toStartOfTenMinutes", int64(600)
+	if table == "messages" {
+		order, width = "toStartOfMinute", 60
+	}
+	return fmt.Sprintf("%s(%s) BETWEEN toDateTime(%d, 'UTC') AND toDateTime(%d, 'UTC') AND %s BETWEEN %d AND %d", order, at,
+		from/1e6/width*width, (to-1)/1e6, cellOf(at), from/trail.CellMicros, (to-1)/trail.CellMicros)
+}
+
+// talliesSQL returns the query for scanTally. queue is the SQL for the queue's number.
+func talliesSQL(database, where, queue string, from, to, step int64) string {
+	cells := totals{"messages", where, "broker, topic, queue_id", "count() AS n, min(queue_offset) AS lo," +
+		" max(queue_offset) AS hi, sum(queue_offset) AS total, min(appended) AS a, max(appended) AS z, min(position) AS p," +
+		" max(position) AS e"}
+	// The sum of the offsets shows a range in which as many rows are missing as are there twice.
+	return fmt.Sprintf("SELECT broker, topic, %s AS queue, min(lo) AS lowest, max(hi) + 1 AS next, toInt64(sum(n)) AS stored,"+
+		" stored = next - lowest AND 2 * sum(total) = (lowest + next - 1) * stored, %s AS earliest, %s, min(p), max(e) + 1"+
+		" FROM %s GROUP BY broker, topic, queue, t", queue, micros("min(a)"), micros("max(z)"), cells.sql(database, from, to, step))
+}
+
+// tallyFields returns the destinations for the columns of talliesSQL.
+func tallyFields(t *trail.Tally) []any {
+	return []any{&t.Broker, &t.Topic, &t.QueueID, &t.From, &t.To, &t.Messages, &t.Whole, &t.FirstMicros, &t.LastMicros,
+		&t.Positions.From, &t.Positions.To}
+}
+
+// links are the aggregates from which linked tells whether ranges follow each other without a gap or an overlap.
+const (
+	links  = "min(from_offset) AS lo, max(to_offset) AS hi, sum(intHash32(to_offset) - intHash32(from_offset)) AS links"
+	linked = "links = intHash32(hi) - intHash32(lo)"
+)
