@@ -17,8 +17,7 @@ const MaxTrafficRows = 10_000
 // Traffic counts the messages that clients sent to and received from each topic. It excludes
 // internal topics.
 type Traffic struct {
-	// FromMicros is the start of the period that was counted. For a busy range, that period is only
-	// the end of the range.
+	// FromMicros is the start of the period that was counted.
 	FromMicros int64
 	Sent       []ClientCount
 	Refused    []ClientCount // rejected messages; Group is empty

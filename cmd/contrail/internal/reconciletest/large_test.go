@@ -1,7 +1,6 @@
 package reconciletest
 
 import (
-	"flag"
 	"fmt"
 	"slices"
 	"testing"
@@ -13,11 +12,6 @@ import (
 	"github.com/contrailmq/contrail/tracing/clickhouse"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/tracing/trail/fate"
-)
-
-var (
-	benchMessages = flag.Int64("messages", 10_000_000, "number of messages in BenchmarkReconcile")
-	benchBatch    = flag.Int64("batch", 32, "number of messages in each delivery and acknowledgment of BenchmarkReconcile")
 )
 
 // retryEvery is the distance between two offsets of a queue that fail once.
@@ -83,17 +77,23 @@ func checkStatement(t testing.TB, store *clickhouse.Store, q reconcile.Query, me
 	}
 }
 
-// A chunk ends in the middle of a queue, a batch and a bucket of the trail.
-func TestSeveralChunks(t *testing.T) {
-	const queues = 3
-	perQueue := int64(testenv.Size(5_001, 180_001, 180_001))
-	store, q, retries := fill(t, queues, perQueue, 700)
-	checkStatement(t, store, q, queues*perQueue, retries)
+// With large batches, a slice ends in the middle of a batch and of a bucket of the trail. With a record for each message,
+// the records do not fit into one chunk.
+func TestSeveralSlicesAndChunks(t *testing.T) {
+	for _, c := range []struct {
+		queues          int32
+		perQueue, batch int64
+	}{{60, int64(testenv.Size(1_001, 9_001, 9_001)), 700}, {3, int64(testenv.Size(5_001, 80_001, 80_001)), 1}} {
+		t.Run(fmt.Sprint(c), func(t *testing.T) {
+			store, q, retries := fill(t, c.queues, c.perQueue, c.batch)
+			checkStatement(t, store, q, int64(c.queues)*c.perQueue, retries)
+		})
+	}
 }
 
 // A group that has read a queue hundreds of times has more records than one chunk holds.
 func TestChunkWithTooManyRecords(t *testing.T) {
-	const messages, rereads = 4000, 400
+	const messages, rereads = 4000, reconcile.MaxRecords / 10
 	store, q, _ := fill(t, 1, messages, 700)
 	block := store.NewBlock()
 	for i := range int64(rereads) {
@@ -109,31 +109,4 @@ func TestChunkWithTooManyRecords(t *testing.T) {
 	if unknown.Messages != messages || len(unknown.Reasons) != 1 || unknown.Reasons[0].Reason != fate.Redelivered {
 		t.Errorf("got %+v, want %d that were consumed at least once", s.Rows, messages)
 	}
-}
-
-func BenchmarkReconcile(b *testing.B) {
-	const queues, keys = 16, 100_000
-	perQueue := *benchMessages / queues
-	store, q, retries := fill(b, queues, perQueue, *benchBatch)
-	b.Run("statement", func(b *testing.B) {
-		for b.Loop() {
-			checkStatement(b, store, q, queues*perQueue, retries)
-		}
-	})
-	b.Run("keys", func(b *testing.B) {
-		list := make([]string, keys)
-		for i := range list { // spread over the whole period; the last ones were never sent
-			list[i] = keyOf(1 + int64(i)*(*benchMessages/keys+1))
-		}
-		for b.Loop() {
-			r, err := reconcile.Open(b.Context(), store, q)
-			must(b, err)
-			fates, err := r.Fates(b.Context(), list)
-			must(b, err)
-			totals := reconcile.Totals(fates)
-			if once, notSent := totals[0].Messages, totals[len(totals)-1].Messages; once+notSent != keys || once < notSent {
-				b.Fatalf("got %+v", totals)
-			}
-		}
-	})
 }

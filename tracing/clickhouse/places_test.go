@@ -1,0 +1,121 @@
+package clickhouse
+
+import (
+	"context"
+	"fmt"
+	"reflect"
+	"slices"
+	"testing"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// writeBusy stores messages with consecutive IDs and scattered keys in two queues, one every millisecond, with the
+// deliveries and commits of one group.
+func writeBusy(t *testing.T, s *Store, from, to int) {
+	write(t, s, fmt.Sprint("busy", from), func(b trail.Sink) {
+		for i := from; i < to; i++ {
+			m := testMessage(0)
+			m.ID, m.Keys = busyID(i), []string{busyKey(i)}
+			m.QueueID, m.QueueOffset, m.Position, m.AppendedMicros = int32(i%2), int64(i/2), int64(i)*500, at+int64(i)*1000
+			if b.Message(&m); m.QueueOffset%10 == 9 {
+				d, ack := someDelivery, someSettlement
+				d.Broker, d.QueueID, d.From, d.To, d.SentMicros = m.Broker, m.QueueID, m.QueueOffset-9, m.QueueOffset+1, m.AppendedMicros
+				d.AgainTo, d.Messages, d.Filtered, d.Skipped = d.From, 10, 0, nil
+				ack.Broker, ack.QueueID, ack.From, ack.AgainTo, ack.To = d.Broker, d.QueueID, d.From, d.From, d.To
+				ack.AtMicros, ack.Position = d.SentMicros+500, m.Position
+				b.Delivery(&d)
+				b.Settlement(&ack)
+			}
+		}
+	})
+}
+
+func busyID(i int) string  { return fmt.Sprintf("0A00000B5877469B9B0E%08X%04X", i, i%65536) }
+func busyKey(i int) string { return fmt.Sprintf("order-%x", uint64(i)*0x9E3779B97F4A7C15) }
+
+func findsBusy(t *testing.T, s *Store, i int) {
+	t.Helper()
+	m, err := s.Search(t.Context(), trail.Query{Key: busyKey(i), FromMicros: at, ToMicros: at + 3600*second})
+	if err != nil || len(m.Messages) != 1 || m.Messages[0].ID != busyID(i) {
+		t.Errorf("key %d: got %+v, %v", i, m, err)
+	}
+	if l, err := s.Lifecycle(t.Context(), busyID(i)); err != nil || len(l.Messages) != 1 {
+		t.Errorf("ID %d: got %+v, %v", i, l, err)
+	}
+}
+
+// The rows of an earlier version have neither totals nor places. They must give the same answers.
+func TestRowsFromBeforeTotalsAndPlaces(t *testing.T) {
+	const messages = 30_000
+	o := testOptions(t)
+	old := open(t, o)
+	old.migrations, old.columns = slices.Clone(old.migrations[:12]), nil
+	writeBusy(t, old, 0, messages/2)
+	upgraded, fresh := open(t, o), openPooled(t)
+	writeBusy(t, upgraded, messages/2, messages)
+	writeBusy(t, fresh, 0, messages)
+	answers := func(s *Store) []any {
+		ctx, from, to := t.Context(), at+1234567, at+28*second+1
+		tallies, err1 := s.Stored(ctx, trail.LedgerQuery{Topic: "orders", FromMicros: from, ToMicros: to}, 10*second)
+		traffic, err2 := s.Traffic(ctx, from, to)
+		work, err3 := s.GroupWork(ctx, trail.GroupQuery{Group: "billing", Topics: []string{"orders"}, FromMicros: from, ToMicros: to,
+			StepMicros: 10 * second})
+		if want := uint64((to+999-at)/1000 - (from+999-at)/1000); err1 != nil || err2 != nil || err3 != nil || traffic.Sent[0].Count != want {
+			t.Fatalf("got %+v, want %d sent: %v, %v, %v", traffic, want, err1, err2, err3)
+		}
+		return []any{tallies, traffic, work.Members, work.Taken, work.Settled, work.Arrived}
+	}
+	if got, want := answers(upgraded), answers(fresh); !reflect.DeepEqual(got, want) {
+		t.Errorf("got  %+v\nwant %+v", got, want)
+	}
+	for _, i := range []int{0, messages/2 - 1, messages - 1} {
+		findsBusy(t, upgraded, i)
+	}
+
+	// After the index has lost rows, the messages are searched without it.
+	mustExec(t, upgraded, "TRUNCATE TABLE %s.%s", o.Database, PlacesTable)
+	if err := upgraded.DistrustPlaces(t.Context(), at+messages*1000); err != nil {
+		t.Fatal(err)
+	}
+	findsBusy(t, upgraded, messages-1)
+}
+
+func TestQuestionsReadFewRows(t *testing.T) {
+	const messages = 200_000
+	s := openPooled(t)
+	writeBusy(t, s, 0, messages)
+	from, to := at/trail.CellMicros*trail.CellMicros, (at+400*second)/trail.CellMicros*trail.CellMicros
+	findsBusy(t, s, 123_456)
+	var keys []string
+	for i := range 30_000 { // more than maxPlaces, and some that were never sent
+		keys = append(keys, busyKey(7*i))
+	}
+	found := 0
+	err := s.WithKeys(t.Context(), trail.LedgerQuery{Topic: "orders", FromMicros: from, ToMicros: to}, keys,
+		func(string, *trail.Message) error { found++; return nil })
+	if want := (messages + 6) / 7; err != nil || found != want {
+		t.Errorf("found %d keys, want %d: %v", found, want, err)
+	}
+	if s.shards != nil || s.o.Dial == nil {
+		return // other plans
+	}
+	for name, c := range map[string]struct {
+		ask  func(context.Context) error
+		most uint64
+	}{
+		"traffic": {func(ctx context.Context) error { _, err := s.Traffic(ctx, from, to); return err }, 1000},
+		"key": {func(ctx context.Context) error {
+			places, err := s.placesOfKeys(t.Context(), []string{busyKey(99_999)}, from, to)
+			if err == nil {
+				_, err = s.find(ctx, places+" AND has(keys, {key:String})", arg("key", busyKey(99_999)))
+			}
+			return err
+		}, 5 * blockSize},
+	} {
+		u := &usage{}
+		if err := c.ask(context.WithValue(t.Context(), usageKey{}, u)); err != nil || u.rows.Load() > c.most {
+			t.Errorf("%s: read %d rows, want at most %d: %v", name, u.rows.Load(), c.most, err)
+		}
+	}
+}
