@@ -180,6 +180,9 @@ func (at *cursor) exceptions() trail.Range {
 		}
 		d := sort.Search(len(deliveries), func(d int) bool { return deliveries[d].From >= end }) - 1
 		if d < 0 || deliveries[d].To < end || deliveries[d].event.At > s.event.At+clockSlack {
+			for t > 0 && at.tallies[t-1].LastMicros-clockSlack > s.event.At {
+				t--
+			}
 			add(max(s.From, at.tallies[t].From), end)
 		}
 	}

@@ -107,7 +107,8 @@ func (r *Reconciliation) judgeHits(ctx context.Context, hits []hit) error {
 	running, ctx := errgroup.WithContext(ctx)
 	running.SetLimit(workers)
 	for from, to := 0, 0; from < len(hits) && ctx.Err() == nil; from = to {
-		for to < len(hits) && to-from < hitsAtOnce && hits[to].Broker == hits[from].Broker {
+		for to < len(hits) && hits[to].Broker == hits[from].Broker &&
+			(to-from < hitsAtOnce || hits[to].position == hits[to-1].position) { // one goroutine judges each message
 			to++
 		}
 		part := hits[from:to]

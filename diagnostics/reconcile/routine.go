@@ -83,6 +83,9 @@ func (r *Reconciliation) addRoutine(ctx context.Context, q trail.LedgerQuery, c 
 	for _, s := range c.spans {
 		q, e := r.queue(s.Broker, r.period.Topic, s.QueueID), c.records[s.QueueID]
 		deliveries, acks, unusual := q.sortCells(cells[s.QueueID])
+		if q.Committed >= 0 { // it may have moved back
+			unusual.Add(q.Committed, s.To)
+		}
 		for _, k := range chains[s.QueueID] {
 			unusual.Add(k.original.QueueOffset, k.original.QueueOffset+1)
 		}
@@ -91,8 +94,8 @@ func (r *Reconciliation) addRoutine(ctx context.Context, q trail.LedgerQuery, c 
 			d, a := deliveries[0], acks[0]
 			_, parts := unusual.Split(max(d.From, a.From, s.From), min(d.To, a.To, s.To))
 			delivery := &trail.Delivery{Client: d.Client, Protocol: d.Protocol, SentMicros: max(d.LastMicros, a.LastMicros)}
-			// Within one cell, the order is unknown. An offset that was committed just before the delivery was committed
-			// again after it, because commits are cumulative.
+			// Within one cell, the order is unknown. A commit just before the delivery counts too, because the group has
+			// stayed past the message.
 			if (d.Client == a.Client || q.Popped(delivery)) && d.FirstMicros <= a.LastMicros {
 				for _, part := range parts {
 					routine.Add(part.From, part.To)

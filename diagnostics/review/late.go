@@ -114,7 +114,7 @@ func (w *waits) complete(q *queue, all []completion, lateMicros int64) {
 	for _, c := range all {
 		from := max(c.From, 0)
 		if c.open && c.kind == fate.Acknowledged { // a first commit also passes the messages from before the group started
-			from = w.first(c.To)
+			from = min(w.start, c.To)
 			w.onTime.Add(0, from)
 		}
 		_, fresh := settled.Split(from, c.To)

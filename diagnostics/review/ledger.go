@@ -64,6 +64,8 @@ type ledger struct {
 	lastClient string
 	// resetBelow is the end of the delivered offsets when the group's position was last moved.
 	resetBelow int64
+	// start is where the group began to read, as of its first commit with an unknown start.
+	start int64
 	// partial reports that an ordered pop redelivered several messages, and that only the first one's offset is known.
 	partial   bool
 	delivered trail.Offsets
@@ -194,6 +196,9 @@ func (l *ledger) settle(q *queue, s *trail.MergedSettlement, promptMicros int64)
 	}
 	if !kind.Advances() && !kind.Returns() {
 		return
+	}
+	if s.From < 0 && kind == fate.Acknowledged && !l.settled.Has(0) {
+		l.start = l.first(s.To)
 	}
 	prompt := s.To
 	if kind == fate.Acknowledged || kind == fate.LeaseExpired {

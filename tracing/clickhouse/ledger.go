@@ -90,6 +90,10 @@ func (s *Store) Cells(ctx context.Context, q trail.LedgerQuery, spans []trail.Sp
 			cells("settlements", "outcome", "outcome, "+none+" AS a1, "+none+" AS a2", ""), ledgerArgs(q, spans...)...)
 }
 
+// compacted ends a streamed query that picks a few texts from many messages. Without a sort, the memory that the embedded
+// engine counts for such a query grows with the rows that it has read.
+const compacted = " ORDER BY position"
+
 // maxTerms limits the spans in one call of atOffsets. The server tests each row against all of them.
 const maxTerms = 64
 
@@ -113,7 +117,7 @@ func inBuckets(spans []trail.Span) string {
 		lowest, highest = min(lowest, first), max(highest, last)
 	}
 	return fmt.Sprintf("broker IN ({broker:String}, '') AND (bucket BETWEEN %d AND %d OR bucket = %d) AND (queue_id, bucket) IN"+
-		" (SELECT toInt32(n[1]), arrayJoin(arrayPushBack(range(n[2], n[3]), %[3]d)) FROM (SELECT arrayMap(toInt64,"+
+		" (SELECT toInt32(n[1]), arrayJoin(arrayPushBack(range(n[2], n[3]), %[3]d)) FROM (SELECT arrayMap(x -> toInt64(x),"+
 		" splitByChar('_', arrayJoin(%s))) AS n))", lowest, highest, noBucket, arrayOf(numbers))
 }
 
@@ -186,7 +190,7 @@ func (s *Store) Identify(ctx context.Context, q trail.LedgerQuery, span trail.Sp
 			visit(&m)
 		}
 		return err
-	}, fmt.Sprintf("SELECT queue_offset, id, keys, tag, %s FROM %s.messages WHERE %s AND %s", micros("appended"),
+	}, fmt.Sprintf("SELECT queue_offset, id, keys, tag, %s FROM %s.messages WHERE %s AND %s"+compacted, micros("appended"),
 		s.o.Database, storedInPeriod, where), ledgerArgs(q, span)...)
 }
 
@@ -212,7 +216,7 @@ func (s *Store) WithKeys(ctx context.Context, q trail.LedgerQuery, keys []string
 		// Only the rows with a wanted key reach arrayJoin, which would otherwise copy every column of every row.
 		err = s.stream(ctx, row, fmt.Sprintf("WITH wanted AS (SELECT arrayJoin(%s)) SELECT arrayJoin(arrayFilter(k -> k IN wanted, keys)),"+
 			" id, broker, topic, queue_id, queue_offset, position, tag, timing, %s FROM %s.messages WHERE"+
-			" (topic = {topic:String} OR topic IN %s AND real_topic = {topic:String}) AND %s AND indexHint(%s) AND arrayExists(k -> k IN wanted, keys)",
+			" (topic = {topic:String} OR topic IN %s AND real_topic = {topic:String}) AND %s AND indexHint(%s) AND arrayExists(k -> k IN wanted, keys)"+compacted,
 			arrayOf(keys[:n]), micros("appended"), s.o.Database, holdingTopics, inTimeRange("appended", "from"), places),
 			ledgerArgs(q)...)
 		if err != nil {

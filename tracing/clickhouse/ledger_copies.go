@@ -83,7 +83,7 @@ func (s *Store) Originals(ctx context.Context, q trail.LedgerQuery, of *trail.Or
 	columns, where := "", ""
 	fields := []any{&l.QueueID, &l.QueueOffset, &l.AppendedMicros, &l.Position}
 	if of == nil {
-		columns, fields, where = ", broker, id, offset_id", append(fields, &l.Broker, &l.ID, &l.OffsetID), s.looseIDs(q)
+		columns, fields, where = ", broker, id, offset_id", append(fields, &l.Broker, &l.ID, &l.OffsetID), s.looseIDs(q)+compacted
 	} else {
 		l.Broker = of.Broker
 		where = fmt.Sprintf("broker = %s AND position IN (SELECT %s FROM %s.messages WHERE %s)", sqlList([]string{of.Broker}),

@@ -78,7 +78,7 @@ func (s *Store) places(ctx context.Context, hash, names string, from, to int64) 
 			return err
 		}
 		if minutes[minute] = true; len(exact) <= maxPlaces {
-			exact = append(exact, fmt.Sprintf("%s,%d,%d,%d)", strings.TrimSuffix(sqlList([]string{topic}), ")"), minute, queue, block))
+			exact = append(exact, fmt.Sprintf("%d,%d,%d,%x", minute, queue, block, topic))
 		}
 		return err
 	}, fmt.Sprintf("SELECT DISTINCT hash = 0, topic, toInt64(minute), queue_id, block FROM %s.%s WHERE hash IN (SELECT"+
@@ -91,7 +91,9 @@ func (s *Store) places(ctx context.Context, hash, names string, from, to int64) 
 	case len(exact) > maxPlaces:
 		where = inMinutes(slices.Sorted(maps.Keys(minutes)))
 	case len(exact) > 0:
-		where = "(topic, toStartOfMinute(appended), queue_id, " + blockOf("queue_offset") + ") IN (" + strings.Join(exact, ",") + ")"
+		// The server needs 20 KB of memory for each tuple in a query's text.
+		where = fmt.Sprintf("(topic, toStartOfMinute(appended), queue_id, %s) IN (SELECT unhex(p[4]), toDateTime(toUInt32(p[1]), 'UTC'),"+
+			" toInt32(p[2]), toInt64(p[3]) FROM (SELECT splitByChar(',', arrayJoin(%s)) AS p))", blockOf("queue_offset"), arrayOf(exact))
 	}
 	if unindexed*1e6 > from {
 		where = fmt.Sprintf("(%s OR toStartOfMinute(appended) < toDateTime(%d, 'UTC'))", where, unindexed)

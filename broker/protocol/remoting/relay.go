@@ -99,7 +99,10 @@ func (e *relayedCall) account(l *memory.Limits) *memory.Account {
 	if e.pull != nil || isLongPoll(e.call.Code) {
 		return &l.Polls
 	}
-	return &l.Writes
+	if stopsOf(int(e.call.Code), 0) == StopsSending {
+		return &l.Writes
+	}
+	return &l.Calls // so that senders cannot crowd out acknowledgments
 }
 
 func (e *relayedCall) memory() int { return relayedCallBytes + cap(e.frame) }

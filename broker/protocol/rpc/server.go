@@ -227,12 +227,15 @@ func (s *Server) accept(l net.Listener) {
 func (s *Server) start(nc net.Conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.closed || len(s.conns) >= MaxConns || !s.opts.Memory.Connections.Admit() {
+	addr, _ := netip.ParseAddrPort(nc.RemoteAddr().String())
+	// Clients must not lock out the other nodes, which may use a quarter more than the limit.
+	conns := &s.opts.Memory.Connections
+	reserved := s.opts.Nodes != nil && conns.Full() && conns.Used()-conns.Limit() < conns.Limit()/4 && s.opts.Nodes(addr.Addr().Unmap())
+	if s.closed || len(s.conns) >= MaxConns || !reserved && !conns.Admit() {
 		s.stats.Refused.Add(1)
 		nc.Close()
 		return
 	}
-	addr, _ := netip.ParseAddrPort(nc.RemoteAddr().String())
 	nc = socket.Wrap(nc)
 	c := &Conn{s: s, conn: nc, stream: nc, Addr: netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port())}
 	c.cond.L = &c.mu

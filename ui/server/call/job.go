@@ -56,12 +56,21 @@ func (c *Call) AcquireJob(usual time.Duration) (context.Context, error) {
 		j.attempt = ctx
 		return ctx, err
 	}
-	ctx, err := c.Acquire(JobTimeout)
-	if err != nil || j.repeated {
-		return ctx, err
+	if j.repeated {
+		return c.Acquire(JobTimeout)
 	}
-	release, err := c.awaitSlot(ctx, c.HeavyQueries)
+	// The wait can be long, so it must not hold one of the slots that every search needs.
+	waiting, stopWaiting := context.WithCancel(c.Ctx)
+	defer stopWaiting()
+	defer context.AfterFunc(c.Tasks.Ctx, stopWaiting)()
+	c.AllowWriting(JobTimeout)
+	release, err := c.awaitSlot(waiting, c.HeavyQueries)
 	if err != nil {
+		return nil, err
+	}
+	ctx, err := c.Acquire(JobTimeout)
+	if err != nil {
+		release()
 		return nil, err
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
