@@ -61,7 +61,7 @@ func arrayOf(texts []string) string {
 	return "splitByChar(' ', materialize" + sqlList([]string{strings.Join(texts, " ")}) + ")"
 }
 
-// places looks up the hash of each name in an array.
+// places looks up the hash of each name in an array. See compacted for why it sorts.
 func (s *Store) places(ctx context.Context, hash, names string, from, to int64) (string, error) {
 	const lastTime = math.MaxUint32
 	var exact []string
@@ -83,7 +83,7 @@ func (s *Store) places(ctx context.Context, hash, names string, from, to int64) 
 		return err
 	}, fmt.Sprintf("SELECT DISTINCT hash = 0, topic, toInt64(minute), queue_id, block FROM %s.%s WHERE hash IN (SELECT"+
 		" arrayJoin(arrayPushBack(arrayMap(name -> %s, %s), 0))) AND (hash = 0 OR minute BETWEEN toDateTime(%d, 'UTC') AND"+
-		" toDateTime(%d, 'UTC'))", s.o.Database, PlacesTable, hash, names, max(from/1e6-60, 0), min(to/1e6, lastTime)))
+		" toDateTime(%d, 'UTC')) ORDER BY block", s.o.Database, PlacesTable, hash, names, max(from/1e6-60, 0), min(to/1e6, lastTime)))
 	where := "0"
 	switch {
 	case len(minutes) > maxMinutes:

@@ -10,7 +10,7 @@ type TrafficMap struct {
 	Answer      trail.Answer `json:"answer"`      // result of the trail query: found, nothing, failed or not-recorded
 	Reason      string       `json:"reason"`      // why the result is missing or incomplete
 	AskedMicros int64        `json:"askedMicros"` // requested start of the range, Unix µs
-	// Start of the counted range, Unix µs. It is the same as askedMicros.
+	// Start of the counted range, Unix µs; later than askedMicros under heavy traffic.
 	FromMicros int64            `json:"fromMicros"`
 	ToMicros   int64            `json:"toMicros"` // end of the range, Unix µs
 	Map        traffic.Map      `json:"map"`      // the nodes and edges of the map
