@@ -151,7 +151,7 @@ func (s *Store) mergedSettlements(q trail.HistoryQuery, where string) string {
 // Settled implements trail.History.
 func (s *Store) Settled(ctx context.Context, q trail.HistoryQuery, queue trail.QueueRef, groups []string, ranges []trail.Range,
 	visit func(*trail.Settlement, trail.Range) error) error {
-	return s.settlements(ctx, ofQueue(q, queue), groups, spansIn(queue, ranges), visit)
+	return s.settlements(ctx, ofQueue(q, queue), groups, queueSpans(queue, ranges), visit)
 }
 
 // AtOffsets implements trail.History.
@@ -162,13 +162,13 @@ func (s *Store) AtOffsets(ctx context.Context, q trail.HistoryQuery, queue trail
 	if identify {
 		columns, fields = ", id, keys", append(fields, &m.ID, &m.Keys)
 	}
-	spans := spansIn(queue, ranges)
+	spans := queueSpans(queue, ranges)
 	return s.stream(ctx, visiting(&m, fields, visit), fmt.Sprintf("SELECT queue_offset, %s, tag, origin_topic%s FROM %s.messages"+
 		" WHERE %s AND %s ORDER BY queue_offset, appended DESC LIMIT 1 BY queue_offset", micros("appended"), columns, s.o.Database,
 		storedInPeriod, atOffsets(spans)), ledgerArgs(ofQueue(q, queue), spans...)...)
 }
 
-func spansIn(queue trail.QueueRef, ranges []trail.Range) (spans []trail.Span) {
+func queueSpans(queue trail.QueueRef, ranges []trail.Range) (spans []trail.Span) {
 	for _, r := range ranges {
 		spans = append(spans, trail.Span{Broker: queue.Broker, QueueID: queue.QueueID, Range: r})
 	}
