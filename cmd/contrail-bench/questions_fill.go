@@ -20,7 +20,7 @@ const (
 	filledPace     = 0.92
 	filledUnit     = 64_000 // messages that end with a full pull in every queue
 	// filledInsert is the number of messages in one part. To save time, parts have no bloom filters and are not
-	// merged. Neither makes a question faster.
+	// merged.
 	filledInsert = 25 * filledUnit
 )
 
