@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"testing"
 
+	"github.com/contrailmq/contrail/broker/base/memory"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
@@ -21,7 +22,7 @@ func TestRequestsBeforePortsAreOpen(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer svc.Close()
-	n := &node{log: slog.New(slog.DiscardHandler)}
+	n := &node{log: slog.New(slog.DiscardHandler), memory: memory.NewLimits(1 << 30)}
 	n.brokers.add(&broker{name: "broker-a", svc: svc, store: store})
 	if c := n.Cluster(); len(c.Groups) != 1 || c.Groups[0].Name != "broker-a" {
 		t.Errorf("got cluster %+v, want one group named broker-a", c)
