@@ -79,8 +79,8 @@ const (
 	maxBatchMessages    = 16_384   // messages per request; a stored message is much larger than its batch encoding
 	maxDeferred         = 10_000   // requests waiting for topic creation or to cancel a message
 	maxDeferredBytes    = 64 << 20 // total size of the requests waiting for topic creation
-	countEvery          = 256      // messages of a request after which the memory of its batch is counted again
-	deferredStackBytes  = 8 << 10  // stack of the goroutine that waits with them
+	countEvery          = 256      // a batch's memory is recounted after this many messages of one request
+	deferredStackBytes  = 8 << 10  // stack of the goroutine that resolves deferred requests
 )
 
 // Batch returns an empty Batch for client c from a pool.
@@ -94,15 +94,15 @@ func (s *Service) Batch(c *core.Client) *Batch {
 // several clients.
 func (p *Batch) From(c *core.Client) { p.client = c }
 
-// Hold counts n bytes that the caller keeps until the batch has completed toward the limit on pending writes. Call it
-// before Submit.
+// Hold charges n more bytes to the limit on pending writes, for memory that the caller keeps until the batch completes.
+// Call it before Submit.
 func (p *Batch) Hold(n int) { p.batch.Overhead += n }
 
 // Release returns the batch to the pool.
 func (p *Batch) Release() {
 	p.s.Memory().Writes.Release(&p.building)
-	clear(p.batch.Items) // also if the batch is dropped, because the shard may still point to an item
-	// A pooled batch keeps the capacity of its largest use, which would crowd out other sends.
+	clear(p.batch.Items) // even if the batch is not pooled, because the shard may still point to an item
+	// A pooled batch keeps its peak capacity, which would take memory away from other sends.
 	if n := cap(p.batch.Buf); n > maxPooledBatchBytes || n > 4*len(p.batch.Buf)+1<<10 && !p.s.Memory().Writes.Ample() {
 		return
 	}

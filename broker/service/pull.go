@@ -36,7 +36,7 @@ type pull struct {
 	gated bool // its last attempt was held back by a pause, a rate limit or a lack of memory
 }
 
-// memory approximates the bytes that p takes while it waits.
+// memory estimates the bytes that p holds while it waits.
 func (p *pull) memory() int { return 1<<10 + 2*len(p.req.Subscription) }
 
 // Pull reads messages and passes the result to done, either right away or after long polling. done

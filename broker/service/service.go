@@ -158,7 +158,7 @@ func (s *Service) Shard() *shard.Shard { return s.store.Shard }
 // Options returns the options passed to Open, with the defaults filled in.
 func (s *Service) Options() core.Options { return s.store.Opts }
 
-// Memory returns the node's limits on memory.
+// Memory returns the node's memory limits.
 func (s *Service) Memory() *memory.Limits { return s.store.Opts.Memory }
 
 // MaxMessage returns the maximum size of a message body, in bytes.

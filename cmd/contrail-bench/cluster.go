@@ -35,8 +35,8 @@ type cluster struct {
 	nodes       []*clusterNode
 }
 
-// startDefaultCluster starts three nodes with one broker group as one target. Messages go to the leader, and the CPU time
-// of all nodes counts.
+// startDefaultCluster starts three nodes with one broker group, and returns them as a single target. Messages are sent
+// to the leader, and CPU time is summed over all nodes.
 func startDefaultCluster(binary, dir, settings string) (*target, error) {
 	c := &cluster{binary: binary, dir: dir, settings: settings}
 	err := c.configure()

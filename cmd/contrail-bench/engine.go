@@ -37,7 +37,7 @@ func engineOf(dir string) (*engine, error) {
 // awaitTables waits until the trail's tables exist. Creating them costs the engine a second of CPU time.
 func (e *engine) awaitTables() error {
 	for began := time.Now(); ; time.Sleep(200 * time.Millisecond) {
-		_, err := e.query("SELECT throwIf(count() = 0) FROM system.tables WHERE name = 'otel_traces_trace_id_ts'") // the last one
+		_, err := e.query("SELECT throwIf(count() = 0) FROM system.tables WHERE name = 'otel_traces_trace_id_ts'") // the last table to be created
 		if err == nil || time.Since(began) > time.Minute {
 			return err
 		}

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	grpcConns     = 4 // of the consumers
+	grpcConns     = 4 // consumer connections
 	grpcReceivers = 4 // calls in flight per connection
 )
 

@@ -62,7 +62,7 @@ func (s *questionsRun) run(ctx context.Context, out io.Writer) (err error) {
 	if err != nil {
 		return err
 	}
-	// Only the large inserts need this much. Each query has its usual limit.
+	// Only the bulk inserts need this much memory. Queries keep their usual limit.
 	node, err := startDefaultNode(s.contrail, dir, "trail: {memoryBytes: 8GiB}\n")
 	if err != nil {
 		return err
@@ -84,7 +84,8 @@ func (s *questionsRun) run(ctx context.Context, out io.Writer) (err error) {
 	return err
 }
 
-// open connects to the engine, and returns the number of the oldest message that the trail has, or f.messages.
+// open connects to the engine. It returns the number of the oldest message in the trail, or f.messages if the trail has
+// none.
 func (f *filler) open(ctx context.Context, dir string) (oldest int64, err error) {
 	if f.engine, err = engineOf(dir); err == nil {
 		err = f.engine.awaitTables()
@@ -114,7 +115,7 @@ type question struct {
 	want string // text that the response must contain
 }
 
-// questions returns the questions about the messages from a number on.
+// questions returns the queries to time, which cover the messages numbered first and higher.
 func (f *filler) questions(first int64) []question {
 	const recent, keys = 32 * filledUnit, 100_000
 	all, end := f.messages-first, f.storedAt(f.messages)

@@ -10,15 +10,15 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// The generated trail is that of the steady load at its default rate, except that analytics falls behind. It belongs to a
-// broker group that the node does not have, because the node's log lacks the messages.
+// The generated trail models the steady load at its default rate, except that the analytics group falls behind. It
+// belongs to a broker group that the node does not host, because the messages are not in the node's log.
 const (
 	filledBroker   = "broker-b"
 	filledInterval = 40 // µs between messages
 	filledPull     = 32
-	filledRetry    = 100 // one message in so many fails once in billing
+	filledRetry    = 100 // billing fails one in this many messages, once
 	filledPace     = 0.92
-	filledUnit     = 64_000 // messages that end with a full pull in every queue
+	filledUnit     = 64_000 // after this many messages, every queue ends on a full pull
 	// filledInsert is the number of messages in one part. To save time, parts have no bloom filters and are not
 	// merged.
 	filledInsert = 25 * filledUnit
@@ -35,7 +35,7 @@ func (f *filler) storedAt(n int64) int64 { return f.begin + n*filledInterval }
 
 func filledKey(n int64) string { return fmt.Sprintf("order-%.8x", md5.Sum(fmt.Append(nil, n))) }
 
-// fill inserts the messages from one number up to another, with everything that happened to them.
+// fill inserts the messages numbered [from, to), with their retries, deliveries and settlements.
 func (f *filler) fill(ctx context.Context, from, to int64) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(2)
@@ -53,8 +53,8 @@ func (f *filler) fill(ctx context.Context, from, to int64) error {
 	return g.Wait()
 }
 
-// messagesSQL generates the messages, and a parked and a fired copy of each that fails. n numbers the message, and m the
-// message next to which a copy is stored.
+// messagesSQL generates the messages, plus a parked and a fired copy of each one that fails. n is the message's number,
+// and m is the number of the message next to which a copy is stored.
 const messagesSQL = `INSERT INTO contrail.messages (id, topic, tag, keys, type, queue_id, queue_offset, position, log_index, term,
 	stored_bytes, body_bytes, body_sum, reconsume_times, producer_group, producer_client, producer_addr, language, version, protocol,
 	broker, node, born, received, appended, synced, committed, acked, trace_in, parent_in, trace_flags, trace_carrier, store_key,

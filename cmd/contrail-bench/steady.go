@@ -46,7 +46,8 @@ func steadyCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, stop := interruptible(cmd)
 			defer stop()
-			// The generator shares the cores with the node. One thread is enough, and spares the scheduler's spinning.
+			// The generator shares its cores with the node. One thread is enough, and keeps the scheduler from
+			// spinning.
 			runtime.GOMAXPROCS(1)
 			debug.SetGCPercent(400)
 			return s.run(ctx, cmd.OutOrStdout())
@@ -125,7 +126,7 @@ func (s *steadyRun) run(ctx context.Context, out io.Writer) error {
 	return l.run(ctx, out)
 }
 
-// A steadyLoad is the traffic of one run, and the node that gets it.
+// A steadyLoad holds the traffic of one run and the node under test.
 type steadyLoad struct {
 	*steadyRun
 	node      *target
@@ -138,7 +139,8 @@ type steadyLoad struct {
 	recorder  intervalRecorder
 }
 
-// run connects the clients, sends for the whole duration, and verifies the trail. The consumers stay until that is done.
+// run connects the clients, sends for the whole duration, and verifies the trail. The consumers keep running until
+// verification ends.
 func (l *steadyLoad) run(ctx context.Context, out io.Writer) error {
 	running, cancel := context.WithCancel(ctx)
 	defer cancel()

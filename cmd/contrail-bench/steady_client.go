@@ -9,10 +9,11 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// heartbeatInterval is the Java client's.
+// heartbeatInterval matches the Java client.
 const heartbeatInterval = 30 * time.Second
 
-// A javaClient is a connection whose requests look like those of the Java client. It collects requests until flush.
+// A javaClient is a connection whose requests mimic those of the Java client. It buffers requests until flush is
+// called.
 type javaClient struct {
 	conn      net.Conn
 	in        frameReader
@@ -22,7 +23,7 @@ type javaClient struct {
 	beatAt    time.Time
 }
 
-// heartbeatOpaque is the opaque of all heartbeats and one-way requests. Other requests have one that is not negative.
+// heartbeatOpaque is the opaque of all heartbeats and one-way requests. Other requests use non-negative values.
 const heartbeatOpaque = -1
 
 // dialJavaClient connects, and waits for the response to the first heartbeat.

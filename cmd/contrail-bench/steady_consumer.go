@@ -43,8 +43,9 @@ type consumerGroup struct {
 
 func (g *consumerGroup) retryTopic() string { return "%RETRY%" + g.name }
 
-// A pushConsumer pulls, sends back and commits like the Java push consumer, with a handler that takes no time. A queue
-// is pulled once per pullInterval, or at once if a full response is waiting. One goroutine does all the work.
+// A pushConsumer pulls, sends back and commits like the Java push consumer, with a handler that takes no time. It pulls
+// each queue once per pullInterval, or immediately if the backlog would fill a response. One goroutine does all the
+// work.
 type pushConsumer struct {
 	*javaClient
 	group    *consumerGroup
@@ -59,13 +60,13 @@ type pulledQueue struct {
 	topic           string
 	id              int
 	next, committed int64
-	sendingBack     []int64 // offsets of the failed messages that the broker has not taken back yet, in ascending order
-	pullFields      []byte  // those that never change
+	sendingBack     []int64 // offsets of failed messages whose send-back is unconfirmed, in ascending order
+	pullFields      []byte  // the constant fields of a pull request
 	pulling         bool
-	notBefore       time.Time // of the next pull, after an error
+	notBefore       time.Time // earliest time of the next pull, after an error
 }
 
-// dialPushConsumer connects consumer i of a group. It takes the queues that the default allocation would give it.
+// dialPushConsumer connects consumer i of a group, and assigns it queues as the default allocation strategy would.
 func dialPushConsumer(addr string, g *consumerGroup, i int, recorder *intervalRecorder) (*pushConsumer, error) {
 	const subscription = `{"topic":%q,"subString":"*","expressionType":"TAG","subVersion":%d}`
 	version := time.Now().Truncate(24 * time.Hour).UnixMilli()
@@ -140,7 +141,7 @@ func (c *pushConsumer) commit(q *pulledQueue) int64 {
 	return offset
 }
 
-// expect returns the opaque for a request whose response goes to handler.
+// expect registers a response handler, and returns the opaque to use for the request.
 func (c *pushConsumer) expect(handler func(*wire.Frame) error) int32 {
 	c.opaque = (c.opaque + 1) & opaqueMask
 	c.pending[c.opaque] = handler
@@ -164,7 +165,7 @@ func (c *pushConsumer) handle(f *wire.Frame) error {
 
 func (c *pushConsumer) pull(q *pulledQueue) {
 	q.pulling = true
-	sysFlag, commit := int64(2), c.commit(q) // 2 allows a long poll, and 1 commits
+	sysFlag, commit := int64(2), c.commit(q) // flag 2 allows a long poll, and flag 1 commits the offset
 	if commit > 0 {
 		sysFlag |= 1
 	}
@@ -208,8 +209,7 @@ func (c *pushConsumer) pulled(q *pulledQueue, f *wire.Frame) (err error) {
 	return err
 }
 
-// sendBack asks the broker to deliver a message again. It repeats a request that is rejected, as long as the broker is
-// only busy.
+// sendBack asks the broker to redeliver a message. It retries for as long as the broker responds that it is busy.
 func (c *pushConsumer) sendBack(q *pulledQueue, offset, position int64, id string) {
 	c.add(wire.SendMessageBack, c.expect(func(f *wire.Frame) error {
 		switch f.Code {

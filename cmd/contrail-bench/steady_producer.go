@@ -17,12 +17,12 @@ import (
 // sendTick is the time between two writes of a producer. Waking up for each message would cost too much CPU time.
 const sendTick = 4 * time.Millisecond
 
-// A sendSchedule says when a producer sends each of its messages, regardless of responses.
+// A sendSchedule determines when a producer sends each message, regardless of responses.
 type sendSchedule struct {
 	start    time.Time
 	rate     uint64 // messages per second, of all producers together
 	producer uint64
-	messages uint64 // of this producer
+	messages uint64 // number of messages that this producer sends
 }
 
 // newSendSchedule returns the schedule of one producer. The producers take turns, so their ticks do not coincide.
@@ -67,12 +67,13 @@ func newPacedProducer(c *javaClient, idPrefix string, recorder *intervalRecorder
 		random: rand.NewChaCha8(seed)}
 }
 
-// appendKey appends the key of message n. It is random, but can be computed again for a query.
+// appendKey appends the key of message n. The key is pseudorandom, so a query can recompute it.
 func (p *pacedProducer) appendKey(dst []byte, n uint64) []byte {
 	return appendHex(dst, "order-", maphash.Comparable(p.keySeed, n), 16, lowerHex)
 }
 
-// run sends all messages of the schedule. It returns when all have a response, and fails if none arrives for stallTimeout.
+// run sends all scheduled messages, and returns once each has a response. It fails if no response arrives for
+// stallTimeout.
 func (p *pacedProducer) run(ctx context.Context, s sendSchedule) error {
 	g, running := errgroup.WithContext(ctx)
 	stop := context.AfterFunc(running, func() { p.conn.Close() })
@@ -115,7 +116,7 @@ func (p *pacedProducer) write(s sendSchedule) error {
 
 var steadyTags = []string{"created", "paid", "shipped", "canceled"}
 
-// opaqueMask selects the bits of a message's number that are its opaque.
+// opaqueMask selects the bits of a message's number that form its opaque.
 const opaqueMask = 1<<31 - 1
 
 // addMessage adds message n. Its ID ends with the milliseconds since the start of the month and a counter, and it goes

@@ -14,7 +14,7 @@ import (
 
 const (
 	queryInterval  = 10 * time.Second
-	queryRange     = 5 * time.Minute // of a reconciliation and of a review
+	queryRange     = 5 * time.Minute // time range of a reconciliation or review
 	consoleTimeout = 10 * time.Minute
 )
 
@@ -24,7 +24,7 @@ type consoleClient struct {
 	http *http.Client
 }
 
-// get decodes the response into result, unless that is nil. A trail query that failed is an error.
+// get sends a GET request and decodes the response into result, if result is not nil. A failed trail query is an error.
 func (c consoleClient) get(ctx context.Context, path string, result any) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+c.addr+"/api/v1"+path, nil)
 	if err != nil {
@@ -89,7 +89,7 @@ func (l *steadyLoad) query(ctx context.Context) {
 	}
 }
 
-// recently returns the start of the last queryRange, or of the run if that is later.
+// recently returns the time queryRange ago, or the start of the run if that is later.
 func (l *steadyLoad) recently() time.Time {
 	return time.Now().Add(-min(queryRange, time.Since(l.start)))
 }

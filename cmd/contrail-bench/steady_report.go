@@ -15,7 +15,8 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// An intervalRecorder collects what the clients see during the current interval. It is safe for concurrent use.
+// An intervalRecorder collects the clients' latencies and errors for the current interval. It is safe for concurrent
+// use.
 type intervalRecorder struct {
 	mu      sync.Mutex
 	current clientEvents
@@ -101,8 +102,8 @@ func (g *memoryGauge) String() string {
 type nodeSamples struct {
 	broker, engine memoryGauge
 	engineCPU      time.Duration
-	trailLag       time.Duration // the highest
-	backlog        uint64        // the highest of any group
+	trailLag       time.Duration // peak
+	backlog        uint64        // peak over all groups
 }
 
 // report samples the node every second, and prints a row at the end of each interval.
@@ -194,7 +195,7 @@ func (l *steadyLoad) trailBytesPerMessage() string {
 func diskUsage(dir string, except ...string) (bytes int64) {
 	_ = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
-			return nil // deleted meanwhile
+			return nil // deleted during the walk
 		}
 		if slices.ContainsFunc(except, func(name string) bool { return path == filepath.Join(dir, name) }) {
 			return filepath.SkipDir

@@ -33,8 +33,8 @@ func TestSchedulesAddUpToTheRate(t *testing.T) {
 	}
 }
 
-// serveSends acts as a broker that reads nothing for a while, then rejects request 3 and never responds to request
-// ignore. It returns the properties of the last message.
+// serveSends acts as a broker that reads nothing during stall, then rejects request 3 and never responds to the request
+// numbered ignore. It returns the properties of the last message.
 func serveSends(conn net.Conn, stall time.Duration, ignore int32) (properties []byte) {
 	time.Sleep(stall)
 	for in := (frameReader{conn: conn}); in.next(func(f *wire.Frame) error {

@@ -22,7 +22,8 @@ type reconciled struct {
 	}
 }
 
-// differs returns an error unless all stored messages were consumed once, and exactly the failed ones by a retry.
+// differs returns an error unless every stored message was consumed once: the failed ones by a retry, and all others on
+// the first attempt.
 func (r *reconciled) differs(stored, failed uint64) error {
 	got := map[string]uint64{"stored": r.Stored}
 	for _, row := range r.Rows {

@@ -22,7 +22,7 @@ type target struct {
 	addr string
 	pid  int
 	stop func() // kills the server
-	// shutDown lets a single server stop cleanly, and waits for that.
+	// shutDown stops a single server gracefully, and waits for it to exit.
 	shutDown func()
 
 	others []int // other processes whose CPU time counts

@@ -15,7 +15,7 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// runsJobs makes run the action of a command whose requests run as jobs, and adds the flag --timeout.
+// runsJobs sets run as the command's action, makes its requests run as jobs, and adds the --timeout flag.
 func (c *consoleClient) runsJobs(command *cobra.Command, run func(*cobra.Command) error) {
 	var timeout time.Duration
 	command.Flags().Var((*parse.DurationFlag)(&timeout), "timeout", "cancel after this long (default the node's limit of 1h)")

@@ -13,7 +13,7 @@ import (
 
 // A run is a range of adjacent messages with the same outcome.
 type run struct {
-	Position    // of the first
+	Position    // position of the first message
 	messages    int64
 	first, last int64 // bounds of their store times; 0 if the trail lacks them
 	Outcome
@@ -21,11 +21,12 @@ type run struct {
 
 const (
 	runsAtOnce     = 4096
-	messagesAtOnce = 1 << 18 // that are read individually
+	messagesAtOnce = 1 << 18 // maximum number of individual messages read at a time
 )
 
-// classify passes each message of ordered spans to visit, in runs. The runs are in no particular order, but visit and clip
-// are never called concurrently. No run crosses a multiple of stepMicros, unless that is 0.
+// classify determines the outcome of every message in spans, which must be ordered, and passes the results to visit as
+// runs, in no particular order. Calls to visit and clip are serialized. If stepMicros is not 0, no run crosses a
+// multiple of it.
 func (r *Reconciliation) classify(ctx context.Context, spans []trail.Span, stepMicros int64, clip func(trail.Span) trail.Span,
 	visit func([]run)) error {
 	var mu sync.Mutex
@@ -72,7 +73,7 @@ func (c *classifier) run(ctx context.Context) (err error) {
 	s := c.slice
 	since := s.window.FromMicros
 	if slices.ContainsFunc(s.spans, func(span trail.Span) bool { return !tiled(span.Range, s.tallies[span.QueueID]) }) {
-		// Store times can step back, so the messages that no tally has may be outside the window.
+		// Store times can step back, so messages that no tally covers may be outside the window.
 		s.window = c.widen(s.window)
 		tallies, err := c.source.Stored(ctx, s.window, trail.CellMicros)
 		if err != nil {
@@ -95,7 +96,7 @@ func (c *classifier) run(ctx context.Context) (err error) {
 		func(k *chunk) error { return c.chunk(ctx, k) })
 }
 
-// tiled reports whether whole tallies cover a range without overlapping.
+// tiled reports whether the tallies cover r without gaps or overlaps, and are all Whole.
 func tiled(r trail.Range, tallies []trail.Tally) bool {
 	for i, t := range tallies {
 		if !t.Whole || t.From > r.From || i > 0 && t.From < tallies[i-1].To {
@@ -115,7 +116,8 @@ type cursor struct {
 	tallies []trail.Tally
 }
 
-// chunk classifies the messages by their tallies, except for one part of each span, whose messages it reads.
+// chunk classifies the messages of k from their tallies. Only the range of each span that exceptions returns is read
+// message by message.
 func (c *classifier) chunk(ctx context.Context, k *chunk) error {
 	cursors := map[int32]*cursor{}
 	var detailed []trail.Span
@@ -167,7 +169,7 @@ func (at *cursor) exceptions() trail.Range {
 			add(d.From, d.To)
 		}
 	}
-	// An offset can be moved past messages that do not exist yet. A delivery proves that they did.
+	// A group's offset can be moved past messages that do not exist yet. A delivery proves that they already existed.
 	for i := range at.records.settlements.all {
 		s := &at.records.settlements.all[i]
 		if !s.event.Kind.Advances() {
@@ -189,7 +191,7 @@ func (at *cursor) exceptions() trail.Range {
 	return all
 }
 
-// byTallies classifies the messages up to an offset.
+// byTallies classifies the messages from the cursor up to offset to, using only their tallies.
 func (c *classifier) byTallies(at *cursor, to int64) {
 	for _, t := range at.tallies {
 		if at.From >= t.From && at.From < min(t.To, to) {
@@ -231,7 +233,7 @@ func (c *classifier) byMessages(ctx context.Context, spans []trail.Span, cursors
 	return nil
 }
 
-// alike classifies the messages up to an offset, which differ only in their records and copies.
+// alike classifies the messages from the cursor up to offset to. They must differ only in their records and copies.
 func (c *classifier) alike(at *cursor, to, first, last int64, tag string) {
 	m := &c.mark
 	m.stored, m.tag, c.slice.after[at.QueueID] = first, tag, last
@@ -251,7 +253,7 @@ func (c *classifier) alike(at *cursor, to, first, last int64, tag string) {
 	}
 }
 
-// add gives the messages up to an offset an outcome.
+// add assigns outcome o to the messages from the cursor up to offset to, and advances the cursor.
 func (c *classifier) add(at *cursor, to, first, last int64, o Outcome) {
 	p := Position{at.Broker, at.QueueID, at.From}
 	at.From = to

@@ -5,11 +5,11 @@
 // A message that the trail lacks is therefore counted as unknown instead of being overlooked. Only for messages that
 // retention has deleted do the ranges come from the trail.
 //
-// The period is processed in slices of bounded size. Deliveries and settlements are ranges too, so neighbors with the
-// same records share an outcome, which package fate decides once for all of them. The trail's totals show that those
-// messages exist, and stand in for the records of routine ones. Only the exceptions are read one by one: messages that a
-// filter was applied to, those around a gap, and those with retries, dead letters and resent or replayed copies. Such
-// copies are attached to the message that they were derived from, and judged in the same way.
+// The period is processed in slices of bounded size. Deliveries and settlements are ranges too, so adjacent messages
+// with the same records share an outcome, which package fate decides once for all of them. The trail's totals prove
+// that those messages exist, and for routine messages they also replace the individual records. Only the exceptions are
+// read one by one: messages that a filter was applied to, those around a gap, and those with retries, dead letters and
+// resent or replayed copies. Such copies are attached to their original message, and judged in the same way.
 //
 // As in package verdict, the group's newest copy decides, and an outcome whose
 // evidence overlaps a gap is unknown. In addition, this package counts how often a message was consumed, which needs

@@ -24,7 +24,8 @@ func (l gapList) between(from, until int64) *trail.Gap {
 	return nil
 }
 
-// gapsOf returns the gaps of a broker group, or those of all if broker is empty. While slices are classified, r.mu must be held.
+// gapsOf returns the gaps of a broker group, or of all broker groups if broker is empty. While slices are being
+// classified, the caller must hold r.mu.
 func (r *Reconciliation) gapsOf(broker string) *gaps {
 	if g := r.gaps[broker]; g != nil {
 		return g

@@ -108,18 +108,18 @@ func (r *Reconciliation) judgeHits(ctx context.Context, hits []hit) error {
 	running.SetLimit(workers)
 	for from, to := 0, 0; from < len(hits) && ctx.Err() == nil; from = to {
 		for to < len(hits) && hits[to].Broker == hits[from].Broker &&
-			(to-from < hitsAtOnce || hits[to].position == hits[to-1].position) { // one goroutine judges each message
+			(to-from < hitsAtOnce || hits[to].position == hits[to-1].position) { // keep the hits of one message in the same goroutine
 			to++
 		}
 		part := hits[from:to]
 		running.Go(func() error { return r.judgeTogether(ctx, part) })
-		r.progress(int64(len(hits)+from), int64(2*len(hits))) // finding them was the first half
+		r.progress(int64(len(hits)+from), int64(2*len(hits))) // findKeys reported the first half
 	}
 	stopped := ctx.Err()
 	return cmp.Or(running.Wait(), stopped)
 }
 
-// judgeTogether sets the outcomes of hits in one log, which are ordered by position.
+// judgeTogether sets the outcomes of hits, which must be in the same log and ordered by position.
 func (r *Reconciliation) judgeTogether(ctx context.Context, hits []hit) error {
 	of := trail.Origins{Broker: hits[0].Broker, Positions: trail.Range{From: hits[0].position, To: hits[len(hits)-1].position + 1}}
 	originals := make([]*stored, len(hits))
@@ -154,7 +154,8 @@ func (f *Fate) add(h *hit, o Outcome) {
 	f.Messages, f.Times, f.Replayed = f.Messages+1, times, replayed
 }
 
-// findKeys returns the messages of the period that have the keys. It sets the fates as if there were none.
+// findKeys returns the period's messages that have one of the keys. It initializes each fate as if its key had no such
+// message.
 func (r *Reconciliation) findKeys(ctx context.Context, keys []string, fates []Fate) (hits []hit, err error) {
 	absent := Outcome{Row: NotSent, Reason: Never}
 	gap := r.absenceGap()

@@ -36,7 +36,8 @@ type Selection struct {
 // identifyBatch is the number of messages whose IDs and keys are read together.
 const identifyBatch = 20_000
 
-// A match is a run that a Selection chooses. It shares its outcome with others, because there may be a million.
+// A match is a run that satisfies a Selection. Matches share their Outcome values, because there may be a million of
+// them.
 type match struct {
 	Position
 	messages, first, last int64
@@ -75,8 +76,8 @@ func (r *Reconciliation) List(ctx context.Context, s Selection, visit func(*Mess
 	return more, r.identify(ctx, window, batch, visit)
 }
 
-// firstMatches returns the runs with the first selected messages, in order. As soon as it has enough, it skips the
-// messages that come after them.
+// firstMatches returns the runs that contain the first wanted selected messages, in order. Once it has found that many,
+// it skips all messages that sort after them.
 func (r *Reconciliation) firstMatches(ctx context.Context, s Selection, wanted int64) (all []match, err error) {
 	var end *Position
 	outcomes, held := map[Outcome]*Outcome{}, int64(0)
@@ -87,7 +88,7 @@ func (r *Reconciliation) firstMatches(ctx context.Context, s Selection, wanted i
 			m := &all[i]
 			if m.messages = min(m.messages, wanted-held); held+m.messages == wanted {
 				all, end = all[:i+1], &Position{m.Broker, m.QueueID, m.Offset + m.messages}
-				held = wanted * 3 / 4 // so that the next sort is due after a quarter as many more
+				held = wanted * 3 / 4 // sort again after another wanted/4 messages
 				return
 			}
 			held += m.messages
@@ -138,8 +139,8 @@ func after(spans []trail.Span, p *Position) (rest []trail.Span) {
 	return rest
 }
 
-// identify adds the IDs, keys and store times to messages of one queue that were stored in a window, and passes them to
-// visit.
+// identify fills in the IDs, keys, tags and store times of a batch, and passes each message to visit. The messages must
+// be in one queue, and stored within window.
 func (r *Reconciliation) identify(ctx context.Context, window trail.LedgerQuery, batch []Message, visit func(*Message) error) (err error) {
 	offsets := make([]int64, len(batch))
 	for i := range batch {

@@ -26,8 +26,8 @@ type Query struct {
 	// Log returns the offsets that each queue of a topic got in a period.
 	Log     func(topic string, fromMillis, toMillis int64) ([]inspect.QueueSpan, error)
 	Omitted []string // broker groups that Log and Group know nothing about
-	// Progress may be nil. It is told how much of the work is done, in arbitrary units. It may be called from any
-	// goroutine, but not concurrently.
+	// Progress, if not nil, is called with the amount of work done and the total, in arbitrary units. It may be called
+	// from any goroutine, but not concurrently.
 	Progress func(done, total int64)
 }
 
@@ -47,7 +47,7 @@ type Reconciliation struct {
 	asOf     int64 // later records are ignored, because the trail may have only some of them
 
 	spans        []trail.Span  // the messages to account for, ordered by broker group and queue
-	recorded     []trail.Tally // what the trail has of them, by queue
+	recorded     []trail.Tally // the trail's tallies of those messages, by queue
 	inLog        int64
 	exact        bool
 	topicDeleted int64
@@ -55,7 +55,7 @@ type Reconciliation struct {
 	subscribed    bool
 	copiesMissing bool // the group's retry topics have messages that the trail lacks
 	copies        copyIndex
-	activity      map[queueKey]map[int64]activity // by the number of the activityStep
+	activity      map[queueKey]map[int64]activity // the inner key is the time divided by activityStep
 	chunkLimit    atomic.Int64                    // the number of messages whose records are expected to fit into memory
 
 	mu     sync.Mutex // guards queues and gaps, whose values do not change after Open
@@ -81,8 +81,8 @@ type unread struct {
 	at int64
 }
 
-// Open determines which messages the period has, and where the group's copies of them are. Like the methods of a
-// Reconciliation, it can return ErrTooManyCopies.
+// Open finds the period's messages and locates the group's copies of them. Like the methods of a Reconciliation, it can
+// return ErrTooManyCopies.
 func Open(ctx context.Context, source trail.Ledger, q Query) (*Reconciliation, error) {
 	r := &Reconciliation{source: source, query: q, queues: map[queueKey]*queue{}, gaps: map[string]*gaps{},
 		activity: map[queueKey]map[int64]activity{},
@@ -274,8 +274,8 @@ func (q *queue) nextLimit(offset int64) int64 {
 	return next
 }
 
-// changesBetween reports whether a gap ends, or retention deleted messages, in a time range. Messages that were stored on
-// either side of such a moment can have different outcomes.
+// changesBetween reports whether a gap ended or retention deleted messages between from and to. Messages stored before
+// and after such an event can have different outcomes.
 func (q *queue) changesBetween(from, to int64) bool {
 	ends := func(g trail.Gap) bool { return from <= g.ToMicros && g.ToMicros <= to }
 	return slices.ContainsFunc(q.log, ends) || slices.ContainsFunc(q.journal, ends) || slices.ContainsFunc(q.state, ends) ||

@@ -23,7 +23,8 @@ type mark struct {
 	events []fate.Event
 }
 
-// predates reports whether a record cannot be about the message. It may belong to an earlier topic of the same name.
+// predates reports whether a record's time is too early for the record to apply to the message. Such a record may
+// belong to an earlier topic of the same name.
 func (m *mark) predates(at int64) bool { return at < m.stored-clockSlack }
 
 // A record is a delivery or a settlement, as it applies to a range of offsets.
@@ -33,14 +34,14 @@ type record struct {
 	filtered *trail.Delivery // set if the event depends on the message
 }
 
-// A sweep yields the records that include an offset, for ascending offsets.
+// A sweep iterates over ascending offsets, and tracks the records that cover the current one.
 type sweep struct {
 	all  []record // ordered by their first offset
-	next int      // the first of them that has not been opened
+	next int      // index in all of the first record that has not been opened
 	open []*record
 }
 
-// advance updates s.open for an offset. It returns the next offset at which that changes.
+// advance sets s.open to the records that cover offset. It returns the next offset at which that set changes.
 func (s *sweep) advance(offset int64) (next int64) {
 	for ; s.next < len(s.all) && s.all[s.next].From <= offset; s.next++ {
 		if r := &s.all[s.next]; r.To > offset {
@@ -69,7 +70,7 @@ type records struct {
 	settlements sweep
 }
 
-// fill sets the events of the message at an offset. It returns the next offset that has other records. Offsets must not
+// fill sets m.events for the message at offset. It returns the next offset whose records differ. Offsets must not
 // decrease from one call to the next.
 func (e *records) fill(m *mark, offset int64) (next int64) {
 	m.events, next = m.events[:0], math.MaxInt64
@@ -120,9 +121,10 @@ func sizeOf(spans []trail.Span) (n int64) {
 
 var errTooManyRecords = fmt.Errorf("%w: a message has more than %d deliveries and settlements", trail.ErrTooLarge, MaxRecords)
 
-// eachChunk reads the records of a query for ordered spans of one broker group, and passes them to use in order. A chunk
-// with too many records is divided, and so are the later ones of the same size. If chains is not nil, the spans must be in
-// different queues, and the records of routine messages may be merged.
+// eachChunk reads the records that q selects for spans, and passes them to use in order, one chunk at a time. The spans
+// must be ordered and in one broker group. A chunk with too many records is split, and the smaller size also applies to
+// later chunks. If chains is not nil, each span must be in a different queue, and the records of routine messages may
+// be merged.
 func (r *Reconciliation) eachChunk(ctx context.Context, q trail.LedgerQuery, spans []trail.Span, chains map[int32][]*chain,
 	use func(*chunk) error) error {
 	for _, spans := range chunksOf(spans, r.chunkLimit.Load()) {
@@ -177,7 +179,7 @@ func (r *Reconciliation) readChunk(ctx context.Context, q trail.LedgerQuery, spa
 	return c, err
 }
 
-// dense reports whether so many messages have copies that few whole cells are left between them.
+// dense reports whether messages with copies are so frequent that few cells are free of them.
 func dense(chains map[int32][]*chain) bool {
 	const many, apart = 1000, 2000
 	var count, span int64
@@ -187,7 +189,7 @@ func dense(chains map[int32][]*chain) bool {
 	return count > many && span/count < apart
 }
 
-// addRecords adds the individual records of the wanted offsets, which are those of the spans.
+// addRecords adds the individual records for the spans to c. wanted holds the same offsets as spans, by queue.
 func (r *Reconciliation) addRecords(ctx context.Context, q trail.LedgerQuery, spans []trail.Span, wanted map[int32]trail.Offsets,
 	c *chunk) error {
 	reader := c.records[spans[0].QueueID].reader
@@ -221,7 +223,7 @@ func (r *Reconciliation) addRecords(ctx context.Context, q trail.LedgerQuery, sp
 	})
 }
 
-// extra returns the memory of r.filtered, in records.
+// extra returns the memory that r.filtered uses, as an equivalent number of records.
 func (r *record) extra() int {
 	if r.filtered == nil {
 		return 0
@@ -260,6 +262,6 @@ func (r *Reconciliation) readMarks(ctx context.Context, copies []*stored) error 
 	})
 }
 
-// maxSpanGap is the number of unwanted offsets that are read rather than start another span. The trail stores ranges in
-// pieces of this size.
+// maxSpanGap is the number of unwanted offsets that readMarks reads to avoid starting another span. The trail stores
+// ranges in pieces of this size.
 const maxSpanGap = 256

@@ -12,9 +12,10 @@ import (
 )
 
 // Most messages are routine: one consumer received them once, without a filter, and then acknowledged them once. The
-// trail's totals for each few seconds show that, so their deliveries and settlements need not be read.
+// trail's totals per cell (trail.CellMicros) are enough to prove that, so their deliveries and settlements need not be
+// read.
 
-// activityStep is the precision with which findActivity notes when a range of offsets has records.
+// activityStep is the length of the intervals in which findActivity tracks which offsets have records.
 const activityStep = int64(10 * time.Minute / time.Microsecond)
 
 // activity is a range of offsets that has records in a range of time.
@@ -51,11 +52,11 @@ func (r *Reconciliation) findActivity(ctx context.Context) error {
 	})
 }
 
-// active narrows a query for the records of some spans of the topic to the time that has any.
+// active narrows the time range of q to the period in which the spans have records.
 func (r *Reconciliation) active(q trail.LedgerQuery, spans []trail.Span) trail.LedgerQuery {
 	from, to := int64(math.MaxInt64), int64(0)
 	for _, s := range spans {
-		for _, broker := range [...]string{s.Broker, ""} { // rows of old versions name none
+		for _, broker := range [...]string{s.Broker, ""} { // rows written by older versions have no broker group
 			for _, a := range r.activity[queueKey{broker, q.Topic, s.QueueID}] {
 				if a.From < s.To && s.From < a.To {
 					from, to = min(from, a.first), max(to, a.last)
@@ -68,8 +69,8 @@ func (r *Reconciliation) active(q trail.LedgerQuery, spans []trail.Span) trail.L
 	return q
 }
 
-// addRoutine adds a delivery and an acknowledgment to c for each range of routine messages, and returns the other offsets
-// of each queue. Messages with copies are never routine.
+// addRoutine adds a delivery and an acknowledgment to c for each range of routine messages, and returns the remaining
+// offsets of each queue. Messages with copies are never routine.
 func (r *Reconciliation) addRoutine(ctx context.Context, q trail.LedgerQuery, c *chunk,
 	chains map[int32][]*chain) (map[int32]trail.Offsets, error) {
 	cells, count := map[int32][]trail.Cell{}, 0
@@ -83,7 +84,7 @@ func (r *Reconciliation) addRoutine(ctx context.Context, q trail.LedgerQuery, c 
 	for _, s := range c.spans {
 		q, e := r.queue(s.Broker, r.period.Topic, s.QueueID), c.records[s.QueueID]
 		deliveries, acks, unusual := q.sortCells(cells[s.QueueID])
-		if q.Committed >= 0 { // it may have moved back
+		if q.Committed >= 0 { // the committed offset may have moved back
 			unusual.Add(q.Committed, s.To)
 		}
 		for _, k := range chains[s.QueueID] {
@@ -94,8 +95,8 @@ func (r *Reconciliation) addRoutine(ctx context.Context, q trail.LedgerQuery, c 
 			d, a := deliveries[0], acks[0]
 			_, parts := unusual.Split(max(d.From, a.From, s.From), min(d.To, a.To, s.To))
 			delivery := &trail.Delivery{Client: d.Client, Protocol: d.Protocol, SentMicros: max(d.LastMicros, a.LastMicros)}
-			// Within one cell, the order is unknown. A commit just before the delivery counts too, because the group has
-			// stayed past the message.
+			// The order of records within a cell is unknown. A commit just before the delivery also counts, because the
+			// group's offset has stayed past the message.
 			if (d.Client == a.Client || q.Popped(delivery)) && d.FirstMicros <= a.LastMicros {
 				for _, part := range parts {
 					routine.Add(part.From, part.To)
@@ -115,8 +116,8 @@ func (r *Reconciliation) addRoutine(ctx context.Context, q trail.LedgerQuery, c 
 	return others, err
 }
 
-// sortCells returns the cells of routine deliveries and acknowledgments in the order of offsets, and the offsets that have
-// other records or several of a kind.
+// sortCells returns the cells of routine deliveries and acknowledgments, ordered by offset. unusual holds the offsets
+// that have any other record, or more than one delivery or acknowledgment.
 func (q *queue) sortCells(cells []trail.Cell) (deliveries, acks []*trail.Cell, unusual trail.Offsets) {
 	slices.SortFunc(cells, func(a, b trail.Cell) int { return cmp.Compare(a.From, b.From) })
 	for _, u := range q.unread {

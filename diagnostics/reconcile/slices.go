@@ -12,39 +12,39 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// The usual size of a slice. With its records, it takes about 50 MB.
+// The target size of a slice. With its records, such a slice takes about 50 MB.
 const (
 	sliceMessages = 50_000_000
 	sliceCopies   = 80_000
-	sliceCells    = 50_000 // of each kind
+	sliceCells    = 50_000 // for deliveries and for settlements, each
 )
 
 // workers is the number of slices that are classified at once, so that one is read while the other is judged.
 const workers = 2
 
-// A slice is the part of the period's messages that one broker group stored in a window of time. The trail is sorted by
-// time first, so reading one queue after the other would scan it once for each.
+// A slice is the part of the period's messages that one broker group stored in a time window. The trail is sorted by
+// time first, so reading queue by queue would scan it once per queue.
 type slice struct {
 	window  trail.LedgerQuery
-	spans   []trail.Span // in different queues
+	spans   []trail.Span // at most one per queue
 	tallies map[int32][]trail.Tally
-	after   map[int32]int64 // the store time of the last message before each span that the trail has
+	after   map[int32]int64 // store time of the last message in the trail before each span
 	origins trail.Origins
 }
 
-// A slicer divides spans into slices, in the order of time.
+// A slicer divides spans into slices, in chronological order.
 type slicer struct {
 	*Reconciliation
-	step  int64        // of the tallies
-	rest  []trail.Span // what is not in a slice yet
+	step  int64        // interval of the tallies, in microseconds
+	rest  []trail.Span // offsets not yet assigned to a slice
 	after map[queueKey]int64
 	// clip returns the part of a span that is still wanted.
 	clip func(trail.Span) trail.Span
 	emit func(*slice)
 }
 
-// eachSlice calls use for each slice of ordered spans, from several goroutines. No tally of a slice crosses a multiple of
-// stepMicros, unless that is 0.
+// eachSlice divides spans, which must be ordered, into slices, and calls use for each from several goroutines. If
+// stepMicros is not 0, no tally of a slice crosses a multiple of it.
 func (r *Reconciliation) eachSlice(ctx context.Context, spans []trail.Span, stepMicros int64, clip func(trail.Span) trail.Span,
 	use func(context.Context, *slice) error) error {
 	running, inner := errgroup.WithContext(ctx)
@@ -55,7 +55,9 @@ func (r *Reconciliation) eachSlice(ctx context.Context, spans []trail.Span, step
 	return cmp.Or(running.Wait(), err)
 }
 
-// tallyStep returns a step of at most a minute that divides the given one, if there is one in whole seconds.
+// tallyStep returns the tally interval for a step: the step itself if it is at most a minute, and otherwise the
+// greatest common divisor of the step and a minute. If that divisor is below a second, it also returns the step. For
+// step 0 it returns a minute.
 func tallyStep(step int64) int64 {
 	a, b := time.Minute.Microseconds(), step
 	for b > 0 {
@@ -67,7 +69,7 @@ func tallyStep(step int64) int64 {
 	return a
 }
 
-// divide slices a window, whose messages the tallies count.
+// divide splits a window into slices, recursively if necessary. tallies counts the window's messages.
 func (s *slicer) divide(ctx context.Context, window trail.LedgerQuery, tallies []trail.Tally) error {
 	length := window.ToMicros - window.FromMicros
 	width := length / int64(math.Ceil(s.load(tallies, length)))
@@ -108,7 +110,7 @@ func (s *slicer) load(tallies []trail.Tally, length int64) float64 {
 	return max(1, messages/sliceMessages, copies/sliceCopies, cells/sliceCells)
 }
 
-// positionsOf returns the part of each broker group's log that has the tallied messages.
+// positionsOf returns, for each broker group, the range of log positions that contains the tallied messages.
 func positionsOf(tallies []trail.Tally) map[string]trail.Range {
 	all := map[string]trail.Range{}
 	for _, t := range tallies {

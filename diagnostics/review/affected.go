@@ -24,7 +24,7 @@ const (
 const (
 	// maxLookups limits the messages that one review reads by offset, unless the query is exhaustive.
 	maxLookups   = 2_000_000
-	identifyCost = 10 // a message that is read without its ID and keys counts as this fraction of one
+	identifyCost = 10 // a lookup with the ID and keys costs this many times as much as one without
 	maxImpact    = 1000
 	queryRanges  = 100 // offset ranges per lookup query
 	nearby       = 256 // ranges at most this many offsets apart are read as one
@@ -84,7 +84,7 @@ type lister struct {
 	impact  map[reader]*Impact
 	listed  map[string]int // by effect
 	lookups int
-	chosen  int64 // late messages that are read although they could be counted
+	chosen  int64 // late messages chosen for reading, although counting them would suffice
 }
 
 var errTooManyLookups = errors.New("too many lookups")
@@ -134,7 +134,7 @@ func (r *Review) Affected(ctx context.Context, visit func(*Message) error) error
 	return nil
 }
 
-// add counts and lists an effect on m.
+// add counts an effect on m, and lists it.
 func (l *lister) add(m *trail.Message, effect Message) error {
 	effect.Topic = m.UserTopic()
 	l.count(&effect, 1)
@@ -221,8 +221,8 @@ func (l *lister) sortedQueues() []trail.QueueRef {
 	return slices.SortedFunc(maps.Keys(l.queues), trail.CompareQueues)
 }
 
-// lookUp calls use for each message at the wanted offsets of a queue that was stored in a period. It returns how
-// many it found. It leaves out IDs and keys once an effect has enough examples.
+// lookUp calls use for each message at the wanted offsets of a queue that was stored in the period, and returns how
+// many it found. Once the effect has enough examples, it no longer reads IDs and keys.
 func (l *lister) lookUp(ref trail.QueueRef, wanted trail.Offsets, period trail.HistoryQuery, effect string,
 	use func(*trail.Message) error) (found int64,
 	err error) {
@@ -314,7 +314,7 @@ func (l *lister) redeliveriesOf(ref trail.QueueRef, group string, ledger *ledger
 		wanted.Add(r.From, r.To)
 	}
 	rest, open := ledger.again, []timed(nil) // rest starts after the current offset, and open includes it
-	// If there are both kinds, the one with fewer examples decides whether IDs are read.
+	// If there are both redeliveries and retries, the effect with fewer examples decides whether IDs are read.
 	needsExamples := Redelivered
 	if slices.ContainsFunc(rest, func(r timed) bool { return r.retry }) &&
 		(l.listed[Retried] < l.listed[Redelivered] || !slices.ContainsFunc(rest, func(r timed) bool { return !r.retry })) {

@@ -107,7 +107,7 @@ func (h *history) Period(_ context.Context, q trail.HistoryQuery) (p trail.Perio
 	p.Deliveries = oldest(h.deliveries, q, func(d trail.StoredDelivery) int64 { return d.SentMicros })
 	for _, s := range oldest(h.settlements, q, func(s trail.Settlement) int64 { return s.AtMicros }) {
 		p.Settlements = append(p.Settlements, trail.MergedSettlement{Settlement: s, FirstMicros: s.AtMicros})
-		if h.merges { // as far as a cell can blur it
+		if h.merges { // blur the settlement as much as merging a cell can
 			merged := &p.Settlements[len(p.Settlements)-1]
 			merged.FirstMicros, merged.AtMicros = floor(s.AtMicros), floor(s.AtMicros)+step-1
 			if s.Outcome == "sent-back" {

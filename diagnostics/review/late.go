@@ -14,7 +14,7 @@ const (
 	// exactLate is the number of late messages that are read even if they are only counted. Beyond it, a longest wait can
 	// be too short by up to two buckets.
 	exactLate = 50_000
-	// settledAtOnce limits the offsets, summed over the groups, whose settlements are in memory together.
+	// settledAtOnce limits the number of offsets, summed over all groups, whose settlements are in memory at a time.
 	settledAtOnce = 1 << 20
 )
 
@@ -61,8 +61,8 @@ func (l *lister) late() error {
 	return nil
 }
 
-// lateIn finds the late messages of a queue. It decides as much as it can from the merged settlements, then from the
-// individual ones, and reads the remaining messages.
+// lateIn finds the late messages of a queue. It decides as many as possible from the merged settlements, then from the
+// individual ones, and finally reads the messages that are still undecided.
 func (l *lister) lateIn(ref trail.QueueRef, q *queue, doubts []*waits) error {
 	for counted := false; ; {
 		var doubtful trail.Offsets
@@ -83,12 +83,12 @@ func (l *lister) lateIn(ref trail.QueueRef, q *queue, doubts []*waits) error {
 	}
 }
 
-// onlyCounts reports whether enough late messages have been chosen for listing.
+// onlyCounts reports whether enough late messages have been chosen for listing, so that the rest need only be counted.
 func (l *lister) onlyCounts() bool {
 	return l.query.Examples > 0 && l.chosen >= max(exactLate, int64(l.query.Examples))
 }
 
-// waits tells when one group first settled each of some offsets of a queue.
+// waits records when one group first settled each of a set of offsets in a queue.
 type waits struct {
 	*ledger
 	*reading
@@ -105,8 +105,8 @@ type completion struct {
 	open bool // the start of the range is unknown
 }
 
-// complete fills in w from the settlements of some offsets. Messages count as on time if a reset or the group's starting
-// offset skipped them.
+// complete computes w.onTime and w.slow from a list of settlements. Messages count as on time if a reset or the group's
+// starting offset skipped them.
 func (w *waits) complete(q *queue, all []completion, lateMicros int64) {
 	slices.SortStableFunc(all, func(a, b completion) int { return cmp.Compare(a.at, b.at) })
 	var settled trail.Offsets
@@ -132,8 +132,8 @@ func (w *waits) complete(q *queue, all []completion, lateMicros int64) {
 	slices.SortFunc(w.slow, byOffset)
 }
 
-// settledAt returns the time at which an offset that is not on time was settled, or 0, and the next offset for which that
-// differs.
+// settledAt returns the time at which offset was settled, or 0 if it was not, and the next offset for which the result
+// differs. The offset must not be in w.onTime.
 func (w *waits) settledAt(offset int64) (at, next int64) {
 	switch i := sort.Search(len(w.slow), func(i int) bool { return w.slow[i].To > offset }); {
 	case i == len(w.slow):
@@ -145,7 +145,8 @@ func (w *waits) settledAt(offset int64) (at, next int64) {
 	}
 }
 
-// lateAmong decides the lowest doubtful offsets of a queue, by the exact times of their settlements.
+// lateAmong decides which of the offsets in doubtful are late, from the exact times of their settlements. They must be
+// the lowest undecided offsets of the queue.
 func (l *lister) lateAmong(ref trail.QueueRef, q *queue, doubts []*waits, doubtful trail.Offsets) error {
 	var groups []string
 	for _, w := range doubts {
@@ -163,7 +164,7 @@ func (l *lister) lateAmong(ref trail.QueueRef, q *queue, doubts []*waits, doubtf
 		return err
 	}
 	var wanted trail.Offsets
-	unread := make([]trail.Offsets, len(doubts)) // the messages that decide for each group
+	unread := make([]trail.Offsets, len(doubts)) // for each group, the messages that must be read to decide
 	for i, w := range doubts {
 		w.complete(q, completions[w.group], l.LateMicros)
 		var slow trail.Offsets
@@ -198,8 +199,8 @@ func (l *lister) lateAmong(ref trail.QueueRef, q *queue, doubts []*waits, doubtf
 	return err
 }
 
-// countLate counts the messages that are late whatever their tags and exact store times, once enough late messages have been
-// chosen for listing. It returns the other offsets.
+// countLate counts the messages that are late regardless of their tags and exact store times, but only once enough late
+// messages have been chosen for listing. It returns the remaining offsets, which must be read.
 func (l *lister) countLate(ref trail.QueueRef, q *queue, w *waits, all trail.Offsets) (unread trail.Offsets) {
 	for len(all) > 0 {
 		r := &all[0]
@@ -237,7 +238,8 @@ func (l *lister) countLate(ref trail.QueueRef, q *queue, w *waits, all trail.Off
 	return unread
 }
 
-// waited reports whether a message that is not on time is known to have been late, provided that the group wanted it.
+// waited reports whether a message outside w.onTime is known to have been late, assuming that the group's filter
+// accepts it.
 func (l *lister) waited(w *waits, broker string, offset, stored int64) (Message, bool) {
 	effect := Message{Effect: Late, Group: w.group, AtMicros: stored, Times: 1}
 	until, _ := w.settledAt(offset)

@@ -12,17 +12,17 @@ import (
 
 // A queue holds what was stored in one queue, and what each consumer group did with it.
 type queue struct {
-	stored        trail.Range // in the reviewed range
-	buckets       []bucket    // those with messages, oldest first
+	stored        trail.Range // offsets stored in the reviewed range
+	buckets       []bucket    // non-empty buckets, oldest first
 	createdMicros int64       // when an earlier topic of the same name was deleted, or 0
 	ledgers       map[string]*ledger
 }
 
-// A bucket is the messages that a queue stored in one step of time.
+// A bucket holds the offsets that a queue stored in one time step.
 type bucket struct {
 	trail.Range
 	first, last int64 // store times
-	whole       bool  // the trail has each offset exactly once, and no other bucket has one of them
+	whole       bool  // the trail has each offset exactly once, and no other bucket overlaps this one
 }
 
 // storedSince returns the lowest offset known to have been stored at or after the given time, or end if there is none
@@ -35,7 +35,7 @@ func (q *queue) storedSince(micros, end int64) int64 {
 	return min(q.buckets[i].From, end)
 }
 
-// bucketOf returns the bucket with an offset, or nil, and the next offset for which that differs.
+// bucketOf returns the bucket that contains offset, or nil, and the next offset for which the result differs.
 func (q *queue) bucketOf(offset int64) (*bucket, int64) {
 	switch i := sort.Search(len(q.buckets), func(i int) bool { return q.buckets[i].To > offset }); {
 	case i == len(q.buckets):
@@ -47,7 +47,7 @@ func (q *queue) bucketOf(offset int64) (*bucket, int64) {
 	}
 }
 
-// storedAround narrows a time range to the buckets that overlap some offsets.
+// storedAround narrows a time range to the buckets that overlap the wanted offsets.
 func (q *queue) storedAround(wanted trail.Offsets, from, to int64) (period trail.HistoryQuery) {
 	period.FromMicros = to
 	for _, b := range q.buckets {
@@ -64,7 +64,7 @@ type ledger struct {
 	lastClient string
 	// resetBelow is the end of the delivered offsets when the group's position was last moved.
 	resetBelow int64
-	// start is where the group began to read, as of its first commit with an unknown start.
+	// start is the group's starting offset, inferred at its first commit whose range has an unknown start.
 	start int64
 	// partial reports that an ordered pop redelivered several messages, and that only the first one's offset is known.
 	partial   bool
@@ -73,8 +73,8 @@ type ledger struct {
 	// are merged.
 	filters []trail.Delivery
 	settled trail.Offsets
-	prompt  trail.Offsets // certainly acknowledged in time
-	// completions holds the merged settlements that may concern other offsets, each with its earliest time.
+	prompt  trail.Offsets // offsets known to have been acknowledged in time
+	// completions holds the merged settlements that may cover offsets outside prompt, each with its earliest time.
 	completions []completion
 	again       []timed // delivered again in the reviewed range
 	// behind holds deliveries in the reviewed range that went back to offsets from before the replay. The group may or
@@ -176,8 +176,8 @@ func (l *ledger) wants(m *trail.Message, subscription string) (wanted, known boo
 	return k == fate.Received, k != fate.Unlisted
 }
 
-// unfiltered reports whether the group wanted every message around an offset, and returns the next offset for which that
-// or passed can differ. subscription applies if no delivery covers the offset.
+// unfiltered reports whether the group's filter at offset accepts every message. It also returns the next offset at
+// which this result, or that of passed, can change. subscription applies if no delivery covers the offset.
 func (l *ledger) unfiltered(offset int64, subscription string) (all bool, next int64) {
 	d, next := &trail.Delivery{Subscription: subscription}, int64(math.MaxInt64)
 	if i := l.filterAfter(offset); i < len(l.filters) && l.filters[i].From <= offset {
@@ -208,7 +208,7 @@ func (l *ledger) settle(q *queue, s *trail.MergedSettlement, promptMicros int64)
 	if from < prompt && len(q.buckets) > 0 && prompt > q.buckets[0].From {
 		l.completions = append(l.completions, completion{timed{Range: trail.Range{From: from, To: s.To}, at: s.FirstMicros}, kind, s.From < 0})
 	}
-	if kind != fate.SentBack { // its range has holes
+	if kind != fate.SentBack { // a merged range of send-backs has holes
 		l.settled.Add(from, s.To)
 	}
 }

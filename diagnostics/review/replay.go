@@ -13,8 +13,8 @@ import (
 const (
 	// maxRanges limits the memory of the ledgers, to about 100 MB.
 	maxRanges = 5_000_000
-	// The first query reads a period of length firstPeriod, which matches the tables' sort order. Each later query reads
-	// a period that should fill its longest list by two thirds, but at most maxGrowth times as long a period.
+	// The first query reads a period of length firstPeriod, which matches the tables' sort order. Each later period is
+	// sized to fill two thirds of the row limit of its longest list, but grows by at most a factor of maxGrowth.
 	firstPeriod = 10 * time.Minute
 	maxGrowth   = 6
 )

@@ -37,10 +37,10 @@ const (
 
 const step = trail.CellMicros
 
-// Progress is reported in thousandths. These are the points that the longer steps reach.
+// Progress is reported in thousandths. These constants mark where the longer steps start and end.
 const replayTo, lateFrom, lateTo = 400, 600, 1000
 
-// progress reports that a step is partly done.
+// progress reports that done out of total units of a step are complete. The step spans from..to on the overall scale.
 func (r *Review) progress(from, to, done, total int64) {
 	if r.query.Progress != nil {
 		r.query.Progress(from+(to-from)*done/max(total, 1), lateTo)
@@ -59,15 +59,16 @@ type Query struct {
 	// ReplayFor limits the time that Run spends on reading rows. If it runs out, the review covers only the start of
 	// the range.
 	ReplayFor time.Duration
-	// Exhaustive also searches for producers' duplicates in a range with more than ten million messages. That search
-	// reads every message. It also lifts the limit on the messages that are read by offset.
+	// Exhaustive enables the search for producers' duplicates even in a range with more than ten million messages. That
+	// search reads every message. Exhaustive also lifts the limit on the messages that are read by offset.
 	Exhaustive bool
-	// Examples, unless it is 0, is the number of messages with each effect that Affected lists. It counts all of them.
+	// Examples, if not 0, limits how many messages Affected lists for each effect. All messages are still counted.
 	Examples int
-	// Effect, unless it is empty, allows Affected to leave out the messages with other effects.
+	// Effect, if not empty, allows Affected to omit the messages with other effects. Like Exhaustive, it lifts the
+	// limit on the search for duplicates.
 	Effect string
-	// Progress may be nil. It is told how much of the work is done, in arbitrary units. It may be called from any
-	// goroutine, but not concurrently.
+	// Progress, if not nil, is called with the amount of work done and the total, in arbitrary units. It may be called
+	// from any goroutine, but not concurrently.
 	Progress func(done, total int64)
 
 	// The current topics and consumer groups show which groups read a topic, and how they consume.
@@ -111,7 +112,7 @@ type Review struct {
 	settles   map[string]bool  // the groups with a settlement in the replay
 	deleted   map[string]int64 // when each group was deleted, unless it received messages again
 	recreated map[string]int64 // when each topic was deleted
-	sent      int64            // the messages that producers sent in the range
+	sent      int64            // number of messages that producers sent in the range
 }
 
 // A reader is a consumer group that reads a topic.

@@ -38,8 +38,8 @@ const (
 	largeBody   = 4<<20 - 1024
 )
 
-// TestClientsCannotExhaustMemory runs a node and its trail engine in a cgroup of 1 GiB, without a setting for memory.
-// Each pattern of clients would need more than that. It must reach the named limit instead, and get no process killed.
+// TestClientsCannotExhaustMemory runs a node and its trail engine in a 1 GiB cgroup, with no memory setting. Each
+// client pattern would need more than that. It must reach the named limit instead, without any process being killed.
 func TestClientsCannotExhaustMemory(t *testing.T) {
 	cage := newCage(t)
 	p := harness.Start(t, harness.Options{Trail: "embedded", Program: cage.program, Keep: 512 << 20, Before: func(conf string) {

@@ -190,7 +190,8 @@ func (s *Store) insertWhere(ctx context.Context, into, token, where string, r io
 		"max_threads": 1, "max_insert_threads": 1, "max_partitions_per_insert_block": 0,
 		"insert_deduplicate": 1, "deduplicate_blocks_in_dependent_materialized_views": 1,
 		"insert_deduplication_token": token})
-	// If the staging table is left over, its messages may have been inserted without their places.
+	// A leftover staging table means that its messages may have been inserted without their rows in PlacesTable. Mark
+	// the index as incomplete up to the newest of them.
 	var err error
 	if into == "messages" {
 		err = s.exec(ctx, "INSERT INTO %s.%s (minute) SELECT toDateTime(max(appended), 'UTC') FROM %[1]s.%[3]s HAVING count() > 0",

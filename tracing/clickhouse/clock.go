@@ -14,7 +14,7 @@ import (
 // clockAround is how far before and after a message its producer's other messages are compared.
 const clockAround = 10 * time.Minute
 
-// If the topic has more than clockMessages in that time, only three moments of it are compared.
+// If the topic has more than clockMessages messages in that time, only three short windows are compared.
 const clockMessages = 500_000
 
 // senderClock estimates the clock error of a message's producer, if the message's timestamps are

@@ -75,12 +75,12 @@ func inTimeRange(column, from string) string {
 // their new part. Smaller ranges count in full, because individual acks arrive in any order.
 const newlySettled = "sumIf(if(to_offset - from_offset > 64, to_offset - again_to, to_offset - from_offset), from_offset >= 0)"
 
-// recently returns a subquery with the totals of the period that WorkMicros starts.
+// recently returns a subquery with the totals from WorkMicros to the end of the query's range.
 func (a *groupQuery) recently(q totals) string {
 	return q.sql(a.s.o.Database, a.out.WorkMicros, a.q.ToMicros, 0)
 }
 
-// byStep returns a subquery with the totals of the part of each step that is read.
+// byStep returns a subquery with the totals per step. They cover only the part of each step that a.slices selects.
 func (a *groupQuery) byStep(q totals) string {
 	q.where += " AND " + a.slices(cellTimes[q.table])
 	return q.sql(a.s.o.Database, a.q.FromMicros, a.q.ToMicros, a.q.StepMicros)

@@ -111,8 +111,8 @@ func appending[T any](list *[]T, v *T, fields ...any) func(driver.Rows) error {
 	return visiting(v, fields, func(v *T) error { *list = append(*list, *v); return nil })
 }
 
-// mergedDeliveries returns the query for trail.Period.Deliveries. Deliveries with an SQL92 filter are not merged if they
-// skipped anything, because only they list the skipped offsets.
+// mergedDeliveries returns the query for trail.Period.Deliveries. Deliveries with an SQL92 filter are not merged if
+// they skipped any message, because only the individual rows list the skipped offsets.
 func (s *Store) mergedDeliveries(q trail.HistoryQuery, where string) string {
 	const keys = "broker, topic, queue_id, group_name, protocol, subscription"
 	const byTags = `match(subscription, '^[^\\s\x27"=<>()|]*( *\\|\\| *[^\\s\x27"=<>()|]+)*$') AND lower(subscription) != 'true'`
@@ -128,16 +128,16 @@ func (s *Store) mergedDeliveries(q trail.HistoryQuery, where string) string {
 		micros("sent"), s.o.Database, where, inTimeRange("sent", "from"), cellOf("sent"), trail.CellMicros)
 }
 
-// mergedSettlements returns the query for trail.Period.Settlements. It reads the rows of a cell only if they are not one
-// run of acknowledgments. With the starts and the ends of ranges sorted separately, their union has a gap wherever a start
-// is greater than the previous end.
+// mergedSettlements returns the query for trail.Period.Settlements. It reads a cell's individual rows only if they are
+// neither send-backs nor one contiguous run of acknowledgments. To merge ranges, it sorts their starts and ends
+// separately: the union has a gap wherever a start is greater than the previous end.
 func (s *Store) mergedSettlements(q trail.HistoryQuery, where string) string {
 	const keys = "broker, topic, queue_id, group_name, outcome"
 	cells := totals{"settlements", where + " AND NOT " + outcomeIn(fate.LeaseChanged), keys,
 		"min(at) AS a, max(at) AS z, " + links}.sql(s.o.Database, q.FromMicros, q.ToMicros, trail.CellMicros)
 	acked := outcomeIn(fate.Acknowledged)
 	plain := "(" + acked + " AND lo >= 0 AND " + linked + " OR " + outcomeIn(fate.SentBack) + ")"
-	// A range that cannot be merged has a group of its own.
+	// Ranges that cannot be merged are also grouped by position, which keeps them separate.
 	return fmt.Sprintf("SELECT %[1]s, lo, hi, %[2]s AS time, %[12]s FROM %[3]s WHERE %[4]s UNION ALL SELECT %[1]s, first, next, time, since FROM"+
 		" (SELECT %[1]s, %[5]s AS time, %[13]s AS since, arraySort(groupArray(from_offset)) AS starts, arraySort(groupArray(to_offset)) AS ends,"+
 		" arrayMap((a, b) -> a > b, arrayPopFront(starts), arrayPopBack(ends)) AS gaps FROM %[6]s.settlements WHERE %[7]s AND %[8]s"+
@@ -206,7 +206,8 @@ func visitCopies(visit func(*trail.Copies) error) func(driver.Rows) error {
 // failedTo is the SQL for the topic to which a failure sent a copy.
 const failedTo = "if(timing = '" + trail.TimingParked + "', real_topic, topic)"
 
-// failures returns the table and the condition for the copies that failures created in topics with some prefixes.
+// failures returns the table and WHERE clause that select the copies created by failures, in topics with one of the
+// prefixes.
 func (s *Store) failures(q trail.HistoryQuery, prefixes ...string) string {
 	var owned []string
 	for _, prefix := range prefixes {
@@ -225,7 +226,7 @@ func (s *Store) failures(q trail.HistoryQuery, prefixes ...string) string {
 	return sql
 }
 
-// attemptsEach is the number of copies among which Failures looks for each message that it is to return.
+// attemptsEach is the number of copies that Failures scans per message requested, since a message can have several.
 const attemptsEach = 20
 
 // Failures implements trail.History.

@@ -9,7 +9,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// originPosition is the SQL for the log position in the offset message ID of a copy's original.
+// originPosition is the SQL for the log position of a copy's original, extracted from the original's offset message ID.
 const originPosition = "reinterpretAsInt64(reverse(unhex(right(origin_id, 16))))"
 
 // copiesOf returns the condition for the group's copies of the topic's messages. The name of a pop retry topic can
@@ -22,8 +22,8 @@ func copiesOf(q trail.LedgerQuery) string {
 		sqlList(retries), microsParam("from"))
 }
 
-// unnamed returns the condition for a copy whose origin is not a position in its own log, or may have been inherited
-// from a message that was forwarded to the topic.
+// unnamed returns the condition that matches copies whose origin ID does not identify their original. Either it is not
+// a position in the copy's own log, or it may have been inherited from a message that was forwarded to the topic.
 func (s *Store) unnamed(q trail.LedgerQuery) string {
 	const store = "substring(origin_id, 1, length(origin_id) - 16)"
 	return fmt.Sprintf("(length(origin_id) < 32 OR %[1]s != store_key AND (broker, %[1]s) NOT IN (SELECT broker, store_key"+
@@ -50,7 +50,7 @@ func (s *Store) looseIDs(q trail.LedgerQuery) string {
 	return fmt.Sprintf("id IN (SELECT id FROM %s.messages WHERE %s AND %s)", s.o.Database, copiesOf(q), s.unnamed(q))
 }
 
-// copiesFrom returns the condition for the copies of some originals.
+// copiesFrom returns the condition that matches the copies of the selected originals.
 func copiesFrom(q trail.LedgerQuery, of *trail.Origins) string {
 	origins := fmt.Sprintf("BETWEEN %d AND %d", of.Positions.From, of.Positions.To-1)
 	if of.Only != nil {

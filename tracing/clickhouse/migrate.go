@@ -163,7 +163,7 @@ func (s *Store) withGapForLostTables(ctx context.Context, migrate func() error) 
 		arg("db", s.o.Database)).Scan(&present)
 	for _, t := range ttlTables {
 		if err == nil && !slices.Contains(present, t.table) {
-			if err = s.checkNoReplicaHas(ctx, t.table); t.table != PlacesTable { // its migration marks what it lacks
+			if err = s.checkNoReplicaHas(ctx, t.table); t.table != PlacesTable { // its migration marks the unindexed period itself
 				lost = append(lost, t.table)
 			}
 		}

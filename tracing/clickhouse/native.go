@@ -11,9 +11,9 @@ import (
 	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
 )
 
-// nativeRows reads a result in the Native format. The driver allocates for every string and array of every row, which
-// costs more than the server needs to find them. Here a string of a dictionary is allocated once per block, and an
-// empty string or array not at all.
+// nativeRows reads a result in the Native format. The driver allocates for every string and array in every row, which
+// costs more than the query does on the server. nativeRows allocates each dictionary string once per block, and nothing
+// for an empty string or array.
 type nativeRows struct {
 	driver.Rows // nil; only the methods below may be called
 
@@ -37,7 +37,7 @@ func (s *Store) queryNative(ctx context.Context, sql string, args ...any) (drive
 	if err != nil {
 		return nil, err
 	}
-	buffered := bufio.NewReaderSize(body, 128<<10) // large enough that proto.NewReader adds no buffer of its own
+	buffered := bufio.NewReaderSize(body, 128<<10) // large enough that proto.NewReader does not add a second buffer
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return &nativeRows{body: body, buffered: buffered, reader: proto.NewReader(buffered), revision: s.mu.revision}, nil

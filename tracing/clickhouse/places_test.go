@@ -45,7 +45,8 @@ func findsBusy(t *testing.T, s *Store, i int) {
 	}
 }
 
-// The rows of an earlier version have neither totals nor places. They must give the same answers.
+// Rows written by an earlier version have no totals and are not in the index of keys. Queries must return the same
+// results.
 func TestRowsFromBeforeTotalsAndPlaces(t *testing.T) {
 	const messages = 30_000
 	o := testOptions(t)
@@ -98,7 +99,7 @@ func TestQuestionsReadFewRows(t *testing.T) {
 		t.Errorf("found %d keys, want %d: %v", found, want, err)
 	}
 	if s.shards != nil || s.o.Dial == nil {
-		return // other plans
+		return // these setups use different query plans
 	}
 	for name, c := range map[string]struct {
 		ask  func(context.Context) error

@@ -67,7 +67,7 @@ func (s *Store) Search(ctx context.Context, q trail.Query) (trail.Matches, error
 	return m, nil
 }
 
-// placesOfQuery returns a condition that narrows down a search for a key or an ID.
+// placesOfQuery uses the index in PlacesTable to build a condition that narrows a search by key or ID.
 func (s *Store) placesOfQuery(ctx context.Context, q *trail.Query) (string, error) {
 	storeKey, position, isOffsetID := splitOffsetID(q.ID)
 	switch {

@@ -42,7 +42,7 @@ type Store struct {
 		migrating       *schemaRun      // the running migration, if any
 		migrationError  string          // why the last migration failed, if it did
 		unknownSettings map[string]bool // optional settings that the server does not know
-		revision        int             // of the Native format in responses
+		revision        int             // protocol revision of Native responses
 		health          health
 		pinging         bool // a ping is in flight
 		stale           staleness

@@ -11,15 +11,15 @@ func cellOf(column string) string {
 	return fmt.Sprintf("intDiv(%s, %d)", micros(column), trail.CellMicros)
 }
 
-// A totals query aggregates a time range of a table. If one of the table's projections has its columns and aggregates, it
-// reads individual rows only for the partial cells at both ends.
+// A totals query aggregates a time range of a table. If a projection of the table covers the query's columns and
+// aggregates, individual rows are read only for the partial cells at both ends.
 type totals struct {
 	table, where string
 	keys         string // columns to group by
 	sums         string // aggregates, each with an alias
 }
 
-// cellTimes holds the column by which each table with projections is divided into cells.
+// cellTimes maps each table with projections to the time column that assigns its rows to cells.
 var cellTimes = map[string]string{"messages": "appended", "deliveries": "sent", "settlements": "at"}
 
 // sql returns a subquery with the keys, the sums and the column t, which is the start of the step, or 0 if step is 0. It
@@ -46,8 +46,8 @@ func (q totals) sql(database string, from, to, step int64) string {
 	return "(" + sql + ")"
 }
 
-// inCells returns the condition for the cells that overlap a time range. It also limits the time in the table's own
-// order, for the parts that have no projections.
+// inCells returns the condition for the cells that overlap a time range. It also bounds the time expression in the
+// table's sort key, for parts that have no projections.
 func inCells(table string, from, to int64) string {
 	at, order, width := cellTimes[table], "toStartOfTenMinutes", int64(600)
 	if table == "messages" {
@@ -57,12 +57,12 @@ func inCells(table string, from, to int64) string {
 		from/1e6/width*width, (to-1)/1e6, cellOf(at), from/trail.CellMicros, (to-1)/trail.CellMicros)
 }
 
-// talliesSQL returns the query for scanTally. queue is the SQL for the queue's number.
+// talliesSQL returns a query whose rows are scanned with tallyFields. queue is the SQL for the queue ID.
 func talliesSQL(database, where, queue string, from, to, step int64) string {
 	cells := totals{"messages", where, "broker, topic, queue_id", "count() AS n, min(queue_offset) AS lo," +
 		" max(queue_offset) AS hi, sum(queue_offset) AS total, min(appended) AS a, max(appended) AS z, min(position) AS p," +
 		" max(position) AS e"}
-	// The sum of the offsets shows a range in which as many rows are missing as are there twice.
+	// Checking the sum of the offsets detects a range in which duplicate rows make up for missing ones.
 	return fmt.Sprintf("SELECT broker, topic, %s AS queue, min(lo) AS lowest, max(hi) + 1 AS next, toInt64(sum(n)) AS stored,"+
 		" stored = next - lowest AND 2 * sum(total) = (lowest + next - 1) * stored, %s AS earliest, %s, min(p), max(e) + 1"+
 		" FROM %s GROUP BY broker, topic, queue, t", queue, micros("min(a)"), micros("max(z)"), cells.sql(database, from, to, step))
@@ -74,7 +74,8 @@ func tallyFields(t *trail.Tally) []any {
 		&t.Positions.From, &t.Positions.To}
 }
 
-// links are the aggregates from which linked tells whether ranges follow each other without a gap or an overlap.
+// links lists the aggregates that the condition linked needs. linked holds if the ranges follow each other without a
+// gap or an overlap: the hashes of all inner boundaries then cancel out.
 const (
 	links  = "min(from_offset) AS lo, max(to_offset) AS hi, sum(intHash32(to_offset) - intHash32(from_offset)) AS links"
 	linked = "links = intHash32(hi) - intHash32(lo)"

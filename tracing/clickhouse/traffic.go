@@ -43,7 +43,8 @@ func (s *Store) Traffic(ctx context.Context, from, to int64) (trail.Traffic, err
 	return out, parallel(ctx, asked)
 }
 
-// trafficQuery holds the SQL fragments for one list of a Traffic result. rows is a subquery with a count in the column part.
+// trafficQuery holds the SQL fragments for one list of a Traffic result. rows is a subquery that returns its counts in
+// a column named part.
 type trafficQuery struct {
 	list                             *[]trail.ClientCount
 	topic, group, client, addr, rows string

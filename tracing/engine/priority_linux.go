@@ -18,7 +18,7 @@ const (
 	mergeNiceness  = 10
 	ioprioLowest   = 2<<13 | 7 // best effort, level 7
 	ioprioWho      = 1         // IOPRIO_WHO_PROCESS, which selects one thread
-	oomScoreAdjust = "1000"    // the maximum, because Kubernetes gives the broker up to 999
+	oomScoreAdjust = "1000"    // the maximum, because Kubernetes sets the broker's as high as 999
 )
 
 // lowerPriority lowers the process's priorities. They are per thread, so it sets every existing

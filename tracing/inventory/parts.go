@@ -122,7 +122,8 @@ func readPart(table, dir string, b blocks) (Part, error) {
 	return p, nil
 }
 
-// addFiles adds the files of a part, or of one of its projections, to its size and to a checksum.
+// addFiles adds the files in dir to p's size and to the checksum. dir holds the part or, if top is false, one of its
+// projections.
 func (p *Part) addFiles(dir string, sum io.Writer, top bool) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -144,7 +145,7 @@ func (p *Part) addFiles(dir string, sum io.Writer, top bool) error {
 		p.Bytes += info.Size()
 		fmt.Fprintln(sum, e.Name(), info.Size())
 		if info.Size() > maxSummedBytes {
-			f, err := os.Open(name) // it must be readable too
+			f, err := os.Open(name) // not checksummed, but it must be readable
 			if err != nil {
 				return err
 			}

@@ -190,7 +190,7 @@ func (k *keeper) recordLoss(ctx context.Context, store *clickhouse.Store) error 
 	from := max(0, now.Add(-k.keepFor()).UnixMicro())
 	if !k.stamp.Lost {
 		cause, from = "the machine stopped unexpectedly", max(from, k.stamp.SyncedMicros)
-		// A message can have survived without its place, and a refill would not notice.
+		// A message may have survived without its row in the index of keys and IDs, which a refill would not detect.
 		if err := store.DistrustPlaces(ctx, now.UnixMicro()); err != nil {
 			return err
 		}

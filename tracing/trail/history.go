@@ -10,23 +10,24 @@ const HistoryRows = 50_000
 type History interface {
 	// Past returns the coverage of a time range, and the leaders of each broker group from the start of that range on.
 	Past(ctx context.Context, fromMicros, toMicros int64) (Past, error)
-	// Period sums up a time range whose bounds are multiples of CellMicros.
+	// Period summarizes a time range whose bounds are multiples of CellMicros.
 	Period(ctx context.Context, q HistoryQuery) (Period, error)
-	// Settled visits the settlements of a time range that overlap some ranges of one queue. It may visit others too. A
-	// settlement can be visited several times, each time for another part of its range.
+	// Settled visits the groups' settlements in a time range that overlap the given offset ranges of one queue. It may
+	// visit others too. A settlement can be visited several times, each time for a different part of its range.
 	Settled(ctx context.Context, q HistoryQuery, queue QueueRef, groups []string, ranges []Range,
 		visit func(s *Settlement, part Range) error) error
-	// AtOffsets visits the messages of a time range in some ranges of one queue, ordered by offset. If the topic was
-	// deleted and created again, it visits the newest message at each offset. ID and Keys are set only if identify is.
+	// AtOffsets visits the messages of a time range that are in the given offset ranges of one queue, ordered by
+	// offset. If the topic was deleted and recreated, it visits the newest message at each offset. ID and Keys are set
+	// only if identify is true.
 	AtOffsets(ctx context.Context, q HistoryQuery, queue QueueRef, ranges []Range, identify bool, visit func(*Message) error) error
 	// Delivered returns the ranges of a queue that a consumer group received before a time, around the given range.
 	// Neighboring deliveries are merged, so a range may include up to 256 offsets that were skipped between them.
 	Delivered(ctx context.Context, queue QueueRef, group string, around Range, beforeMicros int64) ([]Range, error)
-	// Failures visits the messages of which retries or dead letters were created in a time range, oldest first. Topic
-	// is the retry or dead-letter topic, even for a retry that was parked first. If limit is not 0, it may leave out all
-	// but that many of each of the two kinds.
+	// Failures visits the messages that were retried or dead-lettered in a time range, oldest first. Topic is the retry
+	// or dead-letter topic, even for a retry that was parked first. If limit is not 0, it may stop after limit messages
+	// of each of the two kinds.
 	Failures(ctx context.Context, q HistoryQuery, limit int, visit func(*Copies) error) error
-	// CountFailures counts those messages. It sets only Topic, OriginTopic, PopGroup and Count.
+	// CountFailures counts the messages that Failures visits. It sets only Topic, OriginTopic, PopGroup and Count.
 	CountFailures(ctx context.Context, q HistoryQuery, visit func(*Copies) error) error
 	// Repeats visits the messages that producers stored more than once in a time range, with the same ID, body length
 	// and BodySum. Unlike the other methods, it reads every message of the range.
@@ -49,21 +50,22 @@ type Past struct {
 	Leaders map[string][]Leadership
 }
 
-// A Period sums up a time range in cells of CellMicros. Its lists are oldest first, and one with HistoryRows rows may be
-// truncated.
+// A Period summarizes a time range in cells of CellMicros. Its lists are ordered oldest first. A list with HistoryRows
+// rows may be truncated.
 type Period struct {
-	// Tallies has the messages that producers sent. All lite topics of a topic count as one queue.
+	// Tallies counts the messages that producers sent. All lite topics of a topic count as one queue.
 	Tallies []Tally
-	// Deliveries has one row, with the time of the first and no client, for a group's deliveries in a cell and a queue
-	// if they follow each other without a gap or a repetition. It has all other deliveries individually.
+	// Deliveries merges a group's deliveries in one cell and queue into a single row if they are contiguous and repeat
+	// no offset. That row has the time of the first delivery and no client. All other deliveries are listed
+	// individually.
 	Deliveries []StoredDelivery
-	// Settlements merges the adjacent acknowledgments of a cell. All send-backs of a cell are one row, whose range also
-	// includes the offsets between them. Changes of leases are left out.
+	// Settlements merges the adjacent acknowledgments of a cell. All send-backs of a cell become one row, whose range
+	// also includes the offsets between them. Lease changes are omitted.
 	Settlements []MergedSettlement
 	Events      []Event // only those about groups and topics
 }
 
-// A MergedSettlement stands for settlements that happened from FirstMicros to AtMicros.
+// A MergedSettlement combines settlements that happened from FirstMicros to AtMicros.
 type MergedSettlement struct {
 	Settlement
 	FirstMicros int64

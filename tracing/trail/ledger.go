@@ -8,19 +8,20 @@ import "context"
 type Ledger interface {
 	// Basis returns the state of the evidence from the start of the period until now.
 	Basis(ctx context.Context, q LedgerQuery) (Basis, error)
-	// Stored tallies the period's messages by queue and by intervals that start at multiples of stepMicros, or only by
-	// queue if that is 0. The result is ordered by broker group, queue and offset.
+	// Stored tallies the period's messages by queue and by intervals that start at multiples of stepMicros. If
+	// stepMicros is 0, it tallies by queue only. The result is ordered by broker group, queue and offset.
 	Stored(ctx context.Context, q LedgerQuery, stepMicros int64) ([]Tally, error)
-	// Cells sums up the group's deliveries and settlements in the period, by intervals that start at multiples of
-	// stepMicros. Unless spans is nil, it may leave out the cells that do not overlap them.
+	// Cells aggregates the group's deliveries and settlements in the period, by intervals that start at multiples of
+	// stepMicros. If spans is not nil, it may omit the cells that do not overlap them.
 	Cells(ctx context.Context, q LedgerQuery, spans []Span, stepMicros int64, visit func(*Cell) error) error
 	// CountCopies counts the group's retries, dead letters and other copies of messages of the topic, from the start of
 	// the period until now. It divides the log positions of their originals into ranges of the given width.
 	CountCopies(ctx context.Context, q LedgerQuery, width int64) ([]CopyCount, error)
-	// Derived visits some of those copies. Loose ones are visited oldest first.
+	// Derived visits the copies that of selects, among those that CountCopies counts. Loose copies are visited oldest
+	// first.
 	Derived(ctx context.Context, q LedgerQuery, of *Origins, visit func(*Link) error) error
-	// Originals visits the messages that were stored in the period and have the position, or if of is nil the ID, to
-	// which a copy that Derived visits refers.
+	// Originals visits the originals of the copies that Derived visits, if they were stored in the period. It matches
+	// them by log position or, if of is nil, by message ID.
 	Originals(ctx context.Context, q LedgerQuery, of *Origins, visit func(*Link) error) error
 	// Messages visits the messages in the spans that were stored in the period. It sets only QueueID, QueueOffset,
 	// AppendedMicros and Tag.
@@ -31,7 +32,8 @@ type Ledger interface {
 	Deliveries(ctx context.Context, q LedgerQuery, spans []Span, visit func(d *Delivery, part Range) error) error
 	// Settlements is like Deliveries. It sets only the queue, the range, the outcome, the client, the time and the position.
 	Settlements(ctx context.Context, q LedgerQuery, spans []Span, visit func(s *Settlement, part Range) error) error
-	// Identify visits the messages at some offsets of a span. It sets only QueueOffset, ID, Keys, Tag and AppendedMicros.
+	// Identify visits the messages at the given offsets of a span. It sets only QueueOffset, ID, Keys, Tag and
+	// AppendedMicros.
 	Identify(ctx context.Context, q LedgerQuery, span Span, offsets []int64, visit func(*Message)) error
 	// WithKeys visits each message that was stored in the period with one of the keys, once for each such key. That
 	// includes the scheduled and half messages for the topic. It sets only the location, ID, Tag, Timing and
@@ -72,17 +74,17 @@ type Span struct {
 // multiples of it reads no individual rows.
 const CellMicros = 5_000_000
 
-// A Tally sums up the messages that one queue stored in an interval.
+// A Tally summarizes the messages that one queue stored in an interval.
 type Tally struct {
 	QueueRef
 	Range                         // from their lowest offset to the one after their highest
 	Messages                int64 // number of rows
 	Whole                   bool  // the trail has each offset of the range exactly once
 	FirstMicros, LastMicros int64 // the earliest and the latest store time
-	Positions               Range // in the log
+	Positions               Range // range of their log positions
 }
 
-// A Cell sums up one consumer's deliveries, or its settlements with one outcome, in a queue and an interval.
+// A Cell summarizes one consumer's deliveries, or its settlements with one outcome, in one queue and interval.
 type Cell struct {
 	Span                           // from their lowest offset to the one after their highest
 	Outcome                 string // empty for deliveries
@@ -92,11 +94,11 @@ type Cell struct {
 	FirstMicros, LastMicros int64
 }
 
-// Origins selects copies by the log position of their original, which they have in Message.OriginID.
+// Origins selects copies by the log position of their original, which is encoded in Message.OriginID.
 //
-// A nil *Origins selects the *loose* copies instead, which have to be matched by message ID: all those with an ID of
-// which some copy does not name its original. That happens if a client stores a retry itself, or has forwarded a retry
-// with its properties to the topic.
+// A nil *Origins selects the loose copies instead, which have to be matched by message ID. A copy is loose if it, or
+// any other copy with the same ID, does not identify its original. That happens if a client stores a retry itself, or
+// has forwarded a retry with its properties to the topic.
 type Origins struct {
 	Broker    string
 	Positions Range
@@ -107,7 +109,7 @@ type Origins struct {
 // A CopyCount counts the copies that were stored in one minute and whose originals are in one range of a log.
 type CopyCount struct {
 	Broker   string
-	Loose    bool  // these copies do not name their originals
+	Loose    bool  // these copies do not identify their originals
 	Position int64 // start of the range
 	Minute   int64 // in Unix seconds
 	Copies   int64

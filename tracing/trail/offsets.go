@@ -8,7 +8,7 @@ import (
 // A Range holds the queue offsets from From up to, but not including, To.
 type Range struct{ From, To int64 }
 
-// Offsets is a set of queue offsets, as sorted ranges that do not touch.
+// Offsets is a set of queue offsets, stored as sorted ranges that neither overlap nor touch.
 type Offsets []Range
 
 // After returns the index of the first range that ends after offset.
@@ -16,7 +16,7 @@ func (s Offsets) After(offset int64) int {
 	return sort.Search(len(s), func(i int) bool { return s[i].To > offset })
 }
 
-// Has reports whether s has an offset.
+// Has reports whether s contains offset.
 func (s Offsets) Has(offset int64) bool {
 	i := s.After(offset)
 	return i < len(s) && s[i].From <= offset

@@ -13,7 +13,7 @@ type SampleQuery struct {
 	// read. If Parts is 0, a small default is used and the messages have the fields that comparisons need; otherwise
 	// they have little more than their topic, tag and timestamps.
 	Parts int
-	// Windows replaces that default, unless it is 0.
+	// Windows, if not 0, overrides the default that applies when Parts is 0.
 	Windows int
 }
 

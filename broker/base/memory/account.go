@@ -20,7 +20,7 @@ type Account struct {
 	eased chan struct{} // closed when the account stops being tight; nil if no goroutine has waited since then
 }
 
-// Add counts n more bytes, or releases -n bytes.
+// Add adds n bytes to the account. A negative n releases bytes.
 func (a *Account) Add(n int) {
 	used := a.used.Add(int64(n))
 	if half := a.limit.Load() / 2; used <= half && used-int64(n) > half {
@@ -51,10 +51,10 @@ func (a *Account) Tight() bool { return a.Used() > a.Limit()/2 }
 // Full reports whether the limit is exceeded.
 func (a *Account) Full() bool { return a.Used() > a.Limit() }
 
-// Overdrawn reports whether twice the limit is exceeded, by data that could not be rejected.
+// Overdrawn reports whether usage exceeds twice the limit. Data that cannot be rejected can push it that far.
 func (a *Account) Overdrawn() bool { return a.Used() > 2*a.Limit() }
 
-// Admit reports whether more work may be accepted. If not, it counts that the limit was reached.
+// Admit reports whether more work may be accepted. If not, it increments the Reached counter.
 func (a *Account) Admit() bool {
 	if !a.Full() {
 		return true
@@ -63,8 +63,8 @@ func (a *Account) Admit() bool {
 	return false
 }
 
-// Grow raises the bytes that one piece of work holds from *held to n, before it allocates them. Like Admit, it returns
-// false instead if the account is full, but it disregards what the work holds itself.
+// Grow raises a reservation from *held to n bytes. Call it before allocating them. Like Admit, it returns false if the
+// account is full, but the caller's own reservation does not count toward that check.
 func (a *Account) Grow(held *int, n int) bool {
 	if a.Used()-int64(*held) > a.Limit() {
 		a.reached.Add(1)
@@ -75,7 +75,7 @@ func (a *Account) Grow(held *int, n int) bool {
 	return true
 }
 
-// Release releases the bytes that Grow has counted in *held.
+// Release releases the reservation that Grow recorded in *held.
 func (a *Account) Release(held *int) {
 	if *held != 0 {
 		a.Add(-*held)
@@ -83,7 +83,8 @@ func (a *Account) Release(held *int) {
 	}
 }
 
-// ShouldWait reports whether the account is tight but not full. Work that a full account will reject should fail at once.
+// ShouldWait reports whether the account is tight but not full. A full account rejects the work anyway, so the work
+// should fail immediately rather than wait.
 func (a *Account) ShouldWait() bool { return a.Tight() && !a.Full() }
 
 // Wait blocks while the account is tight, for at most MaxWait.

@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// Available returns the memory that this process and its children may use, and where that figure comes from. It is the
-// smallest limit of the process's cgroup and its ancestors, or else the machine's memory. It is 0 if neither is known.
-// root is the file system that has proc and sys.
+// Available returns the memory that this process and its children may use, and the source of that figure. It is the
+// lowest limit of the process's cgroup and its ancestors, or the machine's memory if that is lower. It is 0 if neither
+// is known. root is the file system that contains proc and sys.
 func Available(root fs.FS) (bytes int64, source string) {
 	bytes, source = number(root, "proc/meminfo", "MemTotal:")<<10, "machine"
 	for _, limit := range cgroupLimits(root) {
@@ -21,13 +21,13 @@ func Available(root fs.FS) (bytes int64, source string) {
 	return bytes, source
 }
 
-// cgroupLimits returns the limits on the way from the process's cgroup to the root. 0 stands for no limit.
+// cgroupLimits returns the memory limits of the process's cgroup and its ancestors. A value of 0 means no limit.
 func cgroupLimits(root fs.FS) (limits []int64) {
 	mount, dir := Cgroup(root)
 	if mount == "" {
 		return nil
 	}
-	// Version 1 also reports the limits of ancestors that a container cannot see.
+	// With cgroup v1, memory.stat also reports the limits of ancestors that a container cannot see.
 	limits = append(limits, number(root, path.Join(dir, "memory.stat"), "hierarchical_memory_limit"))
 	for ; strings.HasPrefix(dir, mount); dir = path.Dir(dir) {
 		limits = append(limits, number(root, path.Join(dir, "memory.max"), ""),
@@ -36,8 +36,8 @@ func cgroupLimits(root fs.FS) (limits []int64) {
 	return limits
 }
 
-// Cgroup returns the paths in root of the memory controller's mount and of the process's cgroup in it. Both are empty
-// if there is no such mount.
+// Cgroup returns the mount point of the memory controller and the directory of the process's cgroup under it, both
+// relative to root. Both are empty if the controller is not mounted.
 func Cgroup(root fs.FS) (mount, dir string) {
 	kind, own := "", ""
 	for line := range strings.Lines(read(root, "proc/self/cgroup")) {

@@ -28,8 +28,9 @@ const (
 	warnInterval  = 10 * time.Second // between warnings about one account
 )
 
-// Govern tells the Go runtime how much memory it may use, unless GOMEMLIMIT does. Until ctx is done, it then updates
-// l.Heap and, unless GOGC is set, the collector's pace after each collection. It also logs the limits that are reached.
+// Govern sets the Go runtime's memory limit, unless GOMEMLIMIT is set, and then runs until ctx is done. After each
+// garbage collection and every checkInterval, it updates l.Heap and, unless GOGC is set, the GC percentage. It also
+// logs a warning for each account that has reached its limit.
 func Govern(ctx context.Context, l *Limits, log *slog.Logger) {
 	if os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetMemoryLimit(l.bytes)
@@ -53,7 +54,8 @@ func Govern(ctx context.Context, l *Limits, log *slog.Logger) {
 		case <-collected:
 			collected, stale = nextCollection(), false
 		case <-tick.C:
-			// A node that rejects its clients allocates little, so it would not notice that memory is free again.
+			// A node that is rejecting clients allocates little. Without a forced collection, it would not notice that
+			// memory is free again.
 			if stale && l.Heap.Full() {
 				runtime.GC()
 			}
@@ -83,7 +85,7 @@ func measure() (live, scanned int64) {
 		{Name: "/gc/scan/total:bytes"}}
 	metrics.Read(s)
 	live = int64(s[0].Value.Uint64() + s[1].Value.Uint64())
-	return live, min(int64(s[2].Value.Uint64()), live) // between collections, the third includes new garbage
+	return live, min(int64(s[2].Value.Uint64()), live) // between collections, /gc/scan/total includes new garbage
 }
 
 // nextCollection returns a channel that is closed after the next garbage collection.

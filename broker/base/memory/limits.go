@@ -16,11 +16,11 @@ const StallTimeout = 2 * time.Second
 
 // Limits holds the accounts of one node. All its ports and broker groups share them.
 type Limits struct {
-	Connections Account // open connections, and gRPC streams that last as long
+	Connections Account // open connections, and long-lived gRPC streams
 	Input       Account // read buffers and incomplete requests
 	Calls       Account // requests in progress
 	Polls       Account // long polls
-	Writes      Account // messages that wait for the log or for the leader
+	Writes      Account // messages waiting for the log or for the leader
 	Output      Account // responses that clients have not read
 	// Heap is the whole live heap, as measured by Govern. It covers topics, offsets and everything else that has no
 	// account. While it is full, sends and new topics and groups are rejected, and the other limits are halved.

@@ -88,7 +88,7 @@ func TestGarbageFollowsTheScannedHeap(t *testing.T) {
 	}
 }
 
-// A full heap halves the other limits. The node notices that it has shrunk even if nothing allocates.
+// A full heap halves the other limits. The node notices that the heap has shrunk even if nothing allocates.
 func TestGovernFollowsTheHeap(t *testing.T) {
 	t.Setenv("GOMEMLIMIT", "")
 	t.Cleanup(func() { debug.SetMemoryLimit(math.MaxInt64) })

@@ -29,7 +29,7 @@ type direct struct {
 	header       service.SendHeader
 	members      []*Member // cached for the current read; nil until first used
 	readAt       time.Time // time of the current read, set together with members
-	throttled    bool      // whether the current read has waited for memory, if that was necessary
+	throttled    bool      // whether Throttle has been called for the current read
 	routes       map[string]*topicRoute
 	callers      map[callerKey]*caller
 	last         *caller

@@ -225,7 +225,7 @@ func (l *sendBatch) needsForward(i int, r *service.Result) bool {
 func (l *sendBatch) release() {
 	clear(l.streams)
 	clear(l.items)
-	// A pooled batch keeps the capacity of its largest use, which would crowd out other sends.
+	// A pooled batch keeps its peak capacity, which would take memory away from other sends.
 	n := cap(l.text)
 	keep := n <= maxPooledBatchBytes && (n <= 4*len(l.text) || l.s.o.Memory.Writes.Ample())
 	*l = sendBatch{streams: l.streams[:0], items: l.items[:0], text: l.text[:0]}

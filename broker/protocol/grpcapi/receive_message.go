@@ -368,7 +368,8 @@ func (s *Server) deliver(ctx context.Context, to h2.Writer, c *client, m *Member
 	return err
 }
 
-// holdResponse counts messages and their encoded form as output, while a handler waits for the client to read them.
+// holdResponse charges messages and their encoded form to Memory.Output while a handler waits for the client to read
+// them.
 func (s *Server) holdResponse(messages []byte) (release func()) {
 	n := cap(messages) + len(messages)
 	s.o.Memory.Output.Add(n)

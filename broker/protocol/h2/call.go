@@ -70,9 +70,9 @@ const Forever time.Duration = math.MaxInt64
 
 func (c *Conn) localAddr() net.Addr { return c.nc.LocalAddr() }
 
-// run runs f on a worker goroutine, and counts it and its request of size bytes toward account a. If the connection has
-// too many running handlers, it blocks until one returns. If the connection ends in the meantime, f is not run, and run
-// returns false.
+// run runs f on a worker goroutine, and charges the handler and its request of size bytes to account a. If the
+// connection has too many running handlers, run blocks until one returns. If the connection ends in the meantime, it
+// returns false without running f.
 func (c *Conn) run(a *memory.Account, size int, f func()) bool {
 	c.mu.Lock()
 	// Handlers of canceled calls keep running until they notice, so they can outnumber the open streams.
@@ -88,7 +88,7 @@ func (c *Conn) run(a *memory.Account, size int, f func()) bool {
 	return true
 }
 
-// startHandler starts a handler that c.running already includes.
+// startHandler starts a handler. The caller must already have incremented c.running.
 func (c *Conn) startHandler(a *memory.Account, size int, f func()) {
 	a.Add(handlerMemory(size))
 	c.s.work(func() {
@@ -193,7 +193,7 @@ func (c *Conn) Stream(st *Stream, f func(context.Context, Writer) error) bool {
 	})
 }
 
-// spawn continues a direct call by running f like run, but never blocks. It returns false if the call has ended.
+// spawn runs f to continue a direct call. It is like run, but never blocks. It returns false if the call has ended.
 func (c *Conn) spawn(st *Stream, a *memory.Account, size int, f func()) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -304,8 +304,8 @@ func (k *call) run() {
 // as many.
 const maxRequestElements = 1 << 18
 
-// decode unmarshals the length-prefixed message p into v. If p is compressed, it counts the result toward
-// Memory.Calls and adds that to inflated, which the caller must release.
+// decode unmarshals the length-prefixed message p into v. If p is compressed, decode charges the decompressed message
+// to Memory.Calls and adds the same amount to *inflated, which the caller must release.
 func (s *Server) decode(p []byte, compressor string, v any, inflated *int) error {
 	b := p[prefixBytes:]
 	switch {

@@ -21,7 +21,7 @@ type Conn struct {
 	try     func(fd uintptr) bool // tryWrite, bound once so that a write allocates nothing
 	direct  Direct                // nil if Options.Direct is not set
 	active  atomic.Bool           // whether there was activity since the last idle check
-	stalled atomic.Bool           // no output was accepted since closeIfStalled set this
+	stalled atomic.Bool           // the client has accepted no output since closeIfStalled set this flag
 	open    atomic.Int32          // number of open streams
 
 	// The following fields belong to the read goroutine.
@@ -408,7 +408,7 @@ func (c *Conn) checkIdle() {
 	}
 }
 
-// sendPing makes the peer send a frame. c.mu must be held.
+// sendPing sends a PING, which forces the peer to reply with a frame. c.mu must be held.
 func (c *Conn) sendPing() {
 	c.out = append(appendHead(c.out, pingBytes, typePing, 0, 0), "contrail"...)
 	c.sendLocked()

@@ -13,8 +13,8 @@
 //   - No response waits for another stream's flow-control window.
 //   - Memory is allocated as bytes arrive, never for a length that the peer merely announces.
 //   - Unsent responses, partial messages, headers and concurrent calls are limited, and count toward
-//     Options.Memory. At a limit, the server
-//     stops reading from the connection, or rejects the call with an error that names the limit.
+//     Options.Memory. At a limit, the server stops reading from the connection, or rejects the call
+//     with an error that names the limit.
 //   - A handler's context is canceled when its stream ends, for any reason.
 //   - A stream error ends only that stream. Any other error closes the connection with a GOAWAY
 //     frame that describes it.

@@ -9,7 +9,7 @@ import (
 	"github.com/contrailmq/contrail/broker/base/memory"
 )
 
-// This file counts the memory of connections and calls in Options.Memory, and applies the limits.
+// This file charges the memory of connections and calls to Options.Memory, and enforces the limits.
 
 // Approximate fixed costs, in bytes.
 const (
@@ -20,11 +20,11 @@ const (
 )
 
 const (
-	minReadBytes   = 2 * (frameBytes + headBytes) // the read buffer of a busy connection if memory is not ample
-	minRetainedOut = 1 << 10                      // an output buffer of this size is kept however little memory there is
-	smallMessage   = 4 << 10                      // a message of this size is buffered however little memory there is
+	minReadBytes   = 2 * (frameBytes + headBytes) // read buffer size of a busy connection when memory is not ample
+	minRetainedOut = 1 << 10                      // output buffers up to this size are always kept
+	smallMessage   = 4 << 10                      // messages up to this size are always buffered
 	ownStreams     = 2                            // long-lived streams that are admitted together with their connection
-	maxInflating   = 2                            // messages that are decompressed at a time
+	maxInflating   = 2                            // concurrent decompressions
 )
 
 // handlerMemory returns the memory of a handler whose request has the given size. The handler holds the request in its
@@ -41,7 +41,8 @@ func (c *Conn) fixedBytes() int {
 	return connBytes
 }
 
-// accountOf returns the account for the handlers of a method. Calls that last long must not crowd out the short ones.
+// accountOf returns the account for a method's handlers. Long-lived calls use separate accounts, so that they cannot
+// crowd out short ones.
 func (s *Server) accountOf(m *method) *memory.Account {
 	switch {
 	case m.stream == nil:
@@ -52,7 +53,7 @@ func (s *Server) accountOf(m *method) *memory.Account {
 	return &s.o.Memory.Polls
 }
 
-// exhausted returns the trailer of a call that account a does not admit.
+// exhausted returns the trailer for a call that is rejected because account a is full.
 func exhausted(a *memory.Account) *trailer {
 	return &trailer{code: codes.ResourceExhausted,
 		text: fmt.Sprintf("the node has reached its limit of %d bytes for %s; try again", a.Limit(), a.Name)}
@@ -68,7 +69,7 @@ func (c *Conn) admit(st *Stream, a *memory.Account) bool {
 	return false
 }
 
-// count sets a stream's part of Memory.Calls to n bytes. Only the read goroutine may call it.
+// count sets the stream's charge to Memory.Calls to n bytes. Only the read goroutine may call it.
 func (c *Conn) count(st *Stream, n int) {
 	if n != st.counted {
 		c.s.o.Memory.Calls.Add(n - st.counted)
@@ -76,11 +77,11 @@ func (c *Conn) count(st *Stream, n int) {
 	}
 }
 
-// Hold counts n more bytes toward the memory of a direct call. Only Direct.Call may call it.
+// Hold charges n more bytes to a direct call. Only Direct.Call may call it.
 func (c *Conn) Hold(st *Stream, n int) { c.count(st, st.counted+n) }
 
-// Throttle slows a client that has other calls in progress while an account is tight: it stops reading for up to
-// memory.MaxWait. Only Direct.Call may call it, and Direct.Flush is called before the pause.
+// Throttle stops reading for up to memory.MaxWait if account a is tight but not full, and the client has more than
+// ownStreams open streams. It calls Direct.Flush before pausing. Only Direct.Call may call it.
 func (c *Conn) Throttle(a *memory.Account) {
 	if a.ShouldWait() && c.open.Load() > ownStreams {
 		c.flush()
@@ -111,7 +112,7 @@ func (c *Conn) buffer(st *Stream, p []byte) bool {
 	return true
 }
 
-// inflate decompresses a message. It counts the result toward Memory.Calls, and adds the same amount to counted.
+// inflate decompresses a message. It charges the result to Memory.Calls, and adds the same amount to *counted.
 func (s *Server) inflate(b []byte, compressor string, counted *int) ([]byte, error) {
 	s.inflating <- struct{}{}
 	defer func() { <-s.inflating }()
@@ -126,7 +127,7 @@ func (s *Server) inflate(b []byte, compressor string, counted *int) ([]byte, err
 	return b, err
 }
 
-// countOutput updates the connection's part of Memory.Output. c.mu must be held.
+// countOutput updates the connection's charge to Memory.Output. c.mu must be held.
 func (c *Conn) countOutput() {
 	n := cap(c.out) + cap(c.spareOut) + c.sending + c.queued
 	if c.ended {
@@ -138,7 +139,7 @@ func (c *Conn) countOutput() {
 	}
 }
 
-// reusable returns an output buffer emptied, or nil if it should not be kept.
+// reusable returns the output buffer b truncated to length 0, or nil if it should not be kept.
 func (c *Conn) reusable(b []byte) []byte {
 	if cap(b) > minRetainedOut && (cap(b) > maxRetainedOut || !c.s.o.Memory.Output.Ample()) {
 		return nil
@@ -164,7 +165,7 @@ func (c *Conn) closeIfStalled() {
 	}
 }
 
-// wakeToForget makes the read goroutine remove the streams that have ended, which it does only after a read.
+// wakeToForget pings the client to wake the read goroutine, which removes ended streams only after a read.
 func (c *Conn) wakeToForget() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

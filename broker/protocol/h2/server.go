@@ -186,7 +186,8 @@ func (s *Server) each(f func(*Conn)) (n int) {
 	return len(s.conns)
 }
 
-// checkIdle periodically checks all connections for inactivity and for memory that they should give up, until the server stops.
+// checkIdle periodically checks for idle connections until the server stops. When memory is short, it also closes
+// stalled connections and has ended streams removed.
 func (s *Server) checkIdle() {
 	t := time.NewTicker(idleCheckInterval)
 	defer t.Stop()

@@ -30,7 +30,7 @@ type Stream struct {
 	cancel      context.CancelFunc // called when the stream ends; may be nil
 	sendWindow  int                // stream-level flow-control window
 	queue       []byte             // data blocked on flow control
-	queued      int                // memory of queue, including the part that was sent
+	queued      int                // memory held by queue, including the part already sent
 	blocked     bool               // whether the stream is in Conn.waiting
 	headersSent bool               // whether response headers were sent
 	halfClosed  bool               // the client has ended its side; set by the read goroutine

@@ -38,7 +38,7 @@ type link struct {
 	pending      map[int32]*relayedCall
 	lastOpaque   int32
 	bytes        int                     // total size of the frames in queue and pending
-	held         map[*memory.Account]int // what those requests count toward each account
+	held         map[*memory.Account]int // bytes that those requests have charged to each account
 	lastResponse time.Time
 	conn         net.Conn
 	ended        bool
@@ -50,7 +50,7 @@ func newLink(r *relay, addr string) *link {
 	return l
 }
 
-// count adds e to the link's memory if sign is 1, and removes it if sign is -1. l.mu must be held.
+// count charges e's memory to the link if sign is 1, and releases it if sign is -1. l.mu must be held.
 func (l *link) count(e *relayedCall, sign int) {
 	l.bytes += sign * len(e.frame)
 	if l.held != nil { // otherwise drain has released everything

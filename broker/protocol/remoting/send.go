@@ -41,7 +41,8 @@ func (k *savedFrames) frame(i int) []byte {
 	return k.raw[from:k.ends[i]]
 }
 
-// release returns k to the pool, unless it is too large. Without ample memory, it must also have been well used.
+// release returns k to the pool, unless it is too large. If memory is not ample, at least a quarter of k's capacity
+// must also have been used.
 func (k *savedFrames) release(ample bool) {
 	if n := cap(k.raw); n <= maxPooledFrameBytes && (ample || n <= 4*len(k.raw)) {
 		k.raw, k.ends = k.raw[:0], k.ends[:0]

@@ -52,7 +52,7 @@ type Conn struct {
 
 	inFlight atomic.Int64 // requests that will get their response asynchronously
 
-	stalled atomic.Bool // the write goroutine has made no progress since closeStalled set this
+	stalled atomic.Bool // the write goroutine has made no progress since closeStalled set this flag
 
 	// The following fields belong to the read goroutine.
 	fixed    int // bytes counted in Memory.Connections

@@ -8,6 +8,7 @@
 // A connection is closed if it sends a malformed frame, leaves a frame incomplete for FrameTimeout, stays
 // idle for IdleTimeout, or leaves too many responses unread. These cases are counted, and all but idleness are
 // logged at a limited rate. Memory is allocated as bytes arrive, never for a length that the peer merely
-// announces, and is counted in Options.Memory. A frame that does not fit is skipped and gets the response SYSTEM_BUSY.
-// The server stops reading from a client that does not read its responses.
+// announces, and is counted in Options.Memory. A frame that does not fit is skipped and rejected with SYSTEM_BUSY, or
+// closes the connection if its header is incomplete. The server stops reading from a client that does not read its
+// responses.
 package rpc

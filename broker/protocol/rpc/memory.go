@@ -8,17 +8,17 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
 
-// This file counts a connection's memory in Options.Memory, and applies the limits.
+// This file charges a connection's memory to Options.Memory, and enforces the limits.
 
 // Approximate fixed costs, in bytes.
 const (
 	connBytes = 32 << 10 // two goroutines, the first read buffer, the socket and the Handler's state
 	tlsBytes  = 48 << 10
-	callBytes = 1 << 10 // a request that waits for its response
+	callBytes = 1 << 10 // a request awaiting its response
 )
 
 const (
-	minRetainedOut = 1 << 10 // an output buffer of this size is kept however little memory there is
+	minRetainedOut = 1 << 10 // output buffers up to this size are always kept
 	codeBusy       = 2       // SYSTEM_BUSY
 )
 
@@ -27,15 +27,15 @@ func (c *Conn) holdFixed(n int) {
 	c.s.opts.Memory.Connections.Add(n)
 }
 
-// reserve sets the connection's part of Memory.Input to n bytes.
+// reserve sets the connection's charge to Memory.Input to n bytes.
 func (c *Conn) reserve(n int) {
 	c.s.opts.Memory.Input.Add(n - c.reserved)
 	c.reserved = n
 }
 
-// nextBufferSize returns the size of the buffer for the next read. The present one has the given size, and the last
-// read left rest bytes of a frame of need bytes in it. filled reports whether that read filled the buffer. fits is
-// false if there is no memory for the frame.
+// nextBufferSize returns the buffer size for the next read. size is the size of the current buffer, which holds the
+// first rest bytes of a frame of need bytes. filled reports whether the last read filled the buffer. fits is false if
+// there is no memory for the frame.
 func (c *Conn) nextBufferSize(size, rest, need int, filled bool) (next int, fits bool) {
 	input, usual := &c.s.opts.Memory.Input, initialReadBytes
 	if input.Ample() {
@@ -52,8 +52,8 @@ func (c *Conn) nextBufferSize(size, rest, need int, filled bool) (next int, fits
 	return size, true
 }
 
-// rejectFrame responds to the request that starts with b, because there is no memory for the rest of it. It returns
-// false if b lacks the header, so that the connection has to be closed.
+// rejectFrame rejects the request that starts with b, because there is no memory for the rest of it. It returns false
+// if b does not contain a complete, valid header; the caller must then close the connection.
 func (c *Conn) rejectFrame(f *wire.Frame, b []byte) bool {
 	limit := c.s.opts.Memory.Input.Limit()
 	if f.Decode(b[4:]) != nil {
@@ -86,10 +86,10 @@ func (c *Conn) skip(n int) bool {
 	return false
 }
 
-// Pipelining reports whether the connection has requests that wait for their responses.
+// Pipelining reports whether the connection has requests in flight.
 func (c *Conn) Pipelining() bool { return c.inFlight.Load() > 0 }
 
-// Throttle slows a pipelining client while an account is tight: it stops reading for up to memory.MaxWait. Only
+// Throttle stops reading from a pipelining client for up to memory.MaxWait if account a is tight but not full. Only
 // Handler.Frame may call it.
 func (c *Conn) Throttle(a *memory.Account) {
 	if a.ShouldWait() && c.Pipelining() {
@@ -99,7 +99,7 @@ func (c *Conn) Throttle(a *memory.Account) {
 	}
 }
 
-// countOutput updates the connection's part of Memory.Output. mu must be held.
+// countOutput updates the connection's charge to Memory.Output. mu must be held.
 func (c *Conn) countOutput() {
 	n := cap(c.out) + cap(c.spare) + cap(c.sending)
 	if c.ended {
@@ -111,7 +111,7 @@ func (c *Conn) countOutput() {
 	}
 }
 
-// reusable returns an output buffer emptied, or nil if it should not be kept.
+// reusable returns the output buffer b truncated to length 0, or nil if it should not be kept.
 func (c *Conn) reusable(b []byte) []byte {
 	if cap(b) > minRetainedOut && (cap(b) > maxRetainedOut || !c.s.opts.Memory.Output.Ample()) {
 		return nil
@@ -127,8 +127,9 @@ func (c *Conn) endUnread() {
 	c.End()
 }
 
-// closeStalled closes the connections that have read nothing since the previous call, if Memory.Output is full. Until
-// they are gone, other consumers get no messages.
+// closeStalled closes the connections whose clients have accepted none of their pending output since the previous call.
+// It does so only while Memory.Output is full, because other consumers then get no messages until those connections are
+// gone.
 func (s *Server) closeStalled(time.Time) {
 	if !s.opts.Memory.Output.Full() {
 		return

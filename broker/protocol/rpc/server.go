@@ -29,11 +29,11 @@ const (
 	MaxConns         = 20_000
 	OutboundPause    = 64 << 20  // pending output at which reading from a connection pauses
 	OutboundClose    = 128 << 20 // pending output at which a connection is closed
-	initialReadBytes = 4 << 10   // initial read buffer; it grows to readBytes once a read fills it
+	initialReadBytes = 4 << 10   // initial read buffer; it grows to readBytes once a read fills it, if memory is ample
 	readBytes        = 64 << 10
 	maxRetainedOut   = 1 << 20
 	outboundShare    = 64 << 10  // pending output that a connection may have even if memory is tight
-	writeChunk       = 256 << 10 // output that counts as progress of a slow client
+	writeChunk       = 256 << 10 // output that a slow client must accept to count as making progress
 	maxDirectWrite   = 1 << 20   // largest output that is written without the write goroutine
 	minZeroCopyBody  = 8 << 10   // smallest body that is written without being copied
 )
@@ -96,7 +96,7 @@ type Server struct {
 	draining   atomic.Bool // set by Shutdown to stop reading
 	wg         sync.WaitGroup
 	warnings   *limitlog.Log
-	stopChecks func() // stops the search for stalled clients; nil if it has not been started
+	stopChecks func() // stops the periodic check for stalled clients; nil if it has not been started
 }
 
 // Listen opens the port and starts serving.
@@ -228,7 +228,7 @@ func (s *Server) start(nc net.Conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	addr, _ := netip.ParseAddrPort(nc.RemoteAddr().String())
-	// Clients must not lock out the other nodes, which may use a quarter more than the limit.
+	// Other nodes may exceed the memory limit for connections by a quarter, so that clients cannot lock them out.
 	conns := &s.opts.Memory.Connections
 	reserved := s.opts.Nodes != nil && conns.Full() && conns.Used()-conns.Limit() < conns.Limit()/4 && s.opts.Nodes(addr.Addr().Unmap())
 	if s.closed || len(s.conns) >= MaxConns || !reserved && !conns.Admit() {

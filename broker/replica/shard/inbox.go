@@ -60,7 +60,7 @@ type Batch struct {
 	later    *[]func() // set when the batch completes as part of an entry; cleared by Submit
 }
 
-// Memory returns the bytes that b takes until it completes, including the copy of its messages in a log entry.
+// Memory returns the bytes that b holds until it completes, including the copy of its messages in a log entry.
 func (b *Batch) Memory() int {
 	return batchOverhead + cap(b.Buf) + len(b.Buf) + cap(b.Items)*int(unsafe.Sizeof(Item{})) + b.Overhead
 }
@@ -145,7 +145,7 @@ func (s *intake) Submit(b *Batch) {
 		b.Err = ErrNoSpace
 	case b.Proposal == nil && !in.memory.Heap.Admit():
 		b.Err = ErrNoMemory
-	// Leases and acks have no messages, so consumers continue while senders are rejected.
+	// Leases and acks carry no messages, so consumers keep working while sends are rejected.
 	case len(b.Buf) > 0 && !in.memory.Writes.Admit() || b.Proposal != nil && in.openProposals >= maxProposals:
 		b.Err = ErrBusy
 	default:

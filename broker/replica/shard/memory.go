@@ -2,15 +2,15 @@ package shard
 
 import "time"
 
-// A leader ends its active segment early if the heap has been full for shortOfMemoryFor, and the segment holds at least
+// A leader seals its active segment early if the heap has been full for shortOfMemoryFor and the segment holds at least
 // minEarlySealBytes.
 const (
 	shortOfMemoryFor  = 10 * time.Second
 	minEarlySealBytes = 16 << 20
 )
 
-// sealIfShortOfMemory frees the index of the active segment. While the heap is full, sends are rejected, so the segment
-// would never fill up and be sealed.
+// sealIfShortOfMemory requests an early seal of the active segment, to free its in-memory index. Sends are rejected
+// while the heap is full, so the segment would otherwise never fill up and be sealed.
 func (s *Shard) sealIfShortOfMemory() {
 	if s.leaderTerm == 0 || !s.inbox.memory.Heap.Full() {
 		s.shortTicks = 0

@@ -49,7 +49,7 @@ type Options struct {
 	AutoCreateGroup bool
 	TraceTopic      bool // provide the topic RMQ_SYS_TRACE_TOPIC
 	Log             *slog.Logger
-	// Memory holds the node's limits on memory. It may be nil.
+	// Memory holds the node's memory limits. It may be nil.
 	Memory *memory.Limits
 	// Controls holds the pauses, rate limits and quotas. It may be nil.
 	Controls *control.Controls

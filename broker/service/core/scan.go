@@ -39,8 +39,8 @@ type Scan struct {
 	Filtered       int     // number of messages skipped
 	Skipped        []int64 // their offsets, up to maxSkipped
 	EvaluatedBytes int     // message bytes evaluated with SQL92 in the last scan
-	// Held, if not nil, is the scan's part of memory.Limits.Output. The scan raises it before it reads more than
-	// ScanBytes at once, and stops early with Starved set if that fails.
+	// Held, if not nil, is the scan's reservation in memory.Limits.Output. The scan grows it before reading more than
+	// ScanBytes at once. If that fails, the scan sets Starved and stops early.
 	Held    *int
 	Starved bool
 

@@ -2,9 +2,9 @@ package seglog
 
 import "sync"
 
-// maxCachedTables is the number of sealed segments whose entry offsets stay in memory. The offsets take 4 bytes for
-// each entry, so they would otherwise grow with the log. The rest of a table is small and stays, and reading messages
-// by position needs only that.
+// maxCachedTables is the number of sealed segments whose entry offsets stay in memory. The offsets take 4 bytes per
+// entry, so without a limit they would grow with the log. The rest of a table is small and is never evicted; it is all
+// that a read by position needs.
 const maxCachedTables = 16
 
 // tableCache lists the sealed segments whose offsets are in memory and can be read again from disk, oldest first.
@@ -13,7 +13,8 @@ type tableCache struct {
 	segments []*segment
 }
 
-// add adds s, and evicts the offsets of the oldest segment if there are too many. The caller must hold no segment's lock.
+// add adds s, and evicts the offsets of the oldest segment if the cache is full. The caller must not hold any segment's
+// lock.
 func (c *tableCache) add(s *segment) {
 	c.mu.Lock()
 	c.segments = append(c.segments, s)
@@ -31,7 +32,7 @@ func (c *tableCache) add(s *segment) {
 	}
 }
 
-// load makes sure that a segment's table is in memory, except perhaps for its offsets.
+// load ensures that a segment's table is in memory. Its offsets may still be evicted.
 func (l *Log) load(s *segment) error {
 	s.mu.RLock()
 	loaded := s.mu.loaded
@@ -42,7 +43,7 @@ func (l *Log) load(s *segment) error {
 	return l.withOffsets(s, func(*table) {})
 }
 
-// withOffsets calls f with a segment's whole table, while it holds the segment's lock.
+// withOffsets calls f with a segment's complete table, while holding the segment's lock.
 func (l *Log) withOffsets(s *segment, f func(*table)) error {
 	s.mu.RLock()
 	if s.mu.loaded && !s.mu.evicted {

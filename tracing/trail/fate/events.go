@@ -45,7 +45,7 @@ func (k Kind) Advances() bool { return k == Acknowledged || k == Reset || k == B
 // Returns reports whether k hands a copy back to the broker, which then stores a retry or a dead letter.
 func (k Kind) Returns() bool { return k == SentBack || k == LeaseExpired }
 
-// Unfiltered reports whether a delivery handed every message in its range to the application, whatever its tag.
+// Unfiltered reports whether a delivery passed every message in its range to the application, regardless of tags.
 func Unfiltered(d *trail.Delivery) bool {
 	return d.Filtered == 0 && (d.Subscription == "" || d.Subscription == "*")
 }

@@ -87,7 +87,7 @@ func ProblemOf(err error) *Problem {
 		Detail: "the node's log has the cause under this request ID", Next: "try again", Cause: err}
 }
 
-// ReportProblem logs the error of a request, and returns it as the client gets it.
+// ReportProblem logs a request's error, and converts it to the problem that is sent to the client.
 func ReportProblem(log *slog.Logger, r *http.Request, err error) *api.Problem {
 	p := ProblemOf(err)
 	AuditOf(r).Problem = p

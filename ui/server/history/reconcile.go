@@ -40,7 +40,8 @@ type statementQuery struct {
 // maxIntervals limits the intervals of a statement.
 const maxIntervals = 200
 
-// cellMicros is the length of the intervals for which the trail keeps totals. A step that is a multiple of it can use them.
+// cellMicros is the length of the intervals for which the trail keeps totals. A query can use the totals if its step is
+// a multiple of this.
 const cellMicros = int64(5 * time.Second / time.Microsecond)
 
 func Reconcile(c *call.Call, in *statementQuery) (*api.Reconciliation, error) {

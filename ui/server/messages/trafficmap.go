@@ -10,7 +10,8 @@ import (
 	"github.com/contrailmq/contrail/ui/server/call"
 )
 
-// A range with more than busyMessages is sampled at only busyWindows moments. Each moment costs a read in every busy queue.
+// A range with more than busyMessages messages is sampled in only busyWindows windows, because each window costs a read
+// in every busy queue.
 const busyMessages, busyWindows = 5_000_000, 3
 
 // TrafficMap returns the flow of messages between producers, topics and consumer groups.

@@ -35,8 +35,8 @@ type Console struct {
 	Server string
 	// Timeout limits Get and Post. The default is 30 seconds.
 	Timeout time.Duration
-	// OnProgress, if set, makes Get and Post ask for a job, to which Timeout does not apply. It is called with each
-	// progress report, and with nil after the last.
+	// OnProgress, if set, makes Get and Post request a job, to which Timeout does not apply. It is called with each
+	// progress report, and finally with nil.
 	OnProgress func(*api.JobProgress)
 	// Language is the language of the text in responses: en, zh or a tag such as zh-CN. "" means English.
 	Language string
@@ -120,7 +120,7 @@ func (c *Console) open(ctx context.Context, method, path string, body io.Reader)
 	return c.openAccepting(ctx, method, path, body, "")
 }
 
-// openAccepting is like open, and asks for a media type unless that is empty.
+// openAccepting is like open, but sets the Accept header to mediaType if that is not empty.
 func (c *Console) openAccepting(ctx context.Context, method, path string, body io.Reader, mediaType string) (*http.Response, error) {
 	as := admin.CurrentIdentity.Load()
 	signed := as != nil && as.User.AccessKey != ""

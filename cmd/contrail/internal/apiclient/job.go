@@ -13,10 +13,10 @@ import (
 
 const jobMediaType = "application/x-ndjson"
 
-// maxJobSilence limits the wait for each line of a job. It exceeds the time in which a node without jobs responds.
+// maxJobSilence limits the wait for each line of a job. It is longer than a node without job support takes to respond.
 const maxJobSilence = time.Minute
 
-// runJob sends a request as a job, and returns its result. A node without jobs sends only the result.
+// runJob sends a request as a job, and returns its result. A node without job support sends only the result.
 func (c *Console) runJob(ctx context.Context, method, path string, body io.Reader) ([]byte, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

@@ -2,12 +2,13 @@ package node
 
 import "github.com/contrailmq/contrail/broker/base/memory"
 
-// Parts of the broker's memory for work that is not counted in memory.Limits.
+// Shares of the broker's memory for work that is not counted in memory.Limits.
 const (
 	trailBlocksPercent = 6 // for the blocks of all shippers
 	minTrailBlock      = 2 << 20
 	maxTrailBlock      = 64 << 20
-	// memoryPerHeavyQuery is the broker's memory that allows one reconciliation or review, which takes less than half of it.
+	// memoryPerHeavyQuery is the broker memory required per concurrent reconciliation or review. The query itself uses
+	// less than half of it.
 	memoryPerHeavyQuery = 350 << 20
 )
 
@@ -29,7 +30,7 @@ func (n *node) trailBlockBytes() int {
 	return min(max(int(n.budget.Broker)/100*trailBlocksPercent/shippers, minTrailBlock), maxTrailBlock)
 }
 
-// heavyQueries returns for how many concurrent reconciliations and reviews there is memory.
+// heavyQueries returns the number of concurrent reconciliations and reviews that the memory budget allows, at least 1.
 func (n *node) heavyQueries() int {
 	return max(int(n.budget.Broker/memoryPerHeavyQuery), 1)
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// A list judges ranges by the trail's totals, and a lookup of keys judges each message by its own records. They must agree
-// on busy traffic with occasional trouble.
+// A list classifies ranges from the trail's totals, whereas a key lookup classifies each message from its own records.
+// The two must agree on busy traffic with occasional failures.
 func TestRangesAgreeWithSingleMessages(t *testing.T) {
 	const batches = 1200
 	seen := map[string]bool{}
