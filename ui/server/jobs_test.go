@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/memory"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -174,6 +175,30 @@ func TestInterruptedJobStopsItsQuery(t *testing.T) {
 				t.Errorf("%s: got %+v", name, last)
 			}
 		})
+	}
+}
+
+func TestQueryThatFillsTheHeapIsStopped(t *testing.T) {
+	const mib = 1 << 20
+	for _, tc := range []struct {
+		before, during int64
+		stopped        bool
+	}{{100 * mib, 800 * mib, false}, {100 * mib, 900 * mib, true}, {900 * mib, 910 * mib, false}, {900 * mib, 950 * mib, true}} {
+		for _, path := range []string{statementPath, "/api/v1/reconciliation/export" + reconciled + "&format=csv"} {
+			synctest.Test(t, func(t *testing.T) {
+				c, _ := slowConsole(t, nil, 20*time.Second)
+				limits := memory.NewLimits(1000 * mib)
+				c.o.Heap = &limits.Heap
+				limits.SetHeap(tc.before)
+				response := inBackground(c, path, asJob)
+				limits.SetHeap(tc.during)
+				if w := response(); tc.stopped {
+					wantProblem(t, w, http.StatusServiceUnavailable, "850 MiB", "memoryBytes")
+				} else if w.Code != http.StatusOK || strings.Contains(w.Body.String(), `"problem"`) {
+					t.Errorf("%+v: got %d %s", tc, w.Code, w.Body)
+				}
+			})
+		}
 	}
 }
 

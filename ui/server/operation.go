@@ -141,7 +141,7 @@ func getJSON[P, O any](f func(*call.Call, *P) (*O, error)) Handler {
 func postJSON[P, B, O any](f func(*call.Call, *P, *B) (*O, error)) Handler {
 	return newHandler[P, B, O](call.MediaJSON, func(c *call.Call, in *P, body *B) error {
 		out, err := f(c, in, body)
-		if err != nil {
+		if err = c.ExplainStop(err); err != nil {
 			return err
 		}
 		text, err := c.Encode(out, true)
@@ -161,7 +161,7 @@ func postJob[P, B, O any](f func(*call.Call, *P, *B) (*O, error)) Handler {
 	h := newHandler[P, B, O](call.MediaJSON, func(c *call.Call, in *P, body *B) error {
 		return c.RespondToJob(func() ([]byte, error) {
 			out, err := f(c, in, body)
-			if err != nil {
+			if err = c.ExplainStop(err); err != nil {
 				return nil, err
 			}
 			return c.Encode(out, true)
@@ -190,7 +190,7 @@ func postFile[P, B any](f func(*call.Call, *P, *B, *call.Download) error) Handle
 	return newHandler[P, B, string](call.MediaFile, func(c *call.Call, in *P, body *B) error {
 		file := call.NewDownload(c)
 		if err := f(c, in, body, file); err != nil {
-			return err
+			return c.ExplainStop(err)
 		}
 		return file.Flush()
 	})

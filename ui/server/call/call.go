@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/labstack/echo/v4"
@@ -26,6 +27,8 @@ type Call struct {
 	Locale  catalog.Locale
 	job     job
 	cleanup []func()
+
+	outOfMemory atomic.Bool // set by withinMemory
 }
 
 // atEnd runs f after the response has been written.

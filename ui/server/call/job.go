@@ -57,7 +57,11 @@ func (c *Call) AcquireJob(usual time.Duration) (context.Context, error) {
 		return ctx, err
 	}
 	if j.repeated {
-		return c.Acquire(JobTimeout)
+		ctx, err := c.Acquire(JobTimeout)
+		if err != nil {
+			return nil, err
+		}
+		return c.withinMemory(ctx), nil
 	}
 	// The wait can be long, so it must not hold one of the slots that every search needs.
 	waiting, stopWaiting := context.WithCancel(c.Ctx)
@@ -75,7 +79,7 @@ func (c *Call) AcquireJob(usual time.Duration) (context.Context, error) {
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	began, moved := time.Now(), false
-	stop := everyTick(func() {
+	stop := every(jobTick, func() {
 		if moved || time.Since(began) < usual {
 			return
 		}
@@ -88,7 +92,7 @@ func (c *Call) AcquireJob(usual time.Duration) (context.Context, error) {
 	})
 	c.atEnd(func() { stop(); cancel(nil); release() })
 	j.attempt = ctx
-	return ctx, nil
+	return c.withinMemory(ctx), nil
 }
 
 // awaitSlot takes a slot, and reports the wait as the job's progress.
@@ -140,12 +144,12 @@ func (c *Call) runJob(work func() error) error {
 	return err
 }
 
-// everyTick calls f from a new goroutine every jobTick. stop waits for that goroutine, and may be called repeatedly.
-func everyTick(f func()) (stop func()) {
+// every calls f from a new goroutine at an interval. stop waits for that goroutine, and may be called repeatedly.
+func every(interval time.Duration, f func()) (stop func()) {
 	quit := make(chan struct{})
 	var running sync.WaitGroup
 	running.Go(func() {
-		tick := time.NewTicker(jobTick)
+		tick := time.NewTicker(interval)
 		defer tick.Stop()
 		for {
 			select {

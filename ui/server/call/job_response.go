@@ -24,7 +24,7 @@ func (c *Call) RespondToJob(work func() ([]byte, error)) error {
 		return WriteJSON(c.Echo, result)
 	}
 	out := jobWriter{c: c}
-	stop := everyTick(func() {
+	stop := every(jobTick, func() {
 		if p := c.job.progress.Load(); p != nil {
 			_ = out.send(api.JobLine{Progress: p}) // a failed write cancels the request's context
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/contrailmq/contrail/alerts/engine"
 	"github.com/contrailmq/contrail/alerts/policy"
+	"github.com/contrailmq/contrail/broker/base/memory"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/diagnostics/findings"
@@ -73,6 +74,8 @@ type Options struct {
 	Omitted func() []string
 	// HeavyQueryLimit lowers MaxHeavyQueries on a node with little memory. 0 leaves it.
 	HeavyQueryLimit int
+	// Heap is the live heap of the node. A heavy query that fills it is stopped. It is optional.
+	Heap *memory.Account
 	// StoredBetween returns the offsets that each queue of a topic got in a period, according to this node's logs. If it
 	// is nil, there is no reconciliation.
 	StoredBetween func(topic string, fromMillis, toMillis int64) ([]inspect.QueueSpan, error)

@@ -121,5 +121,5 @@ func (c *Call) AcquireHeavy(timeout time.Duration) (context.Context, error) {
 		return nil, err
 	}
 	c.atEnd(release)
-	return ctx, nil
+	return c.withinMemory(ctx), nil
 }

@@ -64,6 +64,7 @@ func (n *node) startConsole() error {
 		Controls:        consoleControls{n, operator.Client},
 		StoredBetween:   b.storedBetween,
 		HeavyQueryLimit: n.heavyQueries(),
+		Heap:            &n.memory.Heap,
 	})
 	if err != nil {
 		return errors.Join(err, l.Close())
