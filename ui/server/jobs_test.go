@@ -56,7 +56,7 @@ const statementPath = "/api/v1/reconciliation" + reconciled
 
 func asJob(r *http.Request) { r.Header.Set("Accept", call.MediaLines) }
 
-// inBackground starts a GET request, and returns once it is blocked. The result waits for its response.
+// inBackground starts a GET request, and returns once it is blocked. The returned function waits for the response.
 func inBackground(c *console, path string, change ...func(*http.Request)) func() *httptest.ResponseRecorder {
 	done := make(chan *httptest.ResponseRecorder, 1)
 	go func() { done <- request(c, http.MethodGet, path, change...) }()

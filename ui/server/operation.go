@@ -152,7 +152,7 @@ func postJSON[P, B, O any](f func(*call.Call, *P, *B) (*O, error)) Handler {
 	})
 }
 
-// getJob and postJob are for a handler that calls AcquireJob. It may be called twice for one request.
+// getJob and postJob wrap a handler that calls AcquireJob. The handler may be called twice for one request.
 func getJob[P, O any](f func(*call.Call, *P) (*O, error)) Handler {
 	return postJob(func(c *call.Call, in *P, _ *call.None) (*O, error) { return f(c, in) })
 }
@@ -171,7 +171,7 @@ func postJob[P, B, O any](f func(*call.Call, *P, *B) (*O, error)) Handler {
 	return h
 }
 
-// getFileJob and postFileJob are the same for a download, which always runs as a job.
+// getFileJob and postFileJob are like getJob and postJob, but for a download, which always runs as a job.
 func getFileJob[P any](f func(*call.Call, *P, *call.Download) error) Handler {
 	return postFileJob(func(c *call.Call, in *P, _ *call.None, file *call.Download) error { return f(c, in, file) })
 }

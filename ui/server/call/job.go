@@ -15,9 +15,9 @@ import (
 // A job is a request that may outlast its operation's usual time limit. It lives only as long as its request, so no node
 // stores it, and closing the request cancels it.
 //
-// A job starts in one of the slots for heavy queries. Once it is past the usual limit, it moves to a slot for long jobs.
-// If none is free, it stays until another request waits for a heavy slot. It then yields: it stops, waits for a slot for
-// long jobs, and starts again. Jobs therefore never block the heavy slots for longer than other requests can.
+// A job starts in a heavy-query slot. Once it exceeds the usual limit, it moves to a long-job slot. If none is free, it
+// keeps its heavy slot until another request is waiting for one. It then yields: it stops, waits for a long-job slot,
+// and starts over. A job therefore never blocks a heavy slot for longer than any other request can.
 type job struct {
 	active   bool            // false if the request has the usual limit
 	isExport bool            // whether the response is a file
@@ -36,7 +36,7 @@ const jobTick = time.Second
 // statusCanceled is the status that proxies log for a request that its client closed.
 const statusCanceled = 499
 
-// ErrYielded is the cause with which a job's context ends when another request needs its slot.
+// ErrYielded is the cancellation cause of a job's context when another request needs the job's slot.
 var ErrYielded = errors.New("another long job is running, and other requests are waiting")
 
 // IsJob reports whether the request has JobTimeout instead of its usual time limit.
@@ -47,8 +47,9 @@ func (c *Call) Progress(done, total int64) {
 	c.job.progress.Store(&api.JobProgress{Done: done, Total: total})
 }
 
-// AcquireJob is AcquireHeavy for an operation that can run as a job. usual is its time limit otherwise. The handler must
-// have validated the request, and must not use the audit record afterward, because the response may start at any time.
+// AcquireJob is like AcquireHeavy, for an operation that can run as a job. usual is the time limit when it does not.
+// The handler must have validated the request, and must not use the audit record afterward, because the response may
+// start at any time.
 func (c *Call) AcquireJob(usual time.Duration) (context.Context, error) {
 	j := &c.job
 	if !j.active {
@@ -63,7 +64,7 @@ func (c *Call) AcquireJob(usual time.Duration) (context.Context, error) {
 		}
 		return c.withinMemory(ctx), nil
 	}
-	// The wait can be long, so it must not hold one of the slots that every search needs.
+	// The wait can be long, so take the heavy slot first, without holding a query slot that every search needs.
 	waiting, stopWaiting := context.WithCancel(c.Ctx)
 	defer stopWaiting()
 	defer context.AfterFunc(c.Tasks.Ctx, stopWaiting)()
@@ -102,8 +103,8 @@ func (c *Call) awaitSlot(ctx context.Context, s *slots) (release func(), err err
 	return s.await(ctx, c.User)
 }
 
-// RunExportJob runs a handler that writes a file as a job. A file has no place for progress, and an export that yields
-// after it has started its file cannot start again.
+// RunExportJob runs a handler that writes a file as a job. A file cannot carry progress reports, and an export that
+// yields after it has started writing cannot be restarted.
 func (c *Call) RunExportJob(work func() error) error {
 	c.job.isExport = true
 	c.atEnd(func() { c.AllowWriting(0) })
@@ -126,7 +127,7 @@ func (c *Call) runJob(work func() error) error {
 			err = work()
 		}
 	}
-	// A handler that is interrupted may return a partial result. Only the time limit makes that the job's result.
+	// An interrupted handler may return a partial result. The job returns it only if the cause was the time limit.
 	switch cause := context.Cause(c.Ctx); {
 	case fileStarted():
 		return err

@@ -48,7 +48,7 @@ func (c *Call) RespondToJob(work func() ([]byte, error)) error {
 	return nil
 }
 
-// asksForJob reports whether MediaLines comes first in the Accept header. A later place does not count, because
+// asksForJob reports whether MediaLines comes first in the Accept header. A later position does not count, because
 // generated clients list every media type of an operation.
 func asksForJob(r *http.Request) bool {
 	first, _, _ := strings.Cut(r.Header.Get("Accept"), ",")
@@ -56,7 +56,7 @@ func asksForJob(r *http.Request) bool {
 	return media == MediaLines && r.Method != http.MethodHead
 }
 
-// suggestJob adds to the error of a request that reached its usual time limit how to avoid that limit.
+// suggestJob adds a hint about jobs to err if the request reached its usual time limit.
 func (c *Call) suggestJob(err error) error {
 	if ctx := c.job.attempt; !errors.Is(err, context.DeadlineExceeded) && (ctx == nil || ctx.Err() != context.DeadlineExceeded) {
 		return err

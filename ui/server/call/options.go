@@ -72,7 +72,7 @@ type Options struct {
 	DeliverReplay replay.DeliverFunc
 	// Omitted returns the broker groups that have no replica on this node. It is optional.
 	Omitted func() []string
-	// HeavyQueryLimit lowers MaxHeavyQueries on a node with little memory. 0 leaves it.
+	// HeavyQueryLimit, if not 0, lowers MaxHeavyQueries on a node with little memory.
 	HeavyQueryLimit int
 	// Heap is the live heap of the node. A heavy query that fills it is stopped. It is optional.
 	Heap *memory.Account

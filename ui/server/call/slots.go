@@ -65,7 +65,7 @@ func (s *slots) Take(user *User) (release func(), retry <-chan struct{}, err err
 	}, nil, nil
 }
 
-// await takes a slot for a user, and waits for one until ctx ends.
+// await takes a slot for a user, blocking until one is free or ctx is done.
 func (s *slots) await(ctx context.Context, user *User) (release func(), err error) {
 	for err == nil {
 		release, retry, full := s.Take(user)
