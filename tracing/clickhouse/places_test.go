@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -80,6 +81,23 @@ func TestRowsFromBeforeTotalsAndPlaces(t *testing.T) {
 		t.Fatal(err)
 	}
 	findsBusy(t, upgraded, messages-1)
+}
+
+// Operators' scripts delete rows with either statement. The totals must follow.
+func TestDeletedRowsLeaveTheTotals(t *testing.T) {
+	s := open(t, testOptions(t))
+	if s.shards != nil {
+		t.Skip("each shard needs its own statement")
+	}
+	writeBusy(t, s, 0, 20_000)
+	mustExec(t, s, "ALTER TABLE %s.messages DELETE WHERE queue_offset >= 9000 SETTINGS mutations_sync = 2", s.o.Database)
+	for _, table := range []string{"messages", "deliveries", "settlements"} {
+		mustExec(t, s, "DELETE FROM %s.%s WHERE queue_id = 1", s.o.Database, table)
+	}
+	got, err := s.Traffic(t.Context(), at-time.Minute.Microseconds(), at+time.Minute.Microseconds())
+	if err != nil || len(got.Sent) != 1 || got.Sent[0].Count != 9000 || len(got.Taken) != 1 || got.Taken[0].Count != 10_000 {
+		t.Errorf("got %+v, %v", got, err)
+	}
 }
 
 func TestQuestionsReadFewRows(t *testing.T) {

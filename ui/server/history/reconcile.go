@@ -40,10 +40,6 @@ type statementQuery struct {
 // maxIntervals limits the intervals of a statement.
 const maxIntervals = 200
 
-// cellMicros is the length of the intervals for which the trail keeps totals. A query can use the totals if its step is
-// a multiple of this.
-const cellMicros = int64(5 * time.Second / time.Microsecond)
-
 func Reconcile(c *call.Call, in *statementQuery) (*api.Reconciliation, error) {
 	ctx, r, err := openReconciliation(c, &in.pairRange, reconcileTimeout)
 	if err != nil {
@@ -53,8 +49,8 @@ func Reconcile(c *call.Call, in *statementQuery) (*api.Reconciliation, error) {
 	if step > 0 {
 		step = max(step, time.Second.Microseconds(), (in.ToMicros-in.FromMicros)/maxIntervals)
 	}
-	if step > cellMicros {
-		step = (min(step, math.MaxInt64-cellMicros) + cellMicros - 1) / cellMicros * cellMicros
+	if cell := int64(trail.CellMicros); step > cell { // only a multiple can use the trail's totals
+		step = (min(step, math.MaxInt64-cell) + cell - 1) / cell * cell
 	}
 	statement, parts, err := r.OverTime(ctx, step)
 	if err != nil {

@@ -23,7 +23,6 @@ export const map = {
   drawn: (n: string, all: string) =>
     `The map shows the ${n} busiest of ${all} connections; the table lists them all. Click a node to focus on it.`,
   omitted: (n: string) => `${counted(n, 'lower-traffic connection is', 'lower-traffic connections are')} not listed.`,
-  since: (from: string) => `The range has too many messages, so counts start at ${from}.`,
   measured: (n: string, of: string) => `p99 is based on ${n} of ${of} messages.`,
   from: 'From',
   to: 'To',

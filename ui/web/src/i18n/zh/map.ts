@@ -19,7 +19,6 @@ export const map: typeof en = {
   noTraffic: (name) => `这段时间内没有消息经过 ${name}。`,
   drawn: (n, all) => `图中为 ${all} 条连线中最忙的 ${n} 条，表格中有全部。点击名称可只看其上下游。`,
   omitted: (n) => `另有 ${n} 条消息较少的连线未列出。`,
-  since: (from) => `消息过多，仅统计 ${from} 之后的部分。`,
   measured: (n, of) => `p99 来自 ${of} 条消息中的 ${n} 条。`,
   from: '来源',
   to: '去向',

@@ -4,15 +4,12 @@ import { micros } from '../../api/analysis'
 import { path } from '../../api/client'
 import { useTrafficMap } from '../../api/map'
 import type { MapEdge, TrafficMap } from '../../api/types'
-import { now } from '../../app/live'
-import { useZone } from '../../app/prefs'
 import { useIsTeamUser } from '../../app/rights'
 import { useRange, useUrl } from '../../app/url'
 import { useT, type Dictionary } from '../../i18n'
 import { cli } from '../../lib/cli'
 import { count, duration, rate } from '../../lib/format'
 import { edgesAround, failureRatio, fromOf, maxDrawnEdges, toOf, unconsumedTopics, worstEdge } from '../../lib/map'
-import { stamp } from '../../lib/time'
 import { CopyAs, PageActions } from '../../components/actions'
 import { IncompleteWarning, Loaded, StatusMessage } from '../../components/states'
 import type { Column } from '../../components/column'
@@ -52,7 +49,6 @@ function MapView({ map, at }: { map: TrafficMap; at: number }) {
   const teamUser = useIsTeamUser()
   const t = useT()
   const w = t.map
-  const zone = useZone()
   const [params, set] = useUrl()
   const focus = params.at
   const lines = useMemo(() => (focus ? edgesAround(map.map.lines, focus) : map.map.lines), [map, focus])
@@ -76,7 +72,6 @@ function MapView({ map, at }: { map: TrafficMap; at: number }) {
   const notes = [
     lines.length > drawn.length && w.drawn(count(drawn.length), count(lines.length)),
     map.map.linesLeftOut > 0 && w.omitted(count(map.map.linesLeftOut)),
-    map.fromMicros > map.askedMicros && w.since(stamp(map.fromMicros / 1000, zone, now(), 'min')),
     map.looked.share < 1 && w.measured(count(map.looked.messages), count(map.looked.messagesStored)),
     w.legend,
   ]
