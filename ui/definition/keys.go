@@ -2,6 +2,7 @@ package definition
 
 import (
 	"bytes"
+	"encoding/csv"
 	"errors"
 	"fmt"
 	"regexp"
@@ -216,7 +217,8 @@ func splitKeyText(text, column string, maxRows int) ([]xlsx.Row, error) {
 		}
 		return []xlsx.Row{{Number: 1, Cells: cells}}, nil
 	}
-	best, highest := '\x1f', 0 // by default, a character that does not occur in text
+	const none = '\x1f' // a character that does not occur in text
+	best, highest := none, 0
 	for _, separator := range separators {
 		rows, _ := splitCSV(text, separator, 5*maxHeaderRow) // a wrong separator may cause errors
 		score := 0
@@ -236,6 +238,9 @@ func splitKeyText(text, column string, maxRows int) ([]xlsx.Row, error) {
 	}
 	// Exports write ="0012" to keep a spreadsheet program from changing a key, which is not valid CSV.
 	rows, err := splitCSV(textFormula.ReplaceAllString(text, "$1$2"), best, maxRows+1)
+	if best == none && errors.Is(err, csv.ErrBareQuote) { // a plain list, in which a quote is part of a key
+		rows, err = splitLines(text, maxRows+1), nil
+	}
 	if len(rows) > maxRows {
 		return nil, fmt.Errorf("it has more than %d rows", maxRows)
 	}
@@ -243,6 +248,17 @@ func splitKeyText(text, column string, maxRows int) ([]xlsx.Row, error) {
 		rows = rows[1:]
 	}
 	return rows, err
+}
+
+// splitLines returns a row for each of the first limit lines that are not blank.
+func splitLines(text string, limit int) (rows []xlsx.Row) {
+	number := 0
+	for line := range strings.Lines(text) {
+		if number++; strings.TrimSpace(line) != "" && len(rows) < limit {
+			rows = append(rows, xlsx.Row{Number: number, Cells: []string{strings.TrimSpace(line)}})
+		}
+	}
+	return rows
 }
 
 var textFormula = regexp.MustCompile(`(?m)(^|[,;\t|])=("[^"\n]*")`)

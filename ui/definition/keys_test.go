@@ -27,6 +27,7 @@ func TestReadKeys(t *testing.T) {
 	for _, c := range []struct{ file, column, want string }{
 		{"a-1\nb-2\n", "", "a-1 b-2"},
 		{"\ufeff a-1 \r\n\r\nb-2\r\na-1", "", "a-1 b-2"},
+		{"a-1\r\nb\"2\r\n\r\nc,3\r\n\"d-4\"\r\n", "", `a-1 b"2 c,3 d-4`},
 		{"a-1\rb-2\r", "", "a-1 b-2"},
 		{"a-1, b-2;c-3 d-4\n", "", "a-1 b-2 c-3 d-4"},
 		{`["a-1", "b-2"]`, "", "a-1 b-2"},

@@ -64,7 +64,7 @@ func keysOf(request *api.KeyList) (list definition.Keys, err error) {
 	}
 	if err != nil {
 		return list, &call.Problem{Status: http.StatusBadRequest, Title: "cannot read the list of keys", Detail: err.Error(),
-			Next: "correct the list; one key per line always works"}
+			Next: "correct the list, for example to one key per line"}
 	}
 	return list, nil
 }
