@@ -97,6 +97,11 @@ func describeNode(c *config.Config) (lines []string, err error) {
 		return nil, err
 	}
 	say("stores its data in %s", dir)
+	b := c.MemoryBudget()
+	say("has a memory budget of %v (%s): %v for the broker and %v for the trail engine", b.Total, b.Source, b.Broker, b.Engine)
+	if b.Overcommitted {
+		say("may need more memory than that budget: %s", config.OvercommittedAdvice)
+	}
 	if c.Is(config.RoleNamesrv) {
 		say("runs a name server on %s", c.NameServer.Listen)
 	}

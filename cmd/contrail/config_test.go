@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
 // The output of "config check" shows the effective settings and no secrets.
@@ -15,6 +17,13 @@ func TestConfigCheck(t *testing.T) {
 		t.Helper()
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
+		}
+	}
+	for budget, want := range map[string]bool{"600MiB": true, "1GiB": false} {
+		write("memoryBytes: " + budget)
+		out, err := runCommand("config", "check", file)
+		if err != nil || !strings.Contains(out, budget+" (memoryBytes)") || strings.Contains(out, config.OvercommittedAdvice) != want {
+			t.Errorf("%s: got %s, %v", budget, out, err)
 		}
 	}
 	write("dir: /srv/data\nlog: {keepFor: 10d, segmentBytes: 64MiB}\ntrail: {engine: 'clickhouse://me:hidden@ch:8123/x'}\nremoting: {advertise: '10.0.0.5:10911'}\n")

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"net/url"
 	"os"
 	"os/signal"
 	"runtime/debug"
@@ -37,7 +38,11 @@ func main() {
 	}
 	c := rootCommand()
 	c.SetOut(terminal.Guard(os.Stdout))
-	exit(connect.WithNextStep(c.ExecuteContextC(ctx)))
+	ran, err := c.ExecuteContextC(ctx)
+	if request, ok := err.(*url.Error); ok && ctx.Err() != nil && request.Op == "Get" { // others may have taken effect
+		exit(fmt.Errorf("canceled: %w", context.Cause(ctx)))
+	}
+	exit(connect.WithNextStep(ran, err))
 }
 
 func exit(err error) {

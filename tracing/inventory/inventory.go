@@ -150,7 +150,8 @@ func (v *Inventory) Repair(library string) error {
 		return err
 	}
 	if dir, ok := d.Tables[v.o.Migrations]; ok && len(changed) > 0 {
-		v.o.Log.Warn("restoring definitions of the trail's tables that were damaged or changed", "files", changed)
+		v.o.Log.Warn("restoring definitions of the trail's tables that were damaged or changed; "+
+			"the migrations will run again, and any lost rows are reported separately", "files", changed)
 		if err := v.emptyTable(v.o.Migrations, filepath.Join(v.o.Dir, dir)); err != nil {
 			return err
 		}

@@ -32,6 +32,9 @@ type MemoryBudget struct {
 	Overcommitted bool
 }
 
+// OvercommittedAdvice says what to do about an overcommitted budget.
+const OvercommittedAdvice = "add memory, lower trail.memoryBytes or use a ClickHouse server"
+
 // MemoryBudget returns the budget of a node that runs in this process.
 func (c *Config) MemoryBudget() MemoryBudget {
 	available, source := memory.Available(os.DirFS("/"))

@@ -1,6 +1,9 @@
 package node
 
-import "github.com/contrailmq/contrail/broker/base/memory"
+import (
+	"github.com/contrailmq/contrail/broker/base/memory"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+)
 
 // Shares of the broker's memory for work that is not counted in memory.Limits.
 const (
@@ -18,8 +21,8 @@ func (n *node) divideMemory() {
 	n.budget, n.memory = b, memory.NewLimits(int64(b.Broker))
 	n.log.Info("memory budget", "total", b.Total, "from", b.Source, "broker", b.Broker, "engine", b.Engine)
 	if b.Overcommitted {
-		n.log.Warn("the broker and the trail engine may together need more than the memory budget; add memory, lower "+
-			"trail.memoryBytes or use a ClickHouse server", "total", b.Total, "broker", b.Broker, "engine", b.Engine)
+		n.log.Warn("the broker and the trail engine may together need more than the memory budget; "+
+			config.OvercommittedAdvice, "total", b.Total, "broker", b.Broker, "engine", b.Engine)
 	}
 }
 
