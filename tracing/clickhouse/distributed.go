@@ -71,6 +71,7 @@ func distributedViews(o *Options) []string {
 // distribute rewrites a query to read all shards, and adds the settings that this needs.
 func (s *Store) distribute(ctx context.Context, sql string, settings clickhouse.Settings) string {
 	// A subquery must see all shards too: a client's report about a message can be stored by another broker group.
+	// The server fails to apply this setting to an IN that reads several tables, so such a query must say GLOBAL IN itself.
 	settings["distributed_product_mode"] = "global"
 	// Prefer the first replica of a shard, which normally receives the writes. Reject a replica that is more than
 	// toleratedLag behind, because the result would look complete although it lacks recent rows.

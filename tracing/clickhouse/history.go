@@ -123,7 +123,7 @@ func (s *Store) mergedDeliveries(q trail.HistoryQuery, where string) string {
 		" OR ifNull(group_name IN %s, 0))", byTags, sqlList(q.Broadcasting))
 	return fmt.Sprintf("SELECT %[1]s, lo AS first, hi, lo + 0, toLowCardinality(''), toUInt32(n), toUInt32(f), emptyArrayInt64(), %[2]s AS time"+
 		" FROM %[3]s WHERE %[4]s UNION ALL SELECT %[1]s, from_offset, to_offset, again_to, client, messages, filtered, skipped, %[5]s"+
-		" FROM %[6]s.deliveries WHERE %[7]s AND %[8]s AND (toStartOfTenMinutes(sent), %[9]s, %[1]s) IN"+
+		" FROM %[6]s.deliveries WHERE %[7]s AND %[8]s AND (toStartOfTenMinutes(sent), %[9]s, %[1]s) GLOBAL IN"+
 		" (SELECT toStartOfTenMinutes(a), intDiv(t, %[10]d), %[1]s FROM %[3]s WHERE NOT %[4]s)", keys, micros("a"), cells, plain,
 		micros("sent"), s.o.Database, where, inTimeRange("sent", "from"), cellOf("sent"), trail.CellMicros)
 }
@@ -141,7 +141,7 @@ func (s *Store) mergedSettlements(q trail.HistoryQuery, where string) string {
 	return fmt.Sprintf("SELECT %[1]s, lo, hi, %[2]s AS time, %[12]s FROM %[3]s WHERE %[4]s UNION ALL SELECT %[1]s, first, next, time, since FROM"+
 		" (SELECT %[1]s, %[5]s AS time, %[13]s AS since, arraySort(groupArray(from_offset)) AS starts, arraySort(groupArray(to_offset)) AS ends,"+
 		" arrayMap((a, b) -> a > b, arrayPopFront(starts), arrayPopBack(ends)) AS gaps FROM %[6]s.settlements WHERE %[7]s AND %[8]s"+
-		" AND (toStartOfTenMinutes(at), %[9]s, %[1]s) IN (SELECT toStartOfTenMinutes(z), intDiv(t, %[10]d), %[1]s FROM %[3]s WHERE NOT %[4]s)"+
+		" AND (toStartOfTenMinutes(at), %[9]s, %[1]s) GLOBAL IN (SELECT toStartOfTenMinutes(z), intDiv(t, %[10]d), %[1]s FROM %[3]s WHERE NOT %[4]s)"+
 		" GROUP BY %[1]s, %[9]s, if(%[11]s AND from_offset >= 0, 0, position))"+
 		" ARRAY JOIN arrayFilter((x, gap) -> gap, starts, arrayPushFront(gaps, 1)) AS first,"+
 		" arrayFilter((x, gap) -> gap, ends, arrayPushBack(gaps, 1)) AS next", keys, micros("z"), cells, plain, micros("max(at)"),
@@ -236,7 +236,7 @@ func (s *Store) Failures(ctx context.Context, q trail.HistoryQuery, limit int, v
 		oldest := func(prefix string) string {
 			return fmt.Sprintf("(SELECT id FROM %s ORDER BY appended LIMIT %d)", s.failures(q, prefix), limit*attemptsEach)
 		}
-		rows += " AND id IN (" + oldest(trail.RetryPrefix) + " UNION ALL " + oldest(trail.DeadPrefix) + ")"
+		rows += " AND id GLOBAL IN (" + oldest(trail.RetryPrefix) + " UNION ALL " + oldest(trail.DeadPrefix) + ")"
 	}
 	return s.stream(ctx, visitCopies(visit), fmt.Sprintf("SELECT id, %s AS destination, origin_topic, pop_group, toUInt32(0), %s"+
 		" FROM %s GROUP BY id, destination, origin_topic, pop_group ORDER BY earliest", failedTo, copiesColumns, rows), historyArgs(q)...)

@@ -57,6 +57,11 @@ func TestHistory(t *testing.T) {
 	if p.Tallies[0] != want || p.Tallies[1].Whole || p.Tallies[2].QueueID != message.LiteQueues || p.Deliveries[0].AgainTo != 120 {
 		t.Errorf("period %+v", p)
 	}
+	uneven := q
+	uneven.FromMicros, uneven.ToMicros = q.FromMicros-1, q.ToMicros+1 // adds the rows at the edges to the totals
+	if other, err := s.Period(ctx, uneven); err != nil || len(other.Deliveries) != len(p.Deliveries) || len(other.Settlements) != len(p.Settlements) {
+		t.Errorf("got %+v, want %+v: %v", other, p, err)
+	}
 	q.Group = "shipping"
 	p, err = s.Period(ctx, q)
 	if err != nil || len(p.Deliveries)+len(p.Settlements) != 0 {

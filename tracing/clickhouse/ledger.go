@@ -200,24 +200,32 @@ const maxKeyListBytes = 3 << 20
 // WithKeys implements trail.Ledger.
 func (s *Store) WithKeys(ctx context.Context, q trail.LedgerQuery, keys []string,
 	visit func(string, *trail.Message) error) error {
-	var key string
 	var m trail.Message
-	row := visiting(&m, []any{&key, &m.ID, &m.Broker, &m.Topic, &m.QueueID, &m.QueueOffset, &m.Position, &m.Tag, &m.Timing,
-		&m.AppendedMicros}, func(m *trail.Message) error { return visit(key, m) })
+	var all []string
+	var wanted map[string]bool
+	row := visiting(&m, []any{&all, &m.ID, &m.Broker, &m.Topic, &m.QueueID, &m.QueueOffset, &m.Position, &m.Tag, &m.Timing,
+		&m.AppendedMicros}, func(m *trail.Message) (err error) {
+		for _, key := range all {
+			if err == nil && wanted[key] {
+				err = visit(key, m)
+			}
+		}
+		return err
+	})
 	for len(keys) > 0 {
 		n := 0
+		wanted = map[string]bool{}
 		for bytes := 0; n < len(keys) && bytes < maxKeyListBytes; n++ {
-			bytes += len(keys[n]) + 1
+			bytes, wanted[keys[n]] = bytes+len(keys[n])+1, true
 		}
 		places, err := s.placesOfKeys(ctx, keys[:n], q.FromMicros, q.ToMicros)
 		if err != nil {
 			return err
 		}
-		// Only the rows with a wanted key reach arrayJoin, which would otherwise copy every column of every row.
-		err = s.stream(ctx, row, fmt.Sprintf("WITH wanted AS (SELECT arrayJoin(%s)) SELECT arrayJoin(arrayFilter(k -> k IN wanted, keys)),"+
-			" id, broker, topic, queue_id, queue_offset, position, tag, timing, %s FROM %s.messages WHERE"+
-			" (topic = {topic:String} OR topic IN %s AND real_topic = {topic:String}) AND %s AND indexHint(%s) AND arrayExists(k -> k IN wanted, keys)"+compacted,
-			arrayOf(keys[:n]), micros("appended"), s.o.Database, holdingTopics, inTimeRange("appended", "from"), places),
+		err = s.stream(ctx, row, fmt.Sprintf("SELECT keys, id, broker, topic, queue_id, queue_offset, position, tag, timing, %s"+
+			" FROM %s.messages WHERE (topic = {topic:String} OR topic IN %s AND real_topic = {topic:String}) AND %s AND indexHint(%s)"+
+			" AND arrayExists(k -> k IN (SELECT arrayJoin(%s)), keys)"+compacted,
+			micros("appended"), s.o.Database, holdingTopics, inTimeRange("appended", "from"), places, arrayOf(keys[:n])),
 			ledgerArgs(q)...)
 		if err != nil {
 			return err
