@@ -184,7 +184,9 @@ func (q *question) ask(ctx context.Context, console string) error {
 	defer response.Body.Close()
 	b, err := io.ReadAll(response.Body)
 	if err == nil && (response.StatusCode != http.StatusOK || !bytes.Contains(b, []byte(q.want)) || bytes.Contains(b, []byte("lookup-failed"))) {
-		err = fmt.Errorf("%s: %s returned %s without %s: %.2000s", q.name, request.URL, response.Status, q.want, b)
+		b = bytes.TrimSpace(b)
+		last := b[bytes.LastIndexByte(b, '\n')+1:] // the other lines are progress
+		err = fmt.Errorf("%s: %s returned %s without %s: %.2000s", q.name, request.URL, response.Status, q.want, last)
 	}
 	return err
 }

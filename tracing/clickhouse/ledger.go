@@ -218,17 +218,19 @@ func (s *Store) WithKeys(ctx context.Context, q trail.LedgerQuery, keys []string
 		for bytes := 0; n < len(keys) && bytes < maxKeyListBytes; n++ {
 			bytes, wanted[keys[n]] = bytes+len(keys[n])+1, true
 		}
-		places, err := s.placesOfKeys(ctx, keys[:n], q.FromMicros, q.ToMicros)
+		list := arrayOf(keys[:n])
+		places, err := s.places(ctx, nameHash("name"), list, q.FromMicros, q.ToMicros)
 		if err != nil {
 			return err
 		}
-		err = s.stream(ctx, row, fmt.Sprintf("SELECT keys, id, broker, topic, queue_id, queue_offset, position, tag, timing, %s"+
-			" FROM %s.messages WHERE (topic = {topic:String} OR topic IN %s AND real_topic = {topic:String}) AND %s AND indexHint(%s)"+
-			" AND arrayExists(k -> k IN (SELECT arrayJoin(%s)), keys)"+compacted,
-			micros("appended"), s.o.Database, holdingTopics, inTimeRange("appended", "from"), places, arrayOf(keys[:n])),
-			ledgerArgs(q)...)
-		if err != nil {
-			return err
+		for _, scan := range places.scans() {
+			err = s.stream(ctx, row, fmt.Sprintf("SELECT keys, id, broker, topic, queue_id, queue_offset, position, tag, timing, %s"+
+				" FROM %s.messages WHERE (topic = {topic:String} OR topic IN %s AND real_topic = {topic:String}) AND %s AND %s"+
+				" AND arrayExists(k -> k IN (SELECT arrayJoin(%s)), keys)"+compacted,
+				micros("appended"), s.o.Database, holdingTopics, inTimeRange("appended", "from"), scan, list), ledgerArgs(q)...)
+			if err != nil {
+				return err
+			}
 		}
 		keys = keys[n:]
 	}

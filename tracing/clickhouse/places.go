@@ -29,6 +29,11 @@ const (
 	// Beyond maxPlaces, a condition lists only their minutes, and beyond maxMinutes it matches everything.
 	maxPlaces  = 20_000
 	maxMinutes = 50_000
+	// maxKeptPlaces limits the places of one lookup that are kept in memory. Beyond it, only their minutes are used.
+	maxKeptPlaces = 300_000
+	// placesAtOnce limits one scan to 20 million rows. The memory that the embedded engine counts for a scan grows with
+	// the rows that it has read.
+	placesAtOnce = 2500
 )
 
 // nameHash returns the SQL for the hash of a key. Its 44 bits give a false match in one of a thousand lookups among ten
@@ -44,12 +49,14 @@ func blockOf(offset string) string { return fmt.Sprintf("intDiv(%s, %d)", offset
 
 // placesOfID returns a condition that holds for all messages with an ID, in any letter case.
 func (s *Store) placesOfID(ctx context.Context, id string) (string, error) {
-	return s.places(ctx, idHash("name"), arrayOf(parse.Spellings(id)), 0, math.MaxInt64)
+	p, err := s.places(ctx, idHash("name"), arrayOf(parse.Spellings(id)), 0, math.MaxInt64)
+	return p.condition(), err
 }
 
 // placesOfKeys returns a condition that holds for all messages of a time range that have one of the keys.
 func (s *Store) placesOfKeys(ctx context.Context, keys []string, from, to int64) (string, error) {
-	return s.places(ctx, nameHash("name"), arrayOf(keys), from, to)
+	p, err := s.places(ctx, nameHash("name"), arrayOf(keys), from, to)
+	return p.condition(), err
 }
 
 // arrayOf returns the SQL for an array of texts. A long list is sent as one string, because 100,000 constants would exceed
@@ -61,44 +68,87 @@ func arrayOf(texts []string) string {
 	return "splitByChar(' ', materialize" + sqlList([]string{strings.Join(texts, " ")}) + ")"
 }
 
+// A placeSet is the result of a lookup. Its times are in Unix seconds.
+type placeSet struct {
+	byMinute  map[int64][]string // the lists are incomplete if count exceeds maxKeptPlaces
+	count     int
+	unindexed int64 // the index may lack earlier messages; 0 if that does not affect the lookup
+}
+
 // places looks up the hash of each name in an array. See compacted for why it sorts.
-func (s *Store) places(ctx context.Context, hash, names string, from, to int64) (string, error) {
+func (s *Store) places(ctx context.Context, hash, names string, from, to int64) (*placeSet, error) {
 	const lastTime = math.MaxUint32
-	var exact []string
-	var unindexed int64
-	minutes := map[int64]bool{}
-	err := s.stream(ctx, func(rows driver.Rows) error {
+	p := &placeSet{byMinute: map[int64][]string{}}
+	return p, s.stream(ctx, func(rows driver.Rows) error {
 		var marker bool
 		var topic string
 		var minute, block int64
 		var queue int32
 		err := rows.Scan(&marker, &topic, &minute, &queue, &block)
 		if marker {
-			unindexed = max(unindexed, minute+120) // its whole minute, and one more for a replica that was behind
+			if end := minute + 120; end*1e6 > from { // its whole minute, and one more for a replica that was behind
+				p.unindexed = max(p.unindexed, end)
+			}
 			return err
 		}
-		if minutes[minute] = true; len(exact) <= maxPlaces {
-			exact = append(exact, fmt.Sprintf("%d,%d,%d,%x", minute, queue, block, topic))
+		list := p.byMinute[minute]
+		if p.count++; p.count <= maxKeptPlaces {
+			list = append(list, fmt.Sprintf("%d,%d,%d,%x", minute, queue, block, topic))
 		}
+		p.byMinute[minute] = list
 		return err
 	}, fmt.Sprintf("SELECT DISTINCT hash = 0, topic, toInt64(minute), queue_id, block FROM %s.%s WHERE hash IN (SELECT"+
 		" arrayJoin(arrayPushBack(arrayMap(name -> %s, %s), 0))) AND (hash = 0 OR minute BETWEEN toDateTime(%d, 'UTC') AND"+
 		" toDateTime(%d, 'UTC')) ORDER BY block", s.o.Database, PlacesTable, hash, names, max(from/1e6-60, 0), min(to/1e6, lastTime)))
-	where := "0"
+}
+
+// condition returns a condition that holds for all messages that were looked up.
+func (p *placeSet) condition() string {
+	where := p.in(slices.Sorted(maps.Keys(p.byMinute)))
+	if p.unindexed > 0 {
+		where = fmt.Sprintf("(%s OR %s)", where, p.beforeIndex())
+	}
+	return where
+}
+
+// scans divides the result of condition into conditions for separate times, each with about placesAtOnce places.
+func (p *placeSet) scans() (all []string) {
+	if p.unindexed > 0 {
+		all = append(all, p.beforeIndex())
+	}
+	minutes := slices.DeleteFunc(slices.Sorted(maps.Keys(p.byMinute)), func(minute int64) bool { return minute < p.unindexed })
+	for len(minutes) > 0 {
+		n := 0
+		for places := 0; n < len(minutes) && places < placesAtOnce; n++ {
+			places += max(len(p.byMinute[minutes[n]]), p.count/len(p.byMinute))
+		}
+		all = append(all, fmt.Sprintf("%s AND indexHint(%s)", inMinutes(minutes[:n]), p.in(minutes[:n])))
+		minutes = minutes[n:]
+	}
+	return all
+}
+
+func (p *placeSet) beforeIndex() string {
+	return fmt.Sprintf("toStartOfMinute(appended) < toDateTime(%d, 'UTC')", p.unindexed)
+}
+
+// in returns a condition that holds for the places of some minutes.
+func (p *placeSet) in(minutes []int64) string {
+	var exact []string
+	for _, minute := range minutes {
+		exact = append(exact, p.byMinute[minute]...)
+	}
 	switch {
+	case len(minutes) == 0:
+		return "0"
 	case len(minutes) > maxMinutes:
-		return "1", err
-	case len(exact) > maxPlaces:
-		where = inMinutes(slices.Sorted(maps.Keys(minutes)))
-	case len(exact) > 0:
-		// The server needs 20 KB of memory for each tuple in a query's text.
-		where = fmt.Sprintf("(topic, toStartOfMinute(appended), queue_id, %s) IN (SELECT unhex(p[4]), toDateTime(toUInt32(p[1]), 'UTC'),"+
-			" toInt32(p[2]), toInt64(p[3]) FROM (SELECT splitByChar(',', arrayJoin(%s)) AS p))", blockOf("queue_offset"), arrayOf(exact))
+		return "1"
+	case len(exact) > maxPlaces || p.count > maxKeptPlaces:
+		return inMinutes(minutes)
 	}
-	if unindexed*1e6 > from {
-		where = fmt.Sprintf("(%s OR toStartOfMinute(appended) < toDateTime(%d, 'UTC'))", where, unindexed)
-	}
-	return where, err
+	// The server needs 20 KB of memory for each tuple in a query's text.
+	return fmt.Sprintf("(topic, toStartOfMinute(appended), queue_id, %s) IN (SELECT unhex(p[4]), toDateTime(toUInt32(p[1]), 'UTC'),"+
+		" toInt32(p[2]), toInt64(p[3]) FROM (SELECT splitByChar(',', arrayJoin(%s)) AS p))", blockOf("queue_offset"), arrayOf(exact))
 }
 
 // inMinutes returns the condition for the messages of some minutes, which are in Unix seconds.

@@ -83,6 +83,33 @@ func TestRowsFromBeforeTotalsAndPlaces(t *testing.T) {
 	findsBusy(t, upgraded, messages-1)
 }
 
+// A list of keys is read in several scans, of which the first is from before the index. Each message must be found once.
+func TestKeysInManyPlaces(t *testing.T) {
+	const messages = 3 * placesAtOnce
+	s := open(t, testOptions(t))
+	var keys []string
+	write(t, s, "scattered", func(b trail.Sink) {
+		for i := range messages {
+			m := testMessage(0)
+			m.ID, m.Keys = busyID(i), []string{"shared", busyKey(i)}
+			m.QueueOffset, m.Position, m.AppendedMicros = int64(i)*blockSize, int64(i)*500, at+int64(i)*second/10
+			b.Message(&m)
+			keys = append(keys, busyKey(i))
+		}
+	})
+	if err := s.DistrustPlaces(t.Context(), at); err != nil {
+		t.Fatal(err)
+	}
+	q, found := trail.LedgerQuery{Topic: "orders", FromMicros: at, ToMicros: at + 3600*second}, []string{}
+	if p, err := s.places(t.Context(), nameHash("name"), arrayOf(keys), q.FromMicros, q.ToMicros); err != nil || len(p.scans()) < 3 {
+		t.Fatalf("got %d scans, want at least 3: %v", len(p.scans()), err)
+	}
+	err := s.WithKeys(t.Context(), q, keys, func(key string, _ *trail.Message) error { found = append(found, key); return nil })
+	if err != nil || !slices.Equal(slices.Sorted(slices.Values(found)), slices.Sorted(slices.Values(keys))) {
+		t.Errorf("found %d keys, want %d: %v", len(found), messages, err)
+	}
+}
+
 // Operators' scripts delete rows with either statement. The totals must follow.
 func TestDeletedRowsLeaveTheTotals(t *testing.T) {
 	s := open(t, testOptions(t))
@@ -107,7 +134,7 @@ func TestQuestionsReadFewRows(t *testing.T) {
 	from, to := at/trail.CellMicros*trail.CellMicros, (at+400*second)/trail.CellMicros*trail.CellMicros
 	findsBusy(t, s, 123_456)
 	var keys []string
-	for i := range 30_000 { // more than maxPlaces, and some that were never sent
+	for i := range 30_000 { // some of them were never sent
 		keys = append(keys, busyKey(7*i))
 	}
 	found := 0
