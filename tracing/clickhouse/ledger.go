@@ -212,6 +212,8 @@ func (s *Store) WithKeys(ctx context.Context, q trail.LedgerQuery, keys []string
 		}
 		return err
 	})
+	stored := fmt.Sprintf("(topic = {topic:String} OR topic IN %s AND real_topic = {topic:String}) AND %s", holdingTopics,
+		inTimeRange("appended", "from"))
 	for len(keys) > 0 {
 		n := 0
 		wanted = map[string]bool{}
@@ -223,11 +225,14 @@ func (s *Store) WithKeys(ctx context.Context, q trail.LedgerQuery, keys []string
 		if err != nil {
 			return err
 		}
-		for _, scan := range places.scans() {
+		scans, err := s.scans(ctx, places, stored, ledgerArgs(q)...)
+		if err != nil {
+			return err
+		}
+		for _, scan := range scans {
 			err = s.stream(ctx, row, fmt.Sprintf("SELECT keys, id, broker, topic, queue_id, queue_offset, position, tag, timing, %s"+
-				" FROM %s.messages WHERE (topic = {topic:String} OR topic IN %s AND real_topic = {topic:String}) AND %s AND %s"+
-				" AND arrayExists(k -> k IN (SELECT arrayJoin(%s)), keys)"+compacted,
-				micros("appended"), s.o.Database, holdingTopics, inTimeRange("appended", "from"), scan, list), ledgerArgs(q)...)
+				" FROM %s.messages WHERE %s AND %s AND arrayExists(k -> k IN (SELECT arrayJoin(%s)), keys)"+compacted,
+				micros("appended"), s.o.Database, stored, scan, list), ledgerArgs(q)...)
 			if err != nil {
 				return err
 			}

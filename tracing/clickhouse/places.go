@@ -111,21 +111,44 @@ func (p *placeSet) condition() string {
 	return where
 }
 
-// scans divides the result of condition into conditions for separate times, each with about placesAtOnce places.
-func (p *placeSet) scans() (all []string) {
+// scans divides the condition of p into conditions for separate times, each with about placesAtOnce places. Where the
+// index may be incomplete, they cover all messages that match where, which may use args.
+func (s *Store) scans(ctx context.Context, p *placeSet, where string, args ...any) (all []string, err error) {
+	sizes := map[int64]int{} // in places, by minute
 	if p.unindexed > 0 {
-		all = append(all, p.beforeIndex())
-	}
-	minutes := slices.DeleteFunc(slices.Sorted(maps.Keys(p.byMinute)), func(minute int64) bool { return minute < p.unindexed })
-	for len(minutes) > 0 {
-		n := 0
-		for places := 0; n < len(minutes) && places < placesAtOnce; n++ {
-			places += max(len(p.byMinute[minutes[n]]), p.count/len(p.byMinute))
+		err = s.stream(ctx, func(rows driver.Rows) error {
+			var minute, count int64
+			err := rows.Scan(&minute, &count)
+			sizes[minute] = int(count/blockSize) + 1
+			return err
+		}, fmt.Sprintf("SELECT toInt64(toStartOfMinute(appended)) AS minute, toInt64(count()) FROM %s.messages WHERE %s AND %s"+
+			" GROUP BY minute", s.o.Database, where, p.beforeIndex()), args...)
+		for _, minutes := range inParts(sizes) {
+			all = append(all, inMinutes(minutes))
 		}
-		all = append(all, fmt.Sprintf("%s AND indexHint(%s)", inMinutes(minutes[:n]), p.in(minutes[:n])))
-		minutes = minutes[n:]
+		clear(sizes)
 	}
-	return all
+	for minute, places := range p.byMinute {
+		if minute >= p.unindexed {
+			sizes[minute] = max(len(places), p.count/len(p.byMinute))
+		}
+	}
+	for _, minutes := range inParts(sizes) {
+		all = append(all, fmt.Sprintf("%s AND indexHint(%s)", inMinutes(minutes), p.in(minutes)))
+	}
+	return all, err
+}
+
+// inParts divides minutes, in order, into lists whose sizes add up to about placesAtOnce.
+func inParts(sizes map[int64]int) (parts [][]int64) {
+	size := placesAtOnce
+	for _, minute := range slices.Sorted(maps.Keys(sizes)) {
+		if size >= placesAtOnce {
+			parts, size = append(parts, nil), 0
+		}
+		parts[len(parts)-1], size = append(parts[len(parts)-1], minute), size+sizes[minute]
+	}
+	return parts
 }
 
 func (p *placeSet) beforeIndex() string {

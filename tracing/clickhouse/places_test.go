@@ -101,10 +101,11 @@ func TestKeysInManyPlaces(t *testing.T) {
 		t.Fatal(err)
 	}
 	q, found := trail.LedgerQuery{Topic: "orders", FromMicros: at, ToMicros: at + 3600*second}, []string{}
-	if p, err := s.places(t.Context(), nameHash("name"), arrayOf(keys), q.FromMicros, q.ToMicros); err != nil || len(p.scans()) < 3 {
-		t.Fatalf("got %d scans, want at least 3: %v", len(p.scans()), err)
+	p, err := s.places(t.Context(), nameHash("name"), arrayOf(keys), q.FromMicros, q.ToMicros)
+	if scans, other := s.scans(t.Context(), p, "1"); err != nil || other != nil || len(scans) < 3 {
+		t.Fatalf("got %d scans, want at least 3: %v, %v", len(scans), err, other)
 	}
-	err := s.WithKeys(t.Context(), q, keys, func(key string, _ *trail.Message) error { found = append(found, key); return nil })
+	err = s.WithKeys(t.Context(), q, keys, func(key string, _ *trail.Message) error { found = append(found, key); return nil })
 	if err != nil || !slices.Equal(slices.Sorted(slices.Values(found)), slices.Sorted(slices.Values(keys))) {
 		t.Errorf("found %d keys, want %d: %v", len(found), messages, err)
 	}

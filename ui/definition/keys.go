@@ -238,8 +238,10 @@ func splitKeyText(text, column string, maxRows int) ([]xlsx.Row, error) {
 	}
 	// Exports write ="0012" to keep a spreadsheet program from changing a key, which is not valid CSV.
 	rows, err := splitCSV(textFormula.ReplaceAllString(text, "$1$2"), best, maxRows+1)
-	if best == none && errors.Is(err, csv.ErrBareQuote) { // a plain list, in which a quote is part of a key
-		rows, err = splitLines(text, maxRows+1), nil
+	if best == none && errors.Is(err, csv.ErrBareQuote) {
+		if lines := splitLines(text, maxRows+1); !looksLikeColumns(lines) { // the quote is part of a key
+			rows, err = lines, nil
+		}
 	}
 	if len(rows) > maxRows {
 		return nil, fmt.Errorf("it has more than %d rows", maxRows)
@@ -259,6 +261,17 @@ func splitLines(text string, limit int) (rows []xlsx.Row) {
 		}
 	}
 	return rows
+}
+
+// looksLikeColumns reports whether at least half of the lines contain a separator.
+func looksLikeColumns(lines []xlsx.Row) bool {
+	n := 0
+	for _, line := range lines {
+		if strings.ContainsAny(line.Cells[0], separators) {
+			n++
+		}
+	}
+	return 2*n >= len(lines)
 }
 
 var textFormula = regexp.MustCompile(`(?m)(^|[,;\t|])=("[^"\n]*")`)

@@ -2,6 +2,8 @@ package definition
 
 import (
 	"bytes"
+	"encoding/csv"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -21,6 +23,12 @@ func keysWorkbook(t testing.TB) string {
 		}
 	}
 	return b.String()
+}
+
+func TestColumnsWithABareQuoteAreNotKeys(t *testing.T) {
+	if got, err := ReadKeys([]byte("ORD-1,27\" monitor\nORD-2,cable"), "", "", 10); !errors.Is(err, csv.ErrBareQuote) {
+		t.Errorf("got %q, %v", got.Keys, err)
+	}
 }
 
 func TestReadKeys(t *testing.T) {

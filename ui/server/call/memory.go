@@ -20,9 +20,9 @@ func (c *Call) withinMemory(ctx context.Context) context.Context {
 		return ctx
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	before := c.Heap.Used()
+	lowest := c.Heap.Used() // may still include an earlier query, until the next collection
 	stop := every(memoryTick, func() {
-		if c.Heap.Full() && c.Heap.Used() > before+heapAllowance {
+		if lowest = min(lowest, c.Heap.Used()); c.Heap.Full() && c.Heap.Used() > lowest+heapAllowance {
 			c.outOfMemory.Store(true)
 			cancel()
 		}

@@ -92,6 +92,12 @@ func StartReplay(c *call.Call, in *call.GroupPath, r *api.ReplayRequest) (*api.R
 	if err != nil {
 		return nil, err
 	}
+	if ctx.Err() != nil {
+		return nil, replayProblem(ctx.Err())
+	}
+	ctx, cancel := context.WithTimeout(c.Ctx, call.RequestTimeout) // the query's limits must not interrupt the change
+	defer cancel()
+	c.AllowWriting(call.RequestTimeout)
 	j, now := &p.Job, time.Now().UnixMilli()
 	j.ID, j.By, j.StartedAt, j.UpdatedAt, j.State = strings.ToLower(rand.Text()[:10]), c.Actor(), now, now, replay.Trying
 	if j.Request.SkipTrial {
