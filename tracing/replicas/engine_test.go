@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"net"
 	"net/http"
@@ -71,19 +72,25 @@ func keeperOfCopy(t *testing.T, original string) *keeper {
 func TestInventory(t *testing.T) {
 	original, part := stoppedTrail(t)
 	t.Run("notices every file", func(t *testing.T) {
-		files, err := os.ReadDir(filepath.Join(original, part))
+		var files []string // including those of the projections
+		err := fs.WalkDir(os.DirFS(filepath.Join(original, part)), ".", func(name string, f fs.DirEntry, err error) error {
+			if err == nil && !f.IsDir() {
+				files = append(files, name)
+			}
+			return err
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, f := range files {
 			for how := range enginetest.Damages {
 				k := keeperOfCopy(t, original)
-				enginetest.Damage(t, filepath.Join(k.t.o.Dir, part, f.Name()), how)
+				enginetest.Damage(t, filepath.Join(k.t.o.Dir, part, f), how)
 				if err := errors.Join(k.open(), k.repair()); err != nil {
 					t.Fatal(err)
 				}
 				if losses := k.files.Losses(); len(losses) != 1 || losses[0].Table != "messages" || losses[0].FromMicros == 0 {
-					t.Errorf("%s, %s: the losses are %+v", f.Name(), how, losses)
+					t.Errorf("%s, %s: the losses are %+v", f, how, losses)
 				}
 				_ = os.RemoveAll(k.t.o.Dir)
 			}
