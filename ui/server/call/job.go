@@ -30,6 +30,9 @@ type job struct {
 // JobTimeout limits a job, including its waits for slots.
 const JobTimeout = time.Hour
 
+// attemptTimeout is longer, so that the job's own limit is always the one that is reported.
+const attemptTimeout = JobTimeout + time.Second
+
 // jobTick is the interval at which a job reports its progress, and checks whether it must leave its slot.
 const jobTick = time.Second
 
@@ -58,7 +61,7 @@ func (c *Call) AcquireJob(usual time.Duration) (context.Context, error) {
 		return ctx, err
 	}
 	if j.repeated {
-		ctx, err := c.Acquire(JobTimeout)
+		ctx, err := c.Acquire(attemptTimeout)
 		if err != nil {
 			return nil, err
 		}
@@ -73,7 +76,7 @@ func (c *Call) AcquireJob(usual time.Duration) (context.Context, error) {
 	if err != nil {
 		return nil, err
 	}
-	ctx, err := c.Acquire(JobTimeout)
+	ctx, err := c.Acquire(attemptTimeout)
 	if err != nil {
 		release()
 		return nil, err
