@@ -225,7 +225,10 @@ func (s *Store) checkColumns(ctx context.Context) error {
 // run runs one migration, or creates the views, and records it as applied.
 func (s *Store) run(ctx context.Context, m migration) error {
 	for _, statement := range m.statements {
-		if err := s.exec(s.ddl(ctx), "%s", statement); err != nil {
+		err := s.exec(s.ddl(ctx), "%s", statement)
+		if hasCode(err, codeUnknownSetting) && strings.Contains(statement, "MODIFY SETTING") { // the trail works without it
+			s.o.Log.Warn("this version of ClickHouse lacks a table setting", "migration", m.name, "err", err)
+		} else if err != nil {
 			return fmt.Errorf("migration %s: %w", m.name, err)
 		}
 	}

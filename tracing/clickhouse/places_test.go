@@ -119,8 +119,12 @@ func TestDeletedRowsLeaveTheTotals(t *testing.T) {
 	}
 	writeBusy(t, s, 0, 20_000)
 	mustExec(t, s, "ALTER TABLE %s.messages DELETE WHERE queue_offset >= 9000 SETTINGS mutations_sync = 2", s.o.Database)
+	statement := "DELETE FROM %s.%s WHERE queue_id = 1"
+	if count(t, s, "SELECT count() FROM system.merge_tree_settings WHERE name = 'lightweight_mutation_projection_mode'") == 0 {
+		statement = "ALTER TABLE %s.%s DELETE WHERE queue_id = 1 SETTINGS mutations_sync = 2" // version 24.8
+	}
 	for _, table := range []string{"messages", "deliveries", "settlements"} {
-		mustExec(t, s, "DELETE FROM %s.%s WHERE queue_id = 1", s.o.Database, table)
+		mustExec(t, s, statement, s.o.Database, table)
 	}
 	got, err := s.Traffic(t.Context(), at-time.Minute.Microseconds(), at+time.Minute.Microseconds())
 	if err != nil || len(got.Sent) != 1 || got.Sent[0].Count != 9000 || len(got.Taken) != 1 || got.Taken[0].Count != 10_000 {

@@ -4,11 +4,11 @@
 --
 -- The sum of the differences of hashes cancels out if ranges follow each other without a gap or an overlap.
 --
--- ZSTD alone is slow to read, and wasteful, for numbers that grow by a constant.
+-- Delta with ZSTD is slow to read. T64 must not follow Delta, because version 24.8 then fails every insert.
 
 ALTER TABLE {{.DB}}.messages {{.OnCluster}}
     MODIFY COLUMN queue_offset CODEC(Delta(8), LZ4),
-    MODIFY COLUMN position CODEC(Delta(8), T64, ZSTD(1));
+    MODIFY COLUMN position CODEC(T64, ZSTD(1));
 
 ALTER TABLE {{.DB}}.messages {{.OnCluster}}
     ADD PROJECTION IF NOT EXISTS by_queue (

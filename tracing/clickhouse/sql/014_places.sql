@@ -5,7 +5,7 @@
 -- for the messages that are older than the views.
 
 CREATE TABLE IF NOT EXISTS {{.DB}}.places {{.OnCluster}} (
-    hash     UInt64 CODEC(Delta(8), T64, ZSTD(1)),
+    hash     UInt64 CODEC(T64, ZSTD(1)),
     topic    LowCardinality(String),
     minute   DateTime('UTC') CODEC(T64, ZSTD(1)),
     queue_id Int32 CODEC(T64, ZSTD(1)),
