@@ -39,7 +39,8 @@ func main() {
 	c := rootCommand()
 	c.SetOut(terminal.Guard(os.Stdout))
 	ran, err := c.ExecuteContextC(ctx)
-	if request, ok := err.(*url.Error); ok && ctx.Err() != nil && request.Op == "Get" { // others may have taken effect
+	// An interrupted request with another method may still have changed something, so it keeps its full error.
+	if request, ok := err.(*url.Error); ok && ctx.Err() != nil && request.Op == "Get" {
 		exit(fmt.Errorf("canceled: %w", context.Cause(ctx)))
 	}
 	exit(connect.WithNextStep(ran, err))

@@ -226,7 +226,8 @@ func (s *Store) checkColumns(ctx context.Context) error {
 func (s *Store) run(ctx context.Context, m migration) error {
 	for _, statement := range m.statements {
 		err := s.exec(s.ddl(ctx), "%s", statement)
-		if hasCode(err, codeUnknownSetting) && strings.Contains(statement, "MODIFY SETTING") { // the trail works without it
+		// Version 24.8 does not know the table setting of migration 15. Only operators' DELETE FROM statements need it.
+		if hasCode(err, codeUnknownSetting) && strings.Contains(statement, "MODIFY SETTING") {
 			s.o.Log.Warn("this version of ClickHouse lacks a table setting", "migration", m.name, "err", err)
 		} else if err != nil {
 			return fmt.Errorf("migration %s: %w", m.name, err)

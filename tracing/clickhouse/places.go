@@ -31,7 +31,7 @@ const (
 	maxMinutes = 50_000
 	// maxKeptPlaces limits the places of one lookup that are kept in memory. Beyond it, only their minutes are used.
 	maxKeptPlaces = 300_000
-	// placesAtOnce limits one scan to 20 million rows. The memory that the embedded engine counts for a scan grows with
+	// placesAtOnce limits one scan to about 20 million rows. The memory that the embedded engine counts for a scan grows with
 	// the rows that it has read.
 	placesAtOnce = 2500
 )
@@ -111,8 +111,9 @@ func (p *placeSet) condition() string {
 	return where
 }
 
-// scans divides the condition of p into conditions for separate times, each with about placesAtOnce places. Where the
-// index may be incomplete, they cover all messages that match where, which may use args.
+// scans returns SQL conditions for disjoint sets of minutes, each with about placesAtOnce places. Together they match the
+// messages in p. For the time before p.unindexed, they match every minute that has a message for the SQL condition where,
+// whose parameters are args.
 func (s *Store) scans(ctx context.Context, p *placeSet, where string, args ...any) (all []string, err error) {
 	sizes := map[int64]int{} // in places, by minute
 	if p.unindexed > 0 {

@@ -84,6 +84,9 @@ func PreviewReplay(c *call.Call, in *call.GroupPath, r *api.ReplayRequest) (*api
 		}
 		return nil
 	})
+	if err == nil && errors.Is(ctx.Err(), context.Canceled) { // only the time limit may leave the counts partial
+		err = ctx.Err()
+	}
 	return &out, replayProblem(err)
 }
 
