@@ -3,6 +3,7 @@
 package service
 
 import (
+	"runtime"
 	"testing"
 
 	"github.com/contrailmq/contrail/broker/service/core"
@@ -44,6 +45,33 @@ func TestSendAndPullAllocations(t *testing.T) {
 		t.Errorf("%.0f allocations for a pull of 32 messages", a)
 	} else {
 		t.Logf("%.0f allocations for a pull of 32 messages", a)
+	}
+}
+
+// A retry reads one message, however many share its log entry.
+func TestReadingOneMessageDoesNotReadItsEntry(t *testing.T) {
+	s := open(t, vfs.OS{}, t.TempDir(), func(o *core.Options) { o.Durable = false; o.SegmentBytes = 64 << 20 })
+	defer s.Close()
+	c, stored := core.NewClient(addr, "remoting"), make(chan struct{})
+	ok(t, send(t, s, c, header("orders", "x", 0), "first"))
+	p := s.Batch(c)
+	for range 500 {
+		p.Add(header("orders", "x", 0), make([]byte, 1000), Token{})
+	}
+	p.Submit(func(p *Batch) { p.Release(); close(stored) })
+	<-stored
+	position := awaitMessage(t, s, c, "orders", 250).Position()
+	const reads = 100
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	for range reads {
+		if v, err := s.store.MessageAt(position); err != nil || v.QueueOffset() != 250 {
+			t.Fatal(err)
+		}
+	}
+	runtime.ReadMemStats(&after)
+	if each := (after.TotalAlloc - before.TotalAlloc) / reads; each > 20_000 {
+		t.Errorf("%d bytes allocated for a message of 1,000", each)
 	}
 }
 

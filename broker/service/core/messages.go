@@ -39,7 +39,26 @@ func (s *Store) MessageAt(position int64) (message.View, error) {
 	if err != nil || v.Position() != position {
 		return nil, ErrMoved
 	}
+	if s.indexed(v) {
+		return v, nil
+	}
 	return v, s.verifyMessageStart(index, position)
+}
+
+// indexed reports whether the index of v's queue has v, with its position and checksum. That saves reading its log
+// entry, which can have thousands of messages under load.
+func (s *Store) indexed(v message.View) bool {
+	t := s.Index.Lookup(string(v.Topic()))
+	if t == nil {
+		return false
+	}
+	q := t.Find(v.QueueID())
+	if q == nil {
+		return false
+	}
+	rows, _ := q.Rows(nil, v.QueueOffset(), 1) // after an error, the entry decides
+	return len(rows) == 1 && rows[0].Pos == v.Position() && int(rows[0].Size) == len(v) && rows[0].Sum == v.EnvelopeSum() &&
+		v.BodyIntact()
 }
 
 // TopicDeleted reports whether v belongs to a topic that has been deleted, or to a lite topic that has expired. Such
