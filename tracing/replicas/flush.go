@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"github.com/contrailmq/contrail/tracing/ship"
 )
 
 // The embedded engine takes as long to write a few rows as thousands, so rows are buffered until a query needs them or
@@ -32,11 +34,17 @@ func (t *replica) hold(inCluster bool) func() time.Duration {
 }
 
 // flush writes the buffered rows of all broker groups.
-func (t *replica) flush(ctx context.Context) error {
+func (t *replica) flush(ctx context.Context) error { return t.eachShipper(ctx, (*ship.Shipper).Flush) }
+
+func (t *replica) flushForQuery(ctx context.Context) error {
+	return t.eachShipper(ctx, (*ship.Shipper).FlushForQuery)
+}
+
+func (t *replica) eachShipper(ctx context.Context, f func(*ship.Shipper, context.Context) error) error {
 	t.mu.Lock()
 	errs := make(chan error, len(t.shippers))
 	for _, s := range t.shippers {
-		go func() { errs <- s.Flush(ctx) }()
+		go func() { errs <- f(s, ctx) }()
 	}
 	t.mu.Unlock()
 	var all error

@@ -43,7 +43,7 @@ func (t *Set) StartShipping(ctx context.Context, tee trail.Sink, groups ...Broke
 		t.tee = ship.Shared(tee) // a sink is not safe for concurrent use, and each broker group has its own shipper
 	}
 	for _, r := range t.embedded() { // each query of an embedded engine flushes the buffered rows
-		r.readers = engine.NewReaders(r.dial, r.flush)
+		r.readers = engine.NewReaders(r.dial, r.flushForQuery)
 		t.workers.Go(func() { r.readers.Run(t.shipping) })
 	}
 	for _, g := range groups {

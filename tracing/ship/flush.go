@@ -1,6 +1,7 @@
 package ship
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -24,6 +25,24 @@ func (s *Shipper) Flush(ctx context.Context) error {
 	return s.Await(ctx, now)
 }
 
+// busyRows is the size of a block from which the shipper counts as busy, while it writes the block and pauses after it.
+const busyRows = 20_000
+
+// FlushForQuery is like Flush, but does not wait while the shipper is busy. A result needs dozens of queries, and under
+// heavy traffic each would wait for a block of its own. The rows that it misses count as lag.
+func (s *Shipper) FlushForQuery(ctx context.Context) error {
+	if s.busy() {
+		s.requestFlush(time.Now().UnixMicro())
+		return nil
+	}
+	return s.Flush(ctx)
+}
+
+func (s *Shipper) busy() bool { return time.Now().UnixMicro() < s.root().busyUntil.Load() }
+
+// root returns the shipper that New returned.
+func (s *Shipper) root() *Shipper { return cmp.Or(s.leadership.parent, s) }
+
 // requestFlush asks this shipper, and the partLog shipper that it may be running, to write everything recorded up to a
 // time in Unix microseconds.
 func (s *Shipper) requestFlush(micros int64) {
@@ -43,14 +62,8 @@ func (s *Shipper) requestFlush(micros int64) {
 	}
 }
 
-// flushTarget returns the latest time for which a flush was requested. The log part uses its
-// parent's value.
-func (s *Shipper) flushTarget() int64 {
-	if s.part == partLog {
-		return s.leadership.parent.flushTo.Load()
-	}
-	return s.flushTo.Load()
-}
+// flushTarget returns the latest time for which a flush was requested.
+func (s *Shipper) flushTarget() int64 { return s.root().flushTo.Load() }
 
 // shippedTo returns the time up to which this part has shipped everything.
 func (s *Shipper) shippedTo() int64 {
@@ -72,9 +85,9 @@ func (s *Shipper) flushDue(drained bool, pollStart time.Time) bool {
 }
 
 // updateHeld records the time up to which rows are either stored or ready to be written on the next Flush. It does
-// nothing unless Options.Hold returns a positive duration.
+// nothing unless Options.Hold returns a positive duration and a query would wait for the rows.
 func (s *Shipper) updateHeld(drained bool, pollStart time.Time) {
-	if s.hold() > 0 {
+	if s.hold() > 0 && !s.busy() {
 		s.held.Store(s.through(drained, pollStart))
 	}
 }

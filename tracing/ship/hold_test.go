@@ -114,6 +114,46 @@ func TestFlushRespectsSlowStore(t *testing.T) {
 	})
 }
 
+// Queries do not wait out the pause after a large block, and the rows that they miss count as lag.
+func TestQueriesDoNotWaitForBusyShipper(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t)
+		w.store.hook = func(what string) error {
+			if what == "before messages" {
+				time.Sleep(500 * time.Millisecond)
+			}
+			return nil
+		}
+		s := w.shipper(t, held)
+		stop := run(s)
+		defer stop()
+		query := func() (took time.Duration, stored int) {
+			began := time.Now()
+			if err := s.FlushForQuery(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			rows, _, _ := w.store.copy()
+			return time.Since(began), len(rows.Messages)
+		}
+		for i, n := range []int{1, busyRows} {
+			w.send(n)
+			time.Sleep(3 * time.Second)
+			if _, stored := query(); stored != n+i {
+				t.Fatalf("an idle shipper flushed %d of %d rows", stored, n+i)
+			}
+		}
+		w.send(1)
+		time.Sleep(time.Second)
+		if took, stored := query(); took > 0 || stored != busyRows+1 || s.Status().LagMicros < 1_000_000 {
+			t.Errorf("the query waited %s and saw %d rows, with a lag of %d µs", took, stored, s.Status().LagMicros)
+		}
+		time.Sleep(2 * time.Second)
+		if rows, _, _ := w.store.copy(); len(rows.Messages) != busyRows+2 {
+			t.Errorf("%d rows after the pause", len(rows.Messages))
+		}
+	})
+}
+
 // When Hold drops to zero, held rows are written without a flush.
 func TestHoldDisabled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -132,9 +132,10 @@ type Shipper struct {
 	idlePolls       int       // consecutive polls that found nothing
 	dirty           bool      // saved has changed since it was written
 
-	flushTo atomic.Int64  // latest time requested by Flush, in microseconds; see flushTarget
-	wake    chan struct{} // signaled by Flush
-	held    atomic.Int64  // rows up to this time, in microseconds, are stored or only waiting for a Flush
+	flushTo   atomic.Int64  // latest time requested by Flush, in microseconds; see flushTarget
+	wake      chan struct{} // signaled by Flush
+	busyUntil atomic.Int64  // in microseconds; see FlushForQuery
+	held      atomic.Int64  // rows up to this time, in microseconds, are stored or only waiting for a Flush
 
 	logShipping logShipping // used by partJournal
 	leadership  leadership  // used by partLog

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"time"
 
@@ -93,6 +94,10 @@ func (s *Shipper) save() error {
 
 // write inserts the block's rows and then its ship_log rows, which mark the block as complete.
 func (s *Shipper) write(ctx context.Context, token string) error {
+	if s.block.Rows() >= busyRows {
+		s.root().busyUntil.Store(math.MaxInt64)
+		defer func() { s.root().busyUntil.Store(s.wrote.Add(s.pace()).UnixMicro()) }()
+	}
 	if s.block.Rows() > 0 {
 		if err := s.retry(ctx, s.fenced(func(ctx context.Context) error {
 			s.tries++
