@@ -78,7 +78,7 @@ type keeper struct {
 	unreachable map[uint64]bool // unreachable nodes for which a gap has been recorded
 	upSince     time.Time       // when the engine last started
 	starts      int
-	complete    bool // whether the replica was up to date at the last check
+	complete    time.Time // when the replica was last up to date
 }
 
 func (k *keeper) paths() (inside, outside string) {
@@ -324,11 +324,11 @@ func (k *keeper) survey(ctx context.Context, now time.Time, refilling bool) (err
 	}
 	s.Refilling = refilling || len(k.pending()) > 0
 	k.state.Store(&s)
-	if complete := s.Current && !s.Refilling; complete != k.complete {
-		k.complete = complete
-		if complete {
+	if s.Current && !s.Refilling {
+		if now.Sub(k.complete) > trail.UsualLag { // under heavy traffic, it is behind for a few seconds after each block
 			t.o.Log.Info("the trail replica is up to date")
 		}
+		k.complete = now
 	}
 	return err
 }

@@ -18,15 +18,18 @@ const maxFlushLag = 3 * time.Second
 // because the shipper is then already writing as fast as it can.
 func (s *Shipper) Flush(ctx context.Context) error {
 	now := time.Now().UnixMicro()
-	if lag := time.Duration(s.Status().LagMicros) * time.Microsecond; lag > maxFlushLag {
+	if lag := time.Duration(s.Status().LagMicros) * time.Microsecond; lag > maxFlushLag && !s.busy() {
 		return fmt.Errorf("ship: the trail is %s behind", lag.Round(time.Second))
 	}
 	s.requestFlush(now)
 	return s.Await(ctx, now)
 }
 
-// busyRows is the size of a block from which the shipper counts as busy, while it writes the block and pauses after it.
-const busyRows = 20_000
+// Sizes of blocks.
+const (
+	busyRows       = 20_000 // the shipper counts as busy while it writes such a block, and during the pause after it
+	worthwhileRows = 75_000 // the fixed cost of a write no longer matters
+)
 
 // FlushForQuery is like Flush, but does not wait while the shipper is busy. A result needs dozens of queries, and under
 // heavy traffic each would wait for a block of its own. The rows that it misses count as lag.
@@ -75,10 +78,10 @@ func (s *Shipper) shippedTo() int64 {
 // flushDue reports whether the current block should be written for a pending Flush. It is true once the block reaches
 // the requested time, so that one write is enough, or once that time is more than EntryTimesTimeout ago. It does not
 // require the sources to be drained, because under load the newest entry is always waiting for its times from the
-// journal. The pause between writes to a slow store still applies.
+// journal. The pause between writes to a slow store still applies, unless the block has worthwhileRows.
 func (s *Shipper) flushDue(drained bool, pollStart time.Time) bool {
 	wanted := s.flushTarget()
-	if wanted <= s.shippedTo() || time.Since(s.wrote) < s.pace() {
+	if wanted <= s.shippedTo() || time.Since(s.wrote) < s.pace() && s.block.Rows() < worthwhileRows {
 		return false
 	}
 	return s.through(drained, pollStart) >= wanted || time.Since(time.UnixMicro(wanted)) > s.o.EntryTimesTimeout

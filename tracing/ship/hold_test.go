@@ -151,6 +151,20 @@ func TestQueriesDoNotWaitForBusyShipper(t *testing.T) {
 		if rows, _, _ := w.store.copy(); len(rows.Messages) != busyRows+2 {
 			t.Errorf("%d rows after the pause", len(rows.Messages))
 		}
+
+		// A query that arrives during a write waits for it, or sees all of the block's time as lag.
+		time.Sleep(5 * time.Second)
+		w.send(busyRows)
+		time.Sleep(5 * time.Second)
+		s.requestFlush(time.Now().UnixMicro())
+		time.Sleep(200 * time.Millisecond)
+		asked := time.Now().UnixMicro()
+		if err := s.FlushForQuery(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if st := s.Status(); st.ShippedToMicros < asked && st.LagMicros < 5_000_000 {
+			t.Errorf("the query missed rows that were held for 5 s, with a lag of %d µs", st.LagMicros)
+		}
 	})
 }
 

@@ -95,7 +95,10 @@ func (s *Shipper) save() error {
 // write inserts the block's rows and then its ship_log rows, which mark the block as complete.
 func (s *Shipper) write(ctx context.Context, token string) error {
 	if s.block.Rows() >= busyRows {
-		s.root().busyUntil.Store(math.MaxInt64)
+		if time.Since(time.UnixMicro(s.shippedTo())) < trail.UsualLag { // rows that were held longer are worth the wait
+			s.held.Store(0)
+			s.root().busyUntil.Store(math.MaxInt64)
+		}
 		defer func() { s.root().busyUntil.Store(s.wrote.Add(s.pace()).UnixMicro()) }()
 	}
 	if s.block.Rows() > 0 {
