@@ -145,7 +145,7 @@ func TestClusters(t *testing.T) {
 func TestAttributesOfAMessage(t *testing.T) {
 	m := Consumed{Group: "billing", ClientID: "c1", Addr: "[::1]:4000", ClientLanguage: "GO",
 		ClientVersion: "V5_1_4",
-		Message: trail.Message{ID: "A", Topic: "orders", Broker: "broker-a", QueueID: 3, Type: "normal",
+		Message: &trail.Message{ID: "A", Topic: "orders", Broker: "broker-a", QueueID: 3, Type: "normal",
 			BodyBytes: 5000, AppendedMicros: 125, ProducerAddr: "10.0.0.7:80", ReconsumeTimes: 2}}
 	got := []string{}
 	for _, a := range FactOf(&m, 100).Attributes {

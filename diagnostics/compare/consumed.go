@@ -10,7 +10,7 @@ import (
 
 // Consumed is a message together with its outcome in one consumer group.
 type Consumed struct {
-	trail.Message
+	*trail.Message // shared by the values for all groups
 	// Weight is the number of messages that this sampled message represents.
 	Weight float64
 	Group  string // empty if no group received the message, or if the value comes from ByMessage
@@ -63,7 +63,7 @@ func Join(messages []trail.Message, s *trail.Sample) []Consumed {
 			if n < 0 {
 				n = len(all)
 				e.all = append(e.all, n)
-				all = append(all, Consumed{Message: *e.m, Group: d.Group, ClientID: d.Client, Addr: d.Addr,
+				all = append(all, Consumed{Message: e.m, Group: d.Group, ClientID: d.Client, Addr: d.Addr,
 					ClientLanguage: d.Language, ClientVersion: d.Version, SentMicros: d.SentMicros,
 					Filtered: fate.Passage(d, e.m).Excludes()})
 			}
@@ -82,7 +82,7 @@ func Join(messages []trail.Message, s *trail.Sample) []Consumed {
 	for _, list := range at {
 		for i := range list {
 			if len(list[i].all) == 0 {
-				all = append(all, Consumed{Message: *list[i].m})
+				all = append(all, Consumed{Message: list[i].m})
 			}
 		}
 	}
@@ -127,7 +127,7 @@ func weight(parts []trail.SamplePart, at int64) float64 {
 func ByMessage(messages []trail.Message) []Consumed {
 	all := make([]Consumed, len(messages))
 	for i := range messages {
-		all[i].Message, all[i].Weight = messages[i], 1
+		all[i].Message, all[i].Weight = &messages[i], 1
 	}
 	return all
 }
@@ -144,9 +144,10 @@ func Copies(s *trail.Sample) []Consumed {
 	all := make([]Consumed, 0, len(s.Messages))
 	for i := range s.Messages {
 		m := &s.Messages[i]
-		c := Consumed{Message: *m, Weight: 1}
+		c := Consumed{Message: m, Weight: 1}
 		if f := known[[2]string{m.ID, m.Owner()}]; f != nil {
 			c = *f
+			c.Message = new(*f.Message)
 			c.ReconsumeTimes, c.Position, c.OriginTopic = m.ReconsumeTimes, m.Position, m.OriginTopic
 			c.AppendedMicros = m.AppendedMicros
 		}

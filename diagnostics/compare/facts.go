@@ -43,7 +43,7 @@ const (
 // FactOf returns the attributes of a message that the trail records. width is the size of a time bucket in
 // microseconds, or 0 to omit the Time attribute.
 func FactOf(m *Consumed, width int64) Fact {
-	x := &m.Message
+	x := m.Message
 	f := Fact{ID: x.ID}
 	add := func(name, value string) { f.Attributes = append(f.Attributes, Attribute{name, clip(value)}) }
 	known := func(name, value string) {

@@ -67,10 +67,10 @@ topic payments > group mail: 100, 1 a second, 0 failed, recorded
 // followed returns an order that billing received, and the payment that it sent in response.
 func followed(i int) []compare.Consumed {
 	trace := fmt.Sprint("trace", i)
-	order := compare.Consumed{Message: trail.Message{ID: fmt.Sprint("o", i), Topic: "orders", TraceIn: trace,
+	order := compare.Consumed{Message: &trail.Message{ID: fmt.Sprint("o", i), Topic: "orders", TraceIn: trace,
 		ProducerClient: "10.0.0.1@11#5", ReceivedMicros: 10, AppendedMicros: 20, AckedMicros: 30}, Weight: 1,
 		Group: "billing", ClientID: "pay-1@77@1@y", SentMicros: 40, SettledMicros: 20 + int64(i)}
-	payment := compare.Consumed{Message: trail.Message{ID: fmt.Sprint("p", i), Topic: "payments", TraceIn: trace,
+	payment := compare.Consumed{Message: &trail.Message{ID: fmt.Sprint("p", i), Topic: "payments", TraceIn: trace,
 		ProducerClient: "pay-1@77@0@x", ReceivedMicros: 50, AppendedMicros: 60, AckedMicros: 57}, Weight: 1}
 	return []compare.Consumed{order, payment}
 }

@@ -14,13 +14,12 @@ import (
 )
 
 // The cost of a garbage collection depends on the memory that holds pointers, and buffers hold none. The heap may
-// therefore grow by garbagePerScanned times that memory between collections, and at least by minGarbage. The minimum
-// keeps a small heap from being collected and returned to the system constantly, which is expensive on virtual machines.
+// therefore grow by as much as that memory between collections, and at least by minGarbage. The minimum keeps a small
+// heap from being collected and returned to the system constantly, which is expensive on virtual machines.
 const (
-	garbagePerScanned = 2
-	minGarbage        = 128 << 20
-	minGCPercent      = 25
-	maxGCPercent      = 1600
+	minGarbage   = 128 << 20
+	minGCPercent = 25
+	maxGCPercent = 1600
 )
 
 const (
@@ -74,7 +73,7 @@ func Govern(ctx context.Context, l *Limits, log *slog.Logger) {
 
 // gcPercent returns the value of GOGC for a heap with the given live and scanned bytes.
 func gcPercent(live, scanned int64) int {
-	garbage := max(garbagePerScanned*scanned, minGarbage)
+	garbage := max(scanned, minGarbage)
 	return int(min(max(100*garbage/max(live, 1), minGCPercent), maxGCPercent))
 }
 

@@ -81,7 +81,7 @@ func TestGarbageFollowsTheScannedHeap(t *testing.T) {
 	for _, c := range []struct {
 		live, scanned int64
 		want          int
-	}{{0, 0, maxGCPercent}, {128 << 20, 8 << 20, 100}, {1 << 30, 1 << 30, 200}, {4 << 30, 8 << 20, minGCPercent}} {
+	}{{0, 0, maxGCPercent}, {128 << 20, 8 << 20, 100}, {1 << 30, 1 << 30, 100}, {4 << 30, 8 << 20, minGCPercent}} {
 		if got := gcPercent(c.live, c.scanned); got != c.want {
 			t.Errorf("%+v: GOGC is %d", c, got)
 		}

@@ -107,7 +107,7 @@ func letterFacts(letters []inspect.DeadLetter, known, consumed []compare.Consume
 		d := &letters[i]
 		m, ok := traced[letterMessageID(d)]
 		if !ok {
-			m = &compare.Consumed{Group: d.Group, Message: trail.Message{
+			m = &compare.Consumed{Group: d.Group, Message: &trail.Message{
 				ID: letterMessageID(d), Topic: message.DeadPrefix + d.Group, OriginTopic: d.Topic, Tag: d.Tags,
 				Broker: d.Broker, BodyBytes: uint32(d.Bytes), ReconsumeTimes: d.Attempts}}
 			for key := range message.Keys(d.Keys) {

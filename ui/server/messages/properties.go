@@ -28,7 +28,7 @@ func readProperties(c *call.Call, facts [][]compare.Fact,
 	for n, side := range sides {
 		out.Of += len(side)
 		for i := range side[:min(len(side), maxPropertyReads)] {
-			m := &side[i].Message
+			m := side[i].Message
 			denied, known := forbidden[m.Destination()]
 			if !known {
 				denied = c.MayRead([]byte(m.Destination())) != nil
