@@ -10,7 +10,7 @@ import (
 
 // Consumed is a message together with its outcome in one consumer group.
 type Consumed struct {
-	*trail.Message // shared by the values for all groups
+	*trail.Message // shared between consumer groups, so it must not be modified
 	// Weight is the number of messages that this sampled message represents.
 	Weight float64
 	Group  string // empty if no group received the message, or if the value comes from ByMessage

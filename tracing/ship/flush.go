@@ -28,11 +28,11 @@ func (s *Shipper) Flush(ctx context.Context) error {
 // Sizes of blocks.
 const (
 	busyRows       = 20_000 // the shipper counts as busy while it writes such a block, and during the pause after it
-	worthwhileRows = 75_000 // the fixed cost of a write no longer matters
+	worthwhileRows = 75_000 // such a block is flushed without a pause, because the fixed cost of its write is small
 )
 
-// FlushForQuery is like Flush, but does not wait while the shipper is busy. A result needs dozens of queries, and under
-// heavy traffic each would wait for a block of its own. The rows that it misses count as lag.
+// FlushForQuery is like Flush, but does not wait while the shipper is busy. One console request makes dozens of
+// queries, and under heavy traffic each would wait for a separate write. Rows that are not written yet count as lag.
 func (s *Shipper) FlushForQuery(ctx context.Context) error {
 	if s.busy() {
 		s.requestFlush(time.Now().UnixMicro())
@@ -43,7 +43,7 @@ func (s *Shipper) FlushForQuery(ctx context.Context) error {
 
 func (s *Shipper) busy() bool { return time.Now().UnixMicro() < s.root().busyUntil.Load() }
 
-// root returns the shipper that New returned.
+// root returns the parent of a partLog shipper, and otherwise s.
 func (s *Shipper) root() *Shipper { return cmp.Or(s.leadership.parent, s) }
 
 // requestFlush asks this shipper, and the partLog shipper that it may be running, to write everything recorded up to a

@@ -95,7 +95,7 @@ func (s *Shipper) save() error {
 // write inserts the block's rows and then its ship_log rows, which mark the block as complete.
 func (s *Shipper) write(ctx context.Context, token string) error {
 	if s.block.Rows() >= busyRows {
-		if time.Since(time.UnixMicro(s.shippedTo())) < trail.UsualLag { // rows that were held longer are worth the wait
+		if time.Since(time.UnixMicro(s.shippedTo())) < trail.UsualLag { // otherwise queries would miss too much, so they wait
 			s.held.Store(0)
 			s.root().busyUntil.Store(math.MaxInt64)
 		}

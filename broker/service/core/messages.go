@@ -56,7 +56,7 @@ func (s *Store) indexed(v message.View) bool {
 	if q == nil {
 		return false
 	}
-	rows, _ := q.Rows(nil, v.QueueOffset(), 1) // after an error, the entry decides
+	rows, _ := q.Rows(nil, v.QueueOffset(), 1) // after an error, the caller checks the log entry instead
 	return len(rows) == 1 && rows[0].Pos == v.Position() && int(rows[0].Size) == len(v) && rows[0].Sum == v.EnvelopeSum() &&
 		v.BodyIntact()
 }
