@@ -3,7 +3,7 @@
 .PHONY: test test-integration test-all test-deps prepare library
 .PHONY: lint lint-go lint-web unit unit-go unit-web smoke
 .PHONY: tools lint-extra race no-race integration incidents browser states e2e secured recordings
-.PHONY: tools-all lint-darwin exhaustive more-clients live-incidents workloads versions sharded real-servers simulation sim injected chaos chaos-quick fuzz upgrade backup containers installed arm
+.PHONY: tools-all lint-darwin exhaustive more-clients live-incidents workloads versions sharded real-servers simulation sim injected chaos chaos-quick fuzz upgrade backup migrate containers installed arm
 MAKEFLAGS += --no-print-directory
 
 GO      ?= go
@@ -68,7 +68,7 @@ TEST        := lint unit smoke
 # nodes of the live tests miss their heartbeats.
 INTEGRATION := +lint-extra race no-race integration incidents 'browser -j2'
 ALL         := chaos-quick exhaustive '+simulation -j2' +lint-darwin live-incidents more-clients backup upgrade \
-               'versions OF=all' sharded real-servers 'fuzz FUZZ=2s' containers installed arm
+               migrate 'versions OF=all' sharded real-servers 'fuzz FUZZ=2s' containers installed arm
 
 test: ## lint, unit tests and one end-to-end pass; needs only Go and Node
 	@test/scripts/stages.sh $(TEST)
@@ -214,6 +214,10 @@ upgrade: bin/contrail ## rolling upgrade from the first release and back under l
 
 backup: library ## backup and restore of three nodes under load, to a directory and to an S3 store
 	@test/scripts/backup.sh
+
+migrate: library ## Java applications move from Apache RocketMQ 5.5 and 4.9, with and without ACL; APACHE=5.5.0-acl runs one
+	$(GOTEST) -count=1 -tags exhaustive ./test/migrate -run TestApplicationsCompile
+	test/scripts/ownnet.sh $(GO) test -v -timeout 0 -count=1 -tags exhaustive ./test/migrate -run 'TestMigration/$(APACHE)' $(FLAGS)
 
 containers: bin/contrail ## the Helm chart and the Compose files; needs helm, kube-apiserver, kubectl, etcd, docker-compose and root
 	@test/scripts/containers.sh

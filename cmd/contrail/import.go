@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
@@ -23,9 +24,35 @@ import (
 // importer runs "import", which copies metadata from a RocketMQ cluster (the source) into this cluster.
 type importer struct {
 	*brokerClient
+	sourceFlags
+	apply bool
+}
+
+// sourceFlags name a RocketMQ cluster and the user with which to access it.
+type sourceFlags struct {
 	from                  rocketmq.Cluster
 	accessKey, secretFile string
-	apply                 bool
+}
+
+func (t *sourceFlags) define(f *pflag.FlagSet) {
+	f.StringVar(&t.from.NameServers, "from", "",
+		"name servers of the source cluster, such as 10.0.0.1:9876;10.0.0.2:9876 (required)")
+	f.StringVar(&t.from.Name, "from-cluster", "", "name of the source cluster, if its name servers know several")
+	f.StringVar(&t.accessKey, "from-access-key", "", "user for the source cluster, if it has access control")
+	f.StringVar(&t.secretFile, "from-secret-file", "", "file that holds the secret of --from-access-key")
+}
+
+// credentials reads the secret. The result is empty if no user was named.
+func (t *sourceFlags) credentials() (as wire.Credentials, err error) {
+	if (t.accessKey == "") != (t.secretFile == "") {
+		return as, errors.New("--from-access-key and --from-secret-file must be used together")
+	}
+	if as.AccessKey = t.accessKey; as.AccessKey != "" {
+		if as.SecretKey, err = config.ReadSecret(t.secretFile); err != nil {
+			return as, fmt.Errorf("--from-secret-file: %w", err)
+		}
+	}
+	return as, nil
 }
 
 // importResult is the outcome of importing one topic, consumer group, user or broker setting.
@@ -60,11 +87,7 @@ func importCommand() *cobra.Command {
 	f := c.Flags()
 	t.useBroker(c)
 	t.outputFlag(f)
-	f.StringVar(&t.from.NameServers, "from", "",
-		"name servers of the source cluster, such as 10.0.0.1:9876;10.0.0.2:9876 (required)")
-	f.StringVar(&t.from.Name, "from-cluster", "", "name of the source cluster, if its name servers know several")
-	f.StringVar(&t.accessKey, "from-access-key", "", "user for the source cluster, if it has access control")
-	f.StringVar(&t.secretFile, "from-secret-file", "", "file that holds the secret of --from-access-key")
+	t.define(f)
 	f.BoolVar(&t.apply, "yes", false, "import instead of doing a dry run")
 	return c
 }
@@ -73,15 +96,12 @@ func (t *importer) run(out io.Writer) error {
 	if t.from.NameServers == "" {
 		return errors.New("--from is required: the name servers of the source cluster")
 	}
-	if (t.accessKey == "") != (t.secretFile == "") {
-		return errors.New("--from-access-key and --from-secret-file must be used together")
+	as, err := t.credentials()
+	if err != nil {
+		return err
 	}
-	if t.accessKey != "" {
-		secret, err := config.ReadSecret(t.secretFile)
-		if err != nil {
-			return fmt.Errorf("--from-secret-file: %w", err)
-		}
-		t.from.As = wire.Credentials{AccessKey: t.accessKey, SecretKey: secret}
+	if as.AccessKey != "" {
+		t.from.As = as
 	}
 	chosen, err := t.selectedGroups()
 	if err != nil {

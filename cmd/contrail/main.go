@@ -62,7 +62,7 @@ func rootCommand() *cobra.Command {
 	connect.Define(c)
 	c.AddCommand(serveCommand(), configCommand(), clusterCommand(), topicCommand(), groupCommand(), userCommand(),
 		messageCommand(), scheduleCommand(), txnCommand(), dlqCommand(), importCommand(), logCommand(), engineCommand())
-	c.AddCommand(schemaCommand(), mcpCommand())
+	c.AddCommand(schemaCommand(), mcpCommand(), migrateCommand())
 	c.AddCommand(compareCommand(), mapCommand(), tokenCommand(), teamCommand(), replayCommand(), maskingCommand())
 	c.AddCommand(reconcileCommand(), statementsCommand())
 	c.AddCommand(messages.ProduceCommand(), messages.ConsumeCommand())

@@ -37,6 +37,8 @@ type ClusterOptions struct {
 	Proxied    bool        // traffic between the nodes passes through a FaultyProxy
 	Before     func(*Node) // if not nil, it is called before a node's first start
 	Trail      string      // trail.engine; empty: off
+	// As signs the requests that find the leaders. It is needed if access control is enforced.
+	As wire.Identity
 	// TrailOf, if not nil, returns the whole trail section of a node in YAML, and replaces Trail.
 	TrailOf func(id int) string
 }
@@ -321,7 +323,7 @@ func (c *Cluster) end() {
 
 // Leads reports whether the node responds as the leader of group.
 func (n *Node) Leads(group string) bool {
-	c := rpc.Client{Addr: n.Brokers[group], Timeout: 2 * time.Second}
+	c := rpc.Client{Addr: n.Brokers[group], Timeout: 2 * time.Second, As: n.c.opts.As}
 	defer c.Close()
 	f, err := c.Do(wire.AllTopicConfig,
 		[]rpc.Field{{Name: "_ctrlRelayed", Value: group}, {Name: "_ctrlFrom", Value: "127.0.0.1:1"}}, nil)

@@ -229,6 +229,17 @@ var Sections = []Section{
 			updateMasking, clusterOnly, call.Unmasked, asChange("masking.set"),
 			"Set or delete a topic's masking rule"},
 	}},
+	{"Migration", []Operation{
+		{"migration", "/migration", getJSON(admin.Migration),
+			view, clusterOnly, call.Metadata, onlyDenials,
+			"Show the state of the migration from Apache RocketMQ"},
+		{"previewMigration", "/migration/preview", postJSON(admin.PreviewMigration),
+			migrate, clusterOnly, call.Metadata, onlyDenials,
+			"Check the Apache cluster, or show what a step of the migration would do"},
+		{"migrate", "/migration/steps", postJSON(admin.Migrate),
+			migrate, clusterOnly, call.Metadata, asChange("cluster.migrate"),
+			"Start a step of the migration"},
+	}},
 	{"Replays", []Operation{
 		{"previewReplay", "/groups/:group/replays/preview", postJSON(history.PreviewReplay).upTo(history.MaxReplayRequest),
 			updateGroup, forTeams, call.KeysOrBodies, onlyDenials,

@@ -39,6 +39,7 @@ var (
 	updateGroup   = permission{users: changers, changes: true, subject: api.KindGroup}
 	updateTopic   = permission{users: changers, changes: true, subject: api.KindTopic}
 	updateMasking = permission{users: changers, changes: true, superTo: "change masking rules"}
+	migrate       = permission{users: changers, changes: true, superTo: "run a migration"}
 	updateTeams   = permission{users: changers, changes: true, superTo: "change teams"}
 )
 

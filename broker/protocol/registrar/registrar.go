@@ -88,15 +88,20 @@ func (r *Registrar) SetID(id int64, term uint64) {
 	changed := r.member.ID != id || r.member.Term != term
 	r.member.ID, r.member.Term = id, term
 	r.mu.Unlock()
-	if !changed {
-		return
+	if changed {
+		r.Refresh()
 	}
+}
+
+// Refresh sends a full registration to all name servers in the background.
+func (r *Registrar) Refresh() {
 	for _, s := range r.sessions {
 		s.enqueue(everything)
 	}
 }
 
-func (r *Registrar) currentMember() namesrv.Member {
+// Member returns the broker as it is currently registered.
+func (r *Registrar) Member() namesrv.Member {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.member
@@ -131,7 +136,7 @@ func (r *Registrar) Close() {
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
-			_ = s.server.Unregister(r.currentMember()) // on failure, the registration expires
+			_ = s.server.Unregister(r.Member()) // on failure, the registration expires
 		}()
 		gone = append(gone, done)
 	}

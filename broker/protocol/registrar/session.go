@@ -57,7 +57,7 @@ func (s *session) run() {
 	for {
 		select {
 		case now := <-tick.C:
-			if s.known.Load() && now.Sub(last) < registerInterval && s.server.Knows(s.registrar.currentMember()) {
+			if s.known.Load() && now.Sub(last) < registerInterval && s.server.Knows(s.registrar.Member()) {
 				continue
 			}
 			s.register()
@@ -88,7 +88,7 @@ func (s *session) register() {
 		err = remote.connect()
 	}
 	if err == nil {
-		err = s.server.Register(s.registrar.currentMember(), s.registrar.topics.Topics())
+		err = s.server.Register(s.registrar.Member(), s.registrar.topics.Topics())
 	}
 	s.known.Store(err == nil)
 	switch {
@@ -110,7 +110,7 @@ func (s *session) sendChanges(names map[string]bool) {
 		}
 		topics = append(topics, t)
 	}
-	if err := s.server.Changed(s.registrar.currentMember(), topics); err != nil {
+	if err := s.server.Changed(s.registrar.Member(), topics); err != nil {
 		s.known.Store(false)
 		s.registrar.log.Warn("cannot send topic changes to the name server; the next registration will include them", "nameServer", s.server.String(),
 			"err", err)

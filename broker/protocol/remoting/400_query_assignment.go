@@ -108,10 +108,21 @@ type queueData struct {
 	ReadQueues int32  `json:"readQueueNums"`
 }
 
-// route fetches the topic's route, trying each name server in turn. It returns false if none responded.
+// route fetches the topic's route. During a migration, Apache's name servers come first if they list this broker for the
+// topic. It returns false if no name server responded.
 func (s *Server) route(topic string) ([]queueData, bool) {
-	for _, addr := range s.svc.NameServers() {
-		c := rpc.Client{Addr: addr, Timeout: routeTimeout, As: s.opts.Guard.Identity(), TLS: s.opts.Peers}
+	if s.opts.ApacheNameServers != nil {
+		data, _ := routeFrom(s.opts.ApacheNameServers(), rpc.Client{Timeout: routeTimeout}, topic)
+		if slices.ContainsFunc(data, func(d queueData) bool { return d.Broker == s.opts.Broker }) {
+			return data, true
+		}
+	}
+	return routeFrom(s.svc.NameServers(), rpc.Client{Timeout: routeTimeout, As: s.opts.Guard.Identity(), TLS: s.opts.Peers}, topic)
+}
+
+// routeFrom tries each name server in turn.
+func routeFrom(servers []string, c rpc.Client, topic string) ([]queueData, bool) {
+	for _, c.Addr = range servers {
 		f, err := c.Do(wire.RouteInfo,
 			[]rpc.Field{{Name: "topic", Value: topic}, {Name: "acceptStandardJsonOnly", Value: "true"}}, nil)
 		var r struct {

@@ -57,6 +57,8 @@ type Options struct {
 	TLSOnly bool
 	Nodes   func(netip.Addr) bool
 	Peers   *tls.Config
+	// ApacheNameServers returns the name servers that know the queues of both clusters during a migration. It is optional.
+	ApacheNameServers func() []string
 	// Guard authenticates and authorizes requests. If it is nil, everything is allowed.
 	Guard *access.Guard
 	// Users serves requests that manage users and policies. If it is nil, access control is

@@ -70,6 +70,8 @@ type Options struct {
 	ReplayRule func(*policy.Compiled) (*engine.Replay, error)
 	// DeliverReplay passes a batch of a replay to a broker group. If it is nil, there are no replays.
 	DeliverReplay replay.DeliverFunc
+	// Migration runs a migration from Apache RocketMQ. It is optional.
+	Migration Migration
 	// Omitted returns the broker groups that have no replica on this node. It is optional.
 	Omitted func() []string
 	// HeavyQueryLimit, if not 0, lowers MaxHeavyQueries on a node with little memory.

@@ -65,7 +65,7 @@ func (s *Secrets) count() (users, receivers SecretCounts) {
 		for _, u := range rules.Users {
 			s.users.add(s.Users.Guard.Sealer().KeyOf(u.Name, u.Secret))
 		}
-		for _, o := range state.List(policy.KindReceiver) {
+		for _, o := range withSecrets(state) {
 			for _, sealed := range sealedFields(&o) {
 				s.receivers.add(s.Registry.Sealer.KeyOf(sealName(o.Name), sealed))
 			}
@@ -100,7 +100,12 @@ func (u *Users) AwaitReadable(ctx context.Context) {
 // replayWait limits AwaitReadable, so that a node whose key is lost still starts without a leader.
 const replayWait = 10 * time.Second
 
-// sealedFields returns the encrypted values of a stored receiver.
+// withSecrets returns the receivers and the migration, which stores its secret under the same field name.
+func withSecrets(s *registry.State) []registry.Object {
+	return slices.Concat(s.List(policy.KindReceiver), s.List(registry.KindMigration))
+}
+
+// sealedFields returns the encrypted values of one of the objects of withSecrets.
 func sealedFields(o *registry.Object) (all [][]byte) {
 	var r policy.StoredReceiver
 	_ = json.Unmarshal(o.Spec, &r) // policy.Load reports invalid objects
@@ -142,7 +147,7 @@ const rotationActor = "contrail (key rotation)"
 // keeps any fields that a newer version has added.
 func (s *Secrets) receiverEdits() (edits []registry.Edit) {
 	text := func(b []byte) []byte { return base64.StdEncoding.AppendEncode(nil, b) }
-	for _, o := range s.Registry.Current().List(policy.KindReceiver) {
+	for _, o := range withSecrets(s.Registry.Current()) {
 		spec := o.Spec
 		for _, sealed := range sealedFields(&o) {
 			if resealed, changed := s.Registry.Sealer.Reseal(sealName(o.Name), sealed); changed {

@@ -191,6 +191,7 @@ func (n *node) startRemoting(b *broker) error {
 		TLS: n.tls, TLSOnly: n.conf.Remoting.TLS == config.TLSEnforcing, Nodes: n.peers.has,
 		Peers: n.peerTLS(), Retention: n.changeRetention, RetentionLoss: n.retentionLossHandler(b),
 		Audit: n.remotingAudit(), Deleted: n.forgetDeleted, Controls: n.serveControls,
+		ApacheNameServers: n.apacheNameServers,
 	})
 	if err != nil {
 		return fmt.Errorf("%w (remoting.listen)", err)
@@ -209,7 +210,8 @@ func (n *node) startRemoting(b *broker) error {
 		Term: b.svc.Shard().Term()}
 	reg := registrar.Start(m, n.nameServers(), b.svc.Admin, n.log)
 	b.registrar.Store(reg)
-	b.svc.Admin.OnTopicChange(reg.Changed)
+	changed := n.followMigration(b, reg)
+	b.svc.Admin.OnTopicChange(func(names ...string) { changed.Store(true); reg.Changed(names...) })
 	first := b == n.brokers.first() // record start and stop once per node, not once per broker group
 	if first {
 		b.record(journal.NewEvent(journal.NodeStarted, "node", n.conf.Node, "version", Version, trail.DetailJournal,

@@ -59,6 +59,7 @@ func (n *node) startConsole() error {
 		Mapping:  n.conf.Console.OIDC.Mapping(),
 		Findings: n.diagnosis.report.Load, Registry: &n.objects, TestReceiver: n.receiverTester(),
 		BasePath:        n.conf.Console.BasePath,
+		Migration:       n.migration(),
 		ReplayRule:      n.ruleReplayer(),
 		DeliverReplay:   n.deliverReplay,
 		Controls:        consoleControls{n, operator.Client},

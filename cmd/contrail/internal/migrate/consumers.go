@@ -1,0 +1,166 @@
+package migrate
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/state/message"
+)
+
+const codeConsumerNotOnline = 206
+
+type connection struct {
+	ID       string `json:"clientId"`
+	Language string `json:"language"`
+	Version  int32  `json:"version"`
+}
+
+// A reader is a consumer group as one broker sees it.
+type reader struct {
+	name    string
+	Clients []connection `json:"connectionSet"`
+	Model   string       `json:"messageModel"`
+}
+
+func (r *reader) broadcasts() bool { return r.Model == "BROADCASTING" }
+
+func (s *server) reader(group string) (reader, error) {
+	r := reader{name: group}
+	err := s.get(&r, wire.ConsumerConnections, "consumerGroup", group)
+	if rejected(err, codeConsumerNotOnline) {
+		err = nil
+	}
+	return r, err
+}
+
+// readers returns the groups that subscribe to a topic or have offsets in it, except those in ignore.
+func (s *server) readers(topic string, ignore []string) (all []reader, err error) {
+	var who struct{ GroupList []string }
+	if err := s.get(&who, wire.TopicConsumeByWho, "topic", topic); err != nil {
+		return nil, err
+	}
+	if owner, ok := message.OwnerOf(topic); ok && len(who.GroupList) == 0 {
+		who.GroupList = []string{owner}
+	}
+	slices.Sort(who.GroupList)
+	for _, name := range who.GroupList {
+		if service.IsSystemGroup(name) || slices.Contains(ignore, name) {
+			continue
+		}
+		r, err := s.reader(name)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, r)
+	}
+	return all, nil
+}
+
+// A report is a consumer's own description of its state.
+type report struct {
+	ordered, orderKnown bool
+	offsets             map[service.QueueKey]int64 // of the queues that it reads
+}
+
+func (s *server) report(group, client string) (report, error) {
+	r, err := s.do(wire.ConsumerRunningInfo, nil, "consumerGroup", group, "clientId", client, "jstackEnable", false)
+	if err != nil {
+		return report{}, blocker("no-report", "group", group, "client", client, "error", err.Error())
+	}
+	return parseReport(r.body), nil
+}
+
+// A ConsumerRunningInfo is not JSON, because its maps have objects as keys. Some clients put those in quotes.
+var (
+	reportedOrder = regexp.MustCompile(`"PROP_CONSUME_?ORDERLY":\s*"?(true|false)`)
+	reportedQueue = regexp.MustCompile(`(\{[^{}]*\})"?:\s*\{[^{}]*"commitOffset":\s*(-?\d+)`)
+)
+
+func parseReport(body []byte) report {
+	r := report{offsets: map[service.QueueKey]int64{}}
+	if m := reportedOrder.FindSubmatch(body); m != nil {
+		r.ordered, r.orderKnown = string(m[1]) == "true", true
+	}
+	for _, m := range reportedQueue.FindAllStringSubmatch(string(body), -1) {
+		var q service.QueueKey
+		if wire.Unmarshal([]byte(strings.ReplaceAll(m[1], `\"`, `"`)), &q) == nil {
+			r.offsets[q], _ = strconv.ParseInt(m[2], 10, 64)
+		}
+	}
+	return r
+}
+
+// A backlog describes the messages of a topic on some brokers.
+type backlog struct {
+	end     int64            // sum of the queues' end offsets
+	total   int64            // sum of groups
+	groups  map[string]int64 // unconsumed messages, if there are any
+	unread  bool             // a broker has messages but no group for them
+	offline []string         // those of groups that have no consumer
+}
+
+func backlogOf(brokers []*server, topic string, ignore []string) (backlog, error) {
+	l := backlog{groups: map[string]int64{}}
+	for _, b := range holders(brokers, topic) {
+		spans := map[int32][2]int64{}
+		for q := range max(b.topics[topic].ReadQueues, b.topics[topic].WriteQueues) {
+			from, to, err := b.span(topic, q)
+			if err != nil {
+				return l, err
+			}
+			if l.end += to; to > from {
+				spans[q] = [2]int64{from, to}
+			}
+		}
+		if len(spans) == 0 {
+			continue
+		}
+		readers, err := b.readers(topic, ignore)
+		if err != nil {
+			return l, err
+		}
+		l.unread = l.unread || len(readers) == 0
+		for _, r := range readers {
+			n, err := b.lag(&r, topic, spans)
+			if err != nil {
+				return l, err
+			}
+			if n > 0 {
+				l.total, l.groups[r.name] = l.total+n, l.groups[r.name]+n
+			}
+			if n > 0 && len(r.Clients) == 0 && !slices.Contains(l.offline, r.name) {
+				l.offline = append(l.offline, r.name)
+			}
+		}
+	}
+	return l, nil
+}
+
+// lag counts the messages in spans that a group has not consumed. Broadcasting consumers keep their own offsets, so each
+// of them is asked.
+func (s *server) lag(r *reader, topic string, spans map[int32][2]int64) (n int64, err error) {
+	if !r.broadcasts() {
+		for q, span := range spans {
+			at, err := s.committed(r.name, topic, q)
+			if err != nil {
+				return 0, err
+			}
+			n += max(0, span[1]-max(span[0], at))
+		}
+		return n, nil
+	}
+	for _, c := range r.Clients {
+		report, err := s.report(r.name, c.ID)
+		if err != nil {
+			return 0, err
+		}
+		for q, span := range spans {
+			n += max(0, span[1]-max(span[0], report.offsets[service.QueueKey{Topic: topic, Broker: s.name, QueueID: q}]))
+		}
+	}
+	return n, nil
+}

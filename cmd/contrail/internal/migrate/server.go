@@ -1,0 +1,212 @@
+package migrate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/protocol/rpc"
+	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/state/catalog"
+	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/rocketmq"
+)
+
+const (
+	requestTimeout = 10 * time.Second
+	workers        = 16 // concurrent requests of a scan or a check
+)
+
+// A server is a broker or name server of either cluster. Its requests may run concurrently.
+type server struct {
+	ctx    context.Context
+	name   string
+	client rpc.Client               // template for connections; without an address if the broker has no master
+	topics map[string]catalog.Topic // filled by loadTopics
+
+	mu   sync.Mutex
+	idle []*rpc.Client
+}
+
+type response struct {
+	body   []byte
+	offset int64 // the field offset, or nextBeginOffset of a pull
+}
+
+// do sends a request, whose fields are pairs of a name and a value. The response is also valid after a rejection.
+func (s *server) do(code int32, body []byte, pairs ...any) (r response, err error) {
+	if err := s.ctx.Err(); err != nil {
+		return r, err
+	}
+	if s.client.Addr == "" {
+		return r, blocker("no-master", "broker", s.name)
+	}
+	var fields []rpc.Field
+	for pair := range slices.Chunk(pairs, 2) {
+		fields = append(fields, rpc.Field{Name: pair[0].(string), Value: fmt.Sprint(pair[1])})
+	}
+	c := new(s.client)
+	s.mu.Lock()
+	if n := len(s.idle) - 1; n >= 0 {
+		c, s.idle = s.idle[n], s.idle[:n]
+	}
+	s.mu.Unlock()
+	f, err := c.Do(code, fields, body)
+	if err != nil {
+		s.close() // the other connections are probably broken too
+		return r, blocker("unreachable", "server", s.name, "error", err.Error())
+	}
+	r.body = slices.Clone(f.Body)
+	r.offset, _ = strconv.ParseInt(f.String("offset")+f.String("nextBeginOffset"), 10, 64)
+	if f.Code != 0 {
+		err = &admin.BrokerError{Code: int(f.Code),
+			Text: fmt.Sprintf("%s rejected request %d: %.300s", s.name, code, strings.TrimSpace(string(f.Remark)))}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.idle = append(s.idle, c)
+	return r, err
+}
+
+func (s *server) close() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, c := range s.idle {
+		c.Close()
+	}
+	s.idle = nil
+}
+
+// rejected reports whether err is a response with one of the codes.
+func rejected(err error, codes ...int) bool {
+	r, ok := errors.AsType[*admin.BrokerError](err)
+	return ok && slices.Contains(codes, r.Code)
+}
+
+// get sends a request and decodes the body of its response.
+func (s *server) get(into any, code int32, pairs ...any) error {
+	r, err := s.do(code, nil, pairs...)
+	if err != nil {
+		return err
+	}
+	if err := wire.Unmarshal(r.body, into); err != nil {
+		return fmt.Errorf("cannot parse the response of %s to request %d: %w", s.name, code, err)
+	}
+	return nil
+}
+
+// request is the server's admin.Request.
+func (s *server) request(code int32, fields ...rpc.Field) ([]byte, error) {
+	var pairs []any
+	for _, f := range fields {
+		pairs = append(pairs, f.Name, f.Value)
+	}
+	r, err := s.do(code, nil, pairs...)
+	return r.body, err
+}
+
+func (s *server) loadTopics() error {
+	var all struct {
+		Table map[string]catalog.Topic `json:"topicConfigTable"`
+	}
+	err := admin.Request(s.request).Pages(wire.AllTopicConfig, func(b []byte) error { return wire.Unmarshal(b, &all) })
+	s.topics = all.Table
+	return err
+}
+
+func (s *server) config() (map[string]string, error) {
+	b, err := s.request(wire.BrokerConfig)
+	return rocketmq.ParseProperties(b), err
+}
+
+// runtime is the part of a broker's statistics that a migration needs.
+type runtime struct {
+	Version       int32 `json:"brokerVersion"`
+	SecondsBehind int64 `json:"timerReadBehind"`   // how late the broker delivers timers
+	Unread        int64 `json:"timerOffsetBehind"` // timers that are not in its wheel yet
+}
+
+func (s *server) runtime() (runtime, error) {
+	var r struct{ Table runtime }
+	err := s.get(&r, wire.BrokerRuntimeInfo)
+	return r.Table, err
+}
+
+func (r runtime) before(version string) bool { return r.Version < wire.VersionOrdinal(version) }
+
+// span returns the offset of a queue's first message, and the offset after its last.
+func (s *server) span(topic string, queue int32) (from, to int64, err error) {
+	end, err := s.do(wire.MaxOffset, nil, "topic", topic, "queueId", queue)
+	if err != nil || end.offset <= 0 {
+		return 0, 0, err
+	}
+	start, err := s.do(wire.MinOffset, nil, "topic", topic, "queueId", queue)
+	return max(0, start.offset), end.offset, err
+}
+
+// committed returns a group's offset in a queue, or -1 if it has none.
+func (s *server) committed(group, topic string, queue int32) (int64, error) {
+	r, err := s.do(wire.QueryConsumerOffset, nil, "consumerGroup", group, "topic", topic, "queueId", queue,
+		"setZeroIfNotFound", false)
+	if rejected(err, service.CodeQueryNotFound) {
+		return -1, nil
+	}
+	return r.offset, err
+}
+
+// scan calls each for the messages of a queue, from an offset to the queue's end at the time of the call.
+func (s *server) scan(topic string, queue int32, from int64, each func(message.View) error) error {
+	const withSubscription = 4
+	first, end, err := s.span(topic, queue)
+	if err != nil {
+		return err
+	}
+	for at := max(from, first); at < end; {
+		r, err := s.do(wire.PullMessage, nil, "consumerGroup", "TOOLS_CONSUMER", "topic", topic, "queueId", queue,
+			"queueOffset", at, "maxMsgNums", 32, "sysFlag", withSubscription, "commitOffset", 0, "suspendTimeoutMillis", 0,
+			"subscription", "*", "subVersion", 0, "expressionType", "TAG")
+		if r.offset <= at { // a rejection with a later offset means that retention has deleted the messages
+			return errors.Join(fmt.Errorf("cannot read %s, queue %d, at offset %d", topic, queue, at), err)
+		}
+		for len(r.body) > 0 {
+			v, err := message.Parse(r.body)
+			if err == nil && v.QueueOffset() < end {
+				err = each(v)
+			}
+			if err != nil {
+				return err
+			}
+			r.body = r.body[len(v):]
+		}
+		at = r.offset
+	}
+	return nil
+}
+
+func (s *server) send(d *message.Draft, maxRetries int32) error {
+	_, err := s.do(wire.SendMessage, d.Body, "producerGroup", "contrail-migrate", "topic", string(d.Topic),
+		"defaultTopic", service.DefaultTopic, "defaultTopicQueueNums", 1, "queueId", d.QueueID, "sysFlag", d.SysFlag,
+		"bornTimestamp", d.BornTime, "flag", d.Flag, "properties", string(d.Properties), "reconsumeTimes", d.ReconsumeTimes,
+		"maxReconsumeTimes", maxRetries)
+	return err
+}
+
+// setPerm changes a topic's permission. A broker keeps the attributes that a request does not mention.
+func (s *server) setPerm(t catalog.Topic, perm int32) error {
+	_, err := s.do(wire.UpdateTopic, nil, "topic", t.Name, "defaultTopic", service.DefaultTopic, "readQueueNums", t.ReadQueues,
+		"writeQueueNums", t.WriteQueues, "perm", perm, "topicFilterType", t.FilterType, "topicSysFlag", t.SysFlag, "order", t.Order)
+	if err == nil {
+		t.Perm = perm
+		s.topics[t.Name] = t
+	}
+	return err
+}
+
+func writable(t catalog.Topic) bool { return t.Perm&catalog.PermWrite != 0 && t.WriteQueues > 0 }

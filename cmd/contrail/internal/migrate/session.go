@@ -1,0 +1,190 @@
+package migrate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/protocol/namesrv"
+	"github.com/contrailmq/contrail/broker/protocol/rpc"
+	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/state/catalog"
+	"github.com/contrailmq/contrail/broker/state/registry"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+)
+
+// A session holds the connections to both clusters for one piece of work.
+type session struct {
+	*Engine
+	ctx         context.Context
+	src         source
+	registered  namesrv.ClusterInfo
+	nameServers []*server
+	old, own    []*server
+	groups      []inspect.BrokerGroup // parallel to own
+}
+
+// connect finds the masters of both clusters, and adds new Apache brokers to s.src.
+func (s *session) connect() (err error) {
+	var as wire.Identity
+	if s.src.AccessKey != "" {
+		secret, err := s.Registry.Unseal(registry.MigrationName, s.src.Secret)
+		if err != nil {
+			return blocker("denied", "error", err.Error())
+		}
+		as = wire.Credentials{AccessKey: s.src.AccessKey, SecretKey: secret}
+	}
+	apache := func(name, addr string) *server {
+		return &server{ctx: s.ctx, name: name, client: rpc.Client{Addr: addr, Timeout: requestTimeout, As: as}}
+	}
+	if s.groups, err = s.Own.Groups(nil); err != nil {
+		return err
+	}
+	for _, g := range s.groups {
+		b := &server{ctx: s.ctx, name: g.Name}
+		if i := slices.IndexFunc(g.Members, func(m inspect.BrokerMember) bool { return m.ID == g.Leader }); i >= 0 {
+			b.client = admin.BrokerAt(g.Members[i].Addr, requestTimeout)
+		}
+		s.own = append(s.own, b)
+	}
+	for _, addr := range admin.Addresses(s.src.NameServers) {
+		n := apache(addr, addr)
+		s.nameServers = append(s.nameServers, n)
+		if err := n.get(&s.registered, wire.ClusterInfo); errors.As(err, new(*admin.BrokerError)) {
+			return blocker("not-a-name-server", "server", addr, "error", err.Error())
+		} else if err != nil {
+			return err
+		}
+	}
+	clusters := map[string][]string{}
+	for name, b := range s.registered.Brokers {
+		if !s.isOwn(b) {
+			clusters[b.Cluster] = append(clusters[b.Cluster], name)
+		}
+	}
+	if s.src.Cluster == "" && len(clusters) == 1 {
+		s.src.Cluster = names(clusters)[0]
+	}
+	s.src.Brokers = slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.src.Brokers, clusters[s.src.Cluster]))))
+	if len(s.src.Brokers) == 0 && !s.Registry.Current().Migrating() {
+		if len(clusters) == 0 {
+			return blocker("no-brokers", "servers", s.src.NameServers)
+		}
+		return blocker("choose-cluster", "clusters", list(names(clusters)))
+	}
+	for _, name := range s.src.Brokers {
+		s.old = append(s.old, apache(name, s.registered.Brokers[name].Addrs["0"]))
+	}
+	return nil
+}
+
+// isOwn reports whether a registered broker is one of this cluster's broker groups.
+func (s *session) isOwn(b namesrv.BrokerData) bool {
+	for _, g := range s.groups {
+		for _, addr := range b.Addrs {
+			if slices.ContainsFunc(g.Members, func(m inspect.BrokerMember) bool { return m.Addr == addr }) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (s *session) close() {
+	for _, b := range slices.Concat(s.nameServers, s.old, s.own) {
+		b.close()
+	}
+}
+
+func loadTopics(brokers ...[]*server) error {
+	for _, b := range slices.Concat(brokers...) {
+		if err := b.loadTopics(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// holders returns the brokers that have a topic.
+func holders(brokers []*server, topic string) []*server {
+	return slices.DeleteFunc(slices.Clone(brokers), func(b *server) bool { return b.topics[topic].Name == "" })
+}
+
+// settings returns the topics and consumer groups that applications have on some brokers.
+func settings(brokers ...*server) (admin.Settings, error) {
+	all := admin.NewSettings()
+	for _, b := range brokers {
+		if err := all.Add(b.name, b.request); err != nil {
+			return all, err
+		}
+	}
+	for name := range all.Topics {
+		// Apache's proxy creates the second one for itself.
+		if strings.HasPrefix(name, catalog.SystemPrefix) || name == "DefaultHeartBeatSyncerTopic" {
+			delete(all.Topics, name)
+		}
+	}
+	delete(all.Groups, "CID_DefaultHeartBeatSyncerTopic")
+	return all, nil
+}
+
+// original returns a topic's settings on an Apache broker, with the permission that it had before the migration.
+func (s *session) original(b *server, name string) catalog.Topic {
+	t := b.topics[name]
+	if u, version := load[undo](s.Registry.Current(), kindUndo, undoName(name, b.name)); version != 0 {
+		t.Perm = u.Before.Perm
+	}
+	return t
+}
+
+// senders returns the Apache brokers that took a topic's sends before the migration, and their number of queues.
+func (s *session) senders(name string) (brokers []*server, queues int32) {
+	for _, b := range s.old {
+		if t := s.original(b, name); writable(t) {
+			brokers, queues = append(brokers, b), queues+t.WriteQueues
+		}
+	}
+	return brokers, queues
+}
+
+// remember records how to undo a change to a topic on an Apache broker, unless that is recorded already.
+func (s *session) remember(b *server, topic string) error {
+	if _, ok := s.Registry.Current().Get(kindUndo, undoName(topic, b.name)); ok {
+		return nil
+	}
+	return s.save(s.ctx, Actor, edit(kindUndo, undoName(topic, b.name), 0, undo{b.client.Addr, b.topics[topic]}))
+}
+
+// restore undoes the change to a topic on an Apache broker, and deletes its record.
+func (s *session) restore(b *server, topic string) error {
+	t := s.original(b, topic)
+	if err := b.setPerm(t, t.Perm); err != nil {
+		return err
+	}
+	return s.save(s.ctx, Actor, registry.Edit{Kind: kindUndo, Name: undoName(topic, b.name)})
+}
+
+// noteOf converts an error to a note.
+func noteOf(err error) note {
+	if n, ok := errors.AsType[note](err); ok {
+		return n
+	}
+	// Version 4 has no response code for a failed authentication, and only names the exception.
+	if rejected(err, service.CodeNoPermission) || strings.Contains(err.Error(), "AclException") {
+		return blocker("denied", "error", err.Error())
+	}
+	return blocker("failed", "error", err.Error())
+}
+
+// list joins the first few names, and counts the others.
+func list(all []string) string {
+	const most = 8
+	if len(all) > most {
+		return fmt.Sprintf("%s (+%d)", strings.Join(all[:most], ", "), len(all)-most)
+	}
+	return strings.Join(all, ", ")
+}

@@ -1,0 +1,48 @@
+package node
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/protocol/registrar"
+	"github.com/contrailmq/contrail/broker/protocol/rpc"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/migrate"
+)
+
+// announceInterval bounds the time until Apache's name servers hear of a new leader.
+const announceInterval = 100 * time.Millisecond
+
+func (n *node) migration() *migrate.Engine {
+	meta := n.metaBroker()
+	return &migrate.Engine{Registry: &n.objects, Own: admin.Client{Addr: meta.store.String(), By: migrate.Actor},
+		Cluster: n.conf.Cluster, NameServers: n.conf.ClientNameServers(meta.store), Enforces: n.guard.Enforces(),
+		Leads: func() bool { return n.started.Load() && meta.svc.Leads() }, Log: n.log}
+}
+
+// followMigration registers a replica with Apache's name servers during a migration, in the role that it has in reg. For
+// the meta group, it also runs the migration's steps. Set the result to true after each change of a topic.
+func (n *node) followMigration(b *broker, reg *registrar.Registrar) *atomic.Bool {
+	changed := new(atomic.Bool)
+	a := &migrate.Announcer{Registry: &n.objects, Catalog: b.svc.Admin, Member: reg.Member, Log: n.log}
+	stop := rpc.Repeat(announceInterval, func(time.Time) { a.Update(changed.Swap(false)) })
+	b.onStop(func(context.Context) error { stop(); a.Close(); return nil })
+	if b != n.metaBroker() {
+		return changed
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	engine, done := n.migration(), make(chan struct{})
+	go func() { defer close(done); engine.Run(ctx) }()
+	b.onStop(func(context.Context) error {
+		cancel()
+		select {
+		case <-done:
+		case <-time.After(time.Second): // a request to Apache is still waiting for its response
+		}
+		return nil
+	})
+	return changed
+}
+
+func (n *node) apacheNameServers() []string { return migrate.NameServers(n.objects.Current()) }

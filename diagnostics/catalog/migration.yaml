@@ -1,0 +1,270 @@
+# Notes about a migration from Apache RocketMQ. The codes are used in cmd/contrail/internal/migrate.
+
+# The state of the migration.
+not-joined:
+  en: "No migration is running. To start one, check the Apache cluster and then join it."
+  zh: "当前没有进行中的迁移。请先检查（check）Apache 集群，再加入（join）。"
+some-shifted:
+  en: "{shifted:number} of {topics:count|topic|topics} fully shifted to Contrail. Next: shift the others."
+  zh: "{topics:number} 个主题中已有 {shifted:number} 个完全切到 Contrail。下一步：切换其余主题。"
+all-shifted:
+  en: "All topics are shifted to Contrail. Next: carry the scheduled messages and dead letters, and then finish."
+  zh: "所有主题都已切到 Contrail。下一步：搬运（carry）定时消息和死信，然后收尾（finish）。"
+finished:
+  en: "The Apache brokers were found empty and can be stopped. Next: replace the proxy and the name servers, and then leave."
+  zh: "Apache Broker 已确认排空，可以停止。下一步：替换 Proxy 和 NameServer，然后退出（leave）。"
+maybe-on-apache:
+  en: "a migration is running and only Contrail's share was searched, so the message may be on an Apache broker"
+  zh: "迁移进行中，只查询了 Contrail 承担的部分，消息可能在 Apache Broker 上"
+
+# Failures of any step.
+failed:
+  en: "A request failed: {error}"
+  zh: "请求失败：{error}"
+unreachable:
+  en: "{server} does not respond, so its state is unknown. Check that it is running and that the Contrail nodes can reach it ({error})."
+  zh: "{server} 没有响应，状态未知。请确认它正在运行，且 Contrail 节点可以访问（{error}）。"
+no-master:
+  en: "Broker {broker} has no master, so what it holds is unknown. Start it, or name it with --stopped if it is an Apache broker that is gone for good."
+  zh: "Broker {broker} 没有 Master，其中的数据未知。请启动它；如果是已永久下线的 Apache Broker，请用 --stopped 指明。"
+denied:
+  en: "Access was denied. Give check or join the access key and secret of an Apache administrator (--from-access-key, --from-secret-file). Cause: {error}"
+  zh: "访问被拒绝。请在 check 或 join 时提供 Apache 管理员的 AccessKey 和密钥（--from-access-key、--from-secret-file）。原因：{error}"
+not-a-name-server:
+  en: "{server} does not answer as a name server, whose usual port is 9876 ({error})."
+  zh: "{server} 的响应不像 NameServer，NameServer 的常用端口是 9876（{error}）。"
+no-brokers:
+  en: "No Apache broker is registered with {servers}. Name the Apache cluster's name servers, and start its brokers."
+  zh: "{servers} 上没有注册任何 Apache Broker。请填写 Apache 集群的 NameServer，并启动其 Broker。"
+choose-cluster:
+  en: "Choose one of these Apache clusters with --from-cluster: {clusters}."
+  zh: "请用 --from-cluster 从这些 Apache 集群中选择一个：{clusters}。"
+other-cluster:
+  en: "A migration from cluster {cluster} is running. Leave it before you start another."
+  zh: "正在从集群 {cluster} 迁移。请先退出（leave），再开始新的迁移。"
+forget-broker:
+  en: "Unless it is registered, broker {broker} is no longer checked, and what it holds is given up."
+  zh: "只要 Broker {broker} 未注册，就不再检查它，其中的数据将被放弃。"
+no-report:
+  en: "Consumer {client} of {group} does not report its queues. Check it, or go on without it with --ignore-group ({error})."
+  zh: "{group} 的消费者 {client} 没有上报队列。请检查它，或用 --ignore-group 跳过（{error}）。"
+
+# Check and join.
+cluster-clash:
+  en: "Both clusters are named {cluster}, so Apache's tools would change both. Start Contrail with another name (the setting cluster) and an empty data directory."
+  zh: "两个集群都叫 {cluster}，Apache 的工具会同时修改两者。请换一个名称（配置项 cluster），并用空的数据目录启动 Contrail。"
+broker-clash:
+  en: "Both clusters have a broker named {broker}, and one would replace the other in the routes. Start Contrail with other names (the setting broker, or brokers under replication.nodes) and an empty data directory."
+  zh: "两个集群都有名为 {broker} 的 Broker，它们会在路由中互相覆盖。请换用其他名称（配置项 broker，或 replication.nodes 下的 brokers），并用空的数据目录启动 Contrail。"
+broker:
+  en: "Apache broker {broker} at {address} runs {version}."
+  zh: "Apache Broker {broker}（{address}）的版本是 {version}。"
+setting-differs:
+  en: "{name} is {theirs} on Apache and {ours} here ({setting})."
+  zh: "{name} 在 Apache 上是 {theirs}，在这里是 {ours}（{setting}）。"
+users-needed:
+  en: "Contrail enforces access control, so producers and consumers need their users here before the first shift. contrail import copies those of ACL 2.0; create the others with contrail user create."
+  zh: "Contrail 已强制访问控制，首次切换前须在这里创建生产者和消费者的用户。ACL 2.0 的用户可用 contrail import 导入，其余请用 contrail user create 创建。"
+access-open:
+  en: "Contrail does not enforce access control (access.mode), so any client can use the shifted topics."
+  zh: "Contrail 未强制访问控制（access.mode），任何客户端都能使用已切换的主题。"
+unsupported-topic:
+  en: "{topic} cannot be shifted: it is static, lite or of an unknown type, or the name server fixes its queues. Move it with the manual's two-cluster procedure."
+  zh: "{topic} 无法切换：它是静态主题、轻量主题或未知类型，或者 NameServer 固定了它的队列。请按手册中的双集群方案迁移。"
+ignored-attribute:
+  en: "{topic}: {attribute}."
+  zh: "{topic}：{attribute}。"
+producers-unknown:
+  en: "The producers of {broker} are unknown ({error})."
+  zh: "无法获取 {broker} 的生产者（{error}）。"
+proxy-clients:
+  en: "Clients behind Apache's proxy are not listed. They follow the proxy's routes."
+  zh: "经 Apache Proxy 接入的客户端未列出，它们跟随 Proxy 的路由。"
+join:
+  en: "Register {groups} with {servers}, and create the missing consumer groups. No topic moves yet."
+  zh: "把 {groups} 注册到 {servers}，并创建缺少的消费组。此时不会切换任何主题。"
+
+# The plan of a shift.
+too-many-topics:
+  en: "{count:number} topics would shift at the same time, and the limit is {limit:number}. Name fewer, or wait for the others."
+  zh: "将有 {count:number} 个主题同时切换，上限是 {limit:number}。请减少主题，或等其他主题完成。"
+no-topic:
+  en: "Apache cluster {cluster} has no application topic named {topic}. Check the name."
+  zh: "Apache 集群 {cluster} 中没有名为 {topic} 的业务主题。请检查名称。"
+shared-topic:
+  en: "{topic} is also in cluster {cluster}, which this migration does not change. Remove it there first."
+  zh: "{topic} 也存在于集群 {cluster}，本次迁移不会修改该集群。请先从那里移除。"
+not-writable:
+  en: "{topic} is not writable on Apache, so it has no sends to shift. contrail import copies its settings."
+  zh: "{topic} 在 Apache 上不可写，没有可切换的流量。可用 contrail import 导入其配置。"
+order-unknown:
+  en: "It is unknown whether {topic} needs its order, because not every group has a running consumer that reports it. Shift it with --ordered or --unordered."
+  zh: "并非每个消费组都有在线消费者上报消费方式，无法判断 {topic} 是否需要保序。切换时请指定 --ordered 或 --unordered。"
+order-fixed:
+  en: "Shift {topic} back before you change whether it is ordered."
+  zh: "请先把 {topic} 切回，再修改是否保序。"
+ordered-share:
+  en: "{topic} is ordered, and a share would map its keys to other queues. Shift all of its sends."
+  zh: "{topic} 是顺序主题，按比例切换会把 Key 映射到其他队列。请一次切换全部流量。"
+pause-too-short:
+  en: "The pause needs {pause:duration}, but --max-pause is {limit:duration}. Raise it."
+  zh: "暂停需要 {pause:duration}，而 --max-pause 是 {limit:duration}。请调大。"
+unchanged:
+  en: "{topic} has not been shifted, so nothing changes."
+  zh: "{topic} 尚未切换，无需改动。"
+resume:
+  en: "Continue the running shift of {topic}."
+  zh: "继续 {topic} 正在进行的切换。"
+keep:
+  en: "Keep {share}% of the sends of {topic} on Contrail, and cancel any running shift."
+  zh: "保持 {topic} 有 {share}% 的发送流量在 Contrail，并取消正在进行的切换。"
+back:
+  en: "Send all new messages of {topic} to Apache, in about {wait:duration}. Contrail still delivers those that it holds."
+  zh: "约 {wait:duration}后，{topic} 的新消息全部发往 Apache。Contrail 中已有的消息仍会投递。"
+shift-all:
+  en: "Send all new messages of {topic} to Contrail and make it read-only on Apache, in about {wait:duration}. Sending does not pause, and the order is not kept."
+  zh: "约 {wait:duration}后，{topic} 的新消息全部发往 Contrail，该主题在 Apache 上变为只读。发送不暂停，不保证顺序。"
+shift-share:
+  en: "Send {share}% of the new messages of {topic} to Contrail, in about {wait:duration}. That is the nearest share that its queues allow."
+  zh: "约 {wait:duration}后，{topic} 有 {share}% 的新消息发往 Contrail。这是按队列数能达到的最接近的比例。"
+shift-ordered:
+  en: "Make {topic} read-only on Apache, and then send it to broker group {home}. To keep the order, sends fail for about {pause:duration}, or until the backlog (now {backlog:number}) is consumed."
+  zh: "先把 {topic} 在 Apache 上设为只读，再发往 Broker 组 {home}。为保证顺序，发送会失败约 {pause:duration}，或直到堆积（当前 {backlog:number} 条）消费完。"
+back-ordered:
+  en: "Send {topic} to Apache again. To keep the order, sends fail for about {pause:duration}, or until the backlog (now {backlog:number}) is consumed."
+  zh: "把 {topic} 切回 Apache。为保证顺序，发送会失败约 {pause:duration}，或直到堆积（当前 {backlog:number} 条）消费完。"
+pause-limit:
+  en: "If a pause reaches {limit:duration}, the topic opens again where it was. Producers other than Java's may need one more route poll to resume."
+  zh: "暂停达到 {limit:duration}后，主题会在原集群恢复写入。非 Java 生产者可能要再拉取一次路由才能恢复。"
+narrow:
+  en: "{topic} is on several brokers of version 4, which cannot reopen in one step. Its pause has no time limit, and it can return only to {broker}."
+  zh: "{topic} 分布在多个 4.x Broker 上，它们无法同时恢复写入。因此暂停没有时间上限，且只能切回到 {broker}。"
+offline-backlog:
+  en: "These groups have a backlog in {topic} and no connected consumer, which can keep the pause from ending: {groups}. Start them, or use --ignore-group."
+  zh: "这些消费组在 {topic} 有堆积但没有在线消费者，可能导致暂停无法结束：{groups}。请启动它们，或使用 --ignore-group。"
+rebalance:
+  en: "Consumers rebalance when the new queues appear, which can repeat messages in flight and leave some consumers with only idle queues. A broadcasting consumer that is offline now will start the new queues at its configured position."
+  zh: "新队列出现时消费者会重平衡，处理中的消息可能重复，部分消费者可能只分到空闲队列。此刻离线的广播消费者，之后会从其配置的起始位置消费新队列。"
+
+# The state of a topic.
+on-apache:
+  en: "Sends go to Apache."
+  zh: "消息发往 Apache。"
+on-contrail:
+  en: "Sends go to Contrail."
+  zh: "消息发往 Contrail。"
+on-both:
+  en: "Sends go to both clusters."
+  zh: "消息同时发往两个集群。"
+preparing:
+  en: "Creating the queues and offsets."
+  zh: "正在创建队列和消费位点。"
+announcing:
+  en: "Adding the new queues to the route."
+  zh: "正在把新队列加入路由。"
+pausing:
+  en: "Pausing the sends."
+  zh: "正在暂停发送。"
+opening:
+  en: "Opening the destination for sends."
+  zh: "正在开放目标集群的写入。"
+closing:
+  en: "Completing the route."
+  zh: "正在完成路由变更。"
+route-pending:
+  en: "Waiting for name server {server} to show the expected queues and permission of {broker}."
+  zh: "等待 NameServer {server} 显示 {broker} 应有的队列和权限。"
+consumers-polling:
+  en: "Waiting {wait:duration} for consumers to find the new queues."
+  zh: "等待 {wait:duration}，让消费者发现新队列。"
+producers-polling:
+  en: "Waiting {wait:duration} for producers to follow the new route."
+  zh: "等待 {wait:duration}，让生产者更新路由。"
+consumer-missing:
+  en: "Waiting for consumer {client} of {group} to read from {broker}. If this takes over a minute, check its network access and its user in Contrail."
+  zh: "等待 {group} 的消费者 {client} 接入 {broker}。如果超过一分钟，请检查其网络以及在 Contrail 中的用户。"
+paused:
+  en: "Sending is paused. Waiting {wait:duration} for all producers to notice."
+  zh: "发送已暂停。等待 {wait:duration}，让所有生产者感知。"
+awaiting-silence:
+  en: "Waiting until no more messages arrive in the old queues."
+  zh: "等待原队列不再收到消息。"
+draining:
+  en: "Waiting for {groups} to consume the old queues."
+  zh: "等待 {groups} 消费完原队列。"
+gave-up:
+  en: "The pause reached {limit:duration} (--max-pause), so the topic is open again where it was. Last state: {reason:phrase}"
+  zh: "暂停达到 {limit:duration}（--max-pause），主题已在原集群恢复写入。最后的状态：{reason:phrase}"
+
+# Carry.
+carry:
+  en: "Copy the dead letters, and the scheduled messages of shifted topics that are due in more than {after:duration}. Cancel the copied timers on Apache."
+  zh: "复制死信，以及已切换主题中 {after:duration}之后才到期的定时消息，并在 Apache 上取消已复制的定时消息。"
+carry-duplicates:
+  en: "A copied message with a delay level arrives twice if its Apache broker is running when it is due. A timer arrives twice only if the carry is interrupted before it is canceled, and stays so until it is due. Old recall handles do not cancel a copy."
+  zh: "已复制的延迟级别消息到期时，如果原 Apache Broker 仍在运行，会投递两次。定时消息只有在取消前搬运中断、且到期前未恢复时才会投递两次。原有的撤回句柄对副本无效。"
+levels-stay:
+  en: "Messages with a delay level stay on {broker} until all of its topics are shifted."
+  zh: "{broker} 的所有主题切换完成前，延迟级别消息不会搬运。"
+too-many-timers:
+  en: "A broker has more than {limit:number} pending timers, which is the limit. Try again when fewer are left."
+  zh: "某个 Broker 待投递的定时消息超过上限 {limit:number} 条。请在数量减少后重试。"
+carrying:
+  en: "Copied {copied:count|message|messages} so far."
+  zh: "目前已复制 {copied:number} 条消息。"
+carried:
+  en: "Copied {copied:count|message|messages}. Already copied: {present:number}. Left on Apache because they are due soon or not shifted: {left:number}."
+  zh: "已复制 {copied:number} 条消息，{present:number} 条此前已复制，{left:number} 条因即将到期或主题未切换而留在 Apache。"
+carry-refused:
+  en: "Copied {copied:count|message|messages}, but Contrail rejected {refused:number}, which stay on Apache. Remove the cause and carry again: {error}"
+  zh: "已复制 {copied:number} 条消息，另有 {refused:number} 条被 Contrail 拒绝，仍留在 Apache。请排除原因后再次搬运：{error}"
+
+# Finish and leave.
+has-topics:
+  en: "{broker} still takes sends. Shift {topics}."
+  zh: "{broker} 仍在接收消息。请切换 {topics}。"
+has-transactions:
+  en: "{broker} has not confirmed {count:count|transaction|transactions} as decided. Keep the producers running until its next check."
+  zh: "{broker} 还有 {count:number} 个事务未确认结束。请保持生产者运行，等待下一次回查。"
+has-backlog:
+  en: "{broker} has a backlog of {count:number} for {groups}. Wait, or use --ignore-group for a group that is no longer used."
+  zh: "{broker} 上 {groups} 还有 {count:number} 条堆积。请等待；已废弃的消费组可用 --ignore-group 跳过。"
+has-held:
+  en: "{broker} holds {scheduled:count|scheduled message|scheduled messages} and {dead:count|dead letter|dead letters} without a copy. Carry them, and wait for those that are due soon."
+  zh: "{broker} 还有 {scheduled:number} 条定时消息和 {dead:number} 条死信未复制。请搬运，并等待即将到期的消息投递。"
+last-due:
+  en: "The last scheduled message on {broker} is due at {at:time}."
+  zh: "{broker} 上最后一条定时消息将于 {at:time} 到期。"
+still-arriving:
+  en: "Messages are still arriving on {broker}. Try again, and look for a producer that does not follow the routes."
+  zh: "{broker} 仍有消息写入。请重试，并排查未跟随路由的生产者。"
+pops-unknown:
+  en: "{broker} keeps popped messages in RocksDB, where they cannot be counted. Wait for your longest invisible time and retry delay before you stop it."
+  zh: "{broker} 把 Pop 消息的状态保存在 RocksDB 中，无法统计。停止前请等待最长的不可见时间和重试间隔。"
+no-readers:
+  en: "No group reads these topics on {broker}, and their messages are not copied: {topics}."
+  zh: "{broker} 上的这些主题没有消费组，其中的消息不会复制：{topics}。"
+empty:
+  en: "{broker} is empty and can be stopped."
+  zh: "{broker} 已排空，可以停止。"
+stop-before:
+  en: "Stop {broker} before {at:time}, or it will deliver messages that Contrail also delivers."
+  zh: "请在 {at:time} 之前停止 {broker}，否则它会与 Contrail 重复投递消息。"
+finish:
+  en: "Register all of Contrail's topics with Apache's name servers. Then point the proxy's address at Contrail's gRPC port, stop the Apache brokers, and point the name servers' address at {servers}."
+  zh: "把 Contrail 的全部主题注册到 Apache 的 NameServer。随后请把 Proxy 的地址指向 Contrail 的 gRPC 端口，停止 Apache Broker，再把 NameServer 的地址指向 {servers}。"
+leave:
+  en: "Unregister from {servers}, and delete the migration's state."
+  zh: "从 {servers} 注销，并删除迁移状态。"
+leave-clients:
+  en: "A client that still uses Apache's name servers at {servers} will no longer find Contrail."
+  zh: "仍在使用 Apache NameServer（{servers}）的客户端将找不到 Contrail。"
+leave-topics:
+  en: "Contrail takes sends of {topics}. Finish the migration, or shift them back."
+  zh: "Contrail 仍在接收 {topics} 的消息。请完成迁移（finish），或把它们切回。"
+leave-messages:
+  en: "{broker} still has messages to deliver (backlog: {backlog:number}, scheduled: {scheduled:number}, open transactions: {transactions:number}). Wait until they are consumed."
+  zh: "{broker} 还有消息待投递（堆积 {backlog:number}，定时 {scheduled:number}，未决事务 {transactions:number}）。请等待消费完成。"
+undo-by-hand:
+  en: "This change to Apache remains. To undo it, stop the topic's producers, let it drain, and run: {command}"
+  zh: "对 Apache 的这项修改仍然保留。如需撤销，请停止该主题的生产者，待消费完后执行：{command}"

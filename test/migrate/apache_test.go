@@ -1,0 +1,119 @@
+//go:build exhaustive
+
+package migrate
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/base/testenv"
+	"github.com/contrailmq/contrail/broker/protocol/rpc"
+	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/test/harness"
+)
+
+// The user of both clusters, if they have access control.
+const user, secret = "rocketmq", "a-secret-that-only-tests-have"
+
+var topics = []string{"normal", "ordered", "returning", "txn", "scheduled"}
+
+// apache is a name server and the brokers old-1 and old-2 of the cluster Apache.
+type apache struct {
+	java       harness.JavaProject
+	nameServer string
+	names      *harness.Client
+	brokers    []*harness.Client
+}
+
+func write(t *testing.T, path, text string) string {
+	t.Helper()
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+func port(addr string) string {
+	_, p, _ := net.SplitHostPort(addr)
+	return p
+}
+
+// startApache starts a cluster with the topics. lastLevel is the delay of level 18.
+func startApache(t *testing.T, version string, acl bool, lastLevel time.Duration) *apache {
+	a := &apache{java: harness.Java(t, "apache", version), nameServer: testenv.FreeAddr(t)}
+	start := func(class, config string) *harness.Client {
+		home := t.TempDir()
+		for _, name := range []string{"namesrv", "broker"} {
+			write(t, home+"/conf/logback_"+name+".xml", `<configuration><root level="OFF"/></configuration>`)
+		}
+		write(t, home+"/conf/plain_acl.yml", fmt.Sprintf("accounts:\n- {accessKey: %s, secretKey: %s, admin: true}\n", user, secret))
+		args := []string{"-Xmx384m", "-XX:MaxDirectMemorySize=1g", "-Drocketmq.home.dir=" + home,
+			"-Drocketmq.broker.diskSpaceWarningLevelRatio=0.99"}
+		for _, name := range []string{"java.lang", "java.nio", "sun.nio.ch", "jdk.internal.misc", "jdk.internal.ref"} {
+			args = append(args, "--add-opens=java.base/"+name+"=ALL-UNNAMED")
+		}
+		args = append(args, "org.apache.rocketmq."+class, "-c", write(t, home+"/conf/server.conf", config))
+		server := harness.StartClient(t, a.java.Command(t, args...)...)
+		server.AwaitText("boot success")
+		return server
+	}
+	a.names = start("namesrv.NamesrvStartup", "listenPort="+port(a.nameServer))
+	for i := 1; i <= 2; i++ {
+		c := rpc.Client{Addr: brokerAddr(), Timeout: time.Minute}
+		config := fmt.Sprintf(`brokerClusterName=Apache
+brokerName=old-%d
+brokerIP1=127.0.0.1
+namesrvAddr=%s
+listenPort=%s
+haListenPort=%s
+mappedFileSizeCommitLog=67108864
+maxHashSlotNum=10000
+maxIndexNum=100000
+transactionTimeOut=2000
+transactionCheckInterval=3000
+messageDelayLevel=%s%.0fs
+`, i, a.nameServer, port(c.Addr), port(testenv.FreeAddr(t)), strings.Repeat("1s ", 17), lastLevel.Seconds())
+		if acl {
+			c.As = wire.Credentials{AccessKey: user, SecretKey: secret}
+			config += fmt.Sprintf(`aclEnable=true
+authenticationEnabled=true
+authenticationMetadataProvider=org.apache.rocketmq.auth.authentication.provider.LocalAuthenticationMetadataProvider
+authorizationEnabled=true
+authorizationMetadataProvider=org.apache.rocketmq.auth.authorization.provider.LocalAuthorizationMetadataProvider
+initAuthenticationUser={"username":%q,"password":%q}
+innerClientAuthenticationCredentials={"accessKey":%[1]q,"secretKey":%[2]q}
+`, user, secret)
+		}
+		a.brokers = append(a.brokers, start("broker.BrokerStartup", config))
+		for _, topic := range topics {
+			var fields []rpc.Field
+			for name, value := range map[string]string{"topic": topic, "defaultTopic": "TBW102", "readQueueNums": "2",
+				"writeQueueNums": "2", "perm": "6", "topicFilterType": "SINGLE_TAG", "order": "false"} {
+				fields = append(fields, rpc.Field{Name: name, Value: value})
+			}
+			if f, err := c.Do(wire.UpdateTopic, fields, nil); err != nil {
+				t.Fatal(err)
+			} else if f.Code != 0 {
+				t.Fatalf("creating %s: %s", topic, f.Remark)
+			}
+		}
+		c.Close()
+	}
+	return a
+}
+
+var lastBrokerPort = 2000
+
+// brokerAddr returns an address outside the range of testenv.FreeAddr, because a broker also uses neighboring ports.
+func brokerAddr() string {
+	lastBrokerPort += 10
+	return fmt.Sprint("127.0.0.1:", lastBrokerPort)
+}

@@ -1,0 +1,309 @@
+//go:build exhaustive
+
+package migrate
+
+import (
+	"context"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/base/testenv"
+	"github.com/contrailmq/contrail/broker/protocol/rpc"
+	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/test/harness"
+)
+
+var (
+	poll  = flag.Duration("poll", 2*time.Second, "the clients' route polling interval; 30s is their default")
+	trial = flag.Duration("trial", 0, "only start Apache, Contrail and the applications, and keep them running this long")
+)
+
+type note struct {
+	Code   string
+	Values map[string]string
+}
+
+// result has the fields of both a plan and a status.
+type result struct {
+	Joined  bool
+	Notes   []note
+	Undo    []string
+	Carry   struct{ Note note }
+	Clients []struct{ Role, Group string }
+	Brokers []struct{ Name, State string }
+	Topics  []struct {
+		Name, Phase string
+		Ordered     bool
+		Share       int
+		Note        note
+	}
+}
+
+func (r *result) has(code string) bool {
+	return slices.ContainsFunc(r.Notes, func(n note) bool { return n.Code == code })
+}
+
+// fixture is both clusters and the applications.
+type fixture struct {
+	*testing.T
+	apache  *apache
+	cluster *harness.Cluster
+	apps    *harness.Client
+	console string
+	from    []string // the flags that name the Apache cluster
+	began   time.Time
+}
+
+func (f *fixture) command(args ...string) []string {
+	return slices.Concat([]string{harness.Binary(f), "migrate"}, args, []string{"--output", "json", "--server", "http://" + f.console})
+}
+
+func (f *fixture) try(args ...string) (r result, err error) {
+	ctx, cancel := context.WithTimeout(f.Context(), testenv.Timeout+6**poll)
+	defer cancel()
+	line := f.command(args...)
+	cmd := exec.CommandContext(ctx, line[0], line[1:]...)
+	var progress strings.Builder
+	cmd.Stderr = &progress
+	out, err := cmd.Output()
+	if decoding := json.Unmarshal(out, &r); err != nil || decoding != nil {
+		return r, fmt.Errorf("migrate %v: %v\n%s%s", args, err, out, &progress)
+	}
+	if slices.Contains(args, "--yes") {
+		f.Logf("%.0fs: migrate %v\n%s", time.Since(f.began).Seconds(), args, &progress)
+	}
+	return r, nil
+}
+
+func (f *fixture) migrate(args ...string) result {
+	f.Helper()
+	r, err := f.try(args...)
+	if err != nil {
+		f.Fatal(err)
+	}
+	return r
+}
+
+func (f *fixture) blocked(code string, args ...string) result {
+	f.Helper()
+	r, err := f.try(args...)
+	if err == nil || !r.has(code) {
+		f.Fatalf("migrate %v is not blocked by %s: %+v, %v", args, code, r, err)
+	}
+	return r
+}
+
+func (f *fixture) tally(topic string) tally { return tallyOf(f.apps.Output(), topic, "g-"+topic) }
+
+// awaitSends waits for 20 more sends of a topic, the last of them to a broker whose name has the prefix.
+func (f *fixture) awaitSends(topic, prefix string) {
+	f.Helper()
+	before := f.tally(topic).Sent
+	f.apps.Await("sends of "+topic+" to "+prefix, func() error {
+		n := f.tally(topic)
+		return harness.Unless(n.Sent >= before+20 && strings.HasPrefix(n.lastBroker, prefix), "%v", n)
+	})
+}
+
+// awaitNote waits until the status of a topic has a code.
+func (f *fixture) awaitNote(topic, code string) {
+	f.Helper()
+	testenv.Await(f, topic+" to be "+code, func() error {
+		r, err := f.try("status")
+		for _, t := range r.Topics {
+			if t.Name == topic && t.Note.Code == code {
+				return nil
+			}
+		}
+		return fmt.Errorf("%+v, %v", r, err)
+	})
+}
+
+// versions are those of the servers and the clients. Maven Central does not have the servers of 4.9.8.
+var versions = []string{"5.5.0", "4.9.7"}
+
+// TestApplicationsCompile also downloads the servers, which TestMigration cannot do from its network namespace.
+func TestApplicationsCompile(t *testing.T) {
+	for _, version := range versions {
+		harness.Java(t, "apache", version)
+	}
+}
+
+func TestMigration(t *testing.T) {
+	for _, version := range versions {
+		t.Run(version+"-open", func(t *testing.T) { testMigration(t, version, false) })
+		t.Run(version+"-acl", func(t *testing.T) { testMigration(t, version, true) })
+	}
+}
+
+func start(t *testing.T, version string, acl bool, timerDelay, levelDelay time.Duration) *fixture {
+	f := &fixture{T: t, apache: startApache(t, version, acl, levelDelay)}
+	f.from = []string{"--from", f.apache.nameServer}
+	options := harness.ClusterOptions{Extra: harness.FastTransactions}
+	args := []string{fmt.Sprint("-Dpoll=", poll.Milliseconds()), fmt.Sprint("-Dfar=", timerDelay.Milliseconds()),
+		fmt.Sprint("-Drocketmq.client.rebalance.waitInterval=", poll.Milliseconds()*2/3), fmt.Sprint("-Dtimers=", version >= "5"),
+		"contrail.Applications", f.apache.nameServer}
+	if acl {
+		file := write(t, t.TempDir()+"/secret", secret)
+		f.from, args = append(f.from, "--from-access-key", user, "--from-secret-file", file), append(args, user, secret)
+		options.Extra += fmt.Sprintf("access: {mode: enforce, admin: %s, secretFile: %s}\n", user, file)
+		options.As = wire.Credentials{AccessKey: user, SecretKey: secret}
+		t.Setenv("CONTRAIL_ACCESS_KEY", user)
+		t.Setenv("CONTRAIL_SECRET_KEY", secret)
+	}
+	if *trial > 0 {
+		options.Trail = "embedded"
+	}
+	f.cluster = harness.StartCluster(t, options)
+	f.console = f.cluster.Nodes[2].Console
+	f.apps = harness.StartClient(t, f.apache.java.Command(t, args...)...)
+	f.awaitSends("scheduled", "old-")
+	f.awaitSends("scheduled", "old-") // the distant messages are the first 40
+	f.began = time.Now()
+	return f
+}
+
+func testMigration(t *testing.T, version string, acl bool) {
+	// The distant timers become due while Apache runs, and the distant delay levels after it has stopped.
+	timerDelay, levelDelay := 60*time.Second+8**poll+*trial/2, 140*time.Second+18**poll+*trial/2
+	f := start(t, version, acl, timerDelay, levelDelay)
+	if *trial > 0 {
+		t.Logf("contrail migrate check --server http://%s %s", f.console, strings.Join(f.from, " "))
+		time.Sleep(*trial)
+		f.checkLedger()
+		return
+	}
+	f.checkAndJoin(acl)
+
+	f.migrate("shift", "normal", "--share", "20", "--yes")
+	f.awaitSends("normal", "broker-")
+	f.awaitSends("normal", "old-")
+	if undo := f.migrate("status").Undo; len(undo) > 0 {
+		t.Errorf("a share changed Apache: %v", undo)
+	}
+	f.migrate("shift", "normal", "txn", "scheduled", "--yes")
+	f.blocked("leave-topics", "leave")
+	f.migrate("carry", "--due-after", "5s", "--yes")
+	want := map[bool]string{true: "25", false: "5"}[version >= "5"] // 20 timers and 5 dead letters
+	if n := f.migrate("status").Carry.Note; n.Values["copied"] != want {
+		t.Errorf("the first carry: %+v, want %s copies", n, want)
+	}
+
+	// Kill the command, and the node that runs the shift, in the middle of the pause.
+	command := harness.StartClient(t, f.command("shift", "ordered", "returning", "--yes")...)
+	f.awaitNote("ordered", "paused")
+	command.Kill()
+	f.withoutLeader(harness.Groups[0], func() { f.awaitNote("ordered", "on-contrail") })
+	f.migrate("shift", "ordered", "returning", "--yes")
+	f.awaitSends("ordered", "broker-")
+	f.withoutLeader(f.tally("ordered").lastBroker, func() { f.awaitSends("ordered", "broker-") })
+
+	f.awaitSends("returning", "broker-")
+	f.migrate("back", "returning", "txn", "--yes")
+	f.awaitSends("returning", "old-")
+	f.awaitSends("txn", "old-")
+	f.blocked("has-topics", "finish")
+	f.migrate("shift", "returning", "txn", "--yes")
+
+	f.blocked("has-held", "finish")
+	f.migrate("carry", "--due-after", "5s", "--yes", "--no-wait")
+	f.withoutLeader(harness.Groups[0], func() { f.migrate("carry", "--due-after", "5s", "--yes") })
+	f.migrate("carry", "--due-after", "5s", "--yes")
+	if n := f.migrate("status").Carry.Note; n.Code != "carried" || n.Values["copied"] != "0" {
+		t.Errorf("a repeated carry: %+v", n)
+	}
+	time.Sleep(time.Until(f.began.Add(timerDelay))) // a timer that was not canceled now arrives twice
+	testenv.Await(t, "the Apache brokers to be empty", func() error { _, err := f.try("finish"); return err })
+	f.apache.brokers[1].Kill()
+	if r, err := f.try("finish"); err == nil || len(r.Brokers) != 2 || r.Brokers[0].State != "empty" || r.Brokers[1].State != "unknown" {
+		t.Errorf("finish with a broker that is down: %+v, %v", r, err)
+	}
+	if r := f.migrate("finish", "--stopped", "old-2", "--yes"); !r.has("stop-before") {
+		t.Errorf("no warning about the copied delay levels: %+v", r)
+	}
+	f.apache.brokers[0].Kill()
+	for _, topic := range topics {
+		f.awaitSends(topic, "broker-")
+	}
+	time.Sleep(time.Until(f.began.Add(levelDelay)))
+	f.checkLedger()
+	for id, n := range f.tally("scheduled").got {
+		if id < 40 && n != 1 && (id%2 == 1 || version < "5" || strings.Contains(f.apps.Output(), fmt.Sprint("got g-scheduled ", id, " old-"))) {
+			t.Errorf("carried message %d arrived %d times", id, n)
+		}
+	}
+	if out := f.cluster.Nodes[0].Contrail("dlq", "list", "g-dead", "--output", "json"); strings.Count(out, `"uniqKey"`) != 5 {
+		t.Errorf("want 5 dead letters: %s", out)
+	}
+	f.migrate("leave", "--yes")
+	testenv.Await(t, "Contrail to leave the routes", func() error {
+		c := rpc.Client{Addr: f.apache.nameServer, Timeout: time.Second}
+		defer c.Close()
+		r, err := c.Do(wire.RouteInfo, []rpc.Field{{Name: "topic", Value: "normal"}}, nil)
+		return harness.Unless(err == nil && r.Code != 0, "the route exists (%v)", err)
+	})
+}
+
+// checkAndJoin tries bad input before and after the join.
+func (f *fixture) checkAndJoin(acl bool) {
+	f.blocked("not-joined", "shift", "normal")
+	f.blocked("unreachable", "check", "--from", testenv.FreeAddr(f))
+	f.blocked("no-brokers", "check", "--from", f.cluster.Nodes[0].NameServer)
+	if acl {
+		f.blocked("denied", "check", "--from", f.apache.nameServer)
+		f.blocked("denied", slices.Concat([]string{"join"}, f.from[:5], []string{write(f.T, f.TempDir()+"/secret", "not-the-secret")})...)
+	} else {
+		node := harness.Start(f, harness.Options{Trail: "off", Extra: "cluster: Apache\nbroker: old-1\n"})
+		clashing := &fixture{T: f.T, console: node.Console}
+		clashing.blocked("broker-clash", "join", "--from", f.apache.nameServer)
+		clashing.blocked("cluster-clash", "check", "--from", f.apache.nameServer)
+		node.Kill()
+	}
+	r := f.migrate(append([]string{"check"}, f.from...)...)
+	if len(r.Topics) != len(topics) || len(r.Clients) < 8 || !r.has("setting-differs") {
+		f.Errorf("check: %+v", r)
+	}
+	for _, t := range r.Topics {
+		if t.Ordered != (t.Name == "ordered" || t.Name == "returning") {
+			f.Errorf("check: %+v", t)
+		}
+	}
+	join := append([]string{"join", "--route-poll", poll.String()}, f.from...)
+	if f.migrate(join...); f.migrate("status").Joined {
+		f.Fatal("a preview joined")
+	}
+	f.migrate(append(join, "--yes")...)
+	f.blocked("no-topic", "shift", "misspelled")
+	f.blocked("ordered-share", "shift", "ordered", "--share", "50")
+}
+
+// withoutLeader kills the leader of a broker group, and starts it again after during has returned.
+func (f *fixture) withoutLeader(group string, during func()) {
+	leader := f.cluster.Leader(group)
+	f.console = f.cluster.Nodes[leader.ID%3].Console
+	leader.Kill()
+	f.cluster.AwaitLeaders(testenv.Timeout)
+	during()
+	leader.Start()
+}
+
+func (f *fixture) checkLedger() {
+	f.apps.Signal()
+	f.apps.AwaitText("stopped")
+	for _, name := range append(topics, "broadcast") {
+		var n tally
+		f.apps.Await("all messages of "+name, func() error {
+			n = tallyOf(f.apps.Output(), strings.Replace(name, "broadcast", "normal", 1), "g-"+name)
+			return harness.Unless(n.Lost == 0, "%v", n)
+		})
+		if f.Logf("%s: %v", name, n); n.Reordered+n.Invented+n.Early > 0 {
+			f.Errorf("%s: the ledger has faults", name)
+		}
+	}
+}
