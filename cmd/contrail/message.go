@@ -88,8 +88,9 @@ func exportFormat(cmd *cobra.Command, format, file string) string {
 	return strings.ToLower(cmp.Or(format, strings.TrimPrefix(filepath.Ext(file), "."), "csv"))
 }
 
-// warnOmitted prints a warning if the last response covered only some of the broker groups.
+// warnOmitted prints a warning if the last response covered only some of the brokers.
 func (c *consoleClient) warnOmitted(cmd *cobra.Command) {
+	c.warnMigrating(cmd)
 	if c.Omitted != "" {
 		fmt.Fprintf(cmd.ErrOrStderr(), "warning: this node holds no replica of %q, so the topics, backlog and dead "+
 			"letters there are left out; name another node with --server\n", c.Omitted)

@@ -83,6 +83,7 @@ func (c *consoleClient) grep(cmd *cobra.Command, topic string, q url.Values) err
 		}
 		return nil
 	})
+	c.warnMigrating(cmd)
 	if last != nil && c.output == "text" {
 		printCoverage(log, last)
 	}

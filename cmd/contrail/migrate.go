@@ -216,3 +216,10 @@ func printMigrationPlan(w io.Writer, p *api.MigrationPlan) {
 		writeRow(w, c.Role, c.Group, c.ID, c.Language, c.Version)
 	}
 }
+
+// warnMigrating prints a warning if the last response covered only Contrail's share of the traffic.
+func (c *consoleClient) warnMigrating(cmd *cobra.Command) {
+	if c.Migrating && cmd.Parent().Name() != "migrate" {
+		fmt.Fprintln(cmd.ErrOrStderr(), api.MigrationTexts.Text(c.Locale(), "partial", nil))
+	}
+}

@@ -16,6 +16,9 @@ finished:
 maybe-on-apache:
   en: "a migration is running and only Contrail's share was searched, so the message may be on an Apache broker"
   zh: "迁移进行中，只查询了 Contrail 承担的部分，消息可能在 Apache Broker 上"
+partial:
+  en: "A migration is running, so this covers only Contrail's share. Anything missing here may be on an Apache broker."
+  zh: "迁移进行中，这里只包含 Contrail 承担的部分。找不到的内容可能在 Apache Broker 上。"
 
 # Failures of any step.
 failed:

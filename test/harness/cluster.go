@@ -3,12 +3,14 @@ package harness
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"net"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -18,6 +20,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/child"
 	"github.com/contrailmq/contrail/broker/base/testenv"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 )
@@ -325,6 +328,12 @@ func (c *Cluster) end() {
 func (n *Node) Leads(group string) bool {
 	c := rpc.Client{Addr: n.Brokers[group], Timeout: 2 * time.Second, As: n.c.opts.As}
 	defer c.Close()
+	if c.As != nil { // with access control, only nodes may mark a request as relayed
+		var s inspect.Cluster
+		f, err := c.Do(wire.BrokerClusterInfo, nil, nil)
+		return err == nil && json.Unmarshal(f.Body, &s) == nil && slices.ContainsFunc(s.Groups,
+			func(g inspect.BrokerGroup) bool { return g.Name == group && g.Leader == uint64(n.ID) })
+	}
 	f, err := c.Do(wire.AllTopicConfig,
 		[]rpc.Field{{Name: "_ctrlRelayed", Value: group}, {Name: "_ctrlFrom", Value: "127.0.0.1:1"}}, nil)
 	return err == nil && f.Code == 0

@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -26,7 +27,7 @@ var topics = []string{"normal", "ordered", "returning", "txn", "scheduled"}
 type apache struct {
 	java       harness.JavaProject
 	nameServer string
-	names      *harness.Client
+	admin      rpc.Client // for old-2
 	brokers    []*harness.Client
 }
 
@@ -48,6 +49,7 @@ func port(addr string) string {
 
 // startApache starts a cluster with the topics. lastLevel is the delay of level 18.
 func startApache(t *testing.T, version string, acl bool, lastLevel time.Duration) *apache {
+	harness.Binary(t) // build first, while the servers do not take the CPU
 	a := &apache{java: harness.Java(t, "apache", version), nameServer: testenv.FreeAddr(t)}
 	start := func(class, config string) *harness.Client {
 		home := t.TempDir()
@@ -65,7 +67,7 @@ func startApache(t *testing.T, version string, acl bool, lastLevel time.Duration
 		server.AwaitText("boot success")
 		return server
 	}
-	a.names = start("namesrv.NamesrvStartup", "listenPort="+port(a.nameServer))
+	start("namesrv.NamesrvStartup", "listenPort="+port(a.nameServer))
 	for i := 1; i <= 2; i++ {
 		c := rpc.Client{Addr: brokerAddr(), Timeout: time.Minute}
 		config := fmt.Sprintf(`brokerClusterName=Apache
@@ -75,6 +77,7 @@ namesrvAddr=%s
 listenPort=%s
 haListenPort=%s
 mappedFileSizeCommitLog=67108864
+timerFlushIntervalMs=10000
 maxHashSlotNum=10000
 maxIndexNum=100000
 transactionTimeOut=2000
@@ -94,20 +97,27 @@ innerClientAuthenticationCredentials={"accessKey":%[1]q,"secretKey":%[2]q}
 		}
 		a.brokers = append(a.brokers, start("broker.BrokerStartup", config))
 		for _, topic := range topics {
-			var fields []rpc.Field
-			for name, value := range map[string]string{"topic": topic, "defaultTopic": "TBW102", "readQueueNums": "2",
-				"writeQueueNums": "2", "perm": "6", "topicFilterType": "SINGLE_TAG", "order": "false"} {
-				fields = append(fields, rpc.Field{Name: name, Value: value})
-			}
-			if f, err := c.Do(wire.UpdateTopic, fields, nil); err != nil {
-				t.Fatal(err)
-			} else if f.Code != 0 {
-				t.Fatalf("creating %s: %s", topic, f.Remark)
-			}
+			request(t, c, wire.UpdateTopic, "", "topic", topic, "defaultTopic", "TBW102", "readQueueNums", "2",
+				"writeQueueNums", "2", "perm", "6", "topicFilterType", "SINGLE_TAG", "order", "false")
 		}
-		c.Close()
+		a.admin = c
 	}
 	return a
+}
+
+// request sends a request that must succeed. pairs are the names and values of its fields.
+func request(t *testing.T, c rpc.Client, code int32, body string, pairs ...string) {
+	t.Helper()
+	defer c.Close()
+	var fields []rpc.Field
+	for p := range slices.Chunk(pairs, 2) {
+		fields = append(fields, rpc.Field{Name: p[0], Value: p[1]})
+	}
+	if f, err := c.Do(code, fields, []byte(body)); err != nil {
+		t.Fatal(err)
+	} else if f.Code != 0 {
+		t.Fatalf("request %d: %s", code, f.Remark)
+	}
 }
 
 var lastBrokerPort = 2000

@@ -171,7 +171,7 @@ func start(t *testing.T, version string, acl bool, timerDelay, levelDelay time.D
 
 func testMigration(t *testing.T, version string, acl bool) {
 	// The distant timers become due while Apache runs, and the distant delay levels after it has stopped.
-	timerDelay, levelDelay := 60*time.Second+8**poll+*trial/2, 140*time.Second+18**poll+*trial/2
+	timerDelay, levelDelay := 90*time.Second+8**poll+*trial/2, 160*time.Second+24**poll+*trial/2
 	f := start(t, version, acl, timerDelay, levelDelay)
 	if *trial > 0 {
 		t.Logf("contrail migrate check --server http://%s %s", f.console, strings.Join(f.from, " "))
@@ -193,6 +193,10 @@ func testMigration(t *testing.T, version string, acl bool) {
 	want := map[bool]string{true: "25", false: "5"}[version >= "5"] // 20 timers and 5 dead letters
 	if n := f.migrate("status").Carry.Note; n.Values["copied"] != want {
 		t.Errorf("the first carry: %+v, want %s copies", n, want)
+	}
+
+	if version >= "5" {
+		f.giveUpPause()
 	}
 
 	// Kill the command, and the node that runs the shift, in the middle of the pause.
@@ -254,11 +258,12 @@ func testMigration(t *testing.T, version string, acl bool) {
 func (f *fixture) checkAndJoin(acl bool) {
 	f.blocked("not-joined", "shift", "normal")
 	f.blocked("unreachable", "check", "--from", testenv.FreeAddr(f))
-	f.blocked("no-brokers", "check", "--from", f.cluster.Nodes[0].NameServer)
+	f.blocked("not-a-name-server", "check", "--from", f.apache.admin.Addr)
 	if acl {
 		f.blocked("denied", "check", "--from", f.apache.nameServer)
 		f.blocked("denied", slices.Concat([]string{"join"}, f.from[:5], []string{write(f.T, f.TempDir()+"/secret", "not-the-secret")})...)
 	} else {
+		f.blocked("no-brokers", "check", "--from", f.cluster.Nodes[0].NameServer)
 		node := harness.Start(f, harness.Options{Trail: "off", Extra: "cluster: Apache\nbroker: old-1\n"})
 		clashing := &fixture{T: f.T, console: node.Console}
 		clashing.blocked("broker-clash", "join", "--from", f.apache.nameServer)
@@ -279,8 +284,24 @@ func (f *fixture) checkAndJoin(acl bool) {
 		f.Fatal("a preview joined")
 	}
 	f.migrate(append(join, "--yes")...)
+	if out := harness.Contrail(f, "explain", "no-such-key", "--output", "json", "--server", "http://"+f.console); !strings.Contains(out, "Apache") {
+		f.Errorf("a search does not mention Apache: %s", out)
+	}
 	f.blocked("no-topic", "shift", "misspelled")
 	f.blocked("ordered-share", "shift", "ordered", "--share", "50")
+}
+
+// giveUpPause shifts an ordered topic that cannot drain, because one of its groups has no consumer.
+func (f *fixture) giveUpPause() {
+	request(f.T, f.apache.admin, wire.UpdateGroup, `{"groupName":"g-offline"}`)
+	request(f.T, f.apache.admin, wire.UpdateConsumerOffset, "", "consumerGroup", "g-offline", "topic", "ordered", "queueId", "0",
+		"commitOffset", "0")
+	if r, err := f.try("shift", "ordered", "--max-pause", (*poll*7/6 + 11*time.Second).String(), "--yes"); err == nil || !r.has("offline-backlog") {
+		f.Fatalf("the shift ignored a backlog: %+v, %v", r, err)
+	}
+	f.awaitNote("ordered", "gave-up")
+	f.awaitSends("ordered", "old-")
+	request(f.T, f.apache.admin, wire.DeleteGroup, "", "groupName", "g-offline", "cleanOffset", "true")
 }
 
 // withoutLeader kills the leader of a broker group, and starts it again after during has returned.

@@ -141,7 +141,7 @@ func (s *Server) serve(op *Operation, e echo.Context) error {
 	if groups := call.OmittedGroups(c.Omitted); groups != "" && op.Method == http.MethodGet {
 		e.Response().Header().Set(api.OmittedHeader, groups)
 	}
-	if op.needs.users != everyone && s.o.Registry.Current().Migrating() {
+	if s.o.Registry.Current().Migrating() {
 		e.Response().Header().Set(api.MigrationHeader, "true")
 	}
 	c.Store = &call.MessageStore{Broker: c.Broker, Schemas: c.Schemas}

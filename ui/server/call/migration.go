@@ -23,9 +23,9 @@ func (c *Call) MaybeOnApache() string {
 	return api.MigrationTexts.Text(c.Locale, "maybe-on-apache", nil)
 }
 
-// QualifyAbsence corrects the answer of a search that found no message. During a migration, that proves nothing.
-func (c *Call) QualifyAbsence(answer *trail.Answer, reason *string) {
-	if why := c.MaybeOnApache(); why != "" && (*answer == trail.Nothing || *answer == trail.NotRecorded) {
-		*answer, *reason = trail.NotRecorded, strings.TrimSuffix(why+"; "+*reason, "; ")
+// QualifyAbsence adds MaybeOnApache to the reason of a search that found no message.
+func (c *Call) QualifyAbsence(answer trail.Answer, reason *string) {
+	if why := c.MaybeOnApache(); why != "" && (answer == trail.Nothing || answer == trail.NotRecorded) {
+		*reason = strings.TrimSuffix(why+"; "+*reason, "; ")
 	}
 }

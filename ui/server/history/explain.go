@@ -99,10 +99,19 @@ func (x *explanation) find(ctx context.Context, kind string) {
 		j := messages.JourneyOf(x.c, ctx, x.What, now.Add(-messages.JourneyRange).UnixMicro(), now.UnixMicro())
 		if len(j.Stops) > 0 || j.Answer != trail.Nothing && j.Reason != call.KeysMasked {
 			x.key(ctx, &j)
+			x.addMigration()
 			return
 		}
 	}
 	x.notFound(ctx, kind, byID)
+	x.addMigration()
+}
+
+// addMigration says that the answer may be incomplete if a migration is running.
+func (x *explanation) addMigration() {
+	if x.c.Registry.Current().Migrating() {
+		x.add(api.MigrationTexts.Text(x.c.Locale, "partial", nil), "")
+	}
 }
 
 // add appends a statement. page is an optional console path.

@@ -82,7 +82,7 @@ func requestedMessage(c *call.Call, id string, position int64) (message.View, er
 		if v, ok := c.Store.At(ctx, id, position); ok {
 			return v, nil
 		}
-		return nil, gone(id, &trail.Lifecycle{})
+		return nil, gone(c, id, &trail.Lifecycle{})
 	}
 	if v, ok := c.Store.Stored(ctx, id, nil); ok { // most messages can be found without the trail
 		return v, nil
@@ -95,7 +95,7 @@ func requestedMessage(c *call.Call, id string, position int64) (message.View, er
 	if v, ok := c.Store.Stored(ctx, id, life.Messages); ok {
 		return v, nil
 	}
-	return nil, gone(id, &life)
+	return nil, gone(c, id, &life)
 }
 
 // DisplayBody decodes a message's body. schema may be nil.

@@ -30,7 +30,9 @@ func Find(c *call.Call, in *findQuery) (*api.Found, error) {
 	if err != nil {
 		return nil, err
 	}
-	return new(FindPartial(c, ctx, in.What)), nil
+	found := FindPartial(c, ctx, in.What)
+	c.QualifyAbsence(found.Answer, &found.Reason)
+	return &found, nil
 }
 
 func FindPartial(c *call.Call, ctx context.Context, text string) api.Found {

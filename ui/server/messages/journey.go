@@ -44,7 +44,9 @@ func KeyJourney(c *call.Call, in *keyQuery) (*api.KeyJourney, error) {
 	if err != nil {
 		return nil, err
 	}
-	return new(JourneyOf(c, ctx, in.Key, from, to)), nil
+	j := JourneyOf(c, ctx, in.Key, from, to)
+	c.QualifyAbsence(j.Answer, &j.Reason)
+	return &j, nil
 }
 
 func JourneyOf(c *call.Call, ctx context.Context, key string, from, to int64) api.KeyJourney {

@@ -29,6 +29,9 @@ func Message(c *call.Call, in *call.MessagePath) (*api.MessageLife, error) {
 	if life.Life.Reason == call.MessageHidden {
 		return nil, call.MayNotRead(call.MessageHidden)
 	}
+	if len(life.Life.Messages) == 0 {
+		c.QualifyAbsence(life.Life.Answer, &life.Life.Reason)
+	}
 	return &life, nil
 }
 
@@ -231,9 +234,9 @@ func inRange(at *verdict.Location, broker, topic string, queue int32, from, to i
 
 // gone returns the error for a message that is not in the log: 410 if the trail shows that it once
 // was, and 404 otherwise.
-func gone(id string, life *trail.Lifecycle) error {
+func gone(c *call.Call, id string, life *trail.Lifecycle) error {
 	p := &call.Problem{Status: http.StatusNotFound, Title: "the message is not in the broker's log",
-		Detail: "ID \"" + call.Clip(id) + "\"", Next: "check the ID"}
+		Detail: "ID \"" + call.Clip(id) + "\"", Next: strings.TrimSuffix("check the ID; "+c.MaybeOnApache(), "; ")}
 	if len(life.Messages) > 0 {
 		cause := "retention has deleted the body"
 		if life.DeletedMicros(&life.Messages[0]) != 0 {

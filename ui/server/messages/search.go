@@ -32,6 +32,7 @@ func Scheduled(c *call.Call, in *scheduledQuery) (*trail.Matches, error) {
 		m = trail.FailedMatches(call.Clip(trail.ErrorText(err)))
 	}
 	call.HideMatches(ctx, &q, &m)
+	c.QualifyAbsence(m.Answer, &m.Reason)
 	return &m, nil
 }
 

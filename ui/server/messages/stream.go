@@ -27,7 +27,12 @@ func MessagesStream(c *call.Call, in *messageQuery, out *call.Stream[api.Progres
 	if !out.Start() {
 		return nil
 	}
-	return newSearch(q).run(ctx, call.VisibleTrail{Reader: c.Trail}, out.Send)
+	return newSearch(q).run(ctx, call.VisibleTrail{Reader: c.Trail}, func(p *api.Progress) error {
+		if p.Done != nil {
+			c.QualifyAbsence(p.Done.Answer, &p.Done.Reason)
+		}
+		return out.Send(p)
+	})
 }
 
 // search is the state of a streamed search.

@@ -45,6 +45,8 @@ type Console struct {
 	// Omitted lists the broker groups missing from the last response because the node has no
 	// replica of them.
 	Omitted string
+	// Migrating reports whether the last response came from a cluster that shares its clients with Apache RocketMQ.
+	Migrating bool
 }
 
 // Locale returns the locale for text that a command renders itself. It ignores an invalid Language, because requests
@@ -161,6 +163,7 @@ func (c *Console) openAccepting(ctx context.Context, method, path string, body i
 	if err != nil {
 		return nil, err
 	}
+	c.Migrating = resp.Header.Get(api.MigrationHeader) != ""
 	c.Omitted = resp.Header.Get(api.OmittedHeader)
 	if resp.StatusCode == http.StatusOK {
 		return resp, nil

@@ -127,10 +127,6 @@ func concurrently(each func(func(*held) error) error, f func(*held) error) error
 }
 
 func (c *carrier) carryScheduled(b *server) error {
-	r, err := b.runtime()
-	if err != nil {
-		return err
-	}
 	_, open, err := c.userTopics(b)
 	if err != nil {
 		return err
@@ -140,8 +136,8 @@ func (c *carrier) carryScheduled(b *server) error {
 		return err
 	}
 	// Version 5.3.2 added the topic to the key that cancels a timer, and a later version made that a setting.
-	withTopic := !r.before("V5_3_2") && config["appendTopicForTimerDeleteKey"] != "false"
-	return concurrently(func(f func(*held) error) error { return b.eachScheduled(r, f) }, func(h *held) error {
+	withTopic := !b.before("V5_3_2") && config["appendTopicForTimerDeleteKey"] != "false"
+	return concurrently(b.eachScheduled, func(h *held) error {
 		to := string(h.Destination())
 		t, _ := load[topic](c.Registry.Current(), kindTopic, to)
 		// A message that cannot be canceled would be delivered twice by a broker that is not about to be stopped.

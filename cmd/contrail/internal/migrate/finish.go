@@ -84,11 +84,6 @@ func (p *plan) survey(b *server) (r remains, err error) {
 
 // countHeld counts the scheduled messages and dead letters that have no copy here.
 func (p *plan) countHeld(b *server, r *remains) error {
-	stats, err := b.runtime()
-	if err != nil {
-		return err
-	}
-	r.Scheduled = max(0, stats.Unread)
 	var mu sync.Mutex
 	count := func(h *held) error {
 		copied, err := p.hasCopy(b, h)
@@ -104,7 +99,7 @@ func (p *plan) countHeld(b *server, r *remains) error {
 		}
 		return err
 	}
-	if err := concurrently(func(f func(*held) error) error { return b.eachScheduled(stats, f) }, count); err != nil {
+	if err := concurrently(b.eachScheduled, count); err != nil {
 		return err
 	}
 	topics, err := b.deadLetterTopics()

@@ -1,7 +1,9 @@
 package migrate
 
 import (
+	"cmp"
 	"crypto/sha256"
+	"encoding/binary"
 	"fmt"
 	"strconv"
 	"strings"
@@ -14,10 +16,9 @@ import (
 
 const (
 	codeAllDelayOffsets = 45
+	codeTimerCheckpoint = 60
 	// maxTimers limits the pending timers of one broker, each of which takes about 100 bytes during a scan.
 	maxTimers = 2_000_000
-	// timerSlack covers the delivery of a timer that has just become due, and a difference between clocks.
-	timerSlack = 5 * time.Second
 )
 
 // held is a scheduled message or a dead letter on an Apache broker.
@@ -56,12 +57,26 @@ func (h *held) cancellation() digest {
 	return digestOf(topic, key, h.due)
 }
 
-// eachTimer calls f once for each timer that is due after a time and has not been canceled. It calls scan twice.
-func eachTimer(scan func(func(message.View) error) error, after int64, f func(*held) error) error {
+// wheel is the progress of a broker's timers. It has delivered those that are before both positions.
+type wheel struct{ millis, offset int64 }
+
+func (s *server) wheel() (wheel, error) {
+	if _, end, err := s.span(timer.WheelTopic, 0); end == 0 || err != nil {
+		return wheel{}, err
+	}
+	b, err := s.request(codeTimerCheckpoint) // the time, a position in a file, the offset, and more
+	if err != nil || len(b) < 24 {
+		return wheel{}, cmp.Or(err, fmt.Errorf("the timer checkpoint of %s has only %d bytes", s.name, len(b)))
+	}
+	return wheel{int64(binary.BigEndian.Uint64(b)), int64(binary.BigEndian.Uint64(b[16:]))}, nil
+}
+
+// eachTimer calls f once for each timer that has been neither delivered nor canceled. It calls scan twice.
+func eachTimer(scan func(func(message.View) error) error, at wheel, f func(*held) error) error {
 	pending := func(f func(*held) error) error {
 		return scan(func(v message.View) (err error) {
 			h := &held{View: v}
-			if h.due, err = strconv.ParseInt(h.property(message.PropTimerOutMillis), 10, 64); err != nil || h.due <= after {
+			if h.due, err = strconv.ParseInt(h.property(message.PropTimerOutMillis), 10, 64); err != nil || h.due < at.millis && v.QueueOffset() < at.offset {
 				return err
 			}
 			return f(h)
@@ -97,9 +112,11 @@ func eachTimer(scan func(func(message.View) error) error, after int64, f func(*h
 }
 
 // eachScheduled calls f for each message that waits for its timer or its delay level.
-func (s *server) eachScheduled(r runtime, f func(*held) error) error {
-	after := time.Now().Add(-timerSlack).UnixMilli() - 1000*max(0, r.SecondsBehind)
-	err := eachTimer(func(f func(message.View) error) error { return s.scan(timer.WheelTopic, 0, 0, f) }, after, f)
+func (s *server) eachScheduled(f func(*held) error) error {
+	at, err := s.wheel()
+	if err == nil {
+		err = eachTimer(func(f func(message.View) error) error { return s.scan(timer.WheelTopic, 0, 0, f) }, at, f)
+	}
 	if err != nil {
 		return err
 	}

@@ -36,11 +36,7 @@ func (p *plan) compare() (all admin.Settings, err error) {
 		if err != nil {
 			return all, err
 		}
-		r, err := b.runtime()
-		if err != nil {
-			return all, err
-		}
-		p.add(info("broker", "broker", b.name, "address", b.client.Addr, "version", wire.VersionName(r.Version)))
+		p.add(info("broker", "broker", b.name, "address", b.client.Addr, "version", wire.VersionName(b.version.Load())))
 		for _, name := range rocketmq.DifferentSettings(theirs, ours) {
 			p.add(warning("setting-differs", "name", name, "theirs", theirs[name], "ours", ours[name],
 				"setting", remoting.EquivalentSetting(name)))

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
@@ -30,6 +31,8 @@ type server struct {
 	name   string
 	client rpc.Client               // template for connections; without an address if the broker has no master
 	topics map[string]catalog.Topic // filled by loadTopics
+
+	version atomic.Int32 // of the latest response
 
 	mu   sync.Mutex
 	idle []*rpc.Client
@@ -63,6 +66,7 @@ func (s *server) do(code int32, body []byte, pairs ...any) (r response, err erro
 		s.close() // the other connections are probably broken too
 		return r, blocker("unreachable", "server", s.name, "error", err.Error())
 	}
+	s.version.Store(int32(f.Version))
 	r.body = slices.Clone(f.Body)
 	r.offset, _ = strconv.ParseInt(f.String("offset")+f.String("nextBeginOffset"), 10, 64)
 	if f.Code != 0 {
@@ -126,20 +130,8 @@ func (s *server) config() (map[string]string, error) {
 	return rocketmq.ParseProperties(b), err
 }
 
-// runtime is the part of a broker's statistics that a migration needs.
-type runtime struct {
-	Version       int32 `json:"brokerVersion"`
-	SecondsBehind int64 `json:"timerReadBehind"`   // how late the broker delivers timers
-	Unread        int64 `json:"timerOffsetBehind"` // timers that are not in its wheel yet
-}
-
-func (s *server) runtime() (runtime, error) {
-	var r struct{ Table runtime }
-	err := s.get(&r, wire.BrokerRuntimeInfo)
-	return r.Table, err
-}
-
-func (r runtime) before(version string) bool { return r.Version < wire.VersionOrdinal(version) }
+// before reports whether the server is older than a release. It must have answered a request.
+func (s *server) before(release string) bool { return s.version.Load() < wire.VersionOrdinal(release) }
 
 // span returns the offset of a queue's first message, and the offset after its last.
 func (s *server) span(topic string, queue int32) (from, to int64, err error) {

@@ -118,6 +118,8 @@ func (m *move) awaitRoutes(wait time.Duration, waiting string) error {
 			if broker := m.wrongIn(&route); broker != "" {
 				if since = time.Now(); since.Sub(began) > DefaultPoll+commitInterval { // every broker has registered again by now
 					return blocker("route-pending", "server", n.name, "broker", broker)
+				} else if since.Sub(began) < 4*tick {
+					return info(m.Phase)
 				}
 				return info("route-pending", "server", n.name, "broker", broker)
 			}
@@ -195,8 +197,8 @@ func (m *move) copyRequestModes() error {
 		var all struct {
 			Modes map[string]map[string]json.RawMessage `json:"messageRequestModeMap"`
 		}
-		if r, err := from.runtime(); err != nil || r.before("V5_0_0") {
-			return err
+		if from.before("V5_0_0") {
+			continue
 		}
 		if err := from.get(&all, wire.AllRequestModes); err != nil {
 			return err

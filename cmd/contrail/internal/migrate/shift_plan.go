@@ -204,11 +204,7 @@ func (p *plan) planPause(name string, t *topic) error {
 	}
 	t.Home = cmp.Or(t.Home, p.own[crc32.ChecksumIEEE([]byte(name))%uint32(len(p.own))].name)
 	senders, _ := p.senders(name)
-	r, err := senders[0].runtime()
-	if err != nil {
-		return err
-	}
-	if t.Narrow = ""; len(senders) > 1 && r.before("V5_0_0") {
+	if t.Narrow = ""; len(senders) > 1 && senders[0].before("V5_0_0") {
 		t.Narrow = senders[0].name
 		p.add(warning("narrow", "topic", name, "broker", t.Narrow))
 	} else {

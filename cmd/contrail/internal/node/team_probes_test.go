@@ -228,5 +228,8 @@ var teamProbes = []probe{
 	{"changeMembers", "/cluster/groups/broker-a/members {}", forbidden},
 	{"drain", "/cluster/nodes/1/drain {}", forbidden},
 	{"undrain", "/cluster/nodes/1/undrain {}", forbidden},
+	{"migration", "/migration", forbidden},
+	{"previewMigration", "/migration/preview {}", forbidden},
+	{"migrate", "/migration/steps {}", forbidden},
 	{"changeRetention", "/cluster/retention {}", forbidden},
 }

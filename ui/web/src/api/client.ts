@@ -1,6 +1,7 @@
 // The HTTP client, and the only module that calls fetch. Network failures and error responses are
 // thrown as ApiError.
 import { prefs } from '../app/prefs'
+import { store } from '../app/store'
 import type { components } from './schema'
 import type { Problem } from './types'
 import { basePath } from '../lib/base-path'
@@ -41,6 +42,9 @@ const unreachable = (detail: string): Problem => ({
   id: '',
 })
 
+/** Holds whether the latest response said that a migration from Apache RocketMQ is running. */
+export const migrating = store({ running: false })
+
 /** Holds the callback that runs when a 401 response shows that the session has ended. */
 export const sessionEvents = { onUnauthorized: () => {} }
 
@@ -59,6 +63,10 @@ async function request(url: string, signal?: AbortSignal, init?: RequestInit): P
   } catch (e) {
     if (signal?.aborted) throw e
     throw new ApiError(unreachable(e instanceof Error ? e.message : String(e)), url)
+  }
+  if (response.ok) {
+    const running = response.headers.has('Contrail-Migrating')
+    if (running !== migrating.get().running) migrating.set({ running })
   }
   if (response.ok) return response
   if (response.status === 401 && url !== base + '/session') sessionEvents.onUnauthorized()

@@ -12,6 +12,7 @@ import { TopBar } from './top-bar'
 import { ShortcutHelp } from './shortcut-help'
 import { useKeys } from './keyboard'
 import { Masked } from './masking'
+import { MigrationBanner } from './migration-banner'
 import { pageAt, useSections } from './navigation'
 import { CommandPalette } from './palette'
 import { usePrefs } from './prefs'
@@ -42,6 +43,7 @@ export function Layout({ children }: { children: ReactNode }) {
       <Sidebar pathname={pathname} />
       <TopBar onHelp={() => setOverlay('help')} />
       <main id="main" ref={main} tabIndex={-1}>
+        <MigrationBanner />
         {unavailable ? (
           <StatusMessage tone="none" title={t.teams.unavailable}>
             <p>{t.teams.unavailableText}</p>

@@ -51,6 +51,7 @@ const sections: Section[] = [
     pages: [
       { name: 'cluster', to: '/cluster', key: 'n' },
       { name: 'clients', to: '/clients', key: 'p' },
+      { name: 'migration', to: '/migration' },
     ],
   },
   {

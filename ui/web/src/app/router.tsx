@@ -7,6 +7,7 @@ import { TokensPage } from '../pages/tokens'
 import { AlertPage } from '../pages/alerts/detail'
 import { AlertsPage } from '../pages/alerts/page'
 import { AnalysisPage } from '../pages/analysis/page'
+import { MigrationPage } from '../pages/migration/page'
 import { AuditPage } from '../pages/audit/page'
 import { BodySearchPage } from '../pages/body-search/page'
 import { ClientsPage } from '../pages/clients/page'
@@ -103,6 +104,7 @@ const tree = root.addChildren([
   page('/cluster', ClusterPage),
   page('/clients', ClientsPage),
   page('/access', AccessPage),
+  page('/migration', MigrationPage),
   page('/audit', AuditPage),
   page('/tokens', TokensPage),
   page('/alerts', AlertsPage),

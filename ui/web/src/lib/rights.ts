@@ -42,4 +42,4 @@ export function satisfies(user: { topics: Resource[]; groups: Resource[]; mayCre
 }
 
 /** Reports whether a page of the console is about the whole cluster, and so not for team users. */
-export const isClusterPage = (path: string) => /^\/(cluster|access|audit)(\/|$)/i.test(path)
+export const isClusterPage = (path: string) => /^\/(cluster|access|audit|migration)(\/|$)/i.test(path)

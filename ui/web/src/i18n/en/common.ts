@@ -24,6 +24,7 @@ export const common = {
     teams: 'Teams',
     tokens: 'API tokens',
     access: 'Access',
+    migration: 'Migration',
     audit: 'Audit log',
   },
   skip: 'Skip to content',

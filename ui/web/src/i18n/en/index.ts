@@ -2,6 +2,7 @@ import { access } from './access'
 import { alerting } from './alerting'
 import { alerts } from './alerts'
 import { analysis, resendOptions, causes, notes } from './analysis'
+import { migration } from './migration'
 import { audit } from './audit'
 import { bodies } from './bodies'
 import { changes } from './changes'
@@ -43,6 +44,7 @@ export const en = {
   alerting,
   alerts,
   audit,
+  migration,
   bodies,
   changes,
   cluster,

@@ -72,6 +72,7 @@ const actions: Record<string, string> = {
   'cluster.configure': '修改集群配置',
   'cluster.drain': '排空节点',
   'cluster.move-leader': '切换主节点',
+  'cluster.migrate': '执行迁移步骤',
   'cluster.set-retention': '设置保留策略',
   'cluster.undrain': '恢复节点',
   'dead-letter.resend-changed': '修改后重发死信',

@@ -24,6 +24,7 @@ export const common: typeof en = {
     teams: '团队',
     tokens: 'API 令牌',
     access: '访问控制',
+    migration: '迁移',
     audit: '审计日志',
   },
   skip: '跳到正文',

@@ -3,6 +3,7 @@ import { access } from './access'
 import { alerting } from './alerting'
 import { alerts } from './alerts'
 import { analysis, resendOptions, causes, notes } from './analysis'
+import { migration } from './migration'
 import { audit } from './audit'
 import { bodies } from './bodies'
 import { changes } from './changes'
@@ -44,6 +45,7 @@ export const zh: typeof en = {
   alerting,
   alerts,
   audit,
+  migration,
   bodies,
   changes,
   cluster,

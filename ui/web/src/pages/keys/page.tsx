@@ -66,6 +66,7 @@ function Timeline({ timeline: j }: { timeline: KeyTimeline }) {
       {j.answer === 'nothing' && (
         <StatusMessage tone="none" title={w.none}>
           <p>{w.noneText(new Date(j.fromMicros / 1000).toLocaleString())}</p>
+          {j.reason && <p>{j.reason}</p>}
           <SimilarKeys text={j.key} />
         </StatusMessage>
       )}

@@ -1,0 +1,106 @@
+package migrate
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/state/catalog"
+	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/broker/state/timer"
+)
+
+func TestDivide(t *testing.T) {
+	for _, c := range []struct {
+		wanted, share int
+		open          map[string]int32
+	}{{1, 11, map[string]int32{"a": 1}}, {25, 27, map[string]int32{"a": 2, "b": 1}}, {99, 43, map[string]int32{"a": 4, "b": 2}}} {
+		if open, share := divide(c.wanted, 8, map[string]int32{"a": 4, "b": 2}); share != c.share || !maps.Equal(open, c.open) {
+			t.Errorf("%d%%: got %v and %d%%, want %v and %d%%", c.wanted, open, share, c.open, c.share)
+		}
+	}
+}
+
+func TestAnnounced(t *testing.T) {
+	for _, c := range []struct {
+		topic
+		queues int32
+	}{
+		{topic{}, 0}, {topic{Open: true}, 4},
+		{topic{Open: true, Limits: map[string]int32{"a": 1}}, 1}, {topic{Open: true, Limits: map[string]int32{"b": 1}}, 0},
+		{topic{Open: true, Ordered: true, Home: "a"}, 4}, {topic{Open: true, Ordered: true, Home: "b"}, 0},
+	} {
+		got := c.announced("a", catalog.NewTopic("t", 4))
+		if writable(got) != (c.queues > 0) || writable(got) && got.WriteQueues != c.queues || got.ReadQueues != 4 || got.Perm&catalog.PermRead == 0 {
+			t.Errorf("%+v: got %+v", c, got)
+		}
+	}
+}
+
+func timerRecord(body, id, due string, more ...string) message.View {
+	host := netip.MustParseAddrPort("127.0.0.1:1")
+	d := message.Draft{Topic: []byte(timer.WheelTopic), Body: []byte(body), BornHost: host, StoreHost: host}
+	for p := range slices.Chunk(append(more, message.PropRealTopic, "t", message.PropUniqKey, id, message.PropTimerOutMillis, due), 2) {
+		d.Properties = message.AppendProperty(d.Properties, p[0], p[1])
+	}
+	return message.Append(nil, &d)
+}
+
+func TestEachTimer(t *testing.T) {
+	log := []message.View{
+		timerRecord("delivered", "A", "50"),
+		timerRecord("rolled", "B", "200"), timerRecord("rolled", "B", "200", "TIMER_ROLL_TIMES", "1"),
+		timerRecord("recalled", "C", "200"), timerRecord("0", "C", "200", message.PropTimerDelUniqKey, "t+C"),
+		timerRecord("canceled", "D", "200"), timerRecord("0", "X", "200", message.PropTimerDelUniqKey, "D"),
+		timerRecord("later", "D", "300"),
+		timerRecord("twin 1", "E", "200"), timerRecord("twin 2", "E", "200"),
+	}
+	got := map[string]int32{}
+	err := eachTimer(func(f func(message.View) error) error {
+		for _, v := range log {
+			if err := f(v); err != nil {
+				return err
+			}
+		}
+		return nil
+	}, wheel{100, 1}, func(h *held) error { got[string(h.Body())] += h.uncopied.Load(); return nil })
+	if want := map[string]int32{"rolled": 1, "later": 1, "twin 1": 2, "twin 2": 2}; err != nil || !maps.Equal(got, want) {
+		t.Errorf("got %v, %v; want %v", got, err, want)
+	}
+}
+
+func TestCopyKeepsItsDueTime(t *testing.T) {
+	h := held{View: timerRecord("body", "A", "200", message.PropTimerDelaySec, "60", "color", "red"), due: 200}
+	d, _ := h.copyFrom("old")
+	_, origin := h.marks("old")
+	want := map[string]string{"color": "red", message.PropUniqKey: "A", message.PropTimerDeliverMillis: "200", propCarried: origin}
+	if got := message.PropertyMap(d.Properties); string(d.Topic) != "t" || !maps.Equal(got, want) {
+		t.Errorf("got topic %s with %v", d.Topic, got)
+	}
+}
+
+func TestParseLevels(t *testing.T) {
+	if got, err := parseLevels("5s 2d"); err != nil || !slices.Equal(got, []time.Duration{5 * time.Second, 48 * time.Hour}) {
+		t.Errorf("got %v, %v", got, err)
+	}
+	for _, text := range []string{"", "5", "5ms"} {
+		if _, err := parseLevels(text); err == nil {
+			t.Errorf("%q was accepted", text)
+		}
+	}
+}
+
+func TestParseReport(t *testing.T) {
+	for _, key := range []string{`{"brokerName":"b","queueId":1,"topic":"t"}`, `"{\"brokerName\":\"b\",\"queueId\":1,\"topic\":\"t\"}"`} {
+		r := parseReport([]byte(`{"mqTable":{` + key + `:{"cachedMsgCount":0,"commitOffset":7}},"properties":{"PROP_CONSUMEORDERLY":"true"}}`))
+		if !r.ordered || r.offsets[service.QueueKey{Topic: "t", Broker: "b", QueueID: 1}] != 7 {
+			t.Errorf("%s: got %+v", key, r)
+		}
+	}
+	if parseReport([]byte("{}")).orderKnown {
+		t.Error("an empty report proves the order")
+	}
+}
