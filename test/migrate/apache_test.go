@@ -99,6 +99,12 @@ innerClientAuthenticationCredentials={"accessKey":%[1]q,"secretKey":%[2]q}
 		for _, topic := range topics {
 			request(t, c, wire.UpdateTopic, "", "topic", topic, "defaultTopic", "TBW102", "readQueueNums", "2",
 				"writeQueueNums", "2", "perm", "6", "topicFilterType", "SINGLE_TAG", "order", "false")
+			// A group without offsets starts at the end, and could miss a first message before any migration.
+			request(t, c, wire.UpdateGroup, fmt.Sprintf(`{"groupName":"g-%s"}`, topic))
+			for _, queue := range []string{"0", "1"} {
+				request(t, c, wire.UpdateConsumerOffset, "", "consumerGroup", "g-"+topic, "topic", topic, "queueId", queue,
+					"commitOffset", "0")
+			}
 		}
 		a.admin = c
 	}

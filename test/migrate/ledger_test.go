@@ -12,6 +12,7 @@ const keys = 7 // as in Applications.java
 // A tally compares what one consumer group got with what the producers sent.
 type tally struct {
 	Sent, ToContrail, FailedSends, Lost, Reordered, Duplicates, Invented, Early int
+	missing                                                                     []int
 	lastBroker                                                                  string
 	got                                                                         map[int]int
 }
@@ -46,7 +47,7 @@ func tallyOf(ledger, topic, group string) tally {
 	}
 	for id, expected := range sent {
 		if expected && n.got[id] == 0 {
-			n.Lost++
+			n.Lost, n.missing = n.Lost+1, append(n.missing, id)
 		}
 	}
 	for id := range n.got {

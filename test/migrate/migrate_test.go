@@ -321,7 +321,7 @@ func (f *fixture) checkLedger() {
 		var n tally
 		f.apps.Await("all messages of "+name, func() error {
 			n = tallyOf(f.apps.Output(), strings.Replace(name, "broadcast", "normal", 1), "g-"+name)
-			return harness.Unless(n.Lost == 0, "%v", n)
+			return harness.Unless(n.Lost == 0, "%v; among the lost: %v", n, n.missing[:min(20, n.Lost)])
 		})
 		if f.Logf("%s: %v", name, n); n.Reordered+n.Invented+n.Early > 0 {
 			f.Errorf("%s: the ledger has faults", name)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
@@ -66,7 +67,14 @@ type report struct {
 	offsets             map[service.QueueKey]int64 // of the queues that it reads
 }
 
+// reporting serializes the requests to each client. The Java client builds a report on one of the few threads that also
+// handle its responses, and may wait there for a response, so concurrent reports can stall it.
+var reporting [64]sync.Mutex
+
 func (s *server) report(group, client string) (report, error) {
+	mu := &reporting[int(digestOf(client)[0])%len(reporting)]
+	mu.Lock()
+	defer mu.Unlock()
 	r, err := s.do(wire.ConsumerRunningInfo, nil, "consumerGroup", group, "clientId", client, "jstackEnable", false)
 	if err != nil {
 		return report{}, blocker("no-report", "group", group, "client", client, "error", err.Error())

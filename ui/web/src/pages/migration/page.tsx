@@ -40,7 +40,8 @@ export function MigrationPage(): ReactNode {
 function nextStep(m?: Migration): StepName | undefined {
   if (!m?.joined) return 'check'
   if (m.finished) return 'leave'
-  if (m.summary.code === 'all-shifted') return m.carry ? 'finish' : 'carry'
+  if (m.summary.code !== 'all-shifted') return undefined
+  return m.carry ? 'finish' : 'carry'
 }
 
 function Status({ migration: m, open }: { migration: Migration; open: (r: Request) => void }) {
