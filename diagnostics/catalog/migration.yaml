@@ -5,8 +5,8 @@ not-joined:
   en: "No migration is running. To start one, check the Apache cluster and then join it."
   zh: "当前没有进行中的迁移。请先检查（check）Apache 集群，再加入（join）。"
 some-shifted:
-  en: "{shifted:number} of {topics:count|topic|topics} fully shifted to Contrail. Next: shift the others."
-  zh: "{topics:number} 个主题中已有 {shifted:number} 个完全切到 Contrail。下一步：切换其余主题。"
+  en: "{shifted:number} of {topics:count|topic|topics} fully shifted to Contrail. Next: shift a topic."
+  zh: "{topics:number} 个主题中已有 {shifted:number} 个完全切到 Contrail。下一步：切换主题。"
 all-shifted:
   en: "All topics are shifted to Contrail. Next: carry the scheduled messages and dead letters, and then finish."
   zh: "所有主题都已切到 Contrail。下一步：搬运（carry）定时消息和死信，然后收尾（finish）。"
@@ -143,11 +143,14 @@ narrow:
   en: "{topic} is on several brokers of version 4, which cannot reopen in one step. Its pause has no time limit, and it can return only to {broker}."
   zh: "{topic} 分布在多个 4.x Broker 上，它们无法同时恢复写入。因此暂停没有时间上限，且只能切回到 {broker}。"
 offline-backlog:
-  en: "These groups have a backlog in {topic} and no connected consumer, which can keep the pause from ending: {groups}. Start them, or use --ignore-group."
-  zh: "这些消费组在 {topic} 有堆积但没有在线消费者，可能导致暂停无法结束：{groups}。请启动它们，或使用 --ignore-group。"
+  en: "These groups have a backlog in {topic} and no connected consumer, which can keep the pause from ending: {groups}. Unless they consume through Apache's proxy, start them or use --ignore-group."
+  zh: "这些消费组在 {topic} 有堆积但没有在线消费者，可能导致暂停无法结束：{groups}。如果它们不是经 Apache Proxy 消费，请启动它们，或使用 --ignore-group。"
 rebalance:
   en: "Consumers rebalance when the new queues appear, which can repeat messages in flight and leave some consumers with only idle queues. A broadcasting consumer that is offline now will start the new queues at its configured position."
   zh: "新队列出现时消费者会重平衡，处理中的消息可能重复，部分消费者可能只分到空闲队列。此刻离线的广播消费者，之后会从其配置的起始位置消费新队列。"
+has-messages:
+  en: "{topic} already has messages in Contrail, and its consumers will get them. If they are test data, delete the topic here first."
+  zh: "{topic} 在 Contrail 中已有消息，消费者会收到它们。如果是测试数据，请先在这里删除该主题。"
 
 # The state of a topic.
 on-apache:

@@ -80,8 +80,7 @@ mappedFileSizeCommitLog=67108864
 timerFlushIntervalMs=10000
 maxHashSlotNum=10000
 maxIndexNum=100000
-transactionTimeOut=2000
-transactionCheckInterval=3000
+transactionCheckInterval=8000
 messageDelayLevel=%s%.0fs
 `, i, a.nameServer, port(c.Addr), port(testenv.FreeAddr(t)), strings.Repeat("1s ", 17), lastLevel.Seconds())
 		if acl {

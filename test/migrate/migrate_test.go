@@ -284,8 +284,11 @@ func (f *fixture) checkAndJoin(acl bool) {
 		f.Fatal("a preview joined")
 	}
 	f.migrate(append(join, "--yes")...)
-	if out := harness.Contrail(f, "explain", "no-such-key", "--output", "json", "--server", "http://"+f.console); !strings.Contains(out, "Apache") {
-		f.Errorf("a search does not mention Apache: %s", out)
+	for _, search := range []string{"explain missing", "message search --key missing", "message show " + strings.Repeat("A", 34)} {
+		args := strings.Fields(search + " --output json --server http://" + f.console)
+		if out, _ := exec.Command(harness.Binary(f), args...).Output(); !strings.Contains(string(out), "Apache") {
+			f.Errorf("the response to %s does not mention Apache: %s", search, out)
+		}
 	}
 	f.blocked("no-topic", "shift", "misspelled")
 	f.blocked("ordered-share", "shift", "ordered", "--share", "50")

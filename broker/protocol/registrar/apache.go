@@ -19,6 +19,9 @@ func NewApache(addr string) Apache { return Apache{NewRemote(rpc.Client{Addr: ad
 // Register sends all topics under a new version. The name server ignores the topics of a version that it has seen, even
 // if it saw it when the replica was a follower, whose topics it does not store.
 func (a Apache) Register(m namesrv.Member, topics []catalog.Topic) error {
+	if replaced, err := a.replaced(m); replaced || err != nil {
+		return err
+	}
 	body, err := registration(topics)
 	if err != nil {
 		return err
@@ -31,9 +34,21 @@ func (a Apache) Register(m namesrv.Member, topics []catalog.Topic) error {
 	return a.doLarge(wire.RegisterBroker, append(memberFields(m), rpc.Field{Name: "haServerAddr", Value: m.Addr}), b)
 }
 
+// replaced reports whether the address now leads to a Contrail name server, as it does at the end of a migration. The
+// broker has its own registration there, which must be left alone.
+func (a Apache) replaced(m namesrv.Member) (bool, error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	f, err := a.client.Do(wire.RouteInfo, []rpc.Field{{Name: "topic", Value: m.Broker}}, nil)
+	return err == nil && f.FromContrail(), err
+}
+
 // Unregister also closes the connection.
 func (a Apache) Unregister(m namesrv.Member) error {
-	err := a.Remote.Unregister(m)
+	replaced, err := a.replaced(m)
+	if !replaced && err == nil {
+		err = a.Remote.Unregister(m)
+	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.client.Close()

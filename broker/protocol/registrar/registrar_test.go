@@ -298,3 +298,16 @@ func TestRegisterByVersion(t *testing.T) {
 	}
 	inRoute(t, s.Addr().String(), `"readQueueNums":8`)
 }
+
+func TestApacheLeavesItsReplacementAlone(t *testing.T) {
+	s := nameServer(t, "127.0.0.1:0")
+	defer stop(s)
+	addr, m := s.Addr().String(), namesrv.Member{Cluster: "c", Broker: "broker-a", Addr: "10.0.0.1:10911"}
+	if err := s.Register(m, []catalog.Topic{catalog.NewTopic("orders", 4)}); err != nil {
+		t.Fatal(err)
+	}
+	Start(m, []NameServer{NewApache(addr)}, topicsOf(), slog.New(slog.DiscardHandler)).Close()
+	if !routed(addr, "orders", 0) {
+		t.Error("the broker's own registration is gone")
+	}
+}

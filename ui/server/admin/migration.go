@@ -13,7 +13,7 @@ import (
 
 func Migration(c *call.Call, _ *call.None) (*api.Migration, error) {
 	if c.Migration == nil {
-		return nil, call.ReadOnlyError(call.NotConnected)
+		return &api.Migration{}, nil
 	}
 	m, err := c.Migration.Status()
 	if err != nil {
@@ -46,7 +46,7 @@ func Migrate(c *call.Call, _ *call.None, b *api.MigrationStep) (*api.MigrationPl
 
 func migrationStep(c *call.Call, b *api.MigrationStep, apply bool) (*api.MigrationPlan, error) {
 	if c.Migration == nil {
-		return nil, call.ReadOnlyError(call.NotConnected)
+		return nil, call.NothingSaved(call.NotConnected, "use the console of a node with the broker role")
 	}
 	// A step may have to read every scheduled message of the Apache cluster.
 	c.AllowWriting(call.JobTimeout)

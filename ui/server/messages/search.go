@@ -69,5 +69,6 @@ func Messages(c *call.Call, in *messageQuery) (*trail.Matches, error) {
 	if err != nil {
 		m = trail.FailedMatches(call.Clip(trail.ErrorText(err)))
 	}
+	c.QualifyAbsence(m.Answer, &m.Reason)
 	return &m, nil
 }

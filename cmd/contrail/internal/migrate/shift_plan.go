@@ -82,6 +82,11 @@ func (p *plan) shiftTopic(all *admin.Settings, name string) error {
 	}
 	if !t.Listed && t.Target > 0 {
 		p.add(warning("rebalance"))
+		if l, err := backlogOf(p.own, name, nil); err != nil {
+			return err
+		} else if l.end > 0 {
+			p.add(warning("has-messages", "topic", name))
+		}
 	}
 	p.edits = append(p.edits, edit(kindTopic, name, version, t))
 	return nil

@@ -1,5 +1,5 @@
 // Package rocketmq reads the topics, consumer groups and settings of an Apache RocketMQ cluster, for the import
-// command.
+// and migrate commands.
 package rocketmq
 
 import (
