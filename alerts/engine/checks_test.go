@@ -180,6 +180,8 @@ var symptoms = map[string]symptom{
 	},
 	"clients-refused": {nodes(func(n *Node, _ int) { n.Closed = 70 }),
 		nodes(func(n *Node, s int) { n.Closed = int64(s) }), ofNode2, 30},
+	"standby-behind": {nodes(func(n *Node, _ int) { n.Site = &inspect.Site{LagMillis: 60_000} }),
+		nodes(func(n *Node, _ int) { n.Site = &inspect.Site{LagMillis: 61_000} }), noLabels, 0},
 	"backup-old":    {backups(26*time.Hour, 0), backups(26*time.Hour+time.Second, 0), noLabels, 0},
 	"backup-failed": {backups(time.Hour, 2*time.Hour), backups(2*time.Hour, time.Hour), noLabels, 0},
 	"trail-down": {nodes(func(*Node, int) {}), nodes(func(n *Node, _ int) { n.Trail.StoreUp = false }), ofNode2,

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 
@@ -8,7 +9,7 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 )
 
-// clusterReaders reads the measures of transactions, scheduled messages, sends and backups.
+// clusterReaders reads the measures of transactions, scheduled messages, sends, backups and the standby.
 var clusterReaders = map[*rules.Measure]reader{
 	rules.HalfMessageAge:        {kind: theCluster, read: halfMessageAge, evidence: halfMessageEvidence},
 	rules.DiscardedTransactions: {kind: theCluster, read: discardedTransactions, evidence: discardedEvidence},
@@ -21,6 +22,7 @@ var clusterReaders = map[*rules.Measure]reader{
 	rules.BackupAge: ofBackups(func(l *evaluation, b inspect.Backups) reading {
 		return reading{value: l.secondsSince(b.Succeeded), known: b.Succeeded != 0}
 	}),
+	rules.StandbyLag:   {kind: theCluster, read: standbyLag, evidence: standbyEvidence},
 	rules.BackupFailed: ofBackups(func(_ *evaluation, b inspect.Backups) reading { return yesIf(b.LastFailed()) }),
 }
 
@@ -130,4 +132,29 @@ func backupEvidence(l *evaluation, _ *target) func() Frozen {
 			Fact{Name: "why", Unit: UnitText, Text: b.Why})
 	}
 	return freezeFacts(facts...)
+}
+
+// site returns the current report with the largest lag of the standby, or nil.
+func (l *evaluation) site() (worst *inspect.Site) {
+	for i := range l.Nodes {
+		if n := &l.Nodes[i]; n.Site != nil && l.isCurrent(n) && (worst == nil || n.Site.LagMillis > worst.LagMillis) {
+			worst = n.Site
+		}
+	}
+	return worst
+}
+
+func standbyLag(l *evaluation, _ *target, _ *rules.Measure) reading {
+	if s := l.site(); s != nil {
+		return valueOf(float64(s.LagMillis) / 1000)
+	}
+	return reading{}
+}
+
+func standbyEvidence(l *evaluation, _ *target) func() Frozen {
+	s := l.site()
+	if s == nil {
+		return freezeFacts()
+	}
+	return freezeFacts(Fact{Name: "why", Unit: UnitText, Text: cmp.Or(s.Problem, "unknown")})
 }

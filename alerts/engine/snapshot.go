@@ -74,6 +74,7 @@ type Node struct {
 
 	Trail   *trail.Status   `json:"trail"` // nil if the trail is disabled
 	Backups inspect.Backups `json:"backups"`
+	Site    *inspect.Site   `json:"site,omitempty"`
 
 	Certificates []inspect.Certificate `json:"certificates,omitempty"`
 }

@@ -243,6 +243,10 @@ var scenarios = []scenario{
 			`contrail_connections_total{cluster="c",node_id="n2",outcome="refused"} 7x10`,
 			`contrail_connections_total{cluster="c",node_id="n2",outcome="accepted"} 0+60x10`}},
 
+	{id: "standby-behind", at: "4m", labels: labels{"cluster": "c"},
+		summary: "The standby site is 1m 30s behind (threshold 1m)", series: []string{
+			`contrail_standby_lag_seconds{cluster="c",node_id="n1"} 90x10`,
+			`contrail_standby_lag_seconds{cluster="d",node_id="n1"} 1x10`}},
 	{id: "backup-old", at: "8m", labels: labels{"cluster": "c"},
 		summary: "The newest backup is 1d 2h 7m 0s old (threshold 26h)", series: []string{
 			`contrail_backup_last_success_timestamp_seconds{cluster="c",node_id="n1"} -93540x10`,

@@ -149,3 +149,6 @@ var (
 	TrailRowsLost = &Measure{Where: ofNode, Window: 15 * minute,
 		Query: `sum BY (increase(contrail_trail_rows_not_recorded_total[WINDOW]))`}
 )
+
+// StandbyLag is how far the standby site is behind, in seconds.
+var StandbyLag = &Measure{Query: `max BY (contrail_standby_lag_seconds)`}

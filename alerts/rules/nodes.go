@@ -146,6 +146,15 @@ var nodes = []Rule{
 		Summary: `The last backup failed; earlier ones are intact`,
 		Page:    "/",
 	},
+	{
+		ID: "standby-behind", Alert: "ContrailStandbyBehind", Severity: Major,
+		Unit:      UnitSeconds,
+		Hold:      minute,
+		Threshold: 60,
+		Value:     StandbyLag,
+		Summary:   `The standby site is {{ $value | humanizeDuration }} behind (threshold LIMIT)`,
+		Page:      "/cluster",
+	},
 }
 
 // trail holds the rules about the trail and the metrics themselves.

@@ -36,6 +36,12 @@ import (
 //
 // RocketMQ keeps the mark only in memory. Here a change of leader before the group's next pull
 // would then lose it, and a stale commit could undo a reset that had been reported as successful.
+//
+// After a forced promotion, a running consumer may be ahead of its queue, and would skip the new messages that reuse
+// those offsets. For promotionMarksFor, every offset from before the promotion therefore has a mark, which moves a
+// consumer only backward.
+
+const promotionMarksFor = time.Hour
 
 // Limits on a reset.
 const (
@@ -81,7 +87,11 @@ func (s *Offsets) loadResets(term uint64) {
 	if r.term.Load() == term {
 		return
 	}
-	r.marks, r.windows = s.store.Offsets.Resets(), map[offset.Key]window{}
+	var inherited int64
+	if e := &s.store.Opts.Epoch; time.Since(e.ForcedAt) < promotionMarksFor {
+		inherited = e.Start.Micros + 1
+	}
+	r.marks, r.windows = s.store.Offsets.Resets(inherited), map[offset.Key]window{}
 	r.countLocked()
 	r.term.Store(term)
 }
@@ -152,6 +162,10 @@ func (s *Offsets) moved(p *pull) (at int64, ok bool) {
 	r.mu.Lock()
 	at, ok = s.markLocked(k)
 	if ok {
+		if c, _ := s.store.Offsets.Applied(k); !offset.IsReset(c.Client) && c.AtMicros <= s.store.Opts.Epoch.Start.Micros &&
+			p.Next <= at {
+			at, ok = p.Next, false
+		}
 		delete(r.marks, k)
 		r.windows[k] = window{at, at, p.identity.ClientID}
 	} else if w, open := r.windows[k]; open && !w.contains(p.req.Offset) {

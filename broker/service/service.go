@@ -86,8 +86,8 @@ func Open(ctx context.Context, o core.Options) (*Service, error) {
 	s := newService(core.NewStore(o))
 	opened, err := shard.Open(ctx, shard.Options{
 		FS: o.FS, Dir: o.Dir, ID: o.MemberID, Voters: o.Voters, Send: o.Send, PeerMessage: o.PeerMessage,
-		OnLeaderChange: s.led,
-		SegmentBytes:   o.SegmentBytes, Durable: o.Durable, RetentionAge: o.RetentionAge,
+		OnLeaderChange: s.led, Epoch: o.Epoch, Mirror: o.Mirror,
+		SegmentBytes: o.SegmentBytes, Durable: o.Durable, RetentionAge: o.RetentionAge,
 		RetentionBytes: o.RetentionBytes, LetterRetention: o.DeadLetterRetention, Retention: o.Retention,
 		Offloader: o.Offloader, LocalRetention: o.KeepLocal, Log: o.Log, Memory: s.Memory(),
 		Stored:     s.polls.stored,

@@ -17,7 +17,7 @@ func backupCommands() []*cobra.Command {
 	nodeConf.define(salvage)
 	connect.Local(salvage)
 	backup.AddCommand(salvage)
-	return []*cobra.Command{backup, restore}
+	return []*cobra.Command{backup, restore, siteCommand()}
 }
 
 // nodeFlags are the flags that select a node's configuration.

@@ -21,12 +21,12 @@ import (
 )
 
 // rare lists the families that exist only in special conditions: with several log segments, a
-// blocked ordered queue or a configured certificate, or after a backup. Their names and labels are
+// blocked ordered queue or a configured certificate or standby, or after a backup. Their names and labels are
 // taken from the golden file of the metrics tests.
 var rare = []string{"contrail_group_deletion_seconds", "contrail_group_dead_letters_deletion_seconds",
 	"contrail_group_blocked_seconds", "contrail_backup_last_success_timestamp_seconds",
 	"contrail_backup_last_failure_timestamp_seconds", "contrail_certificate_expiry_timestamp_seconds",
-	"contrail_certificate_lifetime_seconds", "contrail_certificate_reload_failing"}
+	"contrail_certificate_lifetime_seconds", "contrail_certificate_reload_failing", "contrail_standby_lag_seconds"}
 
 // mayMiss lists the labels whose queried values may be absent: a healthy node returns no errors and
 // fires no alerts, and clients start fetching retries only after half a minute.

@@ -503,6 +503,19 @@ backup-old.first-step:
   en: "Make a backup by hand, then find out why the backup job is not running."
   zh: "先手动备份一次，再查明备份任务为何没有运行。"
 
+standby-behind.title:
+  en: "The standby site is behind"
+  zh: "备站点落后"
+standby-behind.summary:
+  en: "The standby site is {value:duration} behind (threshold {threshold:duration})"
+  zh: "备站点落后 {value:duration}（阈值 {threshold:duration}）"
+standby-behind.meaning:
+  en: "A site or the link between them is down or too slow. A promotion now would leave out the newer messages."
+  zh: "某个站点或站点间的链路故障或过慢。此时提升备站点，会缺少这段时间的消息。"
+standby-behind.first-step:
+  en: "Run contrail site status, which names the problem of each node."
+  zh: "运行 contrail site status，查看每个节点的问题。"
+
 backup-failed.title:
   en: "The last backup failed"
   zh: "上次备份失败"

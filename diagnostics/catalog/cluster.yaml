@@ -170,6 +170,36 @@ backup-none:
 backup-none.next:
   en: "Run contrail backup on a schedule if you need to restore messages after a loss."
   zh: "若需要在数据丢失后恢复消息，请定期运行 contrail backup。"
+site-standby:
+  en: "Site {site} is the standby of site {peer}: it has no leaders and serves no clients."
+  zh: "站点 {site} 是站点 {peer} 的备站点：没有 Leader，也不为客户端提供服务。"
+site-standby.next:
+  en: "Run contrail site status to see both sites."
+  zh: "运行 contrail site status 查看两个站点。"
+site-switching:
+  en: "A switch between the sites has not finished, and writes may be rejected."
+  zh: "站点切换尚未完成，写入可能被拒绝。"
+site-switching.next:
+  en: "If its command has ended, repeat it or run contrail site cancel."
+  zh: "若切换命令已退出，请重新执行，或运行 contrail site cancel。"
+standby-behind:
+  en: "The standby site is {lag:duration} behind."
+  zh: "备站点落后 {lag:duration}。"
+standby-behind.next:
+  en: "Run contrail site status, which names the problem of each node."
+  zh: "运行 contrail site status，查看每个节点的问题。"
+standby-unknown:
+  en: "It is unknown how far the standby site is behind."
+  zh: "无法确定备站点落后多少。"
+standby-unknown.next:
+  en: "Run contrail site status, which names the problem of each node."
+  zh: "运行 contrail site status，查看每个节点的问题。"
+standby-problem:
+  en: "The standby site is not up to date: {problem}"
+  zh: "备站点未同步：{problem}"
+standby-problem.next:
+  en: "Run contrail site status, which names the problem of each node."
+  zh: "运行 contrail site status，查看每个节点的问题。"
 backup-old:
   en: "The last successful backup started {age:duration} ago."
   zh: "最近一次成功的备份开始于 {age:duration}前。"

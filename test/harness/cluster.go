@@ -75,6 +75,13 @@ type Node struct {
 // a leader.
 func StartCluster(t testing.TB, o ClusterOptions) *Cluster {
 	t.Helper()
+	c := newCluster(t, o)
+	c.prepare()
+	c.start()
+	return c
+}
+
+func newCluster(t testing.TB, o ClusterOptions) *Cluster {
 	c := &Cluster{t: t, Dir: t.TempDir(), opts: o, Proxies: map[[2]int]*FaultyProxy{}}
 	Binary(t) // build first, so that compiling does not count against a timeout
 	if o.Namespaces {
@@ -91,20 +98,25 @@ func StartCluster(t testing.TB, o ClusterOptions) *Cluster {
 		c.startProxies()
 	}
 	c.writeHosts()
-	for _, n := range c.Nodes {
-		n.prepare()
-	}
-	t.Cleanup(c.end)
-	for _, n := range c.Nodes[:initial] {
-		if o.Before != nil {
-			o.Before(n)
+	return c
+}
+
+func (c *Cluster) prepare() {
+	c.Each((*Node).prepare)
+	c.t.Cleanup(c.end)
+}
+
+func (c *Cluster) start() {
+	c.t.Helper()
+	for _, n := range c.Nodes[:len(c.Nodes)-c.opts.Spare] {
+		if c.opts.Before != nil {
+			c.opts.Before(n)
 		}
 		n.Start()
 	}
 	if !c.AwaitLeaders(testenv.Timeout) {
-		t.Fatalf("a broker group has no leader after %v", testenv.Timeout)
+		c.t.Fatalf("a broker group has no leader after %v", testenv.Timeout)
 	}
-	return c
 }
 
 func (c *Cluster) newNode(id int) *Node {

@@ -29,10 +29,11 @@ type BrokerGroup struct {
 	Restarted bool // see ship.Options
 
 	// The other fields are used only in a cluster.
-	Cluster string                   // the cluster's name
-	Born    func() int64             // identifies the group's log; 0 until that has its first entry
-	Leads   func() bool              // reports whether this node leads the group
-	LedBy   func(term uint64) uint64 // returns the node that led in a term, or 0
+	Cluster   string                   // the cluster's name
+	Born      func() int64             // identifies the group's log; 0 until that has its first entry
+	Leads     func() bool              // reports whether this node leads the group
+	LedBy     func(term uint64) uint64 // returns the node that led in a term, or 0
+	Inherited ship.Inherited
 }
 
 // StartShipping ships the rows of the broker groups to every replica until StopShipping is called. tee, which may be
@@ -109,6 +110,7 @@ func (t *Set) ship(ctx context.Context, r *replica, g *BrokerGroup, o ship.Optio
 		}
 		o.Logger = t.o.Log.With("trail_node", r.node)
 		o.Leads, o.Group = g.Leads, fmt.Sprintf("%s/%s/%x", g.Cluster, g.Name, g.Born())
+		o.Inherited = g.Inherited
 		o.LedBy = func(term uint64) string {
 			if id := g.LedBy(term); id != 0 {
 				return c.NodeName(id)

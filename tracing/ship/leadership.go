@@ -195,6 +195,9 @@ func (s *Shipper) steppedDown() bool { return s.part == partLog && s.leadership.
 // incomplete, takeOver rebuilds it from the local log and writes it under the cut's token.
 func (s *Shipper) takeOver(ctx context.Context) error {
 	complete, err := s.lastCut(ctx)
+	if err == nil {
+		complete, err = s.skipInherited(ctx, complete)
+	}
 	if err != nil {
 		return err
 	}

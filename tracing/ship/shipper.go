@@ -49,6 +49,9 @@ type Options struct {
 	// LedBy returns the node that led in a term, or "" if that is unknown. If LedBy is nil, Node is used.
 	LedBy func(term uint64) string
 
+	// Inherited is the part of the log that another site has written.
+	Inherited Inherited
+
 	// Restarted reports whether an earlier process may have shipped the log or the journal. A missing checkpoint is then
 	// rebuilt from the store, as a damaged one always is.
 	Restarted bool

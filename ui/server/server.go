@@ -156,6 +156,9 @@ func (s *Server) readyz(c echo.Context) error {
 	if n.Stopped != "" {
 		return c.String(http.StatusServiceUnavailable, "the broker stopped: "+n.Stopped+"\n")
 	}
+	if n.Site.IsStandby() { // it must stay reachable when the primary is lost
+		return c.String(http.StatusOK, "standby\n")
+	}
 	for _, g := range n.Groups { // a follower is ready too, because it forwards requests to the leader
 		if g.Elsewhere { // restarting this node would neither help that group nor harm it
 			continue

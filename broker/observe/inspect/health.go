@@ -17,6 +17,8 @@ type ClusterHealth struct {
 	Backups  Backups          `json:"backups"`  // the newest results that any reporting node knows
 	// The retention limits that replace those in the nodes' configuration files.
 	Retention StoredRetention `json:"retention"`
+	// The state of the standby site; absent if there is none.
+	Site *Site `json:"site,omitempty"`
 }
 
 // ClusterProblem is something about the cluster that an operator should know.

@@ -44,6 +44,8 @@ type Node struct {
 	Groups    []BrokerGroup `json:"brokerGroups"` // the broker groups known to this node
 	// The TLS certificates that the node presents.
 	Certificates []Certificate `json:"certificates,omitempty"`
+	// The state of the standby site; absent if there is none.
+	Site *Site `json:"site,omitempty"`
 }
 
 // BrokerGroup is a replicated log, as seen from the responding node.

@@ -30,6 +30,7 @@ func (c *gatherer) gather(maxSized int) []*dto.MetricFamily {
 	s.front()
 	s.trail()
 	s.backups()
+	s.site()
 	s.audit()
 	s.quotas()
 	s.tls()

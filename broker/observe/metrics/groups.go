@@ -204,6 +204,9 @@ func (s *scrape) blocked(g *inspect.GroupLag) {
 // brokerGroups emits the leadership of each broker group, and the replica lag of those that this
 // node leads.
 func (s *scrape) brokerGroups() {
+	if s.node.Site.IsStandby() { // it has no leaders
+		return
+	}
 	for i := range s.node.Groups {
 		g := &s.node.Groups[i]
 		s.emitOwn("broker_group_leads", "1 if this node leads the broker group.", gauge, boolValue(g.Leads),

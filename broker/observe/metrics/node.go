@@ -161,6 +161,15 @@ func (s *scrape) backups() {
 	}
 }
 
+// site emits the state of the standby site, if there is one.
+func (s *scrape) site() {
+	if site := s.node.Site; site != nil {
+		s.emitOwn("site_standby", "1 if this node's site is the standby.", gauge, boolValue(site.Standby))
+		s.emitOwn("standby_lag_seconds", "How far a majority of the standby site's nodes is behind the primary.", gauge,
+			float64(site.LagMillis)/1000)
+	}
+}
+
 // tls emits the metrics of certificates and of encryption between nodes. A generated certificate is omitted, because it
 // needs no renewal.
 func (s *scrape) tls() {

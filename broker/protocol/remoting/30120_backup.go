@@ -1,6 +1,7 @@
 package remoting
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strconv"
@@ -40,10 +41,17 @@ const (
 //   - ended records that the backup that started age milliseconds ago has succeeded, or has failed
 //     if error is set.
 //
+// A standby site reads all broker groups through one port, and selects one with the fields group and epoch.
+//
 // The request fails with QUERY_NOT_FOUND if the data has been deleted in the meantime.
 func copyForBackup(c *conn, call *rpc.Call, f *wire.Frame) {
 	a := args{f: f}
-	copies, what := c.s.svc.Shard().BackupSource(), f.String("what")
+	replica, rejection := c.replicaToCopy(f)
+	if rejection != nil {
+		fail(call, rejection)
+		return
+	}
+	copies, what := replica.BackupSource(), f.String("what")
 	from, to, at, length := a.int("from", 0), a.int("to", 0), a.int("offset", 0), a.int("length", 0)
 	entry, segment, sum := a.int("entry", 0), a.int("segment", 0), a.int("sum", 0)
 	if err := a.parseError(); err != nil {
@@ -59,7 +67,7 @@ func copyForBackup(c *conn, call *rpc.Call, f *wire.Frame) {
 	var err error
 	switch what {
 	case "state":
-		c.copyState(call, uint64(entry))
+		c.copyState(call, replica, cmp.Or(f.String("group"), c.s.opts.Broker), uint64(entry))
 		return
 	case "trail", "trail-slices", "trail-rows":
 		c.copyTrail(call, f, what, at)
@@ -119,15 +127,14 @@ func (c *conn) backupEnded(call *rpc.Call, f *wire.Frame) {
 	call.OK(nil)
 }
 
-func (c *conn) copyState(call *rpc.Call, entry uint64) {
-	s := c.s.svc.Shard()
+func (c *conn) copyState(call *rpc.Call, s *shard.Shard, group string, entry uint64) {
 	ctx, cancel := context.WithTimeout(context.Background(), backupStateTimeout)
 	defer cancel()
 	err := s.Wait(ctx, entry)
 	if err == nil && s.Leads() {
 		err = s.Barrier(ctx)
 	}
-	h := backup.ReplicaInventory{Cluster: c.s.opts.Cluster, Group: c.s.opts.Broker}
+	h := backup.ReplicaInventory{Cluster: c.s.opts.Cluster, Group: group}
 	if err == nil {
 		h.Inventory, err = s.BackupSource().Inventory()
 	}

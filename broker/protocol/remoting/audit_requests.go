@@ -45,6 +45,8 @@ var auditedRequests = map[int32]*auditedRequest{
 	wire.BrokerClusterChange: {audit.KindChange, "cluster.change", topologySubject, ""},
 	wire.UpdateBrokerConfig:  {audit.KindChange, "cluster.configure", wholeBrokerGroup, ""},
 	wire.Retention:           {audit.KindChange, "cluster.set-retention", retentionSubject, ""},
+	wire.SiteChange:          {audit.KindChange, "cluster.change-site", wholeBrokerGroup, "step"},
+	wire.SiteLost:            {audit.KindExport, "cluster.read-lost", wholeBrokerGroup, ""},
 	wire.QueryMessage:        {audit.KindRead, "message.read", named("topic", "topic"), ""}, // the key may be masked
 	wire.ViewMessage:         {audit.KindRead, "message.read", viewSubject, "offset"},
 	wire.Backup:              {audit.KindExport, "cluster.backup", backupSubject, ""},
@@ -265,7 +267,7 @@ func viewSubject(_ *conn, f *wire.Frame) []auditSubject {
 
 // backupSubject makes the many requests of one backup look alike, so that they are aggregated.
 func backupSubject(c *conn, f *wire.Frame) []auditSubject {
-	if f.String("what") == "ended" {
+	if f.String("what") == "ended" || c.user == nil && f.Get("group") != nil { // a standby site reads all the time
 		return nil
 	}
 	return wholeBrokerGroup(c, f)

@@ -73,6 +73,7 @@ type Options struct {
 	Controls func(body []byte) ([]byte, *service.Error)
 	// Signals serves requests from other nodes for diagnostic signals. If it is nil, they are rejected.
 	Signals func(body []byte) ([]byte, *service.Error)
+	Site    SiteOptions
 	// Recall lists the consumers that were connected before this start. It is nil if they are unknown.
 	Recall *group.Snapshot
 }
@@ -239,7 +240,7 @@ func (s *Server) Frame(c *rpc.Conn, f *wire.Frame) {
 	if f.Type == wire.Binary {
 		f.Code = wire.Widen(f.Code)
 	}
-	if !k.authorize(f) {
+	if s.opts.Site.Closed != nil && k.rejectOnStandby(f) || !k.authorize(f) {
 		return
 	}
 	k.introduce(f)

@@ -201,3 +201,10 @@ const (
 // OnlyField is another extension of those requests. In a request, it has the names that are wanted, with a space between
 // them. In the response's JSON, it holds the number of entries that were left out.
 const OnlyField = "_ctrlOnly"
+
+// Request codes for a cluster with a standby site.
+const (
+	SiteStatus = 30190
+	SiteChange = 30191
+	SiteLost   = 30192
+)

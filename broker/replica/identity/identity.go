@@ -129,3 +129,9 @@ func (i *Identity) Opened(group string, initial []uint64) error {
 }
 
 func (i *Identity) saveLocked() error { return statefile.WriteTwice(i.fs, i.path, &i.file) }
+
+// Forget removes the identity in dir. That is safe only when all of the node's replicas start a new epoch, in which they
+// have neither voted nor acknowledged anything.
+func Forget(fsys vfs.FS, dir string) error {
+	return statefile.RemoveBoth(fsys, filepath.Join(dir, fileName))
+}

@@ -30,6 +30,9 @@ func (s *Shard) apply(c consensus.Committed) error {
 			return err
 		}
 	case pb.EntryConfChange, pb.EntryConfChangeV2:
+		if c.Term < s.opts.Epoch.Term {
+			break
+		}
 		if err := s.membership.applyMembers(c); err != nil {
 			return err
 		}
@@ -141,6 +144,7 @@ func (s *Shard) applyPayload(c consensus.Committed) error {
 	}
 	before := s.appliedMicros
 	s.appliedMicros = max(s.appliedMicros, b.NowMicros)
+	s.latestMicros.Store(s.appliedMicros)
 	s.lites.expire(before, s.appliedMicros)
 	if b.NowMicros != 0 {
 		s.born.CompareAndSwap(0, b.NowMicros)

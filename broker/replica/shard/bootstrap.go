@@ -84,7 +84,8 @@ func (s *bootstrapper) openBootstrap() error {
 
 func (s *bootstrapper) belongs() bool {
 	return len(s.opts.Voters) < 2 || !slices.Contains(s.opts.Voters, s.opts.ID) ||
-		s.catchUp != nil && s.bootstrapState.Number == 0 || s.log.LastIndex() > 0 || s.log.HardState().Term > 0
+		s.catchUp != nil && s.bootstrapState.Number == 0 || s.log.LastIndex() > 0 ||
+		s.log.HardState().Term > s.opts.Epoch.Term || s.opts.Epoch.Start.Index > 0 || s.opts.Mirror
 }
 
 func (s *bootstrapper) drawNumber() uint64 {

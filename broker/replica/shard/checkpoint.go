@@ -226,6 +226,7 @@ func (s *checkpoints) loadCheckpoint() (*checkpoint, error) {
 	}
 	switch {
 	case err == nil:
+		s.opts.adoptMembers(c)
 		return c, nil
 	case !statefile.Lost(err):
 		return nil, fmt.Errorf("checkpoint %s: %w", s.checkpointName(), err)
@@ -241,6 +242,7 @@ func (s *checkpoints) loadCheckpoint() (*checkpoint, error) {
 	if p := s.catchUp; p != nil {
 		c.Voters, c.Joint = p.Voters, p.Joint
 	}
+	s.opts.adoptMembers(c)
 	return c, s.saveCheckpoint(c)
 }
 
@@ -287,6 +289,9 @@ func (s *checkpoints) recover() error {
 		return &seglog.CorruptError{Segment: s.checkpointName(), Reason: fmt.Sprintf(
 			"the checkpoint is at entry %d but the log has entries %d to %d: files are missing or come from different logs",
 			c.Applied, s.log.FirstIndex(), s.log.LastIndex())}
+	}
+	if err := s.enterEpoch(c); err != nil {
+		return err
 	}
 	return s.startFrom(c)
 }
@@ -351,6 +356,7 @@ func (s *checkpoints) restoreAll(c *checkpoint) error {
 
 func (s *checkpoints) restore(c *checkpoint) error {
 	s.lastMicros, s.appliedMicros = c.LastMicros, c.LastMicros
+	s.latestMicros.Store(c.LastMicros)
 	s.born.Store(c.Born)
 	s.catalog.Restore(c.Topics, c.Groups, c.Settings)
 	s.offsets.Restore(c.Offsets)

@@ -36,6 +36,7 @@ type proposer struct {
 	spareEntries  []*inflightEntry
 	lastOffsets   time.Time
 	offsetsDue    atomic.Bool
+	fenced        atomic.Bool
 	scratch       []byte
 	offsetCommits []byte // encoded offset commits in the entry being formed
 	formed        uint64 // number of entries formed so far
@@ -86,9 +87,9 @@ func (s *proposer) mayPropose() bool {
 // deletes reports whether c deletes a topic or a group, or resets offsets, which deletes the queue's leases. Such a
 // command gets an entry of its own, and nothing else is proposed until it is applied. Otherwise, messages, offsets or
 // lease records prepared against the old state could follow it in the log, where they would refer to deleted state or
-// be attributed to a new topic with the same name.
+// be attributed to a new topic with the same name. A freeze is treated alike, because nothing may follow it.
 func (s *proposer) deletes(c *command) bool {
-	return c.kind == entry.KindTopicDelete || c.kind == entry.KindGroupDelete || c.kind == entry.KindOffsetReset &&
+	return c.freezes() || c.kind == entry.KindTopicDelete || c.kind == entry.KindGroupDelete || c.kind == entry.KindOffsetReset &&
 		!s.opts.Bug.Is(inject.ResetSharesEntry)
 }
 
@@ -139,7 +140,11 @@ func (s *proposer) propose() error {
 		s.spareEntries = append(s.spareEntries, p)
 		return nil
 	}
-	if err := s.checkCapacity(p.batches, bytes); err != nil {
+	err := s.checkCapacity(p.batches, bytes)
+	if s.frozen() && !(p.exclusive && s.commands[0].freezes()) {
+		err = ErrFrozen
+	}
+	if err != nil {
 		s.finish(p, err)
 		s.rejectCommands(err)
 		s.offsetsDue.Store(false) // retry the offset commits later instead of spinning

@@ -11,9 +11,6 @@ import (
 	"slices"
 	"time"
 
-	pb "go.etcd.io/raft/v3/raftpb"
-
-	"github.com/contrailmq/contrail/broker/replica/consensus"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/storage/portable"
 	"github.com/contrailmq/contrail/broker/storage/retained"
@@ -45,11 +42,12 @@ func FirstCheckpoint() ([]byte, error) {
 	return c.encode()
 }
 
-// End describes the end of a restored log.
+// End describes the end of a log.
 type End struct {
-	Index, Term uint64 // of the last entry
-	Pos         int64  // position after the last entry
-	Micros      int64  // latest entry timestamp, in Unix microseconds
+	Index  uint64 `json:"index"` // of the last entry
+	Term   uint64 `json:"term"`
+	Pos    int64  `json:"position,omitempty"` // position after the last entry
+	Micros int64  `json:"micros,omitempty"`   // latest entry timestamp, in Unix microseconds
 }
 
 // restorer builds one replica's directory.
@@ -63,7 +61,8 @@ type restorer struct {
 
 // Restore builds a replica in o.Dir, which must be empty, and returns the end of its log. The old
 // cluster's votes and membership are not carried over: its configuration entries stay in the log
-// but are not applied. Restore leaves no goroutines running.
+// but are not applied. With o.Mirror, the replica remains a copy of the old group instead of starting a new one.
+// Restore leaves no goroutines running.
 func Restore(ctx context.Context, o Options, r RestoreInput) (end End, err error) {
 	o.stepped, o.Voters, o.Send, o.PeerMessage = true, []uint64{o.ID}, nil, nil
 	o.Log = slog.New(slog.DiscardHandler) // otherwise every missing sidecar would be logged
@@ -86,7 +85,7 @@ func Restore(ctx context.Context, o Options, r RestoreInput) (end End, err error
 	if err == nil {
 		end, err = m.replay(ctx)
 	}
-	if err == nil {
+	if err == nil && !o.Mirror {
 		err = m.startNewGroup(end.Index)
 	}
 	return end, err
@@ -198,22 +197,14 @@ func (m *restorer) replay(ctx context.Context) (end End, err error) {
 	return end, errors.Join(err, s.log.Close())
 }
 
-// replayRecord applies a restored entry without raft.
+// replayRecord applies a restored entry, and writes any checkpoint that is due.
 func (s *Shard) replayRecord(r seglog.Record) error {
-	err := s.enterSegment(r.Index)
+	r.Data = bytes.Clone(r.Data)
+	err := s.applyRecord(r)
 	for err == nil && len(s.seals) > 0 {
 		err = s.checkpoints.seal(<-s.seals)
 	}
-	if err == nil && pb.EntryType(r.Type) == pb.EntryNormal {
-		err = s.applyPayload(consensus.Committed{Index: r.Index, Term: r.Term, Pos: r.Pos, Data: bytes.Clone(r.Data)})
-	}
-	if err != nil {
-		return fmt.Errorf("entry %d: %w", r.Index, err)
-	}
-	s.visible.Store(r.Index)
-	s.applied.Store(r.Index)
-	s.appliedTerm = r.Term
-	return nil
+	return err
 }
 
 // startNewGroup makes the replica an initial member of a new group. It clears Born, which the next
@@ -234,6 +225,7 @@ func (m *restorer) startNewGroup(last uint64) error {
 	c.Voters, c.Joint, c.Born = m.Members, nil, 0
 	c.Topics = slices.DeleteFunc(c.Topics, func(t catalog.Entry) bool { return slices.Contains(m.DropTopics, t.Name) })
 	c.Queues = slices.DeleteFunc(c.Queues, func(q queueEnd) bool { return slices.Contains(m.DropTopics, q.Topic) })
+	c.Settings = slices.DeleteFunc(c.Settings, func(k catalog.Setting) bool { return k.Name == frozenSetting })
 	b, err = c.encode()
 	if err != nil {
 		return err

@@ -54,6 +54,8 @@ type Options struct {
 	LocalRetention time.Duration
 	Log            *slog.Logger
 	Memory         *memory.Limits // may be nil
+	Epoch          Epoch
+	Mirror         bool // the replica is at a standby site; see mirror.go
 	// Send delivers raft messages to the other replicas, and PeerMessage delivers the shard's own
 	// messages. They must not block, and may drop messages. Both are nil for a single replica.
 	Send        func([]*pb.Message)
@@ -149,6 +151,10 @@ type Shard struct {
 	lastSync       time.Time
 	delegatedSyncs int // syncs that a follower still delegates to the syncer after a slow one
 
+	// Only for a mirror.
+	extensions chan *extension
+	mirrored   atomic.Pointer[End]
+
 	// Used by callers.
 	nextRef  atomic.Uint32
 	counters Counters
@@ -183,7 +189,10 @@ func Open(ctx context.Context, o Options) (*Shard, error) {
 	go s.checkpoints.sealer()
 	go s.snapshots.server()
 	go s.loop()
-	if !alone {
+	if o.Mirror { // wait for the replay, so that End is the end of the log
+		<-s.ready
+	}
+	if !alone || o.Mirror {
 		return s, nil
 	}
 	return s, s.waitReady(ctx)
@@ -211,8 +220,8 @@ func newShard(o Options) *Shard {
 		pipeline:  pipeline{proposals: proposals{claimed: map[uint64]struct{}{}, skipped: map[uint64]struct{}{}}},
 		sealState: sealState{seals: make(chan sealJob, 64)},
 		ready:     make(chan struct{}), stopped: make(chan struct{}),
-		stalls: limitlog.New(o.Log, ""),
-		syncs:  make(chan *seglog.PendingSync, 1), synced: make(chan *seglog.PendingSync, 1),
+		stalls: limitlog.New(o.Log, ""), extensions: make(chan *extension),
+		syncs: make(chan *seglog.PendingSync, 1), synced: make(chan *seglog.PendingSync, 1),
 	}
 	s.connect()
 	s.index.SetLiteIndex(&s.lites)
@@ -248,7 +257,7 @@ func openState(o Options, prefetch bool) (*Shard, error) {
 		o.Log.Error("sealed segment is corrupt", "err", err)
 		s.repairs.reportDamage(err)
 	}
-	s.campaigns = s.alone() // no need to wait for an election timeout
+	s.campaigns = s.alone() && !o.Mirror // no need to wait for an election timeout
 	return s, nil
 }
 
@@ -290,7 +299,7 @@ const storeOffsetsTimeout = 2 * time.Second
 func (s *Shard) storeOffsets() {
 	ctx, cancel := context.WithTimeout(context.Background(), storeOffsetsTimeout)
 	defer cancel()
-	for s.Failed() == nil && s.offsets.Dirty() {
+	for s.Failed() == nil && s.offsets.Dirty() && !s.Frozen() {
 		if err := s.Do(ctx, entry.KindOffsets, s.offsets.Take(nil, maxOffsets)); err != nil {
 			s.opts.Log.Warn("cannot store the latest consumer offsets; some messages will be redelivered",
 				"err", err)
@@ -340,6 +349,9 @@ func (s *Shard) loop() {
 	began := time.Now()
 	s.turn()
 	s.reportReplay(time.Since(began))
+	if s.opts.Mirror {
+		close(s.ready)
+	}
 	tick := ticker.NewTicker(TickInterval)
 	defer tick.Stop()
 	for {
@@ -351,6 +363,8 @@ func (s *Shard) loop() {
 			if done == s.syncing { // otherwise the log was replaced during the sync
 				s.fail(s.endSync(done))
 			}
+		case x := <-s.extensions:
+			x.done <- s.extend(x)
 		case k := <-s.snapshots.checked:
 			s.fail(s.snapshots.endCheck(k))
 		case <-s.scheduler.firing.timer.C:
@@ -442,8 +456,10 @@ func (s *Shard) tick(now time.Time) error {
 	s.scheduler.reparking.paused.Store(false)
 	s.scheduler.firing.wakeAt = 0 // rearm the timer, in case the clock was changed
 	s.bootstrap.tick()
-	// Ticks lead to campaigns, which are not allowed before the bootstrap or during a repair.
-	if s.bootstrap.bootstrapped() && s.catchUp == nil || s.opts.Bug.Is(inject.VoteUnrepaired) {
+	// Ticks lead to campaigns, which are not allowed before the bootstrap, during a repair, or without the entries that
+	// the site was promoted with.
+	promoted := !s.opts.Mirror && s.log.LastIndex() >= s.opts.Epoch.Start.Index
+	if s.bootstrap.bootstrapped() && s.catchUp == nil && promoted || s.opts.Bug.Is(inject.VoteUnrepaired) {
 		if err := s.node.Tick(); err != nil {
 			return err
 		}
@@ -505,6 +521,9 @@ func (s *env) event(code string, fields ...any) {
 // pump proposes, writes and applies entries until further progress depends on an fsync, a message
 // or a timer.
 func (s *Shard) pump() error {
+	if s.opts.Mirror {
+		return s.replayMirror()
+	}
 	for s.Failed() == nil {
 		if s.full.Load() {
 			s.full.Store(false)

@@ -66,6 +66,7 @@ type applyState struct {
 	applied       atomic.Uint64
 	visible       atomic.Uint64 // see Visible
 	born          atomic.Int64
+	latestMicros  atomic.Int64 // appliedMicros, for other goroutines
 	appliedTerm   uint64
 	appliedMicros int64 // timestamp of the latest entry applied
 	newMetadata   bool  // a setting or the registry has changed since markMetadata

@@ -130,7 +130,7 @@ func (s *Store) Reject(err error) *Error {
 		return &Error{Code: CodeServiceNotAvailable,
 			Text: "service not available now: this replica does not lead the broker group " + s.Opts.Broker +
 				"; a leader is being elected; try again", Cause: err}
-	case errors.Is(err, shard.ErrStopped), errors.Is(err, shard.ErrBehind):
+	case errors.Is(err, shard.ErrStopped), errors.Is(err, shard.ErrBehind), errors.Is(err, shard.ErrFrozen):
 		return &Error{Code: CodeServiceNotAvailable, Text: "service not available now: " + err.Error(), Cause: err}
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return &Error{Code: CodeSystemError, Text: OutcomeUnknown + " the request timed out or was canceled, and may still take effect", Cause: err}

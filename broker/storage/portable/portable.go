@@ -142,7 +142,13 @@ func (o *Writer) End() error {
 // valid only during the call. Read returns ErrDamaged if the segment is corrupt, truncated or
 // followed by extra bytes.
 func Read(r io.Reader, entry func(seglog.Record) error) (Segment, error) {
-	in := bufio.NewReaderSize(r, readChunkBytes)
+	in, buffered := r.(interface {
+		io.Reader
+		io.ByteReader
+	})
+	if !buffered {
+		in = bufio.NewReaderSize(r, readChunkBytes)
+	}
 	var head [HeaderSize]byte
 	err := readFull(in, head[:])
 	if err != nil {

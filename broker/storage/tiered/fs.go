@@ -124,13 +124,26 @@ func (f *FS) Remove(name string) error {
 
 // scheduleDelete renames a segment's stub to a .gone file and wakes the deleter.
 func (f *FS) scheduleDelete(name string) error {
-	n, err := readStub(f.FS, stubName(name))
+	defer f.wake()
+	return markDeleted(f.FS, stubName(name), filepath.Dir(name))
+}
+
+func markDeleted(disk vfs.FS, stub, dir string) error {
+	n, err := readStub(disk, stub)
 	if err != nil {
 		return err
 	}
-	base := strings.TrimSuffix(filepath.Base(n.Object), segmentExt)
-	err = f.FS.Rename(stubName(name), filepath.Join(filepath.Dir(name), base+deletedExt))
-	f.wake()
+	return disk.Rename(stub, filepath.Join(dir, strings.TrimSuffix(filepath.Base(n.Object), segmentExt)+deletedExt))
+}
+
+// Abandon makes the FS of dir delete the objects of the discarded log in old.
+func Abandon(disk vfs.FS, old, dir string) error {
+	names, err := disk.List(old)
+	for _, name := range names {
+		if ext := filepath.Ext(name); ext == stubExt || ext == deletedExt {
+			_ = markDeleted(disk, filepath.Join(old, name), dir) // a damaged stub names no object
+		}
+	}
 	return err
 }
 

@@ -20,7 +20,7 @@ const (
 // reportResult sends the outcome of a backup, even an interrupted one, to all nodes. They use it for their alerts and
 // metrics.
 func (t *trailSource) reportResult(elapsed time.Duration, backupErr error, logf func(string, ...any)) {
-	fields := []rpc.Field{{Name: "what", Value: "ended"}, number("age", elapsed.Milliseconds())}
+	fields := []rpc.Field{{Name: "what", Value: "ended"}, admin.Number("age", elapsed.Milliseconds())}
 	if backupErr != nil {
 		fields = append(fields, rpc.Field{Name: "error", Value: inspect.Cut(backupErr.Error(), maxErrorBytes)})
 	}

@@ -19,13 +19,14 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/site"
 	"github.com/contrailmq/contrail/tracing/clickhouse"
 	"github.com/contrailmq/contrail/tracing/ship"
 )
 
 // Restore returns the "contrail restore" command. load returns the configuration of the node to restore.
 func Restore(w *Shell, load func() (config.Config, error)) *cobra.Command {
-	p, to := &storeFlags{}, ""
+	p, to, standby := &storeFlags{}, "", false
 	c := &cobra.Command{
 		Use: "restore LOCATION", Short: "Restore a node's data directory from a backup, before the node's first start", Args: w.Args,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -39,6 +40,9 @@ func Restore(w *Shell, load func() (config.Config, error)) *cobra.Command {
 				r.conf, err = load()
 			}
 			if err == nil {
+				err = r.setStandby(standby)
+			}
+			if err == nil {
 				r.store, err = openStore(cmd, args[0])
 			}
 			if err == nil {
@@ -47,13 +51,16 @@ func Restore(w *Shell, load func() (config.Config, error)) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			r.planTrail(p.withoutTrail)
+			if !r.standby {
+				r.planTrail(p.withoutTrail)
+			}
 			return r.run(cmd)
 		},
 	}
 	endpointFlag(c.Flags())
 	c.Flags().StringVar(&to, "to", "", "point in time to restore, such as 2026-12-24T08:15:00+01:00 (default: the newest backup)")
 	c.Flags().BoolVar(&p.withoutTrail, "without-trail", false, "do not restore the trail; rebuild it from the restored log")
+	c.Flags().BoolVar(&standby, "standby", false, "restore a node of the standby site, which then follows the primary")
 	c.Flags().StringVar(&p.rate, "rate", "0", "maximum bytes per second to read from the backup; 0 means no limit")
 	return c
 }
@@ -71,14 +78,25 @@ func parseTime(text string) (time.Time, error) {
 
 // restorer restores one node's data directory.
 type restorer struct {
-	out   io.Writer
-	conf  config.Config
-	store objects.Store
-	plan  *backup.RestorePlan
-	rate  int64
-	meter backup.ProgressMeter
-	trail bool // whether the trail is restored too
-	until clickhouse.Until
+	out     io.Writer
+	conf    config.Config
+	store   objects.Store
+	plan    *backup.RestorePlan
+	rate    int64
+	meter   backup.ProgressMeter
+	trail   bool // whether the trail is restored too
+	until   clickhouse.Until
+	standby bool
+}
+
+func (r *restorer) setStandby(standby bool) error {
+	switch r.standby = standby; {
+	case standby && r.conf.Site.Peer == "":
+		return errors.New("--standby requires the site settings (docs/standby.md)")
+	case !standby && r.conf.Site.StartsAsStandby():
+		return errors.New("site.startAs is standby: add --standby, or remove that setting to restore a primary")
+	}
+	return nil
 }
 
 // Unfinished is the name of a marker file that exists in the data directory during a restore. It
@@ -128,12 +146,17 @@ func (r *restorer) run(cmd *cobra.Command) error {
 	if err != nil {
 		return fmt.Errorf("trail: %w; empty %s before you try again", err, dir)
 	}
+	if r.standby {
+		if err := site.MarkStandby(&r.conf); err != nil {
+			return err
+		}
+	}
 	err = errors.Join(chownToDirOwner(dir), disk.Remove(filepath.Join(dir, Unfinished)), disk.SyncDir(dir))
 	if err != nil {
 		return err
 	}
 	fmt.Fprintf(r.out, "%s now holds cluster %s as of %s\n", dir, r.plan.Cluster, formatTime(r.plan.To))
-	if n := len(r.members()); n > 1 {
+	if n := len(r.members()); n > 1 && !r.standby {
 		fmt.Fprintf(r.out, "restore all of the nodes %v to the same point in time, then start them\n", r.members())
 	}
 	return nil
@@ -171,7 +194,7 @@ func (r *restorer) checkGroups() error {
 	configured := []string{r.conf.Broker}
 	if c := &r.conf.Replication; c.On() {
 		configured = c.Groups()
-		if !slices.Contains(c.InitialMembers(), c.ID) {
+		if !slices.Contains(c.InitialMembers(), c.ID) && !r.standby {
 			return fmt.Errorf("node %d is not one of the initial members %v (replication.founders), so it cannot be restored; start it with an empty data directory and add it to the cluster",
 				c.ID, c.InitialMembers())
 		}
@@ -216,7 +239,7 @@ func (r *restorer) group(cmd *cobra.Command, g *backup.GroupPlan) error {
 	}
 	start := time.Now()
 	end, err := backup.Restore(cmd.Context(), r.store, r.plan, g, backup.Target{
-		Options: shard.Options{FS: vfs.OS{}, Dir: filepath.Join(r.conf.Dir, g.Name, "log"), ID: id,
+		Options: shard.Options{FS: vfs.OS{}, Dir: filepath.Join(r.conf.Dir, g.Name, "log"), ID: id, Mirror: r.standby,
 			SegmentBytes: int64(r.conf.Log.SegmentBytes)},
 		Members: r.members(), Rate: r.rate, DropTopics: []string{cluster.TopologyTopic}, ExtraIdentity: extraIdentity, Progress: r.meter.Add,
 	})

@@ -6,23 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
-	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/replica/backup"
-	"github.com/contrailmq/contrail/broker/replica/shard"
-	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
-
-// replicaClient is a client for one replica's broker port.
-type replicaClient struct {
-	name string
-	rpc.Client
-}
 
 const requestTimeout = 30 * time.Second // per request
 
@@ -93,89 +83,14 @@ func findReplicas(known []string, group string) (leader backup.Member, others []
 	return nil, nil, err
 }
 
-func newReplicaClient(kind string, m inspect.BrokerMember) *replicaClient {
-	return &replicaClient{fmt.Sprintf("%s %d (%s)", kind, m.ID, m.Addr), admin.BrokerAt(m.Addr, requestTimeout)}
-}
-
-// String implements backup.Member.
-func (m *replicaClient) String() string { return m.name }
-
-// request sends one request. The response is valid until the next request.
-func (m *replicaClient) request(ctx context.Context, op string, fields ...rpc.Field) (*wire.Frame, error) {
-	err := context.Cause(ctx)
-	if err != nil {
-		return nil, err
-	}
-	f, err := m.Do(wire.Backup, append(fields, rpc.Field{Name: "what", Value: op}), nil)
-	switch {
-	case err != nil:
-		return nil, fmt.Errorf("%w: %w", backup.ErrUnavailable, err)
-	case f.Code == service.CodeQueryNotFound:
-		return nil, fmt.Errorf("%s: %w: %s", m, backup.ErrGone, f.Remark)
-	case f.Code == service.CodeNotSupported:
-		return nil, fmt.Errorf("%s runs a version that does not support backups; upgrade it first", m)
-	case f.Code == service.CodeNoPermission || f.Code == service.CodeInvalidParameter:
-		return nil, &admin.BrokerError{Code: int(f.Code), Text: fmt.Sprintf("%s: %s", m, f.Remark)}
-	case f.Code != service.CodeSuccess: // the replica has just lost leadership, or its disk is failing
-		return nil, fmt.Errorf("%w: %s: %s", backup.ErrUnavailable, m, f.Remark)
-	}
-	return f, nil
-}
-
-func number[N int | int64 | uint32 | uint64](name string, n N) rpc.Field {
-	return rpc.Field{Name: name, Value: strconv.FormatInt(int64(n), 10)}
-}
-
-// State implements backup.Member.
-func (m *replicaClient) State(ctx context.Context, entry uint64) (h backup.ReplicaInventory, err error) {
-	f, err := m.request(ctx, "state", number("entry", entry))
-	if err == nil {
-		err = json.Unmarshal(f.Body, &h)
-	}
-	return h, err
-}
-
-// Entries implements backup.Member. A single entry may span several responses.
-func (m *replicaClient) Entries(ctx context.Context, first, last uint64) (all []byte, err error) {
-	for size := int64(1); int64(len(all)) < size; {
-		f, err := m.request(ctx, "entries", number("from", first), number("to", last), number("offset", len(all)))
-		if err != nil {
-			return nil, err
-		}
-		size, err = f.Int("size", 0)
-		if err != nil || len(f.Body) == 0 {
-			return nil, errors.Join(err, fmt.Errorf("%s: invalid response of %d bytes", m, len(f.Body)))
-		}
-		all = append(all, f.Body...)
-	}
-	return all, nil
-}
-
-// Checkpoint implements backup.Member.
-func (m *replicaClient) Checkpoint(ctx context.Context, applied uint64, off int64, length int) ([]byte, error) {
-	return m.readChunk(ctx, "checkpoint", length, number("entry", applied), number("offset", off))
-}
-
-// Letters implements backup.Member.
-func (m *replicaClient) Letters(ctx context.Context, of shard.LetterFileInfo, off int64, length int) ([]byte, error) {
-	return m.readChunk(ctx, "letters", length, number("segment", of.Segment), number("sum", of.Sum), number("offset", off))
-}
-
-func (m *replicaClient) readChunk(ctx context.Context, op string, length int, fields ...rpc.Field) ([]byte, error) {
-	f, err := m.request(ctx, op, append(fields, number("length", length))...)
-	if err != nil {
-		return nil, err
-	}
-	if len(f.Body) != length {
-		return nil, fmt.Errorf("%s: got a response of %d bytes, want %d", m, len(f.Body), length)
-	}
-	return slices.Clone(f.Body), nil
+func newReplicaClient(kind string, m inspect.BrokerMember) *admin.Replica {
+	return &admin.Replica{Name: fmt.Sprintf("%s %d (%s)", kind, m.ID, m.Addr), Client: admin.BrokerAt(m.Addr, requestTimeout)}
 }
 
 // trailSource implements backup.TrailSource by querying the cluster's nodes.
 type trailSource struct {
-	nodes []*replicaClient
-	from  *replicaClient // a node that responded to States
+	nodes []*admin.Replica
+	from  *admin.Replica // a node that responded to States
 }
 
 // States implements backup.TrailSource. It skips unreachable nodes. Their latest journal records
@@ -183,7 +98,7 @@ type trailSource struct {
 func (t *trailSource) States(ctx context.Context) (all []backup.TrailState, err error) {
 	for _, m := range t.nodes {
 		var s backup.TrailState
-		f, err := m.request(ctx, "trail")
+		f, err := m.Request(ctx, "trail")
 		if errors.Is(err, backup.ErrUnavailable) {
 			continue
 		}
@@ -204,7 +119,7 @@ func (t *trailSource) States(ctx context.Context) (all []backup.TrailState, err 
 
 // Slices implements backup.TrailSource.
 func (t *trailSource) Slices(ctx context.Context) (all []backup.TrailSlice, err error) {
-	f, err := t.from.request(ctx, "trail-slices")
+	f, err := t.from.Request(ctx, "trail-slices")
 	if err == nil {
 		err = json.Unmarshal(f.Body, &all)
 	}
@@ -213,9 +128,9 @@ func (t *trailSource) Slices(ctx context.Context) (all []backup.TrailSlice, err 
 
 // Rows implements backup.TrailSource.
 func (t *trailSource) Rows(ctx context.Context, reader string, of backup.TrailSlice, off int64) ([]byte, error) {
-	f, err := t.from.request(ctx, "trail-rows", rpc.Field{Name: "reader", Value: reader},
-		rpc.Field{Name: "table", Value: of.Table}, number("hour", of.Hour), number("rows", of.Rows),
-		number("offset", off))
+	f, err := t.from.Request(ctx, "trail-rows", rpc.Field{Name: "reader", Value: reader},
+		rpc.Field{Name: "table", Value: of.Table}, admin.Number("hour", of.Hour), admin.Number("rows", of.Rows),
+		admin.Number("offset", off))
 	if err != nil {
 		return nil, err
 	}

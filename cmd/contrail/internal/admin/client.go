@@ -147,8 +147,8 @@ func (a *Client) SelectGroups(names []string) (all, chosen []inspect.BrokerGroup
 }
 
 // Number returns a request field with an integer value.
-func Number(name string, n uint64) rpc.Field {
-	return rpc.Field{Name: name, Value: strconv.FormatUint(n, 10)}
+func Number[N int | int64 | uint32 | uint64](name string, n N) rpc.Field {
+	return rpc.Field{Name: name, Value: fmt.Sprint(n)}
 }
 
 // MoveLeader makes a replica the preferred leader of its broker group and transfers leadership to it.

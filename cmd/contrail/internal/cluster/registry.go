@@ -20,9 +20,11 @@ import (
 
 // Registry reads and changes the cluster's registry.State from any node.
 type Registry struct {
-	Log    *slog.Logger
-	Meta   func() Meta
-	Sealer *access.Sealer
+	// Mirrored, if set, reports whether this is a standby's node that has caught up with the meta group.
+	Mirrored func() bool
+	Log      *slog.Logger
+	Meta     func() Meta
+	Sealer   *access.Sealer
 
 	Ready atomic.Bool // set once the meta group's log is open
 
@@ -57,7 +59,7 @@ func (r *Registry) Current() *registry.State {
 	var err error
 	if r.Ready.Load() {
 		svc := r.Meta().Svc
-		r.loaded = r.loaded || svc.Leads() || caughtUp(svc.Shard().Status())
+		r.loaded = r.loaded || svc.Leads() || caughtUp(svc.Shard().Status()) || r.Mirrored != nil && r.Mirrored()
 		var applied *registry.State
 		if applied, err = r.appliedLocked(); err == nil && applied.Version >= r.newest.Version {
 			r.newest = applied

@@ -92,6 +92,8 @@ type Config struct {
 
 	Replication Replication `yaml:"replication"` // empty on a single node
 
+	Site Site `yaml:"site"` // empty without a standby cluster
+
 	blank map[string]int  // line numbers of the settings that the file names without a value
 	given map[string]bool // the settings that the file gives a value
 }
@@ -188,7 +190,7 @@ func (c *Config) Check() error {
 	if err := c.checkKeep(); err != nil {
 		return err
 	}
-	if err := errors.Join(c.Timers.check(), c.Transactions.check(), c.Priorities.check(), c.Replication.check(),
+	if err := errors.Join(c.Timers.check(), c.Transactions.check(), c.Priorities.check(), c.Replication.check(), c.checkSite(),
 		c.GRPC.check(), c.Audit.check(),
 		c.checkTLS(), c.checkAccess(), c.checkOIDC(), c.Alerts.check(),
 		checkTraceURL(c.Console.TraceURL)); err != nil {

@@ -33,7 +33,10 @@ func Assess(c *inspect.Cluster, now time.Time) {
 	a.checkTopology(c)
 	a.checkVersions()
 	a.checkRetention()
-	a.checkBackups()
+	a.checkSite()
+	if !a.Site.IsStandby() {
+		a.checkBackups()
+	}
 	a.checkRotation()
 	slices.SortStableFunc(a.Problems, func(p, q inspect.ClusterProblem) int {
 		return cmp.Compare(slices.Index(severities, p.Severity), slices.Index(severities, q.Severity))
@@ -91,6 +94,9 @@ func (a *assessment) checkGroup(g *inspect.BrokerGroup) {
 			repairing++
 		}
 	}
+	if a.Site.IsStandby() {
+		return
+	}
 	if g.Leader == 0 {
 		if repairing > 0 && len(g.Members)-repairing <= len(g.Members)/2 {
 			a.add(inspect.Critical, "logs-damaged", 0, g.Name, "damaged", repairing, "replicas", len(g.Members))
@@ -117,6 +123,27 @@ func (a *assessment) checkGroup(g *inspect.BrokerGroup) {
 	}
 	if inSync < voters && inSync <= voters/2+1 {
 		a.add(inspect.Warning, "no-redundancy", 0, g.Name, "inSync", inSync, "replicas", voters)
+	}
+}
+
+func (a *assessment) checkSite() {
+	s := a.Site
+	if s == nil {
+		return
+	}
+	if s.Switching {
+		a.add(inspect.Critical, "site-switching", 0, "")
+	}
+	if s.Problem != "" {
+		a.add(inspect.Warning, "standby-problem", 0, "", "problem", s.Problem)
+	}
+	if lag := time.Duration(s.LagMillis) * time.Millisecond; s.CompleteUntil == 0 {
+		a.add(inspect.Unknown, "standby-unknown", 0, "")
+	} else if lag.Seconds() > threshold("standby-behind") {
+		a.add(inspect.Warning, "standby-behind", 0, "", "lag", lag)
+	}
+	if s.Standby {
+		a.add(inspect.Notice, "site-standby", 0, "", "site", s.Name, "peer", s.Peer)
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/registrar"
 	"github.com/contrailmq/contrail/broker/protocol/remoting"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
+	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
@@ -27,6 +28,7 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/site"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/changes"
 	"github.com/contrailmq/contrail/tracing/telemetry"
@@ -60,8 +62,10 @@ type broker struct {
 }
 
 func (n *node) startBrokers(ctx context.Context) error {
-	if err := n.lockDir(); err != nil {
-		return err
+	if n.site == nil { // otherwise openSite has locked it
+		if err := n.lockDir(); err != nil {
+			return err
+		}
 	}
 	n.loadAuditQueue()
 	if n.conf.Replication.On() {
@@ -100,6 +104,12 @@ func (n *node) openBroker(ctx context.Context, b *broker, o service.Options) err
 	}
 	start := time.Now()
 	b.svc, err = service.Open(ctx, o)
+	if errors.Is(err, shard.ErrForked) {
+		n.log.Warn("discarding the log, which is then copied again", "broker", b.name, "cause", err)
+		if err = site.Discard(o.Dir); err == nil {
+			b.svc, err = service.Open(ctx, o)
+		}
+	}
 	if err != nil {
 		telemetry.Recovered(start, o.Dir, 0, err)
 		return withRecoveryStep(err, o.Dir)
@@ -190,7 +200,7 @@ func (n *node) startRemoting(b *broker) error {
 		Users: n.remotingUsers(), Signals: n.diagnosis.serveFrame,
 		TLS: n.tls, TLSOnly: n.conf.Remoting.TLS == config.TLSEnforcing, Nodes: n.peers.has,
 		Peers: n.peerTLS(), Retention: n.changeRetention, RetentionLoss: n.retentionLossHandler(b),
-		Audit: n.remotingAudit(), Deleted: n.forgetDeleted, Controls: n.serveControls,
+		Audit: n.remotingAudit(), Deleted: n.forgetDeleted, Controls: n.serveControls, Site: n.site.Handlers(),
 	})
 	if err != nil {
 		return fmt.Errorf("%w (remoting.listen)", err)
@@ -198,6 +208,9 @@ func (n *node) startRemoting(b *broker) error {
 	b.remoting.Store(srv)
 	b.grpc.Store(n.grpcMember(b, rejected))
 	b.onStop(srv.Shutdown)
+	if n.site.Standby() {
+		return nil
+	}
 	n.startRegistrySaver(b)
 	n.log.Info("broker listening", "broker", b.name, "address", srv.Addr(), "clientsDial", b.advertised,
 		"ack", n.conf.Log.Ack)

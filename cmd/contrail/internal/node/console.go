@@ -88,7 +88,7 @@ func (n *node) startConsole() error {
 }
 
 func (n *node) consoleBroker() consoleBroker {
-	c := consoleBroker{brokers: n.brokers.all, grpc: n.conf.ClientGRPC(), addr: n.memberAddr}
+	c := consoleBroker{brokers: n.brokers.all, grpc: n.conf.ClientGRPC(), addr: n.memberAddr, site: n.site}
 	if n.members != nil {
 		c.connected, c.remoteGroup = n.members.connected, n.remoteGroup
 	}
@@ -104,6 +104,8 @@ func onLoopback(addr net.Addr) bool {
 // after the words "This console is read-only because".
 func (n *node) readOnlyReason(addr net.Addr) string {
 	switch allow := n.conf.Console.AllowChanges; {
+	case n.site.Standby():
+		return fmt.Sprintf("site %s is a standby", n.conf.Site.Name)
 	case !n.conf.Console.Actions:
 		return "console.actions is false"
 	case allow != nil && !*allow:

@@ -12,6 +12,7 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/service/manage"
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/site"
 )
 
 // consoleBroker presents this node's replicas of all broker groups as one broker, for the console
@@ -19,6 +20,7 @@ import (
 // that it replicates.
 type consoleBroker struct {
 	brokers func() []*broker
+	site    *site.Agent
 	grpc    string // the endpoints that gRPC clients dial
 	// addr returns the address that clients dial for a replica.
 	addr func(group string, member uint64) string
@@ -47,7 +49,7 @@ func (c consoleBroker) InspectNode() inspect.Node {
 		}
 		addNode(&n, &one)
 	}
-	n.GRPC = c.grpc
+	n.GRPC, n.Site = c.grpc, c.site.Status()
 	for i := range n.Groups {
 		g := &n.Groups[i]
 		for j := range g.Members {

@@ -18,7 +18,7 @@ func (n *node) Cluster() inspect.Cluster {
 	if !n.started.Load() {
 		return c
 	}
-	c.Health = &inspect.ClusterHealth{Nodes: n.nodeHealth(now)}
+	c.Health = &inspect.ClusterHealth{Nodes: n.nodeHealth(now), Site: n.site.Status()}
 	c.Health.Retention, _ = n.retention.Stored() // followRetention logs the error
 	health.Assess(&c, now)
 	return c

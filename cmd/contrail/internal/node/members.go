@@ -54,14 +54,18 @@ func (n *node) startMembers(ctx context.Context) error {
 	if err != nil {
 		return withRecoveryStep(err, n.conf.Dir)
 	}
+	vet := ident.Vet
+	if n.site.Standby() { // a mirror has no vote to lose, so its node may return with an empty disk
+		vet = nil
+	}
 	m := &members{}
 	m.groups.Store(&map[string]*broker{})
 	n.members = m
 	m.net, err = transport.Start(transport.Options{
-		Cluster: n.conf.Cluster, Node: r.ID, Incarnation: ident.Incarnation(),
+		Cluster: n.transportName(), Node: r.ID, Incarnation: ident.Incarnation(),
 		Listen: hostport.Listen(r.Node(r.ID).Listen), Key: keys.Primary, SecondaryKey: keys.Secondary,
 		TLS: n.replicationTLS(), AllowPlaintext: n.conf.Replication.TLS.Mode != config.TLSEnforcing,
-		Vet:     ident.Vet,
+		Vet:     vet,
 		Message: m.message, PeerMessage: m.peerMessage, Unreachable: m.unreachable, Stream: n.serveStream, Log: n.log,
 	})
 	if err != nil {
@@ -114,10 +118,19 @@ func (n *node) newMember(name, addr string) (*broker, error) {
 // openMember recovers this node's replica of a broker group. initialMembers are the nodes that bootstrap the group.
 func (n *node) openMember(ctx context.Context, b *broker, initialMembers []uint64) error {
 	o, name, ident := n.serviceOptions(b), b.name, n.members.ident
-	if err := ident.Check(name, initialMembers, noLog(o.Dir)); err != nil {
+	o.MemberID, o.Voters = n.conf.Replication.ID, initialMembers
+	if n.site != nil {
+		if err := n.site.Configure(name, &o); err != nil {
+			return err
+		}
+	}
+	if o.Mirror {
+		o.Send, o.PeerMessage = func([]*pb.Message) {}, func(uint64, shard.PeerMessageKind, []byte) {}
+		return n.openBroker(ctx, b, o)
+	}
+	if err := ident.Check(name, o.Voters, noLog(o.Dir)); err != nil {
 		return fmt.Errorf("%s: %w (replication.founders: %v)", o.Dir, err, initialMembers)
 	}
-	o.MemberID, o.Voters = n.conf.Replication.ID, initialMembers
 	for _, p := range n.conf.Replication.Nodes {
 		o.Nodes = append(o.Nodes, p.ID)
 	}
@@ -130,7 +143,7 @@ func (n *node) openMember(ctx context.Context, b *broker, initialMembers []uint6
 	if err := n.openBroker(ctx, b, o); err != nil {
 		return err
 	}
-	return ident.Opened(name, initialMembers)
+	return ident.Opened(name, o.Voters)
 }
 
 // noLog reports whether dir holds neither a log nor anything that lets the replica repair one.
@@ -144,6 +157,9 @@ func noLog(dir string) bool {
 
 // routeRaftMessages routes incoming raft messages to the given replicas.
 func (n *node) routeRaftMessages(brokers []*broker) {
+	if n.site.Standby() {
+		return
+	}
 	groups := map[string]*broker{}
 	for _, b := range brokers {
 		groups[b.name] = b
@@ -270,6 +286,9 @@ func (b *broker) register() {
 func (n *node) startBalancer() {
 	since, silent := map[string]*cluster.TransferBackoff{}, &cluster.Reachability{}
 	stop := rpc.Repeat(balanceInterval, func(now time.Time) {
+		if n.site.Standby() {
+			return
+		}
 		n.recordReachability(silent)
 		for _, b := range n.brokers.all() {
 			st := b.svc.Shard().Status()
@@ -297,6 +316,9 @@ func (n *node) startBalancer() {
 // transferLeadership tries to move the leadership of all groups to other nodes before shutdown, so that no request
 // fails. It waits for at most transferTimeout.
 func (n *node) transferLeadership(ctx context.Context) error {
+	if n.site.Closed() != nil { // the other nodes are stopping too
+		return nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
 	defer cancel()
 	for _, b := range n.brokers.all() {

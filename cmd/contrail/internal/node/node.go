@@ -24,6 +24,7 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/certs"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/site"
 	"github.com/contrailmq/contrail/tracing/replicas"
 )
 
@@ -67,6 +68,8 @@ type node struct {
 	consoleURL  string                      // console URL; empty without the console role
 	blocks      *tiered.Cache               // cache for offloaded segments; nil without log.store
 
+	site         *site.Agent             // nil without site settings
+	cancel       context.CancelCauseFunc // ends run
 	retention    cluster.Retention
 	consoleAddr  atomic.Pointer[string] // nil until the console listens
 	keys         keyState
@@ -81,14 +84,30 @@ func (n *node) onStop(f func(context.Context) error) { n.stops = append(n.stops,
 
 // Serve runs a node until ctx is canceled, and returns once it has shut down. SIGHUP reloads its certificates.
 func Serve(ctx context.Context, c config.Config) error {
-	n := &node{conf: c, peers: peersOf(&c), log: slog.New(slog.NewTextHandler(os.Stderr, nil))}
-	slog.SetDefault(n.log) // for packages without a logger of their own
-	n.hangups = make(chan os.Signal, 1)
-	signal.Notify(n.hangups, syscall.SIGHUP)
-	defer signal.Stop(n.hangups)
+	log := slog.New(slog.NewTextHandler(os.Stderr, nil))
+	slog.SetDefault(log) // for packages without a logger of their own
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	defer signal.Stop(hangups)
 	for _, warning := range c.Warnings() {
-		n.log.Warn("questionable configuration", "problem", warning)
+		log.Warn("questionable configuration", "problem", warning)
 	}
+	for {
+		running, cancel := context.WithCancelCause(ctx)
+		n := &node{conf: c, peers: peersOf(&c), log: log, hangups: hangups, cancel: cancel}
+		err := n.run(running)
+		if cancel(nil); ctx.Err() != nil || !errors.Is(context.Cause(running), errRestart) {
+			return err
+		}
+		if err != nil {
+			log.Warn("a component did not stop cleanly", "err", err)
+		}
+		c.Replication = n.conf.Replication // with the loaded keys
+	}
+}
+
+// run starts the components, and stops them when ctx is canceled.
+func (n *node) run(ctx context.Context) error {
 	n.divideMemory()
 	governing, stopGoverning := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopGoverning()
@@ -98,8 +117,12 @@ func Serve(ctx context.Context, c config.Config) error {
 		n.notifySystemd(daemon.SdNotifyReady)
 		n.logReady()
 		<-ctx.Done()
-		n.log.Info("stopping")
-		n.notifySystemd(daemon.SdNotifyStopping)
+		if cause := context.Cause(ctx); errors.Is(cause, errRestart) {
+			n.log.Info(cause.Error())
+		} else {
+			n.log.Info("stopping")
+			n.notifySystemd(daemon.SdNotifyStopping)
+		}
 	}
 	stopping, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
 	defer cancel()
@@ -111,7 +134,9 @@ func Serve(ctx context.Context, c config.Config) error {
 
 // logReady logs the addresses that a new user needs.
 func (n *node) logReady() {
-	if n.conf.Is(config.RoleBroker) {
+	if n.site.Standby() {
+		n.log.Info("ready as a standby", "primary", n.conf.Site.Peer, "page", n.consoleURL, "data", n.conf.Dir)
+	} else if n.conf.Is(config.RoleBroker) {
 		n.log.Info("ready: point clients at the name server", "nameServer", n.conf.ClientNameServers(n.metaBroker().store),
 			"page", n.consoleURL, "data", n.conf.Dir)
 	}
@@ -141,7 +166,11 @@ func (n *node) start(ctx context.Context) error {
 	if err := errors.Join(n.startAccess(), n.startTLS()); err != nil {
 		return err
 	}
-	if n.conf.Is(config.RoleNamesrv) {
+	if err := n.openSite(); err != nil {
+		return err
+	}
+	// A standby's name server stays closed, so that clients that list both sites move on to the primary's.
+	if n.conf.Is(config.RoleNamesrv) && !n.site.Standby() {
 		if err := n.startNameServer(); err != nil {
 			return err
 		}
@@ -151,35 +180,45 @@ func (n *node) start(ctx context.Context) error {
 		if err := n.startBrokers(ctx); err != nil {
 			return err
 		}
-		n.followControls()
-		n.startAudit()
-		if err := n.startGRPC(); err != nil {
+		start := n.startServing
+		if n.site.Standby() {
+			start = n.startStandby
+		}
+		if err := start(ctx); err != nil {
 			return err
 		}
-		if err := n.startTrail(ctx); err != nil {
-			return err
-		}
-		n.recordStartChanges()
-		n.startReconciler(ctx)
-		n.followUsers(ctx)
-		n.startStatements(ctx)
-		n.followRetention()
-		if err := n.followKeys(ctx); err != nil {
-			return err
-		}
-		n.started.Store(true)
-		n.pollReports()
-		n.startDiagnosis(ctx)
-		n.followCatalogs()
-		n.startReplays(ctx)
-		if err := n.startAlerts(); err != nil {
-			return err
-		}
+		n.startSite()
 	}
 	if n.conf.Is(config.RoleConsole) {
 		return n.startConsole()
 	}
 	return nil
+}
+
+// startServing starts the rest of the broker role, once the replicas are open.
+func (n *node) startServing(ctx context.Context) error {
+	n.followControls()
+	n.startAudit()
+	if err := n.startGRPC(); err != nil {
+		return err
+	}
+	if err := n.startTrail(ctx); err != nil {
+		return err
+	}
+	n.recordStartChanges()
+	n.startReconciler(ctx)
+	n.followUsers(ctx)
+	n.startStatements(ctx)
+	n.followRetention()
+	if err := n.followKeys(ctx); err != nil {
+		return err
+	}
+	n.started.Store(true)
+	n.pollReports()
+	n.startDiagnosis(ctx)
+	n.followCatalogs()
+	n.startReplays(ctx)
+	return n.startAlerts()
 }
 
 func (n *node) startNameServer() error {

@@ -43,7 +43,7 @@ func (n *node) followRetention() {
 // waited is the time since the first attempt.
 func (n *node) confirmRegistry(waited time.Duration) bool {
 	meta := n.meta()
-	if n.members == nil || meta.Svc.Leads() {
+	if n.members == nil || meta.Svc.Leads() || n.site.Confirmed() {
 		return true
 	}
 	if addr := meta.LeaderAddr(); addr != "" && n.objects.Confirm(addr) {

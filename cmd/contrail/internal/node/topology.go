@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -28,6 +29,7 @@ const (
 	portTries         = 10
 	topologyTopic     = cluster.TopologyTopic
 	topologyAttribute = "plan"
+	epochAttribute    = "epoch"
 )
 
 // topology returns the newest cluster topology that this node knows.
@@ -38,10 +40,11 @@ func (n *node) topology() topology.Topology {
 	return topology.Topology{}
 }
 
-// topologyOf reads the topology from a replica's applied state.
+// topologyOf reads the topology from a replica's applied state. One from an earlier epoch may describe the other
+// site, and is ignored; the nodes keep their own site's in a file.
 func topologyOf(b *broker) (topology.Topology, error) {
 	t, ok := b.svc.Admin.Topic(topologyTopic)
-	if !ok {
+	if !ok || cmp.Or(t.Attributes[epochAttribute], "0") != fmt.Sprint(b.svc.Options().Epoch.Term) {
 		return topology.Topology{}, nil
 	}
 	return topology.Parse([]byte(t.Attributes[topologyAttribute]))
@@ -78,6 +81,9 @@ func (n *node) changeTopology(ctx context.Context,
 	}
 	topic := catalog.NewTopic(topologyTopic, 1)
 	topic.Perm, topic.Attributes = 0, map[string]string{topologyAttribute: string(p.Encode())}
+	if first := n.site.Promotion().Term(); first > 0 {
+		topic.Attributes[epochAttribute] = fmt.Sprint(first)
+	}
 	return p, n.topo.Proposed.Propose(term, p.Version, p,
 		func() *service.Error { return n.metaBroker().svc.Admin.PutTopic(ctx, topic) })
 }

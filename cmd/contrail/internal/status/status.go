@@ -178,6 +178,10 @@ func (v *View) ledElsewhere(g *inspect.BrokerGroup) *inspect.BrokerGroup {
 func names(all []string) string { return cmp.Or(strings.Join(all, ", "), "-") }
 
 func (v *View) group(w io.Writer, g *inspect.BrokerGroup) {
+	if v.Health != nil && v.Health.Site.IsStandby() {
+		fmt.Fprintf(w, "\nbroker group %s, copied to this node up to entry %d\n", g.Name, g.AppliedIndex)
+		return
+	}
 	leader := "none"
 	if g.Leader != 0 {
 		leader = strconv.FormatUint(g.Leader, 10)

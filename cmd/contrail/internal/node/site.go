@@ -1,0 +1,72 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/site"
+)
+
+// errRestart makes Serve open the node's components again, as after a change of its site's role.
+var errRestart = errors.New("restarting")
+
+// openSite decides whether this node serves clients. It must run before any port opens.
+func (n *node) openSite() (err error) {
+	if !n.conf.Is(config.RoleBroker) {
+		return nil
+	}
+	if n.conf.Site.Name != "" {
+		if err := n.lockDir(); err != nil {
+			return err
+		}
+	}
+	n.site, err = site.Open(site.Options{Conf: &n.conf, Log: n.log, Replicas: n.siteReplicas,
+		Restart: func(reason string) {
+			if n.site.Closed() != nil && n.started.Load() {
+				for _, r := range n.siteReplicas() {
+					r.Fence()
+				}
+			}
+			n.cancel(fmt.Errorf("%w: %s", errRestart, reason))
+		}})
+	n.objects.Mirrored = n.site.Confirmed
+	return err
+}
+
+func (n *node) siteReplicas() (all []site.Replica) {
+	for _, b := range n.brokers.all() {
+		all = append(all, site.Replica{Name: b.name, Shard: b.svc.Shard()})
+	}
+	return all
+}
+
+func (n *node) startSite() {
+	if n.site != nil {
+		stop := n.site.Start()
+		n.onStop(func(context.Context) error { stop(); return nil })
+	}
+}
+
+// startStandby starts what a standby's node needs besides its replicas. Nothing in it writes to a log or sends alerts.
+func (n *node) startStandby(ctx context.Context) error {
+	(&reconciler{n: n}).startAll(ctx)
+	n.trailBackup.Serve(nil)
+	n.followUsers(ctx)
+	n.followRetention()
+	if err := n.followKeys(ctx); err != nil {
+		return err
+	}
+	n.started.Store(true)
+	n.pollReports()
+	return nil
+}
+
+// transportName keeps the nodes of different epochs from exchanging raft messages.
+func (n *node) transportName() string {
+	if epoch := n.site.Promotion().Epoch; epoch > 0 {
+		return fmt.Sprintf("%s/%d", n.conf.Cluster, epoch)
+	}
+	return n.conf.Cluster
+}

@@ -1,0 +1,303 @@
+package site
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/protocol/rpc"
+	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+)
+
+const (
+	maxSwitchLag    = 10 * time.Second // a switch would stop writes for about as long as the standby is behind
+	electionTimeout = 5 * time.Second
+	stepTimeout     = 30 * time.Second
+	restartTimeout  = 3 * time.Minute
+	awaitInterval   = 100 * time.Millisecond
+)
+
+// An Operator changes the roles of the sites.
+type Operator struct {
+	*Survey
+	Apply bool // false only describes the change
+	Force bool
+	Logf  func(format string, args ...any)
+}
+
+// request sends a step to the nodes, and returns those that took it.
+func (o *Operator) request(nodes Nodes, c change) (done Nodes, failed error) {
+	var mu sync.Mutex
+	each(nodes, func(n *Node) {
+		k, c := admin.BrokerAt(n.Addr, 2*freezeTimeout), c
+		defer k.Close()
+		c.From = n.Epoch
+		err := call(&k, wire.SiteChange, c, &struct{}{}, rpc.Field{Name: "step", Value: c.Step})
+		mu.Lock()
+		defer mu.Unlock()
+		if err != nil {
+			failed = errors.Join(failed, fmt.Errorf("%s: %w", n.Addr, err))
+		} else {
+			done = append(done, n)
+		}
+	})
+	return done, failed
+}
+
+func denied(err error) bool {
+	e, ok := errors.AsType[*admin.BrokerError](err)
+	return ok && e.Code == service.CodeNoPermission
+}
+
+// await asks the nodes again and again until check succeeds. After the timeout it returns check's error.
+func (o *Operator) await(ctx context.Context, nodes Nodes, timeout time.Duration, check func() error) error {
+	for deadline := time.Now().Add(timeout); ; {
+		o.refresh(nodes)
+		if err := check(); err == nil || denied(err) || time.Now().After(deadline) {
+			return err
+		}
+		if !sleep(ctx, awaitInterval) {
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// begin checks that site can be promoted. done means that it already is the primary.
+func (o *Operator) begin(ctx context.Context, site string) (done bool, err error) {
+	switch {
+	case strings.EqualFold(site, o.Primary) && o.Epoch() == 0:
+		o.Logf("Site %s is already the primary. Nothing was changed.", o.Primary)
+		return true, nil
+	case strings.EqualFold(site, o.Primary):
+		o.Logf("Site %s is already the primary, since %s.", o.Primary, Time(o.History.Latest().At))
+		if !o.Apply {
+			return true, nil
+		}
+		// Nodes that a later attempt has held ignore this promotion until they are released.
+		late := o.Nodes.where(func(n *Node) bool { return n.Held && n.Epoch < o.Epoch() && n.Promised > o.Epoch() })
+		if _, err := o.request(late, change{Step: stepRelease, Epoch: o.nextEpoch()}); err != nil {
+			return true, err
+		}
+		return true, o.awaitLeaders(ctx, o.Primary)
+	case !strings.EqualFold(site, o.Standby):
+		return false, fmt.Errorf("unknown site %q: the primary is %q and the standby is %q", site, o.Primary, o.Standby)
+	case !o.at(o.Standby).majority():
+		return false, fmt.Errorf("a majority of the nodes of site %s must respond; nothing was changed:%s", o.Standby,
+			o.failures(o.Standby))
+	}
+	return false, nil
+}
+
+// Switch makes the standby the primary without losing anything, and the primary its standby.
+func (o *Operator) Switch(ctx context.Context, site string) error {
+	if done, err := o.begin(ctx, site); done || err != nil {
+		return err
+	}
+	for end := time.Now().Add(electionTimeout); !o.Serving() && time.Now().Before(end) && sleep(ctx, awaitInterval); {
+		o.refresh(o.at(o.Primary))
+	}
+	held := o.at(o.Standby).where(func(n *Node) bool { return n.Held })
+	switch lag := time.Duration(o.LagMillis) * time.Millisecond; {
+	case !o.Serving():
+		return fmt.Errorf("a switch needs a leader for every broker group at site %s; if that site is lost, use "+
+			"`contrail site promote %s`%s", o.Primary, o.Standby, o.failures(o.Primary))
+	case len(held) > 0 && len(o.frozen()) == 0:
+		return errors.New("a forced promotion was interrupted; run `contrail site cancel` first")
+	case o.CompleteUntil == 0:
+		return fmt.Errorf("site %s does not have every broker group yet; nothing was changed%s", o.Standby, o.failures(o.Standby))
+	case lag > maxSwitchLag && len(held) == 0:
+		return fmt.Errorf("site %s is %v behind, and the limit for a switch is %v; nothing was changed%s", o.Standby,
+			lag.Round(time.Second), maxSwitchLag, o.failures(o.Standby))
+	case !o.Apply:
+		o.Logf("Site %s is %v behind. A switch stops writes at site %s, waits until %[1]s has everything, and exchanges "+
+			"their roles.\nSends fail until clients have fetched the new routes. Add --yes to switch.", o.Standby, lag, o.Primary)
+		return nil
+	}
+	epoch := o.nextEpoch() // before the freeze, so that a cancellation from now on makes the hold fail
+	o.Logf("Stopping writes at site %s.", o.Primary)
+	err := o.setFrozen(ctx, true)
+	if err == nil {
+		err = o.await(ctx, o.responding(), stepTimeout, o.drained)
+	}
+	if err != nil && !denied(err) && len(held) == 0 {
+		if failed := o.setFrozen(context.WithoutCancel(ctx), false); failed != nil {
+			return fmt.Errorf("%w; site %s may still reject writes (%w): run `contrail site cancel`", err, o.Primary, failed)
+		}
+		return fmt.Errorf("%w; the switch is canceled, and site %s accepts writes again", err, o.Primary)
+	}
+	if err != nil {
+		return err
+	}
+	return o.promote(ctx, epoch, false)
+}
+
+// setFrozen freezes or thaws every broker group at the primary.
+func (o *Operator) setFrozen(ctx context.Context, on bool) error {
+	step, epoch := stepThaw, o.Epoch()
+	if on {
+		step = stepFreeze
+	}
+	return o.await(ctx, o.responding(), stepTimeout, func() error {
+		primary := o.at(o.Primary)
+		if o.Epoch() != epoch {
+			return errOvertaken
+		}
+		var failed error
+		if !o.Serving() {
+			failed = fmt.Errorf("a broker group has no leader at site %s%s", o.Primary, o.failures(o.Primary))
+		}
+		for _, g := range primary.groups() {
+			if leader := primary.leader(g); leader != nil && leader.Group(g).Frozen != on {
+				if _, err := o.request(Nodes{leader}, change{Step: step, Group: g}); err != nil {
+					failed = err
+				}
+			}
+		}
+		return failed
+	})
+}
+
+// drained returns nil if the primary is frozen and the standby has all of its entries.
+func (o *Operator) drained() error {
+	primary := o.at(o.Primary)
+	if !o.Serving() || len(o.frozen()) < len(primary.groups()) {
+		return fmt.Errorf("site %s has not confirmed that it rejects writes%s", o.Primary, o.failures(o.Primary))
+	}
+	for _, name := range primary.groups() {
+		end := primary.leader(name).Group(name).End
+		// A held node no longer receives the empty entries of new leaders.
+		if len(o.at(o.Standby).where(func(n *Node) bool {
+			g := n.Group(name)
+			return g.Frozen && (n.Held && g.Micros >= end.Micros || g.Index >= end.Index && g.Term == end.Term)
+		})) == 0 {
+			return fmt.Errorf("site %s does not have entry %d of %s%s", o.Standby, end.Index, name, o.failures(o.Standby))
+		}
+	}
+	return nil
+}
+
+// Promote makes the standby the primary with what it has.
+func (o *Operator) Promote(ctx context.Context, site string) error {
+	if done, err := o.begin(ctx, site); done || err != nil {
+		return err
+	}
+	_, complete := o.at(o.Standby).front()
+	switch {
+	case o.at(o.Primary).majority() && !o.Force:
+		return fmt.Errorf("most nodes of site %s respond, so try `contrail site switch %s`, which loses nothing; add --force to promote anyway",
+			o.Primary, o.Standby)
+	case o.at(o.Standby)[0].Origin == 0 || complete == 0 && !o.Force:
+		return fmt.Errorf("site %s has not copied every broker group yet; nothing was changed. --force starts such a group "+
+			"empty%s", o.Standby, o.failures(o.Standby))
+	case !o.Apply:
+		o.Logf("%s\nA promotion leaves the rest at site %s. If that site is running and cannot reach this one, both will "+
+			"serve clients. Add --yes to promote.", Completeness(o.Standby, complete), o.Primary)
+		return nil
+	}
+	return o.promote(ctx, o.nextEpoch(), true)
+}
+
+// Completeness says up to which time a site has everything.
+func Completeness(site string, until int64) string {
+	if until == 0 {
+		return fmt.Sprintf("It is unknown up to what time site %s has everything.", site)
+	}
+	return fmt.Sprintf("Site %s has everything that was acknowledged before %s.", site, Time(until))
+}
+
+// promote stops the standby from following, waits until a majority of its nodes has the same logs, and starts the epoch.
+func (o *Operator) promote(ctx context.Context, epoch uint64, forced bool) error {
+	const resume = "; repeat this command, or run `contrail site cancel`"
+	p := Promotion{Epoch: epoch, Site: o.Standby, Forced: forced}
+	needed, _ := o.at(o.Standby).front()
+	nodes, err := o.request(o.at(o.Standby), change{Step: stepHold, Epoch: epoch})
+	if denied(err) {
+		return err
+	}
+	if !nodes.majority() {
+		return fmt.Errorf("too few nodes of site %s have stopped following: %w"+resume, p.Site, err)
+	}
+	var held Nodes
+	err = o.await(ctx, nodes, stepTimeout, func() error {
+		if held = nodes.where(func(n *Node) bool { return n.Held && n.Promised == epoch }); !held.majority() {
+			return fmt.Errorf("%w, or nodes have failed%s", errOvertaken, o.failures(p.Site))
+		}
+		p.Ends, p.CompleteUntil = held.front()
+		for name, end := range p.Ends {
+			if end.Index < needed[name].Index || !held.where(func(n *Node) bool { return n.Group(name).End == end }).majority() {
+				return fmt.Errorf("too few nodes of site %s have the last entry of %s%s", p.Site, name, o.failures(p.Site))
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return fmt.Errorf("%w"+resume, err)
+	}
+	p.At, p.Members = held[0].Now, slices.Clone(held[0].Founders)
+	for _, n := range held {
+		p.Members = append(p.Members, n.Node)
+	}
+	slices.Sort(p.Members)
+	if p.Members = slices.Compact(p.Members); !forced {
+		p.CompleteUntil = p.At
+	}
+	o.Logf("Promoting site %s.", p.Site)
+	if done, err := o.request(held, change{Step: stepPromote, History: append(slices.Clone(o.History), p)}); len(done) == 0 {
+		return fmt.Errorf("no node has confirmed the promotion: %w"+resume, err)
+	}
+	return o.awaitLeaders(ctx, p.Site)
+}
+
+func (o *Operator) awaitLeaders(ctx context.Context, site string) error {
+	nodes := slices.DeleteFunc(slices.Clone(o.Nodes), func(n *Node) bool { return n.Site != site })
+	err := o.await(ctx, nodes, restartTimeout, func() error {
+		if o.Primary != site || !o.Serving() {
+			return fmt.Errorf("site %s is promoted, but a broker group has no leader yet; see the nodes' logs%s", site, o.failures(site))
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	if p := o.History.Latest(); p.Forced {
+		o.Logf("Site %s serves clients.\n%s\nWhen site %s is back, `contrail site lost` lists the rest.", site,
+			Completeness(site, p.CompleteUntil), o.Standby)
+	} else {
+		o.Logf("Site %s serves clients, and nothing was lost. Site %s becomes its standby.", site, o.Standby)
+	}
+	return nil
+}
+
+// Cancel undoes a switch or a promotion that has not taken effect.
+func (o *Operator) Cancel(ctx context.Context) error {
+	standby := o.at(o.Standby)
+	if !o.Switching {
+		o.Logf("No responding node is in the middle of a switch or a promotion. Site %s is the primary.", o.Primary)
+		return nil
+	}
+	// A node can have been promoted only if a majority was held.
+	free := standby.where(func(n *Node) bool { return !n.Held })
+	if !o.Force && !free.majority() && (len(standby) == 0 || len(standby) < len(standby[0].Nodes)) {
+		return fmt.Errorf("a node of site %s that does not respond may already be promoted, and would then take over when it "+
+			"returns; finish the switch, or add --force:%s", o.Standby, o.failures(o.Standby))
+	}
+	if _, err := o.request(standby, change{Step: stepRelease, Epoch: o.nextEpoch()}); err != nil {
+		return err
+	}
+	if len(o.at(o.Primary)) == 0 {
+		o.Logf("Site %s is a standby again. Site %s does not respond; repeat this command when it does.", o.Standby, o.Primary)
+		return nil
+	}
+	if err := o.setFrozen(ctx, false); err != nil {
+		return err
+	}
+	o.refresh(o.responding())
+	o.Logf("Canceled. Site %s accepts writes, and site %s is its standby.", o.Primary, o.Standby)
+	return nil
+}

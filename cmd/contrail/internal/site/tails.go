@@ -1,0 +1,104 @@
+package site
+
+import (
+	"bufio"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strconv"
+
+	"github.com/contrailmq/contrail/broker/storage/portable"
+	"github.com/contrailmq/contrail/broker/storage/seglog"
+	"github.com/contrailmq/contrail/broker/storage/vfs"
+)
+
+// lostDir returns the directory for what a promotion has left out. Only an operator deletes it.
+func lostDir(dataDir string, epoch uint64) string {
+	return filepath.Join(dataDir, "site.lost", strconv.FormatUint(epoch, 10))
+}
+
+// A tail is a file with the entries that a replica had beyond a promotion, as a portable segment. A replica that had none
+// leaves an empty tail, which tells it from a replica that has lost its disk.
+type tail struct {
+	Group string `json:"brokerGroup"`
+	Term  uint64 `json:"term"` // of the last entry
+	First uint64 `json:"first"`
+	Last  uint64 `json:"last"`
+}
+
+const tailName = "%d-%d-%d.entries"
+
+func (t *tail) path(dir string) string {
+	return filepath.Join(dir, t.Group, fmt.Sprintf(tailName, t.Term, t.First, t.Last))
+}
+
+// compare orders tails as raft orders logs. Of a majority's logs, the greatest has every committed entry.
+func (t *tail) compare(o *tail) int {
+	return cmp.Or(cmp.Compare(t.Term, o.Term), cmp.Compare(t.Last, o.Last), cmp.Compare(o.First, t.First))
+}
+
+// setAside implements shard.Epoch.SetAside.
+func (a *Agent) setAside(group string, log *seglog.Log, first uint64) (err error) {
+	t, disk := tail{Group: group, First: first, Last: log.LastIndex()}, vfs.OS{}
+	if t.Term, err = log.Term(t.Last); err != nil {
+		return err
+	}
+	name := t.path(lostDir(a.o.Conf.Dir, a.self.History.fork(group, t.Term).Epoch))
+	if err := disk.MkdirAll(filepath.Dir(name)); err != nil {
+		return err
+	}
+	if t.First > t.Last {
+		return vfs.WriteFileAtomic(disk, name, nil)
+	}
+	segment, err := portable.SegmentOf(log, t.First, t.Last)
+	if err != nil {
+		return err
+	}
+	f, err := os.OpenFile(name+".tmp", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	w := bufio.NewWriterSize(f, chunkBytes)
+	if err := errors.Join(portable.Write(w, log, segment), w.Flush(), f.Sync(), f.Close()); err != nil {
+		return err
+	}
+	a.o.Log.Warn("saved the entries that the promoted site does not have (contrail site lost)", "broker", group, "file", name)
+	return errors.Join(os.Rename(f.Name(), name), disk.SyncDir(filepath.Dir(name)))
+}
+
+// lostRequest asks for the list of a promotion's tails or, with Tail, for the bytes of one from Offset on.
+type lostRequest struct {
+	Epoch  uint64 `json:"epoch"`
+	Tail   *tail  `json:"tail,omitempty"`
+	Offset int64  `json:"offset,omitempty"`
+}
+
+func (a *Agent) serveLost(q lostRequest) (any, error) {
+	dir := lostDir(a.o.Conf.Dir, q.Epoch)
+	names, _ := fs.Glob(os.DirFS(dir), "*/*.entries")
+	var all []tail
+	for _, name := range names {
+		t := tail{Group: path.Dir(name)}
+		if _, err := fmt.Sscanf(path.Base(name), tailName, &t.Term, &t.First, &t.Last); err == nil {
+			all = append(all, t)
+		}
+	}
+	if q.Tail == nil {
+		return all, nil
+	}
+	if !slices.Contains(all, *q.Tail) {
+		return nil, fs.ErrNotExist
+	}
+	f, err := os.Open(q.Tail.path(dir))
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return io.ReadAll(io.NewSectionReader(f, q.Offset, chunkBytes))
+}
