@@ -536,6 +536,17 @@ groups:
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/'
           runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#backup-failed
           summary: The last backup failed; earlier ones are intact
+      - alert: ContrailStandbyBehind
+        expr: max by (cluster) (contrail_standby_lag_seconds) > 60
+        for: 1m
+        labels:
+          alarm: standby-behind
+          severity: major
+        annotations:
+          description: A site or the link between them is down or too slow. A promotion now would leave out the newer messages. Run contrail site status, which names the problem of each node.
+          page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/cluster'
+          runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#standby-behind
+          summary: The standby site is {{ $value | humanizeDuration }} behind (threshold 1m)
       - alert: ContrailTrailDown
         expr: (max by (cluster, node_id) (contrail_trail_stopped) == 1 or max by (cluster, node_id) (1 - contrail_trail_store_up)) > 0
         for: 5m

@@ -1269,6 +1269,33 @@ tests:
               page: http://10.0.0.1:8080/clients
               runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#clients-refused
               summary: n1 is closing 1 connections per second because a limit is reached or clients do not read responses (threshold 0)
+  - name: standby-behind
+    interval: 1m
+    input_series:
+      - series: contrail_build_info{instance="10.0.0.2:8080"}
+        values: 1x1000
+      - series: contrail_leader{cluster="c",node_id="n1",instance="10.0.0.1:8080"}
+        values: "0x1000"
+      - series: contrail_standby_lag_seconds{cluster="c",node_id="n1"}
+        values: 90x10
+      - series: contrail_standby_lag_seconds{cluster="d",node_id="n1"}
+        values: 1x10
+    alert_rule_test:
+      - eval_time: 0ms
+        alertname: ContrailStandbyBehind
+        exp_alerts: []
+      - eval_time: 4m
+        alertname: ContrailStandbyBehind
+        exp_alerts:
+          - exp_labels:
+              alarm: standby-behind
+              cluster: c
+              severity: major
+            exp_annotations:
+              description: A site or the link between them is down or too slow. A promotion now would leave out the newer messages. Run contrail site status, which names the problem of each node.
+              page: http://10.0.0.2:8080/cluster
+              runbook_url: https://github.com/contrailmq/contrail/blob/main/docs/runbook.md#standby-behind
+              summary: The standby site is 1m 30s behind (threshold 1m)
   - name: backup-old
     interval: 1m
     input_series:

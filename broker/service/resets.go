@@ -41,7 +41,7 @@ import (
 // those offsets. For promotionMarksFor, every offset from before the promotion therefore has a mark, which moves a
 // consumer only backward.
 
-const promotionMarksFor = time.Hour
+const promotionMarksFor = 24 * time.Hour
 
 // Limits on a reset.
 const (
@@ -120,11 +120,17 @@ func (s *Offsets) markLocked(k offset.Key) (at int64, ok bool) {
 		return 0, false
 	}
 	_, ok = s.store.Offsets.Get(k)
-	if !ok {
+	if ok = ok && (!s.inherited(k) || time.Since(s.store.Opts.Epoch.ForcedAt) < promotionMarksFor); !ok {
 		delete(r.marks, k)
 		r.countLocked()
 	}
 	return at, ok
+}
+
+// inherited reports whether a mark for k comes from a forced promotion rather than a reset.
+func (s *Offsets) inherited(k offset.Key) bool {
+	c, ok := s.store.Offsets.Applied(k)
+	return ok && !offset.IsReset(c.Client) && c.AtMicros <= s.store.Opts.Epoch.Start.Micros
 }
 
 // stale reports whether a commit must be ignored because it refers to messages from before a reset. awaited is true if
@@ -162,8 +168,7 @@ func (s *Offsets) moved(p *pull) (at int64, ok bool) {
 	r.mu.Lock()
 	at, ok = s.markLocked(k)
 	if ok {
-		if c, _ := s.store.Offsets.Applied(k); !offset.IsReset(c.Client) && c.AtMicros <= s.store.Opts.Epoch.Start.Micros &&
-			p.Next <= at {
+		if s.inherited(k) && p.Next <= at {
 			at, ok = p.Next, false
 		}
 		delete(r.marks, k)

@@ -32,7 +32,7 @@ func siteCommand() *cobra.Command {
 			"Both sites must have a majority of their nodes. If the command is interrupted, the primary may reject writes until "+
 				"you repeat it or run cancel.", "", (*site.Operator).Switch),
 		a.change("promote SITE", "Make the standby the primary after the other site is lost",
-			"It states the time up to which the standby has everything, by the standby's clock. Repeating it changes nothing.",
+			"It states the time up to which the standby has everything, assuming that the sites' clocks agree. Repeating it changes nothing.",
 			"promote although the primary is running, or a broker group has not been copied", (*site.Operator).Promote),
 		a.change("cancel", "Undo an interrupted switch or promotion",
 			"The primary accepts writes again, and the standby follows it. To reverse a finished switch, switch again.",

@@ -260,3 +260,20 @@ func TestWrongCluster(t *testing.T) {
 		t.Error("the lost messages are listed although the old site has lost its disks")
 	}
 }
+
+// A promotion must not claim to have everything while a broker group is missing. Spare nodes do not count against it.
+func TestMissingBrokerGroup(t *testing.T) {
+	s, east, west := startSites(t, harness.ClusterOptions{Spare: 1})
+	west.Start()
+	s.West.Nodes[1].Start()
+	awaitFollowing(t, s.West)
+	east.Contrail("cluster", "add-group", "broker-d")
+	testenv.Eventually(t, "the standby to notice", func() bool { got, err := status(t, west); return err == nil && got.CompleteUntil == 0 })
+	s.East.Each((*harness.Node).Kill)
+	if _, err := site(t, west, "promote", "west", "--yes"); err == nil {
+		t.Fatal("promoted without a broker group")
+	}
+	if got := change(t, west, "promote", "west", "--yes", "--force"); got.Promotions[0].CompleteUntil != 0 {
+		t.Fatalf("%+v", got.Promotions)
+	}
+}

@@ -62,7 +62,7 @@ func example() Options {
 		Proxy: true,
 		Source: &fakeSource{
 			node: inspect.Node{Cluster: "c", NodeID: "n1", Now: 10_000, StartedAt: 1000, Leader: true, LogBytes: 4096,
-				SyncMode: "fdatasync", LogSince: 4000,
+				SyncMode: "fdatasync", LogSince: 4000, Site: &inspect.Site{LagMillis: 1500},
 				BytesOut: 77, FsyncP50: 100, FsyncP99: 2000, Term: 3, Groups: []inspect.BrokerGroup{
 					{Name: "a", Leads: true,
 						Members: []inspect.BrokerMember{{ID: 1, Active: true},
@@ -253,6 +253,7 @@ func TestValues(t *testing.T) {
 		{5, "contrail_trail_shipped_to_timestamp_seconds", nil},
 		{8, "contrail_trail_rows_shipped_total", nil}, {2, "contrail_trail_rows_not_recorded_total", nil},
 		{1, "contrail_build_info", []string{"version=v1", "revision=abc"}},
+		{1.5, "contrail_standby_lag_seconds", nil},
 		{7, "contrail_backup_last_success_timestamp_seconds", nil},
 		{9, "contrail_backup_last_failure_timestamp_seconds", nil},
 		{0.002, "contrail_log_sync_p99_seconds", nil},

@@ -267,7 +267,11 @@ func viewSubject(_ *conn, f *wire.Frame) []auditSubject {
 
 // backupSubject makes the many requests of one backup look alike, so that they are aggregated.
 func backupSubject(c *conn, f *wire.Frame) []auditSubject {
-	if f.String("what") == "ended" || c.user == nil && f.Get("group") != nil { // a standby site reads all the time
+	// The nodes of a standby site read all the time. Only access control can tell them from other callers, and a standby
+	// cannot store records.
+	site := &c.s.opts.Site
+	byNode := c.user == nil && f.Get("group") != nil && site.Closed != nil && (c.s.opts.Guard.Enforces() || site.Closed() != nil)
+	if f.String("what") == "ended" || byNode {
 		return nil
 	}
 	return wholeBrokerGroup(c, f)

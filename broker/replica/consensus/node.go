@@ -110,6 +110,9 @@ func newRaft(o *Options, s *storage) (raw *raft.RawNode, err error) {
 // Campaign starts an election without waiting for the election timeout.
 func (n *Node) Campaign() error { return n.guarded(n.raw.Campaign) }
 
+// ForgetLeader lets a follower vote without waiting for the election timeout.
+func (n *Node) ForgetLeader() { _ = n.guarded(n.raw.ForgetLeader) }
+
 // Tick advances raft's clock by one tick.
 func (n *Node) Tick() error {
 	return n.guarded(func() error { n.raw.Tick(); return nil })

@@ -58,8 +58,10 @@ func (s *checkpoints) enterEpoch(c *checkpoint) error {
 }
 
 func (s *checkpoints) cutAt(fork End, c *checkpoint) error {
-	if err := s.opts.Epoch.SetAside(s.log, max(fork.Index+1, s.log.FirstIndex())); err != nil {
-		return fmt.Errorf("save the entries after %d, which the promoted site does not have: %w", fork.Index, err)
+	if s.catchUp == nil { // a log under repair does not show what the replica had
+		if err := s.opts.Epoch.SetAside(s.log, max(fork.Index+1, s.log.FirstIndex())); err != nil {
+			return fmt.Errorf("save the entries after %d, which the promoted site does not have: %w", fork.Index, err)
+		}
 	}
 	if c.Applied > fork.Index {
 		return ErrForked

@@ -178,6 +178,10 @@ func Open(ctx context.Context, o Options) (*Shard, error) {
 	if !alone && o.Send == nil {
 		return nil, errors.Join(s.errReplicated(), s.log.Close())
 	}
+	if last := s.log.LastIndex(); alone && !o.Mirror && last < o.Epoch.Start.Index {
+		return nil, errors.Join(fmt.Errorf("the log in %s ends at entry %d, but this site was promoted with entry %d; "+
+			"promote the other site", o.Dir, last, o.Epoch.Start.Index), s.log.Close())
+	}
 	s.workers.Add(9)
 	go s.snapshots.checker()
 	go s.scheduler.firer()
@@ -434,8 +438,10 @@ func (s *Shard) turn() {
 	if s.advanceBarrier() {
 		s.fail(s.pump())
 	}
-	s.fail(s.scheduler.fire())
-	s.scheduler.repark()
+	if !s.Frozen() {
+		s.fail(s.scheduler.fire())
+		s.scheduler.repark()
+	}
 	s.repairs.reportDamage(s.node.Damage()) // handled in the next turn
 	if err := s.Failed(); err != nil {
 		s.membership.abandon(err)
@@ -463,6 +469,9 @@ func (s *Shard) tick(now time.Time) error {
 		if err := s.node.Tick(); err != nil {
 			return err
 		}
+	}
+	if !promoted && s.membership.silence > consensus.ElectionTicks {
+		s.node.ForgetLeader() // without ticks, raft would keep refusing to vote for its successor
 	}
 	if err := s.repairs.checkCatchUp(); err != nil {
 		return err

@@ -16,6 +16,16 @@ type Site struct {
 	StartAs   string   `yaml:"startAs"`
 	Peer      string   `yaml:"peer"`      // name of the other site
 	PeerNodes []string `yaml:"peerNodes"` // one broker address for each of its nodes
+	// Members lists the nodes that get the replicas when this site is promoted, by default replication.founders.
+	Members []uint64 `yaml:"members"`
+}
+
+// SiteMembers returns the sorted site.members, or their default.
+func (c *Config) SiteMembers() []uint64 {
+	if len(c.Site.Members) == 0 {
+		return c.Replication.InitialMembers()
+	}
+	return slices.Compact(slices.Sorted(slices.Values(c.Site.Members)))
 }
 
 // StartsAsStandby reports whether StartAs is standby.
@@ -24,7 +34,7 @@ func (s *Site) StartsAsStandby() bool { return strings.EqualFold(s.StartAs, "sta
 func (c *Config) checkSite() error {
 	s := &c.Site
 	switch {
-	case s.Name+s.StartAs+s.Peer == "" && len(s.PeerNodes) == 0:
+	case s.Name+s.StartAs+s.Peer == "" && len(s.PeerNodes)+len(s.Members) == 0:
 		return nil
 	case s.Name == "":
 		return errors.New("site.name is required with the other site settings")
@@ -38,6 +48,11 @@ func (c *Config) checkSite() error {
 		return errors.New("site.peer and site.peerNodes must be set together")
 	case len(s.PeerNodes) > maxNodes:
 		return fmt.Errorf("site.peerNodes has %d addresses: the limit is %d", len(s.PeerNodes), maxNodes)
+	}
+	for _, id := range s.Members {
+		if c.Replication.Node(id) == nil {
+			return fmt.Errorf("site.members: node %d is not one of replication.nodes %v", id, c.Replication.IDs())
+		}
 	}
 	for i, addr := range s.PeerNodes {
 		if err := hostport.Check(addr); err != nil {

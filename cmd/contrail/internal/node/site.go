@@ -52,6 +52,9 @@ func (n *node) startSite() {
 // startStandby starts what a standby's node needs besides its replicas. Nothing in it writes to a log or sends alerts.
 func (n *node) startStandby(ctx context.Context) error {
 	(&reconciler{n: n}).startAll(ctx)
+	for name, cause := range n.topo.Failed.Range {
+		return fmt.Errorf("broker group %v: %v", name, cause)
+	}
 	n.trailBackup.Serve(nil)
 	n.followUsers(ctx)
 	n.followRetention()

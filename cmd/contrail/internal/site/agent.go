@@ -46,11 +46,12 @@ type Options struct {
 // An Agent is a node's part in a pair of sites. Standby, Promotion, Closed and Status may be called on a nil Agent,
 // which stands for a cluster without site settings.
 type Agent struct {
-	o       Options
-	self    Report // the fields that do not change after Open
-	opened  time.Time
-	started atomic.Bool
-	closed  atomic.Pointer[service.Error]
+	o        Options
+	self     Report // the fields that do not change after Open
+	restored bool   // state.Restored
+	opened   time.Time
+	started  atomic.Bool
+	closed   atomic.Pointer[service.Error]
 	// extending is held shared while entries are appended, so that a hold takes effect between two appends.
 	extending sync.RWMutex
 	workers   sync.WaitGroup
@@ -85,7 +86,7 @@ func Open(o Options) (*Agent, error) {
 		return nil, err
 	}
 	a := &Agent{o: o, state: s, opened: time.Now(), self: Report{Cluster: c.Cluster, Site: c.Site.Name, Peer: c.Site.Peer,
-		Node: r.ID, PeerNodes: c.Site.PeerNodes, Founders: r.InitialMembers(), Groups: []Group{{Name: r.Groups()[0]}},
+		Node: r.ID, PeerNodes: c.Site.PeerNodes, Members: c.SiteMembers(), Groups: []Group{{Name: r.Groups()[0]}},
 		Keys: []string{config.Fingerprint(keys.Primary)}}}
 	if keys.Secondary != nil {
 		a.self.Keys = append(a.self.Keys, config.Fingerprint(keys.Secondary))
@@ -107,7 +108,7 @@ func Open(o Options) (*Agent, error) {
 		})
 	}
 	a.self.Standby, a.self.History, a.self.Epoch = a.state.Standby, a.state.History, a.state.History.Latest().Epoch
-	if a.self.Standby {
+	if a.restored = a.state.Restored; a.self.Standby {
 		a.close()
 	}
 	o.Log.Info("site role", "site", c.Site.Name, "standby", a.self.Standby, "epoch", a.self.Epoch)
@@ -298,6 +299,9 @@ func (a *Agent) acceptLocked(p *peer, r *Report) error {
 	if epoch := r.History.Latest().Epoch; epoch > a.state.History.Latest().Epoch && !(a.state.Held && epoch < a.state.Promised) {
 		return a.adoptLocked(r.History)
 	}
+	if a.state.Standby && !r.Standby && r.Epoch == a.state.History.Latest().Epoch && len(r.Groups) > len(a.state.Groups) {
+		return a.updateLocked(func(s *state) { s.Groups = Nodes{{Report: r}}.groups() })
+	}
 	return nil
 }
 
@@ -305,17 +309,20 @@ func (a *Agent) acceptLocked(p *peer, r *Report) error {
 func (a *Agent) adoptLocked(h History) error {
 	p := h.Latest()
 	standby := !strings.EqualFold(p.Site, a.self.Site)
+	enter := func(s *state) {
+		s.History, s.Standby, s.Held, s.Promised = slices.Clone(h), standby, false, max(s.Promised, p.Epoch)
+		s.Complete, s.Groups, s.Restored = nil, nil, s.Restored && standby
+	}
+	if !a.started.Load() { // Open saves the state
+		enter(&a.state)
+		return nil
+	}
 	if standby {
 		a.close()
 	}
-	err := a.updateLocked(func(s *state) {
-		s.History, s.Standby, s.Held, s.Promised, s.Complete = slices.Clone(h), standby, false, max(s.Promised, p.Epoch), nil
-	})
-	if a.started.Load() && (err == nil || !a.Standby()) { // an old primary stops serving even if its disk fails
+	err := a.updateLocked(enter)
+	if err == nil || !a.Standby() { // an old primary stops serving even if its disk fails
 		a.o.Restart(fmt.Sprintf("site %s was promoted at %s", p.Site, Time(p.At)))
-	}
-	if err != nil && !a.started.Load() { // Open saves the state again, and fails if it cannot
-		a.state.History, a.state.Standby, a.state.Held, a.state.Complete = h, standby, false, nil
 	}
 	return err
 }

@@ -80,12 +80,16 @@ func (s *Survey) Loss(epoch uint64) (*Loss, error) {
 	for _, n := range s.responding() {
 		k := admin.BrokerAt(n.Addr, fetchTimeout)
 		var tails []tail
-		err := call(&k, wire.SiteLost, lostRequest{Epoch: p.Epoch}, &tails)
+		err := call(&k, wire.SiteLost, lostRequest{}, &tails)
 		if k.Close(); err != nil {
 			return nil, fmt.Errorf("%s: %w", n.Addr, err)
 		}
 		for _, t := range tails {
-			l.tails[t.Group] = append(l.tails[t.Group], &remoteTail{tail: t, addr: n.Addr, epoch: p.Epoch})
+			// The tails of an attempt that never took effect belong to the next promotion.
+			if i := slices.IndexFunc(s.History, func(o Promotion) bool { return o.Epoch >= t.Epoch }); i < 0 || &s.History[i] != p {
+				continue
+			}
+			l.tails[t.Group] = append(l.tails[t.Group], &remoteTail{tail: t, addr: n.Addr})
 			if n.Site == old {
 				witnesses[t.Group] = append(witnesses[t.Group], n)
 			}
@@ -109,7 +113,6 @@ func (s *Survey) Loss(epoch uint64) (*Loss, error) {
 type remoteTail struct {
 	tail
 	addr   string
-	epoch  uint64
 	client rpc.Client
 	offset int64
 	unread []byte
@@ -118,7 +121,7 @@ type remoteTail struct {
 // Read implements io.Reader.
 func (t *remoteTail) Read(p []byte) (int, error) {
 	if len(t.unread) == 0 {
-		if err := call(&t.client, wire.SiteLost, lostRequest{t.epoch, &t.tail, t.offset}, &t.unread); err != nil {
+		if err := call(&t.client, wire.SiteLost, lostRequest{&t.tail, t.offset}, &t.unread); err != nil {
 			return 0, err
 		}
 		if t.offset += int64(len(t.unread)); len(t.unread) == 0 {
@@ -155,6 +158,9 @@ func (l *Loss) Each(ctx context.Context, f func(*LostMessage) error) error {
 		t, outcomes, err := l.bestTail(ctx, group)
 		if err != nil {
 			return fmt.Errorf("%s: %w", group, err)
+		}
+		if t.Last < l.Promotion.Ends[group].Index {
+			l.Gaps = append(l.Gaps, group+": no responding node has the end of the old log")
 		}
 		if t.First > l.Promotion.Ends[group].Index+1 {
 			l.Gaps = append(l.Gaps, group+": retention had already deleted the oldest lost messages")

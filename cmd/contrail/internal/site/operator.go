@@ -81,6 +81,10 @@ func (o *Operator) begin(ctx context.Context, site string) (done bool, err error
 		}
 		// Nodes that a later attempt has held ignore this promotion until they are released.
 		late := o.Nodes.where(func(n *Node) bool { return n.Held && n.Epoch < o.Epoch() && n.Promised > o.Epoch() })
+		if len(late) > 0 && !o.Force && !o.Nodes.where(func(n *Node) bool { return n.Site == o.Primary }).allMembers() {
+			return true, fmt.Errorf("a later attempt may have promoted a node that does not respond; start it, or make sure "+
+				"that it never returns and run `contrail site promote %s --yes --force`:%s", o.Primary, o.failures(o.Primary))
+		}
 		if _, err := o.request(late, change{Step: stepRelease, Epoch: o.nextEpoch()}); err != nil {
 			return true, err
 		}
@@ -88,7 +92,7 @@ func (o *Operator) begin(ctx context.Context, site string) (done bool, err error
 	case !strings.EqualFold(site, o.Standby):
 		return false, fmt.Errorf("unknown site %q: the primary is %q and the standby is %q", site, o.Primary, o.Standby)
 	case !o.at(o.Standby).majority():
-		return false, fmt.Errorf("a majority of the nodes of site %s must respond; nothing was changed:%s", o.Standby,
+		return false, fmt.Errorf("a majority of the nodes of site %s (site.members) must respond; nothing was changed:%s", o.Standby,
 			o.failures(o.Standby))
 	}
 	return false, nil
@@ -126,13 +130,17 @@ func (o *Operator) Switch(ctx context.Context, site string) error {
 		err = o.await(ctx, o.responding(), stepTimeout, o.drained)
 	}
 	if err != nil && !denied(err) && len(held) == 0 {
+		_, _ = o.request(o.at(o.Standby), change{Step: stepRelease, Epoch: o.nextEpoch()}) // stops a concurrent switch
 		if failed := o.setFrozen(context.WithoutCancel(ctx), false); failed != nil {
 			return fmt.Errorf("%w; site %s may still reject writes (%w): run `contrail site cancel`", err, o.Primary, failed)
 		}
 		return fmt.Errorf("%w; the switch is canceled, and site %s accepts writes again", err, o.Primary)
 	}
-	if err != nil {
+	if denied(err) {
 		return err
+	}
+	if err != nil {
+		return fmt.Errorf("%w; run `contrail site cancel`, and then switch again", err)
 	}
 	return o.promote(ctx, epoch, false)
 }
@@ -239,16 +247,14 @@ func (o *Operator) promote(ctx context.Context, epoch uint64, forced bool) error
 	if err != nil {
 		return fmt.Errorf("%w"+resume, err)
 	}
-	p.At, p.Members = held[0].Now, slices.Clone(held[0].Founders)
-	for _, n := range held {
-		p.Members = append(p.Members, n.Node)
-	}
-	slices.Sort(p.Members)
-	if p.Members = slices.Compact(p.Members); !forced {
+	if p.At, p.Members = held[0].Now, held[0].Members; !forced {
 		p.CompleteUntil = p.At
+		if err := o.await(ctx, o.at(o.Primary), electionTimeout, o.drained); err != nil { // another command may have thawed it
+			return fmt.Errorf("%w"+resume, err)
+		}
 	}
 	o.Logf("Promoting site %s.", p.Site)
-	if done, err := o.request(held, change{Step: stepPromote, History: append(slices.Clone(o.History), p)}); len(done) == 0 {
+	if done, err := o.request(held.where((*Node).isMember), change{Step: stepPromote, History: append(slices.Clone(o.History), p)}); len(done) == 0 {
 		return fmt.Errorf("no node has confirmed the promotion: %w"+resume, err)
 	}
 	return o.awaitLeaders(ctx, p.Site)
@@ -283,7 +289,7 @@ func (o *Operator) Cancel(ctx context.Context) error {
 	}
 	// A node can have been promoted only if a majority was held.
 	free := standby.where(func(n *Node) bool { return !n.Held })
-	if !o.Force && !free.majority() && (len(standby) == 0 || len(standby) < len(standby[0].Nodes)) {
+	if !o.Force && !free.majority() && !standby.allMembers() {
 		return fmt.Errorf("a node of site %s that does not respond may already be promoted, and would then take over when it "+
 			"returns; finish the switch, or add --force:%s", o.Standby, o.failures(o.Standby))
 	}

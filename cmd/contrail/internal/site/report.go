@@ -29,7 +29,7 @@ type Report struct {
 	Now       int64    `json:"now"`   // Unix ms
 	Nodes     []string `json:"nodes"` // the addresses of all nodes of its site
 	PeerNodes []string `json:"peerNodes"`
-	Founders  []uint64 `json:"founders"`
+	Members   []uint64 `json:"members"` // site.members
 
 	Standby  bool    `json:"standby"`
 	Epoch    uint64  `json:"epoch"`
@@ -80,7 +80,9 @@ func (r *Report) Complete() int64 {
 	return at
 }
 
-func (r *Report) majority() int { return len(r.Nodes)/2 + 1 }
+func (r *Report) majority() int { return len(r.Members)/2 + 1 }
+
+func (r *Report) isMember() bool { return slices.Contains(r.Members, r.Node) }
 
 // accepts returns an error unless o comes from the same pair of sites as r, and from the named one.
 func (r *Report) accepts(o *Report, site string) error {

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/replica/backup"
@@ -38,6 +39,12 @@ func (f *follower) setCopying(done, total int64) {
 }
 
 func (f *follower) seed(ctx context.Context, from *peer) error {
+	f.a.mu.Lock()
+	diverged := f.diverged
+	f.a.mu.Unlock()
+	if diverged != nil {
+		return diverged
+	}
 	inv, err := ask(ctx, f, from, func(k *admin.Replica) (backup.ReplicaInventory, error) { return k.State(ctx, 0) })
 	if err != nil {
 		return err
@@ -102,15 +109,17 @@ func (f *follower) seed(ctx context.Context, from *peer) error {
 
 // entriesFromAny is like entries, but waits out failures and changes the source, so that a long copy does not start over.
 func (f *follower) entriesFromAny(ctx context.Context, from **peer, first, last uint64) ([]byte, error) {
-	for {
+	for tries := 0; ; tries++ {
 		segment, err := f.entries(ctx, *from, first, last)
-		if !errors.Is(err, backup.ErrUnavailable) || !sleep(ctx, retryPause) {
+		f.a.mu.Lock()
+		// A promotion must not wait for this copy, nor miss the finished copies that are opened after it.
+		awaited := f.a.state.Held || tries > 2 && slices.ContainsFunc(f.a.followers, func(o *follower) bool { return o.seeded })
+		f.a.mu.Unlock()
+		if !errors.Is(err, backup.ErrUnavailable) || awaited || !sleep(ctx, retryPause) {
 			return segment, err
 		}
 		if other, end := f.source(); other != nil && end >= last {
 			*from = other
-		} else if other != nil && !other.remote {
-			return nil, err // a promotion may be waiting for this node to match that one
 		}
 	}
 }

@@ -30,10 +30,12 @@ type state struct {
 	// Origin is shard.Shard.Born of the meta group, which both sites share. It is 0 until it is known.
 	Origin   int64           `json:"origin"`
 	History  History         `json:"history,omitempty"`
-	Prepared uint64          `json:"prepared"`           // the epoch for which prepare has finished
-	Promised uint64          `json:"promised"`           // no promotion may use this epoch again, or an earlier one
-	Held     bool            `json:"held,omitempty"`     // the node has stopped following, for the promotion to epoch Promised
-	Complete map[string]mark `json:"complete,omitempty"` // the newest mark that each replica has reached
+	Prepared uint64          `json:"prepared"`               // the epoch for which prepare has finished
+	Promised uint64          `json:"promised"`               // no promotion may use this epoch again, or an earlier one
+	Held     bool            `json:"held,omitempty"`         // the node has stopped following, for the promotion to epoch Promised
+	Groups   []string        `json:"brokerGroups,omitempty"` // the primary's
+	Restored bool            `json:"restored,omitempty"`     // the logs come from a backup, so they do not show what this site had stored
+	Complete map[string]mark `json:"complete,omitempty"`     // the newest mark that each replica has reached
 }
 
 // A mark says that everything that was acknowledged before a time is in the log up to an entry.
@@ -74,7 +76,7 @@ func loadState(c *config.Config) (s state, err error) {
 
 // MarkStandby records that the logs in a data directory were restored as a standby's.
 func MarkStandby(c *config.Config) error {
-	return (&state{Version: stateVersion, Site: c.Site.Name, Standby: true}).save(c.Dir)
+	return (&state{Version: stateVersion, Site: c.Site.Name, Standby: true, Restored: true}).save(c.Dir)
 }
 
 // prepare removes from the data directory what does not carry over into a new epoch.

@@ -38,6 +38,11 @@ func (a *Agent) report(q statusRequest) *Report {
 	}
 	if r.Standby {
 		r.Problem = a.peerProblemLocked(&r)
+		for _, name := range a.state.Groups {
+			if r.Group(name).Name == "" {
+				r.Groups = append(r.Groups, Group{Name: name, Problem: "not copied; add it to replication.nodes at site " + r.Site})
+			}
+		}
 	}
 	return &r
 }
@@ -54,23 +59,11 @@ func (a *Agent) peerProblemLocked(own *Report) string {
 			problem = fmt.Sprintf("site %s has not learned of the last promotion; check its site.peerNodes", own.Peer)
 		case p.report.Standby == own.Standby:
 			problem = "both sites have the same role; check site.startAs"
-		case own.Standby:
-			return missingGroup(p.report, own)
 		default:
 			return ""
 		}
 	}
 	return problem
-}
-
-// missingGroup describes a broker group that only the primary has, or returns "".
-func missingGroup(primary, standby *Report) string {
-	for _, g := range primary.Groups {
-		if standby.Group(g.Name).Name == "" {
-			return fmt.Sprintf("broker group %s is not copied; add it to replication.nodes at site %s", g.Name, standby.Site)
-		}
-	}
-	return ""
 }
 
 // Status returns the state of the standby site as far as this node knows it, or nil if there is none.
@@ -101,8 +94,7 @@ func (a *Agent) Status() *inspect.Site {
 		if p.err == nil {
 			s.Problem = cmp.Or(s.Problem, r.Obstacle())
 		}
-		partial := slices.ContainsFunc(all, func(o *peer) bool { return !o.report.Standby && missingGroup(o.report, r) != "" })
-		if r.Complete() > 0 && !partial { // each difference is taken on one clock
+		if r.Complete() > 0 && r.isMember() { // each difference is taken on one clock
 			lags = append(lags, r.Now-r.Complete()+now.Sub(p.at).Milliseconds())
 		}
 	}

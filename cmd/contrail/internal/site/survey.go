@@ -25,14 +25,18 @@ func (ns Nodes) where(ok func(*Node) bool) Nodes {
 	return slices.DeleteFunc(slices.Clone(ns), func(n *Node) bool { return n.Report == nil || !ok(n) })
 }
 
-// majority reports whether ns, which all responded and are of one site, are more than half of its nodes.
-func (ns Nodes) majority() bool {
+// members counts the members among ns, which all responded and are of one site.
+func (ns Nodes) members() int {
 	ids := map[uint64]bool{} // two addresses may lead to one node
-	for _, n := range ns {
+	for _, n := range ns.where((*Node).isMember) {
 		ids[n.Node] = true
 	}
-	return len(ns) > 0 && len(ids) >= ns[0].Report.majority()
+	return len(ids)
 }
+
+func (ns Nodes) majority() bool { return len(ns) > 0 && ns.members() >= ns[0].Report.majority() }
+
+func (ns Nodes) allMembers() bool { return len(ns) > 0 && ns.members() == len(ns[0].Members) }
 
 // groups returns the names of the broker groups that any of the nodes has, the meta group first.
 func (ns Nodes) groups() (names []string) {
@@ -138,9 +142,7 @@ func (s *Survey) refresh(nodes Nodes) {
 		s.Primary, s.Standby = s.Standby, s.Primary
 	}
 	standby := s.at(s.Standby)
-	if _, s.CompleteUntil = standby.front(); s.missingGroup() != "" {
-		s.CompleteUntil = 0
-	}
+	_, s.CompleteUntil = standby.front()
 	if s.LagMillis = 0; s.CompleteUntil > 0 {
 		s.LagMillis = max(0, standby[0].Now-s.CompleteUntil)
 	}
@@ -170,17 +172,6 @@ func (s *Survey) frozen() []string {
 		leader := primary.leader(g)
 		return len(primary.where(func(n *Node) bool { return n.Group(g).Frozen && (leader == nil || n == leader) })) == 0
 	})
-}
-
-func (s *Survey) missingGroup() string {
-	for _, p := range s.at(s.Primary) {
-		for _, n := range s.at(s.Standby) {
-			if text := missingGroup(p.Report, n.Report); text != "" {
-				return text
-			}
-		}
-	}
-	return ""
 }
 
 // failures describes the nodes of a site that cannot take part in a procedure, one to a line.

@@ -8,24 +8,27 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/contrailmq/contrail/broker/storage/portable"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
+const lostDirName = "site.lost"
+
 // lostDir returns the directory for what a promotion has left out. Only an operator deletes it.
 func lostDir(dataDir string, epoch uint64) string {
-	return filepath.Join(dataDir, "site.lost", strconv.FormatUint(epoch, 10))
+	return filepath.Join(dataDir, lostDirName, strconv.FormatUint(epoch, 10))
 }
 
 // A tail is a file with the entries that a replica had beyond a promotion, as a portable segment. A replica that had none
 // leaves an empty tail, which tells it from a replica that has lost its disk.
 type tail struct {
+	Epoch uint64 `json:"epoch"`
 	Group string `json:"brokerGroup"`
 	Term  uint64 `json:"term"` // of the last entry
 	First uint64 `json:"first"`
@@ -34,8 +37,8 @@ type tail struct {
 
 const tailName = "%d-%d-%d.entries"
 
-func (t *tail) path(dir string) string {
-	return filepath.Join(dir, t.Group, fmt.Sprintf(tailName, t.Term, t.First, t.Last))
+func (t *tail) path(dataDir string) string {
+	return filepath.Join(lostDir(dataDir, t.Epoch), t.Group, fmt.Sprintf(tailName, t.Term, t.First, t.Last))
 }
 
 // compare orders tails as raft orders logs. Of a majority's logs, the greatest has every committed entry.
@@ -45,11 +48,15 @@ func (t *tail) compare(o *tail) int {
 
 // setAside implements shard.Epoch.SetAside.
 func (a *Agent) setAside(group string, log *seglog.Log, first uint64) (err error) {
+	if a.restored {
+		return nil
+	}
 	t, disk := tail{Group: group, First: first, Last: log.LastIndex()}, vfs.OS{}
 	if t.Term, err = log.Term(t.Last); err != nil {
 		return err
 	}
-	name := t.path(lostDir(a.o.Conf.Dir, a.self.History.fork(group, t.Term).Epoch))
+	t.Epoch = a.self.History.fork(group, t.Term).Epoch
+	name := t.path(a.o.Conf.Dir)
 	if err := disk.MkdirAll(filepath.Dir(name)); err != nil {
 		return err
 	}
@@ -72,20 +79,20 @@ func (a *Agent) setAside(group string, log *seglog.Log, first uint64) (err error
 	return errors.Join(os.Rename(f.Name(), name), disk.SyncDir(filepath.Dir(name)))
 }
 
-// lostRequest asks for the list of a promotion's tails or, with Tail, for the bytes of one from Offset on.
+// lostRequest asks for the list of a node's tails or, with Tail, for the bytes of one from Offset on.
 type lostRequest struct {
-	Epoch  uint64 `json:"epoch"`
-	Tail   *tail  `json:"tail,omitempty"`
-	Offset int64  `json:"offset,omitempty"`
+	Tail   *tail `json:"tail,omitempty"`
+	Offset int64 `json:"offset,omitempty"`
 }
 
 func (a *Agent) serveLost(q lostRequest) (any, error) {
-	dir := lostDir(a.o.Conf.Dir, q.Epoch)
-	names, _ := fs.Glob(os.DirFS(dir), "*/*.entries")
+	names, _ := fs.Glob(os.DirFS(a.o.Conf.Dir), lostDirName+"/*/*/*.entries")
 	var all []tail
 	for _, name := range names {
-		t := tail{Group: path.Dir(name)}
-		if _, err := fmt.Sscanf(path.Base(name), tailName, &t.Term, &t.First, &t.Last); err == nil {
+		parts := strings.Split(name, "/")
+		t := tail{Group: parts[2]}
+		t.Epoch, _ = strconv.ParseUint(parts[1], 10, 64)
+		if _, err := fmt.Sscanf(parts[3], tailName, &t.Term, &t.First, &t.Last); err == nil {
 			all = append(all, t)
 		}
 	}
@@ -95,7 +102,7 @@ func (a *Agent) serveLost(q lostRequest) (any, error) {
 	if !slices.Contains(all, *q.Tail) {
 		return nil, fs.ErrNotExist
 	}
-	f, err := os.Open(q.Tail.path(dir))
+	f, err := os.Open(q.Tail.path(a.o.Conf.Dir))
 	if err != nil {
 		return nil, err
 	}
