@@ -3,7 +3,7 @@
 .PHONY: test test-integration test-all test-deps prepare library
 .PHONY: lint lint-go lint-web unit unit-go unit-web smoke
 .PHONY: tools lint-extra race no-race integration incidents browser states e2e secured recordings
-.PHONY: tools-all lint-darwin exhaustive more-clients live-incidents workloads versions sharded real-servers simulation sim injected chaos chaos-quick fuzz upgrade backup migrate containers installed arm
+.PHONY: tools-all lint-darwin exhaustive more-clients live-incidents workloads versions sharded real-servers simulation sim injected chaos chaos-quick fuzz upgrade standby backup migrate containers installed arm
 MAKEFLAGS += --no-print-directory
 
 GO      ?= go
@@ -67,7 +67,7 @@ TEST        := lint unit smoke
 # A stage with + runs in the background, at the lowest priority. The race detector needs the CPU for itself: beside it, the
 # nodes of the live tests miss their heartbeats.
 INTEGRATION := +lint-extra race no-race integration incidents 'browser -j2'
-ALL         := chaos-quick exhaustive '+simulation -j2' +lint-darwin live-incidents more-clients backup upgrade \
+ALL         := chaos-quick exhaustive '+simulation -j2' +lint-darwin live-incidents more-clients standby backup upgrade \
                migrate 'versions OF=all' sharded real-servers 'fuzz FUZZ=2s' containers installed arm
 
 test: ## lint, unit tests and one end-to-end pass; needs only Go and Node
@@ -142,7 +142,7 @@ no-race: library ## the other tests with the integration tag, including masking 
 	$(GOTEST) -count=1 -tags integration -run $(API_SWEEPS) ./cmd/contrail/internal/node
 
 integration: library ## official clients, failover, crashes, race-built nodes, data of the releases
-	$(GOTEST) -count=1 -tags integration ./test/integration
+	$(GOTEST) -count=1 -tags integration -p 1 ./test/integration ./test/standby
 
 incidents: library ## incidents staged with official clients, and their diagnosis
 	$(GOTEST) -count=1 -tags integration ./test/incidents
@@ -211,6 +211,9 @@ fuzz: ## each fuzz target for FUZZ (60s)
 
 upgrade: bin/contrail ## rolling upgrade from the first release and back under load, and address changes; needs root
 	@test/scripts/upgrade.sh
+
+standby: ## a standby site through partitions, long breaks and interrupted switches
+	$(GOTEST) -count=1 -tags exhaustive ./test/standby
 
 backup: library ## backup and restore of three nodes under load, to a directory and to an S3 store
 	@test/scripts/backup.sh

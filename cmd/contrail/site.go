@@ -92,6 +92,9 @@ func (a *siteClient) status(out io.Writer, s *site.Survey) error {
 	default:
 		fmt.Fprintf(w, "Site %s is the primary, but not all of its broker groups can be reached from here.\n", s.Primary)
 	}
+	if s.Standby != "" && !s.Promotable() {
+		fmt.Fprintf(w, "Site %s cannot be promoted, because too few of its nodes respond.\n", s.Standby)
+	}
 	if s.CompleteUntil > 0 {
 		fmt.Fprintf(w, "The standby is %v behind. ", lagOf(s.LagMillis))
 	}

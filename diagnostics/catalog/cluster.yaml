@@ -195,8 +195,8 @@ standby-unknown.next:
   en: "Run contrail site status, which names the problem of each node."
   zh: "运行 contrail site status，查看每个节点的问题。"
 standby-problem:
-  en: "The standby site is not up to date: {problem}"
-  zh: "备站点未同步：{problem}"
+  en: "The standby site is not up to date: {cause}"
+  zh: "备站点未同步：{cause}"
 standby-problem.next:
   en: "Run contrail site status, which names the problem of each node."
   zh: "运行 contrail site status，查看每个节点的问题。"

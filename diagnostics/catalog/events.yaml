@@ -141,6 +141,9 @@ node-started:
 node-stopping:
   en: "node {node} is stopping"
   zh: "节点 {node} 正在停止"
+site-promoted:
+  en: "{node}: site {site} became the primary"
+  zh: "{node}：站点 {site} 成为主站点"
 settings-changed:
   en: "{node}: {changes}"
   zh: "{node}：{changes}"

@@ -487,6 +487,9 @@ review-period:
 coverage-starting:
   en: "This node has watched for less than 30 s, so it may not see every problem yet."
   zh: "本节点观察不足 30 秒，可能还无法发现所有问题。"
+coverage-standby:
+  en: "A standby site has no findings. See the primary's console."
+  zh: "备站点不做诊断，请查看主站点的控制台。"
 coverage-missing:
   en: "There is no current data from {brokers}, so problems there are unknown."
   zh: "缺少 {brokers} 的最新数据，无法判断其上是否有问题。"

@@ -282,6 +282,9 @@ next-clock:
 explain-title:
   en: "Consumer group {group}: {members:count|consumer|consumers}, {lag:count|unacknowledged message|unacknowledged messages}"
   zh: "消费组 {group}：{members:number} 个消费者，{lag:number} 条消息未确认"
+explain-title-standby:
+  en: "{group} has a backlog of {lag:number} in this standby's copy. Only site {site} knows its consumers."
+  zh: "在备站点的副本中，{group} 堆积 {lag:number} 条。只有站点 {site} 知道它的消费者。"
 explain-title-broadcast:
   en: "Consumer group {group}: {members:count|consumer|consumers}. Its backlog is unknown, because broadcasting consumers keep their own offsets"
   zh: "消费组 {group}：{members:number} 个消费者。广播消费者自行保存消费进度，因此堆积未知"

@@ -229,8 +229,8 @@ step.shard-down:
   en: "Restore the ClickHouse shard, and try again."
   zh: "请恢复该 ClickHouse 分片后重试。"
 step.trail-off:
-  en: "Set trail.engine to record deliveries."
-  zh: "请配置 trail.engine 以记录投递情况。"
+  en: "Set trail.engine to record deliveries. At a standby site, ask the primary."
+  zh: "请配置 trail.engine 以记录投递情况。若当前为备站点，请到主站点查询。"
 step.omitted:
   en: "Open the console of a node that has a replica of {brokerGroup}."
   zh: "请打开持有 {brokerGroup} 副本的节点的控制台。"
@@ -523,8 +523,8 @@ fact.shard-down:
   en: "a ClickHouse shard is unreachable, so records may be missing"
   zh: "有 ClickHouse 分片无法访问，记录可能不完整"
 fact.trail-off:
-  en: "no trail is kept (trail.engine: off)"
-  zh: "未开启消息轨迹（trail.engine: off）"
+  en: "no trail is kept (trail.engine: off, or a standby site)"
+  zh: "未开启消息轨迹（trail.engine: off，或当前为备站点）"
 fact.hole:
   en: "the trail has a gap that ends at {gapTo:time}"
   zh: "消息轨迹在 {gapTo:time} 之前有一段缺失"

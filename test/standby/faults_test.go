@@ -116,7 +116,12 @@ func TestPartition(t *testing.T) {
 	end(east, "8")(half("committed"))
 	end(east, "12")(half("withdrawn"))
 	fill(t, east, 2)
+	backups := t.TempDir()
+	east.Contrail("backup", backups)
 	change(t, west, "promote", "west", "--yes")
+	if exec.Command(harness.Binary(t), "backup", backups, "--broker", west.Broker()).Run() == nil {
+		t.Error("a backup was built on the other site's lost entries")
+	}
 	end(west, "8")(openOffset, openPosition)
 	send(t, west, topic, "new", 10)
 	if f := request(west, wire.PullMessage, "consumerGroup", "billing", "topic", topic, "queueId", "0", "queueOffset", "2",
@@ -276,4 +281,44 @@ func TestMissingBrokerGroup(t *testing.T) {
 	if got := change(t, west, "promote", "west", "--yes", "--force"); got.Promotions[0].CompleteUntil != 0 {
 		t.Fatalf("%+v", got.Promotions)
 	}
+}
+
+// The promoted site must not say that a lost message was never sent, nor that a resent one was consumed once.
+func TestAnswersAfterPromotion(t *testing.T) {
+	s, east, west := startSites(t, harness.ClusterOptions{TrailOf: func(int) string { return "{replicas: 1}" }})
+	s.West.Each((*harness.Node).Start)
+	east.Contrail("group", "create", "billing")
+	awaitFollowing(t, s.West)
+	s.Cut(true)
+	send(t, east, topic, "paid", 10)
+	s.East.Each((*harness.Node).Kill)
+	s.Cut(false)
+	change(t, west, "promote", "west", "--yes")
+	keys, result := filepath.Join(t.TempDir(), "keys.csv"), filepath.Join(t.TempDir(), "result.csv")
+	must(t, os.WriteFile(keys, []byte("paid\nnew\nlater\n"), 0o600))
+	offset := 0
+	check := func(control, want string) {
+		t.Helper()
+		send(t, west, topic, control, 10)
+		f, err := client(t, west).Do(wire.PullMessage, fields("consumerGroup", "billing", "topic", topic, "queueId", "0",
+			"queueOffset", fmt.Sprint(offset), "maxMsgNums", "32", "sysFlag", "4", "subscription", "*"), nil)
+		must(t, err)
+		fmt.Sscan(f.String("nextBeginOffset"), &offset)
+		_, err = client(t, west).Do(wire.UpdateConsumerOffset, fields("consumerGroup", "billing", "topic", topic, "queueId", "0",
+			"commitOffset", fmt.Sprint(offset)), nil)
+		must(t, err)
+		testenv.Await(t, "the reconciliation", func() error {
+			os.Remove(result)
+			out, _ := exec.Command(harness.Binary(t), "reconcile", "--topic", topic, "--group", "billing", "--keys", keys, "--file",
+				result, "--server", "http://"+west.Console).CombinedOutput()
+			rows, _ := os.ReadFile(result)
+			return harness.Unless(strings.Contains(string(rows), want), "%s%s", out, rows)
+		})
+		rows, _ := os.ReadFile(result)
+		t.Logf("%s", rows)
+	}
+	check("new", "paid,unknown")
+	s.East.Each((*harness.Node).Start)
+	lost(t, west, "--resend")
+	check("later", "paid,unknown,uncounted")
 }

@@ -531,7 +531,7 @@ func (s *Shipper) record(r *entry.Record, now time.Time) error {
 			return errWait
 		}
 	}
-	s.sink.messages = 0
+	s.sink.messages, s.sink.resent = 0, false
 	if err := s.d.Record(r, times, &s.sink); err != nil {
 		s.addHole(trail.Shipped{
 			Source: sourceLog, From: r.Pos, To: end(r), FromMicros: s.at.LogMicros,
@@ -539,6 +539,9 @@ func (s *Shipper) record(r *entry.Record, now time.Time) error {
 			NotRecorded: uint64(max(1, messages-s.sink.messages)), Reason: reasonBad,
 		})
 		s.o.Logger.Warn("cannot derive rows from a damaged log entry", "err", err)
+	}
+	if s.sink.resent && s.o.Inherited.Index > 0 {
+		s.noteResent(micros)
 	}
 	s.at.LogNext, s.at.LogPosition, s.at.LogTerm = r.Index+1, end(r), r.Term
 	s.at.LogMicros = max(s.at.LogMicros, micros)

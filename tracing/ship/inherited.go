@@ -13,10 +13,13 @@ type Inherited struct {
 	Index      uint64
 	Micros     int64 // time of that entry
 	PromotedAt int64 // in Unix microseconds
+	Forced     bool  // the other site may have stored more
 }
 
 const (
 	reasonOtherSite = "the other site was the primary"
+	reasonNotCopied = "messages may not have reached this site before its promotion (contrail site lost)"
+	reasonResent    = "resent messages may also have been delivered at the other site"
 	// inheritedWindow is how much of the inherited log is shipped. Days of it would delay new messages by hours.
 	inheritedWindow = 5 * time.Minute
 )
@@ -37,8 +40,19 @@ func (s *Shipper) skipInherited(ctx context.Context, complete bool) (bool, error
 	if to != from {
 		holes = append(holes, hole(sourceLog, c.FromMicros, to.LogMicros, reasonOtherSite))
 	}
+	if in.Forced {
+		holes = append(holes, hole(sourceLog, in.Micros, max(in.Micros, in.PromotedAt), reasonNotCopied))
+	}
 	if err := s.recordHoles(ctx, holes...); err != nil || to == from {
 		return complete, err
 	}
 	return true, s.proposeCut(ctx, to, to)
+}
+
+// noteResent marks the deliveries around an entry with resent messages as incomplete. A block has one such hole.
+func (s *Shipper) noteResent(micros int64) {
+	if n := len(s.holes); n == 0 || s.holes[n-1].Reason != reasonResent {
+		s.addHole(hole(sourceJournal, micros-1000, 0, reasonResent))
+	}
+	s.holes[len(s.holes)-1].ToMicros = micros + 1000
 }

@@ -413,12 +413,14 @@ type countingSink struct {
 	to           trail.Sink
 	tee          trail.Sink
 	log, journal uint64
-	messages     int // messages in the current entry
+	messages     int  // messages in the current entry
+	resent       bool // one of them is from trail.ResendProducer
 }
 
 func (c *countingSink) Message(m *trail.StoredMessage) {
 	c.log++
 	c.messages++
+	c.resent = c.resent || m.ProducerGroup == trail.ResendProducer
 	c.to.Message(m)
 	if c.tee != nil {
 		c.tee.Message(m)

@@ -194,3 +194,6 @@ type Cut struct {
 	Mark         string // random value that identifies the proposal
 	AtMicros     int64
 }
+
+// ResendProducer is the producer group that resends the messages that a promotion has left out.
+const ResendProducer = "contrail-site-lost"

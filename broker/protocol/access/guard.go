@@ -236,7 +236,7 @@ func (g *Guard) Decide(from netip.Addr, allowed func() *Denial) (denial *Denial,
 var (
 	errUnsigned = &Denial{unknown: true,
 		Text: "the request is not signed: this broker has access control on; configure the client with an access key and a secret key"}
-	errNoUsers = &Denial{unknown: true, Text: "this node has not loaded any users yet because the cluster is starting; try again"}
+	errNoUsers = &Denial{unknown: true, Text: "this node has not loaded any users yet because the cluster is starting, or is a standby that has copied nothing; try again, or see its log"}
 	errStale   = &Denial{unknown: true,
 		Text: "the signature's timestamp is off by more than 14 hours and 15 minutes; check the client's clock"}
 )

@@ -144,7 +144,11 @@ func (s *Server) brokerAt(name, leader string) *pb.Broker {
 	if front {
 		return &pb.Broker{Name: name, Endpoints: e}
 	}
-	for _, at := range s.nodes() {
+	nodes := s.nodes()
+	if s.o.Standby != nil {
+		nodes = append(nodes, s.o.Standby()...)
+	}
+	for _, at := range nodes {
 		a := addressOf(at)
 		if other, err := netip.ParseAddr(a.Host); at != leader && err == nil && other.Is6() == ip.Is6() {
 			e.Addresses = append(e.Addresses, a)

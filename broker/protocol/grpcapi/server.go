@@ -113,6 +113,9 @@ type Options struct {
 	Members      func() []*Member
 	Own          string          // this node's client-facing address
 	Others       func() []string // returns the other nodes' host:port addresses; may be nil
+	// Standby, if set, returns the addresses of a standby site. Routes list them last, because the Go client cannot
+	// refresh its routes while all of their addresses are down.
+	Standby func() []string
 	// Front is the host:port of a load balancer in front of all nodes. If it is set, routes list
 	// only this address.
 	Front string

@@ -246,7 +246,7 @@ func (r *run) findBase(ctx context.Context, states []*state) error {
 		}
 		known := slices.ContainsFunc(states, func(s *state) bool { return m.group(s.Group, s.Born) != nil })
 		if m.Cluster != states[0].Cluster || !known {
-			return fmt.Errorf("%s has backups of another cluster (%s, latest backup %s), or of this cluster before it was restored or recreated: use a different location",
+			return fmt.Errorf("%s has backups of another cluster (%s, latest backup %s), or of this cluster before it was restored, recreated or promoted: use a different location",
 				r.Store, m.Cluster, m.Name)
 		}
 		r.base = m

@@ -31,7 +31,7 @@ const maxHeld = 4
 
 // Inventory lists the data that a replica can provide for a backup.
 type Inventory struct {
-	Born    int64  `json:"born"` // see Shard.Born; 0 if nothing has been stored
+	Born    int64  `json:"born"` // see Shard.Born and Epoch.Reborn; 0 if nothing has been stored
 	Now     int64  `json:"now"`  // the replica's clock, in Unix microseconds
 	Leads   bool   `json:"leads"`
 	Applied uint64 `json:"applied"` // index of the last entry that may be copied
@@ -65,7 +65,7 @@ func (o *BackupSource) Inventory() (Inventory, error) {
 	if err := s.Failed(); err != nil {
 		return Inventory{}, err
 	}
-	h := Inventory{Born: s.Born(), Now: s.opts.Now().UnixMicro(), Leads: s.Leads()}
+	h := Inventory{Born: max(s.Born(), s.opts.Epoch.Reborn), Now: s.opts.Now().UnixMicro(), Leads: s.Leads()}
 	var err error
 	h.Checkpoint, err = o.hold()
 	if err != nil {

@@ -17,6 +17,9 @@ type Epoch struct {
 	Start End
 	// ForcedAt is the time of the promotion if the old primary may have had entries after Start.
 	ForcedAt time.Time
+	// Reborn is the time of the latest forced promotion, in Unix microseconds. Backups from before it may have entries
+	// that the log no longer has, so it replaces Shard.Born for backups.
+	Reborn int64
 	// Fork returns the last entry that the current log can share with a log whose last entry has an earlier term.
 	Fork func(term uint64) End
 	// SetAside durably saves the entries from first to the end of the log, which are about to be removed. There

@@ -70,6 +70,7 @@ const (
 const (
 	NodeStarted        = "node-started"
 	NodeStopping       = "node-stopping"
+	SitePromoted       = "site-promoted"
 	SettingsChanged    = "settings-changed"
 	NodeUnreachable    = "node-unreachable"
 	NodeReachable      = "node-reachable"
@@ -155,7 +156,7 @@ var Codes = map[string][]string{
 	"store-away":           {OffloadFailed},
 	"start":                {NodeStarted},
 	"stop":                 {NodeStopping},
-	"config":               {SettingsChanged, RetentionChanged},
+	"config":               {SettingsChanged, SitePromoted, RetentionChanged},
 	"node-silent":          {NodeUnreachable},
 	"node-heard":           {NodeReachable},
 	"held-up":              {BrokerStalled, LogReplayed},

@@ -95,6 +95,9 @@ func Backup(w *Shell) *cobra.Command {
 
 func (w *Shell) backup(cmd *cobra.Command, p *storeFlags, a *admin.Client, location, keep string) error {
 	out, ctx := cmd.OutOrStdout(), cmd.Context()
+	if c, err := a.Cluster(); err == nil && c.Health != nil && c.Health.Site.IsStandby() {
+		return fmt.Errorf("--broker %s belongs to a standby; back up site %s", a.Addr, c.Health.Site.Peer)
+	}
 	store, err := openStore(cmd, location)
 	if err != nil {
 		return err

@@ -27,6 +27,9 @@ func Alerts(c *call.Call, _ *call.None) (*api.Alarms, error) {
 	a := api.Alarms{Now: time.Now().UnixMilli()}
 	if c.Alarms == nil {
 		a.Silent = "alerts.enabled is false, so no rules are evaluated"
+		if site := c.Broker.InspectNode().Site; site.IsStandby() {
+			a.Silent = "this is a standby; site " + site.Peer + " evaluates the rules"
+		}
 		return &a, nil
 	}
 	v := c.Alarms.View()

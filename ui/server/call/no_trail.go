@@ -10,7 +10,7 @@ import (
 // NoTrail is the trail.Reader that is used if the trail is disabled.
 type NoTrail struct{}
 
-const NoTrailText = "no trail is kept (trail.engine: off)"
+const NoTrailText = "no trail is kept (trail.engine: off, or a standby site)"
 
 func (NoTrail) Search(context.Context, trail.Query) (trail.Matches, error) {
 	return trail.Matches{Answer: trail.NotRecorded, Reason: NoTrailText,

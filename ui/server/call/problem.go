@@ -107,7 +107,7 @@ func ReportProblem(log *slog.Logger, r *http.Request, err error) *api.Problem {
 
 func ReadOnlyError(reason string) error {
 	return &Problem{Status: http.StatusForbidden, Title: "this console is read-only", Detail: reason,
-		Next: "use the command line, or check console.actions and console.allowChanges"}
+		Next: "use the command line, or check console.actions and console.allowChanges; at a standby site, use the primary"}
 }
 
 // ChangedGroups returns the broker groups that a change affected, or converts its error to a problem.

@@ -179,6 +179,10 @@ func (x *explanation) group(ctx context.Context, g inspect.Group) {
 	x.Kind, x.Page = kindGroup, x.base+page
 	x.Title = x.groupText(title, "group", g.Name, "members", len(g.ClientIDs()), "lag", g.LagMessages,
 		"time", now.Sub(time.UnixMilli(g.OldestWaiting)))
+	if site := x.c.Broker.InspectNode().Site; site.IsStandby() {
+		x.Title = x.groupText("title-standby", "group", g.Name, "lag", g.LagMessages, "site", site.Peer)
+		return
+	}
 	x.alerts(g.Name)
 	l := consumption.GroupSnapshot(x.c, ctx, g, now.Add(-explainedRange).UnixMicro(), now.UnixMicro())
 	for _, f := range l.Diagnosis.Findings {

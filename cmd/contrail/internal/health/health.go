@@ -135,7 +135,7 @@ func (a *assessment) checkSite() {
 		a.add(inspect.Critical, "site-switching", 0, "")
 	}
 	if s.Problem != "" {
-		a.add(inspect.Warning, "standby-problem", 0, "", "problem", s.Problem)
+		a.add(inspect.Warning, "standby-problem", 0, "", "cause", s.Problem)
 	}
 	if lag := time.Duration(s.LagMillis) * time.Millisecond; s.CompleteUntil == 0 {
 		a.add(inspect.Unknown, "standby-unknown", 0, "")

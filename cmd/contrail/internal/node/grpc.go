@@ -33,7 +33,7 @@ func (n *node) startGRPC() error {
 		MaxDelay:   time.Duration(n.conf.Timers.MaxDelay),
 		Reflection: n.conf.GRPC.Reflection, Log: n.log, Meters: otel.GetMeterProvider(), Own: advertise,
 		Others: n.grpcOthers, Front: front, TLSOnly: n.conf.GRPC.TLS == config.TLSEnforcing, Guard: n.guard,
-		Audit: n.auditRecorder(), Memory: n.memory,
+		Audit: n.auditRecorder(), Memory: n.memory, Standby: n.site.PeerGRPC,
 		Dialed: !n.conf.Replication.On() && n.conf.GRPC.Advertise == "",
 		Consuming: grpcapi.Consuming{InvisibleMin: time.Duration(n.conf.GRPC.InvisibleMin),
 			InvisibleMax: time.Duration(n.conf.GRPC.InvisibleMax), PollMax: time.Duration(n.conf.GRPC.PollMax),

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/site"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 )
 
 // errRestart makes Serve open the node's components again, as after a change of its site's role.
@@ -43,6 +45,9 @@ func (n *node) siteReplicas() (all []site.Replica) {
 }
 
 func (n *node) startSite() {
+	if n.site.JustPromoted() {
+		n.metaBroker().record(journal.NewEvent(journal.SitePromoted, "node", n.conf.Node, "site", n.conf.Site.Name))
+	}
 	if n.site != nil {
 		stop := n.site.Start()
 		n.onStop(func(context.Context) error { stop(); return nil })
@@ -56,6 +61,9 @@ func (n *node) startStandby(ctx context.Context) error {
 		return fmt.Errorf("broker group %v: %v", name, cause)
 	}
 	n.trailBackup.Serve(nil)
+	report := findings.NewAnalyzer().Report()
+	report.Coverage.Incomplete("coverage-standby")
+	n.diagnosis.report.Store(report)
 	n.followUsers(ctx)
 	n.followRetention()
 	if err := n.followKeys(ctx); err != nil {

@@ -43,15 +43,17 @@ type Options struct {
 	Restart func(reason string)
 }
 
-// An Agent is a node's part in a pair of sites. Standby, Promotion, Closed and Status may be called on a nil Agent,
-// which stands for a cluster without site settings.
+// An Agent is a node's part in a pair of sites. A nil Agent stands for a cluster without site settings, and supports
+// all exported methods but Configure and Start.
 type Agent struct {
 	o        Options
 	self     Report // the fields that do not change after Open
 	restored bool   // state.Restored
+	entered  bool   // this is the first start in the epoch
 	opened   time.Time
 	started  atomic.Bool
 	closed   atomic.Pointer[service.Error]
+	peerGRPC atomic.Pointer[[]string]
 	// extending is held shared while entries are appended, so that a hold takes effect between two appends.
 	extending sync.RWMutex
 	workers   sync.WaitGroup
@@ -92,6 +94,9 @@ func Open(o Options) (*Agent, error) {
 		a.self.Keys = append(a.self.Keys, config.Fingerprint(keys.Secondary))
 	}
 	for _, n := range r.Nodes {
+		if n.GRPC != "" {
+			a.self.GRPC = append(a.self.GRPC, n.GRPC)
+		}
 		addr := n.Brokers[r.Groups()[0]]
 		if a.self.Nodes = append(a.self.Nodes, addr); n.ID != r.ID {
 			a.peers = append(a.peers, &peer{addr: addr, err: errNotPolled})
@@ -112,6 +117,7 @@ func Open(o Options) (*Agent, error) {
 		a.close()
 	}
 	o.Log.Info("site role", "site", c.Site.Name, "standby", a.self.Standby, "epoch", a.self.Epoch)
+	a.entered = a.state.Prepared != a.self.Epoch
 	return a, a.state.prepare(c)
 }
 
@@ -135,12 +141,23 @@ func (a *Agent) Promotion() *Promotion {
 	return a.self.History.Latest()
 }
 
+// JustPromoted reports whether this is the node's first start since its site was promoted.
+func (a *Agent) JustPromoted() bool { return a != nil && a.entered && !a.Standby() }
+
 // Closed returns the reason why the node must not serve clients, or nil.
 func (a *Agent) Closed() *service.Error {
 	if a == nil {
 		return nil
 	}
 	return a.closed.Load()
+}
+
+// PeerGRPC returns the gRPC addresses that the other site has reported.
+func (a *Agent) PeerGRPC() []string {
+	if a == nil || a.peerGRPC.Load() == nil {
+		return nil
+	}
+	return *a.peerGRPC.Load()
 }
 
 func (a *Agent) close() {
@@ -155,6 +172,11 @@ func (a *Agent) Configure(group string, o *service.Options) error {
 	o.Epoch = shard.Epoch{Term: p.Term(), Start: start,
 		Fork:     func(term uint64) shard.End { return h.fork(group, term).Ends[group] },
 		SetAside: func(log *seglog.Log, first uint64) error { return a.setAside(group, log, first) }}
+	for _, earlier := range h {
+		if earlier.Forced {
+			o.Epoch.Reborn = earlier.At * 1000
+		}
+	}
 	if p.Forced {
 		o.Epoch.ForcedAt = time.UnixMilli(p.At)
 	}
@@ -256,7 +278,9 @@ func (a *Agent) poll(ctx context.Context, p *peer, k *rpc.Client) {
 		a.o.Log.Warn("cannot use a node of the other site (site.peerNodes)", "address", p.addr, "err", err)
 	}
 	if p.err = err; err == nil {
-		p.report, p.at = r, at
+		if p.report, p.at = r, at; p.remote {
+			a.peerGRPC.Store(&r.GRPC)
+		}
 	}
 	for _, f := range a.followers {
 		f.observeLocked(p)

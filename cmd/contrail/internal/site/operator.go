@@ -91,7 +91,7 @@ func (o *Operator) begin(ctx context.Context, site string) (done bool, err error
 		return true, o.awaitLeaders(ctx, o.Primary)
 	case !strings.EqualFold(site, o.Standby):
 		return false, fmt.Errorf("unknown site %q: the primary is %q and the standby is %q", site, o.Primary, o.Standby)
-	case !o.at(o.Standby).majority():
+	case !o.Promotable():
 		return false, fmt.Errorf("a majority of the nodes of site %s (site.members) must respond; nothing was changed:%s", o.Standby,
 			o.failures(o.Standby))
 	}

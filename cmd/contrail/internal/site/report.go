@@ -29,6 +29,7 @@ type Report struct {
 	Now       int64    `json:"now"`   // Unix ms
 	Nodes     []string `json:"nodes"` // the addresses of all nodes of its site
 	PeerNodes []string `json:"peerNodes"`
+	GRPC      []string `json:"grpc,omitempty"`
 	Members   []uint64 `json:"members"` // site.members
 
 	Standby  bool    `json:"standby"`
@@ -96,7 +97,8 @@ func (r *Report) accepts(o *Report, site string) error {
 	case !slices.ContainsFunc(o.Keys, func(k string) bool { return slices.Contains(r.Keys, k) }):
 		return fmt.Errorf("its replication.key has the fingerprint %v, not %v; both sites need the same key", o.Keys, r.Keys)
 	case o.Origin != r.Origin && o.Origin != 0 && r.Origin != 0:
-		return fmt.Errorf("it holds a different cluster, which was created or restored at %s and not at %s",
+		return fmt.Errorf("it holds a different cluster, which was created or restored at %s and not at %s; a standby must "+
+			"start with empty directories and site.startAs: standby",
 			Time(o.Origin/1000), Time(r.Origin/1000))
 	case len(o.Groups) > 0 && len(r.Groups) > 0 && o.Groups[0].Name != r.Groups[0].Name:
 		return fmt.Errorf("its first broker group is %s, not %s; both sites need the same one", o.Groups[0].Name, r.Groups[0].Name)

@@ -13,6 +13,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/timer"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/tracing/trail"
 )
 
 // Values of LostMessage.State.
@@ -139,7 +140,7 @@ func (m *LostMessage) sendFields() []rpc.Field {
 		queue = 0
 	}
 	return []rpc.Field{
-		{Name: "producerGroup", Value: cmp.Or(string(message.Property(props, message.PropProducerGroup)), "contrail-resend")},
+		{Name: "producerGroup", Value: trail.ResendProducer},
 		{Name: "topic", Value: m.Topic}, {Name: "queueId", Value: strconv.Itoa(int(queue))},
 		admin.Number("sysFlag", int(v.SysFlag())), admin.Number("flag", int(v.Flag())), admin.Number("bornTimestamp", v.BornTime()),
 		{Name: "properties", Value: string(message.AppendProperty(props, message.PropUniqKey, m.ID))},

@@ -165,6 +165,9 @@ func (s *Survey) Serving() bool {
 	return len(primary) > 0 && len(primary.leaderless()) == 0
 }
 
+// Promotable reports whether a majority of the standby responds.
+func (s *Survey) Promotable() bool { return s.at(s.Standby).majority() }
+
 // frozen returns the broker groups that reject writes at the primary.
 func (s *Survey) frozen() []string {
 	primary := s.at(s.Primary)

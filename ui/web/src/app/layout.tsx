@@ -9,6 +9,7 @@ import { Brand, Icon } from '../components/icons'
 import { AppLink } from '../components/inline'
 import { StatusMessage } from '../components/states'
 import { TopBar } from './top-bar'
+import { SiteBanner } from './site-banner'
 import { ShortcutHelp } from './shortcut-help'
 import { useKeys } from './keyboard'
 import { Masked } from './masking'
@@ -43,6 +44,7 @@ export function Layout({ children }: { children: ReactNode }) {
       <Sidebar pathname={pathname} />
       <TopBar onHelp={() => setOverlay('help')} />
       <main id="main" ref={main} tabIndex={-1}>
+        <SiteBanner />
         <MigrationBanner />
         {unavailable ? (
           <StatusMessage tone="none" title={t.teams.unavailable}>

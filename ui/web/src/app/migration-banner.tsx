@@ -10,7 +10,7 @@ export function MigrationBanner(): ReactNode {
   const teamUser = useIsTeamUser()
   if (!useSyncExternalStore(migrating.subscribe, migrating.get).running) return null
   return (
-    <p className="migration-banner" role="note" data-test="migrating">
+    <p className="page-banner" role="note" data-test="migrating">
       {w.banner} {!teamUser && <AppLink to="/migration">{w.show}</AppLink>}
     </p>
   )

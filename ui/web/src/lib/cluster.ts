@@ -25,6 +25,8 @@ export function afterReplicaChange(group: BrokerGroup, add: number, remove: numb
 export const unreachableReplicas = (node: Node) =>
   [...new Set(node.brokerGroups.flatMap((g) => g.members.filter(isUnreachable).map((m) => m.id)))].sort((a, b) => a - b)
 
-/** Returns the replicated broker groups for which this node knows no leader. */
+/** Returns the replicated broker groups for which this node knows no leader. A standby site needs none. */
 export const leaderlessGroups = (node: Node) =>
-  node.brokerGroups.filter((g) => g.members.length > 1 && !g.members.some((m) => m.id === g.leader)).map((g) => g.name)
+  node.brokerGroups
+    .filter((g) => !node.site?.standby && g.members.length > 1 && !g.members.some((m) => m.id === g.leader))
+    .map((g) => g.name)

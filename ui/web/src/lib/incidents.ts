@@ -121,6 +121,8 @@ function ofNode({ node: self, nodes, trail, trailOff }: Overview, t: Dictionary)
   for (const brokerGroup of leaderlessGroups(self)) add('critical', 'no-leader', w.leaderless, { brokerGroup })
   for (const id of unreachableReplicas(self))
     add('warning', 'node-down', w.unreachable, { node: nodes.find((n) => n.id === id)?.name ?? `node-${id}` })
+  if (self.site?.standby && self.site.problem)
+    add('warning', 'standby-problem', t.cluster.site.notFollowing, { node, error: self.site.problem })
   if (trailOff) return all
   if (!trail.storeUp) add('warning', 'trail-down', w.trailDown, { node, error: trail.storeText })
   else if (trail.stopped) add('warning', 'trail-stopped', w.trailStopped, { node, error: trail.stopped })

@@ -9,7 +9,7 @@ export const alerts = {
   pendingCount: (n: number) => `${n} pending`,
   noReceiver: 'Alerts are not being sent because no receiver is configured.',
   noReceiverText: 'They appear only in the console. Add a receiver on the Receivers tab.',
-  off: 'Alerting is disabled (alerts.enabled is false).',
+  off: 'Alerting is disabled (alerts.enabled is false, or this is a standby site).',
   failed: (why: string) => `These alerts may be out of date: ${why}`,
   evaluatedBy: (node: string) => `evaluated by ${node}`,
   tabs: { now: 'Active', past: 'Resolved', rules: 'Rules', told: 'Receivers' },

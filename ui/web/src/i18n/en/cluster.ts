@@ -3,6 +3,16 @@ import { counted } from './plural'
 
 export const cluster = {
   seenBy: (node: string) => `as seen by ${node}`,
+  site: {
+    title: 'Standby site',
+    primary: (name: string, peer: string) => `Site ${name} is the primary, and site ${peer} is its standby.`,
+    standby: (name: string, peer: string) =>
+      `Site ${name} is a read-only standby. Clients, the trail, findings and alerts are at site ${peer}.`,
+    behind: (lag: string) => `The standby is ${lag} behind.`,
+    unknown: 'It is unknown how far the standby is behind.',
+    notFollowing: 'The standby is not up to date.',
+    next: 'To see each node of both sites, run',
+  },
   states: {
     healthy: 'The cluster is healthy.',
     unknown: 'The cluster’s health is partly unknown.',

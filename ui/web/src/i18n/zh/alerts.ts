@@ -9,7 +9,7 @@ export const alerts: typeof en = {
   pendingCount: (n) => `${n} 条待触发`,
   noReceiver: '未配置接收方，告警通知不会发出。',
   noReceiverText: '告警目前只在控制台显示。请在“接收方”页签中添加接收方。',
-  off: '告警功能已关闭（alerts.enabled 为 false）。',
+  off: '告警功能已关闭（alerts.enabled 为 false，或当前为备站点）。',
   failed: (why) => `告警状态可能不是最新的：${why}`,
   evaluatedBy: (node) => `由 ${node} 评估`,
   tabs: { now: '当前', past: '已恢复', rules: '规则', told: '接收方' },

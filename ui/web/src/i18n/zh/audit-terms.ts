@@ -73,6 +73,8 @@ const actions: Record<string, string> = {
   'cluster.drain': '排空节点',
   'cluster.move-leader': '切换主节点',
   'cluster.migrate': '执行迁移步骤',
+  'cluster.change-site': '切换站点',
+  'cluster.read-lost': '读取未同步的消息',
   'cluster.set-retention': '设置保留策略',
   'cluster.undrain': '恢复节点',
   'dead-letter.resend-changed': '修改后重发死信',

@@ -3,6 +3,15 @@ import { cn } from './units'
 
 export const cluster: typeof en = {
   seenBy: (node) => `以下为 ${node} 所见的状态`,
+  site: {
+    title: '备站点',
+    primary: (name, peer) => `站点 ${name} 是主站点，站点 ${peer} 是它的备站点。`,
+    standby: (name, peer) => `站点 ${name} 是只读的备站点。客户端、消息轨迹、诊断和告警都在站点 ${peer}。`,
+    behind: (lag) => `备站点落后 ${lag}。`,
+    unknown: '无法确定备站点落后多少。',
+    notFollowing: '备站点未同步。',
+    next: '要查看两个站点的每个节点，请运行',
+  },
   states: {
     healthy: '集群运行正常。',
     unknown: '集群的部分状态未知。',

@@ -4,6 +4,7 @@ import { useCluster, type Cluster, type ClusterHealth } from '../../api/cluster'
 import { ActionButton } from '../../components/dialog'
 import { Freshness, TimeAge } from '../../components/inline'
 import { ErrorState, Skeleton, StatusMessage } from '../../components/states'
+import { SiteState } from '../../app/site-banner'
 import { useT } from '../../i18n'
 import { BrokerGroupTable, Changes } from './broker-groups'
 import { Certificates } from './certificates'
@@ -58,12 +59,24 @@ function Body({ cluster, health, act }: { cluster: Cluster; health: ClusterHealt
     <div className="cluster">
       <Summary health={health} />
       <Nodes cluster={cluster} health={health} act={act} />
-      <Groups cluster={cluster} act={act} />
+      {health.site && <Site site={health.site} />}
+      {!health.site?.standby && <Groups cluster={cluster} act={act} />}
       <Retention health={health} edit={() => act({ kind: 'retention' })} />
       <Certificates health={health} />
       <Backups backups={health.backups} />
       <ThisNode />
     </div>
+  )
+}
+
+function Site({ site }: { site: NonNullable<ClusterHealth['site']> }) {
+  const w = useT().cluster.site
+  return (
+    <Section title={w.title} test="site">
+      <p>
+        <SiteState site={site} /> {w.next} <code>contrail site status</code>
+      </p>
+    </Section>
   )
 }
 

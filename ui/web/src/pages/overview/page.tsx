@@ -26,7 +26,8 @@ import { IncidentTable } from './table'
  * Reports whether the broker has no messages yet. A node that lost its data or cannot join the cluster has none either,
  * but it has no leader.
  */
-const isNew = (o: Overview): boolean => !!o.empty && o.node.messagesInTotal === 0 && !leaderlessGroups(o.node).length
+const isNew = (o: Overview): boolean =>
+  !!o.empty && o.node.messagesInTotal === 0 && !o.node.site?.standby && !leaderlessGroups(o.node).length
 
 export function OverviewPage(): ReactNode {
   const t = useT()
@@ -47,6 +48,7 @@ export function OverviewPage(): ReactNode {
   const move = (step: number) => () => all[index + step] && set({ sel: all[index + step].id })
   useKeys({ j: move(1), k: move(-1) })
   const awaitsFirstMessage = wasNew && !!overview.data?.empty && !gaps.some((g) => g.id === 'unavailable')
+  const standby = overview.data?.node.site?.standby
   const omitted = found.data?.omitted ?? 0
 
   return (
@@ -77,7 +79,7 @@ export function OverviewPage(): ReactNode {
             <div className="findings">
               {omitted > 0 && <p className="dim">{t.findings.omitted(count(omitted))}</p>}
               <Unrouted n={found.data?.unroutedAlerts} />
-              {alerts.data?.rules.length === 0 && <p className="dim">{t.alerts.off}</p>}
+              {alerts.data?.rules.length === 0 && !standby && <p className="dim">{t.alerts.off}</p>}
               {normal.lines}
               {notices.length > 0 && (
                 <details data-test="notices" open={selected?.severity === 'notice' || undefined}>
