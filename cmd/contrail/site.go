@@ -23,7 +23,6 @@ func siteCommand() *cobra.Command {
 	a := &siteClient{}
 	c := &cobra.Command{Use: "site", Short: "Show the standby site, switch to it, or promote it after the loss of the primary"}
 	connect.Broker(c, &a.addr)
-	c.PersistentFlags().StringVar(&a.output, "output", "text", "output format: text or json")
 	status := a.command("status", "Show which site is the primary, and how far the standby is behind", "",
 		func(cmd *cobra.Command, s *site.Survey, _ []string) error { return a.status(cmd.OutOrStdout(), s) })
 	status.Example = "  contrail site status"
@@ -42,7 +41,7 @@ func siteCommand() *cobra.Command {
 }
 
 func (a *siteClient) command(use, short, details string, run func(*cobra.Command, *site.Survey, []string) error) *cobra.Command {
-	return &cobra.Command{Use: use, Short: short, Long: strings.TrimSpace(short + ". " + details), Args: argsFromUse,
+	c := &cobra.Command{Use: use, Short: short, Long: strings.TrimSpace(short + ". " + details), Args: argsFromUse,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := checkOutput(a.output); err != nil {
 				return err
@@ -53,6 +52,8 @@ func (a *siteClient) command(use, short, details string, run func(*cobra.Command
 			}
 			return run(cmd, s, args)
 		}}
+	c.Flags().StringVar(&a.output, "output", "text", "output format: text or json")
+	return c
 }
 
 // change returns a subcommand that changes the sites. With --output json, it ends by printing their status.
@@ -71,7 +72,7 @@ func (a *siteClient) change(use, short, details, force string, run func(*site.Op
 	})
 	c.Example = "  contrail site " + strings.Replace(use, "SITE", "west --yes", 1)
 	if strings.HasSuffix(use, "SITE") {
-		c.Flags().BoolVar(&o.Apply, "yes", false, "make the change; without it, only show what would happen")
+		c.Flags().BoolVar(&o.Apply, "yes", false, "apply the change; without it, only show what would happen")
 	}
 	if force != "" {
 		c.Flags().BoolVar(&o.Force, "force", false, force)

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -44,7 +45,7 @@ type survey struct {
 // site runs "contrail site" against a node, and returns its JSON output.
 func site(t testing.TB, n *harness.Node, args ...string) ([]byte, error) {
 	var stderr bytes.Buffer
-	cmd := exec.Command(harness.Binary(t), append([]string{"site", "--output", "json", "--broker", n.Broker()}, args...)...)
+	cmd := exec.Command(harness.Binary(t), slices.Concat([]string{"site"}, args, []string{"--output", "json", "--broker", n.Broker()})...)
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if err != nil {
