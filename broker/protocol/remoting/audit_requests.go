@@ -45,6 +45,8 @@ var auditedRequests = map[int32]*auditedRequest{
 	wire.BrokerClusterChange: {audit.KindChange, "cluster.change", topologySubject, ""},
 	wire.UpdateBrokerConfig:  {audit.KindChange, "cluster.configure", wholeBrokerGroup, ""},
 	wire.Retention:           {audit.KindChange, "cluster.set-retention", retentionSubject, ""},
+	wire.SiteChange:          {audit.KindChange, "cluster.change-site", wholeBrokerGroup, "step"},
+	wire.SiteLost:            {audit.KindExport, "cluster.read-lost", wholeBrokerGroup, ""},
 	wire.QueryMessage:        {audit.KindRead, "message.read", named("topic", "topic"), ""}, // the key may be masked
 	wire.ViewMessage:         {audit.KindRead, "message.read", viewSubject, "offset"},
 	wire.Backup:              {audit.KindExport, "cluster.backup", backupSubject, ""},
@@ -265,7 +267,11 @@ func viewSubject(_ *conn, f *wire.Frame) []auditSubject {
 
 // backupSubject makes the many requests of one backup look alike, so that they are aggregated.
 func backupSubject(c *conn, f *wire.Frame) []auditSubject {
-	if f.String("what") == "ended" {
+	// The nodes of a standby site read all the time. Only access control can tell them from other callers, and a standby
+	// cannot store records.
+	site := &c.s.opts.Site
+	byNode := c.user == nil && f.Get("group") != nil && site.Closed != nil && (c.s.opts.Guard.Enforces() || site.Closed() != nil)
+	if f.String("what") == "ended" || byNode {
 		return nil
 	}
 	return wholeBrokerGroup(c, f)

@@ -54,6 +54,8 @@ type Options struct {
 	LocalRetention time.Duration
 	Log            *slog.Logger
 	Memory         *memory.Limits // may be nil
+	Epoch          Epoch
+	Mirror         bool // the replica is at a standby site; see mirror.go
 	// Send delivers raft messages to the other replicas, and PeerMessage delivers the shard's own
 	// messages. They must not block, and may drop messages. Both are nil for a single replica.
 	Send        func([]*pb.Message)
@@ -149,6 +151,10 @@ type Shard struct {
 	lastSync       time.Time
 	delegatedSyncs int // syncs that a follower still delegates to the syncer after a slow one
 
+	// Only for a mirror.
+	extensions chan *extension
+	mirrored   atomic.Pointer[End]
+
 	// Used by callers.
 	nextRef  atomic.Uint32
 	counters Counters
@@ -172,6 +178,10 @@ func Open(ctx context.Context, o Options) (*Shard, error) {
 	if !alone && o.Send == nil {
 		return nil, errors.Join(s.errReplicated(), s.log.Close())
 	}
+	if last := s.log.LastIndex(); alone && !o.Mirror && last < o.Epoch.Start.Index {
+		return nil, errors.Join(fmt.Errorf("the log in %s ends at entry %d, but this site was promoted with entry %d; "+
+			"promote the other site", o.Dir, last, o.Epoch.Start.Index), s.log.Close())
+	}
 	s.workers.Add(9)
 	go s.snapshots.checker()
 	go s.scheduler.firer()
@@ -183,7 +193,10 @@ func Open(ctx context.Context, o Options) (*Shard, error) {
 	go s.checkpoints.sealer()
 	go s.snapshots.server()
 	go s.loop()
-	if !alone {
+	if o.Mirror { // wait for the replay, so that End is the end of the log
+		<-s.ready
+	}
+	if !alone || o.Mirror {
 		return s, nil
 	}
 	return s, s.waitReady(ctx)
@@ -211,8 +224,8 @@ func newShard(o Options) *Shard {
 		pipeline:  pipeline{proposals: proposals{claimed: map[uint64]struct{}{}, skipped: map[uint64]struct{}{}}},
 		sealState: sealState{seals: make(chan sealJob, 64)},
 		ready:     make(chan struct{}), stopped: make(chan struct{}),
-		stalls: limitlog.New(o.Log, ""),
-		syncs:  make(chan *seglog.PendingSync, 1), synced: make(chan *seglog.PendingSync, 1),
+		stalls: limitlog.New(o.Log, ""), extensions: make(chan *extension),
+		syncs: make(chan *seglog.PendingSync, 1), synced: make(chan *seglog.PendingSync, 1),
 	}
 	s.connect()
 	s.index.SetLiteIndex(&s.lites)
@@ -248,7 +261,7 @@ func openState(o Options, prefetch bool) (*Shard, error) {
 		o.Log.Error("sealed segment is corrupt", "err", err)
 		s.repairs.reportDamage(err)
 	}
-	s.campaigns = s.alone() // no need to wait for an election timeout
+	s.campaigns = s.alone() && !o.Mirror // no need to wait for an election timeout
 	return s, nil
 }
 
@@ -290,7 +303,7 @@ const storeOffsetsTimeout = 2 * time.Second
 func (s *Shard) storeOffsets() {
 	ctx, cancel := context.WithTimeout(context.Background(), storeOffsetsTimeout)
 	defer cancel()
-	for s.Failed() == nil && s.offsets.Dirty() {
+	for s.Failed() == nil && s.offsets.Dirty() && !s.Frozen() {
 		if err := s.Do(ctx, entry.KindOffsets, s.offsets.Take(nil, maxOffsets)); err != nil {
 			s.opts.Log.Warn("cannot store the latest consumer offsets; some messages will be redelivered",
 				"err", err)
@@ -340,6 +353,9 @@ func (s *Shard) loop() {
 	began := time.Now()
 	s.turn()
 	s.reportReplay(time.Since(began))
+	if s.opts.Mirror {
+		close(s.ready)
+	}
 	tick := ticker.NewTicker(TickInterval)
 	defer tick.Stop()
 	for {
@@ -351,6 +367,8 @@ func (s *Shard) loop() {
 			if done == s.syncing { // otherwise the log was replaced during the sync
 				s.fail(s.endSync(done))
 			}
+		case x := <-s.extensions:
+			x.done <- s.extend(x)
 		case k := <-s.snapshots.checked:
 			s.fail(s.snapshots.endCheck(k))
 		case <-s.scheduler.firing.timer.C:
@@ -420,8 +438,10 @@ func (s *Shard) turn() {
 	if s.advanceBarrier() {
 		s.fail(s.pump())
 	}
-	s.fail(s.scheduler.fire())
-	s.scheduler.repark()
+	if !s.Frozen() {
+		s.fail(s.scheduler.fire())
+		s.scheduler.repark()
+	}
 	s.repairs.reportDamage(s.node.Damage()) // handled in the next turn
 	if err := s.Failed(); err != nil {
 		s.membership.abandon(err)
@@ -442,11 +462,16 @@ func (s *Shard) tick(now time.Time) error {
 	s.scheduler.reparking.paused.Store(false)
 	s.scheduler.firing.wakeAt = 0 // rearm the timer, in case the clock was changed
 	s.bootstrap.tick()
-	// Ticks lead to campaigns, which are not allowed before the bootstrap or during a repair.
-	if s.bootstrap.bootstrapped() && s.catchUp == nil || s.opts.Bug.Is(inject.VoteUnrepaired) {
+	// Ticks lead to campaigns, which are not allowed before the bootstrap, during a repair, or without the entries that
+	// the site was promoted with.
+	promoted := !s.opts.Mirror && s.log.LastIndex() >= s.opts.Epoch.Start.Index
+	if s.bootstrap.bootstrapped() && s.catchUp == nil && promoted || s.opts.Bug.Is(inject.VoteUnrepaired) {
 		if err := s.node.Tick(); err != nil {
 			return err
 		}
+	}
+	if !promoted && s.membership.silence > consensus.ElectionTicks {
+		s.node.ForgetLeader() // without ticks, raft would keep refusing to vote for its successor
 	}
 	if err := s.repairs.checkCatchUp(); err != nil {
 		return err
@@ -505,6 +530,9 @@ func (s *env) event(code string, fields ...any) {
 // pump proposes, writes and applies entries until further progress depends on an fsync, a message
 // or a timer.
 func (s *Shard) pump() error {
+	if s.opts.Mirror {
+		return s.replayMirror()
+	}
 	for s.Failed() == nil {
 		if s.full.Load() {
 			s.full.Store(false)
