@@ -77,7 +77,7 @@ func postAs(c *console, user func(*http.Request), path, body string) *httptest.R
 
 func TestEveryPostIsAudited(t *testing.T) {
 	changeNothing := []string{"/alerting/preview", "/definitions/parse", "/groups/:group/offsets/plan", "/session",
-		"/groups/:group/replays/preview",
+		"/groups/:group/replays/preview", "/migration/preview",
 		"/reconciliation/keys", "/reconciliation/keys/export",
 		"/session/end", "/clients/running"}
 	c, log := auditedConsole(t)

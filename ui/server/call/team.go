@@ -48,7 +48,7 @@ func (c *Call) RestrictToTeam() {
 	ctx := context.WithValue(c.Ctx, teamScopeKey{}, t)
 	ctx = context.WithValue(ctx, ReadableKey{}, func(topic string) bool { return t.has(RightRead, api.KindTopic, topic) })
 	c.Team, c.Ctx, c.Broker, c.Access = t, trail.Restrict(ctx, t.restriction), teamBroker{t}, nil
-	c.Registry = teamRegistry{c.Registry, ShareOf(c.User)}
+	c.Registry, c.Migration = teamRegistry{c.Registry, ShareOf(c.User)}, nil
 	if c.Operator != nil {
 		c.Operator = newTeamOperator(c.Operator, t)
 	}

@@ -15,7 +15,7 @@ import (
 
 func TestSourcesAreReviewed(t *testing.T) {
 	reviewed := strings.Fields(`Broker Flow Cluster Operator Trail Alarms Post Reports People Provider Mapping Access Registry Audit
-		Controls Ranges Static Metrics Findings TestReceiver ReplayRule DeliverReplay Omitted StoredBetween HeavyQueryLimit LocalMetrics
+		Controls Ranges Static Metrics Findings TestReceiver ReplayRule DeliverReplay Migration Omitted StoredBetween HeavyQueryLimit LocalMetrics
 		Heap BasePath HTTPSOnly Hosts TraceURL NoChanges Log Version Served`)
 	for field := range reflect.TypeFor[Options]().Fields() {
 		if !slices.Contains(reviewed, field.Name) {
