@@ -561,6 +561,9 @@ fact.hidden-groups:
 fact.omitted:
   en: "this node has no replica of {brokerGroup}"
   zh: "本节点没有 {brokerGroup} 的副本"
+fact.migrating:
+  en: "a migration is running, so the message may be on an Apache broker"
+  zh: "迁移进行中，消息可能在 Apache Broker 上"
 fact.no-leader:
   en: "{brokerGroup} has no leader that this node can reach"
   zh: "本节点无法连接到 {brokerGroup} 的主节点"

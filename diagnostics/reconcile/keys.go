@@ -199,6 +199,9 @@ func (r *Reconciliation) findKeys(ctx context.Context, keys []string, fates []Fa
 // absenceGap returns the gap that prevents the claim that a key was not sent in the period, or nil. A gap in the trail
 // does not if the trail has as many messages as the log.
 func (r *Reconciliation) absenceGap() *trail.Gap {
+	if r.query.Migrating {
+		return &trail.Gap{Code: trail.GapMigrating, Source: trail.SourceState}
+	}
 	missing := sizeOf(r.spans)
 	for _, t := range r.recorded {
 		missing -= min(t.Messages, t.To-t.From)

@@ -22,6 +22,7 @@ type Query struct {
 	Topic                string
 	Group                inspect.Group // the consumer group's current state
 	Ordered              bool          // whether the topic is of type FIFO
+	Migrating            bool          // whether another cluster may have a share of the topic
 	FromMicros, ToMicros int64
 	// Log returns the offsets that each queue of a topic got in a period.
 	Log     func(topic string, fromMillis, toMillis int64) ([]inspect.QueueSpan, error)

@@ -30,6 +30,7 @@ const (
 	GapMasked       = "masked"        // the keys of some topics are hidden from the user
 	GapHiddenGroups = "hidden-groups" // consumer groups that the user may not see read the topic
 	GapOmitted      = "omitted"       // this node has no replica of the broker group
+	GapMigrating    = "migrating"     // a migration is running, so a message may be on an Apache broker
 	GapNoLeader     = "no-leader"     // the broker group has no leader that this node can reach
 )
 

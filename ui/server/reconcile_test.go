@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/diagnostics/reconcile"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
@@ -150,5 +151,18 @@ func TestReconciliationPermissions(t *testing.T) {
 	for path, method := range map[string]string{"/messages": http.MethodGet, "/export": http.MethodGet,
 		"/keys": http.MethodPost, "/keys/export": http.MethodPost} {
 		wantProblem(t, request(c, method, base+path+reconciled+"&format=csv", ann, keys), http.StatusForbidden, "may not read")
+	}
+}
+
+func TestMissingKeyIsUnknownDuringMigration(t *testing.T) {
+	c, _ := ledgerConsole(t, &fakeUsers{by: map[string]call.User{"bob": {Name: "bob"}}})
+	join := registry.Edit{Kind: registry.KindMigration, Name: registry.MigrationName, Spec: []byte("{}")}
+	if err := c.o.Registry.Change(t.Context(), &registry.Change{Edits: []registry.Edit{join}}); err != nil {
+		t.Fatal(err)
+	}
+	keys := func(r *http.Request) { r.Body = io.NopCloser(strings.NewReader(`{"keys":["=k0","none"]}`)) }
+	got := decode[api.KeyFates](t, request(c, http.MethodPost, "/api/v1/reconciliation/keys"+reconciled, signedIn(t, c, "bob"), keys))
+	if len(got.Fates) != 2 || got.Fates[0].Fate != "once" || got.Fates[1].Fate != "unknown" {
+		t.Errorf("got %+v", got)
 	}
 }

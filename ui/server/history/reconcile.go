@@ -150,7 +150,7 @@ func openReconciliation(c *call.Call, in *pairRange, timeout time.Duration) (con
 		return nil, nil, err
 	}
 	q := reconcile.Query{Topic: in.Topic, Log: c.StoredBetween, FromMicros: in.FromMicros, ToMicros: in.ToMicros,
-		Progress: c.Progress}
+		Progress: c.Progress, Migrating: c.Registry.Current().Migrating()}
 	if c.Omitted != nil {
 		q.Omitted = c.Omitted()
 	}
