@@ -139,7 +139,7 @@ var limits = []struct {
 		{"Subscriptions of a consumer", "broker/service/group.MaxSubscriptions", plain},
 		{"Messages in a pull, with `log.pullMessages`", "broker/service.PullMessagesMax", plain},
 		{"Messages in a pop or gRPC receive", "broker/service/pop.maxPopMessages", plain},
-		{"Messages from a query by key", "broker/service.maxQueryMessages", plain},
+		{"Messages from a query by key", "broker/service.MaxQueryMessages", plain},
 		{"Long poll", "broker/service.maxSuspendMillis", inMillis},
 		{"gRPC request", "broker/protocol/h2.maxMessage", inBytes},
 		{"Nested messages and list elements in it", "broker/protocol/h2.maxRequestElements", plain},

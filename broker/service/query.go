@@ -12,8 +12,8 @@ import (
 // Limits on queries.
 const (
 	queryMessages      = 32
-	maxQueryMessages   = 256
-	queryBytes         = 8 << 20
+	MaxQueryMessages   = 256
+	QueryBytes         = 8 << 20
 	maxQueryCandidates = 4096 // index candidates examined per query
 )
 
@@ -42,7 +42,7 @@ func (s *Service) Query(ctx context.Context, q QueryRequest) (body []byte, lastM
 	if limit <= 0 {
 		limit = queryMessages
 	}
-	limit = min(limit, maxQueryMessages)
+	limit = min(limit, MaxQueryMessages)
 	var found []message.View
 	size, examined := 0, 0
 	err := s.store.Index.Find(q.Topic, q.Key, limit, func(pos int64) (bool, bool) {
@@ -53,7 +53,7 @@ func (s *Service) Query(ctx context.Context, q QueryRequest) (body []byte, lastM
 		}
 		found = append(found, v)
 		size += len(v)
-		return true, size < queryBytes && ctx.Err() == nil
+		return true, size < QueryBytes && ctx.Err() == nil
 	})
 	if err != nil {
 		return nil, 0, 0, s.store.Unreadable(err)

@@ -64,6 +64,7 @@ func (c *consoleClient) send(cmd *cobra.Command, path string, request, into any,
 	if err != nil {
 		return err
 	}
+	c.warnMigrating(cmd)
 	return c.print(cmd, path, body, into, text)
 }
 

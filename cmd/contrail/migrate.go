@@ -113,6 +113,8 @@ func (m *migrator) run(cmd *cobra.Command, topics []string) error {
 		return err
 	case plan.Blocked:
 		return errors.New("the step is blocked; nothing was changed")
+	case m.apply && s.Step == "leave":
+		fmt.Fprintln(cmd.ErrOrStderr(), "The migration has ended.")
 	case m.apply && !m.noWait:
 		return m.watch(cmd)
 	case !m.apply && s.Step != "check":
@@ -166,7 +168,7 @@ func printMigration(w io.Writer, s *api.Migration) {
 		fmt.Fprintf(w, "\nCarry: %s\n", s.Carry.Note.Text)
 	}
 	if len(s.Undo) > 0 {
-		fmt.Fprintln(w, "\nUse contrail migrate back to undo a shift. Keep these commands in case Contrail is down:")
+		fmt.Fprintln(w, "\nUse contrail migrate back to undo a shift. Keep these commands in case Contrail is down; they do not keep the order:")
 	}
 	for _, command := range s.Undo {
 		fmt.Fprintln(w, " ", command)
@@ -219,7 +221,7 @@ func printMigrationPlan(w io.Writer, p *api.MigrationPlan) {
 
 // warnMigrating prints a warning if the last response covered only Contrail's share of the traffic.
 func (c *consoleClient) warnMigrating(cmd *cobra.Command) {
-	if c.Migrating && cmd.Parent().Name() != "migrate" {
+	if c.Migrating && cmd.Parent().Name() != "migrate" && cmd.Name() != "explain" { // their results say so
 		fmt.Fprintln(cmd.ErrOrStderr(), api.MigrationTexts.Text(c.Locale(), "partial", nil))
 	}
 }

@@ -53,6 +53,12 @@ no-report:
   zh: "{group} 的消费者 {client} 没有上报队列。请检查它，或用 --ignore-group 跳过（{error}）。"
 
 # Check and join.
+name-servers-missing:
+  en: "{broker} registers with the name servers {servers}. Give --from all of them, or the clients of the others will not find Contrail."
+  zh: "{broker} 注册到了 NameServer {servers}。请在 --from 中全部列出，否则使用其余 NameServer 的客户端将找不到 Contrail。"
+other-name-servers:
+  en: "Shifted topics depend on the name servers {servers}, and none of the new ones knows Contrail. Keep at least one of them in --from."
+  zh: "已切换的主题依赖 NameServer {servers}，而新的 NameServer 上都没有 Contrail。请在 --from 中至少保留其中一个。"
 cluster-clash:
   en: "Both clusters are named {cluster}, so Apache's tools would change both. Start Contrail with another name (the setting cluster) and an empty data directory."
   zh: "两个集群都叫 {cluster}，Apache 的工具会同时修改两者。请换一个名称（配置项 cluster），并用空的数据目录启动 Contrail。"
@@ -262,6 +268,12 @@ finish:
 leave:
   en: "Unregister from {servers}, and delete the migration's state."
   zh: "从 {servers} 注销，并删除迁移状态。"
+leave-carry:
+  en: "A carry is running, and will stop where it is."
+  zh: "消息搬运仍在进行，退出后将就此停止。"
+leave-dead-letters:
+  en: "Any dead letters on Contrail stay there. Resend or export them first."
+  zh: "Contrail 上的死信不会迁回。请先重发或导出。"
 leave-clients:
   en: "A client that still uses Apache's name servers at {servers} will no longer find Contrail."
   zh: "仍在使用 Apache NameServer（{servers}）的客户端将找不到 Contrail。"

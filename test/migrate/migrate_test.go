@@ -16,6 +16,8 @@ import (
 	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/broker/state/timer"
 	"github.com/contrailmq/contrail/test/harness"
 )
 
@@ -209,7 +211,8 @@ func testMigration(t *testing.T, version string, acl bool) {
 	f.withoutLeader(f.tally("ordered").lastBroker, func() { f.awaitSends("ordered", "broker-") })
 
 	f.awaitSends("returning", "broker-")
-	f.migrate("back", "returning", "txn", "--yes")
+	f.migrate("back", "returning", "--yes")
+	f.backWithoutNameServer("txn")
 	f.awaitSends("returning", "old-")
 	f.awaitSends("txn", "old-")
 	f.blocked("has-topics", "finish")
@@ -217,11 +220,17 @@ func testMigration(t *testing.T, version string, acl bool) {
 
 	f.blocked("has-held", "finish")
 	f.migrate("carry", "--due-after", "5s", "--yes", "--no-wait")
-	f.withoutLeader(harness.Groups[0], func() { f.migrate("carry", "--due-after", "5s", "--yes") })
+	f.withoutLeader(harness.Groups[0], func() {
+		testenv.Await(t, "the next leader to finish the carry", func() error {
+			r, err := f.try("status")
+			return harness.Unless(err == nil && r.Carry.Note.Code == "carried", "%+v, %v", r.Carry, err)
+		})
+	})
 	f.migrate("carry", "--due-after", "5s", "--yes")
 	if n := f.migrate("status").Carry.Note; n.Code != "carried" || n.Values["copied"] != "0" {
 		t.Errorf("a repeated carry: %+v", n)
 	}
+	f.checkCopies()
 	time.Sleep(time.Until(f.began.Add(timerDelay))) // a timer that was not canceled now arrives twice
 	testenv.Await(t, "the Apache brokers to be empty", func() error { _, err := f.try("finish"); return err })
 	f.apache.brokers[1].Kill()
@@ -290,8 +299,40 @@ func (f *fixture) checkAndJoin(acl bool) {
 			f.Errorf("the response to %s does not mention Apache: %s", search, out)
 		}
 	}
+	f.blocked("no-brokers", "check", "--from", f.cluster.Nodes[0].NameServer)
 	f.blocked("no-topic", "shift", "misspelled")
 	f.blocked("ordered-share", "shift", "ordered", "--share", "50")
+}
+
+// checkCopies fails if a scheduled message was copied twice.
+func (f *fixture) checkCopies() {
+	if len(f.from) > 2 { // harness.Drain does not sign its requests
+		return
+	}
+	seen := map[string]bool{}
+	for _, group := range harness.Groups {
+		_, err := harness.Drain(f.cluster.Leader(group).Brokers[group], timer.WheelTopic, 0, func(v message.View) error {
+			from := string(message.Property(v.Properties(), "CONTRAIL_CARRIED_FROM"))
+			twice := from != "" && seen[from]
+			seen[from] = true
+			return harness.Unless(!twice, "%s was copied twice", from)
+		})
+		if err != nil {
+			f.Error(err)
+		}
+	}
+	if len(seen) < 20 {
+		f.Errorf("found only %d copies", len(seen))
+	}
+}
+
+// backWithoutNameServer shifts a topic back while one of two name server addresses is unreachable.
+func (f *fixture) backWithoutNameServer(topic string) {
+	second := harness.NewFaultyProxy(f, "127.0.0.1", f.apache.nameServer)
+	f.migrate("join", "--from", f.apache.nameServer+";"+second.Addr, "--yes")
+	second.Break(1)
+	f.migrate("back", topic, "--yes")
+	f.migrate("join", "--from", f.apache.nameServer, "--yes")
 }
 
 // giveUpPause shifts an ordered topic that cannot drain, because one of its groups has no consumer.

@@ -21,12 +21,13 @@ type Announcer struct {
 	Registry Registry
 	Catalog  registrar.Topics
 	Member   func() namesrv.Member
-	Log      *slog.Logger
+	// Left is called after the replica has unregistered. By then, the addresses may lead to this cluster's own name servers.
+	Left func()
+	Log  *slog.Logger
 
-	servers   []string
-	registrar *registrar.Registrar
-	state     *registry.State
-	announced []catalog.Topic
+	registrars map[string]*registrar.Registrar // by name server
+	state      *registry.State
+	announced  []catalog.Topic
 }
 
 // NameServers returns Apache's name servers, or nothing if there is no migration.
@@ -39,37 +40,48 @@ func NameServers(s *registry.State) []string {
 // itself or Close.
 func (a *Announcer) Update(topicsChanged bool) {
 	state := a.Registry.Current()
-	if servers := NameServers(state); state.Err() == nil && !slices.Equal(servers, a.servers) {
-		a.Close()
-		var all []registrar.NameServer
-		for _, addr := range servers {
-			all = append(all, registrar.NewApache(addr))
-		}
-		if a.servers = servers; len(all) > 0 {
-			a.registrar = registrar.Start(a.Member(), all, a, a.Log)
-		}
+	if state.Err() == nil {
+		a.registerWith(NameServers(state))
 	}
-	if a.registrar == nil {
+	if len(a.registrars) == 0 {
 		return
 	}
 	m := a.Member()
-	a.registrar.SetID(m.ID, m.Term)
+	for _, r := range a.registrars {
+		r.SetID(m.ID, m.Term)
+	}
 	if topicsChanged || !state.Same(a.state, registry.KindMigration, kindTopic) {
 		a.state = state
 		if topics := a.Topics(); !reflect.DeepEqual(topics, a.announced) {
 			a.announced = topics
-			a.registrar.Refresh()
+			for _, r := range a.registrars {
+				r.Refresh()
+			}
+		}
+	}
+}
+
+// registerWith changes the name servers, without interrupting the routes of those that stay.
+func (a *Announcer) registerWith(servers []string) {
+	for addr, r := range a.registrars {
+		if !slices.Contains(servers, addr) {
+			r.Close()
+			delete(a.registrars, addr)
+			a.Left()
+		}
+	}
+	for _, addr := range servers {
+		if a.registrars == nil {
+			a.registrars = map[string]*registrar.Registrar{}
+		}
+		if a.registrars[addr] == nil {
+			a.registrars[addr] = registrar.Start(a.Member(), []registrar.NameServer{registrar.NewApache(addr)}, a, a.Log)
 		}
 	}
 }
 
 // Close unregisters the replica.
-func (a *Announcer) Close() {
-	if a.registrar != nil {
-		a.registrar.Close()
-		a.registrar = nil
-	}
-}
+func (a *Announcer) Close() { a.registerWith(nil) }
 
 // Topics implements registrar.Topics.
 func (a *Announcer) Topics() (all []catalog.Topic) {

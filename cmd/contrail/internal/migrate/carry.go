@@ -40,6 +40,9 @@ func (p *plan) carry() error {
 		return err
 	}
 	for _, b := range p.old {
+		if p.apply { // a survey takes as long as the carry itself
+			break
+		}
 		r, err := p.survey(b)
 		if err != nil {
 			return err
@@ -185,6 +188,10 @@ func (c *carrier) carryDeadLetters(b *server) error {
 // ensureCopy copies a message if it is wanted and has no copy yet, and reports whether it now has one.
 func (c *carrier) ensureCopy(from *server, h *held, wanted bool) (bool, error) {
 	switch found, err := c.hasCopy(from, h); {
+	case errors.Is(err, errSharedID):
+		c.refused.Add(1)
+		c.refusal.Store(&err)
+		return false, nil
 	case err != nil:
 		return false, err
 	case found:
@@ -237,9 +244,24 @@ func (h *held) copyFrom(broker string) (d *message.Draft, maxRetries int32) {
 		d.Topic, d.ReconsumeTimes = []byte(message.RetryPrefix+group), max(1, d.ReconsumeTimes)
 		return d, 0
 	}
-	d.Properties = message.AppendProperty(d.Properties, message.PropTimerDeliverMillis, strconv.FormatInt(h.due, 10))
+	d.Properties = message.AppendProperty(d.Properties, message.PropTimerDeliverMillis, strconv.FormatInt(h.requestedTime(), 10))
 	return d, math.MaxInt32
 }
+
+// requestedTime returns the due time that the producer asked for, or else the latest that it can have been. A broker
+// stores the start of a timer's slot, which is up to a second earlier.
+func (h *held) requestedTime() int64 {
+	if h.property(message.PropTimerOutMillis) == "" {
+		return h.due
+	}
+	latest := h.due + time.Second.Milliseconds()
+	if at, _ := strconv.ParseInt(h.property(message.PropTimerDeliverMillis), 10, 64); at > h.due {
+		return min(at, latest)
+	}
+	return latest
+}
+
+var errSharedID = errors.New("too many messages have the same ID to tell which of them were copied")
 
 // hasCopy reports whether a broker group of this cluster has the copy of a message.
 func (s *session) hasCopy(from *server, h *held) (bool, error) {
@@ -248,12 +270,16 @@ func (s *session) hasCopy(from *server, h *held) (bool, error) {
 		topic = string(h.Topic())
 	}
 	id, origin := h.marks(from.name)
+	var unknown error
 	for _, b := range s.own {
 		r, err := b.do(wire.QueryMessage, nil, "topic", topic, "key", id, "maxNum", math.MaxInt32)
 		if err != nil && !rejected(err, service.CodeQueryNotFound) {
 			return false, err
 		}
-		for len(r.body) > 0 {
+		for n, size := 1, len(r.body); len(r.body) > 0; n++ {
+			if n == service.MaxQueryMessages || size >= service.QueryBytes {
+				unknown = fmt.Errorf("%s: %w", id, errSharedID)
+			}
 			v, err := message.Parse(r.body)
 			if err != nil {
 				return false, errors.Join(fmt.Errorf("%s returned an invalid message", b.name), err)
@@ -264,5 +290,5 @@ func (s *session) hasCopy(from *server, h *held) (bool, error) {
 			r.body = r.body[len(v):]
 		}
 	}
-	return false, nil
+	return false, unknown
 }

@@ -54,6 +54,7 @@ func (e *Engine) save(ctx context.Context, by string, edits ...registry.Edit) er
 type plan struct {
 	session
 	step    *api.MigrationStep
+	apply   bool
 	state   *registry.State
 	out     api.MigrationPlan
 	prepare func() error // if not nil, it runs before the edits are saved
@@ -72,7 +73,8 @@ var steps = map[string]func(*plan) error{"check": (*plan).check, "join": (*plan)
 
 // Step plans a step. If apply is set and nothing blocks the step, it also starts it on behalf of a user.
 func (e *Engine) Step(ctx context.Context, step *api.MigrationStep, apply bool, by string) (*api.MigrationPlan, error) {
-	p := &plan{session: session{Engine: e, ctx: ctx}, step: step, state: e.Registry.Current()}
+	p := &plan{session: session{Engine: e, ctx: ctx, reopening: step.Step == "back"}, step: step, apply: apply,
+		state: e.Registry.Current()}
 	defer p.close()
 	if err := cmp.Or(p.state.Err(), validate(step, p.state.Migrating())); err != nil {
 		return nil, err

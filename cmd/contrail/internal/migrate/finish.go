@@ -2,12 +2,15 @@ package migrate
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/protocol/namesrv"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/registry"
@@ -76,6 +79,17 @@ func (p *plan) survey(b *server) (r remains, err error) {
 			r.unread = append(r.unread, name)
 		}
 	}
+	carried, err := b.deadLetterTopics()
+	for _, name := range names(b.topics) {
+		if err == nil && (name == txn.DiscardTopic || strings.HasPrefix(name, message.DeadPrefix) && !slices.Contains(carried, name)) {
+			if from, to, err = b.span(name, 0); to > from {
+				r.unread = append(r.unread, name)
+			}
+		}
+	}
+	if err != nil {
+		return r, err
+	}
 	if r.State = stateInUse; r.Writable+r.Transactions+r.Scheduled+r.Backlog+r.DeadLetters == 0 {
 		r.State = stateEmpty
 	}
@@ -87,6 +101,9 @@ func (p *plan) countHeld(b *server, r *remains) error {
 	var mu sync.Mutex
 	count := func(h *held) error {
 		copied, err := p.hasCopy(b, h)
+		if errors.Is(err, errSharedID) { // it counts as not copied
+			err = nil
+		}
 		mu.Lock()
 		defer mu.Unlock()
 		switch {
@@ -170,10 +187,28 @@ func (p *plan) finish() error {
 		when(r.firstTwice > 0, warning("stop-before", "at", r.firstTwice*1000))
 		when(len(r.unread) > 0, warning("no-readers", "topics", list(r.unread)))
 	}
+	if err := p.checkForeignTopics(); err != nil {
+		return err
+	}
 	if p.src.Finished = true; !p.out.Blocked {
 		p.add(info("finish", "servers", p.NameServers))
 	}
 	return nil
+}
+
+// checkForeignTopics returns an error if announcing all of Contrail's topics would attract a third cluster's sends.
+func (p *plan) checkForeignTopics() error {
+	own, err := settings(p.own...)
+	for _, name := range names(own.Topics) {
+		var route namesrv.Route
+		if err := p.nameServers[0].get(&route, wire.RouteInfo, "topic", name); err != nil && !rejected(err, service.CodeTopicNotExist) {
+			return err
+		}
+		if err := p.checkShared(name, &route); err != nil {
+			return err
+		}
+	}
+	return err
 }
 
 func (p *plan) anyListed() bool {
@@ -185,10 +220,14 @@ func (p *plan) anyListed() bool {
 
 // leave ends a migration that has finished, or abandons one whose topics are all back on Apache.
 func (p *plan) leave() error {
+	if c, _ := load[carry](p.state, kindCarry, registry.MigrationName); c.Running {
+		p.add(warning("leave-carry"))
+	}
 	if !p.src.Finished {
 		if err := p.checkReturned(); err != nil {
 			return err
 		}
+		p.add(warning("leave-dead-letters"))
 		for _, o := range p.state.List(kindUndo) {
 			u, _ := load[undo](p.state, kindUndo, o.Name)
 			p.add(warning("undo-by-hand", "command", u.command()))

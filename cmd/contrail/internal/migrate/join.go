@@ -37,6 +37,9 @@ func (p *plan) compare() (all admin.Settings, err error) {
 			return all, err
 		}
 		p.add(info("broker", "broker", b.name, "address", b.client.Addr, "version", wire.VersionName(b.version.Load())))
+		if used := theirs["namesrvAddr"]; len(admin.Addresses(used)) > len(p.nameServers) {
+			p.add(blocker("name-servers-missing", "broker", b.name, "servers", used))
+		}
 		for _, name := range rocketmq.DifferentSettings(theirs, ours) {
 			p.add(warning("setting-differs", "name", name, "theirs", theirs[name], "ours", ours[name],
 				"setting", remoting.EquivalentSetting(name)))
@@ -124,6 +127,10 @@ func (p *plan) join() error {
 	all, err := p.compare()
 	if err != nil {
 		return err
+	}
+	stored, _ := loadSource(p.state)
+	if p.anyListed() && stored.NameServers != p.src.NameServers && !slices.ContainsFunc(slices.Collect(maps.Values(p.registered.Brokers)), p.isOwn) {
+		return blocker("other-name-servers", "servers", stored.NameServers)
 	}
 	for name, c := range all.Topics {
 		if _, known := p.state.Get(kindTopic, name); !known {

@@ -76,9 +76,12 @@ func TestCopyKeepsItsDueTime(t *testing.T) {
 	h := held{View: timerRecord("body", "A", "200", message.PropTimerDelaySec, "60", "color", "red"), due: 200}
 	d, _ := h.copyFrom("old")
 	_, origin := h.marks("old")
-	want := map[string]string{"color": "red", message.PropUniqKey: "A", message.PropTimerDeliverMillis: "200", propCarried: origin}
+	want := map[string]string{"color": "red", message.PropUniqKey: "A", message.PropTimerDeliverMillis: "1200", propCarried: origin}
 	if got := message.PropertyMap(d.Properties); string(d.Topic) != "t" || !maps.Equal(got, want) {
 		t.Errorf("got topic %s with %v", d.Topic, got)
+	}
+	if h.View = timerRecord("body", "A", "200", message.PropTimerDeliverMillis, "989"); h.requestedTime() != 989 {
+		t.Errorf("a message that is due at 989 is copied for %d", h.requestedTime())
 	}
 }
 

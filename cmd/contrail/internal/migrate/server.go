@@ -22,6 +22,7 @@ import (
 
 const (
 	requestTimeout = 10 * time.Second
+	busyTries      = 5  // a failure makes a scan start over
 	workers        = 16 // concurrent requests of a scan or a check
 )
 
@@ -45,6 +46,15 @@ type response struct {
 
 // do sends a request, whose fields are pairs of a name and a value. The response is also valid after a rejection.
 func (s *server) do(code int32, body []byte, pairs ...any) (r response, err error) {
+	for range busyTries {
+		if r, err = s.try(code, body, pairs); !rejected(err, service.CodeSystemBusy) || !sleep(s.ctx, tick) {
+			break
+		}
+	}
+	return r, err
+}
+
+func (s *server) try(code int32, body []byte, pairs []any) (r response, err error) {
 	if err := s.ctx.Err(); err != nil {
 		return r, err
 	}

@@ -26,6 +26,8 @@ type session struct {
 	nameServers []*server
 	old, own    []*server
 	groups      []inspect.BrokerGroup // parallel to own
+	// reopening is set for work that lets a topic take sends again, which must not wait for unrelated servers.
+	reopening bool
 }
 
 // connect finds the masters of both clusters, and adds new Apache brokers to s.src.
@@ -53,12 +55,18 @@ func (s *session) connect() (err error) {
 	}
 	for _, addr := range admin.Addresses(s.src.NameServers) {
 		n := apache(addr, addr)
-		s.nameServers = append(s.nameServers, n)
-		if err := n.get(&s.registered, wire.ClusterInfo); errors.As(err, new(*admin.BrokerError)) {
+		switch err = n.get(&s.registered, wire.ClusterInfo); {
+		case err == nil:
+			s.nameServers = append(s.nameServers, n)
+		case errors.As(err, new(*admin.BrokerError)):
+			n.close()
 			return blocker("not-a-name-server", "server", addr, "error", err.Error())
-		} else if err != nil {
+		case !s.reopening:
 			return err
 		}
+	}
+	if len(s.nameServers) == 0 {
+		return err
 	}
 	clusters := map[string][]string{}
 	for name, b := range s.registered.Brokers {
@@ -66,14 +74,14 @@ func (s *session) connect() (err error) {
 			clusters[b.Cluster] = append(clusters[b.Cluster], name)
 		}
 	}
+	if stored, _ := loadSource(s.Registry.Current()); len(clusters) == 0 && stored.NameServers != s.src.NameServers {
+		return blocker("no-brokers", "servers", s.src.NameServers)
+	}
 	if s.src.Cluster == "" && len(clusters) == 1 {
 		s.src.Cluster = names(clusters)[0]
 	}
 	s.src.Brokers = slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.src.Brokers, clusters[s.src.Cluster]))))
 	if len(s.src.Brokers) == 0 && !s.Registry.Current().Migrating() {
-		if len(clusters) == 0 {
-			return blocker("no-brokers", "servers", s.src.NameServers)
-		}
 		return blocker("choose-cluster", "clusters", list(names(clusters)))
 	}
 	for _, name := range s.src.Brokers {
@@ -107,6 +115,27 @@ func loadTopics(brokers ...[]*server) error {
 		}
 	}
 	return nil
+}
+
+// loadTopicsFor loads the topics of all brokers. With s.reopening, it needs only the Apache brokers on which one of the
+// named topics was closed, and leaves out the others if they fail.
+func (s *session) loadTopicsFor(topics ...string) (failed error) {
+	if !s.reopening {
+		return loadTopics(s.old, s.own)
+	}
+	for _, b := range s.own {
+		_ = b.loadTopics()
+	}
+	s.old = slices.DeleteFunc(s.old, func(b *server) bool {
+		err := b.loadTopics()
+		for _, name := range topics {
+			if _, closed := s.Registry.Current().Get(kindUndo, undoName(name, b.name)); closed && err != nil {
+				failed = err
+			}
+		}
+		return err != nil
+	})
+	return failed
 }
 
 // holders returns the brokers that have a topic.

@@ -40,9 +40,12 @@ func (e *Engine) runShift(ctx context.Context, name string) {
 	if phases[m.Phase] == nil {
 		return
 	}
+	m.reopening = m.Phase == opening || m.Phase == closing && m.Target == 0
 	next, err := "", m.connect()
-	if err == nil {
-		err = loadTopics(m.old, m.own)
+	if err == nil && m.Target == 100 {
+		err = m.loadTopicsFor()
+	} else if err == nil {
+		err = m.loadTopicsFor(name)
 	}
 	if err == nil {
 		next, err = phases[m.Phase](m)

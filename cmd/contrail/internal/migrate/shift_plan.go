@@ -18,10 +18,10 @@ const commitInterval = 5 * time.Second
 
 // shift plans the steps shift and back.
 func (p *plan) shift() error {
-	all, err := settings(p.old...)
-	if err == nil {
-		err = loadTopics(p.old, p.own)
+	if err := p.loadTopicsFor(p.step.Topics...); err != nil {
+		return err
 	}
+	all, err := settings(p.old...)
 	if err != nil {
 		return err
 	}
@@ -51,6 +51,12 @@ func (p *plan) shiftTopic(all *admin.Settings, name string) error {
 	before := t
 	t.Type, t.Ignore, t.GaveUp = manage.MessageType(&all.Topics[name].Value), p.step.IgnoreGroups, note{}
 	t.MaxPause, t.Target, t.Wanted = cmp.Or(millis(p.step.MaxPauseMillis), DefaultMaxPause), 0, nil
+	if t.Phase != "" { // a repeated command keeps the options of the running one
+		t.MaxPause = cmp.Or(millis(p.step.MaxPauseMillis), before.MaxPause)
+		if len(t.Ignore) == 0 {
+			t.Ignore = before.Ignore
+		}
+	}
 	if p.step.Step == "shift" {
 		if err := p.chooseTarget(all, name, &t); err != nil {
 			return err
@@ -59,10 +65,11 @@ func (p *plan) shiftTopic(all *admin.Settings, name string) error {
 		p.add(info("unchanged", "topic", name))
 		return nil
 	}
+	undone := t.shifted() && slices.ContainsFunc(p.old, func(b *server) bool { return writable(b.topics[name]) })
 	switch {
 	case t.Phase != "" && t.Target == before.Target, t.Phase == pausing && t.Narrow != "":
 		p.add(info("resume", "topic", name))
-	case t.Target == t.Share: // this cancels a shift, or repairs permissions that were changed by hand
+	case t.Target == t.Share && !(t.Ordered && undone): // this cancels a shift, or repairs permissions that were changed by hand
 		t.enter(opening)
 		p.add(info("keep", "topic", name, "share", t.Share))
 	case t.Ordered:
@@ -77,9 +84,9 @@ func (p *plan) shiftTopic(all *admin.Settings, name string) error {
 		p.add(info("shift-all", "topic", name, "wait", 3*p.src.routeWait()))
 	default:
 		t.enter(preparing)
-		p.src.Finished = false
 		p.add(info("shift-share", "topic", name, "share", t.Target, "wait", 3*p.src.routeWait()))
 	}
+	p.src.Finished = p.src.Finished && t.Phase != preparing
 	if !t.Listed && t.Target > 0 {
 		p.add(warning("rebalance"))
 		if l, err := backlogOf(p.own, name, nil); err != nil {
@@ -104,13 +111,17 @@ func (p *plan) checkRoute(all *admin.Settings, name string) error {
 	if !movable(all, name) || route.OrderConf != "" {
 		return blocker("unsupported-topic", "topic", name)
 	}
+	if _, queues := p.senders(name); queues == 0 {
+		return blocker("not-writable", "topic", name)
+	}
+	return p.checkShared(name, &route)
+}
+
+func (p *plan) checkShared(name string, route *namesrv.Route) error {
 	for _, b := range route.Brokers {
 		if b.Cluster != p.src.Cluster && !p.isOwn(b) {
 			return blocker("shared-topic", "topic", name, "cluster", b.Cluster)
 		}
-	}
-	if _, queues := p.senders(name); queues == 0 {
-		return blocker("not-writable", "topic", name)
 	}
 	return nil
 }

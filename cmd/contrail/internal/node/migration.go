@@ -25,7 +25,7 @@ func (n *node) migration() *migrate.Engine {
 // the meta group, it also runs the migration's steps. Set the result to true after each change of a topic.
 func (n *node) followMigration(b *broker, reg *registrar.Registrar) *atomic.Bool {
 	changed := new(atomic.Bool)
-	a := &migrate.Announcer{Registry: &n.objects, Catalog: b.svc.Admin, Member: reg.Member, Log: n.log}
+	a := &migrate.Announcer{Registry: &n.objects, Catalog: b.svc.Admin, Member: reg.Member, Left: reg.Refresh, Log: n.log}
 	stop := rpc.Repeat(announceInterval, func(time.Time) { a.Update(changed.Swap(false)) })
 	b.onStop(func(context.Context) error { stop(); a.Close(); return nil })
 	if b != n.metaBroker() {

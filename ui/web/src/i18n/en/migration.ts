@@ -51,5 +51,6 @@ export const migration = {
   brokerColumns: ['Apache broker', 'Writable topics', 'Backlog', 'Transactions', 'Scheduled', 'Dead letters'],
   clientColumns: ['Role', 'Group', 'Client', 'Version'],
   undo: 'Changes to Apache',
-  undoText: 'Shift a topic back to undo its change. Keep these commands in case Contrail is down.',
+  undoText:
+    'Shift a topic back to undo its change. Keep these commands in case Contrail is down; they do not keep the order.',
 }

@@ -44,5 +44,5 @@ export const migration: typeof en = {
   brokerColumns: ['源 Broker', '可写主题', '堆积', '未决事务', '定时消息', '死信'],
   clientColumns: ['角色', '组', '客户端', '版本'],
   undo: '对 Apache 的修改',
-  undoText: '切回主题即可撤销对应修改。请保存这些命令，以备 Contrail 不可用时使用。',
+  undoText: '切回主题即可撤销对应修改。请保存这些命令，以备 Contrail 不可用时使用；这些命令不保证消息顺序。',
 }
