@@ -205,13 +205,17 @@ func lost(t testing.TB, n *harness.Node, args ...string) map[string]lostMessage 
 		out, err = site(t, n, append([]string{"lost"}, args...)...)
 		return err
 	})
-	all := map[string]lostMessage{}
+	all, listed := map[string]lostMessage{}, map[string]bool{}
 	for line := range strings.Lines(string(out)) {
-		var m lostMessage
-		if err := json.Unmarshal([]byte(line), &m); err != nil || all[m.ID].ID != "" {
+		var m struct {
+			lostMessage
+			BrokerGroup string
+		}
+		// A producer's retry can store a second copy in another broker group. It is listed, but must not be resent.
+		if err := json.Unmarshal([]byte(line), &m); err != nil || listed[m.BrokerGroup+m.ID] || all[m.ID].ID != "" && m.State == "resent" {
 			t.Fatalf("invalid or repeated line %s: %v", line, err)
 		}
-		all[m.ID] = m
+		all[m.ID], listed[m.BrokerGroup+m.ID] = m.lostMessage, true
 	}
 	return all
 }
