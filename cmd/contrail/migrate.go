@@ -41,7 +41,7 @@ func migrateCommand() *cobra.Command {
 		}
 		if !is("check") {
 			f.BoolVar(&m.apply, "yes", false, "take the step instead of previewing it")
-			f.StringSliceVar(&m.step.Stopped, "stopped", nil, "Apache brokers that are stopped for good; what they hold is given up")
+			f.StringSliceVar(&m.step.Stopped, "stopped", nil, "permanently stopped Apache brokers, whose messages are abandoned")
 		}
 		if is("join") {
 			f.Var((*parse.DurationFlag)(&m.poll), "route-poll", "longest interval at which a client polls its routes (default 30s)")
