@@ -5,7 +5,7 @@ import { axeViolations, open, screenshot } from '../helpers.mjs'
 import { startNode } from '../node.mjs'
 import { checkResponse } from '../openapi.mjs'
 import { recorded } from '../proxy.mjs'
-import { browser, control, failing, visit } from './context.mjs'
+import { browser, control, failing, node, visit } from './context.mjs'
 
 it('the recorded responses match the OpenAPI document', () => {
   for (const file of readdirSync(new URL('../recorded', import.meta.url)))
@@ -53,7 +53,7 @@ describe('an empty or failing node', () => {
         await section.locator('a.on').waitFor()
         reached.push(...(await section.getByRole('link').evaluateAll((all) => all.map((a) => a.pathname))))
       }
-      const others = ['/', '/traffic', '/transactions', '/alerts', '/replays', '/controls', '/cluster']
+      const others = ['/', '/traffic', '/transactions', '/alerts', '/replays', '/controls', '/cluster', '/migration']
       const wanted = [...paths.split(' ').filter((p) => p !== '/dlq/billing'), ...others, '/teams', '/access', '/audit']
       assert.deepEqual(new Set(reached), new Set(wanted))
     }))
@@ -80,6 +80,19 @@ describe('an empty or failing node', () => {
         failing(),
       ))
   }
+  it('blocks a migration from its own name server', () =>
+    visit(
+      '/migration',
+      async (page) => {
+        await control(page, 'check').click()
+        await page.getByLabel('name servers').fill(node.nameServer)
+        await control(page, 'preview').click()
+        await control(page, 'plan').locator('[data-code=no-brokers]').waitFor()
+        assert.ok(await control(page, 'confirm').isDisabled())
+        assert.deepEqual(await axeViolations(page), [])
+      },
+      { axe: true },
+    ))
   it('has no replays', () => visit('/replays', (page) => page.getByText('No replays').waitFor()))
   it('a missing receiver is a visible warning', () =>
     visit('/alerts', async (page) => {
