@@ -107,7 +107,7 @@ func (x *explanation) find(ctx context.Context, kind string) {
 	x.addMigration()
 }
 
-// addMigration says that the answer may be incomplete if a migration is running.
+// addMigration warns that the result may be incomplete while a migration is running.
 func (x *explanation) addMigration() {
 	if x.c.Registry.Current().Migrating() {
 		x.add(api.MigrationTexts.Text(x.c.Locale, "partial", nil), "")
