@@ -36,6 +36,16 @@ func (s *Admin) checkDedup(t *catalog.Topic) *core.Error {
 	return s.requireFormat(shard.DedupFormat, "deduplication")
 }
 
+// Fits reports whether a send to topic may be added. Topics with and without deduplication need separate batches, or
+// else the latter's sends would wait for the other broker groups too, and be overtaken by later ones.
+func (p *Batch) Fits(topic []byte) bool {
+	if p.topic == nil || p.topic.topic.Name == string(topic) || !p.s.store.Catalog.AnyDeduplicates() {
+		return true
+	}
+	e, ok := p.s.store.Catalog.Topic(string(topic))
+	return p.topic.dedup == (ok && e.DedupWindow() > 0)
+}
+
 // DuplicateIn precedes the original's broker group in the remark of a send that was not stored again.
 const DuplicateIn = "duplicate of a message in "
 

@@ -104,10 +104,10 @@ func (s *Server) needs(topic string) []access.Need {
 
 // add adds the parsed request to the batch for m's broker group.
 func (d *direct) add(r *h2.Request, c *caller, w *topicRoute, m *Member) {
+	d.header.Topic = append(d.header.Topic[:0], w.name...)
 	l := d.sendBatch(m)
 	h := c.handle(m)
 	l.batch.From(h)
-	d.header.Topic = append(d.header.Topic[:0], w.name...)
 	d.header.ProducerGroup, d.header.ReceivedMicros = d.header.Topic, d.readAt.UnixMicro()
 	d.sendRequest.header(&d.header)
 	d.header.User = c.callerKey.user
@@ -134,7 +134,7 @@ func (d *direct) add(r *h2.Request, c *caller, w *topicRoute, m *Member) {
 
 func (d *direct) sendBatch(m *Member) *sendBatch {
 	for _, l := range d.sendBatches {
-		if l.m == m {
+		if l.m == m && l.batch.Fits(d.header.Topic) {
 			return l
 		}
 	}

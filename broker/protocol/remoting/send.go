@@ -54,20 +54,13 @@ func (k *savedFrames) release(ample bool) {
 // err, the result of parsing the header, is not nil. The batch is submitted when all frames of the
 // current socket read have been handled (see Server.Flush), or earlier if it is full.
 func (c *conn) send(f *wire.Frame, err error) {
-	c.addToBatch(f, err, func(t service.Token) {
-		c.header.ReceivedMicros, c.header.User = c.now(), c.sender()
-		c.guardOtherTopics(&c.header)
-		c.batch.Add(&c.header, f.Body, t)
-	})
-}
-
-// addToBatch starts a batch if necessary, calls add with the token that identifies f's response,
-// and submits the batch if it is full.
-func (c *conn) addToBatch(f *wire.Frame, err error, add func(service.Token)) {
 	if err != nil {
 		call := c.rpc.Call(f)
 		c.reject(&call, service.Reject(service.CodeSystemError, "%v", err))
 		return
+	}
+	if c.batch != nil && !c.batch.Fits(c.header.Topic) {
+		c.submit()
 	}
 	if c.batch == nil {
 		c.rpc.Throttle(&c.s.svc.Memory().Writes)
@@ -90,7 +83,9 @@ func (c *conn) addToBatch(f *wire.Frame, err error, add func(service.Token)) {
 		t.Flags |= tokenRelayed
 	}
 	c.batch.From(c.origin)
-	add(t)
+	c.header.ReceivedMicros, c.header.User = c.now(), c.sender()
+	c.guardOtherTopics(&c.header)
+	c.batch.Add(&c.header, f.Body, t)
 	if c.batch.Bytes() >= maxBatchBytes {
 		c.submit()
 	}

@@ -3,12 +3,15 @@ package remoting
 import (
 	"maps"
 	"net"
+	"strconv"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/state/catalog"
+	"github.com/contrailmq/contrail/broker/state/message"
 )
 
 func TestSendMetricsByCode(t *testing.T) {
@@ -120,5 +123,46 @@ func TestSendResponsesShareAWrite(t *testing.T) {
 	// may be counted late.
 	if writes := b.server.Stats().Writes.Load() - before; writes > sends/2 {
 		t.Errorf("%d writes for the responses to %d sends", writes, sends)
+	}
+}
+
+// A pipelined send waits for an equal one. The sends to a topic without deduplication must not wait with it, because
+// later ones would overtake them.
+func TestDeduplicationDoesNotReorderOtherTopics(t *testing.T) {
+	const rounds = 20
+	b := start(t)
+	c := b.client()
+	for topic, attributes := range map[string]string{"orders": "", "payments": "+" + catalog.DedupWindow + "=60000"} {
+		c.ok(wire.UpdateTopic, "", "topic", topic, "readQueueNums", "1", "writeQueueNums", "1", "perm", "6", "attributes", attributes)
+	}
+	var requests []byte
+	ask := func(code int32, fields ...string) {
+		w := wire.Request(requests, wire.Binary, 1, code)
+		for i := 0; i < len(fields); i += 2 {
+			w.String(fields[i], fields[i+1])
+		}
+		requests = w.End(0)
+	}
+	for i := range rounds {
+		if i%2 == 0 {
+			ask(wire.SendMessageV2, sendFields("payments")...)
+		}
+		ask(wire.SendMessageV2, sendFields("orders", "h", strconv.Itoa(i))...)
+		ask(wire.MaxOffset, "topic", "orders", "queueId", "0") // ends the batch
+	}
+	conn, err := net.Dial("tcp", b.server.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	_ = conn.SetDeadline(time.Now().Add(20 * time.Second))
+	if _, err := conn.Write(requests); err != nil {
+		t.Fatal(err)
+	}
+	expect(t, conn, rounds*5/2, 0)
+	for i := range rounds {
+		if v, _ := message.First(c.ok(wire.PullMessage, "", pullFields("billing", "orders", i)...).Body); int(v.Flag()) != i {
+			t.Fatalf("offset %d has send %d", i, v.Flag())
+		}
 	}
 }
