@@ -91,3 +91,24 @@ func TestReceivesDoNotRoamToWhereConsumingIsDisabled(t *testing.T) {
 		t.Errorf("the receive goes to %s", m.Name)
 	}
 }
+
+func TestReceivesWaitWhereAKeyIsBusy(t *testing.T) {
+	b := start(t)
+	other, g := b.open("broker-b"), catalog.NewGroup("billing")
+	b.members = append(b.members, other)
+	g.ConsumeMessageOrderly, g.Attributes = true, map[string]string{catalog.OrderByKey: "true"}
+	for _, m := range b.members {
+		if err := m.Service.Admin.PutGroup(t.Context(), g); err != nil {
+			t.Fatal(err)
+		}
+	}
+	store(t, other, "first")
+	store(t, other, "second")
+	if got, st := b.receive("c", "billing", "orders", func(*pb.ReceiveMessageRequest) {}); len(got) != 1 {
+		t.Fatalf("got %v, %v", got, st)
+	}
+	w := &receiveSpec{req: pop.Request{Group: "billing", Topic: "orders", Order: true}}
+	if m := w.choose(b.members, b.member); m != other || w.available(other, false) {
+		t.Errorf("the receive goes to %s", m.Name)
+	}
+}
