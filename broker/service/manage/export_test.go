@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/service/lite"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 )
 
@@ -27,6 +28,15 @@ func TestBrokerGroupsThatDiffer(t *testing.T) {
 	}{ModeReplace: {exported, nil}, ModeUpdate: {three, []string{"b"}}, ModeMerge: {three, []string{"b", "c"}}} {
 		if got := planAll(s, &k, c.entries, mode)[0]; got.Error != "" || !slices.Equal(got.Pending, c.pending) {
 			t.Errorf("%s: got %+v, want changes in %v", mode, got.ResourceChange, c.pending)
+		}
+	}
+}
+
+func TestOrderByKeyIsRejectedForLiteGroups(t *testing.T) {
+	for topic, rejected := range map[string]bool{"": false, "chats": true} {
+		g := group{ConsumeMessageOrderly: true, Attributes: map[string]string{catalog.OrderByKey: "true", lite.BindTopic: topic}}
+		if err := reviewGroup(&Step{}, nil, "", nil, &g); err != nil != rejected {
+			t.Errorf("bound to %q: %v", topic, err)
 		}
 	}
 }

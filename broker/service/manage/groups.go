@@ -149,6 +149,9 @@ func reviewGroup(step *Step, _ Values, _ string, old, next *group) error {
 	if next.OrdersByKey() && !next.ConsumeMessageOrderly {
 		return parse.InField("orderByKey", errors.New("orderByKey also needs ordered: true"))
 	}
+	if next.OrdersByKey() && (old == nil || !old.OrdersByKey()) && next.Attributes[lite.BindTopic] != "" {
+		return parse.InField("orderByKey", errors.New("orderByKey does not apply to lite topics, which are already ordered separately"))
+	}
 	if old != nil && (old.ConsumeEnable && !next.ConsumeEnable || old.ConsumeBroadcastEnable && !next.ConsumeBroadcastEnable) {
 		warn(step, WarnClientsRejected)
 	}

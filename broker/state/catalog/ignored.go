@@ -23,6 +23,9 @@ func (t *Topic) IgnoredAttributes() (notes []string) {
 	if value, ok := t.Attributes[ReserveTime]; ok && value != "-1" && (t.KeepFor() == 0 || t.KeepFor() != t.ReserveTime()) {
 		notes = append(notes, ReserveTime+"="+value+" has no effect (it counts hours; apply it with contrail topic set --keep-for)")
 	}
+	if value := t.Attributes[DedupBy]; value != "" && t.DedupWindow() == 0 {
+		notes = append(notes, DedupBy+"="+value+" has no effect (the topic also needs --dedup-window)")
+	}
 	if value, ok := t.Attributes[LiteExpiration]; ok {
 		if _, err := strconv.ParseInt(strings.TrimSpace(value), 10, 64); err != nil {
 			notes = append(notes, LiteExpiration+"="+value+" has no effect (it must be a whole number of minutes)")

@@ -10,3 +10,12 @@ func TestNonNumericLiteExpirationIsReported(t *testing.T) {
 		}
 	}
 }
+
+func TestIdentityWithoutAWindowIsReported(t *testing.T) {
+	for window, want := range map[string]int{"60000": 0, "": 1} {
+		topic := Topic{Attributes: map[string]string{DedupBy: "KEYS", DedupWindow: window}}
+		if got := topic.IgnoredAttributes(); len(got) != want {
+			t.Errorf("window %q: got notes %q, want %d", window, got, want)
+		}
+	}
+}

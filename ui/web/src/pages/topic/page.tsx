@@ -77,6 +77,7 @@ export function TopicPage() {
  */
 const ignoredAttributes: Record<string, string> = {
   'cleanup.policy': 'DELETE',
+  'contrail.dedup.by': '',
   'queue.type': 'SimpleCQ',
   'reserve.time': '-1',
 }
@@ -98,6 +99,7 @@ function TopicDetail({ topic, updatedAt }: { topic: Topic; updatedAt: number }) 
   const ignored = Object.entries(topic.attributes ?? {})
     .filter(([name, value]) => name in ignoredAttributes && value !== ignoredAttributes[name])
     .filter(([name, value]) => name !== 'reserve.time' || !keepFor || Number(value) * 3_600_000 !== keepFor)
+    .filter(([name]) => name !== 'contrail.dedup.by' || !dedupWindow)
     .map((a) => a.join('='))
   const readable = topic.rights?.read ?? true
   const tabs = tabIds.filter((id) => readable || (id !== 'messages' && id !== 'live'))
