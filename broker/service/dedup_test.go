@@ -128,3 +128,13 @@ func TestSendIsStoredAgainAfterItsOriginalExpires(t *testing.T) {
 		}
 	})
 }
+
+func TestDuplicateNamesItsBrokerGroup(t *testing.T) {
+	withDedup(t, func(t *testing.T, s *Service, c *core.Client, _ func() int64) {
+		for _, want := range []string{"", DuplicateIn + s.store.Opts.Broker} {
+			if r := ok(t, send(t, s, c, headerWith("orders", "a", "pay", "1"), "x")); r.Remark != want {
+				t.Errorf("remark %q, want %q", r.Remark, want)
+			}
+		}
+	})
+}

@@ -262,3 +262,25 @@ func TestAckOfExpiredMessageReleasesItsKey(t *testing.T) {
 		k.expect("a2")
 	})
 }
+
+func TestSlowKeyDoesNotCountAsABlockedQueue(t *testing.T) {
+	withAndWithoutKeys(t, "a1 a2", func(k *keyedTest) {
+		popSome(k.T, k.s, k.request(1))
+		if row := k.row(); row.WaitsForHead() == row.ByKey || row.Head.AtLeast != row.ByKey {
+			k.Errorf("%+v, head %+v", row, row.Head)
+		}
+	})
+}
+
+func TestOnlyAQuickKeyIsAvailableSoon(t *testing.T) {
+	withKeys(t, "a1 a2", func(k *keyedTest) {
+		k.expect("a1")
+		soon := &pop.NotifyRequest{Group: "g", Topic: "orders", QueueID: -1, Order: true, Soon: true}
+		if !k.s.Pop.Available(soon) {
+			k.Error("not available just after a delivery")
+		}
+		if k.expect(""); k.s.Pop.Available(soon) {
+			k.Error("available after a whole poll without an ack")
+		}
+	})
+}

@@ -124,3 +124,10 @@ func TestInstance(t *testing.T) {
 		}
 	}
 }
+
+func TestRepeatedSendsWithDifferentIDsStayApart(t *testing.T) {
+	repeat := func(id string) trail.Repeated { return event(10, trail.KindRepeat, "", "c", "repeated as "+id) }
+	if got := Fold([]trail.Repeated{repeat("A1"), repeat("A2"), repeat("A2")}); len(got) != 2 {
+		t.Errorf("got %s", format(got))
+	}
+}

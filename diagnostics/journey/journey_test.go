@@ -158,3 +158,15 @@ func TestSummaryNeedsCoverage(t *testing.T) {
 		}
 	}
 }
+
+func TestAnUndeliverableSendIsNoDuplicate(t *testing.T) {
+	for _, v := range []verdict.Verdict{{State: verdict.Deduplicated}, {State: verdict.RolledBack}, {State: verdict.Cancelled}} {
+		for i := range 2 {
+			j := Of([]trail.Message{sent("A", "orders", 3*second), sent("B", "orders", 6*second)}, nil)
+			j.Stops[i].Verdicts = []verdict.Verdict{v}
+			if j.findDuplicates(); len(j.Notes) > 0 {
+				t.Errorf("send %d is %s: %+v", i, v.State, j.Notes)
+			}
+		}
+	}
+}

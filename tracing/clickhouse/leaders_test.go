@@ -3,6 +3,7 @@ package clickhouse
 import (
 	"context"
 	"reflect"
+	"slices"
 	"testing"
 
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -57,4 +58,36 @@ func TestFailoverHistory(t *testing.T) {
 	if n := len(l.Events); n != 5 { // only the events of its own broker group
 		t.Errorf("%d happenings: %+v", n, l.Events)
 	}
+}
+
+func TestFailedLeadersGapClosesWhenItsNodeReturns(t *testing.T) {
+	s, m := openPooled(t), testMessage(1)
+	const second = int64(1_000_000)
+	m.Term, m.AppendedMicros, m.AckedMicros = 4, at+10*second, at+10*second+300
+	change := func(seconds int64, node, state string, term uint64) *trail.Event {
+		return &trail.Event{AtMicros: at + seconds*second, Kind: trail.KindLeaderChange, Node: node, Count: 1,
+			Detail: trail.LeaderChange(m.Broker, state, "", term)}
+	}
+	wantGap := func(want bool) {
+		t.Helper()
+		l, err := s.Lifecycle(t.Context(), m.ID)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if slices.ContainsFunc(l.Coverage.Gaps, func(g trail.Gap) bool { return g.Code == trail.GapLeaderChange }) != want {
+			t.Errorf("gaps %+v", l.Coverage.Gaps)
+		}
+	}
+	write(t, s, "failover", func(b trail.Sink) {
+		b.Message(&m)
+		b.Event(change(0, "node-1", trail.StateLeads, 4))
+		b.Event(change(13, "node-2", trail.StateLeads, 5))
+	})
+	wantGap(true)
+	write(t, s, "return", func(b trail.Sink) {
+		b.Event(&trail.Event{AtMicros: at + 20*second, Kind: "start", Node: "node-1", Count: 1,
+			Detail: map[string]string{trail.DetailJournal: trail.JournalIntact}})
+		b.Event(change(21, "node-1", trail.StateFollows, 5))
+	})
+	wantGap(false)
 }
