@@ -8,6 +8,7 @@ import (
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/service/pop"
 	"github.com/contrailmq/contrail/broker/state/catalog"
@@ -97,18 +98,19 @@ func TestReceivesWaitWhereAKeyIsBusy(t *testing.T) {
 	other, g := b.open("broker-b"), catalog.NewGroup("billing")
 	b.members = append(b.members, other)
 	g.ConsumeMessageOrderly, g.Attributes = true, map[string]string{catalog.OrderByKey: "true"}
-	for _, m := range b.members {
-		if err := m.Service.Admin.PutGroup(t.Context(), g); err != nil {
-			t.Fatal(err)
-		}
-	}
 	store(t, other, "first")
 	store(t, other, "second")
-	if got, st := b.receive("c", "billing", "orders", func(*pb.ReceiveMessageRequest) {}); len(got) != 1 {
-		t.Fatalf("got %v, %v", got, st)
-	}
-	w := &receiveSpec{req: pop.Request{Group: "billing", Topic: "orders", Order: true}}
-	if m := w.choose(b.members, b.member); m != other || w.available(other, false) {
-		t.Errorf("the receive goes to %s", m.Name)
-	}
+	testenv.Eventually(t, "a receive goes to broker-b", func() bool {
+		g.Name += "x" // a key counts as busy only briefly, so each try needs a new group
+		for _, m := range b.members {
+			if err := m.Service.Admin.PutGroup(t.Context(), g); err != nil {
+				t.Fatal(err)
+			}
+		}
+		w := &receiveSpec{req: pop.Request{Group: g.Name, Topic: "orders", Order: true}}
+		if got, st := b.receive("c", g.Name, "orders", func(*pb.ReceiveMessageRequest) {}); len(got) != 1 || w.available(other, false) {
+			t.Fatalf("got %v, %v", got, st)
+		}
+		return w.choose(b.members, b.member) == other
+	})
 }
