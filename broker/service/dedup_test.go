@@ -138,3 +138,20 @@ func TestDuplicateNamesItsBrokerGroup(t *testing.T) {
 		}
 	})
 }
+
+func TestScheduledSendIsStoredAgainAfterItsOriginalExpires(t *testing.T) {
+	withDedup(t, func(t *testing.T, s *Service, c *core.Client, stored func() int64) {
+		e, _ := s.store.Catalog.Topic("orders")
+		e.Attributes = map[string]string{catalog.DedupWindow: "60000", catalog.DedupBy: "pay", catalog.KeepFor: "10000"}
+		if err := s.Admin.PutTopic(t.Context(), e.Topic); err != nil {
+			t.Fatal(err)
+		}
+		for i := range 2 {
+			r := ok(t, send(t, s, c, headerWith("orders", "a", "pay", "1", "TIMER_DELAY_SEC", "1"), "x"))
+			if time.Sleep(3 * time.Second); stored() != 1 {
+				t.Errorf("send %d: %d readable, remark %q", i, stored(), r.Remark)
+			}
+			time.Sleep(30 * time.Second)
+		}
+	})
+}

@@ -99,8 +99,10 @@ func (g *gate) askAgain(now time.Time) {
 // answered reports whether the round is over. If so, it notes the groups that have not replied.
 func (g *gate) answered(now time.Time) bool {
 	r := &g.round
+	// The oldest send may already have waited for the previous round.
+	patient := now.Sub(r.batches[0].arrived).Abs() < DedupWait || now.Sub(r.began).Abs() < DedupWait/4
 	for group := range r.awaited {
-		if _, absent := g.absent[group]; !absent && now.Sub(r.began).Abs() < DedupWait {
+		if _, absent := g.absent[group]; !absent && patient {
 			return false
 		}
 	}

@@ -122,3 +122,16 @@ func TestSlowBrokerGroupDelaysSendsOnlyOnce(t *testing.T) {
 		t.Error("the group is not waited for after it has recovered")
 	}
 }
+
+func TestSendsDoNotWaitForTwoSlowRounds(t *testing.T) {
+	a, b := newDedupGroups(t)
+	b.delay = 1700 * time.Millisecond
+	for i := range 3 {
+		first := a.batch(farFuture(10 + i))
+		a.s.Deduplicate(first)
+		a.runBoth(TickInterval)
+		if _, _, took := a.send(farFuture(i)); took > 3*time.Second {
+			t.Errorf("send %d took %s", i, took)
+		}
+	}
+}

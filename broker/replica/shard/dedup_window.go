@@ -173,7 +173,7 @@ func (s *Shard) originals(topic string, h dedup.Hash) (all []*Original, sure boo
 		switch {
 		case errors.Is(err, timer.ErrCanceled) && pos >= s.timers.Reparked():
 		case (errors.Is(err, timer.ErrCanceled) || errors.Is(err, timer.ErrTooLate)) && !s.delivered(topic, o):
-			sure = false // it may have been canceled
+			sure = false // it may have been canceled, or have expired unread
 		case s.Expired(v):
 			sure = false // it may never have been consumed
 		default:
@@ -184,12 +184,12 @@ func (s *Shard) originals(topic string, h dedup.Hash) (all []*Original, sure boo
 	return all, sure
 }
 
-// delivered reports whether a scheduled message has reached its topic.
+// delivered reports whether a scheduled message has reached its topic, and has not expired there.
 func (s *Shard) delivered(topic string, o *Original) (found bool) {
 	_ = s.index.Find(topic, o.ID, dedup.MaxVersions, func(pos int64) (take, more bool) {
 		if v, err := s.lites.messageAt(pos); err == nil && pos > o.Position && shortID(v) == o.ID {
 			e, _ := parkedEntry(v, pos)
-			found = e.Due == o.Due
+			found = e.Due == o.Due && !s.Expired(v)
 		}
 		return true, !found && pos > o.Position
 	})

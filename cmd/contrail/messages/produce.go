@@ -190,7 +190,7 @@ func (p *Produce) reportLine(o *Outcome) {
 	}
 	if now := time.Now(); p.progress && now.Sub(p.progressAt) > progressInterval {
 		p.progressAt = now
-		fmt.Fprintf(p.Err, "\r%d stored", p.sent-p.failed)
+		fmt.Fprintf(p.Err, "\r%d stored", p.sent-p.failed-p.duplicates)
 	}
 }
 
@@ -200,13 +200,14 @@ func (p *Produce) printOutcome(o *Outcome) error {
 	if p.JSON {
 		return json.NewEncoder(p.Out).Encode(o)
 	}
-	text := fmt.Sprintf("%s  %s queue %d offset %d", o.ID, o.BrokerGroup, o.Queue, o.Offset)
+	note := ""
 	if o.Duplicate {
-		text += " (duplicate; not stored again)"
+		note = " (duplicate; not stored again)"
 	}
+	text := fmt.Sprintf("%s  %s queue %d offset %d%s", o.ID, o.BrokerGroup, o.Queue, o.Offset, note)
 	if o.RecallHandle != "" {
-		text = fmt.Sprintf("%s %s queue %d, scheduled; to cancel it, run: contrail schedule cancel %s %s", o.ID,
-			o.BrokerGroup, o.Queue, p.Topic, o.RecallHandle)
+		text = fmt.Sprintf("%s %s queue %d, scheduled%s; to cancel it, run: contrail schedule cancel %s %s", o.ID,
+			o.BrokerGroup, o.Queue, note, p.Topic, o.RecallHandle)
 	}
 	_, err := fmt.Fprintln(p.Out, text)
 	return err
