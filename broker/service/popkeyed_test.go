@@ -284,3 +284,43 @@ func TestOnlyAQuickKeyIsAvailableSoon(t *testing.T) {
 		}
 	})
 }
+
+func TestBatchAckAndDeadLetterSettleAnExpiredMessage(t *testing.T) {
+	for _, how := range []string{"batch", "deadLetter"} {
+		t.Run(how, func(t *testing.T) {
+			withAndWithoutKeys(t, "a1", func(k *keyedTest) {
+				e, _ := k.s.store.Catalog.Topic("orders")
+				e.Attributes = map[string]string{catalog.KeepFor: "10000"}
+				if err := k.s.Admin.PutTopic(k.Context(), e.Topic); err != nil {
+					k.Fatal(err)
+				}
+				held := k.expect("a1")[0]
+				time.Sleep(30 * time.Second)
+				k.send("a2")
+				ch := make(chan *core.Error, 1)
+				done := func(e *core.Error) { ch <- e }
+				if h, _ := pop.ParseHandle(held.handle); how == "batch" {
+					k.s.Pop.BatchAck(k.c, []pop.BatchAck{{Group: "g", Topic: "orders", Retry: "0", Start: h.Start, PopMillis: h.PopMillis, Revive: h.Revive, Bits: []byte{1}}}, done)
+				} else {
+					k.s.Pop.DeadLetter(held.ack(k.c), 2, done)
+				}
+				if err := <-ch; err != nil {
+					k.Error(err)
+				}
+				k.expect("a2")
+			})
+		})
+	}
+}
+
+func TestRepeatedAttemptComesBeforeExpiredLeases(t *testing.T) {
+	withKeys(t, "a1 b1", func(k *keyedTest) {
+		push := func(r *pop.Request) []string { r.MixKeys = false; return bodiesOf(popSome(k.T, k.s, r)) }
+		push(k.request(32, inOrder("w"), invisible(500)))
+		lost := push(k.request(32, inOrder("x")))
+		time.Sleep(time.Second)
+		if got := push(k.request(32, inOrder("x"))); !slices.Equal(got, lost) {
+			k.Errorf("got %v, lost %v", got, lost)
+		}
+	})
+}

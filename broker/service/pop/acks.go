@@ -303,7 +303,7 @@ func (s *Service) unpack(a *BatchAck) (out []batched, rerr *core.Error) {
 			}
 			ack := entry.PopAck{Start: a.Start, PopMillis: a.PopMillis, Offset: a.Start + int64(8*i+bit)}
 			if s.checkAckOffset(&AckRequest{Group: a.Group, Topic: topic, QueueID: a.QueueID,
-				Offset: ack.Offset}) == nil {
+				Offset: ack.Offset}) == nil || s.holdsUp(k, ack.Offset) {
 				out = append(out, batched{k, ack, a.Revive == reviveOrdered})
 			}
 		}

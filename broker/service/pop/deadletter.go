@@ -19,6 +19,10 @@ func (s *Service) DeadLetter(r *AckRequest, attempts int32, done func(*core.Erro
 // lost, a repeated call detects the existing dead letter and does not store a second one.
 func (s *Service) deadLetter(r *AckRequest, attempts int32, reason string, done func(*core.Error)) {
 	position, rerr := s.store.PositionOf(r.Topic, r.QueueID, r.Offset)
+	if rerr != nil && rerr.Code == core.CodeNoMessage && s.holdsUp(delivery.Key{Group: r.Group, Topic: r.Topic, QueueID: r.QueueID}, r.Offset) {
+		s.Ack(r, done) // it has expired
+		return
+	}
 	if rerr != nil {
 		done(rerr)
 		return

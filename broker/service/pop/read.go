@@ -28,7 +28,7 @@ func (p *popOp) plan() {
 	p.millis, p.planErr, p.ranked, p.barred = time.Now().UnixMilli(), nil, false, false
 	e, ok := p.s.store.Catalog.Topic(p.req.Topic)
 	p.byKey = p.req.Order && p.s.ordersByKey(p.req.Group, p.req.Topic)
-	retryFirst := (!p.req.Order || p.byKey) && rand.Float64() >= retryLastFraction
+	retryFirst := (!p.req.Order || p.byKey) && rand.Float64() >= retryLastFraction && p.repeatedIn(&e) < 0
 	if ok && !p.req.Order && e.IsPriority() {
 		retryFirst = p.choosePriorityOrder(retryFirst)
 	}
@@ -73,11 +73,9 @@ func (p *popOp) planTopic(e *catalog.Entry, id int32, kind string) {
 		p.planRanked(queues, e.ReadQueues, kind)
 		return
 	}
-	first := rand.Int32N(e.ReadQueues)
-	for i := int32(0); p.byKey && p.req.Attempt != "" && i < e.ReadQueues; i++ { // a repeated attempt must find its message
-		if p.s.store.Deliveries.HasAttempt(delivery.Key{Group: p.req.Group, Topic: e.Name, QueueID: i}, p.req.Attempt) {
-			first = i
-		}
+	first := p.repeatedIn(e)
+	if first < 0 {
+		first = rand.Int32N(e.ReadQueues)
 	}
 	for i := range e.ReadQueues {
 		if p.full() {
@@ -85,6 +83,16 @@ func (p *popOp) planTopic(e *catalog.Entry, id int32, kind string) {
 		}
 		p.planQueue(queues.Queue((first+i)%e.ReadQueues), kind)
 	}
+}
+
+// repeatedIn returns the queue in which the pop's attempt already holds a lease by key, or -1. That queue must come first.
+func (p *popOp) repeatedIn(e *catalog.Entry) int32 {
+	for i := int32(0); p.byKey && p.req.Attempt != "" && i < e.ReadQueues; i++ {
+		if p.s.store.Deliveries.HasAttempt(delivery.Key{Group: p.req.Group, Topic: e.Name, QueueID: i}, p.req.Attempt) {
+			return i
+		}
+	}
+	return -1
 }
 
 // planQueue plans a lease on one queue, and keeps the queue locked if there is anything to lease.

@@ -219,8 +219,8 @@ type Picked struct {
 	Before Lease // its previous lease, if Times is not 0
 }
 
-// Pick chooses up to n messages among the offsets [first, end): first those whose lease has expired or that the same attempt
-// has leased. With drain, it takes none beyond the queue's next offset.
+// Pick chooses up to n messages among the offsets [first, end): first those that the same attempt has leased, or else those
+// whose lease has expired. With drain, it takes none beyond the queue's next offset.
 func (p *KeyPlan) Pick(now int64, attempt string, n int, first, end int64, drain bool) *Pick {
 	t := p.t
 	t.mu.Lock()
@@ -230,13 +230,14 @@ func (p *KeyPlan) Pick(now int64, attempt string, n int, first, end int64, drain
 		return pick
 	}
 	p.use(now)
+	repeated := q.keyed.hasAttempt(attempt)
 	for i := range q.keyed.flight {
 		l := &q.keyed.flight[i]
 		switch s := &t.slots[l.slot]; {
 		case s.until() > now && (l.offset < first || !l.sameAttempt(attempt)):
 			pick.From = min(pick.From, l.offset) // its consumer may still be working on it
 		case l.offset < first, p.picked[l.offset]:
-		case len(pick.Messages) == n:
+		case len(pick.Messages) == n, repeated && !l.sameAttempt(attempt):
 			pick.Rest++
 		default:
 			m := Picked{Redelivery{l.offset, int(l.times)}, t.leaseOf(l.slot)}

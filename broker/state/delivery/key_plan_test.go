@@ -3,6 +3,8 @@ package delivery
 import (
 	"errors"
 	"testing"
+
+	"github.com/contrailmq/contrail/broker/state/entry"
 )
 
 // readKeys adds to a plan as many messages before end as it has room for. key returns a message's hash.
@@ -67,5 +69,42 @@ func TestLeaseLimitAllowsRedeliveriesByKey(t *testing.T) {
 	}
 	if err := pick.Check(again, 0); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestCommitFreesTheLookAhead(t *testing.T) {
+	table, k := New(100), Key{"g", "t", 0}
+	key := func(o int64) uint64 { return uint64(o / MaxLookAhead) }
+	leaseByKey(t, table, 0)
+	readKeys(table.ActivePlan(k), MaxLookAhead+1, key)
+	table.Pass(k, MaxLookAhead)
+	p := table.ActivePlan(k)
+	readKeys(p, MaxLookAhead+1, key)
+	if pick := p.Pick(2, "", 1, 0, MaxLookAhead+1, false); len(pick.Messages) != 1 {
+		h, _ := table.Head(k, -1)
+		t.Errorf("nothing picked; limited %t, behind %d", p.limited, h.SameKey)
+	}
+}
+
+func TestFollowerDropsItsPlanAfterARewind(t *testing.T) {
+	table, k := New(100), Key{"g", "t", 0}
+	may := func() bool {
+		p := table.ActivePlan(k)
+		readKeys(p, 2, func(o int64) uint64 { return uint64(o) })
+		return p.MayPick(5, "", 0, 2, false)
+	}
+	leaseByKey(t, table, 0)
+	if !may() {
+		t.Fatal("offset 1 is not ready before the rewind")
+	}
+	leaseByKey(t, table, 1)
+	may()
+	if _, err := table.Ack(&entry.PopAcks{Group: "g", Topic: "t", Acks: []entry.PopAck{{PopMillis: 1}, {Start: 1, PopMillis: 2, Offset: 1}}}); err != nil {
+		t.Fatal(err)
+	}
+	table.Pass(k, 0)
+	leaseByKey(t, table, 0)
+	if !may() {
+		t.Error("offset 1 is ready, but the follower denies it")
 	}
 }

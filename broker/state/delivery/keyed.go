@@ -31,6 +31,10 @@ type keyedLease struct {
 
 func (l *keyedLease) sameAttempt(attempt string) bool { return attempt != "" && attempt == l.attempt }
 
+func (k *keyed) hasAttempt(attempt string) bool {
+	return slices.ContainsFunc(k.flight, func(l keyedLease) bool { return l.sameAttempt(attempt) })
+}
+
 func (k *keyed) inFlight(offset int64) (at int, ok bool) {
 	return slices.BinarySearchFunc(k.flight, offset, func(l keyedLease, offset int64) int { return cmp.Compare(l.offset, offset) })
 }
@@ -135,9 +139,14 @@ func (t *Table) Pass(k Key, offset int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if q, n := t.find(k.Group, k.Topic, k.QueueID); q != nil && q.keyed != nil {
+		if p := t.plans[k]; p != nil && p.open == 0 && offset > t.low(q) {
+			t.dropPlan(k) // the skipped messages would fill its look-ahead
+		}
 		q.skipTo(offset)
 		t.tidyKeyed(q)
 		t.dropIfEmpty(q, n)
+	} else if p := t.plans[k]; p != nil && p.open == 0 && offset < p.low {
+		t.dropPlan(k) // the group has moved back
 	}
 }
 
@@ -264,7 +273,7 @@ func (t *Table) HasAttempt(k Key, attempt string) bool {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	q, _ := t.find(k.Group, k.Topic, k.QueueID)
-	return q != nil && q.keyed != nil && slices.ContainsFunc(q.keyed.flight, func(l keyedLease) bool { return l.sameAttempt(attempt) })
+	return q != nil && q.keyed != nil && q.keyed.hasAttempt(attempt)
 }
 
 // keyedHead returns the message at offset if it is in flight. Otherwise it returns the one with the most attempts, and of
