@@ -23,7 +23,8 @@ func (g *group) findObstacles(a *Analyzer, lateness *Finding) []*Finding {
 		found = append(found, g.findMixedSubscriptions(a), g.findSharedIDs(), g.findFullLookAhead())
 	}
 	i := slices.IndexFunc(found, func(f *Finding) bool { return f != nil })
-	if i >= 0 && lateness != nil && (lateness.Cause.Confidence != Confirmed || found[i].Code == LookAheadFull) &&
+	if i >= 0 && lateness != nil && (lateness.Cause.Confidence != Confirmed || found[i].Code == LookAheadFull &&
+		!slices.ContainsFunc([]string{"topic", "broker", "queue"}, func(k string) bool { return found[i].Values[k] != lateness.Values[k] })) &&
 		// A stray client may be refused while the real consumers have an unrelated problem.
 		(found[i].Code != ConsumersRefused || lateness.Code == NoConsumers || lateness.Code == QueueUnread) {
 		found[i].absorb(lateness, g.page(queuesTab))

@@ -36,3 +36,23 @@ func TestAFullLookAheadIsOneFinding(t *testing.T) {
 		})
 	}
 }
+
+func TestUnblockNamesTheFailingQueue(t *testing.T) {
+	w, advised := healthy(t), false
+	w.takes = func(c string, _ int64) float64 { return map[string]float64{"a": 0.02, "b": forever}[c] }
+	w.online = []string{"a", "a", "a", "b"}
+	w.state = func(g *inspect.Group) {
+		orderByKey(&g.Queues[0], 0, inspect.LookAheadLimit)
+		orderByKey(&g.Queues[3], minSamples, "")
+		for _, f := range InEnglish(w.analyzer.Report().Active) {
+			advised = advised || f.Next.Code == Unblock
+			if f.Next.Code == Unblock && f.Values["queue"] != "3" {
+				t.Fatalf("%s: %+v", f.Code, f.Next)
+			}
+		}
+	}
+	w.run(20 * minute)
+	if !advised {
+		t.Error("no finding advises to unblock")
+	}
+}

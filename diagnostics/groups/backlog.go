@@ -69,6 +69,14 @@ func firstSeen(snap *Snapshot) int64 {
 	return slices.Min(times)
 }
 
+// onlyAcks reports whether there is no sign that a reset or a filter has changed the backlog of a topic's queue.
+func onlyAcks(snap *Snapshot, topic string, settled []trail.SettledStep) bool {
+	return !slices.ContainsFunc(settled, func(s trail.SettledStep) bool { return s.Jumped }) &&
+		!slices.ContainsFunc(snap.Group.Subscriptions, func(s inspect.Subscription) bool {
+			return s.Topic == topic && s.Expression != "*" && s.Expression != ""
+		})
+}
+
 func (b *Backlog) add(snap *Snapshot, q *inspect.GroupQueue, arrived []trail.ArrivedStep, settled []trail.SettledStep,
 	first int64) bool {
 	end, offset := q.Max, q.Max-q.Lag // the current offsets hold for the whole range if they have not moved
@@ -80,7 +88,7 @@ func (b *Backlog) add(snap *Snapshot, q *inspect.GroupQueue, arrived []trail.Arr
 	}
 	switch {
 	case q.ByKey: // acks arrive in any order, so count them back from the present
-		if !snap.Current() || snap.Work.SliceMicros > 0 {
+		if !snap.Current() || snap.Work.SliceMicros > 0 || !onlyAcks(snap, q.Topic, settled) {
 			return false
 		}
 		settled = slices.Clone(settled)

@@ -16,3 +16,14 @@ func TestBacklogIncludesOvertakenMessages(t *testing.T) {
 		t.Errorf("got %v", b.Messages)
 	}
 }
+
+func TestBacklogByKeyIsUnknownWithAResetOrAFilter(t *testing.T) {
+	for expression, jumped := range map[string]bool{"*": true, "paid": false} {
+		b := Backlog{At: []int64{1, 2}, Messages: make([]int64, 2)}
+		snap := &Snapshot{StepMicros: 1, Group: inspect.Group{Subscriptions: []inspect.Subscription{{Expression: expression}}}}
+		if b.add(snap, &inspect.GroupQueue{ByKey: true, Max: 100}, []trail.ArrivedStep{{To: 100}},
+			[]trail.SettledStep{{AtMicros: 1, To: 100, Acknowledged: 1, Jumped: jumped}}, 0) {
+			t.Errorf("filter %s: got %v", expression, b.Messages)
+		}
+	}
+}

@@ -184,9 +184,10 @@ func (a *groupQuery) taken(ctx context.Context) (err error) {
 
 func (a *groupQuery) settled(ctx context.Context) (err error) {
 	a.out.Settled, err = collect(ctx, a.s, func(rows driver.Rows) (t trail.SettledStep, err error) {
-		err = rows.Scan(&t.Broker, &t.Topic, &t.QueueID, &t.AtMicros, &t.From, &t.To, &t.Acknowledged)
+		err = rows.Scan(&t.Broker, &t.Topic, &t.QueueID, &t.AtMicros, &t.From, &t.To, &t.Acknowledged, &t.Jumped)
 		return t, err
-	}, fmt.Sprintf("SELECT broker, topic, queue_id, t, argMin(lo, p), argMax(hi, e), toUInt64(sumIf(newly, outcome = 'acknowledged'))"+
+	}, fmt.Sprintf("SELECT broker, topic, queue_id, t, argMin(lo, p), argMax(hi, e), toUInt64(sumIf(newly, outcome = 'acknowledged')),"+
+		" toBool(max(outcome IN ('reset', 'rewound')))"+
 		" FROM %s GROUP BY broker, topic, queue_id, t ORDER BY broker, topic, queue_id, t", a.byStep(totals{"settlements",
 		a.ofGroup() + " AND outcome != 'invisible-changed'", "broker, topic, queue_id, outcome", "argMin(from_offset, position) AS lo," +
 			" argMax(to_offset, position) AS hi, min(position) AS p, max(position) AS e, " + newlySettled + " AS newly"})), a.args...)

@@ -97,6 +97,7 @@ type SettledStep struct {
 	From, To int64 // offset before the first settlement (-1 if unknown) and after the last
 	// Acknowledged is the number of offsets acknowledged. Resets affect only From and To.
 	Acknowledged uint64
+	Jumped       bool // the offset was reset or moved back
 }
 
 // ArrivedStep describes the messages stored in a queue in one time bucket.
