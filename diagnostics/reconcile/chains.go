@@ -91,7 +91,7 @@ func (r *Reconciliation) chainOutcome(q *queue, m *mark, c *chain) Outcome {
 	earlier := func(q *queue, l *trail.Link, m *mark, purpose string) {
 		k := q.copyOf(l.QueueOffset, m)
 		k.Retried = c.failed(l)
-		total.add(new(k.History()), purpose, r.countGap(q, l.QueueOffset, m))
+		total.add(q.doubtAcks(new(k.History()), m), purpose, r.countGap(q, l.QueueOffset, m))
 	}
 	earlier(q, &c.original, m, "")
 	replayed := false

@@ -74,6 +74,14 @@ func (t *tally) count(o Outcome, purpose string) Outcome {
 	return o
 }
 
+// doubtAcks stops counting a copy's commits as successes if a gap may hide that it was sent back first.
+func (q *queue) doubtAcks(h *fate.History, m *mark) *fate.History {
+	if h.Least > 0 && !h.Popped && q.log.between(m.stored-clockSlack, h.Ack.At) != nil {
+		h.Least = 0
+	}
+	return h
+}
+
 // countGap returns a gap that may hide a consumption of the copy, or nil.
 func (r *Reconciliation) countGap(q *queue, offset int64, m *mark) *trail.Gap {
 	if len(q.log)+len(q.journal) == 0 {
@@ -120,7 +128,7 @@ func (r *Reconciliation) judge(q *queue, offset int64, m *mark, purpose string, 
 	c := q.copyOf(offset, m)
 	c.HandledBefore = total.most > 0
 	f := fate.Of(c, &q.Queue)
-	total.add(&f.History, purpose, r.countGap(q, offset, m))
+	total.add(q.doubtAcks(&f.History, m), purpose, r.countGap(q, offset, m))
 	since := m.stored
 	if f.Needs.EarlierCopies {
 		since = total.since

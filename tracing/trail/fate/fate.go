@@ -152,7 +152,8 @@ func (f *Fate) missed(c *Copy, q *Queue) bool {
 	}
 	state, reason := Skipped, Moved
 	switch {
-	case passed && last.Kind == Reset:
+	// A pop after the reset shows that the group has moved back again.
+	case passed && last.Kind == Reset && !(filtered && excluded.popped && excluded.At > last.At):
 		reason = ByReset
 	// A deletion starts at the group's oldest unacknowledged message, so it includes those that later pops rejected.
 	case c.UnreadAt > 0 && !(filtered && excluded.unwanted && f.Deliveries == 0):
