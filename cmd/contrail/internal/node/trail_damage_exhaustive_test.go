@@ -34,7 +34,7 @@ func TestEveryTrailFile(t *testing.T) {
 		}
 		for name, harm := range sets {
 			t.Run(how+"/"+name, func(t *testing.T) {
-				want := name != "derived" && name != "inventory" && name != "stamp"
+				want := name != "derived" && name != "inventory" && name != "stamp" && name != "places" // places is only an index
 				if gap := checkRecovery(t, damagedCopy(t, original, harm)); gap != want {
 					t.Errorf("gap is %v, want %v", gap, want)
 				}
