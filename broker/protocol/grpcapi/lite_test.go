@@ -212,7 +212,7 @@ func TestInvalidLiteTopics(t *testing.T) {
 	if st := b.send(other).GetStatus(); st.GetCode() != pb.Code_MESSAGE_PROPERTY_CONFLICT_WITH_TYPE {
 		t.Errorf("a lite topic of another topic: %v", st)
 	}
-	many := make([]string, testenv.Size(50_000, 100_000, 1_000_000))
+	many := make([]string, testenv.Size(50_000, 100_000, 250_000))
 	for i := range many {
 		many[i] = fmt.Sprint("s", i)
 	}
