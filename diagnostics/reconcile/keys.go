@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -197,10 +198,16 @@ func (r *Reconciliation) findKeys(ctx context.Context, keys []string, fates []Fa
 }
 
 // absenceGap returns the gap that prevents the claim that a key was not sent in the period, or nil. A gap in the trail
-// does not if the trail has as many messages as the log.
+// does not if the trail has as many messages as the log, unless a promotion has cut the log short.
 func (r *Reconciliation) absenceGap() *trail.Gap {
 	if r.query.Migrating {
 		return &trail.Gap{Code: trail.GapMigrating, Source: trail.SourceState}
+	}
+	for i, g := range r.coverage.Gaps {
+		if strings.Contains(g.Reason, trail.ReasonNotCopied) &&
+			g.FromMicros <= r.period.ToMicros+clockSlack && g.ToMicros >= r.period.FromMicros-clockSlack {
+			return &r.coverage.Gaps[i]
+		}
 	}
 	missing := sizeOf(r.spans)
 	for _, t := range r.recorded {

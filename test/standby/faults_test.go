@@ -312,7 +312,8 @@ func TestAnswersAfterPromotion(t *testing.T) {
 			out, _ := exec.Command(harness.Binary(t), "reconcile", "--topic", topic, "--group", "billing", "--keys", keys, "--file",
 				result, "--server", "http://"+west.Console).CombinedOutput()
 			rows, _ := os.ReadFile(result)
-			return harness.Unless(strings.Contains(string(rows), want), "%s%s", out, rows)
+			shipped := strings.Contains(string(rows), ","+control+",") // until then, every absent key is unknown
+			return harness.Unless(shipped && strings.Contains(string(rows), want), "%s%s", out, rows)
 		})
 		rows, _ := os.ReadFile(result)
 		t.Logf("%s", rows)

@@ -18,7 +18,6 @@ type Inherited struct {
 
 const (
 	reasonOtherSite = "the other site was the primary"
-	reasonNotCopied = "messages may not have reached this site before its promotion (contrail site lost)"
 	reasonResent    = "resent messages may also have been delivered at the other site"
 	// inheritedWindow is how much of the inherited log is shipped. Days of it would delay new messages by hours.
 	inheritedWindow = 5 * time.Minute
@@ -41,7 +40,7 @@ func (s *Shipper) skipInherited(ctx context.Context, complete bool) (bool, error
 		holes = append(holes, hole(sourceLog, c.FromMicros, to.LogMicros, reasonOtherSite))
 	}
 	if in.Forced {
-		holes = append(holes, hole(sourceLog, in.Micros, max(in.Micros, in.PromotedAt), reasonNotCopied))
+		holes = append(holes, hole(sourceLog, in.Micros, max(in.Micros, in.PromotedAt), trail.ReasonNotCopied))
 	}
 	if err := s.recordHoles(ctx, holes...); err != nil || to == from {
 		return complete, err
