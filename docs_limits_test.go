@@ -310,7 +310,8 @@ var limits = []struct {
 	}},
 	{"API of each node", []limit{
 		{"Concurrent requests", "ui/server/call.MaxRequests", plain},
-		{"Concurrent queries of the trail", "ui/server/call.MaxQueries", plain},
+		{"Concurrent requests that query the trail", "ui/server/call.MaxQueries", plain},
+		{"Concurrent queries of the trail; others wait", "tracing/clickhouse.maxQueries", plain},
 		{"Concurrent searches inside bodies", "ui/server/call.MaxBodySearches", plain},
 		{"Live streams", "ui/server/call.MaxSubscribers", plain},
 		{"Duration of an ordinary request", "ui/server/call.RequestTimeout", plain},

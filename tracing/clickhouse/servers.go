@@ -85,7 +85,7 @@ type transport struct {
 }
 
 func (t transport) RoundTrip(r *http.Request) (resp *http.Response, err error) {
-	if t.header != "" && r.Context().Value(forWriterKey{}) != nil {
+	if t.header != "" && isForWriter(r.Context()) {
 		r = r.Clone(r.Context())
 		r.Header.Set(t.header, "1")
 	}
@@ -120,6 +120,8 @@ type forWriterKey struct{}
 func forWriter(ctx context.Context) context.Context {
 	return context.WithValue(ctx, forWriterKey{}, true)
 }
+
+func isForWriter(ctx context.Context) bool { return ctx.Value(forWriterKey{}) != nil }
 
 // Ping interval and timeout for watched. A healthy server responds to pings even during a slow query.
 const (

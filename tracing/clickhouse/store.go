@@ -22,10 +22,11 @@ type Store struct {
 	o             Options
 	route         Route // set if this store only passes queries on to others; see Routed
 	conn          driver.Conn
-	addrs         []string // the servers that conn can connect to
-	servers       *servers // nil if there is only one
-	shards        []*Store // the stores that write to each shard; nil unless the cluster is sharded
-	isShard       bool     // whether this is one of another store's shards
+	slots         chan struct{} // has one element for each running query; see takeSlot
+	addrs         []string      // the servers that conn can connect to
+	servers       *servers      // nil if there is only one
+	shards        []*Store      // the stores that write to each shard; nil unless the cluster is sharded
+	isShard       bool          // whether this is one of another store's shards
 	migrations    []migration
 	columns       []string // that the migrations must create
 	views         migration
@@ -49,10 +50,8 @@ type Store struct {
 	}
 }
 
-// Pool sizes and timeouts. A shipper needs one connection and the console a few.
+// Timeouts.
 const (
-	maxConns      = 12
-	maxIdleConns  = 4
 	dialTimeout   = 5 * time.Second
 	queryTimeout  = 10 * time.Second
 	streamTimeout = 45 * time.Second // unless the context has a deadline
@@ -96,7 +95,7 @@ func (s *Store) target(ctx context.Context) *Store {
 
 // newStore returns a store that connects to the first of the given servers that responds.
 func newStore(o Options, addrs []string) (s *Store, err error) {
-	s = &Store{o: o, addrs: addrs, columns: writtenColumns()}
+	s = &Store{o: o, addrs: addrs, columns: writtenColumns(), slots: make(chan struct{}, maxQueries)}
 	s.views, err = views(&o)
 	if err != nil {
 		return nil, err
@@ -213,6 +212,11 @@ func (s *Store) queryWith(ctx context.Context, timeout time.Duration, streamed b
 	if err := s.Ready(ctx); err != nil {
 		return err
 	}
+	release, err := s.takeSlot(ctx)
+	if err != nil {
+		return err
+	}
+	defer release()
 	settings, open := s.limits(), s.conn.Query
 	if streamed {
 		settings, open = s.streamLimits(timeout), s.queryNative
@@ -221,7 +225,6 @@ func (s *Store) queryWith(ctx context.Context, timeout time.Duration, streamed b
 		sql = s.hideKeys(topics, sql, settings)
 	}
 	if r := trail.RestrictionOf(ctx); r != nil {
-		var err error
 		if sql, err = s.restrict(r, sql, settings); err != nil {
 			return err
 		}

@@ -100,8 +100,8 @@ func TestMasking(t *testing.T) {
 			}
 			// The trail's status keeps its last error, which may be from the start.
 			text = strings.ReplaceAll(text, "trail store: the embedded engine is starting", "")
-			if status == http.StatusInternalServerError || strings.Contains(text, "trail store:") {
-				t.Errorf("%s as %s failed: %.1500s", line, user, text)
+			if at := strings.Index(text, "trail store:"); status == http.StatusInternalServerError || at >= 0 {
+				t.Errorf("%s as %s failed: %.1500s", line, user, text[max(0, at-200):])
 			}
 		}
 	}

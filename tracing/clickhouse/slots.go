@@ -1,0 +1,36 @@
+package clickhouse
+
+import (
+	"context"
+	"fmt"
+)
+
+// Sizes of the connection pool. A query to an embedded engine holds its connection until the shippers have flushed, so
+// queries must leave some connections for that flush. With two trail replicas a node has two pools for each, and together
+// they must stay below transport.StreamsMax.
+const (
+	maxQueries   = 12
+	maxConns     = maxQueries + 3
+	maxIdleConns = 4
+)
+
+var errBusy = fmt.Errorf("trail store: %d other queries are running, which is the limit; try again", maxQueries)
+
+// takeSlot waits until fewer than maxQueries queries are running. The writer's own queries need no slot. Even a long stream
+// waits at most queryTimeout, because its caller may hold another slot.
+func (s *Store) takeSlot(ctx context.Context) (release func(), err error) {
+	if isForWriter(ctx) {
+		return func() {}, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	select {
+	case s.slots <- struct{}{}:
+		return func() { <-s.slots }, nil
+	case <-ctx.Done():
+		if len(s.slots) < maxQueries { // the context had ended before the call
+			return nil, fmt.Errorf("trail store: %w", ctx.Err())
+		}
+		return nil, fmt.Errorf("%w (%w)", errBusy, ctx.Err())
+	}
+}
