@@ -392,6 +392,11 @@ func (s *Shipper) fenced(f func(context.Context) error) func(context.Context) er
 // new position as an empty cut, so that the next leader does not report a hole after retention
 // deletes those entries.
 func (s *Shipper) advanceIdleLog(ctx context.Context) error {
+	// Write the first block even without rows. After an empty cut, the next leader's first block would start later than
+	// the log, and queries would report the time before it as not recorded.
+	if s.saved.Logged.LogMicros == 0 && s.at.LogMicros > 0 {
+		return s.ship(ctx)
+	}
 	s.at.TimesFrom = s.times.oldest(s.at.LogNext, s.at.JournalNext)
 	s.saved.Done = s.at
 	if s.o.Journal != nil {
