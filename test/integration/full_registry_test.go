@@ -31,8 +31,8 @@ import (
 
 // An edit costs the same however much is stored. With the exhaustive tag, there are 200,000 described topics, and each
 // kind of object is added until its limit is reached. Replays and daily statements are left out, because they need a trail.
+// The test runs alone, because other tests can starve a leader, and an election fails the edit that is in progress.
 func TestEditsInAFullRegistry(t *testing.T) {
-	t.Parallel()
 	f := &filler{t: t, r: rand.New(rand.NewPCG(1, 1)), topics: testenv.Size(1500, 1500, 200_000), groups: testenv.Size(9, 9, 45_000)}
 	c := startWithAccessControl(t, backupWith(t, f.topics, f.groups))
 	f.node = c.Nodes[1] // the first node leads the meta group
