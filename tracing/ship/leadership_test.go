@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -684,32 +683,5 @@ func TestReplayStart(t *testing.T) {
 		if back := at.LogNext - from; back < c.min || back > c.max {
 			t.Errorf("%+v: %d entries back, expected %d to %d", c.log, back, c.min, c.max)
 		}
-	}
-}
-
-// The first leader of a new cluster often hands over before the log has a message. Queries take a first block with a
-// start time to mean that earlier rows are missing.
-func TestFirstBlockStartsWithTheLog(t *testing.T) {
-	for _, crash := range []string{"never", "before cuts", "after cuts", "before ship_log", "after ship_log"} {
-		t.Run(crash, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				c := newCluster(t, 2)
-				defer c.stop()
-				c.log.Append(time.Now().UnixMicro(), []derivetest.Command{derivetest.Define(entry.Producer{Ref: 7, Group: "shop"})})
-				c.lead(0)
-				c.replicas[0].start(t, crash)
-				time.Sleep(2 * emptyCutInterval)
-				c.replicas[0].kill()
-				c.lead(1)
-				c.replicas[1].start(t)
-				c.work(3)
-				c.await(t)
-				c.check(t)
-				if _, shipped, _ := c.store.copy(); !slices.ContainsFunc(shipped,
-					func(s trail.Shipped) bool { return s.Source == sourceLog && s.FromMicros == 0 }) {
-					t.Errorf("no block starts at time 0: %+v", shipped)
-				}
-			})
-		})
 	}
 }

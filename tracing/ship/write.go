@@ -128,6 +128,9 @@ func (s *Shipper) shipLogRows() []trail.Shipped {
 		log := row
 		log.Source, log.From, log.To, log.FromMicros, log.ToMicros, log.Rows = sourceLog, from.LogPosition,
 			to.LogPosition, from.LogMicros, to.LogMicros, s.sink.log
+		if from.LogMicros == 0 {
+			log.FromMicros = s.logStart()
+		}
 		rows = append(rows, log)
 	}
 	if s.part != partLog && s.o.Journal != nil {
@@ -136,6 +139,19 @@ func (s *Shipper) shipLogRows() []trail.Shipped {
 		rows = append(rows, row)
 	}
 	return append(rows, s.holes...)
+}
+
+// logStart returns the start time of the first block. It is 0, which tells queries that nothing came before, only if
+// retention has not deleted any entries.
+func (s *Shipper) logStart() int64 {
+	first := s.o.Log.First()
+	if first <= 1 {
+		return 0
+	}
+	if e, ok, _ := s.timedEntry(first); ok {
+		return e.after.LogMicros
+	}
+	return time.Now().UnixMicro()
 }
 
 // retry calls f with exponential backoff until it succeeds, ctx is done, or this replica may no
