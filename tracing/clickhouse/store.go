@@ -207,16 +207,19 @@ func (s *Store) queryWith(ctx context.Context, timeout time.Duration, streamed b
 		}
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout+time.Second)
-	defer cancel()
-	if err := s.Ready(ctx); err != nil {
+	waiting, stopWaiting := context.WithTimeout(ctx, timeout+time.Second)
+	defer stopWaiting()
+	if err := s.Ready(waiting); err != nil {
 		return err
 	}
-	release, err := s.takeSlot(ctx)
+	release, err := s.takeSlot(waiting)
 	if err != nil {
 		return err
 	}
 	defer release()
+	// The time limit starts again, because a server that misses it counts as failed.
+	ctx, cancel := context.WithTimeout(ctx, timeout+time.Second)
+	defer cancel()
 	settings, open := s.limits(), s.conn.Query
 	if streamed {
 		settings, open = s.streamLimits(timeout), s.queryNative
