@@ -204,8 +204,9 @@ func (r *Reconciliation) absenceGap() *trail.Gap {
 		return &trail.Gap{Code: trail.GapMigrating, Source: trail.SourceState}
 	}
 	for i, g := range r.coverage.Gaps {
-		if strings.Contains(g.Reason, trail.ReasonNotCopied) &&
-			g.FromMicros <= r.period.ToMicros+clockSlack && g.ToMicros >= r.period.FromMicros-clockSlack {
+		promoted := strings.Contains(g.Reason, trail.ReasonNotCopied) && g.ToMicros >= r.period.FromMicros-clockSlack
+		unlisted := g.Code == trail.GapTruncated && g.Source == "" // too many holes to list, and one may be a promotion's
+		if (promoted || unlisted) && g.FromMicros <= r.period.ToMicros+clockSlack {
 			return &r.coverage.Gaps[i]
 		}
 	}
