@@ -738,6 +738,9 @@ explain.key:
 explain.sent:
   en: "{at:time} sent to {topic}, message {id}"
   zh: "{at:time} 发往 {topic}，消息 {id}"
+explain.not-judged:
+  en: "Its delivery status is not in this result. Look it up by the message ID."
+  zh: "此结果未包含其消费状态，请按消息 ID 单独查询。"
 explain.rejected:
   en: "{at:time} send to {topic} rejected: {error}"
   zh: "{at:time} 发往 {topic} 被拒绝：{error}"

@@ -36,8 +36,8 @@ type Stop struct {
 	Producer string `json:"producer"` // client ID
 	Copies   int    `json:"copies"`   // stored copies, including retries and dead letters
 	Text     string `json:"text"`     // the reason for a rejection
-	// Judged reports whether Verdicts is complete. It is false for older stops, whose verdicts are not looked up, and
-	// if the current state of the message's broker group is unknown.
+	// Judged reports whether Verdicts is complete. It is false for older stops, whose verdicts are not looked up, if
+	// the lookup fails, and if the current state of the message's broker group is unknown.
 	Judged bool `json:"judged"`
 	// Verdicts holds the message's state in each consumer group.
 	Verdicts []verdict.Verdict `json:"verdicts"`

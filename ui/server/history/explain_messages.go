@@ -174,5 +174,8 @@ func (x *explanation) stop(s *journey.Stop) {
 			lines = append(lines, "  "+d)
 		}
 	}
+	if len(lines) == 0 && !s.Judged {
+		lines = append(lines, x.text("not-judged"))
+	}
 	x.add(x.text("sent", "at", s.AtMicros, "topic", s.Topic, "id", s.ID), "/messages/"+call.Escape(s.ID), lines...)
 }
