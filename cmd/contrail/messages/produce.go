@@ -200,14 +200,15 @@ func (p *Produce) printOutcome(o *Outcome) error {
 	if p.JSON {
 		return json.NewEncoder(p.Out).Encode(o)
 	}
-	note := ""
+	note, scheduled := "", ", scheduled; to cancel it"
 	if o.Duplicate {
 		note = " (duplicate; not stored again)"
+		scheduled = note + "; to cancel the original if it is not due yet"
 	}
 	text := fmt.Sprintf("%s  %s queue %d offset %d%s", o.ID, o.BrokerGroup, o.Queue, o.Offset, note)
 	if o.RecallHandle != "" {
-		text = fmt.Sprintf("%s %s queue %d, scheduled%s; to cancel it, run: contrail schedule cancel %s %s", o.ID,
-			o.BrokerGroup, o.Queue, note, p.Topic, o.RecallHandle)
+		text = fmt.Sprintf("%s %s queue %d%s, run: contrail schedule cancel %s %s", o.ID,
+			o.BrokerGroup, o.Queue, scheduled, p.Topic, o.RecallHandle)
 	}
 	_, err := fmt.Fprintln(p.Out, text)
 	return err
