@@ -28,6 +28,7 @@ var warningTexts = map[string]string{
 	api.WarnClientsRejected:  "clients that need the removed permission will be rejected",
 	api.WarnMessagesExpire:   "stored messages that are older than the new retention will be deleted, even if unconsumed",
 	api.WarnShorterRetention: "messages will be deleted sooner, even if unconsumed",
+	api.WarnNoDedupWindow:    "dedupBy has no effect without dedupWindow",
 }
 
 func exportDefinitions(ctx context.Context, c *apiclient.Console) (map[string]*yaml.Node, error) {

@@ -178,6 +178,9 @@ func (g *groupCreator) run(out io.Writer, name string) error {
 		if exists && reflect.DeepEqual(old, next) {
 			continue
 		}
+		if err := manage.CheckOrderByKey(&old, &next); err != nil {
+			return fmt.Errorf("consumer group %s: %w", name, err)
+		}
 		if err := admin.PutGroup(&chosen[i], &next); err != nil {
 			return fmt.Errorf("consumer group %s in %s: %w", name, chosen[i].Name, err)
 		}
@@ -214,7 +217,7 @@ func (g *groupCreator) applyFlags(old catalog.Group) catalog.Group {
 	if byKey, given := g.settings()["orderByKey"]; given && byKey == "true" != old.OrdersByKey() {
 		old.Attributes = maps.Collect(maps.All(old.Attributes))
 		old.Attributes[catalog.OrderByKey] = byKey
-		old.ConsumeMessageOrderly = old.ConsumeMessageOrderly || old.OrdersByKey()
+		old.ConsumeMessageOrderly = old.ConsumeMessageOrderly || old.OrdersByKey() && !g.flagSet("ordered")
 	}
 	if g.flagSet("max-retries") {
 		old.RetryMaxTimes = g.retries

@@ -74,3 +74,14 @@ func TestLiteTopicImpliesOrdered(t *testing.T) {
 		}
 	}
 }
+
+// Otherwise the group could be exported, but not applied elsewhere.
+func TestCreateRejectsOrderByKeyWithoutEffect(t *testing.T) {
+	addr, svc := admintest.StartBroker(t)
+	for _, flag := range []string{"--lite-topic=chats", "--ordered=false"} {
+		_, err := runCommand("group", "create", "dispatch", "--broker", addr, "--order-by-key", flag)
+		if g, _ := svc.Admin.Group("dispatch"); err == nil || !strings.Contains(err.Error(), "orderByKey") || g.OrdersByKey() {
+			t.Errorf("%s: got %v and the group %+v", flag, err, g)
+		}
+	}
+}

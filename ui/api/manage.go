@@ -61,4 +61,5 @@ const (
 	WarnConsumersOnline  = manage.WarnConsumersOnline
 	WarnMessagesExpire   = manage.WarnMessagesExpire
 	WarnShorterRetention = manage.WarnShorterRetention
+	WarnNoDedupWindow    = manage.WarnNoDedupWindow
 )

@@ -40,3 +40,13 @@ func TestOrderByKeyIsRejectedForLiteGroups(t *testing.T) {
 		}
 	}
 }
+
+func TestDedupByWithoutAWindowWarns(t *testing.T) {
+	for window, want := range map[string][]string{"": {WarnNoDedupWindow}, "60000": nil} {
+		var step Step
+		next := catalog.Topic{Attributes: map[string]string{catalog.DedupBy: "KEYS", catalog.DedupWindow: window}}
+		if err := new(snapshot).reviewTopic(&step, nil, "", nil, &next); err != nil || !slices.Equal(step.Warnings, want) {
+			t.Errorf("window %q: got %v, %v, want %v", window, step.Warnings, err, want)
+		}
+	}
+}

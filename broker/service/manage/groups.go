@@ -145,12 +145,21 @@ func checkGroupName(name string) error {
 	return nil
 }
 
-func reviewGroup(step *Step, _ Values, _ string, old, next *group) error {
+// CheckOrderByKey rejects a change after which order by key would be set without effect. old is nil for a new group.
+func CheckOrderByKey(old, next *catalog.Group) error {
 	if next.OrdersByKey() && !next.ConsumeMessageOrderly {
-		return parse.InField("orderByKey", errors.New("orderByKey also needs ordered: true"))
+		return errors.New("orderByKey also needs ordered: true")
 	}
-	if next.OrdersByKey() && (old == nil || !old.OrdersByKey()) && next.Attributes[lite.BindTopic] != "" {
-		return parse.InField("orderByKey", errors.New("orderByKey does not apply to lite topics, which are already ordered separately"))
+	onLite := func(g *group) bool { return g != nil && g.OrdersByKey() && g.Attributes[lite.BindTopic] != "" }
+	if onLite(next) && !onLite(old) {
+		return errors.New("orderByKey does not apply to lite topics, which are already ordered separately")
+	}
+	return nil
+}
+
+func reviewGroup(step *Step, _ Values, _ string, old, next *group) error {
+	if err := CheckOrderByKey(old, next); err != nil {
+		return parse.InField("orderByKey", err)
 	}
 	if old != nil && (old.ConsumeEnable && !next.ConsumeEnable || old.ConsumeBroadcastEnable && !next.ConsumeBroadcastEnable) {
 		warn(step, WarnClientsRejected)

@@ -194,6 +194,9 @@ func (s *snapshot) reviewTopic(step *Step, given Values, brokerGroup string, old
 	if err := s.reviewRetention(step, brokerGroup, old, next); err != nil {
 		return err
 	}
+	if by := next.Attributes[catalog.DedupBy]; by != "" && next.DedupWindow() == 0 && (old == nil || old.Attributes[catalog.DedupBy] != by) {
+		warn(step, WarnNoDedupWindow)
+	}
 	if old == nil {
 		if step.Action == ActionUpdate {
 			warn(step, WarnKeysMove)

@@ -136,6 +136,7 @@ const (
 	WarnConsumersOnline  = "consumers-online"
 	WarnMessagesExpire   = "messages-expire"
 	WarnShorterRetention = "shorter-retention"
+	WarnNoDedupWindow    = "no-dedup-window"
 )
 
 // ResourceChange is the change to one topic or consumer group.
@@ -149,8 +150,8 @@ type ResourceChange struct {
 	Error    string             `json:"error,omitempty"`  // why it is invalid or has failed
 	Fields   []parse.FieldError `json:"fields,omitempty"` // each invalid field of its definition, for a form
 	Settings []SettingChange    `json:"settings"`         // the settings that change
-	// Side effects: type-changes, keys-move, read-queues-stay, clients-rejected, consumers-online, messages-expire or
-	// shorter-retention.
+	// Side effects: type-changes, keys-move, read-queues-stay, clients-rejected, consumers-online, messages-expire,
+	// shorter-retention or no-dedup-window.
 	Warnings   []string      `json:"warnings"`
 	NeedsForce bool          `json:"needsForce,omitempty"` // whether the change is made only with force
 	Loss       *ResourceLoss `json:"loss,omitempty"`       // what a deletion destroys or interrupts

@@ -115,6 +115,7 @@ export const manage = {
     'clients-rejected': 'Clients that need the removed permission will be rejected.',
     'consumers-online': 'Consumers are still subscribed.',
     'messages-expire': 'Stored messages that are older than the new retention will be deleted, even if unconsumed.',
+    'no-dedup-window': 'Nothing is deduplicated until you set a window.',
     'shorter-retention': 'Messages will be deleted sooner, even if unconsumed.',
   } as Record<string, string | undefined>,
   applySummary: (created: string, changed: string, same: string) =>

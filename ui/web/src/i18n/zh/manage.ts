@@ -107,6 +107,7 @@ export const manage: typeof english = {
   statuses: { done: '✓ 已完成', failed: '失败', 'not-started': '未执行' },
   warnings: {
     'messages-expire': '早于新保留时间的已存消息将被删除，即使尚未消费。',
+    'no-dedup-window': '未设置去重窗口，不会去重。',
     'shorter-retention': '消息将被更早删除，即使尚未消费。',
     'type-changes': '发送原类型消息的生产者将被拒绝。',
     'keys-move': '部分 Key 会改发到其他队列，可能导致乱序。',
