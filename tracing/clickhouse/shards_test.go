@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -183,6 +184,9 @@ func TestWrongShardList(t *testing.T) {
 }
 
 func TestQueriesOnShards(t *testing.T) {
+	if os.Getenv(enginetest.ServersEnv) != "" && os.Getenv(enginetest.ShardedEnv) == "" {
+		t.Skip("the second real server has tables only in the sharded run")
+	}
 	const messages = 40
 	plain := testOptions(t)
 	s := open(t, sharded(t, plain, enginetest.Sharded))
