@@ -43,8 +43,7 @@ func Timeline(locale catalog.Locale, copies []trail.Message, l *trail.Lifecycle)
 		add(s.AtMicros, text(settlementOutcome(s, copies, l)), s.Group, s.Client)
 	}
 	for i := range l.Events {
-		if e := &l.Events[i]; isPauseEvent(e) || e.Kind == trail.KindRepeat || e.Code() == trail.UnreadDeleted &&
-			slices.ContainsFunc(copies, func(m trail.Message) bool { return l.UnreadMicros(&m, e.Group) == e.AtMicros }) {
+		if e := &l.Events[i]; isPauseEvent(e) || e.Kind == trail.KindRepeat || l.DeletesCopy(e) {
 			add(e.AtMicros, eventSection.Text(locale, e.Code(), e.Fields()), e.Group, "")
 		}
 	}

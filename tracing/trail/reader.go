@@ -2,6 +2,7 @@ package trail
 
 import (
 	"context"
+	"slices"
 	"strconv"
 
 	"github.com/contrailmq/contrail/broker/storage/journal"
@@ -108,6 +109,12 @@ func ResetOf(h *Event) (Reset, bool) {
 		return Reset{}, false
 	}
 	return journal.ResetOf(h.Detail)
+}
+
+// DeletesCopy reports whether e records that retention deleted one of the copies from its queue before a group consumed it.
+func (l *Lifecycle) DeletesCopy(e *Event) bool {
+	return e.Code() == UnreadDeleted &&
+		slices.ContainsFunc(l.Messages, func(m Message) bool { return l.UnreadMicros(&m, e.Group) == e.AtMicros })
 }
 
 // UnreadMicros returns when retention deleted a copy that the group had not consumed, or 0 if no

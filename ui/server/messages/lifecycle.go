@@ -1,6 +1,7 @@
 package messages
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"slices"
@@ -74,9 +75,7 @@ func Lifecycle(c *call.Call, ctx context.Context, id string) api.MessageLife {
 	verdict.LocateSteps(&out.Life, out.Sends)
 	verdict.ListSkipped(&out.Life)
 	verdict.RenderRepeats(&out.Life)
-	slices.Reverse(out.Life.Events) // NotableEvents expects newest first
-	out.Life.Events = call.NotableEvents(out.Life.Events, call.MaxEventsRead)
-	slices.Reverse(out.Life.Events)
+	out.Life.Events = notableEvents(&out.Life)
 	verdict.AddPauses(&out.Life, groups, out.Now)
 	addOvertaken(c, ctx, &out)
 	out.Clock = verdict.ClockOf(&out.Life)
@@ -87,6 +86,23 @@ func Lifecycle(c *call.Call, ctx context.Context, id string) api.MessageLife {
 	}
 	addLeaders(c, ctx, &out)
 	return out
+}
+
+// notableEvents merges a lifecycle's repeated events, and returns them oldest first. Deletions of its copies stay separate,
+// because a merged event keeps only one broker group and range of offsets.
+func notableEvents(l *trail.Lifecycle) []trail.Event {
+	var deletions, others []trail.Event
+	for _, e := range slices.Backward(l.Events) {
+		if l.DeletesCopy(&e) {
+			deletions = append(deletions, e)
+		} else if e.Code() != trail.UnreadDeleted {
+			others = append(others, e)
+		}
+	}
+	all := append(call.NotableEvents(others, call.MaxEventsRead), deletions...)
+	slices.Reverse(all)
+	slices.SortStableFunc(all, func(a, b trail.Event) int { return cmp.Compare(a.AtMicros, b.AtMicros) })
+	return all
 }
 
 // recorded returns the trail's records of a message. A query error becomes a result with the answer
