@@ -75,7 +75,7 @@ func TestLiteTopicImpliesOrdered(t *testing.T) {
 	}
 }
 
-// Otherwise the group could be exported, but not applied elsewhere.
+// "group create" must reject the same settings as "apply", or an export of the group cannot be applied to another cluster.
 func TestCreateRejectsOrderByKeyWithoutEffect(t *testing.T) {
 	addr, svc := admintest.StartBroker(t)
 	for _, flag := range []string{"--lite-topic=chats", "--ordered=false"} {

@@ -205,7 +205,7 @@ func (r *Reconciliation) absenceGap() *trail.Gap {
 	}
 	for i, g := range r.coverage.Gaps {
 		promoted := strings.Contains(g.Reason, trail.ReasonNotCopied) && g.ToMicros >= r.period.FromMicros-clockSlack
-		unlisted := g.Code == trail.GapTruncated && g.Source == "" // too many holes to list, and one may be a promotion's
+		unlisted := g.Code == trail.GapTruncated && g.Source == "" // the list of gaps was truncated, and may omit a promotion
 		if (promoted || unlisted) && g.FromMicros <= r.period.ToMicros+clockSlack {
 			return &r.coverage.Gaps[i]
 		}

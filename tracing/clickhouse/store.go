@@ -217,7 +217,7 @@ func (s *Store) queryWith(ctx context.Context, timeout time.Duration, streamed b
 		return err
 	}
 	defer release()
-	// The time limit starts again, because a server that misses it counts as failed.
+	// Restart the timeout. If it included the wait above, a healthy server could time out and be marked as failed.
 	ctx, cancel := context.WithTimeout(ctx, timeout+time.Second)
 	defer cancel()
 	settings, open := s.limits(), s.conn.Query

@@ -11,7 +11,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// The first leader of a new cluster often hands over before the log has a message. Queries take a first block with a
+// The first leader of a new cluster can be replaced before the log has a message. Queries take a first block with a
 // start time to mean that earlier rows are missing.
 func TestFirstBlockStartsWithTheLog(t *testing.T) {
 	for _, crash := range []string{"never", "before cuts", "after cuts", "before ship_log", "after ship_log"} {
@@ -38,7 +38,7 @@ func TestFirstBlockStartsWithTheLog(t *testing.T) {
 	}
 }
 
-// A new store must not claim the time of the entries that retention has already deleted.
+// A new store must not report complete coverage for a period whose entries retention has already deleted.
 func TestFirstBlockOfATrimmedLog(t *testing.T) {
 	for _, replicated := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {

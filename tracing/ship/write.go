@@ -141,8 +141,8 @@ func (s *Shipper) shipLogRows() []trail.Shipped {
 	return append(rows, s.holes...)
 }
 
-// logStart returns the start time of the first block. It is 0, which tells queries that nothing came before, only if
-// retention has not deleted any entries.
+// logStart returns the start time of the first block. Queries take 0 to mean that no earlier rows are missing, so it
+// returns 0 only if retention has not deleted any entries.
 func (s *Shipper) logStart() int64 {
 	first := s.o.Log.First()
 	if first <= 1 {
