@@ -4,7 +4,6 @@ import (
 	"iter"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/contrailmq/contrail/alerts/rules"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
@@ -98,16 +97,14 @@ func (l *evaluation) compare(t *target, c *rules.Comparison) (got reading, holds
 	return got, got.known && factor.known && c.Op.Holds(got.value, c.Number*factor.value)
 }
 
-// Matches reports whether the condition of a built-in rule holds for a node now, whatever the rule's hold time. It uses the
+// Matches reports whether the condition of a built-in rule holds for a subject of s, whatever the rule's hold time. It uses the
 // threshold in v, or the default one if v is nil. The rule must not need a trend.
-func (v *View) Matches(rule string, n Node, now time.Time) bool {
+func (v *View) Matches(rule string, s *Snapshot) bool {
 	c, _ := CheckOf(rule)
 	if v != nil {
 		if i := slices.IndexFunc(v.Rules, func(s RuleState) bool { return s.Rule == rule }); i >= 0 {
 			c.Threshold = v.Rules[i].Threshold
 		}
 	}
-	n.At = now
-	l := evaluation{Snapshot: &Snapshot{At: now, Nodes: []Node{n}}}
-	return len(l.find(c.definition, c.Threshold)) > 0
+	return len((&evaluation{Snapshot: s}).find(c.definition, c.Threshold)) > 0
 }

@@ -10,9 +10,35 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 )
 
+// apply adds the problem that a built-in rule describes, if the rule's condition holds in s. It reports whether it does.
+func (a *assessment) apply(rule string, s *engine.Snapshot, node uint64, group string, fields ...any) bool {
+	matches := a.alerts.Matches(rule, s)
+	if r, _ := rules.Find(rule); matches {
+		a.add(severityOf(r.Severity), rule, node, group, fields...)
+	}
+	return matches
+}
+
+func (a *assessment) ofNode(n engine.Node) *engine.Snapshot {
+	n.At = a.now
+	return &engine.Snapshot{At: a.now, Nodes: []engine.Node{n}}
+}
+
+func (a *assessment) ofGroup(g inspect.BrokerGroup) *engine.Snapshot {
+	return &engine.Snapshot{At: a.now, Brokers: []inspect.BrokerGroup{g}}
+}
+
+// severityOf maps an alert's severity to a problem's, which has no value for major.
+func severityOf(s rules.Severity) string {
+	if s == rules.Critical {
+		return inspect.Critical
+	}
+	return inspect.Warning
+}
+
 // coordinatorRules lists the rules about the cluster that need data which only the alert coordinator has.
 var coordinatorRules = []string{"disk-filling", "limit-near", "files-near-limit", "clients-refused", "sends-fail", "sends-slow",
-	"scheduled-late"}
+	"scheduled-late", "clock-jumped", "trail-lossy"}
 
 // addAlerts links the firing alerts to their problems, and adds a problem for each alert of coordinatorRules.
 func (a *assessment) addAlerts() {
@@ -25,11 +51,7 @@ func (a *assessment) addAlerts() {
 			continue
 		}
 		if slices.Contains(coordinatorRules, x.Rule) {
-			severity := inspect.Warning
-			if x.Severity() == rules.Critical {
-				severity = inspect.Critical
-			}
-			a.add(severity, inspect.AlertFiring, 0, "", "rule", x.Rule, "summary", x.Summary(catalog.Locale{}))
+			a.add(severityOf(x.Severity()), inspect.AlertFiring, 0, "", "rule", x.Rule, "summary", x.Summary(catalog.Locale{}))
 			a.Problems[len(a.Problems)-1].AlertSeverity = string(x.Severity())
 		}
 		node := cmp.Or(x.Labels["node_id"], x.Labels["instance"])

@@ -1,7 +1,8 @@
 // Package health assesses a cluster from what its nodes report. It does no I/O.
 //
-// Where a built-in alert rule covers the same condition, a problem has that rule's ID as its code and the alert engine
-// evaluates its threshold. Unlike an alert, a problem is reported at once, and does not depend on alerting being enabled.
+// Where a built-in alert rule covers a problem, the rule decides whether the problem exists and how severe it is, and its ID is
+// the problem's code; see alerts.go. Unlike an alert, a problem is reported at once, and does not depend on alerting being
+// enabled.
 package health
 
 import (
@@ -86,10 +87,6 @@ func (a *assessment) retired(n *inspect.NodeHealth) bool {
 	return !n.Reachable && !slices.ContainsFunc(a.groups, func(g inspect.BrokerGroup) bool { return g.HasReplicaOn(n.ID) })
 }
 
-func (a *assessment) matches(rule string, n engine.Node) bool {
-	return a.alerts.Matches(rule, n, a.now)
-}
-
 func (a *assessment) checkGroup(g *inspect.BrokerGroup) {
 	repairing := 0
 	for _, n := range a.Nodes {
@@ -101,12 +98,11 @@ func (a *assessment) checkGroup(g *inspect.BrokerGroup) {
 	if a.Site.IsStandby() {
 		return
 	}
-	if g.Leader == 0 {
-		if repairing > 0 && len(g.Members)-repairing <= len(g.Members)/2 {
-			a.add(inspect.Critical, "logs-damaged", 0, g.Name, "damaged", repairing, "replicas", len(g.Members))
-			return
-		}
-		a.add(inspect.Critical, "no-leader", 0, g.Name)
+	if g.Leader == 0 && repairing > 0 && len(g.Members)-repairing <= len(g.Members)/2 {
+		a.add(inspect.Critical, "logs-damaged", 0, g.Name, "damaged", repairing, "replicas", len(g.Members))
+		return
+	}
+	if a.apply("no-leader", a.ofGroup(*g), 0, g.Name) {
 		return
 	}
 	voters, inSync := 0, 0
@@ -122,7 +118,7 @@ func (a *assessment) checkGroup(g *inspect.BrokerGroup) {
 			inSync++ // the leader has not reported yet, so a failure must not be assumed either
 			a.add(inspect.Unknown, "replica-unknown", m.ID, g.Name)
 		case node.Reachable:
-			a.add(inspect.Warning, "member-out-of-sync", m.ID, g.Name)
+			a.apply("member-out-of-sync", a.ofGroup(inspect.BrokerGroup{Leader: g.Leader, Members: []inspect.BrokerMember{m}}), m.ID, g.Name)
 		}
 	}
 	if inSync < voters && inSync <= voters/2+1 {
@@ -141,10 +137,10 @@ func (a *assessment) checkSite() {
 	if s.Problem != "" {
 		a.add(inspect.Warning, "standby-problem", 0, "", "cause", s.Problem)
 	}
-	if lag := time.Duration(s.LagMillis) * time.Millisecond; s.CompleteUntil == 0 {
+	if s.CompleteUntil == 0 {
 		a.add(inspect.Unknown, "standby-unknown", 0, "")
-	} else if a.matches("standby-behind", engine.Node{Site: s}) {
-		a.add(inspect.Warning, "standby-behind", 0, "", "lag", lag)
+	} else {
+		a.apply("standby-behind", a.ofNode(engine.Node{Site: s}), 0, "", "lag", time.Duration(s.LagMillis)*time.Millisecond)
 	}
 	if s.Standby {
 		a.add(inspect.Notice, "site-standby", 0, "", "site", s.Name, "peer", s.Peer)
@@ -156,8 +152,7 @@ func (a *assessment) checkNode(n *inspect.NodeHealth) {
 	switch {
 	case a.retired(n):
 		a.add(inspect.Notice, "spare-node-down", n.ID, "")
-	case !n.Reachable:
-		a.add(inspect.Warning, "node-down", n.ID, "")
+	case a.apply("node-down", a.ofNode(engine.Node{Away: !n.Reachable}), n.ID, ""):
 	case n.Outdated:
 		a.add(inspect.Unknown, "node-outdated", n.ID, "")
 	case s == nil:
@@ -166,33 +161,27 @@ func (a *assessment) checkNode(n *inspect.NodeHealth) {
 	if s == nil {
 		return
 	}
-	if s.Stopped != "" {
-		a.add(inspect.Critical, "log-failed", n.ID, "", "error", s.Stopped)
-	}
-	if s.StoreFailure != "" {
-		a.add(inspect.Warning, "log-store-down", n.ID, "", "error", s.StoreFailure)
-	}
+	own := a.ofNode(engine.Node{DiskTotal: s.DiskTotal, DiskFree: s.DiskFree, Stopped: s.Stopped, StoreFailure: s.StoreFailure,
+		MissingMessages: s.MissingMessages, DeletedEarly: s.DeletedEarly})
+	a.apply("log-failed", own, n.ID, "", "error", s.Stopped)
+	a.apply("log-store-down", own, n.ID, "", "error", s.StoreFailure)
 	if s.DiskTotal == 0 {
 		a.add(inspect.Unknown, "disk-unknown", n.ID, "")
-	} else if a.matches("disk-nearly-full", engine.Node{DiskTotal: s.DiskTotal, DiskFree: s.DiskFree}) {
-		a.add(inspect.Critical, "disk-nearly-full", n.ID, "", "used", 1-float64(s.DiskFree)/float64(s.DiskTotal), "free", s.DiskFree)
+	} else {
+		a.apply("disk-nearly-full", own, n.ID, "", "used", 1-float64(s.DiskFree)/float64(s.DiskTotal), "free", s.DiskFree)
 	}
 	for i := range s.Certificates {
 		a.checkCertificate(n.ID, &s.Certificates[i])
 	}
-	a.checkMessages(n.ID, s)
+	a.apply("messages-missing", own, n.ID, "", "error", s.MissingMessages)
+	a.apply("deleted-early", own, n.ID, "", "topic", s.DeletedEarly)
+	a.checkDeletion(n.ID, s)
 	a.checkTrail(n.ID, s.Trail)
 	a.checkSecrets(n.ID, &s.Keys)
 }
 
-// checkMessages reports what has cost a node messages, or could.
-func (a *assessment) checkMessages(node uint64, s *inspect.NodeStatus) {
-	if s.MissingMessages != "" {
-		a.add(inspect.Critical, "messages-missing", node, "", "error", s.MissingMessages)
-	}
-	if s.DeletedEarly != "" {
-		a.add(inspect.Warning, "deleted-early", node, "", "topic", s.DeletedEarly)
-	}
+// checkDeletion reports what keeps a node from deleting the same messages as the others.
+func (a *assessment) checkDeletion(node uint64, s *inspect.NodeStatus) {
 	if s.ClockError > 0 {
 		a.add(inspect.Warning, "clock-differs", node, "", "by", time.Duration(s.ClockError)*time.Millisecond)
 	}
@@ -205,29 +194,22 @@ func (a *assessment) checkMessages(node uint64, s *inspect.NodeStatus) {
 }
 
 func (a *assessment) checkCertificate(node uint64, c *inspect.Certificate) {
-	if c.Generated {
-		return
+	own, use := a.ofNode(engine.Node{Certificates: []inspect.Certificate{*c}}), "use-"+c.Use
+	if left := time.UnixMilli(c.ExpiresAt).Sub(a.now); left <= 0 && !c.Generated {
+		a.add(inspect.Critical, "certificate-expired", node, "", "use", use, "ago", -left)
+	} else {
+		a.apply("certificate-expiring", own, node, "", "use", use, "left", left)
 	}
-	switch left := time.UnixMilli(c.ExpiresAt).Sub(a.now); {
-	case left <= 0:
-		a.add(inspect.Critical, "certificate-expired", node, "", "use", "use-"+c.Use, "ago", -left)
-	case a.matches("certificate-expiring", engine.Node{Certificates: []inspect.Certificate{*c}}):
-		a.add(inspect.Warning, "certificate-expiring", node, "", "use", "use-"+c.Use, "left", left)
-	}
-	if c.ReloadError != "" {
-		a.add(inspect.Warning, "certificate-reload-failed", node, "", "use", "use-"+c.Use, "error", c.ReloadError)
-	}
+	a.apply("certificate-reload-failed", own, node, "", "use", use, "error", c.ReloadError)
 }
 
 func (a *assessment) checkTrail(node uint64, t *inspect.NodeTrail) {
 	if t == nil {
 		return
 	}
-	switch lag := time.Duration(t.LagMicros) * time.Microsecond; {
-	case !t.Up:
-		a.add(inspect.Warning, "trail-down", node, "", "error", t.Text)
-	case a.matches("trail-behind", engine.Node{Trail: &trail.Status{LagMicros: t.LagMicros}}):
-		a.add(inspect.Warning, "trail-behind", node, "", "lag", lag)
+	own := a.ofNode(engine.Node{Trail: &trail.Status{StoreUp: t.Up, LagMicros: t.LagMicros}})
+	if !a.apply("trail-down", own, node, "", "error", t.Text) {
+		a.apply("trail-behind", own, node, "", "lag", time.Duration(t.LagMicros)*time.Microsecond)
 	}
 }
 
@@ -295,12 +277,11 @@ func (a *assessment) checkBackups() {
 			a.Backups = a.Backups.Newest(n.Status.Backups)
 		}
 	}
-	switch b, age := a.Backups, a.now.Sub(time.UnixMilli(a.Backups.Succeeded)); {
-	case b.LastFailed():
-		a.add(inspect.Warning, "backup-failed", 0, "", "error", b.Why)
+	switch b, all := a.Backups, a.ofNode(engine.Node{Backups: a.Backups}); {
+	case a.apply("backup-failed", all, 0, "", "error", b.Why):
 	case b.Succeeded == 0:
 		a.add(inspect.Notice, "backup-none", 0, "")
-	case a.matches("backup-old", engine.Node{Backups: b}):
-		a.add(inspect.Warning, "backup-old", 0, "", "age", age)
+	default:
+		a.apply("backup-old", all, 0, "", "age", a.now.Sub(time.UnixMilli(b.Succeeded)))
 	}
 }
