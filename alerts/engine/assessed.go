@@ -98,8 +98,8 @@ func (l *evaluation) assess(measured []Finding, set *Setting, c *Check) (all []F
 	return all
 }
 
-// assessDeadLetters adjusts the matches of the rule dead-letters. It drops the groups whose dead letters are marked as normal,
-// and delays the others until diagnosis knows whether the dead letters belong to a larger incident.
+// assessDeadLetters adjusts the matches of the rules about new dead letters. It drops the groups whose dead letters are
+// marked as normal, and delays the others until diagnosis knows whether they belong to a larger incident.
 func (l *evaluation) assessDeadLetters(measured []Finding, set *Setting) (all []Finding) {
 	for _, f := range measured {
 		group, own := f.Labels["consumer_group"], *cmp.Or(f.setting, set)
@@ -110,7 +110,7 @@ func (l *evaluation) assessDeadLetters(measured []Finding, set *Setting) (all []
 			continue
 		}
 		if !own.Tuned {
-			own.Hold, f.setting = l.Rates[group].GraceForFailures, &own
+			own.Hold, f.setting = max(own.Hold, l.Rates[group].GraceForFailures), &own
 		}
 		all = append(all, f)
 	}

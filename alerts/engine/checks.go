@@ -89,7 +89,7 @@ func Evaluate(s *Snapshot, trends *Trends, settings []Setting) []Result {
 		found := l.narrow(l.find(c.definition, set.widest(c.Below)), &set, &c)
 		if c.definition.Assessed {
 			found = l.assess(found, &set, &c)
-		} else if c.definition.Value == rules.DeadLetters {
+		} else if c.definition.Value == rules.DeadLetters || c.definition.Value == rules.DeadLetterRate {
 			found = l.assessDeadLetters(found, &set)
 		}
 		worstFirst(found, c.Below)

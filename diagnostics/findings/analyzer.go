@@ -18,6 +18,8 @@ type Input struct {
 	Problems  []inspect.ClusterProblem
 	Quotas    []inspect.QuotaState
 	ReadOnly  func(topic string) bool // may be nil
+	// ManyDeadLetters holds the groups for which the alert many-dead-letters is firing. Operators can tune its rate.
+	ManyDeadLetters map[string]bool
 	// Groups and Topics hold what their owners have declared, by name.
 	Groups, Topics map[string]Expectation
 }
@@ -73,7 +75,7 @@ func (a *Analyzer) Step(in Input) {
 	unknown := slices.ContainsFunc(a.missing, func(name string) bool { return !a.seen[name] })
 	for name, g := range a.Groups {
 		g.close(a.Now, jumped, unknown || g.reads(a.missing))
-		g.expected = in.Groups[name]
+		g.expected, g.manyDead = in.Groups[name], in.ManyDeadLetters[name]
 		a.track(g.expected, g.evaluate(a))
 	}
 	for name, t := range a.Topics {

@@ -39,6 +39,7 @@ type group struct {
 	Work map[string]*throughput `json:"work,omitzero"` // by topic
 
 	retries   inspect.Retries // of the newest bucket
+	manyDead  bool            // see Input.ManyDeadLetters
 	succeeded int64           // the last bucket with a success
 	state     *inspect.Group  // nil if the newest bucket has none
 	flows     series[groupBucket]
@@ -80,7 +81,9 @@ type queue struct {
 	Backlog  int64  `json:"backlog,omitzero"`
 	Owner    string `json:"owner,omitzero"`
 	Moved    int64  `json:"moved,omitzero"`   // the last bucket with progress
-	Excused  int64  `json:"excused,omitzero"` // nothing is known about its progress before this
+	Excused  int64  `json:"excused,omitzero"` // its messages' waits count from this time at the earliest
+	Resumed  int64  `json:"resumed,omitzero"` // nothing is known about its progress before this
+	Waited   int64  `json:"waited,omitzero"`  // the last observed wait of its oldest message, in microseconds
 	Silent   bool   `json:"silent,omitzero"`  // it has been silent for long enough to be noticed
 	Seen     int64  `json:"seen"`             // the last bucket in which it appeared
 
@@ -101,7 +104,7 @@ func heldBack(q *ledger.Queue) bool {
 }
 
 // silentSince returns the time since which a waiting queue has owed an acknowledgement and made no progress.
-func (q *queue) silentSince() int64 { return max(q.Moved, q.Excused, q.row.OldestMicros) }
+func (q *queue) silentSince() int64 { return max(q.Moved, q.Excused, q.Resumed, q.row.OldestMicros) }
 
 func (q *queue) retry() bool { return strings.HasPrefix(q.Topic, trail.RetryPrefix) }
 
@@ -324,7 +327,8 @@ func (g *group) creditGap() {
 	}
 }
 
-// resume continues after a gap. The gap does not count against the queues that were moving before it.
+// resume continues after a gap. The gap does not count against the queues that were moving before it, but their
+// messages keep the age that they had then.
 func (g *group) resume(at int64) {
 	g.resumed, g.consumers, g.departures = at, nil, departures{}
 	if !g.Silent {
@@ -332,7 +336,7 @@ func (g *group) resume(at int64) {
 	}
 	for _, q := range g.Queues {
 		if !q.Silent {
-			q.Excused = at
+			q.Resumed, q.Excused = at, max(q.Excused, at-q.Waited)
 		}
 	}
 }

@@ -4,17 +4,18 @@ package findings
 type harm uint8
 
 const (
-	missedDeadline  harm = 1 << iota // messages are late, or will be at the current rates
-	lostMessages                     // messages are rejected, dead-lettered, or kept from the consumers that want them
-	clusterAtRisk                    // a node has a problem that may become critical
-	stoppedWork                      // a group or a part of it has input, and next to no successes
-	deletedMessages                  // retention has deleted unfinished messages, or is about to
-	clusterFails                     // requests fail, or are about to
+	missedDeadline   harm = 1 << iota // messages are late, or will be at the current rates
+	lostMessages                      // messages are rejected, dead-lettered, or kept from the consumers that want them
+	clusterAtRisk                     // a node has a problem that may become critical
+	stoppedWork                       // a group or a part of it has input, and next to no successes
+	deletedMessages                   // retention has deleted unfinished messages, or is about to
+	manyLostMessages                  // messages are dead-lettered at more than the rate that the operators tolerate
+	clusterFails                      // requests fail, or are about to
 )
 
 func (h harm) severity() Severity {
 	switch {
-	case h&(stoppedWork|deletedMessages|clusterFails) != 0:
+	case h&(stoppedWork|deletedMessages|manyLostMessages|clusterFails) != 0:
 		return Critical
 	case h != 0:
 		return Major

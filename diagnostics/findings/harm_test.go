@@ -148,3 +148,29 @@ func TestAPausedBroadcastCountsItsMessages(t *testing.T) {
 		t.Errorf("%+v", f)
 	}
 }
+
+func TestARestartDoesNotRestartTheDeadline(t *testing.T) {
+	w := healthy(t)
+	w.expected = Expectation{DeadlineMillis: (4 * minute).Milliseconds()}
+	w.takes = always(238) // the queues keep moving, just within the deadline
+	w.run(20 * minute)
+	if f := w.run(minute)[KindPace]; f.Severity != Warning {
+		t.Fatalf("%+v", f)
+	}
+	w.takes = always(243)
+	w.run(3 * minute)
+	w.restart(15 * time.Second)
+	if f := w.run(90 * time.Second)[KindPace]; f.Severity != Major || f.Alert != AlertLate {
+		t.Errorf("%+v", f)
+	}
+}
+
+func TestManyDeadLettersAreCritical(t *testing.T) {
+	w := healthy(t)
+	w.recorder.Tally(&trail.Message{Topic: "%DLQ%billing", OriginTopic: "orders"}, 60, 100)
+	first := w.run(minute)[DeadLettered]
+	w.manyDead = true
+	if f := w.run(minute)[DeadLettered]; first.Severity != Major || f.Severity != Critical || f.SinceMicros != first.SinceMicros {
+		t.Errorf("%+v, then %+v", first, f)
+	}
+}

@@ -156,7 +156,7 @@ func (g *group) findLapses(a *Analyzer) (f *Finding) {
 	return f
 }
 
-// findDeadLetters reports dead letters. The alert dead-letters notifies.
+// findDeadLetters reports dead letters. The alerts dead-letters and many-dead-letters notify.
 func (g *group) findDeadLetters(a *Analyzer) *Finding {
 	dead := func(b *groupBucket) int64 { return b.DeadLettered }
 	f := g.counted(DeadLettered, "dead-lettered", dead)
@@ -169,6 +169,9 @@ func (g *group) findDeadLetters(a *Analyzer) *Finding {
 		f.Level, f.count = e.Current.Level, g.flows.counter(dead)
 	} else {
 		return nil
+	}
+	if g.manyDead {
+		f.harms(manyLostMessages, "")
 	}
 	return f.advise("open-dead-letters", "/dlq/"+url.PathEscape(g.name)).harms(lostMessages, "")
 }

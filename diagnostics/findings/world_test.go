@@ -32,6 +32,7 @@ type world struct {
 	fails    func(offset int64) bool                     // the handler sends the message back
 	retries  inspect.Retries
 	readOnly bool
+	manyDead bool
 	online   []string
 	state    func(*inspect.Group)
 	expected Expectation
@@ -155,7 +156,7 @@ func (w *world) run(d time.Duration) map[string]Finding {
 		w.recorder.Retries(w.group(), w.retries)
 		w.recorder.Observe(w.group(), w.now)
 		w.analyzer.Step(Input{EndMicros: w.now, Brokers: []string{"b"}, Frames: []ledger.Frame{w.recorder.Close(w.now, []string{"b"})},
-			Groups: map[string]Expectation{"billing": w.expected}, Problems: w.problems,
+			Groups: map[string]Expectation{"billing": w.expected}, Problems: w.problems, ManyDeadLetters: map[string]bool{"billing": w.manyDead},
 			ReadOnly: func(string) bool { return w.readOnly }})
 		for _, f := range w.analyzer.Report().Active {
 			w.check(f)

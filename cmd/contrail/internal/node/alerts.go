@@ -94,6 +94,19 @@ func (n *node) consoleAlerts() server.Alerts {
 	return nil
 }
 
+// groupsWithAlert returns the consumer groups for which a rule's alert is firing.
+func (n *node) groupsWithAlert(rule string) map[string]bool {
+	groups := map[string]bool{}
+	if a := n.consoleAlerts(); a != nil {
+		for _, x := range a.View().Alarms {
+			if x.Rule == rule && x.State == engine.Firing {
+				groups[x.Labels["consumer_group"]] = true
+			}
+		}
+	}
+	return groups
+}
+
 // Coordinator implements engine.Source. The alert coordinator is the leader of the meta group. If that
 // group stays leaderless, the reachable node with the lowest ID takes over, so that the outage is
 // still reported.

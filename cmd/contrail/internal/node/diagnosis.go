@@ -139,6 +139,7 @@ func (n *node) analyze(ctx context.Context, a *findings.Analyzer, closed <-chan 
 			in.Groups, in.Topics = expectations(objects, registry.KindGroupExpectation), expectations(objects, registry.KindTopicExpectation)
 		}
 		in.Problems, in.Quotas = n.Cluster().Health.Problems, n.controls.Quotas().States(false)
+		in.ManyDeadLetters = n.groupsWithAlert("many-dead-letters")
 		a.Step(in)
 		n.diagnosis.report.Store(a.Report())
 		if time.Since(saved) >= saveInterval {
