@@ -8,6 +8,8 @@ import (
 
 	"github.com/contrailmq/contrail/cmd/contrail/internal/connect"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/ui/api"
 )
 
@@ -19,7 +21,7 @@ func alertsCommand() *cobra.Command {
 		Use: "alerts", Aliases: []string{"alarms"}, Short: "List firing alerts, each with its start time and a first step to take", Args: argsFromUse,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var v api.Alarms
-			return c.call(cmd, "/api/v1/alarms", nil, &v, func(w io.Writer) { printAlerts(w, &v, all) })
+			return c.call(cmd, "/api/v1/alarms", nil, &v, func(w io.Writer) { printAlerts(w, c.Locale(), &v, all) })
 		},
 	}
 	c.flags(a)
@@ -30,7 +32,7 @@ func alertsCommand() *cobra.Command {
 	return a
 }
 
-func printAlerts(w io.Writer, v *api.Alarms, all bool) {
+func printAlerts(w io.Writer, locale catalog.Locale, v *api.Alarms, all bool) {
 	if v.Looked == 0 {
 		writeRow(w, "unknown", v.Silent)
 		return
@@ -77,7 +79,6 @@ func printAlerts(w io.Writer, v *api.Alarms, all bool) {
 		writeRow(w, "note", v.Silent)
 	}
 	if n := len(v.Unrouted); n > 0 {
-		writeRow(w, "warning", fmt.Sprintf("some alerts of %s, such as %s, would reach no receiver; add one without conditions",
-			format.Plural(n, "rule"), v.Unrouted[n/2]))
+		writeRow(w, "warning", findings.Reports.Text(locale, "would-be-unrouted", catalog.Values("count", n, "rule", v.Unrouted[n/2])))
 	}
 }

@@ -29,6 +29,9 @@ alerts-firing:
 unrouted:
   en: "{count:count|major or critical alert reaches|major or critical alerts reach} no receiver; see contrail alerts receiver list."
   zh: "有 {count:number} 条重要或紧急告警没有匹配的接收方，请使用 contrail alerts receiver list 查看。"
+would-be-unrouted:
+  en: "some alerts of {count:count|rule|rules}, such as {rule}, would reach no receiver; add one without conditions"
+  zh: "{count:number} 条规则（例如 {rule}）的部分告警不会发给任何接收方，请添加一个不带条件的接收方"
 
 # Deadlines, and findings that are marked as normal.
 deadline-declared:
@@ -47,8 +50,8 @@ deadline-unknown:
   en: "{name}: the deadline is learned from its history. Its value appears once the group has recent measurements."
   zh: "{name}：消费时限根据历史学习，有最新数据后显示具体数值。"
 normal:
-  en: "{name}: {kind} is marked as normal at level {level}."
-  zh: "{name}：{kind} 已标记为正常，程度为 {level}。"
+  en: "{name}: {kind} is marked as normal, up to 1.5 times the size that it had when it was marked (level {level})."
+  zh: "{name}：{kind} 已标记为正常，规模超过标记时（程度 {level}）的 1.5 倍才会再次报告。"
 normal-none:
   en: "{name}: no finding is marked as normal."
   zh: "{name}：没有标记为正常的问题。"
