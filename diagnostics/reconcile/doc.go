@@ -16,5 +16,7 @@
 // evidence overlaps a gap is unknown. In addition, this package counts how often a message was consumed, which needs
 // more evidence than the fact that it was.
 //
+// A [Walk] reports the same records and fates for offsets that its caller has chosen. Reviews use it.
+//
 // The package does no direct I/O and reads no clock. Its goroutines end before the call that started them returns.
 package reconcile

@@ -123,8 +123,7 @@ var errTooManyRecords = fmt.Errorf("%w: a message has more than %d deliveries an
 
 // eachChunk reads the records that q selects for spans, and passes them to use in order, one chunk at a time. The spans
 // must be ordered and in one broker group. A chunk with too many records is split, and the smaller size also applies to
-// later chunks. If chains is not nil, each span must be in a different queue, and the records of routine messages may
-// be merged.
+// later chunks. If chains is not nil, the records of routine messages may be merged.
 func (r *Reconciliation) eachChunk(ctx context.Context, q trail.LedgerQuery, spans []trail.Span, chains map[int32][]*chain,
 	use func(*chunk) error) error {
 	for _, spans := range chunksOf(spans, r.chunkLimit.Load()) {
@@ -152,7 +151,7 @@ func (r *Reconciliation) readChunk(ctx context.Context, q trail.LedgerQuery, spa
 		}
 		wanted[s.QueueID] = append(wanted[s.QueueID], s.Range)
 	}
-	if chains != nil {
+	if chains != nil && r.activity != nil {
 		if q = r.active(q, spans); q.FromMicros >= q.ToMicros {
 			return c, nil
 		}
@@ -240,11 +239,7 @@ func (r *Reconciliation) readMarks(ctx context.Context, copies []*stored) error 
 	since := int64(math.MaxInt64)
 	for _, d := range copies {
 		since = min(since, d.AppendedMicros)
-		if n := len(spans) - 1; n >= 0 && spans[n].QueueID == d.QueueID && d.QueueOffset-spans[n].To < maxSpanGap {
-			spans[n].To = d.QueueOffset + 1
-		} else {
-			spans = append(spans, trail.Span{Broker: d.Broker, QueueID: d.QueueID, Range: trail.Range{From: d.QueueOffset, To: d.QueueOffset + 1}})
-		}
+		spans = appendNear(spans, trail.Span{Broker: d.Broker, QueueID: d.QueueID, Range: trail.Range{From: d.QueueOffset, To: d.QueueOffset + 1}})
 	}
 	var m mark
 	return r.eachChunk(ctx, r.untilNow(copies[0].Topic, since-clockSlack), spans, nil, func(c *chunk) error {
@@ -262,6 +257,15 @@ func (r *Reconciliation) readMarks(ctx context.Context, copies []*stored) error 
 	})
 }
 
-// maxSpanGap is the number of unwanted offsets that readMarks reads to avoid starting another span. The trail stores
-// ranges in pieces of this size.
+// maxSpanGap is the number of unwanted offsets that are read to avoid starting another span. The trail stores ranges in
+// pieces of this size.
 const maxSpanGap = 256
+
+// appendNear appends s to ordered spans, or extends the last one if s is near it.
+func appendNear(spans []trail.Span, s trail.Span) []trail.Span {
+	if n := len(spans) - 1; n >= 0 && spans[n].QueueID == s.QueueID && s.From-spans[n].To < maxSpanGap {
+		spans[n].To = s.To
+		return spans
+	}
+	return append(spans, s)
+}

@@ -89,12 +89,13 @@ func (r *Reconciliation) addRoutine(ctx context.Context, q trail.LedgerQuery, c 
 	others := map[int32]trail.Offsets{}
 	for _, s := range c.spans {
 		q, e := r.queue(s.Broker, r.period.Topic, s.QueueID), c.records[s.QueueID]
-		others[s.QueueID] = q.eachRoutine(s.Range, cells[s.QueueID], chains[s.QueueID], func(part trail.Range, d, a *trail.Cell) {
+		rest := q.eachRoutine(s.Range, cells[s.QueueID], chains[s.QueueID], func(part trail.Range, d, a *trail.Cell) {
 			delivery := &trail.Delivery{Client: d.Client, Protocol: d.Protocol, SentMicros: max(d.LastMicros, a.LastMicros)}
 			e.deliveries.all = append(e.deliveries.all, record{Range: part, event: q.Delivery(delivery, nil)})
 			e.settlements.all = append(e.settlements.all, record{Range: part, event: fate.Settlement(
 				&trail.Settlement{Outcome: a.Outcome, Client: a.Client, AtMicros: delivery.SentMicros})})
 		})
+		others[s.QueueID] = append(others[s.QueueID], rest...)
 	}
 	return others, err
 }

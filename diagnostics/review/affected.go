@@ -8,7 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/diagnostics/reconcile"
 	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/tracing/trail/fate"
 )
 
 // Effects on a message.
@@ -29,7 +32,12 @@ const (
 	// query for each minute, but only once.
 	maxDistantSearch = 2_000_000
 	busyRate         = 1000
+	// maxLookups limits the messages that one review reads by offset, unless the query is exhaustive.
+	maxLookups   = 2_000_000
+	identifyCost = 10 // a lookup with the ID and keys costs this many times as much as one without
 )
+
+var errTooManyLookups = errors.New("too many lookups")
 
 // A Message is one effect on one message.
 type Message struct {
@@ -83,7 +91,6 @@ type lister struct {
 	impact  map[reader]*Impact
 	listed  map[string]int // by effect
 	lookups int
-	queued  []*lookup
 	chosen  int64 // late messages chosen for reading, although counting them would suffice
 }
 
@@ -99,9 +106,6 @@ func (r *Review) Affected(ctx context.Context, visit func(*Message) error) error
 		{[]string{Redelivered, Retried}, l.redeliveries}, {[]string{Late}, l.late}} {
 		if err == nil && r.FromMicros < r.ToMicros && (r.query.Effect == "" || slices.Contains(step.effects, r.query.Effect)) {
 			err = step.list()
-		}
-		if err == nil {
-			err = l.flush()
 		}
 	}
 	if err == nil {
@@ -227,88 +231,104 @@ func (l *lister) sortedQueues() []trail.QueueRef {
 	return slices.SortedFunc(maps.Keys(l.queues), trail.CompareQueues)
 }
 
+// choose adds offsets of a queue to the group's walk, and returns the extended list. The time of
+// its ack is rounded down to milliseconds.
+func (l *lister) choose(walks []*reconcile.Walk, ref trail.QueueRef, group string, offsets trail.Offsets) []*reconcile.Walk {
+	if len(offsets) == 0 {
+		return walks
+	}
+	period := trail.LedgerQuery{Topic: ref.Topic, Group: group, FromMicros: l.recreated[ref.Topic], ToMicros: l.ReadToMicros}
+	i := slices.IndexFunc(walks, func(w *reconcile.Walk) bool { return w.Period == period && w.Broker == ref.Broker })
+	if i < 0 {
+		i, walks = len(walks), append(walks, &reconcile.Walk{Source: l.history, Group: *cmp.Or(l.groups[group], &inspect.Group{}),
+			Broker: ref.Broker, Period: period, Queues: map[int32]*reconcile.Choice{}})
+	}
+	q := l.queues[ref]
+	c := &reconcile.Choice{Offsets: offsets, Tallies: q.tallies}
+	if t := q.tracks[group]; t != nil && len(t.delivered) > 0 {
+		c.Reached = t.delivered[len(t.delivered)-1].To
+	}
+	walks[i].Queues[ref.QueueID] = c
+	return walks
+}
+
+// trackOf returns the group's track in a queue of its walk, or nil.
+func (l *lister) trackOf(w *reconcile.Walk, id int32) *track {
+	return l.queues[trail.QueueRef{Broker: w.Broker, Topic: w.Period.Topic, QueueID: id}].tracks[w.Period.Group]
+}
+
+// read adds the effect that effectOf returns for each message of a walk, if any. It stops reading IDs and keys while the
+// latest effect has enough examples.
+func (l *lister) read(w *reconcile.Walk, effectOf func(*reconcile.Run, *trail.Message) *Message) error {
+	latest, cost := "", identifyCost
+	identify := func() bool {
+		if cost = 1; l.query.Examples == 0 || l.listed[latest] < l.query.Examples {
+			cost = identifyCost
+		}
+		return cost > 1
+	}
+	return w.Messages(l.ctx, identify, func(r *reconcile.Run, m *trail.Message) error {
+		if l.lookups += cost; l.lookups > maxLookups*identifyCost && !l.query.Exhaustive {
+			return errTooManyLookups
+		}
+		effect := effectOf(r, m)
+		if effect == nil {
+			return nil
+		}
+		latest = effect.Effect
+		return l.add(m, *effect)
+	})
+}
+
 // redeliveries lists the messages whose offsets were delivered again.
 func (l *lister) redeliveries() error {
+	var walks []*reconcile.Walk
 	for _, ref := range l.sortedQueues() {
-		q := l.queues[ref]
-		for _, group := range slices.Sorted(maps.Keys(q.ledgers)) {
-			ledger := q.ledgers[group]
-			retries := strings.HasPrefix(ref.Topic, trail.RetryPrefix) // a retry topic holds messages of any topic
-			if l.skips(group, l.query.Topic) || !retries && l.skips(group, ref.Topic) {
-				continue
+		retries := strings.HasPrefix(ref.Topic, trail.RetryPrefix) // a retry topic holds messages of any topic
+		for _, group := range slices.Sorted(maps.Keys(l.queues[ref].tracks)) {
+			if (retries || !l.skips(group, ref.Topic)) && !l.unacknowledged(group) {
+				walks = l.choose(walks, ref, group, l.queues[ref].tracks[group].again)
 			}
-			if l.unacknowledged(group) {
-				continue
-			}
-			if ledger.partial {
-				l.note("ordered-retries", "group", group, "topic", ref.Topic)
-			}
-			if err := l.confirmEarlier(ref, group, ledger); err != nil {
-				return err
-			}
-			if err := l.redeliveriesOf(ref, group, ledger); err != nil {
-				return err
-			}
+		}
+	}
+	for _, w := range walks {
+		missing := w.Size()
+		err := l.read(w, func(r *reconcile.Run, _ *trail.Message) *Message {
+			missing--
+			return l.redelivered(w, r)
+		})
+		if err != nil {
+			return err
+		}
+		if missing > 0 && !l.skips(w.Period.Group, w.Period.Topic) {
+			l.note("copies-missing", "group", w.Period.Group, "topic", w.Period.Topic)
 		}
 	}
 	return nil
 }
 
-// confirmEarlier checks which offsets in ledger.behind the group had received before the replay started, and adds
-// those to ledger.again.
-func (l *lister) confirmEarlier(ref trail.QueueRef, group string, ledger *ledger) error {
-	if len(ledger.behind) == 0 {
+// redelivered returns the effect on a message that the group received again in the range, or nil.
+func (l *lister) redelivered(w *reconcile.Walk, r *reconcile.Run) *Message {
+	if r.Unlisted.Kind != 0 && r.Most > 1 {
+		l.note("filter-unknown", "group", w.Period.Group, "topic", w.Period.Topic)
+	}
+	effect, first := Message{Effect: Redelivered, Group: w.Period.Group}, int64(0)
+	for _, e := range r.Events {
+		if e.Kind == fate.Received && first == 0 {
+			first = e.At
+		} else if e.Kind == fate.Received && l.inRange(e.At) {
+			effect.AtMicros, effect.Times = cmp.Or(effect.AtMicros, e.At), effect.Times+1
+		}
+	}
+	if effect.Times == 0 {
 		return nil
 	}
-	slices.SortFunc(ledger.behind, byOffset)
-	span := trail.Range{From: ledger.behind[0].From, To: ledger.behind[len(ledger.behind)-1].To}
-	ranges, err := l.history.Delivered(l.ctx, ref, group, span, l.past.Coverage.FromMicros)
-	var earlier trail.Offsets
-	for _, r := range ranges {
-		earlier.Add(r.From, r.To)
+	// Unless the group was reset, a pop returns an unsettled message again only to retry it in order. The time of
+	// its ack is rounded down to milliseconds.
+	end := settlementOf(r)
+	moved := slices.ContainsFunc(l.trackOf(w, r.QueueID).moves, func(at int64) bool { return first <= at && at <= effect.AtMicros })
+	if r.Popped && !moved && (end.Kind == 0 || end.At/1000 >= effect.AtMicros/1000) {
+		effect.Effect = Retried
 	}
-	for _, b := range ledger.behind {
-		repeated, _ := earlier.Split(b.From, b.To)
-		ledger.again = appendTimed(ledger.again, repeated, b.To, b)
-	}
-	return err
-}
-
-func (l *lister) redeliveriesOf(ref trail.QueueRef, group string, ledger *ledger) error {
-	slices.SortFunc(ledger.again, byOffset)
-	var wanted trail.Offsets
-	for _, r := range ledger.again {
-		wanted.Add(r.From, r.To)
-	}
-	rest, open := ledger.again, []timed(nil) // rest starts after the current offset, and open includes it
-	// If there are both redeliveries and retries, the effect with fewer examples decides whether IDs are read.
-	needsExamples := Redelivered
-	if slices.ContainsFunc(rest, func(r timed) bool { return r.retry }) &&
-		(l.listed[Retried] < l.listed[Redelivered] || !slices.ContainsFunc(rest, func(r timed) bool { return !r.retry })) {
-		needsExamples = Retried
-	}
-	x := &lookup{queue: ref, wanted: wanted, period: trail.HistoryQuery{ToMicros: l.ToMicros}, effect: needsExamples}
-	x.use = func(m *trail.Message) error {
-		for ; len(rest) > 0 && rest[0].From <= m.QueueOffset; rest = rest[1:] {
-			open = append(open, rest[0])
-		}
-		open = slices.DeleteFunc(open, func(r timed) bool { return r.To <= m.QueueOffset })
-		first := slices.MinFunc(open, func(a, b timed) int { return cmp.Compare(a.at, b.at) })
-		effect := Message{Effect: Redelivered, Group: group, AtMicros: first.at, Times: int64(len(open))}
-		if first.retry {
-			effect.Effect = Retried
-		}
-		received, known := ledger.wants(m, "")
-		if !known {
-			l.note("filter-unknown", "group", group, "topic", ref.Topic)
-		}
-		if !received || !known {
-			return nil
-		}
-		return l.add(m, effect)
-	}
-	if !l.skips(group, ref.Topic) {
-		x.short = func() { l.note("copies-missing", "group", group, "topic", ref.Topic) }
-	}
-	return l.lookUp(x)
+	return &effect
 }

@@ -20,19 +20,21 @@ const (
 
 // history is a trail in memory, with one queue of one topic.
 type history struct {
-	messages    []trail.Message
-	deliveries  []trail.StoredDelivery
-	settlements []trail.Settlement
-	events      []trail.Event
-	failures    []trail.Copies
-	repeats     []trail.Copies
-	gaps        []trail.Gap
-	leaders     []trail.Leadership
-	lookupErr   error
-	read        int // messages that were read by offset
-	merges      bool
-	twin        bool // the topic has a second queue, with the same rows
-	periods     int
+	trail.Ledger // only the methods that a walk uses are implemented
+	messages     []trail.Message
+	deliveries   []trail.StoredDelivery
+	settlements  []trail.Settlement
+	events       []trail.Event
+	failures     []trail.Copies
+	repeats      []trail.Copies
+	gaps         []trail.Gap
+	leaders      []trail.Leadership
+	lookupErr    error
+	read         int // messages that were read by offset
+	records      int // deliveries and settlements that were read individually
+	merges       bool
+	twin         bool // the topic has a second queue, with the same rows
+	periods      int
 }
 
 func (h *history) store(at int64, tag string) (offset int64) {
@@ -66,15 +68,7 @@ func (h *history) Past(_ context.Context, from, to int64) (trail.Past, error) {
 		Leaders: map[string][]trail.Leadership{"broker-a": h.leaders}}, nil
 }
 
-func oldest[T any](all []T, q trail.HistoryQuery, at func(T) int64) (found []T) {
-	for _, row := range all {
-		if at(row) >= q.FromMicros && at(row) < q.ToMicros {
-			found = append(found, row)
-		}
-	}
-	slices.SortStableFunc(found, func(a, b T) int { return cmp.Compare(at(a), at(b)) })
-	return found[:min(len(found), trail.HistoryRows)]
-}
+func within(at, from, to int64) bool { return at >= from && at < to }
 
 var (
 	acknowledged = fate.Acknowledged.Outcome()
@@ -82,46 +76,61 @@ var (
 	rewound      = fate.Rewound.Outcome()
 )
 
-func twice[T any](rows []T, change func(*T)) (all []T) {
-	for _, row := range rows {
-		all = append(all, row, row)
-		change(&all[len(all)-1])
+// queues returns the IDs of the topic's queues.
+func (h *history) queues() []int32 {
+	if h.twin {
+		return []int32{0, 1}
 	}
-	return all
+	return []int32{0}
 }
 
-func (h *history) Period(_ context.Context, q trail.HistoryQuery) (p trail.Period, err error) {
+// Period visits settlements in reverse, because their order is undefined.
+func (h *history) Period(_ context.Context, q trail.HistoryQuery, visit trail.PeriodVisitor) (rows int64, err error) {
 	h.periods++
+	for _, e := range h.events {
+		if within(e.AtMicros, q.FromMicros, q.ToMicros) {
+			visit.Event(&e)
+		}
+	}
+	var tallies []trail.Tally
 	for _, m := range h.messages {
-		at, n := m.AppendedMicros, len(p.Tallies)
-		if m.Topic != "orders" || at < q.FromMicros || at >= q.ToMicros {
+		at, n := m.AppendedMicros, len(tallies)
+		if m.Topic != "orders" || !within(at, q.FromMicros, q.ToMicros) {
 			continue
 		}
-		if n == 0 || floor(p.Tallies[n-1].FirstMicros) != floor(at) {
-			p.Tallies, n = append(p.Tallies, trail.Tally{QueueRef: trail.QueueRef{Broker: m.Broker, Topic: m.Topic},
+		if n == 0 || floor(tallies[n-1].FirstMicros) != floor(at) {
+			tallies, n = append(tallies, trail.Tally{QueueRef: trail.QueueRef{Broker: m.Broker, Topic: m.Topic},
 				Range: trail.Range{From: m.QueueOffset}, Whole: true, FirstMicros: at}), n+1
 		}
-		t := &p.Tallies[n-1]
+		t := &tallies[n-1]
 		t.To, t.Messages, t.LastMicros = m.QueueOffset+1, t.Messages+1, at
 	}
-	p.Deliveries = oldest(h.deliveries, q, func(d trail.StoredDelivery) int64 { return d.SentMicros })
-	for _, s := range oldest(h.settlements, q, func(s trail.Settlement) int64 { return s.AtMicros }) {
-		p.Settlements = append(p.Settlements, trail.MergedSettlement{Settlement: s, FirstMicros: s.AtMicros})
-		if h.merges { // blur the settlement as much as merging a cell can
-			merged := &p.Settlements[len(p.Settlements)-1]
-			merged.FirstMicros, merged.AtMicros = floor(s.AtMicros), floor(s.AtMicros)+step-1
-			if s.Outcome == "sent-back" {
-				merged.To += 100
+	deliveries := slices.Clone(h.deliveries)
+	slices.SortStableFunc(deliveries, func(a, b trail.StoredDelivery) int { return cmp.Compare(a.SentMicros, b.SentMicros) })
+	for _, id := range h.queues() {
+		for _, t := range tallies {
+			t.QueueID, rows = id, rows+1
+			visit.Tally(&t)
+		}
+		for _, d := range deliveries {
+			if d.QueueID = id; within(d.SentMicros, q.FromMicros, q.ToMicros) {
+				rows++
+				visit.Delivery(&d)
 			}
 		}
+		for _, s := range slices.Backward(h.settlements) {
+			if s.QueueID = id; !within(s.AtMicros, q.FromMicros, q.ToMicros) {
+				continue
+			}
+			if rows++; h.merges { // blur the settlement as much as merging a cell can
+				if s.AtMicros = floor(s.AtMicros) + step - 1; s.Outcome == "sent-back" {
+					s.To += 100
+				}
+			}
+			visit.Settlement(&s)
+		}
 	}
-	if h.twin {
-		p.Tallies = twice(p.Tallies, func(t *trail.Tally) { t.QueueID++ })
-		p.Deliveries = twice(p.Deliveries, func(d *trail.StoredDelivery) { d.QueueID++ })
-		p.Settlements = twice(p.Settlements, func(s *trail.MergedSettlement) { s.QueueID++ })
-	}
-	p.Events = oldest(h.events, q, func(e trail.Event) int64 { return e.AtMicros })
-	return p, nil
+	return rows, nil
 }
 
 func (h *history) AtOffsets(_ context.Context, q trail.LedgerQuery, spans []trail.Span, _ bool, visit func(*trail.Message) error) error {
@@ -143,24 +152,66 @@ func (h *history) AtOffsets(_ context.Context, q trail.LedgerQuery, spans []trai
 	return err
 }
 
-func (h *history) Settled(_ context.Context, q trail.HistoryQuery, _ trail.QueueRef, groups []string, _ []trail.Range,
-	visit func(*trail.Settlement, trail.Range) error) (err error) {
-	for _, s := range h.settlements {
-		if err == nil && s.AtMicros >= q.FromMicros && s.AtMicros < q.ToMicros && slices.Contains(groups, s.Group) {
-			err = visit(&s, trail.Range{From: s.From, To: s.To})
+// overlaps reports whether a range of a queue overlaps any of the spans.
+func overlaps(spans []trail.Span, id int32, from, to int64) bool {
+	return slices.ContainsFunc(spans, func(s trail.Span) bool { return s.QueueID == id && s.From < to && from < s.To })
+}
+
+func (h *history) Deliveries(_ context.Context, q trail.LedgerQuery, spans []trail.Span,
+	visit func(*trail.Delivery, trail.Range) error) (err error) {
+	for _, id := range h.queues() {
+		for _, d := range h.deliveries {
+			if err == nil && d.Group == q.Group && within(d.SentMicros, q.FromMicros, q.ToMicros) && overlaps(spans, id, d.From, d.To) {
+				d.QueueID, h.records = id, h.records+1
+				err = visit(&d.Delivery, trail.Range{From: d.From, To: d.To})
+			}
 		}
 	}
 	return err
 }
 
-func (h *history) Delivered(_ context.Context, _ trail.QueueRef, group string, _ trail.Range,
-	before int64) (found []trail.Range, err error) {
-	for _, d := range h.deliveries {
-		if d.Group == group && d.SentMicros < before {
-			found = append(found, trail.Range{From: d.From, To: d.To})
+func (h *history) Settlements(_ context.Context, q trail.LedgerQuery, spans []trail.Span,
+	visit func(*trail.Settlement, trail.Range) error) (err error) {
+	for _, id := range h.queues() {
+		for _, s := range h.settlements {
+			if err == nil && s.Group == q.Group && within(s.AtMicros, q.FromMicros, q.ToMicros) && overlaps(spans, id, s.From, s.To) {
+				s.QueueID, h.records = id, h.records+1
+				err = visit(&s, trail.Range{From: s.From, To: s.To})
+			}
 		}
 	}
-	return found, nil
+	return err
+}
+
+// Cells merges the rows of a cell if each follows the previous one, and otherwise marks the cell as not Whole.
+func (h *history) Cells(_ context.Context, q trail.LedgerQuery, _ []trail.Span, _ int64, visit func(*trail.Cell) error) (err error) {
+	cells := map[trail.Cell]*trail.Cell{}
+	add := func(group string, c trail.Cell, at, from, to int64) {
+		if c.FirstMicros = floor(at); group != q.Group || !within(at, q.FromMicros, q.ToMicros) {
+			return
+		}
+		if cells[c] == nil {
+			first := c
+			first.From, first.To, first.FirstMicros, first.Whole = from, from, at, from >= 0
+			cells[c] = &first
+		}
+		k := cells[c]
+		k.Whole, k.From, k.To = k.Whole && k.To == from, min(k.From, from), max(k.To, to)
+		k.FirstMicros, k.LastMicros = min(k.FirstMicros, at), max(k.LastMicros, at)
+	}
+	for _, d := range h.deliveries {
+		add(d.Group, trail.Cell{Protocol: d.Protocol, Subscription: d.Subscription, Filtered: d.Filtered > 0}, d.SentMicros, d.From, d.To)
+	}
+	for _, s := range h.settlements {
+		add(s.Group, trail.Cell{Outcome: s.Outcome}, s.AtMicros, s.From, s.To)
+	}
+	for _, id := range h.queues() {
+		for _, c := range cells {
+			c.QueueID = id
+			err = cmp.Or(err, visit(c))
+		}
+	}
+	return err
 }
 
 func visitAll(all []trail.Copies, visit func(*trail.Copies) error) (err error) {

@@ -28,8 +28,8 @@ const (
 )
 
 const (
-	leadIn = 10 * time.Minute // replayed before the range, to find earlier deliveries
-	// leadOut is replayed after the range, to know what became of its last messages.
+	leadIn = 10 * time.Minute // read before the range, to find earlier deliveries
+	// leadOut is read after the range, to know what became of its last messages.
 	leadOut     = time.Minute
 	maxFindings = 500
 	maxNotes    = 100
@@ -38,7 +38,7 @@ const (
 const step = trail.CellMicros
 
 // Progress is reported in thousandths. These constants mark where the longer steps start and end.
-const replayTo, lateFrom, lateTo = 400, 600, 1000
+const screenTo, lateFrom, lateTo = 400, 600, 1000
 
 // progress reports that done out of total units of a step are complete. The step spans from..to on the overall scale.
 func (r *Review) progress(from, to, done, total int64) {
@@ -109,7 +109,7 @@ type Review struct {
 	groups    map[string]*inspect.Group
 	queues    map[trail.QueueRef]*queue
 	readers   map[reader]*reading
-	settles   map[string]bool  // the groups with a settlement in the replay
+	settles   map[string]bool  // the groups with a settlement in the screen
 	deleted   map[string]int64 // when each group was deleted, unless it received messages again
 	recreated map[string]int64 // when each topic was deleted
 	sent      int64            // number of messages that producers sent in the range
@@ -119,7 +119,7 @@ type Review struct {
 type reader struct{ group, topic string }
 
 type reading struct {
-	since        int64 // its first delivery or settlement in the replay
+	since        int64 // its first delivery or settlement in the screen
 	delivered    bool
 	subscription string // the subscription of its last delivery
 }
@@ -193,7 +193,7 @@ func Run(ctx context.Context, history trail.History, q Query) (*Review, error) {
 	if err != nil {
 		return nil, err
 	}
-	err = r.replay(ctx, start, end)
+	err = r.screen(ctx, start, end)
 	if err != nil {
 		return nil, err
 	}
@@ -251,7 +251,7 @@ func (r *Review) broadcasts(group string) bool {
 	return g != nil && g.Model == "BROADCASTING"
 }
 
-// unacknowledged reports whether a group never acknowledged anything in the replay and may be broadcasting. The broker
+// unacknowledged reports whether a group never acknowledged anything in the screen and may be broadcasting. The broker
 // knows a group's model only once a consumer has connected since its start.
 func (r *Review) unacknowledged(group string) bool {
 	g := r.groups[group]

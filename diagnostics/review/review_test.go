@@ -75,9 +75,13 @@ func steady(interval int64, hold func(at int64, client string) int64) *history {
 func quick(int64, string) int64 { return 20_000 }
 
 func TestAHealthyRangeIsCompleteAndEmpty(t *testing.T) {
-	r, all := run(t, steady(second/10, quick), fiveMinutes())
+	h := steady(second/10, quick)
+	r, all := run(t, h, fiveMinutes())
 	wantNotes(t, r)
 	wantMessages(t, all)
+	if h.read+h.records > 0 {
+		t.Errorf("read %d messages and %d records, want only totals", h.read, h.records)
+	}
 	if len(r.Findings) != 0 {
 		t.Errorf("findings: %+v", r.Findings)
 	}
@@ -349,6 +353,42 @@ func TestABacklogIsCountedWithoutReadingIt(t *testing.T) {
 		got.LongestMicros < want.LongestMicros-2*step || len(examples) != 10 || h.read > 150_000 || !counted.Complete {
 		t.Errorf("got %+v with %d examples after reading %d messages, want %+v", got, len(examples), h.read, want)
 	}
+}
+
+// A group that only lags is counted from cells, and the messages that a reset skipped are not read.
+func TestALaggingGroupIsCountedFromTotals(t *testing.T) {
+	const batch, consumed = 50, 200_000
+	h := &history{merges: true}
+	for at := epoch; at < epoch+5*minute; at += 1000 {
+		h.store(at, "")
+	}
+	for from := int64(0); from < consumed; from += batch {
+		at := h.messages[from].AppendedMicros + minute
+		h.deliver(at, "billing", "c", from, from+batch)
+		h.settle(at+1000, "billing", acknowledged, from, from+batch)
+	}
+	h.settle(epoch+5*minute, "billing", reset, consumed, int64(len(h.messages)))
+	q := fiveMinutes()
+	q.Examples = 10
+	r, _ := run(t, h, q)
+	wantNotes(t, r)
+	if r.Impact[0].Late != consumed || h.read > exactLate+10_000 || h.records > 2*(exactLate+10_000)/batch {
+		t.Errorf("got %+v after reading %d messages and %d records", r.Impact, h.read, h.records)
+	}
+}
+
+func TestOnlyTheFirstMessageOfASparsePopIsRetried(t *testing.T) {
+	h := &history{}
+	for range 4 {
+		h.store(epoch, "")
+	}
+	h.deliver(epoch+second, "billing", "c", 0, 4).Protocol = "grpc"
+	d := h.deliver(epoch+2*second, "billing", "c", 0, 4)
+	d.Protocol, d.Messages = "grpc", 2
+	h.settle(epoch+3*second, "billing", acknowledged, 0, 4)
+	r, all := run(t, h, fiveMinutes())
+	wantMessages(t, all, "retried billing ID0")
+	wantNotes(t, r, "ordered-retries")
 }
 
 func TestASendBackEndsTheWait(t *testing.T) {

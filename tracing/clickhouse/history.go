@@ -69,89 +69,84 @@ func historyArgs(q trail.HistoryQuery) []any {
 }
 
 // Period implements trail.History.
-func (s *Store) Period(ctx context.Context, q trail.HistoryQuery) (p trail.Period, err error) {
-	oldest := func(ctx context.Context, row func(driver.Rows) error, sql, order string) error {
-		return s.stream(ctx, row, fmt.Sprintf("SELECT * FROM (%s) ORDER BY %s LIMIT %d", sql, order, trail.HistoryRows),
-			historyArgs(q)...)
+func (s *Store) Period(ctx context.Context, q trail.HistoryQuery, visit trail.PeriodVisitor) (rows int64, err error) {
+	read := func(sql string, row func(driver.Rows) error) {
+		if err == nil {
+			err = s.stream(ctx, func(r driver.Rows) error { rows++; return row(r) }, sql, historyArgs(q)...)
+		}
 	}
 	ranges := "piece = 0"
 	if q.Group != "" {
 		ranges += " AND group_name = {group:String}"
 	}
-	err = parallel(ctx, []func(context.Context) error{
-		func(ctx context.Context) error {
-			var t trail.Tally
-			sent := "NOT startsWith(topic, '%') AND pop_group = '' AND timing IN ('', '" + trail.TimingFired + "')"
-			return oldest(ctx, appending(&p.Tallies, &t, tallyFields(&t)...), talliesSQL(sent,
-				fmt.Sprintf("toInt32(least(queue_id, %d))", message.LiteQueues), q.FromMicros, q.ToMicros, trail.CellMicros), "earliest")
-		},
-		func(ctx context.Context) error {
-			var d trail.StoredDelivery
-			return oldest(ctx, appending(&p.Deliveries, &d, &d.Broker, &d.Topic, &d.QueueID, &d.Group, &d.Protocol,
-				&d.Subscription, &d.From, &d.To, &d.AgainTo, &d.Client, &d.Messages, &d.Filtered, &d.Skipped, &d.SentMicros),
-				s.mergedDeliveries(q, ranges), "time, first")
-		},
-		func(ctx context.Context) error {
-			var t trail.MergedSettlement
-			return oldest(ctx, appending(&p.Settlements, &t, &t.Broker, &t.Topic, &t.QueueID, &t.Group, &t.Outcome, &t.From,
-				&t.To, &t.AtMicros, &t.FirstMicros), s.mergedSettlements(q, ranges), "time")
-		},
-		func(ctx context.Context) (err error) {
-			p.Events, err = collect(ctx, s, scanEvent, fmt.Sprintf("SELECT %s FROM %s WHERE %s AND kind IN ('%s', 'group')"+
-				" ORDER BY at LIMIT %d", eventColumns, eventsTable, inTimeRange("at", "from"), trail.AboutTopic, trail.HistoryRows),
-				historyArgs(q)...)
-			return err
-		},
-	})
-	return p, err
+	// A stream cannot carry the events' details, so they are read in pages.
+	for page := q; ; {
+		var events []trail.Event
+		events, err = collect(ctx, s, scanEvent, fmt.Sprintf("SELECT %s FROM %s WHERE %s AND kind IN ('%s', 'group') ORDER BY at LIMIT %d",
+			eventColumns, eventsTable, inTimeRange("at", "from"), trail.AboutTopic, trail.HistoryRows), historyArgs(page)...)
+		for i := range events {
+			visit.Event(&events[i])
+		}
+		if err != nil || len(events) < trail.HistoryRows {
+			break
+		}
+		page.FromMicros = max(events[len(events)-1].AtMicros, page.FromMicros+1)
+	}
+	var t trail.Tally
+	sent := "NOT startsWith(topic, '%') AND pop_group = '' AND timing IN ('', '" + trail.TimingFired + "')"
+	read(talliesSQL(sent, fmt.Sprintf("toInt32(least(queue_id, %d))", message.LiteQueues), q.FromMicros, q.ToMicros,
+		trail.CellMicros)+" ORDER BY earliest", passing(&t, visit.Tally, tallyFields(&t)...))
+	var d trail.StoredDelivery
+	read("SELECT * FROM ("+s.mergedDeliveries(q, ranges)+") ORDER BY time, first", passing(&d, visit.Delivery, &d.Broker, &d.Topic,
+		&d.QueueID, &d.Group, &d.Subscription, &d.From, &d.To, &d.AgainTo, &d.Messages, &d.Filtered, &d.SentMicros))
+	var a trail.Settlement
+	read(s.mergedSettlements(q, ranges), passing(&a, visit.Settlement, &a.Broker, &a.Topic, &a.QueueID, &a.Group, &a.Outcome,
+		&a.From, &a.To, &a.AtMicros))
+	return rows, err
 }
 
 // appending returns a function that scans a row into fields of v, and appends a copy of v to a list.
 func appending[T any](list *[]T, v *T, fields ...any) func(driver.Rows) error {
-	return visiting(v, fields, func(v *T) error { *list = append(*list, *v); return nil })
+	return passing(v, func(v *T) { *list = append(*list, *v) }, fields...)
 }
 
-// mergedDeliveries returns the query for trail.Period.Deliveries. Deliveries with an SQL92 filter are not merged if
-// they skipped any message, because only the individual rows list the skipped offsets.
+// passing returns a function that scans a row into fields of v, and passes v to visit.
+func passing[T any](v *T, visit func(*T), fields ...any) func(driver.Rows) error {
+	return visiting(v, fields, func(v *T) error { visit(v); return nil })
+}
+
+// mergedDeliveries returns the query for trail.PeriodVisitor.Delivery.
 func (s *Store) mergedDeliveries(q trail.HistoryQuery, where string) string {
-	const keys = "broker, topic, queue_id, group_name, protocol, subscription"
-	const byTags = `match(subscription, '^[^\\s\x27"=<>()|]*( *\\|\\| *[^\\s\x27"=<>()|]+)*$') AND lower(subscription) != 'true'`
+	const keys = "broker, topic, queue_id, group_name, subscription"
 	cells := totals{"deliveries", where, keys, "sum(messages) AS n," +
 		" sum(filtered) AS f, min(sent) AS a, max(again_to > from_offset) AS again," +
 		" " + links}.sql(q.FromMicros, q.ToMicros, trail.CellMicros)
-	plain := fmt.Sprintf("(NOT again AND "+linked+" AND n + f = hi - lo AND (f = 0 OR %s)"+
-		" OR ifNull(group_name IN %s, 0))", byTags, sqlList(q.Broadcasting))
-	return fmt.Sprintf("SELECT %[1]s, lo AS first, hi, lo + 0, toLowCardinality(''), toUInt32(n), toUInt32(f), emptyArrayInt64(), %[2]s AS time"+
-		" FROM %[3]s WHERE %[4]s UNION ALL SELECT %[1]s, from_offset, to_offset, again_to, client, messages, filtered, skipped, %[5]s"+
+	plain := "(NOT again AND " + linked + " AND n + f = hi - lo OR ifNull(group_name IN " + sqlList(q.Broadcasting) + ", 0))"
+	return fmt.Sprintf("SELECT %[1]s, lo AS first, hi, lo + 0, toUInt32(n), toUInt32(f), %[2]s AS time"+
+		" FROM %[3]s WHERE %[4]s UNION ALL SELECT %[1]s, from_offset, to_offset, again_to, messages, filtered, %[5]s"+
 		" FROM %[6]s WHERE %[7]s AND %[8]s AND (toStartOfTenMinutes(sent), %[9]s, %[1]s) GLOBAL IN"+
 		" (SELECT toStartOfTenMinutes(a), intDiv(t, %[10]d), %[1]s FROM %[3]s WHERE NOT %[4]s)", keys, micros("a"), cells, plain,
 		micros("sent"), deliveriesTable, where, inTimeRange("sent", "from"), cellOf("sent"), trail.CellMicros)
 }
 
-// mergedSettlements returns the query for trail.Period.Settlements. It reads a cell's individual rows only if they are
+// mergedSettlements returns the query for trail.PeriodVisitor.Settlement. It reads a cell's rows only if they are
 // neither send-backs nor one contiguous run of acknowledgments. To merge ranges, it sorts their starts and ends
 // separately: the union has a gap wherever a start is greater than the previous end.
 func (s *Store) mergedSettlements(q trail.HistoryQuery, where string) string {
 	const keys = "broker, topic, queue_id, group_name, outcome"
 	cells := totals{"settlements", where + " AND NOT " + outcomeIn(fate.LeaseChanged), keys,
-		"min(at) AS a, max(at) AS z, " + links}.sql(q.FromMicros, q.ToMicros, trail.CellMicros)
+		"max(at) AS z, " + links}.sql(q.FromMicros, q.ToMicros, trail.CellMicros)
 	acked := outcomeIn(fate.Acknowledged)
 	plain := "(" + acked + " AND lo >= 0 AND " + linked + " OR " + outcomeIn(fate.SentBack) + ")"
 	// Ranges that cannot be merged are also grouped by position, which keeps them separate.
-	return fmt.Sprintf("SELECT %[1]s, lo, hi, %[2]s AS time, %[12]s FROM %[3]s WHERE %[4]s UNION ALL SELECT %[1]s, first, next, time, since FROM"+
-		" (SELECT %[1]s, %[5]s AS time, %[13]s AS since, arraySort(groupArray(from_offset)) AS starts, arraySort(groupArray(to_offset)) AS ends,"+
+	return fmt.Sprintf("SELECT %[1]s, lo, hi, %[2]s AS time FROM %[3]s WHERE %[4]s UNION ALL SELECT %[1]s, first, next, time FROM"+
+		" (SELECT %[1]s, %[5]s AS time, arraySort(groupArray(from_offset)) AS starts, arraySort(groupArray(to_offset)) AS ends,"+
 		" arrayMap((a, b) -> a > b, arrayPopFront(starts), arrayPopBack(ends)) AS gaps FROM %[6]s WHERE %[7]s AND %[8]s"+
 		" AND (toStartOfTenMinutes(at), %[9]s, %[1]s) GLOBAL IN (SELECT toStartOfTenMinutes(z), intDiv(t, %[10]d), %[1]s FROM %[3]s WHERE NOT %[4]s)"+
 		" GROUP BY %[1]s, %[9]s, if(%[11]s AND from_offset >= 0, 0, position))"+
 		" ARRAY JOIN arrayFilter((x, gap) -> gap, starts, arrayPushFront(gaps, 1)) AS first,"+
 		" arrayFilter((x, gap) -> gap, ends, arrayPushBack(gaps, 1)) AS next", keys, micros("z"), cells, plain, micros("max(at)"),
-		settlementsTable, where, inTimeRange("at", "from"), cellOf("at"), trail.CellMicros, acked, micros("a"), micros("min(at)"))
-}
-
-// Settled implements trail.History.
-func (s *Store) Settled(ctx context.Context, q trail.HistoryQuery, queue trail.QueueRef, groups []string, ranges []trail.Range,
-	visit func(*trail.Settlement, trail.Range) error) error {
-	return s.settlements(ctx, ofQueue(q, queue), groups, queueSpans(queue, ranges), visit)
+		settlementsTable, where, inTimeRange("at", "from"), cellOf("at"), trail.CellMicros, acked)
 }
 
 // AtOffsets implements trail.History.
@@ -165,30 +160,6 @@ func (s *Store) AtOffsets(ctx context.Context, q trail.LedgerQuery, spans []trai
 	return s.stream(ctx, visiting(&m, fields, visit), fmt.Sprintf("SELECT queue_id, queue_offset, %s, tag, origin_topic%s FROM %s"+
 		" WHERE %s AND %s ORDER BY queue_id, queue_offset, appended DESC LIMIT 1 BY queue_id, queue_offset", micros("appended"), columns, messagesTable,
 		storedInPeriod, atOffsets(spans)), ledgerArgs(q, spans...)...)
-}
-
-func queueSpans(queue trail.QueueRef, ranges []trail.Range) (spans []trail.Span) {
-	for _, r := range ranges {
-		spans = append(spans, trail.Span{Broker: queue.Broker, QueueID: queue.QueueID, Range: r})
-	}
-	return spans
-}
-
-func ofQueue(q trail.HistoryQuery, queue trail.QueueRef) trail.LedgerQuery {
-	return trail.LedgerQuery{Topic: queue.Topic, FromMicros: q.FromMicros, ToMicros: q.ToMicros}
-}
-
-// Delivered implements trail.History.
-func (s *Store) Delivered(ctx context.Context, queue trail.QueueRef, group string, around trail.Range,
-	before int64) ([]trail.Range, error) {
-	return collect(ctx, s, func(rows driver.Rows) (r trail.Range, err error) {
-		err = rows.Scan(&r.From, &r.To)
-		return r, err
-	}, fmt.Sprintf("SELECT min(from_offset) AS lowest, max(to_offset) FROM %s WHERE topic = {topic:String}"+
-		" AND queue_id = %d AND broker IN ({broker:String}, '') AND group_name = {group:String} AND sent < %s"+
-		" AND bucket BETWEEN %d AND %d GROUP BY bucket ORDER BY lowest LIMIT %d", deliveriesTable, queue.QueueID,
-		microsParam("before"), around.From/bucketSize, around.To/bucketSize, trail.HistoryRows),
-		arg("topic", queue.Topic), arg("broker", queue.Broker), arg("group", group), arg("before", before))
 }
 
 // copiesColumns are the aggregates that visitCopies reads after the ID, the topic, the origin topic, the group of a pop

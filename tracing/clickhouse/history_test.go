@@ -1,6 +1,7 @@
 package clickhouse
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,6 +10,22 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
+
+type periodRows struct {
+	Events      []trail.Event
+	Tallies     []trail.Tally
+	Deliveries  []trail.StoredDelivery
+	Settlements []trail.Settlement
+}
+
+func appendTo[T any](list *[]T) func(*T) { return func(v *T) { *list = append(*list, *v) } }
+
+// readPeriod collects the rows of a period.
+func readPeriod(ctx context.Context, s *Store, q trail.HistoryQuery) (p periodRows, err error) {
+	_, err = s.Period(ctx, q, trail.PeriodVisitor{Event: appendTo(&p.Events), Tally: appendTo(&p.Tallies),
+		Delivery: appendTo(&p.Deliveries), Settlement: appendTo(&p.Settlements)})
+	return p, err
+}
 
 func TestHistory(t *testing.T) {
 	s, ctx := openPooled(t), t.Context()
@@ -47,7 +64,7 @@ func TestHistory(t *testing.T) {
 		b.Event(&trail.Event{AtMicros: start, Kind: trail.KindRefusal})
 	})
 	q := trail.HistoryQuery{FromMicros: start, ToMicros: start + 10*second}
-	p, err := s.Period(ctx, q)
+	p, err := readPeriod(ctx, s, q)
 	if err != nil || len(p.Tallies) != 3 || len(p.Deliveries) != 1 || len(p.Settlements) != 1 ||
 		len(p.Events) != 1 {
 		t.Fatalf("period %+v: %v", p, err)
@@ -59,25 +76,23 @@ func TestHistory(t *testing.T) {
 	}
 	uneven := q
 	uneven.FromMicros, uneven.ToMicros = q.FromMicros-1, q.ToMicros+1 // adds the rows at the edges to the totals
-	if other, err := s.Period(ctx, uneven); err != nil || len(other.Deliveries) != len(p.Deliveries) || len(other.Settlements) != len(p.Settlements) {
+	if other, err := readPeriod(ctx, s, uneven); err != nil || len(other.Deliveries) != len(p.Deliveries) || len(other.Settlements) != len(p.Settlements) {
 		t.Errorf("got %+v, want %+v: %v", other, p, err)
 	}
 	q.Group = "shipping"
-	p, err = s.Period(ctx, q)
+	p, err = readPeriod(ctx, s, q)
 	if err != nil || len(p.Deliveries)+len(p.Settlements) != 0 {
 		t.Errorf("another group's period %+v: %v", p, err)
 	}
 
 	var found []trail.Message
-	err = s.AtOffsets(ctx, ofQueue(q, queue), queueSpans(queue, []trail.Range{{From: 1, To: 2}, {From: 6, To: 9}}), true,
+	spans := []trail.Span{{Broker: queue.Broker, QueueID: queue.QueueID, Range: trail.Range{From: 1, To: 2}},
+		{Broker: queue.Broker, QueueID: queue.QueueID, Range: trail.Range{From: 6, To: 9}}}
+	err = s.AtOffsets(ctx, trail.LedgerQuery{Topic: queue.Topic, FromMicros: q.FromMicros, ToMicros: q.ToMicros}, spans, true,
 		func(m *trail.Message) error { found = append(found, *m); return nil })
 	if err != nil || len(found) != 2 || found[0].ID != "A" || found[1].QueueOffset != 6 ||
 		!slices.Equal(found[0].Keys, first.Keys) {
 		t.Errorf("messages %+v: %v", found, err)
-	}
-	ranges, err := s.Delivered(ctx, queue, "billing", trail.Range{From: 0, To: 200}, start+1)
-	if err != nil || !slices.Equal(ranges, []trail.Range{{From: 100, To: 300}}) {
-		t.Errorf("delivered %v: %v", ranges, err)
 	}
 
 	q = trail.HistoryQuery{FromMicros: start, ToMicros: start + 20*second}
@@ -125,7 +140,7 @@ func TestPeriodMergesOnlyAdjacentRanges(t *testing.T) {
 			}
 		}
 	})
-	p, err := s.Period(t.Context(), trail.HistoryQuery{FromMicros: start, ToMicros: start + trail.CellMicros})
+	p, err := readPeriod(t.Context(), s, trail.HistoryQuery{FromMicros: start, ToMicros: start + trail.CellMicros})
 	var delivered, settled []string
 	for _, d := range p.Deliveries {
 		delivered = append(delivered, fmt.Sprintf("%d:%d-%d", d.QueueID, d.From, d.To))
@@ -134,7 +149,7 @@ func TestPeriodMergesOnlyAdjacentRanges(t *testing.T) {
 		settled = append(settled, fmt.Sprintf("%d:%d-%d", s.QueueID, s.From, s.To))
 	}
 	slices.Sort(settled)
-	if got := fmt.Sprint(delivered, settled); err != nil || got != "[0:0-301 1:0-10 1:11-20 2:0-10 2:5-10 2:15-20 3:0-20 4:0-10 4:10-20]"+
+	if got := fmt.Sprint(delivered, settled); err != nil || got != "[0:0-301 1:0-10 1:11-20 2:0-10 2:5-10 2:15-20 3:0-20 4:0-20]"+
 		" [0:0-301 1:0-10 1:11-20 2:0-10 2:15-20 3:0-20 4:0-20]" {
 		t.Errorf("got %s: %v", got, err)
 	}

@@ -71,9 +71,14 @@ func (s *Store) Stored(ctx context.Context, q trail.LedgerQuery, step int64) (al
 const groupRanges = "topic = {topic:String} AND group_name = {group:String} AND piece = 0"
 
 // spanBounds returns the condition for the queues of the spans, and the SQL for the bounds of the span in a row's queue.
+// Several spans of a queue count as one that includes them all.
 func spanBounds(spans []trail.Span) (inQueues, from, to string) {
 	var queues, starts, ends []int64
 	for _, s := range spans {
+		if i := slices.Index(queues, int64(s.QueueID)); i >= 0 {
+			starts[i], ends[i] = min(starts[i], s.From), max(ends[i], s.To)
+			continue
+		}
 		queues, starts, ends = append(queues, int64(s.QueueID)), append(starts, s.From), append(ends, s.To)
 	}
 	of := func(values []int64) string {
@@ -190,18 +195,13 @@ func (s *Store) Deliveries(ctx context.Context, q trail.LedgerQuery, spans []tra
 // Settlements implements trail.Ledger.
 func (s *Store) Settlements(ctx context.Context, q trail.LedgerQuery, spans []trail.Span,
 	visit func(*trail.Settlement, trail.Range) error) error {
-	return s.settlements(ctx, q, []string{q.Group}, spans, visit)
-}
-
-func (s *Store) settlements(ctx context.Context, q trail.LedgerQuery, groups []string, spans []trail.Span,
-	visit func(*trail.Settlement, trail.Range) error) error {
 	var t trail.Settlement
 	var bucket int64
-	fields := []any{&bucket, &t.Group, &t.QueueID, &t.From, &t.To, &t.Outcome, &t.Client, &t.AtMicros, &t.Position}
+	fields := []any{&bucket, &t.QueueID, &t.From, &t.To, &t.Outcome, &t.Client, &t.AtMicros, &t.Position}
 	return s.stream(ctx, visiting(&t, fields, func(t *trail.Settlement) error { return visit(t, pieceOf(t.From, t.To, bucket)) }),
-		fmt.Sprintf("SELECT bucket, group_name, queue_id, from_offset, to_offset, outcome, client, %s, position"+
-			" FROM %s WHERE topic = {topic:String} AND group_name IN %s AND %s AND %s", micros("at"),
-			settlementsTable, sqlList(groups), inTimeRange("at", "from"), inBuckets(spans)), ledgerArgs(q, spans...)...)
+		fmt.Sprintf("SELECT bucket, queue_id, from_offset, to_offset, outcome, client, %s, position"+
+			" FROM %s WHERE topic = {topic:String} AND group_name = {group:String} AND %s AND %s", micros("at"),
+			settlementsTable, inTimeRange("at", "from"), inBuckets(spans)), ledgerArgs(q, spans...)...)
 }
 
 // Identify implements trail.Ledger.

@@ -5,27 +5,21 @@ import (
 	"time"
 )
 
-// HistoryRows is the maximum number of rows of one kind that a History returns from one call.
+// HistoryRows is the maximum number of rows of one kind that a bulk query returns as a list.
 const HistoryRows = 50_000
 
 // A History returns the rows of a past time range in bulk, for package review to analyze. A row that is passed to a
 // callback is valid only during the call.
 type History interface {
+	Ledger
 	// Past returns the coverage of a time range, and the leaders of each broker group from the start of that range on.
 	Past(ctx context.Context, fromMicros, toMicros int64) (Past, error)
-	// Period summarizes a time range whose bounds are multiples of CellMicros.
-	Period(ctx context.Context, q HistoryQuery) (Period, error)
-	// Settled visits the groups' settlements in a time range that overlap the given offset ranges of one queue. It may
-	// visit others too. A settlement can be visited several times, each time for a different part of its range.
-	Settled(ctx context.Context, q HistoryQuery, queue QueueRef, groups []string, ranges []Range,
-		visit func(s *Settlement, part Range) error) error
+	// Period visits the totals of a time range whose bounds are multiples of CellMicros, and returns their number.
+	Period(ctx context.Context, q HistoryQuery, visit PeriodVisitor) (rows int64, err error)
 	// AtOffsets visits the messages of a time range that are in the spans of one broker group, ordered by queue and
 	// offset. If the topic was deleted and recreated, it visits the newest message at each offset. ID and Keys are set
 	// only if identify is true.
 	AtOffsets(ctx context.Context, q LedgerQuery, spans []Span, identify bool, visit func(*Message) error) error
-	// Delivered returns the ranges of a queue that a consumer group received before a time, around the given range.
-	// Neighboring deliveries are merged, so a range may include up to 256 offsets that were skipped between them.
-	Delivered(ctx context.Context, queue QueueRef, group string, around Range, beforeMicros int64) ([]Range, error)
 	// Failures visits the messages that were retried or dead-lettered in a time range, oldest first. Topic is the retry
 	// or dead-letter topic, even for a retry that was parked first. If limit is not 0, it may stop after limit messages
 	// of each of the two kinds.
@@ -57,25 +51,20 @@ type Past struct {
 	Leaders map[string][]Leadership
 }
 
-// A Period summarizes a time range in cells of CellMicros. Its lists are ordered oldest first. A list with HistoryRows
-// rows may be truncated.
-type Period struct {
-	// Tallies counts the messages that producers sent. All lite topics of a topic count as one queue.
-	Tallies []Tally
-	// Deliveries merges a group's deliveries in one cell and queue into a single row if they are contiguous and repeat
-	// no offset. That row has the time of the first delivery and no client. All other deliveries are listed
-	// individually.
-	Deliveries []StoredDelivery
-	// Settlements merges the adjacent acknowledgments of a cell. All send-backs of a cell become one row, whose range
-	// also includes the offsets between them. Lease changes are omitted.
-	Settlements []MergedSettlement
-	Events      []Event // only those about groups and topics
-}
-
-// A MergedSettlement combines settlements that happened from FirstMicros to AtMicros.
-type MergedSettlement struct {
-	Settlement
-	FirstMicros int64
+// A PeriodVisitor receives the totals of a time range, by cells of CellMicros. Its functions are called one at a time,
+// in the order of the fields. Settlements come in no particular order, and the other rows oldest first.
+type PeriodVisitor struct {
+	// Event receives the events about groups and topics, possibly more than once.
+	Event func(*Event)
+	// Tally receives the counts of the messages that producers sent. All lite topics of a topic count as one queue.
+	Tally func(*Tally)
+	// Delivery receives a group's deliveries in one cell and queue as a single row, with the time of the first, if they
+	// are contiguous and repeat no offset. It receives all other deliveries individually. Only the queue, the group, the
+	// subscription, the offsets, the counts and the time are set.
+	Delivery func(*StoredDelivery)
+	// Settlement receives the adjacent acknowledgments of a cell as one row, with the time of the last. All send-backs of
+	// a cell become one row, whose range also includes the offsets between them. Lease changes are omitted.
+	Settlement func(*Settlement)
 }
 
 // Copies is a message with the number of its stored copies. Its store time is that of the first copy.

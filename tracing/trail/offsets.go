@@ -56,16 +56,3 @@ func (s Offsets) Split(from, to int64) (in, out []Range) {
 	}
 	return in, out
 }
-
-// Take removes the lowest offsets from s and returns them: at most count offsets, in at most the given number of ranges.
-func (s *Offsets) Take(count int64, ranges int) (taken Offsets) {
-	for len(*s) > 0 && len(taken) < ranges && count > 0 {
-		first := &(*s)[0]
-		r := Range{From: first.From, To: min(first.To, first.From+count)}
-		taken, count, first.From = append(taken, r), count-(r.To-r.From), r.To
-		if r.To == first.To {
-			*s = (*s)[1:]
-		}
-	}
-	return taken
-}

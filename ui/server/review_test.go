@@ -28,8 +28,8 @@ func (p *pastTrail) Past(_ context.Context, from, to int64) (trail.Past, error) 
 	return trail.Past{Coverage: trail.Coverage{FromMicros: from, ToMicros: to, Gaps: p.gaps}}, p.err
 }
 
-func (p *pastTrail) Period(context.Context, trail.HistoryQuery) (trail.Period, error) {
-	return trail.Period{}, nil
+func (p *pastTrail) Period(context.Context, trail.HistoryQuery, trail.PeriodVisitor) (int64, error) {
+	return 0, nil
 }
 
 func (p *pastTrail) CountFailures(_ context.Context, _ trail.HistoryQuery, visit func(*trail.Copies) error) error {

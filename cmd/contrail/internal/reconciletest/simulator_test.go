@@ -59,8 +59,10 @@ func TestMatchesSimulator(t *testing.T) {
 			derived := ship(t, store, rec, seed)
 			for i := range rec.Accounts {
 				a := &rec.Accounts[i]
-				_, statement, all := run(t, store, reconcile.Query{Topic: a.Topic, Group: a.Group, Log: rec.StoredBetween,
-					FromMicros: rec.Start.UnixMicro(), ToMicros: rec.End.UnixMicro()})
+				q := reconcile.Query{Topic: a.Topic, Group: a.Group, Log: rec.StoredBetween,
+					FromMicros: rec.Start.UnixMicro(), ToMicros: rec.End.UnixMicro()}
+				_, statement, all := run(t, store, q)
+				compareReview(t, store, q, all)
 				compare(t, a, statement, all, derived)
 				if !losesLog(seed) {
 					whole.add(a, all)

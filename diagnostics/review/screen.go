@@ -1,0 +1,181 @@
+package review
+
+import (
+	"context"
+	"maps"
+	"sort"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/tracing/trail/fate"
+)
+
+// The screen is one pass over the trail's totals. It decides nothing about any message. It only clears the offsets that
+// cannot have been late or redelivered, so that the records of a calm range are never read.
+
+const (
+	// maxRanges limits the memory of the screen, to about 100 MB.
+	maxRanges = 5_000_000
+	// Each period after the lead-in is sized to have about periodRows rows, but grows by at most a factor of maxGrowth.
+	periodRows = 75_000
+	maxGrowth  = 6
+)
+
+// A queue holds the totals of one queue.
+type queue struct {
+	tallies []trail.Tally // oldest first; none is Whole if it overlaps another
+	stored  trail.Range   // offsets stored in the reviewed range
+	tracks  map[string]*track
+}
+
+// storedSince returns the lowest offset known to have been stored at or after the given time, or end if there is none
+// below end.
+func (q *queue) storedSince(micros, end int64) int64 {
+	i := sort.Search(len(q.tallies), func(i int) bool { return q.tallies[i].FirstMicros >= micros })
+	if i == len(q.tallies) {
+		return end
+	}
+	return min(q.tallies[i].From, end)
+}
+
+// A track holds the totals of one consumer group in one queue.
+type track struct {
+	prompt    trail.Offsets // acknowledged in time
+	delivered trail.Offsets
+	again     trail.Offsets // may have been delivered again in the reviewed range
+	moves     []int64       // when the group's offset was reset
+}
+
+// screen reads the totals from start to end. It shortens the review if it reaches a limit.
+func (r *Review) screen(ctx context.Context, start, end int64) error {
+	deadline := time.Now().Add(r.query.ReplayFor)
+	q := trail.HistoryQuery{Group: r.query.Group}
+	for name := range r.groups {
+		if r.broadcasts(name) {
+			q.Broadcasting = append(q.Broadcasting, name)
+		}
+	}
+	at, length := start, leadIn.Microseconds()
+	for at < end && r.size() < maxRanges && (at == start || time.Now().Before(deadline)) {
+		r.progress(0, screenTo, at-start, end-start)
+		q.FromMicros, q.ToMicros = at, min(at+length, end)
+		rows, err := r.history.Period(ctx, q, trail.PeriodVisitor{Event: r.event, Tally: r.tally, Delivery: r.delivery,
+			Settlement: r.settlement})
+		if err != nil {
+			return err
+		}
+		at, length = q.ToMicros, max(step, floor(min(length*periodRows/max(rows, 1), maxGrowth*length)))
+	}
+	r.ReadToMicros = at
+	if at < end {
+		r.ToMicros = max(min(r.ToMicros, at), r.FromMicros)
+		r.note("too-many-rows", "to", at)
+	}
+	return nil
+}
+
+// size returns the memory of the screen, as a number of ranges.
+func (r *Review) size() (n int) {
+	for _, q := range r.queues {
+		n += 4 * len(q.tallies)
+		for _, t := range q.tracks {
+			n += len(t.prompt) + len(t.delivered) + len(t.again) + len(t.moves)
+		}
+	}
+	return n
+}
+
+func (r *Review) inRange(micros int64) bool { return micros >= r.FromMicros && micros < r.ToMicros }
+
+func (r *Review) event(e *trail.Event) {
+	switch e.Code() {
+	case trail.TopicDeleted: // if it is created again, its offsets start at 0
+		if e.AtMicros >= r.FromMicros && !r.skips("", e.Topic) {
+			r.note("topic-deleted", "topic", e.Topic, "at", e.AtMicros)
+		}
+		maps.DeleteFunc(r.queues, func(ref trail.QueueRef, _ *queue) bool { return ref.Topic == e.Topic })
+		r.recreated[e.Topic] = e.AtMicros
+	case trail.GroupDeleted:
+		r.deleted[e.Group] = e.AtMicros
+	}
+}
+
+// queue returns the queue of a row, creating it if necessary. The queue of a lite topic or of a deleted topic is not
+// kept.
+func (r *Review) queue(ref trail.QueueRef, at int64) *queue {
+	if message.IsLite(ref.QueueID) || at < r.recreated[ref.Topic] {
+		return &queue{tracks: map[string]*track{}}
+	}
+	if r.queues[ref] == nil {
+		r.queues[ref] = &queue{tracks: map[string]*track{}}
+	}
+	return r.queues[ref]
+}
+
+func (r *Review) tally(t *trail.Tally) {
+	inRange := r.inRange(t.FirstMicros)
+	if inRange && !r.skips("", t.Topic) {
+		if r.sent += t.Messages; message.IsLite(t.QueueID) {
+			r.note("lite-topic", "topic", t.Topic)
+		}
+	}
+	q := r.queue(t.QueueRef, t.FirstMicros)
+	if n := len(q.tallies); n > 0 && t.From < q.tallies[n-1].To {
+		t.Whole, q.tallies[n-1].Whole = false, false
+	}
+	if q.tallies = append(q.tallies, *t); inRange && !message.IsTraceTopic(t.Topic) {
+		if q.stored.To == 0 {
+			q.stored.From = t.From
+		}
+		q.stored.To = max(q.stored.To, t.To)
+	}
+}
+
+// track returns a queue, the group's track in that queue and the group's reading of its topic, creating them if
+// necessary.
+func (r *Review) track(ref trail.QueueRef, group string, at int64) (*queue, *track, *reading) {
+	q, key := r.queue(ref, at), reader{group, ref.Topic}
+	if q.tracks[group] == nil {
+		q.tracks[group] = &track{}
+	}
+	if r.readers[key] == nil {
+		r.readers[key] = &reading{since: at}
+	}
+	r.readers[key].since = min(r.readers[key].since, at)
+	return q, q.tracks[group], r.readers[key]
+}
+
+func (r *Review) delivery(d *trail.StoredDelivery) {
+	q, t, reading := r.track(trail.QueueRef{Broker: d.Broker, Topic: d.Topic, QueueID: d.QueueID}, d.Group, d.SentMicros)
+	reading.subscription, reading.delivered = d.Subscription, true
+	if d.SentMicros >= r.deleted[d.Group] {
+		delete(r.deleted, d.Group)
+	}
+	end := d.To
+	if int64(d.Messages)+int64(d.Filtered) < d.To-d.From {
+		end = d.From + 1 // the range of an ordered pop includes messages in flight that it did not return
+	}
+	if r.inRange(d.SentMicros) && d.Messages > 0 && !r.broadcasts(d.Group) && !r.skips(d.Group, r.query.Topic) {
+		repeated, _ := t.delivered.Split(d.From, end)
+		t.again.AddAll(repeated)
+		// A message that is older than the screen may have been delivered before it. Only AgainTo suggests that.
+		t.again.Add(d.From, min(d.AgainTo, q.storedSince(0, end)))
+		if end < d.To && d.Messages > 1 && t.again.Has(d.From) && !r.skips(d.Group, d.Topic) {
+			r.note("ordered-retries", "group", d.Group, "topic", d.Topic)
+		}
+	}
+	t.delivered.Add(d.From, d.To)
+}
+
+func (r *Review) settlement(s *trail.Settlement) {
+	q, t, _ := r.track(trail.QueueRef{Broker: s.Broker, Topic: s.Topic, QueueID: s.QueueID}, s.Group, s.AtMicros)
+	kind := fate.KindOf(s.Outcome)
+	r.settles[s.Group] = r.settles[s.Group] || kind != fate.Began
+	switch kind {
+	case fate.Acknowledged, fate.LeaseExpired:
+		t.prompt.Add(max(q.storedSince(s.AtMicros-r.LateMicros, s.To), s.From), s.To)
+	case fate.Reset, fate.Rewound:
+		t.moves = append(t.moves, s.AtMicros)
+	}
+}
