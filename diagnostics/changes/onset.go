@@ -43,6 +43,7 @@ const (
 	minLevelPoints   = 3   // fewest points that form a level
 	significance     = 30  // reduction in squared error that a split must achieve, in units of the noise's variance
 	minRatio         = 1.5 // smallest ratio between two levels that counts as a change
+	maxCatchUp       = 4   // largest ratio to the earlier peak at which traffic after a pause has merely resumed
 	maxCuts          = 6
 	minShiftMicros   = 20_000 // smallest change in a duration that is reported
 	laterShiftFactor = 1.2    // factor by which a later shift must exceed an earlier one to be chosen
@@ -100,7 +101,8 @@ func largestShift(p *Points, stabilize func(float64) float64, noise float64) Ons
 	bounds := append(append([]int{0}, cuts...), len(y))
 	best, most := 0, 0.0
 	for i := 1; i < len(bounds)-1; i++ {
-		if d := math.Abs(innerMean(y[bounds[i]:bounds[i+1]]) - innerMean(y[bounds[i-1]:bounds[i]])); d > most*laterShiftFactor {
+		if d := math.Abs(innerMean(y[bounds[i]:bounds[i+1]]) - innerMean(y[bounds[i-1]:bounds[i]])); d > most*laterShiftFactor &&
+			!p.intermittent(bounds, i) {
 			best, most = i, d
 		}
 	}
@@ -122,6 +124,23 @@ func largestShift(p *Points, stabilize func(float64) float64, noise float64) Ons
 	}
 	o.UntilMicros = p.recoveryTime(y, bounds, best)
 	return o
+}
+
+// intermittent reports whether the shift at bounds[i] only ends a pause, or starts one like an earlier pause. A group
+// that works in bursts, or whose consumers come and go, has many such shifts, and none of them is when something started.
+func (p *Points) intermittent(bounds []int, i int) bool {
+	earlier, before, after := p.Values[:bounds[i-1]], p.Values[bounds[i-1]:bounds[i]], p.Values[bounds[i]:bounds[i+1]]
+	if innerMean(before) == 0 && len(earlier) > 0 {
+		return innerMean(after) <= maxCatchUp*slices.Max(earlier)
+	}
+	pause, longest := 0, 0
+	for _, v := range p.Values[:bounds[i]] {
+		if pause++; v > 0 {
+			pause = 0
+		}
+		longest = max(longest, pause)
+	}
+	return innerMean(after) == 0 && float64(len(after)) <= minRatio*float64(longest)
 }
 
 // lineFits reports whether a straight line fits y at least as well as two levels that meet at k.

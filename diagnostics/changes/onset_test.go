@@ -37,6 +37,9 @@ func TestLevelOnset(t *testing.T) {
 		{"it falls to a third", [][2]float64{{40, 600}, {20, 200}}, " 40-0"},
 		{"a tenth less", [][2]float64{{40, 60000}, {20, 54000}}, "steady 0-0"},
 		{"a temporary rise", [][2]float64{{20, 600}, {10, 1800}, {30, 600}}, " 20-30"},
+		{"it stops, and catches up", [][2]float64{{20, 600}, {10, 0}, {10, 1800}, {20, 600}}, " 20-30"},
+		{"a surge after a pause", [][2]float64{{20, 60}, {10, 0}, {30, 6000}}, " 30-0"},
+		{"it stops for longer than before", [][2]float64{{20, 100}, {4, 0}, {20, 100}, {20, 1000}, {20, 0}}, " 64-0"},
 		{"a slow rise", [][2]float64{{54, 0}}, "gradual 0-0"},
 	} {
 		for seed := range uint64(50) {
@@ -49,6 +52,18 @@ func TestLevelOnset(t *testing.T) {
 			if got := minutes(Level(p)); got != c.want {
 				t.Errorf("%s, seed %d: %q, want %q", c.name, seed, got, c.want)
 				break
+			}
+		}
+	}
+}
+
+// Whenever one looks at a group that works in bursts, only its first pause can be an onset.
+func TestPausesThatRepeat(t *testing.T) {
+	for _, cycle := range [][]float64{{75, 20, 20, 20, 20, 12, 0, 0, 0}, {32, 32, 0, 0, 0, 0, 0}} {
+		all, first := slices.Repeat(cycle, 12), int64(slices.Index(cycle, 0))
+		for n := minPoints; n <= len(all); n++ {
+			if o := Level(Points{StepMicros: 1, Values: all[:n]}); o.Why == Clear && min(o.Before, o.After) == 0 && o.AtMicros > max(first, minLevelPoints) {
+				t.Errorf("%v, after %d points: %+v", cycle, n, o)
 			}
 		}
 	}
