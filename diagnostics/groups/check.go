@@ -10,11 +10,9 @@ import (
 )
 
 // Check looks for the common problems of a consumer group. The first six items match, in order, those of the consumer
-// diagnosis in hosted RocketMQ services. Items about speed, load and rebalancing are a problem only if a finding says
-// so.
+// diagnosis in hosted RocketMQ services. A condition that package findings judges is a problem only if a finding says so.
 func Check(snap *Snapshot) Report {
-	backlog := BacklogOf(snap)
-	c := checker{snap: snap, g: &snap.Group, flow: FlowOf(snap, &backlog), members: MembersOf(snap), owners: OwnersOf(snap),
+	c := checker{snap: snap, g: &snap.Group, flow: FlowOf(snap), members: MembersOf(snap), owners: OwnersOf(snap),
 		involved: map[string][]string{}, reported: map[*findings.Finding]bool{}}
 	c.r = Report{Group: snap.Group.Name, At: snap.NowMicros / 1000, Online: len(snap.online()) > 0,
 		Consistent: snap.Group.Consistent, SharedIDs: len(snap.Group.SharedIDs) > 0}
@@ -106,6 +104,17 @@ func (c *checker) addDiagnosed(code string, n int64, tab string, measured Senten
 	}
 }
 
+// addObserved adds an item for a condition that the brokers' state shows. It is a problem once the finding with the given
+// code reports it. Until then it may be a restart, a rollout or a job between runs, so the verdict is unknown.
+func (c *checker) addObserved(code, finding string, n int64, tab string, found, next Sentence, members ...string) {
+	f, verdict := c.snap.find(finding), Unknown
+	if f != nil {
+		verdict = Problem
+	}
+	c.add(code, verdict, n, tab, found, next, members...)
+	c.linkFinding(f)
+}
+
 // checkBasics adds the first six items.
 func (c *checker) checkBasics() {
 	n := int64(len(c.snap.online()))
@@ -115,8 +124,7 @@ func (c *checker) checkBasics() {
 	case n == 0 && c.snap.idleByDesign():
 		c.add(ItemOnline, Fine, 0, onMembers, c.lastSeen(), Sentence{})
 	case n == 0:
-		c.add(ItemOnline, Problem, 0, onMembers, c.lastSeen(), newSentence("next-start"))
-		c.linkFinding(c.snap.find(findings.NoConsumers))
+		c.addObserved(ItemOnline, findings.NoConsumers, 0, onMembers, c.lastSeen(), newSentence("next-start"))
 	default:
 		c.fine(ItemOnline, n, onMembers, "check-online")
 	}
@@ -130,16 +138,14 @@ func (c *checker) checkBasics() {
 	}
 	c.fine(ItemConsumers, n, onMembers, "check-consumers", "members", n)
 	if outliers := c.minoritySubscribers(); !c.g.Consistent {
-		c.add(ItemSubscriptions, Problem, int64(len(outliers)), onSubscriptions,
-			newSentence("check-subscriptions-differ", "members", names(outliers)), newSentence("next-subscriptions"), outliers...)
-		c.linkFinding(c.snap.find(findings.SubscriptionsVary))
+		c.addObserved(ItemSubscriptions, findings.SubscriptionsVary, int64(len(outliers)), onSubscriptions,
+			newSentence("check-subscriptions-differ", "members", findings.List(outliers)), newSentence("next-subscriptions"), outliers...)
 	} else {
 		c.fine(ItemSubscriptions, 0, onSubscriptions, "check-subscriptions")
 	}
 	if ids := c.g.SharedIDs; len(ids) > 0 {
-		c.add(ItemClientIDs, Problem, int64(len(ids)), onMembers, newSentence("check-ids-shared", "ids", names(ids)),
-			newSentence("next-ids"), ids...)
-		c.linkFinding(c.snap.find(findings.SharedClientID))
+		c.addObserved(ItemClientIDs, findings.SharedClientID, int64(len(ids)), onMembers,
+			newSentence("check-ids-shared", "ids", findings.List(ids)), newSentence("next-ids"), ids...)
 	} else {
 		c.fine(ItemClientIDs, 0, onMembers, "check-ids")
 	}
@@ -204,7 +210,7 @@ func (c *checker) checkConsumeType() {
 	}
 	slices.Sort(kinds)
 	c.add(ItemConsumeType, Problem, int64(len(of)), onMembers, newSentence("check-type-differs", "types",
-		strings.Join(kinds, ", ")), newSentence("next-type", "members", names(few)), few...)
+		strings.Join(kinds, ", ")), newSentence("next-type", "members", findings.List(few)), few...)
 }
 
 func (c *checker) checkBacklog() {
@@ -218,37 +224,19 @@ func (c *checker) checkBacklog() {
 	case f != nil && f.Code == findings.ConsumerSlow && !f.Severe(): // another item reports it
 		c.fine(ItemBacklog, lag, onQueues, "check-backlog-untimed", "lag", lag)
 	case f.Severe() || lag > 0 && c.snap.isProblem(f):
-		c.add(ItemBacklog, Problem, lag, onQueues, quote(findingTitle, f), quote(findingNext, f), c.furthestBehind()...)
+		c.add(ItemBacklog, Problem, lag, onQueues, quote(findingTitle, f), quote(findingNext, f), f.Consumers...)
 		c.linkFinding(f)
 	case f != nil && !c.snap.isProblem(f):
 		c.add(ItemBacklog, Fine, lag, onQueues, quote(findingTitle, f), quote(findingNext, f))
 		c.linkFinding(f)
 	case lag > 0 && !c.r.Online && c.g.Awaited == 0 && !c.snap.idleByDesign():
-		c.add(ItemBacklog, Problem, lag, onQueues, newSentence("check-backlog-untimed", "lag", lag), newSentence(helpNoConsumer, "lag", lag))
+		c.add(ItemBacklog, Unknown, lag, onQueues, newSentence("check-backlog-untimed", "lag", lag), newSentence(helpNoConsumer, "lag", lag))
 	case lag > 0 && !c.snap.signalsComplete():
 		c.add(ItemBacklog, Unknown, lag, onQueues, newSentence("check-backlog-untimed", "lag", lag), Sentence{})
 	default:
 		c.fine(ItemBacklog, lag, onQueues, "check-no-backlog", "lag", lag)
 	}
 	c.r.Backlog = c.r.Items[len(c.r.Items)-1].Verdict == Problem
-}
-
-// furthestBehind returns the consumers whose queues hold at least twice their share of the backlog.
-func (c *checker) furthestBehind() (ids []string) {
-	held, owners := map[string]int64{}, c.snap.owners()
-	for i := range c.g.Queues {
-		q := &c.g.Queues[i]
-		if id := owners[refOf(q)]; id != "" {
-			held[id] += q.Lag
-		}
-	}
-	for id, n := range held {
-		if n*int64(len(held)) >= 2*c.flow.Lag {
-			ids = append(ids, id)
-		}
-	}
-	slices.Sort(ids)
-	return ids
 }
 
 // listSubscriptions adds each distinct subscription to the report, with its number of consumers.
@@ -278,10 +266,11 @@ func (c *checker) listMembers() {
 	for i := range c.members.List {
 		marks[c.members.List[i].ClientID] = c.members.List[i].Mark
 	}
+	pops := c.snap.shared()
 	for i := range c.g.Members {
 		m := &c.g.Members[i]
 		one := CheckedMember{ClientID: m.ClientID, Addr: m.Addr, Language: m.Language, Version: m.Version,
-			ConsumeType: m.ConsumeType, Pops: c.snap.shared(), Problems: c.involved[m.ClientID], Backlog: lag[m.ClientID],
+			ConsumeType: m.ConsumeType, Pops: pops, Problems: c.involved[m.ClientID], Backlog: lag[m.ClientID],
 			Mark: marks[m.ClientID]}
 		one.Faulted = len(one.Problems) > 0
 		if one.Faulted {

@@ -36,7 +36,7 @@ func (c *checker) checkThreads() {
 	switch {
 	case len(ids) > 0:
 		c.add(ItemThreads, Problem, threads, onMembers, newSentence("check-blocked", "threads", threads, "members",
-			names(ids)), newSentence("next-blocked"), ids...)
+			findings.List(ids)), newSentence("next-blocked"), ids...)
 	case len(waiting) > 0: // a thread that waits for a socket is not blocked on a lock
 		verdict, n := Unknown, inFrame[busiest.Frame]
 		if c.snap.isProblem(f) {
@@ -109,14 +109,11 @@ func (c *checker) checkLateAcks() {
 	if c.snap.NoTrail != "" {
 		measured = c.snap.noTrail("check")
 	} else if n > 0 {
-		measured = newSentence("check-late", "messages", n, "members", names(ids))
+		measured = newSentence("check-late", "messages", n, "members", findings.List(ids))
 	}
 	c.addDiagnosed(ItemLate, n, onMembers, measured, findings.AcksTooLate)
 	c.needsTrail()
 }
-
-// minArrivals is the fewest messages for which the distribution over the queues is reported.
-const minArrivals = 50
 
 // checkWork looks for idle consumers, slow consumers and hot queues.
 func (c *checker) checkWork() {
@@ -145,11 +142,11 @@ func (c *checker) checkWork() {
 	switch hot := c.snap.find(findings.HotQueue); {
 	case hot == nil && c.snap.NoTrail != "":
 		c.add(ItemHotQueue, Unknown, 0, onQueues, c.snap.noTrail("check"), Sentence{})
-	case hot == nil && f.messagesIn < minArrivals:
-		c.unknown(ItemHotQueue, onQueues, "check-hot-few", "messages", f.messagesIn)
+	case hot == nil && f.arrived < findings.EnoughMessages:
+		c.unknown(ItemHotQueue, onQueues, "check-hot-few", "messages", f.arrived)
 	default:
 		c.addDiagnosed(ItemHotQueue, int64(100*f.HotShare), onQueues, newSentence("check-spread", "topic", f.Hot.Topic,
-			"queue", f.Hot.QueueID, "share", f.HotShare, "time", f.SpanMicros), findings.HotQueue)
+			"queue", f.Hot.QueueID, "share", f.HotShare, "time", f.arrivedMicros), findings.HotQueue)
 	}
 }
 
@@ -187,18 +184,14 @@ func (c *checker) checkClients() {
 		m := &c.g.Members[i]
 		versions[m.Language+" "+m.Version]++
 	}
-	var all []string
-	for v := range versions {
-		all = append(all, v)
-	}
-	slices.Sort(all)
+	all := slices.Sorted(maps.Keys(versions))
 	switch {
 	case len(all) == 0:
 		c.unknown(ItemVersions, onMembers, "check-nobody")
 	case len(all) == 1:
 		c.fine(ItemVersions, 1, onMembers, "check-version", "versions", all[0])
 	default:
-		c.fine(ItemVersions, int64(len(all)), onMembers, "check-versions", "versions", names(all), "count", len(all))
+		c.fine(ItemVersions, int64(len(all)), onMembers, "check-versions", "versions", findings.List(all), "count", len(all))
 	}
 	c.checkClocks()
 }

@@ -55,9 +55,20 @@ func TestCheck(t *testing.T) {
 				snap.Group.Queues[i].Lag = 0
 			}
 			snap.Group.LagMessages = 0
-		}, []string{ItemOnline}, []string{ItemConsumers, ItemSubscriptions, ItemClientIDs, ItemConsumeType, ItemThreads,
+		}, nil, []string{ItemOnline, ItemConsumers, ItemSubscriptions, ItemClientIDs, ItemConsumeType, ItemThreads,
 			ItemSlow, ItemVersions, ItemClocks}},
+		{"messages wait for a consumer", func(snap *Snapshot) {
+			snap.Group.Members, snap.Group.Online = nil, false
+			f := finding(findings.NoConsumers, "start-consumers")
+			f.Kind, f.Severity = findings.KindPace, findings.Critical
+			snap.withFindings(f)
+		}, []string{ItemOnline, ItemBacklog}, []string{ItemConsumers, ItemSubscriptions, ItemClientIDs, ItemConsumeType, ItemThreads,
+			ItemSlow, ItemVersions, ItemClocks}},
+		{"a rollout that no finding reports yet", func(snap *Snapshot) {
+			snap.SelfReports, snap.Group.Consistent, snap.Group.SharedIDs = told, false, []string{"m1"}
+		}, nil, []string{ItemSubscriptions, ItemClientIDs}},
 		{"consumers that differ in everything", func(snap *Snapshot) {
+			snap.withFindings(finding(findings.SubscriptionsVary, "align-subscriptions"), finding(findings.SharedClientID, "set-instance-names"))
 			m := &snap.Group.Members[3]
 			m.Subscriptions = []inspect.Subscription{{Topic: "orders", Type: "TAG", Expression: "paid"}}
 			m.ConsumeType, m.Version = "CONSUME_ACTIVELY", "V4_9_4"
@@ -82,6 +93,9 @@ func TestCheck(t *testing.T) {
 			}
 			if got := found(&r, Problem); !slices.Equal(got, c.problems) || r.Problems != len(got) {
 				t.Errorf("got problems %q, want %q", got, c.problems)
+			}
+			if g := &snap.Group; r.Online != g.Online || r.Consistent != g.Consistent || r.SharedIDs != (g.SharedIDs != nil) {
+				t.Errorf("online is %t, consistent %t and shared IDs %t", r.Online, r.Consistent, r.SharedIDs)
 			}
 			if got := found(&r, Unknown); !slices.Equal(got, c.unknown) {
 				t.Errorf("got unknown items %q, want %q", got, c.unknown)

@@ -5,8 +5,8 @@
 // These are evidence only. A healthy past hides a recent change in any statistic over a range, so causes and advice
 // come from package findings, and a [Sentence] that states one quotes a finding.
 //
-// The package does report what signals cannot show: unreadable queues, missing topics, starved priorities, idle
-// consumers, blocked ordered queues, blocked threads, wrong clocks and inconsistent settings. [Check] lists all of it.
+// The package itself reports only mistakes that no finding covers: unreadable queues, missing topics, starved priorities,
+// idle consumers, threads that wait for a lock, wrong clocks and mixed consume types. [Check] lists them with the findings.
 //
 // All functions are pure, and the caller supplies the time. Text is rendered from groups.yaml in package catalog.
 package groups

@@ -48,6 +48,16 @@ func (snap *Snapshot) pace() *findings.Finding {
 	return nil
 }
 
+// busy reports whether the group has been behind, with the same consumers, for the whole time that its summary covers.
+// Complete signals rule out a gap or a broker stall in that time.
+func (snap *Snapshot) busy() bool {
+	f, from := snap.pace(), snap.Diagnosis.Coverage.ToMicros-findings.Window.Microseconds()
+	if f == nil || !f.Saturated() || snap.Diagnosis.Summary == nil || !snap.signalsComplete() {
+		return false
+	}
+	return !slices.ContainsFunc(snap.Work.Changes, func(e trail.Event) bool { return e.AtMicros > from })
+}
+
 // isProblem reports whether the check counts a finding, which may be nil, as a problem. A notice counts if the group has
 // a history or a deadline that makes it unusual, unless an operator has caused it.
 func (snap *Snapshot) isProblem(f *findings.Finding) bool {
@@ -108,7 +118,7 @@ func Blame(f *findings.Finding) (s Sentence, ok bool) {
 	default:
 		return s, false
 	}
-	s.Values["members"] = names(f.Consumers)
+	s.Values["members"] = findings.List(f.Consumers)
 	return s, true
 }
 
@@ -128,10 +138,13 @@ func MembersOf(snap *Snapshot) Members {
 			}
 		}
 	}
-	idle := 0
+	idle, busy := 0, snap.busy()
 	for i := range out.List {
 		m := &out.List[i]
 		m.Mark = blamed[m.ClientID]
+		if busy || m.Mark == Slow || m.Mark == Loaded {
+			m.Pace = snap.paceOf(m.ClientID)
+		}
 		if m.Mark == "" && m.Online && m.Queues == 0 && snap.NowMicros/1000-m.ConnectedAt > findings.JoinWithin.Milliseconds() {
 			m.Mark = Idle
 			idle++
@@ -144,8 +157,26 @@ func MembersOf(snap *Snapshot) Members {
 	return out
 }
 
+// paceOf returns the time between two messages that a consumer completes. It returns 0 unless the consumer holds a message
+// for at least that long, because it is otherwise idle in between.
+func (snap *Snapshot) paceOf(client string) int64 {
+	if s := snap.Diagnosis.Summary; s != nil {
+		for _, c := range s.Consumers {
+			if c.ClientID == client && c.Completions*float64(c.HoldAtLeastMicros) >= float64(second) {
+				return int64(float64(second) / c.Completions)
+			}
+		}
+	}
+	return 0
+}
+
+// idle describes n consumers without a queue. Those beyond the largest number of queues in a topic stay idle.
 func (snap *Snapshot) idle(n int) Sentence {
-	return newSentence("members-idle", "idle", n, "members", len(snap.online()), "queues", snap.queuesOfTopic())
+	most := 0
+	for _, t := range snap.topicBacklogs() {
+		most = max(most, t.queues)
+	}
+	return newSentence("members-idle", "idle", n, "members", len(snap.online()), "queues", most)
 }
 
 // Codes of the summaries that rule out a slow consumer.

@@ -21,7 +21,7 @@ func (snap *Snapshot) withFindings(found ...findings.Finding) *Snapshot {
 		s.Consumers = append(s.Consumers, findings.ConsumerSummary{ClientID: id, Completions: 20,
 			HoldAtMostMicros: 20 * ms})
 	}
-	snap.Diagnosis = Diagnosis{Findings: found, Summary: s, Coverage: findings.Coverage{Complete: true}}
+	snap.Diagnosis = Diagnosis{Findings: found, Summary: s, Coverage: findings.Coverage{ToMicros: snap.NowMicros, Complete: true}}
 	return snap
 }
 
@@ -50,10 +50,7 @@ func slowSnapshot() *Snapshot {
 		worker{id: "m1", queue: 1, micros: 3 * second, threads: 99, every: 100 * ms, pops: true})
 }
 
-func helpOf(snap *Snapshot) Help {
-	backlog := BacklogOf(snap)
-	return HelpOf(snap, FlowOf(snap, &backlog))
-}
+func helpOf(snap *Snapshot) Help { return HelpOf(snap, FlowOf(snap)) }
 
 func TestOnlyFindingsNameCauses(t *testing.T) {
 	for _, c := range []struct {

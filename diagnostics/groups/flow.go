@@ -1,9 +1,12 @@
 package groups
 
 import (
+	"cmp"
+	"maps"
 	"math"
 	"slices"
 
+	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -27,67 +30,50 @@ type Flow struct {
 	// SpanMicros is the time that the rates cover. It is 0 if they are unknown.
 	SpanMicros int64 `json:"spanMicros"`
 	// Busy reports that the group was behind throughout that time, so the acknowledgment rate is its capacity.
-	Busy       bool `json:"busy"`
-	messagesIn int64
-	topic      string
-	lagOfQueue map[trail.QueueRef]int64
-	arrivals   map[trail.QueueRef]int64
+	Busy bool `json:"busy"`
+
+	arrived, arrivedMicros int64 // the messages from which HotShare is computed, and the time in which they arrived
 }
 
 // flowSpan is how far back from the end of the range the rates are measured.
 const flowSpan = 5 * 60 * second
 
-// FlowOf measures the group's arrival and acknowledgment rates.
-func FlowOf(snap *Snapshot, b *Backlog) (f Flow) {
-	f.Lag = snap.Group.LagMessages
-	f.lagOfQueue, f.arrivals = map[trail.QueueRef]int64{}, map[trail.QueueRef]int64{}
-	lagOf, queuesOf := map[string]int64{}, map[string]int{}
-	for i := range snap.Group.Queues {
-		q := &snap.Group.Queues[i]
-		if isRetry(q.Topic) || !subscribes(&snap.Group, q.Topic) || q.Stranded != "" {
-			continue
-		}
-		f.lagOfQueue[refOf(q)] = q.Lag
-		lagOf[q.Topic] += q.Lag
-		queuesOf[q.Topic]++
-	}
-	for topic, n := range queuesOf {
-		better := lagOf[topic] > lagOf[f.topic] || lagOf[topic] == lagOf[f.topic] && n > f.Queues
-		if f.topic == "" || better || lagOf[topic] == lagOf[f.topic] && n == f.Queues && topic < f.topic {
-			f.topic, f.Queues = topic, n
+// FlowOf measures the group's arrival and acknowledgment rates. Those of a busy group come from the ledger, because the
+// trail may have gaps, and its longer span may start before the group fell behind.
+func FlowOf(snap *Snapshot) Flow {
+	f := Flow{Lag: snap.Group.LagMessages}
+	var largest topicBacklog
+	for _, t := range snap.topicBacklogs() {
+		if cmp.Or(cmp.Compare(t.lag, largest.lag), t.queues-largest.queues) > 0 {
+			largest = t
 		}
 	}
-	if snap.NoTrail != "" || snap.StepMicros <= 0 {
-		return f
+	f.Queues = largest.queues
+	if snap.NoTrail == "" && snap.StepMicros > 0 {
+		f.measure(snap)
 	}
-	f.measure(snap, b)
+	if s := snap.Diagnosis.Summary; snap.busy() {
+		f.Busy, f.In, f.Out, f.SpanMicros = true, s.Arrivals, s.Completions, findings.Window.Microseconds()
+	}
 	return f
 }
 
-// measure computes the rates over whole steps, because the newest step is still being written. If the group has been
-// behind for long enough, only that time counts, because the rates then show its capacity.
-func (f *Flow) measure(snap *Snapshot, b *Backlog) {
+// measure computes the rates over whole steps, because the newest step is still being written.
+func (f *Flow) measure(snap *Snapshot) {
 	step := snap.StepMicros
 	to := snap.ToMicros / step * step
 	from := max((snap.FromMicros+step-1)/step*step, min(to-flowSpan, to-3*step))
 	from = max(from, min(firstArrival(snap.Work.Arrived, from), to-3*step)) // skip the time before the first message
-	nextStep := func(at int64) int64 { return (at + step - 1) / step * step }
-	behind := max(f.behindSince(b, from, to, step), nextStep(snap.changedAt())) // capacity changes with the consumers
-	if whole := snap.uninterrupted(behind, to, nextStep); to-whole >= max(busyMicros, 2*step) {
-		from, f.Busy = whole, true
-	}
 	if to <= from {
 		return
 	}
-	read := step
-	if snap.Work.SliceMicros > 0 {
-		read = snap.Work.SliceMicros
-	}
-	f.SpanMicros = (to - from) / step * read
+	f.SpanMicros = (to - from) / step * cmp.Or(snap.Work.SliceMicros, step)
+	f.arrivedMicros = f.SpanMicros
+	arrivals := map[trail.QueueRef]int64{}
 	for _, a := range snap.Work.Arrived {
 		if a.AtMicros >= from && a.AtMicros < to && !isRetry(a.Topic) {
-			f.arrivals[a.QueueRef] += a.To - a.From
-			f.messagesIn += a.To - a.From
+			arrivals[a.QueueRef] += a.To - a.From
+			f.arrived += a.To - a.From
 		}
 	}
 	out := uint64(0)
@@ -97,22 +83,17 @@ func (f *Flow) measure(snap *Snapshot, b *Backlog) {
 		}
 	}
 	seconds := float64(f.SpanMicros) / float64(second)
-	f.In, f.Out = float64(f.messagesIn)/seconds, float64(out)/seconds
-	f.hottest()
-}
-
-// changedAt returns when a consumer last joined, left or connected before the end of the range, in microseconds, or 0
-// if that is unknown. Connection times reveal a broker restart before the trail does.
-func (snap *Snapshot) changedAt() (at int64) {
-	if n := len(snap.Work.Changes); n > 0 {
-		at = snap.Work.Changes[n-1].AtMicros
+	f.In, f.Out = float64(f.arrived)/seconds, float64(out)/seconds
+	if f.arrived == 0 {
+		return
 	}
-	for i := range snap.Group.Members {
-		if connected := snap.Group.Members[i].ConnectedAt * 1000; connected <= snap.ToMicros || snap.Current() {
-			at = max(at, connected)
-		}
+	f.Hot = slices.MaxFunc(slices.Collect(maps.Keys(arrivals)), func(a, b trail.QueueRef) int {
+		return cmp.Or(cmp.Compare(arrivals[a], arrivals[b]), trail.CompareQueues(b, a))
+	})
+	f.HotShare = float64(arrivals[f.Hot]) / float64(f.arrived)
+	if f.Lag > 0 {
+		f.HotLag = float64(snap.lagOf(f.Hot)) / float64(f.Lag)
 	}
-	return at
 }
 
 func firstArrival(all []trail.ArrivedStep, from int64) int64 {
@@ -123,45 +104,4 @@ func firstArrival(all []trail.ArrivedStep, from int64) int64 {
 		}
 	}
 	return first
-}
-
-// busyMicros is how long a group must be behind before its rates are taken as its capacity.
-const busyMicros = 30 * second
-
-// behindSince returns the start of the most recent run of steps with a significant backlog.
-func (f *Flow) behindSince(b *Backlog, from, to, step int64) int64 {
-	since := to
-	for i := len(b.At) - 1; i >= 0; i-- {
-		switch at := b.At[i]; {
-		case at > to:
-		case at-step < from || b.Messages[i] <= max(fewMessages, f.Lag/10):
-			return since
-		default:
-			since = at - step
-		}
-	}
-	return since
-}
-
-// fewMessages is the largest backlog that is ignored.
-const fewMessages = 10
-
-func (f *Flow) hottest() {
-	refs := make([]trail.QueueRef, 0, len(f.arrivals))
-	for ref := range f.arrivals {
-		refs = append(refs, ref)
-	}
-	slices.SortFunc(refs, trail.CompareQueues)
-	most := int64(0)
-	for _, ref := range refs {
-		if n := f.arrivals[ref]; n > most {
-			most, f.Hot = n, ref
-		}
-	}
-	if f.messagesIn > 0 {
-		f.HotShare = float64(most) / float64(f.messagesIn)
-	}
-	if f.Lag > 0 {
-		f.HotLag = float64(f.lagOfQueue[f.Hot]) / float64(f.Lag)
-	}
 }

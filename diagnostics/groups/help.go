@@ -46,7 +46,7 @@ func HelpOf(snap *Snapshot, f Flow) Help {
 		h.CaughtUp = int64(float64(f.Lag) / (s.Completions - s.Arrivals) * float64(second))
 	}
 	h.Answer = h.summarize(snap, behind)
-	if hot, ok := snap.HotQueue(); ok && snap.HotKey.Share >= 0.5 {
+	if hot, ok := snap.HotQueue(); ok && findings.BigChange*snap.HotKey.Share >= 1 { // the share that makes a queue hot
 		h.Notes = append(h.Notes, newSentence("help-hot-key-share", "topic", hot.Topic, "queue", hot.QueueID,
 			"key", snap.HotKey.Key, "share", snap.HotKey.Share))
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -30,49 +31,38 @@ func (snap *Snapshot) spare(n int) *Snapshot {
 	return snap
 }
 
-// silent removes the arrivals and acks between two times, given in seconds from the start.
-func (snap *Snapshot) silent(from, to int64) *Snapshot {
-	within := func(at int64) bool { return at >= start+from*second && at < start+to*second }
-	snap.Work.Arrived = slices.DeleteFunc(snap.Work.Arrived, func(a trail.ArrivedStep) bool { return within(a.AtMicros) })
-	snap.Work.Settled = slices.DeleteFunc(snap.Work.Settled, func(s trail.SettledStep) bool { return within(s.AtMicros) })
-	return snap
-}
-
 func (snap *Snapshot) gap(from, to int64) *Snapshot {
 	snap.Work.Holes = append(snap.Work.Holes, trail.Shipped{Source: trail.SourceLog, Broker: snap.Group.Queues[0].Broker,
 		FromMicros: start + from*second, ToMicros: start + to*second})
 	return snap
 }
 
-func (snap *Snapshot) stall(from, to int64) *Snapshot {
-	snap.Work.Stalls = append(snap.Work.Stalls, trail.Stall{From: start + from*second, To: start + to*second})
-	return snap
-}
-
 // If Flow.Busy is set, the rates stand for the group's capacity, so they must exclude gaps, stalls and rebalances.
 func TestRatesOfABusyGroup(t *testing.T) {
-	slow := func() *Snapshot { return run(300, workers(4, worker{micros: 100 * ms, threads: 1, every: 50 * ms})...) }
-	joined, elsewhere := slow(), slow().gap(240, 300).gap(240, 300)
-	joined.Work.Changes = []trail.Event{{AtMicros: joined.ToMicros - 20*second, Client: "m3"}}
-	elsewhere.Work.Holes[0].Source, elsewhere.Work.Holes[1].Broker = "notes", "another"
 	for name, c := range map[string]struct {
-		look *Snapshot
-		busy bool
+		change func(*Snapshot, *findings.Finding)
+		busy   bool
 	}{
-		"behind all the time":                {slow(), true},
-		"a consumer just joined":             {joined, false},
-		"a recent gap":                       {slow().silent(240, 300).gap(240, 300), false},
-		"an earlier gap":                     {slow().silent(100, 200).gap(100, 200), true},
-		"gaps in other sources":              {elsewhere, true},
-		"a recent stall":                     {slow().silent(190, 290).stall(190, 290), false},
-		"an earlier stall":                   {slow().silent(100, 200).stall(100, 200), true},
-		"a stall after a gap":                {slow().silent(250, 290).gap(250, 260).stall(265, 290), false},
-		"a short stall after an earlier one": {slow().silent(100, 200).stall(100, 200).stall(295, 296), true},
+		"behind all the time": {func(*Snapshot, *findings.Finding) {}, true},
+		"no trail":            {func(snap *Snapshot, _ *findings.Finding) { snap.NoTrail = "connection refused" }, true},
+		"a consumer just joined": {func(snap *Snapshot, _ *findings.Finding) {
+			snap.Work.Changes = []trail.Event{{AtMicros: snap.ToMicros - 20*second, Client: "m3"}}
+		}, false},
+		"a recent gap or stall": {func(snap *Snapshot, _ *findings.Finding) { snap.Diagnosis.Coverage.Complete = false }, false},
+		"behind for a moment":   {func(_ *Snapshot, f *findings.Finding) { f.Values["age"] = fmt.Sprint(20 * second) }, false},
+		"hung":                  {func(_ *Snapshot, f *findings.Finding) { f.Code = findings.GroupHung }, false},
+		"no finding":            {func(snap *Snapshot, _ *findings.Finding) { snap.Diagnosis.Findings = nil }, false},
 	} {
-		b := BacklogOf(c.look)
-		f := FlowOf(c.look, &b)
-		if f.Busy != c.busy || c.busy && (math.Abs(f.In-80) > 1 || math.Abs(f.Out-40) > 1) {
+		snap := behindSnapshot().withFindings(finding(findings.Overloaded, "add-capacity"))
+		d := &snap.Diagnosis
+		d.Findings[0].Values["age"], d.Summary.Completions = fmt.Sprint(150*second), 40
+		d.Summary.Consumers[0].Completions, d.Summary.Consumers[0].HoldAtLeastMicros = 10, 150*second
+		c.change(snap, &d.Findings[0])
+		if f := FlowOf(snap); f.Busy != c.busy || math.Abs(f.In-80) > 1 || math.Abs(f.Out-40) > 1 {
 			t.Errorf("%s: %+v", name, f)
+		}
+		if always, idle := member(snap, "m0").Pace, member(snap, "m1").Pace; (always == 100*ms) != c.busy || idle != 0 {
+			t.Errorf("%s: the paces are %d and %d", name, always, idle)
 		}
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/diagnostics/findings"
+	"github.com/contrailmq/contrail/diagnostics/ledger"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -79,7 +81,7 @@ type Members struct {
 
 // measure returns each consumer's figures for the range.
 func measure(snap *Snapshot) []Member {
-	t := tally{snap: snap, at: map[string]int{}, holders: holdersOf(snap)}
+	t := tally{snap: snap, at: map[string]int{}}
 	for i := range snap.Group.Members {
 		t.addOnline(&snap.Group.Members[i])
 	}
@@ -99,7 +101,10 @@ func measure(snap *Snapshot) []Member {
 	for i := range snap.Work.Members {
 		t.addRates(&snap.Work.Members[i])
 	}
-	t.addHoldTimes(inFlightByOwner(snap.Group.Queues, owners))
+	t.addHoldTimes()
+	if snap.Current() {
+		t.countInFlight(owners)
+	}
 	for i := range snap.Work.Reported {
 		t.addReported(&snap.Work.Reported[i])
 	}
@@ -116,10 +121,9 @@ func measure(snap *Snapshot) []Member {
 
 // A tally collects the measurements of each consumer.
 type tally struct {
-	snap    *Snapshot
-	list    []Member
-	at      map[string]int
-	holders map[string]*holder
+	snap *Snapshot
+	list []Member
+	at   map[string]int
 }
 
 func (t *tally) member(id string) *Member {
@@ -162,55 +166,49 @@ func (t *tally) addRates(w *trail.MemberWork) {
 	m.Retries, m.Failed = int64(w.Again), int64(w.SentBack)
 }
 
-// addHoldTimes adds the messages in flight and the hold times. now holds the brokers' current counts of messages in
-// flight, by client ID. If the range is current, they replace the trail's counts for consumers that own queues.
-func (t *tally) addHoldTimes(now map[string]int64) {
-	for id, h := range t.holders {
-		i, ok := t.at[id]
-		if !ok {
+const acknowledged = "acknowledged"
+
+// addHoldTimes replays the sample through the ledger, and adds the hold times and the messages in flight at its end.
+func (t *tally) addHoldTimes() {
+	w, pops, holds := &t.snap.Work, t.snap.popped(), map[string][]ledger.Hold{}
+	consumers := ledger.Replay(w.Deliveries, w.Settlements, pops, func(client string, h ledger.Hold, s *trail.Settlement) {
+		if !delayedByStall(w.Stalls, s.AtMicros-h.AtMost/h.Samples, s.AtMicros) {
+			holds[client] = append(holds[client], h)
+		}
+	})
+	for id, i := range t.at {
+		m, c, how := &t.list[i], consumers[id], HowCommits
+		if pops(id) {
+			how = HowExact
+		}
+		if m.Held = timeOf(how, holds[id]); c == nil {
 			continue
 		}
-		m := &t.list[i]
-		m.Expired, m.LastAck = h.Flow.Lapsed, h.lastAck
-		if len(h.exact) > 0 {
-			m.Held = timeOf(h.exact)
-		} else {
-			m.Held = timeOfCommits(h.until, h.observations)
-		}
-		if !m.Online || h.InFlight == 0 {
-			continue
-		}
-		m.InFlight = h.InFlight
-		if h.OldestMicros > 0 {
-			m.Oldest = max(1, t.snap.ToMicros-max(h.OldestMicros, t.snap.connectedBefore(m)))
+		m.Expired = c.Flow.Lapsed
+		if m.Online && c.InFlight > 0 {
+			m.InFlight, m.Oldest = c.InFlight, max(1, t.snap.ToMicros-max(c.OldestMicros, t.snap.connectedBefore(m)))
 		}
 	}
-	defer t.setPace()
-	if !t.snap.Current() {
-		return
-	}
-	for i := range t.list {
-		m := &t.list[i]
-		if m.Queues < 0 {
-			continue
-		}
-		m.InFlight = now[m.ClientID]
-		if m.InFlight == 0 {
-			m.Oldest = 0
+	for _, s := range w.Settlements {
+		if i, ok := t.at[s.Client]; ok && s.Outcome == acknowledged {
+			t.list[i].LastAck = s.AtMicros
 		}
 	}
 }
 
-// setPace sets the pace of consumers that always have a message to process.
-func (t *tally) setPace() {
+// countInFlight replaces the trail's counts of messages in flight with the brokers' current ones, for the consumers that
+// own queues.
+func (t *tally) countInFlight(owners map[trail.QueueRef]string) {
+	now := map[string]int64{}
+	for i := range t.snap.Group.Queues {
+		q := &t.snap.Group.Queues[i]
+		now[owners[refOf(q)]] += q.InFlight
+	}
 	for i := range t.list {
-		m := &t.list[i]
-		if m.Held.How == "" && m.InFlight > 0 && m.Acknowledged > 0 && m.Oldest >= 2*maxCommitInterval {
-			// It is still processing messages from before the sample, so the age of its oldest one is a lower bound.
-			m.Held = Time{How: HowCommits, Low: m.Oldest, Median: m.Oldest, Messages: 1}
-		}
-		if m.InFlight > 0 && m.Held.Low >= maxCommitInterval && m.Acknowledged > 0 {
-			m.Pace = int64(float64(second) / m.Acknowledged)
+		if m := &t.list[i]; m.Queues >= 0 {
+			if m.InFlight = now[m.ClientID]; m.InFlight == 0 {
+				m.Oldest = 0
+			}
 		}
 	}
 }
@@ -218,7 +216,7 @@ func (t *tally) setPace() {
 // addReported adds the processing times from a client's own trace. Traces use a different client ID, so they are
 // matched by address, and ignored if several consumers match.
 func (t *tally) addReported(r *trail.ReportedWork) {
-	if r.Messages < minForMedian {
+	if r.Messages < findings.FewMessages {
 		return
 	}
 	found := -1

@@ -56,7 +56,7 @@ func TestRefetchKeepsMessageAge(t *testing.T) {
 }
 
 // If a consumer holds its messages for longer than the range, the range has no message with both a delivery and an
-// ack.
+// ack. Only the age of its oldest message is known.
 func TestMessagesOlderThanTheRange(t *testing.T) {
 	all := append(workers(2, worker{micros: 20 * ms, threads: 20, every: 100 * ms}),
 		worker{id: "late", queue: 2, micros: 3 * second, threads: 1, every: 100 * ms})
@@ -66,7 +66,7 @@ func TestMessagesOlderThanTheRange(t *testing.T) {
 		func(d trail.Delivery) bool { return d.SentMicros < snap.Work.SampleMicros })
 	snap.Work.Settlements = slices.DeleteFunc(snap.Work.Settlements,
 		func(s trail.Settlement) bool { return s.AtMicros < snap.Work.SampleMicros })
-	if got := member(snap, "late"); got.Held.Low < 2*maxCommitInterval || got.Pace < 2*second {
+	if got := member(snap, "late"); got.Held.How != "" || got.Oldest < 190*second {
 		t.Errorf("%+v", got)
 	}
 }
@@ -111,13 +111,20 @@ func TestAGroupThatMovedToGRPC(t *testing.T) {
 func TestQuietGRPCGroupIsNotIdle(t *testing.T) {
 	snap := run(300, workers(3, worker{every: 1000 * second, pops: true})...)
 	snap.Work = trail.GroupWork{}
-	for i := range snap.Group.Members {
-		snap.Group.Members[i].Version = "5.1.4"
-	}
 	for i := range snap.Group.Queues {
 		snap.Group.Queues[i].Client, snap.Group.Queues[i].LastPull = "m0", snap.ToMicros/1000
 	}
 	if got := MembersOf(snap); len(got.Notes) != 0 || got.List[0].Mark != "" {
+		t.Errorf("%+v", got)
+	}
+}
+
+// Remoting consumers that the broker has switched to pop look like pull consumers in their heartbeats.
+func TestRemotingConsumersInPopMode(t *testing.T) {
+	snap := run(60, worker{id: "a", micros: 20 * ms, every: 250 * ms, pops: true}).spare(1)
+	snap.Group.Members[0].Protocol, snap.Group.Members[1].Protocol, snap.Work.Members[0].Protocol = "remoting", "remoting", "remoting"
+	snap.Group.Queues[0].LastPull, snap.PopMode = snap.ToMicros/1000, true
+	if got := MembersOf(snap); len(got.Notes) != 0 || got.List[0].Held.How != HowExact || got.List[0].Held.Median != 20*ms {
 		t.Errorf("%+v", got)
 	}
 }
@@ -163,13 +170,13 @@ func TestAcknowledgementsDuringAStallAreNotTimed(t *testing.T) {
 // Commits that a stalled broker delayed do not count toward the consumer's time either.
 func TestCommitsDuringAStallAreNotTimed(t *testing.T) {
 	snap := run(60, worker{id: "a", micros: 3000 * ms, every: 1000 * ms, threads: 8})
-	if h := holdersOf(snap)["a"]; len(h.until) == 0 || len(h.observations) == 0 {
+	if h := member(snap, "a").Held; h.How != HowCommits {
 		t.Fatalf("without a stall: %+v", h)
 	}
 	for at := start; at < snap.ToMicros; at += second {
 		snap.Work.Stalls = append(snap.Work.Stalls, trail.Stall{From: at, To: at + second})
 	}
-	if h := holdersOf(snap)["a"]; len(h.until)+len(h.observations) > 0 || h.lastAck == 0 {
+	if h := member(snap, "a"); h.Held.Messages > 0 || h.LastAck == 0 {
 		t.Errorf("with constant stalls: %+v", h)
 	}
 }

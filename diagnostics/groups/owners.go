@@ -6,6 +6,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/diagnostics/findings"
+	"github.com/contrailmq/contrail/diagnostics/ledger"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -50,8 +51,7 @@ type Span struct {
 const (
 	// MaxOwnedQueues limits the queues in Owners.
 	MaxOwnedQueues = 64
-	maxSpans       = 200        // per queue; the newest are kept
-	minGap         = 2 * second // shorter gaps are normal during a rebalance
+	maxSpans       = 200 // per queue; the newest are kept
 )
 
 // OwnersOf reconstructs the ownership history of each queue.
@@ -75,12 +75,9 @@ func OwnersOf(snap *Snapshot) Owners {
 	for _, a := range snap.Work.Arrived {
 		h.arrived[a.QueueRef] = append(h.arrived[a.QueueRef], a)
 	}
-	pops := map[string]bool{} // earlier pop consumers owned no queues
-	for i := range snap.Work.Members {
-		pops[snap.Work.Members[i].Client] = snap.Work.Members[i].Protocol == byGRPC
-	}
+	pops := snap.popped() // earlier pop consumers owned no queues
 	owned := slices.DeleteFunc(slices.Clone(snap.Work.Taken),
-		func(t trail.TakenStep) bool { return t.Client == "" || pops[t.Client] })
+		func(t trail.TakenStep) bool { return t.Client == "" || pops(t.Client) })
 	for _, taken := range byQueue(owned) {
 		if !isRetry(taken[0].Topic) {
 			out.Queues = append(out.Queues, h.queue(taken))
@@ -127,12 +124,7 @@ type history struct {
 }
 
 func (h *history) queue(taken []trail.TakenStep) QueueOwners {
-	out := QueueOwners{Queue: taken[0].QueueRef}
-	for i := range h.snap.Group.Queues {
-		if q := &h.snap.Group.Queues[i]; refOf(q) == out.Queue {
-			out.Lag = q.Lag
-		}
-	}
+	out := QueueOwners{Queue: taken[0].QueueRef, Lag: h.snap.lagOf(taken[0].QueueRef)}
 	last, end := Span{}, int64(0) // end is one past the highest delivered offset
 	for _, t := range taken {
 		if t.Client != last.Client || h.leftWithin(last.Client, last.ToMicros, t.FirstMicros) > 0 {
@@ -155,7 +147,7 @@ func (q *QueueOwners) endSpan(h *history, last Span, end, next int64) {
 	q.Spans = append(q.Spans, last)
 	if first, waiting := h.countWaiting(q.Queue, end, next); waiting > 0 {
 		from := max(first, last.ToMicros)
-		if next-from >= minGap {
+		if next-from >= ledger.Step.Microseconds() { // arrivals are not timed more finely
 			q.Spans = append(q.Spans, Span{FromMicros: from, ToMicros: next, Waiting: waiting})
 		}
 	}

@@ -6,21 +6,19 @@ import (
 	"strings"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/diagnostics/ledger"
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 )
 
-// minWait is the shortest wait of a low-priority message that is reported, in microseconds.
-const minWait = second
-
 // overtaken returns a sentence about the priority that has waited longest while the trail shows deliveries of higher
-// ones. The sentence is empty if there is none, or if the range is in the past.
+// ones. The sentence is empty if none has waited for a step of the ledger, or if the range is in the past.
 func overtaken(snap *Snapshot) Sentence {
 	if !snap.Current() {
 		return Sentence{}
 	}
 	var waiting []*inspect.GroupQueue
 	for i := range snap.Group.Queues {
-		if q := &snap.Group.Queues[i]; q.ReadySince > 0 && snap.NowMicros-q.ReadySince*1000 >= minWait {
+		if q := &snap.Group.Queues[i]; q.ReadySince > 0 && snap.NowMicros-q.ReadySince*1000 >= ledger.Step.Microseconds() {
 			waiting = append(waiting, q)
 		}
 	}

@@ -3,6 +3,7 @@ package groups
 import (
 	"testing"
 
+	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -16,7 +17,7 @@ func TestIdenticalReportsWithSeveralFindingsDoNotDiffer(t *testing.T) {
 func TestReportedTimesMatchAConsumerByHost(t *testing.T) {
 	for addr, id := range map[string]string{"10.0.0.7:4711": "10.0.0.7@1", "[fd00::7]:4711": "fd00::7@1", "fd00::7": "fd00::7@1"} {
 		consumers := tally{list: []Member{{ClientID: id}}}
-		consumers.addReported(&trail.ReportedWork{Addr: addr, Messages: minForMedian, P50: 1000})
+		consumers.addReported(&trail.ReportedWork{Addr: addr, Messages: findings.FewMessages, P50: 1000})
 		if got := consumers.list[0].Processing.Median; got != 1000 {
 			t.Errorf("report from %s: consumer %s has median %d, want 1000", addr, id, got)
 		}

@@ -2,7 +2,6 @@ package groups
 
 import (
 	"maps"
-	"strconv"
 	"strings"
 
 	"github.com/contrailmq/contrail/diagnostics/catalog"
@@ -96,14 +95,3 @@ const (
 	membersNone    = "members-none"
 	helpNoConsumer = "help-no-consumer"
 )
-
-// maxNames limits the names in a sentence.
-const maxNames = 3
-
-// names joins the first few names and counts the rest.
-func names(all []string) string {
-	if len(all) <= maxNames+1 {
-		return strings.Join(all, ", ")
-	}
-	return strings.Join(all[:maxNames], ", ") + " +" + strconv.Itoa(len(all)-maxNames)
-}

@@ -137,7 +137,7 @@ func (snap *Snapshot) add(w *worker) {
 		commit(at + 1000)
 	}
 	snap.Work.Members = append(snap.Work.Members, work)
-	snap.Group.Members = append(snap.Group.Members, inspect.Member{ClientID: w.id, Addr: work.Addr, Language: "JAVA",
+	snap.Group.Members = append(snap.Group.Members, inspect.Member{ClientID: w.id, Addr: work.Addr, Protocol: work.Protocol, Language: "JAVA",
 		Version: "V5_3_2", ConnectedAt: start/1000 - 3600_000, ConsumeType: snap.Group.ConsumeType, Model: "CLUSTERING",
 		Subscriptions: snap.Group.Subscriptions})
 	q := inspect.GroupQueue{Broker: "broker-a", Topic: "orders", QueueID: w.queue, Max: int64(len(done)),

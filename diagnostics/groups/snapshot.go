@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -23,9 +24,8 @@ type Snapshot struct {
 	// Priorities maps each priority topic with a backlog to its priority order.
 	Priorities map[string]string
 	Silent     []Topic // subscribed topics that are empty or missing
+	PopMode    bool    // the broker tells the group's remoting consumers to pop, which their heartbeats do not show
 	Diagnosis  Diagnosis
-
-	known, pops bool // cached result of shared
 }
 
 // A SelfReport is a consumer's response to a query for its state.
@@ -68,53 +68,27 @@ func (snap *Snapshot) noTrail(prefix string) Sentence {
 
 const second = int64(1_000_000)
 
-// shared reports whether the consumers use pop, and so share all queues instead of owning some. All gRPC consumers do.
-// The broker can also switch remoting consumers to pop, which their heartbeats do not show.
-func (snap *Snapshot) shared() bool {
-	if !snap.known {
-		snap.known, snap.pops = true, snap.detectPop()
-	}
-	return snap.pops
-}
+// allPop reports whether the group is set up to pop, whatever the protocol of its consumers.
+func (snap *Snapshot) allPop() bool { return snap.PopMode || snap.Group.ConsumeType == popping }
 
-func (snap *Snapshot) detectPop() bool {
-	if snap.Group.ConsumeType == popping {
+// shared reports whether the consumers use pop, and so share all queues instead of owning some. If none is online, it
+// goes by the last one that received messages.
+func (snap *Snapshot) shared() bool {
+	if snap.allPop() || slices.ContainsFunc(snap.Group.Members, func(m inspect.Member) bool { return !m.Pulls() }) {
 		return true
 	}
-	for i := range snap.Group.Members {
-		if strings.Contains(snap.Group.Members[i].Version, ".") { // gRPC clients report 5.1.4, remoting clients V5_3_2
-			return true
-		}
-	}
-	online, newest := snap.online(), trail.MemberWork{}
-	for _, m := range snap.Work.Members {
-		if _, here := slices.BinarySearch(online, m.Client); here && m.Protocol == byGRPC {
-			return true
-		}
-		if m.LastMicros > newest.LastMicros {
-			newest = m
-		}
-	}
-	return len(online) == 0 && newest.Protocol == byGRPC || snap.alternate()
+	return len(snap.Group.Members) == 0 && len(snap.Work.Members) > 0 && slices.MaxFunc(snap.Work.Members,
+		func(a, b trail.MemberWork) int { return cmp.Compare(a.LastMicros, b.LastMicros) }).Protocol == byGRPC
 }
 
-// alternate reports whether remoting consumers take turns on the same queues, which indicates pop. With pull, the
-// owner changes only in a rebalance and receives many deliveries in between.
-func (snap *Snapshot) alternate() bool {
-	last, turns, pulled := map[trail.QueueRef]string{}, 0, 0
-	for i := range snap.Work.Deliveries {
-		d := &snap.Work.Deliveries[i]
-		if d.Protocol == byGRPC {
-			continue
-		}
-		pulled++
-		ref := trail.QueueRef{Broker: d.Broker, Topic: d.Topic, QueueID: d.QueueID}
-		if before := last[ref]; before != "" && before != d.Client {
-			turns++
-		}
-		last[ref] = d.Client
+// popped returns a function that reports whether a client in the trail popped its messages. One group can have had both
+// kinds of consumers.
+func (snap *Snapshot) popped() func(client string) bool {
+	grpc := map[string]bool{}
+	for _, m := range snap.Work.Members {
+		grpc[m.Client] = m.Protocol == byGRPC
 	}
-	return turns >= 20 && 5*turns > pulled
+	return func(client string) bool { return snap.allPop() || grpc[client] }
 }
 
 func isRetry(topic string) bool { return strings.HasPrefix(topic, trail.RetryPrefix) }
@@ -142,16 +116,31 @@ func (snap *Snapshot) owners() map[trail.QueueRef]string {
 	return owners
 }
 
-// queuesOfTopic returns the largest number of queues among the group's topics. Consumers beyond that number stay idle.
-func (snap *Snapshot) queuesOfTopic() int {
-	most, of := 0, map[string]int{}
+// A topicBacklog holds the number of a topic's readable queues, and the group's backlog in them.
+type topicBacklog struct {
+	queues int
+	lag    int64
+}
+
+// topicBacklogs returns those figures for each topic that the group subscribes to.
+func (snap *Snapshot) topicBacklogs() map[string]topicBacklog {
+	all := map[string]topicBacklog{}
 	for i := range snap.Group.Queues {
-		if q := &snap.Group.Queues[i]; !isRetry(q.Topic) && subscribes(&snap.Group, q.Topic) {
-			of[q.Topic]++
-			most = max(most, of[q.Topic])
+		if q := &snap.Group.Queues[i]; !isRetry(q.Topic) && subscribes(&snap.Group, q.Topic) && q.Stranded == "" {
+			all[q.Topic] = topicBacklog{all[q.Topic].queues + 1, all[q.Topic].lag + q.Lag}
 		}
 	}
-	return most
+	return all
+}
+
+// lagOf returns the group's current backlog in a queue.
+func (snap *Snapshot) lagOf(ref trail.QueueRef) int64 {
+	for i := range snap.Group.Queues {
+		if q := &snap.Group.Queues[i]; refOf(q) == ref {
+			return q.Lag
+		}
+	}
+	return 0
 }
 
 // subscribes reports whether the group subscribes to a topic, which it assumes if no subscriptions are known. A group

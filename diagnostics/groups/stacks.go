@@ -1,18 +1,11 @@
 package groups
 
 import (
-	"regexp"
+	"cmp"
 	"slices"
 	"strings"
 
 	"github.com/contrailmq/contrail/diagnostics/ledger"
-)
-
-// Thread dump formats. The Java client writes a line with the thread's name and "TID: 7 STATE: BLOCKED", then the name
-// and one frame per line. The Go client uses the format of a panic.
-var (
-	javaThread = regexp.MustCompile(`^(.*?)\s*TID: \d+ STATE: (\w+)\s*$`)
-	goRoutine  = regexp.MustCompile(`^goroutine (\d+) \[(sync\.(?:RW)?Mutex\.R?Lock)[^\]]*\]:`)
 )
 
 // Limits on the stored parts of a thread dump.
@@ -24,15 +17,9 @@ const (
 // BlockedThreads returns the name and top frame of each thread that is waiting for a lock, for up to maxBlocked
 // threads.
 func BlockedThreads(stacks string) (all []string) {
-	lines := strings.Split(stacks, "\n")
-	for i := 0; i+1 < len(lines) && len(all) < maxBlocked; i++ {
-		next := strings.TrimSpace(lines[i+1])
-		if m := javaThread.FindStringSubmatch(lines[i]); m != nil && m[2] == "BLOCKED" {
-			name := strings.TrimSpace(m[1])
-			all = append(all, name+" at "+strings.TrimSpace(strings.TrimPrefix(next, name)))
-		}
-		if m := goRoutine.FindStringSubmatch(lines[i]); m != nil {
-			all = append(all, "goroutine "+m[1]+" at "+next)
+	for _, t := range ledger.Threads(stacks) {
+		if t.Blocked && len(t.Frames) > 0 && len(all) < maxBlocked {
+			all = append(all, t.Name+" at "+t.Frames[0])
 		}
 	}
 	return all
@@ -50,17 +37,12 @@ const inHandler = "pushConsumer).consumeInner("
 // result is truncated to maxStackBytes.
 func ConsumingThreads(stacks string) string {
 	var out strings.Builder
-	for part := range strings.SplitSeq(stacks, "\n\n") {
-		part = strings.TrimSpace(part)
-		consumes := strings.HasPrefix(part, "ConsumeMessage") || strings.Contains(part, inHandler)
-		if consumes && out.Len() < maxStackBytes {
-			out.WriteString(part + "\n\n")
+	for _, t := range ledger.Threads(stacks) {
+		if (strings.HasPrefix(t.Name, "ConsumeMessage") || strings.Contains(t.Stack, inHandler)) && out.Len() < maxStackBytes {
+			out.WriteString(t.Stack + "\n\n")
 		}
 	}
-	text := strings.TrimSpace(out.String())
-	if text == "" {
-		text = strings.TrimSpace(stacks)
-	}
+	text := strings.TrimSpace(cmp.Or(out.String(), stacks))
 	if len(text) > maxStackBytes {
 		text = strings.ToValidUTF8(text[:maxStackBytes], "") + "…"
 	}

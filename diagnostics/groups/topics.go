@@ -101,11 +101,14 @@ func (t *Topic) describe(nowMicros int64) []Sentence {
 	return all
 }
 
-// silentNotes describes up to maxNames empty or missing topics, starting with those whose name may be misspelled.
+// maxTopicNotes limits the topics that Help.Notes describes.
+const maxTopicNotes = 3
+
+// silentNotes describes the first few empty or missing topics, starting with those whose name may be misspelled.
 func (snap *Snapshot) silentNotes() (notes []Sentence) {
 	topics := slices.Clone(snap.Silent)
 	slices.SortStableFunc(topics, func(a, b Topic) int { return cmp.Compare(b.SimilarMessages, a.SimilarMessages) })
-	for i := range topics[:min(len(topics), maxNames)] {
+	for i := range topics[:min(len(topics), maxTopicNotes)] {
 		notes = append(notes, topics[i].describe(snap.NowMicros)...)
 	}
 	return notes

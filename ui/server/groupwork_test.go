@@ -60,6 +60,9 @@ func TestGroupWork(t *testing.T) {
 			k := newConsole(t, func(o *call.Options) { o.Trail = &workTrail{&fakeTrail{}, c.work, c.err, nil} })
 			g := k.broker.groups["billing"]
 			g.Members = []inspect.Member{{ClientID: "c1", Language: "JAVA"}}
+			if len(c.work.Members) > 0 {
+				g.Members[0].Protocol = c.work.Members[0].Protocol
+			}
 			k.broker.groups["billing"] = g
 			w := decode[api.GroupWork](t, k.get(t, "/api/v1/groups/billing/work"))
 			if w.Answer != c.answer || w.Members.List[0].Held.Median != c.median || w.Owners.Answer.Code != c.owners ||

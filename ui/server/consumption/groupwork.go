@@ -67,7 +67,7 @@ func WorkOf(c *call.Call, ctx context.Context, l *groups.Snapshot) api.GroupWork
 	l.HotKey = hotKey(c, ctx, l)
 	out.Members = groups.MembersOf(l)
 	out.Owners = groups.OwnersOf(l)
-	out.Help = groups.HelpOf(l, groups.FlowOf(l, &out.Backlog))
+	out.Help = groups.HelpOf(l, groups.FlowOf(l))
 	return out
 }
 
@@ -86,7 +86,7 @@ func GroupSnapshot(c *call.Call, ctx context.Context, g inspect.Group, from, to 
 		l.DeletesAt = inspect.FirstDeletion(g.Queues, r.DeletesAt)
 	}
 	l.Diagnosis = call.Redacted(ctx, diagnose(c, l, now))
-	l.Priorities = priorities(c, &g)
+	l.Priorities, l.PopMode = priorities(c, &g), popMode(c, &g)
 	l.Silent = emptyTopics(c, ctx, &g, now)
 	reader, ok := c.Trail.(trail.Groups)
 	if !ok {
@@ -174,6 +174,15 @@ func hotKey(c *call.Call, ctx context.Context, l *groups.Snapshot) groups.HotKey
 
 // hotKeySpan is the period, at the end of the range, that is searched for the most frequent key.
 const hotKeySpan = 5 * time.Minute
+
+// popMode reports whether the group's request mode is POP for one of its topics. The broker stores the mode as an attribute
+// of the topic.
+func popMode(c *call.Call, g *inspect.Group) bool {
+	return slices.ContainsFunc(g.Subscriptions, func(s inspect.Subscription) bool {
+		t, _ := c.Broker.InspectTopic(s.Topic)
+		return strings.HasPrefix(t.Attributes["message.request.mode."+g.Name], "POP")
+	})
+}
 
 // priorities returns the delivery order of each priority topic in which the group has undelivered messages.
 func priorities(c *call.Call, g *inspect.Group) map[string]string {

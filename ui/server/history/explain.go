@@ -209,7 +209,8 @@ func (x *explanation) group(ctx context.Context, g inspect.Group) {
 		return s.Text
 	}
 	for _, it := range groups.Check(l).Items {
-		if it.Verdict != groups.Problem || it.Finding != "" || it.Code == groups.ItemBacklog { // the title already states the backlog
+		noteworthy := it.Verdict == groups.Problem || it.Next.Code != ""
+		if !noteworthy || it.Finding != "" || it.Code == groups.ItemBacklog { // the title already states the backlog
 			continue
 		}
 		found := once(it.Found)
@@ -229,7 +230,8 @@ func (x *explanation) group(ctx context.Context, g inspect.Group) {
 			x.add(text, tabbed(page, s.Tab))
 		}
 	}
-	x.changes(ctx, g.Name, now)
+	dated := slices.ContainsFunc(l.Diagnosis.Findings, func(f findings.Finding) bool { return f.IsLateness() && f.SinceMicros > 0 })
+	x.changes(ctx, g.Name, now, dated)
 }
 
 // finding adds a localized finding under a title.
@@ -258,8 +260,9 @@ func tabbed(page, tab string) string {
 	return page + "?tab=" + tab
 }
 
-// changes adds the recent events that concern a group, and the times at which its message flow changed.
-func (x *explanation) changes(ctx context.Context, group string, now time.Time) {
+// changes adds the recent events that concern a group, and the times at which its message flow changed. dated
+// reports that a finding has already said when the backlog began, in which case the chart's estimate is left out.
+func (x *explanation) changes(ctx context.Context, group string, now time.Time, dated bool) {
 	about, err := scopeOf(x.c, "", group)
 	if err != nil {
 		return // the group has just been deleted
@@ -272,7 +275,7 @@ func (x *explanation) changes(ctx context.Context, group string, now time.Time) 
 	}
 	var lines []string
 	for i := range w.Series {
-		if s := &w.Series[i]; s.Onset.Why == changes.Clear {
+		if s := &w.Series[i]; s.Onset.Why == changes.Clear && (s.Series != "backlog" || !dated) {
 			lines = append(lines, s.Onset.Words(x.locale, s.Series, s.Beside, x.teller.At))
 		}
 	}
