@@ -16,7 +16,7 @@ import (
 const module = "github.com/contrailmq/contrail/"
 
 // layers lists the directories below broker/, lowest first. A package may import its own layer and those below it.
-var layers = []string{"base", "storage", "state", "replica", "observe", "service", "protocol", "simulation"}
+var layers = []string{"base", "storage", "state", "replica", "observe", "service", "protocol", "operations", "simulation"}
 
 // allowed lists the import prefixes that each top-level directory may use.
 var allowed = map[string][]string{
@@ -38,9 +38,10 @@ var allowed = map[string][]string{
 
 // alsoAllowed lists further imports of single packages.
 var alsoAllowed = map[string][]string{
-	"diagnostics/preview": {"broker/state/dedup"},
-	"test/features":       {"diagnostics/preview", "diagnostics/reconcile", "diagnostics/verdict"},
-	"tracing/replicas":    {"broker/observe/inspect", "broker/replica/backup", "broker/replica/shard"},
+	"broker/operations/site": {"tracing/trail"},
+	"diagnostics/preview":    {"broker/state/dedup"},
+	"test/features":          {"diagnostics/preview", "diagnostics/reconcile", "diagnostics/verdict"},
+	"tracing/replicas":       {"broker/observe/inspect", "broker/replica/backup", "broker/replica/shard"},
 }
 
 // forbidden lists the imports that would move a job to the wrong package. It does not apply to tests.

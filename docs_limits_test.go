@@ -155,7 +155,7 @@ var limits = []struct {
 		{"Each of the last three", "broker/base/memory.MaxBuffers", inBytes},
 	}},
 	{"Cluster", []limit{
-		{"Lag of the standby at a planned switch", "cmd/contrail/internal/site.maxSwitchLag", plain},
+		{"Lag of the standby at a planned switch", "broker/operations/site.maxSwitchLag", plain},
 		{"Nodes", "cmd/contrail/internal/config.maxNodes", plain},
 		{"Broker groups", "broker/replica/topology.GroupsMax", plain},
 		{"Broker groups at one name server", "broker/protocol/namesrv.MaxBrokers", plain},

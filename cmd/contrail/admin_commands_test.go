@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/operations/admin/admintest"
 	"github.com/contrailmq/contrail/broker/service"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/admin/admintest"
 )
 
 // A scheduled message can be canceled with the handle that "schedule list" prints.

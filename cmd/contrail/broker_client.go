@@ -12,10 +12,11 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/service"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/connect"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
 )
 
 // brokerClient runs commands that use the broker port. It holds their common flags.
@@ -104,7 +105,7 @@ func (w *brokerClient) show(out io.Writer, v any, head string, table func(io.Wri
 	return t.Flush()
 }
 
-func formatMillis(at int64) string { return admin.FormatMillis(at) }
+func formatMillis(at int64) string { return terminal.FormatMillis(at) }
 
 // argsFromUse checks that args match the argument names in c.Use. The last argument may repeat if
 // its name ends in "…".

@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/format"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/service/setting"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/delivery"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
 )
 
 // describeTopic summarizes a topic's type, its queue counts and any unusual settings.

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/admin/admintest"
+	"github.com/contrailmq/contrail/broker/operations/admin"
+	"github.com/contrailmq/contrail/broker/operations/admin/admintest"
 )
 
 // A reset is a dry run unless --yes is given.

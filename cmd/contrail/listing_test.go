@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/admin/admintest"
+	"github.com/contrailmq/contrail/broker/operations/admin/admintest"
 )
 
 func TestListTopicsAndGroups(t *testing.T) {

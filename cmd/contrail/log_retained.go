@@ -6,10 +6,10 @@ import (
 	"io"
 	"slices"
 
+	"github.com/contrailmq/contrail/broker/base/format"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/storage/tiered"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
 )
 
 func retainedFiles(dir string) ([]shard.RetainedFile, error) {

@@ -16,11 +16,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/contrailmq/contrail/broker/base/format"
 	"github.com/contrailmq/contrail/broker/base/parse"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/apiclient"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/connect"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -145,7 +145,7 @@ func formatMicros(micros int64) string {
 }
 
 // writeRow writes one row of a table.
-func writeRow(w io.Writer, cells ...string) { admin.WriteRow(w, cells...) }
+func writeRow(w io.Writer, cells ...string) { terminal.WriteRow(w, cells...) }
 
 func printLifecycle(w io.Writer, locale catalog.Locale, l *api.MessageLife) {
 	copies := l.Life.Messages

@@ -15,11 +15,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/operations/admin/admintest"
 	"github.com/contrailmq/contrail/broker/protocol/namesrv"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/state/catalog"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/admin/admintest"
 	"github.com/contrailmq/contrail/cmd/contrail/messages"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/site"
+	"github.com/contrailmq/contrail/broker/base/format"
+	"github.com/contrailmq/contrail/broker/operations/site"
 )
 
 // lostRowsPerFlush limits the rows that are buffered to align a table.

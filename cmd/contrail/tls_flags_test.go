@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/contrailmq/contrail/broker/base/testenv"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/certs/certtest"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/node"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/connect"
 )
 

@@ -13,13 +13,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/contrailmq/contrail/broker/base/parse"
+	"github.com/contrailmq/contrail/broker/operations/site"
 	"github.com/contrailmq/contrail/broker/replica/backup"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/storage/objects"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/site"
 	"github.com/contrailmq/contrail/tracing/clickhouse"
 	"github.com/contrailmq/contrail/tracing/ship"
 )
@@ -147,7 +147,7 @@ func (r *restorer) run(cmd *cobra.Command) error {
 		return fmt.Errorf("trail: %w; empty %s before you try again", err, dir)
 	}
 	if r.standby {
-		if err := site.MarkStandby(&r.conf); err != nil {
+		if err := site.MarkStandby(r.conf.Dir, r.conf.Site.Name); err != nil {
 			return err
 		}
 	}

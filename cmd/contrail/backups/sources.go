@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/replica/backup"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
 const requestTimeout = 30 * time.Second // per request

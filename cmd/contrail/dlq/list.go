@@ -10,13 +10,14 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/contrailmq/contrail/broker/base/format"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/message"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
 )
 
 // listFilter selects the dead letters to list.
@@ -65,14 +66,14 @@ func (w *Shell) list(out io.Writer, group string, l listFilter) error {
 	}
 	head := fmt.Sprintf("%s stored for %s", format.Plural(total, "dead letter"), group)
 	if deletesAt > 0 {
-		head += "; retention deletes the oldest at " + admin.FormatMillis(deletesAt)
+		head += "; retention deletes the oldest at " + terminal.FormatMillis(deletesAt)
 	}
 	all := map[string]any{"total": total, "letters": found, "deletesAt": deletesAt}
 	return w.Show(out, all, head, func(t io.Writer) {
-		admin.WriteRow(t, "DEAD-LETTERED", "BROKER", "OFFSET", "TOPIC", "UNIQ_KEY", "KEYS", "ATTEMPTS", "RESENT", "REASON")
+		terminal.WriteRow(t, "DEAD-LETTERED", "BROKER", "OFFSET", "TOPIC", "UNIQ_KEY", "KEYS", "ATTEMPTS", "RESENT", "REASON")
 		for _, d := range found {
-			admin.WriteRow(t, admin.FormatMillis(d.Stored), d.Broker, strconv.FormatInt(d.Offset, 10), d.Topic, d.UniqKey, d.Keys,
-				strconv.Itoa(int(d.Attempts)), admin.FormatMillis(d.Resent), cmp.Or(d.Reason, "-"))
+			terminal.WriteRow(t, terminal.FormatMillis(d.Stored), d.Broker, strconv.FormatInt(d.Offset, 10), d.Topic, d.UniqKey, d.Keys,
+				strconv.Itoa(int(d.Attempts)), terminal.FormatMillis(d.Resent), cmp.Or(d.Reason, "-"))
 		}
 	})
 }

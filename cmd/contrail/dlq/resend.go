@@ -7,9 +7,10 @@ import (
 	"strconv"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/service/manage"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
 )
 
 // resend resends the dead letters at the given offsets and prints each outcome.
@@ -56,9 +57,9 @@ func (w *Shell) showResent(out io.Writer, done []inspect.Resent) error {
 		}
 	}
 	return w.Show(out, done, fmt.Sprintf("%d of %d resent", n, len(done)), func(t io.Writer) {
-		admin.WriteRow(t, "OFFSET", "OUTCOME", "RESENT AT")
+		terminal.WriteRow(t, "OFFSET", "OUTCOME", "RESENT AT")
 		for _, r := range done {
-			admin.WriteRow(t, strconv.FormatInt(r.Offset, 10), r.Outcome, admin.FormatMillis(r.At))
+			terminal.WriteRow(t, strconv.FormatInt(r.Offset, 10), r.Outcome, terminal.FormatMillis(r.At))
 		}
 	})
 }

@@ -10,11 +10,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/operations/admin"
+	"github.com/contrailmq/contrail/broker/operations/admin/admintest"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/catalog"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/admin/admintest"
 )
 
 // startFlakyBroker starts a server that reads n+1 requests, responds to the first n in reverse order, and then closes

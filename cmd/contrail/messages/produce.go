@@ -11,7 +11,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
+	"github.com/contrailmq/contrail/broker/base/format"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
 )
 

@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/namesrv"
 	"github.com/contrailmq/contrail/broker/protocol/registrar"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/registry"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
 // An Announcer keeps one replica registered with Apache's name servers during a migration. It registers the topics with

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/namesrv"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service/setting"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
 // commitInterval is how often a consumer reports its offsets by default.

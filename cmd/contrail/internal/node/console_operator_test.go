@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/contrailmq/contrail/broker/operations/admin"
+	"github.com/contrailmq/contrail/broker/operations/admin/admintest"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/message"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/admin/admintest"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 	"github.com/contrailmq/contrail/ui/api"
 )

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/contrailmq/contrail/broker/operations/site"
 	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/site"
 	"github.com/contrailmq/contrail/diagnostics/findings"
 )
 
@@ -15,16 +15,18 @@ import (
 var errRestart = errors.New("restarting")
 
 // openSite decides whether this node serves clients. It must run before any port opens.
-func (n *node) openSite() (err error) {
+func (n *node) openSite() error {
 	if !n.conf.Is(config.RoleBroker) {
 		return nil
 	}
-	if n.conf.Site.Name != "" {
-		if err := n.lockDir(); err != nil {
-			return err
-		}
+	conf, err := siteConfig(&n.conf)
+	if err == nil && conf.Name != "" {
+		err = n.lockDir()
 	}
-	n.site, err = site.Open(site.Options{Conf: &n.conf, Log: n.log, Replicas: n.siteReplicas,
+	if err != nil {
+		return err
+	}
+	n.site, err = site.Open(site.Options{Conf: conf, Log: n.log, Replicas: n.siteReplicas,
 		Restart: func(reason string) {
 			if n.site.Closed() != nil && n.started.Load() {
 				for _, r := range n.siteReplicas() {
@@ -35,6 +37,27 @@ func (n *node) openSite() (err error) {
 		}})
 	n.objects.Mirrored = n.site.Confirmed
 	return err
+}
+
+func siteConfig(c *config.Config) (*site.Config, error) {
+	r := &c.Replication
+	s := &site.Config{Cluster: c.Cluster, Name: c.Site.Name, Peer: c.Site.Peer, StartAsStandby: c.Site.StartsAsStandby(),
+		PeerNodes: c.Site.PeerNodes, Node: r.ID, Dir: c.Dir, TrailDir: c.TrailDir(), SegmentBytes: int64(c.Log.SegmentBytes)}
+	if s.Name == "" {
+		return s, nil
+	}
+	keys, err := r.Keys()
+	if err != nil {
+		return nil, err
+	}
+	s.Members, s.MetaGroup, s.Keys = c.SiteMembers(), r.Groups()[0], []string{config.Fingerprint(keys.Primary)}
+	if keys.Secondary != nil {
+		s.Keys = append(s.Keys, config.Fingerprint(keys.Secondary))
+	}
+	for _, n := range r.Nodes {
+		s.Nodes = append(s.Nodes, site.NodeConfig{ID: n.ID, Broker: n.Brokers[s.MetaGroup], GRPC: n.GRPC})
+	}
+	return s, nil
 }
 
 func (n *node) siteReplicas() (all []site.Replica) {

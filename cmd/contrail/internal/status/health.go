@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/format"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 )
 

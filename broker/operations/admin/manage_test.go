@@ -6,12 +6,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/contrailmq/contrail/broker/operations/admin/admintest"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/service/lite"
 	"github.com/contrailmq/contrail/broker/service/manage"
 	"github.com/contrailmq/contrail/broker/service/setting"
 	"github.com/contrailmq/contrail/broker/state/catalog"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/admin/admintest"
 )
 
 func start(t *testing.T) (manage.Manager, *service.Service) {

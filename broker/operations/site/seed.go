@@ -11,14 +11,14 @@ import (
 	"slices"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/format"
+	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/replica/backup"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/storage/portable"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/format"
 )
 
 // A seed is a copy of a whole log, made like a restore from a backup. The old log stays in use until the seed is
@@ -58,7 +58,7 @@ func (f *follower) seed(ctx context.Context, from *peer) error {
 	if err := errors.Join(os.RemoveAll(partial), disk.MkdirAll(dir)); err != nil {
 		return err
 	}
-	if _, free, err := disk.Usage(dir); err == nil && free < total+3*int64(c.Log.SegmentBytes) {
+	if _, free, err := disk.Usage(dir); err == nil && free < total+3*c.SegmentBytes {
 		return fmt.Errorf("a copy of the log needs %s and three segments, but %s has %s free", format.Bytes(total), c.Dir,
 			format.Bytes(free))
 	}
@@ -93,8 +93,8 @@ func (f *follower) seed(ctx context.Context, from *peer) error {
 			}
 		}
 	}
-	_, err = shard.Restore(ctx, shard.Options{FS: disk, Dir: partial, ID: c.Replication.ID, Mirror: true,
-		SegmentBytes: int64(c.Log.SegmentBytes), Now: func() time.Time { return now }}, in)
+	_, err = shard.Restore(ctx, shard.Options{FS: disk, Dir: partial, ID: c.Node, Mirror: true,
+		SegmentBytes: c.SegmentBytes, Now: func() time.Time { return now }}, in)
 	if err != nil {
 		return errors.Join(err, os.RemoveAll(partial))
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/statefile"
 	"github.com/contrailmq/contrail/broker/storage/tiered"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
 const (
@@ -54,7 +53,7 @@ func hasLog(dir string) bool {
 	return len(found) > 0
 }
 
-func loadState(c *config.Config) (s state, err error) {
+func loadState(c *Config) (s state, err error) {
 	err = statefile.ReadEither(vfs.OS{}, filepath.Join(c.Dir, stateFile), maxStateBytes, &s)
 	switch {
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
@@ -62,25 +61,25 @@ func loadState(c *config.Config) (s state, err error) {
 	case err == nil && s.Version != stateVersion:
 		return s, fmt.Errorf("%s has unsupported version %d, expected %d", stateFile, s.Version, stateVersion)
 	case s.Standby || len(s.History) > 0:
-		if !strings.EqualFold(s.Site, c.Site.Name) {
+		if !strings.EqualFold(s.Site, c.Name) {
 			return s, fmt.Errorf("%s belongs to site %q, but site.name is %q; keep that setting even without a peer", c.Dir,
-				s.Site, c.Site.Name)
+				s.Site, c.Name)
 		}
 		return s, nil
-	case c.Site.StartsAsStandby() && hasLog(c.Dir):
+	case c.StartAsStandby && hasLog(c.Dir):
 		return s, fmt.Errorf("site.startAs is standby, but %s holds a cluster of its own; a standby starts with an empty "+
 			"directory, or from `contrail restore --standby`", c.Dir)
 	}
-	return state{Version: stateVersion, Site: c.Site.Name, Standby: c.Site.StartsAsStandby(), Origin: s.Origin}, nil
+	return state{Version: stateVersion, Site: c.Name, Standby: c.StartAsStandby, Origin: s.Origin}, nil
 }
 
 // MarkStandby records that the logs in a data directory were restored as a standby's.
-func MarkStandby(c *config.Config) error {
-	return (&state{Version: stateVersion, Site: c.Site.Name, Standby: true, Restored: true}).save(c.Dir)
+func MarkStandby(dir, site string) error {
+	return (&state{Version: stateVersion, Site: site, Standby: true, Restored: true}).save(dir)
 }
 
 // prepare removes from the data directory what does not carry over into a new epoch.
-func (s *state) prepare(c *config.Config) error {
+func (s *state) prepare(c *Config) error {
 	epoch := s.History.Latest().Epoch
 	if s.Prepared == epoch {
 		return s.save(c.Dir)
@@ -100,10 +99,10 @@ func (s *state) prepare(c *config.Config) error {
 
 // setTrailAside moves the trail and the delivery journals away. They describe messages whose positions and offsets the
 // promoted site has given to others.
-func setTrailAside(c *config.Config, epoch uint64) error {
+func setTrailAside(c *Config, epoch uint64) error {
 	names, _ := fs.Glob(os.DirFS(c.Dir), "*/notes")
 	disk := vfs.OS{}
-	for _, name := range append(names, filepath.Base(c.TrailDir())) {
+	for _, name := range append(names, filepath.Base(c.TrailDir)) {
 		from, to := filepath.Join(c.Dir, name), filepath.Join(lostDir(c.Dir, epoch), name)
 		if _, err := os.Stat(from); errors.Is(err, fs.ErrNotExist) {
 			continue

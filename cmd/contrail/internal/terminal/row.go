@@ -1,4 +1,4 @@
-package admin
+package terminal
 
 import (
 	"fmt"
@@ -6,15 +6,13 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
 )
 
 // WriteRow prints one tab-separated row. Cells that contain control characters are quoted, so that they
 // cannot affect the terminal.
 func WriteRow(w io.Writer, cells ...string) {
 	for i, s := range cells {
-		if strings.ContainsFunc(s, terminal.IsControl) {
+		if strings.ContainsFunc(s, IsControl) {
 			cells[i] = strconv.Quote(s)
 		}
 	}

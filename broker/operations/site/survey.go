@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/replica/shard"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
 // Node is a node's response to a command.

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/replica/shard"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
 // statusRequest is the body of a request for a Report.

@@ -12,13 +12,12 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
 const (
@@ -36,7 +35,7 @@ type Replica struct {
 
 // Options configures an Agent.
 type Options struct {
-	Conf     *config.Config
+	Conf     *Config
 	Log      *slog.Logger
 	Replicas func() []Replica // the meta group first; called only after Start
 	// Restart makes the node stop its components and open them again. It must not block.
@@ -78,31 +77,22 @@ var errNotPolled = errors.New("no response yet")
 // Open decides the node's role. It first asks the other nodes, because the other site may have been promoted while this
 // node was down. The data directory must be locked. Open returns nil if there are no site settings.
 func Open(o Options) (*Agent, error) {
-	c, r := o.Conf, &o.Conf.Replication
+	c := o.Conf
 	s, err := loadState(c)
-	if err != nil || c.Site.Name == "" {
+	if err != nil || c.Name == "" {
 		return nil, err
 	}
-	keys, err := r.Keys()
-	if err != nil {
-		return nil, err
-	}
-	a := &Agent{o: o, state: s, opened: time.Now(), self: Report{Cluster: c.Cluster, Site: c.Site.Name, Peer: c.Site.Peer,
-		Node: r.ID, PeerNodes: c.Site.PeerNodes, Members: c.SiteMembers(), Groups: []Group{{Name: r.Groups()[0]}},
-		Keys: []string{config.Fingerprint(keys.Primary)}}}
-	if keys.Secondary != nil {
-		a.self.Keys = append(a.self.Keys, config.Fingerprint(keys.Secondary))
-	}
-	for _, n := range r.Nodes {
+	a := &Agent{o: o, state: s, opened: time.Now(), self: Report{Cluster: c.Cluster, Site: c.Name, Peer: c.Peer,
+		Node: c.Node, PeerNodes: c.PeerNodes, Members: c.Members, Groups: []Group{{Name: c.MetaGroup}}, Keys: c.Keys}}
+	for _, n := range c.Nodes {
 		if n.GRPC != "" {
 			a.self.GRPC = append(a.self.GRPC, n.GRPC)
 		}
-		addr := n.Brokers[r.Groups()[0]]
-		if a.self.Nodes = append(a.self.Nodes, addr); n.ID != r.ID {
-			a.peers = append(a.peers, &peer{addr: addr, err: errNotPolled})
+		if a.self.Nodes = append(a.self.Nodes, n.Broker); n.ID != c.Node {
+			a.peers = append(a.peers, &peer{addr: n.Broker, err: errNotPolled})
 		}
 	}
-	for _, addr := range c.Site.PeerNodes {
+	for _, addr := range c.PeerNodes {
 		a.peers = append(a.peers, &peer{addr: addr, remote: true, err: errNotPolled})
 	}
 	if s.Origin != 0 || !hasLog(c.Dir) { // otherwise the origin is in a log that is not open yet
@@ -116,7 +106,7 @@ func Open(o Options) (*Agent, error) {
 	if a.restored = a.state.Restored; a.self.Standby {
 		a.close()
 	}
-	o.Log.Info("site role", "site", c.Site.Name, "standby", a.self.Standby, "epoch", a.self.Epoch)
+	o.Log.Info("site role", "site", c.Name, "standby", a.self.Standby, "epoch", a.self.Epoch)
 	a.entered = a.state.Prepared != a.self.Epoch
 	return a, a.state.prepare(c)
 }
@@ -181,7 +171,7 @@ func (a *Agent) Configure(group string, o *service.Options) error {
 		o.Epoch.ForcedAt = time.UnixMilli(p.At)
 	}
 	if o.Mirror = a.Standby(); o.Mirror {
-		o.Voters = a.o.Conf.Replication.IDs()
+		o.Voters = a.o.Conf.ids()
 	} else if inherited {
 		o.Voters = p.Members
 	}

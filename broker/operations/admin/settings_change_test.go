@@ -10,6 +10,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/operations/admin/admintest"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/replica/shard"
@@ -18,7 +19,6 @@ import (
 	"github.com/contrailmq/contrail/broker/service/setting"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/message"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/admin/admintest"
 )
 
 func TestOnlyAnExplicitValueRemovesALongerRetention(t *testing.T) {

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/replica/backup"
 	"github.com/contrailmq/contrail/broker/replica/shard"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/admin"
 )
 
 const (
@@ -85,7 +85,7 @@ func (f *follower) source() (from *peer, last uint64) {
 	a, own := f.a, f.End()
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	ids := a.o.Conf.Replication.IDs()
+	ids := a.o.Conf.ids()
 	rank := func(id uint64) int { return (slices.Index(ids, id) + f.turn) % len(ids) }
 	var near, far *peer
 	nearEnd, farEnd, relayed := own.Index, own.Index, false
