@@ -173,6 +173,7 @@ func (s *DeadLetters) retryTopicOf(group, topic string) string {
 const (
 	protocolGRPC   = "grpc" // gRPC clients always pop
 	consumesByPop  = "CONSUME_POP"
+	consumesByPull = "CONSUME_ACTIVELY"
 	consumesByPush = "CONSUME_PASSIVELY"
 )
 

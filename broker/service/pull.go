@@ -33,8 +33,9 @@ type pull struct {
 	heldSince int64 // when it first waited, in Unix µs; 0 if it never did
 	held      int   // bytes counted in memory.Limits.Output during an attempt
 	core.Waiting
-	due   bool // must not wait any longer
-	gated bool // its last attempt was held back by a pause, a rate limit or a lack of memory
+	foreign *foreign // set if the offset may come from before a fork
+	due     bool     // must not wait any longer
+	gated   bool     // its last attempt was held back although there may be messages, as by a pause
 }
 
 // memory estimates the bytes that p holds while it waits.
@@ -51,11 +52,12 @@ func (s *Service) Pull(req *PullRequest, done func(*PullResult)) {
 	}
 	p.done = done
 	if !req.Follower && req.SysFlag&PullCommitOffset != 0 && req.CommitOffset > 0 && req.Group != "" {
-		s.Offsets.Commit(entry.Offset{
+		s.Offsets.CommitFrom(req.Client, entry.Offset{
 			Group: req.Group, Topic: req.Topic, QueueID: req.QueueID, Offset: req.CommitOffset,
 			Client: p.identity.ClientID, AtMicros: time.Now().UnixMicro(),
 		}, nil)
 	}
+	s.Offsets.checkFork(p)
 	s.Offsets.recordStart(p)
 	s.pulled(p)
 	if s.offloaded(p) {
@@ -188,6 +190,12 @@ func (s *Service) try(p *pull) *PullResult {
 		return r
 	}
 	switch {
+	case p.foreign != nil && p.foreign.waits:
+		p.gated = true
+		return s.noMessages(p, r)
+	case p.foreign != nil:
+		r.Code, r.NextBegin, r.Remark = core.CodePullOffsetMoved, p.foreign.resume, "the offset may be from before a promotion or a restore"
+		return r
 	// A follower's bounds may differ from the leader's, so it must not correct the client's offset.
 	case p.req.Follower && (p.Next < from || p.Next > end):
 		return s.noMessages(p, r)
@@ -297,6 +305,9 @@ func (s *Service) delivered(p *pull, r *PullResult) {
 	}
 	s.store.LastPulls.Finish(p.key(), p.Next, "")
 	s.Offsets.widen(p)
+	if s.Offsets.guards(p) {
+		p.req.Client.Offsets.Delivered(s.Offsets.forkKey(p.key()), p.Next)
+	}
 	if p.Next == p.start {
 		return
 	}

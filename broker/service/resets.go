@@ -36,12 +36,6 @@ import (
 //
 // RocketMQ keeps the mark only in memory. Here a change of leader before the group's next pull
 // would then lose it, and a stale commit could undo a reset that had been reported as successful.
-//
-// After a forced promotion, a running consumer may be ahead of its queue, and would skip the new messages that reuse
-// those offsets. For promotionMarksFor, every offset from before the promotion therefore has a mark, which moves a
-// consumer only backward.
-
-const promotionMarksFor = 24 * time.Hour
 
 // Limits on a reset.
 const (
@@ -87,11 +81,7 @@ func (s *Offsets) loadResets(term uint64) {
 	if r.term.Load() == term {
 		return
 	}
-	var inherited int64
-	if e := &s.store.Opts.Epoch; time.Since(e.ForcedAt) < promotionMarksFor {
-		inherited = e.Start.Micros + 1
-	}
-	r.marks, r.windows = s.store.Offsets.Resets(inherited), map[offset.Key]window{}
+	r.marks, r.windows = s.store.Offsets.Resets(), map[offset.Key]window{}
 	r.countLocked()
 	r.term.Store(term)
 }
@@ -119,18 +109,11 @@ func (s *Offsets) markLocked(k offset.Key) (at int64, ok bool) {
 	if !ok {
 		return 0, false
 	}
-	_, ok = s.store.Offsets.Get(k)
-	if ok = ok && (!s.inherited(k) || time.Since(s.store.Opts.Epoch.ForcedAt) < promotionMarksFor); !ok {
+	if _, ok = s.store.Offsets.Get(k); !ok {
 		delete(r.marks, k)
 		r.countLocked()
 	}
 	return at, ok
-}
-
-// inherited reports whether a mark for k comes from a forced promotion rather than a reset.
-func (s *Offsets) inherited(k offset.Key) bool {
-	c, ok := s.store.Offsets.Applied(k)
-	return ok && !offset.IsReset(c.Client) && c.AtMicros <= s.store.Opts.Epoch.Start.Micros
 }
 
 // stale reports whether a commit must be ignored because it refers to messages from before a reset. awaited is true if
@@ -168,9 +151,6 @@ func (s *Offsets) moved(p *pull) (at int64, ok bool) {
 	r.mu.Lock()
 	at, ok = s.markLocked(k)
 	if ok {
-		if s.inherited(k) && p.Next <= at {
-			at, ok = p.Next, false
-		}
 		delete(r.marks, k)
 		r.windows[k] = window{at, at, p.identity.ClientID}
 	} else if w, open := r.windows[k]; open && !w.contains(p.req.Offset) {

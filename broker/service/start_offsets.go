@@ -54,14 +54,18 @@ func (p *missingOffsets) take(k offset.Key) bool {
 // recordStart stores the offset of a group's first pull from a queue as its starting offset. It does so only if a
 // consumer has queried the group's offset in that queue and the group still has none.
 func (s *Offsets) recordStart(p *pull) {
-	if p.req.Peek || p.req.Follower || !s.missing.take(p.key()) {
-		return
+	if !p.req.Peek && !p.req.Follower && p.foreign == nil && s.missing.take(p.key()) {
+		s.storeStart(p, p.req.Offset)
 	}
+}
+
+// storeStart gives the group of a pull an offset in its queue, unless it has one.
+func (s *Offsets) storeStart(p *pull, at int64) {
 	if _, known := s.store.Offsets.Get(p.key()); known {
 		return
 	}
 	o := entry.Offset{
-		Group: p.req.Group, Topic: p.req.Topic, QueueID: p.req.QueueID, Offset: p.req.Offset,
+		Group: p.req.Group, Topic: p.req.Topic, QueueID: p.req.QueueID, Offset: at,
 		Client: entry.InitializedBy(p.identity.ClientID), AtMicros: time.Now().UnixMicro(),
 	}
 	if from, _, _ := p.Queue.Bounds(); p.skipsExpired() {

@@ -43,7 +43,7 @@ func (a *siteClient) lostCommand() *cobra.Command {
 				if len(topics) > 0 && !slices.Contains(topics, m.Topic) {
 					return nil
 				}
-				if err := r.Handle(m, resend); err != nil {
+				if err := r.Handle(m, resend); err != nil || m.State == site.StateInherited {
 					return err
 				}
 				states[m.State]++

@@ -17,7 +17,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/service"
-	"github.com/contrailmq/contrail/broker/storage/seglog"
+	"github.com/contrailmq/contrail/broker/state/fork"
 )
 
 const (
@@ -70,13 +70,14 @@ type peer struct {
 	report *Report   // the last one that was accepted, or nil
 	at     time.Time // when that was requested
 	err    error     // of the last poll
+	claim  *Report   // the last one from the other site of this pair, even if it holds another log
 }
 
 var errNotPolled = errors.New("no response yet")
 
 // Open decides the node's role. It first asks the other nodes, because the other site may have been promoted while this
-// node was down. The data directory must be locked. Open returns nil if there are no site settings.
-func Open(o Options) (*Agent, error) {
+// node was down, and it waits while serving would split the cluster. The data directory must be locked. Open returns nil if there are no site settings.
+func Open(ctx context.Context, o Options) (*Agent, error) {
 	c := o.Conf
 	s, err := loadState(c)
 	if err != nil || c.Name == "" {
@@ -96,11 +97,9 @@ func Open(o Options) (*Agent, error) {
 		a.peers = append(a.peers, &peer{addr: addr, remote: true, err: errNotPolled})
 	}
 	if s.Origin != 0 || !hasLog(c.Dir) { // otherwise the origin is in a log that is not open yet
-		each(a.peers, func(p *peer) {
-			k := admin.BrokerAt(p.addr, pollTimeout)
-			defer k.Close()
-			a.poll(context.Background(), p, &k)
-		})
+		if err := a.awaitRole(ctx); err != nil {
+			return nil, err
+		}
 	}
 	a.self.Standby, a.self.History, a.self.Epoch = a.state.Standby, a.state.History, a.state.History.Latest().Epoch
 	if a.restored = a.state.Restored; a.self.Standby {
@@ -109,6 +108,33 @@ func Open(o Options) (*Agent, error) {
 	o.Log.Info("site role", "site", c.Name, "standby", a.self.Standby, "epoch", a.self.Epoch)
 	a.entered = a.state.Prepared != a.self.Epoch
 	return a, a.state.prepare(c)
+}
+
+// awaitRole polls all other nodes, and repeats that for as long as the other site has a better claim to the cluster.
+func (a *Agent) awaitRole(ctx context.Context) error {
+	for logged := ""; ; {
+		each(a.peers, func(p *peer) {
+			k := admin.BrokerAt(p.addr, pollTimeout)
+			defer k.Close()
+			a.poll(ctx, p, &k)
+		})
+		var yields error
+		for _, p := range a.peers {
+			if p.claim != nil {
+				yields = cmp.Or(yields, a.state.yields(p.claim))
+			}
+		}
+		if yields == nil {
+			return ctx.Err()
+		}
+		if yields.Error() != logged {
+			logged = yields.Error()
+			a.o.Log.Error("not serving clients", "err", yields)
+		}
+		if !sleep(ctx, watchInterval) {
+			return context.Cause(ctx)
+		}
+	}
 }
 
 // each calls f for all items at once, and waits for the calls.
@@ -161,14 +187,12 @@ func (a *Agent) Configure(group string, o *service.Options) error {
 	start, inherited := p.Ends[group]
 	o.Epoch = shard.Epoch{Term: p.Term(), Start: start,
 		Fork:     func(term uint64) shard.End { return h.fork(group, term).Ends[group] },
-		SetAside: func(log *seglog.Log, first uint64) error { return a.setAside(group, log, first) }}
+		SetAside: func(r shard.Remainder) error { return a.setAside(group, r) }}
 	for _, earlier := range h {
 		if earlier.Forced {
 			o.Epoch.Reborn = earlier.At * 1000
+			o.Epoch.Forced = append(o.Epoch.Forced, fork.Point{Pos: earlier.Ends[group].Pos, Micros: earlier.At * 1000})
 		}
-	}
-	if p.Forced {
-		o.Epoch.ForcedAt = time.UnixMilli(p.At)
 	}
 	if o.Mirror = a.Standby(); o.Mirror {
 		o.Voters = a.o.Conf.ids()
@@ -296,6 +320,12 @@ func (a *Agent) acceptLocked(p *peer, r *Report) error {
 	own, site := a.self, a.self.Site
 	if own.Origin = a.state.Origin; p.remote {
 		site = own.Peer
+	}
+	if paired := (Report{Cluster: own.Cluster, Site: own.Site, Keys: own.Keys}); p.remote && paired.accepts(r, site) == nil {
+		if p.claim = r; a.started.Load() && a.state.Origin != 0 && a.state.yields(r) != nil {
+			a.close()
+			a.o.Restart("the other site holds an older log of this cluster, and has been promoted")
+		}
 	}
 	if err := own.accepts(r, site); err != nil {
 		return err

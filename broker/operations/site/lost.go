@@ -6,44 +6,19 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"math"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/contrailmq/contrail/broker/operations/admin"
-	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
-	"github.com/contrailmq/contrail/broker/state/entry"
+	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/state/message"
-	"github.com/contrailmq/contrail/broker/state/timer"
-	"github.com/contrailmq/contrail/broker/state/txn"
 	"github.com/contrailmq/contrail/broker/storage/portable"
+	"github.com/contrailmq/contrail/broker/storage/retained"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
+	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
-
-// Values of LostMessage.Kind.
-const (
-	KindNormal    = "normal"
-	KindScheduled = "scheduled"
-	KindUndecided = "undecided" // a half message
-	KindCommitted = "committed"
-	KindWithdrawn = "withdrawn" // rolled back, discarded or recalled
-)
-
-// A LostMessage is a message that a producer sent to the old primary, and that never reached the promoted site.
-type LostMessage struct {
-	ID       string `json:"id"`
-	Topic    string `json:"topic"`
-	Keys     string `json:"keys"`
-	Group    string `json:"brokerGroup"`
-	Queue    int32  `json:"queueId"`
-	StoredAt int64  `json:"storedAt"` // Unix ms
-	Kind     string `json:"kind"`
-	State    string `json:"state"` // see StateMissing
-	Error    string `json:"error,omitempty"`
-
-	view message.View
-}
 
 // Loss describes what a promotion has left out, apart from the messages.
 type Loss struct {
@@ -52,13 +27,6 @@ type Loss struct {
 	Changes   map[string]int `json:"otherChanges"` // by kind
 
 	tails map[string][]*remoteTail // by broker group, the best first
-}
-
-// otherChanges names the lost commands that an operator may have to repeat.
-var otherChanges = map[entry.Kind]string{
-	entry.KindTopicPut: "topics", entry.KindTopicDelete: "topics", entry.KindGroupPut: "consumer groups",
-	entry.KindGroupDelete: "consumer groups", entry.KindOffsetReset: "offset resets", entry.KindSetting: "users and settings",
-	entry.KindRegistry: "rules and other objects",
 }
 
 // Loss finds the tails of a promotion. Epoch 0 selects the latest forced promotion, or else the latest one.
@@ -89,7 +57,7 @@ func (s *Survey) Loss(epoch uint64) (*Loss, error) {
 			if i := slices.IndexFunc(s.History, func(o Promotion) bool { return o.Epoch >= t.Epoch }); i < 0 || &s.History[i] != p {
 				continue
 			}
-			l.tails[t.Group] = append(l.tails[t.Group], &remoteTail{tail: t, addr: n.Addr})
+			l.tails[t.Group] = append(l.tails[t.Group], &remoteTail{t, n.Addr})
 			if n.Site == old {
 				witnesses[t.Group] = append(witnesses[t.Group], n)
 			}
@@ -109,148 +77,139 @@ func (s *Survey) Loss(epoch uint64) (*Loss, error) {
 	return l, nil
 }
 
-// remoteTail reads a tail from a node.
+// remoteTail is a tail on some node.
 type remoteTail struct {
 	tail
-	addr   string
-	client rpc.Client
-	offset int64
-	unread []byte
+	addr string
 }
 
-// Read implements io.Reader.
-func (t *remoteTail) Read(p []byte) (int, error) {
-	if len(t.unread) == 0 {
-		if err := call(&t.client, wire.SiteLost, lostRequest{&t.tail, t.offset}, &t.unread); err != nil {
-			return 0, err
+// A fetcher returns the chunk of a file that a request names.
+type fetcher func(lostRequest) ([]byte, error)
+
+// remoteFile reads one of a tail's files from its node, a chunk at a time. It supports only the reading methods of vfs.File.
+type remoteFile struct {
+	vfs.File
+	fetch   fetcher
+	request lostRequest // its Offset is that of chunk
+	size    int64
+	chunk   []byte
+}
+
+// ReadAt implements io.ReaderAt.
+func (f *remoteFile) ReadAt(p []byte, off int64) (n int, err error) {
+	for n < len(p) {
+		if at := off + int64(n) - f.request.Offset; at >= 0 && at < int64(len(f.chunk)) {
+			n += copy(p[n:], f.chunk[at:])
+			continue
 		}
-		if t.offset += int64(len(t.unread)); len(t.unread) == 0 {
-			return 0, io.EOF
+		f.request.Offset, f.chunk = off+int64(n), nil
+		if f.chunk, err = f.fetch(f.request); err != nil {
+			return n, err
+		}
+		if len(f.chunk) == 0 {
+			return n, io.EOF
 		}
 	}
-	n := copy(p, t.unread)
-	t.unread = t.unread[n:]
 	return n, nil
 }
 
-func (t *remoteTail) each(ctx context.Context, f func(*entry.Batch) error) error {
-	if t.First > t.Last {
+func (f *remoteFile) Size() (int64, error) { return f.size, nil }
+func (f *remoteFile) Close() error         { return nil }
+
+// oneFile is a file system in which every name opens the same file.
+type oneFile struct {
+	vfs.FS
+	file vfs.File
+}
+
+func (o oneFile) OpenRead(string) (vfs.File, error) { return o.file, nil }
+
+// remnant returns the tail's contents. It passes each damaged file of kept messages to damaged.
+func (t *remoteTail) remnant(fetch fetcher, fork shard.End, damaged func(error)) *Remnant {
+	name := t.tail
+	name.Kept = nil // requests need not repeat the list
+	r := &Remnant{Group: t.Group, Fork: fork, Trimmed: t.First > fork.Index+1}
+	r.Entries = func(visit func(seglog.Record) error) error {
+		if t.First > t.Last {
+			return nil
+		}
+		_, err := portable.Read(io.NewSectionReader(&remoteFile{fetch: fetch, request: lostRequest{Tail: &name}}, 0, math.MaxInt64), visit)
+		return err
+	}
+	r.Kept = func(visit func(message.View) error) error {
+		for _, kept := range t.Kept {
+			file := &remoteFile{fetch: fetch, request: lostRequest{Tail: &name, Kept: kept.Name}, size: kept.Bytes}
+			if err := eachKept(oneFile{file: file}, kept.Name, visit); errors.Is(err, retained.ErrDamaged) {
+				damaged(fmt.Errorf("%s on %s: %w", kept.Name, t.addr, err))
+			} else if err != nil {
+				return err
+			}
+		}
 		return nil
 	}
-	t.client, t.offset, t.unread = admin.BrokerAt(t.addr, fetchTimeout), 0, nil
-	defer t.client.Close()
-	_, err := portable.Read(t, func(r seglog.Record) error {
-		if r.Type != 0 || ctx.Err() != nil { // other types are raft's membership changes
-			return context.Cause(ctx)
-		}
-		b, err := entry.Decode(r.Data)
+	return r
+}
+
+func eachKept(disk vfs.FS, name string, visit func(message.View) error) error {
+	f, err := retained.Open(disk, name)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	return f.Each(func(_ int64, b []byte) error {
+		v, err := message.Parse(b)
 		if err != nil {
 			return err
 		}
-		return f(&b)
+		return visit(v)
 	})
-	return err
 }
 
 // Each calls f for each lost message, in the order of each broker group's log, and completes l.Gaps and l.Changes.
 func (l *Loss) Each(ctx context.Context, f func(*LostMessage) error) error {
 	for _, group := range slices.Sorted(maps.Keys(l.tails)) {
-		t, outcomes, err := l.bestTail(ctx, group)
-		if err != nil {
-			return fmt.Errorf("%s: %w", group, err)
-		}
-		if t.Last < l.Promotion.Ends[group].Index {
-			l.Gaps = append(l.Gaps, group+": no responding node has the end of the old log")
-		}
-		if t.First > l.Promotion.Ends[group].Index+1 {
-			l.Gaps = append(l.Gaps, group+": retention had already deleted the oldest lost messages")
-		}
-		err = t.each(ctx, func(b *entry.Batch) error {
-			return b.Messages(func(_ int, v message.View, o entry.Origin) error {
-				if m := lostMessage(group, v, o, outcomes); m != nil {
-					return f(m)
-				}
-				return nil
-			})
-		})
-		if err != nil {
+		if err := l.eachOf(ctx, group, f); err != nil {
 			return fmt.Errorf("%s: %w", group, err)
 		}
 	}
 	return nil
 }
 
-// bestTail returns the best readable tail of a broker group, and the kinds that its commands give to messages, by position.
-func (l *Loss) bestTail(ctx context.Context, group string) (t *remoteTail, outcomes map[int64]string, err error) {
-	for _, t = range l.tails[group] {
-		outcomes = map[int64]string{}
-		changes := maps.Clone(l.Changes)
-		note := func(pos int64, kind, change string) {
-			if outcomes[pos] = kind; pos < l.Promotion.Ends[group].Pos { // the promoted site has the message
-				changes[change]++
-			}
+// eachOf lists the messages of a broker group's best readable tail.
+func (l *Loss) eachOf(ctx context.Context, group string, f func(*LostMessage) error) (err error) {
+	fork := l.Promotion.Ends[group]
+	gap := func(format string, args ...any) {
+		if text := group + ": " + fmt.Sprintf(format, args...); !slices.Contains(l.Gaps, text) {
+			l.Gaps = append(l.Gaps, text)
 		}
-		failed := t.each(ctx, func(b *entry.Batch) error {
-			return b.Commands(func(k entry.Kind, body []byte) error {
-				if name := otherChanges[k]; name != "" {
-					changes[name]++
-				}
-				return decodeOutcomes(k, body, note)
-			})
-		})
-		if failed == nil {
-			if l.Changes = changes; t.tail != l.tails[group][0].tail {
-				l.Gaps = append(l.Gaps, fmt.Sprintf("%s: the longest log cannot be read (%v)", group, err))
+	}
+	for _, t := range l.tails[group] {
+		k := admin.BrokerAt(t.addr, fetchTimeout)
+		defer k.Close()
+		fetch := func(q lostRequest) (chunk []byte, err error) {
+			if err = context.Cause(ctx); err == nil {
+				err = call(&k, wire.SiteLost, q, &chunk)
 			}
-			return t, outcomes, nil
+			return chunk, err
 		}
-		err = fmt.Errorf("%s: %w", t.addr, failed)
+		r := t.remnant(fetch, fork, func(err error) { gap("some long-kept messages or dead letters cannot be read (%v)", err) })
+		if failed := r.Scan(); failed != nil {
+			err = fmt.Errorf("%s: %w", t.addr, failed)
+			continue
+		}
+		if t.compare(&l.tails[group][0].tail) != 0 {
+			gap("the longest log cannot be read (%v)", err)
+		}
+		if t.Last < fork.Index {
+			gap("no responding node has the end of the old log")
+		}
+		if r.Trimmed {
+			gap("retention had already deleted the oldest lost messages, except for long-kept and scheduled ones and dead letters")
+		}
+		for kind, n := range r.Changes {
+			l.Changes[kind] += n
+		}
+		return r.Each(f)
 	}
-	return nil, nil, err
-}
-
-func decodeOutcomes(k entry.Kind, body []byte, note func(pos int64, kind, change string)) error {
-	switch k {
-	case entry.KindTimerCancel:
-		c, _, err := entry.DecodeTimerCancel(body)
-		note(c.Pos, KindWithdrawn, "recalls")
-		return err
-	case entry.KindTxnEnd:
-		return entry.DecodeTxnEnds(body, func(e *entry.TxnEnd) error {
-			kind := KindWithdrawn
-			if e.Decision == entry.TxnCommit {
-				kind = KindCommitted
-			}
-			note(e.Position, kind, "transaction decisions")
-			return nil
-		})
-	}
-	return nil
-}
-
-// lostMessage returns nil for a copy of another message, such as a retry, which the promoted site makes again.
-func lostMessage(group string, v message.View, o entry.Origin, outcomes map[int64]string) *LostMessage {
-	topic, props := string(v.Topic()), v.Properties()
-	if _, retry := message.OwnerOf(v.Destination()); retry || o.ProducerRef == 0 || message.IsTraceTopic(topic) ||
-		topic == txn.DiscardTopic || v.SysFlag()&message.FlagTxMask == message.FlagTxCommit {
-		return nil
-	}
-	m := &LostMessage{ID: string(message.Property(props, message.PropUniqKey)), Topic: string(v.Destination()), Group: group,
-		Keys: string(message.Property(props, message.PropKeys)), Queue: v.QueueID(), StoredAt: v.StoreTime(), Kind: KindNormal, view: v}
-	if m.ID == "" {
-		m.ID = string(message.AppendOffsetID(nil, v.StoreHost(), v.Position()))
-	}
-	if topic != m.Topic {
-		id, _ := strconv.ParseInt(string(message.Property(props, message.PropRealQueueID)), 10, 32)
-		m.Queue = int32(id)
-	}
-	switch kind, decided := outcomes[v.Position()]; {
-	case decided:
-		m.Kind = kind
-	case topic == txn.HalfTopic:
-		m.Kind = KindUndecided
-	case timer.IsParkingTopic(topic):
-		m.Kind = KindScheduled
-	}
-	return m
+	return err
 }

@@ -47,6 +47,21 @@ func (s *state) save(dir string) error {
 	return statefile.WriteTwice(vfs.OS{}, filepath.Join(dir, stateFile), s)
 }
 
+// yields returns why a primary must not serve clients, given a report from the other site, or nil. A primary that has lost its disks
+// looks like a new cluster, and would hand out the same offsets again.
+func (s *state) yields(other *Report) error {
+	switch {
+	case s.Standby || other.Origin == 0:
+	case s.Origin == 0:
+		return fmt.Errorf("this node has no log, but site %s holds this cluster's; waiting for another node of site %s to start, or for "+
+			"`contrail site promote %[1]s`. To start a new cluster instead, empty the data directories of site %[1]s", other.Site, s.Site)
+	case other.Origin < s.Origin && other.Epoch > 0 && !other.Standby:
+		return fmt.Errorf("site %s is the primary, and this node holds another cluster that was created or restored at %s; to make it a "+
+			"standby, move its data directory away, which keeps the messages that it has accepted since", other.Site, Time(s.Origin/1000))
+	}
+	return nil
+}
+
 // hasLog reports whether the data directory has a replica of any broker group.
 func hasLog(dir string) bool {
 	found, _ := fs.Glob(os.DirFS(dir), "*/log/*.seg")

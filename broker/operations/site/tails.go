@@ -13,8 +13,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/storage/portable"
-	"github.com/contrailmq/contrail/broker/storage/seglog"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -33,6 +33,19 @@ type tail struct {
 	Term  uint64 `json:"term"` // of the last entry
 	First uint64 `json:"first"`
 	Last  uint64 `json:"last"`
+	// Kept lists the copies of the replica's files of long-kept messages and dead letters, in the order of the log. There are
+	// none unless retention had deleted entries beyond the promotion.
+	Kept []keptFile `json:"kept,omitempty"`
+}
+
+type keptFile struct {
+	Name  string `json:"name"`
+	Bytes int64  `json:"bytes"`
+}
+
+// keptDir returns the directory of the files in Kept.
+func (t *tail) keptDir(dataDir string) string {
+	return strings.TrimSuffix(t.path(dataDir), ".entries") + ".kept"
 }
 
 const tailName = "%d-%d-%d.entries"
@@ -47,11 +60,12 @@ func (t *tail) compare(o *tail) int {
 }
 
 // setAside implements shard.Epoch.SetAside.
-func (a *Agent) setAside(group string, log *seglog.Log, first uint64) (err error) {
+func (a *Agent) setAside(group string, r shard.Remainder) (err error) {
 	if a.restored {
 		return nil
 	}
-	t, disk := tail{Group: group, First: first, Last: log.LastIndex()}, vfs.OS{}
+	log, disk := r.Log, vfs.OS{}
+	t := tail{Group: group, First: r.First, Last: log.LastIndex()}
 	if t.Term, err = log.Term(t.Last); err != nil {
 		return err
 	}
@@ -59,6 +73,11 @@ func (a *Agent) setAside(group string, log *seglog.Log, first uint64) (err error
 	name := t.path(a.o.Conf.Dir)
 	if err := disk.MkdirAll(filepath.Dir(name)); err != nil {
 		return err
+	}
+	for _, from := range r.Kept { // before the tail, whose presence says that they are complete
+		if err := copyFile(r.FS, from, t.keptDir(a.o.Conf.Dir)); err != nil {
+			return err
+		}
 	}
 	if t.First > t.Last {
 		return vfs.WriteFileAtomic(disk, name, nil)
@@ -79,10 +98,31 @@ func (a *Agent) setAside(group string, log *seglog.Log, first uint64) (err error
 	return errors.Join(os.Rename(f.Name(), name), disk.SyncDir(filepath.Dir(name)))
 }
 
-// lostRequest asks for the list of a node's tails or, with Tail, for the bytes of one from Offset on.
+// copyFile durably copies a file, which may be in tiered storage, into a local directory.
+func copyFile(source vfs.FS, name, dir string) error {
+	from, err := source.OpenRead(name)
+	if err != nil {
+		return err
+	}
+	defer from.Close()
+	size, err := from.Size()
+	if err = errors.Join(err, vfs.OS{}.MkdirAll(dir)); err != nil {
+		return err
+	}
+	to, err := os.OpenFile(filepath.Join(dir, filepath.Base(name)), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(to, bufio.NewReaderSize(io.NewSectionReader(from, 0, size), chunkBytes))
+	return errors.Join(err, to.Sync(), to.Close(), vfs.OS{}.SyncDir(dir))
+}
+
+// lostRequest asks for the list of a node's tails or, with Tail, for the bytes of one from Offset on. With Kept too, it asks for the
+// bytes of that file.
 type lostRequest struct {
-	Tail   *tail `json:"tail,omitempty"`
-	Offset int64 `json:"offset,omitempty"`
+	Tail   *tail  `json:"tail,omitempty"`
+	Kept   string `json:"kept,omitempty"`
+	Offset int64  `json:"offset,omitempty"`
 }
 
 func (a *Agent) serveLost(q lostRequest) (any, error) {
@@ -92,17 +132,34 @@ func (a *Agent) serveLost(q lostRequest) (any, error) {
 		parts := strings.Split(name, "/")
 		t := tail{Group: parts[2]}
 		t.Epoch, _ = strconv.ParseUint(parts[1], 10, 64)
-		if _, err := fmt.Sscanf(parts[3], tailName, &t.Term, &t.First, &t.Last); err == nil {
-			all = append(all, t)
+		if _, err := fmt.Sscanf(parts[3], tailName, &t.Term, &t.First, &t.Last); err != nil {
+			continue
 		}
+		files, err := os.ReadDir(t.keptDir(a.o.Conf.Dir))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
+		for _, file := range files {
+			info, err := file.Info()
+			if err != nil {
+				return nil, err
+			}
+			t.Kept = append(t.Kept, keptFile{file.Name(), info.Size()})
+		}
+		all = append(all, t)
 	}
 	if q.Tail == nil {
 		return all, nil
 	}
-	if !slices.Contains(all, *q.Tail) {
+	i := slices.IndexFunc(all, func(t tail) bool { return t.Epoch == q.Tail.Epoch && t.Group == q.Tail.Group && t.compare(q.Tail) == 0 })
+	if i < 0 || q.Kept != "" && !slices.ContainsFunc(all[i].Kept, func(k keptFile) bool { return k.Name == q.Kept }) {
 		return nil, fs.ErrNotExist
 	}
-	f, err := os.Open(q.Tail.path(a.o.Conf.Dir))
+	name := all[i].path(a.o.Conf.Dir)
+	if q.Kept != "" {
+		name = filepath.Join(all[i].keptDir(a.o.Conf.Dir), q.Kept)
+	}
+	f, err := os.Open(name)
 	if err != nil {
 		return nil, err
 	}

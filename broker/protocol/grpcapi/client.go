@@ -18,6 +18,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/access"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/service/group"
+	"github.com/contrailmq/contrail/broker/state/fork"
 )
 
 // Metadata keys. Clients send the x-mq keys with every call, and a node adds the x-contrail keys
@@ -47,6 +48,7 @@ type client struct {
 	beating      atomic.Bool  // a heartbeat is being forwarded to the other nodes
 	liteRestored atomic.Bool  // its lite subscriptions have been requested from the other nodes
 
+	offsets     fork.Session // see service.Client
 	mirrorEnded atomic.Int64 // when a mirrored stream last ended, in Unix microseconds
 
 	mu       sync.Mutex

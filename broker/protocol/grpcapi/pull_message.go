@@ -49,14 +49,21 @@ func pullStatus(g grpc.ServerStreamingServer[pb.PullMessageResponse], st *pb.Sta
 	return g.Send(&pb.PullMessageResponse{Content: &pb.PullMessageResponse_Status{Status: st}})
 }
 
+// puller returns a handle for one call about offsets. It is exclusive to the call, so that its long poll can be canceled.
+func (c *client) puller() *service.Client {
+	h := service.NewClient(c.addr, "grpc")
+	h.SetIdentity(service.Identity{ClientID: c.id, Language: c.language, Version: c.version})
+	h.Offsets = &c.offsets
+	return h
+}
+
 func (s *Server) pull(g grpc.ServerStreamingServer[pb.PullMessageResponse], c *client, q *queueRef, group string,
 	r *pb.PullMessageRequest) error {
 	ctx := g.Context()
 	if err := s.ensureGroup(ctx, group); err != nil {
 		return pullStatus(g, statusOf(err))
 	}
-	h := service.NewClient(c.addr, "grpc") // exclusive to this call, so that its long poll can be canceled
-	h.SetIdentity(service.Identity{ClientID: c.id, Language: c.language, Version: c.version})
+	h := c.puller()
 	kind, expression := expressionOf(r.GetFilterExpression())
 	req := &service.PullRequest{
 		Client: h, Group: group, Topic: q.topic, QueueID: q.id, Offset: r.GetOffset(),

@@ -30,6 +30,9 @@ func (s *Server) QueryOffset(ctx context.Context, r *pb.QueryOffsetRequest) (*pb
 			if err.NotLeader() {
 				return nil, false
 			}
+			if err == nil {
+				q.m.Service.Offsets.Tell(c.puller(), q.topic, q.id, at)
+			}
 			return &pb.QueryOffsetResponse{Status: statusOf(err), Offset: at}, true
 		},
 		func(ctx context.Context, p pb.MessagingServiceClient) (*pb.QueryOffsetResponse, error) {

@@ -26,7 +26,7 @@ func (s *Server) UpdateOffset(ctx context.Context, r *pb.UpdateOffsetRequest) (*
 			done := make(chan *service.Error, 1)
 			o := entry.Offset{Group: group, Topic: q.topic, QueueID: q.id, Offset: r.GetOffset(), Client: c.id,
 				AtMicros: time.Now().UnixMicro()}
-			q.m.Service.Offsets.Commit(o, func(err *service.Error) { done <- err })
+			q.m.Service.Offsets.CommitFrom(c.puller(), o, func(err *service.Error) { done <- err })
 			err := <-done
 			switch {
 			case err.NotLeader():

@@ -12,6 +12,10 @@ import (
 
 const queryTimeout = 5 * time.Second
 
+// OriginalField is set in a QUERY_NOT_FOUND response for the ID of a send that deduplication has dropped. It holds the ID of the
+// original, which is in another broker group.
+const OriginalField = "contrailOriginal"
+
 // queryMessage handles QUERY_MESSAGE, which finds up to maxNum messages of a topic by key, between two
 // timestamps in milliseconds. If _UNIQUE_KEY_QUERY is set, the key is a message ID. The response body holds
 // the messages in their stored format; the code is QUERY_NOT_FOUND if there are none.
@@ -37,6 +41,9 @@ func queryMessage(c *conn, call *rpc.Call, f *wire.Frame) {
 		{Name: "indexLastUpdatePhyoffset", Value: strconv.FormatInt(position, 10)},
 	}
 	if err != nil {
+		if originals, _ := c.s.svc.Shard().OriginalsOf(q.Topic, q.Key); q.Unique && len(originals) > 0 {
+			fields = append(fields, rpc.Field{Name: OriginalField, Value: originals[0].ID})
+		}
 		call.Respond(err.Code, err.Text, nil, fields...)
 		return
 	}

@@ -39,12 +39,12 @@ func updateOffset(c *conn, call *rpc.Call, f *wire.Frame) {
 		return
 	}
 	if call.Oneway {
-		c.s.svc.Offsets.Commit(o, nil)
+		c.s.svc.Offsets.CommitFrom(c.origin, o, nil)
 		return
 	}
 	k, origin, relayed, frame := *call, c.origin, c.relayed, c.copyForRelay(f)
 	c.rpc.AddPending(1)
-	c.s.svc.Offsets.Commit(o, func(err *service.Error) {
+	c.s.svc.Offsets.CommitFrom(origin, o, func(err *service.Error) {
 		switch {
 		case err == nil:
 			k.OK(nil)

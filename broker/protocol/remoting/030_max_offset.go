@@ -8,7 +8,13 @@ import (
 
 // maxOffset handles GET_MAX_OFFSET, which returns the offset that the queue's next message will get.
 func maxOffset(c *conn, call *rpc.Call, f *wire.Frame) {
-	c.respondQueueInt(call, f, "offset", c.s.svc.Offsets.Max)
+	c.respondQueueInt(call, f, "offset", func(topic string, queueID int32) (int64, *service.Error) {
+		end, err := c.s.svc.Offsets.Max(topic, queueID)
+		if err == nil {
+			c.s.svc.Offsets.Tell(c.origin, topic, queueID, end)
+		}
+		return end, err
+	})
 }
 
 func (c *conn) respondQueueInt(call *rpc.Call, f *wire.Frame, name string, lookup func(string, int32) (int64, *service.Error)) {

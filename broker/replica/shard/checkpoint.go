@@ -373,6 +373,7 @@ func (s *checkpoints) restore(c *checkpoint) error {
 	s.born.Store(c.Born)
 	s.floor.Store(c.Floor)
 	s.catalog.Restore(c.Topics, c.Groups, c.Settings)
+	s.loadForks()
 	s.offsets.Restore(c.Offsets)
 	s.locks.Restore(c.LockClock, c.Locks)
 	for _, t := range c.Topics {

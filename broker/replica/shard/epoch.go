@@ -3,9 +3,12 @@ package shard
 import (
 	"errors"
 	"fmt"
-	"time"
+	"slices"
 
+	"github.com/contrailmq/contrail/broker/state/fork"
+	"github.com/contrailmq/contrail/broker/storage/retained"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
+	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
 // Epoch describes the time since the latest promotion of a site (ADR 32). The zero value is a cluster without one.
@@ -15,21 +18,42 @@ type Epoch struct {
 	Term uint64
 	// Start is the end of the log at the promotion. A replica with a shorter log does not campaign.
 	Start End
-	// ForcedAt is the time of the promotion if the old primary may have had entries after Start.
-	ForcedAt time.Time
+	// Forced lists the promotions, of this epoch and earlier ones, after which the old primary may have had further entries.
+	Forced []fork.Point
 	// Reborn is the time of the latest forced promotion, in Unix microseconds. Backups from before it may have entries
 	// that the log no longer has, so it replaces Shard.Born for backups.
 	Reborn int64
 	// Fork returns the last entry that the current log can share with a log whose last entry has an earlier term.
 	Fork func(term uint64) End
-	// SetAside durably saves the entries from first to the end of the log, which are about to be removed. There
-	// may be none.
-	SetAside func(log *seglog.Log, first uint64) error
+	// SetAside durably saves what is about to be removed.
+	SetAside func(Remainder) error
+}
+
+// A Remainder is what a replica has beyond the fork of its log.
+type Remainder struct {
+	Log   *seglog.Log
+	First uint64 // the entries from here to the end of Log; there may be none
+	// Kept lists the paths in FS of the files of retained messages that may have some from deleted entries beyond the fork.
+	Kept []string
+	FS   vfs.FS
 }
 
 // ErrForked is returned by Open if the checkpoint includes entries that a promotion has left out. They have been set
 // aside, and the caller must empty the directory.
 var ErrForked = errors.New("the checkpoint includes entries that the promoted site does not have")
+
+// Forks returns the points from which this log has reused the offsets of another, through forced promotions and restores.
+func (s *Shard) Forks() []fork.Point {
+	if p := s.forks.Load(); p != nil {
+		return *p
+	}
+	return nil
+}
+
+// loadForks is called whenever the catalog has been restored. No entry changes the setting.
+func (s *checkpoints) loadForks() {
+	s.forks.Store(new(slices.Concat(fork.Decode(s.catalog.Setting(fork.Setting)), s.opts.Epoch.Forced)))
+}
 
 // adoptMembers replaces the membership of c if it is not that of this site in this epoch.
 func (o *Options) adoptMembers(c *checkpoint) {
@@ -60,9 +84,34 @@ func (s *checkpoints) enterEpoch(c *checkpoint) error {
 	return s.log.Sync()
 }
 
+// setAside passes everything beyond the last shared entry to Epoch.SetAside.
+func (s *checkpoints) setAside(shared End) error {
+	r := Remainder{Log: s.log, First: max(shared.Index+1, s.log.FirstIndex()), FS: s.opts.FS}
+	if r.First == shared.Index+1 {
+		return s.opts.Epoch.SetAside(r)
+	}
+	names, err := s.opts.FS.List(s.opts.Dir)
+	if err != nil {
+		return err
+	}
+	for _, base := range names {
+		if name, ok := parseKept(base); !ok || base != name.String() {
+			continue
+		}
+		f, err := retained.Open(s.opts.FS, s.path(base))
+		if err != nil || f.Short || f.To > shared.Pos { // a damaged file is saved as it is
+			r.Kept = append(r.Kept, s.path(base))
+		}
+		if err == nil {
+			f.Close()
+		}
+	}
+	return s.opts.Epoch.SetAside(r)
+}
+
 func (s *checkpoints) cutAt(fork End, c *checkpoint) error {
 	if s.catchUp == nil { // a log under repair does not show what the replica had
-		if err := s.opts.Epoch.SetAside(s.log, max(fork.Index+1, s.log.FirstIndex())); err != nil {
+		if err := s.setAside(fork); err != nil {
 			return fmt.Errorf("save the entries after %d, which the promoted site does not have: %w", fork.Index, err)
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/contrailmq/contrail/broker/state/entry"
-	"github.com/contrailmq/contrail/broker/storage/seglog"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -64,7 +63,7 @@ func TestMirrorAndPromotion(t *testing.T) {
 
 		var saved [2]uint64
 		epoch := Epoch{Term: 1000, Start: end, Fork: func(uint64) End { return end },
-			SetAside: func(log *seglog.Log, first uint64) error { saved = [2]uint64{first, log.LastIndex()}; return nil }}
+			SetAside: func(r Remainder) error { saved = [2]uint64{r.First, r.Log.LastIndex()}; return nil }}
 		promoted, _ := openAs(t, west, false, epoch)
 		write(promoted, 40)
 		unaware, _ := openAs(t, east, true, Epoch{})
@@ -113,6 +112,6 @@ func TestFreezeLastsForOneEpoch(t *testing.T) {
 	end := s.End()
 	s.Close()
 	s, _ = openAs(t, fs, false, Epoch{Term: 1000, Start: end, Fork: func(uint64) End { return end },
-		SetAside: func(*seglog.Log, uint64) error { return nil }})
+		SetAside: func(Remainder) error { return nil }})
 	write(nil)
 }

@@ -9,9 +9,11 @@ import (
 	"math/rand/v2"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/state/catalog"
+	"github.com/contrailmq/contrail/broker/state/fork"
 	"github.com/contrailmq/contrail/broker/storage/portable"
 	"github.com/contrailmq/contrail/broker/storage/retained"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
@@ -88,7 +90,7 @@ func Restore(ctx context.Context, o Options, r RestoreInput) (end End, err error
 		end, err = m.replay(ctx)
 	}
 	if err == nil && !o.Mirror {
-		err = m.startNewGroup(end.Index)
+		err = m.startNewGroup(end)
 	}
 	return end, err
 }
@@ -218,7 +220,7 @@ func (s *Shard) replayRecord(r seglog.Record) error {
 // startNewGroup makes the replica an initial member of a new group. It clears Born, which the next
 // entry sets, so that the new group is not mistaken for the old one. The group starts once all
 // replicas confirm that they were restored to the same point.
-func (m *restorer) startNewGroup(last uint64) error {
+func (m *restorer) startNewGroup(end End) error {
 	name := filepath.Join(m.opts.Dir, checkpointRef)
 	b, err := vfs.ReadFile(m.opts.FS, name, maxCheckpointBytes)
 	if err != nil {
@@ -228,7 +230,7 @@ func (m *restorer) startNewGroup(last uint64) error {
 	if err != nil {
 		return err
 	}
-	point := fmt.Sprintf("entry %d of %s (%x)%s", last, time.UnixMicro(c.LastMicros).UTC().Format(time.RFC3339), c.Born,
+	point := fmt.Sprintf("entry %d of %s (%x)%s", end.Index, time.UnixMicro(c.LastMicros).UTC().Format(time.RFC3339), c.Born,
 		m.ExtraIdentity)
 	c.Voters, c.Joint, c.Born = m.Members, nil, 0
 	if !m.Incomplete {
@@ -236,7 +238,7 @@ func (m *restorer) startNewGroup(last uint64) error {
 	}
 	c.Topics = slices.DeleteFunc(c.Topics, func(t catalog.Entry) bool { return slices.Contains(m.DropTopics, t.Name) })
 	c.Queues = slices.DeleteFunc(c.Queues, func(q queueEnd) bool { return slices.Contains(m.DropTopics, q.Topic) })
-	c.Settings = slices.DeleteFunc(c.Settings, func(k catalog.Setting) bool { return k.Name == frozenSetting })
+	c.Settings = withFork(slices.DeleteFunc(c.Settings, func(k catalog.Setting) bool { return k.Name == frozenSetting }), end)
 	b, err = c.encode()
 	if err != nil {
 		return err
@@ -245,4 +247,15 @@ func (m *restorer) startNewGroup(last uint64) error {
 		Bootstrapped: len(m.Members) < 2}
 	return errors.Join(vfs.WriteFileAtomic(m.opts.FS, name, b),
 		statefile.WriteTwice(m.opts.FS, filepath.Join(m.opts.Dir, bootstrapFile), f))
+}
+
+// withFork returns sorted settings that record a fork at the end of the restored log. Its time is that of the last entry, because
+// all replicas must have the same state.
+func withFork(settings []catalog.Setting, end End) []catalog.Setting {
+	i, found := slices.BinarySearchFunc(settings, fork.Setting, func(k catalog.Setting, name string) int { return strings.Compare(k.Name, name) })
+	if !found {
+		settings = slices.Insert(settings, i, catalog.Setting{Name: fork.Setting})
+	}
+	settings[i].Value = fork.Encode(append(fork.Decode(settings[i].Value), fork.Point{Pos: end.Pos, Micros: end.Micros}))
+	return slices.DeleteFunc(settings, func(k catalog.Setting) bool { return k.Name == fork.KnownSetting })
 }

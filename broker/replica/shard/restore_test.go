@@ -13,7 +13,9 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/testenv"
+	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/entry"
+	"github.com/contrailmq/contrail/broker/state/fork"
 	"github.com/contrailmq/contrail/broker/state/timer"
 	"github.com/contrailmq/contrail/broker/state/txn"
 	"github.com/contrailmq/contrail/broker/storage/journal"
@@ -61,6 +63,7 @@ func stateOf(t *testing.T, s *Shard) string {
 	t.Helper()
 	c := s.checkpoints.checkpoint(0)
 	c.Voters, c.Joint, c.Term, c.Born, c.Floor = nil, nil, 0, 0, nil
+	c.Settings = slices.DeleteFunc(c.Settings, func(k catalog.Setting) bool { return k.Name == fork.Setting })
 	b, err := json.Marshal(c)
 	if err != nil {
 		t.Fatal(err)
@@ -132,6 +135,9 @@ func TestRestoredGroupHasSameState(t *testing.T) {
 			again.start(id, disk, 1, 2, 3)
 			if got := stateOf(t, again.members[id].Shard); got != want {
 				t.Fatalf("seed %d: the state of replica %d is\n%s\nwant\n%s", seed, id, got, want)
+			}
+			if forks := again.members[id].Forks(); len(forks) != 1 || forks[0].Pos != got.Pos {
+				t.Fatalf("seed %d: the log was restored up to position %d, and has the forks %v", seed, got.Pos, forks)
 			}
 			if id < 3 {
 				again.run(30)

@@ -14,6 +14,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/dedup"
 	"github.com/contrailmq/contrail/broker/state/delivery"
 	"github.com/contrailmq/contrail/broker/state/entry"
+	"github.com/contrailmq/contrail/broker/state/fork"
 	"github.com/contrailmq/contrail/broker/state/lite"
 	"github.com/contrailmq/contrail/broker/state/locks"
 	"github.com/contrailmq/contrail/broker/state/offset"
@@ -80,7 +81,8 @@ type applyState struct {
 	applied       atomic.Uint64
 	visible       atomic.Uint64 // see Visible
 	born          atomic.Int64
-	latestMicros  atomic.Int64 // appliedMicros, for other goroutines
+	forks         atomic.Pointer[[]fork.Point] // see Shard.Forks
+	latestMicros  atomic.Int64                 // appliedMicros, for other goroutines
 	appliedTerm   uint64
 	appliedMicros int64 // timestamp of the latest entry applied
 	newMetadata   bool  // a setting or the registry has changed since markMetadata

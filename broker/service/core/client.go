@@ -3,8 +3,10 @@ package core
 import (
 	"net/netip"
 	"sync/atomic"
+	"time"
 
 	"github.com/contrailmq/contrail/broker/replica/shard"
+	"github.com/contrailmq/contrail/broker/state/fork"
 )
 
 // Identity is what a client reported about itself in a heartbeat or in request headers.
@@ -18,7 +20,9 @@ type Identity struct {
 // and calls Service.CancelPulls, which marks it closed, when the connection ends.
 type Client struct {
 	Addr      netip.AddrPort
-	Protocol  string // remoting or grpc
+	Protocol  string        // remoting or grpc
+	Since     time.Time     // when it connected
+	Offsets   *fork.Session // the offsets that it has been given, which matter only after a fork
 	addrText  string
 	identity  atomic.Pointer[Identity]
 	closed    atomic.Bool
@@ -38,7 +42,8 @@ const maxProducers = 1000 // producer groups cached per connection
 
 // NewClient returns a Client with an empty identity.
 func NewClient(addr netip.AddrPort, protocol string) *Client {
-	c := &Client{Addr: addr, addrText: addr.String(), Protocol: protocol, producers: map[string]*producer{}}
+	c := &Client{Addr: addr, addrText: addr.String(), Protocol: protocol, Since: time.Now(), Offsets: new(fork.Session),
+		producers: map[string]*producer{}}
 	c.identity.Store(&Identity{})
 	return c
 }

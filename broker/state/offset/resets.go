@@ -13,13 +13,13 @@ func IsReset(client string) bool { return strings.HasPrefix(client, resetBy) }
 
 // Resets returns the offsets that were reset and have not been committed since, so their consumers
 // may be unaware of the reset. It uses only applied commits, so a new leader sees the resets that
-// the old one made. It also returns the offsets that were committed before a time, in Unix microseconds.
-func (t *Table) Resets(before int64) map[Key]int64 {
+// the old one made.
+func (t *Table) Resets() map[Key]int64 {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	out := map[Key]int64{}
 	for k, c := range t.applied {
-		if IsReset(c.Client) || c.AtMicros < before {
+		if IsReset(c.Client) {
 			out[k] = c.Offset
 		}
 	}

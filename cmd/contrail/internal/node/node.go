@@ -166,7 +166,7 @@ func (n *node) start(ctx context.Context) error {
 	if err := errors.Join(n.startAccess(), n.startTLS()); err != nil {
 		return err
 	}
-	if err := n.openSite(); err != nil {
+	if err := n.openSite(ctx); err != nil {
 		return err
 	}
 	// A standby's name server stays closed, so that clients that list both sites move on to the primary's.

@@ -15,7 +15,7 @@ import (
 var errRestart = errors.New("restarting")
 
 // openSite decides whether this node serves clients. It must run before any port opens.
-func (n *node) openSite() error {
+func (n *node) openSite(ctx context.Context) error {
 	if !n.conf.Is(config.RoleBroker) {
 		return nil
 	}
@@ -26,7 +26,7 @@ func (n *node) openSite() error {
 	if err != nil {
 		return err
 	}
-	n.site, err = site.Open(site.Options{Conf: conf, Log: n.log, Replicas: n.siteReplicas,
+	n.site, err = site.Open(ctx, site.Options{Conf: conf, Log: n.log, Replicas: n.siteReplicas,
 		Restart: func(reason string) {
 			if n.site.Closed() != nil && n.started.Load() {
 				for _, r := range n.siteReplicas() {
