@@ -10,7 +10,7 @@ import (
 )
 
 // Check looks for the common problems of a consumer group. The first six items match, in order, those of the consumer
-// diagnosis in hosted RocketMQ services. A condition that package findings judges is a problem only if a finding says so.
+// diagnosis in hosted RocketMQ services. Items about speed, load and rebalancing are a problem only if a finding says so.
 func Check(snap *Snapshot) Report {
 	c := checker{snap: snap, g: &snap.Group, flow: FlowOf(snap), members: MembersOf(snap), owners: OwnersOf(snap),
 		involved: map[string][]string{}, reported: map[*findings.Finding]bool{}}
@@ -104,15 +104,11 @@ func (c *checker) addDiagnosed(code string, n int64, tab string, measured Senten
 	}
 }
 
-// addObserved adds an item for a condition that the brokers' state shows. It is a problem once the finding with the given
-// code reports it. Until then it may be a restart, a rollout or a job between runs, so the verdict is unknown.
+// addObserved adds a problem that the brokers' state shows. Scripts rely on it being reported at once. It has a severity as soon as
+// the finding with the given code reports it too.
 func (c *checker) addObserved(code, finding string, n int64, tab string, found, next Sentence, members ...string) {
-	f, verdict := c.snap.find(finding), Unknown
-	if f != nil {
-		verdict = Problem
-	}
-	c.add(code, verdict, n, tab, found, next, members...)
-	c.linkFinding(f)
+	c.add(code, Problem, n, tab, found, next, members...)
+	c.linkFinding(c.snap.find(finding))
 }
 
 // checkBasics adds the first six items.
@@ -230,7 +226,7 @@ func (c *checker) checkBacklog() {
 		c.add(ItemBacklog, Fine, lag, onQueues, quote(findingTitle, f), quote(findingNext, f))
 		c.linkFinding(f)
 	case lag > 0 && !c.r.Online && c.g.Awaited == 0 && !c.snap.idleByDesign():
-		c.add(ItemBacklog, Unknown, lag, onQueues, newSentence("check-backlog-untimed", "lag", lag), newSentence(helpNoConsumer, "lag", lag))
+		c.add(ItemBacklog, Problem, lag, onQueues, newSentence("check-backlog-untimed", "lag", lag), newSentence(helpNoConsumer, "lag", lag))
 	case lag > 0 && !c.snap.signalsComplete():
 		c.add(ItemBacklog, Unknown, lag, onQueues, newSentence("check-backlog-untimed", "lag", lag), Sentence{})
 	default:

@@ -55,7 +55,7 @@ func TestCheck(t *testing.T) {
 				snap.Group.Queues[i].Lag = 0
 			}
 			snap.Group.LagMessages = 0
-		}, nil, []string{ItemOnline, ItemConsumers, ItemSubscriptions, ItemClientIDs, ItemConsumeType, ItemThreads,
+		}, []string{ItemOnline}, []string{ItemConsumers, ItemSubscriptions, ItemClientIDs, ItemConsumeType, ItemThreads,
 			ItemSlow, ItemVersions, ItemClocks}},
 		{"messages wait for a consumer", func(snap *Snapshot) {
 			snap.Group.Members, snap.Group.Online = nil, false
@@ -66,7 +66,7 @@ func TestCheck(t *testing.T) {
 			ItemSlow, ItemVersions, ItemClocks}},
 		{"a rollout that no finding reports yet", func(snap *Snapshot) {
 			snap.SelfReports, snap.Group.Consistent, snap.Group.SharedIDs = told, false, []string{"m1"}
-		}, nil, []string{ItemSubscriptions, ItemClientIDs}},
+		}, []string{ItemSubscriptions, ItemClientIDs}, nil},
 		{"consumers that differ in everything", func(snap *Snapshot) {
 			snap.withFindings(finding(findings.SubscriptionsVary, "align-subscriptions"), finding(findings.SharedClientID, "set-instance-names"))
 			m := &snap.Group.Members[3]
