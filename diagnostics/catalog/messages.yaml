@@ -595,8 +595,17 @@ fact.omitted:
   en: "this node has no replica of {brokerGroup}"
   zh: "本节点没有 {brokerGroup} 的副本"
 fact.migrating:
-  en: "a migration is running, so the message may be on an Apache broker"
-  zh: "迁移进行中，消息可能在 Apache Broker 上"
+  en: "during a migration, Apache brokers served clients too, and what they did is not recorded"
+  zh: "迁移期间 Apache Broker 也在服务客户端，其行为没有记录"
+fact.before-migration:
+  en: "until the migration started at {gapTo:time}, clients used Apache brokers, whose messages are not recorded"
+  zh: "迁移于 {gapTo:time} 开始，此前客户端使用 Apache Broker，其消息没有记录"
+fact.both-sites:
+  en: "around a forced promotion, the other site may have served clients too (contrail site lost)"
+  zh: "强制提升前后，另一站点可能也在服务客户端（contrail site lost）"
+fact.site-unreachable:
+  en: "the other site has been unreachable since {gapFrom:time}, and may have been promoted"
+  zh: "另一站点自 {gapFrom:time} 起无法连接，可能已被提升为主站点"
 fact.no-leader:
   en: "{brokerGroup} has no leader that this node can reach"
   zh: "本节点无法连接到 {brokerGroup} 的主节点"

@@ -7,7 +7,8 @@ import (
 
 // gaps holds the gaps of one broker group by source, without the usual shipping delay.
 type gaps struct {
-	log, journal, state gapList
+	log, journal, state, elsewhere gapList
+	shared                         gapList // the part of elsewhere in which other brokers are known to have been able to deliver the same messages
 	// behind and unrecorded explain unknown outcomes that no reported gap does.
 	behind, unrecorded trail.Gap
 }
@@ -37,6 +38,11 @@ func (r *Reconciliation) gapsOf(broker string) *gaps {
 	g := &gaps{log: missing(trail.SourceLog), journal: missing(trail.SourceJournal), state: missing(trail.SourceState),
 		behind:     trail.Gap{Code: trail.GapBehind, Broker: broker, FromMicros: r.coverage.ToMicros - usualLag},
 		unrecorded: trail.Gap{Code: trail.GapUnrecorded, Broker: broker, Source: trail.SourceLog}}
+	for _, gap := range missing(trail.SourceElsewhere) {
+		if g.elsewhere = append(g.elsewhere, gap); gap.Code == trail.GapMigrating || gap.Code == trail.GapSplit {
+			g.shared = append(g.shared, gap)
+		}
+	}
 	r.gaps[broker] = g
 	return g
 }

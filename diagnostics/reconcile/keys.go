@@ -200,8 +200,8 @@ func (r *Reconciliation) findKeys(ctx context.Context, keys []string, fates []Fa
 // absenceGap returns the gap that prevents the claim that a key was not sent in the period, or nil. A gap in the trail
 // does not if the trail has as many messages as the log, unless a promotion has cut the log short.
 func (r *Reconciliation) absenceGap() *trail.Gap {
-	if r.query.Migrating {
-		return &trail.Gap{Code: trail.GapMigrating, Source: trail.SourceState}
+	if gap := r.gapsOf("").elsewhere.between(r.period.FromMicros-clockSlack, r.period.ToMicros+clockSlack); gap != nil {
+		return gap
 	}
 	for i, g := range r.coverage.Gaps {
 		promoted := strings.Contains(g.Reason, trail.ReasonNotCopied) && g.ToMicros >= r.period.FromMicros-clockSlack

@@ -24,7 +24,6 @@ type Query struct {
 	Topic                string
 	Group                inspect.Group // the consumer group's current state
 	Ordered              bool          // whether the topic is of type FIFO
-	Migrating            bool          // whether another cluster may have a share of the topic
 	FromMicros, ToMicros int64
 	// Log returns the offsets that each queue of a topic got in a period.
 	Log     func(topic string, fromMillis, toMillis int64) ([]inspect.QueueSpan, error)
@@ -308,10 +307,11 @@ func (q *queue) nextLimit(offset int64) int64 {
 	return next
 }
 
-// changesBetween reports whether a gap ended or retention deleted messages between from and to. Messages stored before
+// changesBetween reports whether a gap ended, sharing began or retention deleted messages between from and to. Messages stored before
 // and after such an event can have different outcomes.
 func (q *queue) changesBetween(from, to int64) bool {
 	ends := func(g trail.Gap) bool { return from <= g.ToMicros && g.ToMicros <= to }
-	return slices.ContainsFunc(q.log, ends) || slices.ContainsFunc(q.journal, ends) || slices.ContainsFunc(q.state, ends) ||
+	borders := func(g trail.Gap) bool { return ends(g) || from <= g.FromMicros && g.FromMicros <= to }
+	return slices.ContainsFunc(q.shared, borders) || slices.ContainsFunc(q.log, ends) || slices.ContainsFunc(q.journal, ends) || slices.ContainsFunc(q.state, ends) ||
 		slices.ContainsFunc(q.unread, func(u unread) bool { return from <= u.at && u.at <= to })
 }

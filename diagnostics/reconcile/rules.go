@@ -84,8 +84,8 @@ func (q *queue) doubtAcks(h *fate.History, m *mark) *fate.History {
 
 // countGap returns a gap that may hide a consumption of the copy, or nil.
 func (r *Reconciliation) countGap(q *queue, offset int64, m *mark) *trail.Gap {
-	if len(q.log)+len(q.journal) == 0 {
-		return nil
+	if gap := q.shared.between(m.stored, m.stored); gap != nil || len(q.log)+len(q.journal) == 0 {
+		return gap
 	}
 	h := q.copyOf(offset, m).History()
 	from, until := m.stored-clockSlack, max(h.Committed.At, h.Returned.At, h.Advanced.At)+clockSlack

@@ -176,7 +176,7 @@ func (r *Reconciliation) Header() *Statement {
 	for _, row := range Rows {
 		s.Rows = append(s.Rows, RowTotal{Row: row})
 	}
-	for _, source := range []string{"", trail.SourceState} {
+	for _, source := range []string{"", trail.SourceState, trail.SourceElsewhere} {
 		for _, g := range r.coverage.Missing(trail.Need{Source: source, FromMicros: s.FromMicros, Lag: trail.UsualLag}) {
 			s.Gaps = append(s.Gaps, verdict.GapEvidence(g))
 		}

@@ -39,6 +39,11 @@ func (s *Store) coverage(sh *shipping, from, to int64) trail.Coverage {
 		}
 	}
 	c.Add(sh.gaps...)
+	if s.o.Elsewhere != nil {
+		c.Add(slices.DeleteFunc(s.o.Elsewhere(), func(g trail.Gap) bool {
+			return g.FromMicros > to || g.ToMicros != 0 && g.ToMicros < max(from, now.Add(-sh.keepFor).UnixMicro())
+		})...)
+	}
 	switch p := sh.progress; {
 	case p.ShippedToMicros >= c.ToMicros:
 	case p.Stopped != "":

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/ClickHouse/clickhouse-go/v2"
+
+	"github.com/contrailmq/contrail/tracing/trail"
 )
 
 // Options configures a Store.
@@ -31,7 +33,9 @@ type Options struct {
 	Password  string
 	Cluster   string        // if set, DDL runs ON CLUSTER and the tables are replicated
 	KeepFor   time.Duration // retention of rows; default 7 days, at least one hour
-	Guest     bool          // a shorter KeepFor applies only to new rows, because another node decides for the existing ones
+	// Elsewhere, if not nil, returns the gaps of trail.SourceElsewhere, which are added to the coverage of every query.
+	Elsewhere func() []trail.Gap
+	Guest     bool // a shorter KeepFor applies only to new rows, because another node decides for the existing ones
 	Log       *slog.Logger
 }
 

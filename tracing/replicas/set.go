@@ -43,9 +43,10 @@ type Options struct {
 	OnPowerLoss func()
 	Log         *slog.Logger
 
-	BlockBytes   int           // see ship.Options
-	Linger       time.Duration // see ship.Options
-	FlushTimeout time.Duration // limits the last flush in StopShipping; the default is 2 s
+	Elsewhere    func() []trail.Gap // see clickhouse.Options
+	BlockBytes   int                // see ship.Options
+	Linger       time.Duration      // see ship.Options
+	FlushTimeout time.Duration      // limits the last flush in StopShipping; the default is 2 s
 }
 
 // Cluster describes the nodes that share a trail, as far as this node knows them.
@@ -127,7 +128,7 @@ func (t *Set) onClose(f func() error) { t.closers = append(t.closers, f) }
 // openReplicas opens the stores that this node writes to, and the one that it queries.
 func (t *Set) openReplicas(ctx context.Context) error {
 	open := func(o clickhouse.Options) (*clickhouse.Store, error) {
-		o.KeepFor, o.Log, o.OwnHeader = t.o.KeepFor, t.o.Log, engine.ReadersHeader
+		o.KeepFor, o.Log, o.OwnHeader, o.Elsewhere = t.o.KeepFor, t.o.Log, engine.ReadersHeader, t.o.Elsewhere
 		// One node's setting must not erase every replica. An embedded engine's keeper decides for that engine.
 		c := t.o.Cluster
 		o.Guest = c != nil && (t.o.Server == nil || slices.ContainsFunc(c.IDs, func(id uint64) bool { return id < c.ID }))

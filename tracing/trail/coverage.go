@@ -10,35 +10,41 @@ import (
 const (
 	SourceJournal = "notes" // the delivery journal: deliveries and events
 	SourceState   = "state" // the broker's current topics, groups and offsets
+	// SourceElsewhere stands for other brokers that may have served the same clients. It matters only to claims that something did not
+	// happen, or happened only once.
+	SourceElsewhere = "elsewhere"
 )
 
 // Codes of gaps.
 const (
-	GapUnchecked    = "unchecked"     // the query did not include this time or broker group
-	GapFailed       = "trail-silent"  // the query failed
-	GapShardDown    = "shard-down"    // a ClickHouse shard is unreachable, and its rows were left out
-	GapOff          = "trail-off"     // no trail is kept
-	GapLost         = "hole"          // records were lost before they were stored
-	GapExpired      = "trail-expired" // records are older than the trail's retention
-	GapStart        = "trail-start"   // the trail starts later than the log or the journal
-	GapStopped      = "trail-stopped" // shipping has stopped
-	GapBehind       = "not-yet"       // records have not been shipped yet
-	GapUnrecorded   = "unrecorded"    // the log has a message that the trail does not
-	GapLeaderChange = "led-anew"      // a leader failed, and the end of its journal may be missing
-	GapTruncated    = "truncated"     // the result reached its size limit
-	GapRestricted   = "restricted"    // the user may not read every topic
-	GapMasked       = "masked"        // the keys of some topics are hidden from the user
-	GapHiddenGroups = "hidden-groups" // consumer groups that the user may not see read the topic
-	GapOmitted      = "omitted"       // this node has no replica of the broker group
-	GapMigrating    = "migrating"     // a migration is running, so a message may be on an Apache broker
-	GapNoLeader     = "no-leader"     // the broker group has no leader that this node can reach
+	GapUnchecked       = "unchecked"        // the query did not include this time or broker group
+	GapFailed          = "trail-silent"     // the query failed
+	GapShardDown       = "shard-down"       // a ClickHouse shard is unreachable, and its rows were left out
+	GapOff             = "trail-off"        // no trail is kept
+	GapLost            = "hole"             // records were lost before they were stored
+	GapExpired         = "trail-expired"    // records are older than the trail's retention
+	GapStart           = "trail-start"      // the trail starts later than the log or the journal
+	GapStopped         = "trail-stopped"    // shipping has stopped
+	GapBehind          = "not-yet"          // records have not been shipped yet
+	GapUnrecorded      = "unrecorded"       // the log has a message that the trail does not
+	GapLeaderChange    = "led-anew"         // a leader failed, and the end of its journal may be missing
+	GapTruncated       = "truncated"        // the result reached its size limit
+	GapRestricted      = "restricted"       // the user may not read every topic
+	GapMasked          = "masked"           // the keys of some topics are hidden from the user
+	GapHiddenGroups    = "hidden-groups"    // consumer groups that the user may not see read the topic
+	GapOmitted         = "omitted"          // this node has no replica of the broker group
+	GapMigrating       = "migrating"        // a migration was running, so a message may have been on an Apache broker
+	GapBeforeMigration = "before-migration" // the time is before a migration, when the clients used Apache brokers
+	GapSplit           = "both-sites"       // the old site may still have served clients after a forced promotion
+	GapSiteUnreachable = "site-unreachable" // the standby site is unreachable, and may have been promoted
+	GapNoLeader        = "no-leader"        // the broker group has no leader that this node can reach
 )
 
 // A Gap is a part of a query's range for which evidence may be missing.
 type Gap struct {
 	Code       string `json:"code"`       // why evidence may be missing, such as hole or not-yet
 	Broker     string `json:"broker"`     // empty for all broker groups
-	Source     string `json:"source"`     // log, notes or state; empty for both log and notes
+	Source     string `json:"source"`     // log, notes, state or elsewhere; empty for both log and notes
 	FromMicros int64  `json:"fromMicros"` // start of the gap, in Unix microseconds
 	ToMicros   int64  `json:"toMicros"`   // end of the gap, in Unix microseconds; 0 if it has not ended
 	Reason     string `json:"reason"`     // details in English; may be empty
@@ -144,8 +150,10 @@ func (c *Coverage) Prove(n Need) Proof {
 	return Proof{holds: true}
 }
 
-// Complete checks that the trail has no gap anywhere in c.
-func (c *Coverage) Complete() Proof { return c.Prove(Need{FromMicros: c.FromMicros}) }
+// Complete checks that the trail has no gap anywhere in c, and that no other broker had a share of the traffic.
+func (c *Coverage) Complete() Proof {
+	return c.Prove(Need{FromMicros: c.FromMicros}).And(c.Prove(Need{Source: SourceElsewhere, FromMicros: c.FromMicros}))
+}
 
 // CurrentState checks that the state of a broker group, or of all if broker is empty, is up to date on this node.
 func (c *Coverage) CurrentState(broker string) Proof {
@@ -173,7 +181,7 @@ func (g *Gap) affects(n Need) bool {
 	switch {
 	case g.Broker != "" && n.Broker != "" && g.Broker != n.Broker:
 		return false
-	case (g.Source == SourceState) != (n.Source == SourceState):
+	case (g.Source == SourceState) != (n.Source == SourceState), (g.Source == SourceElsewhere) != (n.Source == SourceElsewhere):
 		return false
 	case g.Source != "" && n.Source != "" && g.Source != n.Source:
 		return false

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
-	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/diagnostics/reconcile"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
@@ -21,6 +20,7 @@ import (
 
 // ledgerTrail has three messages, of which the group has consumed the first. Their keys look like spreadsheet formulas.
 type ledgerTrail struct {
+	gaps []trail.Gap
 	*fakeTrail
 	trail.Ledger
 	err error // of Settlements
@@ -33,9 +33,9 @@ func ledgerMessage(offset int64) *trail.Message {
 		Keys: []string{fmt.Sprint("=k", offset)}, AppendedMicros: ledgerStored}
 }
 
-func (*ledgerTrail) Basis(_ context.Context, q trail.LedgerQuery) (trail.Basis, error) {
+func (l *ledgerTrail) Basis(_ context.Context, q trail.LedgerQuery) (trail.Basis, error) {
 	now := time.Now().UnixMicro()
-	return trail.Basis{Coverage: trail.Coverage{FromMicros: q.FromMicros, ToMicros: now}, ShippedToMicros: now}, nil
+	return trail.Basis{Coverage: trail.Coverage{FromMicros: q.FromMicros, ToMicros: now, Gaps: l.gaps}, ShippedToMicros: now}, nil
 }
 
 func (*ledgerTrail) Stored(context.Context, trail.LedgerQuery, int64) ([]trail.Tally, error) {
@@ -154,15 +154,24 @@ func TestReconciliationPermissions(t *testing.T) {
 	}
 }
 
-func TestMissingKeyIsUnknownDuringMigration(t *testing.T) {
-	c, _ := ledgerConsole(t, &fakeUsers{by: map[string]call.User{"bob": {Name: "bob"}}})
-	join := registry.Edit{Kind: registry.KindMigration, Name: registry.MigrationName, Spec: []byte("{}")}
-	if err := c.o.Registry.Change(t.Context(), &registry.Change{Edits: []registry.Edit{join}}); err != nil {
-		t.Fatal(err)
-	}
-	keys := func(r *http.Request) { r.Body = io.NopCloser(strings.NewReader(`{"keys":["=k0","none"]}`)) }
-	got := decode[api.KeyFates](t, request(c, http.MethodPost, "/api/v1/reconciliation/keys"+reconciled, signedIn(t, c, "bob"), keys))
-	if len(got.Fates) != 2 || got.Fates[0].Fate != "once" || got.Fates[1].Fate != "unknown" {
-		t.Errorf("got %+v", got)
+func TestOtherBrokersLeaveFatesUnknown(t *testing.T) {
+	const hour = int64(time.Hour / time.Microsecond)
+	for _, x := range []struct {
+		gap  trail.Gap
+		want string
+	}{
+		{trail.Gap{Code: trail.GapMigrating}, "unknown unknown"},
+		{trail.Gap{Code: trail.GapSplit, FromMicros: ledgerStored - hour, ToMicros: time.Now().UnixMicro()}, "unknown unknown"},
+		{trail.Gap{Code: trail.GapBeforeMigration, ToMicros: time.Now().UnixMicro()}, "once unknown"},
+		{trail.Gap{Code: trail.GapSplit, ToMicros: ledgerStored - 24*hour}, "once not-sent"},
+	} {
+		c, ledger := ledgerConsole(t, &fakeUsers{by: map[string]call.User{"bob": {Name: "bob"}}})
+		x.gap.Source = trail.SourceElsewhere
+		ledger.gaps = []trail.Gap{x.gap}
+		keys := func(r *http.Request) { r.Body = io.NopCloser(strings.NewReader(`{"keys":["=k0","none"]}`)) }
+		got := decode[api.KeyFates](t, request(c, http.MethodPost, "/api/v1/reconciliation/keys"+reconciled, signedIn(t, c, "bob"), keys))
+		if len(got.Fates) != 2 || fmt.Sprint(got.Fates[0].Fate, " ", got.Fates[1].Fate) != x.want {
+			t.Errorf("with %+v: got %+v, want %s", x.gap, got.Fates, x.want)
+		}
 	}
 }

@@ -43,7 +43,7 @@ type Options struct {
 }
 
 // An Agent is a node's part in a pair of sites. A nil Agent stands for a cluster without site settings, and supports
-// all exported methods but Configure and Start.
+// all exported methods but Configure, Start and PrimaryNameServers.
 type Agent struct {
 	o        Options
 	self     Report // the fields that do not change after Open
@@ -88,6 +88,9 @@ func Open(ctx context.Context, o Options) (*Agent, error) {
 	for _, n := range c.Nodes {
 		if n.GRPC != "" {
 			a.self.GRPC = append(a.self.GRPC, n.GRPC)
+		}
+		if n.NameServer != "" {
+			a.self.NameServers = append(a.self.NameServers, n.NameServer)
 		}
 		if a.self.Nodes = append(a.self.Nodes, n.Broker); n.ID != c.Node {
 			a.peers = append(a.peers, &peer{addr: n.Broker, err: errNotPolled})

@@ -19,9 +19,9 @@ type Config struct {
 
 // NodeConfig holds the addresses of one node.
 type NodeConfig struct {
-	ID     uint64
-	Broker string // of the meta group
-	GRPC   string // may be empty
+	ID               uint64
+	Broker           string // of the meta group
+	GRPC, NameServer string // may be empty
 }
 
 func (c *Config) ids() (all []uint64) {

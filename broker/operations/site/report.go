@@ -20,17 +20,18 @@ type statusRequest struct {
 
 // A Report is what a node says about itself.
 type Report struct {
-	Cluster   string   `json:"cluster"`
-	Origin    int64    `json:"origin,string"`
-	Keys      []string `json:"keys"` // fingerprints of the cluster keys
-	Site      string   `json:"site"`
-	Peer      string   `json:"peer"`
-	Node      uint64   `json:"node"`
-	Now       int64    `json:"now"`   // Unix ms
-	Nodes     []string `json:"nodes"` // the addresses of all nodes of its site
-	PeerNodes []string `json:"peerNodes"`
-	GRPC      []string `json:"grpc,omitempty"`
-	Members   []uint64 `json:"members"` // site.members
+	Cluster     string   `json:"cluster"`
+	Origin      int64    `json:"origin,string"`
+	Keys        []string `json:"keys"` // fingerprints of the cluster keys
+	Site        string   `json:"site"`
+	Peer        string   `json:"peer"`
+	Node        uint64   `json:"node"`
+	Now         int64    `json:"now"`   // Unix ms
+	Nodes       []string `json:"nodes"` // the addresses of all nodes of its site
+	PeerNodes   []string `json:"peerNodes"`
+	GRPC        []string `json:"grpc,omitempty"`
+	NameServers []string `json:"nameServers,omitempty"`
+	Members     []uint64 `json:"members"` // site.members
 
 	Standby  bool    `json:"standby"`
 	Epoch    uint64  `json:"epoch"`

@@ -46,21 +46,25 @@ type Options struct {
 	OnResponse func(code, response int32, micros int64, held bool, n int)
 	// Audit, if set, records changes and denials in the audit log.
 	Audit func(audit.Record)
+	// Primary is set at a standby site. It returns the name servers that queries are forwarded to, through the clients of Dial.
+	Primary func() []string
+	Dial    func(addr string, timeout time.Duration) rpc.Client
 }
 
 // A Server is a name server that listens on a port.
 type Server struct {
-	opts  Options
-	table *Table
-	rpc   *rpc.Server
-	stop  func() // stops the expiry of silent replicas
+	opts      Options
+	table     *Table
+	rpc       *rpc.Server
+	forwarder forwarder
+	stop      func() // stops the expiry of silent replicas
 }
 
 const expireInterval = 5 * time.Second
 
 // Start opens the port and serves requests until Shutdown.
 func Start(o Options) (*Server, error) {
-	s := &Server{opts: o, table: NewTable()}
+	s := &Server{opts: o, table: NewTable(), forwarder: forwarder{idle: make(chan *rpc.Client, maxIdle)}}
 	var err error
 	s.rpc, err = rpc.Listen(rpc.Options{Name: "name server", Listen: o.Listen, Handler: s, Log: o.Log,
 		OnResponse: o.OnResponse, TLS: o.TLS, TLSOnly: o.TLSOnly, Nodes: o.Nodes, Memory: o.Memory})
@@ -90,7 +94,15 @@ func (s *Server) Stats() *rpc.Stats { return s.rpc.Stats() }
 // Shutdown responds to the requests in flight and closes the port.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.stop()
-	return s.rpc.Shutdown(ctx)
+	err := s.rpc.Shutdown(ctx)
+	for {
+		select {
+		case k := <-s.forwarder.idle:
+			k.Close()
+		default:
+			return err
+		}
+	}
 }
 
 // Register registers a broker that runs in this process. It does not expire, and stays until Unregister.
@@ -124,6 +136,10 @@ func (s *Server) Frame(c *rpc.Conn, f *wire.Frame) {
 	r := requests[f.Code]
 	if r == nil {
 		call.Fail(codeNotSupported, " request type %d not supported", f.Code)
+		return
+	}
+	if s.opts.Primary != nil && queries[f.Code] {
+		s.forward(c, &call, f)
 		return
 	}
 	s.watch(c, &call, f)

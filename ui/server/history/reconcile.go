@@ -190,7 +190,7 @@ func openReconciliation(c *call.Call, in *pairRange, timeout time.Duration) (con
 
 func (in *pairRange) query(c *call.Call) reconcile.Query {
 	q := reconcile.Query{Topic: in.Topic, Log: c.StoredBetween, FromMicros: in.FromMicros, ToMicros: in.ToMicros,
-		Progress: c.Progress, Migrating: c.Registry.Current().Migrating()}
+		Progress: c.Progress}
 	if c.Omitted != nil {
 		q.Omitted = c.Omitted()
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/memory"
 	"github.com/contrailmq/contrail/broker/observe/metrics"
+	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/operations/site"
 	"github.com/contrailmq/contrail/broker/protocol/access"
 	"github.com/contrailmq/contrail/broker/protocol/namesrv"
@@ -169,8 +170,7 @@ func (n *node) start(ctx context.Context) error {
 	if err := n.openSite(ctx); err != nil {
 		return err
 	}
-	// A standby's name server stays closed, so that clients that list both sites move on to the primary's.
-	if n.conf.Is(config.RoleNamesrv) && !n.site.Standby() {
+	if n.conf.Is(config.RoleNamesrv) {
 		if err := n.startNameServer(); err != nil {
 			return err
 		}
@@ -209,6 +209,7 @@ func (n *node) startServing(ctx context.Context) error {
 	n.startReconciler(ctx)
 	n.followUsers(ctx)
 	n.startStatements(ctx)
+	n.followSharing()
 	n.followRetention()
 	if err := n.followKeys(ctx); err != nil {
 		return err
@@ -226,11 +227,14 @@ func (n *node) startNameServer() error {
 	if n.conf.NameServer.AcceptBrokers != nil {
 		accept = *n.conf.NameServer.AcceptBrokers
 	}
-	var err error
-	n.names, err = namesrv.Start(namesrv.Options{Listen: n.conf.NameServer.Listen, Log: n.log, AcceptBrokers: accept,
+	o := namesrv.Options{Listen: n.conf.NameServer.Listen, Log: n.log, AcceptBrokers: accept,
 		Guard: n.guard, Cluster: n.conf.Cluster, TLS: n.tls, TLSOnly: n.conf.Remoting.TLS == config.TLSEnforcing,
-		Nodes: n.peers.has, OwnBroker: n.isOwnBroker, Audit: n.auditRecorder(), Memory: n.memory})
-	if err != nil {
+		Nodes: n.peers.has, OwnBroker: n.isOwnBroker, Audit: n.auditRecorder(), Memory: n.memory}
+	if n.site.Standby() {
+		o.Primary, o.Dial = n.site.PrimaryNameServers, admin.BrokerAt
+	}
+	var err error
+	if n.names, err = namesrv.Start(o); err != nil {
 		return fmt.Errorf("%w (nameServer.listen)", err)
 	}
 	n.onStop(n.names.Shutdown)

@@ -55,7 +55,7 @@ func siteConfig(c *config.Config) (*site.Config, error) {
 		s.Keys = append(s.Keys, config.Fingerprint(keys.Secondary))
 	}
 	for _, n := range r.Nodes {
-		s.Nodes = append(s.Nodes, site.NodeConfig{ID: n.ID, Broker: n.Brokers[s.MetaGroup], GRPC: n.GRPC})
+		s.Nodes = append(s.Nodes, site.NodeConfig{ID: n.ID, Broker: n.Brokers[s.MetaGroup], GRPC: n.GRPC, NameServer: n.NameServer})
 	}
 	return s, nil
 }

@@ -24,7 +24,7 @@ func (n *node) startTrail(ctx context.Context) error {
 	o := replicas.Options{Node: c.Node, Dir: c.TrailDir(), Nodes: c.TrailNodes(), KeepFor: time.Duration(c.Trail.KeepFor),
 		MemoryBytes: int64(n.budget.Engine), HadRows: n.hadLog, ShipDir: c.ShipDir, StandbyShipDir: c.StandbyShipDir,
 		OnPowerLoss: n.onTrailPowerLoss, Log: n.log, Linger: n.linger, FlushTimeout: n.flushTimeout,
-		BlockBytes: n.trailBlockBytes()}
+		BlockBytes: n.trailBlockBytes(), Elsewhere: n.elsewhere}
 	if c.Trail.Engine != config.TrailEmbedded {
 		server, err := c.TrailServer()
 		if err != nil {

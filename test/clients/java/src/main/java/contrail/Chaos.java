@@ -6,7 +6,9 @@ import java.io.FileOutputStream;
 import java.io.PrintStream;
 import java.util.concurrent.TimeUnit;
 import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
+import org.apache.rocketmq.client.consumer.listener.ConsumeConcurrentlyStatus;
 import org.apache.rocketmq.client.consumer.listener.ConsumeOrderlyStatus;
+import org.apache.rocketmq.client.consumer.listener.MessageListenerConcurrently;
 import org.apache.rocketmq.client.consumer.listener.MessageListenerOrderly;
 import org.apache.rocketmq.client.producer.DefaultMQProducer;
 import org.apache.rocketmq.client.producer.SendResult;
@@ -97,9 +99,12 @@ final class Chaos {
         }
     }
 
-    /** Runs an orderly consumer of the topic that produce sends to. */
+    /**
+     * Runs a consumer of the topic that produce sends to. It is orderly, unless the system property "work" gives it a few concurrent
+     * threads that take that many milliseconds for each message. The property "group" is appended to its group's name.
+     */
     static void consume(String address, String prefix) throws Exception {
-        DefaultMQPushConsumer c = startOrderly(address, prefix);
+        DefaultMQPushConsumer c = start(address, prefix);
         Thread stdinWatcher = watchStdin();
         while (stdinWatcher.isAlive()) {
             Thread.sleep(100);
@@ -110,9 +115,9 @@ final class Chaos {
     }
 
     /** On a busy machine a cold JVM can miss the client's 3 s timeout for its first route, which makes start fail. */
-    private static DefaultMQPushConsumer startOrderly(String address, String prefix) throws Exception {
+    private static DefaultMQPushConsumer start(String address, String prefix) throws Exception {
         for (int attempt = 1; ; attempt++) {
-            DefaultMQPushConsumer c = orderly(address, prefix);
+            DefaultMQPushConsumer c = create(address, prefix);
             try {
                 c.start();
                 return c;
@@ -127,19 +132,31 @@ final class Chaos {
         }
     }
 
-    private static DefaultMQPushConsumer orderly(String address, String prefix) throws Exception {
-        DefaultMQPushConsumer c = new DefaultMQPushConsumer(prefix + "g-chaos");
+    private static DefaultMQPushConsumer create(String address, String prefix) throws Exception {
+        DefaultMQPushConsumer c = new DefaultMQPushConsumer(prefix + "g-chaos" + System.getProperty("group", ""));
         c.setNamesrvAddr(address);
         c.setPollNameServerInterval(ROUTE_MILLIS);
         c.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
         c.subscribe(prefix + "chaos", "*");
-        c.registerMessageListener((MessageListenerOrderly) (msgs, ctx) -> {
-            for (MessageExt m : msgs) {
-                print("C " + System.currentTimeMillis() + " " + new String(m.getBody()).replace('-', ' ') + " " + m.getBrokerName() + " "
-                    + m.getQueueId() + " " + m.getQueueOffset());
-            }
-            return ConsumeOrderlyStatus.SUCCESS;
+        int workMillis = Integer.getInteger("work", 0);
+        if (workMillis == 0) {
+            c.registerMessageListener((MessageListenerOrderly) (msgs, ctx) -> {
+                msgs.forEach(Chaos::consumed);
+                return ConsumeOrderlyStatus.SUCCESS;
+            });
+            return c;
+        }
+        c.setConsumeThreadMin(2);
+        c.registerMessageListener((MessageListenerConcurrently) (msgs, ctx) -> {
+            java.util.concurrent.locks.LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(workMillis));
+            msgs.forEach(Chaos::consumed);
+            return ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
         });
         return c;
+    }
+
+    private static void consumed(MessageExt m) {
+        print("C " + System.currentTimeMillis() + " " + new String(m.getBody()).replace('-', ' ') + " " + m.getBrokerName() + " "
+            + m.getQueueId() + " " + m.getQueueOffset());
     }
 }
