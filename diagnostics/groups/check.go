@@ -104,8 +104,8 @@ func (c *checker) addDiagnosed(code string, n int64, tab string, measured Senten
 	}
 }
 
-// addObserved adds a problem that the brokers' state shows. Scripts rely on it being reported at once. It has a severity as soon as
-// the finding with the given code reports it too.
+// addObserved adds a problem that the brokers' state shows. It does not wait for a finding, because scripts rely on
+// the exit code. The item gets its severity from the finding with the given code, once there is one.
 func (c *checker) addObserved(code, finding string, n int64, tab string, found, next Sentence, members ...string) {
 	c.add(code, Problem, n, tab, found, next, members...)
 	c.linkFinding(c.snap.find(finding))

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -49,13 +50,12 @@ func (snap *Snapshot) pace() *findings.Finding {
 }
 
 // busy reports whether the group has been behind, with the same consumers, for the whole time that its summary covers.
-// Complete signals rule out a gap or a broker stall in that time.
+// Complete signals rule out a gap or a broker stall in that time. Connection times reveal a new consumer without the trail.
 func (snap *Snapshot) busy() bool {
 	f, from := snap.pace(), snap.Diagnosis.Coverage.ToMicros-findings.Window.Microseconds()
-	if f == nil || !f.Saturated() || snap.Diagnosis.Summary == nil || !snap.signalsComplete() {
-		return false
-	}
-	return !slices.ContainsFunc(snap.Work.Changes, func(e trail.Event) bool { return e.AtMicros > from })
+	return f != nil && f.Saturated() && snap.Diagnosis.Summary != nil && snap.signalsComplete() &&
+		!slices.ContainsFunc(snap.Work.Changes, func(e trail.Event) bool { return e.AtMicros > from }) &&
+		!slices.ContainsFunc(snap.Group.Members, func(m inspect.Member) bool { return m.ConnectedAt*1000 > from })
 }
 
 // isProblem reports whether the check counts a finding, which may be nil, as a problem. A notice counts if the group has

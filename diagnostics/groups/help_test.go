@@ -48,6 +48,9 @@ func TestRatesOfABusyGroup(t *testing.T) {
 		"a consumer just joined": {func(snap *Snapshot, _ *findings.Finding) {
 			snap.Work.Changes = []trail.Event{{AtMicros: snap.ToMicros - 20*second, Client: "m3"}}
 		}, false},
+		"a consumer just joined, and there is no trail": {func(snap *Snapshot, _ *findings.Finding) {
+			snap.NoTrail, snap.Group.Members[3].ConnectedAt = "connection refused", (snap.ToMicros-20*second)/1000
+		}, false},
 		"a recent gap or stall": {func(snap *Snapshot, _ *findings.Finding) { snap.Diagnosis.Coverage.Complete = false }, false},
 		"behind for a moment":   {func(_ *Snapshot, f *findings.Finding) { f.Values["age"] = fmt.Sprint(20 * second) }, false},
 		"hung":                  {func(_ *Snapshot, f *findings.Finding) { f.Code = findings.GroupHung }, false},
@@ -58,7 +61,8 @@ func TestRatesOfABusyGroup(t *testing.T) {
 		d.Findings[0].Values["age"], d.Summary.Completions = fmt.Sprint(150*second), 40
 		d.Summary.Consumers[0].Completions, d.Summary.Consumers[0].HoldAtLeastMicros = 10, 150*second
 		c.change(snap, &d.Findings[0])
-		if f := FlowOf(snap); f.Busy != c.busy || math.Abs(f.In-80) > 1 || math.Abs(f.Out-40) > 1 {
+		f, known := FlowOf(snap), c.busy || snap.NoTrail == ""
+		if f.Busy != c.busy || (f.SpanMicros > 0) != known || known && (math.Abs(f.In-80) > 1 || math.Abs(f.Out-40) > 1) {
 			t.Errorf("%s: %+v", name, f)
 		}
 		if always, idle := member(snap, "m0").Pace, member(snap, "m1").Pace; (always == 100*ms) != c.busy || idle != 0 {
