@@ -231,8 +231,7 @@ func (l *lister) sortedQueues() []trail.QueueRef {
 	return slices.SortedFunc(maps.Keys(l.queues), trail.CompareQueues)
 }
 
-// choose adds offsets of a queue to the group's walk, and returns the extended list. The time of
-// its ack is rounded down to milliseconds.
+// choose adds offsets of a queue to the group's walk, and returns the extended list.
 func (l *lister) choose(walks []*reconcile.Walk, ref trail.QueueRef, group string, offsets trail.Offsets) []*reconcile.Walk {
 	if len(offsets) == 0 {
 		return walks
@@ -323,8 +322,8 @@ func (l *lister) redelivered(w *reconcile.Walk, r *reconcile.Run) *Message {
 	if effect.Times == 0 {
 		return nil
 	}
-	// Unless the group was reset, a pop returns an unsettled message again only to retry it in order. The time of
-	// its ack is rounded down to milliseconds.
+	// Unless the group was reset, a pop returns an unsettled message again only to retry it in order. The times are
+	// compared in milliseconds, because an ack's time is rounded down to them.
 	end := settlementOf(r)
 	moved := slices.ContainsFunc(l.trackOf(w, r.QueueID).moves, func(at int64) bool { return first <= at && at <= effect.AtMicros })
 	if r.Popped && !moved && (end.Kind == 0 || end.At/1000 >= effect.AtMicros/1000) {

@@ -11,8 +11,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail/fate"
 )
 
-// The screen is one pass over the trail's totals. It decides nothing about any message. It only clears the offsets that
-// cannot have been late or redelivered, so that the records of a calm range are never read.
+// The screen is a first pass over the trail's totals. It decides nothing about any message. It only rules out the offsets
+// that cannot have been late or redelivered, so that the records of a calm range are never read.
 
 const (
 	// maxRanges limits the memory of the screen, to about 100 MB.
@@ -41,7 +41,7 @@ func (q *queue) storedSince(micros, end int64) int64 {
 
 // A track holds the totals of one consumer group in one queue.
 type track struct {
-	prompt    trail.Offsets // acknowledged in time
+	prompt    trail.Offsets // acknowledged, or returned by an expired lease, before they were late
 	delivered trail.Offsets
 	again     trail.Offsets // may have been delivered again in the reviewed range
 	moves     []int64       // when the group's offset was reset
