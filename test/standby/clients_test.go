@@ -20,7 +20,7 @@ func TestClientsListBothSites(t *testing.T) {
 	s, east, _ := startSites(t, harness.ClusterOptions{})
 	s.West.Each((*harness.Node).Start)
 	awaitFollowing(t, s.West)
-	harness.RunClient(t, harness.GoClient(t, "goclient"), strings.Join(s.West.NameServers(), ";"), "transactions", "go-")
+	harness.RunClient(t, harness.GoClient(t, "goclient"), s.West.NameServers()[0], "consumers", "go-")
 	harness.CreateGRPCResources(t, east.Broker(), "grpc-")
 	both := s.West.Endpoints() + ";" + s.East.Endpoints()
 	harness.RunClient(t, harness.GoClient(t, "grpcclient"), both, "normal", "grpc-")

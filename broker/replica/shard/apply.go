@@ -217,7 +217,9 @@ func (s *Shard) applyCommand(k entry.Kind, body []byte, pos, end int64) error {
 		return err
 	case entry.KindSetting:
 		s.newMetadata = true
-		return s.catalog.PutSetting(body)
+		err := s.catalog.PutSetting(body)
+		s.checkpoints.loadForks()
+		return err
 	case entry.KindRegistry:
 		s.newMetadata = true
 		return s.applyRegistry(body)

@@ -50,7 +50,7 @@ func (s *Shard) Forks() []fork.Point {
 	return nil
 }
 
-// loadForks is called whenever the catalog has been restored. No entry changes the setting.
+// loadForks is called whenever the catalog has been restored, or a setting has changed.
 func (s *checkpoints) loadForks() {
 	s.forks.Store(new(slices.Concat(fork.Decode(s.catalog.Setting(fork.Setting)), s.opts.Epoch.Forced)))
 }

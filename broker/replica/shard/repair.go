@@ -179,6 +179,8 @@ func (s *repairer) openLog() error {
 		if err == nil {
 			err = open()
 		}
+	} else if damage != nil {
+		err = errors.Join(err, o.noteLostEnd())
 	}
 	if err != nil {
 		return err

@@ -198,6 +198,7 @@ func Open(ctx context.Context, o Options) (*Shard, error) {
 		return nil, errors.Join(fmt.Errorf("the log in %s ends at entry %d, but this site was promoted with entry %d; "+
 			"promote the other site", o.Dir, last, o.Epoch.Start.Index), s.log.Close())
 	}
+	index, end := s.log.LastIndex(), s.log.EndPos()
 	s.workers.Add(11)
 	go s.runDeleter()
 	go s.gate.run()
@@ -217,7 +218,13 @@ func Open(ctx context.Context, o Options) (*Shard, error) {
 	if !alone || o.Mirror {
 		return s, nil
 	}
-	return s, s.waitReady(ctx)
+	if err := s.waitReady(ctx); err != nil {
+		return s, err
+	}
+	if err := s.forkAtLostEnd(ctx, index, end); err != nil {
+		return s, errors.Join(err, s.Close())
+	}
+	return s, nil
 }
 
 // newShard returns an empty shard whose log is not open yet.

@@ -14,7 +14,7 @@ type Point struct {
 	Micros int64 `json:"micros"`   // when the log continued, in Unix microseconds
 }
 
-// Setting is the name of the catalog setting that lists the points of restores. Those of promotions are in the site's history.
+// Setting is the name of the catalog setting that lists the points of restores and forced starts. Those of promotions are in the site's history.
 const Setting = "forks"
 
 // minDoubt is how long a point matters even if retention has deleted it.

@@ -67,6 +67,12 @@ func readWatermark(disk vfs.FS, dir string) (syncPoint, error) {
 	return syncPoint{le.Uint64(b[:]), le.Uint64(b[8:]), hard}, err
 }
 
+// SyncedIndex returns the entry up to which the log in dir is known to have been synced, or 0.
+func SyncedIndex(disk vfs.FS, dir string) (uint64, error) {
+	p, err := readWatermark(disk, dir)
+	return p.index, err
+}
+
 // checkWatermark returns a *CorruptError if a log that ends with entry index, at the given offset of segment seq, is
 // shorter than it was when it was synced.
 func (l *Log) checkWatermark(seq, index uint64, offset int64) error {

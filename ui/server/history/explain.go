@@ -209,8 +209,7 @@ func (x *explanation) group(ctx context.Context, g inspect.Group) {
 		return s.Text
 	}
 	for _, it := range groups.Check(l).Items {
-		noteworthy := it.Verdict == groups.Problem || it.Next.Code != ""
-		if !noteworthy || it.Finding != "" || it.Code == groups.ItemBacklog { // the title already states the backlog
+		if it.Verdict != groups.Problem || it.Finding != "" || it.Code == groups.ItemBacklog { // the title already states the backlog
 			continue
 		}
 		found := once(it.Found)
