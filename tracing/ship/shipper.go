@@ -415,13 +415,13 @@ type countingSink struct {
 	log, journal uint64
 	inEntry      bool // the rows come from a log entry
 	messages     int  // messages in the current entry
-	resent       bool // one of them is from trail.ResendProducer
+	resent       bool // one of them is from entry.ResendProducer
 }
 
 func (c *countingSink) Message(m *trail.StoredMessage) {
 	c.log++
 	c.messages++
-	c.resent = c.resent || m.ProducerGroup == trail.ResendProducer
+	c.resent = c.resent || m.ProducerGroup == entry.ResendProducer
 	c.to.Message(m)
 	if c.tee != nil {
 		c.tee.Message(m)

@@ -198,6 +198,3 @@ type Cut struct {
 // ReasonNotCopied marks a hole in which the log itself may lack messages. Stored rows are recognized by this text, so do not
 // change it.
 const ReasonNotCopied = "messages may not have reached this site before its promotion (contrail site lost)"
-
-// ResendProducer is the producer group that resends the messages that a promotion has left out.
-const ResendProducer = "contrail-site-lost"

@@ -14,9 +14,9 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/catalog"
+	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/timer"
-	"github.com/contrailmq/contrail/tracing/trail"
 )
 
 // Values of LostMessage.State.
@@ -201,7 +201,7 @@ func (m *LostMessage) sendFields() []rpc.Field {
 		queue = 0
 	}
 	return []rpc.Field{
-		{Name: "producerGroup", Value: trail.ResendProducer},
+		{Name: "producerGroup", Value: entry.ResendProducer},
 		{Name: "topic", Value: m.Topic}, {Name: "queueId", Value: strconv.Itoa(int(queue))},
 		admin.Number("sysFlag", int(flags)), admin.Number("flag", int(v.Flag())), admin.Number("bornTimestamp", v.BornTime()),
 		{Name: "properties", Value: string(message.AppendProperty(props, message.PropUniqKey, m.ID))},

@@ -147,3 +147,6 @@ func (b *Batch) Messages(f func(at int, v message.View, o Origin) error) error {
 	}
 	return nil
 }
+
+// ResendProducer is the producer group that resends the messages that a promotion has left out.
+const ResendProducer = "contrail-site-lost"
