@@ -2,7 +2,7 @@
 .PHONY: help build console dist release run cluster cluster-stop bench compare clean
 .PHONY: test test-integration test-all test-deps prepare library
 .PHONY: lint lint-go lint-web lint-extra unit unit-go unit-web smoke demo
-.PHONY: tools race no-race integration incidents browser states e2e secured recordings
+.PHONY: tools race no-race integration incidents migrate-short browser states e2e secured recordings
 .PHONY: tools-all race-all lint-darwin exhaustive more-clients live-incidents workloads versions sharded real-servers simulation sim injected chaos chaos-quick fuzz upgrade standby features backup migrate containers installed arm
 MAKEFLAGS += --no-print-directory
 
@@ -70,7 +70,7 @@ clean: ## remove build output; data in run/ stays
 # The three test tiers. CONTRIBUTING.md describes them.
 
 TEST        := unit-go 'smoke unit-web -j2'
-INTEGRATION := race no-race integration 'e2e secured incidents -j3'
+INTEGRATION := race no-race integration 'e2e secured incidents migrate-short -j3'
 # A stage with + runs in the background, at the lowest priority.
 ALL         := chaos-quick race-all exhaustive states '+simulation -j2' +lint-darwin live-incidents more-clients standby backup upgrade \
                features migrate 'versions OF=all' sharded real-servers 'fuzz FUZZ=2s' containers installed arm
@@ -155,6 +155,10 @@ integration: library ## official clients, failover, crashes, race-built nodes, d
 
 incidents: library ## incidents staged with official clients, and their diagnosis
 	$(GOTEST) -count=1 -tags integration ./test/incidents
+
+migrate-short: ## Java applications move from one Apache RocketMQ broker to one node
+	$(GOTEST) -count=1 -tags integration ./test/migrate -run TestShortDownloads
+	test/scripts/ownnet.sh $(GOTEST) -count=1 -tags integration ./test/migrate -run TestShortMigration $(FLAGS)
 
 browser: e2e states secured ## e2e, states and secured, which can run side by side
 

@@ -12,8 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/contrailmq/contrail/broker/base/parse"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/operations/migrate"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/connect"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/migrate"
 	"github.com/contrailmq/contrail/ui/api"
 )
 
@@ -43,6 +44,9 @@ func migrateCommand() *cobra.Command {
 			f.BoolVar(&m.apply, "yes", false, "take the step instead of previewing it")
 			f.StringSliceVar(&m.step.Stopped, "stopped", nil, "permanently stopped Apache brokers, whose messages are abandoned")
 		}
+		if is("check", "join", "shift", "back", "finish") {
+			f.StringSliceVar(&m.step.Accept, "accept", nil, "go on despite the risk that a blocked step has named; repeatable")
+		}
 		if is("join") {
 			f.Var((*parse.DurationFlag)(&m.poll), "route-poll", "longest interval at which a client polls its routes (default 30s)")
 		}
@@ -55,18 +59,18 @@ func migrateCommand() *cobra.Command {
 		if is("shift", "back") {
 			f.Var((*parse.DurationFlag)(&m.maxPause), "max-pause", "leave an ordered topic where it was if its pause takes longer")
 		}
-		if is("shift", "back", "finish", "leave") {
+		if is("shift", "back", "carry", "finish", "leave") {
 			f.StringSliceVar(&m.step.IgnoreGroups, "ignore-group", nil, "do not wait for this consumer group, which may lose messages or their order; repeatable")
 		}
 		if is("shift", "back", "carry") {
 			f.BoolVar(&m.noWait, "no-wait", false, "return once the step has started")
 		}
 		if is("carry") {
-			f.Var((*parse.DurationFlag)(&m.dueAfter), "due-after", "leave the messages that are due within this time on Apache")
+			f.Var((*parse.DurationFlag)(&m.dueAfter), "due-after", "leave the messages that are due within this time on Apache, and keep as much time to stop its brokers")
 		}
 	}
 	root.AddCommand(&cobra.Command{
-		Use: "status", Short: "Show where each topic's sends go, and how to undo the changes to Apache", Args: argsFromUse,
+		Use: "status", Short: "Show where each topic's sends go, what has changed on Apache, and how to undo the shifts", Args: argsFromUse,
 		Example: "  contrail migrate status",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var s api.Migration
@@ -141,7 +145,7 @@ func (m *migrator) watch(cmd *cobra.Command) error {
 			if shown[name] != n.Text {
 				fmt.Fprintf(cmd.ErrOrStderr(), "%s %s: %s\n", time.Now().Format(time.TimeOnly), name, n.Text)
 			}
-			shown[name], running, failed = n.Text, running || active, failed || n.Level == api.NoteBlocker
+			shown[name], running, failed = n.Text, running || active, failed || n.Level == inspect.NoteBlocker
 		}
 		for _, t := range s.Topics {
 			if slices.Contains(m.step.Topics, t.Name) {
@@ -163,6 +167,7 @@ func (m *migrator) watch(cmd *cobra.Command) error {
 
 func printMigration(w io.Writer, s *api.Migration) {
 	fmt.Fprintln(w, s.Summary.Text)
+	printMigrationNotes(w, s.Notes)
 	printMigrationTopics(w, s.Topics)
 	if s.Carry != nil {
 		fmt.Fprintf(w, "\nCarry: %s\n", s.Carry.Note.Text)
@@ -192,10 +197,14 @@ func printMigrationTopics(w io.Writer, topics []api.MigrationTopic) {
 	}
 }
 
-func printMigrationPlan(w io.Writer, p *api.MigrationPlan) {
-	for _, n := range p.Notes {
-		fmt.Fprintln(w, map[string]string{api.NoteBlocker: "Blocked: ", api.NoteWarning: "Note: "}[n.Level]+n.Text)
+func printMigrationNotes(w io.Writer, notes []api.MigrationNote) {
+	for _, n := range notes {
+		fmt.Fprintln(w, map[string]string{inspect.NoteBlocker: "Blocked: ", inspect.NoteWarning: "Note: "}[n.Level]+n.Text)
 	}
+}
+
+func printMigrationPlan(w io.Writer, p *api.MigrationPlan) {
+	printMigrationNotes(w, p.Notes)
 	for i, b := range p.Brokers {
 		if i == 0 {
 			fmt.Fprintln(w)

@@ -1,4 +1,4 @@
-# Notes about a migration from Apache RocketMQ. The codes are used in cmd/contrail/internal/migrate.
+# Notes about a migration from Apache RocketMQ. The codes are used in broker/operations/migrate.
 
 # The state of the migration.
 not-joined:
@@ -10,6 +10,12 @@ some-shifted:
 all-shifted:
   en: "All topics are shifted to Contrail. Next: carry the scheduled messages and dead letters, and then finish."
   zh: "所有主题都已切到 Contrail。下一步：搬运（carry）定时消息和死信，然后收尾（finish）。"
+partly-unknown:
+  en: "{shifted:number} of {topics:count|known topic|known topics} fully shifted to Contrail. Some of the Apache cluster could not be read, so its present state is unknown."
+  zh: "已知的 {topics:number} 个主题中有 {shifted:number} 个完全切到 Contrail。Apache 集群有一部分无法读取，当前状态未知。"
+slow:
+  en: "The Apache cluster could not be read within {wait:duration}. Try again."
+  zh: "未能在 {wait:duration}内读取 Apache 集群。请重试。"
 finished:
   en: "The Apache brokers were found empty and can be stopped. Next: replace the proxy and the name servers, and then leave."
   zh: "Apache Broker 已确认排空，可以停止。下一步：替换 Proxy 和 NameServer，然后退出（leave）。"
@@ -37,8 +43,8 @@ not-a-name-server:
   en: "{server} does not answer as a name server, whose usual port is 9876 ({error})."
   zh: "{server} 的响应不像 NameServer，NameServer 的常用端口是 9876（{error}）。"
 no-brokers:
-  en: "No Apache broker is registered with {servers}. Name the Apache cluster's name servers, and start its brokers."
-  zh: "{servers} 上没有注册任何 Apache Broker。请填写 Apache 集群的 NameServer，并启动其 Broker。"
+  en: "No Apache broker is registered with {servers}. Name the Apache cluster's name servers, and start its brokers. If you have finished a migration and left it too early, add --accept no-brokers."
+  zh: "{servers} 上没有注册任何 Apache Broker。请填写 Apache 集群的 NameServer，并启动其 Broker。如果迁移已完成但过早退出，请加上 --accept no-brokers。"
 choose-cluster:
   en: "Choose one of these Apache clusters with --from-cluster: {clusters}."
   zh: "请用 --from-cluster 从这些 Apache 集群中选择一个：{clusters}。"
@@ -51,6 +57,73 @@ forget-broker:
 no-report:
   en: "Consumer {client} of {group} does not report its queues. Check it, or go on without it with --ignore-group ({error})."
   zh: "{group} 的消费者 {client} 没有上报队列。请检查它，或用 --ignore-group 跳过（{error}）。"
+
+# Risks, which block a step until they are fixed or accepted.
+or-accept:
+  en: "To go on anyway, add --accept {accept}."
+  zh: "如仍要继续，请加上 --accept {accept}。"
+accepted:
+  en: "You have accepted this."
+  zh: "你已接受此风险。"
+setting-harms:
+  en: "{name} is {theirs} on Apache and {ours} here, so messages would be treated differently. Make them match ({setting}). {advice:phrase}"
+  zh: "{name} 在 Apache 上是 {theirs}，在这里是 {ours}，消息的处理方式会因此改变。请改为一致（{setting}）。{advice:phrase}"
+blind-spot:
+  en: "{broker} has {name}={value}, so it can hold messages that Contrail can neither count nor copy, and finish cannot find it empty. {what:phrase} {advice:phrase}"
+  zh: "{broker} 配置了 {name}={value}，可能存有 Contrail 无法统计和复制的消息，收尾时无法确认它已排空。{what:phrase}{advice:phrase}"
+hidden-pops:
+  en: "Before you stop it, wait for your longest invisible time and retry delay."
+  zh: "停止它之前，请等待最长的不可见时间和重试间隔。"
+hidden-timers:
+  en: "Before you stop it, wait until its last timer is due."
+  zh: "停止它之前，请等待其最后一条定时消息到期。"
+hidden-transactions:
+  en: "Before you stop it, wait until its transactions have had their last check."
+  zh: "停止它之前，请等待其事务完成最后一次回查。"
+hidden-queues:
+  en: "Before you stop it, let the consumers of its lite topics and light message queues catch up."
+  zh: "停止它之前，请等待轻量主题和 LMQ 的消费者消费完。"
+cannot-shift:
+  en: "{reason:phrase} Until then, the migration cannot finish. {advice:phrase}"
+  zh: "{reason:phrase}在此之前，迁移无法完成。{advice:phrase}"
+compacted:
+  en: "{topic} is compacted on Apache. Contrail does not compact topics, so a key's last message expires like any other. {advice:phrase}"
+  zh: "{topic} 在 Apache 上启用了 Compaction。Contrail 不支持 Compaction，每个 Key 的最后一条消息也会照常过期。{advice:phrase}"
+unreadable:
+  en: "{topic} is not readable on Apache, but Contrail would deliver its messages. Restore its permission there. {advice:phrase}"
+  zh: "{topic} 在 Apache 上不可读，而 Contrail 会投递它的消息。请先在 Apache 上恢复权限。{advice:phrase}"
+forbidden:
+  en: "Apache forbids {group} to read {topic}, but Contrail would deliver to it. Pause the group here instead. {advice:phrase}"
+  zh: "Apache 禁止 {group} 读取 {topic}，而 Contrail 会向它投递。请改为在这里暂停该消费组。{advice:phrase}"
+type-differs:
+  en: "{topic} has the message type {theirs} on Apache and {ours} here. Make them match. {advice:phrase}"
+  zh: "{topic} 的消息类型在 Apache 上是 {theirs}，在这里是 {ours}。请改为一致。{advice:phrase}"
+group-conflict:
+  en: "Consumer group {group} has been given different settings on Apache and here: {settings}. Make them match, or Contrail keeps its own. {advice:phrase}"
+  zh: "消费组 {group} 在 Apache 和这里被设置了不同的值：{settings}。请改为一致，否则 Contrail 保留自己的配置。{advice:phrase}"
+producer-goes-on:
+  en: "Producer group {group} uses the {language} SDK, which may not stop when an ordered topic is paused: it takes the route of the default topic TBW102 and sends to other queues. If it sends to an ordered topic, stop it while that topic shifts. {advice:phrase}"
+  zh: "生产者组 {group} 使用 {language} SDK，顺序主题暂停时它可能不会停止，而是改用默认主题 TBW102 的路由发往其他队列。如果它向顺序主题发送消息，请在切换该主题期间停止它。{advice:phrase}"
+producers-unseen:
+  en: "{broker} does not list its producers. Stop any C++ producer of an ordered topic while that topic shifts, because it sends through the pause. {advice:phrase}"
+  zh: "{broker} 无法列出生产者。C++ 生产者在暂停期间仍会发送，请在切换顺序主题期间停止它们。{advice:phrase}"
+
+# Consumer groups.
+group-copy:
+  en: "Copy these settings of consumer group {group} from Apache: {settings}."
+  zh: "从 Apache 复制消费组 {group} 的这些配置：{settings}。"
+group-kept:
+  en: "Consumer group {group} keeps these settings, which were changed here and differ from Apache: {settings}."
+  zh: "消费组 {group} 的这些配置已在这里修改，与 Apache 不同，将予以保留：{settings}。"
+group-varies:
+  en: "The Apache brokers have different settings for consumer group {group}. Contrail takes those of the first broker."
+  zh: "各 Apache Broker 上消费组 {group} 的配置不一致，Contrail 采用第一个 Broker 的配置。"
+group-changed:
+  en: "Consumer group {group} has changed on Apache, but not here: {settings}. Run join again to copy that."
+  zh: "消费组 {group} 在 Apache 上已修改，这里尚未同步：{settings}。再次执行 join 即可复制。"
+assigns-queues:
+  en: "Consumer group {group} chooses its own queues, as with assign(). A shift waits until it reads Contrail's queues too, which may need a restart."
+  zh: "消费组 {group} 自行指定队列（如 assign()）。切换会等待它同时读取 Contrail 的队列，这可能需要重启它。"
 
 # Check and join.
 name-servers-missing:
@@ -92,6 +165,9 @@ proxy-clients:
 join:
   en: "Register {groups} with {servers}, and create the missing consumer groups. No topic moves yet."
   zh: "把 {groups} 注册到 {servers}，并创建缺少的消费组。此时不会切换任何主题。"
+rejoin:
+  en: "Resume the finished migration that was left: register all of Contrail's topics with {servers} again."
+  zh: "恢复已完成并退出的迁移：把 Contrail 的全部主题重新注册到 {servers}。"
 
 # The plan of a shift.
 too-many-topics:
@@ -168,6 +244,9 @@ on-contrail:
 on-both:
   en: "Sends go to both clusters."
   zh: "消息同时发往两个集群。"
+reopened:
+  en: "{topic} is writable again on {brokers}, so some sends go to Apache. Shift it again."
+  zh: "{topic} 在 {brokers} 上又变为可写，部分消息发往 Apache。请再次切换。"
 preparing:
   en: "Creating the queues and offsets."
   zh: "正在创建队列和消费位点。"
@@ -195,29 +274,62 @@ producers-polling:
 consumer-missing:
   en: "Waiting for consumer {client} of {group} to read from {broker}. If this takes over a minute, check its network access and its user in Contrail."
   zh: "等待 {group} 的消费者 {client} 接入 {broker}。如果超过一分钟，请检查其网络以及在 Contrail 中的用户。"
+queue-unread:
+  en: "Waiting for {group} to read queue {queue} of {broker}; until then, no sends move. If this takes over a minute, restart its consumers, because one that chooses its own queues, as with assign(), does not take new ones. If the group does not need this topic, use --ignore-group."
+  zh: "等待 {group} 读取 {broker} 的队列 {queue}，在此之前不会切换流量。如果超过一分钟，请重启它的消费者，因为自行指定队列（如 assign()）的消费者不会接管新队列。如果该消费组不需要此主题，请使用 --ignore-group。"
 paused:
   en: "Sending is paused. Waiting {wait:duration} for all producers to notice."
   zh: "发送已暂停。等待 {wait:duration}，让所有生产者感知。"
 awaiting-silence:
   en: "Waiting until no more messages arrive in the old queues."
   zh: "等待原队列不再收到消息。"
+producer-sending:
+  en: "The producer at {producer} sends although the route is closed. Stop it, or the pause cannot end."
+  zh: "路由已关闭，但位于 {producer} 的生产者仍在发送。请停止它，否则暂停无法结束。"
 draining:
   en: "Waiting for {groups} to consume the old queues."
   zh: "等待 {groups} 消费完原队列。"
+watching:
+  en: "The route has changed. Watching the old queues for a producer that does not follow it."
+  zh: "路由已变更。正在观察原队列，确认没有未跟随路由的生产者。"
+producer-stays:
+  en: "The route has changed, but at {at:time} the producer at {producer} still sent to the old queues. Restart it, and repeat the step."
+  zh: "路由已变更，但位于 {producer} 的生产者在 {at:time} 仍向原队列发送。请重启它，再重复这一步。"
+order-broken:
+  en: "The route has changed, but at {at:time} the producer at {producer} still sent to the old queues, so its messages may be consumed out of order. Restart it, and repeat the step."
+  zh: "路由已变更，但位于 {producer} 的生产者在 {at:time} 仍向原队列发送，其消息可能被乱序消费。请重启它，再重复这一步。"
 gave-up:
   en: "The pause reached {limit:duration} (--max-pause), so the topic is open again where it was. Last state: {reason:phrase}"
   zh: "暂停达到 {limit:duration}（--max-pause），主题已在原集群恢复写入。最后的状态：{reason:phrase}"
 
 # Carry.
 carry:
-  en: "Copy the dead letters, and the scheduled messages of shifted topics that are due in more than {after:duration}. Cancel the copied timers on Apache."
-  zh: "复制死信，以及已切换主题中 {after:duration}之后才到期的定时消息，并在 Apache 上取消已复制的定时消息。"
+  en: "Copy the dead letters that no group reads, and the timers of shifted topics that are due in more than {after:duration}, and cancel those timers on Apache. Copy messages with a delay level only if that leaves as much time to stop Apache."
+  zh: "复制没有消费组读取的死信，以及已切换主题中 {after:duration}之后才到期的定时消息，并在 Apache 上取消这些定时消息。延迟级别消息只有在能留出同样长的时间停止 Apache 时才会复制。"
 carry-duplicates:
   en: "A copied message with a delay level arrives twice if its Apache broker is running when it is due. A timer arrives twice only if the carry is interrupted before it is canceled, and stays so until it is due. Old recall handles do not cancel a copy."
   zh: "已复制的延迟级别消息到期时，如果原 Apache Broker 仍在运行，会投递两次。定时消息只有在取消前搬运中断、且到期前未恢复时才会投递两次。原有的撤回句柄对副本无效。"
 levels-stay:
-  en: "Messages with a delay level stay on {broker} until all of its topics are shifted."
+  en: "Messages with a delay level stay on Apache until all topics of {broker} are shifted."
   zh: "{broker} 的所有主题切换完成前，延迟级别消息不会搬运。"
+carry-times:
+  en: "After this carry, the times are as follows.{times:phrase}"
+  zh: "搬运之后的时间安排如下。{times:phrase}"
+carry-last:
+  en: "The last scheduled message that stays on Apache is due at {last:time}."
+  zh: "留在 Apache 上的最后一条定时消息于 {last:time} 到期。"
+carry-nothing-left:
+  en: "Apache has no scheduled message to wait for."
+  zh: "Apache 上没有需要等待的定时消息。"
+carry-stop:
+  en: "Finish and stop its brokers before {stop:time}, when the first copy with a delay level is due."
+  zh: "请在 {stop:time} 之前收尾并停止其 Broker，届时第一条延迟级别消息的副本到期。"
+carry-no-deadline:
+  en: "No message with a delay level has a copy, so there is no deadline for stopping its brokers."
+  zh: "没有延迟级别消息被复制，停止其 Broker 没有时限。"
+carry-backlog:
+  en: "{broker} still has a backlog or open transactions. Carry later if they could keep you from stopping it in time."
+  zh: "{broker} 还有堆积或未决事务。如果它们可能导致无法按时停止该 Broker，请稍后再搬运。"
 too-many-timers:
   en: "A broker has more than {limit:number} pending timers, which is the limit. Try again when fewer are left."
   zh: "某个 Broker 待投递的定时消息超过上限 {limit:number} 条。请在数量减少后重试。"
@@ -225,8 +337,11 @@ carrying:
   en: "Copied {copied:count|message|messages} so far."
   zh: "目前已复制 {copied:number} 条消息。"
 carried:
-  en: "Copied {copied:count|message|messages}. Already copied: {present:number}. Left on Apache because they are due soon or not shifted: {left:number}."
-  zh: "已复制 {copied:number} 条消息，{present:number} 条此前已复制，{left:number} 条因即将到期或主题未切换而留在 Apache。"
+  en: "Copied {copied:count|message|messages}. Already copied: {present:number}. Left for Apache to deliver: {left:number}.{times:phrase}"
+  zh: "已复制 {copied:number} 条消息，{present:number} 条此前已复制，{left:number} 条留给 Apache 投递。{times:phrase}"
+carried-times:
+  en: " {last:if|carry-last|carry-nothing-left} {stop:if|carry-stop|carry-no-deadline}"
+  zh: "{last:if|carry-last|carry-nothing-left}{stop:if|carry-stop|carry-no-deadline}"
 carry-refused:
   en: "Copied {copied:count|message|messages}, but Contrail rejected {refused:number}, which stay on Apache. Remove the cause and carry again: {error}"
   zh: "已复制 {copied:number} 条消息，另有 {refused:number} 条被 Contrail 拒绝，仍留在 Apache。请排除原因后再次搬运：{error}"
@@ -242,17 +357,17 @@ has-backlog:
   en: "{broker} has a backlog of {count:number} for {groups}. Wait, or use --ignore-group for a group that is no longer used."
   zh: "{broker} 上 {groups} 还有 {count:number} 条堆积。请等待；已废弃的消费组可用 --ignore-group 跳过。"
 has-held:
-  en: "{broker} holds {scheduled:count|scheduled message|scheduled messages} and {dead:count|dead letter|dead letters} without a copy. Carry them, and wait for those that are due soon."
-  zh: "{broker} 还有 {scheduled:number} 条定时消息和 {dead:number} 条死信未复制。请搬运，并等待即将到期的消息投递。"
+  en: "{broker} holds {scheduled:count|scheduled message|scheduled messages} and {dead:count|dead letter|dead letters} without a copy. Carry them, with the same --ignore-group if you use it, and wait for those that the carry leaves."
+  zh: "{broker} 还有 {scheduled:number} 条定时消息和 {dead:number} 条死信未复制。请搬运（如使用了 --ignore-group，搬运时也要加上），并等待未搬运的消息投递。"
 last-due:
   en: "The last scheduled message on {broker} is due at {at:time}."
   zh: "{broker} 上最后一条定时消息将于 {at:time} 到期。"
 still-arriving:
   en: "Messages are still arriving on {broker}. Try again, and look for a producer that does not follow the routes."
   zh: "{broker} 仍有消息写入。请重试，并排查未跟随路由的生产者。"
-pops-unknown:
-  en: "{broker} keeps popped messages in RocksDB, where they cannot be counted. Wait for your longest invisible time and retry delay before you stop it."
-  zh: "{broker} 把 Pop 消息的状态保存在 RocksDB 中，无法统计。停止前请等待最长的不可见时间和重试间隔。"
+starving:
+  en: "Consumer group {group} is running, but does not read queue {queue} of {topic} on {broker}. Restart its consumers, or use --ignore-group if it does not need that topic."
+  zh: "消费组 {group} 在线，但没有读取 {broker} 上 {topic} 的队列 {queue}。请重启它的消费者；如果它不需要该主题，请使用 --ignore-group。"
 no-readers:
   en: "No group reads these topics on {broker}, and their messages are not copied: {topics}."
   zh: "{broker} 上的这些主题没有消费组，其中的消息不会复制：{topics}。"
@@ -262,12 +377,15 @@ empty:
 stop-before:
   en: "Stop {broker} before {at:time}, or it will deliver messages that Contrail also delivers."
   zh: "请在 {at:time} 之前停止 {broker}，否则它会与 Contrail 重复投递消息。"
+stop-slaves:
+  en: "Stop the slaves of {broker} first, because they deliver its scheduled messages when it is down."
+  zh: "请先停止 {broker} 的 Slave，否则 Master 停止后它们会代为投递定时消息。"
 finish:
   en: "Register all of Contrail's topics with Apache's name servers. Then point the proxy's address at Contrail's gRPC port, stop the Apache brokers, and point the name servers' address at {servers}."
   zh: "把 Contrail 的全部主题注册到 Apache 的 NameServer。随后请把 Proxy 的地址指向 Contrail 的 gRPC 端口，停止 Apache Broker，再把 NameServer 的地址指向 {servers}。"
 leave:
-  en: "Unregister from {servers}, and delete the migration's state."
-  zh: "从 {servers} 注销，并删除迁移状态。"
+  en: "Unregister from {servers}, and end the migration."
+  zh: "从 {servers} 注销，并结束迁移。"
 leave-carry:
   en: "A carry is running, and will stop where it is."
   zh: "消息搬运仍在进行，退出后将就此停止。"
@@ -275,8 +393,8 @@ leave-dead-letters:
   en: "Any dead letters on Contrail stay there. Resend or export them first."
   zh: "Contrail 上的死信不会迁回。请先重发或导出。"
 leave-clients:
-  en: "A client that still uses Apache's name servers at {servers} will no longer find Contrail."
-  zh: "仍在使用 Apache NameServer（{servers}）的客户端将找不到 Contrail。"
+  en: "A client that still uses Apache's name servers at {servers} will no longer find Contrail. To undo that, run join again."
+  zh: "仍在使用 Apache NameServer（{servers}）的客户端将找不到 Contrail。再次执行 join 即可撤销。"
 leave-topics:
   en: "Contrail takes sends of {topics}. Finish the migration, or shift them back."
   zh: "Contrail 仍在接收 {topics} 的消息。请完成迁移（finish），或把它们切回。"

@@ -1,4 +1,4 @@
-//go:build exhaustive
+//go:build integration || exhaustive
 
 package migrate
 
@@ -23,11 +23,11 @@ const user, secret = "rocketmq", "a-secret-that-only-tests-have"
 
 var topics = []string{"normal", "ordered", "returning", "txn", "scheduled"}
 
-// apache is a name server and the brokers old-1 and old-2 of the cluster Apache.
+// apache is a name server and the brokers old-1, old-2 and so on of the cluster Apache.
 type apache struct {
 	java       harness.JavaProject
 	nameServer string
-	admin      rpc.Client // for old-2
+	admin      rpc.Client // for the last broker
 	brokers    []*harness.Client
 }
 
@@ -47,8 +47,9 @@ func port(addr string) string {
 	return p
 }
 
-// startApache starts a cluster with the topics. lastLevel is the delay of level 18.
-func startApache(t *testing.T, version string, acl bool, lastLevel time.Duration) *apache {
+// startApache starts a cluster with the topics. The first 17 delay levels are one second, and lastLevels follow.
+// more has further lines for the brokers' configuration.
+func startApache(t *testing.T, version string, acl bool, brokers int, lastLevels, more string) *apache {
 	harness.Binary(t) // build first, while the servers do not take the CPU
 	a := &apache{java: harness.Java(t, "apache", version), nameServer: testenv.FreeAddr(t)}
 	start := func(class, config string) *harness.Client {
@@ -67,8 +68,8 @@ func startApache(t *testing.T, version string, acl bool, lastLevel time.Duration
 		server.AwaitText("boot success")
 		return server
 	}
-	start("namesrv.NamesrvStartup", "listenPort="+port(a.nameServer))
-	for i := 1; i <= 2; i++ {
+	start("namesrv.NamesrvStartup", "bindAddress=127.0.0.1\nlistenPort="+port(a.nameServer))
+	for i := 1; i <= brokers; i++ {
 		c := rpc.Client{Addr: brokerAddr(), Timeout: time.Minute}
 		config := fmt.Sprintf(`brokerClusterName=Apache
 brokerName=old-%d
@@ -80,9 +81,10 @@ mappedFileSizeCommitLog=67108864
 timerFlushIntervalMs=10000
 maxHashSlotNum=10000
 maxIndexNum=100000
-transactionCheckInterval=8000
-messageDelayLevel=%s%.0fs
-`, i, a.nameServer, port(c.Addr), port(testenv.FreeAddr(t)), strings.Repeat("1s ", 17), lastLevel.Seconds())
+bindAddress=127.0.0.1
+messageDelayLevel=%s%s
+%s
+`, i, a.nameServer, port(c.Addr), port(testenv.FreeAddr(t)), strings.Repeat("1s ", 17), lastLevels, more)
 		if acl {
 			c.As = wire.Credentials{AccessKey: user, SecretKey: secret}
 			config += fmt.Sprintf(`aclEnable=true
@@ -114,15 +116,18 @@ innerClientAuthenticationCredentials={"accessKey":%[1]q,"secretKey":%[2]q}
 func request(t *testing.T, c rpc.Client, code int32, body string, pairs ...string) {
 	t.Helper()
 	defer c.Close()
-	var fields []rpc.Field
-	for p := range slices.Chunk(pairs, 2) {
-		fields = append(fields, rpc.Field{Name: p[0], Value: p[1]})
-	}
-	if f, err := c.Do(code, fields, []byte(body)); err != nil {
+	if f, err := c.Do(code, fields(pairs...), []byte(body)); err != nil {
 		t.Fatal(err)
 	} else if f.Code != 0 {
 		t.Fatalf("request %d: %s", code, f.Remark)
 	}
+}
+
+func fields(pairs ...string) (all []rpc.Field) {
+	for p := range slices.Chunk(pairs, 2) {
+		all = append(all, rpc.Field{Name: p[0], Value: p[1]})
+	}
+	return all
 }
 
 var lastBrokerPort = 2000

@@ -1,3 +1,3 @@
 // Package migrate tests contrail migrate against real Apache RocketMQ servers and Java applications. Run it with
-// `make migrate`, which gives it a network namespace, because Apache's servers listen on all interfaces.
+// `make migrate-short` or `make migrate`, which give it a network namespace, because Apache's servers listen on all interfaces.
 package migrate

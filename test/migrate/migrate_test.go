@@ -3,8 +3,6 @@
 package migrate
 
 import (
-	"context"
-	"encoding/json"
 	"flag"
 	"fmt"
 	"os/exec"
@@ -14,7 +12,6 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/testenv"
-	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/timer"
@@ -25,107 +22,6 @@ var (
 	poll  = flag.Duration("poll", 2*time.Second, "the clients' route polling interval; 30s is their default")
 	trial = flag.Duration("trial", 0, "only start Apache, Contrail and the applications, and keep them running this long")
 )
-
-type note struct {
-	Code   string
-	Values map[string]string
-}
-
-// result has the fields of both a plan and a status.
-type result struct {
-	Joined  bool
-	Notes   []note
-	Undo    []string
-	Carry   struct{ Note note }
-	Clients []struct{ Role, Group string }
-	Brokers []struct{ Name, State string }
-	Topics  []struct {
-		Name, Phase string
-		Ordered     bool
-		Share       int
-		Note        note
-	}
-}
-
-func (r *result) has(code string) bool {
-	return slices.ContainsFunc(r.Notes, func(n note) bool { return n.Code == code })
-}
-
-// fixture is both clusters and the applications.
-type fixture struct {
-	*testing.T
-	apache  *apache
-	cluster *harness.Cluster
-	apps    *harness.Client
-	console string
-	from    []string // the flags that name the Apache cluster
-	began   time.Time
-}
-
-func (f *fixture) command(args ...string) []string {
-	return slices.Concat([]string{harness.Binary(f), "migrate"}, args, []string{"--output", "json", "--server", "http://" + f.console})
-}
-
-func (f *fixture) try(args ...string) (r result, err error) {
-	ctx, cancel := context.WithTimeout(f.Context(), testenv.Timeout+6**poll)
-	defer cancel()
-	line := f.command(args...)
-	cmd := exec.CommandContext(ctx, line[0], line[1:]...)
-	var progress strings.Builder
-	cmd.Stderr = &progress
-	out, err := cmd.Output()
-	if decoding := json.Unmarshal(out, &r); err != nil || decoding != nil {
-		return r, fmt.Errorf("migrate %v: %v\n%s%s", args, err, out, &progress)
-	}
-	if slices.Contains(args, "--yes") {
-		f.Logf("%.0fs: migrate %v\n%s", time.Since(f.began).Seconds(), args, &progress)
-	}
-	return r, nil
-}
-
-func (f *fixture) migrate(args ...string) result {
-	f.Helper()
-	r, err := f.try(args...)
-	if err != nil {
-		f.Fatal(err)
-	}
-	return r
-}
-
-func (f *fixture) blocked(code string, args ...string) result {
-	f.Helper()
-	r, err := f.try(args...)
-	if err == nil || !r.has(code) {
-		f.Fatalf("migrate %v is not blocked by %s: %+v, %v", args, code, r, err)
-	}
-	return r
-}
-
-func (f *fixture) tally(topic string) tally { return tallyOf(f.apps.Output(), topic, "g-"+topic) }
-
-// awaitSends waits for 20 more sends of a topic, the last of them to a broker whose name has the prefix.
-func (f *fixture) awaitSends(topic, prefix string) {
-	f.Helper()
-	before := f.tally(topic).Sent
-	f.apps.Await("sends of "+topic+" to "+prefix, func() error {
-		n := f.tally(topic)
-		return harness.Unless(n.Sent >= before+20 && strings.HasPrefix(n.lastBroker, prefix), "%v", n)
-	})
-}
-
-// awaitNote waits until the status of a topic has a code.
-func (f *fixture) awaitNote(topic, code string) {
-	f.Helper()
-	testenv.Await(f, topic+" to be "+code, func() error {
-		r, err := f.try("status")
-		for _, t := range r.Topics {
-			if t.Name == topic && t.Note.Code == code {
-				return nil
-			}
-		}
-		return fmt.Errorf("%+v, %v", r, err)
-	})
-}
 
 // versions are those of the servers and the clients. Maven Central does not have the servers of 4.9.8.
 var versions = []string{"5.5.0", "4.9.7"}
@@ -145,15 +41,14 @@ func TestMigration(t *testing.T) {
 }
 
 func start(t *testing.T, version string, acl bool, timerDelay, levelDelay time.Duration) *fixture {
-	f := &fixture{T: t, apache: startApache(t, version, acl, levelDelay)}
+	f := &fixture{T: t, poll: *poll,
+		apache: startApache(t, version, acl, 2, fmt.Sprintf("%.0fs", levelDelay.Seconds()), "transactionCheckInterval=8000")}
 	f.from = []string{"--from", f.apache.nameServer}
 	options := harness.ClusterOptions{Extra: harness.FastTransactions}
-	args := []string{fmt.Sprint("-Dpoll=", poll.Milliseconds()), fmt.Sprint("-Dfar=", timerDelay.Milliseconds()),
-		fmt.Sprint("-Drocketmq.client.rebalance.waitInterval=", poll.Milliseconds()*2/3), fmt.Sprint("-Dtimers=", version >= "5"),
-		"contrail.Applications", f.apache.nameServer}
+	var credentials []string
 	if acl {
 		file := write(t, t.TempDir()+"/secret", secret)
-		f.from, args = append(f.from, "--from-access-key", user, "--from-secret-file", file), append(args, user, secret)
+		f.from, credentials = append(f.from, "--from-access-key", user, "--from-secret-file", file), []string{user, secret}
 		options.Extra += fmt.Sprintf("access: {mode: enforce, admin: %s, secretFile: %s}\n", user, file)
 		options.As = wire.Credentials{AccessKey: user, SecretKey: secret}
 		t.Setenv("CONTRAIL_ACCESS_KEY", user)
@@ -164,10 +59,7 @@ func start(t *testing.T, version string, acl bool, timerDelay, levelDelay time.D
 	}
 	f.cluster = harness.StartCluster(t, options)
 	f.console = f.cluster.Nodes[2].Console
-	f.apps = harness.StartClient(t, f.apache.java.Command(t, args...)...)
-	f.awaitSends("scheduled", "old-")
-	f.awaitSends("scheduled", "old-") // the distant messages are the first 40
-	f.began = time.Now()
+	f.startApplications(version, timerDelay, credentials...)
 	return f
 }
 
@@ -178,7 +70,7 @@ func testMigration(t *testing.T, version string, acl bool) {
 	if *trial > 0 {
 		t.Logf("contrail migrate check --server http://%s %s", f.console, strings.Join(f.from, " "))
 		time.Sleep(*trial)
-		f.checkLedger()
+		f.checkLedger(nil)
 		return
 	}
 	f.checkAndJoin(acl)
@@ -213,6 +105,7 @@ func testMigration(t *testing.T, version string, acl bool) {
 	f.awaitSends("returning", "broker-")
 	f.migrate("back", "returning", "--yes")
 	f.backWithoutNameServer("txn")
+	f.awaitNote("txn", "on-apache") // a commit is not a send that ignores the route
 	f.awaitSends("returning", "old-")
 	f.awaitSends("txn", "old-")
 	f.blocked("has-topics", "finish")
@@ -245,7 +138,7 @@ func testMigration(t *testing.T, version string, acl bool) {
 		f.awaitSends(topic, "broker-")
 	}
 	time.Sleep(time.Until(f.began.Add(levelDelay)))
-	f.checkLedger()
+	f.checkLedger(nil)
 	for id, n := range f.tally("scheduled").got {
 		if id < 40 && n != 1 && (id%2 == 1 || version < "5" || strings.Contains(f.apps.Output(), fmt.Sprint("got g-scheduled ", id, " old-"))) {
 			t.Errorf("carried message %d arrived %d times", id, n)
@@ -255,12 +148,7 @@ func testMigration(t *testing.T, version string, acl bool) {
 		t.Errorf("want 5 dead letters: %s", out)
 	}
 	f.migrate("leave", "--yes")
-	testenv.Await(t, "Contrail to leave the routes", func() error {
-		c := rpc.Client{Addr: f.apache.nameServer, Timeout: time.Second}
-		defer c.Close()
-		r, err := c.Do(wire.RouteInfo, []rpc.Field{{Name: "topic", Value: "normal"}}, nil)
-		return harness.Unless(err == nil && r.Code != 0, "the route exists (%v)", err)
-	})
+	f.awaitRoute("normal", false)
 }
 
 // checkAndJoin tries bad input before and after the join.
@@ -279,8 +167,10 @@ func (f *fixture) checkAndJoin(acl bool) {
 		clashing.blocked("cluster-clash", "check", "--from", f.apache.nameServer)
 		node.Kill()
 	}
-	r := f.migrate(append([]string{"check"}, f.from...)...)
-	if len(r.Topics) != len(topics) || len(r.Clients) < 8 || !r.has("setting-differs") {
+	f.blocked("setting-harms", append([]string{"check"}, f.from...)...)
+	accept := "--accept=messageDelayLevel,transactionCheckInterval,transactionTimeOut"
+	r := f.migrate(append([]string{"check", accept}, f.from...)...)
+	if len(r.Topics) != len(topics) || len(r.Clients) < 8 || !r.has("setting-harms") {
 		f.Errorf("check: %+v", r)
 	}
 	for _, t := range r.Topics {
@@ -288,7 +178,7 @@ func (f *fixture) checkAndJoin(acl bool) {
 			f.Errorf("check: %+v", t)
 		}
 	}
-	join := append([]string{"join", "--route-poll", poll.String()}, f.from...)
+	join := append([]string{"join", accept, "--route-poll", poll.String()}, f.from...)
 	if f.migrate(join...); f.migrate("status").Joined {
 		f.Fatal("a preview joined")
 	}
@@ -356,19 +246,4 @@ func (f *fixture) withoutLeader(group string, during func()) {
 	f.cluster.AwaitLeaders(testenv.Timeout)
 	during()
 	leader.Start()
-}
-
-func (f *fixture) checkLedger() {
-	f.apps.Signal()
-	f.apps.AwaitText("stopped")
-	for _, name := range append(topics, "broadcast") {
-		var n tally
-		f.apps.Await("all messages of "+name, func() error {
-			n = tallyOf(f.apps.Output(), strings.Replace(name, "broadcast", "normal", 1), "g-"+name)
-			return harness.Unless(n.Lost == 0, "%v; among the lost: %v", n, n.missing[:min(20, n.Lost)])
-		})
-		if f.Logf("%s: %v", name, n); n.Reordered+n.Invented+n.Early > 0 {
-			f.Errorf("%s: the ledger has faults", name)
-		}
-	}
 }

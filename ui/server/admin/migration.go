@@ -5,8 +5,10 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/service/manage"
 	"github.com/contrailmq/contrail/broker/state/audit"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
 )
@@ -19,7 +21,26 @@ func Migration(c *call.Call, _ *call.None) (*api.Migration, error) {
 	if err != nil {
 		return nil, call.BrokerFailed("the state of the migration is unknown", err)
 	}
+	if m.Carry != nil {
+		render(&m.Carry.Note)
+	}
+	render(&m.Summary)
+	renderAll(m.Notes, m.Topics)
 	return m, nil
+}
+
+// render fills in a note's English text, which a response keeps unless the request asks for another locale.
+func render(n *api.MigrationNote) {
+	n.Text = api.MigrationTexts.Text(catalog.Locale{}, n.Code, n.Values)
+}
+
+func renderAll(notes []api.MigrationNote, topics []api.MigrationTopic) {
+	for i := range notes {
+		render(&notes[i])
+	}
+	for i := range topics {
+		render(&topics[i].Note)
+	}
 }
 
 func PreviewMigration(c *call.Call, _ *call.None, b *api.MigrationStep) (*api.MigrationPlan, error) {
@@ -36,8 +57,8 @@ func Migrate(c *call.Call, _ *call.None, b *api.MigrationStep) (*api.MigrationPl
 	}
 	var reasons []string
 	for _, n := range plan.Notes {
-		if n.Localize(c.Locale); n.Level == api.NoteBlocker {
-			reasons = append(reasons, n.Text)
+		if n.Level == inspect.NoteBlocker {
+			reasons = append(reasons, api.MigrationTexts.Text(c.Locale, n.Code, n.Values))
 		}
 	}
 	return nil, &call.Problem{Status: http.StatusConflict, Title: "nothing was changed", Detail: strings.Join(reasons, " "),
@@ -57,6 +78,9 @@ func migrationStep(c *call.Call, b *api.MigrationStep, apply bool) (*api.Migrati
 	plan, err := c.Migration.Step(ctx, b, apply, c.Actor())
 	if err != nil && !errors.As(err, new(*manage.InvalidError)) {
 		return nil, call.ChangeProblem(err)
+	}
+	if err == nil {
+		renderAll(plan.Notes, plan.Topics)
 	}
 	return plan, err
 }

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/operations/admin"
+	"github.com/contrailmq/contrail/broker/operations/migrate"
 	"github.com/contrailmq/contrail/broker/protocol/registrar"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/migrate"
 )
 
 // announceInterval bounds the time until Apache's name servers hear of a new leader.

@@ -12,6 +12,7 @@ export type MigrationField =
   | 'dueAfterMillis'
   | 'ignoreGroups'
   | 'stopped'
+  | 'accept'
 
 /** Returns the largest value of a numeric field. The form has durations in seconds. */
 export const maximum = (field: string): number | undefined =>
@@ -30,7 +31,7 @@ export function stepFields(form: MigrationForm): Record<string, unknown> {
     if (!text) continue
     if (field === 'order') out.ordered = text === 'keep'
     else if (maximum(field)) out[field] = Number(text) * (field === 'share' ? 1 : 1000)
-    else if (field === 'ignoreGroups' || field === 'stopped') out[field] = text.split(/[\s,]+/).filter(Boolean)
+    else if (['ignoreGroups', 'stopped', 'accept'].includes(field)) out[field] = text.split(/[\s,]+/).filter(Boolean)
     else out[field] = text.trim()
   }
   return out

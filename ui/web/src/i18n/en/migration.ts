@@ -33,6 +33,7 @@ export const migration = {
     dueAfterMillis: 'Leave messages that are due within this many seconds',
     ignoreGroups: 'Consumer groups not to wait for (--ignore-group)',
     stopped: 'Apache brokers that are stopped for good (--stopped)',
+    accept: 'Risks to accept, as the preview names them (--accept)',
   },
   range: (most: string) => `Enter a whole number from 1 to ${most}.`,
   order: 'Order per key',

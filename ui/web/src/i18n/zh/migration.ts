@@ -26,6 +26,7 @@ export const migration: typeof en = {
     dueAfterMillis: '不搬运多少秒内到期的消息',
     ignoreGroups: '无需等待的消费组（--ignore-group）',
     stopped: '已永久下线的 Apache Broker（--stopped）',
+    accept: '要接受的风险，名称见预览（--accept）',
   },
   range: (most) => `请输入 1 到 ${most} 的整数。`,
   order: '按 Key 保序',

@@ -52,6 +52,9 @@ function Status({ migration: m, open }: { migration: Migration; open: (r: Reques
       <p className="sentence" data-test="summary">
         {m.summary.text}
       </p>
+      {m.notes?.map((n) => (
+        <Note key={n.text} note={n} />
+      ))}
       {m.carry && (
         <Section title={w.carried} test="carried">
           <Note note={m.carry.note} />

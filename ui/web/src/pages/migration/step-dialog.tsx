@@ -10,12 +10,12 @@ import { isValid, maximum, stepFields, type MigrationField, type MigrationForm }
 import { Plan } from './plan'
 
 const fields = {
-  check: ['nameServers', 'cluster', 'accessKey', 'secret'],
-  join: ['nameServers', 'cluster', 'accessKey', 'secret', 'pollMillis'],
-  shift: ['share', 'maxPauseMillis', 'ignoreGroups', 'stopped'],
-  back: ['maxPauseMillis', 'ignoreGroups', 'stopped'],
-  carry: ['dueAfterMillis', 'stopped'],
-  finish: ['ignoreGroups', 'stopped'],
+  check: ['nameServers', 'cluster', 'accessKey', 'secret', 'accept'],
+  join: ['nameServers', 'cluster', 'accessKey', 'secret', 'pollMillis', 'accept'],
+  shift: ['share', 'maxPauseMillis', 'ignoreGroups', 'stopped', 'accept'],
+  back: ['maxPauseMillis', 'ignoreGroups', 'stopped', 'accept'],
+  carry: ['dueAfterMillis', 'ignoreGroups', 'stopped'],
+  finish: ['ignoreGroups', 'stopped', 'accept'],
   leave: ['ignoreGroups'],
 } satisfies Record<string, MigrationField[]>
 

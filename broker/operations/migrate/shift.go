@@ -11,7 +11,6 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/catalog"
-	"github.com/contrailmq/contrail/ui/api"
 )
 
 // A move runs one phase of a topic's shift. Its waits are measured on this node, and start again after an error.
@@ -53,26 +52,13 @@ func (e *Engine) runShift(ctx context.Context, name string) {
 	if errors.Is(err, errSuperseded) {
 		return
 	}
-	if err != nil && !errors.Is(err, errOverdue) {
-		m.Note = noteOf(err)
-	}
 	if err == nil {
 		e.Log.Info("migration: phase complete", "topic", name, "phase", m.Phase, "target", m.Target)
-		m.enter(next)
-	} else if m.overdue() {
-		m.Target, m.GaveUp = m.Share, blocker("gave-up", "limit", m.MaxPause, "reason", m.Note.Code)
-		for name, value := range m.Note.Values {
-			m.GaveUp.Values[name] = value
-		}
-		m.enter(opening)
 	}
+	m.advance(next, err, time.Now())
 	if m.store() != nil || err != nil { // the phase runs again
 		sleep(ctx, 2*tick)
 	}
-}
-
-func (m *move) overdue() bool {
-	return m.Phase == pausing && m.Narrow == "" && time.Since(m.Began) > m.MaxPause
 }
 
 // store saves the topic's state, and fails if this move is no longer responsible for it.
@@ -93,10 +79,10 @@ func (m *move) await(check func() error) error {
 	for {
 		err := check()
 		n, ok := errors.AsType[note](err)
-		if !ok || n.Level == api.NoteBlocker {
+		if !ok || n.blocks() {
 			return err
 		}
-		if m.Note = n; m.overdue() {
+		if m.Note = n; m.overdue(time.Now()) {
 			return errOverdue
 		}
 		if m.store() != nil || !sleep(m.ctx, tick) {
@@ -110,47 +96,28 @@ func (m *move) awaitRoutes(wait time.Duration, waiting string) error {
 	if err := m.store(); err != nil {
 		return err
 	}
-	began := time.Now()
-	since := began
+	w := routeWatch{began: time.Now(), since: time.Now()}
 	return m.await(func() error {
 		for _, n := range m.nameServers {
 			var route namesrv.Route
 			if err := n.get(&route, wire.RouteInfo, "topic", m.name); err != nil {
 				return err
 			}
-			if broker := m.wrongIn(&route); broker != "" {
-				if since = time.Now(); since.Sub(began) > DefaultPoll+commitInterval { // every broker has registered again by now
-					return blocker("route-pending", "server", n.name, "broker", broker)
-				} else if since.Sub(began) < 4*tick {
-					return info(m.Phase)
-				}
-				return info("route-pending", "server", n.name, "broker", broker)
+			if broker := m.wrongIn(&route, topicOn(m.old, m.name), topicOn(m.own, m.name)); broker != "" {
+				return w.wrong(m.Phase, n.name, broker, time.Now())
 			}
 		}
-		if time.Since(since) < wait {
-			return info(waiting, "wait", wait)
-		}
-		return nil
+		return w.right(wait, waiting, time.Now())
 	})
 }
 
-// wrongIn returns a broker whose entry in a route is not as expected, or "".
-func (m *move) wrongIn(route *namesrv.Route) string {
-	entries := map[string]namesrv.QueueData{}
-	for _, q := range route.Queues {
-		entries[q.Broker] = q
+// topicOn returns a topic's settings on those brokers that have it.
+func topicOn(brokers []*server, name string) map[string]catalog.Topic {
+	all := map[string]catalog.Topic{}
+	for _, b := range holders(brokers, name) {
+		all[b.name] = b.topics[name]
 	}
-	for _, b := range holders(m.old, m.name) {
-		if q := entries[b.name]; (q.Perm^b.topics[m.name].Perm)&catalog.PermWrite != 0 {
-			return b.name
-		}
-	}
-	for _, b := range holders(m.own, m.name) {
-		if q, want := entries[b.name], m.announced(b.name, b.topics[m.name]); m.Listed && (q.Perm != want.Perm || q.WriteQueues != want.WriteQueues) {
-			return b.name
-		}
-	}
-	return ""
+	return all
 }
 
 func (m *move) prepare() (string, error) {
@@ -159,10 +126,10 @@ func (m *move) prepare() (string, error) {
 		return "", err
 	}
 	if all.Topics[m.name] == nil {
-		m.Target, m.GaveUp = m.Share, blocker("no-topic", "topic", m.name, "cluster", m.src.Cluster)
+		m.Target, m.Outcome = m.Share, blocker("no-topic", "topic", m.name, "cluster", m.src.Cluster)
 		return "", nil
 	}
-	if err := m.copyGroups(&all); err != nil {
+	if err := m.createGroups(&all); err != nil {
 		return "", err
 	}
 	for i, b := range m.own {
@@ -191,7 +158,7 @@ func (m *move) prepare() (string, error) {
 	if err := m.copyRequestModes(); err != nil {
 		return "", err
 	}
-	return announcing, m.eachReader(m.seedOffsets)
+	return announcing, m.eachReader(m.name, nil, m.seedOffsets)
 }
 
 // copyRequestModes makes the groups that pop the topic on Apache pop it here too.
@@ -217,26 +184,6 @@ func (m *move) copyRequestModes() error {
 	return nil
 }
 
-// eachReader calls f for each group that reads the topic on Apache, and each broker group where it is readable here.
-func (m *move) eachReader(f func(*reader, *server) error) error {
-	seen := map[string]bool{}
-	for _, from := range holders(m.old, m.name) {
-		readers, err := from.readers(m.name, names(seen))
-		for _, r := range readers {
-			seen[r.name] = true
-			for _, b := range m.own {
-				if err == nil && b.topics[m.name].Perm&catalog.PermRead != 0 {
-					err = f(&r, b)
-				}
-			}
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // seedOffsets makes a group start at the first message of each new queue, whatever its configured start position.
 func (m *move) seedOffsets(r *reader, b *server) error {
 	for q := int32(0); q < b.topics[m.name].ReadQueues && !r.broadcasts(); q++ {
@@ -251,29 +198,52 @@ func (m *move) seedOffsets(r *reader, b *server) error {
 	return nil
 }
 
+// announce makes Contrail's queues readable, and waits until every running group reads them.
 func (m *move) announce() (string, error) {
 	wait := m.src.routeWait()
 	if m.Listed = true; m.Open {
 		wait = 0
 	}
-	if err := m.awaitRoutes(wait, "consumers-polling"); err != nil {
-		return "", err
+	running := activity{}
+	// Consumers behind Apache's proxy show only in their offsets, so note those before the wait.
+	err := m.eachReader(m.name, m.Ignore, func(r *reader, _ *server) error { _, err := m.runs(r, running); return err })
+	if err == nil {
+		err = m.awaitRoutes(wait, "consumers-polling")
 	}
-	if err := m.await(func() error { return m.eachReader(m.arrived) }); err != nil {
-		return "", err
+	if err == nil {
+		err = m.await(func() error {
+			return m.eachReader(m.name, m.Ignore, func(r *reader, b *server) error {
+				if runs, err := m.runs(r, running); !runs {
+					return err
+				}
+				return m.arrived(r, b)
+			})
+		})
 	}
-	if m.Ordered {
-		return pausing, nil
+	if err != nil || !m.Ordered {
+		return opening, err
 	}
-	return opening, nil
+	risks, err := m.pauseRisks() // a producer may have connected since the plan
+	notes := m.src.weigh(risks, nil)
+	if i := slices.IndexFunc(notes, note.blocks); i >= 0 {
+		m.Target, m.Outcome = m.Share, notes[i]
+		return "", nil
+	}
+	return pausing, err
 }
 
-// arrived checks that a group's consumers can reach a broker group. A broadcasting consumer must also have taken its
-// queues, because it starts at their end.
-func (m *move) arrived(r *reader, b *server) error {
-	if slices.Contains(m.Ignore, r.name) {
-		return nil
+// runs reports whether a group is reading the topic on Apache.
+func (m *move) runs(r *reader, running activity) (bool, error) {
+	if r.reads(m.name) {
+		return true, nil
 	}
+	sum, err := m.progress(r.name, m.name)
+	return err == nil && running.observe(r.name, sum, m.src.routeWait()+2*commitInterval, time.Now()), err
+}
+
+// arrived checks that all of a group's consumers can reach a broker group, and that they read each of the topic's queues there.
+// Every broadcasting consumer must have taken all queues, because it starts at their end.
+func (m *move) arrived(r *reader, b *server) error {
 	here, err := b.reader(r.name)
 	if err != nil {
 		return err
@@ -294,7 +264,11 @@ func (m *move) arrived(r *reader, b *server) error {
 			return info("consumer-missing", "group", r.name, "client", c.ID, "broker", b.name)
 		}
 	}
-	return nil
+	q, err := m.firstUnread(r.name, b, m.name, m.Began)
+	if q >= 0 {
+		return info("queue-unread", "group", r.name, "broker", b.name, "queue", q)
+	}
+	return err
 }
 
 // pause closes the origin and waits until it is drained. A broker accepts sends even to a topic that its route shows as
@@ -310,22 +284,22 @@ func (m *move) pause() (string, error) {
 	if err := m.awaitRoutes(m.src.routeWait(), "paused"); err != nil {
 		return "", err
 	}
-	end, since := int64(-1), time.Now()
-	return opening, m.await(func() error {
-		l, err := backlogOf(origin, m.name, m.Ignore)
-		if l.end != end {
-			end, since = l.end, time.Now()
-		}
-		switch {
-		case err != nil:
+	var d drain
+	err := m.await(func() error {
+		at, producer, err := arrivals(origin, m.name, d.ends)
+		if err != nil {
 			return err
-		case time.Since(since) < min(m.src.Poll, commitInterval):
-			return info("awaiting-silence")
-		case l.total > 0:
-			return info("draining", "groups", list(names(l.groups)))
 		}
-		return nil
+		l, err := backlogOf(origin, m.name, m.Ignore)
+		if err != nil {
+			return err
+		}
+		return d.observe(&m.src, at, producer, &l, time.Now())
 	})
+	if err == nil {
+		m.Drained = d.ends
+	}
+	return opening, err
 }
 
 func (m *move) open() (string, error) {
@@ -340,78 +314,31 @@ func (m *move) open() (string, error) {
 	return closing, m.awaitRoutes(0, "")
 }
 
+// closeOrigin completes the route, and then watches the origin for a producer that does not follow it.
 func (m *move) closeOrigin() (string, error) {
+	origin := m.own
 	if m.Open = m.Target > 0; m.Target == 100 {
+		origin = m.old
 		if err := m.closeApache(); err != nil {
 			return "", err
 		}
 	}
-	if m.Ordered { // the pause has waited for the producers
+	if m.Outcome.Code != "" { // the pause was given up
 		return "", nil
 	}
-	return "", m.awaitRoutes(m.src.routeWait(), "producers-polling")
-}
-
-// closeApache makes the topic read-only on the Apache brokers.
-func (m *move) closeApache() error {
-	brokers, _ := m.senders(m.name)
-	open := 0
-	for _, b := range brokers {
-		if writable(b.topics[m.name]) {
-			open++
+	at, watch := m.Drained, m.src.routeWait()
+	if at == nil { // no pause has waited for the producers
+		if err := m.awaitRoutes(m.src.routeWait(), "producers-polling"); err != nil || m.Target%100 != 0 {
+			return "", err
 		}
-		if err := m.remember(b, m.name); err != nil {
+		watch = m.src.quiet()
+	}
+	until := time.Now().Add(watch)
+	return "", m.await(func() error {
+		now, producer, err := arrivals(origin, m.name, at)
+		if at = now; err != nil {
 			return err
 		}
-	}
-	err := m.store()
-	if err == nil && m.Ordered && open > 1 {
-		err = m.switchRoute(brokers, catalog.PermWrite)
-	}
-	for _, b := range brokers {
-		if c := b.topics[m.name]; err == nil {
-			err = b.setPerm(c, c.Perm&^catalog.PermWrite)
-		}
-	}
-	return err
-}
-
-// openApache undoes closeApache.
-func (m *move) openApache() error {
-	brokers, _ := m.senders(m.name)
-	brokers = slices.DeleteFunc(brokers, func(b *server) bool {
-		_, changed := m.Registry.Current().Get(kindUndo, undoName(m.name, b.name))
-		return !changed || m.Ordered && m.Narrow != "" && b.name != m.Narrow
+		return m.watchOrigin(producer, until, time.Now())
 	})
-	err := m.store()
-	if err == nil && m.Ordered && len(brokers) > 1 {
-		err = m.switchRoute(brokers, 0)
-	}
-	for _, b := range brokers {
-		if err == nil {
-			err = m.restore(b, m.name)
-		}
-	}
-	return err
-}
-
-// switchRoute gives several brokers their original permission, less some bits, in one step on each name server. A producer
-// that saw only some of them change would map its keys to other queues. Version 4 can only remove them all from
-// the route, and they then register again.
-func (m *move) switchRoute(brokers []*server, without int32) error {
-	var route namesrv.Route
-	for _, b := range brokers {
-		c := m.original(b, m.name)
-		route.Queues = append(route.Queues, namesrv.QueueData{Broker: b.name, Perm: c.Perm &^ without, ReadQueues: c.ReadQueues,
-			WriteQueues: c.WriteQueues, SysFlag: c.SysFlag})
-	}
-	body, err := json.Marshal(route)
-	for _, n := range m.nameServers {
-		if err == nil && m.Narrow != "" {
-			_, err = n.do(wire.DeleteTopicInNameServer, nil, "topic", m.name, "clusterName", m.src.Cluster)
-		} else if err == nil {
-			_, err = n.do(wire.RegisterTopic, body, "topic", m.name)
-		}
-	}
-	return err
 }

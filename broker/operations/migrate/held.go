@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
+	"errors"
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/operations/rocketmq"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/timer"
 )
@@ -19,6 +22,8 @@ const (
 	codeTimerCheckpoint = 60
 	// maxTimers limits the pending timers of one broker, each of which takes about 100 bytes during a scan.
 	maxTimers = 2_000_000
+	// defaultLevels is the number of delay levels that Apache has unless it is configured otherwise.
+	defaultLevels = 18
 )
 
 // held is a scheduled message or a dead letter on an Apache broker.
@@ -28,6 +33,8 @@ type held struct {
 	// uncopied is set for a timer. It counts the messages that one cancellation would remove and that have no copy yet. An
 	// application that reuses a message object sends several under one ID.
 	uncopied *atomic.Int32
+	// stuck is set for a message whose delay level has been removed from the settings. Its broker will never deliver it.
+	stuck bool
 }
 
 func (h *held) property(name string) string { return string(message.Property(h.Properties(), name)) }
@@ -60,9 +67,12 @@ func (h *held) cancellation() digest {
 // wheel is the progress of a broker's timers. It has delivered those that are before both positions.
 type wheel struct{ millis, offset int64 }
 
-func (s *server) wheel() (wheel, error) {
+func (s *server) wheel(config map[string]string) (wheel, error) {
 	if _, end, err := s.span(timer.WheelTopic, 0); end == 0 || err != nil {
 		return wheel{}, err
+	}
+	if config["timerRocksDBEnable"] == "true" || config["timerWheelEnable"] == "false" { // see blindSpots
+		return wheel{time.Now().Add(-time.Minute).UnixMilli(), math.MaxInt64}, nil
 	}
 	b, err := s.request(codeTimerCheckpoint) // the time, a position in a file, the offset, and more
 	if err != nil || len(b) < 24 {
@@ -113,52 +123,67 @@ func eachTimer(scan func(func(message.View) error) error, at wheel, f func(*held
 
 // eachScheduled calls f for each message that waits for its timer or its delay level.
 func (s *server) eachScheduled(f func(*held) error) error {
-	at, err := s.wheel()
+	config, err := s.config()
+	if err != nil {
+		return err
+	}
+	at, err := s.wheel(config)
 	if err == nil {
 		err = eachTimer(func(f func(message.View) error) error { return s.scan(timer.WheelTopic, 0, 0, f) }, at, f)
 	}
 	if err != nil {
 		return err
 	}
-	config, err := s.config()
-	if err != nil {
-		return err
-	}
-	delays, err := parseLevels(config["messageDelayLevel"])
+	delays, err := rocketmq.ParseDelayLevels(config["messageDelayLevel"])
 	if err != nil {
 		return err
 	}
 	var delivered struct{ OffsetTable map[int]int64 } // by level
 	err = s.get(&delivered, codeAllDelayOffsets)
-	for i, delay := range delays {
-		if err == nil {
-			err = s.scan(timer.ScheduleTopic, int32(i), delivered.OffsetTable[i+1], func(v message.View) error {
-				return f(&held{View: v, due: v.StoreTime() + delay.Milliseconds()})
-			})
-		}
+	levels := max(len(delays), defaultLevels)
+	for level := range delivered.OffsetTable {
+		levels = max(levels, level)
+	}
+	for i := 0; i < levels && err == nil; i++ {
+		var entries []indexEntry // of the messages from the offset first
+		var first int64
+		err = s.scan(timer.ScheduleTopic, int32(i), delivered.OffsetTable[i+1], func(v message.View) (err error) {
+			if v.QueueOffset() >= first+int64(len(entries)) {
+				first = v.QueueOffset()
+				if entries, err = s.index(timer.ScheduleTopic, int32(i), first, 32*batchSize); len(entries) == 0 {
+					return errors.Join(fmt.Errorf("%s has no due time for offset %d of delay level %d", s.name, first, i+1), err)
+				}
+			}
+			h := &held{View: v}
+			h.due, h.stuck = levelDue(v.StoreTime(), entries[v.QueueOffset()-first].TagsCode, i+1, delays, time.Now())
+			return f(h)
+		})
 	}
 	return err
 }
 
-func parseLevels(text string) (delays []time.Duration, err error) {
-	units := map[string]time.Duration{"s": time.Second, "m": time.Minute, "h": time.Hour, "d": 24 * time.Hour}
-	for level := range strings.SplitSeq(text, " ") {
-		digits := strings.TrimRight(level, "smhd")
-		n, err := strconv.Atoi(digits)
-		if err != nil || units[level[len(digits):]] == 0 {
-			return nil, fmt.Errorf("cannot parse messageDelayLevel %q", text)
+// eachDeadLetter calls f for each message of a dead-letter topic that needs a copy, if the groups in ignore do not count.
+func (s *server) eachDeadLetter(topic string, ignore []string, f func(*held) error) error {
+	readers, err := s.readers(topic, nil)
+	if err != nil || !needsCopies(topic, readers, ignore) {
+		return err
+	}
+	for q := range queueCount(s.topics[topic]) {
+		var handled int64 // by all of the readers
+		for i, r := range readers {
+			at, err := s.committed(r.name, topic, q)
+			if err != nil {
+				return err
+			}
+			if i == 0 || at < handled {
+				handled = at
+			}
 		}
-		delays = append(delays, time.Duration(n)*units[level[len(digits):]])
+		if err := s.scan(topic, q, handled, func(v message.View) error { return f(&held{View: v}) }); err != nil {
+			return err
+		}
 	}
-	return delays, nil
-}
-
-// eachDeadLetter calls f for each message of a dead-letter topic.
-func (s *server) eachDeadLetter(topic string, f func(*held) error) (err error) {
-	for q := int32(0); q < s.topics[topic].WriteQueues && err == nil; q++ {
-		err = s.scan(topic, q, 0, func(v message.View) error { return f(&held{View: v}) })
-	}
-	return err
+	return nil
 }
 
 // deadLetterTopics returns the dead-letter topics of the groups that still exist.

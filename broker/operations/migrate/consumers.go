@@ -6,9 +6,12 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
@@ -22,9 +25,10 @@ type connection struct {
 
 // A reader is a consumer group as one broker sees it.
 type reader struct {
-	name    string
-	Clients []connection `json:"connectionSet"`
-	Model   string       `json:"messageModel"`
+	name          string
+	Clients       []connection        `json:"connectionSet"`
+	Model         string              `json:"messageModel"`
+	Subscriptions map[string]struct{} `json:"subscriptionTable"` // by topic
 }
 
 func (r *reader) broadcasts() bool { return r.Model == "BROADCASTING" }
@@ -44,7 +48,7 @@ func (s *server) readers(topic string, ignore []string) (all []reader, err error
 	if err := s.get(&who, wire.TopicConsumeByWho, "topic", topic); err != nil {
 		return nil, err
 	}
-	if owner, ok := message.OwnerOf(topic); ok && len(who.GroupList) == 0 {
+	if owner, ok := message.OwnerOf(topic); ok && strings.HasPrefix(topic, message.RetryPrefix) && len(who.GroupList) == 0 {
 		who.GroupList = []string{owner}
 	}
 	slices.Sort(who.GroupList)
@@ -59,6 +63,51 @@ func (s *server) readers(topic string, ignore []string) (all []reader, err error
 		all = append(all, r)
 	}
 	return all, nil
+}
+
+// eachReader calls f for each group that reads a topic on Apache, and each broker group where the topic is readable here.
+func (s *session) eachReader(topic string, ignore []string, f func(*reader, *server) error) error {
+	seen := slices.Clone(ignore)
+	for _, from := range holders(s.old, topic) {
+		readers, err := from.readers(topic, seen)
+		for _, r := range readers {
+			seen = append(seen, r.name)
+			for _, b := range s.own {
+				if err == nil && b.topics[topic].Perm&catalog.PermRead != 0 {
+					err = f(&r, b)
+				}
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// firstUnread returns a queue of a topic in one of this cluster's broker groups that a group was not reading around a time, or -1.
+func (s *session) firstUnread(group string, b *server, topic string, at time.Time) (int32, error) {
+	var g inspect.Group
+	if err := b.get(&g, wire.InspectGroup, "consumerGroup", group); rejected(err, service.CodeSubscriptionGroupMissing) {
+		return 0, nil
+	} else if err != nil {
+		return -1, err
+	}
+	return firstUnread(&g, b.topics[topic], at), nil
+}
+
+// progress returns the sum of a group's offsets in a topic on Apache.
+func (s *session) progress(group, topic string) (sum int64, err error) {
+	for _, b := range holders(s.old, topic) {
+		for q := range b.topics[topic].ReadQueues {
+			at, err := b.committed(group, topic, q)
+			if err != nil {
+				return 0, err
+			}
+			sum += max(at, 0)
+		}
+	}
+	return sum, nil
 }
 
 // A report is a consumer's own description of its state.
@@ -115,7 +164,7 @@ func backlogOf(brokers []*server, topic string, ignore []string) (backlog, error
 	l := backlog{groups: map[string]int64{}}
 	for _, b := range holders(brokers, topic) {
 		spans := map[int32][2]int64{}
-		for q := range max(b.topics[topic].ReadQueues, b.topics[topic].WriteQueues) {
+		for q := range queueCount(b.topics[topic]) {
 			from, to, err := b.span(topic, q)
 			if err != nil {
 				return l, err

@@ -3,7 +3,6 @@ package migrate
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -28,6 +27,8 @@ type session struct {
 	groups      []inspect.BrokerGroup // parallel to own
 	// reopening is set for work that lets a topic take sends again, which must not wait for unrelated servers.
 	reopening bool
+	// resuming is set for a join that undoes a leave. The Apache brokers may have been stopped by then.
+	resuming bool
 }
 
 // connect finds the masters of both clusters, and adds new Apache brokers to s.src.
@@ -74,14 +75,15 @@ func (s *session) connect() (err error) {
 			clusters[b.Cluster] = append(clusters[b.Cluster], name)
 		}
 	}
-	if stored, _ := loadSource(s.Registry.Current()); len(clusters) == 0 && stored.NameServers != s.src.NameServers {
+	if stored, _ := loadSource(s.Registry.Current()); len(clusters) == 0 && stored.NameServers != s.src.NameServers && !s.resuming {
 		return blocker("no-brokers", "servers", s.src.NameServers)
 	}
 	if s.src.Cluster == "" && len(clusters) == 1 {
 		s.src.Cluster = names(clusters)[0]
 	}
 	s.src.Brokers = slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.src.Brokers, clusters[s.src.Cluster]))))
-	if len(s.src.Brokers) == 0 && !s.Registry.Current().Migrating() {
+	gone := s.resuming && (s.src.Cluster != "" || len(clusters) == 0)
+	if len(s.src.Brokers) == 0 && !s.Registry.Current().Migrating() && !gone {
 		return blocker("choose-cluster", "clusters", list(names(clusters)))
 	}
 	for _, name := range s.src.Brokers {
@@ -197,23 +199,20 @@ func (s *session) restore(b *server, topic string) error {
 	return s.save(s.ctx, Actor, registry.Edit{Kind: kindUndo, Name: undoName(topic, b.name)})
 }
 
-// noteOf converts an error to a note.
-func noteOf(err error) note {
-	if n, ok := errors.AsType[note](err); ok {
-		return n
+// route returns a topic's route on the first name server. It is empty if there is none.
+func (s *session) route(topic string) (route namesrv.Route, err error) {
+	if err = s.nameServers[0].get(&route, wire.RouteInfo, "topic", topic); rejected(err, service.CodeTopicNotExist) {
+		err = nil
 	}
-	// Version 4 has no response code for a failed authentication, and only names the exception.
-	if rejected(err, service.CodeNoPermission) || strings.Contains(err.Error(), "AclException") {
-		return blocker("denied", "error", err.Error())
-	}
-	return blocker("failed", "error", err.Error())
+	return route, err
 }
 
-// list joins the first few names, and counts the others.
-func list(all []string) string {
-	const most = 8
-	if len(all) > most {
-		return fmt.Sprintf("%s (+%d)", strings.Join(all[:most], ", "), len(all)-most)
+// thirdCluster returns a cluster in a route that is neither the migration's source nor this one, or "".
+func (s *session) thirdCluster(route *namesrv.Route) string {
+	for _, b := range route.Brokers {
+		if b.Cluster != s.src.Cluster && !s.isOwn(b) {
+			return b.Cluster
+		}
 	}
-	return strings.Join(all, ", ")
+	return ""
 }

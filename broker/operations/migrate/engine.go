@@ -9,10 +9,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/service/manage"
 	"github.com/contrailmq/contrail/broker/state/registry"
-	"github.com/contrailmq/contrail/ui/api"
 )
 
 // Defaults and limits of a step.
@@ -44,6 +44,8 @@ type Engine struct {
 	Enforces    bool   // whether this cluster enforces access control
 	Leads       func() bool
 	Log         *slog.Logger
+
+	lookout lookout
 }
 
 func (e *Engine) save(ctx context.Context, by string, edits ...registry.Edit) error {
@@ -53,26 +55,27 @@ func (e *Engine) save(ctx context.Context, by string, edits ...registry.Edit) er
 // A plan collects the effects of one step.
 type plan struct {
 	session
-	step    *api.MigrationStep
+	step    *inspect.MigrationStep
 	apply   bool
 	state   *registry.State
-	out     api.MigrationPlan
+	out     inspect.MigrationPlan
 	prepare func() error // if not nil, it runs before the edits are saved
 	edits   []registry.Edit
 }
 
-func (p *plan) add(n note) {
-	public := n.public()
-	if !slices.ContainsFunc(p.out.Notes, func(o api.MigrationNote) bool { return o.Text == public.Text }) {
-		p.out.Notes, p.out.Blocked = append(p.out.Notes, public), p.out.Blocked || n.Level == api.NoteBlocker
-	}
+func (p *plan) add(notes ...note) {
+	p.out.Notes = appendNew(p.out.Notes, notes...)
+	p.out.Blocked = p.out.Blocked || slices.ContainsFunc(notes, note.blocks)
 }
+
+// weigh adds the notes of risks, which block the step unless it or an earlier one has accepted them.
+func (p *plan) weigh(risks ...risk) { p.add(p.src.weigh(risks, p.step.Accept)...) }
 
 var steps = map[string]func(*plan) error{"check": (*plan).check, "join": (*plan).join, "shift": (*plan).shift,
 	"back": (*plan).shift, "carry": (*plan).carry, "finish": (*plan).finish, "leave": (*plan).leave}
 
 // Step plans a step. If apply is set and nothing blocks the step, it also starts it on behalf of a user.
-func (e *Engine) Step(ctx context.Context, step *api.MigrationStep, apply bool, by string) (*api.MigrationPlan, error) {
+func (e *Engine) Step(ctx context.Context, step *inspect.MigrationStep, apply bool, by string) (*inspect.MigrationPlan, error) {
 	p := &plan{session: session{Engine: e, ctx: ctx, reopening: step.Step == "back"}, step: step, apply: apply,
 		state: e.Registry.Current()}
 	defer p.close()
@@ -82,7 +85,7 @@ func (e *Engine) Step(ctx context.Context, step *api.MigrationStep, apply bool, 
 	var version uint64
 	p.src, version = loadSource(p.state)
 	err := p.chooseSource()
-	if err == nil && !(step.Step == "leave" && (p.src.Finished || !p.anyListed())) { // Apache may be gone by then
+	if err == nil && step.Step != "leave" { // Apache may be gone by then
 		err = p.connect()
 	}
 	if err == nil {
@@ -94,8 +97,8 @@ func (e *Engine) Step(ctx context.Context, step *api.MigrationStep, apply bool, 
 	if err != nil {
 		p.add(noteOf(err))
 	}
-	levels := []string{api.NoteBlocker, api.NoteInfo, api.NoteWarning}
-	slices.SortStableFunc(p.out.Notes, func(a, b api.MigrationNote) int {
+	levels := []string{inspect.NoteBlocker, inspect.NoteInfo, inspect.NoteWarning}
+	slices.SortStableFunc(p.out.Notes, func(a, b inspect.MigrationNote) int {
 		return slices.Index(levels, a.Level) - slices.Index(levels, b.Level)
 	})
 	if !apply || p.out.Blocked || step.Step == "check" {
@@ -113,7 +116,7 @@ func (e *Engine) Step(ctx context.Context, step *api.MigrationStep, apply bool, 
 	return &p.out, e.save(ctx, by, append(p.edits, own)...)
 }
 
-func validate(s *api.MigrationStep, joined bool) error {
+func validate(s *inspect.MigrationStep, joined bool) error {
 	invalid := func(field, value, expected string) error {
 		return &manage.InvalidError{Field: field, Value: value, Expected: expected}
 	}
@@ -145,6 +148,9 @@ func (p *plan) chooseSource() error {
 	if s.Step == "check" || s.Step == "join" {
 		if src.Cluster != "" && s.Cluster != "" && s.Cluster != src.Cluster {
 			return blocker("other-cluster", "cluster", src.Cluster)
+		}
+		if left, ok := resumable(p.state, s); ok {
+			*src, p.resuming = left, true
 		}
 		src.NameServers, src.Cluster = cmp.Or(s.NameServers, src.NameServers), cmp.Or(s.Cluster, src.Cluster)
 		src.Poll = cmp.Or(millis(s.PollMillis), src.Poll, DefaultPoll)

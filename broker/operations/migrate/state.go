@@ -9,8 +9,6 @@ import (
 
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/registry"
-	texts "github.com/contrailmq/contrail/diagnostics/catalog"
-	"github.com/contrailmq/contrail/ui/api"
 )
 
 // Kinds of registry objects, besides registry.KindMigration.
@@ -18,7 +16,14 @@ const (
 	kindTopic = "migration topic"
 	kindCarry = "migration carry"
 	kindUndo  = "migration undo"
+	kindGroup = "migration group"
+
+	// leftPrefix starts the kinds under which leave keeps the objects of a finished migration, so that join can resume it.
+	leftPrefix = "left "
 )
+
+// stateKinds are the kinds whose objects belong to the running migration.
+var stateKinds = []string{kindTopic, kindCarry, kindUndo, kindGroup}
 
 // source is the stored description of the Apache cluster.
 type source struct {
@@ -29,10 +34,17 @@ type source struct {
 	Poll        time.Duration `json:"poll"`
 	Brokers     []string      `json:"brokers"` // kept because a name server forgets a broker that is down
 	Finished    bool          `json:"finished,omitempty"`
+	Accepted    []string      `json:"accepted,omitempty"` // keys of the risks that the operator has accepted
 }
 
 // routeWait is the time after which every client has seen a change of a route.
 func (s *source) routeWait() time.Duration { return s.Poll + max(s.Poll/6, time.Second) }
+
+// quiet is how long queues must get no message to count as silent.
+func (s *source) quiet() time.Duration { return min(s.Poll, commitInterval) }
+
+// commitInterval is how often a consumer reports its offsets by default.
+const commitInterval = 5 * time.Second
 
 // The phases of a shift, in order.
 const (
@@ -40,7 +52,7 @@ const (
 	announcing = "announcing" // Contrail's queues are readable, and consumers are finding them
 	pausing    = "pausing"    // ordered topics only: no queue is writable until the backlog is consumed
 	opening    = "opening"    // make the destination writable
-	closing    = "closing"    // take the origin out of the producers' routes
+	closing    = "closing"    // take the origin out of the producers' routes, and watch whether they follow
 )
 
 // topic is the stored state of one topic.
@@ -67,8 +79,12 @@ type topic struct {
 	MaxPause time.Duration `json:"maxPause,omitempty"`
 	Began    time.Time     `json:"began,omitzero"` // start of the phase
 	Note     note          `json:"note,omitzero"`
-	GaveUp   note          `json:"gaveUp,omitzero"` // why the last shift was abandoned
+	Outcome  note          `json:"gaveUp,omitzero"`   // why the last shift was abandoned, or what it failed to achieve
+	Drained  ends          `json:"drained,omitempty"` // the origin's queues at the end of the pause
 }
+
+// ends holds the end offsets of a topic's queues, by broker and queue ID.
+type ends map[string][]int64
 
 func (t *topic) shifted() bool { return t.Share == 100 && t.Phase == "" }
 
@@ -84,29 +100,6 @@ func (u undo) command() string {
 	t := &u.Before
 	return fmt.Sprintf("mqadmin updateTopic -b %s -t '%s' -r %d -w %d -p %d -o %t", u.Addr, t.Name, t.ReadQueues, t.WriteQueues,
 		t.Perm, t.Order)
-}
-
-// A note is a statement from the catalog. As an error, it is the reason why a step cannot go on.
-type note struct {
-	Level  string            `json:"level"`
-	Code   string            `json:"code"`
-	Values map[string]string `json:"values,omitempty"`
-}
-
-func info(code string, values ...any) note { return note{api.NoteInfo, code, texts.Values(values...)} }
-func warning(code string, values ...any) note {
-	return note{api.NoteWarning, code, texts.Values(values...)}
-}
-func blocker(code string, values ...any) note {
-	return note{api.NoteBlocker, code, texts.Values(values...)}
-}
-
-func (n note) Error() string { return api.MigrationTexts.Text(texts.Locale{}, n.Code, n.Values) }
-
-func (n note) public() api.MigrationNote {
-	out := api.MigrationNote{Level: n.Level, Code: n.Code, Values: map[string]string{}, Text: n.Error()}
-	maps.Copy(out.Values, n.Values)
-	return out
 }
 
 // load decodes an object. The version is 0 if it does not exist.
@@ -127,54 +120,3 @@ func edit(kind, name string, version uint64, v any) registry.Edit {
 }
 
 func names[T any](m map[string]T) []string { return slices.Sorted(maps.Keys(m)) }
-
-// Status returns the stored state of the migration. It does not contact the Apache cluster.
-func (e *Engine) Status() (*api.Migration, error) {
-	state := e.Registry.Current()
-	src, version := loadSource(state)
-	m := &api.Migration{Joined: version != 0, Finished: src.Finished, NameServers: src.NameServers, Cluster: src.Cluster}
-	shifted := 0
-	for _, o := range state.List(kindTopic) {
-		t, _ := load[topic](state, kindTopic, o.Name)
-		if m.Topics = append(m.Topics, t.public(o.Name)); t.shifted() {
-			shifted++
-		}
-	}
-	for _, o := range state.List(kindUndo) {
-		u, _ := load[undo](state, kindUndo, o.Name)
-		m.Undo = append(m.Undo, u.command())
-	}
-	if c, version := load[carry](state, kindCarry, registry.MigrationName); version != 0 {
-		m.Carry = &api.MigrationCarry{Running: c.Running, Note: c.Note.public()}
-	}
-	code := "some-shifted"
-	switch {
-	case !m.Joined:
-		code = "not-joined"
-	case m.Finished:
-		code = "finished"
-	case shifted == len(m.Topics):
-		code = "all-shifted"
-	}
-	m.Summary = info(code, "shifted", shifted, "topics", len(m.Topics)).public()
-	return m, state.Err()
-}
-
-func (t *topic) public(name string) api.MigrationTopic {
-	n := t.Note
-	switch {
-	case t.Phase != "" && n.Code == "":
-		n = info(t.Phase)
-	case t.Phase != "":
-	case t.GaveUp.Code != "":
-		n = t.GaveUp
-	case t.Share == 0:
-		n = info("on-apache")
-	case t.Share == 100:
-		n = info("on-contrail")
-	default:
-		n = info("on-both")
-	}
-	return api.MigrationTopic{Name: name, Type: t.Type, Ordered: t.Ordered, Share: t.Share, Target: t.Target, Phase: t.Phase,
-		Note: n.public()}
-}

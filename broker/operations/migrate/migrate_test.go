@@ -3,7 +3,11 @@ package migrate
 import (
 	"maps"
 	"net/netip"
+	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -12,6 +16,43 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/timer"
 )
+
+var epoch = time.Unix(1_800_000_000, 0)
+
+func after(seconds int) time.Time { return epoch.Add(time.Duration(seconds) * time.Second) }
+
+// codeOf returns the code of a note that is an error, or "" for nil.
+func codeOf(err error) string {
+	if err == nil {
+		return ""
+	}
+	return noteOf(err).Code
+}
+
+// codes lists notes, and marks the blockers with an exclamation mark.
+func codes(notes []note) string {
+	var all []string
+	for _, n := range notes {
+		all = append(all, n.Code+map[bool]string{true: "!"}[n.blocks()])
+	}
+	return strings.Join(all, " ")
+}
+
+func TestEveryNoteHasAText(t *testing.T) {
+	texts, err := os.ReadFile("../../../diagnostics/catalog/migration.yaml")
+	files, _ := filepath.Glob("*.go")
+	if err != nil || len(files) == 0 {
+		t.Fatal(files, err)
+	}
+	for _, name := range files {
+		code, _ := os.ReadFile(name)
+		for _, m := range regexp.MustCompile(`\b(?:info|warning|blocker)\("([a-z-]+)"`).FindAllStringSubmatch(string(code), -1) {
+			if !strings.Contains(string(texts), "\n"+m[1]+":\n") {
+				t.Errorf("%s: %s has no text", name, m[1])
+			}
+		}
+	}
+}
 
 func TestDivide(t *testing.T) {
 	for _, c := range []struct {
@@ -82,17 +123,6 @@ func TestCopyKeepsItsDueTime(t *testing.T) {
 	}
 	if h.View = timerRecord("body", "A", "200", message.PropTimerDeliverMillis, "989"); h.requestedTime() != 989 {
 		t.Errorf("a message that is due at 989 is copied for %d", h.requestedTime())
-	}
-}
-
-func TestParseLevels(t *testing.T) {
-	if got, err := parseLevels("5s 2d"); err != nil || !slices.Equal(got, []time.Duration{5 * time.Second, 48 * time.Hour}) {
-		t.Errorf("got %v, %v", got, err)
-	}
-	for _, text := range []string{"", "5", "5ms"} {
-		if _, err := parseLevels(text); err == nil {
-			t.Errorf("%q was accepted", text)
-		}
 	}
 }
 

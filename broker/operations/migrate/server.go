@@ -135,62 +135,19 @@ func (s *server) loadTopics() error {
 	return err
 }
 
+// config returns the settings of a master. With enableSlaveActingMaster, the routes show a slave in the place of a master
+// that is down, and that slave may lack messages.
 func (s *server) config() (map[string]string, error) {
 	b, err := s.request(wire.BrokerConfig)
-	return rocketmq.ParseProperties(b), err
+	config := rocketmq.ParseProperties(b)
+	if config["brokerRole"] == "SLAVE" {
+		err = blocker("no-master", "broker", s.name)
+	}
+	return config, err
 }
 
 // before reports whether the server is older than a release. It must have answered a request.
 func (s *server) before(release string) bool { return s.version.Load() < wire.VersionOrdinal(release) }
-
-// span returns the offset of a queue's first message, and the offset after its last.
-func (s *server) span(topic string, queue int32) (from, to int64, err error) {
-	end, err := s.do(wire.MaxOffset, nil, "topic", topic, "queueId", queue)
-	if err != nil || end.offset <= 0 {
-		return 0, 0, err
-	}
-	start, err := s.do(wire.MinOffset, nil, "topic", topic, "queueId", queue)
-	return max(0, start.offset), end.offset, err
-}
-
-// committed returns a group's offset in a queue, or -1 if it has none.
-func (s *server) committed(group, topic string, queue int32) (int64, error) {
-	r, err := s.do(wire.QueryConsumerOffset, nil, "consumerGroup", group, "topic", topic, "queueId", queue,
-		"setZeroIfNotFound", false)
-	if rejected(err, service.CodeQueryNotFound) {
-		return -1, nil
-	}
-	return r.offset, err
-}
-
-// scan calls each for the messages of a queue, from an offset to the queue's end at the time of the call.
-func (s *server) scan(topic string, queue int32, from int64, each func(message.View) error) error {
-	const withSubscription = 4
-	first, end, err := s.span(topic, queue)
-	if err != nil {
-		return err
-	}
-	for at := max(from, first); at < end; {
-		r, err := s.do(wire.PullMessage, nil, "consumerGroup", "TOOLS_CONSUMER", "topic", topic, "queueId", queue,
-			"queueOffset", at, "maxMsgNums", 32, "sysFlag", withSubscription, "commitOffset", 0, "suspendTimeoutMillis", 0,
-			"subscription", "*", "subVersion", 0, "expressionType", "TAG")
-		if r.offset <= at { // a rejection with a later offset means that retention has deleted the messages
-			return errors.Join(fmt.Errorf("cannot read %s, queue %d, at offset %d", topic, queue, at), err)
-		}
-		for len(r.body) > 0 {
-			v, err := message.Parse(r.body)
-			if err == nil && v.QueueOffset() < end {
-				err = each(v)
-			}
-			if err != nil {
-				return err
-			}
-			r.body = r.body[len(v):]
-		}
-		at = r.offset
-	}
-	return nil
-}
 
 func (s *server) send(d *message.Draft, maxRetries int32) error {
 	_, err := s.do(wire.SendMessage, d.Body, "producerGroup", "contrail-migrate", "topic", string(d.Topic),
