@@ -29,6 +29,7 @@ func (e *Episode) finding(l catalog.Locale, ended bool) findings.Finding {
 	if ended && e.Values != nil {
 		f.Values = maps.Clone(e.Values)
 		f.Values["ended"] = "true"
+		delete(f.Values, "staleAt") // a resolution is about the past anyway
 	}
 	f.Localize(l)
 	return f
@@ -45,7 +46,7 @@ func (a *Alarm) setEpisode(e *Episode) {
 
 // dateEpisode makes the alert's text say when it was last true, because it cannot be brought up to date.
 func (a *Alarm) dateEpisode() {
-	if a.Episode != nil {
+	if a.Episode != nil && a.Episode.Values["staleAt"] == "" {
 		e := *a.Episode // published views share it
 		e.Values, a.Episode = findings.AsOf(e.Values, a.Seen*1000), &e
 	}
@@ -99,14 +100,15 @@ func (l *evaluation) assess(measured []Finding, set *Setting, c *Check) (all []F
 }
 
 // assessDeadLetters adjusts the matches of the rules about new dead letters. It drops the groups whose dead letters are
-// marked as normal, and delays the others until diagnosis knows whether they belong to a larger incident.
+// marked as normal, even if the rule is tuned, and delays the others until diagnosis knows whether they belong to a larger
+// incident.
 func (l *evaluation) assessDeadLetters(measured []Finding, set *Setting) (all []Finding) {
 	for _, f := range measured {
 		group, own := f.Labels["consumer_group"], *cmp.Or(f.setting, set)
 		i := slices.IndexFunc(l.Findings, func(x findings.Finding) bool { return x.Kind == findings.DeadLettered && x.Groups[0] == group })
 		if i >= 0 {
 			f.since = l.Findings[i].SinceMicros / 1000
-		} else if l.Assessed && !own.Tuned && l.Expected != nil && l.Expected(group).Normal[findings.DeadLettered] > 0 {
+		} else if l.Assessed && l.Expected != nil && l.Expected(group).Normal[findings.DeadLettered] > 0 {
 			continue
 		}
 		if !own.Tuned {

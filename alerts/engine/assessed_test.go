@@ -81,7 +81,7 @@ func TestAssessedRulesFollowFindings(t *testing.T) {
 	}
 }
 
-func TestARestoredAlertSaysWhenItWasTrue(t *testing.T) {
+func TestAnOutdatedAlertSaysWhenItWasTrue(t *testing.T) {
 	now, settings := time.UnixMilli(1_800_000_000_000), Defaults()
 	s := &Snapshot{At: now, Assessed: true, SignalsComplete: true, Findings: []findings.Finding{{ID: "a", Code: findings.GroupHung,
 		Severity: findings.Critical, Alert: findings.AlertStalled, Groups: []string{"sms"},
@@ -98,5 +98,28 @@ func TestARestoredAlertSaysWhenItWasTrue(t *testing.T) {
 	b.Step(now.Add(time.Minute), Evaluate(s, NewTrends(), settings))
 	if got := b.view().Alarms[0].Summary(catalog.Locale{}); got != current {
 		t.Errorf("got %q, want %q", got, current)
+	}
+	s.Findings = nil // the alert lingers for keepFiring
+	b.Step(now.Add(70*time.Second), Evaluate(s, NewTrends(), settings))
+	a := b.view().Alarms[0]
+	if got := a.Summary(catalog.Locale{}); a.State != Firing || !strings.HasPrefix(got, "As of 2027-01-15 08:01:00") {
+		t.Errorf("%s: %q", a.State, got)
+	}
+	if a.State = Resolved; strings.HasPrefix(a.Summary(catalog.Locale{}), "As of") {
+		t.Errorf("the resolution reads %q", a.Summary(catalog.Locale{}))
+	}
+}
+
+func TestNormalDeadLettersDoNotMatchATunedRule(t *testing.T) {
+	l := evaluation{Snapshot: &Snapshot{Assessed: true, Expected: func(string) findings.Expectation {
+		return findings.Expectation{Normal: map[string]float64{findings.DeadLettered: 0.25}}
+	}}}
+	measured, set := []Finding{{Labels: groupLabels("sms")}}, &Setting{Rule: "many-dead-letters", Tuned: true}
+	if got := l.assessDeadLetters(measured, set); len(got) > 0 {
+		t.Errorf("%+v", got)
+	}
+	l.Findings = []findings.Finding{{Kind: findings.DeadLettered, Groups: []string{"sms"}}} // far more than were marked
+	if got := l.assessDeadLetters(measured, set); len(got) != 1 {
+		t.Errorf("%+v", got)
 	}
 }

@@ -66,6 +66,9 @@ func (b *Book) Step(now time.Time, results []Result) (fired, resolved []*Alarm) 
 	}
 	b.prolongIncidents(at)
 	for key, a := range b.active {
+		if a.Seen != at {
+			a.dateEpisode()
+		}
 		// A resolution waits while the next outage may be starting.
 		relapsing := a.State == Firing && a.Episode != nil && rates[a.Rule][a.Labels["consumer_group"]].Faltering
 		if a.Kept == at && evaluated[a.Rule] || relapsing {
@@ -107,7 +110,6 @@ func (b *Book) applyFindings(s Setting, r *Result, at int64, outcome *Outcome) (
 		a.Kept = at
 		if f.Unsure || a.State == Firing && r.NoData == NoDataNodes { // the value would cover only some broker groups
 			a.setEpisode(cmp.Or(f.episode, a.Episode))
-			a.dateEpisode()
 			continue
 		}
 		if b.update(a, cmp.Or(f.setting, &s), &f, at) {
