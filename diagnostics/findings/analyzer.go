@@ -1,9 +1,11 @@
 package findings
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/diagnostics/ledger"
@@ -43,8 +45,10 @@ type Analyzer struct {
 	state
 	missing []string        // broker groups that no frame, or more than one, covered in the newest bucket
 	seen    map[string]bool // broker groups that some frame has covered
+	others  []Period        // the recent periods that other nodes have watched, sorted by their start
 
 	began, watched int64 // the start of the first bucket, and of the current run of complete buckets
+	saved          int64 // the end of the last bucket of the history that was loaded
 	limited        int64 // when a limit was last reached
 	retriesBehind  int64 // when a node last had not counted all retries
 	parts          int   // in all topics
@@ -74,7 +78,7 @@ func (a *Analyzer) Step(in Input) {
 	// The queues of a broker group that was never seen are unknown, so any group may have some there.
 	unknown := slices.ContainsFunc(a.missing, func(name string) bool { return !a.seen[name] })
 	for name, g := range a.Groups {
-		g.close(a.Now, jumped, unknown || g.reads(a.missing))
+		g.close(a, jumped, unknown || g.reads(a.missing))
 		g.expected, g.manyDead = in.Groups[name], in.ManyDeadLetters[name]
 		a.track(g.expected, g.evaluate(a))
 	}
@@ -82,7 +86,7 @@ func (a *Analyzer) Step(in Input) {
 		t.now, t.watched, t.expected = a.Now, a.watched, in.Topics[name]
 		a.track(t.expected, t.evaluate(a, &in))
 	}
-	a.track(Expectation{}, clusterFindings(&in, span(a.began, a.Now) < window))
+	a.track(Expectation{}, a.clusterFindings(&in))
 	a.closeEpisodes()
 	a.forget()
 }
@@ -90,12 +94,15 @@ func (a *Analyzer) Step(in Input) {
 // cover records which broker groups the frames cover, and which are missing.
 func (a *Analyzer) cover(in *Input) {
 	covered := map[string]int{}
+	a.others = nil
 	for i := range in.Frames {
+		a.others = append(a.others, in.Frames[i].Watched...)
 		for _, name := range in.Frames[i].Brokers {
 			covered[name]++
 			a.seen[name] = true
 		}
 	}
+	slices.SortFunc(a.others, func(p, q Period) int { return cmp.Compare(p.FromMicros, q.FromMicros) })
 	// Two nodes cover one broker group only if one of them has not noticed that it was deposed.
 	a.missing = slices.DeleteFunc(slices.Clone(in.Brokers), func(name string) bool { return covered[name] == 1 })
 	if len(a.missing) > 0 {
@@ -107,8 +114,18 @@ func (a *Analyzer) cover(in *Input) {
 	if n := len(a.Periods); n > 0 && span(a.Periods[n-1].ToMicros, start) <= shortGap && a.Periods[n-1].ToMicros <= start {
 		a.Periods[n-1].ToMicros = a.Now
 	} else {
-		a.Periods = append(a.Periods[max(0, n+1-maxPeriods):], Period{start, a.Now})
+		a.Periods = append(a.Periods[max(0, n+1-maxPeriods):], Period{FromMicros: start, ToMicros: a.Now})
 	}
+}
+
+// served returns how much of the time since from other nodes have watched. The brokers were working then, even if this
+// node was down or cut off.
+func (a *Analyzer) served(from int64) time.Duration {
+	d := span(from, a.Now)
+	for _, gap := range uncovered(a.others, from, a.Now) {
+		d -= span(gap.FromMicros, gap.ToMicros)
+	}
+	return d
 }
 
 func (a *Analyzer) ingest(f *ledger.Frame) {
@@ -120,6 +137,10 @@ func (a *Analyzer) ingest(f *ledger.Frame) {
 	}
 	for i := range f.Groups {
 		if g := a.group(f.Groups[i].Name); g != nil {
+			// A group with retries is in every frame.
+			if absent := span(g.Active, a.Now); absent > lookBack && absent-a.served(g.Active) > lookBack {
+				g.Held = before(a.Now, ledger.Step)
+			}
 			g.add(&f.Groups[i], a.Now)
 		}
 	}
@@ -215,15 +236,18 @@ func (a *Analyzer) forget() {
 }
 
 // clusterFindings returns the problems of nodes and of the trail, and the quotas that senders exceed. While a node is
-// starting, it has not reached its peers or the trail yet, which is no reason for a warning.
-func clusterFindings(in *Input, starting bool) (found []*Finding) {
+// starting, it has not reached its peers, the leaders or the trail yet, which is no reason to start an episode.
+func (a *Analyzer) clusterFindings(in *Input) (found []*Finding) {
 	for _, p := range in.Problems {
-		if p.Severity != inspect.Critical && (p.Severity != inspect.Warning || starting) || p.Code == inspect.AlertFiring {
+		subject := p.Code + " " + p.Group + " " + strconv.FormatUint(p.Node, 10)
+		early := span(a.began, a.Now) < window && (p.Severity == inspect.Warning || p.Code == "no-leader") &&
+			a.Open[episodeKey(ClusterProblem, "", "", subject)] == nil
+		if p.Severity != inspect.Critical && p.Severity != inspect.Warning || p.Code == inspect.AlertFiring || early {
 			continue
 		}
 		f := newFinding(ClusterProblem, "cluster-problem", 0).advise("cluster-next", "/cluster")
 		maps.Copy(f.Values, p.Values)
-		f.set("problem", p.Code, "subject", p.Code+" "+p.Group+" "+strconv.FormatUint(p.Node, 10))
+		f.set("problem", p.Code, "subject", subject)
 		if p.Severity == inspect.Critical || p.AlertSeverity == string(Critical) {
 			f.harms(clusterFails, "")
 		} else if p.AlertSeverity == string(Major) {

@@ -52,11 +52,11 @@ func (g *group) catchingUp() time.Duration {
 }
 
 // judge raises the finding's severity if messages have missed their deadline. last is the finding of the previous
-// bucket, or nil.
+// bucket, or nil. If the group's work had stopped a moment ago, relapse is set, and any stall continues that outage.
 //
 // A declared deadline is simply compared. The others are guesses, so they do not count while the evidence shows that the
 // work is being done: the backlog is being worked off, or the consumers report that they are finishing messages.
-func (g *group) judge(f *Finding, p *pace, last *Finding) {
+func (g *group) judge(f *Finding, p *pace, last *Finding, relapse bool) {
 	d, asked := g.deadline(), g.involved(f, p)
 	// In an ordered queue, an attempt that fails also takes its message out of the buffer.
 	working := !p.ordered() && slices.ContainsFunc(asked, func(c *consumer) bool { return c.finishing(g.now) })
@@ -75,7 +75,7 @@ func (g *group) judge(f *Finding, p *pace, last *Finding) {
 	switch {
 	case d.Source != Declared && stalled && p.stalled >= fewMessages:
 		// A stall stays critical when its consumers are dropped, or when a gap has restarted its clock.
-		late = p.stall > limit || last != nil && last.Severity == Critical ||
+		late = p.stall > limit || relapse ||
 			late && (last.Severe() || g.complete(window) && (remaining == 0 || remaining >= catchUpWithin))
 		code := "silence-learned"
 		if d.Source == Default {

@@ -54,6 +54,12 @@ func (a *Analyzer) active(kind, group, topic string) *Finding {
 	return nil
 }
 
+// wasCritical reports whether a group's episode about its pace is critical, or was so recently that it would continue.
+func (a *Analyzer) wasCritical(group string) bool {
+	e := a.Open[episodeKey(KindPace, group, "", "")]
+	return e != nil && e.Current.Severity == Critical && (!e.Ended || span(e.Seen, a.Now) <= memory)
+}
+
 // excuses reports whether a finding has been marked as normal. A mark does not override a declared deadline, and a mark of
 // a partial failure does not cover a total one.
 func (e *Expectation) excuses(f *Finding) bool {
@@ -88,7 +94,7 @@ func (a *Analyzer) track(expected Expectation, found []*Finding) {
 		case e == nil || !e.Worst.Severe():
 		case !e.Ended && CompareSeverity(*f, e.Current) > 0 && !a.canJudge(e):
 			continue // it only looks milder because the evidence has not built up again
-		case e.Ended && span(e.Seen, a.Now) > memory, !e.Ended && e.Current.Severe() && !f.Severe() && a.recovered(e):
+		case e.Ended && (span(e.Seen, a.Now) > memory || !f.Severe()), !e.Ended && e.Current.Severe() && !f.Severe() && a.recovered(e):
 			a.Ended, e = append(a.Ended, e.past()), nil // the harm is over, so this is a new problem
 		}
 		if e == nil {
@@ -204,7 +210,10 @@ func (a *Analyzer) canJudge(e *episode) bool {
 	}
 	switch group, topic := f.Subject(); {
 	case a.Groups[group] != nil:
-		return a.Groups[group].watched < e.Seen || a.Groups[group].complete(need)
+		g := a.Groups[group]
+		// A share reaches further back than the last window only if that has too few messages.
+		share := f.Kind == RetryStorm || f.Kind == AcksTooLate || f.Kind == FilteredOut
+		return g.watched < e.Seen || g.complete(need) || share && g.complete(window) && g.recent().sum(delivered) >= enoughMessages
 	case a.Topics[topic] != nil:
 		return a.Topics[topic].watched < e.Seen || a.Topics[topic].complete(need)
 	}

@@ -126,9 +126,6 @@ type consumerBucket struct {
 // add merges one node's part of the newest bucket.
 func (g *group) add(in *ledger.Group, now int64) {
 	if g.Active != now {
-		if span(g.Active, now) > lookBack { // a group with retries is in every frame
-			g.Held = before(now, ledger.Step)
-		}
 		g.Active, g.state, g.retries = now, nil, inspect.Retries{}
 	}
 	g.retries.Add(in.Retries)
@@ -268,8 +265,8 @@ func (g *group) reads(brokers []string) bool {
 
 // close completes the newest bucket. jumped reports that earlier buckets are missing, and incomplete that a part of
 // this one is.
-func (g *group) close(now int64, jumped, incomplete bool) {
-	start := before(now, ledger.Step)
+func (g *group) close(a *Analyzer, jumped, incomplete bool) {
+	now, start := a.Now, before(a.Now, ledger.Step)
 	g.now = now
 	if incomplete {
 		g.watched = now
@@ -284,7 +281,7 @@ func (g *group) close(now int64, jumped, incomplete bool) {
 	if g.watched == start {
 		g.creditGap()
 		if span(g.covered, start) > shortGap {
-			g.resume(start)
+			g.resume(start, a.served(cmp.Or(g.covered, a.saved)))
 		}
 	}
 	g.covered, g.drained = now, 0
@@ -328,14 +325,14 @@ func (g *group) creditGap() {
 }
 
 // resume continues after a gap. The gap does not count against the queues that were moving before it, but their
-// messages keep the age that they had then.
-func (g *group) resume(at int64) {
+// messages keep the age that they had then, plus the part of the gap in which the brokers are known to have served them.
+func (g *group) resume(at int64, served time.Duration) {
 	g.resumed, g.consumers, g.departures = at, nil, departures{}
 	if !g.Silent {
 		g.Owes = 0
 	}
 	for _, q := range g.Queues {
-		if !q.Silent {
+		if q.Waited += served.Microseconds(); !q.Silent {
 			q.Resumed, q.Excused = at, max(q.Excused, at-q.Waited)
 		}
 	}

@@ -174,3 +174,74 @@ func TestManyDeadLettersAreCritical(t *testing.T) {
 		t.Errorf("%+v, then %+v", first, f)
 	}
 }
+
+func TestARecoveryDuringAGapIsSeenWithinAWindow(t *testing.T) {
+	w := healthy(t)
+	w.fails = func(int64) bool { return true }
+	w.run(2 * minute)
+	w.stays(ledger.Step, RetryStorm, Critical)
+	w.restart(10 * time.Second)
+	w.fails = nil
+	if w.run(window + 2*ledger.Step); w.active(RetryStorm) != nil {
+		t.Errorf("%+v", w.active(RetryStorm))
+	}
+}
+
+func TestAReusedIdentityIsNotLearned(t *testing.T) {
+	w := healthy(t)
+	for i := range 2 * acceptAfter / ledger.Step {
+		for range 10 {
+			w.recorder.Step(&trail.StoredStep{Step: trail.Step{Name: trail.RepeatDiffers, Topic: "orders"}})
+		}
+		if w.run(ledger.Step); i > window/ledger.Step && w.active(IdentityReused) == nil {
+			t.Fatalf("no finding after %v", i*ledger.Step)
+		}
+	}
+}
+
+func TestOnlyAnOutageOfTheBrokersExtendsTheDeadline(t *testing.T) {
+	for othersWatched, want := range map[bool]Severity{false: Warning, true: Major} {
+		w := healthy(t)
+		w.expected = Expectation{DeadlineMillis: (5 * minute).Milliseconds()}
+		// Under order by key, a queue keeps moving while one key waits.
+		blocked := w.now / 1000
+		w.state = func(g *inspect.Group) { g.Queues[0].Lag, g.Queues[0].OldestWaiting = g.Queues[0].Lag+1, blocked }
+		w.unchecked = true
+		w.run(3 * minute)
+		if othersWatched {
+			w.watched = []Period{{ToMicros: w.now}, {FromMicros: w.now + 15*second, ToMicros: w.now + 120*second}}
+		}
+		w.restart(2 * minute)
+		if f := w.run(minute)[KindPace]; f.Severity != want {
+			t.Errorf("watched by others: %v: %+v", othersWatched, f)
+		}
+	}
+}
+
+func TestARelapseKeepsItsSeverity(t *testing.T) {
+	w := healthy(t)
+	w.takes = always(forever)
+	w.run(2 * minute)
+	w.release()
+	w.run(45 * time.Second)
+	w.takes = always(forever)
+	for range minute / ledger.Step {
+		if f, ok := w.run(ledger.Step)[KindPace]; ok && (f.Severity != Critical || f.Alert != AlertStalled || f.Repeats != 1) {
+			t.Fatalf("%+v", f)
+		}
+	}
+	if w.active(KindPace) == nil {
+		t.Error("no finding")
+	}
+}
+
+func TestTheFirstElectionIsNoEpisode(t *testing.T) {
+	w := newWorld(t)
+	w.problems = []inspect.ClusterProblem{{Code: "no-leader", Severity: inspect.Critical, Values: map[string]string{"group": "b"}}}
+	if got := w.run(2 * ledger.Step); len(got) > 0 {
+		t.Errorf("%+v", got)
+	}
+	w.run(window)
+	w.restart(20 * time.Second)
+	w.stays(minute, ClusterProblem, Critical)
+}

@@ -111,7 +111,7 @@ func (g *group) findLateness(a *Analyzer) *Finding {
 	f := g.observePace(&p)
 	if f != nil {
 		f.Kind, f.Level = KindPace, max(p.late, p.silence, p.hold, p.retrying, ledger.Step).Seconds()
-		g.judge(f, &p, last)
+		g.judge(f, &p, last, a.wasCritical(g.name))
 		g.explain(f, &p)
 		f.noteChange(g.changeBefore(cmp.Or(last, f).SinceMicros, ""))
 	}

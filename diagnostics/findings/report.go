@@ -26,7 +26,7 @@ type Report struct {
 }
 
 // A Period is a time range.
-type Period struct{ FromMicros, ToMicros int64 }
+type Period = ledger.Period
 
 // Coverage describes the analyzed ledger. An empty list of findings means "no problem" only if it is complete.
 type Coverage struct {
@@ -308,15 +308,18 @@ func selected(all []Finding, match func(*Finding) bool) (some []Finding) {
 }
 
 // Unwatched returns the parts of a time range in which the analysis was not complete.
-func (r *Report) Unwatched(from, to int64) (gaps []Period) {
-	for _, p := range r.Periods {
+func (r *Report) Unwatched(from, to int64) []Period { return uncovered(r.Periods, from, to) }
+
+// uncovered returns the parts of a time range that are in none of the periods, which must be sorted by their start.
+func uncovered(periods []Period, from, to int64) (gaps []Period) {
+	for _, p := range periods {
 		if p.FromMicros > from && from < to {
-			gaps = append(gaps, Period{from, min(p.FromMicros, to)})
+			gaps = append(gaps, Period{FromMicros: from, ToMicros: min(p.FromMicros, to)})
 		}
 		from = max(from, p.ToMicros)
 	}
 	if from < to {
-		gaps = append(gaps, Period{from, to})
+		gaps = append(gaps, Period{FromMicros: from, ToMicros: to})
 	}
 	return gaps
 }

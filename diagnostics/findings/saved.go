@@ -79,6 +79,6 @@ func (a *Analyzer) Load(saved []byte) error {
 		e.markStale()
 		a.Open[id] = e
 	}
-	a.Now, a.Ended, a.Forgotten, a.Periods = s.Now, s.Ended, s.Forgotten, s.Periods
+	a.Now, a.saved, a.Ended, a.Forgotten, a.Periods = s.Now, s.Now, s.Ended, s.Forgotten, s.Periods
 	return nil
 }

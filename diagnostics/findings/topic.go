@@ -22,10 +22,9 @@ type topic struct {
 	Lull       gauge                              `json:"lull,omitzero"`
 	Size       gauge                              `json:"size,omitzero"`
 	Shrink     gauge                              `json:"shrink,omitzero"`
-	Delays     [len(ledger.DelayBounds) + 1]gauge `json:"delays,omitzero"` // this and the next three are shares
+	Delays     [len(ledger.DelayBounds) + 1]gauge `json:"delays,omitzero"` // this and the next two are shares
 	RolledBack gauge                              `json:"rolledBack,omitzero"`
 	Checked    gauge                              `json:"checked,omitzero"`
-	Reused     gauge                              `json:"reused,omitzero"`
 	Work       throughput                         `json:"work,omitzero"`
 
 	born    int64 // the first bucket in which it appeared, unless that was before the last start
@@ -188,16 +187,14 @@ func (t *topic) findReadOnly(rejections *Finding, a *Analyzer, in *Input) *Findi
 	return f.note("fails-in-client", "").advise("allow-writes", topicPage(t.name)).harms(lostMessages, AlertIncident)
 }
 
-// findReuse reports that many messages have the identity of a different one.
+// findReuse reports that many messages have the identity of a different one. That defeats deduplication however long it
+// lasts, so no share of it is learned as usual.
 func (t *topic) findReuse() (f *Finding) {
-	x := shiftOf(&t.subject, t.sends, &t.Reused, func(b *topicBucket) int64 { return b.IdentityReused }, accepted)
+	x := shiftOf(&t.subject, t.sends, new(gauge), func(b *topicBucket) int64 { return b.IdentityReused }, accepted)
 	if x.unusual {
 		f = x.describe(&t.subject, t.finding(IdentityReused, "identity-reused", x.since), "")
 		f.Claims = nil
 		f.advise("fix-identity", "/messages/"+url.PathEscape(t.reused))
-	}
-	if x.part > 0 {
-		x.learn(&t.subject, f)
 	}
 	return f
 }

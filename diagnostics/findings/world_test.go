@@ -25,6 +25,7 @@ type world struct {
 	sent     int
 
 	rejected, rejectedAt int64 // sends that were rejected at one time
+	unchecked            bool  // state invents messages, so claims cannot be checked
 
 	// These can change at any time.
 	rate     int                                         // messages per second
@@ -33,6 +34,7 @@ type world struct {
 	retries  inspect.Retries
 	readOnly bool
 	manyDead bool
+	watched  []Period // by another node
 	online   []string
 	state    func(*inspect.Group)
 	expected Expectation
@@ -155,7 +157,7 @@ func (w *world) run(d time.Duration) map[string]Finding {
 		}
 		w.recorder.Retries(w.group(), w.retries)
 		w.recorder.Observe(w.group(), w.now)
-		w.analyzer.Step(Input{EndMicros: w.now, Brokers: []string{"b"}, Frames: []ledger.Frame{w.recorder.Close(w.now, []string{"b"})},
+		w.analyzer.Step(Input{EndMicros: w.now, Brokers: []string{"b"}, Frames: []ledger.Frame{w.recorder.Close(w.now, []string{"b"}), {Watched: w.watched}},
 			Groups: map[string]Expectation{"billing": w.expected}, Problems: w.problems, ManyDeadLetters: map[string]bool{"billing": w.manyDead},
 			ReadOnly: func(string) bool { return w.readOnly }})
 		for _, f := range w.analyzer.Report().Active {
@@ -218,7 +220,7 @@ func (w *world) check(f Finding) {
 		default:
 			continue
 		}
-		if n < c.AtLeast || c.AtMost != unbounded && n > c.AtMost {
+		if !w.unchecked && (n < c.AtLeast || c.AtMost != unbounded && n > c.AtMost) {
 			w.t.Fatalf("%s: the true count is %d: %+v", f.Code, n, c)
 		}
 	}

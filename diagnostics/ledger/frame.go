@@ -35,7 +35,13 @@ type Frame struct {
 	Untracked int      `json:",omitzero"` // rows that were ignored because a limit was reached
 	// RetriesBehind reports that the node has not counted all scheduled retries yet.
 	RetriesBehind bool `json:",omitzero"`
+	// Watched lists the last periods in which the node had the whole cluster's ledger, the oldest first. It lets another
+	// node tell its own absence from an outage of the brokers.
+	Watched []Period `json:",omitzero"`
 }
+
+// A Period is a time range.
+type Period struct{ FromMicros, ToMicros int64 }
 
 // DelayBounds are the upper bounds of the delays that Sends.Scheduled distinguishes. The first is for messages whose
 // delivery time had already passed, and a last class has the delays above all bounds.

@@ -27,7 +27,8 @@ import (
 )
 
 const (
-	framesKept = 4 // past frames kept for other nodes, whose clocks may be behind
+	framesKept    = 4 // past frames kept for other nodes, whose clocks may be behind
+	periodsShared = 8 // in ledger.Frame.Watched; enough for the changes of leader while one node is down
 	// frameWait is how long a request from another node waits for this node to finish the requested time bucket.
 	frameWait = 2500 * time.Millisecond
 	framePoll = 50 * time.Millisecond
@@ -57,6 +58,9 @@ func (n *node) startDiagnosis(ctx context.Context) {
 		defer close(closed)
 		defer n.recoverDiagnosis()
 		n.recordLedger(ctx, func(f ledger.Frame) {
+			if r := d.report.Load(); r != nil {
+				f.Watched = r.Periods[max(0, len(r.Periods)-periodsShared):]
+			}
 			d.mu.Lock()
 			d.frames = append(d.frames[max(0, len(d.frames)+1-framesKept):], f)
 			d.mu.Unlock()
