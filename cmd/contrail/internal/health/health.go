@@ -213,13 +213,13 @@ func (a *assessment) checkTrail(node uint64, t *inspect.NodeTrail) {
 	}
 }
 
-// checkTrailReplicas reports the lost replicas of the trail. For a retired node, only the others can report that. Any
-// other unreachable node already has a problem.
+// checkTrailReplicas reports the lost replicas of the trail. A node reports on its own replica unless it is
+// unreachable.
 func (a *assessment) checkTrailReplicas() {
 	for _, n := range a.Nodes {
 		lost := slices.ContainsFunc(a.Nodes, func(o inspect.NodeHealth) bool {
 			return o.Status != nil && o.Status.Trail != nil && slices.Contains(o.Status.Trail.ReplicasDown, n.Name) &&
-				(o.ID == n.ID || a.retired(&n))
+				(o.ID == n.ID || !n.Reachable)
 		})
 		if lost {
 			a.add(inspect.Warning, "trail-replica-down", n.ID, "")

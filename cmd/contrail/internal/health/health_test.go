@@ -61,6 +61,10 @@ func TestAssess(t *testing.T) {
 		"healthy": {func(subject) {}, "healthy"},
 		"node down": {func(s subject) { s.node.Reachable, s.node.Status, s.replica.Active = false, nil, false },
 			"warning node-down no-redundancy"},
+		"node with a trail replica down": {func(s subject) {
+			s.node.Reachable, s.node.Status, s.replica.Active = false, nil, false
+			s.Health.Nodes[0].Status.Trail.ReplicasDown = []string{"node-2"}
+		}, "warning node-down no-redundancy trail-replica-down"},
 		"replaced node": {func(s subject) { s.Health.Nodes = append(s.Health.Nodes, inspect.NodeHealth{ID: 4, Name: "node-2b"}) },
 			"healthy spare-node-down"},
 		"no leader": {func(s subject) { s.Groups[0].Leader = 0 }, "critical no-leader"},
