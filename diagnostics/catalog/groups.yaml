@@ -207,8 +207,11 @@ check-gaps-ended:
   en: "Messages waited unread in {gaps:count|queue|queues} earlier, but that has ended."
   zh: "{gaps:number} 个队列曾有消息无人读取，现已恢复。"
 check-not-late:
-  en: "No invisible time ran out in the most recent deliveries (up to 15 min)."
+  en: "No expired invisible time is recorded for the most recent deliveries (up to 15 min)."
   zh: "最近的投递（最多 15 分钟）中没有不可见时间超时的记录。"
+check-late-ordered:
+  en: "The message at offset {offset} in queue {queue} of {topic} has been delivered {times:number} times. An ordered queue does not show whether its invisible time ran out or a consumer returned it."
+  zh: "{topic} 队列 {queue} 中位点 {offset} 的消息已投递 {times:number} 次。顺序队列无法区分是不可见时间超时，还是消费者要求重试。"
 check-late:
   en: "In the most recent deliveries (up to 15 min), the invisible time of {messages:count|message|messages} ran out ({members})."
   zh: "最近的投递（最多 15 分钟）中有 {messages:number} 条消息的不可见时间超时（{members}）。"

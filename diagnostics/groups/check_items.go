@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/diagnostics/findings"
 )
 
@@ -79,9 +80,17 @@ func (c *checker) checkOwners() {
 }
 
 func (c *checker) checkOrderedHeads() {
-	switch f := c.snap.pace(); {
-	case !c.snap.isProblem(f) || !slices.ContainsFunc(f.Evidence, func(e findings.Statement) bool { return e.Code == findings.BlockingMessage }):
+	f := c.snap.pace()
+	blocked := f != nil && slices.ContainsFunc(f.Evidence, func(e findings.Statement) bool {
+		// A finding also names the slowest key of a queue that is merely behind.
+		return e.Code == findings.BlockingMessage ||
+			e.Code == findings.BlockingKey && (f.Code == findings.QueueStuck || f.Cause.Confidence == findings.Confirmed)
+	})
+	switch {
+	case !blocked:
 		c.addDiagnosed(ItemHead, 0, onQueues, newSentence("check-no-head"))
+	case !c.snap.isProblem(f):
+		c.add(ItemHead, Unknown, 0, onQueues, quote(findingTitle, f), quote(findingNext, f))
 	default:
 		others, _ := strconv.ParseInt(f.Values["stuck"], 10, 64)
 		c.add(ItemHead, Problem, 1+others, onQueues, quote(findingTitle, f), quote(findingNext, f), f.Values["consumer"])
@@ -104,6 +113,13 @@ func (c *checker) checkLateAcks() {
 		if m := &c.members.List[i]; m.Expired > 0 {
 			n, ids = n+m.Expired, append(ids, m.ClientID)
 		}
+	}
+	// An ordered queue delivers an expired message again, and records no expiry.
+	i := slices.IndexFunc(c.g.Queues, func(q inspect.GroupQueue) bool { return q.Head != nil && q.Head.Times > 1 })
+	if i >= 0 && n == 0 && c.snap.find(findings.AcksTooLate) == nil {
+		q := &c.g.Queues[i]
+		c.unknown(ItemLate, onQueues, "check-late-ordered", "topic", q.Topic, "queue", q.QueueID, "offset", q.Head.Offset, "times", q.Head.Times)
+		return
 	}
 	measured := newSentence("check-not-late")
 	if c.snap.NoTrail != "" {

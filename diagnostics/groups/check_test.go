@@ -83,6 +83,13 @@ func TestCheck(t *testing.T) {
 			f.Kind, f.Evidence = findings.KindPace, []findings.Statement{{Code: findings.BlockingMessage}}
 			snap.withFindings(f)
 		}, []string{ItemBacklog, ItemHead, ItemIdle, ItemSlow}, nil},
+		{"a blocked key", func(snap *Snapshot) {
+			snap.SelfReports = told
+			snap.Group.Queues[0].Head, snap.Group.Queues[0].ByKey = &inspect.Head{Offset: 65, Times: 9}, true
+			f := finding(findings.BacklogOld, findings.OpenMessage)
+			f.Kind, f.Evidence, f.Cause.Confidence = findings.KindPace, []findings.Statement{{Code: findings.BlockingKey}}, findings.Confirmed
+			snap.withFindings(f)
+		}, []string{ItemBacklog, ItemHead}, []string{ItemLate}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			snap := healthySnapshot().withFindings()

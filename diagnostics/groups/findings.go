@@ -208,7 +208,7 @@ func (snap *Snapshot) compareConsumers() Sentence {
 		return newSentence("members-unsure")
 	}
 	var timed []string
-	longest := int64(0)
+	longest := second / 1000 // a shorter bound would read "at most less than 1 ms"
 	for _, c := range summary.Consumers {
 		if c.Completions > 0 && c.HoldAtMostMicros >= 0 {
 			timed, longest = append(timed, c.ClientID), max(longest, c.HoldAtMostMicros)
