@@ -324,9 +324,10 @@ func (l *lister) redelivered(w *reconcile.Walk, r *reconcile.Run) *Message {
 	}
 	// Unless the group was reset, a pop returns an unsettled message again only to retry it in order. The times are
 	// compared in milliseconds, because an ack's time is rounded down to them.
-	end := settlementOf(r)
-	moved := slices.ContainsFunc(l.trackOf(w, r.QueueID).moves, func(at int64) bool { return first <= at && at <= effect.AtMicros })
-	if r.Popped && !moved && (end.Kind == 0 || end.At/1000 >= effect.AtMicros/1000) {
+	end, t := settlementOf(r), l.trackOf(w, r.QueueID)
+	popped := r.Popped || end.Kind == 0 && t.overtook(r.From)
+	moved := slices.ContainsFunc(t.moves, func(at int64) bool { return first <= at && at <= effect.AtMicros })
+	if popped && !moved && (end.Kind == 0 || end.At/1000 >= effect.AtMicros/1000) {
 		effect.Effect = Retried
 	}
 	return &effect

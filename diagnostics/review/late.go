@@ -140,7 +140,7 @@ func (l *lister) waited(w *reconcile.Walk, r *reconcile.Run, stored int64) Messa
 	case r.State == fate.Filtered || r.Reason == fate.BeforeGroup || end.Kind == fate.Reset || end.Kind == fate.Began:
 	case end.Kind != 0:
 		effect.WaitedMicros = end.At - stored
-	case r.Reason == fate.ReadPast:
+	case r.Reason == fate.ReadPast && !l.trackOf(w, r.QueueID).overtook(r.From): // order by key passes messages over
 	case l.trackOf(w, r.QueueID) == nil && l.readers[reader{effect.Group, effect.Topic}].since > stored: // it may have started later
 	default:
 		deleted := l.deleted[effect.Group]

@@ -391,6 +391,27 @@ func TestOnlyTheFirstMessageOfASparsePopIsRetried(t *testing.T) {
 	wantNotes(t, r, "ordered-retries")
 }
 
+func TestABlockedKeyIsRetriedAndMakesItsSuccessorsLate(t *testing.T) {
+	for _, protocol := range []string{"remoting", "grpc"} {
+		h := &history{}
+		h.store(epoch, "") // before the group's first pop
+		for i := range int64(6) {
+			at := epoch + (i+1)*second
+			offset := h.store(at, "")
+			if i == 0 || i%2 == 1 { // the others have the key of the first
+				h.deliver(at, "billing", "c", offset, offset+1).Protocol = protocol
+			}
+			if i%2 == 1 {
+				h.settle(at+1000, "billing", acknowledged, offset, offset+1)
+			}
+		}
+		h.deliver(epoch+21*second, "billing", "c", 1, 2).Protocol = protocol
+		h.deliver(epoch+41*second, "billing", "c", 1, 2).Protocol = protocol
+		_, all := run(t, h, fiveMinutes())
+		wantMessages(t, all, "late billing ID1", "late billing ID3", "late billing ID5", "retried billing ID1")
+	}
+}
+
 func TestASendBackEndsTheWait(t *testing.T) {
 	h := &history{}
 	h.store(epoch, "")

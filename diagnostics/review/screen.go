@@ -45,6 +45,13 @@ type track struct {
 	delivered trail.Offsets
 	again     trail.Offsets // may have been delivered again in the reviewed range
 	moves     []int64       // when the group's offset was reset
+	highest   int64         // the offset after the highest that it has acknowledged
+}
+
+// overtook reports whether the group has received an earlier message and acknowledged a later one. If no record settles
+// the message itself, the group pops, which the rows of remoting consumers do not show otherwise, and it is still waiting.
+func (t *track) overtook(offset int64) bool {
+	return t != nil && len(t.delivered) > 0 && t.delivered[0].From <= offset && offset < t.highest
 }
 
 // screen reads the totals from start to end. It shortens the review if it reaches a limit.
@@ -174,6 +181,7 @@ func (r *Review) settlement(s *trail.Settlement) {
 	r.settles[s.Group] = r.settles[s.Group] || kind != fate.Began
 	switch kind {
 	case fate.Acknowledged, fate.LeaseExpired:
+		t.highest = max(t.highest, s.To)
 		t.prompt.Add(max(q.storedSince(s.AtMicros-r.LateMicros, s.To), s.From), s.To)
 	case fate.Reset, fate.Rewound:
 		t.moves = append(t.moves, s.AtMicros)
