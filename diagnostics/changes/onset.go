@@ -131,7 +131,8 @@ func largestShift(p *Points, stabilize func(float64) float64, noise float64) Ons
 func (p *Points) intermittent(bounds []int, i int) bool {
 	earlier, before, after := p.Values[:bounds[i-1]], p.Values[bounds[i-1]:bounds[i]], p.Values[bounds[i]:bounds[i+1]]
 	if innerMean(before) == 0 && len(earlier) > 0 {
-		return innerMean(after) <= maxCatchUp*slices.Max(earlier)
+		// A lasting rise is not the return of a short spike.
+		return innerMean(after) <= maxCatchUp*slices.Max(earlier) && busySteps(after) <= maxCatchUp*busySteps(earlier)
 	}
 	pause, longest := 0, 0
 	for _, v := range p.Values[:bounds[i]] {
@@ -141,6 +142,15 @@ func (p *Points) intermittent(bounds []int, i int) bool {
 		longest = max(longest, pause)
 	}
 	return innerMean(after) == 0 && float64(len(after)) <= minRatio*float64(longest)
+}
+
+func busySteps(values []float64) (n int) {
+	for _, v := range values {
+		if v > 0 {
+			n++
+		}
+	}
+	return n
 }
 
 // lineFits reports whether a straight line fits y at least as well as two levels that meet at k.

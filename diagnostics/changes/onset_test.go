@@ -69,6 +69,13 @@ func TestPausesThatRepeat(t *testing.T) {
 	}
 }
 
+func TestALastingRiseAfterASpike(t *testing.T) {
+	values := slices.Concat(make([]float64, 20), []float64{10, 10}, make([]float64, 30), slices.Repeat([]float64{30}, 30))
+	if o := Level(Points{StepMicros: 1, Values: values}); o.Why != Clear || o.AtMicros != 52 {
+		t.Errorf("%+v", o)
+	}
+}
+
 func TestDurationOnset(t *testing.T) {
 	p := Points{StepMicros: 60 * second,
 		Values: []float64{0, 0, 5e3, 6e3, 0, 5e3, 7e3, 5e3, 6e3, 9e5, 8e5, 9e5, 0, 9e5}}
