@@ -181,7 +181,7 @@ func TestARecoveryDuringAGapIsSeenWithinAWindow(t *testing.T) {
 	w.run(2 * minute)
 	w.stays(ledger.Step, RetryStorm, Critical)
 	w.restart(10 * time.Second)
-	w.fails, w.rate = nil, 4 // as with retries that succeed, the collapse is over in the first bucket
+	w.fails, w.rate = nil, 10 // as with retries that succeed, the collapse is over in the first bucket
 	if w.run(window + 2*ledger.Step); w.active(RetryStorm) != nil {
 		t.Errorf("%+v", w.active(RetryStorm))
 	}
