@@ -1,10 +1,8 @@
 package service
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
-	"slices"
 	"sync"
 	"time"
 
@@ -17,11 +15,9 @@ import (
 
 // This file applies the rule of package fork to pulls and commits after a forced promotion or a restore.
 
-// heartbeatWait is how long a consumer may take to identify itself on a new connection: a heartbeat interval, with a margin.
-const heartbeatWait = 40 * time.Second
-
-// forks holds the consumers that are about to be added to the stored fork.Known. The zero value is ready to use.
+// forks holds the guard, and the consumers that are about to be added to the stored fork.Known. The zero value is ready to use.
 type forks struct {
+	guard   fork.Guard
 	mu      sync.Mutex
 	unsaved fork.Known
 }
@@ -33,20 +29,13 @@ func (s *Offsets) forkKey(k offset.Key) fork.Key {
 	return fork.Key{Broker: s.store.Opts.Broker, Group: k.Group, Topic: k.Topic, QueueID: k.QueueID}
 }
 
-// doubt describes a group's position in a queue, or returns false if the queue's offsets are not in doubt.
-func (s *Offsets) doubt(k offset.Key) (d fork.Doubt, ok bool) {
-	topic, _ := s.store.Catalog.Topic(k.Topic)
-	point, ok := fork.Earliest(s.store.Shard.Forks(), time.Now(), s.store.Shard.Log().FirstPos(), topic.KeepFor())
-	q, err := s.store.Queue(k.Topic, k.QueueID)
-	if !ok || err != nil {
-		return d, false
-	}
+// forkFacts returns what the guard needs to know about a group's position in a queue.
+func (s *Offsets) forkFacts(k offset.Key) fork.Facts {
+	f := s.store.Shard.ForkFacts(k)
 	g, _ := s.store.Membership().Group(k.Group)
-	d = fork.Doubt{Start: point.Offset(q), Committed: -1, Seeks: g.ConsumeType == consumesByPull}
-	if c, stored := s.store.Offsets.Get(k); stored && !g.Broadcasts() {
-		d.Committed = c.Offset
-	}
-	return d, true
+	f.Broadcasts, f.Seeks = g.Broadcasts(), g.ConsumeType == consumesByPull
+	f.Queue, _ = s.store.Queue(k.Topic, k.QueueID)
+	return f
 }
 
 // Tell records that a query has returned an offset to c, which may then pull or commit it after a fork.
@@ -59,7 +48,8 @@ func (s *Offsets) Tell(c *core.Client, topic string, queueID int32, at int64) {
 // CommitFrom is like Commit for an offset that a client has sent. It rejects one that may come from before a fork.
 func (s *Offsets) CommitFrom(c *core.Client, o entry.Offset, done func(*core.Error)) {
 	k := keyOf(&o)
-	if !s.forked() || c == nil || !s.store.Leads() || c.Offsets.Commit(s.forkKey(k), o.Offset, func() (fork.Doubt, bool) { return s.doubt(k) }) {
+	if !s.forked() || c == nil || !s.store.Leads() ||
+		s.forks.guard.Commit(c.Offsets, s.forkKey(k), o.Offset, func() fork.Facts { return s.forkFacts(k) }) {
 		s.Commit(o, done)
 	} else if done != nil {
 		done(core.Reject(core.CodeInvalidParameter, "offset %d of group [%s] in %s queue %d may be from before a promotion or a restore, "+
@@ -77,32 +67,23 @@ func (s *Offsets) checkFork(p *pull) {
 	if !s.guards(p) {
 		return
 	}
-	k, known := p.key(), fork.Known(s.store.Catalog.Setting(fork.KnownSetting))
-	var d fork.Doubt
-	var doubted bool
-	var hash fork.Known // set if the consumer keeps its own offsets
-	accepted := p.req.Client.Offsets.Pull(s.forkKey(k), p.req.Offset, func() (fork.Doubt, bool) {
-		d, doubted = s.doubt(k)
-		d.Seeks = d.Seeks || p.req.SysFlag&pullLite != 0
-		if doubted && d.Committed < 0 && p.req.SysFlag&PullCommitOffset == 0 && p.identity.ClientID != "" {
-			latest := slices.MaxFunc(s.store.Shard.Forks(), func(a, b fork.Point) int { return cmp.Compare(a.Micros, b.Micros) })
-			hash = fork.Hash(latest, s.forkKey(k), p.identity.ClientID)
-			d.Known = known.Has(hash)
+	k, c := p.key(), p.req.Client
+	v := s.forks.guard.Pull(c.Offsets, fork.Pull{Key: s.forkKey(k), Offset: p.req.Offset, ClientID: p.identity.ClientID,
+		Commits: p.req.SysFlag&PullCommitOffset != 0, Lite: p.req.SysFlag&pullLite != 0, MayWait: p.mayWait(),
+		Connected: time.Since(c.Since)}, func() fork.Facts { return s.forkFacts(k) })
+	switch v.Action {
+	case fork.Serve:
+		if v.Remember != nil {
+			s.remember(v.Remember)
 		}
-		return d, doubted
-	})
-	switch {
-	case accepted && hash != nil && !d.Known:
-		s.remember(hash)
-	case accepted:
-	case d.Committed < 0 && len(known) > 0 && p.identity.ClientID == "" && p.mayWait() && time.Since(p.req.Client.Since) < heartbeatWait:
+	case fork.Wait:
 		p.foreign = &foreign{waits: true}
-	default:
-		p.foreign = &foreign{resume: d.Resume()}
+	case fork.Move:
+		p.foreign = &foreign{resume: v.Resume}
 		s.store.Opts.Log.Info("moving a consumer back, because its offset may be from before a promotion or a restore", "group", k.Group,
-			"topic", k.Topic, "queue", k.QueueID, "client", p.req.Client.Name(), "from", p.req.Offset, "to", d.Resume())
-		if d.Committed < 0 && p.req.SysFlag&PullCommitOffset != 0 { // it will query the group's offset next
-			s.storeStart(p, d.Resume())
+			"topic", k.Topic, "queue", k.QueueID, "client", c.Name(), "from", p.req.Offset, "to", v.Resume)
+		if v.StoreResume {
+			s.storeStart(p, v.Resume)
 		}
 	}
 }
@@ -110,7 +91,7 @@ func (s *Offsets) checkFork(p *pull) {
 // foreign is the decision about a pull whose offset cannot be accounted for.
 type foreign struct {
 	resume int64
-	waits  bool // the consumer may be known, so the pull gets nothing until its heartbeat has identified it
+	waits  bool // see fork.Wait
 }
 
 // remember adds a consumer to the stored fork.Known, in the background. If that fails, the consumer goes back to the fork when it

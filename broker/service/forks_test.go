@@ -90,7 +90,7 @@ func TestAGroupThatTheStandbyDidNotKnowStartsAtTheFork(t *testing.T) {
 				f.t.Errorf("group %s is at %d", group, got)
 			}
 		}
-		f.expect(PullRequest{Client: connect("a"), Group: "beyond", Offset: 500}, core.CodePullOffsetMoved, 10)
+		f.expect(PullRequest{Client: connect("a"), Group: "beyond", Offset: 500, SysFlag: pullLite}, core.CodePullOffsetMoved, 10)
 	})
 }
 
@@ -112,14 +112,14 @@ func TestABroadcastingConsumerGoesBackOnlyOnce(t *testing.T) {
 	withFork(t, func(f *forked) {
 		f.SetMembership(broadcasting{members{topics: []string{"orders"}}})
 		a := connect("a")
-		f.expect(PullRequest{Client: a, Group: "cache", Offset: 110}, core.CodePullOffsetMoved, 10)
+		f.expect(PullRequest{Client: a, Group: "cache", Offset: 110}, core.CodePullOffsetMoved, 0) // it drops its buffer
 		f.expect(PullRequest{Client: a, Group: "cache", Offset: 10}, core.CodeSuccess, 42)
 		f.reopen()
 		f.SetMembership(broadcasting{members{topics: []string{"orders"}}})
 		f.expect(PullRequest{Client: connect("a"), Group: "cache", Offset: 42}, core.CodeSuccess, 74)
-		f.expect(PullRequest{Client: connect("b"), Group: "cache", Offset: 42}, core.CodePullOffsetMoved, 10)
-		anonymous := PullRequest{Client: connect(""), Group: "cache", Offset: 42, SysFlag: PullSuspend, SuspendMillis: heartbeatWait.Milliseconds()}
+		f.expect(PullRequest{Client: connect("b"), Group: "cache", Offset: 42}, core.CodePullOffsetMoved, 0)
+		anonymous := PullRequest{Client: connect(""), Group: "cache", Offset: 42, SysFlag: PullSuspend, SuspendMillis: fork.HeartbeatWait.Milliseconds()}
 		f.expect(anonymous, core.CodePullNotFound, 42)
-		f.expect(anonymous, core.CodePullOffsetMoved, 10)
+		f.expect(anonymous, core.CodePullOffsetMoved, 0)
 	})
 }

@@ -66,6 +66,12 @@ const (
 	ForgetBusyKeys           // a new leader overlooks the keys that have a message in flight
 )
 
+// Bugs after a forced promotion.
+const (
+	FirstPullVouches Bug = iota + 80 // a group's first pull from a queue ends the checks for all of its consumers
+	DiscardSurvivors                 // a returning primary discards its long-kept messages and the later copies of messages
+)
+
 // Bugs in the shard that affect one kind of command. Check for them with [Switch.IsFor].
 const (
 	AckBeforeApply   Bug = iota + 96 // proposals are acknowledged before they are applied

@@ -4,8 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
+	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/state/fork"
+	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/broker/state/offset"
 	"github.com/contrailmq/contrail/broker/storage/retained"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
@@ -50,6 +54,20 @@ func (s *Shard) Forks() []fork.Point {
 	return nil
 }
 
+// ForkFacts returns what this replica knows about a group's position in a queue. The caller adds the queue and the group's kind.
+func (s *Shard) ForkFacts(k offset.Key) fork.Facts {
+	topic, _ := s.catalog.Topic(k.Topic)
+	f := fork.Facts{Points: s.Forks(), Now: s.opts.Now(), FirstPos: s.log.FirstPos(), KeepFor: topic.KeepFor(), Committed: -1,
+		Known: s.catalog.Setting(fork.KnownSetting)}
+	if strings.HasPrefix(k.Topic, message.DeadPrefix) {
+		f.KeepFor = max(f.KeepFor, s.opts.retention().Letters)
+	}
+	if c, stored := s.offsets.Get(k); stored {
+		f.Committed = c.Offset
+	}
+	return f
+}
+
 // loadForks is called whenever the catalog has been restored, or a setting has changed.
 func (s *checkpoints) loadForks() {
 	s.forks.Store(new(slices.Concat(fork.Decode(s.catalog.Setting(fork.Setting)), s.opts.Epoch.Forced)))
@@ -87,26 +105,42 @@ func (s *checkpoints) enterEpoch(c *checkpoint) error {
 // setAside passes everything beyond the last shared entry to Epoch.SetAside.
 func (s *checkpoints) setAside(shared End) error {
 	r := Remainder{Log: s.log, First: max(shared.Index+1, s.log.FirstIndex()), FS: s.opts.FS}
-	if r.First == shared.Index+1 {
+	if r.First == shared.Index+1 || s.opts.Bug.Is(inject.DiscardSurvivors) {
 		return s.opts.Epoch.SetAside(r)
 	}
-	names, err := s.opts.FS.List(s.opts.Dir)
-	if err != nil {
+	var err error
+	if r.Kept, err = s.keptBeyond(shared.Pos); err != nil {
 		return err
 	}
+	return s.opts.Epoch.SetAside(r)
+}
+
+// keptBeyond returns the paths of the files of retained messages that may have some from pos on, in the order of the log. It runs
+// before the keeper has loaded them, so it leaves out those that a rewrite had replaced just before a crash.
+func (s *env) keptBeyond(pos int64) (paths []string, _ error) {
+	names, err := s.opts.FS.List(s.opts.Dir)
+	var files []*keptFile
 	for _, base := range names {
-		if name, ok := parseKept(base); !ok || base != name.String() {
+		name, ok := parseKept(base)
+		if !ok || base != name.String() {
 			continue
 		}
-		f, err := retained.Open(s.opts.FS, s.path(base))
-		if err != nil || f.Short || f.To > shared.Pos { // a damaged file is saved as it is
-			r.Kept = append(r.Kept, s.path(base))
+		f, damaged := retained.Open(s.opts.FS, s.path(base))
+		if damaged != nil { // it is saved as it is
+			paths = append(paths, s.path(base))
+			continue
 		}
-		if err == nil {
-			f.Close()
+		files = append(files, &keptFile{File: f, name: name})
+		f.Close()
+	}
+	files, _ = withoutReplaced(files)
+	for _, f := range files {
+		if f.Short || f.To > pos {
+			paths = append(paths, s.path(f.name.String()))
 		}
 	}
-	return s.opts.Epoch.SetAside(r)
+	slices.Sort(paths)
+	return paths, err
 }
 
 func (s *checkpoints) cutAt(fork End, c *checkpoint) error {

@@ -21,18 +21,19 @@ var ErrFrozen = errors.New("the cluster is switching to its other site (contrail
 // Freeze stores the pending offset commits and then stops all writes, or allows writes again. It must be called on the
 // leader.
 func (s *Shard) Freeze(ctx context.Context, on bool) error {
+	if on && !s.Frozen() {
+		s.storeOffsets()
+	}
+	return s.Do(ctx, entry.KindSetting, s.freezeCommand(on))
+}
+
+func (s *Shard) freezeCommand(on bool) []byte {
 	setting := catalog.Setting{Name: frozenSetting}
 	if on {
 		setting.Value = strconv.AppendUint(nil, s.opts.Epoch.Term, 10)
 	}
-	if on && !s.Frozen() {
-		s.storeOffsets()
-	}
-	body, err := json.Marshal(setting)
-	if err != nil {
-		return err
-	}
-	return s.Do(ctx, entry.KindSetting, body)
+	body, _ := json.Marshal(setting) // a string and bytes always encode
+	return body
 }
 
 // Fence rejects all further writes at this replica, whose site has been replaced as the primary.

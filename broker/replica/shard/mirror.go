@@ -26,17 +26,22 @@ type extension struct {
 	done    chan error
 }
 
-// Extend appends a portable segment to a mirror. It returns when the entries are synced and applied.
-func (s *Shard) Extend(ctx context.Context, segment []byte) (err error) {
+func (s *Shard) newExtension(segment []byte) (x *extension, err error) {
 	if !s.opts.Mirror {
-		return errors.New("this replica is not a mirror")
+		return nil, errors.New("this replica is not a mirror")
 	}
-	x := &extension{done: make(chan error, 1)}
+	x = &extension{done: make(chan error, 1)}
 	x.Segment, err = portable.Read(bytes.NewReader(segment), func(r seglog.Record) error {
 		r.Data = bytes.Clone(r.Data)
 		x.records = append(x.records, r)
 		return nil
 	})
+	return x, err
+}
+
+// Extend appends a portable segment to a mirror. It returns when the entries are synced and applied.
+func (s *Shard) Extend(ctx context.Context, segment []byte) error {
+	x, err := s.newExtension(segment)
 	if err != nil {
 		return err
 	}

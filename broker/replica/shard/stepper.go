@@ -110,6 +110,20 @@ func (s Stepper) Command(kind entry.Kind, body []byte) (done <-chan error) {
 // ChangeMembers queues a membership change and returns a channel for its result.
 func (s Stepper) ChangeMembers(body []byte) (done <-chan error) { return s.Command(kindMembers, body) }
 
+// Freeze is Shard.Freeze without waiting. It leaves the pending offset commits unstored, as if storing them had failed.
+func (s Stepper) Freeze(on bool) (done <-chan error) {
+	return s.Command(entry.KindSetting, s.freezeCommand(on))
+}
+
+// Extend is Shard.Extend.
+func (s Stepper) Extend(segment []byte) error {
+	x, err := s.newExtension(segment)
+	if err != nil {
+		return err
+	}
+	return s.extend(x)
+}
+
 // Barrier is Shard.Barrier without waiting.
 func (s Stepper) Barrier() (done <-chan error) {
 	c := make(chan error, 1)

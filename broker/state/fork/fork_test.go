@@ -20,7 +20,7 @@ func TestAPointMattersWhileItsMessagesAreRetained(t *testing.T) {
 }
 
 func TestKnownForgetsTheOldest(t *testing.T) {
-	hash := func(p Point, id int) Known { return Hash(p, Key{Group: "g", QueueID: int32(id)}, "client") }
+	hash := func(p Point, id int) Known { return Hash([]Point{p}, Key{Group: "g", QueueID: int32(id)}, "client") }
 	var more Known
 	for id := range maxKnown {
 		more = append(more, hash(Point{}, id)...)

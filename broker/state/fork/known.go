@@ -17,13 +17,13 @@ const (
 // Known lists the consumers without a committed offset, such as broadcasting ones, that have pulled from a queue at an offset of
 // this log. It is stored, because they would otherwise go back to the fork whenever they reconnect.
 //
-// It is a concatenation of hashes, the oldest first, and is never modified in place. The hashes include the latest point, so a
+// It is a concatenation of hashes, the oldest first, and is never modified in place. The hashes include all points, so a
 // further fork invalidates them.
 type Known []byte
 
 // Hash returns the element of a Known for a consumer's position in a queue.
-func Hash(latest Point, k Key, clientID string) Known {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%d %d %q %q %d %q", latest.Pos, latest.Micros, k.Group, k.Topic, k.QueueID, clientID))
+func Hash(points []Point, k Key, clientID string) Known {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%d %q %q %d %q", points, k.Group, k.Topic, k.QueueID, clientID))
 	return sum[:hashBytes]
 }
 

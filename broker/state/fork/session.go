@@ -16,22 +16,6 @@ func (k Key) queue() Key {
 	return k
 }
 
-// Doubt describes a group in a queue whose offsets may have been reused.
-type Doubt struct {
-	Start     int64 // the result of Point.Offset
-	Committed int64 // the group's offset; -1 if it has none, or if each consumer keeps its own
-	Seeks     bool  // the application can choose its offsets, unlike a push consumer
-	Known     bool  // the consumer keeps its own offsets, and was seen with one from this log; see Known
-}
-
-// Resume returns the offset at which a consumer continues if its own cannot be accounted for.
-func (d Doubt) Resume() int64 {
-	if d.Committed >= 0 && !d.Seeks { // a push consumer also drops the earlier messages that it has buffered
-		return d.Committed
-	}
-	return max(d.Start, d.Committed)
-}
-
 // A Session records the offsets that this log has given to one connection. The zero value is ready to use.
 type Session struct {
 	mu      sync.Mutex
@@ -48,10 +32,19 @@ type answer struct {
 type cursor struct {
 	valid      bool  // a pull has been accepted since the consumer was last moved
 	from, next int64 // the offset of that pull, and the one after its messages
-	// A consumer that was moved back may repeat its old commit until it has finished a message. While moved is set, the first
-	// commit, which last holds, is therefore ignored until another follows. last is -1 before it.
-	moved bool
-	last  int64
+
+	// A consumer whose offset was rejected may commit it again, even after this log has delivered that far. While suspect is set,
+	// its commits count only if the Doubt accounts for them. last is its latest commit, or -1.
+	suspect bool
+	last    int64
+	// buffered is the rejected offset of a consumer that keeps its buffered messages when it is moved, and otherwise 0. As it
+	// finishes those of the other log, its commits rise up to this offset.
+	buffered int64
+}
+
+// recovered reports whether a commit shows that a suspect consumer has started on the messages of this log.
+func (c *cursor) recovered(offset int64) bool {
+	return c.valid && c.last >= 0 && (offset < c.last || offset > max(c.last, c.buffered))
 }
 
 func (s *Session) set(k Key, c cursor) {
@@ -73,18 +66,22 @@ func (s *Session) Tell(k Key, offset int64) {
 
 func (s *Session) accounts(k Key, offset int64, d Doubt) bool {
 	_, told := s.told[answer{k.queue(), offset}]
-	return told || offset <= max(d.Start, d.Committed)
+	return told || offset <= d.safe()
 }
 
-// Pull reports whether a pull at an offset may be served. If not, the consumer must be moved to Doubt.Resume. doubt is called only
+// pull reports whether a pull at an offset may be served. If not, the consumer must be moved back. doubt is called only
 // if the pull does not continue the previous one, and returns false if the queue's offsets are not in doubt.
-func (s *Session) Pull(k Key, offset int64, doubt func() (Doubt, bool)) bool {
+func (s *Session) pull(k Key, offset int64, doubt func() (Doubt, bool)) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	c := s.cursors[k]
 	if !c.valid || offset != c.from && offset != c.next {
 		if d, ok := doubt(); ok && !s.accounts(k, offset, d) && !d.Known && !(c.valid && d.Seeks) {
-			s.set(k, cursor{moved: true, last: -1})
+			moved := cursor{suspect: true, last: -1}
+			if d.Seeks {
+				moved.buffered = max(offset, c.buffered)
+			}
+			s.set(k, moved)
 			return false
 		}
 		c.next = offset
@@ -104,18 +101,28 @@ func (s *Session) Delivered(k Key, next int64) {
 	}
 }
 
-// Commit reports whether an offset may be committed. doubt is as for Pull.
-func (s *Session) Commit(k Key, offset int64, doubt func() (Doubt, bool)) bool {
+// commit reports whether an offset may be committed. doubt is as for pull.
+func (s *Session) commit(k Key, offset int64, doubt func() (Doubt, bool)) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	c := s.cursors[k]
-	if c.moved {
-		c.moved, c.last = !c.valid || c.last < 0 || offset == c.last, offset
+	if c.suspect {
+		if c.recovered(offset) {
+			c.suspect, c.buffered = false, 0
+		}
+		c.last = offset
 		s.cursors[k] = c
 	}
-	if c.valid && !c.moved && offset <= c.next {
+	trusted := c.valid && !c.suspect
+	if trusted && offset <= c.next {
 		return true
 	}
-	d, ok := doubt()
-	return !ok || s.accounts(k, offset, d) || c.valid && !c.moved && d.Seeks
+	if d, ok := doubt(); !ok || s.accounts(k, offset, d) || trusted && d.Seeks {
+		return true
+	}
+	if !c.valid {
+		c.suspect, c.last = true, offset
+		s.set(k, c)
+	}
+	return false
 }
