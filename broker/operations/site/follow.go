@@ -1,11 +1,8 @@
 package site
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/operations/admin"
@@ -16,162 +13,125 @@ import (
 
 const (
 	fetchTimeout = 30 * time.Second
-	retryPause   = time.Second
-	maxMarks     = 64 // that a follower has yet to reach; a newer one replaces the last
-	// A node leaves the fetching from the primary to another one that is at most relayLag behind it.
-	relayLag = 5 * time.Second
-	// maxClockSkew is how much later than the newest mark an entry's own time must be before it is trusted.
-	maxClockSkew = time.Minute
+	// RetryPause is the pause after a failed fetch.
+	RetryPause = time.Second
 )
 
-// A follower copies one broker group's log into this node's mirror. One node of the standby fetches from the primary,
-// and the others from that one, so each entry crosses the link between the sites once.
-type follower struct {
+// A copier is the goroutine that makes the fetches which a Follower chooses.
+type copier struct {
 	a *Agent
 	Replica
-	turn    int // spreads the fetching of the broker groups over the nodes
-	wake    chan struct{}
-	sources map[*peer]*admin.Replica
-
-	// Guarded by Agent.mu.
-	marks            []mark
-	reached          mark
-	diverged         error
-	problem, copying string
-	seeded           bool
+	follower *Follower     // guarded by Agent.mu
+	wake     chan struct{} // signaled after each poll
+	clients  map[*Peer]*admin.Replica
 }
 
-// observeLocked takes a mark from the report of a leader, and wakes the follower.
-func (f *follower) observeLocked(p *peer) {
-	if f.a.currentLocked(p) && p.remote {
-		if g := p.report.Group(f.Name); g.Leads {
-			f.marks = append(f.marks[:min(len(f.marks), maxMarks-1)], mark{g.End, p.at.UnixMilli()})
-			f.reachLocked()
-		}
-	}
-	select {
-	case f.wake <- struct{}{}:
-	default:
-	}
+func (c *copier) next() Fetch {
+	c.a.mu.Lock()
+	defer c.a.mu.Unlock()
+	return c.follower.Next()
 }
 
-func (f *follower) reachLocked() {
-	f.marks = slices.DeleteFunc(f.marks, func(m mark) bool {
-		switch {
-		case m.Index > f.End().Index:
-			return false
-		case !f.Has(m.End):
-			if m.Index >= f.First() {
-				f.diverged = fmt.Errorf("%w: entry %d has another term at the primary", shard.ErrOtherLog, m.Index)
-			}
-		case m.At > f.reached.At:
-			f.reached, f.diverged = m, nil
-		}
-		return true
-	})
-}
-
-// completeLocked returns the time before which everything that was acknowledged is in the log up to end.
-func (f *follower) completeLocked(end shard.End) int64 {
-	if formed := end.Micros / 1000; end.Index < f.reached.Index || f.reached.At == 0 ||
-		len(f.marks) == maxMarks && formed > f.reached.At+maxClockSkew.Milliseconds() {
-		return formed // later entries were formed, and so acknowledged, after that
-	}
-	return f.reached.At
-}
-
-// source returns a node that is ahead of this one, and its last entry. It returns nil if there is nothing to fetch.
-func (f *follower) source() (from *peer, last uint64) {
-	a, own := f.a, f.End()
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	ids := a.o.Conf.ids()
-	rank := func(id uint64) int { return (slices.Index(ids, id) + f.turn) % len(ids) }
-	var near, far *peer
-	nearEnd, farEnd, relayed := own.Index, own.Index, false
-	for _, p := range a.peers {
-		if !a.currentLocked(p) || p.remote == p.report.Standby {
-			continue
-		}
-		switch g := p.report.Group(f.Name); {
-		case g.Name == "":
-		case p.remote:
-			if g.Index > farEnd && (far == nil || !far.report.Group(f.Name).Leads) || g.Leads && g.Index > own.Index {
-				far, farEnd = p, g.Index // the leader is preferred, because it has the entries in memory
-			}
-		default:
-			if g.Index > nearEnd {
-				near, nearEnd = p, g.Index
-			}
-			relayed = relayed || rank(p.report.Node) < rank(a.self.Node) && !p.report.Held && p.report.Problem+g.Problem == "" &&
-				g.Micros+relayLag.Microseconds() >= own.Micros
-		}
-	}
-	if a.state.Held || far == nil || f.problem == "" && (relayed || near != nil) {
-		return near, nearEnd
-	}
-	return far, farEnd
-}
-
-func (f *follower) run(ctx context.Context) {
-	f.sources = map[*peer]*admin.Replica{}
+func (c *copier) run(ctx context.Context) {
 	for ctx.Err() == nil {
-		from, last := f.source()
-		err := f.Failed()
-		if from != nil && err == nil {
-			err = f.fetch(ctx, from, last)
+		x, seeded, err := c.next(), false, c.Failed()
+		if x.From != nil && err == nil {
+			seeded, err = c.fetch(ctx, x)
 		}
-		if ctx.Err() != nil || f.note(err) {
+		if ctx.Err() != nil {
+			break
+		}
+		if c.note(seeded, err); seeded {
 			break
 		}
 		if err != nil {
-			sleep(ctx, retryPause)
-		} else if from == nil {
+			sleep(ctx, RetryPause)
+		} else if x.From == nil {
 			select {
-			case <-f.wake:
+			case <-c.wake:
 			case <-ctx.Done():
 			}
 		}
 	}
-	for _, k := range f.sources {
+	for _, k := range c.clients {
 		k.Close()
 	}
 }
 
-// note records the result of a fetch, and reports whether the follower has finished a copy of the whole log. The node
-// restarts to open such copies once none is in progress.
-func (f *follower) note(err error) (seeded bool) {
-	a := f.a
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	f.reachLocked()
-	if err = cmp.Or(err, f.diverged); errors.Is(err, shard.ErrOtherLog) {
-		err = fmt.Errorf("%w; if the primary's log is the right one, empty this node's data directory", err)
+func (c *copier) note(seeded bool, err error) {
+	c.a.mu.Lock()
+	defer c.a.mu.Unlock()
+	if err := c.follower.Note(seeded, err); err != nil {
+		c.a.o.Log.Warn("cannot follow the primary; will retry", "broker", c.Name, "err", err)
 	}
-	if err != nil && f.problem == "" {
-		a.o.Log.Warn("cannot follow the primary; will retry", "broker", f.Name, "err", err)
+}
+
+func (c *copier) fetch(ctx context.Context, x Fetch) (seeded bool, err error) {
+	segment, seeded, err := c.a.store.Fetch(ctx, x, &remoteSource{c: c, from: x.From}, time.Now)
+	if seeded || err != nil {
+		return seeded, err
 	}
-	if f.problem = ""; err != nil {
-		f.problem = err.Error()
+	c.a.extending.RLock()
+	defer c.a.extending.RUnlock()
+	c.a.mu.Lock()
+	wanted := c.follower.MayAppend(x)
+	c.a.mu.Unlock()
+	if !wanted {
+		return false, nil
 	}
-	if !f.seeded {
-		f.copying = ""
+	return false, c.Extend(ctx, segment)
+}
+
+// remoteSource is the Source of one fetch.
+type remoteSource struct {
+	c    *copier
+	from *Peer
+}
+
+func (s *remoteSource) Inventory(ctx context.Context) (shard.Inventory, error) {
+	inv, err := ask(ctx, s.c, s.from, func(k *admin.Replica) (backup.ReplicaInventory, error) { return k.State(ctx, 0) })
+	return inv.Inventory, err
+}
+
+func (s *remoteSource) Entries(ctx context.Context, first, last uint64) ([]byte, error) {
+	return ask(ctx, s.c, s.from, func(k *admin.Replica) ([]byte, error) { return k.Entries(ctx, first, last) })
+}
+
+func (s *remoteSource) Checkpoint(ctx context.Context, applied uint64, off int64, n int) ([]byte, error) {
+	return ask(ctx, s.c, s.from, func(k *admin.Replica) ([]byte, error) { return k.Checkpoint(ctx, applied, off, n) })
+}
+
+func (s *remoteSource) Letters(ctx context.Context, of shard.LetterFileInfo, off int64, n int) ([]byte, error) {
+	return ask(ctx, s.c, s.from, func(k *admin.Replica) ([]byte, error) { return k.Letters(ctx, of, off, n) })
+}
+
+func (s *remoteSource) Copying(done, total int64) {
+	s.c.a.mu.Lock()
+	defer s.c.a.mu.Unlock()
+	s.c.follower.Copying(done, total)
+}
+
+func (s *remoteSource) Retry(ctx context.Context, tries int, last uint64) bool {
+	s.c.a.mu.Lock()
+	awaited := s.c.follower.CopyAwaited(tries)
+	s.c.a.mu.Unlock()
+	if awaited || !sleep(ctx, RetryPause) {
+		return false
 	}
-	if slices.ContainsFunc(a.followers, func(o *follower) bool { return o.seeded }) &&
-		!slices.ContainsFunc(a.followers, func(o *follower) bool { return o.copying != "" && !o.seeded }) {
-		a.o.Restart("a log has been copied")
+	if x := s.c.next(); x.From != nil && x.Last >= last {
+		s.from = x.From
 	}
-	return f.seeded
+	return true
 }
 
 // ask makes a request to another node's replica. It gives up as soon as that node fails a poll, because a lost site does
 // not close its connections, and a promotion must not wait for their timeouts.
-func ask[T any](ctx context.Context, f *follower, from *peer, request func(*admin.Replica) (T, error)) (T, error) {
-	k := f.sources[from]
+func ask[T any](ctx context.Context, c *copier, from *Peer, request func(*admin.Replica) (T, error)) (T, error) {
+	k := c.clients[from]
 	if k == nil {
-		k = &admin.Replica{Name: from.addr, Client: admin.BrokerAt(from.addr, fetchTimeout),
-			Fields: []rpc.Field{{Name: "group", Value: f.Name}, admin.Number("epoch", f.a.self.Epoch)}}
-		f.sources[from] = k
+		k = &admin.Replica{Name: from.Addr, Client: admin.BrokerAt(from.Addr, fetchTimeout),
+			Fields: []rpc.Field{{Name: "group", Value: c.Name}, admin.Number("epoch", c.a.role.self.Epoch)}}
+		c.clients[from] = k
 	}
 	var result, none T
 	done := make(chan error, 1)
@@ -187,47 +147,17 @@ func ask[T any](ctx context.Context, f *follower, from *peer, request func(*admi
 			return result, err
 		case <-ctx.Done():
 			failed = ctx.Err()
-		case <-f.wake:
-			f.a.mu.Lock()
+		case <-c.wake:
+			c.a.mu.Lock()
 			if from.err != nil && time.Since(began) > pollTimeout {
 				failed = fmt.Errorf("%w: %w", backup.ErrUnavailable, from.err)
 			}
-			f.a.mu.Unlock()
+			c.a.mu.Unlock()
 		}
 		if failed != nil {
-			delete(f.sources, from)
+			delete(c.clients, from)
 			go func() { <-done; k.Close() }()
 			return none, failed
 		}
 	}
-}
-
-func (f *follower) entries(ctx context.Context, from *peer, first, last uint64) ([]byte, error) {
-	return ask(ctx, f, from, func(k *admin.Replica) ([]byte, error) { return k.Entries(ctx, first, last) })
-}
-
-// fetch appends the next entries up to last, or copies the whole log if this node lacks their predecessors.
-func (f *follower) fetch(ctx context.Context, from *peer, last uint64) error {
-	next := f.End().Index + 1
-	if next == 1 {
-		if err := f.seed(ctx, from); !errors.Is(err, errNoCheckpoint) {
-			return err
-		}
-	}
-	segment, err := f.entries(ctx, from, next, last)
-	if errors.Is(err, backup.ErrGone) {
-		return f.seed(ctx, from)
-	}
-	if err != nil {
-		return err
-	}
-	f.a.extending.RLock()
-	defer f.a.extending.RUnlock()
-	f.a.mu.Lock()
-	stopped := f.a.state.Held && from.remote || f.a.supersededLocked()
-	f.a.mu.Unlock()
-	if stopped {
-		return nil
-	}
-	return f.Extend(ctx, segment)
 }

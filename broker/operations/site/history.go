@@ -43,3 +43,13 @@ func (h History) fork(group string, term uint64) *Promotion {
 	}
 	return least
 }
+
+// selected returns the promotion of an epoch, or nil. Epoch 0 selects the latest forced promotion, or else the latest one.
+func (h History) selected(epoch uint64) (found *Promotion) {
+	for i, p := range h {
+		if p.Epoch == epoch || epoch == 0 && (p.Forced || found == nil || !found.Forced) {
+			found = &h[i]
+		}
+	}
+	return found
+}

@@ -10,8 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/contrailmq/contrail/broker/operations/admin"
-	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/storage/portable"
@@ -26,33 +25,38 @@ type Loss struct {
 	Gaps      []string       `json:"gaps"`         // why the list may be incomplete
 	Changes   map[string]int `json:"otherChanges"` // by kind
 
+	Bug inject.Switch `json:"-"`
+
+	net   Network
 	tails map[string][]*remoteTail // by broker group, the best first
 }
 
 // Loss finds the tails of a promotion. Epoch 0 selects the latest forced promotion, or else the latest one.
 func (s *Survey) Loss(epoch uint64) (*Loss, error) {
-	l := &Loss{Gaps: []string{}, Changes: map[string]int{}, tails: map[string][]*remoteTail{}}
-	for i, p := range s.History {
-		if p.Epoch == epoch || epoch == 0 && (p.Forced || l.Promotion == nil || !l.Promotion.Forced) {
-			l.Promotion = &s.History[i]
-		}
-	}
-	if l.Promotion == nil {
+	p := s.History.selected(epoch)
+	if p == nil {
 		return nil, errors.New("there has been no such promotion; `contrail site status` lists them")
 	}
-	p, old := l.Promotion, s.Standby
+	tails := map[*Node][]Tail{}
+	for _, n := range s.responding() {
+		var err error
+		if tails[n], err = s.net.Tails(n.Addr); err != nil {
+			return nil, fmt.Errorf("%s: %w", n.Addr, err)
+		}
+	}
+	return s.loss(p, tails)
+}
+
+// loss ranks the tails that belong to p, one of s.History, and notes the broker groups with too few of them.
+func (s *Survey) loss(p *Promotion, tails map[*Node][]Tail) (*Loss, error) {
+	l := &Loss{Promotion: p, Gaps: []string{}, Changes: map[string]int{}, net: s.net, tails: map[string][]*remoteTail{}}
+	old := s.Standby
 	if strings.EqualFold(p.Site, old) {
 		old = s.Primary
 	}
 	witnesses := map[string]Nodes{}
 	for _, n := range s.responding() {
-		k := admin.BrokerAt(n.Addr, fetchTimeout)
-		var tails []tail
-		err := call(&k, wire.SiteLost, lostRequest{}, &tails)
-		if k.Close(); err != nil {
-			return nil, fmt.Errorf("%s: %w", n.Addr, err)
-		}
-		for _, t := range tails {
+		for _, t := range tails[n] {
 			// The tails of an attempt that never took effect belong to the next promotion.
 			if i := slices.IndexFunc(s.History, func(o Promotion) bool { return o.Epoch >= t.Epoch }); i < 0 || &s.History[i] != p {
 				continue
@@ -72,25 +76,25 @@ func (s *Survey) Loss(epoch uint64) (*Loss, error) {
 		}
 	}
 	for _, tails := range l.tails {
-		slices.SortStableFunc(tails, func(a, b *remoteTail) int { return b.compare(&a.tail) })
+		slices.SortStableFunc(tails, func(a, b *remoteTail) int { return b.compare(&a.Tail) })
 	}
 	return l, nil
 }
 
 // remoteTail is a tail on some node.
 type remoteTail struct {
-	tail
+	Tail
 	addr string
 }
 
-// A fetcher returns the chunk of a file that a request names.
-type fetcher func(lostRequest) ([]byte, error)
+// A Fetcher returns the chunk of a file that a request names.
+type Fetcher func(LostRequest) ([]byte, error)
 
 // remoteFile reads one of a tail's files from its node, a chunk at a time. It supports only the reading methods of vfs.File.
 type remoteFile struct {
 	vfs.File
-	fetch   fetcher
-	request lostRequest // its Offset is that of chunk
+	fetch   Fetcher
+	request LostRequest // its Offset is that of chunk
 	size    int64
 	chunk   []byte
 }
@@ -125,20 +129,20 @@ type oneFile struct {
 func (o oneFile) OpenRead(string) (vfs.File, error) { return o.file, nil }
 
 // remnant returns the tail's contents. It passes each damaged file of kept messages to damaged.
-func (t *remoteTail) remnant(fetch fetcher, fork shard.End, damaged func(error)) *Remnant {
-	name := t.tail
+func (t *remoteTail) remnant(fetch Fetcher, fork shard.End, damaged func(error)) *Remnant {
+	name := t.Tail
 	name.Kept = nil // requests need not repeat the list
 	r := &Remnant{Group: t.Group, Fork: fork, Trimmed: t.First > fork.Index+1}
 	r.Entries = func(visit func(seglog.Record) error) error {
 		if t.First > t.Last {
 			return nil
 		}
-		_, err := portable.Read(io.NewSectionReader(&remoteFile{fetch: fetch, request: lostRequest{Tail: &name}}, 0, math.MaxInt64), visit)
+		_, err := portable.Read(io.NewSectionReader(&remoteFile{fetch: fetch, request: LostRequest{Tail: &name}}, 0, math.MaxInt64), visit)
 		return err
 	}
 	r.Kept = func(visit func(message.View) error) error {
 		for _, kept := range t.Kept {
-			file := &remoteFile{fetch: fetch, request: lostRequest{Tail: &name, Kept: kept.Name}, size: kept.Bytes}
+			file := &remoteFile{fetch: fetch, request: LostRequest{Tail: &name, Kept: kept.Name}, size: kept.Bytes}
 			if err := eachKept(oneFile{file: file}, kept.Name, visit); errors.Is(err, retained.ErrDamaged) {
 				damaged(fmt.Errorf("%s on %s: %w", kept.Name, t.addr, err))
 			} else if err != nil {
@@ -184,20 +188,21 @@ func (l *Loss) eachOf(ctx context.Context, group string, f func(*LostMessage) er
 		}
 	}
 	for _, t := range l.tails[group] {
-		k := admin.BrokerAt(t.addr, fetchTimeout)
-		defer k.Close()
-		fetch := func(q lostRequest) (chunk []byte, err error) {
+		read, release := l.net.OpenTails(t.addr)
+		defer release()
+		fetch := func(q LostRequest) (chunk []byte, err error) {
 			if err = context.Cause(ctx); err == nil {
-				err = call(&k, wire.SiteLost, q, &chunk)
+				chunk, err = read(q)
 			}
 			return chunk, err
 		}
 		r := t.remnant(fetch, fork, func(err error) { gap("some long-kept messages or dead letters cannot be read (%v)", err) })
+		r.bug = l.Bug
 		if failed := r.Scan(); failed != nil {
 			err = fmt.Errorf("%s: %w", t.addr, failed)
 			continue
 		}
-		if t.compare(&l.tails[group][0].tail) != 0 {
+		if t.compare(&l.tails[group][0].Tail) != 0 {
 			gap("the longest log cannot be read (%v)", err)
 		}
 		if t.Last < fork.Index {

@@ -10,13 +10,10 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/operations/admin"
-	"github.com/contrailmq/contrail/broker/protocol/rpc"
-	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
 )
 
 const (
-	maxSwitchLag    = 10 * time.Second // a switch would stop writes for about as long as the standby is behind
 	electionTimeout = 5 * time.Second
 	stepTimeout     = 30 * time.Second
 	restartTimeout  = 3 * time.Minute
@@ -32,13 +29,12 @@ type Operator struct {
 }
 
 // request sends a step to the nodes, and returns those that took it.
-func (o *Operator) request(nodes Nodes, c change) (done Nodes, failed error) {
+func (o *Operator) request(nodes Nodes, c Change) (done Nodes, failed error) {
 	var mu sync.Mutex
-	each(nodes, func(n *Node) {
-		k, c := admin.BrokerAt(n.Addr, 2*freezeTimeout), c
-		defer k.Close()
+	o.net.Each(nodes, func(n *Node) {
+		c := c
 		c.From = n.Epoch
-		err := call(&k, wire.SiteChange, c, &struct{}{}, rpc.Field{Name: "step", Value: c.Step})
+		err := o.net.Change(n.Addr, c)
 		mu.Lock()
 		defer mu.Unlock()
 		if err != nil {
@@ -57,12 +53,12 @@ func denied(err error) bool {
 
 // await asks the nodes again and again until check succeeds. After the timeout it returns check's error.
 func (o *Operator) await(ctx context.Context, nodes Nodes, timeout time.Duration, check func() error) error {
-	for deadline := time.Now().Add(timeout); ; {
+	for deadline := o.net.Now().Add(timeout); ; {
 		o.refresh(nodes)
-		if err := check(); err == nil || denied(err) || time.Now().After(deadline) {
+		if err := check(); err == nil || denied(err) || o.net.Now().After(deadline) {
 			return err
 		}
-		if !sleep(ctx, awaitInterval) {
+		if !o.net.Sleep(ctx, awaitInterval) {
 			return context.Cause(ctx)
 		}
 	}
@@ -79,23 +75,16 @@ func (o *Operator) begin(ctx context.Context, site string) (done bool, err error
 		if !o.Apply {
 			return true, nil
 		}
-		// Nodes that a later attempt has held ignore this promotion until they are released.
-		late := o.Nodes.where(func(n *Node) bool { return n.Held && n.Epoch < o.Epoch() && n.Promised > o.Epoch() })
-		if len(late) > 0 && !o.Force && !o.Nodes.where(func(n *Node) bool { return n.Site == o.Primary }).allMembers() {
-			return true, fmt.Errorf("a later attempt may have promoted a node that does not respond; start it, or make sure "+
-				"that it never returns and run `contrail site promote %s --yes --force`:%s", o.Primary, o.failures(o.Primary))
+		late, err := o.lateHolds(o.Force)
+		if err != nil {
+			return true, err
 		}
-		if _, err := o.request(late, change{Step: stepRelease, Epoch: o.nextEpoch()}); err != nil {
+		if _, err := o.request(late, Change{Step: stepRelease, Epoch: o.nextEpoch()}); err != nil {
 			return true, err
 		}
 		return true, o.awaitLeaders(ctx, o.Primary)
-	case !strings.EqualFold(site, o.Standby):
-		return false, fmt.Errorf("unknown site %q: the primary is %q and the standby is %q", site, o.Primary, o.Standby)
-	case !o.Promotable():
-		return false, fmt.Errorf("a majority of the nodes of site %s (site.members) must respond; nothing was changed:%s", o.Standby,
-			o.failures(o.Standby))
 	}
-	return false, nil
+	return false, o.checkTarget(site)
 }
 
 // Switch makes the standby the primary without losing anything, and the primary its standby.
@@ -103,34 +92,26 @@ func (o *Operator) Switch(ctx context.Context, site string) error {
 	if done, err := o.begin(ctx, site); done || err != nil {
 		return err
 	}
-	for end := time.Now().Add(electionTimeout); !o.Serving() && time.Now().Before(end) && sleep(ctx, awaitInterval); {
+	for end := o.net.Now().Add(electionTimeout); !o.Serving() && o.net.Now().Before(end) && o.net.Sleep(ctx, awaitInterval); {
 		o.refresh(o.at(o.Primary))
 	}
-	held := o.at(o.Standby).where(func(n *Node) bool { return n.Held })
-	switch lag := time.Duration(o.LagMillis) * time.Millisecond; {
-	case !o.Serving():
-		return fmt.Errorf("a switch needs a leader for every broker group at site %s; if that site is lost, use "+
-			"`contrail site promote %s`%s", o.Primary, o.Standby, o.failures(o.Primary))
-	case len(held) > 0 && len(o.frozen()) == 0:
-		return errors.New("a forced promotion was interrupted; run `contrail site cancel` first")
-	case o.CompleteUntil == 0:
-		return fmt.Errorf("site %s does not have every broker group yet; nothing was changed%s", o.Standby, o.failures(o.Standby))
-	case lag > maxSwitchLag && len(held) == 0:
-		return fmt.Errorf("site %s is %v behind, and the limit for a switch is %v; nothing was changed%s", o.Standby,
-			lag.Round(time.Second), maxSwitchLag, o.failures(o.Standby))
-	case !o.Apply:
+	if err := o.checkSwitch(); err != nil {
+		return err
+	}
+	if !o.Apply {
 		o.Logf("Site %s is %v behind. A switch stops writes at site %s, waits until %[1]s has everything, and exchanges "+
-			"their roles.\nSends fail until clients have fetched the new routes. Add --yes to switch.", o.Standby, lag, o.Primary)
+			"their roles.\nSends fail until clients have fetched the new routes. Add --yes to switch.", o.Standby, o.lag(), o.Primary)
 		return nil
 	}
+	resumed := len(o.held()) > 0
 	epoch := o.nextEpoch() // before the freeze, so that a cancellation from now on makes the hold fail
 	o.Logf("Stopping writes at site %s.", o.Primary)
 	err := o.setFrozen(ctx, true)
 	if err == nil {
 		err = o.await(ctx, o.responding(), stepTimeout, o.drained)
 	}
-	if err != nil && !denied(err) && len(held) == 0 {
-		_, _ = o.request(o.at(o.Standby), change{Step: stepRelease, Epoch: o.nextEpoch()}) // stops a concurrent switch
+	if err != nil && !denied(err) && !resumed {
+		_, _ = o.request(o.at(o.Standby), Change{Step: stepRelease, Epoch: o.nextEpoch()}) // stops a concurrent switch
 		if failed := o.setFrozen(context.WithoutCancel(ctx), false); failed != nil {
 			return fmt.Errorf("%w; site %s may still reject writes (%w): run `contrail site cancel`", err, o.Primary, failed)
 		}
@@ -162,7 +143,7 @@ func (o *Operator) setFrozen(ctx context.Context, on bool) error {
 		}
 		for _, g := range primary.groups() {
 			if leader := primary.leader(g); leader != nil && leader.Group(g).Frozen != on {
-				if _, err := o.request(Nodes{leader}, change{Step: step, Group: g}); err != nil {
+				if _, err := o.request(Nodes{leader}, Change{Step: step, Group: g}); err != nil {
 					failed = err
 				}
 			}
@@ -171,41 +152,17 @@ func (o *Operator) setFrozen(ctx context.Context, on bool) error {
 	})
 }
 
-// drained returns nil if the primary is frozen and the standby has all of its entries.
-func (o *Operator) drained() error {
-	primary := o.at(o.Primary)
-	if !o.Serving() || len(o.frozen()) < len(primary.groups()) {
-		return fmt.Errorf("site %s has not confirmed that it rejects writes%s", o.Primary, o.failures(o.Primary))
-	}
-	for _, name := range primary.groups() {
-		end := primary.leader(name).Group(name).End
-		// A held node no longer receives the empty entries of new leaders.
-		if len(o.at(o.Standby).where(func(n *Node) bool {
-			g := n.Group(name)
-			return g.Frozen && (n.Held && g.Micros >= end.Micros || g.Index >= end.Index && g.Term == end.Term)
-		})) == 0 {
-			return fmt.Errorf("site %s does not have entry %d of %s%s", o.Standby, end.Index, name, o.failures(o.Standby))
-		}
-	}
-	return nil
-}
-
 // Promote makes the standby the primary with what it has.
 func (o *Operator) Promote(ctx context.Context, site string) error {
 	if done, err := o.begin(ctx, site); done || err != nil {
 		return err
 	}
-	_, complete := o.at(o.Standby).front()
-	switch {
-	case o.at(o.Primary).majority() && !o.Force:
-		return fmt.Errorf("most nodes of site %s respond, so try `contrail site switch %s`, which loses nothing; add --force to promote anyway",
-			o.Primary, o.Standby)
-	case o.at(o.Standby)[0].Origin == 0 || complete == 0 && !o.Force:
-		return fmt.Errorf("site %s has not copied every broker group yet; nothing was changed. --force starts such a group "+
-			"empty%s", o.Standby, o.failures(o.Standby))
-	case !o.Apply:
+	if err := o.checkPromote(o.Force); err != nil {
+		return err
+	}
+	if !o.Apply {
 		o.Logf("%s\nA promotion leaves the rest at site %s. If that site is running and cannot reach this one, both will "+
-			"serve clients. Add --yes to promote.", Completeness(o.Standby, complete), o.Primary)
+			"serve clients. Add --yes to promote.", Completeness(o.Standby, o.CompleteUntil), o.Primary)
 		return nil
 	}
 	return o.promote(ctx, o.nextEpoch(), true)
@@ -224,7 +181,7 @@ func (o *Operator) promote(ctx context.Context, epoch uint64, forced bool) error
 	const resume = "; repeat this command, or run `contrail site cancel`"
 	p := Promotion{Epoch: epoch, Site: o.Standby, Forced: forced}
 	needed, _ := o.at(o.Standby).front()
-	nodes, err := o.request(o.at(o.Standby), change{Step: stepHold, Epoch: epoch})
+	nodes, err := o.request(o.at(o.Standby), Change{Step: stepHold, Epoch: epoch})
 	if denied(err) {
 		return err
 	}
@@ -232,17 +189,9 @@ func (o *Operator) promote(ctx context.Context, epoch uint64, forced bool) error
 		return fmt.Errorf("too few nodes of site %s have stopped following: %w"+resume, p.Site, err)
 	}
 	var held Nodes
-	err = o.await(ctx, nodes, stepTimeout, func() error {
-		if held = nodes.where(func(n *Node) bool { return n.Held && n.Promised == epoch }); !held.majority() {
-			return fmt.Errorf("%w, or nodes have failed%s", errOvertaken, o.failures(p.Site))
-		}
-		p.Ends, p.CompleteUntil = held.front()
-		for name, end := range p.Ends {
-			if end.Index < needed[name].Index || !held.where(func(n *Node) bool { return n.Group(name).End == end }).majority() {
-				return fmt.Errorf("too few nodes of site %s have the last entry of %s%s", p.Site, name, o.failures(p.Site))
-			}
-		}
-		return nil
+	err = o.await(ctx, nodes, stepTimeout, func() (err error) {
+		held, err = o.agree(&p, nodes, needed)
+		return err
 	})
 	if err != nil {
 		return fmt.Errorf("%w"+resume, err)
@@ -254,7 +203,7 @@ func (o *Operator) promote(ctx context.Context, epoch uint64, forced bool) error
 		}
 	}
 	o.Logf("Promoting site %s.", p.Site)
-	if done, err := o.request(held.where((*Node).isMember), change{Step: stepPromote, History: append(slices.Clone(o.History), p)}); len(done) == 0 {
+	if done, err := o.request(held.where((*Node).isMember), Change{Step: stepPromote, History: append(slices.Clone(o.History), p)}); len(done) == 0 {
 		return fmt.Errorf("no node has confirmed the promotion: %w"+resume, err)
 	}
 	return o.awaitLeaders(ctx, p.Site)
@@ -287,13 +236,10 @@ func (o *Operator) Cancel(ctx context.Context) error {
 		o.Logf("No responding node is in the middle of a switch or a promotion. Site %s is the primary.", o.Primary)
 		return nil
 	}
-	// A node can have been promoted only if a majority was held.
-	free := standby.where(func(n *Node) bool { return !n.Held })
-	if !o.Force && !free.majority() && !standby.allMembers() {
-		return fmt.Errorf("a node of site %s that does not respond may already be promoted, and would then take over when it "+
-			"returns; finish the switch, or add --force:%s", o.Standby, o.failures(o.Standby))
+	if err := o.checkCancel(o.Force); err != nil {
+		return err
 	}
-	if _, err := o.request(standby, change{Step: stepRelease, Epoch: o.nextEpoch()}); err != nil {
+	if _, err := o.request(standby, Change{Step: stepRelease, Epoch: o.nextEpoch()}); err != nil {
 		return err
 	}
 	if len(o.at(o.Primary)) == 0 {

@@ -6,6 +6,7 @@ import (
 	"math"
 	"strconv"
 
+	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
@@ -55,10 +56,13 @@ type Remnant struct {
 	Entries func(visit func(seglog.Record) error) error
 	Kept    func(visit func(message.View) error) error
 
+	bug inject.Switch
+
 	// Scan sets the rest.
 	Changes  map[string]int      // the other lost changes, by kind
 	start    int64               // the position of the first entry
 	outcomes map[int64]string    // the kinds that commands give to messages, by position
+	halves   map[int64]bool      // the queue offsets of the inherited half messages that the entries decide
 	copies   map[messageID]int64 // the position of the newest copy of each message that has one
 }
 
@@ -138,17 +142,13 @@ func (r *Remnant) messages(visit func(v message.View, copied bool) error) (err e
 // Scan reads the whole remnant, and must succeed before Each is called.
 func (r *Remnant) Scan() error {
 	r.Changes, r.start, r.outcomes, r.copies = map[string]int{}, math.MaxInt64, map[int64]string{}, map[messageID]int64{}
-	note := func(pos int64, kind, change string) {
-		if r.outcomes[pos] = kind; pos < r.Fork.Pos { // the promoted site has the message
-			r.Changes[change]++
-		}
-	}
+	r.halves = map[int64]bool{}
 	err := r.batches(func(b *entry.Batch) error {
 		return b.Commands(func(k entry.Kind, body []byte) error {
 			if name := otherChanges[k]; name != "" {
 				r.Changes[name]++
 			}
-			return decodeOutcomes(k, body, note)
+			return r.decodeOutcomes(k, body)
 		})
 	})
 	if err != nil {
@@ -162,7 +162,12 @@ func (r *Remnant) Scan() error {
 	})
 }
 
-func decodeOutcomes(k entry.Kind, body []byte, note func(pos int64, kind, change string)) error {
+func (r *Remnant) decodeOutcomes(k entry.Kind, body []byte) error {
+	note := func(pos int64, kind, change string) {
+		if r.outcomes[pos] = kind; pos < r.Fork.Pos { // the promoted site has the message
+			r.Changes[change]++
+		}
+	}
 	switch k {
 	case entry.KindTimerCancel:
 		c, _, err := entry.DecodeTimerCancel(body)
@@ -173,6 +178,9 @@ func decodeOutcomes(k entry.Kind, body []byte, note func(pos int64, kind, change
 			kind := KindWithdrawn
 			if e.Decision == entry.TxnCommit {
 				kind = KindCommitted
+			}
+			if e.Position < r.Fork.Pos {
+				r.halves[e.Offset] = true
 			}
 			note(e.Position, kind, "transaction decisions")
 			return nil
@@ -200,7 +208,7 @@ func (r *Remnant) Each(f func(*LostMessage) error) error {
 		} else if copied {
 			return nil
 		}
-		if copied && (!r.Trimmed || r.predatesFork(v) || topicOf(v) == "") {
+		if copied && (!r.Trimmed || r.predatesFork(v) || topicOf(v) == "" || r.bug.Is(inject.DiscardSurvivors)) {
 			return nil // the promoted site has the original, and makes the copy again
 		}
 		m := r.describe(v, newest)
@@ -213,12 +221,12 @@ func (r *Remnant) Each(f func(*LostMessage) error) error {
 
 // predatesFork reports whether a copy names an original that the promoted site has inherited.
 func (r *Remnant) predatesFork(v message.View) bool {
+	if !isRetry(v) { // PreparedOffset is an offset in the queue of half messages, and not a position
+		return v.SysFlag()&message.FlagTxMask == message.FlagTxCommit && r.halves[v.PreparedOffset()]
+	}
 	// A message ID that a client has generated can look like an offset ID, but names another host.
 	host, pos, err := message.ParseOffsetID(string(message.Property(v.Properties(), message.PropOriginMsgID)))
-	if err == nil && isRetry(v) && host == v.StoreHost() {
-		return pos < r.Fork.Pos
-	}
-	return v.SysFlag()&message.FlagTxMask == message.FlagTxCommit && 0 < v.PreparedOffset() && v.PreparedOffset() < r.Fork.Pos
+	return err == nil && host == v.StoreHost() && pos < r.Fork.Pos
 }
 
 // describe returns the lost message that v is, or is a copy of. newest is the position of its last copy.

@@ -52,6 +52,16 @@ func testRemnantOutlivesRetention(t *testing.T) {
 			func(err *service.Error) { done <- err })
 		must(t, <-done)
 	}
+	half := func(key string) service.Result {
+		return send("payments", key, message.PropTranMsg, "true", message.PropProducerGroup, "pg")
+	}
+	commit := func(r service.Result) {
+		done := make(chan *service.Error, 1)
+		east.Transactions.End(&service.EndTxn{Client: service.NewClient(o.StoreHost, "remoting"), Group: "pg", Offset: r.QueueOffset,
+			Position: r.Position, Decision: service.TxnCommit}, func(err *service.Error) { done <- err })
+		must(t, <-done)
+	}
+	commit(half("inherited-commit"))
 	send("payments", "inherited")
 	inherited := send("orders", "inherited-failure")
 	fork := east.Shard().End()
@@ -60,6 +70,7 @@ func testRemnantOutlivesRetention(t *testing.T) {
 	deadLetter(inherited)
 	send("orders", "expired")
 	send("payments", "kept")
+	commit(half("committed"))
 	deadLetter(send("payments", "kept-and-failed"))
 	deadLetter(send("orders", "failed"))
 	send("orders", "scheduled", message.PropTimerDelaySec, "7200")
@@ -73,19 +84,16 @@ func testRemnantOutlivesRetention(t *testing.T) {
 	deadLetter(send("orders", "recent"))
 	east.Close()
 
-	a := &Agent{o: Options{Conf: &Config{Dir: dir, Nodes: []NodeConfig{{ID: 1}}}, Log: log},
-		self: Report{Standby: true, History: History{{Epoch: 1, Forced: true, Ends: map[string]shard.End{"broker-a": fork}}}}}
+	store := &Store{Conf: &Config{Dir: dir, Nodes: []NodeConfig{{ID: 1}}}, Disk: osDisk{}, Log: log}
+	a := &Agent{store: store, role: &Role{conf: store.Conf,
+		self: Report{Standby: true, History: History{{Epoch: 1, Forced: true, Ends: map[string]shard.End{"broker-a": fork}}}}}}
 	must(t, a.Configure("broker-a", &o))
 	if _, err := service.Open(t.Context(), o); !errors.Is(err, shard.ErrForked) {
 		t.Fatal(err)
 	}
-	tails, err := a.serveLost(lostRequest{})
+	tails, err := store.Tails()
 	must(t, err)
-	r := (&remoteTail{tail: tails.([]tail)[0]}).remnant(func(q lostRequest) ([]byte, error) {
-		chunk, err := a.serveLost(q)
-		b, _ := chunk.([]byte)
-		return b, err
-	}, fork, func(err error) { t.Error(err) })
+	r := (&remoteTail{Tail: tails[0]}).remnant(store.ReadTail, fork, func(err error) { t.Error(err) })
 	must(t, r.Scan())
 	got := map[string]string{}
 	must(t, r.Each(func(m *LostMessage) error {
@@ -95,7 +103,8 @@ func testRemnantOutlivesRetention(t *testing.T) {
 		return nil
 	}))
 	want := map[string]string{"kept": "payments normal", "kept-and-failed": "payments normal", "failed": "orders normal",
-		"scheduled": "orders scheduled", "fired": "payments normal", "recalled": "orders withdrawn", "recent": "orders normal"}
+		"scheduled": "orders scheduled", "fired": "payments normal", "recalled": "orders withdrawn", "recent": "orders normal",
+		"committed": "payments committed"}
 	if !r.Trimmed || !maps.Equal(got, want) {
 		t.Errorf("trimmed: %v\ngot  %q\nwant %q", r.Trimmed, got, want)
 	}

@@ -1,19 +1,16 @@
 package site
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/contrailmq/contrail/broker/operations/admin"
-	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 )
 
-// statusRequest is the body of a request for a Report.
-type statusRequest struct {
+// StatusRequest is the body of a request for a Report.
+type StatusRequest struct {
 	Epoch   uint64 `json:"epoch"`   // the caller has the history up to this epoch
 	Confirm bool   `json:"confirm"` // see Group.Leads
 }
@@ -109,19 +106,3 @@ func (r *Report) accepts(o *Report, site string) error {
 
 // Time formats Unix milliseconds.
 func Time(millis int64) string { return time.UnixMilli(millis).Format("2006-01-02T15:04:05.000Z07:00") }
-
-// call sends a JSON request and decodes the response into out.
-func call(c *rpc.Client, code int32, in, out any, fields ...rpc.Field) error {
-	body, err := json.Marshal(in)
-	if err != nil {
-		return err
-	}
-	f, err := c.Do(code, fields, body)
-	if err != nil {
-		return err
-	}
-	if f.Code != 0 {
-		return &admin.BrokerError{Code: int(f.Code), Text: string(f.Remark)}
-	}
-	return json.Unmarshal(f.Body, out)
-}

@@ -17,6 +17,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/timer"
+	"github.com/contrailmq/contrail/broker/state/txn"
 )
 
 // Values of LostMessage.State.
@@ -103,8 +104,8 @@ func (r *Resender) find(m *LostMessage) (message.View, error) {
 	if m.Kind != KindNormal {
 		topics = append(topics, timer.WheelTopic, timer.ScheduleTopic)
 	}
-	if m.Kind == KindUndecided {
-		topics = append(topics, string(m.view.Topic()))
+	if m.Kind == KindUndecided || m.Kind == KindCommitted && m.inheritedBelow > 0 {
+		topics = append(topics, txn.HalfTopic)
 	}
 	same := func(v message.View) bool {
 		return string(v.Destination()) == m.Topic && bytes.Equal(v.Body(), m.view.Body())

@@ -6,13 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/format"
-	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/replica/backup"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/state/entry"
@@ -32,50 +29,69 @@ const (
 
 var errNoCheckpoint = errors.New("the source has no checkpoint yet")
 
-func (f *follower) setCopying(done, total int64) {
-	f.a.mu.Lock()
-	defer f.a.mu.Unlock()
-	f.problem, f.copying = "", fmt.Sprintf("copying the whole log, %s of %s", format.Bytes(done), format.Bytes(total))
+// A Source is another node's replica during one fetch. Its first four methods are those of a shard.BackupSource. They fail with
+// backup.ErrGone if retention has deleted the data, and with backup.ErrUnavailable if the node cannot be reached.
+type Source interface {
+	Inventory(ctx context.Context) (shard.Inventory, error)
+	Entries(ctx context.Context, first, last uint64) ([]byte, error)
+	Checkpoint(ctx context.Context, applied uint64, off int64, n int) ([]byte, error)
+	Letters(ctx context.Context, of shard.LetterFileInfo, off int64, n int) ([]byte, error)
+	// Copying passes the progress of a seed to Follower.Copying.
+	Copying(done, total int64)
+	// Retry waits after a seed has found the node unavailable, and may change to another that has the entries up to last. It returns
+	// false if the seed must give up; see Follower.CopyAwaited.
+	Retry(ctx context.Context, tries int, last uint64) bool
 }
 
-func (f *follower) seed(ctx context.Context, from *peer) error {
-	f.a.mu.Lock()
-	diverged := f.diverged
-	f.a.mu.Unlock()
-	if diverged != nil {
-		return diverged
+// Fetch returns the next entries as a portable segment. If the mirror lacks their predecessors, it makes a seed instead.
+func (s *Store) Fetch(ctx context.Context, x Fetch, from Source, clock func() time.Time) (segment []byte, seeded bool, err error) {
+	if x.First == 1 {
+		if err := s.seed(ctx, x, from, clock); !errors.Is(err, errNoCheckpoint) {
+			return nil, err == nil, err
+		}
 	}
-	inv, err := ask(ctx, f, from, func(k *admin.Replica) (backup.ReplicaInventory, error) { return k.State(ctx, 0) })
+	if segment, err = from.Entries(ctx, x.First, x.Last); !errors.Is(err, backup.ErrGone) {
+		return segment, false, err
+	}
+	err = s.seed(ctx, x, from, clock)
+	return nil, err == nil, err
+}
+
+func (s *Store) seed(ctx context.Context, x Fetch, from Source, clock func() time.Time) error {
+	if x.diverged != nil {
+		return x.diverged
+	}
+	inv, err := from.Inventory(ctx)
 	if err != nil {
 		return err
 	}
 	if inv.Checkpoint.Applied == 0 || len(inv.Runs) == 0 {
 		return errNoCheckpoint
 	}
-	c, disk := f.a.o.Conf, vfs.OS{}
-	dir, total := filepath.Join(c.Dir, seedDir, f.Name), inv.Runs[len(inv.Runs)-1].End-inv.Runs[0].Pos
+	c, disk := s.Conf, s.Disk
+	dir, total := filepath.Join(c.Dir, seedDir, x.Group), inv.Runs[len(inv.Runs)-1].End-inv.Runs[0].Pos
 	partial := filepath.Join(dir, seedPartial)
-	if err := errors.Join(os.RemoveAll(partial), disk.MkdirAll(dir)); err != nil {
+	if err := errors.Join(disk.RemoveAll(partial), disk.MkdirAll(dir)); err != nil {
 		return err
 	}
 	if _, free, err := disk.Usage(dir); err == nil && free < total+3*c.SegmentBytes {
 		return fmt.Errorf("a copy of the log needs %s and three segments, but %s has %s free", format.Bytes(total), c.Dir,
 			format.Bytes(free))
 	}
-	f.a.o.Log.Info("copying the whole log", "broker", f.Name, "from", from.addr, "bytes", total)
-	f.setCopying(0, total)
-	in, err := f.fetchState(ctx, from, &inv, dir)
+	s.Log.Info("copying the whole log", "broker", x.Group, "from", x.From.Addr, "bytes", total)
+	from.Copying(0, total)
+	in, err := s.fetchState(ctx, from, &inv, dir)
 	if err != nil {
 		return err
 	}
-	segment, err := f.entries(ctx, from, inv.Runs[0].First, inv.Applied)
+	segment, err := from.Entries(ctx, inv.Runs[0].First, inv.Applied)
 	if err == nil {
 		in.First, err = portable.Parse(segment)
 	}
 	if err != nil {
 		return err
 	}
-	now := time.Now() // segments are dated by their entries, so that they expire as at the primary
+	now := clock() // segments are dated by their entries, so that they expire as at the primary
 	in.Entries = func(ctx context.Context, add func(seglog.Record) error) error {
 		for {
 			got, err := portable.Read(bytes.NewReader(segment), func(r seglog.Record) error {
@@ -87,8 +103,8 @@ func (f *follower) seed(ctx context.Context, from *peer) error {
 			if err != nil || got.Last == inv.Applied {
 				return err
 			}
-			f.setCopying(got.End-in.First.Pos, total)
-			if segment, err = f.entriesFromAny(ctx, &from, got.Last+1, inv.Applied); err != nil {
+			from.Copying(got.End-in.First.Pos, total)
+			if segment, err = persistentEntries(ctx, from, got.Last+1, inv.Applied); err != nil {
 				return err
 			}
 		}
@@ -96,39 +112,26 @@ func (f *follower) seed(ctx context.Context, from *peer) error {
 	_, err = shard.Restore(ctx, shard.Options{FS: disk, Dir: partial, ID: c.Node, Mirror: true,
 		SegmentBytes: c.SegmentBytes, Now: func() time.Time { return now }}, in)
 	if err != nil {
-		return errors.Join(err, os.RemoveAll(partial))
+		return errors.Join(err, disk.RemoveAll(partial))
 	}
-	if err := errors.Join(os.Rename(partial, filepath.Join(dir, seedFinished)), disk.SyncDir(dir)); err != nil {
-		return err
-	}
-	f.a.mu.Lock()
-	defer f.a.mu.Unlock()
-	f.seeded = true
-	return nil
+	return errors.Join(disk.Rename(partial, filepath.Join(dir, seedFinished)), disk.SyncDir(dir))
 }
 
-// entriesFromAny is like entries, but waits out failures and changes the source, so that a long copy does not start over.
-func (f *follower) entriesFromAny(ctx context.Context, from **peer, first, last uint64) ([]byte, error) {
+// persistentEntries is like Source.Entries, but waits out failures, so that a long copy does not start over.
+func persistentEntries(ctx context.Context, from Source, first, last uint64) ([]byte, error) {
 	for tries := 0; ; tries++ {
-		segment, err := f.entries(ctx, *from, first, last)
-		f.a.mu.Lock()
-		// A promotion must not wait for this copy, nor miss the finished copies that are opened after it.
-		awaited := f.a.state.Held || tries > 2 && slices.ContainsFunc(f.a.followers, func(o *follower) bool { return o.seeded })
-		f.a.mu.Unlock()
-		if !errors.Is(err, backup.ErrUnavailable) || awaited || !sleep(ctx, retryPause) {
+		segment, err := from.Entries(ctx, first, last)
+		if !errors.Is(err, backup.ErrUnavailable) || !from.Retry(ctx, tries, last) {
 			return segment, err
-		}
-		if other, end := f.source(); other != nil && end >= last {
-			*from = other
 		}
 	}
 }
 
 // fetchState fetches a checkpoint, and downloads into dir the dead-letter files that an earlier attempt has not.
-func (f *follower) fetchState(ctx context.Context, from *peer, inv *backup.ReplicaInventory, dir string) (in shard.RestoreInput, err error) {
-	whole := func(size int64, read func(k *admin.Replica, off int64, n int) ([]byte, error)) (all []byte, _ error) {
+func (s *Store) fetchState(ctx context.Context, from Source, inv *shard.Inventory, dir string) (in shard.RestoreInput, err error) {
+	whole := func(size int64, read func(off int64, n int) ([]byte, error)) (all []byte, _ error) {
 		for off := int64(0); off < size; off += chunkBytes {
-			b, err := ask(ctx, f, from, func(k *admin.Replica) ([]byte, error) { return read(k, off, int(min(chunkBytes, size-off))) })
+			b, err := read(off, int(min(chunkBytes, size-off)))
 			if err != nil {
 				return nil, err
 			}
@@ -136,17 +139,17 @@ func (f *follower) fetchState(ctx context.Context, from *peer, inv *backup.Repli
 		}
 		return all, nil
 	}
-	in.Checkpoint, err = whole(inv.Checkpoint.Bytes, func(k *admin.Replica, off int64, n int) ([]byte, error) {
-		return k.Checkpoint(ctx, inv.Checkpoint.Applied, off, n)
+	in.Checkpoint, err = whole(inv.Checkpoint.Bytes, func(off int64, n int) ([]byte, error) {
+		return from.Checkpoint(ctx, inv.Checkpoint.Applied, off, n)
 	})
 	for _, l := range inv.Letters {
 		name := filepath.Join(dir, fmt.Sprintf("%d-%08x", l.Segment, l.Sum))
 		in.Letters = append(in.Letters, name)
-		if _, missing := os.Stat(name); err == nil && missing != nil {
+		if _, missing := s.Disk.Size(name); err == nil && missing != nil {
 			var b []byte
-			b, err = whole(l.Bytes, func(k *admin.Replica, off int64, n int) ([]byte, error) { return k.Letters(ctx, l, off, n) })
+			b, err = whole(l.Bytes, func(off int64, n int) ([]byte, error) { return from.Letters(ctx, l, off, n) })
 			if err == nil {
-				err = vfs.WriteFileAtomic(vfs.OS{}, name, b)
+				err = vfs.WriteFileAtomic(s.Disk, name, b)
 			}
 		}
 	}
@@ -154,16 +157,16 @@ func (f *follower) fetchState(ctx context.Context, from *peer, inv *backup.Repli
 }
 
 // installSeed replaces the log in logDir with a finished seed, if there is one, and deletes an unfinished one.
-func (a *Agent) installSeed(group, logDir string) error {
-	dir := filepath.Join(a.o.Conf.Dir, seedDir, group)
+func (s *Store) installSeed(group, logDir string) error {
+	dir := filepath.Join(s.Conf.Dir, seedDir, group)
 	finished := filepath.Join(dir, seedFinished)
-	if _, err := os.Stat(finished); err == nil {
-		if err := os.Rename(logDir, logDir+discardedSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if _, err := s.Disk.Size(finished); err == nil {
+		if err := s.Disk.Rename(logDir, logDir+discardedSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
-		if err := os.Rename(finished, logDir); err != nil {
+		if err := s.Disk.Rename(finished, logDir); err != nil {
 			return err
 		}
 	}
-	return os.RemoveAll(dir)
+	return s.Disk.RemoveAll(dir)
 }

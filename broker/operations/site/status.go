@@ -2,59 +2,44 @@ package site
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 )
 
-const confirmTimeout = time.Second
-
-func (a *Agent) report(q statusRequest) *Report {
-	r, replicas := a.self, a.o.Replicas()
-	r.Groups = make([]Group, len(replicas))
-	ctx, cancel := context.WithTimeout(context.Background(), confirmTimeout)
-	defer cancel()
-	var wg sync.WaitGroup
-	for i, s := range replicas {
-		wg.Go(func() {
-			confirmed := q.Confirm && s.Leads() && s.Barrier(ctx) == nil
-			r.Groups[i] = Group{Name: s.Name, Frozen: s.Frozen(), End: s.End(), Leads: confirmed && s.Leads()}
-		})
+// Report returns the node's response to a poll. groups describes its replicas, the meta group first, and Report completes it.
+func (r *Role) Report(q StatusRequest, groups []Group, now time.Time) *Report {
+	own := r.self
+	if q.Epoch >= own.Epoch {
+		own.History = nil
 	}
-	wg.Wait()
-	if q.Epoch >= r.Epoch {
-		r.History = nil
+	own.Groups, own.Now, own.Origin, own.Promised, own.Held = groups, now.UnixMilli(), r.state.Origin, r.state.Promised, r.state.Held
+	for i, f := range r.followers {
+		g := &own.Groups[i]
+		g.CompleteUntil, g.Problem, g.Copying = f.complete(g.End), f.problem, f.copying
 	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	r.Now, r.Origin, r.Promised, r.Held = time.Now().UnixMilli(), a.state.Origin, a.state.Promised, a.state.Held
-	for i, f := range a.followers {
-		g := &r.Groups[i]
-		g.CompleteUntil, g.Problem, g.Copying = f.completeLocked(g.End), f.problem, f.copying
-	}
-	if r.Standby {
-		r.Problem = a.peerProblemLocked(&r)
-		for _, name := range a.state.Groups {
-			if r.Group(name).Name == "" {
-				r.Groups = append(r.Groups, Group{Name: name, Problem: "not copied; add it to replication.nodes at site " + r.Site})
+	if own.Standby {
+		own.Problem = r.peerProblem()
+		for _, name := range r.state.Groups {
+			if own.Group(name).Name == "" {
+				own.Groups = append(own.Groups, Group{Name: name, Problem: "not copied; add it to replication.nodes at site " + own.Site})
 			}
 		}
 	}
-	return &r
+	return &own
 }
 
-// peerProblemLocked returns why the other site is of no use to this node, or "".
-func (a *Agent) peerProblemLocked(own *Report) string {
+// peerProblem returns why the other site is of no use to this node, or "".
+func (r *Role) peerProblem() string {
+	own := &r.self
 	problem := "site.peerNodes is empty"
-	for _, p := range a.peers {
+	for _, p := range r.peers {
 		switch {
 		case !p.remote:
 		case p.err != nil:
-			problem = fmt.Sprintf("no node of site %s can be used; %s: %v", own.Peer, p.addr, p.err)
+			problem = fmt.Sprintf("no node of site %s can be used; %s: %v", own.Peer, p.Addr, p.err)
 		case p.report.Epoch != own.Epoch:
 			problem = fmt.Sprintf("site %s has not learned of the last promotion; check its site.peerNodes", own.Peer)
 		case p.report.Standby == own.Standby:
@@ -66,23 +51,17 @@ func (a *Agent) peerProblemLocked(own *Report) string {
 	return problem
 }
 
-// Status returns the state of the standby site as far as this node knows it, or nil if there is none.
-func (a *Agent) Status() *inspect.Site {
-	if a == nil || !a.Standby() && a.self.Peer == "" {
-		return nil
-	}
-	now := time.Now()
-	s := &inspect.Site{Name: a.self.Site, Peer: a.self.Peer, Standby: a.Standby(), LagMillis: now.Sub(a.opened).Milliseconds()}
-	if !a.started.Load() {
+// status implements Agent.Status. groups is as for Report, or nil if the replicas are not open yet.
+func (r *Role) status(groups []Group, now time.Time) *inspect.Site {
+	s := &inspect.Site{Name: r.self.Site, Peer: r.self.Peer, Standby: r.Standby(), LagMillis: now.Sub(r.opened).Milliseconds()}
+	if groups == nil {
 		return s
 	}
-	own := a.report(statusRequest{})
+	own := r.Report(StatusRequest{}, groups, now)
 	s.Switching = slices.ContainsFunc(own.Groups, func(g Group) bool { return g.Frozen })
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	s.Problem = a.peerProblemLocked(own)
-	all := slices.DeleteFunc(append([]*peer{{report: own, at: now}}, a.peers...),
-		func(p *peer) bool { return p.report == nil || p.report.Epoch != own.Epoch })
+	s.Problem = r.peerProblem()
+	all := slices.DeleteFunc(append([]*Peer{{report: own, at: now}}, r.peers...),
+		func(p *Peer) bool { return p.report == nil || p.report.Epoch != own.Epoch })
 	var lags []int64
 	majority := 1
 	for _, p := range all {
@@ -105,13 +84,8 @@ func (a *Agent) Status() *inspect.Site {
 	return s
 }
 
-// Confirmed reports whether a standby's copy of the meta group has been up to date at some time in this epoch.
-func (a *Agent) Confirmed() bool {
-	if !a.Standby() || !a.started.Load() {
-		return false
-	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	meta := a.followers[0]
-	return meta.reached.At > 0 && meta.End().Index >= meta.reached.Index
+// confirmed implements Agent.Confirmed for a standby that has started.
+func (r *Role) confirmed() bool {
+	meta := r.followers[0]
+	return meta.reached.At > 0 && meta.log.End().Index >= meta.reached.Index
 }

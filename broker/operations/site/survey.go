@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/contrailmq/contrail/broker/operations/admin"
-	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 )
 
@@ -92,22 +90,20 @@ type Survey struct {
 	History       History `json:"promotions"`
 	Nodes         Nodes   `json:"nodes"`
 
+	net   Network
 	first *Report
 }
 
-func status(addr string) (*Report, error) {
-	k, r := admin.BrokerAt(addr, pollTimeout), &Report{}
-	defer k.Close()
-	return r, call(&k, wire.SiteStatus, statusRequest{Confirm: true}, r)
-}
-
 // TakeSurvey asks every node of both sites, which it finds through the node at addr.
-func TakeSurvey(addr string) (*Survey, error) {
-	first, err := status(addr)
+func TakeSurvey(addr string) (*Survey, error) { return SurveyOver(brokerPorts{}, addr) }
+
+// SurveyOver is TakeSurvey on another network, which the survey's Operator and Loss use too.
+func SurveyOver(net Network, addr string) (*Survey, error) {
+	first, err := net.Status(addr)
 	if err != nil {
 		return nil, fmt.Errorf("--broker %s: %w", addr, err)
 	}
-	s := &Survey{first: first, History: History{}, Primary: first.Site, Standby: first.Peer}
+	s := &Survey{net: net, first: first, History: History{}, Primary: first.Site, Standby: first.Peer}
 	if first.Standby {
 		s.Primary, s.Standby = s.Standby, s.Primary
 	}
@@ -123,8 +119,8 @@ func TakeSurvey(addr string) (*Survey, error) {
 
 // refresh asks some of the nodes again.
 func (s *Survey) refresh(nodes Nodes) {
-	each(nodes, func(n *Node) {
-		r, err := status(n.Addr)
+	s.net.Each(nodes, func(n *Node) {
+		r, err := s.net.Status(n.Addr)
 		if err == nil {
 			err = s.first.accepts(r, n.Site)
 		}
@@ -132,6 +128,11 @@ func (s *Survey) refresh(nodes Nodes) {
 			n.Report, n.Error = nil, err.Error()
 		}
 	})
+	s.summarize()
+}
+
+// summarize derives the state of the sites from the nodes' reports.
+func (s *Survey) summarize() {
 	for _, n := range s.responding() {
 		if n.Epoch > s.Epoch() {
 			s.History = n.History
@@ -146,7 +147,7 @@ func (s *Survey) refresh(nodes Nodes) {
 	if s.LagMillis = 0; s.CompleteUntil > 0 {
 		s.LagMillis = max(0, standby[0].Now-s.CompleteUntil)
 	}
-	s.Switching = len(s.frozen())+len(standby.where(func(n *Node) bool { return n.Held })) > 0
+	s.Switching = len(s.frozen())+len(s.held()) > 0
 }
 
 // Epoch returns the newest epoch that any node has reported.

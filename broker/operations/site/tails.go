@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -25,9 +24,9 @@ func lostDir(dataDir string, epoch uint64) string {
 	return filepath.Join(dataDir, lostDirName, strconv.FormatUint(epoch, 10))
 }
 
-// A tail is a file with the entries that a replica had beyond a promotion, as a portable segment. A replica that had none
+// A Tail is a file with the entries that a replica had beyond a promotion, as a portable segment. A replica that had none
 // leaves an empty tail, which tells it from a replica that has lost its disk.
-type tail struct {
+type Tail struct {
 	Epoch uint64 `json:"epoch"`
 	Group string `json:"brokerGroup"`
 	Term  uint64 `json:"term"` // of the last entry
@@ -35,47 +34,45 @@ type tail struct {
 	Last  uint64 `json:"last"`
 	// Kept lists the copies of the replica's files of long-kept messages and dead letters, in the order of the log. There are
 	// none unless retention had deleted entries beyond the promotion.
-	Kept []keptFile `json:"kept,omitempty"`
+	Kept []KeptFile `json:"kept,omitempty"`
 }
 
-type keptFile struct {
+// A KeptFile is a file of a Tail.
+type KeptFile struct {
 	Name  string `json:"name"`
 	Bytes int64  `json:"bytes"`
 }
 
 // keptDir returns the directory of the files in Kept.
-func (t *tail) keptDir(dataDir string) string {
+func (t *Tail) keptDir(dataDir string) string {
 	return strings.TrimSuffix(t.path(dataDir), ".entries") + ".kept"
 }
 
 const tailName = "%d-%d-%d.entries"
 
-func (t *tail) path(dataDir string) string {
+func (t *Tail) path(dataDir string) string {
 	return filepath.Join(lostDir(dataDir, t.Epoch), t.Group, fmt.Sprintf(tailName, t.Term, t.First, t.Last))
 }
 
 // compare orders tails as raft orders logs. Of a majority's logs, the greatest has every committed entry.
-func (t *tail) compare(o *tail) int {
+func (t *Tail) compare(o *Tail) int {
 	return cmp.Or(cmp.Compare(t.Term, o.Term), cmp.Compare(t.Last, o.Last), cmp.Compare(o.First, t.First))
 }
 
 // setAside implements shard.Epoch.SetAside.
-func (a *Agent) setAside(group string, r shard.Remainder) (err error) {
-	if a.restored {
-		return nil
-	}
-	log, disk := r.Log, vfs.OS{}
-	t := tail{Group: group, First: r.First, Last: log.LastIndex()}
+func (s *Store) setAside(h History, group string, r shard.Remainder) (err error) {
+	log, disk := r.Log, s.Disk
+	t := Tail{Group: group, First: r.First, Last: log.LastIndex()}
 	if t.Term, err = log.Term(t.Last); err != nil {
 		return err
 	}
-	t.Epoch = a.self.History.fork(group, t.Term).Epoch
-	name := t.path(a.o.Conf.Dir)
+	t.Epoch = h.fork(group, t.Term).Epoch
+	name := t.path(s.Conf.Dir)
 	if err := disk.MkdirAll(filepath.Dir(name)); err != nil {
 		return err
 	}
 	for _, from := range r.Kept { // before the tail, whose presence says that they are complete
-		if err := copyFile(r.FS, from, t.keptDir(a.o.Conf.Dir)); err != nil {
+		if err := s.copyFile(r.FS, from, t.keptDir(s.Conf.Dir)); err != nil {
 			return err
 		}
 	}
@@ -86,80 +83,80 @@ func (a *Agent) setAside(group string, r shard.Remainder) (err error) {
 	if err != nil {
 		return err
 	}
-	f, err := os.OpenFile(name+".tmp", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
+	if err := disk.Save(name+".tmp", func(w io.Writer) error { return portable.Write(w, log, segment) }); err != nil {
 		return err
 	}
-	w := bufio.NewWriterSize(f, chunkBytes)
-	if err := errors.Join(portable.Write(w, log, segment), w.Flush(), f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	a.o.Log.Warn("saved the entries that the promoted site does not have (contrail site lost)", "broker", group, "file", name)
-	return errors.Join(os.Rename(f.Name(), name), disk.SyncDir(filepath.Dir(name)))
+	s.Log.Warn("saved the entries that the promoted site does not have (contrail site lost)", "broker", group, "file", name)
+	return errors.Join(disk.Rename(name+".tmp", name), disk.SyncDir(filepath.Dir(name)))
 }
 
 // copyFile durably copies a file, which may be in tiered storage, into a local directory.
-func copyFile(source vfs.FS, name, dir string) error {
+func (s *Store) copyFile(source vfs.FS, name, dir string) error {
 	from, err := source.OpenRead(name)
 	if err != nil {
 		return err
 	}
 	defer from.Close()
 	size, err := from.Size()
-	if err = errors.Join(err, vfs.OS{}.MkdirAll(dir)); err != nil {
+	if err = errors.Join(err, s.Disk.MkdirAll(dir)); err != nil {
 		return err
 	}
-	to, err := os.OpenFile(filepath.Join(dir, filepath.Base(name)), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
+	err = s.Disk.Save(filepath.Join(dir, filepath.Base(name)), func(w io.Writer) error {
+		_, err := io.Copy(w, bufio.NewReaderSize(io.NewSectionReader(from, 0, size), int(min(size, chunkBytes))))
 		return err
-	}
-	_, err = io.Copy(to, bufio.NewReaderSize(io.NewSectionReader(from, 0, size), chunkBytes))
-	return errors.Join(err, to.Sync(), to.Close(), vfs.OS{}.SyncDir(dir))
+	})
+	return errors.Join(err, s.Disk.SyncDir(dir))
 }
 
-// lostRequest asks for the list of a node's tails or, with Tail, for the bytes of one from Offset on. With Kept too, it asks for the
+// LostRequest asks for the list of a node's tails or, with Tail, for the bytes of one from Offset on. With Kept too, it asks for the
 // bytes of that file.
-type lostRequest struct {
-	Tail   *tail  `json:"tail,omitempty"`
+type LostRequest struct {
+	Tail   *Tail  `json:"tail,omitempty"`
 	Kept   string `json:"kept,omitempty"`
 	Offset int64  `json:"offset,omitempty"`
 }
 
-func (a *Agent) serveLost(q lostRequest) (any, error) {
-	names, _ := fs.Glob(os.DirFS(a.o.Conf.Dir), lostDirName+"/*/*/*.entries")
-	var all []tail
-	for _, name := range names {
+// Tails lists the node's tails.
+func (s *Store) Tails() (all []Tail, _ error) {
+	for _, name := range s.Disk.Glob(s.Conf.Dir, lostDirName+"/*/*/*.entries") {
 		parts := strings.Split(name, "/")
-		t := tail{Group: parts[2]}
+		t := Tail{Group: parts[2]}
 		t.Epoch, _ = strconv.ParseUint(parts[1], 10, 64)
 		if _, err := fmt.Sscanf(parts[3], tailName, &t.Term, &t.First, &t.Last); err != nil {
 			continue
 		}
-		files, err := os.ReadDir(t.keptDir(a.o.Conf.Dir))
+		dir := t.keptDir(s.Conf.Dir)
+		files, err := s.Disk.List(dir)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
 		for _, file := range files {
-			info, err := file.Info()
+			size, err := s.Disk.Size(filepath.Join(dir, file))
 			if err != nil {
 				return nil, err
 			}
-			t.Kept = append(t.Kept, keptFile{file.Name(), info.Size()})
+			t.Kept = append(t.Kept, KeptFile{file, size})
 		}
 		all = append(all, t)
 	}
-	if q.Tail == nil {
-		return all, nil
+	return all, nil
+}
+
+// ReadTail returns the chunk that q names. It is empty at the end of the file.
+func (s *Store) ReadTail(q LostRequest) ([]byte, error) {
+	all, err := s.Tails()
+	if err != nil {
+		return nil, err
 	}
-	i := slices.IndexFunc(all, func(t tail) bool { return t.Epoch == q.Tail.Epoch && t.Group == q.Tail.Group && t.compare(q.Tail) == 0 })
-	if i < 0 || q.Kept != "" && !slices.ContainsFunc(all[i].Kept, func(k keptFile) bool { return k.Name == q.Kept }) {
+	i := slices.IndexFunc(all, func(t Tail) bool { return t.Epoch == q.Tail.Epoch && t.Group == q.Tail.Group && t.compare(q.Tail) == 0 })
+	if i < 0 || q.Kept != "" && !slices.ContainsFunc(all[i].Kept, func(k KeptFile) bool { return k.Name == q.Kept }) {
 		return nil, fs.ErrNotExist
 	}
-	name := all[i].path(a.o.Conf.Dir)
+	name := all[i].path(s.Conf.Dir)
 	if q.Kept != "" {
-		name = filepath.Join(all[i].keptDir(a.o.Conf.Dir), q.Kept)
+		name = filepath.Join(all[i].keptDir(s.Conf.Dir), q.Kept)
 	}
-	f, err := os.Open(name)
+	f, err := s.Disk.OpenRead(name)
 	if err != nil {
 		return nil, err
 	}
