@@ -98,6 +98,22 @@ const (
 	WrongClocks
 	DamagedFiles
 
+	ForcedPromotions
+	PlannedSwitches
+	PromotedBack // promotions and switches after the first of a run
+	Interrupted  // switches and promotions whose command was killed
+	SwitchesCanceled
+	LogsDiscarded // by a returning primary
+	LogsCopied
+	Listed         // lost messages in a complete list
+	ListedWithGaps // lost messages in a list that says that it is incomplete
+	LostExpired    // lost messages of which retention had deleted every copy
+	MovedBack      // pulls whose offset was not accepted
+	CommitsIgnored
+	UnknownGroups // decisions about a group of which a promoted site had no offset
+	Remembered    // consumers added to fork.Known
+	WentBack      // consumers that returned to the old primary during a split
+
 	covers // number of counters
 )
 
@@ -116,6 +132,8 @@ var coverNames = [covers]string{
 	"priority-popped", "priority-barred", "priority-grown",
 	"lite-acked", "lite-popped", "lite-expired",
 	"expiries", "kept-longer", "deduplicated", "possibly-repeated", "overtook", "wrong-clocks", "damaged-files",
+	"forced-promotions", "planned-switches", "promoted-back", "interrupted", "switches-canceled", "logs-discarded", "logs-copied",
+	"listed", "listed-with-gaps", "lost-expired", "moved-back", "commits-ignored", "unknown-groups", "remembered", "went-back",
 }
 
 // Coverage counts the events of interest in one or more runs.
@@ -131,7 +149,9 @@ func (c *Coverage) Add(o Coverage) {
 func (c Coverage) String() string {
 	var b strings.Builder
 	for i, n := range c {
-		fmt.Fprintf(&b, " %s %d", coverNames[i], n)
+		if n > 0 {
+			fmt.Fprintf(&b, " %s %d", coverNames[i], n)
+		}
 	}
 	return strings.TrimSpace(b.String())
 }

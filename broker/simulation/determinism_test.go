@@ -4,8 +4,15 @@ import "testing"
 
 // Two runs with the same seed are identical, down to each disk operation. Failures could not be reproduced otherwise.
 func TestRunsAreDeterministic(t *testing.T) {
+	var configs []Config
 	for seed := range uint64(min(1+seedCount()/50, 20)) {
-		c := Config{Seed: seed + 1, History: true, Disk: true}
+		configs = append(configs, Config{Seed: seed + 1})
+		if seed%3 == 0 {
+			configs = append(configs, Config{Seed: seed + 1, Focus: FocusSites})
+		}
+	}
+	for _, c := range configs {
+		c.History, c.Disk = true, true
 		a, b := Run(c), Run(c)
 		if len(a.History) < 100 {
 			t.Fatalf("seed %d: a history of %d lines", c.Seed, len(a.History))

@@ -1,5 +1,5 @@
 // Package simulation runs the three replicas of a broker group, with the real log, raft and shard
-// code, on simulated disks, networks and clocks. A run uses one goroutine and one seed, and the
+// code, on simulated disks, networks and clocks. A run uses one thread of control and one seed, and the
 // same seed reproduces it exactly.
 //
 // A run's state is called the world. It advances by events in simulated time, such as a tick, a
@@ -12,6 +12,9 @@
 // Every run checks that acknowledged messages survive, that no message is invented or duplicated without a
 // retry, that offsets are dense and ordered, that offset commits are linearizable, that each term has one
 // leader, and that service resumes after the faults end. See DESIGN.md for the rest.
+//
+// With FocusSites, a run instead has two sites, which exchange their roles through the real code of package site. It checks that
+// each acknowledged message reaches every group or is listed as lost.
 //
 // Raft draws its election timeouts from crypto/rand.Reader, which Run replaces. A process can
 // therefore execute only one run at a time.

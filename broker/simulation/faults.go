@@ -106,6 +106,7 @@ const (
 	FocusKeep
 	FocusDedup
 	FocusKeys
+	FocusSites // two sites; see sites.go
 )
 
 func (w *world) restart(m *member, after int64) {

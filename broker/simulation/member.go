@@ -39,6 +39,9 @@ type member struct {
 	gone         bool // it has been shut down permanently
 	damaged      bool // synced data on its disk has been corrupted or destroyed
 
+	node      *node  // nil unless the run has two sites
+	siteEpoch uint64 // replicas of different epochs exchange no messages
+
 	journal      memberJournal
 	disks        diskFaults
 	slow         bool // syncs are slow
@@ -153,7 +156,7 @@ func (m *member) start() {
 	m.outbox, m.peerMessages, m.waiting = nil, nil, nil
 	m.openJournal()
 	awaitsCatchUp := m.catchesUp()
-	s, err := shard.OpenStepped(m.options())
+	s, err := m.open()
 	if err != nil {
 		m.startFailed(err)
 		return
@@ -180,6 +183,13 @@ func (m *member) start() {
 	m.turn()
 }
 
+func (m *member) open() (shard.Stepper, error) {
+	if m.node != nil {
+		return m.node.open()
+	}
+	return shard.OpenStepped(m.options())
+}
+
 // catchesUp reports whether the disk holds the repair file of an unfinished repair.
 func (m *member) catchesUp() bool { return slices.Contains(m.disk.Names("log"), "log/repair") }
 
@@ -187,7 +197,7 @@ func (m *member) catchesUp() bool { return slices.Contains(m.disk.Names("log"), 
 // replica is started again later.
 func (m *member) startFailed(err error) {
 	m.w.logf("member %d does not start: %v", m.id+1, err)
-	if !errors.Is(err, errDisk) && !errors.Is(err, vfs.ErrNoSpace) {
+	if !errors.Is(err, errDisk) && !errors.Is(err, vfs.ErrNoSpace) && !errors.Is(err, errYields) {
 		m.w.violate("member %d does not start: %v", m.id+1, err)
 	}
 	m.up = true
@@ -239,7 +249,7 @@ func (m *member) turn() {
 	if !m.up {
 		return
 	}
-	if m.w.dedup != nil {
+	if m.w.dedup != nil || m.node != nil {
 		m.shard.CheckSends()
 	}
 	m.shard.Turn()
@@ -383,7 +393,9 @@ func (m *member) crash(power bool) {
 		m.w.logf("member %d: killed", m.id+1)
 		m.disk = m.disk.Kill()
 	}
-	m.w.lost(m)
+	if m.w.lost(m); m.node != nil {
+		m.node.stopped()
+	}
 }
 
 func (m *member) resume() {

@@ -98,11 +98,11 @@ func (n *network) carry(from, to int, arrive func(*member)) {
 	if n.w.chance(n.twice) {
 		times = 2
 	}
-	incarnation := n.w.members[to].incarnation
+	incarnation, siteEpoch := n.w.members[to].incarnation, n.w.members[from].siteEpoch
 	for range times {
 		n.w.after(n.w.between(50, n.delay), func() {
 			t := n.w.members[to]
-			if n.cut[from][to] || t.incarnation != incarnation && !n.w.conf.NoVet {
+			if n.cut[from][to] || t.siteEpoch != siteEpoch || t.incarnation != incarnation && !n.w.conf.NoVet {
 				return
 			}
 			t.do(func() { arrive(t); t.turn() })

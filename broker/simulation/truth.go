@@ -69,7 +69,10 @@ func (w *world) observe(m *member) {
 	if s := m.shard.Status(); s.Leads {
 		w.led(m, s.Term)
 	}
-	w.checkRunning(m)
+	if w.checkRunning(m); m.node != nil {
+		m.node.s.ledger.read(m.node)
+		return
+	}
 	m.disks.watched = true
 	defer func() { m.disks.watched = false }()
 	for m.read < m.shard.Committed() || w.conf.Bug.Is(inject.ReadPastCommit) {

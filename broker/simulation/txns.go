@@ -244,7 +244,7 @@ func (t *txns) end(m *member, wish txn.EndRequest, h *half) {
 		b.Proposal = m.shard.RejectEnd(&wish, txnSettings.TimeoutMillis)
 	} else {
 		b.Proposal = m.shard.EndProposal(&wish, "", txnSettings.TimeoutMillis)
-		if wish.Decision != entry.TxnRollback && !t.putEnded(m, b, &open, wish.Decision) {
+		if wish.Decision != entry.TxnRollback && !m.putEnded(b, &open, wish.Decision) {
 			return
 		}
 	}
@@ -258,14 +258,14 @@ func (t *txns) end(m *member, wish txn.EndRequest, h *half) {
 
 // putEnded appends the message that results from ending a transaction. It returns false if the half
 // message is unreadable or its topic is missing.
-func (t *txns) putEnded(m *member, b *shard.Batch, open *txn.Half, d entry.TxnDecision) bool {
+func (m *member) putEnded(b *shard.Batch, open *txn.Half, d entry.TxnDecision) bool {
 	v, err := m.shard.HalfMessage(open)
 	if err != nil {
 		return false
 	}
 	draft, err := txn.FinalMessage(v, d)
 	if err != nil {
-		t.w.violate("%s: %v", m, err)
+		m.w.violate("%s: %v", m, err)
 		return false
 	}
 	to := m.shard.Index().Lookup(string(draft.Topic))

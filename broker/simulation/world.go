@@ -80,7 +80,8 @@ type world struct {
 	deletions  deletions
 	machines   []machine
 	dedup      *deduplication
-	newestTerm uint64 // that has had a leader
+	processes  []func() // each stops one
+	newestTerm uint64   // that has had a leader
 
 	reorganizes bool // this run replaces replicas
 	replacing   *replacement
@@ -199,12 +200,19 @@ func Run(c Config) (result Result) {
 		c.Faults = time.Duration(w.between(5*second, 15*second)) * time.Microsecond
 	}
 	defer func() {
+		for _, stop := range w.processes {
+			stop()
+		}
 		crand.Reader = before
 		if p := recover(); p != nil {
 			w.violate("panic: %v\n%s", p, debug.Stack())
 			result = w.result
 		}
 	}()
+	if c.Focus == FocusSites {
+		w.runSites()
+		return w.result
+	}
 	if c.Focus == FocusSnapshots || c.Focus == FocusSaves || c.Focus == FocusLetters {
 		c.Faults = 25 * time.Second
 	}
