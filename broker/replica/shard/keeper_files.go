@@ -99,7 +99,9 @@ func (s *keeper) load(first uint64) error {
 		name, ok := parseKept(strings.TrimSuffix(base, ".tmp"))
 		switch {
 		case ok && strings.HasSuffix(base, ".tmp"):
-			err = errors.Join(err, s.opts.FS.Remove(s.path(base)))
+			if failed := s.opts.FS.Remove(s.path(base)); !errors.Is(failed, fs.ErrNotExist) { // rebuilding a sidecar has reused it
+				err = errors.Join(err, failed)
+			}
 			continue
 		case !ok || seen[name]:
 			continue
