@@ -126,8 +126,8 @@ var injections = []injection{
 		focused(FocusLite, bug(inject.ExpireByClock))},
 	{"next lite offsets reused from a previous term", 100,
 		focused(FocusLite, bug(inject.KeepLiteOffsets))},
-	{"a group's first pull vouches for all of its consumers", 30, focused(FocusSites, bug(inject.FirstPullVouches))},
-	{"a returning primary discards long-kept messages and copies", 30, focused(FocusSites, bug(inject.DiscardSurvivors))},
+	{"a group's first pull vouches for all of its consumers", 10, focused(FocusSites, bug(inject.FirstPullVouches))},
+	{"a returning primary discards long-kept messages and copies", 40, focused(FocusSites, bug(inject.DiscardSurvivors))},
 	{"wiped replica rejoins under its old ID without bootstrapping", 120,
 		Config{NoVet: true, Bug: inject.Switch{Bug: inject.SkipBootstrapQuery}}},
 }
