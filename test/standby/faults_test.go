@@ -245,8 +245,10 @@ func TestWrongCluster(t *testing.T) {
 	awaitFollowing(t, s.West)
 	s.East.Each(func(n *harness.Node) { n.Kill(); must(t, os.RemoveAll(n.Dir)) })
 	replaced := time.Now().UnixMilli()
+	s.Cut(true) // otherwise east would wait, instead of becoming a new cluster
 	s.East.Each((*harness.Node).Start)
 	s.East.AwaitInSync()
+	s.Cut(false)
 	west.AwaitLog("different cluster")
 	if got, err := status(t, west); err != nil || got.Nodes[0].Problem == "" || got.CompleteUntil > replaced {
 		t.Fatalf("%+v, %v", got, err)
@@ -258,7 +260,7 @@ func TestWrongCluster(t *testing.T) {
 	if got := stored(t, s.West, topic); len(got) != 1 {
 		t.Fatalf("stored: %v", got)
 	}
-	east.Contrail("topic", "create", "still-serving")
+	east.AwaitLog("not serving clients")
 	s.East.Each(func(n *harness.Node) { n.Kill(); must(t, os.RemoveAll(n.Dir)) })
 	s.East.Each((*harness.Node).Start)
 	awaitFollowing(t, s.East)
@@ -297,15 +299,15 @@ func TestAnswersAfterPromotion(t *testing.T) {
 	change(t, west, "promote", "west", "--yes")
 	keys, result := filepath.Join(t.TempDir(), "keys.csv"), filepath.Join(t.TempDir(), "result.csv")
 	must(t, os.WriteFile(keys, []byte("paid\nnew\nlater\n"), 0o600))
-	offset := 0
+	offset, consumer := 0, client(t, west)
 	check := func(control, want string) {
 		t.Helper()
 		send(t, west, topic, control, 10)
-		f, err := client(t, west).Do(wire.PullMessage, fields("consumerGroup", "billing", "topic", topic, "queueId", "0",
+		f, err := consumer.Do(wire.PullMessage, fields("consumerGroup", "billing", "topic", topic, "queueId", "0",
 			"queueOffset", fmt.Sprint(offset), "maxMsgNums", "32", "sysFlag", "4", "subscription", "*"), nil)
 		must(t, err)
 		fmt.Sscan(f.String("nextBeginOffset"), &offset)
-		_, err = client(t, west).Do(wire.UpdateConsumerOffset, fields("consumerGroup", "billing", "topic", topic, "queueId", "0",
+		_, err = consumer.Do(wire.UpdateConsumerOffset, fields("consumerGroup", "billing", "topic", topic, "queueId", "0",
 			"commitOffset", fmt.Sprint(offset)), nil)
 		must(t, err)
 		testenv.Await(t, "the reconciliation", func() error {
