@@ -17,8 +17,8 @@ slow:
   en: "The Apache cluster could not be read within {wait:duration}. Try again."
   zh: "未能在 {wait:duration}内读取 Apache 集群。请重试。"
 finished:
-  en: "The Apache brokers were found empty and can be stopped. Next: replace the proxy and the name servers, and then leave."
-  zh: "Apache Broker 已确认排空，可以停止。下一步：替换 Proxy 和 NameServer，然后退出（leave）。"
+  en: "The migration has finished, and the Apache brokers can be stopped. Next: replace the proxy and the name servers, and then leave."
+  zh: "迁移已收尾，可以停止 Apache Broker。下一步：替换 Proxy 和 NameServer，然后退出（leave）。"
 maybe-on-apache:
   en: "a migration is running and only Contrail's share was searched, so the message may be on an Apache broker"
   zh: "迁移进行中，只查询了 Contrail 承担的部分，消息可能在 Apache Broker 上"
@@ -219,8 +219,8 @@ back-ordered:
   en: "Send {topic} to Apache again. To keep the order, sends fail for about {pause:duration}, or until the backlog (now {backlog:number}) is consumed."
   zh: "把 {topic} 切回 Apache。为保证顺序，发送会失败约 {pause:duration}，或直到堆积（当前 {backlog:number} 条）消费完。"
 pause-limit:
-  en: "If a pause reaches {limit:duration}, the topic opens again where it was. Producers other than Java's may need one more route poll to resume."
-  zh: "暂停达到 {limit:duration}后，主题会在原集群恢复写入。非 Java 生产者可能要再拉取一次路由才能恢复。"
+  en: "If a pause reaches {limit:duration}, the topic opens again where it was. Producers other than Java's remoting client may need up to another minute to resume."
+  zh: "暂停达到 {limit:duration}后，主题会在原集群恢复写入。Java Remoting 以外的生产者最多可能还要一分钟才能恢复。"
 narrow:
   en: "{topic} is on several brokers of version 4, which cannot reopen in one step. Its pause has no time limit, and it can return only to {broker}."
   zh: "{topic} 分布在多个 4.x Broker 上，它们无法同时恢复写入。因此暂停没有时间上限，且只能切回到 {broker}。"

@@ -97,6 +97,7 @@ innerClientAuthenticationCredentials={"accessKey":%[1]q,"secretKey":%[2]q}
 `, user, secret)
 		}
 		a.brokers = append(a.brokers, start("broker.BrokerStartup", config))
+		a.awaitRoute(t, fmt.Sprint("old-", i), true) // on a busy machine, a broker misses its first registration
 		for _, topic := range topics {
 			request(t, c, wire.UpdateTopic, "", "topic", topic, "defaultTopic", "TBW102", "readQueueNums", "2",
 				"writeQueueNums", "2", "perm", "6", "topicFilterType", "SINGLE_TAG", "order", "false")
@@ -110,6 +111,17 @@ innerClientAuthenticationCredentials={"accessKey":%[1]q,"secretKey":%[2]q}
 		a.admin = c
 	}
 	return a
+}
+
+// awaitRoute waits until the name server has a route for a topic, or has none.
+func (a *apache) awaitRoute(t *testing.T, topic string, exists bool) {
+	t.Helper()
+	testenv.Await(t, fmt.Sprint("the route of ", topic, " to exist: ", exists), func() error {
+		c := rpc.Client{Addr: a.nameServer, Timeout: time.Second}
+		defer c.Close()
+		r, err := c.Do(wire.RouteInfo, fields("topic", topic), nil)
+		return harness.Unless(err == nil && (r.Code == 0) == exists, "it has not changed (%v)", err)
+	})
 }
 
 // request sends a request that must succeed. pairs are the names and values of its fields.

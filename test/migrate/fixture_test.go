@@ -13,8 +13,6 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/testenv"
-	"github.com/contrailmq/contrail/broker/protocol/rpc"
-	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/test/harness"
 )
 
@@ -138,17 +136,6 @@ func (f *fixture) startApplications(version string, timerDelay time.Duration, cr
 	f.awaitSends("scheduled", "old-")
 	f.awaitSends("scheduled", "old-") // the distant messages are the first 40
 	f.began = time.Now()
-}
-
-// awaitRoute waits until Apache's name server has a route for a topic, or has none.
-func (f *fixture) awaitRoute(topic string, exists bool) {
-	f.Helper()
-	testenv.Await(f, fmt.Sprint("the route of ", topic, " to exist: ", exists), func() error {
-		c := rpc.Client{Addr: f.apache.nameServer, Timeout: time.Second}
-		defer c.Close()
-		r, err := c.Do(wire.RouteInfo, []rpc.Field{{Name: "topic", Value: topic}}, nil)
-		return harness.Unless(err == nil && (r.Code == 0) == exists, "it has not changed (%v)", err)
-	})
 }
 
 // checkLedger stops the producers and waits for their messages. notDue has, by group, how many of the first are still scheduled.

@@ -148,7 +148,7 @@ func testMigration(t *testing.T, version string, acl bool) {
 		t.Errorf("want 5 dead letters: %s", out)
 	}
 	f.migrate("leave", "--yes")
-	f.awaitRoute("normal", false)
+	f.apache.awaitRoute(t, "normal", false)
 }
 
 // checkAndJoin tries bad input before and after the join.

@@ -97,9 +97,9 @@ func TestShortMigration(t *testing.T) {
 	f.checkLedger(map[string]int{"g-scheduled": 40, "g-normal": 1})
 
 	f.migrate("leave", "--yes")
-	f.awaitRoute("normal", false)
+	f.apache.awaitRoute(t, "normal", false)
 	f.migrate("join", "--from", f.apache.nameServer, "--yes")
-	f.awaitRoute("normal", true)
+	f.apache.awaitRoute(t, "normal", true)
 	if r := f.migrate("status"); !r.Finished || r.noteOf("ordered").Code != "on-contrail" {
 		t.Errorf("after a leave and a join: %+v", r)
 	}

@@ -116,6 +116,9 @@ func (p *plan) check() error {
 			if p.out.Topics[i] = t.public(name); !known && !t.Listed {
 				p.out.Topics[i].Note = warning("order-unknown", "topic", name).public()
 			}
+			if open := p.writableOn(name); t.shifted() && len(open) > 0 {
+				p.out.Topics[i].Note = warning("reopened", "topic", name, "brokers", list(open)).public()
+			}
 			return err
 		})
 	}
@@ -159,16 +162,24 @@ func (p *plan) listClients(groups []string) error {
 	return err
 }
 
-func (p *plan) join() error {
-	var open []string
+// reopenedTopics returns, for a join that undoes a leave, the topics that a running Apache broker takes sends of again.
+func (p *plan) reopenedTopics() (open []string, err error) {
+	if !p.resuming {
+		return nil, nil
+	}
 	for _, b := range p.old {
-		if !p.resuming {
-			break
-		}
 		topics, err := p.openTopics(b)
 		if open = append(open, topics...); err != nil && !down(err) {
-			return err
+			return nil, err
 		}
+	}
+	return open, nil
+}
+
+func (p *plan) join() error {
+	open, err := p.reopenedTopics()
+	if err != nil {
+		return err
 	}
 	p.edits = rejoinEdits(p.state, p.resuming, open)
 	if p.resuming && len(open) == 0 {

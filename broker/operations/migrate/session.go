@@ -182,6 +182,16 @@ func (s *session) senders(name string) (brokers []*server, queues int32) {
 	return brokers, queues
 }
 
+// writableOn returns the Apache brokers that take a topic's sends now.
+func (s *session) writableOn(topic string) (brokers []string) {
+	for _, b := range s.old {
+		if writable(b.topics[topic]) {
+			brokers = append(brokers, b.name)
+		}
+	}
+	return brokers
+}
+
 // remember records how to undo a change to a topic on an Apache broker, unless that is recorded already.
 func (s *session) remember(b *server, topic string) error {
 	if _, ok := s.Registry.Current().Get(kindUndo, undoName(topic, b.name)); ok {

@@ -78,7 +78,7 @@ func (p *plan) shiftTopic(all *admin.Settings, f *topicFacts) (grows bool, err e
 	if s.queues = queues; len(senders) > 1 && senders[0].before("V5_0_0") {
 		s.narrow = senders[0].name
 	}
-	s.writable = slices.ContainsFunc(p.old, func(b *server) bool { return writable(b.topics[f.name]) })
+	s.writable = len(p.writableOn(f.name)) > 0
 	for _, b := range p.own {
 		s.available[b.name] = cmp.Or(b.topics[f.name].WriteQueues, f.apache.WriteQueues)
 	}
