@@ -3,8 +3,10 @@ package migrate
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/operations/admin"
@@ -56,7 +58,7 @@ func (s *session) connect() (err error) {
 	}
 	for _, addr := range admin.Addresses(s.src.NameServers) {
 		n := apache(addr, addr)
-		switch err = n.get(&s.registered, wire.ClusterInfo); {
+		switch err = s.readBrokers(n); {
 		case err == nil:
 			s.nameServers = append(s.nameServers, n)
 		case errors.As(err, new(*admin.BrokerError)):
@@ -90,6 +92,22 @@ func (s *session) connect() (err error) {
 		s.old = append(s.old, apache(name, s.registered.Brokers[name].Addrs["0"]))
 	}
 	return nil
+}
+
+// registrationWait covers the ten seconds after which a new Apache broker registers for the second time.
+const registrationWait = 15 * time.Second
+
+// readBrokers adds a name server's brokers to s.registered. A broker that has just started can miss its first registration, and
+// is then listed without any address. That is worth waiting for before a join, which needs all of them.
+func (s *session) readBrokers(n *server) error {
+	starting := func(b namesrv.BrokerData) bool { return len(b.Addrs) == 0 }
+	for until := time.Now().Add(registrationWait); ; {
+		err := n.get(&s.registered, wire.ClusterInfo)
+		if err != nil || s.Registry.Current().Migrating() || !slices.ContainsFunc(slices.Collect(maps.Values(s.registered.Brokers)), starting) ||
+			time.Now().After(until) || !sleep(s.ctx, tick) {
+			return err
+		}
+	}
 }
 
 // isOwn reports whether a registered broker is one of this cluster's broker groups.
