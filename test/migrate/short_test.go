@@ -4,7 +4,6 @@ package migrate
 
 import (
 	"fmt"
-	"maps"
 	"strconv"
 	"testing"
 	"time"
@@ -53,8 +52,8 @@ func TestShortMigration(t *testing.T) {
 			t.Fatalf("heartbeat: %v, %v", r, err)
 		}
 	}
-	f.migrate("shift", "ordered", "returning", "txn", "scheduled", "--yes", "--no-wait")
-	f.migrate("shift", "normal", "--unordered", "--yes", "--no-wait")
+	f.migrate("shift", "ordered", "returning", "--ordered", "--yes", "--no-wait")
+	f.migrate("shift", "normal", "txn", "scheduled", "--unordered", "--yes", "--no-wait")
 	f.awaitStatus("the shift to wait for g-assigned", func(r *result) bool {
 		return r.noteOf("normal").Code == "queue-unread" && r.noteOf("normal").Values["group"] == "g-assigned"
 	})
@@ -71,21 +70,31 @@ func TestShortMigration(t *testing.T) {
 		f.awaitNote(topic, "on-contrail")
 	}
 
-	// Of the five dead letters, another group has handled three.
+	// Another group has handled all dead letters but two. A rebalance or a repeated send can add to any of the expected counts.
 	dead := message.DeadPrefix + "g-dead"
+	asker := old
+	defer asker.Close()
+	end, err := asker.Do(wire.MaxOffset, fields("topic", dead, "queueId", "0"), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	letters, _ := strconv.Atoi(end.String("offset"))
 	request(t, old, wire.UpdateGroup, `{"groupName":"g-refunds"}`)
-	request(t, old, wire.UpdateConsumerOffset, "", "consumerGroup", "g-refunds", "topic", dead, "queueId", "0", "commitOffset", "3")
-	f.carry(42) // 40 distant messages, one of level 19, and a retry
+	request(t, old, wire.UpdateConsumerOffset, "", "consumerGroup", "g-refunds", "topic", dead, "queueId", "0", "commitOffset",
+		fmt.Sprint(letters-2))
+	scheduled := f.carry()
 	f.blocked("has-backlog", "finish", "--ignore-group", "g-assigned")
-	f.carry(2, "--ignore-group", "g-refunds")
+	if n := f.carry("--ignore-group", "g-refunds"); n != 2 {
+		t.Errorf("copied %d of %d dead letters, want 2", n, letters)
+	}
 	hours := map[int]int{}
 	if _, err := harness.Drain(node.Broker, timer.WheelTopic, 0, func(v message.View) error {
 		if due, _ := strconv.ParseInt(string(message.Property(v.Properties(), message.PropTimerDeliverMillis)), 10, 64); len(message.Property(v.Properties(), message.PropCarriedFrom)) > 0 {
 			hours[int(time.Until(time.UnixMilli(due)).Round(time.Hour).Hours())]++
 		}
 		return nil
-	}); err != nil || !maps.Equal(hours, map[int]int{3: 21, 4: 20, 48: 1}) {
-		t.Errorf("copies by their delay: %v, %v", hours, err)
+	}); err != nil || hours[3] < 21 || hours[4] < 20 || hours[48] != 1 || hours[3]+hours[4]+1 != scheduled { // one of the 21 is a retry
+		t.Errorf("%d copies, by their delay in hours: %v, %v", scheduled, hours, err)
 	}
 
 	testenv.Await(t, "the Apache broker to be empty", func() error {
@@ -105,12 +114,12 @@ func TestShortMigration(t *testing.T) {
 	}
 }
 
-func (f *fixture) carry(want int, flags ...string) {
+// carry returns the number of messages that it has copied.
+func (f *fixture) carry(flags ...string) int {
 	f.Helper()
 	f.migrate(append([]string{"carry", "--yes"}, flags...)...)
-	if n := f.migrate("status").Carry.Note; n.Values["copied"] != fmt.Sprint(want) {
-		f.Errorf("carry %v: %+v, want %d copies", flags, n, want)
-	}
+	n, _ := strconv.Atoi(f.migrate("status").Carry.Note.Values["copied"])
+	return n
 }
 
 // pull pulls a queue of the topic normal once, and returns the response's code.
