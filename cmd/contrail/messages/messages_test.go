@@ -3,8 +3,10 @@ package messages
 import (
 	"bytes"
 	"context"
+	"errors"
 	"io"
 	"net"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -112,6 +114,43 @@ func TestAddedQueuesAreFollowed(t *testing.T) {
 	err = tail.Each(t.Context(), func(m *Message) bool { got += string(m.Body()); return true })
 	if err != nil || got != "abc" || len(tail.queues) != 3 {
 		t.Errorf("got %q from %d queues, %v; want abc from 3", got, len(tail.queues), err)
+	}
+}
+
+// A Tail that has read further than a restored log reaches gets the messages that reuse its offsets, and no others again.
+func TestRewindAfterARestore(t *testing.T) {
+	addr, _ := admintest.StartBroker(t)
+	send := func(body string) {
+		if _, err := Send(Cluster{Broker: addr}, "orders", "test", Draft{OrderedBy: "one"}, []byte(body)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	send("a")
+	tail, err := NewTail(Cluster{Broker: addr}, "orders", Start{}, Filter{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer tail.Close()
+	got := ""
+	read := func() {
+		if err := errors.Join(tail.refresh(), tail.rewind(), tail.Each(t.Context(), func(m *Message) bool { got += string(m.Body()); return true })); err != nil {
+			t.Fatal(err)
+		}
+	}
+	read()
+	read()
+	for _, q := range tail.queues {
+		if q.next > 0 {
+			q.next += 5
+			for time.Now().UnixMilli() <= q.newest {
+				runtime.Gosched()
+			}
+		}
+	}
+	send("b")
+	send("c")
+	if read(); got != "xxxabc" { // the topic starts with three messages
+		t.Errorf("got %q", got)
 	}
 }
 

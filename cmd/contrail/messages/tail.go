@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -75,6 +76,11 @@ type queueCursor struct {
 	id        int32
 	next, end int64
 	views     []message.View // messages that were fetched but not yet delivered
+
+	// After a restore or a promotion, the offsets below next can belong to new messages. Those are stored after newest.
+	newest int64 // the latest store time among the fetched messages, in Unix milliseconds
+	reread int64 // the messages below this offset are fetched for the second time, unless they are newer than before
+	before int64 // the value of newest when that began
 }
 
 // NewTail looks up the topic's queues and positions each one according to from.
@@ -146,7 +152,7 @@ func (t *Tail) seek(q *queueCursor, from Start) (err error) {
 	topic, queue := field("topic", t.topic), number("queueId", q.id)
 	switch {
 	case from.End:
-		q.next = q.end
+		q.next, q.newest = q.end, time.Now().UnixMilli()
 	case !from.Time.IsZero():
 		q.next, err = q.broker.number(wire.OffsetByTimestamp, "offset", topic, queue,
 			number("timestamp", from.Time.UnixMilli()))
@@ -158,6 +164,24 @@ func (t *Tail) seek(q *queueCursor, from Start) (err error) {
 		t.skip += q.end - q.next
 	}
 	return err
+}
+
+// rewind moves each queue back to the first message that was stored after those that it has fetched.
+func (t *Tail) rewind() error {
+	for _, q := range t.queues {
+		if q.newest == 0 {
+			continue
+		}
+		first, err := q.broker.number(wire.OffsetByTimestamp, "offset", field("topic", t.topic), number("queueId", q.id),
+			number("timestamp", q.newest+1))
+		if err != nil {
+			return err
+		}
+		if first < q.next {
+			q.next, q.reread, q.before = first, max(q.reread, q.next), q.newest
+		}
+	}
+	return nil
 }
 
 // fetchEnds fetches each queue's current end offset. Messages stored later are not delivered until
@@ -214,27 +238,33 @@ func (t *Tail) Each(ctx context.Context, handle func(*Message) (more bool)) erro
 }
 
 // Follow is like Each, but keeps waiting for new messages. It retries while a broker is
-// unavailable, and calls onError once per outage.
+// unavailable, and calls onError once per outage and for each new reason that a broker gives.
 func (t *Tail) Follow(ctx context.Context, handle func(*Message) (more bool), onError func(error)) error {
-	more, unavailable := true, false
+	more, reported := true, "" // reported is empty unless a broker is unavailable
 	for {
-		err := t.Each(ctx, func(m *Message) bool { more = handle(m); return more })
+		var err error
+		if reported == "" { // otherwise the offsets must be checked first
+			err = t.Each(ctx, func(m *Message) bool { more = handle(m); return more })
+		}
 		if err == nil && more && wait(ctx, pollInterval) {
 			t.skip = 0 // retention may have deleted some of the counted messages
 			err = t.refresh()
+		}
+		if err == nil && reported != "" {
+			err = t.rewind()
 		}
 		switch {
 		case !more || ctx.Err() != nil:
 			return nil
 		case err == nil:
-			unavailable = false
+			reported = ""
 		case !isTransient(err):
 			return err
 		default:
-			if !unavailable {
+			if _, broken := errors.AsType[net.Error](err); reported == "" || !broken && reported != err.Error() {
 				onError(err)
+				reported = err.Error()
 			}
-			unavailable = true
 			wait(ctx, retryInterval)
 		}
 	}
@@ -314,6 +344,10 @@ func (t *Tail) fill(ctx context.Context, q *queueCursor) error {
 			if err != nil {
 				return err
 			}
+			q.views = slices.DeleteFunc(q.views, func(v message.View) bool {
+				q.newest = max(q.newest, v.StoreTime())
+				return v.QueueOffset() < q.reread && v.StoreTime() <= q.before
+			})
 		case f.Code == service.CodePullNotFound:
 			q.end = q.next // the replica that responded does not have the message yet
 			return nil
