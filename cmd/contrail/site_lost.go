@@ -82,7 +82,7 @@ func summarizeLoss(w io.Writer, loss *site.Loss, total int, states map[string]in
 	fmt.Fprintf(w, "Found %s that had not reached site %s when it was promoted at %s.%s\n", format.Plural(total, "message"),
 		loss.Promotion.Site, site.Time(loss.Promotion.At), counts(states))
 	if len(loss.Changes) > 0 {
-		fmt.Fprintf(w, "These changes are lost too, counted in each broker group, and are not repeated:%s\n", counts(loss.Changes))
+		fmt.Fprintf(w, "These changes are lost too, and are not repeated:\n  %s\n", strings.Join(slices.Sorted(maps.Keys(loss.Changes)), "\n  "))
 	}
 	if states[site.StateMissing] > 0 {
 		fmt.Fprintln(w, "Add --resend to send the missing messages to the primary.")

@@ -21,9 +21,9 @@ import (
 
 // Loss describes what a promotion has left out, apart from the messages.
 type Loss struct {
-	Promotion *Promotion     `json:"promotion"`
-	Gaps      []string       `json:"gaps"`         // why the list may be incomplete
-	Changes   map[string]int `json:"otherChanges"` // by kind
+	Promotion *Promotion      `json:"promotion"`
+	Gaps      []string        `json:"gaps"`         // why the list may be incomplete
+	Changes   map[string]bool `json:"otherChanges"` // their descriptions
 
 	Bug inject.Switch `json:"-"`
 
@@ -49,7 +49,7 @@ func (s *Survey) Loss(epoch uint64) (*Loss, error) {
 
 // loss ranks the tails that belong to p, one of s.History, and notes the broker groups with too few of them.
 func (s *Survey) loss(p *Promotion, tails map[*Node][]Tail) (*Loss, error) {
-	l := &Loss{Promotion: p, Gaps: []string{}, Changes: map[string]int{}, net: s.net, tails: map[string][]*remoteTail{}}
+	l := &Loss{Promotion: p, Gaps: []string{}, Changes: map[string]bool{}, net: s.net, tails: map[string][]*remoteTail{}}
 	old := s.Standby
 	if strings.EqualFold(p.Site, old) {
 		old = s.Primary
@@ -66,6 +66,9 @@ func (s *Survey) loss(p *Promotion, tails map[*Node][]Tail) (*Loss, error) {
 				witnesses[t.Group] = append(witnesses[t.Group], n)
 			}
 		}
+	}
+	if len(witnesses) == 0 && s.failures(old) == "" {
+		return nil, fmt.Errorf("the lost messages are unknown, because the nodes of site %s no longer have the files that they saved in site.lost", old)
 	}
 	if len(witnesses) == 0 {
 		return nil, fmt.Errorf("the lost messages are unknown until site %s is back with its disks%s", old, s.failures(old))
@@ -211,9 +214,7 @@ func (l *Loss) eachOf(ctx context.Context, group string, f func(*LostMessage) er
 		if r.Trimmed {
 			gap("retention had already deleted the oldest lost messages, except for long-kept and scheduled ones and dead letters")
 		}
-		for kind, n := range r.Changes {
-			l.Changes[kind] += n
-		}
+		maps.Copy(l.Changes, r.Changes)
 		return r.Each(f)
 	}
 	return err

@@ -3,6 +3,7 @@ package site
 import (
 	"crypto/sha256"
 	"encoding/binary"
+	"fmt"
 	"math"
 	"strconv"
 
@@ -59,7 +60,7 @@ type Remnant struct {
 	bug inject.Switch
 
 	// Scan sets the rest.
-	Changes  map[string]int      // the other lost changes, by kind
+	Changes  map[string]bool     // descriptions of the other lost changes
 	start    int64               // the position of the first entry
 	outcomes map[int64]string    // the kinds that commands give to messages, by position
 	halves   map[int64]bool      // the queue offsets of the inherited half messages that the entries decide
@@ -100,13 +101,6 @@ func isCopy(v message.View, made bool) bool {
 	return made || isRetry(v) || string(v.Topic()) == txn.DiscardTopic || v.SysFlag()&message.FlagTxMask == message.FlagTxCommit
 }
 
-// otherChanges names the lost commands that an operator may have to repeat.
-var otherChanges = map[entry.Kind]string{
-	entry.KindTopicPut: "topics", entry.KindTopicDelete: "topics", entry.KindGroupPut: "consumer groups",
-	entry.KindGroupDelete: "consumer groups", entry.KindOffsetReset: "offset resets", entry.KindSetting: "users and settings",
-	entry.KindRegistry: "rules and other objects",
-}
-
 func (r *Remnant) batches(visit func(*entry.Batch) error) error {
 	return r.Entries(func(rec seglog.Record) error {
 		if r.start = min(r.start, rec.Pos); rec.Type != 0 { // other types are raft's membership changes
@@ -141,12 +135,12 @@ func (r *Remnant) messages(visit func(v message.View, copied bool) error) (err e
 
 // Scan reads the whole remnant, and must succeed before Each is called.
 func (r *Remnant) Scan() error {
-	r.Changes, r.start, r.outcomes, r.copies = map[string]int{}, math.MaxInt64, map[int64]string{}, map[messageID]int64{}
+	r.Changes, r.start, r.outcomes, r.copies = map[string]bool{}, math.MaxInt64, map[int64]string{}, map[messageID]int64{}
 	r.halves = map[int64]bool{}
 	err := r.batches(func(b *entry.Batch) error {
 		return b.Commands(func(k entry.Kind, body []byte) error {
-			if name := otherChanges[k]; name != "" {
-				r.Changes[name]++
+			if err := r.noteCommand(k, body); err != nil {
+				return err
 			}
 			return r.decodeOutcomes(k, body)
 		})
@@ -165,24 +159,24 @@ func (r *Remnant) Scan() error {
 func (r *Remnant) decodeOutcomes(k entry.Kind, body []byte) error {
 	note := func(pos int64, kind, change string) {
 		if r.outcomes[pos] = kind; pos < r.Fork.Pos { // the promoted site has the message
-			r.Changes[change]++
+			r.noteChange("%s: %s", r.Group, change)
 		}
 	}
 	switch k {
 	case entry.KindTimerCancel:
 		c, _, err := entry.DecodeTimerCancel(body)
-		note(c.Pos, KindWithdrawn, "recalls")
+		note(c.Pos, KindWithdrawn, fmt.Sprintf("the scheduled message at position %d was canceled", c.Pos))
 		return err
 	case entry.KindTxnEnd:
 		return entry.DecodeTxnEnds(body, func(e *entry.TxnEnd) error {
-			kind := KindWithdrawn
+			kind, decided := KindWithdrawn, "rolled back or discarded"
 			if e.Decision == entry.TxnCommit {
-				kind = KindCommitted
+				kind, decided = KindCommitted, "committed"
 			}
 			if e.Position < r.Fork.Pos {
 				r.halves[e.Offset] = true
 			}
-			note(e.Position, kind, "transaction decisions")
+			note(e.Position, kind, fmt.Sprintf("the transaction at offset %d and position %d was %s", e.Offset, e.Position, decided))
 			return nil
 		})
 	}

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/netip"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -82,6 +83,7 @@ func testRemnantOutlivesRetention(t *testing.T) {
 	_, rejected = east.Schedule.Recall(t.Context(), service.NewClient(o.StoreHost, "remoting"), "orders", recalled.RecallHandle)
 	must(t, rejected)
 	deadLetter(send("orders", "recent"))
+	must(t, east.Admin.PutTopic(t.Context(), catalog.NewTopic("refunds", 1)))
 	east.Close()
 
 	store := &Store{Conf: &Config{Dir: dir, Nodes: []NodeConfig{{ID: 1}}}, Disk: osDisk{}, Log: log}
@@ -105,6 +107,9 @@ func testRemnantOutlivesRetention(t *testing.T) {
 	want := map[string]string{"kept": "payments normal", "kept-and-failed": "payments normal", "failed": "orders normal",
 		"scheduled": "orders scheduled", "fired": "payments normal", "recalled": "orders withdrawn", "recent": "orders normal",
 		"committed": "payments committed"}
+	if !slices.ContainsFunc(slices.Collect(maps.Keys(r.Changes)), func(text string) bool { return strings.Contains(text, "refunds") }) {
+		t.Errorf("the new topic is not among %v", r.Changes)
+	}
 	if !r.Trimmed || !maps.Equal(got, want) {
 		t.Errorf("trimmed: %v\ngot  %q\nwant %q", r.Trimmed, got, want)
 	}

@@ -79,6 +79,16 @@ func (t *Table) Apply(command, setting []byte) error {
 	return nil
 }
 
+// ChangedBy returns the objects that a command changes. whole is false if the command is only a part of a large change.
+func ChangedBy(command []byte) (objects []Object, whole bool) {
+	r := codec.NewReader(command)
+	_, at, total, part := r.Uint(), r.Uint(), r.Uint(), r.Bytes()
+	if r.End() != nil || at > 0 || total != uint64(len(part)) {
+		return nil, false
+	}
+	return readDelta(codec.NewReader(part)).Objects, true
+}
+
 // Save returns a function that encodes the table as it is now, and that any goroutine may call later. The encoding of
 // an unused table is empty.
 func (t *Table) Save() func() []byte {
