@@ -206,6 +206,10 @@ func printVerdict(w io.Writer, v *verdict.Verdict, severalSends bool, l catalog.
 		}
 		writeRow(w, "why", at, v.Group, e.Text)
 	}
+	for _, e := range v.Reports {
+		e.Localize(l)
+		writeRow(w, "handler", "", v.Group, e.Text)
+	}
 	for _, r := range v.Repeats {
 		r.Localize(l)
 		writeRow(w, "again", formatMicros(r.AtMicros), v.Group, r.Text)

@@ -32,14 +32,15 @@ func serveCommand() *cobra.Command {
 
 // serveFlags are the most commonly changed settings. They override the configuration file.
 type serveFlags struct {
-	dir, console, ack, engine string
-	roles                     []string
-	id                        uint64
+	dir, console, ack, engine, otlp string
+	roles                           []string
+	id                              uint64
 }
 
 func (s *serveFlags) define(c *cobra.Command) {
 	c.Flags().StringVar(&s.dir, "dir", "", "data directory (default data)")
 	c.Flags().StringVar(&s.console, "console", "", "listen address of the console (default 127.0.0.1:8080)")
+	c.Flags().StringVar(&s.otlp, "otlp", "", "listen address for the traces and logs of applications, such as 127.0.0.1:4318 (default off)")
 	c.Flags().StringVar(&s.ack, "ack", "", "when a message counts as stored: fdatasync (default) or page-cache")
 	c.Flags().StringVar(&s.engine, "trail", "",
 		"trail store: embedded (default), off, or clickhouse://user:password@host:port/database")
@@ -49,7 +50,7 @@ func (s *serveFlags) define(c *cobra.Command) {
 
 func (s *serveFlags) apply(c *config.Config) {
 	for from, to := range map[*string]*string{&s.dir: &c.Dir, &s.console: &c.Console.Listen, &s.ack: &c.Log.Ack,
-		&s.engine: &c.Trail.Engine} {
+		&s.engine: &c.Trail.Engine, &s.otlp: &c.OTLP.Listen} {
 		if *from != "" {
 			*to = *from
 		}

@@ -140,3 +140,21 @@ lacks:
 utc:
   en: " UTC"
   zh: " UTC"
+has-application:
+  en: "were handled by {value}, as it reported"
+  zh: "由 {value} 处理（应用上报）"
+has-handlerError:
+  en: "had the reported error {value}"
+  zh: "被上报了错误 {value}"
+has-slowestCall:
+  en: "had {value} as their handler's slowest reported call"
+  zh: "处理程序上报的最慢调用是 {value}"
+lacks-application:
+  en: "were handled by an application that reported no name"
+  zh: "由未上报名称的应用处理"
+lacks-handlerError:
+  en: "have a report without an error"
+  zh: "上报中没有错误"
+lacks-slowestCall:
+  en: "have a report without any call"
+  zh: "上报中没有任何调用"

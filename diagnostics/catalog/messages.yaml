@@ -828,3 +828,28 @@ phrase.acknowledged: {en: "acknowledged", zh: "确认"}
 phrase.named: {en: "{named}", zh: "{named}"}
 phrase.named-and-more: {en: "{named} and {more} more", zh: "{named} 及另外 {more} 个消费组"}
 phrase.rejected: {en: ", {rejected:number} rejected", zh: "，{rejected:number} 条被拒绝"}
+
+# What the application has reported about its handler
+fact.error-of-each:
+  en: "Its handler reported on each attempt{varies:if|phrase.latest}: {error}"
+  zh: "处理程序在每次尝试中都上报了{varies:if|phrase.latest}：{error}"
+fact.error-of-one:
+  en: "Its handler reported on attempt {attempt}: {error}"
+  zh: "处理程序在第 {attempt} 次尝试中上报了：{error}"
+fact.error-of-some:
+  en: "Its handler reported on {count:count|attempt|attempts}{varies:if|phrase.latest}: {error}"
+  zh: "处理程序在 {count:number} 次尝试中上报了{varies:if|phrase.latest}：{error}"
+phrase.latest: {en: " the same kind of error, most recently", zh: "同类错误，最近一次为"}
+fact.error-of-either:
+  en: "A handler of either this group or {other} reported: {error}"
+  zh: "本消费组或 {other} 的处理程序上报了：{error}"
+fact.acked-with-error:
+  en: "It was acknowledged, but its handler reported an error: {error}"
+  zh: "消息已确认，但处理程序上报了错误：{error}"
+fact.error-history:
+  en: "{others:count|other dead letter has|other dead letters have} this error. It was first seen at {first:time}."
+  zh: "另有 {others:number} 条死信出现同一错误，最早出现于 {first:time}。"
+fact.slow-call:
+  en: "Its handler reported that {call} took {callTime:duration} of its {handlerTime:duration}."
+  zh: "处理程序上报：总耗时 {handlerTime:duration}，其中 {call} 耗时 {callTime:duration}。"
+story.handler: {en: "handler (application's report)", zh: "处理程序（应用上报）"}

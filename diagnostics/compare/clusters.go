@@ -24,11 +24,9 @@ const (
 // Clusters partitions the chosen messages greedily. The messages with the most informative value form a cluster, and
 // the rest are ranked again. Messages that remain when no value is informative form a cluster without Shares. If there
 // are no others to compare with, it clusters by the values of the attributes in by. The largest cluster is first.
-func Clusters(chosen, others []Fact, by ...string) []Cluster {
-	left := make([]int, len(chosen))
-	for i := range left {
-		left[i] = i
-	}
+// members lists the indexes of the messages to partition.
+func Clusters(chosen []Fact, members []int, others []Fact, by ...string) []Cluster {
+	left := slices.Clone(members)
 	var all []Cluster
 	for len(left) > 0 && len(all) < MaxClusters-1 {
 		facts := pick(chosen, left)
@@ -52,6 +50,11 @@ func Clusters(chosen, others []Fact, by ...string) []Cluster {
 	}
 	slices.SortStableFunc(all, func(a, b Cluster) int { return cmp.Compare(len(b.Members), len(a.Members)) })
 	return all
+}
+
+// ClusterOf returns the cluster with the given members, whose Shares are the values that nearly all of them have.
+func ClusterOf(chosen []Fact, members []int, others []Fact) Cluster {
+	return Cluster{Members: members, Shares: shared(pick(chosen, members), others, &Finding{})}
 }
 
 func pick(facts []Fact, indexes []int) []Fact {

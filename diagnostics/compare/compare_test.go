@@ -128,7 +128,11 @@ func TestClusters(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got := []string{}
-			for _, p := range Clusters(letters, c.others, Topic, Tag) {
+			all := make([]int, len(letters))
+			for i := range all {
+				all[i] = i
+			}
+			for _, p := range Clusters(letters, all, c.others, Topic, Tag) {
 				text := fmt.Sprint(len(p.Members), " ")
 				if len(p.Shares) > 0 {
 					text += p.Shares[0].Text(catalog.Locale{})

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/tracing/trail"
 )
 
 // Attribute names. A user property is named by PropertyPrefix followed by its name.
@@ -29,6 +30,9 @@ const (
 	Type            = "type"
 	Size            = "size" // of the stored body
 	Attempts        = "attempts"
+	Application     = "application"  // the service and version that a handler has reported
+	HandlerError    = "handlerError" // the type and place of the error that it has reported
+	SlowestCall     = "slowestCall"
 	Time            = "time" // start of the message's time bucket, in Unix microseconds
 
 	PropertyPrefix = "property:"
@@ -78,6 +82,29 @@ func FactOf(m *Consumed, width int64) Fact {
 		add(Time, strconv.FormatInt(x.AppendedMicros/width*width, 10))
 	}
 	return f
+}
+
+// AddReports adds what a group's handler has reported about the message: its latest attempt with an error, or else its latest.
+func (f *Fact) AddReports(all []trail.Attempt, group string) {
+	var chosen *trail.Attempt
+	for i := range all {
+		if a := &all[i]; group != "" && a.Group() == group && (chosen == nil || len(a.Errors) > 0 || len(chosen.Errors) == 0) {
+			chosen = a
+		}
+	}
+	if chosen == nil {
+		return
+	}
+	failure := ""
+	if len(chosen.Errors) > 0 {
+		e := chosen.Errors[0]
+		if e.Type != "" { // messages differ between occurrences
+			e.Message = ""
+		}
+		failure = strings.TrimSuffix(e.Title()+" ("+e.Place+")", " ()")
+	}
+	f.Attributes = append(f.Attributes, Attribute{Application, clip(chosen.Application())}, Attribute{HandlerError, clip(failure)},
+		Attribute{SlowestCall, clip(chosen.Call)})
 }
 
 // host strips the port, which differs for each connection.

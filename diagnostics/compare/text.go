@@ -67,6 +67,8 @@ func (f *Finding) Text(l catalog.Locale) string {
 		code = "lacks-property"
 	case isProperty:
 		code = "has-property"
+	case f.Value == "" && (f.Attribute == HandlerError || f.Attribute == SlowestCall || f.Attribute == Application):
+		code = "lacks-" + f.Attribute
 	case f.Value == "":
 		code = "lacks"
 	}

@@ -44,7 +44,7 @@ const maxReasonBytes = 500
 
 var (
 	effects = []string{review.DeadLettered, review.Retried, review.Redelivered, review.SentTwice, review.SameID, review.Late}
-	states  = []string{"", trail.StateFired, trail.StateRetried, trail.StateDead}
+	states  = []string{"", trail.StateFired, trail.StateRetried, trail.StateDead, trail.StateSwallowed}
 )
 
 // A Plan is a validated request with its messages.
@@ -135,7 +135,7 @@ func normalize(r *Request, now time.Time) error {
 		return invalid("invalid effect %.100q: selecting by effect needs one of %s, and other selections take none",
 			sel.Effect, strings.Join(effects, ", "))
 	case !slices.Contains(states, sel.State):
-		return invalid("messages in the state %.100q cannot be replayed: the state must be fired, retried or dead", sel.State)
+		return invalid("messages in the state %.100q cannot be replayed: the state must be fired, retried, dead or acked-with-error", sel.State)
 	case len(sel.Trace) > trail.MaxTraceIDBytes:
 		return invalid("the trace ID has %d bytes, and the limit is %d", len(sel.Trace), trail.MaxTraceIDBytes)
 	case len(r.Reason) > maxReasonBytes:

@@ -74,7 +74,7 @@ func (s *Sources) selectStored(ctx context.Context, j *Job, sel *Selection) (Sel
 	}
 	q := trail.Selection{Group: j.Group, Topics: j.Topics, Acknowledged: sel.By == SelectAcknowledged, Consumers: sel.Consumers,
 		Query: trail.Query{ID: sel.ID, Key: sel.Key, Tag: sel.Tag, ProducerGroup: sel.ProducerGroup, Client: sel.Client,
-			Group: sel.DeliveredTo, Trace: sel.Trace, State: sel.State, FromMicros: sel.FromMicros, ToMicros: sel.ToMicros}}
+			Group: sel.DeliveredTo, Trace: sel.Trace, State: sel.State, Error: sel.Error, FromMicros: sel.FromMicros, ToMicros: sel.ToMicros}}
 	chunks := [][]string{nil}
 	switch sel.By {
 	case SelectIDs:

@@ -32,7 +32,8 @@ type Selection struct {
 	Client        string `json:"client,omitempty"`        // only messages from this producer, by client ID or address
 	DeliveredTo   string `json:"deliveredTo,omitempty"`   // only messages that were delivered to this consumer group
 	Trace         string `json:"trace,omitempty"`         // only messages with this trace ID
-	State         string `json:"state,omitempty"`         // only copies in this state: fired, retried or dead
+	State         string `json:"state,omitempty"`         // only copies in this state: fired, retried, dead or acked-with-error
+	Error         string `json:"error,omitempty"`         // only messages for which the group's handler reported the error with this ID
 }
 
 // Request asks to deliver messages to a consumer group again.

@@ -3,6 +3,7 @@ package verdict
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -37,6 +38,14 @@ func Timeline(locale catalog.Locale, copies []trail.Message, l *trail.Lifecycle)
 	}
 	for _, s := range l.Steps {
 		add(s.AtMicros, s.Name+" ("+s.Source+")", s.Group, s.Status+" "+s.Error)
+	}
+	for i := range l.Attempts {
+		a := &l.Attempts[i]
+		detail := Span(a.DurationMicros) + " " + a.Application()
+		if len(a.Errors) > 0 {
+			detail = Span(a.DurationMicros) + " " + a.Describe(&a.Errors[0])
+		}
+		add(max(a.AtMicros, a.DeliveredMicros), text("handler"), strings.Join(a.Groups, " / "), detail)
 	}
 	for i := range l.Settlements {
 		s := &l.Settlements[i]

@@ -92,7 +92,9 @@ type Verdict struct {
 	Where Location `json:"where"`
 	// Evidence lists the supporting facts in chronological order, followed by statements about the present.
 	Evidence []Evidence `json:"evidence"`
-	Repeats  []Repeat   `json:"repeats"` // deliveries after the first, oldest first
+	// Reports says what the group's handler has reported over OTLP. The state never depends on it.
+	Reports []Evidence `json:"reports,omitempty"`
+	Repeats []Repeat   `json:"repeats"` // deliveries after the first, oldest first
 }
 
 // A Location is where a copy is stored, or its destination if it is scheduled or a half message.
@@ -141,6 +143,7 @@ func ofGroup(sends []Send, g *inspect.Group, now int64) []Verdict {
 		f.describeRepeatedSends()
 		f.verdict.Repeats = f.repeats()
 		all[i] = f.conclude(f.classify())
+		all[i].Reports = f.reports(&all[i])
 		f.describePauses(&all[i])
 		if original := sends[i].duplicates; original > 0 {
 			all[i].Duplicates(&all[original-1], sends[original-1].OffsetID)

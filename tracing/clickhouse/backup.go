@@ -22,7 +22,7 @@ var backupTables = []struct {
 	log bool
 }{
 	{"messages", "appended", "1", true}, {"settlements", "at", "1", true}, {"steps", "recorded", "1", true},
-	{"deliveries", "sent", "1", false}, {"happenings", "at", "1", false},
+	{"deliveries", "sent", "1", false}, {"happenings", "at", "1", false}, {AttemptsTable, "recorded", "1", false},
 	// Of the blocks, only the first of each source is copied, because it shows where the trail starts.
 	{"ship_log", "at", "(not_recorded > 0 OR (node, broker, source, from_time, at) IN (SELECT node, broker, source," +
 		" min(from_time), argMin(at, (from_time, at)) FROM $db.ship_log WHERE not_recorded = 0 GROUP BY " + extentKey + "))", false},

@@ -59,6 +59,14 @@ func (s *Store) lifecycles(ctx context.Context, ids []string, found []trail.Mess
 	if err == nil {
 		err = s.readLifecycles(ctx, lookups, withClock)
 	}
+	for _, l := range lookups {
+		l.Coverage.Add(l.gaps...)
+	}
+	if err == nil && s.matchAttempts(ctx, lookups) != nil {
+		for _, l := range lookups {
+			l.AttemptsFailed = true
+		}
+	}
 	for i, l := range lookups {
 		switch {
 		case err != nil:
@@ -120,6 +128,14 @@ func (s *Store) readLifecycles(ctx context.Context, lookups []*lookup, withClock
 	}
 	err := parallel(ctx, []func(context.Context) error{
 		part("steps", "", s.readSteps),
+		func(c context.Context) error { // no verdict depends on them
+			if s.readAttempts(c, lookups, true) != nil {
+				for _, l := range lookups {
+					l.Attempts, l.AttemptsFailed = nil, true
+				}
+			}
+			return nil
+		},
 		part("deliveries", trail.SourceJournal, s.readDeliveries),
 		part("acknowledgments", trail.SourceLog, s.readSettlements),
 		part("coverage", "", func(c context.Context, lookups []*lookup) (err error) {

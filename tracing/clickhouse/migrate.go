@@ -64,6 +64,9 @@ func (s *Store) migrate(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := s.addAttempts(ctx); err != nil {
+		return err
+	}
 	if err := s.addSummary(ctx); err != nil {
 		s.o.Log.Warn("cannot add the summary of ship_log; lookups will get slower as it grows", "err", err)
 	}
@@ -172,7 +175,7 @@ func (s *Store) withGapForLostTables(ctx context.Context, migrate func() error) 
 	err := s.conn.QueryRow(ctx, "SELECT groupArray(name) FROM system.tables WHERE database = {db:String}",
 		arg("db", s.o.Database)).Scan(&present)
 	for _, t := range ttlTables {
-		if err == nil && !slices.Contains(present, t.table) {
+		if err == nil && !slices.Contains(present, t.table) && t.table != AttemptsTable {
 			if err = s.checkNoReplicaHas(ctx, t.table); t.table != PlacesTable { // its migration marks the unindexed period itself
 				lost = append(lost, t.table)
 			}

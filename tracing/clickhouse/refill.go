@@ -58,6 +58,7 @@ var refillKeys = []refillKey{
 	{"steps", "recorded", "broker, position"},
 	{"deliveries", "sent", "node, broker, topic, queue_id, from_offset, group_name, client"},
 	{"happenings", "at", "node, kind, topic, group_name, client, text"},
+	{AttemptsTable, "recorded", "span, error_id"},
 }
 
 const (

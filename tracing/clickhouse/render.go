@@ -16,7 +16,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail/fate"
 )
 
-//go:embed sql/*.sql sql/views/*.sql
+//go:embed sql/*.sql sql/views/*.sql sql/additions/*.sql
 var sqlFiles embed.FS
 
 // migration is one numbered SQL file.

@@ -32,6 +32,8 @@ var visibleRows = map[string]string{
 		" AND (detail['otherTopic'] = '' OR detail['otherTopic'] IN $topics)" +
 		" OR topic = '' AND group_name IN $groups AND kind != '" + trail.KindRefusal + "'",
 	PlacesTable: "hash = 0 OR topic IN $topics OR topic IN " + holdingTopics,
+	// A report need not name its group. See matchAnew for the rest.
+	AttemptsTable: "topic IN $topics AND (group_name = '' OR group_name IN $groups)",
 	// Only a record of lost messages has a topic.
 	"ship_log": "topic = '' OR topic IN $topics OR topic IN " + holdingTopics,
 }

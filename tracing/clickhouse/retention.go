@@ -18,7 +18,7 @@ var ttlTables = []struct {
 	{"messages", "appended", false}, {"deliveries", "sent", false}, {"settlements", "at", false},
 	{"steps", "recorded", false},
 	{"happenings", "at", false}, {"ship_log", "at", true}, {"rollup_minute", "minute", true},
-	{PlacesTable, "minute + 60", false},
+	{PlacesTable, "minute + 60", false}, {AttemptsTable, "recorded", false},
 }
 
 // updateTTL alters the tables whose retention differs from Options.KeepFor. The server then recalculates in the background

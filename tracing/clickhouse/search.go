@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -67,6 +68,14 @@ func (s *Store) search(ctx context.Context, q trail.Query) (trail.Matches, error
 	ctx, partial := withPartial(ctx)
 	m := trail.Matches{Messages: []trail.Message{}, Histogram: []trail.Bucket{}}
 	places, err := s.placesOfQuery(ctx, &q)
+	complete := true
+	if err == nil && places != nowhere {
+		var reported string
+		reported, complete, err = s.byReports(ctx, &q, q.Group, slices.DeleteFunc([]string{q.Topic}, func(t string) bool { return t == "" }))
+		if reported != "1" {
+			places += " AND " + reported
+		}
+	}
 	if f.add(places); err == nil && places != nowhere {
 		err = s.searchWindows(ctx, &q, f, to, &m)
 	}
@@ -77,6 +86,13 @@ func (s *Store) search(ctx context.Context, q trail.Query) (trail.Matches, error
 		m.Histogram, err = s.histogram(ctx, &q, places)
 	}
 	s.setAnswer(ctx, &q, &m, err)
+	if !complete && err == nil {
+		m.Reason = "only the messages with the newest errors were examined: add a topic or a group, or start the range later"
+		m.Coverage.Add(trail.Gap{Code: trail.GapTruncated, Reason: m.Reason})
+		if m.Answer == trail.Nothing {
+			m.Answer = trail.NotRecorded
+		}
+	}
 	partial.mark(&m.Answer, &m.Reason, &m.Coverage)
 	m.RowsRead, m.BytesRead, m.ElapsedMicros = u.rows.Load(), u.bytes.Load(), time.Since(began).Microseconds()
 	return m, nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
 
@@ -39,6 +40,17 @@ func (s *Store) Select(ctx context.Context, sel *trail.Selection, after *trail.M
 		s.acknowledgedBy(f, sel.Consumers)
 	} else {
 		f.add(inTimeRange("appended", "from"))
+	}
+	earlier := q
+	if sel.Acknowledged { // a commit can follow long after the report
+		earlier.FromMicros -= time.Hour.Microseconds()
+	}
+	reported, complete, err := s.byReports(ctx, &earlier, sel.Group, sel.Topics)
+	if err != nil {
+		return nil, err
+	}
+	if f.add(reported); !complete {
+		return nil, fmt.Errorf("%w: too many messages have errors; start the range later", trail.ErrTooLarge)
 	}
 	if len(sel.IDs) > 0 {
 		f.add("id IN " + sqlList(sel.IDs))

@@ -34,6 +34,7 @@ type Store struct {
 	views       migration
 	duplicates  duplicateCache
 	progress    atomic.Pointer[progress]
+	reports     atomic.Pointer[reportProbe]
 
 	lifetime context.Context // canceled by Close
 	end      context.CancelFunc

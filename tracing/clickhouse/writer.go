@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"time"
 
 	"github.com/ClickHouse/clickhouse-go/v2"
@@ -64,6 +65,10 @@ func (s *Store) Recorded(ctx context.Context, token string) (bool, error) {
 }
 
 func (s *Store) insert(ctx context.Context, token string, t *table) error {
+	return s.insertBody(ctx, token, t, t.body())
+}
+
+func (s *Store) insertBody(ctx context.Context, token string, t *table, body net.Buffers) error {
 	if err := s.Ready(ctx); err != nil {
 		return err
 	}
@@ -78,7 +83,6 @@ func (s *Store) insert(ctx context.Context, token string, t *table) error {
 		"max_insert_block_size":           maxInsertRows, "min_insert_block_size_rows": maxInsertRows,
 		"min_insert_block_size_bytes": 0,
 	})))
-	body := t.body()
 	var to inserter = s.conn
 	err := to.InsertFormat(ctx, "Native", fmt.Sprintf("INSERT INTO %s.%s (%s)", s.o.Database, t.name, t.columns()),
 		&body)

@@ -18,6 +18,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 	"github.com/contrailmq/contrail/tracing/clickhouse"
 	"github.com/contrailmq/contrail/tracing/engine"
+	"github.com/contrailmq/contrail/tracing/receiver"
 	"github.com/contrailmq/contrail/tracing/ship"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -114,6 +115,14 @@ func Open(ctx context.Context, o Options) (*Set, error) {
 
 // Store returns the store for queries.
 func (t *Set) Store() *clickhouse.Store { return t.store }
+
+// AttemptWriters returns the replicas to which the reports of applications are written.
+func (t *Set) AttemptWriters() (all []receiver.Writer) {
+	for _, r := range t.replicas {
+		all = append(all, r.store)
+	}
+	return all
+}
 
 // Close stops the engine and closes the connections. Call StopShipping first.
 func (t *Set) Close() (err error) {

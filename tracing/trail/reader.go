@@ -27,6 +27,7 @@ type Query struct {
 	Topic, ID, Key, Tag, ProducerGroup, Client, Group string
 	Trace                                             string // a trace ID in any form; see TraceIDsOf
 	State                                             string
+	Error                                             string // the ID of an error that a handler has reported
 	StoredIn                                          string // the exact topic in which the copy is stored
 	FromMicros, ToMicros                              int64
 	Limit                                             int    // at most 1000; the default is 100
@@ -44,10 +45,12 @@ const (
 	StateDead      = "dead"      // a dead letter
 	// a half message, whether open, decided or discarded; excludes the copy that a commit creates
 	StateHalf = "half"
+	// a message that a group acknowledged although its handler reported an error
+	StateSwallowed = "acked-with-error"
 )
 
 // States lists the valid values of Query.State.
-var States = []string{StateScheduled, StateFired, StateCancelled, StateRetried, StateDead, StateHalf}
+var States = []string{StateScheduled, StateFired, StateCancelled, StateRetried, StateDead, StateHalf, StateSwallowed}
 
 // Matches is the result of a message search.
 type Matches struct {
@@ -76,9 +79,12 @@ type Lifecycle struct {
 	Deliveries  []Delivery   `json:"deliveries"`       // deliveries that included a copy
 	Settlements []Settlement `json:"settlements"`      // acks and other outcomes that included a copy
 	Steps       []Step       `json:"steps"`            // other steps, such as client trace reports
-	Events      []Event      `json:"happenings"`       // related events, such as rebalances of its groups
-	NotRecorded []Shipped    `json:"notRecorded"`      // holes in the trail during the lifecycle
-	TraceID     string       `json:"traceId"`          // incoming trace ID, or one derived from the message ID
+	// What applications have reported about the calls of their handlers. No report does not mean no error.
+	Attempts       []Attempt `json:"attempts,omitempty"`
+	AttemptsFailed bool      `json:"attemptsFailed,omitempty"` // whether those reports could not be read
+	Events         []Event   `json:"happenings"`               // related events, such as rebalances of its groups
+	NotRecorded    []Shipped `json:"notRecorded"`              // holes in the trail during the lifecycle
+	TraceID        string    `json:"traceId"`                  // incoming trace ID, or one derived from the message ID
 	// time up to which the trail is complete, in Unix microseconds
 	ShippedTo   int64       `json:"shippedToMicros"`
 	SenderClock SenderClock `json:"senderClock"` // estimate of the producer's clock error

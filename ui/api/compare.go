@@ -1,6 +1,8 @@
 package api
 
 import (
+	"strings"
+
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/compare"
@@ -50,22 +52,31 @@ type LetterClusters struct {
 	Total    int64           `json:"total"`    // number of dead letters retained for the group
 	Matching int64           `json:"letters"`  // number of scanned dead letters that match the filter
 	Read     int64           `json:"scanned"`  // number of dead letters scanned
-	Clusters []LetterCluster `json:"clusters"` // the clusters, largest first
+	Clusters []LetterCluster `json:"clusters"` // those of errors and then the others, each largest first
 	// Number of consumed messages used as the baseline; if 0, only topic and tag were used for grouping.
-	Compared int    `json:"othersCompared"`
-	Reason   string `json:"reason"` // why the baseline is missing or incomplete
+	Compared     int    `json:"othersCompared"`
+	Reason       string `json:"reason"`                 // why the baseline is missing or incomplete
+	ErrorsReason string `json:"errorsReason,omitempty"` // why the errors of some dead letters could not be read
+}
+
+// LetterError is an error that the handlers of several dead letters have reported.
+type LetterError struct {
+	trail.HandlerError
+	Title        string   `json:"title"`        // its type and message in one line, as reported for the newest dead letter
+	Applications []string `json:"applications"` // up to 5 services with their versions, the latest first
 }
 
 // LetterCluster is a set of dead letters with common attributes.
 type LetterCluster struct {
-	Shares   []CompareFound       `json:"shares"`      // the common attributes, the defining one first
-	Text     string               `json:"text"`        // one-sentence summary
-	Letters  int                  `json:"letters"`     // number of dead letters
-	Resent   int                  `json:"resent"`      // number that were already resent
-	First    int64                `json:"firstDiedAt"` // when the oldest was dead-lettered, Unix ms
-	Last     int64                `json:"lastDiedAt"`  // when the newest was dead-lettered, Unix ms
-	Examples []inspect.DeadLetter `json:"examples"`    // up to 3 dead letters, newest first
-	Open     map[string][]int64   `json:"openOffsets"` // offsets not yet resent, by broker group, newest first
+	Error    *LetterError         `json:"error,omitempty"` // the error that defines the cluster, if one does
+	Shares   []CompareFound       `json:"shares"`          // the common attributes, the defining one first
+	Text     string               `json:"text"`            // one-sentence summary
+	Letters  int                  `json:"letters"`         // number of dead letters
+	Resent   int                  `json:"resent"`          // number that were already resent
+	First    int64                `json:"firstDiedAt"`     // when the oldest was dead-lettered, Unix ms
+	Last     int64                `json:"lastDiedAt"`      // when the newest was dead-lettered, Unix ms
+	Examples []inspect.DeadLetter `json:"examples"`        // up to 3 dead letters, newest first
+	Open     map[string][]int64   `json:"openOffsets"`     // offsets not yet resent, by broker group, newest first
 }
 
 // Localize implements catalog.Localizer.
@@ -91,5 +102,8 @@ func (c *LetterClusters) Localize(l catalog.Locale) {
 			shared = &shares[0].Finding
 		}
 		c.Clusters[i].Text = compare.ClusterText(l, shared, c.Compared > 0 && c.Reason == "")
+		if e := c.Clusters[i].Error; e != nil {
+			c.Clusters[i].Text = strings.TrimSuffix(e.Title+" ("+e.Place+")", " ()")
+		}
 	}
 }

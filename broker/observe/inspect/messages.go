@@ -92,6 +92,11 @@ type DeadLetter struct {
 	ResentBy string `json:"resentBy,omitempty"`     // who resent it
 	Change   string `json:"resentChange,omitempty"` // how the resent copy differs from it
 	Reason   string `json:"reason,omitempty"`       // failed, timeout, given-up or unblocked; absent if unknown
+
+	// The last error that its handler reported over OTLP, with its place. Only the API sets this and the next two fields.
+	Error       string `json:"error,omitempty"`
+	ErrorID     string `json:"errorId,omitempty"`     // the ID that equal errors share
+	Application string `json:"application,omitempty"` // the service and version that reported it
 }
 
 // LetterChange describes how the resent copy of a dead letter differs from the original. Unset

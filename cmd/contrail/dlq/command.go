@@ -48,6 +48,6 @@ func Command(w *Shell) *cobra.Command {
 	resend.Flags().BoolVar(&r.Again, "again", false, "also resend dead letters that were already resent")
 	resend.Flags().StringVar(&r.By, "by", "", "name of the operator, recorded in the trail")
 	change.flags(resend.Flags())
-	c.AddCommand(list, connect.Ignores(resend, "limit"), exportCommand(w.Args))
+	c.AddCommand(list, connect.Ignores(resend, "limit"), exportCommand(w.Args), w.errorsCommand())
 	return c
 }

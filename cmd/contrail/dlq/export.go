@@ -26,6 +26,7 @@ var exportFilters = map[string]string{
 	"id":     "only the dead letter with this message ID",
 	"state":  "only dead letters in this state: open or resent",
 	"reason": "only dead letters with this reason: " + reasonNames,
+	"error":  "only dead letters with the error of this ID, from \"dlq errors\"",
 	"from":   "only messages dead-lettered since this time, such as 2h or \"2026-11-24 15:04\"",
 	"to":     "only messages dead-lettered before this time",
 }

@@ -103,3 +103,8 @@ const (
 
 // MaxImportBytes limits a file of topics or consumer groups.
 const MaxImportBytes = 8 << 20
+
+// ByError filters by an error that a handler has reported.
+type ByError struct {
+	Error string `query:"error" doc:"Filter by the ID of an error that a handler has reported."`
+}

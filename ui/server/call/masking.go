@@ -79,6 +79,7 @@ func (c *Call) ApplyMasking(class MaskingClass) (err error) {
 		}
 	}
 	c.Ctx = trail.HideKeys(context.WithValue(c.Ctx, maskKey{}, rules), rules.KeyTopics())
+	c.Ctx = trail.HideErrors(c.Ctx, func(topic string) bool { return state.Err() != nil || rules[topic] != nil }) // they may quote any value
 	c.Options = maskedOptions(c.Options, rules, c.Schemas)
 	if query.Get("key") != "" {
 		return RequireKeys(c.Ctx, query.Get("topic"))

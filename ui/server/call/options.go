@@ -15,6 +15,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/diagnostics/replay"
+	"github.com/contrailmq/contrail/diagnostics/reported"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 )
@@ -48,6 +49,7 @@ type Options struct {
 	Flow     func() inspect.Flow // cluster-wide traffic counters; defaults to Broker's
 	Cluster  Cluster             // set together with Operator and Controls
 	Operator Operator            // if nil, the console is read-only
+	Reported *reported.Notes     // adds the reports of applications to findings; may be nil
 	Trail    trail.Reader        // nil if the trail is disabled
 	Alarms   Alerts              // nil if alerting is disabled
 	Post     func(trail.Event)   // records a posted event; if nil, posting fails

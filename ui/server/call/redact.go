@@ -58,6 +58,7 @@ func HideCopies(ctx context.Context, l *trail.Lifecycle) (all bool) {
 		return false
 	}
 	l.Messages = Visible(ctx, l.Messages)
+	l.Attempts = slices.DeleteFunc(l.Attempts, func(a trail.Attempt) bool { return !CanRead(ctx, a.Topic) })
 	if len(l.Messages) == 0 {
 		*l = trail.Lifecycle{Answer: trail.Failed, Reason: MessageHidden}
 		return true

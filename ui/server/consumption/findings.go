@@ -134,6 +134,7 @@ func FindingsWhere(c *call.Call, now time.Time, match func(*findings.Finding) bo
 	for i := range out.Active {
 		s.describe(&out.Active[i])
 	}
+	c.Reported.Describe(c.Ctx, out.Active, func(topic string) bool { return call.CanRead(c.Ctx, topic) })
 	findings.InEnglish(out.Active)
 	return out
 }

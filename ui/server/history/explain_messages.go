@@ -118,9 +118,13 @@ func (x *explanation) verdict(v *verdict.Verdict) {
 	x.add(sentence, "/groups/"+call.Escape(v.Group), append(lines, details...)...)
 }
 
-// verdictText returns a verdict's sentence, and a line for each repeated delivery and for the next step.
+// verdictText returns a verdict's sentence, and a line for each report of its handler, for each repeated delivery and for the next step.
 func (x *explanation) verdictText(v *verdict.Verdict) (sentence string, details []string) {
 	v.Localize(x.locale)
+	for _, e := range v.Reports {
+		e.Localize(x.locale)
+		details = append(details, e.Text)
+	}
 	for _, r := range v.Repeats {
 		r.Localize(x.locale)
 		details = append(details, x.timed(r.AtMicros, r.Text))

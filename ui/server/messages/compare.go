@@ -110,6 +110,7 @@ func Compare(c *call.Call, in *compareQuery) (*api.Comparison, error) {
 	without := selectionAttributes(&q)
 	facts := [][]compare.Fact{factsOf(chosen, width, without), factsOf(others, width, without)}
 	call.DropMaskedKeys(ctx, facts...)
+	addReports(c, ctx, facts, chosen, others)
 	out.Properties = readProperties(c, facts, chosen, others)
 	addFindings(&out, &q, compare.Rank(facts[0], facts[1]))
 	return &out, nil

@@ -24,7 +24,8 @@ const (
 	baselineTime          = 24 * time.Hour // minimum range of the baseline, ending at the newest dead letter
 )
 
-// ClusterDeadLetters groups dead letters by the attributes that they share and that consumed messages lack.
+// ClusterDeadLetters groups dead letters by the errors that their handlers have reported, and the others by the attributes
+// that they share and that consumed messages lack.
 func ClusterDeadLetters(c *call.Call, in *LetterQuery) (*api.LetterClusters, error) {
 	group, matches := in.Group, in.Filter(c.Team)
 	w, err := walkLetters(c, in, nil)
@@ -72,9 +73,16 @@ func ClusterDeadLetters(c *call.Call, in *LetterQuery) (*api.LetterClusters, err
 		}
 		others, out.Compared = nil, 0
 	}
-	for _, part := range compare.Clusters(facts, others, compare.Topic, compare.Tag) {
+	byError, rest := w.errors.clusters(letters)
+	for _, members := range byError {
+		one := clusterOf(letters, new(compare.ClusterOf(facts, members, others)), group)
+		one.Error = w.errors.describe(letters, members)
+		out.Clusters = append(out.Clusters, one)
+	}
+	for _, part := range compare.Clusters(facts, rest, others, compare.Topic, compare.Tag) {
 		out.Clusters = append(out.Clusters, clusterOf(letters, &part, group))
 	}
+	out.ErrorsReason = w.errors.failure
 	out.Localize(catalog.Locale{})
 	return &out, nil
 }

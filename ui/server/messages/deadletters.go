@@ -15,6 +15,7 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/audit"
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
 )
@@ -45,11 +46,12 @@ type LetterQuery struct {
 	call.ByTag
 	call.ByKey
 	call.ByID
-	State    string       `query:"state" oneOf:"open,resent" doc:"Filter by state: open (not resent) or resent."`
-	Attempts call.Number  `query:"attempts" doc:"Filter by number of delivery attempts."`
-	Reason   string       `query:"reason" oneOf:"@reasons" doc:"Filter by reason: failed, timeout, given-up, unblocked or unknown."`
-	From     call.Instant `query:"from" doc:"Only messages dead-lettered at or after this time."`
-	To       call.Instant `query:"to" doc:"Only messages dead-lettered before this time."`
+	State    string      `query:"state" oneOf:"open,resent" doc:"Filter by state: open (not resent) or resent."`
+	Attempts call.Number `query:"attempts" doc:"Filter by number of delivery attempts."`
+	Reason   string      `query:"reason" oneOf:"@reasons" doc:"Filter by reason: failed, timeout, given-up, unblocked or unknown."`
+	call.ByError
+	From call.Instant `query:"from" doc:"Only messages dead-lettered at or after this time."`
+	To   call.Instant `query:"to" doc:"Only messages dead-lettered before this time."`
 }
 
 func (f *LetterQuery) Resolve() error {
@@ -68,6 +70,7 @@ func (f *LetterQuery) Filter(team *call.TeamScope) func(*inspect.DeadLetter) boo
 		at := d.Stored * 1000
 		return is(f.Topic, d.Topic) && is(f.Tag, d.Tags) && (f.Key == "" || message.HasKey(d.Keys, f.Key)) &&
 			(id == "" || parse.SameID(id, d.UniqKey) || strings.EqualFold(id, d.Origin)) &&
+			is(strings.ToLower(strings.TrimSpace(f.Error)), d.ErrorID) &&
 			is(f.Reason, cmp.Or(d.Reason, reasonUnknown)) && (attempts == 0 || attempts == int64(d.Attempts)) &&
 			(f.State == "" || (f.State == "resent") == (d.Resent != 0)) &&
 			at >= f.From.Or(0) && at < f.To.Or(math.MaxInt64) && (team == nil || team.SeesTopic(d.Topic))
@@ -76,9 +79,11 @@ func (f *LetterQuery) Filter(team *call.TeamScope) func(*inspect.DeadLetter) boo
 
 // letterWalk iterates over a consumer group's dead letters in all broker groups, newest first.
 type letterWalk struct {
-	list  func(broker string, from int64, limit int) (inspect.DeadLetterList, error)
-	heads []letterHead
-	total int64
+	list   func(broker string, from int64, limit int) (inspect.DeadLetterList, error)
+	chunk  int64         // dead letters per read
+	errors *letterErrors // may be nil
+	heads  []letterHead
+	total  int64
 	// deletesAt is when retention will delete the oldest dead letter, in Unix ms, or 0 if that is unknown.
 	deletesAt int64
 }
@@ -93,7 +98,7 @@ type letterHead struct {
 // NewLetterWalk starts at the newest dead letters, or below the offsets in before if it continues
 // an earlier walk.
 func NewLetterWalk(l call.Letters, group string, brokers []string, before map[string]int64) (*letterWalk, error) {
-	w := &letterWalk{list: func(broker string, from int64, limit int) (inspect.DeadLetterList, error) {
+	w := &letterWalk{chunk: letterChunk, list: func(broker string, from int64, limit int) (inspect.DeadLetterList, error) {
 		return l.DeadLetters(broker, group, from, limit)
 	}}
 	known := false
@@ -147,12 +152,18 @@ func (h *letterHead) last() *inspect.DeadLetter { return &h.rows[len(h.rows)-1] 
 
 func (w *letterWalk) fill(h *letterHead) error {
 	for len(h.rows) == 0 && h.before > h.first {
-		from := max(h.first, h.before-letterChunk)
+		from := max(h.first, h.before-w.chunk)
 		list, err := w.list(h.broker, from, int(h.before-from))
 		if err != nil {
 			return err
 		}
 		h.rows = slices.DeleteFunc(list.Letters, func(d inspect.DeadLetter) bool { return d.Offset >= h.before })
+		if w.errors != nil && len(h.rows) > 0 {
+			if err := w.errors.add(h.rows); err != nil {
+				return err
+			}
+			w.chunk = min(2*w.chunk, trail.MaxAttemptIDs) // each lookup has a high fixed cost
+		}
 		h.first, h.before = max(h.first, list.First), from
 	}
 	return nil
@@ -242,6 +253,7 @@ func walkLetters(c *call.Call, in *LetterQuery, before map[string]int64) (*lette
 	if err != nil {
 		return nil, lettersFailed(err)
 	}
+	w.errors = &letterErrors{c: c, reports: reportsOf(c, c.Ctx), required: in.Error != "", examples: map[string]*trail.Attempt{}}
 	return w, nil
 }
 

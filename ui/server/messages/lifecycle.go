@@ -91,6 +91,10 @@ func judge(c *call.Call, ctx context.Context, id string, life trail.Lifecycle) a
 	if out.Life.Messages[0].TraceIn != "" {
 		out.TraceURL = strings.ReplaceAll(c.TraceURL, call.TracePlaceholder, out.Life.TraceID)
 	}
+	for i := range out.Life.Attempts {
+		a := &out.Life.Attempts[i]
+		a.TraceURL = strings.ReplaceAll(c.TraceURL, call.TracePlaceholder, a.TraceID)
+	}
 	addLeaders(c, ctx, &out)
 	return out
 }

@@ -46,13 +46,14 @@ type messageQuery struct {
 	Client string `query:"client" doc:"Filter by the producer's client ID or address."`
 	call.ByGroup
 	State string `query:"state" oneOf:"@states" doc:"Filter by state: %s."`
+	call.ByError
 	call.TimeRange
 	call.Paged
 }
 
 func (in *messageQuery) query() trail.Query {
 	return trail.Query{Topic: in.Topic, ID: string(in.ID), Key: in.Key, Trace: in.Trace, Tag: in.Tag,
-		ProducerGroup: in.ProducerGroup, Client: in.Client, Group: in.Group, State: in.State, FromMicros: in.FromMicros,
+		ProducerGroup: in.ProducerGroup, Client: in.Client, Group: in.Group, State: in.State, Error: in.Error, FromMicros: in.FromMicros,
 		ToMicros: in.ToMicros, Limit: in.MaxResults(), Before: in.Before}
 }
 

@@ -108,6 +108,11 @@ func (s *Authenticator) identify(w http.ResponseWriter, r *http.Request) (call.U
 			s.Sessions.end(&t) // so that enabling the user again does not revive it
 		}
 	}
+	return s.Credentials(r)
+}
+
+// Credentials returns the user of a request, from its HTTP Basic credentials or its API token.
+func (s *Authenticator) Credentials(r *http.Request) (call.User, error) {
 	if name, secret, ok := r.BasicAuth(); ok {
 		user, err := s.signIn(r, name, secret)
 		call.RecordSignIn(r, name, call.SignInBasic, err)

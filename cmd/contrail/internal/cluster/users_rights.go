@@ -43,6 +43,12 @@ func (u *Users) MayRead(name string, topic []byte, from netip.Addr) error {
 	return u.may(name, topic, access.Sub|access.Get, from)
 }
 
+// MayConsume reports whether a user has the Sub permission on a topic and, unless group is empty, on that consumer group.
+func (u *Users) MayConsume(name, topic, group string, from netip.Addr) bool {
+	return u.may(name, []byte(topic), access.Sub, from) == nil &&
+		(group == "" || u.may(name, []byte(message.RetryPrefix+group), access.Sub, from) == nil)
+}
+
 // MaySend implements server.People. It requires the Pub permission on the topic.
 func (u *Users) MaySend(name string, topic []byte, from netip.Addr) error {
 	return u.may(name, topic, access.Pub, from)

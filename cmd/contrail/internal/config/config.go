@@ -48,6 +48,10 @@ type Config struct {
 
 	Console consoleConfig `yaml:"console"`
 
+	OTLP struct {
+		Listen string `yaml:"listen"` // where applications send traces and logs, over HTTP or gRPC; empty: off
+	} `yaml:"otlp"`
+
 	Debug struct {
 		Listen string `yaml:"listen"` // pprof, loopback only; empty: off
 	} `yaml:"debug"`

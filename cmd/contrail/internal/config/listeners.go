@@ -23,6 +23,7 @@ func (c *Config) listeners() (all []listener) {
 	}
 	add(c.Is(RoleConsole), "console.listen", c.Console.Listen)
 	add(c.Debug.Listen != "", "debug.listen", c.Debug.Listen)
+	add(c.Is(RoleBroker) && c.OTLP.Listen != "", "otlp.listen", c.OTLP.Listen)
 	n := c.Replication.Node(c.Replication.ID)
 	if n == nil {
 		add(c.Is(RoleNamesrv), "nameServer.listen", c.NameServer.Listen)

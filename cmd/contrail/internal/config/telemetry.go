@@ -63,6 +63,9 @@ func (c *Config) checkTelemetry() error {
 	if t.Endpoint != "" && c.Trail.Engine == TrailOff {
 		return errors.New("trail.otlp.endpoint requires the trail, but trail.engine is off")
 	}
+	if c.OTLP.Listen != "" && c.Trail.Engine == TrailOff {
+		return errors.New("otlp.listen requires the trail, but trail.engine is off")
+	}
 	return nil
 }
 

@@ -58,6 +58,7 @@ func (n *node) startConsole() error {
 		HTTPSOnly: n.conf.Console.TLS == config.TLSEnforcing, Provider: sso.New(&n.conf.Console.OIDC),
 		Mapping:  n.conf.Console.OIDC.Mapping(),
 		Findings: n.diagnosis.report.Load, Registry: &n.objects, TestReceiver: n.receiverTester(),
+		Reported:        n.reported,
 		BasePath:        n.conf.Console.BasePath,
 		Migration:       n.migration(),
 		ReplayRule:      n.ruleReplayer(),

@@ -231,7 +231,7 @@ func (d *diagnosis) currentFindings(match func(*findings.Finding) bool) ([]findi
 	return report.Current(time.Now(), match)
 }
 
-// findingsOf implements notify.Diagnoser.
+// findingsOf returns the findings of a consumer group, and those that belong to none.
 func (d *diagnosis) findingsOf(group string) ([]findings.Finding, findings.Coverage) {
 	return d.currentFindings(func(f *findings.Finding) bool { return len(f.Groups) == 0 || f.Groups[0] == group })
 }

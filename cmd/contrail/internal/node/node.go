@@ -26,6 +26,7 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/certs"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/diagnostics/reported"
 	"github.com/contrailmq/contrail/tracing/replicas"
 )
 
@@ -47,6 +48,7 @@ type node struct {
 	members     *members // nil on a single node
 	latency     metrics.RPCLatency
 	trail       *replicas.Set
+	reported    *reported.Notes // nil without a trail
 	trailBackup replicas.BackupSource
 	registry    *prometheus.Registry // metrics of the process's own telemetry
 	stops       []func(context.Context) error
@@ -203,6 +205,9 @@ func (n *node) startServing(ctx context.Context) error {
 		return err
 	}
 	if err := n.startTrail(ctx); err != nil {
+		return err
+	}
+	if err := n.startOTLP(ctx); err != nil {
 		return err
 	}
 	n.recordStartChanges()

@@ -1,0 +1,180 @@
+// Package reported adds to findings what the affected group's handlers have reported: their most frequent error, or the call that
+// takes their time. The additions are never stored with a finding, and never change its severity or its cause.
+package reported
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/findings"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+const (
+	sampled      = 100 // messages with the newest reports
+	errorPeriod  = time.Hour
+	callPeriod   = 5 * time.Minute
+	minCallShare = 0.3 // of the handlers' time
+
+	keepNote    = 30 * time.Second
+	keepNothing = 5 * time.Second
+	waitForNote = time.Second // after which a finding goes without a new note
+	readTimeout = 10 * time.Second
+	maxReading  = 2 // notes that are read at the same time
+)
+
+// Notes reads and caches the notes. It is safe for concurrent use.
+type Notes struct {
+	Trail trail.Handlers
+	Masks func(topic string) bool // whether a topic has a masking rule, which no reader of a finding can lift
+
+	mu      sync.Mutex
+	notes   map[subject]*entry
+	reading int
+}
+
+type subject struct {
+	group string
+	slow  bool
+}
+
+type entry struct {
+	note    note
+	expires time.Time
+	done    chan struct{} // nil unless it is being read
+}
+
+// A note is a sentence about an example attempt.
+type note struct {
+	example trail.Attempt // the zero value if there is nothing to say
+	values  map[string]string
+}
+
+// Describe adds a note at the start of the evidence of each finding that has one, unless mayRead rejects its topic. Call it before
+// Localize. n and mayRead may be nil.
+func (n *Notes) Describe(ctx context.Context, all []findings.Finding, mayRead func(topic string) bool) {
+	if n == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, waitForNote)
+	defer cancel()
+	for i := range all {
+		f := &all[i]
+		fails := f.IsFailures() || f.Code == findings.MessageBlocks
+		if len(f.Groups) != 1 || f.Stale || !fails && !f.IsLateness() && f.Code != findings.AcksTooLate || !n.Trail.HasReports(ctx) {
+			continue
+		}
+		x := n.noteOf(ctx, subject{f.Groups[0], !fails || f.Code == findings.AcksTooLate}, f.SinceMicros)
+		if x.values == nil || mayRead != nil && !mayRead(x.example.Topic) {
+			continue
+		}
+		f.Values = maps.Clone(f.Values)
+		maps.Copy(f.Values, x.values)
+		s := findings.Statement{Code: "reported-call", Page: "/messages/" + x.example.ID}
+		if x.values["reportedCall"] == "" {
+			e := x.example.Errors[0]
+			if n.Masks(x.example.Topic) {
+				e.Message, e.Detail, e.Masked = "", "", true
+			}
+			s.Code, f.Values["reportedError"] = "reported-error", x.example.Describe(&e)
+		}
+		f.Evidence = slices.Insert(slices.Clone(f.Evidence), 0, s)
+	}
+}
+
+// noteOf returns the cached note, and replaces it in the background when it has expired. It waits only if there is none yet.
+func (n *Notes) noteOf(ctx context.Context, s subject, sinceMicros int64) note {
+	n.mu.Lock()
+	now := time.Now()
+	maps.DeleteFunc(n.notes, func(_ subject, e *entry) bool { return e.done == nil && now.Sub(e.expires) > keepNote })
+	e := cmp.Or(n.notes[s], &entry{})
+	if e.done == nil && now.After(e.expires) && n.reading < maxReading {
+		if n.notes == nil {
+			n.notes = map[subject]*entry{}
+		}
+		n.notes[s], e.done = e, make(chan struct{})
+		n.reading++
+		go n.refresh(e, s, sinceMicros)
+	}
+	known, done := e.note, e.done
+	n.mu.Unlock()
+	if known.values != nil || done == nil {
+		return known
+	}
+	select {
+	case <-done:
+	case <-ctx.Done():
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return e.note
+}
+
+func (n *Notes) refresh(e *entry, s subject, sinceMicros int64) {
+	ctx, cancel := context.WithTimeout(trail.Pin(context.Background()), readTimeout)
+	defer cancel()
+	now, summarize, period := time.Now(), commonestError, errorPeriod
+	if s.slow {
+		summarize, period = slowestCall, callPeriod
+	}
+	from := max(sinceMicros-time.Minute.Microseconds(), now.Add(-period).UnixMicro())
+	// A failure only leaves the finding without a note.
+	ids, _ := n.Trail.Reported(ctx, trail.AttemptQuery{Group: s.group, FromMicros: from, ToMicros: now.Add(time.Minute).UnixMicro(),
+		Failed: !s.slow, Limit: sampled})
+	found, _ := n.Trail.Attempts(ctx, ids)
+	var own []trail.Attempt
+	for _, id := range ids {
+		own = append(own, slices.DeleteFunc(found[id], func(a trail.Attempt) bool { return a.Group() != s.group || a.Clues.RecordedMicros < from })...)
+	}
+	x, keep := summarize(own), keepNote
+	if len(ids) == 0 {
+		keep = keepNothing
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	close(e.done)
+	e.note, e.expires, e.done = x, time.Now().Add(keep), nil
+	n.reading--
+}
+
+// commonestError describes the error that most of the failed attempts have reported.
+func commonestError(all []trail.Attempt) (x note) {
+	counts, failed, most := map[string]int{}, 0, 0
+	for i := range all {
+		if a := &all[i]; len(a.Errors) > 0 && !a.Acknowledged {
+			failed++
+			if counts[a.Errors[0].ID]++; counts[a.Errors[0].ID] > most {
+				x.example, most = *a, counts[a.Errors[0].ID]
+			}
+		}
+	}
+	if most > 0 {
+		x.values = catalog.Values("reportedCount", most, "reportedOf", failed)
+	}
+	return x
+}
+
+// slowestCall describes the call that takes most of the attempts' time. Only each attempt's slowest call is known, so its share is a
+// lower bound.
+func slowestCall(all []trail.Attempt) (x note) {
+	sums, counts := map[string]int64{}, map[string]int64{}
+	var total int64
+	for i := range all {
+		a := &all[i]
+		total += a.DurationMicros
+		sums[a.Call], counts[a.Call] = sums[a.Call]+min(a.CallMicros, a.DurationMicros), counts[a.Call]+1
+		if sums[a.Call] > sums[x.example.Call] {
+			x.example = *a
+		}
+	}
+	call := x.example.Call
+	if share := float64(sums[call]) / float64(max(total, 1)); call != "" && share >= minCallShare {
+		x.values = catalog.Values("reportedCall", call, "reportedShare", share, "reportedMean", sums[call]/counts[call], "reportedOf", len(all))
+	}
+	return x
+}

@@ -1,0 +1,75 @@
+package verdict
+
+import (
+	"slices"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+const (
+	maxReported = 3       // errors that are listed for one group
+	minSlowCall = 250_000 // a faster call is not worth a sentence, in microseconds
+)
+
+// reports describes what the group's handler has reported about the message. It must not affect the verdict's state.
+func (f *facts) reports(v *Verdict) (all []Evidence) {
+	var own, failed []*trail.Attempt
+	for i := range f.life.Attempts {
+		a := &f.life.Attempts[i]
+		ofSend := a.Position == 0 || slices.ContainsFunc(f.life.Messages, func(m trail.Message) bool { return m.Position == a.Position })
+		if !ofSend || !slices.Contains(a.Groups, f.g.Name) {
+			continue
+		}
+		if own = append(own, a); len(a.Errors) > 0 {
+			failed = append(failed, a)
+		}
+	}
+	if len(own) == 0 {
+		return nil
+	}
+	for len(failed) > 0 && len(all) < maxReported {
+		last := failed[len(failed)-1]
+		same := func(a *trail.Attempt) bool {
+			return a.Errors[0].ID == last.Errors[0].ID && a.Acknowledged == last.Acknowledged && slices.Equal(a.Groups, last.Groups)
+		}
+		all = append(all, errorEvidence(last, slices.DeleteFunc(slices.Clone(failed), func(a *trail.Attempt) bool { return !same(a) }), v))
+		if e := &last.Errors[0]; len(all) == 1 && v.State == Dead && last.Group() != "" && e.DeadLetters[v.Group] > 1 {
+			all = append(all, fact("error-history", 0, "others", e.DeadLetters[v.Group]-1, "first", e.FirstMicros, "errorId", e.ID))
+		}
+		failed = slices.DeleteFunc(failed, same)
+	}
+	if a := own[len(own)-1]; a.Group() != "" && a.CallMicros >= max(minSlowCall, a.DurationMicros/2) {
+		all = append(all, fact("slow-call", 0, "call", a.Call, "callTime", a.CallMicros, "handlerTime", a.DurationMicros))
+	}
+	return all
+}
+
+// errorEvidence describes the attempts that have reported the same error as the last of them.
+func errorEvidence(last *trail.Attempt, same []*trail.Attempt, v *Verdict) Evidence {
+	deliveries, varies := map[int64]bool{}, ""
+	for _, a := range same {
+		if a.Errors[0].Title() != last.Errors[0].Title() {
+			varies = "true"
+		}
+		if a.Number > 0 {
+			deliveries[a.DeliveredMicros] = true
+		}
+	}
+	code, other := "error-of-some", ""
+	switch {
+	case last.Group() == "":
+		code, other = "error-of-either", last.Groups[0]
+		if other == v.Group {
+			other = last.Groups[1]
+		}
+	case last.Acknowledged:
+		code = "acked-with-error"
+	case len(deliveries) > 1 && len(deliveries) == v.Attempts:
+		code = "error-of-each"
+	case len(same) == 1 && last.Number > 0:
+		code = "error-of-one"
+	}
+	e := &last.Errors[0]
+	return fact(code, 0, "error", last.Describe(e), "errorId", e.ID, "attempt", last.Number, "count", len(same), "other", other,
+		"varies", varies)
+}

@@ -1,0 +1,236 @@
+package clickhouse
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
+
+	"github.com/contrailmq/contrail/broker/base/timelimit"
+	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/tracing/trail/attempts"
+)
+
+var _ trail.Handlers = (*Store)(nil)
+
+// Limits of the queries for applications' reports.
+const (
+	maxAttemptRows   = 200 // of one message; the newest are kept
+	maxCountedGroups = 4   // whose dead letters are counted by error in one query
+	// A search by error examines the messages with the newest errors, until it reaches one of these limits.
+	maxErrorMessages = 20_000
+	errorSearchTime  = 5 * time.Second
+)
+
+// readAttempts adds the unmatched attempts to the lifecycles. With details, the errors have their stacks and, if a message is a dead
+// letter, their history.
+func (s *Store) readAttempts(ctx context.Context, lookups []*lookup, details bool) error {
+	var ids, dead []string
+	for _, l := range lookups {
+		ids = append(ids, l.id)
+		for i := range l.Messages {
+			if m := &l.Messages[i]; details && m.Dead() && !slices.Contains(dead, m.Topic) && len(dead) < maxCountedGroups {
+				dead = append(dead, m.Topic)
+			}
+		}
+	}
+	table, columns := tableParam(AttemptsTable), errorColumns
+	from, history := table, "toInt64(0), emptyArrayUInt64()"
+	if !details {
+		columns = strings.Replace(columns, "error_stack", "''", 1)
+	}
+	if len(dead) > 0 {
+		var counts []string
+		for _, topic := range dead {
+			counts = append(counts, fmt.Sprintf("uniqExactIf(id, id GLOBAL IN (SELECT id FROM %s WHERE topic = %s))", messagesTable, sqlText(topic)))
+		}
+		history = "first_seen, dead"
+		from = fmt.Sprintf("%[1]s AS a GLOBAL LEFT JOIN (SELECT error_id, %[2]s AS first_seen, [%[3]s] AS dead FROM %[1]s WHERE failed = 1 AND error_id"+
+			" GLOBAL IN (SELECT error_id FROM %[1]s WHERE failed = 1 AND id IN %[4]s) GROUP BY error_id) AS h USING error_id",
+			table, micros("min(error_at)"), strings.Join(counts, ", "), sqlList(ids))
+	}
+	byID, read := map[string][]trail.AttemptRow{}, 0
+	err := s.query(ctx, func(rows driver.Rows) error {
+		var r trail.AttemptRow
+		var counts []uint64
+		e := &r.Error
+		err := scanAttempt(rows, &r, &e.ID, &e.Source, &e.Type, &e.Place, &e.Message, &e.Detail, &e.Stack, &e.AtMicros, &e.FirstMicros, &counts)
+		if e.Masked = trail.HidesErrors(ctx, r.Topic); e.Masked {
+			e.Message, e.Detail = "", ""
+		}
+		e.DeadLetters = map[string]int64{}
+		for i, n := range counts {
+			e.DeadLetters[strings.TrimPrefix(dead[i], trail.DeadPrefix)] = int64(n)
+		}
+		byID[r.ID], read = append(byID[r.ID], r), read+1
+		return err
+	}, fmt.Sprintf("SELECT %s, %s, %s FROM %s WHERE id IN %s ORDER BY at DESC LIMIT %d BY id LIMIT %d", attemptColumns, columns, history,
+		from, sqlList(ids), maxAttemptRows, queryRows))
+	if half := len(lookups) / 2; err == nil && read == queryRows {
+		return errors.Join(s.readAttempts(ctx, lookups[:half], details), s.readAttempts(ctx, lookups[half:], details))
+	}
+	for _, l := range lookups {
+		l.Attempts = attempts.Merge(byID[l.id])
+	}
+	return err
+}
+
+// matchAttempts matches the attempts of complete lifecycles to their deliveries.
+func (s *Store) matchAttempts(ctx context.Context, lookups []*lookup) error {
+	if trail.RestrictionOf(ctx) != nil {
+		return s.matchAnew(ctx, lookups)
+	}
+	for _, l := range lookups {
+		if len(l.Attempts) > 0 {
+			attempts.Match(&l.Lifecycle)
+		}
+	}
+	return nil
+}
+
+// matchAnew is like matchAttempts, but reads the records that it needs. It reads those of hidden groups too, because their reports
+// would otherwise seem to fit a visible one, and then removes every attempt that may belong to a hidden group.
+func (s *Store) matchAnew(ctx context.Context, lookups []*lookup) error {
+	lookups = slices.DeleteFunc(slices.Clone(lookups), func(l *lookup) bool { return len(l.Attempts) == 0 })
+	if len(lookups) == 0 {
+		return nil
+	}
+	whole := make([]*lookup, len(lookups))
+	for i, l := range lookups {
+		whole[i] = &lookup{id: l.id, Lifecycle: trail.Lifecycle{Attempts: l.Attempts}}
+		l.Attempts = nil
+	}
+	r, all := trail.RestrictionOf(ctx), unrestricted(ctx)
+	err := s.readCopiesByID(all, whole, true)
+	if err == nil {
+		err = parallel(all, []func(context.Context) error{
+			func(c context.Context) error { return s.readDeliveries(c, whole) },
+			func(c context.Context) error { return s.readSettlements(c, whole) }})
+	}
+	if err != nil {
+		return err
+	}
+	from := time.Now().UnixMicro()
+	for _, w := range whole {
+		if len(w.Messages) > 0 {
+			from = min(from, w.Messages[0].AppendedMicros)
+		}
+	}
+	coverage := s.Coverage(all, from, time.Now().UnixMicro())
+	for i, w := range whole {
+		w.Coverage = coverage
+		w.finish()
+		attempts.Match(&w.Lifecycle)
+		lookups[i].Attempts = slices.DeleteFunc(w.Attempts, func(a trail.Attempt) bool {
+			return r != nil && (len(a.Groups) == 0 || slices.ContainsFunc(a.Groups, func(g string) bool { return !slices.Contains(r.Groups, g) }))
+		})
+	}
+	return nil
+}
+
+// Attempts implements trail.Handlers.
+func (s *Store) Attempts(ctx context.Context, ids []string) (map[string][]trail.Attempt, error) {
+	var lookups []*lookup
+	for _, id := range slices.Compact(slices.Sorted(slices.Values(ids))) {
+		lookups = append(lookups, &lookup{id: id})
+	}
+	found := map[string][]trail.Attempt{}
+	if len(lookups) == 0 {
+		return found, nil
+	}
+	err := s.readAttempts(ctx, lookups, false)
+	if err == nil {
+		err = s.matchAnew(ctx, lookups)
+	}
+	for _, l := range lookups {
+		if err == nil && len(l.Attempts) > 0 {
+			found[l.id] = l.Attempts
+		}
+	}
+	return found, err
+}
+
+// A reportProbe is the latest result of HasReports.
+type reportProbe struct {
+	found bool
+	until time.Time
+}
+
+// HasReports implements trail.Handlers. Unlike other queries, it does not make the nodes flush their rows.
+func (s *Store) HasReports(ctx context.Context) bool {
+	if p := s.reports.Load(); p != nil && time.Now().Before(p.until) {
+		return p.found
+	}
+	ctx, cancel := context.WithTimeout(forWriter(unrestricted(ctx)), timelimit.Of(time.Second))
+	defer cancel()
+	some, err := collect(ctx, s, scanText, "SELECT toString(topic) FROM "+tableParam(AttemptsTable)+" LIMIT 1")
+	p := &reportProbe{len(some) > 0, time.Now().Add(time.Second)}
+	if p.found || err != nil { // a trail that is down must not delay every request
+		p.until = time.Now().Add(10 * time.Second)
+	}
+	s.reports.Store(p)
+	return p.found
+}
+
+// Reported implements trail.Handlers.
+func (s *Store) Reported(ctx context.Context, q trail.AttemptQuery) ([]string, error) {
+	f := &filter{}
+	f.add(between("recorded", q.FromMicros, q.ToMicros))
+	f.equal("error_id", "error", q.Error)
+	if q.Failed || q.Error != "" {
+		f.add("failed = 1")
+	}
+	if len(q.Topics) > 0 {
+		f.add("topic IN " + sqlList(q.Topics))
+	}
+	if q.Group != "" {
+		f.add("group_name IN " + sqlList([]string{"", q.Group}))
+	}
+	// Sorting a limited number of rows needs little memory, unlike grouping them all. A message has a few on average.
+	return collect(ctx, s, scanText, fmt.Sprintf("SELECT id FROM (SELECT id, recorded FROM %s WHERE %s ORDER BY recorded DESC LIMIT %d)"+
+		" GROUP BY id ORDER BY max(recorded) DESC, id LIMIT %d", tableParam(AttemptsTable), f.where(), q.Limit*rowsPerMessage, q.Limit), f.args...)
+}
+
+// rowsPerMessage allows for RocketMQ's 16 retries with two errors each.
+const rowsPerMessage = 40
+
+// byReports returns the condition for the messages that q selects by its state StateSwallowed or by its error, or "1" if it has
+// neither. group may be empty. complete is false if a limit has ended the search early.
+func (s *Store) byReports(ctx context.Context, q *trail.Query, group string, topics []string) (where string, complete bool, err error) {
+	if q.State != trail.StateSwallowed && q.Error == "" {
+		return "1", true, nil
+	}
+	began, wanted := time.Now(), strings.ToLower(strings.TrimSpace(q.Error))
+	candidates, err := s.Reported(ctx, trail.AttemptQuery{Topics: topics, Group: group, FromMicros: q.FromMicros - maxClockSkew,
+		ToMicros: began.Add(time.Minute).UnixMicro(), Failed: true, Error: wanted, Limit: maxErrorMessages})
+	if err != nil {
+		return "", false, err
+	}
+	selects := func(a trail.Attempt) bool {
+		return (group == "" || a.Group() == group) && (a.Acknowledged || q.State != trail.StateSwallowed) &&
+			slices.ContainsFunc(a.Errors, func(e trail.HandlerError) bool { return wanted == "" || e.ID == wanted })
+	}
+	var ids []string
+	complete = len(candidates) < maxErrorMessages
+	for chunk := range slices.Chunk(candidates, trail.MaxAttemptIDs) {
+		if time.Since(began) > errorSearchTime {
+			complete = false
+			break
+		}
+		found, err := s.Attempts(ctx, chunk)
+		if err != nil {
+			return "", false, err
+		}
+		maps.DeleteFunc(found, func(_ string, all []trail.Attempt) bool { return !slices.ContainsFunc(all, selects) })
+		ids = slices.AppendSeq(ids, maps.Keys(found))
+	}
+	if len(ids) == 0 {
+		return nowhere, complete, nil
+	}
+	return "id IN " + sqlList(ids), complete, nil
+}

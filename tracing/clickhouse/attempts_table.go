@@ -1,0 +1,152 @@
+package clickhouse
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"slices"
+
+	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// AttemptsTable is the name of the table of applications' reports.
+const AttemptsTable = "attempts"
+
+// addAttempts creates that table if it is missing. It is not a numbered migration, so that the previous release can still write to
+// the database.
+func (s *Store) addAttempts(ctx context.Context) error {
+	var present uint64
+	err := s.conn.QueryRow(ctx, "SELECT count() FROM system.tables WHERE database = {db:String} AND name = '"+AttemptsTable+"'",
+		arg("db", s.o.Database)).Scan(&present)
+	if err != nil || present > 0 {
+		return err
+	}
+	const name = "sql/additions/attempts.sql"
+	text, err := sqlFiles.ReadFile(name)
+	if err != nil {
+		return err
+	}
+	statements, err := render(name, string(text), &s.o)
+	if err != nil {
+		return err
+	}
+	return s.exec(s.ddl(ctx), "%s", statements[0])
+}
+
+// An AttemptBlock collects rows for that table. Once it is sealed, several stores may write it at the same time.
+type AttemptBlock struct {
+	table
+	sealed net.Buffers
+
+	id, message, detail, stack                                 stringColumn
+	topic, group, client, service, version, host, ip, by, call dictColumn
+	errorID, source, errorType, place                          dictColumn
+	pid, process, high, low, span, member                      *fixedColumn
+	at, recorded, duration, callDuration, failed, errorAt      *fixedColumn
+	spans                                                      arrayColumn
+}
+
+// NewAttemptBlock returns an empty block.
+func NewAttemptBlock() *AttemptBlock {
+	b := &AttemptBlock{pid: ofType("Int64"), process: ofType("UInt64"), high: ofType("UInt64"), low: ofType("UInt64"),
+		span: ofType("UInt64"), member: ofType("UInt64"), at: times(), recorded: times(), duration: ofType("Int64"),
+		callDuration: ofType("Int64"), failed: ofType("UInt8"), errorAt: times()}
+	b.spans.of = b.member
+	b.table = newTable(AttemptsTable, field{"id", &b.id}, field{"topic", &b.topic}, field{"group_name", &b.group},
+		field{"client", &b.client}, field{"service", &b.service}, field{"version", &b.version}, field{"host", &b.host},
+		field{"ip", &b.ip}, field{"reported_by", &b.by}, field{"pid", b.pid}, field{"process", b.process},
+		field{"trace_high", b.high}, field{"trace_low", b.low}, field{"span", b.span}, field{"spans", &b.spans}, field{"at", b.at},
+		field{"recorded", b.recorded}, field{"duration", b.duration}, field{"call", &b.call}, field{"call_duration", b.callDuration},
+		field{"failed", b.failed}, field{"error_id", &b.errorID}, field{"error_source", &b.source}, field{"error_type", &b.errorType},
+		field{"error_place", &b.place}, field{"error_message", &b.message}, field{"error_detail", &b.detail},
+		field{"error_stack", &b.stack}, field{"error_at", b.errorAt})
+	return b
+}
+
+// Add adds a row.
+func (b *AttemptBlock) Add(r *trail.AttemptRow) {
+	b.rows++
+	c, e := &r.Clues, &r.Error
+	b.id.put(r.ID)
+	b.topic.put(r.Topic)
+	b.group.put(c.Group)
+	b.client.put(c.Client)
+	b.service.put(r.Service)
+	b.version.put(r.Version)
+	b.host.put(r.Host)
+	b.ip.put(c.IP)
+	b.by.put(r.ReportedBy)
+	b.pid.int64(c.PID)
+	b.process.put64(c.Process)
+	b.high.put64(c.Trace[0])
+	b.low.put64(c.Trace[1])
+	b.span.put64(c.Span)
+	for _, id := range r.Spans {
+		b.member.put64(id)
+	}
+	b.spans.end(len(r.Spans))
+	b.at.int64(r.AtMicros)
+	b.recorded.int64(c.RecordedMicros)
+	b.duration.int64(r.DurationMicros)
+	b.call.put(r.Call)
+	b.callDuration.int64(r.CallMicros)
+	b.failed.put8(uint8(min(len(e.ID), 1)))
+	b.errorID.put(e.ID)
+	b.source.put(e.Source)
+	b.errorType.put(e.Type)
+	b.place.put(e.Place)
+	b.message.put(e.Message)
+	b.detail.put(e.Detail)
+	b.stack.put(e.Stack)
+	b.errorAt.int64(e.AtMicros)
+}
+
+// Rows returns the number of rows.
+func (b *AttemptBlock) Rows() int { return b.rows }
+
+// Bytes returns the approximate memory use.
+func (b *AttemptBlock) Bytes() int { return b.size() }
+
+// Seal ends the block.
+func (b *AttemptBlock) Seal() { b.sealed = b.body() }
+
+// WriteAttempts inserts a sealed block. In a sharded cluster the token selects the shard, so that a repeated write has no effect.
+func (s *Store) WriteAttempts(ctx context.Context, token string, b *AttemptBlock) error {
+	if len(s.shards) > 0 {
+		s = s.shards[initialShard(token, len(s.shards))]
+	}
+	return s.insertBody(ctx, token, &b.table, slices.Clone(b.sealed))
+}
+
+var attemptColumns = "id, topic, group_name, client, service, version, host, ip, reported_by, pid, process, trace_high, trace_low, span, " +
+	micros("at") + ", " + micros("recorded") + ", duration, call, call_duration"
+
+var errorColumns = "error_id, error_source, error_type, error_place, error_message, error_detail, error_stack, " + micros("error_at")
+
+// scanAttempt scans attemptColumns, followed by further fields.
+func scanAttempt(rows driver.Rows, r *trail.AttemptRow, more ...any) error {
+	c := &r.Clues
+	err := rows.Scan(append([]any{&r.ID, &r.Topic, &c.Group, &c.Client, &r.Service, &r.Version, &r.Host, &c.IP, &r.ReportedBy, &c.PID,
+		&c.Process, &c.Trace[0], &c.Trace[1], &c.Span, &r.AtMicros, &c.RecordedMicros, &r.DurationMicros, &r.Call, &r.CallMicros}, more...)...)
+	r.TraceID = fmt.Sprintf("%016x%016x", c.Trace[0], c.Trace[1])
+	return err
+}
+
+// maxParents limits the result of AttemptsWith.
+const maxParents = 50_000
+
+// AttemptsWith returns the rows, recorded since a time, that have one of the spans as their own or among Spans. Their errors are
+// not read.
+func (s *Store) AttemptsWith(ctx context.Context, spans []uint64, sinceMicros int64) ([]trail.AttemptRow, error) {
+	ids := make([]int64, len(spans))
+	for i, id := range spans {
+		ids[i] = int64(id)
+	}
+	return collect(forWriter(ctx), s, func(rows driver.Rows) (r trail.AttemptRow, err error) {
+		err = scanAttempt(rows, &r, &r.Spans)
+		return r, err
+	}, fmt.Sprintf("SELECT %s, spans FROM %s WHERE recorded >= %s AND arrayExists(x -> reinterpretAsInt64(x) IN %s,"+
+		" arrayPushBack(spans, span)) LIMIT %d", attemptColumns, tableParam(AttemptsTable), microsText(sinceMicros), numberList(ids), maxParents))
+}

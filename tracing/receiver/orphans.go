@@ -1,0 +1,152 @@
+package receiver
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+const (
+	// An orphan is looked up at every write while it is young, and then less often. It waits for as long as RocketMQ lets a
+	// handler run, unless it has neither an error nor a slow call.
+	youngFor     = 20 * time.Second
+	slowInterval = 20 * time.Second
+	orphanLife   = 16 * time.Minute
+	quickLife    = 45 * time.Second
+	slowCall     = 100 * time.Millisecond
+
+	// Its attempt ended after it, and so arrived after its time. The margins allow for the application's clock, and the limit for
+	// a clock that is far behind.
+	youngMargin = 20 * time.Second
+	oldMargin   = 5 * time.Minute
+	maxLookback = time.Hour
+
+	maxSought = 20_000 // spans in one query
+)
+
+// An orphan is a part whose attempt is unknown.
+type orphan struct {
+	part
+	errors  []trail.HandlerError
+	sender  string
+	arrived time.Time
+	adopted bool
+}
+
+func (o *orphan) bytes() int {
+	n := 256 + len(o.call) + 8*len(o.spans)
+	for i := range o.errors {
+		e := &o.errors[i]
+		n += 192 + len(e.Type) + len(e.Message) + len(e.Place) + len(e.Detail) + len(e.Stack)
+	}
+	return n
+}
+
+func (o *orphan) matters() bool { return len(o.errors) > 0 || o.callMicros >= slowCall.Microseconds() }
+
+// orphans is a list of orphans, oldest first.
+type orphans struct {
+	all   []*orphan
+	bytes int
+}
+
+func (l *orphans) add(o *orphan) { l.all, l.bytes = append(l.all, o), l.bytes+o.bytes() }
+
+// remove deletes orphans, oldest first, and returns the number of the errors that are lost with them.
+func (l *orphans) remove(which func(*orphan) bool) (errors int) {
+	l.all = slices.DeleteFunc(l.all, func(o *orphan) bool {
+		if !which(o) {
+			return false
+		}
+		if l.bytes -= o.bytes(); !o.adopted {
+			errors += len(o.errors)
+		}
+		return true
+	})
+	return errors
+}
+
+// trim makes room if the list exceeds a size. It drops errors last, and returns their number.
+func (l *orphans) trim(limit int) int {
+	if l.bytes <= limit {
+		return 0
+	}
+	target := limit * 3 / 4
+	l.remove(func(o *orphan) bool { return l.bytes > target && len(o.errors) == 0 })
+	return l.remove(func(*orphan) bool { return l.bytes > target })
+}
+
+// adoptOrphans runs until ctx is done.
+func (c *Receiver) adoptOrphans(ctx context.Context) {
+	for last := time.Now(); ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(writeInterval):
+		}
+		now := time.Now()
+		old := now.Sub(last) >= slowInterval
+		if old {
+			last = now
+		}
+		if err := c.adopt(ctx, now, old); err != nil && ctx.Err() == nil {
+			c.warnings.Warn("find", time.Minute, "cannot look up the attempts of log records and spans; will retry", "err", err)
+		}
+	}
+}
+
+// adopt looks up the attempts of the young orphans, or of all, and adds rows for those that it finds.
+func (c *Receiver) adopt(ctx context.Context, now time.Time, all bool) error {
+	type key struct {
+		trace  [2]uint64
+		span   uint64
+		sender string // one user cannot add to another's reports
+	}
+	sought, since, margin := map[key][]*orphan{}, now, youngMargin
+	if all {
+		margin = oldMargin
+	}
+	var spans []uint64
+	c.mu.Lock()
+	lost := c.orphans.remove(func(o *orphan) bool {
+		age := now.Sub(o.arrived)
+		return o.adopted || age > orphanLife || age > quickLife && !o.matters()
+	})
+	for _, withErrors := range []bool{true, false} {
+		for _, o := range slices.Backward(c.orphans.all) {
+			if len(o.errors) > 0 == withErrors && (all || now.Sub(o.arrived) < youngFor) && len(spans) < maxSought {
+				k := key{o.trace, o.parent, o.sender}
+				sought[k], spans = append(sought[k], o), append(spans, o.parent)
+				if from := o.arrived.Add(-min(max(o.arrived.Sub(time.UnixMicro(o.at)), 0), maxLookback) - margin); from.Before(since) {
+					since = from
+				}
+			}
+		}
+	}
+	c.mu.Unlock()
+	if c.counts.dropped.WithLabelValues(droppedUnmatched).Add(float64(lost)); len(spans) == 0 {
+		return nil
+	}
+	rows, err := c.o.Find(ctx, spans, since.UnixMicro())
+	if err != nil || len(rows) == 0 {
+		return err
+	}
+	c.mu.Lock()
+	for i := range rows {
+		r := &rows[i]
+		r.Clues.RecordedMicros = time.Now().UnixMicro() // the orphans' own orphans look for recent rows
+		for _, span := range append(r.Spans, r.Clues.Span) {
+			k := key{r.Clues.Trace, span, r.ReportedBy}
+			for _, o := range sought[k] {
+				c.addRows(&r.Attempt, &o.part, o.errors)
+				o.adopted = true
+			}
+			delete(sought, k)
+		}
+	}
+	c.mu.Unlock()
+	c.seal()
+	return nil
+}

@@ -1,0 +1,159 @@
+package trail
+
+import (
+	"cmp"
+	"context"
+	"strings"
+)
+
+// An Attempt is an application's report of one call of its handler, received over OTLP. It is not evidence of the broker, so no
+// verdict or fate depends on it.
+type Attempt struct {
+	ID             string `json:"id"`             // message ID
+	Topic          string `json:"topic"`          // topic to which the message was sent
+	Service        string `json:"service"`        // the application's service.name
+	Version        string `json:"version"`        // its service.version
+	Host           string `json:"host"`           // its host.name
+	ReportedBy     string `json:"reportedBy"`     // user who sent the report; empty without access control
+	TraceID        string `json:"traceId"`        // trace of the handler's span, 32 hex digits
+	AtMicros       int64  `json:"atMicros"`       // start by the application's clock, in Unix microseconds
+	DurationMicros int64  `json:"durationMicros"` // time that the handler took, in microseconds
+	Call           string `json:"call"`           // name of its slowest call; empty if it reported none
+	CallMicros     int64  `json:"callMicros"`     // time that this call took, in microseconds
+	// The errors that it reported, the most telling one first. An empty list does not mean that there was none.
+	Errors []HandlerError `json:"errors"`
+
+	// The consumer groups whose deliveries fit the report. It has one element if the group is known.
+	Groups []string `json:"groups"`
+	Number int      `json:"number"` // the group's attempt, from 1; 0 if the delivery is unknown
+	Client string   `json:"client"` // client ID of the consumer; empty if the delivery is unknown
+	// time of the delivery by the broker's clock, in Unix microseconds; 0 if the delivery is unknown
+	DeliveredMicros int64  `json:"deliveredMicros"`
+	Position        int64  `json:"position"`           // log position of the delivered copy; 0 if the delivery is unknown
+	Acknowledged    bool   `json:"acknowledged"`       // whether the message was acknowledged after this call, without a retry
+	TraceURL        string `json:"traceUrl,omitempty"` // the trace in the tool that console.traceURL names
+
+	Clues Clues `json:"-"`
+}
+
+// Clues are the fields of a report that serve only to find its delivery.
+type Clues struct {
+	Trace          [2]uint64
+	Span           uint64
+	Process        uint64 // a hash of the attributes that identify the process
+	PID            int64  // 0 if unknown
+	IP             string // may be empty, as may the next two
+	Group, Client  string
+	RecordedMicros int64 // when a node received it
+}
+
+// Group returns the attempt's consumer group, or "" if that is not certain.
+func (a *Attempt) Group() string {
+	if len(a.Groups) != 1 {
+		return ""
+	}
+	return a.Groups[0]
+}
+
+// Micros returns the time of the attempt, by the broker's clock if possible.
+func (a *Attempt) Micros() int64 { return cmp.Or(a.DeliveredMicros, a.AtMicros) }
+
+// Application returns the service with its version.
+func (a *Attempt) Application() string { return strings.TrimSpace(a.Service + " " + a.Version) }
+
+// Values of HandlerError.Source, in the order in which they explain a failure.
+const (
+	ErrorThrown = "thrown" // recorded on the handler's own span
+	ErrorLogged = "logged" // an exception in a log record
+	ErrorOfCall = "call"   // a failed span below the handler's
+	ErrorInText = "text"   // a log record without an exception
+)
+
+// ErrorSources lists the values of HandlerError.Source in that order.
+var ErrorSources = []string{ErrorThrown, ErrorLogged, ErrorOfCall, ErrorInText}
+
+// A HandlerError is an error that an application has reported.
+type HandlerError struct {
+	// Errors of one service with the same type and place in the code have the same ID, whatever their message and version.
+	ID       string `json:"id"`
+	Source   string `json:"source"`   // thrown, logged, call (a failed call) or text (a log record without an exception)
+	Type     string `json:"type"`     // the exception's type; may be empty
+	Message  string `json:"message"`  // its message, followed by that of its root cause
+	Place    string `json:"place"`    // file and line of the innermost frame in the application's own code; may be empty
+	Detail   string `json:"detail"`   // the failed statement or call, or the text that was logged with the exception
+	Stack    string `json:"stack"`    // its frames, one to a line, without messages
+	AtMicros int64  `json:"atMicros"` // when it occurred by the application's clock, in Unix microseconds
+	Masked   bool   `json:"masked"`   // whether a masking rule of the topic hides the message and the detail
+
+	// When the trail first recorded this error, in Unix microseconds. It is set only in the lifecycle of a dead letter.
+	FirstMicros int64 `json:"firstMicros,omitempty"`
+	// By consumer group, the number of dead letters in the trail with this error, including this one.
+	DeadLetters map[string]int64 `json:"deadLetters,omitempty"`
+}
+
+// Title returns the error in one line, such as "IllegalStateException: no rate for CHF".
+func (e *HandlerError) Title() string {
+	kind := e.Type[strings.LastIndexAny(e.Type, "./")+1:]
+	text, _, _ := strings.Cut(e.Message, "\n")
+	switch {
+	case kind != "" && text != "":
+		return kind + ": " + text
+	case e.Masked:
+		return cmp.Or(kind, "***")
+	}
+	return cmp.Or(kind, text, e.Detail)
+}
+
+// Describe returns the title of one of the attempt's errors with its place and the application, such as
+// "IllegalStateException: no rate for CHF (Rates.java:41, invoicing 5.3.1)".
+func (a *Attempt) Describe(e *HandlerError) string {
+	if where := strings.Trim(e.Place+", "+a.Application(), ", "); where != "" {
+		return e.Title() + " (" + where + ")"
+	}
+	return e.Title()
+}
+
+// An AttemptRow is a row of the table of attempts. An attempt has a row for each of its errors and for each part that arrived
+// separately, and the same row may be stored twice.
+type AttemptRow struct {
+	Attempt              // without Errors
+	Error   HandlerError // the zero value for none
+	Spans   []uint64     // IDs of spans below the handler's, to which later parts may refer
+}
+
+// An AttemptQuery selects messages by the reports of their attempts. It cannot tell the groups apart exactly, so callers filter the
+// result of Attempts.
+type AttemptQuery struct {
+	Topics               []string // empty for all
+	Group                string   // excludes the reports that name another group; may be empty
+	FromMicros, ToMicros int64    // when the report arrived
+	Failed               bool     // only attempts with an error
+	Error                string   // only attempts with the error of this ID
+	Limit                int
+}
+
+// MaxAttemptIDs limits the IDs in a call to Handlers.Attempts.
+const MaxAttemptIDs = 1000
+
+// Handlers queries the reports of applications.
+type Handlers interface {
+	// HasReports quickly tells whether the trail is known to have any report.
+	HasReports(ctx context.Context) bool
+	// Reported returns the IDs of the matching messages, those with the newest reports first.
+	Reported(ctx context.Context, q AttemptQuery) ([]string, error)
+	// Attempts returns the attempts of some messages by their ID, oldest first, matched to their deliveries.
+	Attempts(ctx context.Context, ids []string) (map[string][]Attempt, error)
+}
+
+type hiddenErrorsKey struct{}
+
+// HideErrors returns a context in which the errors of some topics' messages have no message and no detail.
+func HideErrors(ctx context.Context, hides func(topic string) bool) context.Context {
+	return context.WithValue(ctx, hiddenErrorsKey{}, hides)
+}
+
+// HidesErrors reports whether HideErrors applies to a topic.
+func HidesErrors(ctx context.Context, topic string) bool {
+	hides, _ := ctx.Value(hiddenErrorsKey{}).(func(string) bool)
+	return hides != nil && hides(topic)
+}

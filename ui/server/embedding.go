@@ -1,0 +1,35 @@
+package server
+
+import (
+	"errors"
+	"log/slog"
+	"net/http"
+	"net/netip"
+
+	"github.com/contrailmq/contrail/ui/server/call"
+	"github.com/contrailmq/contrail/ui/server/signin"
+)
+
+// This file lends the API's rules to the node's other parts.
+
+// Identifier returns a function that authenticates a request to another port by its API token or its Basic credentials. With an
+// error, it returns the HTTP status.
+func Identifier(people People, registry Registry, log *slog.Logger) func(*http.Request) (user string, from netip.Addr, status int, err error) {
+	auth := signin.NewAuthenticator(&call.Options{People: people, Registry: registry, Log: log}, nil)
+	return func(r *http.Request) (string, netip.Addr, int, error) {
+		user, err := auth.Credentials(r)
+		if p, ok := errors.AsType[*call.Problem](err); ok {
+			return "", netip.Addr{}, p.Status, errors.New(p.Title + ": " + p.Detail + "; " + p.Next)
+		}
+		return user.Name, call.AddrOf(r), http.StatusUnauthorized, err
+	}
+}
+
+// Masks returns a function that reports whether a topic has a masking rule. That holds for all topics while the rules cannot be read.
+func Masks(registry Registry) func(topic string) bool {
+	var shared call.Shared
+	return func(topic string) bool {
+		state := registry.Current()
+		return state.Err() != nil || shared.Masks.Of(state)[topic] != nil
+	}
+}
