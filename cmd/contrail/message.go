@@ -225,6 +225,8 @@ var searchFlags = []struct{ flag, param, help string }{
 	{"trace", "trace", "only messages with this trace ID"}, {"tag", "tag", "only messages with this tag"},
 	{"producer-group", "producerGroup", "only messages sent by this producer group"}, {"client", "client", "only messages sent or received by this client"},
 	{"group", "group", "only messages delivered to this consumer group"}, {"limit", "limit", "maximum number of messages, up to 1000"},
+	{"state", "state", "only messages in this state: " + strings.Join(trail.States, ", ")},
+	{"error", "error", "only messages whose handler reported the error with this ID"},
 	{"before", "before", "cursor for the next page, as printed by the previous search"},
 }
 

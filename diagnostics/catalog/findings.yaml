@@ -609,9 +609,12 @@ coverage-limited:
   zh: "部分流量未被分析。上限为 {groups:number} 个活跃消费组、{consumers:number} 个消费者、{queues:number} 个队列和 {topics:number} 个 Topic。"
 
 # What the application has reported about its handler
+reported-dead:
+  en: "For {reportedCount:number} of the latest {reportedOf:count|dead letter|dead letters} with an error, its handler reported: {reportedError}"
+  zh: "在最近 {reportedOf:number} 条带有错误的死信中，处理程序为其中 {reportedCount:number} 条上报了：{reportedError}"
 reported-error:
-  en: "Its handler reported {reportedError} in {reportedCount:number} of its latest {reportedOf:count|attempt|attempts} with an error."
-  zh: "处理程序最近 {reportedOf:number} 次出错的尝试中，有 {reportedCount:number} 次上报了 {reportedError}。"
+  en: "In {reportedCount:number} of the latest {reportedOf:count|attempt|attempts} with an error, its handler reported: {reportedError}"
+  zh: "在最近 {reportedOf:number} 次出错的尝试中，处理程序有 {reportedCount:number} 次上报了：{reportedError}"
 reported-call:
   en: "Its handler reported that the call {reportedCall} took at least {reportedShare:percent} of its time in the latest {reportedOf:count|attempt|attempts}, {reportedMean:duration} on average."
   zh: "处理程序上报：最近 {reportedOf:number} 次尝试中，调用 {reportedCall} 至少占用了 {reportedShare:percent} 的时间，平均 {reportedMean:duration}。"

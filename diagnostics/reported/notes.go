@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"net/url"
 	"slices"
 	"sync"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/tracing/trail/attempts"
 )
 
 const (
@@ -40,7 +42,30 @@ type Notes struct {
 
 type subject struct {
 	group string
-	slow  bool
+	code  string // of the sentence
+}
+
+// The codes of the sentences.
+const (
+	ofDeadLetters = "reported-dead"
+	ofFailures    = "reported-error"
+	ofCalls       = "reported-call"
+)
+
+// codeFor returns the code of the sentence that may explain a finding, or "".
+func codeFor(f *findings.Finding) string {
+	switch {
+	case len(f.Groups) != 1 || f.Stale:
+	case f.Kind == findings.DeadLettered:
+		return ofDeadLetters
+	case f.Code == findings.AcksTooLate:
+		return ofCalls
+	case f.IsFailures() || f.Code == findings.MessageBlocks:
+		return ofFailures
+	case f.IsLateness():
+		return ofCalls
+	}
+	return ""
 }
 
 type entry struct {
@@ -65,23 +90,23 @@ func (n *Notes) Describe(ctx context.Context, all []findings.Finding, mayRead fu
 	defer cancel()
 	for i := range all {
 		f := &all[i]
-		fails := f.IsFailures() || f.Code == findings.MessageBlocks
-		if len(f.Groups) != 1 || f.Stale || !fails && !f.IsLateness() && f.Code != findings.AcksTooLate || !n.Trail.HasReports(ctx) {
+		code := codeFor(f)
+		if code == "" || !n.Trail.HasReports(ctx) {
 			continue
 		}
-		x := n.noteOf(ctx, subject{f.Groups[0], !fails || f.Code == findings.AcksTooLate}, f.SinceMicros)
+		x := n.noteOf(ctx, subject{f.Groups[0], code}, f.SinceMicros)
 		if x.values == nil || mayRead != nil && !mayRead(x.example.Topic) {
 			continue
 		}
 		f.Values = maps.Clone(f.Values)
 		maps.Copy(f.Values, x.values)
-		s := findings.Statement{Code: "reported-call", Page: "/messages/" + x.example.ID}
-		if x.values["reportedCall"] == "" {
+		s := findings.Statement{Code: code, Page: "/messages/" + url.PathEscape(x.example.ID) + "?tab=handler"}
+		if code != ofCalls {
 			e := x.example.Errors[0]
 			if n.Masks(x.example.Topic) {
 				e.Message, e.Detail, e.Masked = "", "", true
 			}
-			s.Code, f.Values["reportedError"] = "reported-error", x.example.Describe(&e)
+			f.Values["reportedError"] = x.example.Describe(&e)
 		}
 		f.Evidence = slices.Insert(slices.Clone(f.Evidence), 0, s)
 	}
@@ -119,16 +144,22 @@ func (n *Notes) refresh(e *entry, s subject, sinceMicros int64) {
 	ctx, cancel := context.WithTimeout(trail.Pin(context.Background()), readTimeout)
 	defer cancel()
 	now, summarize, period := time.Now(), commonestError, errorPeriod
-	if s.slow {
+	if s.code == ofCalls {
 		summarize, period = slowestCall, callPeriod
 	}
 	from := max(sinceMicros-time.Minute.Microseconds(), now.Add(-period).UnixMicro())
 	// A failure only leaves the finding without a note.
 	ids, _ := n.Trail.Reported(ctx, trail.AttemptQuery{Group: s.group, FromMicros: from, ToMicros: now.Add(time.Minute).UnixMicro(),
-		Failed: !s.slow, Limit: sampled})
+		Failed: s.code != ofCalls, Dead: s.code == ofDeadLetters, Limit: sampled})
 	found, _ := n.Trail.Attempts(ctx, ids)
 	var own []trail.Attempt
 	for _, id := range ids {
+		if s.code == ofDeadLetters {
+			if a := attempts.LastFailure(found[id], s.group, now.UnixMicro()); a != nil {
+				own = append(own, *a)
+			}
+			continue
+		}
 		own = append(own, slices.DeleteFunc(found[id], func(a trail.Attempt) bool { return a.Group() != s.group || a.Clues.RecordedMicros < from })...)
 	}
 	x, keep := summarize(own), keepNote

@@ -191,6 +191,10 @@ func (s *Store) Reported(ctx context.Context, q trail.AttemptQuery) ([]string, e
 	if q.Group != "" {
 		f.add("group_name IN " + sqlList([]string{"", q.Group}))
 	}
+	if q.Dead {
+		f.add(fmt.Sprintf("id GLOBAL IN (SELECT id FROM %s WHERE topic = %s AND appended >= %s)", messagesTable,
+			sqlText(trail.DeadPrefix+q.Group), microsText(q.FromMicros)))
+	}
 	// Sorting a limited number of rows needs little memory, unlike grouping them all. A message has a few on average.
 	return collect(ctx, s, scanText, fmt.Sprintf("SELECT id FROM (SELECT id, recorded FROM %s WHERE %s ORDER BY recorded DESC LIMIT %d)"+
 		" GROUP BY id ORDER BY max(recorded) DESC, id LIMIT %d", tableParam(AttemptsTable), f.where(), q.Limit*rowsPerMessage, q.Limit), f.args...)

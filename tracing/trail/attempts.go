@@ -128,6 +128,7 @@ type AttemptQuery struct {
 	Group                string   // excludes the reports that name another group; may be empty
 	FromMicros, ToMicros int64    // when the report arrived
 	Failed               bool     // only attempts with an error
+	Dead                 bool     // only the messages that Group has dead-lettered since FromMicros
 	Error                string   // only attempts with the error of this ID
 	Limit                int
 }

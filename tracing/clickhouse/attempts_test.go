@@ -1,0 +1,111 @@
+package clickhouse
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// writeAttempts stores three messages that billing dead-letters with one error, and that shipping acknowledges. Only the first has a
+// report from shipping, which names no group and has an error too.
+func writeAttempts(t *testing.T, s *Store) {
+	reports := NewAttemptBlock()
+	write(t, s, "messages", func(sink trail.Sink) {
+		for i := range int64(3) {
+			m := trail.StoredMessage{Message: trail.Message{ID: fmt.Sprint("M", i), Topic: "orders", Broker: "broker-a", QueueOffset: i,
+				Position: i + 1, AppendedMicros: at}}
+			sink.Message(&m)
+			m.Topic, m.OriginTopic, m.Position, m.AppendedMicros = "%DLQ%billing", "orders", i+10, at+9000
+			sink.Message(&m)
+			r := trail.AttemptRow{Attempt: trail.Attempt{ID: m.ID, Topic: "orders", AtMicros: at + 2000, Clues: trail.Clues{Group: "billing",
+				Trace: [2]uint64{1, 2}, Span: 1<<63 + uint64(i), RecordedMicros: at + 20_000}}, Spans: []uint64{uint64(100 + i)},
+				Error: trail.HandlerError{ID: "e1", Type: "Boom", Message: "card 4111", Detail: "INSERT", AtMicros: at + 3000 + i}}
+			reports.Add(&r)
+			reports.Add(&r)
+			if i == 0 {
+				r.Clues.Group, r.Clues.Span, r.Clues.PID, r.Clues.Process, r.Spans, r.Error.ID = "", 7, 4002, 2, nil, "e2"
+				reports.Add(&r)
+			}
+		}
+		for group, x := range map[string][2]string{"billing": {"host@4001#1", "sent-back"}, "shipping": {"host@4002#1", "acknowledged"}} {
+			sink.Delivery(&trail.StoredDelivery{Delivery: trail.Delivery{Broker: "broker-a", Topic: "orders", To: 3, Group: group, Client: x[0],
+				SentMicros: at + 1000, Attempt: 1}})
+			sink.Settlement(&trail.StoredSettlement{Settlement: trail.Settlement{Broker: "broker-a", Topic: "orders", To: 3, Group: group,
+				Client: x[0], Outcome: x[1], AtMicros: at + 9000}})
+		}
+	})
+	reports.Seal()
+	if err := s.WriteAttempts(t.Context(), "reports", reports); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestAttempts(t *testing.T) {
+	s, ctx := openPooled(t), t.Context()
+	if s.HasReports(ctx) {
+		t.Error("an empty trail has reports")
+	}
+	writeAttempts(t, s)
+	if s.reports.Store(nil); !s.HasReports(ctx) {
+		t.Error("no reports")
+	}
+	describe := func(ctx context.Context) (got []string) {
+		l, _ := s.Lifecycle(ctx, "M0")
+		for _, a := range l.Attempts {
+			e := a.Errors[0]
+			got = append(got, fmt.Sprintf("%v %d %v %d:%s %v %d", a.Groups, a.Number, a.Acknowledged, len(a.Errors), e.Message, e.DeadLetters, e.FirstMicros-at))
+		}
+		if l.AttemptsFailed {
+			t.Error("the reports could not be read")
+		}
+		return slices.Sorted(slices.Values(got))
+	}
+	team := trail.Restrict(ctx, func() *trail.Restriction {
+		return &trail.Restriction{Topics: []string{"orders", "%DLQ%billing"}, Groups: []string{"billing"}}
+	})
+	const billing = "[billing] 1 false 1:card 4111 map[billing:3] 3000"
+	for name, c := range map[string]struct {
+		ctx  context.Context
+		want []string
+	}{
+		"all":    {ctx, []string{billing, "[shipping] 1 true 1:card 4111 map[billing:1] 3000"}},
+		"team":   {team, []string{billing}},
+		"masked": {trail.HideErrors(team, func(string) bool { return true }), []string{"[billing] 1 false 1: map[billing:3] 3000"}},
+	} {
+		if got := describe(c.ctx); !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+
+	for _, c := range []struct {
+		ctx  context.Context
+		q    trail.Query
+		want int
+	}{
+		{ctx, trail.Query{State: trail.StateSwallowed}, 1}, {ctx, trail.Query{State: trail.StateSwallowed, Group: "billing"}, 0},
+		{team, trail.Query{State: trail.StateSwallowed}, 0}, {ctx, trail.Query{Error: " E1"}, 3}, {team, trail.Query{Error: "e2"}, 0},
+	} {
+		c.q.Topic, c.q.FromMicros, c.q.ToMicros = "orders", at-1, at+1_000_000
+		if m, err := s.Search(c.ctx, c.q); err != nil || m.Answer == trail.Failed || len(m.Messages) != c.want {
+			t.Errorf("%+v: %d messages, %s, %v", c.q, len(m.Messages), m.Reason, err)
+		}
+	}
+	selected, err := s.Select(ctx, &trail.Selection{Group: "shipping", Topics: []string{"orders"}, Acknowledged: true,
+		Query: trail.Query{State: trail.StateSwallowed, FromMicros: at, ToMicros: at + 1_000_000}}, nil)
+	if err != nil || len(selected) != 1 || selected[0].ID != "M0" {
+		t.Errorf("selected %+v, %v", selected, err)
+	}
+	for group, want := range map[string]int{"billing": 3, "shipping": 0} {
+		ids, err := s.Reported(ctx, trail.AttemptQuery{Group: group, Failed: true, Dead: true, FromMicros: at, ToMicros: at + 1_000_000, Limit: 9})
+		if err != nil || len(ids) != want {
+			t.Errorf("dead letters of %s: %v, %v", group, ids, err)
+		}
+	}
+	rows, err := s.AttemptsWith(ctx, []uint64{1<<63 + 1, 102, 999}, at)
+	if err != nil || len(rows) != 4 || slices.ContainsFunc(rows, func(r trail.AttemptRow) bool { return r.ID == "M0" }) {
+		t.Errorf("parents: %+v, %v", rows, err)
+	}
+}
