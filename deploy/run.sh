@@ -9,6 +9,8 @@ exec 9> run/run.lock # lock before rotating the log, which may belong to a runni
 flock -n 9 || { echo "make run is already running in this directory; stop it with Ctrl-C in its terminal. Its log is run/contrail.log." >&2; exit 1; }
 [ ! -s run/contrail.log ] || mv run/contrail.log run/contrail.log.1 # keep the previous log, in case that run failed
 : > run/contrail.log
+otlp=127.0.0.1:4318
+if (: < /dev/tcp/127.0.0.1/4318) 2> /dev/null; then otlp=127.0.0.1:14318; fi # a collector already has OTLP's usual port
 # serve runs the broker and restarts it when it exits, so that users can kill it and watch it recover. An exit code from 1 to 127
 # within five seconds means that the broker cannot start, so serve gives up.
 serve() {
@@ -17,7 +19,7 @@ serve() {
   trap 'kill $server 2>/dev/null || true; wait; exit 0' TERM
   while true; do
     local started=$SECONDS code=0
-    "$bin/contrail" serve --dir run/data >> run/contrail.log 2>&1 9>&- & server=$!
+    "$bin/contrail" serve --dir run/data --otlp "$otlp" >> run/contrail.log 2>&1 9>&- & server=$!
     wait $server || code=$?
     [ $code -eq 0 ] || [ $code -gt 128 ] || [ $((SECONDS - started)) -ge 5 ] || exit $code
     sleep 0.5 # after Ctrl-C, the broker may exit before this loop receives TERM
@@ -46,7 +48,7 @@ for t in returns:fifo vouchers:delay gifts:transaction; do # gRPC clients need e
   create topic "${t%%:*}" --type "${t##*:}"
 done
 create group refunds --ordered --max-retries 2 --backoff 2s,5s
-"$bin/contrail-demo" -name-server "$ns" >> run/demo.log 2>&1 9>&- & demo=$!
+"$bin/contrail-demo" -name-server "$ns" -otlp "$otlp" >> run/demo.log 2>&1 9>&- & demo=$!
 cat <<TXT
 
   Contrail is running.
@@ -54,13 +56,14 @@ cat <<TXT
     console       $page
     name server   $ns      (point your own RocketMQ clients here)
     gRPC          127.0.0.1:8081      (RocketMQ 5 clients)
+    OTLP          http://$otlp      (traces and logs of your consumers)
     log           run/contrail.log
 
   What to look at
     Overview      incidents and their evidence (shipping is slow on purpose); message rates are under Traffic
     Messages      search the topic orders, and open a message to see its lifecycle from send to acknowledgment
     Scheduled     pending reminders; some are canceled when the customer pays
-    Dead letters  invoices that always fail; open one to see its attempts and resend it
+    Dead letters  invoices that always fail, grouped by the error that their handler reported; resend one group
     Groups        the consumers of loyalty join and leave; watch its queues being reassigned
 
   What to fix

@@ -14,6 +14,7 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/consumer"
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 	"github.com/apache/rocketmq-client-go/v2/producer"
+	"go.opentelemetry.io/otel/trace"
 )
 
 const (
@@ -91,12 +92,35 @@ func (s *shop) crm() error {
 	return err
 }
 
-// errAddress is the reason why an invoice fails.
-var errAddress = errors.New("unknown customer address")
+// invoice handles one paid order.
+func invoice(ctx context.Context, v *service, m *primitive.MessageExt) error {
+	ctx, span := v.process(ctx, m)
+	defer span.End()
+	var err error
+	switch n := number(m.GetKeys()); {
+	case m.GetProperty("CONTRAIL_RESENT_FROM") != "":
+	case n%300 == 250:
+		err = fmt.Errorf("customer-%d has no address", n%500)
+		span.RecordError(err, trace.WithStackTrace(true))
+	case n%100 == 50:
+		err = errors.New("no exchange rate for CHF")
+		span.RecordError(err, trace.WithStackTrace(true))
+	case n%20 == 0 && m.ReconsumeTimes == 0:
+		err = v.call(ctx, "POST tax-service /rates", 20*time.Millisecond, errors.New("the tax service is busy"))
+	case n%200 == 6:
+		_ = v.call(ctx, "INSERT archive", time.Millisecond, errors.New("value too long for column reference"))
+	}
+	return err
+}
 
 // invoicing writes invoices for paid orders. One in twenty succeeds on the second attempt. One in a hundred always
-// fails, and becomes a dead letter after two retries. It succeeds if it is resent.
+// fails, and becomes a dead letter after two retries. It succeeds if it is resent. One in a hundred is acknowledged although
+// it could not be archived.
 func (s *shop) invoicing() error {
+	v, err := s.service("invoicing", "5.3.1")
+	if err != nil {
+		return err
+	}
 	c, err := rmq.NewPushConsumer(consumer.WithNameServer(s.nameServers()), consumer.WithGroupName("invoicing"),
 		consumer.WithInstance("invoicing-1"),
 		consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset), consumer.WithMaxReconsumeTimes(2),
@@ -110,12 +134,8 @@ func (s *shop) invoicing() error {
 				concurrent.DelayLevelWhenNextConsume = 1
 			}
 			for _, m := range msgs {
-				n := number(m.GetKeys())
-				if m.GetProperty("CONTRAIL_RESENT_FROM") != "" { // a resent dead letter succeeds
-					continue
-				}
-				if n%100 == 50 || n%20 == 0 && m.ReconsumeTimes == 0 {
-					return consumer.ConsumeRetryLater, errAddress
+				if err := invoice(ctx, v, m); err != nil {
+					return consumer.ConsumeRetryLater, err
 				}
 			}
 			return consumer.ConsumeSuccess, nil

@@ -32,6 +32,7 @@ func main() {
 	nameServer := flag.String("name-server", "127.0.0.1:9876", "name server addresses, separated by semicolons")
 	endpoint := flag.String("grpc", "127.0.0.1:8081",
 		"gRPC endpoints, separated by semicolons; empty disables the gRPC services. Their topics must exist (deploy/run.sh creates them)")
+	otlp := flag.String("otlp", "", "address of an OTLP receiver, to which invoicing and shipping report; empty for none")
 	rate := flag.Float64("rate", 4, "orders per second, at most 1000")
 	flag.Parse()
 	rlog.SetLogLevel("fatal") // the client logs harmless errors; real failures go through logFailure
@@ -46,14 +47,13 @@ func main() {
 		time.Sleep(shutdownTimeout)
 		os.Exit(0)
 	})
-	if err := run(ctx, *nameServer, *endpoint, time.Duration(float64(time.Second)/(*rate))); err != nil {
+	if err := run(ctx, &shop{nameServer: *nameServer, otlp: *otlp}, *endpoint, time.Duration(float64(time.Second)/(*rate))); err != nil {
 		fmt.Fprintln(os.Stderr, "contrail-demo:", err)
 		os.Exit(1)
 	}
 }
 
-func run(ctx context.Context, nameServer, endpoint string, every time.Duration) error {
-	s := &shop{nameServer: nameServer}
+func run(ctx context.Context, s *shop, endpoint string, every time.Duration) error {
 	if err := s.open(); err != nil {
 		return err
 	}

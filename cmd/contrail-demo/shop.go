@@ -24,6 +24,7 @@ const (
 // A shop holds the producers and consumers of all services. Each service has its own client.
 type shop struct {
 	nameServer string
+	otlp       string          // address of the OTLP receiver; may be empty
 	producers  [3]rmq.Producer // web, billing, shipping
 
 	mu      sync.Mutex
@@ -146,6 +147,11 @@ func (s *shop) sell(ctx context.Context, every time.Duration) error {
 // consumer starts a push consumer that calls f with each message's key and body.
 func (s *shop) consumer(group, instance, topic, tags string, f func(key string, body []byte) error) (rmq.PushConsumer,
 	error) {
+	return s.subscribe(group, instance, topic, tags, func(_ context.Context, m *primitive.MessageExt) error { return f(m.GetKeys(), m.Body) })
+}
+
+// subscribe starts a push consumer that calls f with each message, and acknowledges it.
+func (s *shop) subscribe(group, instance, topic, tags string, f func(context.Context, *primitive.MessageExt) error) (rmq.PushConsumer, error) {
 	c, err := rmq.NewPushConsumer(consumer.WithNameServer(s.nameServers()), consumer.WithGroupName(group),
 		consumer.WithInstance(instance), consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset),
 		consumer.WithConsumeGoroutineNums(1), consumer.WithPullThresholdForQueue(4), consumer.WithTrace(s.trace()))
@@ -153,9 +159,9 @@ func (s *shop) consumer(group, instance, topic, tags string, f func(key string, 
 		return nil, fmt.Errorf("consumer %s: %w", group, err)
 	}
 	err = c.Subscribe(topic, consumer.MessageSelector{Type: consumer.TAG, Expression: tags},
-		func(_ context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
+		func(ctx context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 			for _, m := range msgs {
-				if err := f(m.GetKeys(), m.Body); err != nil {
+				if err := f(ctx, m); err != nil {
 					s.logFailure(group, err)
 				}
 			}
@@ -184,12 +190,18 @@ func (s *shop) billing() error {
 
 // shipping is too slow in two minutes out of four.
 func (s *shop) shipping() error {
-	c, err := s.consumer("shipping", "shipping-1", payments, "*", func(key string, _ []byte) error {
-		pack := 100 * time.Millisecond
+	v, err := s.service("shipping", "2.0.4")
+	if err != nil {
+		return err
+	}
+	c, err := s.subscribe("shipping", "shipping-1", payments, "*", func(ctx context.Context, m *primitive.MessageExt) error {
+		ctx, span := v.process(ctx, m)
+		defer span.End()
+		key, pack := m.GetKeys(), 100*time.Millisecond
 		if time.Since(s.started)%(4*time.Minute) < 2*time.Minute {
 			pack = 900 * time.Millisecond
 		}
-		time.Sleep(pack)
+		_ = v.call(ctx, "POST carrier /labels", pack, nil)
 		return s.send(2, shipments, "packed", key, map[string]any{"order": key, "packedIn": pack.String()})
 	})
 	if err == nil {
