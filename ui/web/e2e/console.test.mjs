@@ -442,6 +442,26 @@ describe('console', () => {
       await screenshot(page, 'alarm')
     }))
 
+  it('leads from an alert to the handler’s error, and resends only its dead letters', () =>
+    withPage({}, async (page) => {
+      const open = async () => (await api('/dead-letters/invoicing?state=open')).letters
+      const { errorId, error } = await eventually(async () => (await open()).find((d) => d.errorId), 120_000)
+      const others = (await open()).filter((d) => d.errorId && d.errorId !== errorId)
+      const { alarm } = (await api('/alerts')).firing.find((l) => l.alarm.rule === 'dead-letters')
+      await page.goto(`${base}/alerts/${alarm.id}`)
+      await page.getByRole('link', { name: 'View dead letters' }).first().click()
+      const place = /\((\w+\.go:\d+)/.exec(error)[1]
+      await page.locator('[data-test=cause]', { hasText: place }).locator('[data-test=resend-cause]').click()
+      await page.locator('[data-test=resend-go]').click()
+      await page.locator('[data-test=outcomes]', { hasText: 'resent' }).waitFor()
+      const resent = (await api('/dead-letters/invoicing?state=resent')).letters
+      assert.ok(resent.some((d) => d.errorId === errorId))
+      assert.ok(!resent.some((d) => others.some((o) => o.offset === d.offset)))
+      await page.goto(lifecycleUrl(resent.find((d) => d.errorId === errorId).uniqKey) + '?tab=handler')
+      await page.locator('[data-test=handler-error]', { hasText: place }).first().waitFor()
+      await screenshot(page, 'handler')
+    }))
+
   it('pausing stops the stream', () =>
     withPage({}, async (page) => {
       await page.goto(base + '/')

@@ -45,6 +45,7 @@ export type DeadLetterFilter = {
   state?: string
   reason?: string
   attempts?: string
+  error?: string
   from?: number
   to?: number
 }

@@ -149,11 +149,11 @@ function FindingItem({ finding: f, action, readTo }: { finding: Finding; action:
         {f.stale && <span className="warn"> · {w.stale}</span>}
         <Cause finding={f} />
         {!notice && next}
-        {(f.evidence.length > 0 || action || f.alert || (notice && next)) && (
+        {(evidenceOf(f).length > 0 || action || f.alert || (notice && next)) && (
           <details data-test="evidence">
-            <summary className="dim">{f.evidence.length ? w.evidence(f.evidence.length) : w.details}</summary>
+            <summary className="dim">{evidenceOf(f).length ? w.evidence(evidenceOf(f).length) : w.details}</summary>
             {notice && next}
-            <Statements all={f.evidence} />
+            <Statements all={evidenceOf(f)} />
             <p className="row">
               {!readTo && f.alert && <AlertLink episode={f.id} />} {action}
             </p>
@@ -171,13 +171,27 @@ export function SeverityTag({ severity }: { severity: string }) {
   return <span className={tones[severity] ?? 'tag'}>{useT().findings.severities[severity] ?? severity}</span>
 }
 
-export function Cause({ finding: { cause } }: { finding: Finding }) {
+const isReport = (s: { code: string }) => s.code.startsWith('reported-')
+
+/** Returns a finding's evidence without the handler's report, which Cause shows. */
+export const evidenceOf = (f: Finding) => f.evidence.filter((s) => !isReport(s))
+
+export function Cause({ finding: { cause, evidence } }: { finding: Finding }) {
   const w = useT().findings
-  if (!cause.code) return null
+  const report = evidence.find(isReport)
   return (
-    <div data-test="cause" data-confidence={cause.confidence}>
-      <span className="dim">{cause.confidence === 'confirmed' ? w.confirmed : w.suspected}</span> {cause.text}
-    </div>
+    <>
+      {cause.code && (
+        <div data-test="cause" data-confidence={cause.confidence}>
+          <span className="dim">{cause.confidence === 'confirmed' ? w.confirmed : w.suspected}</span> {cause.text}
+        </div>
+      )}
+      {report && (
+        <div className="intext error-text" data-test="reported">
+          {report.text} <PageLink page={report.page} />
+        </div>
+      )}
+    </>
   )
 }
 

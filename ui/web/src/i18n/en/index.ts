@@ -1,6 +1,7 @@
 import { access } from './access'
 import { alerting } from './alerting'
 import { alerts } from './alerts'
+import { handlers } from './handlers'
 import { analysis, resendOptions, causes, notes } from './analysis'
 import { migration } from './migration'
 import { audit } from './audit'
@@ -70,6 +71,7 @@ export const en = {
   map,
   masking,
   scheduled,
+  handlers,
   deadLetters: { ...deadLetters, resendOptions, causes, notes },
   actions,
   reset,

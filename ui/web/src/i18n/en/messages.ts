@@ -16,6 +16,7 @@ export const messages = {
     client: 'producer client',
     group: 'delivered to group',
     state: 'state',
+    error: 'error ID',
   },
   states: {
     scheduled: 'scheduled, pending',
@@ -24,6 +25,7 @@ export const messages = {
     retried: 'retry',
     dead: 'dead letter',
     half: 'half message',
+    'acked-with-error': 'acknowledged with an error',
   } as Record<string, string>,
   marks: {
     stored: 'stored',
@@ -152,6 +154,7 @@ export const lifecycle = {
   tabs: {
     timeline: 'Timeline',
     steps: 'Steps',
+    handler: 'Handler',
     lineage: 'Copies',
     body: 'Body',
     properties: 'Properties',

@@ -2,6 +2,7 @@ import type { en } from '../en'
 import { access } from './access'
 import { alerting } from './alerting'
 import { alerts } from './alerts'
+import { handlers } from './handlers'
 import { analysis, resendOptions, causes, notes } from './analysis'
 import { migration } from './migration'
 import { audit } from './audit'
@@ -71,6 +72,7 @@ export const zh: typeof en = {
   map,
   masking,
   scheduled,
+  handlers,
   deadLetters: { ...deadLetters, resendOptions, causes, notes },
   actions,
   reset,

@@ -16,6 +16,7 @@ export const messages: typeof en.messages = {
     client: '生产者客户端',
     group: '投递给消费组',
     state: '状态',
+    error: '错误 ID',
   },
   states: {
     scheduled: '定时等待中',
@@ -24,6 +25,7 @@ export const messages: typeof en.messages = {
     retried: '重试',
     dead: '死信',
     half: '半消息',
+    'acked-with-error': '出错后仍被确认',
   },
   marks: {
     stored: '已存储',
@@ -143,6 +145,7 @@ export const lifecycle: typeof en.lifecycle = {
   tabs: {
     timeline: '时间线',
     steps: '步骤',
+    handler: '处理程序',
     lineage: '副本',
     body: '消息体',
     properties: '属性',

@@ -218,8 +218,27 @@ function attemptItems(
     source: 'broker',
     raw: d,
   })
+  // A report over OTLP says more than the client's own trace of the same call.
+  const reports = (m.life.attempts ?? []).filter((a) => a.groups[0] === v.group && a.deliveredMicros === d.sentMicros)
+  reports.forEach((a, k) => {
+    const from = Math.max(d.sentMicros, a.atMicros > stop ? d.sentMicros : a.atMicros) // its clock may be off
+    const e = a.errors[0]
+    items.push({
+      ...base,
+      id: `${v.group}/handler${n}.${k}`,
+      kind: 'process',
+      shape: 'bar',
+      tone: !e ? 'work' : a.acknowledged ? 'warn' : 'bad',
+      from,
+      to: from + a.durationMicros,
+      source: 'client',
+      error: e && ([e.type, e.message].filter(Boolean).join(': ') || e.detail || e.place),
+      raw: a,
+    })
+  })
   work.forEach((s, k) => {
     used.add(s)
+    if (reports.length > 0) return
     items.push({
       ...base,
       id: `${v.group}/work${n}.${k}`,

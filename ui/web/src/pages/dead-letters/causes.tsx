@@ -1,5 +1,5 @@
-// Cards that group dead letters by common attributes. A large backlog usually has only a few
-// causes.
+// Cards that group dead letters by their reported errors, or else by common attributes. A large backlog usually has
+// only a few causes.
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { deadLettersPath, type DeadLetterFilter } from '../../api/actions'
 import { get, type Params } from '../../api/client'
@@ -12,6 +12,7 @@ import { count } from '../../lib/format'
 import { ActionButton } from '../../components/dialog'
 import { AppLink, Time } from '../../components/inline'
 import { attributeLabel, percent, valueLabel } from '../analysis/format'
+import { lifecycleId } from './fields'
 import { NoteButton, Notes } from './notes'
 import type { ResendCandidate } from './resend'
 
@@ -43,23 +44,28 @@ export function Causes({
   filter: DeadLetterFilter
   resend: (letters: ResendCandidate[]) => void
 }) {
-  const w = useT().deadLetters.causes
+  const t = useT()
+  const w = t.deadLetters.causes
   const { data } = useCauses(group, filter)
-  if (!data || data.letters < 3 || data.clusters.length === 0) return null
+  const reported = !!data?.clusters.some((c) => c.error)
+  if (!data || (data.letters < 3 && !reported) || data.clusters.length === 0) return null
   return (
     <section className="pad" style={{ paddingBottom: 8 }} aria-label={w.title} data-test="causes">
       <div className="row" style={{ alignItems: 'baseline', marginBottom: 6 }}>
-        <h2>{w.title}</h2>
+        <h2>{reported ? t.handlers.causesTitle : w.title}</h2>
         <span className="dim" style={{ fontSize: 12 }}>
           {data.othersCompared > 0
             ? w.compared(count(data.letters), count(data.total), count(data.othersCompared))
-            : w.byTag(data.reason)}
+            : reported
+              ? t.handlers.examined(count(data.scanned), count(data.total))
+              : w.byTag(data.reason)}{' '}
+          {data.errorsReason}
         </span>
       </div>
       <Notes group={group} />
       <div className="causes">
         {data.clusters.map((c, i) => (
-          <Card key={i} group={group} c={c} resend={resend} />
+          <Card key={i} group={group} c={c} reported={reported} resend={resend} />
         ))}
       </div>
     </section>
@@ -69,17 +75,19 @@ export function Causes({
 function Card({
   group,
   c,
+  reported,
   resend,
 }: {
   group: string
   c: DeadLetterCluster
+  reported: boolean // whether any card has an error
   resend: (letters: ResendCandidate[]) => void
 }) {
   const t = useT()
   const zone = useZone()
   const w = t.deadLetters.causes
   const [, set] = useUrl()
-  const first = c.shares[0]?.finding
+  const first = c.error ? undefined : c.shares[0]?.finding
   const open = notResent(c)
   const filter =
     first && (first.attribute === 'tag' || first.attribute === 'topic' || first.attribute === 'key')
@@ -96,13 +104,29 @@ function Card({
           <Time ms={c.firstDiedAt} /> – <Time ms={c.lastDiedAt} />
         </span>
       </div>
-      <p style={{ margin: '2px 0 4px', overflowWrap: 'anywhere' }}>{c.text}</p>
+      <p
+        className={c.error ? 'error-title' : undefined}
+        title={c.error ? c.text : undefined}
+        style={{ margin: '2px 0 4px', overflowWrap: 'anywhere' }}
+      >
+        {reported && !c.error && `${t.handlers.noReport} `}
+        {c.text}
+      </p>
+      {c.error && (
+        <p className="dim intext" style={{ margin: '0 0 4px', fontSize: 12, overflowWrap: 'anywhere' }}>
+          {c.error.applications.length > 0 &&
+            `${t.handlers.reportedByApplications(c.error.applications.join(', '))} · `}
+          <AppLink to="/messages/$id" params={{ id: lifecycleId(example) }} search={{ tab: 'handler' }}>
+            {t.handlers.details}
+          </AppLink>
+        </p>
+      )}
       {first && first.othersOf > 0 && (
         <p className="dim" style={{ margin: '0 0 4px', fontSize: 12 }}>
           {w.share(percent(first.chosen, first.chosenOf), percent(first.others, first.othersOf))}
         </p>
       )}
-      {c.shares.slice(1).map(({ finding: f }) => (
+      {c.shares.slice(c.error ? 0 : 1).map(({ finding: f }) => (
         <span key={f.attribute} className="tag" style={{ marginRight: 4 }} title={`${attributeLabel(f, t)} ${f.value}`}>
           {attributeLabel(f, t)}: {valueLabel(f, t, zone)}
         </span>
@@ -116,13 +140,18 @@ function Card({
           <span className="ok">✓ {w.allResent}</span>
         )}
         <NoteButton group={group} about={`${w.count(count(c.letters))} · ${c.text.replace(/[.。]$/, '')}`} />
-        {filter && filter[first.attribute] && (
+        {c.error && (
+          <button type="button" className="act quiet" onClick={() => set({ error: c.error?.id }, false)}>
+            {t.handlers.filterAndExport}
+          </button>
+        )}
+        {first && filter?.[first.attribute] && (
           <button type="button" className="act quiet" onClick={() => set(filter, false)}>
             {w.filterList}
           </button>
         )}
-        {example && (
-          <AppLink to="/messages/$id" params={{ id: example.uniqKey || example.originMessage }} className="act quiet">
+        {example && !c.error && (
+          <AppLink to="/messages/$id" params={{ id: lifecycleId(example) }} className="act quiet">
             {t.analysis.example}
           </AppLink>
         )}

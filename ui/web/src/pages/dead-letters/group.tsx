@@ -28,13 +28,14 @@ const reasons = ['failed', 'timeout', 'given-up', 'unblocked', 'unknown']
 /** Reads the filter from the URL. If the URL has no time range, all retained dead letters match. */
 function useFilter(): DeadLetterFilter {
   const [params] = useUrl()
-  const { last, from, to, topic, tag, key, state, attempts, reason } = params
+  const { last, from, to, topic, tag, key, state, attempts, reason, error } = params
   return useMemo(() => {
     const known = state === 'open' || state === 'resent' ? state : undefined
     const filter: DeadLetterFilter = {
       topic,
       tag,
       key,
+      error,
       state: known,
       reason: reasons.includes(reason ?? '') ? reason : undefined,
       attempts: /^[1-9]\d{0,5}$/.test(attempts ?? '') ? attempts : undefined,
@@ -45,7 +46,7 @@ function useFilter(): DeadLetterFilter {
       ? { from: Math.floor(r.from / 1000) * 1e6 }
       : { from: Math.round(r.from) * 1000, to: Math.round(r.to) * 1000 }
     return { ...filter, ...bounds }
-  }, [last, from, to, topic, tag, key, state, attempts, reason])
+  }, [last, from, to, topic, tag, key, state, attempts, reason, error])
 }
 
 export function GroupDeadLettersPage() {
@@ -60,7 +61,8 @@ export function GroupDeadLettersPage() {
   const total = query.data?.pages[0].total ?? 0
   const ranged = filter.from !== undefined
   const narrowed =
-    ranged || !!(filter.topic || filter.tag || filter.key || filter.state || filter.attempts || filter.reason)
+    ranged ||
+    !!(filter.topic || filter.tag || filter.key || filter.state || filter.attempts || filter.reason || filter.error)
   return (
     <>
       <div className="head">
@@ -127,6 +129,21 @@ export function GroupDeadLettersPage() {
             { id: 'resent', label: t.deadLetters.states.resent },
           ]}
         />
+        {filter.error && (
+          <span className="chip">
+            <span className="cut">
+              <span className="dim">{t.messages.filters.error} = </span>
+              {filter.error}
+            </span>
+            <button
+              type="button"
+              aria-label={t.removeFilter(t.messages.filters.error)}
+              onClick={() => set({ error: undefined }, false)}
+            >
+              ×
+            </button>
+          </span>
+        )}
         {ranged && (
           <span className="chip">
             <span className="dim">{t.deadLetters.inRange}</span>

@@ -18,7 +18,7 @@ import { EditDialog } from './edit'
 import { deadLetterKey, lifecycleId, reasonOf } from './fields'
 import { DeadLetterPanel } from './panel'
 
-function useColumns(checked: Set<string>, toggle: (d: DeadLetter) => void): Column<DeadLetter>[] {
+function useColumns(checked: Set<string>, toggle: (d: DeadLetter) => void, reported: boolean): Column<DeadLetter>[] {
   const t = useT()
   return useMemo(() => {
     const c = t.messages.columns
@@ -82,13 +82,14 @@ function useColumns(checked: Set<string>, toggle: (d: DeadLetter) => void): Colu
       { id: 'attempts', label: w.attempts, width: 84, right: true, unsortable: true, value: (d) => d.attempts },
       {
         id: 'reason',
-        label: w.reason,
+        label: reported ? t.handlers.error : w.reason,
         width: 150,
+        grow: reported ? 4 : undefined,
         unsortable: true,
-        value: (d) => d.reason ?? '',
+        value: (d) => d.error ?? d.reason ?? '',
         render: (d) => (
-          <span className={d.reason ? '' : 'dim'} title={reasonOf(d, w).long}>
-            {reasonOf(d, w).short}
+          <span className={d.error || (d.reason && !reported) ? 'cut' : 'dim'} title={d.error ?? reasonOf(d, w).long}>
+            {d.error ?? reasonOf(d, w).short}
           </span>
         ),
       },
@@ -143,7 +144,7 @@ function useColumns(checked: Set<string>, toggle: (d: DeadLetter) => void): Colu
         ),
       },
     ]
-  }, [t, checked, toggle])
+  }, [t, checked, toggle, reported])
 }
 
 type DeadLetterTableProps = {
@@ -180,7 +181,11 @@ export function DeadLetterTable({
     },
     [checked, setChecked],
   )
-  const columns = useColumns(checked, toggle)
+  const columns = useColumns(
+    checked,
+    toggle,
+    rows.some((d) => d.error),
+  )
   const selected = rows.find((d) => deadLetterKey(d) === params.sel)
   // The dialog outlasts the row, which a filter may remove once it is resent.
   const [editing, setEditing] = useState<DeadLetter>()

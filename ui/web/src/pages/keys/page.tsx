@@ -126,7 +126,7 @@ function TimelineEntry({ entry: s }: { entry: KeyTimelineEntry }) {
           {s.kind === 'sent' && !s.judged && shown.length === 0 && <div className="dim">{w.notEvaluated}</div>}
           {s.kind === 'sent' && s.judged && shown.length === 0 && <div className="dim">{w.noGroups}</div>}
           {shown.map((v) => (
-            <GroupVerdict key={v.group} verdict={v} />
+            <GroupVerdict key={v.group} verdict={v} id={s.id} />
           ))}
         </div>
       </li>
@@ -146,7 +146,7 @@ function MessageLink({ id }: { id: string }) {
   )
 }
 
-function GroupVerdict({ verdict: v }: { verdict: Verdict }) {
+function GroupVerdict({ verdict: v, id }: { verdict: Verdict; id?: string }) {
   const { tone, sign } = toneOf(v)
   return (
     <>
@@ -157,7 +157,7 @@ function GroupVerdict({ verdict: v }: { verdict: Verdict }) {
         <GroupName name={v.group} />
         <span className={tone === 'ok' ? '' : tone}>{v.text}</span>
       </div>
-      <VerdictDetails verdict={v} />
+      <VerdictDetails verdict={v} id={id} />
     </>
   )
 }

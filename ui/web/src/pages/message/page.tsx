@@ -11,6 +11,7 @@ import { Tabs } from '../../components/panel'
 import { AppLink } from '../../components/inline'
 import { MessageActions } from './actions'
 import { BodyTab, PropertiesTab } from './body'
+import { HandlerTab } from './handler'
 import { Header } from './header'
 import { JsonTab } from './json'
 import { LineageTab } from './lineage'
@@ -69,7 +70,7 @@ function MessageNotFound({ id, lifecycle, refetch }: { id: string; lifecycle: Me
   )
 }
 
-const tabIds = ['timeline', 'steps', 'lineage', 'body', 'properties', 'records', 'json'] as const
+const tabIds = ['timeline', 'steps', 'handler', 'lineage', 'body', 'properties', 'records', 'json'] as const
 
 function MessageDetail({ id, lifecycle }: { id: string; lifecycle: MessageLifecycle }) {
   const t = useT()
@@ -91,6 +92,7 @@ function MessageDetail({ id, lifecycle }: { id: string; lifecycle: MessageLifecy
         />
         {tab === 'timeline' && <Timeline lifecycle={lifecycle} model={model} />}
         {tab === 'steps' && <StepsTab lifecycle={lifecycle} model={model} />}
+        {tab === 'handler' && <HandlerTab lifecycle={lifecycle} />}
         {tab === 'lineage' && <LineageTab lifecycle={lifecycle} />}
         {tab === 'body' && <BodyTab id={id} copies={copies} />}
         {tab === 'properties' && <PropertiesTab id={id} copies={copies} />}

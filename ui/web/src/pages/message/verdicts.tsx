@@ -2,7 +2,7 @@
 import { Fragment, useState } from 'react'
 import type { MessageLifecycle, Verdict } from '../../api/types'
 import { useT } from '../../i18n'
-import { GroupName, Time } from '../../components/inline'
+import { AppLink, GroupName, Time } from '../../components/inline'
 import { toneOf } from './labels'
 
 export function Verdicts({ lifecycle }: { lifecycle: MessageLifecycle }) {
@@ -29,7 +29,7 @@ export function Verdicts({ lifecycle }: { lifecycle: MessageLifecycle }) {
           {subscribed
             .filter((v) => v.send === s.number)
             .map((v) => (
-              <VerdictLine key={v.group} verdict={v} />
+              <VerdictLine key={v.group} verdict={v} id={lifecycle.life.messages[0]?.id} />
             ))}
         </Fragment>
       ))}
@@ -38,7 +38,7 @@ export function Verdicts({ lifecycle }: { lifecycle: MessageLifecycle }) {
   )
 }
 
-function VerdictLine({ verdict: v }: { verdict: Verdict }) {
+function VerdictLine({ verdict: v, id }: { verdict: Verdict; id?: string }) {
   const t = useT()
   const [open, setOpen] = useState(false)
   const { tone, sign } = toneOf(v)
@@ -59,7 +59,7 @@ function VerdictLine({ verdict: v }: { verdict: Verdict }) {
           {t.lifecycle.showEvidence}
         </button>
       </span>
-      <VerdictDetails verdict={v} />
+      <VerdictDetails verdict={v} id={id} />
       {open && <EvidenceList verdict={v} />}
     </li>
   )
@@ -67,11 +67,28 @@ function VerdictLine({ verdict: v }: { verdict: Verdict }) {
 
 const maxRepeats = 5
 
-/** Shows the latest redeliveries with their causes, and the suggested next step. */
-export function VerdictDetails({ verdict: v }: { verdict: Verdict }) {
-  if (v.repeats.length === 0 && !v.next) return null
+/** Shows the handler's reports, the latest redeliveries with their causes, and the next step. id is the message's. */
+export function VerdictDetails({ verdict: v, id }: { verdict: Verdict; id?: string }) {
+  const t = useT()
+  if (v.repeats.length === 0 && !v.next && !v.reports) return null
   return (
     <div className="dim" style={{ paddingLeft: 22, overflowWrap: 'anywhere' }}>
+      {v.reports?.map((r, i) => (
+        <div key={i} className="reported intext" data-test="reported">
+          {r.text}{' '}
+          {r.code === 'error-history' ? (
+            <AppLink to="/dlq/$group" params={{ group: v.group }} search={{ error: r.values.errorId }}>
+              {t.handlers.filterAndExport}
+            </AppLink>
+          ) : (
+            id && (
+              <AppLink to="/messages/$id" params={{ id }} search={{ tab: 'handler' }}>
+                {t.handlers.details}
+              </AppLink>
+            )
+          )}
+        </div>
+      ))}
       {v.repeats.slice(-maxRepeats).map((r, i) => (
         <div key={i} data-test="repeat">
           <span aria-hidden="true">↻</span> {r.atMicros > 0 && <Time ms={r.atMicros / 1000} precision="ms" />} {r.text}

@@ -5,8 +5,18 @@ import { useUrl } from '../../app/url'
 import { AppliedInput } from '../../components/filters'
 import { useT } from '../../i18n'
 
-export const filterNames = ['topic', 'tag', 'key', 'trace', 'producerGroup', 'client', 'group', 'state'] as const
-const states = ['scheduled', 'fired', 'cancelled', 'retried', 'dead', 'half'] as const
+export const filterNames = [
+  'topic',
+  'tag',
+  'key',
+  'trace',
+  'producerGroup',
+  'client',
+  'group',
+  'state',
+  'error',
+] as const
+const states = ['scheduled', 'fired', 'cancelled', 'retried', 'dead', 'half', 'acked-with-error'] as const
 export type FilterName = (typeof filterNames)[number]
 
 export function Filters({ primary }: { primary?: FilterName }) {

@@ -45,9 +45,9 @@ function queryOf(params: UrlParams, tab: Tab): Params | undefined {
 
 /** Returns the replay selection that matches a search. */
 function selectionOf(params: UrlParams, tab: Tab): ReplaySelection {
-  const { topic, tag, key, trace, producerGroup, client, group, state } = params
+  const { topic, tag, key, trace, producerGroup, client, group, state, error } = params
   const id = tab === 'id' ? params.id : undefined
-  return { by: 'stored', topic, id, tag, key, trace, producerGroup, client, deliveredTo: group, state }
+  return { by: 'stored', topic, id, tag, key, trace, producerGroup, client, deliveredTo: group, state, error }
 }
 
 export function useOpenMessage() {

@@ -6,7 +6,7 @@ import { ChartSubject } from '../../app/chart-markers'
 import { useNow } from '../../app/live'
 import { useIsTeamUser } from '../../app/rights'
 import { useRange, useUrl } from '../../app/url'
-import { Cause, PageLink, SeverityTag, Statements } from '../../components/findings'
+import { Cause, evidenceOf, PageLink, SeverityTag, Statements } from '../../components/findings'
 import { AppLink, GroupName, TimeAge, TopicName } from '../../components/inline'
 import { Panel } from '../../components/panel'
 import { RateChart } from '../../components/rate-chart'
@@ -29,7 +29,7 @@ export function Evidence({ incident: i, action, close }: Props): ReactNode {
   // The notes below a chart are about its subject's own traffic, which the chart of dead letters does not show.
   const dead = i.problem === 'dead-lettered'
   const subject = useMemo(() => (dead ? undefined : { group, topic }), [dead, group, topic])
-  const statements = [...(f?.evidence ?? []), ...i.effects.map((text) => ({ text, page: '' }))]
+  const statements = [...(f ? evidenceOf(f) : []), ...i.effects.map((text) => ({ text, page: '' }))]
   const name = group ? <GroupName name={group} /> : topic ? <TopicName name={topic} /> : subjectOf(i) || t.pages.cluster
   return (
     <Panel title={name} label={w.evidence} close={close}>

@@ -1,0 +1,32 @@
+// What applications report about their handlers.
+export const handlers = {
+  about: 'The applications reported this over OpenTelemetry. It does not affect the broker’s verdicts.',
+  none: 'No application has reported on this message',
+  noneText:
+    'That does not mean that there was no error. To see exceptions here, set otlp.listen and send the consumers’ OpenTelemetry traces and logs to that address.',
+  failed: 'The applications’ reports could not be read',
+  attempt: (n: number) => `attempt ${n}`,
+  unknownAttempt: 'matches no single delivery',
+  eitherGroup: 'belongs to one of these groups',
+  slowestCall: (call: string, took: string) => `slowest call ${call}, ${took}`,
+  reportedBy: (user: string) => `sent by ${user}`,
+  acknowledged: 'acknowledged despite the error',
+  openTrace: 'Open the trace',
+  noError: 'It reported no error.',
+  masked: '(the text is masked)',
+  sources: {
+    thrown: 'from the handler’s span',
+    logged: 'logged exception',
+    call: 'failed call',
+    text: 'logged error',
+  } as Record<string, string>,
+  sameError: 'Messages with this error',
+  stack: 'Stack trace',
+  details: 'Details',
+  error: 'Reported error',
+  causesTitle: 'Reported errors and common attributes',
+  examined: (n: string, all: string) => `The latest ${n} of ${all} dead letters.`,
+  noReport: 'No error was reported.',
+  reportedByApplications: (names: string) => `Reported by ${names}`,
+  filterAndExport: 'List or export',
+}
