@@ -45,8 +45,8 @@ func TestKeepForAppliesToExistingRows(t *testing.T) {
 	s = keeping(96)
 	expiresAfter(96)
 	n := count(t, s, "SELECT count() FROM system.tables WHERE database = {db:String} AND position(engine_full, 'toIntervalSecond(345600)') > 0", arg("db", o.Database))
-	if n != 6 {
-		t.Errorf("%d tables keep rows for 96 h, want 6", n)
+	if n != 7 {
+		t.Errorf("%d tables keep rows for 96 h, want 7", n)
 	}
 	if expired, kept := gap(s, 60), gap(s, 40); expired != trail.GapExpired || kept != "" {
 		t.Errorf("got the gap %q before the earlier retention, and %q within it", expired, kept)

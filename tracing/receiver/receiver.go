@@ -121,6 +121,12 @@ func New(o Options) *Receiver {
 		rejected: prometheus.NewCounterVec(opts("rejected_requests", "OTLP requests that were rejected."), []string{"reason"}),
 		dropped:  prometheus.NewCounterVec(opts("dropped", "Reports and errors that were received but not stored."), []string{"reason"}),
 	}
+	for _, r := range rejections {
+		c.counts.rejected.WithLabelValues(r.reason)
+	}
+	for _, reason := range []string{droppedInvalid, droppedDenied, droppedErrors, droppedMemory, droppedUnmatched, droppedReplica} {
+		c.counts.dropped.WithLabelValues(reason)
+	}
 	o.Metrics.MustRegister(c.counts.received, c.counts.kept, c.counts.rejected, c.counts.dropped)
 	return c
 }

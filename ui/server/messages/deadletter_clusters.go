@@ -24,11 +24,16 @@ const (
 	baselineTime          = 24 * time.Hour // minimum range of the baseline, ending at the newest dead letter
 )
 
+type clusterQuery struct {
+	LetterQuery
+	call.ByError
+}
+
 // ClusterDeadLetters groups dead letters by the errors that their handlers have reported, and the others by the attributes
 // that they share and that consumed messages lack.
-func ClusterDeadLetters(c *call.Call, in *LetterQuery) (*api.LetterClusters, error) {
-	group, matches := in.Group, in.Filter(c.Team)
-	w, err := walkLetters(c, in, nil)
+func ClusterDeadLetters(c *call.Call, in *clusterQuery) (*api.LetterClusters, error) {
+	group, matches := in.Group, withError(in.Filter(c.Team), in.Error)
+	w, err := walkLetters(c, &in.LetterQuery, in.ByError, nil)
 	if err != nil {
 		return nil, err
 	}

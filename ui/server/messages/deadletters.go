@@ -46,12 +46,11 @@ type LetterQuery struct {
 	call.ByTag
 	call.ByKey
 	call.ByID
-	State    string      `query:"state" oneOf:"open,resent" doc:"Filter by state: open (not resent) or resent."`
-	Attempts call.Number `query:"attempts" doc:"Filter by number of delivery attempts."`
-	Reason   string      `query:"reason" oneOf:"@reasons" doc:"Filter by reason: failed, timeout, given-up, unblocked or unknown."`
-	call.ByError
-	From call.Instant `query:"from" doc:"Only messages dead-lettered at or after this time."`
-	To   call.Instant `query:"to" doc:"Only messages dead-lettered before this time."`
+	State    string       `query:"state" oneOf:"open,resent" doc:"Filter by state: open (not resent) or resent."`
+	Attempts call.Number  `query:"attempts" doc:"Filter by number of delivery attempts."`
+	Reason   string       `query:"reason" oneOf:"@reasons" doc:"Filter by reason: failed, timeout, given-up, unblocked or unknown."`
+	From     call.Instant `query:"from" doc:"Only messages dead-lettered at or after this time."`
+	To       call.Instant `query:"to" doc:"Only messages dead-lettered before this time."`
 }
 
 func (f *LetterQuery) Resolve() error {
@@ -70,7 +69,6 @@ func (f *LetterQuery) Filter(team *call.TeamScope) func(*inspect.DeadLetter) boo
 		at := d.Stored * 1000
 		return is(f.Topic, d.Topic) && is(f.Tag, d.Tags) && (f.Key == "" || message.HasKey(d.Keys, f.Key)) &&
 			(id == "" || parse.SameID(id, d.UniqKey) || strings.EqualFold(id, d.Origin)) &&
-			is(strings.ToLower(strings.TrimSpace(f.Error)), d.ErrorID) &&
 			is(f.Reason, cmp.Or(d.Reason, reasonUnknown)) && (attempts == 0 || attempts == int64(d.Attempts)) &&
 			(f.State == "" || (f.State == "resent") == (d.Resent != 0)) &&
 			at >= f.From.Or(0) && at < f.To.Or(math.MaxInt64) && (team == nil || team.SeesTopic(d.Topic))
@@ -207,16 +205,17 @@ func ParseCursor(text string) (map[string]int64, error) {
 type letterPage struct {
 	LetterQuery
 	call.Paged
+	call.ByError
 }
 
 // DeadLetters returns a page of matching dead letters, newest first.
 func DeadLetters(c *call.Call, in *letterPage) (*api.DeadLetters, error) {
-	matches, limit := in.Filter(c.Team), in.MaxResults()
+	matches, limit := withError(in.Filter(c.Team), in.Error), in.MaxResults()
 	before, err := ParseCursor(in.Before)
 	if err != nil {
 		return nil, err
 	}
-	w, err := walkLetters(c, &in.LetterQuery, before)
+	w, err := walkLetters(c, &in.LetterQuery, in.ByError, before)
 	if err != nil {
 		return nil, err
 	}
@@ -238,7 +237,7 @@ func DeadLetters(c *call.Call, in *letterPage) (*api.DeadLetters, error) {
 	return &out, nil
 }
 
-func walkLetters(c *call.Call, in *LetterQuery, before map[string]int64) (*letterWalk, error) {
+func walkLetters(c *call.Call, in *LetterQuery, by call.ByError, before map[string]int64) (*letterWalk, error) {
 	if err := c.MayRead([]byte(message.DeadPrefix + in.Group)); err != nil {
 		return nil, err
 	}
@@ -253,7 +252,7 @@ func walkLetters(c *call.Call, in *LetterQuery, before map[string]int64) (*lette
 	if err != nil {
 		return nil, lettersFailed(err)
 	}
-	w.errors = &letterErrors{c: c, reports: reportsOf(c, c.Ctx), required: in.Error != "", examples: map[string]*trail.Attempt{}}
+	w.errors = &letterErrors{c: c, reports: reportsOf(c, c.Ctx), required: by.Error != "", examples: map[string]*trail.Attempt{}}
 	return w, nil
 }
 

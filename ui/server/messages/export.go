@@ -23,6 +23,7 @@ type letterExport struct {
 	Format  string `query:"format" oneOf:"csv,json,jsonl,xlsx" required:"true" doc:"csv, json (Huawei Cloud's export format), jsonl or xlsx. Required."`
 	Bodies  string `query:"bodies" doc:"Set to 1 to include message bodies. The json format always has them."`
 	Stories string `query:"stories" doc:"Set to 1 to include each message's lifecycle. Requires the jsonl format."`
+	call.ByError
 }
 
 // ExportDeadLetters streams a group's dead letters as a file.
@@ -31,12 +32,13 @@ func ExportDeadLetters(c *call.Call, in *letterExport, file *call.Download) erro
 	if lifecycles && in.Format != "jsonl" {
 		return call.BadParam("stories", "1", "format to be jsonl")
 	}
-	w, err := walkLetters(c, &in.LetterQuery, nil)
+	w, err := walkLetters(c, &in.LetterQuery, in.ByError, nil)
 	if err != nil {
 		return err
 	}
 	file.Start("dead-letters." + in.Format)
-	e := &Export{Walk: w, Matches: in.Filter(c.Team), Out: file.Writer, Max: MaxExportLetters, MaxBytes: MaxExportBytes}
+	e := &Export{Walk: w, Matches: withError(in.Filter(c.Team), in.Error), Out: file.Writer, Max: MaxExportLetters, MaxBytes: MaxExportBytes,
+		errors: w.errors.reports != nil}
 	if groups := call.OmittedGroups(c.Omitted); groups != "" {
 		e.omits = "this node holds no replica of " + groups + "; export from a node that does"
 	}
@@ -61,6 +63,7 @@ type Export struct {
 	Out       *bufio.Writer
 	body      func(context.Context, *inspect.DeadLetter) message.View // nil unless bodies were requested
 	lifecycle func(context.Context, *inspect.DeadLetter) any          // nil unless lifecycles were requested
+	errors    bool                                                    // whether a table has the columns of reported errors
 	Max       int
 	MaxBytes  int64
 	written   int64

@@ -185,9 +185,17 @@ var ExportColumns = []string{"broker", "group", "offset", "topic", "originMessag
 func (e *Export) columns() []string {
 	head := append([]string{}, ExportColumns...)
 	if e.body != nil { // newer columns come last, so that the others keep their positions
-		return append(head, "body", "bodyEncoding", "reason", "bodyNote", "error", "errorId")
+		return withErrors(e, append(head, "body", "bodyEncoding", "reason", "bodyNote"), "error", "errorId")
 	}
-	return append(head, "reason", "error", "errorId")
+	return withErrors(e, append(head, "reason"), "error", "errorId")
+}
+
+// withErrors ends a row with the cells of the reported error, if the table has those.
+func withErrors[T any](e *Export, row []T, text, id T) []T {
+	if e.errors {
+		return append(row, text, id)
+	}
+	return row
 }
 
 func (e *Export) csv() {
@@ -204,13 +212,13 @@ func (e *Export) csv() {
 			call.FormatInt(int64(d.Attempts)), call.Iso(d.Stored), call.Iso(d.Born), call.FormatInt(d.Position), call.FormatInt(int64(d.Bytes)),
 			call.Iso(d.Resent)}
 		if e.body == nil {
-			return row(append(cells, d.Reason, d.Error, d.ErrorID))
+			return row(withErrors(e, append(cells, d.Reason), d.Error, d.ErrorID))
 		}
 		b := bodyOf(d.stored)
 		if call.SafeCell(b.text) != b.text {
 			b.addNote("an apostrophe was added in front of the body so that spreadsheets do not run the body as a formula")
 		}
-		return row(append(cells, b.text, b.encoding, d.Reason, b.note, d.Error, d.ErrorID))
+		return row(withErrors(e, append(cells, b.text, b.encoding, d.Reason, b.note), d.Error, d.ErrorID))
 	}
 	e.end = func(text string) error {
 		if text == "" {
@@ -227,13 +235,13 @@ func (e *Export) xlsx() {
 		cells := []any{d.Broker, d.Group, d.Offset, d.Topic, d.Origin, d.UniqKey, d.Keys, d.Tags, d.Attempts,
 			call.TimeOf(d.Stored), call.TimeOf(d.Born), d.Position, d.Bytes, call.TimeOf(d.Resent)}
 		if e.body == nil {
-			return w.Row(append(cells, d.Reason, d.Error, d.ErrorID)...)
+			return w.Row(withErrors[any](e, append(cells, d.Reason), d.Error, d.ErrorID)...)
 		}
 		b := bodyOf(d.stored)
 		if !xlsx.Fits(b.text) {
 			b.addNote("truncated to fit a spreadsheet cell; export as JSON lines for the whole body")
 		}
-		return w.Row(append(cells, b.text, b.encoding, d.Reason, b.note, d.Error, d.ErrorID)...)
+		return w.Row(withErrors[any](e, append(cells, b.text, b.encoding, d.Reason, b.note), d.Error, d.ErrorID)...)
 	}
 	e.end = func(text string) error {
 		if text != "" {

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/timelimit"
@@ -31,6 +32,14 @@ func reportsOf(c *call.Call, ctx context.Context) trail.Handlers {
 		return h
 	}
 	return nil
+}
+
+// withError narrows a filter to the dead letters with an error, unless its ID is empty.
+func withError(matches func(*inspect.DeadLetter) bool, id string) func(*inspect.DeadLetter) bool {
+	wanted := strings.ToLower(strings.TrimSpace(id))
+	return func(d *inspect.DeadLetter) bool {
+		return (id == "" || d.ErrorID == wanted && wanted != "") && matches(d)
+	}
 }
 
 // letterErrors finds the errors of dead letters.

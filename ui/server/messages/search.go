@@ -46,9 +46,9 @@ type messageQuery struct {
 	Client string `query:"client" doc:"Filter by the producer's client ID or address."`
 	call.ByGroup
 	State string `query:"state" oneOf:"@states" doc:"Filter by state: %s."`
-	call.ByError
 	call.TimeRange
 	call.Paged
+	call.ByError
 }
 
 func (in *messageQuery) query() trail.Query {

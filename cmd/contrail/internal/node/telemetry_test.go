@@ -37,6 +37,7 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/tracing/engine/enginetest"
+	"github.com/contrailmq/contrail/tracing/receiver"
 )
 
 // TestMain runs the trail's engine instead when this process was started as its child.
@@ -418,6 +419,7 @@ func TestEveryMetricIsDocumented(t *testing.T) {
 	diagnosing := &node{}
 	diagnosing.diagnosis.report.Store(&findings.Report{Groups: map[string]findings.Summary{"billing": {}}})
 	ruleRegistry.MustRegister(diagnosing.newWorkMetrics())
+	receiver.New(receiver.Options{Metrics: ruleRegistry})
 	families, err := ruleRegistry.Gather()
 	if err != nil {
 		t.Fatal(err)
@@ -427,6 +429,11 @@ func TestEveryMetricIsDocumented(t *testing.T) {
 		want := []string{"rule", "severity"}
 		if strings.HasPrefix(f.GetName(), "contrail_group_") {
 			want = []string{"consumer_group"}
+		} else if strings.HasPrefix(f.GetName(), "contrail_otlp_") {
+			want = []string{}
+			for _, label := range f.Metric[0].Label {
+				want = append(want, label.GetName())
+			}
 		}
 		if got := docs[f.GetName()]; !sameLabels(got, want) {
 			t.Errorf("docs/metrics.md: %s has labels %v, want %v", f.GetName(), got, want)
