@@ -73,8 +73,8 @@ func (h *handoff) settle(l *trail.Lifecycle, later []*handoff) {
 	}
 }
 
-// defaultClientID matches the IDs that the Java and Go clients generate: HOST@PID#TIME, or HOST@PID@INDEX@TIME with gRPC.
-var defaultClientID = regexp.MustCompile(`^[^@]*@(\d+)(?:#\d+|@\d+@\w+$)`)
+// defaultClientID matches the IDs that the Java and Go clients generate: HOST@PID#TIME, HOST@PID@INDEX@TIME with gRPC, or HOST@PID.
+var defaultClientID = regexp.MustCompile(`^[^@]*@(\d+)(#\d+|@\d+@\w+$|$)`)
 
 // The values of likeness.
 const (
@@ -94,7 +94,9 @@ func likeness(a *trail.Attempt, h *handoff) int {
 		return sameProcess
 	case pid == nil || a.Clues.PID == 0:
 	case pid[1] != strconv.FormatInt(a.Clues.PID, 10):
-		return otherProcess
+		if pid[2] != "" { // a bare number may also be an instance name that the user chose
+			return otherProcess
+		}
 	case onHost || a.Clues.PID > 1000: // low process IDs repeat in every container
 		return sameProcess
 	}
