@@ -150,10 +150,10 @@ func (m *matcher) possible(a *trail.Attempt, all []*handoff) (fit []*handoff) {
 	if a.Clues.Group == "" && !m.complete(a) { // the only recorded delivery may be another group's
 		best = sameProcess
 	}
+	all = slices.DeleteFunc(slices.Clone(all), func(h *handoff) bool {
+		return h.copy.UserTopic() != a.Topic || a.Clues.Group != "" && a.Clues.Group != h.Group || h.SentMicros > a.Clues.RecordedMicros+looseSkew
+	})
 	for _, h := range all {
-		if h.copy.UserTopic() != a.Topic || a.Clues.Group != "" && a.Clues.Group != h.Group || h.SentMicros > a.Clues.RecordedMicros+looseSkew {
-			continue
-		}
 		switch like := likeness(a, h); {
 		case like > best:
 			best, fit = like, []*handoff{h}
@@ -161,7 +161,11 @@ func (m *matcher) possible(a *trail.Attempt, all []*handoff) (fit []*handoff) {
 			fit = append(fit, h)
 		}
 	}
-	return fit
+	// After a failover, a delivery may lack the client's ID. It can then be that of any consumer in its group.
+	groups := groupsOf(fit)
+	return slices.DeleteFunc(all, func(h *handoff) bool {
+		return !slices.Contains(fit, h) && (h.Client != "" || !slices.Contains(groups, h.Group))
+	})
 }
 
 // byOrder pairs a process's reports with as many deliveries to one group, if a constant difference of the clocks explains them all.
