@@ -59,12 +59,15 @@ func (h *handoff) settle(l *trail.Lifecycle, later []*handoff) {
 	}
 	for i := range l.Settlements {
 		s := &l.Settlements[i]
-		kind := fate.KindOf(s.Outcome)
-		if s.Group != h.Group || s.AtMicros < h.SentMicros || s.Client != h.Client && s.Client != "" ||
+		kind, at := fate.KindOf(s.Outcome), s.AtMicros
+		if at%1000 == 0 && (kind == fate.Acknowledged || kind == fate.SentBack) {
+			at += 999 // the log has only the millisecond, and a quick handler responds in that of the delivery
+		}
+		if s.Group != h.Group || at < h.SentMicros || s.Client != h.Client && s.Client != "" ||
 			kind != fate.Acknowledged && !kind.Returns() || !h.copy.In(s.Broker, s.Topic, s.QueueID, s.From, s.To) {
 			continue
 		}
-		h.until = min(h.until, s.AtMicros)
+		h.until = min(h.until, at)
 		// An ordered consumer stores the dead letter itself, and then commits.
 		h.acknowledged = kind == fate.Acknowledged && s.AtMicros < next && !slices.ContainsFunc(l.Messages, func(m trail.Message) bool {
 			return m.Owner() == h.Group && m.ResentFrom == "" && m.AppendedMicros > h.SentMicros && m.AppendedMicros <= s.AtMicros+looseSkew

@@ -31,3 +31,21 @@ func TestMatchByClientID(t *testing.T) {
 		}
 	}
 }
+
+func TestResponseInTheMillisecondOfTheDelivery(t *testing.T) {
+	const start = 1_000_000_000
+	for outcome, want := range map[string]bool{"acknowledged": true, "sent-back": false} {
+		l := trail.Lifecycle{Messages: []trail.Message{{Topic: "orders", AppendedMicros: start}},
+			Coverage:    trail.Coverage{FromMicros: 1, ToMicros: 2 * start},
+			Deliveries:  []trail.Delivery{{Topic: "orders", To: 1, Group: "a", SentMicros: start + 100}},
+			Settlements: []trail.Settlement{{Topic: "orders", To: 1, Group: "a", Outcome: outcome, AtMicros: start}},
+			Attempts:    []trail.Attempt{{Topic: "orders", AtMicros: start + 400, Clues: trail.Clues{RecordedMicros: start + 5e6}}}}
+		if !want { // the consumer then commits its offset
+			l.Settlements = append(l.Settlements, trail.Settlement{Topic: "orders", To: 1, Group: "a", Outcome: "acknowledged", AtMicros: start + 3e6})
+		}
+		Match(&l)
+		if a := l.Attempts[0]; a.Number != 1 || a.Acknowledged != want {
+			t.Errorf("%s: got attempt %d, acknowledged: %v", outcome, a.Number, a.Acknowledged)
+		}
+	}
+}
