@@ -11,7 +11,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
@@ -41,8 +40,8 @@ const (
 // TestClientsCannotExhaustMemory runs a node and its trail engine in a 1 GiB cgroup, with no memory setting. Each
 // client pattern would need more than that. It must reach the named limit instead, without any process being killed.
 func TestClientsCannotExhaustMemory(t *testing.T) {
-	cage := newCage(t)
-	p := harness.Start(t, harness.Options{Trail: "embedded", Program: cage.program, Keep: 512 << 20, Before: func(conf string) {
+	cage := harness.NewCage(t, memoryCap)
+	p := harness.Start(t, harness.Options{Trail: "embedded", Program: cage.Program, Keep: 512 << 20, Before: func(conf string) {
 		text, _ := os.ReadFile(conf)
 		mustWrite(t, conf, strings.Replace(string(text), "segmentBytes: 33554432, ", "", 1)) // the default needs more memory
 	}})
@@ -91,14 +90,14 @@ func TestClientsCannotExhaustMemory(t *testing.T) {
 	for _, s := range steps {
 		next = awaitSend(t, p.Broker, "large", largeBody)
 		before := metricOf(t, p.Console, "contrail_limit_reached_total", `limit="`+s.limit+`"`)
-		cage.run(t, s.name, s.run)
+		runPatterns(t, cage, s.name, s.run)
 		if s.limit != "" && metricOf(t, p.Console, "contrail_limit_reached_total", `limit="`+s.limit+`"`) == before {
 			t.Errorf("%s: the limit %s was not reached", s.name, s.limit)
 		}
 		all = append(all, s.run)
 	}
 	next = awaitSend(t, p.Broker, "large", largeBody)
-	cage.run(t, "all together", all...)
+	runPatterns(t, cage, "all together", all...)
 	awaitSend(t, p.Broker, "large", largeBody)
 	awaitReleased(t, p.Console)
 	if testing.Verbose() {
@@ -108,10 +107,10 @@ func TestClientsCannotExhaustMemory(t *testing.T) {
 
 // TestRelayedSendsCannotExhaustMemory floods a follower, also while its leader is frozen, and a leader that cannot commit.
 func TestRelayedSendsCannotExhaustMemory(t *testing.T) {
-	cages := map[*harness.Node]*cage{}
+	cages := map[*harness.Node]*harness.Cage{}
 	c := harness.StartCluster(t, harness.ClusterOptions{Trail: "embedded", Before: func(n *harness.Node) {
-		cages[n] = newCage(t)
-		n.Program = cages[n].program
+		cages[n] = harness.NewCage(t, memoryCap)
+		n.Program = cages[n].Program
 		t.Cleanup(n.Kill) // before the cgroup is removed
 	}})
 	group := harness.Groups[0]
@@ -126,7 +125,7 @@ func TestRelayedSendsCannotExhaustMemory(t *testing.T) {
 			n.Signal(syscall.SIGSTOP)
 			defer n.Signal(syscall.SIGCONT)
 		}
-		cages[target].run(t, name, floods(target)...)
+		runPatterns(t, cages[target], name, floods(target)...)
 	}
 	frozen("through a follower", c.Followers(group)[0])
 	frozen("to a frozen leader", c.Followers(group)[0], c.Leader(group))
@@ -134,31 +133,8 @@ func TestRelayedSendsCannotExhaustMemory(t *testing.T) {
 	for n, cage := range cages {
 		awaitSend(t, n.Brokers[group], "small", 200)
 		awaitReleased(t, n.Console)
-		cage.check(t, "at the end")
+		cage.Check(t, "at the end")
 	}
-}
-
-// A cage is a cgroup with a limit of memoryCap. It lies inside the test's own cgroup, whose limits therefore still apply.
-type cage struct {
-	dir     string
-	program string // runs contrail in the cgroup
-}
-
-func newCage(t *testing.T) *cage {
-	_, own := memory.Cgroup(os.DirFS("/"))
-	if _, err := os.Stat(filepath.Join("/", own, "memory.limit_in_bytes")); err != nil {
-		t.Fatalf("this test needs the memory controller of cgroup v1: %v", err)
-	}
-	dir, err := os.MkdirTemp("/"+own, "contrail-test-")
-	if err != nil {
-		t.Fatalf("this test needs root, to create a cgroup: %v", err)
-	}
-	t.Cleanup(func() { testenv.Await(t, "the cgroup's removal", func() error { return os.Remove(dir) }) })
-	mustWrite(t, filepath.Join(dir, "memory.limit_in_bytes"), strconv.Itoa(memoryCap))
-	mustWrite(t, filepath.Join(dir, "memory.swappiness"), "0")
-	c := &cage{dir, filepath.Join(t.TempDir(), "contrail")}
-	mustWrite(t, c.program, fmt.Sprintf("#!/bin/sh\necho $$ > %s/cgroup.procs && exec %s \"$@\"\n", dir, harness.Binary(t)))
-	return c
 }
 
 func mustWrite(t *testing.T, name, text string) {
@@ -168,25 +144,8 @@ func mustWrite(t *testing.T, name, text string) {
 	}
 }
 
-// value returns a number from one of the cgroup's files.
-func (c *cage) value(t *testing.T, file, name string) (n int64) {
-	text, _ := os.ReadFile(filepath.Join(c.dir, file))
-	_, rest, _ := strings.Cut(string(text), "\n"+name+" ")
-	if _, err := fmt.Sscan(rest, &n); err != nil {
-		t.Fatalf("%s in %s: %v", name, file, err)
-	}
-	return n
-}
-
-func (c *cage) check(t *testing.T, when string) {
-	t.Helper()
-	if n := c.value(t, "memory.oom_control", "oom_kill"); n > 0 {
-		t.Fatalf("%s: the kernel has killed %d processes", when, n)
-	}
-}
-
-// run runs patterns of clients at the same time, and checks that no process was killed.
-func (c *cage) run(t *testing.T, name string, patterns ...func(context.Context)) {
+// runPatterns runs patterns of clients at the same time, and checks that no process was killed.
+func runPatterns(t *testing.T, c *harness.Cage, name string, patterns ...func(context.Context)) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patternTime*time.Duration(min(len(patterns), 2)))
 	defer cancel()
@@ -196,11 +155,11 @@ func (c *cage) run(t *testing.T, name string, patterns ...func(context.Context))
 	}
 	peak := int64(0)
 	for tick := time.Tick(20 * time.Millisecond); ctx.Err() == nil; <-tick {
-		peak = max(peak, c.value(t, "memory.stat", "rss"))
+		peak = max(peak, c.Anonymous(t))
 	}
 	clients.Wait()
 	t.Logf("%s: anonymous memory peaked at %d MiB", name, peak>>20)
-	c.check(t, name)
+	c.Check(t, name)
 }
 
 // metricOf returns the value of the first series of a metric that has the given label, or 0.
