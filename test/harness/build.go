@@ -66,6 +66,12 @@ func GoClient(t testing.TB, name string) string {
 	return buildOnce(t, name, func() (string, error) { return goBuild(name, "test/clients", "./"+name) })
 }
 
+// Collector returns the path of an OpenTelemetry Collector that has the OTLP receiver and both OTLP exporters.
+func Collector(t testing.TB) string {
+	t.Helper()
+	return buildOnce(t, "collector", func() (string, error) { return goBuild("collector", "test/clients/collector", ".") })
+}
+
 // goBuild builds a program of the module in dir. The output stays in bin/test, so an unchanged program is not linked
 // again, not even by a test process that runs at the same time.
 func goBuild(name, dir string, args ...string) (string, error) {
@@ -93,7 +99,7 @@ var trackSources = sync.OnceFunc(func() {
 
 // A JavaProject is a compiled Maven project in test/clients.
 type JavaProject struct {
-	classpath string
+	Dir string // the output of its build
 }
 
 // Java compiles the Maven project in test/clients/dir against a version of its RocketMQ client.
@@ -104,14 +110,14 @@ func Java(t testing.TB, dir, version string) JavaProject {
 	out := cached(t, dir, version, func(source, out string) error {
 		return runIn(source, "mvn", "-q", "-B", "-Dbuild.out="+out, "-Drocketmq.version="+version, "compile")
 	})
-	return JavaProject{filepath.Join(out, "classes") + ":" + filepath.Join(out, "lib", "*")}
+	return JavaProject{out}
 }
 
 // Command returns the command line that runs the project. args are JVM options, the main class and its arguments.
 func (j JavaProject) Command(t testing.TB, args ...string) []string {
 	// The programs are short-lived, so the optimizing compiler and a concurrent collector would only cost CPU.
 	return append([]string{"java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
-		"-Duser.home=" + t.TempDir(), "-cp", j.classpath}, args...)
+		"-Duser.home=" + t.TempDir(), "-cp", filepath.Join(j.Dir, "classes") + ":" + filepath.Join(j.Dir, "lib", "*")}, args...)
 }
 
 // NodeClient installs the Node.js client and returns the command line that runs its suite.

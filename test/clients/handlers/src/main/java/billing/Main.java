@@ -1,6 +1,7 @@
 package billing;
 
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Map;
 import org.apache.rocketmq.client.apis.ClientConfiguration;
 import org.apache.rocketmq.client.apis.ClientServiceProvider;
@@ -55,7 +56,8 @@ public final class Main {
 
     private static void grpc(String address, String topic, String group) throws Exception {
         ClientServiceProvider.loadService().newPushConsumerBuilder()
-            .setClientConfiguration(ClientConfiguration.newBuilder().setEndpoints(address).enableSsl(false).build())
+            .setClientConfiguration(ClientConfiguration.newBuilder().setEndpoints(address).enableSsl(false)
+                .setRequestTimeout(Duration.ofSeconds(30)).build()) // on a busy machine, the agent delays the first call
             .setConsumerGroup(group).setSubscriptionExpressions(Map.of(topic, FilterExpression.SUB_ALL))
             .setMessageListener(m -> Handler.handle(group, m.getMessageId().toString(), m.getDeliveryAttempt(),
                 StandardCharsets.UTF_8.decode(m.getBody()).toString()) ? ConsumeResult.SUCCESS : ConsumeResult.FAILURE)
