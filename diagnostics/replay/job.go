@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
@@ -64,6 +65,28 @@ func invalid(format string, args ...any) error { return &InvalidError{fmt.Sprint
 type Registry interface {
 	Current() *registry.State
 	Change(ctx context.Context, c *registry.Change) error
+}
+
+// Earlier releases would ignore a selection by the reports of handlers, and replay every message of the range. Such a job is
+// therefore stored with this prefix in its message ID, which makes them select nothing.
+const byReportsMark = "by-reports:"
+
+// storedJob is a Job without its methods.
+type storedJob Job
+
+// MarshalJSON implements json.Marshaler.
+func (j Job) MarshalJSON() ([]byte, error) {
+	if sel := &j.Request.Selection; sel.Error != "" || sel.State == trail.StateSwallowed {
+		sel.ID = byReportsMark + sel.ID
+	}
+	return json.Marshal(storedJob(j))
+}
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (j *Job) UnmarshalJSON(b []byte) error {
+	err := json.Unmarshal(b, (*storedJob)(j))
+	j.Request.Selection.ID = strings.TrimPrefix(j.Request.Selection.ID, byReportsMark)
+	return err
 }
 
 // Jobs returns all jobs, newest first.

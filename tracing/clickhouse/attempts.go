@@ -1,6 +1,7 @@
 package clickhouse
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,6 +26,8 @@ const (
 	// A search by error examines the messages with the newest errors, until it reaches one of these limits.
 	maxErrorMessages = 20_000
 	errorSearchTime  = 5 * time.Second
+	// reportDelay is the time within which a report is expected to follow its handler.
+	reportDelay = 10 * time.Minute
 )
 
 // readAttempts adds the unmatched attempts to the lifecycles. With details, the errors have their stacks and, if a message is a dead
@@ -47,12 +50,17 @@ func (s *Store) readAttempts(ctx context.Context, lookups []*lookup, details boo
 	if len(dead) > 0 {
 		var counts []string
 		for _, topic := range dead {
-			counts = append(counts, fmt.Sprintf("uniqExactIf(id, id GLOBAL IN (SELECT id FROM %s WHERE topic = %s))", messagesTable, sqlText(topic)))
+			counts = append(counts, fmt.Sprintf("uniqExactIf(id, group_name IN %s AND id GLOBAL IN (SELECT id FROM %s WHERE topic = %s))",
+				sqlList([]string{"", strings.TrimPrefix(topic, trail.DeadPrefix)}), messagesTable, sqlText(topic)))
+		}
+		visible := "1"
+		if trail.RestrictionOf(ctx) != nil { // a report without a group may be a hidden group's
+			visible = "group_name != ''"
 		}
 		history = "first_seen, dead"
-		from = fmt.Sprintf("%[1]s AS a GLOBAL LEFT JOIN (SELECT error_id, %[2]s AS first_seen, [%[3]s] AS dead FROM %[1]s WHERE failed = 1 AND error_id"+
+		from = fmt.Sprintf("%[1]s AS a GLOBAL LEFT JOIN (SELECT error_id, %[2]s AS first_seen, [%[3]s] AS dead FROM %[1]s WHERE failed = 1 AND %[5]s AND error_id"+
 			" GLOBAL IN (SELECT error_id FROM %[1]s WHERE failed = 1 AND id IN %[4]s) GROUP BY error_id) AS h USING error_id",
-			table, micros("min(error_at)"), strings.Join(counts, ", "), sqlList(ids))
+			table, micros("min(error_at)"), strings.Join(counts, ", "), sqlList(ids), visible)
 	}
 	byID, read := map[string][]trail.AttemptRow{}, 0
 	err := s.query(ctx, func(rows driver.Rows) error {
@@ -71,6 +79,9 @@ func (s *Store) readAttempts(ctx context.Context, lookups []*lookup, details boo
 		return err
 	}, fmt.Sprintf("SELECT %s, %s, %s FROM %s WHERE id IN %s ORDER BY at DESC LIMIT %d BY id LIMIT %d", attemptColumns, columns, history,
 		from, sqlList(ids), maxAttemptRows, queryRows))
+	if timedOut(err) && len(dead) > 0 && ctx.Err() == nil { // the history reads all errors
+		return s.readAttempts(ctx, lookups, false)
+	}
 	if half := len(lookups) / 2; err == nil && read == queryRows {
 		return errors.Join(s.readAttempts(ctx, lookups[:half], details), s.readAttempts(ctx, lookups[half:], details))
 	}
@@ -115,15 +126,21 @@ func (s *Store) matchAnew(ctx context.Context, lookups []*lookup) error {
 	if err != nil {
 		return err
 	}
-	from := time.Now().UnixMicro()
+	// The coverage of a lifecycle depends only on the oldest copy in each broker group.
+	progress, err := s.flush(all)
+	oldest := trail.Lifecycle{ShippedTo: progress.ShippedToMicros}
 	for _, w := range whole {
-		if len(w.Messages) > 0 {
-			from = min(from, w.Messages[0].AppendedMicros)
-		}
+		oldest.Messages = append(oldest.Messages, w.Messages...)
 	}
-	coverage := s.Coverage(all, from, time.Now().UnixMicro())
+	slices.SortFunc(oldest.Messages, func(a, b trail.Message) int { return cmp.Compare(a.AppendedMicros, b.AppendedMicros) })
+	if err == nil && len(oldest.Messages) > 0 {
+		err = s.coverLifecycle(all, &oldest)
+	}
+	if err != nil {
+		return err
+	}
 	for i, w := range whole {
-		w.Coverage = coverage
+		w.Coverage = oldest.Coverage
 		w.finish()
 		attempts.Match(&w.Lifecycle)
 		lookups[i].Attempts = slices.DeleteFunc(w.Attempts, func(a trail.Attempt) bool {
@@ -162,14 +179,18 @@ type reportProbe struct {
 }
 
 // HasReports implements trail.Handlers. Unlike other queries, it does not make the nodes flush their rows.
-func (s *Store) HasReports(ctx context.Context) bool {
+func (s *Store) HasReports(context.Context) bool {
 	if p := s.reports.Load(); p != nil && time.Now().Before(p.until) {
 		return p.found
 	}
-	ctx, cancel := context.WithTimeout(forWriter(unrestricted(ctx)), timelimit.Of(time.Second))
+	// The result is shared, so it must not depend on one request.
+	ctx, cancel := context.WithTimeout(forWriter(context.Background()), timelimit.Of(time.Second))
 	defer cancel()
 	some, err := collect(ctx, s, scanText, "SELECT toString(topic) FROM "+tableParam(AttemptsTable)+" LIMIT 1")
 	p := &reportProbe{len(some) > 0, time.Now().Add(time.Second)}
+	if last := s.reports.Load(); err != nil && last != nil {
+		p.found = last.found
+	}
 	if p.found || err != nil { // a trail that is down must not delay every request
 		p.until = time.Now().Add(10 * time.Second)
 	}
@@ -204,14 +225,22 @@ func (s *Store) Reported(ctx context.Context, q trail.AttemptQuery) ([]string, e
 const rowsPerMessage = 40
 
 // byReports returns the condition for the messages that q selects by its state StateSwallowed or by its error, or "1" if it has
-// neither. group may be empty. complete is false if a limit has ended the search early.
-func (s *Store) byReports(ctx context.Context, q *trail.Query, group string, topics []string) (where string, complete bool, err error) {
+// neither. It examines the reports that arrived between two times, for at most budget if that is not 0. group may be empty. complete
+// is false if a limit has ended the search early.
+func (s *Store) byReports(ctx context.Context, q *trail.Query, group string, topics []string, from, to int64,
+	budget time.Duration) (where string, complete bool, err error) {
 	if q.State != trail.StateSwallowed && q.Error == "" {
 		return "1", true, nil
 	}
 	began, wanted := time.Now(), strings.ToLower(strings.TrimSpace(q.Error))
-	candidates, err := s.Reported(ctx, trail.AttemptQuery{Topics: topics, Group: group, FromMicros: q.FromMicros - maxClockSkew,
-		ToMicros: began.Add(time.Minute).UnixMicro(), Failed: true, Error: wanted, Limit: maxErrorMessages})
+	among := trail.AttemptQuery{Topics: topics, Group: group, FromMicros: from - maxClockSkew, ToMicros: to, Failed: true, Error: wanted,
+		Limit: maxErrorMessages}
+	candidates, err := s.Reported(ctx, among)
+	complete = len(candidates) < maxErrorMessages
+	if soon := q.ToMicros + reportDelay.Microseconds(); !complete && soon < to { // later errors must not crowd out those of the range
+		among.ToMicros = soon
+		candidates, err = s.Reported(ctx, among)
+	}
 	if err != nil {
 		return "", false, err
 	}
@@ -220,9 +249,8 @@ func (s *Store) byReports(ctx context.Context, q *trail.Query, group string, top
 			slices.ContainsFunc(a.Errors, func(e trail.HandlerError) bool { return wanted == "" || e.ID == wanted })
 	}
 	var ids []string
-	complete = len(candidates) < maxErrorMessages
 	for chunk := range slices.Chunk(candidates, trail.MaxAttemptIDs) {
-		if time.Since(began) > errorSearchTime {
+		if budget > 0 && time.Since(began) > budget {
 			complete = false
 			break
 		}

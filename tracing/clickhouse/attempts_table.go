@@ -23,6 +23,9 @@ func (s *Store) addAttempts(ctx context.Context) error {
 	if err != nil || present > 0 {
 		return err
 	}
+	if err := s.checkNoReplicaHas(ctx, AttemptsTable); err != nil {
+		return err
+	}
 	const name = "sql/additions/attempts.sql"
 	text, err := sqlFiles.ReadFile(name)
 	if err != nil {

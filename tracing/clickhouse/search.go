@@ -71,7 +71,8 @@ func (s *Store) search(ctx context.Context, q trail.Query) (trail.Matches, error
 	complete := true
 	if err == nil && places != nowhere {
 		var reported string
-		reported, complete, err = s.byReports(ctx, &q, q.Group, slices.DeleteFunc([]string{q.Topic}, func(t string) bool { return t == "" }))
+		reported, complete, err = s.byReports(ctx, &q, q.Group, slices.DeleteFunc([]string{q.Topic}, func(t string) bool { return t == "" }),
+			q.FromMicros, began.Add(time.Minute).UnixMicro(), errorSearchTime)
 		if reported != "1" {
 			places += " AND " + reported
 		}
@@ -87,7 +88,7 @@ func (s *Store) search(ctx context.Context, q trail.Query) (trail.Matches, error
 	}
 	s.setAnswer(ctx, &q, &m, err)
 	if !complete && err == nil {
-		m.Reason = "only the messages with the newest errors were examined: add a topic or a group, or start the range later"
+		m.Reason = "only the messages with the newest errors were examined: add a topic, a group or an error"
 		m.Coverage.Add(trail.Gap{Code: trail.GapTruncated, Reason: m.Reason})
 		if m.Answer == trail.Nothing {
 			m.Answer = trail.NotRecorded

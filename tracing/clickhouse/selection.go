@@ -41,16 +41,16 @@ func (s *Store) Select(ctx context.Context, sel *trail.Selection, after *trail.M
 	} else {
 		f.add(inTimeRange("appended", "from"))
 	}
-	earlier := q
+	from, to := q.FromMicros, time.Now().Add(time.Minute).UnixMicro()
 	if sel.Acknowledged { // a commit can follow long after the report
-		earlier.FromMicros -= time.Hour.Microseconds()
+		from, to = from-time.Hour.Microseconds(), q.ToMicros+reportDelay.Microseconds()
 	}
-	reported, complete, err := s.byReports(ctx, &earlier, sel.Group, sel.Topics)
+	reported, complete, err := s.byReports(ctx, &q, sel.Group, sel.Topics, from, to, 0)
 	if err != nil {
 		return nil, err
 	}
 	if f.add(reported); !complete {
-		return nil, fmt.Errorf("%w: too many messages have errors; start the range later", trail.ErrTooLarge)
+		return nil, fmt.Errorf("%w: too many messages have errors; select one error, or a shorter range of acknowledgments", trail.ErrTooLarge)
 	}
 	if len(sel.IDs) > 0 {
 		f.add("id IN " + sqlList(sel.IDs))

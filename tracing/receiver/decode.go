@@ -48,9 +48,12 @@ func (b *batch) decode(kind signal, raw []byte, isJSON bool) (err error) {
 	// Both signals have the same outline: a list of resources, each with lists of records.
 	return fields(raw, 1, func(raw []byte) error {
 		var resource resourcev1.Resource
-		if err := fields(raw, 1, func(raw []byte) error { return b.unmarshal(raw, &resource) }); err != nil {
+		var encoded []byte
+		err := fields(raw, 1, func(raw []byte) error { encoded = raw; return nil })
+		if err = cmp.Or(err, b.unmarshal(encoded, &resource)); err != nil { // an absent one counts as a record too
 			return err
 		}
+		b.resources++
 		process := b.processOf(resource.Attributes)
 		return fields(raw, 2, func(raw []byte) error {
 			return fields(raw, 2, func(raw []byte) (err error) {

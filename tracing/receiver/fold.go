@@ -52,11 +52,12 @@ type attempt struct {
 
 // A batch is the content of one request.
 type batch struct {
-	c       *Receiver
-	sender  Sender
-	now     time.Time
-	allowed map[[2]string]bool // by topic and group
-	records int
+	c         *Receiver
+	sender    Sender
+	now       time.Time
+	allowed   map[[2]string]bool // by topic and group
+	records   int                // including the resources
+	resources int
 
 	spans    []*span
 	attempts []*attempt

@@ -151,7 +151,7 @@ func (c *Receiver) admit() error {
 // keep buffers the attempts and orphans of a decoded request.
 func (c *Receiver) keep(b *batch) {
 	b.fold()
-	c.counts.received.Add(float64(b.records))
+	c.counts.received.Add(float64(b.records - b.resources))
 	c.counts.kept.Add(float64(len(b.attempts)))
 	errs := map[*part][]trail.HandlerError{}
 	finish := func(p *part) {

@@ -205,6 +205,7 @@ func TestBadRequests(t *testing.T) {
 		"large":         {"/v1/traces", make([]byte, maxRequestBytes+1), protobuf, 413, fmt.Sprint(maxRequestBytes)},
 		"bomb":          {"/v1/traces", bomb.Bytes(), []string{"Content-Encoding", "GZIP"}, 413, fmt.Sprint(maxRequestBytes)},
 		"empty spans":   {"/v1/traces", wrap(1, wrap(2, bytes.Repeat(wrap(2, nil), maxRecords+1))), protobuf, 413, fmt.Sprint(maxRecords)},
+		"no resources":  {"/v1/traces", bytes.Repeat(wrap(1, nil), 1e6), protobuf, 413, fmt.Sprint(maxRecords)},
 		"empty events":  {"/v1/traces", wrap(1, wrap(2, wrap(2, bytes.Repeat(wrap(11, nil), 1e6)))), protobuf, 413, fmt.Sprint(maxRecordElements)},
 		"empty objects": {"/v1/traces", []byte(`{"resourceSpans":[{}` + strings.Repeat(",{}", 1e6) + "]}"), nil, 413, fmt.Sprint(maxJSONValues)},
 		"another topic": {"/v1/traces", spans("secret", "", 2), nil, 200, `"rejectedSpans":"2"`},

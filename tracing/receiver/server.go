@@ -122,9 +122,12 @@ func (c *Receiver) receive(x *exchange, kind signal) (*batch, error) {
 	if err := c.admit(); err != nil {
 		return nil, err
 	}
+	if x.r.ContentLength > maxRequestBytes {
+		return nil, errTooLarge
+	}
 	body := &heldBody{r: x.r.Body, c: c}
 	defer body.release()
-	raw, err := readAll(body, x.r.ContentLength)
+	raw, err := readAll(body)
 	if err != nil {
 		return nil, err
 	}
@@ -162,18 +165,13 @@ func (h *heldBody) Read(p []byte) (int, error) {
 
 func (h *heldBody) release() { h.c.waiting.Add(-h.n) }
 
-// readAll reads up to maxRequestBytes. size is the expected size, or -1.
-func readAll(r io.Reader, size int64) ([]byte, error) {
-	if size > maxRequestBytes {
-		return nil, errTooLarge
+// readAll reads up to maxRequestBytes. It allocates only for the bytes that have arrived, and also returns them with an error.
+func readAll(r io.Reader) ([]byte, error) {
+	raw, err := io.ReadAll(io.LimitReader(r, maxRequestBytes+1))
+	if len(raw) > maxRequestBytes {
+		err = errTooLarge
 	}
-	b := bytes.NewBuffer(make([]byte, 0, min(max(size, 0), 256<<10)+bytes.MinRead))
-	if n, err := b.ReadFrom(io.LimitReader(r, maxRequestBytes+1)); err != nil {
-		return nil, err
-	} else if n > maxRequestBytes {
-		return nil, errTooLarge
-	}
-	return b.Bytes(), nil
+	return raw, err
 }
 
 // unwrap removes the gRPC framing and the compression.
@@ -196,7 +194,7 @@ func (x *exchange) unwrap(raw []byte) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		return readAll(r, min(8*int64(len(raw)), maxRequestBytes))
+		return readAll(r)
 	}
 	return nil, reject(http.StatusUnsupportedMediaType, "unsupported compression %.50q: must be gzip or none", encoding)
 }

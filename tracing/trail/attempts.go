@@ -44,6 +44,7 @@ type Clues struct {
 	PID            int64  // 0 if unknown
 	IP             string // may be empty, as may the next two
 	Group, Client  string
+	ResentMicros   int64 // when the message was next resent or replayed to the group; 0 if it was not
 	RecordedMicros int64 // when a node received it
 }
 

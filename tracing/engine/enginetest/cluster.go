@@ -55,7 +55,7 @@ var needsKeeper = []struct {
 // splitBy holds the column that decides which shard a row of each table appears to be on. Both shards have the
 // whole index of keys, because its rows cannot be assigned to their messages.
 var splitBy = map[string]string{"messages": "position", "deliveries": "sent", "settlements": "position",
-	"steps": "position", "happenings": "at", "ship_log": "block", "rollup_minute": "minute"}
+	"steps": "position", "happenings": "at", "ship_log": "block", "rollup_minute": "minute", "attempts": "span"}
 
 var distributedTable = regexp.MustCompile(`FROM (\w+)\.\w+_all\b`)
 

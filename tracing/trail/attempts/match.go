@@ -83,7 +83,6 @@ var defaultClientID = regexp.MustCompile(`^[^@]*@(\d+)(#\d+|@\d+@\w+$|$)`)
 const (
 	otherProcess = iota - 1
 	unknownProcess
-	sameHost
 	sameProcess
 )
 
@@ -102,9 +101,6 @@ func likeness(a *trail.Attempt, h *handoff) int {
 		}
 	case onHost || a.Clues.PID > 1000: // low process IDs repeat in every container
 		return sameProcess
-	}
-	if onHost {
-		return sameHost
 	}
 	return unknownProcess
 }
@@ -245,13 +241,18 @@ func (m *matcher) conclude(i int) {
 	if a.Groups = groupsOf(fit); len(fit) == 0 && a.Clues.Group != "" {
 		a.Groups = []string{a.Clues.Group}
 	}
-	if len(fit) != 1 || !m.certain[i] {
-		return
+	if len(fit) == 1 && m.certain[i] {
+		h := fit[0]
+		a.Number, a.Client, a.DeliveredMicros, a.Position = h.number, h.Client, h.SentMicros, h.copy.Position
+		// An ordered consumer repeats a failed call itself, and only the last call leads to the acknowledgment.
+		a.Acknowledged = h.acknowledged && !slices.ContainsFunc(m.candidates[i+1:], func(o []*handoff) bool { return len(o) == 1 && o[0] == h })
 	}
-	h := fit[0]
-	a.Number, a.Client, a.DeliveredMicros, a.Position = h.number, h.Client, h.SentMicros, h.copy.Position
-	// An ordered consumer repeats a failed call itself, and only the last call leads to the acknowledgment.
-	a.Acknowledged = h.acknowledged && !slices.ContainsFunc(m.candidates[i+1:], func(o []*handoff) bool { return len(o) == 1 && o[0] == h })
+	for j := range m.life.Messages {
+		if c := &m.life.Messages[j]; c.ResentFrom != "" && c.Owner() == a.Group() && c.ReconsumeTimes == 0 && c.AppendedMicros > a.Micros()+1000 {
+			a.Clues.ResentMicros = c.AppendedMicros
+			break
+		}
+	}
 }
 
 func groupsOf(all []*handoff) []string {

@@ -124,3 +124,16 @@ func TestMatch(t *testing.T) {
 		}
 	}
 }
+
+// A dead letter that is resent and fails again without a report does not inherit the old error.
+func TestLastFailureEndsAtAResend(t *testing.T) {
+	s := newStory()
+	s.attempt("a", "c", 1, 0, "sent-back")
+	s.report(1, 0, "a", 0.01)
+	s.Attempts[0].Errors = []trail.HandlerError{{ID: "e"}}
+	s.Messages = append(s.Messages, trail.Message{ID: "M", Topic: trail.RetryPrefix + "a", OriginTopic: "orders", ResentFrom: "x", AppendedMicros: at(50)})
+	Match(&s.Lifecycle)
+	if LastFailure(s.Attempts, "a", at(1)) == nil || LastFailure(s.Attempts, "a", at(60)) != nil {
+		t.Errorf("%+v", s.Attempts)
+	}
+}

@@ -59,10 +59,14 @@ func Rank(errs []trail.HandlerError) []trail.HandlerError {
 	return kept
 }
 
-// LastFailure returns a group's latest attempt up to a time that reported an error and was not acknowledged, or nil.
+// LastFailure returns a group's latest attempt up to a time that reported an error and was not acknowledged, or nil. It ignores
+// the attempts from before a resend.
 func LastFailure(all []trail.Attempt, group string, untilMicros int64) *trail.Attempt {
 	for i := len(all) - 1; i >= 0; i-- {
 		if a := &all[i]; a.Group() == group && len(a.Errors) > 0 && !a.Acknowledged && a.Micros() <= untilMicros+looseSkew {
+			if resent := a.Clues.ResentMicros; resent > 0 && resent <= untilMicros {
+				return nil
+			}
 			return a
 		}
 	}

@@ -54,7 +54,7 @@ func TestNumberOfQueriesOfEachPage(t *testing.T) {
 		return err == nil && len(j.Stops) == trail.MaxLifecycles && j.Stops[0].Judged
 	})
 	const pair = "?topic=orders&group=billing"
-	for path, most := range map[string]int32{"/keys/common-key": 9, "/keys/shop-key-3": 9, "/messages/shop-id-3": 8,
+	for path, most := range map[string]int32{"/keys/common-key": 10, "/keys/shop-key-3": 10, "/messages/shop-id-3": 9,
 		"/messages?topic=orders": 9, "/groups/billing/work": 11, "/rates": 2, "/map": 11, "/heatmap": 6,
 		"/reconciliation/outline" + pair: 8, "/reconciliation" + pair: 11} {
 		// A request that takes several seconds flushes again and rereads its coverage, and the node's own queries also count.
