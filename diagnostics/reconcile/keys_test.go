@@ -19,9 +19,10 @@ func TestAbsenceGap(t *testing.T) {
 		"unlisted holes":       {trail.Gap{Code: trail.GapTruncated, FromMicros: hour}, true},
 		"later unlisted holes": {trail.Gap{Code: trail.GapTruncated, FromMicros: 5 * hour}, false},
 		"unlisted events":      {trail.Gap{Code: trail.GapTruncated, Source: trail.SourceJournal, FromMicros: hour}, false},
+		"two sites":            {trail.Gap{Code: trail.GapSplit, Source: trail.SourceElsewhere, FromMicros: 3 * hour}, true},
 	} {
-		r := &Reconciliation{exact: true}
-		r.period.FromMicros, r.period.ToMicros, r.coverage.Gaps = 2*hour, 4*hour, []trail.Gap{c.gap}
+		r := &Reconciliation{exact: true, gaps: map[string]*gaps{}}
+		r.period.FromMicros, r.period.ToMicros, r.coverage = 2*hour, 4*hour, trail.Coverage{ToMicros: 6 * hour, Gaps: []trail.Gap{c.gap}}
 		if got := r.absenceGap(); (got != nil) != c.hides {
 			t.Errorf("%s: got the gap %+v", name, got)
 		}
