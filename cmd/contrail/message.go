@@ -208,6 +208,9 @@ func printVerdict(w io.Writer, v *verdict.Verdict, severalSends bool, l catalog.
 	}
 	for _, e := range v.Reports {
 		e.Localize(l)
+		if id := e.Values["errorId"]; id != "" && e.Code != "error-history" {
+			e.Text += " [error " + id + "]"
+		}
 		writeRow(w, "handler", "", v.Group, e.Text)
 	}
 	for _, r := range v.Repeats {

@@ -846,6 +846,9 @@ fact.error-of-either:
 fact.acked-with-error:
   en: "It was acknowledged, but its handler reported an error: {error}"
   zh: "消息已确认，但处理程序上报了错误：{error}"
+fact.error-before-resend:
+  en: "Before it was delivered again at {resent:time} by a resend or a replay, its handler had reported: {error}"
+  zh: "在 {resent:time} 重发或重放之前，处理程序曾上报：{error}"
 fact.error-history:
   en: "{others:count|other dead letter has|other dead letters have} this error. It was first seen at {first:time}."
   zh: "另有 {others:number} 条死信出现同一错误，最早出现于 {first:time}。"

@@ -30,10 +30,11 @@ func (f *facts) reports(v *Verdict) (all []Evidence) {
 	for len(failed) > 0 && len(all) < maxReported {
 		last := failed[len(failed)-1]
 		same := func(a *trail.Attempt) bool {
-			return a.Errors[0].ID == last.Errors[0].ID && a.Acknowledged == last.Acknowledged && slices.Equal(a.Groups, last.Groups)
+			return a.Errors[0].ID == last.Errors[0].ID && a.Acknowledged == last.Acknowledged &&
+				a.Clues.ResentMicros == last.Clues.ResentMicros && slices.Equal(a.Groups, last.Groups)
 		}
 		all = append(all, errorEvidence(last, slices.DeleteFunc(slices.Clone(failed), func(a *trail.Attempt) bool { return !same(a) }), v))
-		if e := &last.Errors[0]; len(all) == 1 && v.State == Dead && last.Group() != "" && e.DeadLetters[v.Group] > 1 {
+		if e := &last.Errors[0]; len(all) == 1 && v.State == Dead && last.Group() != "" && last.Clues.ResentMicros == 0 && e.DeadLetters[v.Group] > 1 {
 			all = append(all, fact("error-history", 0, "others", e.DeadLetters[v.Group]-1, "first", e.FirstMicros, "errorId", e.ID))
 		}
 		failed = slices.DeleteFunc(failed, same)
@@ -62,6 +63,8 @@ func errorEvidence(last *trail.Attempt, same []*trail.Attempt, v *Verdict) Evide
 		if other == v.Group {
 			other = last.Groups[1]
 		}
+	case last.Clues.ResentMicros > 0:
+		code = "error-before-resend"
 	case last.Acknowledged:
 		code = "acked-with-error"
 	case len(deliveries) > 1 && len(deliveries) == v.Attempts:
@@ -71,5 +74,5 @@ func errorEvidence(last *trail.Attempt, same []*trail.Attempt, v *Verdict) Evide
 	}
 	e := &last.Errors[0]
 	return fact(code, 0, "error", last.Describe(e), "errorId", e.ID, "attempt", last.Number, "count", len(same), "other", other,
-		"varies", varies)
+		"varies", varies, "resent", last.Clues.ResentMicros)
 }

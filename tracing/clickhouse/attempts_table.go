@@ -45,7 +45,7 @@ type AttemptBlock struct {
 
 	id, message, detail, stack                                 stringColumn
 	topic, group, client, service, version, host, ip, by, call dictColumn
-	errorID, source, errorType, place                          dictColumn
+	errorID, source, errorType, place, mayBe                   dictColumn
 	pid, process, high, low, span, member                      *fixedColumn
 	at, recorded, duration, callDuration, failed, errorAt      *fixedColumn
 	spans                                                      arrayColumn
@@ -57,7 +57,7 @@ func NewAttemptBlock() *AttemptBlock {
 		span: ofType("UInt64"), member: ofType("UInt64"), at: times(), recorded: times(), duration: ofType("Int64"),
 		callDuration: ofType("Int64"), failed: ofType("UInt8"), errorAt: times()}
 	b.spans.of = b.member
-	b.table = newTable(AttemptsTable, field{"id", &b.id}, field{"topic", &b.topic}, field{"group_name", &b.group},
+	b.table = newTable(AttemptsTable, field{"id", &b.id}, field{"topic", &b.topic}, field{"group_name", &b.group}, field{"may_be", &b.mayBe},
 		field{"client", &b.client}, field{"service", &b.service}, field{"version", &b.version}, field{"host", &b.host},
 		field{"ip", &b.ip}, field{"reported_by", &b.by}, field{"pid", b.pid}, field{"process", b.process},
 		field{"trace_high", b.high}, field{"trace_low", b.low}, field{"span", b.span}, field{"spans", &b.spans}, field{"at", b.at},
@@ -75,6 +75,7 @@ func (b *AttemptBlock) Add(r *trail.AttemptRow) {
 	b.id.put(r.ID)
 	b.topic.put(r.Topic)
 	b.group.put(c.Group)
+	b.mayBe.put(c.MayBe)
 	b.client.put(c.Client)
 	b.service.put(r.Service)
 	b.version.put(r.Version)
@@ -123,7 +124,7 @@ func (s *Store) WriteAttempts(ctx context.Context, token string, b *AttemptBlock
 	return s.insertBody(ctx, token, &b.table, slices.Clone(b.sealed))
 }
 
-var attemptColumns = "id, topic, group_name, client, service, version, host, ip, reported_by, pid, process, trace_high, trace_low, span, " +
+var attemptColumns = "id, topic, group_name, may_be, client, service, version, host, ip, reported_by, pid, process, trace_high, trace_low, span, " +
 	micros("at") + ", " + micros("recorded") + ", duration, call, call_duration"
 
 var errorColumns = "error_id, error_source, error_type, error_place, error_message, error_detail, error_stack, " + micros("error_at")
@@ -131,7 +132,7 @@ var errorColumns = "error_id, error_source, error_type, error_place, error_messa
 // scanAttempt scans attemptColumns, followed by further fields.
 func scanAttempt(rows driver.Rows, r *trail.AttemptRow, more ...any) error {
 	c := &r.Clues
-	err := rows.Scan(append([]any{&r.ID, &r.Topic, &c.Group, &c.Client, &r.Service, &r.Version, &r.Host, &c.IP, &r.ReportedBy, &c.PID,
+	err := rows.Scan(append([]any{&r.ID, &r.Topic, &c.Group, &c.MayBe, &c.Client, &r.Service, &r.Version, &r.Host, &c.IP, &r.ReportedBy, &c.PID,
 		&c.Process, &c.Trace[0], &c.Trace[1], &c.Span, &r.AtMicros, &c.RecordedMicros, &r.DurationMicros, &r.Call, &r.CallMicros}, more...)...)
 	r.TraceID = fmt.Sprintf("%016x%016x", c.Trace[0], c.Trace[1])
 	return err

@@ -50,13 +50,19 @@ type attempt struct {
 	part
 }
 
+// A right is a result of Sender.MayConsume.
+type right struct {
+	ok     bool
+	groups string // see trail.Clues.MayBe
+}
+
 // A batch is the content of one request.
 type batch struct {
 	c         *Receiver
 	sender    Sender
 	now       time.Time
-	allowed   map[[2]string]bool // by topic and group
-	records   int                // including the resources
+	allowed   map[[2]string]right // by topic and group
+	records   int                 // including the resources
 	resources int
 
 	spans    []*span
@@ -68,7 +74,7 @@ type batch struct {
 }
 
 func newBatch(c *Receiver, s Sender) *batch {
-	return &batch{c: c, sender: s, allowed: map[[2]string]bool{}}
+	return &batch{c: c, sender: s, allowed: map[[2]string]right{}}
 }
 
 func (b *batch) refuse(reason, format string, args ...any) {
@@ -142,14 +148,17 @@ func (b *batch) attemptOf(process *trail.Attempt, s *span, a attributes) *attemp
 	}
 	allowed, known := b.allowed[[2]string{topic, group}]
 	if !known {
-		allowed = b.sender.MayConsume == nil || b.sender.MayConsume(topic, group)
+		if allowed.ok = true; b.sender.MayConsume != nil {
+			only, ok := b.sender.MayConsume(topic, group)
+			allowed = right{ok, strings.Join(only, " ")}
+		}
 		b.allowed[[2]string{topic, group}] = allowed
 	}
 	switch {
 	case topic == "":
 		b.refuse(droppedInvalid, "a process span lacks messaging.destination.name")
 		return nil
-	case !allowed:
+	case !allowed.ok:
 		b.refuse(droppedDenied, "user %s may not consume topic %q in group %q", b.sender.Name, topic, group)
 		return nil
 	}
@@ -158,7 +167,7 @@ func (b *batch) attemptOf(process *trail.Attempt, s *span, a attributes) *attemp
 	out.AtMicros, out.DurationMicros = s.at, s.micros
 	c := &out.Clues
 	c.Trace, c.Span, c.Group, c.Client = s.trace, s.id, group, name(a.text("messaging.client.id", "messaging.client_id"))
-	b.attempts = append(b.attempts, out)
+	c.MayBe, b.attempts = allowed.groups, append(b.attempts, out)
 	return out
 }
 

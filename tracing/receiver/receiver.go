@@ -47,8 +47,10 @@ const (
 
 // A Sender is the user who has sent a request.
 type Sender struct {
-	Name       string
-	MayConsume func(topic, group string) bool // nil without access control; group is empty if the report names none
+	Name string
+	// MayConsume is nil without access control. group is empty if the report names none. If the user may then consume the topic in
+	// only some of its groups, it also returns those.
+	MayConsume func(topic, group string) (only []string, ok bool)
 }
 
 // A Writer is one replica of the trail.

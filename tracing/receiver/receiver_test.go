@@ -59,7 +59,7 @@ func (r *replica) WriteAttempts(_ context.Context, _ string, b *clickhouse.Attem
 func newReceiver(memory int, replicas ...Writer) *Receiver {
 	return New(Options{Replicas: replicas, MemoryBytes: memory, Metrics: prometheus.NewRegistry(), Log: slog.New(slog.DiscardHandler),
 		Identify: func(r *http.Request) (Sender, error) {
-			return Sender{Name: r.Header.Get("User"), MayConsume: func(topic, _ string) bool { return topic != "secret" }}, nil
+			return Sender{Name: r.Header.Get("User"), MayConsume: func(topic, _ string) ([]string, bool) { return nil, topic != "secret" }}, nil
 		}})
 }
 

@@ -38,12 +38,14 @@ type Attempt struct {
 
 // Clues are the fields of a report that serve only to find its delivery.
 type Clues struct {
-	Trace          [2]uint64
-	Span           uint64
-	Process        uint64 // a hash of the attributes that identify the process
-	PID            int64  // 0 if unknown
-	IP             string // may be empty, as may the next two
-	Group, Client  string
+	Trace         [2]uint64
+	Span          uint64
+	Process       uint64 // a hash of the attributes that identify the process
+	PID           int64  // 0 if unknown
+	IP            string // may be empty, as may the next two
+	Group, Client string
+	// MayBe lists, separated by spaces, the groups of which the sender may be a consumer. It is empty if that is any.
+	MayBe          string
 	ResentMicros   int64 // when the message was next resent or replayed to the group; 0 if it was not
 	RecordedMicros int64 // when a node received it
 }
@@ -94,7 +96,7 @@ type HandlerError struct {
 
 // Title returns the error in one line, such as "IllegalStateException: no rate for CHF".
 func (e *HandlerError) Title() string {
-	kind := e.Type[strings.LastIndexAny(e.Type, "./")+1:]
+	kind := e.Type[strings.LastIndexByte(e.Type, '.')+1:]
 	text, _, _ := strings.Cut(e.Message, "\n")
 	switch {
 	case kind != "" && text != "":

@@ -106,7 +106,8 @@ func (w *Shell) resendCluster(cmd *cobra.Command, console *apiclient.Console, pa
 	}
 	others := slices.DeleteFunc(slices.Clone(outcomes), func(l api.ResentLetter) bool { return l.Outcome == "resent" })
 	resent = len(outcomes) - len(others)
-	err := w.Show(cmd.OutOrStdout(), outcomes, fmt.Sprintf("%d of %d resent%s", resent, len(letters), examined(all)), func(t io.Writer) {
+	err := w.Show(cmd.OutOrStdout(), outcomes, fmt.Sprintf("%d of %d resent, and %d had been resent before%s", resent, len(letters),
+		all.Clusters[0].Resent, examined(all)), func(t io.Writer) {
 		for _, l := range others {
 			terminal.WriteRow(t, l.Broker, strconv.FormatInt(l.Offset, 10), l.Outcome, l.Why)
 		}

@@ -150,7 +150,8 @@ func (m *matcher) possible(a *trail.Attempt, all []*handoff) (fit []*handoff) {
 		best = sameProcess
 	}
 	all = slices.DeleteFunc(slices.Clone(all), func(h *handoff) bool {
-		return h.copy.UserTopic() != a.Topic || a.Clues.Group != "" && a.Clues.Group != h.Group || h.SentMicros > a.Clues.RecordedMicros+looseSkew
+		return h.copy.UserTopic() != a.Topic || a.Clues.Group != "" && a.Clues.Group != h.Group || h.SentMicros > a.Clues.RecordedMicros+looseSkew ||
+			a.Clues.MayBe != "" && !slices.Contains(strings.Fields(a.Clues.MayBe), h.Group)
 	})
 	for _, h := range all {
 		switch like := likeness(a, h); {

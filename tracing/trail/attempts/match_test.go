@@ -110,6 +110,7 @@ func TestMatch(t *testing.T) {
 			s.Messages = append(s.Messages, trail.Message{ID: "M", Topic: trail.DeadPrefix + "a", OriginTopic: "orders", AppendedMicros: at(0.09)})
 			s.report(1, 0, "a", 0.01)
 		}, "a1"},
+		{"a sender without the right to the group", func(s *story) { failing(s, a); s.report(1, 4001, "", 0.01); s.Attempts[0].Clues.MayBe = "b c" }, "0"},
 		{"a report about another topic", func(s *story) { failing(s, a); s.report(1, 0, "a", 0.01); s.Attempts[0].Topic = "public" }, ""},
 	} {
 		s := newStory()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"slices"
 	"time"
 
 	"golang.org/x/net/netutil"
@@ -91,7 +92,17 @@ func (n *node) otlpSenders() func(*http.Request) (receiver.Sender, error) {
 		if err != nil {
 			return receiver.Sender{}, &receiver.Rejection{Status: status, Text: err.Error()}
 		}
-		return receiver.Sender{Name: user, MayConsume: func(topic, group string) bool { return n.users.MayConsume(user, topic, group, from) }}, nil
+		return receiver.Sender{Name: user, MayConsume: func(topic, group string) ([]string, bool) {
+			if ok := n.users.MayConsume(user, topic, group, from); !ok || group != "" {
+				return nil, ok
+			}
+			t, _ := n.consoleBroker().InspectTopic(topic)
+			own := slices.DeleteFunc(slices.Clone(t.Groups), func(g string) bool { return !n.users.MayConsume(user, topic, g, from) })
+			if len(own) == len(t.Groups) {
+				return nil, true
+			}
+			return own, len(own) > 0
+		}}, nil
 	}
 }
 

@@ -5,6 +5,7 @@ CREATE TABLE IF NOT EXISTS {{.DB}}.attempts {{.OnCluster}} (
     id            String CODEC(ZSTD(1)),
     topic         LowCardinality(String),
     group_name    LowCardinality(String),
+    may_be        LowCardinality(String),
     client        LowCardinality(String),
     service       LowCardinality(String),
     version       LowCardinality(String),

@@ -23,7 +23,7 @@ export const handlers = {
   sameError: 'Messages with this error',
   stack: 'Stack trace',
   details: 'Details',
-  error: 'Reported error',
+  error: 'Reported error, or reason',
   causesTitle: 'Reported errors and common attributes',
   examined: (n: string, all: string) => `The latest ${n} of ${all} dead letters.`,
   noReport: 'No error was reported.',

@@ -24,7 +24,7 @@ export const handlers: typeof en = {
   sameError: '有同一错误的消息',
   stack: '调用栈',
   details: '详情',
-  error: '上报的错误',
+  error: '上报的错误或原因',
   causesTitle: '上报的错误与共同点',
   examined: (n, all) => `最新的 ${n} 条死信（共 ${all} 条）。`,
   noReport: '没有上报错误。',
