@@ -29,7 +29,7 @@ func migrationSteps() []*cobra.Command {
 		Long: "Copies keep their message ID, properties and due time. A message that already has a copy is skipped, so the command can be repeated.\n\n" +
 			"Timers of version 5 are carried for the topics that are fully shifted, and then canceled on Apache. Their recall handles no longer have an effect; use contrail schedule cancel. A broker may have up to 2,000,000 pending timers.\n\n" +
 			"Messages with a delay level, which include retries, cannot be canceled. They arrive twice if their broker is still running when they are due. They are therefore carried only when all topics are shifted, and only from the first gap of --due-after in the due times, which is your time to stop the brokers. A steady stream has no gap, so Apache delivers it.\n\n" +
-			"Dead letters of existing groups are copied, and also stay on Apache. If a group reads a dead-letter topic, it is a backlog and is not copied. With --ignore-group for all of its readers, the dead letters that one of them has not consumed are copied.",
+			"Dead letters of existing groups are copied, and also stay on Apache. If a group reads a dead-letter topic, it is a backlog and is not copied. With --ignore-group for all of its readers, the dead letters that one of them has not consumed are copied. An ignored group's own dead letters are copied like any others.",
 	}, {
 		Use: "finish", Short: "Report which Apache brokers are empty and can be stopped",
 		Example: "  contrail migrate finish\n  contrail migrate finish --yes",

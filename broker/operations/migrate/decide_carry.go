@@ -161,7 +161,7 @@ func previewCarry(brokers []remains, window time.Duration, now time.Time) (notes
 
 // needsCopies reports whether a carry copies from a dead-letter topic that has the given readers. A topic that a group reads is
 // a backlog like any other. That group would get each copy as a new message, whether or not it has handled the original.
-func needsCopies(topic string, readers []reader, ignore []string) bool {
-	owner, _ := message.OwnerOf(topic)
-	return !slices.Contains(ignore, owner) && !slices.ContainsFunc(readers, func(r reader) bool { return !slices.Contains(ignore, r.name) })
+// Ignoring the group that owns the topic changes nothing, because its dead letters may still be needed.
+func needsCopies(readers []reader, ignore []string) bool {
+	return !slices.ContainsFunc(readers, func(r reader) bool { return !slices.Contains(ignore, r.name) })
 }

@@ -76,13 +76,13 @@ func TestLevelDue(t *testing.T) {
 }
 
 func TestDeadLettersWithAReaderAreNotCopied(t *testing.T) {
-	readers := []reader{{name: "refunds"}, {name: "audit"}}
+	readers := []reader{{name: "refunds"}, {name: "audit"}} // of the dead letters of billing
 	for _, c := range []struct {
 		readers []reader
 		ignore  []string
 		want    bool
-	}{{nil, nil, true}, {nil, []string{"billing"}, false}, {readers, nil, false}, {readers, []string{"audit"}, false}, {readers, []string{"audit", "refunds"}, true}} {
-		if needsCopies("%DLQ%billing", c.readers, c.ignore) != c.want {
+	}{{nil, nil, true}, {nil, []string{"billing"}, true}, {readers, nil, false}, {readers, []string{"audit"}, false}, {readers, []string{"audit", "refunds"}, true}} {
+		if needsCopies(c.readers, c.ignore) != c.want {
 			t.Errorf("%+v: got the opposite", c)
 		}
 	}

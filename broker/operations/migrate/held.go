@@ -165,7 +165,7 @@ func (s *server) eachScheduled(f func(*held) error) error {
 // eachDeadLetter calls f for each message of a dead-letter topic that needs a copy, if the groups in ignore do not count.
 func (s *server) eachDeadLetter(topic string, ignore []string, f func(*held) error) error {
 	readers, err := s.readers(topic, nil)
-	if err != nil || !needsCopies(topic, readers, ignore) {
+	if err != nil || !needsCopies(readers, ignore) {
 		return err
 	}
 	for q := range queueCount(s.topics[topic]) {
