@@ -44,7 +44,7 @@ func migrateCommand() *cobra.Command {
 			f.BoolVar(&m.apply, "yes", false, "take the step instead of previewing it")
 			f.StringSliceVar(&m.step.Stopped, "stopped", nil, "permanently stopped Apache brokers, whose messages are abandoned")
 		}
-		if is("check", "join", "shift", "back", "finish") {
+		if is("check", "join", "shift", "back", "finish", "leave") {
 			f.StringSliceVar(&m.step.Accept, "accept", nil, "go on despite the risk that a blocked step has named; repeatable")
 		}
 		if is("join") {

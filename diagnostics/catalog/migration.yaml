@@ -395,6 +395,9 @@ leave-dead-letters:
 leave-clients:
   en: "A client that still uses Apache's name servers at {servers} will no longer find Contrail. To undo that, run join again."
   zh: "仍在使用 Apache NameServer（{servers}）的客户端将找不到 Contrail。再次执行 join 即可撤销。"
+leave-unchecked:
+  en: "Contrail cannot check whether {server} still takes sends ({error}). Stop Apache's brokers, or run join with valid credentials. {advice:phrase}"
+  zh: "Contrail 无法确认 {server} 是否仍在接收消息（{error}）。请停止 Apache Broker，或用有效的凭据再次执行 join。{advice:phrase}"
 leave-topics:
   en: "Contrail takes sends of {topics}. Finish the migration, or shift them back."
   zh: "Contrail 仍在接收 {topics} 的消息。请完成迁移（finish），或把它们切回。"

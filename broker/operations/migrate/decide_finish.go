@@ -68,6 +68,19 @@ func (r *remains) judge(accept []string) []note {
 	return notes
 }
 
+// judgeStopped says whether a finished migration can end, given a server's writable topics or the error in reading them. A
+// server that rejects a request is still running. That can be accepted, so that lost credentials do not prevent leaving for good.
+func judgeStopped(server string, open []string, err error, accept []string) []note {
+	switch {
+	case len(open) > 0:
+		return []note{blocker("has-topics", "broker", server, "topics", list(open))}
+	case err == nil || down(err):
+		return nil
+	}
+	cause := cmp.Or(noteOf(err).Values["error"], err.Error())
+	return new(source).weigh([]risk{{"unchecked", server, warning("leave-unchecked", "server", server, "error", cause)}}, accept)
+}
+
 // noBrokers is the name under which a join accepts that Apache's name servers know no Apache broker.
 const noBrokers = "no-brokers"
 

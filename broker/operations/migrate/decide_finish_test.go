@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/operations/admin"
+	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/registry"
 )
 
@@ -68,5 +70,22 @@ func TestJoinUndoesLeave(t *testing.T) {
 	src.Finished = false
 	if _, ok := resumable(applied(t, before, leaveEdits(before, src)...), &inspect.MigrationStep{NameServers: "a:1"}); ok {
 		t.Error("an abandoned migration is resumed")
+	}
+}
+
+func TestOnlyAServerThatIsDownHasStopped(t *testing.T) {
+	denied := &admin.BrokerError{Code: service.CodeNoPermission, Text: "no permission"}
+	for _, c := range []struct {
+		open         []string
+		err          error
+		accept, want string
+	}{
+		{nil, nil, "", ""}, {nil, blocker("unreachable"), "", ""}, {nil, blocker("no-master"), "", ""},
+		{nil, denied, "", "leave-unchecked!"}, {nil, blocker("not-a-name-server"), "", "leave-unchecked!"},
+		{nil, denied, "unchecked", "leave-unchecked"}, {[]string{"t"}, nil, "unchecked", "has-topics!"},
+	} {
+		if got := codes(judgeStopped("a", c.open, c.err, []string{c.accept})); got != c.want {
+			t.Errorf("%+v: got %q", c, got)
+		}
 	}
 }

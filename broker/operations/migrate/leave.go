@@ -43,13 +43,14 @@ func (p *plan) leave() error {
 // checkStopped looks at whatever still runs of a finished migration's Apache cluster. Its servers are expected to be gone.
 func (p *plan) checkStopped() {
 	p.add(warning("leave-clients", "servers", p.src.NameServers))
-	if p.reopening = true; p.connect() != nil {
+	p.reopening = true
+	if err := p.connect(); err != nil {
+		p.add(judgeStopped(p.src.NameServers, nil, err, p.step.Accept)...)
 		return
 	}
 	for _, b := range p.old {
-		if open, _ := p.openTopics(b); len(open) > 0 {
-			p.add(blocker("has-topics", "broker", b.name, "topics", list(open)))
-		}
+		open, err := p.openTopics(b)
+		p.add(judgeStopped(b.name, open, err, p.step.Accept)...)
 	}
 }
 
