@@ -74,6 +74,9 @@ blind-spot:
 hidden-pops:
   en: "Before you stop it, wait for your longest invisible time and retry delay."
   zh: "停止它之前，请等待最长的不可见时间和重试间隔。"
+stopped-timers:
+  en: "It fires no timers. A carry copies those that are not yet due, but not older ones, which may have been delivered. To get those, switch the timers on before you carry."
+  zh: "它不会触发定时消息。搬运会复制尚未到期的，但不复制更早的，因为它们可能已经投递。如需保留它们，请在搬运之前启用定时消息。"
 hidden-timers:
   en: "Before you stop it, wait until its last timer is due."
   zh: "停止它之前，请等待其最后一条定时消息到期。"

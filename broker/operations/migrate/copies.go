@@ -41,7 +41,11 @@ func (h *held) copyFrom(broker string) (d *message.Draft, maxRetries int32) {
 		d.Topic, d.ReconsumeTimes = []byte(message.RetryPrefix+group), max(1, d.ReconsumeTimes)
 		return d, 0
 	}
-	d.Properties = message.AppendProperty(d.Properties, message.PropTimerDeliverMillis, strconv.FormatInt(h.requestedTime(), 10))
+	at := h.requestedTime()
+	if h.stuck { // it may be overdue, and only a copy that is scheduled can be found again
+		at = max(at, time.Now().Add(2*requestTimeout).UnixMilli())
+	}
+	d.Properties = message.AppendProperty(d.Properties, message.PropTimerDeliverMillis, strconv.FormatInt(at, 10))
 	return d, math.MaxInt32
 }
 

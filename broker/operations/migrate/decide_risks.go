@@ -87,6 +87,8 @@ var hidingPlaces = map[string]string{
 	"transRocksDBEnable": "hidden-transactions", "enableLmq": "hidden-queues",
 }
 
+func timersOff(config map[string]string) bool { return config["timerWheelEnable"] == "false" }
+
 // blindSpots returns the places in which a broker with these settings can hold messages unseen.
 func blindSpots(broker string, config map[string]string, hasTimerRecords bool) (risks []risk) {
 	add := func(name, what string) {
@@ -97,8 +99,8 @@ func blindSpots(broker string, config map[string]string, hasTimerRecords bool) (
 			add(name, hidingPlaces[name])
 		}
 	}
-	if config["timerWheelEnable"] == "false" && hasTimerRecords { // nothing tells which of them were delivered
-		add("timerWheelEnable", "hidden-timers")
+	if timersOff(config) && hasTimerRecords { // nothing tells which of them were delivered
+		add("timerWheelEnable", "stopped-timers")
 	}
 	return risks
 }

@@ -33,7 +33,8 @@ type held struct {
 	// uncopied is set for a timer. It counts the messages that one cancellation would remove and that have no copy yet. An
 	// application that reuses a message object sends several under one ID.
 	uncopied *atomic.Int32
-	// stuck is set for a message whose delay level has been removed from the settings. Its broker will never deliver it.
+	// stuck is set for a message whose delay level has been removed from the settings, and for a timer while timers are switched
+	// off. Its broker will never deliver it, and rejects a cancellation.
 	stuck bool
 }
 
@@ -71,7 +72,7 @@ func (s *server) wheel(config map[string]string) (wheel, error) {
 	if _, end, err := s.span(timer.WheelTopic, 0); end == 0 || err != nil {
 		return wheel{}, err
 	}
-	if config["timerRocksDBEnable"] == "true" || config["timerWheelEnable"] == "false" { // see blindSpots
+	if config["timerRocksDBEnable"] == "true" || timersOff(config) { // see blindSpots
 		return wheel{time.Now().Add(-time.Minute).UnixMilli(), math.MaxInt64}, nil
 	}
 	b, err := s.request(codeTimerCheckpoint) // the time, a position in a file, the offset, and more
@@ -129,7 +130,10 @@ func (s *server) eachScheduled(f func(*held) error) error {
 	}
 	at, err := s.wheel(config)
 	if err == nil {
-		err = eachTimer(func(f func(message.View) error) error { return s.scan(timer.WheelTopic, 0, 0, f) }, at, f)
+		err = eachTimer(func(f func(message.View) error) error { return s.scan(timer.WheelTopic, 0, 0, f) }, at, func(h *held) error {
+			h.stuck = timersOff(config)
+			return f(h)
+		})
 	}
 	if err != nil {
 		return err

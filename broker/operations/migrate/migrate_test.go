@@ -7,7 +7,9 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -135,5 +137,16 @@ func TestParseReport(t *testing.T) {
 	}
 	if parseReport([]byte("{}")).orderKnown {
 		t.Error("an empty report proves the order")
+	}
+}
+
+func TestSwitchedOffTimerIsCopiedOnceAndNotCanceled(t *testing.T) {
+	h := held{View: timerRecord("body", "A", "200"), due: 200, uncopied: new(atomic.Int32), stuck: true}
+	if l := limitsOf(nil, time.Hour, epoch); h.class(true) != stuck || !l.wants(stuck, h.due, epoch) {
+		t.Errorf("it has the class %d, or is left to its broker", h.class(true))
+	}
+	d, _ := h.copyFrom("old")
+	if at, _ := strconv.ParseInt(message.PropertyMap(d.Properties)[message.PropTimerDeliverMillis], 10, 64); at <= time.Now().UnixMilli() {
+		t.Errorf("the copy is due at %d, so a second carry would not find it", at)
 	}
 }
