@@ -124,6 +124,9 @@ group-varies:
 group-changed:
   en: "Consumer group {group} has changed on Apache, but not here: {settings}. Run join again to copy that."
   zh: "消费组 {group} 在 Apache 上已修改，这里尚未同步：{settings}。再次执行 join 即可复制。"
+own-offsets:
+  en: "Consumer group {group} is running without a subscription or a committed offset, as with assign() and its own offsets. Contrail cannot tell what it reads, so neither shift nor finish waits for it. After each shift of its topics, make it read Contrail's queues from their first message, and let it empty Apache's. {advice:phrase}"
+  zh: "消费组 {group} 在线，但既没有订阅也没有提交过位点（如调用 assign() 并自行保存位点）。Contrail 无法得知它读取什么，因此切换和收尾都不会等待它。每次切换它的主题后，请让它从第一条消息开始读取 Contrail 的队列，并消费完 Apache 的队列。{advice:phrase}"
 assigns-queues:
   en: "Consumer group {group} chooses its own queues, as with assign(). A shift waits until it reads Contrail's queues too, which may need a restart."
   zh: "消费组 {group} 自行指定队列（如 assign()）。切换会等待它同时读取 Contrail 的队列，这可能需要重启它。"

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/catalog"
@@ -63,6 +64,37 @@ func (s *server) readers(topic string, ignore []string) (all []reader, err error
 		all = append(all, r)
 	}
 	return all, nil
+}
+
+// untracked returns the running groups on Apache that have neither a subscription nor an offset, and that readers therefore misses.
+// The brokers' topics must be loaded.
+func (s *session) untracked(all *admin.Settings, ignore []string) ([]string, error) {
+	var groups []reader
+	for _, b := range s.old {
+		for _, name := range names(all.Groups) {
+			r, err := b.reader(name)
+			if err != nil {
+				return nil, err
+			}
+			groups = append(groups, r)
+		}
+	}
+	known := slices.Clone(ignore)
+	for _, topic := range names(all.Topics) {
+		if len(untracked(groups, known)) == 0 {
+			break
+		}
+		for _, b := range holders(s.old, topic) {
+			readers, err := b.readers(topic, known)
+			if err != nil {
+				return nil, err
+			}
+			for _, r := range readers {
+				known = append(known, r.name)
+			}
+		}
+	}
+	return untracked(groups, known), nil
 }
 
 // eachReader calls f for each group that reads a topic on Apache, and each broker group where the topic is readable here.

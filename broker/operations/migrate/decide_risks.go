@@ -163,3 +163,21 @@ func producerRisks(producers map[string][]connection) (risks []risk) {
 	}
 	return risks
 }
+
+// untracked returns the groups that choose their own queues and are not among the known readers of any topic.
+func untracked(groups []reader, known []string) (found []string) {
+	for _, r := range groups {
+		if r.assigns() && !slices.Contains(known, r.name) && !slices.Contains(found, r.name) {
+			found = append(found, r.name)
+		}
+	}
+	return found
+}
+
+// untrackedRisks returns a risk for each untracked group. No broker knows what it reads, so a shift cannot wait for it.
+func untrackedRisks(groups []string) (risks []risk) {
+	for _, group := range groups {
+		risks = append(risks, risk{"own-offsets", group, warning("own-offsets", "group", group)})
+	}
+	return risks
+}

@@ -62,3 +62,21 @@ func TestOnlyKnownProducersAreTrustedToPause(t *testing.T) {
 		t.Errorf("got %+v", risks)
 	}
 }
+
+func TestAGroupWithItsOwnOffsetsBlocks(t *testing.T) {
+	running := []connection{{ID: "c"}}
+	groups := []reader{
+		{name: "flink", Clients: running}, {name: "flink", Clients: running}, // on two brokers
+		{name: "commits", Clients: running}, {name: "offline"},
+		{name: "subscribes", Clients: running, Subscriptions: map[string]struct{}{"t": {}}},
+	}
+	found := untracked(groups, []string{"commits"})
+	var src source
+	if got := codes(src.weigh(untrackedRisks(found), nil)); got != "own-offsets!" || found[0] != "flink" {
+		t.Fatalf("got %q for %v", got, found)
+	}
+	src.weigh(untrackedRisks(found), []string{"own-offsets"})
+	if got := codes(src.weigh(untrackedRisks([]string{"flink", "new"}), nil)); got != "own-offsets own-offsets!" {
+		t.Errorf("after accepting one group: got %q", got)
+	}
+}

@@ -61,6 +61,8 @@ type plan struct {
 	out     inspect.MigrationPlan
 	prepare func() error // if not nil, it runs before the edits are saved
 	edits   []registry.Edit
+
+	untrackedGroups []string // filled by weighUntracked
 }
 
 func (p *plan) add(notes ...note) {

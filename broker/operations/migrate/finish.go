@@ -166,6 +166,10 @@ func (p *plan) checkConsumers() error {
 		return err
 	}
 	p.add(groups.differences()...)
+	// An earlier acceptance does not count: only the operator can tell that such a group reads the new queues by now.
+	if err := p.weighUntracked(&all, new(source)); err != nil {
+		return err
+	}
 	p.prepare = func() error { return p.createGroups(&all) }
 	for _, name := range names(all.Topics) {
 		if t, _ := load[topic](p.state, kindTopic, name); !t.shifted() {

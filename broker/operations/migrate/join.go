@@ -74,7 +74,14 @@ func (p *plan) compare() (all admin.Settings, err error) {
 			p.add(warning("ignored-attribute", "topic", f.name, "attribute", text))
 		}
 	}
-	return all, cmp.Or(err, p.planGroups(&all))
+	return all, cmp.Or(err, p.planGroups(&all), p.weighUntracked(&all, &p.src))
+}
+
+// weighUntracked notes the groups that a shift cannot wait for. They block the step unless it or src has accepted them.
+func (p *plan) weighUntracked(all *admin.Settings, src *source) (err error) {
+	p.untrackedGroups, err = p.untracked(all, p.step.IgnoreGroups)
+	p.add(src.weigh(untrackedRisks(p.untrackedGroups), p.step.Accept)...)
+	return err
 }
 
 // describeTopics reads the facts about topics that exist on Apache. The brokers' topics must be loaded.
@@ -138,7 +145,7 @@ func (p *plan) listClients(groups []string) error {
 			if err != nil {
 				return err
 			}
-			if add("consumer", group, r.Clients); r.assigns() {
+			if add("consumer", group, r.Clients); r.assigns() && !slices.Contains(p.untrackedGroups, group) {
 				p.add(warning("assigns-queues", "group", group))
 			}
 		}

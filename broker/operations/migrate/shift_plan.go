@@ -48,7 +48,7 @@ func (p *plan) shift() error {
 	if !grows {
 		return nil
 	}
-	return cmp.Or(p.planGroups(&all), p.weighSettings()) // both may have changed since the join
+	return cmp.Or(p.planGroups(&all), p.weighSettings(), p.weighUntracked(&all, &p.src)) // all may have changed since the join
 }
 
 func (p *plan) weighSettings() error {
