@@ -16,7 +16,7 @@ const fields = {
   back: ['maxPauseMillis', 'ignoreGroups', 'stopped', 'accept'],
   carry: ['dueAfterMillis', 'ignoreGroups', 'stopped'],
   finish: ['ignoreGroups', 'stopped', 'accept'],
-  leave: ['ignoreGroups'],
+  leave: ['ignoreGroups', 'accept'],
 } satisfies Record<string, MigrationField[]>
 
 export type StepName = keyof typeof fields
