@@ -12,8 +12,8 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
-// siteLedger records what the producers were told and what each epoch stored. It decides from that alone which messages a promotion
-// has left out, and so which must be listed and which must be delivered.
+// siteLedger records the acknowledged sends and the messages that each epoch stored. From these it works out which messages are
+// missing after a promotion. Those must be listed, and all others must be delivered.
 type siteLedger struct {
 	w         *world
 	messages  []*siteMessage

@@ -138,7 +138,7 @@ func (r *rawError) finish() trail.HandlerError {
 		e.Message += clean(strings.TrimSuffix("\nCaused by: "+cause.kind+": "+cause.message, ": "), maxTextBytes, '\n')
 	}
 	e.Stack = clean(strings.Join(stack, "\n"), maxStoredStack, '\n')
-	// A Go error has no stack of its own and often no telling type, so its message must tell it from others.
+	// A Go error has no stack and often only a generic type, so errors are distinguished by their messages.
 	text := ""
 	if isGo := strings.HasSuffix(own.file, ".go"); own.file == "" || e.Type == "" || isGo {
 		first, _, _ := strings.Cut(e.Message, "\n")

@@ -20,7 +20,7 @@ type Attempt struct {
 	DurationMicros int64  `json:"durationMicros"` // time that the handler took, in microseconds
 	Call           string `json:"call"`           // name of its slowest call; empty if it reported none
 	CallMicros     int64  `json:"callMicros"`     // time that this call took, in microseconds
-	// The errors that it reported, the most telling one first. An empty list does not mean that there was none.
+	// The errors that it reported, with the most specific one first. An empty list does not mean that there was none.
 	Errors []HandlerError `json:"errors"`
 
 	// The consumer groups whose deliveries fit the report. It has one element if the group is known.

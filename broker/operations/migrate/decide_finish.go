@@ -46,8 +46,8 @@ func (r *remains) public() inspect.MigrationBroker {
 	return b
 }
 
-// judge says whether a broker can be stopped. What an earlier step has accepted does not count here: only the operator can
-// tell that a blind spot is empty by now.
+// judge decides whether a broker can be stopped. Risks that were accepted in an earlier step must be accepted again, because
+// only the operator can check the places that Contrail cannot read.
 func (r *remains) judge(accept []string) []note {
 	b, notes := r.public(), new(source).weigh(r.blind, accept)
 	when := func(condition bool, n note) {

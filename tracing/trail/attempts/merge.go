@@ -40,7 +40,7 @@ func Merge(rows []trail.AttemptRow) (all []trail.Attempt) {
 	return all
 }
 
-// Rank sorts errors so that the most telling one is first, and keeps MaxErrors distinct ones. An exception that passes through
+// Rank sorts errors so that the most specific one is first, and keeps MaxErrors distinct ones. An exception that passes through
 // several spans and is then logged counts once, with the detail of the call in which it arose.
 func Rank(errs []trail.HandlerError) []trail.HandlerError {
 	slices.SortStableFunc(errs, func(a, b trail.HandlerError) int {
