@@ -75,7 +75,8 @@ func TestAnotherConsumersProgressVouchesForNothing(t *testing.T) {
 		for at := int64(42); at < 130; at += 32 {
 			f.expect(PullRequest{Client: a, Group: "g", Offset: at, SysFlag: pullLite}, core.CodeSuccess, min(at+32, 160))
 		}
-		if f.commits(a, "g", 100) || f.commits(a, "g", 100) || !f.commits(a, "g", 50) || !f.commits(a, "g", 100) {
+		first, repeated := f.commits(a, "g", 100), f.commits(a, "g", 100)
+		if first || repeated || !f.commits(a, "g", 50) || !f.commits(a, "g", 100) {
 			f.t.Fatal("want the old commit to be ignored until the consumer has made progress")
 		}
 	})

@@ -14,7 +14,9 @@ import (
 
 func TestOTLPNeedsCredentialsAndTLS(t *testing.T) {
 	addr := testenv.FreeAddr(t)
-	n, _ := startNode(t, func(c *config.Config) { c.OTLP.Listen, c.Access.Mode, c.GRPC.TLS = addr, "enforce", config.TLSEnforcing })
+	n, _ := startNode(t, func(c *config.Config) {
+		c.OTLP.Listen, c.Access.Mode, c.GRPC.TLS = addr, "enforce", config.TLSEnforcing
+	})
 	secret, err := config.ReadSecret(filepath.Join(n.conf.Dir, cluster.AdminSecret))
 	if err != nil {
 		t.Fatal(err)
