@@ -83,6 +83,7 @@ func TestMCP(t *testing.T) {
 		"list_incidents":     {`{}`, `"coverage":`},
 		"list_consumers":     {`{"group":"billing"}`, `"consumers":`},
 		"findings":           {`{"group":"billing"}`, `"active":`},
+		"dead_letter_errors": {`{"group":"billing"}`, `"clusters":[],"letters":0`},
 		"explain":            {`{"what":"order-1"}`, `"kind":"key"`},
 		"search_messages":    {`{"key":"order-1","from":"10m"}`, `"topic":"orders"`},
 		"search_bodies":      {`{"topic":"orders","text":"ignore","matchCase":false,"where":"body.amount > 100"}`, `"match":"Ignore"`},
