@@ -126,9 +126,10 @@ func (w *watched) checkPauseHolds(disturb func()) {
 			return nil
 		})
 	}
-	if out := w.console("explain g-simple"); !strings.Contains(out, "g-simple is paused by") {
-		t.Errorf("explain does not name the pause:\n%s", out)
-	}
+	testenv.Await(t, "explain names the pause", func() error { // findings follow the state in steps of 5 s
+		out := w.console("explain g-simple")
+		return harness.Unless(strings.Contains(out, "g-simple is paused by"), "%s", out)
+	})
 	if out := w.output(); strings.Contains(out, "got held-") {
 		t.Fatalf("a message was delivered during the pause:\n%s", out)
 	}
