@@ -1,8 +1,10 @@
 package remoting
 
 import (
+	"bytes"
 	"net/netip"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/memory"
@@ -243,15 +245,21 @@ func (c *conn) encodeRelayed(f *wire.Frame) ([]byte, *service.Error) {
 	if id := c.client.Identity().ClientID; id != "" {
 		own.Fields = append(own.Fields, wire.Field{Name: []byte(clientField), Value: []byte(id)})
 	}
-	w := wire.Forward(make([]byte, 0, len(f.Raw)+512), c.countersigned(&own), 0)
+	scratch := headerBuffers.Get().(*[headerBufferBytes]byte)
+	defer headerBuffers.Put(scratch)
+	w := wire.Forward(scratch[:0], c.countersigned(&own), 0)
 	head := w.End(len(f.Body))
 	if header, all := len(head)-8, len(head)+len(f.Body)-4; header > wire.MaxHeader || all > wire.MaxFrame {
 		return nil, service.Reject(service.CodeMessageIllegal,
 			"the message is illegal: too large to relay (header %d bytes, frame %d bytes; the limits are %d and %d)",
 			header, all, wire.MaxHeader, wire.MaxFrame)
 	}
-	return append(head, f.Body...), nil
+	return bytes.Join([][]byte{head, f.Body}, nil), nil // Join allocates the exact size, and does not clear it first
 }
+
+const headerBufferBytes = 4 << 10 // a larger header gets its own buffer
+
+var headerBuffers = sync.Pool{New: func() any { return new([headerBufferBytes]byte) }}
 
 // timeout returns how long to wait for the leader's response.
 func (e *relayedCall) timeout() time.Duration {
