@@ -288,8 +288,8 @@ func (e *relayedCall) respond(f *wire.Frame) {
 			for _, field := range f.Fields {
 				w.Field(field.Name, field.Value)
 			}
-			return append(w.End(len(f.Body)), f.Body...)
-		})
+			return w.End(len(f.Body))
+		}, f.Body)
 	}
 	c.rpc.RecordResponse(e.call.Code, f.Code, e.call.Took(), e.pull != nil)
 	if f.Code != service.CodeSuccess {

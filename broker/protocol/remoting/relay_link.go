@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/memory"
+	"github.com/contrailmq/contrail/broker/base/socket"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
@@ -149,11 +150,11 @@ func (l *link) endLocked() {
 	if l.conn == nil {
 		return
 	}
-	socket := l.conn
-	if t, ok := socket.(*tls.Conn); ok {
-		socket = t.NetConn()
+	conn := l.conn
+	if t, ok := conn.(*tls.Conn); ok {
+		conn = t.NetConn()
 	}
-	if tcp, ok := socket.(*net.TCPConn); ok {
+	if tcp, ok := conn.(*net.TCPConn); ok {
 		// Discard unsent data. Those requests have already been failed, and must not reach the
 		// leader minutes later, after newer ones.
 		_ = tcp.SetLinger(0)
@@ -200,7 +201,7 @@ func (l *link) write(conn net.Conn) error {
 
 // read handles frames from the leader until the connection ends.
 func (l *link) read(conn net.Conn) error {
-	clients := &flushingReader{leader: conn}
+	clients := &flushingReader{leader: socket.Wrap(conn)}
 	defer clients.flush()
 	in := bufio.NewReaderSize(clients, linkReadBuffer)
 	var f wire.Frame

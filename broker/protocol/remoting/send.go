@@ -122,7 +122,7 @@ func (c *conn) respondBatch(p *service.Batch, frames *savedFrames, received int6
 			}
 		}
 		return dst
-	})
+	}, nil)
 	p.Later(c.flush)
 	took := time.Duration(time.Now().UnixMicro()-received) * time.Microsecond
 	// Most results are successes with the same request code. Count those and record them in one call.

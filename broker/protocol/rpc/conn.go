@@ -81,9 +81,11 @@ func (c *Conn) ReplyWith(f func(dst []byte) []byte, body []byte) bool {
 	return c.reply(f, body, vfs.Extent{}, false)
 }
 
-// Queue is like Reply, but does not write yet, so that several responses can share one write. The
+// Queue is like ReplyWith, but does not write a small response yet, so that several can share one write. The
 // caller must call Flush soon, because the connection's other responses may be held up until then.
-func (c *Conn) Queue(f func(dst []byte) []byte) bool { return c.reply(f, nil, vfs.Extent{}, true) }
+func (c *Conn) Queue(f func(dst []byte) []byte, body []byte) bool {
+	return c.reply(f, body, vfs.Extent{}, len(body) < minZeroCopyBody)
+}
 
 // Flush starts writing the pending responses. It never blocks. If the reader is handling frames, they are written when
 // it has finished.
