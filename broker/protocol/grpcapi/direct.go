@@ -38,15 +38,15 @@ type direct struct {
 	last         *caller
 	relayedFor   string              // the broker group that the current call was forwarded for, if any; set by caller
 	sendBatches  []*sendBatch        // batches of the current read
+	forwards     []*forward          // requests to other nodes from the current read
 	validNames   map[topicGroup]bool // topic and group names that have been validated
 	clustered    bool                // whether there are other nodes to forward to
 	receipts     receipts
 	receiveCache map[string]*pb.ReceiveMessageRequest // decoded receives, by their encoding without attempt_id
 	flushAcks    func()                               // respondAcks, bound once to avoid allocations
 
-	mu        sync.Mutex
-	acked     []*ackCall      // committed acks whose responses have not been written
-	forwarded []forwardedSend // responses from leaders that have not been written
+	mu    sync.Mutex
+	acked []*ackCall // committed acks whose responses have not been written
 }
 
 // topicGroup is a topic name and a consumer group name.
@@ -224,14 +224,18 @@ func (c *caller) handle(m *Member) *service.Client {
 	return h
 }
 
-// Flush implements h2.Direct. It submits the batches of the current read.
+// Flush implements h2.Direct. It submits the batches and the forwards of the current read.
 func (d *direct) Flush() {
 	for i, l := range d.sendBatches {
 		d.sendBatches[i] = nil
 		l.batch.Hold(cap(l.text) + sendCallBytes*len(l.items))
 		l.batch.Submit(l.stored)
 	}
-	d.sendBatches, d.members, d.throttled = d.sendBatches[:0], nil, false
+	forwards := d.forwards
+	d.sendBatches, d.forwards, d.members, d.throttled = d.sendBatches[:0], nil, nil, false
+	for _, f := range forwards {
+		d.conn.Run(func() { d.forward(f) }) // Run may call Flush
+	}
 }
 
 // recordSend records the metrics for a send on the fast path, which bypasses the gRPC interceptors.

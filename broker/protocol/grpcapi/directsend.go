@@ -27,23 +27,27 @@ type topicRoute struct {
 
 // A sendBatch holds the sends from one socket read that go to one broker group.
 type sendBatch struct {
-	s       *Server
-	conn    *h2.Conn
-	m       *Member
-	batch   *service.Batch
-	start   time.Time
-	streams []*h2.Stream
-	items   []batchItem
-	text    []byte // message IDs, keys and raw requests of the items
+	s     *Server
+	conn  *h2.Conn
+	m     *Member
+	batch *service.Batch
+	start time.Time
+	calls []sendCall
+	items []batchItem
+	text  []byte // message IDs, keys and raw requests
 }
 
-// A batchItem holds what is needed to respond to one send. Its offsets delimit three consecutive
-// ranges of sendBatch.text: the message ID, the keys and the raw request.
-type batchItem struct {
-	by                        *client
-	topic                     string
-	from, idEnd, keysEnd, end int
+// A sendCall is a call whose messages are sendBatch.items[from:end].
+type sendCall struct {
+	stream          *h2.Stream
+	by              *client
+	topic           string
+	from, end       int
+	rawFrom, rawEnd int // the request in sendBatch.text; empty unless there are other nodes
 }
+
+// A batchItem is one message. Its offsets delimit two consecutive ranges of sendBatch.text: the message ID and the keys.
+type batchItem struct{ from, idEnd, keysEnd int }
 
 var sendBatches = sync.Pool{New: func() any { return &sendBatch{} }}
 
@@ -55,15 +59,16 @@ const (
 
 // send is the fast path for SendMessage. It returns false if the call needs the regular handler.
 //
-// The message joins a batch, which Flush submits to the service at the end of the socket read.
+// The messages join a batch, which Flush submits to the service at the end of the socket read.
 // sendBatch.stored writes the response once the batch's raft entry is committed: by default,
 // fsynced on a majority of the replicas.
 func (d *direct) send(r *h2.Request) bool {
-	if !d.sendRequest.read(r.Message) {
+	n, largest := d.sendRequest.readAll(r.Message)
+	if n == 0 || n > 1 && len(r.Message) > maxBatchBytes {
 		return false
 	}
 	w := d.topicRoute()
-	if w == nil || len(d.sendRequest.body) > w.maxBody {
+	if w == nil || largest > w.maxBody {
 		return false
 	}
 	c := d.caller(r.Fields(), d.s.needs(w.name))
@@ -94,9 +99,9 @@ func (d *direct) send(r *h2.Request) bool {
 	case d.relayedFor != "" && (!leads || p.m.Name != d.relayedFor):
 		return false
 	case !leads:
-		return d.forwardSend(r, c.client, p.m)
+		return d.forwardSend(r, c.client, w, p.m, n == 1 && len(key) == 0 && len(r.Message) <= largeRequestBytes)
 	}
-	d.add(r, c, w, p.m)
+	d.add(r, n, c, w, p.m)
 	return true
 }
 
@@ -108,34 +113,44 @@ func (s *Server) needs(topic string) []access.Need {
 	return []access.Need{access.OfTopic([]byte(topic), access.Pub)}
 }
 
-// add adds the parsed request to the batch for m's broker group.
-func (d *direct) add(r *h2.Request, c *caller, w *topicRoute, m *Member) {
+// add adds the n messages of the parsed request to the batch for m's broker group.
+func (d *direct) add(r *h2.Request, n int, c *caller, w *topicRoute, m *Member) {
 	d.header.Topic = append(d.header.Topic[:0], w.name...)
 	l := d.sendBatch(m)
-	h := c.handle(m)
-	l.batch.From(h)
-	d.header.ProducerGroup, d.header.ReceivedMicros = d.header.Topic, d.readAt.UnixMicro()
-	d.sendRequest.header(&d.header)
-	d.header.User = c.callerKey.user
-	item := batchItem{by: c.client, topic: w.name, from: len(l.text)}
-	l.text = append(l.text, d.sendRequest.id...)
-	item.idEnd = len(l.text)
-	for i, k := range d.sendRequest.keys {
+	l.batch.From(c.handle(m))
+	d.header.ProducerGroup, d.header.ReceivedMicros, d.header.User = d.header.Topic, d.readAt.UnixMicro(), c.callerKey.user
+	k := sendCall{stream: r.Stream, by: c.client, topic: w.name, from: len(l.items), end: len(l.items) + n, rawFrom: len(l.text)}
+	if d.clustered {
+		l.text = append(l.text, r.Message...)
+	}
+	k.rawEnd = len(l.text)
+	l.calls = append(l.calls, k)
+	for rest := r.Message; len(l.items) < k.end; {
+		if n > 1 { // a single message is already in d.sendRequest
+			var one []byte
+			one, rest = cutMessage(rest)
+			d.sendRequest.read(one)
+		}
+		l.addMessage(&d.sendRequest, &d.header)
+	}
+	if l.batch.Bytes() >= maxBatchBytes {
+		d.Flush()
+	}
+}
+
+func (l *sendBatch) addMessage(p *sendRequest, h *service.SendHeader) {
+	item := batchItem{from: len(l.text), idEnd: len(l.text) + len(p.id)}
+	l.text = append(l.text, p.id...)
+	for i, k := range p.keys {
 		if i > 0 {
 			l.text = append(l.text, ' ')
 		}
 		l.text = append(l.text, k...)
 	}
 	item.keysEnd = len(l.text)
-	if d.clustered {
-		l.text = append(l.text, r.Message...)
-	}
-	item.end = len(l.text)
-	l.streams, l.items = append(l.streams, r.Stream), append(l.items, item)
-	l.batch.Add(&d.header, d.sendRequest.body, service.Token{})
-	if l.batch.Bytes() >= maxBatchBytes {
-		d.Flush()
-	}
+	l.items = append(l.items, item)
+	p.header(h)
+	l.batch.Add(h, p.body, service.Token{})
 }
 
 func (d *direct) sendBatch(m *Member) *sendBatch {
@@ -200,41 +215,46 @@ func (w *topicRoute) valid(members []*Member) bool {
 // goroutine.
 func (l *sendBatch) stored(p *service.Batch) {
 	l.conn.Reply(func() {
-		for i := range p.Results {
-			if r := &p.Results[i]; !l.needsForward(i, r) {
-				l.conn.Respond(l.streams[i], func(dst []byte) []byte { return appendSent(dst, r, l.items[i].id(l)) })
+		for i := range l.calls {
+			if k := &l.calls[i]; !k.needsForward(p) {
+				l.conn.Respond(k.stream, func(dst []byte) []byte { return l.appendResponse(dst, k, p) })
 			}
 		}
 	})
 	took := time.Since(l.start)
-	for i := range p.Results {
-		r, item := &p.Results[i], &l.items[i]
-		if l.needsForward(i, r) {
-			l.conn.Fallback(l.streams[i], slices.Clone(l.text[item.keysEnd:item.end]))
+	for i := range l.calls {
+		k := &l.calls[i]
+		if k.needsForward(p) {
+			l.conn.Fallback(k.stream, slices.Clone(l.text[k.rawFrom:k.rawEnd]))
 			continue
 		}
-		l.s.recordSend(int32(codeOf(r)), took)
-		if r.Code != service.CodeSuccess && !r.NotLeader && l.m.OnReject != nil {
-			l.s.recordRejection(item.by, l.m, CallInfo{Call: "SendMessage", Topic: item.topic, Keys: item.keys(l)}, errorOf(r))
+		l.s.recordSend(int32(sendStatusOf(p.Results[k.from:k.end]).Code), took)
+		for n := k.from; n < k.end; n++ {
+			if r := &p.Results[n]; r.Code != service.CodeSuccess && !r.NotLeader && l.m.OnReject != nil {
+				l.s.recordRejection(k.by, l.m, CallInfo{Call: "SendMessage", Topic: k.topic, Keys: l.items[n].keys(l)}, errorOf(r))
+			}
 		}
 	}
 	p.Release()
 	l.release()
 }
 
-// needsForward reports whether item i must be forwarded because this node lost leadership. The raw
-// request is only saved if there are other nodes.
-func (l *sendBatch) needsForward(i int, r *service.Result) bool {
-	return r.NotLeader && l.items[i].end > l.items[i].keysEnd
+// needsForward reports whether k must be forwarded, because this node lost leadership before it stored any of k's messages.
+func (k *sendCall) needsForward(p *service.Batch) bool {
+	for i := k.from; i < k.end; i++ {
+		if !p.Results[i].NotLeader {
+			return false
+		}
+	}
+	return k.rawEnd > k.rawFrom
 }
 
 func (l *sendBatch) release() {
-	clear(l.streams)
-	clear(l.items)
+	clear(l.calls)
 	// A pooled batch keeps its peak capacity, which would take memory away from other sends.
 	n := cap(l.text)
 	keep := n <= maxPooledBatchBytes && (n <= 4*len(l.text) || l.s.o.Memory.Writes.Ample())
-	*l = sendBatch{streams: l.streams[:0], items: l.items[:0], text: l.text[:0]}
+	*l = sendBatch{calls: l.calls[:0], items: l.items[:0], text: l.text[:0]}
 	if keep {
 		sendBatches.Put(l)
 	}
@@ -248,13 +268,6 @@ func (p *batchItem) keys(l *sendBatch) string {
 }
 
 func errorOf(r *service.Result) *service.Error { return &service.Error{Code: r.Code, Text: r.Remark} }
-
-func codeOf(r *service.Result) pb.Code {
-	if r.Code == service.CodeSuccess {
-		return pb.Code_OK
-	}
-	return statusOf(errorOf(r)).Code
-}
 
 // Field numbers in SendMessageResponse, its entries, and Status.
 const (
@@ -270,13 +283,25 @@ func appendStatus(dst []byte, st *pb.Status) []byte {
 	return appendText(appendNumber(dst, statusCode, int64(st.GetCode())), statusText, []byte(st.GetMessage()))
 }
 
-// appendSent appends the encoded SendMessageResponse for one message to dst.
-func appendSent(dst []byte, r *service.Result, id []byte) []byte {
-	st := okStatus
-	if r.Code != service.CodeSuccess {
-		st = appendStatus(nil, statusOf(errorOf(r)))
+// encodedStatus returns the encoded form of sendStatusOf(results).
+func encodedStatus(results []service.Result) []byte {
+	if st := sendStatusOf(results); st != statusOK {
+		return appendStatus(nil, st)
 	}
-	dst = appendMessage(dst, sentStatus, st)
+	return okStatus
+}
+
+// appendResponse appends the encoded SendMessageResponse for k to dst.
+func (l *sendBatch) appendResponse(dst []byte, k *sendCall, p *service.Batch) []byte {
+	dst = appendMessage(dst, sentStatus, encodedStatus(p.Results[k.from:k.end]))
+	for i := k.from; i < k.end; i++ {
+		dst = appendSent(dst, &p.Results[i], encodedStatus(p.Results[i:i+1]), l.items[i].id(l))
+	}
+	return dst
+}
+
+// appendSent appends one entry of a SendMessageResponse to dst. st is the entry's encoded status.
+func appendSent(dst []byte, r *service.Result, st, id []byte) []byte {
 	n := protowire.SizeTag(entryStatus) + protowire.SizeBytes(len(st)) +
 		2*(protowire.SizeTag(entryID)+protowire.SizeBytes(len(id)))
 	if r.QueueOffset != 0 {

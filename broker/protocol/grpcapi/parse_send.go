@@ -94,6 +94,32 @@ func (p *sendRequest) read(b []byte) bool {
 	}) && m != nil && p.message(m) && p.valid()
 }
 
+// cutMessage splits an encoded SendMessageRequest after its first message. Each part is itself such a request.
+func cutMessage(b []byte) (first, rest []byte) {
+	if _, _, n := protowire.ConsumeField(b); n > 0 {
+		return b[:n], b[n:]
+	}
+	return b, nil
+}
+
+// readAll is like read for a request with any number of messages, which must belong in the same queue. It leaves the last one
+// in p, and returns their number and the size of the largest body. n is 0 if the fast path cannot handle the request.
+func (p *sendRequest) readAll(b []byte) (n, largest int) {
+	for ; len(b) > 0; n++ {
+		namespace, topic, group, lite := p.namespace, p.topic, p.group, p.lite
+		var one []byte
+		if one, b = cutMessage(b); n == maxSendMessages || !p.read(one) {
+			return 0, 0
+		}
+		if n > 0 && !(bytes.Equal(namespace, p.namespace) && bytes.Equal(topic, p.topic) && bytes.Equal(group, p.group) &&
+			bytes.Equal(lite, p.lite)) {
+			return 0, 0
+		}
+		largest = max(largest, len(p.body))
+	}
+	return n, largest
+}
+
 func (p *sendRequest) message(b []byte) bool {
 	var topic, system []byte
 	return fields(b, func(field protowire.Number, text []byte, _ uint64) bool {

@@ -249,15 +249,14 @@ func (s *Server) storeLocal(c *client, m *Member, topic string, queue int32, lis
 // failed because this node is not the leader.
 func (s *Server) sendResponse(c *client, m *Member, topic string, list []*pb.Message,
 	results []service.Result) (*pb.SendMessageResponse, bool) {
-	a := &pb.SendMessageResponse{Status: statusOK, Entries: make([]*pb.SendResultEntry, len(results))}
-	failed, notLeader := 0, 0
+	a := &pb.SendMessageResponse{Status: sendStatusOf(results), Entries: make([]*pb.SendResultEntry, len(results))}
+	notLeader := 0
 	for i := range results {
 		r := &results[i]
 		e := &pb.SendResultEntry{Status: statusOK, MessageId: list[i].GetSystemProperties().GetMessageId(),
 			Offset: r.QueueOffset, RecallHandle: r.RecallHandle}
 		e.TransactionId = e.MessageId
 		if r.Code != service.CodeSuccess {
-			failed++
 			err := &service.Error{Code: r.Code, Text: r.Remark}
 			e.Status = statusOf(err)
 			if r.NotLeader {
@@ -265,14 +264,27 @@ func (s *Server) sendResponse(c *client, m *Member, topic string, list []*pb.Mes
 			} else if m.OnReject != nil {
 				s.recordRejection(c, m, CallInfo{Call: "SendMessage", Topic: topic, Keys: keysOf(list[i])}, err)
 			}
-			a.Status = e.Status
 		}
 		a.Entries[i] = e
 	}
-	if failed > 0 && failed < len(results) {
-		a.Status = statusf(pb.Code_MULTIPLE_RESULTS, "%d of %d messages were not stored", failed, len(results))
-	}
 	return a, notLeader < len(results)
+}
+
+// sendStatusOf returns the overall status of a send whose messages had these results.
+func sendStatusOf(results []service.Result) *pb.Status {
+	failed := 0
+	for i := range results {
+		if results[i].Code != service.CodeSuccess {
+			failed++
+		}
+	}
+	switch failed {
+	case 0:
+		return statusOK
+	case len(results):
+		return statusOf(errorOf(&results[failed-1]))
+	}
+	return statusf(pb.Code_MULTIPLE_RESULTS, "%d of %d messages were not stored", failed, len(results))
 }
 
 // recordStatus records in the trail a rejection that was made by this package rather than the

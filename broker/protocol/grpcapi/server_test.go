@@ -41,12 +41,13 @@ import (
 
 // broker is a node with one in-memory broker group, and a client for it.
 type broker struct {
-	t       *testing.T
-	svc     *service.Service
-	server  *Server
-	member  *Member
-	members []*Member
-	sent    atomic.Int32 // status code recorded for the last SendMessage
+	t         *testing.T
+	svc       *service.Service
+	server    *Server
+	member    *Member
+	members   []*Member
+	sent      atomic.Int32 // status code recorded for the last SendMessage
+	diskFails atomic.Bool
 	pb.MessagingServiceClient
 }
 
@@ -93,7 +94,7 @@ func (b *broker) open(name string) *Member {
 	t.Helper()
 	svc, err := service.Open(context.Background(), service.Options{
 		Cluster: "DefaultCluster", Broker: name, NodeID: "n", StoreHost: netip.MustParseAddrPort("10.0.0.1:10911"),
-		FS: vfs.NewMem(), Dir: "log",
+		FS: breakableFS{vfs.NewMem(), &b.diskFails}, Dir: "log",
 		SegmentBytes: 1 << 20, Durable: true, AutoCreateTopic: true, AutoCreateGroup: true, MaxMessage: maxBody,
 		LiteTopicsMax: liteTopicsMax, Log: slog.New(slog.DiscardHandler),
 	})
