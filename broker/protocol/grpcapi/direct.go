@@ -65,7 +65,7 @@ type caller struct {
 const (
 	maxCachedCallers  = 64 // cached clients per connection, unless it comes from another node
 	largeRequestBytes = 4 << 10
-	sendCallBytes     = 2 << 10 // approximate memory of a send's stream and batchItem
+	sendCallBytes     = 2 << 10 // approximate memory of a send's stream and sendCall
 	sendPath          = "/apache.rocketmq.v2.MessagingService/SendMessage"
 	ackPath           = "/apache.rocketmq.v2.MessagingService/AckMessage"
 
@@ -228,7 +228,7 @@ func (c *caller) handle(m *Member) *service.Client {
 func (d *direct) Flush() {
 	for i, l := range d.sendBatches {
 		d.sendBatches[i] = nil
-		l.batch.Hold(cap(l.text) + sendCallBytes*len(l.items))
+		l.batch.Hold(cap(l.text) + sendCallBytes*len(l.calls))
 		l.batch.Submit(l.stored)
 	}
 	forwards := d.forwards

@@ -66,16 +66,8 @@ func (d *direct) forward(f *forward) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	defer time.AfterFunc(f.timeout, cancel).Stop() // a deadline would add a header that differs for each call
-	var canceled atomic.Int32
-	gone := func() {
-		if int(canceled.Add(1)) == len(f.calls) {
-			cancel()
-		}
-	}
-	for _, k := range f.calls {
-		if !d.conn.Watch(k.stream, gone) {
-			gone()
-		}
+	if f.watch(d.conn.Watch, cancel); len(f.calls) == 0 {
+		return
 	}
 	a, done := routeOnce(ctx, d.s, f.c, f.m, func() (*pb.SendMessageResponse, bool) { return nil, false },
 		func(ctx context.Context, p pb.MessagingServiceClient) (*pb.SendMessageResponse, error) {
@@ -101,6 +93,28 @@ func (d *direct) forward(f *forward) {
 	for _, r := range responses {
 		d.s.recordSend(int32(r.GetStatus().GetCode()), took)
 	}
+}
+
+// watch drops the calls that the client has canceled, because it may already have sent their messages again. It arranges for
+// cancel to be called once the other calls are canceled too.
+func (f *forward) watch(watch func(*h2.Stream, func()) bool, cancel func()) {
+	var live atomic.Int32
+	live.Store(int32(len(f.calls)))
+	gone := func() {
+		if live.Add(-1) == 0 {
+			cancel()
+		}
+	}
+	calls, raw := f.calls[:0], f.raw[:0]
+	for _, k := range f.calls {
+		if !watch(k.stream, gone) {
+			gone()
+			continue
+		}
+		calls = append(calls, forwardedCall{k.stream, len(raw), len(raw) + k.end - k.from})
+		raw = append(raw, f.raw[k.from:k.end]...)
+	}
+	f.calls, f.raw = calls, raw
 }
 
 // rejectedAsWhole reports whether the leader found the request invalid before it tried to store any message.

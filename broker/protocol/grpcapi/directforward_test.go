@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -103,23 +104,50 @@ func (b *broker) sendTogether(messages ...*pb.Message) []*pb.SendMessageResponse
 
 // Sends that arrive together share requests to the leader. Each gets its own response, and is stored once.
 func TestForwardedSendsShareRequests(t *testing.T) {
-	var requests atomic.Int32
-	leader := start(t, func(o *Options) { o.Sent = func(int32, int64) { requests.Add(1) } })
+	var counted atomic.Int32
+	leader := start(t, func(o *Options) { o.Sent = func(int32, int64) { counted.Add(1) } })
 	b := follow(t, leader)
 	var messages []*pb.Message
 	for i := range 200 {
 		messages = append(messages, normal([]string{"orders", "all"}[i%2], fmt.Sprint("ID", i), "x"))
 	}
-	for i, a := range b.sendTogether(messages...) {
+	responses, adjacent := b.sendTogether(messages...), 0
+	for i, a := range responses {
 		if a.GetStatus().GetCode() != pb.Code_OK || len(a.Entries) != 1 || a.Entries[0].MessageId != fmt.Sprint("ID", i) {
-			t.Errorf("send %d: %v", i, a)
+			t.Fatalf("send %d: %v", i, a)
+		}
+		if i >= 2 && a.Entries[0].Offset == responses[i-2].Entries[0].Offset+1 {
+			adjacent++
 		}
 	}
-	if n := requests.Load(); n > 50 {
-		t.Errorf("the leader got %d requests for 200 messages", n)
+	if adjacent < 100 { // separate requests would go to random queues
+		t.Errorf("only %d of 200 messages were stored right after the topic's previous one", adjacent)
 	}
+	testenv.Await(t, "the leader to count each send", func() error {
+		if n := counted.Load(); n != 201 {
+			return fmt.Errorf("it has counted %d of 201", n)
+		}
+		return nil
+	})
 	if orders, all := leader.storedIn("orders"), leader.storedIn("all"); orders != 101 || all != 100 {
 		t.Errorf("the topics have %d and %d messages, want 101 and 100", orders, all)
+	}
+}
+
+func TestForwardDropsCanceledCalls(t *testing.T) {
+	a, b, c := new(h2.Stream), new(h2.Stream), new(h2.Stream)
+	f := &forward{raw: []byte("abbccc"), calls: []forwardedCall{{a, 0, 1}, {b, 1, 3}, {c, 3, 6}}}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	var gone func()
+	f.watch(func(st *h2.Stream, g func()) bool { gone = g; return st != b }, cancel)
+	if string(f.raw) != "accc" || !slices.Equal(f.calls, []forwardedCall{{a, 0, 1}, {c, 1, 4}}) {
+		t.Fatalf("the request is %q, with the calls %v", f.raw, f.calls)
+	}
+	for _, want := range []error{nil, context.Canceled} {
+		if gone(); ctx.Err() != want {
+			t.Errorf("got %v, want %v", ctx.Err(), want)
+		}
 	}
 }
 

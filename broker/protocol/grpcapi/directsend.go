@@ -42,6 +42,7 @@ type sendCall struct {
 	stream          *h2.Stream
 	by              *client
 	topic           string
+	relayed         bool // whether another node forwarded the call
 	from, end       int
 	rawFrom, rawEnd int // the request in sendBatch.text; empty unless there are other nodes
 }
@@ -123,7 +124,7 @@ func (d *direct) add(r *h2.Request, n int, c *caller, w *topicRoute, m *Member) 
 	if d.clustered {
 		l.text = append(l.text, r.Message...)
 	}
-	k.rawEnd = len(l.text)
+	k.rawEnd, k.relayed = len(l.text), d.relayedFor != ""
 	l.calls = append(l.calls, k)
 	for rest := r.Message; len(l.items) < k.end; {
 		if n > 1 { // a single message is already in d.sendRequest
@@ -228,7 +229,13 @@ func (l *sendBatch) stored(p *service.Batch) {
 			l.conn.Fallback(k.stream, slices.Clone(l.text[k.rawFrom:k.rawEnd]))
 			continue
 		}
-		l.s.recordSend(int32(sendStatusOf(p.Results[k.from:k.end]).Code), took)
+		perSend := k.end - k.from
+		if k.relayed { // it may combine several sends; see forward
+			perSend = 1
+		}
+		for results := range slices.Chunk(p.Results[k.from:k.end], perSend) {
+			l.s.recordSend(int32(sendStatusOf(results).Code), took)
+		}
 		for n := k.from; n < k.end; n++ {
 			if r := &p.Results[n]; r.Code != service.CodeSuccess && !r.NotLeader && l.m.OnReject != nil {
 				l.s.recordRejection(k.by, l.m, CallInfo{Call: "SendMessage", Topic: k.topic, Keys: l.items[n].keys(l)}, errorOf(r))
