@@ -20,6 +20,7 @@ import (
 
 var (
 	poll  = flag.Duration("poll", 2*time.Second, "the clients' route polling interval; 30s is their default")
+	slack = flag.Duration("slack", 30*time.Second, "how much later the distant messages are due; a slow or busy machine needs more")
 	trial = flag.Duration("trial", 0, "only start Apache, Contrail and the applications, and keep them running this long")
 )
 
@@ -65,7 +66,7 @@ func start(t *testing.T, version string, acl bool, timerDelay, levelDelay time.D
 
 func testMigration(t *testing.T, version string, acl bool) {
 	// The distant timers become due while Apache runs, and the distant delay levels after it has stopped.
-	timerDelay, levelDelay := 90*time.Second+8**poll+*trial/2, 160*time.Second+24**poll+*trial/2
+	timerDelay, levelDelay := 90*time.Second+8**poll+*trial/2+*slack, 160*time.Second+24**poll+*trial/2+*slack
 	f := start(t, version, acl, timerDelay, levelDelay)
 	if *trial > 0 {
 		t.Logf("contrail migrate check --server http://%s %s", f.console, strings.Join(f.from, " "))
@@ -84,6 +85,7 @@ func testMigration(t *testing.T, version string, acl bool) {
 	f.migrate("shift", "normal", "txn", "scheduled", "--yes")
 	f.blocked("leave-topics", "leave")
 	f.migrate("carry", "--due-after", "5s", "--yes")
+	f.stillBefore(timerDelay)
 	want := map[bool]string{true: "25", false: "5"}[version >= "5"] // 20 timers and 5 dead letters
 	if n := f.migrate("status").Carry.Note; n.Values["copied"] != want {
 		t.Errorf("the first carry: %+v, want %s copies", n, want)
@@ -111,6 +113,7 @@ func testMigration(t *testing.T, version string, acl bool) {
 	f.blocked("has-topics", "finish")
 	f.migrate("shift", "returning", "txn", "--yes")
 
+	f.stillBefore(levelDelay)
 	f.blocked("has-held", "finish")
 	f.migrate("carry", "--due-after", "5s", "--yes", "--no-wait")
 	f.withoutLeader(harness.Groups[0], func() {
@@ -126,6 +129,7 @@ func testMigration(t *testing.T, version string, acl bool) {
 	f.checkCopies()
 	time.Sleep(time.Until(f.began.Add(timerDelay))) // a timer that was not canceled now arrives twice
 	testenv.Await(t, "the Apache brokers to be empty", func() error { _, err := f.try("finish"); return err })
+	f.stillBefore(levelDelay)
 	f.apache.brokers[1].Kill()
 	if r, err := f.try("finish"); err == nil || len(r.Brokers) != 2 || r.Brokers[0].State != "empty" || r.Brokers[1].State != "unknown" {
 		t.Errorf("finish with a broker that is down: %+v, %v", r, err)
@@ -149,6 +153,13 @@ func testMigration(t *testing.T, version string, acl bool) {
 	}
 	f.migrate("leave", "--yes")
 	f.apache.awaitRoute(t, "normal", false)
+}
+
+// stillBefore ends the test if Apache has begun to deliver the messages with this delay, which the next checks expect it to hold.
+func (f *fixture) stillBefore(delay time.Duration) {
+	if took := time.Since(f.began); took >= delay {
+		f.Fatalf("the steps so far took %s, but messages were due after %s; raise -slack", took.Round(time.Second), delay)
+	}
 }
 
 // checkAndJoin tries bad input before and after the join.
