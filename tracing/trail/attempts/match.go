@@ -25,6 +25,7 @@ type handoff struct {
 	copy         *trail.Message
 	until        int64
 	number       int
+	responded    bool // the trail has the consumer's response
 	acknowledged bool
 }
 
@@ -67,7 +68,7 @@ func (h *handoff) settle(l *trail.Lifecycle, later []*handoff) {
 			kind != fate.Acknowledged && !kind.Returns() || !h.copy.In(s.Broker, s.Topic, s.QueueID, s.From, s.To) {
 			continue
 		}
-		h.until = min(h.until, at)
+		h.until, h.responded = min(h.until, at), true
 		// An ordered consumer stores the dead letter itself, and then commits.
 		h.acknowledged = kind == fate.Acknowledged && s.AtMicros < next && !slices.ContainsFunc(l.Messages, func(m trail.Message) bool {
 			return m.Owner() == h.Group && m.ResentFrom == "" && m.AppendedMicros > h.SentMicros && m.AppendedMicros <= s.AtMicros+looseSkew
@@ -210,9 +211,15 @@ func (m *matcher) byTime(reports []int) {
 			}
 		}
 		if len(fit) > 0 {
-			m.candidates[i], m.certain[i] = fit, true
+			m.candidates[i] = fit
+			m.certain[i] = !slices.ContainsFunc(fit, func(h *handoff) bool { return m.mayHaveEnded(h, m.life.Attempts[i].AtMicros) })
 		}
 	}
+}
+
+// mayHaveEnded reports whether a delivery that the trail lacks could have followed h by the given time.
+func (m *matcher) mayHaveEnded(h *handoff, at int64) bool {
+	return !h.responded && at > h.SentMicros+tightSkew && !m.life.Coverage.Prove(trail.Need{FromMicros: h.SentMicros, ToMicros: at}).Holds()
 }
 
 // byElimination removes the candidates whose client is known to be in another process.

@@ -95,6 +95,18 @@ func TestMatch(t *testing.T) {
 			lose(s, 1, 0.5)
 			s.report(1, 0, "a", 0.01, 1.01)
 		}, "a1 a0"},
+		{"the trail has neither the response nor the retries yet", func(s *story) {
+			s.attempt("a", a, 1, 0, "sent-back")
+			s.Settlements = nil
+			s.Coverage.Add(trail.Gap{Code: trail.GapBehind, FromMicros: at(5)})
+			s.report(1, 0, "a", 4, 10.01, 20.01)
+		}, "a1 a0 a0"},
+		{"a lost record between deliveries that timed out", func(s *story) {
+			failing(s, a)
+			lose(s, 1, 9)
+			s.Settlements = nil
+			s.report(1, 0, "a", 0.01, 10.01, 20.01)
+		}, "a1 a0 a3"},
 		{"the only record left is another group's", func(s *story) {
 			s.attempt("a", "one", 1, 0, "sent-back")
 			s.attempt("b", "two", 1, 0, "acknowledged")

@@ -44,6 +44,7 @@ public final class Main {
     private static void remoting(String address, String topic, String group) throws Exception {
         DefaultMQPushConsumer c = new DefaultMQPushConsumer(group);
         c.setNamesrvAddr(address);
+        c.setMqClientApiTimeout(30_000); // on a busy machine, the agent delays the first call
         c.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
         c.setMaxReconsumeTimes(RETRIES);
         c.subscribe(topic, "*");
