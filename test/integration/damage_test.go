@@ -325,7 +325,7 @@ func TestDamagedFilesInACluster(t *testing.T) {
 			if name == "" { // it was deleted by an earlier case, and nothing has written it again
 				return
 			}
-			before := d.harm(t, name)
+			before, logged := d.harm(t, name), len(n.Log())
 			n.Start()
 			if !n.AwaitAwake(testenv.Timeout) {
 				t.Fatal("the node does not start")
@@ -345,6 +345,10 @@ func TestDamagedFilesInACluster(t *testing.T) {
 			awaitRestored(t, k, name, before)
 			if trail {
 				awaitTrueTrail(t, n.Contrail, n.Console, fmt.Sprint("key-", sent))
+				// The other replica may have answered. The next damage must not hit this one in the middle of its repair.
+				testenv.Await(t, "the node's own trail replica to recover", func() error {
+					return harness.Unless(strings.Contains(n.Log()[logged:], "the trail replica is up to date"), "it is not up to date")
+				})
 			} else {
 				awaitSettings(t, n.Contrail, settings)
 				n.Contrail("produce", "orders", "paid") // so that the newest segment is not empty after a repair
