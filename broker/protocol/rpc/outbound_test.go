@@ -158,7 +158,8 @@ func TestQueueAndFlush(t *testing.T) {
 		}
 		defer s.Close()
 		peer, c := dial(t, s), <-h.conns
-		for i, reply := range []func(func([]byte) []byte) bool{c.Queue, c.Queue, c.Reply} {
+		queue := func(f func([]byte) []byte) bool { return c.Queue(f, nil) }
+		for i, reply := range []func(func([]byte) []byte) bool{queue, queue, c.Reply} {
 			reply(func(dst []byte) []byte { return append(dst, frame(bytes.Repeat([]byte{byte(i)}, size))...) })
 		}
 		c.Flush()
