@@ -176,7 +176,7 @@ recordings: $(NPM) library bin/contrail-demo bin/test/stager ## record the respo
 
 # Stages of `make test-all`.
 
-race-all exhaustive more-clients live-incidents versions sharded real-servers: export CONTRAIL_SAMPLE := all
+race-all exhaustive more-clients live-incidents versions sharded real-servers standby handlers: export CONTRAIL_SAMPLE := all
 
 tools-all:
 	@test/scripts/deps.sh check all

@@ -6,10 +6,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/test/harness"
 )
 
 func TestErrorsOfJavaAndGo(t *testing.T) {
+	testenv.InTurn(t, 2)
 	s := newStage(t, harness.ClusterOptions{Alone: true})
 	s.start("remoting", s.otlp[0], "invoicing", "shipping")
 	s.start("go", s.otlp[0], "loyalty")
