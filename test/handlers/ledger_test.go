@@ -58,7 +58,7 @@ func (s *stage) ledger() map[call]entry {
 }
 
 // awaitHandled waits until every group has acknowledged every message, or has made its last attempt.
-func (s *stage) awaitHandled() {
+func (s *stage) awaitHandled(n *harness.Node) {
 	testenv.Await(s.t, "every message to be handled", func() error {
 		done := map[call]bool{}
 		for c, e := range s.ledger() {
@@ -68,13 +68,27 @@ func (s *stage) awaitHandled() {
 		}
 		for _, a := range s.apps {
 			for _, g := range a.groups {
-				if i := slices.IndexFunc(s.sent, func(id string) bool { return !done[call{g, id, 0}] }); i >= 0 {
-					return fmt.Errorf("%s has not finished %s", g, s.sent[i])
+				for _, id := range s.sent {
+					if done[call{g, id, 0}] {
+						continue
+					}
+					if err := deadLettered(n, g, id); err != nil {
+						return err
+					}
 				}
 			}
 		}
 		return nil
 	})
+}
+
+// deadLettered returns an error unless a message is among a group's dead letters. Its last delivery never reaches the handler if
+// the node is killed while it responds.
+func deadLettered(n *harness.Node, group, id string) error {
+	var r struct{ Life trail.Lifecycle }
+	err := harness.API(n.Console, "/messages/"+id, &r)
+	dead := slices.ContainsFunc(r.Life.Messages, func(m trail.Message) bool { return m.Topic == trail.DeadPrefix+group })
+	return harness.Unless(dead, "%s has not finished %s (%v):%s", group, id, err, history(group, &r.Life))
 }
 
 // A score counts the calls that exported an error.
@@ -146,15 +160,19 @@ func (s *stage) judge(n *harness.Node) (map[*app]score, error) {
 
 // describe returns where the error of a call is shown, with the evidence of its group.
 func describe(c call, a *trail.Attempt, life *trail.Lifecycle) string {
-	text := fmt.Sprintf("the error of %+v at %d is on attempt %d of %v, acknowledged: %v; gaps: %+v", c, a.AtMicros, a.Number, a.Groups,
-		a.Acknowledged, life.Coverage.Gaps)
+	return fmt.Sprintf("the error of %+v at %d is on attempt %d of %v, acknowledged: %v; gaps: %+v", c, a.AtMicros, a.Number, a.Groups,
+		a.Acknowledged, life.Coverage.Gaps) + history(c.group, life)
+}
+
+// history lists a group's deliveries and responses.
+func history(group string, life *trail.Lifecycle) (text string) {
 	for _, d := range life.Deliveries {
-		if d.Group == c.group {
+		if d.Group == group {
 			text += fmt.Sprintf("\n\t%d: delivered to %q from %s of %s", d.SentMicros, d.Client, d.Topic, d.Broker)
 		}
 	}
 	for _, s := range life.Settlements {
-		if s.Group == c.group {
+		if s.Group == group {
 			text += fmt.Sprintf("\n\t%d: %s by %q in %s of %s", s.AtMicros, s.Outcome, s.Client, s.Topic, s.Broker)
 		}
 	}
@@ -176,7 +194,7 @@ func callsOf(id string, a *trail.Attempt) (all []call) {
 
 // awaitScores returns the scores once every error is in its place, or nothing has changed for settleTime.
 func (s *stage) awaitScores(n *harness.Node) (scores map[*app]score) {
-	s.awaitHandled()
+	s.awaitHandled(n)
 	changed := time.Now()
 	testenv.Await(s.t, "the reports to settle", func() error {
 		began := time.Now()
