@@ -19,6 +19,7 @@ import (
 func damageRows() []*Row {
 	w := "W1 W2 W7"
 	said := []string{"is damaged", "is corrupt", "moving it aside"}
+	said = append(said, ".seg: file already closed") // a pull was reading the damaged log when it was moved aside
 	row := func(n int, fault string, run func(*Round)) *Row {
 		return &Row{Number: n, Fault: fault, Workload: w, Body: 8 << 10, Pause: 10 * time.Millisecond, Allowed: said,
 			Run: run}

@@ -17,15 +17,18 @@ const simulated = "covered by the simulator's disk (broker/simulation)"
 // diskRows make disks full or slow.
 func diskRows() []*Row {
 	w := "W1 W2 W7"
+	waiting := []string{"no disk space for the log"} // a former leader needs space to truncate its log
 	return []*Row{
 		{Number: 18, Fault: "the leader's disk takes 20 writes a second", Workload: w, Run: slowDisk},
 		{Number: 19, Fault: "fdatasync fails once", Workload: w, Skip: simulated},
 		{Number: 20, Fault: "a write fails or is short", Workload: w, Skip: simulated},
 		{Number: 22, Fault: "a leader's disk is full, and freed later", Workload: w, Body: 96 << 10,
 			Pause:   30 * time.Millisecond,
+			Allowed: waiting,
 			Options: harness.ClusterOptions{DiskMiB: map[int]int{1: 1800}}, Run: func(r *Round) { fullDisks(r, 1) }},
 		{Number: 23, Fault: "all disks are full, and freed later", Workload: w, Body: 96 << 10,
 			Pause:   30 * time.Millisecond,
+			Allowed: waiting,
 			Options: harness.ClusterOptions{DiskMiB: map[int]int{1: 1800, 2: 1800, 3: 1800}},
 			Run:     func(r *Round) { fullDisks(r, 1, 2, 3) }},
 		{Number: 31, Fault: "kill at each fail point of roll, retention, checkpoint, copy", Workload: w,
