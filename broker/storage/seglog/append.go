@@ -215,12 +215,26 @@ func (l *Log) write() error {
 	}
 	for {
 		err := write(l.active.file(), l.pieces(), int64(l.stageAt))
-		if err == nil || !vfs.IsNoSpace(err) || l.opts.Full == nil || !l.opts.Full(err) {
+		if !l.awaitSpace(err) {
 			return err
 		}
 		clear(l.bufs)
 		l.bufs = l.bufs[:0]
 		l.uncached.Reset()
+	}
+}
+
+// awaitSpace reports whether err means that the disk is full, and Options.Full asks for a retry.
+func (l *Log) awaitSpace(err error) bool {
+	return err != nil && vfs.IsNoSpace(err) && l.opts.Full != nil && l.opts.Full(err)
+}
+
+// withSpace calls step, which must be safe to repeat, until it no longer has to wait for space.
+func (l *Log) withSpace(step func() error) error {
+	for {
+		if err := step(); !l.awaitSpace(err) {
+			return err
+		}
 	}
 }
 
@@ -352,7 +366,7 @@ func (l *Log) TruncateFrom(index uint64) error {
 	}
 	l.chain = h.chain
 	if !l.opts.Bug.Is(inject.ForgetTruncation) {
-		if err := l.beginTruncation(s, at); err != nil {
+		if err := l.withSpace(func() error { return l.beginTruncation(s, at) }); err != nil {
 			return l.fail("write truncation marker for "+s.name, err)
 		}
 	}
@@ -381,7 +395,7 @@ func (l *Log) truncate(s *segment, end uint32) error {
 	if err := s.file().Truncate(int64(end)); err != nil {
 		return l.fail("truncate "+s.name, err)
 	}
-	if err := s.file().Allocate(l.opts.SegmentBytes); err != nil {
+	if err := l.withSpace(func() error { return s.file().Allocate(l.opts.SegmentBytes) }); err != nil {
 		return l.fail("allocate "+s.name, err)
 	}
 	if err := s.file().Sync(); err != nil {

@@ -64,3 +64,28 @@ func TestWriteIsRetriedOnFullDisk(t *testing.T) {
 		t.Errorf("last index = %d, want 6", again.LastIndex())
 	}
 }
+
+// A former leader whose disk is full waits for space to truncate its log, and does not stop.
+func TestTruncationWaitsForSpace(t *testing.T) {
+	disk := vfs.NewMem()
+	l := mustOpen(t, disk)
+	appendAndSync(t, l, 3, 100)
+	disk.Capacity = disk.Used()
+	waits := 0
+	l.opts.Full = func(error) bool {
+		if waits++; waits == 3 {
+			disk.Capacity = 0
+		}
+		return true
+	}
+	if err := l.TruncateFrom(2); err != nil || waits != 3 {
+		t.Fatalf("got %v after %d waits, want no error after 3", err, waits)
+	}
+	appendAndSync(t, l, 1, 10)
+	if err := l.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if last := mustOpen(t, disk).LastIndex(); last != 2 {
+		t.Errorf("the last entry is %d, want 2", last)
+	}
+}
