@@ -15,8 +15,8 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/h2"
 )
 
-// A forward is one request to the leader of a broker group, on the fast path. A call to another node costs several times as
-// much as storing a message, so a client's small normal messages for one topic share a request if they arrive in the same
+// A forward is one request to the leader of a broker group, on the fast path. Each call to another node has a fixed
+// cost in CPU time, so a client's small normal messages for one topic share a request if they arrive in the same
 // read. The concatenation of encoded SendMessageRequests is a request with all of their messages.
 type forward struct {
 	c       *client
@@ -24,7 +24,7 @@ type forward struct {
 	topic   string
 	shared  bool // whether more calls may join
 	start   time.Time
-	timeout time.Duration // the longest of the calls
+	timeout time.Duration // the longest of the calls' timeouts
 	raw     []byte
 	calls   []forwardedCall
 }
