@@ -382,7 +382,7 @@ func (l *Log) lowerWatermark(index uint64) error {
 	if err != nil {
 		return err
 	}
-	if err := l.watermark.lower(s.seq, index-1); err != nil {
+	if err := l.withSpace(func() error { return l.watermark.lower(s.seq, index-1) }); err != nil {
 		return l.fail("write "+WatermarkFile, err)
 	}
 	return nil

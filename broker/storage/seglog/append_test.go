@@ -89,3 +89,36 @@ func TestTruncationWaitsForSpace(t *testing.T) {
 		t.Errorf("the last entry is %d, want 2", last)
 	}
 }
+
+// On a copy-on-write file system, even overwriting the watermark needs space.
+func TestLoweringTheWatermarkWaitsForSpace(t *testing.T) {
+	full := 0
+	l := mustOpen(t, fullDisk(vfs.NewMem(), &full))
+	appendAndSync(t, l, 3, 100)
+	full, l.opts.Full = 2, func(error) bool { return true }
+	if err := l.TruncateFrom(2); err != nil {
+		t.Fatal(err)
+	}
+	if index, err := SyncedIndex(l.fs, l.dir); index != 1 || err != nil {
+		t.Errorf("the watermark is at entry %d, %v; want 1", index, err)
+	}
+}
+
+// Another broker group on the same disk can take the space that HasSpace saw.
+func TestRollWaitsForSpace(t *testing.T) {
+	disk := vfs.NewMem()
+	l := mustOpen(t, disk)
+	appendAndSync(t, l, 3, 100)
+	disk.Capacity = disk.Used()
+	l.opts.Full = func(error) bool { disk.Capacity = 0; return true }
+	if err := l.Roll(); err != nil || disk.Capacity != 0 {
+		t.Fatalf("got %v and capacity %d, want no error after a wait", err, disk.Capacity)
+	}
+	appendAndSync(t, l, 1, 10)
+	if err := l.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if l = mustOpen(t, disk); l.LastIndex() != 4 || len(l.Segments()) != 2 {
+		t.Errorf("the log has %d entries in %d segments, want 4 in 2", l.LastIndex(), len(l.Segments()))
+	}
+}

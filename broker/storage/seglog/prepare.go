@@ -189,7 +189,7 @@ func (l *Log) newSegment(h segmentHeader) (*segment, error) {
 }
 
 func (l *Log) newSegmentLocked(h segmentHeader) (*segment, error) {
-	if err := l.makePrepared(false); err != nil {
+	if err := l.withSpace(func() error { return l.makePrepared(false) }); err != nil {
 		return nil, err
 	}
 	h.salt = l.opts.Salt()
