@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
@@ -209,4 +210,17 @@ func (b *broker) storedIn(topic string) (n int64) {
 		n += end
 	}
 	return n
+}
+
+// The SDKs' default timeout equals leaderWait.
+func TestWaitForALeaderEndsBeforeTheClientsDeadline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for timeout, want := range map[time.Duration]time.Duration{3 * time.Second: 2700 * time.Millisecond, time.Minute: leaderWait} {
+			ctx, cancel := context.WithTimeout(t.Context(), timeout)
+			if got := time.Until(leaderDeadline(ctx)); got != want {
+				t.Errorf("a call with a timeout of %v waits %v, want %v", timeout, got, want)
+			}
+			cancel()
+		}
+	})
 }

@@ -24,12 +24,22 @@ import (
 // This file forwards a request for a broker group that another node leads to that node, together
 // with the client's identity. Clients take up to 30 seconds to learn of a new leader, and their
 // requests would otherwise fail in the meantime. A forwarded request is never forwarded again.
-// While there is no leader, the request is retried for leaderWait and then fails with
+// While there is no leader, the request is retried until leaderDeadline and then fails with
 // HA_NOT_AVAILABLE, which makes SDKs try another endpoint.
 const (
 	leaderWait          = 3 * time.Second
 	leaderRetryInterval = 20 * time.Millisecond
 )
+
+// leaderDeadline returns when a call stops waiting for a leader. The rejection must reach the client before the
+// client's own deadline, or the client cannot know that the call had no effect.
+func leaderDeadline(ctx context.Context) time.Time {
+	wait := leaderWait
+	if deadline, ok := ctx.Deadline(); ok {
+		wait = min(wait, time.Until(deadline)/10*9)
+	}
+	return time.Now().Add(wait)
+}
 
 // relayed reports whether another node forwarded the call.
 func (s *Server) relayed(ctx context.Context) bool { return s.relayedFor(ctx) != "" }
@@ -94,7 +104,7 @@ type response interface{ GetStatus() *pb.Status }
 // call that another node forwarded here is neither retried nor forwarded again; it fails with statusNotLeader.
 func route[A response](ctx context.Context, s *Server, c *client, m *Member, local func() (A, bool),
 	remote func(context.Context, pb.MessagingServiceClient) (A, error), fail func(*pb.Status) A) A {
-	giveUpAt := time.Now().Add(leaderWait)
+	giveUpAt := leaderDeadline(ctx)
 	for {
 		if a, done := routeOnce(ctx, s, c, m, local, remote, fail); done {
 			return a

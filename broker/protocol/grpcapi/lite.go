@@ -185,7 +185,7 @@ func (s *Server) notifyUnsubscribed(key clientKey, name string) {
 // have accepted it. It fails if a node rejects the change, or with HA_NOT_AVAILABLE after leaderWait.
 func (s *Server) broadcastLite(ctx context.Context, c *client, r *pb.SyncLiteSubscriptionRequest) *pb.Status {
 	accepted := map[string]bool{s.o.Own: true}
-	giveUpAt := time.Now().Add(leaderWait)
+	giveUpAt := leaderDeadline(ctx)
 	for {
 		if st := s.broadcastLiteOnce(ctx, c, r, accepted); st != nil {
 			return st

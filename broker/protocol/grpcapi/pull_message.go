@@ -25,7 +25,7 @@ func (s *Server) PullMessage(r *pb.PullMessageRequest, g grpc.ServerStreamingSer
 	if st != nil {
 		return pullStatus(g, st)
 	}
-	giveUpAt := time.Now().Add(leaderWait)
+	giveUpAt := leaderDeadline(ctx)
 	for {
 		if q.m.Service.Leads() {
 			return s.pull(g, c, q, group, r)

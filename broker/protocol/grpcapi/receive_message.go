@@ -41,7 +41,7 @@ func (s *Server) ReceiveMessage(r *pb.ReceiveMessageRequest,
 	if w.renew {
 		s.prepareRenewal(c, w, s.originOf(ctx, c))
 	}
-	giveUpAt := time.Now().Add(leaderWait)
+	giveUpAt := leaderDeadline(ctx)
 	for {
 		m, st := readFrom(s.o.Members(), w.req.Topic, r.GetMessageQueue().GetBroker().GetName())
 		if st != nil {
@@ -67,7 +67,7 @@ func (s *Server) ReceiveMessage(r *pb.ReceiveMessageRequest,
 		}
 		// A leader held this long poll for a while, so restart the timeout for finding one.
 		if time.Since(start) > roamInterval/2 {
-			giveUpAt = time.Now().Add(leaderWait)
+			giveUpAt = leaderDeadline(ctx)
 		}
 		if time.Now().After(giveUpAt) || !pause(ctx, leaderRetryInterval) {
 			return sendStatus(g,
