@@ -153,6 +153,7 @@ var limits = []struct {
 	{"Memory", []limit{
 		{"Live heap (`heap_bytes`), of the broker's [memory](configuration.md#memory). Beyond it, sends and new topics and groups are rejected", "broker/base/memory.heapPercent", inPercent},
 		{"Connections (`connection_bytes`), at 32 to 96 KiB each", "broker/base/memory.connectionsPercent", inPercent},
+		{"Use of `connection_bytes` above which the external listener rejects new connections", "broker/base/memory.externalPercent", inPercent},
 		{"Each of: requests in progress (`call_bytes`), long polls (`poll_bytes`), incomplete requests (`inbound_bytes`), unstored messages (`pending_bytes`), unread responses (`outbound_bytes`)", "broker/base/memory.accountPercent", inPercent},
 		{"Each of `inbound_bytes`, `pending_bytes` and `outbound_bytes`, however much memory there is", "broker/base/memory.MaxBuffers", inBytes},
 	}},

@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"net/http/pprof"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
@@ -145,52 +144,6 @@ func (s *Server) debug(e *echo.Echo) {
 	e.GET("/debug/pprof/profile", localOnly(pprof.Profile))
 	e.GET("/debug/pprof/trace", localOnly(pprof.Trace))
 	e.GET("/debug/pprof/symbol", localOnly(pprof.Symbol))
-}
-
-// healthz reports that the process is alive, and readyz that the broker can serve clients. Neither
-// depends on the trail, because the broker works without it.
-func healthz(c echo.Context) error { return c.String(http.StatusOK, "ok\n") }
-
-func (s *Server) readyz(c echo.Context) error {
-	n := s.o.Broker.InspectNode()
-	if n.Stopped != "" {
-		return c.String(http.StatusServiceUnavailable, "the broker stopped: "+n.Stopped+"\n")
-	}
-	// A load balancer asks with "external". It should keep a node that can serve any broker group.
-	external := c.QueryParams().Has("external")
-	if external && !s.o.External {
-		return c.String(http.StatusServiceUnavailable, "the external listener is not open\n")
-	}
-	if n.Site.IsStandby() { // it must stay reachable when the primary is lost
-		return c.String(http.StatusOK, "standby\n")
-	}
-	for _, g := range n.Groups { // a follower is ready too, because it forwards requests to the leader
-		if g.Elsewhere { // restarting this node would neither help that group nor harm it
-			continue
-		}
-		if g.Leader == 0 && !external {
-			return c.String(http.StatusServiceUnavailable, "broker group "+g.Name+" has no leader\n")
-		}
-		if c.QueryParams().Has("caughtUp") && !caughtUp(&g) {
-			return c.String(http.StatusServiceUnavailable,
-				"this node is behind the leader of broker group "+g.Name+"\n")
-		}
-	}
-	if len(n.Groups) > 0 && !slices.ContainsFunc(n.Groups, func(g inspect.BrokerGroup) bool { return g.Leader != 0 }) {
-		return c.String(http.StatusServiceUnavailable, "this node cannot reach any leader\n")
-	}
-	if s.o.Provisioning != nil && s.o.Provisioning() {
-		return c.String(http.StatusServiceUnavailable, "the topics and groups of definitionsFile are being created\n")
-	}
-	return c.String(http.StatusOK, "ready\n")
-}
-
-// caughtUp reports whether this node's replica is in sync with the leader, so that it is safe to
-// restart another node.
-func caughtUp(g *inspect.BrokerGroup) bool {
-	return g.Leads || slices.ContainsFunc(g.Members, func(m inspect.BrokerMember) bool {
-		return m.ID == g.Member && m.InStep()
-	})
 }
 
 // hostNames returns the set of accepted host names.

@@ -55,8 +55,10 @@ func (a *Account) Full() bool { return a.Used() > a.Limit() }
 func (a *Account) Overdrawn() bool { return a.Used() > 2*a.Limit() }
 
 // Admit reports whether more work may be accepted. If not, it increments the Reached counter.
-func (a *Account) Admit() bool {
-	if !a.Full() {
+func (a *Account) Admit() bool { return a.admitUpTo(a.Limit()) }
+
+func (a *Account) admitUpTo(limit int64) bool {
+	if a.Used() <= limit {
 		return true
 	}
 	a.reached.Add(1)

@@ -74,6 +74,7 @@ type NodeStatus struct {
 	DeletionWait    int64    `json:"deletionWaitMillis,omitempty"` // how much longer log.waitAfterGap suspends deletion by age, in ms
 	ClockError      int64    `json:"clockErrorMillis,omitempty"`   // how far the clock is off, in ms, if that keeps the node from leading
 	ShorterLogs     []string `json:"shorterLogs,omitempty"`        // broker groups whose replica on this node has deleted more than the others
+	KnownLeaders    int      `json:"knownLeaders,omitempty"`       // number of broker groups whose leader the node knows
 }
 
 // NodeKeys describes a node's cluster keys, without revealing them.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"net/netip"
 	"strings"
 	"sync"
 	"time"
@@ -146,6 +147,8 @@ type Options struct {
 	Sent   func(code int32, micros int64)
 	Log    *slog.Logger
 	Memory *memory.Limits // may be nil
+	// Nodes, if not nil, reports whether an address belongs to another node; see memory.Limits.AdmitConnection.
+	Nodes func(netip.Addr) bool
 }
 
 // Consuming holds the limits on consumers' requests.
@@ -204,7 +207,7 @@ func Start(o Options) (*Server, error) {
 	}
 	o.Memory = o.Memory.OrDefault()
 	s := &Server{o: o, warnings: limitlog.New(o.Log, ""), health: health.NewServer(), stop: make(chan struct{})}
-	serving := h2.Options{Codec: encoding.GetCodecV2("proto"), Direct: s.direct, Log: o.Log, Memory: o.Memory}
+	serving := h2.Options{Codec: encoding.GetCodecV2("proto"), Direct: s.direct, Log: o.Log, Memory: o.Memory, Nodes: o.Nodes}
 	if o.Meters != nil {
 		var err error
 		s.meters, err = newMeters(o.Meters)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"net"
+	"net/netip"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -61,6 +62,8 @@ type Options struct {
 	Direct func(*Conn) Direct
 	Log    *slog.Logger
 	Memory *memory.Limits // may be nil
+	// Nodes, if not nil, reports whether an address belongs to another node; see memory.Limits.AdmitConnection.
+	Nodes func(netip.Addr) bool
 }
 
 // A Server serves gRPC. It implements grpc.ServiceRegistrar; register all services before calling Serve.
@@ -161,7 +164,7 @@ func (s *Server) ServeConn(nc net.Conn) {
 		_ = nc.Close()
 		return
 	}
-	if !s.o.Memory.Connections.Admit() {
+	if from, _ := netip.ParseAddrPort(nc.RemoteAddr().String()); !s.o.Memory.AdmitConnection(from.Addr(), s.o.Nodes) {
 		s.all.Go(func() { _ = nc.Close() }) // closing a TLS connection can block
 		return
 	}

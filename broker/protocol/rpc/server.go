@@ -237,10 +237,7 @@ func (s *Server) Serve(nc net.Conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	addr, _ := netip.ParseAddrPort(nc.RemoteAddr().String())
-	// Other nodes may exceed the memory limit for connections by a quarter, so that clients cannot lock them out.
-	conns := &s.opts.Memory.Connections
-	reserved := s.opts.Nodes != nil && conns.Full() && conns.Used()-conns.Limit() < conns.Limit()/4 && s.opts.Nodes(addr.Addr().Unmap())
-	if s.closed || len(s.conns) >= MaxConns || !reserved && !conns.Admit() {
+	if s.closed || len(s.conns) >= MaxConns || !s.opts.Memory.AdmitConnection(addr.Addr(), s.opts.Nodes) {
 		s.stats.Refused.Add(1)
 		nc.Close()
 		return

@@ -31,7 +31,8 @@ func (n *node) startExternal(serveGRPC func(net.Conn)) error {
 		mode = cmp.Or(e.TLS, mode)
 		return external.Protocol{Serve: serve, Plaintext: mode != config.TLSEnforcing, TLS: mode != config.TLSDisabled}
 	}
-	o := external.Options{Remoting: protocol(gateway.Serve, n.conf.Remoting.TLS), GRPC: protocol(serveGRPC, n.conf.GRPC.TLS), Log: n.log}
+	o := external.Options{Remoting: protocol(gateway.Serve, n.conf.Remoting.TLS), GRPC: protocol(serveGRPC, n.conf.GRPC.TLS),
+		Log: n.log, Memory: n.memory}
 	o.Proxies, _ = e.Proxies() // validated by Config.Check
 	if o.Remoting.TLS || o.GRPC.TLS {
 		o.TLS = n.certs[inspect.UseClients].ServerConfig("h2")

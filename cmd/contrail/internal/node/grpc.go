@@ -36,7 +36,7 @@ func (n *node) startGRPC() (func(net.Conn), error) {
 		MaxDelay:   time.Duration(n.conf.Timers.MaxDelay),
 		Reflection: n.conf.GRPC.Reflection, Log: n.log, Meters: otel.GetMeterProvider(), Own: advertise,
 		Others: n.grpcOthers, Front: front, TLSOnly: n.conf.GRPC.TLS == config.TLSEnforcing, Guard: n.guard,
-		Audit: n.auditRecorder(), Memory: n.memory, Standby: n.site.PeerGRPC, Reach: &n.reach,
+		Audit: n.auditRecorder(), Memory: n.memory, Standby: n.site.PeerGRPC, Reach: &n.reach, Nodes: n.peers.has,
 		External: func(a external.Addr) string { return n.conf.External.SharedAddress(a.AddrPort, a.Broker) },
 		Dialed:   !n.conf.Replication.On() && n.conf.GRPC.Advertise == "",
 		Consuming: grpcapi.Consuming{InvisibleMin: time.Duration(n.conf.GRPC.InvisibleMin),

@@ -78,6 +78,9 @@ func (n *node) ownStatus() *inspect.NodeStatus {
 		MissingMessages: in.MissingMessages, DeletedEarly: in.DeletedEarly, DeletionWait: in.DeletionWait,
 		Certificates: n.certificates(), Backups: n.backups.get(), Retention: n.retention.Status(), Keys: n.keyStatus()}
 	for _, g := range in.Groups {
+		if g.Leader != 0 {
+			s.KnownLeaders++
+		}
 		if g.Repairing {
 			s.Repairing = append(s.Repairing, g.Name)
 		}

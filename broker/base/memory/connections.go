@@ -1,0 +1,22 @@
+package memory
+
+import "net/netip"
+
+// How full Limits.Connections may be for a new connection. External clients cannot lock out internal ones, and clients
+// cannot lock out the other nodes.
+const (
+	externalPercent = 75
+	nodesPercent    = 125
+)
+
+// AdmitConnection reports whether there is room for a connection from the given address. isNode, which may be nil,
+// recognizes the other nodes. It can be slow, so it is called only if the result depends on it.
+func (l *Limits) AdmitConnection(from netip.Addr, isNode func(netip.Addr) bool) bool {
+	a := &l.Connections
+	return isNode != nil && a.Full() && a.Used() < a.Limit()*nodesPercent/100 && isNode(from.Unmap()) || a.Admit()
+}
+
+// AdmitExternal reports whether there is room for a connection to an external port.
+func (l *Limits) AdmitExternal() bool {
+	return l.Connections.admitUpTo(l.Connections.Limit() * externalPercent / 100)
+}

@@ -1,0 +1,90 @@
+package server
+
+import (
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/labstack/echo/v4"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+)
+
+// healthz reports that the process is alive, and readyz that the broker can serve clients. Neither
+// depends on the trail, because the broker works without it.
+func healthz(c echo.Context) error { return c.String(http.StatusOK, "ok\n") }
+
+func (s *Server) readyz(c echo.Context) error {
+	n := s.o.Broker.InspectNode()
+	if n.Stopped != "" {
+		return c.String(http.StatusServiceUnavailable, "the broker stopped: "+n.Stopped+"\n")
+	}
+	// A load balancer asks with "external". It should keep the nodes that can serve the most broker groups.
+	external := c.QueryParams().Has("external")
+	if external && !s.o.External {
+		return c.String(http.StatusServiceUnavailable, "the external listener is not open\n")
+	}
+	if n.Site.IsStandby() { // it must stay reachable when the primary is lost
+		return c.String(http.StatusOK, "standby\n")
+	}
+	for _, g := range n.Groups { // a follower is ready too, because it forwards requests to the leader
+		if g.Elsewhere { // restarting this node would neither help that group nor harm it
+			continue
+		}
+		if g.Leader == 0 && !external {
+			return c.String(http.StatusServiceUnavailable, "broker group "+g.Name+" has no leader\n")
+		}
+		if c.QueryParams().Has("caughtUp") && !caughtUp(&g) {
+			return c.String(http.StatusServiceUnavailable,
+				"this node is behind the leader of broker group "+g.Name+"\n")
+		}
+	}
+	if len(n.Groups) > 0 && !slices.ContainsFunc(n.Groups, func(g inspect.BrokerGroup) bool { return g.Leader != 0 }) {
+		return c.String(http.StatusServiceUnavailable, "this node cannot reach any leader\n")
+	}
+	if external && s.o.Cluster != nil {
+		if name := betterConnected(n.Groups, s.o.Cluster.Cluster); name != "" {
+			return c.String(http.StatusServiceUnavailable, "this node reaches fewer leaders than "+name+"\n")
+		}
+	}
+	if s.o.Provisioning != nil && s.o.Provisioning() {
+		return c.String(http.StatusServiceUnavailable, "the topics and groups of definitionsFile are being created\n")
+	}
+	return c.String(http.StatusOK, "ready\n")
+}
+
+// caughtUp reports whether this node's replica is in sync with the leader, so that it is safe to
+// restart another node.
+func caughtUp(g *inspect.BrokerGroup) bool {
+	return g.Leads || slices.ContainsFunc(g.Members, func(m inspect.BrokerMember) bool {
+		return m.ID == g.Member && m.InStep()
+	})
+}
+
+// leaderNewsDelay is how much later than this node another one may notice that a leader has failed.
+const leaderNewsDelay = 3 * time.Second
+
+// betterConnected returns the name of a node that knows more leaders than this one, or "". The nodes that know the most
+// leaders find none, so a broker group that has no leader at all does not take every node out of service.
+func betterConnected(groups []inspect.BrokerGroup, cluster func() inspect.Cluster) string {
+	known, lostAt := 0, int64(0)
+	for _, g := range groups {
+		if g.Leader != 0 {
+			known++
+		}
+		lostAt = max(lostAt, g.NoLeaderSince)
+	}
+	if known == len(groups) {
+		return ""
+	}
+	health := cluster().Health
+	if health == nil {
+		return ""
+	}
+	for _, n := range health.Nodes {
+		if s := n.Status; s != nil && s.Stopped == "" && s.KnownLeaders > known && n.ReportedAt > lostAt+leaderNewsDelay.Milliseconds() {
+			return n.Name
+		}
+	}
+	return ""
+}
