@@ -3,6 +3,7 @@
 package networks
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/contrailmq/contrail/broker/base/testenv"
@@ -17,21 +18,44 @@ func startSmallCluster(t *testing.T) *harness.Cluster {
 	return c
 }
 
+// fill opens connections to addr until it has n, or one is rejected.
+func fill(t *testing.T, addr string, n int) (all []*rpc.Client) {
+	for range n {
+		k := &rpc.Client{Addr: addr, Timeout: testenv.Timeout}
+		t.Cleanup(k.Close)
+		if _, err := k.Do(wire.RouteInfo, []rpc.Field{{Name: "topic", Value: "TBW102"}}, nil); err != nil {
+			break
+		}
+		all = append(all, k)
+	}
+	return all
+}
+
 func TestExternalClientsLeaveRoomForInternalOnes(t *testing.T) {
 	c := startSmallCluster(t)
-	fill := func(addr string) (n int) {
-		for ; n < 5000; n++ {
-			k := &rpc.Client{Addr: addr, Timeout: testenv.Timeout}
-			t.Cleanup(k.Close)
-			if f, _ := k.Do(wire.RouteInfo, []rpc.Field{{Name: "topic", Value: "TBW102"}}, nil); f == nil {
-				break
-			}
-		}
-		return n
-	}
-	outside, inside := fill(c.Lan.Addr(1)+":9877"), fill(c.Nodes[0].NameServer)
+	outside, inside := len(fill(t, c.Lan.Addr(1)+":9877", 5000)), len(fill(t, c.Nodes[0].NameServer, 5000))
 	if inside < 100 || outside < inside {
 		t.Errorf("the node admitted %d external connections and then %d internal ones", outside, inside)
+	}
+}
+
+// A client's first heartbeat multiplies its memory, after its connection has been admitted.
+func TestExternalHeartbeatsLeaveRoomForInternalClients(t *testing.T) {
+	c := startSmallCluster(t)
+	registered := 0
+	for i, k := range fill(t, c.Lan.Addr(1)+":9877", 600) {
+		heartbeat := fmt.Appendf(nil, `{"clientID":"c%d","producerDataSet":[{"groupName":"p"}]}`, i)
+		if f, err := k.Do(wire.Heartbeat, nil, heartbeat); err == nil && f.Code == 0 {
+			registered++
+		}
+	}
+	if registered < 100 || registered == 600 {
+		t.Errorf("%d of 600 clients were registered, want to reach the limit", registered)
+	}
+	for _, n := range c.Nodes {
+		if got := len(fill(t, n.NameServer, 50)); got != 50 {
+			t.Errorf("node %d admitted %d of 50 internal connections", n.ID, got)
+		}
 	}
 }
 

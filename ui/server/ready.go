@@ -61,8 +61,9 @@ func caughtUp(g *inspect.BrokerGroup) bool {
 	})
 }
 
-// leaderNewsDelay is how much later than this node another one may notice that a leader has failed.
-const leaderNewsDelay = 3 * time.Second
+// leaderNewsDelay is how much later than this node another one may notice that a leader has failed. A node without
+// a replica trusts the leader's last report for 5 seconds.
+const leaderNewsDelay = 6 * time.Second
 
 // betterConnected returns the name of a node that knows more leaders than this one, or "". The nodes that know the most
 // leaders find none, so a broker group that has no leader at all does not take every node out of service.
@@ -82,7 +83,7 @@ func betterConnected(groups []inspect.BrokerGroup, cluster func() inspect.Cluste
 		return ""
 	}
 	for _, n := range health.Nodes {
-		if s := n.Status; s != nil && s.Stopped == "" && s.KnownLeaders > known && n.ReportedAt > lostAt+leaderNewsDelay.Milliseconds() {
+		if s := n.Status; s != nil && s.Stopped == "" && s.ExternalLeaders > known && n.ReportedAt > lostAt+leaderNewsDelay.Milliseconds() {
 			return n.Name
 		}
 	}

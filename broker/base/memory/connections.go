@@ -2,8 +2,8 @@ package memory
 
 import "net/netip"
 
-// How full Limits.Connections may be for a new connection. External clients cannot lock out internal ones, and clients
-// cannot lock out the other nodes.
+// How full Limits.Connections may be for a new connection. External clients leave room for internal ones, and all clients
+// leave room for the other nodes.
 const (
 	externalPercent = 75
 	nodesPercent    = 125

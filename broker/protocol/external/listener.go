@@ -14,7 +14,6 @@ import (
 	"net/netip"
 
 	"github.com/contrailmq/contrail/broker/base/limitlog"
-	"github.com/contrailmq/contrail/broker/base/memory"
 	"github.com/contrailmq/contrail/broker/base/sniff"
 )
 
@@ -34,7 +33,7 @@ type Options struct {
 	TLS            *tls.Config // nil if neither protocol accepts TLS
 	Remoting, GRPC Protocol
 	Log            *slog.Logger
-	Memory         *memory.Limits // may be nil
+	Admit          func() bool // if not nil, reports whether there is memory for another connection
 }
 
 // Addr is the local address of a connection to an external port. With the PROXY protocol, it is the address at which the
@@ -59,7 +58,6 @@ func Listen(o Options) (*Port, error) {
 	if err != nil {
 		return nil, err
 	}
-	o.Memory = o.Memory.OrDefault()
 	p := &Port{done: make(chan struct{}), listener: sniff.Listen(l, sniff.Options{
 		TLS: o.TLS, Preamble: o.readProxyHeader, Check: o.checkTLS, Finish: o.identify,
 		Warnings: limitlog.New(o.Log, "external listener: "),
@@ -135,7 +133,7 @@ func (o *Options) identify(stream net.Conn) (net.Conn, error) {
 		return nil, fmt.Errorf("the peer uses TLS, which is disabled for %s", name)
 	case !isTLS && !p.Plaintext:
 		return nil, fmt.Errorf("the peer did not start a TLS handshake, but TLS is enforced for %s", name)
-	case !o.Memory.AdmitExternal():
+	case o.Admit != nil && !o.Admit():
 		return nil, errors.New("the remaining memory for connections (connection_bytes) is reserved for internal clients; raise memoryBytes")
 	}
 	c.serve = p.Serve

@@ -182,7 +182,7 @@ func (s *Server) notifyUnsubscribed(key clientKey, name string) {
 }
 
 // broadcastLite sends a subscription change to the other nodes, and retries until the leaders of all broker groups
-// have accepted it. It fails if a node rejects the change, or with HA_NOT_AVAILABLE after leaderWait.
+// have accepted it. It fails if a node rejects the change, or with HA_NOT_AVAILABLE at leaderDeadline.
 func (s *Server) broadcastLite(ctx context.Context, c *client, r *pb.SyncLiteSubscriptionRequest) *pb.Status {
 	accepted := map[string]bool{s.o.Own: true}
 	giveUpAt := leaderDeadline(ctx)

@@ -156,15 +156,17 @@ func (s *Server) Serve(l net.Listener) error {
 	}
 }
 
-// ServeConn starts to serve nc, or closes it if a limit has been reached. It does not block.
+// ServeConn starts to serve nc, or closes it if a limit has been reached. It blocks only if Options.Nodes does.
 func (s *Server) ServeConn(nc net.Conn) {
+	from, _ := netip.ParseAddrPort(nc.RemoteAddr().String())
+	admitted := s.o.Memory.AdmitConnection(from.Addr(), s.o.Nodes)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.ended {
 		_ = nc.Close()
 		return
 	}
-	if from, _ := netip.ParseAddrPort(nc.RemoteAddr().String()); !s.o.Memory.AdmitConnection(from.Addr(), s.o.Nodes) {
+	if !admitted {
 		s.all.Go(func() { _ = nc.Close() }) // closing a TLS connection can block
 		return
 	}

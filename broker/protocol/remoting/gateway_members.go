@@ -2,6 +2,7 @@ package remoting
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/protocol/wire"
@@ -46,7 +47,7 @@ func (k *gatewayConn) heartbeat(f *wire.Frame) {
 	}
 	conns := k.admitToAll(f)
 	call := k.rpc.Call(f)
-	if conns == nil || !conns[0].admitCall(&call) {
+	if conns == nil || !k.admitMirrors(conns) || !conns[0].admitCall(&call) {
 		return
 	}
 	results := make(chan *service.Error, len(conns))
@@ -73,6 +74,21 @@ func (k *gatewayConn) heartbeat(f *wire.Frame) {
 			notify()
 		}
 	}()
+}
+
+// admitMirrors closes the connection of a new client if there is no memory for its mirrors, which take more than the
+// connection itself.
+func (k *gatewayConn) admitMirrors(conns []*conn) bool {
+	c := conns[0]
+	if c.s.relay == nil || slices.ContainsFunc(conns, func(c *conn) bool { return len(c.mirrors) > 0 }) ||
+		len(c.s.opts.Others()) == 0 || c.s.svc.Memory().AdmitExternal() {
+		return true
+	}
+	c.s.warnings.Warn("mirror memory", lostLogInterval, "connection closed: no memory to register another external client",
+		"client", c.client.AddrText(), "limit", c.s.svc.Memory().Connections.Name)
+	k.g.Stats().Refused.Add(1)
+	k.rpc.End()
+	return false
 }
 
 // unanimousError waits up to leaderHeartbeatWait for n results. If all of them are errors, it returns one.

@@ -332,7 +332,7 @@ func (s *membership) stepRaft(m *pb.Message) error {
 }
 
 // roomFor reports whether a follower can accept m's entries. It cannot if the disk is full, because
-// the log fails permanently when it is unable to start a segment. Nor can it while the seal queue
+// the loop would have to wait for space to start a segment. Nor can it while the seal queue
 // is nearly full, because applying more entries would block the loop.
 func (s *membership) roomFor(m *pb.Message) bool {
 	if len(m.Entries) == 0 {

@@ -197,7 +197,7 @@ func (l *Log) newSegmentLocked(h segmentHeader) (*segment, error) {
 	l.prepare.file = nil
 	l.prepare.ready.Store(false)
 	l.prepare.requested.Store(notRequested)
-	if err := l.fs.Rename(l.preparedName(), s.name); err != nil {
+	if err := l.withSpace(func() error { return l.fs.Rename(l.preparedName(), s.name) }); err != nil {
 		return nil, err
 	}
 	if err := l.fs.SyncDir(l.dir); err != nil {

@@ -32,7 +32,7 @@ func (n *node) startExternal(serveGRPC func(net.Conn)) error {
 		return external.Protocol{Serve: serve, Plaintext: mode != config.TLSEnforcing, TLS: mode != config.TLSDisabled}
 	}
 	o := external.Options{Remoting: protocol(gateway.Serve, n.conf.Remoting.TLS), GRPC: protocol(serveGRPC, n.conf.GRPC.TLS),
-		Log: n.log, Memory: n.memory}
+		Log: n.log, Admit: n.admitExternal}
 	o.Proxies, _ = e.Proxies() // validated by Config.Check
 	if o.Remoting.TLS || o.GRPC.TLS {
 		o.TLS = n.certs[inspect.UseClients].ServerConfig("h2")
@@ -57,6 +57,15 @@ func (n *node) startExternal(serveGRPC func(net.Conn)) error {
 			"mode", n.conf.Access.Mode)
 	}
 	return open("external.listen", e.Listen, "")
+}
+
+// admitExternal implements external.Options.Admit.
+func (n *node) admitExternal() bool {
+	ok := n.memory.AdmitExternal()
+	if !ok {
+		n.externalStats().Refused.Add(1)
+	}
+	return ok
 }
 
 // remotingServers returns the remoting ports that are open.

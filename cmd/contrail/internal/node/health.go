@@ -77,9 +77,11 @@ func (n *node) ownStatus() *inspect.NodeStatus {
 		LogBytes: in.LogBytes, LogSince: in.LogSince, Stopped: in.Stopped, StoreFailure: in.StoreFailure,
 		MissingMessages: in.MissingMessages, DeletedEarly: in.DeletedEarly, DeletionWait: in.DeletionWait,
 		Certificates: n.certificates(), Backups: n.backups.get(), Retention: n.retention.Status(), Keys: n.keyStatus()}
+	// A replica that waits for disk space does not notice when its leader fails.
+	full := in.DiskTotal > 0 && in.DiskFree < int64(n.conf.Log.SegmentBytes)
 	for _, g := range in.Groups {
-		if g.Leader != 0 {
-			s.KnownLeaders++
+		if g.Leader != 0 && !full && n.gateway.Load() != nil {
+			s.ExternalLeaders++
 		}
 		if g.Repairing {
 			s.Repairing = append(s.Repairing, g.Name)
