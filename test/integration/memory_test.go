@@ -88,12 +88,14 @@ func TestClientsCannotExhaustMemory(t *testing.T) {
 	}
 	var all []func(context.Context)
 	for _, s := range steps {
-		next = awaitSend(t, p.Broker, "large", largeBody)
-		before := metricOf(t, p.Console, "contrail_limit_reached_total", `limit="`+s.limit+`"`)
-		runPatterns(t, cage, s.name, s.run)
-		if s.limit != "" && metricOf(t, p.Console, "contrail_limit_reached_total", `limit="`+s.limit+`"`) == before {
-			t.Errorf("%s: the limit %s was not reached", s.name, s.limit)
-		}
+		// A limit is reached only if the clients outpace the node, with which they share the cores.
+		testenv.Await(t, s.name, func() error {
+			next = awaitSend(t, p.Broker, "large", largeBody)
+			before := metricOf(t, p.Console, "contrail_limit_reached_total", `limit="`+s.limit+`"`)
+			runPatterns(t, cage, s.name, s.run)
+			return harness.Unless(s.limit == "" || metricOf(t, p.Console, "contrail_limit_reached_total", `limit="`+s.limit+`"`) > before,
+				"the limit %s was not reached", s.limit)
+		})
 		all = append(all, s.run)
 	}
 	next = awaitSend(t, p.Broker, "large", largeBody)
