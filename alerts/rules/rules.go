@@ -81,6 +81,14 @@ const minute = time.Minute
 
 var table = complete(slices.Concat(groups, incidents, deadLetters, deferred, sends, nodes, trail))
 
+var byID = func() map[string]Rule {
+	m := map[string]Rule{}
+	for i := range table {
+		m[table[i].ID] = table[i]
+	}
+	return m
+}()
+
 // complete fills in the fields that are derived from others.
 func complete(all []Rule) []Rule {
 	for i := range all {
@@ -109,11 +117,8 @@ func All() []Rule { return slices.Clone(table) }
 
 // Find returns the rule with the given ID.
 func Find(id string) (Rule, bool) {
-	i := slices.IndexFunc(table, func(r Rule) bool { return r.ID == id })
-	if i < 0 {
-		return Rule{}, false
-	}
-	return table[i], true
+	r, ok := byID[id]
+	return r, ok
 }
 
 // formatSeconds formats a duration in the largest of s, m and h that divides it evenly.

@@ -7,11 +7,16 @@ import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 )
 
-// Merged sorts all by name and uses add to combine elements that have the same name.
+// Merged returns the elements sorted by name, and uses add to combine those that have the same name, in their original order.
 func Merged[T any](all []T, name func(*T) string, add func(to, from *T)) []T {
-	slices.SortStableFunc(all, func(a, b T) int { return cmp.Compare(name(&a), name(&b)) })
+	// Sorting the elements themselves would copy two of them to the heap for each comparison.
+	order := make([]int, len(all))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortFunc(order, func(i, j int) int { return cmp.Or(cmp.Compare(name(&all[i]), name(&all[j])), i-j) })
 	var out []T
-	for i := range all {
+	for _, i := range order {
 		if n := len(out); n > 0 && name(&out[n-1]) == name(&all[i]) {
 			add(&out[n-1], &all[i])
 		} else {
