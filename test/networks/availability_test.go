@@ -41,9 +41,17 @@ func TestExternalClientsLeaveRoomForInternalOnes(t *testing.T) {
 
 // A client's first heartbeat multiplies its memory, after its connection has been admitted.
 func TestExternalHeartbeatsLeaveRoomForInternalClients(t *testing.T) {
+	t.Run("first request", func(t *testing.T) { testExternalHeartbeats(t, false) })
+	t.Run("after unregistering", func(t *testing.T) { testExternalHeartbeats(t, true) })
+}
+
+func testExternalHeartbeats(t *testing.T, unregisterFirst bool) {
 	c := startSmallCluster(t)
 	registered := 0
 	for i, k := range fill(t, c.Lan.Addr(1)+":9877", 600) {
+		if unregisterFirst { // this request is mirrored too, and is rejected at the limit like the heartbeat
+			_, _ = k.Do(wire.Unregister, []rpc.Field{{Name: "clientID", Value: fmt.Sprint("c", i)}, {Name: "producerGroup", Value: "q"}}, nil)
+		}
 		heartbeat := fmt.Appendf(nil, `{"clientID":"c%d","producerDataSet":[{"groupName":"p"}]}`, i)
 		if f, err := k.Do(wire.Heartbeat, nil, heartbeat); err == nil && f.Code == 0 {
 			registered++

@@ -118,7 +118,7 @@ func hasConsumers(f *wire.Frame) bool {
 // unregister removes the client from a group wherever heartbeat has registered it.
 func (k *gatewayConn) unregister(f *wire.Frame) {
 	conns := k.admitToAll(f)
-	if conns == nil {
+	if conns == nil || !k.admitMirrors(conns) {
 		return
 	}
 	for _, c := range conns {

@@ -122,3 +122,6 @@ func (s *membership) awaitSpace(err error) bool {
 		return true
 	}
 }
+
+// WaitsForSpace reports whether the loop is blocked by a full disk or a quota. The Status does not change meanwhile.
+func (s *Shard) WaitsForSpace() bool { return s.full.Load() }

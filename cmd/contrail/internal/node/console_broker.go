@@ -42,7 +42,7 @@ func (c consoleBroker) InspectNode() inspect.Node {
 			if led, ok := c.remoteGroup(b); ok {
 				one.Groups[0] = inspect.BrokerGroup{Name: b.name, Member: one.Groups[0].Member, Term: led.Term,
 					Leader: led.Leader, CommitIndex: led.CommitIndex, Members: slices.Clone(led.Members),
-					Elsewhere: true}
+					NoLeaderSince: led.NoLeaderSince, Elsewhere: true}
 			}
 		}
 		if i == 0 {

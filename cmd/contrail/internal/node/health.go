@@ -2,6 +2,7 @@ package node
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/contrailmq/contrail/alerts/engine"
@@ -77,10 +78,9 @@ func (n *node) ownStatus() *inspect.NodeStatus {
 		LogBytes: in.LogBytes, LogSince: in.LogSince, Stopped: in.Stopped, StoreFailure: in.StoreFailure,
 		MissingMessages: in.MissingMessages, DeletedEarly: in.DeletedEarly, DeletionWait: in.DeletionWait,
 		Certificates: n.certificates(), Backups: n.backups.get(), Retention: n.retention.Status(), Keys: n.keyStatus()}
-	// A replica that waits for disk space does not notice when its leader fails.
-	full := in.DiskTotal > 0 && in.DiskFree < int64(n.conf.Log.SegmentBytes)
+	usable := n.takesExternalClients()
 	for _, g := range in.Groups {
-		if g.Leader != 0 && !full && n.gateway.Load() != nil {
+		if g.Leader != 0 && usable {
 			s.ExternalLeaders++
 		}
 		if g.Repairing {
@@ -109,4 +109,11 @@ func (n *node) ownStatus() *inspect.NodeStatus {
 		}
 	}
 	return s
+}
+
+// takesExternalClients reports whether other nodes can leave their external clients to this one. A replica that waits for
+// disk space does not notice when its leader fails.
+func (n *node) takesExternalClients() bool {
+	return n.gateway.Load() != nil && !n.provisioning.Load() &&
+		!slices.ContainsFunc(n.brokers.all(), func(b *broker) bool { return b.svc.Shard().WaitsForSpace() })
 }

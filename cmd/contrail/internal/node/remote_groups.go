@@ -74,7 +74,7 @@ func (n *node) remoteGroup(b *broker) (inspect.LedGroup, bool) {
 		return inspect.LedGroup{}, false
 	}
 	if time.Since(r.at) > leaderReportTTL {
-		r.Leader = 0
+		r.Leader, r.NoLeaderSince = 0, r.at.UnixMilli()
 	}
 	return r.LedGroup, ok && !r.HasReplicaOn(n.conf.Replication.ID)
 }
