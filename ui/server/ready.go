@@ -43,7 +43,8 @@ func (s *Server) readyz(c echo.Context) error {
 		return c.String(http.StatusServiceUnavailable, "this node cannot reach any leader\n")
 	}
 	if external && s.o.Cluster != nil {
-		if name := betterConnected(n.Groups, s.o.Cluster.Cluster); name != "" {
+		blocked := s.o.WaitsForSpace != nil && s.o.WaitsForSpace()
+		if name := betterConnected(n.Groups, blocked, s.o.Cluster.Cluster); name != "" {
 			return c.String(http.StatusServiceUnavailable, "this node reaches fewer leaders than "+name+"\n")
 		}
 	}
@@ -66,11 +67,12 @@ func caughtUp(g *inspect.BrokerGroup) bool {
 const leaderNewsDelay = 6 * time.Second
 
 // betterConnected returns the name of a node that knows more leaders than this one, or "". The nodes that know the most
-// leaders find none, so a broker group that has no leader at all does not take every node out of service.
-func betterConnected(groups []inspect.BrokerGroup, cluster func() inspect.Cluster) string {
+// leaders find none, so a broker group that has no leader at all does not take every node out of service. A node that is
+// blocked by a full disk knows no leaders, because it does not notice when they change.
+func betterConnected(groups []inspect.BrokerGroup, blocked bool, cluster func() inspect.Cluster) string {
 	known, lostAt := 0, int64(0)
 	for _, g := range groups {
-		if g.Leader != 0 {
+		if g.Leader != 0 && !blocked {
 			known++
 		}
 		lostAt = max(lostAt, g.NoLeaderSince)

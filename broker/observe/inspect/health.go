@@ -74,7 +74,7 @@ type NodeStatus struct {
 	DeletionWait    int64    `json:"deletionWaitMillis,omitempty"` // how much longer log.waitAfterGap suspends deletion by age, in ms
 	ClockError      int64    `json:"clockErrorMillis,omitempty"`   // how far the clock is off, in ms, if that keeps the node from leading
 	ShorterLogs     []string `json:"shorterLogs,omitempty"`        // broker groups whose replica on this node has deleted more than the others
-	// Number of broker groups whose leader the node knows; absent if it has no external listener, is not ready, or waits for disk space.
+	// Number of broker groups whose leader the node knows; absent if it has no external listener, is applying definitionsFile, or waits for disk space.
 	ExternalLeaders int `json:"externalLeaders,omitempty"`
 }
 

@@ -85,6 +85,8 @@ type Options struct {
 	External bool
 	// Provisioning reports whether the node has yet to create the topics and groups of its definitions file. It may be nil.
 	Provisioning func() bool
+	// WaitsForSpace reports whether a full disk blocks a replica. It may be nil.
+	WaitsForSpace func() bool
 	// Heap is the live heap of the node. A heavy query that fills it is stopped. It is optional.
 	Heap *memory.Account
 	// StoredBetween returns the offsets that each queue of a topic got in a period, according to this node's logs. If it

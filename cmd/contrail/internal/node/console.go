@@ -71,6 +71,7 @@ func (n *node) startConsole() error {
 		Manual:          docs.Files,
 		External:        n.gateway.Load() != nil,
 		Provisioning:    n.provisioning.Load,
+		WaitsForSpace:   n.waitsForSpace,
 		Heap:            &n.memory.Heap,
 	})
 	if err != nil {

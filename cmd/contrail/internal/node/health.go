@@ -114,6 +114,9 @@ func (n *node) ownStatus() *inspect.NodeStatus {
 // takesExternalClients reports whether other nodes can leave their external clients to this one. A replica that waits for
 // disk space does not notice when its leader fails.
 func (n *node) takesExternalClients() bool {
-	return n.gateway.Load() != nil && !n.provisioning.Load() &&
-		!slices.ContainsFunc(n.brokers.all(), func(b *broker) bool { return b.svc.Shard().WaitsForSpace() })
+	return n.gateway.Load() != nil && !n.provisioning.Load() && !n.waitsForSpace()
+}
+
+func (n *node) waitsForSpace() bool {
+	return slices.ContainsFunc(n.brokers.all(), func(b *broker) bool { return b.svc.Shard().WaitsForSpace() })
 }
