@@ -20,14 +20,16 @@ func (s suite) watch() {
 		ordered := group == "g-ordered"
 		c, err := rmq.NewPushConsumer(consumer.WithNameServer(s.servers()), consumer.WithGroupName(s.prefix+group),
 			consumer.WithInstance(s.prefix+group), consumer.WithConsumerOrder(ordered), consumer.WithMaxReconsumeTimes(1<<20),
-			consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset), consumer.WithPullThresholdForQueue(20),
-			consumer.WithSuspendCurrentQueueTimeMillis(time.Second))
+			consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset), consumer.WithPullThresholdForQueue(20))
 		must(err, "new consumer")
 		must(c.Subscribe(s.prefix+"normal", consumer.MessageSelector{Type: consumer.TAG, Expression: "*"},
-			func(_ context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
+			func(ctx context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 				m := msgs[0]
 				fmt.Printf("%s got %s attempt %d\n", group, m.Body, m.ReconsumeTimes+1)
 				if ordered && string(m.Body) == "poison" {
+					// The client ignores WithSuspendCurrentQueueTimeMillis here, and would use up its retries within seconds.
+					orderly, _ := primitive.GetOrderlyCtx(ctx)
+					orderly.SuspendCurrentQueueTimeMillis = 1000
 					return consumer.SuspendCurrentQueueAMoment, nil
 				}
 				return consumer.ConsumeSuccess, nil
