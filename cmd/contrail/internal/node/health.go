@@ -111,8 +111,8 @@ func (n *node) ownStatus() *inspect.NodeStatus {
 	return s
 }
 
-// takesExternalClients reports whether other nodes can leave their external clients to this one. A replica that waits for
-// disk space does not notice when its leader fails.
+// takesExternalClients reports whether this node can take over the external clients of other nodes. It cannot while one
+// of its replicas waits for disk space, because that replica does not notice when its leader fails.
 func (n *node) takesExternalClients() bool {
 	return n.gateway.Load() != nil && !n.provisioning.Load() && !n.waitsForSpace()
 }

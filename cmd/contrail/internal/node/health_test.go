@@ -7,7 +7,8 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
-// Otherwise the other nodes would leave the load balancer for a node that fails its own check.
+// A node is not ready while it applies definitionsFile. If it reported leaders, other nodes could fail their readiness
+// check in its favor, and the load balancer would have no node left.
 func TestProvisioningNodeOffersNoLeaders(t *testing.T) {
 	n, _ := startNode(t, func(c *config.Config) {
 		c.Roles = append(c.Roles, config.RoleNamesrv)
