@@ -23,13 +23,14 @@ func serveCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := flags.load()
 			if err != nil {
-				return err
+				return exitIfJSON(flags.salvageLogging(), err)
 			}
 			if err := loadDefinitions(&c); err != nil {
-				return err
+				return exitIfJSON(c.Logging, err)
 			}
 			c.ApplyNodeEntry()
-			return node.Serve(cmd.Context(), c)
+			redirectLibraryLogs(c.Logging)
+			return exitIfJSON(c.Logging, node.Serve(cmd.Context(), c))
 		},
 	}
 	flags.defineAll(c)

@@ -62,6 +62,10 @@ type Config struct {
 		Listen string `yaml:"listen"` // where applications send traces and logs, over HTTP or gRPC; empty: off
 	} `yaml:"otlp"`
 
+	Logging Logging `yaml:"logging"`
+
+	Shutdown Shutdown `yaml:"shutdown"`
+
 	Debug struct {
 		Listen string `yaml:"listen"` // pprof, loopback only; empty: off
 	} `yaml:"debug"`
@@ -144,6 +148,8 @@ func Default() Config {
 	c.Transactions = defaultTransactions()
 	c.Alerts = defaultAlerts()
 	c.Audit = defaultAudit()
+	c.Logging = Logging{Level: "info", Format: "text"}
+	c.Shutdown.DrainFor = defaultDrain
 	c.Trail.Engine, c.Trail.KeepFor = TrailEmbedded, Duration(7*24*time.Hour)
 	c.Trail.Replicas = 2
 	c.Trail.OTLP.Protocol, c.Trail.OTLP.Sample, c.Telemetry.Protocol = telemetry.ProtocolHTTP, sampleDefault,
@@ -211,7 +217,7 @@ func (c *Config) Check() error {
 		return err
 	}
 	if err := errors.Join(c.Timers.check(), c.Transactions.check(), c.Priorities.check(), c.Replication.check(), c.checkSite(),
-		c.GRPC.check(), c.checkExternal(), c.Audit.check(),
+		c.GRPC.check(), c.checkExternal(), c.Audit.check(), c.Logging.check(), c.Shutdown.check(),
 		c.checkTLS(), c.checkAccess(), c.checkOIDC(), c.Alerts.check(),
 		checkTraceURL(c.Console.TraceURL)); err != nil {
 		return err
