@@ -198,7 +198,7 @@ func (s *Shard) applyCommand(k entry.Kind, body []byte, pos, end int64) error {
 	case entry.KindPopLease, entry.KindPopAck, entry.KindPopChange, entry.KindPopRevive, entry.KindSentBack:
 		return s.guarded.applyDelivery(k, body)
 	case entry.KindTopicPut:
-		s.noteRetention(body)
+		s.deleter.noteRetention(body)
 		e, err := s.catalog.PutTopic(body, pos)
 		if err == nil {
 			s.index.Topic(e.Name, e.CreatedPos)
@@ -208,7 +208,7 @@ func (s *Shard) applyCommand(k entry.Kind, body []byte, pos, end int64) error {
 	case entry.KindDelete:
 		return s.applyDeletion(body)
 	case entry.KindExpire:
-		return s.applyExpiry(body)
+		return s.deleter.applyExpiry(body)
 	case entry.KindTopicDelete:
 		s.deleteTopic(string(body))
 		return nil
@@ -233,6 +233,16 @@ func (s *Shard) applyCommand(k entry.Kind, body []byte, pos, end int64) error {
 		return nil
 	}
 	return fmt.Errorf("entry contains command kind %d, which this version does not support", k)
+}
+
+func (s *Shard) applyDeletion(body []byte) error {
+	d, err := entry.DecodeDeletion(body)
+	if err != nil {
+		return err
+	}
+	s.deleter.apply(&d, time.UnixMicro(s.appliedMicros), s.visible.Load() > s.replayTo)
+	s.newMetadata = s.newMetadata || d.Floor != nil // a restart must not fall back to deleting on its own
+	return nil
 }
 
 func (s *Shard) deleteTopic(name string) {

@@ -1,13 +1,10 @@
 package shard
 
 import (
-	"cmp"
-	"encoding/json"
 	"slices"
 	"sync/atomic"
 	"time"
 
-	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/timer"
 	"github.com/contrailmq/contrail/broker/storage/journal"
@@ -28,8 +25,19 @@ const (
 	MinGap = 30 * time.Minute
 )
 
-// clockWatch detects steps of the system clock. Only the loop uses it, except for the atomic fields.
+// clockWatch detects steps of the system clock, and compares it with the other replicas' clocks.
+// Only the loop uses it, except for the atomic fields.
 type clockWatch struct {
+	*env
+
+	role      role
+	tally     *tally
+	logMicros func() int64 // timestamp of the latest entry applied
+
+	// origin is the time at which this replica started, by the clock that a majority last agreed on. It is 0 before that.
+	origin atomic.Int64
+	ahead  atomic.Int64 // while origin is 0, the estimated error of this clock, in microseconds
+
 	last     time.Time // time of the previous tick
 	jump     time.Duration
 	jumpedAt time.Time
@@ -39,9 +47,6 @@ type clockWatch struct {
 	gap        time.Duration // length of the log's latest gap of at least MinGap
 	gapEnd     time.Time
 	gapChecked bool
-	// A retention that is shortened during the wait is a deliberate deletion, so it takes effect at once.
-	shortened  []string     // topics
-	limits     Retention    // the first that applied after the start
 	waitsUntil atomic.Int64 // uptime until which nothing is deleted by age
 }
 
@@ -50,14 +55,13 @@ type clockWatch struct {
 // Differences below minJump are ignored, so it is 0 if the clock can be trusted.
 func (s *Shard) ClockJump() time.Duration { return time.Duration(s.clock.off.Load()) }
 
-// watchClock compares the time that has passed since the previous tick on the wall clock and on the monotonic clock.
-func (s *Shard) watchClock(now time.Time) {
-	c := &s.clock
-	if now.Sub(c.jumpedAt) > jumpReportedFor {
-		c.jump = 0
+// watch compares the time that has passed since the previous tick on the wall clock and on the monotonic clock.
+func (s *clockWatch) watch(now time.Time) {
+	if now.Sub(s.jumpedAt) > jumpReportedFor {
+		s.jump = 0
 	}
-	if step := now.Round(0).Sub(c.last.Round(0)) - now.Sub(c.last); !c.last.IsZero() && step.Abs() >= minJump {
-		c.jump, c.jumpedAt = max(c.jump, step.Abs()), now
+	if step := now.Round(0).Sub(s.last.Round(0)) - now.Sub(s.last); !s.last.IsZero() && step.Abs() >= minJump {
+		s.jump, s.jumpedAt = max(s.jump, step.Abs()), now
 		code := journal.ClockJumpedForward
 		if step < 0 {
 			code = journal.ClockJumpedBack
@@ -65,43 +69,42 @@ func (s *Shard) watchClock(now time.Time) {
 		s.opts.Log.Warn("the system clock jumped", "by", step.Round(time.Second))
 		s.event(code, "duration", step.Abs().Round(time.Second))
 	}
-	c.last = now
-	off := max(c.jump, s.clockError(now))
-	if behind := time.UnixMicro(s.appliedMicros).Sub(now); behind >= minJump {
+	s.last = now
+	off := max(s.jump, s.clockError(now))
+	if behind := time.UnixMicro(s.logMicros()).Sub(now); behind >= minJump {
 		off = max(off, behind)
 	}
-	c.off.Store(int64(off))
+	s.off.Store(int64(off))
 	s.checkGap(now)
 }
 
 // uptime returns the time since the shard was opened, which a change of the system clock does not affect.
-func (s *Shard) uptime(now time.Time) time.Duration {
+func (s *clockWatch) uptime(now time.Time) time.Duration {
 	if s.opts.Uptime != nil {
 		return s.opts.Uptime()
 	}
-	return now.Sub(s.clock.started)
+	return now.Sub(s.started)
 }
 
 // noteGap is called with consecutive timestamps, in Unix microseconds.
-func (c *clockWatch) noteGap(before, after int64) {
+func (s *clockWatch) noteGap(before, after int64) {
 	if before > 0 && after-before >= MinGap.Microseconds() {
-		c.gap, c.gapEnd = time.Duration(after-before)*time.Microsecond, time.UnixMicro(after)
+		s.gap, s.gapEnd = time.Duration(after-before)*time.Microsecond, time.UnixMicro(after)
 	}
 }
 
 // checkGap runs once after a start. A single replica cannot distinguish a long break from a clock that is ahead, so it leaves
 // time to correct the clock. The gap is still in the replayed log after another restart, which then continues the wait.
-func (s *Shard) checkGap(now time.Time) {
-	c := &s.clock
-	if c.gapChecked || s.leaderTerm == 0 && s.alone() && !s.opts.Mirror { // the replay is not complete
+func (s *clockWatch) checkGap(now time.Time) {
+	if s.gapChecked || !s.role.serves() && s.role.alone() && !s.opts.Mirror { // the replay is not complete
 		return
 	}
-	c.gapChecked = true
-	c.noteGap(s.appliedMicros, now.UnixMicro())
-	since := now.Sub(c.gapEnd)
-	if left := s.opts.GapWait - since; c.gap > 0 && since >= 0 && left > 0 && (!othersVote(s.conf, s.id) || s.opts.Mirror) {
-		c.waitsUntil.Store(int64(s.uptime(now) + left))
-		gap, left := c.gap.Round(time.Minute), left.Round(time.Second)
+	s.gapChecked = true
+	s.noteGap(s.logMicros(), now.UnixMicro())
+	since := now.Sub(s.gapEnd)
+	if left := s.opts.GapWait - since; s.gap > 0 && since >= 0 && left > 0 && (!othersVote(s.tally.members(), s.tally.self) || s.opts.Mirror) {
+		s.waitsUntil.Store(int64(s.uptime(now) + left))
+		gap, left := s.gap.Round(time.Minute), left.Round(time.Second)
 		s.opts.Log.Warn("the clock is far ahead of the log; deleting nothing by age for now, in case it is wrong",
 			"gap", gap, "wait", left, "setting", "log.waitAfterGap")
 		s.event(journal.DeletionWaits, "gap", gap, "duration", left)
@@ -109,8 +112,10 @@ func (s *Shard) checkGap(now time.Time) {
 }
 
 // DeletionWait returns how much longer nothing is deleted by age because of a gap at startup.
-func (s *Shard) DeletionWait() time.Duration {
-	if until := time.Duration(s.clock.waitsUntil.Load()); until > 0 {
+func (s *Shard) DeletionWait() time.Duration { return s.clock.deletionWait() }
+
+func (s *clockWatch) deletionWait() time.Duration {
+	if until := time.Duration(s.waitsUntil.Load()); until > 0 {
 		return max(until-s.uptime(s.opts.Now()), 0)
 	}
 	return 0
@@ -118,7 +123,7 @@ func (s *Shard) DeletionWait() time.Duration {
 
 // DoubtsClock reports whether nothing should be deleted or discarded by this replica's clock alone.
 func (s *Shard) DoubtsClock() bool {
-	return s.ClockJump() > 0 || s.DeletionWait() > 0 || s.wrongClock()
+	return s.ClockJump() > 0 || s.DeletionWait() > 0 || s.clock.wrong()
 }
 
 // holdsLiteTopics reports whether the next entry needs an entry.KindHoldLite command. Lite topics expire by the entries'
@@ -127,34 +132,25 @@ func (s *Shard) holdsLiteTopics() bool {
 	return s.lites.table.Total() > 0 && s.floor.Load() != nil && !othersVote(s.conf, s.id) && s.DoubtsClock()
 }
 
-// noteRetention is called before an entry.KindTopicPut command is applied.
-func (s *Shard) noteRetention(body []byte) {
-	var next catalog.Topic
-	if s.DeletionWait() == 0 || json.Unmarshal(body, &next) != nil || slices.Contains(s.clock.shortened, next.Name) {
-		return
-	}
-	if old, _ := s.catalog.Topic(next.Name); next.KeepFor() > 0 && next.KeepFor() < cmp.Or(old.KeepFor(), s.opts.retention().Age) {
-		s.clock.shortened = append(s.clock.shortened, next.Name)
-	}
-}
-
-// trustsClock reports whether this replica's clock may count toward a deletion.
-func (s *Shard) trustsClock() bool {
-	return s.clock.gapChecked && s.clock.jump == 0 && s.DeletionWait() == 0
+// trusted reports whether this replica's clock may count toward a deletion.
+func (s *clockWatch) trusted() bool {
+	return s.gapChecked && s.jump == 0 && s.deletionWait() == 0
 }
 
 // LogTime returns the timestamp that an entry would get at a time of this replica's clock, in Unix microseconds. It is later
 // after the clock was set back, or if an earlier leader's clock was ahead. It is the majority's time if this clock is wrong.
 // The trail orders deliveries among entries by it.
-func (s *Shard) LogTime(micros int64) int64 {
-	if agreed := s.reporting.origin.Load(); agreed != 0 {
+func (s *Shard) LogTime(micros int64) int64 { return s.clock.logTime(micros) }
+
+func (s *clockWatch) logTime(micros int64) int64 {
+	if agreed := s.origin.Load(); agreed != 0 {
 		if own := s.ownOrigin(s.opts.Now()); skew(own, agreed) > MaxClockSkew {
 			micros -= (own - agreed) * 1000
 		}
 	} else {
-		micros -= s.reporting.ahead.Load()
+		micros -= s.ahead.Load()
 	}
-	return max(micros, s.latestMicros.Load())
+	return max(micros, s.logMicros())
 }
 
 // deadlineBase returns the time, in Unix microseconds, from which new deadlines are measured. That is

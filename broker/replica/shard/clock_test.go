@@ -35,7 +35,7 @@ func TestNewTimersFollowACorrectedClock(t *testing.T) {
 		if asked, due := park(time.Minute); due != asked {
 			t.Fatalf("restart %v: the message is due %d ms late", restart, due-asked)
 		}
-		s.watchClock(time.Now())
+		s.clock.watch(time.Now())
 		if s.ClockJump() < 59*time.Minute {
 			t.Errorf("restart %v: the reported jump is %v", restart, s.ClockJump())
 		}

@@ -145,7 +145,7 @@ func (s *Shard) originals(topic string, h dedup.Hash) (all []*Original, sure boo
 	if len(positions) == 0 {
 		return nil, sure
 	}
-	if s.wrongClock() { // the start of the window is unknown
+	if s.clock.wrong() { // the start of the window is unknown
 		return nil, false
 	}
 	e, _ := s.catalog.Topic(topic)

@@ -1,7 +1,7 @@
 package shard
 
 import (
-	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"slices"
@@ -9,8 +9,10 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/limitlog"
+	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/entry"
-	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/broker/state/queue"
+	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
 // A message is deleted in three steps (ADR 35):
@@ -30,12 +32,41 @@ const (
 
 var errStaleDeletion = errors.New("the leader or a topic changed")
 
-// deleter proposes the leader's deletions, one plan at a time. Planning reads from the disk, so it has its own goroutine.
+// deleter proposes the leader's deletions, one plan at a time, and applies them on every replica.
+// Planning reads from the disk, so it has its own goroutine.
 type deleter struct {
-	jobs  chan *plan
-	busy  atomic.Bool
-	early atomic.Pointer[earlyDeletion]
-	log   *limitlog.Log
+	*env
+	*stateTables
+
+	role  role
+	tally *tally
+	clock *clockWatch
+	kept  interface {
+		keptFiles
+		hasUnreadable() bool
+		reportUnread(before map[*queue.Queue]int64)
+	}
+	reporting interface {
+		mayLackMessages() bool
+		renewReport(now time.Time)
+	}
+	proposer interface {
+		Submit(b *Batch)
+		changesTopic(name string) bool
+		frozen() bool
+	}
+	reclaimer interface {
+		requestFree()
+		unheld(segs []seglog.SegmentInfo, pos int64) (_ int64, held bool)
+	}
+	born          func() int64 // see Shard.Born
+	hasLiteTopics func() bool
+	slack         int64 // see entrySlack
+
+	jobs     chan *plan
+	busy     atomic.Bool
+	early    atomic.Pointer[earlyDeletion]
+	warnings *limitlog.Log
 
 	// Used only by the loop.
 	plannedAt  time.Time
@@ -43,6 +74,7 @@ type deleter struct {
 	appliedAt  time.Duration // uptime at which the last plan of this replica was applied
 	pause      time.Duration // see sparesSlack
 	unreported []unreported
+	shortened  []string // topics whose retention was shortened during DeletionWait; that is deliberate, so it applies at once
 }
 
 type earlyDeletion struct {
@@ -50,87 +82,74 @@ type earlyDeletion struct {
 	at    time.Time
 }
 
-// DeletedEarly returns a topic whose unexpired messages were recently deleted by the size limit, or "".
-func (s *Shard) DeletedEarly() string {
-	if e := s.deleter.early.Load(); e != nil && s.opts.Now().Sub(e.at).Abs() < EarlyDeletionReportedFor {
-		return e.topic
-	}
-	return ""
-}
+// noteEarly records that the size limit has deleted unexpired messages of a topic.
+func (s *deleter) noteEarly(topic string, at time.Time) { s.early.Store(&earlyDeletion{topic, at}) }
 
-// FirstPos returns the position before which the messages of lite topics have been deleted.
-func (s *Shard) FirstPos() int64 { return s.firstPos(s.log) }
+// requestFloor makes the next plan apply the cluster's limits too.
+func (s *deleter) requestFloor() { s.floorDue = true }
 
-// startDeletion is called on each tick, and starts the next plan if one is due.
-func (s *Shard) startDeletion(now time.Time) {
-	d := &s.deleter
-	topicsDue := now.Sub(d.plannedAt).Abs() >= expiryEvery && len(s.catalog.WithRetention()) > 0
-	if s.leaderTerm == 0 || !d.floorDue && !topicsDue || d.busy.Load() || s.Frozen() || s.sparesSlack(s.opts.Now()) {
+// tick is called on each tick, and starts the next plan if one is due.
+func (s *deleter) tick(now time.Time) {
+	s.reportUnread()
+	topicsDue := now.Sub(s.plannedAt).Abs() >= expiryEvery && len(s.catalog.WithRetention()) > 0
+	if !s.role.serves() || !s.floorDue && !topicsDue || s.busy.Load() || s.proposer.frozen() || s.sparesSlack(s.opts.Now()) {
 		return
 	}
-	s.renewReport(now)
-	d.plannedAt = now
-	p := s.newPlan(s.agreedVote())
-	p.term, p.unlogged = s.leaderTerm, s.deletesUnlogged()
+	s.reporting.renewReport(now)
+	s.plannedAt = now
+	p := s.newPlan(s.tally.agreedVote())
+	p.term, p.unlogged = s.role.servingTerm(), s.deletesUnlogged()
 	switch {
-	case p.unlogged && p.Paused && s.uptime(now) > retentionEvery: // earlier versions do not report
-		p.Now = s.reporting.reports[s.id].Vote.Now
+	case p.unlogged && p.Paused && s.clock.uptime(now) > retentionEvery: // earlier versions do not report
+		p.Now = s.tally.own().Vote.Now
 	case p.unlogged:
 	case p.Paused:
 		return
-	case s.floor.Load() == nil && s.mayLackMessages():
+	case s.floor.Load() == nil && s.reporting.mayLackMessages():
 		return // the first floor would delete this replica's missing messages from all replicas
-	case d.floorDue:
+	case s.floorDue:
 		p.movesFloor = true
-		p.Log, _ = s.unheld(p.segments, p.Log)
+		p.Log, _ = s.reclaimer.unheld(p.segments, p.Log)
 	}
-	if s.DeletionWait() > 0 && s.clock.jump == 0 {
+	if s.clock.deletionWait() > 0 && s.clock.jump == 0 {
 		p.shortened = map[string]int64{}
-		for _, topic := range s.clock.shortened {
+		for _, topic := range s.shortened {
 			p.shortened[topic] = now.UnixMilli()
 		}
 	}
-	d.floorDue = false
-	d.busy.Store(true)
+	s.floorDue = false
+	s.busy.Store(true)
 	if s.opts.stepped {
 		s.propose(p)
 	} else {
-		d.jobs <- p // never blocks: busy allows only one job at a time
+		s.jobs <- p // never blocks: busy allows only one job at a time
 	}
-}
-
-// mayLackMessages reports whether another replica may have messages that this one has lost or deleted.
-func (s *Shard) mayLackMessages() bool {
-	unknown := func(id uint64) bool { r := s.reporting.reports[id]; return r == nil || r.Vote.Paused }
-	return s.log.FirstPos() > 0 && slices.ContainsFunc(s.conf.GetVoters(), unknown) ||
-		(s.keeper.damage.Load() != nil || s.incomplete()) && s.anotherSays((*report).whole)
 }
 
 // sparesSlack reports whether the next deletion must wait because the log is full. Only a few entries still fit, and most
 // expiries free no file, so the pause grows by 25% each time. The next entry covers everything that expired meanwhile.
-func (s *Shard) sparesSlack(now time.Time) bool {
-	d := &s.deleter
+func (s *deleter) sparesSlack(now time.Time) bool {
 	if s.log.HasSpace(2 * s.slack) {
-		d.pause = 0
+		s.pause = 0
 	}
-	return d.pause > 0 && s.uptime(now) < d.appliedAt+d.pause
+	return s.pause > 0 && s.clock.uptime(now) < s.appliedAt+s.pause
 }
 
-// runDeleter is the deleter's goroutine.
-func (s *Shard) runDeleter() {
+// run is the deleter's goroutine.
+func (s *deleter) run() {
 	defer s.workers.Done()
-	for p := range s.deleter.jobs {
+	for p := range s.jobs {
 		s.propose(p)
 	}
 }
 
 // propose computes a plan and submits its commands.
-func (s *Shard) propose(p *plan) {
+func (s *deleter) propose(p *plan) {
 	if err := p.make(); err != nil {
-		s.deleter.log.Warn("plan", time.Minute, "cannot delete the expired messages of some queues; will retry", "err", err)
+		s.warnings.Warn("plan", time.Minute, "cannot delete the expired messages of some queues; will retry", "err", err)
 	}
 	if len(p.cuts) == 0 && p.floor == nil {
-		s.deleter.busy.Store(false)
+		s.busy.Store(false)
 		return
 	}
 	p.groups = s.offsets.ByTopic()
@@ -138,7 +157,7 @@ func (s *Shard) propose(p *plan) {
 }
 
 // submitCuts submits the plan's commands one at a time, each after the previous one is applied. The last carries the floor.
-func (s *Shard) submitCuts(p *plan) {
+func (s *deleter) submitCuts(p *plan) {
 	n := 0
 	for size := int64(0); n < len(p.cuts) && size < s.slack/4; n++ { // small enough for a full disk; see keepWhatFreesSpace
 		size += p.encodedSize(p.cuts[n])
@@ -146,7 +165,7 @@ func (s *Shard) submitCuts(p *plan) {
 	cuts, proposal := p.cuts[:n], &Proposal{freesSpace: true}
 	p.cuts = p.cuts[n:]
 	proposal.Precondition = func(int64) error {
-		if s.leaderTerm != p.term || slices.ContainsFunc(cuts, s.outdatedCut) {
+		if s.role.servingTerm() != p.term || slices.ContainsFunc(cuts, s.outdatedCut) {
 			return errStaleDeletion
 		}
 		kind, command := entry.KindDelete, any(nil)
@@ -159,35 +178,26 @@ func (s *Shard) submitCuts(p *plan) {
 		proposal.Commands = []Command{{kind, body}}
 		return err
 	}
-	s.Submit(&Batch{Proposal: proposal, Done: func(b *Batch) {
+	s.proposer.Submit(&Batch{Proposal: proposal, Done: func(b *Batch) {
 		if b.Err == nil && len(p.cuts) > 0 {
 			s.submitCuts(p)
 			return
 		}
-		if d := &s.deleter; b.Err == nil { // only the loop reports a success
-			d.appliedAt, d.pause = s.uptime(s.opts.Now()), max(d.pause+d.pause/4, expiryEvery)
+		if b.Err == nil { // only the loop reports a success
+			s.appliedAt, s.pause = s.clock.uptime(s.opts.Now()), max(s.pause+s.pause/4, expiryEvery)
 		}
-		s.deleter.busy.Store(false) // after an error, the next plan finds the same messages
+		s.busy.Store(false) // after an error, the next plan finds the same messages
 	}})
 }
 
 // outdatedCut reports whether c's topic has changed since the plan, or may change before c is applied.
-func (s *Shard) outdatedCut(c cut) bool {
-	changes := func(k command) bool {
-		return k.kind == entry.KindTopicPut && bytes.Contains(k.body, []byte(`"`+c.queue.Topic+`"`))
-	}
+func (s *deleter) outdatedCut(c cut) bool {
 	e, _ := s.catalog.Topic(c.queue.Topic)
-	return c.queue.Dead || e.KeepFor() != c.keepFor || slices.ContainsFunc(s.commands, changes) ||
-		slices.ContainsFunc(s.inflight, func(p *inflightEntry) bool { return slices.ContainsFunc(p.commands, changes) })
+	return c.queue.Dead || e.KeepFor() != c.keepFor || s.proposer.changesTopic(c.queue.Topic)
 }
 
-func (s *Shard) applyDeletion(body []byte) error {
-	d, err := entry.DecodeDeletion(body)
-	if err != nil {
-		return err
-	}
-	at := time.UnixMicro(s.appliedMicros)
-	fresh := s.visible.Load() > s.replayTo
+// apply applies a deletion with the given timestamp. fresh is false while the log is replayed after a start.
+func (s *deleter) apply(d *entry.Deletion, at time.Time, fresh bool) {
 	for _, t := range d.Topics {
 		e, ok := s.catalog.Topic(t.Topic)
 		if !ok {
@@ -197,37 +207,38 @@ func (s *Shard) applyDeletion(body []byte) error {
 			s.index.Topic(e.Name, e.CreatedPos).Queue(r.ID).Expire(r.To)
 			for _, u := range r.Unread {
 				if fresh {
-					s.deleter.unreported = append(s.deleter.unreported, unreported{Unread{u.Group, t.Topic, r.ID, u.From, r.To, u.Messages, true}, at})
+					s.unreported = append(s.unreported, unreported{Unread{u.Group, t.Topic, r.ID, u.From, r.To, u.Messages, true}, at})
 				}
 			}
 		}
 		if t.Early() {
-			s.deleter.early.Store(&earlyDeletion{t.Topic, at})
-			s.freeDue = true
+			s.noteEarly(t.Topic, at)
+			s.reclaimer.requestFree()
 		}
 	}
 	s.reportUnread()
 	if d.Floor != nil {
-		from := s.FirstPos()
+		from := s.firstPos(s.log)
 		s.floor.Store(d.Floor)
-		s.reportLiteRange(from, fresh && s.node.Leads())
-		s.newMetadata, s.freeDue = true, true // a restart must not fall back to deleting on its own
+		s.reportLiteRange(from, fresh && s.role.elected())
+		s.reclaimer.requestFree()
 	}
-	return nil
 }
 
-// Expired reports whether retention has deleted v, which may still be on the disk.
-func (s *Shard) Expired(v message.View) bool {
-	if keyOnly(v) && isResent(v) { // it stays as long as its dead letter
-		return false
+// reportLiteRange reports that lite topics have lost their messages from a position up to FirstPos.
+func (s *deleter) reportLiteRange(from int64, leads bool) {
+	if to := s.firstPos(s.log); leads && to > from && s.opts.OnLiteRangeDeleted != nil && s.hasLiteTopics() {
+		s.opts.OnLiteRangeDeleted(from, to)
 	}
-	if message.IsLite(v.QueueID()) {
-		return v.Position() < s.FirstPos()
+}
+
+// noteRetention is called before an entry.KindTopicPut command is applied.
+func (s *deleter) noteRetention(body []byte) {
+	var next catalog.Topic
+	if s.clock.deletionWait() == 0 || json.Unmarshal(body, &next) != nil || slices.Contains(s.shortened, next.Name) {
+		return
 	}
-	t := s.index.Lookup(string(v.Topic()))
-	if t == nil {
-		return false
+	if old, _ := s.catalog.Topic(next.Name); next.KeepFor() > 0 && next.KeepFor() < cmp.Or(old.KeepFor(), s.opts.retention().Age) {
+		s.shortened = append(s.shortened, next.Name)
 	}
-	q := t.Find(v.QueueID())
-	return q != nil && v.QueueOffset() < q.Expired()
 }

@@ -16,13 +16,13 @@ import (
 // the disk, and may be made on any goroutine.
 type plan struct {
 	vote
-	s          *Shard
+	s          *deleter
 	segments   []seglog.SegmentInfo
 	files      []*keptFile
 	movesFloor bool             // apply the cluster's limits, in addition to the topics' own
 	unlogged   bool             // see deletesUnlogged
 	term       uint64           // the only term in which the plan may be proposed
-	shortened  map[string]int64 // replaces Now for the topics in clockWatch.shortened
+	shortened  map[string]int64 // replaces Now for the topics in deleter.shortened
 
 	cuts   []cut
 	floor  *entry.Floor           // nil if the floor does not move
@@ -38,8 +38,8 @@ type cut struct {
 	keepFor  time.Duration // the topic's retention when the cut was planned
 }
 
-func (s *Shard) newPlan(v vote) *plan {
-	return &plan{vote: v, s: s, segments: s.log.Segments(), files: s.keeper.all(), firsts: map[*queue.Queue]int64{}}
+func (s *deleter) newPlan(v vote) *plan {
+	return &plan{vote: v, s: s, segments: s.log.Segments(), files: s.kept.all(), firsts: map[*queue.Queue]int64{}}
 }
 
 // make fills in cuts and floor. An error in one queue does not affect the others.
@@ -190,7 +190,7 @@ func (p *plan) fillsLog(t *queue.Topic) (bool, error) {
 // cutLargestTopics keeps the retained messages within half of the size limit. It repeatedly picks the largest topic
 // and deletes its messages in the oldest file that has any.
 func (p *plan) cutLargestTopics() error {
-	if p.Bytes == 0 || p.s.keeper.bytes() <= p.Bytes/2 {
+	if p.Bytes == 0 || p.s.kept.bytes() <= p.Bytes/2 {
 		return nil
 	}
 	type part struct {
@@ -201,7 +201,7 @@ func (p *plan) cutLargestTopics() error {
 	var total int64
 	parts, sizes := map[string][]part{}, map[string]int64{}
 	for _, f := range p.files {
-		if !p.s.keeper.limited(f) {
+		if !p.s.kept.limited(f) {
 			continue
 		}
 		if err := f.index.Measure(); err != nil {

@@ -26,11 +26,11 @@ const (
 // retainNow runs a retention pass of a single replica, without firing or reparking timers.
 func retainNow(t *testing.T, s Stepper) {
 	t.Helper()
-	s.lastRetain = time.Unix(1, 0)
-	s.watchClock(time.Now())
+	s.reclaimer.lastRetain = time.Unix(1, 0)
+	s.clock.watch(time.Now())
 	s.scheduler.reparking.paused.Store(true)
 	for range 2 {
-		if err := s.tickRetention(time.Now()); err != nil {
+		if err := s.reclaimer.tick(time.Now()); err != nil {
 			t.Fatal(err)
 		}
 		quiesce(t, s)

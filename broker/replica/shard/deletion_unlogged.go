@@ -17,13 +17,13 @@ import (
 // do. Only the topics' own retention then goes through the log, as entry.KindExpire.
 
 // deletesUnlogged reports whether this replica still deletes on its own. That ends for good once the log has a floor.
-func (s *Shard) deletesUnlogged() bool {
+func (s *deleter) deletesUnlogged() bool {
 	if s.floor.Load() != nil {
-		return s.opts.Bug.Is(inject.FollowerDeletesAlone) && s.leaderTerm == 0
+		return s.opts.Bug.Is(inject.FollowerDeletesAlone) && !s.role.serves()
 	}
 	// The first floor would make the loss of an unreadable file permanent.
-	return s.opts.Mirror || s.alone() && len(s.keeper.unreadable) > 0 ||
-		s.opts.HeldBack != nil && s.opts.HeldBack(DeletionFormat, s.Status().Members) != ""
+	return s.opts.Mirror || s.role.alone() && s.kept.hasUnreadable() ||
+		s.opts.HeldBack != nil && s.opts.HeldBack(DeletionFormat, s.role.Status().Members) != ""
 }
 
 // unloggedDeletions counts the dead letters and the messages of topics with their own retention that this replica
@@ -44,7 +44,7 @@ func (s *keeper) unloggedDeletions() (n int64) {
 }
 
 // expiryOf returns the entry.KindExpire command for cuts.
-func (s *Shard) expiryOf(cuts []cut) (all []expiredTopic) {
+func (s *deleter) expiryOf(cuts []cut) (all []expiredTopic) {
 	for _, c := range cuts {
 		e, _ := s.catalog.Topic(c.queue.Topic)
 		all = append(all, expiredTopic{e.Name, e.CreatedPos, c.keepFor, []expiredQueue{{c.queue.ID, c.to}}})
@@ -52,18 +52,18 @@ func (s *Shard) expiryOf(cuts []cut) (all []expiredTopic) {
 	return all
 }
 
-func (s *Shard) applyExpiry(body []byte) error {
+func (s *deleter) applyExpiry(body []byte) error {
 	var topics []expiredTopic
 	if err := json.Unmarshal(body, &topics); err != nil {
 		return fmt.Errorf("decode expiry: %w", err)
 	}
-	s.keeper.reportUnread(s.expire(topics))
+	s.kept.reportUnread(s.expire(topics))
 	return nil
 }
 
 // dropOldestFiles deletes the oldest files of retained messages while they exceed half of the size limit.
-func (s *Shard) dropOldestFiles(now time.Time) {
-	k, limit := &s.keeper, s.opts.retention().Bytes/2
+func (s *reclaimer) dropOldestFiles(now time.Time) {
+	k, limit := s.keeper, s.opts.retention().Bytes/2
 	var excess []*keptFile
 	left := k.limitedBytes()
 	for _, f := range k.all() {
@@ -76,7 +76,7 @@ func (s *Shard) dropOldestFiles(now time.Time) {
 		}
 		s.event(code, "letters", f.Len(), "segment", f.Segment, "bytes", k.bytes(), "limit", limit)
 		if len(f.index.Spans) > 0 {
-			s.deleter.early.Store(&earlyDeletion{f.index.Spans[0].Queue.Topic, now})
+			s.deleter.noteEarly(f.index.Spans[0].Queue.Topic, now)
 		}
 		excess, left = append(excess, f), left-f.needed()
 	}
@@ -84,7 +84,7 @@ func (s *Shard) dropOldestFiles(now time.Time) {
 }
 
 // firstOffsets returns the first retained offset of each queue.
-func (s *Shard) firstOffsets() map[*queue.Queue]int64 {
+func (s *reclaimer) firstOffsets() map[*queue.Queue]int64 {
 	out := map[*queue.Queue]int64{}
 	for _, t := range s.index.Topics() {
 		for _, q := range t.Queues() {
@@ -117,11 +117,11 @@ func (s *keeper) reportUnread(before map[*queue.Queue]int64) {
 }
 
 // noteEarlyDrop records a topic that loses messages with a segment that is deleted for its size.
-func (s *Shard) noteEarlyDrop(seg seglog.SegmentInfo, in scope, now time.Time) {
+func (s *reclaimer) noteEarlyDrop(seg seglog.SegmentInfo, in scope, now time.Time) {
 	for _, t := range s.index.Topics() {
 		for _, q := range t.Queues() {
 			if _, end := q.Span(seg.Seq); end > q.Expired() && end <= s.keeper.liveFrom(q, seg.EndPos, in) && !message.IsHoldingTopic(t.Name) {
-				s.deleter.early.Store(&earlyDeletion{t.Name, now})
+				s.deleter.noteEarly(t.Name, now)
 				return
 			}
 		}

@@ -1,9 +1,11 @@
 package shard
 
 import (
+	"math"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/storage/journal"
+	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
 // A leader with no disk space for another segment transfers leadership to a replica that has space,
@@ -15,6 +17,29 @@ const (
 	maxDiskReportAge    = 3 * diskReportEvery
 	minTransferInterval = 50 // minimum ticks between transfer attempts
 )
+
+// diskSpace decides what this replica's disk has space for.
+type diskSpace struct {
+	*env
+}
+
+// low reports whether the log has no space for another segment.
+func (s *diskSpace) low() bool { return !s.log.HasSpace(s.opts.SegmentBytes) }
+
+// spare returns how many bytes a copy from another replica may take. It is safe for concurrent use.
+func (s *diskSpace) spare() int64 {
+	_, free, err := s.opts.FS.Usage(s.opts.Dir)
+	if err != nil {
+		return math.MaxInt64
+	}
+	return free
+}
+
+// logOptions adds the handling of a full disk to the log's options.
+func (s *membership) logOptions(o seglog.Options) seglog.Options {
+	o.Full = s.awaitSpace
+	return o
+}
 
 // diskReports holds the followers' latest reports of their disk space.
 type diskReports struct {

@@ -34,8 +34,8 @@ func expiryCutoff(now time.Time, age time.Duration) int64 {
 
 // firstExpiry returns the time before which nothing expires, in Unix milliseconds. A restore starts a new group, so this
 // leaves time to read an old backup or to extend the retention.
-func (s *Shard) firstExpiry(age time.Duration) int64 {
-	born := s.Born() / 1000
+func (s *deleter) firstExpiry(age time.Duration) int64 {
+	born := s.born() / 1000
 	if born == 0 {
 		born = s.opts.Now().UnixMilli()
 	}

@@ -25,10 +25,11 @@ type scheduler struct {
 	*applyState
 	*intake
 	*pipeline
-	*retentionState
 
 	checkpoints     interface{ repairTimers(err error) error }
 	proposer        interface{ nextIndex() uint64 }
+	reclaimer       interface{ hurry() }
+	heldSeq         *atomic.Uint64 // see reclaimer.heldSeq
 	newParkedReader func() parkedReader
 
 	firing    *firing

@@ -31,12 +31,12 @@ type keeper struct {
 	*stateTables
 	*intake
 	*sealState
-	*retentionState
 
 	lites interface {
 		messageAt(pos int64) (message.View, error)
 	}
 	repairs         interface{ reportDamage(err error) }
+	reclaimer       interface{ postpone() }
 	newStoredReader func() *StoredReader
 
 	files   atomic.Pointer[[]*keptFile]         // oldest first

@@ -23,6 +23,9 @@ func (s *Shard) MissingMessages() string {
 	return ""
 }
 
+func (s *keeper) hasDamage() bool     { return s.damage.Load() != nil }
+func (s *keeper) hasUnreadable() bool { return len(s.unreadable) > 0 }
+
 // checkComplete is called on each tick. A replica's files can be ahead of its state after a restart or a snapshot, so it
 // compares them only when it has caught up.
 func (s *Shard) checkComplete() {
@@ -36,11 +39,13 @@ func (s *Shard) checkComplete() {
 	s.keeper.forgetDeleted()
 }
 
-func (s *Shard) findGaps() { s.keeper.findGaps(s.incomplete(), s.anotherSays((*report).whole)) }
+func (s *Shard) findGaps() {
+	s.keeper.findGaps(s.reporting.incomplete(), s.tally.anotherSays((*report).whole))
+}
 
 // findGaps looks for messages that this replica lacks although no entry has deleted them. That reveals a file that was lost
 // together with its index. It does nothing if the previous call found none, and no file can have been lost since.
-// incomplete is Shard.incomplete, and repairable reports whether another replica has all messages.
+// incomplete is reporting.incomplete, and repairable reports whether another replica has all messages.
 func (s *keeper) findGaps(incomplete, repairable bool) {
 	floor := s.floor.Load()
 	if floor == nil || s.complete || s.opts.Bug.Is(inject.IgnoreGaps) {

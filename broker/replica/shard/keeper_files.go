@@ -89,7 +89,7 @@ func (s *keeper) set(files []*keptFile) {
 // segments, which will be written again, and files that a rewrite has replaced.
 func (s *keeper) load(first uint64) error {
 	s.closeFiles()
-	s.lastRetain = time.Time{} // let the catalog catch up first
+	s.reclaimer.postpone() // let the catalog catch up first
 	s.complete, s.loadedAt, s.ticks, s.scope = false, s.log.LastIndex(), 0, scope{}
 	s.damage.Store(nil)
 	names, err := s.opts.FS.List(s.opts.Dir)

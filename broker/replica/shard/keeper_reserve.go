@@ -75,7 +75,7 @@ func (s *Shard) decideRescue(held, freed bool) {
 		s.rescuing = leader != nil && leader.Rescuing && s.node.Lead() != s.id && (full || s.rescuing) && !freed
 		return
 	}
-	due := s.agreedVote().Log > s.log.FirstPos()
+	due := s.tally.agreedVote().Log > s.log.FirstPos()
 	s.rescuing = held && full || s.rescuing && due && !freed && s.keeper.short()
 }
 

@@ -84,7 +84,7 @@ func (s *Shard) replayDeletions(r entry.Record) error {
 		case entry.KindTopicDelete:
 			s.deleteTopic(string(body))
 		case entry.KindExpire:
-			err = s.applyExpiry(body)
+			err = s.deleter.applyExpiry(body)
 		case entry.KindDelete:
 			err = s.applyDeletion(body)
 		}

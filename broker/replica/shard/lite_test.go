@@ -182,7 +182,7 @@ func (c *liteFixture) drop(segments int) {
 	in := &c.s.inbox // a barrier callback is a way to run code on the loop
 	in.mu.Lock()
 	in.readers = append(in.readers,
-		func(error) { done <- c.s.drop(segs[segments].Seq, segs[segments].FirstIndex, segments) })
+		func(error) { done <- c.s.reclaimer.drop(segs[segments].Seq, segs[segments].FirstIndex, segments) })
 	in.mu.Unlock()
 	in.notify()
 	if err := <-done; err != nil {

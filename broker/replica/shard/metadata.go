@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/contrailmq/contrail/broker/state/archive"
@@ -47,58 +46,17 @@ func (s *Shard) applyArchive(body []byte, end int64) error {
 	for _, name := range settings {
 		s.catalog.DeleteSetting(name)
 	}
-	if pinned := s.ArchivePinned(); pinned != 0 && len(s.unmoved(pinned)) == 0 {
-		s.archivePinned.Store(0)
-		s.rescued.Store(nil)
-		s.lastRetain = s.lastRetain.Add(-retentionEvery)
+	if s.archived.unpinIfMoved() {
+		s.reclaimer.hurry()
 	}
 	return err
 }
 
 // ArchivePinned returns the position before which this replica needs the archive's bodies to be moved, or 0.
-func (s *Shard) ArchivePinned() int64 { return s.archivePinned.Load() }
-
-// pinArchive notes that retention is about to delete the log before a position.
-func (s *Shard) pinArchive(before int64) {
-	if len(s.unmoved(before)) == 0 {
-		before = 0
-		s.rescued.Store(nil)
-	}
-	s.archivePinned.Store(before)
-}
+func (s *Shard) ArchivePinned() int64 { return s.archived.pinned.Load() }
 
 // ArchiveInMemory reports whether a restart before the next move would lose this replica's copy of some bodies.
-func (s *Shard) ArchiveInMemory() bool { return s.rescued.Load() != nil }
-
-// unmoved returns the items before a position whose bodies this replica still has.
-func (s *Shard) unmoved(before int64) []archive.Item {
-	first, rescued := s.log.FirstPos(), s.rescued.Load()
-	return slices.DeleteFunc(s.Archive().Between(0, before), func(i archive.Item) bool {
-		return i.Pos < first && (rescued == nil || (*rescued)[i.Pos] == nil)
-	})
-}
-
-// releaseArchive reports whether seg can be deleted without losing archived bodies. On a full disk, they cannot be moved
-// until a segment has been deleted, so they are held in memory in between.
-func (s *Shard) releaseArchive(seg seglog.SegmentInfo) bool {
-	items := s.Archive().Between(seg.FirstPos, seg.EndPos)
-	if len(items) == 0 || s.log.HasSpace(s.opts.SegmentBytes) {
-		return len(items) == 0
-	}
-	rescued := map[int64][]byte{}
-	if old := s.rescued.Load(); old != nil {
-		maps.Copy(rescued, *old)
-	}
-	for _, item := range items {
-		body, err := s.readArchived(item)
-		if err != nil && !errors.Is(err, errLost) {
-			return false
-		}
-		rescued[item.Pos] = body
-	}
-	s.rescued.Store(&rescued)
-	return true
-}
+func (s *Shard) ArchiveInMemory() bool { return s.archived.rescued.Load() != nil }
 
 // ReadArchived returns the body of an item, or nil if the item has been deleted.
 func (s *Shard) ReadArchived(key uint64) (body []byte, err error) {
@@ -127,7 +85,7 @@ func (s *Shard) readArchived(item archive.Item) ([]byte, error) {
 	if err == nil && item.Matches(body) {
 		return body, nil
 	}
-	if rescued := s.rescued.Load(); rescued != nil && (*rescued)[item.Pos] != nil {
+	if rescued := s.archived.rescued.Load(); rescued != nil && (*rescued)[item.Pos] != nil {
 		return (*rescued)[item.Pos], nil
 	}
 	if err == nil { // reading the whole entry reports the damage
@@ -143,7 +101,7 @@ func (s *Shard) readArchived(item archive.Item) ([]byte, error) {
 // only replica returns a corrupt body as empty, so that it does not hold up retention.
 func (s *Shard) ArchivedBefore(before int64) (moves []archive.Content, err error) {
 	size := 0
-	for _, item := range s.unmoved(before) {
+	for _, item := range s.archived.unmoved(before) {
 		if size += item.Size + 16; size > CommandMax/2 && len(moves) > 0 {
 			break
 		}

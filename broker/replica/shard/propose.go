@@ -1,6 +1,7 @@
 package shard
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"sync/atomic"
@@ -95,6 +96,15 @@ func (s *proposer) mayPropose() bool {
 func (s *proposer) deletes(c *command) bool {
 	return c.freezes() || c.kind == entry.KindTopicDelete || c.kind == entry.KindGroupDelete || c.kind == entry.KindOffsetReset &&
 		!s.opts.Bug.Is(inject.ResetSharesEntry)
+}
+
+// changesTopic reports whether a command that has not been applied yet may change a topic.
+func (s *proposer) changesTopic(name string) bool {
+	changes := func(c command) bool {
+		return c.kind == entry.KindTopicPut && bytes.Contains(c.body, []byte(`"`+name+`"`))
+	}
+	return slices.ContainsFunc(s.commands, changes) ||
+		slices.ContainsFunc(s.inflight, func(p *inflightEntry) bool { return slices.ContainsFunc(p.commands, changes) })
 }
 
 func (s *proposer) deleting() bool {

@@ -35,6 +35,7 @@ type repairer struct {
 	lites       *liteTopics
 	keeper      *keeper
 	reporting   *reporting
+	disk        *diskSpace
 	agreedNow   func() time.Time
 	checkpoints interface {
 		checkpointName() string
@@ -46,7 +47,7 @@ type repairer struct {
 	}
 	membership interface {
 		abandon(err error)
-		awaitSpace(err error) bool
+		logOptions(o seglog.Options) seglog.Options
 		publishStatus()
 	}
 	proposer interface {
@@ -156,11 +157,10 @@ func (s *repairer) writeCatchUp(p *catchUp) error {
 func (s *repairer) openLog() error {
 	o := &s.opts
 	open := func() (err error) {
-		s.log, err = seglog.Open(o.FS, o.Dir, seglog.Options{
+		s.log, err = seglog.Open(o.FS, o.Dir, s.membership.logOptions(seglog.Options{
 			SegmentBytes: o.SegmentBytes, Log: o.Log, Now: s.agreedNow, Salt: o.Salt, Foreground: o.stepped,
 			PadAhead: !o.Durable && vfs.LargeFolios(o.FS, o.Dir), Bug: o.Bug,
-			Full: s.membership.awaitSpace,
-		})
+		}))
 		return err
 	}
 	p, err := s.readCatchUp()
@@ -482,7 +482,7 @@ func (s *repairer) sendNeededSnapshots() {
 // entry. Applying that entry triggers the checkpoint.
 func (s *repairer) endSegment() error {
 	if !s.wantSeal || s.leaderTerm == 0 || len(s.inflight) >= maxInflight || s.proposer.deleting() || s.changing != nil ||
-		len(s.changes) > 0 || !s.log.HasSpace(s.opts.SegmentBytes) {
+		len(s.changes) > 0 || s.disk.low() {
 		return nil
 	}
 	s.wantSeal = false

@@ -61,7 +61,7 @@ func (s *scheduler) repark() {
 		seq := s.heldSeq.Swap(0)
 		s.opts.Log.Info("moved scheduled messages to the end of the log so that their segment can be deleted",
 			"dir", s.opts.Dir, "segment", seq)
-		s.lastRetain = s.lastRetain.Add(-retentionEvery) // run retention on the next tick
+		s.reclaimer.hurry()
 	}
 	seq := s.heldSeq.Load()
 	if seq >= s.log.ActiveSeq() { // seq refers to a log that has been replaced; reparking would never finish

@@ -253,7 +253,7 @@ func TestReparkPrecondition(t *testing.T) {
 			g := newRetentionFixture(t, 3)
 			all := pending(t, g.s.Shard)
 			g.rollTo(2)
-			g.s.heldSeq.Store(1)
+			g.s.reclaimer.heldSeq.Store(1)
 			g.s.Turn()
 			if !g.s.ReparkPending() {
 				t.Fatal("no repark job is pending")
@@ -291,7 +291,7 @@ func TestReparkInvalidatesFireJob(t *testing.T) {
 	}
 	g.s.scheduler.scannedTo = 0 // as if another leader, which had not scanned these timers, did the repark
 	g.rollTo(2)
-	g.s.heldSeq.Store(1)
+	g.s.reclaimer.heldSeq.Store(1)
 	g.s.Turn()
 	g.s.Repark()
 	quiesce(t, g.s)
@@ -352,10 +352,10 @@ func TestRunningShardReparks(t *testing.T) {
 		}
 		n += 100
 	}
-	s.heldSeq.Store(2)
+	s.reclaimer.heldSeq.Store(2)
 	s.inbox.notify()
 	// The counts are inconsistent while an entry is being applied, so wait for the last repark.
-	for s.heldSeq.Load() != 0 {
+	for s.reclaimer.heldSeq.Load() != 0 {
 		if err := s.Barrier(ctx); err != nil {
 			t.Fatal(err)
 		}

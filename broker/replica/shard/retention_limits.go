@@ -23,9 +23,6 @@ func (o *Options) retention() Retention {
 	return Retention{Age: o.RetentionAge, Bytes: o.RetentionBytes, Letters: o.LetterRetention}
 }
 
-// Retention returns the limits that apply now. It is safe for concurrent use.
-func (s *Shard) Retention() Retention { return s.opts.retention() }
-
 // letterAge returns the retention period of dead letters, which is at least that of other messages.
 func (r Retention) letterAge() time.Duration { return max(r.Letters, r.Age) }
 
@@ -45,11 +42,32 @@ type vote struct {
 	Bytes   int64 `json:"bytes"`   // Retention.Bytes
 }
 
+// keptFiles is the read-only view of the keeper's files. It is safe for concurrent use.
+type keptFiles interface {
+	all() []*keptFile
+	bytes() int64
+	limited(f *keptFile) bool
+	limitedBytes() int64
+}
+
+// voter works out what this replica would delete by its own clock and settings. It deletes nothing.
+type voter struct {
+	*env
+
+	role          role
+	clock         *clockWatch
+	disk          interface{ low() bool }
+	kept          keptFiles
+	archivedBytes func() int64
+
+	firstLimits Retention // the first that applied after the start; a shorter one is deliberate, and does not wait for the clock
+}
+
 // voteFor returns what r deletes at the given time. A segment is beyond the limits if its newest message is older than
 // r.Age, or if it is the oldest while the log and the retained files exceed r.Bytes. The archive does not count, because
 // it must not push out messages. With tiered storage only the age counts. The active segment always stays.
 // It is safe for concurrent use.
-func (s *Shard) voteFor(r Retention, now time.Time) vote {
+func (s *voter) voteFor(r Retention, now time.Time) vote {
 	segs, bytes := s.log.Segments(), s.log.Bytes()
 	older := func(age time.Duration) (n int) {
 		for n < len(segs)-1 && now.UnixMilli()-segs[n+1].CreatedMillis > age.Milliseconds() {
@@ -60,13 +78,13 @@ func (s *Shard) voteFor(r Retention, now time.Time) vote {
 	aged := older(r.Age)
 	n, each := aged, bytes/int64(len(segs))
 	if s.opts.Offloader == nil && r.Bytes > 0 {
-		bytes += min(s.keeper.limitedBytes(), r.Bytes/2) - s.Archive().Bytes()
+		bytes += min(s.kept.limitedBytes(), r.Bytes/2) - s.archivedBytes()
 		for n < len(segs)-1 && bytes-int64(n)*each > r.Bytes {
 			n++
 		}
 	}
 	v := vote{Now: now.UnixMilli(), Log: segs[n].FirstPos, Aged: segs[aged].FirstPos, Bytes: r.Bytes}
-	for _, f := range s.keeper.all() {
+	for _, f := range s.kept.all() {
 		if now.UnixMilli()-f.Ended <= r.letterAge().Milliseconds() {
 			break
 		}
@@ -75,55 +93,33 @@ func (s *Shard) voteFor(r Retention, now time.Time) vote {
 	if r.Letters > r.Age {
 		n = older(r.Letters)
 	}
-	if n > 0 || r.Letters <= r.Age && len(s.keeper.all()) == 0 {
+	if n > 0 || r.Letters <= r.Age && len(s.kept.all()) == 0 {
 		v.Letters = segs[n].FirstPos
 	}
 	return v
 }
 
 // ownVote returns this replica's vote.
-func (s *Shard) ownVote(now time.Time) vote {
+func (s *voter) ownVote(now time.Time) vote {
 	r := s.opts.retention()
 	switch {
-	case r.Paused || s.catchUp != nil:
+	case r.Paused || s.role.repairing():
 		return vote{Paused: true}
-	case s.trustsClock():
+	case s.clock.trusted():
 		return s.voteFor(r, now)
 	}
-	s.clock.limits = cmp.Or(s.clock.limits, r)
-	if first := s.clock.limits; s.clock.jump == 0 && (r.Age < first.Age || r.letterAge() < first.letterAge()) {
+	s.firstLimits = cmp.Or(s.firstLimits, r)
+	if first := s.firstLimits; s.clock.jump == 0 && (r.Age < first.Age || r.letterAge() < first.letterAge()) {
 		v := s.voteFor(r, now)
 		v.Now = 0
 		return v
 	}
 	v := s.voteFor(r, time.UnixMilli(0))
 	// A full disk cannot wait for the clock to be confirmed, so it trusts it for one segment at a time.
-	if segs := s.log.Segments(); len(segs) > 1 && !s.log.HasSpace(s.opts.SegmentBytes) {
+	if segs := s.log.Segments(); len(segs) > 1 && s.disk.low() {
 		trusting := s.voteFor(r, now)
 		v.Aged = min(trusting.Aged, segs[1].FirstPos)
 		v.Log, v.Letters = max(v.Log, v.Aged), max(v.Letters, min(trusting.Letters, v.Aged))
-	}
-	return v
-}
-
-// agreedVote returns what a majority would delete. It is paused unless a majority has voted.
-func (s *Shard) agreedVote() vote {
-	v := agree(func(field func(vote) int64) int64 { return s.majority(func(r *report) int64 { return field(r.Vote) }) })
-	v.Paused = !s.mostSay(func(r *report) bool { return !r.Vote.Paused })
-	return v
-}
-
-// agree combines votes. majority returns the highest value of a field that a majority reaches.
-func agree(majority func(field func(vote) int64) int64) vote {
-	v := vote{
-		Now:     majority(func(v vote) int64 { return v.Now }),
-		Log:     majority(func(v vote) int64 { return v.Log }),
-		Aged:    majority(func(v vote) int64 { return v.Aged }),
-		Letters: majority(func(v vote) int64 { return v.Letters }),
-		Bytes:   strictness(majority(func(v vote) int64 { return strictness(v.Bytes) })),
-	}
-	if v.Bytes == 0 { // a size limit that only a minority has does not tip the balance
-		v.Log = v.Aged
 	}
 	return v
 }

@@ -22,8 +22,8 @@ type Expiry struct {
 // sealed. It is safe for concurrent use.
 func (s *Shard) PreviewRetention(now time.Time, voters ...Retention) Expiry {
 	var e Expiry
-	p := s.newPlan(agree(func(field func(vote) int64) int64 {
-		return majorityOf(voters, func(r Retention) int64 { return field(s.voteFor(r, now)) })
+	p := s.deleter.newPlan(agree(func(field func(vote) int64) int64 {
+		return majorityOf(voters, func(r Retention) int64 { return field(s.voter.voteFor(r, now)) })
 	}))
 	p.Now, p.movesFloor, p.groups = 0, true, s.offsets.ByTopic() // the topics' own retention does not depend on the limits
 	_ = p.make()                                                 // a queue whose index cannot be read is left out, as in a deletion

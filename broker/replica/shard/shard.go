@@ -128,7 +128,6 @@ type Shard struct {
 	intake
 	pipeline
 	sealState
-	retentionState
 
 	// The components. They run on the loop unless their documentation says otherwise.
 	proposer    proposer
@@ -140,19 +139,26 @@ type Shard struct {
 	snapshots   snapshots
 	repairs     repairer
 	bootstrap   bootstrapper
-	deleter     deleter
 	keeper      keeper
 	offloader   offloader
 	gate        gate
 	copies      BackupSource
+
+	// The components that delete messages and manage disk space; see connectRetention.
+	tally     tally
+	clock     clockWatch
+	reporting reporting
+	voter     voter
+	deleter   deleter
+	reclaimer reclaimer
+	archived  archivePins
+	disk      diskSpace
 
 	// The loop.
 	ready               chan struct{} // closed when this replica first leads
 	stopped             chan struct{} // closed when the loop exits
 	campaigns           bool          // this is the only replica, so it campaigns as soon as it has replayed its log
 	reading             reading
-	clock               clockWatch
-	reporting           reporting
 	replayTo            uint64 // last entry in the log at startup
 	stalls              *limitlog.Log
 	rows                []queue.Row // reusable buffer for applier.rows
@@ -200,7 +206,7 @@ func Open(ctx context.Context, o Options) (*Shard, error) {
 	}
 	index, end := s.log.LastIndex(), s.log.EndPos()
 	s.workers.Add(11)
-	go s.runDeleter()
+	go s.deleter.run()
 	go s.gate.run()
 	go s.snapshots.checker()
 	go s.scheduler.firer()
@@ -253,7 +259,6 @@ func newShard(o Options) *Shard {
 		syncs: make(chan *seglog.PendingSync, 1), synced: make(chan *seglog.PendingSync, 1),
 	}
 	s.connect()
-	s.clock.started = o.Now()
 	s.index.SetLiteIndex(&s.lites)
 	s.offsets.SetLiteStore(s.lites.table)
 	s.inbox.wake, s.inbox.memory = make(chan struct{}, 1), o.Memory.OrDefault()
@@ -261,6 +266,7 @@ func newShard(o Options) *Shard {
 	if o.SegmentBytes > 0 {
 		s.slack = min(entrySlack, o.SegmentBytes/8)
 	}
+	s.connectRetention()
 	return s
 }
 
@@ -484,7 +490,7 @@ func (s *Shard) tick(now time.Time) error {
 	if s.Failed() != nil {
 		return nil
 	}
-	s.watchClock(s.opts.Now())
+	s.clock.watch(s.opts.Now())
 	s.guarded.advanceLockClock()
 	s.scheduler.firing.paused.Store(false)
 	s.scheduler.reparking.paused.Store(false)
@@ -514,14 +520,14 @@ func (s *Shard) tick(now time.Time) error {
 	s.membership.reportDiskSpace()
 	s.membership.transferIfFull()
 	s.checkComplete()
-	s.exchangeReports(now)
+	s.reporting.exchangeReports(now)
 	s.sealIfShortOfMemory()
 	s.trimIdentities(s.opts.Now())
 	s.reading.ticks++
 	if err := errors.Join(s.markMetadata(), s.flushPeriodically(now)); err != nil {
 		return err
 	}
-	return s.tickRetention(now)
+	return s.reclaimer.tick(now)
 }
 
 // fail handles an error from the loop, if there is one. Repairable corruption starts a repair. Any
@@ -612,8 +618,8 @@ func (s *Shard) checkLeadership() {
 func (s *Shard) startLeading(term uint64) {
 	s.leaderTerm = term
 	s.findGaps()
-	s.reportUnread()
-	s.watchClock(s.opts.Now())
+	s.deleter.reportUnread()
+	s.clock.watch(s.opts.Now())
 	s.lites.begin()
 	s.deliveries.DropPlans()
 	s.guarded.resumeLockClock()

@@ -53,6 +53,7 @@ type snapshots struct {
 		resetState()
 	}
 
+	disk     *diskSpace
 	onReport func(peerMessage)
 
 	offered      atomic.Pointer[offer]

@@ -29,7 +29,7 @@ func newPair(t *testing.T) *pair {
 	quiesce(t, p.leader)
 	fill(t, p.leader)
 	kept := p.leader.Log().Segments()[1]
-	if err := p.leader.drop(kept.Seq, kept.FirstIndex, 1); err != nil {
+	if err := p.leader.reclaimer.drop(kept.Seq, kept.FirstIndex, 1); err != nil {
 		t.Fatal(err)
 	}
 	p.fresh = p.open(p.disk, 2, &p.leader)

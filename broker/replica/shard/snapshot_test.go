@@ -49,7 +49,7 @@ func TestSnapshotOmitsDeletedSegments(t *testing.T) {
 		t.Fatal(err)
 	}
 	kept := s.Log().Segments()[2]
-	if err := s.drop(kept.Seq, kept.FirstIndex, 2); err != nil {
+	if err := s.reclaimer.drop(kept.Seq, kept.FirstIndex, 2); err != nil {
 		t.Fatal(err)
 	}
 	after, err := s.snapshots.snapshot()

@@ -7,6 +7,7 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
+	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/base/limitlog"
 	"github.com/contrailmq/contrail/broker/replica/consensus"
 	"github.com/contrailmq/contrail/broker/state/archive"
@@ -50,6 +51,21 @@ type raftState struct {
 	term       atomic.Uint64
 	status     atomic.Pointer[Status]
 }
+
+// role is the read-only view of raftState, for components that take no part in raft.
+type role interface {
+	Status() Status
+	alone() bool
+	elected() bool // raft has made this replica the leader
+	serves() bool  // it has also applied an entry of its term
+	servingTerm() uint64
+	repairing() bool
+}
+
+func (s *raftState) elected() bool       { return s.node.Leads() }
+func (s *raftState) serves() bool        { return s.leaderTerm != 0 }
+func (s *raftState) servingTerm() uint64 { return s.leaderTerm }
+func (s *raftState) repairing() bool     { return s.catchUp != nil }
 
 // stateTables is the replicated state. Applying entries changes it, and any goroutine may read the
 // tables.
@@ -129,20 +145,6 @@ type sealState struct {
 	generation int        // incremented when the log is replaced; written by the loop with sealing held
 }
 
-// retentionState is the progress of retention.
-type retentionState struct {
-	lastRetain   time.Time
-	freeDue      bool          // files may have become deletable since the last retention pass
-	stuckAt      uint64        // last applied entry
-	stuckTicks   int           // ticks since it was applied
-	heldSeq      atomic.Uint64 // segment that retention is keeping for its parked messages
-	heldSince    time.Time     // the pass that found it
-	heldReported uint64        // last segment reported as held back by parked messages
-
-	archivePinned atomic.Int64                     // see ArchivePinned
-	rescued       atomic.Pointer[map[int64][]byte] // archived bodies of deleted segments, by position
-}
-
 // connect creates the components and gives each its dependencies. A component normally calls
 // another through an interface that lists just the methods it uses. It holds a concrete pointer
 // where the calls are made for each message, or where it needs the lite table.
@@ -152,7 +154,7 @@ func (s *Shard) connect() {
 		intake: &s.intake, pipeline: &s.pipeline, sealState: &s.sealState,
 		guarded: &s.guarded, lites: &s.lites, membership: &s.membership,
 		repairs: &s.repairs, scheduler: &s.scheduler,
-		batching: newBatching(s.opts.stepped), yields: s.yields, holdsLiteTopics: s.holdsLiteTopics,
+		batching: newBatching(s.opts.stepped), yields: s.reporting.yields, holdsLiteTopics: s.holdsLiteTopics,
 	}
 	s.guarded = guardedProposals{
 		env: &s.env, raftState: &s.raftState, stateTables: &s.stateTables, intake: &s.intake,
@@ -170,7 +172,7 @@ func (s *Shard) connect() {
 	}
 	s.scheduler = scheduler{
 		env: &s.env, raftState: &s.raftState, stateTables: &s.stateTables, applyState: &s.applyState,
-		intake: &s.intake, pipeline: &s.pipeline, retentionState: &s.retentionState,
+		intake: &s.intake, pipeline: &s.pipeline, reclaimer: &s.reclaimer, heldSeq: &s.reclaimer.heldSeq,
 		checkpoints: &s.checkpoints, proposer: &s.proposer, newParkedReader: func() parkedReader { return parkedReader{s: s} },
 		firing: newFiring(), reparking: &reparking{jobs: make(chan *reparkJob, 1)},
 	}
@@ -189,7 +191,7 @@ func (s *Shard) connect() {
 	s.snapshots = snapshots{
 		env: &s.env, raftState: &s.raftState, applyState: &s.applyState, sealState: &s.sealState,
 		bootstrap: &s.bootstrap, checkpoints: &s.checkpoints, keeper: &s.keeper,
-		membership: &s.membership, repairs: &s.repairs, onReport: s.onReport,
+		membership: &s.membership, repairs: &s.repairs, onReport: s.reporting.onReport, disk: &s.disk,
 		quiet: map[uint64]int{}, fileRequests: make(chan fileRequest, maxFileRequests),
 		checks: make(chan *check, 1), checked: make(chan *check, 1),
 	}
@@ -197,7 +199,7 @@ func (s *Shard) connect() {
 		env: &s.env, raftState: &s.raftState, stateTables: &s.stateTables, applyState: &s.applyState,
 		intake: &s.intake, pipeline: &s.pipeline, sealState: &s.sealState,
 		lites: &s.lites, keeper: &s.keeper, checkpoints: &s.checkpoints, membership: &s.membership,
-		proposer: &s.proposer, snapshots: &s.snapshots, reporting: &s.reporting, agreedNow: s.agreedNow,
+		proposer: &s.proposer, snapshots: &s.snapshots, reporting: &s.reporting, agreedNow: s.clock.agreedNow, disk: &s.disk,
 		needs: map[uint64]uint64{},
 	}
 	s.bootstrap = bootstrapper{
@@ -206,19 +208,51 @@ func (s *Shard) connect() {
 	}
 	s.keeper = keeper{
 		env: &s.env, raftState: &s.raftState, stateTables: &s.stateTables, intake: &s.intake,
-		sealState: &s.sealState, retentionState: &s.retentionState,
+		sealState: &s.sealState, reclaimer: &s.reclaimer,
 		lites: &s.lites, repairs: &s.repairs,
 		newStoredReader: s.StoredReader,
 		jobs:            make(chan *keepJob, 1), ended: make(chan *keepJob, 1),
 	}
 	s.offloader = offloader{
 		env: &s.env, sealState: &s.sealState,
-		guarded: &s.guarded, repairs: &s.repairs, held: s.held, keeper: &s.keeper,
+		guarded: &s.guarded, repairs: &s.repairs, held: s.reclaimer.held, keeper: &s.keeper,
 		jobs: make(chan []upload, 1),
 	}
 	s.gate = gate{s: s, wake: make(chan struct{}, 1), claims: map[dedup.Hash]*gated{}, absent: map[string]time.Time{},
 		seen: map[dedup.Hash]int{}}
 	s.copies.s = s
-	s.reporting.reports = map[uint64]*report{}
-	s.deleter.jobs, s.deleter.log = make(chan *plan, 1), limitlog.New(s.opts.Log, "")
+}
+
+// connectRetention creates the components that delete messages, in the order of the steps that deletion.go describes.
+func (s *Shard) connectRetention() {
+	s.tally = tally{
+		self: s.id, reports: map[uint64]*report{},
+		members: func() *pb.ConfState { return s.conf },
+		solo:    func() bool { return s.opts.Mirror || s.opts.Bug.Is(inject.LeaderDecidesAlone) },
+	}
+	s.disk = diskSpace{env: &s.env}
+	s.clock = clockWatch{env: &s.env, role: &s.raftState, tally: &s.tally, logMicros: s.latestMicros.Load, started: s.opts.Now()}
+	s.voter = voter{
+		env: &s.env, role: &s.raftState, clock: &s.clock, disk: &s.disk, kept: &s.keeper,
+		archivedBytes: func() int64 { return s.Archive().Bytes() },
+	}
+	s.reporting = reporting{
+		env: &s.env, raftState: &s.raftState, tally: &s.tally, clock: &s.clock, voter: &s.voter, keeper: &s.keeper,
+		applied: s.applied.Load, floor: s.floor.Load, deletesUnlogged: s.deleter.deletesUnlogged,
+		peers: func() []Peer { return s.membership.peers },
+	}
+	s.deleter = deleter{
+		env: &s.env, stateTables: &s.stateTables, role: &s.raftState, tally: &s.tally, clock: &s.clock,
+		kept: &s.keeper, reporting: &s.reporting, proposer: &s.proposer, reclaimer: &s.reclaimer,
+		born: s.born.Load, hasLiteTopics: func() bool { return s.lites.table.Total() > 0 }, slack: s.slack,
+		jobs: make(chan *plan, 1), warnings: limitlog.New(s.opts.Log, ""),
+	}
+	s.archived = archivePins{env: &s.env, index: s.Archive, read: s.readArchived, disk: &s.disk}
+	s.reclaimer = reclaimer{
+		env: &s.env, stateTables: &s.stateTables, role: &s.raftState, tally: &s.tally, voter: &s.voter,
+		keeper: &s.keeper, disk: &s.disk, deleter: &s.deleter, archived: &s.archived, offloader: &s.offloader,
+		applied: s.applied.Load, sealedSeq: s.sealedSeq.Load, undecided: s.guarded.undecided,
+		repairTimers: s.checkpoints.repairTimers, decideRescue: s.decideRescue,
+		retryRepark: func() { s.scheduler.reparking.futile.Store(false) },
+	}
 }

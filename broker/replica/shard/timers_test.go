@@ -282,7 +282,7 @@ func TestSnapshotIncludesTimers(t *testing.T) {
 	}
 	segs := p.leader.Log().Segments()
 	// Drop the start of the log, so that the new replica needs a snapshot.
-	if err := p.leader.drop(segs[1].Seq, segs[1].FirstIndex, 1); err != nil {
+	if err := p.leader.reclaimer.drop(segs[1].Seq, segs[1].FirstIndex, 1); err != nil {
 		t.Fatal(err)
 	}
 	p.addLearner()

@@ -11,7 +11,7 @@ import (
 // of them each group has not consumed. It includes messages whose deletion is only delayed, by rounding or by firstExpiry.
 // It reads from the disk, and is safe for concurrent use.
 func (s *Shard) PreviewTopicRetention(topic string, age time.Duration, now time.Time) (messages int64, unread []Unread, err error) {
-	t, p := s.index.Lookup(topic), s.newPlan(vote{})
+	t, p := s.index.Lookup(topic), s.deleter.newPlan(vote{})
 	if t == nil {
 		return 0, nil, nil
 	}

@@ -44,12 +44,12 @@ type unreported struct {
 }
 
 // reportUnread passes the applied deletions to Options.OnUnreadDeleted if this replica leads.
-func (s *Shard) reportUnread() {
-	all, now := s.deleter.unreported, time.UnixMicro(s.LogTime(s.opts.Now().UnixMicro()))
-	for len(all) > maxUnreported || len(all) > 0 && s.leaderTerm == 0 && now.Sub(all[0].at) > reportAgainFor {
+func (s *deleter) reportUnread() {
+	all, now := s.unreported, time.UnixMicro(s.clock.logTime(s.opts.Now().UnixMicro()))
+	for len(all) > maxUnreported || len(all) > 0 && !s.role.serves() && now.Sub(all[0].at) > reportAgainFor {
 		all = all[1:]
 	}
-	if s.deleter.unreported = all; s.leaderTerm == 0 {
+	if s.unreported = all; !s.role.serves() {
 		return
 	}
 	for _, u := range all {
@@ -57,5 +57,5 @@ func (s *Shard) reportUnread() {
 			s.opts.OnUnreadDeleted(u.Unread)
 		}
 	}
-	s.deleter.unreported = nil
+	s.unreported = nil
 }
