@@ -20,9 +20,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
-// S3 configures access to a bucket. Credentials come from AWS_ACCESS_KEY_ID and
-// AWS_SECRET_ACCESS_KEY, or from the AWS credentials file and profile. Cloud instance metadata
-// services are never queried.
+// S3 configures access to a bucket. Credentials come from the usual AWS sources; see credentialChain.
 type S3 struct {
 	Bucket, Prefix string
 	// Endpoint is the server's URL. It defaults to AWS_ENDPOINT_URL_S3, then AWS_ENDPOINT_URL, then
@@ -41,6 +39,7 @@ type s3Store struct {
 	client *minio.Client
 	core   minio.Core
 	S3
+	chain         *credentialChain
 	vendor        *vendorTransport
 	unconditional [writeKinds]atomic.Bool // set if the server does not support the condition
 }
@@ -76,8 +75,8 @@ func OpenS3(o S3) (Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	vendor := &vendorTransport{next: transport, creds: credentials.NewChainCredentials([]credentials.Provider{
-		&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}})}
+	chain := &credentialChain{host: at.Hostname(), region: region}
+	vendor := &vendorTransport{next: transport, creds: credentials.New(chain)}
 	client, err := minio.New(at.Host, &minio.Options{
 		Creds:  vendor.creds,
 		Secure: at.Scheme == "https", Region: region, BucketLookup: lookup, MaxRetries: maxAttempts, Transport: vendor,
@@ -85,7 +84,7 @@ func OpenS3(o S3) (Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &s3Store{client: client, core: minio.Core{Client: client}, S3: o, vendor: vendor}, nil
+	return &s3Store{client: client, core: minio.Core{Client: client}, S3: o, chain: chain, vendor: vendor}, nil
 }
 
 // transport returns an HTTP transport that times out stalled connections.
@@ -143,6 +142,11 @@ func (s *s3Store) translateError(name string, err error) error {
 		return ErrExists
 	case r.StatusCode == http.StatusInsufficientStorage || r.Code == "XMinioStorageFull" || r.Code == "QuotaExceeded":
 		return fmt.Errorf("%w: %w", ErrFull, err)
+	}
+	denied := r.StatusCode == http.StatusForbidden || r.StatusCode == http.StatusUnauthorized
+	if why := s.chain.missing.Load(); denied && why != nil {
+		// The cause is not wrapped, so that a missing token file does not look like a missing object.
+		err = fmt.Errorf("%w (%w: %v)", err, errNoCredentials, *why)
 	}
 	return fmt.Errorf("%s at %s: %w", name, s.Endpoint, err)
 }

@@ -45,7 +45,7 @@ func (o *S3) resolve(host string) (region string, style minio.BucketLookupType, 
 	case o.Endpoint == amazonEndpoint:
 		style = minio.BucketLookupAuto // the bucket may be in another region than the profile's
 	default:
-		region, style = cmp.Or(region, awsProfile()["region"], "us-east-1"), minio.BucketLookupPath
+		region, style = cmp.Or(region, awsProfile(activeProfile())["region"], "us-east-1"), minio.BucketLookupPath
 	}
 	switch addressing := cmp.Or(o.Addressing, "auto"); strings.ToLower(addressing) {
 	case "auto":
@@ -59,16 +59,26 @@ func (o *S3) resolve(host string) (region string, style minio.BucketLookupType, 
 	return region, style, nil
 }
 
-// awsProfile returns the settings of the active profile in the AWS config file, or nil if the file
-// cannot be opened.
-func awsProfile() map[string]string {
+func activeProfile() string { return cmp.Or(os.Getenv("AWS_PROFILE"), "default") }
+
+// awsProfile returns the settings of a profile in the AWS config and credentials files.
+func awsProfile(name string) map[string]string {
 	home, _ := os.UserHomeDir()
-	f, err := os.Open(cmp.Or(os.Getenv("AWS_CONFIG_FILE"), filepath.Join(home, ".aws", "config")))
+	settings := map[string]string{}
+	readProfile(cmp.Or(os.Getenv("AWS_SHARED_CREDENTIALS_FILE"), filepath.Join(home, ".aws", "credentials")), name, settings)
+	delete(settings, "region") // a bucket's region comes only from the config file
+	readProfile(cmp.Or(os.Getenv("AWS_CONFIG_FILE"), filepath.Join(home, ".aws", "config")), name, settings)
+	return settings
+}
+
+// readProfile adds the profile want to settings, if the file can be opened.
+func readProfile(file, want string, settings map[string]string) {
+	f, err := os.Open(file)
 	if err != nil {
-		return nil
+		return
 	}
 	defer f.Close()
-	want, active, settings := cmp.Or(os.Getenv("AWS_PROFILE"), "default"), false, map[string]string{}
+	active := false
 	for lines := bufio.NewScanner(f); lines.Scan(); {
 		line := strings.TrimSpace(strings.TrimPrefix(lines.Text(), "\ufeff"))
 		if section, ok := strings.CutPrefix(line, "["); ok {
@@ -79,5 +89,4 @@ func awsProfile() map[string]string {
 			settings[strings.ToLower(strings.TrimSpace(name))] = value
 		}
 	}
-	return settings
 }

@@ -54,7 +54,7 @@ func New(t *testing.T) *Server {
 	t.Cleanup(h.Close)
 	s.URL = h.URL
 	for k, v := range map[string]string{"AWS_ENDPOINT_URL_S3": h.URL, "AWS_ACCESS_KEY_ID": "test",
-		"AWS_SECRET_ACCESS_KEY": "not a secret", "AWS_REGION": "us-east-1", "HOME": t.TempDir()} {
+		"AWS_SECRET_ACCESS_KEY": "not a secret", "AWS_REGION": "us-east-1", "AWS_EC2_METADATA_DISABLED": "true", "HOME": t.TempDir()} {
 		t.Setenv(k, v)
 	}
 	return s
