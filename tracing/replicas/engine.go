@@ -88,7 +88,7 @@ func (t *Set) startEngine(ctx context.Context) {
 			}
 			t.setNoEngineReason(fmt.Errorf("the embedded engine cannot start: %w", err))
 			t.o.Log.Error("cannot start the trail engine; the broker continues, and the trail will catch up from the log", "err", err)
-			if errors.Is(err, engine.ErrPlatform) {
+			if errors.Is(err, engine.ErrPlatform) || errors.Is(err, engine.ErrOldCPU) {
 				return
 			}
 			select {
@@ -117,6 +117,9 @@ func (t *Set) startEngine(ctx context.Context) {
 
 func (t *Set) launchEngine(ctx context.Context, sockets string) error {
 	if err := t.keeper.open(); err != nil {
+		return err
+	}
+	if err := engine.CheckCPU(); err != nil {
 		return err
 	}
 	last := int64(-1)
