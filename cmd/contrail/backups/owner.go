@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 )
 
@@ -18,9 +19,12 @@ func chownToDirOwner(dir string) error {
 	if !ok || os.Geteuid() != 0 || stat.Uid == 0 {
 		return nil
 	}
-	return filepath.WalkDir(dir, func(name string, _ fs.DirEntry, err error) error {
+	return filepath.WalkDir(dir, func(name string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
+		}
+		if entry.IsDir() && name != dir && slices.Contains(volumeFiles, entry.Name()) { // snapshots are read-only
+			return fs.SkipDir
 		}
 		return os.Lchown(name, int(stat.Uid), int(stat.Gid))
 	})

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -21,6 +22,7 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 	"github.com/contrailmq/contrail/tracing/clickhouse"
+	"github.com/contrailmq/contrail/tracing/engine"
 	"github.com/contrailmq/contrail/tracing/ship"
 )
 
@@ -103,9 +105,38 @@ func (r *restorer) setStandby(standby bool) error {
 // keeps a node from starting with partial data.
 const Unfinished = "restoring"
 
-// ignoredFiles may exist in a directory that counts as empty: the file system's lost+found, the
-// node's lock file and the key that encrypts user secrets.
-var ignoredFiles = []string{"lost+found", "LOCK", "receipts.key", "receipts.old.key"}
+// ignoredFiles may exist in a directory that counts as empty: the node's lock file, the key that encrypts user secrets,
+// and the engine's cache under its usual names. The volume may have been prepared with another CONTRAIL_CACHE.
+var ignoredFiles = []string{"LOCK", "receipts.key", "receipts.key.copy", "receipts.old.key", "cache", ".cache"}
+
+// volumeFiles are the entries that file systems and storage appliances put in a new volume.
+var volumeFiles = []string{"lost+found", ".snapshot", ".snapshots", ".zfs", ".trashcan"}
+
+// holdsCache reports whether path is the engine's cache directory, or one of its parents.
+func holdsCache(path string) bool {
+	entry, statErr := os.Stat(path)
+	cache, err := engine.DefaultCacheDir()
+	if statErr != nil || err != nil {
+		return false
+	}
+	for ; cache != filepath.Dir(cache); cache = filepath.Dir(cache) {
+		if info, err := os.Stat(cache); err == nil && os.SameFile(info, entry) {
+			return true
+		}
+	}
+	return false
+}
+
+// countsAsEmpty reports whether a restore may proceed beside an entry of the data directory.
+func countsAsEmpty(dir, name string) bool {
+	path := filepath.Join(dir, name)
+	for _, data := range []string{"log", "ship"} { // a broker group may have any name, and the cache may be below the trail
+		if _, err := os.Stat(filepath.Join(path, data)); err == nil {
+			return false
+		}
+	}
+	return slices.Contains(ignoredFiles, name) || slices.Contains(volumeFiles, name) || holdsCache(path)
+}
 
 func (r *restorer) run(cmd *cobra.Command) error {
 	dir, disk := r.conf.Dir, vfs.OS{}
@@ -162,7 +193,7 @@ func (r *restorer) run(cmd *cobra.Command) error {
 	return nil
 }
 
-// checkEmpty returns an error if dir contains anything other than ignoredFiles.
+// checkEmpty returns an error if dir contains anything that does not count as empty.
 func checkEmpty(dir string) error {
 	names, err := vfs.OS{}.List(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -171,7 +202,7 @@ func checkEmpty(dir string) error {
 	if err != nil {
 		return err
 	}
-	names = slices.DeleteFunc(names, func(n string) bool { return slices.Contains(ignoredFiles, n) })
+	names = slices.DeleteFunc(names, func(n string) bool { return countsAsEmpty(dir, n) })
 	if slices.Contains(names, Unfinished) {
 		return fmt.Errorf("a restore into %s was interrupted; empty the directory first", dir)
 	}

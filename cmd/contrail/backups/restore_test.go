@@ -41,6 +41,20 @@ func TestRestoreRequiresEmptyDirectory(t *testing.T) {
 	}
 }
 
+func TestRestoreBesideTheEngineCache(t *testing.T) {
+	for subdirectory, empty := range map[string]bool{"cache/engine": true, ".cache/contrail": true, "opt/engine/v1": true,
+		".snapshot/hourly": true, "other/engine": false, "cache/log": false, "opt/ship": false} {
+		dir := t.TempDir()
+		t.Setenv("CONTRAIL_CACHE", filepath.Join(dir, "opt", "engine"))
+		if err := os.MkdirAll(filepath.Join(dir, subdirectory), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := checkEmpty(dir); (err == nil) != empty {
+			t.Errorf("%s: got %v, want empty=%t", subdirectory, err, empty)
+		}
+	}
+}
+
 // A mismatch between the broker groups of the backup and the configuration is detected before anything is written.
 func TestBrokerGroupsMustMatch(t *testing.T) {
 	plan := &backup.RestorePlan{Groups: []backup.GroupPlan{{Name: "broker-a"}, {Name: "broker-b"}}}
