@@ -1,6 +1,7 @@
 package external
 
 import (
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -16,8 +17,7 @@ const proxyHeaderBytes = 4 << 10
 // readProxyHeader gives a trusted proxy's connection the addresses in its PROXY protocol header. The header is required:
 // if it were optional, a client could send its own through a proxy that adds none.
 func (o *Options) readProxyHeader(c *sniff.Conn) error {
-	peer := addrPort(c.RemoteAddr()).Addr()
-	if !slices.ContainsFunc(o.Proxies, func(p netip.Prefix) bool { return p.Contains(peer) }) {
+	if !fromProxy(c, o.Proxies) {
 		return nil
 	}
 	r := c.Buffer(proxyHeaderBytes)
@@ -32,4 +32,26 @@ func (o *Options) readProxyHeader(c *sniff.Conn) error {
 		c.SetAddrs(from, to)
 	}
 	return nil
+}
+
+// SkipProxyHeader discards the PROXY protocol header, if any, with which a trusted proxy starts a connection to another
+// port. Some load balancers add one to their health checks. Because that header is optional, a client may have sent it,
+// so its addresses are ignored.
+func SkipProxyHeader(c *sniff.Conn, proxies []netip.Prefix) error {
+	if !fromProxy(c, proxies) {
+		return nil
+	}
+	r := c.Buffer(proxyHeaderBytes)
+	if _, err := r.Peek(1); err != nil {
+		return sniff.ErrSilent
+	}
+	if _, err := proxyproto.Read(r); !errors.Is(err, proxyproto.ErrNoProxyProtocol) {
+		return err
+	}
+	return nil
+}
+
+func fromProxy(c *sniff.Conn, proxies []netip.Prefix) bool {
+	peer := addrPort(c.RemoteAddr()).Addr()
+	return slices.ContainsFunc(proxies, func(p netip.Prefix) bool { return p.Contains(peer) })
 }

@@ -2,12 +2,14 @@ package node
 
 import (
 	"crypto/tls"
+	"errors"
 	"net"
 
 	"github.com/contrailmq/contrail/broker/base/limitlog"
 	"github.com/contrailmq/contrail/broker/base/sniff"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/operations/admin"
+	"github.com/contrailmq/contrail/broker/protocol/external"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
@@ -74,9 +76,23 @@ func (m *members) plaintextPeers() (count int) {
 func (n *node) listenConsole() (l net.Listener, scheme string, err error) {
 	l, err = net.Listen("tcp", n.conf.Console.Listen)
 	s := n.certs[inspect.UseConsole]
-	if err != nil || s == nil {
+	proxies, _ := n.conf.External.Proxies() // validated by Config.Check
+	if err != nil || s == nil && len(proxies) == 0 {
 		return l, "http", err
 	}
-	o := sniff.Options{TLS: s.ServerConfig("http/1.1"), Warnings: limitlog.New(n.log, "console: ")}
+	o := sniff.Options{Warnings: limitlog.New(n.log, "console: "),
+		Preamble: func(c *sniff.Conn) error { return external.SkipProxyHeader(c, proxies) }}
+	if s == nil {
+		o.Check = rejectTLS
+		return sniff.Listen(l, o), "http", nil
+	}
+	o.TLS = s.ServerConfig("http/1.1")
 	return sniff.Listen(l, o), "https", nil
+}
+
+func rejectTLS(_ *sniff.Conn, startsTLS bool) error {
+	if startsTLS {
+		return errors.New("the peer started a TLS handshake, but the console has no certificate")
+	}
+	return nil
 }
