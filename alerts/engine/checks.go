@@ -94,6 +94,9 @@ func Evaluate(s *Snapshot, trends *Trends, settings []Setting) []Result {
 		}
 		worstFirst(found, c.Below)
 		result := Result{Rule: set.Rule, Partial: s.At.Sub(trends.started) < c.warmup, Findings: found, rates: s.Rates}
+		if s.Remote && slices.Contains(measuresOfReplicas, c.definition.Value) {
+			result.Partial, result.NoData = true, NoDataRemote
+		}
 		if s.Partial && !c.leaderless {
 			result.Partial, result.NoData = true, NoDataNodes
 		}

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"cmp"
+	"fmt"
 	"iter"
 	"slices"
 
@@ -25,6 +26,9 @@ var clusterReaders = map[*rules.Measure]reader{
 	rules.StandbyLag:   {kind: theCluster, read: standbyLag, evidence: standbyEvidence},
 	rules.BackupFailed: ofBackups(func(_ *evaluation, b inspect.Backups) reading { return yesIf(b.LastFailed()) }),
 }
+
+// measuresOfReplicas are incomplete if Snapshot.Remote is set.
+var measuresOfReplicas = []*rules.Measure{rules.HalfMessageAge, rules.DiscardedTransactions, rules.ScheduledDelay}
 
 var theCluster = kind{
 	targets: func(*evaluation) iter.Seq[*target] { return slices.Values([]*target{{}}) },
@@ -51,7 +55,11 @@ func halfMessageEvidence(l *evaluation, _ *target) func() Frozen {
 }
 
 func discardedTransactions(l *evaluation, _ *target, m *rules.Measure) reading {
-	return valueOf(l.trends.increase("given-up", m.Window, float64(l.Halves.GivenUp), false))
+	if l.Remote { // a partial total would look like a reset, and the next complete one like an increase
+		return reading{}
+	}
+	series := fmt.Sprint("given-up/", len(l.Brokers)) // the total also falls when a broker group is removed
+	return valueOf(l.trends.increase(series, m.Window, float64(l.Halves.GivenUp), false))
 }
 
 func discardedEvidence(l *evaluation, _ *target) func() Frozen {

@@ -13,7 +13,7 @@ const (
 	NoDataLeader    = "no-leader"       // the meta group has no leader
 	NoDataNodes     = "missing-nodes"   // the leader of a broker group has not reported
 	NoDataGroups    = "too-many-groups" // a node has more consumer groups with a backlog than it reports
-	NoDataRemote    = "no-replica"      // the coordinator has no replica of some broker groups
+	NoDataRemote    = "no-replica"      // the coordinator cannot reach any replica of some broker groups
 	NoDataSignals   = "missing-signals" // live diagnosis is incomplete
 	NoDataTrailOff  = "trail-off"
 	NoDataTrailDown = "trail-down"

@@ -668,8 +668,8 @@ no-data.too-many-groups:
   en: "More than 5,000 consumer groups have a backlog, and only the worst are checked."
   zh: "有堆积的消费组超过 5000 个，只检查了最严重的部分。"
 no-data.no-replica:
-  en: "The node that evaluates alerts has no replica of some broker groups."
-  zh: "执行告警规则的节点缺少部分 Broker 组的副本。"
+  en: "The node that evaluates alerts cannot reach any replica of some broker groups."
+  zh: "执行告警规则的节点无法访问部分 Broker 组的任何副本。"
 no-data.missing-signals: {en: "Live diagnosis is missing some data.", zh: "实时诊断缺少部分数据。"}
 no-data.trail-off: {en: "The trail is off.", zh: "轨迹未开启。"}
 no-data.trail-down: {en: "The trail cannot be queried.", zh: "无法查询轨迹。"}

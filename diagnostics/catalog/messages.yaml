@@ -592,8 +592,8 @@ fact.hidden-groups:
   en: "consumer groups that you may not see read this topic"
   zh: "有你无权查看的消费组在消费该主题"
 fact.omitted:
-  en: "this node has no replica of {brokerGroup}"
-  zh: "本节点没有 {brokerGroup} 的副本"
+  en: "this node reaches no replica of {brokerGroup}"
+  zh: "本节点无法访问 {brokerGroup} 的任何副本"
 fact.migrating:
   en: "during a migration, Apache brokers served clients too, and what they did is not recorded"
   zh: "迁移期间 Apache Broker 也在服务客户端，其行为没有记录"

@@ -32,7 +32,7 @@ const (
 	GapRestricted      = "restricted"       // the user may not read every topic
 	GapMasked          = "masked"           // the keys of some topics are hidden from the user
 	GapHiddenGroups    = "hidden-groups"    // consumer groups that the user may not see read the topic
-	GapOmitted         = "omitted"          // this node has no replica of the broker group
+	GapOmitted         = "omitted"          // this node reaches no replica of the broker group
 	GapMigrating       = "migrating"        // a migration was running, so a message may have been on an Apache broker
 	GapBeforeMigration = "before-migration" // the time is before a migration, when the clients used Apache brokers
 	GapSplit           = "both-sites"       // the old site may still have served clients after a forced promotion

@@ -1,6 +1,8 @@
 package api
 
-import "github.com/contrailmq/contrail/broker/observe/inspect"
+import (
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+)
 
 // Actions reports whether the caller can make changes through this console.
 type Actions struct {
@@ -293,7 +295,7 @@ type TailedLine struct {
 // ends before the last dead letter.
 const TruncatedTrailer = "Contrail-Truncated"
 
-// OmittedHeader is the response header that lists the broker groups of which the node holds no replica. Their topics,
+// OmittedHeader is the response header that lists the broker groups of which the node reaches no replica. Their topics,
 // backlog and dead letters are missing from its responses.
 const OmittedHeader = "Contrail-Omitted-Broker-Groups"
 

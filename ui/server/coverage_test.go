@@ -50,7 +50,7 @@ func TestOmittedBrokerGroupVerdicts(t *testing.T) {
 	}
 	c.trail.life.Messages[0].Topic = "elsewhere"
 	if e := decode[api.Explanation](t, c.get(t, "/api/v1/explain?what=ID1")); !strings.Contains(e.Text,
-		"Which groups read elsewhere is unknown, because this node has no replica of broker-d.") {
+		"Which groups read elsewhere is unknown, because this node reaches no replica of broker-d.") {
 		t.Error(e.Text)
 	}
 }

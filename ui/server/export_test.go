@@ -121,7 +121,7 @@ func TestOmittedBrokerGroups(t *testing.T) {
 		t.Errorf("header %q", got)
 	}
 	file := c.get(t, "/api/v1/dead-letters/billing/export?format=jsonl").Body.String()
-	if !strings.Contains(file, `{"truncated":"this node holds no replica of broker-d`) {
+	if !strings.Contains(file, `{"truncated":"this node reaches no replica of broker-d`) {
 		t.Errorf("the export does not say that it is incomplete: %s", file)
 	}
 }

@@ -139,9 +139,12 @@ func (s *Server) serve(op *Operation, e echo.Context) error {
 	if c.Locale, err = call.LocaleOf(r.Header); err != nil && op.MediaType != call.MediaFile {
 		return err
 	}
-	if groups := call.OmittedGroups(c.Omitted); groups != "" && op.Method == http.MethodGet {
-		e.Response().Header().Set(api.OmittedHeader, groups)
-	}
+	response := e.Response()
+	response.Before(func() { // only the handler's reads show which groups do not respond
+		if groups := call.OmittedGroups(s.o.Omitted); groups != "" {
+			response.Header().Set(api.OmittedHeader, groups)
+		}
+	})
 	if s.o.Registry.Current().Migrating() {
 		e.Response().Header().Set(api.MigrationHeader, "true")
 	}

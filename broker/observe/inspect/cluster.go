@@ -56,6 +56,8 @@ type ClusterChange struct {
 	Nodes []uint64 `json:"nodes,omitempty"` // for add-group, the group's initial members; if empty, those of the cluster
 	// Addrs holds, for add-group, the client address of each replica. If it is empty, the nodes choose.
 	Addrs map[uint64]string `json:"addrs,omitempty"`
+	// Corrects is set in an offer if the broker group already has another address on the node.
+	Corrects bool `json:"corrects,omitempty"`
 	// Relayed is set by a node that forwards the change to the leader of the meta group.
 	Relayed bool `json:"relayed,omitempty"`
 }

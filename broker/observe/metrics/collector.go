@@ -35,6 +35,10 @@ func (c *gatherer) gather(maxSized int) []*dto.MetricFamily {
 	s.quotas()
 	s.tls()
 	s.waiting()
+	if c.o.Omitted != nil {
+		s.emitOwn("broker_groups_omitted", "Broker groups that this node cannot read, so that its totals are incomplete.", gauge,
+			float64(len(c.o.Omitted())))
+	}
 	dropped := c.dropped.Add(s.dropped)
 	s.emitOwn("metrics_series_dropped_total", "Series dropped from scrapes because their metric family was too large.",
 		counter, float64(dropped))

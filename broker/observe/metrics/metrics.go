@@ -40,7 +40,8 @@ type Options struct {
 	Quotas            func() []inspect.QuotaState // with this node's own counters
 	Backups           func() inspect.Backups
 	Certificates      func() []inspect.Certificate
-	PlaintextPeers    func() int // nil on a single node
+	PlaintextPeers    func() int      // nil on a single node
+	Omitted           func() []string // the broker groups that the sources could not read
 	Latency           *RPCLatency
 	Proxy             bool // the node serves gRPC clients
 	Version, Revision string

@@ -62,6 +62,11 @@ func DoWith(c rpc.Client, code int32, body []byte, fields ...rpc.Field) ([]byte,
 	if err != nil {
 		return nil, err
 	}
+	return bodyOf(f)
+}
+
+// bodyOf returns a copy of a response's body, or the error that the response reports.
+func bodyOf(f *wire.Frame) ([]byte, error) {
 	if f.Code != 0 {
 		return nil, &BrokerError{Code: int(f.Code), Text: strings.TrimSpace(string(f.Remark)),
 			Reason: f.String(service.ReasonField)}

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/memory"
@@ -119,6 +120,12 @@ func (s *Server) Topics(m Member, changed []catalog.Topic) error { return s.tabl
 
 // Unregister removes a replica.
 func (s *Server) Unregister(m Member) { s.table.Unregister(m) }
+
+// Routes reports whether the route of a topic includes a broker group.
+func (s *Server) Routes(topic, broker string) bool {
+	r, _ := s.table.Route(topic)
+	return slices.ContainsFunc(r.Brokers, func(b BrokerData) bool { return b.Broker == broker })
+}
 
 // Open implements rpc.Handler.
 func (s *Server) Open(c *rpc.Conn) {

@@ -71,9 +71,9 @@ func (c *conn) replyTo(call *rpc.Call, f *wire.Frame) {
 		r.pushed("reply message properties[REPLY_TO_CLIENT] is null")
 		return
 	}
-	to, ok := c.s.client(id)
+	to, ok := c.s.requester(id)
 	if !ok {
-		r.pushed("push reply message fail, channel of <" + id + "> not found.")
+		c.s.pushElsewhere(id, fields, body, r.pushed)
 		return
 	}
 	to.request(wire.PushReply, fields, body, replyTimeout, func(got *reply, err *service.Error) {

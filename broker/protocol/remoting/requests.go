@@ -157,6 +157,8 @@ func init() {
 		wire.NodeControls:  {do: nodeControls, by: anyReplica, needs: nodeOnly, alwaysEnforce: true},
 		wire.NodeConsole:   {do: nodeConsole, by: anyReplica, needs: anyUser},
 		wire.NodeReach:     {do: nodeReach, by: anyReplica, needs: nodeOnly},
+		wire.ReadReplica:   {do: readReplica, by: anyReplica, needs: nodeOnly, alwaysEnforce: true},
+		wire.ForwardReply:  {do: forwardReply, by: anyReplica, needs: nodeOnly},
 		wire.SiteStatus:    {do: siteStatus, by: anyReplica, needs: ofCluster(access.Get)},
 		wire.SiteChange:    {do: siteChange, by: anyReplica, needs: superOnly},
 		wire.SiteLost:      {do: siteLost, by: anyReplica, needs: superOnly},

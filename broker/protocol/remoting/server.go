@@ -80,6 +80,13 @@ type Options struct {
 	// Signals serves requests from other nodes for diagnostic signals. If it is nil, they are rejected.
 	Signals func(body []byte) ([]byte, *service.Error)
 	Site    SiteOptions
+	// ReadReplica serves the request of the same name. If it is nil, that is rejected.
+	ReadReplica func(name string, args []byte) ([]byte, *service.Error)
+	// Siblings returns this node's ports of all broker groups. It is optional.
+	Siblings func() []*Server
+	// ForwardReply sends the request of the same name to the other nodes until one has the client, and reports whether one
+	// had. It is optional.
+	ForwardReply func(fields []rpc.Field, body []byte) (found bool, err error)
 	// Recall lists the consumers that were connected before this start. It is nil if they are unknown.
 	Recall *group.Snapshot
 }
@@ -134,6 +141,7 @@ type Server struct {
 	remote     remoteClients
 	lanes      atomic.Uint32
 	asyncSlots chan struct{} // semaphore for runAsync
+	replySlots chan struct{} // semaphore for Options.ForwardReply
 	routeSlots chan struct{} // semaphore for name server lookups
 
 	warnings *limitlog.Log
@@ -149,7 +157,8 @@ const (
 // Start opens the port and serves requests until Shutdown.
 func Start(svc *service.Service, o Options) (*Server, error) {
 	s := &Server{opts: o, svc: svc, clients: group.New(), startedAt: time.Now(), asyncSlots: make(chan struct{}, maxAsyncCalls),
-		routeSlots: make(chan struct{}, maxRouteLookups), warnings: limitlog.New(o.Log, "")}
+		routeSlots: make(chan struct{}, maxRouteLookups), replySlots: make(chan struct{}, maxForwardedReplies),
+		warnings: limitlog.New(o.Log, "")}
 	s.clients.OnEvent = o.OnEvent
 	if o.Recall != nil {
 		s.clients.Restore(s.startedAt.UnixMilli(), o.Recall)

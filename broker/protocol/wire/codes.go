@@ -1,6 +1,8 @@
 package wire
 
-import "math"
+import (
+	"math"
+)
 
 // Request codes (org.apache.rocketmq.remoting.protocol.RequestCode).
 const (
@@ -167,6 +169,12 @@ const NodeConsole = 30170
 
 // NodeReach is a Contrail extension with which a node asks another which hosts have fetched routes or connected.
 const NodeReach = 30171
+
+// Contrail extensions between nodes, for clients and replicas that the sender does not have.
+const (
+	ReadReplica  = 30172
+	ForwardReply = 30173
+)
 
 // wide maps the low 16 bits of each code that does not fit in a binary header to the full code.
 var (

@@ -101,13 +101,27 @@ func (p Topology) AddGroup(c Cluster, g Group) (Topology, error) {
 		return p, fmt.Errorf("cannot add broker group %s: the cluster already has the maximum of %d", g.Name, n)
 	}
 	for _, id := range c.Nodes {
-		if err := hostport.Check(g.Addrs[id]); err != nil {
+		if err := p.CheckAddr(g.Name, id, g.Addrs[id]); err != nil {
 			return p, fmt.Errorf("broker group %s: node %d: %w", g.Name, id, err)
 		}
 	}
 	n := p.next()
 	n.Groups = append(n.Groups, g)
 	return n.lead(g.Name, g.InitialMembers[(len(c.Groups)+len(p.Groups))%len(g.InitialMembers)]), nil
+}
+
+// CheckAddr returns an error if addr is not a valid address for a node's port of group, or if another added group has it.
+// Trying to listen would not show that, because the other group may not have started yet.
+func (p Topology) CheckAddr(group string, node uint64, addr string) error {
+	for _, g := range p.Groups {
+		for id, used := range g.Addrs {
+			samePort := id == node && hostport.Overlap(hostport.Listen(used), hostport.Listen(addr))
+			if g.Name != group && (used == addr || samePort) {
+				return fmt.Errorf("address %s belongs to broker group %s on node %d", addr, g.Name, id)
+			}
+		}
+	}
+	return hostport.Check(addr)
 }
 
 // CheckName returns an error if name is not a valid broker group name.
@@ -149,7 +163,7 @@ func (p Topology) SetAddr(c Cluster, group string, node uint64, addr string) (To
 	if !slices.Contains(c.Nodes, node) {
 		return p, fmt.Errorf("node %d is not in the cluster, which has nodes %v", node, c.Nodes)
 	}
-	if err := hostport.Check(addr); err != nil {
+	if err := p.CheckAddr(group, node, addr); err != nil {
 		return p, fmt.Errorf("broker group %s: node %d: %w", group, node, err)
 	}
 	if p.Groups[i].Addrs[node] == addr {
@@ -203,7 +217,12 @@ func (p Topology) Drain(c Cluster, node, by uint64, now int64) (Topology, error)
 	if drained && old.By == by {
 		return p, nil
 	}
-	if !drained && len(p.Drained)+1 >= len(c.Nodes) {
+	// Drained may still list nodes that have left the cluster.
+	othersCanLead := slices.ContainsFunc(c.Nodes, func(id uint64) bool {
+		_, drained := p.Drained[id]
+		return id != node && !drained
+	})
+	if !drained && !othersCanLead {
 		return p, fmt.Errorf("cannot drain node %d: it is the last undrained node of %v", node, c.Nodes)
 	}
 	n := p.next()

@@ -191,12 +191,12 @@ func openReconciliation(c *call.Call, in *pairRange, timeout time.Duration) (con
 func (in *pairRange) query(c *call.Call) reconcile.Query {
 	q := reconcile.Query{Topic: in.Topic, Log: c.StoredBetween, FromMicros: in.FromMicros, ToMicros: in.ToMicros,
 		Progress: c.Progress}
-	if c.Omitted != nil {
-		q.Omitted = c.Omitted()
-	}
 	q.Group, _ = c.Broker.InspectGroup(in.Group)
 	topic, _ := c.Broker.InspectTopic(q.Topic)
 	q.Group.Name, q.Ordered = in.Group, topic.FIFO()
+	if c.Omitted != nil {
+		q.Omitted = c.Omitted()
+	}
 	return q
 }
 

@@ -7,7 +7,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// addOmitted adds a gap to c for each broker group that omitted returns. Those groups have no replica on this node, so
+// addOmitted adds a gap to c for each broker group that omitted returns. This node reaches none of their replicas, so
 // their current state is unknown here. omitted may be nil.
 func addOmitted(omitted func() []string, c *trail.Coverage) {
 	if omitted == nil {

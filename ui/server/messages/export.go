@@ -40,7 +40,7 @@ func ExportDeadLetters(c *call.Call, in *letterExport, file *call.Download) erro
 	e := &Export{Walk: w, Matches: withError(in.Filter(c.Team), in.Error), Out: file.Writer, Max: MaxExportLetters, MaxBytes: MaxExportBytes,
 		errors: w.errors.reports != nil}
 	if groups := call.OmittedGroups(c.Omitted); groups != "" {
-		e.omits = "this node holds no replica of " + groups + "; export from a node that does"
+		e.omits = "this node reaches no replica of " + groups + "; see contrail cluster status"
 	}
 	if bodies {
 		e.body = c.Store.LetterBody

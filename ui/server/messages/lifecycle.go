@@ -61,8 +61,8 @@ func judge(c *call.Call, ctx context.Context, id string, life trail.Lifecycle) a
 	if call.HideCopies(ctx, &out.Life) {
 		return api.MessageLife{Life: out.Life, Now: out.Now}
 	}
-	addOmitted(c.Omitted, &out.Life.Coverage)
 	if len(out.Life.Messages) == 0 {
+		addOmitted(c.Omitted, &out.Life.Coverage)
 		if host, ok := call.ForeignHost(id, &node); ok && out.Life.Answer != trail.Failed {
 			out.Life.Answer = trail.NotRecorded
 			out.Life.Reason = "this offset message ID belongs to broker " + host + ", not to " + node.StoreHost +
@@ -72,6 +72,7 @@ func judge(c *call.Call, ctx context.Context, id string, life trail.Lifecycle) a
 	}
 	c.Store.AddBodySums(ctx, out.Life.Messages)
 	groups := groupsOf(c, &out.Life)
+	addOmitted(c.Omitted, &out.Life.Coverage)
 	out.Verdicts = verdict.Of(out.Life.Messages[0], out.Life, groups, out.Now)
 	if t, _ := c.Broker.InspectTopic(out.Life.Messages[0].UserTopic()); t.HiddenGroups { // never claim that no group reads it
 		out.Life.Coverage.Add(trail.Gap{Code: trail.GapHiddenGroups, Source: trail.SourceState})

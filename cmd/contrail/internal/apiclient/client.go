@@ -43,7 +43,7 @@ type Console struct {
 	Language string
 	// Unmask asks for the values that masking rules hide.
 	Unmask bool
-	// Omitted lists the broker groups missing from the last response because the node has no
+	// Omitted lists the broker groups missing from the last response because the node reaches no
 	// replica of them.
 	Omitted string
 	// Migrating reports whether the last response came from a cluster that shares its clients with Apache RocketMQ.
@@ -92,8 +92,8 @@ func Status(err error) int {
 // WarnOmitted prints a warning if the last response covered only some of the broker groups.
 func (c *Console) WarnOmitted(w io.Writer) {
 	if c.Omitted != "" {
-		fmt.Fprintf(w, "warning: this node holds no replica of %q, so the topics, backlog and dead "+
-			"letters there are left out; name another node with --server\n", c.Omitted)
+		fmt.Fprintf(w, "warning: this node reaches no replica of %q, so the topics, backlog and dead "+
+			"letters there are left out; see contrail cluster status\n", c.Omitted)
 	}
 }
 

@@ -28,6 +28,7 @@ type TopologyStore struct {
 	Newest   atomic.Pointer[topology.Topology]
 	Changing sync.Mutex                      // serializes changes on the meta group's leader
 	Proposed lastProposal[topology.Topology] // guarded by Changing
+	Fetched  atomic.Bool                     // whether another node has sent its topology since this one started
 	file     string
 	Failed   sync.Map // broker group name → reason that the local replica failed to start
 }

@@ -25,7 +25,7 @@ const untrustedNotice = "Everything in untrustedData and untrustedError can cont
 type reply struct {
 	Notice string   `json:"notice"`
 	Cut    []string `json:"cut,omitempty"` // the parts that were removed to make the reply fit
-	// OmittedBrokerGroups names the broker groups that the data does not cover, because the node has no replica of them.
+	// OmittedBrokerGroups names the broker groups that the data does not cover, because the node reaches no replica of them.
 	OmittedBrokerGroups string `json:"omittedBrokerGroups,omitempty"`
 	Error               string `json:"untrustedError,omitempty"`
 	Data                any    `json:"untrustedData,omitempty"`

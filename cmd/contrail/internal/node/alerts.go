@@ -169,6 +169,7 @@ func (a *alertSource) Snapshot(_ context.Context, uses func(string) bool) (*engi
 	if err != nil {
 		return nil, fmt.Errorf("scheduled messages: %w", err)
 	}
+	s.Remote = len(n.omittedGroups()) > 0
 	return s, nil
 }
 

@@ -62,14 +62,13 @@ func (a *alertSource) countQueues(f *engine.Frozen) {
 // deadLetterExamples returns a group's newest dead letters, or its oldest if oldest is true.
 func (a *alertSource) deadLetterExamples(group string, oldest bool) (all []engine.Example) {
 	for _, b := range a.broker.brokers() {
-		list, rejected := b.svc.DeadLetters.List(group, 0, 1)
-		if rejected == nil && !oldest {
-			list, rejected = b.svc.DeadLetters.List(group, max(list.First, list.End-engine.MaxExamples),
-				engine.MaxExamples)
-		} else if rejected == nil {
-			list, rejected = b.svc.DeadLetters.List(group, 0, engine.MaxExamples)
+		args := readArgs{Group: group, Limit: engine.MaxExamples}
+		list, err := readDeadLetters.from(context.Background(), a.n, b, args)
+		if err == nil && !oldest {
+			args.From = max(list.First, list.End-engine.MaxExamples)
+			list, err = readDeadLetters.from(context.Background(), a.n, b, args)
 		}
-		if rejected != nil {
+		if err != nil {
 			continue
 		}
 		for _, d := range list.Letters {

@@ -65,7 +65,6 @@ func (n *node) receiverTester() func(ctx context.Context, name, by string) error
 
 // addPolicyData adds the findings to a snapshot, and the data that only users' rules need.
 func (a *alertSource) addPolicyData(s *engine.Snapshot, uses func(string) bool) {
-	s.Remote = len(a.n.remoteGroupNames()) > 0
 	if uses(policy.SignalSilence) {
 		s.Topics = a.broker.InspectTopics()
 	}

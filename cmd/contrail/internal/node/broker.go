@@ -46,6 +46,10 @@ type broker struct {
 	// catalogCopy holds the topic and consumer group settings that were copied from the leader. It is nil if this node
 	// holds a replica. See remote_groups.go.
 	catalogCopy atomic.Pointer[catalogCopy]
+	reads       remoteReads  // see group_reads.go
+	counts      remoteCounts // see group_counts.go
+	opened      time.Time    // when the replica's counters started
+	routed      atomic.Bool  // whether this node's routes have had the group; see missingRoutes
 	journal     *journal.Log
 	inbox       *inbox
 	advertised  string         // address that clients dial
@@ -103,6 +107,8 @@ func (n *node) openBroker(ctx context.Context, b *broker, o service.Options) err
 		return err
 	}
 	start := time.Now()
+	b.opened = start
+	b.onStop(func(context.Context) error { b.reads.pool.Close(); return nil })
 	b.svc, err = service.Open(ctx, o)
 	if errors.Is(err, shard.ErrForked) {
 		n.log.Warn("discarding the log, which is then copied again", "broker", b.name, "cause", err)
@@ -203,6 +209,7 @@ func (n *node) startRemoting(b *broker) error {
 		TLS: n.tls, TLSOnly: n.conf.Remoting.TLS == config.TLSEnforcing, Nodes: n.peers.has,
 		Peers: n.peerTLS(), Retention: n.changeRetention, RetentionLoss: n.retentionLossHandler(b),
 		Audit: n.remotingAudit(), Deleted: n.forgetDeleted, Controls: n.serveControls, Site: n.site.Handlers(),
+		ReadReplica: n.readHandler(b), Siblings: n.remotingServers, ForwardReply: n.forwardReply,
 		ApacheNameServers: n.apacheNameServers,
 	})
 	if err != nil {
@@ -227,6 +234,7 @@ func (n *node) startRemoting(b *broker) error {
 	b.registrar.Store(reg)
 	changed := n.followMigration(b, reg)
 	b.svc.Admin.OnTopicChange(func(names ...string) { changed.Store(true); reg.Changed(names...) })
+	reg.Refresh()                   // a new leader may have created the system topics since the first registration
 	first := b == n.brokers.first() // record start and stop once per node, not once per broker group
 	if first {
 		b.record(journal.NewEvent(journal.NodeStarted, "node", n.conf.Node, "version", Version, trail.DetailJournal,

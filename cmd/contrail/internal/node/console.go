@@ -55,7 +55,7 @@ func (n *node) startConsole() error {
 		Reports: &reports{fs: vfs.OS{}, dir: filepath.Join(n.conf.Dir, "checks"), log: n.log},
 		Post:    n.eventPoster(), People: n.consoleAuthenticator(), Access: n.consoleAccess(), Static: page, Metrics: m.Handler(),
 		Hosts: n.conf.Console.Hosts, TraceURL: n.conf.Console.TraceURL, Log: n.log, Version: Version,
-		Served: telemetry.Served, LocalMetrics: n.conf.Console.LocalMetrics, Omitted: n.remoteGroupNames,
+		Served: telemetry.Served, LocalMetrics: n.conf.Console.LocalMetrics, Omitted: n.omittedGroups,
 		HTTPSOnly: n.conf.Console.TLS == config.TLSEnforcing, Provider: sso.New(&n.conf.Console.OIDC),
 		Mapping:  n.conf.Console.OIDC.Mapping(),
 		Findings: n.diagnosis.report.Load, Registry: &n.objects, TestReceiver: n.receiverTester(),
@@ -96,7 +96,7 @@ func (n *node) startConsole() error {
 }
 
 func (n *node) consoleBroker() consoleBroker {
-	c := consoleBroker{brokers: n.brokers.all, grpc: n.conf.ClientGRPC(), addr: n.memberAddr, site: n.site,
+	c := consoleBroker{n: n, brokers: n.brokers.all, grpc: n.conf.ClientGRPC(), addr: n.memberAddr, site: n.site,
 		external: n.externalStats()}
 	if n.members != nil {
 		c.connected, c.remoteGroup = n.members.connected, n.remoteGroup
@@ -159,7 +159,7 @@ func (c consoleAdmin) ChangeQueues(topic string, q api.QueuesChange) ([]string, 
 // metrics creates the metrics that the console serves at /metrics.
 func (n *node) metrics(b consoleBroker) (*metrics.Metrics, error) {
 	o := metrics.Options{Source: b, Front: n.portTotals, Latency: &n.latency, Waiting: b.waiting, Version: Version,
-		Backups: n.backups.get, Audit: n.audit.Stats, Certificates: n.certificates,
+		Backups: n.backups.get, Audit: n.audit.Stats, Certificates: n.certificates, Omitted: n.omittedGroups,
 		Quotas: func() []inspect.QuotaState { return n.controls.Quotas().States(true) },
 		Proxy:  n.conf.GRPC.Listen != "", Revision: Revision,
 		Topics: n.conf.Console.MetricsTopics, Groups: n.conf.Console.MetricsGroups}

@@ -3,7 +3,7 @@ package node
 import (
 	"cmp"
 	"context"
-	"math"
+	"errors"
 	"slices"
 	"time"
 
@@ -16,10 +16,10 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 )
 
-// consoleBroker presents this node's replicas of all broker groups as one broker, for the console
-// and the metrics. Followers lag their leaders only slightly, so any node can report on every group
-// that it replicates.
+// consoleBroker presents all broker groups as one broker, for the console and the metrics. Followers lag their leaders
+// only slightly, so it reads this node's replicas. group_reads.go reads the other groups.
 type consoleBroker struct {
+	n        *node
 	brokers  func() []*broker
 	site     *site.Agent
 	grpc     string     // the endpoints that gRPC clients dial
@@ -87,72 +87,45 @@ func addNode(n, one *inspect.Node) {
 
 // InspectTopics implements server.Broker.
 func (c consoleBroker) InspectTopics() []inspect.Topic {
-	var all []inspect.Topic
-	for _, b := range c.brokers() {
-		all = append(all, b.svc.Inspect.Topics()...)
-	}
-	return manage.Merged(all, func(t *inspect.Topic) string { return t.Name }, manage.AddTopic)
+	return mergeTopics(readTopics.fromAll(c.n, readArgs{}))
 }
 
 // InspectTopic implements server.Broker.
-func (c consoleBroker) InspectTopic(name string) (t inspect.Topic, found bool) {
-	for _, b := range c.brokers() {
-		one, ok := b.svc.Inspect.Topic(name)
-		switch {
-		case ok && found:
-			manage.AddTopic(&t, &one)
-		case ok:
-			t, found = one, true
-		}
-	}
-	return t, found
+func (c consoleBroker) InspectTopic(name string) (inspect.Topic, bool) {
+	return firstOf(mergeTopics(readTopic.fromAll(c.n, readArgs{Topic: name})))
+}
+
+func mergeTopics(lists [][]inspect.Topic) []inspect.Topic {
+	return manage.Merged(slices.Concat(lists...), func(t *inspect.Topic) string { return t.Name }, manage.AddTopic)
 }
 
 // InspectLite implements server.Broker.
-func (c consoleBroker) InspectLite(parent, name string) (all []inspect.Queue) {
-	for _, b := range c.brokers() {
-		if q, ok := b.svc.Inspect.Lite(parent, name); ok {
-			all = append(all, q)
-		}
-	}
-	return all
+func (c consoleBroker) InspectLite(parent, name string) []inspect.Queue {
+	return slices.Concat(readLite.fromAll(c.n, readArgs{Topic: parent, Key: name})...)
 }
 
 // InspectLiteQueue implements server.Broker.
 func (c consoleBroker) InspectLiteQueue(broker, group, parent string, id int32) (inspect.GroupQueue, bool) {
-	for _, b := range c.brokers() {
-		if b.name == broker {
-			return b.svc.Inspect.LiteQueue(group, parent, id)
-		}
+	b := c.n.brokers.find(broker)
+	if b == nil {
+		return inspect.GroupQueue{}, false
 	}
-	return inspect.GroupQueue{}, false
+	found, _ := readLiteQueue.from(context.Background(), c.n, b, readArgs{Group: group, Topic: parent, Queue: id})
+	return firstOf(found)
 }
 
 // InspectGroups implements server.Broker.
 func (c consoleBroker) InspectGroups() []inspect.Group {
-	var all []inspect.Group
-	for _, b := range c.brokers() {
-		all = append(all, b.svc.Inspect.Groups()...)
-	}
-	return manage.Merged(all, func(g *inspect.Group) string { return g.Name }, manage.AddGroup)
+	return mergeGroups(readGroups.fromAll(c.n, readArgs{}))
 }
 
 // InspectGroup implements server.Broker.
 func (c consoleBroker) InspectGroup(name string) (inspect.Group, bool) {
-	return mergeGroup(c.brokers(), func(b *broker) (inspect.Group, bool) { return b.svc.Inspect.Group(name) })
+	return firstOf(mergeGroups(readGroup.fromAll(c.n, readArgs{Group: name})))
 }
 
-func mergeGroup(brokers []*broker, inspectOne func(*broker) (inspect.Group, bool)) (g inspect.Group, found bool) {
-	for _, b := range brokers {
-		one, ok := inspectOne(b)
-		switch {
-		case ok && found:
-			manage.AddGroup(&g, &one)
-		case ok:
-			g, found = one, true
-		}
-	}
-	return g, found
+func mergeGroups(lists [][]inspect.Group) []inspect.Group {
+	return manage.Merged(slices.Concat(lists...), func(g *inspect.Group) string { return g.Name }, manage.AddGroup)
 }
 
 // InspectClients implements server.Broker.
@@ -229,6 +202,11 @@ func (c consoleBroker) InspectGroupLags() []inspect.GroupLag {
 	var all []inspect.GroupLag
 	for _, b := range c.brokers() {
 		all = append(all, b.svc.Inspect.GroupLags()...)
+		if copied := b.copiedCatalog(); copied != nil { // like a follower, contribute the names
+			for _, g := range copied.Groups() {
+				all = append(all, inspect.GroupLag{Group: inspect.Group{Name: g.Name, System: service.IsSystemGroup(g.Name), Consistent: true}})
+			}
+		}
 	}
 	return manage.Merged(all, func(s *inspect.GroupLag) string { return s.Name }, manage.AddGroupLag)
 }
@@ -247,33 +225,17 @@ func (c consoleBroker) InspectOut() []inspect.Out {
 		})
 }
 
-// EachTopic implements metrics.Source.
-func (c consoleBroker) EachTopic(visit func(*inspect.TopicCount)) {
-	for _, b := range c.brokers() {
-		b.svc.Inspect.EachTopic(visit)
-	}
-}
-
 // MessagesAt implements server.Broker.
-func (c consoleBroker) MessagesAt(_ context.Context, position int64) (all [][]byte) {
-	for _, b := range c.brokers() {
-		if raw, err := b.svc.ViewByPosition("", position); err == nil {
-			all = append(all, raw)
-		}
-	}
-	return all
+func (c consoleBroker) MessagesAt(_ context.Context, position int64) [][]byte {
+	return slices.Concat(readPosition.fromAll(c.n, readArgs{From: position})...)
 }
 
 // Find implements server.Broker.
 func (c consoleBroker) Find(ctx context.Context, topic, key string, unique bool) (all [][]byte, err error) {
-	q := service.QueryRequest{Topic: topic, Key: key, Unique: unique, EndMillis: math.MaxInt64}
 	for _, b := range c.brokers() {
-		body, _, _, rejected := b.svc.Query(ctx, q)
-		if rejected != nil && rejected.Code == service.CodeQueryNotFound {
-			continue
-		}
-		if rejected != nil {
-			return nil, rejected
+		body, err := readByKey.from(ctx, c.n, b, readArgs{Topic: topic, Key: key, Unique: unique})
+		if err != nil && !errors.Is(err, errOmitted) {
+			return nil, err
 		}
 		for len(body) > 0 {
 			v, err := message.Parse(body)
@@ -287,27 +249,25 @@ func (c consoleBroker) Find(ctx context.Context, topic, key string, unique bool)
 	return all, nil
 }
 
-// Read implements server.Broker. It reads from this node's replica.
+// Read implements server.Broker.
 func (c consoleBroker) Read(group, topic string, queue int32, from int64, limit int) ([]message.View, error) {
-	for _, b := range c.brokers() {
-		if b.name != group {
-			continue
-		}
-		all, rejected := b.svc.Inspect.Read(topic, queue, from, limit)
-		if rejected != nil {
-			return nil, rejected
-		}
-		return all, nil
+	b := c.n.brokers.find(group)
+	if b == nil {
+		return nil, nil
 	}
-	return nil, nil
+	all, err := readQueue.from(context.Background(), c.n, b, readArgs{Topic: topic, Queue: queue, From: from, Limit: limit})
+	if err != nil {
+		return nil, err
+	}
+	return all, nil
 }
 
 // InspectScheduled returns the scheduled messages that are due next, across all broker groups.
 func (c consoleBroker) InspectScheduled(limit int) (inspect.ScheduledList, error) {
 	all := inspect.ScheduledList{Messages: []inspect.Scheduled{}}
 	for _, b := range c.brokers() {
-		list, err := b.svc.Schedule.List(limit)
-		if err != nil {
+		list, err := readScheduled.from(context.Background(), c.n, b, readArgs{Limit: limit})
+		if err != nil && !errors.Is(err, errOmitted) {
 			return all, err
 		}
 		all.Add(list)
@@ -320,8 +280,8 @@ func (c consoleBroker) InspectScheduled(limit int) (inspect.ScheduledList, error
 // InspectTransactions returns the oldest open transactions of a producer group, or of all if group is "".
 func (c consoleBroker) InspectTransactions(group string, limit int) inspect.TransactionList {
 	all := inspect.TransactionList{Halves: []inspect.Transaction{}}
-	for _, b := range c.brokers() {
-		all.Add(b.svc.Transactions.List(group, limit))
+	for _, list := range readTransactions.fromAll(c.n, readArgs{Group: group, Limit: limit}) {
+		all.Add(list)
 	}
 	slices.SortStableFunc(all.Halves, func(a, b inspect.Transaction) int { return cmp.Compare(a.Stored, b.Stored) })
 	all.Halves = all.Halves[:min(limit, len(all.Halves))]
@@ -331,18 +291,17 @@ func (c consoleBroker) InspectTransactions(group string, limit int) inspect.Tran
 // waiting returns the metrics of scheduled messages, transactions and leases. Only leaders report
 // overdue work, because followers do not process it.
 func (c consoleBroker) waiting() metrics.Waiting {
-	scheduled, _ := c.InspectScheduled(0) // cannot fail: the counts are in memory
-	w := metrics.Waiting{Scheduled: scheduled, Transactions: c.InspectTransactions("", 0)}
-	now := time.Now().UnixMilli()
-	w.Soon = &inspect.Soon{}
+	w, now := metrics.Waiting{Soon: &inspect.Soon{}}, time.Now().UnixMilli()
 	for _, b := range c.brokers() {
 		w.Histograms.Add(b.svc.Inspect.Histograms())
-		soon, err := b.svc.Inspect.DueSoon(now)
-		if err != nil { // omit the metric rather than report a partial sum
+		one := c.n.waitingIn(b)
+		w.Scheduled.Add(one.Scheduled)
+		w.Transactions.Add(one.Transactions)
+		if one.Soon == nil { // omit the metric rather than report a partial sum
 			w.Soon = nil
 		}
-		for i := 0; i < len(soon) && w.Soon != nil; i++ {
-			w.Soon[i] += soon[i]
+		for i := 0; w.Soon != nil && i < len(w.Soon); i++ {
+			w.Soon[i] += one.Soon[i]
 		}
 		if !b.svc.Leads() {
 			continue

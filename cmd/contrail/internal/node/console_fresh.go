@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"encoding/json"
 	"sync"
 	"time"
@@ -25,16 +26,17 @@ type freshBroker struct {
 
 // InspectGroup implements server.Broker.
 func (c *freshBroker) InspectGroup(name string) (inspect.Group, bool) {
-	return mergeGroup(c.brokers(), func(b *broker) (inspect.Group, bool) {
-		own, ok := b.svc.Inspect.Group(name)
-		if !ok || b.svc.Leads() {
-			return own, ok
+	var lists [][]inspect.Group
+	for _, b := range c.brokers() {
+		found, _ := readGroup.from(context.Background(), c.n, b, readArgs{Group: name})
+		if follows := c.n.hasVoter(b) && !b.svc.Leads(); follows && len(found) > 0 {
+			if g, ok := c.queryLeader(c.addr(b.name, b.svc.Leader()), name); ok {
+				found[0] = g
+			}
 		}
-		if g, ok := c.queryLeader(c.addr(b.name, b.svc.Leader()), name); ok {
-			return g, true
-		}
-		return own, ok
-	})
+		lists = append(lists, found)
+	}
+	return firstOf(mergeGroups(lists))
 }
 
 func (c *freshBroker) queryLeader(addr, name string) (g inspect.Group, ok bool) {

@@ -20,7 +20,7 @@ import (
 )
 
 // consoleOperator performs the console's actions. Like the commands, it sends changes to the
-// leaders through the broker port. It reads lists from this node's replicas.
+// leaders through the broker port.
 type consoleOperator struct {
 	broker consoleBroker
 	admin.Client
@@ -61,17 +61,18 @@ func (c consoleOperator) groupNamed(name string) (*inspect.BrokerGroup, error) {
 // DeadLetters and the following methods implement server.Operator.
 func (c consoleOperator) DeadLetters(broker, group string, from int64, limit int) (list inspect.DeadLetterList,
 	err error) {
-	for _, b := range c.broker.brokers() {
-		if b.name != broker {
-			continue
-		}
-		list, rejection := b.svc.DeadLetters.List(group, from, limit)
-		if rejection != nil {
-			return list, &admin.BrokerError{Code: rejection.Code, Text: rejection.Text}
-		}
-		return list, nil
+	b := c.broker.n.brokers.find(broker)
+	if b == nil {
+		return list, fmt.Errorf("broker group %q is not in this cluster", broker)
 	}
-	return list, fmt.Errorf("this node has no replica of broker group %q", broker)
+	list, err = readDeadLetters.from(context.Background(), c.broker.n, b, readArgs{Group: group, From: from, Limit: limit})
+	if rejected, ok := errors.AsType[*service.Error](err); ok {
+		return list, &admin.BrokerError{Code: rejected.Code, Text: rejected.Text}
+	}
+	if err != nil { // with this code, a list continues with the other broker groups, and names this one as omitted
+		return list, &admin.BrokerError{Code: service.CodeSubscriptionGroupMissing, Text: err.Error()}
+	}
+	return list, nil
 }
 
 func (c consoleOperator) Resend(group string, l api.LetterRef, change *inspect.LetterChange, again bool,

@@ -2,6 +2,7 @@ package node
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/gob"
 	"encoding/json"
@@ -236,10 +237,10 @@ func (d *diagnosis) findingsOf(group string) ([]findings.Finding, findings.Cover
 	return d.currentFindings(func(f *findings.Finding) bool { return len(f.Groups) == 0 || f.Groups[0] == group })
 }
 
-// isReadOnly reports whether a topic exists, and no broker group on this node accepts sends to it.
+// isReadOnly reports whether a topic exists, and no broker group accepts sends to it.
 func (n *node) isReadOnly(topic string) (readOnly bool) {
 	for _, b := range n.brokers.all() {
-		if t, ok := b.svc.Inspect.Topic(topic); ok {
+		if t, ok := cmp.Or(b.copiedCatalog(), b.svc.Shard().Catalog()).Topic(topic); ok {
 			if readOnly = t.Perm&catalog.PermWrite == 0; !readOnly {
 				return false
 			}

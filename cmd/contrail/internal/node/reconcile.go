@@ -71,7 +71,7 @@ func (f *reconciler) fetchFromPeers(now time.Time) {
 		if p.ID == n.conf.Replication.ID {
 			continue
 		}
-		b, rejected := requestChange(p.Brokers[n.metaBroker().name], inspect.ClusterChange{Kind: inspect.PlanOf})
+		b, rejected := requestChange(p.Brokers[n.metaBroker().name], cluster.ChangeTimeout, inspect.ClusterChange{Kind: inspect.PlanOf})
 		if rejected != nil {
 			continue
 		}
@@ -85,7 +85,9 @@ func (f *reconciler) fetchFromPeers(now time.Time) {
 		}
 		if err != nil {
 			n.log.Warn("cannot apply the cluster topology", "node", p.ID, "err", err)
+			continue
 		}
+		n.topo.Fetched.Store(true)
 	}
 }
 
@@ -129,7 +131,7 @@ func (n *node) withOwnAddr(ctx context.Context, g topology.Group) (topology.Grou
 	if g.Addrs[id] != "" {
 		return g, nil
 	}
-	addr, err := n.pickAddr(g.Name, "")
+	addr, err := n.offerAddr(inspect.ClusterChange{Group: g.Name})
 	if err != nil {
 		return g, err
 	}
@@ -153,6 +155,10 @@ func (n *node) startAddedGroup(ctx context.Context, g topology.Group) (err error
 	b, err := n.newMember(g.Name, g.Addrs[n.conf.Replication.ID])
 	if err != nil {
 		return err
+	}
+	if err := checkAddrFree(b.advertised); err != nil { // before the log is recovered, which each retry would repeat
+		return fmt.Errorf("%w; free the port, or repeat contrail cluster add-group with --address %d=HOST:PORT", err,
+			n.conf.Replication.ID)
 	}
 	defer func() {
 		if err != nil {
@@ -189,15 +195,22 @@ func (f *reconciler) replaceDrained(now time.Time) {
 			continue
 		}
 		for node, d := range f.n.topology().Drained {
-			if d.By == 0 || node == st.ID || !slices.Contains(st.Members.Voters, node) {
+			if d.By == 0 || !slices.Contains(st.Members.Voters, node) {
 				continue
 			}
-			add := d.By
+			add, remove := d.By, node
 			if slices.Contains(st.Members.Voters, add) {
 				add = 0
 			}
+			if node == st.ID { // a leader cannot remove itself
+				hasSuccessor := f.n.topology().Leader(st.Members.Voters, st.Members.Voters...) != 0
+				if hasSuccessor || add == 0 {
+					continue
+				}
+				remove = 0
+			}
 			f.tried[b.name] = now
-			if err := b.svc.Members.Change(add, node); err != nil && err.Code != service.CodeSystemBusy {
+			if err := b.svc.Members.Change(add, remove); err != nil && err.Code != service.CodeSystemBusy {
 				f.n.log.Warn("cannot replace the replica of a drained node; will retry", "broker", b.name, "node", node,
 					"by", d.By, "err", err)
 			}
@@ -242,7 +255,7 @@ func (f *reconciler) finish(ctx context.Context) {
 func (n *node) changes() []inspect.ChangeProgress {
 	p, out := n.topology(), []inspect.ChangeProgress{}
 	for _, g := range p.Groups {
-		if !g.Done {
+		if _, failed := n.topo.Failed.Load(g.Name); failed || !g.Done {
 			out = append(out, n.groupProgress(g))
 		}
 	}
@@ -263,10 +276,12 @@ func (n *node) groupProgress(g topology.Group) inspect.ChangeProgress {
 	}
 	running, led := 0, false
 	if b := n.brokers.find(g.Name); b != nil {
-		st := b.svc.Shard().Status()
-		led = st.Lead != 0
+		state := n.groupState(b)
+		led = state.Leader != 0
 		for _, id := range g.InitialMembers {
-			if p, ok := st.Peer(id); ok && p.Active {
+			replaced := !state.HasReplicaOn(id)
+			active := slices.ContainsFunc(state.Members, func(m inspect.BrokerMember) bool { return m.ID == id && m.Active })
+			if active || led && replaced {
 				running++
 			}
 		}
@@ -285,15 +300,15 @@ func (n *node) drainProgress(id uint64, d topology.Drain) inspect.ChangeProgress
 	all := n.brokers.all()
 	leads, leaderless, members := 0, 0, 0
 	for _, b := range all {
-		st := b.svc.Shard().Status()
-		switch st.Lead {
+		state := n.groupState(b)
+		switch state.Leader {
 		case id:
 			leads++
 		case 0: // the drained node could still be elected
 			leaderless++
 		}
-		if d.By != 0 && slices.Contains(slices.Concat(st.Members.Voters, st.Members.Learners, st.Members.Outgoing),
-			id) {
+		leaving := !state.Elsewhere && slices.Contains(b.svc.Shard().Status().Members.Outgoing, id)
+		if d.By != 0 && (state.HasReplicaOn(id) || leaving) {
 			members++
 		}
 	}

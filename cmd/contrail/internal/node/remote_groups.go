@@ -21,6 +21,7 @@ import (
 // A cluster may have more nodes than a broker group has replicas, and raft messages reach only the replicas. A node
 // without a replica learns the leader from the reports that all nodes exchange every second, and copies the
 // topic and consumer group settings from that leader. That is enough to route clients and forward their requests.
+// group_reads.go reads everything else from the replicas.
 
 const (
 	leaderReportTTL = 5 * reportInterval // how long a leader's report remains valid
@@ -79,14 +80,13 @@ func (n *node) remoteGroup(b *broker) (inspect.LedGroup, bool) {
 	return r.LedGroup, ok && !r.HasReplicaOn(n.conf.Replication.ID)
 }
 
-// remoteGroupNames returns the broker groups of which this node holds no replica.
-func (n *node) remoteGroupNames() (names []string) {
-	for _, b := range n.brokers.all() {
-		if _, ok := n.remoteGroup(b); ok {
-			names = append(names, b.name)
-		}
+// groupState returns the leader and the replicas of b's group, whether or not this node holds one of them.
+func (n *node) groupState(b *broker) inspect.BrokerGroup {
+	if g, ok := n.remoteGroup(b); ok {
+		g.Elsewhere = true
+		return g.BrokerGroup
 	}
-	return names
+	return b.svc.Inspect.BrokerGroup()
 }
 
 // leader returns the node that leads b's group, or 0 if none is known.
@@ -132,8 +132,10 @@ func (n *node) followCatalogs() {
 			}
 		}
 	})
+	stopProbes := rpc.Repeat(reportInterval, func(time.Time) { n.probeRemoteGroups() })
 	n.onStop(func(context.Context) error {
 		go stop() // do not delay shutdown for an unresponsive leader
+		go stopProbes()
 		return nil
 	})
 }

@@ -39,7 +39,7 @@ func (n *node) statement(ctx context.Context, topic, group string, from, to int6
 	}
 	ctx = trail.Pin(ctx)
 	r, err := reconcile.Open(ctx, n.trail.Store(), reconcile.Query{Topic: topic, Group: g, FromMicros: from, ToMicros: to,
-		Ordered: t.FIFO(), Log: b.storedBetween, Omitted: n.remoteGroupNames()})
+		Ordered: t.FIFO(), Log: b.storedBetween, Omitted: n.omittedGroups()})
 	if err != nil {
 		return nil, err
 	}

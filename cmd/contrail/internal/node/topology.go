@@ -4,15 +4,10 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"maps"
-	"net"
 	"slices"
-	"strconv"
 	"time"
 
-	"github.com/contrailmq/contrail/broker/base/hostport"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
@@ -21,12 +16,9 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
 const (
-	portStep          = 10 // distance between the ports of consecutive broker groups on a node
-	portTries         = 10
 	topologyTopic     = cluster.TopologyTopic
 	topologyAttribute = "plan"
 	epochAttribute    = "epoch"
@@ -101,7 +93,7 @@ func (n *node) ClusterChange(body []byte) ([]byte, *service.Error) {
 		return n.topology().Encode(), nil
 	}
 	if c.Kind == inspect.Offer {
-		addr, err := n.pickAddr(c.Group, c.Addrs[n.conf.Replication.ID])
+		addr, err := n.offerAddr(c)
 		if err != nil {
 			return nil, service.Reject(service.CodeInvalidParameter, "%v", err)
 		}
@@ -131,17 +123,17 @@ func (n *node) forwardChange(c inspect.ClusterChange) *service.Error {
 			"broker group %s, which stores the cluster topology, has no leader; try again", n.metaBroker().name)
 	}
 	c.Relayed = true
-	_, err := requestChange(addr, c)
+	_, err := requestChange(addr, cluster.ChangeTimeout, c)
 	return err
 }
 
 // requestChange sends a cluster change request to another node.
-func requestChange(addr string, c inspect.ClusterChange) ([]byte, *service.Error) {
+func requestChange(addr string, timeout time.Duration, c inspect.ClusterChange) ([]byte, *service.Error) {
 	b, err := json.Marshal(c)
 	if err != nil {
 		return nil, service.Reject(service.CodeSystemError, "%v", err)
 	}
-	k := admin.BrokerAt(addr, cluster.ChangeTimeout)
+	k := admin.BrokerAt(addr, timeout)
 	defer k.Close()
 	f, err := k.Do(wire.BrokerClusterChange, nil, b)
 	if err != nil {
@@ -159,7 +151,7 @@ func (n *node) change(ctx context.Context, c inspect.ClusterChange) *service.Err
 	var change func(topology.Topology) (topology.Topology, error)
 	switch c.Kind {
 	case inspect.AddGroup:
-		return n.addGroup(ctx, c)
+		change = func(p topology.Topology) (topology.Topology, error) { return n.addGroup(p, &c, now) }
 	case inspect.DrainOf:
 		change = func(p topology.Topology) (topology.Topology, error) { return p.Drain(cluster, c.Node, c.By, now) }
 	case inspect.Undrain:
@@ -200,108 +192,6 @@ func changeStarted(c inspect.ClusterChange) inspect.ChangeProgress {
 		describe(&p, journal.LeaderPreferred, "node", c.Node)
 	}
 	return p
-}
-
-// addGroup gets a listen address from each node and then commits the new broker group. If a node
-// rejects the request, nothing changes.
-func (n *node) addGroup(ctx context.Context, c inspect.ClusterChange) *service.Error {
-	cluster := n.layout()
-	if len(c.Nodes) == 0 {
-		c.Nodes = n.conf.Replication.InitialMembers()
-	}
-	slices.Sort(c.Nodes)
-	old, repeated := n.topology().Group(c.Group)
-	if repeated {
-		c.Addrs = old.Addrs
-	} else {
-		err := errors.Join(topology.CheckName(c.Group), topology.CheckInitialMembers(cluster, c.Nodes),
-			n.conf.External.CheckPortOf(c.Group))
-		if err == nil {
-			c.Addrs, err = n.collectAddrs(c)
-		}
-		if err != nil {
-			return service.Reject(service.CodeInvalidParameter, "%v", err)
-		}
-	}
-	g := topology.Group{Name: c.Group, InitialMembers: c.Nodes, Addrs: c.Addrs, AddedAt: time.Now().UnixMilli()}
-	known := n.topology().Version
-	p, err := n.changeTopology(ctx, func(p topology.Topology) (topology.Topology, error) { return p.AddGroup(cluster, g) })
-	if err == nil && p.Version > known {
-		n.metaBroker().recordProgress(changeStarted(c))
-	}
-	return err
-}
-
-// collectAddrs returns each node's address for a new broker group. All initial members must respond, because
-// bootstrapping needs them all. Any other node that is down is assigned an address that is probably free.
-func (n *node) collectAddrs(c inspect.ClusterChange) (map[uint64]string, error) {
-	r, addrs := &n.conf.Replication, maps.Clone(c.Addrs)
-	if addrs == nil {
-		addrs = map[uint64]string{}
-	}
-	for _, p := range r.Nodes {
-		request := inspect.ClusterChange{Kind: inspect.Offer, Group: c.Group, Addrs: map[uint64]string{p.ID: addrs[p.ID]}}
-		b, err := requestChange(p.Brokers[n.metaBroker().name], request)
-		switch {
-		case err == nil:
-			addrs[p.ID] = string(b)
-		case err.Code != service.CodeServiceNotAvailable:
-			return nil, fmt.Errorf("node %d: %s", p.ID, err.Text)
-		case slices.Contains(c.Nodes, p.ID):
-			return nil, fmt.Errorf(
-				"node %d is not responding (%s); all initial members %v are needed to create broker group %s, so choose nodes that are running and add the others later",
-				p.ID, err.Text, c.Nodes, c.Group)
-		case addrs[p.ID] == "":
-			addrs[p.ID] = n.guessAddr(&p, 1)
-		}
-	}
-	return addrs, nil
-}
-
-// guessAddr returns a probably free address on node p: its highest broker port plus nth times portStep.
-func (n *node) guessAddr(p *config.ReplicationNode, nth int) string {
-	host, last := "", 0
-	addrs := slices.Collect(maps.Values(p.Brokers))
-	for _, g := range n.topology().Groups {
-		addrs = append(addrs, g.Addrs[p.ID])
-	}
-	for _, a := range addrs {
-		at, text, err := net.SplitHostPort(a)
-		port, bad := strconv.Atoi(text)
-		if err == nil && bad == nil && port >= last {
-			host, last = at, port
-		}
-	}
-	return net.JoinHostPort(host, strconv.Itoa(last+portStep*nth))
-}
-
-// pickAddr returns an address on which this node can listen for a new broker group: the current one if the group is
-// already running, else requested if it is not empty, else the first free one of portTries candidates. It fails if the
-// requested address is in use.
-func (n *node) pickAddr(group, requested string) (string, error) {
-	if b := n.brokers.find(group); b != nil {
-		return b.advertised, nil
-	}
-	if requested != "" {
-		return requested, checkAddrFree(hostport.Listen(requested))
-	}
-	var err error
-	for nth := 1; nth <= portTries; nth++ {
-		addr := n.guessAddr(n.conf.Replication.Node(n.conf.Replication.ID), nth)
-		err = checkAddrFree(hostport.Listen(addr))
-		if err == nil {
-			return addr, nil
-		}
-	}
-	return "", fmt.Errorf("%w; specify the addresses with --address", err)
-}
-
-func checkAddrFree(addr string) error {
-	l, err := net.Listen("tcp", addr)
-	if err != nil {
-		return err
-	}
-	return l.Close()
 }
 
 // drained reports whether this node is drained and so should not lead any group.
