@@ -31,7 +31,7 @@ type Snapshot struct {
 	// Policy holds the users' rules; nil means that there are none. The next three fields are needed only if the policy
 	// has a rule that uses them.
 	Policy *policy.Policy
-	// Topics and AllGroups come from the coordinator's own replicas. Remote is set if it lacks some broker groups.
+	// Remote is set if Topics, AllGroups, Halves and Scheduled lack a broker group, because none of its replicas responded.
 	Topics    []inspect.Topic
 	AllGroups []inspect.Group
 	Remote    bool

@@ -26,6 +26,9 @@ const (
 
 // Members manages the replicas of the broker group.
 type Members struct {
+	// Retired is set while new messages should go to other broker groups. Those that still arrive are stored.
+	Retired atomic.Bool
+
 	store    *core.Store
 	changing atomic.Bool
 }
@@ -149,8 +152,37 @@ func (s *Members) checkChange(add, remove uint64) *core.Error {
 	case add == 0 && len(voters) == 1:
 		return core.Reject(core.CodeInvalidParameter, "node %d has the last replica of broker group %s", remove,
 			s.store.Opts.Broker)
+	case add == 0 && !s.awaitMajority(remove):
+		return core.Reject(core.CodeInvalidParameter,
+			"without node %d, too few replicas of broker group %s would be running: start or remove the others first (replicas: %v)",
+			remove, s.store.Opts.Broker, voters)
 	}
 	return nil
+}
+
+// awaitMajority waits up to moveTimeout for keepsMajority, because a busy replica can be silent for a moment.
+func (s *Members) awaitMajority(removed uint64) bool {
+	for end := time.Now().Add(moveTimeout); time.Now().Before(end); time.Sleep(shard.TickInterval / 5) {
+		if st := s.store.Shard.Status(); keepsMajority(&st, removed) {
+			return true
+		}
+	}
+	return false
+}
+
+// keepsMajority reports whether most of the voters other than removed respond to the leader.
+func keepsMajority(st *shard.Status, removed uint64) bool {
+	voters, active := 0, 0
+	for _, id := range st.Members.Voters {
+		if id == removed {
+			continue
+		}
+		voters++
+		if p, _ := st.Peer(id); id == st.ID || p.Active {
+			active++
+		}
+	}
+	return 2*active > voters
 }
 
 // changeMembers adds the new replica as a learner first. A voter that has not caught up would leave

@@ -33,6 +33,7 @@ type startedChange struct {
 	Change      string   `json:"change"` // the name of the subcommand
 	BrokerGroup string   `json:"brokerGroup,omitempty"`
 	IDs         []uint64 `json:"ids,omitempty"` // of the nodes or replicas that the user named
+	DryRun      bool     `json:"dryRun,omitempty"`
 }
 
 func clusterCommand() *cobra.Command {
@@ -63,13 +64,13 @@ func clusterCommand() *cobra.Command {
 		a.command("undrain NODE", "Allow a drained node to lead broker groups again", func(ids []uint64) error {
 			return a.report("the node is no longer drained", a.Change(inspect.ClusterChange{Kind: inspect.Undrain, Node: ids[0]}))
 		}),
-		a.drainCommand(), a.addGroupCommand(), a.retentionCommand(),
+		a.drainCommand(), a.addGroupCommand(), a.retireGroupCommand(), a.removeGroupCommand(), a.retentionCommand(),
 	)
 	for _, sub := range c.Commands() {
 		switch sub.Name() {
 		case "drain", "undrain", "add-group":
 			connect.Ignores(sub, "group")
-		case "retention":
+		case "retention", "retire-group", "remove-group":
 			connect.Rejects(sub, "group")
 		}
 		sub.PreRunE = func(*cobra.Command, []string) error { return checkOutput(a.output) }
@@ -132,8 +133,8 @@ func (a *clusterClient) addGroupCommand() *cobra.Command {
 				}
 				c.Addrs[id[0]] = addr
 			}
-			a.change = startedChange{cmd.Name(), args[0], initialMembers}
-			return a.report("added broker group "+args[0]+"; its replicas will start within seconds", a.Change(c))
+			a.change = startedChange{Change: cmd.Name(), BrokerGroup: args[0], IDs: initialMembers}
+			return a.report(a.addGroup(c))
 		}}
 	c.Flags().StringSliceVar(&nodes, "nodes", nil,
 		"IDs of the nodes for its initial replicas, such as 1,2,3 (default: the cluster's initial members)")

@@ -14,6 +14,7 @@ var examples = map[string]string{
 	"cluster move-leader": "2 --group broker-a", "cluster add-member": "4 --group broker-a",
 	"cluster remove-member": "3 --group broker-a", "cluster replace-member": "3 4 --group broker-a",
 	"cluster drain": "3 --replace-by 4", "cluster undrain": "3", "cluster add-group": "broker-d --nodes 1,2,3",
+	"cluster retire-group": "broker-d", "cluster remove-group": "broker-d --yes",
 	"compare": "late --topic orders --group billing", "config check": "/etc/contrail/node.yaml",
 	"dlq resend": "billing 0 1 2", "engine fetch": "",
 	"engine add": "libchdb.so", "explain": "order-8841", "group list": "--output json", "group show": "billing",

@@ -45,6 +45,7 @@ var details = map[string][]string{
 	},
 	"cluster add-group": {
 		"All chosen nodes must be running, and the first broker group must have a leader.",
+		"If a node cannot open its address, repeat the command with another one in --address.",
 	},
 	"cluster drain": {
 		"A drained node may remain a leader while too few other nodes are running.",

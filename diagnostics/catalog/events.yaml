@@ -262,6 +262,15 @@ replica-catching-up:
 broker-group-added:
   en: "broker group {subject} was added: nodes {nodes} are starting their replicas"
   zh: "已添加 Broker 组 {subject}：节点 {nodes} 正在启动副本"
+broker-group-retired:
+  en: "broker group {subject} was retired: it gets no new messages, and can be removed once it is consumed"
+  zh: "Broker 组 {subject} 已停写：不再接收新消息，消费完毕后即可移除"
+broker-group-resumed:
+  en: "broker group {subject} gets new messages again"
+  zh: "Broker 组 {subject} 已恢复写入"
+broker-group-removed:
+  en: "broker group {subject} was removed"
+  zh: "已移除 Broker 组 {subject}"
 broker-group-progress:
   en: "broker group {subject}: {running} of {replicas} replicas are running"
   zh: "Broker 组 {subject}：{replicas} 个副本中有 {running} 个在运行"

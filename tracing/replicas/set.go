@@ -81,6 +81,7 @@ type Set struct {
 	tee          trail.Sink      // exports spans; may be nil
 	shipping     context.Context // ends in StopShipping
 	stopShipping context.CancelFunc
+	stopGroup    sync.Map       // broker group name → function that stops its shippers and waits for them
 	workers      sync.WaitGroup // the goroutines that run until then
 }
 

@@ -72,7 +72,10 @@ func (t *Set) StopShipping(ctx context.Context) {
 // Ship adds a broker group after StartShipping. After a failure, shipping is retried every shipRetryInterval, because an
 // operator may have fixed the cause, such as a directory that cannot be written.
 func (t *Set) Ship(g BrokerGroup) {
-	ctx, release := t.shipping, shareJournal(g.Journal, len(t.replicas))
+	ctx, cancel := context.WithCancel(t.shipping)
+	var shippers sync.WaitGroup
+	t.stopGroup.Store(g.Name, func() { cancel(); shippers.Wait() })
+	release := shareJournal(g.Journal, len(t.replicas))
 	for i, r := range t.replicas {
 		o := ship.Options{Release: release[i], Restarted: g.Restarted, BlockBytes: t.o.BlockBytes}
 		if i == 0 { // spans are exported once
@@ -81,7 +84,7 @@ func (t *Set) Ship(g BrokerGroup) {
 		if peer := t.peer(r); peer != nil {
 			o.Peer = &ship.Peer{Store: peer.store, Dir: t.shipDir(peer, g.Name)}
 		}
-		t.workers.Go(func() {
+		shippers.Go(func() {
 			for {
 				err := t.ship(ctx, r, &g, o)
 				if err == nil || ctx.Err() != nil {
@@ -95,6 +98,25 @@ func (t *Set) Ship(g BrokerGroup) {
 				r.setStopped(g.Name, nil)
 			}
 		})
+	}
+	t.workers.Go(shippers.Wait)
+}
+
+// Drop writes the buffered rows of a broker group that was removed, and stops shipping it.
+func (t *Set) Drop(ctx context.Context, broker string) {
+	stop, ok := t.stopGroup.LoadAndDelete(broker)
+	if !ok {
+		return
+	}
+	for _, r := range t.replicas {
+		r.flushLast(ctx, defaultFlushTimeout)
+	}
+	stop.(func())()
+	for _, r := range t.replicas {
+		r.mu.Lock()
+		delete(r.shippers, broker)
+		delete(r.stopped, broker)
+		r.mu.Unlock()
 	}
 }
 

@@ -30,7 +30,7 @@ const EarlierVersion = "earlier"
 
 // ChangeProgress reports the progress of a topology change.
 type ChangeProgress struct {
-	Kind    string            `json:"kind"`             // add-group, members or drain
+	Kind    string            `json:"kind"`             // add-group, retire-group, members or drain
 	Subject string            `json:"subject"`          // the broker group or node that is changing
 	State   string            `json:"state"`            // running, done or failed
 	Percent int               `json:"percent"`          // progress from 0 to 100
@@ -56,6 +56,9 @@ type ClusterChange struct {
 	Nodes []uint64 `json:"nodes,omitempty"` // for add-group, the group's initial members; if empty, those of the cluster
 	// Addrs holds, for add-group, the client address of each replica. If it is empty, the nodes choose.
 	Addrs map[uint64]string `json:"addrs,omitempty"`
+	// Force skips the checks of retire-group and remove-group for messages, and DryRun runs only the checks.
+	Force  bool `json:"force,omitempty"`
+	DryRun bool `json:"dryRun,omitempty"`
 	// Corrects is set in an offer if the broker group already has another address on the node.
 	Corrects bool `json:"corrects,omitempty"`
 	// Relayed is set by a node that forwards the change to the leader of the meta group.
@@ -64,11 +67,14 @@ type ClusterChange struct {
 
 // Kinds of ClusterChange. The last three are used only between nodes.
 const (
-	AddGroup = "add-group"
-	DrainOf  = "drain"
-	Undrain  = "undrain"
-	Prefer   = "prefer"
-	Address  = "address" // records a node's address in an added broker group
-	PlanOf   = "plan"    // requests a node's copy of the topology
-	Offer    = "offer"   // requests an address at which a node can serve a new broker group
+	AddGroup      = "add-group"
+	RetireGroup   = "retire-group"
+	UnretireGroup = "unretire-group"
+	RemoveGroup   = "remove-group"
+	DrainOf       = "drain"
+	Undrain       = "undrain"
+	Prefer        = "prefer"
+	Address       = "address" // records a node's address in an added broker group
+	PlanOf        = "plan"    // requests a node's copy of the topology
+	Offer         = "offer"   // requests an address at which a node can serve a new broker group
 )

@@ -1,6 +1,8 @@
 package inspect
 
-import "slices"
+import (
+	"slices"
+)
 
 // Node describes one Contrail process. Its raft fields refer to the node's first broker group.
 type Node struct {
@@ -71,6 +73,8 @@ type BrokerGroup struct {
 	NoLeaderSince int64 `json:"noLeaderSince,omitempty"`
 	// Whether this node has no replica of the group, in which case leader and members come from the leader's report.
 	Elsewhere bool `json:"elsewhere,omitempty"`
+	// Whether the group is retired, so that producers are routed to the other groups.
+	Retired bool `json:"retired,omitempty"`
 	// Whether this node's replica had a damaged log, and does not vote until it has copied the log again.
 	Repairing bool `json:"repairing,omitempty"`
 	// Why this node's replica leads only if no other can: repairing, messages-missing, clock-differs or log-shorter.

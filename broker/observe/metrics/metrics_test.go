@@ -128,6 +128,7 @@ func example() Options {
 		},
 		Latency: latency, Version: "v1", Revision: "abc",
 		Audit:          func() audit.Stats { return audit.Stats{Stored: 5, Lost: 2, Pending: 1} },
+		Omitted:        func() []string { return []string{"broker-d"} },
 		Backups:        func() inspect.Backups { return inspect.Backups{Succeeded: 7_000, Failed: 9_000} },
 		PlaintextPeers: func() int { return 2 },
 		Quotas: func() []inspect.QuotaState {

@@ -21,6 +21,7 @@ type topicRoute struct {
 	name               string
 	members            []*Member
 	catalogs           []catalogVersion // parallel to members
+	retired            []bool           // parallel to members
 	normal, fifo, lite []destination    // nil if the topic does not accept the message type
 	maxBody            int
 }
@@ -184,6 +185,7 @@ func (d *direct) topicRoute() *topicRoute {
 	w = &topicRoute{name: topic, members: d.members, maxBody: d.s.maxBody()}
 	for _, m := range d.members {
 		w.catalogs = append(w.catalogs, m.catalogVersion())
+		w.retired = append(w.retired, m.Service.Members.Retired.Load())
 	}
 	w.normal = d.destinations(topic, pb.MessageType_NORMAL)
 	w.fifo = d.destinations(topic, pb.MessageType_FIFO)
@@ -205,7 +207,7 @@ func (w *topicRoute) valid(members []*Member) bool {
 		return false
 	}
 	for i, m := range members {
-		if m.catalogVersion() != w.catalogs[i] {
+		if m.catalogVersion() != w.catalogs[i] || m.Service.Members.Retired.Load() != w.retired[i] {
 			return false
 		}
 	}

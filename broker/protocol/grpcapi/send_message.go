@@ -3,6 +3,7 @@ package grpcapi
 import (
 	"context"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 	"unicode/utf16"
@@ -213,8 +214,15 @@ func (s *Server) destinations(topic string, kind pb.MessageType) (dests []destin
 	case len(dests) == 0:
 		return nil, statusf(pb.Code_FORBIDDEN, "topic %s has no writable message queue", topic)
 	}
+	if slices.ContainsFunc(dests, destination.retired) {
+		if active := slices.DeleteFunc(slices.Clone(dests), destination.retired); len(active) > 0 {
+			return active, nil
+		}
+	}
 	return dests, nil
 }
+
+func (d destination) retired() bool { return d.m.Service.Members.Retired.Load() }
 
 // sendState is the pooled per-request state of storeLocal.
 type sendState struct {

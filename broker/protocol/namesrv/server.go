@@ -29,6 +29,9 @@ const (
 
 // Options configures a Server.
 type Options struct {
+	// MissingRoutes, if not nil, returns why the routes are still incomplete after the start, or "". See awaitRoutes.
+	MissingRoutes func() string
+
 	Listen string
 	Log    *slog.Logger
 	Memory *memory.Limits // may be nil
@@ -139,6 +142,9 @@ func (s *Server) Close(c *rpc.Conn) { s.table.Disconnected(c) }
 
 // Frame implements rpc.Handler. It serves one request.
 func (s *Server) Frame(c *rpc.Conn, f *wire.Frame) {
+	if !s.awaitRoutes(c, f) {
+		return
+	}
 	if f.Response() {
 		return
 	}

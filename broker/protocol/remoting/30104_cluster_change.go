@@ -2,6 +2,7 @@ package remoting
 
 import (
 	"bytes"
+	"encoding/json"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
@@ -28,9 +29,19 @@ func clusterChange(c *conn, call *rpc.Call, f *wire.Frame) {
 			fail(resp, err)
 			return
 		}
-		c.audit(user, "", journal.ClusterChangeRequested, "change", inspect.Cut(string(change), maxAuditBody))
+		if changesTopology(change) {
+			c.audit(user, "", journal.ClusterChangeRequested, "change", inspect.Cut(string(change), maxAuditBody))
+		}
 		resp.OK(body)
 	})
+}
+
+// changesTopology reports whether a request is more than a question. A node without a replica of the meta group asks for
+// the topology every few seconds.
+func changesTopology(body []byte) bool {
+	var c inspect.ClusterChange
+	_ = json.Unmarshal(body, &c) // the node has accepted it
+	return !c.DryRun && c.Kind != inspect.PlanOf && c.Kind != inspect.Offer
 }
 
 const maxAuditBody = 500 // bytes

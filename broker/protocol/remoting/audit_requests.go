@@ -227,7 +227,7 @@ func transferSubject(c *conn, f *wire.Frame) []auditSubject {
 func topologySubject(_ *conn, f *wire.Frame) []auditSubject {
 	var change inspect.ClusterChange
 	_ = json.Unmarshal(f.Body, &change)
-	if slices.Contains([]string{inspect.Address, inspect.PlanOf, inspect.Offer}, change.Kind) {
+	if change.DryRun || slices.Contains([]string{inspect.Address, inspect.PlanOf, inspect.Offer}, change.Kind) {
 		return nil
 	}
 	s := auditSubject{resource: audit.Resource("brokerGroup", change.Group), details: audit.ValuesOf(change)}

@@ -1,4 +1,4 @@
-// Package topology holds the cluster settings that can change at run time: added broker groups, the
+// Package topology holds the cluster settings that can change at run time: added and retired broker groups, the
 // preferred leader of each group, and drained nodes, which should not lead any group.
 //
 // The topology is stored in a topic of the meta group, which is the configured broker group whose

@@ -19,10 +19,11 @@ const (
 // Topology is the cluster's agreed layout. It is immutable: each change returns a copy with the
 // next version.
 type Topology struct {
-	Version uint64            `json:"version"`
-	Groups  []Group           `json:"groups,omitempty"`
-	Leaders map[string]uint64 `json:"leaders,omitempty"` // Preferred leader's node ID, by broker group.
-	Drained map[uint64]Drain  `json:"drained,omitempty"`
+	Version uint64                `json:"version"`
+	Groups  []Group               `json:"groups,omitempty"`
+	Leaders map[string]uint64     `json:"leaders,omitempty"` // Preferred leader's node ID, by broker group.
+	Drained map[uint64]Drain      `json:"drained,omitempty"`
+	Retired map[string]Retirement `json:"retired,omitempty"` // By broker group, whether added or configured.
 }
 
 // Group is a broker group that was added to the running cluster.
@@ -75,6 +76,7 @@ func (p Topology) Group(name string) (Group, bool) {
 func (p Topology) next() Topology {
 	p.Version++
 	p.Groups = slices.Clone(p.Groups)
+	p.Retired = maps.Clone(p.Retired)
 	p.Leaders, p.Drained = maps.Clone(p.Leaders), maps.Clone(p.Drained)
 	return p
 }
@@ -84,6 +86,9 @@ func (p Topology) next() Topology {
 func (p Topology) AddGroup(c Cluster, g Group) (Topology, error) {
 	if err := CheckName(g.Name); err != nil {
 		return p, err
+	}
+	if p.Retired[g.Name].Removed {
+		return p, fmt.Errorf("broker group %s was removed; choose another name, because clients and the trail remember its offsets", g.Name)
 	}
 	if slices.Contains(c.Groups, g.Name) {
 		return p, fmt.Errorf("broker group %s already exists in the configuration: %v", g.Name, c.Groups)

@@ -1,6 +1,8 @@
 package journal
 
-import "fmt"
+import (
+	"fmt"
+)
 
 // DetailCode is the key in Event.Detail that holds the event's code. The other keys are the fields
 // for that code.
@@ -120,6 +122,9 @@ const (
 const (
 	BrokerGroupAdded    = "broker-group-added"
 	BrokerGroupProgress = "broker-group-progress"
+	BrokerGroupRetired  = "broker-group-retired"
+	BrokerGroupResumed  = "broker-group-resumed"
+	BrokerGroupRemoved  = "broker-group-removed"
 	ReplicaStarted      = "replica-started"
 	ReplicaNotStarted   = "replica-not-started"
 	DrainStarted        = "drain-started"
@@ -182,7 +187,7 @@ var Codes = map[string][]string{
 	"members": {ReplicasApplied, ReplicasChanging, ReplicasChanged, ReplicasNotChanged,
 		ReplicaCatchingUp},
 	"cluster": {BrokerGroupAdded, BrokerGroupProgress, ReplicaStarted, ReplicaNotStarted,
-		DrainStarted, DrainProgress, DrainEnded, LeaderPreferred},
+		BrokerGroupRetired, BrokerGroupResumed, BrokerGroupRemoved, DrainStarted, DrainProgress, DrainEnded, LeaderPreferred},
 }
 
 var kindOfCode = func() map[string]string {

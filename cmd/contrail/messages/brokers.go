@@ -92,7 +92,7 @@ func newBrokerGroup(g *inspect.BrokerGroup, t catalog.Topic) *brokerGroup {
 	if t.Perm&catalog.PermRead != 0 {
 		p.read = t.ReadQueues
 	}
-	if t.Perm&catalog.PermWrite != 0 {
+	if t.Perm&catalog.PermWrite != 0 && !g.Retired {
 		p.write = t.WriteQueues
 	}
 	for _, m := range g.Members {

@@ -28,6 +28,8 @@ type TopologyStore struct {
 	Newest   atomic.Pointer[topology.Topology]
 	Changing sync.Mutex                      // serializes changes on the meta group's leader
 	Proposed lastProposal[topology.Topology] // guarded by Changing
+	Started  atomic.Pointer[time.Time]       // when this node had opened the broker groups of the saved topology
+	Routed   atomic.Bool                     // whether its routes have been complete since then
 	Fetched  atomic.Bool                     // whether another node has sent its topology since this one started
 	file     string
 	Failed   sync.Map // broker group name → reason that the local replica failed to start

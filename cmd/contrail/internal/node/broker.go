@@ -49,7 +49,6 @@ type broker struct {
 	reads       remoteReads  // see group_reads.go
 	counts      remoteCounts // see group_counts.go
 	opened      time.Time    // when the replica's counters started
-	routed      atomic.Bool  // whether this node's routes have had the group; see missingRoutes
 	journal     *journal.Log
 	inbox       *inbox
 	advertised  string         // address that clients dial
@@ -58,6 +57,7 @@ type broker struct {
 
 	registering sync.Mutex
 	stops       []func(context.Context) error // cleanup functions, in start order
+	logStops    int                           // how many of them precede that of the port
 
 	journalStart uint64 // sequence number of the next journal record at the time the replica was opened
 
@@ -217,6 +217,7 @@ func (n *node) startRemoting(b *broker) error {
 	}
 	b.remoting.Store(srv)
 	b.grpc.Store(n.grpcMember(b, rejected))
+	b.logStops = len(b.stops)
 	b.onStop(srv.Shutdown)
 	if n.site.Standby() {
 		return nil
@@ -230,7 +231,9 @@ func (n *node) startRemoting(b *broker) error {
 	}
 	m := namesrv.Member{Cluster: n.conf.Cluster, Broker: b.name, Addr: b.advertised, ID: b.svc.BrokerID(),
 		Term: b.svc.Shard().Term()}
-	reg := registrar.Start(m, n.nameServers(), b.svc.Admin, n.log)
+	_, retired := n.topology().Retired[b.name]
+	b.svc.Members.Retired.Store(retired)
+	reg := registrar.Start(m, n.nameServers(), routedTopics{b.svc}, n.log)
 	b.registrar.Store(reg)
 	changed := n.followMigration(b, reg)
 	b.svc.Admin.OnTopicChange(func(names ...string) { changed.Store(true); reg.Changed(names...) })

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -15,8 +16,9 @@ import (
 
 // brokerList holds this node's replicas: first the configured broker groups, then those added at run time.
 type brokerList struct {
-	mu   sync.Mutex
-	list atomic.Pointer[[]*broker] // copy on write
+	mu      sync.Mutex
+	list    atomic.Pointer[[]*broker] // copy on write
+	removed []*broker                 // their logs stay open until the node stops; guarded by mu
 }
 
 func (l *brokerList) all() []*broker {
@@ -49,19 +51,36 @@ func (l *brokerList) add(b *broker) {
 	l.list.Store(&grown)
 }
 
+func (l *brokerList) remove(b *broker) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	rest := slices.DeleteFunc(slices.Clone(l.all()), func(other *broker) bool { return other == b })
+	l.list.Store(&rest)
+	l.removed = append(l.removed, b)
+}
+
+func (l *brokerList) withRemoved() []*broker {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.Concat(l.all(), l.removed)
+}
+
 func (b *broker) onStop(f func(context.Context) error) { b.stops = append(b.stops, f) }
 
-func (b *broker) stop(ctx context.Context) (err error) {
-	for i := len(b.stops) - 1; i >= 0; i-- {
+func (b *broker) stop(ctx context.Context) error { return b.stopAllBut(ctx, 0) }
+
+// stopAllBut runs the cleanup functions in reverse order, except for the first keep.
+func (b *broker) stopAllBut(ctx context.Context, keep int) (err error) {
+	for i := len(b.stops) - 1; i >= keep; i-- {
 		err = errors.Join(err, b.stops[i](ctx))
 	}
-	b.stops = nil
+	b.stops = b.stops[:keep]
 	return err
 }
 
 // stopBrokers stops the replicas in reverse start order.
 func (n *node) stopBrokers(ctx context.Context) (err error) {
-	all := n.brokers.all()
+	all := n.brokers.withRemoved()
 	for i := len(all) - 1; i >= 0; i-- {
 		err = errors.Join(err, all[i].stop(ctx))
 	}

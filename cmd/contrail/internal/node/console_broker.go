@@ -45,6 +45,7 @@ func (c consoleBroker) InspectNode() inspect.Node {
 					NoLeaderSince: led.NoLeaderSince, Elsewhere: true}
 			}
 		}
+		one.Groups[0].Retired = b.svc.Members.Retired.Load()
 		if i == 0 {
 			n = one
 			continue

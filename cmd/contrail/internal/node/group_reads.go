@@ -153,7 +153,8 @@ func (n *node) hasVoter(b *broker) bool {
 		return true
 	}
 	_, elsewhere := n.remoteGroup(b)
-	return !elsewhere && slices.Contains(b.svc.Shard().Status().Members.Voters, n.conf.Replication.ID)
+	voters := b.svc.Shard().Status().Members.Voters // none before the group's first start
+	return !elsewhere && (len(voters) == 0 || slices.Contains(voters, n.conf.Replication.ID))
 }
 
 // readableReplicas returns the other nodes that may have a replica of b's group and are likely to respond, the leader first.

@@ -16,6 +16,7 @@ type readArgs struct {
 	Queue             int32
 	From, To          int64 // offsets, log positions or times in Unix ms
 	Limit             int
+	Readers           map[string][]string // consumer groups by topic
 }
 
 // The reads of the console, the metrics and the alerts. A lookup returns a list of at most one element.
@@ -70,6 +71,14 @@ var (
 			return nil, service.Reject(service.CodeSystemError, "%v", err)
 		}
 		return spans, nil
+	})
+	readUnfinished = newRead("unfinished", func(ctx context.Context, b *broker, a readArgs) ([]string, *service.Error) {
+		ctx, cancel := context.WithTimeout(ctx, readTimeout)
+		defer cancel()
+		if err := b.svc.Shard().Barrier(ctx); err != nil {
+			return nil, service.Reject(service.CodeServiceNotAvailable, "cannot confirm the leader of %s: %v", b.name, err)
+		}
+		return unfinishedIn(b.svc, a.Readers, a.From)
 	})
 	readCounts = newRead("counts", func(_ context.Context, b *broker, _ readArgs) (replicaCounts, *service.Error) {
 		return countsOf(b), nil

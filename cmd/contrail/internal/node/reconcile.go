@@ -28,7 +28,9 @@ func (n *node) startReconciler(ctx context.Context) {
 		return
 	}
 	f := &reconciler{n: n, tried: map[string]time.Time{}}
+	n.applyRetirements(ctx)
 	f.startAll(ctx) // start the broker groups in the saved topology right away
+	n.topo.Started.Store(new(time.Now()))
 	stop := rpc.Repeat(reconcileInterval, func(now time.Time) { f.reconcile(ctx, now) })
 	n.onStop(func(context.Context) error { stop(); return nil })
 }
@@ -52,6 +54,7 @@ func (f *reconciler) reconcile(ctx context.Context, now time.Time) {
 		}
 	}
 	f.fetchFromPeers(now)
+	n.applyRetirements(ctx)
 	f.startAll(ctx)
 	f.replaceDrained(now)
 	if n.metaBroker().svc.Leads() {
@@ -257,6 +260,13 @@ func (n *node) changes() []inspect.ChangeProgress {
 	for _, g := range p.Groups {
 		if _, failed := n.topo.Failed.Load(g.Name); failed || !g.Done {
 			out = append(out, n.groupProgress(g))
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(p.Retired)) {
+		if r := p.Retired[name]; !r.Removed {
+			c := inspect.ChangeProgress{Kind: inspect.RetireGroup, Subject: name, State: inspect.Running, Since: r.Since}
+			describe(&c, journal.BrokerGroupRetired)
+			out = append(out, c)
 		}
 	}
 	for _, id := range n.layout().Nodes {

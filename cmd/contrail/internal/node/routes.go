@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
 // routesWait limits how long after its start a node is unready because of its routes. A broker group that is down must
@@ -14,10 +15,22 @@ const routesWait = 15 * time.Second
 // missingRoutes returns why the routes of a node that has just started are incomplete, or "". A client keeps an
 // incomplete route for 30 s.
 func (n *node) missingRoutes() string {
-	all := n.brokers.all()
-	if n.members == nil || n.site.Standby() || time.Since(n.metaBroker().opened) > routesWait {
+	replicated := n.conf.Replication.On() && n.conf.Is(config.RoleBroker)
+	if !replicated || n.topo.Routed.Load() || n.site.Standby() {
 		return ""
 	}
+	started := n.topo.Started.Load()
+	if started == nil {
+		return "this node is still opening its broker groups"
+	}
+	if missing := n.findMissingRoute(); missing != "" && time.Since(*started) < routesWait {
+		return missing
+	}
+	n.topo.Routed.Store(true)
+	return ""
+}
+
+func (n *node) findMissingRoute() string {
 	if !n.hasVoter(n.metaBroker()) && !n.topo.Fetched.Load() {
 		return "this node has not learned the cluster's broker groups yet"
 	}
@@ -26,12 +39,11 @@ func (n *node) missingRoutes() string {
 			return "broker group " + g.Name + " is not in this node's routes yet"
 		}
 	}
-	for _, b := range all {
+	for _, b := range n.brokers.all() {
 		g, added := n.topology().Group(b.name)
-		if beingAdded := added && !g.Done; !beingAdded && !b.routed.Load() && !n.routes(b) {
+		if beingAdded := added && !g.Done; !beingAdded && !n.routes(b) {
 			return "broker group " + b.name + " is not in this node's routes yet"
 		}
-		b.routed.Store(true)
 	}
 	return ""
 }

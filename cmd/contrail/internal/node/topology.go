@@ -99,12 +99,24 @@ func (n *node) ClusterChange(body []byte) ([]byte, *service.Error) {
 		}
 		return []byte(addr), nil
 	}
+	if !c.Relayed {
+		if err := n.checkRetirement(c); err != nil {
+			return nil, service.Reject(service.CodeInvalidParameter, "%v", err)
+		}
+	}
+	if c.DryRun {
+		return nil, nil
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), cluster.ChangeTimeout)
 	defer cancel()
 	if c.Relayed {
 		return nil, n.applyOrForward(ctx, c)
 	}
-	return nil, n.meta().Retry(ctx, func() *service.Error { return n.applyOrForward(ctx, c) })
+	rejected := n.meta().Retry(ctx, func() *service.Error { return n.applyOrForward(ctx, c) })
+	if rejected == nil && c.Kind == inspect.RetireGroup {
+		n.awaitRetirement(ctx, c.Group)
+	}
+	return nil, rejected
 }
 
 // applyOrForward applies a change if this node leads the meta group, and otherwise forwards it.
@@ -152,6 +164,14 @@ func (n *node) change(ctx context.Context, c inspect.ClusterChange) *service.Err
 	switch c.Kind {
 	case inspect.AddGroup:
 		change = func(p topology.Topology) (topology.Topology, error) { return n.addGroup(p, &c, now) }
+	case inspect.RetireGroup:
+		change = func(p topology.Topology) (topology.Topology, error) {
+			return p.Retire(c.Group, now), p.CheckRetirable(cluster, c.Group)
+		}
+	case inspect.UnretireGroup:
+		change = func(p topology.Topology) (topology.Topology, error) { return p.Unretire(c.Group) }
+	case inspect.RemoveGroup:
+		change = func(p topology.Topology) (topology.Topology, error) { return p.RemoveGroup(c.Group) }
 	case inspect.DrainOf:
 		change = func(p topology.Topology) (topology.Topology, error) { return p.Drain(cluster, c.Node, c.By, now) }
 	case inspect.Undrain:
@@ -164,7 +184,7 @@ func (n *node) change(ctx context.Context, c inspect.ClusterChange) *service.Err
 		}
 	default:
 		return service.Reject(service.CodeInvalidParameter,
-			"invalid change %.100q: must be add-group, drain, undrain or prefer", c.Kind)
+			"invalid change %.100q: must be add-group, retire-group, unretire-group, remove-group, drain, undrain or prefer", c.Kind)
 	}
 	before := n.topology().Version
 	p, err := n.changeTopology(ctx, change)
@@ -179,6 +199,14 @@ func changeStarted(c inspect.ClusterChange) inspect.ChangeProgress {
 	switch c.Kind {
 	case inspect.AddGroup:
 		describe(&p, journal.BrokerGroupAdded, "nodes", c.Nodes)
+	case inspect.RetireGroup:
+		describe(&p, journal.BrokerGroupRetired)
+	case inspect.UnretireGroup:
+		p.State = inspect.Done
+		describe(&p, journal.BrokerGroupResumed)
+	case inspect.RemoveGroup:
+		p.State = inspect.Done
+		describe(&p, journal.BrokerGroupRemoved)
 	case inspect.DrainOf:
 		fields := []any{"node", c.Node}
 		if c.By != 0 {

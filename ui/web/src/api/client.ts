@@ -45,6 +45,9 @@ const unreachable = (detail: string): Problem => ({
 /** Holds whether the latest response said that a migration from Apache RocketMQ is running. */
 export const migrating = store({ running: false })
 
+/** Holds the broker groups that the latest response left out, because none of their replicas responded. */
+export const omitted = store({ groups: '' })
+
 /** Holds the callback that runs when a 401 response shows that the session has ended. */
 export const sessionEvents = { onUnauthorized: () => {} }
 
@@ -67,6 +70,8 @@ async function request(url: string, signal?: AbortSignal, init?: RequestInit): P
   if (response.ok) {
     const running = response.headers.has('Contrail-Migrating')
     if (running !== migrating.get().running) migrating.set({ running })
+    const groups = response.headers.get('Contrail-Omitted-Broker-Groups') ?? ''
+    if (groups !== omitted.get().groups) omitted.set({ groups })
   }
   if (response.ok) return response
   if (response.status === 401 && url !== base + '/session') sessionEvents.onUnauthorized()

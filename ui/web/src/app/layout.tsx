@@ -14,6 +14,7 @@ import { ShortcutHelp } from './shortcut-help'
 import { useKeys } from './keyboard'
 import { Masked } from './masking'
 import { MigrationBanner } from './migration-banner'
+import { OmittedBanner } from './omitted-banner'
 import { pageAt, useSections } from './navigation'
 import { CommandPalette } from './palette'
 import { usePrefs } from './prefs'
@@ -46,6 +47,7 @@ export function Layout({ children }: { children: ReactNode }) {
       <main id="main" ref={main} tabIndex={-1}>
         <SiteBanner />
         <MigrationBanner />
+        <OmittedBanner />
         {unavailable ? (
           <StatusMessage tone="none" title={t.teams.unavailable}>
             <p>{t.teams.unavailableText}</p>

@@ -2,8 +2,8 @@ import { counted } from './plural'
 
 export const overview = {
   rejectedKey: 'Key of a rejected message',
-  elsewhere: (names: string) =>
-    `this node has no replica of ${names}, so topics and backlog stored there are not shown`,
+  omittedGroups: (names: string) =>
+    `Counts are incomplete: this node reaches no replica of ${names}. Check the cluster’s status.`,
   behind: (n: number) => (n === 1 ? '1 group behind' : `${n} groups behind`),
   flowing: (stored: string, delivered: string) => `Messages per second: ${stored} stored, ${delivered} delivered`,
   unconsumed: (n: number) => `${counted(n, 'topic')} without consumers`,
@@ -72,7 +72,11 @@ export const overview = {
   replicaLag: (n: string) => `${counted(n, 'entry', 'entries')} behind`,
   replicaLagUnknown: 'lag unknown',
   replicaStopped: 'this replica has stopped',
-  changeKinds: { 'add-group': 'new broker group', drain: 'drain' } as Record<string, string>,
+  changeKinds: {
+    'add-group': 'new broker group',
+    'retire-group': 'retired broker group',
+    drain: 'drain',
+  } as Record<string, string>,
   changeStates: { running: 'in progress', done: 'done', failed: 'failed, retrying' } as Record<string, string>,
   noLeader: 'no leader',
   thisNode: 'this node',

@@ -3,7 +3,7 @@ import type * as en from '../en/resources'
 
 export const overview: typeof en.overview = {
   rejectedKey: '被拒绝的消息的 Key',
-  elsewhere: (names) => `本节点没有 ${names} 的副本，因此不显示其中的主题和堆积`,
+  omittedGroups: (names) => `统计不完整：本节点无法访问 ${names} 的任何副本。请检查集群状态。`,
   behind: (n) => `${n} 个消费组消费滞后`,
   flowing: (stored, delivered) => `每秒写入 ${stored} 条，投递 ${delivered} 条`,
   unconsumed: (n) => `${n} 个主题无人消费`,
@@ -65,7 +65,11 @@ export const overview: typeof en.overview = {
   replicaLag: (n: string) => `落后 ${n} 条`,
   replicaLagUnknown: '落后量未知',
   replicaStopped: '本副本已停止',
-  changeKinds: { 'add-group': '新增 Broker 组', drain: '排空节点' } as Record<string, string>,
+  changeKinds: {
+    'add-group': '新增 Broker 组',
+    'retire-group': 'Broker 组停写',
+    drain: '排空节点',
+  } as Record<string, string>,
   changeStates: { running: '进行中', done: '完成', failed: '失败，将重试' } as Record<string, string>,
   noLeader: '无主节点',
   thisNode: '本节点',

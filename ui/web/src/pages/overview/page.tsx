@@ -155,7 +155,6 @@ function Totals({ overview: o, snapshot }: { overview: Overview; snapshot: Findi
   const w = useT().overview
   const behind = laggingGroups({ ...o, worst: snapshot?.groups ?? o.worst }).length
   const unconsumed = unconsumedTopicCount(o)
-  const elsewhere = o.node.brokerGroups.filter((g) => g.elsewhere).map((g) => g.name)
   const link = (to: string, text: string, state?: string): ReactNode => (
     <AppLink to={to} search={{ state }}>
       {text}
@@ -168,7 +167,6 @@ function Totals({ overview: o, snapshot }: { overview: Overview; snapshot: Findi
       {link('/groups', w.groups(count(o.groups)))}
       {behind > 0 && link('/groups', w.behind(behind), 'behind')}
       {link('/clients', w.clients(count(o.clients)))}
-      {elsewhere.length > 0 && <span className="warn">{w.elsewhere(elsewhere.join(', '))}</span>}
     </div>
   )
 }

@@ -13,13 +13,11 @@ import { Charts } from './charts'
 export function TrafficPage(): ReactNode {
   const t = useT()
   const query = useOverview()
-  const elsewhere = query.data?.node.brokerGroups.filter((g) => g.elsewhere).map((g) => g.name) ?? []
   return (
     <>
       <div className="head">
         <h1>{t.pages.traffic}</h1>
         {useIsTeamUser() && <span className="say">{t.teams.scope}</span>}
-        {elsewhere.length > 0 && <span className="warn">{t.overview.elsewhere(elsewhere.join(', '))}</span>}
         <PageActions before={<Freshness at={query.dataUpdatedAt} />} />
       </div>
       <Loaded query={query} rows={12}>

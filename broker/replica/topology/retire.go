@@ -1,0 +1,72 @@
+package topology
+
+import (
+	"fmt"
+	"slices"
+)
+
+// Retirement is the state of a broker group that gets no new messages. A removed group keeps its entry, so that a node
+// whose configuration still lists the group does not start it.
+type Retirement struct {
+	Since   int64 `json:"since"`
+	Removed bool  `json:"removed,omitempty"`
+}
+
+// CheckRetirable returns an error unless the cluster has or had the group, and can do without it.
+func (p Topology) CheckRetirable(c Cluster, group string) error {
+	_, added := p.Group(group)
+	_, retired := p.Retired[group]
+	switch {
+	case !added && !retired && !slices.Contains(c.Groups, group):
+		return fmt.Errorf("broker group %.100q is not in this cluster", group)
+	case group == c.Groups[0]:
+		return fmt.Errorf("broker group %s stores the cluster's topology, users and rules, so it cannot be retired", group)
+	}
+	return nil
+}
+
+// Retire returns the topology in which producers are routed away from a group.
+func (p Topology) Retire(group string, now int64) Topology {
+	if _, retired := p.Retired[group]; retired {
+		return p
+	}
+	return p.withRetirement(group, Retirement{Since: now})
+}
+
+// Unretire undoes Retire.
+func (p Topology) Unretire(group string) (Topology, error) {
+	r, retired := p.Retired[group]
+	if r.Removed {
+		return p, fmt.Errorf("broker group %s has already been removed", group)
+	}
+	if !retired {
+		return p, nil
+	}
+	n := p.next()
+	delete(n.Retired, group)
+	return n, nil
+}
+
+// RemoveGroup returns the topology without a retired group.
+func (p Topology) RemoveGroup(group string) (Topology, error) {
+	r, retired := p.Retired[group]
+	if !retired {
+		return p, fmt.Errorf("broker group %s still gets new messages: run contrail cluster retire-group %[1]s first", group)
+	}
+	if r.Removed {
+		return p, nil
+	}
+	n := p.withRetirement(group, Retirement{Since: r.Since, Removed: true})
+	n.Groups = slices.DeleteFunc(n.Groups, func(g Group) bool { return g.Name == group })
+	delete(n.Leaders, group)
+	return n, nil
+}
+
+func (p Topology) withRetirement(group string, r Retirement) Topology {
+	n := p.next()
+	if n.Retired == nil {
+		n.Retired = map[string]Retirement{}
+	}
+	n.Retired[group] = r
+	return n
+}

@@ -1,0 +1,232 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/replica/topology"
+	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/service/manage"
+	"github.com/contrailmq/contrail/broker/state/catalog"
+	"github.com/contrailmq/contrail/broker/state/message"
+)
+
+// A broker group leaves the cluster in two steps. Retiring makes its routes read-only, but it still stores the messages of
+// producers with older routes, so no send fails. Removing it, once it has been consumed, closes its port on every node.
+
+const (
+	// quietBeforeRemoval is longer than the 30 s for which clients keep a route.
+	quietBeforeRemoval = 40 * time.Second
+	maxListedObstacles = 10
+)
+
+// routedTopics implements registrar.Topics.
+type routedTopics struct{ svc *service.Service }
+
+func (r routedTopics) Topics() []catalog.Topic {
+	all := r.svc.Admin.Topics()
+	for i := range all {
+		all[i] = r.routed(all[i])
+	}
+	return all
+}
+
+func (r routedTopics) Topic(name string) (catalog.Topic, bool) {
+	t, ok := r.svc.Admin.Topic(name)
+	return r.routed(t), ok
+}
+
+func (r routedTopics) routed(t catalog.Topic) catalog.Topic {
+	if r.svc.Members.Retired.Load() {
+		t.Perm &^= catalog.PermWrite
+	}
+	return t
+}
+
+// applyRetirements updates the routes of retired broker groups, and closes the removed ones.
+func (n *node) applyRetirements(ctx context.Context) {
+	for _, b := range n.brokers.all() {
+		r, retired := n.topology().Retired[b.name]
+		if r.Removed {
+			n.closeRemoved(ctx, b)
+		} else if was := b.svc.Members.Retired.Swap(retired); was != retired {
+			b.registrar.Load().Refresh()
+		}
+	}
+}
+
+// awaitRetirement waits until this node knows that a group is retired, so that it judges the next command accordingly.
+func (n *node) awaitRetirement(ctx context.Context, group string) {
+	for n.topology().Retired[group].Since == 0 && ctx.Err() == nil {
+		time.Sleep(reconcileInterval / 5)
+	}
+}
+
+// closeRemoved takes a broker group out of service. Its log stays open, because requests on the gRPC and external ports may
+// still refer to it, and its files stay on the disk.
+func (n *node) closeRemoved(ctx context.Context, b *broker) {
+	ctx, cancel := context.WithTimeout(ctx, shutdownTimeout)
+	defer cancel()
+	b.svc.Shard().Fence()
+	n.brokers.remove(b)
+	if err := b.stopAllBut(ctx, b.logStops); err != nil {
+		n.log.Warn("the port of a removed broker group did not close cleanly", "broker", b.name, "err", err)
+	}
+	if n.trail != nil {
+		n.trail.Drop(ctx, b.name)
+	}
+	n.log.Info("broker group removed; its files are kept", "broker", b.name, "dir", b.dir)
+}
+
+// checkRetirement returns an error if c retires or removes a broker group, and that is not safe.
+func (n *node) checkRetirement(c inspect.ClusterChange) error {
+	if !slices.Contains([]string{inspect.RetireGroup, inspect.UnretireGroup, inspect.RemoveGroup}, c.Kind) {
+		return nil
+	}
+	p := n.topology()
+	if err := p.CheckRetirable(n.layout(), c.Group); err != nil || c.Kind == inspect.UnretireGroup || p.Retired[c.Group].Removed {
+		return err
+	}
+	if n.conf.Site.Name != "" || n.objects.Current().Migrating() {
+		return errors.New("a broker group cannot be retired during a migration, or in a cluster with a standby site")
+	}
+	for _, peer := range n.otherNodes() {
+		if version := n.flow.versionOf(peer.ID, time.Now()); version != "" && version != fullVersion() {
+			return fmt.Errorf("node %d runs version %s, not %s: finish the upgrade first", peer.ID, version, fullVersion())
+		}
+	}
+	if c.Force {
+		return nil
+	}
+	obstacles, err := n.obstaclesTo(c, p)
+	if err != nil || len(obstacles) == 0 {
+		return err
+	}
+	if more := len(obstacles) - maxListedObstacles; more > 0 {
+		obstacles = append(obstacles[:maxListedObstacles], fmt.Sprint("and ", more, " more"))
+	}
+	return fmt.Errorf("broker group %s is still needed:\n  %s", c.Group, strings.Join(obstacles, "\n  "))
+}
+
+// obstaclesTo returns what retiring or removing a broker group would break or lose.
+func (n *node) obstaclesTo(c inspect.ClusterChange, p topology.Topology) (obstacles []string, err error) {
+	var own []inspect.Topic
+	inOthers, readers := map[string]bool{}, map[string][]string{}
+	for _, b := range n.brokers.all() {
+		topics, err := readTopics.from(context.Background(), n, b, readArgs{})
+		if err != nil {
+			return nil, err
+		}
+		if b.name == c.Group {
+			own = topics
+		}
+		_, retired := p.Retired[b.name]
+		for _, t := range topics {
+			inOthers[t.Name] = inOthers[t.Name] || b.name != c.Group && !retired
+			readers[t.Name] = manage.Union(readers[t.Name], t.Groups)
+		}
+	}
+	for _, t := range own {
+		if _, ofGroup := message.OwnerOf(t.Name); !t.System && !ofGroup && !inOthers[t.Name] {
+			obstacles = append(obstacles, fmt.Sprintf("topic %s is in no other broker group: run contrail topic set %[1]s --extend-to %s",
+				t.Name, n.metaBroker().name))
+		}
+	}
+	if c.Kind == inspect.RetireGroup {
+		return obstacles, nil
+	}
+	if _, err := p.RemoveGroup(c.Group); err != nil {
+		return nil, err
+	}
+	b := n.brokers.find(c.Group)
+	if b == nil || n.leader(b) == 0 {
+		return nil, fmt.Errorf("broker group %s has no leader, so its backlog is unknown; --force removes it anyway", c.Group)
+	}
+	unfinished, err := readUnfinished.onNode(context.Background(), n, b, n.leader(b), readArgs{Readers: readers, From: p.Retired[c.Group].Since})
+	return append(obstacles, unfinished...), err
+}
+
+// unfinishedIn describes the messages that removing a broker group would lose. readers lists the consumer groups of each topic in
+// the whole cluster.
+func unfinishedIn(svc *service.Service, readers map[string][]string, retiredAt int64) (all []string, rejected *service.Error) {
+	if scheduled, _ := svc.Schedule.List(0); scheduled.Pending > 0 { // cannot fail: the counts are in memory
+		all = append(all, fmt.Sprintf("scheduled messages and retries that are not due yet: %d; see contrail schedule list", scheduled.Pending))
+	}
+	if open := svc.Transactions.List("", 0).Open; open > 0 {
+		all = append(all, fmt.Sprintf("open transactions: %d; see contrail txn list", open))
+	}
+	for _, t := range svc.Inspect.Topics() {
+		owner, ofGroup := message.OwnerOf(t.Name)
+		switch {
+		case t.Messages == 0, t.System && !ofGroup:
+		case strings.HasPrefix(t.Name, service.DeadPrefix):
+			resent, rejected := allResent(svc, owner)
+			if rejected != nil {
+				return nil, rejected
+			}
+			if !resent {
+				all = append(all, fmt.Sprintf("group %s has dead letters that were not resent; see contrail dlq list %[1]s", owner))
+			}
+		case len(readers[t.Name]) == 0:
+			all = append(all, fmt.Sprintf("messages of %s, which no consumer group reads: %d", t.Name, t.Messages))
+		default:
+			t, _ = svc.Inspect.Topic(t.Name)
+			for _, name := range readers[t.Name] {
+				if g, _ := svc.Inspect.Group(name); unconsumed(&t, &g) > 0 {
+					all = append(all, fmt.Sprintf("messages of %s that group %s has not consumed: %d", t.Name, name, unconsumed(&t, &g)))
+				}
+			}
+		}
+	}
+	// This comes last, so that it also covers a message that moved to another topic during the checks above.
+	last := retiredAt
+	for _, t := range svc.Inspect.Topics() {
+		last = max(last, t.LastStored)
+	}
+	if left := quietBeforeRemoval - time.Since(time.UnixMilli(last)); left > 0 {
+		all = append(all, fmt.Sprintf("messages may still arrive: try again in %v", left.Truncate(time.Second)+time.Second))
+	}
+	return all, nil
+}
+
+// unconsumed returns how many messages of t come after g's offsets. Unlike the group's lag, that includes the queues in which it
+// has no offset, and a topic to which it does not subscribe at the moment.
+func unconsumed(t *inspect.Topic, g *inspect.Group) (n int64) {
+	committed, lites := map[int32]int64{}, t.Messages
+	for _, q := range g.Queues {
+		if q.Topic != t.Name {
+			continue
+		}
+		committed[q.QueueID] = q.Committed
+		if q.QueueID == inspect.AllLite {
+			lites = q.Lag
+		}
+	}
+	if t.LiteTopics > 0 {
+		return lites
+	}
+	for _, q := range t.Queues {
+		n += max(0, q.Max-max(q.Min, committed[q.ID]))
+	}
+	return n
+}
+
+func allResent(svc *service.Service, group string) (bool, *service.Error) {
+	for from := int64(0); ; {
+		list, rejected := svc.DeadLetters.List(group, from, service.MaxListLength)
+		if rejected != nil || len(list.Letters) == 0 {
+			return true, rejected
+		}
+		for _, l := range list.Letters {
+			if l.Resent == 0 {
+				return false, nil
+			}
+			from = l.Offset + 1
+		}
+	}
+}
