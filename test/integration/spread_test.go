@@ -1,4 +1,4 @@
-//go:build integration
+//go:build integration || exhaustive
 
 package integration
 
@@ -94,7 +94,7 @@ func totalsOf(n *harness.Node) (map[string]int64, error) {
 	var dead struct{ Total int64 }
 	metrics, err := harness.Get(n.Console, "/metrics")
 	for path, v := range map[string]any{"/topics/orders": &topic, "/groups/billing": &group, "/scheduled": &scheduled,
-		"/transactions": &transactions, "/dead-letters?group=billing": &dead} {
+		"/transactions": &transactions, "/dead-letters/billing": &dead} {
 		err = errors.Join(err, harness.API(n.Console, path, v))
 	}
 	totals := map[string]int64{"messages": topic.Messages, "backlog": group.LagMessages, "scheduled": scheduled.Pending,
