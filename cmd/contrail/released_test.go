@@ -17,12 +17,12 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
-// The files in testdata/released list the commands, settings and API of the first release, 6546c8c. Scripts
-// and dashboards written against it must work with every later version, so lines are only added, and only
-// for a new release. To regenerate the API list from a release's OpenAPI document, run:
+// The files in testdata/released list the commands, settings and API of all releases up to c14d14d6. Scripts
+// and dashboards written against them must work with every later version, so lines are only added, and only
+// for a new release. To extend the API list from a release's OpenAPI document, run:
 //
 //	go test ./cmd/contrail -run TestReleasedAPI -openapi path/to/openapi.json
-var openAPI = flag.String("openapi", "", "write testdata/released/api.txt from this file")
+var openAPI = flag.String("openapi", "", "extend testdata/released/api.txt from this file")
 
 // checkReleased fails the test for each line of the named list that is missing from current, or if the list has fewer
 // than minLines lines.
@@ -64,13 +64,13 @@ func TestReleasedCommands(t *testing.T) {
 		}
 	}
 	walk(rootCommand())
-	checkReleased(t, "cli.txt", current, 190)
+	checkReleased(t, "cli.txt", current, 1800)
 }
 
 func TestReleasedSettings(t *testing.T) {
 	current := map[string]bool{}
 	settingNames(reflect.TypeFor[config.Config](), "", current)
-	checkReleased(t, "config.txt", current, 60)
+	checkReleased(t, "config.txt", current, 100)
 }
 
 // settingNames adds the full names of the settings in typ to into.
@@ -88,7 +88,12 @@ func settingNames(typ reflect.Type, path string, into map[string]bool) {
 		case f.Type.Kind() == reflect.Struct:
 			settingNames(f.Type, at+".", into)
 		case f.Type.Kind() == reflect.Slice && f.Type.Elem().Kind() == reflect.Struct:
+			into[at] = true
 			settingNames(f.Type.Elem(), at+"[].", into)
+		case f.Type.Kind() == reflect.Map && f.Type.Elem().Kind() == reflect.Struct:
+			into[at] = true
+			settingNames(f.Type.Elem(), at+".ID.", into)
+			settingNames(f.Type.Elem(), at+".NAME.", into)
 		default:
 			into[at] = true
 		}
@@ -99,14 +104,22 @@ func settingNames(typ reflect.Type, path string, into map[string]bool) {
 // released calls must not gain required parameters.
 func TestReleasedAPI(t *testing.T) {
 	if *openAPI != "" {
-		lines := slices.Sorted(maps.Keys(apiFacts(t, *openAPI)))
-		err := os.WriteFile("testdata/released/api.txt", []byte(strings.Join(lines, "\n")+"\n"), 0o644)
+		earlier, err := os.ReadFile("testdata/released/api.txt")
+		if err != nil {
+			t.Fatal(err)
+		}
+		facts := apiFacts(t, *openAPI)
+		for l := range strings.Lines(string(earlier)) {
+			facts[strings.TrimSpace(l)] = true
+		}
+		lines := slices.Sorted(maps.Keys(facts))
+		err = os.WriteFile("testdata/released/api.txt", []byte(strings.Join(lines, "\n")+"\n"), 0o644)
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
 	current := apiFacts(t, "../../ui/api/openapi.json")
-	checkReleased(t, "api.txt", current, 500)
+	checkReleased(t, "api.txt", current, 2000)
 	b, err := os.ReadFile("testdata/released/api.txt")
 	if err != nil {
 		t.Fatal(err)

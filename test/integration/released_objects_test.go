@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -17,22 +16,17 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// TestReleasedObjects checks that the registry and the audit log of the third release are the same before and after
-// their conversion. objects.txt lists what that release's API returned.
-func TestReleasedObjects(t *testing.T) {
-	t.Parallel()
-	dir := filepath.Join("testdata", "released", "ab8b3bc1")
-	listed, err := os.ReadFile(filepath.Join(dir, "objects.txt"))
+// TestReleasedObjects checks that a release's registry and audit log are the same before and after a change, which
+// converts those of ab8b3bc1. objects.txt lists what the release's API returned.
+func TestReleasedObjects(t *testing.T) { eachRelease(t, "ab8b3bc1", checkReleasedObjects) }
+
+func checkReleasedObjects(t *testing.T, r release) {
+	listed, err := os.ReadFile(r.file("objects.txt"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	data, extra := filepath.Join(dir, "data.tar.gz"), observe+"audit: {keepFor: 87600h}\n"
-	restore := func(conf string) {
-		work := t.TempDir()
-		harness.Run(t, "tar", "xzf", filepath.Join(dir, "backup.tar.gz"), "-C", work)
-		harness.Run(t, "tar", "xzf", data, "-C", filepath.Dir(conf), "data/receipts.key")
-		harness.Contrail(t, "restore", filepath.Join(work, "backup"), "--config", conf, "--without-trail")
-	}
+	data, extra := r.file("data.tar.gz"), observe+"audit: {keepFor: 87600h}\n"
+	restore := r.restore(t, "--without-trail")
 	for name, o := range map[string]harness.Options{
 		"data": {Trail: "off", Data: data, Extra: extra}, "backup": {Trail: "off", KeepAll: true, Extra: extra, Before: restore},
 	} {

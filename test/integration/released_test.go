@@ -29,47 +29,94 @@ import (
 //	CONTRAIL_BINARY=/path/to/release go test -tags integration ./test/integration -run Released/COMMIT -say
 var say = flag.Bool("say", false, "write the description of the released data instead of only checking it")
 
-// TestReleasedData checks that this version opens what each release stored, and returns all that the release returned.
-func TestReleasedData(t *testing.T) {
+// A release names a directory in testdata/released.
+type release struct {
+	commit string
+	end    int64 // time of the last write, in ms; later messages are retries and timers that fire after the start
+}
+
+// releases lists the releases, oldest first. The descriptions of ab8b3bc1 and 26bd5861 were written by c14d14d6.
+var releases = []release{{"6546c8c", 1798089532537}, {"ffa14c17", 1798310916000}, {"ab8b3bc1", 1798586114000},
+	{"26bd5861", 1798747543000}, {"c14d14d6", 1798884723000}}
+
+var newestRelease = releases[len(releases)-1]
+
+func (r release) file(name string) string { return filepath.Join("testdata", "released", r.commit, name) }
+
+// eachRelease runs a subtest for the releases from the commit first on. The older ones take turns in a sample, but the
+// newest always runs, because most upgrades start from it.
+func eachRelease(t *testing.T, first string, test func(*testing.T, release)) {
 	t.Parallel()
-	// The times are those of the last write, in ms. Later messages are retries and timers that fire after the start.
-	for commit, end := range map[string]int64{"6546c8c": 1798089532537, "ffa14c17": endOfSecondRelease} {
-		t.Run(commit, func(t *testing.T) {
-			dir := filepath.Join("testdata", "released", commit)
-			data := filepath.Join(dir, "data.tar.gz")
-			p := harness.Start(t, harness.Options{Trail: "embedded", Data: data, Extra: observe})
-			checkReleased(t, p, end, filepath.Join(dir, "said.txt"))
+	for i, r := range releases[slices.IndexFunc(releases, func(r release) bool { return r.commit == first }):] {
+		t.Run(r.commit, func(t *testing.T) {
+			if r != newestRelease {
+				testenv.InTurn(t, i%testenv.Turns)
+			}
+			t.Parallel()
+			test(t, r)
 		})
 	}
 }
 
-// TestReleasedBackup is like TestReleasedData, but restores a backup that a release wrote.
-func TestReleasedBackup(t *testing.T) {
-	testenv.InTurn(t, 3)
-	t.Parallel()
-	t.Run("ffa14c17", func(t *testing.T) {
-		dir, work := filepath.Join("testdata", "released", "ffa14c17"), t.TempDir()
-		harness.Run(t, "tar", "xzf", filepath.Join(dir, "backup.tar.gz"), "-C", work)
-		o := harness.Options{Trail: "embedded", KeepAll: true, Extra: observe}
-		o.Before = func(conf string) {
-			// A backup does not contain the key that seals the users' secrets.
-			harness.Run(t, "tar", "xzf", filepath.Join(dir, "data.tar.gz"), "-C", filepath.Dir(conf),
-				"data/receipts.key")
-			harness.Contrail(t, "restore", filepath.Join(work, "backup"), "--config", conf)
-		}
-		p := harness.Start(t, o)
-		checkReleased(t, p, endOfSecondRelease, filepath.Join(dir, "backup.txt"))
+// restore returns a function that restores the release's backup for the node with the configuration file conf.
+func (r release) restore(t *testing.T, flags ...string) func(conf string) {
+	return func(conf string) {
+		work := t.TempDir()
+		harness.Run(t, "tar", "xzf", r.file("backup.tar.gz"), "-C", work)
+		// A backup does not contain the key that seals the users' secrets.
+		harness.Run(t, "tar", "xzf", r.file("data.tar.gz"), "-C", filepath.Dir(conf), "data/receipts.key")
+		harness.Contrail(t, append([]string{"restore", filepath.Join(work, "backup"), "--config", conf}, flags...)...)
+	}
+}
+
+// TestReleasedData checks that this version opens what each release stored, and returns all that the release returned.
+func TestReleasedData(t *testing.T) {
+	eachRelease(t, "6546c8c", func(t *testing.T, r release) {
+		p := harness.Start(t, harness.Options{Trail: "embedded", Data: r.file("data.tar.gz"), Extra: observe})
+		checkReleased(t, p, r.end, r.file("said.txt"))
 	})
 }
 
-const (
-	observe            = "access: {mode: observe}\n"
-	endOfSecondRelease = 1798310916000
-)
+// TestReleasedBackup is like TestReleasedData, but restores a backup that a release wrote.
+func TestReleasedBackup(t *testing.T) {
+	eachRelease(t, "ffa14c17", func(t *testing.T, r release) {
+		p := harness.Start(t, harness.Options{Trail: "embedded", KeepAll: true, Extra: observe, Before: r.restore(t)})
+		checkReleased(t, p, r.end, r.file("backup.txt"))
+	})
+}
+
+// TestReleasedMetrics checks that each released metric keeps its name and type. A metric that appears only under traffic is
+// looked up in its package's list, which that package compares with its registry.
+func TestReleasedMetrics(t *testing.T) {
+	t.Parallel()
+	read := func(name string) string {
+		b, err := os.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(b)
+	}
+	listed := "\n" + read("../../broker/observe/metrics/testdata/metrics.txt") + read("../../broker/protocol/grpcapi/testdata/metrics.txt")
+	want := slices.Collect(strings.Lines(read("testdata/released/metrics.txt")))
+	p := harness.Start(t, harness.Options{Trail: "embedded", Data: newestRelease.file("data.tar.gz"),
+		Extra: observe + fmt.Sprintf("otlp: {listen: %q}\n", testenv.FreeAddr(t))})
+	testenv.Await(t, "all released metrics", func() error {
+		_, _ = harness.Get(p.Console, "/api/v1/node") // the API's metrics appear with its first request
+		served, _ := harness.Get(p.Console, "/metrics")
+		want = slices.DeleteFunc(want, func(line string) bool {
+			nameAndType := strings.TrimSpace(strings.TrimPrefix(line, "# TYPE "))
+			return bytes.Contains(served, []byte(line)) || strings.Contains(listed, "\n"+nameAndType)
+		})
+		return harness.Unless(len(want) == 0, "these metrics are missing: %q", want)
+	})
+}
+
+const observe = "access: {mode: observe}\n"
 
 // checkReleased waits until the node returns every line of the description file, except for scheduled messages that
 // have become due. With -say it writes the file first.
 func checkReleased(t *testing.T, p *harness.Process, end int64, description string) {
+	testenv.Await(t, "the trail", func() error { return harness.API(p.Console, "/messages?topic=orders", new(any)) })
 	if *say {
 		time.Sleep(30 * time.Second) // there is no description to wait for yet; timers fire and the trail catches up
 		if err := os.WriteFile(description, []byte(strings.Join(released(t, p, end), "\n")+"\n"), 0o644); err != nil {
@@ -91,7 +138,9 @@ func checkReleased(t *testing.T, p *harness.Process, end int64, description stri
 			var due int64
 			_, err := fmt.Sscanf(l, "scheduled %d", &due)
 			delivered := err == nil && due <= time.Now().UnixMilli()
-			return found || delivered
+			// An empty queue gets its first message when a scheduled one becomes due.
+			_, filled := slices.BinarySearch(got, strings.Replace(l, "from -1, 0 messages", "from 0, 0 messages", 1))
+			return found || delivered || filled
 		})
 		return harness.Unless(len(missing) == 0, "%d of %d lines are missing: %q", len(missing), len(want),
 			missing[:min(len(missing), 20)])
@@ -148,6 +197,11 @@ func released(t *testing.T, p *harness.Process, releasedEnd int64) (lines []stri
 		each(get("dead-letters/"+url.PathEscape(name)), "letters", func(l object) {
 			add("dead letter %v of %s: %v %v %v, %v attempts, %v", l["offset"], name, l["topic"], l["keys"], l["tags"],
 				l["attempts"], l["originMessage"])
+		})
+		each(get("dead-letters/"+url.PathEscape(name)+"/clusters"), "clusters", func(c object) {
+			if e, ok := c["error"].(object); ok {
+				add("error of %s: %v", name, e["title"])
+			}
 		})
 	})
 	each(get("transactions"), "halves", func(h object) {
