@@ -41,7 +41,9 @@ var releases = []release{{"6546c8c", 1798089532537}, {"ffa14c17", 1798310916000}
 
 var newestRelease = releases[len(releases)-1]
 
-func (r release) file(name string) string { return filepath.Join("testdata", "released", r.commit, name) }
+func (r release) file(name string) string {
+	return filepath.Join("testdata", "released", r.commit, name)
+}
 
 // eachRelease runs a subtest for the releases from the commit first on. The older ones take turns in a sample, but the
 // newest always runs, because most upgrades start from it.
