@@ -2,9 +2,11 @@ package main
 
 import (
 	"os"
+	"os/signal"
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -30,7 +32,11 @@ func serveCommand() *cobra.Command {
 			}
 			c.ApplyNodeEntry()
 			redirectLibraryLogs(c.Logging)
-			return exitIfJSON(c.Logging, node.Serve(cmd.Context(), c))
+			signal.Reset(syscall.SIGTERM) // it must not cancel the context, as it does for the other commands
+			terms := make(chan os.Signal, 2)
+			signal.Notify(terms, syscall.SIGTERM)
+			defer signal.Stop(terms)
+			return exitIfJSON(c.Logging, node.ServeUntil(cmd.Context(), c, terms))
 		},
 	}
 	flags.defineAll(c)

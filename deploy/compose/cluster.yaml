@@ -8,7 +8,7 @@
 name: contrail
 x-node: &node
   image: contrail
-  stop_grace_period: 60s
+  stop_grace_period: 90s
   restart: unless-stopped
   configs: [{source: node, target: /etc/contrail/node.yaml}]
 services:

@@ -146,6 +146,36 @@ node-drained:
 node-drained.next:
   en: "If it was drained for maintenance, undrain it afterwards. A node that was replaced stays drained."
   zh: "如果是为维护而排空，请在维护结束后取消排空。已被替换的节点保持排空即可。"
+node-stopping:
+  en: "{node} is stopping, and is moving its clients to other nodes."
+  zh: "{node} 正在停止，并将其客户端迁往其他节点。"
+node-stopping.next:
+  en: "Wait for it to exit. A second signal stops it at once, but can fail sends."
+  zh: "请等待它退出。再发一次信号可使其立即停止，但可能导致发送失败。"
+node-stopping-needed:
+  en: "{node} is stopping, but {group} has no majority without it."
+  zh: "{node} 正在停止，但没有它 {group} 将失去多数派。"
+node-stopping-needed.next:
+  en: "Bring the other replicas back. The node waits for them only as long as shutdown.keepMajorityFor allows."
+  zh: "请恢复其他副本。该节点最多等待 shutdown.keepMajorityFor 设定的时长。"
+stop-no-leader:
+  en: "{group} has no leader."
+  zh: "{group} 没有主节点。"
+stop-no-leader.next:
+  en: "Start its other nodes first."
+  zh: "请先启动它的其他节点。"
+stop-loses-majority:
+  en: "{group} would lose its majority (other replicas that can vote: {left}; needed: {needed})."
+  zh: "{group} 将失去多数派（其他可投票的副本：{left}；需要：{needed}）。"
+stop-loses-majority.next:
+  en: "Wait until its other replicas run and have caught up. With fewer than three replicas, every stop interrupts it."
+  zh: "请等待它的其他副本恢复运行并追平。副本少于三个时，任何停机都会使其中断。"
+stop-too-early:
+  en: "{node} has just restarted, and clients may not know yet."
+  zh: "{node} 刚刚重启，客户端可能尚未感知。"
+stop-too-early.next:
+  en: "Wait another {left:duration}."
+  zh: "请再等待 {left:duration}。"
 versions-differ:
   en: "Nodes run different versions: {versions}."
   zh: "各节点的版本不一致：{versions}。"

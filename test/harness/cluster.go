@@ -264,10 +264,16 @@ func (n *Node) Kill() {
 	n.Wait(10 * time.Second)
 }
 
-// Stop shuts the process down gracefully and returns its exit code.
+// Stop shuts the process down gracefully, but without waiting for its clients to move, and returns its exit code.
 func (n *Node) Stop() int {
-	n.Signal(syscall.SIGTERM)
+	n.Signal(syscall.SIGINT)
 	return n.Wait(30 * time.Second)
+}
+
+// Drain is like Stop, but lets the clients move first, as a service manager does.
+func (n *Node) Drain() int {
+	n.Signal(syscall.SIGTERM)
+	return n.Wait(2 * time.Minute)
 }
 
 // Wait waits for the process to exit and returns its exit code, or 0 if there is no process to wait for. After the

@@ -3,6 +3,7 @@ package server
 import (
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/labstack/echo/v4"
@@ -15,12 +16,15 @@ import (
 func healthz(c echo.Context) error { return c.String(http.StatusOK, "ok\n") }
 
 func (s *Server) readyz(c echo.Context) error {
+	if asksFor(c, "safeToStop") {
+		return safeToStop(c, s.ownHealth().Stop)
+	}
 	n := s.o.Broker.InspectNode()
 	if n.Stopped != "" {
 		return c.String(http.StatusServiceUnavailable, "the broker stopped: "+n.Stopped+"\n")
 	}
 	// A load balancer asks with "external". It should keep the nodes that can serve the most broker groups.
-	external := c.QueryParams().Has("external")
+	external := asksFor(c, "external")
 	if external && !s.o.External {
 		return c.String(http.StatusServiceUnavailable, "the external listener is not open\n")
 	}
@@ -34,7 +38,7 @@ func (s *Server) readyz(c echo.Context) error {
 		if g.Leader == 0 && !external {
 			return c.String(http.StatusServiceUnavailable, "broker group "+g.Name+" has no leader\n")
 		}
-		if c.QueryParams().Has("caughtUp") && !caughtUp(&g) {
+		if asksFor(c, "caughtUp") && !g.CaughtUp(g.Member, g.Repairing) {
 			return c.String(http.StatusServiceUnavailable,
 				"this node is behind the leader of broker group "+g.Name+"\n")
 		}
@@ -48,19 +52,54 @@ func (s *Server) readyz(c echo.Context) error {
 			return c.String(http.StatusServiceUnavailable, "this node reaches fewer leaders than "+name+"\n")
 		}
 	}
-	if s.o.Provisioning != nil && s.o.Provisioning() {
-		return c.String(http.StatusServiceUnavailable, "the topics and groups of definitionsFile are being created\n")
+	if s.o.Unready != nil {
+		if why := s.o.Unready(); why != "" {
+			return c.String(http.StatusServiceUnavailable, why+"\n")
+		}
 	}
 	return c.String(http.StatusOK, "ready\n")
 }
 
-// caughtUp reports whether this node's replica is in sync with the leader, so that it is safe to
-// restart another node.
-func caughtUp(g *inspect.BrokerGroup) bool {
-	return g.Leads || slices.ContainsFunc(g.Members, func(m inspect.BrokerMember) bool {
-		return m.ID == g.Member && m.InStep()
-	})
+// safeToStop responds with success if this node can stop now. Unlike the other checks, it depends on the other nodes, so
+// it is for scripts: a load balancer that used it would drop all nodes when one is down.
+func safeToStop(c echo.Context, stop *inspect.StopSafety) error {
+	switch {
+	case stop == nil:
+		return c.String(http.StatusServiceUnavailable, "this node is starting or stopping\n")
+	case !stop.Safe:
+		return c.String(http.StatusServiceUnavailable, stop.Text+" "+stop.Next+"\n")
+	}
+	return c.String(http.StatusOK, "safe to stop\n")
 }
+
+// ownHealth returns this node's entry in the cluster's status. It is empty while the node starts.
+func (s *Server) ownHealth() (own inspect.NodeHealth) {
+	if s.o.Cluster == nil {
+		return own
+	}
+	c := s.o.Cluster.Cluster()
+	if c.Health == nil {
+		return own
+	}
+	for _, n := range c.Health.Nodes {
+		if standalone := c.Node == 0; standalone || n.ID == c.Node {
+			return n
+		}
+	}
+	return own
+}
+
+// asksFor reports whether the request names a check. A check that was ignored for its spelling would approve too much.
+func asksFor(c echo.Context, check string) bool {
+	for name := range c.QueryParams() {
+		if strings.EqualFold(wordSeparators.Replace(name), check) {
+			return true
+		}
+	}
+	return false
+}
+
+var wordSeparators = strings.NewReplacer("-", "", "_", "")
 
 // leaderNewsDelay is how much later than this node another one may notice that a leader has failed. A node without
 // a replica trusts the leader's last report for 5 seconds.

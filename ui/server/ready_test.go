@@ -38,3 +38,15 @@ func TestBlockedNodeDefersToAWorkingOne(t *testing.T) {
 		}
 	}
 }
+
+func TestReplicaUnderRepairHasNotCaughtUp(t *testing.T) {
+	c := newConsole(t, nil)
+	c.broker.mu.Lock()
+	c.broker.node.Groups = []inspect.BrokerGroup{{Member: 1, Leader: 2, Repairing: true, Members: []inspect.BrokerMember{{ID: 1, Active: true}}}}
+	c.broker.mu.Unlock()
+	for query, want := range map[string]int{"": 200, "caughtUp": 503, "caught-up": 503, "safeToStop": 503} {
+		if w := c.get(t, "/readyz?"+query); w.Code != want {
+			t.Errorf("%q: %d %s", query, w.Code, w.Body)
+		}
+	}
+}

@@ -50,6 +50,8 @@ type NodeHealth struct {
 	Outdated bool `json:"outdated,omitempty"`
 	// The node's current status; absent if the node is unreachable, starting or outdated.
 	Status *NodeStatus `json:"status,omitempty"`
+	// Whether the node can stop now; absent if it is unreachable or already stopping.
+	Stop *StopSafety `json:"stop,omitempty"`
 }
 
 // NodeStatus is the status that a node reports about itself.
@@ -74,8 +76,12 @@ type NodeStatus struct {
 	DeletionWait    int64    `json:"deletionWaitMillis,omitempty"` // how much longer log.waitAfterGap suspends deletion by age, in ms
 	ClockError      int64    `json:"clockErrorMillis,omitempty"`   // how far the clock is off, in ms, if that keeps the node from leading
 	ShorterLogs     []string `json:"shorterLogs,omitempty"`        // broker groups whose replica on this node has deleted more than the others
-	// Number of broker groups whose leader the node knows; absent if it has no external listener, is applying definitionsFile, or waits for disk space.
+	// Number of broker groups whose leader the node knows; absent if it has no external listener, is stopping, is applying definitionsFile, or waits for disk space.
 	ExternalLeaders int `json:"externalLeaders,omitempty"`
+	// When the node was told to stop and began to move its clients away, Unix ms; absent if it was not.
+	StoppingSince int64 `json:"stoppingSince,omitempty"`
+	// How much longer clients may need to learn that the node is back after a restart, in ms; absent if they know.
+	SettlesIn int64 `json:"settlesInMillis,omitempty"`
 }
 
 // NodeKeys describes a node's cluster keys, without revealing them.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/protocol/access"
+	"github.com/contrailmq/contrail/broker/protocol/h2"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/service/group"
 	"github.com/contrailmq/contrail/broker/state/fork"
@@ -96,6 +97,9 @@ func (s *Server) caller(ctx context.Context, needs ...access.Need) (*client, *pb
 	user, st := s.authorize(ctx, md, id, needs)
 	if st != nil {
 		return nil, st
+	}
+	if conn := h2.ConnOf(ctx); conn != nil && first(md, relayedKey) == "" {
+		conn.Mark() // see ClientConnections
 	}
 	return s.getClient(ctx, md, clientKey{user, id})
 }

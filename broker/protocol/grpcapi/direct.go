@@ -154,6 +154,9 @@ func (d *direct) caller(fields []hpack.HeaderField, needs []access.Need) *caller
 		}
 		k.user = as.Name
 	}
+	if mark.broker == "" {
+		d.conn.Mark() // see ClientConnections
+	}
 	c := d.last
 	if c == nil || c.callerKey != k || c.gone.Load() {
 		c = d.known(k)

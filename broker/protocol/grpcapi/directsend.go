@@ -179,7 +179,7 @@ func (d *direct) topicRoute() *topicRoute {
 		return w
 	}
 	topic, st := d.s.checkTopic(&pb.Resource{Name: string(p.topic)})
-	if st != nil {
+	if st != nil || d.s.routesStatus() != nil {
 		return nil
 	}
 	w = &topicRoute{name: topic, members: d.members, maxBody: d.s.maxBody()}

@@ -3,6 +3,7 @@ package grpcapi
 import (
 	"context"
 	"strings"
+	"time"
 
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 
@@ -19,6 +20,9 @@ func (s *Server) QueryRoute(ctx context.Context, r *pb.QueryRouteRequest) (*pb.Q
 	}
 	name, st := s.checkTopic(r.GetTopic())
 	if st != nil {
+		return &pb.QueryRouteResponse{Status: st}, nil
+	}
+	if st := s.awaitRoutes(ctx); st != nil {
 		return &pb.QueryRouteResponse{Status: st}, nil
 	}
 	resp := &pb.QueryRouteResponse{Status: statusOK}
@@ -50,6 +54,27 @@ func (s *Server) QueryRoute(ctx context.Context, r *pb.QueryRouteRequest) (*pb.Q
 		s.recordRoute(ctx, resp.MessageQueues)
 	}
 	return resp, nil
+}
+
+// routesStatus returns nil once this node knows all broker groups. With only some of them, a message group would be hashed
+// to another queue, and lose its order.
+func (s *Server) routesStatus() *pb.Status {
+	if s.o.MissingRoutes == nil {
+		return nil
+	}
+	if why := s.o.MissingRoutes(); why != "" {
+		return statusf(pb.Code_HA_NOT_AVAILABLE, "%s; the request had no effect", why)
+	}
+	return nil
+}
+
+// awaitRoutes is like routesStatus, but waits for as long as a call waits for a leader.
+func (s *Server) awaitRoutes(ctx context.Context) *pb.Status {
+	st := s.routesStatus()
+	for end := leaderDeadline(ctx); st != nil && time.Now().Before(end) && pause(ctx, leaderRetryInterval); {
+		st = s.routesStatus()
+	}
+	return st
 }
 
 // interleaved merges the broker groups' queue lists in round-robin order. A simple consumer

@@ -37,6 +37,9 @@ func (s *Server) send(ctx context.Context, r *pb.SendMessageRequest, received in
 	if st != nil {
 		return sendFailed(st)
 	}
+	if st := s.awaitRoutes(ctx); st != nil {
+		return sendFailed(st)
+	}
 	topic, st := s.checkMessages(r.GetMessages())
 	if st != nil {
 		s.recordRejectedSend(c, topic, r.GetMessages(), st)

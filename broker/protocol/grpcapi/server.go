@@ -116,6 +116,8 @@ type Options struct {
 	Members      func() []*Member
 	Own          string          // this node's client-facing address
 	Others       func() []string // returns the other nodes' host:port addresses; may be nil
+	// MissingRoutes, if set, returns why Members is still incomplete after the node's start, or "".
+	MissingRoutes func() string
 	// Standby, if set, returns the addresses of a standby site. Routes list them last, because the Go client cannot
 	// refresh its routes while all of their addresses are down.
 	Standby func() []string
@@ -245,6 +247,17 @@ func (s *Server) Addr() net.Addr { return s.listener.Addr() }
 
 // Serve takes over a connection from an external.Port.
 func (s *Server) Serve(c net.Conn) { s.calls.ServeConn(c) }
+
+// ClientConnections returns the number of connections on which a client, rather than another node, has made a call.
+func (s *Server) ClientConnections() int { return s.calls.Marked() }
+
+// DismissExternal tells the clients of the external ports to reconnect. Close those ports first.
+func (s *Server) DismissExternal() {
+	s.calls.GoAway(func(local net.Addr) bool {
+		_, isExternal := local.(external.Addr)
+		return isExternal
+	})
+}
 
 // Shutdown tells clients to reconnect to another node, and waits for the calls in flight to complete.
 func (s *Server) Shutdown(ctx context.Context) error {

@@ -23,6 +23,7 @@ type Conn struct {
 	active  atomic.Bool           // whether there was activity since the last idle check
 	stalled atomic.Bool           // the client has accepted no output since closeIfStalled set this flag
 	open    atomic.Int32          // number of open streams
+	marked  atomic.Bool           // see Mark
 
 	// The following fields belong to the read goroutine.
 	streams   map[uint32]*Stream
@@ -89,6 +90,13 @@ func newConn(s *Server, nc net.Conn) *Conn {
 
 // RemoteAddr returns the peer's address.
 func (c *Conn) RemoteAddr() net.Addr { return c.nc.RemoteAddr() }
+
+// Mark makes Server.Marked count the connection.
+func (c *Conn) Mark() {
+	if !c.marked.Load() {
+		c.marked.Store(true)
+	}
+}
 
 // read reads and handles frames until the connection ends.
 func (c *Conn) read() {
@@ -420,6 +428,9 @@ const drainPing = "draining"
 // Once the PING's ack arrives, the peer has seen the GOAWAY, and further calls can be rejected.
 func (c *Conn) drain() {
 	c.write(func() {
+		if c.draining != serving {
+			return
+		}
 		c.draining = goAwaySent
 		c.out = appendGoAway(c.out, maxWindow, codeNone, "this node is shutting down")
 		c.out = append(appendHead(c.out, 8, typePing, 0, 0), drainPing...)

@@ -216,6 +216,25 @@ func (s *Server) checkIdle() {
 	}
 }
 
+// Marked returns the number of open connections on which Mark has been called.
+func (s *Server) Marked() (n int) {
+	s.each(func(c *Conn) {
+		if c.marked.Load() {
+			n++
+		}
+	})
+	return n
+}
+
+// GoAway tells the clients whose local address matches to use a new connection. Their open calls continue.
+func (s *Server) GoAway(match func(local net.Addr) bool) {
+	s.each(func(c *Conn) {
+		if match(c.localAddr()) {
+			c.drain()
+		}
+	})
+}
+
 const drainPollInterval = 5 * time.Millisecond
 
 // Shutdown sends GOAWAY to all clients, waits until their calls complete or ctx is done, and closes

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/protocol/namesrv"
@@ -44,13 +45,14 @@ type Topics interface {
 
 // A Registrar keeps one broker registered with all of its name servers.
 type Registrar struct {
-	mu       sync.Mutex
-	member   namesrv.Member
-	sessions []*session
-	topics   Topics
-	log      *slog.Logger
-	stop     chan struct{}
-	ended    sync.WaitGroup
+	mu        sync.Mutex
+	member    namesrv.Member
+	withdrawn atomic.Bool
+	sessions  []*session
+	topics    Topics
+	log       *slog.Logger
+	stop      chan struct{}
+	ended     sync.WaitGroup
 }
 
 // Start registers with all name servers, and keeps the registrations current until Close.
@@ -89,6 +91,13 @@ func (r *Registrar) SetID(id int64, term uint64) {
 	r.member.ID, r.member.Term = id, term
 	r.mu.Unlock()
 	if changed {
+		r.Refresh()
+	}
+}
+
+// SetWithdrawn takes the broker out of the routes, or puts it back, in the background.
+func (r *Registrar) SetWithdrawn(withdrawn bool) {
+	if r.withdrawn.Swap(withdrawn) != withdrawn {
 		r.Refresh()
 	}
 }

@@ -57,7 +57,8 @@ func (s *session) run() {
 	for {
 		select {
 		case now := <-tick.C:
-			if s.known.Load() && now.Sub(last) < registerInterval && s.server.Knows(s.registrar.Member()) {
+			recent := s.known.Load() && now.Sub(last) < registerInterval
+			if recent && (s.registrar.withdrawn.Load() || s.server.Knows(s.registrar.Member())) {
 				continue
 			}
 			s.register()
@@ -80,14 +81,19 @@ func (s *session) run() {
 	}
 }
 
-// register sends a full registration. It logs only the first of consecutive failures, and the recovery.
+// register sends a full registration, or its withdrawal. It logs only the first of consecutive
+// failures, and the recovery.
 func (s *session) register() {
 	before := s.known.Load()
 	var err error
 	if remote, ok := s.server.(*Remote); ok { // listing and encoding 200,000 topics takes a second, so fail before that
 		err = remote.connect()
 	}
-	if err == nil {
+	switch {
+	case err != nil:
+	case s.registrar.withdrawn.Load():
+		err = s.server.Unregister(s.registrar.Member())
+	default:
 		err = s.server.Register(s.registrar.Member(), s.registrar.topics.Topics())
 	}
 	s.known.Store(err == nil)

@@ -51,11 +51,34 @@ type conn struct {
 	resumed   time.Time         // when the client was forced to release its queues; see resume
 	names     map[string]string // interned group names, topic names and filter expressions
 	reached   bool              // whether the connection is counted in Options.Reach
+	peer      peerKind
 
 	gateway     *Gateway  // nil unless the connection came through an external port
 	mirrors     []*mirror // an external client's connections to the other replicas
 	mirrored    bool      // whether this is another node's mirror of one of its external clients
 	keepOnClose bool      // whether the client's consumers outlive this connection; see group.Registry.Detach
+}
+
+// A peerKind says what is at the other end of a connection.
+type peerKind uint8
+
+const (
+	peerUnknown peerKind = iota
+	peerNode             // it passes on the requests of its own clients
+	peerApplication
+)
+
+// classify finds out from f whether the connection is an application's, which a stopping node waits for. Contrail's own
+// programs count only if they send or consume messages.
+func (c *conn) classify(f *wire.Frame) {
+	movesMessages := stopsOf(int(f.Code), 0) == StopsSending || f.Code == wire.PullMessage || f.Code == wire.PopMessage
+	switch {
+	case f.Get(relayedField) != nil || f.Get(fromField) != nil:
+		c.peer = peerNode
+	case !f.FromContrail() || movesMessages:
+		c.peer = peerApplication
+		c.rpc.Stats().Clients.Add(1)
+	}
 }
 
 const (

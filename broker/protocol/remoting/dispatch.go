@@ -63,6 +63,9 @@ func (c *conn) admit(f *wire.Frame) bool {
 	if c.s.opts.Site.Closed != nil && c.rejectOnStandby(f) || !c.authorize(f) {
 		return false
 	}
+	if c.peer == peerUnknown {
+		c.classify(f)
+	}
 	c.introduce(f)
 	return true
 }
@@ -128,6 +131,9 @@ func (c *conn) close() {
 	}
 	if c.reached {
 		c.recordReach(-1)
+	}
+	if c.peer == peerApplication {
+		c.rpc.Stats().Clients.Add(-1)
 	}
 	if c.keepOnClose {
 		c.s.clients.Detach(time.Now().UnixMilli(), c)

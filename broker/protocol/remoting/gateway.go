@@ -1,7 +1,6 @@
 package remoting
 
 import (
-	"context"
 	"log/slog"
 	"net"
 	"slices"
@@ -39,7 +38,8 @@ type Gateway struct {
 	opts     GatewayOptions
 	rpc      *rpc.Server
 	stopping atomic.Bool
-	conns    sync.Map // has each open *conn as a key
+	goAway   atomic.Bool // clients are being told to reconnect
+	conns    sync.Map    // has each open *conn as a key
 }
 
 // NewGateway returns a gateway that has no connections yet.
@@ -55,25 +55,6 @@ func (g *Gateway) Serve(c net.Conn) { g.rpc.Serve(c) }
 
 // Stats returns the counters of the gateway's connections.
 func (g *Gateway) Stats() *rpc.Stats { return g.rpc.Stats() }
-
-// Shutdown responds to the requests in flight and closes all connections. Call it before the Servers shut down.
-func (g *Gateway) Shutdown(ctx context.Context) error {
-	g.stopping.Store(true)
-	return g.rpc.Shutdown(ctx)
-}
-
-// endPulls responds to the waiting pulls at shutdown, for the same reason as Server.endPolls.
-func (g *Gateway) endPulls() {
-	for key := range g.conns.Range {
-		c := key.(*conn)
-		if c.s.relay != nil {
-			for _, e := range c.s.relay.forget(c) {
-				fail(&e.call, errShuttingDown)
-			}
-		}
-		c.s.svc.EndPulls(c.client)
-	}
-}
 
 // A gatewayConn is the state of one external connection. It belongs to the read goroutine.
 type gatewayConn struct {
@@ -114,6 +95,9 @@ func (g *Gateway) Frame(c *rpc.Conn, f *wire.Frame) {
 	}
 	if f.Type == wire.Binary {
 		f.Code = wire.Widen(f.Code)
+	}
+	if g.stopping.Load() && k.turnAway(f) {
+		return
 	}
 	switch {
 	case onlyForNodes(f):

@@ -155,6 +155,9 @@ func (c *conn) maybeRelay(f *wire.Frame) bool {
 // submitRelayed sends the requests that maybeRelay has collected from one socket read. If each were sent as soon as it
 // is parsed, they would reach the leader in fragments, and it would write smaller log entries.
 func (c *conn) submitRelayed() {
+	if len(c.toRelay) > 0 && c.peer == peerApplication {
+		c.rpc.Stats().Forwarded.Add(int64(len(c.toRelay)))
+	}
 	for _, e := range c.toRelay {
 		c.s.relay.submit(e)
 	}

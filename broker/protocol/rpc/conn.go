@@ -41,6 +41,9 @@ type Conn struct {
 	held    int         // bytes of the output buffers, as counted in Memory.Output
 	full    atomic.Bool // too much output is pending, so reading must pause
 
+	withheld bool // no output may be written; see Server.Withhold
+	closing  bool // the connection closes once its output is written
+
 	// direct holds the arguments and result of writeNow's write, and is guarded by mu. Its function
 	// is bound once, to avoid an allocation per response.
 	direct struct {
@@ -152,7 +155,7 @@ func (c *Conn) uncork() {
 // write goroutine. That goroutine writes whatever the socket does not accept. mu must be held, and
 // the write goroutine must be idle.
 func (c *Conn) writeNow(body []byte, tail vfs.Extent) {
-	if c.raw == nil || len(c.out)+len(body) > maxDirectWrite {
+	if c.raw == nil || c.withheld || len(c.out)+len(body) > maxDirectWrite {
 		c.out = append(c.out, body...)
 		c.cond.Broadcast()
 		return
@@ -201,7 +204,8 @@ func (c *Conn) AddPending(n int) {
 func (c *Conn) pending() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return !c.ended && (!c.stopped || c.inFlight.Load() > 0 || len(c.out) > 0 || c.writing)
+	unwritten := len(c.out) > 0 && !c.withheld || c.writing
+	return !c.ended && (!c.stopped || c.inFlight.Load() > 0 || unwritten)
 }
 
 // stopReading blocks the reader, which keeps the connection open, until Shutdown closes it or a
@@ -230,11 +234,16 @@ func (c *Conn) write() {
 	for {
 		c.mu.Lock()
 		c.writing = false
-		for (len(c.out) == 0 || c.corked) && !c.ended {
+		for (len(c.out) == 0 || c.corked || c.withheld) && !c.ended && !c.closing {
 			c.cond.Wait()
 		}
 		if c.ended {
 			c.mu.Unlock()
+			return
+		}
+		if c.closing && len(c.out) == 0 {
+			c.mu.Unlock()
+			c.End()
 			return
 		}
 		b := c.out

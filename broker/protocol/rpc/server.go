@@ -80,6 +80,8 @@ type Options struct {
 type Stats struct {
 	Conns, Accepted, Refused, Malformed, TimedOut, OverBudget atomic.Int64
 	Frames, BytesIn, BytesOut, Writes, Stalled                atomic.Int64
+	// The Handler counts the open connections of applications, and their requests that it has passed to another node.
+	Clients, Forwarded atomic.Int64
 }
 
 // A Server serves one port.
@@ -151,6 +153,9 @@ func (s *Server) Addr() net.Addr { return s.listener.Addr() }
 // Stats returns the server's counters.
 func (s *Server) Stats() *Stats { return &s.stats }
 
+// Stats returns the counters of the connection's server.
+func (c *Conn) Stats() *Stats { return &c.s.stats }
+
 // Close closes the listeners and all connections immediately.
 func (s *Server) Close() error {
 	s.mu.Lock()
@@ -180,8 +185,9 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	s.awaitResponses(ctx)
 	if s.opts.OnDrained != nil {
 		s.opts.OnDrained()
-		s.awaitResponses(ctx)
 	}
+	s.eachLocked((*Conn).releaseAndCloseLocked)
+	s.awaitResponses(ctx)
 	err := s.Close()
 	if errors.Is(err, net.ErrClosed) {
 		err = nil

@@ -77,14 +77,14 @@ type Options struct {
 	DeliverReplay replay.DeliverFunc
 	// Migration runs a migration from Apache RocketMQ. It is optional.
 	Migration Migration
-	// Omitted returns the broker groups that have no replica on this node. It is optional.
+	// Omitted returns the broker groups of which recent reads reached no replica. Call it after reading. It is optional.
 	Omitted func() []string
 	// HeavyQueryLimit, if not 0, lowers MaxHeavyQueries on a node with little memory.
 	HeavyQueryLimit int
 	// External reports whether the node's external listener is open.
 	External bool
-	// Provisioning reports whether the node has yet to create the topics and groups of its definitions file. It may be nil.
-	Provisioning func() bool
+	// Unready returns why the node should get no new clients while it starts or stops, or "". It may be nil.
+	Unready func() string
 	// WaitsForSpace reports whether a full disk blocks a replica. It may be nil.
 	WaitsForSpace func() bool
 	// Heap is the live heap of the node. A heavy query that fills it is stopped. It is optional.
@@ -117,7 +117,7 @@ type Options struct {
 // TracePlaceholder stands for the trace ID in Options.TraceURL.
 const TracePlaceholder = api.TracePlaceholder
 
-// OmittedGroups returns the comma-separated broker groups that have no replica on this node. omitted may be nil.
+// OmittedGroups returns the comma-separated result of omitted, which may be nil.
 func OmittedGroups(omitted func() []string) string {
 	if omitted == nil {
 		return ""

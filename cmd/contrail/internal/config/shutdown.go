@@ -1,6 +1,7 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"time"
 )
@@ -10,16 +11,27 @@ type Shutdown struct {
 	// DrainFor is the longest time for which a node keeps serving after SIGTERM while its clients move to other nodes.
 	// With 0, it only hands over leadership.
 	DrainFor Duration `yaml:"drainFor"`
+	// BalancerDelay is how long a node keeps accepting connections after its readiness checks have begun to fail. DrainFor
+	// limits it.
+	BalancerDelay Duration `yaml:"balancerDelay"`
+	// KeepMajorityFor is the longest time for which a node keeps running after SIGTERM because a broker group would lose its
+	// majority.
+	KeepMajorityFor Duration `yaml:"keepMajorityFor"`
 }
 
 const (
-	defaultDrain = Duration(75 * time.Second)
-	maxDrain     = Duration(10 * time.Minute)
+	defaultDrain    = Duration(75 * time.Second)
+	maxDrain        = Duration(10 * time.Minute)
+	maxKeepMajority = Duration(24 * time.Hour)
 )
 
 func (s *Shutdown) check() error {
-	if s.DrainFor < 0 || s.DrainFor > maxDrain {
-		return fmt.Errorf("invalid shutdown.drainFor %v: must be between 0 and %v", s.DrainFor, maxDrain)
+	within := func(name string, value, limit Duration) error {
+		if value < 0 || value > limit {
+			return fmt.Errorf("invalid shutdown.%s %v: must be between 0 and %v", name, value, limit)
+		}
+		return nil
 	}
-	return nil
+	return errors.Join(within("drainFor", s.DrainFor, maxDrain), within("balancerDelay", s.BalancerDelay, maxDrain),
+		within("keepMajorityFor", s.KeepMajorityFor, maxKeepMajority))
 }

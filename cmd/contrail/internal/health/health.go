@@ -34,6 +34,7 @@ func Assess(c *inspect.Cluster, alerts *engine.View, now time.Time) {
 		a.checkGroup(&c.Groups[i])
 	}
 	a.checkTopology(c)
+	a.checkStops()
 	a.checkVersions()
 	a.checkRetention()
 	a.checkSite()
@@ -112,6 +113,7 @@ func (a *assessment) checkGroup(g *inspect.BrokerGroup) {
 		}
 		voters++
 		switch node := a.node(m.ID); {
+		case node.Status != nil && slices.Contains(node.Status.Repairing, g.Name): // reported above
 		case m.ID == g.Leader || m.InStep():
 			inSync++
 		case m.State == "unknown":

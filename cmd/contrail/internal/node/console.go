@@ -70,7 +70,7 @@ func (n *node) startConsole() error {
 		HeavyQueryLimit: n.heavyQueries(),
 		Manual:          docs.Files,
 		External:        n.gateway.Load() != nil,
-		Provisioning:    n.provisioning.Load,
+		Unready:         n.unready,
 		WaitsForSpace:   n.waitsForSpace,
 		Heap:            &n.memory.Heap,
 	})

@@ -3,10 +3,12 @@ package node
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"net"
 	"slices"
+	"sync"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/protocol/external"
@@ -16,8 +18,8 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
-// startExternal opens the external ports, if there are any. serveGRPC is nil if gRPC is off.
-func (n *node) startExternal(serveGRPC func(net.Conn)) error {
+// startExternal opens the external ports, if there are any.
+func (n *node) startExternal() error {
 	e := &n.conf.External
 	if e.Listen == "" {
 		return nil
@@ -26,7 +28,13 @@ func (n *node) startExternal(serveGRPC func(net.Conn)) error {
 		OneGroup:  func() bool { return len(n.brokers.all()) == 1 && len(n.topology().Groups) == 0 },
 		Addresses: n.externalAddresses, OnResponse: n.latency.ObserveAll, Memory: n.memory, Log: n.log})
 	n.gateway.Store(gateway)
-	n.onStop(gateway.Shutdown)
+	var ports []*external.Port
+	n.closeExternal = sync.OnceValue(func() error { return n.dismissExternalClients(ports) })
+	n.onStop(func(context.Context) error { return n.closeExternal() })
+	var serveGRPC func(net.Conn)
+	if n.grpc != nil {
+		serveGRPC = n.grpc.Serve
+	}
 	protocol := func(serve func(net.Conn), mode string) external.Protocol {
 		mode = cmp.Or(e.TLS, mode)
 		return external.Protocol{Serve: serve, Plaintext: mode != config.TLSEnforcing, TLS: mode != config.TLSDisabled}
@@ -43,7 +51,7 @@ func (n *node) startExternal(serveGRPC func(net.Conn)) error {
 		if err != nil {
 			return fmt.Errorf("%w (%s)", err, setting)
 		}
-		n.onStop(func(context.Context) error { return p.Close() })
+		ports = append(ports, p)
 		n.log.Info("external port listening", "address", p.Addr(), "broker", cmp.Or(broker, "all"))
 		return nil
 	}
@@ -57,6 +65,19 @@ func (n *node) startExternal(serveGRPC func(net.Conn)) error {
 			"mode", n.conf.Access.Mode)
 	}
 	return open("external.listen", e.Listen, "")
+}
+
+// dismissExternalClients closes the external ports, and then makes their clients reconnect through the load balancer.
+func (n *node) dismissExternalClients(ports []*external.Port) (err error) {
+	for _, p := range ports {
+		err = errors.Join(err, p.Close())
+	}
+	if n.grpc != nil {
+		n.grpc.DismissExternal()
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
+	defer cancel()
+	return errors.Join(err, n.gateway.Load().Shutdown(ctx))
 }
 
 // admitExternal implements external.Options.Admit.

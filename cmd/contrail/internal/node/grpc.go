@@ -3,7 +3,6 @@ package node
 import (
 	"cmp"
 	"fmt"
-	"net"
 	"time"
 
 	"go.opentelemetry.io/otel"
@@ -16,15 +15,15 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 )
 
-// startGRPC opens the gRPC port. It returns a function that serves a connection from another port, or nil if gRPC is off.
-func (n *node) startGRPC() (func(net.Conn), error) {
+// startGRPC opens the gRPC port, unless gRPC is off.
+func (n *node) startGRPC() error {
 	listen, advertise := n.conf.GRPCAddresses()
 	if listen == "" {
-		return nil, nil
+		return nil
 	}
 	keys, err := n.signingKeys()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	front := ""
 	if n.conf.Replication.On() {
@@ -32,7 +31,7 @@ func (n *node) startGRPC() (func(net.Conn), error) {
 	}
 	s, err := grpcapi.Start(grpcapi.Options{
 		Listen: listen, TLS: n.clientPortTLS(n.conf.GRPC.TLS, "h2"), PeerTLS: n.verifiedPeerTLS(),
-		Key: keys.Primary, SecondaryKey: keys.Secondary, Members: n.grpcMembers,
+		Key: keys.Primary, SecondaryKey: keys.Secondary, Members: n.grpcMembers, MissingRoutes: n.missingRoutes,
 		MaxDelay:   time.Duration(n.conf.Timers.MaxDelay),
 		Reflection: n.conf.GRPC.Reflection, Log: n.log, Meters: otel.GetMeterProvider(), Own: advertise,
 		Others: n.grpcOthers, Front: front, TLSOnly: n.conf.GRPC.TLS == config.TLSEnforcing, Guard: n.guard,
@@ -45,12 +44,13 @@ func (n *node) startGRPC() (func(net.Conn), error) {
 		Sent: func(code int32, micros int64) { n.latency.Observe(metrics.GRPCSend, code, micros, false) },
 	})
 	if err != nil {
-		return nil, fmt.Errorf("%w (grpc.listen)", err)
+		return fmt.Errorf("%w (grpc.listen)", err)
 	}
 	n.onStop(s.Shutdown)
 	n.log.Info("gRPC server listening", "address", s.Addr(), "clientsDial", cmp.Or(front, advertise), "tls", n.conf.GRPC.TLS,
 		"certificate", cmp.Or(n.conf.GRPC.Cert, "self-signed, generated at startup"))
-	return s.Serve, nil
+	n.grpc = s
+	return nil
 }
 
 // grpcMembers returns the replicas whose ports are open.

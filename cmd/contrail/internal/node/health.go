@@ -77,7 +77,8 @@ func (n *node) ownStatus() *inspect.NodeStatus {
 	s := &inspect.NodeStatus{StartedAt: in.StartedAt, DiskTotal: in.DiskTotal, DiskFree: in.DiskFree,
 		LogBytes: in.LogBytes, LogSince: in.LogSince, Stopped: in.Stopped, StoreFailure: in.StoreFailure,
 		MissingMessages: in.MissingMessages, DeletedEarly: in.DeletedEarly, DeletionWait: in.DeletionWait,
-		Certificates: n.certificates(), Backups: n.backups.get(), Retention: n.retention.Status(), Keys: n.keyStatus()}
+		Certificates: n.certificates(), Backups: n.backups.get(), Retention: n.retention.Status(), Keys: n.keyStatus(),
+		StoppingSince: n.life.stopping.Load(), SettlesIn: max(0, time.Until(n.life.settles).Milliseconds())}
 	usable := n.takesExternalClients()
 	for _, g := range in.Groups {
 		if g.Leader != 0 && usable {
@@ -111,10 +112,21 @@ func (n *node) ownStatus() *inspect.NodeStatus {
 	return s
 }
 
+// unready returns why this node should get no new clients, whatever the state of its replicas, or "".
+func (n *node) unready() string {
+	switch {
+	case n.life.isStopping():
+		return "this node is stopping"
+	case n.provisioning.Load():
+		return "the topics and groups of definitionsFile are being created"
+	}
+	return n.missingRoutes()
+}
+
 // takesExternalClients reports whether this node can take over the external clients of other nodes. It cannot while one
 // of its replicas waits for disk space, because that replica does not notice when its leader fails.
 func (n *node) takesExternalClients() bool {
-	return n.gateway.Load() != nil && !n.provisioning.Load() && !n.waitsForSpace()
+	return n.gateway.Load() != nil && n.unready() == "" && !n.waitsForSpace()
 }
 
 func (n *node) waitsForSpace() bool {

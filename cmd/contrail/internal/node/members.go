@@ -11,12 +11,10 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
-	"time"
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"github.com/contrailmq/contrail/broker/base/hostport"
-	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/replica/identity"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/replica/transport"
@@ -24,15 +22,9 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 	"github.com/contrailmq/contrail/broker/storage/statefile"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
-	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 	"github.com/contrailmq/contrail/tracing/replicas"
 	"github.com/contrailmq/contrail/tracing/trail"
-)
-
-const (
-	balanceInterval = time.Second
-	transferTimeout = 3 * time.Second // how long shutdown waits for leadership transfers
 )
 
 // members holds the transport that connects this node's replicas to the other nodes.
@@ -80,6 +72,9 @@ func (n *node) startMembers(ctx context.Context) error {
 	}
 	n.onStop(n.stopBrokers)
 	for _, name := range r.Groups() {
+		if n.topology().Retired[name].Removed {
+			continue
+		}
 		b, err := n.newMember(name, r.Node(r.ID).Brokers[name])
 		if err != nil {
 			return err
@@ -102,7 +97,7 @@ func (n *node) startMembers(ctx context.Context) error {
 		}
 		b.register() // the leader may have changed before the registrar existed
 	}
-	n.onStop(n.transferLeadership)
+	n.onStop(func(ctx context.Context) error { n.transferLeadership(ctx); return nil })
 	return nil
 }
 
@@ -221,7 +216,12 @@ func (n *node) leaderOf(b *broker) func() (string, bool) {
 
 // onLeaderChange handles a leadership change. The shard's loop calls it.
 func (n *node) onLeaderChange(b *broker, st shard.Status) {
+	// Without a leader, routes name a follower in its place.
+	if b.ledTerm != 0 || st.Lead == 0 {
+		n.life.markRouted()
+	}
 	b.register()
+	n.leaveRoutesIfStopping(b)
 	b.terms.Record(st.Term, st.Lead)
 	if st.Leads {
 		n.log.Info("this member leads", "broker", b.name, "term", st.Term)
@@ -278,68 +278,4 @@ func (b *broker) register() {
 		id = 0
 	}
 	reg.SetID(id, st.Term)
-}
-
-// startBalancer starts a loop that transfers each group that this node leads to its preferred leader, once that
-// replica has caught up.
-func (n *node) startBalancer() {
-	since, silent := map[string]*cluster.TransferBackoff{}, &cluster.Reachability{}
-	stop := rpc.Repeat(balanceInterval, func(now time.Time) {
-		if n.site.Standby() {
-			return
-		}
-		n.recordReachability(silent)
-		for _, b := range n.brokers.all() {
-			st := b.svc.Shard().Status()
-			if !st.Leads {
-				delete(since, b.name)
-				continue
-			}
-			if since[b.name] == nil {
-				since[b.name] = &cluster.TransferBackoff{}
-			}
-			want := n.leaderFor(b.name, st.Members.Voters)
-			settled := cluster.SettledFor
-			if n.drained() {
-				settled = 0
-			}
-			if since[b.name].Due(now, settled, st.CanLead(want)) {
-				n.log.Info("transferring leadership", "broker", b.name, "to", want)
-				b.svc.Shard().Transfer(want)
-			}
-		}
-	})
-	n.onStop(func(context.Context) error { stop(); return nil })
-}
-
-// transferLeadership tries to move the leadership of all groups to other nodes before shutdown, so that no request
-// fails. It waits for at most transferTimeout.
-func (n *node) transferLeadership(ctx context.Context) error {
-	if n.site.Closed() != nil { // the other nodes are stopping too
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
-	defer cancel()
-	for _, b := range n.brokers.all() {
-		st := b.svc.Shard().Status()
-		if to := cluster.Successor(n.topology(), &st, n.successors(b.name, st.ID, st.Members.Voters)); to != 0 {
-			b.svc.Shard().Transfer(to)
-		}
-	}
-	for n.leadsAny() && ctx.Err() == nil {
-		select {
-		case <-ctx.Done():
-		case <-time.After(10 * time.Millisecond):
-		}
-	}
-	return nil
-}
-
-func (n *node) leadsAny() bool {
-	for _, b := range n.brokers.all() {
-		if st := b.svc.Shard().Status(); st.Leads && len(st.Peers) > 0 {
-			return true
-		}
-	}
-	return false
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/operations/site"
 	"github.com/contrailmq/contrail/broker/protocol/access"
+	"github.com/contrailmq/contrail/broker/protocol/grpcapi"
 	"github.com/contrailmq/contrail/broker/protocol/namesrv"
 	"github.com/contrailmq/contrail/broker/protocol/remoting"
 	"github.com/contrailmq/contrail/broker/service/control"
@@ -85,15 +86,27 @@ type node struct {
 	trailReports replicas.Reports
 	hadLog       bool // whether any broker group already had a log when the node started
 
+	life          lifecycle
+	grpc          *grpcapi.Server // nil if gRPC is off
+	closeExternal func() error    // moves the external clients away, once; nil without an external listener
+
 	flushTimeout time.Duration // limits the final trail flush at shutdown; 0 means its default
 }
 
 func (n *node) onStop(f func(context.Context) error) { n.stops = append(n.stops, f) }
 
 // Serve runs a node until ctx is canceled, and returns once it has shut down. SIGHUP reloads its certificates.
-func Serve(ctx context.Context, c config.Config) error {
-	log := slog.New(slog.NewTextHandler(os.Stderr, nil))
-	slog.SetDefault(log) // for packages without a logger of their own
+func Serve(ctx context.Context, c config.Config) error { return ServeUntil(ctx, c, nil) }
+
+// ServeUntil is like Serve, but also stops after a signal, once the node's clients have moved to other nodes. A second
+// signal ends that wait.
+func ServeUntil(ctx context.Context, c config.Config, signals <-chan os.Signal) error {
+	log := c.Logging.Logger(os.Stderr)
+	slog.SetDefault(log)                   // for packages without a logger of their own
+	slog.SetLogLoggerLevel(slog.LevelWarn) // net/http reports its errors through package log
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	terminate := watchSignals(ctx, signals, stop)
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)
 	defer signal.Stop(hangups)
@@ -108,9 +121,10 @@ func Serve(ctx context.Context, c config.Config) error {
 	}
 	for {
 		running, cancel := context.WithCancelCause(ctx)
-		n := &node{conf: c, peers: peersOf(&c), log: log, hangups: hangups, cancel: cancel}
+		n := &node{conf: c, peers: peersOf(&c), log: log, hangups: hangups, cancel: cancel, life: lifecycle{terminate: terminate}}
 		err := n.run(running)
-		if cancel(nil); ctx.Err() != nil || !errors.Is(context.Cause(running), errRestart) {
+		cancel(nil)
+		if ctx.Err() != nil || n.life.terminated() || !errors.Is(context.Cause(running), errRestart) {
 			return err
 		}
 		if err != nil {
@@ -126,17 +140,11 @@ func (n *node) run(ctx context.Context) error {
 	governing, stopGoverning := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopGoverning()
 	go memory.Govern(governing, n.memory, n.log)
-	err := n.start(ctx)
+	err := n.startUnlessTerminated(ctx)
 	if err == nil {
-		n.notifySystemd(daemon.SdNotifyReady)
 		n.logReady()
-		<-ctx.Done()
-		if cause := context.Cause(ctx); errors.Is(cause, errRestart) {
-			n.log.Info(cause.Error())
-		} else {
-			n.log.Info("stopping")
-			n.notifySystemd(daemon.SdNotifyStopping)
-		}
+		n.reportStarted(ctx)
+		n.awaitStop(ctx)
 	}
 	stopping, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
 	defer cancel()
@@ -146,6 +154,24 @@ func (n *node) run(ctx context.Context) error {
 	return err
 }
 
+// awaitStop returns when the components should stop, and cancels ctx.
+func (n *node) awaitStop(ctx context.Context) {
+	select {
+	case <-ctx.Done():
+	case <-n.life.terminate:
+	}
+	if cause := context.Cause(ctx); errors.Is(cause, errRestart) {
+		n.log.Info(cause.Error())
+		return
+	}
+	n.log.Info("stopping")
+	n.notifySystemd(daemon.SdNotifyStopping)
+	if ctx.Err() == nil {
+		n.drain(ctx)
+		n.cancel(nil)
+	}
+}
+
 // logReady logs the addresses that a new user needs.
 func (n *node) logReady() {
 	if n.site.Standby() {
@@ -153,13 +179,6 @@ func (n *node) logReady() {
 	} else if n.conf.Is(config.RoleBroker) {
 		n.log.Info("ready: point clients at the name server", "nameServer", n.conf.ClientNameServers(n.metaBroker().store),
 			"page", n.consoleURL, "data", n.conf.Dir)
-	}
-}
-
-// notifySystemd reports the process's state to systemd, if it runs as a Type=notify service.
-func (n *node) notifySystemd(state string) {
-	if _, err := daemon.SdNotify(false, state); err != nil {
-		n.log.Warn("cannot notify systemd", "state", state, "err", err)
 	}
 }
 
@@ -212,8 +231,7 @@ func (n *node) start(ctx context.Context) error {
 func (n *node) startServing(ctx context.Context) error {
 	n.followControls()
 	n.startAudit()
-	serveGRPC, err := n.startGRPC()
-	if err != nil {
+	if err := n.startGRPC(); err != nil {
 		return err
 	}
 	if err := n.startTrail(ctx); err != nil {
@@ -231,13 +249,15 @@ func (n *node) startServing(ctx context.Context) error {
 	if err := n.followKeys(ctx); err != nil {
 		return err
 	}
+	n.life.settles = time.Now().Add(n.settleTime())
+	n.life.markRouted() // its own name server lists it as the leader until the real one has registered
 	n.started.Store(true)
 	n.pollReports()
 	n.startDefinitions(ctx)
 	n.startDiagnosis(ctx)
 	n.followCatalogs()
 	n.startReplays(ctx)
-	if err := n.startExternal(serveGRPC); err != nil {
+	if err := n.startExternal(); err != nil {
 		return err
 	}
 	return n.startAlerts()
@@ -251,7 +271,7 @@ func (n *node) startNameServer() error {
 	o := namesrv.Options{Listen: n.conf.NameServer.Listen, Log: n.log, AcceptBrokers: accept,
 		Guard: n.guard, Cluster: n.conf.Cluster, TLS: n.tls, TLSOnly: n.conf.Remoting.TLS == config.TLSEnforcing,
 		Nodes: n.peers.has, OwnBroker: n.isOwnBroker, Audit: n.auditRecorder(), Memory: n.memory,
-		Local: n.localBroker(), Reach: &n.reach}
+		Local: n.localBroker(), Reach: &n.reach, MissingRoutes: n.missingRoutes}
 	if n.site.Standby() {
 		o.Primary, o.Dial = n.site.PrimaryNameServers, admin.BrokerAt
 	}

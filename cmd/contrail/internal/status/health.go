@@ -3,6 +3,7 @@ package status
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -24,7 +25,43 @@ func (v *View) summary(w io.Writer) {
 	for _, p := range v.Health.Problems {
 		fmt.Fprintf(w, "  - %s: %s\n    %s\n", p.Severity, oneLine(p.Text), p.Next)
 	}
+	v.stopSafety(w)
 	fmt.Fprintln(w)
+}
+
+// stopSafety prints which nodes of a cluster can stop now. Nodes with the same obstacle share a line.
+func (v *View) stopSafety(w io.Writer) {
+	if len(v.Health.Nodes) < 2 {
+		return
+	}
+	var safe, obstacles []string
+	blocked := map[string][]string{}
+	for _, n := range v.Health.Nodes {
+		switch {
+		case n.Stop == nil:
+		case n.Stop.Safe:
+			safe = append(safe, n.Name)
+		default:
+			why := n.Stop.Text + " " + n.Stop.Next
+			if blocked[why] == nil {
+				obstacles = append(obstacles, why)
+			}
+			blocked[why] = append(blocked[why], n.Name)
+		}
+	}
+	for _, why := range obstacles {
+		fmt.Fprintf(w, "Do not stop %s now: %s\n", strings.Join(blocked[why], " or "), why)
+	}
+	if len(safe) > 0 {
+		fmt.Fprintf(w, "It is safe to stop one node: %s.\n", strings.Join(safe, " or "))
+	}
+}
+
+// stopping reports whether a node has been told to stop, and still runs.
+func (v *View) stopping(id uint64) bool {
+	return v.Health != nil && slices.ContainsFunc(v.Health.Nodes, func(n inspect.NodeHealth) bool {
+		return n.ID == id && n.Status != nil && n.Status.StoppingSince != 0
+	})
 }
 
 // oneLine keeps an error message from breaking a table.

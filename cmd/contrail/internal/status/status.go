@@ -127,6 +127,8 @@ func (v *View) state(n *inspect.ClusterNode) string {
 	switch {
 	case v.unreachable(n):
 		parts = append(parts, "unreachable")
+	case v.stopping(n.ID):
+		parts = append(parts, "stopping")
 	case len(leaderless) > 0:
 		parts = append(parts, "no leader in "+strings.Join(leaderless, ", "))
 	case !n.Drained:
