@@ -19,7 +19,7 @@ var admin = wire.Credentials{AccessKey: "admin", SecretKey: secret}
 
 // startCluster starts three nodes behind HAProxy, whose ports 9877 to 9880 are mapped from 30877 to 30880. The user
 // "outside" has permissions only at the router's address, so it depends on the PROXY protocol.
-func startCluster(t *testing.T) (c *harness.Cluster, laptop host) {
+func startCluster(t *testing.T, haproxyConfig func(*harness.Lan) string) (c *harness.Cluster, laptop host) {
 	harness.Need(t, "haproxy", "haproxy")
 	secretFile := writeFile(t, "secret", secret)
 	c = harness.StartCluster(t, harness.ClusterOptions{Namespaces: true, Trail: "embedded", As: admin, Extra: fmt.Sprintf(`
@@ -43,15 +43,10 @@ external:
 
 	edge := host{t, c.Lan.AddHost(4)}
 	laptop = newLaptop(t, edge)
-	config := "defaults\n mode tcp\n balance roundrobin\n option redispatch 1\n timeout connect 2s\n timeout client 5m\n timeout server 5m\n"
 	for port := 9877; port <= 9880; port++ {
 		edge.nat("prerouting", fmt.Sprintf("tcp dport %d dnat to %s:%d", port+21000, edgeIP, port))
-		config += fmt.Sprintf("listen port%d\n bind :%[1]d\n", port)
-		for i, version := range []string{"send-proxy-v2", "send-proxy", "send-proxy-v2"} {
-			config += fmt.Sprintf(" server node%d %s:%d check %s\n", i+1, c.Lan.Addr(i+1), port, version)
-		}
 	}
-	harness.StartClient(t, edge.command("haproxy", "-db", "-n", "1000", "-f", writeFile(t, "haproxy.cfg", config))...)
+	harness.StartClient(t, edge.command("haproxy", "-db", "-n", "1000", "-f", writeFile(t, "haproxy.cfg", haproxyConfig(c.Lan)))...)
 	c.AwaitBalanced()
 	return c, laptop
 }
@@ -61,6 +56,18 @@ func awaitReady(t *testing.T, n *harness.Node) {
 		_, err := harness.Get(n.Console, "/readyz?caughtUp")
 		return err
 	})
+}
+
+// checkPorts configures HAProxy to check only that the nodes' ports are open.
+func checkPorts(lan *harness.Lan) string {
+	config := "defaults\n mode tcp\n balance roundrobin\n option redispatch 1\n timeout connect 2s\n timeout client 5m\n timeout server 5m\n"
+	for port := 9877; port <= 9880; port++ {
+		config += fmt.Sprintf("listen port%d\n bind :%[1]d\n", port)
+		for i, version := range []string{"send-proxy-v2", "send-proxy", "send-proxy-v2"} {
+			config += fmt.Sprintf(" server node%d %s:%d check %s\n", i+1, lan.Addr(i+1), port, version)
+		}
+	}
+	return config
 }
 
 // awaitConsumers waits until every replica lists n consumers in each remoting group.
@@ -87,7 +94,7 @@ func awaitConsumers(t *testing.T, c *harness.Cluster, n int) {
 func TestClusterBehindHAProxy(t *testing.T) {
 	java4, java5, java5TLS := newApp(t, "4.9.8"), newApp(t, "5.5.0"), newApp(t, "5.5.0", "-Dtls.enable=true")
 	goRemoting, goGRPC, javaGRPC := newApp(t, "go"), newApp(t, "go-grpc"), newApp(t, "java-grpc")
-	c, laptop := startCluster(t)
+	c, laptop := startCluster(t, checkPorts)
 	outside := apps{
 		java4(laptop.command(), edgeName+":30877", "java4", "outside"),
 		java5TLS(laptop.command(), edgeName+":30877", "java5", "outside"),

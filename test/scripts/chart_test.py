@@ -155,6 +155,42 @@ class Chart(unittest.TestCase):
                           pod["volumes"][-1]["name"], node["volumeMounts"][-1]["mountPath"]], ["s3", "s3", "eu", "old", "/old"])
         self.assertIn("requiredDuringSchedulingIgnoredDuringExecution", pod["affinity"]["podAntiAffinity"])
 
+    def test_placement_and_user(self):
+        _, pod = self.deploy("{zoneSpread: required, runAsUser: 1000680000, runAsGroup: 0, podAnnotations: {scrape: true}}")
+        self.assertEqual([pod["securityContext"][key] for key in ("runAsUser", "runAsGroup", "fsGroup")], [1000680000, 0, 0])
+        self.assertEqual(pod["topologySpreadConstraints"][0]["whenUnsatisfiable"], "DoNotSchedule")
+        self.assertEqual(self.objects()["StatefulSet", "mq"]["spec"]["template"]["metadata"]["annotations"]["scrape"], "true")
+        _, pod = self.deploy("{zoneSpread: none, runAsUser: auto}")
+        self.assertFalse({"runAsUser", "runAsGroup", "fsGroup", "topologySpreadConstraints"} & {*pod, *pod["securityContext"]})
+
+    def test_misspelled_settings_change_nothing(self):
+        self.deploy("config: {log.keepFor: 7d, alerts.rules.node-down.for: 5m, trail: {otlp: {headers: {any: name}}}}")
+        for config, name in ("{log: {keepfor: 7d}}", "log.keepfor"), ("{log.keep: 7d}", "log.keep"), ("{logs: {keepFor: 7d}}", "logs"):
+            self.assertRejected(f"config.{name} ", self.deploy, "config: " + config)
+
+    def test_grpc_routes_name_the_service_by_default(self):
+        self.assertEqual(self.deploy("tlsSecret: t")[0]["grpc"]["advertise"], f"mq.{self.namespace}.svc:8081")
+        self.assertEqual(self.deploy("config: {grpc: {advertise: ''}}")[0]["grpc"]["advertise"], "")
+        self.assertNotIn("grpc", self.deploy("config: {grpc.advertise: 'proxy:443'}")[0])
+
+    def test_an_upgrade_waits_for_a_missing_pod(self):
+        def set_ready(*ready):
+            for i in range(3):
+                status = {"status": {"conditions": [{"type": "Ready", "status": str(i in ready)}]}}
+                self.kubectl("patch", "pod", f"mq-{i}", "--subresource=status", "--type=merge", "-p", json.dumps(status))
+
+        self.deploy("{}")
+        self.kubectl("create", "serviceaccount", "default")
+        for i in range(3):
+            self.kubectl("run", f"mq-{i}", "--image=contrail")
+        for ready in (0, 1), (2,):  # the missing pod is replaced first, or there is no majority to lose
+            set_ready(*ready)
+            self.deploy("{}")
+        set_ready(0, 2)
+        self.assertRejected("mq-1", self.deploy, "image: {tag: next}")
+        self.deploy("update: {whilePodIsDown: true}")
+        self.deploy("{nodeIds: [1, 4, 3], retiredIds: [2]}")
+
     def test_the_keys_survive_upgrades_and_a_reinstall(self):
         self.deploy("{}")
         keys = self.objects()["Secret", "mq-keys"]["data"]

@@ -30,7 +30,7 @@ for o in yaml.safe_load_all(open(sys.argv[1])):
         external = yaml.safe_load(o["stringData"]["node.yaml"]).get("external")
     if o["metadata"]["name"] == "mq-external":
         ports = {(f":{p['targetPort']}", f"mq.example.com:{p.get('nodePort', p['port'])}") for p in o["spec"]["ports"]}
-assert "StatefulSet" in kinds and kinds.count("Service") == (3 if external else 2), kinds
+assert "StatefulSet" in kinds and kinds.count("Service") == (4 if external else 3), kinds
 if external:
     assert ports == {(p["listen"], p["advertise"]) for p in [external, *external.get("brokers", {}).values()]}, (ports, external)
 print(" ".join(kinds))
@@ -42,6 +42,7 @@ PY
 done <<'SETS'
 
 --set nodes=1 --set spread=preferred
+--set zoneSpread=required,runAsUser=auto,podAnnotations.scrape=true,restore.from=s3://backups/mq,update.keepMajoritySeconds=0
 --set nodeIds={1,4,3} --set retiredIds={2} --set founders={1,2,3} --set trail.engine=false
 --set nodes=5 --set tlsSecret=t --set serviceMonitor.enabled=true --set access.mode=enforce --set config.log.keepFor=7d --set storage.className=fast
 --set access.mode=enforce,external.enabled=true,external.host=mq.example.com,external.trafficPolicy=Local,external.tls=enforcing

@@ -10,12 +10,12 @@ test_tools=(go node npm)
 integration_tools=("${test_tools[@]}" gcc libc6-dev javac mvn python3-venv chromium cjk-fonts prometheus promtool
   prometheus-alertmanager amtool shellcheck curl pgrep)
 all_tools=("${integration_tools[@]}" root git ip nft mount mkfs.ext4 mkfs.btrfs mkfs.xfs openssl cargo helm kube-apiserver kubectl
-  etcd docker-compose weed nginx haproxy qemu-aarch64-static aarch64-linux-gnu-gcc arm64-libc arm64-binfmt cgroup-v1)
+  kube-controller-manager kube-proxy coredns etcd docker-compose weed nginx haproxy qemu-aarch64-static aarch64-linux-gnu-gcc arm64-libc arm64-binfmt cgroup-v1)
 
 # package prints the Debian package that provides a tool, or nothing if Debian has no suitable one.
 package() {
   case $1 in
-    root | go | node | npm | cargo | helm | kube-apiserver | kubectl | etcd | docker-compose | weed | arm64-binfmt | cgroup-v1) ;;
+    root | go | node | npm | cargo | helm | kube-* | coredns | kubectl | etcd | docker-compose | weed | arm64-binfmt | cgroup-v1) ;;
     javac) echo default-jdk-headless ;;
     mvn) echo maven ;;
     chromium) echo chromium-headless-shell ;;
@@ -44,9 +44,9 @@ advice() {
     cgroup-v1) echo "boot with systemd.unified_cgroup_hierarchy=0; the chaos tests limit disk, memory and CPU with it" ;;
     cargo) echo "install Rust with rustup" ;;
     helm) echo "install Helm (conda-forge package kubernetes-helm), or set HELM" ;;
-    kube-apiserver) echo "install the Kubernetes API server (conda-forge package kubernetes-server)" ;;
+    kube-*) echo "install $1 (conda-forge package kubernetes-server)" ;;
     kubectl) echo "install kubectl (conda-forge package kubernetes-client)" ;;
-    etcd) echo "install etcd (conda-forge package etcd)" ;;
+    etcd | coredns) echo "install $1 (conda-forge package $1)" ;;
     docker-compose) echo "install Docker Compose 2 (conda-forge package docker-compose), or set COMPOSE" ;;
     weed) echo "install SeaweedFS (conda-forge package seaweedfs), or set WEED" ;;
     *) echo "install the Debian package $(package "$1"), or run \`make test-deps${tier_option:-}\` as root" ;;

@@ -9,7 +9,8 @@ import (
 )
 
 // TestNodesChangeAddresses gives each node a new address under the same host name, as Kubernetes does with pods.
-// Official clients that know only the names must lose nothing.
+// Official clients that know only the names must lose nothing, even if the nodes do not wait for them. `make restarts`
+// covers the orderly case, with the default DNS cache.
 func TestNodesChangeAddresses(t *testing.T) {
 	harness.Java(t, "java", "5.5.0")
 	c := harness.StartCluster(t, harness.ClusterOptions{Namespaces: true, Named: true})

@@ -31,6 +31,32 @@ resources:
 spread: required
 nodeSelector: {}
 tolerations: []
+# Spreading over availability zones: required, preferred or none. With `required`, every host needs the label topology.kubernetes.io/zone.
+zoneSpread: preferred
+podAnnotations: {}
+# The IDs that the pods run with. With `runAsUser: auto`, the platform assigns both, as OpenShift does.
+runAsUser: 10001
+runAsGroup: 10001
+
+# The timing of updates and evictions. See docs/installing.md.
+update:
+  # How long a new pod is ready before the next one stops. The cluster's DNS server and Java each cache the old address for 30 s.
+  minReadySeconds: 65
+  # How long a pod that stops keeps accepting connections. It must cover the time that load balancers take to remove the pod.
+  balancerSeconds: 20
+  # The longest time for which it waits for its clients to move.
+  drainSeconds: 75
+  # The longest time for which it waits for another pod to return, if a broker group would lose its majority.
+  keepMajoritySeconds: 3600
+  # Allows `helm upgrade` although a pod is not ready.
+  whilePodIsDown: false
+
+# Fills the empty volumes of a new release from a backup. See docs/installing.md.
+restore:
+  # s3://BUCKET/PREFIX, or a directory from extraVolumeMounts.
+  from: ""
+  # More flags for `contrail restore`. Example: ["--to=2026-12-24T08:15:00+01:00"]
+  flags: []
 
 # Access control: off, observe or enforce. `observe` only reports the requests that `enforce` would reject. See docs/access.md.
 access:
@@ -78,8 +104,10 @@ trail:
   # Where the trail is stored: embedded, off, or clickhouse://user:password@host:port/database
   engine: embedded
 
-# Additional host names and addresses at which users open the console. The Service's own names are always allowed.
+# Additional host names and addresses at which users open the console. The Services' own names are always allowed.
 consoleHosts: []
+# The DNS domain of the Kubernetes cluster, with which the Services' full names end.
+clusterDomain: cluster.local
 
 # Any other settings from docs/configuration.md, in the format of a node's configuration file. Example: {log: {keepFor: 7d}}
 config: {}

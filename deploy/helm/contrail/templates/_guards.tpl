@@ -42,3 +42,54 @@
 {{- $earlier := dig "metadata" "annotations" "contrail/layouts" "" $config | splitList " " -}}
 {{- append $earlier (include "contrail.layout" .) | compact | uniq | join " " -}}
 {{- end }}
+
+{{/* Fails if a section of the value config has a name that a node would reject. It takes the known names, a prefix and the section. */}}
+{{- define "contrail.checkSettings" -}}
+{{- range $key, $value := .section -}}
+{{- $name := printf "%s%s" $.prefix $key -}}
+{{- $isSetting := false -}}
+{{- $isSection := false -}}
+{{- $siblings := list -}}
+{{- range $known := $.known -}}
+{{- $isSetting = or $isSetting (hasPrefix (printf "%s." $known) (printf "%s." $name)) -}}
+{{- $isSection = or $isSection (hasPrefix (printf "%s." $name) $known) -}}
+{{- if hasPrefix $.prefix $known }}{{ $siblings = trimPrefix $.prefix $known | splitList "." | first | append $siblings }}{{ end -}}
+{{- end -}}
+{{- if hasPrefix "shutdown." $name -}}
+{{- fail (printf "config.%s must agree with the pods' grace period: use the chart's update section instead. Nothing was changed" $name) -}}
+{{- else if and $isSection (kindIs "map" $value) -}}
+{{- include "contrail.checkSettings" (dict "known" $.known "prefix" (printf "%s." $name) "section" $value) -}}
+{{- else if not (or $isSetting $isSection) -}}
+{{- fail (printf "config.%s is not a setting. Nothing was changed. The names at that level are: %s" $name (uniq $siblings | join ", ")) -}}
+{{- end -}}
+{{- end -}}
+{{- end }}
+
+{{/*
+Fails if an update would stop a second pod. The StatefulSet controller begins with the last pod, whatever the state of the others.
+An update may proceed if the majority is lost anyway, or if it gives the missing pod a new node ID.
+*/}}
+{{- define "contrail.checkPods" -}}
+{{- $name := include "contrail.name" . -}}
+{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace $name -}}
+{{- $replicas := dig "spec" "replicas" 0 $set | int -}}
+{{- $degraded := lt (dig "status" "readyReplicas" 0 $set | int) $replicas -}}
+{{- if and $degraded (not (include "contrail.update" . | fromYaml).whilePodIsDown) -}}
+{{- $config := lookup "v1" "Secret" .Release.Namespace (printf "%s-config" $name) -}}
+{{- $oldNodes := dig "data" "node.yaml" "" $config | b64dec | fromYaml | dig "replication" "nodes" list -}}
+{{- $retired := toStrings (.Values.retiredIds | default list) -}}
+{{- $ready := 0 -}}
+{{- $down := list -}}
+{{- range $i := until $replicas -}}
+{{- $pod := lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $name $i) -}}
+{{- $isReady := false -}}
+{{- range dig "status" "conditions" list $pod }}{{ $isReady = or $isReady (and (eq .type "Ready") (eq .status "True")) }}{{ end -}}
+{{- $isRetired := and (lt $i (len $oldNodes)) (has (toString (index $oldNodes $i).id) $retired) -}}
+{{- $isLast := eq (add1 $i) $replicas -}}
+{{- if $isReady }}{{ $ready = add1 $ready }}{{ else if not (or $isLast $isRetired) }}{{ $down = append $down (printf "%s-%d" $name $i) }}{{ end -}}
+{{- end -}}
+{{- if and $down (gt (mul 2 $ready) $replicas) -}}
+{{- fail (printf "pod %s is not ready, and an update would stop another one. Nothing was changed. Upgrade again once it is ready. If this upgrade is what repairs it, add `--set update.whilePodIsDown=true`, and then run `kubectl -n %s delete pod %s`" (first $down) .Release.Namespace (join " " $down)) -}}
+{{- end -}}
+{{- end -}}
+{{- end }}

@@ -99,7 +99,13 @@ brokers:
 {{/* The configuration that all nodes share. Each pod selects its own node with serve --id. */}}
 {{- define "contrail.config" -}}
 {{- $name := include "contrail.name" . -}}
-{{- $hosts := concat (list $name (printf "%s.%s" $name .Release.Namespace) (printf "%s.%s.svc" $name .Release.Namespace)) .Values.consoleHosts -}}
+{{- $hosts := list -}}
+{{- range $service := list $name (printf "%s-console" $name) -}}
+{{- $short := printf "%s.%s" $service $.Release.Namespace -}}
+{{- $full := printf "%s.svc.%s" $short ($.Values.clusterDomain | default "cluster.local" | trimAll ".") -}}
+{{- $hosts = concat $hosts (list $service $short (printf "%s.svc" $short) $full) -}}
+{{- end -}}
+{{- $hosts = concat $hosts .Values.consoleHosts -}}
 {{- $c := dict "dir" "/var/lib/contrail"
   "console" (dict "listen" "0.0.0.0:8080" "hosts" $hosts)
   "access" (dict "mode" .Values.access.mode "secretFile" "/etc/contrail/keys/admin.secret")
@@ -139,6 +145,10 @@ brokers:
 {{- end -}}
 {{- end -}}
 {{- $c = mergeOverwrite $c (deepCopy .Values.config) -}}
+{{- /* A gRPC client keeps dialing a pod's old IP address for up to a minute, so its routes name the Service instead. */ -}}
+{{- if not (or (hasKey $c "grpc.advertise") (hasKey ($c.grpc | default dict) "advertise")) -}}
+{{- $_ := set $c "grpc" (set ($c.grpc | default dict) "advertise" (printf "%s.%s.svc:8081" $name .Release.Namespace)) -}}
+{{- end -}}
 {{- /* Helm parses an unquoted off as false, in keys as well as values, so convert it back. */ -}}
 {{- range $section, $key := dict "access" "mode" "trail" "engine" -}}
 {{- if eq (toString (index $c $section $key)) "false" -}}
@@ -157,4 +167,46 @@ brokers:
 {{- define "contrail.scrapesAsAdmin" -}}
 {{- $enforced := eq (include "contrail.config" . | fromYaml).access.mode "enforce" -}}
 {{- if and $enforced .Values.serviceMonitor.enabled (not .Values.serviceMonitor.basicAuthSecret) }}true{{ end -}}
+{{- end }}
+
+{{/* The update section with its defaults, which an upgrade with --reuse-values from an older chart lacks. */}}
+{{- define "contrail.update" -}}
+{{- $update := dict "minReadySeconds" 65 "balancerSeconds" 20 "drainSeconds" 75 "keepMajoritySeconds" 3600 -}}
+{{- range $key, $value := .Values.update }}{{ $_ := set $update $key $value }}{{ end -}}
+{{- toYaml $update -}}
+{{- end }}
+
+{{/* A shell command that sets $1 to the pod's node ID. A pod's name ends in its ordinal. */}}
+{{- define "contrail.selectId" -}}
+set -- {{ include "contrail.ids" . }}; shift "${HOSTNAME##*-}"
+{{- end }}
+
+{{/* The fields that the node's container and the restore's have in common. */}}
+{{- define "contrail.container" -}}
+{{- $update := include "contrail.update" . | fromYaml -}}
+image: "{{ .Values.image.repository }}:{{ .Values.image.tag }}"
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+env:
+  {{- with .Values.env }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
+  # Older images ignore these variables, but would reject the same settings in the file.
+  - {name: CONTRAIL_SHUTDOWN_BALANCER_DELAY, value: "{{ int $update.balancerSeconds }}s"}
+  - {name: CONTRAIL_SHUTDOWN_DRAIN_FOR, value: "{{ int $update.drainSeconds }}s"}
+  - {name: CONTRAIL_SHUTDOWN_KEEP_MAJORITY_FOR, value: "{{ int $update.keepMajoritySeconds }}s"}
+{{- with .Values.envFrom }}
+envFrom: {{- toYaml . | nindent 2 }}
+{{- end }}
+securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+resources: {{- toYaml .Values.resources | nindent 2 }}
+volumeMounts:
+  - {name: data, mountPath: /var/lib/contrail}
+  - {name: config, mountPath: /etc/contrail/node.yaml, subPath: node.yaml, readOnly: true}
+  - {name: keys, mountPath: /etc/contrail/keys, readOnly: true}
+  {{- if .Values.tlsSecret }}
+  - {name: tls, mountPath: /etc/contrail/tls, readOnly: true}
+  {{- end }}
+  {{- with .Values.extraVolumeMounts }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
 {{- end }}

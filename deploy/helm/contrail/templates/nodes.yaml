@@ -1,4 +1,10 @@
 {{- include "contrail.checkStorage" . -}}
+{{- include "contrail.checkSettings" (dict "known" (regexFindAll `\S+` (.Files.Get "settings.txt") -1) "prefix" "" "section" .Values.config) -}}
+{{- include "contrail.checkPods" . -}}
+{{- $update := include "contrail.update" . | fromYaml -}}
+{{- $zones := .Values.zoneSpread | default "preferred" -}}
+{{- $user := .Values.runAsUser | default 10001 -}}
+{{- $group := dig "runAsGroup" 10001 .Values.AsMap -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -8,6 +14,7 @@ spec:
   serviceName: {{ include "contrail.name" . }}-nodes
   replicas: {{ .Values.nodes }}
   podManagementPolicy: Parallel # a new cluster needs all nodes to start; updates still replace one pod at a time
+  minReadySeconds: {{ int $update.minReadySeconds }}
   selector:
     matchLabels: {{- include "contrail.selector" . | nindent 6 }}
   template:
@@ -15,9 +22,21 @@ spec:
       labels: {{- include "contrail.labels" . | nindent 8 }}
       annotations:
         contrail/config: {{ include "contrail.config" . | sha256sum }} # restarts the pods when the configuration changes
+        {{- range $key, $value := .Values.podAnnotations }}
+        {{ quote $key }}: {{ quote $value }}
+        {{- end }}
     spec:
-      terminationGracePeriodSeconds: 60 # time to transfer leadership and finish requests in flight
-      securityContext: {runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001, fsGroupChangePolicy: OnRootMismatch, seccompProfile: {type: RuntimeDefault}}
+      # An upper limit. A node exits as soon as its clients have moved and the other nodes have a majority.
+      terminationGracePeriodSeconds: {{ add 30 (max $update.drainSeconds $update.keepMajoritySeconds) }}
+      securityContext:
+        runAsNonRoot: true
+        {{- if ne (toString $user) "auto" }}
+        runAsUser: {{ int $user }}
+        runAsGroup: {{ int $group }}
+        fsGroup: {{ int $group }}
+        {{- end }}
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets: {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -45,19 +64,35 @@ spec:
                 labelSelector:
                   matchLabels: {{- include "contrail.selector" . | nindent 20 }}
           {{- end }}
+      {{- if ne $zones "none" }}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: {{ eq $zones "required" | ternary "DoNotSchedule" "ScheduleAnyway" }}
+          labelSelector:
+            matchLabels: {{- include "contrail.selector" . | nindent 14 }}
+      {{- end }}
+      {{- if dig "restore" "from" "" .Values.AsMap }}
+      initContainers:
+        - name: restore
+          {{- include "contrail.container" . | nindent 10 }}
+          command:
+            - sh
+            - -c
+            - |
+              if [ ! -e /var/lib/contrail/restoring ] && ls -d /var/lib/contrail/*/log > /dev/null 2>&1; then
+                echo "the volume already has data, so nothing is restored"
+                exit 0
+              fi
+              id=$({{ include "contrail.selectId" . }}; echo "$1")
+              exec contrail restore --config /etc/contrail/node.yaml --id "$id" "$@"
+            - restore
+          args: {{ prepend (.Values.restore.flags | default list) .Values.restore.from | toJson }}
+      {{- end }}
       containers:
         - name: contrail
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag }}"
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
-          # A pod's name ends in its ordinal, which selects its node ID.
-          command: [sh, -c, 'set -- {{ include "contrail.ids" . }}; shift "${HOSTNAME##*-}"; exec contrail serve --config /etc/contrail/node.yaml --id "$1"']
-          {{- with .Values.env }}
-          env: {{- toYaml . | nindent 12 }}
-          {{- end }}
-          {{- with .Values.envFrom }}
-          envFrom: {{- toYaml . | nindent 12 }}
-          {{- end }}
-          securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+          {{- include "contrail.container" . | nindent 10 }}
+          command: [sh, -c, '{{ include "contrail.selectId" . }}; exec contrail serve --config /etc/contrail/node.yaml --id "$1"']
           ports:
             - {name: name-server, containerPort: 9876}
             - {name: grpc, containerPort: 8081}
@@ -67,21 +102,10 @@ spec:
             - {name: broker-{{ $n }}, containerPort: {{ add 10911 (mul 10 $n) }}}
             {{- end }}
           # The console answers health checks in plain HTTP even if it enforces HTTPS.
-          startupProbe: {httpGet: {path: /healthz, port: console}, periodSeconds: 5, failureThreshold: 120}
-          livenessProbe: {httpGet: {path: /healthz, port: console}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
-          # A pod is ready once its replicas have caught up with their leaders. A rolling update waits for that before it replaces the next pod.
+          startupProbe: {httpGet: {path: /healthz, port: console}, periodSeconds: 5, failureThreshold: 120, terminationGracePeriodSeconds: 30}
+          livenessProbe: {httpGet: {path: /healthz, port: console}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6, terminationGracePeriodSeconds: 30}
+          # A pod is ready once its replicas have caught up and can vote. A rolling update waits for that before it replaces the next pod.
           readinessProbe: {httpGet: {path: "/readyz?caughtUp", port: console}, periodSeconds: 5, timeoutSeconds: 5}
-          resources: {{- toYaml .Values.resources | nindent 12 }}
-          volumeMounts:
-            - {name: data, mountPath: /var/lib/contrail}
-            - {name: config, mountPath: /etc/contrail/node.yaml, subPath: node.yaml, readOnly: true}
-            - {name: keys, mountPath: /etc/contrail/keys, readOnly: true}
-            {{- if .Values.tlsSecret }}
-            - {name: tls, mountPath: /etc/contrail/tls, readOnly: true}
-            {{- end }}
-            {{- with .Values.extraVolumeMounts }}
-            {{- toYaml . | nindent 12 }}
-            {{- end }}
       volumes:
         - name: config
           secret: {secretName: {{ include "contrail.name" . }}-config, defaultMode: 0440}

@@ -11,7 +11,7 @@ spec:
   ports:
     - {name: node, port: 7911}
 ---
-# The entry point for clients and users. It forwards to the name server, gRPC port and console of any node.
+# The entry point for clients and users. It forwards to the name server, gRPC port and console of any node that is ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -24,6 +24,20 @@ spec:
   ports:
     - {name: name-server, port: 9876, targetPort: name-server}
     - {name: grpc, port: 8081, targetPort: grpc}
+    - {name: console, port: 8080, targetPort: console}
+---
+# The console alone. It includes the pods that are not ready, because none is ready while the cluster has no majority. Its name
+# resolves to all pods, so that a client can skip those that are down.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "contrail.name" . }}-console
+  labels: {{- include "contrail.labels" . | nindent 4 }}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {{- include "contrail.selector" . | nindent 4 }}
+  ports:
     - {name: console, port: 8080, targetPort: console}
 {{- if gt (int .Values.nodes) 1 }}
 ---
