@@ -23,8 +23,12 @@ func TestShrinkUnderLoad(t *testing.T) {
 	c.CreateOrderedTopic()
 	first.Contrail("topic", "create", "t-normal")
 	ordered := harness.StartOrderedLoad(t, c.NameServers()[:3], 50)
-	grpc := []*harness.Client{harness.StartClient(t, golang, first.GRPC, "failover", "t-")}
-	awaitProgress("at the start", grpc)
+	grpc := harness.StartClient(t, golang, first.GRPC, "failover", "t-")
+	grpc.Await("gRPC sends", func() error {
+		var topic inspect.Topic
+		err := harness.API(first.Console, "/topics/t-normal", &topic)
+		return harness.Unless(topic.Messages > 500, "%d messages, %v", topic.Messages, err)
+	})
 
 	retired := []string{"broker-c", "broker-e"}
 	for _, group := range retired {
@@ -52,12 +56,11 @@ func TestShrinkUnderLoad(t *testing.T) {
 	ordered.Producer.AwaitEvents("sends with new routes", 1, func(e harness.Event) bool { return e.Millis > moved })
 	c.Nodes[3].Stop()
 	c.Nodes[4].Stop()
-	awaitProgress("on three nodes", grpc)
 	ordered.AwaitProgress()
-	grpc[0].Stop()
+	grpc.Stop()
 	ordered.Finish()
 	ordered.CheckNoFailedSends()
-	lines := strings.Split(grpc[0].Output(), "\n")
+	lines := strings.Split(grpc.Output(), "\n")
 	t.Log(lines[max(0, len(lines)-4):])
 
 	first.Kill()

@@ -58,6 +58,7 @@ func AddGroup(to, from *inspect.Group) {
 	to.IgnoresRetries = to.IgnoresRetries || from.IgnoresRetries
 	to.LagMessages += from.LagMessages
 	to.OldestWaiting = Earlier(to.OldestWaiting, from.OldestWaiting)
+	to.OldestReady = Earlier(to.OldestReady, from.OldestReady)
 	to.Consistent = to.Consistent && from.Consistent
 	to.SharedIDs, to.Unordered = Union(to.SharedIDs, from.SharedIDs), Union(to.Unordered, from.Unordered)
 	to.MessagesOut += from.MessagesOut

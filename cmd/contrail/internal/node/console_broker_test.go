@@ -70,7 +70,7 @@ func TestGroupLagMergesBrokerGroups(t *testing.T) {
 	led := func(broker string, lag, deletes int64) inspect.GroupLag {
 		return inspect.GroupLag{Leads: true, DeletesAt: deletes, Deleted: 1,
 			Dead: []inspect.Dead{{Broker: broker, Total: 2}}, Group: inspect.Group{
-				Name: "billing", LagMessages: lag, Consistent: true, Members: []inspect.Member{{ClientID: "c"}},
+				Name: "billing", LagMessages: lag, OldestReady: deletes, Consistent: true, Members: []inspect.Member{{ClientID: "c"}},
 				Queues: []inspect.GroupQueue{{Broker: broker, Topic: "orders", Lag: lag}}}}
 	}
 	all := manage.Merged([]inspect.GroupLag{{Group: inspect.Group{Name: "billing", Consistent: true}}, led("a", 3, 900),
@@ -80,7 +80,7 @@ func TestGroupLagMergesBrokerGroups(t *testing.T) {
 		t.Fatalf("%+v", all)
 	}
 	if s := all[0]; !s.Leads || s.LagMessages != 7 || len(s.Queues) != 2 || len(s.Members) != 1 || s.DeletesAt != 700 ||
-		s.Deleted != 2 || len(s.Dead) != 2 || !s.Consistent {
+		s.OldestReady != 700 || s.Deleted != 2 || len(s.Dead) != 2 || !s.Consistent {
 		t.Errorf("%+v", s)
 	}
 	if all[1].Leads || all[1].Name != "other" {

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -40,6 +41,7 @@ type remoteReads struct {
 	pool     admin.Pool
 	silentAt sync.Map                  // node ID → time at which a request last timed out
 	failedAt atomic.Pointer[time.Time] // when a read last found no replica
+	born     atomic.Int64              // identifies the group's log; 0 until it has been read
 }
 
 // A groupRead reads a result of type R from a replica.
@@ -194,9 +196,17 @@ func (n *node) probeRemoteGroups() {
 		if _, elsewhere := n.remoteGroup(b); !elsewhere {
 			continue
 		}
-		_, err := readTransactions.from(context.Background(), n, b, readArgs{})
-		if err == nil && !b.counts.started() {
+		born, err := readBorn.from(context.Background(), n, b, readArgs{})
+		if err != nil {
+			continue
+		}
+		b.reads.born.CompareAndSwap(0, born)
+		if !b.counts.started() {
 			n.countRemotely(b, func(*inspect.TopicCount) {})
 		}
 	}
 }
+
+// born identifies the log of b's group, or returns 0. A node without a replica needs that to ship its journal, which has
+// its own events and those of its clients.
+func (b *broker) born() int64 { return cmp.Or(b.svc.Shard().Born(), b.reads.born.Load()) }

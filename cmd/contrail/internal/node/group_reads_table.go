@@ -80,6 +80,9 @@ var (
 		}
 		return unfinishedIn(b.svc, a.Readers, a.From)
 	})
+	readBorn = newRead("born", func(_ context.Context, b *broker, _ readArgs) (int64, *service.Error) {
+		return b.svc.Shard().Born(), nil
+	})
 	readCounts = newRead("counts", func(_ context.Context, b *broker, _ readArgs) (replicaCounts, *service.Error) {
 		return countsOf(b), nil
 	})

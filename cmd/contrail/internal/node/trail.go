@@ -63,7 +63,7 @@ func (n *node) startTrail(ctx context.Context) error {
 
 func (n *node) trailSource(b *broker) replicas.BrokerGroup {
 	g := replicas.BrokerGroup{Name: b.name, Log: b.svc.Shard(), Journal: b.journal, Restarted: n.hadLog, Cluster: n.conf.Cluster,
-		Born: b.svc.Shard().Born, Leads: b.svc.Leads, LedBy: func(term uint64) uint64 { return b.terms.Leader(term) }}
+		Born: b.born, Leads: b.svc.Leads, LedBy: func(term uint64) uint64 { return b.terms.Leader(term) }}
 	p := n.site.Promotion()
 	g.Inherited.Index, g.Inherited.Micros, g.Inherited.PromotedAt = p.Ends[b.name].Index, p.Ends[b.name].Micros, p.At*1000
 	g.Inherited.Forced = p.Forced
