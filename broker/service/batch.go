@@ -39,6 +39,7 @@ type Batch struct {
 	ids      []byte                         // backing store of the TransactionIDs in Results
 	building int                            // bytes counted in memory.Limits.Writes before Submit
 	dedup    bool                           // an item's topic deduplicates
+	retries  int                            // requests that were sent to a retry topic
 	done     func(*Batch)
 }
 
@@ -112,7 +113,7 @@ func (p *Batch) Release() {
 	clear(p.deferred)
 	p.Results, p.spans, p.deferred, p.cancels, p.client, p.done = p.Results[:0], p.spans[:0], p.deferred[:0], p.cancels[:0],
 		nil, nil
-	p.topic, p.batch.Overhead, p.batch.Originals, p.dedup = nil, 0, nil, false
+	p.topic, p.batch.Overhead, p.batch.Originals, p.dedup, p.retries = nil, 0, nil, false, 0
 	p.batch.Buf, p.batch.Items, p.batch.Err, p.ids = p.batch.Buf[:0], p.batch.Items[:0], nil, p.ids[:0]
 	p.s.batches.Put(p)
 }
@@ -124,6 +125,7 @@ func (p *Batch) Add(h *SendHeader, body []byte, token Token) {
 	var err *core.Error
 	if bytes.HasPrefix(h.Topic, retryPrefix) {
 		err = p.s.routeRetry(h)
+		p.retries++
 	}
 	p.add(h, body, token, err)
 }
@@ -482,7 +484,7 @@ func (p *Batch) submit() {
 		p.done(p)
 		return
 	}
-	p.batch.Done = p.finish
+	p.batch.Done, p.batch.Retries = p.finish, p.retries == len(p.Results)
 	if p.dedup {
 		p.s.store.Shard.Deduplicate(&p.batch)
 		return

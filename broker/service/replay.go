@@ -270,7 +270,7 @@ func (s *Replays) storeCopies(b *inspect.ReplayBatch, all []*replayed, term uint
 		}
 		done := make(chan error, 1)
 		batch.Done = func(b *shard.Batch) { done <- b.Err }
-		batch.Proposal = &shard.Proposal{Precondition: func(int64) error {
+		batch.Proposal = &shard.Proposal{CountsAsSend: true, Precondition: func(int64) error {
 			if s.store.Shard.Term() != term {
 				return shard.ErrNotLeader
 			}

@@ -97,7 +97,7 @@ func Open(ctx context.Context, o core.Options) (*Service, error) {
 		StoredLite: s.Lite.Stored, Times: o.Times, Digest: o.Digest,
 		Event: s.store.Event, OnUnreadDeleted: s.unread,
 		OnLiteRangeDeleted: s.Lite.Deleted, Sealed: o.Sealed, SupportsFormat: o.SupportsFormat,
-		HeldBack: o.HeldBack, GapWait: o.GapWait,
+		HeldBack: o.HeldBack, GapWait: o.GapWait, Reserve: o.Reserve,
 		Aliases: slices.Sorted(maps.Keys(o.Aliases)),
 	})
 	if err != nil {

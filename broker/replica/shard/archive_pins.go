@@ -16,7 +16,6 @@ type archivePins struct {
 
 	index func() *archive.Index
 	read  func(archive.Item) ([]byte, error)
-	disk  interface{ low() bool }
 
 	pinned  atomic.Int64                     // see Shard.ArchivePinned
 	rescued atomic.Pointer[map[int64][]byte] // archived bodies of deleted segments, by position
@@ -49,11 +48,11 @@ func (s *archivePins) unmoved(before int64) []archive.Item {
 	})
 }
 
-// release reports whether seg can be deleted without losing archived bodies. On a full disk, they cannot be moved
-// until a segment has been deleted, so they are held in memory in between.
-func (s *archivePins) release(seg seglog.SegmentInfo) bool {
+// release reports whether seg can be deleted without losing archived bodies. A starved replica (see reclaimer.starved)
+// cannot store their move until a segment has been deleted, so it holds them in memory in between.
+func (s *archivePins) release(seg seglog.SegmentInfo, starved bool) bool {
 	items := s.index().Between(seg.FirstPos, seg.EndPos)
-	if len(items) == 0 || !s.disk.low() {
+	if len(items) == 0 || !starved {
 		return len(items) == 0
 	}
 	rescued := map[int64][]byte{}

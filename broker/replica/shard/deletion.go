@@ -70,9 +70,7 @@ type deleter struct {
 
 	// Used only by the loop.
 	plannedAt  time.Time
-	floorDue   bool          // the next plan also applies the cluster's limits
-	appliedAt  time.Duration // uptime at which the last plan of this replica was applied
-	pause      time.Duration // see sparesSlack
+	floorDue   bool // the next plan also applies the cluster's limits
 	unreported []unreported
 	shortened  []string // topics whose retention was shortened during DeletionWait; that is deliberate, so it applies at once
 }
@@ -92,13 +90,13 @@ func (s *deleter) requestFloor() { s.floorDue = true }
 func (s *deleter) tick(now time.Time) {
 	s.reportUnread()
 	topicsDue := now.Sub(s.plannedAt).Abs() >= expiryEvery && len(s.catalog.WithRetention()) > 0
-	if !s.role.serves() || !s.floorDue && !topicsDue || s.busy.Load() || s.proposer.frozen() || s.sparesSlack(s.opts.Now()) {
+	if !s.role.serves() || !s.floorDue && !topicsDue || s.busy.Load() || s.proposer.frozen() {
 		return
 	}
 	s.reporting.renewReport(now)
 	s.plannedAt = now
 	p := s.newPlan(s.tally.agreedVote())
-	p.term, p.unlogged = s.role.servingTerm(), s.deletesUnlogged()
+	p.term, p.unlogged, p.periodic = s.role.servingTerm(), s.deletesUnlogged(), s.floorDue
 	switch {
 	case p.unlogged && p.Paused && s.clock.uptime(now) > retentionEvery: // earlier versions do not report
 		p.Now = s.tally.own().Vote.Now
@@ -126,15 +124,6 @@ func (s *deleter) tick(now time.Time) {
 	}
 }
 
-// sparesSlack reports whether the next deletion must wait because the log is full. Only a few entries still fit, and most
-// expiries free no file, so the pause grows by 25% each time. The next entry covers everything that expired meanwhile.
-func (s *deleter) sparesSlack(now time.Time) bool {
-	if s.log.HasSpace(2 * s.slack) {
-		s.pause = 0
-	}
-	return s.pause > 0 && s.clock.uptime(now) < s.appliedAt+s.pause
-}
-
 // run is the deleter's goroutine.
 func (s *deleter) run() {
 	defer s.workers.Done()
@@ -159,10 +148,10 @@ func (s *deleter) propose(p *plan) {
 // submitCuts submits the plan's commands one at a time, each after the previous one is applied. The last carries the floor.
 func (s *deleter) submitCuts(p *plan) {
 	n := 0
-	for size := int64(0); n < len(p.cuts) && size < s.slack/4; n++ { // small enough for a full disk; see keepWhatFreesSpace
+	for size := int64(0); n < len(p.cuts) && size < s.slack/4; n++ { // small enough for a full disk
 		size += p.encodedSize(p.cuts[n])
 	}
-	cuts, proposal := p.cuts[:n], &Proposal{freesSpace: true}
+	cuts, proposal := p.cuts[:n], &Proposal{freesSpace: p.periodic}
 	p.cuts = p.cuts[n:]
 	proposal.Precondition = func(int64) error {
 		if s.role.servingTerm() != p.term || slices.ContainsFunc(cuts, s.outdatedCut) {
@@ -182,9 +171,6 @@ func (s *deleter) submitCuts(p *plan) {
 		if b.Err == nil && len(p.cuts) > 0 {
 			s.submitCuts(p)
 			return
-		}
-		if b.Err == nil { // only the loop reports a success
-			s.appliedAt, s.pause = s.clock.uptime(s.opts.Now()), max(s.pause+s.pause/4, expiryEvery)
 		}
 		s.busy.Store(false) // after an error, the next plan finds the same messages
 	}})

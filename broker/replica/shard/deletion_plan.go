@@ -20,6 +20,7 @@ type plan struct {
 	segments   []seglog.SegmentInfo
 	files      []*keptFile
 	movesFloor bool             // apply the cluster's limits, in addition to the topics' own
+	periodic   bool             // part of a retention pass; the plans in between rarely free a file, so they do not count as upkeep
 	unlogged   bool             // see deletesUnlogged
 	term       uint64           // the only term in which the plan may be proposed
 	shortened  map[string]int64 // replaces Now for the topics in deleter.shortened

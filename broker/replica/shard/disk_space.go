@@ -1,152 +1,99 @@
 package shard
 
 import (
-	"math"
-	"time"
-
-	"github.com/contrailmq/contrail/broker/storage/journal"
-	"github.com/contrailmq/contrail/broker/storage/seglog"
+	"github.com/contrailmq/contrail/broker/storage/reserve"
 )
 
-// A leader with no disk space for another segment transfers leadership to a replica that has space,
-// so that sends continue. Each follower reports once a second whether it has space for more than
-// two segments; the margin keeps leadership from bouncing straight back. If no replica has space,
-// the leader stays and rejects sends.
+// reserveName is the file of a replica that has a reserve of its own, as all did in earlier versions.
+const reserveName = reserve.FileName
+
 const (
-	diskReportEvery     = peersEvery // ticks between a follower's reports
-	maxDiskReportAge    = 3 * diskReportEvery
-	minTransferInterval = 50 // minimum ticks between transfer attempts
+	// largeEntry is the room that a class needs to be admitted at all. Small writes then stop together with large ones.
+	// Otherwise a transaction's checks could run out while its commit does not fit.
+	largeEntry = 5 << 20
+	claimEvery = 100 // ticks after which a claim may shrink; open transactions come and go far more often
 )
 
-// diskSpace decides what this replica's disk has space for.
+// diskSpace decides which classes of work this replica and its group have space for (ADR 39). Only the loop uses it, except
+// for spare and short.
 type diskSpace struct {
-	*env
+	reserve    *reserve.Reserve
+	name       string // of this replica's claim
+	segment    int64
+	allocation func() (total, unused int64) // of this replica's files
+	mayCopy    func() bool
+	others     func() reserve.Class // the first class that a majority and the leader have reported space for
+
+	own     reserve.Class // the first class that this replica has space for
+	group   reserve.Class // the result of others at the last tick
+	credit  int64         // bytes that are admitted without asking the file system again
+	dropped int64         // size of the leader's entries that did not fit, or 0
+	copies  bool          // see reserve.Claim
+	ticks   int
 }
 
-// low reports whether the log has no space for another segment.
-func (s *diskSpace) low() bool { return !s.log.HasSpace(s.opts.SegmentBytes) }
-
-// spare returns how many bytes a copy from another replica may take. It is safe for concurrent use.
-func (s *diskSpace) spare() int64 {
-	_, free, err := s.opts.FS.Usage(s.opts.Dir)
-	if err != nil {
-		return math.MaxInt64
+// tick refills the reserve, and updates own and group.
+func (s *diskSpace) tick() {
+	if s.ticks%claimEvery == 0 {
+		s.reserve.Measure()
+		s.copies, s.dropped = false, 0
 	}
-	return free
-}
-
-// logOptions adds the handling of a full disk to the log's options.
-func (s *membership) logOptions(o seglog.Options) seglog.Options {
-	o.Full = s.awaitSpace
-	return o
-}
-
-// diskReports holds the followers' latest reports of their disk space.
-type diskReports struct {
-	ticks         int
-	reports       map[uint64]diskReport
-	sinceTransfer int // ticks since the last transfer attempt
-}
-
-type diskReport struct {
-	hasSpace bool
-	ticks    int // age of the report
-}
-
-// hasSpaceToLead reports whether this replica's disk has space for two and a half segments. It also returns true if
-// the free space cannot be determined.
-func (s *membership) hasSpaceToLead() bool {
-	_, free, err := s.opts.FS.Usage(s.opts.Dir)
-	return err != nil || free >= 2*s.opts.SegmentBytes+s.opts.SegmentBytes/2
-}
-
-// reportDiskSpace is called on each tick, and sends the leader a report once a second.
-func (s *membership) reportDiskSpace() {
-	r := &s.disks
-	r.ticks++
-	if r.ticks%diskReportEvery != 0 || s.opts.PeerMessage == nil {
-		return
+	s.ticks++
+	s.copies = s.copies || s.mayCopy()
+	total, unused := s.allocation()
+	s.reserve.Claim(s.name, reserve.Claim{Bytes: total, Copies: s.copies})
+	s.reserve.Refill()
+	room := s.reserve.Room(unused)
+	s.own = reserve.Sends
+	for s.own < reserve.Nothing && !s.fits(room, s.own, s.dropped) {
+		s.own++
 	}
-	if lead := s.node.Lead(); lead != 0 && lead != s.opts.ID {
-		body := []byte{0}
-		if s.hasSpaceToLead() {
-			body[0] = 1
-		}
-		s.opts.PeerMessage(lead, PeerDiskSpace, body)
-	}
+	s.group, s.credit = s.others(), 0
 }
 
-func (s *membership) onDiskReport(a peerMessage) {
-	if len(a.body) != 1 {
-		return
-	}
-	if s.disks.reports == nil {
-		s.disks.reports = map[uint64]diskReport{}
-	}
-	s.disks.reports[a.from] = diskReport{hasSpace: a.body[0] == 1}
+func (s *diskSpace) room() reserve.Room {
+	_, unused := s.allocation()
+	return s.reserve.Room(unused)
 }
 
-// age expires old reports, because a silent replica's disk space is unknown.
-func (r *diskReports) age() {
-	r.sinceTransfer++
-	for id, w := range r.reports {
-		w.ticks++
-		if w.ticks > maxDiskReportAge {
-			delete(r.reports, id)
-		} else {
-			r.reports[id] = w
-		}
+func (s *diskSpace) fits(room reserve.Room, c reserve.Class, n int64) bool {
+	if c <= reserve.Redeliveries {
+		n = max(n, min(largeEntry, s.segment/8))
 	}
+	return room[c] > max(n, min(entrySlack, s.segment/8)/2)
 }
 
-// full reports whether replica id has recently reported a full disk.
-func (r *diskReports) full(id uint64) bool {
-	w, ok := r.reports[id]
-	return ok && !w.hasSpace
-}
-
-// transferIfFull transfers leadership if this replica has no space for another segment and a caught-up voter has
-// reported that it has space. It is called on each tick.
-func (s *membership) transferIfFull() {
-	r := &s.disks
-	r.age()
-	if s.leaderTerm == 0 || s.alone() || r.sinceTransfer < minTransferInterval || s.node.Transferring() ||
-		s.log.HasSpace(s.opts.SegmentBytes) {
-		return
-	}
-	st := Status{ID: s.opts.ID, Leads: true, Commit: s.node.Commit(), Peers: s.peers}
-	for _, p := range s.peers {
-		if r.reports[p.ID].hasSpace && st.CanLead(p.ID) {
-			r.sinceTransfer = 0
-			s.event(journal.LeaderDiskFull, "replica", p.ID)
-			s.node.Transfer(p.ID)
-			return
-		}
-	}
-}
-
-// spaceEvery is the interval between retries of a write that failed because the disk was full.
-const spaceEvery = 100 * time.Millisecond
-
-// awaitSpace blocks the loop for one retry interval when a write fails for lack of space, even
-// within the log's preallocated files. While this lasts, new batches are rejected, reads continue,
-// and a replicated group elects another leader. It reports whether to retry, which is false if the
-// loop is stopping or has not started.
-func (s *membership) awaitSpace(err error) bool {
-	if !s.looping.Load() {
-		return false
-	}
-	if !s.full.Swap(true) {
-		s.opts.Log.Error("no disk space for the log; rejecting sends until space is available", "dir", s.opts.Dir,
-			"err", err)
-	}
-	select {
-	case <-s.stop:
-		return false
-	case <-time.After(spaceEvery):
+// admits reports whether this replica has space for n bytes of a class of work.
+func (s *diskSpace) admits(c reserve.Class, n int64) bool {
+	if n <= s.credit {
+		s.credit -= n
 		return true
 	}
+	room := s.room()
+	s.credit = min(room[reserve.Sends]-n-largeEntry, s.segment) / 16 // other broker groups and programs share the free space
+	return s.fits(room, c, n)
 }
 
-// WaitsForSpace reports whether the loop is blocked by a full disk or a quota. The Status does not change meanwhile.
-func (s *Shard) WaitsForSpace() bool { return s.full.Load() }
+// follows reports whether a follower can store n bytes of entries. It uses the reserve only as far as the whole group
+// does, so that one full disk does not spend it on sends. A follower that is behind the commit index keeps the part for
+// upkeep, because it may have to free segments before it can catch up.
+func (s *diskSpace) follows(n int64, behind bool) bool {
+	c := min(s.group, reserve.Upkeep)
+	if behind {
+		c = min(c, reserve.Progress)
+	}
+	s.dropped = 0
+	if !s.admits(c, n) {
+		s.dropped = n // the next report says so, and the group moves on to the next class if it needs this replica
+	}
+	return s.dropped == 0
+}
+
+// low reports whether sends have no space for another segment.
+func (s *diskSpace) low() bool { return s.room()[reserve.Sends] < s.segment }
+
+// short reports whether so little is spare that files should be freed without delay.
+func (s *diskSpace) short() bool { return s.spare() < 3*s.segment }
+
+// spare returns how many bytes a copy from another replica may take.
+func (s *diskSpace) spare() int64 { return s.reserve.Spare() }

@@ -56,6 +56,7 @@ type Batch struct {
 	Proposal *Proposal // optional precondition and commands
 	Err      error     // the result; set before Done is called
 	Done     func(*Batch)
+	Retries  bool      // consumers sent all of these messages for a retry, so they may use the disk reserve
 	Overhead int       // bytes that the submitter holds until Done, apart from Buf and Items
 	counted  int       // bytes that Submit added to memory.Limits.Writes
 	later    *[]func() // set when the batch completes as part of an entry; cleared by Submit

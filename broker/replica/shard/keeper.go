@@ -37,6 +37,7 @@ type keeper struct {
 	}
 	repairs         interface{ reportDamage(err error) }
 	reclaimer       interface{ postpone() }
+	short           func() bool // see diskSpace.short
 	newStoredReader func() *StoredReader
 
 	files   atomic.Pointer[[]*keptFile]         // oldest first
@@ -50,7 +51,6 @@ type keeper struct {
 
 	// Used only by the loop.
 	scope      scope  // of the last retention pass
-	reserved   int64  // the reserve's most recent target size
 	complete   bool   // see findGaps
 	loadedAt   uint64 // the log's last entry when the files were loaded
 	ticks      int    // ticks since the files were loaded
@@ -186,7 +186,7 @@ func (s *keeper) work(job *keepJob) {
 // write stores the messages that produce passes to add, and sets job.result unless there are none.
 func (s *keeper) write(job *keepJob, name keptName, produce func(add func(message.View) error) error) error {
 	job.Short = name.revision == 0
-	w, err := s.create(name, job.Info)
+	w, err := retained.Create(s.opts.FS, s.path(name.String()), job.Info)
 	if err != nil {
 		return err
 	}

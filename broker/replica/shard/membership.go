@@ -17,6 +17,7 @@ import (
 	"github.com/contrailmq/contrail/broker/replica/consensus"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/storage/journal"
+	"github.com/contrailmq/contrail/broker/storage/reserve"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
@@ -42,6 +43,7 @@ type membership struct {
 	handedOver func()
 	logNow     func() int64
 	reporting  *reporting
+	disk       *diskSpace
 
 	silence     int              // ticks since the last message from the leader
 	silentTicks map[uint64]int   // ticks since each replica was last active
@@ -70,8 +72,9 @@ type Status struct {
 	// NoLeaderSince is when this replica lost its leader, in Unix milliseconds. It is 0 if there is a
 	// leader, or if there has been none since startup.
 	NoLeaderSince int64
-	Repairing     bool   // the log was damaged, and the replica does not vote until it has been copied again
-	Unfit         string // why this replica leads only if no other can, or ""
+	Repairing     bool          // the log was damaged, and the replica does not vote until it has been copied again
+	Unfit         string        // why this replica leads only if no other can, or ""
+	Admits        reserve.Class // the first class of work that the leader and a majority have disk space for
 }
 
 // Members lists the IDs of a group's replicas.
@@ -152,7 +155,12 @@ func (s *membership) publishStatus() {
 		ID: s.opts.ID, Lead: lead, Term: term, Leads: leads, Commit: s.node.Commit(), Applied: s.applied.Load(),
 		Members: Members{s.conf.GetVoters(), s.conf.GetLearners(), s.conf.GetVotersOutgoing()}, Peers: s.peers,
 		NoLeaderSince: s.noLeaderSince(lead), Repairing: s.catchUp != nil, Unfit: s.reporting.unfit, Micros: s.logNow(),
+		Admits: s.disk.group,
 	}
+	s.publish(st, changed)
+}
+
+func (s *membership) publish(st Status, changed bool) {
 	s.published = st
 	s.status.Store(&st)
 	if changed && s.opts.OnLeaderChange != nil {
@@ -181,7 +189,7 @@ func (s *membership) refreshPeers() {
 		}
 		return
 	}
-	s.peers = []Peer{{s.opts.ID, s.log.LastIndex(), StateReplicating, true, false, !s.log.HasSpace(s.opts.SegmentBytes),
+	s.peers = []Peer{{s.opts.ID, s.log.LastIndex(), StateReplicating, true, false, s.disk.low(),
 		s.reporting.unfit}}
 	s.node.Progress(func(id uint64, p tracker.Progress) {
 		s.silentTicks[id]++
@@ -332,7 +340,7 @@ func (s *membership) stepRaft(m *pb.Message) error {
 }
 
 // roomFor reports whether a follower can accept m's entries. It cannot if the disk is full, because
-// the loop would have to wait for space to start a segment. Nor can it while the seal queue
+// the loop would have to wait for space. Nor can it while the seal queue
 // is nearly full, because applying more entries would block the loop.
 func (s *membership) roomFor(m *pb.Message) bool {
 	if len(m.Entries) == 0 {
@@ -341,11 +349,11 @@ func (s *membership) roomFor(m *pb.Message) bool {
 	if len(s.seals)+maxInflight >= cap(s.seals) {
 		return false
 	}
-	n := s.slack / 8 // less than the leader leaves, so that its deletions fit; see keepWhatFreesSpace
+	var n int64
 	for _, e := range m.Entries {
 		n += seglog.RecordSize(len(e.Data))
 	}
-	return s.log.HasSpace(n)
+	return s.disk.follows(n, m.GetCommit() > m.GetIndex()+uint64(len(m.Entries)))
 }
 
 // applyMembers applies a committed membership change.

@@ -13,7 +13,6 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/registry"
-	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
 // registryCommands returns the commands, of a few bytes each, that set a rule.
@@ -96,9 +95,9 @@ func TestMetadataSurvivesARestartWithoutAMajority(t *testing.T) {
 		leader.Command(entry.KindRegistry, command)
 	}
 	n.run(5)
-	for id, s := range n.members {
+	for id := range n.members {
 		alone := newTrio(t)
-		alone.start(id, s.opts.FS.(*vfs.Mem).Kill(), 1, 2, 3)
+		alone.start(id, n.disks[id].Kill(), 1, 2, 3)
 		alone.run(3)
 		if s := alone.members[id]; string(s.Catalog().Setting("access")) != "revoked" || s.Registry() == nil ||
 			len(s.Registry().List("rule")) != 1 {
@@ -129,7 +128,7 @@ func TestArchiveOutlivesSegments(t *testing.T) {
 	}
 }
 
-// A full disk has no space for a move, and must not stop retention from making some.
+// A disk whose reserve is used up has no space for a move, and must not stop retention from making some.
 func TestArchiveOnAFullDisk(t *testing.T) {
 	for _, crash := range []bool{false, true} {
 		g := newRetentionFixture(t, 0)
@@ -137,10 +136,14 @@ func TestArchiveOnAFullDisk(t *testing.T) {
 		g.write()
 		g.write()
 		g.fs.Capacity = 1
-		g.write()
+		allocation := g.s.disk.allocation
+		g.s.disk.allocation = func() (total, unused int64) { return 0, 0 }
+		g.work(2 * maxStuckTicks)
+		g.s.disk.allocation = allocation
 		if g.fs.Capacity = 0; g.s.Log().FirstPos() <= g.s.Archive().Items[0].Pos {
 			t.Fatal("the segment was not deleted")
 		}
+		g.work(3)
 		before := g.s.ArchivePinned()
 		copies, _ := g.s.ArchivedBefore(before) // as another replica would have them
 		if crash {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/replica/consensus"
 	"github.com/contrailmq/contrail/broker/storage/portable"
+	"github.com/contrailmq/contrail/broker/storage/reserve"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
@@ -64,7 +65,7 @@ func (s *Shard) extend(x *extension) (err error) {
 			ErrOtherLog, x.First-1, x.TermBefore, x.Pos, last, s.appliedTerm, s.log.EndPos())
 	case len(s.seals)+maxInflight >= cap(s.seals):
 		return ErrBehind
-	case !s.log.HasSpace(x.End - x.Pos + s.slack):
+	case !s.disk.admits(reserve.Redeliveries, x.End-x.Pos+s.slack): // the rest is for the consumers after a promotion
 		return ErrNoSpace
 	}
 	defer func() { s.fail(err) }()

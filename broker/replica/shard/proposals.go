@@ -44,7 +44,9 @@ type Proposal struct {
 	// AllowPartial drops messages whose topic has been deleted, and stores the rest. By default the whole
 	// proposal fails with ErrGone, so that its record cannot refer to a missing message.
 	AllowPartial bool
-	freesSpace   bool // retention needs it, so it may use the end of a full log
+	// CountsAsSend keeps the proposal from using the disk reserve.
+	CountsAsSend bool
+	freesSpace   bool // retention needs it
 }
 
 // KeyOf returns the proposal key for a piece of state. A hash collision only makes one proposal

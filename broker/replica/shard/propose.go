@@ -11,6 +11,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/queue"
+	"github.com/contrailmq/contrail/broker/storage/reserve"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
@@ -30,6 +31,8 @@ type proposer struct {
 	membership      *membership
 	repairs         *repairer
 	scheduler       *scheduler
+	disk            *diskSpace
+	retentionWaits  func() bool // see reclaimer.waitsForEntries
 	yields          func(now time.Time) bool
 	holdsLiteTopics func() bool
 
@@ -58,18 +61,14 @@ type inflightEntry struct {
 	later     []func() // see Batch.Later
 	formed    int64    // the entry's timestamp, in Unix microseconds
 	keys      []uint64
-	exclusive bool  // nothing else may be proposed until this entry is applied
-	frees     bool  // the disk is full, so the entry holds only what retention needs
-	ticks     int   // ticks since this replica stepped down
-	due       int64 // earliest due time of its parked messages, in Unix milliseconds; 0 if none
+	exclusive bool          // nothing else may be proposed until this entry is applied
+	class     reserve.Class // the first class of work that the disks have space for
+	ticks     int           // ticks since this replica stepped down
+	due       int64         // earliest due time of its parked messages, in Unix milliseconds; 0 if none
 }
 
-// entrySlack is the space reserved for an entry's header, origins, producer definitions and repark records. If the
-// active segment has room for the messages, the slack and ampleSpace, hasRoom skips its exact calculation.
-const (
-	entrySlack = 256 << 10
-	ampleSpace = 8 << 20 // more than the commands of one entry can take
-)
+// entrySlack is the space reserved for an entry's header, origins, producer definitions and repark records.
+const entrySlack = 256 << 10
 
 // mayPropose reports whether an entry should be formed now. With Options.Durable, only a full entry
 // is formed while an fsync is running; anything less keeps accumulating until the fsync ends.
@@ -151,16 +150,13 @@ func (s *proposer) propose() error {
 	p.exclusive = len(s.commands) > 0 && s.deletes(&s.commands[0])
 	now := s.opts.Now()
 	p.formed = max(now.UnixMicro(), s.lastMicros)
-	bytes := s.takeBatches(p)
+	s.takeBatches(p)
 	// Every guarded proposal was either blocked or rejected, and there is no other work.
 	if len(p.batches) == 0 && len(s.commands) == 0 && !s.offsetsReady() {
 		s.spareEntries = append(s.spareEntries, p)
 		return nil
 	}
-	err := s.checkCapacity(p.batches, bytes)
-	if p.frees = err == ErrNoSpace; p.frees {
-		bytes, err = s.keepWhatFreesSpace(p)
-	}
+	bytes, err := s.admit(p)
 	if s.yields(now) {
 		err = ErrNotLeader
 	}
@@ -199,44 +195,6 @@ func (s *proposer) resetBuilder() {
 	}
 }
 
-// checkCapacity returns an error if an entry with these batches cannot be stored now.
-func (s *proposer) checkCapacity(batches []*Batch, bytes int) error {
-	// Each in-flight entry may start a segment and queue a seal job, and the loop must not block on
-	// that queue.
-	if len(s.seals)+maxInflight >= cap(s.seals) {
-		return ErrBehind
-	}
-	if s.rescuing || !s.hasRoom(batches, bytes) {
-		return ErrNoSpace
-	}
-	return nil
-}
-
-// keepWhatFreesSpace rejects all work for a full log, except the proposals that retention needs. They may use most of the
-// slack that other entries leave at the end of the last segment. During a rescue, every guarded proposal counts, because
-// timers must fire and transactions end. It returns the size of their messages.
-func (s *proposer) keepWhatFreesSpace(p *inflightEntry) (bytes int, err error) {
-	s.rejectCommands(ErrNoSpace)
-	need := s.slack / 4
-	p.batches = slices.DeleteFunc(p.batches, func(b *Batch) bool {
-		size := int64(len(b.Buf)+len(b.Items)*entry.OriginSize) + b.Proposal.bytes()
-		if len(b.Items) > 0 { // a repark leaves room for the deletion that follows it
-			size += s.slack / 4
-		}
-		if b.Proposal == nil || !b.Proposal.freesSpace && !s.rescuing || !s.log.HasSpace(need+size) {
-			s.lites.done([]*Batch{b})
-			s.completeBatch(b, ErrNoSpace)
-			return true
-		}
-		bytes, need = bytes+len(b.Buf), need+size
-		return false
-	})
-	if len(p.batches) == 0 {
-		return 0, ErrNoSpace
-	}
-	return bytes, nil
-}
-
 // send proposes p to raft and tracks it as in flight. If raft drops the proposal, send fails p's batches.
 func (s *proposer) send(p *inflightEntry) error {
 	if err := s.node.Propose(p.payload); err != nil {
@@ -260,38 +218,15 @@ func (s *proposer) send(p *inflightEntry) error {
 	return nil
 }
 
-// hasRoom reports whether the log has space for an entry with these batches and the pending
-// commands. It overestimates the size, because the log fails permanently if it has to start a
-// segment on a full disk.
-func (s *proposer) hasRoom(batches []*Batch, bytes int) bool {
-	n := int64(bytes) + s.slack
-	if s.log.SegmentSpace() > n+ampleSpace {
-		return true
+// commandsNext returns how many pending commands go into entry p.
+func (s *proposer) commandsNext(p *inflightEntry) int {
+	if p.exclusive {
+		return 1
 	}
-	n += int64(min(s.offsets.Waiting(), maxOffsets)) * entry.MaxOffsetBytes
-	for _, c := range s.commands[:s.commandsNext()] {
-		n += int64(len(c.body))
-	}
-	var last *Producer
-	for _, b := range batches {
-		n += b.Proposal.bytes()
-		n += int64(len(b.Items)) * entry.OriginSize
-		for i := range b.Items {
-			if p := b.Items[i].Producer; p != nil && p != last {
-				n, last = n+entry.MaxProducerBytes, p
-			}
-		}
-	}
-	return s.log.HasSpace(n)
-}
-
-// commandsNext returns how many pending commands go into the next entry. If any are pending, that
-// is at least one.
-func (s *proposer) commandsNext() int {
 	n, bytes := 0, 0
 	for n < min(len(s.commands), maxCommands) && (n == 0 || bytes+len(s.commands[n].body) <= CommandMax) {
 		if s.deletes(&s.commands[n]) {
-			return max(n, 1)
+			break
 		}
 		bytes += len(s.commands[n].body)
 		n++
@@ -316,12 +251,13 @@ func (s *proposer) nextIndex() uint64 {
 }
 
 // takeBatches moves batches into p, up to about EntryBytes: first the guarded proposals whose preconditions
-// hold, then ordinary sends in arrival order. It returns the total size of their messages.
-func (s *proposer) takeBatches(p *inflightEntry) (bytes int) {
+// hold, then ordinary sends in arrival order.
+func (s *proposer) takeBatches(p *inflightEntry) {
 	p.batches, p.commands, p.keys = p.batches[:0], p.commands[:0], p.keys[:0] // p may be recycled
 	if p.exclusive {
-		return 0
+		return
 	}
+	bytes := 0
 	if s.proposals.needsScan {
 		bytes = s.guarded.takeProposals(p)
 	}
@@ -337,7 +273,6 @@ func (s *proposer) takeBatches(p *inflightEntry) (bytes int) {
 	left := copy(s.pending, s.pending[n:])
 	clear(s.pending[left:])
 	s.pending = s.pending[:left]
-	return bytes
 }
 
 // collect adds the entry's commands to the builder and links its messages into one list per queue,
@@ -345,7 +280,7 @@ func (s *proposer) takeBatches(p *inflightEntry) (bytes int) {
 func (s *proposer) collect(p *inflightEntry, bytes int) {
 	s.resetBuilder()
 	s.formed++
-	n := s.commandsNext()
+	n := s.commandsNext(p)
 	p.commands = append(p.commands[:0], s.commands[:n]...)
 	s.commands = append(s.commands[:0], s.commands[n:]...)
 	for _, c := range p.commands {
@@ -353,7 +288,7 @@ func (s *proposer) collect(p *inflightEntry, bytes int) {
 		s.scheduler.noteFire(c.kind, c.body)
 	}
 	s.offsetCommits = s.offsetCommits[:0]
-	if !p.exclusive && !p.frees {
+	if !p.exclusive && p.class <= reserve.Progress {
 		s.collectOffsets()
 	}
 	for _, b := range p.batches {

@@ -36,8 +36,8 @@ func TestRepairingReplicaDropsAppendsAndVotes(t *testing.T) {
 func TestFailedRepairLeavesNoCheckpoint(t *testing.T) {
 	full := false
 	disk := vfs.NewMem()
-	s := stepped(t, &vfs.Fault{FS: disk, Hook: func(op vfs.Op, _ string) error {
-		if full && op == vfs.OpAllocate {
+	s := stepped(t, &vfs.Fault{FS: disk, Hook: func(op vfs.Op, name string) error {
+		if full && op == vfs.OpCreate && strings.HasSuffix(name, ".prepared") {
 			return vfs.ErrNoSpace
 		}
 		return nil

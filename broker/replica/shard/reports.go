@@ -7,6 +7,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/storage/journal"
+	"github.com/contrailmq/contrail/broker/storage/reserve"
 )
 
 // Once a second, each replica reports what it would delete, what its clock shows and whether it is fit to lead.
@@ -30,13 +31,13 @@ const (
 
 // report is the body of a PeerReport message.
 type report struct {
-	Clock    int64  `json:"clock"` // Unix milliseconds
-	Vote     vote   `json:"vote"`
-	First    int64  `json:"first"`              // start of the log
-	Rescuing bool   `json:"rescuing,omitempty"` // see decideRescue
-	Applied  uint64 `json:"applied"`
-	Unfit    string `json:"unfit,omitempty"`
-	Lacks    int64  `json:"lacks,omitempty"` // see keeper.unloggedDeletions
+	Clock   int64         `json:"clock"` // Unix milliseconds
+	Vote    vote          `json:"vote"`
+	First   int64         `json:"first"`            // start of the log
+	Admits  reserve.Class `json:"admits,omitempty"` // see diskSpace.own
+	Applied uint64        `json:"applied"`
+	Unfit   string        `json:"unfit,omitempty"`
+	Lacks   int64         `json:"lacks,omitempty"` // see keeper.unloggedDeletions
 
 	ticks  int   // age of the report
 	origin int64 // the sender's clock when this replica started, in Unix milliseconds
@@ -54,6 +55,7 @@ type reporting struct {
 		hasDamage() bool
 		unloggedDeletions() int64
 	}
+	admits          func() reserve.Class
 	applied         func() uint64
 	floor           func() *entry.Floor
 	deletesUnlogged func() bool
@@ -75,7 +77,7 @@ func (s *reporting) exchangeReports(now time.Time) {
 	if s.unfit = s.whyUnfit(s.opts.Now()); s.unfit != before && s.unfit != "" && s.unfit != UnfitRepairing {
 		s.opts.Log.Warn("this replica leads only if no other can", "reason", s.unfit)
 	}
-	if s.ticks++; s.ticks%reportEvery == 1 || s.unfit != before {
+	if s.ticks++; s.ticks%reportEvery == 1 || s.unfit != before || s.own().Admits != s.admits() {
 		s.renewReport(now)
 		s.sendReport(slices.Concat(s.conf.GetVoters(), s.conf.GetVotersOutgoing(), s.conf.GetLearners())...)
 	}
@@ -84,7 +86,7 @@ func (s *reporting) exchangeReports(now time.Time) {
 
 func (s *reporting) renewReport(now time.Time) {
 	s.reports[s.id] = &report{Clock: s.opts.Now().UnixMilli(), Vote: s.voter.ownVote(now), Applied: s.applied(),
-		First: s.log.FirstPos(), Rescuing: s.rescuing, Unfit: s.unfit, Lacks: s.keeper.unloggedDeletions()}
+		First: s.log.FirstPos(), Admits: s.admits(), Unfit: s.unfit, Lacks: s.keeper.unloggedDeletions()}
 }
 
 func (s *reporting) sendReport(to ...uint64) {

@@ -8,6 +8,7 @@ import (
 	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/storage/journal"
+	"github.com/contrailmq/contrail/broker/storage/reserve"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
@@ -28,11 +29,14 @@ type reclaimer struct {
 	*env
 	*stateTables
 
-	role    role
-	tally   *tally
-	voter   *voter
-	keeper  *keeper
-	disk    interface{ low() bool }
+	role   role
+	tally  *tally
+	voter  *voter
+	keeper *keeper
+	disk   interface {
+		low() bool
+		short() bool
+	}
 	deleter interface {
 		deletesUnlogged() bool
 		noteEarly(topic string, at time.Time)
@@ -42,7 +46,7 @@ type reclaimer struct {
 	}
 	archived interface {
 		pin(before int64)
-		release(seg seglog.SegmentInfo) bool
+		release(seg seglog.SegmentInfo, starved bool) bool
 	}
 	offloader interface {
 		schedule(segs []seglog.SegmentInfo, now time.Time) (held bool)
@@ -52,15 +56,23 @@ type reclaimer struct {
 	undecided    func(seglog.SegmentInfo) bool // the segment has an open transaction
 	repairTimers func(error) error
 	retryRepark  func()
-	decideRescue func(held, freed bool)
 
-	lastRetain   time.Time
-	freeDue      bool          // files may have become deletable since the last retention pass
-	stuckAt      uint64        // last applied entry
-	stuckTicks   int           // ticks since it was applied
-	heldSeq      atomic.Uint64 // segment that retention is keeping for its parked messages
-	heldSince    time.Time     // the pass that found it
-	heldReported uint64        // last segment reported as held back by parked messages
+	lastRetain      time.Time
+	freeDue         bool          // files may have become deletable since the last retention pass
+	waitsForEntries bool          // timers or an open transaction keep the oldest segment, which only new entries can change
+	stuckAt         uint64        // last applied entry
+	stuckTicks      int           // ticks since it was applied
+	heldSeq         atomic.Uint64 // segment that retention is keeping for its parked messages
+	heldSince       time.Time     // the pass that found it
+	heldReported    uint64        // last segment reported as held back by parked messages
+}
+
+// mayCopy reports whether messages may have to be copied out of a segment before it can be deleted.
+func (s *reclaimer) mayCopy() bool {
+	r := s.opts.retention()
+	_, open := s.txn.Oldest()
+	retains := r.Letters > r.Age || len(s.catalog.WithRetention()) > 0 || len(s.keeper.all()) > 0
+	return retains || s.sealedSeq() > 0 && (open || s.timers.Counts().Scheduled > 0)
 }
 
 // hurry starts the next retention pass on the next tick.
@@ -79,9 +91,6 @@ func (s *reclaimer) tick(now time.Time) error {
 	}
 	if s.lastRetain.IsZero() {
 		s.lastRetain = now
-	}
-	if s.keeper.reserved < s.keeper.wantedReserve() {
-		s.keeper.reserve()
 	}
 	if now.Sub(s.lastRetain).Abs() >= retentionEvery {
 		s.lastRetain, s.freeDue = now, true
@@ -108,7 +117,7 @@ func (s *reclaimer) scopes(now time.Time) (log, files scope) {
 	}
 	// A full replica may be unable to store or commit the entry that would free it. It goes by the majority's vote, which
 	// the leader follows too.
-	if v := s.tally.agreedVote(); s.stuckTicks > maxStuckTicks && v.Log > files.Log && s.disk.low() {
+	if v := s.tally.agreedVote(); v.Log > files.Log && s.starved() {
 		log = scope{Floor: entry.Floor{Log: v.Log, Letters: files.Letters}, unlogged: true}
 		if r.Letters <= r.Age {
 			log.Letters = max(log.Letters, v.Letters)
@@ -116,6 +125,19 @@ func (s *reclaimer) scopes(now time.Time) (log, files scope) {
 		return log, files
 	}
 	return files, files
+}
+
+// starved reports whether a lack of space has kept entries from this replica for a long time, in spite of the reserve.
+func (s *reclaimer) starved() bool {
+	st := s.role.Status()
+	switch leader := s.tally.reports[st.Lead]; {
+	case s.stuckTicks <= maxStuckTicks:
+		return false
+	case leader == nil || st.Admits == reserve.Nothing:
+		return s.disk.low()
+	default: // catching up takes more space than following
+		return leader.Applied > s.applied() && s.disk.short()
+	}
 }
 
 // free deletes the files that are no longer needed. It stops at the first segment whose retained messages or archived items
@@ -139,7 +161,7 @@ func (s *reclaimer) free(now time.Time) error {
 	s.archived.pin(limit)
 	n, copies := 0, false
 	for ; n < len(segs)-1 && segs[n+1].FirstPos <= min(limit, log.Log); n++ {
-		if copies = s.keeper.mustCopy(segs[n], log); copies || !s.archived.release(segs[n]) {
+		if copies = s.keeper.mustCopy(segs[n], log); copies || !s.archived.release(segs[n], s.starved()) {
 			break
 		}
 	}
@@ -152,15 +174,15 @@ func (s *reclaimer) free(now time.Time) error {
 			s.noteEarlyDrop(segs[n-1], log, now)
 		}
 		s.keeper.complete = s.keeper.complete && !log.unlogged
-		if s.keeper.short() {
+		if s.disk.short() {
 			s.deleter.requestFloor()
 		}
 		if err := s.drop(segs[n].Seq, segs[n].FirstIndex, n); err != nil {
 			return err
 		}
 	}
-	s.decideRescue(limit < wanted && limit == s.log.FirstPos() && segs[n].Seq < s.sealedSeq(), n > 0)
-	if s.keeper.reserve(); copies {
+	s.waitsForEntries = limit < wanted && limit == s.log.FirstPos() && segs[n].Seq < s.sealedSeq()
+	if copies {
 		s.keeper.startCopy(segs[n], segs[n+1].CreatedMillis, log)
 	}
 	s.keeper.compact(now)

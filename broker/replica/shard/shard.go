@@ -1,10 +1,12 @@
 package shard
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
+	"path/filepath"
 	"runtime"
 	"sync/atomic"
 	"time"
@@ -29,6 +31,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/timer"
 	"github.com/contrailmq/contrail/broker/state/txn"
 	"github.com/contrailmq/contrail/broker/storage/journal"
+	"github.com/contrailmq/contrail/broker/storage/reserve"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
@@ -49,6 +52,8 @@ type Options struct {
 	// Retention, if set, replaces the three limits above with ones that can change while the shard runs. It is called
 	// from any goroutine and must not block.
 	Retention func() Retention
+	// Reserve is the reserve of the file system that holds Dir. If it is nil, the replica keeps its own in Dir.
+	Reserve *reserve.Reserve
 	// Offloader moves segments older than LocalRetention to tiered storage. If it is nil, all segments
 	// stay local.
 	Offloader      Offloader
@@ -108,6 +113,8 @@ type Options struct {
 	// Sealed, if set, is called after each attempt to write a segment's sidecar and checkpoint.
 	Sealed func(began time.Time, segment uint64, err error)
 }
+
+func (o *Options) segmentBytes() int64 { return cmp.Or(o.SegmentBytes, seglog.DefaultSegmentBytes) }
 
 const (
 	TickInterval   = 100 * time.Millisecond // raft's tick interval
@@ -244,6 +251,10 @@ func newShard(o Options) *Shard {
 	if o.LiteTTL == nil {
 		o.LiteTTL = LiteTTL
 	}
+	if o.Reserve == nil {
+		o.Reserve = reserve.New(o.FS, o.Dir, o.segmentBytes())
+	}
+	o.FS = o.Reserve.FS(o.FS)
 	s := &Shard{
 		env:       env{opts: o, stop: make(chan struct{})},
 		raftState: raftState{id: o.ID},
@@ -273,6 +284,9 @@ func newShard(o Options) *Shard {
 // openState opens the log and recovers the state. It leaves no goroutines running, and starts none
 // unless prefetch is set.
 func openState(o Options, prefetch bool) (*Shard, error) {
+	if o.Reserve != nil {
+		_ = o.FS.Remove(filepath.Join(o.Dir, reserveName)) // the shared reserve takes over its space
+	}
 	s := newShard(o)
 	s.checkpoints.prefetch = prefetch
 	if err := s.repairs.openLog(); err != nil {
@@ -293,6 +307,7 @@ func openState(o Options, prefetch bool) (*Shard, error) {
 		o.Log.Error("sealed segment is corrupt", "err", err)
 		s.repairs.reportDamage(err)
 	}
+	s.disk.tick()
 	s.replayTo = s.log.LastIndex()
 	s.campaigns = s.alone() && !o.Mirror // no need to wait for an election timeout
 	return s, nil
@@ -376,6 +391,7 @@ func (s *Shard) Close() error {
 	s.workers.Wait()
 	s.keeper.closeFiles()
 	s.copies.closeFiles()
+	s.opts.Reserve.Leave(s.disk.name)
 	return s.log.Close()
 }
 
@@ -527,7 +543,9 @@ func (s *Shard) tick(now time.Time) error {
 	if err := errors.Join(s.markMetadata(), s.flushPeriodically(now)); err != nil {
 		return err
 	}
-	return s.reclaimer.tick(now)
+	err := s.reclaimer.tick(now)
+	s.disk.tick() // at once, so that the reserve gets what was freed
+	return err
 }
 
 // fail handles an error from the loop, if there is one. Repairable corruption starts a repair. Any

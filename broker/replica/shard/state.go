@@ -23,6 +23,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/broker/state/timer"
 	"github.com/contrailmq/contrail/broker/state/txn"
+	"github.com/contrailmq/contrail/broker/storage/reserve"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 )
 
@@ -46,7 +47,6 @@ type raftState struct {
 	node       *consensus.Node
 	conf       *pb.ConfState
 	leaderTerm uint64   // term in which this replica serves as the leader, or 0
-	rescuing   bool     // see decideRescue
 	catchUp    *catchUp // repair in progress, or nil
 	term       atomic.Uint64
 	status     atomic.Pointer[Status]
@@ -155,6 +155,7 @@ func (s *Shard) connect() {
 		guarded: &s.guarded, lites: &s.lites, membership: &s.membership,
 		repairs: &s.repairs, scheduler: &s.scheduler,
 		batching: newBatching(s.opts.stepped), yields: s.reporting.yields, holdsLiteTopics: s.holdsLiteTopics,
+		disk: &s.disk, retentionWaits: func() bool { return s.reclaimer.waitsForEntries },
 	}
 	s.guarded = guardedProposals{
 		env: &s.env, raftState: &s.raftState, stateTables: &s.stateTables, intake: &s.intake,
@@ -165,7 +166,7 @@ func (s *Shard) connect() {
 		env: &s.env, raftState: &s.raftState, applyState: &s.applyState, intake: &s.intake,
 		pipeline: &s.pipeline, sealState: &s.sealState,
 		bootstrap: &s.bootstrap, proposer: &s.proposer, repairs: &s.repairs,
-		snapshots: &s.snapshots, rejectAll: s.rejectAll, reporting: &s.reporting,
+		snapshots: &s.snapshots, rejectAll: s.rejectAll, disk: &s.disk, reporting: &s.reporting,
 		logNow:      func() int64 { return s.LogTime(s.opts.Now().UnixMicro()) },
 		handedOver:  func() { s.deleter.unreported = nil },
 		silentTicks: map[uint64]int{},
@@ -210,8 +211,8 @@ func (s *Shard) connect() {
 		env: &s.env, raftState: &s.raftState, stateTables: &s.stateTables, intake: &s.intake,
 		sealState: &s.sealState, reclaimer: &s.reclaimer,
 		lites: &s.lites, repairs: &s.repairs,
-		newStoredReader: s.StoredReader,
-		jobs:            make(chan *keepJob, 1), ended: make(chan *keepJob, 1),
+		newStoredReader: s.StoredReader, short: s.disk.short,
+		jobs: make(chan *keepJob, 1), ended: make(chan *keepJob, 1),
 	}
 	s.offloader = offloader{
 		env: &s.env, sealState: &s.sealState,
@@ -230,7 +231,14 @@ func (s *Shard) connectRetention() {
 		members: func() *pb.ConfState { return s.conf },
 		solo:    func() bool { return s.opts.Mirror || s.opts.Bug.Is(inject.LeaderDecidesAlone) },
 	}
-	s.disk = diskSpace{env: &s.env}
+	s.disk = diskSpace{
+		reserve: s.opts.Reserve, name: s.opts.Dir, segment: s.opts.segmentBytes(),
+		mayCopy: s.reclaimer.mayCopy, others: s.membership.admitted,
+		allocation: func() (total, unused int64) {
+			total, unused = s.log.Allocation()
+			return total + s.keeper.bytes(), unused
+		},
+	}
 	s.clock = clockWatch{env: &s.env, role: &s.raftState, tally: &s.tally, logMicros: s.latestMicros.Load, started: s.opts.Now()}
 	s.voter = voter{
 		env: &s.env, role: &s.raftState, clock: &s.clock, disk: &s.disk, kept: &s.keeper,
@@ -239,7 +247,8 @@ func (s *Shard) connectRetention() {
 	s.reporting = reporting{
 		env: &s.env, raftState: &s.raftState, tally: &s.tally, clock: &s.clock, voter: &s.voter, keeper: &s.keeper,
 		applied: s.applied.Load, floor: s.floor.Load, deletesUnlogged: s.deleter.deletesUnlogged,
-		peers: func() []Peer { return s.membership.peers },
+		admits: func() reserve.Class { return s.disk.own },
+		peers:  func() []Peer { return s.membership.peers },
 	}
 	s.deleter = deleter{
 		env: &s.env, stateTables: &s.stateTables, role: &s.raftState, tally: &s.tally, clock: &s.clock,
@@ -247,12 +256,12 @@ func (s *Shard) connectRetention() {
 		born: s.born.Load, hasLiteTopics: func() bool { return s.lites.table.Total() > 0 }, slack: s.slack,
 		jobs: make(chan *plan, 1), warnings: limitlog.New(s.opts.Log, ""),
 	}
-	s.archived = archivePins{env: &s.env, index: s.Archive, read: s.readArchived, disk: &s.disk}
+	s.archived = archivePins{env: &s.env, index: s.Archive, read: s.readArchived}
 	s.reclaimer = reclaimer{
 		env: &s.env, stateTables: &s.stateTables, role: &s.raftState, tally: &s.tally, voter: &s.voter,
 		keeper: &s.keeper, disk: &s.disk, deleter: &s.deleter, archived: &s.archived, offloader: &s.offloader,
 		applied: s.applied.Load, sealedSeq: s.sealedSeq.Load, undecided: s.guarded.undecided,
-		repairTimers: s.checkpoints.repairTimers, decideRescue: s.decideRescue,
-		retryRepark: func() { s.scheduler.reparking.futile.Store(false) },
+		repairTimers: s.checkpoints.repairTimers,
+		retryRepark:  func() { s.scheduler.reparking.futile.Store(false) },
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	pb "go.etcd.io/raft/v3/raftpb"
+
+	"github.com/contrailmq/contrail/broker/storage/reserve"
 )
 
 // tally holds the replicas' recent reports, and finds what a majority of them says. It does no I/O, and only the loop uses it.
@@ -103,4 +105,25 @@ func agree(majority func(field func(vote) int64) int64) vote {
 		v.Log = v.Aged
 	}
 	return v
+}
+
+// admitted returns the first class of work for which a majority has disk space. Voters that are silent or under repair
+// cannot help to commit. If too few others remain, the lack of space is not what stops the group.
+func (s *tally) admitted(hasSpace func(id uint64) bool) reserve.Class {
+	among := func(voters []uint64) reserve.Class {
+		var classes []reserve.Class
+		for _, id := range voters {
+			if r := s.reports[id]; r != nil && r.Unfit != UnfitRepairing {
+				classes = append(classes, r.Admits)
+			} else if r == nil && hasSpace(id) { // versions before DeletionFormat send only a PeerDiskSpace message
+				classes = append(classes, reserve.Sends)
+			}
+		}
+		if len(classes) <= len(voters)/2 {
+			return reserve.Sends
+		}
+		slices.Sort(classes)
+		return classes[len(voters)/2]
+	}
+	return max(among(s.members().GetVoters()), among(s.members().GetVotersOutgoing()))
 }

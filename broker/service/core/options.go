@@ -13,6 +13,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/priority"
 	"github.com/contrailmq/contrail/broker/state/txn"
 	"github.com/contrailmq/contrail/broker/storage/journal"
+	"github.com/contrailmq/contrail/broker/storage/reserve"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
@@ -25,6 +26,7 @@ type Options struct {
 	FS                               vfs.FS
 	Dir                              string // directory of the log
 	SegmentBytes                     int64
+	Reserve                          *reserve.Reserve // see shard.Options
 	Durable                          bool
 	RetentionAge                     time.Duration
 	RetentionBytes                   int64

@@ -6,12 +6,8 @@ import (
 	"strings"
 )
 
-// Upper bounds on the encoded size of one Producer and one Offset, in bytes. They rely on the
-// services limiting name lengths.
-const (
-	MaxProducerBytes = 1 << 10
-	MaxOffsetBytes   = 1 << 10
-)
+// MaxOffsetBytes is an upper bound on the encoded size of one Offset. It relies on the services limiting name lengths.
+const MaxOffsetBytes = 1 << 10
 
 // Producer defines a producer ref: one connection of one producer group.
 type Producer struct {

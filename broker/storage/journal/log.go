@@ -80,6 +80,9 @@ func Open(o Options) (*Log, error) {
 		l.flushed = l.next
 		err = l.rotate(l.next)
 	}
+	if vfs.IsNoSpace(err) && len(l.files) > 0 { // the node must start; records are lost, and counted, until there is space
+		l.broken, l.lastErr, err = true, err, nil
+	}
 	if err != nil {
 		return nil, errors.Join(err, l.end.file.Close())
 	}
@@ -156,6 +159,7 @@ func (l *Log) rotate(base uint64) error {
 	}
 	if _, err := f.WriteAt([]byte(magic), 0); err != nil {
 		f.Close()
+		l.removeUnlisted(base)
 		return fmt.Errorf("delivery journal: %w", err)
 	}
 	if l.file != nil {
@@ -170,6 +174,15 @@ func (l *Log) rotate(base uint64) error {
 	l.files = append(l.files, file{base, int64(len(magic))})
 	l.capSize()
 	return nil
+}
+
+// removeUnlisted removes a file that could not be started. On a full disk, each flush would otherwise leave one behind.
+func (l *Log) removeUnlisted(base uint64) {
+	l.stateMu.Lock()
+	defer l.stateMu.Unlock()
+	if !slices.ContainsFunc(l.files, func(f file) bool { return f.base == base }) {
+		_ = l.o.FS.Remove(filepath.Join(l.o.Dir, fileName(base)))
+	}
 }
 
 // trim truncates the preallocated space after the last record. The caller must hold l.writeMu.
@@ -413,6 +426,9 @@ func (l *Log) Close() error {
 	l.Flush()
 	l.writeMu.Lock()
 	defer l.writeMu.Unlock()
+	if l.file == nil { // the disk has been full since Open
+		return l.end.close()
+	}
 	if err := errors.Join(l.trim(), l.file.Sync(), l.end.close()); err != nil {
 		l.file.Close()
 		return fmt.Errorf("delivery journal: %w", err)

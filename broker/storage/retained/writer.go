@@ -12,14 +12,13 @@ const maxBufferBytes = 1 << 20
 
 // Writer writes a new file.
 type Writer struct {
-	fs        vfs.FS
-	name      string
-	info      Info
-	file      vfs.File
-	buffer    []byte
-	at        int64 // file offset of the buffer
-	table     []byte
-	oversized bool // the file may be longer than its contents
+	fs     vfs.FS
+	name   string
+	info   Info
+	file   vfs.File
+	buffer []byte
+	at     int64 // file offset of the buffer
+	table  []byte
 }
 
 // Create starts writing to a temporary file, which Finish renames to name.
@@ -29,18 +28,6 @@ func Create(fs vfs.FS, name string, info Info) (*Writer, error) {
 		return nil, err
 	}
 	return &Writer{fs: fs, name: name, info: info, file: f, buffer: make([]byte, info.start())}, nil
-}
-
-// Overwrite is like Create, but takes over the disk space of the file spare.
-func Overwrite(fs vfs.FS, spare, name string, info Info) (*Writer, error) {
-	if err := fs.Rename(spare, name+".tmp"); err != nil {
-		return nil, err
-	}
-	f, err := fs.Open(name + ".tmp")
-	if err != nil {
-		return nil, err
-	}
-	return &Writer{fs: fs, name: name, info: info, file: f, buffer: make([]byte, info.start()), oversized: true}, nil
 }
 
 // Add appends a message. Positions must be increasing.
@@ -75,9 +62,6 @@ func (w *Writer) Write() (err error) {
 	if err = w.flush(); err == nil && !i.Short {
 		header := le.AppendUint32(encode(headerMagic, int64(i.Segment), i.Ended, int64(w.Len()), i.Began, i.From, i.To), sum)
 		_, err = w.file.WriteAt(le.AppendUint32(header, crc32.Checksum(header, castagnoli)), 0)
-	}
-	if err == nil && w.oversized {
-		err = w.file.Truncate(w.at)
 	}
 	if err != nil {
 		return err

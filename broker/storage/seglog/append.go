@@ -395,7 +395,7 @@ func (l *Log) truncate(s *segment, end uint32) error {
 	if err := s.file().Truncate(int64(end)); err != nil {
 		return l.fail("truncate "+s.name, err)
 	}
-	if err := l.withSpace(func() error { return s.file().Allocate(l.opts.SegmentBytes) }); err != nil {
+	if err := l.withSpace(func() error { return l.allocate(s.file(), int64(end)) }); err != nil {
 		return l.fail("allocate "+s.name, err)
 	}
 	if err := s.file().Sync(); err != nil {

@@ -29,6 +29,9 @@ type Options struct {
 	// true. If it returns false or is nil, the log fails. Copy-on-write file systems (ZFS, or btrfs
 	// after a snapshot) can run out of space even within a preallocated file.
 	Full func(err error) (again bool)
+	// Spare, if set, returns how many bytes the log may allocate ahead of its writes. If a whole segment does not fit,
+	// its file grows with each write instead. Spare must be safe for concurrent use.
+	Spare func() int64
 	// Start is the starting point of a newly created log. The default is segment 1, entry 1, position 0.
 	Start StartPoint
 	// Now and Salt let simulators make runs reproducible. They default to time.Now and rand.Uint32.

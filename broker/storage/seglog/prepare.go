@@ -60,6 +60,10 @@ func (l *Log) maybePrepareNext() {
 	if int64(l.stageAt) < l.opts.SegmentBytes/prepareShare || l.prepare.requested.Load() != notRequested {
 		return
 	}
+	// A growing segment must get its own space before the next one does.
+	if size, err := l.active.file().Size(); err == nil && size < l.opts.SegmentBytes && l.opts.Spare != nil {
+		return
+	}
 	l.prepare.requested.Store(prepareMode(int64(l.stageAt)-int64(l.sampleStart.at), l.syncs.Count.Load()-l.sampleStart.syncs))
 	l.prepare.wake()
 }
@@ -122,21 +126,42 @@ func (l *Log) prepareLoop() {
 			l.watermark.syncIfDirty()
 		}
 		mode := l.prepare.requested.Load()
-		if mode == notRequested || l.prepare.ready.Load() {
+		if mode == notRequested || l.prepare.ready.Load() || !l.mayAllocate(l.opts.SegmentBytes) {
 			continue
 		}
 		l.prepare.mu.Lock()
-		err := l.makePrepared(mode == zeroFilled)
+		err := l.makePrepared(func(f vfs.File) error { return l.preallocate(f, mode) })
 		l.prepare.mu.Unlock()
 		if err != nil && time.Since(lastWarning) > warnInterval {
 			lastWarning = time.Now()
-			l.opts.Log.Warn("failed to prepare the next segment; sends will be rejected once the active segment is full",
-				"err", err)
+			l.opts.Log.Warn("failed to prepare the next segment; will retry", "err", err)
 		}
 	}
 }
 
-func (l *Log) makePrepared(zeros bool) error {
+func (l *Log) mayAllocate(n int64) bool { return l.opts.Spare == nil || l.opts.Spare() >= n }
+
+// preallocate gives a file the space of a whole segment, ahead of time.
+func (l *Log) preallocate(f vfs.File, mode int32) error {
+	if err := f.Allocate(l.opts.SegmentBytes); err != nil || mode != zeroFilled {
+		return err
+	}
+	return writeZeros(f, l.opts.SegmentBytes, l.prepare.hurry.Load)
+}
+
+// allocate extends a file that is needed now from size to a whole segment, unless it has to grow; see Options.Spare.
+func (l *Log) allocate(f vfs.File, size int64) error {
+	if !l.mayAllocate(l.opts.SegmentBytes - size) {
+		return nil
+	}
+	err := f.Allocate(l.opts.SegmentBytes)
+	if vfs.IsNoSpace(err) && l.opts.Spare != nil {
+		return f.Truncate(size) // ext4 keeps a partial allocation
+	}
+	return err
+}
+
+func (l *Log) makePrepared(allocate func(vfs.File) error) error {
 	if l.prepare.file != nil {
 		return nil
 	}
@@ -144,10 +169,7 @@ func (l *Log) makePrepared(zeros bool) error {
 	if err != nil {
 		return err
 	}
-	err = f.Allocate(l.opts.SegmentBytes)
-	if err == nil && zeros {
-		err = writeZeros(f, l.opts.SegmentBytes, l.prepare.hurry.Load)
-	}
+	err = allocate(f)
 	if err == nil {
 		err = f.Sync()
 	}
@@ -189,7 +211,8 @@ func (l *Log) newSegment(h segmentHeader) (*segment, error) {
 }
 
 func (l *Log) newSegmentLocked(h segmentHeader) (*segment, error) {
-	if err := l.withSpace(func() error { return l.makePrepared(false) }); err != nil {
+	allocate := func(f vfs.File) error { return l.allocate(f, 0) }
+	if err := l.withSpace(func() error { return l.makePrepared(allocate) }); err != nil {
 		return nil, err
 	}
 	h.salt = l.opts.Salt()
@@ -207,13 +230,17 @@ func (l *Log) newSegmentLocked(h segmentHeader) (*segment, error) {
 	return s, nil
 }
 
-// HasSpace reports whether an entry of n bytes can be appended: it fits in the active segment, the next segment is
-// prepared, or the file system has space for 1.25 segments. It also returns true if the free space cannot be
-// determined. Only the writer goroutine may call it.
-func (l *Log) HasSpace(n int64) bool {
-	if l.SegmentSpace() >= n || l.prepare.ready.Load() {
-		return true
+// Allocation returns the size of the log's local segment files, and how many more bytes can be appended without
+// enlarging them. Only the writer goroutine may call it.
+func (l *Log) Allocation() (total, unused int64) {
+	size, _ := l.active.file().Size() // after an error, nothing counts as allocated
+	total = l.Bytes() - l.opts.SegmentBytes + size
+	unused = max(min(l.SegmentSpace(), size-int64(l.active.mu.end)), 0)
+	if l.prepare.ready.Load() {
+		total += l.opts.SegmentBytes
+		if size >= l.opts.SegmentBytes { // otherwise the active segment has to grow first
+			unused += l.span()
+		}
 	}
-	_, free, err := l.fs.Usage(l.dir)
-	return err != nil || free >= l.opts.SegmentBytes+l.opts.SegmentBytes/4
+	return total, unused
 }

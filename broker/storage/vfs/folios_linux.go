@@ -12,6 +12,9 @@ import (
 // need not exist yet. Linux has no API for this, so the result is inferred from the file system
 // type and the kernel version. A wrong guess only costs CPU.
 func LargeFolios(fs FS, dir string) bool {
+	if view, ok := fs.(interface{ Unwrap() FS }); ok {
+		fs = view.Unwrap()
+	}
 	if _, ok := fs.(OS); !ok {
 		return false
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/storage/journal"
+	"github.com/contrailmq/contrail/broker/storage/reserve"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 	"github.com/contrailmq/contrail/broker/storage/statefile"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
@@ -61,6 +62,7 @@ type broker struct {
 
 	journalStart uint64 // sequence number of the next journal record at the time the replica was opened
 
+	reserve *reserve.Reserve // of the data directory; all replicas have the same
 	terms   cluster.Terms
 	ledTerm uint64 // last recorded term in which this replica led; owned by the shard's loop
 }
@@ -97,6 +99,10 @@ func (n *node) startBrokers(ctx context.Context) error {
 func (n *node) openBroker(ctx context.Context, b *broker, o service.Options) error {
 	var err error
 	n.hadLog = n.hadLog || !noLog(o.Dir)
+	b.reserve = n.diskReserve()
+	if sameFileSystem(n.conf.Dir, b.dir, o.Dir) { // otherwise the replica keeps a reserve of its own
+		o.Reserve = b.reserve
+	}
 	b.journal, err = journal.Open(journal.Options{FS: vfs.OS{}, Dir: filepath.Join(b.dir, "notes")})
 	if err != nil {
 		return err
