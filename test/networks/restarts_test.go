@@ -89,7 +89,7 @@ func TestRollingRestartBehindHAProxy(t *testing.T) {
 	c, laptop := startCluster(t, func(lan *harness.Lan) string {
 		config := regexp.MustCompile(`    listen contrail\n(      .*\n)+`).FindString(string(manual))
 		for id := 1; id <= 3; id++ {
-			config = strings.Replace(config, fmt.Sprint("10.0.0.", id), lan.Addr(id), 1)
+			config = strings.Replace(config, fmt.Sprint("10.0.0.", id), lan.Addr(id)+":-21000", 1) // HAProxy sees the port before NAT
 		}
 		return config
 	})
