@@ -52,7 +52,7 @@ func (n *node) awaitRejoin(ctx context.Context) {
 			return
 		case behind != "":
 			n.extendSystemdTimeout("Serving, and waiting for the replica of " + behind + " to catch up")
-		case time.Now().Before(n.life.settles):
+		case time.Now().Before(n.life.settles.Add(reportMaxAge)): // the other nodes learn it from the next report
 			n.extendSystemdTimeout("Serving, and waiting for clients to learn that this node is back")
 		default:
 			return
