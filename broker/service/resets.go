@@ -2,6 +2,7 @@ package service
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -328,7 +329,9 @@ func (s *Offsets) planQueueReset(q ResetRequest, id int32) (p QueueReset, err *c
 	default:
 		var failed error
 		p.To, failed = at.OffsetByTime(q.Millis, false)
-		if failed != nil {
+		if gap, ok := errors.AsType[queue.Gap](failed); ok { // the group stops there, so that no loss goes unnoticed
+			p.To = gap.From
+		} else if failed != nil {
 			return p, s.store.Unreadable(failed)
 		}
 	}
@@ -349,6 +352,9 @@ func (s *Offsets) compare(p *QueueReset, q *queue.Queue) (err *core.Error) {
 		if err == nil {
 			p.Newest, err = s.store.StoreTime(q, to-1)
 		}
+	}
+	if p.Oldest == 0 || p.Newest == 0 { // the period of lost messages is unknown
+		p.Oldest, p.Newest = 0, 0
 	}
 	return err
 }

@@ -23,6 +23,14 @@ func (s *Shard) MissingMessages() string {
 	return ""
 }
 
+// LossIsFinal reports whether missing messages can be neither salvaged nor copied from another replica, as far as is known.
+func (s *Shard) LossIsFinal() bool {
+	st := s.Status()
+	mayHaveThem := func(p Peer) bool { return p.ID != st.ID && p.Unfit != UnfitDamaged }
+	allLack := len(st.Members.Voters) <= 1 || len(st.Peers) > 0 && !slices.ContainsFunc(st.Peers, mayHaveThem)
+	return allLack && s.keeper.missing.Load() == nil
+}
+
 func (s *keeper) hasDamage() bool     { return s.damage.Load() != nil }
 func (s *keeper) hasUnreadable() bool { return len(s.unreadable) > 0 }
 
@@ -77,20 +85,31 @@ func (s *keeper) findGaps(incomplete, repairable bool) {
 	}
 }
 
-// gap describes a queue that lacks messages although no entry has deleted them, or returns nil. It is safe for concurrent use.
+// gap describes the first messages that are absent although no entry has deleted them, or returns nil. It is safe for concurrent use.
 func (s *keeper) gap() error {
 	floor := s.floor.Load()
 	if floor == nil {
 		return nil
 	}
+	var first error
+	count := 0
 	for _, t := range s.index.Topics() {
 		for _, q := range t.Queues() {
-			if n := q.Lacks(); n > 0 && s.mustBeComplete(t.Name, floor) {
-				return fmt.Errorf("some messages before offset %d in queue %d of topic %s are missing", q.Expired()+n, q.ID, q.Topic)
+			if q.Lacks() <= 0 || !s.mustBeComplete(t.Name, floor) {
+				continue
+			}
+			gaps := q.Gaps()
+			count += len(gaps)
+			if first == nil && len(gaps) > 0 {
+				first = fmt.Errorf("the messages from offset %d and before offset %d in queue %d of topic %s are missing",
+					gaps[0].From, gaps[0].To, q.ID, q.Topic)
 			}
 		}
 	}
-	return nil
+	if count > 1 {
+		return fmt.Errorf("%w (the first of %d gaps, which `contrail log verify` lists)", first, count)
+	}
+	return first
 }
 
 // mustBeComplete reports whether a gap in a topic counts as damage. A replica with a full disk may have freed segments

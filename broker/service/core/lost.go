@@ -11,9 +11,9 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// A retained message that cannot be recovered is replaced by a placeholder (see shard.IsPlaceholder). Consumers stop there
-// until an operator accepts the loss by resetting their offset. The file itself is intact, so the shard reports no damage,
-// and the blocked groups are tracked here for the node's status.
+// A retained message that cannot be recovered is replaced by a placeholder (see shard.IsPlaceholder), or leaves a queue.Gap if
+// its file's index is lost too. Consumers stop there until an operator accepts the loss by resetting their offset. The
+// blocked groups are tracked here for the node's status.
 
 // lostReads holds the lost offsets at which each group is blocked.
 type lostReads struct {
@@ -25,11 +25,16 @@ type lostReads struct {
 type lostRange struct {
 	queue    *queue.Queue
 	from, to int64
+	missing  bool // they are a queue.Gap
 }
 
 // NoteReadError records that a group is blocked in q, if err means that it has reached a lost message.
 func (s *Store) NoteReadError(group string, q *queue.Queue, err error) {
 	lost, ok := errors.AsType[shard.LostError](err)
+	gap, missing := errors.AsType[queue.Gap](err)
+	if missing && s.Shard.LossIsFinal() {
+		lost.Offset, ok = gap.From, true
+	}
 	if !ok {
 		return
 	}
@@ -40,8 +45,8 @@ func (s *Store) NoteReadError(group string, q *queue.Queue, err error) {
 	if r.queue == q && r.from <= lost.Offset && lost.Offset < r.to {
 		return
 	}
-	r = lostRange{q, lost.Offset, lost.Offset + 1}
-	for r.to-r.from < ScanRows && s.isLost(q, r.to) {
+	r = lostRange{q, lost.Offset, max(lost.Offset+1, gap.To), missing}
+	for !missing && r.to-r.from < ScanRows && s.isLost(q, r.to) {
 		r.to++
 	}
 	s.lost.mu.Lock()
@@ -83,6 +88,10 @@ func (s *Store) BlockedByLoss() string {
 
 func (s *Store) stillBlocked(k offset.Key, r lostRange) bool {
 	if !s.Leads() || r.queue.Expired() >= r.to {
+		return false
+	}
+	_, err := r.queue.Rows(nil, r.to-1, 1)
+	if repaired := err == nil && r.missing; repaired {
 		return false
 	}
 	if committed, ok := s.Offsets.Get(k); ok {

@@ -128,9 +128,12 @@ func (s *Store) PositionOf(topic string, queueID int32, offset int64) (int64, *E
 }
 
 // StoreTime returns the store time of the message at offset at, in Unix ms, or 0 if there is no
-// such message.
+// such message, or if it was lost with its file.
 func (s *Store) StoreTime(q *queue.Queue, at int64) (int64, *Error) {
 	rows, err := q.Rows(nil, at, 1)
+	if errors.Is(err, queue.ErrMissing) {
+		return 0, nil
+	}
 	if err != nil || len(rows) == 0 {
 		return 0, s.Unreadable(err)
 	}

@@ -151,7 +151,7 @@ func (q *Queue) rows(dst []Row, offset int64, n int, expiredToo bool) ([]Row, er
 	if i < 0 || offset < q.expired && !expiredToo || offset >= q.runs[i].first+q.runs[i].count {
 		defer q.mu.RUnlock()
 		if q.missing && q.expired <= offset && offset < q.end {
-			return dst, ErrMissing
+			return dst, q.gapAfter(i)
 		}
 		return dst, nil
 	}
@@ -173,13 +173,22 @@ func (q *Queue) rows(dst []Row, offset int64, n int, expiredToo bool) ([]Row, er
 
 // OffsetByTime returns the offset of the first message stored at or after millis, or the end of the queue if there is
 // none. With upper, it returns the last message stored at or before millis, or the first offset if there is none.
+// If that message may be one of those in a Gap, the error is the Gap.
 func (q *Queue) OffsetByTime(millis int64, upper bool) (int64, error) {
-	lo, hi, _ := q.Bounds()
+	lo, hi, newest := q.Bounds()
 	var row []Row
+	var gap Gap // the last one that the search has met
 	for lo < hi {
 		mid := lo + (hi-lo)/2
 		var err error
 		row, err = q.Rows(row[:0], mid, 1)
+		if g, ok := errors.AsType[Gap](err); ok { // missing messages are no newer than the one that follows them
+			gap = g
+			row, err = q.Rows(row[:0], g.To, 1)
+			if len(row) == 0 {
+				row = append(row, Row{Millis: newest})
+			}
+		}
 		if err != nil {
 			return 0, err
 		}
@@ -192,6 +201,9 @@ func (q *Queue) OffsetByTime(millis int64, upper bool) (int64, error) {
 		} else {
 			lo = mid + 1
 		}
+	}
+	if gap.From <= lo && lo < gap.To {
+		return 0, gap
 	}
 	if upper {
 		lo--

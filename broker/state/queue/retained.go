@@ -3,6 +3,7 @@ package queue
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"slices"
@@ -237,8 +238,38 @@ func (q *Queue) HasRetained() bool {
 	return i < len(q.runs) && q.runs[i].retained
 }
 
-// ErrMissing is returned for the offsets that SetMissing has added to a queue.
+// ErrMissing is returned, in a Gap, for the offsets that SetMissing has added to a queue.
 var ErrMissing = errors.New("queue: a file of retained messages is damaged or missing; see the broker's log")
+
+// A Gap is a range of unexpired offsets, [From, To), that no file holds. As an error, it wraps ErrMissing.
+type Gap struct{ From, To int64 }
+
+func (g Gap) Error() string { return fmt.Sprintf("offsets %d to %d: %v", g.From, g.To-1, ErrMissing) }
+func (g Gap) Unwrap() error { return ErrMissing }
+
+// gapAfter returns the offsets between run i, which may be -1, and the next one. The range can be empty.
+func (q *Queue) gapAfter(i int) Gap {
+	g := Gap{q.expired, q.end}
+	if i >= 0 {
+		g.From = max(g.From, q.runs[i].first+q.runs[i].count)
+	}
+	if i+1 < len(q.runs) {
+		g.To = q.runs[i+1].first
+	}
+	return g
+}
+
+// Gaps returns the queue's gaps, oldest first.
+func (q *Queue) Gaps() (gaps []Gap) {
+	q.mu.RLock()
+	defer q.mu.RUnlock()
+	for i := -1; i < len(q.runs); i++ {
+		if g := q.gapAfter(i); g.From < g.To {
+			gaps = append(gaps, g)
+		}
+	}
+	return gaps
+}
 
 // SetMissing extends the queue back to its first unexpired offset, so that consumers wait there for a repair instead of
 // skipping messages.
