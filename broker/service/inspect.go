@@ -99,7 +99,7 @@ func (s *Inspect) brokerGroup(n *inspect.Node) inspect.BrokerGroup {
 	g := inspect.BrokerGroup{
 		Name: s.store.Opts.Broker, Member: s.store.Opts.MemberID, Term: st.Term, Leader: st.Lead,
 		NoLeaderSince: st.NoLeaderSince,
-		Repairing:     st.Repairing, Unfit: st.Unfit,
+		Repairing:     st.Repairing && !st.Outdated, Unfit: st.Unfit,
 		Leads:        s.store.Leads(),
 		CommitIndex:  st.Commit,
 		AppliedIndex: st.Applied, LogEndPos: n.LogEndPos, Stopped: n.Stopped,

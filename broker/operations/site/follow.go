@@ -2,6 +2,7 @@ package site
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -68,6 +69,9 @@ func (c *copier) note(seeded bool, err error) {
 
 func (c *copier) fetch(ctx context.Context, x Fetch) (seeded bool, err error) {
 	segment, seeded, err := c.a.store.Fetch(ctx, x, &remoteSource{c: c, from: x.From}, time.Now)
+	if full, ok := errors.AsType[noSpaceError](err); ok {
+		c.FreeBefore(full.first)
+	}
 	if seeded || err != nil {
 		return seeded, err
 	}

@@ -19,7 +19,8 @@ import (
 )
 
 // A seed is a copy of a whole log, made like a restore from a backup. The old log stays in use until the seed is
-// finished, so the standby can be promoted in the meantime.
+// finished, so the standby can be promoted in the meantime. If the disk cannot hold both, the old log loses the
+// segments that the primary has deleted.
 const (
 	seedDir      = "site.incoming" // in the data directory, with a subdirectory for each broker group
 	seedPartial  = "partial"
@@ -74,9 +75,8 @@ func (s *Store) seed(ctx context.Context, x Fetch, from Source, clock func() tim
 	if err := errors.Join(disk.RemoveAll(partial), disk.MkdirAll(dir)); err != nil {
 		return err
 	}
-	if _, free, err := disk.Usage(dir); err == nil && free < total+3*c.SegmentBytes {
-		return fmt.Errorf("a copy of the log needs %s and three segments, but %s has %s free", format.Bytes(total), c.Dir,
-			format.Bytes(free))
+	if err := s.checkSpace(&inv, total+s.letterSpace(&inv, dir)+3*c.SegmentBytes); err != nil {
+		return err
 	}
 	s.Log.Info("copying the whole log", "broker", x.Group, "from", x.From.Addr, "bytes", total)
 	from.Copying(0, total)
@@ -104,6 +104,10 @@ func (s *Store) seed(ctx context.Context, x Fetch, from Source, clock func() tim
 				return err
 			}
 			from.Copying(got.End-in.First.Pos, total)
+			// Other broker groups write to the disk too.
+			if err := s.checkSpace(&inv, total-(got.End-in.First.Pos)+c.SegmentBytes); err != nil {
+				return err
+			}
 			if segment, err = persistentEntries(ctx, from, got.Last+1, inv.Applied); err != nil {
 				return err
 			}
@@ -115,6 +119,35 @@ func (s *Store) seed(ctx context.Context, x Fetch, from Source, clock func() tim
 		return errors.Join(err, disk.RemoveAll(partial))
 	}
 	return errors.Join(disk.Rename(partial, filepath.Join(dir, seedFinished)), disk.SyncDir(dir))
+}
+
+// noSpaceError means that the rest of a seed does not fit on the disk.
+type noSpaceError struct {
+	error
+	first int64 // position at which the source's log starts
+}
+
+func (s *Store) checkSpace(inv *shard.Inventory, need int64) error {
+	if _, free, err := s.Disk.Usage(s.Conf.Dir); err == nil && free < need {
+		return noSpaceError{fmt.Errorf("a copy of the log needs %s, but %s has %s free", format.Bytes(need), s.Conf.Dir,
+			format.Bytes(free)), inv.Runs[0].Pos}
+	}
+	return nil
+}
+
+// letterSpace returns the space for the files of retained messages, which are downloaded into dir and then copied.
+func (s *Store) letterSpace(inv *shard.Inventory, dir string) (sum int64) {
+	for _, l := range inv.Letters {
+		sum += l.Bytes
+		if _, missing := s.Disk.Size(downloadName(dir, l)); missing != nil {
+			sum += l.Bytes
+		}
+	}
+	return sum
+}
+
+func downloadName(dir string, l shard.LetterFileInfo) string {
+	return filepath.Join(dir, fmt.Sprintf("%d-%08x", l.Segment, l.Sum))
 }
 
 // persistentEntries is like Source.Entries, but waits out failures, so that a long copy does not start over.
@@ -143,7 +176,7 @@ func (s *Store) fetchState(ctx context.Context, from Source, inv *shard.Inventor
 		return from.Checkpoint(ctx, inv.Checkpoint.Applied, off, n)
 	})
 	for _, l := range inv.Letters {
-		name := filepath.Join(dir, fmt.Sprintf("%d-%08x", l.Segment, l.Sum))
+		name := downloadName(dir, l)
 		in.Letters = append(in.Letters, name)
 		if _, missing := s.Disk.Size(name); err == nil && missing != nil {
 			var b []byte

@@ -232,9 +232,18 @@ func (s *keeper) cleanUp(now time.Time) {
 		s.retired[0].close()
 		s.retired = slices.Delete(s.retired, 0, 1)
 	}
-	if s.catchUp == nil && s.remove(s.strays...) == nil {
-		s.strays = nil
+	if s.catchUp == nil {
+		s.removeStrays()
 	}
+}
+
+// removeStrays reports whether it has removed any files.
+func (s *keeper) removeStrays() bool {
+	if len(s.strays) == 0 || s.remove(s.strays...) != nil {
+		return false
+	}
+	s.strays = nil
+	return true
 }
 
 // remove durably removes the indexes first, because an index without its file means that the file was lost.

@@ -73,6 +73,7 @@ type Status struct {
 	// leader, or if there has been none since startup.
 	NoLeaderSince int64
 	Repairing     bool          // the log was damaged, and the replica does not vote until it has been copied again
+	Outdated      bool          // with Repairing: the log was intact and made room for its replacement, and the replica votes
 	Unfit         string        // why this replica leads only if no other can, or ""
 	Admits        reserve.Class // the first class of work that the leader and a majority have disk space for
 }
@@ -155,7 +156,7 @@ func (s *membership) publishStatus() {
 		ID: s.opts.ID, Lead: lead, Term: term, Leads: leads, Commit: s.node.Commit(), Applied: s.applied.Load(),
 		Members: Members{s.conf.GetVoters(), s.conf.GetLearners(), s.conf.GetVotersOutgoing()}, Peers: s.peers,
 		NoLeaderSince: s.noLeaderSince(lead), Repairing: s.catchUp != nil, Unfit: s.reporting.unfit, Micros: s.logNow(),
-		Admits: s.disk.group,
+		Admits: s.disk.group, Outdated: s.catchUp.outdated(),
 	}
 	s.publish(st, changed)
 }
@@ -305,7 +306,8 @@ func (s *membership) step(m *pb.Message) error {
 	if err := s.repairs.checkNothingLost(m); err != nil {
 		return err
 	}
-	if m.GetFrom() == s.node.Lead() {
+	fromLeader := m.GetFrom() == s.node.Lead() && m.GetType() != pb.MsgUnreachable
+	if fromLeader || s.node.Lead() == 0 && m.GetType() == pb.MsgHeartbeat {
 		s.silence = 0
 	}
 	switch m.GetType() {

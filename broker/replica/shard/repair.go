@@ -47,6 +47,7 @@ type repairer struct {
 	}
 	membership interface {
 		abandon(err error)
+		awaitSpace(err error) bool
 		logOptions(o seglog.Options) seglog.Options
 		publishStatus()
 	}
@@ -78,6 +79,8 @@ type repairer struct {
 // Until it has caught up (see catchUp.reached), the replica neither votes nor campaigns. It may
 // have been part of the quorum for entries that it no longer has, and its vote could elect a leader
 // that lacks them. Because the file is written first, a repair resumes after a crash.
+//
+// A replica whose intact log is in the way of a snapshot takes the same steps; see errOutdated.
 const (
 	repairName         = "repair"
 	damagedDir         = "damaged"
@@ -106,6 +109,17 @@ type catchUp struct {
 	// Term is the replica's term when it lost its log, or 0 if that is not known exactly.
 	Term uint64 `json:"term,omitempty"`
 	File string `json:"file,omitempty"` // base name of the corrupt file
+	// Outdated is the exact end of a log that was deleted for errOutdated, or nil.
+	Outdated *End `json:"outdated,omitempty"`
+}
+
+func (p *catchUp) outdated() bool { return p != nil && p.Outdated != nil }
+
+// allowsVote reports whether the replica is known to have had no entry that the candidate in m lacks. This is raft's own
+// rule, applied to the deleted log.
+func (p *catchUp) allowsVote(m *pb.Message) bool {
+	end := p.Outdated
+	return end != nil && (m.GetLogTerm() > end.Term || m.GetLogTerm() == end.Term && m.GetIndex() >= end.Index)
 }
 
 // reached reports whether a replica that has applied the entry with this index and term may vote again.
@@ -149,7 +163,16 @@ func (s *repairer) readCatchUp() (*catchUp, error) {
 }
 
 func (s *repairer) writeCatchUp(p *catchUp) error {
-	return statefile.WriteTwice(s.opts.FS, s.repairName(), p)
+	return s.withSpace(func() error { return statefile.WriteTwice(s.opts.FS, s.repairName(), p) })
+}
+
+// withSpace repeats a step until the disk has space for it, as the log does with its own writes.
+func (s *repairer) withSpace(step func() error) error {
+	for {
+		if err := step(); !vfs.IsNoSpace(err) || !s.membership.awaitSpace(err) {
+			return err
+		}
+	}
 }
 
 // openLog opens the log. If it is corrupt and the group has other voters, openLog quarantines it
@@ -267,10 +290,11 @@ func (s *repairer) salvage(cause error, old *catchUp) (*catchUp, error) {
 	return p, s.quarantine(p)
 }
 
-// quarantine moves the log, sidecars and checkpoint into damagedDir, where an operator can inspect them.
+// quarantine moves the log, sidecars and checkpoint into damagedDir, where an operator can inspect them. It
+// deletes an outdated log instead.
 func (s *repairer) quarantine(p *catchUp) error {
 	fsys, dir := s.opts.FS, filepath.Join(s.opts.Dir, damagedDir)
-	if err := fsys.MkdirAll(dir); err != nil {
+	if err := s.withSpace(func() error { return fsys.MkdirAll(dir) }); err != nil {
 		return err
 	}
 	names, err := fsys.List(s.opts.Dir)
@@ -286,7 +310,10 @@ func (s *repairer) quarantine(p *catchUp) error {
 		if name, ok := parseKept(n); ok && name.String() != p.File {
 			continue
 		}
-		if err := fsys.Rename(filepath.Join(s.opts.Dir, n), filepath.Join(dir, n)); err != nil {
+		if p.outdated() && fsys.Remove(s.path(n)) == nil {
+			continue
+		}
+		if err := s.withSpace(func() error { return fsys.Rename(s.path(n), filepath.Join(dir, n)) }); err != nil {
 			return err
 		}
 	}
@@ -297,12 +324,17 @@ func (s *repairer) quarantine(p *catchUp) error {
 	return s.writeCatchUp(p)
 }
 
-// repair discards the log and state of a running replica after corruption was found. In-flight writes fail
-// with ErrUncertain, and the state stays empty until the leader's snapshot is installed.
+// repair discards the log and state of a running replica after corruption was found, or for errOutdated.
+// In-flight writes fail with ErrUncertain, and the state stays empty until the leader's snapshot is installed.
 func (s *repairer) repair(cause error) error {
-	s.opts.Log.Error("log is corrupt; moving it aside and fetching a copy from the other replicas", "dir", s.opts.Dir,
-		"err", cause)
-	s.event(journal.LogDamaged, "error", cause)
+	outdated := errors.Is(cause, errOutdated)
+	if outdated {
+		s.opts.Log.Warn("deleting the outdated log to make room for the leader's", "dir", s.opts.Dir, "entry", s.log.LastIndex())
+	} else {
+		s.opts.Log.Error("log is corrupt; moving it aside and fetching a copy from the other replicas", "dir", s.opts.Dir,
+			"err", cause)
+		s.event(journal.LogDamaged, "error", cause)
+	}
 	s.leaderTerm, s.syncing = 0, nil
 	s.membership.abandon(ErrNotLeader)
 	s.membership.publishStatus() // before clearing the state, because readers check Leads after reading
@@ -315,6 +347,9 @@ func (s *repairer) repair(cause error) error {
 	c := &checkpoint{Version: checkpointVersion}
 	c.setMembers(s.conf)
 	p := newCatchUp(cause, seglog.Salvaged{Hard: hard, Index: s.log.LastIndex(), Known: true, Witnessed: true}, c, s.catchUp)
+	if term, err := s.log.Term(p.Index); err == nil && outdated && (s.catchUp == nil || s.catchUp.outdated()) {
+		p.Outdated = &End{Index: p.Index, Term: term}
+	}
 	if err := s.writeCatchUp(p); err != nil {
 		return err
 	}
@@ -326,7 +361,7 @@ func (s *repairer) repair(cause error) error {
 	s.snapshots.dropOffer()
 	s.newest.Store(nil)
 	s.resetState()
-	if err := s.checkpoints.saveCheckpoint(c); err != nil {
+	if err := s.withSpace(func() error { return s.checkpoints.saveCheckpoint(c) }); err != nil {
 		return err
 	}
 	return s.checkpoints.startFrom(c)
@@ -348,10 +383,10 @@ func (s *repairer) resetState() {
 	s.checkpoints.resetHashes()
 }
 
-// canRepair reports whether err is log corruption that can be repaired from other replicas.
+// canRepair reports whether err is log corruption, or errOutdated, and other replicas can replace the log.
 func (s *repairer) canRepair(err error) bool {
 	var damage *seglog.CorruptError
-	return errors.As(err, &damage) && othersVote(s.conf, s.opts.ID) && s.log.Failed() == nil
+	return (errors.As(err, &damage) || errors.Is(err, errOutdated)) && othersVote(s.conf, s.opts.ID) && s.log.Failed() == nil
 }
 
 // checkNothingLost returns a *seglog.CorruptError if m shows that the replica has lost entries without a trace on its
@@ -381,12 +416,15 @@ func (s *repairer) awaitsCatchUp(m *pb.Message) (drop bool) {
 		return false
 	}
 	switch m.GetType() {
-	case pb.MsgVote, pb.MsgPreVote, pb.MsgTimeoutNow:
+	case pb.MsgVote, pb.MsgPreVote:
+		return !s.catchUp.allowsVote(m) && !s.opts.Bug.Is(inject.VoteUnrepaired)
+	case pb.MsgTimeoutNow:
 		return !s.opts.Bug.Is(inject.VoteUnrepaired)
 	// The leader believes that the preceding entry is here, so a rejection would only make it
-	// resend immediately.
+	// resend immediately. A later leader may owe its majority to this replica, and then sends a snapshot only after a rejection.
 	case pb.MsgApp:
-		return m.GetIndex() > 0 && s.log.LastIndex() == 0
+		mayHaveElected := s.catchUp.outdated() && m.GetTerm() > s.catchUp.Term
+		return m.GetIndex() > 0 && s.log.LastIndex() == 0 && !mayHaveElected
 	case pb.MsgHeartbeat: // the leader's commit index may refer to entries that were discarded
 		if last := s.log.LastIndex(); m.GetCommit() > last {
 			m.Commit = &last
@@ -403,7 +441,9 @@ func (s *repairer) checkCatchUp() error {
 		return nil
 	}
 	if p.reached(s.applied.Load(), s.appliedTerm) {
-		s.event(journal.LogRepaired, "entry", s.applied.Load())
+		if !p.outdated() {
+			s.event(journal.LogRepaired, "entry", s.applied.Load())
+		}
 		s.catchUp = nil
 		return statefile.RemoveBoth(s.opts.FS, s.repairName())
 	}

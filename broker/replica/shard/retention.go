@@ -24,7 +24,7 @@ type scope struct {
 	age      time.Duration
 }
 
-// reclaimer frees this replica's files once their messages have been deleted. Only the loop uses it, except for heldSeq.
+// reclaimer frees this replica's files once their messages have been deleted. Only the loop uses it, except for heldSeq and obsolete.
 type reclaimer struct {
 	*env
 	*stateTables
@@ -63,6 +63,7 @@ type reclaimer struct {
 	stuckAt         uint64        // last applied entry
 	stuckTicks      int           // ticks since it was applied
 	heldSeq         atomic.Uint64 // segment that retention is keeping for its parked messages
+	obsolete        atomic.Int64  // see Shard.FreeBefore
 	heldSince       time.Time     // the pass that found it
 	heldReported    uint64        // last segment reported as held back by parked messages
 }
@@ -88,6 +89,7 @@ func (s *reclaimer) requestFree() { s.freeDue = true }
 func (s *reclaimer) tick(now time.Time) error {
 	if s.stuckTicks++; s.stuckAt != s.applied() {
 		s.stuckAt, s.stuckTicks = s.applied(), 0
+		s.obsolete.Store(0)
 	}
 	if s.lastRetain.IsZero() {
 		s.lastRetain = now
@@ -117,7 +119,11 @@ func (s *reclaimer) scopes(now time.Time) (log, files scope) {
 	}
 	// A full replica may be unable to store or commit the entry that would free it. It goes by the majority's vote, which
 	// the leader follows too.
-	if v := s.tally.agreedVote(); v.Log > files.Log && s.starved() {
+	v := s.tally.agreedVote()
+	if pos := s.obsolete.Load(); pos > 0 {
+		v = vote{Log: pos}
+	}
+	if v.Log > files.Log && s.starved() {
 		log = scope{Floor: entry.Floor{Log: v.Log, Letters: files.Letters}, unlogged: true}
 		if r.Letters <= r.Age {
 			log.Letters = max(log.Letters, v.Letters)
@@ -127,10 +133,20 @@ func (s *reclaimer) scopes(now time.Time) (log, files scope) {
 	return files, files
 }
 
+// FreeBefore tells a replica that lacks the space for a copy that the copy's source has deleted its log before a position.
+// Until it applies another entry, the replica frees those segments too, except for the messages that outlive them.
+func (s *Shard) FreeBefore(pos int64) {
+	if s.floor.Load() != nil { // otherwise the source has deleted on its own, and so does this replica
+		s.reclaimer.obsolete.Store(pos)
+	}
+}
+
 // starved reports whether a lack of space has kept entries from this replica for a long time, in spite of the reserve.
 func (s *reclaimer) starved() bool {
 	st := s.role.Status()
 	switch leader := s.tally.reports[st.Lead]; {
+	case s.obsolete.Load() > 0:
+		return true
 	case s.stuckTicks <= maxStuckTicks:
 		return false
 	case leader == nil || st.Admits == reserve.Nothing:

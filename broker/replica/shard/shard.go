@@ -144,6 +144,7 @@ type Shard struct {
 	lites       liteTopics
 	checkpoints checkpoints
 	snapshots   snapshots
+	copySpace   copySpace
 	repairs     repairer
 	bootstrap   bootstrapper
 	keeper      keeper
@@ -443,10 +444,6 @@ func (s *Shard) loop() {
 // vote. A replica that has not heard from a leader therefore delays its ticks by an amount that
 // depends on its ID.
 func (s *Shard) tickDelay() time.Duration {
-	s.membership.silence++
-	if s.node.Lead() == s.opts.ID {
-		s.membership.silence = 0
-	}
 	if s.membership.silence <= silenceTicks {
 		return 0
 	}
@@ -512,6 +509,10 @@ func (s *Shard) tick(now time.Time) error {
 	s.scheduler.reparking.paused.Store(false)
 	s.scheduler.firing.wakeAt = 0 // rearm the timer, in case the clock was changed
 	s.bootstrap.tick()
+	s.membership.silence++
+	if s.node.Lead() == s.opts.ID {
+		s.membership.silence = 0
+	}
 	// Ticks lead to campaigns, which are not allowed before the bootstrap, during a repair, or without the entries that
 	// the site was promoted with.
 	promoted := !s.opts.Mirror && s.log.LastIndex() >= s.opts.Epoch.Start.Index
@@ -520,7 +521,7 @@ func (s *Shard) tick(now time.Time) error {
 			return err
 		}
 	}
-	if !promoted && s.membership.silence > consensus.ElectionTicks {
+	if (!promoted || s.catchUp.outdated()) && s.membership.silence > consensus.ElectionTicks {
 		s.node.ForgetLeader() // without ticks, raft would keep refusing to vote for its successor
 	}
 	if err := s.repairs.checkCatchUp(); err != nil {
@@ -531,7 +532,9 @@ func (s *Shard) tick(now time.Time) error {
 	}
 	s.membership.expireOrphans()
 	s.repairs.sendNeededSnapshots()
-	s.snapshots.tick()
+	if err := s.snapshots.tick(); err != nil {
+		return err
+	}
 	s.membership.refreshPeers()
 	s.membership.reportDiskSpace()
 	s.membership.transferIfFull()

@@ -16,6 +16,7 @@ import (
 	"go.etcd.io/raft/v3/tracker"
 
 	"github.com/contrailmq/contrail/broker/state/catalog"
+	"github.com/contrailmq/contrail/broker/state/queue"
 	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
@@ -53,7 +54,7 @@ type snapshots struct {
 		resetState()
 	}
 
-	disk     *diskSpace
+	space    *copySpace
 	onReport func(peerMessage)
 
 	offered      atomic.Pointer[offer]
@@ -115,6 +116,8 @@ type manifest struct {
 	Files []manifestFile `json:"files"`
 	// Letters lists the files of messages that outlived their segments.
 	Letters []manifestFile `json:"letters,omitempty"`
+	// IndexBytes is the size of the sender's sidecars. The receiver needs as much to build its own.
+	IndexBytes int64 `json:"indexBytes,omitempty"`
 }
 
 type manifestFile struct {
@@ -239,6 +242,7 @@ func (s *snapshots) makeOffer(c *checkpoint) (*offer, error) {
 	if m.Last != c.Sealed {
 		return nil, fmt.Errorf("have segments %d to %d, but the checkpoint needs segments up to %d", m.First, m.Last, c.Sealed)
 	}
+	m.IndexBytes = s.indexBytes()
 	data, err := json.Marshal(m)
 	if err != nil {
 		return nil, err
@@ -248,12 +252,29 @@ func (s *snapshots) makeOffer(c *checkpoint) (*offer, error) {
 			Metadata: &pb.SnapshotMetadata{ConfState: c.members(), Index: &c.Applied, Term: &c.Term}}}, nil
 }
 
+// indexBytes returns the size of the sidecars that can be read.
+func (s *snapshots) indexBytes() (sum int64) {
+	names, _ := s.opts.FS.List(s.opts.Dir)
+	for _, base := range names {
+		if kept, _ := parseKept(base); base == kept.index() || filepath.Ext(base) == queue.SidecarExt {
+			sum += s.sizeOf(s.path(base))
+		}
+	}
+	return sum
+}
+
 // tick retries stalled transfers. A receiver repeats its requests, and the leader offers the
 // snapshot again to a replica that has stopped requesting it.
-func (s *snapshots) tick() {
-	s.fetchTick()
+func (s *snapshots) tick() error {
+	if !s.node.HasReady() { // raft has ignored a snapshot that it has not installed by now
+		s.incoming = nil
+	}
+	s.space.tick(s.fetching())
+	if err := s.fetchTick(); err != nil {
+		return err
+	}
 	if leads, _ := s.node.Leader(); !leads || s.alone() {
-		return
+		return nil
 	}
 	var failed []uint64
 	s.node.Progress(func(id uint64, p tracker.Progress) {
@@ -270,6 +291,7 @@ func (s *snapshots) tick() {
 		s.quiet[id] = 0
 		s.node.SnapshotFailed(id)
 	}
+	return nil
 }
 
 func (s *snapshots) onFileRequest(a peerMessage) {
@@ -351,6 +373,7 @@ type fetch struct {
 	manifest
 	file      int // index of the current file in manifest.Files
 	size      int64
+	left      int64 // bytes of all files that have yet to be fetched
 	requested int64 // end offset of the requests sent so far
 	budget    int64 // bytes that may still be requested in this tick
 	waited    int   // ticks since the last piece
@@ -389,6 +412,9 @@ func (s *snapshots) snapshotOffered(m *pb.Message) error {
 		}
 		return nil
 	}
+	if s.incoming != nil { // raft is about to install the files in that directory
+		return nil
+	}
 	f = &fetch{message: m, budget: bytesPerTick}
 	if err := json.Unmarshal(m.GetSnapshot().GetData(), &f.manifest); err != nil || f.First == 0 || f.Last < f.First {
 		s.opts.Log.Warn("snapshot rejected: invalid manifest", "from", m.GetFrom(), "err", err)
@@ -397,8 +423,13 @@ func (s *snapshots) snapshotOffered(m *pb.Message) error {
 	f.Files = append(f.Files, f.Letters...)
 	s.dropFetch()
 	s.fetch = f
+	unprepared := s.prepareIncoming(f)
+	if fits, err := s.space.admit(f); !fits {
+		s.dropFetch() // the leader will repeat its offer
+		return err
+	}
 	s.event(journal.SnapshotFetching, "files", len(f.Files), "entry", f.index(), "replica", m.GetFrom())
-	s.continueFetch(s.prepareIncoming(m.GetFrom()))
+	s.continueFetch(unprepared)
 	return nil
 }
 
@@ -411,41 +442,34 @@ func (s *snapshots) dropFetch() {
 	s.fetch = nil
 }
 
-// prepareIncoming prepares the directory for a fetch. It keeps files fetched earlier from the same
-// replica, because sealed segments never change.
-func (s *snapshots) prepareIncoming(from uint64) error {
+// prepareIncoming prepares the directory for a fetch, and sets f.left. It keeps those of f's files that were fetched earlier
+// from the same replica, because sealed segments never change.
+func (s *snapshots) prepareIncoming(f *fetch) error {
 	dir := s.log.IncomingDir()
+	source := filepath.Join(dir, sourceName)
+	want := strconv.FormatUint(f.message.GetFrom(), 10)
+	b, _ := vfs.ReadFile(s.opts.FS, source, 64)
+	resumes := string(b) == want
+	keep := map[string]bool{sourceName: resumes}
+	for _, file := range f.Files {
+		f.left += file.Size
+		if resumes && file.Name != checkpointRef { // the checkpoint differs between snapshots
+			keep[file.Name] = true
+			f.left -= min(file.Size, s.sizeOf(filepath.Join(dir, filepath.Base(file.Name))))
+		}
+	}
 	if err := s.opts.FS.MkdirAll(dir); err != nil {
 		return err
 	}
-	source := filepath.Join(dir, sourceName)
-	want := strconv.FormatUint(from, 10)
-	b, err := vfs.ReadFile(s.opts.FS, source, 64)
-	if err == nil && string(b) == want {
-		err := s.opts.FS.Remove(filepath.Join(dir, checkpointRef)) // the checkpoint differs between snapshots
-		if errors.Is(err, fs.ErrNotExist) {
-			err = nil
-		}
-		return err
-	}
-	if err := s.clearIncoming(); err != nil {
+	if _, err := s.removeFiles(dir, keep); err != nil || resumes {
 		return err
 	}
 	return vfs.WriteFileAtomic(s.opts.FS, source, []byte(want))
 }
 
 func (s *snapshots) clearIncoming() error {
-	dir := s.log.IncomingDir()
-	names, err := s.opts.FS.List(dir)
-	if err != nil {
-		return err
-	}
-	for _, n := range names {
-		if err := s.opts.FS.Remove(filepath.Join(dir, n)); err != nil {
-			return err
-		}
-	}
-	return nil
+	_, err := s.removeFiles(s.log.IncomingDir(), nil)
+	return err
 }
 
 // continueFetch requests more data, moves to the next file, or starts verification. If err is not
@@ -520,11 +544,15 @@ func (s *snapshots) requestMore() {
 	}
 }
 
-func (s *snapshots) fetchTick() {
+func (s *snapshots) fetchTick() error {
 	s.checkTick()
 	f := s.fetch
 	if f == nil {
-		return
+		return nil
+	}
+	if fits, err := s.space.admit(f); !fits { // others write to the disk too
+		s.dropFetch()
+		return err
 	}
 	f.budget = bytesPerTick
 	f.waited++
@@ -534,9 +562,10 @@ func (s *snapshots) fetchTick() {
 	if f.waited > 4*maxQuietTicks {
 		s.opts.Log.Warn("abandoning snapshot: the sender is not responding", "from", f.message.GetFrom())
 		s.dropFetch()
-		return
+		return nil
 	}
 	s.continueFetch(nil)
+	return nil
 }
 
 func (s *snapshots) onPiece(a peerMessage) {
@@ -562,6 +591,7 @@ func (s *snapshots) onPiece(a peerMessage) {
 	}
 	_, err := f.out.WriteAt(data, f.size)
 	f.size += int64(len(data))
+	f.left -= int64(len(data))
 	f.waited = 0
 	f.unsynced += len(data)
 	if err == nil && f.unsynced >= maxUnsynced {

@@ -47,8 +47,8 @@ func (s *snapshots) dropCheck() {
 	}
 }
 
-// fetching reports whether a snapshot is being fetched or verified.
-func (s *snapshots) fetching() bool { return s.fetch != nil || s.checking != nil }
+// fetching reports whether a snapshot is being fetched, verified or installed.
+func (s *snapshots) fetching() bool { return s.fetch != nil || s.checking != nil || s.incoming != nil }
 
 // checkTick sends the leader an empty file request once a second during a check, so that the leader
 // does not time out and offer the snapshot again.

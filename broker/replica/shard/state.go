@@ -192,9 +192,13 @@ func (s *Shard) connect() {
 	s.snapshots = snapshots{
 		env: &s.env, raftState: &s.raftState, applyState: &s.applyState, sealState: &s.sealState,
 		bootstrap: &s.bootstrap, checkpoints: &s.checkpoints, keeper: &s.keeper,
-		membership: &s.membership, repairs: &s.repairs, onReport: s.reporting.onReport, disk: &s.disk,
+		membership: &s.membership, repairs: &s.repairs, onReport: s.reporting.onReport, space: &s.copySpace,
 		quiet: map[uint64]int{}, fileRequests: make(chan fileRequest, maxFileRequests),
 		checks: make(chan *check, 1), checked: make(chan *check, 1),
+	}
+	s.copySpace = copySpace{
+		env: &s.env, role: &s.raftState, tally: &s.tally, disk: &s.disk, keeper: &s.keeper, freeBefore: s.FreeBefore,
+		warnings: limitlog.New(s.opts.Log, ""),
 	}
 	s.repairs = repairer{
 		env: &s.env, raftState: &s.raftState, stateTables: &s.stateTables, applyState: &s.applyState,

@@ -12,6 +12,7 @@ import (
 	"github.com/contrailmq/contrail/broker/base/inject"
 	"github.com/contrailmq/contrail/broker/storage/retained"
 	"github.com/contrailmq/contrail/broker/storage/statefile"
+	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
 // A replica that has fallen behind the first retained entry receives another replica's sealed
@@ -169,7 +170,7 @@ func (l *Log) Install(in *Incoming, others []string) error {
 	if err != nil {
 		return err
 	}
-	if err := l.watermark.lower(in.next.seq, in.next.firstIndex-1); err != nil {
+	if err := l.withSpace(func() error { return l.watermark.lower(in.next.seq, in.next.firstIndex-1) }); err != nil {
 		return fmt.Errorf("install: %w", err)
 	}
 	if err := l.writeMarker(&m); err != nil {
@@ -194,15 +195,28 @@ func (l *Log) writeMarker(m *installMarker) error {
 	if err != nil {
 		return err
 	}
-	_, err = f.WriteAt(b, 0)
+	err = l.overwrite(f, b)
 	err = errors.Join(err, f.Truncate(int64(len(b))), f.Sync(), f.Close())
 	if err != nil {
 		return err
 	}
-	if err := l.fs.Rename(reserved, filepath.Join(l.dir, markerName)); err != nil {
+	if err := l.rename(reserved, filepath.Join(l.dir, markerName)); err != nil {
 		return err
 	}
 	return errors.Join(l.fs.SyncDir(l.dir), l.fs.SyncDir(l.IncomingDir()))
+}
+
+// rename waits for space, because a directory may need another block.
+func (l *Log) rename(from, to string) error {
+	return l.withSpace(func() error { return l.fs.Rename(from, to) })
+}
+
+// overwrite writes the start of a reserved file. It waits for space, because a copy-on-write file system needs new blocks.
+func (l *Log) overwrite(f vfs.File, b []byte) error {
+	return l.withSpace(func() error {
+		_, err := f.WriteAt(b, 0)
+		return err
+	})
 }
 
 // replaced lists the existing files that an install removes: segments, merged retained messages, their sidecars, and the
@@ -289,7 +303,7 @@ func scanIncoming(s *segment, trust bool, entry func(uint64, Record) error) (seg
 func (l *Log) createActiveSegment(h segmentHeader) error {
 	h.salt = l.opts.Salt()
 	name := filepath.Join(l.IncomingDir(), SegmentFile(h.seq))
-	if err := l.fs.Rename(filepath.Join(l.IncomingDir(), reservedSegment), name); err != nil {
+	if err := l.rename(filepath.Join(l.IncomingDir(), reservedSegment), name); err != nil {
 		return err
 	}
 	f, err := l.fs.Open(name)
@@ -304,7 +318,7 @@ func (l *Log) createActiveSegment(h segmentHeader) error {
 		term: l.hard.Term, pos: h.firstPos, kind: kindHardState}
 	r.encode(b[SegmentHeaderSize:], h.seed())
 	copy(b[SegmentHeaderSize+RecordHeaderSize:], data)
-	if _, err := f.WriteAt(b, 0); err != nil {
+	if err := l.overwrite(f, b); err != nil {
 		return err
 	}
 	return errors.Join(f.Sync(), l.fs.SyncDir(l.IncomingDir()))
@@ -371,7 +385,7 @@ func (l *Log) applyMarker(m *installMarker) error {
 		if !slices.Contains(m.Files, n) {
 			continue
 		}
-		if err := l.fs.Rename(filepath.Join(l.IncomingDir(), n), filepath.Join(l.dir, n)); err != nil {
+		if err := l.rename(filepath.Join(l.IncomingDir(), n), filepath.Join(l.dir, n)); err != nil {
 			return err
 		}
 	}

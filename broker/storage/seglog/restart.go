@@ -16,7 +16,7 @@ import (
 // sets the given hard state. A replica uses it to start over when its log is corrupt.
 func (l *Log) Restart(hard HardState, f func() error) error {
 	defer l.prepare.hold()()
-	if err := l.watermark.lower(0, 0); err != nil {
+	if err := l.withSpace(func() error { return l.watermark.lower(0, 0) }); err != nil {
 		return l.fail("restart", err)
 	}
 	l.closeFiles()
