@@ -33,7 +33,10 @@ func openWithoutFiles(t *testing.T, lost ...int) (k *keyedTest, times []int64) {
 		t.Fatal(err)
 	}
 	for range 3 {
-		time.Sleep(time.Second)
+		for seq := k.s.Shard().Log().ActiveSeq(); seq == k.s.Shard().Log().ActiveSeq(); {
+			ok(t, send(t, k.s, k.c, header("filler", "x", 0), strings.Repeat("x", 4<<10)))
+		}
+		time.Sleep(5 * time.Minute) // too long for the files to be merged
 		times = append(times, time.Now().UnixMilli())
 		for i := range int32(4) {
 			ok(t, send(t, k.s, k.c, header("orders", "a", i%2), "paid"))
