@@ -5,6 +5,7 @@ package integration
 import (
 	"fmt"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -58,7 +59,10 @@ func TestShrinkUnderLoad(t *testing.T) {
 	c.Nodes[4].Stop()
 	ordered.AwaitProgress()
 	grpc.Stop()
-	ordered.Finish()
+	sent, _ := ordered.Finish()
+	if i := slices.IndexFunc(sent, func(e harness.Event) bool { return e.Kind == "F" }); i >= 0 {
+		t.Logf("send %d was the first to fail: %s", i, sent[i].Line)
+	}
 	ordered.CheckNoFailedSends()
 	lines := strings.Split(grpc.Output(), "\n")
 	t.Log(lines[max(0, len(lines)-4):])

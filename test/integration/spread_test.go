@@ -112,6 +112,8 @@ func TestEveryNodeAnswersForAllBrokerGroups(t *testing.T) {
 
 	first.Contrail("cluster", "drain", "3", "--replace-by", "4")
 	first.AwaitStatus("the drain to finish", func(s *inspect.Cluster) bool { return len(s.Changes) == 1 && s.Changes[0].State == inspect.Done })
+	c.Nodes[2].AwaitStatus("node 3 to know that", func(s *inspect.Cluster) bool { return s.Groups[0].Elsewhere })
+	check("when the replicas have moved", c.Nodes...)
 	sendOrder(t, first.Broker(), "0", "")
 	want["messages"], want["messages_in_total"], want["backlog"] = 11, 11, 6
 	check("after replicas moved", c.Nodes...)

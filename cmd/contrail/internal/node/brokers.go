@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/replica/topology"
 	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/changes"
@@ -44,10 +45,16 @@ func (l *brokerList) find(name string) *broker {
 	return nil
 }
 
-func (l *brokerList) add(b *broker) {
+// add inserts b at its place in the topology's added groups, even if it starts late. gRPC sends choose the queue of a message
+// group by this order, so it must be the same on all nodes.
+func (l *brokerList) add(b *broker, added ...topology.Group) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	grown := append(l.all()[:len(l.all()):len(l.all())], b)
+	rank := func(b *broker) int {
+		return slices.IndexFunc(added, func(g topology.Group) bool { return g.Name == b.name })
+	}
+	grown := append(slices.Clone(l.all()), b)
+	slices.SortStableFunc(grown, func(x, y *broker) int { return rank(x) - rank(y) })
 	l.list.Store(&grown)
 }
 

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -16,13 +17,16 @@ import (
 
 // replicaCounts is one reading of a replica's counters.
 type replicaCounts struct {
-	Opened int64         // identifies the run of a replica
-	Age    time.Duration // of that run
-	Topics map[string]inspect.TopicCount
+	Node    uint64
+	Applied uint64        // index of the last entry that is counted
+	Opened  int64         // identifies the run of a replica
+	Age     time.Duration // of that run
+	Topics  map[string]inspect.TopicCount
 }
 
 func countsOf(b *broker) replicaCounts {
-	c := replicaCounts{Opened: b.opened.UnixNano(), Age: time.Since(b.opened), Topics: map[string]inspect.TopicCount{}}
+	c := replicaCounts{Node: b.svc.Options().MemberID, Applied: b.svc.Shard().Applied(),
+		Opened: b.opened.UnixNano(), Age: time.Since(b.opened), Topics: map[string]inspect.TopicCount{}}
 	b.svc.Inspect.EachTopic(func(t *inspect.TopicCount) {
 		copied := *t
 		copied.Queues = nil
@@ -35,9 +39,17 @@ func countsOf(b *broker) replicaCounts {
 type remoteCounts struct {
 	waiting atomic.Pointer[waitingCounts] // the last reading
 
-	mu     sync.Mutex
-	totals map[string]inspect.TopicCount // nil before the first reading
-	last   []replicaCounts               // the previous readings, without the topics that have no messages
+	mu      sync.Mutex
+	totals  map[string]inspect.TopicCount // nil before the first reading
+	applied uint64                        // index of the last entry in totals
+	bases   map[uint64]countBase          // by node
+}
+
+// A countBase relates a replica's counters to the totals.
+type countBase struct {
+	opened      int64
+	own, totals map[string]inspect.TopicCount
+	exact       bool // both cover the same entries
 }
 
 func (c *remoteCounts) started() bool {
@@ -46,18 +58,30 @@ func (c *remoteCounts) started() bool {
 	return c.totals != nil
 }
 
-// add adds the increases of the first replica that was also read last time. readings must not be empty.
+// add continues the totals from the most advanced replica that has a base. readings must not be empty.
 func (c *remoteCounts) add(readings []replicaCounts) {
-	now, then := readings[0].Topics, readings[0].Topics // if all have restarted, the increase is unknown
+	slices.SortStableFunc(readings, func(a, b replicaCounts) int { return cmp.Compare(b.Applied, a.Applied) })
+	hasBase := func(r replicaCounts) bool { return c.bases[r.Node].opened == r.Opened }
+	source, base := readings[0], countBase{own: readings[0].Topics, totals: c.totals} // without a base, the increase is unknown
+	if i := slices.IndexFunc(readings, hasBase); i >= 0 {
+		source, base = readings[i], c.bases[readings[i].Node]
+	}
+	if source.Applied >= c.applied { // a replica that is behind must not lower the totals
+		c.totals, c.applied = base.totalsAt(source.Topics), source.Applied
+	}
 	for _, r := range readings {
-		if i := slices.IndexFunc(c.last, func(l replicaCounts) bool { return l.Opened == r.Opened }); i >= 0 {
-			now, then = r.Topics, c.last[i].Topics
-			break
+		exact := r.Applied == c.applied
+		if hadExact := hasBase(r) && c.bases[r.Node].exact; exact || !hadExact {
+			c.bases[r.Node] = countBase{opened: r.Opened, own: r.Topics, totals: c.totals, exact: exact}
 		}
 	}
+}
+
+// totalsAt returns the totals that correspond to a later reading of the replica.
+func (b countBase) totalsAt(now map[string]inspect.TopicCount) map[string]inspect.TopicCount {
 	totals := make(map[string]inspect.TopicCount, len(now))
 	for name, t := range now {
-		total, before := c.totals[name], then[name]
+		total, before := b.totals[name], b.own[name]
 		if recreated := t.Messages < before.Messages; !recreated {
 			t.Messages += total.Messages - before.Messages
 			t.Bytes += total.Bytes - before.Bytes
@@ -67,16 +91,7 @@ func (c *remoteCounts) add(readings []replicaCounts) {
 		}
 		totals[name] = t
 	}
-	c.totals, c.last = totals, nil
-	for _, r := range readings {
-		used := map[string]inspect.TopicCount{}
-		for name, t := range r.Topics {
-			if t.Messages > 0 {
-				used[name] = t
-			}
-		}
-		c.last = append(c.last, replicaCounts{Opened: r.Opened, Topics: used})
-	}
+	return totals
 }
 
 // countRemotely updates the totals of b's group from its replicas, and visits them. They stand still while no replica responds.
@@ -87,8 +102,9 @@ func (n *node) countRemotely(b *broker, visit func(*inspect.TopicCount)) {
 	if readings := n.readAllCounts(b); len(readings) > 0 {
 		if c.totals == nil {
 			c.totals = countsOf(b).Topics // this node may have had a replica until now
+			c.bases = map[uint64]countBase{}
 			if len(c.totals) == 0 && readings[0].Age < time.Since(n.metaBroker().opened) {
-				c.last = []replicaCounts{{Opened: readings[0].Opened}} // all that it has counted is newer than this process
+				c.bases[readings[0].Node] = countBase{opened: readings[0].Opened} // all that it has counted is newer than this process
 			}
 		}
 		c.add(readings)

@@ -179,7 +179,7 @@ func (n *node) startAddedGroup(ctx context.Context, g topology.Group) (err error
 		return err
 	}
 	b.register()
-	n.brokers.add(b)
+	n.brokers.add(b, n.topology().Groups...)
 	if n.trail != nil {
 		n.trail.Ship(n.trailSource(b))
 	}
