@@ -75,7 +75,7 @@ func (w *TransferBackoff) Due(now time.Time, settled time.Duration, ready bool) 
 // It returns 0 if there is none.
 func Successor(p topology.Topology, st *shard.Status, candidates []uint64) (to uint64) {
 	for _, id := range candidates {
-		if !st.CanLead(id) {
+		if !st.CanLead(id) && !equallyFull(st, id) {
 			continue
 		}
 		if _, drained := p.Drained[id]; !drained {
@@ -86,6 +86,15 @@ func Successor(p topology.Topology, st *shard.Status, candidates []uint64) (to u
 		}
 	}
 	return to
+}
+
+// equallyFull reports whether a replica lacks only the disk space to take over from a leader that lacks it too. Consumers
+// need a leader even when all disks are full.
+func equallyFull(st *shard.Status, id uint64) bool {
+	own, _ := st.Peer(st.ID)
+	p, _ := st.Peer(id)
+	allFull := !slices.ContainsFunc(st.Peers, func(p shard.Peer) bool { return st.CanLead(p.ID) })
+	return st.Leads && own.Full && allFull && !p.Learner && p.Unfit == "" && p.CaughtUp(st.Commit)
 }
 
 // Reachability tracks which nodes the meta group's leader cannot reach. The leader reports them, because a

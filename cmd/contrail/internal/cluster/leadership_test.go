@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/contrailmq/contrail/broker/replica/shard"
+	"github.com/contrailmq/contrail/broker/replica/topology"
 )
 
 func TestReachabilityReportsEachChangeOnce(t *testing.T) {
@@ -31,6 +32,18 @@ func TestReachabilityReportsEachChangeOnce(t *testing.T) {
 	} {
 		if gone, back := w.Update(step.st); !slices.Equal(gone, step.gone) || !slices.Equal(back, step.back) {
 			t.Errorf("step %d: got unreachable %v, reachable again %v", i, gone, back)
+		}
+	}
+}
+
+func TestSuccessorOnFullDisks(t *testing.T) {
+	for full, want := range map[[3]bool]uint64{{true, true, true}: 2, {true, true, false}: 3, {false, true, true}: 0} {
+		st := &shard.Status{ID: 1, Leads: true}
+		for i, isFull := range full {
+			st.Peers = append(st.Peers, shard.Peer{ID: uint64(i + 1), Active: true, State: shard.StateReplicating, Full: isFull})
+		}
+		if got := Successor(topology.Topology{}, st, []uint64{2, 3}); got != want {
+			t.Errorf("full disks %v: got node %d, want %d", full, got, want)
 		}
 	}
 }
