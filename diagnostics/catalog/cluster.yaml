@@ -81,8 +81,26 @@ disk-nearly-full:
   en: "The disk of {node} is {used:percent} full, with {free:bytes} free."
   zh: "{node} 的磁盘已用 {used:percent}，剩余 {free:bytes}。"
 disk-nearly-full.next:
-  en: "Free some space or shorten the retention. A node with a full disk cannot store new messages."
-  zh: "请释放空间或缩短保留时间。磁盘写满后，该节点无法存储新消息。"
+  en: "{command:if|free-by-command|free-otherwise}"
+  zh: "{command:if|free-by-command|free-otherwise}"
+sends-stopped:
+  en: "Broker group {group} rejects sends for lack of disk space. Consumers keep working."
+  zh: "{group} 因磁盘空间不足而拒绝发送，消费不受影响。"
+sends-stopped.next:
+  en: "{command:if|free-by-command|free-otherwise}"
+  zh: "{command:if|free-by-command|free-otherwise}"
+reserve-used-up:
+  en: "Broker group {group} has no disk space for sends, retries or due messages. Acks and offset commits stop next, or have stopped."
+  zh: "{group} 已没有磁盘空间用于发送、重试和投递到期消息，消息确认和位点提交即将或已经停止。"
+reserve-used-up.next:
+  en: "{command:if|free-by-command|free-otherwise}"
+  zh: "{command:if|free-by-command|free-otherwise}"
+free-by-command:
+  en: "Free some space, or delete the oldest messages with `{command}`. Without --yes, it only shows what would be deleted."
+  zh: "请释放空间，或执行 `{command}` 删除最旧的消息。不加 --yes 时只显示将被删除的内容。"
+free-otherwise:
+  en: "Delete other files or enlarge the disk. A node with a full disk cannot store new messages."
+  zh: "请删除其他文件或扩容磁盘。磁盘写满后，该节点无法存储新消息。"
 certificate-expired:
   en: "The {use:phrase} certificate of {node} expired {ago:duration} ago."
   zh: "{node} 的{use:phrase}证书已过期 {ago:duration}。"

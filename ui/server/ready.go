@@ -47,8 +47,7 @@ func (s *Server) readyz(c echo.Context) error {
 		return c.String(http.StatusServiceUnavailable, "this node cannot reach any leader\n")
 	}
 	if external && s.o.Cluster != nil {
-		blocked := s.o.WaitsForSpace != nil && s.o.WaitsForSpace()
-		if name := betterConnected(n.Groups, blocked, s.o.Cluster.Cluster); name != "" {
+		if name := betterConnected(n.Groups, s.o.Cluster.Cluster); name != "" {
 			return c.String(http.StatusServiceUnavailable, "this node reaches fewer leaders than "+name+"\n")
 		}
 	}
@@ -106,12 +105,11 @@ var wordSeparators = strings.NewReplacer("-", "", "_", "")
 const leaderNewsDelay = 6 * time.Second
 
 // betterConnected returns the name of a node that knows more leaders than this one, or "". The nodes that know the most
-// leaders find none, so a broker group that has no leader at all does not take every node out of service. A node that is
-// blocked by a full disk knows no leaders, because it does not notice when they change.
-func betterConnected(groups []inspect.BrokerGroup, blocked bool, cluster func() inspect.Cluster) string {
+// leaders find none, so a broker group that has no leader at all does not take every node out of service.
+func betterConnected(groups []inspect.BrokerGroup, cluster func() inspect.Cluster) string {
 	known, lostAt := 0, int64(0)
 	for _, g := range groups {
-		if g.Leader != 0 && !blocked {
+		if g.Leader != 0 {
 			known++
 		}
 		lostAt = max(lostAt, g.NoLeaderSince)

@@ -21,19 +21,19 @@ func TestBetterConnectedNode(t *testing.T) {
 		"it is unreachable":        {nil, 20_000, ""},
 	} {
 		health := &inspect.ClusterHealth{Nodes: []inspect.NodeHealth{{Name: "other", ReportedAt: c.reportedAt, Status: c.status}}}
-		if got := betterConnected(groups, false, func() inspect.Cluster { return inspect.Cluster{Health: health} }); got != c.want {
+		if got := betterConnected(groups, func() inspect.Cluster { return inspect.Cluster{Health: health} }); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
 }
 
-// If all nodes are blocked, they stay in service, because consumers can still read.
+// A replica that is blocked by a full disk reports no leader.
 func TestBlockedNodeDefersToAWorkingOne(t *testing.T) {
-	groups := []inspect.BrokerGroup{{Leader: 1}, {Leader: 2}}
+	groups := []inspect.BrokerGroup{{NoLeaderSince: 10_000}, {NoLeaderSince: 10_000}}
 	for leaders, want := range []string{"", "other", "other"} {
 		other := inspect.NodeHealth{Name: "other", ReportedAt: 20_000, Status: &inspect.NodeStatus{ExternalLeaders: leaders}}
 		health := &inspect.ClusterHealth{Nodes: []inspect.NodeHealth{other}}
-		if got := betterConnected(groups, true, func() inspect.Cluster { return inspect.Cluster{Health: health} }); got != want {
+		if got := betterConnected(groups, func() inspect.Cluster { return inspect.Cluster{Health: health} }); got != want {
 			t.Errorf("the other node knows %d leaders: got %q, want %q", leaders, got, want)
 		}
 	}

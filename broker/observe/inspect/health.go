@@ -71,12 +71,19 @@ type NodeStatus struct {
 	Retention    NodeRetention `json:"retention"`              // the retention limits on the node
 	Keys         NodeKeys      `json:"keys"`                   // the node's cluster keys
 
+	// Broker groups that the node leads, and that reject sends because its disk or those of a majority are full.
+	SendsStopped []string `json:"sendsStopped,omitempty"`
+	// Like sendsStopped, for the broker groups that also have no space left for retries.
+	ReserveUsedUp []string `json:"reserveUsedUp,omitempty"`
+	// A value of log.keepBytes that would free space; absent if the disk is less than 70% full, or if no value would.
+	SuggestedKeepBytes int64 `json:"suggestedKeepBytes,omitempty"`
+
 	MissingMessages string   `json:"missingMessages,omitempty"`    // why a replica cannot read some messages that outlived their segment
 	DeletedEarly    string   `json:"deletedEarly,omitempty"`       // a topic that log.keepBytes has cut short in the last 15 minutes
 	DeletionWait    int64    `json:"deletionWaitMillis,omitempty"` // how much longer log.waitAfterGap suspends deletion by age, in ms
 	ClockError      int64    `json:"clockErrorMillis,omitempty"`   // how far the clock is off, in ms, if that keeps the node from leading
 	ShorterLogs     []string `json:"shorterLogs,omitempty"`        // broker groups whose replica on this node has deleted more than the others
-	// Number of broker groups whose leader the node knows; absent if it has no external listener, is stopping, is applying definitionsFile, or waits for disk space.
+	// Number of broker groups whose leader the node knows; absent if it has no external listener, is stopping or is applying definitionsFile.
 	ExternalLeaders int `json:"externalLeaders,omitempty"`
 	// When the node was told to stop and began to move its clients away, Unix ms; absent if it was not.
 	StoppingSince int64 `json:"stoppingSince,omitempty"`

@@ -152,6 +152,3 @@ func (s *membership) publishBlocked() {
 	}
 	s.publish(st, st.Lead != s.published.Lead)
 }
-
-// WaitsForSpace reports whether the loop is blocked by a full disk or a quota. The Status does not change meanwhile.
-func (s *Shard) WaitsForSpace() bool { return s.full.Load() }

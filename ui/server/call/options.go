@@ -85,8 +85,6 @@ type Options struct {
 	External bool
 	// Unready returns why the node should get no new clients while it starts or stops, or "". It may be nil.
 	Unready func() string
-	// WaitsForSpace reports whether a full disk blocks a replica. It may be nil.
-	WaitsForSpace func() bool
 	// Heap is the live heap of the node. A heavy query that fills it is stopped. It is optional.
 	Heap *memory.Account
 	// StoredBetween returns the offsets that each queue of a topic got in a period, according to this node's logs. If it

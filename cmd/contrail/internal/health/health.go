@@ -167,11 +167,7 @@ func (a *assessment) checkNode(n *inspect.NodeHealth) {
 		MissingMessages: s.MissingMessages, DeletedEarly: s.DeletedEarly})
 	a.apply("log-failed", own, n.ID, "", "error", s.Stopped)
 	a.apply("log-store-down", own, n.ID, "", "error", s.StoreFailure)
-	if s.DiskTotal == 0 {
-		a.add(inspect.Unknown, "disk-unknown", n.ID, "")
-	} else {
-		a.apply("disk-nearly-full", own, n.ID, "", "used", 1-float64(s.DiskFree)/float64(s.DiskTotal), "free", s.DiskFree)
-	}
+	a.checkDisk(n.ID, s, own)
 	for i := range s.Certificates {
 		a.checkCertificate(n.ID, &s.Certificates[i])
 	}

@@ -88,6 +88,8 @@ func TestAssess(t *testing.T) {
 		}, "healthy"},
 		"retention paused":        {func(s subject) { s.node.Status.Retention.Paused = true }, "warning retention-paused"},
 		"lost trail replica":      {func(s subject) { s.node.Status.Trail.ReplicasDown = []string{"node-2"} }, "warning trail-replica-down"},
+		"sends stopped":           {func(s subject) { s.node.Status.SendsStopped = []string{"broker-a"} }, "critical sends-stopped"},
+		"no reserve":              {func(s subject) { s.node.Status.ReserveUsedUp = []string{"broker-a"} }, "critical reserve-used-up"},
 		"full disk":               {func(s subject) { s.node.Status.DiskFree = 10 }, "critical disk-nearly-full"},
 		"unknown disk":            {func(s subject) { s.node.Status.DiskTotal = 0 }, "unknown disk-unknown"},
 		"stopped log":             {func(s subject) { s.node.Status.Stopped = "I/O error" }, "critical log-failed"},

@@ -71,7 +71,6 @@ func (n *node) startConsole() error {
 		Manual:          docs.Files,
 		External:        n.gateway.Load() != nil,
 		Unready:         n.unready,
-		WaitsForSpace:   n.waitsForSpace,
 		Heap:            &n.memory.Heap,
 	})
 	if err != nil {

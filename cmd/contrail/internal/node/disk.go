@@ -3,8 +3,10 @@ package node
 import (
 	"cmp"
 	"os"
+	"slices"
 	"syscall"
 
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/storage/reserve"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
@@ -32,4 +34,40 @@ func sameFileSystem(dirs ...string) bool {
 		}
 	}
 	return true
+}
+
+// describeDisk adds to s which work has stopped for lack of space, and the size limit that would free enough.
+func (n *node) describeDisk(s *inspect.NodeStatus) {
+	var logs []int64
+	for _, b := range n.brokers.all() {
+		replica := b.svc.Shard()
+		logs = append(logs, replica.LocalBytes())
+		switch st := replica.Status(); {
+		case !st.Leads:
+		case st.Admits > reserve.Redeliveries:
+			s.ReserveUsedUp = append(s.ReserveUsedUp, b.name)
+		case st.Admits > reserve.Sends:
+			s.SendsStopped = append(s.SendsStopped, b.name)
+		}
+	}
+	// Aim for a disk that is 70% full. If other files fill it, that could cost all messages, so a third is the most.
+	if excess := min(s.DiskTotal*3/10-s.DiskFree, s.LogBytes/3); excess > 0 {
+		s.SuggestedKeepBytes = sizeLimitFreeing(excess+n.diskReserve().Lacks(), logs, int64(n.conf.Log.SegmentBytes))
+	}
+}
+
+// sizeLimitFreeing returns the largest log.keepBytes that frees the given bytes of logs with these sizes, or else the
+// smallest valid limit. It returns 0 if no limit frees anything.
+func sizeLimitFreeing(bytes int64, logs []int64, segment int64) (limit int64) {
+	for segments := (slices.Max(logs) - 1) / segment; segments >= 2; segments-- {
+		limit = segments * segment
+		var freed int64
+		for _, size := range logs {
+			freed += max(size-limit, 0)
+		}
+		if freed >= bytes {
+			break
+		}
+	}
+	return limit
 }

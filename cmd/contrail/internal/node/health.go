@@ -2,7 +2,6 @@ package node
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"github.com/contrailmq/contrail/alerts/engine"
@@ -79,6 +78,7 @@ func (n *node) ownStatus() *inspect.NodeStatus {
 		MissingMessages: in.MissingMessages, DeletedEarly: in.DeletedEarly, DeletionWait: in.DeletionWait,
 		Certificates: n.certificates(), Backups: n.backups.get(), Retention: n.retention.Status(), Keys: n.keyStatus(),
 		StoppingSince: n.life.stopping.Load(), SettlesIn: max(0, time.Until(n.life.settles).Milliseconds())}
+	n.describeDisk(s)
 	usable := n.takesExternalClients()
 	for _, g := range in.Groups {
 		if g.Leader != 0 && usable {
@@ -123,12 +123,7 @@ func (n *node) unready() string {
 	return n.missingRoutes()
 }
 
-// takesExternalClients reports whether this node can take over the external clients of other nodes. It cannot while one
-// of its replicas waits for disk space, because that replica does not notice when its leader fails.
+// takesExternalClients reports whether this node can take over the external clients of other nodes.
 func (n *node) takesExternalClients() bool {
-	return n.gateway.Load() != nil && n.unready() == "" && !n.waitsForSpace()
-}
-
-func (n *node) waitsForSpace() bool {
-	return slices.ContainsFunc(n.brokers.all(), func(b *broker) bool { return b.svc.Shard().WaitsForSpace() })
+	return n.gateway.Load() != nil && n.unready() == ""
 }
