@@ -37,7 +37,9 @@ func (s *Shard) apply(c consensus.Committed) error {
 			return err
 		}
 	}
-	s.counters.Entries.Add(1)
+	if !s.replaying() {
+		s.counters.Entries.Add(1)
+	}
 	s.applied.Store(c.Index)
 	s.appliedTerm = c.Term
 	s.wakeReaders()
@@ -59,6 +61,10 @@ func (s *Shard) apply(c consensus.Committed) error {
 	}
 	return nil
 }
+
+// replaying reports whether the entry that is being applied was in the log when the shard opened. The counters leave such
+// entries out, so that they cover only this process's traffic.
+func (s *Shard) replaying() bool { return s.visible.Load() <= s.replayTo }
 
 func (s *Shard) complete(p *inflightEntry) {
 	formed, index, reportTimes := p.formed, p.index, s.opts.Times != nil && len(p.batches) > 0
@@ -240,7 +246,7 @@ func (s *Shard) applyDeletion(body []byte) error {
 	if err != nil {
 		return err
 	}
-	s.deleter.apply(&d, time.UnixMicro(s.appliedMicros), s.visible.Load() > s.replayTo)
+	s.deleter.apply(&d, time.UnixMicro(s.appliedMicros), !s.replaying())
 	s.newMetadata = s.newMetadata || d.Floor != nil // a restart must not fall back to deleting on its own
 	return nil
 }
@@ -348,8 +354,10 @@ func (a *applier) flush() error {
 	if len(a.rows) == 0 {
 		return nil
 	}
-	a.s.counters.Messages.Add(int64(len(a.rows)))
-	a.s.counters.Bytes.Add(a.topic.Count(a.rows))
+	if !a.s.replaying() {
+		a.s.counters.Messages.Add(int64(len(a.rows)))
+		a.s.counters.Bytes.Add(a.topic.Count(a.rows))
+	}
 	if a.queue != nil {
 		err := a.s.writer.Add(a.queue, a.first, a.rows...)
 		if err != nil {

@@ -665,19 +665,7 @@ func (s *Shard) startLeading(term uint64) {
 	select {
 	case <-s.ready:
 	default:
-		s.resetCounters()
 		close(s.ready)
-	}
-}
-
-// resetCounters discards the counts from replaying the log, so that the counters cover only this
-// process's traffic.
-func (s *Shard) resetCounters() {
-	for _, c := range []*atomic.Int64{&s.counters.Entries, &s.counters.Messages, &s.counters.Bytes} {
-		c.Store(0)
-	}
-	for _, t := range s.index.Unsorted() {
-		t.ResetCounts()
 	}
 }
 
