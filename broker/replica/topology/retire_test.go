@@ -4,7 +4,7 @@ import (
 	"testing"
 )
 
-var threeNodes = Cluster{Nodes: []uint64{1, 2, 3}, Groups: []string{"a", "b"}}
+var twoGroups = Cluster{Nodes: []uint64{1, 2, 3}, Groups: []string{"a", "b"}}
 
 func onPort(name, port string) Group {
 	return Group{Name: name, InitialMembers: []uint64{1},
@@ -12,33 +12,33 @@ func onPort(name, port string) Group {
 }
 
 func TestGroupsDoNotShareAPort(t *testing.T) {
-	p, _ := Topology{}.AddGroup(threeNodes, onPort("c", "31"))
-	if _, err := p.AddGroup(threeNodes, onPort("d", "31")); err == nil {
+	p, _ := Topology{}.AddGroup(twoGroups, onPort("c", "31"))
+	if _, err := p.AddGroup(twoGroups, onPort("d", "31")); err == nil {
 		t.Error("two groups got one port")
 	}
-	p, err := p.AddGroup(threeNodes, onPort("d", "41"))
+	p, err := p.AddGroup(twoGroups, onPort("d", "41"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := p.SetAddr(threeNodes, "d", 3, "10.0.0.3:31"); err == nil {
+	if _, err := p.SetAddr(twoGroups, "d", 3, "10.0.0.3:31"); err == nil {
 		t.Error("a group got the port on which another listens by name")
 	}
 }
 
 func TestNodesThatLeftDoNotCountAsDrained(t *testing.T) {
 	p := Topology{Drained: map[uint64]Drain{4: {}, 5: {}}}
-	for _, id := range threeNodes.Nodes {
+	for _, id := range twoGroups.Nodes {
 		var err error
-		if p, err = p.Drain(threeNodes, id, 0, 1); (err != nil) != (id == 3) {
+		if p, err = p.Drain(twoGroups, id, 0, 1); (err != nil) != (id == 3) {
 			t.Errorf("draining node %d: %v", id, err)
 		}
 	}
 }
 
 func TestRetireAndRemove(t *testing.T) {
-	p, _ := Topology{}.AddGroup(threeNodes, onPort("c", "31"))
+	p, _ := Topology{}.AddGroup(twoGroups, onPort("c", "31"))
 	for name, want := range map[string]bool{"a": false, "b": true, "c": true, "x": false} {
-		if err := p.CheckRetirable(threeNodes, name); (err == nil) != want {
+		if err := p.CheckRetirable(twoGroups, name); (err == nil) != want {
 			t.Errorf("retiring %s: %v", name, err)
 		}
 	}
@@ -57,7 +57,7 @@ func TestRetireAndRemove(t *testing.T) {
 	if _, err := removed.Unretire("c"); err == nil {
 		t.Error("resumed a removed group")
 	}
-	if _, err := removed.AddGroup(threeNodes, onPort("c", "31")); err == nil {
+	if _, err := removed.AddGroup(twoGroups, onPort("c", "31")); err == nil {
 		t.Error("reused the name of a removed group")
 	}
 }
