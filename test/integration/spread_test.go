@@ -24,7 +24,6 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/test/harness"
-	"github.com/contrailmq/contrail/ui/api"
 )
 
 // mustRequest sends a request whose fields are alternating names and values.
@@ -137,7 +136,7 @@ func TestEveryNodeAnswersForAllBrokerGroups(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.Body.Close()
-	if got := r.Header.Get(api.OmittedHeader); got != "broker-e" {
+	if got := r.Header.Get("Contrail-Omitted-Broker-Groups"); got != "broker-e" {
 		t.Errorf("omitted broker groups: %q", got)
 	}
 }

@@ -17,8 +17,9 @@ import (
 
 // operatorOf returns a console operator for a single broker.
 func operatorOf(addr string, svc *service.Service) consoleOperator {
-	return consoleOperator{consoleBroker{brokers: func() []*broker { return []*broker{{name: "broker-a", svc: svc}} }},
-		admin.Client{Addr: addr}}
+	n := &node{}
+	n.brokers.add(&broker{name: "broker-a", svc: svc})
+	return consoleOperator{n.consoleBroker(), admin.Client{Addr: addr}}
 }
 
 func rejectionCode(err error) int {
