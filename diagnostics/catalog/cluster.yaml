@@ -11,6 +11,12 @@ log-repairing:
 log-repairing.next:
   en: "Keep the other replicas running, and do not replace one that is down: it may have the only complete log. Check this node's disk."
   zh: "请保持其他副本运行，不要替换已停止的副本：它可能持有唯一完整的日志。同时检查该节点的磁盘。"
+copy-lacks-space:
+  en: "The replica of {group} on {node} needs {bytes:bytes} more disk space to copy the leader's log."
+  zh: "{group} 在 {node} 上的副本还需要 {bytes:bytes} 磁盘空间才能复制主节点的日志。"
+copy-lacks-space.next:
+  en: "Start any node that is down, so that the replica can delete its old files. Otherwise enlarge the disk or lower the retention."
+  zh: "请启动已停止的节点，以便该副本删除旧文件；否则请扩容磁盘或缩短保留期限。"
 logs-damaged:
   en: "{group} cannot elect a leader, because {damaged} of its {replicas} replicas had damaged logs. Sends to it fail."
   zh: "{group} 的 {replicas} 个副本中有 {damaged} 个日志损坏，无法选出主节点，发往它的消息会失败。"

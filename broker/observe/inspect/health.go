@@ -75,6 +75,8 @@ type NodeStatus struct {
 	SendsStopped []string `json:"sendsStopped,omitempty"`
 	// Like sendsStopped, for the broker groups that also have no space left for retries.
 	ReserveUsedUp []string `json:"reserveUsedUp,omitempty"`
+	// By broker group, how many more free bytes the node's replica needs before it can copy the leader's log.
+	CopiesLack map[string]int64 `json:"copiesLackBytes,omitempty"`
 	// A value of log.keepBytes that would free space; absent if the disk is less than 70% full, or if no value would.
 	SuggestedKeepBytes int64 `json:"suggestedKeepBytes,omitempty"`
 

@@ -2,6 +2,7 @@ package health
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/contrailmq/contrail/alerts/engine"
@@ -16,6 +17,9 @@ func (a *assessment) checkDisk(node uint64, s *inspect.NodeStatus, own *engine.S
 	}
 	for _, group := range s.SendsStopped {
 		a.add(inspect.Critical, "sends-stopped", 0, group, "command", command)
+	}
+	for _, group := range slices.Sorted(maps.Keys(s.CopiesLack)) {
+		a.add(inspect.Warning, "copy-lacks-space", node, group, "bytes", s.CopiesLack[group])
 	}
 	if s.DiskTotal == 0 {
 		a.add(inspect.Unknown, "disk-unknown", node, "")

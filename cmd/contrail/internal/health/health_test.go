@@ -97,6 +97,7 @@ func TestAssess(t *testing.T) {
 		"size limit":              {func(s subject) { s.node.Status.DeletedEarly = "clicks" }, "warning deleted-early"},
 		"wrong clock":             {func(s subject) { s.node.Status.ClockError = 60_000 }, "warning clock-differs"},
 		"gap at startup":          {func(s subject) { s.node.Status.DeletionWait = 60_000 }, "healthy deletion-waits"},
+		"waiting copy":            {func(s subject) { s.node.Status.CopiesLack = map[string]int64{"broker-a": 1} }, "warning copy-lacks-space"},
 		"shorter log":             {func(s subject) { s.node.Status.ShorterLogs = []string{"broker-a"} }, "healthy log-shorter"},
 		"offload failure":         {func(s subject) { s.node.Status.StoreFailure = "denied" }, "warning log-store-down"},
 		"expiring certificate":    {certificate(-80*day, 10*day), "warning certificate-expiring"},

@@ -39,9 +39,13 @@ func sameFileSystem(dirs ...string) bool {
 // describeDisk adds to s which work has stopped for lack of space, and the size limit that would free enough.
 func (n *node) describeDisk(s *inspect.NodeStatus) {
 	var logs []int64
+	s.CopiesLack = map[string]int64{}
 	for _, b := range n.brokers.all() {
 		replica := b.svc.Shard()
 		logs = append(logs, replica.LocalBytes())
+		if lacks := replica.CopyLacks(); lacks > 0 {
+			s.CopiesLack[b.name] = lacks
+		}
 		switch st := replica.Status(); {
 		case !st.Leads:
 		case st.Admits > reserve.Redeliveries:
