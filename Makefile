@@ -238,7 +238,7 @@ features: library ## retention, deduplication and order by key with official cli
 	@test/scripts/features.sh $(FLAGS)
 
 networks: library ## official clients behind NAT, port mappings and HAProxy, through a killed leader; needs root; FLAGS go to go test
-	$(GOTEST) -count=1 -v -tags exhaustive ./test/networks -skip '^Test(Rolling|Chart)' $(FLAGS)
+	$(GOTEST) -timeout 60m -count=1 -v -tags exhaustive ./test/networks -skip '^Test(Rolling|Chart)' $(FLAGS)
 
 restarts: library ## official clients through rolling restarts: direct, behind HAProxy, and the chart under Kubernetes; needs root; FLAGS=-rounds=1 is shorter
 	$(GOTEST) -timeout 90m -count=1 -v -tags exhaustive ./test/networks -run '^Test(Rolling|Chart)' $(FLAGS)

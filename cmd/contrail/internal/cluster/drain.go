@@ -45,14 +45,14 @@ func (d Drain) Wait(c config.Shutdown) Wait {
 	keepsMajority := d.Elapsed < time.Duration(c.KeepMajorityFor)
 	drains := d.Elapsed < time.Duration(c.DrainFor) && d.OthersTakeOver
 	switch {
-	case keepsMajority && d.Needed:
-		return WaitForMajority
 	case drains && d.InUse():
 		return WaitForClients
 	case drains && d.Elapsed < time.Duration(c.BalancerDelay):
 		return WaitForBalancer
 	case keepsMajority && d.OthersTakeOver && d.Elapsed < newsDelay:
 		return WaitForNews
+	case keepsMajority && d.Needed: // last, because it also holds for a moment after each change of leader
+		return WaitForMajority
 	}
 	return NoWait
 }

@@ -122,7 +122,7 @@ func (n *node) leaveRoutesIfStopping(b *broker) {
 func (n *node) logDrained(d cluster.Drain) {
 	took := d.Elapsed.Round(time.Millisecond)
 	switch {
-	case d.Needed:
+	case d.Needed && (!d.OthersTakeOver || took > transferTimeout): // right after a transfer, the replicas' states are unknown
 		n.log.Warn("stopping although a broker group loses its majority (shutdown.keepMajorityFor)", "waited", took)
 	case !d.OthersTakeOver:
 		n.log.Info("not waiting for clients, because no other node can take over")
