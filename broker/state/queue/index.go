@@ -42,7 +42,7 @@ type Topic struct {
 	Name       string
 	CreatedPos int64 // messages before this position belong to a deleted topic of the same name
 
-	// Messages and Bytes count the messages stored since startup or the last ResetCounts.
+	// Messages and Bytes count the messages stored since startup.
 	Messages, Bytes atomic.Int64
 	Sizes           Sizes
 
@@ -64,13 +64,6 @@ func (t *Topic) Count(rows []Row) (bytes int64) {
 	t.Bytes.Add(bytes)
 	t.Sizes.add(&sizes)
 	return bytes
-}
-
-// ResetCounts resets the topic's counters to zero.
-func (t *Topic) ResetCounts() {
-	t.Messages.Store(0)
-	t.Bytes.Store(0)
-	t.Sizes.Reset()
 }
 
 // DeletedTopic returns a placeholder for a deleted topic. It has no messages and accepts none.

@@ -34,10 +34,3 @@ func (s *Sizes) Counts() (counts [len(SizeBounds) + 1]uint64) {
 	}
 	return counts
 }
-
-// Reset resets all counts to zero.
-func (s *Sizes) Reset() {
-	for i := range s.counts {
-		s.counts[i].Store(0)
-	}
-}
