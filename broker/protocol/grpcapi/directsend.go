@@ -198,7 +198,7 @@ func (d *direct) topicRoute() *topicRoute {
 }
 
 func (d *direct) destinations(topic string, kind pb.MessageType) []destination {
-	all, _ := d.s.destinations(topic, kind)
+	all, _ := d.s.destinations(topic, kind, "") // a send that was forwarded to a retired group takes the regular handler
 	return all
 }
 

@@ -128,7 +128,7 @@ type choice struct {
 //
 // fixed is the broker group that the forwarding node chose, or "" if the request was not forwarded.
 func (s *Server) choose(topic string, m *pb.Message, fixed string) ([]choice, *pb.Status) {
-	dests, st := s.destinations(topic, typeOf(m.GetSystemProperties()))
+	dests, st := s.destinations(topic, typeOf(m.GetSystemProperties()), fixed)
 	if st != nil {
 		return nil, st
 	}
@@ -193,8 +193,9 @@ func preferred(dests []destination, name string) []destination {
 }
 
 // destinations returns the broker groups that accept the topic's messages of the given type. They
-// are ordered by name, so that all nodes hash a message group to the same queue.
-func (s *Server) destinations(topic string, kind pb.MessageType) (dests []destination, st *pb.Status) {
+// are ordered by name, so that all nodes hash a message group to the same queue. A retired group is
+// left out unless it is fixed, because the forwarding node may not know of the retirement yet.
+func (s *Server) destinations(topic string, kind pb.MessageType, fixed string) (dests []destination, st *pb.Status) {
 	known := false
 	for _, member := range s.o.Members() {
 		t, ok := member.topic(topic)
@@ -217,15 +218,14 @@ func (s *Server) destinations(topic string, kind pb.MessageType) (dests []destin
 	case len(dests) == 0:
 		return nil, statusf(pb.Code_FORBIDDEN, "topic %s has no writable message queue", topic)
 	}
-	if slices.ContainsFunc(dests, destination.retired) {
-		if active := slices.DeleteFunc(slices.Clone(dests), destination.retired); len(active) > 0 {
+	avoided := func(d destination) bool { return d.m.Name != fixed && d.m.Service.Members.Retired.Load() }
+	if slices.ContainsFunc(dests, avoided) {
+		if active := slices.DeleteFunc(slices.Clone(dests), avoided); len(active) > 0 {
 			return active, nil
 		}
 	}
 	return dests, nil
 }
-
-func (d destination) retired() bool { return d.m.Service.Members.Retired.Load() }
 
 // sendState is the pooled per-request state of storeLocal.
 type sendState struct {
