@@ -102,9 +102,15 @@ reserve-used-up.next:
   en: "{command:if|free-by-command|free-otherwise}"
   zh: "{command:if|free-by-command|free-otherwise}"
 free-by-command:
-  en: "Free some space, or delete the oldest messages with `{command}`. Without --yes, it only shows what would be deleted."
-  zh: "请释放空间，或执行 `{command}` 删除最旧的消息。不加 --yes 时只显示将被删除的内容。"
+  en: "Free some space, or delete the oldest messages of all broker groups, consumed or not, with `{command}`. Without --yes, it only shows what would be deleted."
+  zh: "请释放空间，或执行 `{command}` 删除所有 Broker 组中最旧的消息（无论是否已消费）。不加 --yes 时只显示将被删除的内容。"
 free-otherwise:
+  en: "{setting:if|free-by-offloading|free-by-hand}"
+  zh: "{setting:if|free-by-offloading|free-by-hand}"
+free-by-offloading:
+  en: "Free some space, or check that log.store works, lower {setting} and restart the nodes one at a time. That deletes no messages."
+  zh: "请释放空间，或确认 log.store 可用后调低 {setting} 并逐个重启节点。这不会删除消息。"
+free-by-hand:
   en: "Delete other files or enlarge the disk. A node with a full disk cannot store new messages."
   zh: "请删除其他文件或扩容磁盘。磁盘写满后，该节点无法存储新消息。"
 certificate-expired:

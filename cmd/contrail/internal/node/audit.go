@@ -66,7 +66,7 @@ func (n *node) ownIdentity() wire.Identity {
 func (n *node) saveAuditQueue(data []byte) error {
 	path := filepath.Join(n.conf.Dir, auditQueueFile)
 	if data != nil {
-		return vfs.WriteFileAtomic(n.diskReserve().FS(vfs.OS{}), path, data)
+		return vfs.WriteFileAtomic(n.reservedDisk(), path, data)
 	}
 	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
 		return err

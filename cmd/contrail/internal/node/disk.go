@@ -19,6 +19,9 @@ func (n *node) diskReserve() *reserve.Reserve {
 	return reserve.Open(vfs.OS{}, n.conf.Dir, int64(n.conf.Log.SegmentBytes))
 }
 
+// reservedDisk returns the file system for small state files that must be saved even on a full disk.
+func (n *node) reservedDisk() vfs.FS { return n.diskReserve().FS(vfs.OS{}) }
+
 // sameFileSystem reports whether those of the directories that exist are on one file system.
 func sameFileSystem(dirs ...string) bool {
 	var first *syscall.Stat_t
@@ -53,6 +56,9 @@ func (n *node) describeDisk(s *inspect.NodeStatus) {
 		case st.Admits > reserve.Sends:
 			s.SendsStopped = append(s.SendsStopped, b.name)
 		}
+	}
+	if n.conf.Log.Store != "" { // tiered storage ignores the size limit
+		return
 	}
 	// Aim for a disk that is 70% full. If other files fill it, that could cost all messages, so a third is the most.
 	if excess := min(s.DiskTotal*3/10-s.DiskFree, s.LogBytes/3); excess > 0 {
