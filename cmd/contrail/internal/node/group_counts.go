@@ -120,7 +120,7 @@ func (n *node) countRemotely(b *broker, visit func(*inspect.TopicCount)) {
 // readAllCounts reads the counters of every replica that responds, so that any of them can continue the count next time.
 func (n *node) readAllCounts(b *broker) []replicaCounts {
 	ids := n.readableReplicas(b)
-	if n.hasVoter(b) {
+	if n.hasWholeReplica(b) {
 		ids = append(ids, n.conf.Replication.ID)
 	}
 	readings := make([]replicaCounts, len(ids))
@@ -136,7 +136,7 @@ func (n *node) readAllCounts(b *broker) []replicaCounts {
 // counts old messages again while it catches up.
 func (c consoleBroker) EachTopic(visit func(*inspect.TopicCount)) {
 	for _, b := range c.brokers() {
-		if _, elsewhere := c.n.remoteGroup(b); elsewhere || b.counts.started() {
+		if _, elsewhere := c.n.remoteGroup(b); elsewhere || b.counts.started() || b.svc.Shard().Status().Repairing {
 			c.n.countRemotely(b, visit)
 		} else {
 			b.svc.Inspect.EachTopic(visit)

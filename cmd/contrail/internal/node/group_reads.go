@@ -72,7 +72,7 @@ func newRead[R any](name string, run func(context.Context, *broker, readArgs) (R
 
 // from reads from b's group. The error is a *service.Error from the replica, or wraps errOmitted.
 func (r groupRead[R]) from(ctx context.Context, n *node, b *broker, a readArgs) (value R, err error) {
-	if n.hasVoter(b) {
+	if n.hasWholeReplica(b) {
 		return r.onNode(ctx, n, b, n.conf.Replication.ID, a)
 	}
 	for _, id := range n.readableReplicas(b) {
@@ -135,7 +135,7 @@ func (n *node) readHandler(b *broker) func(string, []byte) ([]byte, *service.Err
 		if run == nil || json.Unmarshal(args, &a) != nil {
 			return nil, service.Reject(service.CodeInvalidParameter, "invalid read %.100q", name)
 		}
-		if !n.started.Load() || !n.hasVoter(b) || b.svc.Shard().Status().Repairing {
+		if !n.started.Load() || !n.hasWholeReplica(b) {
 			return nil, service.Reject(service.CodeServiceNotAvailable, "this node has no complete replica of %s", b.name)
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), readTimeout)
@@ -157,6 +157,11 @@ func (n *node) hasVoter(b *broker) bool {
 	_, elsewhere := n.remoteGroup(b)
 	voters := b.svc.Shard().Status().Members.Voters // none before the group's first start
 	return !elsewhere && (len(voters) == 0 || slices.Contains(voters, n.conf.Replication.ID))
+}
+
+// hasWholeReplica is like hasVoter, but excludes a replica that is copying a damaged log again.
+func (n *node) hasWholeReplica(b *broker) bool {
+	return n.hasVoter(b) && !b.svc.Shard().Status().Repairing
 }
 
 // readableReplicas returns the other nodes that may have a replica of b's group and are likely to respond, the leader first.
