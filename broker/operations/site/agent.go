@@ -15,6 +15,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
 const (
@@ -43,6 +44,8 @@ type Options struct {
 	Replicas func() []Replica // the meta group first; called only after Start
 	// Restart makes the node stop its components and open them again. It must not block.
 	Restart func(reason string)
+	// StateDisk, if set, returns the file system through which the role is saved, so that it can change on a full disk.
+	StateDisk func() vfs.FS
 }
 
 // An Agent runs a node's Role on the real network, disk and clock. A nil Agent stands for a cluster without site settings, and
@@ -76,7 +79,7 @@ func (p process) Restart(reason string) { p.o.Restart(reason) }
 // node was down, and it waits while serving would split the cluster. The data directory must be locked. Open returns nil if there
 // are no site settings.
 func Open(ctx context.Context, o Options) (_ *Agent, err error) {
-	a := &Agent{o: o, store: &Store{Conf: o.Conf, Disk: osDisk{}, Log: o.Log}}
+	a := &Agent{o: o, store: &Store{Conf: o.Conf, Disk: osDisk{}, Log: o.Log, stateDisk: o.StateDisk}}
 	if a.role, err = a.store.Load(process{a}, time.Now()); err != nil || o.Conf.Name == "" {
 		return nil, err
 	}

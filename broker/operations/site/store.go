@@ -12,6 +12,7 @@ import (
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/storage/statefile"
 	"github.com/contrailmq/contrail/broker/storage/tiered"
+	"github.com/contrailmq/contrail/broker/storage/vfs"
 )
 
 // A Store is a node's data directory, as far as it concerns the site. It has no state besides the files.
@@ -19,6 +20,8 @@ type Store struct {
 	Conf *Config
 	Disk Disk
 	Log  *slog.Logger
+
+	stateDisk func() vfs.FS // see Options.StateDisk
 }
 
 // Load returns the role that the node had when it stopped. It can still change until Enter is called.
@@ -38,7 +41,11 @@ func (s *Store) Load(p Process, now time.Time) (*Role, error) {
 }
 
 func (s *Store) save(content *state) error {
-	return statefile.WriteTwice(s.Disk, filepath.Join(s.Conf.Dir, stateFile), content)
+	var disk vfs.FS = s.Disk
+	if s.stateDisk != nil {
+		disk = s.stateDisk()
+	}
+	return statefile.WriteTwice(disk, filepath.Join(s.Conf.Dir, stateFile), content)
 }
 
 // MarkStandby records that the logs in a data directory were restored as a standby's.

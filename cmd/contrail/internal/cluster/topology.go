@@ -32,6 +32,7 @@ type TopologyStore struct {
 	Routed   atomic.Bool                     // whether its routes have been complete since then
 	Fetched  atomic.Bool                     // whether another node has sent its topology since this one started
 	file     string
+	unsaved  bool     // whether Newest is newer than the file
 	Failed   sync.Map // broker group name → reason that the local replica failed to start
 }
 
@@ -78,15 +79,17 @@ func (a *TopologyStore) Load(dir string) error {
 	return nil
 }
 
-// Update saves and publishes p if it is newer than the current topology. It must be called from a
-// single goroutine.
-func (a *TopologyStore) Update(p topology.Topology) error {
+// Update saves and publishes p if it is newer than the current topology. If the save fails, p is published anyway, because
+// a node with a bad disk must still obey a drain, and the next call saves it. It must be called from a single goroutine.
+func (a *TopologyStore) Update(disk vfs.FS, p topology.Topology) error {
 	if old := a.Newest.Load(); old != nil && old.Version >= p.Version {
-		return nil
+		if !a.unsaved {
+			return nil
+		}
+		p = *old
 	}
-	if err := statefile.Write(vfs.OS{}, a.file, p); err != nil {
-		return err
-	}
+	err := statefile.Write(disk, a.file, p)
+	a.unsaved = err != nil
 	a.Newest.Store(&p)
-	return nil
+	return err
 }

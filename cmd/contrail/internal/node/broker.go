@@ -65,6 +65,8 @@ type broker struct {
 	reserve *reserve.Reserve // of the data directory; all replicas have the same
 	terms   cluster.Terms
 	ledTerm uint64 // last recorded term in which this replica led; owned by the shard's loop
+
+	freeze removalFreeze
 }
 
 func (n *node) startBrokers(ctx context.Context) error {

@@ -80,7 +80,9 @@ var (
 		}
 		return unfinishedIn(b.svc, a.Readers, a.From)
 	})
-	readBorn = newRead("born", func(_ context.Context, b *broker, _ readArgs) (int64, *service.Error) {
+	// readAndFreeze is the only read with an effect.
+	readAndFreeze = newRead("freeze-if-finished", freezeIfFinished)
+	readBorn      = newRead("born", func(_ context.Context, b *broker, _ readArgs) (int64, *service.Error) {
 		return b.svc.Shard().Born(), nil
 	})
 	readCounts = newRead("counts", func(_ context.Context, b *broker, _ readArgs) (replicaCounts, *service.Error) {

@@ -14,6 +14,8 @@ import (
 	"github.com/contrailmq/contrail/broker/service/manage"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/broker/state/offset"
+	"github.com/contrailmq/contrail/broker/state/txn"
 )
 
 // A broker group leaves the cluster in two steps. Retiring makes its routes read-only, but it still stores the messages of
@@ -83,7 +85,8 @@ func (n *node) closeRemoved(ctx context.Context, b *broker) {
 	n.log.Info("broker group removed; its files are kept", "broker", b.name, "dir", b.dir)
 }
 
-// checkRetirement returns an error if c retires or removes a broker group, and that is not safe.
+// checkRetirement returns an error if c retires or removes a broker group, and that is not safe. If a removal passes the
+// checks, the group is frozen.
 func (n *node) checkRetirement(c inspect.ClusterChange) error {
 	if !slices.Contains([]string{inspect.RetireGroup, inspect.UnretireGroup, inspect.RemoveGroup}, c.Kind) {
 		return nil
@@ -95,10 +98,8 @@ func (n *node) checkRetirement(c inspect.ClusterChange) error {
 	if n.conf.Site.Name != "" || n.objects.Current().Migrating() {
 		return errors.New("a broker group cannot be retired during a migration, or in a cluster with a standby site")
 	}
-	for _, peer := range n.otherNodes() {
-		if version := n.flow.versionOf(peer.ID, time.Now()); version != "" && version != fullVersion() {
-			return fmt.Errorf("node %d runs version %s, not %s: finish the upgrade first", peer.ID, version, fullVersion())
-		}
+	if err := n.checkUpgraded(c.Force); err != nil {
+		return err
 	}
 	if c.Force {
 		return nil
@@ -111,6 +112,24 @@ func (n *node) checkRetirement(c inspect.ClusterChange) error {
 		obstacles = append(obstacles[:maxListedObstacles], fmt.Sprint("and ", more, " more"))
 	}
 	return fmt.Errorf("broker group %s is still needed:\n  %s", c.Group, strings.Join(obstacles, "\n  "))
+}
+
+// checkUpgraded returns an error if a node may run an older version, which would drop the retirements from the topology.
+// force excuses the replicas of broker groups without a leader, because those cannot be replaced.
+func (n *node) checkUpgraded(force bool) error {
+	for _, peer := range n.otherNodes() {
+		hasReplica := slices.ContainsFunc(n.brokers.all(), func(b *broker) bool {
+			g := n.groupState(b)
+			return g.HasReplicaOn(peer.ID) && (g.Leader != 0 || !force)
+		})
+		switch version := n.flow.versionOf(peer.ID, time.Now()); {
+		case version == "" && hasReplica:
+			return fmt.Errorf("node %d does not respond, so it may run an older version: start or replace it first", peer.ID)
+		case version != "" && version != fullVersion():
+			return fmt.Errorf("node %d runs version %s, not %s: finish the upgrade first", peer.ID, version, fullVersion())
+		}
+	}
+	return nil
 }
 
 // obstaclesTo returns what retiring or removing a broker group would break or lose.
@@ -147,8 +166,13 @@ func (n *node) obstaclesTo(c inspect.ClusterChange, p topology.Topology) (obstac
 	if b == nil || n.leader(b) == 0 {
 		return nil, fmt.Errorf("broker group %s has no leader, so its backlog is unknown; --force removes it anyway", c.Group)
 	}
-	unfinished, err := readUnfinished.onNode(context.Background(), n, b, n.leader(b), readArgs{Readers: readers, From: p.Retired[c.Group].Since})
-	return append(obstacles, unfinished...), err
+	args := readArgs{Readers: readers, From: p.Retired[c.Group].Since}
+	unfinished, err := readUnfinished.onNode(context.Background(), n, b, n.leader(b), args)
+	obstacles = append(obstacles, unfinished...)
+	if err != nil || len(obstacles) > 0 || c.DryRun { // a freeze would disturb a group that is still in use
+		return obstacles, err
+	}
+	return readAndFreeze.onNode(context.Background(), n, b, n.leader(b), args)
 }
 
 // unfinishedIn describes the messages that removing a broker group would lose. readers lists the consumer groups of each topic in
@@ -161,9 +185,10 @@ func unfinishedIn(svc *service.Service, readers map[string][]string, retiredAt i
 		all = append(all, fmt.Sprintf("open transactions: %d; see contrail txn list", open))
 	}
 	for _, t := range svc.Inspect.Topics() {
+		t = withAllQueues(svc, t.Name)
 		owner, ofGroup := message.OwnerOf(t.Name)
 		switch {
-		case t.Messages == 0, t.System && !ofGroup:
+		case t.Messages == 0, t.System && !ofGroup && t.Name != txn.DiscardTopic:
 		case strings.HasPrefix(t.Name, service.DeadPrefix):
 			resent, rejected := allResent(svc, owner)
 			if rejected != nil {
@@ -175,9 +200,8 @@ func unfinishedIn(svc *service.Service, readers map[string][]string, retiredAt i
 		case len(readers[t.Name]) == 0:
 			all = append(all, fmt.Sprintf("messages of %s, which no consumer group reads: %d", t.Name, t.Messages))
 		default:
-			t, _ = svc.Inspect.Topic(t.Name)
 			for _, name := range readers[t.Name] {
-				if g, _ := svc.Inspect.Group(name); unconsumed(&t, &g) > 0 {
+				if g := withAllOffsets(svc, name, &t); unconsumed(&t, &g) > 0 {
 					all = append(all, fmt.Sprintf("messages of %s that group %s has not consumed: %d", t.Name, name, unconsumed(&t, &g)))
 				}
 			}
@@ -192,6 +216,34 @@ func unfinishedIn(svc *service.Service, readers map[string][]string, retiredAt i
 		all = append(all, fmt.Sprintf("messages may still arrive: try again in %v", left.Truncate(time.Second)+time.Second))
 	}
 	return all, nil
+}
+
+// withAllQueues returns a topic, including the queues and messages beyond a queue count that was reduced.
+func withAllQueues(svc *service.Service, name string) inspect.Topic {
+	t, _ := svc.Inspect.Topic(name)
+	stored := svc.Shard().Index().Lookup(name)
+	if stored == nil || t.Attributes[catalog.MessageType] == catalog.TypeLite {
+		return t
+	}
+	for _, q := range stored.QueuesFrom(max(t.ReadQueues, t.WriteQueues)) {
+		first, end, _ := q.Bounds()
+		t.Queues = append(t.Queues, inspect.Queue{ID: q.ID, Min: first, Max: end})
+		t.Messages += end - first
+	}
+	return t
+}
+
+// withAllOffsets returns a consumer group, including its offsets in the queues of t that are no longer readable.
+func withAllOffsets(svc *service.Service, name string, t *inspect.Topic) inspect.Group {
+	var unreadable []inspect.GroupQueue
+	for _, q := range t.Queues[t.ReadQueues:] {
+		if c, ok := svc.Shard().Offsets().Get(offset.Key{Group: name, Topic: t.Name, QueueID: q.ID}); ok {
+			unreadable = append(unreadable, inspect.GroupQueue{Topic: t.Name, QueueID: q.ID, Committed: c.Offset})
+		}
+	}
+	g, _ := svc.Inspect.Group(name)
+	g.Queues = slices.Concat(unreadable, g.Queues)
+	return g
 }
 
 // unconsumed returns how many messages of t come after g's offsets. Unlike the group's lag, that includes the queues in which it

@@ -40,6 +40,7 @@ type reconciler struct {
 	n         *node
 	tried     map[string]time.Time // last replacement attempt, by broker group
 	lastFetch time.Time            // when the topology was last fetched from other nodes
+	unsaved   bool                 // whether the last attempt to save the topology failed
 }
 
 func (f *reconciler) reconcile(ctx context.Context, now time.Time) {
@@ -47,19 +48,28 @@ func (f *reconciler) reconcile(ctx context.Context, now time.Time) {
 	for _, b := range n.brokers.all() {
 		p, err := topologyOf(b)
 		if err == nil {
-			err = n.topo.Update(p)
-		}
-		if err != nil {
+			f.adopt(p)
+		} else {
 			n.log.Warn("cannot apply the cluster topology", "broker", b.name, "err", err)
 		}
 	}
 	f.fetchFromPeers(now)
 	n.applyRetirements(ctx)
+	n.thawAbandoned(ctx, now)
 	f.startAll(ctx)
 	f.replaceDrained(now)
 	if n.metaBroker().svc.Leads() {
 		f.finish(ctx)
 	}
+}
+
+// adopt puts p into effect if it is newer than this node's topology.
+func (f *reconciler) adopt(p topology.Topology) {
+	err := f.n.topo.Update(f.n.reservedDisk(), p)
+	if err != nil && !f.unsaved {
+		f.n.log.Warn("cannot save the cluster topology; will retry", "err", err)
+	}
+	f.unsaved = err != nil
 }
 
 // fetchFromPeers fetches the topology, the users and the registry from other nodes if this node does not receive the
@@ -83,13 +93,11 @@ func (f *reconciler) fetchFromPeers(now time.Time) {
 		}
 		n.objects.Fetch(p.Brokers[n.metaBroker().name])
 		known, err := topology.Parse(b)
-		if err == nil {
-			err = n.topo.Update(known)
-		}
 		if err != nil {
 			n.log.Warn("cannot apply the cluster topology", "node", p.ID, "err", err)
 			continue
 		}
+		f.adopt(known)
 		n.topo.Fetched.Store(true)
 	}
 }

@@ -26,7 +26,7 @@ func (n *node) openSite(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	n.site, err = site.Open(ctx, site.Options{Conf: conf, Log: n.log, Replicas: n.siteReplicas,
+	n.site, err = site.Open(ctx, site.Options{Conf: conf, Log: n.log, Replicas: n.siteReplicas, StateDisk: n.reservedDisk,
 		Restart: func(reason string) {
 			if n.site.Closed() != nil && n.started.Load() {
 				for _, r := range n.siteReplicas() {
