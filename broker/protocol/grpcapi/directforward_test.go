@@ -224,3 +224,25 @@ func TestWaitForALeaderEndsBeforeTheClientsDeadline(t *testing.T) {
 		}
 	})
 }
+
+func TestCommitWaitsForANewLeader(t *testing.T) {
+	leader := start(t)
+	m := normal("money", "TX1", "x")
+	m.SystemProperties.MessageType = pb.MessageType_TRANSACTION
+	leader.send(m)
+	elected := leader.member.Leader
+	var misses atomic.Int32
+	leader.member.Leader = func() (string, bool) {
+		if misses.Add(-1) >= 0 {
+			return "", false
+		}
+		return elected()
+	}
+	b := follow(t, leader)
+	misses.Store(3)
+	a, err := b.EndTransaction(as("p"), &pb.EndTransactionRequest{Topic: resource("money"), MessageId: "TX1", TransactionId: "TX1",
+		Resolution: pb.TransactionResolution_COMMIT})
+	if a.GetStatus().GetCode() != pb.Code_OK {
+		t.Errorf("%v %v", a, err)
+	}
+}

@@ -40,17 +40,11 @@ func (s *Server) EndTransaction(ctx context.Context, r *pb.EndTransactionRequest
 		return fail(statusOK), nil
 	}
 	last := statusf(pb.Code_NOT_FOUND, "no open transaction for message %.100s in topic %s", r.GetMessageId(), topic)
-	for _, m := range s.o.Members() {
+	for _, m := range leaderlessLast(s.o.Members()) {
 		if _, ok := m.topic(topic); !ok {
 			continue
 		}
 		if only := s.relayedFor(ctx); only != "" && only != m.Name {
-			continue
-		}
-		// This broker group may have the transaction, but do not wait for its election before
-		// trying the others.
-		if _, hasLeader := m.Leader(); !hasLeader && !m.Service.Leads() {
-			last = statusf(pb.Code_HA_NOT_AVAILABLE, "broker group %s currently has no leader", m.Name)
 			continue
 		}
 		a := route(ctx, s, c, m,
@@ -67,6 +61,19 @@ func (s *Server) EndTransaction(ctx context.Context, r *pb.EndTransactionRequest
 		}
 	}
 	return fail(last), nil
+}
+
+// leaderlessLast reorders the broker groups, so that a call waits for an election only after it has tried the others.
+func leaderlessLast(members []*Member) []*Member {
+	var led, leaderless []*Member
+	for _, m := range members {
+		if _, hasLeader := m.Leader(); hasLeader || m.Service.Leads() {
+			led = append(led, m)
+		} else {
+			leaderless = append(leaderless, m)
+		}
+	}
+	return append(led, leaderless...)
 }
 
 // endLocal ends the transaction if m's broker group has it, and otherwise returns the status NOT_FOUND. It returns

@@ -168,7 +168,14 @@ func TestSendBackOnAFullDiskIsWithheldFromTheGoClient(t *testing.T) {
 		}
 	}
 	pulled := producer.ok(wire.PullMessage, "", pullFields("g", "orders", 1)...)
-	c.expectWithheld("g", strconv.FormatInt(views(t, pulled.Body)[0].Position(), 10), service.CodeServiceNotAvailable)
+	position := strconv.FormatInt(views(t, pulled.Body)[0].Position(), 10)
+	c.expectSuccess("g", position) // from the reserve
+	for i := 0; producer.do(wire.SendMessageBack, "", "group", "g", "offset", position, "delayLevel", "-1").Code == service.CodeSuccess; i++ {
+		if i > 200 {
+			t.Fatal("the reserve is not used up")
+		}
+	}
+	c.expectWithheld("g", position, service.CodeServiceNotAvailable)
 }
 
 func TestRelayedSendBackErrorsAreWithheldFromTheGoClient(t *testing.T) {
