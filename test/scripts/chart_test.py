@@ -188,7 +188,8 @@ class Chart(unittest.TestCase):
             self.deploy("{}")
         set_ready(0, 2)
         self.assertRejected("mq-1", self.deploy, "image: {tag: next}")
-        self.deploy("update: {whilePodIsDown: true}")
+        self.deploy("update: {forceRevision: 4}")
+        self.assertRejected("forceRevision=5", self.deploy, "update: {forceRevision: 4}")
         self.deploy("{nodeIds: [1, 4, 3], retiredIds: [2]}")
 
     def test_the_keys_survive_upgrades_and_a_reinstall(self):

@@ -48,8 +48,8 @@ update:
   drainSeconds: 75
   # The longest time for which it waits for another pod to return, if a broker group would lose its majority.
   keepMajoritySeconds: 3600
-  # Allows `helm upgrade` although a pod is not ready.
-  whilePodIsDown: false
+  # The one revision that `helm upgrade` may create although a pod is not ready. The chart's error names the number.
+  forceRevision: 0
 
 # Fills the empty volumes of a new release from a backup. See docs/installing.md.
 restore:

@@ -53,13 +53,14 @@ func (s Stop) OthersTakeOver() bool {
 }
 
 // NeededBy returns a broker group whose majority depends on the node, or "". A group does not count if its majority is
-// lost anyway, or if all of its nodes are being stopped.
+// lost anyway, if it has too few replicas for any wait to help, or if all of its nodes are being stopped.
 func (s Stop) NeededBy() string {
 	failed := s.status(s.Node).Stopped != ""
 	for i := range s.Groups {
 		t := s.count(&s.Groups[i])
 		worksWithNode := t.isVoter && !failed && t.reachable+1 >= t.majority
-		if worksWithNode && t.voting < t.majority && t.stopping < t.reachable {
+		worksWithoutNode := t.voters-1 >= t.majority
+		if worksWithNode && worksWithoutNode && t.voting < t.majority && t.stopping < t.reachable {
 			return s.Groups[i].Name
 		}
 	}
@@ -69,6 +70,7 @@ func (s Stop) NeededBy() string {
 // A tally counts the voters of a broker group other than the node that stops.
 type tally struct {
 	isVoter   bool // the node that stops is a voter too
+	voters    int  // including that node
 	majority  int  // of all voters
 	reachable int
 	stopping  int // reachable, and told to stop
@@ -77,12 +79,11 @@ type tally struct {
 }
 
 func (s Stop) count(g *inspect.BrokerGroup) (t tally) {
-	voters := 0
 	for _, m := range g.Members {
 		if m.State == "learner" {
 			continue
 		}
-		voters++
+		t.voters++
 		n, status := s.node(m.ID), s.status(m.ID)
 		if m.ID == s.Node {
 			t.isVoter = true
@@ -104,7 +105,7 @@ func (s Stop) count(g *inspect.BrokerGroup) (t tally) {
 			t.voting++
 		}
 	}
-	t.majority = voters/2 + 1
+	t.majority = t.voters/2 + 1
 	return t
 }
 

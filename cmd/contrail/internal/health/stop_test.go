@@ -29,7 +29,7 @@ func TestStopOfNode1(t *testing.T) {
 		"a failed log":       {func(s *Stop) { s.Nodes[2].Status.Stopped = "EIO" }, loses, true, true},
 		"copying segments":   {func(s *Stop) { s.Groups[0].Members[2].State = "snapshot" }, loses, true, true},
 		"far behind":         {func(s *Stop) { s.Groups[0].Members[2].LagEntries = 5000 }, loses, true, true},
-		"a learner":          {func(s *Stop) { s.Groups[0].Members[2].State = "learner" }, loses, false, true},
+		"a learner":          {func(s *Stop) { s.Groups[0].Members[2].State = "learner" }, loses, false, false},
 		"no report":          {func(s *Stop) { s.Nodes[2].Status = nil }, loses, true, true},
 		"an old release":     {func(s *Stop) { s.Nodes[2].Status, s.Nodes[2].Outdated = nil, true }, "", true, false},
 		"just restarted":     {func(s *Stop) { s.Nodes[2].Status.SettlesIn = 1 }, "stop-too-early", true, false},

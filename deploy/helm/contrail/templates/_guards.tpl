@@ -74,7 +74,8 @@ An update may proceed if the majority is lost anyway, or if it gives the missing
 {{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace $name -}}
 {{- $replicas := dig "spec" "replicas" 0 $set | int -}}
 {{- $degraded := lt (dig "status" "readyReplicas" 0 $set | int) $replicas -}}
-{{- if and $degraded (not (include "contrail.update" . | fromYaml).whilePodIsDown) -}}
+{{- $forced := eq (int (include "contrail.update" . | fromYaml).forceRevision) .Release.Revision -}}
+{{- if and $degraded (not $forced) -}}
 {{- $config := lookup "v1" "Secret" .Release.Namespace (printf "%s-config" $name) -}}
 {{- $oldNodes := dig "data" "node.yaml" "" $config | b64dec | fromYaml | dig "replication" "nodes" list -}}
 {{- $retired := toStrings (.Values.retiredIds | default list) -}}
@@ -89,7 +90,7 @@ An update may proceed if the majority is lost anyway, or if it gives the missing
 {{- if $isReady }}{{ $ready = add1 $ready }}{{ else if not (or $isLast $isRetired) }}{{ $down = append $down (printf "%s-%d" $name $i) }}{{ end -}}
 {{- end -}}
 {{- if and $down (gt (mul 2 $ready) $replicas) -}}
-{{- fail (printf "pod %s is not ready, and an update would stop another one. Nothing was changed. Upgrade again once it is ready. If this upgrade is what repairs it, add `--set update.whilePodIsDown=true`, and then run `kubectl -n %s delete pod %s`" (first $down) .Release.Namespace (join " " $down)) -}}
+{{- fail (printf "pod %s is not ready, and an update would stop another one. Nothing was changed. Upgrade again once it is ready. If this upgrade is what repairs it, add `--set update.forceRevision=%d`, and then run `kubectl -n %s delete pod %s`" (first $down) .Release.Revision .Release.Namespace (join " " $down)) -}}
 {{- end -}}
 {{- end -}}
 {{- end }}
