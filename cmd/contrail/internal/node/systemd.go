@@ -34,8 +34,9 @@ func (n *node) extendSystemdTimeout(status string) {
 func (n *node) reportStarted(ctx context.Context) {
 	if os.Getenv("NOTIFY_SOCKET") != "" && n.members != nil && n.hadLog && !n.site.Standby() {
 		n.awaitRejoin(ctx)
+		n.notifySystemd("STATUS=")
 	}
-	n.notifySystemd(daemon.SdNotifyReady + "\nSTATUS=")
+	n.notifySystemd(daemon.SdNotifyReady)
 }
 
 func (n *node) awaitRejoin(ctx context.Context) {
