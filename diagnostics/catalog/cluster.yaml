@@ -93,12 +93,18 @@ sends-stopped:
   en: "Broker group {group} rejects sends for lack of disk space. Consumers keep working."
   zh: "{group} 因磁盘空间不足而拒绝发送，消费不受影响。"
 sends-stopped.next:
-  en: "{command:if|free-by-command|free-otherwise}"
-  zh: "{command:if|free-by-command|free-otherwise}"
+  en: "{down:if|free-by-starting|free-space}"
+  zh: "{down:if|free-by-starting|free-space}"
 reserve-used-up:
   en: "Broker group {group} has no disk space for sends, retries or due messages. Acks and offset commits stop next, or have stopped."
   zh: "{group} 已没有磁盘空间用于发送、重试和投递到期消息，消息确认和位点提交即将或已经停止。"
 reserve-used-up.next:
+  en: "{down:if|free-by-starting|free-space}"
+  zh: "{down:if|free-by-starting|free-space}"
+free-by-starting:
+  en: "Start {down}, or free some space on the nodes whose disks are full."
+  zh: "请启动 {down}，或在磁盘已满的节点上释放空间。"
+free-space:
   en: "{command:if|free-by-command|free-otherwise}"
   zh: "{command:if|free-by-command|free-otherwise}"
 free-by-command:
@@ -198,8 +204,20 @@ stop-loses-majority:
   en: "{group} would lose its majority (other replicas that can vote: {left}; needed: {needed})."
   zh: "{group} 将失去多数派（其他可投票的副本：{left}；需要：{needed}）。"
 stop-loses-majority.next:
-  en: "Wait until its other replicas run and have caught up. With fewer than three replicas, every stop interrupts it."
-  zh: "请等待它的其他副本恢复运行并追平。副本少于三个时，任何停机都会使其中断。"
+  en: "Wait until its other replicas run and have caught up."
+  zh: "请等待它的其他副本恢复运行并追平。"
+stop-too-few-replicas:
+  en: "{group} has fewer than three replicas, so every stop interrupts it."
+  zh: "{group} 的副本少于三个，任何停机都会使其中断。"
+stop-too-few-replicas.next:
+  en: "Add replicas first, or accept the interruption."
+  zh: "请先添加副本，或接受这次中断。"
+stop-disk-full:
+  en: "{group} would reject sends, because the disk of {node} is full."
+  zh: "{node} 的磁盘已满，{group} 将拒绝发送。"
+stop-disk-full.next:
+  en: "Free some space there first."
+  zh: "请先在该节点上释放空间。"
 stop-too-early:
   en: "{node} has just restarted, and clients may not know yet."
   zh: "{node} 刚刚重启，客户端可能尚未感知。"

@@ -6,7 +6,7 @@ import "slices"
 // voting majority without it, and clients have had time to learn the routes to the other nodes.
 type StopSafety struct {
 	Safe bool `json:"safe"` // whether the node can stop now
-	// Why it cannot: stop-no-leader, stop-loses-majority or stop-too-early; absent if it can.
+	// Why it cannot: stop-no-leader, stop-too-few-replicas, stop-disk-full, stop-loses-majority or stop-too-early; absent if it can.
 	Code   string            `json:"code,omitempty"`
 	Values map[string]string `json:"values,omitempty"` // values from which text and next were rendered
 	Text   string            `json:"text,omitempty"`   // description of the obstacle

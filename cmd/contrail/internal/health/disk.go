@@ -28,7 +28,8 @@ func (a *assessment) checkDisk(node uint64, s *inspect.NodeStatus, own *engine.S
 	a.apply("disk-nearly-full", own, node, "", fields...)
 }
 
-// adviceForGroup is freeingAdvice for the nodes that store a broker group.
+// adviceForGroup is freeingAdvice for the nodes that store a broker group. If the leader has space, it also names a node
+// that is down, because starting that node may restore the majority without deleting anything.
 func (a *assessment) adviceForGroup(leader uint64, group string) []any {
 	nodes := []uint64{leader}
 	if i := slices.IndexFunc(a.groups, func(g inspect.BrokerGroup) bool { return g.Name == group }); i >= 0 {
@@ -36,8 +37,17 @@ func (a *assessment) adviceForGroup(leader uint64, group string) []any {
 			nodes = append(nodes, m.ID)
 		}
 	}
-	return a.freeingAdvice(nodes...)
+	down := ""
+	if own := a.node(leader).Status; own != nil && !isFull(own) {
+		if i := slices.IndexFunc(nodes, func(id uint64) bool { return !a.node(id).Reachable }); i >= 0 {
+			down = a.node(nodes[i]).Name
+		}
+	}
+	return append(a.freeingAdvice(nodes...), "down", down)
 }
+
+// isFull reports whether a node has so little free space that it rejects sends, or will in a moment.
+func isFull(s *inspect.NodeStatus) bool { return s.DiskFree < min(128<<20, s.DiskTotal/20) }
 
 // freeingAdvice returns the fields that say how to free space on the given nodes: a command, or a setting to lower.
 // Both may be empty.

@@ -24,6 +24,10 @@ func (s Stop) Safety() *inspect.StopSafety {
 		case !t.isVoter:
 		case g.Leader == 0:
 			return obstacle("stop-no-leader", "group", g.Name)
+		case t.voters-1 < t.majority:
+			return obstacle("stop-too-few-replicas", "group", g.Name)
+		case len(t.full) > 0 && t.staying-len(t.full) < t.majority && !isFull(s.status(s.Node)):
+			return obstacle("stop-disk-full", "group", g.Name, "node", t.full[0])
 		case t.voting < t.majority:
 			return obstacle("stop-loses-majority", "group", g.Name, "left", t.voting, "needed", t.majority)
 		}
@@ -76,6 +80,8 @@ type tally struct {
 	stopping  int // reachable, and told to stop
 	staying   int // reachable, and not due to stop before the node
 	voting    int // staying, and caught up
+
+	full []string // the names of those that are staying, but cannot store new messages
 }
 
 func (s Stop) count(g *inspect.BrokerGroup) (t tally) {
@@ -100,6 +106,9 @@ func (s Stop) count(g *inspect.BrokerGroup) (t tally) {
 			continue
 		}
 		t.staying++
+		if isFull(status) {
+			t.full = append(t.full, n.Name)
+		}
 		reported := n.Status != nil || n.Outdated // the first releases report nothing, so the leader's view has to do
 		if reported && status.Stopped == "" && g.CaughtUp(m.ID, slices.Contains(status.Repairing, g.Name)) {
 			t.voting++

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
@@ -29,7 +30,9 @@ func TestStopOfNode1(t *testing.T) {
 		"a failed log":       {func(s *Stop) { s.Nodes[2].Status.Stopped = "EIO" }, loses, true, true},
 		"copying segments":   {func(s *Stop) { s.Groups[0].Members[2].State = "snapshot" }, loses, true, true},
 		"far behind":         {func(s *Stop) { s.Groups[0].Members[2].LagEntries = 5000 }, loses, true, true},
-		"a learner":          {func(s *Stop) { s.Groups[0].Members[2].State = "learner" }, loses, false, false},
+		"a learner":          {func(s *Stop) { s.Groups[0].Members[2].State = "learner" }, "stop-too-few-replicas", false, false},
+		"a full disk":        {func(s *Stop) { s.Nodes[2].Status.DiskTotal = 1 << 30 }, "stop-disk-full", true, false},
+		"its own is full":    {func(s *Stop) { s.Nodes[0].Status.DiskTotal = 1 << 30 }, "", true, false},
 		"no report":          {func(s *Stop) { s.Nodes[2].Status = nil }, loses, true, true},
 		"an old release":     {func(s *Stop) { s.Nodes[2].Status, s.Nodes[2].Outdated = nil, true }, "", true, false},
 		"just restarted":     {func(s *Stop) { s.Nodes[2].Status.SettlesIn = 1 }, "stop-too-early", true, false},
@@ -52,5 +55,18 @@ func TestStopOfNode1(t *testing.T) {
 		if got.Code != c.code || got.Safe != (c.code == "") || s.OthersTakeOver() != c.takeOver || (s.NeededBy() != "") != c.needed {
 			t.Errorf("%s: %+v, others take over: %v, needed by %q", name, got, s.OthersTakeOver(), s.NeededBy())
 		}
+	}
+}
+
+func TestStartingANodeComesBeforeDeleting(t *testing.T) {
+	a := assessment{groups: []inspect.BrokerGroup{{Name: "a", Members: []inspect.BrokerMember{{ID: 1}, {ID: 2}, {ID: 3}}}},
+		ClusterHealth: &inspect.ClusterHealth{Nodes: []inspect.NodeHealth{
+			{ID: 1, Name: "one"},
+			{ID: 2, Reachable: true, Status: &inspect.NodeStatus{DiskTotal: 1000, DiskFree: 500}},
+			{ID: 3, Reachable: true, Status: &inspect.NodeStatus{DiskTotal: 1000, SuggestedKeepBytes: 100}},
+		}}}
+	a.add(inspect.Critical, "sends-stopped", 0, "a", a.adviceForGroup(2, "a")...)
+	if p := a.Problems[0]; p.Values["down"] != "one" || strings.Contains(p.Next, "--keep-bytes") {
+		t.Errorf("%+v", p)
 	}
 }

@@ -48,12 +48,14 @@ func (n *node) thawAbandoned(ctx context.Context, now time.Time) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
+	meta := n.groupState(n.metaBroker())
+	hearsOfRemovals := meta.Leader != 0 && (meta.Elsewhere || meta.CaughtUp(meta.Member, meta.Repairing))
 	for _, b := range n.brokers.all() {
 		b.freeze.mu.Lock()
 		switch {
 		case !b.svc.Leads() || !b.svc.Shard().Frozen():
 			b.freeze.since = time.Time{}
-		case b.freeze.since.IsZero():
+		case b.freeze.since.IsZero() || !hearsOfRemovals:
 			b.freeze.since = now
 		case now.Sub(b.freeze.since) > freezeLimit:
 			err := b.svc.Shard().Freeze(ctx, false)

@@ -43,8 +43,12 @@ func (n *node) nodeHealth(now time.Time) (all []inspect.NodeHealth) {
 		node := own
 		if id != r.ID {
 			node = n.flow.healthOf(id, now)
-			if node.Reachable = n.members.connected(id); !node.Reachable {
+			link := n.members.link(id)
+			node.Reachable = link.Connected
+			if !node.Reachable {
 				node.Version, node.Status = "", nil // its last report says nothing about its present state
+			} else if reconnected := link.Connects > 1; reconnected && node.ReportedAt < link.Since.UnixMilli() {
+				node.Status, node.Outdated = nil, false // the report may be from before a restart
 			}
 		}
 		node.ID, node.Name = id, r.NodeName(id)

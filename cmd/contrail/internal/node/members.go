@@ -186,13 +186,16 @@ func (m *members) peerMessage(group string, from uint64, kind uint8, body []byte
 }
 
 // connected reports whether another node is reachable.
-func (m *members) connected(node uint64) bool {
+func (m *members) connected(node uint64) bool { return m.link(node).Connected }
+
+// link returns the state of the connection to another node.
+func (m *members) link(node uint64) transport.PeerStatus {
 	for _, p := range m.net.Peers() {
 		if p.ID == node {
-			return p.Connected
+			return p
 		}
 	}
-	return false
+	return transport.PeerStatus{}
 }
 
 func (m *members) unreachable(group string, node uint64) {
