@@ -76,7 +76,8 @@ func seedCount() int {
 
 // ownFocus runs some of every 50 seeds again, with a focus. Merging retained files takes longer than other runs last.
 // The timer cursor is seldom rewound, because a leader with a wrong clock usually hands over first.
-var ownFocus = map[uint64]Focus{0: FocusKeep, 20: FocusTimers, 30: FocusTimers}
+var ownFocus = map[uint64]Focus{0: FocusKeep, 5: FocusTimers, 10: FocusTimers, 15: FocusTimers, 20: FocusTimers,
+	25: FocusTimers, 30: FocusTimers, 35: FocusTimers, 40: FocusTimers}
 
 // TestSeeds runs the seeds in sequence. It reruns the first failing seed to record its history.
 func TestSeeds(t *testing.T) {
