@@ -167,15 +167,16 @@ func TestSendBackOnAFullDiskIsWithheldFromTheGoClient(t *testing.T) {
 			t.Fatal("the disk does not fill up")
 		}
 	}
-	pulled := producer.ok(wire.PullMessage, "", pullFields("g", "orders", 1)...)
-	position := strconv.FormatInt(views(t, pulled.Body)[0].Position(), 10)
-	c.expectSuccess("g", position) // from the reserve
-	for i := 0; producer.do(wire.SendMessageBack, "", "group", "g", "offset", position, "delayLevel", "-1").Code == service.CodeSuccess; i++ {
-		if i > 200 {
-			t.Fatal("the reserve is not used up")
-		}
+	position := func(offset int) string {
+		pulled := producer.ok(wire.PullMessage, "", pullFields("g", "orders", offset)...)
+		return strconv.FormatInt(views(t, pulled.Body)[0].Position(), 10)
 	}
-	c.expectWithheld("g", position, service.CodeServiceNotAvailable)
+	c.expectSuccess("g", position(1)) // send-backs use the reserve until their share is gone
+	next := 2
+	for producer.do(wire.SendMessageBack, "", "group", "g", "offset", position(next), "delayLevel", "-1").Code == service.CodeSuccess {
+		next++
+	}
+	c.expectWithheld("g", position(next), service.CodeServiceNotAvailable)
 }
 
 func TestRelayedSendBackErrorsAreWithheldFromTheGoClient(t *testing.T) {
