@@ -13,6 +13,8 @@ import (
 	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
 
 	"github.com/contrailmq/contrail/broker/base/timelimit"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/tracing/trail/attempts"
 )
@@ -40,53 +42,94 @@ func (s *Reader) readAttempts(ctx context.Context, lookups []*lookup, details bo
 			}
 		}
 	}
-	table, columns := tableParam(AttemptsTable), errorColumns
-	from, history := table, "toInt64(0), emptyArrayUInt64()"
+	columns := errorColumns
 	if !details {
 		columns = strings.Replace(columns, "error_stack", "''", 1)
 	}
-	if len(dead) > 0 {
-		var counts []string
-		for _, topic := range dead {
-			counts = append(counts, fmt.Sprintf("uniqExactIf(id, group_name IN %s AND id GLOBAL IN (SELECT id FROM %s WHERE topic = %s))",
-				sqlList([]string{"", strings.TrimPrefix(topic, trail.DeadPrefix)}), messagesTable, sqlText(topic)))
-		}
-		visible := "1"
-		if s.scope.Restriction() != nil { // a report without a group may be a hidden group's
-			visible = "group_name != ''"
-		}
-		history = "first_seen, dead"
-		from = fmt.Sprintf("%[1]s AS a GLOBAL LEFT JOIN (SELECT error_id, %[2]s AS first_seen, [%[3]s] AS dead FROM %[1]s WHERE failed = 1 AND %[5]s AND error_id"+
-			" GLOBAL IN (SELECT error_id FROM %[1]s WHERE failed = 1 AND id IN %[4]s) GROUP BY error_id) AS h USING error_id",
-			table, micros("min(error_at)"), strings.Join(counts, ", "), sqlList(ids), visible)
-	}
-	byID, read := map[string][]trail.AttemptRow{}, 0
-	err := s.query(ctx, func(rows driver.Rows) error {
-		var r trail.AttemptRow
-		var counts []uint64
-		e := &r.Error
-		err := scanAttempt(rows, &r, &e.ID, &e.Source, &e.Type, &e.Place, &e.Message, &e.Detail, &e.Stack, &e.AtMicros, &e.FirstMicros, &counts)
-		if e.Masked = s.scope.HidesErrors != nil && s.scope.HidesErrors(r.Topic); e.Masked {
-			e.Message, e.Detail = "", ""
-		}
-		e.DeadLetters = map[string]int64{}
-		for i, n := range counts {
-			e.DeadLetters[strings.TrimPrefix(dead[i], trail.DeadPrefix)] = int64(n)
-		}
-		byID[r.ID], read = append(byID[r.ID], r), read+1
-		return err
-	}, fmt.Sprintf("SELECT %s, %s, %s FROM %s WHERE id IN %s ORDER BY at DESC LIMIT %d BY id LIMIT %d", attemptColumns, columns, history,
-		from, sqlList(ids), maxAttemptRows, queryRows))
-	if timedOut(err) && len(dead) > 0 && ctx.Err() == nil { // the history reads all errors
-		return s.readAttempts(ctx, lookups, false)
-	}
-	if half := len(lookups) / 2; err == nil && read == queryRows {
+	var rows []trail.AttemptRow
+	err := s.queryStored(ctx, scanningInto(&rows, s.scanAttemptWithError), fmt.Sprintf("SELECT %s, %s FROM %s WHERE id IN %s ORDER BY at DESC"+
+		" LIMIT %d BY id LIMIT %d", attemptColumns, columns, tableParam(AttemptsTable), expr.List(ids), maxAttemptRows, queryRows))
+	if half := len(lookups) / 2; err == nil && len(rows) == queryRows {
 		return errors.Join(s.readAttempts(ctx, lookups[:half], details), s.readAttempts(ctx, lookups[half:], details))
+	}
+	if err == nil && len(dead) > 0 {
+		if err = s.addHistory(ctx, rows, dead); timedOut(err) && ctx.Err() == nil { // the history reads all errors
+			err = nil
+		}
+	}
+	byID := map[string][]trail.AttemptRow{}
+	for i := range rows {
+		byID[rows[i].ID] = append(byID[rows[i].ID], rows[i])
 	}
 	for _, l := range lookups {
 		l.Attempts = attempts.Merge(byID[l.id])
 	}
 	return err
+}
+
+func (s *Reader) scanAttemptWithError(rows driver.Rows) (r trail.AttemptRow, err error) {
+	e := &r.Error
+	err = scanAttempt(rows, &r, &e.ID, &e.Source, &e.Type, &e.Place, &e.Message, &e.Detail, &e.Stack, &e.AtMicros)
+	if e.Masked = s.scope.HidesErrors != nil && s.scope.HidesErrors(r.Topic); e.Masked {
+		e.Message, e.Detail = "", ""
+	}
+	e.DeadLetters = map[string]int64{}
+	return r, err
+}
+
+// addHistory adds to each error when it was first reported, and how many messages in each of the dead-letter topics have had it.
+func (s *Reader) addHistory(ctx context.Context, all []trail.AttemptRow, deadTopics []string) error {
+	byID := map[string][]*trail.HandlerError{}
+	for i := range all {
+		if e := &all[i].Error; e.ID != "" {
+			byID[e.ID] = append(byID[e.ID], e)
+		}
+	}
+	if len(byID) == 0 {
+		return nil
+	}
+	var counts []string
+	for _, topic := range deadTopics {
+		isDead, err := s.hasIDIn(ctx, topic, 0)
+		if err != nil {
+			return err
+		}
+		counts = append(counts, fmt.Sprintf("uniqExactIf(id, %s AND %s)", col.Group.In("", strings.TrimPrefix(topic, trail.DeadPrefix)).SQL, isDead))
+	}
+	where := expr.And(expr.OnServer("failed = 1"), expr.OnServer("error_id IN "+expr.List(slices.Sorted(maps.Keys(byID)))))
+	if s.scope.Restriction() != nil { // a report without a group may be a hidden group's
+		where = expr.And(where, col.Group.IsNot(""))
+	}
+	return s.queryStored(ctx, func(rows driver.Rows) error {
+		var id string
+		var first int64
+		var dead []uint64
+		err := rows.Scan(&id, &first, &dead)
+		for _, e := range byID[id] {
+			e.FirstMicros = first
+			for i, n := range dead {
+				e.DeadLetters[strings.TrimPrefix(deadTopics[i], trail.DeadPrefix)] = int64(n)
+			}
+		}
+		return err
+	}, fmt.Sprintf("SELECT error_id, %s, [%s] FROM %s WHERE %s GROUP BY error_id", micros("min(error_at)"), strings.Join(counts, ", "),
+		tableParam(AttemptsTable), where.SQL))
+}
+
+// hasIDIn returns the SQL condition for the reports about the messages that a topic has stored since a time. It lists the IDs of the
+// unwritten messages, so that they need not be written first.
+func (s *Reader) hasIDIn(ctx context.Context, topic string, from int64) (string, error) {
+	s, err := s.steady(ctx)
+	if err != nil {
+		return "", err
+	}
+	stored := messageRows.since(from, col.Topic.Is(topic))
+	unwritten := messageRows.since(max(from, s.fixed.storedUntil(messageRows)), stored.where)
+	listed, err := s.withIDOf(ctx, unwritten)
+	if err == nil && listed.Eval == nil { // there are too many
+		listed, err = expr.False, s.fixed.writeHeld(ctx)
+	}
+	return expr.Or(expr.OnServer("id GLOBAL IN ("+stored.sql(col.ID.To(new(string)))+")"), listed).SQL, err
 }
 
 // matchAttempts matches the attempts of complete lifecycles to their deliveries.
@@ -114,8 +157,11 @@ func (s *Reader) matchAnew(ctx context.Context, lookups []*lookup) error {
 		whole[i] = &lookup{id: l.id, Lifecycle: trail.Lifecycle{Attempts: l.Attempts}}
 		l.Attempts = nil
 	}
-	r, all := s.scope.Restriction(), s.unrestricted()
-	err := all.readCopiesByID(ctx, whole, true)
+	r := s.scope.Restriction()
+	all, err := s.unrestricted().steady(ctx)
+	if err == nil {
+		err = all.readCopiesByID(ctx, whole, true)
+	}
 	if err == nil {
 		err = parallel(ctx, []func(context.Context) error{
 			func(c context.Context) error { return all.readDeliveries(c, whole) },
@@ -125,13 +171,12 @@ func (s *Reader) matchAnew(ctx context.Context, lookups []*lookup) error {
 		return err
 	}
 	// The coverage of a lifecycle depends only on the oldest copy in each broker group.
-	progress, err := all.flush(ctx)
-	oldest := trail.Lifecycle{ShippedTo: progress.ShippedToMicros}
+	oldest := trail.Lifecycle{ShippedTo: all.fixed.ShippedToMicros}
 	for _, w := range whole {
 		oldest.Messages = append(oldest.Messages, w.Messages...)
 	}
 	slices.SortFunc(oldest.Messages, func(a, b trail.Message) int { return cmp.Compare(a.AppendedMicros, b.AppendedMicros) })
-	if err == nil && len(oldest.Messages) > 0 {
+	if len(oldest.Messages) > 0 {
 		err = all.coverLifecycle(ctx, &oldest)
 	}
 	if err != nil {
@@ -176,7 +221,7 @@ type reportProbe struct {
 	until time.Time
 }
 
-// HasReports implements trail.Handlers. Unlike other queries, it does not make the nodes flush their rows.
+// HasReports implements trail.Handlers. Unlike other queries, it does not contact the shippers.
 func (s *Reader) HasReports(context.Context) bool {
 	if p := s.reports.Load(); p != nil && time.Now().Before(p.until) {
 		return p.found
@@ -205,30 +250,35 @@ func (s *Reader) Reported(ctx context.Context, q trail.AttemptQuery) ([]string, 
 		f.add("failed = 1")
 	}
 	if len(q.Topics) > 0 {
-		f.add("topic IN " + sqlList(q.Topics))
+		f.add("topic IN " + expr.List(q.Topics))
 	}
 	if q.Group != "" {
-		f.add("group_name IN " + sqlList([]string{"", q.Group}))
+		f.add("group_name IN " + expr.List([]string{"", q.Group}))
 	}
 	if q.Dead {
-		f.add(fmt.Sprintf("id GLOBAL IN (SELECT id FROM %s WHERE topic = %s AND appended >= %s)", messagesTable,
-			sqlText(trail.DeadPrefix+q.Group), microsText(q.FromMicros)))
+		isDead, err := s.hasIDIn(ctx, trail.DeadPrefix+q.Group, q.FromMicros)
+		if err != nil {
+			return nil, err
+		}
+		f.add(isDead)
 	}
+	ids := []string{}
 	// Sorting a limited number of rows needs little memory, unlike grouping them all. A message has a few on average.
-	return collect(ctx, s, scanText, fmt.Sprintf("SELECT id FROM (SELECT id, recorded FROM %s WHERE %s ORDER BY recorded DESC LIMIT %d)"+
-		" GROUP BY id ORDER BY max(recorded) DESC, id LIMIT %d", tableParam(AttemptsTable), f.where(), q.Limit*rowsPerMessage, q.Limit), f.args...)
+	err := s.queryStored(ctx, scanningInto(&ids, scanText), fmt.Sprintf("SELECT id FROM (SELECT id, recorded FROM %s WHERE %s ORDER BY recorded DESC"+
+		" LIMIT %d) GROUP BY id ORDER BY max(recorded) DESC, id LIMIT %d", tableParam(AttemptsTable), f.where(), q.Limit*rowsPerMessage, q.Limit), f.args...)
+	return ids, err
 }
 
 // rowsPerMessage allows for RocketMQ's 16 retries with two errors each.
 const rowsPerMessage = 40
 
-// byReports returns the condition for the messages that q selects by its state StateSwallowed or by its error, or "1" if it has
+// byReports returns the condition for the messages that q selects by its state StateSwallowed or by its error, or True if it has
 // neither. It examines the reports that arrived between two times, for at most budget if that is not 0. group may be empty. complete
 // is false if a limit has ended the search early.
 func (s *Reader) byReports(ctx context.Context, q *trail.Query, group string, topics []string, from, to int64,
-	budget time.Duration) (where string, complete bool, err error) {
+	budget time.Duration) (where expr.Bool, complete bool, err error) {
 	if q.State != trail.StateSwallowed && q.Error == "" {
-		return "1", true, nil
+		return expr.True, true, nil
 	}
 	began, wanted := time.Now(), strings.ToLower(strings.TrimSpace(q.Error))
 	among := trail.AttemptQuery{Topics: topics, Group: group, FromMicros: from - maxClockSkew, ToMicros: to, Failed: true, Error: wanted,
@@ -240,7 +290,7 @@ func (s *Reader) byReports(ctx context.Context, q *trail.Query, group string, to
 		candidates, err = s.Reported(ctx, among)
 	}
 	if err != nil {
-		return "", false, err
+		return expr.False, false, err
 	}
 	selects := func(a trail.Attempt) bool {
 		return (group == "" || a.Group() == group) && (a.Acknowledged || q.State != trail.StateSwallowed) &&
@@ -254,13 +304,10 @@ func (s *Reader) byReports(ctx context.Context, q *trail.Query, group string, to
 		}
 		found, err := s.Attempts(ctx, chunk)
 		if err != nil {
-			return "", false, err
+			return expr.False, false, err
 		}
 		maps.DeleteFunc(found, func(_ string, all []trail.Attempt) bool { return !slices.ContainsFunc(all, selects) })
 		ids = slices.AppendSeq(ids, maps.Keys(found))
 	}
-	if len(ids) == 0 {
-		return nowhere, complete, nil
-	}
-	return "id IN " + sqlList(ids), complete, nil
+	return col.ID.In(ids...), complete, nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
 
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -152,5 +153,5 @@ func (s *Store) AttemptsWith(ctx context.Context, spans []uint64, sinceMicros in
 		err = scanAttempt(rows, &r, &r.Spans)
 		return r, err
 	}, fmt.Sprintf("SELECT %s, spans FROM %s WHERE recorded >= %s AND arrayExists(x -> reinterpretAsInt64(x) IN %s,"+
-		" arrayPushBack(spans, span)) LIMIT %d", attemptColumns, tableParam(AttemptsTable), microsText(sinceMicros), numberList(ids), maxParents))
+		" arrayPushBack(spans, span)) LIMIT %d", attemptColumns, tableParam(AttemptsTable), expr.Micros(sinceMicros), expr.NumberList(ids), maxParents))
 }

@@ -1,23 +1,25 @@
 package clickhouse
 
 import (
+	"cmp"
 	"context"
-	"fmt"
-	"strings"
-	"time"
+	"regexp"
+	"slices"
 
-	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
-
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
 const (
-	maxChangesScanned = 300_000 // number of recent events that are scanned
-	sameWithin        = 10      // seconds within which identical events from several ports or nodes count as one
-	// instance is the client ID without the part that changes on every restart: 10.0.0.7@4711#88
-	// becomes 10.0.0.7.
-	instance = `replaceRegexpOne(client, '@[0-9]+([#@].*)?$', '')`
-	digits   = `replaceRegexpAll(text, '[0-9]+(,[0-9]{3})*', '…')`
+	maxChangesScanned = 300_000    // number of recent events that are scanned
+	sameWithin        = 10_000_000 // microseconds within which identical events from several ports or nodes count as one
+)
+
+var (
+	// ofProcess matches the part of a client ID that changes on every restart: in 10.0.0.7@4711#88, all but 10.0.0.7.
+	ofProcess = regexp.MustCompile(`(?s)@[0-9]+([#@].*)?$`)
+	digits    = regexp.MustCompile(`[0-9]+(,[0-9]{3})*`)
 )
 
 // ignoredKinds lists the event kinds that change nothing, or that one client can produce by the thousand.
@@ -25,104 +27,87 @@ var ignoredKinds = []string{"connect", "disconnect", trail.KindRefusal, "verify"
 
 // Changes implements trail.Changes.
 func (s *Reader) Changes(ctx context.Context, q trail.ChangesQuery) ([]trail.Repeated, error) {
-	f := &filter{}
-	f.add("at >= "+microsParam("from")+" AND at < "+microsParam("to"), arg("from", q.FromMicros),
-		arg("to", q.ToMicros))
-	f.add("NOT has({unchanged:Array(String)}, kind)", arg("unchanged", ignoredKinds))
-	f.add(fmt.Sprintf("NOT (kind = '%s' AND detail['%s'] IN ('%s', '%s'))", trail.KindLeaderChange, trail.DetailState,
-		trail.StateFollows, trail.StateNoLeader))
+	ofFollower := expr.And(col.Kind.Is(trail.KindLeaderChange), col.EventDetail.Of(trail.DetailState).In(trail.StateFollows, trail.StateNoLeader))
+	events := eventRows.between(q.FromMicros, q.ToMicros, expr.Not(col.Kind.In(ignoredKinds...)), expr.Not(ofFollower))
 	if q.Topics != nil {
-		f.add("(topic = '' OR has({topics:Array(String)}, topic))", arg("topics", q.Topics))
+		events = events.and(emptyOrIn(col.Topic, q.Topics))
 	}
 	if q.Groups != nil {
-		f.add("(group_name = '' OR has({groups:Array(String)}, group_name))", arg("groups", q.Groups))
+		events = events.and(emptyOrIn(col.Group, q.Groups))
 	}
-	like := "PARTITION BY kind, topic, group_name, who, alike"
-	sql := strings.Join([]string{
-		"SELECT " + micros("t") + ", kind, topic, group_name, client, a, n, text, c, d, times, " + micros("since"),
-		"FROM (SELECT *, count() OVER (" + like + ") AS times, min(t) OVER (" + like + ") AS since,",
-		"row_number() OVER (" + like + " ORDER BY t DESC) AS newest",
-		"FROM (SELECT min(at) AS t, kind, topic, group_name, client, text, argMin(addr, at) AS a, argMin(node, at) AS n,",
-		"max(count) AS c, argMin(detail, at) AS d, " + instance + " AS who, " + digits + " AS alike",
-		"FROM (SELECT * FROM " + eventsTable + " WHERE " + f.where(),
-		fmt.Sprintf("ORDER BY at DESC LIMIT %d)", maxChangesScanned),
-		"GROUP BY kind, topic, group_name, client, text, detail['alarm'], detail['offsets'],",
-		fmt.Sprintf("intDiv(toUnixTimestamp(at), %d)))", sameWithin),
-		fmt.Sprintf("WHERE newest <= %d ORDER BY t DESC LIMIT %d", trail.MaxSimilarChanges, trail.MaxChanges),
-	}, " ")
-	return collect(ctx, s, scanRepeated, sql, f.args...)
+	c := &changeList{
+		instance: memoized(func(client string) string { return ofProcess.ReplaceAllLiteralString(client, "") }),
+		pattern:  memoized(func(text string) string { return digits.ReplaceAllLiteralString(text, "…") }),
+	}
+	var e trail.Event
+	err := s.each(ctx, events.first(maxChangesScanned, newestFirst(col.At)).streamed(), func() { c.add(&e) }, eventFields(&e)...)
+	return c.result(), err
 }
 
-func scanRepeated(rows driver.Rows) (r trail.Repeated, err error) {
-	h := &r.Event
-	err = rows.Scan(&h.AtMicros, &h.Kind, &h.Topic, &h.Group, &h.Client, &h.Addr, &h.Node, &h.Text, &h.Count, &h.Detail,
-		&r.Times, &r.SinceMicros)
-	return r, err
+// A changeList merges events, which it must receive newest first.
+type changeList struct {
+	instance, pattern func(string) string // remove what does not make events different; see similarity
+
+	period    int64 // the number of the current period of sameWithin
+	identical fold[identity, trail.Event]
+
+	series fold[similarity, changeSeries]
+	kept   []trail.Event
+}
+
+// Events of one period that have the same identity count as one.
+type identity struct{ kind, topic, group, client, text, alert, offsets string }
+
+// Events that have the same similarity form a series.
+type similarity struct{ kind, topic, group, instance, pattern string }
+
+type changeSeries struct {
+	times uint64
+	since int64
+}
+
+func (c *changeList) add(e *trail.Event) {
+	if period := e.AtMicros / sameWithin; period != c.period {
+		c.endPeriod()
+		c.period = period
+	}
+	id := identity{e.Kind, e.Topic, e.Group, e.Client, e.Text, e.Detail["alarm"], e.Detail["offsets"]}
+	c.identical.add(id, e, func(merged, earlier *trail.Event) {
+		count := max(merged.Count, earlier.Count)
+		*merged = *earlier
+		merged.Count = count
+	})
+}
+
+func (c *changeList) seriesOf(e *trail.Event) *changeSeries {
+	return c.series.at(similarity{e.Kind, e.Topic, e.Group, c.instance(e.Client), c.pattern(e.Text)}, zero)
+}
+
+// endPeriod counts the events of the current period, and keeps those that are within the limits.
+func (c *changeList) endPeriod() {
+	events := c.identical.values
+	c.identical = fold[identity, trail.Event]{}
+	slices.SortStableFunc(events, func(a, b trail.Event) int { return cmp.Compare(b.AtMicros, a.AtMicros) })
+	for i := range events {
+		series := c.seriesOf(&events[i])
+		series.times, series.since = series.times+1, events[i].AtMicros
+		if series.times <= trail.MaxSimilarChanges && len(c.kept) < trail.MaxChanges {
+			c.kept = append(c.kept, events[i])
+		}
+	}
+}
+
+func (c *changeList) result() []trail.Repeated {
+	c.endPeriod()
+	all := make([]trail.Repeated, len(c.kept))
+	for i := range c.kept {
+		series := c.seriesOf(&c.kept[i])
+		all[i] = trail.Repeated{Event: c.kept[i], Times: series.times, SinceMicros: series.since}
+	}
+	return all
 }
 
 // TopicEvents implements trail.TopicEvents.
 func (s *Reader) TopicEvents(ctx context.Context, topics []string, from int64) ([]trail.Event, error) {
-	return collect(ctx, s, scanEvent,
-		fmt.Sprintf("SELECT %s FROM %s WHERE at >= %s AND kind = '%s' AND has({topics:Array(String)}, topic) ORDER BY at DESC LIMIT %d",
-			eventColumns, eventsTable, microsParam("from"), trail.AboutTopic, maxEvents), arg("from", from),
-		arg("topics", topics))
-}
-
-// Flow implements trail.Changes.
-func (s *Reader) Flow(ctx context.Context, q trail.FlowQuery) ([]trail.Rate, error) {
-	if q.StepMicros < time.Minute.Microseconds() {
-		return s.flowFromRows(ctx, &q)
-	}
-	f := &filter{}
-	f.add("minute >= toDateTime(intDiv({from:Int64}, 1000000), 'UTC') AND minute < toDateTime(intDiv({to:Int64} + 999999, 1000000), 'UTC')",
-		arg("from", q.FromMicros), arg("to", q.ToMicros))
-	f.addFlow(&q, "step = 'store' OR ")
-	sql := fmt.Sprintf("SELECT intDiv(toInt64(toUnixTimestamp(minute)) * 1000000, {step:Int64}) * {step:Int64} AS t, '', '', step, sum(count), sum(bytes), sumMap(buckets)"+
-		" FROM %s WHERE %s GROUP BY t, step ORDER BY t, step LIMIT %d", minutesTable, f.where(), maxRateRows)
-	return collect(ctx, s, scanRate, sql, append(f.args, arg("step", q.StepMicros))...)
-}
-
-// addFlow adds the query's topic and group filters. The except argument is an SQL prefix, ending in
-// OR, that exempts rows from the group filter.
-func (f *filter) addFlow(q *trail.FlowQuery, except string) {
-	if q.Topics != nil {
-		f.add("has({topics:Array(String)}, topic)", arg("topics", q.Topics))
-	}
-	if q.Group != "" {
-		f.add("("+except+"group_name = {group:String})", arg("group", q.Group))
-	}
-}
-
-// flowFromRows counts individual rows, for steps that are too short for the rollup.
-func (s *Reader) flowFromRows(ctx context.Context, q *trail.FlowQuery) ([]trail.Rate, error) {
-	var all []trail.Rate
-	for _, part := range []struct{ step, table, at, count, where, p99 string }{
-		{"store", "messages", "appended", "count()", "1",
-			"quantileIf(0.99)(dateDiff('microsecond', received, acked), acked > received AND toUnixTimestamp64Micro(received) > 0)"},
-		{"deliver", "deliveries", "sent", "toUInt64(sum(messages))", "piece = 0", "toFloat64(0)"},
-		{"ack", "settlements", "at", "toUInt64(sum(to_offset - from_offset))",
-			"piece = 0 AND from_offset >= 0 AND outcome = 'acknowledged'", "toFloat64(0)"},
-	} {
-		f := &filter{}
-		f.add(part.where)
-		f.add(part.at+" >= "+microsParam("from")+" AND "+part.at+" < "+microsParam("to"), arg("from", q.FromMicros),
-			arg("to", q.ToMicros))
-		if part.step == "store" {
-			f.addFlow(&trail.FlowQuery{Topics: q.Topics}, "")
-		} else {
-			f.addFlow(q, "")
-		}
-		rows, err := collect(ctx, s, func(rows driver.Rows) (r trail.Rate, err error) {
-			r.Step = part.step
-			err = rows.Scan(&r.AtMicros, &r.Count, &r.P99)
-			return r, err
-		}, fmt.Sprintf("SELECT intDiv(toUnixTimestamp64Micro(%s), {step:Int64}) * {step:Int64} AS t, %s, ifNotFinite(%s, 0) FROM %s WHERE %s GROUP BY t ORDER BY t LIMIT %d",
-			part.at, part.count, part.p99, tableParam(part.table), f.where(), maxRateRows),
-			append(f.args, arg("step", q.StepMicros))...)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, rows...)
-	}
-	return all, nil
+	return s.newestEvents(ctx, eventRows.since(from, col.Kind.Is(trail.AboutTopic), col.Topic.In(topics...)), maxEvents)
 }

@@ -2,12 +2,10 @@ package clickhouse
 
 import (
 	"context"
-	"fmt"
-	"strings"
 	"time"
 
-	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
-
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -24,9 +22,8 @@ func (s *Reader) senderClock(ctx context.Context, m *trail.Message) (c trail.Sen
 		return c, nil
 	}
 	around := clockAround.Microseconds()
-	f := &filter{}
-	f.equal("topic", "topic", m.Topic)
-	counts, err := s.storedBy(ctx, f, m.AppendedMicros-around, m.AppendedMicros+around, time.Minute.Microseconds())
+	from, to := m.AppendedMicros-around, m.AppendedMicros+around
+	counts, err := s.storedBy(ctx, []string{m.Topic}, from, to, minuteMicros)
 	if err != nil {
 		return c, err
 	}
@@ -34,26 +31,28 @@ func (s *Reader) senderClock(ctx context.Context, m *trail.Message) (c trail.Sen
 	for _, minute := range counts {
 		stored += int64(minute.Count)
 	}
-	if f = (&filter{}); stored > clockMessages {
-		half := int64(len(counts)) * time.Minute.Microseconds() * (clockMessages / 6) / stored
-		var moments []string
+	sends := messageRows.between(from, to, col.Topic.Is(m.Topic), col.ProducerClient.Is(m.ProducerClient),
+		col.Timing.In("", trail.TimingParked, trail.TimingHalf), col.Born.From(1), col.Received.From(1))
+	if stored > clockMessages {
+		half := int64(len(counts)) * minuteMicros * (clockMessages / 6) / stored
+		var moments []expr.Bool
 		for _, at := range []int64{counts[min(1, len(counts)-1)].AtMicros, m.AppendedMicros, counts[max(0, len(counts)-2)].AtMicros} {
-			moments = append(moments, between("appended", at-half, at+half+1))
+			moments = append(moments, col.Appended.Between(at-half, at+half+1))
 		}
-		f.add("(" + strings.Join(moments, " OR ") + ")")
+		sends = sends.and(expr.Or(moments...))
 	}
-	f.add("topic = {topic:String} AND producer_client = {client:String} AND appended >= "+microsParam("from")+
-		" AND appended < "+microsParam("to")+" AND timing IN ('', 'parked', 'half') AND born > toDateTime64(0, 6) AND received > toDateTime64(0, 6)",
-		arg("topic", m.Topic), arg("client", m.ProducerClient),
-		arg("from", m.AppendedMicros-around),
-		arg("to", m.AppendedMicros+around))
-	found, err := collect(ctx, s, func(rows driver.Rows) (c trail.SenderClock, err error) {
-		err = rows.Scan(&c.LeastMicros, &c.Messages, &c.SpanMicros)
-		return c, err
-	}, fmt.Sprintf("SELECT toInt64(min(dateDiff('microsecond', born, received))), count(), toInt64(dateDiff('microsecond', min(appended), max(appended))) FROM %s WHERE %s",
-		messagesTable, f.where()), f.args...)
-	if err != nil || len(found) == 0 {
-		return c, err
+	var least int64
+	var messages uint64
+	var times, span trail.Range
+	err = s.each(ctx, sends, func() {
+		if c.Messages == 0 {
+			c.LeastMicros, span = least, times
+		}
+		span = hull(span, times)
+		c.LeastMicros, c.Messages, c.SpanMicros = min(c.LeastMicros, least), c.Messages+messages, span.To-span.From
+	}, col.Received.Micros().Minus(col.Born.Micros()).Min(&least), expr.Count(&messages), col.Appended.Min(&times.From), col.Appended.Max(&times.To))
+	if err != nil {
+		return trail.SenderClock{}, err
 	}
-	return found[0], nil
+	return c, nil
 }

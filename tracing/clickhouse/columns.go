@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"net"
 	"strings"
+
+	"github.com/contrailmq/contrail/tracing/recent"
 )
 
 // column is one column of a block in ClickHouse's Native format. Values are encoded as they are
@@ -13,6 +15,8 @@ type column interface {
 	parts(net.Buffers) net.Buffers
 	size() int
 	reset()
+	// vector returns a copy of the values from one row up to the last. rows is their total number.
+	vector(first, rows int) *recent.Vector
 }
 
 // fixedColumn is a column of fixed-width little-endian values.

@@ -39,12 +39,13 @@ func (s *Reader) coverage(sh *shipping, from, to int64) trail.Coverage {
 		}
 	}
 	c.Add(sh.gaps...)
+	c.Add(sh.progress.silence(c.ToMicros)...)
 	if s.o.Elsewhere != nil {
 		c.Add(slices.DeleteFunc(s.o.Elsewhere(), func(g trail.Gap) bool {
 			return g.FromMicros > to || g.ToMicros != 0 && g.ToMicros < max(from, now.Add(-sh.keepFor).UnixMicro())
 		})...)
 	}
-	switch p := sh.progress; {
+	switch p := &sh.progress.Status; {
 	case p.ShippedToMicros >= c.ToMicros:
 	case p.Stopped != "":
 		// ShippedToMicros does not include the broker group whose shipper has stopped.

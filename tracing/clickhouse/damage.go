@@ -12,6 +12,7 @@ import (
 
 	"github.com/ClickHouse/clickhouse-go/v2"
 
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -139,7 +140,7 @@ func (s *Store) RebuildRollup(ctx context.Context, fromMicros, toMicros int64) (
 	from, to := fromMicros/1e6/minute*minute, (toMicros/1e6/minute+1)*minute
 	from = max(from, (time.Now().Add(-s.o.KeepFor).Unix()/minute+1)*minute)
 	views, err := collect(forWriter(ctx), s.all(), scanText,
-		"SELECT as_select FROM system.tables WHERE database = {db:String} AND name IN "+sqlList(rollupViews), arg("db", s.o.Database))
+		"SELECT as_select FROM system.tables WHERE database = {db:String} AND name IN "+expr.List(rollupViews), arg("db", s.o.Database))
 	ctx = clickhouse.Context(ctx, clickhouse.WithSettings(clickhouse.Settings{"mutations_sync": 1, "insert_deduplicate": 0,
 		"max_threads": 1, "max_memory_usage": copyMemory, "max_bytes_before_external_group_by": copyMemory / 2}))
 	for at := from; err == nil && at < to; at += day {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,7 +13,10 @@ import (
 	"github.com/ClickHouse/clickhouse-go/v2"
 	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
 
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/tracing/trail/fate"
 )
 
 // maxSubscriptions limits the result of Subscriptions. A group has more than one only while its consumers disagree.
@@ -91,11 +95,12 @@ func (s *Reader) Unmatched(ctx context.Context, q trail.DeadlineQuery, otherTopi
 // each message, with the columns message (the hash of its ID), deadline, unchecked, missed and exempt.
 func (s *Reader) misses(ctx context.Context, q trail.DeadlineQuery, since int64, judged string,
 	args ...any) (m trail.Misses, err error) {
+	s = s.onlyStored() // a rule would rather report a gap than wait for a slow store
 	// Read the coverage first. Rows that are shipped after the query has run must not count as evidence for it.
 	m.Coverage = s.Coverage(ctx, since, q.ToMicros)
 	originals := originalsOf(q)
-	expand := strings.NewReplacer("$originals", originals.where(), "$start", typedTime(microsParam("from")),
-		"$end", microsText(q.ToMicros), "$queue", "cityHash64(broker, topic, queue_id)",
+	expand := strings.NewReplacer("$originals", originals.condition().SQL, "$start", typedTime(microsParam("from")),
+		"$end", expr.Micros(q.ToMicros), "$queue", "cityHash64(broker, topic, queue_id)",
 		"$never", "toInt64(9223372036854775807)")
 	sql := fmt.Sprintf("SELECT intDiv(deadline, %[1]d) * %[1]d AS minute, countIf(NOT unchecked),"+
 		" countIf(missed AND NOT unchecked), countIf(unchecked), groupArrayIf(%[2]d)(message, missed AND NOT unchecked)"+
@@ -109,7 +114,7 @@ func (s *Reader) misses(ctx context.Context, q trail.DeadlineQuery, since int64,
 		err := rows.Scan(&c.AtMicros, &c.Total, &c.Missed, &unchecked, &some)
 		m.Minutes, m.Unchecked, missed = append(m.Minutes, c), m.Unchecked+unchecked, append(missed, some...)
 		return err
-	}, sql, append(append(args, arg("within", q.WithinMicros)), originals.args...)...)
+	}, sql, append(args, arg("within", q.WithinMicros), arg("topic", q.Topic), arg("from", originals.from))...)
 	if missed = missed[max(0, len(missed)-q.Examples):]; err == nil && len(missed) > 0 {
 		m.Examples, err = s.byIDHash(ctx, originals, missed)
 	}
@@ -119,54 +124,41 @@ func (s *Reader) misses(ctx context.Context, q trail.DeadlineQuery, since int64,
 	return m, err
 }
 
-// originalsOf returns the filter for the messages that q selects.
-func originalsOf(q trail.DeadlineQuery) *filter {
-	f := &filter{}
-	f.equal("topic", "topic", q.Topic)
-	f.add(inTimeRange("appended", "from"), arg("from", q.FromMicros-q.WithinMicros), arg("to", q.ToMicros-q.WithinMicros))
-	if len(q.Tags) == 0 {
-		return f
+// originalsOf returns the scan for the messages that q selects.
+func originalsOf(q trail.DeadlineQuery) scan {
+	originals := messageRows.between(q.FromMicros-q.WithinMicros, q.ToMicros-q.WithinMicros, col.Topic.IsIfSet(q.Topic))
+	if len(q.Tags) > 0 {
+		return originals.and(col.Tag.In(q.Tags...))
 	}
-	params := make([]string, len(q.Tags))
-	for i, tag := range q.Tags {
-		name := "tag" + strconv.Itoa(i)
-		params[i], f.args = "{"+name+":String}", append(f.args, arg(name, tag))
-	}
-	f.add("tag IN (" + strings.Join(params, ", ") + ")")
-	return f
+	return originals
 }
 
 // byIDHash returns one message for each hash of an ID, newest first.
-func (s *Reader) byIDHash(ctx context.Context, f *filter, hashes []uint64) ([]trail.Message, error) {
+func (s *Reader) byIDHash(ctx context.Context, q scan, hashes []uint64) ([]trail.Message, error) {
 	list := make([]string, len(hashes))
 	for i, h := range hashes {
 		list[i] = strconv.FormatUint(h, 10)
 	}
-	return collect(ctx, s, scanMessage, fmt.Sprintf("SELECT %s FROM %s WHERE %s AND cityHash64(id) IN (%s)"+
-		" ORDER BY appended DESC LIMIT 1 BY id", messageColumns, messagesTable, f.where(), strings.Join(list, ", ")),
-		f.args...)
+	q.limitBy = "1 BY id"
+	return s.messages(ctx, q.and(expr.OnServer("cityHash64(id) IN ("+strings.Join(list, ", ")+")")).first(0, newestFirst(col.Appended)))
 }
 
 // Subscriptions implements trail.Deadlines.
 func (s *Reader) Subscriptions(ctx context.Context, topic, group string, from, to int64) ([]string, error) {
-	all, err := collect(ctx, s, func(rows driver.Rows) (subscription string, err error) {
-		err = rows.Scan(&subscription)
-		return subscription, err
-	}, fmt.Sprintf("SELECT DISTINCT toString(subscription) FROM %s WHERE topic = {topic:String}"+
-		" AND group_name = {group:String} AND %s LIMIT %d", deliveriesTable, inTimeRange("sent", "from"), maxSubscriptions+1),
-		arg("topic", topic), arg("group", group), arg("from", from), arg("to", to))
-	if len(all) > maxSubscriptions {
+	var subscription string
+	seen := map[string]bool{}
+	err := s.each(ctx, deliveryRows.between(from, to, col.Topic.Is(topic), col.Group.Is(group)), func() { seen[subscription] = true },
+		col.Subscription.To(&subscription), expr.Count(new(int64)))
+	if len(seen) > maxSubscriptions {
 		return nil, fmt.Errorf("%w: the group has more than %d subscriptions", trail.ErrTooLarge, maxSubscriptions)
 	}
-	return all, err
+	return slices.Sorted(maps.Keys(seen)), err
 }
 
 // Settles implements trail.Deadlines.
 func (s *Reader) Settles(ctx context.Context, topic, group string, from, to int64) (found bool, err error) {
-	err = s.query(ctx, func(driver.Rows) error { found = true; return nil },
-		fmt.Sprintf("SELECT 1 FROM %s WHERE topic = {topic:String} AND group_name = {group:String} AND %s"+
-			" AND outcome NOT IN ('began', 'reset', 'rewound') LIMIT 1", settlementsTable, inTimeRange("at", "from")),
-		arg("topic", topic), arg("group", group), arg("from", from), arg("to", to))
+	byConsumers := settlementRows.between(from, to, col.Topic.Is(topic), col.Group.Is(group), expr.Not(outcomeIn(fate.Began, fate.Reset, fate.Rewound)))
+	err = s.each(ctx, byConsumers.first(1, order{}), func() { found = true }, col.At.To(new(int64)))
 	return found, err
 }
 

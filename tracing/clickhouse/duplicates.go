@@ -2,50 +2,89 @@ package clickhouse
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
 // sendHash identifies a send. Grouping by it takes a fraction of the memory that the ID and the topic would.
-const sendHash = "toInt64(bitXor(cityHash64(id), toUInt64(cityHash64(topic))))"
+var sendHash = col.ID.Measure("cityHash64($1)", cityHash).With(col.Topic.Measure("toUInt64(cityHash64($1))", cityHash), "toInt64(bitXor($1, $2))",
+	func(id, topic int64) int64 { return id ^ topic })
+
+func cityHash(text string) int64 { return int64(expr.CityHash64(text)) }
 
 const (
 	maxSuspects        = 500 // above this many repeated hashes, Repeats searches the whole range
 	maxSearchedMinutes = 1500
+	maxHashedSends     = 100_000 // the server looks for repeats among more sends than this
 )
 
 // Repeats implements trail.History.
 func (s *Reader) Repeats(ctx context.Context, q trail.HistoryQuery, visit func(*trail.Copies) error) error {
-	sent := sendsOf(q) + " AND " + inTimeRange("appended", "from")
-	suspects := fmt.Sprintf("%s IN (%s)", sendHash, repeatedHashes(sent))
+	sends := sendsOf(q, q.FromMicros, q.ToMicros)
+	suspects, err := s.suspects(ctx, q, sends)
+	if err != nil {
+		return err
+	}
+	sends = sends.and(suspects)
+	repeated := func(c *trail.Copies) error {
+		if c.Count < 2 {
+			return nil
+		}
+		return visit(c)
+	}
+	fields := func(c *copyRow) []expr.Output {
+		return []expr.Output{col.ID.To(&c.id), col.Topic.To(&c.topic), col.BodySum.To(&c.bodySum), col.BodyBytes.To(&c.bodyBytes)}
+	}
+	all, few, err := s.fewCopies(ctx, sends, fields)
+	if err != nil || few {
+		return errors.Join(err, visitEach(all, repeated))
+	}
+	return s.manyCopies(ctx, sends, fields, repeated)
+}
+
+// suspects returns a condition that holds for all repeated sends, and for few others.
+func (s *Reader) suspects(ctx context.Context, q trail.HistoryQuery, sends scan) (expr.Bool, error) {
+	var hashes, minutes []int64
+	var err error
+	known, when := true, expr.True
 	if q.Nearby && s.scope.Restriction() == nil {
-		minutes, hashes, err := s.nearbyRepeats(ctx, q)
-		if err != nil || len(hashes) == 0 {
-			return err
-		}
-		if len(hashes) < maxSuspects {
-			suspects = inMinutes(minutes) + " AND " + sendHash + " IN " + numberList(hashes)
-		}
+		minutes, hashes, err = s.nearbyRepeats(ctx, q)
+		when = inMinutes(minutes)
+	} else {
+		hashes, known, err = listFew(ctx, s, sends, maxHashedSends, func(h *int64) []expr.Output { return []expr.Output{sendHash.To(h)} })
+		hashes = repeatedAmong(hashes)
 	}
-	return s.stream(ctx, visitCopies(visit), fmt.Sprintf("SELECT id, topic, '', '' AS no_group, body_sum, %s FROM %s WHERE %s AND %s"+
-		" GROUP BY topic, id, body_sum, body_bytes HAVING copies > 1 ORDER BY earliest", copiesColumns, messagesTable, sent, suspects),
-		historyArgs(q)...)
+	if known && len(hashes) < maxSuspects {
+		return expr.And(when, sendHash.In(hashes...)), err
+	}
+	return expr.OnServer(fmt.Sprintf("%s IN (%s)", sendHash.SQL, repeatedHashes(sends))), err
 }
 
-func sendsOf(q trail.HistoryQuery) string {
-	if q.Topic != "" {
-		return userTopics + " AND pop_group = '' AND topic = " + sqlText(q.Topic)
+// repeatedAmong returns the values that occur more than once. It sorts its argument.
+func repeatedAmong(values []int64) (repeated []int64) {
+	slices.Sort(values)
+	for i := 1; i < len(values); i++ {
+		if values[i] == values[i-1] {
+			repeated = append(repeated, values[i])
+		}
 	}
-	return userTopics + " AND pop_group = ''"
+	return slices.Compact(repeated)
 }
 
-func repeatedHashes(where string) string {
-	return fmt.Sprintf("SELECT %s AS h FROM %s WHERE %s GROUP BY h HAVING count() > 1", sendHash, messagesTable, where)
+func sendsOf(q trail.HistoryQuery, from, to int64) scan {
+	return messageRows.between(from, to, inUserTopic, col.PopGroup.Is(""), col.Topic.IsIfSet(q.Topic))
+}
+
+func repeatedHashes(sends scan) string {
+	return fmt.Sprintf("SELECT %s AS h FROM %s WHERE %s GROUP BY h HAVING count() > 1", sendHash.SQL, messagesTable, sends.condition().SQL)
 }
 
 // A searchedMinute identifies the sends of a minute and of the following trail.NearbyRepeats. It includes their number,
@@ -87,13 +126,15 @@ func (s *Reader) nearbyRepeats(ctx context.Context, q trail.HistoryQuery) (minut
 	minute, overlap := time.Minute.Microseconds(), trail.NearbyRepeats.Microseconds()
 	from, to := q.FromMicros/minute*minute, (q.ToMicros+minute-1)/minute*minute
 	rows := map[int64]int64{}
-	var at, n int64
-	err = s.stream(ctx, visiting(&n, []any{&at, &n}, func(*int64) error {
-		if rows[at/minute*minute] += n; at%minute == 0 {
+	var step, n int64
+	sends, interval := sendsOf(q, from, to+overlap).bySteps(overlap, &step)
+	err = s.each(ctx, sends.streamed(), func() {
+		at := step * overlap
+		rows[at/minute*minute] += n
+		if at%minute == 0 {
 			rows[at-minute] += n
 		}
-		return nil
-	}), "SELECT t, toInt64(n) FROM "+totals{"messages", sendsOf(q), "broker", "count() AS n"}.sql(from, to+overlap, overlap))
+	}, interval, expr.Count(&n))
 	for _, start := range slices.Sorted(maps.Keys(rows)) {
 		if err != nil || len(hashes) >= maxSuspects || start < from || start >= to {
 			continue
@@ -102,7 +143,7 @@ func (s *Reader) nearbyRepeats(ctx context.Context, q trail.HistoryQuery) (minut
 		found, err = s.duplicates.get(searchedMinute{q.Topic, start, rows[start]}, func() (all []int64, err error) {
 			var hash int64
 			err = s.stream(ctx, appending(&all, &hash, &hash), fmt.Sprint(
-				repeatedHashes(sendsOf(q)+" AND "+between("appended", start, start+minute+overlap)), " LIMIT ", maxSuspects))
+				repeatedHashes(sendsOf(q, start, start+minute+overlap)), " LIMIT ", maxSuspects))
 			return all, err
 		})
 		if hashes = append(hashes, found...); len(found) > 0 {

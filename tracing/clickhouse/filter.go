@@ -1,12 +1,16 @@
 package clickhouse
 
 import (
+	"context"
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/contrailmq/contrail/broker/base/parse"
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -35,114 +39,142 @@ func (f *filter) equal(column, name, value string) {
 	}
 }
 
-// queryFilter returns the filter for a query, without its time range.
-func (s *Reader) queryFilter(q *trail.Query) *filter {
-	f := &filter{}
-	inTopic(f, q)
-	s.inState(f, q.State)
-	f.equal("topic", "storedIn", q.StoredIn)
-	f.equal("tag", "tag", q.Tag)
-	f.equal("producer_group", "producerGroup", q.ProducerGroup)
+// matchesQuery returns the condition for the messages that a query selects, apart from its time range, its group and its error.
+func (s *Reader) matchesQuery(ctx context.Context, q *trail.Query) (expr.Bool, error) {
+	state, err := s.inState(ctx, q.State)
+	all := []expr.Bool{inTopic(q), state, col.Topic.IsIfSet(q.StoredIn), col.Tag.IsIfSet(q.Tag), col.ProducerGroup.IsIfSet(q.ProducerGroup)}
 	if q.ID != "" {
-		term, args := byID(q.ID)
-		f.add(term, args...)
+		all = append(all, expr.Or(col.ID.In(parse.Spellings(q.ID)...), atOffsetID(q.ID)))
 	}
 	if q.Trace != "" {
-		f.add(traceID+" IN {trace:Array(String)}", arg("trace", trail.TraceIDsOf(q.Trace)))
+		all = append(all, traceID.In(trail.TraceIDsOf(q.Trace)...))
 	}
 	if q.Key != "" {
-		f.add("has(keys, {key:String})", arg("key", q.Key))
+		all = append(all, col.Keys.Has(q.Key))
 	}
 	if q.Client != "" {
-		f.add("(producer_client = {client:String} OR producer_addr = {client:String} OR startsWith(producer_addr, concat({client:String}, ':')))", arg("client", q.Client))
+		all = append(all, expr.Or(col.ProducerClient.Is(q.Client), col.ProducerAddr.Is(q.Client), col.ProducerAddr.HasPrefix(q.Client+":")))
 	}
-	if q.Group != "" {
-		f.add(fmt.Sprintf("(broker, topic, queue_id, queue_offset) IN (SELECT broker, topic, queue_id, arrayJoin(range(from_offset, to_offset)) FROM %s"+
-			" WHERE group_name = {group:String} AND sent >= %s AND piece = 0 AND bucket != %d)", deliveriesTable,
-			microsParam("from"), noBucket), arg("group", q.Group))
-	}
-	return f
+	return expr.And(all...), err
 }
 
-// traceID is the SQL expression for a message's trace ID. It must match the by_trace index exactly.
-const traceID = "lower(hex(if(empty(trace_in), sipHash128Reference(id), trace_in)))"
+// deliveredTo returns the condition for the messages that a group has received since a time. An empty group matches all messages.
+func deliveredTo(group string, from int64) expr.Bool {
+	if group == "" {
+		return expr.True
+	}
+	return expr.OnServer(fmt.Sprintf("(broker, topic, queue_id, queue_offset) IN (SELECT broker, topic, queue_id,"+
+		" arrayJoin(range(from_offset, to_offset)) FROM %s WHERE group_name = %s AND sent >= %s AND piece = 0 AND bucket != %d)",
+		deliveriesTable, expr.Quote(group), expr.Micros(from), noBucket))
+}
 
-// parkingTopics is the SQL list of parking topics. Filtering on it uses the primary key, which starts with the topic.
+// traceID is a message's trace ID. Its SQL must match the by_trace index exactly.
+var traceID = col.TraceIn.With(col.ID, "lower(hex(if(empty($1), sipHash128Reference($2), $1)))", func(incoming, id string) string {
+	return trail.TraceIDOf(&trail.Message{ID: id, TraceIn: hexUnlessZero(incoming)})
+})
+
+// parkingTopics is the SQL list of parking topics.
 var parkingTopics = "('" + trail.ScheduleTopic + "', '" + trail.WheelTopic + "')"
 
 // hiddenTopics is the SQL list of topics whose copies a step can identify by log position.
 var hiddenTopics = "('" + trail.ScheduleTopic + "', '" + trail.WheelTopic + "', '" + trail.HalfTopic + "')"
 
-// parkedForTopic matches the parked copies that are destined for the query's topic.
-var parkedForTopic = "(topic IN " + parkingTopics + " AND real_topic = {topic:String})"
+// Conditions on the topic of a message. They use the primary key, which starts with the topic.
+var (
+	inParkingTopic = col.Topic.In(trail.ScheduleTopic, trail.WheelTopic)
+	inRetryTopic   = col.Topic.HasPrefix(trail.RetryPrefix)
+	inDeadTopic    = col.Topic.HasPrefix(trail.DeadPrefix)
+	// inUserTopic excludes internal, retry and dead-letter topics.
+	inUserTopic = expr.And(expr.Not(col.Topic.HasPrefix("%")),
+		col.Topic.Test("NOT startsWith(lower($1), 'rmq_sys_')", func(t string) bool { return !strings.HasPrefix(strings.ToLower(t), "rmq_sys_") }),
+		expr.Not(col.Topic.In(trail.ScheduleTopic, trail.DiscardTopic, "OFFSET_MOVED_EVENT")))
+)
+
+// isReadable matches the copies that consumers can receive.
+var isReadable = col.Timing.In("", trail.TimingFired)
+
+// parkedFor matches the parked copies that are destined for a topic.
+func parkedFor(topic string) expr.Bool { return expr.And(inParkingTopic, col.RealTopic.Is(topic)) }
 
 // inTopic matches the messages that are stored in a topic or parked for it. When the query is for
 // retries or dead letters, it also matches those that were consumed from the topic.
-func inTopic(f *filter, q *trail.Query) {
+func inTopic(q *trail.Query) expr.Bool {
 	if q.Topic == "" {
-		return
+		return expr.True
 	}
-	term := "topic = {topic:String} OR " + parkedForTopic
+	in := expr.Or(col.Topic.Is(q.Topic), parkedFor(q.Topic))
 	if q.State == trail.StateHalf {
-		term = "real_topic = {topic:String}" // inState restricts the stored topic
+		in = col.RealTopic.Is(q.Topic) // inState restricts the stored topic
 	}
 	if q.State == trail.StateRetried || q.State == trail.StateDead {
-		term += " OR origin_topic = {topic:String}"
+		in = expr.Or(in, col.OriginTopic.Is(q.Topic))
 	}
 	// Pop retry topics were renamed from group_topic to group+topic. A search for the old name also
 	// finds the new one.
 	if strings.HasPrefix(q.Topic, trail.RetryPrefix) {
-		term += " OR startsWith(topic, '" + trail.RetryPrefix + "') AND replaceOne(topic, '+', '_') = {topic:String}"
+		oldName := col.Topic.Map("replaceOne($1, '+', '_')", func(t string) string { return strings.Replace(t, "+", "_", 1) })
+		in = expr.Or(in, expr.And(inRetryTopic, oldName.Is(q.Topic)))
 	}
-	f.add("("+term+")", arg("topic", q.Topic))
+	return in
 }
 
 // inState matches a trail.Query state. A message stops counting as scheduled as soon as it is due,
 // although the row of its fired copy arrives a little later.
-func (s *Reader) inState(f *filter, state string) {
-	parked := "(topic IN " + parkingTopics + " AND timing IN ('" + trail.TimingParked + "', '" + trail.TimingRolled + "'))"
-	cancelled := fmt.Sprintf("id IN (SELECT id FROM %s WHERE topic IN %s AND (broker, position) IN (SELECT broker, place FROM %s WHERE name = '%s'))",
-		messagesTable, parkingTopics, stepsTable, trail.StepCancel) // a cancel names only the newest copy, so match all copies by ID
-	retry := "startsWith(real_topic, '" + trail.RetryPrefix + "')"
+func (s *Reader) inState(ctx context.Context, state string) (expr.Bool, error) {
+	parked := expr.And(inParkingTopic, col.Timing.In(trail.TimingParked, trail.TimingRolled))
+	retry, notDue := col.RealTopic.HasPrefix(trail.RetryPrefix), col.Due.From(time.Now().UnixMicro()+1)
 	switch state {
 	case trail.StateScheduled:
-		f.add(parked + " AND NOT " + retry + " AND due > now64(6, 'UTC') AND NOT " + cancelled)
+		cancelled, err := s.cancelled(ctx)
+		return expr.And(parked, expr.Not(retry), notDue, expr.Not(cancelled)), err
 	case trail.StateFired:
-		f.add("timing = '" + trail.TimingFired + "' AND NOT startsWith(topic, '" + trail.RetryPrefix + "')")
+		return expr.And(col.Timing.Is(trail.TimingFired), expr.Not(inRetryTopic)), nil
 	case trail.StateCancelled:
-		f.add(parked + " AND " + cancelled)
+		cancelled, err := s.cancelled(ctx)
+		return expr.And(parked, cancelled), err
 	case trail.StateRetried:
-		f.add("(startsWith(topic, '" + trail.RetryPrefix + "') OR (" + parked + " AND " + retry +
-			" AND due > now64(6, 'UTC')))")
+		return expr.Or(inRetryTopic, expr.And(parked, retry, notDue)), nil
 	case trail.StateHalf:
-		f.add("topic IN ('" + trail.HalfTopic + "', '" + trail.DiscardTopic + "') AND timing IN ('" + trail.TimingHalf +
-			"', '" + trail.TimingDiscarded + "')")
+		return expr.And(col.Topic.In(trail.HalfTopic, trail.DiscardTopic), col.Timing.In(trail.TimingHalf, trail.TimingDiscarded)), nil
 	case trail.StateDead:
-		f.add("startsWith(topic, '" + trail.DeadPrefix + "')")
+		return inDeadTopic, nil
 	}
+	return expr.True, nil
 }
 
-// byID returns the SQL condition and its arguments for a message ID or an offset message ID. The two cannot always be
-// told apart, so an ID that could be either matches both ways.
-func byID(id string) (string, []any) {
-	term, args := idIs(id)
+// cancelled returns the condition for the copies of canceled messages. A cancel names only the newest copy, so it matches them by ID.
+func (s *Reader) cancelled(ctx context.Context) (expr.Bool, error) {
+	cancels := stepRows.where(col.Name.Is(trail.StepCancel))
+	fields := func(t *expr.Tuple) []expr.Output {
+		return []expr.Output{col.Broker.To(&t.Texts[0]), col.Place.To(&t.Numbers[0])}
+	}
+	places, few, err := listFew(ctx, s, cancels, maxJoined, fields)
+	if err != nil {
+		return expr.False, err
+	}
+	named := expr.OnServer("(broker, position) IN (" + cancels.sql(fields(&expr.Tuple{})...) + ")")
+	if few {
+		named = expr.TupleIn([]expr.Text{col.Broker}, []expr.Number{col.Position}, setOf(places))
+	}
+	return s.withIDOf(ctx, messageRows.where(inParkingTopic, named))
+}
+
+func setOf[T comparable](values []T) map[T]bool {
+	set := make(map[T]bool, len(values))
+	for _, v := range values {
+		set[v] = true
+	}
+	return set
+}
+
+// atOffsetID returns the condition for the copy that has an offset message ID. That cannot always be told from a message ID, so callers
+// try both.
+func atOffsetID(id string) expr.Bool {
 	storeKey, position, ok := splitOffsetID(id)
 	if !ok {
-		return term, args
+		return expr.False
 	}
-	return "(" + term + " OR (position = {position:Int64} AND store_key = {storeKey:String}))",
-		append(args, arg("position", position), arg("storeKey", storeKey))
-}
-
-// idIs returns the SQL condition and its arguments for a message ID in every letter case that clients write. It lists
-// the spellings because upper(id) could not use the index.
-func idIs(id string) (term string, args []any) {
-	var names []string
-	for i, spelling := range parse.Spellings(id) {
-		name := "id" + strconv.Itoa(i)
-		names, args = append(names, "{"+name+":String}"), append(args, arg(name, spelling))
-	}
-	return "id IN (" + strings.Join(names, ", ") + ")", args
+	return expr.And(col.Position.Is(position), col.StoreKey.Is(storeKey))
 }
 
 // splitOffsetID returns the store key and log position in an offset message ID.
@@ -180,8 +212,9 @@ func parseCursor(s string) (c cursor, err error) {
 	return c, nil
 }
 
-func (c cursor) add(f *filter) {
-	f.add("(toUnixTimestamp64Micro(appended), position, broker) < ({cursorMicros:Int64}, {cursorPosition:Int64}, {cursorBroker:String})",
-		arg("cursorMicros", c.micros), arg("cursorPosition", c.position), arg("cursorBroker", c.broker))
-	f.add("appended <= "+microsParam("cursorMicros"), arg("cursorMicros", c.micros))
+// older returns the condition for the messages that follow the cursor.
+func (c cursor) older() expr.Bool {
+	earlierBroker := col.Broker.Test("$1 < "+expr.Quote(c.broker), func(name string) bool { return name < c.broker })
+	return expr.And(col.Appended.Before(c.micros+1),
+		expr.Or(col.Appended.Before(c.micros), col.Position.Below(c.position), expr.And(col.Position.Is(c.position), earlierBroker)))
 }

@@ -24,6 +24,10 @@ var number = regexp.MustCompile(`^[0-9]{3,30}$`)
 
 // Find implements trail.Finder.
 func (s *Reader) Find(ctx context.Context, q trail.FindQuery) (found trail.Parts, err error) {
+	s, err = s.onlyStored().steady(ctx)
+	if err != nil {
+		return found, err
+	}
 	var refused, failed, sent []trail.FoundKey
 	args := []any{arg("text", q.Text), arg("from", q.FromMicros), arg("to", q.ToMicros),
 		arg("tags", max(q.FromMicros, q.ToMicros-trail.TagsMicros)), arg("shapes",
@@ -68,7 +72,7 @@ func (s *Reader) Find(ctx context.Context, q trail.FindQuery) (found trail.Parts
 			}
 			sent, err = s.keys(ctx, "'"+trail.KeySent+"'", fmt.Sprintf(
 				"SELECT arrayJoin(keys) AS key, topic, appended AS at, '' AS text FROM %s WHERE hasAny(keys, {guessed:Array(String)}) AND %s AND %s",
-				messagesTable, places, inTimeRange("appended", "from")), "has({guessed:Array(String)}, key)", q.Limit,
+				messagesTable, places.SQL, inTimeRange("appended", "from")), "has({guessed:Array(String)}, key)", q.Limit,
 				append(slices.Clone(args), arg("guessed", found.Guessed)))
 			return err
 		},

@@ -1,15 +1,17 @@
 package clickhouse
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
-
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/tracing/trail/fate"
 )
 
 // Limits on the queries for one consumer group.
@@ -22,16 +24,14 @@ const (
 	maxGroupMembers = 5_000
 )
 
-// groupQuery holds the state shared by the SQL queries of one GroupWork call.
+// groupQuery holds the state shared by the queries of one GroupWork call.
 type groupQuery struct {
-	s    *Reader
-	q    trail.GroupQuery
-	end  int64 // exclusive end of the range for totals queries; see untilNow
-	args []any
-	// topics holds one parameter placeholder per topic. Unlike an array parameter, an IN list can
-	// use the primary key.
-	topics []string
-	out    trail.GroupWork
+	s   *Reader
+	q   trail.GroupQuery
+	end int64 // exclusive end of the range for totals; see untilNow
+	// sampleFrom is the start of the period for which individual rows are read. out.SampleMicros is later if there are too many.
+	sampleFrom int64
+	out        trail.GroupWork
 }
 
 // GroupWork implements trail.Groups.
@@ -43,14 +43,9 @@ func (s *Reader) GroupWork(ctx context.Context, q trail.GroupQuery) (trail.Group
 	a := &groupQuery{s: s, q: q, end: untilNow(ctx, q.ToMicros)}
 	a.out.WorkMicros = max(q.FromMicros, q.ToMicros-groupWorkSpan.Microseconds())
 	a.out.SampleMicros = max(q.FromMicros, q.ToMicros-groupSampleSpan.Microseconds())
+	a.sampleFrom = a.out.SampleMicros
 	if len(q.Topics) == 0 {
 		return a.out, nil
-	}
-	a.args = []any{arg("group", q.Group), arg("from", q.FromMicros), arg("to", q.ToMicros), arg("sample", a.out.SampleMicros)}
-	for i, topic := range q.Topics {
-		name := fmt.Sprint("topic", i)
-		a.args = append(a.args, arg(name, topic))
-		a.topics = append(a.topics, "{"+name+":String}")
 	}
 	err := a.planBuckets(ctx)
 	if err != nil {
@@ -61,81 +56,82 @@ func (s *Reader) GroupWork(ctx context.Context, q trail.GroupQuery) (trail.Group
 	return a.out, err
 }
 
-func (a *groupQuery) inTopics() string { return "topic IN (" + strings.Join(a.topics, ", ") + ")" }
+func (a *groupQuery) inTopics() expr.Bool { return col.Topic.In(a.q.Topics...) }
 
-func (a *groupQuery) ofGroup() string {
-	return "group_name = {group:String} AND piece = 0 AND " + a.inTopics()
+func (a *groupQuery) ofGroup() expr.Bool {
+	return expr.And(col.Group.Is(a.q.Group), isFirstPiece, a.inTopics())
 }
 
-// newlySettled is the SQL aggregate that counts acknowledged offsets. When a group switches from pop to pull, its
+// newlySettled returns the aggregate that counts settled offsets. When a group switches from pop to pull, its
 // commit covers offsets that were already acknowledged individually, so ranges of more than 64 offsets count only
 // their new part. Smaller ranges count in full, because individual acks arrive in any order.
-const newlySettled = "sumIf(if(to_offset - from_offset > 64, to_offset - again_to, to_offset - from_offset), from_offset >= 0)"
-
-// recently returns a subquery with the totals from WorkMicros to the end of the query's range.
-func (a *groupQuery) recently(q totals) string {
-	return q.sql(a.out.WorkMicros, a.end, 0)
-}
-
-// byStep returns a subquery with the totals per step. They cover only the part of each step that a.slices selects.
-func (a *groupQuery) byStep(q totals) string {
-	q.where += " AND " + a.slices(cellTimes[q.table])
-	return q.sql(a.q.FromMicros, a.end, a.q.StepMicros)
+func newlySettled(dest *uint64) expr.Output {
+	return expr.If(rangeLength.Above(64), col.ToOffset.Minus(col.AgainTo), rangeLength).SumIf(hasKnownStart, dest)
 }
 
 func (a *groupQuery) members(ctx context.Context) error {
-	all, err := collect(ctx, a.s, func(rows driver.Rows) (m trail.MemberWork, err error) {
-		err = rows.Scan(&m.Client, &m.Addr, &m.Language, &m.Version, &m.Protocol, &m.FirstMicros, &m.LastMicros,
-			&m.Deliveries, &m.Taken, &m.Again, &m.PassedOver)
-		return m, err
-	}, fmt.Sprintf("SELECT client, argMax(addr, z), argMax(language, z), argMax(version, z), argMax(protocol, z), %s, %s,"+
-		" sum(responses), sum(n), sumIf(n, startsWith(topic, '%s')), sum(f) FROM %s GROUP BY client ORDER BY client LIMIT %d",
-		micros("min(a)"), micros("max(z)"), trail.RetryPrefix, a.recently(totals{"deliveries", a.ofGroup(),
-			"topic, client, addr, language, version, protocol", "min(sent) AS a, max(sent) AS z, countIf(messages > 0) AS responses," +
-				" sum(messages) AS n, sum(filtered) AS f"}), maxGroupMembers), a.args...)
+	var members fold[string, trail.MemberWork]
+	var m trail.MemberWork
+	var topic string
+	err := a.s.each(ctx, deliveryRows.between(a.out.WorkMicros, a.end, a.ofGroup()).fromTotals().streamed(), func() {
+		m.Again = 0
+		if strings.HasPrefix(topic, trail.RetryPrefix) {
+			m.Again = m.Taken
+		}
+		members.add(m.Client, &m, addDeliveries)
+	}, col.Topic.To(&topic), col.Client.To(&m.Client), col.Addr.To(&m.Addr), col.Language.To(&m.Language), col.Version.To(&m.Version),
+		col.Protocol.To(&m.Protocol), col.Sent.Min(&m.FirstMicros), col.Sent.Max(&m.LastMicros), expr.CountIf(col.Messages.Above(0), &m.Deliveries),
+		col.Messages.Sum(&m.Taken), col.Filtered.Sum(&m.PassedOver))
 	if err != nil {
 		return err
 	}
-	at := map[string]int{}
-	for i := range all {
-		at[all[i].Client] = i
-	}
-	err = a.s.query(ctx, func(rows driver.Rows) error {
-		var client string
-		var acknowledged, sentBack uint64
-		err := rows.Scan(&client, &acknowledged, &sentBack)
-		i, known := at[client]
-		if !known {
-			i = len(all)
-			all = append(all, trail.MemberWork{Client: client})
+	var client, outcome string
+	var offsets, settlements uint64
+	err = a.s.each(ctx, settlementRows.between(a.out.WorkMicros, a.end, a.ofGroup(), col.Client.IsNot("")).fromTotals().streamed(), func() {
+		m := members.at(client, func() trail.MemberWork { return trail.MemberWork{Client: client} })
+		switch outcome {
+		case fate.Acknowledged.Outcome():
+			m.Acknowledged += offsets
+		case fate.SentBack.Outcome():
+			m.SentBack += settlements
 		}
-		all[i].Acknowledged, all[i].SentBack = acknowledged, sentBack
-		return err
-	}, fmt.Sprintf("SELECT client, toUInt64(sumIf(newly, outcome = 'acknowledged')), sumIf(n, outcome = 'sent-back')"+
-		" FROM %s GROUP BY client ORDER BY client LIMIT %d", a.recently(totals{"settlements", a.ofGroup() + " AND client != ''",
-		"client, outcome", newlySettled + " AS newly, count() AS n"}), maxGroupMembers), a.args...)
-	a.out.Members = all
+	}, col.Client.To(&client), col.Outcome.To(&outcome), newlySettled(&offsets), expr.Count(&settlements))
+	all := append([]trail.MemberWork{}, members.values...)
+	slices.SortFunc(all, func(a, b trail.MemberWork) int { // those that have received nothing come last
+		return cmp.Or(cmp.Compare(min(b.LastMicros, 1), min(a.LastMicros, 1)), cmp.Compare(a.Client, b.Client))
+	})
+	a.out.Members = all[:min(len(all), maxGroupMembers)]
 	return err
+}
+
+// addDeliveries adds to a consumer's totals. The consumer is described as it was at its last delivery.
+func addDeliveries(sum, more *trail.MemberWork) {
+	if more.LastMicros > sum.LastMicros {
+		sum.Addr, sum.Language, sum.Version, sum.Protocol, sum.LastMicros = more.Addr, more.Language, more.Version, more.Protocol, more.LastMicros
+	}
+	sum.FirstMicros = min(sum.FirstMicros, more.FirstMicros)
+	sum.Deliveries += more.Deliveries
+	sum.Taken += more.Taken
+	sum.Again += more.Again
+	sum.PassedOver += more.PassedOver
 }
 
 // sample reads the newest individual deliveries and settlements.
 func (a *groupQuery) sample(ctx context.Context) error {
-	deliveries, err := collect(ctx, a.s, func(rows driver.Rows) (d trail.Delivery, err error) {
-		err = rows.Scan(&d.Broker, &d.Topic, &d.QueueID, &d.From, &d.To, &d.Client, &d.Protocol, &d.SentMicros,
-			&d.Messages)
-		return d, err
-	}, fmt.Sprintf("SELECT broker, topic, queue_id, from_offset, to_offset, client, protocol, %s, messages FROM %s"+
-		" WHERE %s AND %s ORDER BY sent DESC LIMIT %d", micros("sent"), deliveriesTable, a.ofGroup(),
-		inTimeRange("sent", "sample"), groupSampleRows), a.args...)
+	newest := func(t *heldTable) scan {
+		return t.between(a.sampleFrom, a.q.ToMicros, a.ofGroup()).first(groupSampleRows, newestFirst(t.at))
+	}
+	deliveries, err := list(ctx, a.s, newest(deliveryRows), func(d *trail.Delivery) []expr.Output {
+		return []expr.Output{col.Broker.To(&d.Broker), col.Topic.To(&d.Topic), col.QueueID.To(&d.QueueID), col.FromOffset.To(&d.From),
+			col.ToOffset.To(&d.To), col.Client.To(&d.Client), col.Protocol.To(&d.Protocol), col.Sent.To(&d.SentMicros), col.Messages.To(&d.Messages)}
+	})
 	if err != nil {
 		return err
 	}
-	settlements, err := collect(ctx, a.s, func(rows driver.Rows) (s trail.Settlement, err error) {
-		err = rows.Scan(&s.Broker, &s.Topic, &s.QueueID, &s.From, &s.To, &s.Outcome, &s.Client, &s.AtMicros)
-		return s, err
-	}, fmt.Sprintf("SELECT broker, topic, queue_id, from_offset, to_offset, outcome, client, %s FROM %s"+
-		" WHERE %s AND %s ORDER BY at DESC LIMIT %d", micros("at"), settlementsTable, a.ofGroup(),
-		inTimeRange("at", "sample"), groupSampleRows), a.args...)
+	settlements, err := list(ctx, a.s, newest(settlementRows), func(s *trail.Settlement) []expr.Output {
+		return []expr.Output{col.Broker.To(&s.Broker), col.Topic.To(&s.Topic), col.QueueID.To(&s.QueueID), col.FromOffset.To(&s.From),
+			col.ToOffset.To(&s.To), col.Outcome.To(&s.Outcome), col.Client.To(&s.Client), col.At.To(&s.AtMicros)}
+	})
 	if len(deliveries) == groupSampleRows {
 		a.out.SampleMicros = max(a.out.SampleMicros, deliveries[len(deliveries)-1].SentMicros)
 	}
@@ -148,72 +144,61 @@ func (a *groupQuery) sample(ctx context.Context) error {
 	return err
 }
 
-// reported summarizes the processing reported in client traces. It first checks the rollup, which is cheap, to see
-// whether the group has any such reports.
+// mayHaveReports returns a hint for the group's stored reports of processing. It checks the rollup, which is much cheaper than the steps.
+func (a *groupQuery) mayHaveReports(ctx context.Context, s *Reader) (expr.Bool, error) {
+	if a.sampleFrom >= s.fixed.cut(stepRows) {
+		return expr.False, nil
+	}
+	var reports uint64
+	// A restriction would hide the reports that name no topic.
+	err := s.unrestricted().queryStored(ctx, scanning(&reports), fmt.Sprintf("SELECT toUInt64(sum(count)) FROM %s WHERE %s AND minute BETWEEN %d AND %d", minutesTable,
+		expr.And(col.Step.Is(trail.StepProcess), col.Group.Is(a.q.Group)).SQL, max(a.sampleFrom/1e6-60, 0), min(a.q.ToMicros, expr.LastMicros)/1e6))
+	return expr.Holds(reports > 0), err
+}
+
+// reported summarizes the processing reported in client traces.
 func (a *groupQuery) reported(ctx context.Context) error {
-	var any uint64
-	err := a.s.query(ctx, func(rows driver.Rows) error { return rows.Scan(&any) },
-		fmt.Sprintf("SELECT toUInt64(sum(count)) FROM %s WHERE step = '%s' AND group_name = {group:String}"+
-			" AND minute >= toDateTime(intDiv({sample:Int64}, 1000000), 'UTC') - 60 AND minute < toDateTime(intDiv({to:Int64}, 1000000) + 1, 'UTC')",
-			minutesTable, trail.StepProcess), a.args...)
-	if err != nil || any == 0 {
+	s, err := a.s.steady(ctx)
+	if err != nil {
 		return err
 	}
-	a.out.Reported, err = collect(ctx, a.s, func(rows driver.Rows) (r trail.ReportedWork, err error) {
-		err = rows.Scan(&r.Client, &r.Addr, &r.Messages, &r.Failed, &r.P50, &r.P99)
-		return r, err
-	}, fmt.Sprintf("SELECT client, addr, count(), countIf(status = 'Error'), quantile(0.5)(duration), quantile(0.99)(duration) FROM %s"+
-		" WHERE name = '%s' AND group_name = {group:String} AND duration >= 0 AND %s GROUP BY client, addr ORDER BY client, addr LIMIT %d",
-		stepsTable, trail.StepProcess, inTimeRange("recorded", "sample"), maxGroupMembers), a.args...)
-	return err
-}
-
-func (a *groupQuery) taken(ctx context.Context) (err error) {
-	a.out.Taken, err = collect(ctx, a.s, func(rows driver.Rows) (t trail.TakenStep, err error) {
-		err = rows.Scan(&t.Broker, &t.Topic, &t.QueueID, &t.AtMicros, &t.Client, &t.FirstMicros, &t.LastMicros, &t.To)
-		return t, err
-	}, fmt.Sprintf("SELECT broker, topic, queue_id, t, client, %s AS first, %s, max(hi) FROM %s"+
-		" GROUP BY broker, topic, queue_id, t, client ORDER BY broker, topic, queue_id, t, first", micros("min(a)"), micros("max(z)"),
-		a.byStep(totals{"deliveries", a.ofGroup(), "broker, topic, queue_id, client", "min(sent) AS a, max(sent) AS z, max(to_offset) AS hi"})),
-		a.args...)
-	return err
-}
-
-func (a *groupQuery) settled(ctx context.Context) (err error) {
-	a.out.Settled, err = collect(ctx, a.s, func(rows driver.Rows) (t trail.SettledStep, err error) {
-		err = rows.Scan(&t.Broker, &t.Topic, &t.QueueID, &t.AtMicros, &t.From, &t.To, &t.Acknowledged, &t.Jumped)
-		return t, err
-	}, fmt.Sprintf("SELECT broker, topic, queue_id, t, argMin(lo, p), argMax(hi, e), toUInt64(sumIf(newly, outcome = 'acknowledged')),"+
-		" toBool(max(outcome IN ('reset', 'rewound')))"+
-		" FROM %s GROUP BY broker, topic, queue_id, t ORDER BY broker, topic, queue_id, t", a.byStep(totals{"settlements",
-		a.ofGroup() + " AND outcome != 'invisible-changed'", "broker, topic, queue_id, outcome", "argMin(from_offset, position) AS lo," +
-			" argMax(to_offset, position) AS hi, min(position) AS p, max(position) AS e, " + newlySettled + " AS newly"})), a.args...)
-	return err
-}
-
-func (a *groupQuery) arrived(ctx context.Context) (err error) {
-	a.out.Arrived, err = collect(ctx, a.s, func(rows driver.Rows) (t trail.ArrivedStep, err error) {
-		err = rows.Scan(&t.Broker, &t.Topic, &t.QueueID, &t.AtMicros, &t.From, &t.To, &t.LastStore)
-		return t, err
-	}, fmt.Sprintf("SELECT broker, topic, queue_id, t, min(lo), max(hi) + 1, %s FROM %s"+
-		" GROUP BY broker, topic, queue_id, t ORDER BY broker, topic, queue_id, t", micros("max(z)"), a.byStep(totals{"messages",
-		a.inTopics(), "broker, topic, queue_id", "min(queue_offset) AS lo, max(queue_offset) AS hi, max(appended) AS z"})), a.args...)
+	hint, err := a.mayHaveReports(ctx, s)
+	if err != nil {
+		return err
+	}
+	type work struct {
+		failed    uint64
+		durations durationSample
+	}
+	var client [2]string // its ID and its address
+	var w work
+	var all fold[[2]string, work]
+	reports := stepRows.between(a.sampleFrom, a.q.ToMicros, col.Name.Is(trail.StepProcess), col.Group.Is(a.q.Group), col.Duration.AtLeast(0))
+	err = s.each(ctx, reports.narrowed(hint).streamed(), func() {
+		sum := all.at(client, zero)
+		sum.failed += w.failed
+		sum.durations.add(&w.durations)
+	}, append(sampleOf(col.Duration, expr.True, &w.durations), col.Client.To(&client[0]), col.Addr.To(&client[1]),
+		expr.CountIf(col.Status.Is("Error"), &w.failed))...)
+	clients := slices.SortedFunc(slices.Values(all.keys), func(a, b [2]string) int { return slices.Compare(a[:], b[:]) })
+	for _, client := range clients[:min(len(clients), maxGroupMembers)] {
+		sum := all.at(client, zero)
+		a.out.Reported = append(a.out.Reported, trail.ReportedWork{Client: client[0], Addr: client[1], Messages: uint64(sum.durations.of),
+			Failed: sum.failed, P50: sum.durations.quantile(0.5), P99: sum.durations.quantile(0.99)})
+	}
 	return err
 }
 
 func (a *groupQuery) changes(ctx context.Context) error {
-	all, err := collect(ctx, a.s, scanEvent,
-		fmt.Sprintf("SELECT %s FROM %s WHERE kind = 'rebalance' AND group_name = {group:String} AND %s ORDER BY at DESC LIMIT %d",
-			eventColumns, eventsTable, inTimeRange("at", "from"), maxGroupChanges), a.args...)
+	rebalances := eventRows.between(a.q.FromMicros, a.q.ToMicros, col.Kind.Is("rebalance"), col.Group.Is(a.q.Group))
+	all, err := a.s.newestEvents(ctx, rebalances, maxGroupChanges)
 	slices.Reverse(all)
 	a.out.Changes = all
 	return err
 }
 
 func (a *groupQuery) stalls(ctx context.Context) error {
-	all, err := collect(ctx, a.s, scanEvent,
-		fmt.Sprintf("SELECT %s FROM %s WHERE kind = '%s' AND %s ORDER BY at DESC LIMIT %d",
-			eventColumns, eventsTable, trail.KindStall, inTimeRange("at", "sample"), maxGroupStalls), a.args...)
+	all, err := a.s.newestEvents(ctx, eventRows.between(a.sampleFrom, a.q.ToMicros, col.Kind.Is(trail.KindStall)), maxGroupStalls)
 	for i := range slices.Backward(all) {
 		if s, ok := trail.StallOf(&all[i]); ok {
 			a.out.Stalls = append(a.out.Stalls, s)
@@ -227,18 +212,32 @@ func (a *groupQuery) holes(ctx context.Context) (err error) {
 	return err
 }
 
-// HottestKey implements trail.Groups. topK uses bounded memory but overestimates when there are
-// many keys, so the winner is counted again exactly.
-func (s *Reader) HottestKey(ctx context.Context, q trail.QueueRef, from, to int64) (key string, share float64,
-	err error) {
-	const of = messagesTable + " WHERE topic = {topic:String} AND broker = {broker:String} AND queue_id = {queue:Int32} AND "
-	span := inTimeRange("appended", "from")
-	sql := fmt.Sprintf("WITH (SELECT topKArray(1)(keys) FROM "+of+"%s) AS most SELECT most[1], countIf(has(keys, most[1])) / greatest(count(), 1) FROM "+
-		of+"%s", span, span)
-	err = s.query(ctx, func(rows driver.Rows) error { return rows.Scan(&key, &share) }, sql, arg("topic", q.Topic),
-		arg("broker", q.Broker), arg("queue", q.QueueID), arg("from", from), arg("to", to))
-	if key == "" {
-		share = 0
+// HottestKey implements trail.Groups. The server's topK uses bounded memory but overestimates when there are many keys. Its winner and that
+// of the rows in memory are therefore counted again exactly.
+func (s *Reader) HottestKey(ctx context.Context, q trail.QueueRef, from, to int64) (key string, share float64, err error) {
+	inQueue := messageRows.between(from, to, col.Topic.Is(q.Topic), col.Broker.Is(q.Broker), col.QueueID.Is(int64(q.QueueID)))
+	var keys []string
+	var messages, most int64
+	var candidates [2]string // the first result's key, and the most frequent one of all results
+	votes := map[string]int64{}
+	err = s.each(ctx, inQueue, func() {
+		for _, k := range keys {
+			candidates[0] = cmp.Or(candidates[0], k)
+			if votes[k]++; votes[k] > most {
+				candidates[1], most = k, votes[k]
+			}
+		}
+	}, col.Keys.To(&keys).As("topKArray(1)($1)"))
+	if err != nil || most == 0 {
+		return "", 0, err
 	}
-	return key, share, err
+	var counts, sums [2]int64
+	var total int64
+	err = s.each(ctx, inQueue, func() { sums, total = [2]int64{sums[0] + counts[0], sums[1] + counts[1]}, total+messages },
+		expr.CountIf(col.Keys.Has(candidates[0]), &counts[0]), expr.CountIf(col.Keys.Has(candidates[1]), &counts[1]), expr.Count(&messages))
+	winner := 0
+	if sums[1] > sums[0] {
+		winner = 1
+	}
+	return candidates[winner], float64(sums[winner]) / float64(max(total, 1)), err
 }

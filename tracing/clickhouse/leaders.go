@@ -2,12 +2,10 @@ package clickhouse
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
-	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
-
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -21,8 +19,7 @@ const (
 func (s *Reader) nodeEvents(ctx context.Context) ([]trail.Event, error) {
 	s = s.unrestricted()
 	return shared(ctx, s, "node events", func() ([]trail.Event, error) {
-		events, err := collect(ctx, s, scanEvent, fmt.Sprintf("SELECT %s FROM %s WHERE kind IN ('start', 'stop', '%s')"+
-			" ORDER BY at DESC LIMIT %d", eventColumns, eventsTable, trail.KindLeaderChange, trail.HistoryRows))
+		events, err := s.newestEvents(ctx, eventRows.where(col.Kind.In("start", "stop", trail.KindLeaderChange)), trail.HistoryRows)
 		slices.Reverse(events)
 		return events, err
 	})
@@ -71,9 +68,8 @@ func (s *Reader) Leaders(ctx context.Context, broker string, from, to int64) ([]
 // crashed may not have shipped its last ack times, so the append time is used for those messages.
 func (s *Reader) lastOfTerm(ctx context.Context, l *trail.Leadership, next int64) (at int64, err error) {
 	after := max(l.FromMicros, next-lastAckWindow.Microseconds())
-	err = s.query(ctx, func(rows driver.Rows) error { return rows.Scan(&at) },
-		fmt.Sprintf("SELECT %s FROM %s WHERE broker = {broker:String} AND term = {term:UInt64} AND appended >= %s AND appended <= %s",
-			micros("max(greatest(acked, appended))"), messagesTable, microsParam("after"), microsParam("next")),
-		arg("broker", l.Broker), arg("term", l.Term), arg("after", after), arg("next", next))
+	var acked, appended int64
+	err = s.each(ctx, messageRows.between(after, next+1, col.Broker.Is(l.Broker), col.Term.Is(int64(l.Term))),
+		func() { at = max(at, acked, appended) }, col.Acked.Max(&acked), col.Appended.Max(&appended))
 	return at, err
 }

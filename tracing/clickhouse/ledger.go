@@ -1,6 +1,7 @@
 package clickhouse
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -8,29 +9,31 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
-
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-func ledgerArgs(q trail.LedgerQuery, spans ...trail.Span) []any {
-	args := []any{arg("topic", q.Topic), arg("group", q.Group), arg("from", q.FromMicros), arg("to", q.ToMicros)}
-	if len(spans) > 0 {
-		args = append(args, arg("broker", spans[0].Broker))
-	}
-	return args
+// storedIn returns the scan for the messages of a query.
+func storedIn(q trail.LedgerQuery) scan {
+	return messageRows.between(q.FromMicros, q.ToMicros, col.Topic.Is(q.Topic))
 }
 
-// storedInPeriod matches the messages of a LedgerQuery.
-var storedInPeriod = "topic = {topic:String} AND " + inTimeRange("appended", "from")
+// ofGroup matches the deliveries or settlements of a query's group and topic.
+func ofGroup(q trail.LedgerQuery) expr.Bool {
+	return expr.And(col.Topic.Is(q.Topic), col.Group.Is(q.Group))
+}
+
+// ofBroker matches the rows of the spans' broker group, and those of older versions, which do not name theirs.
+func ofBroker(spans []trail.Span) expr.Bool { return col.Broker.In(spans[0].Broker, "") }
 
 // Basis implements trail.Ledger.
 func (s *Reader) Basis(ctx context.Context, q trail.LedgerQuery) (trail.Basis, error) {
-	progress, err := s.flush(ctx)
+	s, err := s.steady(ctx)
 	if err != nil {
 		return trail.Basis{}, err
 	}
-	b := trail.Basis{ShippedToMicros: progress.ShippedToMicros}
+	b := trail.Basis{ShippedToMicros: s.fixed.ShippedToMicros}
 	err = parallel(ctx, []func(context.Context) error{
 		func(ctx context.Context) error {
 			past, err := s.Past(ctx, q.FromMicros, time.Now().UnixMicro())
@@ -42,10 +45,9 @@ func (s *Reader) Basis(ctx context.Context, q trail.LedgerQuery) (trail.Basis, e
 		},
 		func(ctx context.Context) (err error) { b.Repeated, err = s.repeatedSends(ctx, q); return err },
 		func(ctx context.Context) (err error) {
-			b.Events, err = collect(ctx, s, scanEvent, fmt.Sprintf("SELECT %s FROM %s WHERE at >= %s AND"+
-				" (%s AND topic = {topic:String} OR kind = '%s' AND group_name = {group:String} AND topic IN %s) ORDER BY at"+
-				" LIMIT %d", eventColumns, eventsTable, microsParam("from"), topicDeleted, trail.DeletedUnread,
-				sqlList(append(q.RetryTopics(), q.Topic)), trail.HistoryRows), ledgerArgs(q)...)
+			unread := expr.And(col.Kind.Is(trail.DeletedUnread), col.Group.Is(q.Group), col.Topic.In(append(q.RetryTopics(), q.Topic)...))
+			deletions := eventRows.since(q.FromMicros, expr.Or(expr.And(isTopicDeletion, col.Topic.Is(q.Topic)), unread))
+			b.Events, err = list(ctx, s, deletions.atMost(trail.HistoryRows, oldestFirst(col.At)), eventFields)
 			return err
 		},
 	})
@@ -57,99 +59,146 @@ func (s *Reader) Basis(ctx context.Context, q trail.LedgerQuery) (trail.Basis, e
 }
 
 // Stored implements trail.Ledger.
-func (s *Reader) Stored(ctx context.Context, q trail.LedgerQuery, step int64) (all []trail.Tally, err error) {
-	var t trail.Tally
-	err = s.stream(ctx, visiting(&t, tallyFields(&t), func(t *trail.Tally) error { all = append(all, *t); return nil }),
-		talliesSQL("topic = {topic:String}", "queue_id", q.FromMicros, q.ToMicros, step)+
-			" ORDER BY broker, queue, lowest", ledgerArgs(q)...)
+func (s *Reader) Stored(ctx context.Context, q trail.LedgerQuery, step int64) ([]trail.Tally, error) {
+	all, err := s.tallies(ctx, storedIn(q), step, math.MaxInt32)
+	slices.SortFunc(all, func(a, b trail.Tally) int {
+		return cmp.Or(trail.CompareQueues(a.QueueRef, b.QueueRef), cmp.Compare(a.From, b.From), cmp.Compare(a.FirstMicros, b.FirstMicros))
+	})
 	return all, err
 }
 
-// groupRanges matches the deliveries or settlements of a LedgerQuery's group and topic, each once.
-const groupRanges = "topic = {topic:String} AND group_name = {group:String} AND piece = 0"
+// hulls returns the smallest range for each queue that includes all its spans.
+func hulls(spans []trail.Span) *fold[int32, trail.Range] {
+	byQueue := &fold[int32, trail.Range]{}
+	for _, s := range spans {
+		byQueue.add(s.QueueID, &s.Range, func(sum, more *trail.Range) { *sum = hull(*sum, *more) })
+	}
+	return byQueue
+}
 
 // spanBounds returns the condition for the queues of the spans, and the SQL for the bounds of the span in a row's queue.
 // Several spans of a queue count as one that includes them all.
-func spanBounds(spans []trail.Span) (inQueues, from, to string) {
+func spanBounds(spans []trail.Span) (inQueues expr.Bool, from, to string) {
 	var queues, starts, ends []int64
-	for _, s := range spans {
-		if i := slices.Index(queues, int64(s.QueueID)); i >= 0 {
-			starts[i], ends[i] = min(starts[i], s.From), max(ends[i], s.To)
-			continue
-		}
-		queues, starts, ends = append(queues, int64(s.QueueID)), append(starts, s.From), append(ends, s.To)
+	byQueue := hulls(spans)
+	for i, r := range byQueue.values {
+		queues, starts, ends = append(queues, int64(byQueue.keys[i])), append(starts, r.From), append(ends, r.To)
 	}
 	of := func(values []int64) string {
-		return "transform(queue_id, CAST(" + numberArray(queues) + ", 'Array(Int32)'), CAST(" + numberArray(values) + ", 'Array(Int64)'), toInt64(0))"
+		return "transform(queue_id, CAST(" + expr.NumberArray(queues) + ", 'Array(Int32)'), CAST(" + expr.NumberArray(values) + ", 'Array(Int64)'), toInt64(0))"
 	}
-	return "broker IN ({broker:String}, '') AND queue_id IN " + numberList(queues), of(starts), of(ends)
+	return expr.And(ofBroker(spans), col.QueueID.In(queues...)), of(starts), of(ends)
 }
 
 // Cells implements trail.Ledger.
 func (s *Reader) Cells(ctx context.Context, q trail.LedgerQuery, spans []trail.Span, step int64, visit func(*trail.Cell) error) error {
-	where, overlaps := groupRanges, "1"
-	if spans != nil {
-		queues, from, to := spanBounds(spans)
-		where, overlaps = where+" AND "+queues, "next > "+from+" AND first < "+to
-	}
-	cells := func(table, keys, columns, filtered string) string {
-		at := cellTimes[table]
-		rows := totals{table, where, "broker, queue_id, client, " + keys, links + ", min(" + at + ") AS a, max(" + at + ") AS z" + filtered}
-		whole := "sum(links) = intHash32(next) - intHash32(first) AND first >= 0"
-		if filtered != "" {
-			whole += ", sum(f) > 0"
-		} else {
-			whole += ", toUInt8(0)"
+	for _, t := range []*heldTable{deliveryRows, settlementRows} {
+		rows := t.between(q.FromMicros, q.ToMicros, ofGroup(q), isFirstPiece).streamed()
+		if spans != nil {
+			queues, from, to := spanBounds(spans)
+			rows = rows.and(queues)
+			rows.having = "max(to_offset) > " + from + " AND min(from_offset) < " + to
 		}
-		return fmt.Sprintf("SELECT broker, queue_id, client, %s, min(lo) AS first, max(hi) AS next, %s, %s, %s FROM %s"+
-			" GROUP BY broker, queue_id, client, %s, t HAVING %s", columns, whole, micros("min(a)"), micros("max(z)"),
-			rows.sql(q.FromMicros, q.ToMicros, step), keys, overlaps)
+		cells, err := s.cells(ctx, rows, step)
+		wanted := hulls(spans)
+		for i := 0; err == nil && i < len(cells); i++ {
+			c := &cells[i]
+			if r := wanted.at(c.QueueID, zero); spans == nil || c.To > r.From && c.From < r.To {
+				err = visit(c)
+			}
+		}
+		if err != nil {
+			return err
+		}
 	}
-	var c trail.Cell
-	const none = "toLowCardinality('')"
-	return s.stream(ctx, visiting(&c, []any{&c.Broker, &c.QueueID, &c.Client, &c.Outcome, &c.Protocol, &c.Subscription, &c.From, &c.To,
-		&c.Whole, &c.Filtered, &c.FirstMicros, &c.LastMicros}, visit),
-		cells("deliveries", "protocol, subscription", none+" AS kind, protocol, subscription", ", sum(filtered) AS f")+" UNION ALL "+
-			cells("settlements", "outcome", "outcome, "+none+" AS a1, "+none+" AS a2", ""), ledgerArgs(q, spans...)...)
+	return nil
 }
 
-// compacted ends a streamed query that picks a few texts from many messages. Without a sort, the memory that the embedded
+// cells summarizes a scan of the deliveries or the settlements.
+func (s *Reader) cells(ctx context.Context, q scan, length int64) ([]trail.Cell, error) {
+	type key struct {
+		broker, client, outcome, protocol, subscription string
+		queue                                           int32
+		step                                            int64
+	}
+	type sum struct {
+		chain
+		filtered, first, last int64
+	}
+	var k key
+	var v sum
+	var sums fold[key, sum]
+	q, step := q.bySteps(length, &k.step)
+	outputs := append(v.fields(), step, col.Broker.To(&k.broker), col.QueueID.To(&k.queue), col.Client.To(&k.client),
+		q.table.at.Min(&v.first), q.table.at.Max(&v.last))
+	if q.table == deliveryRows {
+		outputs = append(outputs, col.Protocol.To(&k.protocol), col.Subscription.To(&k.subscription), col.Filtered.Sum(&v.filtered))
+	} else {
+		outputs = append(outputs, col.Outcome.To(&k.outcome))
+	}
+	err := s.each(ctx, q, func() {
+		sums.add(k, &v, func(all, more *sum) {
+			all.add(&more.chain)
+			all.filtered, all.first, all.last = all.filtered+more.filtered, min(all.first, more.first), max(all.last, more.last)
+		})
+	}, outputs...)
+	cells := make([]trail.Cell, len(sums.keys))
+	for i, k := range sums.keys {
+		v := &sums.values[i]
+		cells[i] = trail.Cell{Span: trail.Span{Broker: k.broker, QueueID: k.queue, Range: v.Range}, Outcome: k.outcome, Client: k.client,
+			Protocol: k.protocol, Subscription: k.subscription, Whole: v.linked() && v.From >= 0, Filtered: v.filtered > 0,
+			FirstMicros: v.first, LastMicros: v.last}
+	}
+	return cells, err
+}
+
+// compacted is the order for a stream that picks a few texts from many messages. Without a sort, the memory that the embedded
 // engine counts for such a query grows with the rows that it has read.
-const compacted = " ORDER BY position"
+var compacted = ascending(col.Position)
 
 // maxTerms limits the spans in one call of atOffsets. The server tests each row against all of them.
 const maxTerms = 64
 
 // atOffsets returns the condition for the messages in any of the spans.
-func atOffsets(spans []trail.Span) string {
-	terms := make([]string, len(spans))
+func atOffsets(spans []trail.Span) expr.Bool {
+	terms := make([]expr.Bool, len(spans))
 	for i, span := range spans {
-		terms[i] = fmt.Sprintf("queue_id = %d AND queue_offset >= %d AND queue_offset < %d", span.QueueID, span.From, span.To)
+		terms[i] = expr.And(col.QueueID.Is(int64(span.QueueID)), col.QueueOffset.AtLeast(span.From), col.QueueOffset.Below(span.To))
 	}
-	return "broker IN ({broker:String}, '') AND (" + strings.Join(terms, " OR ") + ")"
+	return expr.And(ofBroker(spans), expr.Or(terms...))
 }
+
+// maxListedPieces limits the buckets that inBuckets lists. The server generates a longer list itself.
+const maxListedPieces = 100
 
 // inBuckets returns the condition for the pieces in the buckets that the spans touch, and for the ranges that have no
 // bucket.
-func inBuckets(spans []trail.Span) string {
+func inBuckets(spans []trail.Span) expr.Bool {
 	var numbers, tuples []string
+	byQueue := map[int64]trail.Offsets{}
 	lowest, highest := int64(math.MaxInt64), int64(0)
 	for _, s := range spans {
 		first, last := s.From/bucketSize, (s.To-1)/bucketSize
 		numbers = append(numbers, fmt.Sprintf("%d_%d_%d", s.QueueID, first, last+1))
 		lowest, highest = min(lowest, first), max(highest, last)
 		tuples = append(tuples, fmt.Sprintf("(%d,%d)", s.QueueID, noBucket))
-		for b := first; b <= last && len(tuples) <= maxTuples; b++ {
+		for b := first; b <= last && len(tuples) <= maxListedPieces; b++ {
 			tuples = append(tuples, fmt.Sprintf("(%d,%d)", s.QueueID, b))
 		}
+		buckets := byQueue[int64(s.QueueID)]
+		buckets.Add(first, last+1)
+		byQueue[int64(s.QueueID)] = buckets
 	}
 	pieces := strings.Join(tuples, ",")
-	if len(tuples) > maxTuples {
+	if len(tuples) > maxListedPieces {
 		pieces = fmt.Sprintf("SELECT toInt32(n[1]), arrayJoin(arrayPushBack(range(n[2], n[3]), %d)) FROM (SELECT"+
-			" arrayMap(x -> toInt64(x), splitByChar('_', arrayJoin(%s))) AS n)", noBucket, arrayOf(numbers))
+			" arrayMap(x -> toInt64(x), splitByChar('_', arrayJoin(%s))) AS n)", noBucket, expr.Array(numbers))
 	}
-	return fmt.Sprintf("broker IN ({broker:String}, '') AND (bucket BETWEEN %d AND %d OR bucket = %d) AND (queue_id, bucket) IN (%s)",
-		lowest, highest, noBucket, pieces)
+	sql := fmt.Sprintf("($2 BETWEEN %d AND %d OR $2 = %d) AND ($1, $2) IN (%s)", lowest, highest, noBucket, pieces)
+	return expr.And(ofBroker(spans), col.QueueID.TestWith(col.Bucket, sql, func(queue, bucket int64) bool {
+		buckets, wanted := byQueue[queue]
+		return wanted && (bucket == noBucket || buckets.Has(bucket))
+	}))
 }
 
 // pieceOf returns the part of a range for which its piece in a bucket stands.
@@ -163,13 +212,9 @@ func pieceOf(from, to, bucket int64) trail.Range {
 // Messages implements trail.Ledger.
 func (s *Reader) Messages(ctx context.Context, q trail.LedgerQuery, spans []trail.Span, visit func(*trail.Message)) error {
 	var m trail.Message
-	row := visiting(&m, []any{&m.QueueID, &m.QueueOffset, &m.AppendedMicros, &m.Tag}, func(m *trail.Message) error {
-		visit(m)
-		return nil
-	})
 	for spans := range slices.Chunk(spans, maxTerms) {
-		err := s.stream(ctx, row, fmt.Sprintf("SELECT queue_id, queue_offset, %s, tag FROM %s WHERE %s AND %s",
-			micros("appended"), messagesTable, storedInPeriod, atOffsets(spans)), ledgerArgs(q, spans...)...)
+		err := s.each(ctx, storedIn(q).and(atOffsets(spans)).streamed(), func() { visit(&m) },
+			col.QueueID.To(&m.QueueID), col.QueueOffset.To(&m.QueueOffset), col.Appended.To(&m.AppendedMicros), col.Tag.To(&m.Tag))
 		if err != nil {
 			return err
 		}
@@ -182,12 +227,11 @@ func (s *Reader) Deliveries(ctx context.Context, q trail.LedgerQuery, spans []tr
 	visit func(*trail.Delivery, trail.Range) error) error {
 	var d trail.Delivery
 	var bucket int64
-	fields := []any{&bucket, &d.QueueID, &d.From, &d.To, &d.SentMicros, &d.Client, &d.Protocol, &d.Filtered, &d.Subscription,
-		&d.Skipped}
-	return s.stream(ctx, visiting(&d, fields, func(d *trail.Delivery) error { return visit(d, pieceOf(d.From, d.To, bucket)) }),
-		fmt.Sprintf("SELECT bucket, queue_id, from_offset, to_offset, %s, client, protocol, filtered, subscription, skipped"+
-			" FROM %s WHERE topic = {topic:String} AND group_name = {group:String} AND %s AND %s", micros("sent"),
-			deliveriesTable, inTimeRange("sent", "from"), inBuckets(spans)), ledgerArgs(q, spans...)...)
+	return s.read(ctx, deliveryRows.between(q.FromMicros, q.ToMicros, ofGroup(q), inBuckets(spans)).streamed(),
+		func() error { return visit(&d, pieceOf(d.From, d.To, bucket)) },
+		col.Bucket.To(&bucket), col.QueueID.To(&d.QueueID), col.FromOffset.To(&d.From), col.ToOffset.To(&d.To), col.Sent.To(&d.SentMicros),
+		col.Client.To(&d.Client), col.Protocol.To(&d.Protocol), col.Filtered.To(&d.Filtered), col.Subscription.To(&d.Subscription),
+		col.Skipped.To(&d.Skipped))
 }
 
 // Settlements implements trail.Ledger.
@@ -195,75 +239,73 @@ func (s *Reader) Settlements(ctx context.Context, q trail.LedgerQuery, spans []t
 	visit func(*trail.Settlement, trail.Range) error) error {
 	var t trail.Settlement
 	var bucket int64
-	fields := []any{&bucket, &t.QueueID, &t.From, &t.To, &t.Outcome, &t.Client, &t.AtMicros, &t.Position}
-	return s.stream(ctx, visiting(&t, fields, func(t *trail.Settlement) error { return visit(t, pieceOf(t.From, t.To, bucket)) }),
-		fmt.Sprintf("SELECT bucket, queue_id, from_offset, to_offset, outcome, client, %s, position"+
-			" FROM %s WHERE topic = {topic:String} AND group_name = {group:String} AND %s AND %s", micros("at"),
-			settlementsTable, inTimeRange("at", "from"), inBuckets(spans)), ledgerArgs(q, spans...)...)
+	return s.read(ctx, settlementRows.between(q.FromMicros, q.ToMicros, ofGroup(q), inBuckets(spans)).streamed(),
+		func() error { return visit(&t, pieceOf(t.From, t.To, bucket)) },
+		col.Bucket.To(&bucket), col.QueueID.To(&t.QueueID), col.FromOffset.To(&t.From), col.ToOffset.To(&t.To), col.Outcome.To(&t.Outcome),
+		col.Client.To(&t.Client), col.At.To(&t.AtMicros), col.Position.To(&t.Position))
 }
 
 // Identify implements trail.Ledger.
 func (s *Reader) Identify(ctx context.Context, q trail.LedgerQuery, span trail.Span, offsets []int64,
 	visit func(*trail.Message)) error {
-	where := atOffsets([]trail.Span{span})
+	rows := storedIn(q).and(atOffsets([]trail.Span{span}))
 	if int64(len(offsets)) < span.To-span.From {
-		where += " AND queue_offset IN " + numberList(offsets)
+		rows = rows.and(col.QueueOffset.In(offsets...))
 	}
-	return s.stream(ctx, func(rows driver.Rows) error {
-		var m trail.Message
-		err := rows.Scan(&m.QueueOffset, &m.ID, &m.Keys, &m.Tag, &m.AppendedMicros)
-		if err == nil {
-			visit(&m)
-		}
-		return err
-	}, fmt.Sprintf("SELECT queue_offset, id, keys, tag, %s FROM %s WHERE %s AND %s"+compacted, micros("appended"),
-		messagesTable, storedInPeriod, where), ledgerArgs(q, span)...)
+	var m trail.Message
+	return s.each(ctx, rows.first(0, compacted).streamed(), func() { visit(new(m)) },
+		col.QueueOffset.To(&m.QueueOffset), col.ID.To(&m.ID), col.Keys.To(&m.Keys), col.Tag.To(&m.Tag), col.Appended.To(&m.AppendedMicros))
 }
 
 // maxKeyListBytes limits the keys in one query. Escaping makes them up to four times as long.
 const maxKeyListBytes = 3 << 20
 
+// maxKeysAtOnce limits their number. Each has a hash of up to 14 digits.
+const maxKeysAtOnce = 500_000
+
 // WithKeys implements trail.Ledger.
-func (s *Reader) WithKeys(ctx context.Context, q trail.LedgerQuery, keys []string,
-	visit func(string, *trail.Message) error) error {
+func (s *Reader) WithKeys(ctx context.Context, q trail.LedgerQuery, keys []string, visit func(string, *trail.Message) error) error {
+	s, err := s.steady(ctx)
+	for err == nil && len(keys) > 0 {
+		n := 0
+		for bytes := 0; n < min(len(keys), maxKeysAtOnce) && bytes < maxKeyListBytes; n++ {
+			bytes += len(keys[n]) + 1
+		}
+		err = s.withKeys(ctx, q, keys[:n], visit)
+		keys = keys[n:]
+	}
+	return err
+}
+
+func (s *Reader) withKeys(ctx context.Context, q trail.LedgerQuery, keys []string, visit func(string, *trail.Message) error) error {
+	wanted, cut := setOf(keys), s.fixed.cut(messageRows)
+	hasKey := col.Keys.Any("arrayExists(k -> k IN (SELECT arrayJoin("+expr.Array(keys)+")), $1)", func(key string) bool { return wanted[key] })
+	ofTopic := expr.Or(col.Topic.Is(q.Topic), expr.And(inHoldingTopic, col.RealTopic.Is(q.Topic)))
+	stored := messageRows.between(q.FromMicros, min(q.ToMicros, cut), ofTopic).streamed()
+	places, err := s.places(ctx, hashesOf(keys, hashOfName), stored.from, stored.to)
+	if err != nil {
+		return err
+	}
+	hints, err := s.hints(ctx, places, stored)
+	var scans []scan
+	for _, hint := range hints {
+		scans = append(scans, stored.narrowed(hint))
+	}
+	scans = append(scans, messageRows.between(max(q.FromMicros, cut), q.ToMicros, ofTopic))
 	var m trail.Message
 	var all []string
-	var wanted map[string]bool
-	row := visiting(&m, []any{&all, &m.ID, &m.Broker, &m.Topic, &m.QueueID, &m.QueueOffset, &m.Position, &m.Tag, &m.Timing,
-		&m.AppendedMicros}, func(m *trail.Message) (err error) {
+	visitKeys := func() (err error) {
 		for _, key := range all {
 			if err == nil && wanted[key] {
-				err = visit(key, m)
+				err = visit(key, &m)
 			}
 		}
 		return err
-	})
-	stored := fmt.Sprintf("(topic = {topic:String} OR topic IN %s AND real_topic = {topic:String}) AND %s", holdingTopics,
-		inTimeRange("appended", "from"))
-	for len(keys) > 0 {
-		n := 0
-		wanted = map[string]bool{}
-		for bytes := 0; n < len(keys) && bytes < maxKeyListBytes; n++ {
-			bytes, wanted[keys[n]] = bytes+len(keys[n])+1, true
-		}
-		list := arrayOf(keys[:n])
-		places, err := s.places(ctx, nameHash("name"), list, q.FromMicros, q.ToMicros)
-		if err != nil {
-			return err
-		}
-		scans, err := s.scans(ctx, places, stored, ledgerArgs(q)...)
-		if err != nil {
-			return err
-		}
-		for _, scan := range scans {
-			err = s.stream(ctx, row, fmt.Sprintf("SELECT keys, id, broker, topic, queue_id, queue_offset, position, tag, timing, %s"+
-				" FROM %s WHERE %s AND %s AND arrayExists(k -> k IN (SELECT arrayJoin(%s)), keys)"+compacted,
-				micros("appended"), messagesTable, stored, scan, list), ledgerArgs(q)...)
-			if err != nil {
-				return err
-			}
-		}
-		keys = keys[n:]
 	}
-	return nil
+	for i := 0; err == nil && i < len(scans); i++ {
+		err = s.read(ctx, scans[i].and(hasKey).first(0, compacted), visitKeys, col.Keys.To(&all), col.ID.To(&m.ID), col.Broker.To(&m.Broker),
+			col.Topic.To(&m.Topic), col.QueueID.To(&m.QueueID), col.QueueOffset.To(&m.QueueOffset), col.Position.To(&m.Position),
+			col.Tag.To(&m.Tag), col.Timing.To(&m.Timing), col.Appended.To(&m.AppendedMicros))
+	}
+	return err
 }

@@ -3,107 +3,154 @@ package clickhouse
 import (
 	"context"
 	"fmt"
+	"slices"
 
-	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
-
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// originPosition is the SQL for the log position of a copy's original, extracted from the original's offset message ID.
-const originPosition = "reinterpretAsInt64(reverse(unhex(right(origin_id, 16))))"
+// positionDigits is the length of the log position at the end of an offset message ID, which starts with a store key.
+const positionDigits = 16
 
-// copiesOf returns the condition for the group's copies of the topic's messages. The name of a pop retry topic can
+// The parts of the offset message ID of a copy's original.
+var (
+	originPosition = col.OriginID.Measure("reinterpretAsInt64(reverse(unhex(right($1, 16))))", positionIn)
+	originStore    = col.OriginID.Map("substring($1, 1, length($1) - 16)", func(id string) string { return id[:max(len(id)-positionDigits, 0)] })
+)
+
+// positionIn returns the log position in an offset message ID. A client can set any text as the origin ID, and for that the result is
+// as meaningless as the server's, but the same.
+func positionIn(id string) (position int64) {
+	digits := id[max(len(id)-positionDigits, 0):]
+	if len(digits)%2 == 1 {
+		digits = "0" + digits
+	}
+	for i := 0; i < len(digits); i += 2 {
+		position = position<<8 | int64(digit(digits[i])<<4+digit(digits[i+1]))
+	}
+	return position
+}
+
+// copiesOf returns the scan for the group's copies of the topic's messages. The name of a pop retry topic can
 // belong to several groups.
-func copiesOf(q trail.LedgerQuery) string {
+func copiesOf(q trail.LedgerQuery) scan {
 	retries := q.RetryTopics()
-	return fmt.Sprintf("(topic IN %s OR topic IN %s AND pop_group = {group:String} OR topic IN %s AND real_topic IN %s)"+
-		" AND origin_topic IN %s AND appended >= %s",
-		sqlList([]string{retries[0], trail.DeadPrefix + q.Group}), sqlList(retries[1:]), parkingTopics,
-		sqlList(retries), sqlList([]string{q.Topic, ""}), microsText(q.FromMicros))
+	ofGroup := expr.Or(col.Topic.In(retries[0], trail.DeadPrefix+q.Group), expr.And(col.Topic.In(retries[1:]...), col.PopGroup.Is(q.Group)),
+		expr.And(inParkingTopic, col.RealTopic.In(retries...)))
+	return messageRows.since(q.FromMicros, ofGroup, col.OriginTopic.In(q.Topic, "")).streamed()
 }
 
 // unnamed returns the condition that matches copies whose origin ID does not identify their original. Either it is not
 // a position in the copy's own log, or it may have been inherited from a message that was forwarded to the topic.
-func (s *Reader) unnamed(q trail.LedgerQuery) string {
-	const store = "substring(origin_id, 1, length(origin_id) - 16)"
-	return fmt.Sprintf("(length(origin_id) < 32 OR %[1]s != store_key AND (broker, %[1]s) NOT IN (SELECT broker, store_key"+
-		" FROM %[2]s WHERE topic = {topic:String} AND %[3]s GROUP BY broker, store_key) OR id IN (SELECT id FROM"+
-		" %[2]s WHERE topic = {topic:String} AND appended >= %[4]s AND origin_id != ''))", store, messagesTable,
-		inCells("messages", q.FromMicros, q.ToMicros), microsParam("from"))
+func (s *Reader) unnamed(ctx context.Context, q trail.LedgerQuery) (expr.Bool, error) {
+	type key struct{ trail.LedgerQuery }
+	return shared(ctx, s, key{q}, func() (expr.Bool, error) {
+		forwarded, err := s.withIDOf(ctx, messageRows.since(q.FromMicros, col.Topic.Is(q.Topic), col.OriginID.IsNot("")))
+		if err != nil {
+			return expr.False, err
+		}
+		var store expr.Tuple
+		stores := map[expr.Tuple]bool{} // those that the topic's messages have
+		cells := messageRows.between(q.FromMicros/trail.CellMicros*trail.CellMicros, roundUp(q.ToMicros, trail.CellMicros), col.Topic.Is(q.Topic))
+		err = s.each(ctx, cells.fromTotals(), func() { stores[store] = true },
+			col.Broker.To(&store.Texts[0]), col.StoreKey.To(&store.Texts[1]), expr.Count(new(int64)))
+		short := col.OriginID.Test("length($1) < 32", func(id string) bool { return len(id) < 32 })
+		ofOtherLog := expr.Not(expr.Or(originStore.Equals(col.StoreKey), expr.TupleIn([]expr.Text{col.Broker, originStore}, nil, stores)))
+		return expr.Or(short, ofOtherLog, forwarded), err
+	})
 }
 
 // CountCopies implements trail.Ledger.
-func (s *Reader) CountCopies(ctx context.Context, q trail.LedgerQuery, width int64) (all []trail.CopyCount, err error) {
-	err = s.stream(ctx, func(rows driver.Rows) error {
-		var c trail.CopyCount
-		err := rows.Scan(&c.Broker, &c.Loose, &c.Position, &c.Minute, &c.Copies)
-		all = append(all, c)
-		return err
-	}, fmt.Sprintf("SELECT broker, %s AS loose, if(loose, 0, intDiv(%s, %d) * %[3]d) AS origin,"+
-		" toInt64(toStartOfMinute(appended)) AS minute, toInt64(count()) FROM %s WHERE %s"+
-		" GROUP BY broker, loose, origin, minute", s.unnamed(q), originPosition, width, messagesTable, copiesOf(q)), ledgerArgs(q)...)
-	return all, err
+func (s *Reader) CountCopies(ctx context.Context, q trail.LedgerQuery, width int64) ([]trail.CopyCount, error) {
+	unnamed, err := s.unnamed(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	var c trail.CopyCount
+	var n int64
+	var all fold[trail.CopyCount, trail.CopyCount]
+	err = s.each(ctx, copiesOf(q), func() {
+		key := c
+		if key.Position *= width; key.Loose {
+			key.Position = 0
+		}
+		all.at(key, func() trail.CopyCount { return key }).Copies += n
+	}, col.Broker.To(&c.Broker), unnamed.To(&c.Loose), originPosition.Over(width).To(&c.Position), col.Appended.Minute().To(&c.Minute), expr.Count(&n))
+	return all.values, err
 }
 
 // looseIDs returns the condition for the rows that have the ID of a loose copy.
-func (s *Reader) looseIDs(q trail.LedgerQuery) string {
-	return fmt.Sprintf("id IN (SELECT id FROM %s WHERE %s AND %s)", messagesTable, copiesOf(q), s.unnamed(q))
+func (s *Reader) looseIDs(ctx context.Context, q trail.LedgerQuery) (expr.Bool, error) {
+	unnamed, err := s.unnamed(ctx, q)
+	if err != nil {
+		return expr.False, err
+	}
+	return s.withIDOf(ctx, copiesOf(q).and(unnamed))
 }
 
-// copiesFrom returns the condition that matches the copies of the selected originals.
-func copiesFrom(q trail.LedgerQuery, of *trail.Origins) string {
-	origins := fmt.Sprintf("BETWEEN %d AND %d", of.Positions.From, of.Positions.To-1)
+// copiesFrom returns the scan for the copies of the selected originals.
+func copiesFrom(q trail.LedgerQuery, of *trail.Origins) scan {
+	origins := originPosition.Test(fmt.Sprintf("$1 BETWEEN %d AND %d", of.Positions.From, of.Positions.To-1),
+		func(p int64) bool { return of.Positions.From <= p && p < of.Positions.To })
 	if of.Only != nil {
-		origins = "IN " + numberList(of.Only)
+		origins = originPosition.In(of.Only...)
 	}
-	return fmt.Sprintf("%s AND broker = %s AND %s AND %s %s", copiesOf(q), sqlList([]string{of.Broker}), inMinutes(of.Minutes),
-		originPosition, origins)
+	return copiesOf(q).and(col.Broker.Is(of.Broker), inMinutes(of.Minutes), origins)
+}
+
+// readLinks visits the rows of a scan, which set l. Loose copies and their originals also get their IDs.
+func (s *Reader) readLinks(ctx context.Context, q scan, loose bool, l *trail.Link, visit func(*trail.Link) error, outputs ...expr.Output) error {
+	var storeKey string
+	outputs = append(outputs, col.QueueID.To(&l.QueueID), col.QueueOffset.To(&l.QueueOffset), col.Appended.To(&l.AppendedMicros),
+		col.Position.To(&l.Position))
+	if loose {
+		outputs = append(outputs, col.Broker.To(&l.Broker), col.ID.To(&l.ID), col.StoreKey.To(&storeKey))
+	}
+	return s.read(ctx, q.streamed(), func() error {
+		if loose {
+			l.OffsetID = offsetID(storeKey, l.Position)
+		}
+		return visit(l)
+	}, outputs...)
 }
 
 // Derived implements trail.Ledger.
 func (s *Reader) Derived(ctx context.Context, q trail.LedgerQuery, of *trail.Origins, visit func(*trail.Link) error) error {
 	var l trail.Link
-	columns, where := "", ""
-	fields := []any{&l.ResentFrom, &l.ResentChange, &l.Topic, &l.Tag, &l.QueueID, &l.ReconsumeTimes, &l.QueueOffset,
-		&l.AppendedMicros, &l.Position, &l.OriginPosition}
-	if of == nil {
-		columns, fields = ", broker, id, offset_id, origin_id", append(fields, &l.Broker, &l.ID, &l.OffsetID, &l.OriginID)
-		where = copiesOf(q) + " AND " + s.looseIDs(q) + " ORDER BY appended, position"
-	} else {
-		l.Broker, where = of.Broker, copiesFrom(q, of)
+	outputs := []expr.Output{col.ResentFrom.To(&l.ResentFrom), col.ResentChange.To(&l.ResentChange), col.Topic.To(&l.Topic), col.Tag.To(&l.Tag),
+		col.ReconsumeTimes.To(&l.ReconsumeTimes), originPosition.To(&l.OriginPosition)}
+	if of != nil {
+		l.Broker = of.Broker
+		return s.readLinks(ctx, copiesFrom(q, of), false, &l, visit, outputs...)
 	}
-	return s.stream(ctx, visiting(&l, fields, visit), fmt.Sprintf("SELECT resent_from, resent_change, topic, tag, queue_id,"+
-		" reconsume_times, queue_offset, %s, position, %s%s FROM %s WHERE %s",
-		micros("appended"), originPosition, columns, messagesTable, where), ledgerArgs(q)...)
+	loose, err := s.looseIDs(ctx, q)
+	if err != nil {
+		return err
+	}
+	return s.readLinks(ctx, copiesOf(q).and(loose).first(0, copyOrder), true, &l, visit, append(outputs, col.OriginID.To(&l.OriginID))...)
 }
 
 // Originals implements trail.Ledger.
 func (s *Reader) Originals(ctx context.Context, q trail.LedgerQuery, of *trail.Origins, visit func(*trail.Link) error) error {
 	l := trail.Link{Topic: q.Topic}
-	columns, where := "", ""
-	fields := []any{&l.QueueID, &l.QueueOffset, &l.AppendedMicros, &l.Position}
 	if of == nil {
-		columns, fields, where = ", broker, id, offset_id", append(fields, &l.Broker, &l.ID, &l.OffsetID), s.looseIDs(q)+compacted
-	} else {
-		l.Broker = of.Broker
-		where = fmt.Sprintf("broker = %s AND position IN (SELECT %s FROM %s WHERE %s)", sqlList([]string{of.Broker}),
-			originPosition, messagesTable, copiesFrom(q, of))
-	}
-	return s.stream(ctx, visiting(&l, fields, visit), fmt.Sprintf("SELECT queue_id, queue_offset, %s, position%s FROM %s"+
-		" WHERE %s AND %s", micros("appended"), columns, messagesTable, storedInPeriod, where), ledgerArgs(q)...)
-}
-
-// visiting returns a function that scans a row into fields of v, and then visits v.
-func visiting[T any](v *T, fields []any, visit func(*T) error) func(driver.Rows) error {
-	return func(rows driver.Rows) error {
-		if err := rows.Scan(fields...); err != nil {
+		loose, err := s.looseIDs(ctx, q)
+		if err != nil {
 			return err
 		}
-		return visit(v)
+		return s.readLinks(ctx, storedIn(q).and(loose).first(0, compacted), true, &l, visit)
 	}
-}
-
-// scanning returns a function that scans a row into fields.
-func scanning(fields ...any) func(driver.Rows) error {
-	return func(rows driver.Rows) error { return rows.Scan(fields...) }
+	copies, origin := copiesFrom(q, of), func(position *int64) []expr.Output { return []expr.Output{originPosition.To(position)} }
+	positions, few, err := listFew(ctx, s, copies, maxJoinedNumbers, origin)
+	if err != nil {
+		return err
+	}
+	named := expr.OnServer("position IN (" + copies.sql(origin(new(int64))...) + ")")
+	if few {
+		slices.Sort(positions)
+		named = col.Position.In(slices.Compact(positions)...)
+	}
+	l.Broker = of.Broker
+	return s.readLinks(ctx, storedIn(q).and(col.Broker.Is(of.Broker), named), false, &l, visit)
 }

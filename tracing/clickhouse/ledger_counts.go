@@ -5,14 +5,30 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/tracing/trail/fate"
 )
 
+// storedInPeriod matches the messages of a LedgerQuery.
+var storedInPeriod = "topic = {topic:String} AND " + inTimeRange("appended", "from")
+
+// groupRanges matches the deliveries or settlements of a LedgerQuery's group and topic, each once.
+const groupRanges = "topic = {topic:String} AND group_name = {group:String} AND piece = 0"
+
+func ledgerArgs(q trail.LedgerQuery, spans ...trail.Span) []any {
+	args := []any{arg("topic", q.Topic), arg("group", q.Group), arg("from", q.FromMicros), arg("to", q.ToMicros)}
+	if len(spans) > 0 {
+		args = append(args, arg("broker", spans[0].Broker))
+	}
+	return args
+}
+
 const isDeadLetter = "startsWith(topic, '" + trail.DeadPrefix + "')"
 
 // chainsSQL checks that a message's attempts are numbered from 1 to n by setting one bit for each.
-const chainsSQL = `
+var chainsSQL = `
 SELECT toInt64(count()), toInt64(countIf(dead)), toInt64(countIf(odd OR n > 60 OR bitCount(attempts) != n OR highest != n)),
 	minIf(lo, n > 0), maxIf(hi + 1, n > 0), toInt64(sum(hashes) - sumIf(intHash64(last), NOT dead))
 FROM (
@@ -21,11 +37,11 @@ FROM (
 		maxIf(reconsume_times, NOT letter) AS highest, argMaxIf(queue_offset, reconsume_times, retried) AS last,
 		minIf(queue_offset, retried) AS lo, maxIf(queue_offset, retried) AS hi, sumIf(intHash64(queue_offset), retried) AS hashes,
 		max(resent_from != '' OR pop_group != '' OR retried AND queue_id != 0 OR appended >= $until) AS odd
-	FROM {messages:Table} WHERE $copies GROUP BY ` + originPosition + `)`
+	FROM {messages:Table} WHERE $copies GROUP BY ` + originPosition.SQL + `)`
 
 // CountChains implements trail.Counter.
 func (s *Reader) CountChains(ctx context.Context, q trail.LedgerQuery, of *trail.Origins, until int64) (c trail.Chains, err error) {
-	sql := strings.NewReplacer("$retry", sqlText(q.RetryTopics()[0]), "$until", microsText(until), "$copies", copiesFrom(q, of)).Replace(chainsSQL)
+	sql := strings.NewReplacer("$retry", expr.Quote(q.RetryTopics()[0]), "$until", expr.Micros(until), "$copies", copiesFrom(q, of).condition().SQL).Replace(chainsSQL)
 	err = s.stream(ctx, scanning(&c.Messages, &c.Dead, &c.Irregular, &c.Retries.From, &c.Retries.To, &c.Failed), sql, ledgerArgs(q)...)
 	return c, err
 }
@@ -48,14 +64,14 @@ ASOF JOIN (
 
 // CountSendBacks implements trail.Counter.
 func (s *Reader) CountSendBacks(ctx context.Context, q trail.SendBackQuery) (n trail.SendBacks, err error) {
-	sentBack := outcomeIn(fate.SentBack)
+	sentBack := outcomeIn(fate.SentBack).SQL
 	if q.Of != nil {
 		sentBack += fmt.Sprintf(" AND from_offset IN (SELECT queue_offset FROM %s WHERE topic = {topic:String} AND %s)",
-			messagesTable, copiesFrom(q.Originals, q.Of))
+			messagesTable, copiesFrom(q.Originals, q.Of).condition().SQL)
 	}
 	queues, from, to := spanBounds(q.Spans)
-	sql := strings.NewReplacer("$ranges", groupRanges+" AND "+queues, "$from", from, "$to", to,
-		"$sentBack", sentBack, "$acked", outcomeIn(fate.Acknowledged), "$settled", inTimeRange("at", "from"),
+	sql := strings.NewReplacer("$ranges", groupRanges+" AND "+queues.SQL, "$from", from, "$to", to,
+		"$sentBack", sentBack, "$acked", outcomeIn(fate.Acknowledged).SQL, "$settled", inTimeRange("at", "from"),
 		"$delivered", inTimeRange("sent", "from")).Replace(sendBacksSQL)
 	err = s.stream(ctx, scanning(&n.Messages, &n.Late, &n.Checksum), sql, append(ledgerArgs(q.LedgerQuery, q.Spans...), arg("late", q.LateMicros))...)
 	return n, err
@@ -64,17 +80,17 @@ func (s *Reader) CountSendBacks(ctx context.Context, q trail.SendBackQuery) (n t
 // CountRecords implements trail.Counter.
 func (s *Reader) CountRecords(ctx context.Context, q trail.LedgerQuery, spans []trail.Span) (all []trail.RecordCount, err error) {
 	queues, from, to := spanBounds(spans)
-	count := func(table, outcome, filtering string) string {
+	count := func(table *heldTable, outcome, filtering string) string {
 		return fmt.Sprintf("WITH %s AS first, %s AS next, greatest(from_offset, first) AS lo, least(to_offset, next) AS hi"+
 			" SELECT %s AS kind, sum(intHash64(hi) - intHash64(lo)) = any(intHash64(next) - intHash64(first)) AND min(from_offset) >= 0,"+
-			" %s FROM %s WHERE %s AND %s AND %s AND lo < hi GROUP BY queue_id, kind", from, to, outcome, filtering, tableParam(table),
-			groupRanges, queues, inTimeRange(cellTimes[table], "from"))
+			" %s FROM %s WHERE %s AND %s AND %s AND lo < hi GROUP BY queue_id, kind", from, to, outcome, filtering, tableParam(table.name),
+			groupRanges, queues.SQL, inTimeRange(string(table.at), "from"))
 	}
 	var c trail.RecordCount
 	err = s.stream(ctx, appending(&all, &c, &c.Outcome, &c.Whole, &c.Filtered, &c.Unlisted, &c.Inexact),
-		count("deliveries", "toLowCardinality('')", "toInt64(sum(if(hi - lo < to_offset - from_offset AS crosses,"+
+		count(deliveryRows, "toLowCardinality('')", "toInt64(sum(if(hi - lo < to_offset - from_offset AS crosses,"+
 			" arrayCount(o -> o >= lo AND o < hi, skipped), filtered))), max(filtered > length(skipped) AS unlisted), max(crosses AND unlisted)")+
-			" UNION ALL "+count("settlements", "outcome", "toInt64(0), toUInt8(0) AS a1, toUInt8(0) AS a2"), ledgerArgs(q, spans...)...)
+			" UNION ALL "+count(settlementRows, "outcome", "toInt64(0), toUInt8(0) AS a1, toUInt8(0) AS a2"), ledgerArgs(q, spans...)...)
 	return all, err
 }
 
@@ -83,28 +99,34 @@ func (s *Reader) CountTags(ctx context.Context, q trail.LedgerQuery, broker stri
 	var tag string
 	var n int64
 	all := map[string]int64{}
-	return all, s.stream(ctx, visiting(&n, []any{&tag, &n}, func(*int64) error { all[tag] = n; return nil }),
-		fmt.Sprintf("SELECT tag, toInt64(count()) FROM %s WHERE %s AND broker = %s GROUP BY tag LIMIT %d", messagesTable,
-			storedInPeriod, sqlText(broker), trail.MaxTags), ledgerArgs(q)...)
+	return all, s.each(ctx, storedIn(q).and(col.Broker.Is(broker)).streamed(), func() {
+		if _, known := all[tag]; known || len(all) < trail.MaxTags {
+			all[tag] += n
+		}
+	}, col.Tag.To(&tag), expr.Count(&n))
 }
 
 // CountFailed implements trail.Counter. It reads the topic's own rows only if some copies are loose; see trail.Origins.
 func (s *Reader) CountFailed(ctx context.Context, q trail.LedgerQuery, bounds []int64) (all []trail.FailedCount, err error) {
 	var c trail.FailedCount
 	var loose, anyLoose bool
+	unnamed, err := s.unnamed(ctx, q)
+	if err != nil {
+		return nil, err
+	}
 	count := func(originals string) error {
 		all = nil
 		return s.stream(ctx, visiting(&c, []any{&c.Broker, &c.Bound, &c.Dead, &c.Messages, &loose}, func(c *trail.FailedCount) error {
 			all, anyLoose = append(all, *c), anyLoose || loose
 			return nil
 		}), fmt.Sprintf("SELECT broker, roundDown(origin, CAST(%s, 'Array(Int64)')) AS bound, dead, toInt64(count()), max(loose)"+
-			" FROM (%s) GROUP BY broker, bound, dead", numberArray(append([]int64{-1}, bounds...)), originals), ledgerArgs(q)...)
+			" FROM (%s) GROUP BY broker, bound, dead", expr.NumberArray(append([]int64{-1}, bounds...)), originals), ledgerArgs(q)...)
 	}
 	failed := func(columns, keys string) string {
 		return fmt.Sprintf("SELECT %s, argMax(%s AS letter, (appended, position)) AS dead FROM %s WHERE %s GROUP BY %s"+
-			" HAVING max(reconsume_times > 0 OR letter)", columns, isDeadLetter, messagesTable, copiesOf(q), keys)
+			" HAVING max(reconsume_times > 0 OR letter)", columns, isDeadLetter, messagesTable, copiesOf(q).condition().SQL, keys)
 	}
-	err = count(failed("broker, "+originPosition+" AS origin, max("+s.unnamed(q)+") AS loose", "broker, origin"))
+	err = count(failed("broker, "+originPosition.SQL+" AS origin, max("+unnamed.SQL+") AS loose", "broker, origin"))
 	if err == nil && anyLoose {
 		err = count(fmt.Sprintf("SELECT broker, origin, dead, toUInt8(0) AS loose FROM (SELECT id, broker, position AS origin FROM %s"+
 			" WHERE %s) AS sent INNER JOIN (%s) AS copies USING id LIMIT 1 BY id", messagesTable, storedInPeriod, failed("id", "id")))
@@ -113,11 +135,9 @@ func (s *Reader) CountFailed(ctx context.Context, q trail.LedgerQuery, bounds []
 }
 
 // Moves implements trail.Counter.
-func (s *Reader) Moves(ctx context.Context, q trail.LedgerQuery) (all []trail.Settlement, err error) {
-	var t trail.Settlement
-	err = s.stream(ctx, appending(&all, &t, &t.Broker, &t.QueueID, &t.From, &t.To),
-		fmt.Sprintf("SELECT broker, queue_id, from_offset, to_offset FROM %s WHERE %s AND %s AND %s ORDER BY position LIMIT %d",
-			settlementsTable, outcomeIn(fate.Reset, fate.Began, fate.Rewound), groupRanges, inTimeRange("at", "from"),
-			trail.HistoryRows), ledgerArgs(q)...)
-	return all, err
+func (s *Reader) Moves(ctx context.Context, q trail.LedgerQuery) ([]trail.Settlement, error) {
+	moves := settlementRows.between(q.FromMicros, q.ToMicros, outcomeIn(fate.Reset, fate.Began, fate.Rewound), ofGroup(q), isFirstPiece)
+	return list(ctx, s, moves.atMost(trail.HistoryRows, ascending(col.Position)).streamed(), func(t *trail.Settlement) []expr.Output {
+		return []expr.Output{col.Broker.To(&t.Broker), col.QueueID.To(&t.QueueID), col.FromOffset.To(&t.From), col.ToOffset.To(&t.To)}
+	})
 }

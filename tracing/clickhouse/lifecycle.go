@@ -48,12 +48,16 @@ type lookup struct {
 }
 
 func (s *Reader) lifecycles(ctx context.Context, ids []string, found []trail.Message, withClock bool) (all []trail.Lifecycle) {
-	progress, err := s.flush(ctx)
+	s, err := s.steady(ctx)
+	var shippedTo int64
+	if err == nil {
+		shippedTo = s.fixed.ShippedToMicros
+	}
 	var lookups []*lookup
 	for _, id := range ids {
 		lookups = append(lookups, &lookup{id: id, Lifecycle: trail.Lifecycle{Messages: allCopies(id, found), Deliveries: []trail.Delivery{},
 			Settlements: []trail.Settlement{}, Steps: []trail.Step{}, Events: []trail.Event{}, NotRecorded: []trail.Shipped{},
-			ShippedTo: progress.ShippedToMicros}})
+			ShippedTo: shippedTo}})
 	}
 	ctx, partial := withPartial(ctx)
 	if err == nil {

@@ -6,12 +6,12 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/parse"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -37,12 +37,7 @@ func (s *Reader) readCopies(ctx context.Context, lookups []*lookup) error {
 	}
 	var renamed []*lookup
 	for _, l := range withoutCopies(lookups) {
-		storeKey, position, isOffsetID := splitOffsetID(l.id)
-		if !isOffsetID {
-			continue
-		}
-		found, err := s.find(ctx, 1, "position = {position:Int64} AND store_key = {storeKey:String}",
-			arg("position", position), arg("storeKey", storeKey))
+		found, err := s.messages(ctx, messageRows.where(atOffsetID(l.id)).first(1, copyOrder))
 		if err != nil {
 			return err
 		}
@@ -75,11 +70,11 @@ func (s *Reader) readCopiesByID(ctx context.Context, lookups []*lookup, sinceBir
 		}
 	}
 	places, err := s.placesOfID(ctx, ids...)
-	if err != nil || places == nowhere {
+	if err != nil {
 		return err
 	}
-	found, err := s.find(ctx, maxCopies*len(lookups), "id IN "+sqlList(spellings(ids))+" AND "+places+" AND appended >= "+microsParam("after"),
-		arg("after", slices.Min(after)))
+	named := messageRows.since(slices.Min(after), col.ID.In(spellings(ids)...)).narrowed(places)
+	found, err := s.messages(ctx, named.atMost(maxCopies*len(lookups), copyOrder))
 	if err != nil {
 		return err
 	}
@@ -97,11 +92,7 @@ func (s *Reader) readCopiesByID(ctx context.Context, lookups []*lookup, sinceBir
 	return s.readCopiesByID(ctx, again, false)
 }
 
-func (s *Reader) find(ctx context.Context, limit int, where string, args ...any) ([]trail.Message, error) {
-	return collect(ctx, s, scanMessage,
-		fmt.Sprintf("SELECT %s FROM %s WHERE %s ORDER BY appended, position LIMIT %d", messageColumns,
-			messagesTable, where, limit), args...)
-}
+var copyOrder = ascending(col.Appended.Raw(), col.Position)
 
 // Constants for decoding the time in a client's message ID. bornSlack allows for clock errors and
 // time zones, because a remoting client counts from the start of the month in its local time.

@@ -2,22 +2,23 @@ package clickhouse
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"math"
 	"slices"
 	"strconv"
 	"time"
 
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
 // eventMargin is how far before and after a lifecycle events are considered relevant.
 const eventMargin = time.Minute
 
-// topicDeleted is the SQL condition for the deletion of a topic. Earlier versions stored only its text.
-const topicDeleted = "kind = '" + trail.AboutTopic + "' AND (detail['" + trail.DetailCode + "'] = '" +
-	trail.TopicDeleted + "' OR text = '" + trail.LegacyTopicDeleted + "')"
+// isTopicDeletion matches the deletion of a topic. Earlier versions stored only its text.
+var isTopicDeletion = expr.And(col.Kind.Is(trail.AboutTopic),
+	expr.Or(col.EventDetail.Of(trail.DetailCode).Is(trail.TopicDeleted), col.Text.Is(trail.LegacyTopicDeleted)))
 
 // An eventScope selects the events that may explain a lifecycle. Its lists include "", to match broker-wide events.
 type eventScope struct {
@@ -67,34 +68,23 @@ func (c *eventScope) includes(l *lookup, e *trail.Event) bool {
 // groups and topics. Topic deletions and deletions of unread messages are included however much later they happened.
 func (s *Reader) readEvents(ctx context.Context, lookups []*lookup) error {
 	var scopes []eventScope
-	var times periods
+	var periods []expr.Bool
 	var groups, topics, brokers []string
-	// Each copy is encoded as one number, from its queue ID and its offset.
-	const offsetsPerQueue = 1 << 31 // larger offsets only make the query return more rows
-	copies := []int64{math.MinInt64 + 1}
+	from := int64(math.MaxInt64)
 	for _, l := range lookups {
 		c := l.eventScope()
 		scopes, groups, topics, brokers = append(scopes, c), append(groups, c.groups...), append(topics, c.topics...), append(brokers, c.brokers...)
-		times.add(c.from, c.to)
-		for i := range l.Messages {
-			copies = append(copies, int64(l.Messages[i].QueueID)*offsetsPerQueue+l.Messages[i].QueueOffset)
-		}
+		periods, from = append(periods, col.At.Between(c.from, c.to+1)), min(from, c.from)
 	}
-	f := &filter{}
-	f.add("at >= "+microsParam("from")+" AND topic IN "+sqlList(distinct(topics...)), arg("from", slices.Min(times.from)))
-	f.add(fmt.Sprintf("(%s AND group_name IN %s OR %s OR kind = '%s')", times.contain("at"), sqlList(distinct(groups...)), topicDeleted,
-		trail.DeletedUnread))
-	f.add("(group_name != '' OR client = '' AND (kind != '" + trail.KindRefusal + "' OR topic != ''))")
-	f.add(fmt.Sprintf("(kind != '%s' OR detail['%s'] IN %s)", trail.KindLeaderChange, trail.DetailBroker, sqlList(distinct(brokers...))))
-	// A short retention deletes unread messages very often. roundDown finds the last copy up to the end of the deleted range.
-	at := func(key string) string {
-		return "toInt64OrZero(detail['queue']) * " + strconv.Itoa(offsetsPerQueue) + " + toInt64OrZero(detail['" + key + "'])"
-	}
-	f.add(fmt.Sprintf("(kind != '%s' OR detail['lastOffset'] = '' OR roundDown(%s, %s) >= %s)", trail.DeletedUnread,
-		at("lastOffset"), numberArray(copies), at("firstOffset")))
+	nearby := expr.And(expr.Or(periods...), col.Group.In(distinct(groups...)...))
+	ofNoClient := expr.And(col.Client.Is(""), expr.Or(col.Kind.IsNot(trail.KindRefusal), col.Topic.IsNot("")))
+	events := eventRows.since(from, col.Topic.In(distinct(topics...)...),
+		expr.Or(nearby, isTopicDeletion, col.Kind.Is(trail.DeletedUnread)),
+		expr.Or(col.Group.IsNot(""), ofNoClient),
+		expr.Or(col.Kind.IsNot(trail.KindLeaderChange), col.EventDetail.Of(trail.DetailBroker).In(distinct(brokers...)...)),
+		expr.Or(col.Kind.IsNot(trail.DeletedUnread), mayDeleteCopy(lookups))) // a short retention deletes unread messages very often
 	b := batch[trail.Event]{source: trail.SourceJournal, each: maxLifecycleEvents, at: func(e *trail.Event) int64 { return e.AtMicros }}
-	err := b.read(ctx, s, lookups, scanEvent, fmt.Sprintf("SELECT %s FROM %s WHERE %s ORDER BY at", eventColumns, eventsTable,
-		f.where()), f.args...)
+	err := b.read(ctx, s, lookups, events, oldestFirst(col.At), eventFields)
 	for i, l := range lookups {
 		l.Events = b.pick(l, func(e *trail.Event) bool { return scopes[i].includes(l, e) })
 		for j := range l.Events {
@@ -102,4 +92,24 @@ func (s *Reader) readEvents(ctx context.Context, lookups []*lookup) error {
 		}
 	}
 	return err
+}
+
+// mayDeleteCopy returns a condition that holds for each deletion of unread messages that includes one of the copies.
+func mayDeleteCopy(lookups []*lookup) expr.Bool {
+	// Each copy is encoded as one number, from its queue ID and its offset. Larger offsets only make the condition match more events.
+	const offsetsPerQueue = 1 << 31
+	var copies []int64
+	for _, l := range lookups {
+		for i := range l.Messages {
+			copies = append(copies, int64(l.Messages[i].QueueID)*offsetsPerQueue+l.Messages[i].QueueOffset)
+		}
+	}
+	number := func(key string) expr.Number {
+		return col.EventDetail.Of(key).Measure("toInt64OrZero($1)", func(text string) int64 {
+			n, _ := strconv.ParseInt(text, 10, 64)
+			return n
+		})
+	}
+	encoded := func(key string) expr.Number { return number("queue").Times(offsetsPerQueue).Plus(number(key)) }
+	return expr.Or(col.EventDetail.Of("lastOffset").Is(""), includesAny(encoded("firstOffset"), encoded("lastOffset"), copies))
 }

@@ -4,14 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
-	"strings"
 
-	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
-
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/tracing/trail/fate"
 )
 
 // Each query has a high fixed cost, so one query per table reads the rows of all messages. Its simple conditions also
@@ -26,10 +25,10 @@ type batch[T any] struct {
 	rows []T
 }
 
-// read adds a LIMIT clause to sql and runs it. If the limit is reached, every lifecycle gets a gap.
-func (b *batch[T]) read(ctx context.Context, s *Reader, lookups []*lookup, scan func(driver.Rows) (T, error), sql string, args ...any) (err error) {
+// read reads the first rows of a scan. If it reaches the limit, every lifecycle gets a gap.
+func (b *batch[T]) read(ctx context.Context, s *Reader, lookups []*lookup, q scan, o order, fields func(*T) []expr.Output) (err error) {
 	limit := min(2*b.each*len(lookups), queryRows)
-	b.rows, err = collect(ctx, s, scan, fmt.Sprintf("%s LIMIT %d", sql, limit), args...)
+	b.rows, err = list(ctx, s, q.atMost(limit, o), fields)
 	if err != nil {
 		b.rows = nil
 	}
@@ -51,30 +50,41 @@ func (b *batch[T]) pick(l *lookup, belongs func(*T) bool) []T {
 	return own
 }
 
-// containing returns a condition for the ranges that may contain one of the copies, or "" if none can.
-func containing(lookups []*lookup, timeColumn string) string {
-	pieces, buckets := map[string]bool{}, []int64{noBucket}
+// containing returns the scan for the ranges in a table that may contain one of the copies.
+func containing(lookups []*lookup, t *heldTable) scan {
+	pieces, buckets := map[expr.Tuple]bool{}, []int64{noBucket}
 	var offsets []int64
 	since := int64(math.MaxInt64)
 	for _, l := range lookups {
 		for i := range l.Messages {
 			if m := &l.Messages[i]; !m.Hidden() { // hidden copies are never delivered
 				bucket := m.QueueOffset / bucketSize
-				for _, b := range []int64{bucket, noBucket} {
-					pieces[fmt.Sprintf("(%s,%d,%d)", sqlText(m.Topic), m.QueueID, b)] = true
-				}
+				pieces[pieceIn(m, bucket)], pieces[pieceIn(m, noBucket)] = true, true
 				buckets, offsets = append(buckets, bucket), append(offsets, m.QueueOffset)
 				since = min(since, m.AppendedMicros-maxClockSkew)
 			}
 		}
 	}
-	if len(offsets) == 0 {
-		return ""
-	}
-	// roundDown finds the highest of the offsets below the end of the range.
-	return fmt.Sprintf("(topic, queue_id, bucket) IN (%s) AND bucket IN %s AND %s >= %s"+
-		" AND roundDown(to_offset - 1, %s) >= from_offset",
-		strings.Join(slices.Sorted(maps.Keys(pieces)), ","), numberList(buckets), timeColumn, microsText(since), numberArray(append(offsets, math.MinInt64+1)))
+	return t.since(since, col.Bucket.In(buckets...), amongPieces(pieces), includesAny(col.FromOffset, col.ToOffset.Minus(expr.Int(1)), offsets))
+}
+
+// pieceIn identifies the pieces in a bucket of a message's queue.
+func pieceIn(m *trail.Message, bucket int64) expr.Tuple {
+	return expr.Tuple{Texts: [2]string{m.Topic}, Numbers: [3]int64{int64(m.QueueID), bucket}}
+}
+
+func amongPieces(pieces map[expr.Tuple]bool) expr.Bool {
+	return expr.TupleIn([]expr.Text{col.Topic}, []expr.Number{col.QueueID, col.Bucket}, pieces)
+}
+
+// includesAny matches the rows in which one of the values is between first and last, inclusive.
+func includesAny(first, last expr.Number, values []int64) expr.Bool {
+	sorted := slices.Compact(slices.Sorted(slices.Values(append(values, math.MinInt64+1))))
+	// roundDown finds the highest of the values up to last.
+	return last.TestWith(first, "roundDown($1, "+expr.NumberArray(sorted)+") >= $2", func(last, first int64) bool {
+		i, _ := slices.BinarySearch(sorted, first)
+		return i < len(sorted) && sorted[i] <= last
+	})
 }
 
 // A piece is a delivery or settlement row. A range is stored once for each bucket of offsets that it overlaps.
@@ -83,34 +93,21 @@ type piece[T any] struct {
 	bucket int64
 }
 
-// withBucket scans one more column than its caller asks for.
-type withBucket struct {
-	driver.Rows
-	bucket *int64
-}
-
-func (r withBucket) Scan(fields ...any) error { return r.Rows.Scan(append(fields, r.bucket)...) }
-
 // A rangeTable describes the deliveries or the settlements.
 type rangeTable[T any] struct {
-	name, columns, timeColumn, source string
-	scan                              func(driver.Rows) (T, error)
-	at                                func(*T) int64
-	contains                          func(*T, *trail.Message) bool
+	table    *heldTable
+	source   string
+	fields   func(*T) []expr.Output
+	at       func(*T) int64
+	contains func(*T, *trail.Message) bool
 }
 
 // read calls add for each range that contains a copy. A range that is older than the copy belongs to an earlier topic of
 // the same name.
 func (t rangeTable[T]) read(ctx context.Context, s *Reader, lookups []*lookup, add func(*lookup, T)) error {
-	where := containing(lookups, t.timeColumn)
-	if where == "" {
-		return nil
-	}
 	b := batch[piece[T]]{source: t.source, each: maxRanges, at: func(p *piece[T]) int64 { return t.at(&p.row) }}
-	err := b.read(ctx, s, lookups, func(rows driver.Rows) (p piece[T], err error) {
-		p.row, err = t.scan(withBucket{rows, &p.bucket})
-		return p, err
-	}, fmt.Sprintf("SELECT %s, bucket FROM %s WHERE %s ORDER BY %s", t.columns, tableParam(t.name), where, t.timeColumn))
+	err := b.read(ctx, s, lookups, containing(lookups, t.table), oldestFirst(t.table.at),
+		func(p *piece[T]) []expr.Output { return append(t.fields(&p.row), col.Bucket.To(&p.bucket)) })
 	for _, l := range lookups {
 		for _, p := range b.pick(l, func(p *piece[T]) bool {
 			return l.anyCopy(func(m *trail.Message) bool {
@@ -134,7 +131,7 @@ func (l *lookup) anyCopy(match func(*trail.Message) bool) bool {
 }
 
 func (s *Reader) readDeliveries(ctx context.Context, lookups []*lookup) error {
-	return rangeTable[trail.Delivery]{"deliveries", deliveryColumns, "sent", trail.SourceJournal, scanDelivery,
+	return rangeTable[trail.Delivery]{deliveryRows, trail.SourceJournal, deliveryFields,
 		func(d *trail.Delivery) int64 { return d.SentMicros },
 		func(d *trail.Delivery, m *trail.Message) bool {
 			return m.In(d.Broker, d.Topic, d.QueueID, d.From, d.To)
@@ -148,7 +145,7 @@ func (s *Reader) readDeliveries(ctx context.Context, lookups []*lookup) error {
 func settledAt(c *trail.Settlement) int64 { return c.AtMicros }
 
 func (s *Reader) readSettlements(ctx context.Context, lookups []*lookup) error {
-	return rangeTable[trail.Settlement]{"settlements", settlementColumns, "at", trail.SourceLog, scanSettlement, settledAt,
+	return rangeTable[trail.Settlement]{settlementRows, trail.SourceLog, settlementFields, settledAt,
 		func(c *trail.Settlement, m *trail.Message) bool {
 			return m.In(c.Broker, c.Topic, c.QueueID, c.From, c.To)
 		},
@@ -159,11 +156,6 @@ func (s *Reader) readSettlements(ctx context.Context, lookups []*lookup) error {
 type periods struct{ from, to []int64 }
 
 func (p *periods) add(from, to int64) { p.from, p.to = append(p.from, from), append(p.to, to) }
-
-// contain returns the condition for a time in one of the periods.
-func (p *periods) contain(column string) string {
-	return fmt.Sprintf("arrayExists((a, z) -> %s BETWEEN a AND z, %s, %s)", micros(column), numberArray(p.from), numberArray(p.to))
-}
 
 // redelivered returns the time range in which a copy was delivered twice to the same group. to is 0 if it was not.
 func (l *lookup) redelivered(m *trail.Message) (from, to int64) {
@@ -204,9 +196,10 @@ func (s *Reader) readRewinds(ctx context.Context, lookups []*lookup) error {
 		return nil
 	}
 	b := batch[trail.Settlement]{source: trail.SourceLog, each: maxRanges, at: settledAt}
-	err := b.read(ctx, s, repeated, scanSettlement, fmt.Sprintf("SELECT DISTINCT %s FROM %s WHERE outcome IN"+
-		" ('rewound', 'reset') AND topic IN %s AND queue_id IN %s AND %s ORDER BY %s", settlementColumns, settlementsTable, sqlList(topics),
-		numberList(queues), between("at", slices.Min(times.from), slices.Max(times.to)+1), micros("at")))
+	moves := settlementRows.between(slices.Min(times.from), slices.Max(times.to)+1, outcomeIn(fate.Rewound, fate.Reset), isFirstPiece,
+		col.Topic.In(topics...), col.QueueID.In(queues...))
+	err := b.read(ctx, s, repeated, moves, oldestFirst(col.At), settlementFields)
+	b.rows = slices.Compact(b.rows) // a refill can store a row twice
 	for _, l := range repeated {
 		l.Rewinds = b.pick(l, func(c *trail.Settlement) bool {
 			return l.anyCopy(func(m *trail.Message) bool {
@@ -238,8 +231,9 @@ func (s *Reader) readSteps(ctx context.Context, lookups []*lookup) error {
 		ids = append(append(ids, l.id, repeatID(l.id)), l.hiddenPlaces()...)
 	}
 	b := batch[trail.Step]{source: trail.SourceLog, each: maxSteps, at: func(st *trail.Step) int64 { return st.AtMicros }}
-	err := b.read(ctx, s, lookups, scanStep, fmt.Sprintf("SELECT %s FROM %s WHERE id IN %s ORDER BY at, recorded LIMIT %d BY id",
-		stepColumns, stepsTable, sqlList(ids), maxSteps))
+	steps := stepRows.where(col.ID.In(ids...))
+	steps.limitBy = fmt.Sprint(maxSteps, " BY id")
+	err := b.read(ctx, s, lookups, steps, ascending(col.At.Raw(), col.Recorded.Raw()), stepFields)
 	restricted := s.scope.Restriction() != nil // an ID can be made to look like the position of a hidden copy
 	for _, l := range lookups {
 		places, repeat := l.hiddenPlaces(), repeatID(l.id)

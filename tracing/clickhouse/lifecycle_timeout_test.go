@@ -14,7 +14,7 @@ import (
 type slowDeliveries struct{ net.Conn }
 
 func (c slowDeliveries) Write(b []byte) (int, error) {
-	if bytes.Contains(b, []byte(".deliveries WHERE (topic")) {
+	if bytes.Contains(b, []byte(".deliveries WHERE ")) {
 		return 0, context.DeadlineExceeded
 	}
 	return c.Conn.Write(b)

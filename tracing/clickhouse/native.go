@@ -6,9 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/ClickHouse/ch-go/proto"
 	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
+
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 )
 
 // nativeRows reads a result in the Native format. The driver allocates for every string and array in every row, which
@@ -119,23 +122,34 @@ func (c *nativeColumn) read(r *proto.Reader, rows, revision int) error {
 }
 
 func newColumn(kind string) (proto.ColResult, error) {
+	if strings.HasPrefix(kind, "DateTime64(6") {
+		kind = "Int64"
+	}
 	switch kind {
-	case "Int64":
+	case "Int64", "UInt64":
 		return new(proto.ColInt64), nil
 	case "Int32":
 		return new(proto.ColInt32), nil
-	case "UInt32":
+	case "UInt32", "DateTime", "DateTime('UTC')":
 		return new(proto.ColUInt32), nil
+	case "UInt16":
+		return new(proto.ColUInt16), nil
 	case "UInt8", "Bool":
 		return new(proto.ColUInt8), nil
 	case "String":
 		return new(proto.ColStr), nil
+	case "FixedString(8)":
+		return &proto.ColFixedStr{Size: 8}, nil
+	case "FixedString(16)":
+		return &proto.ColFixedStr{Size: 16}, nil
 	case "LowCardinality(String)":
 		return &proto.ColLowCardinalityRaw{Index: new(proto.ColStr)}, nil
 	case "Array(String)":
 		return new(proto.ColStr).Array(), nil
 	case "Array(Int64)":
 		return new(proto.ColInt64).Array(), nil
+	case "Map(String, String)":
+		return proto.NewMap(new(proto.ColStr), new(proto.ColStr)), nil
 	}
 	return nil, fmt.Errorf("cannot read a column of type %.100q", kind)
 }
@@ -146,9 +160,19 @@ func (r *nativeRows) Scan(fields ...any) error {
 		return fmt.Errorf("got %d columns, want %d", len(r.columns), len(fields))
 	}
 	for i, field := range fields {
-		if c := &r.columns[i]; !c.scan(r.row, field) {
-			return fmt.Errorf("cannot scan column %d of type %s into %T", i+1, c.Type(), field)
+		if err := r.scanColumn(i, field); err != nil {
+			return err
 		}
+	}
+	return nil
+}
+
+func (r *nativeRows) scanColumn(i int, field any) error {
+	if i >= len(r.columns) {
+		return fmt.Errorf("got %d columns, want at least %d", len(r.columns), i+1)
+	}
+	if c := &r.columns[i]; !c.scan(r.row, field) {
+		return fmt.Errorf("cannot scan column %d of type %s into %T", i+1, c.Type(), field)
 	}
 	return nil
 }
@@ -156,18 +180,24 @@ func (r *nativeRows) Scan(fields ...any) error {
 func (c *nativeColumn) scan(row int, field any) bool {
 	switch values := c.ColResult.(type) {
 	case *proto.ColInt64:
-		return assign(field, (*values)[row])
+		return expr.SetNumber(field, (*values)[row])
 	case *proto.ColInt32:
-		return assign(field, (*values)[row])
+		return expr.SetNumber(field, int64((*values)[row]))
 	case *proto.ColUInt32:
-		return assign(field, (*values)[row])
+		return expr.SetNumber(field, int64((*values)[row]))
+	case *proto.ColUInt16:
+		return expr.SetNumber(field, int64((*values)[row]))
 	case *proto.ColUInt8:
-		return assign(field, (*values)[row] != 0)
+		return expr.SetNumber(field, int64((*values)[row]))
 	case *proto.ColStr:
 		return assign(field, values.Row(row))
+	case *proto.ColFixedStr:
+		return assign(field, string(values.Row(row)))
 	case *proto.ColArr[string]:
 		return assign(field, append([]string{}, values.Row(row)...))
 	case *proto.ColArr[int64]:
+		return assign(field, values.RowAppend(row, []int64{}))
+	case *proto.ColMap[string, string]:
 		return assign(field, values.Row(row))
 	case *proto.ColLowCardinalityRaw:
 		var code int

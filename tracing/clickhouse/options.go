@@ -1,6 +1,7 @@
 package clickhouse
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -37,6 +38,10 @@ type Options struct {
 	Elsewhere func() []trail.Gap
 	Guest     bool // a shorter KeepFor applies only to new rows, because another node decides for the existing ones
 	Log       *slog.Logger
+
+	Queries      int   // concurrent queries, not counting lookups; default 9
+	QueryThreads int   // default 2
+	QueryMemory  int64 // in bytes; default 400 MiB
 }
 
 // Defaults and limits.
@@ -71,7 +76,7 @@ func (o *Options) driverOptions(addrs []string) *clickhouse.Options {
 	options := &clickhouse.Options{
 		Protocol: clickhouse.HTTP, Addr: addrs,
 		Auth:         clickhouse.Auth{Database: "default", Username: o.User, Password: o.Password},
-		MaxOpenConns: maxConns, MaxIdleConns: maxIdleConns, DialTimeout: dialTimeout, ReadTimeout: longestStream,
+		MaxOpenConns: o.maxConns(), MaxIdleConns: maxIdleConns, DialTimeout: dialTimeout, ReadTimeout: longestStream,
 		// Otherwise a server that has started its response reports an error in the body, after status 200. The driver
 		// ignores the body of a statement's response, and would take a failed ON CLUSTER statement for a success.
 		Settings: clickhouse.Settings{"wait_end_of_query": 1},
@@ -102,6 +107,8 @@ func (o Options) withDefaults() (Options, error) {
 	if o.KeepFor == 0 {
 		o.KeepFor = DefaultKeepFor
 	}
+	o.Queries, o.QueryThreads = cmp.Or(o.Queries, defaultQueries), cmp.Or(o.QueryThreads, defaultQueryThreads)
+	o.QueryMemory = cmp.Or(o.QueryMemory, defaultQueryMemory)
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}

@@ -1,12 +1,12 @@
 package clickhouse
 
 import (
-	"math"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
+
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 )
 
 // maxParameterBytes is the size of the largest value that is sent as a query parameter. Parameters are part of the URL. By
@@ -28,7 +28,7 @@ func inlineLarge(sql string, args []any) (string, []any) {
 		if size <= maxParameterBytes {
 			return false
 		}
-		literal, kind := sqlList(values), "String"
+		literal, kind := expr.List(values), "String"
 		if isList {
 			literal, kind = "["+literal[1:len(literal)-1]+"]", "Array(String)"
 		}
@@ -38,17 +38,10 @@ func inlineLarge(sql string, args []any) (string, []any) {
 	return sql, args
 }
 
-// microsText returns a constant that a time column can be compared with. Most of a small query's CPU time goes into
-// planning, and a string is cheaper to plan than a call of a conversion function.
-func microsText(at int64) string {
-	const last = math.MaxUint32 * 1_000_000 // the sort keys have 32-bit times
-	return time.UnixMicro(min(max(at, 0), last)).UTC().Format("'2006-01-02 15:04:05.000000'")
-}
-
-// microsParam is like microsText for a parameter, whose value must be an int64.
+// microsParam is like expr.Micros for a parameter, whose value must be an int64.
 func microsParam(name string) string { return "{" + name + ":Micros}" }
 
-// typedTime converts the result of microsText or microsParam for use in arithmetic.
+// typedTime converts the result of expr.Micros or microsParam for use in arithmetic.
 func typedTime(text string) string { return "toDateTime64(" + text + ", 6, 'UTC')" }
 
 // inlineTimes replaces each result of microsParam with its value.
@@ -56,14 +49,14 @@ func inlineTimes(sql string, args []any) string {
 	for _, a := range slices.Backward(args) { // as in the driver, the last value of a name applies
 		named, _ := a.(driver.NamedValue)
 		if at, ok := named.Value.(int64); ok {
-			sql = strings.ReplaceAll(sql, microsParam(named.Name), microsText(at))
+			sql = strings.ReplaceAll(sql, microsParam(named.Name), expr.Micros(at))
 		}
 	}
 	return sql
 }
 
 func between(column string, from, to int64) string {
-	return column + " >= " + microsText(from) + " AND " + column + " < " + microsText(to)
+	return column + " >= " + expr.Micros(from) + " AND " + column + " < " + expr.Micros(to)
 }
 
 // inTimeRange is like between for the parameter named from and the parameter "to".

@@ -4,14 +4,16 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
-	"strconv"
 	"strings"
+	"time"
 
 	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
 
 	"github.com/contrailmq/contrail/broker/base/parse"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
+	"github.com/contrailmq/contrail/tracing/recent"
 )
 
 // The table of places is the index of keys and message IDs. A bloom filter must be read in full to find its few
@@ -47,10 +49,19 @@ func idHash(id string) string {
 
 func blockOf(offset string) string { return fmt.Sprintf("intDiv(%s, %d)", offset, blockSize) }
 
-// placesOfID returns a condition that holds for all messages with one of the IDs, in any letter case.
-func (s *Reader) placesOfID(ctx context.Context, ids ...string) (string, error) {
-	p, err := s.places(ctx, idHash("name"), arrayOf(spellings(ids)), 0, math.MaxInt64)
-	return p.condition(), err
+// hashOfName and hashOfID compute what the SQL of nameHash and idHash does.
+func hashOfName(name string) int64 { return int64(max(expr.CityHash64(name)>>20, 1)) }
+
+func hashOfID(id string) int64 {
+	if len(id) >= 32 {
+		id = id[:len(id)-7]
+	}
+	return hashOfName(id)
+}
+
+// placesOfID returns a hint for the messages with one of the IDs, in any letter case.
+func (s *Reader) placesOfID(ctx context.Context, ids ...string) (expr.Bool, error) {
+	return s.placesHint(ctx, hashesOf(spellings(ids), hashOfID), 0, recent.Never)
 }
 
 func spellings(ids []string) (all []string) {
@@ -60,27 +71,38 @@ func spellings(ids []string) (all []string) {
 	return all
 }
 
-// nowhere is the condition for a name that is not in the index.
-const nowhere = "0"
-
-// placesOfKeys returns a condition that holds for all messages of a time range that have one of the keys.
-func (s *Reader) placesOfKeys(ctx context.Context, keys []string, from, to int64) (string, error) {
-	p, err := s.places(ctx, nameHash("name"), arrayOf(keys), from, to)
-	return p.condition(), err
+// placesOfKeys returns a hint for the messages of a time range that have one of the keys.
+func (s *Reader) placesOfKeys(ctx context.Context, keys []string, from, to int64) (expr.Bool, error) {
+	return s.placesHint(ctx, hashesOf(keys, hashOfName), from, to)
 }
 
-// arrayOf returns the SQL for an array of texts. A long list is sent as one string, because 100,000 constants would exceed
-// the query's memory limit. Its texts must not contain spaces, as keys never do.
-func arrayOf(texts []string) string {
-	if list := sqlList(texts); len(texts) <= 100 {
-		return "[" + list[1:len(list)-1] + "]"
+func hashesOf(names []string, hash func(string) int64) (all []int64) {
+	for _, name := range names {
+		all = append(all, hash(name))
 	}
-	return "splitByChar(' ', materialize" + sqlList([]string{strings.Join(texts, " ")}) + ")"
+	slices.Sort(all)
+	return slices.Compact(all)
 }
 
-// maxTuples limits a list of tuples in a query's text. A short list is cheaper than a subquery, but the server needs 20 KB
-// of memory for each tuple.
-const maxTuples = 100
+// placesHint returns a condition that holds for the messages of a time range that have one of the hashes. The index lacks the unwritten
+// rows, so the condition is valid only for a scan on the same steady Reader; see scan.hint.
+func (s *Reader) placesHint(ctx context.Context, hashes []int64, from, to int64) (expr.Bool, error) {
+	cut := s.fixed.cut(messageRows)
+	if from >= cut {
+		return expr.True, nil
+	}
+	// An explanation looks a text up as an ID and then as a key. Both use one query if the key's range is the whole trail.
+	if now := time.Now(); from <= now.Add(time.Minute-s.o.KeepFor).UnixMicro() && to >= now.UnixMicro() {
+		from, to = 0, recent.Never
+	}
+	p, err := shared(ctx, s, fmt.Sprint("places", hashes, from, to, s.fixed.at), func() (*placeSet, error) {
+		return s.places(ctx, hashes, from, min(to, cut))
+	})
+	if err != nil {
+		return expr.False, err
+	}
+	return p.condition(), nil
+}
 
 // A place is a row of the index.
 type place struct {
@@ -96,11 +118,18 @@ type placeSet struct {
 	unindexed int64 // the index may lack earlier messages; 0 if that does not affect the lookup
 }
 
-// places looks up the hash of each name in an array. See compacted for why it sorts.
-func (s *Reader) places(ctx context.Context, hash, names string, from, to int64) (*placeSet, error) {
-	const lastTime = math.MaxUint32
+// places looks up hashes among the stored rows.
+func (s *Reader) places(ctx context.Context, hashes []int64, from, to int64) (*placeSet, error) {
+	const marks = 0 // the hash of the rows that DistrustPlaces writes
+	wanted := expr.NumberList(append(slices.Clip(hashes), marks))
+	if len(hashes) > maxJoined { // that many constants would exceed the query's memory limit
+		wanted = "(SELECT toUInt64(arrayJoin(splitByChar(',', materialize('" + strings.Trim(wanted, "()") + "')))))"
+	}
+	// See compacted for why it sorts.
+	sql := fmt.Sprintf("SELECT DISTINCT hash = 0, topic, minute, queue_id, block FROM %s WHERE hash IN %s AND (hash = 0 OR minute BETWEEN %d AND %d)"+
+		" ORDER BY block", tableParam(PlacesTable), wanted, max(from/1e6-60, 0), min(to, expr.LastMicros)/1e6)
 	p := &placeSet{byMinute: map[int64][]place{}}
-	return p, s.stream(ctx, func(rows driver.Rows) error {
+	return p, s.run(ctx, statement{sql: sql, streams: true, ignoresHeld: true}, func(rows driver.Rows) error {
 		var marker bool
 		var topic string
 		var minute, block int64
@@ -118,33 +147,26 @@ func (s *Reader) places(ctx context.Context, hash, names string, from, to int64)
 		}
 		p.byMinute[minute] = list
 		return err
-	}, fmt.Sprintf("SELECT DISTINCT hash = 0, topic, toInt64(minute), queue_id, block FROM %s WHERE hash IN (SELECT"+
-		" arrayJoin(arrayPushBack(arrayMap(name -> %s, %s), 0))) AND (hash = 0 OR minute BETWEEN %d AND %d) ORDER BY block",
-		tableParam(PlacesTable), hash, names, max(from/1e6-60, 0), min(to/1e6, lastTime)))
+	})
 }
 
 // condition returns a condition that holds for all messages that were looked up.
-func (p *placeSet) condition() string {
+func (p *placeSet) condition() expr.Bool {
 	where := p.in(slices.Sorted(maps.Keys(p.byMinute)))
 	if p.unindexed > 0 {
-		where = fmt.Sprintf("(%s OR %s)", where, p.beforeIndex())
+		where = expr.Or(where, expr.OnServer(fmt.Sprintf("toStartOfMinute(appended) < toDateTime(%d, 'UTC')", p.unindexed)))
 	}
 	return where
 }
 
-// scans returns SQL conditions for disjoint sets of minutes, each with about placesAtOnce places. Together they match the
-// messages in p. For the time before p.unindexed, they match every minute that has a message for the SQL condition where,
-// whose parameters are args.
-func (s *Reader) scans(ctx context.Context, p *placeSet, where string, args ...any) (all []string, err error) {
+// hints returns conditions for disjoint sets of minutes, each with about placesAtOnce places. Together they match the
+// messages in p. For the time before p.unindexed, they match every minute in which a scan has a message.
+func (s *Reader) hints(ctx context.Context, p *placeSet, q scan) (all []expr.Bool, err error) {
 	sizes := map[int64]int{} // in places, by minute
 	if p.unindexed > 0 {
-		err = s.stream(ctx, func(rows driver.Rows) error {
-			var minute, count int64
-			err := rows.Scan(&minute, &count)
-			sizes[minute] = int(count/blockSize) + 1
-			return err
-		}, fmt.Sprintf("SELECT toInt64(toStartOfMinute(appended)) AS minute, toInt64(count()) FROM %s WHERE %s AND %s"+
-			" GROUP BY minute", messagesTable, where, p.beforeIndex()), args...)
+		var minute, count int64
+		q.to = min(q.to, p.unindexed*1e6)
+		err = s.each(ctx, q, func() { sizes[minute] = int(count/blockSize) + 1 }, col.Appended.Minute().To(&minute), expr.Count(&count))
 		for _, minutes := range inParts(sizes) {
 			all = append(all, inMinutes(minutes))
 		}
@@ -156,7 +178,7 @@ func (s *Reader) scans(ctx context.Context, p *placeSet, where string, args ...a
 		}
 	}
 	for _, minutes := range inParts(sizes) {
-		all = append(all, fmt.Sprintf("%s AND indexHint(%s)", inMinutes(minutes), p.in(minutes)))
+		all = append(all, expr.And(inMinutes(minutes), expr.OnServer("indexHint("+p.in(minutes).SQL+")")))
 	}
 	return all, err
 }
@@ -173,55 +195,25 @@ func inParts(sizes map[int64]int) (parts [][]int64) {
 	return parts
 }
 
-func (p *placeSet) beforeIndex() string {
-	return fmt.Sprintf("toStartOfMinute(appended) < toDateTime(%d, 'UTC')", p.unindexed)
-}
-
 // in returns a condition that holds for the places of some minutes.
-func (p *placeSet) in(minutes []int64) string {
-	var exact []place
+func (p *placeSet) in(minutes []int64) expr.Bool {
+	exact := map[expr.Tuple]bool{}
 	for _, minute := range minutes {
-		exact = append(exact, p.byMinute[minute]...)
+		for _, e := range p.byMinute[minute] {
+			exact[expr.Tuple{Texts: [2]string{e.topic}, Numbers: [3]int64{e.minute, int64(e.queue), e.block}}] = true
+		}
 	}
 	switch {
-	case len(minutes) == 0:
-		return nowhere
 	case len(minutes) > maxMinutes:
-		return "1"
+		return expr.True
 	case len(exact) > maxPlaces || p.count > maxKeptPlaces:
 		return inMinutes(minutes)
 	}
-	const placeIn = "(topic, toStartOfMinute(appended), queue_id, %s) IN "
-	texts := make([]string, len(exact))
-	if len(exact) <= maxTuples {
-		for i, e := range exact {
-			texts[i] = fmt.Sprintf("(%s,%d,%d,%d)", sqlText(e.topic), e.minute, e.queue, e.block)
-		}
-		return fmt.Sprintf(placeIn+"(%s)", blockOf("queue_offset"), strings.Join(texts, ","))
-	}
-	for i, e := range exact {
-		texts[i] = fmt.Sprintf("%d,%d,%d,%x", e.minute, e.queue, e.block, e.topic)
-	}
-	return fmt.Sprintf(placeIn+"(SELECT unhex(p[4]), toDateTime(toUInt32(p[1]), 'UTC'),"+
-		" toInt32(p[2]), toInt64(p[3]) FROM (SELECT splitByChar(',', arrayJoin(%s)) AS p))", blockOf("queue_offset"), arrayOf(texts))
+	return expr.TupleIn([]expr.Text{col.Topic}, []expr.Number{col.Appended.Minute(), col.QueueID, col.QueueOffset.Over(blockSize)}, exact)
 }
 
 // inMinutes returns the condition for the messages of some minutes, which are in Unix seconds.
-func inMinutes(minutes []int64) string { return "toStartOfMinute(appended) IN " + numberList(minutes) }
-
-// numberList returns numbers as the right side of IN.
-func numberList(numbers []int64) string {
-	if len(numbers) == 0 {
-		return "(NULL)"
-	}
-	var list []byte
-	for _, n := range numbers {
-		list = strconv.AppendInt(append(list, ','), n, 10)
-	}
-	return "(" + string(list[1:]) + ")"
-}
-
-func numberArray(numbers []int64) string { return "[" + strings.Trim(numberList(numbers), "()") + "]" }
+func inMinutes(minutes []int64) expr.Bool { return col.Appended.Minute().In(minutes...) }
 
 // DistrustPlaces records that the index may lack messages up to a time. Lookups then search those without it.
 func (s *Store) DistrustPlaces(ctx context.Context, toMicros int64) error {

@@ -104,8 +104,8 @@ func TestKeysInManyPlaces(t *testing.T) {
 		t.Fatal(err)
 	}
 	q, found := trail.LedgerQuery{Topic: "orders", FromMicros: at, ToMicros: at + 3600*second}, []string{}
-	p, err := s.places(t.Context(), nameHash("name"), arrayOf(keys), q.FromMicros, q.ToMicros)
-	if scans, other := s.scans(t.Context(), p, "1"); err != nil || other != nil || len(scans) < 3 {
+	p, err := s.places(t.Context(), hashesOf(keys, hashOfName), q.FromMicros, q.ToMicros)
+	if scans, other := s.hints(t.Context(), p, storedIn(q)); err != nil || other != nil || len(scans) < 3 {
 		t.Fatalf("got %d scans, want at least 3: %v, %v", len(scans), err, other)
 	}
 	err = s.WithKeys(t.Context(), q, keys, func(key string, _ *trail.Message) error { found = append(found, key); return nil })
@@ -169,9 +169,9 @@ func TestQuestionsReadFewRows(t *testing.T) {
 			return err
 		}, 1000},
 		"key": {func(ctx context.Context) error {
-			places, err := s.placesOfKeys(t.Context(), []string{busyKey(99_999)}, from, to)
-			if err == nil {
-				_, err = s.find(ctx, maxCopies, places+" AND has(keys, {key:String})", arg("key", busyKey(99_999)))
+			m, err := s.Search(ctx, trail.Query{Key: busyKey(99_999), FromMicros: from, ToMicros: to, Buckets: -1})
+			if len(m.Messages) != 1 {
+				t.Errorf("got %+v, want one message", m)
 			}
 			return err
 		}, 5 * blockSize},

@@ -47,10 +47,13 @@ func TestViewLookupUsesIndex(t *testing.T) {
 func TestSearchByTraceUsesIndex(t *testing.T) {
 	s := openPooled(t)
 	fill(t, s, 200_000)
-	f := s.queryFilter(&trail.Query{Trace: trail.DerivedTraceID(filledID(123_456)).String()})
+	where, err := s.matchesQuery(t.Context(), &trail.Query{Trace: trail.DerivedTraceID(filledID(123_456)).String()})
+	if err != nil {
+		t.Fatal(err)
+	}
 	plan, err := collect(context.Background(), s,
 		func(r driver.Rows) (line string, err error) { err = r.Scan(&line); return line, err },
-		fmt.Sprintf("EXPLAIN indexes = 1 SELECT id FROM %s.messages WHERE %s", s.o.Database, f.where()), f.args...)
+		fmt.Sprintf("EXPLAIN indexes = 1 SELECT id FROM %s.messages WHERE %s", s.o.Database, where.SQL))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,14 +1,14 @@
 package clickhouse
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 	"math"
 	"slices"
 	"time"
 
-	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
-
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -16,70 +16,85 @@ const (
 	minRateStep = time.Minute
 	maxRateRows = 50_000
 	maxEvents   = 1000
-	// number of recent rejections that Refusals merges; the console polls often, and 100,000 rows took a second
-	refusalsRead = 10_000
-	// maskedText is the SQL for a rejection's text with message IDs, offsets and times masked. The response code is
-	// kept.
-	maskedText = `concat(extract(text, '^code [0-9]+'), replaceRegexpAll(replaceRegexpOne(text, '^code [0-9]+', ''), '\\b([0-9]+|[0-9A-Fa-f]{16,})\\b', '…'))`
 )
 
 // Events implements trail.Reader. It returns the newest events first.
-func (s *Reader) Events(ctx context.Context, from, to int64, limit int, without ...string) ([]trail.Event,
-	error) {
+func (s *Reader) Events(ctx context.Context, from, to int64, limit int, without ...string) ([]trail.Event, error) {
 	if limit <= 0 || limit > maxEvents {
 		limit = maxEvents
 	}
-	return collect(ctx, s, scanEvent,
-		fmt.Sprintf("SELECT %s FROM %s WHERE at >= %s AND at < %s AND NOT has({without:Array(String)}, kind) ORDER BY at DESC LIMIT %d",
-			eventColumns, eventsTable, microsParam("from"), microsParam("to"), limit), arg("from", from),
-		arg("to", to), arg("without", without))
-}
-
-// Refusals implements trail.Reader.
-func (s *Reader) Refusals(ctx context.Context, from, to int64, limit int, topic, group string) ([]trail.Event,
-	error) {
-	f := &filter{args: []any{arg("from", from), arg("to", to)}}
-	f.equal("topic", "topic", topic)
-	f.equal("group_name", "group", group)
-	same := func(column, others string) string {
-		return fmt.Sprintf("if(min(%[1]s) = max(%[1]s), any(%[1]s), %[2]s)", column, others)
-	}
-	newest := fmt.Sprintf("SELECT at, topic, group_name, client, addr, node, text, count, detail['requestCode'] AS code, %s AS alike,"+
-		" if(length(detail['%s'] AS all) <= %d, all, '') AS keys"+ // a truncated key would be useless
-		" FROM %s WHERE at >= %s AND at < %s AND kind = '%s' AND %s ORDER BY at DESC LIMIT %d", maskedText,
-		trail.DetailKeys, maxKeyBytes, eventsTable,
-		microsParam("from"), microsParam("to"), trail.KindRefusal, f.where(), refusalsRead)
-	return collect(ctx, s, scanEvent,
-		fmt.Sprintf("SELECT %s, '%s', topic, group_name, %s, %s, %s, %s, toUInt32(least(sum(count), %d)), map('code', '%s', 'requestCode', code, '%s', argMaxIf(keys, at, keys != ''), '%s', toString(%s))"+
-			" FROM (%s) GROUP BY topic, group_name, code, alike ORDER BY max(at) DESC LIMIT %d",
-			micros("max(at)"), trail.KindRefusal, same("client", "''"), same("addr", "''"), same("node", "''"),
-			same("text", "alike"), math.MaxUint32, trail.RequestRejected, trail.DetailKeys, trail.DetailSince,
-			micros("min(at)"), newest, min(limit, maxEvents)), f.args...)
+	return list(ctx, s, eventRows.between(from, to, expr.Not(col.Kind.In(without...))).first(limit, newestFirst(col.At)), eventFields)
 }
 
 // Rates implements trail.Reader. Without a topic or group, it sums over all of them. Otherwise it
 // returns one series per topic, group and step.
 func (s *Reader) Rates(ctx context.Context, from, to, step int64, topic, group string) ([]trail.Rate, error) {
-	step = max(step, minRateStep.Microseconds())
-	f := &filter{}
-	f.add("minute >= toDateTime(intDiv({from:Int64}, 1000000), 'UTC') AND minute < toDateTime(intDiv({to:Int64} + 999999, 1000000), 'UTC')", arg("from", from), arg("to", to))
-	f.equal("topic", "topic", topic)
-	f.equal("group_name", "group", group)
-	names := "topic, group_name"
-	if topic == "" && group == "" {
-		names = "'' AS topic_, '' AS group_"
-	}
-	sql := fmt.Sprintf("SELECT intDiv(toInt64(toUnixTimestamp(minute)) * 1000000, {step:Int64}) * {step:Int64} AS t, %s, step, sum(count), sum(bytes), sumMap(buckets)"+
-		" FROM %s WHERE %s GROUP BY ALL ORDER BY ALL LIMIT %d", names, minutesTable, f.where(),
-		maxRateRows)
-	return collect(ctx, s, scanRate, sql, append(f.args, arg("step", step))...)
+	return s.rates(ctx, minuteQuery{from: from, to: to, length: max(step, minRateStep.Microseconds()), byName: topic != "" || group != "",
+		where: func(t, g, _ expr.Text) expr.Bool { return expr.And(t.IsIfSet(topic), g.IsIfSet(group)) }})
 }
 
-func scanRate(rows driver.Rows) (r trail.Rate, err error) {
-	var buckets map[uint8]uint64
-	err = rows.Scan(&r.AtMicros, &r.Topic, &r.Group, &r.Step, &r.Count, &r.Bytes, &buckets)
-	r.P50, r.P99 = quantile(buckets, 0.5), quantile(buckets, 0.99)
-	return r, err
+// rates returns the first maxRateRows results of a query, in order.
+func (s *Reader) rates(ctx context.Context, q minuteQuery) ([]trail.Rate, error) {
+	q.from, q.limit = q.from/1e6*1e6, maxRateRows
+	sums, err := s.minutes(ctx, q)
+	all := make([]trail.Rate, len(sums.keys))
+	for i, key := range sums.keys {
+		sum := &sums.values[i]
+		all[i] = trail.Rate{AtMicros: key.interval * q.length, Topic: key.topic, Group: key.group, Step: key.step, Count: sum.count,
+			Bytes: sum.bytes, P50: quantile(sum.durations, 0.5), P99: quantile(sum.durations, 0.99)}
+	}
+	slices.SortFunc(all, func(a, b trail.Rate) int {
+		return cmp.Or(cmp.Compare(a.AtMicros, b.AtMicros), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Group, b.Group), cmp.Compare(a.Step, b.Step))
+	})
+	return all[:min(len(all), maxRateRows)], err
+}
+
+// Flow implements trail.Changes.
+func (s *Reader) Flow(ctx context.Context, q trail.FlowQuery) ([]trail.Rate, error) {
+	where := func(topic, group, step expr.Text) expr.Bool {
+		ofGroup := expr.Or(step.Is(trail.StepStore), group.IsIfSet(q.Group))
+		if q.Topics == nil {
+			return ofGroup
+		}
+		return expr.And(topic.In(q.Topics...), ofGroup)
+	}
+	if q.StepMicros < minuteMicros {
+		return s.flowFromRows(ctx, &q, where)
+	}
+	return s.rates(ctx, minuteQuery{from: q.FromMicros, to: q.ToMicros, length: q.StepMicros, where: where})
+}
+
+// flowFromRows counts individual rows, for steps that are too short for the rollup.
+func (s *Reader) flowFromRows(ctx context.Context, q *trail.FlowQuery, where func(topic, group, step expr.Text) expr.Bool) (all []trail.Rate, _ error) {
+	type flow struct {
+		count     uint64
+		durations durationSample
+	}
+	for _, name := range []string{trail.StepStore, trail.StepDeliver, trail.StepAck} {
+		var interval int64
+		var f flow
+		var flows fold[int64, flow]
+		source := minuteSources[name]
+		rows := source.rows.and(where(col.Topic, source.group, source.step))
+		rows.from, rows.to = q.FromMicros, q.ToMicros
+		outputs := []expr.Output{rows.table.at.Micros().Over(q.StepMicros).To(&interval), source.count(&f.count)}
+		if name == trail.StepStore {
+			outputs = append(outputs, sampleOf(source.took, source.timed, &f.durations)...)
+		}
+		err := s.each(ctx, rows, func() {
+			sum := flows.at(interval, zero)
+			sum.count += f.count
+			sum.durations.add(&f.durations)
+		}, outputs...)
+		if err != nil {
+			return nil, err
+		}
+		for _, interval := range slices.Sorted(slices.Values(flows.keys)) {
+			sum := flows.at(interval, zero)
+			all = append(all, trail.Rate{AtMicros: interval * q.StepMicros, Step: name, Count: sum.count, P99: sum.durations.quantile(0.99)})
+		}
+	}
+	return all, nil
 }
 
 // quantile estimates a quantile from a histogram whose buckets grow by a factor of 2^(1/4). It

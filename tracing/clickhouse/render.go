@@ -150,10 +150,7 @@ func functions(o *Options) template.FuncMap {
 		"idHash":        idHash,
 		"blockOf":       blockOf,
 		"start":         func() string { return startOf("received", "appended") },
-		"bucket": func(micros string) string {
-			return "toUInt8(least(255, floor(log2(greatest(" + micros +
-				", 1)) * 4)))"
-		},
+		"bucket":        durationBucket,
 		// Without identity, the planner moves parts of the condition below the join. It then cannot estimate the
 		// number of deliveries, and builds the hash table from them even for a single trace.
 		"received":    func() string { return "identity(" + fate.ReceivedSQL + ")" },

@@ -2,14 +2,13 @@ package clickhouse
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
-	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
-
 	"github.com/contrailmq/contrail/broker/base/parse"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -19,14 +18,11 @@ func repeatID(id string) string { return "\x02" + id }
 
 // repeatedSends counts those events for a topic. The range of IDs is a prefix of the table's key.
 func (s *Reader) repeatedSends(ctx context.Context, q trail.LedgerQuery) (r trail.RepeatedSends, err error) {
-	err = s.query(ctx, func(rows driver.Rows) error {
-		var name string
-		var n int64
-		err := rows.Scan(&name, &n)
-		r.Count(name, n)
-		return err
-	}, fmt.Sprintf(`SELECT toString(name) AS outcome, toInt64(count()) FROM %s WHERE id >= '\x02' AND id < '\x03'`+
-		" AND topic = {topic:String} AND %s GROUP BY outcome", stepsTable, inTimeRange("recorded", "from")), ledgerArgs(q)...)
+	var name string
+	var n int64
+	isRepeat := col.ID.Test(`$1 >= '\x02' AND $1 < '\x03'`, func(id string) bool { return strings.HasPrefix(id, repeatID("")) })
+	err = s.each(ctx, stepRows.between(q.FromMicros, q.ToMicros, col.Topic.Is(q.Topic), isRepeat), func() { r.Count(name, n) },
+		col.Name.To(&name), expr.Count(&n))
 	return r, err
 }
 
@@ -38,15 +34,26 @@ func (s *Reader) OriginalIDs(ctx context.Context, ids []string) (map[string]stri
 			asked[repeatID(spelling)] = id
 		}
 	}
-	err := s.query(ctx, func(rows driver.Rows) error {
-		var id, detail string
-		err := rows.Scan(&id, &detail)
-		if _, original, _ := strings.Cut(detail, " "); original != "" && repeatID(original) != id {
+	type drop struct {
+		at     int64
+		detail string
+	}
+	var id string
+	var d drop
+	var newest fold[string, drop]
+	drops := stepRows.where(col.ID.In(slices.Sorted(maps.Keys(asked))...), col.Source.Is("broker"), col.Name.Is(trail.RepeatDropped))
+	err := s.each(ctx, drops, func() {
+		newest.add(id, &d, func(last, other *drop) {
+			if other.at > last.at {
+				*last = *other
+			}
+		})
+	}, col.ID.To(&id), col.At.Max(&d.at), col.StepDetail.To(&d.detail).As("argMax($1, at)"))
+	for i, id := range newest.keys {
+		if _, original, _ := strings.Cut(newest.values[i].detail, " "); original != "" && repeatID(original) != id {
 			originals[asked[id]] = original
 		}
-		return err
-	}, fmt.Sprintf("SELECT id, argMax(detail, at) FROM %s WHERE id IN %s AND source = 'broker' AND name = '%s' GROUP BY id",
-		stepsTable, sqlList(slices.Sorted(maps.Keys(asked))), trail.RepeatDropped))
+	}
 	return originals, err
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/ClickHouse/clickhouse-go/v2"
 	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
 
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -25,7 +26,7 @@ func (s *Store) checkNoReplicaHas(ctx context.Context, table string) error {
 		if err != nil {
 			return err
 		}
-		where += " AND getMacro('shard') IN " + sqlList([]string{name})
+		where += " AND getMacro('shard') IN " + expr.List([]string{name})
 	}
 	var replicas uint64
 	reachable := clickhouse.Context(ctx, clickhouse.WithSettings(clickhouse.Settings{"skip_unavailable_shards": 1}))
@@ -65,7 +66,7 @@ func (s *Reader) staleGaps(ctx context.Context, extents []extent) ([]trail.Gap, 
 	var delay uint64
 	u := &usage{}
 	s, ctx = s.unrestricted(), context.WithValue(ctx, usageKey{}, u)
-	err := s.query(ctx, func(rows driver.Rows) error { return rows.Scan(&readOnly, &delay) },
+	err := s.queryStored(ctx, func(rows driver.Rows) error { return rows.Scan(&readOnly, &delay) },
 		"SELECT toUInt8(max(is_readonly)), toUInt64(max(absolute_delay)) FROM system.replicas WHERE database = {db:String}",
 		arg("db", s.o.Database))
 	s.mu.Lock()

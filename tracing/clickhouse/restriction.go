@@ -1,47 +1,69 @@
 package clickhouse
 
 import (
-	"fmt"
-	"strings"
+	"slices"
 
 	"github.com/contrailmq/contrail/broker/state/entry"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
+	"github.com/contrailmq/contrail/tracing/recent"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// holdingTopics is the SQL list of the topics that hold messages on behalf of other topics.
-var holdingTopics = sqlList([]string{trail.ScheduleTopic, trail.WheelTopic, trail.HalfTopic, trail.DiscardTopic})
+// inHoldingTopic matches the rows of the topics that hold messages on behalf of other topics.
+var inHoldingTopic = col.Topic.In(trail.ScheduleTopic, trail.WheelTopic, trail.HalfTopic, trail.DiscardTopic)
 
-// visibleRows holds, for each table, the condition for the rows that a restricted query may read. $topics and $groups
-// stand for the permitted names. A restricted query on any other table fails.
-var visibleRows = map[string]string{
-	"messages": "(topic IN $topics OR topic IN " + holdingTopics + " AND real_topic IN $topics)" +
-		" AND (origin_topic = '' OR origin_topic IN $topics) AND (pop_group = '' OR pop_group IN $groups)",
-	"deliveries":  "topic IN $topics AND group_name IN $groups",
-	"settlements": "topic IN $topics AND group_name IN $groups",
-	// Most of the broker's own steps have no topic. Those name a copy by its position, so queries must reach them through the
-	// messages table. In steps other than "process", the group is a producer group.
-	"steps": "source = 'broker' AND topic = '' OR name = '" + trail.StepProcess + "' AND group_name IN $groups AND" +
-		" (topic = '' OR topic IN $topics) OR name != '" + trail.StepProcess + "' AND topic IN $topics",
-	"rollup_minute": "topic IN $topics AND (group_name IN $groups OR step NOT IN ('" + trail.StepDeliver + "', '" +
-		trail.StepAck + "', '" + trail.StepProcess + "'))",
-	// A rejected send names a producer group. The text of a rejection without a topic can name anything, and that of an
-	// offset reset names the group from which the offsets were copied. An alert on missing keys is about two topics.
-	"happenings": "kind IN ('" + trail.KindLeaderChange + "', '" + trail.KindStall + "')" +
-		" OR topic IN $topics AND (group_name = '' OR group_name IN $groups OR detail['requestCode'] IN " + sendCodes +
-		") AND (kind != '" + trail.AboutReset + "' OR detail['from'] = '' OR detail['from'] IN $groups)" +
-		" AND (detail['otherTopic'] = '' OR detail['otherTopic'] IN $topics)" +
-		" OR topic = '' AND group_name IN $groups AND kind != '" + trail.KindRefusal + "'",
-	PlacesTable: "hash = 0 OR topic IN $topics OR topic IN " + holdingTopics,
+// visibleRows returns, for each table, the condition for the rows that a restricted query may read. A restricted query on any other table
+// fails.
+var visibleRows = map[string]func(*trail.Restriction) expr.Bool{
+	"messages": func(r *trail.Restriction) expr.Bool {
+		return expr.And(expr.Or(col.Topic.In(r.Topics...), expr.And(inHoldingTopic, col.RealTopic.In(r.Topics...))),
+			emptyOrIn(col.OriginTopic, r.Topics), emptyOrIn(col.PopGroup, r.Groups))
+	},
+	"deliveries":  visibleRanges,
+	"settlements": visibleRanges,
+	"steps":       visibleSteps,
+	"happenings":  visibleEvents,
+	RollupTable:   func(r *trail.Restriction) expr.Bool { return visibleMinutes(r, col.Topic, col.Group, col.Step) },
+	PlacesTable: func(r *trail.Restriction) expr.Bool {
+		return expr.Or(col.Hash.Is(0), col.Topic.In(r.Topics...), inHoldingTopic)
+	},
 	// A report need not name its group. See matchAnew for the rest.
-	AttemptsTable: "topic IN $topics AND (group_name = '' OR group_name IN $groups)",
+	AttemptsTable: func(r *trail.Restriction) expr.Bool {
+		return expr.And(col.Topic.In(r.Topics...), emptyOrIn(col.Group, r.Groups))
+	},
 	// Only a record of lost messages has a topic.
-	"ship_log": "topic = '' OR topic IN $topics OR topic IN " + holdingTopics,
+	"ship_log": func(r *trail.Restriction) expr.Bool { return expr.Or(emptyOrIn(col.Topic, r.Topics), inHoldingTopic) },
 }
 
-// maskedColumns holds the modifiers of SELECT * for the tables whose visible rows can name something hidden.
-var maskedColumns = map[string]string{
-	"settlements": " REPLACE (replaceRegexpOne(client, '" + entry.CloneSource + "', '" + entry.HiddenCloneSource +
-		"') AS client)",
+func emptyOrIn(t expr.Text, names []string) expr.Bool { return t.In(append(slices.Clip(names), "")...) }
+
+func visibleRanges(r *trail.Restriction) expr.Bool {
+	return expr.And(col.Topic.In(r.Topics...), col.Group.In(r.Groups...))
+}
+
+func visibleSteps(r *trail.Restriction) expr.Bool {
+	// Most of the broker's own steps have no topic. Those name a copy by its position, so queries must reach them through the messages table.
+	ofBroker := expr.And(col.Source.Is("broker"), col.Topic.Is(""))
+	ofConsumer := expr.And(col.Name.Is(trail.StepProcess), col.Group.In(r.Groups...), emptyOrIn(col.Topic, r.Topics))
+	ofProducer := expr.And(col.Name.IsNot(trail.StepProcess), col.Topic.In(r.Topics...)) // its group is a producer group
+	return expr.Or(ofBroker, ofConsumer, ofProducer)
+}
+
+func visibleMinutes(r *trail.Restriction, topic, group, step expr.Text) expr.Bool {
+	ofConsumer := step.In(trail.StepDeliver, trail.StepAck, trail.StepProcess)
+	return expr.And(topic.In(r.Topics...), expr.Or(group.In(r.Groups...), expr.Not(ofConsumer)))
+}
+
+func visibleEvents(r *trail.Restriction) expr.Bool {
+	ofTopic := expr.And(col.Topic.In(r.Topics...),
+		expr.Or(emptyOrIn(col.Group, r.Groups), isAboutSend), // a rejected send names a producer group
+		// The text of an offset reset names the group from which the offsets were copied.
+		expr.Or(col.Kind.IsNot(trail.AboutReset), emptyOrIn(col.EventDetail.Of("from"), r.Groups)),
+		emptyOrIn(col.EventDetail.Of("otherTopic"), r.Topics)) // an alert on missing keys is about two topics
+	// The text of a rejection without a topic can name anything.
+	ofGroup := expr.And(col.Topic.Is(""), col.Group.In(r.Groups...), col.Kind.IsNot(trail.KindRefusal))
+	return expr.Or(col.Kind.In(trail.KindLeaderChange, trail.KindStall), ofTopic, ofGroup)
 }
 
 // restrict wraps from, the source of a table, in a subquery for the rows that r permits. r may be nil.
@@ -49,31 +71,35 @@ func restrict(from, table string, r *trail.Restriction) string {
 	if r == nil {
 		return from
 	}
-	names := strings.NewReplacer("$topics", sqlList(r.Topics), "$groups", sqlList(r.Groups))
-	return "(SELECT *" + maskedColumns[table] + " FROM " + from + " WHERE " + names.Replace(visibleRows[table]) + ")"
+	columns := "*"
+	if table == settlementRows.name { // a copied offset names the group that it came from
+		columns += " REPLACE (replaceRegexpOne(client, '" + entry.CloneSource + "', '" + entry.HiddenCloneSource + "') AS client)"
+	}
+	return "(SELECT " + columns + " FROM " + from + " WHERE " + visibleRows[table](r).SQL + ")"
 }
 
-// sqlText returns a string constant.
-func sqlText(text string) string { return strings.Trim(sqlList([]string{text}), "()") }
-
-// sqlList returns names as the right side of IN. It escapes every byte that is unusual in a name, so that neither the
-// server nor the driver's parameter binding can take it for syntax.
-func sqlList(names []string) string {
-	if len(names) == 0 {
-		return "(NULL)" // matches nothing
+// heldScope is like source for the rows in memory. Its result returns a segment without what the scope masks, and the test for the rows
+// that the scope permits.
+func (s *Reader) heldScope(t *heldTable) func(*recent.Segment) (*recent.Segment, func(row int) bool) {
+	r, visible := s.scope.Restriction(), expr.True
+	if r != nil {
+		visible = visibleRows[t.name](r)
 	}
-	var b strings.Builder
-	separator := "('"
-	for _, name := range names {
-		b.WriteString(separator)
-		separator = "','"
-		for _, c := range []byte(name) {
-			if 'a' <= c|0x20 && c|0x20 <= 'z' || '0' <= c && c <= '9' || strings.IndexByte("%|_+-", c) >= 0 {
-				b.WriteByte(c)
-			} else {
-				fmt.Fprintf(&b, `\x%02x`, c)
-			}
+	withoutKeys := hideHeldKeys(t, s.scope.HiddenKeys)
+	return func(segment *recent.Segment) (*recent.Segment, func(int) bool) {
+		permits := visible.Eval(segment)
+		if r != nil && t == settlementRows {
+			segment = withoutCloneSources(segment)
 		}
+		return withoutKeys(segment), permits
 	}
-	return b.String() + "')"
+}
+
+func withoutCloneSources(segment *recent.Segment) *recent.Segment {
+	clients := *segment.Columns[col.Client.SQL]
+	clients.Words = slices.Clone(clients.Words)
+	for i, client := range clients.Words {
+		clients.Words[i] = entry.HideCloneSource(client)
+	}
+	return segment.With(col.Client.SQL, &clients)
 }

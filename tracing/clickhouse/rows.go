@@ -3,40 +3,46 @@ package clickhouse
 import (
 	"context"
 	"encoding/hex"
+	"fmt"
 	"strings"
 
 	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
 
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-func micros(column string) string { return "toUnixTimestamp64Micro(" + column + ")" }
+func micros(column string) string { return expr.Time(column).Micros().SQL }
 
-// messageColumns lists the columns that scanMessage reads.
-var messageColumns = strings.Join([]string{
-	"id", "offset_id", "topic", "tag", "keys", "type", "queue_id", "queue_offset", "position", "log_index", "term",
-	"stored_bytes", "body_bytes",
-	"sys_flag", "reconsume_times", "producer_group", "producer_client", "producer_addr", "language", "version",
-	"protocol", "broker", "node",
-	micros("born"), micros("received"), micros("appended"), micros("synced"), micros("acked"), "origin_id",
-	"toString(trace_in)", "toString(parent_in)", "trace_flags", micros("committed"), "slowest",
-	"timing", "real_topic", "real_queue", micros("due"), "origin_topic", "resent_from", "resent_by", "pop_group",
-	"resent_change", "body_sum",
-}, ", ")
+// messages returns the whole rows of a scan of the messages.
+func (s *Reader) messages(ctx context.Context, q scan) ([]trail.Message, error) {
+	all, err := list(ctx, s, q, messageFields)
+	for i := range all {
+		m := &all[i]
+		m.OffsetID, m.TraceIn, m.ParentIn = offsetID(m.OffsetID, m.Position), hexUnlessZero(m.TraceIn), hexUnlessZero(m.ParentIn)
+	}
+	return all, err
+}
 
-func scanMessage(rows driver.Rows) (m trail.Message, err error) {
-	var trace, parent string
-	err = rows.Scan(&m.ID, &m.OffsetID, &m.Topic, &m.Tag, &m.Keys, &m.Type, &m.QueueID, &m.QueueOffset, &m.Position,
-		&m.Index, &m.Term,
-		&m.StoredBytes, &m.BodyBytes, &m.SysFlag, &m.ReconsumeTimes, &m.ProducerGroup, &m.ProducerClient,
-		&m.ProducerAddr, &m.Language,
-		&m.Version, &m.Protocol, &m.Broker, &m.Node, &m.BornMicros, &m.ReceivedMicros, &m.AppendedMicros,
-		&m.SyncedMicros, &m.AckedMicros,
-		&m.OriginID, &trace, &parent, &m.TraceFlags, &m.CommittedMicros, &m.Slowest, &m.Timing, &m.RealTopic,
-		&m.RealQueueID, &m.DueMicros, &m.OriginTopic, &m.ResentFrom, &m.ResentBy, &m.PopGroup, &m.ResentChange,
-		&m.BodySum)
-	m.TraceIn, m.ParentIn = hexUnlessZero(trace), hexUnlessZero(parent)
-	return m, err
+// messageFields sets OffsetID to the store key, and leaves the incoming trace context in binary.
+func messageFields(m *trail.Message) []expr.Output {
+	return []expr.Output{col.ID.To(&m.ID), col.StoreKey.To(&m.OffsetID), col.Topic.To(&m.Topic), col.Tag.To(&m.Tag), col.Keys.To(&m.Keys),
+		col.Type.To(&m.Type), col.QueueID.To(&m.QueueID), col.QueueOffset.To(&m.QueueOffset), col.Position.To(&m.Position),
+		col.LogIndex.To(&m.Index), col.Term.To(&m.Term), col.StoredBytes.To(&m.StoredBytes), col.BodyBytes.To(&m.BodyBytes),
+		col.BodySum.To(&m.BodySum), col.SysFlag.To(&m.SysFlag), col.ReconsumeTimes.To(&m.ReconsumeTimes),
+		col.ProducerGroup.To(&m.ProducerGroup), col.ProducerClient.To(&m.ProducerClient), col.ProducerAddr.To(&m.ProducerAddr),
+		col.Language.To(&m.Language), col.Version.To(&m.Version), col.Protocol.To(&m.Protocol), col.Broker.To(&m.Broker), col.Node.To(&m.Node),
+		col.Born.To(&m.BornMicros), col.Received.To(&m.ReceivedMicros), col.Appended.To(&m.AppendedMicros), col.Synced.To(&m.SyncedMicros),
+		col.Acked.To(&m.AckedMicros), col.Committed.To(&m.CommittedMicros), col.Slowest.To(&m.Slowest), col.OriginID.To(&m.OriginID),
+		col.TraceIn.To(&m.TraceIn), col.ParentIn.To(&m.ParentIn), col.TraceFlags.To(&m.TraceFlags), col.Timing.To(&m.Timing),
+		col.RealTopic.To(&m.RealTopic), col.RealQueue.To(&m.RealQueueID), col.Due.To(&m.DueMicros), col.OriginTopic.To(&m.OriginTopic),
+		col.PopGroup.To(&m.PopGroup), col.ResentFrom.To(&m.ResentFrom), col.ResentBy.To(&m.ResentBy), col.ResentChange.To(&m.ResentChange)}
+}
+
+// offsetID computes the column offset_id.
+func offsetID(storeKey string, position int64) string {
+	return fmt.Sprintf("%s%016X", storeKey, uint64(position))
 }
 
 func hexUnlessZero(raw string) string {
@@ -46,49 +52,38 @@ func hexUnlessZero(raw string) string {
 	return hex.EncodeToString([]byte(raw))
 }
 
-var deliveryColumns = strings.Join([]string{
-	"broker", "topic", "queue_id", "from_offset", "to_offset", "group_name", "client", "addr", "language", "version",
-	"protocol", "node",
-	micros("requested"), micros("sent"), "waited", "messages", "filtered", "skipped", "bytes", "attempt",
-	"subscription",
-}, ", ")
-
-func scanDelivery(rows driver.Rows) (d trail.Delivery, err error) {
-	err = rows.Scan(&d.Broker, &d.Topic, &d.QueueID, &d.From, &d.To, &d.Group, &d.Client, &d.Addr, &d.Language,
-		&d.Version, &d.Protocol, &d.Node,
-		&d.RequestedMicros, &d.SentMicros, &d.WaitedMicros, &d.Messages, &d.Filtered, &d.Skipped, &d.Bytes, &d.Attempt,
-		&d.Subscription)
-	return d, err
+func deliveryFields(d *trail.Delivery) []expr.Output {
+	return []expr.Output{col.Broker.To(&d.Broker), col.Topic.To(&d.Topic), col.QueueID.To(&d.QueueID), col.FromOffset.To(&d.From),
+		col.ToOffset.To(&d.To), col.Group.To(&d.Group), col.Client.To(&d.Client), col.Addr.To(&d.Addr), col.Language.To(&d.Language),
+		col.Version.To(&d.Version), col.Protocol.To(&d.Protocol), col.Node.To(&d.Node), col.Requested.To(&d.RequestedMicros),
+		col.Sent.To(&d.SentMicros), col.Waited.To(&d.WaitedMicros), col.Messages.To(&d.Messages), col.Filtered.To(&d.Filtered),
+		col.Skipped.To(&d.Skipped), col.Bytes.To(&d.Bytes), col.Attempt.To(&d.Attempt), col.Subscription.To(&d.Subscription)}
 }
 
-var settlementColumns = strings.Join([]string{
-	"broker", "topic", "queue_id", "from_offset", "to_offset", "group_name", "outcome", "client", "node", micros("at"),
-	"position",
-}, ", ")
-
-func scanSettlement(rows driver.Rows) (s trail.Settlement, err error) {
-	err = rows.Scan(&s.Broker, &s.Topic, &s.QueueID, &s.From, &s.To, &s.Group, &s.Outcome, &s.Client, &s.Node,
-		&s.AtMicros, &s.Position)
-	return s, err
+func settlementFields(s *trail.Settlement) []expr.Output {
+	return []expr.Output{col.Broker.To(&s.Broker), col.Topic.To(&s.Topic), col.QueueID.To(&s.QueueID), col.FromOffset.To(&s.From),
+		col.ToOffset.To(&s.To), col.Group.To(&s.Group), col.Outcome.To(&s.Outcome), col.Client.To(&s.Client), col.Node.To(&s.Node),
+		col.At.To(&s.AtMicros), col.Position.To(&s.Position)}
 }
 
-var stepColumns = strings.Join([]string{
-	"id", "name", "topic", "group_name", "client", "addr", micros("at"), "duration", "attempt", "status", "error",
-	"source", "detail", "position", "broker", "place",
-}, ", ")
-
-func scanStep(rows driver.Rows) (s trail.Step, err error) {
-	err = rows.Scan(&s.ID, &s.Name, &s.Topic, &s.Group, &s.Client, &s.Addr, &s.AtMicros, &s.DurationMicros, &s.Attempt,
-		&s.Status, &s.Error, &s.Source, &s.Detail, &s.Position, &s.Broker, &s.Place)
-	return s, err
+func stepFields(s *trail.Step) []expr.Output {
+	return []expr.Output{col.ID.To(&s.ID), col.Name.To(&s.Name), col.Topic.To(&s.Topic), col.Group.To(&s.Group), col.Client.To(&s.Client),
+		col.Addr.To(&s.Addr), col.At.To(&s.AtMicros), col.Duration.To(&s.DurationMicros), col.Attempt.To(&s.Attempt), col.Status.To(&s.Status),
+		col.Error.To(&s.Error), col.Source.To(&s.Source), col.StepDetail.To(&s.Detail), col.Position.To(&s.Position), col.Broker.To(&s.Broker),
+		col.Place.To(&s.Place)}
 }
 
-var eventColumns = strings.Join([]string{micros("at"), "kind", "topic", "group_name", "client", "addr", "node",
-	"text", "count", "detail"}, ", ")
+func eventFields(e *trail.Event) []expr.Output {
+	return []expr.Output{col.At.To(&e.AtMicros), col.Kind.To(&e.Kind), col.Topic.To(&e.Topic), col.Group.To(&e.Group), col.Client.To(&e.Client),
+		col.Addr.To(&e.Addr), col.Node.To(&e.Node), col.Text.To(&e.Text), col.Count.To(&e.Count), col.EventDetail.To(&e.Detail)}
+}
 
-func scanEvent(rows driver.Rows) (h trail.Event, err error) {
-	err = rows.Scan(&h.AtMicros, &h.Kind, &h.Topic, &h.Group, &h.Client, &h.Addr, &h.Node, &h.Text, &h.Count, &h.Detail)
-	return h, err
+// newestEvents returns the newest events of a scan, newest first.
+func (s *Reader) newestEvents(ctx context.Context, q scan, limit int) ([]trail.Event, error) {
+	if limit <= 0 {
+		return []trail.Event{}, nil
+	}
+	return list(ctx, s, q.atMost(limit, newestFirst(col.At)), eventFields)
 }
 
 var shippedColumns = strings.Join([]string{
@@ -104,16 +99,4 @@ func shippedFields(s *trail.Shipped) []any {
 func scanShipped(rows driver.Rows) (s trail.Shipped, err error) {
 	err = rows.Scan(shippedFields(&s)...)
 	return s, err
-}
-
-// collect runs a query and scans all its rows. The result is never nil.
-func collect[T any](ctx context.Context, s *Reader, scan func(driver.Rows) (T, error), sql string, args ...any) ([]T,
-	error) {
-	list := []T{}
-	err := s.query(ctx, func(rows driver.Rows) error {
-		v, err := scan(rows)
-		list = append(list, v)
-		return err
-	}, sql, args...)
-	return list, err
 }

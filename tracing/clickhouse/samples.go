@@ -3,11 +3,10 @@ package clickhouse
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
-	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
-
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -18,31 +17,30 @@ const (
 	maxKeys     = 8
 )
 
-// sampledColumns lists the columns that scanSampled reads from the messages table, which is aliased as m.
-var sampledColumns = strings.Join([]string{
-	"m.id", "topic", "tag",
-	fmt.Sprintf("arrayMap(k -> if(length(k) > %[1]d, concat(substring(k, 1, %[1]d), '…'), k), arraySlice(keys, 1, %[2]d))",
-		maxKeyBytes, maxKeys),
-	"type", "queue_id", "queue_offset", "position", "body_bytes", "reconsume_times", "producer_group",
-	"producer_client", "producer_addr", "language", "version", "broker", micros("received"), micros("appended"),
-	micros("acked"), "timing", micros("due"), "toString(trace_in)",
-}, ", ")
+// timeFields is for the callers of Sample that need only timestamps.
+func timeFields(m *trail.Message) []expr.Output {
+	m.Keys = []string{}
+	return []expr.Output{col.Broker.To(&m.Broker), col.Topic.To(&m.Topic), col.Tag.To(&m.Tag), col.QueueID.To(&m.QueueID),
+		col.QueueOffset.To(&m.QueueOffset), col.Position.To(&m.Position), col.Received.To(&m.ReceivedMicros), col.Appended.To(&m.AppendedMicros),
+		col.Acked.To(&m.AckedMicros), col.Timing.To(&m.Timing), col.Due.To(&m.DueMicros)}
+}
 
-// timeColumns is like sampledColumns, but replaces the columns that are expensive to read with
-// constants. It is for callers that need only timestamps.
-var timeColumns = strings.Join([]string{
-	"''", "topic", "tag", "[]::Array(String)", "''", "queue_id", "queue_offset", "position", "toUInt32(0)", "toInt32(0)",
-	"''", "''", "''", "''", "''", "broker", micros("received"), micros("appended"), micros("acked"), "timing",
-	micros("due"), "''",
-}, ", ")
+// sampledFields has the fields that comparisons use. finishSampled completes them.
+func sampledFields(m *trail.Message) []expr.Output {
+	keys := col.Keys.To(&m.Keys)
+	keys.SQL = fmt.Sprintf("arrayMap(k -> substring(k, 1, %d), arraySlice(keys, 1, %d))", maxKeyBytes+1, maxKeys)
+	return append(timeFields(m), keys, col.ID.To(&m.ID), col.Type.To(&m.Type), col.BodyBytes.To(&m.BodyBytes),
+		col.ReconsumeTimes.To(&m.ReconsumeTimes), col.ProducerGroup.To(&m.ProducerGroup), col.ProducerClient.To(&m.ProducerClient),
+		col.ProducerAddr.To(&m.ProducerAddr), col.Language.To(&m.Language), col.Version.To(&m.Version), col.TraceIn.To(&m.TraceIn))
+}
 
-func scanSampled(rows driver.Rows) (m trail.Message, err error) {
-	var trace string
-	err = rows.Scan(&m.ID, &m.Topic, &m.Tag, &m.Keys, &m.Type, &m.QueueID, &m.QueueOffset, &m.Position, &m.BodyBytes,
-		&m.ReconsumeTimes, &m.ProducerGroup, &m.ProducerClient, &m.ProducerAddr, &m.Language, &m.Version, &m.Broker,
-		&m.ReceivedMicros, &m.AppendedMicros, &m.AckedMicros, &m.Timing, &m.DueMicros, &trace)
-	m.TraceIn = hexUnlessZero(trace)
-	return m, err
+func finishSampled(m *trail.Message) {
+	m.TraceIn, m.Keys = hexUnlessZero(m.TraceIn), m.Keys[:min(len(m.Keys), maxKeys)]
+	for i, key := range m.Keys {
+		if len(key) > maxKeyBytes {
+			m.Keys[i] = key[:maxKeyBytes] + "…"
+		}
+	}
 }
 
 // Sample implements trail.Samples.
@@ -76,12 +74,12 @@ func (s *Reader) sampleStored(ctx context.Context, q *trail.SampleQuery, out *tr
 		return err
 	}
 	out.Parts = p.slots
-	columns := sampledColumns
+	fields := sampledFields
 	if q.Parts > 0 {
-		columns = timeColumns
+		fields = timeFields
 	}
 	since := p.slots[0].LookedMicros - maxClockSkew
-	err = s.withRanges(ctx, columns, &p.where, q.Group, since, &out.Messages, out)
+	out.Messages, err = s.withRanges(ctx, p.rows, fields, q.Group, since, out)
 	out.Looked.Messages = uint64(len(out.Messages))
 	if out.Looked.Messages < out.Looked.Stored {
 		out.Looked.Share = float64(out.Looked.Messages) / float64(out.Looked.Stored)
@@ -89,46 +87,64 @@ func (s *Reader) sampleStored(ctx context.Context, q *trail.SampleQuery, out *tr
 	return err
 }
 
-// withRanges concurrently reads the messages that match a filter, and the deliveries and settlements that
-// may include them. If the row limit drops a range, its messages appear to have none.
-func (s *Reader) withRanges(ctx context.Context, columns string, where *filter, group string, since int64,
-	messages *[]trail.Message, out *trail.Sample) error {
-	buckets := fmt.Sprintf("(topic, queue_id, bucket) IN (SELECT topic, queue_id, bucket FROM %s AS m WHERE %s)",
-		messagesTable, where.where())
-	args := append([]any{}, where.args...)
-	groups := "NOT startsWith(group_name, 'CID_RMQ_SYS_')"
+// withRanges returns the messages of a scan, and stores in out the deliveries and settlements that may include them. If the row limit
+// drops a range, its messages appear to have none.
+func (s *Reader) withRanges(ctx context.Context, q scan, fields func(*trail.Message) []expr.Output, group string, since int64,
+	out *trail.Sample) ([]trail.Message, error) {
+	messages, err := list(ctx, s, q.first(queryRows-1, order{}), fields)
+	if err != nil {
+		return nil, err
+	}
+	pieces := map[expr.Tuple]bool{}
+	for i := range messages {
+		m := &messages[i]
+		finishSampled(m)
+		pieces[pieceIn(m, m.QueueOffset/bucketSize)] = true
+	}
+	groups := expr.Not(col.Group.HasPrefix("CID_RMQ_SYS_"))
 	if group != "" {
-		groups = "group_name = {handedTo:String}"
-		args = append(args, arg("handedTo", group))
+		groups = col.Group.Is(group)
 	}
-	ranges := func(of, table, at string) string { // DISTINCT, because a range is stored once per offset bucket
-		return fmt.Sprintf("SELECT DISTINCT %s FROM %s WHERE %s AND %s >= %s AND %s ORDER BY %s LIMIT %d", of,
-			tableParam(table), groups, at, microsText(since), buckets, micros(at), queryRows-1)
-	}
-	return parallel(ctx, []func(context.Context) error{
-		func(c context.Context) (err error) {
-			*messages, err = collect(c, s, scanSampled, fmt.Sprintf("SELECT %s FROM %s AS m WHERE %s LIMIT %d",
-				columns, messagesTable, where.where(), queryRows-1), where.args...)
+	where := expr.And(groups, amongPieces(pieces))
+	ranges := func(t *heldTable) scan { return t.since(since, where).first(queryRows-1, oldestFirst(t.at)) }
+	return messages, parallel(ctx, []func(context.Context) error{
+		func(ctx context.Context) error {
+			all, err := list(ctx, s, ranges(deliveryRows), deliveryFields)
+			out.Deliveries = withoutRepeats(all, func(d *trail.Delivery) (int64, rangeID) {
+				return d.SentMicros, rangeID{d.Broker, d.Topic, d.Group, d.Client, "", d.QueueID, d.From, d.To, d.RequestedMicros}
+			})
 			return err
 		},
-		func(c context.Context) (err error) {
-			out.Deliveries, err = collect(c, s, scanDelivery, ranges(deliveryColumns, "deliveries", "sent"), args...)
-			return err
-		},
-		func(c context.Context) (err error) {
-			out.Settlements, err = collect(c, s, scanSettlement, ranges(settlementColumns, "settlements", "at"),
-				args...)
+		func(ctx context.Context) error {
+			all, err := list(ctx, s, ranges(settlementRows), settlementFields)
+			out.Settlements = withoutRepeats(all, func(c *trail.Settlement) (int64, rangeID) {
+				return c.AtMicros, rangeID{c.Broker, c.Topic, c.Group, c.Client, c.Outcome, c.QueueID, c.From, c.To, c.Position}
+			})
 			return err
 		},
 	})
 }
 
-func scanText(rows driver.Rows) (text string, err error) {
-	err = rows.Scan(&text)
-	return text, err
+// A rangeID tells a delivery or a settlement from the others of its time.
+type rangeID struct {
+	broker, topic, group, client, outcome string
+	queue                                 int32
+	from, to, request                     int64
 }
 
-func scanBucket(rows driver.Rows) (b trail.Bucket, err error) {
-	err = rows.Scan(&b.AtMicros, &b.Count)
-	return b, err
+// withoutRepeats keeps only one piece of each range. The pieces must be in the order of their times.
+func withoutRepeats[T any](pieces []T, identify func(*T) (at int64, id rangeID)) []T {
+	var current int64
+	seen, kept := map[rangeID]bool{}, pieces[:0]
+	for i := range pieces {
+		at, id := identify(&pieces[i])
+		if at != current {
+			current = at
+			clear(seen)
+		}
+		if !seen[id] {
+			seen[id], kept = true, append(kept, pieces[i])
+		}
+	}
+	return kept
 }

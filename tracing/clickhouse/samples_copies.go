@@ -3,14 +3,13 @@ package clickhouse
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
-
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
+	"github.com/contrailmq/contrail/tracing/recent"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -25,32 +24,25 @@ const (
 // sampleCopies samples retries or dead letters by a hash of their log position, and finds some of
 // their original messages.
 func (s *Reader) sampleCopies(ctx context.Context, q *trail.SampleQuery, out *trail.Sample) error {
-	f := &filter{}
-	if q.Copies == trail.StateDead {
-		f.add("startsWith(topic, '" + trail.DeadPrefix + "')")
-	} else { // a failed first delivery produces exactly one such copy: a first retry or an immediate dead letter
-		f.add("(startsWith(topic, '" + trail.RetryPrefix + "') OR startsWith(topic, '" + trail.DeadPrefix + "')" +
-			" OR topic IN " + parkingTopics + " AND startsWith(real_topic, '" + trail.RetryPrefix + "'))")
-		f.add("reconsume_times = 1 AND timing IN ('', '" + trail.TimingParked + "') AND resent_from = ''")
+	kind := inDeadTopic
+	if q.Copies != trail.StateDead { // a failed first delivery produces exactly one such copy: a first retry or an immediate dead letter
+		kind = expr.And(expr.Or(inRetryTopic, inDeadTopic, expr.And(inParkingTopic, col.RealTopic.HasPrefix(trail.RetryPrefix))),
+			col.ReconsumeTimes.Is(1), col.Timing.In("", trail.TimingParked), col.ResentFrom.Is(""))
 	}
-	if q.Group != "" {
-		f.add(owner("")+" = {group:String}", arg("group", q.Group))
-	}
-	f.equal("origin_topic", "origin", q.Topic)
-	f.add(fmt.Sprintf("appended >= %s AND appended < %s", microsText(q.FromMicros), microsText(q.ToMicros)))
+	copies := messageRows.between(q.FromMicros, q.ToMicros, kind, ownerOfCopy.IsIfSet(q.Group), col.OriginTopic.IsIfSet(q.Topic))
+	shuffled := col.Position.Map("toInt64(bitShiftRight(intHash64($1), 1))", func(p int64) int64 { return int64(expr.IntHash64(p) >> 1) })
 	var err error
 	out.Looked = trail.SampleInfo{FromMicros: q.FromMicros, ToMicros: q.ToMicros, Share: 1, Moments: 1}
-	out.Messages, err = collect(ctx, s, scanMessage, fmt.Sprintf(
-		"SELECT %s FROM %s WHERE %s ORDER BY intHash64(position), broker LIMIT %d", messageColumns, messagesTable,
-		f.where(), maxSampledCopies), f.args...)
+	out.Messages, err = s.messages(ctx, copies.first(maxSampledCopies, order{by: []expr.Number{shuffled}, byBroker: true}))
 	out.Looked.Messages = uint64(len(out.Messages))
 	out.Looked.Stored = out.Looked.Messages
 	if err != nil || len(out.Messages) == 0 {
 		return err
 	}
 	if len(out.Messages) == maxSampledCopies {
-		err = s.query(ctx, func(rows driver.Rows) error { return rows.Scan(&out.Looked.Stored) },
-			fmt.Sprintf("SELECT count() FROM %s WHERE %s", messagesTable, f.where()), f.args...)
+		var n uint64
+		out.Looked.Stored = 0
+		err = s.each(ctx, copies, func() { out.Looked.Stored += n }, expr.Count(&n))
 		out.Looked.Share = float64(maxSampledCopies) / float64(max(out.Looked.Stored, maxSampledCopies))
 	}
 	if err != nil {
@@ -61,9 +53,6 @@ func (s *Reader) sampleCopies(ctx context.Context, q *trail.SampleQuery, out *tr
 
 // firstCopies finds the original messages of the sampled copies. It searches by creation time, and
 // only in the minutes with the most copies, so it misses messages whose producer's clock is wrong.
-//
-// The copies are named in the query. As subqueries they would be nested in those of withRanges, and a sharded cluster
-// repeats a nested subquery for each level.
 func (s *Reader) firstCopies(ctx context.Context, q *trail.SampleQuery, out *trail.Sample) error {
 	type minute struct {
 		topic   string
@@ -78,16 +67,26 @@ func (s *Reader) firstCopies(ctx context.Context, q *trail.SampleQuery, out *tra
 	busiest := slices.SortedFunc(maps.Keys(copies), func(a, b minute) int {
 		return cmp.Or(copies[b]-copies[a], cmp.Compare(a.topic, b.topic), cmp.Compare(a.seconds, b.seconds))
 	})
-	var minutes []string
+	minutes, earliest := map[expr.Tuple]bool{}, int64(recent.Never)
 	for _, m := range busiest[:min(len(busiest), firstMinutes/2)] { // it may have been stored in the next minute
 		for _, at := range []int64{m.seconds, m.seconds + 60} {
-			minutes = append(minutes, fmt.Sprintf("(%s, toDateTime(%d, 'UTC'))", sqlList([]string{m.topic}), at))
+			minutes[expr.Tuple{Texts: [2]string{m.topic}, Numbers: [3]int64{at}}] = true
 		}
+		earliest = min(earliest, m.seconds*1e6)
 	}
-	where := &filter{}
-	where.add("(m.topic, toStartOfMinute(m.appended)) IN (" + strings.Join(minutes, ", ") + ")")
-	where.add("m.id IN {ids:Array(String)}", arg("ids", ids))
-	where.add("m.timing IN ('', '" + trail.TimingFired + "')")
+	originals := messageRows.since(earliest, isReadable, expr.TupleIn([]expr.Text{col.Topic}, []expr.Number{col.Appended.Minute()}, minutes),
+		col.ID.In(distinct(ids...)...))
 	since := max(oldest, time.Now().Add(-s.o.KeepFor).UnixMicro()) - maxClockSkew
-	return s.withRanges(ctx, sampledColumns, where, q.Group, since, &out.First, out)
+	var err error
+	out.First, err = s.withRanges(ctx, originals, sampledFields, q.Group, since, out)
+	return err
 }
+
+// ownerOfCopy is trail.Message.Owner. Its SQL is that of the views.
+var ownerOfCopy = expr.Text{SQL: owner(""), Eval: func(s *recent.Segment) func(int) string {
+	popGroup, timing, topic, realTopic := col.PopGroup.Eval(s), col.Timing.Eval(s), col.Topic.Eval(s), col.RealTopic.Eval(s)
+	return func(row int) string {
+		m := trail.Message{PopGroup: popGroup(row), Timing: timing(row), Topic: topic(row), RealTopic: realTopic(row)}
+		return m.Owner()
+	}
+}}

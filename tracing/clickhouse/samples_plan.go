@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"strconv"
-	"strings"
+	"maps"
+	"slices"
 	"time"
 
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -55,39 +57,30 @@ func slots(counts []trail.Bucket, width, from, to int64, most float64, n int) []
 	return list
 }
 
-// inSlots returns the SQL condition for messages in the windows. The index gets plain ranges, but each row
-// is checked by a lookup, because comparing it with every range would cost more than reading it.
-func inSlots(list []trail.SamplePart) string {
-	if len(list) == 1 {
-		return during(&list[0])
+// inSlots returns the condition for messages in the windows. The index gets plain ranges, but the server checks each row
+// by a lookup, because comparing it with every range would cost more than reading it.
+func inSlots(list []trail.SamplePart) expr.Bool {
+	var windows []expr.Bool
+	var places, looked, behind []int64
+	for i, s := range list {
+		windows = append(windows, col.Appended.Between(s.LookedMicros, s.BehindMicros))
+		places, looked, behind = append(places, int64(i)), append(looked, s.LookedMicros), append(behind, s.BehindMicros)
 	}
-	var ranges, places, looked, behind []string
-	for i := range list {
-		s := &list[i]
-		ranges = append(ranges, "("+during(s)+")")
-		places = append(places, strconv.Itoa(i))
-		looked = append(looked, strconv.FormatInt(s.LookedMicros, 10))
-		behind = append(behind, strconv.FormatInt(s.BehindMicros, 10))
+	in := expr.Or(windows...)
+	if len(list) > 1 {
+		at := col.Appended.Micros()
+		place := at.Minus(expr.Int(list[0].FromMicros)).Over(list[0].ToMicros - list[0].FromMicros)
+		bound := func(of []int64) string {
+			return fmt.Sprintf("transform(%s, %s, %s, toInt64(-1))", place.SQL, expr.NumberArray(places), expr.NumberArray(of))
+		}
+		in.SQL = fmt.Sprintf("(indexHint(%s) AND %s >= %s AND %[2]s < %[4]s)", in.SQL, at.SQL, bound(looked), bound(behind))
 	}
-	at := micros("m.appended")
-	place := fmt.Sprintf("intDiv(%s - %d, %d)", at, list[0].FromMicros, list[0].ToMicros-list[0].FromMicros)
-	const none = "toInt64(-1)"
-	return fmt.Sprintf("indexHint(%s) AND %s >= transform(%s, [%s], [%s], %s) AND %s < transform(%s, [%s], [%s], %s)",
-		strings.Join(ranges, " OR "), at, place, strings.Join(places, ", "), strings.Join(looked, ", "), none,
-		at, place, strings.Join(places, ", "), strings.Join(behind, ", "), none)
+	return in
 }
-
-func during(s *trail.SamplePart) string {
-	return fmt.Sprintf("m.appended >= %s AND m.appended < %s", microsText(s.LookedMicros), microsText(s.BehindMicros))
-}
-
-// userTopics is the SQL condition that excludes internal, retry and dead-letter topics.
-const userTopics = "NOT startsWith(topic, '%') AND NOT startsWith(lower(topic), 'rmq_sys_') AND topic NOT IN ('" +
-	trail.ScheduleTopic + "', '" + trail.DiscardTopic + "', 'OFFSET_MOVED_EVENT')"
 
 // plan describes which messages a sample reads.
 type plan struct {
-	where filter
+	rows  scan
 	slots []trail.SamplePart
 	info  trail.SampleInfo
 }
@@ -101,10 +94,9 @@ func (s *Reader) plan(ctx context.Context, q *trail.SampleQuery) (*plan, error) 
 	if err != nil || len(topics) == 0 {
 		return p, err
 	}
-	p.where.add("has({topics:Array(String)}, topic)", arg("topics", topics))
 	width := time.Minute.Microseconds()
 	width *= max(1, (to-from)/(width*maxCounts)+1)
-	counts, err := s.storedBy(ctx, &p.where, from, to, width)
+	counts, err := s.storedBy(ctx, topics, from, to, width)
 	if err != nil {
 		return p, err
 	}
@@ -116,41 +108,35 @@ func (s *Reader) plan(ctx context.Context, q *trail.SampleQuery) (*plan, error) 
 		p.slots = slots(counts, width, from, to, maxSampled, parts)
 	}
 	p.info.Moments = len(p.slots)
-	p.where.add("m.timing IN ('', '" + trail.TimingFired + "')")
-	p.where.add(inSlots(p.slots))
+	p.rows = messageRows.between(from, to, col.Topic.In(topics...), isReadable, inSlots(p.slots))
 	return p, nil
 }
 
 // busiest returns the topics to sample, busiest first, up to the limit most. It records the numbers of topics in
 // p.info.
 func (s *Reader) busiest(ctx context.Context, q *trail.SampleQuery, p *plan, most int) ([]string, error) {
-	f := &filter{args: []any{arg("from", p.info.FromMicros), arg("to", p.info.ToMicros)}}
-	f.add(minutesOf)
-	f.equal("topic", "topic", q.Topic)
-	if q.Topic == "" {
-		f.add(userTopics)
+	countByTopic := func(step string, where func(topic, group, step expr.Text) expr.Bool) (map[string]uint64, error) {
+		sums, err := s.minutes(ctx, minuteQuery{from: p.info.FromMicros / minuteMicros * minuteMicros, to: p.info.ToMicros + 1, step: step,
+			where: where, byName: true})
+		counts := map[string]uint64{}
+		for i, key := range sums.keys {
+			counts[key.topic] += sums.values[i].count
+		}
+		return counts, err
 	}
-	if q.Group != "" {
-		f.add(fmt.Sprintf("topic IN (SELECT topic FROM %s WHERE group_name = {group:String} AND step = 'deliver' AND %s)",
-			minutesTable, minutesOf), arg("group", q.Group))
+	wanted := inUserTopic
+	if q.Topic != "" {
+		wanted = col.Topic.Is(q.Topic)
 	}
-	all, err := collect(ctx, s, scanText, fmt.Sprintf("SELECT toString(topic) FROM %s WHERE step = 'store' AND %s"+
-		" GROUP BY topic ORDER BY sum(count) DESC, topic LIMIT %d", minutesTable, f.where(), queryRows-1), f.args...)
+	stored, err := countByTopic(trail.StepStore, func(_, _, _ expr.Text) expr.Bool { return wanted })
+	if err == nil && q.Group != "" {
+		var delivered map[string]uint64
+		delivered, err = countByTopic(trail.StepDeliver, func(_, group, _ expr.Text) expr.Bool { return group.Is(q.Group) })
+		maps.DeleteFunc(stored, func(topic string, _ uint64) bool { _, read := delivered[topic]; return !read })
+	}
+	all := slices.SortedFunc(maps.Keys(stored), func(a, b string) int { return cmp.Or(cmp.Compare(stored[b], stored[a]), cmp.Compare(a, b)) })
 	p.info.TopicsOf = len(all)
 	all = all[:min(len(all), most)]
 	p.info.Topics = len(all)
 	return all, err
-}
-
-// minutesOf is the SQL condition for the rollup minutes that overlap a time range.
-const minutesOf = "minute >= toStartOfMinute(toDateTime(intDiv({from:Int64}, 1000000), 'UTC'))" +
-	" AND minute <= toDateTime(intDiv({to:Int64}, 1000000), 'UTC')"
-
-// storedBy counts stored messages in buckets of the given width, using the rollup.
-func (s *Reader) storedBy(ctx context.Context, f *filter, from, to, width int64) ([]trail.Bucket, error) {
-	sql := fmt.Sprintf("SELECT intDiv(toInt64(toUnixTimestamp(minute)) * 1000000, {width:Int64}) * {width:Int64} AS t,"+
-		" sum(count) FROM %s WHERE step = 'store' AND %s AND %s GROUP BY t ORDER BY t", minutesTable,
-		f.where(), minutesOf)
-	return collect(ctx, s, scanBucket, sql, append(append([]any{}, f.args...), arg("from", from), arg("to", to),
-		arg("width", width))...)
 }

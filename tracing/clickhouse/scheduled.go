@@ -2,10 +2,12 @@ package clickhouse
 
 import (
 	"context"
-	"fmt"
-	"strings"
+	"maps"
+	"slices"
 	"time"
 
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/recent"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -25,13 +27,11 @@ func (s *Reader) scheduled(ctx context.Context, q trail.Query) (trail.Matches, e
 	q.Limit = min(q.Limit, maxSearchLimit)
 	u := &usage{}
 	ctx = context.WithValue(ctx, usageKey{}, u)
-	f := s.queryFilter(&q)
-	f.args = append(f.args, arg("from", q.FromMicros)) // needed by the group filter
 	m := trail.Matches{Histogram: []trail.Bucket{}}
-	var err error
-	m.Messages, err = collect(ctx, s, scanMessage,
-		fmt.Sprintf("SELECT %s FROM %s WHERE %s ORDER BY due, position LIMIT 1 BY id LIMIT %d",
-			messageColumns, messagesTable, f.where(), q.Limit), f.args...)
+	where, err := s.matchesQuery(ctx, &q)
+	if err == nil {
+		m.Messages, err = s.dueFirst(ctx, messageRows.where(where, deliveredTo(q.Group, q.FromMicros)), q.Limit)
+	}
 	s.setAnswer(ctx, &q, &m, err)
 	if n := len(m.Messages); n > 0 {
 		m.Histogram = dueBuckets(m.Messages, q.ToMicros, m.Messages[n-1].DueMicros)
@@ -40,48 +40,36 @@ func (s *Reader) scheduled(ctx context.Context, q trail.Query) (trail.Matches, e
 	return m, nil
 }
 
-// cancelBatch limits the positions in one query, because parameters are sent in the URL.
-const cancelBatch = 100
+// dueFirst returns one copy of each of the messages that are due first.
+func (s *Reader) dueFirst(ctx context.Context, parked scan, limit int) ([]trail.Message, error) {
+	parked.limitBy = "1 BY id"
+	// A message that was parked again can have another copy in memory.
+	all, err := s.messages(ctx, parked.first(2*limit, ascending(col.Due.Raw(), col.Position)))
+	seen := map[string]bool{}
+	all = matching(all, func(m *trail.Message) bool {
+		first := !seen[m.ID]
+		seen[m.ID] = true
+		return first
+	})
+	return all[:min(len(all), limit)], err
+}
 
 // markCancelled sets CancelledMicros in the parked copies that were canceled.
 func (s *Reader) markCancelled(ctx context.Context, messages []trail.Message) error {
-	waiting := map[string]*trail.Message{}
+	waiting, since := map[string]*trail.Message{}, int64(recent.Never)
 	for i := range messages {
-		m := &messages[i]
-		if !m.Parked() {
-			continue
-		}
-		waiting[placeID(m.Broker, m.Position)] = m
-		if len(waiting) == cancelBatch {
-			if err := s.cancelsOf(ctx, waiting); err != nil {
-				return err
-			}
-			clear(waiting)
+		if m := &messages[i]; m.Parked() {
+			waiting[placeID(m.Broker, m.Position)], since = m, min(since, m.AppendedMicros)
 		}
 	}
-	return s.cancelsOf(ctx, waiting)
+	var id string
+	var at int64
+	cancels := stepRows.since(since-cancelSlack, col.Name.Is(trail.StepCancel), col.ID.In(slices.Sorted(maps.Keys(waiting))...))
+	return s.each(ctx, cancels, func() { waiting[id].CancelledMicros = at }, col.ID.To(&id), col.At.To(&at))
 }
 
-func (s *Reader) cancelsOf(ctx context.Context, waiting map[string]*trail.Message) error {
-	if len(waiting) == 0 {
-		return nil
-	}
-	var names []string
-	var args []any
-	for id := range waiting {
-		name := fmt.Sprint("place", len(names))
-		names, args = append(names, "{"+name+":String}"), append(args, arg(name, id))
-	}
-	cancels, err := collect(ctx, s, scanStep,
-		fmt.Sprintf("SELECT %s FROM %s WHERE id IN (%s) AND name = '%s'", stepColumns, stepsTable,
-			strings.Join(names, ", "), trail.StepCancel), args...)
-	for i := range cancels {
-		if m := waiting[cancels[i].ID]; m != nil {
-			m.CancelledMicros = cancels[i].AtMicros
-		}
-	}
-	return err
-}
+// cancelSlack is how much earlier than its message a cancel may be recorded, by a leader whose clock is behind. It is in microseconds.
+const cancelSlack = 60 * maxClockSkew
 
 // dueBuckets builds a histogram of due times.
 func dueBuckets(messages []trail.Message, from, to int64) []trail.Bucket {

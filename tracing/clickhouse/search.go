@@ -4,13 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
-	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
-
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -51,15 +50,13 @@ func (s *Reader) search(ctx context.Context, q trail.Query) (trail.Matches, erro
 		q.Limit = defaultSearchLimit
 	}
 	q.Limit = min(q.Limit, maxSearchLimit)
-	f := s.queryFilter(&q)
-	to := q.ToMicros
+	to, unseen := q.ToMicros, expr.True
 	if q.Before != "" {
 		c, err := parseCursor(q.Before)
 		if err != nil {
 			return trail.Matches{}, fmt.Errorf("search: %w", err)
 		}
-		c.add(f)
-		to = min(to, c.micros+1)
+		to, unseen = min(to, c.micros+1), c.older()
 	}
 	u := &usage{}
 	if len(s.scope.HiddenKeys) == 0 || q.Key == "" { // the number of scanned rows would reveal a hidden key
@@ -67,24 +64,20 @@ func (s *Reader) search(ctx context.Context, q trail.Query) (trail.Matches, erro
 	}
 	ctx, partial := withPartial(ctx)
 	m := trail.Matches{Messages: []trail.Message{}, Histogram: []trail.Bucket{}}
-	places, err := s.placesOfQuery(ctx, &q)
+	var matches scan
 	complete := true
-	if err == nil && places != nowhere {
-		var reported string
-		reported, complete, err = s.byReports(ctx, &q, q.Group, slices.DeleteFunc([]string{q.Topic}, func(t string) bool { return t == "" }),
-			q.FromMicros, began.Add(time.Minute).UnixMicro(), errorSearchTime)
-		if reported != "1" {
-			places += " AND " + reported
-		}
+	s, err := s.steady(ctx)
+	if err == nil {
+		matches, complete, err = s.scanOfQuery(ctx, &q)
 	}
-	if f.add(places); err == nil && places != nowhere {
-		err = s.searchWindows(ctx, &q, f, to, &m)
+	if err == nil {
+		err = s.searchWindows(ctx, &q, matches.and(unseen), to, &m)
 	}
 	if err == nil {
 		err = s.markCancelled(ctx, m.Messages)
 	}
 	if err == nil && q.Before == "" && q.Buckets >= 0 {
-		m.Histogram, err = s.histogram(ctx, &q, places)
+		m.Histogram, err = s.histogram(ctx, &q, matches)
 	}
 	s.setAnswer(ctx, &q, &m, err)
 	if !complete && err == nil {
@@ -99,34 +92,50 @@ func (s *Reader) search(ctx context.Context, q trail.Query) (trail.Matches, erro
 	return m, nil
 }
 
-// placesOfQuery uses the index in PlacesTable to build a condition that narrows a search by key or ID.
-func (s *Reader) placesOfQuery(ctx context.Context, q *trail.Query) (string, error) {
-	storeKey, position, isOffsetID := splitOffsetID(q.ID)
+// scanOfQuery returns the scan for the messages that a query selects, apart from its group. complete is false if a limit on the
+// search among the handlers' errors may have left some out.
+func (s *Reader) scanOfQuery(ctx context.Context, q *trail.Query) (matches scan, complete bool, err error) {
+	where, err := s.matchesQuery(ctx, q)
+	if err != nil {
+		return matches, true, err
+	}
+	places, err := s.placesOfQuery(ctx, q)
+	if err != nil {
+		return matches, true, err
+	}
+	var topics []string
+	if q.Topic != "" {
+		topics = []string{q.Topic}
+	}
+	reported, complete, err := s.byReports(ctx, q, q.Group, topics, q.FromMicros, time.Now().Add(time.Minute).UnixMicro(), errorSearchTime)
+	return messageRows.between(q.FromMicros, q.ToMicros, where, reported).narrowed(places), complete, err
+}
+
+// placesOfQuery uses the index in PlacesTable to narrow a search by key or ID.
+func (s *Reader) placesOfQuery(ctx context.Context, q *trail.Query) (expr.Bool, error) {
 	switch {
 	case q.Key != "":
 		return s.placesOfKeys(ctx, []string{q.Key}, q.FromMicros, q.ToMicros)
-	case q.ID == "":
-		return "1", nil
+	case q.ID != "":
+		places, err := s.placesOfID(ctx, q.ID)
+		return expr.Or(places, atOffsetID(q.ID)), err
 	}
-	places, err := s.placesOfID(ctx, q.ID)
-	if isOffsetID {
-		places = fmt.Sprintf("(%s OR position = %d AND store_key = %s)", places, position, sqlList([]string{storeKey}))
-	}
-	return places, err
+	return expr.True, nil
 }
 
 // searchWindows searches backward in time until it has q.Limit messages.
-func (s *Reader) searchWindows(ctx context.Context, q *trail.Query, f *filter, to int64, m *trail.Matches) error {
+func (s *Reader) searchWindows(ctx context.Context, q *trail.Query, matches scan, to int64, m *trail.Matches) error {
 	steps := windows
 	if q.ID != "" || q.Key != "" || q.Trace != "" {
-		steps = nil // an index lookup is fast over any range
+		steps, matches.few = nil, true // an index lookup is fast over any range
 	}
 	for i := 0; to > q.FromMicros; i++ {
 		from := q.FromMicros
 		if i < len(steps) {
 			from = max(from, to-steps[i].Microseconds())
 		}
-		found, err := s.window(ctx, f, from, to, q.Limit-len(m.Messages))
+		matches.from, matches.to = from, to
+		found, err := s.messages(ctx, matches.and(deliveredTo(q.Group, from)).first(q.Limit-len(m.Messages), searchOrder))
 		if err != nil {
 			return err
 		}
@@ -141,19 +150,15 @@ func (s *Reader) searchWindows(ctx context.Context, q *trail.Query, f *filter, t
 	return nil
 }
 
-func (s *Reader) window(ctx context.Context, f *filter, from, to int64, limit int) ([]trail.Message, error) {
-	sql := fmt.Sprintf("SELECT %s FROM %s WHERE %s AND appended >= %s AND appended < %s ORDER BY appended DESC, position DESC, broker DESC LIMIT %d",
-		messageColumns, messagesTable, f.where(), microsParam("from"), microsParam("to"), limit)
-	args := append(append([]any{}, f.args...), arg("from", from), arg("to", to))
-	return collect(ctx, s, scanMessage, sql, args...)
-}
+// searchOrder is the order of search results; see cursor.
+var searchOrder = order{by: []expr.Number{col.Appended.Raw(), col.Position}, byBroker: true, descending: true}
 
 // histogram counts all matches in the query's time range. It reads whole minutes from the rollup if the query filters
 // by nothing but the topic and the buckets are at least a minute wide.
-func (s *Reader) histogram(ctx context.Context, q *trail.Query, places string) ([]trail.Bucket, error) {
+func (s *Reader) histogram(ctx context.Context, q *trail.Query, matches scan) ([]trail.Bucket, error) {
 	n := int64(cmp.Or(q.Buckets, histogramBuckets))
 	width := max(1, (q.ToMicros-q.FromMicros+n-1)/n)
-	rolled := width >= time.Minute.Microseconds() &&
+	rolled := width >= minuteMicros &&
 		*q == trail.Query{Topic: q.Topic, FromMicros: q.FromMicros, ToMicros: q.ToMicros, Limit: q.Limit, Buckets: q.Buckets}
 	// The rollup cannot tell whose messages a holding, retry or dead-letter topic has, so a restriction cannot filter it.
 	if s.scope.Restriction() != nil && (q.Topic == "" || strings.HasPrefix(q.Topic, "%")) {
@@ -163,71 +168,37 @@ func (s *Reader) histogram(ctx context.Context, q *trail.Query, places string) (
 	for at := q.FromMicros; at < q.ToMicros; at += width {
 		buckets = append(buckets, trail.Bucket{AtMicros: at})
 	}
-	if !rolled {
-		f := s.queryFilter(q)
-		f.add(places)
-		return buckets, s.countFiltered(ctx, f, q, q.FromMicros, q.ToMicros, width, buckets)
+	add := func(bucket int64, count uint64) {
+		if bucket >= 0 && bucket < int64(len(buckets)) {
+			atomic.AddUint64(&buckets[bucket].Count, count)
+		}
 	}
-	minute := time.Minute.Microseconds()
-	first, last := (q.FromMicros+minute-1)/minute*minute, q.ToMicros/minute*minute
-	return buckets, parallel(ctx, []func(context.Context) error{
-		func(c context.Context) error { return s.countMinutes(c, q, first, last, width, buckets) },
-		func(c context.Context) error {
-			err := s.countMessages(c, q, q.FromMicros, first, width, buckets)
-			if err == nil {
-				err = s.countMessages(c, q, last, q.ToMicros, width, buckets)
+	countRows := func(rows scan) func(context.Context) error {
+		return func(ctx context.Context) error {
+			var bucket int64
+			var count uint64
+			return s.each(ctx, rows, func() { add(bucket, count) },
+				col.Appended.Micros().Minus(expr.Int(q.FromMicros)).Over(width).To(&bucket), expr.Count(&count))
+		}
+	}
+	if !rolled {
+		return buckets, countRows(matches.and(deliveredTo(q.Group, q.FromMicros)))(ctx)
+	}
+	first, last := roundUp(q.FromMicros, minuteMicros), q.ToMicros/minuteMicros*minuteMicros
+	counts := []func(context.Context) error{
+		countRows(matches.and(expr.Or(col.Appended.Before(first), col.Appended.From(last)))),
+		func(ctx context.Context) error { // each minute counts toward the bucket in which it starts
+			sums, err := s.minutes(ctx, minuteQuery{from: first, to: last, origin: q.FromMicros, length: width, step: trail.StepStore,
+				where: func(topic, _, _ expr.Text) expr.Bool { return topic.IsIfSet(q.Topic) }})
+			for i, key := range sums.keys {
+				add(key.interval, sums.values[i].count)
 			}
 			return err
-		},
-		func(c context.Context) error { return s.countWaiting(c, q, first, last, width, buckets) },
-	})
-}
-
-// countWaiting adds the copies that are parked for the query's topic to the buckets. The rollup counts those under
-// their parking topic instead.
-func (s *Reader) countWaiting(ctx context.Context, q *trail.Query, from, to, width int64, buckets []trail.Bucket) error {
-	if q.Topic == "" {
-		return nil
+		}}
+	if q.Topic != "" { // the rollup counts the copies that are parked for it under their parking topic
+		counts = append(counts, countRows(messageRows.between(first, last, parkedFor(q.Topic))))
 	}
-	f := &filter{}
-	f.add(parkedForTopic, arg("topic", q.Topic))
-	return s.countFiltered(ctx, f, q, from, to, width, buckets)
-}
-
-// countMessages adds the matching messages in a time range to the buckets.
-func (s *Reader) countMessages(ctx context.Context, q *trail.Query, from, to, width int64,
-	buckets []trail.Bucket) error {
-	return s.countFiltered(ctx, s.queryFilter(q), q, from, to, width, buckets)
-}
-
-func (s *Reader) countFiltered(ctx context.Context, f *filter, q *trail.Query, from, to, width int64,
-	buckets []trail.Bucket) error {
-	f.add("appended >= "+microsParam("from")+" AND appended < "+microsParam("to"), arg("from", from), arg("to", to),
-		arg("begin", q.FromMicros), arg("width", width))
-	return s.addCounts(ctx, buckets,
-		fmt.Sprintf("SELECT intDiv(toUnixTimestamp64Micro(appended) - {begin:Int64}, {width:Int64}) AS b, count() FROM %s WHERE %s GROUP BY b", messagesTable, f.where()), f.args)
-}
-
-// countMinutes adds each minute of the rollup to the bucket in which the minute starts.
-func (s *Reader) countMinutes(ctx context.Context, q *trail.Query, from, to, width int64, buckets []trail.Bucket) error {
-	f := &filter{}
-	f.equal("topic", "topic", q.Topic)
-	f.add("step = 'store' AND minute >= toDateTime(intDiv({from:Int64}, 1000000), 'UTC') AND minute < toDateTime(intDiv({to:Int64}, 1000000), 'UTC')",
-		arg("from", from), arg("to", to), arg("begin", q.FromMicros), arg("width", width))
-	return s.addCounts(ctx, buckets,
-		fmt.Sprintf("SELECT intDiv(toInt64(toUnixTimestamp(minute)) * 1000000 - {begin:Int64}, {width:Int64}) AS b, sum(count) FROM %s WHERE %s GROUP BY b", minutesTable, f.where()), f.args)
-}
-
-func (s *Reader) addCounts(ctx context.Context, buckets []trail.Bucket, sql string, args []any) error {
-	return s.query(ctx, func(rows driver.Rows) error {
-		var b int64
-		var n uint64
-		err := rows.Scan(&b, &n)
-		if err == nil && b >= 0 && b < int64(len(buckets)) {
-			atomic.AddUint64(&buckets[b].Count, n)
-		}
-		return err
-	}, sql, args...)
+	return buckets, parallel(ctx, counts)
 }
 
 // setAnswer sets the answer and the coverage of a search.

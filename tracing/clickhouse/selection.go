@@ -8,6 +8,8 @@ import (
 
 	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
 
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/tracing/trail/fate"
 )
@@ -32,7 +34,12 @@ func selectionArgs(group string, topics []string, from, to int64) []any {
 func (s *Reader) Select(ctx context.Context, sel *trail.Selection, after *trail.Message) ([]trail.Message, error) {
 	q := sel.Query
 	q.Topic = ""
-	f := s.queryFilter(&q)
+	matches, err := s.matchesQuery(ctx, &q)
+	if err != nil {
+		return nil, err
+	}
+	f := &filter{}
+	f.add(expr.And(matches, deliveredTo(q.Group, q.FromMicros)).SQL)
 	f.add(selectableCopies, selectionArgs(sel.Group, sel.Topics, q.FromMicros, q.ToMicros)...)
 	if sel.Acknowledged {
 		s.acknowledgedBy(f, sel.Consumers)
@@ -47,11 +54,12 @@ func (s *Reader) Select(ctx context.Context, sel *trail.Selection, after *trail.
 	if err != nil {
 		return nil, err
 	}
-	if f.add(reported); !complete {
+	f.add(reported.SQL)
+	if !complete {
 		return nil, fmt.Errorf("%w: too many messages have errors; select one error, or a shorter range of acknowledgments", trail.ErrTooLarge)
 	}
 	if len(sel.IDs) > 0 {
-		f.add("id IN " + sqlList(sel.IDs))
+		f.add("id IN " + expr.List(sel.IDs))
 	}
 	if after != nil {
 		f.add("(toUnixTimestamp64Micro(appended), position, broker) > ({afterMicros:Int64}, {afterPosition:Int64},"+
@@ -124,19 +132,19 @@ func (s *Reader) acknowledgedBy(f *filter, consumers []string) {
 		" AND (origin_topic != '' OR id NOT IN (SELECT id FROM {messages:Table} WHERE topic = {dead:String}" +
 		" AND has({topics:Array(String)}, origin_topic) AND appended >= $from - INTERVAL 1 MINUTE AND appended < $to))"
 	f.add(strings.NewReplacer("$settlements", settlementsTable+ofGroup,
-		"$acked", outcomeIn(fate.Acknowledged)+" AND "+inTimeRange("at", "from"), "$sentBack", outcomeIn(fate.SentBack),
-		"$moves", outcomeIn(fate.Acknowledged, fate.Began, fate.Reset, fate.Rewound), "$rewound", outcomeIn(fate.Rewound),
+		"$acked", outcomeIn(fate.Acknowledged).SQL+" AND "+inTimeRange("at", "from"), "$sentBack", outcomeIn(fate.SentBack).SQL,
+		"$moves", outcomeIn(fate.Acknowledged, fate.Began, fate.Reset, fate.Rewound).SQL, "$rewound", outcomeIn(fate.Rewound).SQL,
 		"$queue", "cityHash64(broker, topic, queue_id)",
 		"$most", maxOpenRange, "$from", typedTime(microsParam("from")), "$to", microsParam("to")).Replace(term))
 }
 
 // outcomeIn returns the condition for the settlements of some kinds.
-func outcomeIn(kinds ...fate.Kind) string {
+func outcomeIn(kinds ...fate.Kind) expr.Bool {
 	var outcomes []string
 	for _, k := range kinds {
 		outcomes = append(outcomes, k.Outcome())
 	}
-	return "outcome IN " + sqlList(outcomes)
+	return col.Outcome.In(outcomes...)
 }
 
 // Acknowledgers implements trail.Selector.

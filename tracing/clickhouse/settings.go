@@ -11,8 +11,9 @@ import (
 
 // Limits of one query.
 const (
-	queryMemory = 400 << 20
-	queryRows   = 100_000
+	defaultQueryThreads = 2
+	defaultQueryMemory  = 400 << 20
+	queryRows           = 100_000
 	// maxSQL allows for long lists, such as the permitted names that a restricted query repeats for each table.
 	maxSQL = 16 << 20
 )
@@ -36,9 +37,9 @@ var (
 // limits returns the settings for a console query. The server fails a query that exceeds a limit.
 func (s *Store) limits() clickhouse.Settings {
 	return s.withOptional(optionalForQueries, clickhouse.Settings{
-		"max_execution_time": int(timelimit.Of(queryTimeout).Seconds()), "max_memory_usage": queryMemory,
+		"max_execution_time": int(timelimit.Of(queryTimeout).Seconds()), "max_memory_usage": s.o.QueryMemory,
 		"max_result_rows": queryRows, "max_query_size": maxSQL, "max_ast_elements": 1_000_000,
-		"max_threads": 2, "result_overflow_mode": "throw", "timeout_overflow_mode": "throw",
+		"max_threads": s.o.QueryThreads, "result_overflow_mode": "throw", "timeout_overflow_mode": "throw",
 		// Compiling an expression takes about 50 ms, and its constants differ from one request to the next.
 		"compile_expressions": 0, "compile_aggregate_expressions": 0, "compile_sort_description": 0,
 	})
@@ -49,7 +50,7 @@ func (s *Store) streamLimits(timeout time.Duration) clickhouse.Settings {
 	settings := s.limits()
 	delete(settings, "max_result_rows")
 	settings["wait_end_of_query"], settings["max_execution_time"] = 0, max(1, int(timeout.Seconds()))
-	settings["max_bytes_before_external_group_by"], settings["max_bytes_before_external_sort"] = queryMemory/3, queryMemory/3
+	settings["max_bytes_before_external_group_by"], settings["max_bytes_before_external_sort"] = s.o.QueryMemory/3, s.o.QueryMemory/3
 	return settings
 }
 

@@ -36,7 +36,7 @@ type shipping struct {
 	extents  []extent
 	restores []int64       // the times up to which backups were restored
 	keepFor  time.Duration // the tables' retention, which another node may have shortened
-	progress flushed
+	progress *view
 	gaps     []trail.Gap // due to an earlier retention, too many holes, or a lagging or read-only ClickHouse replica
 }
 
@@ -78,14 +78,16 @@ func (s *Store) addSummary(ctx context.Context) error {
 // summary returns the extents and marks of ship_log, followed by its holes. Both are newest first.
 func (s *Reader) summary(ctx context.Context) ([]trail.Shipped, error) {
 	return shared(ctx, s, "summary", func() ([]trail.Shipped, error) {
-		return collect(ctx, s, scanShipped, fmt.Sprintf("SELECT %s, node, broker, source, min(from_position), max(to_position), %s,"+
+		var rows []trail.Shipped
+		err := s.queryStored(ctx, scanningInto(&rows, scanShipped), fmt.Sprintf("SELECT %s, node, broker, source, min(from_position), max(to_position), %s,"+
 			" %s AS newest, sum(rows), not_recorded, reason, topic FROM %s GROUP BY %s ORDER BY not_recorded > 0, newest DESC LIMIT %d",
 			micros("max(at)"), micros("min(from_time)"), micros("max(to_time)"), shipLogTable, extentKey, maxSummaryRows))
+		return rows, err
 	})
 }
 
 func (s *Reader) shipping(ctx context.Context, from, to int64, topic string) (sh shipping, err error) {
-	if sh.progress, err = s.flush(ctx); err != nil {
+	if sh.progress, err = s.view(ctx); err != nil {
 		return sh, err
 	}
 	rows, err := s.summary(ctx)

@@ -2,6 +2,7 @@ package clickhouse
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/contrailmq/contrail/broker/base/timelimit"
@@ -12,15 +13,17 @@ import (
 // queries must leave some connections for that flush. With two trail replicas a node has two pools for each, and together
 // they must stay below transport.StreamsMax.
 const (
-	maxQueries    = 9
-	lookupQueries = 3 // in addition; see trail.ForLookup
-	maxConns      = maxQueries + lookupQueries + 3
-	maxIdleConns  = 4
+	defaultQueries = 9
+	lookupQueries  = 3 // in addition; see trail.ForLookup
+	writerConns    = 3
+	maxIdleConns   = 4
 )
 
-var errBusy = fmt.Errorf("trail store: %d other queries are running, which is the limit; try again", maxQueries)
+func (o *Options) maxConns() int { return o.Queries + lookupQueries + writerConns }
 
-// takeSlot waits until fewer than maxQueries queries are running. The writer's own queries need no slot. Even a long stream
+var errBusy = errors.New("other queries are running, which is the limit; try again")
+
+// takeSlot waits until fewer than Options.Queries queries are running. The writer's own queries need no slot. Even a long stream
 // waits at most queryTimeout, because its caller may hold another slot.
 func (s *Store) takeSlot(ctx context.Context) (release func(), err error) {
 	if isForWriter(ctx) {
@@ -38,9 +41,9 @@ func (s *Store) takeSlot(ctx context.Context) (release func(), err error) {
 	case s.slots <- struct{}{}:
 		return func() { <-s.slots }, nil
 	case <-ctx.Done():
-		if len(s.slots) < maxQueries { // the context had ended before the call
+		if len(s.slots) < cap(s.slots) { // the context had ended before the call
 			return nil, fmt.Errorf("trail store: %w", ctx.Err())
 		}
-		return nil, fmt.Errorf("%w (%w)", errBusy, ctx.Err())
+		return nil, fmt.Errorf("trail store: %d %w (%w)", cap(s.slots), errBusy, ctx.Err())
 	}
 }

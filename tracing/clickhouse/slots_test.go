@@ -33,7 +33,7 @@ func TestWaitingQueriesLeaveConnectionsForTheFlush(t *testing.T) {
 	running.Go(func() { readers.Run(ctx) })
 	testenv.Eventually(t, "the writer is registered", readers.Ask)
 
-	results := make(chan error, 2*maxConns)
+	results := make(chan error, 2*s.o.maxConns())
 	for range cap(results) {
 		running.Go(func() {
 			got, err := collect(ctx, s, scanText, fmt.Sprintf("SELECT toString(count()) FROM %s.happenings", o.Database))
@@ -43,7 +43,7 @@ func TestWaitingQueriesLeaveConnectionsForTheFlush(t *testing.T) {
 			results <- err
 		})
 	}
-	testenv.Eventually(t, "the queries wait for the flush", func() bool { return s.conn.Stats().Open >= maxQueries })
+	testenv.Eventually(t, "the queries wait for the flush", func() bool { return s.conn.Stats().Open >= defaultQueries })
 	b := s.NewBlock()
 	b.Event(new(testEvent("topic", "orders", "", "", "topic created", 0)))
 	_, err := s.Recorded(ctx, "block")
@@ -63,7 +63,7 @@ func TestAQueryWaitsForASlot(t *testing.T) {
 	query := func(ctx context.Context) error {
 		return s.query(ctx, func(driver.Rows) error { return nil }, "SELECT 1")
 	}
-	for range maxQueries {
+	for range defaultQueries {
 		s.slots <- struct{}{}
 	}
 	short, cancel := context.WithTimeout(t.Context(), time.Millisecond)

@@ -13,7 +13,6 @@ import (
 	"github.com/ClickHouse/clickhouse-go/v2"
 	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
 
-	"github.com/contrailmq/contrail/broker/base/timelimit"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -34,6 +33,7 @@ type Store struct {
 	views       migration
 	duplicates  duplicateCache
 	progress    atomic.Pointer[progress]
+	holders     atomic.Pointer[Holders]
 	reports     atomic.Pointer[reportProbe]
 
 	lifetime context.Context // canceled by Close
@@ -98,7 +98,7 @@ func (s *Store) target(ctx context.Context) *Store {
 
 // newStore returns a store that connects to the first of the given servers that responds.
 func newStore(o Options, addrs []string) (s *Store, err error) {
-	s = &Store{o: o, addrs: addrs, columns: writtenColumns(), slots: make(chan struct{}, maxQueries),
+	s = &Store{o: o, addrs: addrs, columns: writtenColumns(), slots: make(chan struct{}, o.Queries),
 		lookupSlots: make(chan struct{}, lookupQueries)}
 	s.views, err = views(&o)
 	if err != nil {
@@ -181,101 +181,6 @@ func hasCode(err error, codes ...int32) bool {
 	return ok && slices.Contains(codes, e.Code)
 }
 
-// arg binds a named query parameter.
-func arg(name string, value any) any { return clickhouse.Named(name, value) }
-
-// query runs a query and calls f for each row. It returns an error unless the result is complete.
-func (s *Reader) query(ctx context.Context, f func(driver.Rows) error, sql string, args ...any) error {
-	return s.queryWith(ctx, timelimit.Of(queryTimeout), false, f, sql, args...)
-}
-
-// stream is like query, but for results of any length, which the server sends while it computes them. It can fail after
-// it has called f. The rows can only be scanned, and only into the types that nativeRows knows.
-func (s *Reader) stream(ctx context.Context, f func(driver.Rows) error, sql string, args ...any) error {
-	timeout := timelimit.Of(streamTimeout)
-	if deadline, ok := ctx.Deadline(); ok {
-		timeout = min(time.Until(deadline)+time.Second, longestStream)
-	}
-	return s.queryWith(ctx, timeout, true, f, sql, args...)
-}
-
-func (s *Reader) queryWith(ctx context.Context, timeout time.Duration, streamed bool, f func(driver.Rows) error, sql string,
-	args ...any) error {
-	if s.route != nil {
-		to, err := s.route(ctx)
-		if err == nil {
-			err = to.Read(s.scope).queryWith(ctx, timeout, streamed, f, sql, args...)
-		}
-		if after, _ := s.route(ctx); err == nil && after != to {
-			return ErrSwitching
-		}
-		return err
-	}
-	if _, pinned := trail.Began(ctx); pinned && sql != flushQuery && !isForWriter(ctx) {
-		if _, err := s.flush(ctx); err != nil {
-			return err
-		}
-		ctx = context.WithValue(ctx, flushedKey{}, true)
-	}
-	waiting, stopWaiting := context.WithTimeout(ctx, timeout+time.Second)
-	defer stopWaiting()
-	if err := s.Ready(waiting); err != nil {
-		return err
-	}
-	release, err := s.takeSlot(waiting)
-	if err != nil {
-		return err
-	}
-	defer release()
-	// Restart the timeout. If it included the wait above, a healthy server could time out and be marked as failed.
-	ctx, cancel := context.WithTimeout(ctx, timeout+time.Second)
-	defer cancel()
-	settings, open := s.limits(), s.conn.Query
-	if streamed {
-		settings, open = s.streamLimits(timeout), s.queryNative
-	}
-	if sql, err = s.bindTables(sql, settings); err != nil {
-		return err
-	}
-	if s.scope.Restriction() != nil {
-		ctx = context.WithValue(ctx, usageKey{}, &usage{}) // the number of scanned rows would reveal hidden matches
-	}
-	rows, err := s.start(ctx, open, settings, sql, args)
-	if partialOf(ctx).startSkipping(err) {
-		rows, err = s.start(ctx, open, settings, sql, args)
-	}
-	if err != nil {
-		s.noteFailure(err)
-		return fmt.Errorf("trail store: %w", err)
-	}
-	defer rows.Close()
-	for rows.Next() {
-		if err := f(rows); err != nil {
-			return fmt.Errorf("trail store: %w", err)
-		}
-	}
-	if err := rows.Err(); err != nil {
-		return fmt.Errorf("trail store: %w", err)
-	}
-	return nil
-}
-
-// start starts a query on a server that responds.
-func (s *Store) start(ctx context.Context, open func(context.Context, string, ...any) (driver.Rows, error),
-	settings clickhouse.Settings, sql string, args []any) (driver.Rows, error) {
-	if s.shards != nil {
-		addShardSettings(ctx, settings)
-	}
-	sql, args = inlineLarge(inlineTimes(sql, args), args)
-	ctx = clickhouse.Context(context.WithValue(ctx, queryKey{}, true), clickhouse.WithSettings(settings))
-	rows, err := open(ctx, sql, args...)
-	// Every idle connection may lead to the dead server.
-	for try := 0; try <= maxIdleConns && errors.Is(err, errDead) && ctx.Err() == nil; try++ {
-		rows, err = open(ctx, sql, args...)
-	}
-	return rows, asShardDown(err)
-}
-
 // reason returns a user-facing explanation of why a query failed.
 func reason(err error) string {
 	if damagedPart(err) {
@@ -287,7 +192,7 @@ func reason(err error) string {
 		case codeTimeout:
 			return fmt.Sprintf("the query timed out after %s: narrow the time range or add a filter", queryTimeout)
 		case codeMemory, codeTooManyRows, codeTooManyBytes:
-			return fmt.Sprintf("the query exceeded its limit of %d MiB or %d rows: narrow the time range or add a filter", queryMemory>>20, queryRows)
+			return fmt.Sprintf("the query exceeded its memory limit or %d rows: narrow the time range or add a filter", queryRows)
 		}
 	}
 	return trail.ErrorText(err)

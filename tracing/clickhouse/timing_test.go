@@ -208,10 +208,9 @@ func TestScheduledLifecycle(t *testing.T) {
 	}
 }
 
-// Cancellations are found even if they take several queries.
-func TestCancelBatches(t *testing.T) {
+func TestManyCancellations(t *testing.T) {
 	s := openPooled(t)
-	const n = 2*cancelBatch + 7
+	const n = 207
 	write(t, s, "t", func(b trail.Sink) {
 		for i := range n {
 			b.Message(copyOf(i, trail.WheelTopic, int64(1000+i), int64(i), parked("orders", farAway)))

@@ -3,97 +3,128 @@ package clickhouse
 import (
 	"context"
 	"fmt"
-	"strings"
 
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// cellOf returns the SQL for the number of the cell that contains a time.
-func cellOf(column string) string {
-	return fmt.Sprintf("intDiv(%s, %d)", micros(column), trail.CellMicros)
+// cell returns the number of the cell that contains a time. It is a key of the projections.
+func cell(t expr.Time) expr.Number { return t.Micros().Over(trail.CellMicros) }
+
+// cellOf returns the SQL for the cell of a column.
+func cellOf(column string) string { return cell(expr.Time(column)).SQL }
+
+func roundUp(n, step int64) int64 { return (n + step - 1) / step * step }
+
+// periods returns the conditions for the parts of a scan's time range, each of which is read by its own SELECT.
+func (q *scan) periods() []expr.Bool {
+	at := q.table.at
+	first, end := roundUp(q.from, trail.CellMicros), min(q.to, expr.LastMicros)/trail.CellMicros*trail.CellMicros
+	if !q.cells || first >= end {
+		return []expr.Bool{at.Between(q.from, q.to)}
+	}
+	// The server cannot tell from the cell which rows to skip in a part without projections, so also bound the time in the sort key.
+	sortKey, width := at.TenMinutes(), int64(600)
+	if q.table == messageRows {
+		sortKey, width = at.Minute(), 60
+	}
+	periods := []expr.Bool{expr.OnServer(fmt.Sprintf("%s BETWEEN %d AND %d AND %s BETWEEN %d AND %d", sortKey.SQL,
+		first/1e6/width*width, (end-1)/1e6, cell(at).SQL, first/trail.CellMicros, (end-1)/trail.CellMicros))}
+	if edges := expr.Or(at.Between(q.from, first), at.Between(end, q.to)); !edges.IsFalse() {
+		periods = append(periods, edges)
+	}
+	return periods
 }
 
-// A totals query aggregates a time range of a table. If a projection of the table covers the query's columns and
-// aggregates, individual rows are read only for the partial cells at both ends.
-type totals struct {
-	table, where string
-	keys         string // columns to group by
-	sums         string // aggregates, each with an alias
-}
-
-// cellTimes maps each table with projections to the time column that assigns its rows to cells.
-var cellTimes = map[string]string{"messages": "appended", "deliveries": "sent", "settlements": "at"}
-
-// sql returns a subquery with the keys, the sums and the column t, which is the start of the step, or 0 if step is 0. It
-// can have several rows with the same keys and t, so the caller must aggregate them again.
-func (q totals) sql(from, to, step int64) string {
-	const cell = trail.CellMicros
-	at := cellTimes[q.table]
-	part := func(time, when string) string {
-		t := "toInt64(0)"
-		if step > 0 {
-			t = fmt.Sprintf("toInt64(intDiv(%s, %d) * %[2]d)", time, step)
-		}
-		return fmt.Sprintf("SELECT %[1]s, %[2]s AS t, %[3]s FROM %[4]s WHERE (%[5]s) AND (%[6]s) GROUP BY %[1]s, t",
-			q.keys, t, q.sums, tableParam(q.table), q.where, when)
+// bySteps returns a scan of totals, and the output that stores the number of each row's interval in step. The intervals start at multiples
+// of a length. If that is 0, all rows are in interval 0.
+func (q scan) bySteps(length int64, step *int64) (scan, expr.Output) {
+	switch {
+	case length == 0:
+		return q.fromTotals(), expr.Output{}
+	case length%trail.CellMicros == 0:
+		return q.fromTotals(), cell(q.table.at).Over(length / trail.CellMicros).To(step)
 	}
-	first, end := (from+cell-1)/cell*cell, to/cell*cell
-	if first >= end || step%cell != 0 {
-		return "(" + part(micros(at), between(at, from, to)) + ")"
-	}
-	sql := part(fmt.Sprintf("%s * %d", cellOf(at), cell), inCells(q.table, first, end))
-	var edges []string
-	for _, edge := range [][2]int64{{from, first}, {end, to}} {
-		if edge[0] < edge[1] {
-			edges = append(edges, between(at, edge[0], edge[1]))
-		}
-	}
-	if edges != nil {
-		sql += " UNION ALL " + part(micros(at), strings.Join(edges, " OR "))
-	}
-	return "(" + sql + ")"
+	return q, q.table.at.Micros().Over(length).To(step)
 }
 
 // untilNow extends a range that reaches the start of the request to the end of its cell. That adds only the rows of the
-// last moments, and saves a subquery for the partial cell.
+// last moments, and saves reading the rows of the partial cell.
 func untilNow(ctx context.Context, to int64) int64 {
 	if began, _ := trail.Began(ctx); to < began.UnixMicro() {
 		return to
 	}
-	return max(to, (to+trail.CellMicros-1)/trail.CellMicros*trail.CellMicros)
+	return max(to, roundUp(to, trail.CellMicros))
 }
 
-// inCells returns the condition for the cells that overlap a time range. It also bounds the time expression in the
-// table's sort key, for parts that have no projections.
-func inCells(table string, from, to int64) string {
-	at, order, width := cellTimes[table], "toStartOfTenMinutes", int64(600)
-	if table == "messages" {
-		order, width = "toStartOfMinute", 60
+// A queueStep identifies the totals of one queue and interval.
+type queueStep struct {
+	trail.QueueRef
+	step int64
+}
+
+func queueFields(q *trail.QueueRef) []expr.Output {
+	return []expr.Output{col.Broker.To(&q.Broker), col.Topic.To(&q.Topic), col.QueueID.To(&q.QueueID)}
+}
+
+// tallies counts the messages of a scan by queue and interval. The queues from lastQueue on count as one.
+func (s *Reader) tallies(ctx context.Context, q scan, length int64, lastQueue int32) ([]trail.Tally, error) {
+	type tally struct {
+		trail.Tally
+		offsets int64 // their sum
 	}
-	return fmt.Sprintf("%s(%s) BETWEEN %d AND %d AND %s BETWEEN %d AND %d", order, at,
-		from/1e6/width*width, (to-1)/1e6, cellOf(at), from/trail.CellMicros, (to-1)/trail.CellMicros)
+	var key queueStep
+	var t tally
+	var all fold[queueStep, tally]
+	q, step := q.bySteps(length, &key.step)
+	err := s.each(ctx, q.streamed(), func() {
+		key.QueueID = min(key.QueueID, lastQueue)
+		all.add(key, &t, func(sum, more *tally) {
+			sum.Messages, sum.offsets = sum.Messages+more.Messages, sum.offsets+more.offsets
+			sum.Range, sum.Positions = hull(sum.Range, more.Range), hull(sum.Positions, more.Positions)
+			sum.FirstMicros, sum.LastMicros = min(sum.FirstMicros, more.FirstMicros), max(sum.LastMicros, more.LastMicros)
+		})
+	}, append(queueFields(&key.QueueRef), step, expr.Count(&t.Messages), col.QueueOffset.Min(&t.From), col.QueueOffset.Max(&t.To),
+		col.QueueOffset.Sum(&t.offsets), col.Appended.Min(&t.FirstMicros), col.Appended.Max(&t.LastMicros),
+		col.Position.Min(&t.Positions.From), col.Position.Max(&t.Positions.To))...)
+	var tallies []trail.Tally
+	for i, t := range all.values {
+		t.QueueRef = all.keys[i].QueueRef
+		t.To++
+		t.Positions.To++
+		// Checking the sum of the offsets detects a range in which duplicate rows make up for missing ones.
+		t.Whole = t.Messages == t.To-t.From && 2*t.offsets == (t.From+t.To-1)*t.Messages
+		tallies = append(tallies, t.Tally)
+	}
+	return tallies, err
 }
 
-// talliesSQL returns a query whose rows are scanned with tallyFields. queue is the SQL for the queue ID.
-func talliesSQL(where, queue string, from, to, step int64) string {
-	cells := totals{"messages", where, "broker, topic, queue_id", "count() AS n, min(queue_offset) AS lo," +
-		" max(queue_offset) AS hi, sum(queue_offset) AS total, min(appended) AS a, max(appended) AS z, min(position) AS p," +
-		" max(position) AS e"}
-	// Checking the sum of the offsets detects a range in which duplicate rows make up for missing ones.
-	return fmt.Sprintf("SELECT broker, topic, %s AS queue, min(lo) AS lowest, max(hi) + 1 AS next, toInt64(sum(n)) AS stored,"+
-		" stored = next - lowest AND 2 * sum(total) = (lowest + next - 1) * stored, %s AS earliest, %s, min(p), max(e) + 1"+
-		" FROM %s GROUP BY broker, topic, queue, t", queue, micros("min(a)"), micros("max(z)"), cells.sql(from, to, step))
+// hull returns the smallest range that includes two others.
+func hull(a, b trail.Range) trail.Range {
+	return trail.Range{From: min(a.From, b.From), To: max(a.To, b.To)}
 }
 
-// tallyFields returns the destinations for the columns of talliesSQL.
-func tallyFields(t *trail.Tally) []any {
-	return []any{&t.Broker, &t.Topic, &t.QueueID, &t.From, &t.To, &t.Messages, &t.Whole, &t.FirstMicros, &t.LastMicros,
-		&t.Positions.From, &t.Positions.To}
-}
-
-// links lists the aggregates that the condition linked needs. linked holds if the ranges follow each other without a
-// gap or an overlap: the hashes of all inner boundaries then cancel out.
-const (
-	links  = "min(from_offset) AS lo, max(to_offset) AS hi, sum(intHash32(to_offset) - intHash32(from_offset)) AS links"
-	linked = "links = intHash32(hi) - intHash32(lo)"
+// Expressions for the deliveries and the settlements.
+var (
+	isFirstPiece  = col.Piece.Is(0) // matches each range once
+	hasKnownStart = col.FromOffset.AtLeast(0)
+	rangeLength   = col.ToOffset.Minus(col.FromOffset)
 )
+
+// A chain summarizes ranges of offsets.
+type chain struct {
+	trail.Range       // their bounds
+	links       int64 // the sum of the differences between the hashes of their ends
+}
+
+func (c *chain) fields() []expr.Output {
+	link := col.ToOffset.With(col.FromOffset, "intHash32($1) - intHash32($2)",
+		func(to, from int64) int64 { return expr.IntHash32(to) - expr.IntHash32(from) })
+	return []expr.Output{col.FromOffset.Min(&c.From), col.ToOffset.Max(&c.To), link.Sum(&c.links)}
+}
+
+func (c *chain) add(more *chain) { c.Range, c.links = hull(c.Range, more.Range), c.links+more.links }
+
+// linked reports whether the ranges follow each other without a gap or an overlap. The hashes of all inner boundaries then cancel out.
+func (c *chain) linked() bool { return c.links == expr.IntHash32(c.To)-expr.IntHash32(c.From) }

@@ -1,62 +1,64 @@
 package clickhouse
 
 import (
+	"cmp"
 	"context"
-	"fmt"
+	"slices"
+	"strings"
 
-	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
-
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/tracing/trail/fate"
 )
 
-// sendCodes is the SQL list of the request codes for sending messages.
-const sendCodes = "('10', '310', '320')"
-
 // Traffic implements trail.TrafficReader.
 func (s *Reader) Traffic(ctx context.Context, from, to int64) (trail.Traffic, error) {
-	out := trail.Traffic{FromMicros: from}
-	counted := func(table, where, keys, count string) string {
-		return totals{table, where, keys, count + " AS part"}.sql(from, untilNow(ctx, to), 0)
-	}
-	users := userTopics + " AND piece = 0"
-	const none = "''"
-	all := []trafficQuery{
-		{&out.Sent, "topic", "producer_group", "producer_client", "producer_addr", counted("messages",
-			userTopics+" AND timing IN ('', '"+trail.TimingFired+"')", "topic, producer_group, producer_client, producer_addr", "count()")},
-		{&out.Refused, "topic", none, "client", "addr", fmt.Sprintf("(SELECT topic, client, addr, count AS part FROM %s"+
-			" WHERE %s AND kind = '%s' AND topic != '' AND detail['requestCode'] IN %s)", eventsTable, between("at", from, to),
-			trail.KindRefusal, sendCodes)},
-		{&out.Taken, "topic", "group_name", "client", "addr", counted("deliveries", users, "topic, group_name, client, addr", "sum(messages)")},
-		{&out.Failed, "topic", "group_name", none, none, counted("settlements", users+" AND "+outcomeIn(fate.SentBack, fate.LeaseExpired),
-			"topic, group_name", "sumIf(to_offset - from_offset, from_offset >= 0)")},
-		{&out.Dead, "origin_topic", fmt.Sprintf("substring(topic, %d)", len(trail.DeadPrefix)+1), none, none,
-			counted("messages", "startsWith(topic, '"+trail.DeadPrefix+"')", "topic, origin_topic", "count()")},
-	}
-	asked := make([]func(context.Context) error, len(all))
-	for i := range all {
-		asked[i] = func(ctx context.Context) (err error) {
-			*all[i].list, err = collect(ctx, s, scanClientCount, all[i].sql())
+	out, end := trail.Traffic{FromMicros: from}, untilNow(ctx, to)
+	type fields = []expr.Output
+	count := func(dest *[]trail.ClientCount, q scan, outputs func(*trail.ClientCount) fields) func(context.Context) error {
+		return func(ctx context.Context) (err error) {
+			*dest, err = s.countByClient(ctx, q, outputs)
 			return err
 		}
 	}
-	return out, parallel(ctx, asked)
+	err := parallel(ctx, []func(context.Context) error{
+		count(&out.Sent, messageRows.between(from, end, inUserTopic, isReadable).fromTotals(), func(c *trail.ClientCount) fields {
+			return fields{col.Topic.To(&c.Topic), col.ProducerGroup.To(&c.Group), col.ProducerClient.To(&c.Client), col.ProducerAddr.To(&c.Addr),
+				expr.Count(&c.Count)}
+		}),
+		count(&out.Refused, eventRows.between(from, to, col.Kind.Is(trail.KindRefusal), col.Topic.IsNot(""), isAboutSend), func(c *trail.ClientCount) fields {
+			return fields{col.Topic.To(&c.Topic), col.Client.To(&c.Client), col.Addr.To(&c.Addr).As("any($1)"), col.Count.Sum(&c.Count)}
+		}),
+		count(&out.Taken, deliveryRows.between(from, end, inUserTopic, isFirstPiece).fromTotals(), func(c *trail.ClientCount) fields {
+			return fields{col.Topic.To(&c.Topic), col.Group.To(&c.Group), col.Client.To(&c.Client), col.Addr.To(&c.Addr), col.Messages.Sum(&c.Count)}
+		}),
+		count(&out.Failed, settlementRows.between(from, end, inUserTopic, isFirstPiece, outcomeIn(fate.SentBack, fate.LeaseExpired)).fromTotals(),
+			func(c *trail.ClientCount) fields {
+				return fields{col.Topic.To(&c.Topic), col.Group.To(&c.Group), rangeLength.SumIf(hasKnownStart, &c.Count)}
+			}),
+		count(&out.Dead, messageRows.between(from, end, inDeadTopic).fromTotals(), func(c *trail.ClientCount) fields {
+			return fields{col.OriginTopic.To(&c.Topic), col.Topic.To(&c.Group), expr.Count(&c.Count)}
+		}),
+	})
+	for i := range out.Dead {
+		out.Dead[i].Group = strings.TrimPrefix(out.Dead[i].Group, trail.DeadPrefix)
+	}
+	return out, err
 }
 
-// trafficQuery holds the SQL fragments for one list of a Traffic result. rows is a subquery that returns its counts in
-// a column named part.
-type trafficQuery struct {
-	list                             *[]trail.ClientCount
-	topic, group, client, addr, rows string
-}
-
-func (c *trafficQuery) sql() string {
-	return fmt.Sprintf("SELECT toString(%s) AS name, toString(%s) AS g, toString(%s) AS c, toString(any(%s)), toUInt64(sum(part)) AS n"+
-		" FROM %s GROUP BY name, g, c HAVING n > 0 ORDER BY n DESC, name, g, c LIMIT %d", c.topic, c.group, c.client, c.addr, c.rows,
-		trail.MaxTrafficRows)
-}
-
-func scanClientCount(rows driver.Rows) (f trail.ClientCount, err error) {
-	err = rows.Scan(&f.Topic, &f.Group, &f.Client, &f.Addr, &f.Count)
-	return f, err
+// countByClient adds up the counts of each topic, group and client, and returns the largest ones. Each has one of its client's addresses.
+func (s *Reader) countByClient(ctx context.Context, q scan, fields func(*trail.ClientCount) []expr.Output) ([]trail.ClientCount, error) {
+	var c trail.ClientCount
+	var sums fold[[3]string, trail.ClientCount]
+	err := s.each(ctx, q.streamed(), func() {
+		sums.add([3]string{c.Topic, c.Group, c.Client}, &c, func(sum, more *trail.ClientCount) {
+			sum.Count, sum.Addr = sum.Count+more.Count, max(sum.Addr, more.Addr)
+		})
+	}, fields(&c)...)
+	all := matching(sums.values, func(c *trail.ClientCount) bool { return c.Count > 0 })
+	slices.SortFunc(all, func(a, b trail.ClientCount) int {
+		return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Group, b.Group), cmp.Compare(a.Client, b.Client))
+	})
+	return all[:min(len(all), trail.MaxTrafficRows)], err
 }

@@ -3,8 +3,7 @@ package clickhouse
 import (
 	"context"
 
-	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
-
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -52,10 +51,7 @@ func (s *Reader) uptimes(ctx context.Context, from int64) (all []trail.Leadershi
 
 // lastStored returns the store time of the last message in a time range, or 0.
 func (s *Reader) lastStored(ctx context.Context, from, to int64) (at int64, err error) {
-	if from >= to {
-		return 0, nil
-	}
-	err = s.query(ctx, func(rows driver.Rows) error { return rows.Scan(&at) },
-		"SELECT "+micros("max(z)")+" FROM "+totals{"messages", "1", "broker", "max(appended) AS z"}.sql(from, to, 0))
+	var newest int64
+	err = s.each(ctx, messageRows.between(from, to).fromTotals(), func() { at = max(at, newest) }, col.Broker.To(new(string)), col.Appended.Max(&newest))
 	return at, err
 }

@@ -66,8 +66,9 @@ func (o Options) withDefaults() Options {
 		}
 	}
 	def(&o.MemoryBytes, 1<<30)
-	defInt(&o.Threads, 2)
-	defInt(&o.Sessions, 12)
+	size := SizeFor(runtime.GOMAXPROCS(0), o.MemoryBytes)
+	defInt(&o.Threads, size.Threads)
+	defInt(&o.Sessions, size.Sessions)
 	defInt(&o.ReadOnly.Queries, 4)
 	def(&o.ReadOnly.MemoryBytes, o.MemoryBytes/2)
 	def((*int64)(&o.ReadOnly.ExecutionMax), int64(30*time.Second))

@@ -8,8 +8,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/ship"
 )
 
-// The embedded engine takes as long to write a few rows as thousands, so rows are buffered until a query needs them or
-// the hold time expires. The hold time is shorter in a cluster, where the rows buffered by a failed node are missing
+// The embedded engine takes as long to write a few rows as thousands, so rows are buffered until a query needs them in
+// the store or the hold time expires. The hold time is shorter in a cluster, where the rows buffered by a failed node are missing
 // until it returns.
 const (
 	holdOnSingleNode    = 30 * time.Second

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 	"sync"
@@ -62,6 +63,8 @@ type Cluster struct {
 	BrokerGroups func() []string
 	GroupsLedBy  func(node uint64) []string
 	HoldsReplica func(node uint64) bool // of any broker group
+	// AskHeld sends a request to a node's Set.ServeHeld. The error is ErrDeclined if the node has responded with one.
+	AskHeld func(node uint64, q HeldRequest, timeout time.Duration) ([]byte, error)
 }
 
 // A Set is the trail's storage as one node sees it: one or two embedded engines, or an external ClickHouse server.
@@ -77,6 +80,8 @@ type Set struct {
 	admitted        atomic.Int64          // the value of engine.Starts for the process that may be used; see keeper.admit
 	noEngineReason  atomic.Pointer[error] // explains why no process is admitted
 	powerLossMicros atomic.Int64          // when a power loss was detected; see trail.Status.CutMicros
+
+	opened time.Time
 
 	tee          trail.Sink      // exports spans; may be nil
 	shipping     context.Context // ends in StopShipping
@@ -102,7 +107,7 @@ type replica struct {
 // Open connects to the replicas, and starts this node's engine if it has one. It does not wait for the engine, whose
 // library may have to be downloaded first.
 func Open(ctx context.Context, o Options) (*Set, error) {
-	t := &Set{o: o}
+	t := &Set{o: o, opened: time.Now()}
 	t.setNoEngineReason(errEngineStarting)
 	if err := t.openReplicas(ctx); err != nil {
 		return nil, errors.Join(err, t.Close())
@@ -177,7 +182,9 @@ func (t *Set) openReplicas(ctx context.Context) error {
 				return c, nil
 			}
 		}
-		if err := add(r, clickhouse.Options{Dial: r.dial, Alone: t.o.Cluster == nil}); err != nil {
+		o := t.engineOptions(r)
+		o.Alone = t.o.Cluster == nil
+		if err := add(r, o); err != nil {
 			return err
 		}
 	}
@@ -185,12 +192,22 @@ func (t *Set) openReplicas(ctx context.Context) error {
 		return nil
 	}
 	for _, r := range t.replicas {
-		if r.queries, err = open(clickhouse.Options{Dial: r.dial}); err != nil {
+		if r.queries, err = open(t.engineOptions(r)); err != nil {
 			return err
 		}
 	}
 	t.store = clickhouse.Routed(t.store, t.route)
 	return nil
+}
+
+// engineOptions returns the options of a store in an embedded engine. It assumes that another node's machine is like this one.
+func (t *Set) engineOptions(r *replica) clickhouse.Options {
+	size := engine.SizeFor(runtime.GOMAXPROCS(0), t.o.MemoryBytes)
+	o := clickhouse.Options{Dial: r.dial, QueryThreads: size.Threads, QueryMemory: size.QueryMemory}
+	if t.keeper != nil && t.keeper.replica == r { // the streams to another node are limited
+		o.Queries = size.Queries
+	}
+	return o
 }
 
 // firstTrailNode returns the node whose trail replica has its checkpoints in trail/ship, the location that earlier

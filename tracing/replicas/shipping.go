@@ -43,7 +43,7 @@ func (t *Set) StartShipping(ctx context.Context, tee trail.Sink, groups ...Broke
 	if tee != nil {
 		t.tee = ship.Shared(tee) // a sink is not safe for concurrent use, and each broker group has its own shipper
 	}
-	for _, r := range t.embedded() { // each query of an embedded engine flushes the buffered rows
+	for _, r := range t.embedded() { // an embedded engine has the buffered rows written for other SQL clients
 		r.readers = engine.NewReaders(r.dial, r.flushForQuery)
 		t.workers.Go(func() { r.readers.Run(t.shipping) })
 	}
@@ -52,6 +52,7 @@ func (t *Set) StartShipping(ctx context.Context, tee trail.Sink, groups ...Broke
 	}
 	for _, r := range t.replicas {
 		r.queries.Follow(func() trail.Status { return t.status(r) })
+		r.queries.SetHolders(holders{t, r})
 	}
 	if t.o.Cluster != nil {
 		t.watchReplicas()
@@ -77,7 +78,7 @@ func (t *Set) Ship(g BrokerGroup) {
 	t.stopGroup.Store(g.Name, func() { cancel(); shippers.Wait() })
 	release := shareJournal(g.Journal, len(t.replicas))
 	for i, r := range t.replicas {
-		o := ship.Options{Release: release[i], Restarted: g.Restarted, BlockBytes: t.o.BlockBytes}
+		o := ship.Options{Release: release[i], Restarted: g.Restarted, BlockBytes: t.o.BlockBytes, Recent: t.recentLimits()}
 		if i == 0 { // spans are exported once
 			o.Tee, o.Shipped = t.tee, telemetry.Shipped
 		}

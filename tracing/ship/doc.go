@@ -30,10 +30,10 @@
 //
 // # Batching and concurrency
 //
-// An insert costs about the same for a few rows as for thousands. If queries call Flush first,
-// Options.Hold lets rows accumulate into larger blocks. Memory use is limited to one block, the
-// pending entry times and the deriver's state.
+// An insert costs about the same for a few rows as for thousands, so Options.Hold lets rows accumulate
+// into larger blocks. A query gets them from Recent, or has them written by Flush. Memory use is limited
+// to one block, the recent rows, the pending entry times and the deriver's state.
 //
-// Run uses one goroutine, or up to three in a replicated broker group. Status, Await and Flush may
-// be called from any goroutine.
+// Run uses one goroutine, or up to three in a replicated broker group. Status, Await, Flush and Recent
+// may be called from any goroutine.
 package ship

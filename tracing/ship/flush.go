@@ -13,8 +13,8 @@ const flushPoll = 5 * time.Millisecond
 // maxFlushLag is the largest lag for which Flush waits.
 const maxFlushLag = 3 * time.Second
 
-// Flush writes everything that has been recorded so far and waits until it is in the store. Queries
-// must call it first if Options.Hold is set. It fails immediately if the trail is far behind,
+// Flush writes everything that has been recorded so far and waits until it is in the store. If Options.Hold
+// is set, queries must call either Flush or Recent first. Flush fails immediately if the trail is far behind,
 // because the shipper is then already writing as fast as it can.
 func (s *Shipper) Flush(ctx context.Context) error {
 	now := time.Now().UnixMicro()
@@ -51,17 +51,17 @@ func (s *Shipper) root() *Shipper { return cmp.Or(s.leadership.parent, s) }
 func (s *Shipper) requestFlush(micros int64) {
 	for was := s.flushTo.Load(); was < micros && !s.flushTo.CompareAndSwap(was, micros); was = s.flushTo.Load() {
 	}
-	s.logShipping.Lock()
-	log := s.logShipping.current
-	s.logShipping.Unlock()
-	for _, part := range []*Shipper{s, log} {
-		if part == nil {
-			continue
-		}
-		select {
-		case part.wake <- struct{}{}:
-		default:
-		}
+	s.wakeUp()
+	if log := s.logShipping.running(); log != nil {
+		log.wakeUp()
+	}
+}
+
+// wakeUp ends the current wait for the next poll.
+func (s *Shipper) wakeUp() {
+	select {
+	case s.wake <- struct{}{}:
+	default:
 	}
 }
 

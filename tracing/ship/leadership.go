@@ -116,6 +116,13 @@ func addStatus(sum *trail.Status, st trail.Status) {
 	}
 }
 
+// running returns the log part, or nil.
+func (r *logShipping) running() *Shipper {
+	r.Lock()
+	defer r.Unlock()
+	return r.current
+}
+
 // setCurrent sets the running log part, or nil for none, and adds the previous one's status to the totals.
 func (r *logShipping) setCurrent(s *Shipper) {
 	r.Lock()

@@ -14,6 +14,7 @@ import (
 	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
 	"github.com/contrailmq/contrail/tracing/derive"
+	"github.com/contrailmq/contrail/tracing/recent"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -68,11 +69,15 @@ type Options struct {
 	BlockBytes int
 	Linger     time.Duration
 	// Hold, if set, returns how long rows may wait when that is longer than Linger. Use it only if
-	// queries call Flush first. Its result may change at any time.
+	// queries call Flush or Recent first. Its result may change at any time.
 	Hold              func() time.Duration
 	EntryTimesTimeout time.Duration // how long an entry waits for its times in the journal; default 400 ms
 	Poll              time.Duration // how often the log and journal are polled; default 50 ms
 	Logger            *slog.Logger
+
+	// Recent limits the written rows that stay in memory for queries. If it is zero, or the store's blocks are not a recent.Block,
+	// Shipper.Recent always fails.
+	Recent recent.Limits
 
 	// Shipped, if set, is called for each block that was written or abandoned. The tries argument
 	// counts the write attempts, and err says why the block was abandoned.
@@ -140,6 +145,10 @@ type Shipper struct {
 	busyUntil atomic.Int64  // in microseconds; see FlushForQuery
 	held      atomic.Int64  // rows up to this time, in microseconds, are stored or only waiting for a Flush
 
+	recent    *recent.Buffer // nil until shipping has started, and if Options.Recent is unused
+	questions chan question  // from Recent
+	waiting   []question     // received, but the block does not reach their time yet
+
 	logShipping logShipping // used by partJournal
 	leadership  leadership  // used by partLog
 
@@ -167,7 +176,7 @@ func New(o Options) (*Shipper, error) {
 
 func newPart(o Options, p part) *Shipper {
 	s := &Shipper{o: o, part: p, block: o.Store.NewBlock(), smallStateBytes: smallStateBytes, created: time.Now(),
-		wake: make(chan struct{}, 1)}
+		wake: make(chan struct{}, 1), questions: make(chan question, maxQuestions)}
 	s.sink = countingSink{to: s.block, tee: o.Tee}
 	s.mu.changed = make(chan struct{})
 	return s
@@ -181,6 +190,7 @@ func (s *Shipper) Run(ctx context.Context) error {
 		return err
 	}
 	defer s.stop()
+	s.startRecent()
 	if s.part == partJournal {
 		ctx, cancel := context.WithCancel(ctx)
 		s.logShipping.retainFrom(0)
@@ -227,13 +237,16 @@ func (s *Shipper) stop() {
 // poll reads both sources once and writes the block if it is due. It reports whether more can be
 // read immediately.
 func (s *Shipper) poll(ctx context.Context) (more bool, err error) {
+	s.receiveQuestions()
 	now := time.Now()
 	drained, more, err := s.gather(now)
 	if err != nil {
 		s.failed(err)
+		s.answer(func(question) bool { return true }, nil)
 		return false, s.pause(ctx, retryDelay)
 	}
 	s.updateHeld(drained, now)
+	s.answerQuestions(drained, now)
 	switch {
 	case s.due(drained, now):
 		if err := s.observed(func() error { return s.ship(ctx) }); err != nil {
@@ -278,7 +291,7 @@ func (s *Shipper) linger() time.Duration { return max(s.o.Linger, s.hold(), s.pa
 func (s *Shipper) pace() time.Duration { return min(lingerWrites*min(s.took[0], s.took[1]), maxLinger) }
 
 func (s *Shipper) hold() time.Duration {
-	if s.o.Hold == nil {
+	if s.o.Hold == nil || s.recent != nil && s.isFirstBlock() {
 		return 0
 	}
 	return s.o.Hold()

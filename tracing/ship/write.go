@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/ticker"
+	"github.com/contrailmq/contrail/tracing/recent"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -189,7 +190,7 @@ func (s *Shipper) pause(ctx context.Context, d time.Duration) error {
 }
 
 // waitForPoll sleeps until the next poll. It polls less often when the shipper is idle, and every
-// flushPoll while a Flush is waiting.
+// flushPoll while a Flush or a question is waiting.
 func (s *Shipper) waitForPoll(ctx context.Context) error {
 	d := s.o.Poll
 	s.idlePolls++
@@ -197,7 +198,7 @@ func (s *Shipper) waitForPoll(ctx context.Context) error {
 		d *= idlePollFactor
 	}
 	d = ticker.Next(d)
-	if s.flushTarget() > s.shippedTo() {
+	if s.flushTarget() > s.shippedTo() || len(s.waiting) > 0 {
 		d = min(d, flushPoll)
 	}
 	select {
@@ -228,6 +229,9 @@ func (s *Shipper) finishBlock(to boundary) {
 		s.saved.NotRecorded += n
 	}
 	s.saved.Done, s.saved.Logged, s.saved.Intent, s.saved.Token, s.dirty = to, to, nil, "", true
+	if s.recent != nil {
+		s.recent.Written(s.block.(recent.Block), time.Now())
+	}
 	s.resetBlock()
 	if s.part != partLog {
 		s.snapshotState()

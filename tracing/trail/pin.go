@@ -17,7 +17,8 @@ type pin struct {
 
 	mu     sync.Mutex
 	shared map[any]*sharedValue
-	since  time.Time // when the first shared value was loaded
+	kept   map[any]any // see Update
+	since  time.Time   // when the first shared value was loaded
 }
 
 // sharedFor is how long Shared caches its values. They expire so that a long job sees newer rows.
@@ -32,7 +33,7 @@ type sharedValue struct {
 // several queries then never combines the rows of one replica with the gaps of the other, and is not interrupted when
 // new queries move to the other replica. Use one context for one result: it stays with its replica even if that fails.
 func Pin(ctx context.Context) context.Context {
-	return context.WithValue(ctx, pinKey{}, &pin{began: time.Now(), shared: map[any]*sharedValue{}})
+	return context.WithValue(ctx, pinKey{}, &pin{began: time.Now(), shared: map[any]*sharedValue{}, kept: map[any]any{}})
 }
 
 // Pinned returns the replica of a context from Pin. The first call sets it to selected. For any other context, Pinned
@@ -88,6 +89,22 @@ func (p *pin) entry(key any) *sharedValue {
 		p.shared[key] = &sharedValue{}
 	}
 	return p.shared[key]
+}
+
+// Update replaces the value that the pin of ctx keeps for a key, and returns the new one. next receives the old value, or the zero value if
+// there is none or ctx is not pinned. Unlike the values of Shared, these do not expire.
+func Update[T any](ctx context.Context, key any, next func(T) T) T {
+	var value T
+	p, ok := ctx.Value(pinKey{}).(*pin)
+	if !ok {
+		return next(value)
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	value, _ = p.kept[key].(T)
+	value = next(value)
+	p.kept[key] = value
+	return value
 }
 
 // Refresh discards the values that Shared has cached for ctx.

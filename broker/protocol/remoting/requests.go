@@ -161,6 +161,7 @@ func init() {
 		wire.ReadReplica:    {do: readReplica, by: anyReplica, needs: nodeOnly, alwaysEnforce: true},
 		wire.ForwardReply:   {do: forwardReply, by: anyReplica, needs: nodeOnly},
 		wire.NodeRejections: {do: nodeRejections, by: anyReplica, needs: nodeOnly},
+		wire.NodeHeldRows:   {do: nodeHeldRows, by: anyReplica, needs: nodeOnly, slow: true, alwaysEnforce: true},
 		wire.SiteStatus:     {do: siteStatus, by: anyReplica, needs: ofCluster(access.Get)},
 		wire.SiteChange:     {do: siteChange, by: anyReplica, needs: superOnly},
 		wire.SiteLost:       {do: siteLost, by: anyReplica, needs: superOnly},

@@ -87,6 +87,8 @@ type Options struct {
 	// ForwardReply sends the request of the same name to the other nodes until one has the client, and reports whether one
 	// had. It is optional.
 	ForwardReply func(fields []rpc.Field, body []byte) (found bool, err error)
+	// HeldRows returns the body of the response to wire.NodeHeldRows. If it is nil, that request is rejected.
+	HeldRows func(request []byte) ([]byte, *service.Error)
 	// RejectedSends returns the body of the response to wire.NodeRejections. If it is nil, that request is rejected.
 	RejectedSends func() any
 	// Recall lists the consumers that were connected before this start. It is nil if they are unknown.

@@ -179,6 +179,9 @@ const (
 // NodeRejections is a Contrail extension with which a node asks another which sends it has rejected during a migration.
 const NodeRejections = 30174
 
+// NodeHeldRows is a Contrail extension with which a node asks another for the rows of the trail that it has in memory.
+const NodeHeldRows = 30175
+
 // wide maps the low 16 bits of each code that does not fit in a binary header to the full code.
 var (
 	wide      = map[int32]int32{}

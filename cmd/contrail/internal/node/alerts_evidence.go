@@ -86,6 +86,7 @@ func (a *alertSource) deadLetterExamples(group string, oldest bool) (all []engin
 // addUnackedExamples adds the group's oldest unacknowledged messages to f, if the trail has them.
 func (a *alertSource) addUnackedExamples(ctx context.Context, f *engine.Frozen) {
 	from := time.UnixMilli(f.Group.OldestWaiting)
+	ctx = trail.Pin(ctx)
 	topics := map[string]bool{}
 	for _, q := range f.Group.Queues {
 		topics[q.Topic] = true

@@ -221,7 +221,7 @@ func (n *node) startRemoting(b *broker) error {
 		Peers: n.peerTLS(), Retention: n.changeRetention, RetentionLoss: n.retentionLossHandler(b),
 		Audit: n.remotingAudit(), Deleted: n.forgetDeleted, Controls: n.serveControls, Site: n.site.Handlers(),
 		ReadReplica: n.readHandler(b), Siblings: n.remotingServers, ForwardReply: n.forwardReply,
-		ApacheNameServers: n.apacheNameServers, RejectedSends: func() any { return n.rejectedSends.Recent() },
+		ApacheNameServers: n.apacheNameServers, RejectedSends: func() any { return n.rejectedSends.Recent() }, HeldRows: n.serveHeldRows,
 	})
 	if err != nil {
 		return fmt.Errorf("%w (remoting.listen)", err)

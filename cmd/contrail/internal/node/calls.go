@@ -8,6 +8,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service/group"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/peer"
+	"github.com/contrailmq/contrail/tracing/replicas"
 )
 
 // The requests that this node sends to others.
@@ -17,6 +18,7 @@ const (
 	clientsCall      peer.Call[peer.None, group.Snapshot]         = wire.Recollection
 	controlsCall     peer.Call[controlsRequest, controlsResponse] = wire.NodeControls
 	flowCall         peer.Call[peer.None, inspect.NodeFlow]       = wire.NodeFlow
+	heldRowsCall     peer.Call[replicas.HeldRequest, []byte]      = wire.NodeHeldRows
 	inspectGroupCall peer.Call[[]rpc.Field, inspect.Group]        = wire.InspectGroup
 	reachCall        peer.Call[peer.None, reach.Report]           = wire.NodeReach
 	rejectionsCall   peer.Call[peer.None, migrate.Rejections]     = wire.NodeRejections

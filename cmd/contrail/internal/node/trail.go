@@ -2,12 +2,15 @@ package node
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/cmd/contrail/internal/peer"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/changes"
 	"github.com/contrailmq/contrail/tracing/replicas"
@@ -36,7 +39,7 @@ func (n *node) startTrail(ctx context.Context) error {
 		o.HadRows = o.HadRows || !slices.Contains(r.InitialMembers(), r.ID) // the others had a trail before it joined
 		o.Cluster = &replicas.Cluster{ID: r.ID, IDs: r.IDs(), TrailNode: c.Trail.Node, Reports: &n.trailReports,
 			NodeName: r.NodeName, Dial: n.members.net.Dial, Connected: n.members.connected,
-			BrokerGroups: n.brokerGroupNames, GroupsLedBy: n.groupsLedBy, HoldsReplica: n.holdsReplica}
+			BrokerGroups: n.brokerGroupNames, GroupsLedBy: n.groupsLedBy, HoldsReplica: n.holdsReplica, AskHeld: n.askHeldRows}
 	}
 	t, err := replicas.Open(ctx, o)
 	if err != nil {
@@ -68,6 +71,33 @@ func (n *node) trailSource(b *broker) replicas.BrokerGroup {
 	g.Inherited.Index, g.Inherited.Micros, g.Inherited.PromotedAt = p.Ends[b.name].Index, p.Ends[b.name].Micros, p.At*1000
 	g.Inherited.Forced = p.Forced
 	return g
+}
+
+// askHeldRows implements replicas.Cluster.AskHeld.
+func (n *node) askHeldRows(id uint64, q replicas.HeldRequest, timeout time.Duration) ([]byte, error) {
+	meta := n.metaBroker()
+	i := slices.IndexFunc(n.conf.Replication.Nodes, func(p config.ReplicationNode) bool { return p.ID == id })
+	body, err := heldRowsCall.Pooled(&meta.reads.pool, n.conf.Replication.Nodes[i].Brokers[meta.name], timeout, q)
+	if peer.Rejected(err) {
+		return nil, fmt.Errorf("%w: %w", replicas.ErrDeclined, err)
+	}
+	return body, err
+}
+
+// serveHeldRows implements remoting.Options.HeldRows.
+func (n *node) serveHeldRows(request []byte) ([]byte, *service.Error) {
+	var q replicas.HeldRequest
+	if err := json.Unmarshal(request, &q); err != nil {
+		return nil, service.Reject(service.CodeSystemError, "invalid request for the trail's rows: %v", err)
+	}
+	if n.members == nil || n.members.trail.Load() == nil {
+		return nil, service.Reject(service.CodeServiceNotAvailable, "this node does not ship the trail of a cluster")
+	}
+	body, err := n.members.trail.Load().ServeHeld(context.Background(), q)
+	if err != nil {
+		return nil, service.Reject(service.CodeServiceNotAvailable, "%v", err)
+	}
+	return body, nil
 }
 
 func (n *node) onTrailPowerLoss() {

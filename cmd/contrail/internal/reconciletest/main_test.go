@@ -48,12 +48,13 @@ func run(t *testing.T, s *clickhouse.Reader, q reconcile.Query) (*reconcile.Reco
 	[]reconcile.Message) {
 	t.Helper()
 	q.AlwaysTotals = true
-	r, err := reconcile.Open(t.Context(), s, q)
+	ctx := trail.Pin(t.Context())
+	r, err := reconcile.Open(ctx, s, q)
 	must(t, err)
 	const step = 7_000_000
-	statement, parts, err := r.OverTime(t.Context(), step)
+	statement, parts, err := r.OverTime(ctx, step)
 	must(t, err)
-	counted, err := r.Statement(t.Context())
+	counted, err := r.Statement(ctx)
 	if must(t, err); !reflect.DeepEqual(counted.Rows, statement.Rows) {
 		t.Errorf("the store counts %+v, but the records say %+v", counted.Rows, statement.Rows)
 	}
@@ -89,7 +90,7 @@ func run(t *testing.T, s *clickhouse.Reader, q reconcile.Query) (*reconcile.Reco
 
 func list(t *testing.T, r *reconcile.Reconciliation, s reconcile.Selection) (all []reconcile.Message) {
 	t.Helper()
-	_, err := r.List(t.Context(), s, func(m *reconcile.Message) error {
+	_, err := r.List(trail.Pin(t.Context()), s, func(m *reconcile.Message) error {
 		all = append(all, *m)
 		return nil
 	})

@@ -9,16 +9,17 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/reconcile"
 	"github.com/contrailmq/contrail/diagnostics/review"
 	"github.com/contrailmq/contrail/tracing/clickhouse"
+	"github.com/contrailmq/contrail/tracing/trail"
 )
 
 // compareReview checks that a review of the period does not contradict the reconciled messages.
 func compareReview(t *testing.T, store *clickhouse.Reader, q reconcile.Query, all []reconcile.Message) {
-	r, err := review.Run(t.Context(), store, review.Query{FromMicros: q.FromMicros, ToMicros: q.ToMicros, Group: q.Group.Name,
+	r, err := review.Run(trail.Pin(t.Context()), store, review.Query{FromMicros: q.FromMicros, ToMicros: q.ToMicros, Group: q.Group.Name,
 		Topic: q.Topic, Late: review.MinLate, Now: time.UnixMicro(q.ToMicros).Add(time.Hour), ReplayFor: time.Hour,
 		Groups: []inspect.Group{q.Group}, Findings: &findings.Report{}})
 	must(t, err)
 	effects := map[string]map[string]bool{review.Late: {}, review.Redelivered: {}}
-	must(t, r.Affected(t.Context(), func(m *review.Message) error {
+	must(t, r.Affected(trail.Pin(t.Context()), func(m *review.Message) error {
 		if effects[m.Effect] != nil {
 			effects[m.Effect][m.ID] = true
 		}

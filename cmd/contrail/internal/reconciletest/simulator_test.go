@@ -18,6 +18,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/clickhouse"
 	"github.com/contrailmq/contrail/tracing/derive"
 	"github.com/contrailmq/contrail/tracing/derive/derivetest"
+	"github.com/contrailmq/contrail/tracing/recent/recenttest"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/tracing/trail/fate"
 )
@@ -117,7 +118,11 @@ func losesLog(seed uint64) bool { return seed%4 == 0 }
 
 // ship derives the trail of a run and stores it. It returns the rows.
 func ship(t *testing.T, store *clickhouse.Reader, rec *simulation.Recording, seed uint64) *derivetest.Rows {
-	block, rows := store.NewBlock(), &derivetest.Rows{}
+	// Queries read a random part of the run from memory.
+	r, length := rand.New(rand.NewPCG(seed, 2)), rec.End.Sub(rec.Start).Microseconds()
+	unwrittenAt := rec.Start.UnixMicro() + r.Int64N(length)
+	block, rows := recenttest.New(store, seed, unwrittenAt-r.Int64N(length/4), unwrittenAt), &derivetest.Rows{}
+	store.SetHolders(block)
 	var shipped []trail.Shipped
 	record := func(s trail.Shipped) {
 		s.AtMicros, s.Broker = time.Now().UnixMicro(), simulation.RecordedBroker
@@ -157,7 +162,7 @@ func ship(t *testing.T, store *clickhouse.Reader, rec *simulation.Recording, see
 		}
 	}
 	record(trail.Shipped{Node: "node-1", Source: trail.SourceLog, ToMicros: rec.End.UnixMicro()})
-	must(t, store.Write(t.Context(), fmt.Sprint("rows/", seed, time.Now()), block))
+	must(t, block.Start(t.Context()))
 	must(t, store.Record(t.Context(), fmt.Sprint("log/", seed, time.Now()), shipped))
 	return rows
 }

@@ -1,0 +1,163 @@
+package expr
+
+import (
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/contrailmq/contrail/tracing/recent"
+)
+
+// A Text is an expression of type String.
+type Text struct {
+	SQL  string
+	Eval Eval[string]
+
+	column   string  // set if the expression is just this column
+	constant *string // set if it is just this value
+}
+
+// TextColumn returns the expression for a column.
+func TextColumn(name string) Text {
+	return Text{SQL: name, Eval: func(s *recent.Segment) func(int) string { return s.Columns[name].Text }, column: name}
+}
+
+// Constant returns the expression for a text.
+func Constant(text string) Text { return Text{SQL: Quote(text), Eval: constant(text), constant: &text} }
+
+// IfText returns yes for the rows that match a condition, and no for the others.
+func IfText(c Bool, yes, no Text) Text {
+	return Text{SQL: "if(" + c.SQL + ", " + yes.SQL + ", " + no.SQL + ")", Eval: choose(c.Eval, yes.Eval, no.Eval)}
+}
+
+// Test returns the condition that an SQL template and a function both describe. In a template, $1 stands for the expression.
+func (t Text) Test(template string, holds func(string) bool) Bool {
+	if t.constant != nil {
+		return Holds(holds(*t.constant))
+	}
+	c := Bool{fill(template, t.SQL), apply(t.Eval, holds)}
+	if t.column == "" {
+		return c
+	}
+	byRow := c.Eval
+	c.Eval = func(s *recent.Segment) func(int) bool {
+		v := s.Columns[t.column]
+		if v.Kind != recent.Dictionary {
+			return byRow(s)
+		}
+		byWord := make([]bool, len(v.Words))
+		for i, word := range v.Words {
+			byWord[i] = holds(word)
+		}
+		return func(row int) bool { return byWord[v.Number(row)] }
+	}
+	return c
+}
+
+// Map is like Test for a text.
+func (t Text) Map(template string, f func(string) string) Text {
+	return Text{SQL: fill(template, t.SQL), Eval: apply(t.Eval, f)}
+}
+
+// With is like Map for two expressions. $2 stands for the other one.
+func (t Text) With(other Text, template string, f func(a, b string) string) Text {
+	return Text{SQL: fill(template, t.SQL, other.SQL), Eval: combine(t.Eval, other.Eval, f)}
+}
+
+// Measure is like Test for a number.
+func (t Text) Measure(template string, f func(string) int64) Number {
+	return Number{SQL: fill(template, t.SQL), Eval: apply(t.Eval, f)}
+}
+
+// Is matches one value.
+func (t Text) Is(value string) Bool {
+	return t.Test("$1 = "+Quote(value), func(s string) bool { return s == value })
+}
+
+// IsNot matches all values but one.
+func (t Text) IsNot(value string) Bool {
+	return t.Test("$1 != "+Quote(value), func(s string) bool { return s != value })
+}
+
+// IsIfSet is like Is, but matches everything if value is empty.
+func (t Text) IsIfSet(value string) Bool {
+	if value == "" {
+		return True
+	}
+	return t.Is(value)
+}
+
+// In matches any of the values.
+func (t Text) In(values ...string) Bool {
+	if len(values) == 0 {
+		return False
+	}
+	return t.Test("$1 IN "+List(values), member(values))
+}
+
+// HasPrefix matches the values that start with a prefix.
+func (t Text) HasPrefix(prefix string) Bool {
+	return t.Test("startsWith($1, "+Quote(prefix)+")", func(s string) bool { return strings.HasPrefix(s, prefix) })
+}
+
+// Equals matches the rows in which two expressions have the same value.
+func (t Text) Equals(other Text) Bool {
+	return Bool{t.SQL + " = " + other.SQL, combine(t.Eval, other.Eval, func(a, b string) bool { return a == b })}
+}
+
+// member returns the test for the elements of a list. It builds its index only if a row in memory needs it.
+func member[T comparable](list []T) func(T) bool {
+	const short = 4
+	if len(list) <= short {
+		return func(v T) bool { return slices.Contains(list, v) }
+	}
+	index := sync.OnceValue(func() map[T]bool {
+		set := make(map[T]bool, len(list))
+		for _, v := range list {
+			set[v] = true
+		}
+		return set
+	})
+	return func(v T) bool { return index()[v] }
+}
+
+// Texts is a column of type Array(String).
+type Texts string
+
+// Any is like Text.Test, for the rows in which any element passes the test.
+func (t Texts) Any(template string, holds func(string) bool) Bool {
+	return Bool{fill(template, string(t)), func(s *recent.Segment) func(int) bool {
+		v := s.Columns[string(t)]
+		return func(row int) bool {
+			for i, end := v.Range(row); i < end; i++ {
+				if holds(v.Items.Text(i)) {
+					return true
+				}
+			}
+			return false
+		}
+	}}
+}
+
+// Has matches the rows that have an element.
+func (t Texts) Has(value string) Bool {
+	return t.Any("has($1, "+Quote(value)+")", func(s string) bool { return s == value })
+}
+
+// Details is a column of type Map(String, String).
+type Details string
+
+// Of returns the value for a key, which is empty if the key is missing.
+func (d Details) Of(key string) Text {
+	return Text{SQL: string(d) + "[" + Quote(key) + "]", Eval: func(s *recent.Segment) func(int) string {
+		v := s.Columns[string(d)]
+		return func(row int) string {
+			for i, end := v.Range(row); i < end; i++ {
+				if string(v.Items.Bytes(i)) == key {
+					return v.Values.Text(i)
+				}
+			}
+			return ""
+		}
+	}}
+}

@@ -1,0 +1,226 @@
+package clickhouse
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
+
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
+	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
+	"github.com/contrailmq/contrail/tracing/recent"
+)
+
+// read sets the outputs' variables for each row of a scan, and calls visit. It takes the older rows from the store, and the newer
+// ones from the shippers' memory. If only the server can evaluate the scan, it has the shippers write their rows instead.
+func (s *Reader) read(ctx context.Context, q scan, visit func() error, outputs ...expr.Output) error {
+	if q.where.IsFalse() || q.from >= q.to {
+		return nil
+	}
+	s, err := s.steady(ctx)
+	if err != nil {
+		return err
+	}
+	r := &reading{scan: q, visit: visit}
+	r.outputs = slices.DeleteFunc(slices.Concat(outputs, q.order.outputs(&r.rank)), func(o expr.Output) bool { return o.SQL == "" })
+	inGo := q.where.Eval != nil && !slices.ContainsFunc(r.outputs, func(o expr.Output) bool { return o.Load == nil })
+	stored := q
+	if cut := s.fixed.cut(q.table); cut < q.to && inGo {
+		stored.to = cut
+		r.findHeld(s, max(cut, q.from))
+	} else if cut < q.to {
+		stored.hint = expr.Or(q.hint, q.table.at.From(cut))
+	}
+	if !stored.condition().IsFalse() {
+		columns, row := r.storedRow()
+		err = s.run(ctx, statement{sql: stored.sql(columns...), streams: q.streams, native: true, ignoresHeld: inGo}, row)
+	}
+	for err == nil && len(r.held) > 0 {
+		err = r.visitHeld()
+	}
+	if errors.Is(err, errLimit) {
+		return nil
+	}
+	return err
+}
+
+// errLimit ends a reading that has reached its scan's limit.
+var errLimit = errors.New("enough rows")
+
+// A reading merges the stored rows of a scan with those in memory.
+type reading struct {
+	scan
+	outputs []expr.Output
+	rank    rank // of the current row
+	visit   func() error
+	visited int
+	held    []heldRow // not visited yet, in the scan's order
+}
+
+type heldRow struct {
+	load func(row int) // sets the outputs
+	row  int
+	rank *rank // nil if the scan has no order
+}
+
+// findHeld lists the matching rows in memory from a time on.
+func (r *reading) findHeld(s *Reader, from int64) {
+	sorted, scope := len(r.order.by) > 0, s.heldScope(r.table)
+	where := expr.And(r.where, r.table.at.Between(from, r.to))
+	for _, segment := range s.fixed.recent.Segments {
+		if segment.Table != r.table.name || segment.Newest < from || segment.Oldest >= r.to {
+			continue
+		}
+		segment, visible := scope(segment)
+		matches := where.Eval(segment)
+		var load, loadRank func(int)
+		for row := range segment.Rows {
+			if !matches(row) || !visible(row) {
+				continue
+			}
+			if load == nil {
+				load, loadRank = loader(segment, r.outputs), loader(segment, r.order.outputs(&r.rank))
+			}
+			held := heldRow{load: load, row: row}
+			if sorted {
+				loadRank(row)
+				held.rank = new(r.rank)
+			}
+			r.held = append(r.held, held)
+		}
+	}
+	if sorted {
+		slices.SortStableFunc(r.held, func(a, b heldRow) int { return r.order.compare(a.rank, b.rank) })
+	}
+}
+
+func loader(segment *recent.Segment, outputs []expr.Output) func(row int) {
+	loads := make([]func(int), len(outputs))
+	for i, o := range outputs {
+		loads[i] = o.Load(segment)
+	}
+	return func(row int) {
+		for _, load := range loads {
+			load(row)
+		}
+	}
+}
+
+// storedRow returns the columns to select, which are the outputs without repetitions, and the function that visits a row of them.
+func (r *reading) storedRow() (columns []expr.Output, visit func(driver.Rows) error) {
+	columnOf := make([]int, len(r.outputs))
+	for i, o := range r.outputs {
+		columnOf[i] = slices.IndexFunc(columns, func(c expr.Output) bool { return c.SQL == o.SQL })
+		if columnOf[i] < 0 {
+			columnOf[i], columns = len(columns), append(columns, o)
+		}
+	}
+	load := func(rows driver.Rows) error {
+		for i, o := range r.outputs {
+			if err := rows.(*nativeRows).scanColumn(columnOf[i], o.Dest); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	return columns, func(rows driver.Rows) error {
+		err := load(rows)
+		for err == nil && r.heldComesFirst() {
+			if err = r.visitHeld(); err == nil {
+				err = load(rows) // the held row has overwritten the outputs
+			}
+		}
+		if err != nil {
+			return err
+		}
+		return r.visitCurrent()
+	}
+}
+
+func (r *reading) heldComesFirst() bool {
+	return len(r.held) > 0 && r.held[0].rank != nil && r.order.compare(r.held[0].rank, &r.rank) < 0
+}
+
+func (r *reading) visitHeld() error {
+	next := r.held[0]
+	r.held = r.held[1:]
+	next.load(next.row)
+	return r.visitCurrent()
+}
+
+func (r *reading) visitCurrent() error {
+	if r.limit > 0 && r.visited == r.limit {
+		return errLimit
+	}
+	r.visited++
+	return r.visit()
+}
+
+// each is like read for a visit that cannot fail.
+func (s *Reader) each(ctx context.Context, q scan, visit func(), outputs ...expr.Output) error {
+	return s.read(ctx, q, func() error { visit(); return nil }, outputs...)
+}
+
+// list returns the rows of a scan. fields returns the outputs that fill a row. The result is never nil.
+func list[T any](ctx context.Context, s *Reader, q scan, fields func(*T) []expr.Output) ([]T, error) {
+	if q.few {
+		if all, complete, err := listUnsorted(ctx, s, q, fields); err != nil || complete {
+			return all, err
+		}
+	}
+	var row T
+	all := []T{}
+	err := s.each(ctx, q, func() { all = append(all, row) }, fields(&row)...)
+	return all, err
+}
+
+// listUnsorted has the server return any rows up to the limit, and sorts them in Go if those are all. Planning a sort takes the server
+// longer than reading a few rows.
+func listUnsorted[T any](ctx context.Context, s *Reader, q scan, fields func(*T) []expr.Output) (all []T, complete bool, err error) {
+	var row T
+	var current rank
+	var rows []T
+	var ranks []rank
+	o := q.order
+	q.order, q.limitBy = order{}, ""
+	err = s.each(ctx, q, func() { rows, ranks = append(rows, row), append(ranks, current) }, append(fields(&row), o.outputs(&current)...)...)
+	if err != nil || len(rows) == q.limit {
+		return []T{}, false, err
+	}
+	indexes := make([]int, len(rows))
+	for i := range indexes {
+		indexes[i] = i
+	}
+	slices.SortStableFunc(indexes, func(a, b int) int { return o.compare(&ranks[a], &ranks[b]) })
+	all = make([]T, len(rows))
+	for i, index := range indexes {
+		all[i] = rows[index]
+	}
+	return all, true, nil
+}
+
+// maxJoined limits the values that one query passes to the next. Beyond it, the server runs both queries as one.
+const (
+	maxJoined        = 2000
+	maxJoinedNumbers = 10_000 // which are cheaper to parse than texts
+)
+
+// listFew returns the rows of a scan in no particular order, or false if there are more than limit.
+func listFew[T any](ctx context.Context, s *Reader, q scan, limit int, fields func(*T) []expr.Output) ([]T, bool, error) {
+	if q.where.Eval == nil {
+		return nil, false, nil // the server has to run a larger query anyway
+	}
+	all, err := list(ctx, s, q.first(limit+1, order{}).streamed(), fields)
+	return all, len(all) <= limit, err
+}
+
+// withIDOf returns the condition for the rows that have the ID of a row of a scan.
+func (s *Reader) withIDOf(ctx context.Context, q scan) (expr.Bool, error) {
+	id := col.ID
+	ids, few, err := listFew(ctx, s, q, maxJoined, func(v *string) []expr.Output { return []expr.Output{id.To(v)} })
+	if few {
+		return id.In(distinct(ids...)...), err
+	}
+	return expr.OnServer(id.SQL + " IN (" + q.sql(id.To(new(string))) + ")"), err
+}

@@ -1,0 +1,83 @@
+package recent
+
+import (
+	"math"
+	"slices"
+)
+
+// Rows is a snapshot of the rows that one or more shippers have in memory. Its times are in Unix microseconds.
+type Rows struct {
+	Through int64    // everything that was recorded up to this time is in the snapshot or in the store
+	Logs    []string // the broker groups whose logs the shippers ship
+
+	// From is the time from which the snapshot has every row that the shippers have derived. Later lists the tables for
+	// which that time is later.
+	From  int64
+	Later map[string]int64
+	// Unwritten has the time of each table's oldest row that may not be in the store, if there is one.
+	Unwritten map[string]int64
+	Segments  []*Segment
+}
+
+// Never is later than any row.
+const Never = math.MaxInt64
+
+// Cuts returns the earliest and the latest time at which a query can divide a table.
+func (r *Rows) Cuts(table string) (earliest, latest int64) {
+	latest, ok := r.Unwritten[table]
+	if !ok {
+		latest = Never
+	}
+	return max(r.From, r.Later[table]), latest
+}
+
+// Usable reports whether every table can be divided. If not, an unwritten row is older than a row that is no longer in memory.
+func (r *Rows) Usable() bool {
+	for table := range r.Unwritten {
+		if earliest, latest := r.Cuts(table); earliest > latest {
+			return false
+		}
+	}
+	return true
+}
+
+// Merge returns the union of the snapshots of different shippers.
+func Merge(all ...*Rows) *Rows {
+	sum := &Rows{Through: Never, Later: map[string]int64{}, Unwritten: map[string]int64{}}
+	for _, r := range all {
+		sum.Through, sum.From = min(sum.Through, r.Through), max(sum.From, r.From)
+		sum.Logs, sum.Segments = append(sum.Logs, r.Logs...), append(sum.Segments, r.Segments...)
+		for table, from := range r.Later {
+			sum.Later[table] = max(sum.Later[table], from)
+		}
+		for table, oldest := range r.Unwritten {
+			sum.noteUnwritten(table, oldest)
+		}
+	}
+	return sum
+}
+
+func (r *Rows) noteUnwritten(table string, at int64) {
+	if oldest, ok := r.Unwritten[table]; !ok || at < oldest {
+		r.Unwritten[table] = at
+	}
+}
+
+// Since returns a snapshot that starts at a time, or at the oldest unwritten row if that is older.
+func (r *Rows) Since(micros int64) *Rows {
+	for _, oldest := range r.Unwritten {
+		micros = min(micros, oldest)
+	}
+	short := *r
+	short.From = max(r.From, micros)
+	short.Segments = slices.DeleteFunc(slices.Clone(r.Segments), func(s *Segment) bool { return s.Newest < short.From })
+	return &short
+}
+
+// Bytes returns the approximate memory use.
+func (r *Rows) Bytes() (n int) {
+	for _, s := range r.Segments {
+		n += s.Bytes()
+	}
+	return n
+}

@@ -1,0 +1,209 @@
+package replicas
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/base/timelimit"
+	"github.com/contrailmq/contrail/tracing/clickhouse"
+	"github.com/contrailmq/contrail/tracing/recent"
+	"github.com/contrailmq/contrail/tracing/ship"
+)
+
+// A query reads the newest rows from the memory of the shippers on all nodes (ADR 14).
+const (
+	// recentOnSingleNode is how long a single node keeps the rows of its own engine in memory.
+	recentOnSingleNode = 30 * time.Minute
+	// sharedWindow is how much a query otherwise reads from memory. In a cluster those rows cross the network, and an external
+	// server may get rows and deletions from elsewhere. It exceeds holdInCluster, so that it includes every node's unwritten rows.
+	sharedWindow = 5 * time.Second
+	// recentWhenShared allows for differences between the nodes' clocks.
+	recentWhenShared = 2 * sharedWindow
+
+	defaultRecentBytes = 32 << 20
+	maxHeldResponse    = 12 << 20 // fits in a frame
+
+	snapshotTimeout = time.Second
+	writeTimeout    = 15 * time.Second // a slow store is written to only every 10 s
+	networkDelay    = 500 * time.Millisecond
+)
+
+// ownsStore reports whether only this node writes to the store.
+func (t *Set) ownsStore() bool { return t.o.Cluster == nil && t.o.Server == nil }
+
+func (t *Set) recentLimits() recent.Limits {
+	limits := recent.Limits{Age: recentWhenShared, Bytes: cmp.Or(t.o.BlockBytes/2, defaultRecentBytes)}
+	if t.ownsStore() {
+		limits.Age = recentOnSingleNode
+	}
+	return limits
+}
+
+// A HeldRequest asks a node for the rows that it has in memory for one replica of the trail.
+type HeldRequest struct {
+	Replica uint64 `json:"replica"`         // the node that stores it; 0 for a ClickHouse server
+	Write   bool   `json:"write,omitempty"` // write the rows instead of returning them
+}
+
+// ErrDeclined is the error for a node that has responded to a HeldRequest without doing it, for example because it runs an earlier release.
+var ErrDeclined = errors.New("the node has declined the request")
+
+// ServeHeld responds to another node's request.
+func (t *Set) ServeHeld(ctx context.Context, q HeldRequest) ([]byte, error) {
+	i := slices.IndexFunc(t.replicas, func(r *replica) bool { return r.node == q.Replica })
+	if i < 0 {
+		return nil, fmt.Errorf("this node does not ship the trail to node %d", q.Replica)
+	}
+	h := holders{t, t.replicas[i]}
+	if q.Write {
+		return nil, h.writeOwn(ctx)
+	}
+	rows, err := h.own(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if size := rows.Bytes(); size > maxHeldResponse {
+		return nil, fmt.Errorf("the newest rows have %d bytes, and the limit is %d", size, maxHeldResponse)
+	}
+	return rows.Encode()
+}
+
+// holders implements clickhouse.Holders for one replica.
+type holders struct {
+	t *Set
+	r *replica
+}
+
+// Recent implements clickhouse.Holders.
+func (h holders) Recent(ctx context.Context) (_ *recent.Rows, silent []string) {
+	if st := h.t.status(h.r); st.Stopped != "" || st.LagMicros > lagCurrent.Microseconds() {
+		return nil, nil // the coverage reports that
+	}
+	others, leftOutUntil := h.others()
+	snapshots, errs := make([]*recent.Rows, len(others)+1), make([]error, len(others)+1)
+	var asking sync.WaitGroup
+	for i, id := range others {
+		asking.Go(func() { snapshots[i], errs[i] = h.ask(id) })
+	}
+	snapshots[len(others)], errs[len(others)] = h.own(ctx)
+	asking.Wait()
+	for i, id := range others {
+		if errs[i] != nil && !errors.Is(errs[i], ErrDeclined) {
+			silent = append(silent, h.t.o.Cluster.NodeName(id))
+		}
+	}
+	if err := errors.Join(errs...); err != nil {
+		h.t.o.Log.Debug("a query cannot read the newest rows from memory", "err", err)
+		return nil, silent
+	}
+	rows := recent.Merge(snapshots...)
+	rows.From = max(rows.From, leftOutUntil)
+	if !rows.Usable() || !h.hasEachLogOnce(rows) {
+		return nil, nil
+	}
+	return rows, nil
+}
+
+// others returns the other nodes that may hold rows. Like sharedState, it leaves out a node that is unreachable and leads no broker group.
+// Such nodes may have written rows up to the time leftOutUntil, which only the store has.
+func (h holders) others() (ids []uint64, leftOutUntil int64) {
+	c := h.t.o.Cluster
+	if c == nil {
+		return nil, 0
+	}
+	for _, id := range c.IDs {
+		reported := c.Reports.of(id).at
+		switch {
+		case id == c.ID:
+		case time.Since(reported) < silence || len(c.GroupsLedBy(id)) > 0:
+			ids = append(ids, id)
+		case !reported.IsZero():
+			leftOutUntil = max(leftOutUntil, reported.Add(2*ReportInterval).UnixMicro())
+		}
+	}
+	return ids, leftOutUntil
+}
+
+// hasEachLogOnce reports whether exactly one shipper has provided the log of each broker group. During a change of leader, there may be none
+// or two.
+func (h holders) hasEachLogOnce(rows *recent.Rows) bool {
+	c := h.t.o.Cluster
+	if c == nil {
+		return len(rows.Logs) > 0
+	}
+	return slices.Equal(slices.Sorted(slices.Values(rows.Logs)), slices.Sorted(slices.Values(c.BrokerGroups())))
+}
+
+// own returns the snapshot of this node's shippers.
+func (h holders) own(ctx context.Context) (*recent.Rows, error) {
+	ctx, cancel := context.WithTimeout(ctx, timelimit.Of(snapshotTimeout))
+	defer cancel()
+	// An earlier process may have written rows for a shipper that this one has not started yet.
+	snapshots := []*recent.Rows{{Through: recent.Never, From: h.t.opened.UnixMicro()}}
+	var adding sync.Mutex
+	err := h.r.eachShipper(ctx, func(s *ship.Shipper, ctx context.Context) error {
+		rows, err := s.Recent(ctx)
+		adding.Lock()
+		defer adding.Unlock()
+		snapshots = append(snapshots, rows)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	rows := recent.Merge(snapshots...)
+	if h.t.ownsStore() {
+		return rows, nil
+	}
+	return rows.Since(time.Now().Add(-sharedWindow).UnixMicro()), nil
+}
+
+func (h holders) ask(node uint64) (*recent.Rows, error) {
+	body, err := h.t.o.Cluster.AskHeld(node, HeldRequest{Replica: h.r.node}, timelimit.Of(snapshotTimeout+networkDelay))
+	if err != nil {
+		return nil, err
+	}
+	rows, err := recent.Decode(body, clickhouse.RecentSchema())
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrDeclined, err)
+	}
+	return rows, nil
+}
+
+// Write implements clickhouse.Holders.
+func (h holders) Write(ctx context.Context) error {
+	others, _ := h.others()
+	errs := make(chan error, len(others)+1)
+	go func() { errs <- h.writeOwn(ctx) }()
+	for _, id := range others {
+		go func() {
+			_, err := h.t.o.Cluster.AskHeld(id, HeldRequest{Replica: h.r.node, Write: true}, timelimit.Of(writeTimeout+networkDelay))
+			if err != nil {
+				err = fmt.Errorf("%s: %w", h.t.o.Cluster.NodeName(id), err)
+			}
+			errs <- err
+		}()
+	}
+	for range cap(errs) {
+		select {
+		case err := <-errs:
+			if err != nil {
+				return err
+			}
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return nil
+}
+
+func (h holders) writeOwn(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, timelimit.Of(writeTimeout))
+	defer cancel()
+	return h.r.flush(ctx)
+}

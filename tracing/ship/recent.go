@@ -1,0 +1,113 @@
+package ship
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/contrailmq/contrail/tracing/recent"
+)
+
+// maxQuestions limits the calls of Recent that wait for the next poll. Further calls wait for room.
+const maxQuestions = 64
+
+// A question asks for a snapshot of everything that was recorded up to a time.
+type question struct {
+	micros int64
+	answer chan *recent.Rows // has room for the result, which is nil if there is none
+}
+
+// ErrNoSnapshot means that a query cannot read this shipper's rows from memory at the moment.
+var ErrNoSnapshot = errors.New("ship: the newest rows are not available from memory")
+
+// Recent returns a snapshot of the rows in memory, up to the present. It writes nothing. It fails at once if the shipper is far behind or
+// is writing a large block, because it would not respond soon.
+func (s *Shipper) Recent(ctx context.Context) (*recent.Rows, error) {
+	q := question{time.Now().UnixMicro(), make(chan *recent.Rows, 2)}
+	if s.o.Recent == (recent.Limits{}) || s.busyUntil.Load() == math.MaxInt64 || s.Status().LagMicros > maxFlushLag.Microseconds() {
+		return nil, ErrNoSnapshot
+	}
+	parts := []*Shipper{s}
+	if s.o.Leads != nil && s.o.Leads() {
+		log := s.logShipping.running()
+		if log == nil {
+			return nil, ErrNoSnapshot
+		}
+		parts = append(parts, log)
+	}
+	for _, part := range parts {
+		select {
+		case part.questions <- q:
+			part.wakeUp()
+		case <-ctx.Done():
+			return nil, fmt.Errorf("%w: %w", ErrNoSnapshot, ctx.Err())
+		}
+	}
+	snapshots := make([]*recent.Rows, len(parts))
+	for i := range snapshots {
+		select {
+		case snapshots[i] = <-q.answer:
+		case <-ctx.Done():
+			return nil, fmt.Errorf("%w: %w", ErrNoSnapshot, ctx.Err())
+		}
+		if snapshots[i] == nil {
+			return nil, ErrNoSnapshot
+		}
+	}
+	return recent.Merge(snapshots...), nil
+}
+
+// startRecent creates the buffer. The rows that are already in the store may come from a node whose clock is ahead.
+func (s *Shipper) startRecent() {
+	if _, ok := s.block.(recent.Block); ok && s.o.Recent != (recent.Limits{}) {
+		done := &s.saved.Done
+		s.recent = recent.NewBuffer(max(time.Now().UnixMicro(), done.LogMicros+1, done.JournalMicros+1), s.o.Recent)
+	}
+}
+
+// isFirstBlock reports whether this part has not written rows yet. Queries cannot read its first rows from memory: those may be older than
+// the buffer, and the coverage of a query comes from the records of written blocks.
+func (s *Shipper) isFirstBlock() bool { return s.wrote.IsZero() }
+
+func (s *Shipper) receiveQuestions() {
+	for range len(s.questions) {
+		s.waiting = append(s.waiting, <-s.questions)
+	}
+}
+
+// answerQuestions answers the questions whose time the block has reached. Like flushDue, it stops waiting after EntryTimesTimeout, and the
+// snapshot then ends earlier. drained and pollStart are as in through.
+func (s *Shipper) answerQuestions(drained bool, pollStart time.Time) {
+	through := s.through(drained, pollStart)
+	due := func(q question) bool {
+		return q.micros <= through || time.Since(time.UnixMicro(q.micros)) > s.o.EntryTimesTimeout
+	}
+	if !slices.ContainsFunc(s.waiting, due) {
+		return
+	}
+	onlyInStore := len(s.holes) > 0 || s.isFirstBlock() && !s.empty()
+	if s.recent == nil || onlyInStore {
+		s.answer(due, nil)
+		return
+	}
+	rows := s.recent.Snapshot(s.block.(recent.Block), pollStart)
+	rows.Through = max(through, s.shippedTo())
+	if s.part != partJournal {
+		rows.Logs = []string{s.o.Broker}
+	}
+	s.answer(due, rows)
+}
+
+// answer sends a result to some of the waiting questions.
+func (s *Shipper) answer(which func(question) bool, rows *recent.Rows) {
+	s.waiting = slices.DeleteFunc(s.waiting, func(q question) bool {
+		if !which(q) {
+			return false
+		}
+		q.answer <- rows
+		return true
+	})
+}
