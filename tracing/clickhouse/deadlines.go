@@ -139,7 +139,7 @@ func (s *Reader) byIDHash(ctx context.Context, q scan, hashes []uint64) ([]trail
 	for i, h := range hashes {
 		list[i] = strconv.FormatUint(h, 10)
 	}
-	q.limitBy = "1 BY id"
+	q.storedLimit = "1 BY id"
 	return s.messages(ctx, q.and(expr.OnServer("cityHash64(id) IN ("+strings.Join(list, ", ")+")")).first(0, newestFirst(col.Appended)))
 }
 
@@ -152,7 +152,7 @@ func (s *Reader) Subscriptions(ctx context.Context, topic, group string, from, t
 	if len(seen) > maxSubscriptions {
 		return nil, fmt.Errorf("%w: the group has more than %d subscriptions", trail.ErrTooLarge, maxSubscriptions)
 	}
-	return slices.Sorted(maps.Keys(seen)), err
+	return append([]string{}, slices.Sorted(maps.Keys(seen))...), err
 }
 
 // Settles implements trail.Deadlines.

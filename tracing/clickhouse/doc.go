@@ -10,7 +10,11 @@
 //
 // Queries run on a Reader, whose trail.Scope limits them to what a user may see.
 //
-// Search values reach the server as bound parameters rather than as SQL text. Every query has limits on
+// Most queries are a scan of one table, which Reader.read takes partly from the store and partly from the shippers'
+// memory (see package recent). Their results are grouped and joined in Go. SQL that needs all rows at once, to count
+// many of them, has the shippers write their rows first.
+//
+// Search values reach the server as bound parameters or as escaped constants. Every query has limits on
 // time, memory and rows. A query that is interrupted is reported as failed, never as an empty result.
 //
 // Open does not contact the server. Migrations run on the first use that reaches it, and an

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
@@ -16,11 +17,11 @@ import (
 
 // Holders are the shippers, on all nodes, that write to a store.
 type Holders interface {
-	// Recent returns a usable snapshot of their rows up to now, or nil if there is none. silent names the nodes that should have
-	// responded but did not.
+	// Recent returns a usable snapshot of their rows up to now, or nil if there is none. silent names the nodes that may have
+	// rows but have not responded.
 	Recent(ctx context.Context) (rows *recent.Rows, silent []string)
-	// Write returns when everything that was recorded before the call is in the store.
-	Write(ctx context.Context) error
+	// Write returns nil when the store has all rows of a snapshot.
+	Write(ctx context.Context, rows *recent.Rows) error
 }
 
 // SetHolders makes queries read the newest rows from the shippers' memory.
@@ -54,7 +55,8 @@ type view struct {
 
 	holders Holders
 	writing sync.Mutex // held while the unwritten rows of recent are written
-	written bool
+	// needsStore is set once they have been written, and in the later views of the same result.
+	needsStore atomic.Bool
 }
 
 // view returns the view that the queries of a result share.
@@ -74,31 +76,48 @@ func (s *Reader) steady(ctx context.Context) (*Reader, error) {
 	return &r, err
 }
 
-// nextView takes a new view. If that has fewer rows than an earlier one of the same result, it returns the earlier one, because the result
+// nextView takes a new view. If that may lack rows of an earlier one of the same result, it returns the earlier one, because the result
 // may already rely on that one's coverage.
 func (s *Reader) nextView(ctx context.Context) (*view, error) {
-	v, err := s.takeView(ctx)
+	key := sharedKey{name: "view", store: s.target(ctx), storedOnly: s.storedOnly}
+	last := trail.Update(ctx, key, func(last *view) *view { return last })
+	// The queries of an unpinned result could not know what the earlier ones have promised. A result that once needed the rows written
+	// would wait for a write after each new snapshot.
+	_, pinned := trail.Began(ctx)
+	fromMemory := pinned && !s.storedOnly && (last == nil || !last.needsStore.Load())
+	v, err := s.takeView(ctx, fromMemory)
 	if err != nil {
 		return nil, err
 	}
-	key := sharedKey{name: "view", store: s.target(ctx), storedOnly: s.storedOnly}
+	v.needsStore.Store(!fromMemory)
 	return trail.Update(ctx, key, func(last *view) *view {
-		if last != nil && last.recent != nil && last.ShippedToMicros > v.ShippedToMicros {
+		if last != nil && !v.replaces(last) {
 			return last
 		}
 		return v
 	}), nil
 }
 
+// replaces reports whether v has all rows of an earlier view.
+func (v *view) replaces(earlier *view) bool {
+	switch {
+	case earlier.recent == nil:
+		return true
+	case v.ShippedToMicros < earlier.ShippedToMicros:
+		return false
+	case len(earlier.recent.Unwritten) == 0 || earlier.needsStore.Load():
+		return true
+	}
+	return v.recent != nil && v.recent.Replaces(earlier.recent)
+}
+
 // flushQuery is the cheapest query for which an embedded engine makes its writers flush the rows that they hold.
 const flushQuery = "SELECT dummy FROM system.one"
 
-// takeView gets the shippers' rows from their memory. If that is not possible, it has them written instead. So it does for a context
-// that is not pinned, because the next query of the same result could not know what this one's coverage has promised.
-func (s *Reader) takeView(ctx context.Context) (_ *view, err error) {
+// takeView gets the shippers' rows from their memory, if that is wanted and possible. Otherwise it has them written.
+func (s *Reader) takeView(ctx context.Context, fromMemory bool) (_ *view, err error) {
 	store, v := s.target(ctx), &view{}
-	_, pinned := trail.Began(ctx)
-	if h := store.holders.Load(); h != nil && pinned && !s.storedOnly {
+	if h := store.holders.Load(); h != nil && fromMemory {
 		v.holders = *h
 		v.recent, v.silent = v.holders.Recent(ctx)
 	}
@@ -119,13 +138,13 @@ func (v *view) writeHeld(ctx context.Context) error {
 	}
 	v.writing.Lock()
 	defer v.writing.Unlock()
-	if v.written {
+	if v.needsStore.Load() {
 		return nil
 	}
-	if err := v.holders.Write(ctx); err != nil {
+	if err := v.holders.Write(ctx, v.recent); err != nil {
 		return fmt.Errorf("trail store: cannot write the newest rows: %w", err)
 	}
-	v.written = true
+	v.needsStore.Store(true)
 	return nil
 }
 
@@ -153,11 +172,15 @@ func (v *view) storedUntil(t *heldTable) int64 {
 
 // silence returns the gap for the nodes that did not respond, if it matters up to a time.
 func (v *view) silence(toMicros int64) []trail.Gap {
-	if len(v.silent) == 0 || v.ShippedToMicros >= toMicros {
+	g := trail.Gap{Code: trail.GapBehind, FromMicros: v.ShippedToMicros}
+	if v.recent != nil { // the snapshot has all logs, but hides any rows that those nodes have stored since it starts
+		g.Source, g.FromMicros = trail.SourceJournal, v.recent.From
+	}
+	if len(v.silent) == 0 || g.FromMicros >= toMicros {
 		return nil
 	}
-	return []trail.Gap{{Code: trail.GapBehind, FromMicros: v.ShippedToMicros,
-		Reason: "no response from " + strings.Join(v.silent, ", ") + ", which may have records since " + timestamp(v.ShippedToMicros)}}
+	g.Reason = "no response from " + strings.Join(v.silent, ", ") + ", which may have records since " + timestamp(g.FromMicros)
+	return []trail.Gap{g}
 }
 
 const (

@@ -345,7 +345,7 @@ func TestRowsInMemoryGiveTheSameAnswers(t *testing.T) {
 			if n := shipper.Writes(); n > 0 {
 				t.Errorf("the questions had rows written %d times", n)
 			}
-			if err := shipper.Write(t.Context()); err != nil {
+			if err := shipper.Write(t.Context(), nil); err != nil {
 				t.Fatal(err)
 			}
 			stored := ask(s.Read(c.scope).onlyStored())
@@ -385,7 +385,7 @@ type scriptedHolders struct {
 	silent []string
 }
 
-func (h *scriptedHolders) Write(context.Context) error { return nil }
+func (h *scriptedHolders) Write(context.Context, *recent.Rows) error { return nil }
 
 func (h *scriptedHolders) Recent(context.Context) (next *recent.Rows, silent []string) {
 	if len(h.rows) > 0 {
@@ -395,19 +395,25 @@ func (h *scriptedHolders) Recent(context.Context) (next *recent.Rows, silent []s
 	return nil, h.silent
 }
 
-// A long job takes new snapshots. If one fails, the job must not lose the rows that it has already counted on.
+// A long job takes new snapshots. It must not lose the rows that it has already counted on, although their node has died.
 func TestAResultKeepsItsNewestRows(t *testing.T) {
 	s, block, now := openPooled(t), NewBlock(), time.Now()
-	block.Message(new(testMessage(1)))
-	rows := recent.NewBuffer(at, recent.Limits{}).Snapshot(block, now)
-	rows.Through = now.UnixMicro()
-	s.SetHolders(&scriptedHolders{rows: []*recent.Rows{rows}})
-	s.Follow(func() trail.Status { return trail.Status{ShippedToMicros: at} })
+	snapshot := func(shipper string, later int64) *recent.Rows {
+		rows := recent.NewBuffer(at, recent.Limits{}).Snapshot(block, now)
+		rows.Through, rows.Shippers = now.UnixMicro()+later, []recent.Shipper{{ID: shipper, Unwritten: block.Rows() > 0}}
+		return rows
+	}
+	ofNextLeader := snapshot("b", 2)
+	block.Message(new(testMessage(0)))
+	first := snapshot("a", 0)
+	block.Message(new(testMessage(4)))
+	s.SetHolders(&scriptedHolders{rows: []*recent.Rows{first, snapshot("a", 1), ofNextLeader}})
+	s.Follow(func() trail.Status { return trail.Status{ShippedToMicros: time.Now().UnixMicro()} })
 	ctx := trail.Pin(t.Context())
-	for range 2 {
+	for i, want := range []int64{1, 2, 2, 2} { // the last view has no snapshot
 		got, err := s.Read(trail.Everything).Stored(ctx, trail.LedgerQuery{Topic: "orders", FromMicros: at, ToMicros: at + second}, 0)
-		if err != nil || len(got) != 1 {
-			t.Errorf("got %+v, want one tally: %v", got, err)
+		if err != nil || len(got) != 1 || got[0].Messages != want {
+			t.Errorf("view %d: got %+v, want %d messages: %v", i, got, want, err)
 		}
 		trail.Refresh(ctx)
 	}

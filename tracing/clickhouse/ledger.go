@@ -92,6 +92,14 @@ func spanBounds(spans []trail.Span) (inQueues expr.Bool, from, to string) {
 
 // Cells implements trail.Ledger.
 func (s *Reader) Cells(ctx context.Context, q trail.LedgerQuery, spans []trail.Span, step int64, visit func(*trail.Cell) error) error {
+	s, err := s.steady(ctx)
+	wanted := hulls(spans)
+	visitWanted := func(c *trail.Cell) error {
+		if r := wanted.at(c.QueueID, zero); spans != nil && (c.To <= r.From || c.From >= r.To) {
+			return nil
+		}
+		return visit(c)
+	}
 	for _, t := range []*heldTable{deliveryRows, settlementRows} {
 		rows := t.between(q.FromMicros, q.ToMicros, ofGroup(q), isFirstPiece).streamed()
 		if spans != nil {
@@ -99,23 +107,16 @@ func (s *Reader) Cells(ctx context.Context, q trail.LedgerQuery, spans []trail.S
 			rows = rows.and(queues)
 			rows.having = "max(to_offset) > " + from + " AND min(from_offset) < " + to
 		}
-		cells, err := s.cells(ctx, rows, step)
-		wanted := hulls(spans)
-		for i := 0; err == nil && i < len(cells); i++ {
-			c := &cells[i]
-			if r := wanted.at(c.QueueID, zero); spans == nil || c.To > r.From && c.From < r.To {
-				err = visit(c)
-			}
-		}
-		if err != nil {
-			return err
+		if err == nil {
+			err = s.cells(ctx, rows, step, visitWanted)
 		}
 	}
-	return nil
+	return err
 }
 
-// cells summarizes a scan of the deliveries or the settlements.
-func (s *Reader) cells(ctx context.Context, q scan, length int64) ([]trail.Cell, error) {
+// cells summarizes a scan of the deliveries or the settlements. s must be steady. There can be millions of cells, so it keeps only those
+// that may come in several parts: the first interval's, and those from the last stored one on.
+func (s *Reader) cells(ctx context.Context, q scan, length int64, visit func(*trail.Cell) error) error {
 	type key struct {
 		broker, client, outcome, protocol, subscription string
 		queue                                           int32
@@ -125,9 +126,16 @@ func (s *Reader) cells(ctx context.Context, q scan, length int64) ([]trail.Cell,
 		chain
 		filtered, first, last int64
 	}
+	var c trail.Cell
+	finish := func(k *key, v *sum) error {
+		c = trail.Cell{Span: trail.Span{Broker: k.broker, QueueID: k.queue, Range: v.Range}, Outcome: k.outcome, Client: k.client,
+			Protocol: k.protocol, Subscription: k.subscription, Whole: v.linked() && v.From >= 0, Filtered: v.filtered > 0,
+			FirstMicros: v.first, LastMicros: v.last}
+		return visit(&c)
+	}
 	var k key
 	var v sum
-	var sums fold[key, sum]
+	var parts fold[key, sum]
 	q, step := q.bySteps(length, &k.step)
 	outputs := append(v.fields(), step, col.Broker.To(&k.broker), col.QueueID.To(&k.queue), col.Client.To(&k.client),
 		q.table.at.Min(&v.first), q.table.at.Max(&v.last))
@@ -136,20 +144,21 @@ func (s *Reader) cells(ctx context.Context, q scan, length int64) ([]trail.Cell,
 	} else {
 		outputs = append(outputs, col.Outcome.To(&k.outcome))
 	}
-	err := s.each(ctx, q, func() {
-		sums.add(k, &v, func(all, more *sum) {
+	storedTo := min(q.to, s.fixed.cut(q.table))
+	err := s.read(ctx, q, func() error {
+		if whole := length > 0 && q.from/length < k.step && k.step < storedTo/length; whole {
+			return finish(&k, &v)
+		}
+		parts.add(k, &v, func(all, more *sum) {
 			all.add(&more.chain)
 			all.filtered, all.first, all.last = all.filtered+more.filtered, min(all.first, more.first), max(all.last, more.last)
 		})
+		return nil
 	}, outputs...)
-	cells := make([]trail.Cell, len(sums.keys))
-	for i, k := range sums.keys {
-		v := &sums.values[i]
-		cells[i] = trail.Cell{Span: trail.Span{Broker: k.broker, QueueID: k.queue, Range: v.Range}, Outcome: k.outcome, Client: k.client,
-			Protocol: k.protocol, Subscription: k.subscription, Whole: v.linked() && v.From >= 0, Filtered: v.filtered > 0,
-			FirstMicros: v.first, LastMicros: v.last}
+	for i := 0; err == nil && i < len(parts.keys); i++ {
+		err = finish(&parts.keys[i], &parts.values[i])
 	}
-	return cells, err
+	return err
 }
 
 // compacted is the order for a stream that picks a few texts from many messages. Without a sort, the memory that the embedded

@@ -3,6 +3,7 @@ package clickhouse
 import (
 	"context"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
@@ -99,7 +100,9 @@ func (s *Reader) CountTags(ctx context.Context, q trail.LedgerQuery, broker stri
 	var tag string
 	var n int64
 	all := map[string]int64{}
-	return all, s.each(ctx, storedIn(q).and(col.Broker.Is(broker)).streamed(), func() {
+	tagged := storedIn(q).and(col.Broker.Is(broker)).streamed()
+	tagged.storedLimit = strconv.Itoa(trail.MaxTags)
+	return all, s.each(ctx, tagged, func() {
 		if _, known := all[tag]; known || len(all) < trail.MaxTags {
 			all[tag] += n
 		}

@@ -232,7 +232,7 @@ func (s *Reader) readSteps(ctx context.Context, lookups []*lookup) error {
 	}
 	b := batch[trail.Step]{source: trail.SourceLog, each: maxSteps, at: func(st *trail.Step) int64 { return st.AtMicros }}
 	steps := stepRows.where(col.ID.In(ids...))
-	steps.limitBy = fmt.Sprint(maxSteps, " BY id")
+	steps.storedLimit = fmt.Sprint(maxSteps, " BY id")
 	err := b.read(ctx, s, lookups, steps, ascending(col.At.Raw(), col.Recorded.Raw()), stepFields)
 	restricted := s.scope.Restriction() != nil // an ID can be made to look like the position of a hidden copy
 	for _, l := range lookups {

@@ -67,8 +67,17 @@ func (p *period) ranges(t *heldTable) scan {
 	return t.between(p.q.FromMicros, p.q.ToMicros, isFirstPiece, col.Group.IsIfSet(p.q.Group)).streamed()
 }
 
-// maxListedCells limits the cells that a query names. With more, it names only their queues.
-const maxListedCells = 20_000
+// maxListedBytes limits the text of the cells that a query names. With more, it names only their queues.
+const maxListedBytes = maxSQL / 2
+
+func fitsInQuery(tuples map[expr.Tuple]bool) bool {
+	const ofNumbers = 48
+	size := 0
+	for t := range tuples {
+		size += 2*(len(t.Texts[0])+len(t.Texts[1])) + ofNumbers // texts are sent in hex
+	}
+	return size <= maxListedBytes
+}
 
 // inCells narrows a scan down to some cells. It may still match the rows of others.
 func inCells(q scan, cells map[cellKey]bool) scan {
@@ -85,9 +94,9 @@ func inCells(q scan, cells map[cellKey]bool) scan {
 	q.from, q.to = max(q.from, from), min(q.to, to)
 	names, numbers := []expr.Text{col.Topic, col.Group}, []expr.Number{q.table.at.TenMinutes(), col.QueueID, cell(q.table.at)}
 	switch {
-	case len(exact) <= maxListedCells:
+	case fitsInQuery(exact):
 		return q.narrowed(expr.TupleIn(names, numbers, exact))
-	case len(queues) <= maxListedCells:
+	case fitsInQuery(queues):
 		return q.narrowed(expr.TupleIn(names, numbers[:2], queues))
 	}
 	return q

@@ -183,7 +183,7 @@ func listUnsorted[T any](ctx context.Context, s *Reader, q scan, fields func(*T)
 	var rows []T
 	var ranks []rank
 	o := q.order
-	q.order, q.limitBy = order{}, ""
+	q.order, q.storedLimit = order{}, ""
 	err = s.each(ctx, q, func() { rows, ranks = append(rows, row), append(ranks, current) }, append(fields(&row), o.outputs(&current)...)...)
 	if err != nil || len(rows) == q.limit {
 		return []T{}, false, err

@@ -37,8 +37,8 @@ type scan struct {
 	// hint helps the server to skip stored rows that do not match. It applies only to the time before the view's cut, and is False if
 	// no row of that time matches.
 	hint expr.Bool
-	// having and limitBy apply only to the stored rows, so they may drop only rows that the caller does not need.
-	having, limitBy string
+	// having and storedLimit, which is the text after LIMIT, apply only to the stored rows, so they may drop only rows that the caller does not need.
+	having, storedLimit string
 
 	streams bool // see statement
 	cells   bool // the table has a projection with the scan's columns and aggregates
@@ -163,7 +163,7 @@ func (q *scan) sql(columns ...expr.Output) string {
 	case aggregates:
 		rest = clause("GROUP BY", strings.Join(keys, ", ")) + clause("HAVING", q.having)
 	}
-	rest += clause("ORDER BY", q.order.sql()) + clause("LIMIT", q.limitBy)
+	rest += clause("ORDER BY", q.order.sql()) + clause("LIMIT", q.storedLimit)
 	if q.limit > 0 {
 		rest += fmt.Sprint(" LIMIT ", q.limit)
 	}

@@ -42,7 +42,7 @@ func (s *Reader) scheduled(ctx context.Context, q trail.Query) (trail.Matches, e
 
 // dueFirst returns one copy of each of the messages that are due first.
 func (s *Reader) dueFirst(ctx context.Context, parked scan, limit int) ([]trail.Message, error) {
-	parked.limitBy = "1 BY id"
+	parked.storedLimit = "1 BY id"
 	// A message that was parked again can have another copy in memory.
 	all, err := s.messages(ctx, parked.first(2*limit, ascending(col.Due.Raw(), col.Position)))
 	seen := map[string]bool{}

@@ -128,7 +128,7 @@ func (t transport) CloseIdleConnections() {
 type (
 	forWriterKey struct{}
 	queryKey     struct{} // the request is a query of the trail's rows
-	flushedKey   struct{} // an earlier query for the same result has made the writers flush
+	flushedKey   struct{} // the query has a view, so the writers need not flush for it
 )
 
 // forWriter marks a context's requests as needed for writing rows; see Options.OwnHeader.

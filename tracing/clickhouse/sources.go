@@ -13,7 +13,6 @@ const (
 	messagesTable    = "{messages:Table}"
 	deliveriesTable  = "{deliveries:Table}"
 	settlementsTable = "{settlements:Table}"
-	stepsTable       = "{steps:Table}"
 	eventsTable      = "{happenings:Table}"
 	shipLogTable     = "{ship_log:Table}"
 	minutesTable     = "{" + RollupTable + ":Table}"

@@ -53,7 +53,10 @@ func (h *health) stale() bool {
 // waits only for the first ping.
 func (s *Store) Status() trail.Status {
 	s = s.target(context.Background())
-	st := s.Progress()
+	asked, st := time.Now().UnixMicro(), s.Progress()
+	if s.o.Alone && st.ShippedToMicros > 0 { // the lag does not count the held rows, and every reader of this store sees those
+		st.ShippedToMicros = max(st.ShippedToMicros, asked-st.LagMicros)
+	}
 	s.mu.Lock()
 	h, pinging, migrationError := s.mu.health, s.mu.pinging, s.mu.migrationError
 	stale := h.stale()

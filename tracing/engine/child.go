@@ -217,7 +217,7 @@ func openServer(lib *library, o ChildOptions, log *slog.Logger) (*server, error)
 	for i, p := range h.pools {
 		h.fronts[i] = &front{name: "contrail engine", version: version, timezone: timezone, pool: p, admin: h.admin,
 			readonly: i == 1, limits: o.ReadOnly, outside: outside, running: running, readers: readers,
-			admission: newAdmission(cap(p.free)), log: log}
+			admission: newAdmission(cap(p.inUse)), log: log}
 	}
 	return h, nil
 }

@@ -12,7 +12,7 @@
 //
 // Writers may hold rows back until a query needs them. Each writer keeps a long-poll request open
 // (see [Readers]). A query completes those requests and waits until the writers have flushed. A
-// writer's own queries carry [ReadersHeader], which exempts them from this wait.
+// query with [ReadersHeader] is exempt from this wait.
 //
 // The supervisor is locked to one OS thread, and its goroutines end with Close. In the child, each
 // running statement occupies an OS thread. DESIGN.md explains the design.

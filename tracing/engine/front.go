@@ -113,11 +113,11 @@ func (f *front) run(ctx context.Context, q *request, a *response) error {
 // earlier request's settings, those may be the cause, so it discards that session and tries another.
 func (f *front) take(ctx context.Context, q *request) (*session, error) {
 	for {
-		s, err := f.pool.take(ctx)
+		s, err := f.pool.take(ctx, q.sessionSettings())
 		if err != nil {
 			return nil, err
 		}
-		lent := s.customized
+		lent := len(s.asked) > 0
 		err = f.prepare(s, q)
 		if err == nil {
 			return s, nil
@@ -143,11 +143,7 @@ func (f *front) prepare(s *session, q *request) error {
 	if err := s.use(q.database); err != nil {
 		return err
 	}
-	settings := q.settings
-	if q.data != nil {
-		settings = nil // insertFrom puts them in the statement
-	}
-	if err := s.set(settings); err != nil || !f.readonly {
+	if err := s.set(q.sessionSettings()); err != nil || !f.readonly {
 		return err
 	}
 	return s.exec("SET readonly = 1") // last, because it forbids further changes

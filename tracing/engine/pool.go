@@ -11,12 +11,12 @@ import (
 
 // session is a chDB connection together with its current settings.
 type session struct {
-	conn       *connection
-	base       []setting // settings that it was opened with
-	now        map[string]string
-	database   string
-	customized bool // has settings from a request
-	spent      bool // must not be reused
+	conn     *connection
+	base     []setting // settings that it was opened with
+	now      map[string]string
+	database string
+	asked    []setting // by the last request
+	spent    bool      // must not be reused
 }
 
 // exec runs an internal statement.
@@ -68,7 +68,7 @@ func (s *session) set(asked []setting) error {
 			return err
 		}
 	}
-	s.now, s.customized = want, len(asked) > 0
+	s.now, s.asked = want, asked
 	return nil
 }
 
@@ -86,74 +86,84 @@ type setting struct{ name, value string }
 // pool holds the sessions of a front end. Sessions are opened in advance and reused, because every connect
 // briefly removes Go's signal handlers (see library.connect). A spent session is replaced on demand.
 type pool struct {
-	open func() (*session, error)
-	free chan *session // a nil element is a slot whose session must be opened
-	wait time.Duration
+	open  func() (*session, error)
+	inUse chan struct{} // has an element for each session that is taken
+	wait  time.Duration
+
+	mu   sync.Mutex
+	idle []*session // least recently used first
 }
 
 // newPool creates a pool of size sessions. If lazy is set, they are opened on first use.
 func newPool(size int, wait time.Duration, lazy bool, open func() (*session, error)) (*pool, error) {
-	p := &pool{open: open, free: make(chan *session, size), wait: wait}
-	for range size {
-		if lazy {
-			p.free <- nil
-			continue
-		}
+	p := &pool{open: open, inUse: make(chan struct{}, size), wait: wait}
+	for !lazy && len(p.idle) < size {
 		s, err := open()
 		if err != nil {
 			p.close()
 			return nil, err
 		}
-		p.free <- s
+		p.idle = append(p.idle, s)
 	}
 	return p, nil
 }
 
-// take returns a session, waiting at most p.wait for one.
-func (p *pool) take(ctx context.Context) (*session, error) {
+// take returns a session, waiting at most p.wait for one. It prefers one that already has the given settings, because changing them takes
+// as long as a small query.
+func (p *pool) take(ctx context.Context, settings []setting) (*session, error) {
 	timer := time.NewTimer(p.wait)
 	defer timer.Stop()
 	select {
-	case s := <-p.free:
-		if s != nil {
-			return s, nil
-		}
-		s, err := p.open()
-		if err != nil {
-			p.free <- nil
-			return nil, err
-		}
-		return s, nil
+	case p.inUse <- struct{}{}:
 	case <-ctx.Done():
 		return nil, exceptionf(codeCancelled, "the client is gone: %v", context.Cause(ctx))
 	case <-timer.C:
 		return nil, exceptionf(codeTooMany, "Too many simultaneous queries: all %d sessions were busy for %v",
-			cap(p.free), p.wait)
+			cap(p.inUse), p.wait)
 	}
+	if s := p.takeIdle(settings); s != nil {
+		return s, nil
+	}
+	s, err := p.open()
+	if err != nil {
+		<-p.inUse
+	}
+	return s, err
+}
+
+func (p *pool) takeIdle(settings []setting) *session {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.idle) == 0 {
+		return nil
+	}
+	i := max(0, slices.IndexFunc(p.idle, func(s *session) bool { return slices.Equal(s.asked, settings) }))
+	s := p.idle[i]
+	p.idle = slices.Delete(p.idle, i, i+1)
+	return s
 }
 
 // put returns a session to the pool. A session that cannot be reused is closed, and a later take opens its
 // replacement.
 func (p *pool) put(s *session) {
+	defer func() { <-p.inUse }()
 	if s.spent || s.stuck() {
 		s.conn.close()
-		s = nil
+		return
 	}
-	p.free <- s
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.idle = append(p.idle, s)
 }
 
 // close closes the sessions that are not in use.
 func (p *pool) close() {
-	for {
-		select {
-		case s := <-p.free:
-			if s != nil {
-				s.conn.close()
-			}
-		default:
-			return
-		}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, s := range p.idle {
+		s.conn.close()
 	}
+	p.idle = nil
 }
 
 // admin is the session for internal queries and KILL. It also keeps the engine running when no

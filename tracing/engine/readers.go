@@ -23,7 +23,8 @@ import (
 // requests return a new flush number. Each writer flushes and sends the number back in its next
 // request, and the query proceeds once all writers have done so.
 
-// ReadersHeader marks a query that does not wait for a flush: a writer's own, or one whose caller has just had a flush.
+// ReadersHeader marks a query that does not wait for a flush: a writer's own, or one whose caller has the held rows or has
+// just had them written.
 const ReadersHeader = "X-Contrail-Writer"
 
 const readersPath = "/readers"

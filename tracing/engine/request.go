@@ -236,6 +236,14 @@ func (q *request) check() error {
 	return nil
 }
 
+// sessionSettings returns the settings that the request's session needs.
+func (q *request) sessionSettings() []setting {
+	if q.data != nil {
+		return nil // insertFrom puts them in the statement
+	}
+	return q.settings
+}
+
 // outputFormat returns the format of the response.
 func (q *request) outputFormat() string {
 	if q.format != "" && !q.inserts {

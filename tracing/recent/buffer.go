@@ -32,6 +32,9 @@ const (
 	tailRows   = 8192
 )
 
+// maxPieces limits the segments of the current block. Each has its own dictionaries, so beyond this they are copied again as one.
+const maxPieces = 24
+
 // A Buffer holds the recent rows of one shipper. It copies the rows of the current block only when a query needs them.
 type Buffer struct {
 	limits Limits
@@ -55,9 +58,12 @@ func NewBuffer(fromMicros int64, limits Limits) *Buffer {
 	return &Buffer{limits: limits, from: fromMicros, later: map[string]int64{}, copied: map[string]int{}}
 }
 
-// Snapshot returns the written rows and those of the current block. The caller sets Through and Logs.
+// Snapshot returns the written rows and those of the current block. The caller sets Through and Shippers.
 func (b *Buffer) Snapshot(current Block, now time.Time) *Rows {
 	b.trim(now)
+	if len(b.unwritten) >= maxPieces {
+		b.dropCopies()
+	}
 	for table, rows := range current.Tables() {
 		if rows > b.copied[table] {
 			b.unwritten = append(b.unwritten, current.Copy(table, b.copied[table]))
@@ -77,8 +83,7 @@ func (b *Buffer) Snapshot(current Block, now time.Time) *Rows {
 
 // Written records that the current block is in the store. Call it before the block is reset.
 func (b *Buffer) Written(block Block, now time.Time) {
-	b.unwritten = nil
-	clear(b.copied)
+	b.dropCopies()
 	large := block.Bytes() > b.limits.Bytes/largeShare
 	for table, rows := range block.Tables() {
 		first := 0
@@ -93,6 +98,11 @@ func (b *Buffer) Written(block Block, now time.Time) {
 		}
 	}
 	b.trim(now)
+}
+
+func (b *Buffer) dropCopies() {
+	b.unwritten = nil
+	clear(b.copied)
 }
 
 // forget records that a table's rows up to a time may be only in the store.

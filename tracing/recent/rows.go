@@ -7,8 +7,8 @@ import (
 
 // Rows is a snapshot of the rows that one or more shippers have in memory. Its times are in Unix microseconds.
 type Rows struct {
-	Through int64    // everything that was recorded up to this time is in the snapshot or in the store
-	Logs    []string // the broker groups whose logs the shippers ship
+	Through  int64 // everything that was recorded up to this time is in the snapshot or in the store
+	Shippers []Shipper
 
 	// From is the time from which the snapshot has every row that the shippers have derived. Later lists the tables for
 	// which that time is later.
@@ -17,6 +17,30 @@ type Rows struct {
 	// Unwritten has the time of each table's oldest row that may not be in the store, if there is one.
 	Unwritten map[string]int64
 	Segments  []*Segment
+}
+
+// A Shipper is the source of a part of a snapshot.
+type Shipper struct {
+	ID        string // changes whenever the shipper may have dropped rows without writing them
+	Log       string // the broker group whose log it ships, if any
+	Unwritten bool   // it has rows that may not be in the store
+}
+
+// Progress has the time up to which each shipper has written everything, by ID.
+type Progress map[string]int64
+
+// StoredBy reports whether some progress shows that the store has all rows of the snapshot, up to Through.
+func (r *Rows) StoredBy(p Progress) bool {
+	return !slices.ContainsFunc(r.Shippers, func(s Shipper) bool { return s.Unwritten && p[s.ID] < r.Through })
+}
+
+// Replaces reports whether a query that reads r and the store sees all rows of an earlier snapshot. It does not if a shipper that had
+// unwritten rows is gone.
+func (r *Rows) Replaces(earlier *Rows) bool {
+	gone := func(old Shipper) bool {
+		return old.Unwritten && !slices.ContainsFunc(r.Shippers, func(s Shipper) bool { return s.ID == old.ID })
+	}
+	return r.Through >= earlier.Through && !slices.ContainsFunc(earlier.Shippers, gone)
 }
 
 // Never is later than any row.
@@ -46,7 +70,7 @@ func Merge(all ...*Rows) *Rows {
 	sum := &Rows{Through: Never, Later: map[string]int64{}, Unwritten: map[string]int64{}}
 	for _, r := range all {
 		sum.Through, sum.From = min(sum.Through, r.Through), max(sum.From, r.From)
-		sum.Logs, sum.Segments = append(sum.Logs, r.Logs...), append(sum.Segments, r.Segments...)
+		sum.Shippers, sum.Segments = append(sum.Shippers, r.Shippers...), append(sum.Segments, r.Segments...)
 		for table, from := range r.Later {
 			sum.Later[table] = max(sum.Later[table], from)
 		}

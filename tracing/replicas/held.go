@@ -3,8 +3,10 @@ package replicas
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -47,10 +49,10 @@ func (t *Set) recentLimits() recent.Limits {
 // A HeldRequest asks a node for the rows that it has in memory for one replica of the trail.
 type HeldRequest struct {
 	Replica uint64 `json:"replica"`         // the node that stores it; 0 for a ClickHouse server
-	Write   bool   `json:"write,omitempty"` // write the rows instead of returning them
+	Write   bool   `json:"write,omitempty"` // write the rows, and return a recent.Progress instead
 }
 
-// ErrDeclined is the error for a node that has responded to a HeldRequest without doing it, for example because it runs an earlier release.
+// ErrDeclined is the error for a node that has responded to a HeldRequest without doing it, for example because its shippers are busy.
 var ErrDeclined = errors.New("the node has declined the request")
 
 // ServeHeld responds to another node's request.
@@ -61,7 +63,7 @@ func (t *Set) ServeHeld(ctx context.Context, q HeldRequest) ([]byte, error) {
 	}
 	h := holders{t, t.replicas[i]}
 	if q.Write {
-		return nil, h.writeOwn(ctx)
+		return json.Marshal(h.writeOwn(ctx))
 	}
 	rows, err := h.own(ctx)
 	if err != nil {
@@ -84,7 +86,10 @@ func (h holders) Recent(ctx context.Context) (_ *recent.Rows, silent []string) {
 	if st := h.t.status(h.r); st.Stopped != "" || st.LagMicros > lagCurrent.Microseconds() {
 		return nil, nil // the coverage reports that
 	}
-	others, leftOutUntil := h.others()
+	others, unreachable := h.others()
+	if slices.ContainsFunc(others, func(id uint64) bool { return !h.servesHeld(id) }) {
+		return nil, nil
+	}
 	snapshots, errs := make([]*recent.Rows, len(others)+1), make([]error, len(others)+1)
 	var asking sync.WaitGroup
 	for i, id := range others {
@@ -102,49 +107,58 @@ func (h holders) Recent(ctx context.Context) (_ *recent.Rows, silent []string) {
 		return nil, silent
 	}
 	rows := recent.Merge(snapshots...)
-	rows.From = max(rows.From, leftOutUntil)
 	if !rows.Usable() || !h.hasEachLogOnce(rows) {
 		return nil, nil
 	}
-	return rows, nil
+	return rows, unreachable
 }
 
-// others returns the other nodes that may hold rows. Like sharedState, it leaves out a node that is unreachable and leads no broker group.
-// Such nodes may have written rows up to the time leftOutUntil, which only the store has.
-func (h holders) others() (ids []uint64, leftOutUntil int64) {
+// others returns the other nodes to ask for their rows. Like sharedState, it leaves out a node that has stopped reporting and leads no broker
+// group, so that no query waits for it. It returns the names of those that may have records.
+func (h holders) others() (ids []uint64, unreachable []string) {
 	c := h.t.o.Cluster
 	if c == nil {
-		return nil, 0
+		return nil, nil
 	}
 	for _, id := range c.IDs {
-		reported := c.Reports.of(id).at
 		switch {
 		case id == c.ID:
-		case time.Since(reported) < silence || len(c.GroupsLedBy(id)) > 0:
+		case time.Since(c.Reports.of(id).at) < silence || len(c.GroupsLedBy(id)) > 0:
 			ids = append(ids, id)
-		case !reported.IsZero():
-			leftOutUntil = max(leftOutUntil, reported.Add(2*ReportInterval).UnixMicro())
+		case c.HoldsReplica(id):
+			unreachable = append(unreachable, c.NodeName(id))
 		}
 	}
-	return ids, leftOutUntil
+	return ids, unreachable
+}
+
+// servesHeld reports whether a node is known to respond to a HeldRequest. An earlier release would record each as a rejected request.
+func (h holders) servesHeld(id uint64) bool {
+	report := h.t.o.Cluster.Reports.of(id)
+	return report.TrailReport != nil && report.ServesHeld
 }
 
 // hasEachLogOnce reports whether exactly one shipper has provided the log of each broker group. During a change of leader, there may be none
 // or two.
 func (h holders) hasEachLogOnce(rows *recent.Rows) bool {
-	c := h.t.o.Cluster
-	if c == nil {
-		return len(rows.Logs) > 0
+	var logs []string
+	for _, s := range rows.Shippers {
+		if s.Log != "" {
+			logs = append(logs, s.Log)
+		}
 	}
-	return slices.Equal(slices.Sorted(slices.Values(rows.Logs)), slices.Sorted(slices.Values(c.BrokerGroups())))
+	if h.t.o.Cluster == nil {
+		return len(logs) > 0
+	}
+	slices.Sort(logs)
+	return slices.Equal(logs, slices.Sorted(slices.Values(h.t.o.Cluster.BrokerGroups())))
 }
 
 // own returns the snapshot of this node's shippers.
 func (h holders) own(ctx context.Context) (*recent.Rows, error) {
 	ctx, cancel := context.WithTimeout(ctx, timelimit.Of(snapshotTimeout))
 	defer cancel()
-	// An earlier process may have written rows for a shipper that this one has not started yet.
-	snapshots := []*recent.Rows{{Through: recent.Never, From: h.t.opened.UnixMicro()}}
+	var snapshots []*recent.Rows
 	var adding sync.Mutex
 	err := h.r.eachShipper(ctx, func(s *ship.Shipper, ctx context.Context) error {
 		rows, err := s.Recent(ctx)
@@ -157,6 +171,7 @@ func (h holders) own(ctx context.Context) (*recent.Rows, error) {
 		return nil, err
 	}
 	rows := recent.Merge(snapshots...)
+	rows.From = max(rows.From, h.t.unownedUntil.Load())
 	if h.t.ownsStore() {
 		return rows, nil
 	}
@@ -175,35 +190,50 @@ func (h holders) ask(node uint64) (*recent.Rows, error) {
 	return rows, nil
 }
 
-// Write implements clickhouse.Holders.
-func (h holders) Write(ctx context.Context) error {
+var errNotWritten = errors.New("a node that had them has stopped responding, is no longer the leader, or cannot write to the store; try again")
+
+// Write implements clickhouse.Holders. It does not wait for the nodes that had no unwritten rows.
+func (h holders) Write(ctx context.Context, rows *recent.Rows) error {
 	others, _ := h.others()
-	errs := make(chan error, len(others)+1)
-	go func() { errs <- h.writeOwn(ctx) }()
+	results := make(chan recent.Progress, len(others)+1)
+	go func() { results <- h.writeOwn(context.WithoutCancel(ctx)) }()
 	for _, id := range others {
-		go func() {
-			_, err := h.t.o.Cluster.AskHeld(id, HeldRequest{Replica: h.r.node, Write: true}, timelimit.Of(writeTimeout+networkDelay))
-			if err != nil {
-				err = fmt.Errorf("%s: %w", h.t.o.Cluster.NodeName(id), err)
-			}
-			errs <- err
-		}()
+		go func() { results <- h.askToWrite(id) }()
 	}
-	for range cap(errs) {
+	written := recent.Progress{}
+	for range cap(results) {
 		select {
-		case err := <-errs:
-			if err != nil {
-				return err
-			}
+		case p := <-results:
+			maps.Copy(written, p)
 		case <-ctx.Done():
 			return ctx.Err()
 		}
+		if rows.StoredBy(written) {
+			return nil
+		}
 	}
-	return nil
+	return errNotWritten
 }
 
-func (h holders) writeOwn(ctx context.Context) error {
+// askToWrite is like writeOwn for another node. It returns no progress if the node does not respond.
+func (h holders) askToWrite(node uint64) (p recent.Progress) {
+	body, err := h.t.o.Cluster.AskHeld(node, HeldRequest{Replica: h.r.node, Write: true}, timelimit.Of(writeTimeout+networkDelay))
+	if err != nil || json.Unmarshal(body, &p) != nil {
+		return nil
+	}
+	return p
+}
+
+// writeOwn writes the rows of this node's shippers, and returns how far they got.
+func (h holders) writeOwn(ctx context.Context) recent.Progress {
 	ctx, cancel := context.WithTimeout(ctx, timelimit.Of(writeTimeout))
 	defer cancel()
-	return h.r.flush(ctx)
+	_ = h.r.flush(ctx) // a failure shows in the progress
+	h.r.mu.Lock()
+	defer h.r.mu.Unlock()
+	p := recent.Progress{}
+	for _, s := range h.r.shippers {
+		maps.Copy(p, s.Progress())
+	}
+	return p
 }

@@ -176,7 +176,7 @@ func (t *Set) watchReplicas() {
 	}
 	t.selector.state.Store(&state)
 	publish := func(now time.Time) {
-		report := &inspect.TrailReport{Shipped: map[uint64]inspect.TrailProgress{}}
+		report := &inspect.TrailReport{Shipped: map[uint64]inspect.TrailProgress{}, ServesHeld: true}
 		for _, r := range t.replicas {
 			st, logs := r.progress()
 			report.Shipped[r.node] = inspect.TrailProgress{ToMicros: st.ShippedToMicros, LagMicros: st.LagMicros,

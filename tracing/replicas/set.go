@@ -81,7 +81,8 @@ type Set struct {
 	noEngineReason  atomic.Pointer[error] // explains why no process is admitted
 	powerLossMicros atomic.Int64          // when a power loss was detected; see trail.Status.CutMicros
 
-	opened time.Time
+	// unownedUntil is the time, in Unix microseconds, up to which this node may have stored rows that none of its shippers has in memory.
+	unownedUntil atomic.Int64
 
 	tee          trail.Sink      // exports spans; may be nil
 	shipping     context.Context // ends in StopShipping
@@ -107,7 +108,8 @@ type replica struct {
 // Open connects to the replicas, and starts this node's engine if it has one. It does not wait for the engine, whose
 // library may have to be downloaded first.
 func Open(ctx context.Context, o Options) (*Set, error) {
-	t := &Set{o: o, opened: time.Now()}
+	t := &Set{o: o}
+	t.unownedUntil.Store(time.Now().UnixMicro())
 	t.setNoEngineReason(errEngineStarting)
 	if err := t.openReplicas(ctx); err != nil {
 		return nil, errors.Join(err, t.Close())

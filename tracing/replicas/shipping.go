@@ -113,6 +113,7 @@ func (t *Set) Drop(ctx context.Context, broker string) {
 		r.flushLast(ctx, defaultFlushTimeout)
 	}
 	stop.(func())()
+	t.unownedUntil.Store(time.Now().UnixMicro())
 	for _, r := range t.replicas {
 		r.mu.Lock()
 		delete(r.shippers, broker)

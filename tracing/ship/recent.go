@@ -11,13 +11,13 @@ import (
 	"github.com/contrailmq/contrail/tracing/recent"
 )
 
-// maxQuestions limits the calls of Recent that wait for the next poll. Further calls wait for room.
-const maxQuestions = 64
+// maxRequests limits the calls of Recent that wait for the next poll. Further calls wait for room.
+const maxRequests = 64
 
-// A question asks for a snapshot of everything that was recorded up to a time.
-type question struct {
-	micros int64
-	answer chan *recent.Rows // has room for the result, which is nil if there is none
+// A snapshotRequest asks for a snapshot of everything that was recorded up to a time.
+type snapshotRequest struct {
+	micros   int64
+	response chan *recent.Rows // has room for the result, which is nil if there is none
 }
 
 // ErrNoSnapshot means that a query cannot read this shipper's rows from memory at the moment.
@@ -26,7 +26,7 @@ var ErrNoSnapshot = errors.New("ship: the newest rows are not available from mem
 // Recent returns a snapshot of the rows in memory, up to the present. It writes nothing. It fails at once if the shipper is far behind or
 // is writing a large block, because it would not respond soon.
 func (s *Shipper) Recent(ctx context.Context) (*recent.Rows, error) {
-	q := question{time.Now().UnixMicro(), make(chan *recent.Rows, 2)}
+	q := snapshotRequest{time.Now().UnixMicro(), make(chan *recent.Rows, 2)}
 	if s.o.Recent == (recent.Limits{}) || s.busyUntil.Load() == math.MaxInt64 || s.Status().LagMicros > maxFlushLag.Microseconds() {
 		return nil, ErrNoSnapshot
 	}
@@ -40,7 +40,7 @@ func (s *Shipper) Recent(ctx context.Context) (*recent.Rows, error) {
 	}
 	for _, part := range parts {
 		select {
-		case part.questions <- q:
+		case part.requests <- q:
 			part.wakeUp()
 		case <-ctx.Done():
 			return nil, fmt.Errorf("%w: %w", ErrNoSnapshot, ctx.Err())
@@ -49,7 +49,7 @@ func (s *Shipper) Recent(ctx context.Context) (*recent.Rows, error) {
 	snapshots := make([]*recent.Rows, len(parts))
 	for i := range snapshots {
 		select {
-		case snapshots[i] = <-q.answer:
+		case snapshots[i] = <-q.response:
 		case <-ctx.Done():
 			return nil, fmt.Errorf("%w: %w", ErrNoSnapshot, ctx.Err())
 		}
@@ -72,17 +72,17 @@ func (s *Shipper) startRecent() {
 // the buffer, and the coverage of a query comes from the records of written blocks.
 func (s *Shipper) isFirstBlock() bool { return s.wrote.IsZero() }
 
-func (s *Shipper) receiveQuestions() {
-	for range len(s.questions) {
-		s.waiting = append(s.waiting, <-s.questions)
+func (s *Shipper) receiveRequests() {
+	for range len(s.requests) {
+		s.waiting = append(s.waiting, <-s.requests)
 	}
 }
 
-// answerQuestions answers the questions whose time the block has reached. Like flushDue, it stops waiting after EntryTimesTimeout, and the
+// serveRequests responds to the requests whose time the block has reached. Like flushDue, it stops waiting after EntryTimesTimeout, and the
 // snapshot then ends earlier. drained and pollStart are as in through.
-func (s *Shipper) answerQuestions(drained bool, pollStart time.Time) {
+func (s *Shipper) serveRequests(drained bool, pollStart time.Time) {
 	through := s.through(drained, pollStart)
-	due := func(q question) bool {
+	due := func(q snapshotRequest) bool {
 		return q.micros <= through || time.Since(time.UnixMicro(q.micros)) > s.o.EntryTimesTimeout
 	}
 	if !slices.ContainsFunc(s.waiting, due) {
@@ -90,24 +90,40 @@ func (s *Shipper) answerQuestions(drained bool, pollStart time.Time) {
 	}
 	onlyInStore := len(s.holes) > 0 || s.isFirstBlock() && !s.empty()
 	if s.recent == nil || onlyInStore {
-		s.answer(due, nil)
+		s.respond(due, nil)
 		return
 	}
 	rows := s.recent.Snapshot(s.block.(recent.Block), pollStart)
 	rows.Through = max(through, s.shippedTo())
+	rows.Shippers = []recent.Shipper{{ID: s.id, Unwritten: len(rows.Unwritten) > 0}}
 	if s.part != partJournal {
-		rows.Logs = []string{s.o.Broker}
+		rows.Shippers[0].Log = s.o.Broker
 	}
-	s.answer(due, rows)
+	s.respond(due, rows)
 }
 
-// answer sends a result to some of the waiting questions.
-func (s *Shipper) answer(which func(question) bool, rows *recent.Rows) {
-	s.waiting = slices.DeleteFunc(s.waiting, func(q question) bool {
+// rejectRequests responds to all requests that there is no snapshot.
+func (s *Shipper) rejectRequests() {
+	s.receiveRequests()
+	s.respond(func(snapshotRequest) bool { return true }, nil)
+}
+
+// Progress returns how far the parts of this shipper have written their rows.
+func (s *Shipper) Progress() recent.Progress {
+	p := recent.Progress{s.id: s.shippedTo()}
+	if log := s.logShipping.running(); log != nil {
+		p[log.id] = log.shippedTo()
+	}
+	return p
+}
+
+// respond sends a result to some of the waiting requests.
+func (s *Shipper) respond(which func(snapshotRequest) bool, rows *recent.Rows) {
+	s.waiting = slices.DeleteFunc(s.waiting, func(q snapshotRequest) bool {
 		if !which(q) {
 			return false
 		}
-		q.answer <- rows
+		q.response <- rows
 		return true
 	})
 }

@@ -112,6 +112,7 @@ func (o Options) withDefaults() (Options, error) {
 // Shipper ships one broker group's log and delivery journal from this node to one store.
 type Shipper struct {
 	o     Options
+	id    string // see recent.Shipper
 	part  part
 	saved checkpoint // progress; written to disk by save
 	d     *derive.Deriver
@@ -145,9 +146,9 @@ type Shipper struct {
 	busyUntil atomic.Int64  // in microseconds; see FlushForQuery
 	held      atomic.Int64  // rows up to this time, in microseconds, are stored or only waiting for a Flush
 
-	recent    *recent.Buffer // nil until shipping has started, and if Options.Recent is unused
-	questions chan question  // from Recent
-	waiting   []question     // received, but the block does not reach their time yet
+	recent   *recent.Buffer       // nil until shipping has started, and if Options.Recent is unused
+	requests chan snapshotRequest // from Recent
+	waiting  []snapshotRequest    // received, but the block does not reach their time yet
 
 	logShipping logShipping // used by partJournal
 	leadership  leadership  // used by partLog
@@ -175,8 +176,8 @@ func New(o Options) (*Shipper, error) {
 }
 
 func newPart(o Options, p part) *Shipper {
-	s := &Shipper{o: o, part: p, block: o.Store.NewBlock(), smallStateBytes: smallStateBytes, created: time.Now(),
-		wake: make(chan struct{}, 1), questions: make(chan question, maxQuestions)}
+	s := &Shipper{o: o, id: newIncarnation(), part: p, block: o.Store.NewBlock(), smallStateBytes: smallStateBytes, created: time.Now(),
+		wake: make(chan struct{}, 1), requests: make(chan snapshotRequest, maxRequests)}
 	s.sink = countingSink{to: s.block, tee: o.Tee}
 	s.mu.changed = make(chan struct{})
 	return s
@@ -185,6 +186,7 @@ func newPart(o Options, p part) *Shipper {
 // Run ships until ctx is done and then returns ctx's error. Any other error means that it could not
 // resume from its checkpoint, and that shipping has stopped.
 func (s *Shipper) Run(ctx context.Context) error {
+	defer s.rejectRequests()
 	defer s.closeReader() // also if start fails, because the caller may retry many times
 	if err := s.start(ctx); err != nil {
 		return err
@@ -237,16 +239,16 @@ func (s *Shipper) stop() {
 // poll reads both sources once and writes the block if it is due. It reports whether more can be
 // read immediately.
 func (s *Shipper) poll(ctx context.Context) (more bool, err error) {
-	s.receiveQuestions()
+	s.receiveRequests()
 	now := time.Now()
 	drained, more, err := s.gather(now)
 	if err != nil {
 		s.failed(err)
-		s.answer(func(question) bool { return true }, nil)
+		s.rejectRequests()
 		return false, s.pause(ctx, retryDelay)
 	}
 	s.updateHeld(drained, now)
-	s.answerQuestions(drained, now)
+	s.serveRequests(drained, now)
 	switch {
 	case s.due(drained, now):
 		if err := s.observed(func() error { return s.ship(ctx) }); err != nil {

@@ -190,7 +190,7 @@ func (s *Shipper) pause(ctx context.Context, d time.Duration) error {
 }
 
 // waitForPoll sleeps until the next poll. It polls less often when the shipper is idle, and every
-// flushPoll while a Flush or a question is waiting.
+// flushPoll while a Flush or a call of Recent is waiting.
 func (s *Shipper) waitForPoll(ctx context.Context) error {
 	d := s.o.Poll
 	s.idlePolls++

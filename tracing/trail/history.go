@@ -22,7 +22,7 @@ type History interface {
 	AtOffsets(ctx context.Context, q LedgerQuery, spans []Span, identify bool, visit func(*Message) error) error
 	// Failures visits the messages that were retried or dead-lettered in a time range, oldest first. Topic is the retry
 	// or dead-letter topic, even for a retry that was parked first. If limit is not 0, it may stop after limit messages
-	// of each of the two kinds.
+	// of each of the two kinds, but need not.
 	Failures(ctx context.Context, q HistoryQuery, limit int, visit func(*Copies) error) error
 	// CountFailures counts the messages that Failures visits. It sets only Topic, OriginTopic, PopGroup and Count.
 	CountFailures(ctx context.Context, q HistoryQuery, visit func(*Copies) error) error

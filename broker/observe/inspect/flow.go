@@ -48,6 +48,8 @@ type NodeFlow struct {
 type TrailReport struct {
 	Shipped map[uint64]TrailProgress `json:"shipped"`           // keyed by the node that holds the replica
 	Replica *TrailReplica            `json:"replica,omitempty"` // the replica on this node, if any
+	// ServesHeld is set by the releases that respond to wire.NodeHeldRows.
+	ServesHeld bool `json:"servesHeld,omitempty"`
 }
 
 // TrailProgress is how far one node has shipped to one trail replica.

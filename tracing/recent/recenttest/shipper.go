@@ -78,12 +78,12 @@ func (s *Shipper) Recent(context.Context) (rows *recent.Rows, silent []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	rows = s.buffer.Snapshot(s.blocks[2].(recent.Block), time.Now())
-	rows.Through = time.Now().UnixMicro()
+	rows.Through, rows.Shippers = time.Now().UnixMicro(), []recent.Shipper{{ID: s.token, Unwritten: true}}
 	return rows, nil
 }
 
 // Write implements clickhouse.Holders.
-func (s *Shipper) Write(ctx context.Context) error {
+func (s *Shipper) Write(ctx context.Context, _ *recent.Rows) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.writes++; s.writes > 1 {

@@ -8,14 +8,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 	"github.com/contrailmq/contrail/tracing/engine/enginetest"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Rows are buffered until a query arrives, and that query sees all of them. Buffered rows are also written at
-// shutdown.
-func TestQueryFlushesBufferedRows(t *testing.T) {
+// A question sees the buffered rows without writing them. They are written for any other SQL client, and at shutdown.
+func TestQuestionsSeeBufferedRows(t *testing.T) {
 	embedded := func(c *config.Config) { c.Trail.Engine = config.TrailEmbedded }
 	n, stop := startNode(t, embedded)
 	ctx, cancel := context.WithTimeout(t.Context(), enginetest.Timeout)
@@ -41,18 +41,25 @@ func TestQueryFlushesBufferedRows(t *testing.T) {
 	for i, id := range []string{"7F0000010000000000000000000000A1", "7F0000010000000000000000000000A2"} {
 		rows := n.trail.Store().Progress().RowsShipped
 		exchange(t, n, id, "")
-		time.Sleep(1200 * time.Millisecond) // let the flush for the previous query expire
-		if now := n.trail.Store().Progress().RowsShipped; now != rows {
-			t.Errorf("%d rows were written without a query", now-rows)
-		}
 		// No offset was committed, so each exchange delivers the first message again.
-		sent := time.Now().Add(-time.Second).UnixMicro()
+		sent := time.Now().UnixMicro()
 		var m struct{ Life trail.Lifecycle }
 		err := json.NewDecoder(get(t, n, "/api/v1/messages/"+id).Body).Decode(&m)
 		if err != nil || len(m.Life.Messages) != 1 || len(m.Life.Deliveries) != 1-i || m.Life.ShippedTo < sent {
 			t.Errorf("%s: got %v, lifecycle %+v", id, err, m.Life)
 		}
+		for _, path := range []string{"/messages", "/map", "/review", "/explain?what=" + id} {
+			get(t, n, "/api/v1"+path)
+		}
+		if now := n.trail.Store().Progress().RowsShipped; now != rows {
+			t.Errorf("the questions had %d rows written", now-rows)
+		}
 	}
+	// A query without a pin reads only the store, as another client's does.
+	testenv.Eventually(t, "the store has both messages", func() bool {
+		m, _ := n.trail.Read(trail.Everything).Search(ctx, trail.Query{ID: "7F0000010000000000000000000000A2", ToMicros: time.Now().UnixMicro()})
+		return len(m.Messages) == 1
+	})
 	exchange(t, n, "7F0000010000000000000000000000A3", "")
 	sent := time.Now().UnixMicro()
 	stop()

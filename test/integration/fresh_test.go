@@ -1,0 +1,64 @@
+//go:build integration
+
+package integration
+
+import (
+	"fmt"
+	"strconv"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/base/testenv"
+	"github.com/contrailmq/contrail/broker/protocol/rpc"
+	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/test/harness"
+)
+
+// A key is found right after its send, once, at every node, while other producers keep the shippers writing. With all samples, the test
+// sends 1,000 keys.
+func TestAKeyIsFoundAtOnceAtEveryNode(t *testing.T) {
+	c := harness.StartCluster(t, harness.ClusterOptions{Trail: "embedded"})
+	c.AwaitBalanced()
+	leader := c.Leader(harness.Groups[0])
+	leader.Contrail("topic", "create", "orders", "--queues", strconv.Itoa(harness.Queues), "--groups", harness.Groups[0])
+	for _, n := range c.Nodes[:2] {
+		n.AwaitTrailReplica()
+	}
+	load, stop := &harness.Load{Addr: leader.Broker(), Topic: "orders", Conns: 2}, make(chan struct{})
+	var running sync.WaitGroup
+	running.Go(func() { load.Run(stop) })
+	defer running.Wait()
+	defer close(stop)
+
+	producer := rpc.Client{Addr: leader.Broker(), Timeout: testenv.Timeout}
+	defer producer.Close()
+	selected, began, asked := testenv.Sample(t, 25), time.Now(), 0
+	for i := range 1000 {
+		if !selected() {
+			continue
+		}
+		key := fmt.Sprint("order-", i)
+		f, err := producer.Do(wire.SendMessageV2, []rpc.Field{{Name: "a", Value: "shop"}, {Name: "b", Value: "orders"}, {Name: "e", Value: "0"},
+			{Name: "f", Value: "0"}, {Name: "g", Value: "0"}, {Name: "h", Value: "0"}, {Name: "i", Value: "KEYS\x01" + key + "\x02"}}, []byte("paid"))
+		if err != nil || f.Code != 0 {
+			t.Fatalf("send %s: %+v, %v", key, f, err)
+		}
+		var asking sync.WaitGroup
+		for _, n := range c.Nodes {
+			asking.Go(func() {
+				var found struct {
+					Answer, Reason string
+					Messages       []struct{ ID string }
+				}
+				if err := harness.API(n.Console, "/messages?key="+key, &found); err != nil || len(found.Messages) != 1 {
+					t.Errorf("node %d answers %+v for %s: %v", n.ID, found, key, err)
+				}
+			})
+		}
+		asking.Wait()
+		asked++
+	}
+	took := time.Since(began)
+	t.Logf("%d keys, each in %v, beside %.0f other sends a second", asked, took/time.Duration(asked), float64(load.Sent())/took.Seconds())
+}

@@ -1,0 +1,96 @@
+package replicas
+
+import (
+	"encoding/json"
+	"errors"
+	"log/slog"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/tracing/recent"
+)
+
+// twoOthers returns the holders of node 1, which has no shippers, in a cluster whose nodes 2 and 3 respond as given. Node 2 leads.
+func twoOthers(t *testing.T, respond func(node uint64, q HeldRequest) (any, error)) holders {
+	c := &Cluster{ID: 1, IDs: []uint64{1, 2, 3}, Reports: &Reports{}, NodeName: func(id uint64) string { return string(rune('0' + id)) },
+		BrokerGroups: func() []string { return []string{"broker-a"} }, HoldsReplica: func(uint64) bool { return true },
+		GroupsLedBy: func(id uint64) []string { return map[uint64][]string{2: {"broker-a"}}[id] },
+		AskHeld: func(node uint64, q HeldRequest, _ time.Duration) ([]byte, error) {
+			v, err := respond(node, q)
+			if rows, ok := v.(*recent.Rows); ok {
+				return rows.Encode()
+			}
+			body, _ := json.Marshal(v)
+			return body, err
+		}}
+	for _, id := range c.IDs {
+		c.Reports.Add(id, &inspect.TrailReport{ServesHeld: true}, time.Now())
+	}
+	h := holders{&Set{o: Options{Cluster: c, Log: slog.New(slog.NewTextHandler(t.Output(), nil))}}, &replica{}}
+	h.t.selector.current.Store(&selection{replica: h.r})
+	return h
+}
+
+func shipping(log string) *recent.Rows {
+	return &recent.Rows{Through: 100, Shippers: []recent.Shipper{{ID: "of " + log, Log: log, Unwritten: log != ""}}}
+}
+
+func TestSnapshotOfACluster(t *testing.T) {
+	for name, c := range map[string]struct {
+		ofThird    any
+		err        error
+		report     *inspect.TrailReport
+		reportedAt time.Time
+		usable     bool
+		silent     []string
+	}{
+		"all respond":          {ofThird: shipping(""), usable: true},
+		"two leaders":          {ofThird: shipping("broker-a")},
+		"a busy node":          {err: ErrDeclined},
+		"a node that hangs":    {err: os.ErrDeadlineExceeded, silent: []string{"3"}},
+		"a malformed response": {ofThird: "rows"},
+		"an earlier release":   {report: &inspect.TrailReport{}, reportedAt: time.Now()},
+		"a follower that died": {report: &inspect.TrailReport{ServesHeld: true}, usable: true, silent: []string{"3"}},
+	} {
+		h := twoOthers(t, func(node uint64, _ HeldRequest) (any, error) {
+			switch {
+			case node == 2:
+				return shipping("broker-a"), nil
+			case c.report != nil:
+				t.Errorf("%s: the node was asked", name)
+			}
+			return c.ofThird, c.err
+		})
+		if c.report != nil {
+			h.t.o.Cluster.Reports.Add(3, c.report, c.reportedAt)
+		}
+		if rows, silent := h.Recent(t.Context()); (rows != nil) != c.usable || !slices.Equal(silent, c.silent) {
+			t.Errorf("%s: got %+v and the silent nodes %v", name, rows, silent)
+		}
+	}
+}
+
+// A write succeeds only if the shipper that had the rows has written them.
+func TestWriteOfASnapshot(t *testing.T) {
+	for name, c := range map[string]struct {
+		ofLeader recent.Progress
+		want     error
+	}{
+		"written":                 {recent.Progress{"of broker-a": 100}, nil},
+		"not that far":            {recent.Progress{"of broker-a": 99}, errNotWritten},
+		"the leader stepped down": {recent.Progress{"another shipper": 200}, errNotWritten},
+	} {
+		h := twoOthers(t, func(node uint64, _ HeldRequest) (any, error) {
+			if node == 3 { // it had no rows, so it does not matter
+				return nil, os.ErrDeadlineExceeded
+			}
+			return c.ofLeader, nil
+		})
+		if err := h.Write(t.Context(), shipping("broker-a")); !errors.Is(err, c.want) {
+			t.Errorf("%s: got %v, want %v", name, err, c.want)
+		}
+	}
+}
