@@ -24,9 +24,9 @@ func heldRows[T any](t testing.TB, rows *recent.Rows, table *heldTable, from int
 	return all
 }
 
-func allHeldRows(t testing.TB, rows *recent.Rows) []any {
-	return []any{heldRows(t, rows, messageRows, 0, messageFields), heldRows(t, rows, deliveryRows, 0, deliveryFields),
-		heldRows(t, rows, settlementRows, 0, settlementFields), heldRows(t, rows, stepRows, 0, stepFields), heldRows(t, rows, eventRows, 0, eventFields)}
+func allHeldRows(t testing.TB, rows *recent.Rows, from int64) []any {
+	return []any{heldRows(t, rows, messageRows, from, messageFields), heldRows(t, rows, deliveryRows, from, deliveryFields),
+		heldRows(t, rows, settlementRows, from, settlementFields), heldRows(t, rows, stepRows, from, stepFields), heldRows(t, rows, eventRows, from, eventFields)}
 }
 
 // snapshotting takes a snapshot after every few messages, so that each copies the block from another row on.
@@ -44,16 +44,16 @@ func (s snapshotting) Message(m *trail.StoredMessage) {
 func TestSnapshotsInPiecesAndOverTheWire(t *testing.T) {
 	pieces := snapshotting{NewBlock(), recent.NewBuffer(0, recent.Limits{})}
 	mixedRows(1, pieces)
-	want := allHeldRows(t, recent.NewBuffer(0, recent.Limits{}).Snapshot(pieces.Block, time.Now()))
+	want := allHeldRows(t, recent.NewBuffer(0, recent.Limits{}).Snapshot(pieces.Block, time.Now()), 0)
 	rows := pieces.buffer.Snapshot(pieces.Block, time.Now())
-	if len(rows.Segments) <= len(heldTables) || !reflect.DeepEqual(allHeldRows(t, rows), want) {
+	if len(rows.Segments) <= len(heldTables) || !reflect.DeepEqual(allHeldRows(t, rows, 0), want) {
 		t.Errorf("the rows of %d segments differ from those of one", len(rows.Segments))
 	}
 	data, err := rows.Encode()
 	if err == nil {
 		rows, err = recent.Decode(data, RecentSchema())
 	}
-	if err != nil || !reflect.DeepEqual(allHeldRows(t, rows), want) {
+	if err != nil || !reflect.DeepEqual(allHeldRows(t, rows, 0), want) {
 		t.Errorf("the decoded rows differ: %v", err)
 	}
 	delete(rows.Segments[0].Columns, "topic")
@@ -102,7 +102,7 @@ func FuzzRecentRows(f *testing.F) {
 	f.Add(data)
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if rows, err := recent.Decode(data, RecentSchema()); err == nil {
-			allHeldRows(t, recent.Merge(rows).Since(0))
+			allHeldRows(t, recent.Merge(rows).Since(0), 0)
 		}
 	})
 }

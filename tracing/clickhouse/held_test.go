@@ -362,6 +362,27 @@ func TestRowsInMemoryGiveTheSameAnswers(t *testing.T) {
 	}
 }
 
+func TestReloadReturnsTheStoredRows(t *testing.T) {
+	s, written := openPooled(t), NewBlock()
+	mixedRows(1, written)
+	if err := s.WriterOf("broker-a").Write(t.Context(), "mixed", written); err != nil {
+		t.Fatal(err)
+	}
+	rowsOf := func(b recent.Block, from int64) (all []string) {
+		for _, table := range allHeldRows(t, recent.Reloaded(b, from, recent.Limits{Age: testKeepFor, Bytes: 1 << 30}).Snapshot(NewBlock(), time.Now()), from) {
+			text, _ := json.Marshal(table)
+			all = append(all, strings.Split(strings.Trim(string(text), "[{}]"), "},{")...)
+		}
+		return slices.Sorted(slices.Values(all))
+	}
+	for maxBytes, late := range map[int]bool{1 << 30: false, 700_000: true} {
+		loaded, from, err := s.Reload(t.Context(), at+10*second, maxBytes)
+		if got := rowsOf(loaded, from); err != nil || (from > at+10*second) != late || len(got) < 500 || !slices.Equal(got, rowsOf(written, from)) {
+			t.Errorf("within %d bytes: the %d rows from %d on differ: %v", maxBytes, len(got), from, err)
+		}
+	}
+}
+
 // A query that only the server can evaluate has the rows written first, and still finds them through the index.
 func TestServerSeesUnwrittenRows(t *testing.T) {
 	s := openPooled(t)

@@ -62,6 +62,9 @@ func (s *Reader) minutes(ctx context.Context, q minuteQuery) (*fold[minuteKey, m
 	for _, source := range sources {
 		cut = min(cut, s.fixed.storedUntil(source.rows.table)/minuteMicros*minuteMicros)
 	}
+	if inMemory := q.step != "" && q.from >= s.fixed.cut(sources[0].rows.table); inMemory { // counting there is cheaper than a query
+		cut = q.from
+	}
 	if q.from < cut {
 		err = s.readRollup(ctx, &q, cut, sums)
 	}

@@ -40,6 +40,8 @@ func (s *Store) limits() clickhouse.Settings {
 		"max_execution_time": int(timelimit.Of(queryTimeout).Seconds()), "max_memory_usage": s.o.QueryMemory,
 		"max_result_rows": queryRows, "max_query_size": maxSQL, "max_ast_elements": 1_000_000,
 		"max_threads": s.o.QueryThreads, "result_overflow_mode": "throw", "timeout_overflow_mode": "throw",
+		// Each step of PREWHERE opens every part again, which costs more than it saves.
+		"enable_multiple_prewhere_read_steps": 0,
 		// Compiling an expression takes about 50 ms, and its constants differ from one request to the next.
 		"compile_expressions": 0, "compile_aggregate_expressions": 0, "compile_sort_description": 0,
 	})

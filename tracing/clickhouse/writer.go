@@ -72,7 +72,7 @@ func (s *Store) insertBody(ctx context.Context, token string, t *table, body net
 	if err := s.Ready(ctx); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, insertTimeout)
+	ctx, cancel := context.WithTimeout(forWriter(ctx), insertTimeout)
 	defer cancel()
 	ctx = clickhouse.Context(ctx, clickhouse.WithSettings(s.withOptional(optionalForInserts, clickhouse.Settings{
 		"insert_deduplication_token": token + "/" + t.name, "insert_deduplicate": 1, "async_insert": 0,

@@ -67,6 +67,9 @@ func (f *front) query(w http.ResponseWriter, r *http.Request) {
 	if err == nil && reads(r, q) {
 		f.readers.flushWriters(r.Context())
 	}
+	if err == nil && !f.readonly && edits(r, q) {
+		defer f.readers.noteEdit() // also after a failure, which may have had an effect
+	}
 	if err == nil {
 		err = f.admission.run(r.Context(), kind, func() error { return f.run(r.Context(), q, a) })
 	}

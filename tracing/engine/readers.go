@@ -29,6 +29,9 @@ const ReadersHeader = "X-Contrail-Writer"
 
 const readersPath = "/readers"
 
+// editsHeader has the value of readGate.edits in the response to a long poll.
+const editsHeader = "X-Contrail-Edits"
+
 // Timing of the flush protocol.
 const (
 	readFresh       = time.Second             // minimum time between flush requests
@@ -41,6 +44,7 @@ const (
 type readGate struct {
 	sync.Mutex
 	requested uint64 // number of the latest flush request
+	edits     uint64 // number of statements from other clients that may have changed rows
 	at        time.Time
 	writers   map[string]*writer
 	changed   chan struct{} // closed at the next change
@@ -49,9 +53,10 @@ type readGate struct {
 
 // writer is the state of one registered writer.
 type writer struct {
-	done uint64 // number of the last flush that it completed
-	seen time.Time
-	late bool // missed a flush; queries do not wait for it until it polls again
+	done  uint64 // number of the last flush that it completed
+	seen  time.Time
+	edits uint64 // the last value that it was sent
+	late  bool   // missed a flush; queries do not wait for it until it polls again
 }
 
 func newReadGate(timeout time.Duration) *readGate {
@@ -122,23 +127,33 @@ func (r *readGate) ServeHTTP(w http.ResponseWriter, q *http.Request) {
 		http.Error(w, "the writer and done parameters are required", http.StatusBadRequest)
 		return
 	}
-	_, _ = fmt.Fprintln(w, r.poll(q.Context(), name, done))
+	requested, edits := r.poll(q.Context(), name, done)
+	w.Header().Set(editsHeader, strconv.FormatUint(edits, 10))
+	_, _ = fmt.Fprintln(w, requested)
 }
 
-func (r *readGate) poll(ctx context.Context, name string, done uint64) uint64 {
+// noteEdit ends the long polls, so that the writers learn of an edit.
+func (r *readGate) noteEdit() {
+	r.Lock()
+	defer r.Unlock()
+	r.edits++
+	r.change()
+}
+
+func (r *readGate) poll(ctx context.Context, name string, done uint64) (requested, edits uint64) {
 	r.Lock()
 	defer r.Unlock()
 	me := r.writers[name]
 	if me == nil { // a new writer holds no rows and only needs the current number
 		r.forget()
-		r.writers[name] = &writer{done: r.requested, seen: time.Now()}
-		return r.requested
+		r.writers[name] = &writer{done: r.requested, edits: r.edits, seen: time.Now()}
+		return r.requested, r.edits
 	}
 	me.done, me.late, me.seen = min(done, r.requested), false, time.Now()
 	r.change()
 	timeout := time.NewTimer(longPollTimeout)
 	defer timeout.Stop()
-	for me.done == r.requested {
+	for me.done == r.requested && me.edits == r.edits {
 		over := r.wait(ctx, timeout.C)
 		if ctx.Err() != nil {
 			delete(r.writers, name)
@@ -148,8 +163,8 @@ func (r *readGate) poll(ctx context.Context, name string, done uint64) uint64 {
 			break
 		}
 	}
-	me.seen = time.Now()
-	return r.requested
+	me.seen, me.edits = time.Now(), r.edits
+	return r.requested, r.edits
 }
 
 // forget removes writers that have stopped polling.
@@ -167,10 +182,21 @@ func reads(r *http.Request, q *request) bool {
 		strings.Contains(strings.ToUpper(q.text), "FROM")
 }
 
+// edits reports whether a request may change rows without the writers' knowledge.
+func edits(r *http.Request, q *request) bool {
+	return editStatements[q.first] && r.Header.Get(ReadersHeader) == ""
+}
+
+var editStatements = map[string]bool{"INSERT": true, "DELETE": true, "UPDATE": true, "ALTER": true, "TRUNCATE": true, "DROP": true}
+
 var readerStatements = map[string]bool{"SELECT": true, "WITH": true}
 
 // Readers is the writer's side of the flush protocol. It flushes the writer whenever a query arrives.
 type Readers struct {
+	// OnEdit, if set before Run, is called after a client without ReadersHeader may have changed rows.
+	OnEdit func()
+
+	edits  string // the last value of editsHeader
 	client http.Client
 	write  func(context.Context) error
 	asks   atomic.Bool
@@ -253,6 +279,12 @@ func (r *Readers) poll(ctx context.Context, name string, done uint64) (uint64, e
 	}
 	if a.StatusCode != http.StatusOK {
 		return 0, fmt.Errorf("engine: poll for flush requests: %s: %s", a.Status, text)
+	}
+	if edits := a.Header.Get(editsHeader); edits != r.edits {
+		r.edits = edits
+		if edits != "0" && r.OnEdit != nil {
+			r.OnEdit()
+		}
 	}
 	return strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64)
 }

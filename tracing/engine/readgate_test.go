@@ -10,10 +10,10 @@ import (
 func TestReadGateCoalescesReads(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, gate := t.Context(), newReadGate(readTimeout)
-		done := gate.poll(ctx, "writer", 0)
+		done, _ := gate.poll(ctx, "writer", 0)
 		go func() {
 			for ctx.Err() == nil {
-				done = gate.poll(ctx, "writer", done)
+				done, _ = gate.poll(ctx, "writer", done)
 			}
 		}()
 		for i, step := range []struct {

@@ -92,12 +92,26 @@ func (b *Buffer) Written(block Block, now time.Time) {
 			b.forget(table, block.Newest(table, first))
 		}
 		if rows > 0 {
-			s := block.Copy(table, first)
-			kept := sized{s, s.Bytes()}
-			b.written, b.bytes = append(b.written, kept), b.bytes+kept.bytes
+			b.keep(block.Copy(table, first))
 		}
 	}
 	b.trim(now)
+}
+
+// Reloaded returns a buffer that starts with a block of all rows that the shipper has written from a time on.
+func Reloaded(block Block, fromMicros int64, limits Limits) *Buffer {
+	b := NewBuffer(fromMicros, limits)
+	for table, rows := range block.Tables() {
+		if rows > 0 {
+			b.keep(block.Copy(table, 0))
+		}
+	}
+	return b
+}
+
+func (b *Buffer) keep(s *Segment) {
+	kept := sized{s, s.Bytes()}
+	b.written, b.bytes = append(b.written, kept), b.bytes+kept.bytes
 }
 
 func (b *Buffer) dropCopies() {

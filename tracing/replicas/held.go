@@ -19,8 +19,9 @@ import (
 
 // A query reads the newest rows from the memory of the shippers on all nodes (ADR 14).
 const (
-	// recentOnSingleNode is how long a single node keeps the rows of its own engine in memory.
-	recentOnSingleNode = 30 * time.Minute
+	// recentOnSingleNode is how long a single node keeps the rows of its own engine in memory. Most questions cover at most an
+	// hour by default.
+	recentOnSingleNode = 65 * time.Minute
 	// sharedWindow is how much a query otherwise reads from memory. In a cluster those rows cross the network, and an external
 	// server may get rows and deletions from elsewhere. It exceeds holdInCluster, so that it includes every node's unwritten rows.
 	sharedWindow = 5 * time.Second
@@ -37,6 +38,9 @@ const (
 
 // ownsStore reports whether only this node writes to the store.
 func (t *Set) ownsStore() bool { return t.o.Cluster == nil && t.o.Server == nil }
+
+// distrustMemory makes queries read all rows up to now from the store, which has some that the shippers do not know, or lacks some.
+func (t *Set) distrustMemory() { t.trustedFrom.Store(time.Now().UnixMicro()) }
 
 func (t *Set) recentLimits() recent.Limits {
 	limits := recent.Limits{Age: recentWhenShared, Bytes: cmp.Or(t.o.BlockBytes/2, defaultRecentBytes)}
@@ -171,7 +175,7 @@ func (h holders) own(ctx context.Context) (*recent.Rows, error) {
 		return nil, err
 	}
 	rows := recent.Merge(snapshots...)
-	rows.From = max(rows.From, h.t.unownedUntil.Load())
+	rows.From = max(rows.From, h.t.trustedFrom.Load())
 	if h.t.ownsStore() {
 		return rows, nil
 	}

@@ -81,8 +81,7 @@ type Set struct {
 	noEngineReason  atomic.Pointer[error] // explains why no process is admitted
 	powerLossMicros atomic.Int64          // when a power loss was detected; see trail.Status.CutMicros
 
-	// unownedUntil is the time, in Unix microseconds, up to which this node may have stored rows that none of its shippers has in memory.
-	unownedUntil atomic.Int64
+	trustedFrom atomic.Int64 // in Unix microseconds; see distrustMemory
 
 	tee          trail.Sink      // exports spans; may be nil
 	shipping     context.Context // ends in StopShipping
@@ -109,7 +108,9 @@ type replica struct {
 // library may have to be downloaded first.
 func Open(ctx context.Context, o Options) (*Set, error) {
 	t := &Set{o: o}
-	t.unownedUntil.Store(time.Now().UnixMicro())
+	if !t.ownsStore() { // an earlier process may have had other shippers
+		t.distrustMemory()
+	}
 	t.setNoEngineReason(errEngineStarting)
 	if err := t.openReplicas(ctx); err != nil {
 		return nil, errors.Join(err, t.Close())

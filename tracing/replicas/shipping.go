@@ -45,6 +45,9 @@ func (t *Set) StartShipping(ctx context.Context, tee trail.Sink, groups ...Broke
 	}
 	for _, r := range t.embedded() { // an embedded engine has the buffered rows written for other SQL clients
 		r.readers = engine.NewReaders(r.dial, r.flushForQuery)
+		if t.ownsStore() {
+			r.readers.OnEdit = t.distrustMemory
+		}
 		t.workers.Go(func() { r.readers.Run(t.shipping) })
 	}
 	for _, g := range groups {
@@ -82,6 +85,9 @@ func (t *Set) Ship(g BrokerGroup) {
 		if i == 0 { // spans are exported once
 			o.Tee, o.Shipped = t.tee, telemetry.Shipped
 		}
+		if t.ownsStore() {
+			o.Reload = r.store.Reload
+		}
 		if peer := t.peer(r); peer != nil {
 			o.Peer = &ship.Peer{Store: peer.store, Dir: t.shipDir(peer, g.Name)}
 		}
@@ -113,7 +119,7 @@ func (t *Set) Drop(ctx context.Context, broker string) {
 		r.flushLast(ctx, defaultFlushTimeout)
 	}
 	stop.(func())()
-	t.unownedUntil.Store(time.Now().UnixMicro())
+	t.distrustMemory()
 	for _, r := range t.replicas {
 		r.mu.Lock()
 		delete(r.shippers, broker)

@@ -68,6 +68,27 @@ func (s *Shipper) startRecent() {
 	}
 }
 
+// reloadTimeout limits how long reloading keeps the shipper from its work.
+const reloadTimeout = 2 * time.Second
+
+// reloadOnce fills the buffer with the rows from before a restart. Call it right after a write, when the store is known to be up and the
+// block is empty. If it fails, queries read those rows from the store.
+func (s *Shipper) reloadOnce(ctx context.Context) {
+	if s.reloaded || s.recent == nil || s.o.Reload == nil {
+		return
+	}
+	s.reloaded = true
+	ctx, cancel := context.WithTimeout(ctx, reloadTimeout)
+	defer cancel()
+	began := time.Now()
+	block, from, err := s.o.Reload(ctx, began.Add(-s.o.Recent.Age).UnixMicro(), s.o.Recent.Bytes*3/4)
+	if err != nil {
+		s.o.Logger.Debug("cannot reload the trail's recent rows", "err", err)
+	} else if from < began.UnixMicro() {
+		s.recent = recent.Reloaded(block, from, s.o.Recent)
+	}
+}
+
 // isFirstBlock reports whether this part has not written rows yet. Queries cannot read its first rows from memory: those may be older than
 // the buffer, and the coverage of a query comes from the records of written blocks.
 func (s *Shipper) isFirstBlock() bool { return s.wrote.IsZero() }

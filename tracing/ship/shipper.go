@@ -78,6 +78,9 @@ type Options struct {
 	// Recent limits the written rows that stay in memory for queries. If it is zero, or the store's blocks are not a recent.Block,
 	// Shipper.Recent always fails.
 	Recent recent.Limits
+	// Reload, if set, returns the stored rows from a time on, or from a later time that it also returns. The shipper then keeps them in
+	// memory too. Set it only if no other shipper writes to the store.
+	Reload func(ctx context.Context, fromMicros int64, maxBytes int) (recent.Block, int64, error)
 
 	// Shipped, if set, is called for each block that was written or abandoned. The tries argument
 	// counts the write attempts, and err says why the block was abandoned.
@@ -146,7 +149,8 @@ type Shipper struct {
 	busyUntil atomic.Int64  // in microseconds; see FlushForQuery
 	held      atomic.Int64  // rows up to this time, in microseconds, are stored or only waiting for a Flush
 
-	recent   *recent.Buffer       // nil until shipping has started, and if Options.Recent is unused
+	recent   *recent.Buffer // nil until shipping has started, and if Options.Recent is unused
+	reloaded bool
 	requests chan snapshotRequest // from Recent
 	waiting  []snapshotRequest    // received, but the block does not reach their time yet
 
@@ -255,6 +259,9 @@ func (s *Shipper) poll(ctx context.Context) (more bool, err error) {
 			return false, err
 		}
 		s.shipped(drained, now)
+		if drained {
+			s.reloadOnce(ctx)
+		}
 	case drained && s.empty():
 		return more, s.idle(ctx, now)
 	}

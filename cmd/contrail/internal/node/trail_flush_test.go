@@ -5,6 +5,10 @@ package node
 import (
 	"context"
 	"encoding/json"
+	"net"
+	"net/http"
+	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -60,10 +64,34 @@ func TestQuestionsSeeBufferedRows(t *testing.T) {
 		m, _ := n.trail.Read(trail.Everything).Search(ctx, trail.Query{ID: "7F0000010000000000000000000000A2", ToMicros: time.Now().UnixMicro()})
 		return len(m.Messages) == 1
 	})
+	// Rows that an operator deletes do not live on in memory.
+	deleteAllMessages(t, n)
+	testenv.Eventually(t, "the deleted message is gone", func() bool {
+		var m struct{ Life trail.Lifecycle }
+		err := json.NewDecoder(get(t, n, "/api/v1/messages/7F0000010000000000000000000000A1").Body).Decode(&m)
+		return err == nil && len(m.Life.Messages) == 0
+	})
 	exchange(t, n, "7F0000010000000000000000000000A3", "")
 	sent := time.Now().UnixMicro()
 	stop()
 	if st := n.trail.Store().Progress(); st.ShippedToMicros < sent {
 		t.Errorf("the rows of the last %d µs were not written at shutdown", sent-st.ShippedToMicros)
 	}
+}
+
+func deleteAllMessages(t *testing.T, n *node) {
+	t.Helper()
+	sockets, _ := filepath.Glob(filepath.Join(n.conf.TrailDir(), "run", "engine.sock"))
+	if len(sockets) == 0 {
+		t.Fatal("the engine's socket is not in the data directory")
+	}
+	client := http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, "unix", sockets[0])
+	}}}
+	defer client.CloseIdleConnections()
+	r, err := client.Post("http://engine/", "", strings.NewReader("ALTER TABLE contrail.messages DELETE WHERE 1 SETTINGS mutations_sync = 2"))
+	if err != nil || r.StatusCode != http.StatusOK {
+		t.Fatalf("delete: %+v, %v", r, err)
+	}
+	_ = r.Body.Close()
 }
