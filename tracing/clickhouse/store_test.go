@@ -113,6 +113,7 @@ func TestRowRoundTrip(t *testing.T) {
 	one := testMessage(1)
 	one.Timing, one.RealTopic, one.RealQueueID, one.DueMicros, one.OriginTopic, one.ResentFrom,
 		one.ResentBy = trail.TimingFired, "orders", 7, at-3000, "before", "LETTER", "li.wei"
+	one.TraceIn, one.ParentIn = "4bf92f3577b34da6a3ce929d0e0e4700", "00f067aa0ba90000" // the last bytes are not padding
 	one.ResentChange, one.BodySum = "body, tag", trail.BodySumOf(7)
 	write(t, s, "t", func(b trail.Sink) {
 		b.Message(&one)
