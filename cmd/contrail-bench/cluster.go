@@ -31,10 +31,11 @@ type clusterNode struct {
 
 // cluster is several nodes on this machine.
 type cluster struct {
-	binary, dir string
-	settings    string // additional YAML for each node
-	external    bool   // whether the nodes open their external listeners
-	nodes       []*clusterNode
+	binary, dir   string
+	settings      string // additional YAML for each node
+	firstSettings string // the same for the first node only
+	external      bool   // whether the nodes open their external listeners
+	nodes         []*clusterNode
 }
 
 // startDefaultCluster starts three nodes with one broker group, and returns them as a single target. Messages are sent
@@ -99,6 +100,9 @@ func (c *cluster) text(i int) string {
 	var b strings.Builder
 	n := c.nodes[i]
 	fmt.Fprintf(&b, "node: node-%d\ndir: %s\nconsole: {listen: %q}\n%s", i+1, n.dir, n.console, c.settings)
+	if i == 0 {
+		b.WriteString(c.firstSettings)
+	}
 	if c.external {
 		fmt.Fprintf(&b, "external: {listen: %q, trustedProxies: [127.0.0.1]}\n", n.external)
 	}

@@ -86,7 +86,7 @@ func startDefaultNode(binary, dir, settings string) (_ *target, err error) {
 	}
 	t, err := spawn("node1", dir, broker, binary, "serve", "--config", file)
 	if err == nil {
-		t.grpc, t.console = grpc, console
+		t.nameServer, t.grpc, t.console = nameServer, grpc, console
 	}
 	return t, err
 }

@@ -20,6 +20,7 @@ import (
 type target struct {
 	name string
 	addr string
+	argv []string
 	pid  int
 	stop func() // kills the server
 	// shutDown stops a single server gracefully, and waits for it to exit.
@@ -27,7 +28,7 @@ type target struct {
 
 	others []int // other processes whose CPU time counts
 
-	grpc, console string // further addresses, if they are known
+	nameServer, grpc, console string // further addresses, if they are known
 }
 
 // A mode selects when a server acknowledges.
@@ -82,7 +83,7 @@ func spawn(name, dir, addr string, argv ...string) (*target, error) {
 	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
-	t := &target{name: name, addr: addr, pid: cmd.Process.Pid}
+	t := &target{name: name, addr: addr, argv: argv, pid: cmd.Process.Pid}
 	t.stop = func() {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
