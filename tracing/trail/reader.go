@@ -177,7 +177,7 @@ type Rate struct {
 type Status struct {
 	StoreUp   bool   `json:"storeUp"`   // whether the store is reachable
 	StoreText string `json:"storeText"` // the store's engine and version, or why it is unavailable
-	// everything recorded up to this time is in the store, in Unix microseconds
+	// queries see everything recorded up to this time, in Unix microseconds
 	ShippedToMicros int64 `json:"shippedToMicros"`
 	// How far the trail is behind the broker, in microseconds. Rows that are only being held until the next query do
 	// not count.

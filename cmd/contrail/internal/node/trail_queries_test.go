@@ -56,15 +56,15 @@ func TestNumberOfQueriesOfEachPage(t *testing.T) {
 	const pair = "?topic=orders&group=billing"
 	for path, most := range map[string]int32{"/keys/common-key": 10, "/keys/shop-key-3": 10, "/messages/shop-id-3": 9,
 		"/messages?topic=orders": 9, "/groups/billing/work": 11, "/rates": 2, "/map": 11, "/heatmap": 6,
-		"/reconciliation/outline" + pair: 8, "/reconciliation" + pair: 11} {
-		// A request that takes several seconds flushes again and rereads its coverage, and the node's own queries also count.
+		"/reconciliation/outline" + pair: 10, "/reconciliation" + pair: 13} {
+		// A request that takes several seconds rereads its coverage, and the node's own queries also count.
 		testenv.Await(t, path, func() error {
 			queries.Store(0)
 			flushes.Store(0)
 			response := get(t, n, "/api/v1"+path)
 			_, err := io.ReadAll(response.Body)
-			if got := queries.Load(); flushes.Load() != 1 || got == 0 || got > most {
-				return fmt.Errorf("got %d flushes and %d queries, want 1 and at most %d", flushes.Load(), got, most)
+			if got := queries.Load(); flushes.Load() != 0 || got == 0 || got > most {
+				return fmt.Errorf("got %d flushes and %d queries, want none and at most %d", flushes.Load(), got, most)
 			}
 			return err
 		})
