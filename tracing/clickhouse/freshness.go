@@ -17,8 +17,8 @@ import (
 
 // Holders are the shippers, on all nodes, that write to a store.
 type Holders interface {
-	// Recent returns a usable snapshot of their rows up to now, or nil if there is none. silent names the nodes that may have
-	// rows but have not responded.
+	// Recent returns a usable snapshot of their rows up to now, or nil if there is none. silent names the nodes or leaders
+	// that may have rows but have not provided them.
 	Recent(ctx context.Context) (rows *recent.Rows, silent []string)
 	// Write returns nil when the store has all rows of a snapshot.
 	Write(ctx context.Context, rows *recent.Rows) error

@@ -17,6 +17,8 @@ type Rows struct {
 	// Unwritten has the time of each table's oldest row that may not be in the store, if there is one.
 	Unwritten map[string]int64
 	Segments  []*Segment
+	// NeedsWrite is set if a shipper has unwritten rows that a query can only read from the store.
+	NeedsWrite bool
 }
 
 // A Shipper is the source of a part of a snapshot.
@@ -55,14 +57,25 @@ func (r *Rows) Cuts(table string) (earliest, latest int64) {
 	return max(r.From, r.Later[table]), latest
 }
 
-// Usable reports whether every table can be divided. If not, an unwritten row is older than a row that is no longer in memory.
+// Usable reports whether a query can use the snapshot before its rows are written. A table cannot be divided if an unwritten row is older
+// than a row that is not in memory.
 func (r *Rows) Usable() bool {
 	for table := range r.Unwritten {
 		if earliest, latest := r.Cuts(table); earliest > latest {
 			return false
 		}
 	}
-	return true
+	return !r.NeedsWrite
+}
+
+// Written returns the snapshot as it is once the store has all its rows.
+func (r *Rows) Written() *Rows {
+	written := *r
+	written.Unwritten, written.NeedsWrite, written.Shippers = nil, false, slices.Clone(r.Shippers)
+	for i := range written.Shippers {
+		written.Shippers[i].Unwritten = false
+	}
+	return &written
 }
 
 // Merge returns the union of the snapshots of different shippers.
@@ -70,6 +83,7 @@ func Merge(all ...*Rows) *Rows {
 	sum := &Rows{Through: Never, Later: map[string]int64{}, Unwritten: map[string]int64{}}
 	for _, r := range all {
 		sum.Through, sum.From = min(sum.Through, r.Through), max(sum.From, r.From)
+		sum.NeedsWrite = sum.NeedsWrite || r.NeedsWrite
 		sum.Shippers, sum.Segments = append(sum.Shippers, r.Shippers...), append(sum.Segments, r.Segments...)
 		for table, from := range r.Later {
 			sum.Later[table] = max(sum.Later[table], from)

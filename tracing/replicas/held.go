@@ -111,10 +111,22 @@ func (h holders) Recent(ctx context.Context) (_ *recent.Rows, silent []string) {
 		return nil, silent
 	}
 	rows := recent.Merge(snapshots...)
-	if !rows.Usable() || !h.hasEachLogOnce(rows) {
+	if leaders := h.unsettledLeaders(rows); len(leaders) > 0 {
+		return nil, leaders
+	}
+	if hasLog := slices.ContainsFunc(rows.Shippers, func(s recent.Shipper) bool { return s.Log != "" }); !hasLog {
 		return nil, nil
 	}
-	return rows, unreachable
+	if rows.Usable() {
+		return rows, unreachable
+	}
+	// This is usual after a change of leader. The engine's flush would not do, because it may be a second old.
+	ctx, cancel := context.WithTimeout(ctx, timelimit.Of(snapshotTimeout+networkDelay))
+	defer cancel()
+	if err := h.Write(ctx, rows); err != nil {
+		return nil, unreachable
+	}
+	return rows.Written(), unreachable
 }
 
 // others returns the other nodes to ask for their rows. Like sharedState, it leaves out a node that has stopped reporting and leads no broker
@@ -142,20 +154,22 @@ func (h holders) servesHeld(id uint64) bool {
 	return report.TrailReport != nil && report.ServesHeld
 }
 
-// hasEachLogOnce reports whether exactly one shipper has provided the log of each broker group. During a change of leader, there may be none
-// or two.
-func (h holders) hasEachLogOnce(rows *recent.Rows) bool {
-	var logs []string
+// unsettledLeaders describes the leader of each broker group whose log does not come from exactly one shipper. During a change of leader,
+// there may be none or two.
+func (h holders) unsettledLeaders(rows *recent.Rows) (leaders []string) {
+	if h.t.o.Cluster == nil {
+		return nil
+	}
+	sources := map[string]int{}
 	for _, s := range rows.Shippers {
-		if s.Log != "" {
-			logs = append(logs, s.Log)
+		sources[s.Log]++
+	}
+	for _, group := range h.t.o.Cluster.BrokerGroups() {
+		if sources[group] != 1 {
+			leaders = append(leaders, "the leader of "+group)
 		}
 	}
-	if h.t.o.Cluster == nil {
-		return len(logs) > 0
-	}
-	slices.Sort(logs)
-	return slices.Equal(logs, slices.Sorted(slices.Values(h.t.o.Cluster.BrokerGroups())))
+	return leaders
 }
 
 // own returns the snapshot of this node's shippers.

@@ -48,7 +48,7 @@ func TestSnapshotOfACluster(t *testing.T) {
 		silent     []string
 	}{
 		"all respond":          {ofThird: shipping(""), usable: true},
-		"two leaders":          {ofThird: shipping("broker-a")},
+		"two leaders":          {ofThird: shipping("broker-a"), silent: []string{"the leader of broker-a"}},
 		"a busy node":          {err: ErrDeclined},
 		"a node that hangs":    {err: os.ErrDeadlineExceeded, silent: []string{"3"}},
 		"a malformed response": {ofThird: "rows"},
@@ -70,6 +70,26 @@ func TestSnapshotOfACluster(t *testing.T) {
 		if rows, silent := h.Recent(t.Context()); (rows != nil) != c.usable || !slices.Equal(silent, c.silent) {
 			t.Errorf("%s: got %+v and the silent nodes %v", name, rows, silent)
 		}
+	}
+}
+
+// A new leader's memory starts after rows that other nodes have not written yet.
+func TestAnUnusableSnapshotIsWritten(t *testing.T) {
+	h := twoOthers(t, func(node uint64, q HeldRequest) (any, error) {
+		rows := shipping("")
+		switch {
+		case q.Write:
+			return recent.Progress{"of broker-a": 100, "of ": 100}, nil
+		case node == 2:
+			rows = shipping("broker-a")
+			rows.From = 90
+		default:
+			rows.Unwritten, rows.Shippers[0].Unwritten = map[string]int64{"happenings": 80}, true
+		}
+		return rows, nil
+	})
+	if rows, silent := h.Recent(t.Context()); rows == nil || !rows.Usable() || rows.Through != 100 || silent != nil {
+		t.Errorf("got %+v and the silent nodes %v", rows, silent)
 	}
 }
 

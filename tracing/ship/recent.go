@@ -32,11 +32,9 @@ func (s *Shipper) Recent(ctx context.Context) (*recent.Rows, error) {
 	}
 	parts := []*Shipper{s}
 	if s.o.Leads != nil && s.o.Leads() {
-		log := s.logShipping.running()
-		if log == nil {
-			return nil, ErrNoSnapshot
+		if log := s.logShipping.running(); log != nil { // otherwise the snapshot's Shippers show that it lacks the log
+			parts = append(parts, log)
 		}
-		parts = append(parts, log)
 	}
 	for _, part := range parts {
 		select {
@@ -109,14 +107,14 @@ func (s *Shipper) serveRequests(drained bool, pollStart time.Time) {
 	if !slices.ContainsFunc(s.waiting, due) {
 		return
 	}
-	onlyInStore := len(s.holes) > 0 || s.isFirstBlock() && !s.empty()
-	if s.recent == nil || onlyInStore {
+	if s.recent == nil {
 		s.respond(due, nil)
 		return
 	}
 	rows := s.recent.Snapshot(s.block.(recent.Block), pollStart)
 	rows.Through = max(through, s.shippedTo())
-	rows.Shippers = []recent.Shipper{{ID: s.id, Unwritten: len(rows.Unwritten) > 0}}
+	rows.NeedsWrite = len(s.holes) > 0 || s.isFirstBlock() && !s.empty()
+	rows.Shippers = []recent.Shipper{{ID: s.id, Unwritten: rows.NeedsWrite || len(rows.Unwritten) > 0}}
 	if s.part != partJournal {
 		rows.Shippers[0].Log = s.o.Broker
 	}

@@ -2,7 +2,6 @@ package ship
 
 import (
 	"context"
-	"errors"
 	"sync"
 	"testing"
 	"time"
@@ -73,19 +72,19 @@ func TestQueriesDuringInserts(t *testing.T) {
 }
 
 // A hole is only in ship_log, so a query must have it written.
-func TestNoSnapshotWithAnUnwrittenHole(t *testing.T) {
+func TestSnapshotWithAnUnwrittenHole(t *testing.T) {
 	w, c := newFixture(t), enginetest.Options(t)
 	store, _ := openStore(t, c, c.Auth.Database)
 	s := w.shipper(t, func(o *Options) { o.Store, o.Recent = store, recent.Limits{Age: time.Minute, Bytes: 1 << 20} })
 	s.startRecent()
 	s.wrote = time.Now()
 	s.addHole(hole(sourceJournal, 1, 2, reasonJournal))
-	result := make(chan error, 1)
-	go func() { _, err := s.Recent(t.Context()); result <- err }()
+	result := make(chan *recent.Rows, 1)
+	go func() { rows, _ := s.Recent(t.Context()); result <- rows }()
 	testenv.Eventually(t, "the request arrives", func() bool { return len(s.requests) == 1 })
 	s.receiveRequests()
 	s.serveRequests(true, time.Now().Add(time.Millisecond))
-	if err := <-result; !errors.Is(err, ErrNoSnapshot) {
-		t.Errorf("got %v, want ErrNoSnapshot", err)
+	if rows := <-result; rows == nil || rows.Usable() || rows.StoredBy(s.Progress()) {
+		t.Errorf("got %+v, want a snapshot that needs a write", rows)
 	}
 }
