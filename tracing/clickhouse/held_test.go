@@ -371,7 +371,13 @@ func TestReloadReturnsTheStoredRows(t *testing.T) {
 	rowsOf := func(b recent.Block, from int64) (all []string) {
 		for _, table := range allHeldRows(t, recent.Reloaded(b, from, recent.Limits{Age: testKeepFor, Bytes: 1 << 30}).Snapshot(NewBlock(), time.Now()), from) {
 			text, _ := json.Marshal(table)
-			all = append(all, strings.Split(strings.Trim(string(text), "[{}]"), "},{")...)
+			var rows []json.RawMessage
+			if err := json.Unmarshal(text, &rows); err != nil {
+				t.Fatal(err)
+			}
+			for _, row := range rows {
+				all = append(all, string(row))
+			}
 		}
 		return slices.Sorted(slices.Values(all))
 	}
