@@ -107,6 +107,7 @@ func (f *front) run(ctx context.Context, q *request, a *response) error {
 		sum, err = f.whole(ctx, s, q, n, a)
 	}
 	if err != nil {
+		s.endFailedStatement()
 		return unmarked(err, n)
 	}
 	return a.finish(sum)

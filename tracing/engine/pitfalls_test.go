@@ -531,3 +531,16 @@ func TestDisconnectMidStream(t *testing.T) {
 	_ = c.Close()
 	idle(t, conn)
 }
+
+// A failed stream must end at once, even if no later request uses its session.
+func TestFailedStreamLeavesNothingRunning(t *testing.T) {
+	conn := open(t, nil)
+	ctx := clickhouse.Context(t.Context(), clickhouse.WithSettings(clickhouse.Settings{"max_execution_time": 1, "max_block_size": 777}))
+	for _, sql := range []string{"SELECT * FROM file('/proc/1/environ', 'RawBLOB', 'x String')",
+		"SELECT sum(sipHash64(number)) FROM numbers(1000000000000)"} {
+		if err := conn.QueryRow(ctx, sql).Scan(new(string)); err == nil {
+			t.Fatalf("%s succeeded", sql)
+		}
+		idle(t, conn)
+	}
+}

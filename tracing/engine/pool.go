@@ -26,6 +26,14 @@ func (s *session) exec(sql string) error {
 	return r.err()
 }
 
+// endFailedStatement makes the library release a statement that has failed. It keeps a failed stream in the process list until the
+// session runs another statement, and an idle session may not get one.
+func (s *session) endFailedStatement() {
+	if !s.spent && s.exec("SELECT 1") != nil {
+		s.spent = true
+	}
+}
+
 // use makes the database current.
 func (s *session) use(database string) error {
 	if database == s.database {
