@@ -100,7 +100,7 @@ func (s *everydayRun) run(ctx context.Context, out io.Writer) error {
 	return nil
 }
 
-// A demoSystem is the nodes that the demo uses, and the addresses of the one that is asked.
+// A demoSystem is the node or cluster under test. Its console address is that of the node that receives the queries.
 type demoSystem struct {
 	*target
 	program string

@@ -167,8 +167,8 @@ func setOf[T comparable](values []T) map[T]bool {
 	return set
 }
 
-// atOffsetID returns the condition for the copy that has an offset message ID. That cannot always be told from a message ID, so callers
-// try both.
+// atOffsetID returns the condition for the copy that has an offset message ID. An offset message ID can look like a
+// client's message ID, so callers try both.
 func atOffsetID(id string) expr.Bool {
 	storeKey, position, ok := splitOffsetID(id)
 	if !ok {

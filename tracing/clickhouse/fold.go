@@ -46,7 +46,7 @@ const maxDurations = 8192
 // A durationSample estimates quantiles from the results of an aggregating scan. It is exact for up to maxDurations values.
 type durationSample struct {
 	values []int64
-	of     int64   // the number of values for which they stand
+	of     int64   // the number of values before sampling
 	share  float64 // of the values that are kept
 }
 
@@ -55,8 +55,8 @@ func sampleOf(n expr.Number, c expr.Bool, dest *durationSample) []expr.Output {
 	return []expr.Output{n.ToList(&dest.values).As(fmt.Sprintf("groupArraySampleIf(%d)($1, %s)", maxDurations, c.SQL)), expr.CountIf(c, &dest.of)}
 }
 
-// add adds a result. The stored rows come first, so if the server has returned only a share of their values, add keeps the same share of
-// the others.
+// add adds one result of the scan. Stored rows are added first. If the server has sampled their values, add samples
+// the values from memory at the same rate.
 func (d *durationSample) add(more *durationSample) {
 	if more.of == 0 {
 		return

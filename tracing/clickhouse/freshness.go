@@ -46,7 +46,7 @@ func shared[T any](ctx context.Context, s *Reader, name any, load func() (T, err
 	return trail.Shared(ctx, k, load)
 }
 
-// A view says which rows a query sees: all up to Status.ShippedToMicros, and possibly later ones.
+// A view defines the rows that a query sees: all up to Status.ShippedToMicros, and possibly later ones.
 type view struct {
 	trail.Status
 	at     int64        // when it was taken, in Unix microseconds
@@ -55,7 +55,7 @@ type view struct {
 
 	holders Holders
 	writing sync.Mutex // held while the unwritten rows of recent are written
-	// needsStore is set once they have been written, and in the later views of the same result.
+	// needsStore is set once the unwritten rows have been written, and in every later view of the same request.
 	needsStore atomic.Bool
 }
 
@@ -76,13 +76,13 @@ func (s *Reader) steady(ctx context.Context) (*Reader, error) {
 	return &r, err
 }
 
-// nextView takes a new view. If that may lack rows of an earlier one of the same result, it returns the earlier one, because the result
-// may already rely on that one's coverage.
+// nextView takes a new view for the current API request. If the new view may lack rows that the previous one had,
+// nextView keeps the previous one, because the request may already have reported its coverage.
 func (s *Reader) nextView(ctx context.Context) (*view, error) {
 	key := sharedKey{name: "view", store: s.target(ctx), storedOnly: s.storedOnly}
 	last := trail.Update(ctx, key, func(last *view) *view { return last })
-	// The queries of an unpinned result could not know what the earlier ones have promised. A result that once needed the rows written
-	// would wait for a write after each new snapshot.
+	// Without trail.Pin, queries cannot share a snapshot, so they read only the store. So does a request that has already
+	// forced a write, because each further snapshot would force another.
 	_, pinned := trail.Began(ctx)
 	fromMemory := pinned && !s.storedOnly && (last == nil || !last.needsStore.Load())
 	v, err := s.takeView(ctx, fromMemory)
@@ -148,8 +148,9 @@ func (v *view) writeHeld(ctx context.Context) error {
 	return nil
 }
 
-// cut returns the time from which a query reads a table from memory. It is as early as possible, because reading a part costs more
-// than scanning its rows in memory. If it can, it is the start of a cell, so that the stored rows can be read from totals.
+// cut returns the time from which a query reads a table from memory. It is as early as possible, because reading a
+// part costs more than scanning its rows in memory. Where possible it is aligned to trail.CellMicros, so that the
+// stored rows can be read from projections.
 func (v *view) cut(t *heldTable) int64 {
 	if v.recent == nil {
 		return recent.Never
@@ -170,10 +171,10 @@ func (v *view) storedUntil(t *heldTable) int64 {
 	return latest
 }
 
-// silence returns the gap for the nodes that did not respond, if it matters up to a time.
+// silence returns a gap for the nodes that did not respond, unless the gap starts at or after toMicros.
 func (v *view) silence(toMicros int64) []trail.Gap {
 	g := trail.Gap{Code: trail.GapBehind, FromMicros: v.ShippedToMicros}
-	if v.recent != nil { // the snapshot has all logs, but hides any rows that those nodes have stored since it starts
+	if v.recent != nil { // every log is complete; only the silent nodes' delivery journals are missing
 		g.Source, g.FromMicros = trail.SourceJournal, v.recent.From
 	}
 	if len(v.silent) == 0 || g.FromMicros >= toMicros {

@@ -19,8 +19,8 @@ var (
 	originStore    = col.OriginID.Map("substring($1, 1, length($1) - 16)", func(id string) string { return id[:max(len(id)-positionDigits, 0)] })
 )
 
-// positionIn returns the log position in an offset message ID. A client can set any text as the origin ID, and for that the result is
-// as meaningless as the server's, but the same.
+// positionIn returns the log position in an offset message ID. A client can set any text as the origin ID. For an
+// invalid ID the result is meaningless, but equals what ClickHouse computes.
 func positionIn(id string) (position int64) {
 	digits := id[max(len(id)-positionDigits, 0):]
 	if len(digits)%2 == 1 {

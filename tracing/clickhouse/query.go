@@ -40,7 +40,7 @@ func (s *Reader) stream(ctx context.Context, f func(driver.Rows) error, sql stri
 	return s.run(ctx, statement{sql: sql, args: args, streams: true}, f)
 }
 
-// queryStored is like query, but has no rows written.
+// queryStored is like query, but does not flush the shippers first, so it misses their unwritten rows.
 func (s *Reader) queryStored(ctx context.Context, f func(driver.Rows) error, sql string, args ...any) error {
 	return s.run(ctx, statement{sql: sql, args: args, ignoresHeld: true}, f)
 }

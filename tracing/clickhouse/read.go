@@ -175,8 +175,8 @@ func list[T any](ctx context.Context, s *Reader, q scan, fields func(*T) []expr.
 	return all, err
 }
 
-// listUnsorted has the server return any rows up to the limit, and sorts them in Go if those are all. Planning a sort takes the server
-// longer than reading a few rows.
+// listUnsorted runs the scan without ORDER BY, and sorts the rows in Go unless they reach the limit. Planning a sort
+// takes the server longer than reading a few rows.
 func listUnsorted[T any](ctx context.Context, s *Reader, q scan, fields func(*T) []expr.Output) (all []T, complete bool, err error) {
 	var row T
 	var current rank

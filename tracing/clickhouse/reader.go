@@ -27,7 +27,8 @@ func (s *Reader) unrestricted() *Reader {
 	return &r
 }
 
-// onlyStored returns a Reader for a result that the server computes, and that reports its own coverage or needs none.
+// onlyStored returns a Reader that ignores the rows in memory. Use it for queries that run entirely in ClickHouse, if
+// the caller reports their coverage itself or does not need it.
 func (s *Reader) onlyStored() *Reader {
 	r := *s
 	r.storedOnly, r.fixed = true, nil

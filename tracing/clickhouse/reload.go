@@ -11,7 +11,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/recent"
 )
 
-// bytesPerCounted is about how much memory a row takes, for each message that the rollup counts in one of its steps.
+// bytesPerCounted estimates the memory that Reload needs for each unit of the rollup's count column.
 const bytesPerCounted = 200
 
 // Reload returns all stored rows from a time on, for a recent.Buffer. It starts later than fromMicros if the rows would take more than about

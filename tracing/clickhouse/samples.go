@@ -125,7 +125,7 @@ func (s *Reader) withRanges(ctx context.Context, q scan, fields func(*trail.Mess
 	})
 }
 
-// A rangeID tells a delivery or a settlement from the others of its time.
+// A rangeID distinguishes deliveries or settlements that have the same timestamp.
 type rangeID struct {
 	broker, topic, group, client, outcome string
 	queue                                 int32

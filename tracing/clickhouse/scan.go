@@ -37,7 +37,8 @@ type scan struct {
 	// hint helps the server to skip stored rows that do not match. It applies only to the time before the view's cut, and is False if
 	// no row of that time matches.
 	hint expr.Bool
-	// having and storedLimit, which is the text after LIMIT, apply only to the stored rows, so they may drop only rows that the caller does not need.
+	// having and storedLimit are the SQL after HAVING and LIMIT. They are not applied to the rows in memory, so use them
+	// only to drop rows that the caller does not need.
 	having, storedLimit string
 
 	streams bool // see statement

@@ -536,9 +536,9 @@ func TestDisconnectMidStream(t *testing.T) {
 func TestFailedStreamLeavesNothingRunning(t *testing.T) {
 	conn := open(t, nil)
 	ctx := clickhouse.Context(t.Context(), clickhouse.WithSettings(clickhouse.Settings{"max_execution_time": 1, "max_block_size": 777}))
-	for _, sql := range []string{"SELECT * FROM file('/proc/1/environ', 'RawBLOB', 'x String')",
+	for _, sql := range []string{"SELECT toUInt64(throwIf(number = 1, 'given')) FROM numbers(2)",
 		"SELECT sum(sipHash64(number)) FROM numbers(1000000000000)"} {
-		if err := conn.QueryRow(ctx, sql).Scan(new(string)); err == nil {
+		if err := conn.QueryRow(ctx, sql).Scan(new(uint64)); err == nil {
 			t.Fatalf("%s succeeded", sql)
 		}
 		idle(t, conn)

@@ -1,6 +1,6 @@
 package engine
 
-// A Size says how much an engine does at once.
+// A Size holds an engine's limits on concurrency and query memory.
 type Size struct {
 	Threads     int   // of one query
 	QueryMemory int64 // the limit of one of the trail's queries, in bytes

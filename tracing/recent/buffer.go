@@ -24,9 +24,9 @@ type Limits struct {
 	Bytes int
 }
 
-// Of a block that takes more than a largeShare of Limits.Bytes, a Buffer keeps only the last tailRows rows of each table.
-// Under heavy traffic the others would soon be dropped anyway. The tail is needed because rows are not strictly in the
-// order of their times, so the next block starts before this one ends.
+// If a block is large compared with Limits.Bytes (see largeShare), a Buffer keeps only the last tailRows rows of each
+// table. Under heavy traffic the others would soon be dropped anyway. The tail is needed because rows are not strictly
+// ordered by time, so consecutive blocks overlap.
 const (
 	largeShare = 4
 	tailRows   = 8192
@@ -53,7 +53,8 @@ type sized struct {
 	bytes int
 }
 
-// NewBuffer returns a buffer for a shipper that has written no row from a time on.
+// NewBuffer returns an empty buffer that is complete from the given time on. The store must have no row of this
+// shipper at or after that time.
 func NewBuffer(fromMicros int64, limits Limits) *Buffer {
 	return &Buffer{limits: limits, from: fromMicros, later: map[string]int64{}, copied: map[string]int{}}
 }

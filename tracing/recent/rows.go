@@ -31,7 +31,7 @@ type Shipper struct {
 // Progress has the time up to which each shipper has written everything, by ID.
 type Progress map[string]int64
 
-// StoredBy reports whether some progress shows that the store has all rows of the snapshot, up to Through.
+// StoredBy reports whether, according to p, the store has all rows of the snapshot up to Through.
 func (r *Rows) StoredBy(p Progress) bool {
 	return !slices.ContainsFunc(r.Shippers, func(s Shipper) bool { return s.Unwritten && p[s.ID] < r.Through })
 }

@@ -39,7 +39,8 @@ const (
 // ownsStore reports whether only this node writes to the store.
 func (t *Set) ownsStore() bool { return t.o.Cluster == nil && t.o.Server == nil }
 
-// distrustMemory makes queries read all rows up to now from the store, which has some that the shippers do not know, or lacks some.
+// distrustMemory makes queries read all rows up to now from the store. Call it when the store and the shippers' memory
+// may differ, for example after another SQL client has deleted rows.
 func (t *Set) distrustMemory() { t.trustedFrom.Store(time.Now().UnixMicro()) }
 
 func (t *Set) recentLimits() recent.Limits {
@@ -56,7 +57,8 @@ type HeldRequest struct {
 	Write   bool   `json:"write,omitempty"` // write the rows, and return a recent.Progress instead
 }
 
-// ErrDeclined is the error for a node that has responded to a HeldRequest without doing it, for example because its shippers are busy.
+// ErrDeclined means that a node received a HeldRequest but could not serve it, for example because its shippers are
+// busy.
 var ErrDeclined = errors.New("the node has declined the request")
 
 // ServeHeld responds to another node's request.
@@ -120,7 +122,8 @@ func (h holders) Recent(ctx context.Context) (_ *recent.Rows, silent []string) {
 	if rows.Usable() {
 		return rows, unreachable
 	}
-	// This is usual after a change of leader. The engine's flush would not do, because it may be a second old.
+	// The rows must be written first, which is common after a change of leader. Request the write directly: the engine
+	// lets queries share a flush for a second, so its flush can miss the newest rows.
 	ctx, cancel := context.WithTimeout(ctx, timelimit.Of(snapshotTimeout+networkDelay))
 	defer cancel()
 	if err := h.Write(ctx, rows); err != nil {
@@ -129,8 +132,9 @@ func (h holders) Recent(ctx context.Context) (_ *recent.Rows, silent []string) {
 	return rows.Written(), unreachable
 }
 
-// others returns the other nodes to ask for their rows. Like sharedState, it leaves out a node that has stopped reporting and leads no broker
-// group, so that no query waits for it. It returns the names of those that may have records.
+// others returns the IDs of the nodes to request rows from. Like sharedState, it skips a node that has stopped
+// reporting and leads no broker group, so that no query waits for it. unreachable names the skipped nodes that may
+// have records.
 func (h holders) others() (ids []uint64, unreachable []string) {
 	c := h.t.o.Cluster
 	if c == nil {

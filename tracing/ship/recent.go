@@ -11,13 +11,13 @@ import (
 	"github.com/contrailmq/contrail/tracing/recent"
 )
 
-// maxRequests limits the calls of Recent that wait for the next poll. Further calls wait for room.
+// maxRequests limits the calls of Recent that are queued for the next poll. Further calls block.
 const maxRequests = 64
 
 // A snapshotRequest asks for a snapshot of everything that was recorded up to a time.
 type snapshotRequest struct {
 	micros   int64
-	response chan *recent.Rows // has room for the result, which is nil if there is none
+	response chan *recent.Rows // buffered; receives nil if there is no snapshot
 }
 
 // ErrNoSnapshot means that a query cannot read this shipper's rows from memory at the moment.
@@ -121,7 +121,7 @@ func (s *Shipper) serveRequests(drained bool, pollStart time.Time) {
 	s.respond(due, rows)
 }
 
-// rejectRequests responds to all requests that there is no snapshot.
+// rejectRequests makes all pending calls of Recent fail with ErrNoSnapshot.
 func (s *Shipper) rejectRequests() {
 	s.receiveRequests()
 	s.respond(func(snapshotRequest) bool { return true }, nil)

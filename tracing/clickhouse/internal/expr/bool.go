@@ -65,7 +65,7 @@ var (
 	False = Bool{"0", constant(false)}
 )
 
-// Holds returns True or False.
+// Holds converts a Go bool to the constant True or False.
 func Holds(value bool) Bool {
 	if value {
 		return True
@@ -96,7 +96,8 @@ func And(all ...Bool) Bool { return join(all, " AND ", True, False) }
 // Or returns the disjunction of conditions.
 func Or(all ...Bool) Bool { return join(all, " OR ", False, True) }
 
-// join combines conditions with an operator, for which neutral changes nothing and decisive decides the result.
+// join combines conditions with AND or OR. It omits operands that equal neutral, and an operand that equals decisive
+// is the result.
 func join(all []Bool, operator string, neutral, decisive Bool) Bool {
 	var terms []string
 	var evals []Eval[bool]

@@ -41,12 +41,12 @@ func (n Number) TestWith(other Number, template string, holds func(a, b int64) b
 	return Bool{fill(template, n.SQL, other.SQL), combine(n.Eval, other.Eval, holds)}
 }
 
-// Map is like Test for a number.
+// Map is like Test, but the template and the function yield a number.
 func (n Number) Map(template string, f func(int64) int64) Number {
 	return Number{SQL: fill(template, n.SQL), Eval: apply(n.Eval, f)}
 }
 
-// With is like TestWith for a number.
+// With is like TestWith, but the template and the function yield a number.
 func (n Number) With(other Number, template string, f func(a, b int64) int64) Number {
 	return Number{SQL: fill(template, n.SQL, other.SQL), Eval: combine(n.Eval, other.Eval, f)}
 }
@@ -64,17 +64,17 @@ func (n Number) In(values ...int64) Bool {
 	return n.Test("$1 IN "+NumberList(values), member(values))
 }
 
-// AtLeast matches a value and all greater ones.
+// AtLeast matches the values that are greater than or equal to the argument.
 func (n Number) AtLeast(value int64) Bool {
 	return n.Test("$1 >= "+itoa(value), func(v int64) bool { return v >= value })
 }
 
-// Below matches the values that are less than one.
+// Below matches the values that are less than the argument.
 func (n Number) Below(value int64) Bool {
 	return n.Test("$1 < "+itoa(value), func(v int64) bool { return v < value })
 }
 
-// Above matches the values that are greater than one.
+// Above matches the values that are greater than the argument.
 func (n Number) Above(value int64) Bool {
 	return n.Test("$1 > "+itoa(value), func(v int64) bool { return v > value })
 }
@@ -140,7 +140,7 @@ func (t Time) From(micros int64) Bool {
 	return t.Raw().Test("$1 >= "+Micros(micros), func(v int64) bool { return v >= micros })
 }
 
-// Before matches the earlier times.
+// Before matches the times that are earlier than the argument.
 func (t Time) Before(micros int64) Bool {
 	if micros == recent.Never {
 		return True

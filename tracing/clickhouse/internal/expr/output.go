@@ -26,7 +26,8 @@ func load[T any](eval Eval[T], set func(T)) func(*recent.Segment) func(int) {
 	}
 }
 
-// As turns an output into an aggregate, whose value for a single row must be that of o. In the template, $1 stands for o.
+// As wraps an output in an aggregate function. In the template, $1 stands for o. The aggregate of a single row must
+// equal o, because rows in memory are not grouped.
 func (o Output) As(template string) Output {
 	o.SQL, o.Aggregate = fill(template, o.SQL), true
 	return o

@@ -54,7 +54,7 @@ func (t Text) Test(template string, holds func(string) bool) Bool {
 	return c
 }
 
-// Map is like Test for a text.
+// Map is like Test, but the template and the function yield a string.
 func (t Text) Map(template string, f func(string) string) Text {
 	return Text{SQL: fill(template, t.SQL), Eval: apply(t.Eval, f)}
 }
@@ -64,7 +64,7 @@ func (t Text) With(other Text, template string, f func(a, b string) string) Text
 	return Text{SQL: fill(template, t.SQL, other.SQL), Eval: combine(t.Eval, other.Eval, f)}
 }
 
-// Measure is like Test for a number.
+// Measure is like Test, but the template and the function yield a number.
 func (t Text) Measure(template string, f func(string) int64) Number {
 	return Number{SQL: fill(template, t.SQL), Eval: apply(t.Eval, f)}
 }
