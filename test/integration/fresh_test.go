@@ -39,11 +39,7 @@ func TestAKeyIsFoundAtOnceAtEveryNode(t *testing.T) {
 			continue
 		}
 		key := fmt.Sprint("order-", i)
-		f, err := producer.Do(wire.SendMessageV2, []rpc.Field{{Name: "a", Value: "shop"}, {Name: "b", Value: "orders"}, {Name: "e", Value: "0"},
-			{Name: "f", Value: "0"}, {Name: "g", Value: "0"}, {Name: "h", Value: "0"}, {Name: "i", Value: "KEYS\x01" + key + "\x02"}}, []byte("paid"))
-		if err != nil || f.Code != 0 {
-			t.Fatalf("send %s: %+v, %v", key, f, err)
-		}
+		sendKey(t, &producer, key)
 		var asking sync.WaitGroup
 		for _, n := range c.Nodes {
 			asking.Go(func() {
@@ -61,4 +57,42 @@ func TestAKeyIsFoundAtOnceAtEveryNode(t *testing.T) {
 	}
 	took := time.Since(began)
 	t.Logf("%d keys, each in %v, beside %.0f other sends a second", asked, took/time.Duration(asked), float64(load.Sent())/took.Seconds())
+}
+
+func sendKey(t *testing.T, producer *rpc.Client, key string) {
+	t.Helper()
+	f, err := producer.Do(wire.SendMessageV2, []rpc.Field{{Name: "a", Value: "shop"}, {Name: "b", Value: "orders"}, {Name: "e", Value: "0"},
+		{Name: "f", Value: "0"}, {Name: "g", Value: "0"}, {Name: "h", Value: "0"}, {Name: "i", Value: "KEYS\x01" + key + "\x02"}}, []byte("paid"))
+	if err != nil || f.Code != 0 {
+		t.Fatalf("send %s: %+v, %v", key, f, err)
+	}
+}
+
+// While another broker group changes its leader, a search has every acknowledged message or reports a gap.
+func TestASearchIsWholeOrSaysSoWhileLeadersMove(t *testing.T) {
+	c := harness.StartCluster(t, harness.ClusterOptions{Trail: "embedded"})
+	c.AwaitBalanced()
+	leader, moving := c.Leader(harness.Groups[0]), harness.Groups[1]
+	leader.Contrail("topic", "create", "orders", "--queues", "1", "--groups", harness.Groups[0])
+	for _, n := range c.Nodes[:2] {
+		n.AwaitTrailReplica()
+	}
+	producer := rpc.Client{Addr: leader.Broker(), Timeout: testenv.Timeout}
+	defer producer.Close()
+	for sent := 1; sent <= 30; sent++ {
+		if sent%10 == 1 {
+			c.Leader(moving).Contrail("cluster", "move-leader", strconv.Itoa(c.Followers(moving)[0].ID), "--group", moving)
+		}
+		sendKey(t, &producer, "order")
+		c.Each(func(n *harness.Node) {
+			var found struct {
+				Messages []struct{ ID string }
+				Coverage struct{ Gaps []struct{ Code string } }
+			}
+			err := harness.API(n.Console, "/messages?topic=orders&limit=100", &found)
+			if short := len(found.Messages) < sent; err != nil || len(found.Messages) > sent || short && len(found.Coverage.Gaps) == 0 {
+				t.Errorf("node %d finds %d of %d messages, with the gaps %v: %v", n.ID, len(found.Messages), sent, found.Coverage.Gaps, err)
+			}
+		})
+	}
 }

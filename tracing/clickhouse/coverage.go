@@ -50,7 +50,7 @@ func (s *Reader) coverage(sh *shipping, from, to int64) trail.Coverage {
 	case p.Stopped != "":
 		// ShippedToMicros does not include the broker group whose shipper has stopped.
 		c.Add(trail.Gap{Code: trail.GapStopped, Reason: "the trail is not written: " + p.Stopped})
-	case p.LagMicros <= toleratedLag:
+	case p.LagMicros <= toleratedLag && !sh.progress.Behind:
 	case p.ShippedToMicros == 0:
 		c.Add(trail.Gap{Code: trail.GapBehind, Reason: "shipping has not started yet"})
 	default:

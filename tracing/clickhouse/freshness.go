@@ -17,9 +17,8 @@ import (
 
 // Holders are the shippers, on all nodes, that write to a store.
 type Holders interface {
-	// Recent returns a usable snapshot of their rows up to now, or nil if there is none. silent names the nodes or leaders
-	// that may have rows but have not provided them.
-	Recent(ctx context.Context) (rows *recent.Rows, silent []string)
+	// Recent returns a usable snapshot of their rows up to now, or nil if there is none.
+	Recent(ctx context.Context) (*recent.Rows, recent.Missing)
 	// Write returns nil when the store has all rows of a snapshot.
 	Write(ctx context.Context, rows *recent.Rows) error
 }
@@ -51,7 +50,7 @@ type view struct {
 	trail.Status
 	at     int64        // when it was taken, in Unix microseconds
 	recent *recent.Rows // nil if the store has all those rows
-	silent []string     // see Holders
+	recent.Missing
 
 	holders Holders
 	writing sync.Mutex // held while the unwritten rows of recent are written
@@ -119,7 +118,7 @@ func (s *Reader) takeView(ctx context.Context, fromMemory bool) (_ *view, err er
 	store, v := s.target(ctx), &view{}
 	if h := store.holders.Load(); h != nil && fromMemory {
 		v.holders = *h
-		v.recent, v.silent = v.holders.Recent(ctx)
+		v.recent, v.Missing = v.holders.Recent(ctx)
 	}
 	if v.recent == nil && s.o.OwnHeader != "" {
 		err = s.unrestricted().send(ctx, statement{sql: flushQuery}, func(driver.Rows) error { return nil })
@@ -177,10 +176,10 @@ func (v *view) silence(toMicros int64) []trail.Gap {
 	if v.recent != nil { // every log is complete; only the silent nodes' delivery journals are missing
 		g.Source, g.FromMicros = trail.SourceJournal, v.recent.From
 	}
-	if len(v.silent) == 0 || g.FromMicros >= toMicros {
+	if len(v.Silent) == 0 || g.FromMicros >= toMicros {
 		return nil
 	}
-	g.Reason = "no response from " + strings.Join(v.silent, ", ") + ", which may have records since " + timestamp(g.FromMicros)
+	g.Reason = "no response from " + strings.Join(v.Silent, ", ") + ", which may have records since " + timestamp(g.FromMicros)
 	return []trail.Gap{g}
 }
 

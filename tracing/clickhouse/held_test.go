@@ -408,18 +408,18 @@ func TestServerSeesUnwrittenRows(t *testing.T) {
 
 // scriptedHolders returns its results in turn.
 type scriptedHolders struct {
-	rows   []*recent.Rows
-	silent []string
+	rows    []*recent.Rows
+	missing recent.Missing
 }
 
 func (h *scriptedHolders) Write(context.Context, *recent.Rows) error { return nil }
 
-func (h *scriptedHolders) Recent(context.Context) (next *recent.Rows, silent []string) {
+func (h *scriptedHolders) Recent(context.Context) (next *recent.Rows, _ recent.Missing) {
 	if len(h.rows) > 0 {
 		next, h.rows = h.rows[0], h.rows[1:]
-		return next, nil
+		return next, recent.Missing{}
 	}
-	return nil, h.silent
+	return nil, h.missing
 }
 
 // A long job takes new snapshots. It must not lose the rows that it has already counted on, although their node has died.
@@ -448,7 +448,7 @@ func TestAResultKeepsItsNewestRows(t *testing.T) {
 
 func TestASilentNodeIsAGap(t *testing.T) {
 	s, now := openPooled(t), time.Now().UnixMicro()
-	s.SetHolders(&scriptedHolders{silent: []string{"node-2"}})
+	s.SetHolders(&scriptedHolders{missing: recent.Missing{Silent: []string{"node-2"}}})
 	s.Follow(func() trail.Status { return trail.Status{ShippedToMicros: now - second} })
 	c := s.Read(trail.Everything).Coverage(trail.Pin(t.Context()), now-60*second, now)
 	if len(c.Gaps) != 1 || c.Gaps[0].Code != trail.GapBehind || c.Gaps[0].FromMicros != now-second || !strings.Contains(c.Gaps[0].Reason, "node-2") {
@@ -456,6 +456,16 @@ func TestASilentNodeIsAGap(t *testing.T) {
 	}
 	if c = s.Read(trail.Everything).Coverage(trail.Pin(t.Context()), now-60*second, now-30*second); len(c.Gaps) > 0 {
 		t.Errorf("got the gaps %+v for an earlier range", c.Gaps)
+	}
+}
+
+func TestABusyNodeMakesAnyLagAGap(t *testing.T) {
+	s, now := openPooled(t), time.Now().UnixMicro()
+	s.SetHolders(&scriptedHolders{missing: recent.Missing{Behind: true}})
+	s.Follow(func() trail.Status { return trail.Status{ShippedToMicros: now - second, LagMicros: second} })
+	c := s.Read(trail.Everything).Coverage(trail.Pin(t.Context()), now-60*second, now)
+	if len(c.Gaps) != 1 || c.Gaps[0].Code != trail.GapBehind || c.Gaps[0].FromMicros != now-second {
+		t.Errorf("got the gaps %+v, want one for the last second", c.Gaps)
 	}
 }
 

@@ -119,3 +119,10 @@ func (r *Rows) Bytes() (n int) {
 	}
 	return n
 }
+
+// Missing says which of the newest rows a query may not see.
+type Missing struct {
+	Silent []string // the nodes or leaders that may have rows but have not provided them
+	// Behind means that a node of a cluster could neither provide its rows nor write them at once. Any lag is then a gap.
+	Behind bool
+}

@@ -88,13 +88,15 @@ type holders struct {
 }
 
 // Recent implements clickhouse.Holders.
-func (h holders) Recent(ctx context.Context) (_ *recent.Rows, silent []string) {
+func (h holders) Recent(ctx context.Context) (*recent.Rows, recent.Missing) {
+	// Without a snapshot, a query relies on the engine's flush. That does not wait for other nodes that are busy.
+	behind := recent.Missing{Behind: h.t.o.Cluster != nil}
 	if st := h.t.status(h.r); st.Stopped != "" || st.LagMicros > lagCurrent.Microseconds() {
-		return nil, nil // the coverage reports that
+		return nil, behind
 	}
 	others, unreachable := h.others()
 	if slices.ContainsFunc(others, func(id uint64) bool { return !h.servesHeld(id) }) {
-		return nil, nil
+		return nil, recent.Missing{}
 	}
 	snapshots, errs := make([]*recent.Rows, len(others)+1), make([]error, len(others)+1)
 	var asking sync.WaitGroup
@@ -103,33 +105,38 @@ func (h holders) Recent(ctx context.Context) (_ *recent.Rows, silent []string) {
 	}
 	snapshots[len(others)], errs[len(others)] = h.own(ctx)
 	asking.Wait()
+	var silent []string
 	for i, id := range others {
 		if errs[i] != nil && !errors.Is(errs[i], ErrDeclined) {
 			silent = append(silent, h.t.o.Cluster.NodeName(id))
 		}
 	}
+	if len(silent) > 0 {
+		return nil, recent.Missing{Silent: silent}
+	}
 	if err := errors.Join(errs...); err != nil {
 		h.t.o.Log.Debug("a query cannot read the newest rows from memory", "err", err)
-		return nil, silent
+		return nil, behind
 	}
 	rows := recent.Merge(snapshots...)
 	if leaders := h.unsettledLeaders(rows); len(leaders) > 0 {
-		return nil, leaders
+		return nil, recent.Missing{Silent: leaders}
 	}
 	if hasLog := slices.ContainsFunc(rows.Shippers, func(s recent.Shipper) bool { return s.Log != "" }); !hasLog {
-		return nil, nil
+		return nil, recent.Missing{}
 	}
 	if rows.Usable() {
-		return rows, unreachable
+		return rows, recent.Missing{Silent: unreachable}
 	}
 	// The rows must be written first, which is common after a change of leader. Request the write directly: the engine
 	// lets queries share a flush for a second, so its flush can miss the newest rows.
 	ctx, cancel := context.WithTimeout(ctx, timelimit.Of(snapshotTimeout+networkDelay))
 	defer cancel()
 	if err := h.Write(ctx, rows); err != nil {
-		return nil, unreachable
+		behind.Silent = unreachable
+		return nil, behind
 	}
-	return rows.Written(), unreachable
+	return rows.Written(), recent.Missing{Silent: unreachable}
 }
 
 // others returns the IDs of the nodes to request rows from. Like sharedState, it skips a node that has stopped

@@ -46,12 +46,13 @@ func TestSnapshotOfACluster(t *testing.T) {
 		reportedAt time.Time
 		usable     bool
 		silent     []string
+		behind     bool
 	}{
 		"all respond":          {ofThird: shipping(""), usable: true},
 		"two leaders":          {ofThird: shipping("broker-a"), silent: []string{"the leader of broker-a"}},
-		"a busy node":          {err: ErrDeclined},
+		"a busy node":          {err: ErrDeclined, behind: true},
 		"a node that hangs":    {err: os.ErrDeadlineExceeded, silent: []string{"3"}},
-		"a malformed response": {ofThird: "rows"},
+		"a malformed response": {ofThird: "rows", behind: true},
 		"an earlier release":   {report: &inspect.TrailReport{}, reportedAt: time.Now()},
 		"a follower that died": {report: &inspect.TrailReport{ServesHeld: true}, usable: true, silent: []string{"3"}},
 	} {
@@ -67,8 +68,8 @@ func TestSnapshotOfACluster(t *testing.T) {
 		if c.report != nil {
 			h.t.o.Cluster.Reports.Add(3, c.report, c.reportedAt)
 		}
-		if rows, silent := h.Recent(t.Context()); (rows != nil) != c.usable || !slices.Equal(silent, c.silent) {
-			t.Errorf("%s: got %+v and the silent nodes %v", name, rows, silent)
+		if rows, m := h.Recent(t.Context()); (rows != nil) != c.usable || !slices.Equal(m.Silent, c.silent) || m.Behind != c.behind {
+			t.Errorf("%s: got %+v and %+v", name, rows, m)
 		}
 	}
 }
@@ -88,8 +89,8 @@ func TestAnUnusableSnapshotIsWritten(t *testing.T) {
 		}
 		return rows, nil
 	})
-	if rows, silent := h.Recent(t.Context()); rows == nil || !rows.Usable() || rows.Through != 100 || silent != nil {
-		t.Errorf("got %+v and the silent nodes %v", rows, silent)
+	if rows, m := h.Recent(t.Context()); rows == nil || !rows.Usable() || rows.Through != 100 || m.Silent != nil || m.Behind {
+		t.Errorf("got %+v and %+v", rows, m)
 	}
 }
 

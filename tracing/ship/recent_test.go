@@ -17,12 +17,12 @@ type oneShipper struct{ *Shipper }
 
 func (s oneShipper) Write(ctx context.Context, _ *recent.Rows) error { return s.Flush(ctx) }
 
-func (s oneShipper) Recent(ctx context.Context) (*recent.Rows, []string) {
+func (s oneShipper) Recent(ctx context.Context) (*recent.Rows, recent.Missing) {
 	rows, err := s.Shipper.Recent(ctx)
 	if err != nil || !rows.Usable() {
-		return nil, nil
+		return nil, recent.Missing{}
 	}
-	return rows, nil
+	return rows, recent.Missing{}
 }
 
 // Queries that run during inserts count each message once, including the one that was sent just before.

@@ -74,12 +74,12 @@ func (s *Shipper) Start(ctx context.Context) error {
 }
 
 // Recent implements clickhouse.Holders. It always calls the last block unwritten, as a snapshot from before a write does.
-func (s *Shipper) Recent(context.Context) (rows *recent.Rows, silent []string) {
+func (s *Shipper) Recent(context.Context) (*recent.Rows, recent.Missing) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	rows = s.buffer.Snapshot(s.blocks[2].(recent.Block), time.Now())
+	rows := s.buffer.Snapshot(s.blocks[2].(recent.Block), time.Now())
 	rows.Through, rows.Shippers = time.Now().UnixMicro(), []recent.Shipper{{ID: s.token, Unwritten: true}}
-	return rows, nil
+	return rows, recent.Missing{}
 }
 
 // Write implements clickhouse.Holders.
