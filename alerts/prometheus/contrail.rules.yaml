@@ -73,6 +73,8 @@ groups:
           min by (cluster, consumer_group) (contrail_group_deletion_seconds) < 14400
           and on (cluster, consumer_group)
           min by (cluster, consumer_group) (contrail_group_deletion_seconds) < 1 * max by (cluster, consumer_group) (rocketmq_consumer_lag_latency_milliseconds{is_system="false"}) / 1000
+          and on (cluster, consumer_group)
+          min by (cluster, consumer_group) (contrail_group_deletion_seconds) > 15
         for: 2m
         labels:
           alarm: unread-deleted-soon

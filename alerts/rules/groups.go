@@ -16,8 +16,9 @@ var groups = []Rule{
 		Threshold: 4 * 3600,
 		Value:     UntilDeletion, Below: true,
 		// The message must have spent more than half of its retention time. Otherwise a short retention would match
-		// every new message.
-		If:      []Comparison{{Measure: UntilDeletion, Op: Below, Number: 1, Times: OldestAge}},
+		// every new message. With only seconds left, the deletion is under way, and unread-deleted reports it.
+		If: []Comparison{{Measure: UntilDeletion, Op: Below, Number: 1, Times: OldestAge},
+			{Measure: UntilDeletion, Op: Above, Number: 15}},
 		Summary: `Messages that {{ $labels.consumer_group }} has not acknowledged will be deleted in {{ $value | humanizeDuration }} (threshold LIMIT)`,
 		Page:    "/groups/{consumer_group}",
 	},

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -180,7 +181,13 @@ func (s *Admin) putTopicLocked(ctx context.Context, t catalog.Topic) *core.Error
 		for _, note := range ignored {
 			s.store.Opts.Log.Warn("topic attribute ignored", "topic", t.Name, "attribute", note)
 		}
-		s.changed(ctx, code, t.Name, "", "changes", changes, "ignored", strings.Join(ignored, "; "))
+		fields := []any{"changes", changes, "ignored", strings.Join(ignored, "; ")}
+		if ok && old.KeepFor() != t.KeepFor() {
+			byDefault := s.store.Shard.Retention().Age
+			fields = append(fields, journal.DetailKeptFor, cmp.Or(old.KeepFor(), byDefault).Milliseconds(),
+				journal.DetailKeepFor, cmp.Or(t.KeepFor(), byDefault).Milliseconds())
+		}
+		s.changed(ctx, code, t.Name, "", fields...)
 	}
 	return nil
 }

@@ -242,6 +242,15 @@ denial:
 no-producer:
   en: "For {noClient:number} of the checks, no producer of group {producer} was connected."
   zh: "其中 {noClient:number} 次回查时，生产者组 {producer} 没有生产者在线。"
+topic-retention-shortened:
+  en: "At {changeAt:time}, {changeBy} shortened the retention of {changeTopic} from {keptFor:duration} to {keepFor:duration}."
+  zh: "{changeBy} 在 {changeAt:time} 将 {changeTopic} 的保留时间从 {keptFor:duration}缩短为 {keepFor:duration}。"
+cluster-retention-shortened:
+  en: "At {changeAt:time}, {changeBy} shortened the cluster's retention, which applies to {changeTopic}, from {keptFor:duration} to {keepFor:duration}."
+  zh: "{changeBy} 在 {changeAt:time} 将集群的保留时间从 {keptFor:duration}缩短为 {keepFor:duration}，{changeTopic} 使用该保留时间。"
+size-limit:
+  en: "The log reached its size limit (log.keepBytes), so messages of {changeTopic} were deleted before their retention ended."
+  zh: "日志已达到容量上限（log.keepBytes），{changeTopic} 的消息在保留时间结束前被删除。"
 blocked-topic-unreadable:
   en: "{blockedTopic} {ended:tense|has|had} no read permission."
   zh: "{blockedTopic} 没有读权限。"
@@ -524,6 +533,12 @@ reconcile-skipped:
 raise-retention:
   en: "Raise the retention (contrail topic set --keep-for, or contrail cluster retention for topics without their own) until the group has caught up."
   zh: "延长消息保留时间（contrail topic set --keep-for；未单独设置的主题也可用 contrail cluster retention），直到该组追上进度。"
+restore-retention:
+  en: "If the change was not intended, restore the retention. The deleted messages do not come back, so their producers must send them again."
+  zh: "如果这次变更不是有意的，请恢复保留时间。已删除的消息无法找回，需要由生产者重新发送。"
+raise-size-limit:
+  en: "Raise the size limit with contrail cluster retention, if the disks have free space. The deleted messages do not come back, so their producers must send them again."
+  zh: "如果磁盘还有空间，请用 contrail cluster retention 提高容量上限。已删除的消息无法找回，需要由生产者重新发送。"
 check-subscription:
   en: "Check whether the group was meant to stop reading that topic. If it was, mark this finding as normal."
   zh: "确认该组是否本应停止消费这个主题。如果是，请将此问题标记为正常。"

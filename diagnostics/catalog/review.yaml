@@ -50,6 +50,9 @@ filter-unknown:
 copies-missing:
   en: "Some messages of {topic} that {group} received again are no longer in the trail, and are not counted."
   zh: "{group} 重复收到的部分 {topic} 消息已不在消息轨迹中，未统计。"
+deleted-not-listed:
+  en: "Some messages of {topic} that were deleted before {group} acknowledged them are counted but not listed, because the trail no longer has them."
+  zh: "{topic} 中有些消息在 {group} 确认之前已被删除。它们已计入数量，但轨迹中已没有其记录，因此未列出。"
 topic-deleted:
   en: "Late and redelivered messages of {topic} before its deletion at {at:time} are not counted."
   zh: "{topic} 于 {at:time} 被删除，未统计此前的延迟和重复投递。"

@@ -20,6 +20,8 @@ type Input struct {
 	Problems  []inspect.ClusterProblem
 	Quotas    []inspect.QuotaState
 	ReadOnly  func(topic string) bool // may be nil
+	// HasOwnRetention reports whether a topic's own retention replaces the cluster's. It may be nil.
+	HasOwnRetention func(topic string) bool
 	// ManyDeadLetters holds the groups for which the alert many-dead-letters is firing. Operators can tune its rate.
 	ManyDeadLetters map[string]bool
 	// Groups and Topics hold what their owners have declared, by name.
@@ -47,6 +49,8 @@ type Analyzer struct {
 	seen    map[string]bool // broker groups that some frame has covered
 	others  []Period        // the recent periods that other nodes have watched, sorted by their start
 
+	hasOwnRetention func(topic string) bool // see Input
+
 	began, watched int64 // the start of the first bucket, and of the current run of complete buckets
 	saved          int64 // the end of the last bucket of the history that was loaded
 	limited        int64 // when a limit was last reached
@@ -57,7 +61,8 @@ type Analyzer struct {
 // NewAnalyzer returns an Analyzer without history.
 func NewAnalyzer() *Analyzer {
 	return &Analyzer{seen: map[string]bool{},
-		state: state{Groups: map[string]*group{}, Topics: map[string]*topic{}, Open: map[string]*episode{}}}
+		state: state{Groups: map[string]*group{}, Topics: map[string]*topic{}, Open: map[string]*episode{},
+			Shortened: map[string]ledger.Change{}}}
 }
 
 // Step analyzes one bucket. If it does not follow the previous one, the time between them is a gap.
@@ -67,7 +72,7 @@ func (a *Analyzer) Step(in Input) {
 	if jumped {
 		a.watched = start
 	}
-	a.Now = in.EndMicros
+	a.Now, a.hasOwnRetention = in.EndMicros, in.HasOwnRetention
 	if a.began == 0 {
 		a.began = start
 	}
@@ -160,6 +165,7 @@ func (a *Analyzer) ingest(f *ledger.Frame) {
 }
 
 func (a *Analyzer) addChange(c ledger.Change) {
+	a.followRetention(c)
 	switch {
 	case c.Code == trail.GroupDeleted:
 		delete(a.Groups, c.Group)
@@ -221,6 +227,7 @@ func (a *Analyzer) dropTopic(name string) {
 // forget drops the subjects whose history has run out. Close to a limit, it also drops those that are merely quiet, so
 // that short-lived names cannot crowd out the others.
 func (a *Analyzer) forget() {
+	maps.DeleteFunc(a.Shortened, func(_ string, c ledger.Change) bool { return !explainsDeletion(&c, before(a.Now, memory)) })
 	keep := historyDays * day
 	if a.limited == a.Now {
 		keep = memory

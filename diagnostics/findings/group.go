@@ -61,6 +61,7 @@ type groupBucket struct {
 	ledger.Flow
 	failures []ledger.Failure
 	refusals []ledger.Rejection
+	deleted  []ledger.Deletion
 }
 
 func arrived(b *groupBucket) int64   { return b.Arrived }
@@ -146,6 +147,7 @@ func (g *group) add(in *ledger.Group, now int64) {
 		sum := g.flows.at(now)
 		sum.Add(b.Flow)
 		sum.failures, sum.refusals = append(sum.failures, in.Failures...), append(sum.refusals, in.Refusals...)
+		sum.deleted = append(sum.deleted, in.Deleted...)
 	}
 	for i := range in.Consumers {
 		g.addConsumer(&in.Consumers[i], now)

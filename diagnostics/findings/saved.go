@@ -8,6 +8,8 @@ import (
 	"io"
 	"maps"
 	"slices"
+
+	"github.com/contrailmq/contrail/diagnostics/ledger"
 )
 
 const (
@@ -26,6 +28,8 @@ type state struct {
 	Ended     []Finding           `json:"ended"`
 	Forgotten int64               `json:"forgotten"` // the end of the last episode that was dropped from Ended
 	Periods   []Period            `json:"periods"`
+	// Shortened holds the recent changes that shortened a retention, by topic. The cluster's has an empty topic.
+	Shortened map[string]ledger.Change `json:"shortened,omitzero"`
 }
 
 // Save returns the Analyzer's history and episodes as gzip-compressed JSON.
@@ -79,6 +83,7 @@ func (a *Analyzer) Load(saved []byte) error {
 		e.markStale()
 		a.Open[id] = e
 	}
+	maps.Copy(a.Shortened, s.Shortened)
 	a.Now, a.saved, a.Ended, a.Forgotten, a.Periods = s.Now, s.Now, s.Ended, s.Forgotten, s.Periods
 	return nil
 }

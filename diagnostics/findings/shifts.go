@@ -15,7 +15,7 @@ import (
 // findShifts applies the rules about what becomes of the group's messages. Some results are nil.
 func (g *group) findShifts(a *Analyzer) []*Finding {
 	return []*Finding{g.findFiltered(a), g.findRetries(a), g.findLapses(a), g.findDeadLetters(a), g.findSkipped(),
-		g.findExpired(), g.findUnsubscribed(), g.findRestarts()}
+		g.findExpired(a), g.findUnsubscribed(), g.findRestarts()}
 }
 
 // shift measures a part of the messages that the group received. It may be working through earlier deliveries, so what
@@ -202,15 +202,6 @@ func (g *group) findSkipped() *Finding {
 		f.advise("reconcile-skipped", page("/reconciliation", "group", g.name, "topic", topic))
 	}
 	return f
-}
-
-// findExpired reports messages that retention has deleted. The alert unread-deleted notifies.
-func (g *group) findExpired() *Finding {
-	f := g.counted(Expired, "expired", func(b *groupBucket) int64 { return b.Expired })
-	if f == nil || g.expected.Idle {
-		return nil
-	}
-	return f.harms(deletedMessages, "").advise("raise-retention", g.page(queuesTab))
 }
 
 // findUnsubscribed reports messages that arrive in a topic which the group has recently stopped subscribing to.

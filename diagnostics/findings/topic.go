@@ -32,6 +32,7 @@ type topic struct {
 	sends   series[topicBucket]
 	parts   map[partKey]*part
 	reused  string // the ID of the last message that reused an identity
+	early   int64  // when the size limit last deleted its messages
 	crowded int64  // when it last had too many parts
 }
 
@@ -65,6 +66,9 @@ func (t *topic) add(in *ledger.Topic, a *Analyzer) {
 	}
 	b.rejections = append(b.rejections, in.Rejections...)
 	b.producer, b.unanswered = cmp.Or(in.Checked, b.producer), b.unanswered+in.Unanswered
+	if in.DeletedEarly {
+		t.early = a.Now
+	}
 	if in.Crowded {
 		t.crowded = a.Now
 	}

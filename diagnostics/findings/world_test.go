@@ -28,18 +28,19 @@ type world struct {
 	unchecked            bool  // state invents messages, so claims cannot be checked
 
 	// These can change at any time.
-	rate     int                                         // messages per second
-	takes    func(consumer string, offset int64) float64 // seconds
-	fails    func(offset int64) bool                     // the handler sends the message back
-	retries  inspect.Retries
-	readOnly bool
-	manyDead bool
-	watched  []Period // by another node
-	online   []string
-	state    func(*inspect.Group)
-	expected Expectation
-	problems []inspect.ClusterProblem
-	reports  func(consumer string) *ledger.Report
+	rate         int                                         // messages per second
+	takes        func(consumer string, offset int64) float64 // seconds
+	fails        func(offset int64) bool                     // the handler sends the message back
+	retries      inspect.Retries
+	readOnly     bool
+	manyDead     bool
+	ownRetention bool
+	watched      []Period // by another node
+	online       []string
+	state        func(*inspect.Group)
+	expected     Expectation
+	problems     []inspect.ClusterProblem
+	reports      func(consumer string) *ledger.Report
 }
 
 type worldQueue struct {
@@ -159,7 +160,7 @@ func (w *world) run(d time.Duration) map[string]Finding {
 		w.recorder.Observe(w.group(), w.now)
 		w.analyzer.Step(Input{EndMicros: w.now, Brokers: []string{"b"}, Frames: []ledger.Frame{w.recorder.Close(w.now, []string{"b"}), {Watched: w.watched}},
 			Groups: map[string]Expectation{"billing": w.expected}, Problems: w.problems, ManyDeadLetters: map[string]bool{"billing": w.manyDead},
-			ReadOnly: func(string) bool { return w.readOnly }})
+			ReadOnly: func(string) bool { return w.readOnly }, HasOwnRetention: func(string) bool { return w.ownRetention }})
 		for _, f := range w.analyzer.Report().Active {
 			w.check(f)
 			if old, ok := worst[f.Kind]; !ok || CompareSeverity(f, old) <= 0 {

@@ -109,6 +109,8 @@ type Topic struct {
 	Checked    string `json:",omitzero"`
 	Unanswered int64  `json:",omitzero"`
 	Reused     string `json:",omitzero"` // the ID of the last message that reused an identity
+	// DeletedEarly reports that the size limit has deleted messages that their retention would have kept.
+	DeletedEarly bool `json:",omitzero"`
 }
 
 // A Rejection counts the requests that the broker rejected with one code.
@@ -167,8 +169,15 @@ type Group struct {
 	Flow     Flow            `json:",omitzero"`
 	Retries  inspect.Retries `json:",omitzero"`
 	Failures []Failure       `json:",omitzero"`
+	Deleted  []Deletion      `json:",omitzero"` // divides Flow.Expired by topic, for the first few topics
 	Refusals []Rejection     `json:",omitzero"` // of requests that its consumers need
 	Sessions []Session       `json:",omitzero"` // each replica that the consumer was connected to reports them
+}
+
+// A Deletion counts the messages of one topic that retention deleted before a group acknowledged them.
+type Deletion struct {
+	Topic    string
+	Messages int64
 }
 
 // ShortSession is the stay below which a consumer may have crashed. A rollout replaces consumers that are older.
@@ -245,6 +254,9 @@ type Queue struct {
 // Position returns the number of the queue's messages that the group no longer owes an acknowledgement for.
 func (q *Queue) Position() int64 { return q.End - q.Unacknowledged }
 
+// RetentionChanged is the Code of a Change to the cluster's retention.
+const RetentionChanged = "retention-changed"
+
 // A Change is a recorded event that may explain a shift in the ledger.
 type Change struct {
 	AtMicros     int64
@@ -254,6 +266,9 @@ type Change struct {
 	// describes a posted one.
 	From, To, By, Text string `json:",omitzero"`
 	Rewound            bool   `json:",omitzero"` // a reset made consumed messages unacknowledged again
+	Skipped            bool   `json:",omitzero"` // a reset moved past unacknowledged messages
+	// KeptFor and KeepFor are the retention before and after the change, if it changed that of the topic or the cluster.
+	KeptFor, KeepFor time.Duration `json:",omitzero"`
 }
 
 // A Report is a consumer's own account of its work for a group.

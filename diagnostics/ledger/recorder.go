@@ -16,11 +16,15 @@ import (
 const (
 	maxChanges    = 1000
 	maxFailures   = 32 // pairs of a topic and a tag, for each group
+	maxDeletions  = 8  // topics, for each group
 	maxRejections = 8  // codes, for each topic or group
 	maxRefused    = 1000
 	maxValue      = 128 // bytes of a tag or another string that a client chose
 	maxReason     = 400 // bytes
 )
+
+// deletedEarly is the code of the event about messages that the size limit deleted.
+const deletedEarly = "deleted-early"
 
 // longStall is the length of a broker stall that invalidates a bucket, because consumers would appear to have paused.
 const longStall = 2 * time.Second
@@ -94,18 +98,27 @@ func (r *Recorder) Event(e *trail.Event) {
 		r.membership(e)
 		return
 	case trail.UnreadDeleted, trail.UnreadLiteDeleted:
-		r.group(e.Group).Flow.Expired += count("messages")
+		r.group(e.Group).addDeletion(e.Topic, count("messages"))
 		return
+	case deletedEarly:
+		if t := r.topic(e.Topic); t != nil {
+			t.DeletedEarly = true
+		}
+		return
+	case trail.TopicChanged, RetentionChanged:
+		change.KeptFor = time.Duration(count("keptForMillis")) * time.Millisecond
+		change.KeepFor = time.Duration(count("keepForMillis")) * time.Millisecond
 	case trail.TopicDeleted: // if it is created again, its offsets start at 0
 		r.forget(func(q trail.QueueRef) bool { return q.Topic == e.Topic })
 	case trail.OffsetsReset:
 		r.group(e.Group).Flow.Skipped += count("messagesSkipped")
 		change.Rewound = count("messagesAgain") > 0
+		change.Skipped = count("messagesSkipped") > 0
 	case trail.SubscriptionChanged:
 		change.From, change.To = e.Detail["from"], e.Detail["to"]
 	case trail.ChangePosted:
 		change.Text = inspect.Cut(e.Text, maxReason)
-	case trail.TopicChanged, trail.GroupChanged, trail.GroupDeleted:
+	case trail.GroupChanged, trail.GroupDeleted:
 	default:
 		return
 	}
@@ -114,6 +127,15 @@ func (r *Recorder) Event(e *trail.Event) {
 		return
 	}
 	r.frame.Changes = append(r.frame.Changes, change)
+}
+
+func (g *group) addDeletion(topic string, messages int64) {
+	g.Flow.Expired += messages
+	if i := slices.IndexFunc(g.Deleted, func(d Deletion) bool { return d.Topic == topic }); i >= 0 {
+		g.Deleted[i].Messages += messages
+	} else if len(g.Deleted) < maxDeletions {
+		g.Deleted = append(g.Deleted, Deletion{topic, messages})
+	}
 }
 
 func (r *Recorder) membership(e *trail.Event) {

@@ -22,6 +22,7 @@ const (
 	SentTwice    = "sent-twice"    // a producer stored the same ID and body more than once
 	SameID       = "same-id"       // like sent-twice, but the trail has no checksums of the bodies, so only their lengths are known to match
 	Late         = "late"          // the group neither acknowledged it nor sent it back within the threshold
+	Deleted      = "deleted"       // retention deleted it before the group acknowledged it
 )
 
 const (
@@ -78,9 +79,11 @@ type Impact struct {
 	Late int64 `json:"late"`
 	// LongestMicros is the longest wait of a late message.
 	LongestMicros int64 `json:"longestWaitMicros"`
+	// Deleted is the number of messages that retention deleted before the group acknowledged them. They do not count as late.
+	Deleted int64 `json:"deleted,omitempty"`
 }
 
-func (i *Impact) total() int64 { return i.DeadLettered + i.Retried + i.Duplicated + i.Late }
+func (i *Impact) total() int64 { return i.DeadLettered + i.Retried + i.Duplicated + i.Late + i.Deleted }
 
 // A lister finds the affected messages of a review.
 type lister struct {
@@ -103,7 +106,7 @@ func (r *Review) Affected(ctx context.Context, visit func(*Message) error) error
 		effects []string
 		list    func() error
 	}{{[]string{DeadLettered, Retried}, l.failures}, {[]string{SentTwice, SameID}, l.repeats},
-		{[]string{Redelivered, Retried}, l.redeliveries}, {[]string{Late}, l.late}} {
+		{[]string{Redelivered, Retried}, l.redeliveries}, {[]string{Deleted}, l.deletedUnread}, {[]string{Late}, l.late}} {
 		if err == nil && r.FromMicros < r.ToMicros && (r.query.Effect == "" || slices.Contains(step.effects, r.query.Effect)) {
 			err = step.list()
 		}
@@ -173,6 +176,8 @@ func (l *lister) count(effect *Message, n int64) {
 		i.DeadLettered += n
 	case Retried:
 		i.Retried += n
+	case Deleted:
+		i.Deleted += n
 	case Late:
 		i.Late += n
 		i.LongestMicros = max(i.LongestMicros, effect.WaitedMicros)

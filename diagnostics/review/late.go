@@ -43,7 +43,7 @@ func (l *lister) late() error {
 				l.note("no-acknowledgements", "group", group)
 			default:
 				_, suspects := cmp.Or(q.tracks[group], &track{}).prompt.Split(q.stored.From, end)
-				walks = l.choose(walks, ref, group, suspects)
+				walks = l.choose(walks, ref, group, l.withoutDeleted(lossKey{ref, group}, suspects))
 			}
 		}
 	}
@@ -96,6 +96,8 @@ func (l *lister) countLate(w *reconcile.Walk, unfiltered bool) error {
 		first, last := l.waited(w, r, t.FirstMicros), l.waited(w, r, t.LastMicros)
 		blur := (first.AtMicros + first.WaitedMicros) % step // the wait may have ended at the start of its cell
 		switch {
+		case l.deletionOf(w, r) != nil: // it may cover only a part of the run
+			return
 		case max(first.WaitedMicros, last.WaitedMicros) <= l.LateMicros:
 		case min(first.WaitedMicros, last.WaitedMicros)-blur <= l.LateMicros || r.Deliveries == 0 && !unfiltered || !l.provesWait(w, first):
 			return
@@ -136,8 +138,12 @@ func settlementOf(r *reconcile.Run) fate.Event {
 // not meant to read the message.
 func (l *lister) waited(w *reconcile.Walk, r *reconcile.Run, stored int64) Message {
 	effect := Message{Effect: Late, Group: w.Period.Group, Topic: w.Period.Topic, AtMicros: stored, Times: 1}
-	switch end := settlementOf(r); {
+	end, lost := settlementOf(r), l.deletionOf(w, r)
+	switch {
 	case r.State == fate.Filtered || r.Reason == fate.BeforeGroup || end.Kind == fate.Reset || end.Kind == fate.Began:
+	case lost != nil && l.inRange(lost.at): // it counts as deleted
+	case lost != nil:
+		effect.WaitedMicros = lost.at - stored
 	case end.Kind != 0:
 		effect.WaitedMicros = end.At - stored
 	case r.Reason == fate.ReadPast && !l.trackOf(w, r.QueueID).overtook(r.From): // order by key passes messages over

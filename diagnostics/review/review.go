@@ -109,10 +109,11 @@ type Review struct {
 	groups    map[string]*inspect.Group
 	queues    map[trail.QueueRef]*queue
 	readers   map[reader]*reading
-	settles   map[string]bool  // the groups with a settlement in the screen
-	deleted   map[string]int64 // when each group was deleted, unless it received messages again
-	recreated map[string]int64 // when each topic was deleted
-	sent      int64            // number of messages that producers sent in the range
+	settles   map[string]bool        // the groups with a settlement in the screen
+	deleted   map[string]int64       // when each group was deleted, unless it received messages again
+	recreated map[string]int64       // when each topic was deleted
+	deletions map[lossKey][]deletion // oldest first
+	sent      int64                  // number of messages that producers sent in the range
 }
 
 // A reader is a consumer group that reads a topic.
@@ -182,7 +183,8 @@ func Run(ctx context.Context, history trail.History, q Query) (*Review, error) {
 	r := &Review{FromMicros: floor(q.FromMicros), ToMicros: min(floor(q.ToMicros+step-1), q.newest()),
 		LateMicros: q.Late.Microseconds(), Complete: true, query: q, history: history,
 		groups: map[string]*inspect.Group{}, queues: map[trail.QueueRef]*queue{}, readers: map[reader]*reading{},
-		settles: map[string]bool{}, deleted: map[string]int64{}, recreated: map[string]int64{}}
+		settles: map[string]bool{}, deleted: map[string]int64{}, recreated: map[string]int64{},
+		deletions: map[lossKey][]deletion{}}
 	for i := range q.Groups {
 		r.groups[q.Groups[i].Name] = &q.Groups[i]
 	}

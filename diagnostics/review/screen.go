@@ -90,6 +90,9 @@ func (r *Review) size() (n int) {
 			n += len(t.prompt) + len(t.delivered) + len(t.again) + len(t.moves)
 		}
 	}
+	for _, all := range r.deletions {
+		n += 2 * len(all)
+	}
 	return n
 }
 
@@ -103,6 +106,8 @@ func (r *Review) event(e *trail.Event) {
 		}
 		maps.DeleteFunc(r.queues, func(ref trail.QueueRef, _ *queue) bool { return ref.Topic == e.Topic })
 		r.recreated[e.Topic] = e.AtMicros
+	case trail.UnreadDeleted, trail.UnreadLiteDeleted:
+		r.addDeletion(e)
 	case trail.GroupDeleted:
 		r.deleted[e.Group] = e.AtMicros
 	}

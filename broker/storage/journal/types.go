@@ -17,6 +17,12 @@ const (
 	EventKindDeletedUnread = "deleted-unread" // retention deleted messages that a consumer group had not consumed
 )
 
+// Detail keys of the RetentionChanged and TopicChanged events that change a retention. Both are in milliseconds.
+const (
+	DetailKeptFor = "keptForMillis" // the retention that was in effect before
+	DetailKeepFor = "keepForMillis" // the one that is in effect now
+)
+
 // Detail keys of an UnreadLiteDeleted event, which covers all lite topics of a parent topic. They
 // hold the broker group and the position at which its log now starts.
 const (

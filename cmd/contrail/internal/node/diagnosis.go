@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -125,7 +126,7 @@ func (n *node) analyze(ctx context.Context, a *findings.Analyzer, closed <-chan 
 			peers = append(peers, &c)
 		}
 	}
-	in := findings.Input{ReadOnly: n.isReadOnly}
+	in := findings.Input{ReadOnly: n.isReadOnly, HasOwnRetention: n.hasOwnRetention}
 	var objects *registry.State
 	saved := time.Now()
 	for own := range closed {
@@ -246,4 +247,12 @@ func (n *node) isReadOnly(topic string) (readOnly bool) {
 		}
 	}
 	return readOnly
+}
+
+// hasOwnRetention reports whether a topic has a retention that replaces the cluster's.
+func (n *node) hasOwnRetention(topic string) bool {
+	return slices.ContainsFunc(n.brokers.all(), func(b *broker) bool {
+		t, ok := cmp.Or(b.copiedCatalog(), b.svc.Shard().Catalog()).Topic(topic)
+		return ok && t.KeepFor() > 0
+	})
 }

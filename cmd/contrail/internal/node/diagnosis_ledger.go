@@ -113,8 +113,8 @@ func (f *feed) observe(r *ledger.Recorder, endMicros int64) {
 	}
 }
 
-// rows passes derived rows to the recorder. It adds the topic to the steps of transactions, and leaves out events, which
-// reach the recorder through the inbox.
+// rows passes derived rows to the recorder. It adds the topic to the steps of transactions, and leaves out the journal's
+// events, which reach the recorder through the inbox.
 type rows struct {
 	*ledger.Recorder
 	b       *broker
@@ -122,6 +122,11 @@ type rows struct {
 }
 
 func (*rows) Event(*trail.Event) {}
+
+// logRows is like rows, for the rows of the log. It keeps their events, such as deletions, which never pass through the inbox.
+type logRows struct{ *rows }
+
+func (r logRows) Event(e *trail.Event) { r.Recorder.Event(e) }
 
 func (r *rows) Step(s *trail.StoredStep) {
 	if ledger.NeedsTopic(&s.Step) && r.lookups < maxLookups {
@@ -159,7 +164,7 @@ func (f *feed) advance(r *ledger.Recorder) error {
 	sink := &rows{Recorder: r, b: f.b}
 	journalErr := f.readJournal(sink)
 	// also after a gap, because a digest defines each producer only once and later entries refer to it
-	err := f.deriver.Digest(f.digest, sink)
+	err := f.deriver.Digest(f.digest, logRows{sink})
 	if f.digest.Overflowed {
 		err = fmt.Errorf("the in-memory summary of new log entries reached its limit of %d MiB, so some entries were not counted",
 			entry.MaxDigest>>20)

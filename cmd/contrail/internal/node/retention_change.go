@@ -159,6 +159,7 @@ func (n *node) retentionLossHandler(b *broker) remoting.NodeHandler {
 
 // storeRetention replaces the stored limits with next, applies them on this node and records who changed them.
 func (n *node) storeRetention(stored inspect.StoredRetention, next inspect.RetentionOverride, by string) *service.Error {
+	keptFor := n.retention.Limits().Age
 	if err := n.retention.Store(context.Background(), next, stored.Version, by); err != nil {
 		return registryRejection(err)
 	}
@@ -166,7 +167,8 @@ func (n *node) storeRetention(stored inspect.StoredRetention, next inspect.Reten
 		return service.Reject(service.CodeSystemError, "%v", err)
 	}
 	if before, after := describeOverride(stored.Override), describeOverride(next); before != after {
-		n.metaBroker().record(journal.NewEvent(journal.RetentionChanged, "before", before, "after", after, "by", by))
+		n.metaBroker().record(journal.NewEvent(journal.RetentionChanged, "before", before, "after", after, "by", by,
+			journal.DetailKeptFor, keptFor.Milliseconds(), journal.DetailKeepFor, n.retention.Limits().Age.Milliseconds()))
 	}
 	return nil
 }
