@@ -7,50 +7,8 @@ import (
 	"strconv"
 
 	"github.com/contrailmq/contrail/alerts/rules"
-	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/findings"
 )
-
-// An Episode is the finding behind an alert, at the last evaluation that matched.
-type Episode struct {
-	ID     string            `json:"id"`     // ID of the finding
-	Code   string            `json:"code"`   // code of the finding
-	Next   string            `json:"next"`   // code of its next step
-	Values map[string]string `json:"values"` // the fields that its texts are rendered from
-	// The rule that describes the finding now. It differs from the alert's if the problem has changed since that fired.
-	Rule string `json:"rule,omitempty"`
-	// Whether the alert's text has counted dead letters or discarded transactions.
-	Losses bool `json:"losses,omitempty"`
-}
-
-// finding returns the episode with its texts.
-func (e *Episode) finding(l catalog.Locale, ended bool) findings.Finding {
-	f := findings.Finding{Code: e.Code, Values: e.Values, Next: findings.Statement{Code: e.Next}}
-	if ended && e.Values != nil {
-		f.Values = maps.Clone(e.Values)
-		f.Values["ended"] = "true"
-		delete(f.Values, "staleAt") // a resolution is about the past anyway
-	}
-	f.Localize(l)
-	return f
-}
-
-// setEpisode replaces the alert's episode with a later state, which may be nil.
-func (a *Alarm) setEpisode(e *Episode) {
-	if e != nil && a.Episode != nil && a.Episode.Losses {
-		e = new(*e) // another alert may share it
-		e.Losses = true
-	}
-	a.Episode = e
-}
-
-// dateEpisode makes the alert's text say when it was last true, because it cannot be brought up to date.
-func (a *Alarm) dateEpisode() {
-	if a.Episode != nil && a.Episode.Values["staleAt"] == "" {
-		e := *a.Episode // published views share it
-		e.Values, a.Episode = findings.AsOf(e.Values, a.Seen*1000), &e
-	}
-}
 
 // assess returns the matches of a rule for which rules.Rule.Assessed is set. measured holds the matches of its condition.
 func (l *evaluation) assess(measured []Finding, set *Setting, c *Check) (all []Finding) {
@@ -68,8 +26,7 @@ func (l *evaluation) assess(measured []Finding, set *Setting, c *Check) (all []F
 		raised[alertKey(c.Rule, labels)] = true
 		f.HideTag() // viewers of an alert may lack read access to the topic
 		one := Finding{Labels: labels, Value: float64(f.Backlog), Unsure: f.Stale, setting: &own, since: f.SinceMicros / 1000,
-			episode: &Episode{ID: f.ID, Code: f.Code, Next: f.Next.Code, Values: f.Values, Rule: c.Rule,
-				Losses: f.Values["dropped"] != ""}}
+			episode: newEpisode(&f)}
 		if severity := rules.Severity(f.Severity); severity != c.definition.Severity {
 			own.Severity = cmp.Or(own.Severity, severity)
 		}

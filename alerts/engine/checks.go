@@ -93,7 +93,7 @@ func Evaluate(s *Snapshot, trends *Trends, settings []Setting) []Result {
 			found = l.assessDeadLetters(found, &set)
 		}
 		worstFirst(found, c.Below)
-		result := Result{Rule: set.Rule, Partial: s.At.Sub(trends.started) < c.warmup, Findings: found, rates: s.Rates}
+		result := Result{Rule: set.Rule, Partial: s.At.Sub(trends.started) < c.warmup, Findings: found, diagnosis: s}
 		if s.Remote && slices.Contains(measuresOfReplicas, c.definition.Value) {
 			result.Partial, result.NoData = true, NoDataRemote
 		}

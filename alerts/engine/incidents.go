@@ -21,6 +21,9 @@ func sameSubject(a, b *Alarm) bool {
 
 // partOf reports whether a is a symptom of the incident behind an earlier alert.
 func (a *Alarm) partOf(first *Alarm) bool {
+	if a.Rule == "unread-deleted-soon" && first.Rule == "unread-deleted" { // the deletion has already begun
+		return sameSubject(a, first) && (first.State == Firing || a.Seen <= first.Resolved)
+	}
 	if first.Episode == nil || first == a || first.Fired == 0 || a.User != nil {
 		return false
 	}
@@ -62,6 +65,37 @@ func compareSeverity(a, b *Alarm) int {
 	return slices.Index(policy.Severities, string(a.Severity())) - slices.Index(policy.Severities, string(b.Severity()))
 }
 
+// forecastRank sorts the warning about a deletion after the other alerts, one of which may report that deletion.
+func forecastRank(a *Alarm) int {
+	if a.Rule == "unread-deleted-soon" {
+		return 1
+	}
+	return 0
+}
+
+// problem returns a key that is the same for the alerts about one problem.
+func (a *Alarm) problem() string {
+	switch {
+	case a.Episode != nil:
+		return a.Episode.ID
+	case a.Rule == "many-dead-letters":
+		return alertKey("dead-letters", a.Labels)
+	}
+	return alertKey(a.Rule, a.Labels)
+}
+
+// worstByProblem returns the most severe firing alert of each problem.
+func (b *Book) worstByProblem() map[string]*Alarm {
+	worst := map[string]*Alarm{}
+	for _, a := range b.active {
+		key := a.problem()
+		if a.State == Firing && (worst[key] == nil || compareSeverity(a, worst[key]) < 0) {
+			worst[key] = a
+		}
+	}
+	return worst
+}
+
 // prolongIncidents keeps an alert firing while its problem continues under another rule.
 func (b *Book) prolongIncidents(at int64) {
 	var current []*Alarm
@@ -98,7 +132,9 @@ func (b *Book) queueNotifications(receiver string, once bool) {
 			fresh = append(fresh, a)
 		}
 	}
-	slices.SortStableFunc(fresh, func(x, y *Alarm) int { return cmp.Or(compareSeverity(x, y), cmp.Compare(x.Since, y.Since)) })
+	slices.SortStableFunc(fresh, func(x, y *Alarm) int {
+		return cmp.Or(compareSeverity(x, y), cmp.Compare(forecastRank(x), forecastRank(y)), cmp.Compare(x.Since, y.Since))
+	})
 	for _, a := range fresh {
 		if !once || !slices.ContainsFunc(queued, a.partOf) {
 			a.setNotified(receiver, "")

@@ -5,10 +5,13 @@ import (
 	"fmt"
 	"hash/fnv"
 	"io/fs"
+	"slices"
 	"time"
 
+	"github.com/contrailmq/contrail/alerts/rules"
 	"github.com/contrailmq/contrail/broker/storage/statefile"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 )
 
 // savedVersion is the format version of savedState.
@@ -48,11 +51,27 @@ func (b *Book) restore(now time.Time, s savedState, pending bool) error {
 			if !pending {
 				a.dateEpisode()
 			}
-			a.Kept = now.UnixMilli()
+			a.Kept, a.recheckUntil = now.UnixMilli(), now.Add(recheckFor).UnixMilli()
 			b.active[alertKey(a.Rule, a.Labels)] = a
 		}
 	}
 	return nil
+}
+
+// recheckFor is how long a problem may need after a restart to match its rule again. Consumers reconnect, and waits such as
+// the default deadline start again.
+const recheckFor = findings.DefaultDeadline + 2*time.Minute
+
+// awaitsRecheck reports whether a restored alert has not matched since, although its problem is still visible in the findings
+// about its subject. Resolving it would announce a false recovery, and then the same problem again.
+func (a *Alarm) awaitsRecheck(about []*findings.Finding, at int64) bool {
+	return at < a.recheckUntil && slices.ContainsFunc(about, func(f *findings.Finding) bool {
+		if a.Episode != nil {
+			return f.ID == a.Episode.ID
+		}
+		r, _ := rules.Find(a.Rule)
+		return r.Assessed && f.IsLateness()
+	})
 }
 
 // fingerprint hashes the parts of the state that must be persisted. It omits alert values, which
@@ -76,8 +95,16 @@ func (b *Book) write(disk vfs.FS, name string) error {
 	return err
 }
 
-// read loads the Book from a file. A missing file is not an error.
-func (b *Book) read(disk vfs.FS, name string, now time.Time) error {
+// Persist writes the Book to a file if it has changes that must survive a crash.
+func (b *Book) Persist(disk vfs.FS, name string) error {
+	if !b.dirty {
+		return nil
+	}
+	return b.write(disk, name)
+}
+
+// Load reads the Book from a file. A missing file is not an error.
+func (b *Book) Load(disk vfs.FS, name string, now time.Time) error {
 	var s savedState
 	if err := statefile.Read(disk, name, MaxStateBytes, &s); errors.Is(err, fs.ErrNotExist) {
 		return nil

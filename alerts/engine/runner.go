@@ -107,7 +107,7 @@ func Start(o Options) *Runner {
 		policy: &policy.Policy{}, settings: o.Settings,
 		counter: trailCounter{trail: o.Trail, slots: make(chan struct{}, maxTrailQueries)},
 		sent:    make(chan sendResult), actions: make(chan actionRequest, maxQueuedActions)}
-	if err := r.book.read(o.FS, o.File, time.Now()); err != nil {
+	if err := r.book.Load(o.FS, o.File, time.Now()); err != nil {
 		o.Log.Error("alerts: cannot read the state file; moved it aside, so firing alerts will be sent again",
 			"aside", o.File+".damaged", "err", errors.Join(err, o.FS.Rename(o.File, o.File+".damaged")))
 	}
@@ -125,6 +125,8 @@ func Start(o Options) *Runner {
 		defer cancelSends()
 		r.run()
 		r.finish()
+		r.book.dirty = r.book.dirty || len(r.book.active) > 0 // their latest figures are not written at each evaluation
+		r.persist()
 	})
 	return r
 }
@@ -221,10 +223,7 @@ func (r *Runner) captureEvidence(fired []*Alarm, now time.Time) {
 // persist writes the alert state to disk if it has changed. It is called before a change is published or sent. A
 // failed write does not delay notifications, and is retried on the next call.
 func (r *Runner) persist() {
-	if !r.book.dirty {
-		return
-	}
-	err := r.book.write(r.o.FS, r.o.File)
+	err := r.book.Persist(r.o.FS, r.o.File)
 	if err != nil && !r.persistFailed {
 		r.o.Log.Warn("alerts: cannot write the state file, will retry; a restart may repeat notifications",
 			"file", r.o.File, "err", err)

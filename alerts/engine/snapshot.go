@@ -47,6 +47,28 @@ type Snapshot struct {
 	reported map[string]*Group            // see groupsByName
 	late     map[string]*findings.Finding // see lateness
 	topicsOf map[string][]string          // see subjectOf
+
+	bySubject map[findingSubject][]*findings.Finding // see findingsAbout
+}
+
+// A findingSubject is a consumer group or a topic. The other field is empty.
+type findingSubject struct{ group, topic string }
+
+// findingsAbout returns the findings about an alert's consumer group or, if it has none, about its topic.
+func (s *Snapshot) findingsAbout(a *Alarm) []*findings.Finding {
+	if s.bySubject == nil {
+		s.bySubject = map[findingSubject][]*findings.Finding{}
+		for i := range s.Findings {
+			if group, topic := s.Findings[i].Subject(); group != "" || topic != "" {
+				key := findingSubject{group, topic}
+				s.bySubject[key] = append(s.bySubject[key], &s.Findings[i])
+			}
+		}
+	}
+	if group := a.Labels["consumer_group"]; group != "" {
+		return s.bySubject[findingSubject{group: group}]
+	}
+	return s.bySubject[findingSubject{topic: a.Labels["topic"]}]
 }
 
 // Group is a consumer group as the leaders of its broker groups report it.

@@ -70,6 +70,12 @@ type Alarm struct {
 	Episode *Episode `json:"episode,omitempty"`
 	// Runbook is the URL that the owner of the consumer group or topic has recorded. Only a Receiver sees it.
 	Runbook string `json:"-"`
+	// Lower bounds on the messages that were skipped, dead-lettered, rejected or otherwise harmed for good while the alert
+	// fired, by the kind of finding that counted them.
+	Lost map[string]int64 `json:"lost,omitempty"`
+
+	raisedTo     rules.Severity // in a View: see ProblemSeverity
+	recheckUntil int64          // see awaitsRecheck; Unix ms
 }
 
 // topics returns the alert's topic or, if it has none, the topics in which its consumer group had a backlog when it fired.

@@ -78,7 +78,7 @@ func (p *script) run(t *testing.T, d *datadriven.TestData) string {
 			t.Fatal(err)
 		}
 		p.book = newBook()
-		if err := p.book.read(p.disk.Kill(), "book", p.now); err != nil {
+		if err := p.book.Load(p.disk.Kill(), "book", p.now); err != nil {
 			t.Fatal(err)
 		}
 		return ""
@@ -248,7 +248,7 @@ func TestCorruptStateErrorNamesFile(t *testing.T) {
 		if err := vfs.WriteFileAtomic(disk, "alerts/book", []byte(text)); err != nil {
 			t.Fatal(err)
 		}
-		if err := newBook().read(disk, "alerts/book", time.Now()); err == nil ||
+		if err := newBook().Load(disk, "alerts/book", time.Now()); err == nil ||
 			!strings.Contains(err.Error(), "alerts/book") {
 			t.Errorf("%s: %v", text, err)
 		}

@@ -34,7 +34,7 @@ type Result struct {
 	Findings []Finding
 	Omitted  int // further matches that Findings leaves out
 
-	rates map[string]findings.Summary // by consumer group
+	diagnosis *Snapshot // the source of live findings and rates; nil for a user's rule
 }
 
 // Outcome describes how complete the last evaluation of a rule was.
@@ -47,14 +47,15 @@ type Outcome struct {
 func (b *Book) Step(now time.Time, results []Result) (fired, resolved []*Alarm) {
 	at := now.UnixMilli()
 	b.expireMutes(at)
-	evaluated, rates := map[string]bool{}, map[string]map[string]findings.Summary{}
+	evaluated, diagnosis := map[string]bool{}, &Snapshot{}
 	b.outcomes = map[string]Outcome{}
 	for _, r := range results {
 		s, ok := b.settings[r.Rule]
 		if !ok || s.disabled() {
 			continue
 		}
-		evaluated[r.Rule], rates[r.Rule] = true, r.rates
+		evaluated[r.Rule] = true
+		diagnosis = cmp.Or(r.diagnosis, diagnosis)
 		if r.Unknown || r.Partial {
 			b.keepAlive(r.Rule, at)
 		}
@@ -69,8 +70,15 @@ func (b *Book) Step(now time.Time, results []Result) (fired, resolved []*Alarm) 
 		if a.Seen != at {
 			a.dateEpisode()
 		}
+		if a.State == Firing {
+			about := diagnosis.findingsAbout(a)
+			b.countLosses(a, about)
+			if a.awaitsRecheck(about, at) {
+				a.Kept = at
+			}
+		}
 		// A resolution waits while the next outage may be starting.
-		relapsing := a.State == Firing && a.Episode != nil && rates[a.Rule][a.Labels["consumer_group"]].Faltering
+		relapsing := a.State == Firing && a.Episode != nil && evaluated[a.Rule] && diagnosis.Rates[a.Labels["consumer_group"]].Faltering
 		if a.Kept == at && evaluated[a.Rule] || relapsing {
 			continue
 		}
@@ -184,6 +192,7 @@ func (b *Book) newAlert(rule string, labels map[string]string, at int64) *Alarm 
 // reports whether it did.
 func (b *Book) update(a *Alarm, s *Setting, f *Finding, at int64) bool {
 	a.Seen, a.Value, a.Threshold, a.User = at, f.Value, s.Threshold, f.user
+	a.recheckUntil = 0
 	a.setEpisode(f.episode)
 	if a.State == Firing && a.Rule == findings.AlertIncident && a.Level == "" && s.Severity == rules.Critical { // it has become worse
 		a.Level, b.dirty = string(s.Severity), true

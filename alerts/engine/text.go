@@ -18,6 +18,11 @@ func (a *Alarm) Title(l catalog.Locale) string {
 	if a.User != nil {
 		return cmp.Or(a.User.Rule.Title, a.User.Rule.Name)
 	}
+	if a.Episode != nil {
+		if title := TitleOf(l, a.Episode.Values); title != "" {
+			return title
+		}
+	}
 	r, ok := rules.Find(a.Rule)
 	if a.Episode != nil && a.Episode.Rule != "" {
 		r, ok = rules.Find(a.Episode.Rule)
@@ -26,6 +31,12 @@ func (a *Alarm) Title(l catalog.Locale) string {
 		return a.Rule
 	}
 	return r.Title(l)
+}
+
+// TitleOf names the problem of the finding with the given values, or returns "" if the title of its rule applies. A rule
+// covers several kinds of findings, and its own title is not true of all of them.
+func TitleOf(l catalog.Locale, values map[string]string) string {
+	return rules.Text.Text(l, "episode."+values["title"], nil)
 }
 
 // Meaning explains the usual causes and consequences of the alert. It may be empty.
@@ -42,6 +53,10 @@ func (a *Alarm) Severity() rules.Severity {
 	r, _ := rules.Find(a.Rule)
 	return cmp.Or(rules.Severity(a.Level), r.Severity)
 }
+
+// ProblemSeverity returns the severity that pages and commands show. A firing alert keeps its own severity, by which it was
+// routed, even if a more severe alert has since fired for the same problem.
+func (a *Alarm) ProblemSeverity() rules.Severity { return cmp.Or(a.raisedTo, a.Severity()) }
 
 // UserAlertName is the name in Alertmanager of the alerts of all rules that users write.
 const UserAlertName = "ContrailUserRule"
@@ -64,17 +79,23 @@ func (a *Alarm) Unit() string {
 	return c.Unit
 }
 
+// imminentSeconds is the time below which a countdown would be over before anyone reads it.
+const imminentSeconds = 60
+
 // Summary describes the problem, its subject and its size in one sentence.
 func (a *Alarm) Summary(l catalog.Locale) string {
 	if a.Episode != nil {
-		return a.Episode.finding(l, a.State == Resolved).Title
+		return a.Episode.Finding(l, a.State == Resolved).Title
 	}
 	code := a.Rule + ".summary"
 	if a.User != nil {
 		if a.User.Finding != "" {
-			return (&Episode{Code: a.User.Finding, Values: a.User.Values}).finding(l, a.State == Resolved).Title
+			return (&Episode{Code: a.User.Finding, Values: a.User.Values}).Finding(l, a.State == Resolved).Title
 		}
 		code = "user." + a.User.Rule.Signal + a.User.Rule.Event + ".summary"
+	}
+	if a.Rule == "unread-deleted-soon" && a.Value < imminentSeconds {
+		code = a.Rule + ".imminent"
 	}
 	if !rules.Text.Has(code) {
 		return a.Rule
@@ -103,7 +124,7 @@ func (a *Alarm) FirstStep(l catalog.Locale) string {
 		return a.User.Rule.FirstStep
 	}
 	if a.Episode != nil {
-		return a.Episode.finding(l, false).Next.Text
+		return a.Episode.Finding(l, false).Next.Text
 	}
 	if a.Rule != "group-falls-behind" || a.Frozen == nil || a.Frozen.Sharing == nil || a.Frozen.Sharing.Queues == 0 {
 		r, _ := rules.Find(a.Rule)

@@ -49,9 +49,13 @@ func (b *Book) view() View {
 		}
 		counts[id] = &RuleState{Setting: s, Outcome: outcome}
 	}
+	worst := b.worstByProblem()
 	for _, a := range b.all() {
 		one := *a
 		one.Muted = b.muted(a)
+		if w := worst[a.problem()]; w != nil && a.State == Firing {
+			one.raisedTo = w.Severity()
+		}
 		v.Alarms = append(v.Alarms, one)
 		r := counts[a.Rule]
 		if r == nil {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/alerts/engine"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 )
 
 // expireAfter is how long Alertmanager keeps an alert firing without hearing of it again. As in
@@ -36,8 +37,8 @@ type postable struct {
 // Send implements engine.Receiver.
 func (m *Alertmanager) Send(ctx context.Context, alerts []engine.Alarm) error {
 	all := make([]postable, 0, len(alerts))
-	for i, d := range m.o.diagnose(alerts) {
-		all = append(all, m.postable(&alerts[i], d))
+	for i, now := range m.o.lookUp(alerts) {
+		all = append(all, m.postable(&alerts[i], now))
 	}
 	body, err := json.Marshal(all)
 	if err != nil {
@@ -49,8 +50,8 @@ func (m *Alertmanager) Send(ctx context.Context, alerts []engine.Alarm) error {
 
 // postable converts an alert. It uses the same labels as the Prometheus rules, so that routes,
 // silences and inhibitions apply to both.
-func (m *Alertmanager) postable(a *engine.Alarm, d *Diagnosis) postable {
-	w := m.o.wording(a)
+func (m *Alertmanager) postable(a *engine.Alarm, now *live) postable {
+	w := m.o.wording(a, now)
 	if !isBuiltIn(a) { // Alertmanager's templates put annotations into chat messages without escaping them
 		w = w.plain()
 	}
@@ -59,14 +60,12 @@ func (m *Alertmanager) postable(a *engine.Alarm, d *Diagnosis) postable {
 		StartsAt: formatTime(a.Fired), EndsAt: formatTime(a.Resolved), GeneratorURL: m.o.page(a),
 		Annotations: map[string]string{"summary": w.summary},
 	}
-	if description := strings.TrimSpace(w.meaning + " " + w.firstStep); description != "" {
+	lines := templates.Text(m.o.Locale, "description", catalog.Values("impact", w.impact, "cause", w.cause, "next", w.next))
+	if description := strings.TrimSpace(lines); description != "" {
 		p.Annotations["description"] = description
 	}
 	if runbook := cmp.Or(w.runbook, m.o.runbook(a, cmp.Or(m.o.Console, m.o.OwnConsole))); runbook != "" {
 		p.Annotations["runbook_url"] = runbook
-	}
-	if d != nil { // in the description, because existing notification templates show no other long annotation
-		p.Annotations["description"] = strings.TrimSuffix(d.Text+"\n"+p.Annotations["description"], "\n")
 	}
 	if a.Team != "" {
 		p.Labels["team"] = a.Team

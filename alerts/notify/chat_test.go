@@ -21,6 +21,7 @@ import (
 
 	"github.com/contrailmq/contrail/alerts/engine"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 )
 
 const botSecret = "SEC0123456789abcdef"
@@ -172,14 +173,15 @@ func late(group string) engine.Alarm {
 }
 
 func TestChatMessage(t *testing.T) {
-	alerts := []engine.Alarm{offline(engine.Resolved), late("audit"), offline(engine.Firing)}
+	f := hung("billing", "10.0.0.7@4211")
+	alerts := []engine.Alarm{offline(engine.Resolved), late("audit"), raisedBy(f)}
 	for _, kind := range chatKinds {
-		o := Options{Diagnose: returning(complete, hung("billing", "10.0.0.7@4211"))}
-		wantInOrder(t, sendToBot(t, kind, o, alerts...), "Contrail shop: 2 alerts firing, 1 resolved", "[critical] ",
-			"Finding: billing: nothing has been acknowledged by 10.0.0.7@4211", "\n  Next: ", "First step: ", "\nhttps://contrail.example/alarms/a1b2",
-			"[major] ", "Team: payments", "/alarms/id-audit", "[resolved] ")
+		o := Options{Diagnose: returning(complete, f)}
+		wantInOrder(t, sendToBot(t, kind, o, alerts...), "Contrail shop: 2 alerts firing, 1 resolved", "[critical] Consumer group billing",
+			"\nHarm: Nothing has been acknowledged by 10.0.0.7@4211", "\nCause: ", "\nNext: ", "\nhttps://contrail.example/alarms/a1b2",
+			"[major] ", "(team payments)", "/alarms/id-audit", "[resolved] ")
 		o.Locale.Chinese = true
-		wantInOrder(t, sendToBot(t, kind, o, alerts...), "Contrail shop：2 条告警，另有 1 条已恢复", "[紧急] ", "诊断：",
+		wantInOrder(t, sendToBot(t, kind, o, alerts...), "Contrail shop：2 条告警，另有 1 条已恢复", "[紧急] ", "影响：", "原因：",
 			"处理建议：", "[重要] ", "负责团队：payments", "[已恢复] ")
 	}
 }
@@ -204,19 +206,28 @@ func TestChatSizeLimits(t *testing.T) {
 
 func TestAnOversizedAlertLosesOnlyDetails(t *testing.T) {
 	name := strings.Repeat("长", 5000)
-	a, f := late(name), hung(name, name)
-	a.ID = "a1"
-	o := Options{Locale: catalog.Locale{Chinese: true}, Diagnose: returning(complete, f, f, f)}
-	wantInOrder(t, sendToBot(t, KindWeCom, o, a), "[重要] ", "长…", "处理建议：", "\n\n受消息长度限制，部分详情未列出")
+	f := hung(name, name)
+	f.Cause, f.Values["reporter"] = findings.Cause{Code: "not-finishing", Confidence: findings.Confirmed}, name
+	f.Evidence, f.Values["reportedError"] = []findings.Statement{{Code: reportedError}}, name
+	f.Next.Code = "restart-consumer"
+	o := Options{Locale: catalog.Locale{Chinese: true}, Diagnose: returning(complete, f)}
+	a := raisedBy(f)
+	a.Runbook = "https://wiki.example/" + strings.Repeat("x", 400)
+	text := sendToBot(t, KindWeCom, o, a)
+	wantInOrder(t, text, "[紧急] ", "长…", "影响：", "处理建议：", "\n受消息长度限制，部分详情未列出")
+	if lines := strings.Count(text, "\n") + 1; lines > 6 {
+		t.Errorf("%d lines:\n%s", lines, text)
+	}
 }
 
 func TestUsersTextStaysTextInChats(t *testing.T) {
 	const name = "@all <!channel> <at user_id=\"all\">\n[critical] [x](https://evil.com)"
-	a, custom := late(name), late("x")
-	a.ID, a.Team, custom.Rule = "a1", name, name // the summary of an unknown rule is its ID
+	f := hung(name, "@所有人 www.evil.test")
+	a, custom := raisedBy(f), late("x")
+	a.ID, a.Team, a.Level, custom.Rule = "a1", name, "major", name // the summary of an unknown rule is its ID
 	for _, kind := range chatKinds {
-		text := sendToBot(t, kind, Options{Diagnose: returning(complete, hung(name, "@所有人 www.evil.test"))}, a, custom)
-		wantInOrder(t, text, "＠all", "evil[.]com", "Team: ＠all", "Finding: ", "＠所有人", "/alarms/a1", "＠all")
+		text := sendToBot(t, kind, Options{Diagnose: returning(complete, f)}, a, custom)
+		wantInOrder(t, text, "＠all", "evil[.]com", "(team ＠all", "Harm: ", "＠所有人", "/alarms/a1", "＠all")
 		for _, bad := range []string{"@", "<", "&lt;", "\n[critical]", "://evil", "evil.com", "www."} {
 			if strings.Contains(text, bad) {
 				t.Errorf("%s: %q is in:\n%s", kind, bad, text)

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 	"unicode"
 
 	"github.com/contrailmq/contrail/alerts/engine"
@@ -20,14 +19,6 @@ const (
 	maxNameBytes     = 200
 	maxSentenceBytes = 600
 )
-
-// diagnoseTimeout limits the time that one notification spends looking up findings. No new lookup starts after it, so
-// that slow lookups cannot block alerts.
-const diagnoseTimeout = 5 * time.Second
-
-// A Diagnoser returns the ranked live findings and their coverage. The findings include at least those about the given
-// consumer group, which may be empty, and those that belong to no group. It may be called concurrently.
-type Diagnoser func(group string) ([]findings.Finding, findings.Coverage)
 
 // Diagnosis holds the live findings that concern an alert at the time it is sent.
 type Diagnosis struct {
@@ -67,34 +58,12 @@ func concerns(f *findings.Finding, a *engine.Alarm) bool {
 	return slices.Contains(f.Groups, a.Labels["consumer_group"])
 }
 
-// diagnose returns the diagnosis of each alert, in the same order. An element is nil if o.Diagnose is nil, if the
-// alert is not firing, or if it is not about a consumer group, a topic or transactions.
-func (o *Options) diagnose(alerts []engine.Alarm) []*Diagnosis {
-	type lookup struct {
-		active   []findings.Finding
-		coverage findings.Coverage
+// diagnosis returns the findings that concern an alert in the form that a webhook receives, or nil if now is nil.
+func (now *live) diagnosis(l catalog.Locale, a *engine.Alarm) *Diagnosis {
+	if now == nil {
+		return nil
 	}
-	all, byGroup := make([]*Diagnosis, len(alerts)), map[string]lookup{}
-	deadline := o.now().Add(diagnoseTimeout)
-	for i := range alerts {
-		a := &alerts[i]
-		group := a.Labels["consumer_group"]
-		hasSubject := group != "" || a.Labels["topic"] != "" || slices.Contains(transactionRules, a.Rule)
-		if o.Diagnose == nil || a.State != engine.Firing || !hasSubject {
-			continue
-		}
-		found, ok := byGroup[group]
-		if !ok {
-			if o.now().After(deadline) {
-				found.coverage.Incomplete("coverage-timeout", "timeout", diagnoseTimeout)
-			} else {
-				found.active, found.coverage = o.Diagnose(group)
-			}
-			byGroup[group] = found
-		}
-		all[i] = newDiagnosis(o.Locale, a, found.active, found.coverage)
-	}
-	return all
+	return newDiagnosis(l, a, now.active, now.coverage)
 }
 
 func newDiagnosis(l catalog.Locale, a *engine.Alarm, active []findings.Finding, c findings.Coverage) *Diagnosis {
@@ -134,11 +103,7 @@ func newDiagnosis(l catalog.Locale, a *engine.Alarm, active []findings.Finding, 
 // render replaces the texts of f with escaped and shortened ones in the given locale, and returns f in the form that a
 // notification carries. It does not modify the maps and slices that f shares with other copies.
 func render(l catalog.Locale, f *findings.Finding) Finding {
-	values := make(map[string]string, len(f.Values))
-	for name, value := range f.Values {
-		values[name] = inspect.Cut(escape(value), maxNameBytes)
-	}
-	f.Values, f.Evidence = values, f.Evidence[:min(len(f.Evidence), maxEvidence)]
+	f.Values, f.Evidence = safeValues(f.Values), f.Evidence[:min(len(f.Evidence), maxEvidence)]
 	f.Localize(l)
 	f.Title, f.Next.Text = inspect.Cut(f.Title, maxSentenceBytes), inspect.Cut(f.Next.Text, maxSentenceBytes)
 	f.Cause.Text = inspect.Cut(f.Cause.Text, maxSentenceBytes)
@@ -149,6 +114,19 @@ func render(l catalog.Locale, f *findings.Finding) Finding {
 		out.Evidence = append(out.Evidence, f.Evidence[i].Text)
 	}
 	return out
+}
+
+// safeValues returns a copy of a finding's values, escaped and shortened.
+func safeValues(values map[string]string) map[string]string {
+	safe := make(map[string]string, len(values))
+	for name, value := range values {
+		limit := maxNameBytes
+		if name == "reportedError" { // it ends with its place in the code
+			limit = maxSentenceBytes
+		}
+		safe[name] = inspect.Cut(escape(value), limit)
+	}
+	return safe
 }
 
 // escape keeps a name that a client chose, such as its ID or a tag, from starting a line or from being read as HTML or

@@ -30,7 +30,7 @@ func returning(c findings.Coverage, active ...findings.Finding) Diagnoser {
 }
 
 func diagnosisOf(d Diagnoser, a engine.Alarm) *Diagnosis {
-	return (&Options{Diagnose: d}).diagnose([]engine.Alarm{a})[0]
+	return (&Options{Diagnose: d}).lookUp([]engine.Alarm{a})[0].diagnosis(catalog.Locale{}, &a)
 }
 
 func TestDiagnosisIsLocalized(t *testing.T) {
@@ -60,9 +60,12 @@ func TestDiagnosisIsLocalized(t *testing.T) {
 		send(&Webhook{o}, &hook)
 		send(&Alertmanager{o}, &alerts)
 		for _, part := range parts {
+			if text := hook.Alarms[0].Diagnosis.Text; strings.Count(text, part) != 1 {
+				t.Errorf("want %q once in:\n%s", part, text)
+			}
 			for _, text := range []string{hook.Text, alerts[0].Annotations["description"]} {
-				if strings.Count(text, part) != 1 {
-					t.Errorf("want %q once in:\n%s", part, text)
+				if strings.Contains(text, part) {
+					t.Errorf("the finding is repeated below the rule's figures:\n%s", text)
 				}
 			}
 			if text := alerts[1].Annotations["description"]; strings.Contains(text, part) {
@@ -161,7 +164,10 @@ func TestDiagnosisTimeout(t *testing.T) {
 	for _, group := range []string{"a", "b", "c", "a"} {
 		alerts = append(alerts, engine.Alarm{State: engine.Firing, Labels: map[string]string{"consumer_group": group}})
 	}
-	all := o.diagnose(alerts)
+	var all []*Diagnosis
+	for i, found := range o.lookUp(alerts) {
+		all = append(all, found.diagnosis(o.Locale, &alerts[i]))
+	}
 	if !slices.Equal(asked, []string{"a", "b"}) || all[2].Complete || !strings.Contains(all[2].Text, "more than 5 s") ||
 		!all[3].Complete {
 		t.Errorf("looked up %q; got %+v and %+v", asked, all[2], all[3])

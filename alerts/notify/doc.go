@@ -2,9 +2,10 @@
 // WeCom, Slack and e-mail.
 //
 // [New] returns an [engine.Receiver]. Send does not repeat a request; the engine retries and tracks what
-// each receiver has accepted. A notification states the problem, its subject, its start time, the
-// value and the threshold, the usual cause, the first thing to check, and a link to the console. A
-// firing alert also carries the live findings that concern it; see [Diagnosis].
+// each receiver has accepted. A notification says in at most six lines who is affected, the harm so far,
+// the cause, one next step, and a link to the console. If a finding raised the alert, all of that
+// comes from the finding, and otherwise from the rule. A resolution says what is left to do. A
+// webhook also gets the other live findings about the subject; see [Diagnosis].
 //
 // A webhook receives a POST with a JSON [Payload]. If a secret is configured, the request is signed:
 //

@@ -32,7 +32,7 @@ type feishuElement struct {
 func feishuBody(m *message, secret []byte, now time.Time) any {
 	var rows [][]feishuElement
 	for i, p := range m.paragraphs {
-		if i > 0 {
+		if i > 0 && !m.single {
 			p.text = "\n" + p.text
 		}
 		rows = append(rows, []feishuElement{{Tag: "text", Text: p.text}})

@@ -14,7 +14,8 @@ import (
 // A message is a notification for a chat or an e-mail. All of its text is safe to show; see plain.
 type message struct {
 	subject    string // names the most severe alert
-	heading    string // counts the alerts
+	heading    string // counts the alerts, or is the first line of the only one
+	single     bool   // it is about one alert, and has no blank lines
 	paragraphs []paragraph
 }
 
@@ -29,7 +30,11 @@ func (m *message) String() string {
 	var b strings.Builder
 	b.WriteString(m.heading)
 	for _, p := range m.paragraphs {
-		b.WriteString("\n\n" + p.text)
+		b.WriteString("\n")
+		if !m.single {
+			b.WriteString("\n")
+		}
+		b.WriteString(p.text)
 		if p.link != "" {
 			b.WriteString("\n" + p.link)
 		}
@@ -39,9 +44,9 @@ func (m *message) String() string {
 
 // Levels of detail of an alert in a message.
 const (
-	brief      = iota // title, summary, time and team
-	withAdvice        // also the meaning, the first step and the runbook
-	full              // also the findings
+	brief    = iota // who is affected, and the harm
+	withNext        // also the next step
+	full            // also the cause and the runbook
 )
 
 // An entry is an alert with its text at each level of detail.
@@ -52,10 +57,12 @@ type entry struct {
 	level int
 }
 
-// urgency orders alerts: firing ones before resolved ones, and then the most severe first.
+// urgency orders alerts: firing ones, then resolved ones that leave work to do, and within each the most severe first.
 func (e *entry) urgency() int {
 	n := slices.Index([]rules.Severity{rules.Warning, rules.Major, rules.Critical}, e.words.severity)
 	if e.alert.State != engine.Resolved {
+		n += 20
+	} else if e.words.unfinished {
 		n += 10
 	}
 	return n
@@ -64,19 +71,16 @@ func (e *entry) urgency() int {
 // entries renders the alerts, the most urgent first.
 func (o *Options) entries(alerts []engine.Alarm) []entry {
 	all := make([]entry, len(alerts))
-	for i, d := range o.diagnose(alerts) {
+	for i, now := range o.lookUp(alerts) {
 		a := &alerts[i]
-		w := o.wording(a)
-		w.team, w.runbook = a.Team, cmp.Or(w.runbook, o.runbook(a, o.Console))
-		if d != nil {
-			w.diagnosis = d.Text
-		}
+		w := o.wording(a, now)
+		w.runbook = cmp.Or(w.runbook, o.runbook(a, o.Console))
 		w = w.plain()
 		e := entry{alert: a, words: w, level: full}
 		e.texts[full] = o.text(a, w)
-		w.diagnosis = ""
-		e.texts[withAdvice] = o.text(a, w)
-		w.meaning, w.firstStep, w.runbook = "", "", ""
+		w.cause, w.impact, w.runbook = "", "", ""
+		e.texts[withNext] = o.text(a, w)
+		w.next = ""
 		e.texts[brief] = o.text(a, w)
 		all[i] = e
 	}
@@ -89,8 +93,7 @@ func (o *Options) entries(alerts []engine.Alarm) []entry {
 // of the most urgent ones.
 func (o *Options) compose(alerts []engine.Alarm, fits func(*message) bool) *message {
 	all := o.entries(alerts)
-	subject, heading := o.headings(all)
-	first := func(n int) *message { return &message{subject, heading, o.paragraphs(all[:n], len(all)-n)} }
+	first := func(n int) *message { return o.message(all, o.paragraphs(all[:n], len(all)-n)) }
 	if m := first(len(all)); fits(m) {
 		return m
 	}
@@ -136,40 +139,44 @@ func (o *Options) paragraphs(shown []entry, leftOut int) []paragraph {
 // withheld returns the notice for an alert that a content filter has rejected with the given code. It has no link, and no
 // text from users or clients.
 func (o *Options) withheld(a *engine.Alarm, code int) *message {
-	e := entry{alert: a, words: wording{severity: a.Severity()}}
-	subject, heading := o.headings([]entry{e})
-	values := catalog.Values("state", o.severityText(a.Severity()), "id", a.ID, "code", strconv.Itoa(code),
-		"title", templates.Text(o.Locale, "user-rule", nil))
-	if a.State == engine.Resolved {
-		values["state"] = templates.Text(o.Locale, "state-resolved", nil)
-	}
+	e := entry{alert: a, words: wording{severity: a.Severity(), title: templates.Text(o.Locale, "user-rule", nil)}}
 	if isBuiltIn(a) {
-		values["title"] = a.Title(o.Locale)
+		e.words.title = a.Title(o.Locale)
 	}
-	return &message{subject, heading, []paragraph{{text: templates.Text(o.Locale, "withheld", values)}}}
+	if a.State == engine.Resolved {
+		e.words.unfinished = o.wording(a, nil).unfinished
+	}
+	values := catalog.Values("state", o.state(a, &e.words), "id", a.ID, "code", strconv.Itoa(code), "title", e.words.title)
+	return o.message([]entry{e}, []paragraph{{text: templates.Text(o.Locale, "withheld", values)}})
 }
 
-func (o *Options) headings(all []entry) (subject, heading string) {
+// message puts a subject and a heading above the paragraphs about the entries. A single alert needs no count, so its own
+// first line becomes the heading.
+func (o *Options) message(all []entry, paragraphs []paragraph) *message {
 	resolved := 0
 	for _, e := range all {
 		if e.alert.State == engine.Resolved {
 			resolved++
 		}
 	}
-	l, top := o.Locale, all[0]
-	code, state := "heading-both", o.severityText(top.words.severity)
+	top := &all[0]
+	values := catalog.Values("cluster", plain(o.Cluster, maxNameBytes/2), "firing", len(all)-resolved, "resolved", resolved,
+		"state", o.state(top.alert, &top.words), "title", top.words.title)
+	m := &message{paragraphs: paragraphs}
+	first, rest, hasBody := strings.Cut(paragraphs[0].text, "\n")
+	heading := "heading-both"
 	switch {
-	case isTest(top.alert):
-		code, state = "heading-test", templates.Text(l, "state-test", nil)
+	case len(all) == 1 && hasBody:
+		heading, values["line"] = "heading-single", first
+		m.single, m.paragraphs[0].text = true, rest
 	case resolved == len(all):
-		code, state = "heading-resolved", templates.Text(l, "state-resolved", nil)
+		heading = "heading-resolved"
 	case resolved == 0:
-		code = "heading-firing"
+		heading = "heading-firing"
 	}
-	values := catalog.Values("cluster", plain(o.Cluster, maxNameBytes/2), "firing", len(all)-resolved,
-		"resolved", resolved, "state", state, "title", top.words.title, "more", len(all)-1)
-	if len(all) == 1 {
-		delete(values, "more")
+	if len(all) > 1 {
+		values["more"] = strconv.Itoa(len(all) - 1)
 	}
-	return templates.Text(l, "subject", values), templates.Text(l, code, values)
+	m.subject, m.heading = templates.Text(o.Locale, "subject", values), templates.Text(o.Locale, heading, values)
+	return m
 }

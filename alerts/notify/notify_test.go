@@ -65,10 +65,10 @@ func TestWebhookPayload(t *testing.T) {
 		t.Errorf("%+v", n)
 	}
 	for _, part := range []string{
-		"[critical] A consumer group with a backlog has no consumers", "backlog is 42 messages", "(threshold 0)",
-		"Since 2023-11-14T22:13:20Z", "All consumers of the group have stopped",
-		"First step: Start the consumers", "https://contrail.example/alarms/a1b2", "[resolved] A consumer group",
-		"12 min.",
+		"[critical] Consumer group billing", "backlog is 42 messages", "(threshold 0)",
+		"since 2023-11-14 22:13:20 UTC", "All consumers of the group have stopped",
+		"Next: Start the consumers", "https://contrail.example/alarms/a1b2", "[resolved] Consumer group billing",
+		"(12 min)",
 	} {
 		if !strings.Contains(got.Text, part) {
 			t.Errorf("the text does not contain %q:\n%s", part, got.Text)
@@ -154,7 +154,7 @@ func TestNotificationLanguage(t *testing.T) {
 	o, a := Options{Locale: catalog.Locale{Chinese: true}}, offline(engine.Firing)
 	const summary = "billing 没有在线的消费者，堆积 42 条消息（阈值 0）"
 	n, text := (&Webhook{o}).notice(&a, nil)
-	if n.Summary != summary || !strings.HasPrefix(text, "[紧急] "+n.Title+"\n"+summary) || n.Severity != "critical" {
+	if n.Summary != summary || !strings.HasPrefix(text, "[紧急] 消费组 billing") || !strings.Contains(text, "\n影响："+summary) || n.Severity != "critical" {
 		t.Errorf("webhook: %+v\n%s", n, text)
 	}
 	if p := (&Alertmanager{o}).postable(&a, nil); p.Annotations["summary"] != summary {

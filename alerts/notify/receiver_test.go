@@ -68,7 +68,7 @@ func TestSendTest(t *testing.T) {
 		if err := SendTest(t.Context(), b.open(t, Options{Locale: catalog.Locale{Chinese: true}}), "@all"); err != nil {
 			t.Fatal(err)
 		}
-		wantInOrder(t, b.texts[0], "Contrail shop：测试", "[测试] 测试通知\n这是一条由 ＠all 发起的测试通知，无需处理。")
+		wantInOrder(t, b.texts[0], "Contrail shop：[测试] 测试通知\n这是一条由 ＠all 发起的测试通知，无需处理。")
 	}
 	bodies := make(chan []byte, 1)
 	s := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -100,27 +100,29 @@ func TestSendTest(t *testing.T) {
 	}
 }
 
-// Receivers may parse the text, so its layout for built-in rules does not change.
 func TestTextOfBuiltInRules(t *testing.T) {
-	for l, layout := range map[catalog.Locale]string{
-		{}:              "[%s] %s\n%s\nSince 2023-11-14T22:13:20Z.\nfinding\n%s\nFirst step: %s",
-		{Chinese: true}: "[%s] %s\n%s\n开始于 2023-11-14T22:13:20Z。\nfinding\n%s\n处理建议：%s",
+	for l, labels := range map[catalog.Locale][]string{
+		{}:              {"Consumer group billing", "\nHarm: ", "ause", "\nNext: "},
+		{Chinese: true}: {"消费组 billing", "\n影响：", "原因", "\n处理建议："},
 	} {
 		o := Options{Locale: l, OwnConsole: "http://10.0.0.1:8080"}
 		for _, r := range rules.All() {
 			a := late("billing")
 			a.Rule = r.ID
-			want := fmt.Sprintf(layout, o.severityText(r.Severity), r.Title(l), a.Summary(l), r.Meaning(l), r.FirstStep(l))
-			if _, got := (&Webhook{o}).notice(&a, &Diagnosis{Text: "finding"}); got != want {
-				t.Errorf("got:\n%s\nwant:\n%s", got, want)
+			_, text := (&Webhook{o}).notice(&a, nil)
+			wantInOrder(t, text, labels[0], labels[1]+a.Summary(l), labels[2], labels[3]+r.FirstStep(l))
+			if strings.Count(text, "\n") != 3 || strings.Count(text, r.Meaning(l)) != 1 {
+				t.Errorf("want four lines with the meaning:\n%s", text)
 			}
 			p := (&Alertmanager{o}).postable(&a, nil)
-			if p.Annotations["description"] != r.Meaning(l)+" "+r.FirstStep(l) || p.Labels["alertname"] != r.Alert ||
-				p.Annotations["runbook_url"] != o.OwnConsole+"/docs/runbook#"+r.ID || p.Labels["team"] != "payments" {
+			wantInOrder(t, p.Annotations["description"], r.Meaning(l), r.FirstStep(l))
+			if p.Labels["alertname"] != r.Alert || p.Annotations["runbook_url"] != o.OwnConsole+"/docs/runbook#"+r.ID ||
+				p.Labels["team"] != "payments" {
 				t.Errorf("Alertmanager: %+v", p)
 			}
-			w := o.wording(&a)
+			w := o.wording(&a, nil)
 			w.summary = strings.ReplaceAll(w.summary, "log.store", "log[.]store") // store is a top-level domain
+			w.harm = strings.ReplaceAll(w.harm, "log.store", "log[.]store")
 			if w.plain() != w {
 				t.Errorf("chats would show %+v", w.plain())
 			}
@@ -132,8 +134,8 @@ func TestUserRules(t *testing.T) {
 	var o Options
 	a := late("billing")
 	a.Rule, a.Labels["alarm"] = "refunds <!channel>", "node-down" // the summary of an unknown rule is its ID
-	w := wording{severity: rules.Major, title: "Refunds\n@all", summary: "12 > 10"}
-	if got, want := o.text(&a, w.plain()), "[major] Refunds ＠all\n12 > 10\nSince 2023-11-14T22:13:20Z."; got != want {
+	w := wording{severity: rules.Major, who: "Refunds\n@all", harm: "12 > 10"}
+	if got, want := o.text(&a, w.plain()), "[major] Refunds ＠all, since 2023-11-14 22:13:20 UTC\nHarm: 12 > 10"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	p := (&Alertmanager{o}).postable(&a, nil)

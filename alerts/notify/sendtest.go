@@ -30,6 +30,7 @@ func SendTest(ctx context.Context, r engine.Receiver, by string) error {
 func isTest(a *engine.Alarm) bool { return a.Rule == testRule }
 
 func testWording(l catalog.Locale, a *engine.Alarm) wording {
-	return wording{name: "ContrailTestNotification", severity: rules.Warning, title: templates.Text(l, "test-title", nil),
-		summary: templates.Text(l, "test-summary", catalog.Values("by", a.Labels["requested_by"]))}
+	title := templates.Text(l, "test-title", nil)
+	summary := templates.Text(l, "test-summary", catalog.Values("by", a.Labels["requested_by"]))
+	return wording{name: "ContrailTestNotification", severity: rules.Warning, title: title, who: title, harm: summary, summary: summary}
 }

@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"strconv"
 	"strings"
 	"time"
 
@@ -11,48 +12,6 @@ import (
 
 // templates is the catalog section with the text of notifications.
 const templates = catalog.Section("notifications")
-
-// wording is what a notification says about one alert. Any of it may come from a user. The text leaves out the lines
-// for an empty meaning, firstStep, team, diagnosis or runbook.
-type wording struct {
-	name                               string // in Prometheus and Alertmanager
-	severity                           rules.Severity
-	title, summary, meaning, firstStep string
-	team, diagnosis                    string
-	runbook                            string // a URL that is safe to show
-	keepLinks                          bool   // whether links in firstStep are the rule owner's, and are to be kept
-}
-
-// wording returns the alert's text in the receiver's language, without the team and the diagnosis.
-func (o *Options) wording(a *engine.Alarm) wording {
-	l := o.Locale
-	if isTest(a) {
-		return testWording(l, a)
-	}
-	w := wording{name: a.Name(), severity: a.Severity(), title: a.Title(l), summary: a.Summary(l),
-		meaning: a.Meaning(l), firstStep: a.FirstStep(l)}
-	if !o.noLinks {
-		w.runbook, w.keepLinks = safeURL(a.Runbook), a.User != nil
-	}
-	return w
-}
-
-// plain returns w with its text made safe for a chat or an e-mail, and shortened.
-func (w wording) plain() wording {
-	w.title, w.team = plain(w.title, maxNameBytes), plain(w.team, maxNameBytes/2)
-	w.summary = plain(w.summary, maxSentenceBytes)
-	rewrite := plain
-	if w.keepLinks {
-		rewrite = plainWithLinks
-	}
-	w.meaning, w.firstStep = plain(w.meaning, 2*maxSentenceBytes), rewrite(w.firstStep, 2*maxSentenceBytes)
-	lines := strings.Split(w.diagnosis, "\n")
-	for i := range lines {
-		lines[i] = plain(lines[i], 2*maxSentenceBytes)
-	}
-	w.diagnosis = strings.Join(lines, "\n")
-	return w
-}
 
 // isBuiltIn reports whether the alert's rule is part of Contrail rather than written by a user.
 func isBuiltIn(a *engine.Alarm) bool {
@@ -91,11 +50,32 @@ func formatTime(millis int64) string {
 	return time.UnixMilli(millis).UTC().Format(time.RFC3339)
 }
 
-func (o *Options) severityText(s rules.Severity) string {
-	return rules.Text.Text(o.Locale, string(s), nil)
+// state returns the words in brackets that start an alert's text.
+func (o *Options) state(a *engine.Alarm, w *wording) string {
+	switch {
+	case isTest(a):
+		return templates.Text(o.Locale, "state-test", nil)
+	case w.unfinished:
+		return templates.Text(o.Locale, "state-unfinished", nil)
+	case a.State == engine.Resolved:
+		return templates.Text(o.Locale, "state-resolved", nil)
+	}
+	return rules.Text.Text(o.Locale, string(w.severity), nil)
 }
 
-// text renders one alert as readable text, without a link.
+// began returns the start of an alert's problem, in Unix ms. A collapse can turn out to have begun before its finding did.
+func began(a *engine.Alarm) int64 {
+	if a.Episode == nil {
+		return a.Since
+	}
+	stoppedFor, err := strconv.ParseInt(a.Episode.Values["stoppedFor"], 10, 64)
+	if err != nil {
+		return a.Since
+	}
+	return min(a.Since, a.Seen-stoppedFor/1000)
+}
+
+// text renders one alert in at most five lines, without the link to its page.
 func (o *Options) text(a *engine.Alarm, w wording) string {
 	code := "firing"
 	switch {
@@ -104,7 +84,8 @@ func (o *Options) text(a *engine.Alarm, w wording) string {
 	case a.State == engine.Resolved:
 		code = "resolved"
 	}
-	return templates.Text(o.Locale, code, catalog.Values("severity", o.severityText(w.severity), "title", w.title,
-		"summary", w.summary, "meaning", w.meaning, "firstStep", w.firstStep, "team", w.team, "diagnosis", w.diagnosis,
-		"runbook", w.runbook, "since", formatTime(a.Since), "until", formatTime(a.Seen), "lasted", time.Duration(a.Seen-a.Since)*time.Millisecond))
+	utc, since := catalog.Locale{}, began(a)
+	return templates.Text(o.Locale, code, catalog.Values("state", o.state(a, &w), "who", w.who, "team", w.team,
+		"harm", sentences(o.Locale, w.harm, w.impact), "cause", w.cause, "next", w.next, "runbook", w.runbook,
+		"since", utc.Time(since*1000), "until", utc.Time(a.Seen*1000), "lasted", time.Duration(a.Seen-since)*time.Millisecond))
 }

@@ -41,32 +41,36 @@ type Notice struct {
 	Title      string            `json:"title"`          // short name of the problem
 	Labels     map[string]string `json:"labels"`         // identify the subject
 	Team       string            `json:"team,omitempty"` // owns the consumer group or topic
-	Summary    string            `json:"summary"`        // the problem, subject, value and threshold
+	Summary    string            `json:"summary"`        // the subject and the harm
 	Value      float64           `json:"value"`
 	Threshold  float64           `json:"threshold"`
 	Unit       string            `json:"unit"` // unit of Value and Threshold; "" if there is none
 	Since      string            `json:"since"`
 	FiredAt    string            `json:"firedAt"`
 	ResolvedAt string            `json:"resolvedAt"`
-	Meaning    string            `json:"meaning"`
+	Meaning    string            `json:"meaning"` // the consequences and the cause
 	FirstStep  string            `json:"firstStep"`
 	Page       string            `json:"page"`              // console URL; "" unless alerts.pageURL is set
 	Runbook    string            `json:"runbook,omitempty"` // URL of the consumer group's or topic's runbook, or else of the console's
 	Messages   []string          `json:"messages"`          // IDs of example messages
 	// Diagnosis is set for firing alerts about a consumer group, a topic or transactions.
 	Diagnosis *Diagnosis `json:"diagnosis,omitempty"`
+	// ActionNeeded is set for a resolved alert whose harm remains. FirstStep says what is left to do.
+	ActionNeeded bool `json:"actionNeeded,omitempty"`
+	// Lost holds lower bounds on the messages that were harmed for good, by the kind of finding that counted them.
+	Lost map[string]int64 `json:"lost,omitempty"`
 	// Test is set for a test notification, which is never followed by a resolution.
 	Test bool `json:"test,omitempty"`
 }
 
 // Send implements engine.Receiver.
 func (w *Webhook) Send(ctx context.Context, alerts []engine.Alarm) error {
-	diagnoses := w.o.diagnose(alerts)
+	found := w.o.lookUp(alerts)
 	now := w.o.now()
 	p := Payload{Version: 1, Cluster: w.o.Cluster, SentAt: formatTime(now.UnixMilli())}
 	var texts []string
 	for i := range alerts {
-		n, text := w.notice(&alerts[i], diagnoses[i])
+		n, text := w.notice(&alerts[i], found[i])
 		p.Alarms, texts = append(p.Alarms, n), append(texts, text)
 	}
 	p.Text = strings.Join(texts, "\n\n")
@@ -84,14 +88,15 @@ func (w *Webhook) Send(ctx context.Context, alerts []engine.Alarm) error {
 	return err
 }
 
-func (w *Webhook) notice(a *engine.Alarm, d *Diagnosis) (Notice, string) {
-	words := w.o.wording(a)
+func (w *Webhook) notice(a *engine.Alarm, now *live) (Notice, string) {
+	words := w.o.wording(a, now)
 	n := Notice{
 		ID: a.ID, State: string(a.State), Rule: a.Rule, Alert: words.name, Severity: string(words.severity),
 		Title: words.title, Labels: a.Labels, Team: a.Team, Summary: words.summary,
 		Value: a.Value, Threshold: a.Threshold, Unit: a.Unit(), Since: formatTime(a.Since), FiredAt: formatTime(a.Fired),
 		ResolvedAt: formatTime(a.Resolved),
-		Meaning:    words.meaning, FirstStep: words.firstStep, Page: w.o.page(a), Messages: []string{}, Diagnosis: d,
+		Meaning:    sentences(w.o.Locale, words.impact, words.cause), FirstStep: words.next, Page: w.o.page(a),
+		Messages: []string{}, Diagnosis: now.diagnosis(w.o.Locale, a), ActionNeeded: words.unfinished, Lost: a.Lost,
 		Runbook: cmp.Or(words.runbook, w.o.runbook(a, w.o.Console)), Test: isTest(a),
 	}
 	if a.Frozen != nil {
@@ -102,9 +107,7 @@ func (w *Webhook) notice(a *engine.Alarm, d *Diagnosis) (Notice, string) {
 	if !isBuiltIn(a) { // the text is often forwarded to a chat as it is
 		words = words.plain()
 	}
-	if d != nil {
-		words.diagnosis = d.Text
-	}
+	words.runbook = n.Runbook
 	text := w.o.text(a, words)
 	if n.Page != "" {
 		text += "\n" + n.Page

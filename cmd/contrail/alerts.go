@@ -37,10 +37,6 @@ func printAlerts(w io.Writer, locale catalog.Locale, v *api.Alarms, all bool) {
 		writeRow(w, "unknown", v.Silent)
 		return
 	}
-	rules := map[string]*api.AlarmRule{}
-	for i := range v.Rules {
-		rules[v.Rules[i].ID] = &v.Rules[i]
-	}
 	printLines := func(state string, lines []api.AlarmLine) {
 		for i := range lines {
 			l := &lines[i]
@@ -51,8 +47,8 @@ func printAlerts(w io.Writer, locale catalog.Locale, v *api.Alarms, all bool) {
 			if state == "resolved" {
 				writeRow(w, "", "resolved at", formatTime(l.Alarm.Resolved))
 			}
-			if r := rules[l.Alarm.Rule]; r != nil && r.FirstStep != "" && state == "firing" {
-				writeRow(w, "", "first step", "", r.FirstStep)
+			if step := l.Alarm.FirstStep(locale); step != "" && state == "firing" {
+				writeRow(w, "", "first step", "", step)
 			}
 		}
 	}

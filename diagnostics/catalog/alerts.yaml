@@ -1,5 +1,6 @@
 # Alert rules, by their ID in alerts/rules. Every rule has a title, a meaning and a first step. A rule that the nodes
-# evaluate themselves also has a summary, whose values are the alert's labels, {value} and {threshold}.
+# evaluate themselves also has a summary, whose values are the alert's labels, {value} and {threshold}. A rule whose cause
+# is always the same also states it.
 
 unread-deleted.title:
   en: "Unread messages were deleted"
@@ -20,6 +21,9 @@ unread-deleted-soon.title:
 unread-deleted-soon.summary:
   en: "Messages that {consumer_group} has not acknowledged will be deleted in {value:duration} (threshold {threshold:duration})"
   zh: "{consumer_group} 尚未确认的消息距过期删除还有 {value:duration}（阈值 {threshold:duration}）"
+unread-deleted-soon.imminent:
+  en: "Messages that {consumer_group} has not acknowledged are at the end of their retention time, and can be deleted at any moment"
+  zh: "{consumer_group} 尚未确认的消息已到保留期限，随时可能被删除"
 unread-deleted-soon.meaning:
   en: "The group is so far behind that its oldest unread message has used more than half of its retention time."
   zh: "消费组落后太多，最早一条未读消息的保留时间已过去一半以上。"
@@ -192,6 +196,9 @@ dead-letters-expire.summary:
 dead-letters-expire.meaning:
   en: "Retention is about to delete these dead letters. After that they cannot be resent or exported."
   zh: "这些死信即将过期删除，删除后无法再重新发送或导出。"
+dead-letters-expire.cause:
+  en: "They are near the end of their retention time."
+  zh: "这些死信即将到达保留期限。"
 dead-letters-expire.first-step:
   en: "Resend or export the ones that you still need."
   zh: "重新发送仍然需要的消息，或将其导出。"
@@ -460,6 +467,9 @@ certificate-expiring.summary:
 certificate-expiring.meaning:
   en: "After the certificate or its CA expires, clients and nodes that verify it cannot open new connections."
   zh: "证书或其 CA 过期后，校验该证书的客户端和节点将无法建立新连接。"
+certificate-expiring.cause:
+  en: "The node has not loaded a newer certificate."
+  zh: "该节点尚未加载更新的证书。"
 certificate-expiring.first-step:
   en: "Renew the certificate and replace its files. The node loads them without a restart."
   zh: "续签证书并替换文件，节点会自动加载，无需重启。"
@@ -564,6 +574,9 @@ trail-down.summary:
 trail-down.meaning:
   en: "Messages are not affected. Unless the cluster's other trail replica is up, the console lacks newer records. Records that expire before they are written are lost for good."
   zh: "消息不受影响。除非集群的另一个轨迹副本正常，页面将看不到此后的记录；等待超过保留期限的部分将永久缺失。"
+trail-down.cause:
+  en: "The node cannot ship its records to the store."
+  zh: "该节点无法将记录写入轨迹存储。"
 trail-down.first-step:
   en: "The node's overview shows the reason."
   zh: "该节点的总览中写明了原因。"
@@ -612,6 +625,39 @@ add-queues:
   en: "{consumers:count|consumer has|consumers share} {queues:count|queue|queues}, so one more would get none. If processing slowed down, find out why first. If only arrivals rose, add queues and then consumers."
   zh: "{consumers} 个消费者分担 {queues} 个队列，再增加消费者也分不到队列。如果处理变慢，请先查明原因；如果只是流量上升，请先增加队列，再增加消费者。"
 
+# Titles of the alerts that findings raise, by the code of the finding's title.
+episode.offline: {en: "A consumer group with a backlog has no consumers", zh: "有堆积的消费组没有消费者"}
+episode.group-silent: {en: "Consumers with a backlog acknowledge nothing", zh: "有堆积的消费者不再确认消息"}
+episode.consumer-silent: {en: "Some consumers of a group acknowledge nothing", zh: "消费组的部分消费者不再确认消息"}
+episode.queue-silent: {en: "A queue is not advancing", zh: "队列的位点不再前进"}
+episode.topic-silent: {en: "A consumer group is not advancing in a topic", zh: "消费组在某个主题上不再前进"}
+episode.consumer-slow: {en: "Some consumers of a group are slow", zh: "消费组的部分消费者变慢"}
+episode.group-slow: {en: "A consumer group is slow", zh: "消费组变慢"}
+episode.late: {en: "Messages are waiting too long", zh: "消息等待时间过长"}
+episode.unfinished: {en: "Messages have been retrying for too long", zh: "消息重试时间过长"}
+episode.work-stopped: {en: "A consumer group completes few or no messages", zh: "消费组几乎没有消费成功的消息"}
+episode.filtered: {en: "A subscription is filtering out messages", zh: "消息被订阅条件过滤"}
+episode.retried: {en: "Messages are failing", zh: "消息消费失败"}
+episode.lapsed-share: {en: "Messages are not acknowledged in time", zh: "消息未被及时确认"}
+episode.dead-lettered: {en: "Messages are being dead-lettered", zh: "消息进入死信队列"}
+episode.skipped: {en: "An offset reset skipped messages", zh: "位点重置跳过了消息"}
+episode.expired: {en: "Unread messages were deleted", zh: "未消费的消息已被删除"}
+episode.unsubscribed: {en: "A consumer group no longer subscribes to a topic", zh: "消费组不再订阅某个主题"}
+episode.refused: {en: "A group's consumers are being rejected", zh: "消费者的请求被拒绝"}
+episode.consuming-disabled: {en: "Consuming is disabled for a group", zh: "消费组的消费已被禁用"}
+episode.rate-limited: {en: "Messages are waiting for a rate limit", zh: "消息因限流而等待"}
+episode.subscriptions-differ: {en: "Consumers of a group have different subscriptions", zh: "消费组的订阅关系不一致"}
+episode.look-ahead-full: {en: "Busy message groups are holding up the others", zh: "繁忙的消息组阻塞了其他消息组"}
+episode.client-id-shared: {en: "Two processes use one client ID", zh: "两个进程使用同一个客户端 ID"}
+episode.rejected: {en: "Sends are being rejected", zh: "发送被拒绝"}
+episode.nothing-deliverable: {en: "Few or none of a topic's messages are getting through", zh: "主题几乎没有可投递的消息"}
+episode.read-only: {en: "A topic is read-only", zh: "主题为只读"}
+episode.identity-reused: {en: "Messages are not being deduplicated", zh: "消息未被去重"}
+episode.delay-changed: {en: "Scheduled messages have an unusual delay", zh: "定时消息的延迟异常"}
+episode.rolled-back: {en: "Transactions are being rolled back", zh: "事务被回滚"}
+episode.checked: {en: "Transactions are undecided", zh: "事务迟迟没有结果"}
+episode.quota-exceeded: {en: "Sends exceed a quota", zh: "发送超出配额"}
+
 # The text of a notification.
 critical:
   en: "critical"
@@ -621,7 +667,7 @@ major:
   zh: "重要"
 warning:
   en: "warning"
-  zh: "提示"
+  zh: "警告"
 
 # Alerts of the rules that users write.
 user.backlog.summary:

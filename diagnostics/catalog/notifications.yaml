@@ -1,17 +1,190 @@
 # Alert notifications. The text of the rules is in alerts.yaml, and the text around findings is in reports.yaml.
 
-# One alert.
+# One alert: who is affected, the harm, the cause and the next step.
 firing:
-  en: "[{severity}] {title}\n{summary}\nSince {since}.{team:if|with-team}{diagnosis:if|with-diagnosis}{meaning:if|with-meaning}{firstStep:if|with-first-step}{runbook:if|with-runbook}"
-  zh: "[{severity}] {title}\n{summary}\n开始于 {since}。{team:if|with-team}{diagnosis:if|with-diagnosis}{meaning:if|with-meaning}{firstStep:if|with-first-step}{runbook:if|with-runbook}"
+  en: "[{state}] {who}{team:if|with-team}, since {since} UTC\nHarm: {harm}{cause:if|with-cause}{next:if|with-next}{runbook:if|with-runbook}"
+  zh: "[{state}] {who}{team:if|with-team}，开始于 {since} UTC\n影响：{harm}{cause:if|with-cause}{next:if|with-next}{runbook:if|with-runbook}"
 resolved:
-  en: "[resolved] {title}\nIt was: {summary}\nFrom {since} to {until}, {lasted:duration}.{team:if|with-team}"
-  zh: "[已恢复] {title}\n告警内容：{summary}\n{since} 至 {until}，持续 {lasted:duration}。{team:if|with-team}"
-with-team: {en: "\nTeam: {team}", zh: "\n负责团队：{team}"}
-with-diagnosis: {en: "\n{diagnosis}", zh: "\n{diagnosis}"}
-with-meaning: {en: "\n{meaning}", zh: "\n{meaning}"}
-with-first-step: {en: "\nFirst step: {firstStep}", zh: "\n处理建议：{firstStep}"}
+  en: "[{state}] {who}{team:if|with-team}, from {since} to {until} UTC ({lasted:duration})\nHarm: {harm}{next:if|with-next}"
+  zh: "[{state}] {who}{team:if|with-team}，{since} 至 {until} UTC（{lasted:duration}）\n影响：{harm}{next:if|with-next}"
+description:
+  en: "{impact}{cause:if|with-cause}{next:if|with-next}"
+  zh: "{impact}{cause:if|with-cause}{next:if|with-next}"
+with-team: {en: " (team {team})", zh: "（负责团队：{team}）"}
+with-cause: {en: "\n{cause}", zh: "\n{cause}"}
+with-next: {en: "\nNext: {next}", zh: "\n处理建议：{next}"}
 with-runbook: {en: "\nRunbook: {runbook}", zh: "\n运维手册：{runbook}"}
+who.consumer_group: {en: "Consumer group {name}", zh: "消费组 {name}"}
+who.topic: {en: "Topic {name}", zh: "主题 {name}"}
+who.user: {en: "User {name}", zh: "用户 {name}"}
+who.broker_group: {en: "Broker group {name}", zh: "Broker 组 {name}"}
+who.node_id: {en: "Node {name}", zh: "节点 {name}"}
+who.instance: {en: "Node {name}", zh: "节点 {name}"}
+who.cluster: {en: "The cluster", zh: "集群"}
+cause-confirmed: {en: "Cause: {text}", zh: "原因：{text}"}
+cause-suspected: {en: "Suspected cause: {text}", zh: "疑似原因：{text}"}
+cause-usual: {en: "Usual cause (not checked): {text}", zh: "常见原因（未经核实）：{text}"}
+cause-unknown: {en: "Cause: not known.", zh: "原因：未知。"}
+user-harm: {en: "{title}: {summary}", zh: "{title}：{summary}"}
+last-seen: {en: "When last seen: {text}", zh: "最后一次观测：{text}"}
+open-alert: {en: "Open the alert in the console.", zh: "请在控制台查看该告警。"}
+it: {en: "It {text}", zh: "{text}"}
+colon: {en: ":", zh: "："}
+full-stop: {en: ".", zh: "。"}
+
+# Statements of findings.yaml that need other words without the rest of the finding around them. The prefix names the line,
+# and {text} is the original statement.
+harm.read-only:
+  en: "{topic} {ended:tense|has|had} accepted no message for at least {idle:duration}. Sends that fail in the clients cannot be counted."
+  zh: "{topic} 已至少 {idle:duration}没有写入任何消息。在客户端失败的发送无法统计。"
+cause.read-only:
+  en: "The topic is read-only."
+  zh: "该主题为只读。"
+cause.unsubscribed:
+  en: "The group no longer subscribes to {topic}."
+  zh: "该消费组不再订阅 {topic}。"
+cause.filter-and-tag:
+  en: "Its subscription filters the messages out. {text}"
+  zh: "消息被其订阅条件过滤。{text}"
+cause.delay-changed:
+  en: "{share:percent} of the recent scheduled messages {delayText}, which is unusual for this topic."
+  zh: "最近 {share:percent} 的定时消息{delayText}，与该主题平时不同。"
+cause.rolled-back:
+  en: "The producers rolled back {share:percent} of the recent transactions."
+  zh: "生产者回滚了最近 {share:percent} 的事务。"
+cause.head-failing:
+  en: "Attempts to consume the message at offset {offset} of queue {queue} of {topic} keep failing, and the messages that must follow it are waiting."
+  zh: "{topic} 队列 {queue} 中位点 {offset} 的消息反复消费失败，必须排在其后的消息都在等待。"
+clue.offline:
+  en: "No consumer is online."
+  zh: "没有消费者在线。"
+clue.retried:
+  en: "Attempts to consume are ending in a retry or a dead letter."
+  zh: "消费失败，消息转入重试或死信队列。"
+clue.lapsed-share:
+  en: "The invisible time of {share:percent} of the recent deliveries ran out without an acknowledgment."
+  zh: "最近 {share:percent} 的投递直到不可见时间结束仍未确认。"
+clue.lapsed:
+  en: "Consumers receive messages, but the invisible time runs out without an acknowledgment."
+  zh: "消费者收到了消息，但直到不可见时间结束仍未确认。"
+clue.filtered:
+  en: "Its subscription filtered out {share:percent} of the recent messages."
+  zh: "最近 {share:percent} 的消息被其订阅条件过滤。"
+clue.checked:
+  en: "The producers leave their transactions undecided."
+  zh: "生产者没有提交或回滚其事务。"
+next.inspect-consumers:
+  en: "If this is not expected, read the consumers' logs and run: contrail group check {group}"
+  zh: "如非预期，请查看消费者日志，并运行：contrail group check {group}"
+next.inspect-threads:
+  en: "If this is not expected, find out what the consuming threads wait for. This shows their stacks: contrail group check {group}"
+  zh: "如非预期，请排查消费线程在等待什么。查看线程栈：contrail group check {group}"
+next.check-assignment:
+  en: "Compare the consumers' subscriptions, client IDs and queues: contrail group check {group}"
+  zh: "请比较各消费者的订阅、客户端 ID 和队列：contrail group check {group}"
+next.run-check:
+  en: "Run: contrail group check {group}"
+  zh: "请运行：contrail group check {group}"
+next.open-message:
+  en: "Open the message at offset {offset} of queue {queue} of {topic} in the console, and look for its key in the consumer's log."
+  zh: "请在控制台打开 {topic} 队列 {queue} 中位点 {offset} 的消息，并在消费者日志中查找其 Key。"
+next.compare-filter:
+  en: "{text} Filtered messages are not delivered again unless you replay them."
+  zh: "{text}被过滤的消息不会重新投递，除非重放。"
+next.check-subscription:
+  en: "If the group should still read {topic}, restore that subscription. Otherwise mark the finding as normal."
+  zh: "如果该消费组仍应消费 {topic}，请恢复订阅；否则请将该诊断结果标记为正常。"
+next.fix-rejection:
+  en: "Fix the problem that the broker's answer names, in the client or in the broker's settings."
+  zh: "请根据 Broker 的应答，修正客户端或 Broker 的设置。"
+next.check-senders:
+  en: "{changeAt:if|check-change|original}"
+  zh: "{changeAt:if|check-change|original}"
+check-change:
+  en: "Check that change on the topic's page in the console, and whether it was intended."
+  zh: "请在控制台的主题页面查看该变更，并确认是否符合预期。"
+original: {en: "{text}", zh: "{text}"}
+next.compare-failures:
+  en: "{reportedError:if|fix-reported|read-failures}"
+  zh: "{reportedError:if|fix-reported|read-failures}"
+fix-reported:
+  en: "Fix the error that the handler reported. The console's finding links to an example."
+  zh: "请修复处理程序报告的错误。控制台的诊断结果中有示例链接。"
+read-failures:
+  en: "Read the consumers' logs for the error, and compare the failed messages with the others in the console."
+  zh: "请在消费者日志中查找错误，并在控制台比较失败的消息与其他消息。"
+
+# A resolution: the harm that remains, and what is left to do about it.
+lost.messages-expired:
+  en: "Retention deleted at least {count:count|message|messages} that the group had not acknowledged."
+  zh: "至少 {count:number} 条未确认的消息已过期删除。"
+left.messages-expired:
+  en: "The group will not get the deleted messages. Have their producers send again those that it needs."
+  zh: "该消费组不会再收到已删除的消息。如仍需要，请让生产者重新发送。"
+lost.messages-skipped:
+  en: "An offset reset skipped at least {count:count|unacknowledged message|unacknowledged messages}."
+  zh: "位点重置跳过了至少 {count:number} 条未确认的消息。"
+left.messages-skipped:
+  en: "The skipped messages are not delivered again by themselves. Replay those that the group needs with contrail replay."
+  zh: "被跳过的消息不会自动重新投递。如仍需要，请用 contrail replay 重放。"
+lost.filtered-out:
+  en: "Its subscription filtered out at least {count:count|message|messages}."
+  zh: "至少 {count:number} 条消息被其订阅条件过滤。"
+left.filtered-out:
+  en: "The filtered messages are not delivered again by themselves. Replay those that the group needs with contrail replay."
+  zh: "被过滤的消息不会自动重新投递。如仍需要，请用 contrail replay 重放。"
+lost.dead-lettered:
+  en: "At least {count:count|message|messages} went to the dead-letter queue."
+  zh: "至少 {count:number} 条消息进入了死信队列。"
+left.dead-lettered:
+  en: "Resend the dead letters that are still needed, if nobody has yet. This lists them: contrail dlq list {group}"
+  zh: "如尚未处理，请重发仍需要的死信。列出死信：contrail dlq list {group}"
+lost.transactions-undecided:
+  en: "At least {count:count|transaction was|transactions were} discarded without a decision."
+  zh: "至少 {count:number} 个事务因没有结果而被丢弃。"
+left.transactions-undecided:
+  en: "Find the discarded transactions on the Transactions page, and check with their producers which should have been delivered."
+  zh: "请在事务页面找到被丢弃的事务，并与生产者确认哪些本应投递。"
+lost.sends-rejected:
+  en: "The broker rejected at least {count:count|send|sends}."
+  zh: "Broker 至少拒绝了 {count:number} 次发送。"
+left.sends-rejected:
+  en: "Rejected messages were not stored. Check that their producers have sent them again."
+  zh: "被拒绝的消息没有存储。请确认生产者已重新发送。"
+lost.transactions-rolled-back:
+  en: "At least {count:count|transaction was|transactions were} rolled back."
+  zh: "至少 {count:number} 个事务被回滚。"
+left.transactions-rolled-back:
+  en: "Their messages will not be delivered. Check with the producers whether they must be sent again."
+  zh: "这些事务的消息不会投递。请与生产者确认是否需要重新发送。"
+lost.delay-changed:
+  en: "At least {count:count|scheduled message|scheduled messages} had an unusual delay."
+  zh: "至少 {count:number} 条定时消息的延迟异常。"
+left.delay-changed:
+  en: "Those messages keep the delivery time that they were sent with. Check whether they must be sent again with the right one."
+  zh: "这些消息仍按发送时指定的时间投递。请确认是否需要按正确的时间重新发送。"
+lost.identity-reused:
+  en: "At least {count:count|message|messages} reused an identity, and {count:plural|was|were} not deduplicated."
+  zh: "至少 {count:number} 条消息重复使用了标识，因此未被去重。"
+left.identity-reused:
+  en: "Check whether the consumers have processed duplicates."
+  zh: "请确认消费者是否处理了重复的消息。"
+left.subscriptions-differ:
+  en: "Messages may have been filtered out wrongly. List them with contrail reconcile, and replay those that the group needs."
+  zh: "可能有消息被错误过滤。请用 contrail reconcile 列出，并重放仍需要的消息。"
+left.undeliverable:
+  en: "Check with the producers whether the messages that did not get through must be sent again."
+  zh: "请与生产者确认未能投递的消息是否需要重新发送。"
+left.deleted-early:
+  en: "The deleted messages are gone. Check with contrail review whether a group had not consumed them yet."
+  zh: "已删除的消息无法恢复。请用 contrail review 确认是否有消费组尚未消费它们。"
+left.nothing:
+  en: "{group:if|review-group|no-action}"
+  zh: "{group:if|review-group|no-action}"
+review-group:
+  en: "No action is known to be needed. This lists the messages that were late or retried: contrail review --group {group}"
+  zh: "未发现需要处理的事项。列出延迟或重试过的消息：contrail review --group {group}"
+no-action: {en: "No action is known to be needed.", zh: "未发现需要处理的事项。"}
 
 # A chat message or an e-mail. Every heading contains "Contrail", which a chat bot can require as a keyword.
 heading-firing:
@@ -23,12 +196,13 @@ heading-resolved:
 heading-both:
   en: "Contrail {cluster}: {firing:count|alert|alerts} firing, {resolved:number} resolved"
   zh: "Contrail {cluster}：{firing:number} 条告警，另有 {resolved:number} 条已恢复"
-heading-test: {en: "Contrail {cluster}: test", zh: "Contrail {cluster}：测试"}
+heading-single: {en: "Contrail {cluster}: {line}", zh: "Contrail {cluster}：{line}"}
 subject:
   en: "[{state}] {title}{more:if|subject-more} - Contrail {cluster}"
   zh: "[{state}] {title}{more:if|subject-more} - Contrail {cluster}"
 subject-more: {en: " (and {more:number} more)", zh: "（另有 {more:number} 条）"}
 state-resolved: {en: "resolved", zh: "已恢复"}
+state-unfinished: {en: "ended, action needed", zh: "已结束，仍需处理"}
 state-test: {en: "test", zh: "测试"}
 alerts-left-out:
   en: "{count:count|more alert|more alerts} did not fit in this message. See the console."
@@ -45,7 +219,7 @@ withheld:
 user-rule: {en: "An alert of a custom rule", zh: "自定义规则的告警"}
 
 # The test notification.
-test: {en: "[test] {title}\n{summary}", zh: "[测试] {title}\n{summary}"}
+test: {en: "[{state}] {who}\n{harm}", zh: "[{state}] {who}\n{harm}"}
 test-title: {en: "Test notification", zh: "测试通知"}
 test-summary:
   en: "This is a test{by:if|test-by}. No action is needed."

@@ -2,7 +2,7 @@
 title: {en: "{severity:phrase}: {title}", zh: "{severity:phrase}：{title}"}
 critical: {en: "critical", zh: "紧急"}
 major: {en: "major", zh: "重要"}
-warning: {en: "warning", zh: "提示"}
+warning: {en: "warning", zh: "警告"}
 since: {en: "Since {since}", zh: "开始于 {since}"}
 cause-confirmed:
   en: "Confirmed cause: {text}"

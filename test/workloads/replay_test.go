@@ -14,8 +14,6 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/alerts/engine"
-	"github.com/contrailmq/contrail/diagnostics/catalog"
-	"github.com/contrailmq/contrail/diagnostics/findings"
 )
 
 const bucketLength = 5 * time.Second
@@ -29,13 +27,16 @@ func TestReplay(t *testing.T) {
 	if len(files) == 0 {
 		t.Fatal("there are no recordings")
 	}
+	var texts textBook
+	defer texts.write(t)
 	for _, file := range files {
 		batch := strings.TrimSuffix(filepath.Base(file), ".jsonl.gz")
 		t.Run(batch, func(t *testing.T) {
 			recording, codes := readRecording(t, file), readCodes(t, batch)
 			truth := NewTruth(recording.Events)
 			t.Run("as recorded", func(t *testing.T) {
-				observations := replay(t, recording, truth.restarts)
+				observations, sent := replay(t, recording, truth.restarts, false)
+				texts.check(t, truth, sent)
 				score := truth.Score(observations, codes, detectionLimit)
 				if testing.Verbose() {
 					t.Logf("\n%s", truth.Table(observations))
@@ -47,7 +48,8 @@ func TestReplay(t *testing.T) {
 				t.Run(fmt.Sprintf("restart at %ds", seconds), func(t *testing.T) {
 					at := truth.traffic + 1000*seconds
 					outages := append(slices.Clone(truth.restarts), span{at, at + simulatedOutage.Milliseconds()})
-					observations := replay(t, recording, outages)
+					observations, sent := replay(t, recording, outages, false)
+					new(textBook).check(t, truth, sent)
 					score := truth.Score(observations, codes, detectionLimit+simulatedOutage)
 					// A restart can hide successes, so the evidence of an outage may have to build up a second time.
 					score.Unnotified = truth.Score(observations, codes, 2*detectionLimit).Unnotified
@@ -55,6 +57,35 @@ func TestReplay(t *testing.T) {
 				})
 			}
 		})
+	}
+}
+
+// TestRestartsRepeatNoNotification stops or kills the node once more in each recording, at many times. No scenario may then
+// get more notifications of a severity than it did without that restart.
+func TestRestartsRepeatNoNotification(t *testing.T) {
+	files, _ := filepath.Glob("testdata/*.jsonl.gz")
+	for _, file := range files {
+		recording := readRecording(t, file)
+		truth := NewTruth(recording.Events)
+		count := func(outages []span, killed bool) map[string]int {
+			counts := map[string]int{}
+			_, sent := replay(t, recording, outages, killed)
+			for _, n := range sent {
+				if n.alert.State == engine.Firing {
+					counts[n.scenario(truth).Name+", "+string(n.alert.Severity())]++
+				}
+			}
+			return counts
+		}
+		want := count(truth.restarts, false)
+		for i, seconds := range []int64{255, 285, 300, 345, 375, 410, 520, 560} {
+			at, killed := truth.traffic+1000*seconds, i%4 != 0
+			for key, got := range count(append(slices.Clone(truth.restarts), span{at, at + simulatedOutage.Milliseconds()}), killed) {
+				if got > max(1, want[key]) {
+					t.Errorf("%s: %d notifications after a restart at %d s (killed: %v), want %d", key, got, seconds, killed, want[key])
+				}
+			}
+		}
 	}
 }
 
@@ -67,52 +98,6 @@ func requireStandard(t *testing.T, score *Score) {
 	if score.Claims[Unchecked] > score.Claims[True]/20 {
 		t.Errorf("too many claims could not be checked: %v", score.Unchecked)
 	}
-}
-
-// replay returns the findings after each bucket. The node restarts in each outage, and misses its buckets.
-func replay(t *testing.T, r *Recording, outages []span) (observations []Observation) {
-	analyzer, previous := findings.NewAnalyzer(), int64(0)
-	book := engine.NewBook(engine.Defaults(), 2*time.Minute, []string{"webhook"})
-	for _, b := range r.Buckets {
-		end := b.EndMicros / 1000
-		if slices.ContainsFunc(outages, func(o span) bool { return o.lo < end && end <= o.hi }) {
-			continue
-		}
-		if slices.ContainsFunc(outages, func(o span) bool { return previous <= o.lo && o.lo < end }) {
-			saved := analyzer.Save()
-			analyzer = findings.NewAnalyzer()
-			if err := analyzer.Load(saved); err != nil {
-				t.Fatal(err)
-			}
-		}
-		previous = end
-		analyzer.Step(findings.Input{EndMicros: b.EndMicros, Brokers: r.Brokers, Frames: b.Frames})
-		report := analyzer.Report()
-		active := slices.Clone(report.Active)
-		if testing.Verbose() { // only the table needs the texts
-			for i := range active {
-				active[i].Localize(catalog.Locale{})
-			}
-		}
-		observations = append(observations, Observation{At: end, Findings: active, Alerts: notify(book, report)})
-	}
-	return observations
-}
-
-// notify evaluates the rules that follow findings every 10 s, and returns the notifications.
-func notify(book *engine.Book, r *findings.Report) (sent []Alert) {
-	now := time.UnixMicro(r.Coverage.ToMicros)
-	if now.Unix()%10 != 0 {
-		return nil
-	}
-	book.Step(now, engine.Evaluate(&engine.Snapshot{At: now, Findings: r.Active, Rates: r.Groups, SignalsComplete: r.Coverage.Complete,
-		Assessed: !r.Coverage.Impaired()}, engine.NewTrends(), engine.Defaults()))
-	unsent := book.Unsent("webhook", now)
-	book.MarkSent("webhook", unsent, now)
-	for _, a := range unsent {
-		sent = append(sent, Alert{a.Rule, string(a.Severity()), a.Labels, a.Summary(catalog.Locale{}), string(a.State)})
-	}
-	return sent
 }
 
 func readRecording(t *testing.T, name string) *Recording {

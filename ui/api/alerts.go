@@ -63,6 +63,14 @@ type AlarmRule struct {
 	PerGroup bool `json:"perGroup"`
 	// The rule's definition, if a user wrote it.
 	User *policy.Rule `json:"user,omitempty"`
+
+	alert *engine.Alarm // see DescribeAs
+}
+
+// DescribeAs replaces the rule's texts with those of one of its alerts, for the page about that alert.
+func (a *AlarmRule) DescribeAs(alert *engine.Alarm) {
+	a.alert = alert
+	a.Localize(catalog.Locale{})
 }
 
 // Incident is one alert in full detail.
@@ -88,6 +96,10 @@ func (a *AlarmRule) Localize(l catalog.Locale) {
 	}
 	if a.User != nil {
 		a.Title, a.FirstStep = cmp.Or(a.User.Title, a.User.Name), a.User.FirstStep
+		return
+	}
+	if a.alert != nil {
+		a.Title, a.Meaning, a.FirstStep = a.alert.Title(l), a.alert.Meaning(l), a.alert.FirstStep(l)
 		return
 	}
 	r, _ := rules.Find(a.ID)

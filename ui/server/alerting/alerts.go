@@ -68,7 +68,7 @@ func Alerts(c *call.Call, _ *call.None) (*api.Alarms, error) {
 
 // AlertLine returns an alert without its evidence and history, for use in a list.
 func AlertLine(a *engine.Alarm) api.AlarmLine {
-	line := api.AlarmLine{Alarm: *a, Severity: string(a.Severity()), Page: a.Page()}
+	line := api.AlarmLine{Alarm: *a, Severity: string(a.ProblemSeverity()), Page: a.Page()}
 	line.Localize(catalog.Locale{})
 	line.Alarm.Frozen, line.Alarm.History = nil, nil
 	return line
@@ -124,7 +124,10 @@ func incident(c *call.Call, id string) (*api.Incident, error) {
 	if out.Rule.ID == "" && a.User != nil { // the rule has been deleted
 		out.Rule = alertRule(v, &engine.RuleState{Setting: engine.Setting{Rule: a.Rule, Off: true, User: &a.User.Rule}})
 	}
-	out.Rule.Severity, out.Rule.Threshold = string(a.Severity()), a.Threshold // an override may apply
+	out.Rule.Severity, out.Rule.Threshold = string(a.ProblemSeverity()), a.Threshold // an override may apply
+	if a.Episode != nil {
+		out.Rule.DescribeAs(&a)
+	}
 	for i := range v.Alarms {
 		if o := &v.Alarms[i]; o.ID != id && len(out.Related) < maxRelatedAlerts && related(&a, o) {
 			out.Related = append(out.Related, AlertLine(o))
@@ -212,7 +215,7 @@ func FiringAlerts(c *call.Call) (count, episodes int, worst []api.AlarmLine) {
 	for _, severity := range []rules.Severity{rules.Critical, rules.Major, rules.Warning} {
 		for i := range v.Alarms {
 			a := &v.Alarms[i]
-			if a.State != engine.Firing || a.Severity() != severity {
+			if a.State != engine.Firing || a.ProblemSeverity() != severity {
 				continue
 			}
 			if count++; a.Episode != nil {

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/alerts/engine"
+	"github.com/contrailmq/contrail/alerts/notify"
 	"github.com/contrailmq/contrail/alerts/policy"
 	"github.com/contrailmq/contrail/alerts/rules"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
@@ -63,6 +64,9 @@ func (n *node) startAlerts() error {
 	if err != nil {
 		return err
 	}
+	for i, r := range receivers {
+		receivers[i] = n.awaitingErrors(r)
+	}
 	a := &alertSource{n: n, broker: n.consoleBroker(), reports: map[string]engine.Node{}, configured: receivers}
 	dir := filepath.Join(n.conf.Dir, "alerts")
 	if err := (vfs.OS{}).MkdirAll(dir); err != nil {
@@ -84,6 +88,14 @@ func (n *node) startAlerts() error {
 		n.log.Warn("there is no receiver, so alerts appear only in the console")
 	}
 	return n.registry.Register(n.newRuleMetrics(r.View))
+}
+
+// awaitingErrors makes a receiver wait briefly for the errors that handlers report, if the node accepts such reports.
+func (n *node) awaitingErrors(r engine.Receiver) engine.Receiver {
+	if n.conf.OTLP.Listen == "" {
+		return r
+	}
+	return notify.AwaitErrors(r, n.notifiedFindings)
 }
 
 // consoleAlerts returns the console's view of the alerts, or nil if alerting is off.
@@ -389,6 +401,9 @@ func (a *alertSource) RecordEvent(x *engine.Alarm) {
 		if other := x.User.Rule.OtherTopic; other != "" {
 			h.Detail["otherTopic"] = other
 		}
+	}
+	if x.Episode != nil {
+		h.Detail["episode"] = x.Episode.Values["title"]
 	}
 	for _, label := range []string{"broker_group", "member", "node_id", "instance", "limit", "certificate"} {
 		if v := x.Labels[label]; v != "" {

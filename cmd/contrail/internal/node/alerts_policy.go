@@ -34,8 +34,12 @@ func (a *alertSource) policy() *policy.Policy {
 
 func (a *alertSource) openReceiver(r *policy.Route) (engine.Receiver, error) {
 	n := a.n
-	return notify.OpenStored(&r.StoredReceiver, n.objects.Unseal,
+	receiver, err := notify.OpenStored(&r.StoredReceiver, n.objects.Unseal,
 		notify.Options{Console: n.conf.Alerts.PageURL, OwnConsole: n.conf.ConsoleURL(), Cluster: n.conf.Cluster, Diagnose: n.notifiedFindings})
+	if err != nil {
+		return nil, err
+	}
+	return n.awaitingErrors(receiver), nil
 }
 
 // testReceiver implements server.Options.TestReceiver.
@@ -68,12 +72,11 @@ func (a *alertSource) addPolicyData(s *engine.Snapshot, uses func(string) bool) 
 	if uses(policy.SignalSilence) {
 		s.Topics = a.broker.InspectTopics()
 	}
-	all := uses(policy.TypeFinding)
-	if all || uses(policy.SignalArrivals) || uses(policy.SignalFailures) || uses(policy.TopicScope) {
+	if uses(policy.TypeFinding) || uses(policy.SignalArrivals) || uses(policy.SignalFailures) || uses(policy.TopicScope) {
 		s.AllGroups = a.broker.InspectGroups()
 	}
 	var coverage findings.Coverage
-	s.Findings, coverage = a.n.diagnosis.currentFindings(func(f *findings.Finding) bool { return all || f.Severe() || f.IsLateness() })
+	s.Findings, coverage = a.n.diagnosis.currentFindings(func(*findings.Finding) bool { return true })
 	s.Expected = func(group string) (e findings.Expectation) {
 		if o, ok := a.n.objects.Current().Get(registry.KindGroupExpectation, group); ok {
 			_ = json.Unmarshal(o.Spec, &e) // an unreadable one counts as none

@@ -15,7 +15,7 @@ export const alerts: typeof en = {
   failed: (why) => `告警状态可能不是最新的：${why}`,
   evaluatedBy: (node) => `由 ${node} 评估`,
   tabs: { now: '当前', past: '已恢复', rules: '规则', told: '接收方' },
-  severities: { critical: '紧急', major: '重要', warning: '提示' },
+  severities: { critical: '紧急', major: '重要', warning: '警告' },
   states: { pending: '待触发', firing: '触发中', resolved: '已恢复' },
   severity: '级别',
   alert: '告警',

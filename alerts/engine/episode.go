@@ -1,0 +1,65 @@
+package engine
+
+import (
+	"maps"
+
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/findings"
+)
+
+// An Episode is the finding behind an alert, at the last evaluation that matched.
+type Episode struct {
+	ID     string            `json:"id"`     // ID of the finding
+	Code   string            `json:"code"`   // code of the finding
+	Next   string            `json:"next"`   // code of its next step
+	Values map[string]string `json:"values"` // the fields that its texts are rendered from
+	// The rule that describes the finding now. It differs from the alert's if the problem has changed since that fired.
+	Rule string `json:"rule,omitempty"`
+	// Whether the alert's text has counted dead letters or discarded transactions.
+	Losses     bool     `json:"losses,omitempty"`
+	Cause      string   `json:"cause,omitempty"`      // code of its cause; absent if that is unknown
+	Confidence string   `json:"confidence,omitempty"` // whether the cause is confirmed or suspected
+	Evidence   []string `json:"evidence,omitempty"`   // codes of its further observations
+}
+
+func newEpisode(f *findings.Finding) *Episode {
+	e := &Episode{ID: f.ID, Code: f.Code, Next: f.Next.Code, Values: f.Values, Rule: f.Alert, Losses: f.Values["dropped"] != "",
+		Cause: f.Cause.Code, Confidence: f.Cause.Confidence}
+	for _, s := range f.Evidence {
+		e.Evidence = append(e.Evidence, s.Code)
+	}
+	return e
+}
+
+// Finding returns the episode with its texts. If ended is set, they are in the past tense.
+func (e *Episode) Finding(l catalog.Locale, ended bool) findings.Finding {
+	f := findings.Finding{ID: e.ID, Code: e.Code, Values: e.Values, Next: findings.Statement{Code: e.Next},
+		Cause: findings.Cause{Code: e.Cause, Confidence: e.Confidence}}
+	for _, code := range e.Evidence {
+		f.Evidence = append(f.Evidence, findings.Statement{Code: code})
+	}
+	if ended && e.Values != nil {
+		f.Values = maps.Clone(e.Values)
+		f.Values["ended"] = "true"
+		delete(f.Values, "staleAt") // a resolution is about the past anyway
+	}
+	f.Localize(l)
+	return f
+}
+
+// setEpisode replaces the alert's episode with a later state, which may be nil.
+func (a *Alarm) setEpisode(e *Episode) {
+	if e != nil && a.Episode != nil && a.Episode.Losses {
+		e = new(*e) // another alert may share it
+		e.Losses = true
+	}
+	a.Episode = e
+}
+
+// dateEpisode makes the alert's text say when it was last true, because it cannot be brought up to date.
+func (a *Alarm) dateEpisode() {
+	if a.Episode != nil && a.Episode.Values["staleAt"] == "" {
+		e := *a.Episode // published views share it
+		e.Values, a.Episode = findings.AsOf(e.Values, a.Seen*1000), &e
+	}
+}

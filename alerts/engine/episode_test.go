@@ -1,0 +1,138 @@
+package engine
+
+import (
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/contrailmq/contrail/alerts/rules"
+	"github.com/contrailmq/contrail/broker/storage/vfs"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/findings"
+)
+
+// An episodeRun evaluates findings about the group sms, and records the notifications of one receiver.
+type episodeRun struct {
+	t    *testing.T
+	now  time.Time
+	book *Book
+	disk vfs.FS
+	sent []Alarm
+}
+
+func newEpisodeRun(t *testing.T) *episodeRun {
+	r := &episodeRun{t: t, now: time.UnixMilli(1_800_000_000_000), disk: vfs.NewMem()}
+	r.restart()
+	return r
+}
+
+func (r *episodeRun) restart() {
+	r.book = NewBook(Defaults(), time.Minute, []string{"ops"})
+	if err := r.book.Load(r.disk, "/book.json", r.now); err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+func (r *episodeRun) finding(kind string, severity findings.Severity, alert string, values ...any) findings.Finding {
+	return findings.Finding{ID: kind, Code: kind, Kind: kind, Groups: []string{"sms"}, Severity: severity, Alert: alert,
+		SinceMicros: r.now.UnixMicro(), Values: catalog.Values(values...)}
+}
+
+func (r *episodeRun) run(d time.Duration, found ...findings.Finding) {
+	for end := r.now.Add(d); r.now.Before(end); r.now = r.now.Add(10 * time.Second) {
+		r.book.Step(r.now, Evaluate(&Snapshot{At: r.now, Assessed: true, SignalsComplete: true, Findings: found}, NewTrends(), Defaults()))
+		unsent := r.book.Unsent("ops", r.now)
+		r.book.MarkSent("ops", unsent, r.now)
+		r.sent = append(r.sent, unsent...)
+		if err := r.book.Persist(r.disk, "/book.json"); err != nil {
+			r.t.Fatal(err)
+		}
+	}
+}
+
+func (r *episodeRun) wantStates(want ...State) {
+	r.t.Helper()
+	var got []State
+	for i := range r.sent {
+		got = append(got, r.sent[i].State)
+	}
+	if !slices.Equal(got, want) {
+		r.t.Fatalf("got the notifications %v, want %v", got, want)
+	}
+}
+
+func TestLossesOutliveTheirFindings(t *testing.T) {
+	r := newEpisodeRun(t)
+	old := r.finding(findings.DeadLettered, findings.Major, "", "part", 7)
+	r.run(10*time.Minute, old)
+	f := r.finding(findings.FilteredOut, findings.Critical, findings.AlertIncident, "part", 40, "episodeTotal", 356)
+	r.run(time.Minute, old, f)
+	f.Values = catalog.Values("part", 3)
+	r.run(time.Minute, f)
+	r.run(20*time.Second, r.finding(findings.Skipped, findings.Warning, "", "part", 9))
+	r.restart()
+	r.run(2 * time.Minute)
+	r.wantStates(Firing, Resolved)
+	if want := map[string]int64{findings.FilteredOut: 356, findings.Skipped: 9}; !maps.Equal(r.sent[1].Lost, want) {
+		t.Errorf("got %v, want %v", r.sent[1].Lost, want)
+	}
+}
+
+// After a restart, consumers reconnect, and a finding about them is a warning until its wait has passed again.
+func TestARestartDoesNotResolveAVisibleProblem(t *testing.T) {
+	r := newEpisodeRun(t)
+	major := r.finding(findings.SubscriptionsVary, findings.Major, findings.AlertMixed)
+	warning := r.finding(findings.SubscriptionsVary, findings.Warning, "")
+	r.run(time.Minute, major)
+	r.restart()
+	r.run(40 * time.Second)
+	r.run(5*time.Minute, warning)
+	r.run(time.Minute, major)
+	r.wantStates(Firing)
+	r.restart()
+	r.run(recheckFor+2*time.Minute, warning)
+	r.wantStates(Firing, Resolved)
+}
+
+func TestAProblemHasOneSeverityAndTitle(t *testing.T) {
+	r := newEpisodeRun(t)
+	r.run(time.Minute, r.finding(findings.KindPace, findings.Major, findings.AlertLate, "title", "late"))
+	r.run(time.Minute, r.finding(findings.KindPace, findings.Critical, findings.AlertStalled, "title", "work-stopped"))
+	all := r.book.view().Alarms
+	if len(all) != 2 || all[0].Severity() == all[1].Severity() {
+		t.Fatalf("want two alerts that keep the severities by which they were routed: %+v", all)
+	}
+	for _, a := range all {
+		if a.ProblemSeverity() != rules.Critical || a.Title(catalog.Locale{}) != rules.Text.Text(catalog.Locale{}, "episode.work-stopped", nil) {
+			t.Errorf("%s: %s, %q", a.Rule, a.ProblemSeverity(), a.Title(catalog.Locale{}))
+		}
+	}
+}
+
+func TestADeletionIsNotAnnouncedAfterItHasBegun(t *testing.T) {
+	now := time.UnixMilli(1_800_000_000_000)
+	for _, deletedAfter := range []time.Duration{0, 2 * time.Minute, 5 * time.Minute} {
+		b := NewBook(Defaults(), time.Minute, []string{"ops"})
+		var got []string
+		for d := time.Duration(0); d < 10*time.Minute; d += 10 * time.Second {
+			results := []Result{{Rule: "unread-deleted-soon", Findings: []Finding{{Labels: groupLabels("sms"), Value: 0.031}}}}
+			if d >= deletedAfter {
+				results = append(results, Result{Rule: "unread-deleted", Findings: []Finding{{Labels: groupLabels("sms"), Value: 5}}})
+			}
+			b.Step(now.Add(d), results)
+			unsent := b.Unsent("ops", now.Add(d))
+			b.MarkSent("ops", unsent, now.Add(d))
+			for _, a := range unsent {
+				got = append(got, a.Rule)
+			}
+		}
+		want := []string{"unread-deleted"}
+		if deletedAfter > 2*time.Minute { // the hold time of the warning
+			want = []string{"unread-deleted-soon", "unread-deleted"}
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("deleted after %v: got %v, want %v", deletedAfter, got, want)
+		}
+	}
+}

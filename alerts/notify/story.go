@@ -1,0 +1,177 @@
+package notify
+
+import (
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/findings"
+)
+
+// A finding has a title and any number of further statements. The lists in this file sort their codes into the lines of a
+// notification, each with the most useful first. Statements that are in no list appear only in the console.
+var (
+	// Titles that name a cause, and the statements that give the harm in their place.
+	causeTitles = []string{"consuming-disabled", "group-paused", "paused-too-long", "rate-limited", "quota-exceeded", "refused",
+		"subscriptions-differ", "client-id-shared", "look-ahead-full"}
+	harms = []string{"offline", "group-silent", "consumer-silent", "queue-silent", "topic-silent", "late", "consumer-slow",
+		"group-slow", "backlog", "unfinished", "quota-rejects", "pause-holds", "subscriptions-lose", "same-queues"}
+
+	// Statements that add to the harm.
+	forecasts = []string{"will-be-late", "catching-up"}
+	moreHarm  = slices.Concat([]string{"more-silent", "episode-total"}, forecasts)
+	deadlines = []string{"deadline-declared", "deadline-learned", "deadline-default"}
+
+	// Statements that explain a finding without a cause of its own, for certain or probably.
+	confirmedCauses = []string{"consuming-disabled", "group-paused", "paused-too-long", "rate-limited", "quota-exceeded",
+		"read-only", "unsubscribed", reportedDead, reportedError}
+	suspectedCauses = []string{"subscriptions-differ", "client-id-shared", "look-ahead-full", "filter-and-tag", "delay-changed",
+		"rolled-back", "reported-call", "change-subscription-changed", "change-topic-changed", "change-group-changed",
+		"change-offsets-reset", "change-change-posted"}
+	// Causes that are about failed attempts.
+	failureCauses = []string{"head-failing", "ordered-failing"}
+	// Statements that make a cause more specific.
+	details = []string{reportedDead, reportedError, "filter-and-tag", "reported-call", "threads"}
+	// Statements that narrow the search for an unknown cause.
+	clues = []string{"offline", "retried", "lapsed-share", "lapsed", "filtered", "checked", "threads", "not-asking",
+		"queue-not-pulled", "blocking-key", "blocking-message", "handler-time", "rates"}
+)
+
+// Codes of the statements about the error that a group's handlers have reported.
+const (
+	reportedDead  = "reported-dead"
+	reportedError = "reported-error"
+)
+
+// A story tells one finding as its harm, its cause and a next step.
+type story struct {
+	l       catalog.Locale
+	f       *findings.Finding
+	values  map[string]string // escaped and shortened
+	title   string            // code of the title
+	subject string            // name of the consumer group or topic
+}
+
+func newStory(l catalog.Locale, f *findings.Finding) *story {
+	s := &story{l: l, f: f, values: safeValues(f.Values), title: f.Values["title"]}
+	if s.subject = s.values["group"]; s.subject == "" {
+		s.subject = s.values["topic"]
+	}
+	if s.values["staleAt"] != "" {
+		s.values["ended"] = "true"
+	}
+	s.values["delayText"] = findings.Texts.Text(l, s.values["delay"], nil) // a phrase of the other section
+	return s
+}
+
+// harm returns the harm so far, without and with the name of the subject.
+func (s *story) harm() (harm, summary string) {
+	code := s.harmCode()
+	summary = s.render("harm.", code)
+	if code == "" { // an earlier release stored the episode without the code of its title
+		summary = inspect.Cut(escape(s.f.Title), maxSentenceBytes)
+	}
+	harm = s.withoutSubject(summary)
+	if harm == summary && s.subject != "" {
+		summary = sentences(s.l, s.subject+templates.Text(s.l, "colon", nil), harm)
+	}
+	more := s.first(moreHarm)
+	if more == "episode-total" && s.values["stoppedFor"] != "" { // the title already counts the whole episode
+		more = ""
+	}
+	if isWait := code == "late" || code == "unfinished"; isWait && more == "" {
+		more = s.first(deadlines)
+	}
+	addition := s.render("harm.", more)
+	return s.dated(sentences(s.l, harm, addition)), s.dated(sentences(s.l, summary, addition))
+}
+
+func (s *story) harmCode() string {
+	if code := s.first(harms); code != "" && s.titleIsCause() {
+		return code
+	}
+	return s.title
+}
+
+func (s *story) titleIsCause() bool { return slices.Contains(causeTitles, s.title) }
+
+// cause returns the labeled cause, or "" if it is not known.
+func (s *story) cause() string {
+	code, confidence := s.f.Cause.Code, s.f.Cause.Confidence
+	if code == "" {
+		code, confidence = s.first(confirmedCauses), findings.Confirmed
+	}
+	if code == "" {
+		code, confidence = s.first(suspectedCauses), findings.Suspected
+	}
+	if code == "" {
+		return ""
+	}
+	detail := s.first(slices.DeleteFunc(slices.Clone(details), func(c string) bool { return c == code }))
+	if detail == "threads" && s.blamesFailure() { // a stack does not explain an error
+		detail = ""
+	}
+	return labelCause(s.l, confidence, sentences(s.l, s.withoutSubject(s.render("cause.", code)), s.render("detail.", detail)))
+}
+
+// blamesFailure reports whether the finding's cause is a message that keeps failing.
+func (s *story) blamesFailure() bool { return slices.Contains(failureCauses, s.f.Cause.Code) }
+
+// clue returns an observation that the harm does not state, or "".
+func (s *story) clue() string {
+	code := s.first(slices.DeleteFunc(slices.Clone(clues), func(c string) bool { return c == s.harmCode() }))
+	return s.withoutSubject(s.render("clue.", code))
+}
+
+func (s *story) next() string { return s.render("next.", s.f.Next.Code) }
+
+// first returns the first of the codes that is the finding's title or part of its evidence, or "".
+func (s *story) first(codes []string) string {
+	for _, code := range codes {
+		if code == s.title || slices.ContainsFunc(s.f.Evidence, func(e findings.Statement) bool { return e.Code == code }) {
+			return code
+		}
+	}
+	return ""
+}
+
+// render returns a statement as the console words it, unless notifications have their own wording for it in the line with
+// the given prefix. That wording can include the console's as {text}. The empty code renders as "".
+func (s *story) render(prefix, code string) string {
+	text := findings.Texts.Text(s.l, code, s.values)
+	if !templates.Has(prefix + code) {
+		return text
+	}
+	s.values["text"] = text
+	return templates.Text(s.l, prefix+code, s.values)
+}
+
+// dated says when a sentence was last true, if the finding is not current.
+func (s *story) dated(text string) string {
+	if s.values["staleAt"] == "" {
+		return text
+	}
+	return findings.Texts.Text(s.l, "as-of", catalog.Values("staleAt", s.values["staleAt"], "text", text))
+}
+
+// withoutSubject removes the subject's name from the start of a sentence, because the first line has named it.
+func (s *story) withoutSubject(text string) string {
+	if s.subject == "" {
+		return text
+	}
+	if rest, ok := strings.CutPrefix(text, s.subject+templates.Text(s.l, "colon", nil)); ok {
+		rest = strings.TrimSpace(rest)
+		first, size := utf8.DecodeRuneInString(rest)
+		if s.l.Chinese { // a Latin letter there starts a name
+			return rest
+		}
+		return string(unicode.ToUpper(first)) + rest[size:]
+	}
+	if rest, ok := strings.CutPrefix(text, s.subject+" "); ok {
+		return templates.Text(s.l, "it", catalog.Values("text", rest))
+	}
+	return text
+}

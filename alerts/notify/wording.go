@@ -1,0 +1,225 @@
+package notify
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/contrailmq/contrail/alerts/engine"
+	"github.com/contrailmq/contrail/alerts/rules"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/findings"
+)
+
+// wording is what a notification says about one alert. Any of it may come from a user. The text leaves out the lines
+// for an empty cause, next or runbook.
+type wording struct {
+	name     string // in Prometheus and Alertmanager
+	severity rules.Severity
+	title    string // the problem in a few words, for receivers that show a list
+
+	who, team string
+	harm      string // for the line after who, so it need not name the subject
+	summary   string // the harm with its subject, for receivers that show it alone
+	impact    string // what follows from the harm
+	cause     string // starts with a label that says how certain it is
+	next      string
+	runbook   string // a URL that is safe to show
+
+	unfinished bool // the alert has resolved, but its harm remains
+	keepLinks  bool // whether links in next are the rule owner's, and are to be kept
+}
+
+// wording returns the alert's text in the receiver's language.
+func (o *Options) wording(a *engine.Alarm, now *live) wording {
+	l := o.Locale
+	if isTest(a) {
+		return testWording(l, a)
+	}
+	w := wording{name: a.Name(), severity: a.Severity(), title: a.Title(l), who: who(l, a), team: a.Team}
+	if !o.noLinks {
+		w.runbook = safeURL(a.Runbook)
+	}
+	switch {
+	case a.State == engine.Resolved:
+		w.resolution(l, a)
+	case a.Episode != nil:
+		w.episode(l, a, now)
+	default:
+		w.rule(l, a, now)
+	}
+	if a.User != nil && a.State != engine.Resolved {
+		w.harm = templates.Text(l, "user-harm", catalog.Values("title", w.title, "summary", w.harm))
+		if step := a.FirstStep(l); step != "" {
+			w.next, w.keepLinks = step, !o.noLinks
+		}
+	}
+	return w
+}
+
+// episode words a firing alert from the finding that raised it. It prefers the live state of that finding, which also has
+// the tags and the handlers' reports that the alert does not store.
+func (w *wording) episode(l catalog.Locale, a *engine.Alarm, now *live) {
+	f := a.Episode.Finding(l, false)
+	if current := now.find(a); current != nil {
+		f = *current
+	}
+	s := newStory(l, &f)
+	w.harm, w.summary = s.harm()
+	w.cause, w.next = s.cause(), s.next()
+	if w.cause == "" {
+		w.cause = unknownCause(l, now, s.clue())
+	}
+	w.title = cmp.Or(engine.TitleOf(l, f.Values), w.title)
+}
+
+// consequenceRules lists the rules whose meaning describes what follows from the problem. The meaning of the others is
+// their usual cause.
+var consequenceRules = []string{"unread-deleted", "unread-deleted-soon", "ordered-queue-blocked", "subscriptions-differ",
+	"client-id-shared", "order-not-kept", "dead-letters", "dead-letters-expire", "disk-nearly-full", "log-store-down",
+	"clock-jumped", "certificate-expiring", "certificate-reload-failed", "limit-near", "files-near-limit", "trail-down"}
+
+// rule words a firing alert that a threshold raised. A live finding about the same problem supplies only the cause and
+// its next step, so that the text has one set of figures.
+func (w *wording) rule(l catalog.Locale, a *engine.Alarm, now *live) {
+	w.summary, w.next = a.Summary(l), a.FirstStep(l)
+	w.harm = fullStop(l, w.summary)
+	if !isBuiltIn(a) && a.User == nil { // nothing is known about the rule
+		return
+	}
+	usual, clue := a.Meaning(l), ""
+	if slices.Contains(consequenceRules, a.Rule) {
+		w.impact, usual = usual, ""
+	}
+	if f := now.find(a); f != nil {
+		s := newStory(l, f)
+		w.cause, clue = s.cause(), s.clue()
+		if f.Cause.Code != "" || s.titleIsCause() || w.next == "" {
+			w.next = s.next()
+		}
+	}
+	w.next = cmp.Or(w.next, templates.Text(l, "open-alert", nil))
+	switch certain := a.Rule + ".cause"; {
+	case w.cause != "":
+	case rules.Text.Has(certain):
+		w.cause = labelCause(l, findings.Confirmed, rules.Text.Text(l, certain, nil))
+	case usual != "":
+		w.cause = labelCause(l, "usual", usual)
+	default:
+		w.cause = unknownCause(l, now, clue)
+	}
+}
+
+// resolution words a resolved alert: the harm in total, and what is left to do. It does not repeat the cause, because the last
+// state of an episode often describes the recovery instead.
+func (w *wording) resolution(l catalog.Locale, a *engine.Alarm) {
+	values := catalog.Values("group", escape(a.Labels["consumer_group"]), "topic", escape(a.Labels["topic"]))
+	var losses, steps []string
+	for _, kind := range engine.LossKinds {
+		if n := a.Lost[kind]; n > 0 {
+			losses = append(losses, templates.Text(l, "lost."+kind, catalog.Values("count", n)))
+			steps = append(steps, templates.Text(l, "left."+kind, values))
+		}
+	}
+	problem := lossyProblem(a)
+	if problem != "" && a.Lost[problem] == 0 {
+		steps = append(steps, templates.Text(l, "left."+problem, values))
+	}
+	w.harm, w.summary = lastState(l, a)
+	w.harm = templates.Text(l, "last-seen", catalog.Values("text", w.harm))
+	if a.Lost[problem] > 0 { // the last state has only a part of that total
+		w.harm, w.summary = "", a.Labels["consumer_group"]+a.Labels["topic"]+templates.Text(l, "colon", nil)
+	}
+	w.harm = sentences(l, w.harm, sentences(l, losses...))
+	w.summary = sentences(l, w.summary, sentences(l, losses...))
+	w.next, w.unfinished = sentences(l, steps...), len(steps) > 0
+	if !w.unfinished {
+		w.next = templates.Text(l, "left.nothing", values)
+	}
+}
+
+// lossesOfRules maps the rules that report lasting harm to the code of what is left to do.
+var lossesOfRules = map[string]string{"dead-letters": findings.DeadLettered, "many-dead-letters": findings.DeadLettered,
+	"unread-deleted": findings.Expired, "transaction-given-up": findings.Undecided, "deleted-early": "deleted-early"}
+
+// lossyProblem returns the code of what is left to do after the alert's own problem, or "" if that does no lasting harm.
+func lossyProblem(a *engine.Alarm) string {
+	switch {
+	case a.Episode == nil:
+		return lossesOfRules[a.Rule]
+	case a.Episode.Code == findings.QuotaExceeded:
+		return findings.SendsRejected
+	case a.Episode.Code == findings.Undecided && a.Lost[findings.Undecided] == 0:
+		return "" // they were decided in the end
+	case templates.Has("left." + a.Episode.Code):
+		return a.Episode.Code
+	case a.Episode.Values["title"] == "nothing-deliverable":
+		return "undeliverable"
+	}
+	return ""
+}
+
+// lastState returns the harm and the summary of a resolved alert when it last matched.
+func lastState(l catalog.Locale, a *engine.Alarm) (harm, summary string) {
+	if a.Episode == nil {
+		summary = fullStop(l, a.Summary(l))
+		return summary, summary
+	}
+	f := a.Episode.Finding(l, true)
+	if len(a.Lost) > 0 { // the losses have their own sentence
+		f.Values = maps.Clone(f.Values)
+		delete(f.Values, "dropped")
+	}
+	f.Evidence = slices.DeleteFunc(f.Evidence, func(s findings.Statement) bool { return slices.Contains(forecasts, s.Code) })
+	return newStory(l, &f).harm()
+}
+
+// subjectLabels lists the labels that identify who is affected. The first one that an alert has names its subject.
+var subjectLabels = []string{"consumer_group", "topic", "user", "broker_group", "node_id", "instance"}
+
+func who(l catalog.Locale, a *engine.Alarm) string {
+	for _, label := range subjectLabels {
+		if name := a.Labels[label]; name != "" {
+			return templates.Text(l, "who."+label, catalog.Values("name", escape(name)))
+		}
+	}
+	return templates.Text(l, "who.cluster", nil)
+}
+
+func labelCause(l catalog.Locale, confidence, text string) string {
+	return templates.Text(l, "cause-"+confidence, catalog.Values("text", text))
+}
+
+// unknownCause says that the cause is not known, followed by a clue, which may be empty, and by any gap in the diagnosis.
+func unknownCause(l catalog.Locale, now *live, clue string) string {
+	return sentences(l, templates.Text(l, "cause-unknown", nil), clue, now.gap(l))
+}
+
+// fullStop ends a rule's summary as a sentence. The summary of a user's rule on a finding already is one.
+func fullStop(l catalog.Locale, summary string) string {
+	stop := templates.Text(l, "full-stop", nil)
+	return strings.TrimSuffix(summary, stop) + stop
+}
+
+// sentences joins the parts that are not empty.
+func sentences(l catalog.Locale, parts ...string) string {
+	separator := " "
+	if l.Chinese {
+		separator = ""
+	}
+	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), separator)
+}
+
+// plain returns w with its text made safe for a chat or an e-mail, and shortened.
+func (w wording) plain() wording {
+	w.title, w.who, w.team = plain(w.title, maxNameBytes), plain(w.who, maxNameBytes), plain(w.team, maxNameBytes/2)
+	w.harm, w.summary = plain(w.harm, maxSentenceBytes), plain(w.summary, maxSentenceBytes)
+	w.impact, w.cause = plain(w.impact, maxSentenceBytes), plain(w.cause, 2*maxSentenceBytes)
+	rewrite := plain
+	if w.keepLinks {
+		rewrite = plainWithLinks
+	}
+	w.next = rewrite(w.next, 2*maxSentenceBytes)
+	return w
+}

@@ -1,0 +1,102 @@
+package workloads
+
+import (
+	"crypto/rand"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/contrailmq/contrail/alerts/engine"
+	"github.com/contrailmq/contrail/alerts/notify"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/findings"
+)
+
+var textsFlag = flag.String("texts", "", "write the notifications of the replay to `NAME`.txt, and their scenarios to NAME-truth.txt")
+
+// layouts match a whole notification: who is affected, the harm, the cause, the next step and the links, in at most six lines.
+var layouts = map[engine.State]map[catalog.Locale]*regexp.Regexp{
+	engine.Firing: {
+		{}:              regexp.MustCompile(`^Contrail shop: \[.+\] .+\nHarm: .+\n(Cause|Suspected cause): .+\nNext: .+\nRunbook: \S+\nhttps://\S+$`),
+		{Chinese: true}: regexp.MustCompile(`^Contrail shop：\[.+\] .+\n影响：.+\n(原因|疑似原因)：.+\n处理建议：.+\n运维手册：\S+\nhttps://\S+$`),
+	},
+	engine.Resolved: {
+		{}:              regexp.MustCompile(`^Contrail shop: \[.+\] .+\nHarm: .+\nNext: .+\nhttps://\S+$`),
+		{Chinese: true}: regexp.MustCompile(`^Contrail shop：\[.+\] .+\n影响：.+\n处理建议：.+\nhttps://\S+$`),
+	},
+}
+
+// missingValue matches the traces of a placeholder without a value.
+var missingValue = regexp.MustCompile(`  | [.,](\s|$)|\(\)`)
+
+// A textBook collects notifications under numbers that do not reveal their scenarios.
+type textBook struct {
+	texts, truths []string
+}
+
+// check sends each notification to a chat in both languages, and requires the layout.
+func (b *textBook) check(t *testing.T, truth *Truth, sent []notification) {
+	t.Helper()
+	for _, n := range sent {
+		sc, number := n.scenario(truth), len(b.texts)+1
+		entry := fmt.Sprintf("=== %d\n", number)
+		for _, l := range []catalog.Locale{{}, {Chinese: true}} {
+			text := chatText(t, l, n)
+			heading, _, _ := strings.Cut(text, "\n")
+			subject := n.alert.Labels["consumer_group"]
+			if subject == "" {
+				subject = n.alert.Labels["topic"]
+			}
+			if !layouts[n.alert.State][l].MatchString(text) || !strings.Contains(heading, subject) || missingValue.MatchString(text) {
+				t.Errorf("%s: malformed notification:\n%s", sc.Name, text)
+			}
+			entry += text + "\n\n"
+		}
+		b.texts = append(b.texts, entry)
+		b.truths = append(b.truths, fmt.Sprintf("%d\t%s (%s)\t%s\t%s\n", number, sc.Name, sc.Kind, n.alert.State, sc.Truth))
+	}
+}
+
+// chatText returns the message that a chat service receives for a notification.
+func chatText(t *testing.T, l catalog.Locale, n notification) string {
+	t.Helper()
+	received := make(chan string, 1)
+	chat := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var m struct{ Text struct{ Content string } }
+		if err := json.NewDecoder(r.Body).Decode(&m); err != nil {
+			t.Error(err)
+		}
+		received <- m.Text.Content
+		fmt.Fprint(w, `{"errcode":0}`)
+	}))
+	defer chat.Close()
+	// WeCom has the smallest size limit. A new key each time avoids its rate limit.
+	r, err := notify.New(notify.KindWeCom, notify.Options{URL: chat.URL + "?key=" + rand.Text(), Cluster: "shop", Locale: l,
+		Console:  "https://contrail.example",
+		Diagnose: func(string) ([]findings.Finding, findings.Coverage) { return n.report.Active, n.report.Coverage }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := r.Send(t.Context(), []engine.Alarm{n.alert}); err != nil {
+		t.Fatal(err)
+	}
+	return <-received
+}
+
+// write saves the notifications if the flag -texts is set.
+func (b *textBook) write(t *testing.T) {
+	if *textsFlag == "" {
+		return
+	}
+	for suffix, entries := range map[string][]string{".txt": b.texts, "-truth.txt": b.truths} {
+		if err := os.WriteFile(*textsFlag+suffix, []byte(strings.Join(entries, "")), 0o644); err != nil {
+			t.Error(err)
+		}
+	}
+}
