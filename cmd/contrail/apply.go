@@ -31,7 +31,7 @@ type manifestSection struct {
 	apply func(ctx context.Context, c *apiclient.Console, lists map[string]*yaml.Node, o applyOptions, out io.Writer) error
 }
 
-const forceUsage = "allow a change of type, which rejects current producers, and a keepFor that deletes stored messages or removes a longer retention"
+const forceUsage = "allow a change of type that rejects producers, and a keepFor that deletes stored messages or removes a longer retention"
 
 type applyOptions struct{ dryRun, force bool }
 

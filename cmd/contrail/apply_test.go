@@ -50,7 +50,8 @@ func (r *localRegistry) Change(_ context.Context, c *registry.Change) error {
 	return err
 }
 
-func TestExportAndApply(t *testing.T) {
+// startDefiningConsole starts a broker and a console that manages its definitions, and returns the console's URL.
+func startDefiningConsole(t *testing.T) string {
 	addr, _ := admintest.StartBroker(t)
 	objects := &localRegistry{}
 	objects.state.Store(&registry.State{})
@@ -59,10 +60,28 @@ func TestExportAndApply(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer console.Close()
+	t.Cleanup(func() { console.Close() })
 	site := httptest.NewServer(console)
-	defer site.Close()
-	run := func(args ...string) (string, error) { return runCommand(append(args, "--server", site.URL)...) }
+	t.Cleanup(site.Close)
+	return site.URL
+}
+
+func TestOnlyATypeChangeThatRejectsProducersNeedsForce(t *testing.T) {
+	url := startDefiningConsole(t)
+	for _, c := range []struct {
+		flags    string
+		rejected bool
+	}{{"MIXED", false}, {"FIFO", true}, {"FIFO --force", false}, {"MIXED --force", false}} {
+		out, err := runCommand(strings.Fields("topic set orders --server " + url + " --type " + c.flags)...)
+		if (err != nil) != c.rejected || c.rejected && !strings.Contains(err.Error(), "--force") {
+			t.Errorf("--type %s: %v\n%s", c.flags, err, out)
+		}
+	}
+}
+
+func TestExportAndApply(t *testing.T) {
+	url := startDefiningConsole(t)
+	run := func(args ...string) (string, error) { return runCommand(append(args, "--server", url)...) }
 	apply := func(text string, flags ...string) (string, error) {
 		name := filepath.Join(t.TempDir(), "contrail.yaml")
 		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {

@@ -81,8 +81,7 @@ func checkExisting(cmd *cobra.Command, t catalog.Topic, wanted *catalog.Topic, g
 		switch _, ok := given[s.Name]; {
 		case !ok || s.Get(&t) == s.Get(wanted):
 		case s.Name == "type":
-			return t, fmt.Errorf("topic %s already exists with type %s, and --type %s would reject its producers; to change it anyway, use topic set with --force",
-				t.Name, s.Get(&t), s.Get(wanted))
+			return t, typeConflict(t.Name, s.Get(&t), s.Get(wanted))
 		case s.Name == "queues":
 			return t, fmt.Errorf("topic %s already exists with %s; use topic set to change the number", t.Name,
 				format.Plural(t.WriteQueues, "queue"))
@@ -93,6 +92,16 @@ func checkExisting(cmd *cobra.Command, t catalog.Topic, wanted *catalog.Topic, g
 		}
 	}
 	return t, nil
+}
+
+// typeConflict returns the error for a topic that exists with another type than the wanted one.
+func typeConflict(topic, has, wanted string) error {
+	rejected := setting.RejectedProducers([]string{has}, wanted)
+	if rejected == "" {
+		return fmt.Errorf("topic %s already exists with type %s; use topic set to change it", topic, has)
+	}
+	return fmt.Errorf("topic %s already exists with type %s, and --type %s would reject %s; to change it anyway, use topic set with --force",
+		topic, has, wanted, rejected)
 }
 
 // groupCreator runs "group create".

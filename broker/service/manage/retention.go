@@ -2,9 +2,7 @@ package manage
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
@@ -83,24 +81,4 @@ func addExpiry(to, from *inspect.TopicExpiry) {
 	for _, b := range from.Backlogs {
 		to.AddBacklog(b)
 	}
-}
-
-// ForceReason returns why a change needs force.
-func (c *ResourceChange) ForceReason() string {
-	var why []string
-	for _, code := range c.Warnings {
-		switch code {
-		case setting.WarnTypeChanges:
-			why = append(why, "changing its type would reject its producers")
-		case setting.WarnMessagesExpire:
-			text := "changing keepFor would delete stored messages"
-			if e := c.Expiry; e != nil && !e.Incomplete {
-				text += fmt.Sprintf(" (%d now)", e.Messages)
-			}
-			why = append(why, text)
-		case setting.WarnShorterRetention:
-			why = append(why, "its retention would become shorter")
-		}
-	}
-	return strings.Join(why, ", and ")
 }

@@ -10,7 +10,7 @@ import (
 // TopicDefinition holds the settings of a topic. Only the name is required.
 type TopicDefinition struct {
 	Name string `json:"name"` // topic name
-	// NORMAL (the default), FIFO, DELAY, TRANSACTION, PRIORITY, MIXED or LITE. Changing it requires force.
+	// NORMAL (the default), FIFO, DELAY, TRANSACTION, PRIORITY, MIXED or LITE. A change that rejects producers requires force.
 	Type *string `json:"type,omitempty"`
 	// Number of write queues in each broker group, 1 to 1024. A new topic has 8 by default.
 	Queues *int32 `json:"queues,omitempty"`

@@ -25,7 +25,7 @@ const (
 )
 
 var warningTexts = map[string]string{
-	WarnTypeChanges:      "producers of the old message type will be rejected",
+	WarnTypeChanges:      "gRPC producers whose messages do not match the new type will be rejected; a change to or from LITE rejects remoting producers too",
 	WarnKeysMove:         "some keys will go to different queues, which can break their order",
 	WarnReadQueuesStay:   "the removed queues stay readable; lower readQueues once they are drained",
 	WarnClientsRejected:  "clients that need the removed permission will be rejected",
@@ -52,7 +52,7 @@ func TopicWarnings(old, next *catalog.Topic, given Values) (codes []string) {
 	}
 	add(WarnMinutes, parse.MayMeanMonths(given["keepFor"]) && (old == nil || old.KeepFor() != next.KeepFor()))
 	if old != nil {
-		add(WarnTypeChanges, MessageType(old) != MessageType(next))
+		add(WarnTypeChanges, len(lostTypes(MessageType(old), MessageType(next))) > 0)
 		add(WarnKeysMove, old.WriteQueues != next.WriteQueues)
 		add(WarnReadQueuesStay, next.WriteQueues < old.WriteQueues)
 		add(WarnClientsRejected, old.Perm&^next.Perm&readWrite != 0)

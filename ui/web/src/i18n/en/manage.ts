@@ -109,7 +109,8 @@ export const manage = {
   } as Record<string, string | undefined>,
   statuses: { done: '✓ Done', failed: 'Failed', 'not-started': 'Not started' } as Record<string, string>,
   warnings: {
-    'type-changes': 'Producers of the old message type will be rejected.',
+    'type-changes':
+      'gRPC producers whose messages do not match the new type will be rejected. A change to or from LITE rejects remoting producers too.',
     'keys-move': 'Some keys will go to different queues, which can break their order.',
     'read-queues-stay': 'The removed queues stay readable. Lower the read queues once they are drained.',
     'clients-rejected': 'Clients that need the removed permission will be rejected.',

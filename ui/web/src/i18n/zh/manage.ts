@@ -116,7 +116,8 @@ export const manage: typeof english = {
     'dedup-user-property':
       '该名称会被当作用户属性，没有此属性的消息不会去重。如需按 Key 去重，请填写 KEYS；如需按消息 ID 去重，请留空。',
     'shorter-retention': '消息将被更早删除，即使尚未消费。',
-    'type-changes': '发送原类型消息的生产者将被拒绝。',
+    'type-changes':
+      '消息与新类型不符的 gRPC 生产者将被拒绝。改为 LITE 或从 LITE 改为其他类型时，Remoting 生产者也会被拒绝。',
     'keys-move': '部分 Key 会改发到其他队列，可能导致乱序。',
     'read-queues-stay': '缩减的队列仍可读取。待消息消费完后，请再减少读队列数。',
     'clients-rejected': '依赖该权限的客户端将被拒绝。',

@@ -1,0 +1,40 @@
+package manage
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/contrailmq/contrail/broker/service/setting"
+)
+
+// ForceReason returns why a change needs force.
+func (c *ResourceChange) ForceReason() string {
+	var why []string
+	for _, code := range c.Warnings {
+		switch code {
+		case setting.WarnTypeChanges:
+			why = append(why, "changing its type would reject "+cmp.Or(c.rejectedProducers(), "some producers"))
+		case setting.WarnMessagesExpire:
+			text := "changing keepFor would delete stored messages"
+			if e := c.Expiry; e != nil && !e.Incomplete {
+				text += fmt.Sprintf(" (%d now)", e.Messages)
+			}
+			why = append(why, text)
+		case setting.WarnShorterRetention:
+			why = append(why, "its retention would become shorter")
+		}
+	}
+	return strings.Join(why, ", and ")
+}
+
+// rejectedProducers describes the producers that the change of type rejects. It returns "" if there are none, which a
+// node with an older version may still warn about.
+func (c *ResourceChange) rejectedProducers() string {
+	for _, s := range c.Settings {
+		if s.Name == "type" {
+			return setting.RejectedProducers(strings.Split(s.From, " / "), s.To)
+		}
+	}
+	return ""
+}
