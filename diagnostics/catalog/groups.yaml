@@ -155,12 +155,18 @@ check-subscriptions:
 check-subscriptions-differ:
   en: "These consumers subscribe differently from the others: {members}. Each queue goes to one consumer regardless, so some messages may never be processed."
   zh: "这些消费者的订阅关系与其他的不一致：{members}。每个队列仍只分配给一个消费者，因此部分消息可能永远不会被处理。"
+check-subscriptions-differ-unassigned:
+  en: "These consumers subscribe differently from the others: {members}. If their filters for one topic differ, a consumer may miss messages that its own filter accepts."
+  zh: "这些消费者的订阅关系与其他的不一致：{members}。如果同一主题的过滤条件不同，消费者可能收不到符合自身过滤条件的消息。"
 check-ids:
   en: "Each consumer has its own client ID."
   zh: "每个消费者的客户端 ID 都不相同。"
 check-ids-shared:
   en: "Two processes use the client ID {ids}, so both receive the same messages."
   zh: "两个进程使用同一客户端 ID {ids}，会收到相同的消息。"
+check-ids-shared-unassigned:
+  en: "Two processes use the client ID {ids}, so the broker counts them as one consumer."
+  zh: "两个进程使用同一客户端 ID {ids}，Broker 会将它们视为一个消费者。"
 check-type:
   en: "All consumers use the same consumption type and model."
   zh: "所有消费者的消费类型和模式一致。"

@@ -133,15 +133,19 @@ func (c *checker) checkBasics() {
 		return
 	}
 	c.fine(ItemConsumers, n, onMembers, "check-consumers", "members", n)
+	differ, sharedIDs := "check-subscriptions-differ", "check-ids-shared"
+	if c.snap.unassigned() { // the consequences for the owners of queues do not apply
+		differ, sharedIDs = "check-subscriptions-differ-unassigned", "check-ids-shared-unassigned"
+	}
 	if outliers := c.minoritySubscribers(); !c.g.Consistent {
 		c.addObserved(ItemSubscriptions, findings.SubscriptionsVary, int64(len(outliers)), onSubscriptions,
-			newSentence("check-subscriptions-differ", "members", findings.List(outliers)), newSentence("next-subscriptions"), outliers...)
+			newSentence(differ, "members", findings.List(outliers)), newSentence("next-subscriptions"), outliers...)
 	} else {
 		c.fine(ItemSubscriptions, 0, onSubscriptions, "check-subscriptions")
 	}
 	if ids := c.g.SharedIDs; len(ids) > 0 {
 		c.addObserved(ItemClientIDs, findings.SharedClientID, int64(len(ids)), onMembers,
-			newSentence("check-ids-shared", "ids", findings.List(ids)), newSentence("next-ids"), ids...)
+			newSentence(sharedIDs, "ids", findings.List(ids)), newSentence("next-ids"), ids...)
 	} else {
 		c.fine(ItemClientIDs, 0, onMembers, "check-ids")
 	}

@@ -86,7 +86,7 @@ func measure(snap *Snapshot) []Member {
 		t.addOnline(&snap.Group.Members[i])
 	}
 	owners := snap.owners()
-	shared := snap.shared() || len(owners) == 0
+	shared := len(owners) == 0
 	for i := range t.list {
 		t.list[i].Queues = -1
 		if !shared && t.list[i].Online {
@@ -197,15 +197,16 @@ func (t *tally) addHoldTimes() {
 }
 
 // countInFlight replaces the trail's counts of messages in flight with the brokers' current ones, for the consumers that
-// own queues.
+// own queues. Broadcasting consumers have none, although the trail has no acks for their messages.
 func (t *tally) countInFlight(owners map[trail.QueueRef]string) {
 	now := map[string]int64{}
 	for i := range t.snap.Group.Queues {
 		q := &t.snap.Group.Queues[i]
 		now[owners[refOf(q)]] += q.InFlight
 	}
+	broadcasts := t.snap.broadcasts()
 	for i := range t.list {
-		if m := &t.list[i]; m.Queues >= 0 {
+		if m := &t.list[i]; m.Queues >= 0 || broadcasts {
 			if m.InFlight = now[m.ClientID]; m.InFlight == 0 {
 				m.Oldest = 0
 			}

@@ -180,3 +180,43 @@ func TestCommitsDuringAStallAreNotTimed(t *testing.T) {
 		t.Errorf("with constant stalls: %+v", h)
 	}
 }
+
+// Each broadcasting consumer reads every queue, so the last one to pull a queue is not its owner.
+func TestBroadcastingConsumersOwnNoQueues(t *testing.T) {
+	for name, broadcast := range map[string]func(*Snapshot){
+		"the group":    func(snap *Snapshot) { snap.Group.Model = broadcasting },
+		"one consumer": func(snap *Snapshot) { snap.Group.Members[0].Model = broadcasting },
+	} {
+		snap := run(300, workers(3, worker{micros: 20 * ms, threads: 20, every: 250 * ms})...)
+		snap.Work.Settlements = nil
+		for i := range snap.Group.Queues {
+			snap.Group.Queues[i].Client, snap.Group.Queues[i].LastPull = "m0", snap.ToMicros/1000
+		}
+		broadcast(snap)
+		got := MembersOf(snap)
+		for _, m := range got.List {
+			if m.Queues != -1 || m.Mark != "" || m.InFlight != 0 {
+				t.Errorf("%s: %+v", name, m)
+			}
+		}
+		if len(got.Notes) != 0 || slices.Contains(found(new(Check(snap)), Problem), ItemIdle) {
+			t.Errorf("%s: a consumer is called idle: %+v", name, got.Notes)
+		}
+	}
+}
+
+func TestCheckDoesNotAssumeThatQueuesHaveOwners(t *testing.T) {
+	for _, pops := range []bool{false, true} {
+		snap := run(60, workers(2, worker{micros: 20 * ms, every: 250 * ms, pops: pops})...)
+		if !pops {
+			snap.Group.Model = broadcasting
+		}
+		snap.Group.Consistent, snap.Group.SharedIDs = false, []string{"m0"}
+		want := map[string]string{ItemSubscriptions: "check-subscriptions-differ-unassigned", ItemClientIDs: "check-ids-shared-unassigned"}
+		for _, item := range Check(snap).Items {
+			if code, ok := want[item.Code]; ok && item.Found.Code != code {
+				t.Errorf("pops = %t: got %s, want %s", pops, item.Found.Code, code)
+			}
+		}
+	}
+}

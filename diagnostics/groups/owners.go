@@ -61,7 +61,7 @@ func OwnersOf(snap *Snapshot) Owners {
 		out.Answer = snap.noTrail("owners")
 		return out
 	}
-	if snap.shared() || snap.Group.Model == broadcasting {
+	if snap.unassigned() {
 		out.Answer = newSentence("owners-shared")
 		return out
 	}

@@ -81,6 +81,15 @@ func (snap *Snapshot) shared() bool {
 		func(a, b trail.MemberWork) int { return cmp.Compare(a.LastMicros, b.LastMicros) }).Protocol == byGRPC
 }
 
+// broadcasts reports whether the group or any of its consumers broadcasts.
+func (snap *Snapshot) broadcasts() bool {
+	return snap.Group.Broadcasts() ||
+		slices.ContainsFunc(snap.Group.Members, func(m inspect.Member) bool { return m.Model == broadcasting })
+}
+
+// unassigned reports whether the consumers read all queues, so that the last one to read a queue is not its owner.
+func (snap *Snapshot) unassigned() bool { return snap.shared() || snap.broadcasts() }
+
 // popped returns a function that reports whether a client in the trail popped its messages. One group can have had both
 // kinds of consumers.
 func (snap *Snapshot) popped() func(client string) bool {
@@ -101,10 +110,10 @@ func refOf(q *inspect.GroupQueue) trail.QueueRef {
 func (snap *Snapshot) online() []string { return snap.Group.ClientIDs() }
 
 // owners returns the client ID of each queue's current owner, according to the brokers' state. It omits queues without
-// an online owner, and is empty if the consumers share all queues.
+// an online owner, and is empty if queues are not assigned.
 func (snap *Snapshot) owners() map[trail.QueueRef]string {
 	online, owners := snap.online(), map[trail.QueueRef]string{}
-	if snap.shared() {
+	if snap.unassigned() {
 		return owners
 	}
 	for i := range snap.Group.Queues {
