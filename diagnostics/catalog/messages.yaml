@@ -8,8 +8,8 @@ verdict.delivered:
   en: "delivered to {client} at {since:time}, not acknowledged yet"
   zh: "已于 {since:time} 投递给 {client}，尚未确认"
 verdict.client-gone:
-  en: "delivered to {client} at {since:time}, but the client disconnected without acknowledging it; it will be delivered again"
-  zh: "已于 {since:time} 投递给 {client}，该消费者未确认即断开连接，消息将重新投递"
+  en: "delivered to {client} at {since:time}, but the client disconnected without acknowledging it{outlook:phrase}"
+  zh: "已于 {since:time} 投递给 {client}，该消费者未确认即断开连接{outlook:phrase}"
 verdict.delivered-blocked:
   en: "delivered to {client} at {since:time}, not acknowledged yet: {reason:phrase}"
   zh: "已于 {since:time} 投递给 {client}，尚未确认：{reason:phrase}"
@@ -26,11 +26,11 @@ verdict.offline:
   en: "not delivered: no consumer of {group} is online"
   zh: "未投递：{group} 没有在线的消费者"
 verdict.retrying:
-  en: "failed; retry {retry} is due at {due:time}"
-  zh: "消费失败，将于 {due:time} 进行第 {retry} 次重试"
+  en: "failed; retry {retry} is due at {due:time}{reason:if|phrase.but}"
+  zh: "消费失败，将于 {due:time} 进行第 {retry} 次重试{reason:if|phrase.but}"
 verdict.scheduled:
-  en: "scheduled for {due:time}"
-  zh: "定时消息，将于 {due:time} 投递"
+  en: "scheduled for {due:time}{reason:if|phrase.but}"
+  zh: "定时消息，将于 {due:time} 投递{reason:if|phrase.but}"
 verdict.overdue:
   en: "was due at {due:time}, and has not reached its topic yet"
   zh: "应于 {due:time} 投递，但尚未写入目标主题"
@@ -100,6 +100,29 @@ verdict.incomplete:
 verdict.unacknowledged:
   en: "not acknowledged: {reason:phrase}; whether it was ever delivered is unknown, because {gap:phrase}"
   zh: "尚未确认：{reason:phrase}；是否投递过未知，因为{gap:phrase}"
+
+# What becomes of a message whose consumer has disconnected.
+outlook.redelivery:
+  en: "; it will be delivered again"
+  zh: "，消息将重新投递"
+outlook.blocked:
+  en: "; it cannot be redelivered at present, because {reason:phrase}"
+  zh: "；目前无法重新投递：{reason:phrase}"
+outlook.dead-letter:
+  en: "; it has no retries left, and will become a dead letter when its invisible time ends"
+  zh: "；重试次数已用完，不可见时间到期后将进入死信队列"
+outlook.exhausted:
+  en: "; it has reached the group's retry limit, so it may become a dead letter"
+  zh: "；投递次数已达到消费组的重试上限，可能进入死信队列"
+outlook.no-offset:
+  en: "; the group has no offset in its queue, so a redelivery depends on where the next consumer starts"
+  zh: "；消费组在该队列没有消费位点，是否重新投递取决于下一个消费者的起始位点"
+outlook.offline:
+  en: "; no consumer of {group} is online to receive it again"
+  zh: "；{group} 没有在线的消费者，暂时无法重新投递"
+outlook.filtered:
+  en: "; the group's current subscription does not accept its tag, so it may be skipped"
+  zh: "；消费组当前的订阅表达式不匹配它的 Tag，消息可能被过滤"
 
 # Next steps, by the code of the deciding evidence or else by state.
 step.dead:
@@ -177,6 +200,9 @@ step.other-topics-retry:
 step.unsubscribed:
   en: "Subscribe to {topic} again if the group still needs it."
   zh: "如仍需消费，请重新订阅 {topic}。"
+step.group-deleted:
+  en: "If a consumer still needs the message, create the group again and replay the message to it."
+  zh: "如仍需消费该消息，请重新创建消费组，并向其重放该消息。"
 step.lower-priority:
   en: "Clear the backlog of the higher priorities, or send the message with a higher one."
   zh: "请先消化高优先级的堆积，或以更高的优先级发送。"
@@ -357,8 +383,8 @@ fact.broadcast:
   en: "it was delivered, but broadcast consumers do not acknowledge messages to the broker"
   zh: "消息已投递，但广播模式的消费者不会向 Broker 确认"
 fact.client-gone:
-  en: "{client} is disconnected; the next consumer of queue {queue} will receive the message again"
-  zh: "{client} 已断开连接，队列 {queue} 的下一个消费者会再次收到该消息"
+  en: "{client}, which received it from queue {queue}, is disconnected"
+  zh: "从队列 {queue} 收到该消息的 {client} 已断开连接"
 fact.no-subscription:
   en: "no consumer of {group} subscribes to {topic}, and the group has no offset there"
   zh: "{group} 没有消费者订阅 {topic}，也没有该主题的消费位点"
@@ -493,6 +519,9 @@ fact.other-topics-retry:
 fact.unsubscribed:
   en: "the consumers of {group} no longer subscribe to {topic}"
   zh: "{group} 的消费者已不再订阅 {topic}"
+fact.group-deleted:
+  en: "the group {group} no longer exists"
+  zh: "消费组 {group} 已不存在"
 fact.lower-priority:
   en: "messages with a higher priority are waiting and take precedence"
   zh: "还有优先级更高的消息在等待投递"
@@ -615,32 +644,32 @@ repeat.producer-retry:
   en: "received again because the producer sent it again (first as {original})"
   zh: "生产者重复发送导致重复消费（首次发送为 {original}）"
 repeat.consumer-failure:
-  en: "delivered again to {client}: {previous} failed to consume it"
-  zh: "{previous} 消费失败，重新投递给 {client}"
+  en: "delivered again to {client}, because {previous} failed to consume it on an earlier attempt{acknowledged:if|phrase.then-acknowledged}"
+  zh: "{previous} 此前的一次消费失败，因此重新投递给 {client}{acknowledged:if|phrase.then-acknowledged}"
 repeat.invisible-expired:
-  en: "delivered again to {client}: {how:phrase}"
-  zh: "{how:phrase}，重新投递给 {client}"
+  en: "delivered again to {client}, because on an earlier attempt {how:phrase}{acknowledged:if|phrase.then-acknowledged}"
+  zh: "此前的一次投递中，{how:phrase}，因此重新投递给 {client}{acknowledged:if|phrase.then-acknowledged}"
 repeat.resend:
-  en: "delivered again to {client}: {user:phrase} resent the dead letter"
-  zh: "{user:phrase} 重新发送了死信消息，再次投递给 {client}"
+  en: "delivered again to {client}: {user:phrase} resent the dead letter{acknowledged:if|phrase.then-acknowledged}"
+  zh: "{user:phrase} 重新发送了死信消息，再次投递给 {client}{acknowledged:if|phrase.then-acknowledged}"
 repeat.replay:
-  en: "delivered again to {client}: {user:phrase} replayed it (replay {replay})"
-  zh: "{user:phrase} 重放了该消息（重放任务 {replay}），再次投递给 {client}"
+  en: "delivered again to {client}: {user:phrase} replayed it (replay {replay}){acknowledged:if|phrase.then-acknowledged}"
+  zh: "{user:phrase} 重放了该消息（重放任务 {replay}），再次投递给 {client}{acknowledged:if|phrase.then-acknowledged}"
 repeat.reset:
-  en: "delivered again to {client}: {user:phrase} reset the offsets at {at:time}"
-  zh: "{user:phrase} 于 {at:time} 重置了消费位点，重新投递给 {client}"
+  en: "delivered again to {client}: {user:phrase} reset the offsets at {at:time}{acknowledged:if|phrase.then-acknowledged}"
+  zh: "{user:phrase} 于 {at:time} 重置了消费位点，重新投递给 {client}{acknowledged:if|phrase.then-acknowledged}"
 repeat.rewind:
-  en: "delivered again to {client}: {user:phrase} committed an earlier offset"
-  zh: "{user:phrase} 提交了更早的位点，重新投递给 {client}"
+  en: "delivered again to {client}: {user:phrase} committed an earlier offset{acknowledged:if|phrase.then-acknowledged}"
+  zh: "{user:phrase} 提交了更早的位点，重新投递给 {client}{acknowledged:if|phrase.then-acknowledged}"
 repeat.failover:
-  en: "delivered again to {client}: the leader changed before the offset of {previous} was committed"
-  zh: "{previous} 提交位点之前发生了主节点切换，重新投递给 {client}"
+  en: "delivered again to {client}: the leader changed before the offset of {previous} was committed{acknowledged:if|phrase.then-acknowledged}"
+  zh: "{previous} 提交位点之前发生了主节点切换，重新投递给 {client}{acknowledged:if|phrase.then-acknowledged}"
 repeat.rebalance:
-  en: "delivered again to {client}: the queue was rebalanced before {previous} committed its offset"
-  zh: "{previous} 提交位点之前发生了重平衡，重新投递给 {client}"
+  en: "delivered again to {client}: the queue was rebalanced before {previous} committed its offset{acknowledged:if|phrase.then-acknowledged}"
+  zh: "{previous} 提交位点之前发生了重平衡，重新投递给 {client}{acknowledged:if|phrase.then-acknowledged}"
 repeat.unknown:
-  en: "delivered again to {client} for an unknown reason: {gap:phrase}"
-  zh: "重新投递给 {client}，原因未知：{gap:phrase}"
+  en: "delivered again to {client} for an unknown reason: {gap:phrase}{acknowledged:if|phrase.then-acknowledged}"
+  zh: "重新投递给 {client}，原因未知：{gap:phrase}{acknowledged:if|phrase.then-acknowledged}"
 
 # Sends of one message ID, by Send.Relation.
 send.first:
@@ -826,6 +855,8 @@ phrase.expired-or-repeated:
 phrase.no-cause:
   en: "no rebalance, reset or leader change explains it"
   zh: "没有相应的重平衡、位点重置或主节点切换记录"
+phrase.then-acknowledged: {en: "; this delivery was acknowledged", zh: "；本次投递已确认"}
+phrase.but: {en: ", but {reason:phrase}", zh: "，但 {reason:phrase}"}
 phrase.error: {en: ": {error}", zh: "：{error}"}
 phrase.twice: {en: "sent twice", zh: "发送了两次"}
 phrase.times: {en: "sent {count} times", zh: "发送了 {count} 次"}

@@ -21,6 +21,8 @@ type claim struct {
 	since   int64
 	client  string
 	proof   trail.Proof
+	// outlook is the key of the phrase that says whether the copy will be delivered again, if the sentence has one.
+	outlook string
 	// unacknowledged is set if the group's current offsets show that the message is not acknowledged, regardless of
 	// gaps in the trail.
 	unacknowledged bool
@@ -47,6 +49,9 @@ func (f *facts) conclude(c claim) Verdict {
 	}
 	if c.proof.Holds() {
 		v.State, v.Because, v.SinceMicros, v.Client = c.state, c.because.Code, c.since, c.client
+		if c.outlook != "" {
+			v.Values["outlook"] = c.outlook
+		}
 		if v.Because == "" && len(v.Evidence) > 0 {
 			v.Because = v.Evidence[len(v.Evidence)-1].Code
 		}

@@ -84,6 +84,8 @@ func (f *facts) scheduled() (claim, bool) {
 	}
 	if m.DueMicros <= f.now*1000 {
 		c.code, c.because = "overdue", fact("overdue", 0)
+	} else if e, ok := f.abandoned(); ok {
+		c.because = e
 	}
 	return c, true
 }
@@ -132,5 +134,9 @@ func (f *facts) dead() (claim, bool) {
 	f.verdict.Attempts = max(f.verdict.Attempts, int(d.ReconsumeTimes))
 	f.add(fact("dead", d.AppendedMicros, "group", f.g.Name, "attempts", d.ReconsumeTimes, "topic", d.Topic,
 		"queue", d.QueueID, "offset", d.QueueOffset))
-	return claim{state: Dead, since: d.AppendedMicros, proof: f.allSettlements()}, true
+	c := claim{state: Dead, since: d.AppendedMicros, proof: f.allSettlements()}
+	if f.g.Deleted { // so the dead letter cannot be resent
+		c.because = fact(groupDeleted, 0, "group", f.g.Name)
+	}
+	return c, true
 }

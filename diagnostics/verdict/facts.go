@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/tracing/trail/fate"
 )
@@ -102,6 +103,8 @@ func ReaderOf(g *inspect.Group, topic string) fate.Reader {
 func settles(s *trail.Settlement, m *trail.Message) bool {
 	return m.In(s.Broker, s.Topic, s.QueueID, s.From, s.To)
 }
+
+func (f *facts) inLiteTopic() bool { return message.IsLite(f.m.QueueID) }
 
 // gone reports whether a client is known to be disconnected. A broker that has just started does not know that.
 func (f *facts) gone(client string) bool {

@@ -107,7 +107,7 @@ func (f *facts) word(x *fate.Fate) claim {
 		}
 		return claim{state: Deleted, code: inspect.LiteExpired, because: fact(inspect.LiteExpired, 0)}
 	case fate.Delivered:
-		return f.delivered(&x.Received)
+		return f.delivered(x)
 	case fate.NotSubscribed:
 		return claim{state: NotSubscribed, because: fact("no-subscription", 0, "group", f.g.Name, "topic", f.m.Topic)}
 	case fate.Waiting:
@@ -206,11 +206,15 @@ func (f *facts) undetermined(x *fate.Fate) claim {
 }
 
 // delivered handles a copy that a client has received and not acknowledged.
-func (f *facts) delivered(d *fate.Event) claim {
+func (f *facts) delivered(x *fate.Fate) claim {
 	f.describeOffset()
-	c := claim{state: Delivered, since: d.At, client: d.Client}
+	d := &x.Received
 	if f.gone(d.Client) {
-		c.code, c.because = "client-gone", fact("client-gone", 0, "client", d.Client, "queue", f.m.QueueID)
+		return f.clientGone(x)
+	}
+	c := claim{state: Delivered, since: d.At, client: d.Client}
+	if e, ok := f.abandoned(); ok {
+		c.code, c.because = "delivered-blocked", e
 	} else if e, ok := f.behindHead(); ok && !f.queue.ByKey {
 		c.code, c.because = "delivered-blocked", e
 	}
@@ -245,6 +249,9 @@ func (f *facts) waiting() claim {
 		return c
 	}
 	c.state = Offline
+	if f.g.Deleted {
+		return c
+	}
 	offline := fact("never-seen", 0, "group", f.g.Name)
 	if f.g.LastSeen > 0 {
 		c.since = max(f.g.LastSeen*1000, c.since)

@@ -78,12 +78,17 @@ func (f *facts) subscriptionsDiffer(d *trail.Delivery) (Evidence, bool) {
 		"sinceMillis", max(accepts.ConnectedAt, rejects.ConnectedAt)), true
 }
 
-// describeMismatch adds evidence if no current subscription of the group accepts the copy's tag.
-func (f *facts) describeMismatch() {
+// excluded reports whether the group subscribes to the copy's topic, but no current subscription accepts its tag.
+func (f *facts) excluded() bool {
 	accepts := func(s inspect.Subscription) bool {
 		return s.Topic == f.m.Topic && (s.Type == "SQL92" || fate.Matches(s.Expression, f.m.Tag))
 	}
-	if f.sub != nil && f.m.Owner() == "" && !slices.ContainsFunc(f.g.Subscriptions, accepts) {
+	return f.sub != nil && f.m.Owner() == "" && !slices.ContainsFunc(f.g.Subscriptions, accepts)
+}
+
+// describeMismatch adds evidence if no current subscription of the group accepts the copy's tag.
+func (f *facts) describeMismatch() {
+	if f.excluded() {
 		f.add(fact("expression", 0, "expression", f.sub.Expression, "tag", f.m.Tag, "tagged", f.tagged()))
 	}
 }

@@ -31,20 +31,21 @@ const (
 // obstacle returns the reason why consumers are not reaching the copy, other than an ordinary backlog.
 func (f *facts) obstacle() (Evidence, bool) {
 	q := f.queue
+	abandonment, abandoned := f.abandoned()
 	if q == nil {
-		return Evidence{}, false
+		return abandonment, abandoned
 	}
 	code := q.Blocked
 	switch {
 	case code == inspect.GroupDisabled || code == inspect.TopicUnreadable:
 	case q.Stranded != "":
 		code = q.Stranded
-	case !q.Unsubscribed && (code == inspect.Paused || code == inspect.RateLimited):
+	case !abandoned && (code == inspect.Paused || code == inspect.RateLimited):
 		return f.controlled(), true
 	case !f.g.Online:
 		return Evidence{}, false
-	case q.Unsubscribed:
-		code = "unsubscribed"
+	case abandoned:
+		return abandonment, true
 	}
 	if code != "" {
 		return fact(code, 0, "group", f.g.Name, "topic", f.m.Topic, "queue", q.QueueID, "inFlight", q.InFlight), true
@@ -96,7 +97,7 @@ func (f *facts) idleReason() (Evidence, bool) {
 	}
 	code, client := notPulled, q.Client
 	switch owned := q.LastPull > 0 && !f.gone(q.Client); {
-	case !pulls || f.reader.Broadcasts: // queues have no owners
+	case !pulls || f.reader.Pops || f.reader.Broadcasts || f.m.PopGroup != "": // queues have no owners
 	case len(f.g.SharedIDs) > 0 && q.InFlight == 0:
 		code, client = sharedClientID, f.g.SharedIDs[0]
 	case without != "" && q.InFlight == 0:

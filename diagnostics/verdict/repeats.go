@@ -96,6 +96,33 @@ func (f *facts) explainRepeat(p, d handoff) Repeat {
 	return repeat(cause, d.SentMicros, d.Client, append(values, "previous", p.Client)...)
 }
 
+// resetInPlace looks for a reset of m's queue in the given period that left the offset where it was. Such a reset has no
+// settlement, only an event, but it makes pop consumers receive everything from that offset again.
+func (f *facts) resetInPlace(m *trail.Message, from, to int64) (by string, at int64, ok bool) {
+	for i := range f.life.Events {
+		e := &f.life.Events[i]
+		r, isReset := trail.ResetOf(e)
+		during := e.AtMicros >= from && e.AtMicros <= to+clockSlack
+		if !isReset || !during || e.Group != f.g.Name || e.Topic != m.Topic {
+			continue
+		}
+		if offset, kept := r.KeptOffset(m.Broker, m.QueueID); kept && offset <= m.QueueOffset {
+			return r.By, e.AtMicros, true
+		}
+	}
+	return "", 0, false
+}
+
+// markAcknowledged marks the repeated delivery, if any, that the verdict's acknowledgment belongs to.
+func (f *facts) markAcknowledged(v *Verdict) {
+	for i := range v.Repeats {
+		if r := &v.Repeats[i]; v.State == Consumed && r.AtMicros == f.copies.base.AppendedMicros+v.HadMicros {
+			r.Values["acknowledged"] = "true"
+			r.Localize(catalog.Locale{})
+		}
+	}
+}
+
 func (f *facts) cause(p, d handoff) (string, []any) {
 	between := func(at int64) bool { return at >= p.SentMicros-clockSlack && at <= d.SentMicros }
 	returned := func(outcome string) bool {
@@ -129,7 +156,14 @@ func (f *facts) cause(p, d handoff) (string, []any) {
 		}
 		rewind = s
 	}
-	if f.reader.Popped(d.Delivery) && f.reader.Popped(p.Delivery) { // only ordered pops return the same copy again
+	if by, at, ok := f.resetInPlace(d.copy, p.SentMicros, d.SentMicros); ok {
+		return OffsetReset, []any{"by", by, "user", choose(by != "", "by", "some-user"), "at", at}
+	}
+	acked := slices.ContainsFunc(f.life.Settlements, func(s trail.Settlement) bool {
+		return s.Group == f.g.Name && s.Outcome == acknowledged && settles(&s, d.copy) && between(s.AtMicros)
+	})
+	// Only ordered pops return the same copy again.
+	if !acked && f.reader.Popped(d.Delivery) && f.reader.Popped(p.Delivery) {
 		how := choose(p.Client != d.Client, "expired", "expired-or-repeated")
 		if returned(invisibleChanged) {
 			how = "phrase.changed-expired"

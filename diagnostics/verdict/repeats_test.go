@@ -64,3 +64,46 @@ func TestCausesOfRepeatedDeliveries(t *testing.T) {
 		t.Errorf("a broadcast to two consumers: %+v", got)
 	}
 }
+
+// The cause of a repeat is about the delivery before it, and the repeat itself may have succeeded.
+func TestOnlyTheRepeatThatSucceededIsMarked(t *testing.T) {
+	life := trail.Lifecycle{Messages: []trail.Message{arrived, retryFired},
+		Deliveries: []trail.Delivery{deliveryAt("orders", 2, 100, 20*second), deliveryAt("%RETRY%billing", 0, 7, 31*second)}}
+	if got := judge(arrived, life, []inspect.Group{billing(101, 7)}, 60_000)[0].Repeats; got[0].Values["acknowledged"] != "" {
+		t.Errorf("before the ack: %+v", got)
+	}
+	life.Settlements = []trail.Settlement{{Broker: "b", Topic: "%RETRY%billing", From: 7, To: 8, Group: "billing",
+		Outcome: acknowledged, Client: "c1", AtMicros: 32 * second}}
+	got := judge(arrived, life, []inspect.Group{billing(101, 8)}, 60_000)[0].Repeats
+	if got[0].Cause != ConsumerFailure || got[0].Values["acknowledged"] == "" {
+		t.Errorf("after the ack: %+v", got)
+	}
+}
+
+// A reset to the committed offset redelivers the later messages that a pop consumer has acknowledged.
+func TestAnAcknowledgedPopDidNotExpire(t *testing.T) {
+	resetOf := func(queue int32, before, to int64) []trail.Event {
+		r := trail.Reset{By: "li"}
+		r.AddQueue("b", 20, 5, 5)
+		r.AddQueue("b", queue, before, to)
+		return []trail.Event{{AtMicros: 30 * second, Kind: trail.AboutReset, Topic: "orders", Group: "billing", Detail: r.Detail()}}
+	}
+	for name, c := range map[string]struct {
+		events []trail.Event
+		cause  string
+	}{
+		"reset in place":         {resetOf(2, 40, 40), OffsetReset},
+		"reset of another queue": {resetOf(3, 40, 40), CauseUnknown},
+		"reset to a later place": {resetOf(2, 101, 101), CauseUnknown},
+		"no reset":               {nil, CauseUnknown},
+	} {
+		first, again := deliveryAt("orders", 2, 100, 20*second), deliveryAt("orders", 2, 100, 40*second)
+		first.Protocol, again.Protocol = "grpc", "grpc"
+		life := trail.Lifecycle{Messages: []trail.Message{arrived}, Deliveries: []trail.Delivery{first, again}, Events: c.events,
+			Settlements: []trail.Settlement{{Broker: "b", Topic: "orders", QueueID: 2, From: 100, To: 101, Group: "billing",
+				Outcome: acknowledged, Client: "c1", AtMicros: 21 * second}}}
+		if got := judge(arrived, life, []inspect.Group{billing(40, 0)}, 60_000)[0].Repeats; len(got) != 1 || got[0].Cause != c.cause {
+			t.Errorf("%s: %+v", name, got)
+		}
+	}
+}

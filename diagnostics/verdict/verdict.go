@@ -143,6 +143,7 @@ func ofGroup(sends []Send, g *inspect.Group, now int64) []Verdict {
 		f.describeRepeatedSends()
 		f.verdict.Repeats = f.repeats()
 		all[i] = f.conclude(f.classify())
+		f.markAcknowledged(&all[i])
 		all[i].Reports = f.reports(&all[i])
 		f.describePauses(&all[i])
 		if original := sends[i].duplicates; original > 0 {

@@ -208,6 +208,8 @@ type Group struct {
 	HiddenTopics bool `json:"hiddenTopics,omitempty"`
 	// Whether the group's consumers, or its last one if it is offline, are pull consumers that do not read its retry topic.
 	IgnoresRetries bool `json:"ignoresRetries,omitempty"`
+	// Deleted marks a group of which only the trail has records. No broker reports such a group.
+	Deleted bool `json:"-"`
 
 	Pauses     Pauses `json:"pauses,omitempty"`     // the pauses that are in effect
 	PastPauses Pauses `json:"pastPauses,omitempty"` // the most recent pauses that have ended

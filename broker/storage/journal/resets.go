@@ -47,6 +47,19 @@ func (r *Reset) AddQueue(broker string, queue int32, before, to int64) {
 	r.appendOffsets(fmt.Sprintf("%s/%d %s→%d", broker, queue, was, to))
 }
 
+// KeptOffset returns a queue's offset if the reset set it to the value that it already had. ok is false if the reset
+// changed that offset, or does not list the queue.
+func (r *Reset) KeptOffset(broker string, queue int32) (offset int64, ok bool) {
+	for listed := range strings.SplitSeq(r.Offsets, ", ") {
+		move, found := strings.CutPrefix(listed, fmt.Sprintf("%s/%d ", broker, queue))
+		if before, to, _ := strings.Cut(move, "→"); found && before == to {
+			offset, err := strconv.ParseInt(to, 10, 64)
+			return offset, err == nil
+		}
+	}
+	return 0, false
+}
+
 // Add adds the counts and offsets of o to r. Tools reset offsets one queue at a time, so one operation can produce
 // many resets.
 func (r *Reset) Add(o *Reset) {

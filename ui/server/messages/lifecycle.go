@@ -164,7 +164,7 @@ func groupsOf(c *call.Call, life *trail.Lifecycle) []inspect.Group {
 	for _, name := range names[:min(len(names), maxVerdictGroups)] {
 		g, ok := c.Broker.InspectGroup(name)
 		if !ok {
-			g = inspect.Group{Name: name} // deleted, but the trail still has its records
+			g = inspect.Group{Name: name, Deleted: wouldFindGroup(c, name)} // the trail still has its records
 		}
 		for i := range life.Messages {
 			if m := &life.Messages[i]; message.IsLite(m.QueueID) {
@@ -176,6 +176,12 @@ func groupsOf(c *call.Call, life *trail.Lifecycle) []inspect.Group {
 		groups = append(groups, g)
 	}
 	return groups
+}
+
+// wouldFindGroup reports whether a lookup would have found a group if it existed.
+func wouldFindGroup(c *call.Call, name string) bool {
+	visible := c.Team == nil || c.Team.SeesGroup(name)
+	return visible && call.OmittedGroups(c.Omitted) == ""
 }
 
 // rejectionAge is how recent a rejected request must be to explain why a queue is not read. Clients retry every few
