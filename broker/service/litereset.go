@@ -16,7 +16,7 @@ func isLite(t *catalog.Topic) bool { return t.Attributes[catalog.MessageType] ==
 
 // planLiteReset plans a reset of all lite topics of q.Topic that the group has consumed or subscribes to. There may be
 // millions, so the result is a single row, total, whose offsets and counts are the sums over those lite topics. Each
-// lite topic whose offset would change gets an element in commits and is added to event.
+// lite topic that the reset would change gets an element in commits and is added to event.
 func (s *Offsets) planLiteReset(q ResetRequest, event *journal.Reset) (total QueueReset, commits []entry.Offset,
 	err *core.Error) {
 	total = QueueReset{QueueID: inspect.AllLite}
@@ -40,7 +40,7 @@ func (s *Offsets) planLiteReset(q ResetRequest, event *journal.Reset) (total Que
 			p.Skipped = p.To - p.Min
 		}
 		total.add(&p)
-		if p.To != p.Committed {
+		if p.To != p.Committed || p.Again > 0 {
 			event.AddQueue(s.store.Opts.Broker, id, p.Committed, p.To)
 			commits = append(commits,
 				entry.Offset{Group: q.Group, Topic: q.Topic, QueueID: id, Offset: p.To, Client: by, AtMicros: now})

@@ -255,6 +255,8 @@ type QueueReset struct {
 	Skipped   int64 `json:"messagesSkipped"` // number of unconsumed messages that will be skipped
 	Oldest    int64 `json:"oldestMillis"`    // store time of the first affected message, in Unix ms; 0 if there is none
 	Newest    int64 `json:"newestMillis"`    // store time of the last affected message, in Unix ms
+	// Unsubscribed is set if the group's online consumers do not subscribe to the topic, so nothing is redelivered yet.
+	Unsubscribed bool `json:"unsubscribed,omitempty"`
 }
 
 // PlanReset returns the effect that a reset would have on each queue, without performing it.
@@ -283,12 +285,14 @@ func (s *Offsets) PlanReset(q ResetRequest) ([]QueueReset, *core.Error) {
 			ids = append(ids, id)
 		}
 	}
+	members, _ := s.store.Membership().Group(q.Group)
 	var out []QueueReset
 	for _, id := range ids {
 		p, err := s.planQueueReset(q, id)
 		if err != nil {
 			return nil, err
 		}
+		p.Unsubscribed = !consumes(&members, q.Topic)
 		out = append(out, p)
 	}
 	if len(out) == 0 {
@@ -335,28 +339,13 @@ func (s *Offsets) planQueueReset(q ResetRequest, id int32) (p QueueReset, err *c
 			return p, s.store.Unreadable(failed)
 		}
 	}
-	c, ok := s.store.Offsets.Get(offset.Key{Group: q.Group, Topic: q.Topic, QueueID: id})
+	k := offset.Key{Group: q.Group, Topic: q.Topic, QueueID: id}
+	c, ok := s.store.Offsets.Get(k)
 	if !ok { // without an offset there is nothing to compare with
 		return p, nil
 	}
 	p.Committed = c.Offset
-	return p, s.compare(&p, at)
-}
-
-// compare fills in the number and time range of the messages between the committed offset and the target.
-func (s *Offsets) compare(p *QueueReset, q *queue.Queue) (err *core.Error) {
-	committed := min(max(p.Committed, p.Min), p.Max)
-	p.Again, p.Skipped = max(0, committed-p.To), max(0, p.To-committed)
-	if from, to := min(committed, p.To), max(committed, p.To); from < to {
-		p.Oldest, err = s.store.StoreTime(q, from)
-		if err == nil {
-			p.Newest, err = s.store.StoreTime(q, to-1)
-		}
-	}
-	if p.Oldest == 0 || p.Newest == 0 { // the period of lost messages is unknown
-		p.Oldest, p.Newest = 0, 0
-	}
-	return err
+	return p, s.describeEffect(&p, delivery.Key(k), at)
 }
 
 // Reset resets a group's offsets (code 222). It returns after the new offsets are committed.
@@ -492,7 +481,7 @@ func (p *polls) moved(q *queue.Queue, group string) {
 
 // Clone copies one group's offsets to another (code 314), in one topic or, if topic is empty, in all. It
 // skips the topics for which wanted returns false, and returns the number of offsets copied. If the target has
-// consumers, which would overwrite the copies, they are stored as resets.
+// consumers or unfinished pops, either of which would overwrite the copies, they are stored as resets.
 func (s *Offsets) Clone(from, to, topic, by string, wanted func(topic string) bool) (int, *core.Error) {
 	if err := s.store.LeaderOnly(); err != nil {
 		return 0, err
@@ -508,7 +497,7 @@ func (s *Offsets) Clone(from, to, topic, by string, wanted func(topic string) bo
 	client, store := entry.ClonedFrom(from, by), func(all []entry.Offset) *core.Error {
 		return s.storeCommits(entry.KindOffsets, all)
 	}
-	if g, _ := s.store.Membership().Group(to); g.Online {
+	if g, _ := s.store.Membership().Group(to); g.Online || s.hasUnfinishedPops(to) {
 		client, store = offset.ResetBy(by), s.storeResets
 	}
 	var commits []entry.Offset
@@ -542,6 +531,12 @@ func (s *Offsets) Clone(from, to, topic, by string, wanted func(topic string) bo
 	return len(commits), nil
 }
 
+// hasUnfinishedPops reports whether the group's next pop from some queue would continue after its earlier pops, instead
+// of at its offset.
+func (s *Offsets) hasUnfinishedPops(group string) bool {
+	return slices.ContainsFunc(s.store.Deliveries.Group(group), func(q delivery.State) bool { return q.InFlight > 0 || q.ByKey })
+}
+
 // checkClonable returns an error if a group's offsets in topic cannot be cloned, because the group is broadcasting or
 // consumes the lite topics of topic. An empty topic means all topics.
 func (s *Offsets) checkClonable(group, topic string) *core.Error {
@@ -567,6 +562,8 @@ func (s *Offsets) describeMove(r *journal.Reset, o *entry.Offset) {
 		return // the queue has been removed
 	}
 	first, end, _ := q.Bounds()
-	was, is := min(max(c.Offset, first), end), min(max(o.Offset, first), end)
-	r.Again, r.Skipped = r.Again+max(0, was-is), r.Skipped+max(0, is-was)
+	m := s.moveOf(delivery.Key(keyOf(o)), c.Offset, o.Offset, first, end)
+	again, skipped := m.effectBefore(end)
+	r.Again += again
+	r.Skipped += skipped
 }

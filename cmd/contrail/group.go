@@ -126,7 +126,9 @@ func (r *offsetReset) show(out io.Writer, plan []admin.OffsetReset) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "BROKER GROUP\tQUEUE\tCOMMITTED\tNEW\tAGAIN\tSKIPPED\tSTORED FROM\tTO")
 	again, skipped, newQueues, backlog := int64(0), int64(0), 0, int64(0)
+	subscribed := false
 	for _, p := range plan {
+		subscribed = subscribed || !p.Unsubscribed
 		again, skipped = again+p.Again, skipped+p.Skipped
 		if p.Committed < 0 {
 			newQueues, backlog = newQueues+1, backlog+p.Max-p.To
@@ -163,6 +165,9 @@ func (r *offsetReset) show(out io.Writer, plan []admin.OffsetReset) error {
 	if newQueues > 0 {
 		what += fmt.Sprintf("\n%s had no committed offset in %s; from the new offset it will receive %s.", r.group,
 			format.Plural(newQueues, "queue"), format.Plural(backlog, "message"))
+	}
+	if again > 0 && !subscribed {
+		what += fmt.Sprintf("\nThe consumers of %s do not subscribe to %s, so nothing is redelivered until one does.", r.group, r.topic)
 	}
 	_, err := fmt.Fprintln(out, what)
 	return err

@@ -8,6 +8,7 @@ import {
   changedQueues,
   resetTotals,
   toResetRequest,
+  unsubscribedTopics,
   type Form,
 } from './reset'
 
@@ -74,6 +75,17 @@ it('moves only the queues that change, and sums all of them', () => {
   const plan = [p(5, 2, 3, 0), p(4, 4, 0, 0), p(1, 9, 0, 8), p(-1, 0, 0, 0)]
   expect(changedQueues(plan).length).toBe(3)
   expect(resetTotals(plan)).toEqual({ again: 3, skipped: 8, unknown: 1 })
+})
+
+it('resets a queue that keeps its offset if that redelivers messages', () => {
+  const queue = { committed: 0, to: 0, messagesAgain: 50, messagesSkipped: 0 } as QueueReset
+  expect(changedQueues([queue])).toEqual([queue])
+})
+
+it('names the topics in which no consumer would receive the redelivered messages', () => {
+  const queues = [{ topic: 'a', unsubscribed: true }, { topic: 'b', unsubscribed: true }, { topic: 'c' }]
+  const plan = ['a', 'c'].map((topic) => ({ topic, messagesAgain: 1 }) as QueueReset)
+  expect(unsubscribedTopics({ queues } as Group, plan)).toEqual(['a'])
 })
 
 it('shows what a clone would change, without queues where the source has no offset', () => {

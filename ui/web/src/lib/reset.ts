@@ -53,8 +53,11 @@ export function toResetRequest(f: Form, millis: number | undefined, now: number)
   return request
 }
 
-/** Returns the queues whose offset would change. */
-export const changedQueues = (queues: QueueReset[]) => queues.filter((q) => q.to !== q.committed)
+/**
+ * Returns the queues that a reset would change. One that keeps its offset is among them if pop consumers have
+ * acknowledged later messages, because the reset redelivers those.
+ */
+export const changedQueues = (queues: QueueReset[]) => queues.filter((q) => q.to !== q.committed || q.messagesAgain > 0)
 
 /** Sums the counts. They are unknown in a queue without a committed offset, and `unknown` is the number of those. */
 export function resetTotals(queues: QueueReset[]) {
@@ -63,6 +66,12 @@ export function resetTotals(queues: QueueReset[]) {
     again: queues.reduce((n, q) => n + q.messagesAgain, 0),
     skipped: queues.reduce((n, q) => n + q.messagesSkipped, 0),
   }
+}
+
+/** Returns the topics in which a reset moves the group back, but to which its consumers do not subscribe. */
+export function unsubscribedTopics(group: Group, queues: QueueReset[]) {
+  const unsubscribed = new Set((group.queues ?? []).filter((q) => q.unsubscribed).map((q) => q.topic))
+  return [...unsubscribed].filter((topic) => queues.some((q) => q.topic === topic && q.messagesAgain > 0))
 }
 
 /** Pairs the source group's offsets with the target group's, for the clone preview. */

@@ -194,6 +194,8 @@ export const reset = {
   unchanged: 'Nothing to reset: all queues are already at the target offset.',
   summary: (again: string, skipped: string) =>
     `${counted(again, 'message')} will be redelivered and ${skipped} skipped.`,
+  unsubscribed: (topic: string) =>
+    `The group’s consumers do not subscribe to ${topic}, so nothing is redelivered from it until one does.`,
   countsUnknown: (queues: string) =>
     `The group has no offset in ${counted(queues, 'queue')}, so how many messages are redelivered or skipped there is unknown.`,
   online:

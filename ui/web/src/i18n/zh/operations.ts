@@ -177,6 +177,7 @@ export const reset: typeof en.reset = {
   preview: '预览',
   unchanged: '无需重置：所有队列都已位于目标位点。',
   summary: (again, skipped) => `将重新投递 ${again} 条消息，跳过 ${skipped} 条。`,
+  unsubscribed: (topic) => `该消费组的消费者没有订阅 ${topic}，重新订阅之前不会重新投递其中的消息。`,
   countsUnknown: (queues) => `该消费组在 ${queues} 个队列中没有位点，无法得知其中将重新投递或跳过多少消息。`,
   online: '消费组在线：消费者下次拉取时从新位点继续，Java 和 Go 客户端会先暂停 10 秒。',
   offline: '消费组离线：消费者上线后从新位点开始消费。',

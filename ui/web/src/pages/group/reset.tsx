@@ -9,7 +9,15 @@ import { useT } from '../../i18n'
 import { brokerCli } from '../../lib/cli'
 import { count } from '../../lib/format'
 import { parseTime, stamp, fullTimestamp } from '../../lib/time'
-import { resetChoices, validateForm, changedQueues, resetTotals, toResetRequest, type Form } from '../../lib/reset'
+import {
+  resetChoices,
+  validateForm,
+  changedQueues,
+  resetTotals,
+  toResetRequest,
+  unsubscribedTopics,
+  type Form,
+} from '../../lib/reset'
 import { ActionButton, CopyCommandButtons, Dialog, InlineError, ConfirmName } from '../../components/dialog'
 import { TextField } from '../../components/text-field'
 import { Time } from '../../components/inline'
@@ -78,7 +86,7 @@ export function ResetDialog({ group, close }: { group: Group; close: () => void 
       {!state.plan && <ResetForm group={group} form={form} onChange={(p) => setForm({ ...form, ...p })} />}
       {state.plan && !state.outcomes && (
         <>
-          <Preview plan={state.plan} since={request?.storedMillis} />
+          <Preview group={group} plan={state.plan} since={request?.storedMillis} />
           {moves.length > 0 && <ConfirmName name={group.name} value={typed} onChange={setTyped} />}
         </>
       )}
@@ -210,7 +218,7 @@ function OffsetField({ form, onChange, queue }: FieldProps & { queue?: { min: nu
   )
 }
 
-function Preview({ plan, since }: { plan: ResetPlan; since?: number }) {
+function Preview({ group, plan, since }: { group: Group; plan: ResetPlan; since?: number }) {
   const t = useT()
   const zone = useZone()
   const w = t.reset
@@ -224,6 +232,11 @@ function Preview({ plan, since }: { plan: ResetPlan; since?: number }) {
           {unknown > 0 && ` ${w.countsUnknown(count(unknown))}`}
         </b>
       </p>
+      {unsubscribedTopics(group, plan.queues).map((topic) => (
+        <p key={topic} className="warn">
+          ! {w.unsubscribed(topic)}
+        </p>
+      ))}
       {since !== undefined && <p data-test="reset-since">{w.since(fullTimestamp(since, zone))}</p>}
       <QueueTable plan={plan} />
       {!unchanged && <p className={plan.online ? 'warn' : 'dim'}>{plan.online ? `! ${w.online}` : w.offline}</p>}

@@ -1,0 +1,86 @@
+package service
+
+import (
+	"strconv"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/contrailmq/contrail/broker/service/core"
+	"github.com/contrailmq/contrail/broker/service/pop"
+	"github.com/contrailmq/contrail/broker/state/catalog"
+	"github.com/contrailmq/contrail/broker/storage/journal"
+	"github.com/contrailmq/contrail/broker/storage/vfs"
+)
+
+// stuckPopGroup returns a service with six messages that were stored a second apart. Group g holds offsets 1 and 3 in
+// flight, has acknowledged 0, 2 and 4, and has not received 5. lastReset receives each reset event.
+func stuckPopGroup(t *testing.T, mode string, lastReset *journal.Reset) *keyedTest {
+	k := &keyedTest{T: t, c: core.NewClient(addr, "grpc")}
+	k.s = open(t, vfs.NewMem(), "log", func(o *core.Options) {
+		o.OnEvent = func(e journal.Event) {
+			if e.Kind == journal.EventKindReset {
+				*lastReset, _ = journal.ResetOf(e.Detail)
+			}
+		}
+	})
+	k.set(mode == "by key")
+	for _, body := range []string{"a", "b", "c", "d", "e", "f"} {
+		k.send(body)
+		time.Sleep(time.Second)
+	}
+	got := popSome(t, k.s, k.request(5, func(r *pop.Request) { r.Order = mode != "unordered" }))
+	k.ack([]received{got[0], got[2], got[4]})
+	return k
+}
+
+func TestResetCountsAcksAfterTheCommittedOffset(t *testing.T) {
+	for _, mode := range []string{"unordered", "ordered", "by key"} {
+		for _, want := range []struct{ to, again, skipped, first, last int64 }{
+			{0, 3, 0, 0, 4}, {1, 2, 0, 2, 4}, {2, 2, 1, 1, 4}, {3, 1, 1, 1, 4}, {5, 0, 2, 1, 3}, {6, 0, 3, 1, 5},
+		} {
+			t.Run(mode+"/"+strconv.FormatInt(want.to, 10), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					var event journal.Reset
+					k := stuckPopGroup(t, mode, &event)
+					defer k.s.Close()
+					q, _ := k.s.store.Queue("orders", 0)
+					oldest, _ := q.StoreTimeAt(want.first)
+					newest, _ := q.StoreTimeAt(want.last)
+
+					got := reset(t, k.s, ResetRequest{Offset: want.to})
+					if got.Again != want.again || got.Skipped != want.skipped || got.Oldest != oldest || got.Newest != newest {
+						t.Errorf("got %+v, want %+v, stored from %d to %d", got, want, oldest, newest)
+					}
+					if event.Again != want.again || event.Skipped != want.skipped {
+						t.Errorf("got the event %+v, want %+v", event, want)
+					}
+				})
+			})
+		}
+	}
+}
+
+// The leases of a group outlive its consumers, and must not override the cloned offsets.
+func TestCloneToAnOfflinePopGroup(t *testing.T) {
+	for _, mode := range []string{"unordered", "ordered", "by key"} {
+		t.Run(mode, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var event journal.Reset
+				k := stuckPopGroup(t, mode, &event)
+				defer k.s.Close()
+				if err := k.s.Admin.PutGroup(t.Context(), catalog.NewGroup("source")); err != nil {
+					t.Fatal(err)
+				}
+				commit(t, k.s, "source", 2)
+				if _, err := k.s.Offsets.Clone("source", "g", "", "li", func(string) bool { return true }); err != nil {
+					t.Fatal(err)
+				}
+				if event.Again != 2 || event.Skipped != 1 {
+					t.Errorf("got the event %+v, want 2 redelivered and 1 skipped", event)
+				}
+				k.expect("c d e f", func(r *pop.Request) { r.Order = mode != "unordered" })
+			})
+		})
+	}
+}
