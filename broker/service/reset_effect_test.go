@@ -43,7 +43,7 @@ func TestResetCountsAcksAfterTheCommittedOffset(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					var event journal.Reset
 					k := stuckPopGroup(t, mode, &event)
-					defer k.s.Close()
+					defer func() { _ = k.s.Close() }()
 					q, _ := k.s.store.Queue("orders", 0)
 					oldest, _ := q.StoreTimeAt(want.first)
 					newest, _ := q.StoreTimeAt(want.last)
@@ -68,7 +68,7 @@ func TestCloneToAnOfflinePopGroup(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var event journal.Reset
 				k := stuckPopGroup(t, mode, &event)
-				defer k.s.Close()
+				defer func() { _ = k.s.Close() }()
 				if err := k.s.Admin.PutGroup(t.Context(), catalog.NewGroup("source")); err != nil {
 					t.Fatal(err)
 				}

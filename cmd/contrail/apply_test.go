@@ -60,7 +60,7 @@ func startDefiningConsole(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { console.Close() })
+	t.Cleanup(func() { _ = console.Close() })
 	site := httptest.NewServer(console)
 	t.Cleanup(site.Close)
 	return site.URL
