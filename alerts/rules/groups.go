@@ -105,7 +105,8 @@ var groups = []Rule{
 	},
 }
 
-// incidents holds the rule for the major findings that no other rule covers, such as rejected sends.
+// incidents holds the rule for the findings that no other rule covers, such as rejected sends. Its alert is critical if its
+// finding is.
 var incidents = []Rule{
 	{ID: "incident", Alert: "ContrailIncident", Assessed: true, Severity: Major, Page: "/"},
 }

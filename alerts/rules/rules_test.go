@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 )
 
 var (
@@ -65,5 +66,13 @@ func TestAllReturnsCopy(t *testing.T) {
 	All()[0].ID = "changed"
 	if All()[0].ID == "changed" {
 		t.Error("modifying the result of All changed the table")
+	}
+}
+
+func TestRulesHaveTheSeverityOfTheirFindings(t *testing.T) {
+	for _, r := range All() {
+		if r.Assessed && r.ID != findings.AlertIncident && string(r.Severity) != string(findings.AlertSeverities[r.ID]) {
+			t.Errorf("%s is %s, but its findings are %q", r.ID, r.Severity, findings.AlertSeverities[r.ID])
+		}
 	}
 }

@@ -240,8 +240,8 @@ denial:
   en: "A permission {ended:tense|is|was} missing. The broker answered: {reason}"
   zh: "缺少权限。Broker 的答复：{reason}"
 no-producer:
-  en: "For {noClient:number} of the checks, no producer of group {producer} was connected."
-  zh: "其中 {noClient:number} 次回查时，生产者组 {producer} 没有生产者在线。"
+  en: "For at least {noClient:number} of the checks, no producer of group {producer} was connected."
+  zh: "其中至少 {noClient:number} 次回查时，生产者组 {producer} 没有生产者在线。"
 topic-retention-shortened:
   en: "At {changeAt:time}, {changeBy} shortened the retention of {changeTopic} from {keptFor:duration} to {keepFor:duration}."
   zh: "{changeBy} 在 {changeAt:time} 将 {changeTopic} 的保留时间从 {keptFor:duration}缩短为 {keepFor:duration}。"
@@ -251,6 +251,12 @@ cluster-retention-shortened:
 size-limit:
   en: "The log reached its size limit (log.keepBytes), so messages of {changeTopic} were deleted before their retention ended."
   zh: "日志已达到容量上限（log.keepBytes），{changeTopic} 的消息在保留时间结束前被删除。"
+wrong-time-unit:
+  en: "The delivery times {ended:tense|are|were} decades in the past. The producer may be passing seconds, or a delay, where a Unix time in milliseconds is expected."
+  zh: "投递时间在几十年前。该参数应为毫秒级 Unix 时间，生产者可能传入了秒或延迟时长。"
+awaits-locks:
+  en: "The consumers of this ordered group {ended:tense|have|had} changed, and the queues' new owners {ended:tense|seem|seemed} to be waiting for their locks."
+  zh: "该顺序消费组的消费者发生了变化，队列的新持有者可能正在等待队列锁。"
 blocked-topic-unreadable:
   en: "{blockedTopic} {ended:tense|has|had} no read permission."
   zh: "{blockedTopic} 没有读权限。"
@@ -301,8 +307,11 @@ more-silent:
   en: "The same {ended:tense|goes|went} for {stuck:count|more queue|more queues}, with {stuckMessages:count|message|messages}."
   zh: "另有 {stuck:number} 个队列同样如此，涉及 {stuckMessages:number} 条消息。"
 lease-renewed:
-  en: "{holder} {ended:tense|has held|held} a message for {heldFor:duration} while the broker renewed its lease. If its listener never got that message, a proxy may have lost the response, and restarting that consumer releases the message."
-  zh: "{holder} 持有一条消息达 {heldFor:duration}，其间 Broker 一直在为它续期。如果监听器从未收到这条消息，可能是代理丢失了响应，重启该消费者即可释放这条消息。"
+  en: "{holder} {ended:tense|has held|held} a message for {heldFor:duration} while the broker renewed its lease. Its log shows whether its listener got that message."
+  zh: "{holder} 持有一条消息已达 {heldFor:duration}，期间 Broker 一直在为其续租。可从它的日志确认监听器是否收到了这条消息。"
+retries-unseen:
+  en: "An ordered push consumer retries a failed message without telling the broker, so that message may be failing again and again."
+  zh: "顺序消费的 PushConsumer 在客户端内重试失败的消息，不会通知 Broker，因此这条消息可能在反复失败。"
 others-acknowledged:
   en: "{consumer}, which {ended:tense|reads|read} that queue, acknowledged other messages meanwhile."
   zh: "消费该队列的 {consumer} 在此期间确认了其他消息。"
@@ -360,6 +369,12 @@ deadline-default:
 silence-learned:
   en: "By the group's own history, a silence of more than {deadline:duration} {ended:tense|is|was} a missed deadline."
   zh: "根据该组自身的历史，超过 {deadline:duration}没有确认即为超过时限。"
+silence-for-locks:
+  en: "An ordered queue may be silent for up to {deadline:duration} while its lock changes hands."
+  zh: "顺序队列的锁易主期间，最多允许 {deadline:duration}没有确认。"
+never-succeeded:
+  en: "Since diagnosis first saw this group, the broker {ended:tense|has|had} seen {acknowledged:count|message|messages} succeed."
+  zh: "自诊断首次发现该消费组以来，Broker 看到的消费成功数为 {acknowledged:number} 条。"
 filter-and-tag:
   en: "The group's filter for {topic} {ended:tense|is|was} {expression}, and {tagShare:percent} of the recent messages had {tag:if|with-tag|without-tag}."
   zh: "该组对 {topic} 的过滤条件是 {expression}，最近 {tagShare:percent} 的消息{tag:if|with-tag|without-tag}。"
@@ -370,8 +385,14 @@ without-tag:
   en: "no tag"
   zh: "没有 Tag"
 transactions:
-  en: "In that time, {begun:count|transaction|transactions} began and {decided:number} were committed or rolled back."
-  zh: "在此期间开始了 {begun:number} 个事务，{decided:number} 个已提交或回滚。"
+  en: "{recently:if|in-recent-time|in-that-time}, {begun:count|transaction|transactions} began and {decided:number} were committed or rolled back."
+  zh: "{recently:if|in-recent-time|in-that-time}开始了 {begun:number} 个事务，{decided:number} 个已提交或回滚。"
+in-recent-time:
+  en: "In the last {recently:duration} of that time"
+  zh: "在其中最后 {recently:duration}内"
+in-that-time:
+  en: "In that time"
+  zh: "在此期间"
 discarded:
   en: "{discarded:count|transaction was|transactions were} discarded after the last check."
   zh: "{discarded:number} 个事务在最后一次回查后被丢弃。"
@@ -503,6 +524,9 @@ run-check:
 wait:
   en: "No action is needed unless that is too long."
   zh: "如果可以接受这个时间，则无需处理。"
+wait-for-locks:
+  en: "Wait up to {lockWait:duration} for the locks to change hands. If the queues are still unread then, run the group check."
+  zh: "请等待队列锁易主，最长 {lockWait:duration}。如果届时队列仍无人消费，请运行消费组检查。"
 spread-keys:
   en: "Find the key or message group that goes to queue {queue}, and spread it over more queues."
   zh: "找出发往队列 {queue} 的 Key 或消息组，把它分散到更多队列。"

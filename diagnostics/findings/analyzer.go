@@ -24,6 +24,8 @@ type Input struct {
 	HasOwnRetention func(topic string) bool
 	// ManyDeadLetters holds the groups for which the alert many-dead-letters is firing. Operators can tune its rate.
 	ManyDeadLetters map[string]bool
+	// OldHalfMessage reports that the alert half-message-old is firing.
+	OldHalfMessage bool
 	// Groups and Topics hold what their owners have declared, by name.
 	Groups, Topics map[string]Expectation
 }
@@ -158,6 +160,9 @@ func (a *Analyzer) ingest(f *ledger.Frame) {
 		if g := a.Groups[f.Reports[i].Group]; g != nil && g.consumers[f.Reports[i].Consumer] != nil {
 			g.consumers[f.Reports[i].Consumer].addReport(&f.Reports[i])
 		}
+	}
+	for i := range f.Totals {
+		a.adoptTotal(&f.Totals[i])
 	}
 	for _, c := range f.Changes {
 		a.addChange(c)

@@ -142,6 +142,9 @@ func (g *group) explain(f *Finding, p *pace) {
 	case blocked >= 0 && p.waiting[blocked].Silent:
 		f.because(Confirmed, "blocked-"+p.waiting[blocked].row.Blocked, "blockedTopic", p.waiting[blocked].Topic)
 		f.advise("run-check", g.page(checkTab))
+	case p.stall > 0 && p.stall <= lockWait && g.awaitsLocks():
+		f.Code = QueueUnread
+		f.because(Suspected, "awaits-locks", "lockWait", lockWait).advise("wait-for-locks", g.page(queuesTab))
 	case g.allTaken(asked):
 		f.Code = NotAcknowledging
 		f.because(Confirmed, "not-committing").advise("check-commits", g.page(queuesTab))
@@ -164,7 +167,8 @@ func (g *group) explain(f *Finding, p *pace) {
 }
 
 // noteRenewal names the gRPC push consumer that has held a message for the longest time, unless it is slow with all
-// messages. A long job and a response that a proxy lost look the same to the broker, so this is not a cause.
+// messages. A long job, retries inside an ordered client and a lost response look the same to the broker, so this is not a
+// cause.
 func (g *group) noteRenewal(f *Finding) {
 	if g.state.ConsumeType != "CONSUME_PASSIVELY" || f.Cause.Confidence == Confirmed {
 		return
@@ -176,9 +180,19 @@ func (g *group) noteRenewal(f *Finding) {
 			holder = c
 		}
 	}
-	if holder != nil {
-		f.note("lease-renewed", g.page(queuesTab), "holder", holder.ID, "heldFor", span(holder.OldestMicros, g.now).Truncate(time.Second))
+	if holder == nil {
+		return
 	}
+	f.note("lease-renewed", g.page(queuesTab), "holder", holder.ID, "heldFor", span(holder.OldestMicros, g.now).Truncate(time.Second))
+	if slices.ContainsFunc(g.Queues, func(q *queue) bool { return q.waiting() && q.row.Ordered }) {
+		f.note("retries-unseen", g.page(queuesTab))
+	}
+}
+
+// failsOften reports whether enough of the recent attempts have failed to explain a backlog.
+func (g *group) failsOften() bool {
+	failures := g.recent().sum(failed)
+	return failures >= fewMessages && ratio(failures, failures+g.recent().sum(acknowledged)) >= minShift
 }
 
 // explainSilence explains why the group or some consumers acknowledge nothing.
@@ -281,24 +295,27 @@ func (g *group) explainBacklog(f *Finding, asked []*consumer) {
 	behind, remaining := in > keepingUp*out, g.catchingUp()
 	busy, _ := g.recent().with(func(b *groupBucket) int64 { return b.Arrived - int64(alike*usual*ledger.Step.Seconds()) })
 	hot, share := g.hottest()
+	// Load does not explain a backlog if attempts fail, or if the consumers complete far less than they usually have to.
+	failing := g.failsOften()
+	slower := bigChange*out < usual
 	switch {
 	case slowest != nil && g.Hold.known() && span(0, slowest.last.HandlerMicros) > duration(bigChange*g.Hold.usual()) &&
 		span(0, slowest.last.HandlerMicros) > minSlowdown:
 		f.because(Confirmed, "handler-slower", "usual", duration(g.Hold.usual())).advise("inspect-threads", g.page(checkTab))
 	case remaining > 0 && f.Backlog > 0 && f.Code != ConsumerSlow:
 		f.note("catching-up", g.page(queuesTab), "remaining", remaining)
-		if g.recent().sum(func(b *groupBucket) int64 { return b.Retried + b.Lapsed }) < fewMessages {
+		if g.recent().sum(failed) < fewMessages {
 			f.advise("wait", g.page(queuesTab))
 		}
-	case hot != nil:
+	case hot != nil && !failing && hot.row.Attempts < minSamples:
 		f.Code = HotQueue
 		f.because(Suspected, "hot-queue", "topic", hot.Topic, "broker", hot.Broker, "queue", hot.QueueID, "share", share,
 			"consumer", hot.Owner).advise("spread-keys", page("/messages", "topic", hot.Topic))
-	case behind && g.Arrivals.known() && in > alike*usual && busy >= int(window/ledger.Step)-1:
+	case behind && !failing && !slower && g.Arrivals.known() && in > alike*usual && busy >= int(window/ledger.Step)-1:
 		f.Code, f.Consumers = Overloaded, nil
 		f.set("more", max(1, math.Ceil(float64(len(g.members))*(ratio(in, out)-1))))
 		f.because(Suspected, "more-load").advise("add-capacity", g.page(membersTab))
-	case behind && g.online < g.usual && span(g.left, f.SinceMicros) <= changeWithin:
+	case behind && !failing && g.online < g.usual && span(g.left, f.SinceMicros) <= changeWithin:
 		f.Code, f.Consumers = ConsumersMissing, nil
 		f.because(Suspected, "fewer-consumers", "usualOnline", g.usual).advise("restore-consumers", g.page(membersTab))
 		f.claim("consumers", g.now, g.now, int64(g.online), int64(g.online))

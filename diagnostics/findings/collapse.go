@@ -131,6 +131,9 @@ func (g *group) mayWait() time.Duration {
 	if len(g.members) == 0 {
 		return max(span(0, g.deadline().SilenceMicros), g.Wait.limit(minOffline))
 	}
+	if g.awaitsLocks() { // a shortfall starts up to a bucket before the silence
+		return g.Wait.limit(max(lockWait+ledger.Step, span(0, g.deadline().SilenceMicros)))
+	}
 	return g.Wait.limit(span(0, g.deadline().SilenceMicros))
 }
 

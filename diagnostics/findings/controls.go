@@ -67,6 +67,12 @@ func (g *group) findRefusals() *Finding {
 	}
 	_, since := g.flows.with(refused)
 	f := g.finding(ConsumersRefused, "refused", since).set("from", since)
+	f.count = g.flows.counter(func(b *groupBucket) (n int64) {
+		for _, x := range b.refusals {
+			n += x.Count
+		}
+		return n
+	})
 	return f.rejectedFor(all)
 }
 

@@ -67,9 +67,13 @@ func (g *group) judge(f *Finding, p *pace, last *Finding, relapse bool) {
 	if p.alert == AlertOffline {
 		limit = max(limit, minOffline)
 	}
+	locking := g.awaitsLocks()
+	if locking {
+		limit = max(limit, lockWait)
+	}
 	stalled := p.stall > 0 && !working && !reading
 	remaining, late := g.catchingUp(), p.late > span(0, d.WaitMicros)
-	if last.Severe() && last.Alert == AlertLate && p.oldest > 0 { // messages that were late before a restart stay late
+	if last.Severe() && last.onlyLate() && p.oldest > 0 { // messages that were late before a restart stay late
 		late = span(p.oldest, g.now) > span(0, d.WaitMicros)
 	}
 	switch {
@@ -80,6 +84,8 @@ func (g *group) judge(f *Finding, p *pace, last *Finding, relapse bool) {
 		code := "silence-learned"
 		if d.Source == Default {
 			code = "deadline-default"
+		} else if locking && limit == lockWait {
+			code = "silence-for-locks"
 		}
 		f.note(code, "", "deadline", limit)
 	case d.Source != Declared && !last.Severe() && (!g.complete(window) || remaining > 0 && remaining < catchUpWithin || reading):
@@ -113,13 +119,47 @@ func (g *group) forecast(p *pace) time.Duration {
 // design, so a learned deadline counts only if the failures are new to the group, or if hardly any attempt succeeds.
 func (g *group) judgeFailures(f *Finding, a *Analyzer, history *gauge) {
 	d, age := g.deadline(), g.retryingFor()
+	since := cmp.Or(a.active(f.Kind, g.name, ""), f).SinceMicros
+	if g.failsFromTheStart(f, since) {
+		f.note("never-succeeded", g.page(membersTab), "acknowledged", g.Acknowledged).harms(stoppedWork, AlertIncident)
+		return
+	}
 	if d.Source != Declared {
 		if d.Source == Idle || !history.known() && f.Level < nearlyAll || g.unfinished() < enoughMessages {
 			return
 		}
-		age = min(age, span(cmp.Or(a.active(f.Kind, g.name, ""), f).SinceMicros, g.now))
+		age = min(age, span(since, g.now))
 	}
 	if age > span(0, d.WaitMicros) {
 		f.note("deadline-"+d.Source, "", "deadline", span(0, d.WaitMicros), "age", age).harms(missedDeadline, AlertLate)
+	}
+}
+
+// isNew reports whether the group has had too few successes for their collapse to be noticed.
+func (g *group) isNew() bool {
+	for _, w := range g.Work {
+		if w.known() {
+			return false
+		}
+	}
+	return !g.hasHistory() && !g.expected.Idle
+}
+
+// failsFromTheStart reports whether a new group has failed nearly every attempt for as long as a collapse takes. Retries must have
+// failed too, because some applications return each first attempt by design.
+func (g *group) failsFromTheStart(f *Finding, since int64) bool {
+	failures := g.flows.sum(failed)
+	attempts := failures + g.flows.sum(acknowledged)
+	return g.isNew() && span(since, g.now) >= minCollapse && g.refailed >= since && f.Level >= mostly && ratio(failures, attempts) >= nearlyAll
+}
+
+// judgeOrderedFailures is like failsFromTheStart for ordered consumers that retry inside the client. Only their own reports
+// show those failures, so it must be called after explain.
+func (g *group) judgeOrderedFailures(f *Finding, p *pace) {
+	failing := f.Cause.Code == "ordered-failing" || f.Cause.Code == "head-failing"
+	neverSucceeded := g.isNew() && g.Acknowledged == 0 && g.expected.DeadlineMillis == 0
+	if failing && neverSucceeded && !g.pops() && p.stall >= minCollapse && p.stalled >= fewMessages {
+		f.Evidence = slices.DeleteFunc(f.Evidence, func(s Statement) bool { return s.Code == "deadline-default" })
+		f.note("never-succeeded", g.page(membersTab), "acknowledged", 0).harms(stoppedWork, p.alert)
 	}
 }

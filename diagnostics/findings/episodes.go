@@ -24,6 +24,10 @@ type episode struct {
 	// Total counts the affected messages, and Counted is the last bucket that added to it.
 	Total   int64 `json:"total,omitzero"`
 	Counted int64 `json:"counted,omitzero"`
+	// Discarded counts the transactions that were discarded.
+	Discarded int64 `json:"discarded,omitzero"`
+	// Tallied is the time up to which the totals count, if they were taken from another node.
+	Tallied int64 `json:"tallied,omitzero"`
 	// Harmed is when a rule last observed harm. Oldest and Deadline are those of its group at that time.
 	Harmed   int64 `json:"harmed,omitzero"`
 	Oldest   int64 `json:"oldest,omitzero"`
@@ -119,34 +123,32 @@ func (e *episode) extend(f *Finding, now int64) {
 	if e.Ended {
 		f.Repeats++
 	} else if CompareSeverity(*f, *last) > 0 {
-		f.Severity, f.Alert = last.Severity, cmp.Or(f.Alert, last.Alert)
+		f.keepSeverity(last)
 	}
 	if f.Repeats > 0 {
 		f.note("repeats", "", "repeats", f.Repeats)
 	}
-	onlyCounts := f.count != nil && f.Values["part"] == ""
-	if f.count != nil {
-		if n := f.count(e.Seen); n > 0 {
-			e.Total, e.Counted = e.Total+n, now
-		}
-		if f.count = nil; onlyCounts {
-			f.set("part", e.Total, "from", f.SinceMicros)
-		} else {
-			e.noteTotal(f)
-		}
-	}
-	if order := CompareSeverity(*f, e.Worst); order < 0 || order == 0 && (f.Level >= e.Worst.Level || onlyCounts || f.Values["stoppedFor"] != "") {
+	e.addToTotals(f, now)
+	if order := CompareSeverity(*f, e.Worst); order < 0 || order == 0 && e.isWorst(f) {
 		e.Worst = *f
 	}
 	e.Current, e.Seen, e.Ended, e.Before, e.Ask = *f, now, false, 0, f.ask
 }
 
-// noteTotal adds the episode's total to a finding that counts only a part of it.
-func (e *episode) noteTotal(f *Finding) {
-	if part, _ := strconv.ParseInt(f.Values["part"], 10, 64); part > 0 && e.Total > part {
-		f.Evidence = slices.DeleteFunc(slices.Clone(f.Evidence), func(s Statement) bool { return s.Code == "episode-total" })
-		f.note("episode-total", "", "episodeTotal", e.Total, "counted", "counted-"+f.Kind)
+// isWorst reports whether f describes the episode better than its worst state so far, which has the same severity.
+func (e *episode) isWorst(f *Finding) bool {
+	if stopped := f.number("stoppedFor"); stopped > 0 {
+		return stopped >= e.Worst.number("stoppedFor")
 	}
+	return f.Level >= e.Worst.Level || f.titleHasTotal()
+}
+
+// keepSeverity gives a finding the higher severity of its episode, and with it the alert that has that severity.
+func (f *Finding) keepSeverity(last *Finding) {
+	if milder := cmp.Or(f.Alert, last.Values["milderAlert"]); milder != "" {
+		f.set("milderAlert", milder)
+	}
+	f.Severity, f.Alert = last.Severity, last.Alert
 }
 
 // recovered reports whether there is evidence that the harm of an episode is over. Its symptom can also disappear because
@@ -159,7 +161,7 @@ func (a *Analyzer) recovered(e *episode) bool {
 	case g != nil && (f.IsLateness() || f.IsFailures()):
 		decided := g.expected.Idle || g.expected.DeadlineMillis != e.Deadline || g.expected.excuses(f) ||
 			g.state != nil && len(g.state.Pauses) > 0
-		declining := f.Alert == AlertLate && span(cmp.Or(g.oldestQueued(), a.Now), a.Now) >= memory &&
+		declining := f.onlyLate() && span(cmp.Or(g.oldestQueued(), a.Now), a.Now) >= memory &&
 			(!g.complete(memory) || float64(g.flows.sum(arrived)) > keepingUp*float64(g.flows.sum(settled)))
 		return decided || g.unfinished() == 0 || !declining && g.succeeded >= e.Harmed && (e.Oldest == 0 || g.oldestQueued() != e.Oldest)
 	case t != nil && f.Kind == SendsRejected:
@@ -179,6 +181,7 @@ func (a *Analyzer) closeEpisodes() {
 			f := e.Current
 			f.Values, f.Stale, f.Claims = AsOf(f.Values, e.Seen), false, nil
 			f.Evidence = []Statement{{Code: "no-recovery"}}
+			e.showTotals(&f)
 			e.Current, e.Seen = f, a.Now
 			continue
 		}
@@ -225,7 +228,7 @@ func (e *episode) past() Finding {
 	f := e.Worst
 	f.UntilMicros, f.Repeats, f.Stale, f.Values = e.Seen, e.Current.Repeats, false, maps.Clone(f.Values)
 	f.Values["ended"], f.SinceMicros = "true", cmp.Or(f.SinceMicros, f.DetectedMicros)
-	if e.noteTotal(&f); e.Before > 0 {
+	if e.showTotals(&f); e.Before > 0 {
 		f.Evidence = slices.Clip(f.Evidence)
 		f.note("end-unobserved", "", "endedBy", e.Before)
 	}

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -154,6 +155,8 @@ type Finding struct {
 	once   bool  // marking it as normal excuses only this episode
 	// count, if not nil, returns the number of affected messages after a time, from which the episode keeps a total.
 	count func(from int64) int64
+	// countDiscarded is like count, for discarded transactions.
+	countDiscarded func(from int64) int64
 }
 
 // A Statement is a sentence of a finding, with the console page that shows more.
@@ -223,6 +226,12 @@ func newFinding(code, title string, since int64) *Finding {
 func (f *Finding) set(pairs ...any) *Finding {
 	maps.Copy(f.Values, catalog.Values(pairs...))
 	return f
+}
+
+// number returns a value that is an integer, or 0 if it is absent.
+func (f *Finding) number(name string) int64 {
+	n, _ := strconv.ParseInt(f.Values[name], 10, 64)
+	return n
 }
 
 // because sets the cause. pairs holds the names and values that its sentence needs.

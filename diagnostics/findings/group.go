@@ -23,6 +23,8 @@ type group struct {
 	// Owes is the time since which it has had messages and made no progress, or 0. Retries do not restart it.
 	Owes   int64 `json:"owes,omitzero"`
 	Silent bool  `json:"silent,omitzero"` // it has done so for long enough to be noticed
+	// Locked is the last bucket in which one of its ordered consumers held the lock of a queue.
+	Locked int64 `json:"locked,omitzero"`
 	// Acknowledged counts its messages, and Buckets the buckets with one, until they amount to a history.
 	Acknowledged int64 `json:"acknowledged,omitzero"`
 	Buckets      int   `json:"buckets,omitzero"`
@@ -41,13 +43,14 @@ type group struct {
 	retries   inspect.Retries // of the newest bucket
 	manyDead  bool            // see Input.ManyDeadLetters
 	succeeded int64           // the last bucket with a success
+	refailed  int64           // the last bucket in which a message failed that had failed before
 	state     *inspect.Group  // nil if the newest bucket has none
 	flows     series[groupBucket]
 	byRef     map[trail.QueueRef]*queue
 	consumers map[string]*consumer
 	members   []*consumer // those that are online or were recently active, sorted by ID
 	online    int
-	sessions  []ledger.Session // the recent short ones
+	sessions  []session // the recent short ones
 
 	resumed int64 // the end of the last gap that made consumers reconnect
 	covered int64 // the end of the last complete bucket
@@ -57,6 +60,11 @@ type group struct {
 	departures
 }
 
+type session struct {
+	ledger.Session
+	counted int64 // the bucket that reported it
+}
+
 type groupBucket struct {
 	ledger.Flow
 	failures []ledger.Failure
@@ -64,9 +72,11 @@ type groupBucket struct {
 	deleted  []ledger.Deletion
 }
 
-func arrived(b *groupBucket) int64   { return b.Arrived }
-func settled(b *groupBucket) int64   { return b.Settled - b.Skipped - b.Expired }
-func delivered(b *groupBucket) int64 { return b.Delivered }
+func arrived(b *groupBucket) int64      { return b.Arrived }
+func settled(b *groupBucket) int64      { return b.Settled - b.Skipped - b.Expired }
+func delivered(b *groupBucket) int64    { return b.Delivered }
+func acknowledged(b *groupBucket) int64 { return b.Acknowledged }
+func failed(b *groupBucket) int64       { return b.Retried + b.Lapsed }
 
 // departures records the consumers that left recently.
 type departures struct {
@@ -94,6 +104,7 @@ type queue struct {
 	uncommitted int64        // messages that were filtered out or sent back, and that the offset has not passed yet
 	// The last buckets in which messages were delivered, and filtered out.
 	delivered, filtered int64
+	lockAwaited         int64 // the last bucket in which it seemed to wait for its lock to change hands
 }
 
 // waiting reports whether the consumers owe an acknowledgement that they are allowed to work on.
@@ -154,13 +165,13 @@ func (g *group) add(in *ledger.Group, now int64) {
 	}
 	for _, s := range in.Sessions {
 		g.helped = now
-		if !slices.ContainsFunc(g.sessions, func(old ledger.Session) bool {
+		if !slices.ContainsFunc(g.sessions, func(old session) bool {
 			return old.Consumer == s.Consumer && old.LeftMicros > s.JoinedMicros
 		}) {
 			if len(g.sessions) == maxNamed { // the first one stays, to tell whether later ones joined after it
 				g.sessions = slices.Delete(g.sessions, 1, 2)
 			}
-			g.sessions = append(g.sessions, s)
+			g.sessions = append(g.sessions, session{s, now})
 		}
 	}
 }
@@ -191,6 +202,12 @@ func (g *group) addQueue(row *ledger.Queue, now int64) ledger.Flow {
 	}
 	if flow.Acknowledged+flow.Retried > 0 || flow.Settled > 0 {
 		q.Moved = now
+	}
+	if flow.Retried+flow.Lapsed > 0 && (q.retry() || row.Attempts >= minSamples) {
+		g.refailed = now
+	}
+	if row.Ordered && !row.Popped {
+		g.Locked = now
 	}
 	if flow.Delivered > 0 {
 		q.delivered = now
@@ -300,9 +317,8 @@ func (g *group) close(a *Analyzer, jumped, incomplete bool) {
 		return gone
 	})
 	g.closeConsumers()
-	if acknowledged := g.flows.after(start).sum(func(b *groupBucket) int64 { return b.Acknowledged }); acknowledged > 0 &&
-		!g.hasHistory() {
-		g.Acknowledged, g.Buckets = g.Acknowledged+acknowledged, g.Buckets+1
+	if n := g.flows.after(start).sum(acknowledged); n > 0 && !g.hasHistory() {
+		g.Acknowledged, g.Buckets = g.Acknowledged+n, g.Buckets+1
 	}
 }
 
@@ -376,7 +392,7 @@ func (g *group) closeConsumers() {
 	if wasOnline == 0 && g.online > 0 && span(g.resumed, g.now) > window {
 		g.started = g.now
 	}
-	g.sessions = slices.DeleteFunc(g.sessions, func(s ledger.Session) bool { return span(s.LeftMicros, g.now) > mergeWithin })
+	g.sessions = slices.DeleteFunc(g.sessions, func(s session) bool { return span(s.LeftMicros, g.now) > mergeWithin })
 }
 
 func (g *group) hasHistory() bool {

@@ -193,8 +193,8 @@ func TestAReusedIdentityIsNotLearned(t *testing.T) {
 		for range 10 {
 			w.recorder.Step(&trail.StoredStep{Step: trail.Step{Name: trail.RepeatDiffers, Topic: "orders"}})
 		}
-		if w.run(ledger.Step); i > window/ledger.Step && w.active(IdentityReused) == nil {
-			t.Fatalf("no finding after %v", i*ledger.Step)
+		if w.run(ledger.Step); i > window/ledger.Step && !w.active(IdentityReused).Severe() {
+			t.Fatalf("no major finding after %v", i*ledger.Step)
 		}
 	}
 }

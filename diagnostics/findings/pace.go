@@ -38,6 +38,7 @@ func (g *group) measurePace() (p pace) {
 		if q.Waited = 0; q.waiting() {
 			q.Waited = g.now - max(q.row.OldestMicros, g.Excused, q.Excused)
 			p.waiting, p.oldest = append(p.waiting, q), ledger.Earlier(p.oldest, q.row.OldestMicros)
+			g.followLock(q)
 			p.late = max(p.late, span(0, q.Waited))
 			p.silence = max(p.silence, span(q.silentSince(), g.now))
 		}
@@ -113,6 +114,7 @@ func (g *group) findLateness(a *Analyzer) *Finding {
 		f.Kind, f.Level = KindPace, max(p.late, p.silence, p.hold, p.retrying, ledger.Step).Seconds()
 		g.judge(f, &p, last, a.wasCritical(g.name))
 		g.explain(f, &p)
+		g.judgeOrderedFailures(f, &p)
 		f.noteChange(g.changeBefore(cmp.Or(last, f).SinceMicros, ""))
 	}
 	r := reading{now: g.now, wait: true, finding: f, outage: g.outage, history: g.hasHistory(), helped: g.helped == g.now}

@@ -23,6 +23,8 @@ type Report struct {
 	ForgottenMicros int64
 	// Ask lists the consumers whose reports could confirm a cause.
 	Ask []Question
+	// Totals is for ledger.Frame.Totals.
+	Totals []ledger.Total
 }
 
 // A Period is a time range.
@@ -216,7 +218,8 @@ func (t *topic) summary() TopicSummary {
 // Report returns the current findings and those that have ended.
 func (a *Analyzer) Report() *Report {
 	r := &Report{Ended: slices.Clone(a.Ended), Coverage: a.coverage(), Groups: make(map[string]Summary, len(a.Groups)),
-		Topics: make(map[string]TopicSummary, len(a.Topics)), Periods: slices.Clone(a.Periods), ForgottenMicros: a.Forgotten}
+		Topics: make(map[string]TopicSummary, len(a.Topics)), Periods: slices.Clone(a.Periods), ForgottenMicros: a.Forgotten,
+		Totals: a.totals()}
 	var active []*Finding
 	for _, e := range a.Open {
 		if e.Ended {

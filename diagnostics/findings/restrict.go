@@ -24,6 +24,7 @@ func (r *Report) Restrict(v inspect.Visibility) *Report {
 	out := *r
 	out.Active, out.Ended, out.Groups, out.Topics, out.Ask = restrict(r.Active), restrict(r.Ended), maps.Clone(r.Groups),
 		maps.Clone(r.Topics), nil
+	out.Totals = nil
 	maps.DeleteFunc(out.Groups, func(name string, _ Summary) bool { return !v.SeesGroup(name) })
 	maps.DeleteFunc(out.Topics, func(name string, _ TopicSummary) bool { return !v.SeesTopic(name) })
 	for name, t := range out.Topics {

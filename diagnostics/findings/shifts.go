@@ -191,17 +191,25 @@ func (g *group) counted(code, row string, field func(*groupBucket) int64) *Findi
 	return f
 }
 
+// findSkipped reports a reset that has moved past unacknowledged messages. They stay lost, so it notifies at once.
 func (g *group) findSkipped() *Finding {
 	f := g.counted(Skipped, "skipped", func(b *groupBucket) int64 { return b.Skipped })
-	if f != nil {
-		topic := ""
-		if c := g.changeBefore(f.SinceMicros, trail.OffsetsReset); c != nil {
+	if f == nil {
+		return nil
+	}
+	topic := ""
+	for _, c := range slices.Backward(g.Changes) {
+		if c.Skipped && span(c.AtMicros, f.SinceMicros) <= window {
 			topic = c.Topic
 			f.because(Confirmed, "change-"+c.Code, "changeAt", c.AtMicros, "changeTopic", c.Topic, "changeBy", c.By)
+			break
 		}
-		f.advise("reconcile-skipped", page("/reconciliation", "group", g.name, "topic", topic))
 	}
-	return f
+	if !g.expected.Idle {
+		f.harms(lostMessages, AlertIncident)
+	}
+	f.Level, f.once = 1, true
+	return f.advise("reconcile-skipped", page("/reconciliation", "group", g.name, "topic", topic))
 }
 
 // findUnsubscribed reports messages that arrive in a topic which the group has recently stopped subscribing to.
@@ -226,7 +234,7 @@ func (g *group) findUnsubscribed() *Finding {
 // together, they may only have been replaced once, by a rollout soon after their start.
 func (g *group) findRestarts() (f *Finding) {
 	n := float64(len(g.sessions))
-	if !slices.ContainsFunc(g.sessions, func(s ledger.Session) bool { return s.JoinedMicros >= g.sessions[0].LeftMicros }) {
+	if !slices.ContainsFunc(g.sessions, func(s session) bool { return s.JoinedMicros >= g.sessions[0].LeftMicros }) {
 		n = 0
 	}
 	if n >= minSamples && n > margin*g.Sessions.usual() && span(g.sessions[len(g.sessions)-1].LeftMicros, g.now) < memory {
@@ -234,6 +242,14 @@ func (g *group) findRestarts() (f *Finding) {
 		f = g.finding(ConsumerRestarts, "short-sessions", first.JoinedMicros).advise("inspect-restarts", g.page(membersTab))
 		f.set("lives", len(g.sessions), "from", first.JoinedMicros, "consumer", last.Consumer, "life", ledger.ShortSession)
 		f.Consumers, f.Level = []string{last.Consumer}, n
+		f.count = func(from int64) (left int64) {
+			for _, s := range g.sessions {
+				if s.counted > from {
+					left++
+				}
+			}
+			return left
+		}
 	}
 	if n < minSamples { // otherwise the first restarts would raise the bar for the next
 		n = 0

@@ -32,6 +32,10 @@ const (
 	MinDeadline = 15 * time.Second
 	// noticeAfter is the shortest wait worth a notice. A rebalance or the locking of ordered queues takes up to 25 s.
 	noticeAfter = 30 * time.Second
+	// lockWait is how long an ordered queue may be silent while it changes hands. A killed consumer does not release its
+	// locks, and the Go client does not when it rebalances, so they expire after 60 s. The new owner locks the queue at its
+	// next rebalance, within 20 s. The Go client then starts to pull within another 23 s, and commits 5 s later.
+	lockWait = 110 * time.Second
 	// renewedAfter is the age of a gRPC push consumer's delivery at which its first lease would have expired.
 	renewedAfter = 70 * time.Second
 	// minSilence is the deadline of a group that has always been quick, once it acknowledges nothing at all. It leaves

@@ -6,7 +6,6 @@ import (
 	"math"
 	"net/url"
 	"slices"
-	"strconv"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/diagnostics/ledger"
@@ -41,6 +40,7 @@ type topicBucket struct {
 	rejections []ledger.Rejection
 	producer   string // of the last checked transaction
 	unanswered int64
+	misdated   int64
 }
 
 func attempted(b *topicBucket) int64 { return b.Accepted() + b.Rejected }
@@ -66,6 +66,7 @@ func (t *topic) add(in *ledger.Topic, a *Analyzer) {
 	}
 	b.rejections = append(b.rejections, in.Rejections...)
 	b.producer, b.unanswered = cmp.Or(in.Checked, b.producer), b.unanswered+in.Unanswered
+	b.misdated += in.Misdated
 	if in.DeletedEarly {
 		t.early = a.Now
 	}
@@ -131,7 +132,7 @@ func (t *topic) evaluate(a *Analyzer, in *Input) []*Finding {
 		t.Lull.Alarmed == 0 && (t.Lull.usual() == 1 || !t.Lull.known()) {
 		return nil // it is known to be quiet at times
 	}
-	found := []*Finding{t.findRollbacks(), t.findUndecided(), t.findDelays(), t.findReuse()}
+	found := []*Finding{t.findRollbacks(), t.findUndecided(in.OldHalfMessage), t.findDelays(), t.findReuse()}
 	if !slices.ContainsFunc(in.Quotas, func(q inspect.QuotaState) bool { return q.Topic == t.name && q.Over > 0 && !q.ReportOnly }) {
 		found = append(found, t.findReadOnly(t.findRejections(), a, in))
 	}
@@ -192,13 +193,13 @@ func (t *topic) findReadOnly(rejections *Finding, a *Analyzer, in *Input) *Findi
 }
 
 // findReuse reports that many messages have the identity of a different one. That defeats deduplication however long it
-// lasts, so no share of it is learned as usual.
+// lasts, so it notifies at once, and no share of it is learned as usual.
 func (t *topic) findReuse() (f *Finding) {
 	x := shiftOf(&t.subject, t.sends, new(gauge), func(b *topicBucket) int64 { return b.IdentityReused }, accepted)
 	if x.unusual {
 		f = x.describe(&t.subject, t.finding(IdentityReused, "identity-reused", x.since), "")
 		f.Claims = nil
-		f.advise("fix-identity", "/messages/"+url.PathEscape(t.reused))
+		f.advise("fix-identity", "/messages/"+url.PathEscape(t.reused)).harms(brokenPromise, AlertIncident)
 	}
 	return f
 }
@@ -294,31 +295,7 @@ func (t *topic) findResize() (f *Finding) {
 	return f
 }
 
-// findDelays reports that the topic's scheduled messages have moved to a delay that they do not usually have.
-func (t *topic) findDelays() (f *Finding) {
-	if t.sends.sum(func(b *topicBucket) int64 { return b.Timed() }) == 0 {
-		return nil
-	}
-	var shifts [len(t.Delays)]shift
-	for class := range shifts {
-		x := shiftOf(&t.subject, t.sends, &t.Delays[class], func(b *topicBucket) int64 { return b.Scheduled[class] },
-			func(b *topicBucket) int64 { return b.Timed() })
-		shifts[class] = x
-		if f != nil || !x.unusual || class > 0 && !x.gauge.known() {
-			continue
-		}
-		f = t.finding(DelayChanged, "delay-changed", x.since).set("delay", "delay-"+strconv.Itoa(class))
-		x.describe(&t.subject, f, "due-at-once")
-		if class > 0 {
-			f.Claims[0].Row, f.Claims[0].AtMost = "scheduled", unbounded
-		}
-		f.advise("check-delays", page("/messages", "topic", t.name))
-	}
-	for i := range shifts {
-		shifts[i].learn(&t.subject, f)
-	}
-	return f
-}
+const discardedPage = "/transactions?tab=parked"
 
 func transactional(b *topicBucket) int64 { return b.Transactional }
 
@@ -333,13 +310,14 @@ func (t *topic) findRollbacks() (f *Finding) {
 	return f
 }
 
-// findUndecided reports that unusually many transactions need a check. The alert transaction-given-up notifies once they
-// are discarded.
-func (t *topic) findUndecided() (f *Finding) {
+// findUndecided reports that unusually many transactions need a check. The alert half-message-old notifies once they are old,
+// which oldHalfMessage reports for the whole cluster, and transaction-given-up once they are discarded.
+func (t *topic) findUndecided(oldHalfMessage bool) (f *Finding) {
 	checks := func(b *topicBucket) int64 { return b.Checks }
 	x := shiftOf(&t.subject, t.sends, &t.Checked, checks, transactional)
 	n, unanswered := t.sends.sum(checks), t.sends.sum(func(b *topicBucket) int64 { return b.unanswered })
-	discarded := t.sends.sum(func(b *topicBucket) int64 { return b.Discarded })
+	discards := func(b *topicBucket) int64 { return b.Discarded }
+	discarded := t.sends.sum(discards)
 	if x.unusual || unanswered >= fewMessages || discarded > 0 {
 		_, since := t.sends.with(func(b *topicBucket) int64 { return b.Checks + b.Discarded })
 		recent, producer := t.sends.after(since), ""
@@ -348,15 +326,20 @@ func (t *topic) findUndecided() (f *Finding) {
 		}
 		link := page("/transactions", "producerGroup", producer)
 		f = t.finding(Undecided, "checked", since).set("producer", producer, "checks", n, "from", since)
-		f.note("transactions", link, "begun", recent.sum(transactional),
-			"decided", recent.sum(func(b *topicBucket) int64 { return b.Committed + b.RolledBack })).advise("check-checker", link)
+		decided := recent.sum(func(b *topicBucket) int64 { return b.Committed + b.RolledBack })
+		f.note("transactions", link, "recently", span(since, t.now), "begun", recent.sum(transactional), "decided", decided)
+		f.advise("check-checker", link)
+		if checksFail := bigChange*decided < n; checksFail && oldHalfMessage { // otherwise the alert may be about another topic
+			f.harms(missedDeadline, "")
+		}
 		f.claim("checked", since, t.now, n-unanswered, unbounded)
 		f.Level = max(ratio(x.part, x.total), minShift)
+		f.count, f.countDiscarded = t.sends.counter(checks), t.sends.counter(discards)
 		if bigChange*float64(unanswered) > float64(n) {
 			f.because(Confirmed, "no-producer", "noClient", unanswered).advise("start-producer", link)
 		}
 		if discarded > 0 {
-			f.note("discarded", "/transactions?tab=parked", "discarded", discarded).harms(lostMessages, "")
+			f.note("discarded", discardedPage, "discarded", discarded).harms(lostMessages, "")
 		}
 	}
 	x.learn(&t.subject, f)

@@ -34,8 +34,10 @@ type world struct {
 	retries      inspect.Retries
 	readOnly     bool
 	manyDead     bool
+	oldHalf      bool
 	ownRetention bool
-	watched      []Period // by another node
+	watched      []Period       // by another node
+	totals       []ledger.Total // of another node
 	online       []string
 	state        func(*inspect.Group)
 	expected     Expectation
@@ -158,9 +160,9 @@ func (w *world) run(d time.Duration) map[string]Finding {
 		}
 		w.recorder.Retries(w.group(), w.retries)
 		w.recorder.Observe(w.group(), w.now)
-		w.analyzer.Step(Input{EndMicros: w.now, Brokers: []string{"b"}, Frames: []ledger.Frame{w.recorder.Close(w.now, []string{"b"}), {Watched: w.watched}},
+		w.analyzer.Step(Input{EndMicros: w.now, Brokers: []string{"b"}, Frames: []ledger.Frame{w.recorder.Close(w.now, []string{"b"}), {Watched: w.watched, Totals: w.totals}},
 			Groups: map[string]Expectation{"billing": w.expected}, Problems: w.problems, ManyDeadLetters: map[string]bool{"billing": w.manyDead},
-			ReadOnly: func(string) bool { return w.readOnly }, HasOwnRetention: func(string) bool { return w.ownRetention }})
+			OldHalfMessage: w.oldHalf, ReadOnly: func(string) bool { return w.readOnly }, HasOwnRetention: func(string) bool { return w.ownRetention }})
 		for _, f := range w.analyzer.Report().Active {
 			w.check(f)
 			if old, ok := worst[f.Kind]; !ok || CompareSeverity(f, old) <= 0 {
@@ -224,6 +226,9 @@ func (w *world) check(f Finding) {
 		if !w.unchecked && (n < c.AtLeast || c.AtMost != unbounded && n > c.AtMost) {
 			w.t.Fatalf("%s: the true count is %d: %+v", f.Code, n, c)
 		}
+	}
+	if want, ok := AlertSeverities[f.Alert]; ok && f.Severity != want {
+		w.t.Fatalf("%s is %s, but its alert %s is %s", f.Code, f.Severity, f.Alert, want)
 	}
 	if f.Next.Harmful && f.Cause.Confidence != Confirmed {
 		w.t.Fatalf("%s: harmful advice without a confirmed cause", f.Code)

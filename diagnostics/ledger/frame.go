@@ -38,6 +38,15 @@ type Frame struct {
 	// Watched lists the last periods in which the node had the whole cluster's ledger, the oldest first. It lets another
 	// node tell its own absence from an outage of the brokers.
 	Watched []Period `json:",omitzero"`
+	// Totals holds the node's counts for the current problems. They let another node make up for the buckets that it missed.
+	Totals []Total `json:",omitzero"`
+}
+
+// A Total counts what one episode of a problem has affected between two times.
+type Total struct {
+	Episode                 string // the same on every node
+	SinceMicros, AsOfMicros int64
+	Messages, Discarded     int64 // the second counts transactions
 }
 
 // A Period is a time range.
@@ -109,6 +118,8 @@ type Topic struct {
 	Checked    string `json:",omitzero"`
 	Unanswered int64  `json:",omitzero"`
 	Reused     string `json:",omitzero"` // the ID of the last message that reused an identity
+	// Misdated counts the messages whose delivery time is too small to be a recent Unix time in milliseconds.
+	Misdated int64 `json:",omitzero"`
 	// DeletedEarly reports that the size limit has deleted messages that their retention would have kept.
 	DeletedEarly bool `json:",omitzero"`
 }

@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -56,6 +57,24 @@ func (r *Recorder) Tally(m *trail.Message, messages, bodyBytes int64) {
 	t.Sends.Bytes += bodyBytes
 	t.count(&t.Tags, m.Tag, messages)
 	t.count(&t.Producers, m.ProducerGroup, messages)
+}
+
+// earliestDelivery is in 2001. Unix times in seconds and all delays are below it.
+const earliestDelivery = 1e12
+
+// DeliveryTime checks the delivery time of a stored message, which stands for a number of similar ones. A row has no
+// delivery time if that had already passed, so the caller must pass the message as well.
+func (r *Recorder) DeliveryTime(v message.View, messages int64) {
+	text := message.Property(v.Properties(), message.PropTimerDeliverMillis)
+	if len(text) == 0 {
+		return
+	}
+	if millis, err := strconv.ParseInt(string(text), 10, 64); err != nil || millis <= 0 || millis >= earliestDelivery {
+		return
+	}
+	if t := r.topic(string(v.Destination())); t != nil {
+		t.Misdated += messages
+	}
 }
 
 func (t *Topic) count(parts *map[string]int64, value string, n int64) {

@@ -37,6 +37,8 @@ const (
 	framePrefix = "ledger "
 	// saveInterval is how much history a crash can lose.
 	saveInterval = time.Minute
+	// While the totals of an episode grow, the history is saved after each bucket, but for at most 1/saveCost of the time.
+	saveCost = 10
 )
 
 // diagnosis holds the results of live diagnosis. Each node records the ledger of the broker groups that it leads, in one
@@ -61,6 +63,7 @@ func (n *node) startDiagnosis(ctx context.Context) {
 		n.recordLedger(ctx, func(f ledger.Frame) {
 			if r := d.report.Load(); r != nil {
 				f.Watched = r.Periods[max(0, len(r.Periods)-periodsShared):]
+				f.Totals = r.Totals
 			}
 			d.mu.Lock()
 			d.frames = append(d.frames[max(0, len(d.frames)+1-framesKept):], f)
@@ -107,7 +110,8 @@ func (n *node) loadAnalyzer() *findings.Analyzer {
 	return a
 }
 
-func (n *node) saveAnalyzer(a *findings.Analyzer) {
+// saveAnalyzer reports whether it succeeded.
+func (n *node) saveAnalyzer(a *findings.Analyzer) bool {
 	err := vfs.OS{}.MkdirAll(filepath.Dir(n.historyFile()))
 	if err == nil {
 		err = vfs.WriteFileAtomic(vfs.OS{}, n.historyFile(), a.Save())
@@ -115,6 +119,7 @@ func (n *node) saveAnalyzer(a *findings.Analyzer) {
 	if err != nil {
 		n.log.Warn("cannot save the history of diagnosis", "file", n.historyFile(), "err", err)
 	}
+	return err == nil
 }
 
 func (n *node) analyze(ctx context.Context, a *findings.Analyzer, closed <-chan ledger.Frame) {
@@ -128,7 +133,7 @@ func (n *node) analyze(ctx context.Context, a *findings.Analyzer, closed <-chan 
 	}
 	in := findings.Input{ReadOnly: n.isReadOnly, HasOwnRetention: n.hasOwnRetention}
 	var objects *registry.State
-	saved := time.Now()
+	saved, pause := time.Now(), time.Duration(0)
 	for own := range closed {
 		frames, ok := fetchFrames(ctx, peers, own.EndMicros)
 		if !ok {
@@ -145,12 +150,16 @@ func (n *node) analyze(ctx context.Context, a *findings.Analyzer, closed <-chan 
 		}
 		in.Problems, in.Quotas = n.Cluster().Health.Problems, n.controls.Quotas().States(false)
 		in.ManyDeadLetters = n.groupsWithAlert("many-dead-letters")
+		in.OldHalfMessage = len(n.groupsWithAlert("half-message-old")) > 0
 		a.Step(in)
-		n.diagnosis.report.Store(a.Report())
-		if time.Since(saved) >= saveInterval {
-			n.saveAnalyzer(a)
+		if unsaved := time.Since(saved); unsaved >= saveInterval || unsaved >= pause && a.HasNewTotals() {
+			start := time.Now()
+			if pause = saveInterval; n.saveAnalyzer(a) {
+				pause = saveCost * time.Since(start)
+			}
 			saved = time.Now()
 		}
+		n.diagnosis.report.Store(a.Report())
 	}
 	n.saveAnalyzer(a)
 	for _, c := range peers {

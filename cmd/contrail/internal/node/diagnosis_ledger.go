@@ -165,6 +165,8 @@ func (f *feed) advance(r *ledger.Recorder) error {
 	journalErr := f.readJournal(sink)
 	// also after a gap, because a digest defines each producer only once and later entries refer to it
 	err := f.deriver.Digest(f.digest, logRows{sink})
+	// The walk fails only if its first function does.
+	_ = f.digest.Walk(func(*entry.Record, *entry.Batch) error { return nil }, func(t *entry.Tally) { r.DeliveryTime(t.First, t.Messages) })
 	if f.digest.Overflowed {
 		err = fmt.Errorf("the in-memory summary of new log entries reached its limit of %d MiB, so some entries were not counted",
 			entry.MaxDigest>>20)
