@@ -3,7 +3,7 @@
 .PHONY: test test-integration test-all test-deps prepare library
 .PHONY: lint lint-go lint-web lint-extra unit unit-go unit-web smoke demo
 .PHONY: tools race no-race integration incidents migrate-short browser states e2e secured recordings
-.PHONY: tools-all race-all lint-darwin exhaustive more-clients live-incidents workloads versions sharded real-servers simulation sim injected chaos chaos-quick fuzz upgrade standby features networks restarts handlers backup migrate containers installed arm
+.PHONY: tools-all race-all lint-darwin exhaustive more-clients live-incidents finding-codes workloads versions sharded real-servers simulation sim injected chaos chaos-quick fuzz upgrade standby features networks restarts handlers backup migrate containers installed arm
 MAKEFLAGS += --no-print-directory
 
 GO      ?= go
@@ -72,7 +72,7 @@ clean: ## remove build output; data in run/ stays
 TEST        := unit-go 'smoke unit-web -j2'
 INTEGRATION := race no-race integration 'e2e secured incidents migrate-short -j3'
 # A stage with + runs in the background, at the lowest priority.
-ALL         := chaos-quick race-all exhaustive states '+simulation -j2' +lint-darwin live-incidents more-clients standby backup upgrade \
+ALL         := chaos-quick race-all exhaustive states '+simulation -j2' +lint-darwin live-incidents finding-codes more-clients standby backup upgrade \
                features networks restarts handlers migrate 'versions OF=all' sharded real-servers 'fuzz FUZZ=2s' containers installed arm
 
 test: ## unit tests and one end-to-end pass; needs only Go and Node
@@ -197,6 +197,9 @@ more-clients: library ## the other client versions, C++, Rust, repair actions, a
 
 live-incidents: $(NPM) library ## findings and group pages for faults that official clients cause; each waits minutes for a baseline
 	$(GOTEST) -count=1 -tags integration,exhaustive ./test/incidents -run 'TestLiveIncidents|OnAGroupsPage|OfHealthyGroups' -v
+
+finding-codes: library ## every released finding code on a real node, and how soon lasting harm notifies; takes 7 minutes
+	$(GOTEST) -count=1 -tags integration,exhaustive ./test/incidents -run TestReleasedFindingCodes -v
 
 workloads: library ## record and judge the diagnosis of a BATCH (batch1) of workloads, or of ONLY=a,b; takes 10 minutes
 	$(GOTEST) -count=1 -tags integration,exhaustive ./test/workloads -run TestLive -v -batch $(BATCH) -only '$(ONLY)' $(FLAGS)

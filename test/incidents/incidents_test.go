@@ -4,10 +4,12 @@ package incidents
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/contrailmq/contrail/broker/base/testenv"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/test/harness"
 )
 
@@ -61,6 +63,10 @@ func TestDeletedUnreadIsNotConsumed(t *testing.T) {
 		s.explained(unread[len(unread)-1], "billing: ") // retention does not wait for the trail to record them
 		large := s.done("produce", "topic=orders", "count=140", "bytes=1000000", "key=large")
 		s.explained(unread[0], "billing: deleted unread at")
+		testenv.Eventually(s.t, "a finding about the deletion", func() bool {
+			return slices.ContainsFunc(ask[struct{ Active []findings.Finding }](s.t, s.Process, "/findings").Active,
+				func(f findings.Finding) bool { return f.Code == findings.Expired && f.Groups[0] == "billing" })
+		})
 		s.begin("consume", "topic=orders", "group=late", "from=last", "instance=late-1")
 		s.explained(large[len(large)-1], "late: stored before late started to read the queue")
 		s.done("consume", "topic=orders", "group=billing", "count=1", "instance=billing-2")
