@@ -139,28 +139,28 @@ type sink struct{ engine.Receiver }
 func (sink) Standing() bool                             { return false }
 func (sink) Send(context.Context, []engine.Alarm) error { return nil }
 
-func TestAwaitErrors(t *testing.T) {
+func TestAwaitCause(t *testing.T) {
 	for name, c := range map[string]struct {
 		kind                  string
 		age, errorAfter, want time.Duration
 	}{
 		"the error is known":        {kind: findings.RetryStorm},
 		"the error arrives":         {kind: findings.RetryStorm, errorAfter: 6 * time.Second, want: 6 * time.Second},
-		"no error arrives":          {kind: findings.RetryStorm, errorAfter: time.Hour, want: maxErrorWait},
+		"no error arrives":          {kind: findings.RetryStorm, errorAfter: time.Hour, want: maxCauseWait},
 		"a repeat does not wait":    {kind: findings.RetryStorm, errorAfter: time.Hour, age: time.Minute},
 		"no message is failing":     {kind: findings.FilteredOut, errorAfter: time.Hour},
-		"it fired on a later clock": {kind: findings.RetryStorm, errorAfter: time.Hour, age: -time.Hour, want: maxErrorWait},
+		"it fired on a later clock": {kind: findings.RetryStorm, errorAfter: time.Hour, age: -time.Hour, want: maxCauseWait},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			start := time.Now()
 			a := raisedBy(collapsed(c.kind, "read-logs"))
 			a.Fired = start.Add(-c.age).UnixMilli()
-			r := AwaitErrors(sink{}, func(string) ([]findings.Finding, findings.Coverage) {
+			r := AwaitCause(sink{}, func(string) ([]findings.Finding, findings.Coverage) {
 				if time.Since(start) < c.errorAfter {
 					return []findings.Finding{collapsed(c.kind, "read-logs")}, complete
 				}
 				return []findings.Finding{collapsed(c.kind, "read-logs", reportedError)}, complete
-			})
+			}, true)
 			stopped, stop := context.WithCancel(t.Context())
 			stop()
 			if err := r.Send(stopped, []engine.Alarm{a}); errors.Is(err, context.Canceled) != (c.want > 0) {

@@ -65,7 +65,7 @@ func (n *node) startAlerts() error {
 		return err
 	}
 	for i, r := range receivers {
-		receivers[i] = n.awaitingErrors(r)
+		receivers[i] = n.awaitingCause(r)
 	}
 	a := &alertSource{n: n, broker: n.consoleBroker(), reports: map[string]engine.Node{}, configured: receivers}
 	dir := filepath.Join(n.conf.Dir, "alerts")
@@ -90,12 +90,9 @@ func (n *node) startAlerts() error {
 	return n.registry.Register(n.newRuleMetrics(r.View))
 }
 
-// awaitingErrors makes a receiver wait briefly for the errors that handlers report, if the node accepts such reports.
-func (n *node) awaitingErrors(r engine.Receiver) engine.Receiver {
-	if n.conf.OTLP.Listen == "" {
-		return r
-	}
-	return notify.AwaitErrors(r, n.notifiedFindings)
+// awaitingCause makes a receiver wait briefly for the cause of a new alert.
+func (n *node) awaitingCause(r engine.Receiver) engine.Receiver {
+	return notify.AwaitCause(r, n.notifiedFindings, n.conf.OTLP.Listen != "")
 }
 
 // consoleAlerts returns the console's view of the alerts, or nil if alerting is off.

@@ -39,7 +39,7 @@ func (a *alertSource) openReceiver(r *policy.Route) (engine.Receiver, error) {
 	if err != nil {
 		return nil, err
 	}
-	return n.awaitingErrors(receiver), nil
+	return n.awaitingCause(receiver), nil
 }
 
 // testReceiver implements server.Options.TestReceiver.
