@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -109,13 +110,14 @@ func TestTextOfBuiltInRules(t *testing.T) {
 		for _, r := range rules.All() {
 			a := late("billing")
 			a.Rule = r.ID
+			meaning := cmp.Or(rules.Text.Text(l, r.ID+".impact", nil), r.Meaning(l))
 			_, text := (&Webhook{o}).notice(&a, nil)
 			wantInOrder(t, text, labels[0], labels[1]+a.Summary(l), labels[2], labels[3]+r.FirstStep(l))
-			if strings.Count(text, "\n") != 3 || strings.Count(text, r.Meaning(l)) != 1 {
+			if strings.Count(text, "\n") != 3 || strings.Count(text, meaning) != 1 {
 				t.Errorf("want four lines with the meaning:\n%s", text)
 			}
 			p := (&Alertmanager{o}).postable(&a, nil)
-			wantInOrder(t, p.Annotations["description"], r.Meaning(l), r.FirstStep(l))
+			wantInOrder(t, p.Annotations["description"], meaning, r.FirstStep(l))
 			if p.Labels["alertname"] != r.Alert || p.Annotations["runbook_url"] != o.OwnConsole+"/docs/runbook#"+r.ID ||
 				p.Labels["team"] != "payments" {
 				t.Errorf("Alertmanager: %+v", p)

@@ -90,7 +90,7 @@ func (w *wording) rule(l catalog.Locale, a *engine.Alarm, now *live) {
 	}
 	usual, clue := a.Meaning(l), ""
 	if slices.Contains(consequenceRules, a.Rule) {
-		w.impact, usual = usual, ""
+		w.impact, usual = cmp.Or(rules.Text.Text(l, a.Rule+".impact", nil), usual), ""
 	}
 	if f := now.find(a); f != nil {
 		s := newStory(l, f)

@@ -1,6 +1,6 @@
 # Alert rules, by their ID in alerts/rules. Every rule has a title, a meaning and a first step. A rule that the nodes
 # evaluate themselves also has a summary, whose values are the alert's labels, {value} and {threshold}. A rule whose cause
-# is always the same also states it.
+# is always the same also states it. An impact replaces the meaning in notifications, where that would repeat the summary.
 
 unread-deleted.title:
   en: "Unread messages were deleted"
@@ -11,6 +11,9 @@ unread-deleted.summary:
 unread-deleted.meaning:
   en: "Retention deleted these messages before the group consumed them. They are lost to the group."
   zh: "消息在被消费之前已过期删除，该消费组无法再收到这些消息。"
+unread-deleted.impact:
+  en: "They are lost to the group."
+  zh: "该消费组无法再收到这些消息。"
 unread-deleted.first-step:
   en: "Find the queues and offsets in the events on the Traffic page, and have the producer send the messages again."
   zh: "在流量页面的事件中查看涉及的队列和位点，并让生产者重新发送。"
