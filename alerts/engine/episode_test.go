@@ -70,7 +70,7 @@ func TestLossesOutliveTheirFindings(t *testing.T) {
 	r.run(time.Minute, old, f)
 	f.Values = catalog.Values("part", 3)
 	r.run(time.Minute, f)
-	r.run(20*time.Second, r.finding(findings.Skipped, findings.Warning, "", "part", 9))
+	r.run(20*time.Second, r.finding(findings.Skipped, findings.Major, "", "part", 9))
 	r.restart()
 	r.run(2 * time.Minute)
 	r.wantStates(Firing, Resolved)

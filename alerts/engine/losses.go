@@ -35,10 +35,8 @@ func lossOf(f *findings.Finding) (kind string, messages int64) {
 func (b *Book) countLosses(a *Alarm, about []*findings.Finding) {
 	for _, f := range about {
 		own := a.Episode != nil && a.Episode.ID == f.ID
-		// A reset counts at any severity, because it can end an alert without the messages being consumed.
-		harmful := f.Severe() || f.Kind == findings.Skipped
 		concurrent := f.SinceMicros/1000 >= a.Since-symptomsWithin.Milliseconds()
-		belongs := own || harmful && concurrent
+		belongs := own || f.Severe() && concurrent
 		kind, messages := lossOf(f)
 		if !belongs || messages <= a.Lost[kind] {
 			continue

@@ -22,7 +22,7 @@ var (
 
 	// Statements that add to the harm.
 	forecasts = []string{"will-be-late", "catching-up"}
-	moreHarm  = slices.Concat([]string{"more-silent", "episode-total"}, forecasts)
+	moreHarm  = slices.Concat([]string{"never-succeeded", "more-silent", "episode-total"}, forecasts)
 	deadlines = []string{"deadline-declared", "deadline-learned", "deadline-default"}
 
 	// Statements that explain a finding without a cause of its own, for certain or probably.
@@ -37,7 +37,7 @@ var (
 	details = []string{reportedDead, reportedError, "filter-and-tag", "reported-call", "threads"}
 	// Statements that narrow the search for an unknown cause.
 	clues = []string{"offline", "retried", "lapsed-share", "lapsed", "filtered", "checked", "threads", "not-asking",
-		"queue-not-pulled", "blocking-key", "blocking-message", "handler-time", "rates"}
+		"queue-not-pulled", "retries-unseen", "blocking-key", "blocking-message", "lease-renewed", "handler-time", "rates"}
 )
 
 // Codes of the statements about the error that a group's handlers have reported.
@@ -98,19 +98,22 @@ func (s *story) harmCode() string {
 
 func (s *story) titleIsCause() bool { return slices.Contains(causeTitles, s.title) }
 
-// cause returns the labeled cause, or "" if it is not known.
-func (s *story) cause() string {
+// cause returns the labeled cause, or "" if it is not known. It does not use the statement that the harm has already made.
+func (s *story) cause(stated string) string {
+	if templates.Has("harm." + stated) { // that wording leaves the cause out
+		stated = ""
+	}
 	code, confidence := s.f.Cause.Code, s.f.Cause.Confidence
 	if code == "" {
-		code, confidence = s.first(confirmedCauses), findings.Confirmed
+		code, confidence = s.first(except(confirmedCauses, stated)), findings.Confirmed
 	}
 	if code == "" {
-		code, confidence = s.first(suspectedCauses), findings.Suspected
+		code, confidence = s.first(except(suspectedCauses, stated)), findings.Suspected
 	}
 	if code == "" {
 		return ""
 	}
-	detail := s.first(slices.DeleteFunc(slices.Clone(details), func(c string) bool { return c == code }))
+	detail := s.first(except(details, code))
 	if detail == "threads" && s.blamesFailure() { // a stack does not explain an error
 		detail = ""
 	}
@@ -122,7 +125,7 @@ func (s *story) blamesFailure() bool { return slices.Contains(failureCauses, s.f
 
 // clue returns an observation that the harm does not state, or "".
 func (s *story) clue() string {
-	code := s.first(slices.DeleteFunc(slices.Clone(clues), func(c string) bool { return c == s.harmCode() }))
+	code := s.first(except(clues, s.harmCode()))
 	return s.withoutSubject(s.render("clue.", code))
 }
 
@@ -136,6 +139,10 @@ func (s *story) first(codes []string) string {
 		}
 	}
 	return ""
+}
+
+func except(codes []string, code string) []string {
+	return slices.DeleteFunc(slices.Clone(codes), func(c string) bool { return c == code })
 }
 
 // render returns a statement as the console words it, unless notifications have their own wording for it in the line with

@@ -67,7 +67,7 @@ func (w *wording) episode(l catalog.Locale, a *engine.Alarm, now *live) {
 	}
 	s := newStory(l, &f)
 	w.harm, w.summary = s.harm()
-	w.cause, w.next = s.cause(), s.next()
+	w.cause, w.next = s.cause(s.harmCode()), s.next()
 	if w.cause == "" {
 		w.cause = unknownCause(l, now, s.clue())
 	}
@@ -94,7 +94,7 @@ func (w *wording) rule(l catalog.Locale, a *engine.Alarm, now *live) {
 	}
 	if f := now.find(a); f != nil {
 		s := newStory(l, f)
-		w.cause, clue = s.cause(), s.clue()
+		w.cause, clue = s.cause(a.Rule), s.clue() // some rules have the name of the statement that they make
 		if f.Cause.Code != "" || s.titleIsCause() || w.next == "" {
 			w.next = s.next()
 		}

@@ -84,6 +84,15 @@ func TestCauseIsLabeled(t *testing.T) {
 	}
 }
 
+func TestTheHarmIsNotRepeatedAsItsCause(t *testing.T) {
+	for title, known := range map[string]bool{"delay-changed": false, "rolled-back": false, "read-only": true} {
+		s := newStory(english, &findings.Finding{Values: catalog.Values("title", title, "topic", "orders")})
+		if got := s.cause(s.harmCode()); (got != "") != known {
+			t.Errorf("%s: got the cause %q", title, got)
+		}
+	}
+}
+
 func TestAnUnknownCauseStatesMissingData(t *testing.T) {
 	var missing findings.Coverage
 	missing.Incomplete("coverage-missing", "brokers", "broker-b")

@@ -30,6 +30,9 @@ unread-deleted-soon.imminent:
 unread-deleted-soon.meaning:
   en: "The group is so far behind that its oldest unread message has used more than half of its retention time."
   zh: "消费组落后太多，最早一条未读消息的保留时间已过去一半以上。"
+unread-deleted-soon.impact:
+  en: "Once they are deleted, they are lost to the group."
+  zh: "删除后，该消费组将无法再收到这些消息。"
 unread-deleted-soon.first-step:
   en: "If the group cannot catch up in time, extend the retention with contrail topic set --keep-for or contrail cluster retention. Then find out why it is behind."
   zh: "若来不及追上，请用 contrail topic set --keep-for 或 contrail cluster retention 延长保留时间，再查明落后的原因。"
@@ -199,9 +202,12 @@ dead-letters-expire.summary:
 dead-letters-expire.meaning:
   en: "Retention is about to delete these dead letters. After that they cannot be resent or exported."
   zh: "这些死信即将过期删除，删除后无法再重新发送或导出。"
+dead-letters-expire.impact:
+  en: "After that it cannot be resent or exported."
+  zh: "删除后将无法重发或导出。"
 dead-letters-expire.cause:
-  en: "They are near the end of their retention time."
-  zh: "这些死信即将到达保留期限。"
+  en: "It is near the end of its retention time."
+  zh: "该死信即将到达保留期限。"
 dead-letters-expire.first-step:
   en: "Resend or export the ones that you still need."
   zh: "重新发送仍然需要的消息，或将其导出。"

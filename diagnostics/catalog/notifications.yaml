@@ -70,6 +70,9 @@ clue.lapsed:
 clue.filtered:
   en: "Its subscription filtered out {share:percent} of the recent messages."
   zh: "最近 {share:percent} 的消息被其订阅条件过滤。"
+clue.retries-unseen:
+  en: "{holder} has held one message for {heldFor:duration}. {text}"
+  zh: "{holder} 持有一条消息已达 {heldFor:duration}。{text}"
 clue.checked:
   en: "The producers leave their transactions undecided."
   zh: "生产者没有提交或回滚其事务。"
