@@ -53,12 +53,14 @@ type story struct {
 	values  map[string]string // escaped and shortened
 	title   string            // code of the title
 	subject string            // name of the consumer group or topic
+	pronoun string            // code of the template that refers to the subject without its name
 }
 
 func newStory(l catalog.Locale, f *findings.Finding) *story {
 	s := &story{l: l, f: f, values: safeValues(f.Values), title: f.Values["title"]}
-	if s.subject = s.values["group"]; s.subject == "" {
-		s.subject = s.values["topic"]
+	s.subject, s.pronoun = s.values["group"], "this-group"
+	if s.subject == "" {
+		s.subject, s.pronoun = s.values["topic"], "this-topic"
 	}
 	if s.values["staleAt"] != "" {
 		s.values["ended"] = "true"
@@ -178,7 +180,7 @@ func (s *story) withoutSubject(text string) string {
 		return string(unicode.ToUpper(first)) + rest[size:]
 	}
 	if rest, ok := strings.CutPrefix(text, s.subject+" "); ok {
-		return templates.Text(s.l, "it", catalog.Values("text", rest))
+		return templates.Text(s.l, s.pronoun, catalog.Values("text", rest))
 	}
 	return text
 }
