@@ -104,7 +104,7 @@ func (n *Notes) Describe(ctx context.Context, all []findings.Finding, mayRead fu
 		if code != ofCalls {
 			e := x.example.Errors[0]
 			if n.Masks(x.example.Topic) {
-				e.Message, e.Detail, e.Masked = "", "", true
+				e.Mask()
 			}
 			f.Values["reportedError"] = x.example.Describe(&e)
 		}

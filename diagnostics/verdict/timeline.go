@@ -41,9 +41,12 @@ func Timeline(locale catalog.Locale, copies []trail.Message, l *trail.Lifecycle)
 	}
 	for i := range l.Attempts {
 		a := &l.Attempts[i]
-		detail := Span(a.DurationMicros) + " " + a.Application()
+		detail := a.Application()
 		if len(a.Errors) > 0 {
-			detail = Span(a.DurationMicros) + " " + a.Describe(&a.Errors[0])
+			detail = a.Describe(&a.Errors[0])
+		}
+		if !a.WithoutSpan {
+			detail = Span(a.DurationMicros) + " " + detail
 		}
 		add(max(a.AtMicros, a.DeliveredMicros), text("handler"), strings.Join(a.Groups, " / "), detail)
 	}

@@ -70,14 +70,25 @@ func (s *Reader) readAttempts(ctx context.Context, lookups []*lookup, details bo
 func (s *Reader) scanAttemptWithError(rows driver.Rows) (r trail.AttemptRow, err error) {
 	e := &r.Error
 	err = scanAttempt(rows, &r, &e.ID, &e.Source, &e.Type, &e.Place, &e.Message, &e.Detail, &e.Stack, &e.AtMicros)
-	if e.Masked = s.scope.HidesErrors != nil && s.scope.HidesErrors(r.Topic); e.Masked {
-		e.Message, e.Detail = "", ""
+	if f, ok := trail.ParseListenerFailure(e.Detail); ok && f.ID == r.ID {
+		r.Clues.Stated = f.Attempt
+	}
+	e.CauseType, _ = e.RootCause()
+	if s.scope.HidesErrors != nil && s.scope.HidesErrors(r.Topic) {
+		e.Mask()
 	}
 	e.DeadLetters = map[string]int64{}
 	return r, err
 }
 
-// addHistory adds to each error when it was first reported, and how many messages in each of the dead-letter topics have had it.
+// endingError is the SQL that orders an attempt's rows so that the greatest has the error that ended it. It
+// mirrors attempts.Rank.
+var endingError = fmt.Sprintf("(multiIf(error_source = '%s' AND error_place = '' AND error_type IN %s, 0, error_source = '%s', 1,"+
+	" error_source = '%[1]s' OR error_place != '', 5, error_source = '%[4]s', 4, error_source = '%s', 3, 2), %s - if(error_source = '%s', %d, 0), error_id)",
+	trail.ErrorThrown, expr.List(trail.ConsumeResults), trail.ErrorInText, trail.ErrorLogged, trail.ErrorOfStatus, micros("error_at"),
+	trail.ErrorOfCall, attempts.LogLead)
+
+// addHistory adds to each error when it was first reported, and how many messages in each of the dead-letter topics have died of it.
 func (s *Reader) addHistory(ctx context.Context, all []trail.AttemptRow, deadTopics []string) error {
 	byID := map[string][]*trail.HandlerError{}
 	for i := range all {
@@ -88,32 +99,35 @@ func (s *Reader) addHistory(ctx context.Context, all []trail.AttemptRow, deadTop
 	if len(byID) == 0 {
 		return nil
 	}
-	var counts []string
-	for _, topic := range deadTopics {
+	failed, wanted := expr.OnServer("failed = 1"), expr.List(slices.Sorted(maps.Keys(byID)))
+	if s.scope.Restriction() != nil { // a report without a group may be a hidden group's
+		failed = expr.And(failed, col.Group.IsNot(""))
+	}
+	// Each part returns an error's ID, the number of a dead-letter topic or -1, and the count or the first time.
+	parts := []string{fmt.Sprintf("SELECT toString(error_id), toInt64(-1), %s FROM %s WHERE %s AND error_id IN %s GROUP BY error_id",
+		micros("min(error_at)"), tableParam(AttemptsTable), failed.SQL, wanted)}
+	for i, topic := range deadTopics {
 		isDead, err := s.hasIDIn(ctx, topic, 0)
 		if err != nil {
 			return err
 		}
-		counts = append(counts, fmt.Sprintf("uniqExactIf(id, %s AND %s)", col.Group.In("", strings.TrimPrefix(topic, trail.DeadPrefix)).SQL, isDead))
-	}
-	where := expr.And(expr.OnServer("failed = 1"), expr.OnServer("error_id IN "+expr.List(slices.Sorted(maps.Keys(byID)))))
-	if s.scope.Restriction() != nil { // a report without a group may be a hidden group's
-		where = expr.And(where, col.Group.IsNot(""))
+		parts = append(parts, fmt.Sprintf("SELECT ending, toInt64(%d), toInt64(count()) FROM (SELECT argMax(toString(error_id), (at, %s)) AS ending"+
+			" FROM %s WHERE %s AND %s AND %s GROUP BY id) WHERE ending IN %s GROUP BY ending", i, endingError, tableParam(AttemptsTable), failed.SQL,
+			col.Group.In("", strings.TrimPrefix(topic, trail.DeadPrefix)).SQL, isDead, wanted))
 	}
 	return s.queryStored(ctx, func(rows driver.Rows) error {
 		var id string
-		var first int64
-		var dead []uint64
-		err := rows.Scan(&id, &first, &dead)
+		var topic, value int64
+		err := rows.Scan(&id, &topic, &value)
 		for _, e := range byID[id] {
-			e.FirstMicros = first
-			for i, n := range dead {
-				e.DeadLetters[strings.TrimPrefix(deadTopics[i], trail.DeadPrefix)] = int64(n)
+			if topic < 0 {
+				e.FirstMicros = value
+			} else {
+				e.DeadLetters[strings.TrimPrefix(deadTopics[topic], trail.DeadPrefix)] = value
 			}
 		}
 		return err
-	}, fmt.Sprintf("SELECT error_id, %s, [%s] FROM %s WHERE %s GROUP BY error_id", micros("min(error_at)"), strings.Join(counts, ", "),
-		tableParam(AttemptsTable), where.SQL))
+	}, strings.Join(parts, " UNION ALL "))
 }
 
 // hasIDIn returns the SQL condition for the reports about the messages that a topic has stored since a time. It lists the IDs of the
@@ -306,8 +320,14 @@ func (s *Reader) byReports(ctx context.Context, q *trail.Query, group string, to
 		if err != nil {
 			return expr.False, false, err
 		}
-		maps.DeleteFunc(found, func(_ string, all []trail.Attempt) bool { return !slices.ContainsFunc(all, selects) })
-		ids = slices.AppendSeq(ids, maps.Keys(found))
+		for id, all := range found {
+			if q.State == trail.StateDead { // as in the list of dead letters
+				all = attempts.Fatal(all)
+			}
+			if slices.ContainsFunc(all, selects) {
+				ids = append(ids, id)
+			}
+		}
 	}
 	return col.ID.In(ids...), complete, nil
 }

@@ -15,6 +15,9 @@ import (
 // AttemptsTable is the name of the table of applications' reports.
 const AttemptsTable = "attempts"
 
+// noSpan is the duration in the row of a log record that was stored without its span.
+const noSpan = -1
+
 // addAttempts creates that table if it is missing. It is not a numbered migration, so that the previous release can still write to
 // the database.
 func (s *Store) addAttempts(ctx context.Context) error {
@@ -94,7 +97,11 @@ func (b *AttemptBlock) Add(r *trail.AttemptRow) {
 	b.spans.end(len(r.Spans))
 	b.at.int64(r.AtMicros)
 	b.recorded.int64(c.RecordedMicros)
-	b.duration.int64(r.DurationMicros)
+	if r.WithoutSpan {
+		b.duration.int64(noSpan)
+	} else {
+		b.duration.int64(r.DurationMicros)
+	}
 	b.call.put(r.Call)
 	b.callDuration.int64(r.CallMicros)
 	b.failed.put8(uint8(min(len(e.ID), 1)))
@@ -135,7 +142,12 @@ func scanAttempt(rows driver.Rows, r *trail.AttemptRow, more ...any) error {
 	c := &r.Clues
 	err := rows.Scan(append([]any{&r.ID, &r.Topic, &c.Group, &c.MayBe, &c.Client, &r.Service, &r.Version, &r.Host, &c.IP, &r.ReportedBy, &c.PID,
 		&c.Process, &c.Trace[0], &c.Trace[1], &c.Span, &r.AtMicros, &c.RecordedMicros, &r.DurationMicros, &r.Call, &r.CallMicros}, more...)...)
-	r.TraceID = fmt.Sprintf("%016x%016x", c.Trace[0], c.Trace[1])
+	if c.Trace != [2]uint64{} {
+		r.TraceID = fmt.Sprintf("%016x%016x", c.Trace[0], c.Trace[1])
+	}
+	if r.DurationMicros == noSpan {
+		r.DurationMicros, r.WithoutSpan = 0, true
+	}
 	return err
 }
 
@@ -152,6 +164,33 @@ func (s *Store) AttemptsWith(ctx context.Context, spans []uint64, sinceMicros in
 	return collect(forWriter(ctx), s.all(), func(rows driver.Rows) (r trail.AttemptRow, err error) {
 		err = scanAttempt(rows, &r, &r.Spans)
 		return r, err
-	}, fmt.Sprintf("SELECT %s, spans FROM %s WHERE recorded >= %s AND arrayExists(x -> reinterpretAsInt64(x) IN %s,"+
+	}, fmt.Sprintf("SELECT %s, spans FROM %s WHERE recorded >= %s AND duration >= 0 AND arrayExists(x -> reinterpretAsInt64(x) IN %s,"+
 		" arrayPushBack(spans, span)) LIMIT %d", attemptColumns, tableParam(AttemptsTable), expr.Micros(sinceMicros), expr.NumberList(ids), maxParents))
+}
+
+// TopicsOf returns the topics to which the messages with some IDs were sent. It omits the IDs that the trail does not have.
+func (s *Store) TopicsOf(ctx context.Context, ids []string) (map[string][]string, error) {
+	topics := map[string][]string{}
+	ctx = trail.Pin(ctx)
+	reader, err := s.Read(trail.Everything).steady(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for chunk := range slices.Chunk(slices.Compact(slices.Sorted(slices.Values(ids))), trail.MaxAttemptIDs) {
+		lookups := make([]*lookup, len(chunk))
+		for i, id := range chunk {
+			lookups[i] = &lookup{id: id}
+		}
+		if err := reader.readCopiesByID(ctx, lookups, true); err != nil {
+			return nil, err
+		}
+		for _, l := range lookups {
+			for i := range l.Messages {
+				if topic := l.Messages[i].UserTopic(); !slices.Contains(topics[l.id], topic) {
+					topics[l.id] = append(topics[l.id], topic)
+				}
+			}
+		}
+	}
+	return topics, nil
 }

@@ -58,14 +58,19 @@ func (s *Reader) matchesQuery(ctx context.Context, q *trail.Query) (expr.Bool, e
 	return expr.And(all...), err
 }
 
-// deliveredTo returns the condition for the messages that a group has received since a time. An empty group matches all messages.
-func deliveredTo(group string, from int64) expr.Bool {
-	if group == "" {
+// deliveredTo returns the condition for the messages that a query's group has received since a time. An empty group matches all
+// messages. A search for dead letters also matches the group's own, which are copies of what it has received.
+func deliveredTo(q *trail.Query, from int64) expr.Bool {
+	if q.Group == "" {
 		return expr.True
 	}
-	return expr.OnServer(fmt.Sprintf("(broker, topic, queue_id, queue_offset) IN (SELECT broker, topic, queue_id,"+
+	received := expr.OnServer(fmt.Sprintf("(broker, topic, queue_id, queue_offset) IN (SELECT broker, topic, queue_id,"+
 		" arrayJoin(range(from_offset, to_offset)) FROM %s WHERE group_name = %s AND sent >= %s AND piece = 0 AND bucket != %d)",
-		deliveriesTable, expr.Quote(group), expr.Micros(from), noBucket))
+		deliveriesTable, expr.Quote(q.Group), expr.Micros(from), noBucket))
+	if q.State == trail.StateDead {
+		return expr.Or(col.Topic.Is(trail.DeadPrefix+q.Group), received)
+	}
+	return received
 }
 
 // traceID is a message's trace ID. Its SQL must match the by_trace index exactly.

@@ -30,7 +30,7 @@ func (s *Reader) scheduled(ctx context.Context, q trail.Query) (trail.Matches, e
 	m := trail.Matches{Histogram: []trail.Bucket{}}
 	where, err := s.matchesQuery(ctx, &q)
 	if err == nil {
-		m.Messages, err = s.dueFirst(ctx, messageRows.where(where, deliveredTo(q.Group, q.FromMicros)), q.Limit)
+		m.Messages, err = s.dueFirst(ctx, messageRows.where(where, deliveredTo(&q, q.FromMicros)), q.Limit)
 	}
 	s.setAnswer(ctx, &q, &m, err)
 	if n := len(m.Messages); n > 0 {

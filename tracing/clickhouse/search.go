@@ -135,7 +135,7 @@ func (s *Reader) searchWindows(ctx context.Context, q *trail.Query, matches scan
 			from = max(from, to-steps[i].Microseconds())
 		}
 		matches.from, matches.to = from, to
-		found, err := s.messages(ctx, matches.and(deliveredTo(q.Group, from)).first(q.Limit-len(m.Messages), searchOrder))
+		found, err := s.messages(ctx, matches.and(deliveredTo(q, from)).first(q.Limit-len(m.Messages), searchOrder))
 		if err != nil {
 			return err
 		}
@@ -182,7 +182,7 @@ func (s *Reader) histogram(ctx context.Context, q *trail.Query, matches scan) ([
 		}
 	}
 	if !rolled {
-		return buckets, countRows(matches.and(deliveredTo(q.Group, q.FromMicros)))(ctx)
+		return buckets, countRows(matches.and(deliveredTo(q, q.FromMicros)))(ctx)
 	}
 	first, last := roundUp(q.FromMicros, minuteMicros), q.ToMicros/minuteMicros*minuteMicros
 	counts := []func(context.Context) error{

@@ -39,7 +39,7 @@ func (s *Reader) Select(ctx context.Context, sel *trail.Selection, after *trail.
 		return nil, err
 	}
 	f := &filter{}
-	f.add(expr.And(matches, deliveredTo(q.Group, q.FromMicros)).SQL)
+	f.add(expr.And(matches, deliveredTo(&q, q.FromMicros)).SQL)
 	f.add(selectableCopies, selectionArgs(sel.Group, sel.Topics, q.FromMicros, q.ToMicros)...)
 	if sel.Acknowledged {
 		s.acknowledgedBy(f, sel.Consumers)

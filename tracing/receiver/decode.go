@@ -62,7 +62,7 @@ func (b *batch) decode(kind signal, raw []byte, isJSON bool) (err error) {
 						b.addSpan(process, &span)
 					}
 				} else if err = b.unmarshal(raw, &record); err == nil {
-					b.addLog(&record)
+					b.addLog(process, &record)
 				}
 				return err
 			})
@@ -78,7 +78,7 @@ func fromJSON(kind signal, raw []byte) ([]byte, error) {
 	if kind == logs {
 		m = &logsv1.LogsData{}
 	}
-	if err := (protojson.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(raw, m); err != nil {
+	if err := (protojson.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(repairJSON(raw), m); err != nil {
 		return nil, err
 	}
 	return proto.Marshal(m)
@@ -110,7 +110,12 @@ func (b *batch) unmarshal(raw []byte, m proto.Message) error {
 	if err := bounded.Protobuf(raw, m.ProtoReflect().Descriptor(), maxRecordElements); err != nil {
 		return reject(http.StatusRequestEntityTooLarge, "%v", err)
 	}
-	return proto.UnmarshalOptions{DiscardUnknown: true}.Unmarshal(raw, m)
+	options := proto.UnmarshalOptions{DiscardUnknown: true}
+	if options.Unmarshal(raw, m) == nil {
+		return nil
+	}
+	repairProtobuf(raw, m.ProtoReflect().Descriptor(), 0)
+	return options.Unmarshal(raw, m)
 }
 
 // attributes is a list of OpenTelemetry attributes.

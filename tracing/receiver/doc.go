@@ -3,7 +3,8 @@
 //
 // Each request is folded on its own. The spans below a handler's span become that attempt's errors and its slowest call. A log
 // record, or a span whose parent is in another request, is an orphan: it waits in memory until its attempt appears in the trail,
-// which any node may have written, and is dropped if none does. Everything else is dropped at once.
+// which any node may have written, and is dropped if none does. A log record that names its message needs no span. Everything else is
+// dropped at once.
 //
 // One request is decoded at a time, which bounds memory and CPU. One goroutine looks up the orphans, and one writes to each replica of
 // the trail. A request is acknowledged once it is in memory, so a node that is killed loses the last seconds of reports.

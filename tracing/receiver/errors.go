@@ -10,11 +10,9 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// Limits of a stack trace.
+// Limits of a stack trace that is stored.
 const (
-	maxStackLines  = 2000 // that are read
-	maxFrames      = 25   // that are kept, of the exception and of its root cause
-	maxLineBytes   = 500
+	maxFrames      = 25 // of the exception, and of its root cause
 	maxStoredStack = 8 << 10
 )
 
@@ -31,100 +29,33 @@ func exceptionOf(a attributes, source, detail string, at int64) *rawError {
 		stack: a.text("exception.stacktrace")}
 }
 
-type frame struct{ function, file, line string }
-
-func (f frame) place() string {
-	return strings.TrimSuffix(f.file[strings.LastIndexAny(f.file, `/\`)+1:]+":"+f.line, ":")
+// A fingerprint is what the occurrences of one error have in common.
+type fingerprint struct {
+	path uint64 // a hash of the types in the chain of causes, and of the application's frames
+	text string // the root cause's message without its values
+	// located means that the frames show where the error arose. Those of a Go error show only where it was recorded.
+	located bool
 }
 
-// A thrown is one exception of a chain. Its frames are ordered from the innermost.
-type thrown struct {
-	kind, message string
-	frames        []frame
-}
+// id returns the error's ID without its service; see identify.
+func (f fingerprint) id() string { return fmt.Sprintf("%016x", hash(fmt.Sprint(f.path), f.text)) }
 
-var (
-	causedBy    = regexp.MustCompile(`^Caused by: ([\w.$]+)(?:: (.*))?$`)
-	goFrame     = regexp.MustCompile(`^\t(\S+\.go):(\d+)(?: \+0x\w+)?$`)
-	pythonFrame = regexp.MustCompile(`^ +File "([^"]+)", line (\d+), in (\S+)$`)
-	nodeFrame   = regexp.MustCompile(`^ +at (?:async )?(?:(\S+) \()?([^\s()]+):(\d+):\d+\)?$`)
-)
+// genericGoTypes are the types of errors.New and fmt.Errorf.
+var genericGoTypes = []string{"errors.errorString", "fmt.wrapError", "fmt.wrapErrors"}
 
-// parseStack reads a stack trace of Java, Go, Python or Node.js. It returns the exception, followed by its causes.
-func parseStack(text string) (chain []thrown, java bool) {
-	chain, previous, n := []thrown{{}}, "", 0
-	for line := range strings.Lines(text) {
-		if n++; n > maxStackLines {
-			break
-		}
-		line = strings.TrimRight(line[:min(len(line), maxLineBytes)], "\r\n")
-		t := &chain[len(chain)-1]
-		if rest, ok := strings.CutPrefix(line, "\tat "); ok {
-			if function, place, ok := strings.Cut(rest, "("); ok && !strings.Contains(function, " ") {
-				place, _, _ = strings.Cut(place, ")")
-				file, number, _ := strings.Cut(place, ":")
-				t.frames, java = append(t.frames, frame{function[strings.LastIndexByte(function, '/')+1:], file, number}), true
-			}
-		} else if m := causedBy.FindStringSubmatch(line); m != nil && java {
-			chain = append(chain, thrown{kind: m[1], message: m[2]})
-		} else if m := goFrame.FindStringSubmatch(line); m != nil && strings.HasSuffix(previous, ")") && strings.Contains(previous, "(") {
-			t.frames = append(t.frames, frame{previous[:strings.LastIndexByte(previous, '(')], m[1], m[2]})
-		} else if m := pythonFrame.FindStringSubmatch(line); m != nil {
-			t.frames = slices.Insert(t.frames, 0, frame{m[3], m[1], m[2]})
-		} else if m := nodeFrame.FindStringSubmatch(line); m != nil {
-			t.frames = append(t.frames, frame{m[1], m[2], m[3]})
-		}
-		previous = line
-	}
-	return chain, java
-}
-
-// libraries lists the prefixes of functions that are not an application's own, and that call its handler or record its error.
-var libraries = []string{"java.", "javax.", "jdk.", "sun.", "com.sun.", "kotlin.", "scala.", "org.apache.", "org.springframework.",
-	"io.opentelemetry.", "io.micrometer.", "reactor.", "io.netty.", "com.alibaba.", "com.aliyun.", "com.google.", "org.aspectj.",
-	"runtime.", "runtime/", "go.opentelemetry.io/", "github.com/apache/"}
-
-func isLibrary(f frame) bool {
-	return strings.Contains(f.function, "$$") || strings.HasPrefix(f.file, "node:") || strings.Contains(f.file, "/node_modules/") ||
-		strings.Contains(f.file, "/site-packages/") || strings.Contains(f.file, "/lib/python") ||
-		slices.ContainsFunc(libraries, func(prefix string) bool { return strings.HasPrefix(f.function, prefix) })
-}
-
-// ownFrame returns the innermost frame in the application's own code. In Java that is the code in the same top-level package as the
-// handler, which also rules out the libraries that the handler calls.
-func ownFrame(frames []frame, root string) frame {
-	if i := slices.IndexFunc(frames, func(f frame) bool { return !isLibrary(f) && strings.HasPrefix(f.function, root) }); i >= 0 {
-		return frames[i]
-	}
-	return frame{}
-}
-
-// rootPackage returns the first two names of the package of the outermost frame outside libraries, such as "com.example.".
-func rootPackage(frames []frame) string {
-	for _, f := range slices.Backward(frames) {
-		if names := strings.Split(f.function, "."); !isLibrary(f) && len(names) > 2 { // the last two are the class and the method
-			return strings.Join(names[:min(2, len(names)-2)], ".") + "."
-		}
-	}
-	return ""
-}
-
-var (
-	// variable matches the parts of a message that differ between occurrences: quoted texts, and words with a digit or an @.
-	variable  = regexp.MustCompile(`"[^"]*"|'[^']*'|[\w.:/@-]*[\d@][\w.:/@-]*`)
-	generated = regexp.MustCompile(`\$\d+|\.func\d+`) // the compiler's numbers for anonymous functions
-)
-
-// finish returns the error that is stored. Its ID lacks the service; see identify.
-func (r *rawError) finish() trail.HandlerError {
+// finish returns the error that is stored, without its ID.
+func (r *rawError) finish() (trail.HandlerError, fingerprint) {
 	chain, java := parseStack(r.stack)
-	root, frames := "", chain[0].frames
-	if java {
-		root = rootPackage(frames)
+	chain[0].kind, chain[0].message = strings.TrimPrefix(r.kind, "*"), r.message
+	if slices.Contains(genericGoTypes, chain[0].kind) {
+		chain[0].kind = ""
 	}
-	cause := chain[len(chain)-1]
-	own := cmp.Or(ownFrame(cause.frames, root), ownFrame(frames, root), r.logged)
-	e := trail.HandlerError{Source: r.source, Type: name(r.kind), Place: name(own.place()), AtMicros: r.at,
+	top, cause, root := chain[0], chain[len(chain)-1], ""
+	if java {
+		root = rootPackage(top.frames)
+	}
+	own := cmp.Or(ownFrame(cause.frames, root), ownFrame(top.frames, root), r.logged)
+	e := trail.HandlerError{Source: r.source, Type: name(top.kind), Place: name(own.place()), AtMicros: r.at,
 		Message: clean(r.message, maxTextBytes, '\n'), Detail: clean(r.detail, maxTextBytes, '\n')}
 	var stack []string
 	list := func(frames []frame) {
@@ -132,26 +63,57 @@ func (r *rawError) finish() trail.HandlerError {
 			stack = append(stack, f.function+" ("+f.place()+")")
 		}
 	}
-	if list(frames); len(chain) > 1 {
+	if list(top.frames); len(chain) > 1 {
 		stack = append(stack, "Caused by: "+cause.kind)
 		list(cause.frames)
-		e.Message += clean(strings.TrimSuffix("\nCaused by: "+cause.kind+": "+cause.message, ": "), maxTextBytes, '\n')
+		e.Message += clean(strings.TrimSuffix(trail.CausedBy+cause.kind+": "+cause.message, ": "), maxTextBytes, '\n')
 	}
 	e.Stack = clean(strings.Join(stack, "\n"), maxStoredStack, '\n')
-	// A Go error has no stack and often only a generic type, so errors are distinguished by their messages.
-	text := ""
-	if isGo := strings.HasSuffix(own.file, ".go"); own.file == "" || e.Type == "" || isGo {
-		first, _, _ := strings.Cut(e.Message, "\n")
-		if text = variable.ReplaceAllString(first, "_"); isGo || strings.HasPrefix(e.Type, "*") {
-			e.Type = strings.TrimPrefix(e.Type, "*")
-			if e.Type == "errors.errorString" || e.Type == "fmt.wrapError" || e.Type == "fmt.wrapErrors" {
-				e.Type = ""
+	return e, r.fingerprint(chain)
+}
+
+var (
+	generated    = regexp.MustCompile(`\.func\d+`) // the Go compiler's numbers for anonymous functions
+	basicJava    = regexp.MustCompile(`^java\.(?:lang\.[A-Z]|util\.|math\.|time\.)`)
+	parseFailure = regexp.MustCompile(`Parse|NumberFormat|JsonEOF|JSONDecode`)
+)
+
+// describesInput reports whether an exception's message only describes a bad value, so that its type and place say all the rest.
+// That holds for parsers, and for Java's basic classes.
+func (t *thrown) describesInput() bool {
+	fromJava := strings.HasPrefix(t.kind, "java.") && len(t.frames) > 0 && basicJava.MatchString(t.frames[0].function)
+	return fromJava || parseFailure.MatchString(t.kind)
+}
+
+// fingerprint includes line numbers, because two checks in one method differ in nothing else. A release that moves those lines
+// therefore starts a new group.
+func (r *rawError) fingerprint(chain []thrown) (f fingerprint) {
+	steps, message := []string{r.call, r.logged.function, r.logged.file}, ""
+	for _, t := range chain {
+		steps, message = append(steps, t.kind), cmp.Or(t.message, message)
+		for _, at := range t.frames {
+			step := at.function + " " + at.place()
+			switch {
+			case isLibrary(at):
+				continue
+			case at.isGo():
+				step = generated.ReplaceAllString(at.function, "")
+			default:
+				f.located = true
+			}
+			if !slices.Contains(steps, step) { // the depth of a recursion does not matter
+				steps = append(steps, step)
 			}
 		}
 	}
-	file, _, _ := strings.Cut(own.place(), ":")
-	e.ID = fmt.Sprintf("%016x", hash(e.Type, cause.kind, generated.ReplaceAllString(own.function, ""), file, text, r.call))
-	return e
+	if f.located { // the stack is more precise than the place of the logger's call
+		steps = steps[3:]
+	}
+	f.path = hash(steps...)
+	if !f.located || !chain[len(chain)-1].describesInput() {
+		f.text = wording(message, f.located)
+	}
+	return f
 }
 
 // identify completes the ID of an error, once its service is known.

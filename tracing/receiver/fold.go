@@ -3,10 +3,11 @@ package receiver
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
-	logsv1 "go.opentelemetry.io/proto/otlp/logs/v1"
+	common "go.opentelemetry.io/proto/otlp/common/v1"
 	tracev1 "go.opentelemetry.io/proto/otlp/trace/v1"
 
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -14,9 +15,11 @@ import (
 
 // Limits of one part.
 const (
-	maxSpanIDs   = 64  // the outermost spans, to which a record in another request may refer
-	maxRawErrors = 10  // the first ones
-	maxDepth     = 100 // ends a cycle of parents
+	maxSpanIDs   = 64   // the outermost spans, to which a record in another request may refer
+	maxRawErrors = 10   // the last ones
+	maxLinks     = 1024 // RocketMQ's largest batch
+	maxShared    = 32   // attributes of a span that apply to each of its links
+	maxDepth     = 100  // ends a cycle of parents
 )
 
 // A part is a span with those below it in the same request, or a log record.
@@ -29,6 +32,9 @@ type part struct {
 	call       string
 	callMicros int64
 	raw        []*rawError
+
+	batchMicros int64    // for the span of a batch, its duration; otherwise 0
+	mention     *mention // for a log record that names its messages
 }
 
 // A span is what remains of a decoded one.
@@ -38,17 +44,22 @@ type span struct {
 	at, micros int64
 	call       string // empty unless it is a call to another system
 	errors     []*rawError
-	attempt    *attempt // set if it is a handler's span
+	handler    *handler // set if it is a handler's span
+	isBatch    bool     // it is a handler's span whose messages are named by its children
 	entry      bool     // it handles a request or another system's message, so what happens below it belongs to no attempt above
 
 	orphan *part // set by fold
 }
 
-// An attempt is a handler's span with its part.
-type attempt struct {
-	trail.Attempt
+// A handler is a handler's span with its part.
+type handler struct {
+	attempts []trail.Attempt // one for each message
 	part
 }
+
+// asBatch returns the ID under which the span of a batch finds its children. It differs from the span's own ID, because the parent of
+// a handler's span is more often the producer's span, whose errors are not the handler's.
+func asBatch(span uint64) uint64 { return ^span }
 
 // A right is a result of Sender.MayConsume.
 type right struct {
@@ -66,7 +77,7 @@ type batch struct {
 	resources int
 
 	spans    []*span
-	attempts []*attempt
+	handlers []*handler
 	orphans  []*part
 
 	refused int64  // number of records that the response reports as rejected
@@ -99,15 +110,16 @@ func (b *batch) addSpan(process *trail.Attempt, in *tracev1.Span) {
 		return
 	default:
 		s.entry = in.Kind == tracev1.Span_SPAN_KIND_CONSUMER
-		if handles(a, s.entry) {
-			s.entry, s.attempt, source = true, b.attemptOf(process, s, a), trail.ErrorThrown
+		if messages, ok := handles(in); ok {
+			s.entry, s.isBatch, source = true, len(messages) == 0, trail.ErrorThrown
+			b.addHandler(process, s, messages)
 		}
 	}
 	detail := ""
 	if !s.entry && (len(in.Events) > 0 || in.Status.GetCode() == tracev1.Status_STATUS_CODE_ERROR) {
 		detail = cmp.Or(a.text("db.query.text", "db.statement"), s.call, in.Name)
 	}
-	for _, e := range in.Events {
+	for _, e := range slices.Backward(in.Events) {
 		if e.Name == "exception" && len(s.errors) < maxRawErrors {
 			s.errors = append(s.errors, exceptionOf(e.Attributes, source, detail, b.micros(e.TimeUnixNano, in.EndTimeUnixNano)))
 		}
@@ -117,25 +129,75 @@ func (b *batch) addSpan(process *trail.Attempt, in *tracev1.Span) {
 		if code := a.text("http.response.status_code", "http.status_code"); code != "" && e.kind == code || code != "" && e.kind == "" {
 			e.kind = "HTTP " + code
 		}
-		if !s.entry || e.kind+e.message != "" { // a handler's bare failure says no more than the broker knows
+		if s.entry {
+			e.source = trail.ErrorOfStatus
+		}
+		// A handler's bare failure says no more than the broker knows, and would put unrelated errors into one group.
+		if isBare := e.message == "" && (e.kind == "" || trail.IsConsumeResult(e.kind)); !s.entry || !isBare {
 			s.errors = append(s.errors, e)
 		}
 	}
 }
 
-// handles reports whether a span's attributes are those of a handler of RocketMQ messages.
-func handles(a attributes, consumer bool) bool {
-	if a.text("messaging.message.id", "messaging.message_id") == "" {
-		return false
-	}
-	system, operation := a.text("messaging.system"), a.text("messaging.operation.type", "messaging.operation", "messaging.operation.name")
-	return (system == "" || strings.EqualFold(system, "rocketmq")) && (strings.EqualFold(operation, "process") || operation == "" && consumer)
+func messageIDOf(a attributes) string {
+	return name(a.text("messaging.message.id", "messaging.message_id"))
 }
 
-// attemptOf returns the attempt of a handler's span, or nil if the sender may not report it.
-func (b *batch) attemptOf(process *trail.Attempt, s *span, a attributes) *attempt {
+func operationOf(a attributes) string {
+	return strings.ToLower(a.text("messaging.operation.type", "messaging.operation", "messaging.operation.name"))
+}
+
+func groupOf(a attributes) string {
+	return name(cmp.Or(a.text("messaging.consumer.group.name", "messaging.rocketmq.client_group"), groupOfThread(a.text("thread.name"))))
+}
+
+// handles reports whether a span is that of a handler of RocketMQ messages, and returns the attributes of each message that it names.
+// The span of a batch names them in its links. With the Java agent's older conventions, it leaves that to its children.
+func handles(in *tracev1.Span) (messages []attributes, ok bool) {
+	a := attributes(in.Attributes)
+	system, operation := a.text("messaging.system"), operationOf(a)
+	isRocketMQ, isProcess := strings.EqualFold(system, "rocketmq"), operation == "process"
+	switch {
+	case system != "" && !isRocketMQ:
+		return nil, false
+	case messageIDOf(a) != "":
+		return []attributes{a}, isProcess || operation == "" && in.Kind == tracev1.Span_SPAN_KIND_CONSUMER
+	case !isProcess: // a span that really is about receiving names its topic
+		return nil, isRocketMQ && operation == "receive" && a.text("messaging.destination.name", "messaging.destination") == ""
+	}
+	shared := slices.DeleteFunc(slices.Clone(a), func(kv *common.KeyValue) bool {
+		return !strings.HasPrefix(kv.Key, "messaging.") && kv.Key != "thread.name"
+	})
+	for _, link := range in.Links[:min(len(in.Links), maxLinks)] {
+		if messageIDOf(link.Attributes) != "" {
+			messages = append(messages, slices.Concat(link.Attributes, shared[:min(len(shared), maxShared)]))
+		}
+	}
+	return messages, isRocketMQ || len(messages) > 0
+}
+
+// addHandler adds the attempts of a handler's span that the sender may report.
+func (b *batch) addHandler(process *trail.Attempt, s *span, messages []attributes) {
+	h := &handler{}
+	b.records += max(len(messages)-1, 0) // each takes as much memory as a span
+	for _, a := range messages {
+		if attempt := b.attemptOf(process, s, a); attempt != nil {
+			h.attempts = append(h.attempts, *attempt)
+		}
+	}
+	if len(h.attempts) == 0 {
+		return
+	}
+	if s.parent != 0 {
+		h.spans = []uint64{asBatch(s.parent)}
+	}
+	s.handler, b.handlers = h, append(b.handlers, h)
+}
+
+// attemptOf returns a span's attempt for one message, or nil if the sender may not report it.
+func (b *batch) attemptOf(process *trail.Attempt, s *span, a attributes) *trail.Attempt {
 	topic := name(a.text("messaging.destination.name", "messaging.destination"))
-	group := name(cmp.Or(a.text("messaging.consumer.group.name", "messaging.rocketmq.client_group"), groupOfThread(a.text("thread.name"))))
+	group := groupOf(a)
 	// Clients remove the namespace from a message's topic, but not from the name of the group.
 	namespace, _, qualified := strings.Cut(group, "%")
 	if !qualified {
@@ -162,12 +224,12 @@ func (b *batch) attemptOf(process *trail.Attempt, s *span, a attributes) *attemp
 		b.refuse(droppedDenied, "user %s may not consume topic %q in group %q", b.sender.Name, topic, group)
 		return nil
 	}
-	out := &attempt{Attempt: *process}
-	out.ID, out.Topic = name(a.text("messaging.message.id", "messaging.message_id")), topic
+	out := new(*process)
+	out.ID, out.Topic = messageIDOf(a), topic
 	out.AtMicros, out.DurationMicros = s.at, s.micros
 	c := &out.Clues
 	c.Trace, c.Span, c.Group, c.Client = s.trace, s.id, group, name(a.text("messaging.client.id", "messaging.client_id"))
-	c.MayBe, b.attempts = allowed.groups, append(b.attempts, out)
+	c.MayBe = allowed.groups
 	return out
 }
 
@@ -180,28 +242,6 @@ func groupOfThread(thread string) string {
 		return rest[:end]
 	}
 	return ""
-}
-
-// addLog keeps a record that was logged within a span, if it has an exception or the severity of an error.
-func (b *batch) addLog(in *logsv1.LogRecord) {
-	p := &part{trace: traceID(in.TraceId), parent: spanID(in.SpanId), at: b.micros(in.TimeUnixNano, in.ObservedTimeUnixNano)}
-	a, severity := attributes(in.Attributes), in.SeverityNumber
-	if severity == 0 && (strings.EqualFold(in.SeverityText, "error") || strings.EqualFold(in.SeverityText, "fatal")) {
-		severity = logsv1.SeverityNumber_SEVERITY_NUMBER_ERROR
-	}
-	e := exceptionOf(a, trail.ErrorLogged, textOf(in.Body), p.at)
-	isException := e.kind+e.message+e.stack != ""
-	if p.parent == 0 || severity < logsv1.SeverityNumber_SEVERITY_NUMBER_ERROR &&
-		(!isException || severity != 0 && severity < logsv1.SeverityNumber_SEVERITY_NUMBER_WARN) {
-		return
-	}
-	if !isException {
-		e.source, e.message, e.detail = trail.ErrorInText, strings.Trim(e.detail+": "+a.text("err", "error"), ": "), ""
-	}
-	if file := a.text("code.file.path", "code.filepath"); file != "" {
-		e.logged = frame{a.text("code.function.name", "code.function"), file, a.text("code.line.number", "code.lineno")}
-	}
-	p.raw, b.orphans = []*rawError{e}, append(b.orphans, p)
 }
 
 // fold adds each span to the attempt above it. A span whose ancestors leave the request becomes part of an orphan.
@@ -221,11 +261,11 @@ func (b *batch) fold() {
 			top = parent
 		}
 		switch {
-		case top.attempt != nil:
-			top.attempt.add(s)
-		case !top.entry && top.parent != 0:
+		case top.handler != nil:
+			top.handler.add(s)
+		case top.isBatch || !top.entry && top.parent != 0:
 			if top.orphan == nil {
-				top.orphan = &part{trace: top.trace, parent: top.parent, at: top.at}
+				top.orphan = top.newOrphan()
 				b.orphans = append(b.orphans, top.orphan)
 			}
 			top.orphan.add(s)
@@ -233,8 +273,15 @@ func (b *batch) fold() {
 	}
 }
 
+func (s *span) newOrphan() *part {
+	if s.isBatch {
+		return &part{trace: s.trace, parent: asBatch(s.id), at: s.at, batchMicros: max(s.micros, 1)}
+	}
+	return &part{trace: s.trace, parent: s.parent, at: s.at}
+}
+
 func (p *part) add(s *span) {
-	if s.attempt == nil && len(p.spans) < maxSpanIDs {
+	if s.handler == nil && len(p.spans) < maxSpanIDs {
 		p.spans = append(p.spans, s.id)
 	}
 	if s.call != "" && s.micros >= p.callMicros {

@@ -2,6 +2,7 @@ package receiver
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -23,6 +24,9 @@ const (
 	oldMargin   = 5 * time.Minute
 	maxLookback = time.Hour
 
+	// batchWait is how long the span of a batch waits until all its children have been written.
+	batchWait = writeInterval + writeInterval/4
+
 	maxSought = 20_000 // spans in one query
 )
 
@@ -33,10 +37,14 @@ type orphan struct {
 	sender  string
 	arrived time.Time
 	adopted bool
+	stored  bool // for the messages that it names; it still waits for its span, which may have more
 }
 
 func (o *orphan) bytes() int {
 	n := 256 + len(o.call) + 8*len(o.spans)
+	if o.mention != nil {
+		n += 512 + 64*len(o.mention.ids)
+	}
 	for i := range o.errors {
 		e := &o.errors[i]
 		n += 192 + len(e.Type) + len(e.Message) + len(e.Place) + len(e.Detail) + len(e.Stack)
@@ -44,7 +52,15 @@ func (o *orphan) bytes() int {
 	return n
 }
 
-func (o *orphan) matters() bool { return len(o.errors) > 0 || o.callMicros >= slowCall.Microseconds() }
+func (o *orphan) matters() bool {
+	return !o.stored && (len(o.errors) > 0 || o.callMicros >= slowCall.Microseconds())
+}
+
+// isSought reports whether the orphan's attempt should be looked up now. all is as in adopt.
+func (o *orphan) isSought(now time.Time, all bool) bool {
+	age := now.Sub(o.arrived)
+	return o.parent != 0 && (all || age < youngFor) && (o.batchMicros == 0 || age >= batchWait)
+}
 
 // orphans is a list of orphans, oldest first.
 type orphans struct {
@@ -55,17 +71,17 @@ type orphans struct {
 func (l *orphans) add(o *orphan) { l.all, l.bytes = append(l.all, o), l.bytes+o.bytes() }
 
 // remove deletes orphans, oldest first, and returns the number of the errors that are lost with them.
-func (l *orphans) remove(which func(*orphan) bool) (errors int) {
+func (l *orphans) remove(which func(*orphan) bool) (lost int) {
 	l.all = slices.DeleteFunc(l.all, func(o *orphan) bool {
 		if !which(o) {
 			return false
 		}
-		if l.bytes -= o.bytes(); !o.adopted {
-			errors += len(o.errors)
+		if l.bytes -= o.bytes(); !o.adopted && !o.stored {
+			lost += len(o.errors)
 		}
 		return true
 	})
-	return errors
+	return lost
 }
 
 // trim makes room if the list exceeds a size. It drops errors last, and returns their number.
@@ -91,20 +107,22 @@ func (c *Receiver) adoptOrphans(ctx context.Context) {
 		if old {
 			last = now
 		}
-		if err := c.adopt(ctx, now, old); err != nil && ctx.Err() == nil {
+		if err := errors.Join(c.adopt(ctx, now, old), c.storeMentions(ctx, now)); err != nil && ctx.Err() == nil {
 			c.warnings.Warn("find", time.Minute, "cannot look up the attempts of log records and spans; will retry", "err", err)
 		}
 	}
 }
 
+// A spanKey identifies a span that orphans refer to.
+type spanKey struct {
+	trace  [2]uint64
+	span   uint64
+	sender string // one user cannot add to another's reports
+}
+
 // adopt looks up the attempts of the young orphans, or of all, and adds rows for those that it finds.
 func (c *Receiver) adopt(ctx context.Context, now time.Time, all bool) error {
-	type key struct {
-		trace  [2]uint64
-		span   uint64
-		sender string // one user cannot add to another's reports
-	}
-	sought, since, margin := map[key][]*orphan{}, now, youngMargin
+	sought, since, margin := map[spanKey][]*orphan{}, now, youngMargin
 	if all {
 		margin = oldMargin
 	}
@@ -116,8 +134,8 @@ func (c *Receiver) adopt(ctx context.Context, now time.Time, all bool) error {
 	})
 	for _, withErrors := range []bool{true, false} {
 		for _, o := range slices.Backward(c.orphans.all) {
-			if len(o.errors) > 0 == withErrors && (all || now.Sub(o.arrived) < youngFor) && len(spans) < maxSought {
-				k := key{o.trace, o.parent, o.sender}
+			if len(o.errors) > 0 == withErrors && o.isSought(now, all) && len(spans) < maxSought {
+				k := spanKey{o.trace, o.parent, o.sender}
 				sought[k], spans = append(sought[k], o), append(spans, o.parent)
 				if from := o.arrived.Add(-min(max(o.arrived.Sub(time.UnixMicro(o.at)), 0), maxLookback) - margin); from.Before(since) {
 					since = from
@@ -134,16 +152,22 @@ func (c *Receiver) adopt(ctx context.Context, now time.Time, all bool) error {
 		return err
 	}
 	c.mu.Lock()
+	type adoption struct {
+		orphan *orphan
+		id     string // the message of a batch
+		span   uint64
+	}
+	done := map[adoption]bool{} // an attempt has several rows
 	for i := range rows {
 		r := &rows[i]
 		r.Clues.RecordedMicros = time.Now().UnixMicro() // the orphans' own orphans look for recent rows
-		for _, span := range append(r.Spans, r.Clues.Span) {
-			k := key{r.Clues.Trace, span, r.ReportedBy}
-			for _, o := range sought[k] {
-				c.addRows(&r.Attempt, &o.part, o.errors)
-				o.adopted = true
+		for spans := append(r.Spans, r.Clues.Span); len(spans) > 0; spans = spans[1:] {
+			for _, o := range sought[spanKey{r.Clues.Trace, spans[0], r.ReportedBy}] {
+				if a := (adoption{o, r.ID, r.Clues.Span}); !done[a] {
+					c.addRows(&r.Attempt, &o.part, o.errors)
+					done[a], o.adopted, spans = true, true, append(spans, o.spans...)
+				}
 			}
-			delete(sought, k)
 		}
 	}
 	c.mu.Unlock()

@@ -27,6 +27,8 @@ const (
 	errorBurst        = 20_000
 	maxDistinctErrors = 10_000 // within distinctPeriod
 	distinctPeriod    = time.Hour
+	// If one stack has more different texts than this within distinctPeriod, they contain a value that wording does not recognize.
+	maxTextsOfStack = 20
 )
 
 const (
@@ -63,6 +65,8 @@ type Options struct {
 	Replicas []Writer
 	// Find is clickhouse.Store.AttemptsWith.
 	Find func(ctx context.Context, spans []uint64, sinceMicros int64) ([]trail.AttemptRow, error)
+	// Topics is clickhouse.Store.TopicsOf.
+	Topics func(ctx context.Context, ids []string) (map[string][]string, error)
 	// Identify authenticates a request. Its error is a *Rejection.
 	Identify func(*http.Request) (Sender, error)
 	// MemoryBytes is divided among waiting requests (a quarter), orphans (a quarter) and unwritten rows.
@@ -79,9 +83,10 @@ type Receiver struct {
 	waiting  atomic.Int64 // bytes of the requests that have not been decoded yet
 	records  *rate.Limiter
 
-	decoding      sync.Mutex // held while a request is decoded; it also guards the next three fields
+	decoding      sync.Mutex // held while a request is decoded; it also guards the next four fields
 	errors        *rate.Limiter
 	distinct      map[string]bool // IDs of errors
+	texts         map[uint64]int  // by fingerprint.path, the number of those IDs
 	distinctSince time.Time
 
 	mu      sync.Mutex
@@ -154,23 +159,25 @@ func (c *Receiver) admit() error {
 func (c *Receiver) keep(b *batch) {
 	b.fold()
 	c.counts.received.Add(float64(b.records - b.resources))
-	c.counts.kept.Add(float64(len(b.attempts)))
 	errs := map[*part][]trail.HandlerError{}
 	finish := func(p *part) {
 		if len(p.raw) > 0 {
 			errs[p], p.raw = c.finishErrors(b, p.raw), nil
 		}
 	}
-	for _, a := range b.attempts {
-		finish(&a.part)
+	for _, h := range b.handlers {
+		c.counts.kept.Add(float64(len(h.attempts)))
+		finish(&h.part)
 	}
 	for _, p := range b.orphans {
 		finish(p)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, a := range b.attempts {
-		c.addRows(&a.Attempt, &a.part, errs[&a.part])
+	for _, h := range b.handlers {
+		for i := range h.attempts {
+			c.addRows(&h.attempts[i], &h.part, errs[&h.part])
+		}
 	}
 	for _, p := range b.orphans {
 		c.orphans.add(&orphan{part: *p, errors: errs[p], sender: b.sender.Name, arrived: b.now})
@@ -180,23 +187,38 @@ func (c *Receiver) keep(b *batch) {
 
 func (c *Receiver) finishErrors(b *batch, raw []*rawError) (all []trail.HandlerError) {
 	if b.now.Sub(c.distinctSince) > distinctPeriod {
-		c.distinct, c.distinctSince = map[string]bool{}, b.now
+		c.distinct, c.texts, c.distinctSince = map[string]bool{}, map[uint64]int{}, b.now
 	}
 	for _, r := range raw {
 		if !c.errors.AllowN(b.now, 1) {
 			b.refuse(droppedErrors, "this node accepts %d errors a second", errorsPerSecond)
-		} else if e := r.finish(); !c.distinct[e.ID] && len(c.distinct) >= maxDistinctErrors {
-			b.refuse(droppedErrors, "this node accepts %d distinct errors an hour", maxDistinctErrors)
-		} else {
-			c.distinct[e.ID], all = true, append(all, e)
+			continue
 		}
+		e, f := r.finish()
+		if f.located && !c.distinct[f.id()] && c.texts[f.path] >= maxTextsOfStack {
+			f.text = "\n" // no wording has a line break
+		}
+		if e.ID = f.id(); !c.distinct[e.ID] {
+			if len(c.distinct) >= maxDistinctErrors {
+				b.refuse(droppedErrors, "this node accepts %d distinct errors an hour", maxDistinctErrors)
+				continue
+			}
+			c.distinct[e.ID] = true
+			c.texts[f.path]++
+		}
+		all = append(all, e)
 	}
 	return attempts.Rank(all)
 }
 
 // addRows adds a part of an attempt to the block. The caller holds c.mu.
 func (c *Receiver) addRows(a *trail.Attempt, p *part, errs []trail.HandlerError) {
+	if c.block.Bytes() > c.rowBytes()+maxRequestBytes { // a batch repeats its errors for each message, so admit cannot foresee this
+		c.counts.dropped.WithLabelValues(droppedMemory).Inc()
+		return
+	}
 	r := trail.AttemptRow{Attempt: *a, Spans: p.spans}
+	r.DurationMicros = max(r.DurationMicros, p.batchMicros)
 	if r.Call, r.CallMicros = p.call, p.callMicros; len(errs) == 0 {
 		c.block.Add(&r)
 	}

@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+	"unicode/utf8"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
@@ -90,19 +91,32 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// The parts of one attempt reach two nodes in the worst order, twice, and through three protocols.
-func TestPartsMeetInTheTrail(t *testing.T) {
-	c, ctx := enginetest.Pooled(t, clickhouse.MigrationsTable), t.Context()
+// storeWith returns a trail that has some messages.
+func storeWith(t *testing.T, topic string, ids ...string) *clickhouse.Store {
+	c := enginetest.Pooled(t, clickhouse.MigrationsTable)
 	o := clickhouse.Options{Addr: c.Addr[0], Database: c.Auth.Database, User: c.Auth.Username, Password: c.Auth.Password}
 	if c.DialContext != nil {
 		o.Dial = func(ctx context.Context) (net.Conn, error) { return c.DialContext(ctx, "") }
 	}
-	store, err := clickhouse.Open(ctx, o)
+	store, err := clickhouse.Open(t.Context(), o)
 	must(t, err)
-	defer store.Close()
+	t.Cleanup(func() { store.Close() })
+	addMessages(t, store, topic, ids...)
+	return store
+}
+
+func addMessages(t *testing.T, store *clickhouse.Store, topic string, ids ...string) {
 	block := store.NewBlock()
-	block.Message(&trail.StoredMessage{Message: trail.Message{ID: "M", Topic: "ns%orders", AppendedMicros: time.Now().UnixMicro()}})
-	must(t, store.Write(ctx, "message", block))
+	for i, id := range ids {
+		now := time.Now().UnixMicro()
+		block.Message(&trail.StoredMessage{Message: trail.Message{ID: id, Topic: topic, Position: now + int64(i), QueueOffset: int64(i), AppendedMicros: now}})
+	}
+	must(t, store.Write(t.Context(), topic, block))
+}
+
+// The parts of one attempt reach two nodes in the worst order, twice, and through three protocols.
+func TestPartsMeetInTheTrail(t *testing.T) {
+	store, ctx := storeWith(t, "ns%orders", "M"), t.Context()
 	nodes := []*Receiver{newReceiver(1<<20, store), newReceiver(1<<20, store)}
 
 	recorded := tracetest.NewSpanRecorder()
@@ -291,7 +305,10 @@ func FuzzRequest(f *testing.F) {
 				b.fold()
 			}
 		}
-		if e := (&rawError{stack: stack}).finish(); len(e.Stack) > 4*maxStoredStack || strings.ContainsAny(e.Place, "\n\x1b") {
+		if repaired := repairJSON([]byte(stack)); !utf8.Valid(repaired) {
+			t.Errorf("%q", repaired)
+		}
+		if e, _ := (&rawError{stack: stack, message: stack}).finish(); len(e.Stack) > 4*maxStoredStack || strings.ContainsAny(e.Place, "\n\x1b") {
 			t.Errorf("%+v", e)
 		}
 	})

@@ -20,7 +20,9 @@ type Attempt struct {
 	DurationMicros int64  `json:"durationMicros"` // time that the handler took, in microseconds
 	Call           string `json:"call"`           // name of its slowest call; empty if it reported none
 	CallMicros     int64  `json:"callMicros"`     // time that this call took, in microseconds
-	// The errors that it reported, with the most specific one first. An empty list does not mean that there was none.
+	// Whether only a log record has arrived, as with sampling. The duration is then unknown, and atMicros is the time of that record.
+	WithoutSpan bool `json:"withoutSpan"`
+	// The errors that it reported, starting with the one that ended it. An empty list does not mean that there was none.
 	Errors []HandlerError `json:"errors"`
 
 	// The consumer groups whose deliveries fit the report. It has one element if the group is known.
@@ -48,6 +50,8 @@ type Clues struct {
 	MayBe          string
 	ResentMicros   int64 // when the message was next resent or replayed to the group; 0 if it was not
 	RecordedMicros int64 // when a node received it
+	// Stated is the attempt's number according to a ListenerFailure, or 0 if it has none.
+	Stated int
 }
 
 // Group returns the attempt's consumer group, or "" if that is not certain.
@@ -63,49 +67,6 @@ func (a *Attempt) Micros() int64 { return cmp.Or(a.DeliveredMicros, a.AtMicros) 
 
 // Application returns the service with its version.
 func (a *Attempt) Application() string { return strings.TrimSpace(a.Service + " " + a.Version) }
-
-// Values of HandlerError.Source, in the order in which they explain a failure.
-const (
-	ErrorThrown = "thrown" // recorded on the handler's own span
-	ErrorLogged = "logged" // an exception in a log record
-	ErrorOfCall = "call"   // a failed span below the handler's
-	ErrorInText = "text"   // a log record without an exception
-)
-
-// ErrorSources lists the values of HandlerError.Source in that order.
-var ErrorSources = []string{ErrorThrown, ErrorLogged, ErrorOfCall, ErrorInText}
-
-// A HandlerError is an error that an application has reported.
-type HandlerError struct {
-	// Errors of one service with the same type and place in the code have the same ID, whatever their message and version.
-	ID       string `json:"id"`
-	Source   string `json:"source"`   // thrown, logged, call (a failed call) or text (a log record without an exception)
-	Type     string `json:"type"`     // the exception's type; may be empty
-	Message  string `json:"message"`  // its message, followed by that of its root cause
-	Place    string `json:"place"`    // file and line of the innermost frame in the application's own code; may be empty
-	Detail   string `json:"detail"`   // the failed statement or call, or the text that was logged with the exception
-	Stack    string `json:"stack"`    // its frames, one to a line, without messages
-	AtMicros int64  `json:"atMicros"` // when it occurred by the application's clock, in Unix microseconds
-	Masked   bool   `json:"masked"`   // whether a masking rule of the topic hides the message and the detail
-
-	// When the trail first recorded this error, in Unix microseconds. It is set only in the lifecycle of a dead letter.
-	FirstMicros int64 `json:"firstMicros,omitempty"`
-	// By consumer group, the number of dead letters in the trail with this error, including this one.
-	DeadLetters map[string]int64 `json:"deadLetters,omitempty"`
-}
-
-// Title returns the error in one line, such as "IllegalStateException: no rate for CHF".
-func (e *HandlerError) Title() string {
-	kind := e.Type[strings.LastIndexByte(e.Type, '.')+1:]
-	text, _, _ := strings.Cut(e.Message, "\n")
-	switch {
-	case kind != "" && text != "":
-		return kind + ": " + text
-	case e.Masked:
-		return cmp.Or(kind, "***")
-	}
-	return cmp.Or(kind, text, e.Detail)
-}
 
 // Describe returns the title of one of the attempt's errors with its place and the application, such as
 // "IllegalStateException: no rate for CHF (Rates.java:41, invoicing 5.3.1)".

@@ -27,6 +27,23 @@ type handoff struct {
 	number       int
 	responded    bool // the trail has the consumer's response
 	acknowledged bool
+	last         *trail.Attempt // the latest report that has been matched to it
+}
+
+// count returns the number of the next report about a delivery. An ordered consumer repeats a failed call itself, so one delivery can
+// have several attempts. One call can also be reported twice: by nested spans, or by two log records.
+func (h *handoff) count(a *trail.Attempt) int {
+	last := h.last
+	if last == nil {
+		return h.number
+	}
+	overlaps := a.AtMicros < last.AtMicros+last.DurationMicros
+	logsOn := last.WithoutSpan && a.WithoutSpan && last.Clues.Stated == 0 && a.AtMicros-last.AtMicros < unwinding &&
+		!slices.EqualFunc(a.Errors, last.Errors, func(x, y trail.HandlerError) bool { return x.ID == y.ID })
+	if overlaps || logsOn || a.Clues.Process != last.Clues.Process {
+		return last.Number
+	}
+	return last.Number + 1
 }
 
 func (h *handoff) contains(at, skew int64) bool { return h.SentMicros-skew <= at && at <= h.until+skew }
@@ -251,9 +268,13 @@ func (m *matcher) conclude(i int) {
 	}
 	if len(fit) == 1 && m.certain[i] {
 		h := fit[0]
-		a.Number, a.Client, a.DeliveredMicros, a.Position = h.number, h.Client, h.SentMicros, h.copy.Position
+		a.Client, a.DeliveredMicros, a.Position = h.Client, h.SentMicros, h.copy.Position
+		a.Number = max(h.count(a), a.Clues.Stated)
+		h.last = a
 		// An ordered consumer repeats a failed call itself, and only the last call leads to the acknowledgment.
-		a.Acknowledged = h.acknowledged && !slices.ContainsFunc(m.candidates[i+1:], func(o []*handoff) bool { return len(o) == 1 && o[0] == h })
+		isRepeated := slices.ContainsFunc(m.candidates[i+1:], func(o []*handoff) bool { return len(o) == 1 && o[0] == h })
+		hasThrown := a.Clues.Stated > 0
+		a.Acknowledged = h.acknowledged && !isRepeated && !hasThrown
 	}
 	for j := range m.life.Messages {
 		if c := &m.life.Messages[j]; c.ResentFrom != "" && c.Owner() == a.Group() && c.ReconsumeTimes == 0 && c.AppendedMicros > a.Micros()+1000 {

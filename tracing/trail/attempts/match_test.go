@@ -116,7 +116,17 @@ func TestMatch(t *testing.T) {
 		{"an ordered consumer repeats the call itself", func(s *story) {
 			s.attempt("a", a, 1, 0, "acknowledged")
 			s.report(1, 0, "a", 0.01, 0.05)
+		}, "a1 a2+"},
+		{"nested spans report one call twice", func(s *story) {
+			s.attempt("a", a, 1, 0, "acknowledged")
+			s.report(1, 0, "a", 0.01, 0.02)
+			s.Attempts[0].DurationMicros = 50_000
 		}, "a1 a1+"},
+		{"sampling leaves an ordered consumer's third failure, but not its success", func(s *story) {
+			s.attempt("a", a, 1, 0, "acknowledged")
+			s.report(1, 0, "a", 0.05)
+			s.Attempts[0].Clues.Stated = 3
+		}, "a3"},
 		{"and stores the dead letter before it commits", func(s *story) {
 			s.attempt("a", a, 1, 0, "acknowledged")
 			s.Messages = append(s.Messages, trail.Message{ID: "M", Topic: trail.DeadPrefix + "a", OriginTopic: "orders", AppendedMicros: at(0.09)})

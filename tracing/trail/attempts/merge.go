@@ -16,16 +16,20 @@ const MaxErrors = 5
 
 // Merge combines the rows of one message into attempts, oldest first. It drops repeated rows.
 func Merge(rows []trail.AttemptRow) (all []trail.Attempt) {
+	// A log record joins the best row of its call, which must therefore come first.
+	rows = slices.Clone(rows)
+	slices.SortStableFunc(rows, func(a, b trail.AttemptRow) int {
+		return cmp.Or(precedence(&a)-precedence(&b), cmp.Compare(b.DurationMicros, a.DurationMicros))
+	})
 	for i := range rows {
 		r := &rows[i]
-		at := slices.IndexFunc(all, func(a trail.Attempt) bool {
-			return a.Clues.Span == r.Clues.Span && a.Clues.Trace == r.Clues.Trace && a.ReportedBy == r.ReportedBy
-		})
+		at := slices.IndexFunc(all, func(a trail.Attempt) bool { return isPartOf(r, &a) })
 		if at < 0 {
 			at, all = len(all), append(all, r.Attempt)
 		}
 		a := &all[at]
 		a.Clues.RecordedMicros = min(a.Clues.RecordedMicros, r.Clues.RecordedMicros)
+		a.Clues.Stated = max(a.Clues.Stated, r.Clues.Stated)
 		if r.CallMicros > a.CallMicros {
 			a.Call, a.CallMicros = r.Call, r.CallMicros
 		}
@@ -40,12 +44,46 @@ func Merge(rows []trail.AttemptRow) (all []trail.Attempt) {
 	return all
 }
 
-// Rank sorts errors so that the most specific one is first, and keeps MaxErrors distinct ones. An exception that passes through
-// several spans and is then logged counts once, with the detail of the call in which it arose.
+func precedence(r *trail.AttemptRow) int {
+	switch {
+	case !r.WithoutSpan:
+		return 0
+	case r.Clues.Stated > 0:
+		return 1
+	}
+	return 2
+}
+
+// unwinding is how long an exception may take from a log statement to the end of the handler, in microseconds.
+const unwinding = 250_000
+
+// isPartOf reports whether a row describes the same call of a handler as a.
+func isPartOf(r *trail.AttemptRow, a *trail.Attempt) bool {
+	switch {
+	case r.ReportedBy != a.ReportedBy || r.Clues.Trace != a.Clues.Trace:
+		return false
+	case r.Clues.Span != 0 && r.Clues.Span == a.Clues.Span:
+		return true
+	case !r.WithoutSpan || r.Clues.Process != a.Clues.Process:
+		return false
+	}
+	// The record was logged in a span below the handler's, or without tracing.
+	from, to := a.AtMicros-LogLead, a.AtMicros+a.DurationMicros+LogLead
+	if a.WithoutSpan && a.Clues.Stated > 0 && r.Clues.Stated == 0 {
+		from = a.AtMicros - unwinding
+	}
+	return from <= r.AtMicros && r.AtMicros <= to
+}
+
+// LogLead is how much earlier than a span's time that of a log record can seem, in microseconds. Some loggers record only the millisecond.
+const LogLead = 2000
+
+// Rank sorts errors so that the one that ended the attempt is first, and keeps MaxErrors distinct ones. That is the last exception,
+// because the handler has survived the earlier ones. An exception that passes through several spans and is then logged counts once,
+// with the detail of the call in which it arose. The SQL in clickhouse.endingError must select the same error.
 func Rank(errs []trail.HandlerError) []trail.HandlerError {
 	slices.SortStableFunc(errs, func(a, b trail.HandlerError) int {
-		return cmp.Or(slices.Index(trail.ErrorSources, a.Source)-slices.Index(trail.ErrorSources, b.Source),
-			cmp.Compare(a.AtMicros, b.AtMicros), cmp.Compare(a.ID, b.ID))
+		return cmp.Or(weight(&b)-weight(&a), cmp.Compare(lateness(&b), lateness(&a)), cmp.Compare(b.ID, a.ID))
 	})
 	kept := []trail.HandlerError{}
 	for _, e := range errs {
@@ -57,6 +95,30 @@ func Rank(errs []trail.HandlerError) []trail.HandlerError {
 		}
 	}
 	return kept
+}
+
+// weight says how well an error explains a failure.
+func weight(e *trail.HandlerError) int {
+	switch {
+	case e.Source == trail.ErrorThrown && e.Place == "" && trail.IsConsumeResult(e.Type): // a bare status, as c14d14d6 stored it
+		return 0
+	case e.Source == trail.ErrorInText:
+		return 1
+	case e.Source == trail.ErrorThrown || e.Place != "":
+		return 5
+	case e.Source == trail.ErrorLogged:
+		return 4
+	case e.Source == trail.ErrorOfStatus:
+		return 3
+	}
+	return 2
+}
+
+func lateness(e *trail.HandlerError) int64 {
+	if e.Source == trail.ErrorOfCall {
+		return e.AtMicros - LogLead
+	}
+	return e.AtMicros
 }
 
 // LastFailure returns a group's latest attempt up to a time that reported an error and was not acknowledged, or nil. It ignores
@@ -71,4 +133,19 @@ func LastFailure(all []trail.Attempt, group string, untilMicros int64) *trail.At
 		}
 	}
 	return nil
+}
+
+// Fatal returns the attempts that can have made a message a dead letter, each with only the error that ended it. They are each
+// group's last failure, and its last before each resend.
+func Fatal(all []trail.Attempt) (fatal []trail.Attempt) {
+	for _, a := range slices.Backward(all) {
+		isSuperseded := slices.ContainsFunc(fatal, func(later trail.Attempt) bool {
+			return later.Group() == a.Group() && later.Clues.ResentMicros == a.Clues.ResentMicros
+		})
+		if len(a.Errors) > 0 && !a.Acknowledged && !isSuperseded {
+			a.Errors = a.Errors[:1]
+			fatal = append(fatal, a)
+		}
+	}
+	return fatal
 }

@@ -93,8 +93,9 @@ func judge(c *call.Call, ctx context.Context, id string, life trail.Lifecycle) a
 		out.TraceURL = strings.ReplaceAll(c.TraceURL, call.TracePlaceholder, out.Life.TraceID)
 	}
 	for i := range out.Life.Attempts {
-		a := &out.Life.Attempts[i]
-		a.TraceURL = strings.ReplaceAll(c.TraceURL, call.TracePlaceholder, a.TraceID)
+		if a := &out.Life.Attempts[i]; !a.WithoutSpan { // otherwise no tool has the trace
+			a.TraceURL = strings.ReplaceAll(c.TraceURL, call.TracePlaceholder, a.TraceID)
+		}
 	}
 	addLeaders(c, ctx, &out)
 	return out

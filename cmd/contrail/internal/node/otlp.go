@@ -49,7 +49,8 @@ func (n *node) startOTLP(ctx context.Context) error {
 	if tls := n.clientPortTLS(n.conf.GRPC.TLS, "h2", "http/1.1"); tls != nil {
 		l = sniff.Listen(l, sniff.Options{TLS: tls, Warnings: limitlog.New(n.log, "OTLP receiver: ")})
 	}
-	r := receiver.New(receiver.Options{Replicas: n.trail.AttemptWriters(), Find: n.trail.Store().AttemptsWith, Identify: n.otlpSenders(),
+	r := receiver.New(receiver.Options{Replicas: n.trail.AttemptWriters(), Find: n.trail.Store().AttemptsWith,
+		Topics: n.trail.Store().TopicsOf, Identify: n.otlpSenders(),
 		MemoryBytes: min(max(int(n.budget.Broker)/100*otlpPercent, minOTLPMemory), maxOTLPMemory), Metrics: n.registry, Log: n.log})
 	h := &http.Server{Handler: r, ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 30 * time.Second, WriteTimeout: time.Minute,
 		IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 16 << 10, Protocols: new(http.Protocols),

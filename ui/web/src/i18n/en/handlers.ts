@@ -17,9 +17,11 @@ export const handlers = {
   sources: {
     thrown: 'from the handler’s span',
     logged: 'logged exception',
+    status: 'status of the handler’s span',
     call: 'failed call',
     text: 'logged error',
   } as Record<string, string>,
+  withoutSpan: 'log record only',
   sameError: 'Messages with this error',
   stack: 'Stack trace',
   details: 'Details',

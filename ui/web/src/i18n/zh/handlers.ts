@@ -18,9 +18,11 @@ export const handlers: typeof en = {
   sources: {
     thrown: '来自处理程序的 Span',
     logged: '日志中的异常',
+    status: '处理程序 Span 的状态',
     call: '失败的调用',
     text: '错误日志',
   },
+  withoutSpan: '仅有日志记录',
   sameError: '有同一错误的消息',
   stack: '调用栈',
   details: '详情',

@@ -30,7 +30,7 @@ function AttemptView({ attempt: a, open }: { attempt: Attempt; open: boolean }) 
   const w = useT().handlers
   const facts = [
     a.number ? w.attempt(a.number) : a.groups.length > 1 ? w.eitherGroup : w.unknownAttempt,
-    duration(a.durationMicros),
+    a.withoutSpan ? w.withoutSpan : duration(a.durationMicros),
     `${a.service} ${a.version}`.trim(),
     a.host,
     a.call && w.slowestCall(a.call, duration(a.callMicros)),

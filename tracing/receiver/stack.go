@@ -1,0 +1,126 @@
+package receiver
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Limits of a stack trace that is read.
+const (
+	maxStackLines = 2000
+	maxLineBytes  = 500
+)
+
+type frame struct{ function, file, line string }
+
+func (f frame) place() string {
+	return strings.TrimSuffix(f.file[strings.LastIndexAny(f.file, `/\`)+1:]+":"+f.line, ":")
+}
+
+func (f frame) isGo() bool { return strings.HasSuffix(f.file, ".go") }
+
+// A thrown is one exception of a chain. Its frames are ordered from the innermost.
+type thrown struct {
+	kind, message string
+	frames        []frame
+}
+
+var (
+	causedBy    = regexp.MustCompile(`^(?:Caused by| +\[cause\]): ([\w.$]+)(?:: (.*))?$`) // Java or Node.js
+	goFrame     = regexp.MustCompile(`^\t(\S+\.go):(\d+)(?: \+0x\w+)?$`)
+	pythonFrame = regexp.MustCompile(`^ +File "([^"]+)", line (\d+), in (\S+)$`)
+	pythonError = regexp.MustCompile(`^([\w.]+)(?:: (.*))?$`)
+	nodeFrame   = regexp.MustCompile(`^ +at (?:async )?(?:(\S+) \()?([^\s()]+):(\d+):\d+\)?(?: \{)?$`)
+)
+
+// isPythonLink reports whether a line of a Python traceback separates a cause from the exception that it has led to.
+func isPythonLink(line string) bool {
+	return strings.HasPrefix(line, "The above exception was the direct cause") || strings.HasPrefix(line, "During handling of the above exception")
+}
+
+// parseStack reads a stack trace of Java, Go, Python or Node.js. It returns the exception, followed by its causes.
+func parseStack(text string) (chain []thrown, java bool) {
+	chain, previous, python, n := []thrown{{}}, "", false, 0
+	for line := range strings.Lines(text) {
+		if n++; n > maxStackLines {
+			break
+		}
+		line = strings.TrimRight(line[:min(len(line), maxLineBytes)], "\r\n")
+		t := &chain[len(chain)-1]
+		if rest, ok := strings.CutPrefix(line, "\tat "); ok {
+			if function, place, ok := strings.Cut(rest, "("); ok && !strings.Contains(function, " ") {
+				place, _, _ = strings.Cut(place, ")")
+				file, number, _ := strings.Cut(place, ":")
+				t.frames, java = append(t.frames, frame{javaFunction(function), file, number}), true
+			}
+		} else if m := causedBy.FindStringSubmatch(line); m != nil && (java || len(t.frames) > 0) {
+			chain = append(chain, thrown{kind: m[1], message: m[2]})
+		} else if m := goFrame.FindStringSubmatch(line); m != nil && strings.HasSuffix(previous, ")") && strings.Contains(previous, "(") {
+			t.frames = append(t.frames, frame{previous[:strings.LastIndexByte(previous, '(')], m[1], m[2]})
+		} else if m := pythonFrame.FindStringSubmatch(line); m != nil {
+			t.frames, python = slices.Insert(t.frames, 0, frame{m[3], m[1], m[2]}), true
+		} else if m := nodeFrame.FindStringSubmatch(line); m != nil {
+			t.frames = append(t.frames, frame{m[1], m[2], m[3]})
+		} else if m := pythonError.FindStringSubmatch(line); m != nil && python && t.kind == "" {
+			t.kind, t.message = m[1], m[2]
+		} else if python && isPythonLink(line) {
+			chain = append(chain, thrown{})
+		}
+		previous = line
+	}
+	if python { // it prints the root cause first
+		slices.Reverse(chain)
+	}
+	return chain, java
+}
+
+// javaFunction removes the module and the class loader from a method's name.
+func javaFunction(name string) string {
+	if generated := strings.Index(name, "$$"); generated >= 0 { // the name of a hidden class has a slash too
+		name = name[:generated+len("$$")]
+	}
+	return name[strings.LastIndexByte(name, '/')+1:]
+}
+
+// libraries lists the prefixes of functions that are not an application's own. A library that is missing here can only split an error.
+var libraries = []string{"java.", "javax.", "jakarta.", "jdk.", "sun.", "com.sun.", "kotlin.", "kotlinx.", "scala.", "org.apache.",
+	"org.springframework.", "io.opentelemetry.", "io.micrometer.", "reactor.", "io.netty.", "com.alibaba.", "com.aliyun.", "com.google.",
+	"org.aspectj.", "com.fasterxml.", "tools.jackson.", "cn.hutool.", "okhttp3.", "okio.", "feign.", "retrofit2.", "io.grpc.",
+	"io.github.resilience4j.", "org.hibernate.", "org.mybatis.", "com.baomidou.", "com.zaxxer.", "org.h2.", "com.mysql.", "org.mariadb.",
+	"org.postgresql.", "oracle.", "com.mongodb.", "redis.clients.", "io.lettuce.", "org.redisson.",
+	"runtime.", "runtime/", "go.opentelemetry.io/", "github.com/apache/"}
+
+func isLibrary(f frame) bool {
+	return strings.Contains(f.function, "$$") || strings.Contains(f.function, "$Proxy") || strings.HasPrefix(f.file, "node:") ||
+		strings.Contains(f.file, "/node_modules/") || strings.Contains(f.file, "/site-packages/") || strings.Contains(f.file, "/lib/python") ||
+		slices.ContainsFunc(libraries, func(prefix string) bool { return strings.HasPrefix(f.function, prefix) })
+}
+
+// helperFile matches the usual names of the files that throw on behalf of their callers.
+var helperFile = regexp.MustCompile(`(?:Assert|Assertion|Exception|Error|Precondition|^Check|^Ensure|^Require|^Validate)s?(?:Utils?|Helper)?\.(?:java|kt):`)
+
+// ownFrame returns the innermost frame in the application's own code, if possible outside a helper that only throws. In Java that is
+// the code in the same top-level package as the handler, which also rules out the libraries that the handler calls.
+func ownFrame(frames []frame, root string) (own frame) {
+	for _, f := range frames {
+		switch {
+		case isLibrary(f) || !strings.HasPrefix(f.function, root):
+		case !helperFile.MatchString(f.place()):
+			return f
+		case own.file == "":
+			own = f
+		}
+	}
+	return own
+}
+
+// rootPackage returns the first two names of the package of the outermost frame outside libraries, such as "com.example.".
+func rootPackage(frames []frame) string {
+	for _, f := range slices.Backward(frames) {
+		if names := strings.Split(f.function, "."); !isLibrary(f) && len(names) > 2 { // the last two are the class and the method
+			return strings.Join(names[:min(2, len(names)-2)], ".") + "."
+		}
+	}
+	return ""
+}

@@ -1,0 +1,76 @@
+package receiver
+
+import (
+	"strings"
+	"testing"
+)
+
+// Each line has the messages of one error. All are thrown from the same place, and no two lines may have the same wording.
+const messagesByError = `out of stock: SKU-1 | out of stock: CUP-RED | out of stock: teapot
+out of credit
+the account is frozen
+the account is closed
+no rate for CHF | no rate for EUR
+CHF is not supported | JPY is not supported
+Customer Mary Ann Lee is over the limit: 12.50 CNY requested | Customer 李娜 is over the limit: 7 USD requested | Customer José García is over the limit: 1e3 EUR requested
+No depot delivers to Omar in Bad Homburg. | No depot delivers to 王建国 in 拉萨.
+can't find 'alice' | can't find 'bob the builder'
+user ann@example.com is locked | user 5bcacd37-da2e-4e41 is locked | user [ann] is locked
+cannot save {"name":"ann","vip":true} | cannot save {"city":"rome","lines":[{"n":1}]}
+bad order, channel=web, paid=true | bad order, channel=store, paid=false
+payment failed: timeout
+payment failed: insufficient funds | payment failed: Insufficient funds
+payment failed: CARD_EXPIRED
+payment failed: NO_FUNDS
+payment failed: DECLINED
+payment failed: 余额不足
+payment failed: 卡已过期
+payment refused, errorCode=1001, order 17 | payment refused, errorCode=1001, order 18
+payment refused, errorCode=1002, order 17
+payment refused: {"code":"E1","id":"a"} | payment refused: {"code":"E1","id":"b"}
+payment refused: {"code":"E2","id":"a"}
+[OUT_OF_STOCK] order 17 | [OUT_OF_STOCK] order 18
+[ACCOUNT_FROZEN] order 17
+Server returned HTTP response code: 404 for URL: http://a/1 | Server returned HTTP response code: 404 for URL: http://a/b
+Server returned HTTP response code: 503 for URL: http://a/1
+450 is too much | 12 is too much | 500 is too much
+Bad Gateway
+Gateway Timeout
+Column 'phone' cannot be null
+Column 'email' cannot be null
+Duplicate entry 'ann' for key 'uk_name' | Duplicate entry 'bob' for key 'uk_name'
+Duplicate entry 'ann' for key 'uk_mail'
+Cannot invoke "A.b()" because "order" is null
+Cannot invoke "A.b()" because the return value of "Order.address()" is null
+会员张伟的账户已被冻结，无法下单 | 会员欧阳明月的账户已被冻结，无法下单 | 会员Tom Baker的账户已被冻结，无法下单 | 会员 阿里木 的账户已被冻结，无法下单
+用户不存在 | 用户王建国不存在 | 用户[10086]不存在 | 用户 ann 不存在
+用户地址不存在
+用户余额不足 | 用户李娜余额不足
+用户积分不足
+库存不足：苹果手机 | 库存不足：SKU-1 | 库存不足：茶
+商品【苹果】已下架 | 商品【香蕉】已下架
+订单 17 不存在
+订单 17 已取消
+业务异常：库存不足
+业务异常：优惠券过期
+支付失败: card expired
+支付失败: card blocked
+order id 不存在
+order id 已过期`
+
+func TestWording(t *testing.T) {
+	owners := map[string]string{}
+	for line := range strings.SplitSeq(messagesByError, "\n") {
+		messages := strings.Split(line, " | ")
+		first := wording(messages[0], true)
+		if other, taken := owners[first]; taken {
+			t.Errorf("%q and %q are both %q", other, messages[0], first)
+		}
+		owners[first] = messages[0]
+		for _, m := range messages[1:] {
+			if got := wording(m, true); got != first {
+				t.Errorf("%q is %q, but %q is %q", messages[0], first, m, got)
+			}
+		}
+	}
+}
