@@ -111,9 +111,11 @@ func (s *Reader) addHistory(ctx context.Context, all []trail.AttemptRow, deadTop
 		if err != nil {
 			return err
 		}
-		parts = append(parts, fmt.Sprintf("SELECT ending, toInt64(%d), toInt64(count()) FROM (SELECT argMax(toString(error_id), (at, %s)) AS ending"+
-			" FROM %s WHERE %s AND %s AND %s GROUP BY id) WHERE ending IN %s GROUP BY ending", i, endingError, tableParam(AttemptsTable), failed.SQL,
-			col.Group.In("", strings.TrimPrefix(topic, trail.DeadPrefix)).SQL, isDead, wanted))
+		ofGroup := col.Group.In("", strings.TrimPrefix(topic, trail.DeadPrefix))
+		// If some spans name the group, those that name none are another application's. A log record rarely names its group.
+		endings := fmt.Sprintf("SELECT argMax(toString(error_id), (group_name != '' OR duration = %d, at, %s)) AS ending FROM %s"+
+			" WHERE %s AND %s AND %s GROUP BY id", noSpan, endingError, tableParam(AttemptsTable), failed.SQL, ofGroup.SQL, isDead)
+		parts = append(parts, fmt.Sprintf("SELECT ending, toInt64(%d), toInt64(count()) FROM (%s) WHERE ending IN %s GROUP BY ending", i, endings, wanted))
 	}
 	return s.queryStored(ctx, func(rows driver.Rows) error {
 		var id string

@@ -69,7 +69,7 @@ func TestAttempts(t *testing.T) {
 		s    *Reader
 		want []string
 	}{
-		"all":    {s, []string{billing, "[shipping] 1 true 1:card 4111 map[billing:1] 3000"}},
+		"all":    {s, []string{billing, "[shipping] 1 true 1:card 4111 map[] 3000"}},
 		"team":   {team, []string{billing}},
 		"masked": {masked, []string{"[billing] 1 false 1: map[billing:3] 3000"}},
 	} {
