@@ -94,7 +94,7 @@ next.open-message:
   zh: "请在控制台打开 {topic} 队列 {queue} 中位点 {offset} 的消息，并在消费者日志中查找其 Key。"
 next.compare-filter:
   en: "{text} Filtered messages are not delivered again unless you replay them."
-  zh: "{text}被过滤的消息不会重新投递，除非回放。"
+  zh: "{text}被过滤的消息不会重新投递，除非重放。"
 next.check-subscription:
   en: "If the group should still read {topic}, restore that subscription. Otherwise mark the finding as normal."
   zh: "如果该消费组仍应消费 {topic}，请恢复订阅；否则请将该诊断结果标记为正常。"
@@ -130,13 +130,13 @@ lost.messages-skipped:
   zh: "位点重置跳过了至少 {count:number} 条未确认的消息。"
 left.messages-skipped:
   en: "The skipped messages are not delivered again by themselves. Replay those that the group needs with contrail replay."
-  zh: "被跳过的消息不会自动重新投递。如仍需要，请用 contrail replay 回放。"
+  zh: "被跳过的消息不会自动重新投递。如仍需要，请用 contrail replay 重放。"
 lost.filtered-out:
   en: "Its subscription filtered out at least {count:count|message|messages}."
   zh: "至少 {count:number} 条消息被其订阅条件过滤。"
 left.filtered-out:
   en: "The filtered messages are not delivered again by themselves. Replay those that the group needs with contrail replay."
-  zh: "被过滤的消息不会自动重新投递。如仍需要，请用 contrail replay 回放。"
+  zh: "被过滤的消息不会自动重新投递。如仍需要，请用 contrail replay 重放。"
 lost.dead-lettered:
   en: "At least {count:count|message|messages} went to the dead-letter queue."
   zh: "至少 {count:number} 条消息进入了死信队列。"
@@ -175,7 +175,7 @@ left.identity-reused:
   zh: "请确认消费者是否处理了重复的消息。"
 left.subscriptions-differ:
   en: "Messages may have been filtered out wrongly. List them with contrail reconcile, and replay those that the group needs."
-  zh: "可能有消息被错误过滤。请用 contrail reconcile 列出，并回放仍需要的消息。"
+  zh: "可能有消息被错误过滤。请用 contrail reconcile 列出，并重放仍需要的消息。"
 left.undeliverable:
   en: "Check with the producers whether the messages that did not get through must be sent again."
   zh: "请与生产者确认未能投递的消息是否需要重新发送。"
