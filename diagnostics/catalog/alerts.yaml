@@ -6,8 +6,8 @@ unread-deleted.title:
   en: "Unread messages were deleted"
   zh: "未读消息已被删除"
 unread-deleted.summary:
-  en: "Retention deleted {value:count|message|messages} in the last 15 min before {consumer_group} acknowledged them (threshold {threshold:number})"
-  zh: "最近 15 分钟内有 {value:number} 条消息在 {consumer_group} 确认之前已过期删除（阈值 {threshold:number}）"
+  en: "Retention deleted at least {value:count|message|messages} in the last 15 min before {consumer_group} acknowledged them (threshold {threshold:number})"
+  zh: "最近 15 分钟内至少有 {value:number} 条消息在 {consumer_group} 确认之前已过期删除（阈值 {threshold:number}）"
 unread-deleted.meaning:
   en: "Retention deleted these messages before the group consumed them. They are lost to the group."
   zh: "消息在被消费之前已过期删除，该消费组无法再收到这些消息。"
