@@ -40,6 +40,8 @@ var allowed = map[string][]string{
 var alsoAllowed = map[string][]string{
 	"broker/operations/site": {"tracing/trail"},
 	"diagnostics/preview":    {"broker/state/dedup"},
+	"test/handlers":          {"ui/api"},
+	"test/workloads":         {"alerts/notify"},
 	"test/features":          {"diagnostics/preview", "diagnostics/reconcile", "diagnostics/verdict"},
 	"tracing/replicas":       {"broker/observe/inspect", "broker/replica/backup", "broker/replica/shard"},
 }
