@@ -73,7 +73,7 @@ func printReview(w io.Writer, locale catalog.Locale, out *api.Review) {
 	fmt.Fprintln(w, text("review", "from", r.FromMicros, "to", r.ToMicros))
 	switch {
 	case len(r.Findings) > 0:
-	case slices.ContainsFunc(r.Impact, func(i review.Impact) bool { return i.Late+i.DeadLettered > 0 }):
+	case slices.ContainsFunc(r.Impact, func(i review.Impact) bool { return i.Late+i.DeadLettered+i.Deleted > 0 }):
 		fmt.Fprintln(w, "\n"+text("review-harmed"))
 	case r.Complete:
 		fmt.Fprintln(w, "\n"+text("review-none"))
@@ -99,8 +99,8 @@ func printReview(w io.Writer, locale catalog.Locale, out *api.Review) {
 			if i.Late > 0 {
 				longest = duration(i.LongestMicros)
 			}
-			fmt.Fprintf(w, "%s\t%s\t%d\t%d\t%d\t%d\t%s\n", cmp.Or(oneLine(i.Group), text("review-producers")),
-				oneLine(i.Topic), i.DeadLettered, i.Retried, i.Duplicated, i.Late, longest)
+			fmt.Fprintf(w, "%s\t%s\t%d\t%d\t%d\t%d\t%d\t%s\n", cmp.Or(oneLine(i.Group), text("review-producers")),
+				oneLine(i.Topic), i.Deleted, i.DeadLettered, i.Retried, i.Duplicated, i.Late, longest)
 		}
 		fmt.Fprintln(w, "\n"+text("review-export"))
 	} else if r.Complete {

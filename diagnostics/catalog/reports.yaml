@@ -80,8 +80,8 @@ review-unknown:
   en: "No problem was found, but the review is incomplete; see the notes."
   zh: "未发现问题，但复盘结果不完整，请查看说明。"
 review-harmed:
-  en: "Messages were late or dead-lettered, although this node recorded no finding."
-  zh: "有消息延迟或进入死信队列，但本节点没有记录相应的诊断结果。"
+  en: "Messages were late, dead-lettered or deleted unread, although this node recorded no finding."
+  zh: "有消息延迟、进入死信队列或未读即被删除，但本节点没有记录相应的诊断结果。"
 review-ended:
   en: "Started {since:time} and ended by {until:time}"
   zh: "开始于 {since:time}，到 {until:time} 已结束"
@@ -89,13 +89,13 @@ review-ongoing:
   en: "Started {since:time} and had not ended by {until:time}"
   zh: "开始于 {since:time}，到 {until:time} 仍未结束"
 review-columns:
-  en: "GROUP\tTOPIC\tDEAD-LETTERED\tRETRIED\tDUPLICATED\tLATE (OVER {late:duration})\tLONGEST WAIT"
-  zh: "消费组\t主题\t死信\t重试\t重复\t延迟（超过 {late:duration}）\t最长等待"
+  en: "GROUP\tTOPIC\tDELETED\tDEAD-LETTERED\tRETRIED\tDUPLICATED\tLATE (OVER {late:duration})\tLONGEST WAIT"
+  zh: "消费组\t主题\t已删除\t死信\t重试\t重复\t延迟（超过 {late:duration}）\t最长等待"
 review-producers: {en: "(producers)", zh: "（生产者）"}
 review-export:
   en: "To list these messages with their keys, add --file affected.csv."
   zh: "如需列出这些消息及其 Key，请加上 --file affected.csv。"
 review-unaffected:
-  en: "No message was late, retried, duplicated or dead-lettered."
-  zh: "没有消息延迟、重试、重复或进入死信队列。"
+  en: "No message was late, retried, duplicated, dead-lettered or deleted unread."
+  zh: "没有消息延迟、重试、重复、进入死信队列或未读即被删除。"
 review-notes: {en: "Notes:", zh: "说明："}

@@ -35,7 +35,7 @@ func (s *Reader) Period(ctx context.Context, q trail.HistoryQuery, visit trail.P
 
 func (p *period) events(ctx context.Context) error {
 	var e trail.Event
-	events := eventRows.between(p.q.FromMicros, p.q.ToMicros, col.Kind.In(trail.AboutTopic, "group"))
+	events := eventRows.between(p.q.FromMicros, p.q.ToMicros, col.Kind.In(trail.AboutTopic, "group", trail.DeletedUnread))
 	return p.s.each(ctx, events.first(0, oldestFirst(col.At)).streamed(), func() { p.visit.Event(&e) }, eventFields(&e)...)
 }
 

@@ -54,7 +54,7 @@ type Past struct {
 // A PeriodVisitor receives the totals of a time range, by cells of CellMicros. Its functions are called one at a time,
 // in the order of the fields. Settlements come in no particular order, and the other rows oldest first.
 type PeriodVisitor struct {
-	// Event receives the events about groups and topics, possibly more than once.
+	// Event receives the events about groups, topics and messages that were deleted unread, possibly more than once.
 	Event func(*Event)
 	// Tally receives the counts of the messages that producers sent. All lite topics of a topic count as one queue.
 	Tally func(*Tally)

@@ -120,10 +120,10 @@ export function ReviewPage() {
 function Result({ review, messages }: Review) {
   const w = useT().review
   const [params, set] = useUrl()
-  const sum = (field: 'deadLettered' | 'retried' | 'duplicated' | 'late') =>
-    review.impact.reduce((n, i) => n + i[field], 0)
-  const total = sum('deadLettered') + sum('retried') + sum('duplicated') + sum('late')
-  const harmed = review.findings.length === 0 && sum('deadLettered') + sum('late') > 0
+  const sum = (field: 'deleted' | 'deadLettered' | 'retried' | 'duplicated' | 'late') =>
+    review.impact.reduce((n, i) => n + (i[field] ?? 0), 0)
+  const total = sum('deleted') + sum('deadLettered') + sum('retried') + sum('duplicated') + sum('late')
+  const harmed = review.findings.length === 0 && sum('deleted') + sum('deadLettered') + sum('late') > 0
   const tab = params.tab === 'messages' ? 'messages' : 'impact'
   const notes = review.notes.length > 0 && (
     <details className="findings" data-test="notes" open={review.notes.length <= 3}>
@@ -173,6 +173,7 @@ function Result({ review, messages }: Review) {
             count(sum('duplicated')),
             count(sum('late')),
           )}
+        {sum('deleted') > 0 && ` ${w.deleted(count(sum('deleted')))}`}
       </p>
       {notes}
       <PastFindings findings={review.findings} readTo={review.readToMicros} />

@@ -34,16 +34,17 @@ export function ImpactTable({ rows }: { rows: Impact[] }) {
   const w = useT().review
   const [, set] = useUrl()
   const columns = useMemo<Column<Impact>[]>(() => {
-    const countColumn = (field: 'deadLettered' | 'retried' | 'duplicated' | 'late'): Column<Impact> => ({
+    const countColumn = (field: 'deleted' | 'deadLettered' | 'retried' | 'duplicated' | 'late'): Column<Impact> => ({
       id: field,
       label: w.counts[field],
       width: 130,
       right: true,
-      value: (i) => i[field],
-      render: (i) => <span className={i[field] ? '' : 'dim'}>{count(i[field])}</span>,
+      value: (i) => i[field] ?? 0,
+      render: (i) => <span className={i[field] ? '' : 'dim'}>{count(i[field] ?? 0)}</span>,
     })
     return [
       ...subjectColumns<Impact>(w),
+      countColumn('deleted'),
       countColumn('deadLettered'),
       countColumn('retried'),
       countColumn('duplicated'),
