@@ -29,6 +29,9 @@ func EventText(l catalog.Locale, h *trail.Event) string {
 			return title
 		}
 		section, code = alerts, fields[detailRule]+".title"
+		if own := "episode." + fields["episode"]; section.Has(own) { // a finding raised the alert
+			code = own
+		}
 	}
 	if !section.Has(code) {
 		return h.Text

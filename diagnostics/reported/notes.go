@@ -60,7 +60,7 @@ func codeFor(f *findings.Finding) string {
 		return ofDeadLetters
 	case f.Code == findings.AcksTooLate:
 		return ofCalls
-	case f.IsFailures() || f.Code == findings.MessageBlocks:
+	case f.IsFailures() || f.Code == findings.MessageBlocks || f.Cause.Code == "head-failing" || f.Cause.Code == "ordered-failing":
 		return ofFailures
 	case f.IsLateness():
 		return ofCalls

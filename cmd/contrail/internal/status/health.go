@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -23,7 +24,7 @@ var summaries = map[string]string{
 func (v *View) summary(w io.Writer) {
 	fmt.Fprintln(w, summaries[v.Health.State])
 	for _, p := range v.Health.Problems {
-		fmt.Fprintf(w, "  - %s: %s\n    %s\n", p.Severity, oneLine(p.Text), p.Next)
+		fmt.Fprintf(w, "  - %s: %s\n    %s\n", cmp.Or(p.AlertSeverity, p.Severity), oneLine(p.Text), p.Next)
 	}
 	v.stopSafety(w)
 	fmt.Fprintln(w)

@@ -21,10 +21,13 @@ export const cluster = {
   } as Record<string, string>,
   starting: 'The cluster’s health is unknown',
   startingText: 'This node is still starting, or does not run a broker. Try again, or use another node’s console.',
-  severities: { critical: 'Critical', warning: 'Warning', unknown: 'Unknown', notice: 'Notice' } as Record<
-    string,
-    string
-  >,
+  severities: {
+    critical: 'Critical',
+    major: 'Major',
+    warning: 'Warning',
+    unknown: 'Unknown',
+    notice: 'Notice',
+  } as Record<string, string>,
   problems: 'Problems',
   moreProblems: (n: string) => `Show ${n} more`,
   duration: (d: string) => d,

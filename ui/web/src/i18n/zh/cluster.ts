@@ -20,7 +20,7 @@ export const cluster: typeof en = {
   },
   starting: '集群状态未知',
   startingText: '本节点仍在启动，或未运行 Broker。请稍后重试，或使用其他节点的控制台。',
-  severities: { critical: '严重', warning: '警告', unknown: '未知', notice: '提示' },
+  severities: { critical: '紧急', major: '重要', warning: '警告', unknown: '未知', notice: '提示' },
   problems: '问题',
   moreProblems: (n) => `显示其余 ${n} 项`,
   duration: cn,

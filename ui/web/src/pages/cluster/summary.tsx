@@ -25,7 +25,9 @@ export function Summary({ health: { state, problems } }: { health: ClusterHealth
           <ol aria-label={w.problems}>
             {shown.map((p, i) => (
               <li key={i} data-test="problem" data-code={p.code}>
-                <span className={`tag ${tones[p.severity] ?? ''}`}>{w.severities[p.severity] ?? p.severity}</span>
+                <span className={`tag ${tones[p.severity] ?? ''}`}>
+                  {w.severities[p.alertSeverity ?? p.severity] ?? p.severity}
+                </span>
                 <div>
                   {p.text}
                   <div className="dim next">{p.next}</div>
