@@ -23,7 +23,10 @@ func Merge(rows []trail.AttemptRow) (all []trail.Attempt) {
 	})
 	for i := range rows {
 		r := &rows[i]
-		at := slices.IndexFunc(all, func(a trail.Attempt) bool { return isPartOf(r, &a) })
+		at := slices.IndexFunc(all, func(a trail.Attempt) bool { return hasSpanOf(r, &a) })
+		if at < 0 {
+			at = slices.IndexFunc(all, func(a trail.Attempt) bool { return isLoggedDuring(r, &a) })
+		}
 		if at < 0 {
 			at, all = len(all), append(all, r.Attempt)
 		}
@@ -57,17 +60,31 @@ func precedence(r *trail.AttemptRow) int {
 // unwinding is how long an exception may take from a log statement to the end of the handler, in microseconds.
 const unwinding = 250_000
 
-// isPartOf reports whether a row describes the same call of a handler as a.
-func isPartOf(r *trail.AttemptRow, a *trail.Attempt) bool {
-	switch {
-	case r.ReportedBy != a.ReportedBy || r.Clues.Trace != a.Clues.Trace:
-		return false
-	case r.Clues.Span != 0 && r.Clues.Span == a.Clues.Span:
-		return true
-	case !r.WithoutSpan || r.Clues.Process != a.Clues.Process:
+func inSameTrace(r *trail.AttemptRow, a *trail.Attempt) bool {
+	return r.ReportedBy == a.ReportedBy && r.Clues.Trace == a.Clues.Trace
+}
+
+// hasSpanOf reports whether a row names the span of a.
+func hasSpanOf(r *trail.AttemptRow, a *trail.Attempt) bool {
+	return inSameTrace(r, a) && r.Clues.Span != 0 && r.Clues.Span == a.Clues.Span
+}
+
+// isLoggedDuring reports whether a row is a log record from the same call of a handler as a, although it does not name that
+// call's span. It was then logged in a span below the handler's, or without tracing.
+func isLoggedDuring(r *trail.AttemptRow, a *trail.Attempt) bool {
+	if !r.WithoutSpan || !inSameTrace(r, a) || r.Clues.Process != a.Clues.Process {
 		return false
 	}
-	// The record was logged in a span below the handler's, or without tracing.
+	// One process can handle a message for several groups at the same time.
+	if r.Clues.Group != "" && a.Clues.Group != "" && r.Clues.Group != a.Clues.Group {
+		return false
+	}
+	if a.WithoutSpan && a.Clues.Stated > 0 && r.Clues.Stated > 0 { // a call throws once, so r is either a copy or another call
+		sameError := slices.ContainsFunc(a.Errors, func(e trail.HandlerError) bool { return e.ID == r.Error.ID })
+		if !sameError || r.Clues.Span != a.Clues.Span {
+			return false
+		}
+	}
 	from, to := a.AtMicros-LogLead, a.AtMicros+a.DurationMicros+LogLead
 	if a.WithoutSpan && a.Clues.Stated > 0 && r.Clues.Stated == 0 {
 		from = a.AtMicros - unwinding

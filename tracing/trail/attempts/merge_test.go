@@ -69,3 +69,37 @@ func TestLogRecordsJoinTheirCall(t *testing.T) {
 		}
 	}
 }
+
+// One process often consumes a message in several groups at the same time, and all those calls are in the producer's trace.
+func TestLogRecordsDoNotJoinAnotherGroupsCall(t *testing.T) {
+	span := func(id uint64, group string, seconds float64) trail.AttemptRow {
+		return trail.AttemptRow{Attempt: trail.Attempt{AtMicros: at(0), DurationMicros: at(seconds) - at(0),
+			Clues: trail.Clues{Span: id, Group: group}}}
+	}
+	logged := func(id uint64, group string, stated int, text string) trail.AttemptRow {
+		return trail.AttemptRow{Error: trail.HandlerError{ID: text},
+			Attempt: trail.Attempt{AtMicros: at(1), WithoutSpan: true, Clues: trail.Clues{Span: id, Group: group, Stated: stated}}}
+	}
+	for name, c := range map[string]struct {
+		rows []trail.AttemptRow
+		want string // each attempt's span and errors
+	}{
+		"its own span is known": {[]trail.AttemptRow{span(1, "billing", 9), span(2, "audit", 2), logged(2, "", 1, "a")}, "1: 2:a"},
+		"it names its group":    {[]trail.AttemptRow{span(1, "billing", 9), logged(2, "audit", 0, "a")}, "1: 2:a"},
+		"two listeners throw":   {[]trail.AttemptRow{logged(1, "", 1, "a"), logged(2, "", 1, "b")}, "1:a 2:b"},
+		"without tracing":       {[]trail.AttemptRow{logged(0, "", 1, "a"), logged(0, "", 1, "b")}, "0:a 0:b"},
+		"a repeated row":        {[]trail.AttemptRow{logged(0, "", 1, "a"), logged(0, "", 1, "a")}, "0:a"},
+	} {
+		var got []string
+		for _, a := range Merge(c.rows) {
+			text := fmt.Sprint(a.Clues.Span, ":")
+			for _, e := range a.Errors {
+				text += e.ID
+			}
+			got = append(got, text)
+		}
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
