@@ -57,6 +57,8 @@ func (r *rawError) finish() (trail.HandlerError, fingerprint) {
 	own := cmp.Or(ownFrame(cause.frames, root), ownFrame(top.frames, root), r.logged)
 	e := trail.HandlerError{Source: r.source, Type: name(top.kind), Place: name(own.place()), AtMicros: r.at,
 		Message: clean(r.message, maxTextBytes, '\n'), Detail: clean(r.detail, maxTextBytes, '\n')}
+	// The root cause's type is parsed from the message and is never masked, so the application's own text must not pass for one.
+	e.Message = strings.ReplaceAll(e.Message, trail.CausedBy, "\ncaused by: ")
 	var stack []string
 	list := func(frames []frame) {
 		for _, f := range frames[:min(len(frames), maxFrames)] {
@@ -78,8 +80,8 @@ var (
 	parseFailure = regexp.MustCompile(`Parse|NumberFormat|JsonEOF|JSONDecode`)
 )
 
-// describesInput reports whether an exception's message only describes a bad value, so that its type and place say all the rest.
-// That holds for parsers, and for Java's basic classes.
+// describesInput reports whether an exception's message only describes a bad input value, and can be left out of the fingerprint.
+// That is true of exceptions from parsers and from Java's core classes.
 func (t *thrown) describesInput() bool {
 	fromJava := strings.HasPrefix(t.kind, "java.") && len(t.frames) > 0 && basicJava.MatchString(t.frames[0].function)
 	return fromJava || parseFailure.MatchString(t.kind)

@@ -57,8 +57,8 @@ type handler struct {
 	part
 }
 
-// asBatch returns the ID under which the span of a batch finds its children. It differs from the span's own ID, because the parent of
-// a handler's span is more often the producer's span, whose errors are not the handler's.
+// asBatch returns the key that links a batch's span to the handler spans below it. The plain span ID cannot be the key: the parent of
+// a handler's span is usually the producer's span, and the producer's errors would then be attached to the handler.
 func asBatch(span uint64) uint64 { return ^span }
 
 // A right is a result of Sender.MayConsume.

@@ -136,8 +136,23 @@ func (c *Receiver) storeMentions(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-// attemptsOf returns an attempt for each named message whose topic is known, and may be consumed by the sender.
+// spansTopics reports whether the named messages are in different topics. A batch never is, so the handler has received only some
+// of them, and has probably sent the others.
+func (m *mention) spansTopics(topics map[string][]string) bool {
+	distinct := map[string]bool{}
+	for _, id := range m.ids {
+		if topic := m.topicAmong(topics[id]); topic != "" {
+			distinct[topic] = true
+		}
+	}
+	return len(distinct) > 1
+}
+
+// attemptsOf returns an attempt for each named message whose topic is known and may be consumed by the sender.
 func (c *Receiver) attemptsOf(m *mention, topics map[string][]string) (all []trail.Attempt) {
+	if m.spansTopics(topics) {
+		return nil
+	}
 	for _, id := range m.ids {
 		a := m.attempt
 		a.ID, a.Topic, a.Clues.RecordedMicros = id, m.topicAmong(topics[id]), time.Now().UnixMicro()

@@ -37,7 +37,7 @@ type orphan struct {
 	sender  string
 	arrived time.Time
 	adopted bool
-	stored  bool // for the messages that it names; it still waits for its span, which may have more
+	stored  bool // it has been stored for the messages that it names, but still waits for its span, which may cover more messages
 }
 
 func (o *orphan) bytes() int {
@@ -162,7 +162,7 @@ func (c *Receiver) adopt(ctx context.Context, now time.Time, all bool) error {
 		r := &rows[i]
 		r.Clues.RecordedMicros = time.Now().UnixMicro() // the orphans' own orphans look for recent rows
 		for spans := append(r.Spans, r.Clues.Span); len(spans) > 0; spans = spans[1:] {
-			for _, o := range sought[spanKey{r.Clues.Trace, spans[0], r.ReportedBy}] {
+			for _, o := range orphansFor(r.ID, sought[spanKey{r.Clues.Trace, spans[0], r.ReportedBy}]) {
 				if a := (adoption{o, r.ID, r.Clues.Span}); !done[a] {
 					c.addRows(&r.Attempt, &o.part, o.errors)
 					done[a], o.adopted, spans = true, true, append(spans, o.spans...)
@@ -173,4 +173,14 @@ func (c *Receiver) adopt(ctx context.Context, now time.Time, all bool) error {
 	c.mu.Unlock()
 	c.seal()
 	return nil
+}
+
+// orphansFor returns those orphans of one span that apply to a message. A batch handler may log an error for each of several
+// messages. A message with a record of its own then does not get the records that name only other messages.
+func orphansFor(id string, all []*orphan) []*orphan {
+	namesIt := func(o *orphan) bool { return o.mention != nil && slices.Contains(o.mention.ids, id) }
+	if !slices.ContainsFunc(all, namesIt) {
+		return all
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(o *orphan) bool { return o.mention != nil && !namesIt(o) })
 }

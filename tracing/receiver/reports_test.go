@@ -183,3 +183,44 @@ func TestTextsOfOneStackAreLimited(t *testing.T) {
 		t.Errorf("%d errors have %d IDs", len(r.orphans.all), len(r.distinct))
 	}
 }
+
+func TestEachMessageOfABatchKeepsTheErrorThatNamesIt(t *testing.T) {
+	store := storeWith(t, "orders", idOf(1), idOf(2))
+	r := newReceiver(1<<20, store)
+	links := fmt.Sprintf(`"links":[{%s},{%s}],`, attributesJSON("messaging.message.id", idOf(1)), attributesJSON("messaging.message.id", idOf(2)))
+	postException(r, 1, flagSampled, "failed: "+idOf(1), "out of stock", listenerCall)
+	postException(r, 1, flagSampled, "failed: "+idOf(2), "account frozen", listenerCall)
+	postSpan(r, 1, 0, links, "messaging.operation", "process", "messaging.destination.name", "orders")
+	want := map[int]string{1: "out of stock", 2: "account frozen"}
+	if got := errorsAfter(t, r, store, batchWait, 2); !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+// A handler may also log the ID of a message that it has sent. That message's topic may have other readers and masking rules.
+func TestALogRecordAboutTwoTopicsNeedsItsSpan(t *testing.T) {
+	store := storeWith(t, "orders", idOf(1))
+	addMessages(t, store, "receipts", idOf(2))
+	r := newReceiver(1<<20, store)
+	postException(r, 1, 0, "order "+idOf(1)+" failed after sending "+idOf(2), "card 4111 declined", listenerCall)
+	if got := errorsAfter(t, r, store, 0, 2); got[2] != "" {
+		t.Errorf("the sent message has the error %q", got[2])
+	}
+}
+
+func TestMaskingHidesTextThatLooksLikeACause(t *testing.T) {
+	store := storeWith(t, "orders", idOf(1), idOf(2))
+	r := newReceiver(1<<20, store)
+	postException(r, 1, 0, "failed: "+idOf(1), "bad ticket: no power\nCaused by: ann@example.com", listenerCall)
+	postException(r, 2, 0, "failed: "+idOf(2), "cannot save", listenerCall+"\nCaused by: a.Timeout: ann@example.com")
+	errorsAfter(t, r, store, 0, 0)
+	scope := trail.Everything
+	scope.HidesErrors = func(string) bool { return true }
+	for id, want := range map[string]string{idOf(1): "Failure", idOf(2): "Timeout"} {
+		found, err := store.Read(scope).Attempts(t.Context(), []string{id})
+		must(t, err)
+		if e := found[id][0].Errors[0]; e.Title() != want || strings.Contains(fmt.Sprint(e), "ann@") {
+			t.Errorf("got %q, want %q: %+v", e.Title(), want, e)
+		}
+	}
+}

@@ -26,6 +26,15 @@ var (
 		regexp.MustCompile(`(?:^|(?:` + failureWords + `)[:=：])[\s\[【]*([A-Z]{2,}(?:_[A-Z]+)+)\b`),
 		regexp.MustCompile(`^Cannot (?:invoke|read|load|store|assign) .* because (.*) is null`), // Java says what was null
 	}
+	// reasonParts match a reason inside brackets or JSON, which otherwise enclose values.
+	reasonParts = []*regexp.Regexp{
+		regexp.MustCompile(`(?:` + failureWords + `)[\s:：]*[(\[（【]([^()\[\]（）【】{}]+)[)\]）】]`),
+		regexp.MustCompile(`[(\[]([a-z]+(?: [a-z]+)+)[)\]]`),
+		regexp.MustCompile(`(?i)"(?:error|err(?:or)?_?(?:msg|message)|msg)" ?: ?"([^"]+)"`),
+	}
+	// symbol matches a reason that is an identifier, such as CARD_EXPIRED or invalid_grant.
+	symbol = regexp.MustCompile(`^[A-Za-z]+(?:_[A-Za-z]+)+$`)
+
 	enclosed = regexp.MustCompile(`\{.*\}?|"[^"]*"|\B'[^']*'|\([^()]*\)|\[[^\[\]]*\]|<[^<>]*>|“.*?”|‘.*?’|「.*?」|【.*?】|《.*?》|（.*?）`)
 	quoted   = regexp.MustCompile(`"[^"]*"|\B'[^']*'|“.*?”|「.*?」`)
 	numbered = regexp.MustCompile(`[\w.:/@-]*[\d@][\w.:/@-]*`)
@@ -37,14 +46,15 @@ var (
 
 	// chineseProse matches the words with which Chinese says that something is wrong.
 	chineseProse = regexp.MustCompile(`[不已未没]|无[法效权]|失败|错误|异常|超[时过出]`)
-	// chineseName matches a person's role, a name with a common surname, and what follows. No spaces set a name off in Chinese.
+	// chineseName matches a role such as "customer", a personal name with a common surname, and the next word. Chinese has no
+	// spaces around a name.
 	chineseName = regexp.MustCompile(`(用户|会员|客户|顾客|买家|卖家|员工|司机|[件货系款]人)` +
 		`(?:欧阳|司马|上官|诸葛|[王李张刘陈杨黄赵吴周徐孙马朱胡郭何林罗高郑梁谢宋唐许邓韩冯曹彭曾肖田董潘袁蔡蒋于杜叶程魏苏吕丁任卢姚沈钟姜崔谭陆范汪廖石金韦贾夏邹方熊孟秦])` +
 		`\p{Han}{1,2}?([的不已未没无在]|账[户号]|余额|积分|$)`)
 )
 
-// wording returns the first line of a message without its values. If the error is not located, the message is all that tells it from
-// others, so only the unmistakable values are removed.
+// wording returns the first line of a message without its values. If the error is not located (see fingerprint), only the message
+// distinguishes it from other errors, so only obvious values are removed.
 func wording(message string, located bool) string {
 	line := trail.FirstLine(message)
 	line = strings.TrimSpace(line[:min(len(line), maxLineBytes)])
@@ -52,6 +62,13 @@ func wording(message string, located bool) string {
 	for _, code := range codeParts {
 		if m := code.FindStringSubmatch(line); m != nil {
 			kept = append(kept, m[1])
+		}
+	}
+	for _, reason := range reasonParts {
+		if m := reason.FindStringSubmatch(line); m != nil && symbol.MatchString(m[1]) {
+			kept = append(kept, m[1])
+		} else if m != nil {
+			kept = append(kept, fixedWords(enclosed.ReplaceAllString(m[1], " 0 "))...)
 		}
 	}
 	if located {
@@ -82,7 +99,7 @@ func fixedWords(line string) (words []string) {
 	return slices.DeleteFunc(words, func(word string) bool { return word == "" })
 }
 
-// inChinese tells a Chinese clause with values in Latin letters from the reverse.
+// inChinese reports whether a clause is Chinese. A clause in either script can contain values in the other.
 func inChinese(tokens []string) bool {
 	spaced := 0
 	for i, t := range tokens {

@@ -25,6 +25,19 @@ payment failed: NO_FUNDS
 payment failed: DECLINED
 payment failed: 余额不足
 payment failed: 卡已过期
+refund 17 failed (timeout) | refund 18 failed (timeout)
+refund 17 failed (unknown account)
+refund failed [CARD_EXPIRED]
+refund failed [NO_FUNDS]
+cannot charge order 17 (card expired) | cannot charge order 18 (card expired)
+cannot charge order 17 (insufficient funds)
+cannot charge Ann (Bad Homburg) | cannot charge Omar (id 17)
+退款失败（余额不足）
+退款失败（账户已冻结）
+400 Bad Request: "{"error":"invalid_grant","id":"a"}" | 400 Bad Request: "{"error":"invalid_grant","id":"b"}"
+400 Bad Request: "{"error":"invalid_scope","id":"a"}"
+partner said {"errMsg":"order 17 is closed"} | partner said {"errMsg":"order 18 is closed"}
+partner said {"errMsg":"order 17 is unknown"}
 payment refused, errorCode=1001, order 17 | payment refused, errorCode=1001, order 18
 payment refused, errorCode=1002, order 17
 payment refused: {"code":"E1","id":"a"} | payment refused: {"code":"E1","id":"b"}
