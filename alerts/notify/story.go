@@ -18,7 +18,8 @@ var (
 	causeTitles = []string{"consuming-disabled", "group-paused", "paused-too-long", "rate-limited", "quota-exceeded", "refused",
 		"subscriptions-differ", "client-id-shared", "look-ahead-full"}
 	harms = []string{"offline", "group-silent", "consumer-silent", "queue-silent", "topic-silent", "late", "consumer-slow",
-		"group-slow", "backlog", "unfinished", "quota-rejects", "pause-holds", "subscriptions-lose", "same-queues"}
+		"group-slow", "backlog", "unfinished", "quota-rejects", "pause-holds", "subscriptions-lose", "subscriptions-miss",
+		"same-queues", "shared-id-counts-once"}
 
 	// Statements that add to the harm.
 	forecasts = []string{"will-be-late", "catching-up"}
@@ -46,7 +47,7 @@ const (
 	reportedError = "reported-error"
 )
 
-// A story tells one finding as its harm, its cause and a next step.
+// A story renders one finding as the lines of a notification: the harm, the cause and the next step.
 type story struct {
 	l       catalog.Locale
 	f       *findings.Finding
@@ -100,7 +101,7 @@ func (s *story) harmCode() string {
 
 func (s *story) titleIsCause() bool { return slices.Contains(causeTitles, s.title) }
 
-// cause returns the labeled cause, or "" if it is not known. It does not use the statement that the harm has already made.
+// cause returns the labeled cause, or "" if it is unknown. stated is the code of the statement in the harm line, which is not repeated.
 func (s *story) cause(stated string) string {
 	if templates.Has("harm." + stated) { // that wording leaves the cause out
 		stated = ""

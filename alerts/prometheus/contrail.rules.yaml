@@ -163,7 +163,7 @@ groups:
           alarm: subscriptions-differ
           severity: major
         annotations:
-          description: RocketMQ still assigns each queue to one consumer, so some messages may never reach a consumer that wants them. Compare the subscriptions on the group's page, and deploy the same version to all consumers.
+          description: Some messages may never reach a consumer that wants them. Compare the subscriptions on the group's page, and deploy the same version to all consumers.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
           runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#subscriptions-differ'
           summary: The consumers of {{ $labels.consumer_group }} have different subscriptions
@@ -174,7 +174,7 @@ groups:
           alarm: client-id-shared
           severity: major
         annotations:
-          description: Queues are assigned by client ID, so both processes take the same queues and each message is consumed twice. The Clients page lists both with their addresses. Give each process its own instance name.
+          description: Unless the consumers broadcast or use pop, both processes take the same queues and consume each of their messages twice. The Clients page lists both with their addresses. Give each process its own instance name.
           page: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/groups/{{ $labels.consumer_group | urlquery }}'
           runbook_url: '{{ with $externalLabels.contrail_console }}{{ . }}{{ else }}{{ with query "contrail_build_info or on () up{job=''contrail''}" }}http://{{ . | first | label "instance" }}{{ end }}{{ end }}/docs/runbook#client-id-shared'
           summary: 'Client IDs of {{ $labels.consumer_group }} that are used by two processes: {{ printf "%.0f" $value }}'

@@ -426,7 +426,7 @@ tests:
               consumer_group: billing
               severity: major
             exp_annotations:
-              description: RocketMQ still assigns each queue to one consumer, so some messages may never reach a consumer that wants them. Compare the subscriptions on the group's page, and deploy the same version to all consumers.
+              description: Some messages may never reach a consumer that wants them. Compare the subscriptions on the group's page, and deploy the same version to all consumers.
               page: http://10.0.0.2:8080/groups/billing
               runbook_url: http://10.0.0.2:8080/docs/runbook#subscriptions-differ
               summary: The consumers of billing have different subscriptions
@@ -454,7 +454,7 @@ tests:
               consumer_group: billing
               severity: major
             exp_annotations:
-              description: Queues are assigned by client ID, so both processes take the same queues and each message is consumed twice. The Clients page lists both with their addresses. Give each process its own instance name.
+              description: Unless the consumers broadcast or use pop, both processes take the same queues and consume each of their messages twice. The Clients page lists both with their addresses. Give each process its own instance name.
               page: http://10.0.0.2:8080/groups/billing
               runbook_url: http://10.0.0.2:8080/docs/runbook#client-id-shared
               summary: 'Client IDs of billing that are used by two processes: 1'

@@ -122,8 +122,8 @@ subscriptions-differ.summary:
   en: "The consumers of {consumer_group} have different subscriptions"
   zh: "{consumer_group} 的消费者订阅关系不一致"
 subscriptions-differ.meaning:
-  en: "RocketMQ still assigns each queue to one consumer, so some messages may never reach a consumer that wants them."
-  zh: "RocketMQ 仍将每个队列只分给一个消费者，因此部分消息可能永远到不了订阅它们的消费者。"
+  en: "Some messages may never reach a consumer that wants them."
+  zh: "部分消息可能永远到不了订阅它们的消费者。"
 subscriptions-differ.first-step:
   en: "Compare the subscriptions on the group's page, and deploy the same version to all consumers."
   zh: "在消费组页面比较各消费者的订阅，并将它们统一到同一版本。"
@@ -135,8 +135,8 @@ client-id-shared.summary:
   en: "In {consumer_group}, {value:count|client ID is|client IDs are} used by two processes"
   zh: "{consumer_group} 中有 {value:number} 个客户端 ID 被两个进程同时使用"
 client-id-shared.meaning:
-  en: "Queues are assigned by client ID, so both processes take the same queues and each message is consumed twice."
-  zh: "队列按客户端 ID 分配：两个进程会取得相同的队列，每条消息被消费两次。"
+  en: "Unless the consumers broadcast or use pop, both processes take the same queues and consume each of their messages twice."
+  zh: "除非使用广播或 POP 消费，否则两个进程会取得相同的队列，其中每条消息被消费两次。"
 client-id-shared.first-step:
   en: "The Clients page lists both with their addresses. Give each process its own instance name."
   zh: "客户端页面列出了两个进程及其地址。为每个进程设置不同的实例名。"

@@ -456,6 +456,12 @@ repeats:
 subscriptions-lose:
   en: "With different subscriptions, messages can be filtered out wrongly, and queues can go unread."
   zh: "订阅关系不一致时，消息可能被错误过滤，队列也可能无人消费。"
+subscriptions-miss:
+  en: "If their filters for one topic differ, a consumer may miss messages that its own filter accepts."
+  zh: "如果同一主题的过滤条件不同，消费者可能收不到符合自身过滤条件的消息。"
+shared-id-counts-once:
+  en: "The broker counts both processes as one consumer."
+  zh: "Broker 会将这两个进程视为一个消费者。"
 same-queues:
   en: "Both processes read the same queues, and other queues may be read by neither."
   zh: "两个进程消费相同的队列，其他队列可能无人消费。"

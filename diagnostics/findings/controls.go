@@ -97,13 +97,20 @@ func (g *group) newest() (at int64) {
 	return at
 }
 
+// assignsQueues reports whether each queue has one owner. Broadcasting and pop consumers read all queues.
+func (g *group) assignsQueues() bool { return !g.state.Broadcasts() && !g.pops() }
+
 // findMixedSubscriptions reports consumers with different subscriptions.
 func (g *group) findMixedSubscriptions(a *Analyzer) *Finding {
 	last := a.active(SubscriptionsVary, g.name, "")
 	if g.online < 2 || g.state.Consistent || last == nil && span(g.newest(), g.now) <= noticeAfter {
 		return nil
 	}
-	f := g.finding(SubscriptionsVary, "subscriptions-differ", g.newest()).note("subscriptions-lose", g.page(subscriptionsTab))
+	effect := "subscriptions-miss"
+	if g.assignsQueues() {
+		effect = "subscriptions-lose"
+	}
+	f := g.finding(SubscriptionsVary, "subscriptions-differ", g.newest()).note(effect, g.page(subscriptionsTab))
 	f.Level = 1
 	if span(cmp.Or(last, f).SinceMicros, g.now) > mixedFor {
 		f.harms(lostMessages, AlertMixed)
@@ -120,7 +127,12 @@ func (g *group) findSharedIDs() *Finding {
 	if f.Consumers = g.state.SharedIDs; span(g.newest(), g.now) > sharedFor {
 		f.harms(lostMessages, "")
 	}
-	return f.note("same-queues", g.page(queuesTab)).advise("set-instance-names", g.page(membersTab))
+	if g.assignsQueues() {
+		f.note("same-queues", g.page(queuesTab))
+	} else {
+		f.note("shared-id-counts-once", g.page(membersTab))
+	}
+	return f.advise("set-instance-names", g.page(membersTab))
 }
 
 func (g *group) findFullLookAhead() *Finding {
