@@ -74,8 +74,8 @@ func (w *wording) episode(l catalog.Locale, a *engine.Alarm, now *live) {
 	w.title = cmp.Or(engine.TitleOf(l, f.Values), w.title)
 }
 
-// consequenceRules lists the rules whose meaning describes what follows from the problem. The meaning of the others is
-// their usual cause.
+// consequenceRules lists the rules whose "meaning" text describes the impact of the problem. For all other rules, that
+// text describes the usual cause.
 var consequenceRules = []string{"unread-deleted", "unread-deleted-soon", "ordered-queue-blocked", "subscriptions-differ",
 	"client-id-shared", "order-not-kept", "dead-letters", "dead-letters-expire", "disk-nearly-full", "log-store-down",
 	"clock-jumped", "certificate-expiring", "certificate-reload-failed", "limit-near", "files-near-limit", "trail-down"}
@@ -111,7 +111,7 @@ func (w *wording) rule(l catalog.Locale, a *engine.Alarm, now *live) {
 	}
 }
 
-// resolution words a resolved alert: the harm in total, and what is left to do. It does not repeat the cause, because the last
+// resolution renders a resolved alert: the total harm and the follow-up action. It does not repeat the cause, because the last
 // state of an episode often describes the recovery instead.
 func (w *wording) resolution(l catalog.Locale, a *engine.Alarm) {
 	values := catalog.Values("group", escape(a.Labels["consumer_group"]), "topic", escape(a.Labels["topic"]))
@@ -139,11 +139,11 @@ func (w *wording) resolution(l catalog.Locale, a *engine.Alarm) {
 	}
 }
 
-// lossesOfRules maps the rules that report lasting harm to the code of what is left to do.
+// lossesOfRules maps each rule that reports permanent harm to the code of its follow-up action.
 var lossesOfRules = map[string]string{"dead-letters": findings.DeadLettered, "many-dead-letters": findings.DeadLettered,
 	"unread-deleted": findings.Expired, "transaction-given-up": findings.Undecided, "deleted-early": "deleted-early"}
 
-// lossyProblem returns the code of what is left to do after the alert's own problem, or "" if that does no lasting harm.
+// lossyProblem returns the code of the follow-up action for the alert's own problem, or "" if it causes no permanent harm.
 func lossyProblem(a *engine.Alarm) string {
 	switch {
 	case a.Episode == nil:

@@ -2,7 +2,7 @@ package findings
 
 import "slices"
 
-// This file recognizes ordered queues that are changing hands. See lockWait.
+// This file recognizes ordered queues whose lock is passing to another consumer. See lockWait.
 
 // followLock records whether a waiting queue of an ordered group goes unread after the group's consumers have changed.
 func (g *group) followLock(q *queue) {

@@ -22,7 +22,7 @@ func (a *Analyzer) followRetention(c ledger.Change) {
 }
 
 // explainsDeletion reports whether a shorter retention explains deletions that start at a given time. It does if those
-// messages were stored before the change or soon after it. Later, the new retention is simply the one to keep up with.
+// messages were stored before the change or soon after it. Later deletions are blamed on the group's backlog instead.
 func explainsDeletion(c *ledger.Change, since int64) bool {
 	return span(c.AtMicros, since) <= c.KeepFor+changeWithin
 }

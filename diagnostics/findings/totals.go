@@ -67,7 +67,7 @@ func (a *Analyzer) totals() (all []ledger.Total) {
 	return all
 }
 
-// adoptTotal takes over another node's total if that node has seen more of the episode, as it has after this one was down.
+// adoptTotal copies another node's total if that node has seen more of the episode, for example because this node was down.
 func (a *Analyzer) adoptTotal(t *ledger.Total) {
 	e := a.Open[t.Episode]
 	if e == nil || e.Ended || t.Messages <= e.Total || t.SinceMicros > e.Current.SinceMicros || t.AsOfMicros < e.countedTo() {
