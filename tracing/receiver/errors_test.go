@@ -34,6 +34,9 @@ Unbillable: cannot bill
 func TestTheTitleNamesTheRootCause(t *testing.T) {
 	for _, c := range []struct{ stack, title, masked string }{
 		{javaStack, "JdbcSQLException: no column X", "JdbcSQLException"},
+		{"  + Exception Group Traceback (most recent call last):\n  |   File \"/app/w.py\", line 9, in main\n  | ExceptionGroup: unhandled errors\n" +
+			"  +-+---------------- 1 ----------------\n    | Traceback (most recent call last):\n    |   File \"/app/a.py\", line 4, in a\n" +
+			"    | TimeoutError: timed out\n    +------------------------------------\n", "TimeoutError: timed out", "TimeoutError"},
 		{pythonChain, "KeyError: 'CHF'", "KeyError"},
 		{"", "Wrapper: cannot save: the disk is full", "Wrapper"},
 	} {

@@ -41,6 +41,21 @@ func isPythonLink(line string) bool {
 
 // parseStack reads a stack trace of Java, Go, Python or Node.js. It returns the exception, followed by its causes.
 func parseStack(text string) (chain []thrown, java bool) {
+	if before, member, ok := strings.Cut(text, pythonGroup); ok { // the first member of the group counts as its cause
+		member, _, _ = strings.Cut(member, "+---")
+		chain, _ = parseLines(groupMargin.ReplaceAllString(before, ""))
+		causes, _ := parseLines(groupMargin.ReplaceAllString(member, ""))
+		return append(chain, causes...), false
+	}
+	return parseLines(text)
+}
+
+// pythonGroup precedes the first member of an ExceptionGroup, whose lines have a margin.
+const pythonGroup = "+-+---------------- 1 ----------------"
+
+var groupMargin = regexp.MustCompile(`(?m)^ *\| `)
+
+func parseLines(text string) (chain []thrown, java bool) {
 	chain, previous, python, n := []thrown{{}}, "", false, 0
 	for line := range strings.Lines(text) {
 		if n++; n > maxStackLines {

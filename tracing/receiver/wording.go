@@ -20,7 +20,10 @@ var (
 	// codeParts match the parts of a message that look like values, but tell one error from another.
 	codeParts = []*regexp.Regexp{
 		regexp.MustCompile(`(?i)\b(?:http|status|status ?code|returned|responded|response code)\W{0,3}([45]\d\d)\b`),
-		regexp.MustCompile(`^\[?([45]\d\d)(?: [A-Z][a-z]| ?[:\]])`),
+		regexp.MustCompile(`(?:^|['"\[])([45]\d\d)(?: [A-Z][a-z]| ?[:\]]|, message)`),
+		regexp.MustCompile(`\b(E(?:ACC|ADDR|AI_|BUSY|CONN|EXIST|HOST|MFILE|NET|NO|PERM|PIPE|ROFS|TIME)[A-Z]*)\b`), // POSIX
+		regexp.MustCompile(`^((?:ORA|PLS|TNS|DPY)-\d+|\(\d{4},|[A-Z_]{5,}:)`),                                     // Oracle, MySQL and gRPC
+		regexp.MustCompile(`error occurred \((\w+)\)`),                                                            // AWS
 		regexp.MustCompile(`(?i)(?:(?:\berr(?:or)?|\bresult|\breturn|\bret|\bresp|\bbiz|\bsub)[ _]?code|\berrno|(?:^|[,:;\[{，：] ?)"?code|错误码|返回码)[\s"':=：]{1,4}([\w.-]+)`),
 		regexp.MustCompile("(?i)\\b(?:column|constraint|violation|table|relation|for key):? [\"'`]([a-z_][\\w.]*)"),
 		regexp.MustCompile(`(?:^|(?:` + failureWords + `)[:=：])[\s\[【]*([A-Z]{2,}(?:_[A-Z]+)+)\b`),

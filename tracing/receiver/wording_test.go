@@ -47,6 +47,18 @@ payment refused: {"code":"E2","id":"a"}
 Server returned HTTP response code: 404 for URL: http://a/1 | Server returned HTTP response code: 404 for URL: http://a/b
 Server returned HTTP response code: 503 for URL: http://a/1
 450 is too much | 12 is too much | 500 is too much
+connect ECONNREFUSED 10.0.0.1:5432 | connect ECONNREFUSED 10.0.0.2:80
+connect ETIMEDOUT 10.0.0.1:5432
+Client error '404 Not Found' for url 'https://a/1' | Client error '404 Not Found' for url 'https://a/b'
+Client error '429 Too Many Requests' for url 'https://a/1'
+404, message='Not Found', url='https://a/1'
+503, message='Service Unavailable', url='https://a/1'
+An error occurred (AccessDenied) when calling the GetObject operation
+An error occurred (SlowDown) when calling the GetObject operation
+ORA-00001: failed
+ORA-00060: failed
+(1213, 'x')
+(1054, 'x')
 Bad Gateway
 Gateway Timeout
 Column 'phone' cannot be null

@@ -69,6 +69,9 @@ func (w *Shell) showErrors(out io.Writer, group string, all *api.LetterClusters)
 		for i := range all.Clusters {
 			c := &all.Clusters[i]
 			id, applications, text := "-", "-", "none reported. "+c.Text
+			if all.ErrorsReason != "" {
+				text = "not listed. " + c.Text
+			}
 			if c.Error != nil {
 				id, applications, text = c.Error.ID, strings.Join(c.Error.Applications, ", "), c.Text
 			}

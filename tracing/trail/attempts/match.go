@@ -31,16 +31,14 @@ type handoff struct {
 }
 
 // count returns the number of the next report about a delivery. An ordered consumer repeats a failed call itself, so one delivery can
-// have several attempts. One call can also be reported twice: by nested spans, or by two log records.
+// have several attempts. One call can also be reported twice, by nested spans.
 func (h *handoff) count(a *trail.Attempt) int {
 	last := h.last
 	if last == nil {
 		return h.number
 	}
 	overlaps := a.AtMicros < last.AtMicros+last.DurationMicros
-	logsOn := last.WithoutSpan && a.WithoutSpan && last.Clues.Stated == 0 && a.AtMicros-last.AtMicros < unwinding &&
-		!slices.EqualFunc(a.Errors, last.Errors, func(x, y trail.HandlerError) bool { return x.ID == y.ID })
-	if overlaps || logsOn || a.Clues.Process != last.Clues.Process {
+	if overlaps || a.Clues.Process != last.Clues.Process {
 		return last.Number
 	}
 	return last.Number + 1

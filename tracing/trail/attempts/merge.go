@@ -89,6 +89,11 @@ func isLoggedDuring(r *trail.AttemptRow, a *trail.Attempt) bool {
 	if a.WithoutSpan && a.Clues.Stated > 0 && r.Clues.Stated == 0 {
 		from = a.AtMicros - unwinding
 	}
+	// A repeated call logs the same error again, so another error is more likely a second line of the same call.
+	isNew := !slices.ContainsFunc(a.Errors, func(e trail.HandlerError) bool { return e.ID == r.Error.ID })
+	if a.WithoutSpan && a.Clues.Stated == 0 && r.Clues.Stated == 0 && isNew {
+		from, to = a.AtMicros-unwinding, a.AtMicros+unwinding
+	}
 	return from <= r.AtMicros && r.AtMicros <= to
 }
 

@@ -49,6 +49,7 @@ func TestLogRecordsJoinTheirCall(t *testing.T) {
 		"2000ms:a":       {logged(2, 0.5, 0, "a"), span(1, 0, 2)},                         // logged in a span below
 		"3000ms:":        {span(1, 0, 0), span(1, 0, 3)},                                  // a batch's child, and its duration
 		"0ms:b,a":        {logged(2, 1, 0, "a"), logged(1, 1.01, 1, "b")},                 // logged and rethrown
+		"0ms:d,c":        {logged(0, 1, 0, "c"), logged(0, 1.01, 0, "d")},                 // two lines of one call without tracing
 		"0ms:a 0ms:a":    {logged(0, 1, 1, "a"), logged(0, 1.01, 2, "a")},                 // two calls without tracing
 		"1000ms: 0ms:a":  {logged(2, 2, 0, "a"), span(1, 0, 1)},                           // only the first call is sampled
 		"0ms:a 1000ms:b": {logged(1, 0, 1, "a"), logged(2, 2.5, 2, "b"), span(2, 2, 3.0)}, // only the second

@@ -3,6 +3,7 @@ package messages
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"net/http"
 	"slices"
@@ -93,6 +94,8 @@ func (x *letterErrors) clusters(letters []inspect.DeadLetter) (all [][]int, rest
 	delete(byError, "")
 	all = slices.SortedFunc(maps.Values(byError), func(a, b []int) int { return cmp.Or(len(b)-len(a), a[0]-b[0]) })
 	if len(all) > maxErrorClusters {
+		x.failure = cmp.Or(x.failure, fmt.Sprintf("only the %d most frequent of %d errors are listed, and the dead letters of the others are "+
+			"grouped with those that have no report", maxErrorClusters, len(all)))
 		all, rest = all[:maxErrorClusters], slices.Sorted(slices.Values(append(slices.Concat(all[maxErrorClusters:]...), rest...)))
 	}
 	return all, rest
