@@ -870,6 +870,9 @@ phrase.rejected: {en: ", {rejected:number} rejected", zh: "，{rejected:number} 
 fact.error-of-each:
   en: "Its handler reported on each attempt{varies:if|phrase.latest}: {error}"
   zh: "处理程序在每次尝试中都上报了{varies:if|phrase.latest}：{error}"
+fact.retried-in-client:
+  en: "The broker saw {deliveries:count|delivery|deliveries}, but the handler's reports go up to attempt {attempt}. The client probably retried by itself, as ordered consumers do."
+  zh: "Broker 只看到 {deliveries:number} 次投递，但处理程序上报到了第 {attempt} 次尝试。这可能是客户端在本地重试，顺序消费者就是如此。"
 fact.error-of-one:
   en: "Its handler reported on attempt {attempt}: {error}"
   zh: "处理程序在第 {attempt} 次尝试中上报了：{error}"

@@ -39,10 +39,23 @@ func (f *facts) reports(v *Verdict) (all []Evidence) {
 		}
 		failed = slices.DeleteFunc(failed, same)
 	}
+	if highest := highestAttempt(own); len(all) > 0 && v.Attempts > 0 && highest > v.Attempts {
+		all = slices.Insert(all, 0, fact("retried-in-client", 0, "deliveries", v.Attempts, "attempt", highest))
+	}
 	if a := own[len(own)-1]; a.Group() != "" && a.CallMicros >= max(minSlowCall, a.DurationMicros/2) {
 		all = append(all, fact("slow-call", 0, "call", a.Call, "callTime", a.CallMicros, "handlerTime", a.DurationMicros))
 	}
 	return all
+}
+
+// highestAttempt returns the highest number among the attempts that are certainly the group's, and came after any resend.
+func highestAttempt(all []*trail.Attempt) (n int) {
+	for _, a := range all {
+		if a.Group() != "" && a.Clues.ResentMicros == 0 {
+			n = max(n, a.Number)
+		}
+	}
+	return n
 }
 
 // errorEvidence describes the attempts that have reported the same error as the last of them.

@@ -23,6 +23,7 @@ func TestReports(t *testing.T) {
 		{Dead, []trail.Attempt{failed(1, "a", "g"), failed(2, "a", "g"), failed(3, "a", "g")}, []string{"error-of-each", "error-history"}},
 		{Retrying, []trail.Attempt{failed(1, "a", "g"), failed(2, "a", "g"), failed(3, "b", "g")}, []string{"error-of-one", "error-of-some"}},
 		{Dead, []trail.Attempt{failed(0, "a", "g", "other"), failed(1, "b", "other")}, []string{"error-of-either"}},
+		{Retrying, []trail.Attempt{failed(4, "a", "g")}, []string{"retried-in-client", "error-of-one"}},
 		{Consumed, []trail.Attempt{swallowed}, []string{"acked-with-error"}},
 		{Consumed, []trail.Attempt{replayed}, []string{"error-before-resend"}},
 		{Consumed, []trail.Attempt{{Groups: []string{"g"}, DurationMicros: 2e6, Call: "GET", CallMicros: 1e6}}, []string{"slow-call"}},
