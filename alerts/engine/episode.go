@@ -2,6 +2,7 @@ package engine
 
 import (
 	"maps"
+	"strconv"
 
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/findings"
@@ -53,7 +54,40 @@ func (a *Alarm) setEpisode(e *Episode) {
 		e = new(*e) // another alert may share it
 		e.Losses = true
 	}
+	if e != nil && a.Episode != nil && e.Returns() != a.Episode.Returns() {
+		e = e.withReturns(a.Episode.Returns())
+	}
 	a.Episode = e
+}
+
+// returnsValue names the value that counts how often the problem ended and came back while the alert kept firing.
+const returnsValue = "alertReturns"
+
+// Returns reports how often the problem has ended and come back since the alert fired.
+func (e *Episode) Returns() int {
+	n, _ := strconv.Atoi(e.Values[returnsValue]) // an absent value counts as 0
+	return n
+}
+
+// withReturns returns a copy, because findings, published views and other alerts share e and its values.
+func (e *Episode) withReturns(n int) *Episode {
+	changed := *e
+	changed.Values = map[string]string{}
+	maps.Copy(changed.Values, e.Values)
+	changed.Values[returnsValue] = strconv.Itoa(n)
+	return &changed
+}
+
+// countReturns follows whether a firing alert's problem is present at the evaluation at the given time. Missing data does not
+// count as an end.
+func (a *Alarm) countReturns(at int64) {
+	switch {
+	case a.Episode == nil:
+	case a.Kept != at:
+		a.cleared = true
+	case a.cleared && a.Seen == at:
+		a.cleared, a.Episode = false, a.Episode.withReturns(a.Episode.Returns()+1)
+	}
 }
 
 // dateEpisode makes the alert's text say when it was last true, because it cannot be brought up to date.

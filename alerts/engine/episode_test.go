@@ -3,6 +3,7 @@ package engine
 import (
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -133,6 +134,44 @@ func TestADeletionIsNotAnnouncedAfterItHasBegun(t *testing.T) {
 		}
 		if !slices.Equal(got, want) {
 			t.Errorf("deleted after %v: got %v, want %v", deletedAfter, got, want)
+		}
+	}
+}
+
+func TestAlertsOfOneProblemDifferInTheirSummary(t *testing.T) {
+	r := newEpisodeRun(t)
+	r.run(time.Minute, r.finding(findings.KindPace, findings.Critical, findings.AlertStalled, "title", "work-stopped"))
+	r.run(time.Minute, r.finding(findings.KindPace, findings.Critical, findings.AlertOffline, "title", "work-stopped"))
+	all := r.book.view().Alarms
+	for _, l := range []catalog.Locale{{}, {Chinese: true}} {
+		if len(all) != 2 || all[0].Summary(l) == all[1].Summary(l) {
+			t.Errorf("want two alerts with different summaries: %+v", all)
+		}
+	}
+}
+
+func TestAnAlertCountsTheReturnsOfItsProblem(t *testing.T) {
+	r := newEpisodeRun(t)
+	f := r.finding(findings.KindPace, findings.Critical, findings.AlertStalled, "title", "group-silent")
+	stale := f
+	stale.Stale = true
+	r.run(time.Minute, f)
+	r.run(30*time.Second, stale)
+	r.run(time.Minute, f)
+	r.run(30 * time.Second)
+	r.run(time.Minute, f)
+	r.run(2 * time.Minute)
+	r.wantStates(Firing, Resolved)
+	if first, last := r.sent[0].Episode.Returns(), r.sent[1].Episode.Returns(); first != 0 || last != 1 {
+		t.Errorf("got %d and %d returns, want 0 and 1", first, last)
+	}
+}
+
+func TestDeletionsKeepTheirTotal(t *testing.T) {
+	a := Alarm{Rule: "unread-deleted", Labels: groupLabels("sms"), Value: 157, Lost: map[string]int64{findings.Expired: 304}}
+	for _, l := range []catalog.Locale{{}, {Chinese: true}} {
+		if text := a.Summary(l); !strings.Contains(text, "304") || !strings.Contains(text, "sms") {
+			t.Errorf("got %q", text)
 		}
 	}
 }

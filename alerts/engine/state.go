@@ -75,6 +75,7 @@ type Alarm struct {
 	Lost map[string]int64 `json:"lost,omitempty"`
 
 	raisedTo     rules.Severity // in a View: see ProblemSeverity
+	cleared      bool           // its problem has ended, but it has not resolved yet
 	recheckUntil int64          // see awaitsRecheck; Unix ms
 }
 

@@ -76,6 +76,7 @@ func (b *Book) Step(now time.Time, results []Result) (fired, resolved []*Alarm) 
 			if a.awaitsRecheck(about, at) {
 				a.Kept = at
 			}
+			a.countReturns(at)
 		}
 		// A resolution waits while the next outage may be starting.
 		relapsing := a.State == Firing && a.Episode != nil && evaluated[a.Rule] && diagnosis.Rates[a.Labels["consumer_group"]].Faltering

@@ -11,6 +11,7 @@ import (
 	"github.com/contrailmq/contrail/alerts/policy"
 	"github.com/contrailmq/contrail/alerts/rules"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 )
 
 // Title names the problem in a few words.
@@ -85,7 +86,11 @@ const imminentSeconds = 60
 // Summary describes the problem, its subject and its size in one sentence.
 func (a *Alarm) Summary(l catalog.Locale) string {
 	if a.Episode != nil {
-		return a.Episode.Finding(l, a.State == Resolved).Title
+		title := a.Episode.Finding(l, a.State == Resolved).Title
+		if now := a.Episode.Rule; a.State == Firing && now != "" && now != a.Rule { // the alert of that rule has the same title
+			return rules.Text.Text(l, "continued", catalog.Values("rule", a.Rule, "now", now, "text", title))
+		}
+		return title
 	}
 	code := a.Rule + ".summary"
 	if a.User != nil {
@@ -106,6 +111,10 @@ func (a *Alarm) Summary(l catalog.Locale) string {
 		values = catalog.Values("value", a.Value*1e6, "threshold", a.Threshold*1e6)
 	case rules.UnitShare: // the catalog's whole percentages would hide a threshold such as 0.5%
 		values = catalog.Values("value", percent(a.Value), "threshold", percent(a.Threshold))
+	}
+	// The rule's own count starts again when a node restarts, and the total of the finding does not.
+	if total := a.Lost[findings.Expired]; a.Rule == "unread-deleted" && float64(total) > a.Value {
+		code, values = a.Rule+".total", catalog.Values("value", total)
 	}
 	maps.Copy(values, a.Labels)
 	if a.User != nil {

@@ -36,8 +36,11 @@ var (
 	failureCauses = []string{"head-failing", "ordered-failing"}
 	// Statements that make a cause more specific.
 	details = []string{reportedDead, reportedError, "filter-and-tag", "reported-call", "threads"}
+	// Clues that are the immediate cause of the harm, although the reason behind them is unknown.
+	immediateCauses = []string{"keeps-leaving", "offline", "retried", "lapsed-share", "lapsed", "filtered", "checked", "not-asking",
+		"queue-not-pulled"}
 	// Statements that narrow the search for an unknown cause.
-	clues = []string{"offline", "retried", "lapsed-share", "lapsed", "filtered", "checked", "threads", "not-asking",
+	clues = []string{"keeps-leaving", "offline", "retried", "lapsed-share", "lapsed", "filtered", "checked", "threads", "not-asking",
 		"queue-not-pulled", "retries-unseen", "blocking-key", "blocking-message", "lease-renewed", "handler-time", "rates"}
 )
 
@@ -128,9 +131,10 @@ func (s *story) blamesFailure() bool { return slices.Contains(failureCauses, s.f
 
 // clue returns an observation that the harm does not state, or "".
 func (s *story) clue() string {
-	code := s.first(except(clues, s.harmCode()))
-	return s.withoutSubject(s.render("clue.", code))
+	return s.withoutSubject(s.render("clue.", s.clueCode()))
 }
+
+func (s *story) clueCode() string { return s.first(except(clues, s.harmCode())) }
 
 func (s *story) next() string { return s.render("next.", s.f.Next.Code) }
 

@@ -68,10 +68,23 @@ func (w *wording) episode(l catalog.Locale, a *engine.Alarm, now *live) {
 	s := newStory(l, &f)
 	w.harm, w.summary = s.harm()
 	w.cause, w.next = s.cause(s.harmCode()), s.next()
-	if w.cause == "" {
+	switch {
+	case w.cause != "":
+	case slices.Contains(immediateCauses, s.clueCode()):
+		w.cause = sentences(l, labelCause(l, "seen", s.clue()), now.gap(l))
+	default:
 		w.cause = unknownCause(l, now, s.clue())
 	}
+	w.harm = sentences(l, w.harm, cameBack(l, a))
 	w.title = cmp.Or(engine.TitleOf(l, f.Values), w.title)
+}
+
+// cameBack says how often the alert's problem has returned, or returns "". It explains figures that cover less time than the alert.
+func cameBack(l catalog.Locale, a *engine.Alarm) string {
+	if a.Episode == nil || a.Episode.Returns() == 0 {
+		return ""
+	}
+	return templates.Text(l, "came-back", catalog.Values("count", a.Episode.Returns()))
 }
 
 // consequenceRules lists the rules whose "meaning" text describes the impact of the problem. For all other rules, that
@@ -127,7 +140,7 @@ func (w *wording) resolution(l catalog.Locale, a *engine.Alarm) {
 		steps = append(steps, templates.Text(l, "left."+problem, values))
 	}
 	w.harm, w.summary = lastState(l, a)
-	w.harm = templates.Text(l, "last-seen", catalog.Values("text", w.harm))
+	w.harm = sentences(l, cameBack(l, a), templates.Text(l, "last-seen", catalog.Values("text", w.harm)))
 	if a.Lost[problem] > 0 { // the last state has only a part of that total
 		w.harm, w.summary = "", a.Labels["consumer_group"]+a.Labels["topic"]+templates.Text(l, "colon", nil)
 	}
@@ -193,6 +206,9 @@ func labelCause(l catalog.Locale, confidence, text string) string {
 
 // unknownCause says that the cause is not known, followed by a clue, which may be empty, and by any gap in the diagnosis.
 func unknownCause(l catalog.Locale, now *live, clue string) string {
+	if clue != "" {
+		clue = templates.Text(l, "lead", catalog.Values("text", clue))
+	}
 	return sentences(l, templates.Text(l, "cause-unknown", nil), clue, now.gap(l))
 }
 

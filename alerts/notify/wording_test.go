@@ -130,7 +130,8 @@ func TestResolutionSaysWhatIsLeft(t *testing.T) {
 }
 
 func TestEveryCodeHasAText(t *testing.T) {
-	for _, code := range slices.Concat(causeTitles, harms, moreHarm, deadlines, confirmedCauses, suspectedCauses, failureCauses, details, clues) {
+	for _, code := range slices.Concat(causeTitles, harms, moreHarm, deadlines, confirmedCauses, suspectedCauses, failureCauses, details, clues,
+		immediateCauses) {
 		if !findings.Texts.Has(code) {
 			t.Errorf("findings have no statement %q", code)
 		}
@@ -179,5 +180,31 @@ func TestAwaitCause(t *testing.T) {
 				t.Errorf("%s: got %v after %v, want a wait of %v", name, err, time.Since(start), c.want)
 			}
 		})
+	}
+}
+
+func TestFailuresHaveOneNextStep(t *testing.T) {
+	f := collapsed(findings.RetryStorm, "compare-failures", reportedError)
+	a := raisedBy(f)
+	a.Episode.Values = maps.Clone(f.Values)
+	delete(a.Episode.Values, "reportedError")
+	for _, l := range []catalog.Locale{english, chinese} {
+		w := (&Options{Locale: l}).wording(&a, &live{[]findings.Finding{f}, complete})
+		if f.Localize(l); w.next != f.Next.Text || w.next != a.FirstStep(l) {
+			t.Errorf("the notification says %q, the finding %q and the alert %q", w.next, f.Next.Text, a.FirstStep(l))
+		}
+	}
+}
+
+func TestACauseIsNotBothUnknownAndStated(t *testing.T) {
+	for clue, want := range map[string]string{
+		"checked": "Cause: The producers leave their transactions undecided. The broker cannot see why.",
+		"rates":   "Cause: not known. A possible lead: Over ",
+	} {
+		f := collapsed(findings.WorkStopped, "read-logs", clue)
+		a := raisedBy(f)
+		if got := (&Options{}).wording(&a, &live{[]findings.Finding{f}, complete}).cause; !strings.HasPrefix(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }

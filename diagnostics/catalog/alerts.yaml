@@ -8,6 +8,9 @@ unread-deleted.title:
 unread-deleted.summary:
   en: "Retention deleted at least {value:count|message|messages} in the last 15 min before {consumer_group} acknowledged them (threshold {threshold:number})"
   zh: "最近 15 分钟内至少有 {value:number} 条消息在 {consumer_group} 确认之前已过期删除（阈值 {threshold:number}）"
+unread-deleted.total:
+  en: "Retention deleted at least {value:count|message|messages} in all before {consumer_group} acknowledged them"
+  zh: "累计至少有 {value:number} 条消息在 {consumer_group} 确认之前已过期删除"
 unread-deleted.meaning:
   en: "Retention deleted these messages before the group consumed them. They are lost to the group."
   zh: "消息在被消费之前已过期删除，该消费组无法再收到这些消息。"
@@ -750,3 +753,8 @@ no-data.queued:
   en: "Its query has waited for over a minute behind those of other trail rules."
   zh: "该规则的查询已在其他轨迹规则之后排队超过 1 分钟。"
 no-data.waiting: {en: "The rule has no recent result yet.", zh: "规则还没有最新的结果。"}
+
+# The summary of an alert whose problem another rule has taken over.
+continued:
+  en: "Began as {rule}, and continues in the alert {now}: {text}"
+  zh: "最初为 {rule}，现由告警 {now} 继续跟踪：{text}"

@@ -5,8 +5,14 @@ offline:
   en: "{group}: no consumer {ended:tense|is|was} online, with {backlog:count|message|messages} unacknowledged, the oldest for at least {age:duration}."
   zh: "{group}：没有消费者在线，{backlog:number} 条消息未确认，最早的一条已等待至少 {age:duration}。"
 group-silent:
-  en: "{group} {ended:tense|has|had} acknowledged nothing for at least {idle:duration}, with {backlog:count|message|messages} unacknowledged, the oldest for at least {age:duration}."
-  zh: "{group} 已至少 {idle:duration}没有确认任何消息，{backlog:number} 条消息未确认，最早的一条已等待至少 {age:duration}。"
+  en: "{group} {ended:tense|has|had} acknowledged nothing for at least {idle:duration}, with {backlog:count|message|messages} {ageRestarted:if|without-age|with-age}."
+  zh: "{group} 已至少 {idle:duration}没有确认任何消息，{backlog:number} 条消息{ageRestarted:if|without-age|with-age}。"
+with-age:
+  en: "unacknowledged, the oldest for at least {age:duration}"
+  zh: "未确认，最早的一条已等待至少 {age:duration}"
+without-age:
+  en: "unacknowledged"
+  zh: "未确认"
 consumer-silent:
   en: "{group}: nothing {ended:tense|has|had} been acknowledged by {consumers} for at least {idle:duration}, with at least {held:count|message|messages} unacknowledged there."
   zh: "{group}：{consumers} 已至少 {idle:duration}没有确认任何消息，其上至少有 {held:number} 条消息未确认。"
@@ -47,23 +53,23 @@ dead-share:
   en: "{group}: {part:count|message|messages} went to the dead-letter queue in {period:duration}, or {share:percent} of the attempts."
   zh: "{group}：{period:duration}内有 {part:number} 条消息进入死信队列，占消费次数的 {share:percent}。"
 dead-lettered:
-  en: "{group}: {part:count|message|messages} went to the dead-letter queue after {from:time}."
-  zh: "{group}：{from:time} 之后有 {part:number} 条消息进入死信队列。"
+  en: "{group}: at least {part:count|message|messages} went to the dead-letter queue after {from:time}."
+  zh: "{group}：{from:time} 之后至少有 {part:number} 条消息进入死信队列。"
 skipped:
-  en: "{group}: its offsets were reset past {part:count|unacknowledged message|unacknowledged messages} after {from:time}."
-  zh: "{group}：{from:time} 之后位点被重置，跳过了 {part:number} 条未确认的消息。"
+  en: "{group}: its offsets were reset past at least {part:count|unacknowledged message|unacknowledged messages} after {from:time}."
+  zh: "{group}：{from:time} 之后位点被重置，跳过了至少 {part:number} 条未确认的消息。"
 expired:
-  en: "{group}: retention deleted {part:count|unacknowledged message|unacknowledged messages} after {from:time}."
-  zh: "{group}：{from:time} 之后有 {part:number} 条未确认的消息过期删除。"
+  en: "{group}: retention deleted at least {part:count|unacknowledged message|unacknowledged messages} after {from:time}."
+  zh: "{group}：{from:time} 之后至少有 {part:number} 条未确认的消息过期删除。"
 unsubscribed:
   en: "{group} no longer {ended:tense|subscribes|subscribed} to {topic}, which {ended:tense|has|had} {part:count|message|messages} after the group's offsets."
   zh: "{group} 不再订阅 {topic}，该主题在其位点之后还有 {part:number} 条消息。"
 refused:
-  en: "{group}: the broker refused {part:count|request|requests} of its consumers after {from:time}."
-  zh: "{group}：{from:time} 之后，Broker 拒绝了其消费者的 {part:number} 个请求。"
+  en: "{group}: the broker refused at least {part:count|request|requests} of its consumers after {from:time}."
+  zh: "{group}：{from:time} 之后，Broker 至少拒绝了其消费者的 {part:number} 个请求。"
 short-sessions:
-  en: "{group}: since {from:time}, a consumer {ended:tense|has left|had left} {lives:number} times within {life:duration} of joining (last {consumer})."
-  zh: "{group}：自 {from:time} 起，消费者已有 {lives:number} 次在上线后 {life:duration}内下线（最近一次为 {consumer}）。"
+  en: "{group}: since {from:time}, a consumer {ended:tense|has left|had left} at least {lives:number} times within {life:duration} of joining (last {consumer})."
+  zh: "{group}：自 {from:time} 起，消费者已至少有 {lives:number} 次在上线后 {life:duration}内下线（最近一次为 {consumer}）。"
 consuming-disabled:
   en: "{group}: consuming {ended:tense|is|was} disabled."
   zh: "{group}：消费已被禁用。"
@@ -106,8 +112,11 @@ rejected:
   en: "{topic}: the broker rejected at least {part:count|send|sends} within {period:duration}."
   zh: "{topic}：{period:duration}内 Broker 至少拒绝了 {part:number} 次发送。"
 nothing-deliverable:
-  en: "{topic}: hardly any message {ended:tense|is|was} getting through: of at least {arrived:count|send|sends} in {stoppedFor:duration}, the broker saw {succeeded:number} become deliverable.{dropped:if|discarded-meanwhile}"
-  zh: "{topic}：{stoppedFor:duration}内至少有 {arrived:number} 次发送，只有 {succeeded:number} 条消息可以照常投递。{dropped:if|discarded-meanwhile}"
+  en: "{topic}: hardly any message {ended:tense|is|was} getting through: of at least {arrived:count|send|sends} in {stoppedFor:duration}, the broker saw {succeeded:number} become deliverable.{rejectedSends:if|rejected-meanwhile}{dropped:if|discarded-meanwhile}"
+  zh: "{topic}：{stoppedFor:duration}内至少有 {arrived:number} 次发送，只有 {succeeded:number} 条消息可以照常投递。{rejectedSends:if|rejected-meanwhile}{dropped:if|discarded-meanwhile}"
+rejected-meanwhile:
+  en: " It rejected at least {rejectedSends:count|send|sends}."
+  zh: "Broker 至少拒绝了 {rejectedSends:number} 次发送。"
 discarded-meanwhile:
   en: " At least {dropped:count|transaction was|transactions were} discarded."
   zh: "至少 {dropped:number} 个事务被丢弃。"
@@ -160,8 +169,8 @@ rolled-back:
   en: "{topic}: {share:percent} of the decided transactions were rolled back ({part:number} of {total:number} in {period:duration})."
   zh: "{topic}：已决事务中有 {share:percent} 被回滚（{period:duration}内 {total:number} 个中的 {part:number} 个）。"
 checked:
-  en: "{topic}: undecided transactions needed {checks:count|check|checks} after {from:time}."
-  zh: "{topic}：{from:time} 之后，未决事务需要回查 {checks:number} 次。"
+  en: "{topic}: undecided transactions needed at least {checks:count|check|checks} after {from:time}."
+  zh: "{topic}：{from:time} 之后，未决事务至少需要回查 {checks:number} 次。"
 quota-exceeded:
   en: "{user:if|quota-user|quota-topic} {ended:tense|is|was} over the send quota of {limit:rate} messages per second that {by} set."
   zh: "{user:if|quota-user|quota-topic} 超出了 {by} 设置的发送配额（每秒 {limit:rate} 条）。"
@@ -233,6 +242,9 @@ trait-no-property:
 failing-consumers:
   en: "Something {ended:tense|is|was} wrong on {consumers}, which returned {failed:number} of them. The other consumers returned {othersShare:percent} of theirs."
   zh: "{consumers} 出了问题，退回了其中 {failed:number} 条。其他消费者的退回比例为 {othersShare:percent}。"
+mixed-filters:
+  en: "The consumers {ended:tense|have|had} different subscriptions, so another service may have joined the group. The newest consumer, {newcomer}, connected at {joinedAt:time}."
+  zh: "各消费者的订阅关系不一致，可能有其他服务加入了该消费组。最新的消费者 {newcomer} 于 {joinedAt:time} 连接。"
 rejection:
   en: "The broker answered: {reason}"
   zh: "Broker 的答复：{reason}"
@@ -345,6 +357,9 @@ threads:
 lapsed:
   en: "The invisible time of {lapsed:count|delivered message|delivered messages} ran out."
   zh: "{lapsed:number} 条已投递消息的不可见时间已到。"
+keeps-leaving:
+  en: "Consumers {ended:tense|keep|kept} leaving: at least {sessions:number} recent sessions ended within {life:duration} of their start."
+  zh: "消费者反复下线：最近至少有 {sessions:number} 次在上线后 {life:duration}内下线。"
 not-asking:
   en: "The consumers {ended:tense|are|were} online, but {ended:tense|have|had} stopped asking for these messages."
   zh: "消费者在线，但已不再拉取这些消息。"
@@ -394,8 +409,8 @@ in-that-time:
   en: "In that time"
   zh: "在此期间"
 discarded:
-  en: "{discarded:count|transaction was|transactions were} discarded after the last check."
-  zh: "{discarded:number} 个事务在最后一次回查后被丢弃。"
+  en: "At least {discarded:count|transaction was|transactions were} discarded after the last check."
+  zh: "至少 {discarded:number} 个事务在最后一次回查后被丢弃。"
 end-unobserved:
   en: "This node lacked data when it ended, so it may have lasted until {endedBy:time}."
   zh: "问题结束时本节点缺少数据，因此它可能持续到了 {endedBy:time}。"
@@ -503,6 +518,12 @@ restart-consumer:
 start-consumers:
   en: "Start the consumers, or read their logs to see why they do not connect. If the group is not in use, mark it as idle."
   zh: "启动消费者，或查看日志排查无法连接的原因。如果该组已不再使用，请将其标记为闲置。"
+find-why-they-leave:
+  en: "Read the consumers' logs for crashes or out-of-memory kills before you start them again. If they are meant to be short-lived, check what starts them."
+  zh: "再次启动前，请先查看消费者日志，排查崩溃或 OOM。如果消费者本来就是短期运行的，请检查其调度任务。"
+separate-consumers:
+  en: "Give all consumers the same subscription, or move the different ones to a group of their own. Filtered messages are not delivered again unless you replay them."
+  zh: "请让所有消费者使用相同的订阅关系，或把不同的消费者移到单独的组。被过滤的消息不会再次投递，除非回放。"
 check-commits:
   en: "Check how often the application is meant to commit, and whether its commits or checkpoints fail."
   zh: "确认应用预期多久提交一次，以及提交或检查点是否失败。"
@@ -549,8 +570,8 @@ correct-filter:
   en: "If the change was not intended, correct the subscription. Filtered messages are not delivered again unless you replay them or reset the offsets."
   zh: "如果该变更并非有意，请改正订阅。被过滤的消息不会再次投递，除非回放或重置位点。"
 compare-failures:
-  en: "Compare the returned messages with the others, and read the consumers' logs."
-  zh: "对比被退回的消息与其他消息，并查看消费者日志。"
+  en: "Fix the handler's error. If the finding shows none, read the consumers' logs, and compare the failed messages with the others in the console."
+  zh: "请修复处理程序的错误。如果诊断结果中没有错误信息，请查看消费者日志，并在控制台比较失败的消息与其他消息。"
 check-invisible-time:
   en: "Check that the code acknowledges every message, and that the invisible time covers its work."
   zh: "确认代码对每条消息都做了确认，且不可见时间足够完成处理。"

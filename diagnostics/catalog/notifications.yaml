@@ -25,6 +25,11 @@ cause-confirmed: {en: "Cause: {text}", zh: "原因：{text}"}
 cause-suspected: {en: "Suspected cause: {text}", zh: "疑似原因：{text}"}
 cause-usual: {en: "Usual cause (not checked): {text}", zh: "常见原因（未经核实）：{text}"}
 cause-unknown: {en: "Cause: not known.", zh: "原因：未知。"}
+cause-seen: {en: "Cause: {text} The broker cannot see why.", zh: "原因：{text}Broker 无法得知更深层的原因。"}
+lead: {en: "A possible lead: {text}", zh: "可参考的线索：{text}"}
+came-back:
+  en: "The problem ended and came back {count:count|time|times}."
+  zh: "该问题曾结束又再次出现 {count:number} 次。"
 user-harm: {en: "{title}: {summary}", zh: "{title}：{summary}"}
 last-seen: {en: "When last seen: {text}", zh: "最后一次观测：{text}"}
 open-alert: {en: "Open the alert in the console.", zh: "请在控制台查看该告警。"}
@@ -108,15 +113,6 @@ check-change:
   en: "Check that change on the topic's page in the console, and whether it was intended."
   zh: "请在控制台的主题页面查看该变更，并确认是否符合预期。"
 original: {en: "{text}", zh: "{text}"}
-next.compare-failures:
-  en: "{reportedError:if|fix-reported|read-failures}"
-  zh: "{reportedError:if|fix-reported|read-failures}"
-fix-reported:
-  en: "Fix the error that the handler reported. The console's finding links to an example."
-  zh: "请修复处理程序报告的错误。控制台的诊断结果中有示例链接。"
-read-failures:
-  en: "Read the consumers' logs for the error, and compare the failed messages with the others in the console."
-  zh: "请在消费者日志中查找错误，并在控制台比较失败的消息与其他消息。"
 
 # A resolution: the harm that remains, and what is left to do about it.
 lost.messages-expired:

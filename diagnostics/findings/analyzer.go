@@ -24,6 +24,8 @@ type Input struct {
 	HasOwnRetention func(topic string) bool
 	// ManyDeadLetters holds the groups for which the alert many-dead-letters is firing. Operators can tune its rate.
 	ManyDeadLetters map[string]bool
+	// DeadLetters holds the counts of the firing alerts of the rule dead-letters, by group.
+	DeadLetters map[string]DeadLetterCount
 	// OldHalfMessage reports that the alert half-message-old is firing.
 	OldHalfMessage bool
 	// Groups and Topics hold what their owners have declared, by name.
@@ -88,6 +90,7 @@ func (a *Analyzer) Step(in Input) {
 		g.close(a, jumped, unknown || g.reads(a.missing))
 		g.expected, g.manyDead = in.Groups[name], in.ManyDeadLetters[name]
 		a.track(g.expected, g.evaluate(a))
+		a.reconcileDeadLetters(g, in.DeadLetters[name])
 	}
 	for name, t := range a.Topics {
 		t.now, t.watched, t.expected = a.Now, a.watched, in.Topics[name]

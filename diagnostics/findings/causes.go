@@ -137,6 +137,9 @@ func (g *group) explain(f *Finding, p *pace) {
 	case title == "unfinished":
 		f.ask = nil
 		f.advise("read-logs", page("/messages", "state", "retried", "group", g.name))
+	case title == "offline" && g.ShortRun >= minSamples && span(g.ShortEnd, g.now) <= mergeWithin:
+		f.note("keeps-leaving", g.page(membersTab), "sessions", g.ShortRun, "life", ledger.ShortSession)
+		f.advise("find-why-they-leave", g.page(membersTab))
 	case title == "offline":
 		f.advise("start-consumers", g.page(membersTab))
 	case blocked >= 0 && p.waiting[blocked].Silent:

@@ -157,7 +157,10 @@ func (g *group) findCollapse(found []*Finding) []*Finding {
 			alert = AlertOffline
 		}
 		if reported == nil {
-			found, reported = w.report(found, kinds, g.finding(WorkStopped, "work-stopped", 0).advise("inspect-consumers", g.page(checkTab)))
+			plain := g.finding(WorkStopped, "work-stopped", 0).advise("inspect-consumers", g.page(checkTab))
+			if found, reported = w.report(found, kinds, plain); reported == plain {
+				g.standIn(plain)
+			}
 			reported.set("workTopic", topic).harms(stoppedWork, alert)
 		}
 		if w.Shortfall.Kind = cmp.Or(w.Shortfall.Kind, reported.Kind); g.expected.excuses(reported) && !reported.IsLateness() &&
@@ -166,6 +169,22 @@ func (g *group) findCollapse(found []*Finding) []*Finding {
 		}
 	}
 	return found
+}
+
+// standIn gives a plain finding about a collapse the count and the next step of the rule whose episode it continues. That
+// rule reports nothing until it has a full window, such as after a restart.
+func (g *group) standIn(f *Finding) {
+	switch f.Kind {
+	case FilteredOut:
+		f.count = g.flows.counter(func(b *groupBucket) int64 { return b.Filtered })
+		f.advise("compare-filter", g.page(subscriptionsTab))
+	case RetryStorm:
+		f.count = g.flows.counter(func(b *groupBucket) int64 { return b.Retried })
+		f.advise("compare-failures", page("/analysis", "set", "retried", "group", g.name))
+	case AcksTooLate:
+		f.count = g.flows.counter(func(b *groupBucket) int64 { return b.Lapsed })
+		f.advise("check-invisible-time", g.page(membersTab))
+	}
 }
 
 // report describes a collapse in the finding that has reported it so far, or else in the first of the given kinds. If there
@@ -223,6 +242,9 @@ func (t *topic) findCollapse(found []*Finding) []*Finding {
 	}
 	found, f := w.report(found, []string{WorkStopped, SendsRejected, RolledBack, Undecided, DelayChanged},
 		t.finding(WorkStopped, "nothing-deliverable", 0).advise("check-senders", topicPage(t.name)))
+	if w.Shortfall.Failed > 0 {
+		f.set("rejectedSends", w.Shortfall.Failed)
+	}
 	f.harms(lostMessages, AlertIncident).Alert = AlertIncident
 	if w.Shortfall.Kind = f.Kind; t.expected.excuses(f) {
 		*w = throughput{}

@@ -28,6 +28,10 @@ type episode struct {
 	Discarded int64 `json:"discarded,omitzero"`
 	// Tallied is the time up to which the totals count, if they were taken from another node.
 	Tallied int64 `json:"tallied,omitzero"`
+	// Through is the last bucket in which a rule supplied a count. Seen can be later, because not all findings have one.
+	Through int64 `json:"through,omitzero"`
+	// Aftermath reports that it began as the warning that remained when the harm of an earlier episode was over.
+	Aftermath bool `json:"aftermath,omitzero"`
 	// Harmed is when a rule last observed harm. Oldest and Deadline are those of its group at that time.
 	Harmed   int64 `json:"harmed,omitzero"`
 	Oldest   int64 `json:"oldest,omitzero"`
@@ -89,21 +93,33 @@ func (a *Analyzer) track(expected Expectation, found []*Finding) {
 		if pace := a.Open[episodeKey(KindPace, group, "", "")]; pace != nil && f.Values["symptom"] != "" && f.Severe() {
 			pace.Ended = true // the finding about its cause takes its place
 		}
+		aftermath := false
 		switch {
 		case expected.excuses(f):
 			if e != nil {
 				e.Ended = true
 			}
 			continue
-		case e == nil || !e.Worst.Severe():
+		case e == nil:
+		case !e.Worst.Severe():
+			if e.Ended && e.Aftermath { // a new problem must not inherit the start of the previous one's recovery
+				a.replace(e, f)
+				e = nil
+			}
 		case !e.Ended && CompareSeverity(*f, e.Current) > 0 && !a.canJudge(e):
 			continue // it only looks milder because the evidence has not built up again
 		case e.Ended && (span(e.Seen, a.Now) > memory || !f.Severe()), !e.Ended && e.Current.Severe() && !f.Severe() && a.recovered(e):
-			a.Ended, e = append(a.Ended, e.past()), nil // the harm is over, so this is a new problem
+			if !f.Severe() && f.count != nil && f.SinceMicros < e.Seen {
+				e.Ended = true
+				continue // the rule's window still holds the end of the episode
+			}
+			aftermath = !f.Severe() && span(e.Seen, a.Now) <= window
+			a.replace(e, f) // the harm is over, so this is a new problem
+			e = nil
 		}
 		if e == nil {
 			f.ID, f.DetectedMicros = fmt.Sprintf("%s-%.6x", f.Kind, sha256.Sum256([]byte(key))), a.Now
-			e = &episode{Current: *f, Worst: *f, Seen: f.SinceMicros}
+			e = &episode{Current: *f, Worst: *f, Seen: f.SinceMicros, Aftermath: aftermath}
 			a.Open[key] = e
 		}
 		if f.Severe() {
@@ -113,6 +129,14 @@ func (a *Analyzer) track(expected Expectation, found []*Finding) {
 			}
 		}
 		e.extend(f, a.Now)
+	}
+}
+
+// replace archives an episode whose place f takes. The two share an ID, so f must not start before e has ended.
+func (a *Analyzer) replace(e *episode, f *Finding) {
+	a.Ended = append(a.Ended, e.past())
+	if f.SinceMicros != 0 {
+		f.SinceMicros = max(f.SinceMicros, e.Seen)
 	}
 }
 
@@ -177,6 +201,12 @@ func (a *Analyzer) closeEpisodes() {
 		if e.Seen == a.Now {
 			continue
 		}
+		if a.stillListed(e) {
+			e.Current.Values, e.Current.Stale, e.Current.Claims = maps.Clone(e.Current.Values), false, nil
+			delete(e.Current.Values, "staleAt")
+			e.Seen = a.Now
+			continue
+		}
 		if !e.Ended && a.canJudge(e) && !a.recovered(e) {
 			f := e.Current
 			f.Values, f.Stale, f.Claims = AsOf(f.Values, e.Seen), false, nil
@@ -198,6 +228,15 @@ func (a *Analyzer) closeEpisodes() {
 	a.trimEnded()
 }
 
+// stillListed reports whether an episode is about a recent reset or deletion that a restart has removed from the ledger.
+// The event is a fact whatever happened since, so it stays in the list for as long as it would have without the restart.
+func (a *Analyzer) stillListed(e *episode) bool {
+	group, _ := e.Current.Subject()
+	g, kind := a.Groups[group], e.Current.Kind
+	return !e.Ended && (kind == Skipped || kind == Expired) && span(e.Counted, a.Now) < memory &&
+		g != nil && g.covered == a.Now && !g.expected.Idle && !g.expected.excuses(&e.Current)
+}
+
 // markStale dates the last state of an episode that has not ended.
 func (e *episode) markStale() {
 	if e.Current.Stale = !e.Ended; e.Current.Stale {
@@ -214,6 +253,9 @@ func (a *Analyzer) canJudge(e *episode) bool {
 	switch group, topic := f.Subject(); {
 	case a.Groups[group] != nil:
 		g := a.Groups[group]
+		if f.Kind == Skipped && g.covered == a.Now { // a reset is a single event, so no evidence has to build up
+			return true
+		}
 		// A share reaches further back than the last window only if that has too few messages.
 		share := f.Kind == RetryStorm || f.Kind == AcksTooLate || f.Kind == FilteredOut
 		return g.watched < e.Seen || g.complete(need) || share && g.complete(window) && g.recent().sum(delivered) >= enoughMessages

@@ -25,6 +25,9 @@ type group struct {
 	Silent bool  `json:"silent,omitzero"` // it has done so for long enough to be noticed
 	// Locked is the last bucket in which one of its ordered consumers held the lock of a queue.
 	Locked int64 `json:"locked,omitzero"`
+	// ShortRun counts the short sessions that have followed one another, and ShortEnd is when the last of them ended.
+	ShortRun int   `json:"shortRun,omitzero"`
+	ShortEnd int64 `json:"shortEnd,omitzero"`
 	// Acknowledged counts its messages, and Buckets the buckets with one, until they amount to a history.
 	Acknowledged int64 `json:"acknowledged,omitzero"`
 	Buckets      int   `json:"buckets,omitzero"`
@@ -165,6 +168,12 @@ func (g *group) add(in *ledger.Group, now int64) {
 	}
 	for _, s := range in.Sessions {
 		g.helped = now
+		if span(g.ShortEnd, s.JoinedMicros) > mergeWithin {
+			g.ShortRun = 0
+		}
+		if s.JoinedMicros >= g.ShortEnd { // sessions that overlap count once
+			g.ShortRun, g.ShortEnd = g.ShortRun+1, s.LeftMicros
+		}
 		if !slices.ContainsFunc(g.sessions, func(old session) bool {
 			return old.Consumer == s.Consumer && old.LeftMicros > s.JoinedMicros
 		}) {

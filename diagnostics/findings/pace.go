@@ -195,6 +195,9 @@ func (g *group) observePace(p *pace) (f *Finding) {
 	}
 	if len(p.waiting) > 0 {
 		f.set("age", span(p.oldest, g.now).Truncate(time.Second))
+		if span(p.oldest, g.now) < silence { // a message that moves to a retry queue looks new
+			f.set("ageRestarted", true)
+		}
 		f.claim("unacknowledged", p.oldest+1000, g.now, 1, unbounded) // store times have milliseconds
 	}
 	var twice int64 // retries whose originals the offset may not have passed yet

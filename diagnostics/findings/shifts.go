@@ -49,11 +49,27 @@ func (g *group) findFiltered(a *Analyzer) (f *Finding) {
 		case mixed:
 			f.harms(lostMessages, AlertIncident)
 		}
+		if mixed && g.online > 1 {
+			g.blameMixedFilters(f, since)
+		}
 	}
 	if g.state == nil || g.state.Consistent { // a rollout moves the share in steps, which must not be learned
 		x.learn(&g.subject, f)
 	}
 	return f
+}
+
+// blameMixedFilters explains filtered messages by the consumers' different subscriptions. The broker also records those as
+// a change of the subscription, but correcting that would not help while both kinds of consumers are online.
+func (g *group) blameMixedFilters(f *Finding, since int64) {
+	confidence := Suspected
+	if f.Cause.Code != "" {
+		confidence = f.Cause.Confidence
+		f.noteChange(g.changeBefore(since, trail.SubscriptionChanged))
+	}
+	newest := slices.MaxFunc(g.members, func(a, b *consumer) int { return cmp.Compare(a.ConnectedMicros, b.ConnectedMicros) })
+	f.because(confidence, "mixed-filters", "newcomer", newest.ID, "joinedAt", newest.ConnectedMicros)
+	f.advise("separate-consumers", g.page(subscriptionsTab))
 }
 
 // lately reports whether something last happened in one of a topic's queues within the last window.

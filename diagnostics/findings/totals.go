@@ -1,6 +1,7 @@
 package findings
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -16,12 +17,13 @@ var totalValues = map[string]string{DeadLettered: "part", Skipped: "part", Expir
 func (f *Finding) titleHasTotal() bool { return totalValues[f.Kind] != "" }
 
 // countedTo returns the time up to which the totals count.
-func (e *episode) countedTo() int64 { return max(e.Seen, e.Tallied) }
+func (e *episode) countedTo() int64 { return max(cmp.Or(e.Through, e.Seen), e.Tallied) }
 
 // addToTotals adds what has happened since the episode was last counted, and shows the totals in f.
 func (e *episode) addToTotals(f *Finding, now int64) {
 	from := e.countedTo()
 	if f.count != nil {
+		e.Through = now
 		if n := f.count(from); n > 0 {
 			e.Total, e.Counted = e.Total+n, now
 		}
@@ -53,6 +55,39 @@ func (e *episode) showTotals(f *Finding) {
 	} else if e.Total > f.number("part") && Texts.Has("counted-"+f.Kind) {
 		setEvidence(Statement{Code: "episode-total"})
 		f.set("counted", "counted-"+f.Kind)
+	}
+}
+
+// A DeadLetterCount is the number of a group's recent dead letters, as the alert dead-letters has read it from the
+// dead-letter queue.
+type DeadLetterCount struct {
+	Messages    int64
+	SinceMicros int64 // when the alert began
+	AsOfMicros  int64
+}
+
+// reconcileDeadLetters gives the group's findings one total of dead letters. The ledger misses the last seconds before a
+// node stops, so the count of the queue itself replaces the ledger's if it is higher. It must be called after track.
+func (a *Analyzer) reconcileDeadLetters(g *group, stored DeadLetterCount) {
+	dead := a.Open[episodeKey(DeadLettered, g.name, "", "")]
+	if dead == nil || dead.Seen != a.Now {
+		return
+	}
+	// An older alert may include the dead letters of another episode, and a newer count those of the next bucket.
+	since := dead.Current.SinceMicros
+	if stored.Messages > dead.Total && stored.SinceMicros >= since && stored.AsOfMicros <= before(a.Now, ledger.Step) {
+		dead.Total = stored.Messages
+		dead.showTotals(&dead.Current)
+	}
+	if len(g.Work) != 1 { // a collapse counts only the dead letters of its own topic
+		return
+	}
+	for _, w := range g.Work {
+		e := a.Open[episodeKey(w.Shortfall.Kind, g.name, "", "")]
+		if e != nil && e.Seen == a.Now && w.Shortfall.Dropped > 0 && since >= w.Shortfall.Since && dead.Total > w.Shortfall.Dropped {
+			w.Shortfall.Dropped = dead.Total
+			e.Current.set("dropped", dead.Total)
+		}
 	}
 }
 

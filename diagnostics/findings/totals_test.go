@@ -1,9 +1,11 @@
 package findings
 
 import (
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/ledger"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -60,6 +62,90 @@ func TestANodeThatWasDownAdoptsTheTotals(t *testing.T) {
 		deadLetters(1, stayed, returned)
 		if x, y := stayed.active(DeadLettered).number("part"), returned.active(DeadLettered).number("part"); x != want || y != want {
 			t.Fatalf("the nodes count %d and %d, want %d", x, y, want)
+		}
+	}
+}
+
+func TestTotalsAreWordedAsLowerBounds(t *testing.T) {
+	for _, code := range []string{"dead-lettered", "skipped", "expired", "refused", "checked", "short-sessions", "discarded"} {
+		for l, want := range map[catalog.Locale]string{{}: "at least", {Chinese: true}: "至少"} {
+			if text := Texts.Text(l, code, nil); !strings.Contains(strings.ToLower(text), want) {
+				t.Errorf("%s reads %q", code, text)
+			}
+		}
+	}
+}
+
+func failAll(int64) bool { return true }
+
+func TestACollapseIsCountedRightAfterARestart(t *testing.T) {
+	w := healthy(t)
+	w.fails = failAll
+	w.run(memory)
+	for range 3 { // too soon for the rule to have a full window
+		w.restart(ledger.Step)
+		w.run(window - 2*ledger.Step)
+		f := w.active(RetryStorm)
+		if f == nil || f.number("episodeTotal") != w.retries.Scheduled || f.Next.Code != "compare-failures" {
+			t.Fatalf("want a total of %d, and the same next step: %+v", w.retries.Scheduled, f)
+		}
+	}
+}
+
+func TestTheEndOfAnEpisodeIsNotAnotherOne(t *testing.T) {
+	w := healthy(t)
+	w.fails = failAll
+	w.run(memory)
+	w.fails, w.retries.Scheduled, w.retries.OldestMicros = nil, 0, 0
+	w.run(memory)
+	if all := w.analyzer.Report().Past(0, w.now, func(f *Finding) bool { return f.Kind == RetryStorm }); len(all) != 1 {
+		t.Errorf("want one episode: %+v", all)
+	}
+}
+
+func TestAResetStaysCurrentAfterARestart(t *testing.T) {
+	for _, down := range []time.Duration{ledger.Step, memory} {
+		w := healthy(t)
+		w.event(trail.OffsetsReset, "billing", "orders", "messagesSkipped", 75, "by", "ann")
+		w.run(window)
+		w.restart(down)
+		w.run(ledger.Step)
+		if f := w.active(Skipped); (f != nil) != (down < memory) || f != nil && (f.Stale || f.Values["staleAt"] != "") {
+			t.Errorf("down for %v: %+v", down, f)
+		}
+		w.run(memory - window)
+		if f := w.active(Skipped); f != nil {
+			t.Errorf("down for %v: it has not ended: %+v", down, f)
+		}
+	}
+}
+
+func TestDeadLettersHaveOneTotal(t *testing.T) {
+	w := healthy(t)
+	w.fails = failAll
+	deadLetters := func() {
+		w.recorder.Tally(&trail.Message{Topic: "%DLQ%billing", OriginTopic: "orders"}, 10, 100)
+		w.run(ledger.Step)
+	}
+	for range 24 {
+		deadLetters()
+	}
+	since := w.active(DeadLettered).SinceMicros
+	w.restart(ledger.Step)
+	want := int64(240)
+	for _, c := range []struct {
+		stored DeadLetterCount
+		adds   int64
+	}{
+		{DeadLetterCount{900, since - second, w.now}, 10},    // it may include an earlier episode
+		{DeadLetterCount{900, since, w.now + 60*second}, 10}, // it includes later buckets
+		{DeadLetterCount{290, since, w.now}, 30},
+		{DeadLetterCount{290, since, w.now}, 10},
+	} {
+		w.deadLetters, want = c.stored, want+c.adds
+		deadLetters()
+		if x, y := w.active(DeadLettered).number("part"), w.active(RetryStorm).number("dropped"); x != want || y != want {
+			t.Fatalf("%+v: the findings count %d and %d, want %d", c.stored, x, y, want)
 		}
 	}
 }

@@ -34,6 +34,7 @@ type world struct {
 	retries      inspect.Retries
 	readOnly     bool
 	manyDead     bool
+	deadLetters  DeadLetterCount
 	oldHalf      bool
 	ownRetention bool
 	watched      []Period       // by another node
@@ -162,6 +163,7 @@ func (w *world) run(d time.Duration) map[string]Finding {
 		w.recorder.Observe(w.group(), w.now)
 		w.analyzer.Step(Input{EndMicros: w.now, Brokers: []string{"b"}, Frames: []ledger.Frame{w.recorder.Close(w.now, []string{"b"}), {Watched: w.watched, Totals: w.totals}},
 			Groups: map[string]Expectation{"billing": w.expected}, Problems: w.problems, ManyDeadLetters: map[string]bool{"billing": w.manyDead},
+			DeadLetters:    map[string]DeadLetterCount{"billing": w.deadLetters},
 			OldHalfMessage: w.oldHalf, ReadOnly: func(string) bool { return w.readOnly }, HasOwnRetention: func(string) bool { return w.ownRetention }})
 		for _, f := range w.analyzer.Report().Active {
 			w.check(f)

@@ -29,6 +29,7 @@ func TestReplay(t *testing.T) {
 	}
 	var texts textBook
 	defer texts.write(t)
+	defer texts.checkPhrases(t)
 	for _, file := range files {
 		batch := strings.TrimSuffix(filepath.Base(file), ".jsonl.gz")
 		t.Run(batch, func(t *testing.T) {

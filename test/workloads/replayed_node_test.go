@@ -55,6 +55,7 @@ func replay(t *testing.T, r *Recording, outages []span, killed bool) (observatio
 			n.saved = n.analyzer.Save()
 		}
 		report := n.analyzer.Report()
+		checkOverlaps(t, report)
 		o := Observation{At: end, Findings: slices.Clone(report.Active)}
 		if testing.Verbose() { // only the table needs the texts
 			findings.InEnglish(o.Findings)
@@ -66,6 +67,18 @@ func replay(t *testing.T, r *Recording, outages []span, killed bool) (observatio
 		observations = append(observations, o)
 	}
 	return observations, sent
+}
+
+// checkOverlaps requires that no active episode starts before an ended one with its ID was over.
+func checkOverlaps(t *testing.T, r *findings.Report) {
+	t.Helper()
+	for _, f := range r.Active {
+		for i := range r.Ended {
+			if old := &r.Ended[i]; old.ID == f.ID && f.SinceMicros != 0 && f.SinceMicros < old.UntilMicros {
+				t.Fatalf("two episodes overlap:\n%+v\n%+v", *old, f)
+			}
+		}
+	}
 }
 
 // start replaces the node's memory with what it has saved.

@@ -56,10 +56,50 @@ func (b *textBook) check(t *testing.T, truth *Truth, sent []notification) {
 			if !layouts[n.alert.State][l].MatchString(text) || !strings.Contains(heading, subject) || missingValue.MatchString(text) {
 				t.Errorf("%s: malformed notification:\n%s", sc.Name, text)
 			}
+			if !l.Chinese && n.alert.State == engine.Firing {
+				checkSince(t, sc, n)
+			}
 			entry += text + "\n\n"
 		}
 		b.texts = append(b.texts, entry)
 		b.truths = append(b.truths, fmt.Sprintf("%d\t%s (%s)\t%s\t%s\n", number, sc.Name, sc.Kind, n.alert.State, sc.Truth))
+	}
+}
+
+// checkSince requires that a new alert about an outage does not start during the previous outage.
+func checkSince(t *testing.T, sc *Scenario, n notification) {
+	t.Helper()
+	for i := 1; i < len(sc.outages); i++ {
+		if n.alert.Fired > sc.outages[i].lo && n.alert.Since < sc.outages[i-1].hi-visibleAfter && n.alert.Episode.Returns() == 0 {
+			t.Errorf("%s: the alert about outage %d starts during the one before", sc.Name, i+1)
+		}
+	}
+}
+
+// phrases holds, by scenario, what one of its English notifications must say.
+var phrases = map[string]string{
+	"lease-too-short":       "messages unacknowledged.\n",
+	"acks-missing":          "messages unacknowledged.\n",
+	"transactions-unknown":  "Cause: The producers leave their transactions undecided.",
+	"borrowed-group":        "another service may have joined",
+	"crash-loop":            "Consumers keep leaving",
+	"read-only":             "rejected at least",
+	"database-read-only":    "ended and came back 1 time",
+	"migration-locks-table": "ended and came back 1 time",
+}
+
+// checkPhrases requires the phrases of the scenarios that have notified.
+func (b *textBook) checkPhrases(t *testing.T) {
+	for name, phrase := range phrases {
+		var own string
+		for i, truth := range b.truths {
+			if strings.Contains(truth, "\t"+name+" (") {
+				own += b.texts[i]
+			}
+		}
+		if own != "" && !strings.Contains(own, phrase) {
+			t.Errorf("%s: no notification says %q:\n%s", name, phrase, own)
+		}
 	}
 }
 

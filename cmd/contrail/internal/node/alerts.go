@@ -26,6 +26,7 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/peer"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/server"
 )
@@ -114,6 +115,20 @@ func (n *node) groupsWithAlert(rule string) map[string]bool {
 		}
 	}
 	return groups
+}
+
+// deadLetterCounts returns the values of the firing alerts of the rule dead-letters, by consumer group.
+func (n *node) deadLetterCounts() map[string]findings.DeadLetterCount {
+	counts := map[string]findings.DeadLetterCount{}
+	if a := n.consoleAlerts(); a != nil {
+		for _, x := range a.View().Alarms {
+			if x.Rule == "dead-letters" && x.State == engine.Firing {
+				counts[x.Labels["consumer_group"]] = findings.DeadLetterCount{Messages: int64(x.Value), SinceMicros: x.Since * 1000,
+					AsOfMicros: x.Seen * 1000}
+			}
+		}
+	}
+	return counts
 }
 
 // Coordinator implements engine.Source. The alert coordinator is the leader of the meta group. If that

@@ -150,6 +150,7 @@ func (n *node) analyze(ctx context.Context, a *findings.Analyzer, closed <-chan 
 		}
 		in.Problems, in.Quotas = n.Cluster().Health.Problems, n.controls.Quotas().States(false)
 		in.ManyDeadLetters = n.groupsWithAlert("many-dead-letters")
+		in.DeadLetters = n.deadLetterCounts()
 		in.OldHalfMessage = len(n.groupsWithAlert("half-message-old")) > 0
 		a.Step(in)
 		if unsaved := time.Since(saved); unsaved >= saveInterval || unsaved >= pause && a.HasNewTotals() {
