@@ -38,8 +38,8 @@ work-stopped:
   en: "{group} {ended:tense|is|was} not getting its work done: in {stoppedFor:duration}, at least {arrived:count|message|messages} arrived in {workTopic}, and the broker saw {succeeded:number} succeed.{dropped:if|dead-meanwhile}"
   zh: "{group} 的消费几乎全部未成功：{stoppedFor:duration}内至少有 {arrived:number} 条消息进入 {workTopic}，Broker 只看到 {succeeded:number} 条消费成功。{dropped:if|dead-meanwhile}"
 dead-meanwhile:
-  en: " At least {dropped:number} went to the dead-letter queue."
-  zh: "至少 {dropped:number} 条进入了死信队列。"
+  en: " In all, at least {dropped:count|message|messages} went to the dead-letter queue."
+  zh: "累计至少 {dropped:number} 条消息进入了死信队列。"
 filtered:
   en: "{group}: its subscription filtered out {share:percent} of the messages ({part:number} of {total:number} in {period:duration})."
   zh: "{group}：{share:percent} 的消息被订阅条件过滤（{period:duration}内 {total:number} 条中的 {part:number} 条）。"

@@ -84,7 +84,8 @@ func (a *Analyzer) reconcileDeadLetters(g *group, stored DeadLetterCount) {
 	}
 	for _, w := range g.Work {
 		e := a.Open[episodeKey(w.Shortfall.Kind, g.name, "", "")]
-		if e != nil && e.Seen == a.Now && w.Shortfall.Dropped > 0 && since >= w.Shortfall.Since && dead.Total > w.Shortfall.Dropped {
+		together := since >= before(w.Shortfall.Since, window) // a shortfall starts only after the last successes
+		if e != nil && e.Seen == a.Now && w.Shortfall.Dropped > 0 && together && dead.Total > w.Shortfall.Dropped {
 			w.Shortfall.Dropped = dead.Total
 			e.Current.set("dropped", dead.Total)
 		}

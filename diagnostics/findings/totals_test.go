@@ -122,12 +122,13 @@ func TestAResetStaysCurrentAfterARestart(t *testing.T) {
 
 func TestDeadLettersHaveOneTotal(t *testing.T) {
 	w := healthy(t)
-	w.fails = failAll
 	deadLetters := func() {
 		w.recorder.Tally(&trail.Message{Topic: "%DLQ%billing", OriginTopic: "orders"}, 10, 100)
 		w.run(ledger.Step)
 	}
-	for range 24 {
+	deadLetters() // while others still succeed
+	w.fails = failAll
+	for range 23 {
 		deadLetters()
 	}
 	since := w.active(DeadLettered).SinceMicros
