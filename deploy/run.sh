@@ -70,9 +70,8 @@ cat <<TXT
     Groups        the consumers of loyalty join and leave; watch its queues being reassigned
 
   What to fix
-    After 30 s, the consumer accounting-v2 starts to acknowledge orders without booking them. On the page of the group accounting,
-    pause the group, which makes the demo roll v2 back. Replay what v2 acknowledged, resume the group, and reconcile it.
-    run/demo.log says when every lost order has been booked.
+    Something in the shop goes wrong without any error. Within three minutes, the overview says what.
+    run/demo.log says when you have repaired it.
 
   Access control is off, so by default only this machine can connect (see docs/networks.md).
   The first start downloads the trail engine's library (167 MB). The console shows the progress, and nothing is lost in the meantime.

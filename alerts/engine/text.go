@@ -119,7 +119,7 @@ func (a *Alarm) Summary(l catalog.Locale) string {
 	maps.Copy(values, a.Labels)
 	if a.User != nil {
 		values["tag"], values["window"] = a.User.Rule.Tag, a.User.Rule.Window
-		values["within"], values["other"] = a.User.Rule.Within, a.User.Rule.OtherTopic
+		values["within"], values["other"] = a.User.Rule.Within, strings.TrimSuffix(a.User.Rule.OtherTopic+"/"+a.User.Rule.OtherTag, "/")
 		maps.Copy(values, a.User.Values)
 	}
 	return rules.Text.Text(l, code, values)

@@ -87,6 +87,10 @@ type Rule struct {
 	Within string `json:"within,omitempty"`
 	// For the event unmatched, the topic in which the keys must appear.
 	OtherTopic string `json:"otherTopic,omitempty"`
+	// For the event unmatched, the tag with which the keys must appear there; absent for any.
+	OtherTag string `json:"otherTag,omitempty"`
+	// For the event unmatched, only the keys that start with this text are expected.
+	KeyPrefix string `json:"keyPrefix,omitempty"`
 	// Consumer groups to which the rule applies. Except in a trail rule, * stands for any text.
 	Group string `json:"group,omitempty"`
 	// Topics to which the rule applies, written like group. A consumer group matches if it consumes such a topic.
@@ -195,6 +199,7 @@ func (r *Rule) Compile() (*Compiled, error) {
 		text("threshold", &r.Threshold, maxPatternBytes), text("hold", &r.Hold, maxPatternBytes),
 		text("window", &r.Window, maxPatternBytes), text("title", &r.Title, maxTitleBytes),
 		text("within", &r.Within, maxPatternBytes), text("otherTopic", &r.OtherTopic, maxPatternBytes),
+		text("otherTag", &r.OtherTag, maxPatternBytes), text("keyPrefix", &r.KeyPrefix, maxPatternBytes),
 		text("firstStep", &r.FirstStep, maxTextBytes))
 	if r.Severity != "" {
 		errs = append(errs, choose("severity", &r.Severity, Severities))
@@ -245,6 +250,7 @@ func (r *Rule) checkUnused() error {
 		{"finding", r.Finding, r.Type == TypeFinding}, {"event", r.Event, r.Type == TypeTrail},
 		{"tag", r.Tag, r.Type == TypeTrail}, {"window", r.Window, r.Type == TypeTrail},
 		{"within", r.Within, r.Type == TypeTrail}, {"otherTopic", r.OtherTopic, r.Type == TypeTrail},
+		{"otherTag", r.OtherTag, r.Type == TypeTrail}, {"keyPrefix", r.KeyPrefix, r.Type == TypeTrail},
 		{"team", r.Team, r.Type != TypeTrail}, {"title", r.Title, r.Type != TypeOverride},
 		{"firstStep", r.FirstStep, r.Type != TypeOverride},
 	} {
@@ -290,13 +296,16 @@ func (r *Rule) checkTrail() error {
 	exact := func(field, name string) error {
 		return errorIf(strings.Contains(name, "*"), field, "a trail rule needs the exact names of its topic and group, without *")
 	}
+	tagsDiffer := r.Tag != "" && r.OtherTag != "" && r.Tag != r.OtherTag
 	return parse.Join(exact("topic", r.Topic), exact("group", r.Group), exact("otherTopic", r.OtherTopic),
 		errorIf(strings.Contains(r.Tag, "||") || r.Tag == "*", "tag", "must be one tag, not a filter expression; leave it empty for all tags"),
 		errorIf(r.Within != "" && !r.HasDeadline(), "within", "applies only to the events late and unmatched; use window for the time to count over"),
 		errorIf(r.OtherTopic != "" && r.Event != EventUnmatched, "otherTopic", "applies only to the event unmatched"),
+		errorIf(r.OtherTag != "" && r.Event != EventUnmatched, "otherTag", "applies only to the event unmatched"),
+		errorIf(r.KeyPrefix != "" && r.Event != EventUnmatched, "keyPrefix", "applies only to the event unmatched"),
 		errorIf(r.HasDeadline() && r.Topic == "", "topic", "is required for the event "+r.Event),
 		errorIf(r.Event == EventLate && r.Group == "", "group", "is required for the event late"),
-		errorIf(r.Event == EventUnmatched && (r.OtherTopic == "" || r.OtherTopic == r.Topic), "otherTopic",
+		errorIf(r.Event == EventUnmatched && (r.OtherTopic == "" || r.OtherTopic == r.Topic && !tagsDiffer), "otherTopic",
 			"must name a second topic, in which the keys must appear"),
 		errorIf((r.Event == EventStored || r.Event == EventUnmatched) && r.Group != "", "group",
 			"messages are stored in a topic, not in a consumer group"),

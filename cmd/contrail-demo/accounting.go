@@ -9,24 +9,30 @@ import (
 
 const bookings = "bookings"
 
-// The bad release of the accounting service starts after deployAfter. It is rolled back once it has received nothing for
-// rollBackAfter, which happens when a user pauses the group.
+// The bad release of the accounting service starts after deployAfter. It is rolled back after runsFor, or once it has received nothing
+// for rollBackAfter, which happens when a user pauses the group.
 const (
 	deployAfter   = 30 * time.Second
+	runsFor       = time.Minute
 	rollBackAfter = 10 * time.Second
 )
 
-// A ledger tracks the orders that the bad release has acknowledged but not booked.
+// A ledger records how often each paid order has been booked.
 type ledger struct {
 	mu       sync.Mutex
-	missing  map[string]bool
+	booked   map[string]int
+	missing  map[string]bool // acknowledged by the bad release, and not booked
 	lastLost time.Time
 }
+
+func newLedger() *ledger { return &ledger{booked: map[string]int{}, missing: map[string]bool{}} }
 
 func (l *ledger) lose(key string, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.missing[key], l.lastLost = true, now
+	if l.lastLost = now; l.booked[key] == 0 { // a rebalance also hands it some orders that are booked
+		l.missing[key] = true
+	}
 }
 
 // book reports whether the order was the last missing one.
@@ -35,7 +41,24 @@ func (l *ledger) book(key string) (complete bool) {
 	defer l.mu.Unlock()
 	wasMissing := l.missing[key]
 	delete(l.missing, key)
+	l.booked[key]++
 	return wasMissing && len(l.missing) == 0
+}
+
+// summary describes the ledger.
+func (l *ledger) summary() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	repeated := 0
+	for _, times := range l.booked {
+		if times > 1 {
+			repeated++
+		}
+	}
+	if repeated > 0 {
+		return fmt.Sprintf("every order is booked, but %d of them more than once", repeated)
+	}
+	return "every order is booked once"
 }
 
 // idle returns the number of missing orders, and reports whether the bad release has stopped receiving orders.
@@ -46,14 +69,14 @@ func (l *ledger) idle(now time.Time) (missing int, idle bool) {
 }
 
 // accounting books each paid order by sending a booking, which the group reporting reads. Its second consumer is a bad
-// release that acknowledges orders without booking them, so that users can try pausing, replaying and reconciling.
+// release that acknowledges orders without booking them, so that users can find and replay them.
 func (s *shop) accounting(ctx context.Context) error {
-	l := &ledger{missing: map[string]bool{}}
+	l := newLedger()
 	good, err := s.consumer("accounting", "accounting-v1", orders, "paid", func(key string, _ []byte) error {
 		if l.book(key) {
-			fmt.Println("accounting: every lost order has been booked")
+			fmt.Println("accounting:", l.summary())
 		}
-		return s.send(1, bookings, "booked", key, map[string]any{"order": key})
+		return s.send(3, bookings, "booked", key, map[string]any{"order": key})
 	})
 	if err != nil {
 		return err
@@ -82,7 +105,7 @@ func (s *shop) badRelease(ctx context.Context, l *ledger) {
 	}
 	fmt.Println("accounting: v2 is deployed, and acknowledges orders without booking them")
 	missing, idle := 0, false
-	for ; !idle && ctx.Err() == nil; missing, idle = l.idle(time.Now()) {
+	for end := time.Now().Add(runsFor); !idle && time.Now().Before(end) && ctx.Err() == nil; missing, idle = l.idle(time.Now()) {
 		wait(ctx, time.Second)
 	}
 	if err := bad.Shutdown(); err != nil {

@@ -6,7 +6,7 @@ import (
 )
 
 func TestLedger(t *testing.T) {
-	l, now := &ledger{missing: map[string]bool{}}, time.Now()
+	l, now := newLedger(), time.Now()
 	if _, idle := l.idle(now); idle || l.book("a") {
 		t.Error("the story ends before the bad release has received an order")
 	}

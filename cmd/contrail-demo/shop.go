@@ -25,7 +25,7 @@ const (
 type shop struct {
 	nameServer string
 	otlp       string          // address of the OTLP receiver; may be empty
-	producers  [3]rmq.Producer // web, billing, shipping
+	producers  [4]rmq.Producer // web, billing, shipping, accounting
 
 	mu      sync.Mutex
 	stops   []func() error
@@ -46,7 +46,7 @@ func (s *shop) nameServers() []string { return strings.Split(s.nameServer, ";") 
 // next route refresh.
 func (s *shop) open() error {
 	s.started = time.Now()
-	for i, group := range []string{"web-shop", "billing-out", "shipping-out"} {
+	for i, group := range []string{"web-shop", "billing-out", "shipping-out", "accounting-out"} {
 		p, err := rmq.NewProducer(producer.WithNameServer(s.nameServers()), producer.WithGroupName(group),
 			producer.WithInstanceName(group), producer.WithRetry(2), producer.WithTrace(s.trace()),
 			producer.WithQueueSelector(pinnedSelector{producer.NewRoundRobinQueueSelector()}))
@@ -62,7 +62,7 @@ func (s *shop) open() error {
 	for _, t := range []struct {
 		producer int
 		topic    string
-	}{{0, orders}, {1, payments}, {2, shipments}, {0, reminders}, {0, points}, {1, bookings}} {
+	}{{0, orders}, {1, payments}, {2, shipments}, {0, reminders}, {0, points}, {3, bookings}} {
 		if err := s.first(t.producer, t.topic); err != nil {
 			return err
 		}

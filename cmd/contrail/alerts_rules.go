@@ -36,6 +36,8 @@ func ruleFields(r *policy.Rule) []ruleField {
 		{"window", "window", &r.Window, "with --event, the time over which to count, from 1m to 1h"},
 		{"within", "within", &r.Within, "with --event late or unmatched, the time that each message has, from 10s to 1h"},
 		{"otherTopic", "other-topic", &r.OtherTopic, "with --event unmatched, the topic in which the keys must appear"},
+		{"otherTag", "other-tag", &r.OtherTag, "with --event unmatched, the tag with which they must appear (default any)"},
+		{"keyPrefix", "key-prefix", &r.KeyPrefix, "with --event unmatched, expect only the keys that start with this text"},
 		{"group", "group", &r.Group, "consumer groups that the rule applies to; * stands for any text"},
 		{"topic", "topic", &r.Topic, "topics that the rule applies to; * stands for any text"},
 		{"team", "team", &r.Team, "team whose groups or topics the rule applies to"},

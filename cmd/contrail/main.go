@@ -70,7 +70,7 @@ func rootCommand() *cobra.Command {
 	task("Get started", serveCommand(), messages.ProduceCommand(), messages.ConsumeCommand(), connect.Command(argsFromUse))
 	task("Manage topics and consumer groups", topicCommand(), groupCommand(), schemaCommand(), quotaCommand(), exportCommand(),
 		applyCommand())
-	task("Find out what happened to messages", explainCommand(), messageCommand(), reconcileCommand(), statementsCommand())
+	task("Find out what happened to messages", explainCommand(), messageCommand(), flowCommand(), reconcileCommand(), statementsCommand())
 	task("Diagnose problems", findingsCommand(), reviewCommand(), compareCommand(), changesCommand(), mapCommand(),
 		alertsCommand(), mcpCommand())
 	task("Resend, cancel and resolve messages", dlqCommand(), replayCommand(), scheduleCommand(), txnCommand())

@@ -132,6 +132,10 @@ func (c *replayClient) startCommand() *cobra.Command {
 		},
 	}
 	f := start.Flags()
+	f.StringArrayVar(&sel.Next, "next", nil, "select the acknowledged messages of --topic with a key that never reached this step, such as bookings or "+
+		"payments/captured; repeat it for alternatives")
+	f.StringVar(&sel.KeyPrefix, "key-prefix", "", "with --next, expect only the keys that start with this text")
+	f.BoolVar(&sel.ByTrace, "by-trace", false, "with --next, expect the trace ID instead of the keys")
 	f.StringVar(&from, "from", "", `start of the time range, such as 2h or "2026-11-24 15:04"`)
 	f.StringVar(&to, "to", "", "end of the time range (default now)")
 	f.StringVar(&sel.By, "by", "", "what happened in the time range: acknowledged (the default) or stored")

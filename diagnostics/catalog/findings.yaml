@@ -687,3 +687,32 @@ reported-error:
 reported-call:
   en: "Its handler reported that the call {reportedCall} took at least {reportedShare:percent} of its time in the latest {reportedOf:count|attempt|attempts}, {reportedMean:duration} on average."
   zh: "处理程序上报：最近 {reportedOf:number} 次尝试中，调用 {reportedCall} 至少占用了 {reportedShare:percent} 的时间，平均 {reportedMean:duration}。"
+
+# A step of a flow that many keys no longer reach.
+step-stopped:
+  en: "{lost:number} of {keys:count|key|keys} in {from} never reached {next} since {counted:time}."
+  zh: "自 {counted:time} 起，{from} 的 {keys:number} 个 Key 中有 {lost:number} 个始终未到达 {next}。"
+step-stopped-sampled:
+  en: "In a sample, {share:percent} of the keys in {from} never reached {next} since {counted:time}."
+  zh: "抽样显示，自 {counted:time} 起，{from} 中 {share:percent} 的 Key 始终未到达 {next}。"
+step-client:
+  en: "Their messages went to the consumer {culprit}."
+  zh: "这些消息都投递给了消费者 {culprit}。"
+step-clientVersion:
+  en: "Their messages went to consumers with the client {culprit}."
+  zh: "这些消息都投递给了客户端版本为 {culprit} 的消费者。"
+step-producer:
+  en: "Their messages came from the producer {culprit}."
+  zh: "这些消息都来自生产者 {culprit}。"
+step-consumed:
+  en: "{group} acknowledged the messages of {consumed:number} of them, and nothing followed."
+  zh: "{group} 确认了其中 {consumed:number} 个的消息，但没有后续消息。"
+step-dead:
+  en: "{group} dead-lettered the messages of {dead:number} of them."
+  zh: "其中 {dead:number} 个的消息在 {group} 中成为死信。"
+step-before:
+  en: "Before, {before:percent} of the keys went on. The last one stopped at {last:time}."
+  zh: "此前有 {before:percent} 的 Key 继续流转。最近一次中断发生在 {last:time}。"
+step-repair:
+  en: "Open the flow to list these keys. Once the consumer is fixed, replay their messages from there."
+  zh: "打开流程以列出这些 Key。修复消费者后，可在该页面重放它们的消息。"

@@ -5,6 +5,9 @@ recorded:
 trace:
   en: "Messages carry the trace context of messages that the same process consumed."
   zh: "消息携带了同一进程此前所消费消息的追踪上下文。"
+keys:
+  en: "Messages have the keys of messages that this group held when they were sent."
+  zh: "消息发送时，该消费组正持有具有相同 Key 的消息。"
 process:
   en: "One process both consumes and sends, but the two may be unrelated."
   zh: "同一进程既消费又发送，但两者不一定相关。"

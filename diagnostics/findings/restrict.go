@@ -50,6 +50,9 @@ func (f *Finding) restrict(v inspect.Visibility) bool {
 		return false
 	}
 	topics := slices.DeleteFunc(slices.Clone(f.Topics), func(name string) bool { return !v.SeesTopic(name) })
+	if f.Code == StepStopped && len(topics) < len(f.Topics) { // even the hidden step's existence must not show
+		return false
+	}
 	values := RestrictValues(f.Values, v)
 	if len(topics) == len(f.Topics) && maps.Equal(values, f.Values) {
 		return true

@@ -19,6 +19,7 @@ import (
 const (
 	MaxMessages   = 500_000 // in one replay
 	MaxIDs        = 500     // in one selection
+	maxNext       = 20      // steps in one selection
 	MaxConsumers  = 200     // in one selection
 	DefaultRate   = 100
 	MaxRate       = 10_000
@@ -67,7 +68,7 @@ type Registry interface {
 	Change(ctx context.Context, c *registry.Change) error
 }
 
-// Earlier releases would ignore a selection by the reports of handlers, and replay every message of the range. Such a job is
+// Earlier releases would ignore a selection by the reports of handlers or by a flow, and replay every message of the range. Such a job is
 // therefore stored with this prefix in its message ID, which makes them select nothing.
 const byReportsMark = "by-reports:"
 
@@ -76,7 +77,7 @@ type storedJob Job
 
 // MarshalJSON implements json.Marshaler.
 func (j Job) MarshalJSON() ([]byte, error) {
-	if sel := &j.Request.Selection; sel.Error != "" || sel.State == trail.StateSwallowed {
+	if sel := &j.Request.Selection; sel.Error != "" || sel.State == trail.StateSwallowed || sel.By == SelectUnfollowed {
 		sel.ID = byReportsMark + sel.ID
 	}
 	return json.Marshal(storedJob(j))

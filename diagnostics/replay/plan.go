@@ -67,9 +67,14 @@ func (s *Sources) Plan(ctx context.Context, g *inspect.Group, r Request, mayRead
 	default:
 		return nil, invalid("consumer group %s does not consume topic %.200q; it consumes %s", g.Name, sel.Topic, some(j.Topics))
 	}
-	for _, topic := range j.Topics {
+	for _, topic := range slices.Concat(j.Topics, sel.NextTopics()) {
 		if err := mayRead(topic); err != nil {
 			return nil, err
+		}
+	}
+	for _, topic := range sel.NextTopics() { // after a misspelled name, every message would be replayed
+		if !slices.ContainsFunc(s.Broker.InspectTopics(), func(t inspect.Topic) bool { return t.Name == topic }) {
+			return nil, invalid("the next step names the topic %.200q, which does not exist", topic)
 		}
 	}
 	var err error
@@ -100,12 +105,15 @@ func normalize(r *Request, now time.Time) error {
 	}
 	sel.Topic, sel.ID, r.Reason = strings.TrimSpace(sel.Topic), parse.ID(sel.ID), strings.TrimSpace(r.Reason)
 	sel.IDs, sel.Consumers = cleaned(sel.IDs, parse.ID), cleaned(sel.Consumers, strings.TrimSpace)
+	sel.Next = cleaned(sel.Next, strings.TrimSpace)
 	switch {
 	case sel.By != "":
 	case len(sel.IDs) > 0:
 		sel.By = SelectIDs
 	case sel.Effect != "":
 		sel.By = SelectEffect
+	case len(sel.Next) > 0:
+		sel.By = SelectUnfollowed
 	default:
 		sel.By = SelectAcknowledged
 	}
@@ -113,8 +121,8 @@ func normalize(r *Request, now time.Time) error {
 	r.Rate = cmp.Or(r.Rate, DefaultRate)
 	at := func(micros int64) string { return time.UnixMicro(micros).UTC().Format(time.RFC3339) }
 	switch by := sel.By; {
-	case !slices.Contains([]string{SelectAcknowledged, SelectStored, SelectEffect, SelectIDs}, by):
-		return invalid("invalid selection %.100q: must be acknowledged, stored, effect or ids", by)
+	case !slices.Contains([]string{SelectAcknowledged, SelectStored, SelectEffect, SelectIDs, SelectUnfollowed}, by):
+		return invalid("invalid selection %.100q: must be acknowledged, stored, effect, ids or unfollowed", by)
 	case sel.FromMicros <= 0 && by != SelectIDs:
 		return invalid("the time range needs a start (--from, or fromMicros in the API)")
 	case sel.FromMicros >= sel.ToMicros:
@@ -126,6 +134,12 @@ func normalize(r *Request, now time.Time) error {
 	case slices.Contains(effects, sel.Effect) != (by == SelectEffect) || sel.Effect != "" && by != SelectEffect:
 		return invalid("invalid effect %.100q: selecting by effect needs one of %s, and other selections take none",
 			sel.Effect, strings.Join(effects, ", "))
+	case (len(sel.Next) > 0) != (by == SelectUnfollowed) || len(sel.Next) > maxNext:
+		return invalid("got %d next steps: selecting unfollowed messages needs 1 to %d, and other selections take none", len(sel.Next), maxNext)
+	case by == SelectUnfollowed && sel.Topic == "":
+		return invalid("selecting unfollowed messages needs their topic")
+	case by != SelectUnfollowed && (sel.KeyPrefix != "" || sel.ByTrace):
+		return invalid("a key prefix or a trace applies only when selecting unfollowed messages")
 	case !slices.Contains(states, sel.State):
 		return invalid("messages in the state %.100q cannot be replayed: the state must be fired, retried, dead or acked-with-error", sel.State)
 	case len(sel.Trace) > trail.MaxTraceIDBytes:
@@ -134,6 +148,16 @@ func normalize(r *Request, now time.Time) error {
 		return invalid("the reason has %d bytes, and the limit is %d", len(r.Reason), maxReasonBytes)
 	}
 	return checkRate(r.Rate)
+}
+
+// NextTopics returns the topics of s.Next.
+func (s *Selection) NextTopics() []string {
+	return cleaned(s.Next, func(step string) string { return trail.ParseFlowStep(step).Topic })
+}
+
+// byAcknowledgment reports whether only messages that the group has acknowledged are selected.
+func (s *Selection) byAcknowledgment() bool {
+	return s.By == SelectAcknowledged || s.By == SelectUnfollowed
 }
 
 // cleaned returns the distinct, non-empty results of clean, sorted.
@@ -207,7 +231,7 @@ func (s *Sources) subscriptions(ctx context.Context, g *inspect.Group, j *Job) (
 	for _, topic := range j.Topics {
 		current := slices.DeleteFunc(slices.Clone(g.Subscriptions), func(s inspect.Subscription) bool { return s.Topic != topic })
 		var recorded []string
-		if sel.By == SelectAcknowledged || len(current) == 0 {
+		if sel.byAcknowledgment() || len(current) == 0 {
 			recorded, err = s.Trail.Subscriptions(ctx, topic, g.Name, max(0, sel.FromMicros-time.Minute.Microseconds()), sel.ToMicros)
 			if err != nil {
 				return nil, err

@@ -63,8 +63,12 @@ func (s *Selected) lacks(ids []string) []string {
 
 func (s *Sources) selectStored(ctx context.Context, j *Job, sel *Selection) (Selected, error) {
 	// Read the coverage first. Rows that are shipped after the query has run must not count as evidence for it.
-	out := Selected{Coverage: s.Trail.Coverage(ctx, sel.FromMicros, sel.ToMicros)}
-	need := trail.Need{Source: trail.SourceLog, FromMicros: max(sel.FromMicros, out.Coverage.FromMicros), ToMicros: sel.ToMicros}
+	evidenceTo := sel.ToMicros
+	if sel.By == SelectUnfollowed { // a follow-up can be in any later gap
+		evidenceTo = max(evidenceTo, time.Now().Add(-trail.UsualLag).UnixMicro())
+	}
+	out := Selected{Coverage: s.Trail.Coverage(ctx, sel.FromMicros, evidenceTo)}
+	need := trail.Need{Source: trail.SourceLog, FromMicros: max(sel.FromMicros, out.Coverage.FromMicros), ToMicros: evidenceTo}
 	for _, g := range out.Coverage.Missing(need) {
 		if g.Code == trail.GapBehind || g.Code == trail.GapStopped || g.Code == trail.GapFailed {
 			out.Behind = true
@@ -72,7 +76,7 @@ func (s *Sources) selectStored(ctx context.Context, j *Job, sel *Selection) (Sel
 			out.Incomplete = true
 		}
 	}
-	q := trail.Selection{Group: j.Group, Topics: j.Topics, Acknowledged: sel.By == SelectAcknowledged, Consumers: sel.Consumers,
+	q := trail.Selection{Group: j.Group, Topics: j.Topics, Acknowledged: sel.byAcknowledgment(), Consumers: sel.Consumers,
 		Query: trail.Query{ID: sel.ID, Key: sel.Key, Tag: sel.Tag, ProducerGroup: sel.ProducerGroup, Client: sel.Client,
 			Group: sel.DeliveredTo, Trace: sel.Trace, State: sel.State, Error: sel.Error, FromMicros: sel.FromMicros, ToMicros: sel.ToMicros}}
 	chunks := [][]string{nil}
@@ -82,6 +86,12 @@ func (s *Sources) selectStored(ctx context.Context, j *Job, sel *Selection) (Sel
 		for _, id := range sel.IDs {
 			chunks[0] = append(chunks[0], parse.Spellings(id)...)
 		}
+	case SelectUnfollowed:
+		q.Unfollowed = &trail.FollowUp{KeyPrefix: sel.KeyPrefix, ByTrace: sel.ByTrace}
+		for _, step := range sel.Next {
+			q.Unfollowed.In = append(q.Unfollowed.In, trail.ParseFlowStep(step))
+		}
+		q.StoredToMicros, q.Query.ToMicros = sel.ToMicros, time.Now().UnixMicro()
 	case SelectEffect:
 		ids, complete, err := s.affected(ctx, j)
 		if err != nil {
@@ -171,7 +181,7 @@ func (s *Sources) Send(j *Job, messages []trail.Message, dryRun bool) ([]string,
 	outcomes := make([]string, len(messages))
 	for name, indexes := range byBroker {
 		b := inspect.ReplayBatch{Replay: j.ID, Group: j.Group, By: j.By, Again: j.Request.Again, DryRun: dryRun,
-			Subscriptions: j.Subscriptions, Acknowledged: j.Request.Selection.By == SelectAcknowledged}
+			Subscriptions: j.Subscriptions, Acknowledged: j.Request.Selection.byAcknowledgment()}
 		for _, i := range indexes {
 			m := &messages[i]
 			b.Copies = append(b.Copies, inspect.StoredCopy{Topic: m.Topic, QueueID: m.QueueID, Offset: m.QueueOffset, Position: m.Position})

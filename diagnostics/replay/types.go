@@ -8,12 +8,14 @@ const (
 	SelectStored       = "stored"
 	SelectEffect       = "effect"
 	SelectIDs          = "ids"
+	SelectUnfollowed   = "unfollowed"
 )
 
 // Selection selects the messages of a replay.
 type Selection struct {
 	// How messages are selected: acknowledged (messages that the group acknowledged; the default), stored (the matches
-	// of a search), effect (an impact list of a review) or ids (the listed messages).
+	// of a search), effect (an impact list of a review), ids (the listed messages) or unfollowed (those stored in the range
+	// that the group acknowledged, and that have a key which never reached the next step of a flow).
 	By         string `json:"by,omitempty"`
 	FromMicros int64  `json:"fromMicros,omitempty"` // start of the range, in Unix microseconds; not needed with ids
 	ToMicros   int64  `json:"toMicros,omitempty"`   // end of the range, in Unix microseconds; the default and the maximum is now
@@ -24,6 +26,10 @@ type Selection struct {
 	Effect     string   `json:"effect,omitempty"`
 	LateMicros int64    `json:"lateMicros,omitempty"` // with the effect late, the minimum wait; the default is 30 s
 	IDs        []string `json:"ids,omitempty"`        // with ids, up to 500 message IDs
+	// With unfollowed, the steps in any of which a key must appear, each as a topic or as topic/tag.
+	Next      []string `json:"next,omitempty"`
+	KeyPrefix string   `json:"keyPrefix,omitempty"` // with unfollowed, only the keys that start with this text are expected
+	ByTrace   bool     `json:"byTrace,omitempty"`   // with unfollowed, whether the trace ID is expected instead of the keys
 
 	ID            string `json:"id,omitempty"`            // only the message with this ID or offset message ID
 	Key           string `json:"key,omitempty"`           // only messages with this key

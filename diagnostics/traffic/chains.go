@@ -15,9 +15,31 @@ type Proof string
 const (
 	Recorded Proof = "recorded" // the broker received or delivered the messages
 	Traced   Proof = "trace"    // sent messages carry the trace context of messages that the process consumed
+	Keys     Proof = "keys"     // sent messages have the keys of messages that the group held at that time
 	Process  Proof = "process"  // the same process consumes and sends
 	Host     Proof = "host"     // the consumer and the producer run on the same host
 )
+
+// IsGuess reports whether only a shared process or host suggests a line.
+func (p Proof) IsGuess() bool { return p == Process || p == Host }
+
+// A Handover says that a consumer group sends to a topic through a producer group, as a flow has shown.
+type Handover struct{ Group, Producer, Topic string }
+
+// withHandovers adds the groups that are known to send a producer's messages.
+func withHandovers(links []link, f *trail.ClientCount, known []Handover) []link {
+	for _, h := range known {
+		if h.Topic != f.Topic || h.Producer != f.Group {
+			continue
+		}
+		if i := slices.IndexFunc(links, func(l link) bool { return l.group == h.Group }); i < 0 {
+			links = append(links, link{group: h.Group, proof: Keys})
+		} else if links[i].proof.IsGuess() {
+			links[i].proof = Keys
+		}
+	}
+	return links
+}
 
 // A chain links a consumer group to a topic that a producer in the same process, or on the same host, sends to.
 type chain struct{ group, topic string }

@@ -25,7 +25,10 @@ const MaxLines = 2000
 type Input struct {
 	Traffic  trail.Traffic
 	ToMicros int64
-	Consumed []compare.Consumed // a sample, for durations and traces
+	// StartMicros is when the trail starts, if that is later than the traffic's range. Rates cover only the time since.
+	StartMicros int64
+	Handovers   []Handover
+	Consumed    []compare.Consumed // a sample, for durations and traces
 }
 
 // Node is a producer, a topic or a consumer group.
@@ -52,7 +55,7 @@ type Line struct {
 	To string `json:"to"`
 	// Messages is the number of messages in the time range.
 	Messages uint64 `json:"messages"`
-	// PerSecond is their average rate.
+	// PerSecond is their average rate, in the part of the range since the trail started.
 	PerSecond float64 `json:"perSecond"`
 	// Failed counts rejected messages on a line to a topic, and failed first deliveries on a line to a group.
 	Failed uint64 `json:"failed"`
@@ -61,7 +64,7 @@ type Line struct {
 	P99Micros int64 `json:"p99Micros"`
 	// Measured is the number of messages from which that percentile is computed.
 	Measured int `json:"messagesMeasured"`
-	// Proof is the evidence for the line: recorded, trace, process or host.
+	// Proof is the evidence for the line: recorded, trace, keys, process or host. The last two are guesses.
 	Proof Proof `json:"proof"`
 	// Traced is the number of messages whose trace context proves the line.
 	Traced int `json:"messagesTraced"`
@@ -95,7 +98,7 @@ type drawing struct {
 // Draw builds the map.
 func Draw(l *Input) Map {
 	d := &drawing{clients: map[nodeKey]map[string]bool{}, dead: map[string]uint64{}, lines: map[lineKey]*Line{},
-		durations: map[lineKey][]weighted{}, seconds: float64(l.ToMicros-l.Traffic.FromMicros) / 1e6}
+		durations: map[lineKey][]weighted{}, seconds: float64(l.ToMicros-max(l.Traffic.FromMicros, l.StartMicros)) / 1e6}
 	for i := range l.Traffic.Taken {
 		f := &l.Traffic.Taken[i]
 		d.add(lineKey{nodeKey{Topic, f.Topic}, nodeKey{Group, f.Group}}, f.Count, Recorded)
@@ -122,14 +125,14 @@ func (d *drawing) senders(l *Input) map[[2]string][]nodeKey {
 		to := nodeKey{Topic, f.Topic}
 		sender := nodeKey{Producer, senderName(f)}
 		nodes := make([]nodeKey, 0, 1)
-		groups := links.groupsOf(f)
+		groups := withHandovers(links.groupsOf(f), f, l.Handovers)
 		for _, c := range groups {
 			by := nodeKey{Group, c.group}
 			d.add(lineKey{by, to}, f.Count, c.proof).Traced = c.traced
 			nodes = append(nodes, by)
 		}
-		// A producer without a producer group gets no node if it certainly runs in a consumer's process.
-		if producerGroup(f) != "" || len(groups) == 0 || groups[0].proof == Host {
+		// A producer without a producer group gets no node if a consumer group is known to send its messages.
+		if producerGroup(f) != "" || !slices.ContainsFunc(groups, func(g link) bool { return !g.proof.IsGuess() }) {
 			nodes = append([]nodeKey{sender}, nodes...)
 			d.add(lineKey{sender, to}, f.Count, Recorded)
 			d.client(sender, f)
@@ -157,7 +160,7 @@ func (d *drawing) add(k lineKey, count uint64, proof Proof) *Line {
 		l = &Line{FromKind: k.from.kind, From: k.from.name, ToKind: k.to.kind, To: k.to.name, Proof: proof}
 		d.lines[k] = l
 	}
-	strength := []Proof{Host, Process, Traced, Recorded}
+	strength := []Proof{Host, Process, Keys, Traced, Recorded}
 	if slices.Index(strength, proof) > slices.Index(strength, l.Proof) {
 		l.Proof = proof
 	}

@@ -29,6 +29,12 @@ func locationOf(client, addr string) (p location) {
 	return p
 }
 
+// SameProcess reports whether two client IDs are known to belong to one process.
+func SameProcess(a, b string) bool {
+	process := locationOf(a, "").process
+	return process != "" && process == locationOf(b, "").process
+}
+
 func hostOf(addr string) string {
 	if h, _, err := net.SplitHostPort(addr); err == nil {
 		return h

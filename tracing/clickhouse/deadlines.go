@@ -68,13 +68,13 @@ SELECT message, min(stored) + {within:Int64} AS deadline, min(keyless) AS unchec
 	max(NOT keyless AND (seen = 0 OR seen > stored + {within:Int64})) AS missed, 0 AS exempt
 FROM (
 	SELECT cityHash64(id) AS message, toUnixTimestamp64Micro(appended) AS stored, stored - {within:Int64} AS earliest,
-		empty(keys) AS keyless, cityHash64(arrayJoin(if(keyless, [''], keys))) AS k
+		empty($keys) AS keyless, cityHash64(arrayJoin(if(keyless, [''], $keys))) AS hash
 	FROM {messages:Table} WHERE $originals
 ) AS expected
 ASOF LEFT JOIN (
-	SELECT cityHash64(arrayJoin(keys)) AS k, toUnixTimestamp64Micro(appended) AS seen FROM {messages:Table}
-	WHERE topic = {other:String} AND appended >= $start - toIntervalMicrosecond({within:Int64}) AND appended <= $end
-) AS found ON expected.k = found.k AND expected.earliest <= found.seen
+	SELECT cityHash64(arrayJoin($keys)) AS hash, toUnixTimestamp64Micro(appended) AS seen FROM {messages:Table}
+	WHERE $followUps AND appended >= $start - toIntervalMicrosecond({within:Int64}) AND appended <= $end
+) AS found ON expected.hash = found.hash AND expected.earliest <= found.seen
 GROUP BY message`
 
 // Unconsumed implements trail.Deadlines.
@@ -82,26 +82,28 @@ func (s *Reader) Unconsumed(ctx context.Context, q trail.DeadlineQuery, group st
 	const copies = "{messages:Table} WHERE ($originals) OR (topic = {dead:String} OR startsWith(topic, {retry:String})" +
 		" AND (topic = {retry:String} OR pop_group = {group:String})) AND origin_topic = {topic:String}" +
 		" AND appended >= $start AND appended <= $end"
-	return s.misses(ctx, q, q.FromMicros-q.WithinMicros, strings.ReplaceAll(unconsumedSQL, "$copies", copies),
+	return s.misses(ctx, q, q.FromMicros-q.WithinMicros, strings.ReplaceAll(unconsumedSQL, "$copies", copies), nil,
 		arg("group", group), arg("retry", trail.RetryPrefix+group), arg("dead", trail.DeadPrefix+group))
 }
 
 // Unmatched implements trail.Deadlines.
 func (s *Reader) Unmatched(ctx context.Context, q trail.DeadlineQuery, otherTopic string) (trail.Misses, error) {
-	return s.misses(ctx, q, q.FromMicros-2*q.WithinMicros, unmatchedSQL, arg("other", otherTopic))
+	f := trail.FollowUp{In: []trail.FlowStep{{Topic: otherTopic, Tag: q.OtherTag}}, KeyPrefix: q.KeyPrefix}
+	return s.misses(ctx, q, q.FromMicros-2*q.WithinMicros, unmatchedSQL, []string{"$keys", expectedKeys(&f), "$followUps", inSteps(f.In...).SQL})
 }
 
 // misses counts the rows of judged, a query that reads nothing earlier than the time since. It must return one row for
-// each message, with the columns message (the hash of its ID), deadline, unchecked, missed and exempt.
-func (s *Reader) misses(ctx context.Context, q trail.DeadlineQuery, since int64, judged string,
+// each message, with the columns message (the hash of its ID), deadline, unchecked, missed and exempt. parts has pairs of a
+// placeholder and its SQL.
+func (s *Reader) misses(ctx context.Context, q trail.DeadlineQuery, since int64, judged string, parts []string,
 	args ...any) (m trail.Misses, err error) {
 	s = s.onlyStored() // a rule would rather report a gap than wait for a slow store
 	// Read the coverage first. Rows that are shipped after the query has run must not count as evidence for it.
 	m.Coverage = s.Coverage(ctx, since, q.ToMicros)
 	originals := originalsOf(q)
-	expand := strings.NewReplacer("$originals", originals.condition().SQL, "$start", typedTime(microsParam("from")),
+	expand := strings.NewReplacer(append(parts, "$originals", originals.condition().SQL, "$start", typedTime(microsParam("from")),
 		"$end", expr.Micros(q.ToMicros), "$queue", "cityHash64(broker, topic, queue_id)",
-		"$never", "toInt64(9223372036854775807)")
+		"$never", "toInt64(9223372036854775807)")...)
 	sql := fmt.Sprintf("SELECT intDiv(deadline, %[1]d) * %[1]d AS minute, countIf(NOT unchecked),"+
 		" countIf(missed AND NOT unchecked), countIf(unchecked), groupArrayIf(%[2]d)(message, missed AND NOT unchecked)"+
 		" FROM (%[3]s) WHERE NOT exempt GROUP BY minute ORDER BY minute", time.Minute.Microseconds(), max(q.Examples, 1),

@@ -107,7 +107,12 @@ func (s *Reader) withRanges(ctx context.Context, q scan, fields func(*trail.Mess
 	}
 	where := expr.And(groups, amongPieces(pieces))
 	ranges := func(t *heldTable) scan { return t.since(since, where).first(queryRows-1, oldestFirst(t.at)) }
-	return messages, parallel(ctx, []func(context.Context) error{
+	return messages, s.readRanges(ctx, ranges, out)
+}
+
+// readRanges stores in out the deliveries and the settlements of a scan, which must be ordered by time.
+func (s *Reader) readRanges(ctx context.Context, ranges func(*heldTable) scan, out *trail.Sample) error {
+	return parallel(ctx, []func(context.Context) error{
 		func(ctx context.Context) error {
 			all, err := list(ctx, s, ranges(deliveryRows), deliveryFields)
 			out.Deliveries = withoutRepeats(all, func(d *trail.Delivery) (int64, rangeID) {

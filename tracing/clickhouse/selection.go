@@ -58,6 +58,11 @@ func (s *Reader) Select(ctx context.Context, sel *trail.Selection, after *trail.
 	if !complete {
 		return nil, fmt.Errorf("%w: too many messages have errors; select one error, or a shorter range of acknowledgments", trail.ErrTooLarge)
 	}
+	if sel.Unfollowed != nil {
+		f.add(col.Appended.From(q.FromMicros).SQL)
+		f.add(expr.Or(col.Appended.Before(sel.StoredToMicros), col.OriginTopic.IsNot("")).SQL) // a retry is stored later
+		f.add("notEmpty(" + unfollowedKeys(sel.Unfollowed, q.FromMicros, 0, 1) + ")")
+	}
 	if len(sel.IDs) > 0 {
 		f.add("id IN " + expr.List(sel.IDs))
 	}

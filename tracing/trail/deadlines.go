@@ -31,7 +31,8 @@ type DeadlineQuery struct {
 	Topic                              string
 	Tags                               []string // empty for all tags
 	FromMicros, ToMicros, WithinMicros int64
-	Examples                           int // the most examples to return
+	OtherTag, KeyPrefix                string // for Unmatched, as in a FollowUp
+	Examples                           int    // the most examples to return
 }
 
 // Misses is the result of a DeadlineQuery. Copies with the same message ID count once.

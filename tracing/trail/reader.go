@@ -231,6 +231,7 @@ type Reader interface {
 	Changes
 	Deadlines
 	Finder
+	Flows
 	Groups
 	Handlers
 	History

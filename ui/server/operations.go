@@ -295,6 +295,17 @@ var Sections = []Section{
 			view, forTeams, call.Metadata, asExport("statements.export"),
 			"Download the daily statements of a topic and a consumer group"},
 	}},
+	{"Flows", []Operation{
+		{"flows", "/flows", getShared(messages.Flows),
+			view, forTeams, call.KeysOrBodies, onlyDenials,
+			"Show the steps that keys take from topic to topic, with how many reach each step and how long they take"},
+		{"stoppedKeys", "/flows/stopped", getJob(messages.StoppedKeys),
+			view, forTeams, call.KeysOrBodies, onlyDenials,
+			"List the keys that have not reached a step, with the reasons and what sets them apart"},
+		{"exportStoppedKeys", "/flows/stopped/export", getFileJob(history.ExportStoppedKeys),
+			view, forTeams, call.KeysOrBodies, asExport("flow.export"),
+			"Download the keys that have not reached a step"},
+	}},
 	{"Diagnosis", []Operation{
 		{"findings", "/findings", getJSON(consumption.Findings),
 			view, forTeams, call.Metadata, onlyDenials,

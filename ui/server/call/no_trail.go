@@ -229,3 +229,15 @@ func (NoTrail) Unmatched(context.Context, trail.DeadlineQuery, string) (trail.Mi
 func (NoTrail) WithKeys(context.Context, trail.LedgerQuery, []string, func(key string, m *trail.Message) error) error {
 	return ErrNoTrail
 }
+
+func (NoTrail) SampleKeys(context.Context, int64, int64, map[string]uint64, func(*trail.Message) error) error {
+	return ErrNoTrail
+}
+
+func (NoTrail) Handlings(context.Context, []trail.Message) (trail.Sample, error) {
+	return trail.Sample{}, ErrNoTrail
+}
+
+func (NoTrail) Unfollowed(context.Context, trail.UnfollowedQuery, func(*trail.Message) error) error {
+	return ErrNoTrail
+}

@@ -120,6 +120,8 @@ func (t *TeamScope) foreignRule(r policy.Rule) policy.Rule {
 		}
 	}
 	mask(&r.Tag, t.has(RightRead, api.KindTopic, r.Topic))
+	mask(&r.KeyPrefix, t.has(RightRead, api.KindTopic, r.Topic))
+	mask(&r.OtherTag, t.has(RightRead, api.KindTopic, r.OtherTopic))
 	mask(&r.Topic, t.SeesTopic(r.Topic))
 	mask(&r.OtherTopic, t.SeesTopic(r.OtherTopic))
 	mask(&r.Group, t.SeesGroup(r.Group))

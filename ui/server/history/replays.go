@@ -47,7 +47,7 @@ func planReplay(c *call.Call, group string, r *api.ReplayRequest) (context.Conte
 		return nil, nil, nil, err
 	}
 	p, err := from.Plan(ctx, &g, *r, func(topic string) error {
-		if err := c.MayRead([]byte(topic)); err != nil || r.Selection.Key == "" {
+		if err := c.MayRead([]byte(topic)); err != nil || r.Selection.Key == "" && len(r.Selection.Next) == 0 {
 			return err
 		}
 		return call.RequireKeys(ctx, topic)
@@ -119,7 +119,7 @@ func sees(ctx context.Context, j *replay.Job) bool {
 	if to := j.Request.Selection.DeliveredTo; t != nil && (!t.SeesGroup(j.Group) || to != "" && !t.SeesGroup(to)) {
 		return false
 	}
-	return !slices.ContainsFunc(j.Topics, func(topic string) bool { return !call.CanRead(ctx, topic) })
+	return !slices.ContainsFunc(slices.Concat(j.Topics, j.Request.Selection.NextTopics()), func(topic string) bool { return !call.CanRead(ctx, topic) })
 }
 
 type replaysQuery struct {
@@ -185,8 +185,8 @@ func ExportReplay(c *call.Call, in *replayPath, file *call.Download) error {
 		return err
 	}
 	from, err := replaySources(c)
-	if err == nil && j.Request.Selection.Key != "" {
-		err = call.RequireKeys(c.Ctx, j.Topics...)
+	if sel := &j.Request.Selection; err == nil && (sel.Key != "" || len(sel.Next) > 0) {
+		err = call.RequireKeys(c.Ctx, slices.Concat(j.Topics, sel.NextTopics())...)
 	}
 	if err != nil {
 		return err

@@ -1,6 +1,8 @@
 package messages
 
 import (
+	"context"
+	"slices"
 	"time"
 
 	"github.com/contrailmq/contrail/diagnostics/compare"
@@ -27,7 +29,7 @@ func TrafficMap(c *call.Call, in *call.TimeRange) (*api.TrafficMap, error) {
 		return nil, err
 	}
 	out.Coverage = c.Trail.Coverage(ctx, from, to)
-	l := traffic.Input{ToMicros: to}
+	l := traffic.Input{ToMicros: to, StartMicros: out.Coverage.StartMicros()}
 	l.Traffic, err = c.Trail.Traffic(ctx, from, to)
 	if err != nil {
 		out.Answer, out.Reason = trail.Failed, call.Clip(trail.ErrorText(err))
@@ -43,10 +45,31 @@ func TrafficMap(c *call.Call, in *call.TimeRange) (*api.TrafficMap, error) {
 	}
 	sample := wholeSample(ctx, c.Trail, q)
 	l.Consumed = compare.Join(sample.Messages, &sample)
+	l.Handovers = handovers(ctx, c, in, &l.Traffic)
 	out.Map, out.Looked = traffic.Draw(&l), sample.Looked
 	out.Answer, out.Reason = trail.Found, ""
 	if len(out.Map.Lines) == 0 {
 		out.Answer, out.Reason = sample.Answer, sample.Reason
 	}
 	return &out, nil
+}
+
+// handovers returns the steps of flows whose group is known. After a failure, the map only lacks those lines.
+func handovers(ctx context.Context, c *call.Call, in *call.TimeRange, counts *trail.Traffic) (all []traffic.Handover) {
+	mayFollow := func(sent trail.ClientCount) bool {
+		return slices.ContainsFunc(counts.Taken, func(taken trail.ClientCount) bool { return taken.Topic != sent.Topic })
+	}
+	if !slices.ContainsFunc(counts.Sent, mayFollow) { // no group reads one topic while another is written
+		return nil
+	}
+	s, err := survey(ctx, c, in, counts)
+	if err != nil {
+		return nil
+	}
+	for _, l := range s.Links {
+		if l.Group != "" {
+			all = append(all, traffic.Handover{Group: l.Group, Producer: l.Producer, Topic: l.To.Topic})
+		}
+	}
+	return all
 }

@@ -45,8 +45,9 @@ const (
 // frame per time bucket. It fetches the other nodes' frames and analyzes them all. Every console therefore shows the
 // same findings, and the history survives the loss of any node.
 type diagnosis struct {
-	report atomic.Pointer[findings.Report]
-	inbox  inbox
+	report  atomic.Pointer[findings.Report]
+	inbox   inbox
+	ofFlows atomic.Pointer[[]findings.Finding]
 
 	mu     sync.Mutex
 	frames []ledger.Frame // this node's most recent frames

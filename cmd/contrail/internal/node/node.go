@@ -257,6 +257,7 @@ func (n *node) startServing(ctx context.Context) error {
 	n.pollReports()
 	n.startDefinitions(ctx)
 	n.startDiagnosis(ctx)
+	n.startWatchingFlows(ctx)
 	n.followCatalogs()
 	n.startReplays(ctx)
 	if err := n.startExternal(); err != nil {

@@ -1,0 +1,85 @@
+package node
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/diagnostics/findings"
+	"github.com/contrailmq/contrail/diagnostics/flows"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+const (
+	// firstWatch gives a flow time to show that it is reliable.
+	firstWatch    = time.Minute
+	watchInterval = 20 * time.Second
+	watchTimeout  = time.Minute
+	// After a slow look, the pause is this many times as long, up to maxWatchPause. That bounds the share of the CPU.
+	watchCost     = 100
+	maxWatchPause = 5 * time.Minute
+)
+
+// startWatchingFlows looks for the steps that have stopped following. Each console does that for itself, because nothing is notified.
+func (n *node) startWatchingFlows(ctx context.Context) {
+	if n.trail == nil || !n.conf.Is(config.RoleConsole) {
+		return
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		defer n.recoverDiagnosis()
+		var w flows.Watcher
+		for pause := firstWatch; ; {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(pause):
+			}
+			began := time.Now()
+			n.watchFlows(ctx, &w)
+			pause = min(max(watchInterval, watchCost*time.Since(began)), maxWatchPause)
+		}
+	}()
+	n.onStop(func(ctx context.Context) error {
+		cancel()
+		select {
+		case <-done:
+		case <-ctx.Done(): // a request to another node is still waiting for its response
+		}
+		return nil
+	})
+}
+
+func (n *node) watchFlows(ctx context.Context, w *flows.Watcher) {
+	var last []findings.Finding
+	if p := n.diagnosis.ofFlows.Load(); p != nil {
+		last = *p
+	}
+	if r := n.diagnosis.report.Load(); len(last) == 0 && (r == nil || !r.HasTraffic()) { // an idle node leaves its trail alone
+		return
+	}
+	ctx, cancel := context.WithTimeout(trail.Pin(ctx), watchTimeout)
+	defer cancel()
+	reader, b := n.trail.Read(trail.Everything), &freshBroker{consoleBroker: n.consoleBroker()}
+	found, err := w.Watch(ctx, reader, flows.JudgeBy(reader, b, b.storedBetween, n.omittedGroups), time.Now())
+	if err != nil {
+		n.log.Debug("cannot check the flows", "err", err)
+		found = slices.Clone(last)
+		for i := range found {
+			found[i].Stale = true
+		}
+	}
+	n.diagnosis.ofFlows.Store(&found)
+}
+
+// findingsWithFlows returns the console's findings. Those of flows are not among the alerts' findings.
+func (n *node) findingsWithFlows() *findings.Report {
+	r := n.diagnosis.report.Load()
+	if found := n.diagnosis.ofFlows.Load(); found != nil {
+		return r.With(*found)
+	}
+	return r
+}

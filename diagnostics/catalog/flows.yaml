@@ -1,0 +1,171 @@
+# Flows. These are the headlines of a funnel.
+complete:
+  en: "Every key from {start} has gone on, or is still within the usual time."
+  zh: "来自 {start} 的每个 Key 都已继续流转，或仍在通常的时间之内。"
+complete-partly:
+  en: "No key from {start} is known to have stopped, but some could not be followed."
+  zh: "未发现来自 {start} 的 Key 中断，但有部分 Key 无法跟踪。"
+complete-sampled:
+  en: "No key in a sample from {start} has stopped."
+  zh: "来自 {start} 的抽样 Key 均未中断。"
+steady:
+  en: "{missing:number} of {keys:count|key|keys} in {from} {missing:plural|has|have} not reached {step}."
+  zh: "{from} 的 {keys:number} 个 Key 中有 {missing:number} 个尚未到达 {step}。"
+steady-sampled:
+  en: "In a sample, {share:percent} of the keys in {from} have not reached {step}."
+  zh: "抽样显示，{from} 中 {share:percent} 的 Key 尚未到达 {step}。"
+worsened:
+  en: "{missing:number} of {keys:count|key|keys} in {from} {missing:plural|has|have} not reached {step}, although at other times nearly all did."
+  zh: "{from} 的 {keys:number} 个 Key 中有 {missing:number} 个尚未到达 {step}，而其他时间几乎全部到达。"
+worsened-sampled:
+  en: "In a sample, {share:percent} of the keys in {from} have not reached {step}, although at other times nearly all did."
+  zh: "抽样显示，{from} 中 {share:percent} 的 Key 尚未到达 {step}，而其他时间几乎全部到达。"
+
+# The notes beside a step.
+separator: {en: "; ", zh: "；"}
+missing:
+  en: "{keys:number} {keys:plural|has|have} not arrived"
+  zh: "{keys:number} 个尚未到达"
+missing-sampled:
+  en: "{keys:number} of {of:number} sampled keys {keys:plural|has|have} not arrived"
+  zh: "抽样的 {of:number} 个 Key 中有 {keys:number} 个尚未到达"
+shift:
+  en: "{before:percent} went on until {at:time}, and {after:percent} since"
+  zh: "{at:time} 之前有 {before:percent} 继续流转，之后为 {after:percent}"
+reused:
+  en: "the keys are reused, so messages are counted"
+  zh: "Key 会重复使用，因此按消息计数"
+reason.consumed:
+  en: "{keys:number} consumed, and nothing followed"
+  zh: "{keys:number} 个已消费，但没有后续消息"
+reason.dead:
+  en: "{keys:number} dead-lettered"
+  zh: "{keys:number} 个已成为死信"
+reason.retrying:
+  en: "{keys:number} being retried"
+  zh: "{keys:number} 个正在重试"
+reason.waiting:
+  en: "{keys:number} waiting to be consumed"
+  zh: "{keys:number} 个等待消费"
+reason.filtered:
+  en: "{keys:number} filtered out by the subscription"
+  zh: "{keys:number} 个被订阅条件过滤"
+reason.skipped:
+  en: "{keys:number} skipped by the group's offset"
+  zh: "{keys:number} 个被消费位点跳过"
+reason.expired:
+  en: "{keys:number} deleted by retention before being consumed"
+  zh: "{keys:number} 个在消费之前已过期删除"
+reason.underway:
+  en: "{keys:number} still within the usual time"
+  zh: "{keys:number} 个仍在通常的时间之内"
+reason.no-group:
+  en: "{keys:number} with nothing following"
+  zh: "{keys:number} 个没有后续消息"
+reason.unknown:
+  en: "{keys:number} unknown, because the trail has a gap"
+  zh: "{keys:number} 个因消息轨迹有缺口而无法判断"
+
+# How a step was inferred.
+evidence: {en: "{shared:phrase} {by:phrase}", zh: "{shared:phrase}{by:phrase}"}
+by-keys:
+  en: "Keys appear in {from}, and then in {step}."
+  zh: "Key 先出现在 {from}，随后出现在 {step}。"
+by-trace:
+  en: "Trace IDs appear in {from}, and then in {step}."
+  zh: "Trace ID 先出现在 {from}，随后出现在 {step}。"
+group.client:
+  en: "A client or process of {group} sends the second message while it holds the first."
+  zh: "{group} 的客户端或进程在持有前一条消息期间发送了后一条消息。"
+group.name:
+  en: "The producer group {producer} is named after {group}, which holds the first message when the second is sent."
+  zh: "生产者组 {producer} 与 {group} 名称对应，且后一条消息发送时 {group} 正持有前一条消息。"
+group.timing:
+  en: "Only timing points to {group}: no other group holds the first message when the second is sent."
+  zh: "仅凭时间推断为 {group}：后一条消息发送时，没有其他消费组持有前一条消息。"
+group.user:
+  en: "You have chosen the consumer group {group}."
+  zh: "消费组 {group} 由你指定。"
+group.several:
+  en: "Any of these groups may send the second message: {candidates}."
+  zh: "以下任一消费组都可能发送后一条消息：{candidates}。"
+group.none:
+  en: "No consumer group is known to send the second message."
+  zh: "无法确定由哪个消费组发送后一条消息。"
+
+# Why no flow can be derived.
+obstacle.no-messages:
+  en: "No flow can be derived: {topic} has no messages in this time range. Choose a longer range."
+  zh: "无法推导流程：{topic} 在此时间范围内没有消息。请选择更长的范围。"
+obstacle.too-few:
+  en: "No flow can be derived: {topic} has too few messages in this time range. Choose a longer range."
+  zh: "无法推导流程：{topic} 在此时间范围内的消息太少。请选择更长的范围。"
+obstacle.no-keys:
+  en: "No flow can be derived: the messages of {topic} have no keys or trace IDs that differ. Give each message a business key, such as the order's ID."
+  zh: "无法推导流程：{topic} 的消息没有可区分的 Key 或 Trace ID。请为每条消息设置业务 Key，例如订单号。"
+obstacle.constant-key:
+  en: "No flow can be derived: the messages of {topic} have only a few different keys. Give each message a business key, such as the order's ID."
+  zh: "无法推导流程：{topic} 的消息只有少数几个不同的 Key。请为每条消息设置业务 Key，例如订单号。"
+obstacle.reused-keys:
+  en: "No flow can be derived: the keys of {topic} are reused, and no other topic follows them closely. Add a key that identifies each case, such as the order's ID."
+  zh: "无法推导流程：{topic} 的 Key 会重复使用，且没有其他主题紧随其后。请添加能区分每笔业务的 Key，例如订单号。"
+obstacle.counters:
+  en: "No flow can be derived: {topic} has the same keys as another topic, but they may be two unrelated counters. Trace IDs would tell."
+  zh: "无法推导流程：{topic} 与另一个主题的 Key 相同，但它们可能只是两个无关的计数器。传递 Trace ID 即可确认。"
+obstacle.unrelated:
+  en: "No flow can be derived: no other topic that you can read has the keys or trace IDs of {topic}. If the next step comes much later, choose a longer range."
+  zh: "无法推导流程：你可读取的其他主题中都没有 {topic} 的 Key 或 Trace ID。如果下一步发生得很晚，请选择更长的范围。"
+obstacle.none:
+  en: "No flow can be derived: no two topics that you can read share keys or trace IDs in this time range."
+  zh: "无法推导流程：在此时间范围内，你可读取的主题之间没有共同的 Key 或 Trace ID。"
+
+# What was read.
+read-sampled:
+  en: "The figures marked with ~ come from a sample of keys. The list of stopped keys checks them all."
+  zh: "带 ~ 的数字来自 Key 抽样。中断 Key 的列表会检查全部 Key。"
+read-windows:
+  en: "The range has too many messages, so a sample from {share:percent} of it was read. A step that takes longer than {longest:duration} is not shown; choose a shorter range to see all of it."
+  zh: "此范围内消息过多，因此只抽样读取了其中 {share:percent} 的时间。耗时超过 {longest:duration}的步骤不会显示；如需完整查看，请缩短范围。"
+read-topics:
+  en: "{topics:count|topic|topics} with little traffic {topics:plural|was|were} left out."
+  zh: "有 {topics:number} 个流量较小的主题未纳入分析。"
+read-masked:
+  en: "Topics whose keys are masked can be followed only by trace ID."
+  zh: "Key 已脱敏的主题只能通过 Trace ID 跟踪。"
+
+# The list of stopped keys.
+stopped:
+  en: "{keys:count|key|keys} in {from} {keys:plural|has|have} not reached {step}."
+  zh: "{from} 中有 {keys:number} 个 Key 尚未到达 {step}。"
+stopped-none:
+  en: "Every key in {from} has gone on, or is still within the usual time."
+  zh: "{from} 中的每个 Key 都已继续流转，或仍在通常的时间之内。"
+
+# The command line.
+cli.columns:
+  en: "STEP\tBY\tREACHED\t\tMEDIAN\tP99\t"
+  zh: "步骤\t执行者\t到达\t\t中位数\tP99\t"
+cli.stopped-columns:
+  en: "KEY\tREASON\tSTORED\tCONSUMER\tMESSAGE ID"
+  zh: "KEY\t原因\t存储时间\t消费者\t消息 ID"
+cli.share: {en: "{share:percent}", zh: "{share:percent}"}
+cli.producer: {en: "producer {producer}", zh: "生产者 {producer}"}
+cli.by: {en: "{group} ({evidence:phrase})", zh: "{group}（{evidence:phrase}）"}
+cli.by-client: {en: "same client", zh: "同一客户端"}
+cli.by-name: {en: "by its name", zh: "依据名称"}
+cli.by-timing: {en: "by timing", zh: "依据时间"}
+cli.list:
+  en: "To list them: {command}"
+  zh: "列出这些 Key：{command}"
+cli.difference:
+  en: "What sets them apart: {text}"
+  zh: "它们的特征：{text}"
+cli.replay:
+  en: "Once the consumer is fixed, replay those that were consumed: {command}"
+  zh: "修复消费者后，可重放已消费的消息：{command}"
+cli.rule:
+  en: "If every key should arrive, get notified when some do not: {command}"
+  zh: "如果每个 Key 都应到达，可在未到达时接收通知：{command}"
+cli.more:
+  en: "{keys:number} more {keys:plural|is|are} not shown. To write all keys to a file, add --file missing.csv."
+  zh: "另有 {keys:number} 个未显示。如需将全部 Key 写入文件，请加上 --file missing.csv。"

@@ -1,0 +1,89 @@
+package findings
+
+import (
+	"fmt"
+	"net/url"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// StepStopped is the code of the findings of package flows. They come from the trail rather than the ledger, and never notify: only an
+// owner knows whether every key should go on.
+const StepStopped = "step-stopped"
+
+// A BrokenStep is a step of a flow that many keys no longer reach.
+type BrokenStep struct {
+	From, To                    trail.FlowStep
+	Group                       string // which performs it
+	SinceMicros, DetectedMicros int64
+	CountedMicros, LastMicros   int64   // the start of the counts, and the last lost key
+	Before                      float64 // the share that used to arrive
+	Keys, Lost, Dead            int     // Dead is a part of Lost
+	Exact                       bool    // whether those are not from a sample
+	Attribute, Value            string  // what the lost keys have in common; see package compare
+}
+
+// Finding describes the step.
+func (b *BrokenStep) Finding() Finding {
+	title := "step-stopped"
+	if !b.Exact {
+		title = "step-stopped-sampled"
+	}
+	f := newFinding(StepStopped, title, b.SinceMicros).set("group", b.Group, "topic", b.From.Topic, "from", b.From.String(), "next", b.To.String(),
+		"lost", b.Lost, "keys", b.Keys, "share", float64(b.Lost)/float64(b.Keys), "before", b.Before, "dead", b.Dead,
+		"consumed", b.Lost-b.Dead, "counted", b.CountedMicros, "last", b.LastMicros, "culprit", b.Value)
+	f.ID = fmt.Sprintf("%s-%x", StepStopped, trail.KeyHash(b.From.String()+" "+b.To.String()))
+	f.Severity, f.DetectedMicros = Major, b.DetectedMicros
+	f.Groups, f.Topics = []string{b.Group}, slices.Compact([]string{b.From.Topic, b.To.Topic})
+	if b.Attribute != "" {
+		f.because(Suspected, "step-"+b.Attribute)
+	}
+	if b.Attribute == "client" {
+		f.Consumers = []string{b.Value}
+	}
+	// The range starts earlier, so that the page can show how the step used to work.
+	from := b.CountedMicros - (10 * time.Minute).Microseconds()
+	query := url.Values{"topic": {b.From.String()}, "next": {b.To.String()}, "from": {strconv.FormatInt(from/1000, 10)}}
+	if b.Lost > b.Dead {
+		f.note("step-consumed", "")
+	}
+	if b.Dead > 0 {
+		f.note("step-dead", "/dead-letters/"+url.PathEscape(b.Group))
+	}
+	return *f.note("step-before", "").advise("step-repair", "/flows?"+query.Encode())
+}
+
+// With returns a copy of r that also has some active findings.
+func (r *Report) With(more []Finding) *Report {
+	if r == nil || len(more) == 0 {
+		return r
+	}
+	out := *r
+	out.Active = slices.Concat(r.Active, more)
+	slices.SortStableFunc(out.Active, func(a, b Finding) int { return rank(&a, &b) })
+	return &out
+}
+
+// WithoutFlowsOf returns r without the findings about the steps in some topics. A step reveals what the keys of its topic are.
+func (r *Report) WithoutFlowsOf(hidden func(topic string) bool) *Report {
+	reveals := func(f Finding) bool { return f.Code == StepStopped && slices.ContainsFunc(f.Topics, hidden) }
+	if !slices.ContainsFunc(r.Active, reveals) {
+		return r
+	}
+	out := *r
+	out.Active = slices.DeleteFunc(slices.Clone(r.Active), reveals)
+	return &out
+}
+
+// HasTraffic reports whether a topic has received messages recently.
+func (r *Report) HasTraffic() bool {
+	for _, t := range r.Topics {
+		if t.PerSecond > 0 {
+			return true
+		}
+	}
+	return false
+}

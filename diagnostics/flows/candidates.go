@@ -1,0 +1,136 @@
+package flows
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// mostly is the share from which something counts as the rule.
+const mostly = 0.9
+
+// A pair is a message, and the last one before it in another step that has the same key.
+type pair struct {
+	earlier, later *seen
+	key            string
+}
+
+// A candidate is a step that may precede another.
+type candidate struct {
+	from, to trail.FlowStep
+	family
+	pairs   []pair // in the order of their later messages
+	earlier map[*seen]*seen
+	shared  int // how often a later step's message has a key of the earlier step
+	ordered int // and how often in the expected order
+	performer
+}
+
+// candidatesFor returns the steps that have a step's keys first, each with the family of keys that shows it best.
+func (x *index) candidatesFor(to trail.FlowStep) []*candidate {
+	byPart := map[part]*candidate{}
+	for _, m := range x.messages[to] {
+		for _, n := range x.names[m] {
+			x.addPairs(byPart, m, n)
+		}
+	}
+	best := map[trail.FlowStep]*candidate{}
+	for p, c := range byPart {
+		if other := best[p.step]; c.shared >= minKeys && x.keys[p] >= minKeys && (other == nil || x.compareFamilies(c, other) < 0) {
+			best[p.step] = c
+		}
+	}
+	all := slices.SortedFunc(maps.Values(best), func(a, b *candidate) int { return compareSteps(a.from, b.from) })
+	all = slices.DeleteFunc(all, func(c *candidate) bool {
+		return len(c.pairs) < minKeys || float64(c.ordered) < mostly*float64(c.shared) || 50*len(c.earlier) < len(x.messages[to])
+	})
+	if slices.ContainsFunc(all, func(c *candidate) bool { return !x.isReused(c) }) {
+		all = slices.DeleteFunc(all, x.isReused)
+	}
+	return all
+}
+
+func (x *index) isReused(c *candidate) bool { return x.reuse(part{c.from, c.family}) >= reusedFrom }
+
+// compareFamilies puts the better of two candidates for the same steps first.
+func (x *index) compareFamilies(a, b *candidate) int {
+	reuse := func(c *candidate) int {
+		return int(10 * (x.reuse(part{c.from, c.family}) + x.reuse(part{c.to, c.family})))
+	}
+	isRare := func(c, other *candidate) int { return order(4*c.shared < other.shared) }
+	return cmp.Or(isRare(a, b)-isRare(b, a), order(x.isReused(a))-order(x.isReused(b)), order(a.trace)-order(b.trace),
+		reuse(a)-reuse(b), b.shared-a.shared, cmp.Compare(a.prefix, b.prefix))
+}
+
+func order(last bool) int {
+	if last {
+		return 1
+	}
+	return 0
+}
+
+// addPairs relates a message to the other steps that have one of its keys.
+func (x *index) addPairs(byPart map[part]*candidate, m *seen, n name) {
+	all := x.byName[n]
+	at := slices.Index(all, m)
+	if at < 0 { // the key is constant
+		return
+	}
+	before, after := map[trail.FlowStep]*seen{}, map[trail.FlowStep]*seen{}
+	for _, other := range all[:at] {
+		before[other.step] = other
+	}
+	for _, other := range slices.Backward(all[at+1:]) {
+		after[other.step] = other
+	}
+	steps := maps.Clone(after)
+	maps.Copy(steps, before)
+	delete(steps, m.step)
+	for step := range steps {
+		p := part{step, n.family}
+		if byPart[p] == nil {
+			byPart[p] = &candidate{from: step, to: m.step, family: n.family, earlier: map[*seen]*seen{}}
+		}
+		c, earlier, next := byPart[p], before[step], after[step]
+		if earlier != nil {
+			c.pairs, c.earlier[m] = append(c.pairs, pair{earlier, m, n.text}), earlier
+		}
+		var ordered bool
+		if again := after[m.step]; x.reuse(p) >= reusedFrom || x.reuse(part{m.step, n.family}) >= reusedFrom {
+			// Any message has an earlier one with a reused key. If they are unrelated, the next one is nearer half of the time.
+			ordered = earlier != nil && (next == nil || m.AppendedMicros-earlier.AppendedMicros < next.AppendedMicros-m.AppendedMicros)
+		} else {
+			// A loop leads back to this step, so its first round is no objection.
+			ordered = earlier != nil || again != nil && again.AppendedMicros > next.AppendedMicros
+		}
+		c.shared, c.ordered = c.shared+1, c.ordered+order(ordered)
+	}
+}
+
+// mayBeChance reports whether the later step's keys look like a counter of its own: numbers in order, with none left out. Two counters
+// have the same keys without being related.
+func (x *index) mayBeChance(c *candidate) bool {
+	first := c.pairs[0].later
+	if c.trace || c.from.Topic == c.to.Topic || first.Timing == trail.TimingFired || len(c.pairs) > 2*len(c.earlier) {
+		return false
+	}
+	var numbers []int64
+	ascending, consecutive := 0, 0
+	for _, p := range c.pairs {
+		n, err := strconv.ParseInt(p.key[len(strings.TrimRight(p.key, "0123456789")):], 10, 64)
+		if err != nil {
+			return false
+		}
+		if len(numbers) > 0 && n > numbers[len(numbers)-1] {
+			ascending++
+			// A sample leaves one number in oneIn on average, and rarely a hole of three times that.
+			consecutive += order(n-numbers[len(numbers)-1] <= 3*int64(x.oneIn)-2)
+		}
+		numbers = append(numbers, n)
+	}
+	return float64(ascending) >= mostly*float64(len(numbers)) && float64(consecutive) >= mostly*float64(ascending)
+}

@@ -1,0 +1,279 @@
+package flows
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// A Link says that the keys of one step go on to another.
+type Link struct {
+	From, To  trail.FlowStep
+	KeyPrefix string // of the keys that go on
+	// Mixed reports that those keys have no prefix, and that the earlier step has other keys too. No trail.FollowUp can tell them apart.
+	Mixed   bool
+	ByTrace bool // the steps share trace IDs, but no keys
+	Reused  bool // the keys come back, like a customer's ID, so a single one cannot be said to have stopped
+	// Group is the consumer group that sends the later messages, or "" if that is unknown. Candidates then lists those that may.
+	Group, GroupEvidence string
+	Candidates           []string
+	Producer             string // the producer group of the latest message on the link
+	// Alternatives lists the steps to which keys go instead of To.
+	Alternatives []trail.FlowStep
+
+	family family
+}
+
+// FollowUp returns where a key must appear so that it has not stopped.
+func (l *Link) FollowUp() trail.FollowUp {
+	return trail.FollowUp{In: append([]trail.FlowStep{l.To}, l.Alternatives...), KeyPrefix: l.KeyPrefix, ByTrace: l.ByTrace}
+}
+
+// discover sets the links.
+func (s *Survey) discover(ctx context.Context) error {
+	// The sparsest sample has the most topics, so it is the least likely to miss a step in between.
+	rates := slices.Compact(slices.Sorted(maps.Values(s.oneIn)))
+	slices.Reverse(rates)
+	type search struct {
+		*index
+		candidates []*candidate
+	}
+	var searches []search
+	var probes []*seen
+	found := map[trail.FlowStep]bool{}
+	for _, oneIn := range rates {
+		x := s.index(oneIn)
+		for _, step := range slices.SortedFunc(maps.Keys(x.messages), compareSteps) {
+			isWholeTopic := s.split[step.Topic] && step.Tag == ""
+			if found[step] || isWholeTopic {
+				continue
+			}
+			all := x.candidatesFor(step)
+			for _, c := range all {
+				for _, p := range c.probes(s.q.NowMicros) {
+					probes = append(probes, p.earlier)
+				}
+			}
+			found[step], searches = len(all) > 0, append(searches, search{x, all})
+		}
+	}
+	if err := s.readHandlers(ctx, probes); err != nil {
+		return err
+	}
+	for _, search := range searches {
+		all := slices.DeleteFunc(search.candidates, func(c *candidate) bool {
+			c.findPerformer(s.q.NowMicros)
+			isChance := c.strength == noHolder && search.mayBeChance(c)
+			if isChance {
+				s.obstacle[c.from.Topic], s.obstacle[c.to.Topic] = Counters, Counters
+			}
+			return isChance
+		})
+		for _, c := range search.choose(all) {
+			s.Links = append(s.Links, search.linkOf(c))
+		}
+	}
+	slices.SortFunc(s.Links, func(a, b *Link) int { return cmp.Or(compareSteps(a.From, b.From), compareSteps(a.To, b.To)) })
+	s.findAlternatives()
+	return nil
+}
+
+func (x *index) linkOf(c *candidate) *Link {
+	l := &Link{From: c.from, To: c.to, KeyPrefix: c.prefix, ByTrace: c.trace, Reused: x.isReused(c), Group: c.group, GroupEvidence: c.evidence, family: c.family}
+	l.Producer = c.pairs[len(c.pairs)-1].later.ProducerGroup
+	if l.Group == "" {
+		l.Candidates = c.holders
+	}
+	for p := range x.keys {
+		l.Mixed = l.Mixed || c.family == family{} && p.step == c.from && p.prefix != ""
+	}
+	return l
+}
+
+// choose returns the candidates that directly precede their step. Different messages can come from different ones.
+func (x *index) choose(all []*candidate) []*candidate {
+	for {
+		wins, bypassed := x.vote(all)
+		// A step that only some keys pass may be a detour, or a parallel step that is merely faster. Only a client or a name can tell.
+		doubtful := slices.IndexFunc(all, func(c *candidate) bool { return c.strength < relatedHolder && wins[c] > 0 && bypassed(c) })
+		if doubtful < 0 {
+			total := 0
+			for _, n := range wins {
+				total += n
+			}
+			return slices.DeleteFunc(all, func(c *candidate) bool { return wins[c] < minKeys || 25*wins[c] < total })
+		}
+		all = slices.Delete(all, doubtful, doubtful+1)
+	}
+}
+
+// vote counts for how many messages each candidate is the best that has their key. bypassed reports whether a step that comes before
+// a candidate also leads to the later step without it.
+func (x *index) vote(all []*candidate) (wins map[*candidate]int, bypassed func(*candidate) bool) {
+	wins = map[*candidate]int{}
+	if len(all) == 0 {
+		return wins, nil
+	}
+	type duel struct{ first, second *candidate }
+	precedes, beats := map[duel]bool{}, map[duel]bool{}
+	for _, first := range all {
+		for _, second := range all {
+			if t := timesOf(first, second); first != second && t.inOrder() {
+				precedes[duel{first, second}] = true
+				if x.isChain(first, second, t) {
+					beats[duel{second, first}] = true
+				} else {
+					beats[duel{first, second}] = true
+				}
+			}
+		}
+	}
+	for _, m := range x.messages[all[0].to] {
+		present := slices.DeleteFunc(slices.Clone(all), func(c *candidate) bool { return c.earlier[m] == nil })
+		if len(present) == 0 {
+			continue
+		}
+		defeats := func(c *candidate) int {
+			n := 0
+			for _, other := range present {
+				n += order(beats[duel{other, c}])
+			}
+			return n
+		}
+		wins[slices.MinFunc(present, func(a, b *candidate) int {
+			return cmp.Or(defeats(a)-defeats(b), b.strength-a.strength, cmp.Compare(b.earlier[m].AppendedMicros, a.earlier[m].AppendedMicros))
+		})]++
+	}
+	return wins, func(c *candidate) bool {
+		return slices.ContainsFunc(all, func(first *candidate) bool {
+			return precedes[duel{first, c}] && wins[first] >= max(minKeys, wins[c]/25)
+		})
+	}
+}
+
+// times has the delays between three steps, for the keys that all of them have.
+type times struct {
+	between                 []float64 // from the first candidate to the second
+	afterFirst, afterSecond []float64 // from each to the later step
+	sameProducer            int       // how often one client has sent the second candidate's message and the later one
+}
+
+func timesOf(first, second *candidate) (t times) {
+	for _, p := range second.pairs {
+		if a := first.earlier[p.later]; a != nil {
+			t.between = append(t.between, float64(p.earlier.AppendedMicros-a.AppendedMicros))
+			t.afterFirst = append(t.afterFirst, float64(p.later.sentMicros()-a.AppendedMicros))
+			t.afterSecond = append(t.afterSecond, float64(p.later.sentMicros()-p.earlier.AppendedMicros))
+			t.sameProducer += order(p.earlier.ProducerClient == p.later.ProducerClient)
+		}
+	}
+	return t
+}
+
+func shareAbove(values []float64, limit float64) float64 {
+	n := 0
+	for _, v := range values {
+		n += order(v > limit)
+	}
+	return float64(n) / float64(max(len(values), 1))
+}
+
+func (t *times) inOrder() bool {
+	return len(t.between) >= minKeys && shareAbove(t.between, 0) >= mostly
+}
+
+// isChain reports whether the later step follows the second of two candidates, rather than running beside it.
+func (x *index) isChain(first, second *candidate, t times) bool {
+	if shareAbove(t.afterSecond, 0) < mostly { // a scheduled message was sent before it
+		return false
+	}
+	if first.strength != second.strength && max(first.strength, second.strength) >= relatedHolder {
+		return second.strength > first.strength
+	}
+	// In a chain, a late second step delays the later one. Beside it, a late second step only shortens the time that is left.
+	pull := rankCorrelation(t.between, t.afterFirst) + rankCorrelation(t.between, t.afterSecond)
+	if math.Abs(pull) > max(0.4, 5/math.Sqrt(float64(len(t.between)))) && (pull < 0 || second.strength >= first.strength) {
+		return pull > 0
+	}
+	switch {
+	case first.strength != second.strength:
+		return second.strength > first.strength
+	case second.strength >= relatedHolder:
+		return true
+	case second.strength == noHolder:
+		return second.from.Topic == second.to.Topic || x.isRequired(first, second)
+	}
+	oneHandlerSendsBoth := float64(t.sameProducer) >= mostly*float64(len(t.between))
+	return len(first.holders) == 1 && !oneHandlerSendsBoth
+}
+
+// isRequired reports whether many keys of the first candidate miss the second, and none of those reaches the later step.
+func (x *index) isRequired(first, second *candidate) bool {
+	reached := float64(len(first.earlier)) / float64(len(x.messages[first.from]))
+	without := len(x.messages[first.from]) - len(x.messages[second.from])
+	return reached*float64(without) >= minKeys && len(second.earlier) >= len(first.earlier)
+}
+
+// rankCorrelation returns Spearman's coefficient, from -1 to 1.
+func rankCorrelation(a, b []float64) float64 {
+	ranksA, ranksB, n := ranks(a), ranks(b), float64(len(a))
+	var squares float64
+	for i := range a {
+		squares += (ranksA[i] - ranksB[i]) * (ranksA[i] - ranksB[i])
+	}
+	return 1 - 6*squares/(n*(n*n-1))
+}
+
+func ranks(values []float64) []float64 {
+	sorted, all := slices.Sorted(slices.Values(values)), make([]float64, len(values))
+	for i, v := range values {
+		first, _ := slices.BinarySearch(sorted, v)
+		end, _ := slices.BinarySearch(sorted, math.Nextafter(v, math.Inf(1)))
+		all[i] = float64(first+end) / 2
+	}
+	return all
+}
+
+// findAlternatives finds the branches at which a key takes one link or another. Those of two known, different groups are independent.
+func (s *Survey) findAlternatives() {
+	for _, l := range s.Links {
+		for _, other := range s.Links {
+			independent := l.Group != "" && other.Group != "" && l.Group != other.Group
+			if other != l && other.From == l.From && other.family == l.family && !l.Reused && !independent && s.excludes(l, other) {
+				l.Alternatives = append(l.Alternatives, other.To)
+			}
+		}
+	}
+}
+
+// excludes reports whether a message that leads to one link's step hardly ever leads to the other's.
+func (s *Survey) excludes(a, b *Link) bool {
+	x := s.index(max(s.oneIn[a.From.Topic], s.oneIn[a.To.Topic], s.oneIn[b.To.Topic]))
+	var toA, toB, toBoth int
+	for _, m := range x.messages[a.From] {
+		for _, n := range x.names[m] {
+			if n.family != a.family {
+				continue
+			}
+			next := x.round(m, n)
+			hasA := slices.ContainsFunc(next, func(o *seen) bool { return o.step == a.To })
+			hasB := slices.ContainsFunc(next, func(o *seen) bool { return o.step == b.To })
+			toA, toB, toBoth = toA+order(hasA), toB+order(hasB), toBoth+order(hasA && hasB)
+		}
+	}
+	return toA > 0 && toB > 0 && 20*toBoth <= min(toA, toB)
+}
+
+// round returns the messages with a key that follow m, until its step has that key again.
+func (x *index) round(m *seen, n name) []*seen {
+	all := x.byName[n]
+	all = all[slices.Index(all, m)+1:]
+	if again := slices.IndexFunc(all, func(o *seen) bool { return o.step == m.step }); again >= 0 {
+		return all[:again]
+	}
+	return all
+}

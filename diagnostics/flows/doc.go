@@ -1,0 +1,15 @@
+// Package flows finds how business keys travel from one topic to the next, and which keys have stopped on the way.
+//
+// A step is a topic, or a topic and a tag. A [Link] says that one step follows another. Links are inferred from a sample of keys that
+// is the same in every topic, and from trace IDs where the keys differ:
+//
+//  1. A step is a candidate to precede another if they share keys, and it has them first. Keys with different prefixes are kept
+//     apart, so that a customer's ID does not link two of that customer's orders.
+//  2. Deliveries show which consumer group held the earlier message when the later one was sent. Client IDs and names show which
+//     group belongs to the later message's producer.
+//  3. Of several candidates, the one with the best evidence wins. Without evidence the earliest wins, because an arrow that skips a
+//     step is still true, and one between two parallel steps is not.
+//
+// [Read] takes the sample, and a [Survey] then yields funnels. [Survey.Stopped] checks every key of one link. A [Watcher] reports the
+// links that used to be reliable. The package reads no clock.
+package flows

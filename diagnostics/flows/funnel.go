@@ -1,0 +1,274 @@
+package flows
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// Why no flow can be derived for a topic.
+const (
+	NoMessages  = "no-messages"  // it has none in the range
+	TooFew      = "too-few"      // it has too few
+	NoKeys      = "no-keys"      // they have neither keys nor trace IDs
+	ConstantKey = "constant-key" // they have only a few different keys
+	ReusedKeys  = "reused-keys"  // the keys come back, and no other topic follows them closely
+	Counters    = "counters"     // the keys are equal to another topic's, but may be two counters
+	Unrelated   = "unrelated"    // no other topic has its keys or trace IDs
+)
+
+// Limits of a funnel.
+const (
+	MaxRows   = 100
+	intervals = 20
+)
+
+// A Funnel is the steps that follow a first one.
+type Funnel struct {
+	// Rows lists the steps as a tree, each after the one that it follows. The first is the start.
+	Rows []Row `json:"rows"`
+	// Truncated reports that steps beyond the limit of 100 are left out.
+	Truncated bool   `json:"truncated"`
+	Text      string `json:"text"` // the result in one sentence
+}
+
+// A Row is one step of a funnel. Its counts are of the sampled keys, and cover all keys of the step that it follows.
+type Row struct {
+	Step  trail.FlowStep `json:"step"`  // the step
+	From  trail.FlowStep `json:"from"`  // the step that it follows; its topic is empty in the first row
+	Depth int            `json:"depth"` // 0 for the first row
+	// Repeated reports that the step has appeared higher up, as in a loop or where branches join. What follows it is not listed again.
+	Repeated bool `json:"repeated"`
+
+	Producer string `json:"producer"` // the producer group that sends most of the step's messages
+	Group    string `json:"group"`    // the consumer group that performs the step; empty if that is unknown
+	// why that group is named: client (the producer is its consumer's client or process), name (the producer group is named after it) timing (no other group held the message) or user (the request has named it)
+	GroupEvidence string   `json:"groupEvidence"`
+	Candidates    []string `json:"candidates"` // if the group is unknown, those that may perform the step
+	ByTrace       bool     `json:"byTrace"`    // whether the steps share trace IDs instead of keys
+	KeyPrefix     string   `json:"keyPrefix"`  // if not empty, only the keys with this prefix are followed
+	// whether the keys are reused, like a customer's ID; the counts are then of messages, and no list of keys is available
+	Reused       bool             `json:"reused"`
+	Alternatives []trail.FlowStep `json:"alternatives"` // the steps to which keys go instead
+
+	OneIn     uint64 `json:"oneIn"`     // one key in this many was sampled
+	Exact     bool   `json:"exact"`     // whether the counts cover every key of the range
+	Keys      int    `json:"keys"`      // keys in the step that it follows, or in the first step; the sum of the next five
+	Reached   int    `json:"reached"`   // keys that have reached this step
+	Elsewhere int    `json:"elsewhere"` // keys that have taken an alternative
+	Underway  int    `json:"underway"`  // keys that are still within the usual time
+	Unknown   int    `json:"unknown"`   // keys that could not be followed for that long, because of a gap or the edge of what was read
+	Missing   int    `json:"missing"`   // keys that have not arrived in the usual time
+	// the share that has reached the step, from 0 to 1, among the keys that have had the usual time; -1 if none has
+	Share        float64 `json:"share"`
+	MedianMicros int64   `json:"medianMicros"` // median time from the step that it follows, in microseconds
+	P99Micros    int64   `json:"p99Micros"`    // 99th percentile of that time, in microseconds
+	UsualMicros  int64   `json:"usualMicros"`  // the time after which a key counts as missing, in microseconds
+
+	Shift     *Shift     `json:"shift"`     // a significant change in the share of missing keys; null if there is none
+	Worsened  bool       `json:"worsened"`  // whether keys are missing, although nearly all arrived on one side of the shift
+	Intervals []Interval `json:"intervals"` // the keys by the time at which they entered the step that it follows
+	// Why the missing keys have stopped, the most frequent reason first. It is empty if that was not looked up, as for a sample.
+	Reasons []Reason `json:"reasons"`
+	Text    string   `json:"text"` // what is notable about the step; may be empty
+	// how the step and its group were inferred; empty in the first row
+	EvidenceText string `json:"evidenceText"`
+
+	link    *Link
+	missing []passage
+}
+
+// HasMixedKeys reports whether the earlier step also has keys that are not followed, and that no prefix excludes.
+func (r *Row) HasMixedKeys() bool { return r.link.Mixed }
+
+// A Shift is a change in the share of keys that go missing.
+type Shift struct {
+	AtMicros int64   `json:"atMicros"` // when it changed, in Unix microseconds
+	Before   float64 `json:"before"`   // the share that was not missing before, from 0 to 1
+	After    float64 `json:"after"`    // and since
+}
+
+// An Interval counts the keys of one part of the range that have had the usual time.
+type Interval struct {
+	FromMicros   int64 `json:"fromMicros"`   // its start, in Unix microseconds
+	Keys         int   `json:"keys"`         // number of keys
+	Reached      int   `json:"reached"`      // how many of them have reached the step
+	MedianMicros int64 `json:"medianMicros"` // their median time, in microseconds
+}
+
+// Funnels returns a funnel for each step that follows no other or, if start has a topic, for each of its steps that others follow. If
+// it only follows others, they are those that lead to it. The largest is first.
+func (s *Survey) Funnels(start trail.FlowStep) []Funnel {
+	matches := func(step trail.FlowStep) bool {
+		return start.Topic == "" || step.Topic == start.Topic && (start.Tag == "" || step.Tag == "" || step.Tag == start.Tag)
+	}
+	all := s.funnelsFrom(matches)
+	if len(all) == 0 && start.Topic != "" {
+		all = slices.DeleteFunc(s.funnelsFrom(func(trail.FlowStep) bool { return true }), func(f Funnel) bool {
+			return !slices.ContainsFunc(f.Rows, func(r Row) bool { return matches(r.Step) })
+		})
+	}
+	slices.SortStableFunc(all, func(a, b Funnel) int {
+		return cmp.Or(len(b.Rows)-len(a.Rows), b.Rows[0].Keys*int(b.Rows[0].OneIn)-a.Rows[0].Keys*int(a.Rows[0].OneIn))
+	})
+	return all
+}
+
+func (s *Survey) funnelsFrom(mayStart func(trail.FlowStep) bool) (all []Funnel) {
+	follows, first := map[trail.FlowStep]bool{}, map[trail.FlowStep]int{}
+	for i, m := range slices.Backward(s.messages) {
+		first[m.step] = i
+	}
+	starts := map[trail.FlowStep]bool{}
+	for _, l := range s.Links {
+		if mayStart(l.From) {
+			starts[l.From], follows[l.To] = true, true
+		}
+	}
+	shown := map[trail.FlowStep]bool{}
+	// In a loop every step follows another, so the oldest is its start.
+	for _, step := range slices.SortedFunc(maps.Keys(starts), func(a, b trail.FlowStep) int {
+		return cmp.Or(order(follows[a])-order(follows[b]), first[a]-first[b])
+	}) {
+		if shown[step] {
+			continue
+		}
+		f, own := Funnel{Rows: []Row{{Step: step, Producer: s.producerOf(step)}}}, map[trail.FlowStep]bool{step: true}
+		s.addRows(&f, step, 1, own)
+		start, next := &f.Rows[0], &f.Rows[1]
+		start.Keys, start.Reached, start.OneIn, start.Exact, start.Share = next.Keys, next.Keys, next.OneIn, next.Exact, 1
+		maps.Copy(shown, own)
+		all = append(all, f)
+	}
+	return all
+}
+
+func (s *Survey) addRows(f *Funnel, from trail.FlowStep, depth int, shown map[trail.FlowStep]bool) {
+	for _, l := range s.Links {
+		if l.From != from {
+			continue
+		}
+		if len(f.Rows) == MaxRows {
+			f.Truncated = true
+			return
+		}
+		r := s.RowOf(l)
+		r.Depth, r.Repeated = depth, shown[l.To]
+		if f.Rows, shown[l.To] = append(f.Rows, r), true; !r.Repeated {
+			s.addRows(f, l.To, depth+1, shown)
+		}
+	}
+}
+
+// RowOf measures a link.
+func (s *Survey) RowOf(l *Link) Row {
+	m := s.measure(l)
+	r := Row{Step: l.To, From: l.From, Depth: 1, Producer: s.producerOf(l.To), Group: l.Group, GroupEvidence: l.GroupEvidence,
+		Candidates: l.Candidates, ByTrace: l.ByTrace, KeyPrefix: l.KeyPrefix, Reused: l.Reused, Alternatives: l.Alternatives,
+		OneIn: max(m.oneIn, 1), Exact: m.oneIn <= 1 && s.Whole, Keys: len(m.passages), Share: -1,
+		MedianMicros: m.median, P99Micros: m.p99, UsualMicros: m.usual, link: l}
+	counts := map[state]*int{reached: &r.Reached, elsewhere: &r.Elsewhere, underway: &r.Underway, unwatched: &r.Unknown, missing: &r.Missing}
+	for _, p := range m.passages {
+		if *counts[p.state]++; p.state == missing {
+			r.missing = append(r.missing, p)
+		}
+	}
+	judged := s.judged(m)
+	if len(judged) == 0 {
+		return r
+	}
+	r.Intervals = intervalsOf(judged)
+	arrived := 0
+	for _, i := range r.Intervals {
+		arrived += i.Reached
+	}
+	r.Share = float64(arrived) / float64(len(judged))
+	if x, ok := shiftOf(judged); ok {
+		r.Shift = &Shift{x.atMicros, 1 - float64(x.missedBefore)/float64(x.before), 1 - float64(x.missedAfter)/float64(x.after)}
+		r.Worsened = max(r.Shift.Before, r.Shift.After) >= reliable && r.Missing > 0
+	}
+	return r
+}
+
+func intervalsOf(all []passage) (parts []Interval) {
+	from := all[0].AppendedMicros
+	width := (all[len(all)-1].AppendedMicros-from)/int64(min(intervals, len(all)/minKeys+1)) + 1
+	for len(all) > 0 {
+		part := Interval{FromMicros: from + (all[0].AppendedMicros-from)/width*width}
+		var delays []int64
+		for ; len(all) > 0 && all[0].AppendedMicros < part.FromMicros+width; all = all[1:] {
+			if part.Keys++; all[0].state == reached {
+				delays = append(delays, max(all[0].took, 0))
+			}
+		}
+		if slices.Sort(delays); len(delays) > 0 {
+			part.Reached, part.MedianMicros = len(delays), delays[len(delays)/2]
+		}
+		parts = append(parts, part)
+	}
+	return parts
+}
+
+func (s *Survey) producerOf(step trail.FlowStep) (most string) {
+	counts := map[string]int{}
+	for _, m := range s.messages {
+		if m.step == step && m.ProducerGroup != m.Topic { // a gRPC producer has no group, and the topic is recorded instead
+			if counts[m.ProducerGroup]++; counts[m.ProducerGroup] > counts[most] {
+				most = m.ProducerGroup
+			}
+		}
+	}
+	return most
+}
+
+// Obstacle returns why a topic is in no flow.
+func (s *Survey) Obstacle(topic string) string {
+	messages, keys := 0, map[string]bool{}
+	for _, m := range s.messages {
+		if m.Topic == topic {
+			messages, keys[joinKeys(m.Keys)+m.TraceIn] = messages+1, true
+		}
+	}
+	switch {
+	case s.stored[topic] == 0:
+		return NoMessages
+	case s.stored[topic] < 2*minKeys:
+		return TooFew
+	case s.obstacle[topic] != "":
+		return s.obstacle[topic]
+	case messages == 0:
+		return NoKeys
+	case len(keys) < minKeys:
+		return ConstantKey
+	case float64(messages) >= reusedFrom*float64(len(keys)):
+		return ReusedKeys
+	}
+	return Unrelated
+}
+
+// LinkBetween returns the link between two steps. If none was discovered, it returns one for the most frequent kind of key.
+func (s *Survey) LinkBetween(from, to trail.FlowStep) *Link {
+	within := func(asked, step trail.FlowStep) bool {
+		return asked.Topic == step.Topic && (step.Tag == "" || asked.Tag == step.Tag)
+	}
+	for _, l := range s.Links {
+		if within(from, l.From) && within(to, l.To) {
+			narrowed := *l
+			narrowed.From, narrowed.To = from, to
+			return &narrowed
+		}
+	}
+	l, familyOf, counts := &Link{From: from, To: to}, s.families(), map[family]int{}
+	for _, m := range s.messages {
+		for i := 0; has(from, m) && i < len(m.Keys); i++ {
+			f := familyOf(m.Keys[i])
+			if counts[f]++; counts[f] > counts[l.family] {
+				l.family = f
+			}
+		}
+	}
+	l.KeyPrefix, l.Mixed = l.family.prefix, l.family == family{} && len(counts) > 1
+	return l
+}

@@ -1,0 +1,223 @@
+package flows
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+const (
+	minKeys = 10 // from which anything is inferred
+	maxTags = 12 // of a topic whose tags can be steps
+	// A step's keys are reused if they come back this often on average. Messages within sameOccasion count once, as do an order's items.
+	reusedFrom   = 2.5
+	sameOccasion = 5 * time.Second
+)
+
+// A family is a kind of key: those with one prefix, those without, or trace IDs.
+type family struct {
+	prefix string
+	trace  bool
+}
+
+// A name is a key or a trace ID.
+type name struct {
+	family
+	text string
+}
+
+// A part is the keys of one family in one step.
+type part struct {
+	step trail.FlowStep
+	family
+}
+
+// An index lists the messages of each key, for the topics whose sample includes one key in oneIn.
+type index struct {
+	oneIn    uint64
+	byName   map[name][]*seen // oldest first
+	names    map[*seen][]name
+	keys     map[part]int // distinct ones
+	returns  map[part]int // occasions
+	messages map[trail.FlowStep][]*seen
+}
+
+func joinKeys(keys []string) string { return strings.Join(keys, " ") }
+
+// prefixOf returns the text before a key's number, such as "order-". A key that is all hexadecimal, such as a UUID, has none.
+func prefixOf(key string) string {
+	digit := strings.IndexAny(key, "0123456789")
+	if digit < 0 {
+		digit = len(key)
+	}
+	if end := strings.LastIndexAny(key[:digit], "-_:/#."); end >= 0 && strings.Trim(key[:end], "abcdefABCDEF-") != "" {
+		return key[:end+1]
+	}
+	if digit == len(key) || digit > 0 && len(key) >= 16 && strings.Trim(key, "0123456789abcdefABCDEF-") == "" {
+		return ""
+	}
+	return key[:digit]
+}
+
+// index returns the index for a sampling rate.
+func (s *Survey) index(oneIn uint64) *index {
+	if s.indexes[oneIn] != nil {
+		return s.indexes[oneIn]
+	}
+	x := &index{oneIn: oneIn, byName: map[name][]*seen{}, names: map[*seen][]name{}, keys: map[part]int{}, returns: map[part]int{},
+		messages: map[trail.FlowStep][]*seen{}}
+	s.indexes[oneIn] = x
+	familyOf := s.families()
+	for _, m := range s.messages {
+		if s.oneIn[m.Topic] > oneIn {
+			continue
+		}
+		add := func(n name) {
+			if n.text != "" && trail.KeyHash(n.text)%oneIn == 0 && !slices.Contains(x.names[m], n) {
+				x.byName[n], x.names[m] = append(x.byName[n], m), append(x.names[m], n)
+			}
+		}
+		for _, key := range m.Keys {
+			add(name{familyOf(key), key})
+		}
+		if add(name{family{trace: true}, m.TraceIn}); len(x.names[m]) > 0 {
+			x.messages[m.step] = append(x.messages[m.step], m)
+		}
+	}
+	for n, all := range x.byName {
+		x.count(n, all)
+	}
+	return x
+}
+
+// families returns the function that assigns keys to families. If most of a topic's keys have rare prefixes, they are random text, and
+// the few that happen to share one do not form a family.
+func (s *Survey) families() func(key string) family {
+	keys, total, common := map[string]int{}, map[string]int{}, map[string]bool{}
+	inTopic, counted := map[[2]string]int{}, map[[2]string]bool{}
+	for _, m := range s.messages {
+		for _, key := range m.Keys {
+			if !counted[[2]string{m.Topic, key}] {
+				counted[[2]string{m.Topic, key}] = true
+				inTopic[[2]string{m.Topic, prefixOf(key)}]++
+				total[m.Topic]++
+			}
+		}
+	}
+	for of, n := range inTopic {
+		topic, prefix := of[0], of[1]
+		hasSeparator := strings.TrimRight(prefix, "-_:/#.") != prefix
+		if hasSeparator && n > 1 || n >= minKeys && 10*n >= total[topic] {
+			keys[prefix] += n
+			common[prefix] = keys[prefix] >= minKeys || hasSeparator
+		}
+	}
+	return func(key string) family {
+		if prefix := prefixOf(key); common[prefix] {
+			return family{prefix: prefix}
+		}
+		return family{}
+	}
+}
+
+// count adds a key to the totals of its steps, or removes it if it is constant.
+func (x *index) count(n name, all []*seen) {
+	repeats, occasions, last := map[trail.FlowStep]int{}, map[trail.FlowStep]int{}, map[trail.FlowStep]int64{}
+	for _, m := range all {
+		if repeats[m.step]++; repeats[m.step] >= maxRepeats {
+			delete(x.byName, n)
+			return
+		}
+		if m.AppendedMicros-last[m.step] > sameOccasion.Microseconds() {
+			occasions[m.step]++
+		}
+		last[m.step] = m.AppendedMicros
+	}
+	for step, count := range occasions {
+		x.keys[part{step, n.family}]++
+		x.returns[part{step, n.family}] += count
+	}
+}
+
+// reuse returns on how many occasions a step has each key of a family, on average.
+func (x *index) reuse(p part) float64 { return float64(x.returns[p]) / float64(max(x.keys[p], 1)) }
+
+// chooseSteps sets the step of each message. A topic's tags are steps if a key passes from one to another, or if they lead to different topics.
+func (s *Survey) chooseSteps() {
+	tags := map[string]map[string]int{}
+	for _, m := range s.messages {
+		if m.step = (trail.FlowStep{Topic: m.Topic, Tag: m.Tag}); tags[m.Topic] == nil {
+			tags[m.Topic] = map[string]int{}
+		}
+		tags[m.Topic][m.Tag]++
+	}
+	s.split = map[string]bool{}
+	for topic, counts := range tags {
+		maps.DeleteFunc(counts, func(_ string, n int) bool { return n < minKeys })
+		if len(counts) > 1 && len(counts) <= maxTags && counts[""] == 0 {
+			s.split[topic] = s.tagsDiffer(topic, slices.Sorted(maps.Keys(counts)))
+		}
+	}
+	for _, m := range s.messages {
+		if !s.split[m.Topic] {
+			m.step.Tag = ""
+		}
+	}
+	clear(s.indexes)
+}
+
+func (s *Survey) tagsDiffer(topic string, tags []string) bool {
+	x := s.index(s.oneIn[topic])
+	shares := map[string][]float64{} // by other topic, for each tag
+	for i, tag := range tags {
+		step, met := trail.FlowStep{Topic: topic, Tag: tag}, map[string]int{}
+		for _, m := range x.messages[step] {
+			for other := range x.topicsMet(m) {
+				met[other]++
+			}
+		}
+		if met[topic] >= minKeys {
+			return true
+		}
+		for other, n := range met {
+			if shares[other] == nil {
+				shares[other] = make([]float64, len(tags))
+			}
+			shares[other][i] = float64(n) / float64(len(x.messages[step]))
+		}
+	}
+	for _, byTag := range shares {
+		for i, share := range byTag {
+			expected := slices.Max(byTag) * float64(len(x.messages[trail.FlowStep{Topic: topic, Tag: tags[i]}]))
+			if share == 0 && expected >= minKeys {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// topicsMet returns the topics of the other steps that have one of a message's keys. Only the key that is reused least counts.
+func (x *index) topicsMet(m *seen) map[string]bool {
+	met := map[string]bool{}
+	for _, n := range x.names[m] {
+		isReused := slices.ContainsFunc(x.names[m], func(other name) bool {
+			return !other.trace && x.reuse(part{m.step, n.family}) > 1.1*x.reuse(part{m.step, other.family})
+		})
+		for _, other := range x.byName[n] {
+			withinTopic := other.Topic == m.Topic
+			if !isReused && other.step != m.step && !(withinTopic && x.reuse(part{m.step, n.family}) >= reusedFrom) {
+				met[other.Topic] = true
+			}
+		}
+	}
+	return met
+}
+
+func compareSteps(a, b trail.FlowStep) int {
+	return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Tag, b.Tag))
+}

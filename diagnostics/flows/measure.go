@@ -1,0 +1,156 @@
+package flows
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// minUsual is the least time that a key is given to reach the next step. It covers the commit of an offset and the trail's lag.
+const minUsual = 10 * time.Second
+
+// A state says what a sample shows of one key on one link.
+type state int
+
+const (
+	reached   state = iota
+	elsewhere       // it took an alternative
+	underway        // it is still within the usual time
+	unwatched       // the sample or the trail ends before the usual time is over
+	missing
+)
+
+// A passage is a key's arrival in a link's earlier step.
+type passage struct {
+	*seen
+	key   string
+	state state
+	took  int64
+}
+
+// A measurement has the passages of a link, oldest first.
+type measurement struct {
+	passages    []passage
+	oneIn       uint64
+	median, p99 int64
+	usual       int64 // after which a key is missing
+}
+
+func has(step trail.FlowStep, m *seen) bool {
+	return m.Topic == step.Topic && (step.Tag == "" || m.Tag == step.Tag)
+}
+
+// measure follows each sampled key of a link's earlier step. Like trail.Flows.Unfollowed, it accepts a follow-up at any time, unless the
+// keys are reused.
+func (s *Survey) measure(l *Link) *measurement {
+	out := &measurement{oneIn: s.oneIn[l.From.Topic]}
+	for _, step := range l.FollowUp().In {
+		out.oneIn = max(out.oneIn, s.oneIn[step.Topic])
+	}
+	x, counted := s.index(max(out.oneIn, 1)), map[name]bool{}
+	var delays []int64
+	for _, m := range s.messages {
+		if !has(l.From, m) || m.AppendedMicros >= s.q.ToMicros {
+			continue
+		}
+		for _, n := range x.names[m] {
+			if n.family != l.family || counted[n] || x.byName[n] == nil {
+				continue
+			}
+			counted[n] = !l.Reused
+			p := x.follow(l, m, n)
+			if out.passages = append(out.passages, p); p.state == reached && p.took >= 0 {
+				delays = append(delays, p.took)
+			}
+		}
+	}
+	out.usual = minUsual.Microseconds()
+	if slices.Sort(delays); len(delays) > 0 {
+		out.median, out.p99 = delays[len(delays)/2], delays[len(delays)*99/100]
+		// Keys that were repaired have taken very long, and must not count as usual.
+		out.usual = max(out.usual, min(2*out.p99, 10*max(out.median, delays[len(delays)/4])))
+	}
+	for i := range out.passages {
+		if p := &out.passages[i]; p.state == missing {
+			p.state = s.lateness(s.Periods, p.AppendedMicros, out.usual)
+		}
+	}
+	return out
+}
+
+// lateness returns the state of a key that has no follow-up.
+func (s *Survey) lateness(periods []Period, at, usual int64) state {
+	switch {
+	case at+usual > s.q.NowMicros:
+		return underway
+	case at+usual > watchedUntil(periods, at):
+		return unwatched
+	}
+	return missing
+}
+
+func (x *index) follow(l *Link, m *seen, n name) passage {
+	p, others := passage{seen: m, key: n.text, state: missing}, x.byName[n]
+	if l.Reused {
+		others = x.round(m, n)
+	}
+	for _, o := range others {
+		switch {
+		case has(l.To, o) && o != m:
+			if p.state, p.took = reached, o.AppendedMicros-m.AppendedMicros; p.took >= 0 {
+				return p
+			}
+		case p.state == missing && slices.ContainsFunc(l.Alternatives, func(step trail.FlowStep) bool { return has(step, o) }):
+			p.state = elsewhere
+		}
+	}
+	return p
+}
+
+// judged returns the passages that have had their usual time, so that the quick ones do not outweigh the others.
+func (s *Survey) judged(m *measurement) []passage {
+	return slices.DeleteFunc(slices.Clone(m.passages), func(p passage) bool { return s.lateness(s.Periods, p.AppendedMicros, m.usual) != missing })
+}
+
+// A shift is the moment from which a different share of keys has gone missing.
+type shift struct {
+	atMicros                  int64
+	before, after             int // passages
+	missedBefore, missedAfter int
+}
+
+const (
+	minBaseline = 2 * minKeys
+	// minSurprise is the likelihood ratio, as a G statistic, beyond which a shift is not taken for chance.
+	minSurprise = 25
+)
+
+// shiftOf returns the most significant shift in some passages, if there is one.
+func shiftOf(all []passage) (best shift, found bool) {
+	missed := 0
+	for _, p := range all {
+		missed += order(p.state == missing)
+	}
+	most, sofar := float64(minSurprise), 0
+	for i, p := range all {
+		if i >= minBaseline && len(all)-i >= minKeys {
+			surprise := 2 * (logLikelihood(sofar, i) + logLikelihood(missed-sofar, len(all)-i) - logLikelihood(missed, len(all)))
+			if surprise > most {
+				best, most, found = shift{p.AppendedMicros, i, len(all) - i, sofar, missed - sofar}, surprise, true
+			}
+		}
+		sofar += order(p.state == missing)
+	}
+	return best, found
+}
+
+func logLikelihood(k, n int) (sum float64) {
+	for _, part := range []int{k, n - k} {
+		if part > 0 {
+			sum += float64(part) * math.Log(float64(part)/float64(n))
+		}
+	}
+	return sum
+}

@@ -1,0 +1,225 @@
+package flows
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// Limits of a sample.
+const (
+	// MaxScanned limits the messages whose keys are read. Of a range with more, only some periods are read.
+	MaxScanned = 500_000
+	maxTopics  = 200 // the busiest
+	// The sample of a topic has up to perTopic messages, and fewer if those of all topics would exceed maxSampled.
+	perTopic   = 4000
+	maxSampled = 24_000
+	sparser    = 4 // the ratio of one sampling rate to the next
+	// maxRepeats is the number of messages of one step with the same key from which that key counts as constant.
+	maxRepeats = 100
+	// maxFollowOn is how long after a past range its keys are followed.
+	maxFollowOn = 24 * time.Hour
+)
+
+// A Source is the part of the trail that flows are derived from.
+type Source interface {
+	trail.Flows
+	trail.TrafficReader
+	Coverage(ctx context.Context, fromMicros, toMicros int64) trail.Coverage
+}
+
+// A Query selects the keys that entered a step in a time range.
+type Query struct {
+	FromMicros, ToMicros int64
+	NowMicros            int64
+	// Includes reports whether a topic may be used. nil means all.
+	Includes func(topic string) bool
+	// Traffic may hold the range's traffic, if the caller has already read it.
+	Traffic *trail.Traffic
+}
+
+// A Period is a time range.
+type Period struct {
+	FromMicros int64 `json:"fromMicros"` // its start, in Unix microseconds
+	ToMicros   int64 `json:"toMicros"`   // its end, in Unix microseconds
+}
+
+// A Survey holds a sample, and the links that it shows.
+type Survey struct {
+	Links    []*Link
+	Coverage trail.Coverage
+	// Periods lists the times that were read, and for which the trail is complete. They are in order.
+	Periods []Period
+	// Whole reports that no time was left out to save work.
+	Whole bool
+	// TopicsLeftOut counts the topics beyond the limit.
+	TopicsLeftOut int
+
+	q        Query
+	source   Source
+	stored   map[string]uint64 // messages by topic
+	oneIn    map[string]uint64 // by topic
+	messages []*seen           // oldest first
+	split    map[string]bool   // the topics whose tags are steps
+	obstacle map[string]string // by topic, why its keys may not lead anywhere
+	indexes  map[uint64]*index // by sampling rate
+}
+
+// seen is a sampled message.
+type seen struct {
+	trail.Message
+	step     trail.FlowStep
+	handlers []handling // nil unless they were read
+}
+
+// sentMicros returns when the application sent the message. For a scheduled one, only the producer's clock tells.
+func (m *seen) sentMicros() int64 {
+	if m.Timing == trail.TimingFired && m.BornMicros > 0 {
+		return min(m.BornMicros+time.Millisecond.Microseconds(), m.AppendedMicros)
+	}
+	return m.AppendedMicros
+}
+
+// Read takes a sample, and discovers its links.
+func Read(ctx context.Context, source Source, q Query) (*Survey, error) {
+	q.ToMicros = min(q.ToMicros, q.NowMicros)
+	end := min(q.NowMicros, q.ToMicros+min(q.ToMicros-q.FromMicros, maxFollowOn.Microseconds()))
+	// Read the coverage first. Rows that are shipped after the sample was taken must not count as evidence for it.
+	s := &Survey{q: q, source: source, Coverage: source.Coverage(ctx, q.FromMicros, end), obstacle: map[string]string{}, indexes: map[uint64]*index{}}
+	if q.Traffic == nil {
+		traffic, err := source.Traffic(ctx, q.FromMicros, end)
+		if err != nil {
+			return nil, err
+		}
+		q.Traffic = &traffic
+	}
+	windows := s.plan(q.Traffic, Period{q.FromMicros, end})
+	if err := s.readSample(ctx, windows); err != nil {
+		return nil, err
+	}
+	s.Periods = withoutGaps(windows, &s.Coverage)
+	s.chooseSteps()
+	return s, s.discover(ctx)
+}
+
+// plan sets the sampling rates, and returns the periods to read.
+func (s *Survey) plan(traffic *trail.Traffic, whole Period) []Period {
+	s.stored = map[string]uint64{}
+	for _, c := range traffic.Sent {
+		if s.q.Includes == nil || s.q.Includes(c.Topic) {
+			s.stored[c.Topic] += c.Count
+		}
+	}
+	topics := slices.SortedFunc(maps.Keys(s.stored), func(a, b string) int {
+		return cmp.Or(cmp.Compare(s.stored[b], s.stored[a]), cmp.Compare(a, b))
+	})
+	s.TopicsLeftOut, topics = max(0, len(topics)-maxTopics), topics[:min(len(topics), maxTopics)]
+	var total uint64
+	for _, topic := range topics {
+		total += s.stored[topic]
+	}
+	share := min(1, MaxScanned/float64(total))
+	limit := float64(min(perTopic, maxSampled/max(len(topics), 1)))
+	s.oneIn = map[string]uint64{}
+	for _, topic := range topics {
+		for s.oneIn[topic] = 1; share*float64(s.stored[topic]/s.oneIn[topic]) > limit; {
+			s.oneIn[topic] *= sparser
+		}
+	}
+	if s.Whole = share == 1; s.Whole {
+		return []Period{whole}
+	}
+	whole.FromMicros = max(whole.FromMicros, s.Coverage.StartMicros())
+	return windowsOf(whole, share)
+}
+
+// windowsOf returns periods that make up a share of a range. The last has half of that time, so that slow steps can be seen too.
+func windowsOf(whole Period, share float64) (windows []Period) {
+	const earlier = 3
+	length := whole.ToMicros - whole.FromMicros
+	half := int64(float64(length) * share / 2)
+	for i := range int64(earlier) {
+		from := whole.FromMicros + i*(length-half)/earlier
+		windows = append(windows, Period{from, from + half/earlier})
+	}
+	return append(windows, Period{whole.ToMicros - half, whole.ToMicros})
+}
+
+// withoutGaps returns the parts of some periods for which the trail has all messages.
+func withoutGaps(periods []Period, c *trail.Coverage) []Period {
+	need := trail.Need{Source: trail.SourceLog, FromMicros: c.FromMicros}
+	elsewhere := trail.Need{Source: trail.SourceElsewhere, FromMicros: c.FromMicros}
+	for _, g := range slices.Concat(c.Missing(need), c.Missing(elsewhere)) {
+		var rest []Period
+		for _, p := range periods {
+			before, after := Period{p.FromMicros, min(p.ToMicros, g.FromMicros)}, Period{max(p.FromMicros, g.ToMicros), p.ToMicros}
+			if before.FromMicros < before.ToMicros {
+				rest = append(rest, before)
+			}
+			if g.ToMicros > 0 && after.FromMicros < after.ToMicros {
+				rest = append(rest, after)
+			}
+		}
+		periods = rest
+	}
+	return periods
+}
+
+// watchedUntil returns the end of the period that has a time, or that time if none does.
+func watchedUntil(periods []Period, at int64) int64 {
+	for _, p := range periods {
+		if p.FromMicros <= at && at < p.ToMicros {
+			return p.ToMicros
+		}
+	}
+	return at
+}
+
+var errSampleFull = errors.New("the sample is full")
+
+// readSample reads the messages of some periods. If a period has far more than the plan assumed, it samples more sparsely.
+func (s *Survey) readSample(ctx context.Context, windows []Period) error {
+	for tries := 1; ; tries++ {
+		err := s.tryToRead(ctx, windows)
+		if !errors.Is(err, errSampleFull) {
+			return err
+		}
+		if tries == 3 {
+			return trail.ErrTooLarge
+		}
+		for topic := range s.oneIn {
+			s.oneIn[topic] *= sparser
+		}
+	}
+}
+
+func (s *Survey) tryToRead(ctx context.Context, windows []Period) error {
+	type identity struct{ topic, tag, id string }
+	known, repeats := map[identity]bool{}, map[identity]int{}
+	s.messages = nil
+	for _, w := range windows {
+		err := s.source.SampleKeys(ctx, w.FromMicros, w.ToMicros, s.oneIn, func(m *trail.Message) error {
+			copied, key := identity{m.Topic, m.Tag, m.ID}, identity{m.Topic, m.Tag, m.TraceIn + joinKeys(m.Keys)}
+			if repeats[key]++; known[copied] || repeats[key] > maxRepeats {
+				return nil
+			}
+			if len(s.messages) == 2*maxSampled {
+				return errSampleFull
+			}
+			known[copied], s.messages = true, append(s.messages, &seen{Message: *m})
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	slices.SortFunc(s.messages, func(a, b *seen) int {
+		return cmp.Or(cmp.Compare(a.AppendedMicros, b.AppendedMicros), cmp.Compare(a.Position, b.Position), cmp.Compare(a.Broker, b.Broker))
+	})
+	return nil
+}

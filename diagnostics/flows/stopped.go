@@ -1,0 +1,249 @@
+package flows
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/contrailmq/contrail/diagnostics/compare"
+	"github.com/contrailmq/contrail/diagnostics/reconcile"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// Why a key has not reached the next step.
+const (
+	Consumed = "consumed" // the group acknowledged the message, and nothing followed
+	Dead     = "dead"     // it was dead-lettered
+	Retrying = "retrying" // it waits for a retry
+	Waiting  = "waiting"  // the group has not acknowledged it yet
+	Filtered = "filtered" // the group's subscription excludes it
+	Skipped  = "skipped"  // the group's offset moved past it
+	Expired  = "expired"  // retention deleted it first
+	Underway = "underway" // it is still within the usual time
+	NoGroup  = "no-group" // nothing followed, and no consumer group is known to perform the step
+	Unknown  = "unknown"  // the trail has a gap
+)
+
+// Reasons lists those values.
+var Reasons = []string{Consumed, Dead, Retrying, Waiting, Filtered, Skipped, Expired, Underway, NoGroup, Unknown}
+
+// Limits of an exact list.
+const (
+	// MaxStopped limits the keys of one list.
+	MaxStopped = 200_000
+	// keysPerPart limits the keys of the later step that the store holds in memory at once.
+	keysPerPart = 1_000_000
+	compared    = 300 // messages on each side
+)
+
+// ErrTooManyStopped reports that a list exceeds MaxStopped.
+var ErrTooManyStopped = errors.New("more than 200,000 keys have stopped")
+
+// A Reason counts the keys that have stopped for one reason.
+type Reason struct {
+	// consumed (and nothing followed), dead, retrying, waiting, filtered, skipped, expired, underway (within the usual time), no-group (no consumer group is known to perform the step) or unknown
+	Reason string `json:"reason"`
+	Keys   int    `json:"keys"` // number of keys
+	Text   string `json:"text"` // both as a phrase
+}
+
+// A Stop is a key that has not reached the next step.
+type Stop struct {
+	Key          string `json:"key"`          // the key, or the trace ID
+	Reason       string `json:"reason"`       // why; see Reason
+	ID           string `json:"id"`           // ID of its message in the earlier step
+	StoredMicros int64  `json:"storedMicros"` // when that message was stored, in Unix microseconds
+	Consumer     string `json:"consumer"`     // the client that acknowledged it; may be empty
+
+	place reconcile.Stored
+}
+
+func stopOf(m *trail.Message, key string) Stop {
+	return Stop{Key: key, ID: m.ID, StoredMicros: m.AppendedMicros, place: reconcile.StoredOf(m)}
+}
+
+// explain sets the reason of each stop. periods are those in which the trail would have the follow-up.
+func (s *Survey) explain(ctx context.Context, judge Judge, l *Link, usual int64, periods []Period, stops []Stop) error {
+	outcomes := make([]reconcile.Outcome, len(stops))
+	if l.Group != "" && len(stops) > 0 {
+		places, p := make([]reconcile.Stored, len(stops)), Period{stops[0].StoredMicros, 0}
+		for i := range stops {
+			places[i] = stops[i].place
+			p = Period{min(p.FromMicros, stops[i].StoredMicros), max(p.ToMicros, stops[i].StoredMicros+1000)}
+		}
+		var err error
+		if outcomes, err = judge(ctx, l.From.Topic, l.Group, p, places); err != nil {
+			return err
+		}
+	}
+	for i := range stops {
+		stop := &stops[i]
+		stop.Reason, stop.Consumer = reasonOf(&outcomes[i]), outcomes[i].Consumer
+		// The follow-up of a message that the group has got to late can be in any later gap.
+		hasGap := watchedUntil(periods, stop.StoredMicros) < s.q.NowMicros-trail.UsualLag.Microseconds()
+		switch claimsAbsence := stop.Reason == Consumed || stop.Reason == NoGroup; {
+		case stop.StoredMicros+usual > s.q.NowMicros && (claimsAbsence || stop.Reason == Waiting || stop.Reason == Unknown):
+			stop.Reason = Underway
+		case claimsAbsence && hasGap:
+			stop.Reason = Unknown
+		}
+	}
+	return nil
+}
+
+func reasonOf(o *reconcile.Outcome) string {
+	switch {
+	case o.Row == "":
+		return NoGroup
+	case o.Row == reconcile.Once || o.Row == reconcile.Repeated || o.Row == reconcile.Unknown && o.Times > 0:
+		return Consumed
+	case o.Row == reconcile.Pending && o.Reason == reconcile.Retrying:
+		return Retrying
+	case o.Row == reconcile.Pending:
+		return Waiting
+	}
+	return string(o.Row) // dead, filtered, skipped, expired or unknown
+}
+
+// Count returns the number of stops with each reason, the most frequent first.
+func Count(stops []Stop) (all []Reason) {
+	counts := map[string]int{}
+	for i := range stops {
+		counts[stops[i].Reason]++
+	}
+	for _, reason := range slices.Sorted(maps.Keys(counts)) {
+		all = append(all, Reason{Reason: reason, Keys: counts[reason]})
+	}
+	slices.SortStableFunc(all, func(a, b Reason) int { return b.Keys - a.Keys })
+	return all
+}
+
+// explainSampled returns the sampled keys of a row that are missing.
+func (s *Survey) explainSampled(ctx context.Context, judge Judge, r *Row) ([]Stop, error) {
+	stops := make([]Stop, len(r.missing))
+	for i, p := range r.missing {
+		stops[i] = stopOf(&p.Message, p.key)
+	}
+	// The row has already left out the keys that the sample cannot follow.
+	return stops, s.explain(ctx, judge, r.link, r.UsualMicros, []Period{{0, s.q.NowMicros}}, stops)
+}
+
+// maxExplained limits the rows of one call of AddReasons, because each takes several queries.
+const maxExplained = 5
+
+// AddReasons says why keys have stopped, in the exact rows that miss the most.
+func (s *Survey) AddReasons(ctx context.Context, judge Judge, funnels []Funnel) error {
+	var rows []*Row
+	for _, f := range funnels {
+		for i := range f.Rows {
+			if r := &f.Rows[i]; r.Exact && r.Missing > 0 && r.Group != "" && !r.Reused {
+				rows = append(rows, r)
+			}
+		}
+	}
+	slices.SortStableFunc(rows, func(a, b *Row) int { return cmp.Or(order(a.Shift == nil)-order(b.Shift == nil), b.Missing-a.Missing) })
+	for _, r := range rows[:min(len(rows), maxExplained)] {
+		stops, err := s.explainSampled(ctx, judge, r)
+		if err != nil {
+			return err
+		}
+		r.Reasons = Count(stops)
+	}
+	return nil
+}
+
+// Stopped checks every key that entered a row's earlier step in the range, and returns those that have not gone on, oldest first.
+func (s *Survey) Stopped(ctx context.Context, judge Judge, r *Row, progress func(done, total int64)) ([]Stop, trail.Coverage, error) {
+	l := r.link
+	q := trail.UnfollowedQuery{Step: l.From, FollowUp: l.FollowUp(), FromMicros: s.q.FromMicros, ToMicros: s.q.ToMicros, Parts: 1}
+	var followUps uint64
+	for _, step := range q.In {
+		followUps += s.stored[step.Topic]
+	}
+	// The follow-ups are searched up to the present, and for an hour before the range.
+	read := max(s.Coverage.ToMicros-q.FromMicros, 1)
+	q.Parts += uint64(float64(followUps) * min(2+float64(s.q.NowMicros-q.FromMicros)/float64(read), 100) / keysPerPart)
+	coverage := s.source.Coverage(ctx, q.FromMicros, s.q.NowMicros)
+	var stops []Stop
+	familyOf := s.families()
+	for ; q.Part < q.Parts; q.Part++ {
+		progress(int64(q.Part), int64(q.Parts)+1)
+		latest := map[string]int{}
+		err := s.source.Unfollowed(ctx, q, func(m *trail.Message) error {
+			for _, key := range m.Keys {
+				if l.Mixed && familyOf(key) != l.family {
+					continue
+				}
+				if i, known := latest[key]; known && m.AppendedMicros < stops[i].StoredMicros {
+					stops[i] = stopOf(m, key)
+				} else if !known {
+					latest[key], stops = len(stops), append(stops, stopOf(m, key))
+				}
+			}
+			if len(stops) > MaxStopped {
+				return ErrTooManyStopped
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, coverage, err
+		}
+	}
+	progress(int64(q.Parts), int64(q.Parts)+1)
+	slices.SortFunc(stops, func(a, b Stop) int {
+		return cmp.Or(cmp.Compare(a.StoredMicros, b.StoredMicros), cmp.Compare(a.Key, b.Key))
+	})
+	periods := withoutGaps([]Period{{q.FromMicros, s.q.NowMicros}}, &coverage)
+	return stops, coverage, s.explain(ctx, judge, l, r.UsualMicros, periods, stops)
+}
+
+// Sides returns sampled messages for a comparison: those whose keys are missing, and those that have gone on in the same period.
+// Only the missing keys for which counts returns true are included.
+func (s *Survey) Sides(ctx context.Context, r *Row, counts func(key string) bool) (stopped, others []compare.Consumed, err error) {
+	var sides [2][]*seen
+	first, last := int64(0), int64(0)
+	for _, p := range r.missing {
+		if counts(p.key) {
+			sides[0], first, last = append(sides[0], p.seen), cmp.Or(first, p.AppendedMicros), p.AppendedMicros
+		}
+	}
+	var outside []*seen
+	for _, p := range s.measure(r.link).passages {
+		if p.state == reached && first <= p.AppendedMicros && p.AppendedMicros <= last {
+			sides[1] = append(sides[1], p.seen)
+		} else if p.state == reached {
+			outside = append(outside, p.seen)
+		}
+	}
+	if len(sides[1]) < minKeys { // nothing went on at that time
+		sides[1] = append(sides[1], outside...)
+	}
+	for i, side := range sides {
+		side = slices.Compact(side)
+		sides[i] = side[max(0, len(side)-compared):]
+	}
+	err = s.readHandlers(ctx, slices.Concat(sides[0], sides[1]))
+	return handledBy(r.Group, sides[0]), handledBy(r.Group, sides[1]), err
+}
+
+func handledBy(group string, messages []*seen) (all []compare.Consumed) {
+	for _, m := range messages {
+		h := handling{Message: &m.Message}
+		if i := slices.IndexFunc(m.handlers, func(h handling) bool { return h.Group == group }); i >= 0 {
+			h = m.handlers[i]
+		}
+		all = append(all, h)
+	}
+	return all
+}
+
+// Facts returns the attributes of one side of a comparison.
+func Facts(side []compare.Consumed) []compare.Fact {
+	facts := make([]compare.Fact, len(side))
+	for i := range side {
+		facts[i] = compare.FactOf(&side[i], 0)
+	}
+	return compare.Without(facts, compare.Attempts, compare.Topic, compare.Group)
+}

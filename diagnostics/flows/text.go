@@ -1,0 +1,94 @@
+package flows
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+)
+
+// Section holds the text of flows.
+const Section catalog.Section = "flows"
+
+// Localize implements catalog.Localizer.
+func (r *Reason) Localize(l catalog.Locale) {
+	r.Text = Section.Text(l, "reason."+r.Reason, catalog.Values("keys", r.Keys))
+}
+
+// Localize implements catalog.Localizer.
+func (r *Row) Localize(l catalog.Locale) {
+	if r.Depth == 0 {
+		return
+	}
+	var notes []string
+	add := func(code string, pairs ...any) {
+		notes = append(notes, Section.Text(l, code, catalog.Values(pairs...)))
+	}
+	r.Reasons = slices.Clone(r.Reasons)
+	for i := range r.Reasons {
+		r.Reasons[i].Localize(l)
+		notes = append(notes, r.Reasons[i].Text)
+	}
+	switch {
+	case len(r.Reasons) > 0 || r.Missing == 0:
+	case r.Exact:
+		add("missing", "keys", r.Missing)
+	default:
+		add("missing-sampled", "keys", r.Missing, "of", r.Keys)
+	}
+	if r.Shift != nil {
+		add("shift", "before", r.Shift.Before, "after", r.Shift.After, "at", r.Shift.AtMicros)
+	}
+	if r.Unknown > 0 && r.Exact {
+		add("reason.unknown", "keys", r.Unknown)
+	}
+	if r.Reused {
+		add("reused")
+	}
+	r.Text = strings.Join(notes, Section.Text(l, "separator", nil))
+
+	shared, by := "by-keys", "group."+r.GroupEvidence
+	if r.ByTrace {
+		shared = "by-trace"
+	}
+	if r.Group == "" && len(r.Candidates) > 0 {
+		by = "group.several"
+	} else if r.Group == "" {
+		by = "group.none"
+	}
+	r.EvidenceText = Section.Text(l, "evidence", catalog.Values("shared", shared, "by", by, "from", r.From.String(), "step", r.Step.String(),
+		"group", r.Group, "producer", r.Producer, "candidates", strings.Join(r.Candidates, ", ")))
+}
+
+// Headline returns the row that most needs attention: one that has worsened, or else the one that misses the most keys.
+func (f *Funnel) Headline() Row {
+	return slices.MaxFunc(f.Rows[1:], func(a, b Row) int {
+		return cmp.Or(order(a.Worsened)-order(b.Worsened), a.Missing*int(a.OneIn)-b.Missing*int(b.OneIn))
+	})
+}
+
+// Localize implements catalog.Localizer.
+func (f *Funnel) Localize(l catalog.Locale) {
+	f.Rows = slices.Clone(f.Rows)
+	for i := range f.Rows {
+		f.Rows[i].Localize(l)
+	}
+	code, r := "steady", f.Headline()
+	if r.Worsened {
+		code = "worsened"
+	}
+	switch {
+	case r.Missing > 0 && !r.Exact:
+		code += "-sampled"
+	case r.Missing > 0:
+	case slices.ContainsFunc(f.Rows, func(r Row) bool { return !r.Exact }):
+		code = "complete-sampled"
+	case slices.ContainsFunc(f.Rows, func(r Row) bool { return r.Unknown > 0 }):
+		code = "complete-partly"
+	default:
+		code = "complete"
+	}
+	f.Text = Section.Text(l, code, catalog.Values("start", f.Rows[0].Step.String(), "from", r.From.String(), "step", r.Step.String(),
+		"missing", r.Missing, "keys", r.Keys, "share", float64(r.Missing)/float64(max(r.Keys-r.Underway-r.Unknown, 1))))
+}

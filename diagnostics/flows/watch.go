@@ -1,0 +1,126 @@
+package flows
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/contrailmq/contrail/diagnostics/compare"
+	"github.com/contrailmq/contrail/diagnostics/findings"
+)
+
+// WatchedTime is how far back a Watcher looks.
+const WatchedTime = time.Hour
+
+const (
+	reliable  = 0.97 // the share of keys that a link must have passed on
+	minLoss   = 0.05 // the share that it must have lost since
+	maxBroken = 20
+)
+
+// A Watcher reports the links that used to pass on nearly every key, and now lose many. It belongs to one goroutine.
+type Watcher struct {
+	// broken has the links of the last result. They are remembered because their good time leaves the watched time first.
+	broken []breakage
+}
+
+type breakage struct {
+	link *Link
+	findings.BrokenStep
+}
+
+// Watch returns the findings at a time. A finding lasts until its keys have arrived, or are older than WatchedTime.
+func (w *Watcher) Watch(ctx context.Context, source Source, judge Judge, now time.Time) ([]findings.Finding, error) {
+	s, err := Read(ctx, source, Query{FromMicros: now.Add(-WatchedTime).UnixMicro(), ToMicros: now.UnixMicro(), NowMicros: now.UnixMicro()})
+	if err != nil {
+		return nil, err
+	}
+	suspects := slices.Clone(w.broken)
+	for _, l := range s.Links {
+		known := slices.IndexFunc(suspects, func(b breakage) bool { return b.link.From.Topic == l.From.Topic && b.link.To == l.To })
+		if known >= 0 && l.Group != "" && suspects[known].link.From == l.From {
+			suspects[known].link = l
+		} else if known < 0 && l.Group != "" && !l.Reused {
+			suspects = append(suspects, breakage{link: l})
+		}
+	}
+	var broken []breakage
+	var all []findings.Finding
+	for _, b := range suspects {
+		isBroken, err := s.examine(ctx, judge, &b)
+		if err != nil {
+			return nil, err
+		}
+		if isBroken && len(broken) < maxBroken {
+			broken, all = append(broken, b), append(all, b.Finding())
+		}
+	}
+	w.broken = broken
+	return all, nil
+}
+
+// examine brings a breakage up to date, and reports whether its link has lost keys. One without a start is only suspected.
+func (s *Survey) examine(ctx context.Context, judge Judge, b *breakage) (bool, error) {
+	passages, isKnown := s.judged(s.measure(b.link)), b.SinceMicros > 0
+	if _, ok := breakOf(passages); !ok && !isKnown {
+		return false, nil
+	}
+	r := s.RowOf(b.link)
+	stops, err := s.explainSampled(ctx, judge, &r)
+	if err != nil {
+		return false, err
+	}
+	// A key that the group has yet to handle is late, which other findings report.
+	stops = slices.DeleteFunc(stops, func(stop Stop) bool { return stop.Reason != Consumed && stop.Reason != Dead })
+	lost := map[string]bool{}
+	for _, stop := range stops {
+		lost[stop.Key] = true
+	}
+	passages = slices.DeleteFunc(passages, func(p passage) bool { return p.state == missing && !lost[p.key] })
+	if !isKnown {
+		x, ok := breakOf(passages)
+		if !ok {
+			return false, nil
+		}
+		b.SinceMicros, b.DetectedMicros, b.Before = x.atMicros, s.q.NowMicros, 1-float64(x.missedBefore)/float64(x.before)
+	}
+	stops = slices.DeleteFunc(stops, func(stop Stop) bool { return stop.StoredMicros < b.SinceMicros })
+	if len(stops) == 0 {
+		return false, nil
+	}
+	b.From, b.To, b.Group, b.Exact = b.link.From, b.link.To, b.link.Group, r.Exact
+	b.CountedMicros, b.LastMicros = max(b.SinceMicros, s.q.FromMicros), stops[len(stops)-1].StoredMicros
+	b.Lost, b.Dead, b.Keys = len(stops), 0, 0
+	for _, stop := range stops {
+		b.Dead += order(stop.Reason == Dead)
+	}
+	for _, p := range passages {
+		b.Keys += order(p.AppendedMicros >= b.SinceMicros)
+	}
+	stopped, others, err := s.Sides(ctx, &r, func(key string) bool { return lost[key] })
+	b.Attribute, b.Value = culprit(compare.Rank(Facts(stopped), Facts(others)))
+	return true, err
+}
+
+// breakOf returns the shift at which a reliable link began to lose keys. A later recovery does not hide it.
+func breakOf(passages []passage) (shift, bool) {
+	last := len(passages)
+	for last > 0 && passages[last-1].state != missing {
+		last--
+	}
+	x, ok := shiftOf(passages[:last])
+	wasReliable := float64(x.missedBefore) <= (1-reliable)*float64(x.before)
+	return x, ok && wasReliable && x.missedAfter >= minKeys && float64(x.missedAfter) >= minLoss*float64(x.after)
+}
+
+// culprit returns what nearly all stopped messages have in common. It leaves out tags and keys, which not every reader of a finding may see.
+func culprit(r compare.Result) (attribute, value string) {
+	for _, wanted := range []string{compare.Client, compare.ClientVersion, compare.Producer} {
+		for _, f := range r.Findings {
+			if f.Attribute == wanted && float64(f.Chosen) >= mostly*float64(f.ChosenOf) {
+				return f.Attribute, f.Value
+			}
+		}
+	}
+	return "", ""
+}

@@ -1,0 +1,52 @@
+package trail
+
+import (
+	"context"
+	"strings"
+
+	"github.com/go-faster/city"
+)
+
+// A FlowStep is a topic, or the messages of a topic that have one tag.
+type FlowStep struct {
+	Topic string `json:"topic"` // topic name
+	Tag   string `json:"tag"`   // empty for all tags
+}
+
+// ParseFlowStep parses "topic" or "topic/tag". A topic's name has no slash.
+func ParseFlowStep(text string) FlowStep {
+	topic, tag, _ := strings.Cut(text, "/")
+	return FlowStep{strings.TrimSpace(topic), strings.TrimSpace(tag)}
+}
+
+func (s FlowStep) String() string { return strings.TrimSuffix(s.Topic+"/"+s.Tag, "/") }
+
+// A FollowUp says where the keys of a message are expected to appear. Flows, their replays and alert rules share it.
+type FollowUp struct {
+	In        []FlowStep // a key has been followed up if any of these has it
+	KeyPrefix string     // only the keys that start with it are expected
+	ByTrace   bool       // the trace ID stands in for the keys
+}
+
+// KeyHash decides which keys and trace IDs a sample has: those whose hash is a multiple of some power of two. A sparse sample is thus
+// part of every denser one.
+func KeyHash(key string) uint64 { return city.CH64([]byte(key)) }
+
+// An UnfollowedQuery selects the messages of a step that have a key without a follow-up.
+type UnfollowedQuery struct {
+	Step FlowStep
+	FollowUp
+	FromMicros, ToMicros int64 // when the messages were stored; their follow-up may come at any later time
+	// Only the keys whose hash leaves the remainder Part when divided by Parts are checked. That limits the store's memory.
+	Part, Parts uint64
+}
+
+// Flows follows keys from one topic to another. The messages have only the fields that flows and comparisons need.
+type Flows interface {
+	// SampleKeys visits the messages of a time range that have a sampled key or trace ID. oneIn has each topic's power of two.
+	SampleKeys(ctx context.Context, fromMicros, toMicros int64, oneIn map[string]uint64, visit func(*Message) error) error
+	// Handlings returns the deliveries and settlements of some messages.
+	Handlings(ctx context.Context, messages []Message) (Sample, error)
+	// Unfollowed visits the selected messages, each with only the keys that have no follow-up.
+	Unfollowed(ctx context.Context, q UnfollowedQuery, visit func(*Message) error) error
+}

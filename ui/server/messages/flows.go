@@ -1,0 +1,258 @@
+package messages
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/compare"
+	"github.com/contrailmq/contrail/diagnostics/flows"
+	"github.com/contrailmq/contrail/diagnostics/replay"
+	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/ui/api"
+	"github.com/contrailmq/contrail/ui/server/call"
+)
+
+// stoppedTimeout keeps a list that is not a job within the 60-second timeout that is common in proxies.
+const stoppedTimeout = 50 * time.Second
+
+type flowQuery struct {
+	Topic string `query:"topic" doc:"The first step: a topic, or a topic and a tag as in orders/paid. Default: all flows."`
+	call.TimeRange
+}
+
+// Flows returns the funnels that start in a topic, or all of them.
+func Flows(c *call.Call, in *flowQuery) (*api.Flows, error) {
+	start := trail.ParseFlowStep(in.Topic)
+	if err := checkSteps(c, start); err != nil {
+		return nil, err
+	}
+	ctx, err := c.AcquireHeavy(call.RequestTimeout)
+	if err != nil {
+		return nil, err
+	}
+	s, err := survey(ctx, c, &in.TimeRange, nil)
+	if err != nil {
+		return nil, flowFailed(ctx, err)
+	}
+	out := &api.Flows{FromMicros: in.FromMicros, ToMicros: in.ToMicros, Funnels: s.Funnels(start), Periods: s.Periods, Coverage: s.Coverage}
+	if err := s.AddReasons(ctx, judgeOf(c), out.Funnels); err != nil {
+		return nil, flowFailed(ctx, err)
+	}
+	sampled := false
+	for i := range out.Funnels {
+		out.Funnels[i].Localize(catalog.Locale{})
+		sampled = sampled || slices.ContainsFunc(out.Funnels[i].Rows, func(r flows.Row) bool { return !r.Exact })
+	}
+	note := func(applies bool, code string, pairs ...any) {
+		if applies {
+			out.Notes = append(out.Notes, api.NewFlowNote(code, pairs...))
+		}
+	}
+	if len(out.Funnels) == 0 {
+		if out.Obstacle = "none"; start.Topic != "" {
+			out.Obstacle = s.Obstacle(start.Topic)
+		}
+	}
+	var read, longest int64
+	for _, p := range s.Periods {
+		read, longest = read+p.ToMicros-p.FromMicros, max(longest, p.ToMicros-p.FromMicros)
+	}
+	note(out.Obstacle != "", "obstacle."+out.Obstacle, "topic", start.Topic)
+	note(sampled, "read-sampled")
+	note(!s.Whole, "read-windows", "share", float64(read)/float64(max(s.Coverage.ToMicros-max(in.FromMicros, s.Coverage.StartMicros()), 1)), "longest", longest)
+	note(s.TopicsLeftOut > 0, "read-topics", "topics", s.TopicsLeftOut)
+	note(slices.ContainsFunc(c.TrailScope.HiddenKeys, func(t string) bool { return call.CanRead(ctx, t) }), "read-masked")
+	return out, nil
+}
+
+// checkSteps returns an error unless the user can follow keys in the steps. A step without a topic is ignored.
+func checkSteps(c *call.Call, steps ...trail.FlowStep) error {
+	if c.TrailOff() {
+		return &call.Problem{Status: http.StatusServiceUnavailable, Title: "flows need the trail", Detail: call.NoTrailText,
+			Next: "enable it with trail.engine"}
+	}
+	for _, step := range steps {
+		if step.Topic == "" {
+			continue
+		}
+		if _, ok := c.Broker.InspectTopic(step.Topic); !ok {
+			return call.NotFound("no such topic", step.Topic)
+		}
+		if err := cmp.Or(c.MayReadNamed(step.Topic), call.RequireKeys(c.Ctx, step.Topic)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// survey discovers the links among the topics that the user may read. traffic may be nil.
+func survey(ctx context.Context, c *call.Call, in *call.TimeRange, traffic *trail.Traffic) (*flows.Survey, error) {
+	return flows.Read(ctx, c.Trail, flows.Query{FromMicros: in.FromMicros, ToMicros: in.ToMicros, NowMicros: time.Now().UnixMicro(),
+		Traffic: traffic, Includes: func(topic string) bool { return call.CanRead(ctx, topic) }})
+}
+
+func judgeOf(c *call.Call) flows.Judge {
+	return flows.JudgeBy(c.Trail, c.Broker, c.StoredBetween, c.Omitted)
+}
+
+func flowFailed(ctx context.Context, err error) error {
+	p := &call.Problem{Status: http.StatusServiceUnavailable, Title: "cannot read the trail", Detail: call.Clip(trail.ErrorText(err)),
+		Next: "try again, or check the trail in the cluster's status", Cause: err}
+	if errors.Is(err, flows.ErrTooManyStopped) || errors.Is(err, trail.ErrTooLarge) || errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		p.Status, p.Title, p.Next = http.StatusUnprocessableEntity, "the range is too large", "choose a shorter range"
+	}
+	return p
+}
+
+// A LinkQuery selects the keys that have not gone from one step to another.
+type LinkQuery struct {
+	Topic  string `query:"topic" doc:"The earlier step: a topic, or a topic and a tag as in orders/paid. Required."`
+	Next   string `query:"next" doc:"The later step, in the same form. Required."`
+	Group  string `query:"group" doc:"The consumer group that performs the step. Default: the one that was inferred."`
+	Reason string `query:"reason" doc:"Filter by reason: consumed, dead, retrying, waiting, filtered, skipped, expired, underway, no-group or unknown. Default: all but underway."`
+	call.TimeRange
+}
+
+type stoppedPage struct {
+	LinkQuery
+	call.Limited
+}
+
+// Stopped is the result of checking every key of a link.
+type Stopped struct {
+	Ctx      context.Context
+	Survey   *flows.Survey
+	Row      flows.Row
+	All      []flows.Stop
+	Matching []flows.Stop // those with the requested reason
+	Coverage trail.Coverage
+}
+
+// FindStopped checks every key of a link.
+func FindStopped(c *call.Call, in *LinkQuery, timeout time.Duration) (out Stopped, err error) {
+	from, to, reason := trail.ParseFlowStep(in.Topic), trail.ParseFlowStep(in.Next), strings.ToLower(strings.TrimSpace(in.Reason))
+	if err := cmp.Or(call.Required("topic", from.Topic), call.Required("next", to.Topic), checkSteps(c, from, to)); err != nil {
+		return out, err
+	}
+	if from.Topic == to.Topic && (from.Tag == to.Tag || from.Tag == "" || to.Tag == "") {
+		return out, call.BadParam("next", in.Next, "another topic, or another tag than that of the earlier step")
+	}
+	if reason != "" && !slices.Contains(flows.Reasons, reason) {
+		return out, call.BadParam("reason", in.Reason, call.OneOf(flows.Reasons...))
+	}
+	if _, ok := c.Broker.InspectGroup(in.Group); in.Group != "" && !ok {
+		return out, call.NotFound("no such consumer group", in.Group)
+	}
+	if out.Ctx, err = c.AcquireJob(timeout); err != nil {
+		return out, err
+	}
+	if out.Survey, err = survey(out.Ctx, c, &in.TimeRange, nil); err != nil {
+		return out, flowFailed(out.Ctx, err)
+	}
+	link := out.Survey.LinkBetween(from, to)
+	if link.Reused {
+		return out, &call.Problem{Status: http.StatusUnprocessableEntity, Title: "the keys are reused",
+			Detail: "the keys of " + call.Clip(from.String()) + " come back, so a single one cannot be said to have stopped",
+			Next:   "add a key that identifies each case, such as the order's ID"}
+	}
+	if in.Group != "" && in.Group != link.Group {
+		link.Group, link.GroupEvidence = in.Group, flows.ByUser
+	}
+	out.Row = out.Survey.RowOf(link)
+	if out.All, out.Coverage, err = out.Survey.Stopped(out.Ctx, judgeOf(c), &out.Row, c.Progress); err != nil {
+		return out, flowFailed(out.Ctx, err)
+	}
+	out.Matching = slices.DeleteFunc(slices.Clone(out.All), func(s flows.Stop) bool {
+		return s.Reason != reason && (reason != "" || s.Reason == flows.Underway)
+	})
+	return out, nil
+}
+
+// StoppedKeys lists the keys that have not reached a step, with the reasons and what sets them apart.
+func StoppedKeys(c *call.Call, in *stoppedPage) (*api.StoppedKeys, error) {
+	found, err := FindStopped(c, &in.LinkQuery, stoppedTimeout)
+	if err != nil {
+		return nil, err
+	}
+	r := &found.Row
+	r.Localize(catalog.Locale{})
+	out := &api.StoppedKeys{FromMicros: in.FromMicros, ToMicros: in.ToMicros, Row: *r, Reasons: flows.Count(found.All), Coverage: found.Coverage,
+		Keys: found.Matching[:min(len(found.Matching), in.MaxResults())], Matching: len(found.Matching)}
+	stopped := 0
+	for i := range out.Reasons {
+		reason := &out.Reasons[i]
+		if reason.Localize(catalog.Locale{}); reason.Reason != flows.Underway {
+			stopped += reason.Keys
+		}
+	}
+	out.Summary = api.NewFlowNote("stopped", "keys", stopped, "from", r.From.String(), "step", r.Step.String())
+	if stopped == 0 {
+		out.Summary = api.NewFlowNote("stopped-none", "from", r.From.String())
+	}
+	out.Replay = replayOf(r, found.All)
+	out.Rule, out.ExistingRule = ruleOf(c, r)
+	if out.Differences, err = differences(c, &found); err != nil {
+		return nil, flowFailed(found.Ctx, err)
+	}
+	return out, nil
+}
+
+// replayOf returns the selection of the messages that were consumed without a follow-up, or nil.
+func replayOf(r *flows.Row, stops []flows.Stop) *replay.Selection {
+	stops = slices.DeleteFunc(slices.Clone(stops), func(s flows.Stop) bool { return s.Reason != flows.Consumed })
+	if len(stops) == 0 || r.HasMixedKeys() && len(stops) > replay.MaxIDs {
+		return nil
+	}
+	if r.HasMixedKeys() {
+		sel := &replay.Selection{By: replay.SelectIDs, Topic: r.From.Topic}
+		for _, s := range stops {
+			sel.IDs = append(sel.IDs, s.ID)
+		}
+		return sel
+	}
+	sel := &replay.Selection{By: replay.SelectUnfollowed, Topic: r.From.Topic, Tag: r.From.Tag, KeyPrefix: r.KeyPrefix, ByTrace: r.ByTrace,
+		FromMicros: stops[0].StoredMicros, ToMicros: stops[len(stops)-1].StoredMicros + 1}
+	for _, step := range append([]trail.FlowStep{r.Step}, r.Alternatives...) {
+		sel.Next = append(sel.Next, step.String())
+	}
+	return sel
+}
+
+// maxDifferences limits what is said about the stopped keys.
+const maxDifferences = 3
+
+func differences(c *call.Call, found *Stopped) (all []api.FlowDifference, err error) {
+	listed := make(map[string]bool, len(found.Matching))
+	for _, s := range found.Matching {
+		listed[s.Key] = true
+	}
+	stopped, others, err := found.Survey.Sides(found.Ctx, &found.Row, func(key string) bool { return listed[key] })
+	if err != nil || len(stopped) < compare.MinChosen {
+		return nil, err
+	}
+	facts := [][]compare.Fact{flows.Facts(stopped), flows.Facts(others)}
+	addReports(c, found.Ctx, facts, stopped, others)
+	ctx, cancel := context.WithTimeout(found.Ctx, letterReadTimeout)
+	defer cancel()
+	read := newContents(c.Store, ctx)
+	for side, messages := range [][]compare.Consumed{stopped, others} {
+		for i := 0; i < len(messages) && ctx.Err() == nil; i++ {
+			if v, ok := c.Store.At(ctx, messages[i].ID, messages[i].Position); ok {
+				read.add(side, i, v)
+			}
+		}
+	}
+	read.addTo(facts[0], facts[1])
+	for _, f := range compare.Rank(facts[0], facts[1]).Findings {
+		if len(all) < maxDifferences && (len(all) == 0 || f.Bits >= all[0].Bits/2) {
+			all = append(all, api.FlowDifference{Finding: f, Text: f.Text(catalog.Locale{})})
+		}
+	}
+	return all, nil
+}
