@@ -3,7 +3,7 @@
 .PHONY: test test-integration test-all test-deps prepare library
 .PHONY: lint lint-go lint-web lint-extra unit unit-go unit-web smoke demo
 .PHONY: tools race no-race integration incidents migrate-short browser states e2e secured recordings
-.PHONY: tools-all race-all lint-darwin exhaustive more-clients live-incidents finding-codes workloads versions sharded real-servers simulation sim injected chaos chaos-quick fuzz upgrade standby features networks restarts handlers backup migrate containers installed arm
+.PHONY: tools-all race-all lint-darwin exhaustive more-clients live-incidents finding-codes workloads versions sharded real-servers simulation sim injected chaos chaos-quick fuzz upgrade standby features networks restarts handlers flows backup migrate containers installed arm
 MAKEFLAGS += --no-print-directory
 
 GO      ?= go
@@ -73,7 +73,7 @@ TEST        := unit-go 'smoke unit-web -j2'
 INTEGRATION := race no-race integration 'e2e secured incidents migrate-short -j3'
 # A stage with + runs in the background, at the lowest priority.
 ALL         := chaos-quick race-all exhaustive states '+simulation -j2' +lint-darwin live-incidents finding-codes more-clients standby backup upgrade \
-               features networks restarts handlers migrate 'versions OF=all' sharded real-servers 'fuzz FUZZ=2s' containers installed arm
+               features networks restarts handlers flows migrate 'versions OF=all' sharded real-servers 'fuzz FUZZ=2s' containers installed arm
 
 test: ## unit tests and one end-to-end pass; needs only Go and Node
 	@test/scripts/deps.sh check test
@@ -245,6 +245,9 @@ networks: library ## official clients behind NAT, port mappings and HAProxy, thr
 
 restarts: library ## official clients through rolling restarts: direct, behind HAProxy, and the chart under Kubernetes; needs root; FLAGS=-rounds=1 is shorter
 	$(GOTEST) -timeout 90m -count=1 -v -tags exhaustive ./test/networks -run '^Test(Rolling|Chart)' $(FLAGS)
+
+flows: library ## the flows of ten applications, checked against their ledgers; takes 6 minutes
+	$(GOTEST) -count=1 -v -tags exhaustive ./test/flows
 
 handlers: library ## the errors that applications report over OTLP, through a kill and a collector, and a flood of spans; needs root; FLAGS go to go test
 	$(GOTEST) -count=1 -v -tags exhaustive ./test/handlers $(FLAGS)

@@ -24,6 +24,8 @@ var codeSections = []struct {
 	{"Rows of a statement", []string{"diagnostics/reconcile.Once"}},
 	{"Reasons in a statement", []string{"diagnostics/reconcile.FirstAttempt"}},
 	{"Reasons for keys", []string{"diagnostics/reconcile.Never"}},
+	{"Reasons why a key has stopped", []string{"diagnostics/flows.Consumed"}},
+	{"Why no flow can be derived", []string{"diagnostics/flows.NoMessages"}},
 	{"Effects in a review", []string{"diagnostics/review.SameID"}},
 	{"States of a replay", []string{"diagnostics/replay.Trying"}},
 	{"Outcomes of a replay", []string{"broker/observe/inspect.ReplayReady"}},

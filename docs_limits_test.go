@@ -248,6 +248,16 @@ var limits = []struct {
 		{"Size of that export", "ui/server/messages.MaxExportBytes", inBytes},
 		{"Newest dead letters that are sorted into sets", "ui/server/messages.maxClusteredLetters", plain},
 	}},
+	{"Flows", []limit{
+		{"Messages whose keys are read for a sample", "diagnostics/flows.MaxScanned", plain},
+		{"Topics in a sample; the busiest are chosen", "diagnostics/flows.maxTopics", plain},
+		{"Messages in the sample of one topic", "diagnostics/flows.perTopic", plain},
+		{"Messages in the sample of all topics", "diagnostics/flows.maxSampled", plain},
+		{"Tags of a topic that can be steps", "diagnostics/flows.maxTags", plain},
+		{"Steps in a funnel", "diagnostics/flows.MaxRows", plain},
+		{"Keys in a list of stopped keys", "diagnostics/flows.MaxStopped", plain},
+		{"Findings about steps", "diagnostics/flows.maxBroken", plain},
+	}},
 	{"Diagnosis", []limit{
 		{"Groups with traffic, a backlog or a history", "diagnostics/findings.maxGroups", plain},
 		{"Consumers in the ledger", "diagnostics/ledger.MaxConsumers", plain},

@@ -26,6 +26,7 @@ import (
 type questionsRun struct {
 	contrail, dir, only string
 	millions, tries     int
+	flow                bool
 }
 
 func questionsCommand() *cobra.Command {
@@ -45,6 +46,7 @@ func questionsCommand() *cobra.Command {
 	f.IntVar(&s.tries, "tries", 3, "repetitions of each question")
 	f.StringVar(&s.dir, "dir", "", "directory that keeps the trail, so that a later run with the same size only asks the questions")
 	f.StringVar(&s.only, "only", "", "ask only the questions whose names contain this text")
+	f.BoolVar(&s.flow, "flow", false, "add a booking for most paid orders, and ask only about the map and that flow")
 	return c
 }
 
@@ -69,10 +71,10 @@ func (s *questionsRun) run(ctx context.Context, out io.Writer) (err error) {
 		return err
 	}
 	defer node.shutDown()
-	f := &filler{messages: (int64(s.millions)*1e6 + 2*filledUnit - 1) / (2 * filledUnit) * 2 * filledUnit}
+	f := &filler{flow: s.flow, messages: (int64(s.millions)*1e6 + 2*filledUnit - 1) / (2 * filledUnit) * 2 * filledUnit}
 	oldest, err := f.open(ctx, filepath.Join(dir, "node1"))
 	if err == nil {
-		err = errors.Join(commitOffsets(node.addr), awaitTrail(ctx, node.console))
+		err = errors.Join(commitOffsets(node.addr), createTopic(node.addr, "bookings", 1), awaitTrail(ctx, node.console))
 	}
 	for _, from := range []int64{f.messages / 2, 0} {
 		if err == nil && from < oldest {
@@ -150,6 +152,13 @@ func (f *filler) questions(first int64) []question {
 		return fmt.Sprintf(`"reason":"retried","messages":%d,`, messages/filledRetry)
 	}
 	once := func(n int64) string { return fmt.Sprintf(`"messages":%d,"replayed":0`, n) }
+	if f.flow {
+		return []question{
+			{"Map", over(all, "/map?"), nil, `"proof":"keys"`},
+			{"Funnel", over(all, "/flows?topic="+steadyTopic+"&"), nil, `"group":"shipping"`},
+			{"Stopped keys", over(all, "/flows/stopped?topic="+steadyTopic+"/paid&next=bookings&"), nil, `"key":"order-`},
+		}
+	}
 	return []question{
 		{"Reconciliation, 1% retries", over(all, "/reconciliation?"+billing), nil, retried(all)},
 		{"Reconciliation, no retries", over(all, "/reconciliation?topic="+steadyTopic+"&group=shipping&"), nil, once(all)},

@@ -28,6 +28,7 @@ const (
 type filler struct {
 	engine   *engine
 	messages int64
+	flow     bool  // whether paid orders lead to bookings
 	begin    int64 // store time of message 0, in Unix microseconds
 }
 
@@ -77,6 +78,14 @@ FROM (
 	UNION ALL
 	SELECT $failed AS n, toInt64((number + 1) * $retry + if(copy = 1, 600, 250600)), arrayJoin([1, 2]) AS copy FROM $retries)`
 
+// bookingsSQL generates a booking for all but one in 200 of the paid orders, while the group shipping holds the order.
+const bookingsSQL = `INSERT INTO contrail.messages (id, topic, keys, type, queue_offset, position, producer_group, producer_client, broker, node,
+	appended, store_key) $settings
+SELECT concat('B0', leftPad(hex(n), 30, '0')), 'bookings', [concat('order-', lower(hex(substring(MD5(toString(n)), 1, 8))))], 'normal', n,
+	n * 560 + 30, 'shipping-out', '10.0.1.0@out', '$broker', 'node-1',
+	$time($begin + (intDiv(n, $queues * $pull) + 1) * $queues * $pull * $interval + 10000), '7F00000100002A9F'
+FROM (SELECT toInt64(number) AS n FROM numbers($from, $count)) WHERE intHash32(n) % 3 = 1 AND n % 200 != 0`
+
 // pullsSQL has one row for each pull of each group. A retry topic is read five messages at a time.
 const pullsSQL = `(
 	SELECT 'orders' AS topic, toInt32(number % $queues) AS queue, toInt64(intDiv(number, $queues) * $pull) AS first, first + $pull AS next,
@@ -125,5 +134,9 @@ func (f *filler) inserts(from, to int64) []string {
 		pairs = append(pairs, "$"+v.name, fmt.Sprint(v.value))
 	}
 	r := strings.NewReplacer(pairs...)
-	return []string{r.Replace(messagesSQL), r.Replace(deliveriesSQL), r.Replace(settlementsSQL)}
+	all := []string{r.Replace(messagesSQL), r.Replace(deliveriesSQL), r.Replace(settlementsSQL)}
+	if f.flow {
+		all = append(all, r.Replace(bookingsSQL))
+	}
+	return all
 }

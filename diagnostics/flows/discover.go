@@ -64,6 +64,7 @@ func (s *Survey) discover(ctx context.Context) error {
 	if err := s.readHandlers(ctx, probes); err != nil {
 		return err
 	}
+	var joined []*Link
 	for _, search := range searches {
 		all := slices.DeleteFunc(search.candidates, func(c *candidate) bool {
 			c.findPerformer(s.q.NowMicros)
@@ -73,13 +74,33 @@ func (s *Survey) discover(ctx context.Context) error {
 			}
 			return isChance
 		})
-		for _, c := range search.choose(all) {
-			s.Links = append(s.Links, search.linkOf(c))
+		chosen := search.choose(slices.Clone(all))
+		for _, c := range all {
+			if slices.Contains(chosen, c) {
+				s.Links = append(s.Links, search.linkOf(c))
+			} else if slices.ContainsFunc(chosen, c.joins) {
+				joined = append(joined, search.linkOf(c))
+			}
 		}
 	}
+	// A service may also consume an earlier step of the same chain, which is no second input.
+	s.Links = append(s.Links, slices.DeleteFunc(joined, func(l *Link) bool { return s.leadsTo(l.From, l.To, map[trail.FlowStep]bool{}) })...)
 	slices.SortFunc(s.Links, func(a, b *Link) int { return cmp.Or(compareSteps(a.From, b.From), compareSteps(a.To, b.To)) })
 	s.findAlternatives()
 	return nil
+}
+
+// joins reports whether the consumer that sends a step's messages needs c's message as well as that of the chosen candidate.
+func (c *candidate) joins(chosen *candidate) bool {
+	return c.strength == sameClient && chosen.strength == sameClient && float64(len(c.earlier)) >= mostly*float64(len(chosen.earlier))
+}
+
+// leadsTo reports whether the links form a path between two steps.
+func (s *Survey) leadsTo(from, to trail.FlowStep, visited map[trail.FlowStep]bool) bool {
+	visited[from] = true
+	return slices.ContainsFunc(s.Links, func(l *Link) bool {
+		return l.From == from && (l.To == to || !visited[l.To] && s.leadsTo(l.To, to, visited))
+	})
 }
 
 func (x *index) linkOf(c *candidate) *Link {

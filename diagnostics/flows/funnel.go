@@ -187,7 +187,7 @@ func (s *Survey) RowOf(l *Link) Row {
 	r.Share = float64(arrived) / float64(len(judged))
 	if x, ok := shiftOf(judged); ok {
 		r.Shift = &Shift{x.atMicros, 1 - float64(x.missedBefore)/float64(x.before), 1 - float64(x.missedAfter)/float64(x.after)}
-		r.Worsened = max(r.Shift.Before, r.Shift.After) >= reliable && r.Missing > 0
+		r.Worsened = max(r.Shift.Before, r.Shift.After) >= reliable && r.Missing >= minKeys
 	}
 	return r
 }

@@ -124,18 +124,33 @@ func (s *Survey) plan(traffic *trail.Traffic, whole Period) []Period {
 		total += s.stored[topic]
 	}
 	share := min(1, MaxScanned/float64(total))
-	limit := float64(min(perTopic, maxSampled/max(len(topics), 1)))
-	s.oneIn = map[string]uint64{}
-	for _, topic := range topics {
-		for s.oneIn[topic] = 1; share*float64(s.stored[topic]/s.oneIn[topic]) > limit; {
-			s.oneIn[topic] *= sparser
-		}
-	}
+	s.oneIn = samplingRates(topics, func(topic string) float64 { return share * float64(s.stored[topic]) })
 	if s.Whole = share == 1; s.Whole {
 		return []Period{whole}
 	}
 	whole.FromMicros = max(whole.FromMicros, s.Coverage.StartMicros())
 	return windowsOf(whole, share)
+}
+
+// samplingRates thins out the largest samples until all fit their limits.
+func samplingRates(topics []string, messages func(topic string) float64) map[string]uint64 {
+	oneIn := map[string]uint64{}
+	for _, topic := range topics {
+		oneIn[topic] = 1
+	}
+	size := func(topic string) float64 { return messages(topic) / float64(oneIn[topic]) }
+	for len(topics) > 0 {
+		var total float64
+		for _, topic := range topics {
+			total += size(topic)
+		}
+		largest := slices.MaxFunc(topics, func(a, b string) int { return cmp.Compare(size(a), size(b)) })
+		if total <= maxSampled && size(largest) <= perTopic {
+			break
+		}
+		oneIn[largest] *= sparser
+	}
+	return oneIn
 }
 
 // windowsOf returns periods that make up a share of a range. The last has half of that time, so that slow steps can be seen too.

@@ -50,15 +50,26 @@ func wantLines(t *testing.T, l *Input, want string) Map {
 	return m
 }
 
+func TestAFlowConfirmsALineAndRatesStartWithTheTrail(t *testing.T) {
+	l := shop()
+	l.StartMicros, l.Handovers = 75*second, []Handover{{Group: "billing", Producer: "payments", Topic: "payments"}}
+	wantLines(t, l, `producer checkout > topic orders: 200, 8 a second, 50 failed, recorded
+topic orders > group billing: 200, 8 a second, 20 failed, recorded
+group billing > topic payments: 100, 4 a second, 0 failed, keys
+topic payments > group mail: 100, 4 a second, 0 failed, recorded
+`)
+}
+
 func TestDraw(t *testing.T) {
 	m := wantLines(t, shop(), `producer checkout > topic orders: 200, 2 a second, 50 failed, recorded
 topic orders > group billing: 200, 2 a second, 20 failed, recorded
 group billing > topic payments: 100, 1 a second, 0 failed, process
+producer pay-1 > topic payments: 100, 1 a second, 0 failed, recorded
 topic payments > group mail: 100, 1 a second, 0 failed, recorded
 `)
 	want := []Node{{Kind: Producer, Name: "checkout", Clients: 1}, {Kind: Topic, Name: "orders"},
 		{Kind: Group, Name: "billing", Clients: 1, Dead: 3}, {Kind: Topic, Name: "payments"},
-		{Kind: Group, Name: "mail", Clients: 1}}
+		{Kind: Producer, Name: "pay-1", Clients: 1}, {Kind: Group, Name: "mail", Clients: 1}}
 	if !reflect.DeepEqual(m.Nodes, want) {
 		t.Errorf("nodes %+v", m.Nodes)
 	}

@@ -138,7 +138,7 @@ func TestResponsesMatchOpenAPI(t *testing.T) {
 			continue // the sign-in at an identity provider has its own tests
 		}
 		if strings.Contains(path, "/replays/") || strings.HasSuffix(path, "/search") || strings.HasSuffix(path, "}/preview") ||
-			strings.Contains(path, "/reconciliation") && !strings.HasSuffix(path, "/daily") {
+			strings.Contains(path, "/flows") || strings.Contains(path, "/reconciliation") && !strings.HasSuffix(path, "/daily") {
 			continue // the fakes cannot serve these; they have their own tests
 		}
 		content := operations["get"]["responses"].(map[string]any)["200"].(map[string]any)["content"].(map[string]any)

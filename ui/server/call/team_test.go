@@ -51,7 +51,7 @@ func billingScope() *TeamScope {
 }
 
 func TestRuleFieldsAreScoped(t *testing.T) {
-	reviewed := strings.Fields(`Name Type BuiltIn Signal Finding Event Tag Window Within OtherTopic Group Topic Team
+	reviewed := strings.Fields(`Name Type BuiltIn Signal Finding Event Tag Window Within OtherTopic OtherTag KeyPrefix Group Topic Team
 		Threshold Hold Severity Off Title FirstStep`)
 	for field := range reflect.TypeFor[policy.Rule]().Fields() {
 		if !slices.Contains(reviewed, field.Name) {

@@ -16,7 +16,8 @@ const (
 	firstWatch    = time.Minute
 	watchInterval = 20 * time.Second
 	watchTimeout  = time.Minute
-	// After a slow look, the pause is this many times as long, up to maxWatchPause. That bounds the share of the CPU.
+	// After a slow look, the pause is this many times as long, up to maxWatchPause. That bounds the share of the CPU. Looks are slow
+	// after a start for other reasons, so the pause is also at most a quarter of the time since.
 	watchCost     = 100
 	maxWatchPause = 5 * time.Minute
 )
@@ -32,7 +33,7 @@ func (n *node) startWatchingFlows(ctx context.Context) {
 		defer close(done)
 		defer n.recoverDiagnosis()
 		var w flows.Watcher
-		for pause := firstWatch; ; {
+		for started, pause := time.Now(), firstWatch; ; {
 			select {
 			case <-ctx.Done():
 				return
@@ -40,7 +41,7 @@ func (n *node) startWatchingFlows(ctx context.Context) {
 			}
 			began := time.Now()
 			n.watchFlows(ctx, &w)
-			pause = min(max(watchInterval, watchCost*time.Since(began)), maxWatchPause)
+			pause = max(watchInterval, min(watchCost*time.Since(began), time.Since(started)/4, maxWatchPause))
 		}
 	}()
 	n.onStop(func(ctx context.Context) error {

@@ -1,0 +1,243 @@
+package flows
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/contrailmq/contrail/diagnostics/reconcile"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+const (
+	ms     = 1000
+	second = 1000 * ms
+	begin  = 1_800_000_000 * second
+)
+
+// A world is a trail with one queue for each topic. Its producers have no relation to any consumer, so only timing can tell.
+type world struct {
+	*rand.Rand
+	messages []trail.Message
+	records  trail.Sample
+	gaps     []trail.Gap
+	now      int64
+	waiting  bool // whether the groups have yet to acknowledge what is asked about
+}
+
+func newWorld() *world { return &world{Rand: rand.New(rand.NewPCG(3, 4)), now: begin + 600*second} }
+
+// send stores a message at a time since begin, and lets some groups hold it for five seconds.
+func (w *world) send(step string, at int64, keys string, groups ...string) {
+	s, offset := trail.ParseFlowStep(step), int64(len(w.messages))
+	w.messages = append(w.messages, trail.Message{ID: fmt.Sprint(offset), Topic: s.Topic, Tag: s.Tag, Keys: strings.Fields(keys), QueueOffset: offset,
+		AppendedMicros: begin + at, ProducerClient: "sender of " + s.Topic})
+	for _, g := range groups {
+		group, client, _ := strings.Cut(g, "@")
+		w.records.Deliveries = append(w.records.Deliveries, trail.Delivery{Topic: s.Topic, Group: group, Client: client, From: offset, To: offset + 1,
+			SentMicros: begin + at + 100, Subscription: "*"})
+		w.records.Settlements = append(w.records.Settlements, trail.Settlement{Topic: s.Topic, Group: group, From: offset, To: offset + 1,
+			Outcome: "acknowledged", AtMicros: begin + at + 5*second})
+	}
+}
+
+// each calls f for n cases in the first 500 s.
+func (w *world) each(n int, f func(i int, at int64, key string)) {
+	for i := range n {
+		f(i, int64(i)*500*second/int64(n), fmt.Sprintf("order-%x", w.Uint32()))
+	}
+}
+
+func (w *world) about(micros int64) int64 { return micros/2 + w.Int64N(micros) }
+
+func (w *world) Coverage(_ context.Context, from, to int64) trail.Coverage {
+	return trail.Coverage{FromMicros: from, ToMicros: to, Gaps: w.gaps}
+}
+
+func (w *world) Traffic(context.Context, int64, int64) (t trail.Traffic, _ error) {
+	for _, m := range w.messages {
+		t.Sent = append(t.Sent, trail.ClientCount{Topic: m.Topic, Count: 1})
+	}
+	return t, nil
+}
+
+func (w *world) SampleKeys(_ context.Context, from, to int64, oneIn map[string]uint64, visit func(*trail.Message) error) error {
+	for _, m := range w.messages {
+		isSampled := func(key string) bool { return oneIn[m.Topic] > 0 && trail.KeyHash(key)%oneIn[m.Topic] == 0 }
+		if from <= m.AppendedMicros && m.AppendedMicros < to && slices.ContainsFunc(m.Keys, isSampled) {
+			if err := visit(&m); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (w *world) Handlings(context.Context, []trail.Message) (trail.Sample, error) {
+	return w.records, nil
+}
+
+func (w *world) Unfollowed(context.Context, trail.UnfollowedQuery, func(*trail.Message) error) error {
+	panic("the store's tests cover this")
+}
+
+func (w *world) judge(_ context.Context, _, _ string, _ Period, messages []reconcile.Stored) ([]reconcile.Outcome, error) {
+	o := reconcile.Outcome{Row: reconcile.Once}
+	if w.waiting {
+		o.Row = reconcile.Pending
+	}
+	return slices.Repeat([]reconcile.Outcome{o}, len(messages)), nil
+}
+
+func (w *world) survey(t *testing.T) *Survey {
+	s, err := Read(t.Context(), w, Query{FromMicros: begin, ToMicros: w.now, NowMicros: w.now})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func TestDiscovery(t *testing.T) {
+	for _, c := range []struct {
+		name  string
+		build func(w *world, i int, at int64, key string)
+		want  string // the links with their groups, or the obstacle of topic a
+	}{
+		{"a chain", func(w *world, _ int, at int64, key string) {
+			b := at + w.about(20*ms)
+			w.send("a", at, key, "g", "other")
+			w.send("b", b, key, "h")
+			w.send("c", b+w.about(20*ms), key)
+		}, "a>b: b>c:h"},
+		{"a parallel step that is always faster", func(w *world, _ int, at int64, key string) {
+			w.send("a", at, key, "g", "h")
+			w.send("b", at+w.about(2*ms), key, "reader")
+			w.send("c", at+w.about(20*ms), key)
+		}, "a>b: a>c:"},
+		{"a faster step that only some keys take", func(w *world, i int, at int64, key string) {
+			if w.send("a", at, key, "g"); i%2 == 0 {
+				w.send("b", at+w.about(2*ms), key, "reader")
+			}
+			w.send("c", at+w.about(20*ms), key)
+		}, "a>b:g a>c:g"},
+		{"branches that join", func(w *world, i int, at int64, key string) {
+			b := at + w.about(20*ms)
+			w.send("a", at, key, "g")
+			w.send([]string{"b", "c"}[i%2], b, key, "h")
+			w.send("d", b+w.about(20*ms), key)
+		}, "a>b:g|c a>c:g|b b>d:h c>d:h"},
+		{"tags as steps, and a user who pays later", func(w *world, i int, at int64, key string) {
+			if w.send("a/new", at, key, "g"); i%3 > 0 {
+				w.send("a/paid", at+w.about(30*second), key)
+			}
+		}, "a/new>a/paid:"},
+		{"tags that lead to the same topic", func(w *world, i int, at int64, key string) {
+			w.send([]string{"a/east", "a/west"}[i%2], at, key, "g")
+			w.send("b", at+w.about(20*ms), key)
+		}, "a>b:g"},
+		{"a customer's key beside the order's", func(w *world, _ int, at int64, key string) {
+			customer := fmt.Sprint(" customer-", w.IntN(60))
+			w.send("a", at, key+customer, "g")
+			w.send("b", at+w.about(20*ms), key+customer)
+			w.send("logins", w.Int64N(500*second), customer, "h")
+		}, "a>b:g"},
+		{"unrelated topics with reused keys", func(w *world, _ int, at int64, _ string) {
+			w.send("a", at, fmt.Sprint("customer-", w.IntN(30)), "g")
+			w.send("b", at+ms, fmt.Sprint("customer-", w.IntN(30)), "h")
+		}, ReusedKeys},
+		{"two counters", func(w *world, i int, at int64, _ string) {
+			w.send("a", at/2, fmt.Sprint(i), "g")
+			w.send("b", at+ms, fmt.Sprint(i))
+		}, Counters},
+		{"a constant key", func(w *world, _ int, at int64, _ string) { w.send("a", at, "shop", "g"); w.send("b", at+ms, "shop") }, ConstantKey},
+		{"no keys", func(w *world, _ int, at int64, _ string) { w.send("a", at, "", "g"); w.send("b", at+ms, "") }, NoKeys},
+	} {
+		for _, cases := range []int{300, 6000} { // the second is sampled
+			w := newWorld()
+			w.each(cases, func(i int, at int64, key string) { c.build(w, i, at, key) })
+			s := w.survey(t)
+			var got []string
+			for _, l := range s.Links {
+				text := fmt.Sprint(l.From, ">", l.To, ":", l.Group)
+				for _, step := range l.Alternatives {
+					text += "|" + step.String()
+				}
+				got = append(got, text)
+			}
+			if len(got) == 0 {
+				got = []string{s.Obstacle("a")}
+			}
+			// A sample of a few frequent keys cannot tell these obstacles apart.
+			fewKeys := []string{ReusedKeys, ConstantKey, NoKeys}
+			alike := cases > perTopic && slices.Contains(fewKeys, c.want) && slices.Contains(fewKeys, got[0])
+			if strings.Join(got, " ") != c.want && !alike {
+				t.Errorf("%s, %d cases: got %q, want %q", c.name, cases, got, c.want)
+			}
+		}
+	}
+}
+
+func TestAGapOrTheEdgeIsNoStop(t *testing.T) {
+	w := newWorld()
+	w.now = begin + 500*second
+	w.gaps = []trail.Gap{{Code: trail.GapLost, FromMicros: begin + 200*second, ToMicros: begin + 210*second}}
+	w.each(500, func(i int, at int64, key string) {
+		w.send("a", at, key, "g")
+		if inGap := i >= 197 && i < 207; !inGap && i != 50 && i < 497 {
+			w.send("b", at+3*second, key)
+		}
+	})
+	r := w.survey(t).Funnels(trail.FlowStep{})[0].Rows[1]
+	if !r.Exact || r.Keys != 500 || r.Reached != 486 || r.Missing != 1 || r.Unknown != 10 || r.Underway != 3 || r.Shift != nil {
+		t.Errorf("got %+v", r)
+	}
+}
+
+func TestWatcher(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		follows func(w *world, i int) bool
+		waiting bool
+		lost    string
+	}{
+		{"a bad consumer", func(_ *world, i int) bool { return i < 200 || i%2 == 0 }, false, "150"},
+		{"one that was rolled back", func(_ *world, i int) bool { return i < 100 || i >= 160 || i%2 == 0 }, false, "30"},
+		{"a slow consumer", func(_ *world, i int) bool { return i < 200 }, true, ""},
+		{"a step that has always lost keys", func(w *world, _ int) bool { return w.IntN(10) > 0 }, false, ""},
+		{"a share that drifts", func(w *world, i int) bool { return w.IntN(1000) < 850-i }, false, ""},
+		{"a few stray keys", func(_ *world, i int) bool { return i < 495 }, false, ""},
+	} {
+		w, watcher := newWorld(), Watcher{}
+		w.waiting = c.waiting
+		var lost []string
+		w.each(500, func(i int, at int64, key string) {
+			if c.follows(w, i) {
+				w.send("a", at, key, "g@v1")
+				w.send("b", at+w.about(20*ms), key)
+			} else {
+				w.send("a", at, key, "g@v2")
+				lost = append(lost, key)
+			}
+		})
+		found, err := watcher.Watch(t.Context(), w, w.judge, time.UnixMicro(w.now))
+		if err != nil || len(found) != min(len(c.lost), 1) {
+			t.Fatalf("%s: got %+v, %v", c.name, found, err)
+		}
+		if c.lost == "" {
+			continue
+		}
+		if f := found[0]; f.Values["lost"] != c.lost || !slices.Equal(f.Consumers, []string{"v2"}) || f.Alert != "" {
+			t.Errorf("%s: got %+v", c.name, f)
+		}
+		for _, key := range lost {
+			w.send("b", 590*second, key)
+		}
+		if found, err = watcher.Watch(t.Context(), w, w.judge, time.UnixMicro(w.now)); err != nil || len(found) > 0 {
+			t.Errorf("%s: after the repair, got %+v, %v", c.name, found, err)
+		}
+	}
+}

@@ -1,0 +1,105 @@
+package clickhouse
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/contrailmq/contrail/tracing/trail"
+)
+
+// writeFlow stores 60 paid orders that accounting acknowledges, and bookings for two thirds of them in another broker group.
+func writeFlow(t *testing.T, s *Reader) (unbooked []string) {
+	order := func(i int64) trail.Message {
+		return trail.Message{ID: fmt.Sprint("O", i), Topic: "orders", Tag: "paid", Broker: "broker-a", QueueOffset: i, Position: i + 1,
+			Keys: []string{fmt.Sprint("it's-", i), "customer-1"}, AppendedMicros: at + i, TraceIn: fmt.Sprintf("%032x", i+1)}
+	}
+	write(t, s, "orders", func(sink trail.Sink) {
+		for i := range int64(60) {
+			sink.Message(&trail.StoredMessage{Message: order(i)})
+		}
+		sink.Settlement(&trail.StoredSettlement{Settlement: trail.Settlement{Broker: "broker-a", Topic: "orders", To: 60, Group: "accounting",
+			Outcome: "acknowledged", AtMicros: at + second}})
+	})
+	write(t, s, "bookings", func(sink trail.Sink) {
+		for i := range int64(60) {
+			m := order(i)
+			m.ID, m.Topic, m.Tag, m.Broker, m.Keys, m.AppendedMicros = fmt.Sprint("B", i), "bookings", "booked", "broker-b", m.Keys[:1], at+1000+i
+			if i%3 == 0 {
+				m.Tag, unbooked = "refused", append(unbooked, order(i).ID)
+			}
+			sink.Message(&trail.StoredMessage{Message: m})
+		}
+	})
+	slices.Sort(unbooked)
+	return unbooked
+}
+
+// A list of stopped keys, its replay and an alert rule select the same messages.
+func TestFollowUps(t *testing.T) {
+	s, ctx := openPooled(t), t.Context()
+	want, r := writeFlow(t, s), s.Read(trail.Everything)
+	booked := []trail.FlowStep{{Topic: "bookings", Tag: "booked"}}
+	idsOf := func(all []trail.Message, err error) (ids []string) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, m := range all {
+			ids = append(ids, m.ID)
+		}
+		return slices.Sorted(slices.Values(ids))
+	}
+	for _, f := range []trail.FollowUp{{In: booked, KeyPrefix: "it's-"}, {In: booked, ByTrace: true}} {
+		var listed []trail.Message
+		q := trail.UnfollowedQuery{Step: trail.FlowStep{Topic: "orders", Tag: "paid"}, FollowUp: f, FromMicros: at, ToMicros: at + 100, Parts: 3}
+		for ; q.Part < q.Parts; q.Part++ {
+			err := r.Unfollowed(ctx, q, func(m *trail.Message) error {
+				if listed = append(listed, *m); len(m.Keys) != 1 || !strings.HasPrefix(m.Keys[0], f.KeyPrefix) {
+					t.Errorf("%s has the keys %q", m.ID, m.Keys)
+				}
+				return nil
+			})
+			idsOf(nil, err)
+		}
+		selected := idsOf(r.Select(ctx, &trail.Selection{Group: "accounting", Topics: []string{"orders"}, Acknowledged: true, Unfollowed: &f,
+			StoredToMicros: at + 100, Query: trail.Query{FromMicros: at, ToMicros: at + 10*second}}, nil))
+		if got := idsOf(listed, nil); !slices.Equal(got, want) || !slices.Equal(selected, want) {
+			t.Errorf("%+v: the list has %v and the replay %v, want %v", f, got, selected, want)
+		}
+	}
+	within := time.Minute.Microseconds()
+	misses, err := r.Unmatched(ctx, trail.DeadlineQuery{Topic: "orders", FromMicros: at + within, ToMicros: at + 2*within, WithinMicros: within,
+		OtherTag: "booked", KeyPrefix: "it's-", Examples: 60}, "bookings")
+	if got := idsOf(misses.Examples, err); !slices.Equal(got, want) {
+		t.Errorf("the rule counts %v, want %v", got, want)
+	}
+}
+
+func TestTheSampleOfKeysIsTheSameInEveryTopic(t *testing.T) {
+	s := openPooled(t)
+	writeFlow(t, s)
+	for name, c := range map[string]struct {
+		scope  trail.Scope
+		topics []string
+	}{"all": {trail.Everything, []string{"bookings", "orders"}}, "team": {restricted([]string{"orders"}), []string{"orders"}}} {
+		got := map[string]bool{}
+		err := s.Read(c.scope).SampleKeys(t.Context(), at, at+second, map[string]uint64{"orders": 4, "bookings": 16}, func(m *trail.Message) error {
+			got[m.ID] = true
+			return nil
+		})
+		for i := range 60 {
+			for _, topic := range []string{"orders", "bookings"} {
+				names, oneIn := []string{fmt.Sprint("it's-", i), fmt.Sprintf("%032x", i+1)}, uint64(16)
+				if topic == "orders" {
+					names, oneIn = append(names, "customer-1"), 4
+				}
+				want := slices.Contains(c.topics, topic) && slices.ContainsFunc(names, func(key string) bool { return trail.KeyHash(key)%oneIn == 0 })
+				if id := fmt.Sprint(strings.ToUpper(topic[:1]), i); err != nil || got[id] != want {
+					t.Fatalf("%s: %s is sampled: %v, want %v (%v)", name, id, got[id], want, err)
+				}
+			}
+		}
+	}
+}
