@@ -33,8 +33,8 @@ shift:
   en: "{before:percent} went on until {at:time}, and {after:percent} since"
   zh: "{at:time} 之前有 {before:percent} 继续流转，之后为 {after:percent}"
 reused:
-  en: "the keys are reused, so messages are counted"
-  zh: "Key 会重复使用，因此按消息计数"
+  en: "a key does not stand for one case here, so messages are counted"
+  zh: "这里的 Key 不对应单笔业务，因此按消息计数"
 reason.consumed:
   en: "{keys:number} consumed, and nothing followed"
   zh: "{keys:number} 个已消费，但没有后续消息"

@@ -17,7 +17,7 @@ type Link struct {
 	// Mixed reports that those keys have no prefix, and that the earlier step has other keys too. No trail.FollowUp can tell them apart.
 	Mixed   bool
 	ByTrace bool // the steps share trace IDs, but no keys
-	Reused  bool // the keys come back, like a customer's ID, so a single one cannot be said to have stopped
+	Reused  bool // a key does not stand for one case, so it cannot be said to have stopped; messages are counted instead
 	// Group is the consumer group that sends the later messages, or "" if that is unknown. Candidates then lists those that may.
 	Group, GroupEvidence string
 	Candidates           []string
@@ -103,8 +103,23 @@ func (s *Survey) leadsTo(from, to trail.FlowStep, visited map[trail.FlowStep]boo
 	})
 }
 
+// leavesKeysBehind reports whether the messages that go on usually have a second key that does not, and that looks like the first.
+func (x *index) leavesKeysBehind(c *candidate) bool {
+	partly := 0
+	for _, p := range c.pairs {
+		partly += order(slices.ContainsFunc(x.names[p.earlier], func(n name) bool {
+			arrives := slices.ContainsFunc(x.byName[n], func(m *seen) bool { return m.step == c.to })
+			return n.family == c.family && x.byName[n] != nil && !arrives
+		}) && len(x.names[p.earlier]) <= maxKeysOfCase)
+	}
+	return float64(partly) >= mostly*float64(len(c.pairs))
+}
+
+// maxKeysOfCase is the number of keys and trace IDs beyond which a message is a batch of cases.
+const maxKeysOfCase = 4
+
 func (x *index) linkOf(c *candidate) *Link {
-	l := &Link{From: c.from, To: c.to, KeyPrefix: c.prefix, ByTrace: c.trace, Reused: x.isReused(c), Group: c.group, GroupEvidence: c.evidence, family: c.family}
+	l := &Link{From: c.from, To: c.to, KeyPrefix: c.prefix, ByTrace: c.trace, Reused: x.isReused(c) || x.leavesKeysBehind(c), Group: c.group, GroupEvidence: c.evidence, family: c.family}
 	l.Producer = c.pairs[len(c.pairs)-1].later.ProducerGroup
 	if l.Group == "" {
 		l.Candidates = c.holders

@@ -197,6 +197,19 @@ func TestAGapOrTheEdgeIsNoStop(t *testing.T) {
 	}
 }
 
+// The second key never goes on, and nothing tells it from the first. A list or a replay would therefore have every message.
+func TestKeysThatLookAlike(t *testing.T) {
+	w := newWorld()
+	w.each(300, func(_ int, at int64, _ string) {
+		key := fmt.Sprint(w.Int64())
+		w.send("a", at, fmt.Sprint(key, " ", w.Int64()), "g")
+		w.send("b", at+w.about(20*ms), key)
+	})
+	if r := w.survey(t).Funnels(trail.FlowStep{})[0].Rows[1]; !r.Reused || r.Keys != 300 || r.Reached != 300 {
+		t.Errorf("got %+v", r)
+	}
+}
+
 func TestWatcher(t *testing.T) {
 	for _, c := range []struct {
 		name    string

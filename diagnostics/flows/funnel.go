@@ -49,7 +49,7 @@ type Row struct {
 	Candidates    []string `json:"candidates"` // if the group is unknown, those that may perform the step
 	ByTrace       bool     `json:"byTrace"`    // whether the steps share trace IDs instead of keys
 	KeyPrefix     string   `json:"keyPrefix"`  // if not empty, only the keys with this prefix are followed
-	// whether the keys are reused, like a customer's ID; the counts are then of messages, and no list of keys is available
+	// whether a key does not stand for one case, like a customer's ID; the counts are then of messages, and no list of keys is available
 	Reused       bool             `json:"reused"`
 	Alternatives []trail.FlowStep `json:"alternatives"` // the steps to which keys go instead
 

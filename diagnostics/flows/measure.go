@@ -50,20 +50,25 @@ func (s *Survey) measure(l *Link) *measurement {
 		out.oneIn = max(out.oneIn, s.oneIn[step.Topic])
 	}
 	x, counted := s.index(max(out.oneIn, 1)), map[name]bool{}
-	var delays []int64
 	for _, m := range s.messages {
 		if !has(l.From, m) || m.AppendedMicros >= s.q.ToMicros {
 			continue
 		}
+		var own []passage
 		for _, n := range x.names[m] {
-			if n.family != l.family || counted[n] || x.byName[n] == nil {
-				continue
+			if n.family == l.family && !counted[n] && x.byName[n] != nil {
+				counted[n], own = !l.Reused, append(own, x.follow(l, m, n))
 			}
-			counted[n] = !l.Reused
-			p := x.follow(l, m, n)
-			if out.passages = append(out.passages, p); p.state == reached && p.took >= 0 {
-				delays = append(delays, p.took)
-			}
+		}
+		if l.Reused && len(own) > 1 {
+			own = []passage{slices.MinFunc(own, func(a, b passage) int { return int(a.state - b.state) })}
+		}
+		out.passages = append(out.passages, own...)
+	}
+	var delays []int64
+	for _, p := range out.passages {
+		if p.state == reached && p.took >= 0 {
+			delays = append(delays, p.took)
 		}
 	}
 	out.usual = minUsual.Microseconds()

@@ -170,16 +170,15 @@ func (s *Survey) Stopped(ctx context.Context, judge Judge, r *Row, progress func
 	familyOf := s.families()
 	for ; q.Part < q.Parts; q.Part++ {
 		progress(int64(q.Part), int64(q.Parts)+1)
-		latest := map[string]int{}
+		first, messages := map[string]int{}, map[string]int{}
 		err := s.source.Unfollowed(ctx, q, func(m *trail.Message) error {
 			for _, key := range m.Keys {
-				if l.Mixed && familyOf(key) != l.family {
-					continue
-				}
-				if i, known := latest[key]; known && m.AppendedMicros < stops[i].StoredMicros {
+				i, known := first[key]
+				switch messages[key]++; {
+				case !known:
+					first[key], stops = len(stops), append(stops, stopOf(m, key))
+				case m.AppendedMicros < stops[i].StoredMicros:
 					stops[i] = stopOf(m, key)
-				} else if !known {
-					latest[key], stops = len(stops), append(stops, stopOf(m, key))
 				}
 			}
 			if len(stops) > MaxStopped {
@@ -190,6 +189,12 @@ func (s *Survey) Stopped(ctx context.Context, judge Judge, r *Row, progress func
 		if err != nil {
 			return nil, coverage, err
 		}
+		// The store cannot leave out a constant key, or those of another kind if the expected ones have no prefix.
+		all := len(stops)
+		stops = slices.DeleteFunc(stops, func(stop Stop) bool {
+			return messages[stop.Key] >= maxRepeats || l.Mixed && familyOf(stop.Key) != l.family
+		})
+		l.Mixed = l.Mixed || len(stops) < all
 	}
 	progress(int64(q.Parts), int64(q.Parts)+1)
 	slices.SortFunc(stops, func(a, b Stop) int {

@@ -74,7 +74,8 @@ func TestFlowsOfTenApplications(t *testing.T) {
 	for i := range rows {
 		checkArrow(t, l, &rows[i])
 		if !rows[i].Reused {
-			checkStopped(t, n, l, &rows[i])
+			// The ledger already has the scheduled messages that are not due yet.
+			testenv.Await(t, "the list of stopped keys to match the ledger", func() error { return compareStopped(t, n, l, &rows[i]) })
 		}
 	}
 	steps, missed := l.keyedSteps(), 0
@@ -103,8 +104,8 @@ func checkArrow(t *testing.T, l *ledger, r *flows.Row) {
 	}
 }
 
-// checkStopped compares the exported keys with the ledger. For a step that is followed by trace, it compares their messages.
-func checkStopped(t *testing.T, n *harness.Node, l *ledger, r *flows.Row) {
+// compareStopped compares the exported keys with the ledger. For a step that is followed by trace, it compares their messages.
+func compareStopped(t *testing.T, n *harness.Node, l *ledger, r *flows.Row) error {
 	want := l.keysOf(r.KeyPrefix, r.From)
 	arrived := l.keysOf(r.KeyPrefix, append([]trail.FlowStep{r.Step}, r.Alternatives...)...)
 	if r.ByTrace {
@@ -135,7 +136,5 @@ func checkStopped(t *testing.T, n *harness.Node, l *ledger, r *flows.Row) {
 			got[stop.Key] = true
 		}
 	}
-	if !maps.Equal(got, want) {
-		t.Errorf("from %v to %v, %d keys are listed, and %d have stopped", r.From, r.Step, len(got), len(want))
-	}
+	return harness.Unless(maps.Equal(got, want), "from %v to %v, %d keys are listed, and %d have stopped", r.From, r.Step, len(got), len(want))
 }

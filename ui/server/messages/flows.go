@@ -157,9 +157,9 @@ func FindStopped(c *call.Call, in *LinkQuery, timeout time.Duration) (out Stoppe
 	}
 	link := out.Survey.LinkBetween(from, to)
 	if link.Reused {
-		return out, &call.Problem{Status: http.StatusUnprocessableEntity, Title: "the keys are reused",
-			Detail: "the keys of " + call.Clip(from.String()) + " come back, so a single one cannot be said to have stopped",
-			Next:   "add a key that identifies each case, such as the order's ID"}
+		return out, &call.Problem{Status: http.StatusUnprocessableEntity, Title: "the keys do not identify single cases",
+			Detail: "the keys of " + call.Clip(from.String()) + " are reused, or are of several kinds that look alike",
+			Next:   "give each case a key with a prefix of its own, such as order-8841"}
 	}
 	if in.Group != "" && in.Group != link.Group {
 		link.Group, link.GroupEvidence = in.Group, flows.ByUser
