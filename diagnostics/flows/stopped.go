@@ -158,13 +158,17 @@ func (s *Survey) AddReasons(ctx context.Context, judge Judge, funnels []Funnel) 
 func (s *Survey) Stopped(ctx context.Context, judge Judge, r *Row, progress func(done, total int64)) ([]Stop, trail.Coverage, error) {
 	l := r.link
 	q := trail.UnfollowedQuery{Step: l.From, FollowUp: l.FollowUp(), FromMicros: s.q.FromMicros, ToMicros: s.q.ToMicros, Parts: 1}
-	var followUps uint64
-	for _, step := range q.In {
-		followUps += s.stored[step.Topic]
+	traffic, err := s.source.Traffic(ctx, q.FromMicros-trail.FollowUpLead.Microseconds(), s.q.NowMicros)
+	if err != nil {
+		return nil, trail.Coverage{}, err
 	}
-	// The follow-ups are searched up to the present, and for an hour before the range.
-	read := max(s.Coverage.ToMicros-q.FromMicros, 1)
-	q.Parts += uint64(float64(followUps) * min(2+float64(s.q.NowMicros-q.FromMicros)/float64(read), 100) / keysPerPart)
+	var followUps uint64
+	for _, c := range traffic.Sent {
+		if slices.ContainsFunc(q.In, func(step trail.FlowStep) bool { return step.Topic == c.Topic }) {
+			followUps += c.Count
+		}
+	}
+	q.Parts += followUps / keysPerPart
 	coverage := s.source.Coverage(ctx, q.FromMicros, s.q.NowMicros)
 	var stops []Stop
 	familyOf := s.families()

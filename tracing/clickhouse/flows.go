@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
 	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
@@ -13,12 +12,8 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-const (
-	// maxRepeatsOfKey limits the stored messages of one topic and key in a sample, so that a constant key cannot fill it.
-	maxRepeatsOfKey = 100
-	// followUpLead is how long before a range a follow-up is still found. A message that is sent twice can come after its follow-up.
-	followUpLead = time.Hour
-)
+// maxRepeatsOfKey limits the stored messages of one topic and key in a sample, so that a constant key cannot fill it.
+const maxRepeatsOfKey = 100
 
 // incomingTrace is the trace ID that a message has brought, or "".
 var incomingTrace = col.TraceIn.Map("if(empty($1), '', lower(hex($1)))", hexUnlessZero)
@@ -87,7 +82,7 @@ func inSteps(steps ...trail.FlowStep) expr.Bool {
 // unfollowedKeys returns the SQL for those of a message's expected keys that have no follow-up. It checks one of parts parts.
 func unfollowedKeys(f *trail.FollowUp, from int64, part, parts uint64) string {
 	own := fmt.Sprintf("arrayFilter(k -> cityHash64(k) %% %d = %d, %s)", parts, part, expectedKeys(f))
-	followUps := messageRows.between(from-followUpLead.Microseconds(), recent.Never, inSteps(f.In...))
+	followUps := messageRows.between(from-trail.FollowUpLead.Microseconds(), recent.Never, inSteps(f.In...))
 	seen := fmt.Sprintf("SELECT cityHash64(arrayJoin(%s)) FROM %s WHERE %s", own, messagesTable, followUps.condition().SQL)
 	return fmt.Sprintf("arrayFilter(k -> cityHash64(k) GLOBAL NOT IN (%s), %s)", seen, own)
 }

@@ -3,6 +3,7 @@ package trail
 import (
 	"context"
 	"strings"
+	"time"
 
 	"github.com/go-faster/city"
 )
@@ -27,6 +28,9 @@ type FollowUp struct {
 	KeyPrefix string     // only the keys that start with it are expected
 	ByTrace   bool       // the trace ID stands in for the keys
 }
+
+// FollowUpLead is how long before a range a follow-up is still found. A message that is sent twice can come after its follow-up.
+const FollowUpLead = time.Hour
 
 // KeyHash decides which keys and trace IDs a sample has: those whose hash is a multiple of some power of two. A sparse sample is thus
 // part of every denser one.
