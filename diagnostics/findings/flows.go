@@ -10,9 +10,11 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// StepStopped is the code of the findings of package flows. They come from the trail rather than the ledger, and never notify: only an
-// owner knows whether every key should go on.
-const StepStopped = "step-stopped"
+// The findings of package flows come from the trail rather than the ledger. They never notify, because only an owner knows whether
+// every key should go on.
+const (
+	StepStopped = "step-stopped" // nearly every key used to reach a step of a flow, and many no longer do
+)
 
 // A BrokenStep is a step of a flow that many keys no longer reach.
 type BrokenStep struct {
