@@ -124,8 +124,8 @@ read-sampled:
   en: "The figures marked with ~ come from a sample of keys. The list of stopped keys checks them all."
   zh: "带 ~ 的数字来自 Key 抽样。中断 Key 的列表会检查全部 Key。"
 read-windows:
-  en: "The range has too many messages, so a sample from {share:percent} of it was read. A step that takes longer than {longest:duration} is not shown; choose a shorter range to see all of it."
-  zh: "此范围内消息过多，因此只抽样读取了其中 {share:percent} 的时间。耗时超过 {longest:duration}的步骤不会显示；如需完整查看，请缩短范围。"
+  en: "The range has more than {limit:number} messages, so the sample comes from four short periods. It can miss slow steps; choose a shorter range to see those."
+  zh: "此范围内的消息超过 {limit:number} 条，因此只从四个较短的时段抽样。较慢的步骤可能不会显示；如需查看，请缩短范围。"
 read-topics:
   en: "{topics:count|topic|topics} with little traffic {topics:plural|was|were} left out."
   zh: "有 {topics:number} 个流量较小的主题未纳入分析。"

@@ -65,6 +65,10 @@ func (w *world) Traffic(context.Context, int64, int64) (t trail.Traffic, _ error
 	return t, nil
 }
 
+func (w *world) Rates(context.Context, int64, int64, int64, string, string) ([]trail.Rate, error) {
+	panic("no world has that many messages")
+}
+
 func (w *world) SampleKeys(_ context.Context, from, to int64, oneIn map[string]uint64, visit func(*trail.Message) error) error {
 	for _, m := range w.messages {
 		isSampled := func(key string) bool { return oneIn[m.Topic] > 0 && trail.KeyHash(key)%oneIn[m.Topic] == 0 }
@@ -207,6 +211,17 @@ func TestKeysThatLookAlike(t *testing.T) {
 	})
 	if r := w.survey(t).Funnels(trail.FlowStep{})[0].Rows[1]; !r.Reused || r.Keys != 300 || r.Reached != 300 {
 		t.Errorf("got %+v", r)
+	}
+}
+
+func TestThePeriodsOfALargeRangeFollowItsMessages(t *testing.T) {
+	const minute = 60 * second
+	rates := []trail.Rate{{AtMicros: 10 * minute, Step: trail.StepStore, Count: 6e6}, {AtMicros: 11 * minute, Step: trail.StepAck, Count: 6e6}}
+	got := windowsOf(Period{0, 60 * minute}, 0.1, rates, minute)
+	for i, want := range []Period{{600, 601}, {619, 620}, {638, 639}, {657, 3600}} {
+		if (got[i].FromMicros+ms)/second != want.FromMicros || (got[i].ToMicros+ms)/second != want.ToMicros {
+			t.Errorf("got %v, want %v in seconds", got[i], want)
+		}
 	}
 }
 

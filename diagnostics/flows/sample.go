@@ -31,6 +31,7 @@ type Source interface {
 	trail.Flows
 	trail.TrafficReader
 	Coverage(ctx context.Context, fromMicros, toMicros int64) trail.Coverage
+	Rates(ctx context.Context, fromMicros, toMicros, stepMicros int64, topic, group string) ([]trail.Rate, error)
 }
 
 // A Query selects the keys that entered a step in a time range.
@@ -98,7 +99,15 @@ func Read(ctx context.Context, source Source, q Query) (*Survey, error) {
 		}
 		q.Traffic = &traffic
 	}
-	windows := s.plan(q.Traffic, Period{q.FromMicros, end})
+	windows, share := []Period{{q.FromMicros, end}}, s.plan(q.Traffic)
+	if s.Whole = share == 1; !s.Whole {
+		step := max(time.Minute.Microseconds(), (q.ToMicros-q.FromMicros)/rateIntervals)
+		rates, err := source.Rates(ctx, q.FromMicros, q.ToMicros, step, "", "")
+		if err != nil {
+			return nil, err
+		}
+		windows = windowsOf(Period{q.FromMicros, q.ToMicros}, share, rates, step)
+	}
 	if err := s.readSample(ctx, windows); err != nil {
 		return nil, err
 	}
@@ -107,8 +116,8 @@ func Read(ctx context.Context, source Source, q Query) (*Survey, error) {
 	return s, s.discover(ctx)
 }
 
-// plan sets the sampling rates, and returns the periods to read.
-func (s *Survey) plan(traffic *trail.Traffic, whole Period) []Period {
+// plan sets the sampling rates, and returns the share of the messages that can be read.
+func (s *Survey) plan(traffic *trail.Traffic) float64 {
 	s.stored = map[string]uint64{}
 	for _, c := range traffic.Sent {
 		if s.q.Includes == nil || s.q.Includes(c.Topic) {
@@ -125,11 +134,7 @@ func (s *Survey) plan(traffic *trail.Traffic, whole Period) []Period {
 	}
 	share := min(1, MaxScanned/float64(total))
 	s.oneIn = samplingRates(topics, func(topic string) float64 { return share * float64(s.stored[topic]) })
-	if s.Whole = share == 1; s.Whole {
-		return []Period{whole}
-	}
-	whole.FromMicros = max(whole.FromMicros, s.Coverage.StartMicros())
-	return windowsOf(whole, share)
+	return share
 }
 
 // samplingRates thins out the largest samples until all fit their limits.
@@ -153,16 +158,35 @@ func samplingRates(topics []string, messages func(topic string) float64) map[str
 	return oneIn
 }
 
-// windowsOf returns periods that make up a share of a range. The last has half of that time, so that slow steps can be seen too.
-func windowsOf(whole Period, share float64) (windows []Period) {
-	const earlier = 3
-	length := whole.ToMicros - whole.FromMicros
-	half := int64(float64(length) * share / 2)
-	for i := range int64(earlier) {
-		from := whole.FromMicros + i*(length-half)/earlier
-		windows = append(windows, Period{from, from + half/earlier})
+// rateIntervals is the number of intervals in which a range's messages are counted, to place the periods that are read.
+const rateIntervals = 240
+
+// windowsOf returns periods that have a share of a range's messages. The last has half of those, so that slow steps can be seen too.
+func windowsOf(whole Period, share float64, rates []trail.Rate, step int64) (windows []Period) {
+	rates = slices.DeleteFunc(rates, func(r trail.Rate) bool { return r.Step != trail.StepStore || r.Count == 0 })
+	var total float64
+	for _, r := range rates {
+		total += float64(r.Count)
 	}
-	return append(windows, Period{whole.ToMicros - half, whole.ToMicros})
+	// timeOf returns when a share of the messages had been stored.
+	timeOf := func(share float64) int64 {
+		rest := share * total
+		for _, r := range rates {
+			if rest < float64(r.Count) {
+				from, to := max(r.AtMicros, whole.FromMicros), min(r.AtMicros+step, whole.ToMicros)
+				return from + int64(float64(to-from)*rest/float64(r.Count))
+			}
+			rest -= float64(r.Count)
+		}
+		return whole.ToMicros
+	}
+	const earlier = 3
+	last := 1 - share/2
+	for i := range earlier {
+		from := float64(i) * last / earlier
+		windows = append(windows, Period{timeOf(from), timeOf(from + share/2/earlier)})
+	}
+	return append(windows, Period{timeOf(last), whole.ToMicros})
 }
 
 // withoutGaps returns the parts of some periods for which the trail has all messages.

@@ -59,13 +59,9 @@ func Flows(c *call.Call, in *flowQuery) (*api.Flows, error) {
 			out.Obstacle = s.Obstacle(start.Topic)
 		}
 	}
-	var read, longest int64
-	for _, p := range s.Periods {
-		read, longest = read+p.ToMicros-p.FromMicros, max(longest, p.ToMicros-p.FromMicros)
-	}
 	note(out.Obstacle != "", "obstacle."+out.Obstacle, "topic", start.Topic)
 	note(sampled, "read-sampled")
-	note(!s.Whole, "read-windows", "share", float64(read)/float64(max(s.Coverage.ToMicros-max(in.FromMicros, s.Coverage.StartMicros()), 1)), "longest", longest)
+	note(!s.Whole, "read-windows", "limit", flows.MaxScanned)
 	note(s.TopicsLeftOut > 0, "read-topics", "topics", s.TopicsLeftOut)
 	note(slices.ContainsFunc(c.TrailScope.HiddenKeys, func(t string) bool { return call.CanRead(ctx, t) }), "read-masked")
 	return out, nil
