@@ -57,7 +57,8 @@ describe('an empty or failing node', () => {
       const wanted = [...paths.split(' ').filter((p) => p !== '/dlq/billing'), ...others, '/teams', '/access', '/audit']
       assert.deepEqual(new Set(reached), new Set(wanted))
     }))
-  const paths = '/topics /groups /clients /messages /scheduled /dlq /dlq/billing /analysis /map /review /reconciliation'
+  const paths =
+    '/topics /groups /clients /messages /scheduled /dlq /dlq/billing /analysis /flows /map /review /reconciliation'
   for (const path of `${paths} /transactions /alerts /access /audit /controls /teams`.split(' ')) {
     const name = path.slice(1).replace('/', '-')
     it(`empty ${path} shows an empty state`, () =>

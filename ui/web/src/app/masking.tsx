@@ -6,7 +6,8 @@ import { useMasking } from '../api/masking'
 import { useT } from '../i18n'
 
 /** Matches the pages that show keys, properties or bodies. */
-const contentPages = /^\/(messages|keys|analysis|review|scheduled|transactions|dlq\/|topics\/|alerts\/|reconcil|bod)/
+const contentPages =
+  /^\/(messages|keys|analysis|review|scheduled|transactions|dlq\/|topics\/|alerts\/|reconcil|flows|bod)/
 
 /** Renders a page. Unmasking lasts until the user leaves the page, and then its responses are discarded. */
 export function Masked({ pathname, children }: { pathname: string; children: ReactNode }): ReactNode {

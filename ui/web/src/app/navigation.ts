@@ -34,6 +34,7 @@ const sections: Section[] = [
     name: 'topics',
     pages: [
       { name: 'topics', to: '/topics', key: 't' },
+      { name: 'flows', to: '/flows' },
       { name: 'map', to: '/map', key: 'f' },
     ],
   },

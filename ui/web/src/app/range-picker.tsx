@@ -19,6 +19,7 @@ export function formatRelativeRange(last: string, t: Dictionary): string {
 
 export function formatRange(r: Range, t: Dictionary, zone: Zone): string {
   if ('last' in r) return t.range.last(formatRelativeRange(r.last, t))
+  if (r.to === undefined) return t.range.since(stamp(r.from, zone, now(), 'min'))
   const sameDay = date(r.from, zone) === date(r.to, zone)
   const seconds = r.to - r.from < 3600e3 ? 's' : 'min'
   return `${stamp(r.from, zone, now(), seconds)} – ${sameDay ? clock(r.to, zone, seconds) : stamp(r.to, zone, now(), seconds)}`

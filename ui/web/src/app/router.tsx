@@ -13,6 +13,7 @@ import { BodySearchPage } from '../pages/body-search/page'
 import { ClientsPage } from '../pages/clients/page'
 import { ClusterPage } from '../pages/cluster/page'
 import { ControlsPage } from '../pages/controls/page'
+import { FlowsPage } from '../pages/flows/page'
 import { GroupPage } from '../pages/group/page'
 import { GroupsPage } from '../pages/groups'
 import { KeyPage } from '../pages/keys/page'
@@ -84,6 +85,7 @@ const tree = root.addChildren([
   page('/messages', MessagesPage),
   page('/messages/$id', MessagePage),
   page('/analysis', AnalysisPage),
+  page('/flows', FlowsPage),
   page('/map', MapPage),
   page('/review', ReviewPage),
   page('/reconciliation', ReconciliationPage),

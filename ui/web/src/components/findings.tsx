@@ -2,6 +2,7 @@
 import { useState, type ReactNode } from 'react'
 import { useAlerts } from '../api/actions'
 import { useFindings, type Finding, type Findings as List, type Scope } from '../api/findings'
+import type { UrlParams } from '../app/url'
 import { useT } from '../i18n'
 import { count } from '../lib/format'
 import { severityOf } from '../lib/incidents'
@@ -227,7 +228,9 @@ export function PageLink({ page, className }: { page: string; className?: string
   const labels = useT().findings.links
   if (!page) return null
   const url = new URL(page, location.origin)
-  const search = Object.fromEntries(url.searchParams)
+  const given = Object.fromEntries(url.searchParams)
+  // A link's own start must not be combined with the end of the current range.
+  const search: UrlParams = given.from ? { last: undefined, to: undefined, ...given } : given
   const [, kind, name] = url.pathname.split('/')
   const param = pathParams[kind]
   const target =
@@ -235,7 +238,7 @@ export function PageLink({ page, className }: { page: string; className?: string
   const tab = kind === 'groups' ? search.tab : undefined
   return (
     <AppLink {...target} search={search} hash={tab && tabsId} className={className}>
-      {labels[search.do] ?? labels[tab ?? (kind === 'messages' && name ? 'message' : kind)] ?? labels.other}
+      {labels[given.do] ?? labels[tab ?? (kind === 'messages' && name ? 'message' : kind)] ?? labels.other}
     </AppLink>
   )
 }

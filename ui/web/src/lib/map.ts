@@ -16,6 +16,9 @@ export const toOf = (l: MapEdge) => keyOf(l.toKind, l.to)
 export const failureRatio = (l: MapEdge) =>
   l.failed === 0 ? 0 : l.failed / (l.toKind === 'topic' ? l.messages + l.failed : Math.max(l.messages, l.failed))
 
+/** Reports whether only a shared process or host suggests an edge. */
+export const isGuess = (l: MapEdge): boolean => l.proof === 'process' || l.proof === 'host'
+
 /** Returns the edges upstream and downstream of a node. */
 export function edgesAround(lines: MapEdge[], at: string): MapEdge[] {
   const follow = (next: (l: MapEdge) => string, back: (l: MapEdge) => string) => {
@@ -63,7 +66,7 @@ export function layoutMap(
   label: (l: MapEdge) => string,
 ): MapLayout {
   const g = new dagre.graphlib.Graph({ multigraph: false })
-  g.setGraph({ rankdir: 'LR', nodesep: 14, ranksep: 56, marginx: 16, marginy: 12 })
+  g.setGraph({ rankdir: 'LR', nodesep: 14, ranksep: 36, marginx: 16, marginy: 12 })
   g.setDefaultEdgeLabel(() => ({}))
   const used = new Set(lines.flatMap((l) => [fromOf(l), toOf(l)]))
   const drawn = nodes.filter((n) => used.has(keyOf(n.kind, n.name)))

@@ -1,7 +1,7 @@
-// Time ranges, either relative ("last 15 min") or absolute.
+// Time ranges, either relative ("last 15 min") or absolute. An absolute range without an end lasts until now.
 import { parseDuration } from './time'
 
-export type Range = { last: string } | { from: number; to: number }
+export type Range = { last: string } | { from: number; to?: number }
 
 export const presets = ['5m', '15m', '1h', '6h', '24h', '7d', '30d']
 export const defaultRange: Range = { last: '15m' }
@@ -17,6 +17,7 @@ export function fromUrl(p: Record<string, string | undefined>): Range {
   const from = inMillis(Number(p.from))
   const to = inMillis(Number(p.to))
   if (p.from && p.to && from < to) return { from, to }
+  if (from > 0 && Number.isFinite(from) && !p.to && !p.last) return { from }
   const length = lengthOf(p.last ?? '')
   if (!p.last || !length || length < 1000 || length > maxLength) return defaultRange
   return { last: /^\d+[smhd]$/.test(p.last) ? p.last : `${Math.round(length / 1000)}s` }
@@ -24,11 +25,17 @@ export function fromUrl(p: Record<string, string | undefined>): Range {
 
 export function toUrl(r: Range): { last?: string; from?: string; to?: string } {
   if ('last' in r) return { last: r.last === '15m' ? undefined : r.last, from: undefined, to: undefined }
-  return { last: undefined, from: String(Math.round(r.from)), to: String(Math.round(r.to)) }
+  return {
+    last: undefined,
+    from: String(Math.round(r.from)),
+    to: r.to === undefined ? undefined : String(Math.round(r.to)),
+  }
 }
 
 export function resolve(r: Range, now: number): { from: number; to: number } {
-  return 'last' in r ? { from: now - lengthOf(r.last)!, to: now } : r
+  return 'last' in r
+    ? { from: now - lengthOf(r.last)!, to: now }
+    : { from: r.from, to: r.to ?? Math.max(now, r.from + 1000) }
 }
 
 /**

@@ -25,6 +25,8 @@ export const alerting = {
     budget: 'Error budget',
     window: 'Over the last',
     within: 'Deadline',
+    otherTag: 'Tag in the other topic',
+    keyPrefix: 'Key prefix',
     otherTopic: 'Other topic',
     group: 'Consumer group',
     topic: 'Topic',

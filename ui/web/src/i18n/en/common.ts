@@ -7,6 +7,7 @@ export const common = {
     traffic: 'Traffic',
     messages: 'Messages',
     analysis: 'Analysis',
+    flows: 'Flows',
     map: 'Map',
     reconciliation: 'Reconciliation',
     review: 'Review',
@@ -129,6 +130,7 @@ export const common = {
   },
   range: {
     last: (d: string) => `last ${d}`,
+    since: (time: string) => `since ${time}`,
     relative: 'Relative range',
     absolute: 'Absolute range',
     from: 'From',

@@ -35,6 +35,7 @@ export const findings = {
     cluster: 'Open cluster',
     review: 'Review',
     analysis: 'Analyze',
+    flows: 'Show stopped keys',
     reconciliation: 'Reconcile',
     transactions: 'View transactions',
     other: 'Open',

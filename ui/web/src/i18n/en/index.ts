@@ -12,6 +12,7 @@ import { common } from './common'
 import { controls } from './controls'
 import { check, activity } from './diagnosis'
 import { findings } from './findings'
+import { flows } from './flows'
 import {
   actions,
   clone,
@@ -51,6 +52,7 @@ export const en = {
   cluster,
   controls,
   findings,
+  flows,
   incidents,
   replays,
   reconciliation,

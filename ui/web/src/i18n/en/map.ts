@@ -33,11 +33,16 @@ export const map = {
   p99: 'p99',
   p99Text: 'Time to store for producers; time from store to acknowledgement for consumer groups',
   evidence: 'Evidence',
-  evidenceKinds: { recorded: 'broker records', trace: 'traces', process: 'same process', host: 'same host' } as Record<
-    string,
-    string
-  >,
-  legend:
-    'Solid lines are recorded by the broker or confirmed by traces. Dashed lines are inferred because the same process or host both consumes and sends.',
+  evidenceKinds: {
+    recorded: 'broker records',
+    trace: 'traces',
+    keys: 'keys',
+    process: 'same process',
+    host: 'same host',
+  } as Record<string, string>,
+  legend: 'Solid lines are recorded by the broker, or confirmed by traces or keys.',
+  guessLegend: 'Dashed lines are guesses: the same process or host both consumes and sends.',
+  showGuesses: (n: string) => `Show ${counted(n, 'guess', 'guesses')}`,
+  actualSize: 'Actual size',
   dead: (n: string) => counted(n, 'dead letter'),
 }

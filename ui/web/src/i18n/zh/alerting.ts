@@ -22,6 +22,8 @@ export const alerting: typeof english = {
     budget: '错误预算',
     window: '时间窗口',
     within: '时限',
+    otherTag: '另一个主题中的 Tag',
+    keyPrefix: 'Key 前缀',
     otherTopic: '另一个主题',
     group: '消费组',
     topic: '主题',

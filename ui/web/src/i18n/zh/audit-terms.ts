@@ -9,6 +9,7 @@ const subjects: Record<string, string> = {
   definitions: '主题和消费组',
   event: '事件',
   finding: '诊断结果',
+  flow: '流程中中断的 Key',
   group: '消费组',
   masking: '脱敏规则',
   message: '消息',

@@ -7,6 +7,7 @@ export const common: typeof en = {
     traffic: '流量',
     messages: '消息',
     analysis: '分析',
+    flows: '业务流程',
     map: '流向图',
     reconciliation: '对账',
     review: '复盘',
@@ -127,6 +128,7 @@ export const common: typeof en = {
   },
   range: {
     last: (d) => `最近 ${d}`,
+    since: (time) => `${time} 至今`,
     relative: '相对时间',
     absolute: '绝对时间',
     from: '开始',

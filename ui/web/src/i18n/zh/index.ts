@@ -13,6 +13,7 @@ import { common } from './common'
 import { controls } from './controls'
 import { check, activity } from './diagnosis'
 import { findings } from './findings'
+import { flows } from './flows'
 import {
   actions,
   clone,
@@ -52,6 +53,7 @@ export const zh: typeof en = {
   cluster,
   controls,
   findings,
+  flows,
   incidents,
   replays,
   reconciliation,

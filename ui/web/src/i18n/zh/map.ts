@@ -29,7 +29,16 @@ export const map: typeof en = {
   p99: 'p99',
   p99Text: '生产者为写入耗时，消费组为存储到确认的耗时',
   evidence: '依据',
-  evidenceKinds: { recorded: 'Broker 记录', trace: '链路追踪', process: '同一进程', host: '同一主机' },
-  legend: '实线：Broker 有记录或经链路追踪证实。虚线：根据同一进程或主机既消费又发送推断。',
+  evidenceKinds: {
+    recorded: 'Broker 记录',
+    trace: '链路追踪',
+    keys: '相同的 Key',
+    process: '同一进程',
+    host: '同一主机',
+  },
+  legend: '实线：Broker 有记录，或经链路追踪、Key 证实。',
+  guessLegend: '虚线：仅根据同一进程或主机既消费又发送推测。',
+  showGuesses: (n) => `显示 ${n} 条推测的连线`,
+  actualSize: '原始大小',
   dead: (n) => `${n} 条死信`,
 }

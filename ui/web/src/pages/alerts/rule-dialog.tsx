@@ -100,9 +100,13 @@ export function RuleDialog({ saved, builtIn, team, close }: Props) {
           <FieldRow>
             {name('group', 'group')}
             {name('topic', 'topic')}
-            {name('otherTopic', 'topic')}
             {name('team', 'team')}
             {text('tag')}
+            {text('keyPrefix', w.optional)}
+          </FieldRow>
+          <FieldRow>
+            {name('otherTopic', 'topic')}
+            {text('otherTag', w.optional)}
           </FieldRow>
           <FieldRow>
             {text('hold', w.suchAs('2m'))}

@@ -4,7 +4,7 @@ import { useMemo } from 'react'
 import type { MapEdge, TrafficMap } from '../../api/types'
 import { useT, type Dictionary } from '../../i18n'
 import { count, duration, rate, shorten } from '../../lib/format'
-import { failureRatio, fromOf, layoutMap, toOf, type PlacedEdge, type PlacedNode } from '../../lib/map'
+import { failureRatio, fromOf, isGuess, layoutMap, toOf, type PlacedEdge, type PlacedNode } from '../../lib/map'
 import { textWidth } from '../../lib/waterfall/layout'
 import { percent } from '../analysis/format'
 
@@ -19,11 +19,13 @@ export function Diagram({
   map,
   lines,
   at,
+  fit,
   choose,
 }: {
   map: TrafficMap
   lines: MapEdge[]
   at: string | undefined
+  fit: boolean // shrinks a map that is larger than the window
   choose: (key: string) => void
 }) {
   const t = useT()
@@ -32,8 +34,8 @@ export function Diagram({
     [map, lines],
   )
   return (
-    <div className="flowmap" data-test="map" tabIndex={0} role="group" aria-label={t.map.title}>
-      <svg width={p.width} height={p.height} aria-hidden="true">
+    <div className={fit ? 'flowmap fit' : 'flowmap'} data-test="map" tabIndex={0} role="group" aria-label={t.map.title}>
+      <svg width={p.width} height={p.height} viewBox={`0 0 ${p.width} ${p.height}`} aria-hidden="true">
         <defs>
           {['own', 'warn', 'bad'].map((c) => (
             <marker
@@ -65,7 +67,6 @@ export function Diagram({
 function Edge({ drawn: { line: l, path, x, y }, t }: { drawn: PlacedEdge; t: Dictionary }) {
   const c = tone(l)
   const half = textWidth(label(l)) / 2 + 2
-  const inferred = l.proof === 'process' || l.proof === 'host'
   const facts = [
     `${l.from} → ${l.to}`,
     `${count(l.messages)} (${rate(l.perSecond)}/s)`,
@@ -82,7 +83,7 @@ function Edge({ drawn: { line: l, path, x, y }, t }: { drawn: PlacedEdge; t: Dic
         className="line"
         stroke={`var(--${c})`}
         strokeWidth={Math.min(5, 1.2 + Math.log10(1 + l.perSecond))}
-        strokeDasharray={inferred ? '5 4' : undefined}
+        strokeDasharray={isGuess(l) ? '5 4' : undefined}
         markerEnd={`url(#to-${c})`}
       />
       <rect className="under" x={x - half} y={y - 8} width={2 * half} height={16} rx={3} />

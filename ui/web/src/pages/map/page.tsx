@@ -9,11 +9,20 @@ import { useRange, useUrl } from '../../app/url'
 import { useT, type Dictionary } from '../../i18n'
 import { cli } from '../../lib/cli'
 import { count, duration, rate } from '../../lib/format'
-import { edgesAround, failureRatio, fromOf, maxDrawnEdges, toOf, unconsumedTopics, worstEdge } from '../../lib/map'
+import {
+  edgesAround,
+  failureRatio,
+  fromOf,
+  isGuess,
+  maxDrawnEdges,
+  toOf,
+  unconsumedTopics,
+  worstEdge,
+} from '../../lib/map'
 import { CopyAs, PageActions } from '../../components/actions'
 import { IncompleteWarning, Loaded, StatusMessage } from '../../components/states'
 import type { Column } from '../../components/column'
-import { TextFilter } from '../../components/filters'
+import { TextFilter, ToggleFilter } from '../../components/filters'
 import { AppLink, GroupName, TopicName } from '../../components/inline'
 import { Table } from '../../components/table'
 import { percent } from '../analysis/format'
@@ -51,7 +60,12 @@ function MapView({ map, at }: { map: TrafficMap; at: number }) {
   const w = t.map
   const [params, set] = useUrl()
   const focus = params.at
-  const lines = useMemo(() => (focus ? edgesAround(map.map.lines, focus) : map.map.lines), [map, focus])
+  const showGuesses = params.guesses === '1'
+  const guesses = map.map.lines.filter(isGuess).length
+  const lines = useMemo(() => {
+    const shown = map.map.lines.filter((l) => showGuesses || !isGuess(l))
+    return focus ? edgesAround(shown, focus) : shown
+  }, [map, focus, showGuesses])
   const drawn = useMemo(() => lines.slice(0, maxDrawnEdges), [lines])
   const columns = useColumns(t)
   if (map.answer === 'failed')
@@ -74,6 +88,7 @@ function MapView({ map, at }: { map: TrafficMap; at: number }) {
     map.map.linesLeftOut > 0 && w.omitted(count(map.map.linesLeftOut)),
     map.looked.share < 1 && w.measured(count(map.looked.messages), count(map.looked.messagesStored)),
     w.legend,
+    drawn.some(isGuess) && w.guessLegend,
   ]
   return (
     <>
@@ -83,6 +98,8 @@ function MapView({ map, at }: { map: TrafficMap; at: number }) {
       <IncompleteWarning coverage={map.coverage} />
       <div className="strip">
         <TextFilter label={w.title} />
+        {guesses > 0 && <ToggleFilter name="guesses" label={w.showGuesses(count(guesses))} />}
+        <ToggleFilter name="zoom" label={w.actualSize} />
         {focus && (
           <span className="chip">
             <span>{w.focusedOn(name)}</span>
@@ -96,7 +113,7 @@ function MapView({ map, at }: { map: TrafficMap; at: number }) {
       {lines.length === 0 ? (
         <p className="pad">{w.noTraffic(name)}</p>
       ) : (
-        <Diagram map={map} lines={drawn} at={focus} choose={choose} />
+        <Diagram map={map} lines={drawn} at={focus} fit={params.zoom !== '1'} choose={choose} />
       )}
       <p className="dim pad" style={{ fontSize: 12, margin: '6px 0 0', maxWidth: 1100 }}>
         {notes.filter(Boolean).join(' ')}

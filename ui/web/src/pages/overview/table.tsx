@@ -3,7 +3,7 @@ import type { ReactNode } from 'react'
 import { useNow } from '../../app/live'
 import { useIsTeamUser } from '../../app/rights'
 import { useUrl } from '../../app/url'
-import { PageLink, SeverityTag } from '../../components/findings'
+import { Cause, PageLink, SeverityTag } from '../../components/findings'
 import { bothZones } from '../../components/inline'
 import { useT } from '../../i18n'
 import { age } from '../../lib/format'
@@ -55,6 +55,8 @@ export function IncidentTable({ incidents, label }: { incidents: Incident[]; lab
                   .join(' · ')}
               </span>
               <div data-test="observation">{i.observation}</div>
+              {/* No error or backlog explains a stopped step, so its cause is part of the answer. */}
+              {i.finding?.code === 'step-stopped' && <Cause finding={i.finding} />}
             </td>
             <td data-test="team">{i.team ?? <span className="dim">–</span>}</td>
             <td title={i.since ? bothZones(i.since) : undefined}>

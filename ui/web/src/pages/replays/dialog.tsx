@@ -16,6 +16,7 @@ import { useRange } from '../../app/url'
 import { ActionButton, CopyCommandButtons, Dialog, InlineError } from '../../components/dialog'
 import { Time } from '../../components/inline'
 import { NameField } from '../../components/name-field'
+import { Fact } from '../../components/states'
 import { TextField } from '../../components/text-field'
 import { useT } from '../../i18n'
 import { count } from '../../lib/format'
@@ -23,27 +24,35 @@ import { onGroup } from '../../lib/rights'
 import { clock, date, parseTime } from '../../lib/time'
 import { handled } from './outcomes'
 import { Preview } from './preview'
+import { StepFacts } from './selection'
 
 type Props = {
   group?: string
   /** The selection without its time range, which starts as that of the page. The default is what the group acknowledged. */
   selection?: ReplaySelection
+  /** Whether the selection is complete. It is then sent unchanged, and the user cannot edit it. */
+  fixed?: boolean
 }
 
-export function ReplayButton({ group, selection }: Props): ReactNode {
+export function ReplayButton({ group, selection, fixed, primary }: Props & { primary?: boolean }): ReactNode {
   const w = useT().replays
   const [open, setOpen] = useState(false)
   return (
     <>
-      <ActionButton test="replay" needs={group ? onGroup(group, 'update') : undefined} onClick={() => setOpen(true)}>
+      <ActionButton
+        test="replay"
+        primary={primary}
+        needs={group ? onGroup(group, 'update') : undefined}
+        onClick={() => setOpen(true)}
+      >
         {w.open}
       </ActionButton>
-      {open && <ReplayDialog group={group} selection={selection} close={() => setOpen(false)} />}
+      {open && <ReplayDialog group={group} selection={selection} fixed={fixed} close={() => setOpen(false)} />}
     </>
   )
 }
 
-function ReplayDialog({ group: given, selection = {}, close }: Props & { close: () => void }): ReactNode {
+function ReplayDialog({ group: given, selection = {}, fixed, close }: Props & { close: () => void }): ReactNode {
   const t = useT()
   const w = t.replays
   const { zone } = usePrefs()
@@ -68,12 +77,13 @@ function ReplayDialog({ group: given, selection = {}, close }: Props & { close: 
   const [consumers, setConsumers] = useState<ReplayPreview['consumers']>([])
   const preview = useMutation({
     mutationFn: (r: ReplayRequest) => previewReplay(form.group, r),
-    onSuccess: (p) => setConsumers(p.consumers.filter((c) => c.client)),
+    onSuccess: (p) => setConsumers(p.consumers.filter((c) => c.client && !fixed)),
   })
   const start = useMutation({
     mutationFn: (r: ReplayRequest) => startReplay(form.group, r),
     onSuccess: async () => {
       await client.invalidateQueries({ queryKey: ['replays'] })
+      await client.invalidateQueries({ queryKey: ['flows'], refetchType: 'none' })
       close()
       await navigate({ to: '/replays' })
     },
@@ -90,13 +100,17 @@ function ReplayDialog({ group: given, selection = {}, close }: Props & { close: 
   const valid = !!form.group && from !== undefined && to !== undefined && rate >= 1 && rate <= 10_000
   const plan = preview.data
   const request: ReplayRequest = {
-    selection: plan?.request.selection ?? {
-      ...selection,
-      effect: form.effect,
-      consumers: form.consumers,
-      fromMicros: Math.round((from ?? 0) * 1000),
-      toMicros: Math.round((to ?? 0) * 1000),
-    },
+    selection:
+      plan?.request.selection ??
+      (fixed
+        ? selection
+        : {
+            ...selection,
+            effect: form.effect,
+            consumers: form.consumers,
+            fromMicros: Math.round((from ?? 0) * 1000),
+            toMicros: Math.round((to ?? 0) * 1000),
+          }),
     rate,
     skipTrial: !form.trial,
     again: form.again,
@@ -156,7 +170,25 @@ function ReplayDialog({ group: given, selection = {}, close }: Props & { close: 
       <p>
         {w.selects[by]} {w.onlyThisGroup}
       </p>
-      {filters.length > 0 && <p className="mono dim">{filters.map(([k, v]) => `${k}=${String(v)}`).join(' ')}</p>}
+      {fixed && (
+        <dl className="facts" data-test="selection" style={{ marginBottom: 12 }}>
+          <StepFacts selection={selection} />
+          <Fact name={w.listed} value={selection.ids && count(selection.ids.length)} />
+          {!!selection.fromMicros && !!selection.toMicros && (
+            <Fact
+              name={w.stored}
+              value={
+                <>
+                  <Time ms={selection.fromMicros / 1000} /> – <Time ms={selection.toMicros / 1000} />
+                </>
+              }
+            />
+          )}
+        </dl>
+      )}
+      {!fixed && filters.length > 0 && (
+        <p className="mono dim">{filters.map(([k, v]) => `${k}=${String(v)}`).join(' ')}</p>
+      )}
       {!given && (
         <NameField
           kind="group"
@@ -185,8 +217,8 @@ function ReplayDialog({ group: given, selection = {}, close }: Props & { close: 
         </label>
       )}
       <div style={{ display: 'grid', gridTemplateColumns: '1fr 1fr', columnGap: 12 }}>
-        {time('from', from)}
-        {time('to', to)}
+        {!fixed && time('from', from)}
+        {!fixed && time('to', to)}
         <TextField
           label={w.rate}
           value={form.rate}

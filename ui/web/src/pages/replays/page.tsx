@@ -17,6 +17,7 @@ import { count } from '../../lib/format'
 import { onGroup } from '../../lib/rights'
 import { ReplayButton } from './dialog'
 import { handled, skipped } from './outcomes'
+import { StepFacts, stepOf } from './selection'
 
 function describe(r: Replay, w: Dictionary['replays']): string {
   return r.cause ? (w.causes[r.cause]?.(r.detail ?? '') ?? r.cause) : (w.states[r.state] ?? r.state)
@@ -97,6 +98,8 @@ export function ReplaysPage(): ReactNode {
   )
 }
 
+const flowLead = 600_000 // ms; the flow also shows how the step worked before the keys stopped
+
 function Details({ replay: r, close }: { replay: Replay; close: () => void }): ReactNode {
   const t = useT()
   const w = t.replays
@@ -116,6 +119,7 @@ function Details({ replay: r, close }: { replay: Replay; close: () => void }): R
     </ActionButton>
   )
   const { fromMicros, toMicros, consumers, by, ...filters } = r.request.selection
+  const ofFlow = by === 'unfollowed'
   return (
     <Panel title={w.titleFor(r.group)} close={close}>
       <p data-test="replay-state" className={r.cause ? 'warn' : undefined} style={{ overflowWrap: 'anywhere' }}>
@@ -134,6 +138,21 @@ function Details({ replay: r, close }: { replay: Replay; close: () => void }): R
         <a className="act" href={path(`${replaysPath(r.group)}/${r.id}/export`)} download>
           {w.export}
         </a>
+        {ofFlow && (
+          <AppLink
+            to="/flows"
+            className="act"
+            search={{
+              topic: stepOf(filters),
+              next: filters.next?.[0],
+              from: fromMicros ? String(Math.floor(fromMicros / 1000) - flowLead) : undefined,
+              to: undefined,
+              last: undefined,
+            }}
+          >
+            {w.openFlow}
+          </AppLink>
+        )}
       </div>
       <InlineError error={change.error} />
       <dl className="facts">
@@ -141,13 +160,13 @@ function Details({ replay: r, close }: { replay: Replay; close: () => void }): R
         <Fact name={w.by} value={r.by} />
         <Fact name={w.reason} value={r.request.reason} />
         <Fact name={w.selection} value={w.selections[by ?? ''] ?? by} />
-        <Fact name={w.topics} value={r.topics.join(', ')} mono />
+        {ofFlow ? <StepFacts selection={filters} /> : <Fact name={w.topics} value={r.topics.join(', ')} mono />}
         <Fact name={w.from} value={fromMicros ? <Time ms={fromMicros / 1000} /> : ''} />
         <Fact name={w.to} value={toMicros ? <Time ms={toMicros / 1000} /> : ''} />
         <Fact name={w.selectedConsumers} value={consumers?.join(', ')} mono />
         <Fact
           name={w.filters}
-          value={Object.entries(filters)
+          value={Object.entries(ofFlow ? {} : filters)
             .map(([k, v]) => `${k}=${String(v)}`)
             .join(' ')}
           mono

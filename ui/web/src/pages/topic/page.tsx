@@ -156,6 +156,11 @@ function TopicDetail({ topic, updatedAt }: { topic: Topic; updatedAt: number }) 
               {t.bodies.title}
             </AppLink>
           )}
+          {readable && !topic.system && (
+            <AppLink to="/flows" className="act" search={{ topic: topic.name }}>
+              {t.flows.open}
+            </AppLink>
+          )}
           {primary !== send && send}
           {isManageable(topic) && <MaskingButton topic={topic.name} />}
           {isManageable(topic) && (

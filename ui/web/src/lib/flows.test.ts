@@ -1,0 +1,34 @@
+import { expect, it } from 'vitest'
+import { estimate, headlineRow, treeGuides } from './flows'
+import { fromUrl, resolve, shift, toUrl } from './range'
+
+it('scales and marks the counts of a sample', () => {
+  expect(estimate({ exact: true, oneIn: 1 }, 12)).toBe('12')
+  expect(estimate({ exact: false, oneIn: 8 }, 12)).toBe('~96')
+  expect(estimate({ exact: false, oneIn: 1 }, 12)).toBe('~12')
+})
+
+it('prefers a step that has worsened to one that misses more keys', () => {
+  const row = (missing: number, oneIn = 1, worsened = false) => ({ missing, oneIn, worsened })
+  expect(headlineRow([row(0), row(500), row(3, 1, true)])).toEqual(row(3, 1, true))
+  expect(headlineRow([row(0), row(20), row(3, 8)])).toEqual(row(3, 8))
+  expect(headlineRow([row(0), row(0)])).toBeUndefined()
+})
+
+it('draws the lines of a tree', () =>
+  expect(treeGuides([0, 1, 2, 1, 2, 2])).toEqual([
+    [],
+    ['branch'],
+    ['through', 'last'],
+    ['last'],
+    ['blank', 'branch'],
+    ['blank', 'last'],
+  ]))
+
+it("reads the range of a finding's link, which has no end", () => {
+  const range = fromUrl({ from: '5000' })
+  expect(resolve(range, 9000)).toEqual({ from: 5000, to: 9000 })
+  expect(toUrl(range)).toEqual({ last: undefined, from: '5000', to: undefined })
+  expect(shift(range, -1, 9000)).toEqual({ from: 1000, to: 5000 })
+  expect(fromUrl({ from: 'x' })).toEqual({ last: '15m' })
+})

@@ -1,0 +1,35 @@
+// Names, figures and tree lines for the funnel of a flow.
+import type { FlowStep, FunnelRow } from '../api/flows'
+import { count } from './format'
+
+/** Returns a step as the API and the URL spell it: "orders" or "orders/paid". */
+export const stepName = (s: FlowStep): string => (s.tag ? `${s.topic}/${s.tag}` : s.topic)
+
+/** Formats one of a row's counts. A count from a sample is scaled up, and marked with ~. */
+export const estimate = (row: Pick<FunnelRow, 'exact' | 'oneIn'>, n: number): string =>
+  row.exact ? count(n) : `~${count(n * row.oneIn)}`
+
+type Ranked = Pick<FunnelRow, 'worsened' | 'missing' | 'oneIn'>
+
+/** Returns the row that a funnel's headline is about, if any keys are missing. It follows Funnel.Headline of the server. */
+export function headlineRow<R extends Ranked>(rows: R[]): R | undefined {
+  const [worst] = rows
+    .slice(1)
+    .sort((a, b) => Number(b.worsened) - Number(a.worsened) || b.missing * b.oneIn - a.missing * a.oneIn)
+  return worst?.missing ? worst : undefined
+}
+
+/** A part of a tree's lines: │, nothing, ├ or └. */
+export type Guide = 'through' | 'blank' | 'branch' | 'last'
+
+/** Returns the lines before each row of a tree, given the rows' depths in preorder. */
+export function treeGuides(depths: number[]): Guide[][] {
+  const hasSibling = (i: number, depth: number): boolean => depths.slice(i + 1).find((d) => d <= depth) === depth
+  return depths.map((depth, i) =>
+    Array.from({ length: depth }, (_, level): Guide => {
+      const continues = hasSibling(i, level + 1)
+      if (level + 1 < depth) return continues ? 'through' : 'blank'
+      return continues ? 'branch' : 'last'
+    }),
+  )
+}
