@@ -54,6 +54,26 @@ describe('analysis and map', () => {
       await page.getByRole('button', { name: 'Remove filter billing' }).click()
       await page.locator('[data-node="topic:payments"]').waitFor()
     }))
+  it('the map fits the window, and hides guesses until they are requested', () => {
+    const withProofs = edit(({ map }) => {
+      const line = map.lines.find((l) => l.toKind === 'group')
+      const sends = (proof, to) => ({ ...line, fromKind: 'group', from: line.to, toKind: 'topic', to, proof })
+      const more = ['keys', 'process', 'host'].map((proof) => sends(proof, `by-${proof}-${'x'.repeat(30)}`))
+      const nodes = [...map.nodes, ...more.map((l) => ({ ...map.nodes[0], kind: 'topic', name: l.to }))]
+      return { map: { ...map, nodes, lines: [...map.lines.filter((l) => l.proof === 'recorded'), ...more] } }
+    })
+    const test = async (page) => {
+      await page.locator('[data-node^="topic:by-keys"]').waitFor()
+      const dashed = page.locator('[data-test=map] .line[stroke-dasharray]')
+      assert.equal(await dashed.count(), 0)
+      await page.getByRole('button', { name: 'Show 2 guesses' }).click()
+      await page.locator('[data-node^="topic:by-host"]').waitFor()
+      assert.equal(await dashed.count(), 2)
+      const scrolls = (e) => e.scrollWidth > e.clientWidth || e.scrollHeight > e.clientHeight
+      assert.equal(await page.locator('[data-test=map]').evaluate(scrolls), false)
+    }
+    return inShop('/map?last=6h', test, { responses: { '/map': withProofs }, viewport: { width: 900, height: 700 } })
+  })
   it('a map of two thousand connections draws the busiest, and lists all', () => {
     const company = edit(({ map }) => {
       const line = map.lines.find((l) => l.toKind === 'group')

@@ -5,6 +5,10 @@ import { count } from './format'
 /** Returns a step as the API and the URL spell it: "orders" or "orders/paid". */
 export const stepName = (s: FlowStep): string => (s.tag ? `${s.topic}/${s.tag}` : s.topic)
 
+/** Reports whether a step covers the named one. A step without a tag covers every tag of its topic. */
+export const covers = (s: FlowStep, name = ''): boolean =>
+  name === stepName(s) || (!s.tag && name.startsWith(s.topic + '/'))
+
 /** Formats one of a row's counts. A count from a sample is scaled up, and marked with ~. */
 export const estimate = (row: Pick<FunnelRow, 'exact' | 'oneIn'>, n: number): string =>
   row.exact ? count(n) : `~${count(n * row.oneIn)}`

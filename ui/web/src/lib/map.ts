@@ -66,7 +66,7 @@ export function layoutMap(
   label: (l: MapEdge) => string,
 ): MapLayout {
   const g = new dagre.graphlib.Graph({ multigraph: false })
-  g.setGraph({ rankdir: 'LR', nodesep: 14, ranksep: 36, marginx: 16, marginy: 12 })
+  g.setGraph({ rankdir: 'LR', nodesep: 14, ranksep: 56, marginx: 16, marginy: 12 })
   g.setDefaultEdgeLabel(() => ({}))
   const used = new Set(lines.flatMap((l) => [fromOf(l), toOf(l)]))
   const drawn = nodes.filter((n) => used.has(keyOf(n.kind, n.name)))

@@ -3,7 +3,7 @@ import { counted } from './plural'
 
 export const flows = {
   title: 'Flows',
-  subtitle: 'Where keys go from topic to topic, and where they stop',
+  subtitle: 'Where keys go, and where they stop',
   open: 'View flow',
   topic: 'Topic',
   allTopics: 'All topics',
@@ -31,7 +31,8 @@ export const flows = {
   candidates: (n: number) => counted(n, 'candidate'),
   reachedOf: (n: string, of: string) => `${n} of ${of} in the previous step`,
   tooEarly: 'not known yet',
-  separator: '; ',
+  join: (notes: unknown[]) => notes.join('; '),
+  underway: (n: string) => `${n} still within the usual time`,
   elsewhere: (n: string, steps: string) => `${n} went to ${steps} instead`,
   repeated: 'its next steps are listed above',
   shift: (before: string, after: string, at: string) => `The share changed from ${before} to ${after} at ${at}`,
@@ -40,6 +41,8 @@ export const flows = {
   stoppedKeys: 'Stopped keys',
   export: 'Export all',
   differences: 'What sets them apart',
+  difference: (share: string, predicate: string) => `${share} of their messages ${predicate}`,
+  others: (share: string) => `(${share} for the keys that arrived)`,
   inferred: 'Evidence for this step',
   keyPrefix: (prefix: string) => `Only keys that start with “${prefix}” are followed.`,
   allStopped: 'All stopped keys',
@@ -68,5 +71,6 @@ export const flows = {
   notifyHint: (share: string, within: string) =>
     `Creates an alert rule that allows ${share} of the keys to miss a deadline of ${within}.`,
   ruleSaved: 'Alert rule created',
+  noReceiver: 'The rule will notify no one, because no receiver is configured.',
   openRule: 'View alert rule',
 }

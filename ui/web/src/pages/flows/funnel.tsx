@@ -77,6 +77,7 @@ function Step({ row: r, guides, selected, select }: StepProps): ReactNode {
   const time = (micros: number): ReactNode => !first && (r.reached > 0 ? mark + duration(micros) : '–')
   const notes = [
     r.text,
+    r.underway > 0 && !r.reasons.some((x) => x.reason === 'underway') && w.underway(estimate(r, r.underway)),
     r.elsewhere > 0 && w.elsewhere(estimate(r, r.elsewhere), r.alternatives.map(stepName).join(', ')),
     r.repeated && w.repeated,
   ]
@@ -93,11 +94,13 @@ function Step({ row: r, guides, selected, select }: StepProps): ReactNode {
         ))}
         <div style={{ paddingLeft: first ? 0 : 4 + 14 * Math.min(r.depth, maxIndent) }}>
           {listable ? (
-            <button type="button" className="plain" aria-expanded={selected} title={w.between(stepName(r.from), name)}>
+            <button type="button" className="plain cut" aria-expanded={selected} title={name}>
               {name}
             </button>
           ) : (
-            name
+            <span className="cut" title={name}>
+              {name}
+            </span>
           )}
         </div>
       </td>
@@ -110,7 +113,7 @@ function Step({ row: r, guides, selected, select }: StepProps): ReactNode {
       <td>
         {!first && r.share < 0 && <span className="dim">{w.tooEarly}</span>}
         {!first && r.share >= 0 && (
-          <span className={r.worsened ? 'share-bar warn' : 'share-bar'}>
+          <span className={r.worsened ? 'share-bar worsened' : 'share-bar'}>
             <span aria-hidden="true">
               <i style={{ width: `${100 * r.share}%` }} />
             </span>
@@ -121,12 +124,12 @@ function Step({ row: r, guides, selected, select }: StepProps): ReactNode {
       <td className="num nowrap">{time(r.medianMicros)}</td>
       <td className="num nowrap">{time(r.p99Micros)}</td>
       <td className="trend">{r.intervals.length > 1 && <Trend row={r} />}</td>
-      <td className={r.worsened ? 'warn' : 'dim'}>{notes.filter(Boolean).join(w.separator)}</td>
+      <td className={r.worsened ? undefined : 'dim'}>{w.join(notes.filter(Boolean))}</td>
     </tr>
   )
 }
 
-const maxIndent = 6 // levels; deeper steps would leave no space for their names
+const maxIndent = 4 // levels; deeper steps would leave no space for their names
 
 function Performer({ row: r }: { row: FunnelRow }): ReactNode {
   const w = useT().flows
@@ -137,7 +140,7 @@ function Performer({ row: r }: { row: FunnelRow }): ReactNode {
       : [`? ${w.unknownGroup}`, r.candidates.length > 0 && w.candidates(r.candidates.length)]
   return (
     <>
-      {who} <span className="dim evidence">{why}</span>
+      {who} <span className="dim proof">{why}</span>
     </>
   )
 }
@@ -169,8 +172,8 @@ function Trend({ row: { intervals, shift, worsened } }: { row: FunnelRow }): Rea
         return (
           <g key={p.fromMicros}>
             <title>{`${at(p.fromMicros)}: ${percent(p.reached, p.keys)}`}</title>
-            <rect x={x} width={width} height={trend.height} fill={worsened ? 'var(--warn)' : 'var(--line)'} />
-            <rect x={x} y={trend.height - height} width={width} height={height} fill="var(--line2)" />
+            <rect x={x} width={width} height={trend.height - height} fill={worsened ? 'var(--warn)' : 'none'} />
+            <rect x={x} y={trend.height - height} width={width} height={height} fill="var(--own)" opacity={0.45} />
           </g>
         )
       })}

@@ -11,7 +11,7 @@ import { AppLink, Freshness } from '../../components/inline'
 import { IncompleteWarning, Loaded, StatusMessage } from '../../components/states'
 import { useT } from '../../i18n'
 import { cli } from '../../lib/cli'
-import { stepName } from '../../lib/flows'
+import { covers, stepName } from '../../lib/flows'
 import { FunnelView } from './funnel'
 import { Stopped } from './stopped'
 
@@ -30,7 +30,7 @@ export function FlowsPage(): ReactNode {
   const query = useFlows(start, range)
   const link = topic && next ? { topic, next, group, reason } : undefined
   const choose = (name?: string): void => set({ ...noStep, topic: name || undefined }, false)
-  const isSelected = (r: FunnelRow): boolean => stepName(r.from) === topic && stepName(r.step) === next
+  const isSelected = (r: FunnelRow): boolean => covers(r.from, topic) && covers(r.step, next)
   const select = (r: FunnelRow): void => {
     const from = stepName(r.from)
     if (isSelected(r)) choose(start)

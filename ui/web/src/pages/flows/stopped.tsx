@@ -1,6 +1,7 @@
 // The keys that have not reached a step: why they stopped, what sets them apart, and how to repair them.
 import { useMutation, useQueryClient } from '@tanstack/react-query'
 import { useMemo, type ReactNode } from 'react'
+import { useAlerts } from '../../api/actions'
 import { changeAlerting, type UserRule } from '../../api/alerting'
 import { path } from '../../api/client'
 import { useStoppedKeys, type StoppedKey, type StoppedKeys, type StoppedQuery } from '../../api/flows'
@@ -17,6 +18,7 @@ import { Table } from '../../components/table'
 import { useT } from '../../i18n'
 import { count, truncateMiddle } from '../../lib/format'
 import { onAlertsOf } from '../../lib/rights'
+import { percent } from '../analysis/format'
 import { useOpenMessage } from '../messages/page'
 import { ExportMenu } from '../reconciliation/totals'
 import { ReplayButton } from '../replays/dialog'
@@ -91,7 +93,10 @@ function Result({ stopped: s, reason }: { stopped: StoppedKeys; reason?: string 
             <span className="dim">{w.differences}</span>
             <div>
               {s.differences.map((d) => (
-                <p key={d.attribute + d.value}>{d.text}</p>
+                <p key={d.attribute + d.value}>
+                  {w.difference(percent(d.chosen, d.chosenOf), d.text)}{' '}
+                  <span className="dim">{w.others(percent(d.others, d.othersOf))}</span>
+                </p>
               ))}
             </div>
           </div>
@@ -213,7 +218,9 @@ function GroupChoice({ value = '', candidates = [] }: { value?: string; candidat
 
 /** Saves the alert rule that expects every key to reach the step, or links to it. */
 function Notify({ rule, existing }: { rule: UserRule; existing: string }): ReactNode {
-  const w = useT().flows
+  const t = useT()
+  const w = t.flows
+  const receivers = useAlerts().data?.receivers
   const client = useQueryClient()
   const save = useMutation({
     mutationFn: () => changeAlerting({ rules: [{ rule, ifVersion: 0 }] }),
@@ -233,6 +240,14 @@ function Notify({ rule, existing }: { rule: UserRule; existing: string }): React
             ✓ {existing ? w.openRule : w.ruleSaved}
           </AppLink>
         </span>
+        {receivers?.length === 0 && (
+          <p className="intext warn" data-test="no-receiver">
+            ! {w.noReceiver}{' '}
+            <AppLink to="/alerts" search={{ tab: 'told' }}>
+              {t.findings.addReceiver}
+            </AppLink>
+          </p>
+        )}
         {warning && <p className="warn">! {warning}</p>}
       </>
     )

@@ -9,6 +9,7 @@ import { textWidth } from '../../lib/waterfall/layout'
 import { percent } from '../analysis/format'
 
 const maxNameLength = 36 // characters
+const minScale = 0.5 // a smaller map would be unreadable, so it scrolls instead
 const highFailureRatio = 0.05
 
 const tone = (l: MapEdge) => (failureRatio(l) >= highFailureRatio ? 'bad' : l.failed > 0 ? 'warn' : 'own')
@@ -35,7 +36,13 @@ export function Diagram({
   )
   return (
     <div className={fit ? 'flowmap fit' : 'flowmap'} data-test="map" tabIndex={0} role="group" aria-label={t.map.title}>
-      <svg width={p.width} height={p.height} viewBox={`0 0 ${p.width} ${p.height}`} aria-hidden="true">
+      <svg
+        width={p.width}
+        height={p.height}
+        viewBox={`0 0 ${p.width} ${p.height}`}
+        style={{ minWidth: minScale * p.width, minHeight: minScale * p.height }}
+        aria-hidden="true"
+      >
         <defs>
           {['own', 'warn', 'bad'].map((c) => (
             <marker

@@ -193,7 +193,7 @@ function useColumns(t: Dictionary): Column<MapEdge>[] {
       {
         id: 'from',
         label: w.from,
-        width: 220,
+        width: 180,
         grow: 1.5,
         value: (l) => l.from,
         render: (l) => <Name kind={l.fromKind} name={l.from} t={t} />,
@@ -201,7 +201,7 @@ function useColumns(t: Dictionary): Column<MapEdge>[] {
       {
         id: 'to',
         label: w.to,
-        width: 220,
+        width: 180,
         grow: 1.5,
         value: (l) => l.to,
         render: (l) => <Name kind={l.toKind} name={l.to} t={t} />,
@@ -209,7 +209,7 @@ function useColumns(t: Dictionary): Column<MapEdge>[] {
       {
         id: 'rate',
         label: w.rate,
-        width: 110,
+        width: 100,
         right: true,
         value: (l) => l.perSecond,
         render: (l) => rate(l.perSecond),

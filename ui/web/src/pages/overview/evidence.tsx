@@ -86,6 +86,7 @@ function Chart({ incident: i }: { incident: Incident }): ReactNode {
   const covering = presets.slice(1).find((p) => lengthOf(p)! > length) ?? presets.at(-1)!
   const range = last || from || !i.since ? chosen : { last: covering }
   const { group, topic } = i
+  if (i.code === 'step-stopped') return null // the group's rates look normal; the flow shows the change
   if (group && (aboutBacklog.includes(i.problem) || i.finding?.values.symptom))
     return <Backlog group={group} range={range} lag={i.finding?.stale ? undefined : i.finding?.backlog} />
   if (group && i.problem === 'dead-lettered')
