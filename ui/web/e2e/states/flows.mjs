@@ -94,6 +94,8 @@ describe('flows page', () => {
       const { rule } = await node.api(`/flows/stopped?${link}`)
       assert.deepEqual(await posted(page, control(page, 'notify')), ['/alerting', { rules: [{ rule, ifVersion: 0 }] }])
       await control(page, 'rule').waitFor()
+      await control(page, 'no-receiver').waitFor()
+      await screenshot(page, 'flows-notify')
       await page.reload()
       await page.getByRole('link', { name: 'View alert rule' }).click()
       await control(page, 'edit').click()

@@ -220,7 +220,7 @@ function GroupChoice({ value = '', candidates = [] }: { value?: string; candidat
 function Notify({ rule, existing }: { rule: UserRule; existing: string }): ReactNode {
   const t = useT()
   const w = t.flows
-  const receivers = useAlerts().data?.receivers
+  const silent = useAlerts().data?.silent
   const client = useQueryClient()
   const save = useMutation({
     mutationFn: () => changeAlerting({ rules: [{ rule, ifVersion: 0 }] }),
@@ -240,7 +240,7 @@ function Notify({ rule, existing }: { rule: UserRule; existing: string }): React
             ✓ {existing ? w.openRule : w.ruleSaved}
           </AppLink>
         </span>
-        {receivers?.length === 0 && (
+        {silent && (
           <p className="intext warn" data-test="no-receiver">
             ! {w.noReceiver}{' '}
             <AppLink to="/alerts" search={{ tab: 'told' }}>

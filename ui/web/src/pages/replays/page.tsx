@@ -145,6 +145,7 @@ function Details({ replay: r, close }: { replay: Replay; close: () => void }): R
             search={{
               topic: stepOf(filters),
               next: filters.next?.[0],
+              group: r.group,
               from: fromMicros ? String(Math.floor(fromMicros / 1000) - flowLead) : undefined,
               to: undefined,
               last: undefined,
