@@ -13,7 +13,7 @@ const bookings = "bookings"
 // for rollBackAfter, which happens when a user pauses the group.
 const (
 	deployAfter   = 30 * time.Second
-	runsFor       = time.Minute
+	runsFor       = 30 * time.Second
 	rollBackAfter = 10 * time.Second
 )
 

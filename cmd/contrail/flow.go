@@ -15,7 +15,6 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/connect"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/flows"
-	"github.com/contrailmq/contrail/diagnostics/replay"
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/ui/api"
 )
@@ -89,7 +88,7 @@ func (f *flowFlags) printFlows(w io.Writer, all *api.Flows) {
 	for i := range all.Funnels {
 		funnel := &all.Funnels[i]
 		fmt.Fprintln(w, oneLine(funnel.Text))
-		if r := funnel.Headline(); r.Missing > 0 && !r.Reused {
+		if r := &funnel.Rows[funnel.Headline]; r.Missing > 0 && !r.Reused {
 			command := commandLine("flow", r.From.String(), "--next", r.Step.String(), "--from", f.from, "--to", f.to)
 			fmt.Fprintln(w, f.text("cli.list", "command", command))
 		}
@@ -158,7 +157,7 @@ func (f *flowFlags) printStopped(w io.Writer, s *api.StoppedKeys) {
 		fmt.Fprintln(w, f.text("cli.difference", "text", oneLine(d.Text)))
 	}
 	fmt.Fprintln(w, oneLine(s.Row.EvidenceText))
-	if sel := s.Replay; sel != nil && sel.By == replay.SelectUnfollowed {
+	if sel := s.Replay; sel != nil {
 		at := func(micros int64) string { return time.UnixMicro(micros).UTC().Format(time.RFC3339Nano) }
 		args := []string{"replay", "start", s.Row.Group, "--topic", sel.Topic, "--tag", sel.Tag, "--key-prefix", sel.KeyPrefix}
 		for _, step := range sel.Next {

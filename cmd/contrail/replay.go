@@ -132,7 +132,7 @@ func (c *replayClient) startCommand() *cobra.Command {
 		},
 	}
 	f := start.Flags()
-	f.StringArrayVar(&sel.Next, "next", nil, "select the acknowledged messages of --topic with a key that never reached this step, such as bookings or "+
+	f.StringArrayVar(&sel.Next, "next", nil, "select the acknowledged messages of --topic whose keys never reached this step, such as bookings or "+
 		"payments/captured; repeat it for alternatives")
 	f.StringVar(&sel.KeyPrefix, "key-prefix", "", "with --next, expect only the keys that start with this text")
 	f.BoolVar(&sel.ByTrace, "by-trace", false, "with --next, expect the trace ID instead of the keys")
@@ -187,6 +187,7 @@ func (c *replayClient) start(cmd *cobra.Command, group string, r *api.ReplayRequ
 var replayWarnings = map[string]string{
 	replay.WarnUnacknowledged: "The consumers hold messages that they have not acknowledged yet, and the selection does not include those. Wait a few seconds after pausing the group, and preview again with a later end.",
 	replay.WarnIncomplete:     "The trail has gaps in this time range, so the selection may miss messages.",
+	replay.WarnStillStopping:  "Keys were still stopping a moment ago. Make sure that the faulty consumer is gone, or it may lose the replayed messages too.",
 	replay.WarnStillOnline:    "A selected consumer is still online, and may receive the replayed messages. Stop it first.",
 	replay.WarnOffline:        "No consumer is online. The messages will wait in the group's retry topic.",
 	replay.WarnPaused:         "The group is paused. The replay waits until you resume what is paused.",

@@ -32,6 +32,12 @@ missing-sampled:
 shift:
   en: "{before:percent} went on until {at:time}, and {after:percent} since"
   zh: "{at:time} 之前有 {before:percent} 继续流转，之后为 {after:percent}"
+scheduled:
+  en: "{keys:number} sent as scheduled or transactional messages, and not delivered"
+  zh: "{keys:number} 个已作为定时或事务消息发出，但尚未投递"
+dip:
+  en: "only {after:percent} went on from {at:time} to {until:time}"
+  zh: "{at:time} 至 {until:time} 期间只有 {after:percent} 继续流转"
 reused:
   en: "a key does not stand for one case here, so messages are counted"
   zh: "这里的 Key 不对应单笔业务，因此按消息计数"
@@ -137,6 +143,9 @@ read-masked:
 stopped:
   en: "{keys:count|key|keys} in {from} {keys:plural|has|have} not reached {step}."
   zh: "{from} 中有 {keys:number} 个 Key 尚未到达 {step}。"
+stopped-unknown:
+  en: "No key in {from} is known to have stopped, but the trail has a gap."
+  zh: "未发现 {from} 中有 Key 中断，但消息轨迹有缺口。"
 stopped-none:
   en: "Every key in {from} has gone on, or is still within the usual time."
   zh: "{from} 中的每个 Key 都已继续流转，或仍在通常的时间之内。"

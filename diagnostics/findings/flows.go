@@ -48,12 +48,12 @@ func (b *BrokenStep) Finding() Finding {
 	}
 	// The range starts earlier, so that the page can show how the step used to work.
 	from := b.CountedMicros - (10 * time.Minute).Microseconds()
-	query := url.Values{"topic": {b.From.String()}, "next": {b.To.String()}, "from": {strconv.FormatInt(from/1000, 10)}}
+	query := url.Values{"topic": {b.From.String()}, "next": {b.To.String()}, "group": {b.Group}, "from": {strconv.FormatInt(from/1000, 10)}}
 	if b.Lost > b.Dead {
 		f.note("step-consumed", "")
 	}
 	if b.Dead > 0 {
-		f.note("step-dead", "/dead-letters/"+url.PathEscape(b.Group))
+		f.note("step-dead", "/dlq/"+url.PathEscape(b.Group))
 	}
 	return *f.note("step-before", "").advise("step-repair", "/flows?"+query.Encode())
 }

@@ -30,6 +30,20 @@ type candidate struct {
 	performer
 }
 
+// maxCandidates limits the steps that are compared with each other, as those that may precede one step.
+const maxCandidates = 12
+
+func (p pair) delay() int64 { return p.later.sentMicros() - p.earlier.AppendedMicros }
+
+func (c *candidate) medianDelay() int64 {
+	delays := make([]int64, len(c.pairs))
+	for i, p := range c.pairs {
+		delays[i] = p.delay()
+	}
+	slices.Sort(delays)
+	return delays[len(delays)/2]
+}
+
 // candidatesFor returns the steps that have a step's keys first, each with the family of keys that shows it best.
 func (x *index) candidatesFor(to trail.FlowStep) []*candidate {
 	byPart := map[part]*candidate{}
@@ -50,6 +64,10 @@ func (x *index) candidatesFor(to trail.FlowStep) []*candidate {
 	})
 	if slices.ContainsFunc(all, func(c *candidate) bool { return !x.isReused(c) }) {
 		all = slices.DeleteFunc(all, x.isReused)
+	}
+	if len(all) > maxCandidates { // the step follows one of the nearest or, failing that, the first
+		slices.SortStableFunc(all, func(a, b *candidate) int { return cmp.Compare(a.medianDelay(), b.medianDelay()) })
+		all = append(all[:maxCandidates-1], all[len(all)-1])
 	}
 	return all
 }

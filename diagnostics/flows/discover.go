@@ -14,7 +14,7 @@ import (
 type Link struct {
 	From, To  trail.FlowStep
 	KeyPrefix string // of the keys that go on
-	// Mixed reports that those keys have no prefix, and that the earlier step has other keys too. No trail.FollowUp can tell them apart.
+	// Mixed reports that the earlier step has other keys that match KeyPrefix too.
 	Mixed   bool
 	ByTrace bool // the steps share trace IDs, but no keys
 	Reused  bool // a key does not stand for one case, so it cannot be said to have stopped; messages are counted instead
@@ -51,6 +51,9 @@ func (s *Survey) discover(ctx context.Context) error {
 			isWholeTopic := s.split[step.Topic] && step.Tag == ""
 			if found[step] || isWholeTopic {
 				continue
+			}
+			if err := ctx.Err(); err != nil {
+				return err
 			}
 			all := x.candidatesFor(step)
 			for _, c := range all {
@@ -107,10 +110,10 @@ func (s *Survey) leadsTo(from, to trail.FlowStep, visited map[trail.FlowStep]boo
 func (x *index) leavesKeysBehind(c *candidate) bool {
 	partly := 0
 	for _, p := range c.pairs {
-		partly += order(slices.ContainsFunc(x.names[p.earlier], func(n name) bool {
+		partly += order(len(x.names[p.earlier]) <= maxKeysOfCase && slices.ContainsFunc(x.names[p.earlier], func(n name) bool {
 			arrives := slices.ContainsFunc(x.byName[n], func(m *seen) bool { return m.step == c.to })
 			return n.family == c.family && x.byName[n] != nil && !arrives
-		}) && len(x.names[p.earlier]) <= maxKeysOfCase)
+		}))
 	}
 	return float64(partly) >= mostly*float64(len(c.pairs))
 }
@@ -125,7 +128,7 @@ func (x *index) linkOf(c *candidate) *Link {
 		l.Candidates = c.holders
 	}
 	for p := range x.keys {
-		l.Mixed = l.Mixed || c.family == family{} && p.step == c.from && p.prefix != ""
+		l.Mixed = l.Mixed || p.step == c.from && c.hides(p.family)
 	}
 	return l
 }
@@ -283,7 +286,30 @@ func (s *Survey) findAlternatives() {
 				l.Alternatives = append(l.Alternatives, other.To)
 			}
 		}
+		if !l.Reused {
+			l.Alternatives = append(l.Alternatives, s.rareBranches(l)...)
+		}
 	}
+}
+
+// rareBranches returns the steps to which a link's producer sends too few keys for a link of their own, and only instead of the usual step.
+func (s *Survey) rareBranches(l *Link) []trail.FlowStep {
+	x, instead := s.index(max(s.oneIn[l.From.Topic], s.oneIn[l.To.Topic])), map[trail.FlowStep]bool{}
+	for _, m := range x.messages[l.From] {
+		for _, n := range x.names[m] {
+			next := x.round(m, n)
+			wentOn := slices.ContainsFunc(next, func(o *seen) bool { return o.step == l.To })
+			for _, o := range next {
+				if only, known := instead[o.step]; n.family == l.family && o.ProducerGroup == l.Producer && l.Producer != "" {
+					instead[o.step] = !wentOn && (only || !known)
+				}
+			}
+		}
+	}
+	maps.DeleteFunc(instead, func(step trail.FlowStep, only bool) bool {
+		return !only || slices.ContainsFunc(s.Links, func(other *Link) bool { return other.To == step })
+	})
+	return slices.SortedFunc(maps.Keys(instead), compareSteps)
 }
 
 // excludes reports whether a message that leads to one link's step hardly ever leads to the other's.

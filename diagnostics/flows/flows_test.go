@@ -85,8 +85,11 @@ func (w *world) Handlings(context.Context, []trail.Message) (trail.Sample, error
 	return w.records, nil
 }
 
-func (w *world) Unfollowed(context.Context, trail.UnfollowedQuery, func(*trail.Message) error) error {
-	panic("the store's tests cover this")
+func (w *world) Unfollowed(_ context.Context, q trail.UnfollowedQuery, visit func(*trail.Message) error) error {
+	keys := slices.DeleteFunc(slices.Clone(q.Keys), func(key string) bool {
+		return slices.ContainsFunc(w.messages, func(m trail.Message) bool { return m.Topic == q.In[0].Topic && slices.Contains(m.Keys, key) })
+	})
+	return visit(&trail.Message{Keys: keys})
 }
 
 func (w *world) judge(_ context.Context, _, _ string, _ Period, messages []reconcile.Stored) ([]reconcile.Outcome, error) {
@@ -149,6 +152,16 @@ func TestDiscovery(t *testing.T) {
 			w.send("b", at+w.about(20*ms), key+customer)
 			w.send("logins", w.Int64N(500*second), customer, "h")
 		}, "a>b:g"},
+		{"prefixes that take turns", func(w *world, i int, at int64, key string) {
+			key = []string{"EU-", "US-", "CN-"}[i%3] + fmt.Sprint(w.Int64(), " customer-", w.IntN(60))
+			w.send("a", at, key, "g")
+			w.send("b", at+w.about(20*ms), key)
+		}, "a>b:g"},
+		{"a rare branch", func(w *world, i int, at int64, key string) {
+			w.send("a", at, key, "g")
+			w.send(map[bool]string{false: "b", true: "c"}[i < 9], at+w.about(20*ms), key)
+			w.messages[len(w.messages)-1].ProducerGroup = "decider"
+		}, "a>b:g|c"},
 		{"unrelated topics with reused keys", func(w *world, _ int, at int64, _ string) {
 			w.send("a", at, fmt.Sprint("customer-", w.IntN(30)), "g")
 			w.send("b", at+ms, fmt.Sprint("customer-", w.IntN(30)), "h")
@@ -178,6 +191,14 @@ func TestDiscovery(t *testing.T) {
 			// A sample of a few frequent keys cannot tell these obstacles apart.
 			fewKeys := []string{ReusedKeys, ConstantKey, NoKeys}
 			alike := cases > perTopic && slices.Contains(fewKeys, c.want) && slices.Contains(fewKeys, got[0])
+			if c.name == "a rare branch" && cases > perTopic { // the sample may lack it
+				continue
+			}
+			for _, l := range s.Links {
+				if r := s.RowOf(l); r.Exact && r.From.String() == "a" && r.Keys != cases {
+					t.Errorf("%s: %d of %d keys are followed", c.name, r.Keys, cases)
+				}
+			}
 			if strings.Join(got, " ") != c.want && !alike {
 				t.Errorf("%s, %d cases: got %q, want %q", c.name, cases, got, c.want)
 			}
@@ -222,6 +243,28 @@ func TestThePeriodsOfALargeRangeFollowItsMessages(t *testing.T) {
 		if (got[i].FromMicros+ms)/second != want.FromMicros || (got[i].ToMicros+ms)/second != want.ToMicros {
 			t.Errorf("got %v, want %v in seconds", got[i], want)
 		}
+	}
+}
+
+// The group acknowledges its backlog, and sends what follows, just after the sample was taken.
+func TestAGroupThatCatchesUpLosesNothing(t *testing.T) {
+	w := newWorld()
+	var backlog []string
+	w.each(500, func(i int, at int64, key string) {
+		if w.send("a", at, key, "g"); i < 300 {
+			w.send("b", at+w.about(20*ms), key)
+		} else {
+			backlog = append(backlog, key)
+		}
+	})
+	judge := func(ctx context.Context, topic, group string, p Period, messages []reconcile.Stored) ([]reconcile.Outcome, error) {
+		for _, key := range backlog {
+			w.send("b", 600*second, key)
+		}
+		return w.judge(ctx, topic, group, p, messages)
+	}
+	if found, err := new(Watcher).Watch(t.Context(), w, judge, time.UnixMicro(w.now)); err != nil || len(found) > 0 {
+		t.Errorf("got %+v, %v", found, err)
 	}
 }
 

@@ -31,7 +31,8 @@ type Funnel struct {
 	Rows []Row `json:"rows"`
 	// Truncated reports that steps beyond the limit of 100 are left out.
 	Truncated bool   `json:"truncated"`
-	Text      string `json:"text"` // the result in one sentence
+	Headline  int    `json:"headline"` // index of the row that most needs attention: one that has worsened, or else the one that misses the most
+	Text      string `json:"text"`     // the result in one sentence
 }
 
 // A Row is one step of a funnel. Its counts are of the sampled keys, and cover all keys of the step that it follows.
@@ -55,9 +56,10 @@ type Row struct {
 
 	OneIn     uint64 `json:"oneIn"`     // one key in this many was sampled
 	Exact     bool   `json:"exact"`     // whether the counts cover every key of the range
-	Keys      int    `json:"keys"`      // keys in the step that it follows, or in the first step; the sum of the next five
+	Keys      int    `json:"keys"`      // keys in the step that it follows, or in the first step; the sum of the next six
 	Reached   int    `json:"reached"`   // keys that have reached this step
 	Elsewhere int    `json:"elsewhere"` // keys that have taken an alternative
+	Scheduled int    `json:"scheduled"` // keys whose message for this step was scheduled or is transactional, and has not been delivered
 	Underway  int    `json:"underway"`  // keys that are still within the usual time
 	Unknown   int    `json:"unknown"`   // keys that could not be followed for that long, because of a gap or the edge of what was read
 	Missing   int    `json:"missing"`   // keys that have not arrived in the usual time
@@ -80,14 +82,20 @@ type Row struct {
 	missing []passage
 }
 
+// IsReliable reports whether nearly every key has reached the step, at least for a while.
+func (r *Row) IsReliable() bool {
+	return r.Share >= reliable || r.Shift != nil && max(r.Shift.Before, r.Shift.After) >= reliable
+}
+
 // HasMixedKeys reports whether the earlier step also has keys that are not followed, and that no prefix excludes.
 func (r *Row) HasMixedKeys() bool { return r.link.Mixed }
 
 // A Shift is a change in the share of keys that go missing.
 type Shift struct {
-	AtMicros int64   `json:"atMicros"` // when it changed, in Unix microseconds
-	Before   float64 `json:"before"`   // the share that was not missing before, from 0 to 1
-	After    float64 `json:"after"`    // and since
+	AtMicros    int64   `json:"atMicros"`    // when it changed, in Unix microseconds
+	Before      float64 `json:"before"`      // the share that was not missing before, from 0 to 1
+	After       float64 `json:"after"`       // and since
+	UntilMicros int64   `json:"untilMicros"` // if not 0, when keys stopped going missing again, in Unix microseconds
 }
 
 // An Interval counts the keys of one part of the range that have had the usual time.
@@ -139,6 +147,12 @@ func (s *Survey) funnelsFrom(mayStart func(trail.FlowStep) bool) (all []Funnel) 
 		s.addRows(&f, step, 1, own)
 		start, next := &f.Rows[0], &f.Rows[1]
 		start.Keys, start.Reached, start.OneIn, start.Exact, start.Share = next.Keys, next.Keys, next.OneIn, next.Exact, 1
+		f.Headline = 1
+		for i, r := range f.Rows {
+			if worst := &f.Rows[f.Headline]; cmp.Or(order(r.Worsened)-order(worst.Worsened), r.Missing*int(r.OneIn)-worst.Missing*int(worst.OneIn)) > 0 {
+				f.Headline = i
+			}
+		}
 		maps.Copy(shown, own)
 		all = append(all, f)
 	}
@@ -169,7 +183,7 @@ func (s *Survey) RowOf(l *Link) Row {
 		Candidates: l.Candidates, ByTrace: l.ByTrace, KeyPrefix: l.KeyPrefix, Reused: l.Reused, Alternatives: l.Alternatives,
 		OneIn: max(m.oneIn, 1), Exact: m.oneIn <= 1 && s.Whole, Keys: len(m.passages), Share: -1,
 		MedianMicros: m.median, P99Micros: m.p99, UsualMicros: m.usual, link: l}
-	counts := map[state]*int{reached: &r.Reached, elsewhere: &r.Elsewhere, underway: &r.Underway, unwatched: &r.Unknown, missing: &r.Missing}
+	counts := map[state]*int{reached: &r.Reached, elsewhere: &r.Elsewhere, scheduled: &r.Scheduled, underway: &r.Underway, unwatched: &r.Unknown, missing: &r.Missing}
 	for _, p := range m.passages {
 		if *counts[p.state]++; p.state == missing {
 			r.missing = append(r.missing, p)
@@ -185,9 +199,16 @@ func (s *Survey) RowOf(l *Link) Row {
 		arrived += i.Reached
 	}
 	r.Share = float64(arrived) / float64(len(judged))
-	if x, ok := shiftOf(judged); ok {
-		r.Shift = &Shift{x.atMicros, 1 - float64(x.missedBefore)/float64(x.before), 1 - float64(x.missedAfter)/float64(x.after)}
-		r.Worsened = max(r.Shift.Before, r.Shift.After) >= reliable && r.Missing >= minKeys
+	x, ok := breakOf(judged)
+	if !ok {
+		x, ok = shiftOf(judged)
+	}
+	if ok {
+		r.Shift = &Shift{AtMicros: x.atMicros, Before: 1 - float64(x.missedBefore)/float64(x.before), After: 1 - float64(x.missedAfter)/float64(x.after)}
+		if rest := judged[x.before+x.after:]; len(rest) >= minKeys {
+			r.Shift.UntilMicros = rest[0].AppendedMicros
+		}
+		r.Worsened = r.IsReliable() && r.Missing >= minKeys
 	}
 	return r
 }
@@ -260,15 +281,18 @@ func (s *Survey) LinkBetween(from, to trail.FlowStep) *Link {
 			return &narrowed
 		}
 	}
-	l, familyOf, counts := &Link{From: from, To: to}, s.families(), map[family]int{}
+	l, counts := &Link{From: from, To: to}, map[family]int{}
 	for _, m := range s.messages {
 		for i := 0; has(from, m) && i < len(m.Keys); i++ {
-			f := familyOf(m.Keys[i])
+			f := s.familyOf(m.Keys[i])
 			if counts[f]++; counts[f] > counts[l.family] {
 				l.family = f
 			}
 		}
 	}
-	l.KeyPrefix, l.Mixed = l.family.prefix, l.family == family{} && len(counts) > 1
+	for f := range counts {
+		l.Mixed = l.Mixed || l.family.hides(f)
+	}
+	l.KeyPrefix = l.family.prefix
 	return l
 }

@@ -3,6 +3,7 @@ package flows
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -22,6 +23,11 @@ const (
 type family struct {
 	prefix string
 	trace  bool
+}
+
+// hides reports whether f's prefix also matches the keys of another family.
+func (f family) hides(other family) bool {
+	return f != other && !f.trace && !other.trace && strings.HasPrefix(other.prefix, f.prefix)
 }
 
 // A name is a key or a trace ID.
@@ -71,18 +77,18 @@ func (s *Survey) index(oneIn uint64) *index {
 	x := &index{oneIn: oneIn, byName: map[name][]*seen{}, names: map[*seen][]name{}, keys: map[part]int{}, returns: map[part]int{},
 		messages: map[trail.FlowStep][]*seen{}}
 	s.indexes[oneIn] = x
-	familyOf := s.families()
 	for _, m := range s.messages {
 		if s.oneIn[m.Topic] > oneIn {
 			continue
 		}
 		add := func(n name) {
-			if n.text != "" && trail.KeyHash(n.text)%oneIn == 0 && !slices.Contains(x.names[m], n) {
+			isRepeated := len(x.byName[n]) > 0 && x.byName[n][len(x.byName[n])-1] == m
+			if n.text != "" && trail.KeyHash(n.text)%oneIn == 0 && !isRepeated {
 				x.byName[n], x.names[m] = append(x.byName[n], m), append(x.names[m], n)
 			}
 		}
 		for _, key := range m.Keys {
-			add(name{familyOf(key), key})
+			add(name{s.familyOf(key), key})
 		}
 		if add(name{family{trace: true}, m.TraceIn}); len(x.names[m]) > 0 {
 			x.messages[m.step] = append(x.messages[m.step], m)
@@ -94,30 +100,42 @@ func (s *Survey) index(oneIn uint64) *index {
 	return x
 }
 
-// families returns the function that assigns keys to families. If most of a topic's keys have rare prefixes, they are random text, and
-// the few that happen to share one do not form a family.
+// families returns the function that assigns keys to families. A prefix has a family of its own only if that tells the keys of one
+// message apart. Prefixes that take turns, such as EU- and US-, are one kind of key.
 func (s *Survey) families() func(key string) family {
-	keys, total, common := map[string]int{}, map[string]int{}, map[string]bool{}
-	inTopic, counted := map[[2]string]int{}, map[[2]string]bool{}
+	type inTopic struct{ topic, prefix string }
+	messages, beside := map[inTopic]int{}, map[inTopic]map[string]int{}
 	for _, m := range s.messages {
-		for _, key := range m.Keys {
-			if !counted[[2]string{m.Topic, key}] {
-				counted[[2]string{m.Topic, key}] = true
-				inTopic[[2]string{m.Topic, prefixOf(key)}]++
-				total[m.Topic]++
+		prefixes := make([]string, len(m.Keys))
+		for i, key := range m.Keys {
+			prefixes[i] = prefixOf(key)
+		}
+		slices.Sort(prefixes)
+		prefixes = slices.Compact(prefixes)
+		for _, prefix := range prefixes {
+			p := inTopic{m.Topic, prefix}
+			if messages[p]++; len(prefixes) == 1 || len(prefixes) > maxKeysOfCase {
+				continue
+			}
+			if beside[p] == nil {
+				beside[p] = map[string]int{}
+			}
+			for _, other := range prefixes {
+				beside[p][other]++
 			}
 		}
 	}
-	for of, n := range inTopic {
-		topic, prefix := of[0], of[1]
-		hasSeparator := strings.TrimRight(prefix, "-_:/#.") != prefix
-		if hasSeparator && n > 1 || n >= minKeys && 10*n >= total[topic] {
-			keys[prefix] += n
-			common[prefix] = keys[prefix] >= minKeys || hasSeparator
+	maps.DeleteFunc(messages, func(_ inTopic, n int) bool { return n < minKeys })
+	own := map[string]bool{}
+	for p := range messages {
+		takesTurns := false
+		for other := range messages {
+			takesTurns = takesTurns || other.topic == p.topic && beside[p][other.prefix] == 0 && beside[other] != nil
 		}
+		own[p.prefix] = own[p.prefix] || beside[p][p.prefix] >= minKeys && !takesTurns
 	}
 	return func(key string) family {
-		if prefix := prefixOf(key); common[prefix] {
+		if prefix := prefixOf(key); own[prefix] {
 			return family{prefix: prefix}
 		}
 		return family{}
@@ -203,11 +221,14 @@ func (s *Survey) tagsDiffer(topic string, tags []string) bool {
 
 // topicsMet returns the topics of the other steps that have one of a message's keys. Only the key that is reused least counts.
 func (x *index) topicsMet(m *seen) map[string]bool {
-	met := map[string]bool{}
+	met, least := map[string]bool{}, math.Inf(1)
 	for _, n := range x.names[m] {
-		isReused := slices.ContainsFunc(x.names[m], func(other name) bool {
-			return !other.trace && x.reuse(part{m.step, n.family}) > 1.1*x.reuse(part{m.step, other.family})
-		})
+		if !n.trace {
+			least = min(least, x.reuse(part{m.step, n.family}))
+		}
+	}
+	for _, n := range x.names[m] {
+		isReused := x.reuse(part{m.step, n.family}) > 1.1*least
 		for _, other := range x.byName[n] {
 			withinTopic := other.Topic == m.Topic
 			if !isReused && other.step != m.step && !(withinTopic && x.reuse(part{m.step, n.family}) >= reusedFrom) {

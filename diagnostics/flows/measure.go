@@ -17,6 +17,7 @@ type state int
 const (
 	reached   state = iota
 	elsewhere       // it took an alternative
+	scheduled       // its next message has been sent, but not delivered
 	underway        // it is still within the usual time
 	unwatched       // the sample or the trail ends before the usual time is over
 	missing
@@ -77,12 +78,28 @@ func (s *Survey) measure(l *Link) *measurement {
 		// Keys that were repaired have taken very long, and must not count as usual.
 		out.usual = max(out.usual, min(2*out.p99, 10*max(out.median, delays[len(delays)/4])))
 	}
+	sent := s.undeliveredKeys(l)
 	for i := range out.passages {
-		if p := &out.passages[i]; p.state == missing {
+		if p := &out.passages[i]; p.state == missing && sent[p.key] {
+			p.state = scheduled
+		} else if p.state == missing {
 			p.state = s.lateness(s.Periods, p.AppendedMicros, out.usual)
 		}
 	}
 	return out
+}
+
+// undeliveredKeys returns the keys and trace IDs of the scheduled and half messages for a link's later steps.
+func (s *Survey) undeliveredKeys(l *Link) map[string]bool {
+	keys, steps := map[string]bool{}, l.FollowUp().In
+	for _, m := range s.undelivered {
+		if slices.ContainsFunc(steps, func(step trail.FlowStep) bool { return has(step, m) }) {
+			for _, key := range append(slices.Clip(m.Keys), m.TraceIn) {
+				keys[key] = true
+			}
+		}
+	}
+	return keys
 }
 
 // lateness returns the state of a key that has no follow-up.

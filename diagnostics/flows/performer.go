@@ -56,14 +56,17 @@ const (
 	sameClient
 )
 
-// probes returns the pairs whose deliveries are read: the newest that have had time to be acknowledged.
+// probes returns the pairs whose deliveries are read: the newest that have had time to be acknowledged. It leaves out the slower
+// half, which may follow a replay rather than the first delivery.
 func (c *candidate) probes(nowMicros int64) []pair {
-	end := slices.IndexFunc(c.pairs, func(p pair) bool { return p.later.AppendedMicros > nowMicros-settleTime.Microseconds() })
+	median := c.medianDelay()
+	quick := slices.DeleteFunc(slices.Clone(c.pairs), func(p pair) bool { return p.delay() > median })
+	end := slices.IndexFunc(quick, func(p pair) bool { return p.later.AppendedMicros > nowMicros-settleTime.Microseconds() })
 	if end < 0 {
-		end = len(c.pairs)
+		end = len(quick)
 	}
-	end = min(max(end, probesPerCandidate), len(c.pairs))
-	return c.pairs[max(0, end-probesPerCandidate):end]
+	end = min(max(end, probesPerCandidate), len(quick))
+	return quick[max(0, end-probesPerCandidate):end]
 }
 
 // readHandlers sets the handlers of up to maxProbes messages.

@@ -17,9 +17,10 @@ const (
 	MaxScanned = 500_000
 	maxTopics  = 200 // the busiest
 	// The sample of a topic has up to perTopic messages, and fewer if those of all topics would exceed maxSampled.
-	perTopic   = 4000
-	maxSampled = 24_000
-	sparser    = 4 // the ratio of one sampling rate to the next
+	perTopic       = 4000
+	maxSampled     = 24_000
+	maxSampledKeys = 200_000
+	sparser        = 4 // the ratio of one sampling rate to the next
 	// maxRepeats is the number of messages of one step with the same key from which that key counts as constant.
 	maxRepeats = 100
 	// maxFollowOn is how long after a past range its keys are followed.
@@ -61,14 +62,16 @@ type Survey struct {
 	// TopicsLeftOut counts the topics beyond the limit.
 	TopicsLeftOut int
 
-	q        Query
-	source   Source
-	stored   map[string]uint64 // messages by topic
-	oneIn    map[string]uint64 // by topic
-	messages []*seen           // oldest first
-	split    map[string]bool   // the topics whose tags are steps
-	obstacle map[string]string // by topic, why its keys may not lead anywhere
-	indexes  map[uint64]*index // by sampling rate
+	q           Query
+	source      Source
+	stored      map[string]uint64 // messages by topic
+	oneIn       map[string]uint64 // by topic
+	messages    []*seen           // oldest first
+	undelivered []*seen           // the scheduled and half messages, with the topic that they are for
+	familyOf    func(key string) family
+	split       map[string]bool   // the topics whose tags are steps
+	obstacle    map[string]string // by topic, why its keys may not lead anywhere
+	indexes     map[uint64]*index // by sampling rate
 }
 
 // seen is a sampled message.
@@ -112,6 +115,7 @@ func Read(ctx context.Context, source Source, q Query) (*Survey, error) {
 		return nil, err
 	}
 	s.Periods = withoutGaps(windows, &s.Coverage)
+	s.familyOf = s.families()
 	s.chooseSteps()
 	return s, s.discover(ctx)
 }
@@ -228,7 +232,7 @@ func (s *Survey) readSample(ctx context.Context, windows []Period) error {
 		if !errors.Is(err, errSampleFull) {
 			return err
 		}
-		if tries == 3 {
+		if tries == 4 {
 			return trail.ErrTooLarge
 		}
 		for topic := range s.oneIn {
@@ -239,16 +243,24 @@ func (s *Survey) readSample(ctx context.Context, windows []Period) error {
 
 func (s *Survey) tryToRead(ctx context.Context, windows []Period) error {
 	type identity struct{ topic, tag, id string }
-	known, repeats := map[identity]bool{}, map[identity]int{}
-	s.messages = nil
+	known, repeats, keys := map[identity]bool{}, map[identity]int{}, 0
+	s.messages, s.undelivered = nil, nil
 	for _, w := range windows {
 		err := s.source.SampleKeys(ctx, w.FromMicros, w.ToMicros, s.oneIn, func(m *trail.Message) error {
+			if len(m.Keys) > maxKeysOfCase { // a batch
+				oneIn := s.oneIn[m.Destination()]
+				m.Keys = slices.Clone(slices.DeleteFunc(m.Keys, func(key string) bool { return trail.KeyHash(key)%max(oneIn, 1) != 0 }))
+			}
+			if keys += len(m.Keys); keys > maxSampledKeys || len(s.messages)+len(s.undelivered) == 3*maxSampled {
+				return errSampleFull
+			}
+			if m.Hidden() {
+				s.undelivered = append(s.undelivered, &seen{Message: trail.Message{Topic: m.RealTopic, Tag: m.Tag, Keys: m.Keys, TraceIn: m.TraceIn}})
+				return nil
+			}
 			copied, key := identity{m.Topic, m.Tag, m.ID}, identity{m.Topic, m.Tag, m.TraceIn + joinKeys(m.Keys)}
 			if repeats[key]++; known[copied] || repeats[key] > maxRepeats {
 				return nil
-			}
-			if len(s.messages) == 2*maxSampled {
-				return errSampleFull
 			}
 			known[copied], s.messages = true, append(s.messages, &seen{Message: *m})
 			return nil

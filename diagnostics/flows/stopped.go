@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/contrailmq/contrail/diagnostics/compare"
 	"github.com/contrailmq/contrail/diagnostics/reconcile"
@@ -34,8 +35,9 @@ const (
 	// MaxStopped limits the keys of one list.
 	MaxStopped = 200_000
 	// keysPerPart limits the keys of the later step that the store holds in memory at once.
-	keysPerPart = 1_000_000
-	compared    = 300 // messages on each side
+	keysPerPart     = 1_000_000
+	confirmedAtOnce = 10_000 // keys in one query
+	compared        = 300    // messages on each side
 )
 
 // ErrTooManyStopped reports that a list exceeds MaxStopped.
@@ -64,33 +66,68 @@ func stopOf(m *trail.Message, key string) Stop {
 	return Stop{Key: key, ID: m.ID, StoredMicros: m.AppendedMicros, place: reconcile.StoredOf(m)}
 }
 
-// explain sets the reason of each stop. periods are those in which the trail would have the follow-up.
-func (s *Survey) explain(ctx context.Context, judge Judge, l *Link, usual int64, periods []Period, stops []Stop) error {
+// explain sets the reason of each stop, and removes those whose keys have arrived after all. It also returns the coverage since the
+// start of the range.
+func (s *Survey) explain(ctx context.Context, judge Judge, r *Row, stops []Stop) ([]Stop, trail.Coverage, error) {
+	l, coverage := r.link, s.source.Coverage(ctx, s.q.FromMicros, s.q.NowMicros)
+	if len(stops) == 0 {
+		return nil, coverage, nil
+	}
 	outcomes := make([]reconcile.Outcome, len(stops))
-	if l.Group != "" && len(stops) > 0 {
-		places, p := make([]reconcile.Stored, len(stops)), Period{stops[0].StoredMicros, 0}
+	if l.Group != "" {
+		places := make([]reconcile.Stored, len(stops))
 		for i := range stops {
 			places[i] = stops[i].place
-			p = Period{min(p.FromMicros, stops[i].StoredMicros), max(p.ToMicros, stops[i].StoredMicros+1000)}
 		}
 		var err error
-		if outcomes, err = judge(ctx, l.From.Topic, l.Group, p, places); err != nil {
-			return err
+		if outcomes, err = judge(ctx, l.From.Topic, l.Group, periodOf(stops), places); err != nil {
+			return nil, coverage, err
 		}
 	}
+	periods := withoutGaps([]Period{{s.q.FromMicros, s.q.NowMicros}}, &coverage)
 	for i := range stops {
 		stop := &stops[i]
 		stop.Reason, stop.Consumer = reasonOf(&outcomes[i]), outcomes[i].Consumer
 		// The follow-up of a message that the group has got to late can be in any later gap.
 		hasGap := watchedUntil(periods, stop.StoredMicros) < s.q.NowMicros-trail.UsualLag.Microseconds()
 		switch claimsAbsence := stop.Reason == Consumed || stop.Reason == NoGroup; {
-		case stop.StoredMicros+usual > s.q.NowMicros && (claimsAbsence || stop.Reason == Waiting || stop.Reason == Unknown):
+		case stop.StoredMicros+r.UsualMicros > s.q.NowMicros && (claimsAbsence || stop.Reason == Waiting || stop.Reason == Unknown):
 			stop.Reason = Underway
 		case claimsAbsence && hasGap:
 			stop.Reason = Unknown
 		}
 	}
-	return nil
+	stops, err := s.confirm(ctx, l, stops)
+	return stops, coverage, err
+}
+
+// periodOf returns the time in which some stops were stored. They must be in order. The log's index has only milliseconds.
+func periodOf(stops []Stop) Period {
+	return Period{stops[0].StoredMicros, stops[len(stops)-1].StoredMicros + time.Millisecond.Microseconds()}
+}
+
+// confirm removes the consumed stops whose keys have arrived. A group that is catching up acknowledges messages between the search
+// for follow-ups and the search for outcomes, and a sample does not cover all later times.
+func (s *Survey) confirm(ctx context.Context, l *Link, stops []Stop) ([]Stop, error) {
+	consumed := slices.DeleteFunc(slices.Clone(stops), func(stop Stop) bool { return stop.Reason != Consumed })
+	missing := map[string]bool{}
+	for some := range slices.Chunk(consumed, confirmedAtOnce) {
+		p := periodOf(some)
+		q := trail.UnfollowedQuery{Step: l.From, FollowUp: l.FollowUp(), FromMicros: p.FromMicros, ToMicros: p.ToMicros}
+		for i := range some {
+			q.Keys = append(q.Keys, some[i].Key)
+		}
+		err := s.source.Unfollowed(ctx, q, func(m *trail.Message) error {
+			for _, key := range m.Keys {
+				missing[key] = true
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return slices.DeleteFunc(stops, func(stop Stop) bool { return stop.Reason == Consumed && !missing[stop.Key] }), nil
 }
 
 func reasonOf(o *reconcile.Outcome) string {
@@ -126,8 +163,8 @@ func (s *Survey) explainSampled(ctx context.Context, judge Judge, r *Row) ([]Sto
 	for i, p := range r.missing {
 		stops[i] = stopOf(&p.Message, p.key)
 	}
-	// The row has already left out the keys that the sample cannot follow.
-	return stops, s.explain(ctx, judge, r.link, r.UsualMicros, []Period{{0, s.q.NowMicros}}, stops)
+	stops, _, err := s.explain(ctx, judge, r, stops)
+	return stops, err
 }
 
 // maxExplained limits the rows of one call of AddReasons, because each takes several queries.
@@ -149,7 +186,8 @@ func (s *Survey) AddReasons(ctx context.Context, judge Judge, funnels []Funnel) 
 		if err != nil {
 			return err
 		}
-		r.Reasons = Count(stops)
+		r.Reasons, r.Reached, r.Missing = Count(stops), r.Reached+r.Missing-len(stops), len(stops)
+		r.Worsened = r.Worsened && r.Missing >= minKeys
 	}
 	return nil
 }
@@ -169,9 +207,7 @@ func (s *Survey) Stopped(ctx context.Context, judge Judge, r *Row, progress func
 		}
 	}
 	q.Parts += followUps / keysPerPart
-	coverage := s.source.Coverage(ctx, q.FromMicros, s.q.NowMicros)
 	var stops []Stop
-	familyOf := s.families()
 	for ; q.Part < q.Parts; q.Part++ {
 		progress(int64(q.Part), int64(q.Parts)+1)
 		first, messages := map[string]int{}, map[string]int{}
@@ -191,12 +227,12 @@ func (s *Survey) Stopped(ctx context.Context, judge Judge, r *Row, progress func
 			return nil
 		})
 		if err != nil {
-			return nil, coverage, err
+			return nil, trail.Coverage{}, err
 		}
-		// The store cannot leave out a constant key, or those of another kind if the expected ones have no prefix.
+		// The store cannot leave out a constant key, or those of another kind that match the prefix.
 		all := len(stops)
 		stops = slices.DeleteFunc(stops, func(stop Stop) bool {
-			return messages[stop.Key] >= maxRepeats || l.Mixed && familyOf(stop.Key) != l.family
+			return messages[stop.Key] >= maxRepeats || !l.ByTrace && s.familyOf(stop.Key) != l.family
 		})
 		l.Mixed = l.Mixed || len(stops) < all
 	}
@@ -204,17 +240,20 @@ func (s *Survey) Stopped(ctx context.Context, judge Judge, r *Row, progress func
 	slices.SortFunc(stops, func(a, b Stop) int {
 		return cmp.Or(cmp.Compare(a.StoredMicros, b.StoredMicros), cmp.Compare(a.Key, b.Key))
 	})
-	periods := withoutGaps([]Period{{q.FromMicros, s.q.NowMicros}}, &coverage)
-	return stops, coverage, s.explain(ctx, judge, l, r.UsualMicros, periods, stops)
+	return s.explain(ctx, judge, r, stops)
 }
 
 // Sides returns sampled messages for a comparison: those whose keys are missing, and those that have gone on in the same period.
-// Only the missing keys for which counts returns true are included.
-func (s *Survey) Sides(ctx context.Context, r *Row, counts func(key string) bool) (stopped, others []compare.Consumed, err error) {
+// Only the missing keys that are among stops are included.
+func (s *Survey) Sides(ctx context.Context, r *Row, stops []Stop) (stopped, others []compare.Consumed, err error) {
+	listed, consumers := map[string]bool{}, map[string]string{}
+	for _, stop := range stops {
+		listed[stop.Key], consumers[stop.ID] = true, stop.Consumer
+	}
 	var sides [2][]*seen
 	first, last := int64(0), int64(0)
 	for _, p := range r.missing {
-		if counts(p.key) {
+		if listed[p.key] {
 			sides[0], first, last = append(sides[0], p.seen), cmp.Or(first, p.AppendedMicros), p.AppendedMicros
 		}
 	}
@@ -226,7 +265,7 @@ func (s *Survey) Sides(ctx context.Context, r *Row, counts func(key string) bool
 			outside = append(outside, p.seen)
 		}
 	}
-	if len(sides[1]) < minKeys { // nothing went on at that time
+	if len(sides[1]) < minKeys || len(sides[0])+len(sides[1]) < compare.MinMessages { // too little went on at that time
 		sides[1] = append(sides[1], outside...)
 	}
 	for i, side := range sides {
@@ -234,7 +273,11 @@ func (s *Survey) Sides(ctx context.Context, r *Row, counts func(key string) bool
 		sides[i] = side[max(0, len(side)-compared):]
 	}
 	err = s.readHandlers(ctx, slices.Concat(sides[0], sides[1]))
-	return handledBy(r.Group, sides[0]), handledBy(r.Group, sides[1]), err
+	stopped = handledBy(r.Group, sides[0])
+	for i := range stopped { // after a rebalance, the first consumer is not the one that acknowledged it
+		stopped[i].ClientID = cmp.Or(consumers[stopped[i].ID], stopped[i].ClientID)
+	}
+	return stopped, handledBy(r.Group, sides[1]), err
 }
 
 func handledBy(group string, messages []*seen) (all []compare.Consumed) {

@@ -1,7 +1,6 @@
 package flows
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -37,8 +36,13 @@ func (r *Row) Localize(l catalog.Locale) {
 	default:
 		add("missing-sampled", "keys", r.Missing, "of", r.Keys)
 	}
-	if r.Shift != nil {
+	if x := r.Shift; x != nil && x.UntilMicros > 0 {
+		add("dip", "after", x.After, "at", x.AtMicros, "until", x.UntilMicros)
+	} else if x != nil {
 		add("shift", "before", r.Shift.Before, "after", r.Shift.After, "at", r.Shift.AtMicros)
+	}
+	if r.Scheduled > 0 && r.Exact {
+		add("scheduled", "keys", r.Scheduled)
 	}
 	if r.Unknown > 0 && r.Exact {
 		add("reason.unknown", "keys", r.Unknown)
@@ -61,26 +65,21 @@ func (r *Row) Localize(l catalog.Locale) {
 		"group", r.Group, "producer", r.Producer, "candidates", strings.Join(r.Candidates, ", ")))
 }
 
-// Headline returns the row that most needs attention: one that has worsened, or else the one that misses the most keys.
-func (f *Funnel) Headline() Row {
-	return slices.MaxFunc(f.Rows[1:], func(a, b Row) int {
-		return cmp.Or(order(a.Worsened)-order(b.Worsened), a.Missing*int(a.OneIn)-b.Missing*int(b.OneIn))
-	})
-}
-
 // Localize implements catalog.Localizer.
 func (f *Funnel) Localize(l catalog.Locale) {
 	f.Rows = slices.Clone(f.Rows)
 	for i := range f.Rows {
 		f.Rows[i].Localize(l)
 	}
-	code, r := "steady", f.Headline()
+	code, r := "steady", &f.Rows[f.Headline]
 	if r.Worsened {
 		code = "worsened"
 	}
 	switch {
 	case r.Missing > 0 && !r.Exact:
 		code += "-sampled"
+	case len(r.Reasons) == 1 && r.Reasons[0].Reason == Unknown:
+		code = "complete-partly"
 	case r.Missing > 0:
 	case slices.ContainsFunc(f.Rows, func(r Row) bool { return !r.Exact }):
 		code = "complete-sampled"

@@ -97,7 +97,10 @@ func (s *Survey) examine(ctx context.Context, judge Judge, b *breakage) (bool, e
 	for _, p := range passages {
 		b.Keys += order(p.AppendedMicros >= b.SinceMicros)
 	}
-	stopped, others, err := s.Sides(ctx, &r, func(key string) bool { return lost[key] })
+	if startIsPast := b.SinceMicros < s.q.FromMicros; startIsPast && float64(b.Lost) < minLoss*float64(b.Keys) { // what is left is usual
+		return false, nil
+	}
+	stopped, others, err := s.Sides(ctx, &r, stops)
 	b.Attribute, b.Value = culprit(compare.Rank(Facts(stopped), Facts(others)))
 	return true, err
 }

@@ -68,17 +68,23 @@ type Registry interface {
 	Change(ctx context.Context, c *registry.Change) error
 }
 
-// Earlier releases would ignore a selection by the reports of handlers or by a flow, and replay every message of the range. Such a job is
+// Earlier releases would ignore a selection by the reports of handlers, and replay every message of the range. Such a job is
 // therefore stored with this prefix in its message ID, which makes them select nothing.
 const byReportsMark = "by-reports:"
+
+// byFlowMark does the same for a selection by a flow. It differs because release c14d14d6 removes the other mark.
+const byFlowMark = "by-flow:"
 
 // storedJob is a Job without its methods.
 type storedJob Job
 
 // MarshalJSON implements json.Marshaler.
 func (j Job) MarshalJSON() ([]byte, error) {
-	if sel := &j.Request.Selection; sel.Error != "" || sel.State == trail.StateSwallowed || sel.By == SelectUnfollowed {
+	if sel := &j.Request.Selection; sel.Error != "" || sel.State == trail.StateSwallowed {
 		sel.ID = byReportsMark + sel.ID
+	}
+	if sel := &j.Request.Selection; len(sel.Next) > 0 {
+		sel.ID = byFlowMark + sel.ID
 	}
 	return json.Marshal(storedJob(j))
 }
@@ -86,6 +92,9 @@ func (j Job) MarshalJSON() ([]byte, error) {
 // UnmarshalJSON implements json.Unmarshaler.
 func (j *Job) UnmarshalJSON(b []byte) error {
 	err := json.Unmarshal(b, (*storedJob)(j))
+	if sel := &j.Request.Selection; len(sel.Next) > 0 { // an earlier release that saves the job drops its steps
+		sel.ID = strings.TrimPrefix(sel.ID, byFlowMark)
+	}
 	j.Request.Selection.ID = strings.TrimPrefix(j.Request.Selection.ID, byReportsMark)
 	return err
 }

@@ -105,7 +105,9 @@ func normalize(r *Request, now time.Time) error {
 	}
 	sel.Topic, sel.ID, r.Reason = strings.TrimSpace(sel.Topic), parse.ID(sel.ID), strings.TrimSpace(r.Reason)
 	sel.IDs, sel.Consumers = cleaned(sel.IDs, parse.ID), cleaned(sel.Consumers, strings.TrimSpace)
-	sel.Next = cleaned(sel.Next, strings.TrimSpace)
+	if slices.ContainsFunc(sel.Next, func(step string) bool { return trail.ParseFlowStep(step).Topic == "" }) {
+		return invalid("a next step has no topic")
+	}
 	switch {
 	case sel.By != "":
 	case len(sel.IDs) > 0:
@@ -154,6 +156,9 @@ func normalize(r *Request, now time.Time) error {
 func (s *Selection) NextTopics() []string {
 	return cleaned(s.Next, func(step string) string { return trail.ParseFlowStep(step).Topic })
 }
+
+// NeedsKeys reports whether the selection depends on the keys of messages.
+func (s *Selection) NeedsKeys() bool { return s.Key != "" || len(s.Next) > 0 && !s.ByTrace }
 
 // byAcknowledgment reports whether only messages that the group has acknowledged are selected.
 func (s *Selection) byAcknowledgment() bool {
@@ -246,6 +251,10 @@ func (s *Sources) subscriptions(ctx context.Context, g *inspect.Group, j *Job) (
 			if fate.IsTags(expression) {
 				sub.Type = "TAG"
 			}
+			// A delivery does not record the type, and a tag can have spaces.
+			if i := slices.IndexFunc(current, func(s inspect.Subscription) bool { return s.Expression == sub.Expression }); i >= 0 && current[i].Type == "TAG" {
+				sub.Type = "TAG"
+			}
 			if !slices.Contains(all, sub) {
 				all = append(all, sub)
 			}
@@ -271,6 +280,8 @@ func (p *Plan) warn(g *inspect.Group) {
 		slices.ContainsFunc(g.Queues, func(q inspect.GroupQueue) bool {
 			return q.InFlight > 0 && slices.Contains(j.Topics, q.Topic) && (len(sel.Consumers) == 0 || slices.Contains(sel.Consumers, q.Client))
 		}))
+	add(WarnStillStopping, sel.By == SelectUnfollowed && len(p.Messages) > 0 &&
+		time.Since(time.UnixMicro(p.Messages[len(p.Messages)-1].AppendedMicros)) < 2*trail.UsualLag)
 	add(WarnOffline, !g.Online)
 	add(WarnPaused, len(g.Pauses) > 0)
 	add(WarnFiltersDiffer, len(j.Subscriptions) > len(slices.CompactFunc(slices.Clone(j.Subscriptions),

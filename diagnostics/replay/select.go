@@ -76,6 +76,11 @@ func (s *Sources) selectStored(ctx context.Context, j *Job, sel *Selection) (Sel
 			out.Incomplete = true
 		}
 	}
+	elsewhere := trail.Need{Source: trail.SourceElsewhere, FromMicros: need.FromMicros, ToMicros: evidenceTo}
+	if sel.By == SelectUnfollowed && (out.Incomplete || !out.Coverage.Prove(elsewhere).Holds()) {
+		return out, invalid("the trail has a gap since the start of the time range, so keys that seem to have stopped may have arrived: " +
+			"start the range after the gap, or check the keys and replay their messages by ID")
+	}
 	q := trail.Selection{Group: j.Group, Topics: j.Topics, Acknowledged: sel.byAcknowledgment(), Consumers: sel.Consumers,
 		Query: trail.Query{ID: sel.ID, Key: sel.Key, Tag: sel.Tag, ProducerGroup: sel.ProducerGroup, Client: sel.Client,
 			Group: sel.DeliveredTo, Trace: sel.Trace, State: sel.State, Error: sel.Error, FromMicros: sel.FromMicros, ToMicros: sel.ToMicros}}
@@ -103,6 +108,10 @@ func (s *Sources) selectStored(ctx context.Context, j *Job, sel *Selection) (Sel
 	for _, q.IDs = range chunks {
 		for after := (*trail.Message)(nil); ; {
 			page, err := s.Trail.Select(ctx, &q, after)
+			if errors.Is(err, trail.ErrNeverFollowed) {
+				return out, invalid("no key of %s has reached %s since an hour before the time range, so every message would be replayed: "+
+					"check the names, or start the range at a time when the step worked", sel.Topic, some(sel.Next))
+			}
 			if errors.Is(err, trail.ErrTooLarge) {
 				return out, invalid("the selection is too large: %v", err)
 			}

@@ -15,7 +15,7 @@ const (
 type Selection struct {
 	// How messages are selected: acknowledged (messages that the group acknowledged; the default), stored (the matches
 	// of a search), effect (an impact list of a review), ids (the listed messages) or unfollowed (those stored in the range
-	// that the group acknowledged, and that have a key which never reached the next step of a flow).
+	// that the group acknowledged, and of which no key has reached the next step of a flow).
 	By         string `json:"by,omitempty"`
 	FromMicros int64  `json:"fromMicros,omitempty"` // start of the range, in Unix microseconds; not needed with ids
 	ToMicros   int64  `json:"toMicros,omitempty"`   // end of the range, in Unix microseconds; the default and the maximum is now
@@ -81,6 +81,7 @@ const (
 	WarnOffline        = "offline"        // no consumer is online
 	WarnPaused         = "paused"         // the group, or a part of it, is paused
 	WarnStillOnline    = "still-online"   // one of the selected consumers is online
+	WarnStillStopping  = "still-stopping" // keys of the flow have stopped until just now
 	WarnUnacknowledged = "unacknowledged" // selected consumers hold messages that they have not acknowledged yet
 	WarnFiltersDiffer  = "filters-differ" // the group had several subscriptions to one topic
 	WarnIncomplete     = "incomplete"     // the trail has gaps, so the selection may miss messages

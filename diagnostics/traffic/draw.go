@@ -23,12 +23,10 @@ const MaxLines = 2000
 
 // Input holds the data that a map is built from.
 type Input struct {
-	Traffic  trail.Traffic
-	ToMicros int64
-	// StartMicros is when the trail starts, if that is later than the traffic's range. Rates cover only the time since.
-	StartMicros int64
-	Handovers   []Handover
-	Consumed    []compare.Consumed // a sample, for durations and traces
+	Traffic   trail.Traffic
+	ToMicros  int64
+	Handovers []Handover
+	Consumed  []compare.Consumed // a sample, for durations and traces
 }
 
 // Node is a producer, a topic or a consumer group.
@@ -55,7 +53,7 @@ type Line struct {
 	To string `json:"to"`
 	// Messages is the number of messages in the time range.
 	Messages uint64 `json:"messages"`
-	// PerSecond is their average rate, in the part of the range since the trail started.
+	// PerSecond is their average rate, in the part of the range since traffic started.
 	PerSecond float64 `json:"perSecond"`
 	// Failed counts rejected messages on a line to a topic, and failed first deliveries on a line to a group.
 	Failed uint64 `json:"failed"`
@@ -98,7 +96,7 @@ type drawing struct {
 // Draw builds the map.
 func Draw(l *Input) Map {
 	d := &drawing{clients: map[nodeKey]map[string]bool{}, dead: map[string]uint64{}, lines: map[lineKey]*Line{},
-		durations: map[lineKey][]weighted{}, seconds: float64(l.ToMicros-max(l.Traffic.FromMicros, l.StartMicros)) / 1e6}
+		durations: map[lineKey][]weighted{}, seconds: float64(l.ToMicros-max(l.Traffic.FromMicros, l.Traffic.FirstMicros)) / 1e6}
 	for i := range l.Traffic.Taken {
 		f := &l.Traffic.Taken[i]
 		d.add(lineKey{nodeKey{Topic, f.Topic}, nodeKey{Group, f.Group}}, f.Count, Recorded)

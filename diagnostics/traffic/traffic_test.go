@@ -50,9 +50,9 @@ func wantLines(t *testing.T, l *Input, want string) Map {
 	return m
 }
 
-func TestAFlowConfirmsALineAndRatesStartWithTheTrail(t *testing.T) {
+func TestAFlowConfirmsALineAndRatesStartWithTheTraffic(t *testing.T) {
 	l := shop()
-	l.StartMicros, l.Handovers = 75*second, []Handover{{Group: "billing", Producer: "payments", Topic: "payments"}}
+	l.Traffic.FirstMicros, l.Handovers = 75*second, []Handover{{Group: "billing", Producer: "payments", Topic: "payments"}}
 	wantLines(t, l, `producer checkout > topic orders: 200, 8 a second, 50 failed, recorded
 topic orders > group billing: 200, 8 a second, 20 failed, recorded
 group billing > topic payments: 100, 4 a second, 0 failed, keys

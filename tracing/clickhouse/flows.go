@@ -8,7 +8,6 @@ import (
 
 	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
 	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
-	"github.com/contrailmq/contrail/tracing/recent"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -21,9 +20,14 @@ var incomingTrace = col.TraceIn.Map("if(empty($1), '', lower(hex($1)))", hexUnle
 func flowFields(m *trail.Message, keys expr.Texts) []expr.Output {
 	return []expr.Output{col.ID.To(&m.ID), col.Topic.To(&m.Topic), col.Tag.To(&m.Tag), keys.To(&m.Keys), incomingTrace.To(&m.TraceIn),
 		col.Broker.To(&m.Broker), col.QueueID.To(&m.QueueID), col.QueueOffset.To(&m.QueueOffset), col.Position.To(&m.Position),
-		col.Appended.To(&m.AppendedMicros), col.Born.To(&m.BornMicros), col.Timing.To(&m.Timing), col.Type.To(&m.Type),
+		col.Appended.To(&m.AppendedMicros), col.Born.To(&m.BornMicros), col.Timing.To(&m.Timing), col.RealTopic.To(&m.RealTopic), col.Type.To(&m.Type),
 		col.BodyBytes.To(&m.BodyBytes), col.ProducerGroup.To(&m.ProducerGroup), col.ProducerClient.To(&m.ProducerClient),
 		col.ProducerAddr.To(&m.ProducerAddr), col.Language.To(&m.Language), col.Version.To(&m.Version)}
+}
+
+// sentTo matches the messages of some topics, and the scheduled and half messages for them.
+func sentTo(topics ...string) expr.Bool {
+	return expr.Or(col.Topic.In(topics...), expr.And(inHoldingTopic, col.RealTopic.In(topics...)))
 }
 
 // SampleKeys implements trail.Flows.
@@ -38,10 +42,10 @@ func (s *Reader) SampleKeys(ctx context.Context, from, to int64, oneIn map[strin
 		byKey := col.Keys.Any(fmt.Sprintf("arrayExists(k -> cityHash64(k) %% %d = 0, $1)", n), isSampled)
 		byTrace := expr.And(col.TraceIn.Test("notEmpty($1)", func(raw string) bool { return hexUnlessZero(raw) != "" }),
 			incomingTrace.Test(fmt.Sprintf("cityHash64($1) %% %d = 0", n), isSampled))
-		sampled = append(sampled, expr.And(col.Topic.In(topics[n]...), expr.Or(byKey, byTrace)))
+		sampled = append(sampled, expr.And(sentTo(topics[n]...), expr.Or(byKey, byTrace)))
 	}
-	q := messageRows.between(from, to, isReadable, expr.Or(sampled...)).streamed()
-	q.storedLimit = fmt.Sprint(maxRepeatsOfKey, " BY topic, tag, keys, trace_in")
+	q := messageRows.between(from, to, expr.Or(sampled...)).streamed()
+	q.storedLimit = fmt.Sprint(maxRepeatsOfKey, " BY topic, real_topic, tag, keys, trace_in")
 	var m trail.Message
 	return s.read(ctx, q, func() error { return visit(&m) }, flowFields(&m, col.Keys)...)
 }
@@ -79,17 +83,47 @@ func inSteps(steps ...trail.FlowStep) expr.Bool {
 	return expr.Or(among...)
 }
 
-// unfollowedKeys returns the SQL for those of a message's expected keys that have no follow-up. It checks one of parts parts.
-func unfollowedKeys(f *trail.FollowUp, from int64, part, parts uint64) string {
-	own := fmt.Sprintf("arrayFilter(k -> cityHash64(k) %% %d = %d, %s)", parts, part, expectedKeys(f))
-	followUps := messageRows.between(from-trail.FollowUpLead.Microseconds(), recent.Never, inSteps(f.In...))
-	seen := fmt.Sprintf("SELECT cityHash64(arrayJoin(%s)) FROM %s WHERE %s", own, messagesTable, followUps.condition().SQL)
-	return fmt.Sprintf("arrayFilter(k -> cityHash64(k) GLOBAL NOT IN (%s), %s)", seen, own)
+// followUpTest returns the SQL for a message's expected keys k that pass a test, and for the function that tells whether a key has a
+// follow-up. A follow-up counts once it has been sent, even if it has not been delivered.
+func followUpTest(f *trail.FollowUp, from int64, test string) (keys, isFollowed string) {
+	keys = fmt.Sprintf("arrayFilter(k -> %s, %s)", test, expectedKeys(f))
+	var sent []expr.Bool
+	for _, step := range f.In {
+		sent = append(sent, expr.And(sentTo(step.Topic), col.Tag.IsIfSet(step.Tag)))
+	}
+	followUps := messageRows.since(from-trail.FollowUpLead.Microseconds(), expr.Or(sent...))
+	return keys, fmt.Sprintf("cityHash64(k) GLOBAL IN (SELECT cityHash64(arrayJoin(%s)) FROM %s WHERE %s)", keys, messagesTable, followUps.condition().SQL)
+}
+
+// withoutFollowUp returns the SQL condition for the messages of a selection of which no key has a follow-up. Replaying a message with
+// one that has could repeat its effect. It fails if the follow-up has never happened, because a wrong name would select every message.
+func (s *Reader) withoutFollowUp(ctx context.Context, sel *trail.Selection) (string, error) {
+	from := sel.Query.FromMicros
+	keys, isFollowed := followUpTest(sel.Unfollowed, from, "k != ''")
+	followed := fmt.Sprintf("arrayExists(k -> %s, %s)", isFollowed, keys)
+	example := messageRows.since(from-trail.FollowUpLead.Microseconds(), col.Topic.In(sel.Topics...), expr.OnServer(followed))
+	found := false
+	err := s.each(ctx, example.first(1, order{}), func() { found = true }, col.Appended.To(new(int64)))
+	if exceededLimit(err) {
+		err = fmt.Errorf("%w: %w", trail.ErrTooLarge, err)
+	} else if err == nil && !found {
+		err = trail.ErrNeverFollowed
+	}
+	return fmt.Sprintf("notEmpty(%s) AND NOT %s", keys, followed), err
 }
 
 // Unfollowed implements trail.Flows.
 func (s *Reader) Unfollowed(ctx context.Context, q trail.UnfollowedQuery, visit func(*trail.Message) error) error {
-	keys := unfollowedKeys(&q.FollowUp, q.FromMicros, q.Part, max(q.Parts, 1))
+	test := fmt.Sprintf("cityHash64(k) %% %d = %d", max(q.Parts, 1), q.Part)
+	if len(q.Keys) > 0 {
+		hashes := make([]int64, len(q.Keys))
+		for i, key := range q.Keys {
+			hashes[i] = int64(trail.KeyHash(key))
+		}
+		test = "reinterpretAsInt64(cityHash64(k)) IN " + expr.NumberList(hashes)
+	}
+	keys, isFollowed := followUpTest(&q.FollowUp, q.FromMicros, test)
+	keys = fmt.Sprintf("arrayFilter(k -> NOT (%s), %s)", isFollowed, keys)
 	stopped := messageRows.between(q.FromMicros, q.ToMicros, inSteps(q.Step), expr.OnServer("notEmpty("+keys+")"))
 	// The follow-ups may be newer than the range, so all rows must be in the store.
 	s = s.onlyStored()

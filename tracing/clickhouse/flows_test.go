@@ -1,6 +1,7 @@
 package clickhouse
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -69,11 +70,48 @@ func TestFollowUps(t *testing.T) {
 			t.Errorf("%+v: the list has %v and the replay %v, want %v", f, got, selected, want)
 		}
 	}
+	var confirmed []string
+	some := trail.UnfollowedQuery{Step: trail.FlowStep{Topic: "orders"}, FollowUp: trail.FollowUp{In: booked}, FromMicros: at, ToMicros: at + 100,
+		Keys: []string{"it's-3", "it's-4"}}
+	idsOf(nil, r.Unfollowed(ctx, some, func(m *trail.Message) error { confirmed = append(confirmed, m.Keys...); return nil }))
+	if !slices.Equal(confirmed, some.Keys[:1]) {
+		t.Errorf("of %q, %q have stopped", some.Keys, confirmed)
+	}
 	within := time.Minute.Microseconds()
 	misses, err := r.Unmatched(ctx, trail.DeadlineQuery{Topic: "orders", FromMicros: at + within, ToMicros: at + 2*within, WithinMicros: within,
 		OtherTag: "booked", KeyPrefix: "it's-", Examples: 60}, "bookings")
 	if got := idsOf(misses.Examples, err); !slices.Equal(got, want) {
 		t.Errorf("the rule counts %v, want %v", got, want)
+	}
+}
+
+func TestAReplayDoesNotRepeatWhatWasFollowedUp(t *testing.T) {
+	s := openPooled(t)
+	unbooked := writeFlow(t, s)
+	write(t, s, "scheduled", func(sink trail.Sink) {
+		sink.Message(&trail.StoredMessage{Message: trail.Message{ID: "S", Topic: trail.WheelTopic, RealTopic: "bookings", Tag: "booked", Timing: "parked",
+			Keys: []string{"it's-0"}, AppendedMicros: at + 2000}})
+	})
+	sel := trail.Selection{Group: "accounting", Topics: []string{"orders"}, Acknowledged: true, StoredToMicros: at + 100,
+		Query: trail.Query{FromMicros: at, ToMicros: at + 10*second}}
+	// Without a prefix, every order has a customer's key that never goes on.
+	sel.Unfollowed = &trail.FollowUp{In: []trail.FlowStep{{Topic: "bookings", Tag: "booked"}}}
+	if got, err := s.Select(t.Context(), &sel, nil); err != nil || len(got) != len(unbooked)-1 {
+		t.Errorf("got %d messages, want %d: %v", len(got), len(unbooked)-1, err)
+	}
+	sel.Unfollowed.In[0].Tag = "misspelled"
+	if got, err := s.Select(t.Context(), &sel, nil); !errors.Is(err, trail.ErrNeverFollowed) {
+		t.Errorf("got %d messages and %v", len(got), err)
+	}
+}
+
+func TestTrafficKnowsWhenItStarted(t *testing.T) {
+	s := openPooled(t)
+	writeFlow(t, s)
+	for _, from := range []int64{at - 60*second, at + second} {
+		if got, err := s.Traffic(t.Context(), from, at+60*second); err != nil || got.FirstMicros != at {
+			t.Errorf("from %d: the first message is at %d, want %d: %v", from, got.FirstMicros, at, err)
+		}
 	}
 }
 

@@ -59,9 +59,15 @@ func (s *Reader) Select(ctx context.Context, sel *trail.Selection, after *trail.
 		return nil, fmt.Errorf("%w: too many messages have errors; select one error, or a shorter range of acknowledgments", trail.ErrTooLarge)
 	}
 	if sel.Unfollowed != nil {
+		// The acknowledged copy may be a retry, which is stored later.
+		originals := messageRows.between(q.FromMicros, sel.StoredToMicros, col.Topic.In(sel.Topics...))
 		f.add(col.Appended.From(q.FromMicros).SQL)
-		f.add(expr.Or(col.Appended.Before(sel.StoredToMicros), col.OriginTopic.IsNot("")).SQL) // a retry is stored later
-		f.add("notEmpty(" + unfollowedKeys(sel.Unfollowed, q.FromMicros, 0, 1) + ")")
+		f.add("id GLOBAL IN (" + originals.sql(col.ID.To(new(string))) + ")")
+		stopped, err := s.withoutFollowUp(ctx, sel)
+		if err != nil {
+			return nil, err
+		}
+		f.add(stopped)
 	}
 	if len(sel.IDs) > 0 {
 		f.add("id IN " + expr.List(sel.IDs))

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
 	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
@@ -23,6 +24,11 @@ func (s *Reader) Traffic(ctx context.Context, from, to int64) (trail.Traffic, er
 		}
 	}
 	err := parallel(ctx, []func(context.Context) error{
+		func(ctx context.Context) error {
+			var at int64
+			since := messageRows.between(from-min(to-from, time.Hour.Microseconds()), end, inUserTopic, isReadable).fromTotals()
+			return s.each(ctx, since, func() { out.FirstMicros = min(cmp.Or(out.FirstMicros, at), at) }, col.Appended.Min(&at))
+		},
 		count(&out.Sent, messageRows.between(from, end, inUserTopic, isReadable).fromTotals(), func(c *trail.ClientCount) fields {
 			return fields{col.Topic.To(&c.Topic), col.ProducerGroup.To(&c.Group), col.ProducerClient.To(&c.Client), col.ProducerAddr.To(&c.Addr),
 				expr.Count(&c.Count)}

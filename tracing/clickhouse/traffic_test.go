@@ -41,7 +41,7 @@ func TestTraffic(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := trail.Traffic{FromMicros: at - second,
+	want := trail.Traffic{FromMicros: at - second, FirstMicros: at,
 		Sent: []trail.ClientCount{{Topic: "orders", Group: m.ProducerGroup, Client: m.ProducerClient,
 			Addr: m.ProducerAddr, Count: 3}},
 		Refused: []trail.ClientCount{{Topic: "orders", Client: "p1", Addr: "a", Count: 4}},

@@ -84,23 +84,6 @@ func (c *Coverage) Add(gaps ...Gap) {
 	}
 }
 
-// StartMicros returns the time within the range from which the trail has any records.
-func (c *Coverage) StartMicros() int64 {
-	var started []int64 // of each broker group
-	start := c.FromMicros
-	for _, g := range c.Gaps {
-		if g.Code == GapStart && g.Source == SourceLog {
-			started = append(started, g.ToMicros)
-		} else if g.Code == GapExpired {
-			start = max(start, g.ToMicros)
-		}
-	}
-	if len(started) > 0 {
-		start = max(start, slices.Min(started))
-	}
-	return start
-}
-
 // Values of Need.Lag.
 const (
 	// UsualLag is the longest time that a healthy cluster takes to ship a record. The trail never reaches the present

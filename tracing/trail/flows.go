@@ -2,6 +2,7 @@ package trail
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"time"
 
@@ -32,6 +33,9 @@ type FollowUp struct {
 // FollowUpLead is how long before a range a follow-up is still found. A message that is sent twice can come after its follow-up.
 const FollowUpLead = time.Hour
 
+// ErrNeverFollowed means that no message at all has had a follow-up, so that it is probably the wrong one.
+var ErrNeverFollowed = errors.New("no key has reached the next step")
+
 // KeyHash decides which keys and trace IDs a sample has: those whose hash is a multiple of some power of two. A sparse sample is thus
 // part of every denser one.
 func KeyHash(key string) uint64 { return city.CH64([]byte(key)) }
@@ -43,11 +47,13 @@ type UnfollowedQuery struct {
 	FromMicros, ToMicros int64 // when the messages were stored; their follow-up may come at any later time
 	// Only the keys whose hash leaves the remainder Part when divided by Parts are checked. That limits the store's memory.
 	Part, Parts uint64
+	Keys        []string // if not empty, only these are checked
 }
 
 // Flows follows keys from one topic to another. The messages have only the fields that flows and comparisons need.
 type Flows interface {
-	// SampleKeys visits the messages of a time range that have a sampled key or trace ID. oneIn has each topic's power of two.
+	// SampleKeys visits the messages of a time range that have a sampled key or trace ID, also while they are scheduled or half
+	// messages. oneIn has each topic's power of two.
 	SampleKeys(ctx context.Context, fromMicros, toMicros int64, oneIn map[string]uint64, visit func(*Message) error) error
 	// Handlings returns the deliveries and settlements of some messages.
 	Handlings(ctx context.Context, messages []Message) (Sample, error)

@@ -23,7 +23,7 @@ type Selection struct {
 	Acknowledged bool
 	Consumers    []string // with Acknowledged, the client IDs that acknowledged; empty for all
 	IDs          []string // if not empty, the message IDs
-	// Unfollowed, if not nil, selects the messages with a key that lacks this follow-up. They must have been stored from
+	// Unfollowed, if not nil, selects the messages of which no key has this follow-up. They must have been stored from
 	// Query.FromMicros to StoredToMicros.
 	Unfollowed     *FollowUp
 	StoredToMicros int64

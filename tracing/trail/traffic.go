@@ -19,11 +19,13 @@ const MaxTrafficRows = 10_000
 type Traffic struct {
 	// FromMicros is the start of the period that was counted.
 	FromMicros int64
-	Sent       []ClientCount
-	Refused    []ClientCount // rejected messages; Group is empty
-	Taken      []ClientCount
-	Failed     []ClientCount // first deliveries that were sent back or not acknowledged in time; Client is empty
-	Dead       []ClientCount // dead letters per group; Client is empty
+	// FirstMicros is when the first message was stored, if the trail has none from shortly before the period. Otherwise it is earlier than the period.
+	FirstMicros int64
+	Sent        []ClientCount
+	Refused     []ClientCount // rejected messages; Group is empty
+	Taken       []ClientCount
+	Failed      []ClientCount // first deliveries that were sent back or not acknowledged in time; Client is empty
+	Dead        []ClientCount // dead letters per group; Client is empty
 }
 
 // TrafficReader counts the messages that flow between clients and topics.

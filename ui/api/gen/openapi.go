@@ -189,6 +189,7 @@ func describe(schema object, text string) {
 
 // schemaPrefixes keeps the schema names of these packages from colliding with types of the same name elsewhere.
 var schemaPrefixes = map[string]string{
+	"diagnostics/flows":     "Flow",
 	"alerts/policy":         "Alerting",
 	"broker/state/audit":    "Audit",
 	"tracing/trail":         "Trail",

@@ -196,6 +196,11 @@ func mayCount(c *call.Call, r *policy.Rule) error {
 			return err
 		}
 	}
+	if r.KeyPrefix != "" { // its counts would reveal a masked key, character by character
+		if err := call.RequireKeys(c.Ctx, r.Topic, r.OtherTopic); err != nil {
+			return err
+		}
+	}
 	return cmp.Or(c.MayReadNamed(r.Topic), c.MayReadNamed(r.OtherTopic))
 }
 

@@ -99,7 +99,7 @@ func AddEnded(c *call.Call, out *api.Findings, from, to int64, match func(*findi
 func FindingsReport(c *call.Call) *findings.Report {
 	if c.Findings != nil {
 		if r := c.Findings(); r != nil {
-			return r.WithoutFlowsOf(func(topic string) bool { return !call.CanRead(c.Ctx, topic) })
+			return r.WithoutFlowsOf(func(topic string) bool { return !call.CanRead(c.Ctx, topic) || call.MaskOf(c.Ctx).HidesKeys(topic) })
 		}
 	}
 	return findings.NewAnalyzer().Report()

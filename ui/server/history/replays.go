@@ -47,7 +47,7 @@ func planReplay(c *call.Call, group string, r *api.ReplayRequest) (context.Conte
 		return nil, nil, nil, err
 	}
 	p, err := from.Plan(ctx, &g, *r, func(topic string) error {
-		if err := c.MayRead([]byte(topic)); err != nil || r.Selection.Key == "" && len(r.Selection.Next) == 0 {
+		if err := c.MayRead([]byte(topic)); err != nil || !r.Selection.NeedsKeys() {
 			return err
 		}
 		return call.RequireKeys(ctx, topic)
@@ -185,7 +185,7 @@ func ExportReplay(c *call.Call, in *replayPath, file *call.Download) error {
 		return err
 	}
 	from, err := replaySources(c)
-	if sel := &j.Request.Selection; err == nil && (sel.Key != "" || len(sel.Next) > 0) {
+	if sel := &j.Request.Selection; err == nil && sel.NeedsKeys() {
 		err = call.RequireKeys(c.Ctx, slices.Concat(j.Topics, sel.NextTopics())...)
 	}
 	if err != nil {

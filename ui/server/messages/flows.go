@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -55,6 +56,9 @@ func Flows(c *call.Call, in *flowQuery) (*api.Flows, error) {
 		}
 	}
 	if len(out.Funnels) == 0 {
+		if err := call.RequireKeys(ctx, start.Topic); err != nil {
+			return nil, err
+		}
 		if out.Obstacle = "none"; start.Topic != "" {
 			out.Obstacle = s.Obstacle(start.Topic)
 		}
@@ -80,7 +84,7 @@ func checkSteps(c *call.Call, steps ...trail.FlowStep) error {
 		if _, ok := c.Broker.InspectTopic(step.Topic); !ok {
 			return call.NotFound("no such topic", step.Topic)
 		}
-		if err := cmp.Or(c.MayReadNamed(step.Topic), call.RequireKeys(c.Ctx, step.Topic)); err != nil {
+		if err := c.MayReadNamed(step.Topic); err != nil {
 			return err
 		}
 	}
@@ -152,6 +156,11 @@ func FindStopped(c *call.Call, in *LinkQuery, timeout time.Duration) (out Stoppe
 		return out, flowFailed(out.Ctx, err)
 	}
 	link := out.Survey.LinkBetween(from, to)
+	if !link.ByTrace {
+		if err := call.RequireKeys(c.Ctx, from.Topic, to.Topic); err != nil {
+			return out, err
+		}
+	}
 	if link.Reused {
 		return out, &call.Problem{Status: http.StatusUnprocessableEntity, Title: "the keys do not identify single cases",
 			Detail: "the keys of " + call.Clip(from.String()) + " are reused, or are of several kinds that look alike",
@@ -160,7 +169,11 @@ func FindStopped(c *call.Call, in *LinkQuery, timeout time.Duration) (out Stoppe
 	if in.Group != "" && in.Group != link.Group {
 		link.Group, link.GroupEvidence = in.Group, flows.ByUser
 	}
-	out.Row = out.Survey.RowOf(link)
+	if out.Row = out.Survey.RowOf(link); out.Row.Reached+out.Row.Scheduled == 0 { // a wrong name must not look like a total loss
+		return out, &call.Problem{Status: http.StatusUnprocessableEntity, Title: "no key has taken this step",
+			Detail: fmt.Sprintf("none of the %d sampled keys of %s has reached %s in this time range", out.Row.Keys, call.Clip(from.String()), call.Clip(to.String())),
+			Next:   "check the topics and the tags, or start the range at a time when the step worked"}
+	}
 	if out.All, out.Coverage, err = out.Survey.Stopped(out.Ctx, judgeOf(c), &out.Row, c.Progress); err != nil {
 		return out, flowFailed(out.Ctx, err)
 	}
@@ -180,17 +193,18 @@ func StoppedKeys(c *call.Call, in *stoppedPage) (*api.StoppedKeys, error) {
 	r.Localize(catalog.Locale{})
 	out := &api.StoppedKeys{FromMicros: in.FromMicros, ToMicros: in.ToMicros, Row: *r, Reasons: flows.Count(found.All), Coverage: found.Coverage,
 		Keys: found.Matching[:min(len(found.Matching), in.MaxResults())], Matching: len(found.Matching)}
-	stopped := 0
+	counts := map[string]int{}
 	for i := range out.Reasons {
-		reason := &out.Reasons[i]
-		if reason.Localize(catalog.Locale{}); reason.Reason != flows.Underway {
-			stopped += reason.Keys
-		}
+		out.Reasons[i].Localize(catalog.Locale{})
+		counts[out.Reasons[i].Reason] = out.Reasons[i].Keys
 	}
-	out.Summary = api.NewFlowNote("stopped", "keys", stopped, "from", r.From.String(), "step", r.Step.String())
-	if stopped == 0 {
-		out.Summary = api.NewFlowNote("stopped-none", "from", r.From.String())
+	code, stopped := "stopped", len(found.All)-counts[flows.Underway]-counts[flows.Unknown]
+	if stopped == 0 && counts[flows.Unknown] > 0 {
+		code = "stopped-unknown"
+	} else if stopped == 0 {
+		code = "stopped-none"
 	}
+	out.Summary = api.NewFlowNote(code, "keys", stopped, "from", r.From.String(), "step", r.Step.String())
 	out.Replay = replayOf(r, found.All)
 	out.Rule, out.ExistingRule = ruleOf(c, r)
 	if out.Differences, err = differences(c, &found); err != nil {
@@ -202,15 +216,8 @@ func StoppedKeys(c *call.Call, in *stoppedPage) (*api.StoppedKeys, error) {
 // replayOf returns the selection of the messages that were consumed without a follow-up, or nil.
 func replayOf(r *flows.Row, stops []flows.Stop) *replay.Selection {
 	stops = slices.DeleteFunc(slices.Clone(stops), func(s flows.Stop) bool { return s.Reason != flows.Consumed })
-	if len(stops) == 0 || r.HasMixedKeys() && len(stops) > replay.MaxIDs {
+	if len(stops) == 0 {
 		return nil
-	}
-	if r.HasMixedKeys() {
-		sel := &replay.Selection{By: replay.SelectIDs, Topic: r.From.Topic}
-		for _, s := range stops {
-			sel.IDs = append(sel.IDs, s.ID)
-		}
-		return sel
 	}
 	sel := &replay.Selection{By: replay.SelectUnfollowed, Topic: r.From.Topic, Tag: r.From.Tag, KeyPrefix: r.KeyPrefix, ByTrace: r.ByTrace,
 		FromMicros: stops[0].StoredMicros, ToMicros: stops[len(stops)-1].StoredMicros + 1}
@@ -224,11 +231,7 @@ func replayOf(r *flows.Row, stops []flows.Stop) *replay.Selection {
 const maxDifferences = 3
 
 func differences(c *call.Call, found *Stopped) (all []api.FlowDifference, err error) {
-	listed := make(map[string]bool, len(found.Matching))
-	for _, s := range found.Matching {
-		listed[s.Key] = true
-	}
-	stopped, others, err := found.Survey.Sides(found.Ctx, &found.Row, func(key string) bool { return listed[key] })
+	stopped, others, err := found.Survey.Sides(found.Ctx, &found.Row, found.Matching)
 	if err != nil || len(stopped) < compare.MinChosen {
 		return nil, err
 	}
@@ -245,7 +248,12 @@ func differences(c *call.Call, found *Stopped) (all []api.FlowDifference, err er
 		}
 	}
 	read.addTo(facts[0], facts[1])
-	for _, f := range compare.Rank(facts[0], facts[1]).Findings {
+	ranked := compare.Rank(facts[0], facts[1]).Findings
+	// A consumer's queues fit about as well as the consumer itself, but are rarely the cause.
+	if slices.ContainsFunc(ranked, func(f compare.Finding) bool { return f.Attribute == compare.Client && f.Bits >= ranked[0].Bits/2 }) {
+		ranked = slices.DeleteFunc(ranked, func(f compare.Finding) bool { return f.Attribute == compare.Queue })
+	}
+	for _, f := range ranked {
 		if len(all) < maxDifferences && (len(all) == 0 || f.Bits >= all[0].Bits/2) {
 			all = append(all, api.FlowDifference{Finding: f, Text: f.Text(catalog.Locale{})})
 		}

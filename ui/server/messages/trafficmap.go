@@ -29,7 +29,7 @@ func TrafficMap(c *call.Call, in *call.TimeRange) (*api.TrafficMap, error) {
 		return nil, err
 	}
 	out.Coverage = c.Trail.Coverage(ctx, from, to)
-	l := traffic.Input{ToMicros: to, StartMicros: out.Coverage.StartMicros()}
+	l := traffic.Input{ToMicros: to}
 	l.Traffic, err = c.Trail.Traffic(ctx, from, to)
 	if err != nil {
 		out.Answer, out.Reason = trail.Failed, call.Clip(trail.ErrorText(err))

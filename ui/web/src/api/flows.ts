@@ -8,12 +8,11 @@ import type { components } from './schema'
 
 type S = components['schemas']
 export type Flows = S['Flows']
-export type Funnel = S['Funnel']
+export type Funnel = Flows['funnels'][number]
 export type FunnelRow = Funnel['rows'][number]
 export type FlowStep = FunnelRow['step']
-// The OpenAPI document gives these keys the schema Stop, which describes an entry of a key's timeline.
-export type StoppedKey = { key: string; reason: string; id: string; storedMicros: number; consumer: string }
-export type StoppedKeys = Omit<S['StoppedKeys'], 'keys'> & { keys: StoppedKey[] }
+export type StoppedKeys = S['StoppedKeys']
+export type StoppedKey = StoppedKeys['keys'][number]
 
 /** Selects the keys that have not gone from the step `topic` to the step `next`. */
 export type StoppedQuery = { topic: string; next: string; group?: string; reason?: string }

@@ -1,18 +1,11 @@
 import { expect, it } from 'vitest'
-import { estimate, headlineRow, treeGuides } from './flows'
+import { estimate, treeGuides } from './flows'
 import { fromUrl, resolve, shift, toUrl } from './range'
 
 it('scales and marks the counts of a sample', () => {
   expect(estimate({ exact: true, oneIn: 1 }, 12)).toBe('12')
   expect(estimate({ exact: false, oneIn: 8 }, 12)).toBe('~96')
   expect(estimate({ exact: false, oneIn: 1 }, 12)).toBe('~12')
-})
-
-it('prefers a step that has worsened to one that misses more keys', () => {
-  const row = (missing: number, oneIn = 1, worsened = false) => ({ missing, oneIn, worsened })
-  expect(headlineRow([row(0), row(500), row(3, 1, true)])).toEqual(row(3, 1, true))
-  expect(headlineRow([row(0), row(20), row(3, 8)])).toEqual(row(3, 8))
-  expect(headlineRow([row(0), row(0)])).toBeUndefined()
 })
 
 it('draws the lines of a tree', () =>

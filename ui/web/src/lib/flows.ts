@@ -13,16 +13,6 @@ export const covers = (s: FlowStep, name = ''): boolean =>
 export const estimate = (row: Pick<FunnelRow, 'exact' | 'oneIn'>, n: number): string =>
   row.exact ? count(n) : `~${count(n * row.oneIn)}`
 
-type Ranked = Pick<FunnelRow, 'worsened' | 'missing' | 'oneIn'>
-
-/** Returns the row that a funnel's headline is about, if any keys are missing. It follows Funnel.Headline of the server. */
-export function headlineRow<R extends Ranked>(rows: R[]): R | undefined {
-  const [worst] = rows
-    .slice(1)
-    .sort((a, b) => Number(b.worsened) - Number(a.worsened) || b.missing * b.oneIn - a.missing * a.oneIn)
-  return worst?.missing ? worst : undefined
-}
-
 /** A part of a tree's lines: │, nothing, ├ or └. */
 export type Guide = 'through' | 'blank' | 'branch' | 'last'
 

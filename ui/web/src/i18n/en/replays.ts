@@ -55,6 +55,8 @@ export const replays = {
   },
   warnings: {
     incomplete: 'The trail has gaps in this time range, so the selection may miss messages.',
+    'still-stopping':
+      'Keys were still stopping a moment ago. Make sure that the faulty consumer is gone, or it may lose the replayed messages too.',
     'still-online': 'A selected consumer is still online, and may receive the replayed messages. Stop it first.',
     unacknowledged:
       'The consumers hold messages that they have not acknowledged yet, and the selection does not include those. Wait a few seconds after pausing the group, and preview again with a later end.',

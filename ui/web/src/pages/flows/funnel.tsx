@@ -5,7 +5,7 @@ import { now } from '../../app/live'
 import { useZone } from '../../app/prefs'
 import { GroupName } from '../../components/inline'
 import { useT } from '../../i18n'
-import { estimate, headlineRow, stepName, treeGuides, type Guide } from '../../lib/flows'
+import { estimate, stepName, treeGuides, type Guide } from '../../lib/flows'
 import { duration } from '../../lib/format'
 import { stamp } from '../../lib/time'
 import { percent } from '../analysis/format'
@@ -14,9 +14,9 @@ type Props = { funnel: Funnel; isSelected: (r: FunnelRow) => boolean; select: (r
 
 const asPercent = (share: number): string => percent(share * 1e6, 1e6)
 
-export function FunnelView({ funnel: { rows, text, truncated }, isSelected, select }: Props): ReactNode {
+export function FunnelView({ funnel: { rows, headline, text, truncated }, isSelected, select }: Props): ReactNode {
   const w = useT().flows
-  const worst = headlineRow(rows)
+  const worst = rows[headline].missing > 0 ? rows[headline] : undefined
   const guides = treeGuides(rows.map((r) => r.depth))
   const name = w.from(stepName(rows[0].step))
   return (

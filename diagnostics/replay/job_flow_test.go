@@ -1,0 +1,20 @@
+package replay
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+)
+
+// Release c14d14d6 takes a selection by a flow for one of all stored messages, and drops its steps when it saves the job.
+func TestAnEarlierReleaseSelectsNothingOfAFlow(t *testing.T) {
+	var j Job
+	j.Request.Selection = Selection{By: SelectUnfollowed, Next: []string{"bookings"}}
+	stored, _ := json.Marshal(j)
+	for text, want := range map[string]string{string(stored): "", strings.Replace(string(stored), `"next"`, `"dropped"`, 1): byFlowMark} {
+		var read Job
+		if err := json.Unmarshal([]byte(text), &read); err != nil || read.Request.Selection.ID != want || !strings.Contains(text, `"id":"by-flow:"`) {
+			t.Errorf("%s is read as %+v: %v", text, read.Request.Selection, err)
+		}
+	}
+}
