@@ -25,7 +25,8 @@ type Link struct {
 	// Alternatives lists the steps to which keys go instead of To.
 	Alternatives []trail.FlowStep
 
-	family family
+	family   family
+	position int // if not 0, only the key at this place in a message goes on, counted from 1
 }
 
 // FollowUp returns where a key must appear so that it has not stopped.
@@ -80,9 +81,9 @@ func (s *Survey) discover(ctx context.Context) error {
 		chosen := search.choose(slices.Clone(all))
 		for _, c := range all {
 			if slices.Contains(chosen, c) {
-				s.Links = append(s.Links, search.linkOf(c))
+				s.Links = append(s.Links, s.linkOf(search.index, c))
 			} else if slices.ContainsFunc(chosen, c.joins) {
-				joined = append(joined, search.linkOf(c))
+				joined = append(joined, s.linkOf(search.index, c))
 			}
 		}
 	}
@@ -107,23 +108,26 @@ func (s *Survey) leadsTo(from, to trail.FlowStep, visited map[trail.FlowStep]boo
 }
 
 // leavesKeysBehind reports whether the messages that go on usually have a second key that does not, and that looks like the first.
-func (x *index) leavesKeysBehind(c *candidate) bool {
+// The second key need not be in the sample, so this also relies on the share of keys that arrive, which is then about half at most.
+func (s *Survey) leavesKeysBehind(x *index, c *candidate) bool {
 	partly := 0
 	for _, p := range c.pairs {
-		partly += order(len(x.names[p.earlier]) <= maxKeysOfCase && slices.ContainsFunc(x.names[p.earlier], func(n name) bool {
-			arrives := slices.ContainsFunc(x.byName[n], func(m *seen) bool { return m.step == c.to })
-			return n.family == c.family && x.byName[n] != nil && !arrives
-		}))
+		isLeft := func(key string) bool { return s.familyOf(key) == c.family && !slices.Contains(p.later.Keys, key) }
+		partly += order(len(p.earlier.Keys) <= maxKeysOfCase && slices.ContainsFunc(p.earlier.Keys, isLeft))
 	}
-	return float64(partly) >= mostly*float64(len(c.pairs))
+	return float64(partly) >= mostly*float64(len(c.pairs)) && 3*x.keys[part{c.to, c.family}] < 2*x.keys[part{c.from, c.family}]
 }
 
-// maxKeysOfCase is the number of keys and trace IDs beyond which a message is a batch of cases.
+// maxKeysOfCase is the number of keys beyond which a message is a batch of cases.
 const maxKeysOfCase = 4
 
-func (x *index) linkOf(c *candidate) *Link {
-	l := &Link{From: c.from, To: c.to, KeyPrefix: c.prefix, ByTrace: c.trace, Reused: x.isReused(c) || x.leavesKeysBehind(c), Group: c.group, GroupEvidence: c.evidence, family: c.family}
+func (s *Survey) linkOf(x *index, c *candidate) *Link {
+	l := &Link{From: c.from, To: c.to, KeyPrefix: c.prefix, ByTrace: c.trace, Reused: x.isReused(c),
+		Group: c.group, GroupEvidence: c.evidence, family: c.family}
 	l.Producer = c.pairs[len(c.pairs)-1].later.ProducerGroup
+	if s.leavesKeysBehind(x, c) {
+		l.Reused, l.position = true, slices.Index(c.pairs[0].earlier.Keys, c.pairs[0].key)+1
+	}
 	if l.Group == "" {
 		l.Candidates = c.holders
 	}

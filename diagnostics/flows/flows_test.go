@@ -224,14 +224,16 @@ func TestAGapOrTheEdgeIsNoStop(t *testing.T) {
 
 // The second key never goes on, and nothing tells it from the first. A list or a replay would therefore have every message.
 func TestKeysThatLookAlike(t *testing.T) {
-	w := newWorld()
-	w.each(300, func(_ int, at int64, _ string) {
-		key := fmt.Sprint(w.Int64())
-		w.send("a", at, fmt.Sprint(key, " ", w.Int64()), "g")
-		w.send("b", at+w.about(20*ms), key)
-	})
-	if r := w.survey(t).Funnels(trail.FlowStep{})[0].Rows[1]; !r.Reused || r.Keys != 300 || r.Reached != 300 {
-		t.Errorf("got %+v", r)
+	for _, cases := range []int{300, 6000} {
+		w := newWorld()
+		w.each(cases, func(_ int, at int64, _ string) {
+			key := fmt.Sprint(w.Int64())
+			w.send("a", at, fmt.Sprintf("%s %08x-%04x-4%03x", key, w.Uint32(), w.IntN(1<<16), w.IntN(1<<12)), "g")
+			w.send("b", at+w.about(20*ms), key)
+		})
+		if r := w.survey(t).Funnels(trail.FlowStep{})[0].Rows[1]; !r.Reused || r.Exact && r.Reached != cases || r.Missing > 0 {
+			t.Errorf("of %d cases, %d have arrived and %d are missing; reused: %v", cases, r.Reached, r.Missing, r.Reused)
+		}
 	}
 }
 

@@ -281,6 +281,13 @@ func (s *Survey) LinkBetween(from, to trail.FlowStep) *Link {
 			return &narrowed
 		}
 	}
+	// If only one of a topic's tags leads there, that is the one that is meant.
+	fits := slices.DeleteFunc(slices.Clone(s.Links), func(l *Link) bool {
+		return l.From.Topic != from.Topic || from.Tag != "" && from != l.From || !within(to, l.To) && to != trail.FlowStep{Topic: l.To.Topic}
+	})
+	if len(fits) == 1 {
+		return new(*fits[0])
+	}
 	l, counts := &Link{From: from, To: to}, map[family]int{}
 	for _, m := range s.messages {
 		for i := 0; has(from, m) && i < len(m.Keys); i++ {

@@ -57,7 +57,8 @@ func (s *Survey) measure(l *Link) *measurement {
 		}
 		var own []passage
 		for _, n := range x.names[m] {
-			if n.family == l.family && !counted[n] && x.byName[n] != nil {
+			goesOn := l.position == 0 || slices.Index(m.Keys, n.text)+1 == l.position
+			if goesOn && n.family == l.family && !counted[n] && x.byName[n] != nil {
 				counted[n], own = !l.Reused, append(own, x.follow(l, m, n))
 			}
 		}

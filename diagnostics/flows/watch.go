@@ -47,6 +47,12 @@ func (w *Watcher) Watch(ctx context.Context, source Source, judge Judge, now tim
 	var broken []breakage
 	var all []findings.Finding
 	for _, b := range suspects {
+		isReported := func(other breakage) bool {
+			return other.link.From == b.link.From && slices.Contains(other.link.Alternatives, b.link.To)
+		}
+		if slices.ContainsFunc(broken, isReported) { // a key that takes neither branch is missing from both
+			continue
+		}
 		isBroken, err := s.examine(ctx, judge, &b)
 		if err != nil {
 			return nil, err
