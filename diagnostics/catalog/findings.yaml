@@ -528,8 +528,8 @@ check-commits:
   en: "Check how often the application is meant to commit, and whether its commits or checkpoints fail."
   zh: "确认应用预期多久提交一次，以及提交或检查点是否失败。"
 check-polling:
-  en: "Check whether the application has suspended consuming, or is meant to poll only now and then."
-  zh: "确认应用是否暂停了消费，或者本来就只是定期拉取。"
+  en: "Check whether the consumers hang, have no queues, or have suspended consuming on purpose."
+  zh: "确认消费者是否卡住、没有分配到队列，或者有意暂停了消费。"
 check-assignment:
   en: "Run the group check, which compares the consumers' subscriptions, client IDs and queues."
   zh: "运行消费组诊断，对比各消费者的订阅关系、客户端 ID 和队列。"
@@ -711,7 +711,7 @@ step-dead:
   en: "{group} dead-lettered the messages of {dead:number} of them."
   zh: "其中 {dead:number} 个的消息在 {group} 中成为死信。"
 step-before:
-  en: "Before, {before:percent} of the keys went on. The last one stopped at {last:time}."
+  en: "Before, {before:percent} of the keys arrived. The last one stopped at {last:time}."
   zh: "此前有 {before:percent} 的 Key 继续流转。最近一次中断发生在 {last:time}。"
 step-repair:
   en: "Open the flow to list these keys. Once the consumer is fixed, replay their messages from there."

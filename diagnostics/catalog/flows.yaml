@@ -1,6 +1,6 @@
 # Flows. These are the headlines of a funnel.
 complete:
-  en: "Every key from {start} has gone on, or is still within the usual time."
+  en: "Every key from {start} has reached its next step, or is still within the usual time."
   zh: "来自 {start} 的每个 Key 都已继续流转，或仍在通常的时间之内。"
 complete-partly:
   en: "No key from {start} is known to have stopped, but some could not be followed."
@@ -30,16 +30,16 @@ missing-sampled:
   en: "{keys:number} of {of:number} sampled keys {keys:plural|has|have} not arrived"
   zh: "抽样的 {of:number} 个 Key 中有 {keys:number} 个尚未到达"
 shift:
-  en: "{before:percent} went on until {at:time}, and {after:percent} since"
+  en: "{before:percent} arrived until {at:time}, and {after:percent} since"
   zh: "{at:time} 之前有 {before:percent} 继续流转，之后为 {after:percent}"
 scheduled:
   en: "{keys:number} sent as scheduled or transactional messages, and not delivered"
   zh: "{keys:number} 个已作为定时或事务消息发出，但尚未投递"
 dip:
-  en: "only {after:percent} went on from {at:time} to {until:time}"
+  en: "only {after:percent} arrived from {at:time} to {until:time}"
   zh: "{at:time} 至 {until:time} 期间只有 {after:percent} 继续流转"
 reused:
-  en: "a key does not stand for one case here, so messages are counted"
+  en: "the keys do not identify single cases, so messages are counted"
   zh: "这里的 Key 不对应单笔业务，因此按消息计数"
 reason.consumed:
   en: "{keys:number} consumed, and nothing followed"
@@ -116,7 +116,7 @@ obstacle.reused-keys:
   en: "No flow can be derived: the keys of {topic} are reused, and no other topic follows them closely. Add a key that identifies each case, such as the order's ID."
   zh: "无法推导流程：{topic} 的 Key 会重复使用，且没有其他主题紧随其后。请添加能区分每笔业务的 Key，例如订单号。"
 obstacle.counters:
-  en: "No flow can be derived: {topic} has the same keys as another topic, but they may be two unrelated counters. Trace IDs would tell."
+  en: "No flow can be derived: {topic} has the same keys as another topic, but they may be two unrelated counters. Propagate trace IDs to link them."
   zh: "无法推导流程：{topic} 与另一个主题的 Key 相同，但它们可能只是两个无关的计数器。传递 Trace ID 即可确认。"
 obstacle.unrelated:
   en: "No flow can be derived: no other topic that you can read has the keys or trace IDs of {topic}. If the next step comes much later, choose a longer range."
@@ -125,7 +125,7 @@ obstacle.none:
   en: "No flow can be derived: no two topics that you can read share keys or trace IDs in this time range."
   zh: "无法推导流程：在此时间范围内，你可读取的主题之间没有共同的 Key 或 Trace ID。"
 
-# What was read.
+# The limits of the sample.
 read-sampled:
   en: "The figures marked with ~ come from a sample of keys. The list of stopped keys checks them all."
   zh: "带 ~ 的数字来自 Key 抽样。中断 Key 的列表会检查全部 Key。"
@@ -147,7 +147,7 @@ stopped-unknown:
   en: "No key in {from} is known to have stopped, but the trail has a gap."
   zh: "未发现 {from} 中有 Key 中断，但消息轨迹有缺口。"
 stopped-none:
-  en: "Every key in {from} has gone on, or is still within the usual time."
+  en: "Every key in {from} has reached its next step, or is still within the usual time."
   zh: "{from} 中的每个 Key 都已继续流转，或仍在通常的时间之内。"
 
 # The command line.

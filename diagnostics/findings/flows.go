@@ -11,7 +11,7 @@ import (
 )
 
 // The findings of package flows come from the trail rather than the ledger. They never notify, because only an owner knows whether
-// every key should go on.
+// every key should arrive.
 const (
 	StepStopped = "step-stopped" // nearly every key used to reach a step of a flow, and many no longer do
 )
@@ -25,7 +25,7 @@ type BrokenStep struct {
 	Before                      float64 // the share that used to arrive
 	Keys, Lost, Dead            int     // Dead is a part of Lost
 	Exact                       bool    // whether those are not from a sample
-	Attribute, Value            string  // what the lost keys have in common; see package compare
+	Attribute, Value            string  // the attribute that the lost keys share; see package compare
 }
 
 // Finding describes the step.
@@ -69,7 +69,7 @@ func (r *Report) With(more []Finding) *Report {
 	return &out
 }
 
-// WithoutFlowsOf returns r without the findings about the steps in some topics. A step reveals what the keys of its topic are.
+// WithoutFlowsOf returns r without the findings about the steps in some topics. A step reveals that two topics have the same keys.
 func (r *Report) WithoutFlowsOf(hidden func(topic string) bool) *Report {
 	reveals := func(f Finding) bool { return f.Code == StepStopped && slices.ContainsFunc(f.Topics, hidden) }
 	if !slices.ContainsFunc(r.Active, reveals) {

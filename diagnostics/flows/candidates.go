@@ -122,14 +122,14 @@ func (x *index) addPairs(byPart map[part]*candidate, m *seen, n name) {
 			// Any message has an earlier one with a reused key. If they are unrelated, the next one is nearer half of the time.
 			ordered = earlier != nil && (next == nil || m.AppendedMicros-earlier.AppendedMicros < next.AppendedMicros-m.AppendedMicros)
 		} else {
-			// A loop leads back to this step, so its first round is no objection.
+			// In a loop, the first message of this step precedes the other step, and that is still in order.
 			ordered = earlier != nil || again != nil && again.AppendedMicros > next.AppendedMicros
 		}
 		c.shared, c.ordered = c.shared+1, c.ordered+order(ordered)
 	}
 }
 
-// mayBeChance reports whether the later step's keys look like a counter of its own: numbers in order, with none left out. Two counters
+// mayBeChance reports whether the later step's keys look like an independent counter: numbers in order, with none left out. Two counters
 // have the same keys without being related.
 func (x *index) mayBeChance(c *candidate) bool {
 	first := c.pairs[0].later

@@ -10,14 +10,14 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// A Link says that the keys of one step go on to another.
+// A Link connects a step to one that follows it.
 type Link struct {
 	From, To  trail.FlowStep
-	KeyPrefix string // of the keys that go on
+	KeyPrefix string // of the keys that are followed
 	// Mixed reports that the earlier step has other keys that match KeyPrefix too.
 	Mixed   bool
 	ByTrace bool // the steps share trace IDs, but no keys
-	Reused  bool // a key does not stand for one case, so it cannot be said to have stopped; messages are counted instead
+	Reused  bool // keys do not identify single cases, so messages are counted instead, and no key counts as stopped
 	// Group is the consumer group that sends the later messages, or "" if that is unknown. Candidates then lists those that may.
 	Group, GroupEvidence string
 	Candidates           []string
@@ -26,7 +26,7 @@ type Link struct {
 	Alternatives []trail.FlowStep
 
 	family   family
-	position int // if not 0, only the key at this place in a message goes on, counted from 1
+	position int // if not 0, only the key at this position in a message is followed, counted from 1
 }
 
 // FollowUp returns where a key must appear so that it has not stopped.
@@ -107,7 +107,7 @@ func (s *Survey) leadsTo(from, to trail.FlowStep, visited map[trail.FlowStep]boo
 	})
 }
 
-// leavesKeysBehind reports whether the messages that go on usually have a second key that does not, and that looks like the first.
+// leavesKeysBehind reports whether the earlier messages usually have a second, similar key that is not passed on.
 // The second key need not be in the sample, so this also relies on the share of keys that arrive, which is then about half at most.
 func (s *Survey) leavesKeysBehind(x *index, c *candidate) bool {
 	partly := 0
@@ -141,7 +141,7 @@ func (s *Survey) linkOf(x *index, c *candidate) *Link {
 func (x *index) choose(all []*candidate) []*candidate {
 	for {
 		wins, bypassed := x.vote(all)
-		// A step that only some keys pass may be a detour, or a parallel step that is merely faster. Only a client or a name can tell.
+		// A step that only some keys pass may be a detour, or a parallel step that is merely faster. Only evidence from clients or names distinguishes the two.
 		doubtful := slices.IndexFunc(all, func(c *candidate) bool { return c.strength < relatedHolder && wins[c] > 0 && bypassed(c) })
 		if doubtful < 0 {
 			total := 0
@@ -296,16 +296,16 @@ func (s *Survey) findAlternatives() {
 	}
 }
 
-// rareBranches returns the steps to which a link's producer sends too few keys for a link of their own, and only instead of the usual step.
+// rareBranches returns the steps to which a link's producer sends too few keys to form a link, and only instead of the usual step.
 func (s *Survey) rareBranches(l *Link) []trail.FlowStep {
 	x, instead := s.index(max(s.oneIn[l.From.Topic], s.oneIn[l.To.Topic])), map[trail.FlowStep]bool{}
 	for _, m := range x.messages[l.From] {
 		for _, n := range x.names[m] {
 			next := x.round(m, n)
-			wentOn := slices.ContainsFunc(next, func(o *seen) bool { return o.step == l.To })
+			arrived := slices.ContainsFunc(next, func(o *seen) bool { return o.step == l.To })
 			for _, o := range next {
 				if only, known := instead[o.step]; n.family == l.family && o.ProducerGroup == l.Producer && l.Producer != "" {
-					instead[o.step] = !wentOn && (only || !known)
+					instead[o.step] = !arrived && (only || !known)
 				}
 			}
 		}

@@ -1,6 +1,6 @@
 // Package flows finds how business keys travel from one topic to the next, and which keys have stopped on the way.
 //
-// A step is a topic, or a topic and a tag. A [Link] says that one step follows another. Links are inferred from a sample of keys that
+// A step is a topic, or a topic and a tag. A [Link] connects a step to one that follows it. Links are inferred from a sample of keys that
 // is the same in every topic, and from trace IDs where the keys differ:
 //
 //  1. A step is a candidate to precede another if they share keys, and it has them first. Keys with different prefixes are kept

@@ -50,7 +50,7 @@ type Row struct {
 	Candidates    []string `json:"candidates"` // if the group is unknown, those that may perform the step
 	ByTrace       bool     `json:"byTrace"`    // whether the steps share trace IDs instead of keys
 	KeyPrefix     string   `json:"keyPrefix"`  // if not empty, only the keys with this prefix are followed
-	// whether a key does not stand for one case, like a customer's ID; the counts are then of messages, and no list of keys is available
+	// whether keys do not identify single cases, like a customer's ID; the counts are then of messages, and no list of keys is available
 	Reused       bool             `json:"reused"`
 	Alternatives []trail.FlowStep `json:"alternatives"` // the steps to which keys go instead
 
@@ -61,7 +61,7 @@ type Row struct {
 	Elsewhere int    `json:"elsewhere"` // keys that have taken an alternative
 	Scheduled int    `json:"scheduled"` // keys whose message for this step was scheduled or is transactional, and has not been delivered
 	Underway  int    `json:"underway"`  // keys that are still within the usual time
-	Unknown   int    `json:"unknown"`   // keys that could not be followed for that long, because of a gap or the edge of what was read
+	Unknown   int    `json:"unknown"`   // keys that could not be followed for that long, because of a gap or the end of a sampled period
 	Missing   int    `json:"missing"`   // keys that have not arrived in the usual time
 	// the share that has reached the step, from 0 to 1, among the keys that have had the usual time; -1 if none has
 	Share        float64 `json:"share"`
@@ -74,7 +74,7 @@ type Row struct {
 	Intervals []Interval `json:"intervals"` // the keys by the time at which they entered the step that it follows
 	// Why the missing keys have stopped, the most frequent reason first. It is empty if that was not looked up, as for a sample.
 	Reasons []Reason `json:"reasons"`
-	Text    string   `json:"text"` // what is notable about the step; may be empty
+	Text    string   `json:"text"` // notes about the step; may be empty
 	// how the step and its group were inferred; empty in the first row
 	EvidenceText string `json:"evidenceText"`
 

@@ -100,8 +100,8 @@ func (s *Survey) index(oneIn uint64) *index {
 	return x
 }
 
-// families returns the function that assigns keys to families. A prefix has a family of its own only if that tells the keys of one
-// message apart. Prefixes that take turns, such as EU- and US-, are one kind of key.
+// families returns the function that assigns keys to families. A prefix forms a family only if it distinguishes the keys within one
+// message. Mutually exclusive prefixes, such as EU- and US-, are one kind of key.
 func (s *Survey) families() func(key string) family {
 	type inTopic struct{ topic, prefix string }
 	messages, beside := map[inTopic]int{}, map[inTopic]map[string]int{}
@@ -128,11 +128,11 @@ func (s *Survey) families() func(key string) family {
 	maps.DeleteFunc(messages, func(_ inTopic, n int) bool { return n < minKeys })
 	own := map[string]bool{}
 	for p := range messages {
-		takesTurns := false
+		hasAlternative := false
 		for other := range messages {
-			takesTurns = takesTurns || other.topic == p.topic && beside[p][other.prefix] == 0 && beside[other] != nil
+			hasAlternative = hasAlternative || other.topic == p.topic && beside[p][other.prefix] == 0 && beside[other] != nil
 		}
-		own[p.prefix] = own[p.prefix] || beside[p][p.prefix] >= minKeys && !takesTurns
+		own[p.prefix] = own[p.prefix] || beside[p][p.prefix] >= minKeys && !hasAlternative
 	}
 	return func(key string) family {
 		if prefix := prefixOf(key); own[prefix] {

@@ -9,7 +9,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// A Judge returns what a consumer group has done with some messages of a topic, which were stored in a period.
+// A Judge returns a consumer group's outcome for some messages of a topic, which were stored in a period.
 type Judge func(ctx context.Context, topic, group string, p Period, messages []reconcile.Stored) ([]reconcile.Outcome, error)
 
 // A Broker describes the current topics and consumer groups.

@@ -11,7 +11,7 @@ import (
 // minUsual is the least time that a key is given to reach the next step. It covers the commit of an offset and the trail's lag.
 const minUsual = 10 * time.Second
 
-// A state says what a sample shows of one key on one link.
+// A state is the progress of one sampled key on one link.
 type state int
 
 const (
@@ -57,8 +57,8 @@ func (s *Survey) measure(l *Link) *measurement {
 		}
 		var own []passage
 		for _, n := range x.names[m] {
-			goesOn := l.position == 0 || slices.Index(m.Keys, n.text)+1 == l.position
-			if goesOn && n.family == l.family && !counted[n] && x.byName[n] != nil {
+			isFollowed := l.position == 0 || slices.Index(m.Keys, n.text)+1 == l.position
+			if isFollowed && n.family == l.family && !counted[n] && x.byName[n] != nil {
 				counted[n], own = !l.Reused, append(own, x.follow(l, m, n))
 			}
 		}

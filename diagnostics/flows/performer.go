@@ -40,7 +40,7 @@ const (
 // A handling is a consumer group's first delivery of a message.
 type handling = compare.Consumed
 
-// A performer is what deliveries say about who has sent a candidate's later messages.
+// A performer is the consumer group that sends a candidate's later messages, as far as deliveries show.
 type performer struct {
 	holders  []string // the groups that held the earlier messages at that time
 	group    string

@@ -81,7 +81,7 @@ type seen struct {
 	handlers []handling // nil unless they were read
 }
 
-// sentMicros returns when the application sent the message. For a scheduled one, only the producer's clock tells.
+// sentMicros returns when the application sent the message. For a scheduled one, that is by the producer's clock.
 func (m *seen) sentMicros() int64 {
 	if m.Timing == trail.TimingFired && m.BornMicros > 0 {
 		return min(m.BornMicros+time.Millisecond.Microseconds(), m.AppendedMicros)

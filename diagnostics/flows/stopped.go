@@ -170,7 +170,7 @@ func (s *Survey) explainSampled(ctx context.Context, judge Judge, r *Row) ([]Sto
 // maxExplained limits the rows of one call of AddReasons, because each takes several queries.
 const maxExplained = 5
 
-// AddReasons says why keys have stopped, in the exact rows that miss the most.
+// AddReasons sets the reasons of the exact rows with the most missing keys.
 func (s *Survey) AddReasons(ctx context.Context, judge Judge, funnels []Funnel) error {
 	var rows []*Row
 	for _, f := range funnels {
@@ -192,7 +192,7 @@ func (s *Survey) AddReasons(ctx context.Context, judge Judge, funnels []Funnel) 
 	return nil
 }
 
-// Stopped checks every key that entered a row's earlier step in the range, and returns those that have not gone on, oldest first.
+// Stopped checks every key that entered a row's earlier step in the range, and returns those that have not arrived, oldest first.
 func (s *Survey) Stopped(ctx context.Context, judge Judge, r *Row, progress func(done, total int64)) ([]Stop, trail.Coverage, error) {
 	l := r.link
 	q := trail.UnfollowedQuery{Step: l.From, FollowUp: l.FollowUp(), FromMicros: s.q.FromMicros, ToMicros: s.q.ToMicros, Parts: 1}
@@ -243,7 +243,7 @@ func (s *Survey) Stopped(ctx context.Context, judge Judge, r *Row, progress func
 	return s.explain(ctx, judge, r, stops)
 }
 
-// Sides returns sampled messages for a comparison: those whose keys are missing, and those that have gone on in the same period.
+// Sides returns sampled messages for a comparison: those whose keys are missing, and those that have arrived in the same period.
 // Only the missing keys that are among stops are included.
 func (s *Survey) Sides(ctx context.Context, r *Row, stops []Stop) (stopped, others []compare.Consumed, err error) {
 	listed, consumers := map[string]bool{}, map[string]string{}
@@ -265,7 +265,7 @@ func (s *Survey) Sides(ctx context.Context, r *Row, stops []Stop) (stopped, othe
 			outside = append(outside, p.seen)
 		}
 	}
-	if len(sides[1]) < minKeys || len(sides[0])+len(sides[1]) < compare.MinMessages { // too little went on at that time
+	if len(sides[1]) < minKeys || len(sides[0])+len(sides[1]) < compare.MinMessages { // too few arrived at that time
 		sides[1] = append(sides[1], outside...)
 	}
 	for i, side := range sides {

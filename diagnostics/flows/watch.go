@@ -103,7 +103,7 @@ func (s *Survey) examine(ctx context.Context, judge Judge, b *breakage) (bool, e
 	for _, p := range passages {
 		b.Keys += order(p.AppendedMicros >= b.SinceMicros)
 	}
-	if startIsPast := b.SinceMicros < s.q.FromMicros; startIsPast && float64(b.Lost) < minLoss*float64(b.Keys) { // what is left is usual
+	if startIsPast := b.SinceMicros < s.q.FromMicros; startIsPast && float64(b.Lost) < minLoss*float64(b.Keys) { // the remaining loss is normal
 		return false, nil
 	}
 	stopped, others, err := s.Sides(ctx, &r, stops)
@@ -111,7 +111,7 @@ func (s *Survey) examine(ctx context.Context, judge Judge, b *breakage) (bool, e
 	return true, err
 }
 
-// breakOf returns the shift at which a reliable link began to lose keys. A later recovery does not hide it.
+// breakOf returns the shift at which a reliable link started to lose keys. A later recovery does not hide it.
 func breakOf(passages []passage) (shift, bool) {
 	last := len(passages)
 	for last > 0 && passages[last-1].state != missing {

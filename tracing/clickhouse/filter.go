@@ -59,7 +59,7 @@ func (s *Reader) matchesQuery(ctx context.Context, q *trail.Query) (expr.Bool, e
 }
 
 // deliveredTo returns the condition for the messages that a query's group has received since a time. An empty group matches all
-// messages. A search for dead letters also matches the group's own, which are copies of what it has received.
+// messages. A search for dead letters also matches the group's own, which are copies of the messages that it has received.
 func deliveredTo(q *trail.Query, from int64) expr.Bool {
 	if q.Group == "" {
 		return expr.True

@@ -83,7 +83,7 @@ func inSteps(steps ...trail.FlowStep) expr.Bool {
 	return expr.Or(among...)
 }
 
-// followUpTest returns the SQL for a message's expected keys k that pass a test, and for the function that tells whether a key has a
+// followUpTest returns the SQL for a message's expected keys k that pass a test, and for the condition that a key has a
 // follow-up. A follow-up counts once it has been sent, even if it has not been delivered.
 func followUpTest(f *trail.FollowUp, from int64, test string) (keys, isFollowed string) {
 	keys = fmt.Sprintf("arrayFilter(k -> %s, %s)", test, expectedKeys(f))

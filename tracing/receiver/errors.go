@@ -29,7 +29,7 @@ func exceptionOf(a attributes, source, detail string, at int64) *rawError {
 		stack: a.text("exception.stacktrace")}
 }
 
-// A fingerprint is what the occurrences of one error have in common.
+// A fingerprint identifies the occurrences of one error.
 type fingerprint struct {
 	path uint64 // a hash of the types in the chain of causes, and of the application's frames
 	text string // the root cause's message without its values

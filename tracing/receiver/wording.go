@@ -17,7 +17,7 @@ import (
 const failureWords = `(?i:fail(?:ed|ure)|rejected|declined|denied|refused|error|exception|reason|cause|msg|message)|失败|错误|异常|拒绝|通过|原因|返回`
 
 var (
-	// codeParts match the parts of a message that look like values, but tell one error from another.
+	// codeParts match the parts of a message that look like values, but distinguish errors.
 	codeParts = []*regexp.Regexp{
 		regexp.MustCompile(`(?i)\b(?:http|status|status ?code|returned|responded|response code)\W{0,3}([45]\d\d)\b`),
 		regexp.MustCompile(`(?:^|['"\[])([45]\d\d)(?: [A-Z][a-z]| ?[:\]]|, message)`),
@@ -27,7 +27,7 @@ var (
 		regexp.MustCompile(`(?i)(?:(?:\berr(?:or)?|\bresult|\breturn|\bret|\bresp|\bbiz|\bsub)[ _]?code|\berrno|(?:^|[,:;\[{，：] ?)"?code|错误码|返回码)[\s"':=：]{1,4}([\w.-]+)`),
 		regexp.MustCompile("(?i)\\b(?:column|constraint|violation|table|relation|for key):? [\"'`]([a-z_][\\w.]*)"),
 		regexp.MustCompile(`(?:^|(?:` + failureWords + `)[:=：])[\s\[【]*([A-Z]{2,}(?:_[A-Z]+)+)\b`),
-		regexp.MustCompile(`^Cannot (?:invoke|read|load|store|assign) .* because (.*) is null`), // Java says what was null
+		regexp.MustCompile(`^Cannot (?:invoke|read|load|store|assign) .* because (.*) is null`), // Java's description of the null reference
 	}
 	// reasonParts match a reason inside brackets or JSON, which otherwise enclose values.
 	reasonParts = []*regexp.Regexp{
@@ -47,7 +47,7 @@ var (
 	token       = regexp.MustCompile(`\p{Han}+|[^\s\p{Han}！？!?]+`)
 	failureWord = regexp.MustCompile(`(?:` + failureWords + `)\s*$`)
 
-	// chineseProse matches the words with which Chinese says that something is wrong.
+	// chineseProse matches the words that are typical of a Chinese error message.
 	chineseProse = regexp.MustCompile(`[不已未没]|无[法效权]|失败|错误|异常|超[时过出]`)
 	// chineseName matches a role such as "customer", a personal name with a common surname, and the next word. Chinese has no
 	// spaces around a name.

@@ -27,7 +27,7 @@ func (s FlowStep) String() string { return strings.TrimSuffix(s.Topic+"/"+s.Tag,
 type FollowUp struct {
 	In        []FlowStep // a key has been followed up if any of these has it
 	KeyPrefix string     // only the keys that start with it are expected
-	ByTrace   bool       // the trace ID stands in for the keys
+	ByTrace   bool       // the trace ID is expected instead of the keys
 }
 
 // FollowUpLead is how long before a range a follow-up is still found. A message that is sent twice can come after its follow-up.

@@ -119,7 +119,7 @@ func Rank(errs []trail.HandlerError) []trail.HandlerError {
 	return kept
 }
 
-// weight says how well an error explains a failure.
+// weight rates how well an error explains a failure.
 func weight(e *trail.HandlerError) int {
 	switch {
 	case e.Source == trail.ErrorThrown && e.Place == "" && trail.IsConsumeResult(e.Type): // a bare status, as c14d14d6 stored it

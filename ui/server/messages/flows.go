@@ -164,7 +164,7 @@ func FindStopped(c *call.Call, in *LinkQuery, timeout time.Duration) (out Stoppe
 	if link.Reused {
 		return out, &call.Problem{Status: http.StatusUnprocessableEntity, Title: "the keys do not identify single cases",
 			Detail: "the keys of " + call.Clip(from.String()) + " are reused, or are of several kinds that look alike",
-			Next:   "give each case a key with a prefix of its own, such as order-8841"}
+			Next:   "use a unique key with a distinct prefix, such as order-8841"}
 	}
 	if in.Group != "" && in.Group != link.Group {
 		link.Group, link.GroupEvidence = in.Group, flows.ByUser
@@ -227,7 +227,7 @@ func replayOf(r *flows.Row, stops []flows.Stop) *replay.Selection {
 	return sel
 }
 
-// maxDifferences limits what is said about the stopped keys.
+// maxDifferences limits the attributes that are reported for the stopped keys.
 const maxDifferences = 3
 
 func differences(c *call.Call, found *Stopped) (all []api.FlowDifference, err error) {

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// firstWatch gives a flow time to show that it is reliable.
+	// firstWatch allows time for the keys that show a flow to be reliable.
 	firstWatch    = time.Minute
 	watchInterval = 20 * time.Second
 	watchTimeout  = time.Minute
