@@ -14,8 +14,9 @@ import (
 // ID and NAME stand for the key of a map.
 var dotted = regexp.MustCompile("`((?:(?:[a-z][A-Za-z]*(?:\\[\\])?|ID|NAME)\\.)+(?:[a-z][A-Za-z]*|\\*))(?:`|: )")
 
-// notSettings matches other dotted names: files, a topic attribute, examples of body fields, span attributes and Helm values.
-var notSettings = regexp.MustCompile(`\.(md|json|ya?ml)$|^(messaging|storage|serviceMonitor)\.|^(external\.brokerPorts|NAME\.copy|message\.type|receipts\.(key|key\.copy|old\.key)|engine\.inventory|ship\.(state|node)|admin\.secret|libchdb\.so|card\.number|price\.currency|items\[\]\.sku)$`)
+// notSettings matches other dotted names: files, a topic attribute, examples of body fields, span attributes, Helm values and
+// the codes of a verdict's outlook.
+var notSettings = regexp.MustCompile(`\.(md|json|ya?ml)$|^(messaging|storage|serviceMonitor|outlook)\.|^(external\.brokerPorts|NAME\.copy|message\.type|receipts\.(key|key\.copy|old\.key)|engine\.inventory|ship\.(state|node)|admin\.secret|libchdb\.so|card\.number|price\.currency|items\[\]\.sku)$`)
 
 // The docs name only settings that exist, and docs/configuration.md names all of them.
 func TestSettingsInTheDocsExist(t *testing.T) {
