@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -121,7 +122,30 @@ func (f *flowFlags) printRow(w io.Writer, rows []flows.Row, n int) {
 	if n > 0 && r.Reached > 0 {
 		median, p99 = verdict.Span(r.MedianMicros), verdict.Span(r.P99Micros)
 	}
-	writeRow(w, branches(rows, n)+r.Step.String(), by, reached, share, median, p99, r.Text)
+	writeRow(w, branches(rows, n)+r.Step.String(), by, reached, share, median, p99, f.notes(r, about))
+}
+
+// notes accounts for the keys of the step above that the row does not count as reached.
+func (f *flowFlags) notes(r *flows.Row, about string) string {
+	var notes []string
+	if r.Text != "" {
+		notes = append(notes, r.Text)
+	}
+	underwayTold := slices.ContainsFunc(r.Reasons, func(x flows.Reason) bool { return x.Reason == flows.Underway })
+	if r.Underway > 0 && !underwayTold {
+		notes = append(notes, about+f.text("reason.underway", "keys", uint64(r.Underway)*r.OneIn))
+	}
+	if r.Elsewhere > 0 {
+		var steps []string
+		for _, step := range r.Alternatives {
+			steps = append(steps, step.String())
+		}
+		notes = append(notes, about+f.text("cli.elsewhere", "keys", uint64(r.Elsewhere)*r.OneIn, "steps", strings.Join(steps, ", ")))
+	}
+	if r.Repeated {
+		notes = append(notes, f.text("cli.repeated"))
+	}
+	return strings.Join(notes, "; ")
 }
 
 // branches returns the lines that connect a row to the tree.

@@ -163,6 +163,8 @@ cli.by: {en: "{group} ({evidence:phrase})", zh: "{group}（{evidence:phrase}）"
 cli.by-client: {en: "same client", zh: "同一客户端"}
 cli.by-name: {en: "by its name", zh: "依据名称"}
 cli.by-timing: {en: "by timing", zh: "依据时间"}
+cli.elsewhere: {en: "{keys:number} went to {steps} instead", zh: "{keys:number} 个转到了 {steps}"}
+cli.repeated: {en: "its next steps are listed above", zh: "后续步骤见上方"}
 cli.list:
   en: "To list them: {command}"
   zh: "列出这些 Key：{command}"
