@@ -178,7 +178,9 @@ func (f *flowFlags) printStopped(w io.Writer, s *api.StoppedKeys) {
 		fmt.Fprintln(w, "  "+r.Text)
 	}
 	for _, d := range s.Differences {
-		fmt.Fprintln(w, f.text("cli.difference", "text", oneLine(d.Text)))
+		stopped := float64(d.Chosen) / float64(max(d.ChosenOf, 1))
+		arrived := float64(d.Others) / float64(max(d.OthersOf, 1))
+		fmt.Fprintln(w, f.text("cli.difference", "text", oneLine(d.Text), "stopped", stopped, "arrived", arrived))
 	}
 	fmt.Fprintln(w, oneLine(s.Row.EvidenceText))
 	if sel := s.Replay; sel != nil {

@@ -169,8 +169,8 @@ cli.list:
   en: "To list them: {command}"
   zh: "列出这些 Key：{command}"
 cli.difference:
-  en: "What sets them apart: {text}"
-  zh: "它们的特征：{text}"
+  en: "What sets them apart: {stopped:percent} of their messages {text} ({arrived:percent} for the keys that arrived)."
+  zh: "它们的特征：{stopped:percent} 的消息{text}（已到达的 Key 中为 {arrived:percent}）。"
 cli.replay:
   en: "Once the consumer is fixed, replay those that were consumed: {command}"
   zh: "修复消费者后，可重放已消费的消息：{command}"
