@@ -99,7 +99,7 @@ func condition(a *engine.Alarm) string {
 	return a.Rule
 }
 
-// gap says why findings may be missing, or returns "" if none are.
+// gap returns the reason why findings may be missing, or "" if none are.
 func (now *live) gap(l catalog.Locale) string {
 	if now == nil || now.coverage.Complete {
 		return ""

@@ -14,7 +14,7 @@ import (
 // A finding has a title and any number of further statements. The lists in this file sort their codes into the lines of a
 // notification, each with the most useful first. Statements that are in no list appear only in the console.
 var (
-	// Titles that name a cause, and the statements that give the harm in their place.
+	// Titles that name a cause, and the statements that describe the harm instead.
 	causeTitles = []string{"consuming-disabled", "group-paused", "paused-too-long", "rate-limited", "quota-exceeded", "refused",
 		"subscriptions-differ", "client-id-shared", "look-ahead-full"}
 	harms = []string{"offline", "group-silent", "consumer-silent", "queue-silent", "topic-silent", "late", "consumer-slow",
@@ -26,7 +26,7 @@ var (
 	moreHarm  = slices.Concat([]string{"never-succeeded", "more-silent", "episode-total"}, forecasts)
 	deadlines = []string{"deadline-declared", "deadline-learned", "deadline-default"}
 
-	// Statements that explain a finding without a cause of its own, for certain or probably.
+	// Statements that explain a finding that has no cause, either certainly or probably.
 	confirmedCauses = []string{"consuming-disabled", "group-paused", "paused-too-long", "rate-limited", "quota-exceeded",
 		"read-only", "unsubscribed", reportedDead, reportedError}
 	suspectedCauses = []string{"subscriptions-differ", "client-id-shared", "look-ahead-full", "filter-and-tag", "delay-changed",

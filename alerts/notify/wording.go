@@ -12,7 +12,7 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/findings"
 )
 
-// wording is what a notification says about one alert. Any of it may come from a user. The text leaves out the lines
+// wording is the text of a notification about one alert. Any of it may come from a user. The text leaves out the lines
 // for an empty cause, next or runbook.
 type wording struct {
 	name     string // in Prometheus and Alertmanager
@@ -20,7 +20,7 @@ type wording struct {
 	title    string // the problem in a few words, for receivers that show a list
 
 	who, team string
-	harm      string // for the line after who, so it need not name the subject
+	harm      string // follows the heading, so it need not name the subject
 	summary   string // the harm with its subject, for receivers that show it alone
 	impact    string // what follows from the harm
 	cause     string // starts with a label that says how certain it is
@@ -188,7 +188,7 @@ func lastState(l catalog.Locale, a *engine.Alarm) (harm, summary string) {
 	return newStory(l, &f).harm()
 }
 
-// subjectLabels lists the labels that identify who is affected. The first one that an alert has names its subject.
+// subjectLabels lists the labels that identify the affected group, topic or node. The first one that an alert has names its subject.
 var subjectLabels = []string{"consumer_group", "topic", "user", "broker_group", "node_id", "instance"}
 
 func who(l catalog.Locale, a *engine.Alarm) string {

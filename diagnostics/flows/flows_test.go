@@ -26,7 +26,7 @@ type world struct {
 	records  trail.Sample
 	gaps     []trail.Gap
 	now      int64
-	waiting  bool // whether the groups have yet to acknowledge what is asked about
+	waiting  bool // whether the queried messages are still unacknowledged
 }
 
 func newWorld() *world { return &world{Rand: rand.New(rand.NewPCG(3, 4)), now: begin + 600*second} }
@@ -222,7 +222,7 @@ func TestAGapOrTheEdgeIsNoStop(t *testing.T) {
 	}
 }
 
-// The second key never goes on, and nothing tells it from the first. A list or a replay would therefore have every message.
+// The second key is never passed on, and looks like the first. A list or a replay would therefore have every message.
 func TestKeysThatLookAlike(t *testing.T) {
 	for _, cases := range []int{300, 6000} {
 		w := newWorld()

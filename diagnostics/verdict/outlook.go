@@ -77,7 +77,7 @@ func (f *facts) clientGone(x *fate.Fate) claim {
 	return c
 }
 
-// outlook returns what becomes of an unacknowledged copy if there is no barrier.
+// outlook returns the next state of an unacknowledged copy if there is no barrier.
 func (f *facts) outlook(x *fate.Fate) string {
 	q := f.queue
 	if q == nil || q.Committed < 0 {

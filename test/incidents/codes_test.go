@@ -79,7 +79,7 @@ func TestReleasedFindingCodes(t *testing.T) {
 	w.watch(p, time.Now().Add(15*time.Second), nil)
 }
 
-// A watcher collects what a node reports.
+// A watcher collects a node's reports.
 type watcher struct {
 	t        *testing.T
 	found    map[string][]findings.Finding // every state of the findings, by the name of their group or topic
@@ -87,7 +87,7 @@ type watcher struct {
 	totals   map[string]int64              // the highest of each episode
 }
 
-// produceClusterProblem exceeds the size limit of a node of its own, because that would delete the messages of the scenes.
+// produceClusterProblem exceeds the size limit of a separate node, because that would delete the messages of the scenes.
 func (w *watcher) produceClusterProblem(stager []string) {
 	p := harness.Start(w.t, harness.Options{Trail: "embedded", Keep: 64 << 20})
 	s := &set{stage: &stage{p, w.t, stager}, name: "too-large"}

@@ -11,7 +11,7 @@ import (
 	"github.com/contrailmq/contrail/test/harness"
 )
 
-// A scene is a fault with a topic and a consumer group of its own, which both have its name.
+// A scene is a fault with a dedicated topic and consumer group, both named after it.
 type scene struct {
 	name string
 	code string // of the finding that it must produce
@@ -144,7 +144,7 @@ func (s *set) consumer(instance, settings string) string {
 	return fmt.Sprintf("consume topic=%s group=%[1]s instance=%[1]s-%s %s", s.name, instance, settings)
 }
 
-// consume starts a consumer in a process of its own. settings starts with the name of its instance.
+// consume starts a consumer in a separate process. settings starts with the name of its instance.
 func (s *set) consume(settings string) (kill func()) {
 	instance, rest, _ := strings.Cut(settings, " ")
 	return s.cast(s.consumer(instance, rest))

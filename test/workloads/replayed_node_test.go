@@ -81,7 +81,7 @@ func checkOverlaps(t *testing.T, r *findings.Report) {
 	}
 }
 
-// start replaces the node's memory with what it has saved.
+// start replaces the node's memory with its saved state.
 func (n *replayedNode) start(now time.Time) {
 	n.analyzer, n.book = findings.NewAnalyzer(), engine.NewBook(engine.Defaults(), 2*time.Minute, []string{"webhook"})
 	if err := n.book.Load(n.disk, "/book.json", now); err != nil {

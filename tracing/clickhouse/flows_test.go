@@ -94,7 +94,7 @@ func TestAReplayDoesNotRepeatWhatWasFollowedUp(t *testing.T) {
 	})
 	sel := trail.Selection{Group: "accounting", Topics: []string{"orders"}, Acknowledged: true, StoredToMicros: at + 100,
 		Query: trail.Query{FromMicros: at, ToMicros: at + 10*second}}
-	// Without a prefix, every order has a customer's key that never goes on.
+	// Without a prefix, every order has a customer's key that is never passed on.
 	sel.Unfollowed = &trail.FollowUp{In: []trail.FlowStep{{Topic: "bookings", Tag: "booked"}}}
 	if got, err := s.Select(t.Context(), &sel, nil); err != nil || len(got) != len(unbooked)-1 {
 		t.Errorf("got %d messages, want %d: %v", len(got), len(unbooked)-1, err)
