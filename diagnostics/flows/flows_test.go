@@ -152,8 +152,8 @@ func TestDiscovery(t *testing.T) {
 			w.send("b", at+w.about(20*ms), key+customer)
 			w.send("logins", w.Int64N(500*second), customer, "h")
 		}, "a>b:g"},
-		{"prefixes that take turns", func(w *world, i int, at int64, key string) {
-			key = []string{"EU-", "US-", "CN-"}[i%3] + fmt.Sprint(w.Int64(), " customer-", w.IntN(60))
+		{"prefixes that take turns", func(w *world, i int, at int64, _ string) {
+			key := []string{"EU-", "US-", "CN-"}[i%3] + fmt.Sprint(w.Int64(), " customer-", w.IntN(60))
 			w.send("a", at, key, "g")
 			w.send("b", at+w.about(20*ms), key)
 		}, "a>b:g"},

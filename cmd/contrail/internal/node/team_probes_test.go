@@ -15,7 +15,6 @@ const (
 	notBlocked = "is not blocked"              // the request is allowed, but the fixture has no blocked queue
 	noFinding  = "no such finding"             // the request is allowed, but the fixture has no finding to mark
 	notMarked  = "marked as normal here: none" // likewise, it has no mark to forget
-	neverTaken = "no key has taken this step"  // likewise, it has no flow; see TestAFlowAcrossTeams
 	public     = ""                            // the operation precedes signing in, so it is only checked for leaks
 )
 
@@ -31,8 +30,8 @@ var reviewProbes = []probe{
 	{"exportReview", "/review/export?format=csv", "$team-key-0"},
 	{"reconcile", "/reconciliation?topic=$team-orders&group=$team-billing", `"topic":"$team-orders"`},
 	{"flows", "/flows?topic=$team-orders", `"funnels"`},
-	{"stoppedKeys", "/flows/stopped?topic=$team-orders&next=shared", neverTaken},
-	{"exportStoppedKeys", "/flows/stopped/export?topic=$team-orders&next=shared&format=csv", neverTaken},
+	{"stoppedKeys", "/flows/stopped?topic=$team-orders&next=shared", "$team-key-0"},
+	{"exportStoppedKeys", "/flows/stopped/export?topic=$team-orders&next=shared&format=csv", "$team-key-0"},
 	{"outline", "/reconciliation/outline?topic=$team-orders&group=$team-billing", `"topic":"$team-orders"`},
 	{"reconcile", "/reconciliation?topic=shared&group=$team-billing", `"rows"`},
 	{"reconciledMessages", "/reconciliation/messages?topic=$team-orders&group=alpha-billing", "$team-key-0"},

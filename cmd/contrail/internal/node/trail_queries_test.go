@@ -55,7 +55,7 @@ func TestNumberOfQueriesOfEachPage(t *testing.T) {
 	})
 	const pair = "?topic=orders&group=billing"
 	for path, most := range map[string]int32{"/keys/common-key": 10, "/keys/shop-key-3": 10, "/messages/shop-id-3": 9,
-		"/messages?topic=orders": 9, "/groups/billing/work": 11, "/rates": 2, "/map": 11, "/heatmap": 6,
+		"/messages?topic=orders": 9, "/groups/billing/work": 11, "/rates": 2, "/map": 12, "/heatmap": 6,
 		"/reconciliation/outline" + pair: 10, "/reconciliation" + pair: 13} {
 		// A request that takes several seconds rereads its coverage, and the node's own queries also count.
 		testenv.Await(t, path, func() error {

@@ -17,7 +17,7 @@ import (
 	"github.com/contrailmq/contrail/ui/api"
 )
 
-// Orders of the team alpha lead to bookings of the team omega, except for every fifth.
+// Orders of the team alpha lead to bookings of the team omega, until the last ten.
 func TestAFlowAcrossTeams(t *testing.T) {
 	f := newTeamFixture(t)
 	f.administer("alpha", `/definitions/apply {"mode":"create","topics":[{"name":"alpha-paid","queues":1},{"name":"omega-booked","queues":1}]}`)
@@ -29,7 +29,7 @@ func TestAFlowAcrossTeams(t *testing.T) {
 		c.send("shop", "alpha-paid", name, 0)
 		c.do(wire.PullMessage, "", append(queue, "queueOffset", strconv.Itoa(i), "maxMsgNums", "1", "sysFlag", "4", "subscription", "*",
 			"expressionType", "TAG")...)
-		if i%5 > 0 {
+		if i < 40 {
 			c.send("shop", "omega-booked", name, 0)
 		} else {
 			want = append(want, "shop-key-"+name)
@@ -55,6 +55,9 @@ func TestAFlowAcrossTeams(t *testing.T) {
 	if p := call[api.ReplayPreview](f, "admin", preview); p.Selected != 10 || p.Counts.Replayed != 10 {
 		t.Errorf("the replay would have %+v", p)
 	}
+	if list.Rule == nil {
+		t.Fatalf("no rule is offered for %+v", list.Row)
+	}
 	rule, _ := json.Marshal(list.Rule)
 	call[any](f, "admin", fmt.Sprintf(`/alerting {"rules":[{"rule":%s}]}`, rule))
 	if again := call[api.StoppedKeys](f, "admin", stopped); again.ExistingRule != list.Rule.Name {
@@ -74,6 +77,10 @@ func TestAFlowAcrossTeams(t *testing.T) {
 				t.Errorf("%s as %s: %d %s", line, user, status, text)
 			}
 		}
+	}
+	const neverTaken = "/flows/stopped?topic=omega-booked&next=omega-orders&group=alpha-books"
+	if status, text := f.request("admin", neverTaken); status != http.StatusUnprocessableEntity {
+		t.Errorf("a step that no key has taken: %d %s", status, text)
 	}
 	if _, text := f.request("admin", "/flows?topic=alpha-paid"); !strings.Contains(text, "omega-booked") {
 		t.Errorf("the step is missing: %s", text)
