@@ -570,8 +570,8 @@ correct-filter:
   en: "If the change was not intended, correct the subscription. Filtered messages are not delivered again unless you replay them or reset the offsets."
   zh: "如果该变更并非有意，请改正订阅。被过滤的消息不会再次投递，除非回放或重置位点。"
 compare-failures:
-  en: "Fix the handler's error. If the finding shows none, read the consumers' logs, and compare the failed messages with the others in the console."
-  zh: "请修复处理程序的错误。如果诊断结果中没有错误信息，请查看消费者日志，并在控制台比较失败的消息与其他消息。"
+  en: "Fix the handler's error. If the console shows none, read the consumers' logs, and compare the failed messages with the others."
+  zh: "请修复处理程序的错误。如果控制台中没有错误信息，请查看消费者日志，并比较失败的消息与其他消息。"
 check-invisible-time:
   en: "Check that the code acknowledges every message, and that the invisible time covers its work."
   zh: "确认代码对每条消息都做了确认，且不可见时间足够完成处理。"

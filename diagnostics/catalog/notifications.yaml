@@ -94,9 +94,6 @@ next.check-assignment:
 next.check-polling:
   en: "Unless the pause is intended, check whether the consumers hang or have no queues: contrail group check {group}"
   zh: "如非有意暂停，请确认消费者是否卡住或没有分配到队列：contrail group check {group}"
-next.compare-failures:
-  en: "Fix the handler's error. If the console shows none, read the consumers' logs, and compare the failed messages with the others."
-  zh: "请修复处理程序的错误。如果控制台中没有错误信息，请查看消费者日志，并比较失败的消息与其他消息。"
 next.run-check:
   en: "Run: contrail group check {group}"
   zh: "请运行：contrail group check {group}"
