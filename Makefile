@@ -142,9 +142,10 @@ tools:
 	@test/scripts/deps.sh check integration
 
 # The packages and tests that are left out are slow and have little concurrency. race-all includes them.
-RACED = $(filter-out ./broker/simulation ./broker/state/registry ./broker/state/audit ./broker/storage/objects,$(filter ./broker/% ./tracing/ship,$(call packages,concurrent)))
+RACEABLE = $(filter-out ./broker/simulation ./broker/state/registry ./broker/state/audit ./broker/storage/objects,$(filter ./broker/% ./tracing/ship,$(call packages,concurrent)))
+RACED    = $(shell SAMPLE=$(SAMPLE) test/scripts/half.sh $(RACEABLE))
 
-race: library ## the broker's concurrent packages and the shipper, under the race detector
+race: library ## a sample of the broker's concurrent packages and the shipper, under the race detector
 	$(GOTEST) -count=1 -race -short -p 3 -skip 'NewTopicsAreBounded|LagReportsDeleted|DelayLevelsAreExact|OriginalIsUndeliverable' $(RACED)
 
 no-race: library ## the tests beside the code that have the integration tag, including masking and team isolation

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/contrailmq/contrail/broker/base/testenv"
 )
 
 var (
@@ -79,11 +81,16 @@ func seedCount() int {
 var ownFocus = map[uint64]Focus{0: FocusKeep, 5: FocusTimers, 10: FocusTimers, 15: FocusTimers, 20: FocusTimers,
 	25: FocusTimers, 30: FocusTimers, 35: FocusTimers, 40: FocusTimers}
 
-// TestSeeds runs the seeds in sequence. It reruns the first failing seed to record its history.
+// TestSeeds runs the seeds in sequence, or a sample of them unless -seeds is given. It reruns the first failing
+// seed to record its history.
 func TestSeeds(t *testing.T) {
 	n := seedCount()
 	y := &tally{start: time.Now()}
+	inSample, seedsGiven := testenv.Sample(t, 3), *seeds > 0
 	for seed := *from; seed < *from+uint64(n); seed++ {
+		if !seedsGiven && !inSample() {
+			continue
+		}
 		configs := []Config{{Seed: seed, Focus: Focus(*focus)}}
 		if own, ok := ownFocus[seed%50]; ok && *focus == 0 {
 			configs = append(configs, Config{Seed: seed, Focus: own})

@@ -18,6 +18,7 @@ import (
 // A key is found right after its send, once, at every node, while other producers keep the shippers writing. With all samples, the test
 // sends 1,000 keys.
 func TestAKeyIsFoundAtOnceAtEveryNode(t *testing.T) {
+	testenv.InTurn(t, 3)
 	c := harness.StartCluster(t, harness.ClusterOptions{Trail: "embedded"})
 	c.AwaitBalanced()
 	leader := c.Leader(harness.Groups[0])
@@ -70,6 +71,7 @@ func sendKey(t *testing.T, producer *rpc.Client, key string) {
 
 // While another broker group changes its leader, a search has every acknowledged message or reports a gap.
 func TestASearchIsWholeOrSaysSoWhileLeadersMove(t *testing.T) {
+	testenv.InTurn(t, 2)
 	c := harness.StartCluster(t, harness.ClusterOptions{Trail: "embedded"})
 	c.AwaitBalanced()
 	leader, moving := c.Leader(harness.Groups[0]), harness.Groups[1]

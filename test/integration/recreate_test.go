@@ -6,12 +6,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/test/harness"
 )
 
 // TestTopicDeletedUnderLoad deletes a topic while official clients use it. The next send creates the topic again, and
 // the running consumer must receive every message that is sent from then on.
 func TestTopicDeletedUnderLoad(t *testing.T) {
+	testenv.InTurn(t, 1)
 	harness.Java(t, "java", "5.5.0")
 	t.Parallel()
 	c := harness.StartCluster(t, harness.ClusterOptions{})

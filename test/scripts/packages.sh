@@ -29,7 +29,7 @@ esac
 format='{{join .GoFiles " "}} {{join .TestGoFiles " "}} {{join .XTestGoFiles " "}}'
 listed=$("${GO:-go}" list -e -tags integration -f "{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}} $format{{end}}" \
   ./cmd/contrail/internal/node ./tracing/... ./cmd/contrail/internal/reconciletest ./dashboards/... ./broker/simulation \
-  . ./{broker,cmd,alerts,diagnostics,ui}/... ./test/{chaos,workloads})
+  ./cmd/contrail ./test/workloads . ./{broker,cmd,alerts,diagnostics,ui}/... ./test/chaos)
 dirs=()
 while read -r package names; do
   dir=.${package#github.com/contrailmq/contrail}
