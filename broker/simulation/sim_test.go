@@ -86,9 +86,12 @@ var ownFocus = map[uint64]Focus{0: FocusKeep, 5: FocusTimers, 10: FocusTimers, 1
 func TestSeeds(t *testing.T) {
 	n := seedCount()
 	y := &tally{start: time.Now()}
-	inSample, seedsGiven := testenv.Sample(t, 3), *seeds > 0
+	selected := func() bool { return true }
+	if *seeds == 0 {
+		selected = testenv.Sample(t, 3)
+	}
 	for seed := *from; seed < *from+uint64(n); seed++ {
-		if !seedsGiven && !inSample() {
+		if !selected() {
 			continue
 		}
 		configs := []Config{{Seed: seed, Focus: Focus(*focus)}}
