@@ -129,11 +129,20 @@ func (x *index) addPairs(byPart map[part]*candidate, m *seen, n name) {
 	}
 }
 
+// sharesTraces reports whether the two messages of a pair usually have the same trace ID.
+func (c *candidate) sharesTraces() bool {
+	shared := 0
+	for _, p := range c.pairs {
+		shared += order(p.earlier.TraceIn != "" && p.earlier.TraceIn == p.later.TraceIn)
+	}
+	return float64(shared) >= mostly*float64(len(c.pairs))
+}
+
 // mayBeChance reports whether the later step's keys look like an independent counter: numbers in order, with none left out. Two counters
 // have the same keys without being related.
 func (x *index) mayBeChance(c *candidate) bool {
 	first := c.pairs[0].later
-	if c.trace || c.from.Topic == c.to.Topic || first.Timing == trail.TimingFired || len(c.pairs) > 2*len(c.earlier) {
+	if c.sharesTraces() || c.from.Topic == c.to.Topic || first.Timing == trail.TimingFired || len(c.pairs) > 2*len(c.earlier) {
 		return false
 	}
 	var numbers []int64

@@ -170,6 +170,23 @@ func TestDiscovery(t *testing.T) {
 			w.send("a", at/2, fmt.Sprint(i), "g")
 			w.send("b", at+ms, fmt.Sprint(i))
 		}, Counters},
+		{"two counters at the same pace", func(w *world, i int, at int64, _ string) {
+			w.send("a", at, fmt.Sprint("key-", i), "g")
+			w.send("b", at+w.about(20*ms), fmt.Sprint("key-", i))
+		}, Counters},
+		{"a counter with trace IDs", func(w *world, i int, at int64, trace string) {
+			w.send("a", at, fmt.Sprint("key-", i), "g")
+			w.send("b", at+w.about(20*ms), fmt.Sprint("key-", i))
+			w.messages[2*i].TraceIn, w.messages[2*i+1].TraceIn = trace, trace
+		}, "a>b:g"},
+		{"a counter that its consumer passes on", func(w *world, i int, at int64, _ string) {
+			w.send("a", at, fmt.Sprint("key-", i), "g@sender of b")
+			w.send("b", at+w.about(20*ms), fmt.Sprint("key-", i))
+		}, "a>b:g"},
+		{"a counter that one of a client's two consumers passes on", func(w *world, i int, at int64, _ string) {
+			w.send("a", at, fmt.Sprint("key-", i), "g@sender of b", "h@sender of b")
+			w.send("b", at+w.about(20*ms), fmt.Sprint("key-", i))
+		}, "a>b:"},
 		{"a constant key", func(w *world, _ int, at int64, _ string) { w.send("a", at, "shop", "g"); w.send("b", at+ms, "shop") }, ConstantKey},
 		{"no keys", func(w *world, _ int, at int64, _ string) { w.send("a", at, "", "g"); w.send("b", at+ms, "") }, NoKeys},
 	} {

@@ -37,6 +37,8 @@ type performer struct {
 	group    string
 	evidence string
 	strength int
+	// isRelated reports whether a holder shares the producer's client, process or name, even if several do and none can be chosen.
+	isRelated bool
 }
 
 // Values of performer.strength.
@@ -140,4 +142,5 @@ func (c *candidate) findPerformer(nowMicros int64) {
 	case len(c.holders) > 1:
 		c.strength = someHolder
 	}
+	c.isRelated = c.strength != noHolder && len(byClient)+len(byName)+len(byProcess) > 0
 }
