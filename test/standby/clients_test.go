@@ -65,6 +65,9 @@ func TestPromotionsSkipNothing(t *testing.T) {
 		}
 	}
 
+	// A Java consumer fails to start if it asks a standby that is cut off, so every client must be running before the first cut.
+	awaitTraffic(20)
+
 	primary, standby, names := s.East, s.West, []string{"west", "east"}
 	for round := range *promotions {
 		awaitFollowing(t, standby)
