@@ -326,13 +326,25 @@ func (n *Node) Log() string {
 	return string(b)
 }
 
+// excerptOf returns the end of a node's log, after its earlier stalls and elections, which explain most failed requests.
+func excerptOf(log string) string {
+	const maxBytes = 4000 // of each part
+	cut := max(0, len(log)-maxBytes)
+	var earlier strings.Builder
+	for line := range strings.Lines(log[:cut]) {
+		if strings.Contains(line, "broker group stalled") || strings.Contains(line, "this member leads") {
+			earlier.WriteString(line)
+		}
+	}
+	return tail(earlier.String(), maxBytes) + "\n" + log[cut:]
+}
+
 func (c *Cluster) end() {
 	for _, n := range c.Nodes {
 		n.Signal(syscall.SIGCONT)
 		n.Kill()
 		if c.t.Failed() {
-			text := n.Log()
-			c.t.Logf("node %d wrote:\n%s", n.ID, text[max(0, len(text)-4000):])
+			c.t.Logf("node %d wrote:\n%s", n.ID, excerptOf(n.Log()))
 		}
 		if n.log != nil {
 			n.log.Close()
