@@ -11,4 +11,5 @@ for program in "$CONTRAIL_OLD" "$CONTRAIL_PREVIOUS"; do
   git archive --prefix="$commit/" "$commit" | tar x -C "$work"
   (cd "$work/$commit" && ${GO:-go} build -o "$program" ./cmd/contrail)
 done
-${GO:-go} test -vet=off -count 1 -timeout 30m -tags exhaustive ./test/features "$@"
+# Each test keeps a cluster busy. With all of them at once, leases end on two cores before any fault is injected.
+${GO:-go} test -vet=off -count 1 -timeout 30m -parallel 3 -tags exhaustive ./test/features "$@"
