@@ -195,6 +195,11 @@ func callsOf(id string, a *trail.Attempt) (all []call) {
 // awaitScores returns the scores once every error is in its place, or nothing has changed for settleTime.
 func (s *stage) awaitScores(n *harness.Node) (scores map[*app]score) {
 	s.awaitHandled(n)
+	// The first pass has a timeout of its own, because it reads every message. Later ones read only those that have not settled.
+	testenv.Await(s.t, "every message to be read", func() (err error) {
+		scores, err = s.judge(n)
+		return err
+	})
 	changed := time.Now()
 	testenv.Await(s.t, "the reports to settle", func() error {
 		began := time.Now()
