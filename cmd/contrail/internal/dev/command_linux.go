@@ -18,14 +18,16 @@ func endWithParent(a *syscall.SysProcAttr) { a.Pdeathsig = syscall.SIGTERM }
 // killMarked kills the processes of this process group that have mark in their environment. Daemons, such as Gradle's, have left
 // the group and keep running.
 //
-// One sweep can miss a process that is forked meanwhile, or that is just starting a program. The sweeps end after a second,
-// because a process whose environment stays empty looks like one that is starting.
+// One sweep can miss a process that is just starting a program, or one that is forked meanwhile by a parent that then ends. So it
+// takes two sweeps in a row that find nothing. The sweeps end after a second in any case, because a process whose environment stays
+// empty looks like one that is starting.
 func killMarked(mark string) {
 	deadline := time.Now().Add(time.Second)
-	for time.Now().Before(deadline) {
+	for emptySweeps := 0; emptySweeps < 2 && time.Now().Before(deadline); {
+		emptySweeps++
 		mayRemain := sweepMarked(mark)
-		if !mayRemain {
-			return
+		if mayRemain {
+			emptySweeps = 0
 		}
 		time.Sleep(5 * time.Millisecond)
 	}
