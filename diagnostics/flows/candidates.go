@@ -3,6 +3,7 @@ package flows
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -129,13 +130,15 @@ func (x *index) addPairs(byPart map[part]*candidate, m *seen, n name) {
 	}
 }
 
-// sharesTraces reports whether the two messages of a pair usually have the same trace ID.
+// sharesTraces reports whether many pairs have a trace in common. One long trace does not count, because it can hold unrelated work.
 func (c *candidate) sharesTraces() bool {
-	shared := 0
+	shared := map[string]bool{}
 	for _, p := range c.pairs {
-		shared += order(p.earlier.TraceIn != "" && p.earlier.TraceIn == p.later.TraceIn)
+		if trace := p.earlier.TraceIn; trace != "" && trace == p.later.TraceIn {
+			shared[trace] = true
+		}
 	}
-	return float64(shared) >= mostly*float64(len(c.pairs))
+	return len(shared) >= minKeys
 }
 
 // mayBeChance reports whether the later step's keys look like an independent counter: numbers in order, with none left out. Two counters
@@ -159,5 +162,10 @@ func (x *index) mayBeChance(c *candidate) bool {
 		}
 		numbers = append(numbers, n)
 	}
-	return float64(ascending) >= mostly*float64(len(numbers)) && float64(consecutive) >= mostly*float64(ascending)
+	allowedHoles := (1 - mostly) * float64(ascending)
+	if x.oneIn > 1 { // a small sample has more of them by chance
+		allowedHoles += math.Sqrt(float64(ascending)) / 2
+	}
+	isInOrder := float64(ascending) >= mostly*float64(len(numbers))
+	return isInOrder && float64(ascending-consecutive) <= allowedHoles
 }

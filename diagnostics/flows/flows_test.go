@@ -108,6 +108,30 @@ func (w *world) survey(t *testing.T) *Survey {
 	return s
 }
 
+// A busy topic makes the sample of every other topic sparse too.
+func TestACounterIsRecognizedInASmallSample(t *testing.T) {
+	const oneIn, samples = 16, 500
+	x, number := &index{oneIn: oneIn}, 0
+	for _, size := range []int{minKeys, 20, 50} {
+		missed := 0
+		for range samples {
+			c := &candidate{from: trail.FlowStep{Topic: "a"}, to: trail.FlowStep{Topic: "b"}, earlier: map[*seen]*seen{}}
+			for ; len(c.pairs) < size; number++ {
+				if key := fmt.Sprint("key-", number); trail.KeyHash(key)%oneIn == 0 {
+					p := pair{new(seen), new(seen), key}
+					c.pairs, c.earlier[p.later] = append(c.pairs, p), p.earlier
+				}
+			}
+			if !x.mayBeChance(c) {
+				missed++
+			}
+		}
+		if missed > samples/50 {
+			t.Errorf("%d of %d samples of %d keys are not taken for a counter", missed, samples, size)
+		}
+	}
+}
+
 func TestDiscovery(t *testing.T) {
 	for _, c := range []struct {
 		name  string
@@ -179,6 +203,11 @@ func TestDiscovery(t *testing.T) {
 			w.send("b", at+w.about(20*ms), fmt.Sprint("key-", i))
 			w.messages[2*i].TraceIn, w.messages[2*i+1].TraceIn = trace, trace
 		}, "a>b:g"},
+		{"two counters within one long trace", func(w *world, i int, at int64, _ string) {
+			w.send("a", at, fmt.Sprint("key-", i), "g")
+			w.send("b", at+w.about(20*ms), fmt.Sprint("key-", i))
+			w.messages[2*i].TraceIn, w.messages[2*i+1].TraceIn = "gateway", "gateway"
+		}, Counters},
 		{"a counter that its consumer passes on", func(w *world, i int, at int64, _ string) {
 			w.send("a", at, fmt.Sprint("key-", i), "g@sender of b")
 			w.send("b", at+w.about(20*ms), fmt.Sprint("key-", i))
