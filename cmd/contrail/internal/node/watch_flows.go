@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -67,7 +68,11 @@ func (n *node) watchFlows(ctx context.Context, w *flows.Watcher) {
 	reader, b := n.trail.Read(trail.Everything), &freshBroker{consoleBroker: n.consoleBroker()}
 	found, err := w.Watch(ctx, reader, flows.JudgeBy(reader, b, b.storedBetween, n.omittedGroups), time.Now())
 	if err != nil {
-		n.log.Debug("cannot check the flows", "err", err)
+		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+			n.log.Warn("checking the flows timed out, so a step that has stopped may not be reported", "timeout", watchTimeout)
+		} else { // a failing trail is reported elsewhere
+			n.log.Debug("cannot check the flows", "err", err)
+		}
 		found = slices.Clone(last)
 		for i := range found {
 			found[i].Stale = true
