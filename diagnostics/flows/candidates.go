@@ -36,9 +36,9 @@ const maxCandidates = 12
 
 func (p pair) delay() int64 { return p.later.sentMicros() - p.earlier.AppendedMicros }
 
-func (c *candidate) medianDelay() int64 {
-	delays := make([]int64, len(c.pairs))
-	for i, p := range c.pairs {
+func medianDelay(pairs []pair) int64 {
+	delays := make([]int64, len(pairs))
+	for i, p := range pairs {
 		delays[i] = p.delay()
 	}
 	slices.Sort(delays)
@@ -67,7 +67,7 @@ func (x *index) candidatesFor(to trail.FlowStep) []*candidate {
 		all = slices.DeleteFunc(all, x.isReused)
 	}
 	if len(all) > maxCandidates { // the step follows one of the nearest or, failing that, the first
-		slices.SortStableFunc(all, func(a, b *candidate) int { return cmp.Compare(a.medianDelay(), b.medianDelay()) })
+		slices.SortStableFunc(all, func(a, b *candidate) int { return cmp.Compare(medianDelay(a.pairs), medianDelay(b.pairs)) })
 		all = append(all[:maxCandidates-1], all[len(all)-1])
 	}
 	return all

@@ -132,6 +132,33 @@ func TestACounterIsRecognizedInASmallSample(t *testing.T) {
 	}
 }
 
+// The first consumer still holds the newest messages of each batch, but not the oldest, so it has not sent the batch.
+func TestABatchIsSentByAHolderOfAllItsMessages(t *testing.T) {
+	for _, c := range []struct {
+		size int // of a batch; a message arrives every 500 ms, and is held for 5 s
+		want string
+	}{{14, "a>b:g b>c:"}, {4, "a>b:g a>c:g"}} {
+		w := newWorld()
+		var batch []string
+		w.each(1000, func(_ int, at int64, key string) {
+			w.send("a", at, key, "g")
+			w.send("b", at+w.about(200*ms), key)
+			batch = append(batch, key)
+			if len(batch) == c.size {
+				w.send("c", at+400*ms, strings.Join(batch, " "))
+				batch = nil
+			}
+		})
+		var got []string
+		for _, l := range w.survey(t).Links {
+			got = append(got, fmt.Sprint(l.From, ">", l.To, ":", l.Group))
+		}
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("batches of %d: got %q, want %q", c.size, got, c.want)
+		}
+	}
+}
+
 func TestDiscovery(t *testing.T) {
 	for _, c := range []struct {
 		name  string

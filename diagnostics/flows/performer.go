@@ -52,14 +52,29 @@ const (
 // probes returns the pairs whose deliveries are read: the newest that have had time to be acknowledged. It leaves out the slower
 // half, which may follow a replay rather than the first delivery.
 func (c *candidate) probes(nowMicros int64) []pair {
-	median := c.medianDelay()
-	quick := slices.DeleteFunc(slices.Clone(c.pairs), func(p pair) bool { return p.delay() > median })
+	all := oldestOfEachBatch(c.pairs)
+	median := medianDelay(all)
+	quick := slices.DeleteFunc(all, func(p pair) bool { return p.delay() > median })
 	end := slices.IndexFunc(quick, func(p pair) bool { return p.later.AppendedMicros > nowMicros-settleTime.Microseconds() })
 	if end < 0 {
 		end = len(quick)
 	}
 	end = min(max(end, probesPerCandidate), len(quick))
 	return quick[max(0, end-probesPerCandidate):end]
+}
+
+// oldestOfEachBatch returns one pair for each later message: the one with the oldest earlier message. Any consumer may still hold
+// the newest messages of a batch by chance.
+func oldestOfEachBatch(pairs []pair) (oldest []pair) {
+	for _, p := range pairs {
+		last := len(oldest) - 1
+		if last < 0 || oldest[last].later != p.later {
+			oldest = append(oldest, p)
+		} else if p.delay() > oldest[last].delay() {
+			oldest[last] = p
+		}
+	}
+	return oldest
 }
 
 // readHandlers sets the handlers of up to maxProbes messages.
