@@ -163,7 +163,7 @@ func (x *index) mayBeChance(c *candidate) bool {
 		numbers = append(numbers, n)
 	}
 	allowedHoles := (1 - mostly) * float64(ascending)
-	if x.oneIn > 1 { // a small sample has more of them by chance
+	if x.oneIn > 1 { // the share of holes varies more in a small sample
 		allowedHoles += math.Sqrt(float64(ascending)) / 2
 	}
 	isInOrder := float64(ascending) >= mostly*float64(len(numbers))

@@ -72,7 +72,7 @@ func (s *Survey) discover(ctx context.Context) error {
 	for _, search := range searches {
 		all := slices.DeleteFunc(search.candidates, func(c *candidate) bool {
 			c.findPerformer(s.q.NowMicros)
-			// Timing is no evidence for counters: two that run at the same pace stay a fixed time apart, like two steps.
+			// Timing cannot link sequential keys: two unrelated producers with the same rate send each number a fixed time apart.
 			isChance := !c.isRelated && search.mayBeChance(c)
 			if isChance {
 				s.obstacle[c.from.Topic], s.obstacle[c.to.Topic] = Counters, Counters

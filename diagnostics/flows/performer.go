@@ -37,7 +37,7 @@ type performer struct {
 	group    string
 	evidence string
 	strength int
-	// isRelated reports whether a holder shares the producer's client, process or name, even if several do and none can be chosen.
+	// isRelated reports whether any of the holders shares the later producer's client, process or name.
 	isRelated bool
 }
 

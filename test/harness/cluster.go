@@ -326,7 +326,7 @@ func (n *Node) Log() string {
 	return string(b)
 }
 
-// excerptOf returns the end of a node's log, after its earlier stalls and elections, which explain most failed requests.
+// excerptOf returns the end of a node's log, preceded by the earlier lines about stalls and elections.
 func excerptOf(log string) string {
 	const maxBytes = 4000 // of each part
 	cut := max(0, len(log)-maxBytes)

@@ -18,9 +18,9 @@ func endWithParent(a *syscall.SysProcAttr) { a.Pdeathsig = syscall.SIGTERM }
 // killMarked kills the processes of this process group that have mark in their environment. Daemons, such as Gradle's, have left
 // the group and keep running.
 //
-// One sweep can miss a process that is just starting a program, or one that is forked meanwhile by a parent that then ends. So it
-// takes two sweeps in a row that find nothing. The sweeps end after a second in any case, because a process whose environment stays
-// empty looks like one that is starting.
+// A sweep of /proc can miss a process that is in the middle of an exec, or whose parent forks it and exits during the sweep.
+// killMarked therefore repeats until two consecutive sweeps find nothing. It stops after one second, because a process with an empty
+// environment is indistinguishable from one in an exec.
 func killMarked(mark string) {
 	deadline := time.Now().Add(time.Second)
 	for emptySweeps := 0; emptySweeps < 2 && time.Now().Before(deadline); {
@@ -60,8 +60,8 @@ func sweepMarked(mark string) (mayRemain bool) {
 	return mayRemain
 }
 
-// readEnviron returns the environment of a process, or nothing while the process starts a program. It reads only once, because
-// a second read finds the end of the file if the program has been replaced meanwhile.
+// readEnviron returns the environment of a process, which is empty during an exec. It uses a single read, because an exec
+// between two reads would truncate the result.
 func readEnviron(dir string) []byte {
 	f, err := os.Open(dir + "/environ")
 	if err != nil {
