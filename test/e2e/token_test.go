@@ -53,7 +53,9 @@ func (n *guardedNode) fill() (transaction string) {
 		do(wire.SendMessageBack, "", "group", "pay-g", "delayLevel", "-1", "offset", send(topic, "0", "KEYS\x01k\x02"))
 	}
 	n.admin("group reset-offset pay-g --topic pay-t --to earliest --yes")
-	return "--offset 0 --position " + send("pay-t", "4", "TRAN_MSG\x01true\x02PGROUP\x01p\x02UNIQ_KEY\x01half\x02")
+	// The broker must not check the transaction during the test, because a check changes what "txn list" prints.
+	const noCheck = "CHECK_IMMUNITY_TIME_IN_SECONDS\x013600\x02"
+	return "--offset 0 --position " + send("pay-t", "4", "TRAN_MSG\x01true\x02PGROUP\x01p\x02UNIQ_KEY\x01half\x02"+noCheck)
 }
 
 // asNull hides the one difference between the two ports' JSON: with a secret, an empty list may be null, as in the releases.
