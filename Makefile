@@ -152,7 +152,7 @@ no-race: library ## the tests beside the code that have the integration tag, inc
 	@$(GOTEST) -count=1 -short -tags integration -p 3 $(call packages,tagged)
 
 integration: library ## official clients, failover, crashes, race-built nodes, data of the releases
-	$(GOTEST) -count=1 -tags integration -p 1 ./test/integration ./test/standby ./test/handlers ./test/dev
+	$(GOTEST) -timeout 90m -count=1 -tags integration -p 1 ./test/integration ./test/standby ./test/handlers ./test/dev
 
 incidents: library ## incidents staged with official clients, and their diagnosis
 	$(GOTEST) -count=1 -tags integration ./test/incidents
@@ -193,8 +193,9 @@ lint-darwin: ## go vet for macOS
 exhaustive: library ## Go tests at full size, and those that need root
 	$(GOTEST) -timeout 90m -count=1 -tags integration,exhaustive -p 3 $(filter-out ./test/%,$(call packages,all))
 
+# The sweep of damaged files takes a quarter of an hour, and the integration stage runs all of it with SAMPLE=all.
 more-clients: library ## the other client versions, C++, Rust, repair actions, and cluster changes under load; needs root
-	$(GOTEST) -timeout 90m -count=1 -tags exhaustive ./test/integration
+	$(GOTEST) -timeout 90m -count=1 -tags exhaustive ./test/integration -skip '^TestDamagedFiles' $(FLAGS)
 
 live-incidents: $(NPM) library ## findings and group pages for faults that official clients cause; each waits minutes for a baseline
 	$(GOTEST) -count=1 -tags integration,exhaustive ./test/incidents -run 'TestLiveIncidents|OnAGroupsPage|OfHealthyGroups' -v
