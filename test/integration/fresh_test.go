@@ -71,7 +71,7 @@ func sendKey(t *testing.T, producer *rpc.Client, key string) {
 
 // While another broker group changes its leader, a search has every acknowledged message or reports a gap.
 func TestASearchIsWholeOrSaysSoWhileLeadersMove(t *testing.T) {
-	testenv.InTurn(t, 2)
+	testenv.InTurn(t, 5)
 	c := harness.StartCluster(t, harness.ClusterOptions{Trail: "embedded"})
 	c.AwaitBalanced()
 	leader, moving := c.Leader(harness.Groups[0]), harness.Groups[1]

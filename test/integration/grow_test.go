@@ -28,7 +28,7 @@ import (
 // TestGrowthRaisesNoAlert grows a cluster from one node to three and five, and replaces a node. Every running node must
 // be ready and route clients to all broker groups, including those of which it holds no replica.
 func TestGrowthRaisesNoAlert(t *testing.T) {
-	testenv.InTurn(t, 3)
+	testenv.InTurn(t, 5)
 	t.Parallel()
 	hook := alertHook{make(chan string, 1000)}
 	s := httptest.NewServer(hook)

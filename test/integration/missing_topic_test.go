@@ -18,7 +18,7 @@ import (
 
 // Two nodes are asked for a misspelled topic, and the third reports it until the topic exists.
 func TestMissingTopicInACluster(t *testing.T) {
-	testenv.InTurn(t, 1)
+	testenv.InTurn(t, 4)
 	c := harness.StartCluster(t, harness.ClusterOptions{})
 	console, broker := c.Nodes[2].Console, c.Nodes[0].Brokers[harness.Groups[0]]
 	harness.Contrail(t, "topic", "create", "orders", "--broker", broker)

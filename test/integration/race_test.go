@@ -43,7 +43,8 @@ func TestRaceBuiltNode(t *testing.T) {
 
 // TestRaceBuiltCluster runs the gRPC client against three nodes while a leader is killed and returns.
 func TestRaceBuiltCluster(t *testing.T) {
-	testenv.InTurn(t, 1, 2, 3) // turn 0 has TestFailover, so every turn kills a leader under an official client
+	// Turn 0 has TestFailover and turn 3 TestPrioritiesWithAKilledLeader, so every turn kills a leader under an official client.
+	testenv.InTurn(t, 1, 2, 4, 5)
 	program, grpc := harness.RaceBinary(t), harness.GoClient(t, "grpcclient")
 	c := harness.StartCluster(t, harness.ClusterOptions{Program: program})
 	c.AwaitBalanced()

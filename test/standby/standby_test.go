@@ -11,7 +11,7 @@ import (
 )
 
 func TestSwitchAndPromotion(t *testing.T) {
-	testenv.InTurn(t, 1)
+	testenv.InTurn(t, 4)
 	s := harness.StartSites(t, harness.ClusterOptions{}, delay)
 	east, west := s.East.Nodes[0], s.West.Nodes[0]
 	east.Contrail("topic", "create", topic, "--queues", "1")

@@ -51,7 +51,7 @@ func findsBusy(t *testing.T, s *Reader, i int) {
 // Rows written by an earlier version have no totals and are not in the index of keys. Queries must return the same
 // results.
 func TestRowsFromBeforeTotalsAndPlaces(t *testing.T) {
-	testenv.InTurn(t, 1)
+	testenv.InTurn(t, 4)
 	const messages = 30_000
 	o := testOptions(t)
 	old := open(t, o)

@@ -140,7 +140,7 @@ func TestBrokerGroupsStayOnTheirShards(t *testing.T) {
 
 // A release without sharding wrote to whichever listed server responded.
 func TestGroupOnTwoShardsFollowsItsNewestCut(t *testing.T) {
-	testenv.InTurn(t, 2)
+	testenv.InTurn(t, 5)
 	first, second := newSeparateShard(t, "1"), newSeparateShard(t, "2")
 	s := open(t, Options{Addr: first.addr + ";" + second.addr, Database: shardDatabase, Cluster: enginetest.Sharded, KeepFor: testKeepFor})
 	for i, shard := range s.shards {
@@ -186,7 +186,7 @@ func TestWrongShardList(t *testing.T) {
 }
 
 func TestQueriesOnShards(t *testing.T) {
-	testenv.InTurn(t, 2)
+	testenv.InTurn(t, 5)
 	if os.Getenv(enginetest.ServersEnv) != "" && os.Getenv(enginetest.ShardedEnv) == "" {
 		t.Skip("the second real server has tables only in the sharded run")
 	}

@@ -356,7 +356,7 @@ func TestStatus(t *testing.T) {
 
 // A retention of a hundred years must not overflow ClickHouse's dates and delete the rows.
 func TestVeryLongRetention(t *testing.T) {
-	testenv.InTurn(t, 1)
+	testenv.InTurn(t, 4)
 	o := testOptions(t)
 	o.KeepFor = 876_000 * time.Hour
 	s := open(t, o)

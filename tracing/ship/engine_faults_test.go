@@ -112,7 +112,7 @@ func awaitStep(s *Shipper) error {
 // Three replicas ship to one real engine while leaders change, overlap and crash during writes, and
 // the engine crashes too. Every row must be stored once and counted once in the rollup.
 func TestLeadersChangeOverOneEngine(t *testing.T) {
-	testenv.InTurn(t, 1)
+	testenv.InTurn(t, 5)
 	t.Parallel()
 	e := enginetest.New(t, t.TempDir())
 	store, conn := openStore(t, enginetest.Client(e), "trail")

@@ -24,7 +24,7 @@ func Sample(t testing.TB, n int) (next func() bool) {
 }
 
 // Turns is the number of sets among which InTurn divides the slow tests.
-const Turns = 4
+const Turns = 6
 
 // InTurn skips a slow test unless the sample selects one of its turns, from 0 to Turns-1. The turns take about equally
 // long, so the duration of CI does not depend on the commit.

@@ -162,7 +162,7 @@ func TestDamagedTrailFiles(t *testing.T) {
 
 // Each file of a restore that is damaged or missing becomes a gap, and the others are imported.
 func TestDamagedRestore(t *testing.T) {
-	testenv.InTurn(t, 3)
+	testenv.InTurn(t, 5)
 	dir := stoppedNode(t)
 	n, stop := startEmbedded(t, dir)
 	awaitLifecycle(t, n, firstID)
