@@ -35,13 +35,15 @@ func TestResultsWithoutAShard(t *testing.T) {
 		}
 	}
 	var found trail.Matches
-	testenv.Await(t, "a match on the first shard", func() error {
-		if decode("/messages?topic=orders", &found); found.Answer != trail.Found {
-			return fmt.Errorf("got %s: %s", found.Answer, found.Reason)
+	// A search also finds the rows that the node still has in memory, whichever shard they belong to.
+	testenv.Await(t, "matches from the first shard only", func() error {
+		decode("/messages?topic=orders", &found)
+		if found.Answer != trail.Found || len(found.Messages) == messages {
+			return fmt.Errorf("got %s with %d of %d messages: %s", found.Answer, len(found.Messages), messages, found.Reason)
 		}
 		return nil
 	})
-	if len(found.Messages) == messages || !strings.Contains(found.Reason, warning) {
+	if !strings.Contains(found.Reason, warning) {
 		t.Errorf("the search found %d of %d messages, with the reason %q", len(found.Messages), messages, found.Reason)
 	}
 
