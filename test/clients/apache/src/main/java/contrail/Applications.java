@@ -101,7 +101,26 @@ public class Applications {
         t.start();
     }
 
+    /**
+     * Starts a consumer, in up to three attempts. The 5.x client gives up if its first route request fails, which happens on a
+     * busy machine. Only Apache's servers are involved, because the applications start before Contrail joins.
+     */
     static void consume(String group, String topic, String instance) throws Exception {
+        for (int attempt = 1; ; attempt++) {
+            DefaultMQPushConsumer c = consumer(group, topic, instance);
+            try {
+                c.start();
+                c.getDefaultMQPushConsumerImpl().doRebalance(); // so that it has its queues before the first send
+                return;
+            } catch (IllegalStateException e) {
+                if (attempt == 3) throw e;
+                e.printStackTrace();
+                c.shutdown();
+            }
+        }
+    }
+
+    static DefaultMQPushConsumer consumer(String group, String topic, String instance) throws Exception {
         DefaultMQPushConsumer c = configure(new DefaultMQPushConsumer(group, hook, new AllocateMessageQueueAveragely()), instance);
         c.setConsumeThreadMin(2);
         c.subscribe(topic, "*");
@@ -126,8 +145,7 @@ public class Applications {
                 return ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
             });
         }
-        c.start();
-        c.getDefaultMQPushConsumerImpl().doRebalance(); // so that it has its queues before the first send
+        return c;
     }
 
     static void record(String group, MessageExt m, MessageQueue q) {
