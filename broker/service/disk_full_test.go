@@ -11,7 +11,7 @@ import (
 // A new group can read from a full disk, even though the group itself cannot be stored.
 func TestNewGroupReadsWhileTheDiskIsFull(t *testing.T) {
 	disk := vfs.NewMem()
-	disk.Capacity = 5 << 20
+	disk.SetCapacity(5 << 20)
 	s := open(t, disk, "data")
 	defer s.Close()
 	c := core.NewClient(addr, "remoting")

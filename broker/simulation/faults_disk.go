@@ -73,14 +73,14 @@ func (w *world) restartFailed(m *member) {
 }
 
 func (w *world) fullDisk(m *member) {
-	if m.gone || m.disk.Capacity != 0 {
+	if m.gone || m.disk.Capacity() != 0 {
 		return
 	}
 	w.covered(FullDisks)
-	m.disk.Capacity = m.disk.Used() + w.between(0, 100<<10)
+	m.disk.SetCapacity(m.disk.Used() + w.between(0, 100<<10))
 	w.logf("%s has a full disk", m)
 	w.after(w.between(second, 5*second), func() {
-		m.disk.Capacity = 0
+		m.disk.SetCapacity(0)
 		w.logf("%s has space again", m)
 		w.after(second, func() { w.restartFailed(m) })
 	})

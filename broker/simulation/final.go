@@ -58,7 +58,8 @@ func (w *world) heal() {
 	w.net.usual = 0
 	w.net.heal()
 	for _, m := range w.members {
-		m.disk.Capacity, m.clockError = 0, 0
+		m.disk.SetCapacity(0)
+		m.clockError = 0
 		m.slow, m.slowSeal = false, false
 		m.disks.heal()
 		m.resume()

@@ -141,7 +141,7 @@ func TestSendBackDenialIsWithheldFromTheGoClient(t *testing.T) {
 
 func TestSendBackOnAFullDiskIsWithheldFromTheGoClient(t *testing.T) {
 	disk := vfs.NewMem()
-	disk.Capacity = 5 << 20
+	disk.SetCapacity(5 << 20)
 	log := slog.New(slog.DiscardHandler)
 	svc, err := service.Open(context.Background(), service.Options{
 		Cluster: "DefaultCluster", Broker: "broker-a", NodeID: "n",

@@ -508,13 +508,13 @@ func TestFullStore(t *testing.T) {
 	c.backup(s)
 	before := slices.Clone(c.sent)
 	c.send(1000)
-	disk.Capacity = 500_000
+	disk.SetCapacity(500_000)
 	_, err := Run(t.Context(), c.options(s))
 	if err == nil || !strings.Contains(err.Error(), "store is full; earlier backups are intact") {
 		t.Fatalf("%v", err)
 	}
 	restored(t, s, time.Time{}).checkMessages(before)
-	disk.Capacity = 0
+	disk.SetCapacity(0)
 	had := 0
 	list, err := s.List(t.Context(), path.Join(groupDir("broker-a", c.s.Born()), "segments"))
 	if err != nil {

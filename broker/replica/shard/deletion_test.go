@@ -258,7 +258,7 @@ func TestFullDisksFreeThemselves(t *testing.T) {
 			g.fill(30)
 			for i := range uint64(c.full) { // another program takes all the space
 				disk := g.disks[(g.leader()+i)%uint64(c.voters)+1]
-				disk.Capacity = disk.Used()
+				disk.SetCapacity(disk.Used())
 			}
 			for range 4 {
 				_ = g.sendTo(g.lead(), "clicks", 20_000)
@@ -281,7 +281,7 @@ func TestExpiriesDoNotUseUpAFullLog(t *testing.T) {
 	g.limit(Retention{Age: time.Hour})
 	for i := 0; g.sendTo(g.lead(), "pay", 500) == nil; i++ {
 		if g.now = g.now.Add(10 * time.Second); i == 600 {
-			g.disks[1].Capacity = g.disks[1].Used()
+			g.disks[1].SetCapacity(g.disks[1].Used())
 		}
 	}
 	g.now = g.now.Add(98 * time.Hour)
@@ -307,7 +307,7 @@ func TestFullDiskMovesItsTimers(t *testing.T) {
 			g.fill(4)
 		}
 		for _, disk := range g.disks {
-			disk.Capacity = disk.Used()
+			disk.SetCapacity(disk.Used())
 		}
 		for g.sendTo(g.lead(), "clicks", 2000) == nil {
 		}

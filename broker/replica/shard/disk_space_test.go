@@ -16,7 +16,7 @@ func TestLeaderWithFullDiskTransfersLeadership(t *testing.T) {
 	n := newTrio(t, 1, 2, 3)
 	first := n.awaitLeader()
 	n.run(2 * diskReportEvery)
-	n.disks[first].Capacity = n.disks[first].Used()
+	n.disks[first].SetCapacity(n.disks[first].Used())
 	n.run(minTransferInterval + 2*diskReportEvery)
 	second := n.leader()
 	if second == first || second == 0 {
@@ -27,7 +27,7 @@ func TestLeaderWithFullDiskTransfersLeadership(t *testing.T) {
 	}
 	for id, disk := range n.disks { // with all disks full, leadership must not move
 		if id != first {
-			disk.Capacity = disk.Used()
+			disk.SetCapacity(disk.Used())
 		}
 	}
 	n.run(2 * diskReportEvery)
@@ -36,7 +36,7 @@ func TestLeaderWithFullDiskTransfersLeadership(t *testing.T) {
 	if n.leader() != last || n.members[second].Status().Term != term {
 		t.Errorf("all are full, and leadership went from %d (term %d) to %d", last, term, n.leader())
 	}
-	n.disks[first].Capacity = 0
+	n.disks[first].SetCapacity(0)
 	n.run(minTransferInterval + 2*diskReportEvery)
 	if n.leader() != first {
 		t.Errorf("only replica %d has free space, but %d leads", first, n.leader())
@@ -81,7 +81,7 @@ func TestClassesOfWorkStopInTurn(t *testing.T) {
 			g.fill(40)
 			for i := range c.full { // another program takes all the space
 				id := (g.leader()+uint64(i))%uint64(c.voters) + 1
-				g.disks[id].Capacity = g.disks[id].Used()
+				g.disks[id].SetCapacity(g.disks[id].Used())
 				if i < c.down {
 					delete(g.members, id)
 				}
@@ -112,12 +112,12 @@ func TestOneFullFollowerKeepsItsReserve(t *testing.T) {
 	g := newKeepingGroup(t, year, 1, 2, 3)
 	g.fill(40)
 	full := g.leader()%3 + 1
-	g.disks[full].Capacity = g.disks[full].Used()
+	g.disks[full].SetCapacity(g.disks[full].Used())
 	g.fill(20)
 	if room := g.members[full].disk.room(); room[reserve.Redeliveries] < seglog.MinSegmentBytes/4 {
 		t.Errorf("the follower has spent its reserve on sends: %v", room)
 	}
-	g.disks[full].Capacity = 0
+	g.disks[full].SetCapacity(0)
 	g.run(passTicks)
 	g.expect("clicks", 60)
 }

@@ -28,7 +28,7 @@ func testFullDiskWithPendingOffsets(t *testing.T) {
 	fs := vfs.NewMem()
 	s := open(t, fs)
 	topic, rng := putTopic(t, s, "orders"), rand.New(rand.NewPCG(4, 4))
-	fs.Capacity = 1
+	fs.SetCapacity(1)
 	submit := func() error {
 		ch := make(chan error, 1)
 		s.Submit(batch(topic, nil, 1, rng, func(b *Batch) { ch <- b.Err }))
@@ -53,7 +53,7 @@ func testFullDiskWithPendingOffsets(t *testing.T) {
 	if err := submit(); !errors.Is(err, ErrNoSpace) {
 		t.Fatalf("got %v, want ErrNoSpace", err)
 	}
-	fs.Capacity = 0
+	fs.SetCapacity(0)
 	for deadline := time.Now().Add(testenv.Timeout); submit() != nil; time.Sleep(50 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("sends still fail although there is free space")

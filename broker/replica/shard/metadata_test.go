@@ -135,12 +135,13 @@ func TestArchiveOnAFullDisk(t *testing.T) {
 		mustApply(t, g.s, entry.KindArchive, archiveCommand(g.s.Shard, "one"))
 		g.write()
 		g.write()
-		g.fs.Capacity = 1
+		g.fs.SetCapacity(1)
 		allocation := g.s.disk.allocation
 		g.s.disk.allocation = func() (total, unused int64) { return 0, 0 }
 		g.work(2 * maxStuckTicks)
 		g.s.disk.allocation = allocation
-		if g.fs.Capacity = 0; g.s.Log().FirstPos() <= g.s.Archive().Items[0].Pos {
+		g.fs.SetCapacity(0)
+		if g.s.Log().FirstPos() <= g.s.Archive().Items[0].Pos {
 			t.Fatal("the segment was not deleted")
 		}
 		g.work(3)

@@ -282,7 +282,7 @@ func TestDeletedTopicDoesNotComeBack(t *testing.T) {
 
 func TestFullDiskRejectsSends(t *testing.T) {
 	fs := vfs.NewMem()
-	fs.Capacity = 3 * seglog.MinSegmentBytes
+	fs.SetCapacity(3 * seglog.MinSegmentBytes)
 	s := open(t, fs)
 	defer s.Close()
 	topic, rng := putTopic(t, s, "orders"), rand.New(rand.NewPCG(4, 4))

@@ -117,12 +117,12 @@ func TestSnapshotWaitsForDiskSpace(t *testing.T) {
 	if !p.fresh.VerifyPending() {
 		t.Fatal("no snapshot was fetched")
 	}
-	p.disk.Capacity = p.disk.Used() + p.fresh.opts.SegmentBytes/2
+	p.disk.SetCapacity(p.disk.Used() + p.fresh.opts.SegmentBytes/2)
 	p.run(200, true)
 	if p.fresh.Applied() != 0 {
 		t.Fatal("the disk was not full enough")
 	}
-	p.disk.Capacity = 0
+	p.disk.SetCapacity(0)
 	p.run(200, true)
 	p.checkCaughtUp()
 }

@@ -15,7 +15,7 @@ import (
 // crowd restarts a replica on a disk that its files fill to 75%.
 func (g *keepingGroup) crowd(id uint64) {
 	disk := g.disks[id].Kill()
-	disk.Capacity = disk.Used() * 4 / 3
+	disk.SetCapacity(disk.Used() * 4 / 3)
 	g.start(id, disk, g.voters...)
 }
 
@@ -159,7 +159,7 @@ func TestCopyThatCannotFitTakesNoSpace(t *testing.T) {
 	if names := g.disks[away].Names("data/incoming"); len(names) > 1 || s.CopyLacks() == 0 {
 		t.Fatalf("it lacks %d bytes, and has fetched %v", s.CopyLacks(), names)
 	}
-	g.disks[away].Capacity += s.CopyLacks() + 2*seglog.MinSegmentBytes // the reserve grows with the first messages
+	g.disks[away].SetCapacity(g.disks[away].Capacity() + s.CopyLacks() + 2*seglog.MinSegmentBytes) // the reserve grows with the first messages
 	g.awaitCopy(away)
 	if s.CopyLacks() != 0 {
 		t.Error("the replica still reports that it waits")

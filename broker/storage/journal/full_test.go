@@ -25,9 +25,9 @@ func TestOpensOnAFullDisk(t *testing.T) {
 		if names := disk.Names("notes"); err != nil || len(names) != 2 {
 			t.Fatalf("files %v, error %v", names, err)
 		}
-		disk.Capacity = disk.Used()
+		disk.SetCapacity(disk.Used())
 	}
-	disk.Capacity = 0
+	disk.SetCapacity(0)
 	var gaps []Gap
 	_, err := l.NewReader(1).Read(1<<20, func(*Record) error { return nil }, func(g Gap) error { gaps = append(gaps, g); return nil })
 	if want := []Gap{{6, 16}}; err != nil || !slices.Equal(gaps, want) {

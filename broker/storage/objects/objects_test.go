@@ -159,7 +159,7 @@ func (failingReader) Read([]byte) (int, error) { return 0, errors.New("gone") }
 // A Put that runs out of space returns ErrFull and frees the space of the partial object.
 func TestPutOnFullDisk(t *testing.T) {
 	disk := vfs.NewMem()
-	disk.Capacity = 1 << 20
+	disk.SetCapacity(1 << 20)
 	s := NewDirStore(disk, "store")
 	err := s.Put(t.Context(), "a/b", bytes.NewReader(content(1<<20+1)), 1<<20+1)
 	if !errors.Is(err, ErrFull) {

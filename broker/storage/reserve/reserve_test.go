@@ -25,7 +25,7 @@ func filled(t *testing.T, disk vfs.FS) *Reserve {
 func TestSizeFollowsTheDisk(t *testing.T) {
 	for capacity, want := range map[int64]int64{100 * segment: 3.5 * segment, 12 * segment: 3 * segment, 3 * segment: segment} {
 		disk := vfs.NewMem()
-		disk.Capacity = capacity
+		disk.SetCapacity(capacity)
 		r := filled(t, disk)
 		if room := r.Room(0); disk.Used() != want || room[Sends] < capacity/2 || !slices.IsSorted(room[:]) {
 			t.Errorf("a disk of %d bytes: reserved %d, want %d; room %v", capacity, disk.Used(), want, room)
@@ -48,15 +48,15 @@ func TestFreedSpaceRefillsTheReserveFirst(t *testing.T) {
 	disk := vfs.NewMem()
 	r := filled(t, disk)
 	whole := disk.Used()
-	disk.Capacity = whole
+	disk.SetCapacity(whole)
 	if err := vfs.WriteFileAtomic(r.FS(disk), "data/copy", make([]byte, segment)); err != nil {
 		t.Fatal(err)
 	}
-	disk.Capacity += segment
+	disk.SetCapacity(disk.Capacity() + segment)
 	if r.Refill(); r.Spare() != 0 {
 		t.Errorf("%d bytes are spare before the reserve is whole", r.Spare())
 	}
-	disk.Capacity += segment
+	disk.SetCapacity(disk.Capacity() + segment)
 	if r.Refill(); r.size != whole || r.Spare() == 0 {
 		t.Errorf("the reserve has %d of %d bytes, and %d are spare", r.size, whole, r.Spare())
 	}
@@ -73,12 +73,12 @@ func (quotaFS) Usage(string) (total, free int64, err error) { return 1 << 40, 1 
 func TestQuotaCountsAsAFullDisk(t *testing.T) {
 	disk := quotaFS{vfs.NewMem()}
 	r := filled(t, disk)
-	disk.Capacity = disk.Used()
+	disk.SetCapacity(disk.Used())
 	r.Draw()
 	if r.Refill(); r.Spare() != 0 || r.Room(0)[Progress] == 0 {
 		t.Errorf("room at the quota: %v", r.Room(0))
 	}
-	disk.Capacity = 0
+	disk.SetCapacity(0)
 	for range refillPause + 1 {
 		r.Refill()
 	}

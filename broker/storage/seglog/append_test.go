@@ -70,11 +70,11 @@ func TestTruncationWaitsForSpace(t *testing.T) {
 	disk := vfs.NewMem()
 	l := mustOpen(t, disk)
 	appendAndSync(t, l, 3, 100)
-	disk.Capacity = disk.Used()
+	disk.SetCapacity(disk.Used())
 	waits := 0
 	l.opts.Full = func(error) bool {
 		if waits++; waits == 3 {
-			disk.Capacity = 0
+			disk.SetCapacity(0)
 		}
 		return true
 	}
@@ -109,10 +109,10 @@ func TestRollWaitsForSpace(t *testing.T) {
 	disk := vfs.NewMem()
 	l := mustOpen(t, disk)
 	appendAndSync(t, l, 3, 100)
-	disk.Capacity = disk.Used()
-	l.opts.Full = func(error) bool { disk.Capacity = 0; return true }
-	if err := l.Roll(); err != nil || disk.Capacity != 0 {
-		t.Fatalf("got %v and capacity %d, want no error after a wait", err, disk.Capacity)
+	disk.SetCapacity(disk.Used())
+	l.opts.Full = func(error) bool { disk.SetCapacity(0); return true }
+	if err := l.Roll(); err != nil || disk.Capacity() != 0 {
+		t.Fatalf("got %v and capacity %d, want no error after a wait", err, disk.Capacity())
 	}
 	appendAndSync(t, l, 1, 10)
 	if err := l.Close(); err != nil {

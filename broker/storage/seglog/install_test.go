@@ -131,17 +131,17 @@ func TestInstallReservesSpace(t *testing.T) {
 	to := mustOpen(t, disk)
 	appendAndSync(t, to, 1, 10)
 	first, last := send(t, from, to)
-	disk.Capacity = disk.Used() + MinSegmentBytes/2
+	disk.SetCapacity(disk.Used() + MinSegmentBytes/2)
 	if _, err := to.CheckIncoming(first, last, Check{}); !errors.Is(err, vfs.ErrNoSpace) {
 		t.Fatalf("CheckIncoming on a full disk: got %v, want ErrNoSpace", err)
 	}
 	appendAndSync(t, to, 1, 10) // the old log is still writable
-	disk.Capacity = 0
+	disk.SetCapacity(0)
 	in, err := to.CheckIncoming(first, last, Check{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	disk.Capacity = disk.Used()
+	disk.SetCapacity(disk.Used())
 	if err := to.Install(in, nil); err != nil {
 		t.Fatalf("Install on a disk that filled up after CheckIncoming: %v", err)
 	}

@@ -19,16 +19,14 @@ const sector = 512
 type Mem struct {
 	mu struct {
 		sync.Mutex
-		names   map[string]*memNode // current directory entries
-		durable map[string]*memNode // directory entries that survive a crash
-		locks   map[string]bool
+		names    map[string]*memNode // current directory entries
+		durable  map[string]*memNode // directory entries that survive a crash
+		locks    map[string]bool
+		capacity int64
 	}
-	// Capacity limits the total size of all files, in bytes; 0 means no limit. Writes that would
-	// exceed it fail with ErrNoSpace.
-	Capacity int64
 }
 
-// ErrNoSpace is returned when a write would exceed Mem.Capacity.
+// ErrNoSpace is returned when a write would exceed the capacity of a Mem.
 var ErrNoSpace = fmt.Errorf("vfs: no space left on device")
 
 type memNode struct {
@@ -44,13 +42,28 @@ func NewMem() *Mem {
 	return m
 }
 
+// SetCapacity limits the total size of all files, in bytes; 0 means no limit. Writes that would
+// exceed it fail with ErrNoSpace. It may be called while the files are in use.
+func (m *Mem) SetCapacity(bytes int64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.mu.capacity = bytes
+}
+
+// Capacity returns the limit that SetCapacity set.
+func (m *Mem) Capacity() int64 {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.mu.capacity
+}
+
 // Crash returns a copy of m as a power loss would leave it. Directory changes that were not synced are
 // undone. Of the sectors written since a file's last Sync, a random subset chosen by rng survives.
 func (m *Mem) Crash(rng *rand.Rand) *Mem {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	after := NewMem()
-	after.Capacity = m.Capacity
+	after.mu.capacity = m.mu.capacity
 	for _, name := range sortedNames(m.mu.durable) {
 		node := m.mu.durable[name].crash(rng)
 		after.mu.names[name], after.mu.durable[name] = node, node
@@ -65,7 +78,7 @@ func (m *Mem) Kill() *Mem {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	after := NewMem()
-	after.Capacity = m.Capacity
+	after.mu.capacity = m.mu.capacity
 	for name, n := range m.mu.names {
 		after.mu.names[name] = n
 	}
@@ -216,10 +229,10 @@ func (m *Mem) SyncDir(dir string) error {
 func (m *Mem) Usage(string) (total, free int64, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.Capacity == 0 {
+	if m.mu.capacity == 0 {
 		return 1 << 40, 1 << 40, nil
 	}
-	return m.Capacity, m.Capacity - m.usedLocked(), nil
+	return m.mu.capacity, m.mu.capacity - m.usedLocked(), nil
 }
 
 func (m *Mem) usedLocked() (sum int64) {
@@ -324,7 +337,7 @@ func (f *memFile) growLocked(size int64) error {
 	if more <= 0 {
 		return nil
 	}
-	if f.m.Capacity > 0 && f.m.usedLocked()+more > f.m.Capacity {
+	if f.m.mu.capacity > 0 && f.m.usedLocked()+more > f.m.mu.capacity {
 		return ErrNoSpace
 	}
 	for s := len(f.n.data) / sector; int64(s*sector) < size; s++ {

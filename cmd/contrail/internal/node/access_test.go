@@ -56,7 +56,7 @@ func TestUnstoredUserChangeFailsOnRetry(t *testing.T) {
 		t.Fatal(rejected)
 	}
 	svc := u.Meta().Svc
-	fs.Capacity = 1
+	fs.SetCapacity(1)
 	for _, size := range []int{200_000, 1} {
 		for svc.Admin.PutSetting(context.Background(), "x", []byte(strings.Repeat("x", size))) == nil {
 		}
