@@ -36,7 +36,8 @@ func TestResultsWithoutAShard(t *testing.T) {
 	}
 	var found trail.Matches
 	// A search also finds the rows that the node still has in memory, whichever shard they belong to.
-	testenv.Await(t, "matches from the first shard only", func() error {
+	testenv.Await(t, "a search that lacks a message of the second shard", func() error {
+		found = trail.Matches{} // decoding keeps the fields that a response omits
 		decode("/messages?topic=orders", &found)
 		if found.Answer != trail.Found || len(found.Messages) == messages {
 			return fmt.Errorf("got %s with %d of %d messages: %s", found.Answer, len(found.Messages), messages, found.Reason)
