@@ -29,6 +29,7 @@ type recordingNode struct {
 	mu             sync.Mutex
 	broker, server string
 	requests       strings.Builder
+	addedGroups    []string // by the current command, which waits until they have a leader
 }
 
 func startRecordingNode(t *testing.T) *recordingNode {
@@ -54,9 +55,19 @@ func (n *recordingNode) Frame(c *rpc.Conn, f *wire.Frame) {
 	defer n.mu.Unlock()
 	fmt.Fprintf(&n.requests, "limit=%s %s\n", f.Get("limit"), f.Raw)
 	var response any = struct{}{}
-	if f.Code == wire.BrokerClusterInfo {
-		response = inspect.Cluster{Health: &inspect.ClusterHealth{},
-			Groups: []inspect.BrokerGroup{{Name: "broker-a", Leader: 1, Members: []inspect.BrokerMember{{ID: 1, Addr: n.broker}}}}}
+	switch f.Code {
+	case wire.BrokerClusterChange:
+		var change inspect.ClusterChange
+		if json.Unmarshal(f.Body, &change) == nil && change.Kind == inspect.AddGroup {
+			n.addedGroups = append(n.addedGroups, change.Group)
+		}
+	case wire.BrokerClusterInfo:
+		cluster := inspect.Cluster{Health: &inspect.ClusterHealth{}}
+		for _, name := range append([]string{"broker-a"}, n.addedGroups...) {
+			cluster.Groups = append(cluster.Groups,
+				inspect.BrokerGroup{Name: name, Leader: 1, Members: []inspect.BrokerMember{{ID: 1, Addr: n.broker}}})
+		}
+		response = cluster
 	}
 	call := c.Call(f)
 	call.JSON(response)
@@ -98,6 +109,7 @@ func (n *recordingNode) run(words ...string) flagRun {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	defer n.requests.Reset()
+	n.addedGroups = nil
 	return flagRun{stdout.String(), stderr.String(), n.requests.String(), err}
 }
 
