@@ -171,7 +171,7 @@ func (s *Reader) execute(ctx context.Context, st statement, f func(driver.Rows) 
 		}
 	}
 	if err := rows.Err(); err != nil {
-		return fmt.Errorf("trail store: %w", err)
+		return fmt.Errorf("trail store: %w", asShardDown(err))
 	}
 	return nil
 }

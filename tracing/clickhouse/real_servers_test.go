@@ -3,6 +3,7 @@
 package clickhouse
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"regexp"
@@ -10,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/ClickHouse/clickhouse-go/v2/lib/driver"
 
 	"github.com/contrailmq/contrail/tracing/engine/enginetest"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -36,6 +39,19 @@ func TestServerErrorAfterStatus200(t *testing.T) {
 	}
 	if n := count(t, s, "SELECT toUInt64(max(number)) FROM "+direct.Database+".migrations"); n != 5 {
 		t.Errorf("migration %d is recorded as applied, want 5", n)
+	}
+}
+
+// ClickHouse can report an unreachable shard after a stream's first rows. The query here raises that error itself.
+func TestServerReportsAShardAfterStatus200(t *testing.T) {
+	s := open(t, rewriting(t, serverOptions(t), func(sql string) string {
+		return strings.Replace(sql, "SELECT 'replaced'", fmt.Sprintf("SELECT randomString(1000 + throwIf(number = 5000, 'down', toInt32(%d)))"+
+			" FROM numbers(6000) SETTINGS max_block_size = 100, allow_custom_error_code_in_throwif = 1", codeReplicasStale), 1)
+	}))
+	rows := 0
+	err := s.stream(t.Context(), func(driver.Rows) error { rows++; return nil }, "SELECT 'replaced'")
+	if rows == 0 || !errors.Is(err, errShardDown) {
+		t.Errorf("got %d rows and %.300v", rows, err)
 	}
 }
 
