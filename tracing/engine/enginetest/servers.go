@@ -147,7 +147,13 @@ func (p *pair) startServer(library, users string, config func(dir string) string
 		err = cmd.Start()
 	}
 	if err == nil {
-		p.stops = append(p.stops, func() { _, _, _ = lifeline.Close(), cmd.Wait(), os.RemoveAll(dir) })
+		p.stops = append(p.stops, func() {
+			_ = lifeline.Close()
+			if err := cmd.Wait(); err != nil {
+				fmt.Fprintln(os.Stderr, "a ClickHouse server ended before its tests:", err)
+			}
+			_ = os.RemoveAll(dir)
+		})
 	}
 	return err
 }
@@ -181,8 +187,9 @@ func runServer() {
 	purego.RegisterLibFunc(&errorOf, handle, "chdb_result_error")
 	var pins runtime.Pinner
 	var argv []*byte
-	// The listeners stay open for as long as the statement runs.
+	// The listeners stay open for as long as the statement runs. Without a log, the server would crash silently.
 	for _, arg := range []string{"clickhouse", "--config-file=" + filepath.Join(dir, "config.xml"),
+		"--logger.console=1", "--log-level=fatal",
 		"--path=" + filepath.Join(dir, "data"), "--query=SYSTEM START LISTEN QUERIES ALL;" +
 			" SELECT sleepEachRow(1) FROM system.numbers SETTINGS max_block_size = 1 FORMAT Null"} {
 		argv = append(argv, &append([]byte(arg), 0)[0])
