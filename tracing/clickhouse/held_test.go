@@ -487,3 +487,17 @@ func TestHashesMatchTheServer(t *testing.T) {
 		t.Errorf("compared %d rows: %v", rows, err)
 	}
 }
+
+func TestOriginPositionsMatchTheServer(t *testing.T) {
+	s := openPooled(t)
+	for id, want := range map[string]int64{"0B00000100002A9F0000000000000400": 0x400, "0b00000100002a9f00000000000004af": 0x4af,
+		"0B00000100002A9FFFFFFFFFFFFFFFFF": -1, "0400": 0x400, "400": 0, "": 0, "loose": 0, "+400": 0, "订单-0400": 0,
+		"0B00000100002A9F000000000000040G": 0, "0B00000100002A9F00000000000004\xff0": 0} {
+		var got int64
+		err := s.query(t.Context(), scanning(&got), "SELECT "+originPosition.SQL+" FROM (SELECT materialize(unhex({id:String})) AS origin_id)",
+			arg("id", fmt.Sprintf("%X", id)))
+		if err != nil || got != want || positionIn(id) != want {
+			t.Errorf("%q: the server finds %d and Go %d, want %d: %v", id, got, positionIn(id), want, err)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/contrailmq/contrail/tracing/clickhouse/internal/col"
 	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
@@ -15,21 +16,21 @@ const positionDigits = 16
 
 // The parts of the offset message ID of a copy's original.
 var (
-	originPosition = col.OriginID.Measure("reinterpretAsInt64(reverse(unhex(right($1, 16))))", positionIn)
-	originStore    = col.OriginID.Map("substring($1, 1, length($1) - 16)", func(id string) string { return id[:max(len(id)-positionDigits, 0)] })
+	originPosition = col.OriginID.Measure("if(hex(unhex(right($1, 16))) = upper(right($1, 16)),"+
+		" reinterpretAsInt64(reverse(unhex(right($1, 16)))), 0)", positionIn)
+	originStore = col.OriginID.Map("substring($1, 1, length($1) - 16)", func(id string) string { return id[:max(len(id)-positionDigits, 0)] })
 )
 
-// positionIn returns the log position in an offset message ID. A client can set any text as the origin ID. For an
-// invalid ID the result is meaningless, but equals what ClickHouse computes.
-func positionIn(id string) (position int64) {
+// positionIn returns the log position in an offset message ID. A client can set any text as the origin ID. If it does not end
+// in hexadecimal bytes, the position is 0, as for a missing ID. The query checks this too, because the result of unhex for
+// other text depends on ClickHouse's version.
+func positionIn(id string) int64 {
 	digits := id[max(len(id)-positionDigits, 0):]
-	if len(digits)%2 == 1 {
-		digits = "0" + digits
+	position, err := strconv.ParseUint(digits, 16, 64)
+	if err != nil || len(digits)%2 == 1 {
+		return 0
 	}
-	for i := 0; i < len(digits); i += 2 {
-		position = position<<8 | int64(digit(digits[i])<<4+digit(digits[i+1]))
-	}
-	return position
+	return int64(position)
 }
 
 // copiesOf returns the scan for the group's copies of the topic's messages. The name of a pop retry topic can
