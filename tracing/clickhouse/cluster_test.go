@@ -144,13 +144,23 @@ func TestStatusWithoutTables(t *testing.T) {
 	if err := s.Ready(context.Background()); err == nil {
 		t.Fatal("no error")
 	}
-	if st := s.Status(); st.StoreUp || !strings.Contains(st.StoreText, "no_such_function") {
-		t.Errorf("%+v", st)
-	}
+	testenv.Await(t, "the first ping", func() error {
+		st := s.Status()
+		if st.StoreUp {
+			t.Fatalf("the store is up: %+v", st)
+		}
+		if !strings.Contains(st.StoreText, "no_such_function") {
+			return fmt.Errorf("got %+v", st)
+		}
+		return nil
+	})
+	testenv.Eventually(t, "the ping's migration to end", func() bool {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		return s.mu.migrating == nil && !s.mu.pinging
+	})
 	s.migrations[1].statements = right
-	for !s.Status().StoreUp { // Status retries the migration
-		time.Sleep(10 * time.Millisecond)
-	}
+	testenv.Eventually(t, "Status to retry the migration", func() bool { return s.Status().StoreUp })
 }
 
 // Queries fail over to whichever replica responds.
