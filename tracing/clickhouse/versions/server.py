@@ -23,7 +23,7 @@ import chdb  # noqa: E402
 # Parameters of the HTTP interface that are no settings of the engine.
 RESERVED = {"query", "database", "default_format", "client_protocol_version", "query_id", "wait_end_of_query", "compress", "decompress"}
 
-HELLO = "SELECT displayName(), version(), revision(), timezone()"
+HELLO = b"SELECT displayName(), version(), revision(), timezone()"
 FIRST_WITH_SERIALIZATION = 54454  # protocol revision whose blocks have a flag in each column's header
 
 CLUSTERS = os.path.abspath(os.path.join(os.path.dirname(__file__), "../../engine/enginetest/clusters.xml"))
@@ -48,9 +48,8 @@ def text(s):
     return number(len(s.encode())) + s.encode()
 
 
-def hello(connection, revision):
+def hello(version: str, timezone: str, revision: int) -> bytes:
     """The block that a client reads first, in its own revision. It says revision 0: all others are written in that form."""
-    version, timezone = str(connection.query("SELECT version(), timezone()", "TSVRaw")).strip().split("\t")
     columns = [("displayName()", "String", text("chdb")), ("version()", "String", text(version)),
                ("revision()", "UInt32", bytes(4)), ("timezone()", "String", text(timezone))]
     block = b"\x01\x00\x02\xff\xff\xff\xff\x00" + number(len(columns)) + number(1)
@@ -62,6 +61,8 @@ def hello(connection, revision):
 class Handler(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     connection_to_engine = None
+    version: str = ""
+    timezone: str = ""
 
     def log_message(self, *_):
         pass
@@ -70,9 +71,14 @@ class Handler(http.server.BaseHTTPRequestHandler):
         url = urllib.parse.urlsplit(self.path)
         values = dict(urllib.parse.parse_qsl(url.query, keep_blank_values=True))
         body = self.body()
+        revision = int(values.get("client_protocol_version", 0))
         try:
-            with ONE_AT_A_TIME:
-                status, answer = 200, self.run(values, body)
+            if revision > 0 and body == HELLO:
+                # A client that connects waits only briefly for this, so it must not queue behind the running statements.
+                status, answer = 200, hello(self.version, self.timezone, revision)
+            else:
+                with ONE_AT_A_TIME:
+                    status, answer = 200, self.run(values, body)
         except Exception as err:  # chdb's errors have no type of their own
             found = re.search(r"Code: (\d+)\..*", str(err), re.DOTALL)
             status, answer = 500, (found.group(0) if found else str(err)).encode()
@@ -105,8 +111,6 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def run(self, values, body):
         engine = self.connection_to_engine
         sql = values.get("query") or body.decode()
-        if sql == HELLO and int(values.get("client_protocol_version", 0)) > 0:
-            return hello(engine, int(values["client_protocol_version"]))
         engine.query("USE " + values.get("database", "default"))
         settings = {k: v for k, v in values.items() if k not in RESERVED and not k.startswith("param_")}
         for name, value in values.items():
@@ -139,6 +143,8 @@ def main():
     parent = os.dup(0)
     os.dup2(os.open(os.devnull, os.O_RDONLY), 0)  # some versions look there for an INSERT's rows
     Handler.connection_to_engine = chdb.connect(f"{sys.argv[1]}?config-file={CLUSTERS}")
+    identity = Handler.connection_to_engine.query("SELECT version(), timezone()", "TSVRaw")
+    Handler.version, Handler.timezone = str(identity).strip().split("\t")
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
     threading.Thread(target=server.serve_forever, daemon=True).start()
     print("%s:%d" % server.server_address, flush=True)
