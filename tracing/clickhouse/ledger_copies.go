@@ -58,7 +58,8 @@ func (s *Reader) unnamed(ctx context.Context, q trail.LedgerQuery) (expr.Bool, e
 			col.Broker.To(&store.Texts[0]), col.StoreKey.To(&store.Texts[1]), expr.Count(new(int64)))
 		short := col.OriginID.Test("length($1) < 32", func(id string) bool { return len(id) < 32 })
 		ofOtherLog := expr.Not(expr.Or(originStore.Equals(col.StoreKey), expr.TupleIn([]expr.Text{col.Broker, originStore}, nil, stores)))
-		return expr.Or(short, ofOtherLog, forwarded), err
+		noPosition := originPosition.Is(0) // a log starts with a record's header
+		return expr.Or(short, ofOtherLog, noPosition, forwarded), err
 	})
 }
 

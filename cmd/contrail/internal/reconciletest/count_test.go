@@ -117,6 +117,23 @@ func TestStoreCountsOnlyRegularSlices(t *testing.T) {
 	}
 }
 
+// A client can set any origin ID. If that names no position in the log, the copy is matched by its message ID.
+func TestCopyWithAnInvalidOriginPosition(t *testing.T) {
+	f := newFixture()
+	f.consume(f.send("first"))
+	f.fail(f.send("failed"), deadTopic)
+	dead := &f.Messages[len(f.Messages)-1]
+	dead.OriginID = dead.OriginID[:len(dead.OriginID)-1] + "G"
+	store, q := f.open(t)
+	r, err := reconcile.Open(t.Context(), store, q)
+	must(t, err)
+	s, err := r.Statement(t.Context())
+	must(t, err)
+	if s.Messages(reconcile.Once) != 1 || s.Messages(reconcile.Dead) != 1 {
+		t.Errorf("got %+v, want one consumed message and one dead letter", s.Rows)
+	}
+}
+
 func TestOutline(t *testing.T) {
 	for _, loose := range []bool{false, true} {
 		t.Run(fmt.Sprint("loose=", loose), func(t *testing.T) {
