@@ -29,7 +29,7 @@ var (
 )
 
 // rareRowSeeds have messages that are consumed twice, and others that retention deletes before any consumer receives them.
-var rareRowSeeds = []uint64{26, 33}
+var rareRowSeeds = []uint64{17, 26}
 
 // TestMatchesSimulator reconciles the topics of a group that pulls and a group that pops, after crashes, power losses,
 // partitions, clock jumps, retention and offset resets. In every fourth run, a part of the log is also lost before it is shipped.
