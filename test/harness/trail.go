@@ -77,24 +77,45 @@ func (n *Node) AwaitLog(text string) {
 	})
 }
 
-// AwaitTrailReplica waits until the node's trail replica has everything that the cluster has recorded so far.
+// AwaitTrailReplica has the running nodes write the rows that they hold for the node's trail replica, and waits until that has
+// everything that the cluster has recorded so far.
 func (n *Node) AwaitTrailReplica() {
 	n.c.t.Helper()
-	c, now := rpc.Client{Addr: n.Broker(), Timeout: testenv.Timeout}, time.Now().UnixMicro()
-	defer c.Close()
+	now := time.Now().UnixMicro()
 	testenv.Await(n.c.t, fmt.Sprintf("the trail replica on node %d", n.ID), func() error {
-		f, err := c.Do(wire.NodeFlow, nil, nil)
-		if err != nil {
-			return err
+		r, err := n.TrailReplica()
+		if err == nil && r.Up && !r.Refilling && r.ToMicros > now {
+			return nil
 		}
-		var flow inspect.NodeFlow
-		if err := json.Unmarshal(f.Body, &flow); err != nil {
-			return err
+		if r.Up {
+			n.writeHeldRows()
 		}
-		if flow.Trail == nil || flow.Trail.Replica == nil {
-			return fmt.Errorf("no replica in %s", f.Body)
-		}
-		r := *flow.Trail.Replica
-		return Unless(r.Up && !r.Refilling && r.ToMicros > now, "%+v", r)
+		return fmt.Errorf("%+v, %v", r, err)
 	})
+}
+
+func (n *Node) writeHeldRows() {
+	for _, holder := range n.c.Nodes {
+		c := rpc.Client{Addr: holder.Broker(), Timeout: time.Second}
+		_, _ = c.Do(wire.NodeHeldRows, nil, fmt.Appendf(nil, `{"replica": %d, "write": true}`, n.ID)) // the node may be down
+		c.Close()
+	}
+}
+
+// TrailReplica returns the state of the node's trail replica.
+func (n *Node) TrailReplica() (inspect.TrailReplica, error) {
+	c := rpc.Client{Addr: n.Broker(), Timeout: testenv.Timeout}
+	defer c.Close()
+	var flow inspect.NodeFlow
+	f, err := c.Do(wire.NodeFlow, nil, nil)
+	if err == nil {
+		err = json.Unmarshal(f.Body, &flow)
+	}
+	if err != nil {
+		return inspect.TrailReplica{}, err
+	}
+	if flow.Trail == nil || flow.Trail.Replica == nil {
+		return inspect.TrailReplica{}, fmt.Errorf("no replica in %s", f.Body)
+	}
+	return *flow.Trail.Replica, nil
 }

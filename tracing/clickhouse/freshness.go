@@ -21,6 +21,9 @@ type Holders interface {
 	Recent(ctx context.Context) (*recent.Rows, recent.Missing)
 	// Write returns nil when the store has all rows of a snapshot.
 	Write(ctx context.Context, rows *recent.Rows) error
+	// Stored returns the time up to which all shippers have written their rows, or 0 if that is unknown. held is false if
+	// Store.Progress already shows every row that a flush has left unwritten as lag.
+	Stored() (micros int64, held bool)
 }
 
 // SetHolders makes queries read the newest rows from the shippers' memory.
@@ -116,8 +119,10 @@ const flushQuery = "SELECT dummy FROM system.one"
 // takeView gets the shippers' rows from their memory, if that is wanted and possible. Otherwise it has them written.
 func (s *Reader) takeView(ctx context.Context, fromMemory bool) (_ *view, err error) {
 	store, v := s.target(ctx), &view{}
-	if h := store.holders.Load(); h != nil && fromMemory {
+	if h := store.holders.Load(); h != nil {
 		v.holders = *h
+	}
+	if v.holders != nil && fromMemory {
 		v.recent, v.Missing = v.holders.Recent(ctx)
 	}
 	if v.recent == nil && s.o.OwnHeader != "" {
@@ -126,8 +131,19 @@ func (s *Reader) takeView(ctx context.Context, fromMemory bool) (_ *view, err er
 	v.Status, v.at = store.Progress(), time.Now().UnixMicro()
 	if v.recent != nil {
 		v.ShippedToMicros, v.LagMicros = v.recent.Through, max(0, v.at-v.recent.Through)
+	} else if v.holders != nil && v.LagMicros <= toleratedLag {
+		v.confirmFlush()
 	}
 	return v, err
+}
+
+// confirmFlush sets the view's progress to what the flush has achieved. The engine does not wait long for a node, and the rows that a
+// node still holds must count as lag.
+func (v *view) confirmFlush() {
+	if stored, held := v.holders.Stored(); held {
+		v.ShippedToMicros = max(v.ShippedToMicros, stored)
+		v.LagMicros = max(v.LagMicros, v.at-v.ShippedToMicros)
+	}
 }
 
 // writeHeld makes sure that the store has all rows of the view.

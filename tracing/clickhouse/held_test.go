@@ -412,6 +412,8 @@ type scriptedHolders struct {
 	missing recent.Missing
 }
 
+func (h *scriptedHolders) Stored() (int64, bool) { return 0, false }
+
 func (h *scriptedHolders) Write(context.Context, *recent.Rows) error { return nil }
 
 func (h *scriptedHolders) Recent(context.Context) (next *recent.Rows, _ recent.Missing) {

@@ -54,8 +54,12 @@ func (h *health) stale() bool {
 func (s *Store) Status() trail.Status {
 	s = s.target(context.Background())
 	asked, st := time.Now().UnixMicro(), s.Progress()
-	if s.o.Alone && st.ShippedToMicros > 0 { // the lag does not count the held rows, and every reader of this store sees those
+	switch { // the lag does not count the held rows, and every reader of an embedded engine sees those
+	case st.ShippedToMicros == 0:
+	case s.o.Alone:
 		st.ShippedToMicros = max(st.ShippedToMicros, asked-st.LagMicros)
+	case len(st.Replicas) > 0 && st.LagMicros <= toleratedLag: // no other node's lag exceeds that either
+		st.ShippedToMicros = max(st.ShippedToMicros, asked-toleratedLag)
 	}
 	s.mu.Lock()
 	h, pinging, migrationError := s.mu.health, s.mu.pinging, s.mu.migrationError

@@ -108,7 +108,12 @@ func (r *Rows) Since(micros int64) *Rows {
 	}
 	short := *r
 	short.From = max(r.From, micros)
-	short.Segments = slices.DeleteFunc(slices.Clone(r.Segments), func(s *Segment) bool { return s.Newest < short.From })
+	short.Segments = nil
+	for _, s := range r.Segments {
+		if s.Newest >= short.From {
+			short.Segments = append(short.Segments, s.since(short.From))
+		}
+	}
 	return &short
 }
 

@@ -12,17 +12,34 @@ type Segment struct {
 	Rows           int
 	Oldest, Newest int64 // bounds of the table's time column, in Unix microseconds
 	Columns        map[string]*Vector
+	at             string // the name of the time column; empty in a segment from another node
 }
 
 // NewSegment returns a segment of at least one row. at is the name of its time column.
 func NewSegment(table string, rows int, columns map[string]*Vector, at string) *Segment {
-	s := &Segment{Table: table, Rows: rows, Oldest: math.MaxInt64, Newest: math.MinInt64, Columns: columns}
+	s := &Segment{Table: table, Rows: rows, Oldest: math.MaxInt64, Newest: math.MinInt64, Columns: columns, at: at}
 	times := columns[at]
 	for row := range rows {
 		t := times.Number(row)
 		s.Oldest, s.Newest = min(s.Oldest, t), max(s.Newest, t)
 	}
 	return s
+}
+
+// since returns the segment from its first row at or after a time, of which there must be one. It shares the values.
+func (s *Segment) since(micros int64) *Segment {
+	if s.at == "" || s.Oldest >= micros {
+		return s
+	}
+	first := 0
+	for times := s.Columns[s.at]; times.Number(first) < micros; {
+		first++
+	}
+	columns := make(map[string]*Vector, len(s.Columns))
+	for name, v := range s.Columns {
+		columns[name] = v.from(first)
+	}
+	return NewSegment(s.Table, s.Rows-first, columns, s.at)
 }
 
 // With returns a copy of the segment in which one column has other values.
@@ -106,6 +123,32 @@ func (v *Vector) Range(row int) (from, to int) {
 		from = int(v.Ends[row-1])
 	}
 	return from, int(v.Ends[row])
+}
+
+// from returns the values from a row on.
+func (v *Vector) from(first int) *Vector {
+	rest := *v
+	if v.Width > 0 {
+		rest.Data = v.Data[first*v.Width:]
+		return &rest
+	}
+	if first == 0 {
+		return v
+	}
+	skipped := v.Ends[first-1]
+	rest.Ends = make([]uint32, len(v.Ends)-first)
+	for i := range rest.Ends {
+		rest.Ends[i] = v.Ends[first+i] - skipped
+	}
+	if v.Kind == Texts {
+		rest.Data = v.Data[skipped:]
+		return &rest
+	}
+	rest.Items = v.Items.from(int(skipped))
+	if v.Kind == Map {
+		rest.Values = v.Values.from(int(skipped))
+	}
+	return &rest
 }
 
 // Without returns a copy of an Array of texts or of a Map, without the items for which omit returns true.

@@ -3,34 +3,68 @@ package replicas
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/contrailmq/contrail/tracing/ship"
 )
 
-// The embedded engine takes as long to write a few rows as thousands, so rows are buffered until a query needs them in
-// the store or the hold time expires. The hold time is shorter in a cluster, where the rows buffered by a failed node are missing
-// until it returns.
+// The embedded engine takes as long to write a few rows as thousands, so rows are held until a query needs them in
+// the store or the hold time expires. Each broker group is written separately, so the hold time grows with their number, and the
+// number of parts does not. maxHold limits the delivery records that are missing while a node is down.
 const (
-	holdOnSingleNode    = 30 * time.Second
-	holdInCluster       = 3 * time.Second
+	minHold            = 30 * time.Second
+	holdPerBrokerGroup = 10 * time.Second
+	maxHold            = 2 * time.Minute
+	// shortHold applies in a cluster while a node needs the rows in the store soon, and to a block of sharedBlockBytes.
+	shortHold = 3 * time.Second
+	// sharedBlockBytes keeps the rows that cross the network for a query well below maxHeldResponse.
+	sharedBlockBytes = 2 << 20
+	// heldPoll is how often a shipper reads its sources while it holds rows. A query does not wait for that.
+	heldPoll = 500 * time.Millisecond
+
 	defaultFlushTimeout = 2 * time.Second
 )
 
-// hold returns the function for ship.Options.Hold, which says how long rows may be buffered.
-func (t *replica) hold(inCluster bool) func() time.Duration {
-	if t.readers == nil {
+// hold returns the function for ship.Options.Hold, which says how long a block of some size may be held.
+func (t *Set) hold(r *replica) func(bytes int) time.Duration {
+	if r.readers == nil {
 		return nil
 	}
-	return func() time.Duration {
+	spread := rand.N(minHold / 5) // so that the shippers do not all write at once
+	return func(bytes int) time.Duration {
 		switch {
-		case !t.readers.Ask():
+		case !r.readers.Ask():
 			return 0
-		case inCluster:
-			return holdInCluster
+		case t.o.Cluster == nil:
+			return minHold
+		case bytes >= sharedBlockBytes || t.longHold.Load() == 0:
+			return shortHold
 		}
-		return holdOnSingleNode
+		return time.Duration(t.longHold.Load()) + spread
 	}
+}
+
+// holdInCluster returns how long the shippers of a cluster may hold their rows, or 0 if shortHold applies.
+func (t *Set) holdInCluster(now time.Time) time.Duration {
+	for _, r := range t.embedded() {
+		if s := t.replicaState(r, now); s.Up && s.AwaitsRows {
+			return 0
+		}
+	}
+	if t.hasEarlierRelease(now) { // it would report held rows as lag
+		return 0
+	}
+	return min(max(minHold, holdPerBrokerGroup*time.Duration(len(t.o.Cluster.BrokerGroups()))), maxHold)
+}
+
+// hasEarlierRelease reports whether a running node expects rows to be written within shortHold.
+func (t *Set) hasEarlierRelease(now time.Time) bool {
+	return slices.ContainsFunc(t.o.Cluster.IDs, func(id uint64) bool {
+		r := t.o.Cluster.Reports.of(id)
+		return now.Sub(r.at) < maxHold && (r.TrailReport == nil || !r.HoldsLong)
+	})
 }
 
 // flush writes the buffered rows of all broker groups.

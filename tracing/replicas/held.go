@@ -12,9 +12,11 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/timelimit"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/tracing/clickhouse"
 	"github.com/contrailmq/contrail/tracing/recent"
 	"github.com/contrailmq/contrail/tracing/ship"
+	"github.com/contrailmq/contrail/tracing/trail"
 )
 
 // A query reads the newest rows from the memory of the shippers on all nodes (ADR 14).
@@ -22,11 +24,11 @@ const (
 	// recentOnSingleNode is how long a single node keeps the rows of its own engine in memory. Most questions cover at most an
 	// hour by default.
 	recentOnSingleNode = 65 * time.Minute
-	// sharedWindow is how much a query otherwise reads from memory. In a cluster those rows cross the network, and an external
-	// server may get rows and deletions from elsewhere. It exceeds holdInCluster, so that it includes every node's unwritten rows.
+	// sharedWindow is how much a query otherwise reads from memory, at least. In a cluster those rows cross the network, and an
+	// external server may get rows and deletions from elsewhere.
 	sharedWindow = 5 * time.Second
-	// recentWhenShared allows for differences between the nodes' clocks.
-	recentWhenShared = 2 * sharedWindow
+	// rowSkew allows for differences between the nodes' clocks, and for rows that are recorded after their time.
+	rowSkew = 2 * time.Second
 
 	defaultRecentBytes = 32 << 20
 	maxHeldResponse    = 12 << 20 // fits in a frame
@@ -44,9 +46,12 @@ func (t *Set) ownsStore() bool { return t.o.Cluster == nil && t.o.Server == nil 
 func (t *Set) distrustMemory() { t.trustedFrom.Store(time.Now().UnixMicro()) }
 
 func (t *Set) recentLimits() recent.Limits {
-	limits := recent.Limits{Age: recentWhenShared, Bytes: cmp.Or(t.o.BlockBytes/2, defaultRecentBytes)}
-	if t.ownsStore() {
+	limits := recent.Limits{Age: 2 * sharedWindow, Bytes: cmp.Or(t.o.BlockBytes/2, defaultRecentBytes)}
+	switch {
+	case t.ownsStore():
 		limits.Age = recentOnSingleNode
+	case t.o.Server == nil: // a snapshot must reach back to the oldest row that any node holds
+		limits.Age += maxHold
 	}
 	return limits
 }
@@ -55,6 +60,8 @@ func (t *Set) recentLimits() recent.Limits {
 type HeldRequest struct {
 	Replica uint64 `json:"replica"`         // the node that stores it; 0 for a ClickHouse server
 	Write   bool   `json:"write,omitempty"` // write the rows, and return a recent.Progress instead
+	// Progress requests an inspect.TrailProgress instead. Only a node that reports HoldsLong knows it.
+	Progress bool `json:"progress,omitempty"`
 }
 
 // ErrDeclined means that a node received a HeldRequest but could not serve it, for example because its shippers are
@@ -71,9 +78,15 @@ func (t *Set) ServeHeld(ctx context.Context, q HeldRequest) ([]byte, error) {
 	if q.Write {
 		return json.Marshal(h.writeOwn(ctx))
 	}
+	if q.Progress {
+		return json.Marshal(h.r.reportedProgress())
+	}
 	rows, err := h.own(ctx)
 	if err != nil {
 		return nil, err
+	}
+	if rows.Bytes() > maxHeldResponse { // the query will have the other nodes' older rows written
+		rows = rows.Since(time.Now().Add(-sharedWindow).UnixMicro())
 	}
 	if size := rows.Bytes(); size > maxHeldResponse {
 		return nil, fmt.Errorf("the newest rows have %d bytes, and the limit is %d", size, maxHeldResponse)
@@ -204,7 +217,11 @@ func (h holders) own(ctx context.Context) (*recent.Rows, error) {
 	if h.t.ownsStore() {
 		return rows, nil
 	}
-	return rows.Since(time.Now().Add(-sharedWindow).UnixMicro()), nil
+	from := time.Now().Add(-sharedWindow).UnixMicro()
+	if stored := h.t.status(h.r).ShippedToMicros; h.t.o.Server == nil { // other nodes may hold rows from then on
+		from = min(from, (stored-rowSkew.Microseconds())/trail.CellMicros*trail.CellMicros)
+	}
+	return rows.Since(from), nil
 }
 
 func (h holders) ask(node uint64) (*recent.Rows, error) {
@@ -265,4 +282,37 @@ func (h holders) writeOwn(ctx context.Context) recent.Progress {
 		maps.Copy(p, s.Progress())
 	}
 	return p
+}
+
+// Stored implements clickhouse.Holders. The nodes' reports cannot tell, because they are older than the flush.
+func (h holders) Stored() (micros int64, held bool) {
+	c := h.t.o.Cluster
+	if c == nil || h.t.o.Server != nil || h.t.hasEarlierRelease(time.Now()) {
+		return 0, false
+	}
+	others, _ := h.others()
+	others = slices.DeleteFunc(others, func(id uint64) bool { return !c.HoldsReplica(id) })
+	all := make([]inspect.TrailProgress, len(others))
+	var asking sync.WaitGroup
+	for i, id := range others {
+		asking.Go(func() {
+			body, err := c.AskHeld(id, HeldRequest{Replica: h.r.node, Progress: true}, timelimit.Of(networkDelay))
+			if err != nil || json.Unmarshal(body, &all[i]) != nil {
+				all[i] = inspect.TrailProgress{}
+			}
+		})
+	}
+	asking.Wait()
+	if c.HoldsReplica(c.ID) {
+		all = append(all, h.r.reportedProgress())
+	}
+	micros = time.Now().UnixMicro()
+	var logs []string
+	for _, p := range all {
+		micros, logs = min(micros, p.ToMicros), append(logs, p.Logs...)
+	}
+	if slices.ContainsFunc(c.BrokerGroups(), func(name string) bool { return !slices.Contains(logs, name) }) {
+		return 0, true
+	}
+	return micros, true
 }

@@ -209,7 +209,7 @@ func (k *keeper) report() *inspect.TrailReplica {
 		_, err := k.t.usableEngine()
 		s = *last
 		s.Up = err == nil
-		s.Current = s.Current && s.Up && time.Since(time.UnixMicro(s.ToMicros)) < behindBy
+		s.Current = s.Current && s.Up && time.Since(time.UnixMicro(reach(s))) < behindBy
 	}
 	return &s
 }
@@ -275,7 +275,7 @@ func (k *keeper) run(ctx context.Context) error {
 // any broker group, produces no records and may be shut down. Its entry is removed once its remaining records are stored or
 // covered by a gap, and without an entry its silence is ignored.
 func (k *keeper) survey(ctx context.Context, now time.Time, refilling bool) (err error) {
-	cluster, s := k.t.o.Cluster, inspect.TrailReplica{Current: true, ToMicros: now.UnixMicro()}
+	cluster, s := k.t.o.Cluster, inspect.TrailReplica{Current: true, ToMicros: now.UnixMicro(), HeldMicros: now.UnixMicro()}
 	last := k.state.Load()
 	if starts := k.t.engine.Load().Starts(); starts != k.starts {
 		k.starts, k.upSince = starts, now
@@ -312,10 +312,11 @@ func (k *keeper) survey(ctx context.Context, now time.Time, refilling bool) (err
 			delete(k.stamp.Shipped, id)
 		}
 		notRecorded += p.NotRecorded
-		s.ToMicros = min(s.ToMicros, p.ToMicros)
+		s.ToMicros, s.HeldMicros = min(s.ToMicros, p.ToMicros), min(s.HeldMicros, heldTo(p, report.at))
 		// A report from before the engine's start does not show that the node can write to it now.
 		shippedSinceEngineStart := p.ToMicros >= k.upSince.UnixMicro()
 		s.Current = s.Current && caughtUp && shippedSinceEngineStart
+		s.AwaitsRows = s.AwaitsRows || !shippedSinceEngineStart || slices.ContainsFunc(k.gaps, k.isSilenceOf(id))
 		for _, broker := range p.Logs {
 			logs[broker] = true
 		}
@@ -325,7 +326,7 @@ func (k *keeper) survey(ctx context.Context, now time.Time, refilling bool) (err
 	// If no node ships some broker group's log, this survey proves nothing, and the time of the previous one is kept.
 	logMissing := slices.ContainsFunc(cluster.BrokerGroups(), func(name string) bool { return !logs[name] })
 	if logMissing {
-		s.Current, s.ToMicros = false, 0
+		s.Current, s.ToMicros, s.HeldMicros = false, 0, 0
 	}
 	// The replica must not report that it has become current before it knows about the gaps that it has to refill.
 	becameCurrent := s.Current && (last == nil || !last.Current)
@@ -341,8 +342,17 @@ func (k *keeper) survey(ctx context.Context, now time.Time, refilling bool) (err
 		s.ToMicros = max(s.ToMicros, last.ToMicros)
 	}
 	s.Refilling = refilling || len(k.pending()) > 0
+	s.AwaitsRows = s.AwaitsRows || s.Refilling
 	k.publish(&s, now)
 	return err
+}
+
+// heldTo returns the time up to which a node had either written its rows or held them for queries, when it reported its progress.
+func heldTo(p inspect.TrailProgress, reported time.Time) int64 {
+	if p.ToMicros == 0 {
+		return 0
+	}
+	return max(p.ToMicros, reported.UnixMicro()-p.LagMicros)
 }
 
 // gapListOutdated reports whether k.gaps must be read again. notRecorded is the number of rows that the nodes have failed to
@@ -395,9 +405,15 @@ func (k *keeper) recordSilence(ctx context.Context, id uint64, now time.Time) er
 	return err
 }
 
+// isSilenceOf returns the test for the gaps that recordSilence has recorded for a node.
+func (k *keeper) isSilenceOf(id uint64) func(clickhouse.Gap) bool {
+	prefix := fmt.Sprintf("%s%d/", k.silencePrefix(), id)
+	return func(g clickhouse.Gap) bool { return strings.HasPrefix(g.Token, prefix) }
+}
+
 func (k *keeper) closeSilence(ctx context.Context, id uint64, shippedTo int64) error {
 	for _, g := range k.gaps {
-		if strings.HasPrefix(g.Token, fmt.Sprintf("%s%d/", k.silencePrefix(), id)) && g.ToMicros <= shippedTo {
+		if k.isSilenceOf(id)(g) && g.ToMicros <= shippedTo {
 			k.listed = time.Time{}
 			if err := k.replica.store.CloseGaps(ctx, g.Token); err != nil {
 				return err

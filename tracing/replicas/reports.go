@@ -166,6 +166,12 @@ func (t *Set) ReplicasDown() (down int) {
 	return down
 }
 
+// reportedProgress returns how far this node has shipped to the replica, for the other nodes.
+func (t *replica) reportedProgress() inspect.TrailProgress {
+	st, logs := t.progress()
+	return inspect.TrailProgress{ToMicros: st.ShippedToMicros, LagMicros: st.LagMicros, NotRecorded: st.RowsNotRecorded, Logs: logs}
+}
+
 // watchReplicas publishes this node's report and selects a replica, every second.
 func (t *Set) watchReplicas() {
 	state := func(r *replica) inspect.TrailReplica { return t.replicaState(r, time.Now()) }
@@ -176,17 +182,16 @@ func (t *Set) watchReplicas() {
 	}
 	t.selector.state.Store(&state)
 	publish := func(now time.Time) {
-		report := &inspect.TrailReport{Shipped: map[uint64]inspect.TrailProgress{}, ServesHeld: true}
+		report := &inspect.TrailReport{Shipped: map[uint64]inspect.TrailProgress{}, ServesHeld: true, HoldsLong: true}
 		for _, r := range t.replicas {
-			st, logs := r.progress()
-			report.Shipped[r.node] = inspect.TrailProgress{ToMicros: st.ShippedToMicros, LagMicros: st.LagMicros,
-				NotRecorded: st.RowsNotRecorded, Logs: logs}
+			report.Shipped[r.node] = r.reportedProgress()
 		}
 		if t.keeper != nil {
 			report.Replica = t.keeper.report()
 		}
 		t.o.Cluster.Reports.mine.Store(report)
 		t.o.Cluster.Reports.Add(t.o.Cluster.ID, report, now)
+		t.longHold.Store(int64(t.holdInCluster(now)))
 		if last := shared.Load(); last != nil {
 			shared.Store(new(t.sharedState(*last, now)))
 		}

@@ -93,5 +93,8 @@ func better(to, from inspect.TrailReplica) bool {
 	case to.Refilling != from.Refilling:
 		return from.Refilling
 	}
-	return to.ToMicros > from.ToMicros+behindBy.Microseconds()
+	return reach(to) > reach(from)+behindBy.Microseconds()
 }
+
+// reach returns the time up to which a query on a replica sees every row.
+func reach(s inspect.TrailReplica) int64 { return max(s.ToMicros, s.HeldMicros) }

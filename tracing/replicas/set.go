@@ -82,6 +82,7 @@ type Set struct {
 	powerLossMicros atomic.Int64          // when a power loss was detected; see trail.Status.CutMicros
 
 	trustedFrom atomic.Int64 // in Unix microseconds; see distrustMemory
+	longHold    atomic.Int64 // the last result of holdInCluster
 
 	tee          trail.Sink      // exports spans; may be nil
 	shipping     context.Context // ends in StopShipping

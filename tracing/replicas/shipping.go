@@ -131,7 +131,8 @@ func (t *Set) Drop(ctx context.Context, broker string) {
 func (t *Set) ship(ctx context.Context, r *replica, g *BrokerGroup, o ship.Options) error {
 	c := t.o.Cluster
 	o.Log, o.Journal, o.Store, o.FS, o.Dir = g.Log, g.Journal, r.store.WriterOf(g.Name), vfs.OS{}, t.shipDir(r, g.Name)
-	o.Broker, o.Node, o.Logger, o.Linger, o.Hold = g.Name, t.o.Node, t.o.Log, t.o.Linger, r.hold(c != nil)
+	o.Broker, o.Node, o.Logger, o.Linger, o.Hold = g.Name, t.o.Node, t.o.Log, t.o.Linger, t.hold(r)
+	o.HeldPoll = heldPoll
 	if c != nil {
 		for g.Born() == 0 {
 			if !sleep(ctx, firstEntryPollInterval) {

@@ -11,7 +11,7 @@ import (
 
 const testHold = 10 * time.Second
 
-func held(o *Options) { o.Hold = func() time.Duration { return testHold } }
+func held(o *Options) { o.Hold = func(int) time.Duration { return testHold } }
 
 // flush calls Flush, requires it to finish within a second, and returns how long it took.
 func flush(t *testing.T, s *Shipper) time.Duration {
@@ -174,7 +174,7 @@ func TestHoldDisabled(t *testing.T) {
 		w := newFixture(t)
 		var hold atomic.Int64
 		hold.Store(int64(testHold))
-		s := w.shipper(t, func(o *Options) { o.Hold = func() time.Duration { return time.Duration(hold.Load()) } })
+		s := w.shipper(t, func(o *Options) { o.Hold = func(int) time.Duration { return time.Duration(hold.Load()) } })
 		stop := run(s)
 		defer stop()
 		w.send(3)

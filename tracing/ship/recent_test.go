@@ -15,6 +15,8 @@ import (
 // oneShipper implements clickhouse.Holders.
 type oneShipper struct{ *Shipper }
 
+func (s oneShipper) Stored() (int64, bool) { return 0, false }
+
 func (s oneShipper) Write(ctx context.Context, _ *recent.Rows) error { return s.Flush(ctx) }
 
 func (s oneShipper) Recent(ctx context.Context) (*recent.Rows, recent.Missing) {

@@ -68,9 +68,10 @@ type Options struct {
 	BlockRows  int
 	BlockBytes int
 	Linger     time.Duration
-	// Hold, if set, returns how long rows may wait when that is longer than Linger. Use it only if
+	// Hold, if set, returns how long a block of some size may wait when that is longer than Linger. Use it only if
 	// queries call Flush or Recent first. Its result may change at any time.
-	Hold              func() time.Duration
+	Hold              func(bytes int) time.Duration
+	HeldPoll          time.Duration // if set, replaces Poll while rows are held and traffic is light
 	EntryTimesTimeout time.Duration // how long an entry waits for its times in the journal; default 400 ms
 	Poll              time.Duration // how often the log and journal are polled; default 50 ms
 	Logger            *slog.Logger
@@ -211,6 +212,7 @@ func (s *Shipper) Run(ctx context.Context) error {
 // loop reads and writes blocks until ctx is done or the replica steps down.
 func (s *Shipper) loop(ctx context.Context) error {
 	for ctx.Err() == nil && !s.steppedDown() {
+		before := s.derived()
 		more, err := s.poll(ctx)
 		if err != nil {
 			return err
@@ -219,10 +221,22 @@ func (s *Shipper) loop(ctx context.Context) error {
 			s.idlePolls = 0
 		}
 		if !more {
-			_ = s.waitForPoll(ctx)
+			_ = s.waitForPoll(ctx, s.derived()-before)
 		}
 	}
+	if ctx.Err() == nil && s.heldLong() {
+		return s.observed(func() error { return s.ship(ctx) })
+	}
 	return ctx.Err()
+}
+
+// derived returns the number of rows that were written or are in the current block.
+func (s *Shipper) derived() uint64 { return s.saved.Rows + uint64(s.block.Rows()) }
+
+// heldLong reports whether a leader that has stepped down should still write its block. Its successor would derive the same rows, but
+// without the entry times in this node's journal. If this write comes first, the successor takes over again.
+func (s *Shipper) heldLong() bool {
+	return !s.empty() && s.hold() > maxFlushLag && time.Since(s.began) > maxFlushLag
 }
 
 func (s *Shipper) closeReader() {
@@ -303,7 +317,7 @@ func (s *Shipper) hold() time.Duration {
 	if s.o.Hold == nil || s.recent != nil && s.isFirstBlock() {
 		return 0
 	}
-	return s.o.Hold()
+	return s.o.Hold(s.block.Bytes())
 }
 
 // Status returns the progress of shipping. The caller fills in the fields that describe the store.

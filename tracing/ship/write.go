@@ -23,7 +23,7 @@ const (
 // stateInterval otherwise.
 const (
 	smallStateBytes = 64 << 10
-	stateInterval   = 10 * time.Second
+	stateInterval   = time.Minute
 )
 
 // token returns the deduplication token of the block that ends at to. The token includes both ends
@@ -190,12 +190,15 @@ func (s *Shipper) pause(ctx context.Context, d time.Duration) error {
 }
 
 // waitForPoll sleeps until the next poll. It polls less often when the shipper is idle, and every
-// flushPoll while a Flush or a call of Recent is waiting.
-func (s *Shipper) waitForPoll(ctx context.Context) error {
+// flushPoll while a Flush or a call of Recent is waiting. rows is the number that the last poll derived.
+func (s *Shipper) waitForPoll(ctx context.Context, rows uint64) error {
 	d := s.o.Poll
 	s.idlePolls++
 	if s.idlePolls > idleAfterPolls {
 		d *= idlePollFactor
+	}
+	if rows < heavyPollRows && s.hold() > 0 {
+		d = max(d, s.o.HeldPoll)
 	}
 	d = ticker.Next(d)
 	if s.flushTarget() > s.shippedTo() || len(s.waiting) > 0 {
@@ -212,6 +215,7 @@ func (s *Shipper) waitForPoll(ctx context.Context) error {
 const (
 	idleAfterPolls = 20 // after this many empty polls, the interval is multiplied by idlePollFactor
 	idlePollFactor = 2
+	heavyPollRows  = 500 // from this many rows in one poll on, Options.HeldPoll would make the bursts of work too long
 )
 
 // finishBlock advances the boundary past the block that was just written. The checkpoint file is
@@ -246,13 +250,13 @@ func (s *Shipper) snapshotState() {
 	}
 }
 
-// idleSaveInterval is the minimum time between checkpoint writes of an idle shipper.
+// idleSaveInterval is the minimum time between checkpoint writes of an idle shipper that holds no rows.
 const idleSaveInterval = time.Second
 
 // saveIdle advances the boundary past records that produced no rows, and writes the checkpoint.
 func (s *Shipper) saveIdle() error {
 	s.at.TimesFrom = s.times.oldest(s.at.LogNext, s.at.JournalNext)
-	if s.at == s.saved.Done && !s.dirty || time.Since(s.lastIdleSave) < idleSaveInterval {
+	if s.at == s.saved.Done && !s.dirty || time.Since(s.lastIdleSave) < max(idleSaveInterval, s.hold()) {
 		return nil
 	}
 	s.lastIdleSave = time.Now()

@@ -50,6 +50,8 @@ type TrailReport struct {
 	Replica *TrailReplica            `json:"replica,omitempty"` // the replica on this node, if any
 	// ServesHeld is set by the releases that respond to wire.NodeHeldRows.
 	ServesHeld bool `json:"servesHeld,omitempty"`
+	// HoldsLong is set by the releases that allow for nodes that hold their rows for longer than a few seconds.
+	HoldsLong bool `json:"holdsLong,omitempty"`
 }
 
 // TrailProgress is how far one node has shipped to one trail replica.
@@ -67,6 +69,10 @@ type TrailReplica struct {
 	Current   bool  `json:"current"`   // every node has shipped its recent rows to this replica
 	Refilling bool  `json:"refilling"` // it has gaps that the other replica may fill
 	ToMicros  int64 `json:"toMicros"`  // every row up to this time is stored or reported as a gap
+	// HeldMicros is like ToMicros, but includes the rows that nodes hold in memory. It is 0 in earlier releases.
+	HeldMicros int64 `json:"heldMicros,omitempty"`
+	// AwaitsRows is set while the replica cannot recover from a restart or close a gap until nodes have written their rows.
+	AwaitsRows bool `json:"awaitsRows,omitempty"`
 }
 
 // LedGroup is a broker group as its leader sees it.

@@ -99,3 +99,6 @@ func (s *Shipper) Writes() int {
 	defer s.mu.Unlock()
 	return s.writes
 }
+
+// Stored implements clickhouse.Holders.
+func (s *Shipper) Stored() (int64, bool) { return 0, false }
