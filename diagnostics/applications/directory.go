@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 )
 
 // An Application is a program with its instances. Its lists are sorted and must not be modified.
@@ -43,12 +44,13 @@ type Directory struct {
 	byGroup    map[string][]*Application
 	byProducer map[string][]*Application
 	byClient   map[string][]*Application
+	byWorkload map[string][]*Application
 }
 
 // NewDirectory returns a directory of the given applications. See Complete for its argument of that name.
 func NewDirectory(complete bool, all ...*Application) *Directory {
 	d := &Directory{complete: complete, all: slices.Clone(all), byName: map[string]*Application{}, byGroup: map[string][]*Application{},
-		byProducer: map[string][]*Application{}, byClient: map[string][]*Application{}}
+		byProducer: map[string][]*Application{}, byClient: map[string][]*Application{}, byWorkload: map[string][]*Application{}}
 	slices.SortFunc(d.all, func(a, b *Application) int { return cmp.Compare(a.Name, b.Name) })
 	list := func(by map[string][]*Application, names []string, a *Application) {
 		for _, name := range names {
@@ -61,6 +63,7 @@ func NewDirectory(complete bool, all ...*Application) *Directory {
 		d.byName[a.Name] = a
 		list(d.byGroup, a.Groups, a)
 		list(d.byProducer, a.Producers, a)
+		list(d.byWorkload, union([]string{a.traits.Workload}, nil), a)
 		for _, in := range slices.Concat(a.Instances, a.Departed) {
 			list(d.byClient, in.Clients, a)
 		}
@@ -112,7 +115,8 @@ func (d *Directory) OfSender(client, producerGroup string) *Application {
 	if d == nil {
 		return nil
 	}
-	return cmp.Or(d.OfClient(client), single(d.byProducer[producerGroup]))
+	host, _, _ := strings.Cut(client, "@")
+	return cmp.Or(d.OfClient(client), single(d.byProducer[producerGroup]), single(d.byWorkload[workloadOf(host)]))
 }
 
 func single(list []*Application) *Application {

@@ -1,6 +1,8 @@
 package applications
 
 import (
+	"bytes"
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -276,5 +278,16 @@ func BenchmarkStep(b *testing.B) {
 	c.run(clients...)
 	for b.Loop() {
 		c.after(time.Second, clients...)
+	}
+}
+
+func TestRestrictHidesOtherTeams(t *testing.T) {
+	d := new(cluster).run(remoting("10.0.0.1@7#1000000001", "secret_a", "secret"), remoting("10.0.0.1@7#1000000002", "mine_x", ""),
+		remoting("10.0.0.2@secret-instance", "secret_b", ""), remoting("10.0.0.3@7", "mine_y_a mine_y_b", "PID_mine_y"))
+	expect(t, d, "mine_y:1 secret:1 secret_b:1")
+	d = d.Restrict(func(g string) bool { return strings.HasPrefix(g, "mine") })
+	expect(t, d, "mine_x:1 mine_y:1")
+	if text, _ := json.Marshal(d.All()); bytes.Contains(text, []byte("secret")) || bytes.Contains(text, []byte("#1000000001")) {
+		t.Errorf("the team sees %s", text)
 	}
 }

@@ -26,7 +26,8 @@ type Instance struct {
 	ConnectedAt int64    `json:"connectedAt"`      // start of its oldest connection, Unix ms
 	LeftAt      int64    `json:"leftAt,omitempty"` // when it was found to be gone, Unix ms; absent while it is connected
 
-	topics []string // that its gRPC producers have declared
+	topics  []string            // that its gRPC producers have declared
+	namesOf map[string][]string // the groups and topics of each client ID
 }
 
 // A client is the union of the connections with one client ID.
@@ -104,6 +105,7 @@ func clientsOf(connections []inspect.Client) []*client {
 		} else {
 			c.Producers = union(c.Producers, only(k.ProducerOf, isDistinctive))
 		}
+		c.namesOf = map[string][]string{k.ClientID: slices.Concat(c.Groups, c.Producers, c.topics)}
 	}
 	return slices.SortedFunc(maps.Values(byID), func(a, b *client) int {
 		return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Addr, b.Addr), cmp.Compare(a.nanos, b.nanos),
@@ -175,6 +177,7 @@ func joinNamedProducers(all []*client) []*client {
 }
 
 func (in *Instance) add(other *Instance) {
+	maps.Copy(in.namesOf, other.namesOf)
 	in.Clients, in.SDKs = union(in.Clients, other.Clients), union(in.SDKs, other.SDKs)
 	in.Groups, in.Producers = union(in.Groups, other.Groups), union(in.Producers, other.Producers)
 	in.topics, in.ConnectedAt = union(in.topics, other.topics), min(in.ConnectedAt, other.ConnectedAt)

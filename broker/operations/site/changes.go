@@ -56,7 +56,7 @@ func (r *Remnant) noteCommand(k entry.Kind, body []byte) (err error) {
 	case entry.KindRegistry:
 		objects, whole := registry.ChangedBy(body)
 		for _, o := range objects {
-			if !strings.Contains(o.Kind, "session") {
+			if !strings.Contains(o.Kind, "session") && !strings.HasPrefix(o.Kind, "inferred ") {
 				r.noteChange("%s %q was changed", o.Kind, o.Name)
 			}
 		}

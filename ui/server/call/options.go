@@ -65,6 +65,8 @@ type Options struct {
 	Static    fs.FS               // the built web application; if nil, only the API is served
 	Manual    fs.FS               // the Markdown pages that are served below /docs; may be nil
 	Metrics   http.Handler        // if nil, /metrics is not served
+	// ApplicationSource is optional. Handlers read it through Call.Applications.
+	ApplicationSource ApplicationSource
 	// Unreached returns the hosts that keep fetching routes but do not connect to a broker. It is optional.
 	Unreached func() *api.UnreachedHosts
 	// MissingTopic describes the failed route lookups of a topic, or returns nil if no node has recorded any. complete reports

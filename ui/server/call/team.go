@@ -11,6 +11,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/diagnostics/applications"
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
@@ -26,8 +27,9 @@ type TeamScope struct {
 	registry Registry
 	broker   Broker // unrestricted
 
-	seen        sync.Map // from resource to bool
-	restriction func() *trail.Restriction
+	seen         sync.Map // from resource to bool
+	restriction  func() *trail.Restriction
+	applications func() *applications.Directory
 }
 
 type resource struct{ kind, name string }
@@ -45,6 +47,7 @@ func TeamOf(ctx context.Context) *TeamScope {
 func (c *Call) RestrictToTeam() {
 	t := &TeamScope{user: c.User, from: AddrOf(c.Request), people: c.People, registry: c.Registry, broker: c.Broker}
 	t.restriction = sync.OnceValue(t.visibleNames)
+	t.applications = sync.OnceValue(func() *applications.Directory { return c.ApplicationSource.Directory().Restrict(t.SeesGroup) })
 	ctx := context.WithValue(c.Ctx, teamScopeKey{}, t)
 	ctx = context.WithValue(ctx, ReadableKey{}, func(topic string) bool { return t.has(RightRead, api.KindTopic, topic) })
 	c.Team, c.Ctx, c.Broker, c.Access = t, ctx, teamBroker{t}, nil

@@ -32,6 +32,7 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/certs"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/cluster"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
+	"github.com/contrailmq/contrail/diagnostics/applications"
 	"github.com/contrailmq/contrail/diagnostics/reported"
 	"github.com/contrailmq/contrail/tracing/replicas"
 )
@@ -75,6 +76,7 @@ type node struct {
 	flow          flow
 	controls      control.Controls // pauses, rate limits and quotas
 	diagnosis     diagnosis
+	applications  applications.Tracker
 	leaders       leaderReports
 	backups       backupStatus
 	alerts        atomic.Pointer[alertSource] // nil until alerting has started
@@ -273,6 +275,7 @@ func (n *node) startServing(ctx context.Context) error {
 	n.started.Store(true)
 	n.pollReports()
 	n.startDefinitions(ctx)
+	n.startApplications(ctx)
 	n.startDiagnosis(ctx)
 	n.startWatchingFlows(ctx)
 	n.followCatalogs()
