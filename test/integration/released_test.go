@@ -37,7 +37,7 @@ type release struct {
 
 // releases lists the releases, oldest first. The descriptions of ab8b3bc1 and 26bd5861 were written by c14d14d6.
 var releases = []release{{"6546c8c", 1798089532537}, {"ffa14c17", 1798310916000}, {"ab8b3bc1", 1798586114000},
-	{"26bd5861", 1798747543000}, {"c14d14d6", 1798884723000}}
+	{"26bd5861", 1798747543000}, {"c14d14d6", 1798884723000}, {"e2119eae", 1799037459000}}
 
 var newestRelease = releases[len(releases)-1]
 
