@@ -17,14 +17,23 @@ import (
 	"github.com/contrailmq/contrail/broker/state/queue"
 )
 
-// Group returns a consumer group with its offset and backlog in each queue. The console, the CLI, the metrics and the
-// alerts all take their backlog from here.
+// Group returns a consumer group with its offset and backlog in each queue.
 func (s *Inspect) Group(name string) (inspect.Group, bool) {
-	g := membersOf(s.store, name)
+	g, config, ok := s.describe(name)
+	if !ok {
+		return g, false
+	}
+	s.addBacklog(&g, &config)
+	s.describeControls(&g)
+	return g, true
+}
+
+// describe returns a consumer group without its backlog and its controls, and the group's settings.
+func (s *Inspect) describe(name string) (g inspect.Group, config catalog.Group, exists bool) {
+	g = membersOf(s.store, name)
 	config, known := s.store.Catalog.Group(name)
-	saved := s.store.Offsets.Group(name)
-	if !known && !g.Online && len(saved) == 0 { // a group that was only seen in the past does not count
-		return inspect.Group{}, false
+	if !known && !g.Online && !s.store.Offsets.HasGroup(name) { // a group that was only seen in the past does not count
+		return inspect.Group{}, config, false
 	}
 	if !known {
 		config = catalog.NewGroup(name)
@@ -33,24 +42,44 @@ func (s *Inspect) Group(name string) (inspect.Group, bool) {
 		config.ConsumeEnable
 	g.MessagesOut = s.store.Out.OfGroup(name)
 	g.Unordered = s.unordered(&g, &config)
-	of := lite.GroupOf(&config).Parent
-	for _, t := range s.groupTopics(&g, saved) {
-		if t != of {
-			s.groupTopic(&g, t)
+	return g, config, true
+}
+
+// addBacklog adds a group's queues and their totals to g. The console, the CLI, the metrics and the alerts all take their
+// backlog from here. It returns the topics that it has examined.
+func (s *Inspect) addBacklog(g *inspect.Group, config *catalog.Group) (topics []string) {
+	parent, saved := lite.GroupOf(config).Parent, s.store.Offsets.Group(g.Name)
+	topics = s.groupTopics(g, saved)
+	g.LastConsumed = -1
+	for _, c := range saved {
+		if c.ByConsumer() {
+			g.LastConsumed = max(g.LastConsumed, c.AtMicros/1000)
 		}
 	}
-	if of != "" {
-		s.groupLites(&g, of)
+	g.Queues = slices.Grow(g.Queues, len(saved))
+	for _, t := range topics {
+		if t != parent {
+			s.groupTopic(g, t)
+		}
 	}
-	s.describeControls(&g)
-	return g, true
+	if parent != "" {
+		s.groupLites(g, parent)
+		topics = append(topics, parent)
+	}
+	if len(g.Queues) == 0 {
+		g.Queues = nil
+	}
+	return topics
 }
 
 // membersOf returns a group's entry in the client registry. An application may pull its retry topic without subscribing
 // to it, so IgnoresRetries is cleared if the group pulled that topic while it was last online.
 func membersOf(store *core.Store, name string) inspect.Group {
 	g, _ := store.Membership().Group(name)
-	if last, ok := store.LastPulls.Get(offset.Key{Group: name, Topic: RetryPrefix + name}); ok && g.IgnoresRetries {
+	if !g.IgnoresRetries {
+		return g
+	}
+	if last, ok := store.LastPulls.Get(offset.Key{Group: name, Topic: RetryPrefix + name}); ok {
 		g.IgnoresRetries = last.Millis < g.LastSeen-recentPull.Milliseconds()
 	}
 	return g
@@ -62,12 +91,20 @@ const lockGrace = time.Minute
 // unordered returns the FIFO topics that a group consumes without ordering: the group is not
 // configured as ordered, and none of its consumers locks queues, which is how remoting clients
 // consume in order.
-func (s *Inspect) unordered(g *inspect.Group, config *catalog.Group) (topics []string) {
-	settled := slices.ContainsFunc(g.Members, func(m inspect.Member) bool {
+func (s *Inspect) unordered(g *inspect.Group, config *catalog.Group) []string {
+	topics := s.unorderedFIFO(g, config)
+	settled := len(topics) > 0 && slices.ContainsFunc(g.Members, func(m inspect.Member) bool {
 		return time.Since(time.UnixMilli(m.ConnectedAt)) > lockGrace
 	})
-	if config.ConsumeMessageOrderly || !settled || g.Model == "BROADCASTING" ||
-		s.store.Locks.Any(s.store.Shard.LockNow(), g.Name) {
+	if !settled || s.store.Locks.Any(s.store.Shard.LockNow(), g.Name) {
+		return nil
+	}
+	return topics
+}
+
+// unorderedFIFO returns the FIFO topics that a group consumes in order only if its consumers lock their queues.
+func (s *Inspect) unorderedFIFO(g *inspect.Group, config *catalog.Group) (topics []string) {
+	if config.ConsumeMessageOrderly || g.Model == "BROADCASTING" {
 		return nil
 	}
 	for _, v := range g.Subscriptions {
@@ -83,8 +120,10 @@ func (s *Inspect) unordered(g *inspect.Group, config *catalog.Group) (topics []s
 // last consumer has left.
 func (s *Inspect) groupTopics(g *inspect.Group, saved []offset.Saved) []string {
 	var topics []string
-	for _, v := range saved {
-		topics = append(topics, v.Topic)
+	for i, v := range saved {
+		if i == 0 || saved[i-1].Topic != v.Topic {
+			topics = append(topics, v.Topic)
+		}
 	}
 	for _, v := range g.Subscriptions {
 		topics = append(topics, v.Topic)

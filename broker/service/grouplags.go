@@ -31,34 +31,50 @@ func (d *deletedUnread) add(u shard.Unread) {
 	}
 }
 
+// countDeleted records that retention has deleted messages before a group consumed them.
+func (s *Inspect) countDeleted(u shard.Unread) {
+	s.deleted.add(u)
+	s.store.Changes.Groups.Add(u.Group)
+}
+
 func (d *deletedUnread) of(group string) int64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.counts[group]
 }
 
-// GroupLags returns the metrics of all consumer groups, in one pass over their queues. Only the
-// leader reports backlogs.
-func (s *Inspect) GroupLags() []inspect.GroupLag {
-	names, leads, now := s.GroupNames(), s.store.Leads(), time.Now()
-	out := make([]inspect.GroupLag, 0, len(names))
-	for _, name := range names {
-		st := inspect.GroupLag{Deleted: s.deleted.of(name)}
+// GroupLags returns the metrics of all consumer groups, sorted by name. Only the leader reports backlogs. A group that
+// is not among the ActiveGroupLags has only the first queue of each topic.
+func (s *Inspect) GroupLags() []inspect.GroupLag { return s.lagsOf(s.counts(false, nil)) }
+
+// ActiveGroupLags is like GroupLags, but leaves out the groups that have nothing to report (see NotableGroups) and have
+// had neither a commit nor a new consumer for inspect.ActiveFor.
+func (s *Inspect) ActiveGroupLags() []inspect.GroupLag {
+	if s.store.Leads() {
+		return s.lagsOf(s.counts(true, nil))
+	}
+	return s.lagsOf(s.counts(true, func(c namedCount) bool { return s.deleted.of(c.name) > 0 }))
+}
+
+func (s *Inspect) lagsOf(counts []namedCount) []inspect.GroupLag {
+	leads, now := s.store.Leads(), time.Now()
+	out := make([]inspect.GroupLag, 0, len(counts))
+	for _, c := range counts {
+		st := inspect.GroupLag{Deleted: s.deleted.of(c.name)}
 		if leads {
-			g, ok := s.Group(name)
-			if !ok { // the group no longer exists
+			g, ok := s.fromCount(c)
+			if !ok {
 				continue
 			}
 			g.Queues = slices.DeleteFunc(g.Queues, func(q inspect.GroupQueue) bool { return q.Unsubscribed })
 			st.Group = g
-			st.Leads, st.Dead = true, []inspect.Dead{s.dead(name, now)}
-			st.Answered = s.store.Out.LastAckTime(name)
+			st.Leads, st.Dead = true, []inspect.Dead{s.dead(c.name, now)}
+			st.Answered = s.store.Out.LastAckTime(c.name)
 			st.IdleSince = idleSince(&g, st.Answered)
 			st.DeletesAt = inspect.FirstDeletion(g.Queues, s.DeletesAt)
 		} else {
-			g, _ := s.store.Membership().Group(name)
-			st.Group = inspect.Group{Name: name, System: IsSystemGroup(name), Model: g.Model,
-				ConsumeType: g.ConsumeType, Consistent: true}
+			g, _ := s.store.Membership().Group(c.name)
+			st.Group = inspect.Group{Name: c.name, System: c.system, Model: g.Model, ConsumeType: g.ConsumeType, Consistent: true}
 		}
 		out = append(out, st)
 	}

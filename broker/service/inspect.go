@@ -29,6 +29,7 @@ type Inspect struct {
 	deleted     deletedUnread
 	lites       *lite.Service
 	topics      atomic.Pointer[topicList]
+	snapshot    groupSnapshot
 }
 
 // Node describes this process. The caller adds the frontends' figures, such as connection counts.
@@ -149,9 +150,8 @@ func newest(st *shard.Status) uint64 {
 // Topics lists all topics without their queues.
 func (s *Inspect) Topics() []inspect.Topic {
 	var out []inspect.Topic
-	readers := s.store.Offsets.ByTopic()
-	for _, e := range s.store.Catalog.Topics() {
-		t := s.topic(e, readers[e.Name])
+	for _, e := range s.store.Catalog.Sorted() {
+		t := s.topic(*e)
 		t.Queues = nil
 		out = append(out, t)
 	}
@@ -164,7 +164,7 @@ func (s *Inspect) Topic(name string) (inspect.Topic, bool) {
 	if !ok {
 		return inspect.Topic{}, false
 	}
-	t := s.topic(e, s.store.Offsets.GroupsInTopic(name))
+	t := s.topic(e)
 	t.LogKeepFor = s.store.Shard.Retention().Age.Milliseconds()
 	for _, q := range s.store.TopicQueues(e).Queues() {
 		first, _, _ := q.Bounds()
@@ -224,14 +224,14 @@ func (s *Inspect) Lite(parent, name string) (inspect.Queue, bool) {
 // LitesShown is the maximum number of lite topics that Inspect.Topic lists.
 const LitesShown = 100
 
-// topic describes one topic. readers lists the groups that have offsets in it.
-func (s *Inspect) topic(e catalog.Entry, readers []string) inspect.Topic {
+// topic describes one topic.
+func (s *Inspect) topic(e catalog.Entry) inspect.Topic {
 	q := s.store.TopicQueues(e)
 	t := inspect.Topic{
 		Name: e.Name, System: s.store.IsSystemTopic(e.Name), Perm: e.Perm, ReadQueues: e.ReadQueues,
 		WriteQueues: e.WriteQueues, Order: e.Order,
 		Attributes: e.Attributes, MessagesIn: q.Messages.Load(), BytesIn: q.Bytes.Load(),
-		Groups: s.readers(e.Name, readers),
+		Groups: s.TopicGroups(e.Name),
 	}
 	if lites := s.store.Shard.Lite(); e.Attributes[catalog.MessageType] == catalog.TypeLite {
 		t.LiteTopics, t.Messages, t.LastStored = lites.Totals(e.Name)
@@ -284,11 +284,7 @@ func (s *Inspect) QueueRows(topic string, queueID int32, from int64, n int) (row
 // TopicGroups returns the groups that are online and subscribe to the topic, or have offsets in it
 // (code 300).
 func (s *Inspect) TopicGroups(topic string) []string {
-	return s.readers(topic, s.store.Offsets.GroupsInTopic(topic))
-}
-
-func (s *Inspect) readers(topic string, withOffsets []string) []string {
-	groups := append(s.store.Membership().TopicGroups(topic), withOffsets...)
+	groups := append(s.store.Membership().TopicGroups(topic), s.store.Offsets.GroupsInTopic(topic)...)
 	slices.Sort(groups)
 	return slices.Compact(groups)
 }
@@ -301,18 +297,6 @@ func (s *Inspect) GroupNames() []string {
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
-}
-
-// Groups lists all groups without their queues.
-func (s *Inspect) Groups() []inspect.Group {
-	var out []inspect.Group
-	for _, n := range s.GroupNames() {
-		if g, ok := s.Group(n); ok { // otherwise the group no longer exists
-			g.Queues = nil
-			out = append(out, g)
-		}
-	}
-	return out
 }
 
 // Clients lists all connections.

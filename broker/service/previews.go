@@ -27,7 +27,7 @@ func (s *Inspect) PreviewExpiry(topic string, keepFor time.Duration) (*inspect.T
 		e.AddBacklog(inspect.LostBacklog{Group: u.Group, Topic: topic, Messages: u.Messages})
 	}
 	tracked := s.store.Offsets.GroupsInTopic(topic)
-	for _, name := range s.readers(topic, tracked) {
+	for _, name := range s.TopicGroups(topic) {
 		if g, _ := s.Group(name); g.Broadcasts() || !slices.Contains(tracked, name) {
 			e.Untracked = append(e.Untracked, name)
 		}

@@ -327,7 +327,7 @@ func (s *Service) delivered(p *pull, r *PullResult) {
 
 func (s *Service) pulled(p *pull) {
 	if !p.req.Peek {
-		s.store.LastPulls.Set(p.key(), core.LastPull{
+		s.store.RecordPull(p.key(), core.LastPull{
 			Client: p.identity.ClientID, Offset: p.req.Offset, Millis: time.Now().UnixMilli(),
 		})
 	}

@@ -3,6 +3,7 @@ package service
 import (
 	"bytes"
 	"maps"
+	"slices"
 	"sort"
 	"strings"
 
@@ -122,6 +123,9 @@ func (x *RetryIndex) add(v message.View, due int64) {
 	s.count, s.lastDue = s.count+1, max(s.lastDue, due)
 	slots[due/1000] = s
 }
+
+// Groups returns the consumer groups that have retries waiting.
+func (x *RetryIndex) Groups() []string { return slices.Collect(maps.Keys(x.groups)) }
 
 // Of describes the retries of a group, which must include its queues.
 func (x *RetryIndex) Of(g *inspect.Group) (r inspect.Retries) {

@@ -101,7 +101,7 @@ func Open(ctx context.Context, o core.Options) (*Service, error) {
 		Event: s.store.Event, OnUnreadDeleted: s.unread,
 		OnLiteRangeDeleted: s.Lite.Deleted, Sealed: o.Sealed, SupportsFormat: o.SupportsFormat,
 		HeldBack: o.HeldBack, GapWait: o.GapWait, Reserve: o.Reserve,
-		Aliases: slices.Sorted(maps.Keys(o.Aliases)),
+		Aliases: slices.Sorted(maps.Keys(o.Aliases)), Changes: &s.store.Changes,
 	})
 	if err != nil {
 		return nil, err
@@ -181,7 +181,7 @@ func (s *Service) IsSystemTopic(name string) bool { return s.store.IsSystemTopic
 // unread records that retention deleted messages before a group consumed them, both as an event in
 // the trail and in the metrics.
 func (s *Service) unread(u shard.Unread) {
-	s.Inspect.deleted.add(u)
+	s.Inspect.countDeleted(u)
 	if u.Logged {
 		return
 	}
@@ -191,7 +191,7 @@ func (s *Service) unread(u shard.Unread) {
 
 // unreadLite is like unread for lite topics, which are reported in aggregate.
 func (s *Service) unreadLite(u lite.Unread) {
-	s.Inspect.deleted.add(shard.Unread{Group: u.Group, Messages: u.Messages})
+	s.Inspect.countDeleted(shard.Unread{Group: u.Group, Messages: u.Messages})
 	e := journal.NewEvent(journal.UnreadLiteDeleted, "messages", u.Messages, "liteTopics", u.Topics,
 		journal.DetailBroker, s.store.Opts.Broker, journal.DetailBefore, u.Before)
 	if u.AtLeast {

@@ -112,6 +112,7 @@ func Merge(to, from *inspect.Group) {
 	to.Online, to.Consistent = to.Online || from.Online, to.Consistent && from.Consistent
 	to.Model, to.ConsumeType = cmp.Or(to.Model, from.Model), cmp.Or(to.ConsumeType, from.ConsumeType)
 	to.Awaited, to.LastSeen = max(to.Awaited, from.Awaited), max(to.LastSeen, from.LastSeen)
+	to.LastConsumed = max(to.LastConsumed, from.LastConsumed)
 	to.ConsumeEnable = to.ConsumeEnable && from.ConsumeEnable
 	if from.RateLimit != nil && (to.RateLimit == nil || from.RateLimit.Limiting) {
 		to.RateLimit = from.RateLimit

@@ -79,7 +79,10 @@ func newServer(o call.Options) (*Server, error) {
 				BytesOut: n.BytesOut}
 		}
 	}
-	s.Sampler = call.NewLive(o.Broker, o.Flow, o.ReadTrail(trail.Everything))
+	if o.Backlog == nil {
+		o.Backlog = func() int64 { return call.LagOf(o.Broker.InspectGroups()) }
+	}
+	s.Sampler = call.NewLive(o.Broker, o.Flow, o.Backlog, o.ReadTrail(trail.Everything))
 	if o.Static != nil {
 		var err error
 		s.static, err = newStatic(o.Static, o.BasePath)

@@ -52,6 +52,9 @@ type GroupLag struct {
 	Dead    []Dead
 }
 
+// ActiveFor is how long a consumer group counts as active after an acknowledgment or a new consumer.
+const ActiveFor = 10 * time.Minute
+
 // Dead counts a consumer group's dead letters in one broker group.
 type Dead struct {
 	Broker      string

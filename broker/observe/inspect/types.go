@@ -186,8 +186,11 @@ type Group struct {
 	// Number of consumers that were connected before the broker started and have not reconnected yet.
 	Awaited int `json:"membersAwaited"`
 	// When a consumer was last online, Unix ms; 0 if unknown.
-	LastSeen    int64 `json:"lastSeenAt"`
-	LagMessages int64 `json:"lagMessages"` // number of unacknowledged messages
+	LastSeen int64 `json:"lastSeenAt"`
+	// When a known consumer last changed one of the group's offsets, Unix ms. It is -1 if none of the offsets is from
+	// one, and absent if the node's release does not report it.
+	LastConsumed int64 `json:"lastConsumedAt,omitempty"`
+	LagMessages  int64 `json:"lagMessages"` // number of unacknowledged messages
 	// Store time of the oldest unacknowledged message, Unix ms; 0 if none.
 	OldestWaiting int64 `json:"oldestWaitingAt"`
 	// Store time of the oldest undelivered message, Unix ms; 0 if none.

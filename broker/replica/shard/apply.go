@@ -208,6 +208,7 @@ func (s *Shard) applyCommand(k entry.Kind, body []byte, pos, end int64) error {
 		e, err := s.catalog.PutTopic(body, pos)
 		if err == nil {
 			s.index.Topic(e.Name, e.CreatedPos)
+			s.changed.Topics.Add(e.Name)
 		}
 		s.newMetadata = s.newMetadata || e.KeepFor() > 0 // a restart must not forget it, and delete the messages
 		return err
@@ -219,7 +220,8 @@ func (s *Shard) applyCommand(k entry.Kind, body []byte, pos, end int64) error {
 		s.deleteTopic(string(body))
 		return nil
 	case entry.KindGroupPut:
-		_, err := s.catalog.PutGroup(body)
+		g, err := s.catalog.PutGroup(body)
+		s.changed.Groups.Add(g.Name)
 		return err
 	case entry.KindSetting:
 		s.newMetadata = true
@@ -236,6 +238,7 @@ func (s *Shard) applyCommand(k entry.Kind, body []byte, pos, end int64) error {
 		s.offsets.DropGroup(string(body))
 		s.lites.table.DropGroup(string(body))
 		s.deliveries.DropGroup(string(body))
+		s.changed.Groups.Add(string(body))
 		return nil
 	}
 	return fmt.Errorf("entry contains command kind %d, which this version does not support", k)
@@ -263,6 +266,7 @@ func (s *Shard) deleteTopic(name string) {
 	s.offsets.DropTopic(name)
 	s.lites.table.DropTopic(name)
 	s.deliveries.DropTopic(name)
+	s.changed.Topics.Add(name)
 }
 
 // applier adds the messages of one entry to the index. An entry stores each queue's messages
@@ -363,6 +367,7 @@ func (a *applier) flush() error {
 		if err != nil {
 			return err
 		}
+		a.s.changed.Topics.Add(a.topic.Name)
 		if a.s.opts.Stored != nil && a.queue.Waiters.Load() > 0 {
 			a.s.opts.Stored(a.queue)
 		}

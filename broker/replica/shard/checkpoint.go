@@ -329,6 +329,7 @@ func (s *checkpoints) startFrom(c *checkpoint) error {
 
 // restoreAll restores the state from c and from the sidecars of the segments that it covers.
 func (s *checkpoints) restoreAll(c *checkpoint) error {
+	defer s.changed.addAll()
 	if err := s.restore(c); err != nil {
 		return err
 	}

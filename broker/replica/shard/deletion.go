@@ -197,6 +197,7 @@ func (s *deleter) apply(d *entry.Deletion, at time.Time, fresh bool) {
 				}
 			}
 		}
+		s.changed.Topics.Add(t.Topic)
 		if t.Early() {
 			s.noteEarly(t.Topic, at)
 			s.reclaimer.requestFree()

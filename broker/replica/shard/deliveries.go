@@ -109,6 +109,7 @@ type sentBackKey struct {
 
 // commit applies an offset commit or reset, and drops the delivery state that it makes obsolete.
 func (s *guardedProposals) commit(k entry.Kind, o *entry.Offset) {
+	defer s.changed.Groups.Add(o.Group)
 	s.offsets.Apply(o)
 	at := delivery.Key{Group: o.Group, Topic: o.Topic, QueueID: o.QueueID}
 	if k == entry.KindOffsetReset {

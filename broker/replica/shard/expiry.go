@@ -76,6 +76,7 @@ func (s *stateTables) expire(topics []expiredTopic) (before map[*queue.Queue]int
 			before[q], _, _ = q.Bounds()
 			q.Expire(o.To)
 		}
+		s.changed.Topics.Add(one.Topic)
 	}
 	return before
 }

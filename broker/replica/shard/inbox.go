@@ -234,7 +234,11 @@ func (in *inbox) enqueue(add func(*inbox) error) error {
 // NoteOffset records a consumer's offset commit in memory. It is proposed shortly afterwards,
 // batched with others.
 func (s *Shard) NoteOffset(o *entry.Offset) {
-	if s.offsets.Stage(o) && !s.proposer.offsetsDue.Swap(true) {
+	if !s.offsets.Stage(o) {
+		return
+	}
+	s.changed.Groups.Add(o.Group)
+	if !s.proposer.offsetsDue.Swap(true) {
 		s.inbox.notify()
 	}
 }

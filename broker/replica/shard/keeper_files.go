@@ -219,6 +219,7 @@ func (s *keeper) replace(old []*keptFile, next *keptFile, now time.Time) {
 		s.inspect(next, s.opts.retention(), now)
 	}
 	s.index.ReplaceRetained(indexes, index)
+	s.changed.addAll()
 	s.set(files)
 	s.reportUnread(before)
 	s.retired = append(s.retired, old...)

@@ -379,6 +379,7 @@ func (s *repairer) resetState() {
 	s.lites.table.Reset()
 	s.timers.Reset() // first, because it reads the sidecars that index.Reset closes
 	s.index.Reset()
+	s.changed.addAll()
 	s.writer = queue.Writer{}
 	s.checkpoints.resetHashes()
 }

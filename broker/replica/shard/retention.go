@@ -315,6 +315,7 @@ func (s *reclaimer) drop(seq, firstIndex uint64, segments int) error {
 	if err := s.index.DropBefore(seq); err != nil {
 		s.opts.Log.Warn("cannot remove old sidecars", "before", seq, "err", err)
 	}
+	s.changed.addAll()
 	if _, err := s.log.DropBefore(firstIndex); err != nil {
 		return err
 	}

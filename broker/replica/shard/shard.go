@@ -92,6 +92,8 @@ type Options struct {
 	stepped bool // run without goroutines; see Stepper
 	// Digest makes the leader keep a digest of the entries that it applies; see Shard.SwapDigest.
 	Digest bool
+	// Changes, if set, receives the names of the topics and consumer groups that change.
+	Changes *Changes
 	// Stored is called when a queue that has waiters receives new messages.
 	Stored func(*queue.Queue)
 	// StoredLite is called for each new message of a lite topic; it must not block.
@@ -264,6 +266,7 @@ func newShard(o Options) *Shard {
 			index: queue.New(o.FS, o.Dir, o.Log), catalog: catalog.NewState(), offsets: offset.New(),
 			locks: locks.New(), timers: timer.New(), txn: txn.New(), deliveries: delivery.New(0),
 			registry: &registry.Table{}, archive: &archive.Table{}, identities: dedup.New(),
+			changed: cmp.Or(o.Changes, new(Changes)),
 		},
 		pipeline:  pipeline{proposals: proposals{claimed: map[uint64]struct{}{}, skipped: map[uint64]struct{}{}}},
 		sealState: sealState{seals: make(chan sealJob, 64)},
@@ -627,6 +630,7 @@ func (s *Shard) checkLeadership() {
 		if !s.opts.Bug.Is(inject.KeepStagedCommits) {
 			s.offsets.DropStaged()
 		}
+		s.changed.addAll()
 		s.membership.stepDown()
 		if s.opts.Bug.Is(inject.AckUncertain) {
 			s.membership.completeOrphans(func(*inflightEntry) (bool, error) { return true, nil })
@@ -652,6 +656,7 @@ func (s *Shard) startLeading(term uint64) {
 	if !s.opts.Bug.Is(inject.KeepStagedCommits) {
 		s.offsets.DropStaged() // discard commits that raced with an earlier step-down
 	}
+	s.changed.addAll()
 	if s.born.Load() == 0 && s.newest.Load() != nil { // restored from a backup; the next entry sets born
 		s.wantSeal = true
 	}

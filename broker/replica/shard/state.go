@@ -84,6 +84,7 @@ type stateTables struct {
 	archive    *archive.Table
 	identities *dedup.Table
 	floor      atomic.Pointer[entry.Floor] // nil until the first deletion sets it
+	changed    *Changes
 }
 
 // firstPos returns the position from which the log's messages are readable unless their queue has deleted them.

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -46,6 +48,17 @@ func (c *Controls) Group(name string) *Group {
 	}
 	if groups := c.groups.Load(); groups != nil {
 		return (*groups)[name]
+	}
+	return nil
+}
+
+// GroupNames returns the consumer groups that have rules, in unspecified order.
+func (c *Controls) GroupNames() []string {
+	if c == nil {
+		return nil
+	}
+	if groups := c.groups.Load(); groups != nil {
+		return slices.Collect(maps.Keys(*groups))
 	}
 	return nil
 }

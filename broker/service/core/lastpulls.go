@@ -4,6 +4,7 @@ import (
 	"hash/maphash"
 	"maps"
 	"sync"
+	"time"
 
 	"github.com/contrailmq/contrail/broker/state/offset"
 )
@@ -28,7 +29,7 @@ type LastPulls [64]pullStripe
 // updates an entry.
 type pullStripe struct {
 	mu  sync.Mutex
-	all map[offset.Key]LastPull
+	all map[offset.Key]*LastPull
 }
 
 var stripeSeed = maphash.MakeSeed()
@@ -42,19 +43,38 @@ func (l *LastPulls) Get(k offset.Key) (LastPull, bool) {
 	s := l.stripe(k)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	p, ok := s.all[k]
-	return p, ok
+	if p := s.all[k]; p != nil {
+		return *p, true
+	}
+	return LastPull{}, false
 }
 
-// Set records p as the latest request for k. It does not allocate if k is already present.
-func (l *LastPulls) Set(k offset.Key, p LastPull) {
+// ReadingFor is how long after a pull or pop a group counts as reading the queue. It is twice the longest long poll of
+// the official clients.
+const ReadingFor = time.Minute
+
+// RecordPull records p as the latest request for k. It does not allocate if k has had one before.
+func (s *Store) RecordPull(k offset.Key, p LastPull) {
+	previous := s.LastPulls.swap(k, p)
+	if startsReading := p.Millis-previous.Millis >= ReadingFor.Milliseconds(); startsReading {
+		s.Changes.Groups.Add(k.Group)
+	}
+}
+
+func (l *LastPulls) swap(k offset.Key, p LastPull) (previous LastPull) {
 	s := l.stripe(k)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.all == nil {
-		s.all = map[offset.Key]LastPull{}
+		s.all = map[offset.Key]*LastPull{}
 	}
-	s.all[k] = p
+	last := s.all[k]
+	if last == nil {
+		last = new(LastPull)
+		s.all[k] = last
+	}
+	previous, *last = *last, p
+	return previous
 }
 
 // Finish records the outcome of the latest request for a queue, if there is one.
@@ -62,9 +82,8 @@ func (l *LastPulls) Finish(k offset.Key, next int64, blocked string) {
 	s := l.stripe(k)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if p, ok := s.all[k]; ok {
+	if p := s.all[k]; p != nil {
 		p.Next, p.Blocked = next, blocked
-		s.all[k] = p
 	}
 }
 
@@ -74,7 +93,7 @@ func (l *LastPulls) Forget(gone func(offset.Key) bool) {
 	for i := range l {
 		s := &l[i]
 		s.mu.Lock()
-		maps.DeleteFunc(s.all, func(k offset.Key, _ LastPull) bool { return gone(k) })
+		maps.DeleteFunc(s.all, func(k offset.Key, _ *LastPull) bool { return gone(k) })
 		s.mu.Unlock()
 	}
 }

@@ -1,6 +1,9 @@
 package core
 
-import "github.com/contrailmq/contrail/broker/observe/inspect"
+import (
+	"github.com/contrailmq/contrail/broker/base/changed"
+	"github.com/contrailmq/contrail/broker/observe/inspect"
+)
 
 // Membership provides the protocol frontends' view of the connected clients.
 type Membership interface {
@@ -8,6 +11,8 @@ type Membership interface {
 	// Subscriptions and Consistent filled in.
 	Group(name string) (inspect.Group, bool)
 	Groups() []string
+	// ReportChangesTo has the name of a group added to the set whenever its consumers or their subscriptions change.
+	ReportChangesTo(*changed.Set)
 	TopicGroups(topic string) []string
 	Clients() []inspect.Client
 	// Client returns the details of the connection with the given client ID and address. If addr is
@@ -16,7 +21,11 @@ type Membership interface {
 }
 
 // SetMembership sets the source of information about connected clients.
-func (s *Store) SetMembership(m Membership) { s.members.Store(&m) }
+func (s *Store) SetMembership(m Membership) {
+	m.ReportChangesTo(&s.Changes.Groups)
+	s.members.Store(&m)
+	s.Changes.Groups.AddAll()
+}
 
 // Membership returns the value set by SetMembership, or NoClients if there is none.
 func (s *Store) Membership() Membership {
@@ -31,6 +40,7 @@ type NoClients struct{}
 
 func (NoClients) Group(string) (inspect.Group, bool) { return inspect.Group{}, false }
 func (NoClients) Groups() []string                   { return nil }
+func (NoClients) ReportChangesTo(*changed.Set)       {}
 func (NoClients) TopicGroups(string) []string        { return nil }
 func (NoClients) Clients() []inspect.Client          { return nil }
 func (NoClients) Client(string, string) (inspect.ClientDetail, bool) {

@@ -34,6 +34,10 @@ type Store struct {
 	Txn        *txn.Table
 	Locks      *locks.Table
 
+	// Changes is shared with the shard. The service adds the changes that are not in the log: those of a group's
+	// consumers, and of what they read.
+	Changes shard.Changes
+
 	DefaultProperties    []byte // encoded properties added to every stored message
 	DefaultPropertyNames []string
 	Filters              Filters
@@ -69,6 +73,7 @@ func NewStore(o Options) *Store {
 // Delivered counts a delivery and passes it to Options.Delivered.
 func (s *Store) Delivered(d *Delivery) {
 	s.Peeked(d.Messages, d.Bytes)
+	s.Changes.Groups.Add(d.Group)
 	if d.Messages > 0 {
 		s.Out.add(d.Topic, d.Group, d.Messages, d.Bytes)
 	}

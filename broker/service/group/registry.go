@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/contrailmq/contrail/broker/base/changed"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/storage/journal"
@@ -76,12 +77,14 @@ type member struct {
 	beat                          int64
 	model, consumeType, fromWhere string
 	subs                          map[string]Subscription
+	listed                        []inspect.Subscription // subs, sorted by topic
 }
 
 type consumers struct {
 	model, consumeType, fromWhere string
 	members                       map[Conn]*member
 	subs                          map[string]Subscription
+	listed                        []inspect.Subscription // subs, sorted by topic
 	lastSeen                      int64
 	ignoresRetries                bool              // of the member that sent the last heartbeat
 	mixed                         bool              // a member's expression for some topic differs from that in subs
@@ -104,6 +107,8 @@ type Registry struct {
 	conns  map[Conn]*client
 	groups map[string]*consumers
 	byID   map[string]Conn // by client ID
+	// readers holds the names of the consumer groups that subscribe to each topic.
+	readers map[string]map[string]struct{}
 	// producers holds the connections of each producer group.
 	producers map[string]map[Conn]*producer
 	turns     uint64 // number of times a producer was picked for a transaction check
@@ -112,6 +117,7 @@ type Registry struct {
 	quiet     atomic.Bool
 	// changes counts the changes that make an earlier Snapshot out of date.
 	changes atomic.Int64
+	changed *changed.Set // see ReportChangesTo
 	// OnEvent, if not nil, receives an event for each change. It must be set before use.
 	OnEvent func(journal.Event)
 }
@@ -119,7 +125,33 @@ type Registry struct {
 // New returns an empty Registry.
 func New() *Registry {
 	return &Registry{conns: map[Conn]*client{}, groups: map[string]*consumers{}, byID: map[string]Conn{},
-		producers: map[string]map[Conn]*producer{}, detached: map[string]detached{}}
+		producers: map[string]map[Conn]*producer{}, detached: map[string]detached{},
+		readers: map[string]map[string]struct{}{}, changed: new(changed.Set)}
+}
+
+// ReportChangesTo has the name of a group added to the set whenever its consumers or their subscriptions change.
+func (r *Registry) ReportChangesTo(groups *changed.Set) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.changed = groups
+}
+
+// noteChangeLocked updates what is derived from a group's consumers and subscriptions, after these have changed.
+func (r *Registry) noteChangeLocked(name string, g *consumers) {
+	for _, s := range g.listed {
+		delete(r.readers[s.Topic], name)
+		if len(r.readers[s.Topic]) == 0 {
+			delete(r.readers, s.Topic)
+		}
+	}
+	g.listed = list(g.subs)
+	for _, s := range g.listed {
+		if r.readers[s.Topic] == nil {
+			r.readers[s.Topic] = map[string]struct{}{}
+		}
+		r.readers[s.Topic][name] = struct{}{}
+	}
+	r.changed.Add(name)
 }
 
 // effects collects the notifications and events to send after the lock is released.
@@ -217,8 +249,13 @@ func (r *Registry) consumerLocked(now int64, c Conn, cl *client, d *ConsumerData
 		g = &consumers{members: map[Conn]*member{}, subs: map[string]Subscription{}}
 		r.groups[d.Group] = g
 	}
-	g.model, g.consumeType, g.fromWhere, g.lastSeen = d.Model, d.ConsumeType, d.FromWhere, now
 	m := g.members[c]
+	if m != nil && g.isRepeatedBy(m, &cl.id, d) {
+		g.lastSeen, m.beat = now, now
+		return false
+	}
+	defer r.noteChangeLocked(d.Group, g)
+	g.model, g.consumeType, g.fromWhere, g.lastSeen = d.Model, d.ConsumeType, d.FromWhere, now
 	if m == nil {
 		m = &member{connected: now}
 		g.members[c] = m
@@ -249,6 +286,7 @@ func (r *Registry) consumerLocked(now int64, c Conn, cl *client, d *ConsumerData
 		}
 		changed = changed || !ok || old.Expression != s.Expression || old.Type != s.Type
 	}
+	m.listed = list(m.subs)
 	g.ignoresRetries = m.ignoresRetries(d.Group)
 	changed = g.forgetTopics() || changed
 	if changed || g.mixed || g.differs(m) {
@@ -261,6 +299,25 @@ func (r *Registry) consumerLocked(now int64, c Conn, cl *client, d *ConsumerData
 		e.addNotify(d.Group, c)
 	}
 	return changed
+}
+
+// isRepeatedBy reports whether a heartbeat of m only repeats what the group has on record, as nearly all do.
+func (g *consumers) isRepeatedBy(m *member, id *Identity, d *ConsumerData) bool {
+	sameSettings := d.Model == g.model && d.ConsumeType == g.consumeType && d.FromWhere == g.fromWhere &&
+		d.Model == m.model && d.ConsumeType == m.consumeType && d.FromWhere == m.fromWhere
+	if !sameSettings || *id != m.id || g.mixed || g.ignoresRetries != m.ignoresRetries(d.Group) || len(d.Subscriptions) != len(m.subs) {
+		return false
+	}
+	seen := make(map[string]bool, len(d.Subscriptions))
+	for _, s := range d.Subscriptions {
+		s.Type = cmp.Or(s.Type, "TAG")
+		ofGroup, known := g.subs[s.Topic]
+		if seen[s.Topic] || s != m.subs[s.Topic] || !known || ofGroup.Version < s.Version || ofGroup.Expression != s.Expression {
+			return false
+		}
+		seen[s.Topic] = true
+	}
+	return true
 }
 
 // ignoresRetries reports whether m is a remoting pull consumer, such as a DefaultLitePullConsumer, that does not subscribe
@@ -326,6 +383,7 @@ func (r *Registry) leaveLocked(now int64, c Conn, cl *client, name string, e *ef
 	r.heardLocked(name, cl.id.ClientID) // a snapshot from another replica may still list it
 	g.lastSeen = now
 	g.forgetTopics()
+	r.noteChangeLocked(name, g)
 	e.changed(name, g)
 	e.record(&cl.id, journal.NewEvent(journal.ConsumerLeft, "reason", why).About("", name))
 }
@@ -393,6 +451,7 @@ func (r *Registry) Expire(now int64) {
 	}
 	if len(r.groups) > GroupsMax/2 { // make space for new groups, at the cost of the empty groups' last-seen times
 		maps.DeleteFunc(r.groups, func(_ string, g *consumers) bool { return len(g.members) == 0 })
+		r.changed.AddAll()
 	}
 	over := r.restored.groups != nil && now >= r.restored.until
 	r.mu.Unlock()
@@ -474,13 +533,14 @@ func (r *Registry) Group(name string) (inspect.Group, bool) {
 	out := inspect.Group{
 		Name: name, Online: len(g.members) > 0, Model: g.model, ConsumeType: g.consumeType, LastSeen: g.lastSeen,
 		Consistent:    true,
-		Subscriptions: list(g.subs), IgnoresRetries: g.ignoresRetries || len(g.members) > 0,
+		Subscriptions: slices.Clone(g.listed), IgnoresRetries: g.ignoresRetries || len(g.members) > 0,
 	}
 	if old != nil {
 		out.Awaited = len(old.ids)
 	}
+	out.Members = slices.Grow(out.Members, len(g.members))
 	for _, m := range g.members {
-		subs := list(m.subs)
+		subs := slices.Clone(m.listed)
 		out.IgnoresRetries = out.IgnoresRetries && m.ignoresRetries(name)
 		out.Consistent = out.Consistent && sameSubscriptions(subs, out.Subscriptions)
 		out.Members = append(out.Members, inspect.Member{
@@ -490,7 +550,9 @@ func (r *Registry) Group(name string) (inspect.Group, bool) {
 			Subscriptions: subs,
 		})
 	}
-	sort.Slice(out.Members, func(i, j int) bool { return out.Members[i].ClientID < out.Members[j].ClientID })
+	slices.SortFunc(out.Members, func(a, b inspect.Member) int {
+		return cmp.Or(cmp.Compare(a.ClientID, b.ClientID), cmp.Compare(a.Addr, b.Addr))
+	})
 	out.SharedIDs = sharedIDs(out.Members)
 	return out, true
 }
@@ -554,15 +616,10 @@ func (r *Registry) Groups() []string {
 }
 
 // TopicGroups lists the online groups that subscribe to a topic.
-func (r *Registry) TopicGroups(topic string) (out []string) {
+func (r *Registry) TopicGroups(topic string) []string {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	for name, g := range r.groups {
-		if _, ok := g.subs[topic]; ok && len(g.members) > 0 {
-			out = append(out, name)
-		}
-	}
-	return out
+	return slices.Collect(maps.Keys(r.readers[topic]))
 }
 
 // Clients lists all connections.

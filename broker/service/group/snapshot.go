@@ -115,6 +115,9 @@ func (r *Registry) replaceRestored(next restoredState) {
 	for name := range r.groups {
 		before[name] = r.idsLocked(name)
 	}
+	if len(r.restored.groups)+len(next.groups) > 0 {
+		r.changed.AddAll()
+	}
 	r.restored = next
 	for name, g := range r.groups {
 		for _, m := range g.members {

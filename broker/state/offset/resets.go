@@ -18,9 +18,9 @@ func (t *Table) Resets() map[Key]int64 {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	out := map[Key]int64{}
-	for k, c := range t.applied {
-		if IsReset(c.Client) {
-			out[k] = c.Offset
+	for k, s := range t.slots {
+		if IsReset(s.applied.Client) {
+			out[k] = s.applied.Offset
 		}
 	}
 	return out

@@ -1,7 +1,10 @@
 package offset
 
 import (
-	"sort"
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
 	"sync"
 
 	"github.com/contrailmq/contrail/broker/state/entry"
@@ -23,14 +26,29 @@ type Commit struct {
 
 // Table holds the offsets of all consumer groups. Use New to create one.
 type Table struct {
-	mu        sync.RWMutex
-	applied   map[Key]Commit
-	changedAt map[Key]int64 // when the offset last changed (Unix µs); set only if the same offset was committed again since
-	staged    map[Key]Commit
-	dirty     []Key // staged but not yet proposed
-	queued    map[Key]bool
-	groups    map[string]map[Key]struct{} // keys of each group
-	lite      LiteStore
+	mu      sync.RWMutex
+	slots   map[Key]*slot
+	groups  map[string][]*slot        // sorted by key
+	readers map[string]map[string]int // the number of slots, by topic and group
+	dirty   []*slot                   // staged but not yet proposed
+	lite    LiteStore
+}
+
+// A slot holds one group's offset in one queue. While it is in a Table, it has an applied or a staged commit, or both.
+type slot struct {
+	Key
+	applied, staged       Commit
+	hasApplied, hasStaged bool
+	queued                bool  // it is in Table.dirty
+	changedAt             int64 // when the applied offset last changed, in Unix µs
+}
+
+// latest returns the staged commit if there is one, and otherwise the applied one.
+func (s *slot) latest() Commit {
+	if s.hasStaged {
+		return s.staged
+	}
+	return s.applied
 }
 
 // LiteStore is the separate store for offsets in lite topics, of which there can be millions. Those offsets do
@@ -47,8 +65,7 @@ func (t *Table) isLite(k Key) bool { return message.IsLite(k.QueueID) && t.lite 
 
 // New returns an empty table.
 func New() *Table {
-	return &Table{applied: map[Key]Commit{}, changedAt: map[Key]int64{}, staged: map[Key]Commit{}, queued: map[Key]bool{},
-		groups: map[string]map[Key]struct{}{}}
+	return &Table{slots: map[Key]*slot{}, groups: map[string][]*slot{}, readers: map[string]map[string]int{}}
 }
 
 // Get returns a group's latest commit in a queue, whether staged or applied.
@@ -58,11 +75,10 @@ func (t *Table) Get(k Key) (Commit, bool) {
 	}
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	if c, ok := t.staged[k]; ok {
-		return c, true
+	if s := t.slots[k]; s != nil {
+		return s.latest(), true
 	}
-	c, ok := t.applied[k]
-	return c, ok
+	return Commit{}, false
 }
 
 // Applied returns a group's latest applied commit in a queue, which is the same on every replica.
@@ -72,8 +88,10 @@ func (t *Table) Applied(k Key) (Commit, bool) {
 	}
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	c, ok := t.applied[k]
-	return c, ok
+	if s := t.slots[k]; s != nil {
+		return s.applied, s.hasApplied
+	}
+	return Commit{}, false
 }
 
 // ChangedAt returns the time at which a group's offset last changed, in Unix microseconds, or 0 if it has none. This
@@ -86,14 +104,14 @@ func (t *Table) ChangedAt(k Key) int64 {
 	}
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	c, stored := t.applied[k]
-	if n, ok := t.staged[k]; ok && (!stored || n.Offset != c.Offset) {
-		return n.AtMicros
+	s := t.slots[k]
+	if s == nil {
+		return 0
 	}
-	if at, ok := t.changedAt[k]; ok {
-		return at
+	if s.hasStaged && (!s.hasApplied || s.staged.Offset != s.applied.Offset) {
+		return s.staged.AtMicros
 	}
-	return c.AtMicros
+	return s.changedAt
 }
 
 // Max is the maximum number of offsets across all groups.
@@ -107,10 +125,7 @@ func (t *Table) CanCommit(k Key) bool {
 	}
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	if _, ok := t.groups[k.Group][k]; ok {
-		return true
-	}
-	return len(t.applied)+len(t.staged) < Max // a key in both maps briefly counts twice
+	return len(t.slots) < Max || t.slots[k] != nil
 }
 
 // Stage records a client's commit in memory and reports whether it must be proposed. If the offset is unchanged or
@@ -122,29 +137,38 @@ func (t *Table) Stage(o *entry.Offset) bool {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	old, ok := t.staged[k]
-	if !ok {
-		old, ok = t.applied[k]
-	}
-	if ok && old.Offset == o.Offset {
+	s, known := t.slotLocked(k)
+	if known && s.latest().Offset == o.Offset {
 		return false
 	}
-	t.staged[k] = Commit{o.Offset, o.AtMicros, o.Client}
-	t.indexLocked(k)
-	if !t.queued[k] {
-		t.queued[k] = true
-		t.dirty = append(t.dirty, k)
-	}
+	s.staged, s.hasStaged = Commit{o.Offset, o.AtMicros, o.Client}, true
+	t.queueLocked(s)
 	return true
 }
 
-func (t *Table) indexLocked(k Key) {
-	g := t.groups[k.Group]
-	if g == nil {
-		g = map[Key]struct{}{}
-		t.groups[k.Group] = g
+// slotLocked returns the slot of k, and whether it existed. The caller must store a commit in a new one.
+func (t *Table) slotLocked(k Key) (s *slot, known bool) {
+	if s = t.slots[k]; s != nil {
+		return s, true
 	}
-	g[k] = struct{}{}
+	s = &slot{Key: k}
+	t.slots[k] = s
+	at, _ := slices.BinarySearchFunc(t.groups[k.Group], k, func(other *slot, k Key) int {
+		return cmp.Or(strings.Compare(other.Topic, k.Topic), cmp.Compare(other.QueueID, k.QueueID))
+	})
+	t.groups[k.Group] = slices.Insert(t.groups[k.Group], at, s)
+	if t.readers[k.Topic] == nil {
+		t.readers[k.Topic] = map[string]int{}
+	}
+	t.readers[k.Topic][k.Group]++
+	return s, false
+}
+
+func (t *Table) queueLocked(s *slot) {
+	if !s.queued {
+		s.queued = true
+		t.dirty = append(t.dirty, s)
+	}
 }
 
 // Take appends up to limit staged commits that have not been proposed yet to dst, as a KindOffsets body, and marks
@@ -153,18 +177,16 @@ func (t *Table) Take(dst []byte, limit int) []byte {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	n := min(limit, len(t.dirty))
-	for _, k := range t.dirty[:n] {
-		delete(t.queued, k)
-		c, ok := t.staged[k]
-		if !ok {
-			continue
+	for _, s := range t.dirty[:n] {
+		s.queued = false
+		if s.hasStaged {
+			dst = entry.AppendOffset(dst, &entry.Offset{
+				Group: s.Group, Topic: s.Topic, QueueID: s.QueueID, Offset: s.staged.Offset, Client: s.staged.Client,
+				AtMicros: s.staged.AtMicros,
+			})
 		}
-		dst = entry.AppendOffset(dst, &entry.Offset{
-			Group: k.Group, Topic: k.Topic, QueueID: k.QueueID, Offset: c.Offset, Client: c.Client,
-			AtMicros: c.AtMicros,
-		})
 	}
-	t.dirty = append(t.dirty[:0], t.dirty[n:]...)
+	t.dirty = slices.Delete(t.dirty, 0, n)
 	return dst
 }
 
@@ -174,10 +196,8 @@ func (t *Table) Requeue(body []byte) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	_ = entry.DecodeOffsets(body, func(o *entry.Offset) error { // cannot fail: Take encoded body
-		k := Key{o.Group, o.Topic, o.QueueID}
-		if _, ok := t.staged[k]; ok && !t.queued[k] {
-			t.queued[k] = true
-			t.dirty = append(t.dirty, k)
+		if s := t.slots[Key{o.Group, o.Topic, o.QueueID}]; s != nil && s.hasStaged {
+			t.queueLocked(s)
 		}
 		return nil
 	})
@@ -191,11 +211,7 @@ func (t *Table) Waiting() int {
 }
 
 // Dirty reports whether any commits are waiting to be proposed.
-func (t *Table) Dirty() bool {
-	t.mu.RLock()
-	defer t.mu.RUnlock()
-	return len(t.dirty) > 0
-}
+func (t *Table) Dirty() bool { return t.Waiting() > 0 }
 
 // Apply stores a commit from the log.
 func (t *Table) Apply(o *entry.Offset) {
@@ -206,55 +222,60 @@ func (t *Table) Apply(o *entry.Offset) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	old, known := t.applied[k]
-	if !known {
-		t.indexLocked(k)
+	t.applyLocked(k, c)
+}
+
+func (t *Table) applyLocked(k Key, c Commit) {
+	s, _ := t.slotLocked(k)
+	if !s.hasApplied || s.applied.Offset != c.Offset {
+		s.changedAt = c.AtMicros
 	}
-	t.keepChangeTimeLocked(k, old, known && old.Offset == c.Offset)
-	t.applied[k] = c
-	if t.staged[k] == c {
-		delete(t.staged, k)
+	s.applied, s.hasApplied = c, true
+	if s.staged == c {
+		s.unstage()
 	}
 }
 
-// keepChangeTimeLocked updates t.changedAt before the commit old is overwritten. If the offset is unchanged, it
-// preserves the time of the last change. Otherwise it removes the entry, because the new commit's own time applies.
-func (t *Table) keepChangeTimeLocked(k Key, old Commit, unchanged bool) {
-	if !unchanged {
-		delete(t.changedAt, k)
-	} else if _, known := t.changedAt[k]; !known {
-		t.changedAt[k] = old.AtMicros
-	}
-}
+func (s *slot) unstage() { s.staged, s.hasStaged = Commit{}, false }
 
 // DropGroup discards a group's applied and staged commits.
 func (t *Table) DropGroup(group string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for k := range t.groups[group] {
-		t.dropLocked(k)
-	}
-	delete(t.groups, group)
+	t.dropLocked(group, func(*slot) bool { return true })
 }
 
 // DropTopic discards all groups' commits in a topic.
 func (t *Table) DropTopic(topic string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for _, keys := range t.groups {
-		for k := range keys {
-			if k.Topic == topic {
-				t.dropLocked(k)
-				delete(keys, k)
-			}
-		}
+	for group := range t.readers[topic] {
+		t.dropLocked(group, func(s *slot) bool { return s.Topic == topic })
 	}
 }
 
-func (t *Table) dropLocked(k Key) {
-	delete(t.applied, k)
-	delete(t.changedAt, k)
-	delete(t.staged, k)
+// dropLocked removes the slots of a group for which gone returns true.
+func (t *Table) dropLocked(group string, gone func(*slot) bool) {
+	kept := slices.DeleteFunc(t.groups[group], func(s *slot) bool {
+		if !gone(s) {
+			return false
+		}
+		s.unstage() // it may still be in t.dirty
+		delete(t.slots, s.Key)
+		readers := t.readers[s.Topic]
+		readers[group]--
+		if readers[group] == 0 {
+			delete(readers, group)
+		}
+		if len(readers) == 0 {
+			delete(t.readers, s.Topic)
+		}
+		return true
+	})
+	t.groups[group] = kept
+	if len(kept) == 0 {
+		delete(t.groups, group)
+	}
 }
 
 // Saved is a commit together with its key, as stored in a checkpoint.
@@ -266,23 +287,16 @@ type Saved struct {
 // Save returns the applied commits, sorted by key.
 func (t *Table) Save() []Saved {
 	t.mu.RLock()
-	out := make([]Saved, 0, len(t.applied))
-	for k, c := range t.applied {
-		out = append(out, Saved{k, c})
+	defer t.mu.RUnlock()
+	out := make([]Saved, 0, len(t.slots))
+	for _, group := range slices.Sorted(maps.Keys(t.groups)) {
+		for _, s := range t.groups[group] {
+			if s.hasApplied {
+				out = append(out, Saved{s.Key, s.applied})
+			}
+		}
 	}
-	t.mu.RUnlock()
-	sort.Slice(out, func(i, j int) bool { return less(out[i].Key, out[j].Key) })
 	return out
-}
-
-func less(a, b Key) bool {
-	if a.Group != b.Group {
-		return a.Group < b.Group
-	}
-	if a.Topic != b.Topic {
-		return a.Topic < b.Topic
-	}
-	return a.QueueID < b.QueueID
 }
 
 // Restore loads the output of Save.
@@ -290,8 +304,7 @@ func (t *Table) Restore(saved []Saved) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, s := range saved {
-		t.applied[s.Key] = s.Commit
-		t.indexLocked(s.Key)
+		t.applyLocked(s.Key, s.Commit)
 	}
 }
 
@@ -299,18 +312,13 @@ func (t *Table) Restore(saved []Saved) {
 func (t *Table) DropStaged() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	clear(t.staged)
-	clear(t.queued)
+	for _, s := range t.slots {
+		s.unstage()
+		s.queued = false
+	}
 	t.dirty = nil
-	for g, keys := range t.groups {
-		for k := range keys {
-			if _, ok := t.applied[k]; !ok {
-				delete(keys, k)
-			}
-		}
-		if len(keys) == 0 {
-			delete(t.groups, g)
-		}
+	for group := range t.groups {
+		t.dropLocked(group, func(s *slot) bool { return !s.hasApplied })
 	}
 }
 
@@ -318,71 +326,54 @@ func (t *Table) DropStaged() {
 func (t *Table) Reset() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	clear(t.applied)
-	clear(t.changedAt)
-	clear(t.staged)
-	clear(t.queued)
+	clear(t.slots)
 	clear(t.groups)
+	clear(t.readers)
 	t.dirty = nil
 }
 
 // Group returns a group's latest commits, whether staged or applied, sorted by key.
 func (t *Table) Group(group string) []Saved {
 	t.mu.RLock()
-	var out []Saved
-	for k := range t.groups[group] {
-		c, ok := t.staged[k]
-		if !ok {
-			c, ok = t.applied[k]
-		}
-		if ok {
-			out = append(out, Saved{k, c})
-		}
+	defer t.mu.RUnlock()
+	slots := t.groups[group]
+	out := slices.Grow([]Saved(nil), len(slots))
+	for _, s := range slots {
+		out = append(out, Saved{s.Key, s.latest()})
 	}
-	t.mu.RUnlock()
-	sort.Slice(out, func(i, j int) bool { return less(out[i].Key, out[j].Key) })
 	return out
+}
+
+// HasGroup reports whether a group has any commit.
+func (t *Table) HasGroup(group string) bool {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	return len(t.groups[group]) > 0
 }
 
 // Groups returns the sorted names of all groups that have commits.
 func (t *Table) Groups() []string {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	out := make([]string, 0, len(t.groups))
-	for g := range t.groups {
-		out = append(out, g)
-	}
-	sort.Strings(out)
-	return out
+	names := slices.AppendSeq(make([]string, 0, len(t.groups)), maps.Keys(t.groups))
+	slices.Sort(names)
+	return names
 }
 
 // GroupsInTopic returns the groups that have commits in a topic, in unspecified order.
 func (t *Table) GroupsInTopic(topic string) []string {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	var out []string
-	for g, keys := range t.groups {
-		for k := range keys {
-			if k.Topic == topic {
-				out = append(out, g)
-				break
-			}
-		}
-	}
-	return out
+	return slices.Collect(maps.Keys(t.readers[topic]))
 }
 
 // ByTopic is like GroupsInTopic for all topics at once.
 func (t *Table) ByTopic() map[string][]string {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	out := map[string][]string{}
-	for g, keys := range t.groups {
-		for k := range keys {
-			if of := out[k.Topic]; len(of) == 0 || of[len(of)-1] != g { // list each group once, not once per queue
-				out[k.Topic] = append(of, g)
-			}
-		}
+	out := make(map[string][]string, len(t.readers))
+	for topic, groups := range t.readers {
+		out[topic] = slices.Collect(maps.Keys(groups))
 	}
 	return out
 }

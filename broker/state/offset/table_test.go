@@ -11,7 +11,7 @@ import (
 func TestOffsetsAreBounded(t *testing.T) {
 	table := New()
 	for i := range int32(Max - 1) { // fill the map directly, which is faster than Apply
-		table.applied[Key{"many", "t", i}] = Commit{}
+		table.slots[Key{"many", "t", i}] = nil
 	}
 	table.Apply(&entry.Offset{Group: "g", Topic: "t", QueueID: 7, Offset: 1})
 	if !table.CanCommit(Key{"g", "t", 7}) {
@@ -54,8 +54,8 @@ func TestChangedAt(t *testing.T) {
 			t.Errorf("%s: ChangedAt = %d, want %d", step.what, got, step.want)
 		}
 	}
-	if len(table.changedAt) != 0 {
-		t.Errorf("change times of a deleted group remain: %v", table.changedAt)
+	if len(table.slots) != 0 {
+		t.Errorf("change times of a deleted group remain: %v", table.slots)
 	}
 }
 

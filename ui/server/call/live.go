@@ -19,12 +19,13 @@ const (
 // live samples the broker once a second and broadcasts each tick. A slow subscriber misses ticks
 // and never blocks the others.
 type live struct {
-	broker Broker
-	flow   func() inspect.Flow
-	trail  trail.Reader
-	Series series
-	lag    int64 // cached, because computing it for all groups is costly; owned by the sampler
-	lagAge int   // samples since lag was computed
+	broker  Broker
+	flow    func() inspect.Flow
+	backlog func() int64
+	trail   trail.Reader
+	Series  series
+	lag     int64 // read once per point unless someone watches; owned by the sampler
+	lagAge  int   // samples since lag was computed
 
 	mu struct {
 		sync.Mutex
@@ -33,8 +34,8 @@ type live struct {
 	}
 }
 
-func NewLive(b Broker, flow func() inspect.Flow, t trail.Reader) *live {
-	l := &live{broker: b, flow: flow, trail: t}
+func NewLive(b Broker, flow func() inspect.Flow, backlog func() int64, t trail.Reader) *live {
+	l := &live{broker: b, flow: flow, backlog: backlog, trail: t}
 	l.mu.listeners = map[chan *api.Tick]bool{}
 	return l
 }
@@ -57,7 +58,7 @@ func (l *live) sample(nowMillis int64) {
 	n := l.broker.InspectNode()
 	l.lagAge++
 	if l.lagAge >= pointSamples || l.watched() {
-		l.lag, l.lagAge = LagOf(l.broker.InspectGroups()), 0
+		l.lag, l.lagAge = l.backlog(), 0
 	}
 	p, ok := l.Series.add(counters{nowMillis, l.flow(), l.lag})
 	if !ok {

@@ -47,6 +47,7 @@ type Broker interface {
 type Options struct {
 	Broker    Broker
 	Flow      func() inspect.Flow // cluster-wide traffic counters; defaults to Broker's
+	Backlog   func() int64        // unacknowledged messages of all groups but the system's; defaults to Broker's
 	Cluster   Cluster             // set together with Operator and Controls
 	Operator  Operator            // if nil, the console is read-only
 	Reported  *reported.Notes     // adds the reports of applications to findings; may be nil

@@ -244,7 +244,7 @@ func (a *alertSource) ownReport() engine.Node {
 	for _, l := range front.Limits() {
 		f.Limits = append(f.Limits, engine.Limit{Name: l.Name, Used: l.Used, Max: l.Max})
 	}
-	groups := a.broker.InspectGroupLags()
+	groups := a.broker.activeGroupLags()
 	f.Active = activeGroups(groups, f.At)
 	reported, limit := engine.Report(groups, f.At)
 	f.Groups, f.Limits = reported, append(f.Limits, limit)
@@ -295,16 +295,13 @@ func retriesByGroup(all []inspect.Out) (out []engine.Out) {
 // maxActiveGroups limits the groups that a node reports as active.
 const maxActiveGroups = 100_000
 
-// activeWindow is how long a group counts as active after its last acknowledgment.
-const activeWindow = 10 * time.Minute
-
-// activeGroups returns the IdleSince time of each non-system group that was active within activeWindow and has no
+// activeGroups returns the IdleSince time of each non-system group that was active within inspect.ActiveFor and has no
 // backlog on this node, for at most maxActiveGroups groups.
 func activeGroups(all []inspect.GroupLag, now time.Time) map[string]int64 {
 	since := map[string]int64{}
 	for i := range all {
 		g := &all[i]
-		if !g.System && g.LagMessages == 0 && now.Sub(time.UnixMilli(g.IdleSince)) < activeWindow &&
+		if !g.System && g.LagMessages == 0 && now.Sub(time.UnixMilli(g.IdleSince)) < inspect.ActiveFor &&
 			len(since) < maxActiveGroups {
 			since[g.Name] = g.IdleSince
 		}

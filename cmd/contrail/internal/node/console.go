@@ -49,7 +49,7 @@ func (n *node) startConsole() error {
 	}
 	operator := n.consoleOperator()
 	console, err := server.New(server.Options{
-		Broker: brokerWithCertificates{&freshBroker{consoleBroker: b}, n}, Flow: n.clusterFlow,
+		Broker: brokerWithCertificates{&freshBroker{consoleBroker: b}, n}, Flow: n.clusterFlow, Backlog: b.backlog,
 		Cluster:  consoleAdmin{n, operator.Client},
 		Operator: operator, NoChanges: n.readOnlyReason(l.Addr()), ReadTrail: readTrail, Alarms: n.consoleAlerts(),
 		Audit:   n.audit,

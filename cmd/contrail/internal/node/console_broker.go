@@ -14,6 +14,7 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/service/manage"
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/ui/server/call"
 )
 
 // consoleBroker presents all broker groups as one broker, for the console and the metrics. Followers lag their leaders
@@ -210,6 +211,33 @@ func (c consoleBroker) InspectGroupLags() []inspect.GroupLag {
 		}
 	}
 	return manage.Merged(all, func(s *inspect.GroupLag) string { return s.Name }, manage.AddGroupLag)
+}
+
+// activeGroupLags is like InspectGroupLags, but leaves out the idle groups.
+func (c consoleBroker) activeGroupLags() []inspect.GroupLag {
+	var all []inspect.GroupLag
+	for _, b := range c.brokers() {
+		all = append(all, b.svc.Inspect.ActiveGroupLags()...)
+	}
+	return manage.Merged(all, func(s *inspect.GroupLag) string { return s.Name }, manage.AddGroupLag)
+}
+
+var readBacklog = newRead("backlog", func(_ context.Context, b *broker, _ readArgs) (int64, *service.Error) {
+	return b.svc.Inspect.Backlog(), nil
+})
+
+// backlog returns the unacknowledged messages of all consumer groups but the system's.
+func (c consoleBroker) backlog() (messages int64) {
+	ctx := context.Background()
+	for _, b := range c.brokers() {
+		lag, err := readBacklog.tryFrom(ctx, c.n, b, readArgs{})
+		if err != nil { // earlier releases lack that read
+			groups, _ := readGroups.from(ctx, c.n, b, readArgs{})
+			lag = call.LagOf(groups)
+		}
+		messages += lag
+	}
+	return messages
 }
 
 // InspectOut implements metrics.Source.

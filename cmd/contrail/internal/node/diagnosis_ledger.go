@@ -21,10 +21,6 @@ const (
 	// bucket.
 	feedMaxDelay = 1500 * time.Millisecond
 	feedChunk    = 4 << 20
-	// With more than sweepGroups consumer groups, those without traffic or a known backlog are inspected only in every
-	// sweepBuckets-th bucket.
-	sweepGroups  = 5000
-	sweepBuckets = 6
 	// maxLookups limits the half messages that are read in one feedInterval, to find the topics of transactions.
 	maxLookups = 5000
 )
@@ -39,7 +35,6 @@ type feed struct {
 	retries  *service.RetryIndex // nil while this node does not lead
 	record   uint64              // the next journal record
 	complete bool                // true if no row of the current bucket was missed
-	skipping int                 // buckets until all consumer groups are inspected again
 }
 
 // recordLedger calls closed with the frame of each time bucket, until ctx is canceled. Buckets end at multiples of
@@ -90,7 +85,7 @@ func (n *node) recordLedger(ctx context.Context, closed func(ledger.Frame)) {
 // observe passes the state of the consumer groups to the recorder.
 func (f *feed) observe(r *ledger.Recorder, endMicros int64) {
 	if f.deriver == nil {
-		f.skipping, f.retries = 0, nil
+		f.retries = nil
 		return
 	}
 	if f.retries == nil {
@@ -99,17 +94,11 @@ func (f *feed) observe(r *ledger.Recorder, endMicros int64) {
 	if !f.retries.Advance() {
 		r.RetriesBehind()
 	}
-	var names []string
-	if f.skipping > 0 {
-		names, f.skipping = r.Active(), f.skipping-1
-	} else if names = f.b.svc.Inspect.GroupNames(); len(names) > sweepGroups {
-		f.skipping = sweepBuckets - 1
-	}
-	for _, name := range names {
-		if g, ok := f.b.svc.Inspect.Group(name); ok {
-			r.Retries(&g, f.retries.Of(&g))
-			r.Observe(&g, endMicros)
-		}
+	// Any other group has neither traffic nor a backlog, so the ledger has nothing to say about it.
+	groups := f.b.svc.Inspect.NotableGroups(append(r.Active(), f.retries.Groups()...))
+	for _, g := range groups {
+		r.Retries(&g, f.retries.Of(&g))
+		r.Observe(&g, endMicros)
 	}
 }
 

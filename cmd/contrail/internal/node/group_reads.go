@@ -71,7 +71,16 @@ func newRead[R any](name string, run func(context.Context, *broker, readArgs) (R
 }
 
 // from reads from b's group. The error is a *service.Error from the replica, or wraps errOmitted.
-func (r groupRead[R]) from(ctx context.Context, n *node, b *broker, a readArgs) (value R, err error) {
+func (r groupRead[R]) from(ctx context.Context, n *node, b *broker, a readArgs) (R, error) {
+	value, err := r.tryFrom(ctx, n, b, a)
+	if errors.Is(err, errOmitted) {
+		b.reads.failedAt.Store(new(time.Now()))
+	}
+	return value, err
+}
+
+// tryFrom is like from, but a failure does not make the group count as omitted. It is for reads that have a fallback.
+func (r groupRead[R]) tryFrom(ctx context.Context, n *node, b *broker, a readArgs) (value R, err error) {
 	if n.hasWholeReplica(b) {
 		return r.onNode(ctx, n, b, n.conf.Replication.ID, a)
 	}
@@ -80,7 +89,6 @@ func (r groupRead[R]) from(ctx context.Context, n *node, b *broker, a readArgs) 
 			return value, err
 		}
 	}
-	b.reads.failedAt.Store(new(time.Now()))
 	return value, fmt.Errorf("broker group %s: %w", b.name, errOmitted)
 }
 
