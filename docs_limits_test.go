@@ -264,6 +264,7 @@ var limits = []struct {
 	}},
 	{"Diagnosis", []limit{
 		{"Groups with traffic, a backlog or a history", "diagnostics/findings.maxGroups", plain},
+		{"Applications with a history", "diagnostics/findings.maxApplications", plain},
 		{"Consumers in the ledger", "diagnostics/ledger.MaxConsumers", plain},
 		{"Pairs of a group and a queue in the ledger", "diagnostics/ledger.MaxQueues", plain},
 		{"Topics in the ledger", "diagnostics/ledger.MaxTopics", plain},

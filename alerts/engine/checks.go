@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/alerts/rules"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 )
 
 // Check is a rule of alerts/rules that the engine evaluates.
@@ -87,6 +88,9 @@ func Evaluate(s *Snapshot, trends *Trends, settings []Setting) []Result {
 		}
 		trends.rule = set.Rule
 		found := l.narrow(l.find(c.definition, set.widest(c.Below)), &set, &c)
+		if c.definition.InUse {
+			found = slices.DeleteFunc(found, func(f Finding) bool { return l.isExempt(&f, &set) })
+		}
 		if c.definition.Assessed {
 			found = l.assess(found, &set, &c)
 		} else if c.definition.Value == rules.DeadLetters || c.definition.Value == rules.DeadLetterRate {
@@ -111,6 +115,13 @@ func Evaluate(s *Snapshot, trends *Trends, settings []Setting) []Result {
 		}
 	}
 	return out
+}
+
+// isExempt reports whether a match is about an unused group. An operator who has tuned the rule has asked for its plain condition,
+// which then gives way only to a mark.
+func (l *evaluation) isExempt(f *Finding, set *Setting) bool {
+	reason := l.Unused[f.Labels["consumer_group"]].Reason
+	return reason == findings.Marked || reason == findings.NeverSeen && !cmp.Or(f.setting, set).Tuned
 }
 
 func worstFirst(found []Finding, below bool) {

@@ -24,6 +24,9 @@ func (a *Alarm) partOf(first *Alarm) bool {
 	if a.Rule == "unread-deleted-soon" && first.Rule == "unread-deleted" { // the deletion has already begun
 		return sameSubject(a, first) && (first.State == Firing || a.Seen <= first.Resolved)
 	}
+	if first != a && a.sharesCause(first) {
+		return compareSeverity(a, first) >= 0 && a.overlaps(first, 0)
+	}
 	if first.Episode == nil || first == a || first.Fired == 0 || a.User != nil {
 		return false
 	}
@@ -44,6 +47,11 @@ func (a *Alarm) partOf(first *Alarm) bool {
 	if r, _ := rules.Find(a.Rule); r.Value != nil && a.Episode == nil {
 		lingers = r.Value.Window.Milliseconds()
 	}
+	return a.overlaps(first, lingers)
+}
+
+// overlaps reports whether first is still firing, or a has outlasted it by at most lingers milliseconds.
+func (a *Alarm) overlaps(first *Alarm, lingers int64) bool {
 	return first.State == Firing || a.Fired < first.Resolved && a.Seen <= first.Resolved+lingers
 }
 
@@ -65,9 +73,9 @@ func compareSeverity(a, b *Alarm) int {
 	return slices.Index(policy.Severities, string(a.Severity())) - slices.Index(policy.Severities, string(b.Severity()))
 }
 
-// forecastRank sorts the warning about a deletion after the other alerts, one of which may report that deletion.
-func forecastRank(a *Alarm) int {
-	if a.Rule == "unread-deleted-soon" {
+// symptomRank sorts the warning about a deletion, and the suspected symptoms of a failed node, after the alerts that may cover them.
+func symptomRank(a *Alarm) int {
+	if a.Rule == "unread-deleted-soon" || a.Cause != nil && a.Cause.Suspected {
 		return 1
 	}
 	return 0
@@ -122,7 +130,7 @@ func (b *Book) prolongIncidents(at int64) {
 // yet. The empty entry means that the first notification is outstanding. If once is set, it leaves out the symptoms of the
 // incidents that have already been queued for the receiver.
 func (b *Book) queueNotifications(receiver string, once bool) {
-	var queued, fresh []*Alarm
+	var queued, listed, fresh []*Alarm
 	for _, a := range b.all() {
 		switch _, known := a.Told[receiver]; {
 		case b.muted(a) != nil:
@@ -133,10 +141,19 @@ func (b *Book) queueNotifications(receiver string, once bool) {
 		}
 	}
 	slices.SortStableFunc(fresh, func(x, y *Alarm) int {
-		return cmp.Or(compareSeverity(x, y), cmp.Compare(forecastRank(x), forecastRank(y)), cmp.Compare(x.Since, y.Since))
+		return cmp.Or(compareSeverity(x, y), cmp.Compare(symptomRank(x), symptomRank(y)), cmp.Compare(x.Since, y.Since))
 	})
 	for _, a := range fresh {
-		if !once || !slices.ContainsFunc(queued, a.partOf) {
+		lists := func(first *Alarm) bool { return a.sharesCause(first) && a.partOf(first) }
+		continues := func(first *Alarm) bool { return sameSubject(a, first) && a.partOf(first) }
+		switch {
+		case once && slices.ContainsFunc(queued, lists):
+			listed = append(listed, a) // it covers the later symptoms of its own subject
+		case once && (slices.ContainsFunc(queued, a.partOf) || slices.ContainsFunc(listed, continues) || b.awaitsCause(a, receiver)):
+		default:
+			if once && a.outlastsCause(queued) {
+				a.Cause = nil
+			}
 			a.setNotified(receiver, "")
 			queued, b.dirty = append(queued, a), true
 		}

@@ -59,7 +59,9 @@ func (b *Book) Unsent(receiver string, now time.Time) (unsent []Alarm) {
 	at := now.UnixMilli()
 	for _, a := range slices.Backward(b.all()) {
 		if b.isUnsent(a, receiver, at) || b.isRepeatDue(a, receiver, at) {
-			unsent = append(unsent, *a)
+			one := *a
+			one.Related = b.related(a, receiver)
+			unsent = append(unsent, one)
 		}
 	}
 	return unsent

@@ -36,11 +36,12 @@ type Snapshot struct {
 	AllGroups []inspect.Group
 	Remote    bool
 
-	// Rates (by group), Sends (by topic) and Findings come from live diagnosis. SignalsComplete reports that none of its
+	// Rates (by group), Sends (by topic), Findings and Unused come from live diagnosis. SignalsComplete reports that none of its
 	// data is missing, and Assessed that it is not impaired.
 	Rates           map[string]findings.Summary
 	Sends           map[string]findings.TopicSummary
 	Findings        []findings.Finding
+	Unused          map[string]findings.UnusedGroup
 	SignalsComplete bool
 	Assessed        bool
 	Expected        func(group string) findings.Expectation // what the group's owner has declared; may be nil
@@ -78,6 +79,7 @@ type Group = inspect.GroupLag
 // Node is a node's report to the coordinator.
 type Node struct {
 	Name            string    `json:"name"`
+	ID              uint64    `json:"-"` // of its replicas; the coordinator sets it
 	Away            bool      `json:"-"` // the leader cannot reach the node
 	At              time.Time `json:"at"`
 	DiskTotal       int64     `json:"diskTotal"`

@@ -68,6 +68,10 @@ type Alarm struct {
 	User *UserRule `json:"user,omitempty"`
 	// The finding that raised the alert of a built-in rule, if one did.
 	Episode *Episode `json:"episode,omitempty"`
+	// The failed application or node that explains the alert; absent if there is none. Alerts that share it send one notification.
+	Cause *Cause `json:"cause,omitempty"`
+	// Related lists the alerts with that cause for which the notification also stands. Only a Receiver sees it.
+	Related []Alarm `json:"-"`
 	// Runbook is the URL that the owner of the consumer group or topic has recorded. Only a Receiver sees it.
 	Runbook string `json:"-"`
 	// Lower bounds on the messages that were skipped, dead-lettered, rejected or otherwise harmed for good while the alert

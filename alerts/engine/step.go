@@ -65,6 +65,9 @@ func (b *Book) Step(now time.Time, results []Result) (fired, resolved []*Alarm) 
 		}
 		b.outcomes[r.Rule] = outcome
 	}
+	for _, a := range fired {
+		a.Cause = diagnosis.causeOf(a)
+	}
 	b.prolongIncidents(at)
 	for key, a := range b.active {
 		if a.Seen != at {

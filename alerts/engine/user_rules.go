@@ -108,7 +108,7 @@ func (m *measurement) evaluate(r *policy.Compiled, active []map[string]string) R
 }
 
 func wantsFinding(r *policy.Compiled, code string, severity findings.Severity) bool {
-	return r.Finding == code || r.Finding == "" && severity != findings.Warning
+	return r.Finding == code || r.Finding == "" && severity != findings.Warning && code != findings.ApplicationDown // its parts match
 }
 
 // measure collects the values of a signal or, if signal is empty, the current findings.

@@ -70,6 +70,9 @@ func (m *Alertmanager) postable(a *engine.Alarm, now *live) postable {
 	if a.Team != "" {
 		p.Labels["team"] = a.Team
 	}
+	if a.Cause != nil { // for group_by
+		p.Labels["cause"] = a.Cause.Kind + " " + a.Cause.Name
+	}
 	maps.Copy(p.Labels, a.Labels)
 	p.Labels["alertname"], p.Labels["severity"], p.Labels["alarm"] = w.name, string(w.severity), a.Rule
 	if p.GeneratorURL != "" {

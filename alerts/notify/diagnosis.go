@@ -49,6 +49,9 @@ type Finding struct {
 var transactionRules = []string{"half-message-old", "transaction-given-up"}
 
 func concerns(f *findings.Finding, a *engine.Alarm) bool {
+	if f.Code == findings.ApplicationDown { // it may count the messages of other teams
+		return false
+	}
 	if f.Code == findings.Undecided && slices.Contains(transactionRules, a.Rule) {
 		return true
 	}

@@ -46,7 +46,7 @@ func (m *message) String() string {
 const (
 	brief    = iota // who is affected, and the harm
 	withNext        // also the next step
-	full            // also the cause and the runbook
+	full            // also the related alerts, the cause and the runbook
 )
 
 // An entry is an alert with its text at each level of detail.
@@ -78,7 +78,7 @@ func (o *Options) entries(alerts []engine.Alarm) []entry {
 		w = w.plain()
 		e := entry{alert: a, words: w, level: full}
 		e.texts[full] = o.text(a, w)
-		w.cause, w.impact, w.runbook = "", "", ""
+		w.cause, w.impact, w.related, w.runbook = "", "", "", ""
 		e.texts[withNext] = o.text(a, w)
 		w.next = ""
 		e.texts[brief] = o.text(a, w)

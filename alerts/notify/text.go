@@ -75,7 +75,7 @@ func began(a *engine.Alarm) int64 {
 	return min(a.Since, a.Seen-stoppedFor/1000)
 }
 
-// text renders one alert in at most five lines, without the link to its page.
+// text renders one alert in at most five lines, and one more for related alerts, without the link to its page.
 func (o *Options) text(a *engine.Alarm, w wording) string {
 	code := "firing"
 	switch {
@@ -86,7 +86,7 @@ func (o *Options) text(a *engine.Alarm, w wording) string {
 	}
 	utc, since := catalog.Locale{}, began(a)
 	return templates.Text(o.Locale, code, catalog.Values("state", o.state(a, &w), "who", w.who, "team", w.team,
-		"harm", sentences(o.Locale, w.harm, w.impact), "cause", w.cause, "next", w.next, "runbook", w.runbook,
+		"harm", sentences(o.Locale, w.harm, w.impact), "related", w.related, "cause", w.cause, "next", w.next, "runbook", w.runbook,
 		"outcome", w.outcome, "resolved", utc.Time(a.Resolved*1000),
 		"since", utc.Time(since*1000), "until", utc.Time(a.Seen*1000), "lasted", time.Duration(a.Seen-since)*time.Millisecond))
 }

@@ -55,6 +55,10 @@ type Notice struct {
 	Messages   []string          `json:"messages"`          // IDs of example messages
 	// Diagnosis is set for firing alerts about a consumer group, a topic or transactions.
 	Diagnosis *Diagnosis `json:"diagnosis,omitempty"`
+	// Cause is set if a failed application or node explains the alert. Related lists the other alerts that it has caused so far,
+	// which are not sent.
+	Cause   *engine.Cause `json:"cause,omitempty"`
+	Related []Related     `json:"related,omitempty"`
 	// ActionNeeded is set for a resolved alert whose harm remains. FirstStep says what is left to do.
 	ActionNeeded bool `json:"actionNeeded,omitempty"`
 	// Lost holds lower bounds on the messages that were harmed for good, by the kind of finding that counted them.
@@ -97,7 +101,11 @@ func (w *Webhook) notice(a *engine.Alarm, now *live) (Notice, string) {
 		ResolvedAt: formatTime(a.Resolved),
 		Meaning:    sentences(w.o.Locale, words.impact, words.cause), FirstStep: words.next, Page: w.o.page(a),
 		Messages: []string{}, Diagnosis: now.diagnosis(w.o.Locale, a), ActionNeeded: words.unfinished, Lost: a.Lost,
-		Runbook: cmp.Or(words.runbook, w.o.runbook(a, w.o.Console)), Test: isTest(a),
+		Runbook: cmp.Or(words.runbook, w.o.runbook(a, w.o.Console)), Test: isTest(a), Cause: a.Cause,
+	}
+	for i := range a.Related {
+		r := &a.Related[i]
+		n.Related = append(n.Related, Related{ID: r.ID, Rule: r.Rule, Labels: r.Labels, Value: r.Value})
 	}
 	if a.Frozen != nil {
 		for _, m := range a.Frozen.Examples {

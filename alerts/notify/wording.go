@@ -24,6 +24,7 @@ type wording struct {
 	summary   string // the harm with its subject, for receivers that show it alone
 	outcome   string // the observed state when the alert resolved
 	impact    string // what follows from the harm
+	related   string // the alerts with the same cause
 	cause     string // starts with a label that says how certain it is
 	next      string
 	runbook   string // a URL that is safe to show
@@ -49,6 +50,9 @@ func (o *Options) wording(a *engine.Alarm, now *live) wording {
 		w.episode(l, a, now)
 	default:
 		w.rule(l, a, now)
+	}
+	if a.Cause != nil {
+		w.sharedCause(l, a)
 	}
 	if a.User != nil && a.State != engine.Resolved {
 		w.harm = templates.Text(l, "user-harm", catalog.Values("title", w.title, "summary", w.harm))
@@ -250,6 +254,7 @@ func (w wording) plain() wording {
 	w.title, w.who, w.team = plain(w.title, maxNameBytes), plain(w.who, maxNameBytes), plain(w.team, maxNameBytes/2)
 	w.harm, w.summary = plain(w.harm, maxSentenceBytes), plain(w.summary, maxSentenceBytes)
 	w.impact, w.cause = plain(w.impact, maxSentenceBytes), plain(w.cause, 2*maxSentenceBytes)
+	w.related = plain(w.related, 2*maxSentenceBytes)
 	rewrite := plain
 	if w.keepLinks {
 		rewrite = plainWithLinks

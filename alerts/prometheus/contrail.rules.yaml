@@ -59,7 +59,10 @@ groups:
   - name: contrail
     rules:
       - alert: ContrailUnreadDeleted
-        expr: sum by (cluster, consumer_group) (increase(contrail_group_deleted_unread_total[15m])) > 0
+        expr: |-
+          sum by (cluster, consumer_group) (increase(contrail_group_deleted_unread_total[15m])) > 0
+          unless on (cluster, consumer_group)
+          contrail_group_unused == 1
         labels:
           alarm: unread-deleted
           severity: critical
@@ -75,6 +78,8 @@ groups:
           min by (cluster, consumer_group) (contrail_group_deletion_seconds) < 1 * max by (cluster, consumer_group) (rocketmq_consumer_lag_latency_milliseconds{is_system="false"}) / 1000
           and on (cluster, consumer_group)
           min by (cluster, consumer_group) (contrail_group_deletion_seconds) > 15
+          unless on (cluster, consumer_group)
+          contrail_group_unused == 1
         for: 2m
         labels:
           alarm: unread-deleted-soon
@@ -90,6 +95,8 @@ groups:
             or sum by (cluster, consumer_group) (rocketmq_consumer_lag_messages{is_system="false"})) > 0
           and on (cluster, consumer_group)
           max by (cluster, consumer_group) (contrail_group_members) == 0
+          unless on (cluster, consumer_group)
+          contrail_group_unused == 1
         for: 2m
         labels:
           alarm: group-offline
@@ -136,6 +143,8 @@ groups:
         expr: |-
           (deriv(sum by (cluster, consumer_group) (rocketmq_consumer_lag_messages{is_system="false",consumer_group!="_other"})[30m:1m]) and on (cluster, consumer_group) rocketmq_consumer_lag_messages{is_system="false",consumer_group!="_other"} offset 450s
             unless on (cluster, consumer_group) max_over_time(contrail_group_paused_messages[30m])) > 1
+          unless on (cluster, consumer_group)
+          contrail_group_unused == 1
         for: 10m
         labels:
           alarm: group-falls-behind

@@ -83,6 +83,12 @@ tests:
         values: "0x10"
       - series: rocketmq_consumer_lag_messages{cluster="c",consumer_group="fine",is_system="false",node_id="n1"}
         values: 9x10
+      - series: rocketmq_consumer_lag_messages{cluster="c",consumer_group="legacy",is_system="false",node_id="n1"}
+        values: 9x10
+      - series: contrail_group_members{cluster="c",consumer_group="legacy",node_id="n1"}
+        values: "0x10"
+      - series: contrail_group_unused{cluster="c",consumer_group="legacy",node_id="n2"}
+        values: 1x10
       - series: contrail_group_members{cluster="c",consumer_group="fine",node_id="n1"}
         values: "0x10"
       - series: contrail_group_members{cluster="c",consumer_group="fine",node_id="n2"}

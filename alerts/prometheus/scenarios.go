@@ -66,6 +66,9 @@ var scenarios = []scenario{
 			`contrail_group_members{` + billing + `,node_id="n1"} 0x10`, `contrail_group_members{` + billing +
 				`,node_id="n2"} 0x10`,
 			`rocketmq_consumer_lag_messages{` + fine + `,is_system="false",node_id="n1"} 9x10`,
+			`rocketmq_consumer_lag_messages{cluster="c",consumer_group="legacy",is_system="false",node_id="n1"} 9x10`,
+			`contrail_group_members{cluster="c",consumer_group="legacy",node_id="n1"} 0x10`,
+			`contrail_group_unused{cluster="c",consumer_group="legacy",node_id="n2"} 1x10`,
 			`contrail_group_members{` +
 				fine + `,node_id="n1"} 0x10`, `contrail_group_members{` + fine + `,node_id="n2"} 1x10`}},
 	{id: "group-offline", at: "5m", labels: ofGroup(),

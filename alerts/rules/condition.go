@@ -89,5 +89,9 @@ func (r *Rule) promQL() string {
 	for _, c := range r.Condition(r.Threshold) {
 		parts = append(parts, c.promQL())
 	}
-	return strings.Join(parts, "\nand on "+r.Value.labelList()+"\n")
+	expr := strings.Join(parts, "\nand on "+r.Value.labelList()+"\n")
+	if r.InUse {
+		expr += "\nunless on " + r.Value.labelList() + "\ncontrail_group_unused == 1"
+	}
+	return expr
 }

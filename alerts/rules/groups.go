@@ -3,14 +3,14 @@ package rules
 // groups holds the rules about consumer groups.
 var groups = []Rule{
 	{
-		ID: "unread-deleted", Alert: "ContrailUnreadDeleted", Severity: Critical,
+		ID: "unread-deleted", Alert: "ContrailUnreadDeleted", InUse: true, Severity: Critical,
 		Unit:    UnitMessages,
 		Value:   DeletedUnread,
 		Summary: `Messages that retention deleted before {{ $labels.consumer_group }} acknowledged them: {{ printf "%.0f" $value }} (threshold 0 in 15m)`,
 		Page:    "/groups/{consumer_group}",
 	},
 	{
-		ID: "unread-deleted-soon", Alert: "ContrailUnreadDeletedSoon",
+		ID: "unread-deleted-soon", Alert: "ContrailUnreadDeletedSoon", InUse: true,
 		Unit:     UnitSeconds,
 		Severity: Critical, Hold: 2 * minute,
 		Threshold: 4 * 3600,
@@ -23,7 +23,7 @@ var groups = []Rule{
 		Page:    "/groups/{consumer_group}",
 	},
 	{
-		ID: "group-offline", Alert: "ContrailGroupOffline", Assessed: true,
+		ID: "group-offline", Alert: "ContrailGroupOffline", InUse: true, Assessed: true,
 		Unit:     UnitMessages,
 		Severity: Critical, Hold: 2 * minute,
 		Value:   Backlog,
@@ -54,7 +54,7 @@ var groups = []Rule{
 		Page:    "/groups/{consumer_group}",
 	},
 	{
-		ID: "group-falls-behind", Alert: "ContrailGroupFallsBehind",
+		ID: "group-falls-behind", Alert: "ContrailGroupFallsBehind", InUse: true,
 		Unit:     UnitPerSecond,
 		Severity: Warning, Hold: 10 * minute,
 		Threshold: 1,

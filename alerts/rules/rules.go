@@ -45,7 +45,9 @@ type Rule struct {
 	// They use its condition only where an operator has set a threshold or a hold time, and while diagnosis is impaired.
 	// A rule without a condition has no Prometheus equivalent.
 	Assessed bool
-	Unit     string // of Threshold; not set if PrometheusOnly is
+	// InUse limits a rule about consumer groups to those that are not unused.
+	InUse bool
+	Unit  string // of Threshold; not set if PrometheusOnly is
 	// Threshold replaces the word LIMIT in Summary.
 	Threshold float64
 	// The rule matches a subject whose Value is above the threshold, or below it if Below is set, and for which all

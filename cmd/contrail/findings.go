@@ -119,6 +119,9 @@ func printFindings(w io.Writer, l catalog.Locale, found *api.Findings) {
 	if found.Omitted > 0 {
 		fmt.Fprintf(w, "\n%s\n", text("omitted", "count", found.Omitted))
 	}
+	if u := found.Unused; u != nil {
+		fmt.Fprintf(w, "\n%s\n", text("unused-total", "count", u.Groups, "backlog", u.Lag))
+	}
 	if len(found.Ended) > 0 {
 		fmt.Fprintf(w, "\n%s\n", text("ended"))
 	}

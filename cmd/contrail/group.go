@@ -45,7 +45,8 @@ func groupCommand() *cobra.Command {
 			"  contrail group set billing --max-retries 5 --team payments\n  contrail group set billing --order-by-key --dry-run"),
 		connect.Ignores(pauseCommand(), "lang", "unmask"), connect.Ignores(resumeCommand(), "lang", "unmask"),
 		connect.Ignores(limitCommand(), "lang", "unmask"), connect.Ignores(unblockCommand(), "lang"),
-		connect.Ignores(deadlineCommand(), "unmask"),
+		connect.Ignores(deadlineCommand(), "unmask"), connect.Ignores(unusedCommand(), "unmask"),
+		connect.Ignores(markUnusedCommand(), "unmask"),
 	} {
 		c.AddCommand(connect.Rejects(sub, "groups"))
 	}

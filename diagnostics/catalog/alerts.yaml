@@ -649,6 +649,7 @@ episode.late: {en: "Messages are waiting too long", zh: "消息等待时间过�
 episode.unfinished: {en: "Messages have been retrying for too long", zh: "消息重试时间过长"}
 episode.work-stopped: {en: "A consumer group completes few or no messages", zh: "消费组几乎没有消费成功的消息"}
 episode.filtered: {en: "A subscription is filtering out messages", zh: "消息被订阅条件过滤"}
+episode.tag-fails: {en: "All messages with one tag are failing", zh: "某个 Tag 的消息全部消费失败"}
 episode.retried: {en: "Messages are failing", zh: "消息消费失败"}
 episode.lapsed-share: {en: "Messages are not acknowledged in time", zh: "消息未被及时确认"}
 episode.dead-lettered: {en: "Messages are being dead-lettered", zh: "消息进入死信队列"}

@@ -409,3 +409,17 @@ identity-reused:
 possibly-repeated:
   en: "{broker} stored it as possibly repeated, because {otherBroker} could not rule out an earlier copy"
   zh: "{otherBroker} 无法排除存在更早的副本，因此 {broker} 存储了该消息并标记为可能重复"
+
+# What package changes makes of the events of an application's consumers.
+application-rollout:
+  en: "{application} was deployed or restarted: its consumers started on {joined:count|host|hosts} and stopped on {left:number}{others:if|application-version}"
+  zh: "{application} 发布或重启：消费者在 {joined:number} 台主机上启动，在 {left:number} 台主机上停止{others:if|application-version}"
+application-joined:
+  en: "{application} joined {groups:number} consumer groups from {joined:count|host|hosts}{others:if|application-version}"
+  zh: "{application} 从 {joined:number} 台主机加入了 {groups:number} 个消费组{others:if|application-version}"
+application-left:
+  en: "{application} left {groups:number} consumer groups on {left:count|host|hosts}"
+  zh: "{application} 在 {left:number} 台主机上退出了 {groups:number} 个消费组"
+application-version:
+  en: ", with client {version} instead of {others}"
+  zh: "，客户端版本由 {others} 变为 {version}"

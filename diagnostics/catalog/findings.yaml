@@ -4,6 +4,12 @@
 offline:
   en: "{group}: no consumer {ended:tense|is|was} online, with {backlog:count|message|messages} unacknowledged, the oldest for at least {age:duration}."
   zh: "{group}：没有消费者在线，{backlog:number} 条消息未确认，最早的一条已等待至少 {age:duration}。"
+application-down:
+  en: "Application {application} has had no instance connected since {lastInstance:time}, and {backlog:count|message waits|messages wait} in {count:number} of its consumer groups."
+  zh: "应用 {application} 自 {lastInstance:time} 起没有实例在线，其 {count:number} 个消费组中有 {backlog:number} 条消息在等待。"
+tag-fails:
+  en: "{group}: messages with tag {tag} {ended:tense|keep|kept} failing while others {ended:tense|succeed|succeeded}. Since {tagSince:time}, at least {tagSent:count|was|were} sent to {topic}, and at least {tagFailed:count|attempt|attempts} at them failed."
+  zh: "{group}：Tag 为 {tag} 的消息持续消费失败，其他消息消费正常。自 {tagSince:time} 起，{topic} 至少收到 {tagSent:number} 条此类消息，消费失败至少 {tagFailed:number} 次。"
 group-silent:
   en: "{group} {ended:tense|has|had} acknowledged nothing for at least {idle:duration}, with {backlog:count|message|messages} {ageRestarted:if|without-age|with-age}."
   zh: "{group} 已至少 {idle:duration}没有确认任何消息，{backlog:number} 条消息{ageRestarted:if|without-age|with-age}。"
@@ -230,6 +236,18 @@ fewer-consumers:
 failing-tag:
   en: "Messages with tag {tag} in {topic} {ended:tense|fail|failed}. They made up {traitShare:percent} of the failures and {traitTraffic:percent} of the topic's traffic."
   zh: "{topic} 中 Tag 为 {tag} 的消息消费失败。它们占失败的 {traitShare:percent}，占该主题流量的 {traitTraffic:percent}。"
+rejects-tag:
+  en: "The consumers cannot process any message with tag {tag}. These messages will be dead-lettered after their last retry."
+  zh: "消费者无法处理任何 Tag 为 {tag} 的消息。重试次数用完后，这些消息将进入死信队列。"
+application-gone:
+  en: "Its application, {application}, lost its last instance at about {downSince:time}."
+  zh: "所属应用 {application} 的最后一个实例约在 {downSince:time} 断开。"
+ran-steadily:
+  en: "The application had been running for at least {ranFor:duration}, so its groups' deadlines are not awaited."
+  zh: "该应用此前已持续运行至少 {ranFor:duration}，因此不再等待各消费组的消费时限。"
+application-inferred:
+  en: "The instances and groups of an application are inferred from its clients."
+  zh: "应用的实例和消费组是根据客户端推断的。"
 failing-trait:
   en: "Of {traitOf:number} recently failed messages, {traitShare:percent} {trait:phrase}, compared with {traitOthers:percent} of the others."
   zh: "最近失败的 {traitOf:number} 条消息中，有 {traitShare:percent} {trait:phrase}，其他消息中只有 {traitOthers:percent}。"
@@ -534,8 +552,14 @@ restart-consumer:
   en: "Save the thread stacks of {reporter} with the group check, and then restart it. Its unfinished messages will be delivered again."
   zh: "先用消费组诊断保存 {reporter} 的线程堆栈，再重启它。未处理完的消息会再次投递。"
 start-consumers:
-  en: "Start the consumers, or read their logs to see why they do not connect. If the group is not in use, mark it as idle."
-  zh: "启动消费者，或查看日志排查无法连接的原因。如果该组已不再使用，请将其标记为闲置。"
+  en: "Start the consumers, or read their logs to see why they do not connect. If the group is no longer in use, run: contrail group mark-unused {group}"
+  zh: "启动消费者，或查看日志排查无法连接的原因。如果该组已不再使用，请运行：contrail group mark-unused {group}"
+start-application:
+  en: "Start {application}, or read its logs to see why it does not connect. If it has been retired, mark its groups as unused."
+  zh: "启动 {application}，或查看日志排查无法连接的原因。如果该应用已下线，请将其消费组标记为未使用。"
+fix-tag:
+  en: "Look for the error with tag {tag} in the consumers' logs, and fix the consumer or the producer. The messages are retried until then, and can be resent from the dead letters afterward."
+  zh: "在消费者日志中查找 Tag 为 {tag} 的消息的报错，并修复消费者或生产者。修复前消息会继续重试，进入死信队列的消息可以重新发送。"
 find-why-they-leave:
   en: "Read the consumers' logs for crashes or out-of-memory kills before you start them again. If they are meant to be short-lived, check what starts them."
   zh: "再次启动前，请先查看消费者日志，排查崩溃或 OOM。如果消费者本来就是短期运行的，请检查其调度任务。"

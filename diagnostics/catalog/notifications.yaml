@@ -2,8 +2,8 @@
 
 # One alert: who is affected, the harm, the cause and the next step.
 firing:
-  en: "[{state}] {who}{team:if|with-team}, since {since} UTC\nHarm: {harm}{cause:if|with-cause}{next:if|with-next}{runbook:if|with-runbook}"
-  zh: "[{state}] {who}{team:if|with-team}，开始于 {since} UTC\n影响：{harm}{cause:if|with-cause}{next:if|with-next}{runbook:if|with-runbook}"
+  en: "[{state}] {who}{team:if|with-team}, since {since} UTC\nHarm: {harm}{related:if|with-related}{cause:if|with-cause}{next:if|with-next}{runbook:if|with-runbook}"
+  zh: "[{state}] {who}{team:if|with-team}，开始于 {since} UTC\n影响：{harm}{related:if|with-related}{cause:if|with-cause}{next:if|with-next}{runbook:if|with-runbook}"
 resolved:
   en: "[{state}] {who}{team:if|with-team}, from {since} to {until} UTC ({lasted:duration}){outcome:if|with-outcome}\nHarm: {harm}{next:if|with-next}"
   zh: "[{state}] {who}{team:if|with-team}，{since} 至 {until} UTC（{lasted:duration}）{outcome:if|with-outcome}\n影响：{harm}{next:if|with-next}"
@@ -22,6 +22,26 @@ who.broker_group: {en: "Broker group {name}", zh: "Broker 组 {name}"}
 who.node_id: {en: "Node {name}", zh: "节点 {name}"}
 who.instance: {en: "Node {name}", zh: "节点 {name}"}
 who.cluster: {en: "The cluster", zh: "集群"}
+
+# Alerts that one application or node has caused.
+who.application: {en: "Application {name}", zh: "应用 {name}"}
+who.application-part: {en: "{who} of application {name}", zh: "应用 {name} 的{who}"}
+who.node-part: {en: "{who}, because of node {name}", zh: "{who}（节点 {name} 故障）"}
+application-title: {en: "Application {name} is down", zh: "应用 {name} 已停止运行"}
+application-harm:
+  en: "No instance is connected, and at least {backlog:count|message waits|messages wait} in {count:count|consumer group|consumer groups}."
+  zh: "没有实例在线，{count:number} 个消费组中至少有 {backlog:number} 条消息在等待。"
+application-summary: {en: "Application {name} is down. {harm}", zh: "应用 {name} 已停止运行。{harm}"}
+application-next:
+  en: "Start {name}, or read its logs to see why it does not connect. If it has been retired, pass its groups to: contrail group mark-unused"
+  zh: "启动 {name}，或查看日志排查无法连接的原因。如果该应用已下线，请对其消费组运行：contrail group mark-unused"
+node-cause: {en: "Node {name} is unreachable or cannot store messages.", zh: "节点 {name} 无法连接或无法写入消息。"}
+with-related: {en: "\nAffected: {related}", zh: "\n受影响：{related}"}
+related-group: {en: "{name} ({count:number})", zh: "{name}（{count:number}）"}
+related-alert: {en: "{name} ({rule})", zh: "{name}（{rule}）"}
+related-more: {en: "{count:number} more", zh: "另有 {count:number} 个"}
+related-separator: {en: ", ", zh: "、"}
+
 cause-confirmed: {en: "Cause: {text}", zh: "原因：{text}"}
 cause-suspected: {en: "Suspected cause: {text}", zh: "疑似原因：{text}"}
 cause-usual: {en: "Usual cause (not checked): {text}", zh: "常见原因（未经核实）：{text}"}

@@ -1,5 +1,6 @@
 # Sentences around a list of findings in plain text: the CLI, explanations and alert notifications.
 title: {en: "{severity:phrase}: {title}", zh: "{severity:phrase}：{title}"}
+part: {en: "- {name}: {backlog:number} waiting", zh: "- {name}：堆积 {backlog:number} 条"}
 critical: {en: "critical", zh: "紧急"}
 major: {en: "major", zh: "重要"}
 warning: {en: "warning", zh: "警告"}
@@ -55,6 +56,27 @@ normal:
 normal-none:
   en: "{name}: no problem is marked as normal."
   zh: "{name}：没有标记为正常的问题。"
+
+# Unused consumer groups.
+unused-none: {en: "No consumer group is unused.", zh: "没有未使用的消费组。"}
+unused-list:
+  en: "{count:count|consumer group is|consumer groups are} unused, with {backlog:count|message|messages} waiting. Unused groups send no alerts."
+  zh: "有 {count:number} 个消费组未被使用，共堆积 {backlog:number} 条消息。未使用的消费组不会触发告警。"
+unused-next:
+  en: "Next: once its owner agrees, remove a group and its offsets with contrail group delete GROUP. If it should have consumers, run contrail group mark-unused GROUP --undo."
+  zh: "建议：与负责人确认后，用 contrail group delete GROUP 删除消费组及其位点。如果该组应当有消费者，请运行 contrail group mark-unused GROUP --undo。"
+unused-never-seen: {en: "no consumer seen", zh: "从未见过消费者"}
+unused-marked: {en: "marked by {by}", zh: "由 {by} 标记"}
+unused-omitted: {en: "{count:number} more {count:plural|is|are} not shown; raise --limit.", zh: "另有 {count:number} 个未显示，请调大 --limit。"}
+unused-total:
+  en: "Housekeeping: {count:count|unused consumer group holds|unused consumer groups hold} {backlog:count|message|messages}; see contrail group unused."
+  zh: "待清理：{count:number} 个未使用的消费组堆积了 {backlog:number} 条消息，请使用 contrail group unused 查看。"
+now-unused:
+  en: "{name} is unused until a consumer connects, and sends no alerts. Its backlog of {backlog:count|message|messages} is kept."
+  zh: "{name} 已标记为未使用，在有消费者连接之前不会触发告警。堆积的 {backlog:number} 条消息仍会保留。"
+now-in-use:
+  en: "{name} is in use, and sends an alert if its messages wait without a consumer."
+  zh: "{name} 已标记为使用中，有消息等待而没有消费者时会触发告警。"
 
 # Alert notifications.
 finding: {en: "Problem: {title}", zh: "问题：{title}"}

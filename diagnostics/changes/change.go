@@ -11,6 +11,7 @@ const (
 	Joined       = "joined"
 	Left         = "left"
 	Restarts     = "restarts"     // a consumer repeatedly joins and leaves
+	Rollout      = "rollout"      // the consumers of an application were replaced, by a deployment or a restart
 	Subscription = "subscription" // a consumer changed its subscription
 )
 
@@ -33,7 +34,7 @@ type Change struct {
 	AtMicros int64 `json:"atMicros"`
 	// ToMicros is the time of the last event.
 	ToMicros int64 `json:"toMicros"`
-	// Kind is joined, left, restarts or subscription, or the kind of the event, such as reset, topic, group,
+	// Kind is joined, left, rollout, restarts or subscription, or the kind of the event, such as reset, topic, group,
 	// leader-change, alarm, config, start or deploy.
 	Kind string `json:"kind"`
 	// Topic is the affected topic, if any.

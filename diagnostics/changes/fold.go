@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/contrailmq/contrail/diagnostics/applications"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -45,7 +46,10 @@ func keyOf(h *trail.Event) key {
 
 // Fold condenses events into changes, newest first. A repeating event becomes one change, and so do consumers that
 // join or leave together. Events about retry topics are dropped.
-func Fold(events []trail.Repeated) []Change {
+func Fold(events []trail.Repeated) []Change { return FoldWith(events, nil) }
+
+// FoldWith is like Fold, but also combines the consumers of each application, so that a rolling deployment is one change.
+func FoldWith(events []trail.Repeated, apps *applications.Directory) []Change {
 	alike := map[key][]*trail.Repeated{}
 	for i := range events {
 		if strings.HasPrefix(events[i].Topic, trail.RetryPrefix) {
@@ -60,7 +64,7 @@ func Fold(events []trail.Repeated) []Change {
 	}
 	all = markRestarts(all)
 	slices.SortStableFunc(all, func(a, b Change) int { return cmp.Compare(a.AtMicros, b.AtMicros) })
-	all = mergeByCause(all)
+	all = mergeByCause(mergeByApplication(all, apps))
 	slices.SortStableFunc(all, func(a, b Change) int { return cmp.Compare(b.ToMicros, a.ToMicros) })
 	for i := range all {
 		all[i].Summary = all[i].summary(catalog.Locale{})
@@ -193,7 +197,7 @@ func mergeByCause(all []Change) []Change {
 func (c *Change) causeKey() [2]string {
 	switch c.Kind {
 	case Joined, Left:
-		if c.Detail[detailOthers] == "" {
+		if c.Detail[detailOthers] == "" && !c.isOfApplication() {
 			return [2]string{c.Kind, c.Group}
 		}
 	case alertFired, alertResolved:

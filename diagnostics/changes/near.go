@@ -39,6 +39,9 @@ func (c *Change) reach() int64 {
 	if s, ok := trail.StallOf(&trail.Event{Kind: c.Kind, Text: c.Text, Detail: c.Detail}); ok && c.Kind == trail.KindStall {
 		return min(nearWindow.Microseconds(), max(0, c.ToMicros-c.AtMicros)+s.To-s.From)
 	}
+	if c.Kind == Rollout { // any of its instances may have the effect
+		return c.ToMicros - c.AtMicros + nearWindow.Microseconds()
+	}
 	return nearWindow.Microseconds()
 }
 
@@ -50,7 +53,7 @@ func roughDistance(c *Change, at int64) int64 { return abs(at-c.AtMicros) / burs
 // deployment causes consumers to leave and join.
 func (c *Change) effectRank() int {
 	switch c.Kind {
-	case trail.KindDeploy, "reset", "config":
+	case trail.KindDeploy, Rollout, "reset", "config":
 		return 0
 	case Joined, Left, "start", "stop":
 		return 2

@@ -50,6 +50,9 @@ func (c *Change) eventText(l catalog.Locale) string {
 }
 
 func (c *Change) summary(l catalog.Locale) string {
+	if c.isOfApplication() {
+		return c.eventText(l)
+	}
 	values := catalog.Values("count", c.Count, "every", c.EveryMicros, "client", Instance(c.Client))
 	switch c.Kind {
 	case Joined, Left:

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/state/registry"
+	"github.com/contrailmq/contrail/diagnostics/applications"
 	"github.com/contrailmq/contrail/diagnostics/ledger"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -30,6 +32,10 @@ type Input struct {
 	OldHalfMessage bool
 	// Groups and Topics hold what their owners have declared, by name.
 	Groups, Topics map[string]Expectation
+	// Use holds the registry's records of whether groups are in use, by name.
+	Use map[string]registry.GroupUse
+	// Applications holds the inferred applications. It may be nil.
+	Applications *applications.Directory
 }
 
 // An Expectation holds an owner's declarations about a consumer group or a topic.
@@ -54,6 +60,10 @@ type Analyzer struct {
 	others  []Period        // the recent periods that other nodes have watched, sorted by their start
 
 	hasOwnRetention func(topic string) bool // see Input
+	applicationOf   map[string]*application // by group
+	directory       *applications.Directory // of the newest bucket
+	running         []runningApplication    // of directory
+	unrecorded      []string                // see Report.Unrecorded
 
 	began, watched int64 // the start of the first bucket, and of the current run of complete buckets
 	saved          int64 // the end of the last bucket of the history that was loaded
@@ -66,7 +76,7 @@ type Analyzer struct {
 func NewAnalyzer() *Analyzer {
 	return &Analyzer{seen: map[string]bool{},
 		state: state{Groups: map[string]*group{}, Topics: map[string]*topic{}, Open: map[string]*episode{},
-			Shortened: map[string]ledger.Change{}}}
+			Shortened: map[string]ledger.Change{}, Applications: map[string]*application{}}}
 }
 
 // Step analyzes one bucket. If it does not follow the previous one, the time between them is a gap.
@@ -81,15 +91,22 @@ func (a *Analyzer) Step(in Input) {
 		a.began = start
 	}
 	a.cover(&in)
+	a.followApplications(in.Applications)
 	for i := range in.Frames {
 		a.ingest(&in.Frames[i])
 	}
 	// The queues of a broker group that was never seen are unknown, so any group may have some there.
 	unknown := slices.ContainsFunc(a.missing, func(name string) bool { return !a.seen[name] })
+	a.unrecorded = nil
 	for name, g := range a.Groups {
 		g.close(a, jumped, unknown || g.reads(a.missing))
 		g.expected, g.manyDead = in.Groups[name], in.ManyDeadLetters[name]
-		a.track(g.expected, g.evaluate(a))
+		if g.judgeUse(in.Use[name]) {
+			a.unrecorded = append(a.unrecorded, name)
+		}
+		found := g.evaluate(a)
+		nameApplication(found, a.applicationOf[name])
+		a.track(g.expected, found)
 		a.reconcileDeadLetters(g, in.DeadLetters[name])
 	}
 	for name, t := range a.Topics {

@@ -84,6 +84,9 @@ func (f *Finding) rejectedFor(all []ledger.Rejection) *Finding {
 	}
 	most := slices.MaxFunc(all, func(a, b ledger.Rejection) int { return cmp.Compare(a.Count, b.Count) })
 	f.set("part", total, "reason", most.Reason).advise("fix-rejection", f.page())
+	if most.ByServer() {
+		f.set("serverError", true)
+	}
 	if most.Denied() {
 		return f.because(Confirmed, "denial", "denied", true)
 	}

@@ -220,7 +220,7 @@ func (a *Analyzer) recovered(e *episode) bool {
 
 	notifies := f.Severe() && f.Alert != ""
 	abandoned := span(e.Harmed, a.Now) > abandonAfter // a subject without traffic would never supply the evidence
-	if !notifies || abandoned {
+	if !notifies || abandoned || g != nil && g.unused != "" {
 		return true
 	}
 
@@ -295,7 +295,7 @@ func (a *Analyzer) stillListed(e *episode) bool {
 	group, _ := e.Current.Subject()
 	g, kind := a.Groups[group], e.Current.Kind
 	return !e.Ended && (kind == Skipped || kind == Expired) && span(e.Counted, a.Now) < memory &&
-		g != nil && g.covered == a.Now && !g.expected.Idle && !g.expected.excuses(&e.Current)
+		g != nil && g.covered == a.Now && g.unused == "" && !g.expected.Idle && !g.expected.excuses(&e.Current)
 }
 
 // markStale dates the last state of an episode that has not ended.
@@ -314,6 +314,9 @@ func (a *Analyzer) canJudge(e *episode) bool {
 	switch group, topic := f.Subject(); {
 	case a.Groups[group] != nil:
 		g := a.Groups[group]
+		if g.unused != "" {
+			return true
+		}
 		if f.Kind == Skipped && g.covered == a.Now { // a reset is a single event, so no evidence has to build up
 			return true
 		}

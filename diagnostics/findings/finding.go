@@ -17,6 +17,7 @@ import (
 const (
 	WorkStopped       = "work-stopped"         // successes, or a topic's deliverable messages, have collapsed, and no other finding explains it
 	NoConsumers       = "no-consumers"         // messages wait, and no consumer is online
+	ApplicationDown   = "application-down"     // an application has no instance; it sums up the no-consumers findings of its groups
 	GroupHung         = "group-hung"           // the group acknowledges nothing, which its history makes unusual
 	ConsumerHung      = "consumer-hung"        // one consumer acknowledges nothing, which its history makes unusual
 	NotAcknowledging  = "not-acknowledging"    // the group or a consumer acknowledges nothing, but nothing suggests a hang
@@ -71,7 +72,7 @@ var Codes = []string{
 	AcksTooLate, DeadLettered, FilteredOut, Skipped, Expired, Unsubscribed, ConsumersRefused, ConsumerRestarts,
 	ConsumingDisabled, GroupPaused, PausedTooLong, RateLimited, SubscriptionsVary, SharedClientID, LookAheadFull, SendsRejected,
 	TrafficStopped, TrafficDropped, TrafficSurged, SizeChanged, DelayChanged, RolledBack, Undecided, QuotaExceeded,
-	ClusterProblem, WorkStopped, IdentityReused,
+	ClusterProblem, WorkStopped, IdentityReused, ApplicationDown,
 }
 
 // RetiredCodes lists the codes that only earlier releases report. Stored alert rules may still name them.
@@ -117,6 +118,10 @@ type Finding struct {
 	// Alert is the built-in alert rule through which it notifies. It is absent for a warning, and if another rule covers
 	// the problem.
 	Alert string `json:"alert,omitempty"`
+	// Application is the inferred application of its consumer groups, if that is known.
+	Application string `json:"application,omitempty"`
+	// PartOf is the ID of the finding that sums up this one and others with the same cause, if there is one.
+	PartOf string `json:"partOf,omitempty"`
 	// Groups lists the affected consumer groups.
 	Groups []string `json:"groups"`
 	// Topics lists the affected topics.

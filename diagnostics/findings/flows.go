@@ -64,8 +64,7 @@ func (r *Report) With(more []Finding) *Report {
 		return r
 	}
 	out := *r
-	out.Active = slices.Concat(r.Active, more)
-	slices.SortStableFunc(out.Active, func(a, b Finding) int { return rank(&a, &b) })
+	out.Active = byApplication(slices.Concat(r.Active, more))
 	return &out
 }
 

@@ -15,6 +15,7 @@ import (
 // A group holds a consumer group's recent ledger and its history. Its exported fields are stored.
 type group struct {
 	subject
+	usage
 	Queues []*queue `json:"queues,omitzero"` // sorted
 	// Excused is the time before which a wait is not the consumers' doing, such as the end of a pause.
 	Excused int64 `json:"excused"`
@@ -41,8 +42,10 @@ type group struct {
 	Lapsed   gauge `json:"lapsed,omitzero"`
 	Sessions gauge `json:"sessions,omitzero"` // the number of short ones
 
-	Work map[string]*throughput `json:"work,omitzero"` // by topic
+	Work     map[string]*throughput `json:"work,omitzero"` // by topic
+	Suspects []suspect              `json:"suspects,omitzero"`
 
+	unused    string          // why it is unused, or ""
 	retries   inspect.Retries // of the newest bucket
 	manyDead  bool            // see Input.ManyDeadLetters
 	succeeded int64           // the last bucket with a success
@@ -143,6 +146,7 @@ func (g *group) add(in *ledger.Group, now int64) {
 	if g.Active != now {
 		g.Active, g.state, g.retries = now, nil, inspect.Retries{}
 	}
+	g.noteConsumers(in, now)
 	g.retries.Add(in.Retries)
 	if in.State != nil {
 		state := *in.State
@@ -487,6 +491,10 @@ func (g *group) page(tab string) string { return groupPage(g.name, tab) }
 
 // evaluate applies the rules for a group. Some results are nil.
 func (g *group) evaluate(a *Analyzer) []*Finding {
+	if g.unused != "" { // if it is used again, its waits start then
+		g.Work, g.Suspects, g.Owes, g.Silent, g.outage, g.Excused = nil, nil, 0, false, false, g.now
+		return nil
+	}
 	if g.covered != g.now || span(g.Active, g.now) > deadLettersFor && !g.stopped() {
 		return nil
 	}

@@ -25,6 +25,10 @@ type Report struct {
 	Ask []Question
 	// Totals is for ledger.Frame.Totals.
 	Totals []ledger.Total
+	// Unused holds the unused groups by name. Those that have never had a backlog are absent.
+	Unused map[string]UnusedGroup
+	// Unrecorded lists the groups that have had consumers, although their offsets and the registry do not show that.
+	Unrecorded []string
 }
 
 // A Period is a time range.
@@ -92,6 +96,8 @@ type Summary struct {
 	Overtaken int64 `json:"overtaken,omitempty"`
 	// Unsubscribed is the number in topics that the group has stopped subscribing to within the last hour.
 	Unsubscribed int64 `json:"unsubscribed"`
+	// Unused is never-seen or marked if the group is unused, so that it has no findings.
+	Unused string `json:"unused,omitempty"`
 	// Deadline is the longest that its messages should wait.
 	Deadline Deadline `json:"deadline"`
 	// Arrivals is the rate at which messages arrive for the group.
@@ -155,7 +161,7 @@ type TopicSummary struct {
 }
 
 func (g *group) summary() Summary {
-	s := Summary{Deadline: g.deadline(), Arrivals: g.rate(arrived), Completions: g.rate(settled),
+	s := Summary{Deadline: g.deadline(), Unused: g.unused, Arrivals: g.rate(arrived), Completions: g.rate(settled),
 		UsualArrivals: g.Arrivals.usual(), UsualHoldMicros: duration(g.Hold.usual()).Microseconds()}
 	s.Scheduled, s.Unfinished, s.UnfinishedMicros, s.Stopped = g.retries.Scheduled, g.unfinished(), g.unfinishedFor().Microseconds(), g.stopped()
 	for _, w := range g.Work {
@@ -224,24 +230,22 @@ func (t *topic) summary() TopicSummary {
 func (a *Analyzer) Report() *Report {
 	r := &Report{Ended: slices.Clone(a.Ended), Coverage: a.coverage(), Groups: make(map[string]Summary, len(a.Groups)),
 		Topics: make(map[string]TopicSummary, len(a.Topics)), Periods: slices.Clone(a.Periods), ForgottenMicros: a.Forgotten,
-		Totals: a.totals()}
-	var active []*Finding
+		Totals: a.totals(), Unused: map[string]UnusedGroup{}, Unrecorded: a.unrecorded}
 	for _, e := range a.Open {
 		if e.Ended {
 			r.Ended = append(r.Ended, e.past())
 		} else {
-			active, r.Ask = append(active, &e.Current), append(r.Ask, e.Ask...)
+			r.Active, r.Ask = append(r.Active, e.Current), append(r.Ask, e.Ask...)
 		}
 	}
-	slices.SortFunc(active, rank)
-	r.Active = slices.Grow(r.Active, len(active))
-	for _, f := range active {
-		r.Active = append(r.Active, *f)
-	}
+	r.Active = byApplication(r.Active)
 	slices.SortFunc(r.Ended, func(x, y Finding) int {
 		return cmp.Or(cmp.Compare(y.UntilMicros, x.UntilMicros), cmp.Compare(x.ID, y.ID))
 	})
 	for name, g := range a.Groups {
+		if g.unused != "" {
+			r.Unused[name] = UnusedGroup{Reason: g.unused, Backlog: g.backlog()}
+		}
 		if a.began != 0 && g.complete(window) {
 			s := g.summary()
 			s.RetriesBehind = a.retriesBehind == a.Now

@@ -24,7 +24,8 @@ func (r *Report) Restrict(v inspect.Visibility) *Report {
 	out := *r
 	out.Active, out.Ended, out.Groups, out.Topics, out.Ask = restrict(r.Active), restrict(r.Ended), maps.Clone(r.Groups),
 		maps.Clone(r.Topics), nil
-	out.Totals = nil
+	out.Active, out.Unused, out.Totals, out.Unrecorded = byApplication(out.Active), maps.Clone(r.Unused), nil, nil
+	maps.DeleteFunc(out.Unused, func(name string, _ UnusedGroup) bool { return !v.SeesGroup(name) })
 	maps.DeleteFunc(out.Groups, func(name string, _ Summary) bool { return !v.SeesGroup(name) })
 	maps.DeleteFunc(out.Topics, func(name string, _ TopicSummary) bool { return !v.SeesTopic(name) })
 	for name, t := range out.Topics {

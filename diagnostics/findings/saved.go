@@ -29,7 +29,8 @@ type state struct {
 	Forgotten int64               `json:"forgotten"` // the end of the last episode that was dropped from Ended
 	Periods   []Period            `json:"periods"`
 	// Shortened holds the recent changes that shortened a retention, by topic. The cluster's has an empty topic.
-	Shortened map[string]ledger.Change `json:"shortened,omitzero"`
+	Shortened    map[string]ledger.Change `json:"shortened,omitzero"`
+	Applications map[string]*application  `json:"applications,omitzero"`
 }
 
 // Save returns the Analyzer's history and episodes as gzip-compressed JSON.
@@ -68,6 +69,7 @@ func (a *Analyzer) Load(saved []byte) error {
 		if g != nil {
 			g.name, g.Queues = name, slices.DeleteFunc(g.Queues, func(q *queue) bool { return q == nil })
 			maps.DeleteFunc(g.Work, func(_ string, w *throughput) bool { return w == nil })
+			g.upgradeUse()
 			a.Groups[name] = g
 		}
 	}
@@ -76,6 +78,12 @@ func (a *Analyzer) Load(saved []byte) error {
 			t.name, a.Topics[name] = name, t
 		}
 	}
+	for name, app := range s.Applications {
+		if app != nil && app.Groups != nil {
+			app.name, a.Applications[name] = name, app
+		}
+	}
+	a.assignGroups()
 	maps.DeleteFunc(s.Open, func(_ string, e *episode) bool {
 		return e == nil || e.Current.Values == nil || e.Worst.Values == nil
 	})

@@ -112,6 +112,7 @@ func (g *group) findRetries(a *Analyzer) (f *Finding) {
 		f.noteChange(g.changeBefore(x.since, ""))
 		g.judgeFailures(f, a, x.gauge)
 	}
+	f = g.judgeTags(f, a)
 	x.learn(&g.subject, f)
 	return f
 }

@@ -44,6 +44,12 @@ const (
 	// minOffline is that deadline for a group without consumers. It allows for a stop-and-start release, and
 	// still notifies within two minutes.
 	minOffline = 90 * time.Second
+	// An application has run steadily after twice the length of its last absence, but at least minSteady, which outlasts
+	// a crash loop and a short job. maxSteady outlasts any daily job.
+	minSteady = 100 * time.Second
+	maxSteady = 25 * time.Hour
+	// tagFailsFor is how long all messages with a tag must fail. By default, the first has had three retries by then.
+	tagFailsFor = 150 * time.Second
 	// A group has a history once it has acknowledged historyMessages in historyBuckets different buckets. Fewer say
 	// nothing about its rare cases.
 	historyMessages = 50
@@ -141,11 +147,12 @@ const (
 
 // Limits on memory and on the size of responses.
 const (
-	maxGroups  = 50_000 // with traffic, a backlog or a history
-	maxParts   = 50_000 // tags and producer groups of all topics
-	maxChanges = 8      // of each group or topic
-	maxOutages = 200    // remembered for each measure
-	maxNamed   = 100    // consumers in one finding
-	maxEnded   = 1000   // episodes that were major or critical, and as many others
-	maxPeriods = 1000   // periods of complete analysis
+	maxGroups       = 50_000 // with traffic, a backlog or a history
+	maxParts        = 50_000 // tags and producer groups of all topics
+	maxApplications = 10_000 // that have had a consumer within the history
+	maxChanges      = 8      // of each group or topic
+	maxOutages      = 200    // remembered for each measure
+	maxNamed        = 100    // consumers in one finding
+	maxEnded        = 1000   // episodes that were major or critical, and as many others
+	maxPeriods      = 1000   // periods of complete analysis
 )

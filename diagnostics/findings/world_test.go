@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/ledger"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -42,6 +43,7 @@ type world struct {
 	online       []string
 	state        func(*inspect.Group)
 	expected     Expectation
+	use          registry.GroupUse
 	problems     []inspect.ClusterProblem
 	reports      func(consumer string) *ledger.Report
 }
@@ -162,7 +164,8 @@ func (w *world) run(d time.Duration) map[string]Finding {
 		w.recorder.Retries(w.group(), w.retries)
 		w.recorder.Observe(w.group(), w.now)
 		w.analyzer.Step(Input{EndMicros: w.now, Brokers: []string{"b"}, Frames: []ledger.Frame{w.recorder.Close(w.now, []string{"b"}), {Watched: w.watched, Totals: w.totals}},
-			Groups: map[string]Expectation{"billing": w.expected}, Problems: w.problems, ManyDeadLetters: map[string]bool{"billing": w.manyDead},
+			Groups: map[string]Expectation{"billing": w.expected}, Use: map[string]registry.GroupUse{"billing": w.use},
+			Problems: w.problems, ManyDeadLetters: map[string]bool{"billing": w.manyDead},
 			DeadLetters:    map[string]DeadLetterCount{"billing": w.deadLetters},
 			OldHalfMessage: w.oldHalf, ReadOnly: func(string) bool { return w.readOnly }, HasOwnRetention: func(string) bool { return w.ownRetention }})
 		for _, f := range w.analyzer.Report().Active {

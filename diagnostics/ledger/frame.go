@@ -137,6 +137,12 @@ func (x *Rejection) Denied() bool {
 	return x.Code == noPermission || x.Code == unauthorized || x.Code == forbidden
 }
 
+// ByServer reports whether the broker's own state was the reason, rather than the requests.
+func (x *Rejection) ByServer() bool {
+	const systemError, systemBusy, notAvailable, firstGRPCError = 1, 2, 14, 50000
+	return x.Code == systemError || x.Code == systemBusy || x.Code == notAvailable || x.Code >= firstGRPCError
+}
+
 // A Flow counts what happened to a group's messages in a period.
 type Flow struct {
 	// Arrived and Settled are the growth of the queues and the advance of the group's position. They come from offsets,

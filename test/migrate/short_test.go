@@ -4,6 +4,7 @@ package migrate
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -41,6 +42,11 @@ func TestShortMigration(t *testing.T) {
 
 	f.blocked("setting-harms", "check", "--from", f.apache.nameServer)
 	f.migrate("join", "--from", f.apache.nameServer, "--route-poll", "1s", "--accept", "messageDelayLevel", "--yes")
+	var unused struct{ Groups []struct{ Name string } }
+	if err := harness.API(node.Console, "/unused-groups", &unused); err != nil || !slices.Contains(unused.Groups, struct{ Name string }{"g-stopped"}) ||
+		slices.Contains(unused.Groups, struct{ Name string }{"g-normal"}) {
+		t.Errorf("after the join, a group must be unused only if it was not running: got %v, %v", unused.Groups, err)
+	}
 	request(t, old, wire.UpdateGroup, `{"groupName":"g-stopped","consumeEnable":false}`)
 	f.awaitStatus("the changed group", func(r *result) bool { return r.has("group-changed") })
 

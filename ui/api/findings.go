@@ -23,6 +23,8 @@ type Findings struct {
 	Expectation *Expectation `json:"expectation,omitempty"`
 	// The team that owns each finding's consumer group or topic, by finding ID. Findings without an owner are absent.
 	Teams map[string]string `json:"teams,omitempty"`
+	// The unused consumer groups that have a backlog, for which no findings are reported; absent if there are none.
+	Unused *UnusedTotal `json:"unused,omitempty"`
 	// Number of firing major and critical alerts, including those that belong to a finding.
 	SevereAlerts int `json:"severeAlerts,omitempty"`
 	// Number of those that are not muted and go to no receiver, because there is none or no receiver's route matches.

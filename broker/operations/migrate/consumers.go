@@ -83,6 +83,7 @@ func (s *session) untracked(all *admin.Settings, ignore []string) ([]string, err
 				return nil, err
 			}
 			groups = append(groups, r)
+			s.noteLive(r.name, len(r.Clients) > 0)
 		}
 	}
 	known := slices.Clone(ignore)

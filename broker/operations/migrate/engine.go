@@ -122,6 +122,9 @@ func (e *Engine) Step(ctx context.Context, step *inspect.MigrationStep, apply bo
 			return nil, err
 		}
 	}
+	if err := p.recordLive(); err != nil {
+		return nil, err
+	}
 	own := edit(registry.KindMigration, registry.MigrationName, version, p.src)
 	if step.Step == "leave" {
 		own.Spec = nil

@@ -7,6 +7,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/operations/admin"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/registry"
 )
@@ -116,4 +117,25 @@ func (s *session) forbiddenReaders() (map[string][]string, error) {
 		}
 	}
 	return byTopic, nil
+}
+
+// noteLive remembers a group if it is running on Apache.
+func (s *session) noteLive(group string, runs bool) {
+	if !runs || service.IsSystemGroup(group) {
+		return
+	}
+	if s.live == nil {
+		s.live = map[string]bool{}
+	}
+	s.live[group] = true
+}
+
+// recordLive stores that the groups that were found running have had consumers. If those never reach this cluster, the groups
+// would otherwise count as unused, and nobody would be notified.
+func (s *session) recordLive() error {
+	edits := s.Registry.Current().SeenEdits(names(s.live)...)
+	if len(edits) == 0 {
+		return nil
+	}
+	return s.save(s.ctx, Actor, edits...)
 }

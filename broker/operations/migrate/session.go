@@ -32,6 +32,8 @@ type session struct {
 	reopening bool
 	// resuming is set for a join that undoes a leave. The Apache brokers may have been stopped by then.
 	resuming bool
+	// live holds the consumer groups that were found running on Apache; see recordLive.
+	live map[string]bool
 }
 
 // connect finds the masters of both clusters, and adds new Apache brokers to s.src.

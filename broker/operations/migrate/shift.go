@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -176,7 +177,10 @@ func (m *move) prepare() (string, error) {
 	if err := m.copyRequestModes(); err != nil {
 		return "", err
 	}
-	return announcing, m.eachReader(m.name, nil, m.seedOffsets)
+	if err := m.eachReader(m.name, nil, m.seedOffsets); err != nil {
+		return announcing, err
+	}
+	return announcing, m.recordLive()
 }
 
 // copyRequestModes makes the groups that pop the topic on Apache pop it here too.
@@ -204,6 +208,7 @@ func (m *move) copyRequestModes() error {
 
 // seedOffsets makes a group start at the first message of each new queue, whatever its configured start position.
 func (m *move) seedOffsets(r *reader, b *server) error {
+	m.noteLive(r.name, len(r.Clients) > 0)
 	for q := int32(0); q < b.topics[m.name].ReadQueues && !r.broadcasts(); q++ {
 		at, err := b.committed(r.name, m.name, q)
 		if err == nil && at < 0 {
@@ -235,7 +240,8 @@ func (m *move) announce() (string, error) {
 				if runs, err := m.runs(r, running); !runs {
 					return err
 				}
-				return m.arrived(r, b)
+				m.noteLive(r.name, true)
+				return cmp.Or(m.recordLive(), m.arrived(r, b))
 			})
 		})
 	}

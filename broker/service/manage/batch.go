@@ -60,8 +60,10 @@ func Applying(state *registry.State, r *ApplyDefinitions, steps []Step) *Batch {
 				step.Action = ActionUpdate
 			}
 		}
-		if o, ok := state.Get(ExpectationKinds[step.Kind], step.Name); ok && step.Action == ActionCreate { // a deleted namesake's
-			step.edits = append(step.edits, registry.Edit{Kind: o.Kind, Name: o.Name})
+		for _, kind := range historyKinds(step.Kind) {
+			if _, ok := state.Get(kind, step.Name); ok && step.Action == ActionCreate { // a deleted namesake's
+				step.edits = append(step.edits, registry.Edit{Kind: kind, Name: step.Name})
+			}
 		}
 		step.InfoPending = len(step.edits) > 0
 	}

@@ -259,7 +259,7 @@ func (m Manager) exists(all []inspect.BrokerGroup, kind, name string) (bool, err
 // The other objects that have its name remain. A masking rule and a schema also apply to the trail and to dead letters,
 // which outlive the topic. A pause, rate limit or quota must still hold if a client creates the name again.
 func forgetting(state *registry.State, kind, name string) (edits []registry.Edit) {
-	for _, stored := range []string{InfoKinds[kind], ExpectationKinds[kind]} {
+	for _, stored := range append(historyKinds(kind), InfoKinds[kind]) {
 		if o, ok := state.Get(stored, name); ok {
 			edits = append(edits, registry.Edit{Kind: stored, Name: name, IfVersion: &o.Version})
 		}

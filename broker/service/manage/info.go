@@ -19,6 +19,14 @@ var (
 	ExpectationKinds = map[string]string{KindTopic: registry.KindTopicExpectation, KindGroup: registry.KindGroupExpectation}
 )
 
+// historyKinds returns the kinds of the registry's objects that say how a topic or consumer group behaves.
+func historyKinds(kind string) []string {
+	if kind == KindGroup {
+		return []string{registry.KindGroupExpectation, registry.KindGroupUse}
+	}
+	return []string{registry.KindTopicExpectation}
+}
+
 // Limits on descriptions, in characters.
 const (
 	maxDescription = 1000

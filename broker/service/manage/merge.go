@@ -54,7 +54,7 @@ func Union(a, b []string) []string {
 func AddGroup(to, from *inspect.Group) {
 	to.Online = to.Online || from.Online
 	to.Model, to.ConsumeType = cmp.Or(to.Model, from.Model), cmp.Or(to.ConsumeType, from.ConsumeType)
-	to.LastSeen = max(to.LastSeen, from.LastSeen)
+	to.LastSeen, to.LastConsumed = max(to.LastSeen, from.LastSeen), max(to.LastConsumed, from.LastConsumed)
 	to.IgnoresRetries = to.IgnoresRetries || from.IgnoresRetries
 	to.LagMessages += from.LagMessages
 	to.OldestWaiting = Earlier(to.OldestWaiting, from.OldestWaiting)

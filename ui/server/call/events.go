@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/timelimit"
+	"github.com/contrailmq/contrail/diagnostics/applications"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/changes"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -80,10 +81,10 @@ type eventCache struct {
 // Recent returns the overview's events, from the cache if they were read less than eventTTL ago. Otherwise it waits up
 // to eventWait for a query. If the query takes longer it returns the previous result, with errEventsSlow if that is
 // older than eventMaxAge.
-func (l *eventCache) Recent(ctx context.Context, now time.Time) ([]trail.Event, trail.Proof, error) {
+func (l *eventCache) Recent(ctx context.Context, now time.Time, apps *applications.Directory) ([]trail.Event, trail.Proof, error) {
 	l.mu.Lock()
 	if l.running == nil && (l.err != nil || now.Sub(l.at) >= eventTTL) {
-		l.refresh(now)
+		l.refresh(now, apps)
 	}
 	running, deadline := l.running, l.began.Add(timelimit.Of(eventWait))
 	l.mu.Unlock()
@@ -103,11 +104,11 @@ func (l *eventCache) Recent(ctx context.Context, now time.Time) ([]trail.Event, 
 }
 
 // refresh starts the query. The caller holds l.mu.
-func (l *eventCache) refresh(now time.Time) {
+func (l *eventCache) refresh(now time.Time, apps *applications.Directory) {
 	started := l.tasks.Start(func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, timelimit.Of(RequestTimeout))
 		defer cancel()
-		all, err := l.overviewEvents(ctx, now)
+		all, err := l.overviewEvents(ctx, now, apps)
 		var proof trail.Proof
 		if len(all) == 0 && err == nil {
 			c := l.trail.Coverage(ctx, now.Add(-overviewEventRange).UnixMicro(), now.UnixMicro())
@@ -125,14 +126,14 @@ func (l *eventCache) refresh(now time.Time) {
 
 // overviewEvents queries the overview's events. Rejections have their own limit, so that they
 // cannot crowd out other events.
-func (l *eventCache) overviewEvents(ctx context.Context, now time.Time) ([]trail.Event, error) {
+func (l *eventCache) overviewEvents(ctx context.Context, now time.Time, apps *applications.Directory) ([]trail.Event, error) {
 	from, to := now.Add(-overviewEventRange).UnixMicro(), now.UnixMicro()
 	events, err := l.trail.Changes(ctx, trail.ChangesQuery{FromMicros: from, ToMicros: to})
 	if err != nil {
 		return []trail.Event{}, err
 	}
 	rejections, err := l.trail.Refusals(ctx, from, to, MaxOverviewRejections, "", "")
-	all := append(folded(events, MaxOverviewEvents), rejections...)
+	all := append(folded(events, apps, MaxOverviewEvents), rejections...)
 	slices.SortStableFunc(all, func(a, b trail.Event) int { return cmp.Compare(b.AtMicros, a.AtMicros) })
 	return all, err
 }
@@ -150,13 +151,13 @@ func AsRepeated(all []trail.Event) []trail.Repeated {
 
 // NotableEvents merges repeated events and returns at most limit. Input and result are newest first.
 func NotableEvents(all []trail.Event, limit int) []trail.Event {
-	return folded(AsRepeated(all), limit)
+	return folded(AsRepeated(all), nil, limit)
 }
 
 // folded merges repeated events and returns the newest limit of the merged events. Without merging, a consumer that
 // restarts every few seconds would crowd out everything else.
-func folded(events []trail.Repeated, limit int) []trail.Event {
-	merged := changes.Fold(events)
+func folded(events []trail.Repeated, apps *applications.Directory, limit int) []trail.Event {
+	merged := changes.FoldWith(events, apps)
 	out := make([]trail.Event, 0, min(len(merged), limit))
 	for i := range merged[:min(len(merged), limit)] {
 		out = append(out, eventOf(&merged[i]))
@@ -174,7 +175,7 @@ func eventOf(c *changes.Change) trail.Event {
 	h := trail.Event{AtMicros: c.ToMicros, Kind: c.Kind, Topic: c.Topic, Group: c.Group, Client: c.Client,
 		Node: c.Node, Text: c.Text, Count: uint32(min(c.Count, math.MaxUint32)), Detail: c.Detail}
 	switch c.Kind {
-	case changes.Joined, changes.Left, changes.Restarts:
+	case changes.Joined, changes.Left, changes.Rollout, changes.Restarts:
 		h.Kind = "rebalance"
 	}
 	if c.EveryMicros > 0 {

@@ -47,7 +47,7 @@ func TestOverviewWithSlowTrail(t *testing.T) {
 		} {
 			time.Sleep(step.after)
 			began := time.Now()
-			all, _, err := s.Recent(t.Context(), began)
+			all, _, err := s.Recent(t.Context(), began, nil)
 			if len(all) != step.events || !errors.Is(err, step.err) || time.Since(began) != step.took ||
 				slow.queries.Load() != step.queries {
 				t.Errorf("%s: %d events and error %v after %v and %d queries", step.name, len(all), err,

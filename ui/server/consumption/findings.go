@@ -59,6 +59,9 @@ func Findings(c *call.Call, in *findingsQuery) (*api.Findings, error) {
 	if kind, name := call.GroupOrTopic(group, topic); name != "" {
 		out.Expectation = expectationOf(c, kind, name)
 	}
+	out.Unused = unusedTotal(FindingsReport(c), func(name string) bool {
+		return topic == "" && (group == "" || group == name) && (in.Team == "" || state.Owner(registry.KindGroup, name) == in.Team)
+	})
 	out.SevereAlerts, out.UnroutedAlerts = alerting.CountSevere(c, group, topic)
 	return &out, nil
 }

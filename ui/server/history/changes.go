@@ -119,7 +119,7 @@ func findChanges(c *call.Call, ctx context.Context, out *api.WhatChanged, a scop
 	if err != nil {
 		return err
 	}
-	all := changes.Fold(events)
+	all := changes.FoldWith(events, c.Applications())
 	for _, change := range changes.WithRejections(all, call.Redacted(ctx, rejected)) {
 		switch {
 		case change.ToMicros < from:

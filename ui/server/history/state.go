@@ -103,7 +103,7 @@ func Overview(c *call.Call, _ *call.None) (*api.Overview, error) {
 	ctx, err := c.Acquire(call.RequestTimeout)
 	var proof trail.Proof
 	if err == nil {
-		o.Happenings, proof, err = c.Events.Of(c.TrailScope.Restriction()).Recent(ctx, time.Now())
+		o.Happenings, proof, err = c.Events.Of(c.TrailScope.Restriction()).Recent(ctx, time.Now(), c.Applications())
 	}
 	o.Answer, o.Reason = call.AnswerOf(len(o.Happenings), proof, err)
 	return &o, nil

@@ -14,10 +14,14 @@ import (
 // Problems prints the number of current problems, the next step for the most important one, and a row for each.
 func (p *Printer) Problems(found *api.Findings) {
 	active := p.localized(found.Active)
-	incidents := 0
+	incidents, warnings := 0, 0
 	for i := range active {
-		if active[i].Severe() {
+		switch {
+		case active[i].PartOf != "":
+		case active[i].Severe():
 			incidents++
+		default:
+			warnings++
 		}
 	}
 	var caveats []string
@@ -37,7 +41,7 @@ func (p *Printer) Problems(found *api.Findings) {
 	switch {
 	case len(active) > 0:
 		first := &active[0]
-		p.hang(signOf(first)+" ", p.join("comma", p.counted("incidents", incidents), p.counted("warnings", len(active)-incidents)))
+		p.hang(signOf(first)+" ", p.join("comma", p.counted("incidents", incidents), p.counted("warnings", warnings)))
 		p.hang(gutter, p.nextFor(first))
 		p.blank()
 		p.problemTable(active)
@@ -53,6 +57,9 @@ func (p *Printer) Problems(found *api.Findings) {
 	}
 	for _, text := range caveats {
 		p.line(text)
+	}
+	if u := found.Unused; u != nil {
+		p.line(p.listText("unused-total", "count", u.Groups, "backlog", u.Lag))
 	}
 	ended := len(found.Ended) + found.EndedOmitted
 	p.line(p.counted("ended", ended))
@@ -70,6 +77,11 @@ func (p *Printer) problemTable(active []findings.Finding) {
 	rows := []row{{cells: []string{p.text("column-severity"), p.text("column-since")}, last: []string{p.text("column-problem")}}}
 	for i := range active {
 		f := &active[i]
+		if f.PartOf != "" { // it follows the finding that has its cause
+			above := &rows[len(rows)-1]
+			above.last = append(above.last, p.listText("part", "name", f.Groups[0], "backlog", f.Backlog))
+			continue
+		}
 		rows = append(rows, row{cells: []string{p.severity(f), p.time(f.SinceMicros)}, last: append([]string{f.Title}, p.reasons(f)...)})
 	}
 	p.table(rows)
@@ -77,7 +89,7 @@ func (p *Printer) problemTable(active []findings.Finding) {
 
 func (p *Printer) nextFor(f *findings.Finding) string {
 	group, topic := f.Subject()
-	if name := cmp.Or(group, topic); name != "" {
+	if name := cmp.Or(group, topic); name != "" && f.Code != findings.ApplicationDown {
 		return p.text("next-for", "name", name, "text", f.Next.Text)
 	}
 	return p.text("next", "text", f.Next.Text)

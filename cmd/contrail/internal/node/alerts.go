@@ -222,7 +222,7 @@ func (a *alertSource) peerReports(groups []inspect.BrokerGroup) (all []engine.No
 		}
 		name := a.n.conf.Replication.NodeName(p.ID)
 		one := a.reports[name]
-		one.Name, one.Away = name, !a.n.members.connected(p.ID)
+		one.Name, one.ID, one.Away = name, p.ID, !a.n.members.connected(p.ID)
 		needed := slices.ContainsFunc(groups, func(g inspect.BrokerGroup) bool { return g.HasReplicaOn(p.ID) })
 		if needed || !one.Away {
 			all = append(all, one)
@@ -234,7 +234,7 @@ func (a *alertSource) peerReports(groups []inspect.BrokerGroup) (all []engine.No
 // ownReport returns this node's report about itself.
 func (a *alertSource) ownReport() engine.Node {
 	n, in := a.n, a.broker.InspectNode()
-	f := engine.Node{Name: n.conf.Node, At: time.Now(), DiskTotal: in.DiskTotal, DiskFree: in.DiskFree,
+	f := engine.Node{Name: n.conf.Node, ID: n.conf.Replication.ID, At: time.Now(), DiskTotal: in.DiskTotal, DiskFree: in.DiskFree,
 		Stopped: in.Stopped, StoreFailure: in.StoreFailure, ClockJump: in.ClockJump,
 		MissingMessages: in.MissingMessages, DeletedEarly: in.DeletedEarly,
 		Files: openFiles(), Backups: n.backups.get(), Site: in.Site, Certificates: n.certificates()}

@@ -85,7 +85,7 @@ func (a *alertSource) addPolicyData(s *engine.Snapshot, uses func(string) bool) 
 	}
 	s.SignalsComplete, s.Assessed = coverage.Complete, !coverage.Impaired()
 	if report := a.n.diagnosis.report.Load(); report != nil {
-		s.Rates, s.Sends = report.Groups, report.Topics
+		s.Rates, s.Sends, s.Unused = report.Groups, report.Topics, report.Unused
 	}
 }
 

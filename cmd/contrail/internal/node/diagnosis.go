@@ -81,6 +81,7 @@ func (n *node) startDiagnosis(ctx context.Context) {
 		d.report.Store(a.Report())
 		n.registry.MustRegister(n.newWorkMetrics())
 		running.Go(func() { n.analyze(ctx, a, closed) })
+		running.Go(func() { n.recordUse(ctx) })
 		if n.conf.Console.Actions {
 			go n.askConsumers(ctx) // not awaited, so that an unresponsive consumer does not delay shutdown
 		}
@@ -145,14 +146,16 @@ func (n *node) analyze(ctx context.Context, a *findings.Analyzer, closed <-chan 
 		for _, b := range n.brokers.all() {
 			in.Brokers = append(in.Brokers, b.name)
 		}
-		if current := n.objects.Current(); !current.Same(objects, registry.KindGroupExpectation, registry.KindTopicExpectation) {
+		if current := n.objects.Current(); !current.Same(objects, registry.KindGroupExpectation, registry.KindTopicExpectation, registry.KindGroupUse) {
 			objects = current
 			in.Groups, in.Topics = expectations(objects, registry.KindGroupExpectation), expectations(objects, registry.KindTopicExpectation)
+			in.Use = objects.GroupUses()
 		}
 		in.Problems, in.Quotas = n.Cluster().Health.Problems, n.controls.Quotas().States(false)
 		in.ManyDeadLetters = n.groupsWithAlert("many-dead-letters")
 		in.DeadLetters = n.deadLetterCounts()
 		in.OldHalfMessage = len(n.groupsWithAlert("half-message-old")) > 0
+		in.Applications = n.applications.Directory()
 		a.Step(in)
 		if unsaved := time.Since(saved); unsaved >= saveInterval || unsaved >= pause && a.HasNewTotals() {
 			start := time.Now()

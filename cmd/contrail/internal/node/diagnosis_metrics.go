@@ -10,9 +10,9 @@ import (
 
 // workMetrics exports the unfinished work of consumer groups, as live diagnosis counts it for the whole cluster.
 type workMetrics struct {
-	diagnosis            *diagnosis
-	limit                int // groups; 0 means all
-	messages, age, stops *prometheus.Desc
+	diagnosis                    *diagnosis
+	limit                        int // groups; 0 means all
+	messages, age, stops, unused *prometheus.Desc
 }
 
 func (n *node) newWorkMetrics() *workMetrics {
@@ -23,6 +23,7 @@ func (n *node) newWorkMetrics() *workMetrics {
 	return &workMetrics{diagnosis: &n.diagnosis, limit: n.conf.Console.MetricsGroups,
 		messages: desc("contrail_group_unfinished_messages", "Messages that have neither succeeded nor been dead-lettered."),
 		age:      desc("contrail_group_unfinished_age_seconds", "Time since the oldest unfinished message was first due."),
+		unused:   desc("contrail_group_unused", "1 for a group that has never had a consumer, or is marked as unused."),
 		stops:    desc("contrail_group_work_stopped", "1 if the group's successes have collapsed while its input has not.")}
 }
 
@@ -31,11 +32,21 @@ func (m *workMetrics) Describe(out chan<- *prometheus.Desc) {
 	out <- m.messages
 	out <- m.age
 	out <- m.stops
+	out <- m.unused
 }
 
 // Collect implements prometheus.Collector. At the limit, it prefers stopped groups and then those with the oldest messages.
 func (m *workMetrics) Collect(out chan<- prometheus.Metric) {
-	groups := m.diagnosis.report.Load().Groups
+	report := m.diagnosis.report.Load()
+	groups, unused := report.Groups, report.Unused
+	largest := slices.SortedFunc(maps.Keys(unused), func(a, b string) int {
+		return cmp.Or(cmp.Compare(unused[b].Backlog, unused[a].Backlog), cmp.Compare(a, b))
+	})
+	for _, name := range largest[:min(len(largest), cmp.Or(m.limit, len(largest)))] {
+		if metric, err := prometheus.NewConstMetric(m.unused, prometheus.GaugeValue, 1, name); err == nil {
+			out <- metric
+		}
+	}
 	stopped := func(name string) float64 {
 		if groups[name].Stopped {
 			return 1

@@ -1,0 +1,65 @@
+package notify
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/contrailmq/contrail/alerts/engine"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+)
+
+// maxListed is the number of related alerts that the text of a notification names. A webhook's fields have them all.
+const maxListed = 10
+
+// Related is an alert that a Notice stands for, because it has the same cause.
+type Related struct {
+	ID     string            `json:"id"`
+	Rule   string            `json:"rule"`
+	Labels map[string]string `json:"labels"`
+	Value  float64           `json:"value"`
+}
+
+// sharedCause makes the wording name the application or node behind an alert, and list the alerts that it stands for. Its figures
+// come only from those alerts, so a team's receiver learns nothing about other teams.
+func (w *wording) sharedCause(l catalog.Locale, a *engine.Alarm) {
+	c := a.Cause
+	values := catalog.Values("name", escape(c.Name), "who", w.who, "summary", w.summary)
+	var listed []string
+	switch {
+	case c.Kind == engine.CauseApplication && a.State == engine.Resolved:
+		w.who = templates.Text(l, "who.application-part", values)
+	case c.Kind == engine.CauseApplication:
+		backlog := 0.0
+		for _, one := range append([]engine.Alarm{*a}, a.Related...) {
+			backlog += one.Value
+			listed = append(listed, templates.Text(l, "related-group", catalog.Values("name", escape(subjectName(&one)), "count", int64(one.Value))))
+		}
+		w.who, w.title = templates.Text(l, "who.application", values), templates.Text(l, "application-title", values)
+		w.harm = templates.Text(l, "application-harm", catalog.Values("backlog", int64(backlog), "count", len(listed)))
+		values["harm"] = w.harm
+		w.summary, w.next = templates.Text(l, "application-summary", values), templates.Text(l, "application-next", values)
+	case a.State == engine.Resolved:
+	default:
+		if c.Name != subjectName(a) {
+			w.cause = templates.Text(l, "node-cause", values)
+			w.cause = labelCause(l, map[bool]string{true: "suspected", false: "confirmed"}[c.Suspected], w.cause)
+			w.who, w.harm = templates.Text(l, "who.node-part", values), w.summary
+		}
+		for i := range a.Related {
+			one := &a.Related[i]
+			listed = append(listed, templates.Text(l, "related-alert", catalog.Values("name", escape(subjectName(one)), "rule", one.Rule)))
+		}
+	}
+	if len(listed) > maxListed {
+		listed = append(listed[:maxListed], templates.Text(l, "related-more", catalog.Values("count", len(listed)-maxListed)))
+	}
+	w.related = strings.Join(listed, templates.Text(l, "related-separator", nil))
+}
+
+// subjectName returns the name of an alert's subject, or "" for the cluster.
+func subjectName(a *engine.Alarm) (name string) {
+	for _, label := range subjectLabels {
+		name = cmp.Or(name, a.Labels[label])
+	}
+	return name
+}
