@@ -23,8 +23,7 @@ func (s *Admin) CreateOnLookup(ctx context.Context, name string) {
 	if !s.store.Opts.CreateOnLookup || s.store.IsSystemTopic(name) || CheckTopicName(name) != nil {
 		return
 	}
-	s.topicMu.Lock()
-	defer s.unlockTopics()
+	defer s.lockTopic(name)()
 	if _, exists := s.store.Catalog.Topic(name); exists {
 		return
 	}

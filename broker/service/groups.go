@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/replica/shard"
@@ -19,6 +20,11 @@ import (
 
 // PutGroup creates or changes a consumer group.
 func (s *Admin) PutGroup(ctx context.Context, g catalog.Group) *core.Error {
+	defer s.groupLocks.lock(g.Name)()
+	return s.putGroupLocked(ctx, g)
+}
+
+func (s *Admin) putGroupLocked(ctx context.Context, g catalog.Group) *core.Error {
 	if err := checkName("group", g.Name, GroupMax); err != nil {
 		return err
 	}
@@ -27,7 +33,12 @@ func (s *Admin) PutGroup(ctx context.Context, g catalog.Group) *core.Error {
 			g.RetryQueues, QueuesMax)
 	}
 	old, ok := s.store.Catalog.Group(g.Name)
-	if !ok && s.store.Catalog.GroupCount() >= GroupsMax {
+	var creating int64
+	if !ok {
+		creating = s.newGroups.Add(1)
+		defer s.newGroups.Add(-1)
+	}
+	if !ok && s.store.Catalog.GroupCount()+int(creating) > GroupsMax {
 		return core.Reject(core.CodeSystemError, "cannot create group[%s]: the limit of %d groups has been reached",
 			g.Name,
 			GroupsMax)
@@ -81,7 +92,37 @@ func (s *Admin) EnsureGroup(ctx context.Context, name string) (catalog.Group, *c
 		g.Attributes = maps.Clone(g.Attributes)
 		delete(g.Attributes, catalog.OrderByKey)
 	}
-	return g, s.PutGroup(ctx, g)
+	defer s.groupLocks.lock(name)()
+	if created, ok := s.store.Catalog.Group(name); ok { // by another of its consumers, in the meantime
+		return created, nil
+	}
+	return g, s.putGroupLocked(ctx, g)
+}
+
+// EnsureConsumerGroup creates a group and its retry topic, if they are missing.
+func (s *Admin) EnsureConsumerGroup(ctx context.Context, name string) *core.Error {
+	g, err := s.EnsureGroup(ctx, name)
+	if err != nil {
+		return err
+	}
+	return s.ensureRetryTopic(ctx, g)
+}
+
+// EnsureConsumerGroups calls EnsureConsumerGroup for all names at the same time, so that the new groups share log entries.
+// The result has one element for each name.
+func (s *Admin) EnsureConsumerGroups(ctx context.Context, names []string) []*core.Error {
+	errs := make([]*core.Error, len(names))
+	var creating sync.WaitGroup
+	for i, name := range names {
+		_, hasGroup := s.store.Catalog.Group(name)
+		_, hasRetryTopic := s.store.Catalog.Topic(RetryPrefix + name)
+		if hasGroup && hasRetryTopic {
+			continue
+		}
+		creating.Go(func() { errs[i] = s.EnsureConsumerGroup(ctx, name) })
+	}
+	creating.Wait()
+	return errs
 }
 
 // Group returns a consumer group's settings.
@@ -93,16 +134,18 @@ func (s *Admin) Groups() []catalog.Group { return s.store.Catalog.Groups() }
 // GroupCount returns the number of consumer groups.
 func (s *Admin) GroupCount() int { return s.store.Catalog.GroupCount() }
 
-// EnsureRetryTopic creates a group's retry topic if it is missing. Even groups without retries,
+// ensureRetryTopic creates a group's retry topic if it is missing. Even groups without retries,
 // such as broadcast groups, need one, because tools find a group's brokers through that topic's
 // route (org.apache.rocketmq.tools.admin.DefaultMQAdminExtImpl.examineConsumerConnectionInfo).
-func (s *Admin) EnsureRetryTopic(ctx context.Context, g catalog.Group) *core.Error {
+func (s *Admin) ensureRetryTopic(ctx context.Context, g catalog.Group) *core.Error {
 	name := RetryPrefix + g.Name
 	if _, ok := s.store.Catalog.Topic(name); ok {
 		return nil
 	}
-	s.topicMu.Lock()
-	defer s.unlockTopics()
+	defer s.lockTopic(name)()
+	if _, ok := s.store.Catalog.Topic(name); ok {
+		return nil
+	}
 	return s.putTopicLocked(ctx, catalog.NewTopic(name, max(1, g.RetryQueues)))
 }
 

@@ -56,8 +56,7 @@ func (s *Admin) groupQueueLike(topic string, id, n int32) (*queue.Queue, error) 
 func (s *Admin) growGroupTopic(name string, n int32) error {
 	ctx, cancel := context.WithTimeout(context.Background(), createTimeout)
 	defer cancel()
-	s.topicMu.Lock()
-	defer s.unlockTopics()
+	defer s.lockTopic(name)()
 	t, ok := s.Topic(name)
 	if !ok {
 		t, _ = s.groupTopicDefaults(name)

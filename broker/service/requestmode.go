@@ -49,8 +49,7 @@ func (s *Admin) SetRequestMode(ctx context.Context, m RequestMode) *core.Error {
 	if _, err := s.EnsureGroup(ctx, m.Group); err != nil {
 		return err
 	}
-	s.topicMu.Lock()
-	defer s.unlockTopics()
+	defer s.lockTopic(m.Topic)()
 	e, ok := s.store.Catalog.Topic(m.Topic)
 	if !ok {
 		return core.Reject(core.CodeTopicNotExist, "topic[%s] not exist", m.Topic)

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/replica/shard"
@@ -41,12 +42,14 @@ type Admin struct {
 	store   *core.Store
 	offsets *Offsets
 	inspect *Inspect
-	topicMu sync.Mutex // serializes topic changes; release it with unlockTopics
-	onTopic func(names ...string)
-	// changedTopics lists the topics changed since topicMu was acquired.
-	changedTopics []string
-	readers       readers
-	creating      sync.Map // group → *groupCreation
+	onTopic atomic.Pointer[func(names ...string)]
+
+	topicLocks, groupLocks nameLocks
+	// newTopics and newGroups count the creations in progress, which the catalog does not have yet.
+	newTopics, newGroups atomic.Int64
+
+	readers  readers
+	creating sync.Map // group → *groupCreation
 }
 
 // CheckTopicName applies TopicValidator's rules: letters, digits, %, |, - and _, at most TopicMax bytes.
@@ -96,8 +99,7 @@ func (s *Admin) createFor(h *SendHeader) *core.Error {
 	name := string(h.Topic)
 	ctx, cancel := context.WithTimeout(context.Background(), createTimeout)
 	defer cancel()
-	s.topicMu.Lock()
-	defer s.unlockTopics()
+	defer s.lockTopic(name)()
 	if _, ok := s.store.Catalog.Topic(name); ok {
 		return nil
 	}
@@ -136,11 +138,11 @@ func (s *Admin) PutTopic(ctx context.Context, t catalog.Topic) *core.Error {
 	if err := s.checkTopic(&t); err != nil {
 		return err
 	}
-	s.topicMu.Lock()
-	defer s.unlockTopics()
+	defer s.lockTopic(t.Name)()
 	return s.putTopicLocked(ctx, t)
 }
 
+// putTopicLocked stores a topic. The caller must hold its lock.
 func (s *Admin) putTopicLocked(ctx context.Context, t catalog.Topic) *core.Error {
 	if t.FilterType == "" {
 		t.FilterType = "SINGLE_TAG"
@@ -149,7 +151,12 @@ func (s *Admin) putTopicLocked(ctx context.Context, t catalog.Topic) *core.Error
 	if ok && old.Topic.Equal(t) {
 		return nil
 	}
-	if !ok && s.store.Catalog.Count() >= TopicsMax {
+	var creating int64
+	if !ok {
+		creating = s.newTopics.Add(1)
+		defer s.newTopics.Add(-1)
+	}
+	if !ok && s.store.Catalog.Count()+int(creating) > TopicsMax {
 		return core.Reject(core.CodeSystemError, "cannot create topic[%s]: the limit of %d topics has been reached",
 			t.Name,
 			TopicsMax)
@@ -171,7 +178,6 @@ func (s *Admin) putTopicLocked(ctx context.Context, t catalog.Topic) *core.Error
 	if err := s.offsets.storeResets(restarts); err != nil {
 		s.store.Opts.Log.Warn("cannot reset the offsets of a recreated topic; its consumers continue at their old offsets", "topic", t.Name, "err", err)
 	}
-	s.changedTopics = append(s.changedTopics, t.Name)
 	if !s.store.IsSystemTopic(t.Name) {
 		code, changes := journal.TopicCreated, ""
 		if ok {
@@ -192,14 +198,23 @@ func (s *Admin) putTopicLocked(ctx context.Context, t catalog.Topic) *core.Error
 	return nil
 }
 
-// unlockTopics releases topicMu and then notifies the name servers of the changed topics. In that
-// order, an unresponsive name server does not block other topic changes.
-func (s *Admin) unlockTopics() {
-	names, notify := s.changedTopics, s.onTopic
-	s.changedTopics = nil
-	s.topicMu.Unlock()
-	if len(names) > 0 && notify != nil {
-		notify(names...)
+// lockTopic serializes the changes to one topic. If the topic has changed, unlock notifies the name servers. It releases
+// the lock first, so that an unresponsive name server does not block the next change.
+func (s *Admin) lockTopic(name string) (unlock func()) {
+	release := s.topicLocks.lock(name)
+	before, existed := s.store.Catalog.Topic(name)
+	return func() {
+		after, exists := s.store.Catalog.Topic(name)
+		release()
+		if exists != existed || !after.Topic.Equal(before.Topic) {
+			s.announceTopics(name)
+		}
+	}
+}
+
+func (s *Admin) announceTopics(names ...string) {
+	if notify := s.onTopic.Load(); notify != nil && len(names) > 0 {
+		(*notify)(names...)
 	}
 }
 
@@ -237,8 +252,7 @@ func (s *Admin) DeleteTopic(ctx context.Context, name string) *core.Error {
 	if err := s.deleteRetries(ctx, func(_, topic string) bool { return topic == name }); err != nil {
 		return err
 	}
-	s.topicMu.Lock()
-	defer s.unlockTopics()
+	defer s.lockTopic(name)()
 	if _, ok := s.store.Catalog.Topic(name); !ok {
 		return nil
 	}
@@ -248,7 +262,6 @@ func (s *Admin) DeleteTopic(ctx context.Context, name string) *core.Error {
 	}
 	s.readers.remember(name, readers)
 	s.store.LastPulls.Forget(func(k offset.Key) bool { return k.Topic == name })
-	s.changedTopics = append(s.changedTopics, name)
 	s.changed(ctx, journal.TopicDeleted, name, "")
 	return nil
 }
@@ -294,25 +307,21 @@ func (s *Admin) SystemTopics() []string {
 // before the call that changed them returns. It is used for registering with the name servers.
 // Calls to f may be concurrent, so f must look up the current state. Call OnTopicChange before
 // serving requests.
-func (s *Admin) OnTopicChange(f func(names ...string)) {
-	s.topicMu.Lock()
-	defer s.topicMu.Unlock()
-	s.onTopic = f
-}
+func (s *Admin) OnTopicChange(f func(names ...string)) { s.onTopic.Store(&f) }
 
 // systemTopics creates the topics and groups that clients and tools expect (rocketmq.md 5.1), if
 // they are missing.
 func (s *Admin) systemTopics(ctx context.Context) error {
-	s.topicMu.Lock()
-	defer s.unlockTopics()
+	var created []string
+	defer func() { s.announceTopics(created...) }()
 	for _, t := range s.wantedTopics() {
-		if _, ok := s.store.Catalog.Topic(t.Name); ok {
-			continue
-		}
-		if err := s.store.Do(ctx, entry.KindTopicPut, t); err != nil {
+		isNew, err := s.ensureSystemTopic(ctx, t)
+		if err != nil {
 			return err
 		}
-		s.changedTopics = append(s.changedTopics, t.Name)
+		if isNew {
+			created = append(created, t.Name)
+		}
 	}
 	for _, g := range systemGroups {
 		if _, ok := s.store.Catalog.Group(g); ok {
@@ -323,6 +332,14 @@ func (s *Admin) systemTopics(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+func (s *Admin) ensureSystemTopic(ctx context.Context, t catalog.Topic) (created bool, err *core.Error) {
+	defer s.topicLocks.lock(t.Name)()
+	if _, ok := s.store.Catalog.Topic(t.Name); ok {
+		return false, nil
+	}
+	return true, s.store.Do(ctx, entry.KindTopicPut, t)
 }
 
 func (s *Admin) wantedTopics() []catalog.Topic {

@@ -3,8 +3,6 @@
 package integration
 
 import (
-	"bytes"
-	"os"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -13,6 +11,7 @@ import (
 	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/broker/service/group"
 	"github.com/contrailmq/contrail/test/harness"
 )
 
@@ -62,10 +61,12 @@ func TestARestartedBrokerKnowsItsConsumers(t *testing.T) {
 func awaitPersisted(t *testing.T, p *harness.Process, clientID string) {
 	t.Helper()
 	testenv.Await(t, "the client list to be written", func() error {
-		names, _ := filepath.Glob(filepath.Join(p.Dir, "data", "*", "clients.json"))
-		return harness.Unless(slices.ContainsFunc(names, func(name string) bool {
-			b, _ := os.ReadFile(name)
-			return bytes.Contains(b, []byte(clientID))
+		names, _ := filepath.Glob(filepath.Join(p.Dir, "data", "broker-*"))
+		return harness.Unless(slices.ContainsFunc(names, func(dir string) bool {
+			saved := group.LoadSaved(dir)
+			return saved != nil && slices.ContainsFunc(saved.Groups, func(g group.SnapshotGroup) bool {
+				return slices.Contains(g.ClientIDs, clientID)
+			})
 		}), "%s is not in %v", clientID, names)
 	})
 }

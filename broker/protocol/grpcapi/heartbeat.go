@@ -104,10 +104,7 @@ func (s *Server) ensureGroup(ctx context.Context, name string) (rejection *servi
 		if !m.Service.Leads() {
 			continue
 		}
-		g, err := m.Service.Admin.EnsureGroup(ctx, name)
-		if err == nil {
-			err = m.Service.Admin.EnsureRetryTopic(ctx, g)
-		}
+		err := m.Service.Admin.EnsureConsumerGroup(ctx, name)
 		if err != nil && !err.NotLeader() {
 			rejection = err
 		}

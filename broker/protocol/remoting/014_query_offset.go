@@ -19,16 +19,30 @@ func queryOffset(c *conn, call *rpc.Call, f *wire.Frame) {
 		c.reject(call, err)
 		return
 	}
-	n, err := c.s.svc.Offsets.QueryFor(c.origin, f.String("consumerGroup"), f.String("topic"), queueID,
-		f.Bool("setZeroIfNotFound", true))
-	c.respondInt(call, "offset", n, err)
+	origin, group, topic, setZero := c.origin, f.String("consumerGroup"), f.String("topic"), f.Bool("setZeroIfNotFound", true)
+	c.respondConfirmed(call, f, "offset", func() (int64, *service.Error) {
+		return c.s.svc.Offsets.QueryFor(origin, group, topic, queueID, setZero)
+	})
 }
 
-// respondInt responds with n in the named header field, or with err if it is not nil.
-func (c *conn) respondInt(call *rpc.Call, name string, n int64, err *service.Error) {
-	if err != nil {
-		c.reject(call, err)
+// respondConfirmed responds with the result of a read that first has a majority confirm the leader, in the named header
+// field. read must not use f, or any field of c that changes with the request.
+//
+// In a replicated group the read runs on its own goroutine. The queries of a connection then share one confirmation, and
+// its sends and pulls do not wait for them.
+func (c *conn) respondConfirmed(call *rpc.Call, f *wire.Frame, name string, read func() (int64, *service.Error)) {
+	deferred := c.deferCall(call, f, "", "")
+	respond := func() {
+		n, err := read()
+		if err != nil {
+			deferred.fail(err)
+			return
+		}
+		deferred.ok(nil, rpc.Field{Name: name, Value: strconv.FormatInt(n, 10)})
+	}
+	if c.s.relay == nil {
+		respond()
 		return
 	}
-	call.OK(nil, rpc.Field{Name: name, Value: strconv.FormatInt(n, 10)})
+	go respond()
 }

@@ -3,6 +3,7 @@ package remoting
 import (
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
+	"github.com/contrailmq/contrail/broker/service"
 )
 
 // offsetByTime handles SEARCH_OFFSET_BY_TIMESTAMP, which returns the queue offset for a timestamp
@@ -14,9 +15,12 @@ func offsetByTime(c *conn, call *rpc.Call, f *wire.Frame) {
 		c.reject(call, err)
 		return
 	}
-	n, err := c.s.svc.Offsets.ByTime(f.String("topic"), queueID, millis, f.String("boundaryType"))
-	if err == nil {
-		c.s.svc.Offsets.Returned(c.origin, f.String("topic"), queueID, n)
-	}
-	c.respondInt(call, "offset", n, err)
+	origin, topic, boundary := c.origin, f.String("topic"), f.String("boundaryType")
+	c.respondConfirmed(call, f, "offset", func() (int64, *service.Error) {
+		n, err := c.s.svc.Offsets.ByTime(topic, queueID, millis, boundary)
+		if err == nil {
+			c.s.svc.Offsets.Returned(origin, topic, queueID, n)
+		}
+		return n, err
+	})
 }

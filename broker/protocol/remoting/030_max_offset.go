@@ -8,8 +8,9 @@ import (
 
 // maxOffset handles GET_MAX_OFFSET, which returns the offset that the queue's next message will get.
 func maxOffset(c *conn, call *rpc.Call, f *wire.Frame) {
+	origin := c.origin
 	c.respondQueueInt(call, f, "offset", func(topic string, queueID int32) (int64, *service.Error) {
-		return c.s.svc.Offsets.MaxFor(c.origin, topic, queueID)
+		return c.s.svc.Offsets.MaxFor(origin, topic, queueID)
 	})
 }
 
@@ -20,6 +21,6 @@ func (c *conn) respondQueueInt(call *rpc.Call, f *wire.Frame, name string, looku
 		c.reject(call, err)
 		return
 	}
-	n, err := lookup(f.String("topic"), queueID)
-	c.respondInt(call, name, n, err)
+	topic := f.String("topic")
+	c.respondConfirmed(call, f, name, func() (int64, *service.Error) { return lookup(topic, queueID) })
 }

@@ -83,13 +83,8 @@ func (c *conn) checkHeartbeat(f *wire.Frame) (*group.Heartbeat, *service.Error) 
 		return nil, service.Reject(service.CodeInvalidParameter,
 			"heartbeat with %d consumer groups exceeds the limit of %d", n, maxHeartbeatGroups)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), changeTimeout)
-	defer cancel()
-	for i := range hb.Consumers {
-		d := &hb.Consumers[i]
-		if err := c.ensureConsumerGroup(ctx, d); err != nil && !err.NotLeader() && c.mayConsumeHere(d) {
-			return nil, err
-		}
+	if err := c.ensureConsumerGroups(hb.Consumers); err != nil {
+		return nil, err
 	}
 	return hb, nil
 }
@@ -137,15 +132,22 @@ func (c *conn) recordRejectedHeartbeat(f *wire.Frame, trusted, repeat bool, err 
 	}
 }
 
-// ensureConsumerGroup creates the group and its retry topic if they do not exist. It does nothing
+// ensureConsumerGroups creates the groups and their retry topics if they do not exist. It does nothing
 // on a follower: consumers send heartbeats to all replicas, so the leader gets one too.
-func (c *conn) ensureConsumerGroup(ctx context.Context, d *group.ConsumerData) *service.Error {
+func (c *conn) ensureConsumerGroups(consumers []group.ConsumerData) *service.Error {
 	if !c.s.isLeader() {
 		return nil
 	}
-	g, err := c.s.svc.Admin.EnsureGroup(ctx, d.Group)
-	if err != nil {
-		return err
+	names := make([]string, len(consumers))
+	for i := range consumers {
+		names[i] = consumers[i].Group
 	}
-	return c.s.svc.Admin.EnsureRetryTopic(ctx, g)
+	ctx, cancel := context.WithTimeout(context.Background(), changeTimeout)
+	defer cancel()
+	for i, err := range c.s.svc.Admin.EnsureConsumerGroups(ctx, names) {
+		if err != nil && !err.NotLeader() && c.mayConsumeHere(&consumers[i]) {
+			return err
+		}
+	}
+	return nil
 }

@@ -25,6 +25,8 @@ type Options struct {
 	// Durable makes a write stable only after an fsync. Otherwise it is stable once it is in the
 	// page cache, which survives a crash of the process but not of the machine.
 	Durable bool
+	// Trails lets the leader of three members hold entries back for its slower follower; see trailing.go.
+	Trails bool
 	// Send delivers one step's messages to other members, in order. It may retain entry data but
 	// must not modify it. It is nil for a single member.
 	Send func([]*pb.Message)
@@ -79,6 +81,7 @@ type Node struct {
 	lent          []lent
 	heartbeatAcks map[uint64]bool // members that responded to a heartbeat since the last Process
 	withheld      []uint64        // members whose snapshot was withheld because it does not list them
+	trailing      trailing
 }
 
 // New returns a Node that uses the open log o.Log.
@@ -115,6 +118,7 @@ func (n *Node) ForgetLeader() { _ = n.guarded(n.raw.ForgetLeader) }
 
 // Tick advances raft's clock by one tick.
 func (n *Node) Tick() error {
+	n.trailing.ticks++
 	return n.guarded(func() error { n.raw.Tick(); return nil })
 }
 
@@ -124,6 +128,7 @@ func (n *Node) Step(m *pb.Message) error {
 	if m.GetType() == pb.MsgHeartbeatResp {
 		n.heartbeatAcks[m.GetFrom()] = true
 	}
+	n.noteAck(m)
 	return n.guarded(func() error { return refusal(n.raw.Step(m)) })
 }
 
@@ -193,9 +198,9 @@ func (n *Node) process(apply func(Committed) error) (more bool, err error) {
 		return false, nil
 	}
 	rd := n.raw.Ready()
+	n.outbox = n.outbox[:0]
 	n.note(rd)
 	n.fillPlaceholders(rd.Entries)
-	n.outbox = n.outbox[:0]
 	for _, r := range rd.ReadStates {
 		n.reads = append(n.reads, Read{binary.LittleEndian.Uint64(r.RequestCtx), r.Index})
 	}
@@ -210,7 +215,7 @@ func (n *Node) process(apply func(Committed) error) (more bool, err error) {
 			case snapshotOmitsReceiver(m):
 				n.withheld = append(n.withheld, m.GetTo())
 			case !n.onlyCommit(m):
-				n.outbox = append(n.outbox, m)
+				n.enqueue(m)
 			}
 		}
 		if n.err != nil {
@@ -270,6 +275,8 @@ func (n *Node) HasReady() bool { return n.err == nil && n.raw.HasReady() }
 func (n *Node) note(rd raft.Ready) {
 	if rd.SoftState != nil {
 		n.state, n.lead = rd.RaftState, rd.Lead
+		n.releaseHeld()
+		n.trailing = trailing{}
 	}
 	if !raft.IsEmptyHardState(rd.HardState) {
 		n.term, n.commit = rd.GetTerm(), rd.GetCommit()
@@ -464,6 +471,7 @@ func (n *Node) Lead() uint64 { return n.lead }
 
 // Transfer starts transferring leadership to another member.
 func (n *Node) Transfer(to uint64) {
+	n.SendHeld() // raft waits until the new leader has every entry
 	_ = n.guarded(func() error { n.raw.TransferLeader(to); return nil })
 }
 

@@ -32,7 +32,7 @@ func newMember(t testing.TB, id uint64, voters []uint64, fs *vfs.Mem) *member {
 	}
 	m := &member{id: id, fs: fs, log: log}
 	m.node, err = New(Options{
-		ID: id, ConfState: &pb.ConfState{Voters: voters}, Log: log, Durable: true,
+		ID: id, ConfState: &pb.ConfState{Voters: voters}, Log: log, Durable: true, Trails: true,
 		Logger: slog.New(slog.DiscardHandler),
 		Send:   func(ms []*pb.Message) { m.outbox = append(m.outbox, ms...) },
 	})

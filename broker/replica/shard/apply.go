@@ -89,14 +89,15 @@ func (s *Shard) complete(p *inflightEntry) {
 	}
 }
 
-// slowest returns the ID of the other active voter whose log is furthest behind, or 0 if there is none.
+// slowest returns the ID of the other active voter whose log is furthest behind, or 0 if there is none. A voter whose
+// entries are held back on purpose does not count.
 func (s *Shard) slowest() (id uint64) {
 	if s.alone() {
 		return 0
 	}
 	least := uint64(math.MaxUint64)
 	s.node.Progress(func(member uint64, p tracker.Progress) {
-		if !p.IsLearner && s.membership.silentTicks[member] < maxSilentTicks && p.Match < least {
+		if !p.IsLearner && s.membership.silentTicks[member] < maxSilentTicks && !s.node.HoldsFor(member) && p.Match < least {
 			id, least = member, p.Match
 		}
 	})

@@ -322,7 +322,7 @@ func (s *checkpoints) startFrom(c *checkpoint) error {
 	s.node, err = consensus.New(consensus.Options{
 		ID: s.opts.ID, ConfState: s.conf, Applied: c.Applied, Log: s.log, Logger: s.opts.Log, Durable: s.opts.Durable,
 		Send: s.opts.Send, Snapshot: s.snapshots.snapshot, Install: s.snapshots.install,
-		Bug: s.opts.Bug,
+		Trails: s.opts.Durable, Bug: s.opts.Bug,
 	})
 	return err
 }

@@ -170,6 +170,7 @@ type Shard struct {
 	stopped             chan struct{} // closed when the loop exits
 	campaigns           bool          // this is the only replica, so it campaigns as soon as it has replayed its log
 	reading             reading
+	hedge               hedge
 	replayTo            uint64 // last entry in the log at startup
 	stalls              *limitlog.Log
 	rows                []queue.Row // reusable buffer for applier.rows
@@ -178,11 +179,12 @@ type Shard struct {
 	sealLater           *sealJob    // seal job that a Stepper has to retry
 
 	// Syncing the log; see sync.go.
-	syncs          chan *seglog.PendingSync
-	synced         chan *seglog.PendingSync
-	syncedAt       int64
-	lastSync       time.Time
-	delegatedSyncs int // syncs that a follower still delegates to the syncer after a slow one
+	syncs           chan *seglog.PendingSync
+	synced          chan *seglog.PendingSync
+	syncedAt        int64
+	lastSync        time.Time
+	lastIndexAtTick uint64
+	delegatedSyncs  int // syncs that a follower still delegates to the syncer after a slow one
 
 	// Only for a mirror.
 	extensions chan *extension
@@ -271,7 +273,7 @@ func newShard(o Options) *Shard {
 		pipeline:  pipeline{proposals: proposals{claimed: map[uint64]struct{}{}, skipped: map[uint64]struct{}{}}},
 		sealState: sealState{seals: make(chan sealJob, 64)},
 		ready:     make(chan struct{}), stopped: make(chan struct{}),
-		stalls: limitlog.New(o.Log, ""), extensions: make(chan *extension),
+		stalls: limitlog.New(o.Log, ""), extensions: make(chan *extension), hedge: newHedge(o.stepped),
 		syncs: make(chan *seglog.PendingSync, 1), synced: make(chan *seglog.PendingSync, 1),
 	}
 	s.connect()
@@ -393,6 +395,7 @@ func (s *Shard) Close() error {
 	close(s.deleter.jobs)
 	s.scheduler.firing.timer.Stop()
 	s.proposer.batching.timer.Stop()
+	s.hedge.timer.Stop()
 	s.workers.Wait()
 	s.keeper.closeFiles()
 	s.copies.closeFiles()
@@ -429,12 +432,15 @@ func (s *Shard) loop() {
 		case <-s.scheduler.firing.timer.C:
 			s.scheduler.firing.wakeAt = 0
 		case <-s.proposer.batching.timer.C:
+		case <-s.hedge.timer.C:
+			s.hedge.due = 0
 		case now := <-tick.C:
 			s.reportStall(time.Since(now))
 			s.fail(s.tick(now))
 			tick.RearmOffset(TickInterval, s.tickDelay())
 		case <-s.stop:
 			_ = s.markMetadata() // closing the log reports a failed write
+			s.node.SendHeld()
 			s.membership.abandon(ErrStopped)
 			s.stopLeading()
 			return
@@ -493,6 +499,7 @@ func (s *Shard) turn() {
 		s.fail(s.scheduler.fire())
 		s.scheduler.repark()
 	}
+	s.watchFirstFollower()
 	s.repairs.reportDamage(s.node.Damage()) // handled in the next turn
 	if err := s.Failed(); err != nil {
 		s.membership.abandon(err)
@@ -677,13 +684,16 @@ func (s *Shard) startLeading(term uint64) {
 	}
 }
 
-// flushPeriodically marks pending offset commits as due. With Options.Durable, it also records in the log that the
-// newest entry is synced (see seglog.Log.Mark). Without it, it starts the background fsync.
+// flushPeriodically marks pending offset commits as due. With Options.Durable, it also records in an idle log that
+// the newest entry is synced (see seglog.Log.Mark). Without it, it starts the background fsync.
 func (s *Shard) flushPeriodically(now time.Time) error {
 	if s.offsets.Dirty() && now.Sub(s.proposer.lastOffsets) >= offsetsEvery {
 		s.proposer.offsetsDue.Store(true)
 	}
-	if s.opts.Durable && s.syncing == nil {
+	// While entries keep coming, each proves the one before it, and a mark would write their last page once more.
+	idle := s.log.LastIndex() == s.lastIndexAtTick
+	s.lastIndexAtTick = s.log.LastIndex()
+	if s.opts.Durable && s.syncing == nil && idle {
 		return s.log.Mark()
 	}
 	if s.opts.Durable || s.syncing != nil || now.Sub(s.lastSync) < backgroundSync || !s.log.Dirty() {

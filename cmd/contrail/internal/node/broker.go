@@ -22,6 +22,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/broker/service/group"
 	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/reserve"
 	"github.com/contrailmq/contrail/broker/storage/seglog"
@@ -219,7 +220,7 @@ func (n *node) startRemoting(b *broker) error {
 		BeforeWrite: b.journal.Flush, OnResponse: n.latency.ObserveAll, OnEvent: b.record, OnReject: rejected,
 		Address: advertiser{n, b},
 		Node:    n, Console: n.locateConsole, Trail: &n.trailBackup, Alerts: n.handleAlertSync, Registry: n.objects.Handle,
-		Recall: b.loadClientRegistry(), Guard: n.guard,
+		Recall: group.LoadSaved(b.dir), Guard: n.guard,
 		Users: n.remotingUsers(), Signals: n.diagnosis.serveFrame,
 		TLS: n.tls, TLSOnly: n.conf.Remoting.TLS == config.TLSEnforcing, Nodes: n.peers.has,
 		Peers: n.peerTLS(), Retention: n.changeRetention, RetentionLoss: n.retentionLossHandler(b),

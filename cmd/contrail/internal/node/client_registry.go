@@ -2,36 +2,22 @@ package node
 
 import (
 	"context"
-	"path/filepath"
 	"sync/atomic"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/service/group"
-	"github.com/contrailmq/contrail/broker/storage/statefile"
-	"github.com/contrailmq/contrail/broker/storage/vfs"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/peer"
 )
 
 // Clients send a heartbeat only every 30 seconds. So that a restarted replica does not have to wait for those, it
 // saves its client registry to a file, and also fetches the registry of another replica when it starts.
 const (
-	registryFile            = "clients.json"
 	registrySaveInterval    = time.Second      // how often changes are saved
-	registryRefreshInterval = 30 * time.Second // how often the file is rewritten without changes, to keep it from expiring
+	registryRefreshInterval = 30 * time.Second // how often an unchanged file is marked as current, to keep it from expiring
 	registryFetchInterval   = 5 * time.Second
 	registryFetchTimeout    = time.Second
-	maxRegistryBytes        = 256 << 20 // maximum file size; enough for a few million consumers
 )
-
-// loadClientRegistry reads the client registry saved before the restart. It returns nil if there is none.
-func (b *broker) loadClientRegistry() *group.Snapshot {
-	r := &group.Snapshot{}
-	if statefile.Read(vfs.OS{}, filepath.Join(b.dir, registryFile), maxRegistryBytes, r) != nil {
-		return nil
-	}
-	return r
-}
 
 // startRegistrySaver saves b's client registry periodically until b stops.
 func (n *node) startRegistrySaver(b *broker) {
@@ -63,7 +49,16 @@ func (k *registrySaver) tick(now time.Time) {
 			go k.fetch() // do not delay shutdown for an unresponsive node
 		}
 	}
-	if k.b.remoting.Load().Clients().Changes() != k.changes || now.Sub(k.written) >= registryRefreshInterval {
+	if k.written.IsZero() || k.b.remoting.Load().Clients().Changes() != k.changes {
+		k.write(now, false)
+	} else if now.Sub(k.written) >= registryRefreshInterval {
+		k.refresh(now)
+	}
+}
+
+func (k *registrySaver) refresh(now time.Time) {
+	k.written = now
+	if k.failed || group.RenewSaved(k.b.dir, now) != nil {
 		k.write(now, false)
 	}
 }
@@ -73,10 +68,7 @@ func (k *registrySaver) write(now time.Time, stopping bool) {
 	k.written, k.changes = now, srv.Clients().Changes()
 	r := srv.Recollect()
 	r.Stopped = stopping
-	text, err := statefile.Encode(r)
-	if err == nil {
-		err = vfs.ReplaceFile(vfs.OS{}, filepath.Join(k.b.dir, registryFile), text)
-	}
+	err := r.Save(k.b.dir)
 	if err != nil && !k.failed {
 		k.n.log.Warn("cannot save the client registry; after a restart, consumers may stall for up to 30s",
 			"broker", k.b.name, "err", err)
