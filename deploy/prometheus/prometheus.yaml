@@ -16,6 +16,8 @@ alerting:
 
 scrape_configs:
   - job_name: contrail # the alert rules expect this job name
+    # To store the series that describe the whole cluster only once, instead of once for each node:
+    # params: {once: ["true"]}
     # With access.mode: enforce, authenticate as a user with the Get permission on the cluster:
     # basic_auth: {username: prometheus, password_file: /etc/prometheus/contrail.secret}
     # If the consoles have certificates (console.cert), use HTTPS:

@@ -1,11 +1,14 @@
 package metrics
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"math"
 	"net/http"
 	"runtime"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -98,20 +101,31 @@ const (
 )
 
 // Handler returns the handler for /metrics. An error in one family does not fail the scrape. With
-// the query sizes=topics, every topic gets a size histogram, however many there are.
+// the query sizes=topics, every topic gets a size histogram, however many there are. With once=true, only one node of a
+// cluster serves the series that describe the whole cluster.
 func (m *Metrics) Handler() http.Handler {
 	o := promhttp.HandlerOpts{
 		MaxRequestsInFlight: maxScrapes, Timeout: scrapeTimeout, ErrorHandling: promhttp.ContinueOnError,
 		Registry: m.registry, EnableOpenMetrics: true,
 	}
-	usual := promhttp.HandlerFor(m.gathered(maxSizedTopics), o)
-	perTopic := promhttp.HandlerFor(m.gathered(math.MaxInt), o)
+	type variant struct{ perTopic, once bool }
+	handlers := map[variant]http.Handler{}
+	for perTopic, maxSized := range map[bool]int{false: maxSizedTopics, true: math.MaxInt} {
+		gather := m.gathered(maxSized)
+		handlers[variant{perTopic, false}] = promhttp.HandlerFor(gather, o)
+		handlers[variant{perTopic, true}] = promhttp.HandlerFor(prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
+			all, err := gather()
+			return m.withoutCopies(all), err
+		}), o)
+	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Query().Get("sizes") == "topics" {
-			perTopic.ServeHTTP(w, r)
+		query := r.URL.Query()
+		once, err := strconv.ParseBool(cmp.Or(query.Get("once"), "false"))
+		if err != nil {
+			http.Error(w, fmt.Sprintf("invalid once %.40q: must be true or false", query.Get("once")), http.StatusBadRequest)
 			return
 		}
-		usual.ServeHTTP(w, r)
+		handlers[variant{query.Get("sizes") == "topics", once}].ServeHTTP(w, r)
 	})
 }
 
