@@ -1,7 +1,7 @@
 package main
 
 import (
-	"errors"
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -27,14 +27,16 @@ type clusterNode struct {
 	external   string
 	conf       string
 	dir        string
+	brokers    map[string]string // the address of each broker group's replica
 }
 
 // cluster is several nodes on this machine.
 type cluster struct {
 	binary, dir   string
-	settings      string // additional YAML for each node
-	firstSettings string // the same for the first node only
-	external      bool   // whether the nodes open their external listeners
+	settings      string   // additional YAML for each node
+	firstSettings string   // the same for the first node only
+	external      bool     // whether the nodes open their external listeners
+	moreGroups    []string // the broker groups beside clusterGroup
 	nodes         []*clusterNode
 }
 
@@ -50,7 +52,7 @@ func (c *cluster) startAll() (*target, error) {
 		err = c.start(i)
 	}
 	if err == nil {
-		err = c.settled(90 * time.Second)
+		err = c.settledOn(clusterGroup, 0)
 	}
 	if err != nil {
 		c.stop()
@@ -93,6 +95,14 @@ func (c *cluster) newNode(id int) (*clusterNode, error) {
 			return nil, err
 		}
 	}
+	n.brokers = map[string]string{clusterGroup: n.addr}
+	for _, group := range c.moreGroups {
+		var err error
+		n.brokers[group], err = freeAddr()
+		if err != nil {
+			return nil, err
+		}
+	}
 	return n, nil
 }
 
@@ -109,8 +119,9 @@ func (c *cluster) text(i int) string {
 	b.WriteString(debugSetting(i + 1))
 	fmt.Fprintf(&b, "replication:\n  id: %d\n  founders: [1, 2, 3]\n  nodes:\n", i+1)
 	for k, other := range c.nodes {
-		fmt.Fprintf(&b, "    - {id: %d, listen: %q, nameServer: %q, grpc: %q, brokers: {%s: %q}}\n", k+1, other.listen,
-			other.nameServer, other.grpcAddr, clusterGroup, other.addr)
+		brokers, _ := json.Marshal(other.brokers) // it cannot fail
+		fmt.Fprintf(&b, "    - {id: %d, listen: %q, nameServer: %q, grpc: %q, brokers: %s}\n", k+1, other.listen,
+			other.nameServer, other.grpcAddr, brokers)
 	}
 	return b.String()
 }
@@ -141,22 +152,11 @@ func (c *cluster) stop() {
 
 var masterOf = regexp.MustCompile(`"?0"?:"([^"]+)"`)
 
-// leader polls the name servers for the leader of the broker group, and returns its index.
-func (c *cluster) leader(timeout time.Duration) (int, error) {
-	for end := time.Now().Add(timeout); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
-		for _, n := range c.nodes {
-			if i, ok := c.leaderBy(n.nameServer); ok {
-				return i, nil
-			}
-		}
-	}
-	return 0, errors.New("the broker group has no leader")
-}
-
-func (c *cluster) leaderBy(nameServer string) (int, bool) {
+// leaderBy returns the index of the node that leads a broker group, according to one name server.
+func (c *cluster) leaderBy(nameServer, group string) (int, bool) {
 	client := rpc.Client{Addr: nameServer, Timeout: time.Second}
 	defer client.Close()
-	f, err := client.Do(wire.RouteInfo, []rpc.Field{{Name: "topic", Value: clusterGroup}}, nil)
+	f, err := client.Do(wire.RouteInfo, []rpc.Field{{Name: "topic", Value: group}}, nil)
 	if err != nil || f.Code != 0 {
 		return 0, false
 	}
@@ -165,19 +165,19 @@ func (c *cluster) leaderBy(nameServer string) (int, bool) {
 		return 0, false
 	}
 	for i, n := range c.nodes {
-		if n.addr == string(m[1]) {
+		if n.brokers[group] == string(m[1]) {
 			return i, true
 		}
 	}
 	return 0, false
 }
 
-// settled waits until the first node, which is the preferred leader, leads.
-func (c *cluster) settled(timeout time.Duration) error {
-	for end := time.Now().Add(timeout); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
-		if i, err := c.leader(timeout); err == nil && i == 0 {
+// settledOn waits until the node with the given index, which is its preferred leader, leads a broker group.
+func (c *cluster) settledOn(group string, node int) error {
+	for end := time.Now().Add(90 * time.Second); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+		if leader, ok := c.leaderBy(c.nodes[node].nameServer, group); ok && leader == node {
 			return nil
 		}
 	}
-	return errors.New("the broker group's leader did not move to node 1")
+	return fmt.Errorf("the leader of %s did not move to node %d", group, node+1)
 }

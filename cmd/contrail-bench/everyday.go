@@ -230,24 +230,34 @@ func (d *demoSystem) askAll(ctx context.Context, tries int) (medians []time.Dura
 		return nil, errors.New("the demo has no dead letter yet; raise --warm")
 	}
 	for _, question := range everydayQuestions {
-		costs := make([]time.Duration, tries)
-		for i := range costs {
-			letter := letters[i%len(letters)]
-			line := strings.NewReplacer("MESSAGE", letter[1], "KEY", letter[2]).Replace(question)
-			if err := sleep(ctx, time.Second); err != nil { // so that there are new rows
-				return nil, err
-			}
-			cpu, took, err := d.cpuDuring(func() error {
-				_, err := d.command(ctx, line)
-				return err
-			})
-			if err != nil {
-				return nil, err
-			}
-			costs[i] = cpu - time.Duration(float64(background)*took.Seconds()/period.Seconds())
+		cost, err := d.medianCost(ctx, tries, background.Seconds()/period.Seconds(), func(try int) string {
+			letter := letters[try%len(letters)]
+			return strings.NewReplacer("MESSAGE", letter[1], "KEY", letter[2]).Replace(question)
+		})
+		if err != nil {
+			return nil, err
 		}
-		slices.Sort(costs)
-		medians = append(medians, costs[tries/2])
+		medians = append(medians, cost)
 	}
 	return medians, nil
+}
+
+// medianCost runs a command several times, and returns its median CPU time above a background use of that many cores.
+func (d *demoSystem) medianCost(ctx context.Context, tries int, backgroundCores float64, line func(try int) string) (time.Duration, error) {
+	costs := make([]time.Duration, tries)
+	for try := range costs {
+		if err := sleep(ctx, time.Second); err != nil { // so that there are new rows
+			return 0, err
+		}
+		cpu, took, err := d.cpuDuring(func() error {
+			_, err := d.command(ctx, line(try))
+			return err
+		})
+		if err != nil {
+			return 0, err
+		}
+		costs[try] = cpu - time.Duration(backgroundCores*float64(took))
+	}
+	slices.Sort(costs)
+	return costs[tries/2], nil
 }

@@ -124,3 +124,14 @@ func stealPercent(a, b usage) float64 {
 	}
 	return 100 * float64(b.steal-a.steal) / float64(b.all-a.all)
 }
+
+// writtenBy returns the bytes that a process has caused to be written to storage, or 0 if it has exited.
+func writtenBy(pid int) (bytes int64) {
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid))
+	for line := range strings.Lines(string(text)) {
+		if number, ok := strings.CutPrefix(line, "write_bytes:"); ok {
+			bytes, _ = strconv.ParseInt(strings.TrimSpace(number), 10, 64)
+		}
+	}
+	return bytes
+}
