@@ -53,10 +53,14 @@ func (s *Offsets) Commit(o entry.Offset, done func(*core.Error)) {
 	// A follower must not buffer the offset: if it became the leader later, it would overwrite
 	// newer offsets.
 	err := s.store.LeaderOnly()
-	if err == nil {
+	before, known := s.store.Offsets.Get(keyOf(&o))
+	repeated := known && before.Offset == o.Offset
+	// Consumers repeat the offset of every idle queue every few seconds, which needs neither a check nor a write.
+	needless := repeated && done == nil
+	if err == nil && !needless {
 		err = s.checkCommit(&o)
 	}
-	if err != nil || s.stale(&o, done != nil) {
+	if err != nil || s.stale(&o, done != nil) || needless {
 		if done != nil {
 			done(err)
 		}
@@ -68,8 +72,7 @@ func (s *Offsets) Commit(o entry.Offset, done func(*core.Error)) {
 	if o.AtMicros == 0 {
 		o.AtMicros = time.Now().UnixMicro()
 	}
-	before, known := s.store.Offsets.Get(offset.Key{Group: o.Group, Topic: o.Topic, QueueID: o.QueueID})
-	if !known || before.Offset != o.Offset { // a repeated commit is not progress
+	if !repeated {
 		s.store.Out.RecordAck(o.Group, o.AtMicros/1000)
 	}
 	if done == nil {

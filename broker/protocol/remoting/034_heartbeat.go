@@ -3,6 +3,7 @@ package remoting
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"slices"
 	"strconv"
 	"time"
@@ -66,14 +67,41 @@ func respondHeartbeat(call *rpc.Call, changed bool) {
 		rpc.Field{Name: "IS_SUB_CHANGE", Value: strconv.FormatBool(changed)})
 }
 
+// parsedHeartbeat remembers a connection's last heartbeat, because the next one is nearly always the same.
+type parsedHeartbeat struct {
+	sum [sha256.Size]byte // of the body
+	hb  *group.Heartbeat
+}
+
+// maxRememberedHeartbeat is the size of the largest body that is remembered. The client registry holds most of its
+// strings anyway.
+const maxRememberedHeartbeat = 32 << 10
+
+// parse decodes the body of a heartbeat. The caller must not modify the result.
+func (p *parsedHeartbeat) parse(body []byte) (*group.Heartbeat, error) {
+	sum := sha256.Sum256(body)
+	if p.hb != nil && p.sum == sum {
+		return p.hb, nil
+	}
+	hb := new(group.Heartbeat)
+	if err := wire.Unmarshal(body, hb); err != nil {
+		return nil, err
+	}
+	*p = parsedHeartbeat{}
+	if len(body) <= maxRememberedHeartbeat {
+		*p = parsedHeartbeat{sum, hb}
+	}
+	return hb, nil
+}
+
 // checkHeartbeat parses and validates a heartbeat, and creates its consumer groups.
 func (c *conn) checkHeartbeat(f *wire.Frame) (*group.Heartbeat, *service.Error) {
-	hb := new(group.Heartbeat)
 	if n := len(f.Body); n > maxHeartbeatBytes {
 		return nil, service.Reject(service.CodeInvalidParameter, "heartbeat of %d bytes exceeds the limit of %d", n,
 			maxHeartbeatBytes)
 	}
-	if err := wire.Unmarshal(f.Body, hb); err != nil {
+	hb, err := c.lastHeartbeat.parse(f.Body)
+	if err != nil {
 		return nil, service.Reject(service.CodeSystemError, "cannot parse heartbeat: %v", err)
 	}
 	if n := len(hb.ClientID); n == 0 || n > maxClientIDBytes {

@@ -53,6 +53,8 @@ type conn struct {
 	reached   bool              // whether the connection is counted in Options.Reach
 	peer      peerKind
 
+	lastHeartbeat parsedHeartbeat
+
 	gateway     *Gateway  // nil unless the connection came through an external port
 	mirrors     []*mirror // an external client's connections to the other replicas
 	mirrored    bool      // whether this is another node's mirror of one of its external clients

@@ -35,6 +35,7 @@ func (a *alertSource) AddEvidence(ctx context.Context, x *engine.Alarm, f *engin
 		}
 		return
 	}
+	ctx = trail.Pin(ctx) // the queries then read the nodes' unwritten rows from memory, instead of having them written
 	if len(f.Examples) == 0 && f.Group != nil && f.Group.OldestWaiting > 0 {
 		a.addUnackedExamples(ctx, f)
 	}
@@ -86,7 +87,6 @@ func (a *alertSource) deadLetterExamples(group string, oldest bool) (all []engin
 // addUnackedExamples adds the group's oldest unacknowledged messages to f, if the trail has them.
 func (a *alertSource) addUnackedExamples(ctx context.Context, f *engine.Frozen) {
 	from := time.UnixMilli(f.Group.OldestWaiting)
-	ctx = trail.Pin(ctx)
 	topics := map[string]bool{}
 	for _, q := range f.Group.Queues {
 		topics[q.Topic] = true

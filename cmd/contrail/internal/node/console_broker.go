@@ -14,7 +14,7 @@ import (
 	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/broker/service/manage"
 	"github.com/contrailmq/contrail/broker/state/message"
-	"github.com/contrailmq/contrail/ui/server/call"
+	uicall "github.com/contrailmq/contrail/ui/server/call"
 )
 
 // consoleBroker presents all broker groups as one broker, for the console and the metrics. Followers lag their leaders
@@ -233,7 +233,7 @@ func (c consoleBroker) backlog() (messages int64) {
 		lag, err := readBacklog.tryFrom(ctx, c.n, b, readArgs{})
 		if err != nil { // earlier releases lack that read
 			groups, _ := readGroups.from(ctx, c.n, b, readArgs{})
-			lag = call.LagOf(groups)
+			lag = uicall.LagOf(groups)
 		}
 		messages += lag
 	}
