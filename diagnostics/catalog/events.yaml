@@ -423,3 +423,7 @@ application-left:
 application-version:
   en: ", with client {version} instead of {others}"
   zh: "，客户端版本由 {others} 变为 {version}"
+
+# What package changes makes of many creations.
+topics-created: {en: "{created:number} topics created", zh: "创建了 {created:number} 个主题"}
+groups-created: {en: "{created:number} groups created", zh: "创建了 {created:number} 个消费组"}

@@ -54,3 +54,15 @@ func TestARolloutIsOneChange(t *testing.T) {
 		}
 	}
 }
+
+func TestAnImportIsOneChange(t *testing.T) {
+	var events []trail.Repeated
+	for i := range minBulk + 2 {
+		by := map[bool]string{true: "ann", false: "bob"}[i < minBulk]
+		events = append(events, event(i, "group", fmt.Sprint("g", i), "", "group created", trail.DetailCode, "group-created", "by", by))
+	}
+	got := FoldWith(events, nil)
+	if len(got) != 3 || got[2].Count != minBulk || got[2].Group != "" || got[0].Group != "g11" || len(Fold(events)) != len(events) {
+		t.Errorf("got\n%s", format(got))
+	}
+}

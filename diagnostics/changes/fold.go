@@ -46,10 +46,16 @@ func keyOf(h *trail.Event) key {
 
 // Fold condenses events into changes, newest first. A repeating event becomes one change, and so do consumers that
 // join or leave together. Events about retry topics are dropped.
-func Fold(events []trail.Repeated) []Change { return FoldWith(events, nil) }
+func Fold(events []trail.Repeated) []Change { return fold(events, mergeByCause) }
 
-// FoldWith is like Fold, but also combines the consumers of each application, so that a rolling deployment is one change.
+// FoldWith is like Fold, but for an overview. It also combines the consumers of each application, so that a rolling deployment is
+// one change, and the topics and groups that are created together.
 func FoldWith(events []trail.Repeated, apps *applications.Directory) []Change {
+	return fold(events, func(all []Change) []Change { return mergeByCause(mergeBulk(mergeByApplication(all, apps))) })
+}
+
+// fold combines alike events, and passes the result to merge, oldest first.
+func fold(events []trail.Repeated, merge func([]Change) []Change) []Change {
 	alike := map[key][]*trail.Repeated{}
 	for i := range events {
 		if strings.HasPrefix(events[i].Topic, trail.RetryPrefix) {
@@ -64,7 +70,7 @@ func FoldWith(events []trail.Repeated, apps *applications.Directory) []Change {
 	}
 	all = markRestarts(all)
 	slices.SortStableFunc(all, func(a, b Change) int { return cmp.Compare(a.AtMicros, b.AtMicros) })
-	all = mergeByCause(mergeByApplication(all, apps))
+	all = merge(all)
 	slices.SortStableFunc(all, func(a, b Change) int { return cmp.Compare(b.ToMicros, a.ToMicros) })
 	for i := range all {
 		all[i].Summary = all[i].summary(catalog.Locale{})

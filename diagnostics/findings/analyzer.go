@@ -98,16 +98,26 @@ func (a *Analyzer) Step(in Input) {
 	// The queues of a broker group that was never seen are unknown, so any group may have some there.
 	unknown := slices.ContainsFunc(a.missing, func(name string) bool { return !a.seen[name] })
 	a.unrecorded = nil
+	orphans := map[*group][]*Finding{} // the groups whose application is down, with their findings
 	for name, g := range a.Groups {
 		g.close(a, jumped, unknown || g.reads(a.missing))
 		g.expected, g.manyDead = in.Groups[name], in.ManyDeadLetters[name]
 		if g.judgeUse(in.Use[name]) {
 			a.unrecorded = append(a.unrecorded, name)
 		}
-		found := g.evaluate(a)
-		nameApplication(found, a.applicationOf[name])
-		a.track(g.expected, found)
-		a.reconcileDeadLetters(g, in.DeadLetters[name])
+		found, app := g.evaluate(a), a.applicationOf[name]
+		if app != nil && app.Down {
+			app.Outage = app.Outage || app.ranSteadily() && g.followsApplication() && slices.ContainsFunc(found, notifiesOffline)
+			orphans[g] = found
+			continue
+		}
+		a.trackGroup(g, found, &in)
+	}
+	for g, found := range orphans { // an outage raises all of them in the same bucket, so that one notification lists them
+		for _, f := range found {
+			g.blameApplication(f, a.applicationOf[g.name])
+		}
+		a.trackGroup(g, found, &in)
 	}
 	for name, t := range a.Topics {
 		t.now, t.watched, t.expected = a.Now, a.watched, in.Topics[name]
@@ -116,6 +126,12 @@ func (a *Analyzer) Step(in Input) {
 	a.track(Expectation{}, a.clusterFindings(&in))
 	a.closeEpisodes()
 	a.forget()
+}
+
+func (a *Analyzer) trackGroup(g *group, found []*Finding, in *Input) {
+	nameApplication(found, a.applicationOf[g.name])
+	a.track(g.expected, found)
+	a.reconcileDeadLetters(g, in.DeadLetters[g.name])
 }
 
 // cover records which broker groups the frames cover, and which are missing.

@@ -148,8 +148,7 @@ func (a *Analyzer) assignGroups() {
 // isOutage reports whether an application that is down should be back by now. That is not so for a job, whose runs are short
 // compared with its breaks, nor for an application that scaled to zero, which leaves while it has nothing to do.
 func (a *Analyzer) isOutage(app *application) bool {
-	steady := span(app.Up, app.Seen) >= min(max(minSteady, bigChange*app.Away), maxSteady)
-	if !steady || span(max(app.Seen, a.watched), a.Now) < minOffline {
+	if !app.ranSteadily() || span(max(app.Seen, a.watched), a.Now) < minOffline {
 		return false
 	}
 	for name := range app.Groups {
@@ -165,6 +164,12 @@ func (a *Analyzer) isOutage(app *application) bool {
 	return false
 }
 
+func (app *application) ranSteadily() bool {
+	return span(app.Up, app.Seen) >= min(max(minSteady, bigChange*app.Away), maxSteady)
+}
+
+func notifiesOffline(f *Finding) bool { return f.Severe() && f.Alert == AlertOffline }
+
 // followsApplication reports whether an outage of the group's application overrides the group's deadline.
 func (g *group) followsApplication() bool {
 	return g.unused == "" && !g.expected.Idle && g.expected.DeadlineMillis == 0
@@ -173,16 +178,17 @@ func (g *group) followsApplication() bool {
 // usualBreak returns how long the group's history allows its messages to wait.
 func (g *group) usualBreak() time.Duration { return max(g.Silence.limit(0), g.Wait.limit(0)) }
 
-// blameApplication explains f, the finding that a group has no consumers, if its application is down. An outage makes f
-// critical without waiting for the deadline, which is long for a quiet group.
-func (g *group) blameApplication(f *Finding, p *pace, app *application) {
-	if app == nil || !app.Down || p.alert != AlertOffline {
+// blameApplication gives f the application that is down as its cause, if f says that the group has no consumers. An outage makes f
+// critical without waiting for the deadline, which is long for a quiet group. f may be nil.
+func (g *group) blameApplication(f *Finding, app *application) {
+	if f == nil || f.Code != NoConsumers {
 		return
 	}
 	f.because(Confirmed, "application-gone", "downSince", app.Seen)
-	if app.Outage && !f.Severe() && g.followsApplication() && p.stall > g.usualBreak() {
+	if app.Outage && g.followsApplication() && span(g.Owes, g.now) > g.usualBreak() {
 		f.Evidence = slices.DeleteFunc(f.Evidence, func(s Statement) bool { return s.Code == "deadline-default" || s.Code == "silence-learned" })
 		f.note("ran-steadily", applicationPage(app.name), "ranFor", span(app.Up, app.Seen)).harms(stoppedWork, AlertOffline)
+		g.outage = true // its waits must not be learned
 	}
 }
 

@@ -116,7 +116,6 @@ func (g *group) findLateness(a *Analyzer) *Finding {
 		g.judge(f, &p, last, a.wasCritical(g.name))
 		g.explain(f, &p)
 		g.judgeOrderedFailures(f, &p)
-		g.blameApplication(f, &p, a.applicationOf[g.name])
 		f.noteChange(g.changeBefore(cmp.Or(last, f).SinceMicros, ""))
 	}
 	r := reading{now: g.now, wait: true, finding: f, outage: g.outage, history: g.hasHistory(), helped: g.helped == g.now}

@@ -133,7 +133,7 @@ func (l *eventCache) overviewEvents(ctx context.Context, now time.Time, apps *ap
 		return []trail.Event{}, err
 	}
 	rejections, err := l.trail.Refusals(ctx, from, to, MaxOverviewRejections, "", "")
-	all := append(folded(events, apps, MaxOverviewEvents), rejections...)
+	all := append(asEvents(changes.FoldWith(events, apps), MaxOverviewEvents), rejections...)
 	slices.SortStableFunc(all, func(a, b trail.Event) int { return cmp.Compare(b.AtMicros, a.AtMicros) })
 	return all, err
 }
@@ -151,13 +151,12 @@ func AsRepeated(all []trail.Event) []trail.Repeated {
 
 // NotableEvents merges repeated events and returns at most limit. Input and result are newest first.
 func NotableEvents(all []trail.Event, limit int) []trail.Event {
-	return folded(AsRepeated(all), nil, limit)
+	return asEvents(changes.Fold(AsRepeated(all)), limit)
 }
 
-// folded merges repeated events and returns the newest limit of the merged events. Without merging, a consumer that
-// restarts every few seconds would crowd out everything else.
-func folded(events []trail.Repeated, apps *applications.Directory, limit int) []trail.Event {
-	merged := changes.FoldWith(events, apps)
+// asEvents returns the first limit of the merged events. Without merging, a consumer that restarts every few seconds would crowd out
+// everything else.
+func asEvents(merged []changes.Change, limit int) []trail.Event {
 	out := make([]trail.Event, 0, min(len(merged), limit))
 	for i := range merged[:min(len(merged), limit)] {
 		out = append(out, eventOf(&merged[i]))

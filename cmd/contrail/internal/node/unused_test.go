@@ -51,7 +51,7 @@ func TestUnusedGroupsAreKnownAfterARestart(t *testing.T) {
 	if status, text := f.request("", `/groups/billing/unused {"unused":true}`); status != http.StatusConflict {
 		t.Errorf("marking a group that is online: got %d %s", status, text)
 	}
-	c.do(wire.UnregisterClient, "", "clientID", "billing-1", "consumerGroup", "billing")
+	c.do(wire.Unregister, "", "clientID", "billing-1", "consumerGroup", "billing")
 	stop()
 	if err := os.Remove(n.historyFile()); err != nil { // the offsets alone must suffice
 		t.Fatal(err)
