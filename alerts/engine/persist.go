@@ -74,18 +74,23 @@ func (a *Alarm) awaitsRecheck(about []*findings.Finding, at int64) bool {
 	})
 }
 
-// fingerprint hashes the parts of the state that must be persisted. It omits alert values, which
-// change with every evaluation.
+// fingerprint hashes the parts of the state that must be persisted. Pending alerts are not, because a restart discards them.
 func (b *Book) fingerprint() string {
-	h := fnv.New128a()
-	for _, a := range b.all() {
+	return fingerprintOf(slices.DeleteFunc(b.all(), func(a *Alarm) bool { return a.State == Pending })) + fmt.Sprint(b.mutes)
+}
+
+// fingerprintOf hashes some alerts, in any order. It omits their values, which change with every evaluation.
+func fingerprintOf(alerts []*Alarm) string {
+	var sum uint64
+	for _, a := range alerts {
+		h := fnv.New64a()
 		fmt.Fprintln(h, a.ID, a.State, len(a.History), a.Told, a.Notified)
 		if n := len(a.History); n > 0 {
 			fmt.Fprintln(h, a.History[n-1].At)
 		}
+		sum += h.Sum64()
 	}
-	fmt.Fprintln(h, b.mutes)
-	return string(h.Sum(nil))
+	return fmt.Sprintf("%d-%x", len(alerts), sum)
 }
 
 // write saves the Book to a file atomically.

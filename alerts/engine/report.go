@@ -8,6 +8,7 @@ import (
 
 	"github.com/contrailmq/contrail/alerts/rules"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 )
 
 // Limits of what a node reports about consumer groups. They keep a report well below the size of one frame.
@@ -96,6 +97,18 @@ func Report(all []Group, now time.Time) ([]Group, Limit) {
 		reported = append(reported, *g)
 	}
 	return reported, limit
+}
+
+// Abridge keeps only one queue of each topic for the unused groups, which have a backlog in all of them for good. Users' rules still
+// need their totals and their topics.
+func Abridge(all []Group, unused map[string]findings.UnusedGroup) {
+	for i := range all {
+		g := &all[i]
+		if _, ok := unused[g.Name]; ok && !g.Online {
+			g.Queues = slices.DeleteFunc(g.Queues, func(q inspect.GroupQueue) bool { return q.Lag == 0 })
+			g.Queues = slices.CompactFunc(g.Queues, func(a, b inspect.GroupQueue) bool { return a.Topic == b.Topic })
+		}
+	}
 }
 
 // lastEnded returns only the pause that ended last, which is all that the rules need.

@@ -25,9 +25,9 @@ type Source interface {
 	// AddEvidence adds the evidence that needs extra queries, such as example messages and recent
 	// events, to f.
 	AddEvidence(ctx context.Context, a *Alarm, f *Frozen)
-	// Copy returns the result of Runner.Copy on the coordinator. If act is not nil, the coordinator
-	// applies it first.
-	Copy(ctx context.Context, act *Action) ([]byte, error)
+	// Copy returns the result of Runner.Copy on the coordinator, to which it passes past. If act is not nil, the
+	// coordinator applies it first.
+	Copy(ctx context.Context, act *Action, past string) ([]byte, error)
 	// RecordEvent is called when an alert fires or resolves.
 	RecordEvent(a *Alarm)
 }
@@ -84,7 +84,7 @@ type Runner struct {
 	sent           chan sendResult
 	actions        chan actionRequest
 	view           atomic.Pointer[View]
-	copied         atomic.Pointer[[]byte]
+	copied         atomic.Pointer[encodedView]
 	ctx            context.Context
 	sending        context.Context // outlives ctx by up to shutdownGrace
 	cancel         context.CancelFunc
@@ -239,6 +239,8 @@ type sharedState struct {
 	Receivers []ReceiverState    `json:"receivers"`
 	Book      savedState         `json:"book"`
 	Outcomes  map[string]Outcome `json:"outcomes,omitempty"` // by rule
+	// SamePast reports that Book omits the resolved alerts, because the node that asked has the same ones.
+	SamePast bool `json:"samePast,omitempty"`
 }
 
 // follow replaces this node's alert state with the coordinator's, after forwarding act if it is not
@@ -254,10 +256,13 @@ func (r *Runner) follow(now time.Time, coordinator string, act *Action) error {
 	}
 	ctx, cancel := context.WithTimeout(r.ctx, copyTimeout)
 	defer cancel()
-	body, err := r.o.Source.Copy(ctx, act)
+	body, err := r.o.Source.Copy(ctx, act, fingerprintOf(r.book.resolved))
 	var c sharedState
 	if err == nil {
 		err = json.Unmarshal(body, &c)
+	}
+	if c.SamePast {
+		c.Book.Past = r.book.resolved
 	}
 	if unknown := r.book.ahead(&c.Book); err == nil && act == nil && len(unknown) > 0 {
 		return r.follow(now, coordinator, &Action{Do: DoHandOver, Alarms: unknown})
@@ -291,35 +296,45 @@ func (r *Runner) publish(head View) {
 	}
 	r.book.markUnrouted(&v)
 	r.view.Store(&v)
-	r.copied.Store(nil)
 }
 
 // View returns the latest published state.
 func (r *Runner) View() *View { return r.view.Load() }
 
-// Copy returns the encoded alert state for another node.
-func (r *Runner) Copy() ([]byte, error) {
+// An encodedView caches the response to the other nodes.
+type encodedView struct {
+	of   *View
+	past string // the request
+	body []byte
+}
+
+// Copy returns the encoded alert state for another node. past is that node's fingerprint of its resolved alerts, or "". They are
+// most of the state and rarely change, so they are left out if it matches.
+func (r *Runner) Copy(past string) ([]byte, error) {
 	v := r.view.Load()
-	if b := r.copied.Load(); b != nil {
-		return *b, nil
+	if e := r.copied.Load(); e != nil && e.of == v && e.past == past {
+		return e.body, nil
 	}
 	c := sharedState{At: v.At, Speaker: v.Speaker, Failed: v.Failed, Receivers: v.Receivers,
 		Book: savedState{Version: savedVersion, Mutes: v.Mutes}, Outcomes: map[string]Outcome{}}
 	for i := range v.Rules {
 		c.Outcomes[v.Rules[i].Rule] = v.Rules[i].Outcome
 	}
-	for i := range v.Alarms {
-		a := v.Alarms[i]
+	for _, a := range v.Alarms {
 		a.Muted = nil
 		if a.State == Resolved {
-			c.Book.Past = append([]*Alarm{&a}, c.Book.Past...) // oldest first
+			c.Book.Past = append(c.Book.Past, &a)
 		} else {
 			c.Book.Alarms = append(c.Book.Alarms, &a)
 		}
 	}
+	slices.Reverse(c.Book.Past) // oldest first
+	if c.SamePast = past == fingerprintOf(c.Book.Past); c.SamePast {
+		c.Book.Past = nil
+	}
 	body, err := json.Marshal(c)
-	if err == nil && r.view.Load() == v {
-		r.copied.Store(&body)
+	if err == nil {
+		r.copied.Store(&encodedView{v, past, body})
 	}
 	return body, err
 }

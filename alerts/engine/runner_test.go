@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -53,7 +54,7 @@ func (w *fixture) AddEvidence(_ context.Context, a *Alarm, f *Frozen) {
 	f.Examples = []Example{{ID: "of " + a.Rule}}
 }
 
-func (w *fixture) Copy(ctx context.Context, act *Action) ([]byte, error) {
+func (w *fixture) Copy(ctx context.Context, act *Action, past string) ([]byte, error) {
 	if w.peer == nil {
 		return nil, errors.New("node-2 is unreachable")
 	}
@@ -62,7 +63,7 @@ func (w *fixture) Copy(ctx context.Context, act *Action) ([]byte, error) {
 			return nil, err
 		}
 	}
-	return w.peer.Copy()
+	return w.peer.Copy(past)
 }
 
 func (w *fixture) RecordEvent(a *Alarm) {
@@ -294,6 +295,30 @@ func TestCorruptStateIsMovedAside(t *testing.T) {
 		wantSent(t, w, "1m0s group-offline firing")
 		if names := disk.Names("alerts"); !slices.Equal(names, []string{"alerts/book", "alerts/book.damaged"}) {
 			t.Errorf("%q", names)
+		}
+	})
+}
+
+func TestResolvedAlertsAreCopiedOnlyWhenTheyChange(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		one, two := newFixture(), newFixture()
+		one.offline, two.own = true, false
+		first := startRunner(t, one, vfs.NewMem())
+		defer first.Close()
+		two.peer = first
+		second := startRunner(t, two, vfs.NewMem())
+		defer second.Close()
+		after(90 * time.Second)
+		one.set(func() { one.offline = false })
+		after(5 * time.Minute)
+		copied := second.View().Alarms
+		if len(copied) != 1 || copied[0].Told["hook"] != string(Resolved) || copied[0].Frozen == nil {
+			t.Fatalf("got %+v", copied)
+		}
+		for past, want := range map[string]bool{"": true, fingerprintOf([]*Alarm{&copied[0]}): false} {
+			if body, err := first.Copy(past); err != nil || strings.Contains(string(body), copied[0].ID) != want {
+				t.Errorf("for the fingerprint %q: got %s, %v", past, body, err)
+			}
 		}
 	})
 }

@@ -246,6 +246,11 @@ func (a *alertSource) ownReport() engine.Node {
 	}
 	groups := a.broker.activeGroupLags()
 	f.Active = activeGroups(groups, f.At)
+	var unused map[string]findings.UnusedGroup
+	if report := n.diagnosis.report.Load(); report != nil {
+		unused = report.Unused
+	}
+	engine.Abridge(groups, unused)
 	reported, limit := engine.Report(groups, f.At)
 	f.Groups, f.Limits = reported, append(f.Limits, limit)
 	f.Out = a.retries.Recent(retriesByGroup(a.broker.InspectOut()), f.At)
@@ -314,15 +319,16 @@ func activeGroups(all []inspect.GroupLag, now time.Time) map[string]int64 {
 type alertSyncRequest struct {
 	Node *engine.Node   `json:"node,omitempty"`
 	Act  *engine.Action `json:"act,omitempty"`
+	Past string         `json:"past,omitempty"` // see engine.Runner.Copy
 	// Replay, if set, requests an engine.Replay of the rule instead of the alert state.
 	Replay *policy.Rule `json:"replay,omitempty"`
 }
 
 // Copy implements engine.Source. It sends act, if not nil, to the alert coordinator and returns the coordinator's
 // alert state.
-func (a *alertSource) Copy(_ context.Context, act *engine.Action) ([]byte, error) {
+func (a *alertSource) Copy(_ context.Context, act *engine.Action, past string) ([]byte, error) {
 	coordinator, _ := a.Coordinator()
-	t := alertSyncRequest{Act: act}
+	t := alertSyncRequest{Act: act, Past: past}
 	if time.Since(a.lastSent) >= alertInterval {
 		f := a.ownReport()
 		t.Node = &f
@@ -376,7 +382,7 @@ func (n *node) handleAlertSync(body []byte) ([]byte, *service.Error) {
 			return nil, service.Reject(service.CodeInvalidParameter, "%v", err)
 		}
 	}
-	b, err := r.Copy()
+	b, err := r.Copy(t.Past)
 	if err != nil {
 		return nil, service.Reject(service.CodeSystemError, "%v", err)
 	}
