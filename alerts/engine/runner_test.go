@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
-	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
