@@ -29,6 +29,7 @@ type history struct {
 	repeats      []trail.Copies
 	gaps         []trail.Gap
 	leaders      []trail.Leadership
+	born         int64
 	lookupErr    error
 	read         int // messages that were read by offset
 	records      int // deliveries and settlements that were read individually
@@ -65,7 +66,7 @@ func (h *history) settle(at int64, group, outcome string, from, to int64) {
 
 func (h *history) Past(_ context.Context, from, to int64) (trail.Past, error) {
 	return trail.Past{Coverage: trail.Coverage{FromMicros: from, ToMicros: to, Gaps: h.gaps},
-		Leaders: map[string][]trail.Leadership{"broker-a": h.leaders}}, nil
+		Leaders: map[string][]trail.Leadership{"broker-a": h.leaders}, BornMicros: h.born}, nil
 }
 
 func within(at, from, to int64) bool { return at >= from && at < to }

@@ -92,8 +92,8 @@ type Review struct {
 	ReadToMicros int64 `json:"readToMicros"`
 	// LateMicros is the wait above which a message counts as late.
 	LateMicros int64 `json:"lateMicros"`
-	// Findings lists the problems in the order of their start. One that has ended is shown at its worst. One that
-	// still lasts has an untilMicros of 0, and is shown as it is now.
+	// Findings lists the problems, the most severe first, and otherwise in the order of their start. One that has ended is shown
+	// at its worst. One that still lasts has an untilMicros of 0, and is shown as it is now.
 	Findings []findings.Finding `json:"findings"`
 	// Impact counts the affected messages, the most affected first. Affected fills it.
 	Impact []Impact `json:"impact"`
@@ -218,20 +218,39 @@ func (r *Review) addFindings() {
 	}
 	active, _ := q.Findings.Current(q.Now, wanted)
 	r.Findings = append(active, q.Findings.Past(r.FromMicros, r.ToMicros, wanted)...)
+	slices.SortFunc(r.Findings, func(a, b findings.Finding) int {
+		return cmp.Or(findings.CompareSeverity(a, b), cmp.Compare(cmp.Or(a.SinceMicros, a.DetectedMicros), cmp.Or(b.SinceMicros, b.DetectedMicros)),
+			cmp.Compare(a.ID, b.ID))
+	})
 	if len(r.Findings) > maxFindings {
-		slices.SortStableFunc(r.Findings, findings.CompareSeverity)
 		r.Findings = r.Findings[:maxFindings]
 		r.note("too-many-findings", "limit", maxFindings)
 	}
-	slices.SortFunc(findings.InEnglish(r.Findings), func(a, b findings.Finding) int {
-		return cmp.Or(cmp.Compare(cmp.Or(a.SinceMicros, a.DetectedMicros), cmp.Or(b.SinceMicros, b.DetectedMicros)), cmp.Compare(a.ID, b.ID))
-	})
-	for _, gap := range q.Findings.Unwatched(r.FromMicros, r.ToMicros) {
+	r.Findings = findings.InEnglish(r.Findings)
+	for _, gap := range q.Findings.Unwatched(max(r.FromMicros, r.startedUp()), r.ToMicros) {
 		r.note("not-analyzed", "from", gap.FromMicros, "to", gap.ToMicros, "reason", "phrase.not-watched")
 	}
 	if forgotten := q.Findings.ForgottenMicros; forgotten >= r.FromMicros {
 		r.note("not-analyzed", "from", r.FromMicros, "to", min(forgotten, r.ToMicros), "reason", "phrase.forgotten")
 	}
+}
+
+// startUp is how long a new cluster may take to start its diagnosis.
+const startUp = 30 * time.Second
+
+// startedUp returns the time before which no problem can be missing, because the cluster did not exist or was still starting. It
+// returns 0 if that is unknown.
+func (r *Review) startedUp() int64 {
+	born := r.past.BornMicros
+	if born == 0 {
+		return 0
+	}
+	for _, q := range r.queues {
+		if len(q.tallies) > 0 && q.tallies[0].FirstMicros < born-startUp.Microseconds() { // the log was restored from a backup
+			return 0
+		}
+	}
+	return born + startUp.Microseconds()
 }
 
 func (r *Review) noteGaps(c *trail.Coverage) {

@@ -322,7 +322,45 @@ func TestDeletedAndSilentGroupsAreNotBlamed(t *testing.T) {
 	}
 }
 
-func TestARangeBeforeTheFirstStartIsNotCalledHealthy(t *testing.T) {
+func TestTheTimeBeforeTheClusterExistedIsNoGap(t *testing.T) {
+	born := epoch + minute
+	restored := &history{born: born}
+	restored.store(epoch-minute, "")
+	for name, c := range map[string]struct {
+		h     *history
+		watch int64 // when this node's diagnosis started
+		notes []string
+	}{
+		"a new cluster":             {&history{born: born}, born + 5*second, nil},
+		"a node that joined later":  {&history{born: born}, born + 2*minute, []string{"not-analyzed"}},
+		"a log with older messages": {restored, born, []string{"not-analyzed"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			q := fiveMinutes()
+			q.Findings.Periods[0].FromMicros = c.watch
+			r, _ := run(t, c.h, q)
+			wantNotes(t, r, c.notes...)
+		})
+	}
+}
+
+func TestTheMostSevereFindingsComeFirst(t *testing.T) {
+	q := fiveMinutes()
+	for i, severity := range []int{2, 1, 0, 1} {
+		q.Findings.Ended = append(q.Findings.Ended, findings.Finding{ID: fmt.Sprint(i), Severity: findings.Severities[severity],
+			SinceMicros: epoch + int64(i)*second, UntilMicros: epoch + minute})
+	}
+	r, _ := run(t, &history{}, q)
+	order := ""
+	for _, f := range r.Findings {
+		order += f.ID
+	}
+	if order != "2130" {
+		t.Errorf("the findings are in the order %s, want 2130", order)
+	}
+}
+
+func TestARangeBeforeThisNodeStartedIsNotCalledHealthy(t *testing.T) {
 	q := fiveMinutes()
 	q.Findings.Periods[0].FromMicros = epoch + 60*minute
 	r, _ := run(t, &history{}, q)

@@ -18,6 +18,9 @@ func (s *Reader) Past(ctx context.Context, from, to int64) (trail.Past, error) {
 		return trail.Past{}, err
 	}
 	past := trail.Past{Coverage: s.coverage(&sh, from, to), Leaders: map[string][]trail.Leadership{}}
+	if s.o.Born != nil && len(sh.restores) == 0 { // a restored log is younger than its cluster
+		past.BornMicros = s.o.Born()
+	}
 	for _, e := range sh.extents {
 		if _, done := past.Leaders[e.broker]; done || e.broker == "" {
 			continue

@@ -36,8 +36,10 @@ type Options struct {
 	KeepFor   time.Duration // retention of rows; default 7 days, at least one hour
 	// Elsewhere, if not nil, returns the gaps of trail.SourceElsewhere, which are added to the coverage of every query.
 	Elsewhere func() []trail.Gap
-	Guest     bool // a shorter KeepFor applies only to new rows, because another node decides for the existing ones
-	Log       *slog.Logger
+	// Born, if not nil, returns trail.Past.BornMicros.
+	Born  func() int64
+	Guest bool // a shorter KeepFor applies only to new rows, because another node decides for the existing ones
+	Log   *slog.Logger
 
 	Queries      int   // concurrent queries, not counting lookups; default 9
 	QueryThreads int   // default 2

@@ -49,6 +49,8 @@ type Past struct {
 	// Leaders has an entry for every broker group that has shipped rows. For a single node it lists
 	// the periods in which the node was running. A list is empty if no such events were recorded.
 	Leaders map[string][]Leadership
+	// BornMicros is when the cluster or the single node first started, or 0 if that is unknown.
+	BornMicros int64
 }
 
 // A PeriodVisitor receives the totals of a time range, by cells of CellMicros. Its functions are called one at a time,

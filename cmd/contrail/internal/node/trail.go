@@ -27,7 +27,7 @@ func (n *node) startTrail(ctx context.Context) error {
 	o := replicas.Options{Node: c.Node, Dir: c.TrailDir(), Nodes: c.TrailNodes(), KeepFor: time.Duration(c.Trail.KeepFor),
 		MemoryBytes: int64(n.budget.Engine), HadRows: n.hadLog, ShipDir: c.ShipDir, StandbyShipDir: c.StandbyShipDir,
 		OnPowerLoss: n.onTrailPowerLoss, Log: n.log, Linger: n.linger, FlushTimeout: n.flushTimeout,
-		BlockBytes: n.trailBlockBytes(), Elsewhere: n.elsewhere}
+		BlockBytes: n.trailBlockBytes(), Elsewhere: n.elsewhere, Born: n.born}
 	if c.Trail.Engine != config.TrailEmbedded {
 		server, err := c.TrailServer()
 		if err != nil {
@@ -62,6 +62,14 @@ func (n *node) startTrail(ctx context.Context) error {
 	t.StartShipping(ctx, tee, groups...)
 	n.onStop(func(ctx context.Context) error { t.StopShipping(ctx); return nil })
 	return nil
+}
+
+// born returns when the first broker group was created, or 0 if that is unknown.
+func (n *node) born() int64 {
+	if all := n.brokers.all(); len(all) > 0 {
+		return all[0].born()
+	}
+	return 0
 }
 
 func (n *node) trailSource(b *broker) replicas.BrokerGroup {
