@@ -23,6 +23,9 @@ const (
 var (
 	optionalForQueries = clickhouse.Settings{
 		"query_plan_max_limit_for_lazy_materialization": 1000, // since 25.4; makes queries cheaper
+		// With ORDER BY and LIMIT, these skip the rows beyond the worst one so far. Version 26.5 can take that threshold from another
+		// column than the sort key, and then fails or skips the wrong rows.
+		"use_top_k_dynamic_filtering": 0, "use_skip_indexes_for_top_k": 0,
 	}
 	optionalForInserts = clickhouse.Settings{
 		// Since 25.9. The first merge builds these filters, and the trail's own lookups do not need them before.

@@ -13,6 +13,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -160,6 +161,10 @@ func (o ChildOptions) arguments() []string {
 	}
 }
 
+// faultyOptimizations lists the settings that are turned off for every client, if the library has them. With ORDER BY and LIMIT,
+// version 26.5 can compare the sort key with a value of another column, and then fails or skips the wrong rows.
+const faultyOptimizations = "('use_top_k_dynamic_filtering', 'use_skip_indexes_for_top_k')"
+
 func openServer(lib *library, o ChildOptions, log *slog.Logger) (*server, error) {
 	if err := os.WriteFile(o.config(), []byte(serverConfig), 0o600); err != nil {
 		return nil, err
@@ -183,13 +188,21 @@ func openServer(lib *library, o ChildOptions, log *slog.Logger) (*server, error)
 	}
 	h := &server{admin: &admin{}}
 	h.admin.mu.session = first
-	writing := []setting{{"max_threads", strconv.Itoa(o.Threads)},
-		{"max_memory_usage", strconv.FormatInt(o.MemoryBytes/4*3, 10)}}
+	faulty, err := h.admin.queryText("SELECT name FROM system.settings WHERE name IN " + faultyOptimizations)
+	if err != nil {
+		return nil, err
+	}
+	var common []setting
+	for name := range strings.FieldsSeq(faulty) {
+		common = append(common, setting{name, "0"})
+	}
+	writing := append([]setting{{"max_threads", strconv.Itoa(o.Threads)},
+		{"max_memory_usage", strconv.FormatInt(o.MemoryBytes/4*3, 10)}}, common...)
 	rw, err := newPool(o.Sessions, poolWait, false, func() (*session, error) { return open(writing) })
 	if err != nil {
 		return nil, err
 	}
-	limits := o.ReadOnly.settings(o.Threads)
+	limits := append(o.ReadOnly.settings(o.Threads), common...)
 	ro, err := newPool(o.ReadOnly.Queries, poolWait, true, func() (*session, error) {
 		s, err := open(limits)
 		if s != nil {
