@@ -25,9 +25,10 @@ type Link struct {
 	// Alternatives lists the steps to which keys go instead of To.
 	Alternatives []trail.FlowStep
 
-	family   family
 	position int // if not 0, only the key at this position in a message is followed, counted from 1
 }
+
+func (l *Link) family() family { return family{l.KeyPrefix, l.ByTrace} }
 
 // FollowUp returns where a key must appear so that it has not stopped.
 func (l *Link) FollowUp() trail.FollowUp {
@@ -124,7 +125,7 @@ const maxKeysOfCase = 4
 
 func (s *Survey) linkOf(x *index, c *candidate) *Link {
 	l := &Link{From: c.from, To: c.to, KeyPrefix: c.prefix, ByTrace: c.trace, Reused: x.isReused(c),
-		Group: c.group, GroupEvidence: c.evidence, family: c.family}
+		Group: c.group, GroupEvidence: c.evidence}
 	l.Producer = c.pairs[len(c.pairs)-1].later.ProducerGroup
 	if s.leavesKeysBehind(x, c) {
 		l.Reused, l.position = true, slices.Index(c.pairs[0].earlier.Keys, c.pairs[0].key)+1
@@ -287,7 +288,7 @@ func (s *Survey) findAlternatives() {
 	for _, l := range s.Links {
 		for _, other := range s.Links {
 			independent := l.Group != "" && other.Group != "" && l.Group != other.Group
-			if other != l && other.From == l.From && other.family == l.family && !l.Reused && !independent && s.excludes(l, other) {
+			if other != l && other.From == l.From && other.family() == l.family() && !l.Reused && !independent && s.excludes(l, other) {
 				l.Alternatives = append(l.Alternatives, other.To)
 			}
 		}
@@ -305,7 +306,7 @@ func (s *Survey) rareBranches(l *Link) []trail.FlowStep {
 			next := x.round(m, n)
 			arrived := slices.ContainsFunc(next, func(o *seen) bool { return o.step == l.To })
 			for _, o := range next {
-				if only, known := instead[o.step]; n.family == l.family && o.ProducerGroup == l.Producer && l.Producer != "" {
+				if only, known := instead[o.step]; n.family == l.family() && o.ProducerGroup == l.Producer && l.Producer != "" {
 					instead[o.step] = !arrived && (only || !known)
 				}
 			}
@@ -323,7 +324,7 @@ func (s *Survey) excludes(a, b *Link) bool {
 	var toA, toB, toBoth int
 	for _, m := range x.messages[a.From] {
 		for _, n := range x.names[m] {
-			if n.family != a.family {
+			if n.family != a.family() {
 				continue
 			}
 			next := x.round(m, n)

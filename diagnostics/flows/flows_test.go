@@ -2,6 +2,8 @@ package flows
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -9,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/diagnostics/reconcile"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -58,11 +61,12 @@ func (w *world) Coverage(_ context.Context, from, to int64) trail.Coverage {
 	return trail.Coverage{FromMicros: from, ToMicros: to, Gaps: w.gaps}
 }
 
-func (w *world) Traffic(context.Context, int64, int64) (t trail.Traffic, _ error) {
+func (w *world) CountStored(context.Context, int64, int64) (map[string]uint64, error) {
+	counts := map[string]uint64{}
 	for _, m := range w.messages {
-		t.Sent = append(t.Sent, trail.ClientCount{Topic: m.Topic, Count: 1})
+		counts[m.Topic]++
 	}
-	return t, nil
+	return counts, nil
 }
 
 func (w *world) Rates(context.Context, int64, int64, int64, string, string) ([]trail.Rate, error) {
@@ -338,9 +342,18 @@ func TestAGroupThatCatchesUpLosesNothing(t *testing.T) {
 		}
 		return w.judge(ctx, topic, group, p, messages)
 	}
-	if found, err := new(Watcher).Watch(t.Context(), w, judge, time.UnixMicro(w.now)); err != nil || len(found) > 0 {
+	if found, err := watch(t, new(Watcher), w, judge); err != nil || len(found) > 0 {
 		t.Errorf("got %+v, %v", found, err)
 	}
+}
+
+// watch returns a watcher's findings. It then replaces the watcher by the copy that another node would continue with.
+func watch(t *testing.T, watcher *Watcher, w *world, judge Judge) ([]findings.Finding, error) {
+	failure := watcher.Watch(t.Context(), w, judge, time.UnixMicro(w.now))
+	text, err := json.Marshal(watcher)
+	*watcher = Watcher{}
+	err = errors.Join(failure, err, json.Unmarshal(text, watcher))
+	return watcher.Findings(), err
 }
 
 func TestWatcher(t *testing.T) {
@@ -369,7 +382,7 @@ func TestWatcher(t *testing.T) {
 				lost = append(lost, key)
 			}
 		})
-		found, err := watcher.Watch(t.Context(), w, w.judge, time.UnixMicro(w.now))
+		found, err := watch(t, &watcher, w, w.judge)
 		if err != nil || len(found) != min(len(c.lost), 1) {
 			t.Fatalf("%s: got %+v, %v", c.name, found, err)
 		}
@@ -382,7 +395,7 @@ func TestWatcher(t *testing.T) {
 		for _, key := range lost {
 			w.send("b", 590*second, key)
 		}
-		if found, err = watcher.Watch(t.Context(), w, w.judge, time.UnixMicro(w.now)); err != nil || len(found) > 0 {
+		if found, err = watch(t, &watcher, w, w.judge); err != nil || len(found) > 0 {
 			t.Errorf("%s: after the repair, got %+v, %v", c.name, found, err)
 		}
 	}

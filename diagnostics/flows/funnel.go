@@ -298,14 +298,13 @@ func (s *Survey) LinkBetween(from, to trail.FlowStep) *Link {
 		for i := 0; has(from, m) && i < len(m.Keys); i++ {
 			f := s.familyOf(m.Keys[i])
 			counts[f]++
-			if counts[f] > counts[l.family] {
-				l.family = f
+			if counts[f] > counts[l.family()] {
+				l.KeyPrefix = f.prefix
 			}
 		}
 	}
 	for f := range counts {
-		l.Mixed = l.Mixed || l.family.hides(f)
+		l.Mixed = l.Mixed || l.family().hides(f)
 	}
-	l.KeyPrefix = l.family.prefix
 	return l
 }

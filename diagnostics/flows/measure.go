@@ -58,7 +58,7 @@ func (s *Survey) measure(l *Link) *measurement {
 		var own []passage
 		for _, n := range x.names[m] {
 			isFollowed := l.position == 0 || slices.Index(m.Keys, n.text)+1 == l.position
-			if isFollowed && n.family == l.family && !counted[n] && x.byName[n] != nil {
+			if isFollowed && n.family == l.family() && !counted[n] && x.byName[n] != nil {
 				counted[n], own = !l.Reused, append(own, x.follow(l, m, n))
 			}
 		}

@@ -30,7 +30,6 @@ const (
 // A Source is the part of the trail that flows are derived from.
 type Source interface {
 	trail.Flows
-	trail.TrafficReader
 	Coverage(ctx context.Context, fromMicros, toMicros int64) trail.Coverage
 	Rates(ctx context.Context, fromMicros, toMicros, stepMicros int64, topic, group string) ([]trail.Rate, error)
 }
@@ -95,14 +94,10 @@ func Read(ctx context.Context, source Source, q Query) (*Survey, error) {
 	end := min(q.NowMicros, q.ToMicros+min(q.ToMicros-q.FromMicros, maxFollowOn.Microseconds()))
 	// Read the coverage first. Rows that are shipped after the sample was taken must not count as evidence for it.
 	s := &Survey{q: q, source: source, Coverage: source.Coverage(ctx, q.FromMicros, end), obstacle: map[string]string{}, indexes: map[uint64]*index{}}
-	if q.Traffic == nil {
-		traffic, err := source.Traffic(ctx, q.FromMicros, end)
-		if err != nil {
-			return nil, err
-		}
-		q.Traffic = &traffic
+	if err := s.countStored(ctx, end); err != nil {
+		return nil, err
 	}
-	windows, share := []Period{{q.FromMicros, end}}, s.plan(q.Traffic)
+	windows, share := []Period{{q.FromMicros, end}}, s.plan()
 	if s.Whole = share == 1; !s.Whole {
 		step := max(time.Minute.Microseconds(), (q.ToMicros-q.FromMicros)/rateIntervals)
 		rates, err := source.Rates(ctx, q.FromMicros, q.ToMicros, step, "", "")
@@ -120,14 +115,22 @@ func Read(ctx context.Context, source Source, q Query) (*Survey, error) {
 	return s, s.discover(ctx)
 }
 
-// plan sets the sampling rates, and returns the share of the messages that can be read.
-func (s *Survey) plan(traffic *trail.Traffic) float64 {
-	s.stored = map[string]uint64{}
-	for _, c := range traffic.Sent {
-		if s.q.Includes == nil || s.q.Includes(c.Topic) {
+// countStored counts the messages of each topic that may be used.
+func (s *Survey) countStored(ctx context.Context, end int64) (err error) {
+	if s.q.Traffic == nil {
+		s.stored, err = s.source.CountStored(ctx, s.q.FromMicros, end)
+	} else {
+		s.stored = map[string]uint64{}
+		for _, c := range s.q.Traffic.Sent {
 			s.stored[c.Topic] += c.Count
 		}
 	}
+	maps.DeleteFunc(s.stored, func(topic string, _ uint64) bool { return s.q.Includes != nil && !s.q.Includes(topic) })
+	return err
+}
+
+// plan sets the sampling rates, and returns the share of the messages that can be read.
+func (s *Survey) plan() float64 {
 	topics := slices.SortedFunc(maps.Keys(s.stored), func(a, b string) int {
 		return cmp.Or(cmp.Compare(s.stored[b], s.stored[a]), cmp.Compare(a, b))
 	})

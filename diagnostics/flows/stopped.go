@@ -196,14 +196,14 @@ func (s *Survey) AddReasons(ctx context.Context, judge Judge, funnels []Funnel) 
 func (s *Survey) Stopped(ctx context.Context, judge Judge, r *Row, progress func(done, total int64)) ([]Stop, trail.Coverage, error) {
 	l := r.link
 	q := trail.UnfollowedQuery{Step: l.From, FollowUp: l.FollowUp(), FromMicros: s.q.FromMicros, ToMicros: s.q.ToMicros, Parts: 1}
-	traffic, err := s.source.Traffic(ctx, q.FromMicros-trail.FollowUpLead.Microseconds(), s.q.NowMicros)
+	stored, err := s.source.CountStored(ctx, q.FromMicros-trail.FollowUpLead.Microseconds(), s.q.NowMicros)
 	if err != nil {
 		return nil, trail.Coverage{}, err
 	}
 	var followUps uint64
-	for _, c := range traffic.Sent {
-		if slices.ContainsFunc(q.In, func(step trail.FlowStep) bool { return step.Topic == c.Topic }) {
-			followUps += c.Count
+	for topic, count := range stored {
+		if slices.ContainsFunc(q.In, func(step trail.FlowStep) bool { return step.Topic == topic }) {
+			followUps += count
 		}
 	}
 	q.Parts += followUps / keysPerPart
@@ -233,7 +233,7 @@ func (s *Survey) Stopped(ctx context.Context, judge Judge, r *Row, progress func
 		// The store cannot leave out a constant key, or those of another kind that match the prefix.
 		all := len(stops)
 		stops = slices.DeleteFunc(stops, func(stop Stop) bool {
-			return messages[stop.Key] >= maxRepeats || !l.ByTrace && s.familyOf(stop.Key) != l.family
+			return messages[stop.Key] >= maxRepeats || !l.ByTrace && s.familyOf(stop.Key) != l.family()
 		})
 		l.Mixed = l.Mixed || len(stops) < all
 	}

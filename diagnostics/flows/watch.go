@@ -18,60 +18,74 @@ const (
 	maxBroken = 20
 )
 
-// A Watcher reports the links that used to pass on nearly every key, and now lose many. It belongs to one goroutine.
+// A Watcher reports the links that used to pass on nearly every key, and now lose many. It belongs to one goroutine. Another node can
+// continue with a copy in JSON.
 type Watcher struct {
-	// broken has the links of the last result. They are remembered because their good time leaves the watched time first.
-	broken []breakage
+	// Broken has the links of the last result. They are remembered because their good time leaves the watched time first. Watch
+	// replaces the list instead of changing it.
+	Broken []Breakage `json:"broken"`
+	Stale  bool       `json:"stale"` // the last call of Watch has failed
 }
 
-type breakage struct {
-	link *Link
+// A Breakage is a link that loses keys.
+type Breakage struct {
+	Link *Link `json:"link"`
 	findings.BrokenStep
 }
 
-// Watch returns the findings at a time. A finding lasts until its keys have arrived, or are older than WatchedTime.
-func (w *Watcher) Watch(ctx context.Context, source Source, judge Judge, now time.Time) ([]findings.Finding, error) {
+// Findings describes the broken links.
+func (w *Watcher) Findings() (all []findings.Finding) {
+	for i := range w.Broken {
+		f := w.Broken[i].Finding()
+		f.Stale = w.Stale
+		all = append(all, f)
+	}
+	return all
+}
+
+// Watch brings the broken links up to a time. A link stays broken until its keys have arrived, or are older than WatchedTime.
+func (w *Watcher) Watch(ctx context.Context, source Source, judge Judge, now time.Time) error {
+	w.Stale = true
 	s, err := Read(ctx, source, Query{FromMicros: now.Add(-WatchedTime).UnixMicro(), ToMicros: now.UnixMicro(), NowMicros: now.UnixMicro()})
 	if err != nil {
-		return nil, err
+		return err
 	}
-	suspects := slices.Clone(w.broken)
+	suspects := slices.Clone(w.Broken)
 	for _, l := range s.Links {
-		known := slices.IndexFunc(suspects, func(b breakage) bool { return b.link.From.Topic == l.From.Topic && b.link.To == l.To })
-		if known >= 0 && l.Group != "" && suspects[known].link.From == l.From {
-			suspects[known].link = l
+		known := slices.IndexFunc(suspects, func(b Breakage) bool { return b.Link.From.Topic == l.From.Topic && b.Link.To == l.To })
+		if known >= 0 && l.Group != "" && suspects[known].Link.From == l.From {
+			suspects[known].Link = l
 		} else if known < 0 && l.Group != "" && !l.Reused {
-			suspects = append(suspects, breakage{link: l})
+			suspects = append(suspects, Breakage{Link: l})
 		}
 	}
-	var broken []breakage
-	var all []findings.Finding
+	var broken []Breakage
 	for _, b := range suspects {
-		isReported := func(other breakage) bool {
-			return other.link.From == b.link.From && slices.Contains(other.link.Alternatives, b.link.To)
+		isReported := func(other Breakage) bool {
+			return other.Link.From == b.Link.From && slices.Contains(other.Link.Alternatives, b.Link.To)
 		}
 		if slices.ContainsFunc(broken, isReported) { // a key that takes neither branch is missing from both
 			continue
 		}
 		isBroken, err := s.examine(ctx, judge, &b)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if isBroken && len(broken) < maxBroken {
-			broken, all = append(broken, b), append(all, b.Finding())
+			broken = append(broken, b)
 		}
 	}
-	w.broken = broken
-	return all, nil
+	w.Broken, w.Stale = broken, false
+	return nil
 }
 
 // examine brings a breakage up to date, and reports whether its link has lost keys. One without a start is only suspected.
-func (s *Survey) examine(ctx context.Context, judge Judge, b *breakage) (bool, error) {
-	passages, isKnown := s.judged(s.measure(b.link)), b.SinceMicros > 0
+func (s *Survey) examine(ctx context.Context, judge Judge, b *Breakage) (bool, error) {
+	passages, isKnown := s.judged(s.measure(b.Link)), b.SinceMicros > 0
 	if _, ok := breakOf(passages); !ok && !isKnown {
 		return false, nil
 	}
-	r := s.RowOf(b.link)
+	r := s.RowOf(b.Link)
 	stops, err := s.explainSampled(ctx, judge, &r)
 	if err != nil {
 		return false, err
@@ -94,7 +108,7 @@ func (s *Survey) examine(ctx context.Context, judge Judge, b *breakage) (bool, e
 	if len(stops) == 0 {
 		return false, nil
 	}
-	b.From, b.To, b.Group, b.Exact = b.link.From, b.link.To, b.link.Group, r.Exact
+	b.From, b.To, b.Group, b.Exact = b.Link.From, b.Link.To, b.Link.Group, r.Exact
 	b.CountedMicros, b.LastMicros = max(b.SinceMicros, s.q.FromMicros), stops[len(stops)-1].StoredMicros
 	b.Lost, b.Dead, b.Keys = len(stops), 0, 0
 	for _, stop := range stops {

@@ -117,7 +117,8 @@ func Of(found []trail.Message, rejected []trail.Event) Journey {
 	return j
 }
 
-// Annotate adds the causes and the notes, after the stops have been judged. topics are all topics that this node knows.
+// Annotate adds the causes and the notes, after the stops have been judged. topics must have the stops' topics and, if no
+// group reads one of those, all others that this node knows.
 func (j *Journey) Annotate(topics []inspect.Topic, c *trail.Coverage, nowMicros int64) {
 	j.findCauses()
 	j.findDuplicates()

@@ -120,21 +120,29 @@ func (w *Walk) eachChunk(ctx context.Context, limit int64, chains map[int32][]*c
 	r := &Reconciliation{source: w.Source, query: Query{Group: w.Group}, period: w.Period, asOf: w.Period.ToMicros,
 		queues: map[queueKey]*queue{}, gaps: map[string]*gaps{w.Broker: {}}}
 	r.chunkLimit.Store(limit)
-	var all []trail.Span
-	for _, id := range slices.Sorted(maps.Keys(w.Queues)) {
-		for _, offsets := range w.Queues[id].Offsets {
-			all = appendNear(all, trail.Span{Broker: w.Broker, QueueID: id, Range: offsets})
-		}
-	}
-	for _, part := range chunksOf(all, limit) {
+	for _, part := range chunksOf(w.spans(), limit) {
 		for spans := range slices.Chunk(part, walkSpans) {
-			since := max(w.storedAround(spans).FromMicros-clockSlack, 0) / trail.CellMicros * trail.CellMicros
-			if err := r.eachChunk(ctx, r.untilNow(w.Period.Topic, since), spans, chains, use); err != nil {
+			if err := r.eachChunk(ctx, r.untilNow(w.Period.Topic, w.recordsSince(spans)), spans, chains, use); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
+}
+
+// spans returns ordered spans that include the chosen offsets.
+func (w *Walk) spans() (all []trail.Span) {
+	for _, id := range slices.Sorted(maps.Keys(w.Queues)) {
+		for _, offsets := range w.Queues[id].Offsets {
+			all = appendNear(all, trail.Span{Broker: w.Broker, QueueID: id, Range: offsets})
+		}
+	}
+	return all
+}
+
+// recordsSince returns the time of the earliest record that can apply to the messages of spans.
+func (w *Walk) recordsSince(spans []trail.Span) int64 {
+	return max(w.storedAround(spans).FromMicros-clockSlack, 0) / trail.CellMicros * trail.CellMicros
 }
 
 // storedAround narrows the period to the time in which the messages of spans were stored.

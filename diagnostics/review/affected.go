@@ -216,6 +216,7 @@ func (l *lister) repeats() error {
 		return nil
 	}
 	q := l.reviewed()
+	q.Sends = l.sent
 	busy := l.sent > maxDistantSearch && l.sent/busyRate > (l.ToMicros-l.FromMicros)/1e6
 	if q.Nearby = busy && !l.query.Exhaustive && l.query.Effect == ""; q.Nearby {
 		l.note("duplicates-nearby", "within", trail.NearbyRepeats)
@@ -236,24 +237,39 @@ func (l *lister) sortedQueues() []trail.QueueRef {
 	return slices.SortedFunc(maps.Keys(l.queues), trail.CompareQueues)
 }
 
-// choose adds offsets of a queue to the group's walk, and returns the extended list.
-func (l *lister) choose(walks []*reconcile.Walk, ref trail.QueueRef, group string, offsets trail.Offsets) []*reconcile.Walk {
+// A walkList has a walk for each group, topic and broker group, in the order in which they were chosen.
+type walkList struct {
+	all   []*reconcile.Walk
+	index map[walkKey]*reconcile.Walk
+}
+
+type walkKey struct {
+	reader
+	broker string
+}
+
+// choose adds offsets of a queue to the group's walk.
+func (l *lister) choose(walks *walkList, ref trail.QueueRef, group string, offsets trail.Offsets) {
 	if len(offsets) == 0 {
-		return walks
+		return
 	}
-	period := trail.LedgerQuery{Topic: ref.Topic, Group: group, FromMicros: l.recreated[ref.Topic], ToMicros: l.ReadToMicros}
-	i := slices.IndexFunc(walks, func(w *reconcile.Walk) bool { return w.Period == period && w.Broker == ref.Broker })
-	if i < 0 {
-		i, walks = len(walks), append(walks, &reconcile.Walk{Source: l.history, Group: *cmp.Or(l.groups[group], &inspect.Group{}),
-			Broker: ref.Broker, Period: period, Queues: map[int32]*reconcile.Choice{}})
+	key := walkKey{reader{group, ref.Topic}, ref.Broker}
+	w := walks.index[key]
+	if w == nil {
+		w = &reconcile.Walk{Source: l.history, Group: *cmp.Or(l.groups[group], &inspect.Group{}), Broker: ref.Broker,
+			Period: trail.LedgerQuery{Topic: ref.Topic, Group: group, FromMicros: l.recreated[ref.Topic], ToMicros: l.ReadToMicros},
+			Queues: map[int32]*reconcile.Choice{}}
+		if walks.index == nil {
+			walks.index = map[walkKey]*reconcile.Walk{}
+		}
+		walks.all, walks.index[key] = append(walks.all, w), w
 	}
 	q := l.queues[ref]
 	c := &reconcile.Choice{Offsets: offsets, Tallies: q.tallies}
 	if t := q.tracks[group]; t != nil && len(t.delivered) > 0 {
 		c.Reached = t.delivered[len(t.delivered)-1].To
 	}
-	walks[i].Queues[ref.QueueID] = c
-	return walks
+	w.Queues[ref.QueueID] = c
 }
 
 // trackOf returns the group's track in a queue of its walk, or nil.
@@ -288,29 +304,26 @@ func (l *lister) read(w *reconcile.Walk, effectOf func(*reconcile.Run, *trail.Me
 
 // redeliveries lists the messages whose offsets were delivered again.
 func (l *lister) redeliveries() error {
-	var walks []*reconcile.Walk
+	var walks walkList
 	for _, ref := range l.sortedQueues() {
 		retries := strings.HasPrefix(ref.Topic, trail.RetryPrefix) // a retry topic holds messages of any topic
 		for _, group := range slices.Sorted(maps.Keys(l.queues[ref].tracks)) {
 			if (retries || !l.skips(group, ref.Topic)) && !l.unacknowledged(group) {
-				walks = l.choose(walks, ref, group, l.queues[ref].tracks[group].again)
+				l.choose(&walks, ref, group, l.queues[ref].tracks[group].again)
 			}
 		}
 	}
-	for _, w := range walks {
+	return reconcile.EachWalk(l.ctx, walks.all, fewSuspects, func(w *reconcile.Walk) error {
 		missing := w.Size()
 		err := l.read(w, func(r *reconcile.Run, _ *trail.Message) *Message {
 			missing--
 			return l.redelivered(w, r)
 		})
-		if err != nil {
-			return err
-		}
-		if missing > 0 && !l.skips(w.Period.Group, w.Period.Topic) {
+		if err == nil && missing > 0 && !l.skips(w.Period.Group, w.Period.Topic) {
 			l.note("copies-missing", "group", w.Period.Group, "topic", w.Period.Topic)
 		}
-	}
-	return nil
+		return err
+	})
 }
 
 // redelivered returns the effect on a message that the group received again in the range, or nil.

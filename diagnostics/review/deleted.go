@@ -130,7 +130,9 @@ func (l *lister) listDeleted(key lossKey) error {
 		}
 	}
 	l.queue(key.QueueRef, l.ReadToMicros) // the screen has not seen a queue that was idle
-	for _, w := range l.choose(nil, key.QueueRef, key.group, offsets) {
+	var walks walkList
+	l.choose(&walks, key.QueueRef, key.group, offsets)
+	for _, w := range walks.all {
 		err := w.Messages(l.ctx, func() bool { return true }, func(r *reconcile.Run, m *trail.Message) error {
 			d := l.deletionOf(w, r)
 			if d == nil {

@@ -36,6 +36,7 @@ type history struct {
 	merges       bool
 	twin         bool // the topic has a second queue, with the same rows
 	periods      int
+	batches      int
 }
 
 func (h *history) store(at int64, tag string) (offset int64) {
@@ -149,6 +150,21 @@ func (h *history) AtOffsets(_ context.Context, q trail.LedgerQuery, spans []trai
 				}
 			}
 		}
+	}
+	return err
+}
+
+func (h *history) Gather(ctx context.Context, from, to int64, chosen []trail.Chosen, visit trail.GatherVisitor) (err error) {
+	h.batches++
+	for _, c := range chosen {
+		q := trail.LedgerQuery{Topic: c.Topic, Group: c.Group, FromMicros: from, ToMicros: to}
+		var spans []trail.Span
+		for _, r := range c.Offsets {
+			spans = append(spans, trail.Span{Broker: c.Broker, QueueID: c.QueueID, Range: r})
+		}
+		err = cmp.Or(err, h.AtOffsets(ctx, q, spans, true, visit.Message),
+			h.Deliveries(ctx, q, spans, func(d *trail.Delivery, _ trail.Range) error { return visit.Delivery(d) }),
+			h.Settlements(ctx, q, spans, func(s *trail.Settlement, _ trail.Range) error { return visit.Settlement(s) }))
 	}
 	return err
 }

@@ -27,12 +27,15 @@ func (l *lister) late() error {
 		t := &l.query.Topics[i]
 		groupsOf[t.Name] = append(groupsOf[t.Name], t.Groups...)
 	}
-	var walks []*reconcile.Walk
+	for topic, groups := range groupsOf {
+		groupsOf[topic] = slices.Compact(slices.Sorted(slices.Values(groups)))
+	}
+	var walks walkList
 	for _, ref := range l.sortedQueues() {
 		q := l.queues[ref]
 		// The messages after end cannot have waited long enough yet.
 		end := q.storedSince(l.ReadToMicros-l.LateMicros, q.stored.To)
-		for _, group := range slices.Compact(slices.Sorted(slices.Values(groupsOf[ref.Topic]))) {
+		for _, group := range groupsOf[ref.Topic] {
 			switch reading := l.readers[reader{group, ref.Topic}]; {
 			case q.stored.To == 0 || l.skips(group, ref.Topic):
 			case l.broadcasts(group):
@@ -43,17 +46,16 @@ func (l *lister) late() error {
 				l.note("no-acknowledgements", "group", group)
 			default:
 				_, suspects := cmp.Or(q.tracks[group], &track{}).prompt.Split(q.stored.From, end)
-				walks = l.choose(walks, ref, group, l.withoutDeleted(lossKey{ref, group}, suspects))
+				l.choose(&walks, ref, group, l.withoutDeleted(lossKey{ref, group}, suspects))
 			}
 		}
 	}
-	for i, w := range walks {
-		l.progress(lateFrom, lateTo, int64(i), int64(len(walks)))
-		if err := l.lateIn(w); err != nil {
-			return err
-		}
-	}
-	return nil
+	done := 0
+	return reconcile.EachWalk(l.ctx, walks.all, fewSuspects, func(w *reconcile.Walk) error {
+		l.progress(lateFrom, lateTo, int64(done), int64(len(walks.all)))
+		done++
+		return l.lateIn(w)
+	})
 }
 
 // lateIn finds the late messages of a walk. It decides as many as possible by runs, and reads the others.

@@ -78,6 +78,8 @@ type Query struct {
 	Omitted []string
 	// Findings holds the episodes that live diagnosis has recorded.
 	Findings *findings.Report
+
+	periodRows int64 // replaces the constant in tests
 }
 
 // A Review is the analysis of a past time range.

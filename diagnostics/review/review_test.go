@@ -181,6 +181,23 @@ func TestMessagesThatAGroupWasNotMeantToReadAreNotLate(t *testing.T) {
 	wantNotes(t, r, "broadcasting", "inactive", "filter-unknown")
 }
 
+func TestManyGroupsAreReadTogether(t *testing.T) {
+	h := &history{}
+	offset := h.store(epoch+second, "")
+	var want []string
+	for i := range 200 {
+		group := fmt.Sprintf("group-%03d", i)
+		h.deliver(epoch+2*second, group, "c", offset, offset+1)
+		h.settle(epoch+minute, group, acknowledged, offset, offset+1)
+		want = append(want, "late "+group+" ID0")
+	}
+	_, all := run(t, h, fiveMinutes())
+	wantMessages(t, all, want...)
+	if h.batches != 1 || h.records != 2*len(want) {
+		t.Errorf("read %d records in %d batches, want each once in one batch", h.records, h.batches)
+	}
+}
+
 func TestABacklogThatIsNeverDeliveredIsLate(t *testing.T) {
 	h := &history{}
 	h.deliver(epoch-minute, "billing", "c", h.store(epoch-minute, ""), 1)
@@ -253,7 +270,9 @@ func TestABusyRangeIsReadInSeveralQueries(t *testing.T) {
 		}
 		return 20_000
 	})
-	r, all := run(t, h, fiveMinutes())
+	q := fiveMinutes()
+	q.periodRows = 75_000
+	r, all := run(t, h, q)
 	wantNotes(t, r)
 	if len(all) != 1 || h.periods < 3 {
 		t.Errorf("%d messages from %d queries", len(all), h.periods)

@@ -1,6 +1,7 @@
 package review
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"sort"
@@ -18,7 +19,7 @@ const (
 	// maxRanges limits the memory of the screen, to about 100 MB.
 	maxRanges = 5_000_000
 	// Each period after the lead-in is sized to have about periodRows rows, but grows by at most a factor of maxGrowth.
-	periodRows = 75_000
+	periodRows = 400_000
 	maxGrowth  = 6
 )
 
@@ -45,6 +46,8 @@ type track struct {
 	delivered trail.Offsets
 	again     trail.Offsets // may have been delivered again in the reviewed range
 	moves     []int64       // when the group's offset was reset
+	reading   *reading      // of the queue's topic
+	settles   bool          // it has set Review.settles
 	highest   int64         // the offset after the highest that it has acknowledged
 }
 
@@ -72,7 +75,7 @@ func (r *Review) screen(ctx context.Context, start, end int64) error {
 		if err != nil {
 			return err
 		}
-		at, length = q.ToMicros, max(step, floor(min(length*periodRows/max(rows, 1), maxGrowth*length)))
+		at, length = q.ToMicros, max(step, floor(min(length*cmp.Or(r.query.periodRows, periodRows)/max(rows, 1), maxGrowth*length)))
 	}
 	r.ReadToMicros = at
 	if at < end {
@@ -119,10 +122,12 @@ func (r *Review) queue(ref trail.QueueRef, at int64) *queue {
 	if message.IsLite(ref.QueueID) || at < r.recreated[ref.Topic] {
 		return &queue{tracks: map[string]*track{}}
 	}
-	if r.queues[ref] == nil {
-		r.queues[ref] = &queue{tracks: map[string]*track{}}
+	q := r.queues[ref]
+	if q == nil {
+		q = &queue{tracks: map[string]*track{}}
+		r.queues[ref] = q
 	}
-	return r.queues[ref]
+	return q
 }
 
 func (r *Review) tally(t *trail.Tally) {
@@ -146,23 +151,25 @@ func (r *Review) tally(t *trail.Tally) {
 	}
 }
 
-// track returns a queue, the group's track in that queue and the group's reading of its topic, creating them if
-// necessary.
-func (r *Review) track(ref trail.QueueRef, group string, at int64) (*queue, *track, *reading) {
-	q, key := r.queue(ref, at), reader{group, ref.Topic}
-	if q.tracks[group] == nil {
-		q.tracks[group] = &track{}
+// track returns a queue and the group's track in it, creating them if necessary.
+func (r *Review) track(ref trail.QueueRef, group string, at int64) (*queue, *track) {
+	q := r.queue(ref, at)
+	t := q.tracks[group]
+	if t == nil {
+		key := reader{group, ref.Topic}
+		if r.readers[key] == nil {
+			r.readers[key] = &reading{since: at}
+		}
+		t = &track{reading: r.readers[key]}
+		q.tracks[group] = t
 	}
-	if r.readers[key] == nil {
-		r.readers[key] = &reading{since: at}
-	}
-	r.readers[key].since = min(r.readers[key].since, at)
-	return q, q.tracks[group], r.readers[key]
+	t.reading.since = min(t.reading.since, at)
+	return q, t
 }
 
 func (r *Review) delivery(d *trail.StoredDelivery) {
-	q, t, reading := r.track(trail.QueueRef{Broker: d.Broker, Topic: d.Topic, QueueID: d.QueueID}, d.Group, d.SentMicros)
-	reading.subscription, reading.delivered = d.Subscription, true
+	q, t := r.track(trail.QueueRef{Broker: d.Broker, Topic: d.Topic, QueueID: d.QueueID}, d.Group, d.SentMicros)
+	t.reading.subscription, t.reading.delivered = d.Subscription, true
 	if d.SentMicros >= r.deleted[d.Group] {
 		delete(r.deleted, d.Group)
 	}
@@ -183,9 +190,11 @@ func (r *Review) delivery(d *trail.StoredDelivery) {
 }
 
 func (r *Review) settlement(s *trail.Settlement) {
-	q, t, _ := r.track(trail.QueueRef{Broker: s.Broker, Topic: s.Topic, QueueID: s.QueueID}, s.Group, s.AtMicros)
+	q, t := r.track(trail.QueueRef{Broker: s.Broker, Topic: s.Topic, QueueID: s.QueueID}, s.Group, s.AtMicros)
 	kind := fate.KindOf(s.Outcome)
-	r.settles[s.Group] = r.settles[s.Group] || kind != fate.Began
+	if kind != fate.Began && !t.settles {
+		t.settles, r.settles[s.Group] = true, true
+	}
 	switch kind {
 	case fate.Acknowledged, fate.LeaseExpired:
 		t.highest = max(t.highest, s.To)

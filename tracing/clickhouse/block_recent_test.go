@@ -17,7 +17,7 @@ func heldRows[T any](t testing.TB, rows *recent.Rows, table *heldTable, from int
 	var row T
 	var all []T
 	r.outputs, r.visit = fields(&row), func() error { all = append(all, row); return nil }
-	r.findHeld(&Reader{fixed: &view{recent: rows}}, from)
+	r.findHeld(rows.Segments, from, asLoaded)
 	for len(r.held) > 0 {
 		_ = r.visitHeld()
 	}
@@ -41,6 +41,33 @@ func (s snapshotting) Message(m *trail.StoredMessage) {
 	}
 }
 
+// A later snapshot starts inside the segments of an earlier one, whose rows are not sent again.
+func TestASnapshotSendsOnlyNewRows(t *testing.T) {
+	block, buffer := NewBlock(), recent.NewBuffer(0, recent.Limits{Age: testKeepFor, Bytes: 1 << 30})
+	mixedRows(1, block)
+	buffer.Written(block, time.Now())
+	block.Reset()
+	var received *recent.Rows
+	for i, c := range []struct {
+		from  int64
+		small bool
+	}{{at + 60*second, false}, {at + 100*second, true}, {at + 30*second, false}} {
+		block.Message(new(testMessage(i)))
+		whole := buffer.Snapshot(block, time.Now())
+		whole.Unwritten = nil // so that Since may leave out the new rows
+		data, err := whole.Since(c.from).Encode(received.Known())
+		if err == nil {
+			received, err = recent.Decode(data, RecentSchema(), received)
+		}
+		if err != nil || !reflect.DeepEqual(allHeldRows(t, received, c.from), allHeldRows(t, whole, c.from)) {
+			t.Fatalf("the rows of snapshot %d differ: %v", i, err)
+		}
+		if small := len(data) < 10_000; small != c.small {
+			t.Errorf("snapshot %d has %d bytes", i, len(data))
+		}
+	}
+}
+
 func TestSnapshotsInPiecesAndOverTheWire(t *testing.T) {
 	pieces := snapshotting{NewBlock(), recent.NewBuffer(0, recent.Limits{})}
 	mixedRows(1, pieces)
@@ -49,15 +76,15 @@ func TestSnapshotsInPiecesAndOverTheWire(t *testing.T) {
 	if len(rows.Segments) <= len(heldTables) || !reflect.DeepEqual(allHeldRows(t, rows, 0), want) {
 		t.Errorf("the rows of %d segments differ from those of one", len(rows.Segments))
 	}
-	data, err := rows.Encode()
+	data, err := rows.Encode(nil)
 	if err == nil {
-		rows, err = recent.Decode(data, RecentSchema())
+		rows, err = recent.Decode(data, RecentSchema(), nil)
 	}
 	if err != nil || !reflect.DeepEqual(allHeldRows(t, rows, 0), want) {
 		t.Errorf("the decoded rows differ: %v", err)
 	}
 	delete(rows.Segments[0].Columns, "topic")
-	if data, _ = rows.Encode(); !isError(recent.Decode(data, RecentSchema())) {
+	if data, _ = rows.Encode(nil); !isError(recent.Decode(data, RecentSchema(), nil)) {
 		t.Error("a segment without one of the columns was accepted")
 	}
 }
@@ -98,10 +125,10 @@ func FuzzRecentRows(f *testing.F) {
 	b.Message(new(testMessage(1)))
 	b.Delivery(&someDelivery)
 	b.Event(&someEvent)
-	data, _ := recent.NewBuffer(0, recent.Limits{}).Snapshot(b, time.Now()).Encode()
+	data, _ := recent.NewBuffer(0, recent.Limits{}).Snapshot(b, time.Now()).Encode(nil)
 	f.Add(data)
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if rows, err := recent.Decode(data, RecentSchema()); err == nil {
+		if rows, err := recent.Decode(data, RecentSchema(), nil); err == nil {
 			allHeldRows(t, recent.Merge(rows).Since(0), 0)
 		}
 	})

@@ -22,13 +22,13 @@ var (
 	digits    = regexp.MustCompile(`[0-9]+(,[0-9]{3})*`)
 )
 
-// ignoredKinds lists the event kinds that change nothing, or that one client can produce by the thousand.
-var ignoredKinds = []string{"connect", "disconnect", trail.KindRefusal, "verify", "dead-letter-resent"}
+// isChange excludes the events that change nothing, or that one client can produce by the thousand.
+var isChange = expr.Not(col.Kind.In("connect", "disconnect", trail.KindRefusal, "verify", "dead-letter-resent"))
 
 // Changes implements trail.Changes.
 func (s *Reader) Changes(ctx context.Context, q trail.ChangesQuery) ([]trail.Repeated, error) {
 	ofFollower := expr.And(col.Kind.Is(trail.KindLeaderChange), col.EventDetail.Of(trail.DetailState).In(trail.StateFollows, trail.StateNoLeader))
-	events := eventRows.between(q.FromMicros, q.ToMicros, expr.Not(col.Kind.In(ignoredKinds...)), expr.Not(ofFollower))
+	events := eventRows.between(q.FromMicros, q.ToMicros, isChange, expr.Not(ofFollower))
 	if q.Topics != nil {
 		events = events.and(emptyOrIn(col.Topic, q.Topics))
 	}

@@ -23,7 +23,7 @@ func cityHash(text string) int64 { return int64(expr.CityHash64(text)) }
 const (
 	maxSuspects        = 500 // above this many repeated hashes, Repeats searches the whole range
 	maxSearchedMinutes = 1500
-	maxHashedSends     = 100_000 // the server looks for repeats among more sends than this
+	maxHashedSends     = 1_000_000 // the server looks for repeats among more sends than this
 )
 
 // Repeats implements trail.History.
@@ -58,7 +58,7 @@ func (s *Reader) suspects(ctx context.Context, q trail.HistoryQuery, sends scan)
 	if q.Nearby && s.scope.Restriction() == nil {
 		minutes, hashes, err = s.nearbyRepeats(ctx, q)
 		when = inMinutes(minutes)
-	} else {
+	} else if known = q.Sends < maxHashedSends; known {
 		hashes, known, err = listFew(ctx, s, sends, maxHashedSends, func(h *int64) []expr.Output { return []expr.Output{sendHash.To(h)} })
 		hashes = repeatedAmong(hashes)
 	}

@@ -32,7 +32,7 @@ func (c *copyRow) message() trail.Message {
 }
 
 // maxGroupedCopies limits the copies that are grouped in Go.
-const maxGroupedCopies = 10_000
+const maxGroupedCopies = 50_000
 
 // fewCopies groups the rows of a scan by some fields of copyKey, oldest first. It returns false if there are too many rows. Copies are
 // counted by their positions, because a refill can store a row twice.

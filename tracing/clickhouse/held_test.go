@@ -274,6 +274,19 @@ func everydayQuestions(ctx context.Context, s *Reader, from, to int64) map[strin
 				Settlement: func(c *trail.Settlement) { settlements = append(settlements, fmt.Sprint(*c)) }})
 			return []any{rows, ordered, slices.Sorted(slices.Values(settlements))}, err
 		},
+		"gather": func() (any, error) {
+			var all []string
+			var chosen []trail.Chosen
+			for _, s := range spans {
+				chosen = append(chosen, trail.Chosen{QueueRef: trail.QueueRef{Broker: s.Broker, Topic: "orders", QueueID: s.QueueID}, Group: "billing",
+					Offsets: trail.Offsets{{From: s.From, To: s.From + 1}, {From: s.From + 20, To: s.To}}})
+			}
+			add := func(row any) error { all = append(all, fmt.Sprint(row)); return nil }
+			err := s.Gather(ctx, from, to, chosen, trail.GatherVisitor{Message: func(m *trail.Message) error { return add(*m) },
+				Delivery: func(d *trail.Delivery) error { return add(*d) }, Settlement: func(c *trail.Settlement) error { return add(*c) }})
+			return anyOrder(all, err)
+		},
+		"count by topic": func() (any, error) { return result(s.CountStored(ctx, from, to)) },
 		"failures": func() (any, error) {
 			return visited(func(visit func(*trail.Copies) error) error { return s.Failures(ctx, history, 0, visit) })
 		},
@@ -290,7 +303,16 @@ func everydayQuestions(ctx context.Context, s *Reader, from, to int64) map[strin
 func answers(t *testing.T, questions map[string]func() (any, error)) map[string][]string {
 	t.Helper()
 	all := map[string][]string{}
-	for name, ask := range questions {
+	// The basis sets a reconciliation's focus, and the questions about a group replace it.
+	late := func(name string) bool {
+		return strings.HasPrefix(name, "group") || slices.Contains([]string{"flow", "changes", "rejections"}, name)
+	}
+	names := slices.Sorted(maps.Keys(questions))
+	for _, name := range slices.Concat(slices.DeleteFunc(slices.Clone(names), late), []string{"group"}, names) {
+		ask := questions[name]
+		if ask == nil || all[name] != nil {
+			continue
+		}
 		v, err := ask()
 		text, _ := json.MarshalIndent(v, "", "")
 		if err != nil || strings.Contains(string(text), `"failed"`) {
@@ -338,10 +360,13 @@ func TestRowsInMemoryGiveTheSameAnswers(t *testing.T) {
 				t.Fatal(err)
 			}
 			s.SetHolders(shipper)
-			ask := func(r *Reader) map[string][]string {
-				return answers(t, everydayQuestions(trail.Pin(t.Context()), r, at+2_345_678, mixedEnd-13_456_789))
+			questions := func(r *Reader) map[string]func() (any, error) {
+				return everydayQuestions(trail.Pin(t.Context()), r, at+2_345_678, mixedEnd-13_456_789)
 			}
+			ask := func(r *Reader) map[string][]string { return answers(t, questions(r)) }
 			before := ask(s.Read(c.scope))
+			s.o.Unfocused = true
+			unfocused := ask(s.Read(c.scope))
 			if n := shipper.Writes(); n > 0 {
 				t.Errorf("the questions had rows written %d times", n)
 			}
@@ -349,10 +374,13 @@ func TestRowsInMemoryGiveTheSameAnswers(t *testing.T) {
 				t.Fatal(err)
 			}
 			stored := ask(s.Read(c.scope).onlyStored())
-			compareAnswers(t, "before the write", before, stored)
+			compareAnswers(t, "without a focus", unfocused, stored)
 			if seed < 2 {
 				compareAnswers(t, "after the write", ask(s.Read(c.scope)), stored)
 			}
+			s.o.Unfocused = false // a period is then merged differently
+			stored["period"] = answers(t, map[string]func() (any, error){"period": questions(s.Read(c.scope).onlyStored())["period"]})["period"]
+			compareAnswers(t, "before the write", before, stored)
 			for name, lines := range stored {
 				if seed == 0 && len(lines) < 3 && name != "hottest key" {
 					t.Errorf("%s: the answer %v shows nothing", name, lines)

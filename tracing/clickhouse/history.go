@@ -21,6 +21,8 @@ func (s *Reader) Past(ctx context.Context, from, to int64) (trail.Past, error) {
 	if s.o.Born != nil && len(sh.restores) == 0 { // a restored log is younger than its cluster
 		past.BornMicros = s.o.Born()
 	}
+	var brokers []string
+	electedAt := from // the latest of the first elections
 	for _, e := range sh.extents {
 		if _, done := past.Leaders[e.broker]; done || e.broker == "" {
 			continue
@@ -31,33 +33,36 @@ func (s *Reader) Past(ctx context.Context, from, to int64) (trail.Past, error) {
 		if err != nil {
 			return trail.Past{}, err
 		}
-		past.Leaders[e.broker] = leaders
-		alone := !slices.ContainsFunc(sh.extents, func(other extent) bool { return other.node != e.node })
-		if len(leaders) == 0 && alone {
-			past.Leaders[e.broker], err = s.unrestricted().uptimes(ctx, from)
-		}
-		first := trail.Message{Broker: e.broker, AppendedMicros: from}
-		if len(leaders) > 0 && leaders[0].FromMicros > from {
-			// Either the broker group is younger than the range, or an earlier election is missing from the trail.
-			first.Term, err = s.unrestricted().firstTerm(ctx, e.broker, from, leaders[0].FromMicros)
-			first.Term = cmp.Or(first.Term, leaders[0].Term)
-		}
-		if err != nil {
-			return trail.Past{}, err
-		}
-		past.Coverage.Add(sh.journalGaps(&first, leaders)...)
-		if err := s.addUnrecordedTerms(ctx, e.broker, leaders, &past.Coverage); err != nil {
-			return trail.Past{}, err
+		brokers, past.Leaders[e.broker] = append(brokers, e.broker), leaders
+		if len(leaders) > 0 {
+			electedAt = max(electedAt, leaders[0].FromMicros)
 		}
 	}
-	return past, nil
+	firstTerms, err := s.unrestricted().firstTerms(ctx, from, electedAt)
+	for i := 0; err == nil && i < len(brokers); i++ {
+		broker, leaders := brokers[i], past.Leaders[brokers[i]]
+		first := trail.Message{Broker: broker, AppendedMicros: from}
+		if len(leaders) > 0 && leaders[0].FromMicros > from {
+			// Either the broker group is younger than the range, or an earlier election is missing from the trail.
+			first.Term = min(cmp.Or(firstTerms[broker], leaders[0].Term), leaders[0].Term)
+		}
+		past.Coverage.Add(sh.journalGaps(&first, leaders)...)
+		err = s.addUnrecordedTerms(ctx, broker, leaders, &past.Coverage)
+		alone := !slices.ContainsFunc(sh.extents, func(other extent) bool { return other.node != sh.extents[0].node })
+		if err == nil && len(leaders) == 0 && alone {
+			past.Leaders[broker], err = s.unrestricted().uptimes(ctx, from)
+		}
+	}
+	return past, err
 }
 
-// firstTerm returns the lowest term in which a broker group stored a message in a time range, or 0.
-func (s *Reader) firstTerm(ctx context.Context, broker string, from, to int64) (term uint64, err error) {
+// firstTerms returns the lowest term in which each broker group stored a message in a time range.
+func (s *Reader) firstTerms(ctx context.Context, from, to int64) (map[string]uint64, error) {
+	var broker string
 	var lowest uint64
-	err = s.each(ctx, messageRows.between(from, to, col.Broker.Is(broker)), func() { term = min(cmp.Or(term, lowest), lowest) }, col.Term.Min(&lowest))
-	return term, err
+	terms := map[string]uint64{}
+	return terms, s.each(ctx, messageRows.between(from, to), func() { terms[broker] = min(cmp.Or(terms[broker], lowest), lowest) },
+		col.Broker.To(&broker), col.Term.Min(&lowest))
 }
 
 // AtOffsets implements trail.History.

@@ -15,11 +15,13 @@ const (
 	lastAckWindow = 10 * time.Minute
 )
 
+var isNodeEvent = col.Kind.In("start", "stop", trail.KindLeaderChange)
+
 // nodeEvents returns the latest trail.HistoryRows starts, stops and leader changes of all nodes, oldest first.
 func (s *Reader) nodeEvents(ctx context.Context) ([]trail.Event, error) {
 	s = s.unrestricted()
 	return shared(ctx, s, "node events", func() ([]trail.Event, error) {
-		events, err := s.newestEvents(ctx, eventRows.where(col.Kind.In("start", "stop", trail.KindLeaderChange)), trail.HistoryRows)
+		events, err := s.newestEvents(ctx, eventRows.where(isNodeEvent), trail.HistoryRows)
 		slices.Reverse(events)
 		return events, err
 	})

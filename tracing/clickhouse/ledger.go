@@ -27,12 +27,19 @@ func ofGroup(q trail.LedgerQuery) expr.Bool {
 // ofBroker matches the rows of the spans' broker group, and those of older versions, which do not name theirs.
 func ofBroker(spans []trail.Span) expr.Bool { return col.Broker.In(spans[0].Broker, "") }
 
+// ledgerLead is how long before its period a reconciliation reads rows.
+const ledgerLead = 11 * time.Minute
+
 // Basis implements trail.Ledger.
 func (s *Reader) Basis(ctx context.Context, q trail.LedgerQuery) (trail.Basis, error) {
 	s, err := s.steady(ctx)
 	if err != nil {
 		return trail.Basis{}, err
 	}
+	from, retries := q.FromMicros-ledgerLead.Microseconds(), q.RetryTopics()
+	s.focusOn(ctx, q.Group, append(retries, q.Topic, trail.DeadPrefix+q.Group), from, q.FromMicros,
+		messageRows.since(from, inParkingTopic, col.RealTopic.In(retries...)),
+		eventRows.since(q.FromMicros, col.Kind.Is(trail.AboutTopic), col.Topic.Is(q.Topic)), eventRows.where(isNodeEvent))
 	b := trail.Basis{ShippedToMicros: s.fixed.ShippedToMicros}
 	err = parallel(ctx, []func(context.Context) error{
 		func(ctx context.Context) error {
@@ -144,8 +151,11 @@ func (s *Reader) cells(ctx context.Context, q scan, length int64, visit func(*tr
 	} else {
 		outputs = append(outputs, col.Outcome.To(&k.outcome))
 	}
-	storedTo := min(q.to, s.fixed.cut(q.table))
-	err := s.read(ctx, q, func() error {
+	storedTo, err := s.groupedTo(ctx, &q, outputs)
+	if err != nil {
+		return err
+	}
+	err = s.read(ctx, q, func() error {
 		if whole := length > 0 && q.from/length < k.step && k.step < storedTo/length; whole {
 			return finish(&k, &v)
 		}
@@ -238,9 +248,13 @@ func (s *Reader) Deliveries(ctx context.Context, q trail.LedgerQuery, spans []tr
 	var bucket int64
 	return s.read(ctx, deliveryRows.between(q.FromMicros, q.ToMicros, ofGroup(q), inBuckets(spans)).streamed(),
 		func() error { return visit(&d, pieceOf(d.From, d.To, bucket)) },
-		col.Bucket.To(&bucket), col.QueueID.To(&d.QueueID), col.FromOffset.To(&d.From), col.ToOffset.To(&d.To), col.Sent.To(&d.SentMicros),
+		append(ledgerDeliveryFields(&d), col.Bucket.To(&bucket))...)
+}
+
+func ledgerDeliveryFields(d *trail.Delivery) []expr.Output {
+	return []expr.Output{col.QueueID.To(&d.QueueID), col.FromOffset.To(&d.From), col.ToOffset.To(&d.To), col.Sent.To(&d.SentMicros),
 		col.Client.To(&d.Client), col.Protocol.To(&d.Protocol), col.Filtered.To(&d.Filtered), col.Subscription.To(&d.Subscription),
-		col.Skipped.To(&d.Skipped))
+		col.Skipped.To(&d.Skipped)}
 }
 
 // Settlements implements trail.Ledger.
@@ -250,8 +264,12 @@ func (s *Reader) Settlements(ctx context.Context, q trail.LedgerQuery, spans []t
 	var bucket int64
 	return s.read(ctx, settlementRows.between(q.FromMicros, q.ToMicros, ofGroup(q), inBuckets(spans)).streamed(),
 		func() error { return visit(&t, pieceOf(t.From, t.To, bucket)) },
-		col.Bucket.To(&bucket), col.QueueID.To(&t.QueueID), col.FromOffset.To(&t.From), col.ToOffset.To(&t.To), col.Outcome.To(&t.Outcome),
-		col.Client.To(&t.Client), col.At.To(&t.AtMicros), col.Position.To(&t.Position))
+		append(ledgerSettlementFields(&t), col.Bucket.To(&bucket))...)
+}
+
+func ledgerSettlementFields(t *trail.Settlement) []expr.Output {
+	return []expr.Output{col.QueueID.To(&t.QueueID), col.FromOffset.To(&t.From), col.ToOffset.To(&t.To), col.Outcome.To(&t.Outcome),
+		col.Client.To(&t.Client), col.At.To(&t.AtMicros), col.Position.To(&t.Position)}
 }
 
 // Identify implements trail.Ledger.

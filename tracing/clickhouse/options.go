@@ -36,6 +36,8 @@ type Options struct {
 	KeepFor   time.Duration // retention of rows; default 7 days, at least one hour
 	// Elsewhere, if not nil, returns the gaps of trail.SourceElsewhere, which are added to the coverage of every query.
 	Elsewhere func() []trail.Gap
+	// Unfocused makes the server evaluate and group every scan of stored rows, however few. Tests set it to check that SQL on a small trail.
+	Unfocused bool
 	// Born, if not nil, returns trail.Past.BornMicros.
 	Born  func() int64
 	Guest bool // a shorter KeepFor applies only to new rows, because another node decides for the existing ones

@@ -3,6 +3,8 @@ package clickhouse
 import (
 	"cmp"
 	"context"
+	"maps"
+	"math"
 	"slices"
 
 	"github.com/contrailmq/contrail/broker/state/message"
@@ -15,10 +17,12 @@ import (
 
 // A period reads the totals of one call of Reader.Period.
 type period struct {
-	s     *Reader
-	q     trail.HistoryQuery
-	visit trail.PeriodVisitor
-	rows  int64 // visited
+	s           *Reader
+	q           trail.HistoryQuery
+	visit       trail.PeriodVisitor
+	rows        int64            // visited
+	settlement  trail.Settlement // reused for each visit
+	hasDeletion bool             // of a topic or a group
 }
 
 // Period implements trail.History.
@@ -36,7 +40,10 @@ func (s *Reader) Period(ctx context.Context, q trail.HistoryQuery, visit trail.P
 func (p *period) events(ctx context.Context) error {
 	var e trail.Event
 	events := eventRows.between(p.q.FromMicros, p.q.ToMicros, col.Kind.In(trail.AboutTopic, "group", trail.DeletedUnread))
-	return p.s.each(ctx, events.first(0, oldestFirst(col.At)).streamed(), func() { p.visit.Event(&e) }, eventFields(&e)...)
+	return p.s.each(ctx, events.first(0, oldestFirst(col.At)).streamed(), func() {
+		p.hasDeletion = p.hasDeletion || e.Code() == trail.TopicDeleted || e.Code() == trail.GroupDeleted
+		p.visit.Event(&e)
+	}, eventFields(&e)...)
 }
 
 func (p *period) tallies(ctx context.Context) error {
@@ -45,9 +52,18 @@ func (p *period) tallies(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	slices.SortStableFunc(all, func(a, b trail.Tally) int { return cmp.Compare(a.FirstMicros, b.FirstMicros) })
+	sorted := make([]*trail.Tally, len(all))
 	for i := range all {
-		p.visit.Tally(&all[i])
+		sorted[i] = &all[i]
+	}
+	slices.SortFunc(sorted, func(a, b *trail.Tally) int {
+		if a.FirstMicros != b.FirstMicros {
+			return cmp.Compare(a.FirstMicros, b.FirstMicros)
+		}
+		return trail.CompareQueues(a.QueueRef, b.QueueRef)
+	})
+	for _, t := range sorted {
+		p.visit.Tally(t)
 	}
 	p.rows += int64(len(all))
 	return nil
@@ -102,55 +118,129 @@ func inCells(q scan, cells map[cellKey]bool) scan {
 	return q
 }
 
-// deliveryCells returns one delivery for each cell whose deliveries can be merged, oldest first, and the other cells.
-func (p *period) deliveryCells(ctx context.Context) (merged []trail.StoredDelivery, irregular map[cellKey]bool, err error) {
-	type sum struct {
-		chain
-		messages, filtered, first int64
-		again                     bool // an offset had been delivered before
-	}
+// A deliverySum summarizes the deliveries that have the same cellKey.
+type deliverySum struct {
+	chain
+	rows, messages, filtered, first int64 // rows does not count those without a message
+	again                           bool  // an offset had been delivered before
+}
+
+// sumDeliveries summarizes the deliveries of a scan by cells, or else in one step with the number 0.
+func (p *period) sumDeliveries(ctx context.Context, q scan, byCell bool) (*fold[cellKey, deliverySum], error) {
 	var k cellKey
-	var v sum
-	var sums fold[cellKey, sum]
-	err = p.s.each(ctx, p.ranges(deliveryRows).fromTotals(), func() {
-		sums.add(k, &v, func(all, more *sum) {
+	var v deliverySum
+	sums := &fold[cellKey, deliverySum]{}
+	keys := append(queueFields(&k.QueueRef), col.Group.To(&k.group), col.Subscription.To(&k.kind))
+	if byCell {
+		keys = k.fields(deliveryRows, col.Subscription)
+	}
+	return sums, p.s.each(ctx, q.fromTotals(), func() {
+		sums.add(k, &v, func(all, more *deliverySum) {
 			all.add(&more.chain)
-			all.messages, all.filtered = all.messages+more.messages, all.filtered+more.filtered
+			all.rows, all.messages, all.filtered = all.rows+more.rows, all.messages+more.messages, all.filtered+more.filtered
 			all.first, all.again = min(all.first, more.first), all.again || more.again
 		})
-	}, slices.Concat(k.fields(deliveryRows, col.Subscription), v.fields(), []expr.Output{col.Messages.Sum(&v.messages),
+	}, slices.Concat(keys, v.fields(), []expr.Output{expr.CountIf(col.Messages.Above(0), &v.rows), col.Messages.Sum(&v.messages),
 		col.Filtered.Sum(&v.filtered), col.Sent.Min(&v.first), col.AgainTo.Exceeds(col.FromOffset).To(&v.again).As("max($1)")})...)
-	irregular, broadcasting := map[cellKey]bool{}, setOf(p.q.Broadcasting)
+}
+
+// merge returns one row for some deliveries, or false if the review must see them individually.
+func (p *period) merge(k *cellKey, v *deliverySum) (trail.StoredDelivery, bool) {
+	contiguous := !v.again && v.linked() && v.messages+v.filtered == v.To-v.From
+	return trail.StoredDelivery{AgainTo: v.From, Delivery: trail.Delivery{Broker: k.Broker, Topic: k.Topic, QueueID: k.QueueID, Group: k.group,
+			Subscription: k.kind, From: v.From, To: v.To, Messages: uint32(min(v.messages, math.MaxUint32)),
+			Filtered: uint32(min(v.filtered, math.MaxUint32)), SentMicros: v.first}},
+		contiguous && v.To-v.From <= math.MaxUint32 || slices.Contains(p.q.Broadcasting, k.group)
+}
+
+// A deliveryPlan says how the deliveries of a period are visited.
+type deliveryPlan struct {
+	merged []trail.StoredDelivery
+	rest   scan                  // includes the other deliveries
+	isRest func(k *cellKey) bool // excludes the merged ones from it
+}
+
+// The deliveries of the irregular queues are read individually if they are few. Otherwise their regular cells are merged first.
+const (
+	fewDeliveries = 200_000
+	maxIrregular  = 50_000 // queues that one query can name
+)
+
+// byQueues merges the deliveries of each queue in which a group has received every offset once. Most queues of a wide cluster have
+// few rows in each cell, so merging by cells would save little. It also estimates the number of the other rows.
+func (p *period) byQueues(ctx context.Context) (plan deliveryPlan, rows int64, err error) {
+	plan = deliveryPlan{rest: p.ranges(deliveryRows), isRest: func(*cellKey) bool { return true }}
+	if p.hasDeletion {
+		return plan, math.MaxInt64, nil
+	}
+	sums, err := p.sumDeliveries(ctx, plan.rest, false)
+	// The time of a merged row cannot show which subscription a group had last.
+	subscription, changed := map[[2]string]string{}, map[[2]string]bool{}
+	for _, k := range sums.keys {
+		reader := [2]string{k.Topic, k.group}
+		if other, known := subscription[reader]; known && other != k.kind {
+			changed[reader] = true
+		}
+		subscription[reader] = k.kind
+	}
+	irregular := map[readerKey]bool{}
+	var merged []trail.StoredDelivery
 	for i, k := range sums.keys {
 		v := &sums.values[i]
-		contiguous := !v.again && v.linked() && v.messages+v.filtered == v.To-v.From
-		if !contiguous && !broadcasting[k.group] {
-			irregular[k] = true
+		if d, ok := p.merge(&k, v); ok && !changed[[2]string{k.Topic, k.group}] {
+			merged = append(merged, d)
 			continue
 		}
-		merged = append(merged, trail.StoredDelivery{AgainTo: v.From, Delivery: trail.Delivery{Broker: k.Broker, Topic: k.Topic, QueueID: k.QueueID,
-			Group: k.group, Subscription: k.kind, From: v.From, To: v.To, Messages: uint32(v.messages), Filtered: uint32(v.filtered), SentMicros: v.first}})
+		irregular[readerKey{k.QueueRef, k.group}], rows = true, rows+v.rows+v.filtered
 	}
-	slices.SortStableFunc(merged, func(a, b trail.StoredDelivery) int { return compareDeliveries(&a.Delivery, &b.Delivery) })
-	return merged, irregular, err
+	if len(irregular) > maxIrregular {
+		return plan, math.MaxInt64, err
+	}
+	if len(changed) > 0 { // those queues may be regular in every cell
+		rows = math.MaxInt64
+	}
+	return deliveryPlan{merged, plan.rest.and(ofReaders(deliveryRows, slices.Collect(maps.Keys(irregular)))),
+		func(k *cellKey) bool { return irregular[readerKey{k.QueueRef, k.group}] }}, rows, err
+}
+
+// byCells merges the regular cells among the rest of a plan.
+func (p *period) byCells(ctx context.Context, plan deliveryPlan) (deliveryPlan, error) {
+	sums, err := p.sumDeliveries(ctx, plan.rest, true)
+	irregular := map[cellKey]bool{}
+	for i, k := range sums.keys {
+		if !plan.isRest(&k) {
+			continue
+		}
+		if d, ok := p.merge(&k, &sums.values[i]); ok {
+			plan.merged = append(plan.merged, d)
+		} else {
+			irregular[k] = true
+		}
+	}
+	return deliveryPlan{plan.merged, inCells(p.ranges(deliveryRows), irregular), func(k *cellKey) bool { return irregular[*k] }}, err
 }
 
 func compareDeliveries(a, b *trail.Delivery) int {
 	return cmp.Or(cmp.Compare(a.SentMicros, b.SentMicros), cmp.Compare(a.From, b.From))
 }
 
-// deliveries visits the merged cells and the rows of the others, in one order.
+// deliveries visits the merged deliveries and the others, in one order.
 func (p *period) deliveries(ctx context.Context) error {
-	merged, irregular, err := p.deliveryCells(ctx)
+	plan, rest, err := p.byQueues(ctx)
+	if err == nil && (rest > fewDeliveries || p.s.o.Unfocused) {
+		plan, err = p.byCells(ctx, plan)
+	}
 	if err != nil {
 		return err
 	}
+	merged := plan.merged
+	slices.SortStableFunc(merged, func(a, b trail.StoredDelivery) int { return compareDeliveries(&a.Delivery, &b.Delivery) })
 	p.rows += int64(len(merged))
 	var k cellKey
 	var d trail.StoredDelivery
-	rows := inCells(p.ranges(deliveryRows), irregular).first(0, ascending(col.Sent.Raw(), col.FromOffset))
+	rows := plan.rest.first(0, ascending(col.Sent.Raw(), col.FromOffset))
 	err = p.s.each(ctx, rows, func() {
-		if !irregular[k] {
+		if !plan.isRest(&k) {
 			return
 		}
 		for ; len(merged) > 0 && compareDeliveries(&merged[0].Delivery, &d.Delivery) <= 0; merged = merged[1:] {
@@ -168,8 +258,9 @@ func (p *period) deliveries(ctx context.Context) error {
 }
 
 func (p *period) visitSettlement(k *cellKey, r trail.Range, at int64) {
-	p.visit.Settlement(&trail.Settlement{Broker: k.Broker, Topic: k.Topic, QueueID: k.QueueID, Group: k.group, Outcome: k.kind,
-		From: r.From, To: r.To, AtMicros: at})
+	p.settlement = trail.Settlement{Broker: k.Broker, Topic: k.Topic, QueueID: k.QueueID, Group: k.group, Outcome: k.kind,
+		From: r.From, To: r.To, AtMicros: at}
+	p.visit.Settlement(&p.settlement)
 	p.rows++
 }
 
@@ -183,24 +274,34 @@ func (p *period) settlements(ctx context.Context) error {
 	var v sum
 	var sums fold[cellKey, sum]
 	rows := p.ranges(settlementRows).and(expr.Not(outcomeIn(fate.LeaseChanged)))
-	err := p.s.each(ctx, rows.fromTotals(), func() {
+	irregular, acknowledged, sentBack := map[cellKey]bool{}, fate.Acknowledged.Outcome(), fate.SentBack.Outcome()
+	finish := func(k *cellKey, v *sum) {
+		if oneRun := k.kind == acknowledged && v.From >= 0 && v.linked(); oneRun || k.kind == sentBack {
+			p.visitSettlement(k, v.Range, v.last)
+		} else {
+			irregular[*k] = true
+		}
+	}
+	outputs := slices.Concat(k.fields(settlementRows, col.Outcome), v.fields(), []expr.Output{col.At.Max(&v.last)})
+	groupedTo, err := p.s.groupedTo(ctx, &rows, outputs)
+	if err != nil {
+		return err
+	}
+	err = p.s.each(ctx, rows.fromTotals(), func() {
+		if k.step < groupedTo/trail.CellMicros { // the server has sent the whole cell
+			finish(&k, &v)
+			return
+		}
 		sums.add(k, &v, func(all, more *sum) {
 			all.add(&more.chain)
 			all.last = max(all.last, more.last)
 		})
-	}, slices.Concat(k.fields(settlementRows, col.Outcome), v.fields(), []expr.Output{col.At.Max(&v.last)})...)
+	}, outputs...)
 	if err != nil {
 		return err
 	}
-	irregular := map[cellKey]bool{}
-	for i, k := range sums.keys {
-		v := &sums.values[i]
-		oneRun := k.kind == fate.Acknowledged.Outcome() && v.From >= 0 && v.linked()
-		if oneRun || k.kind == fate.SentBack.Outcome() {
-			p.visitSettlement(&k, v.Range, v.last)
-		} else {
-			irregular[k] = true
-		}
+	for i := range sums.keys {
+		finish(&sums.keys[i], &sums.values[i])
 	}
 	return p.irregularSettlements(ctx, inCells(rows, irregular), irregular)
 }

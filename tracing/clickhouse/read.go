@@ -24,13 +24,23 @@ func (s *Reader) read(ctx context.Context, q scan, visit func() error, outputs .
 	}
 	r := &reading{scan: q, visit: visit}
 	r.outputs = slices.DeleteFunc(slices.Concat(outputs, q.order.outputs(&r.rank)), func(o expr.Output) bool { return o.SQL == "" })
-	inGo := q.where.Eval != nil && !slices.ContainsFunc(r.outputs, func(o expr.Output) bool { return o.Load == nil })
-	stored := q
-	if cut := s.fixed.cut(q.table); cut < q.to && inGo {
+	inGo, cut, stored := inGo(q.where, r.outputs), s.fixed.cut(q.table), q
+	loaded, focused, err := s.focused(ctx, &q, r.outputs)
+	if err != nil {
+		return err
+	}
+	if focused {
+		stored.where = expr.False
+		r.findHeld(loaded, q.from, asLoaded)
+	}
+	if cut < q.to && inGo {
 		stored.to = cut
-		r.findHeld(s, max(cut, q.from))
+		r.findHeld(s.fixed.recent.Segments, max(cut, q.from), s.heldScope(q.table))
 	} else if cut < q.to {
 		stored.hint = expr.Or(q.hint, q.table.at.From(cut))
+	}
+	if len(q.order.by) > 0 {
+		slices.SortStableFunc(r.held, func(a, b heldRow) int { return r.order.compare(a.rank, b.rank) })
 	}
 	if !stored.condition().IsFalse() {
 		columns, row := r.storedRow()
@@ -44,6 +54,14 @@ func (s *Reader) read(ctx context.Context, q scan, visit func() error, outputs .
 	}
 	return err
 }
+
+// inGo reports whether Go can evaluate a condition and some outputs.
+func inGo(where expr.Bool, outputs []expr.Output) bool {
+	return where.Eval != nil && !slices.ContainsFunc(outputs, func(o expr.Output) bool { return o.SQL != "" && o.Load == nil })
+}
+
+// asLoaded is like the result of Reader.heldScope, for rows to which the server has applied the scope.
+func asLoaded(s *recent.Segment) (*recent.Segment, func(row int) bool) { return s, expr.True.Eval(s) }
 
 // errLimit ends a reading that has reached its scan's limit.
 var errLimit = errors.New("enough rows")
@@ -64,11 +82,11 @@ type heldRow struct {
 	rank *rank // nil if the scan has no order
 }
 
-// findHeld lists the matching rows in memory from a time on.
-func (r *reading) findHeld(s *Reader, from int64) {
-	sorted, scope := len(r.order.by) > 0, s.heldScope(r.table)
+// findHeld adds the matching rows of some segments from a time on.
+func (r *reading) findHeld(segments []*recent.Segment, from int64, scope func(*recent.Segment) (*recent.Segment, func(row int) bool)) {
+	sorted := len(r.order.by) > 0
 	where := expr.And(r.where, r.table.at.Between(from, r.to))
-	for _, segment := range s.fixed.recent.Segments {
+	for _, segment := range segments {
 		if segment.Table != r.table.name || segment.Newest < from || segment.Oldest >= r.to {
 			continue
 		}
@@ -90,15 +108,14 @@ func (r *reading) findHeld(s *Reader, from int64) {
 			r.held = append(r.held, held)
 		}
 	}
-	if sorted {
-		slices.SortStableFunc(r.held, func(a, b heldRow) int { return r.order.compare(a.rank, b.rank) })
-	}
 }
 
 func loader(segment *recent.Segment, outputs []expr.Output) func(row int) {
-	loads := make([]func(int), len(outputs))
-	for i, o := range outputs {
-		loads[i] = o.Load(segment)
+	loads := make([]func(int), 0, len(outputs))
+	for _, o := range outputs {
+		if o.SQL != "" {
+			loads = append(loads, o.Load(segment))
+		}
 	}
 	return func(row int) {
 		for _, load := range loads {

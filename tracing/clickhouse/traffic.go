@@ -18,7 +18,8 @@ var isScheduledByUser = expr.And(inParkingTopic, col.Timing.Is(trail.TimingParke
 
 // Traffic implements trail.TrafficReader.
 func (s *Reader) Traffic(ctx context.Context, from, to int64) (trail.Traffic, error) {
-	out, end := trail.Traffic{FromMicros: from}, untilNow(ctx, to)
+	from, end := inWholeCells(ctx, from, to)
+	out := trail.Traffic{FromMicros: from}
 	type fields = []expr.Output
 	count := func(dest *[]trail.ClientCount, q scan, outputs func(*trail.ClientCount) fields) func(context.Context) error {
 		return func(ctx context.Context) (err error) {
@@ -27,10 +28,9 @@ func (s *Reader) Traffic(ctx context.Context, from, to int64) (trail.Traffic, er
 		}
 	}
 	err := parallel(ctx, []func(context.Context) error{
-		func(ctx context.Context) error {
-			var at int64
-			since := messageRows.between(from-min(to-from, time.Hour.Microseconds()), end, inUserTopic, isReadable).fromTotals()
-			return s.each(ctx, since, func() { out.FirstMicros = min(cmp.Or(out.FirstMicros, at), at) }, col.Appended.Min(&at))
+		func(ctx context.Context) (err error) {
+			out.FirstMicros, err = s.firstSend(ctx, from, end)
+			return err
 		},
 		func(ctx context.Context) (err error) {
 			out.Sent, out.Scheduled, err = s.countSends(ctx, from, end)
@@ -54,6 +54,40 @@ func (s *Reader) Traffic(ctx context.Context, from, to int64) (trail.Traffic, er
 		out.Dead[i].Group = strings.TrimPrefix(out.Dead[i].Group, trail.DeadPrefix)
 	}
 	return out, err
+}
+
+// roundedFrom is the length from which a range that reaches the present may start up to a cell earlier.
+const roundedFrom = 5 * time.Minute
+
+// inWholeCells is like untilNow, but also moves the start of such a range to the start of its cell.
+func inWholeCells(ctx context.Context, from, to int64) (_, end int64) {
+	if began, _ := trail.Began(ctx); to >= began.UnixMicro() && to-from >= roundedFrom.Microseconds() {
+		from = from / trail.CellMicros * trail.CellMicros
+	}
+	return from, untilNow(ctx, to)
+}
+
+// firstSend returns trail.Traffic.FirstMicros.
+func (s *Reader) firstSend(ctx context.Context, from, to int64) (first int64, err error) {
+	var at int64
+	sends := messageRows.between(from-min(to-from, time.Hour.Microseconds()), from, inUserTopic, isReadable)
+	err = s.each(ctx, sends.first(1, order{}), func() { first = from - 1 }, col.Appended.To(&at))
+	if err != nil || first != 0 {
+		return first, err
+	}
+	sends.from, sends.to = from, to
+	err = s.each(ctx, sends.fromTotals(), func() { first = min(cmp.Or(first, at), at) }, col.Appended.Min(&at))
+	return first, err
+}
+
+// CountStored implements trail.Flows.
+func (s *Reader) CountStored(ctx context.Context, from, to int64) (map[string]uint64, error) {
+	var topic string
+	var n uint64
+	counts := map[string]uint64{}
+	from, to = inWholeCells(ctx, from, to)
+	sends := messageRows.between(from, to, inUserTopic, isReadable).fromTotals().streamed()
+	return counts, s.each(ctx, sends, func() { counts[topic] += n }, col.Topic.To(&topic), expr.Count(&n))
 }
 
 // countSends counts the readable and the scheduled messages of each producer in one query. A scheduled message counts for its destination.

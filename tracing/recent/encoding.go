@@ -8,10 +8,34 @@ import (
 	"slices"
 )
 
-// Encode returns the snapshot in the form in which nodes exchange it.
-func (r *Rows) Encode() ([]byte, error) {
+// Known lists the segments that a node has received, with their values of Skipped by ID.
+type Known map[uint64]int
+
+// Known returns the segments of a snapshot, which may be nil.
+func (r *Rows) Known() Known {
+	if r == nil {
+		return nil
+	}
+	known := Known{}
+	for _, s := range r.Segments {
+		if s.ID != 0 {
+			known[s.ID] = s.Skipped
+		}
+	}
+	return known
+}
+
+// Encode returns the snapshot in the form in which nodes exchange it. Of the segments that the receiver knows, it has only the IDs.
+func (r *Rows) Encode(known Known) ([]byte, error) {
+	sent := *r
+	sent.Segments = slices.Clone(r.Segments)
+	for i, s := range sent.Segments {
+		if skipped, ok := known[s.ID]; ok && skipped <= s.Skipped {
+			sent.Segments[i] = &Segment{ID: s.ID}
+		}
+	}
 	var b bytes.Buffer
-	err := gob.NewEncoder(&b).Encode(r)
+	err := gob.NewEncoder(&b).Encode(&sent)
 	return b.Bytes(), err
 }
 
@@ -19,13 +43,23 @@ func (r *Rows) Encode() ([]byte, error) {
 type Schema map[string]map[string]*Vector
 
 // Decode parses the result of Encode. It fails unless every segment has the columns that the schema lists, which may happen if the
-// sender runs another version. It drops any other columns.
-func Decode(data []byte, schema Schema) (*Rows, error) {
+// sender runs another version. It drops any other columns. earlier is the snapshot whose segments the sender was told of, or nil.
+func Decode(data []byte, schema Schema, earlier *Rows) (*Rows, error) {
 	r := &Rows{}
 	if err := gob.NewDecoder(bytes.NewReader(data)).Decode(r); err != nil {
 		return nil, fmt.Errorf("recent rows: %w", err)
 	}
-	for _, s := range r.Segments {
+	received := map[uint64]*Segment{}
+	if earlier != nil {
+		for _, s := range earlier.Segments {
+			received[s.ID] = s
+		}
+	}
+	for i, s := range r.Segments {
+		if s != nil && s.Table == "" && s.ID != 0 && received[s.ID] != nil {
+			r.Segments[i] = received[s.ID] // any additional rows are older than r.From
+			continue
+		}
 		if s == nil || schema[s.Table] == nil {
 			return nil, errors.New("recent rows: a segment belongs to an unknown table")
 		}

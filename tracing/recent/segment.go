@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"maps"
 	"math"
+	"math/rand/v2"
 )
 
 // A Segment holds consecutive rows of one table, by column.
@@ -12,18 +13,37 @@ type Segment struct {
 	Rows           int
 	Oldest, Newest int64 // bounds of the table's time column, in Unix microseconds
 	Columns        map[string]*Vector
-	at             string // the name of the time column; empty in a segment from another node
+	// ID identifies the rows, of which since has left out the first Skipped. It is 0 in a segment from an earlier release.
+	ID      uint64
+	Skipped int
+
+	at   string          // the name of the time column; empty in a segment from another node
+	used map[string]bool // see Probe
 }
 
 // NewSegment returns a segment of at least one row. at is the name of its time column.
 func NewSegment(table string, rows int, columns map[string]*Vector, at string) *Segment {
-	s := &Segment{Table: table, Rows: rows, Oldest: math.MaxInt64, Newest: math.MinInt64, Columns: columns, at: at}
+	s := &Segment{Table: table, Rows: rows, Oldest: math.MaxInt64, Newest: math.MinInt64, Columns: columns, at: at, ID: rand.Uint64()}
 	times := columns[at]
 	for row := range rows {
 		t := times.Number(row)
 		s.Oldest, s.Newest = min(s.Oldest, t), max(s.Newest, t)
 	}
 	return s
+}
+
+// Probe returns a segment without rows, and the set to which it adds the name of each column that is used.
+func Probe(columns map[string]*Vector) (_ *Segment, used map[string]bool) {
+	s := &Segment{Columns: columns, used: map[string]bool{}}
+	return s, s.used
+}
+
+// Column returns the values of a column.
+func (s *Segment) Column(name string) *Vector {
+	if s.used != nil {
+		s.used[name] = true
+	}
+	return s.Columns[name]
 }
 
 // since returns the segment from its first row at or after a time, of which there must be one. It shares the values.
@@ -39,7 +59,9 @@ func (s *Segment) since(micros int64) *Segment {
 	for name, v := range s.Columns {
 		columns[name] = v.from(first)
 	}
-	return NewSegment(s.Table, s.Rows-first, columns, s.at)
+	rest := NewSegment(s.Table, s.Rows-first, columns, s.at)
+	rest.ID, rest.Skipped = s.ID, s.Skipped+first
+	return rest
 }
 
 // With returns a copy of the segment in which one column has other values.

@@ -62,8 +62,7 @@ func (t *Set) holdInCluster(now time.Time) time.Duration {
 // hasEarlierRelease reports whether a running node expects rows to be written within shortHold.
 func (t *Set) hasEarlierRelease(now time.Time) bool {
 	return slices.ContainsFunc(t.o.Cluster.IDs, func(id uint64) bool {
-		r := t.o.Cluster.Reports.of(id)
-		return now.Sub(r.at) < maxHold && (r.TrailReport == nil || !r.HoldsLong)
+		return now.Sub(t.o.Cluster.Reports.of(id).at) < maxHold && !t.o.Cluster.Reports.HoldsLong(id)
 	})
 }
 

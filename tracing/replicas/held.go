@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sync"
 	"time"
+	"weak"
 
 	"github.com/contrailmq/contrail/broker/base/timelimit"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
@@ -62,6 +63,8 @@ type HeldRequest struct {
 	Write   bool   `json:"write,omitempty"` // write the rows, and return a recent.Progress instead
 	// Progress requests an inspect.TrailProgress instead. Only a node that reports HoldsLong knows it.
 	Progress bool `json:"progress,omitempty"`
+	// Known lists the segments that need not be sent again.
+	Known recent.Known `json:"known,omitempty"`
 }
 
 // ErrDeclined means that a node received a HeldRequest but could not serve it, for example because its shippers are
@@ -91,7 +94,7 @@ func (t *Set) ServeHeld(ctx context.Context, q HeldRequest) ([]byte, error) {
 	if size := rows.Bytes(); size > maxHeldResponse {
 		return nil, fmt.Errorf("the newest rows have %d bytes, and the limit is %d", size, maxHeldResponse)
 	}
-	return rows.Encode()
+	return rows.Encode(q.Known)
 }
 
 // holders implements clickhouse.Holders for one replica.
@@ -225,14 +228,20 @@ func (h holders) own(ctx context.Context) (*recent.Rows, error) {
 }
 
 func (h holders) ask(node uint64) (*recent.Rows, error) {
-	body, err := h.t.o.Cluster.AskHeld(node, HeldRequest{Replica: h.r.node}, timelimit.Of(snapshotTimeout+networkDelay))
+	kept, _ := h.r.received.Load(node)
+	earlier, _ := kept.(*recent.Rows)
+	body, err := h.t.o.Cluster.AskHeld(node, HeldRequest{Replica: h.r.node, Known: earlier.Known()}, timelimit.Of(snapshotTimeout+networkDelay))
 	if err != nil {
 		return nil, err
 	}
-	rows, err := recent.Decode(body, clickhouse.RecentSchema())
+	rows, err := recent.Decode(body, clickhouse.RecentSchema(), earlier)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrDeclined, err)
 	}
+	// The next query then gets only the newer rows. The timer must not keep a replaced snapshot in memory.
+	h.r.received.Store(node, rows)
+	last := weak.Make(rows)
+	time.AfterFunc(minHold, func() { h.r.received.CompareAndDelete(node, last.Value()) })
 	return rows, nil
 }
 

@@ -21,7 +21,7 @@ func twoOthers(t *testing.T, respond func(node uint64, q HeldRequest) (any, erro
 		AskHeld: func(node uint64, q HeldRequest, _ time.Duration) ([]byte, error) {
 			v, err := respond(node, q)
 			if rows, ok := v.(*recent.Rows); ok {
-				return rows.Encode()
+				return rows.Encode(q.Known)
 			}
 			body, _ := json.Marshal(v)
 			return body, err

@@ -50,6 +50,12 @@ func (r *Reports) Add(node uint64, of *inspect.TrailReport, now time.Time) {
 	r.byNode[node] = report{of, now}
 }
 
+// HoldsLong reports whether a node runs a release that sets inspect.TrailReport.HoldsLong.
+func (r *Reports) HoldsLong(node uint64) bool {
+	report := r.of(node)
+	return report.TrailReport != nil && report.HoldsLong
+}
+
 func (r *Reports) of(node uint64) report {
 	r.mu.Lock()
 	defer r.mu.Unlock()

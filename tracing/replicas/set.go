@@ -101,6 +101,8 @@ type replica struct {
 	queries *clickhouse.Store // like store, but its connections are not shared with the shippers if there are two replicas
 	readers *engine.Readers   // nil for a ClickHouse server
 
+	received sync.Map // node ID → its last snapshot, for a while; see holders.ask
+
 	mu       sync.Mutex
 	shippers map[string]*ship.Shipper // by broker group
 	stopped  map[string]error         // why shipping stopped, by broker group

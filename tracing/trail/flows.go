@@ -52,6 +52,8 @@ type UnfollowedQuery struct {
 
 // Flows follows keys from one topic to another. The messages have only the fields that flows and comparisons need.
 type Flows interface {
+	// CountStored counts the messages that consumers can read, by topic. It excludes internal topics.
+	CountStored(ctx context.Context, fromMicros, toMicros int64) (map[string]uint64, error)
 	// SampleKeys visits the messages of a time range that have a sampled key or trace ID, also while they are scheduled or half
 	// messages. oneIn has each topic's power of two.
 	SampleKeys(ctx context.Context, fromMicros, toMicros int64, oneIn map[string]uint64, visit func(*Message) error) error

@@ -20,6 +20,9 @@ type History interface {
 	// offset. If the topic was deleted and recreated, it visits the newest message at each offset. ID and Keys are set
 	// only if identify is true.
 	AtOffsets(ctx context.Context, q LedgerQuery, spans []Span, identify bool, visit func(*Message) error) error
+	// Gather visits the messages at the chosen offsets of many queues, and each choosing group's records of them, within a time
+	// range. It may visit other rows too. It sets the names, and the fields that AtOffsets, Deliveries and Settlements set.
+	Gather(ctx context.Context, fromMicros, toMicros int64, chosen []Chosen, visit GatherVisitor) error
 	// Failures visits the messages that were retried or dead-lettered in a time range, oldest first. Topic is the retry
 	// or dead-letter topic, even for a retry that was parked first. If limit is not 0, it may stop after limit messages
 	// of each of the two kinds, but need not.
@@ -31,6 +34,20 @@ type History interface {
 	Repeats(ctx context.Context, q HistoryQuery, visit func(*Copies) error) error
 }
 
+// Chosen holds some offsets of a queue, which concern one consumer group.
+type Chosen struct {
+	QueueRef
+	Group   string
+	Offsets Offsets
+}
+
+// A GatherVisitor receives rows in no particular order.
+type GatherVisitor struct {
+	Message    func(*Message) error
+	Delivery   func(*Delivery) error
+	Settlement func(*Settlement) error
+}
+
 // A HistoryQuery selects rows from FromMicros up to, but not including, ToMicros.
 type HistoryQuery struct {
 	FromMicros, ToMicros int64
@@ -38,6 +55,7 @@ type HistoryQuery struct {
 	Topic                string   // restricts failures and repeats to the messages of one topic; empty for all
 	Broadcasting         []string // groups whose repeated deliveries are of no interest
 	Nearby               bool     // repeats that were stored more than NearbyRepeats apart may be left out
+	Sends                int64    // the approximate number of sends in the range, if known
 }
 
 // NearbyRepeats exceeds the time for which clients retry a send by default.
@@ -60,9 +78,9 @@ type PeriodVisitor struct {
 	Event func(*Event)
 	// Tally receives the counts of the messages that producers sent. All lite topics of a topic count as one queue.
 	Tally func(*Tally)
-	// Delivery receives a group's deliveries in one cell and queue as a single row, with the time of the first, if they
-	// are contiguous and repeat no offset. It receives all other deliveries individually. Only the queue, the group, the
-	// subscription, the offsets, the counts and the time are set.
+	// Delivery receives a group's deliveries in one queue as a single row, with the time of the first, if they are contiguous and
+	// repeat no offset. Otherwise it receives them individually, or merged in that way by cells. No row spans the deletion of a
+	// topic or a group by more than a cell. Only the queue, the group, the subscription, the offsets, the counts and the time are set.
 	Delivery func(*StoredDelivery)
 	// Settlement receives the adjacent acknowledgments of a cell as one row, with the time of the last. All send-backs of
 	// a cell become one row, whose range also includes the offsets between them. Lease changes are omitted.

@@ -21,7 +21,7 @@ const MaxTrafficRows = 10_000
 type Traffic struct {
 	// FromMicros is the start of the period that was counted.
 	FromMicros int64
-	// FirstMicros is when the first message was stored, if the trail has none from shortly before the period. Otherwise it is earlier than the period.
+	// FirstMicros is when the first message was stored, if the trail has none from shortly before the period. Otherwise it is just before the period.
 	FirstMicros int64
 	Sent        []ClientCount
 	Scheduled   []ClientCount // messages that were sent for later delivery, by their real topic

@@ -3,6 +3,7 @@ package messages
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -105,10 +106,9 @@ func JourneyOf(c *call.Call, ctx context.Context, q trail.Query) api.KeyJourney 
 	if err != nil {
 		m = trail.FailedMatches(call.Clip(err.Error()))
 	}
-	topics := c.Broker.InspectTopics()
-	m.Messages = slices.DeleteFunc(m.Messages, func(c trail.Message) bool { // client-side trace messages carry the same key
-		return slices.ContainsFunc(topics, func(t inspect.Topic) bool { return t.System && t.Name == c.UserTopic() })
-	})
+	known := knownTopics{c.Broker, map[string]inspect.Topic{}}
+	// Client-side trace messages carry the same key.
+	m.Messages = slices.DeleteFunc(m.Messages, func(c trail.Message) bool { return known.get(c.UserTopic()).System })
 	if m.Answer == trail.Found && len(m.Messages) == 0 {
 		m.Answer, m.Reason = m.Coverage.Complete().Absence()
 	}
@@ -136,10 +136,41 @@ func JourneyOf(c *call.Call, ctx context.Context, q trail.Query) api.KeyJourney 
 		copies = m.Messages
 	}
 	out.Lifecycles = addVerdicts(c, ctx, j.Stops, copies)
+	topics := known.ofStops(j.Stops)
 	j.Annotate(topics, &out.Coverage, out.Now*1000)
 	out.Stops, out.Notes, out.Summary = j.Stops, j.Notes, j.Summary(out.Coverage.Complete())
 	out.Urgent, out.Findings = j.MostUrgent(), findingsOfStops(c, j.Stops, topics, time.UnixMilli(out.Now))
 	return out
+}
+
+// knownTopics inspects each topic once, so that the cost of a journey does not depend on the number of other topics.
+type knownTopics struct {
+	broker call.Broker
+	byName map[string]inspect.Topic // the zero value for a missing topic
+}
+
+func (k knownTopics) get(name string) inspect.Topic {
+	t, known := k.byName[name]
+	if !known {
+		t, _ = k.broker.InspectTopic(name)
+		k.byName[name] = t
+	}
+	return t
+}
+
+// ofStops returns the topics of a journey. If no group reads one of them, it returns all topics, because a similar name may explain that.
+func (k knownTopics) ofStops(stops []journey.Stop) []inspect.Topic {
+	topics := map[string]inspect.Topic{}
+	for i := range stops {
+		name := stops[i].Topic
+		if name == "" {
+			continue
+		}
+		if topics[name] = k.get(name); len(topics[name].Groups) == 0 && !topics[name].HiddenGroups {
+			return k.broker.InspectTopics()
+		}
+	}
+	return slices.Collect(maps.Values(topics))
 }
 
 // hasAllCopies reports whether a search up to the present has found every copy of its messages that has the key. A message

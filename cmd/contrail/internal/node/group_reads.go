@@ -19,6 +19,7 @@ import (
 	"github.com/contrailmq/contrail/broker/protocol/rpc"
 	"github.com/contrailmq/contrail/broker/protocol/wire"
 	"github.com/contrailmq/contrail/broker/service"
+	"github.com/contrailmq/contrail/diagnostics/flows"
 )
 
 // Every node answers for the whole cluster. It reads a broker group from its own replica if it has one, and otherwise runs the
@@ -39,9 +40,10 @@ var errOmitted = errors.New("no replica responds")
 // remoteReads is the state of the reads of one broker group from other nodes.
 type remoteReads struct {
 	pool     admin.Pool
-	silentAt sync.Map                  // node ID → time at which a request last timed out
-	failedAt atomic.Pointer[time.Time] // when a read last found no replica
-	born     atomic.Int64              // identifies the group's log; 0 until it has been read
+	silentAt sync.Map                      // node ID → time at which a request last timed out
+	failedAt atomic.Pointer[time.Time]     // when a read last found no replica
+	born     atomic.Int64                  // identifies the group's log; 0 until it has been read
+	flows    atomic.Pointer[flows.Watcher] // what this node serves as readFlows; set only for the meta group
 }
 
 // A groupRead reads a result of type R from a replica.

@@ -3,9 +3,10 @@ package node
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
+	"github.com/contrailmq/contrail/broker/base/ticker"
+	"github.com/contrailmq/contrail/broker/service"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/diagnostics/flows"
@@ -16,6 +17,7 @@ const (
 	// firstWatch allows time for the keys that show a flow to be reliable.
 	firstWatch    = time.Minute
 	watchInterval = 20 * time.Second
+	adoptInterval = 5 * time.Second
 	watchTimeout  = time.Minute
 	// After a slow look, the pause is this many times as long, up to maxWatchPause. That bounds the share of the CPU. Looks are slow
 	// after a start for other reasons, so the pause is also at most a quarter of the time since.
@@ -23,7 +25,8 @@ const (
 	maxWatchPause = 5 * time.Minute
 )
 
-// startWatchingFlows looks for the steps that have stopped following. Each console does that for itself, because nothing is notified.
+// startWatchingFlows looks for the steps that have stopped following. The leader of the meta group does that for all consoles.
+// A console looks for itself only if it cannot get the leader's result.
 func (n *node) startWatchingFlows(ctx context.Context) {
 	if n.trail == nil || !n.conf.Is(config.RoleConsole) {
 		return
@@ -34,15 +37,20 @@ func (n *node) startWatchingFlows(ctx context.Context) {
 		defer close(done)
 		defer n.recoverDiagnosis()
 		var w flows.Watcher
-		for started, pause := time.Now(), firstWatch; ; {
+		n.publishFlows(w)
+		for started, next := time.Now(), time.Now().Add(firstWatch); ; {
 			select {
 			case <-ctx.Done():
 				return
-			case <-time.After(pause):
+			case <-time.After(ticker.Next(adoptInterval)):
 			}
-			began := time.Now()
-			n.watchFlows(ctx, &w)
-			pause = max(watchInterval, min(watchCost*time.Since(began), time.Since(started)/4, maxWatchPause))
+			if ofLeader, ok := n.leadersFlows(ctx); ok {
+				w = ofLeader
+			} else if began := time.Now(); began.After(next) {
+				n.watchFlows(ctx, &w)
+				next = time.Now().Add(max(watchInterval, min(watchCost*time.Since(began), time.Since(started)/4, maxWatchPause)))
+			}
+			n.publishFlows(w)
 		}
 	}()
 	n.onStop(func(ctx context.Context) error {
@@ -55,30 +63,41 @@ func (n *node) startWatchingFlows(ctx context.Context) {
 	})
 }
 
-func (n *node) watchFlows(ctx context.Context, w *flows.Watcher) {
-	var last []findings.Finding
-	if p := n.diagnosis.ofFlows.Load(); p != nil {
-		last = *p
+// readFlows returns the result of a node's watcher, unless it has no console.
+var readFlows = newRead("flows", func(_ context.Context, b *broker, _ readArgs) (*flows.Watcher, *service.Error) {
+	return b.reads.flows.Load(), nil
+})
+
+func (n *node) publishFlows(w flows.Watcher) {
+	n.diagnosis.ofFlows.Store(new(w.Findings()))
+	n.metaBroker().reads.flows.Store(&w)
+}
+
+// leadersFlows returns the watcher of the meta group's leader, if that is another node.
+func (n *node) leadersFlows(ctx context.Context) (flows.Watcher, bool) {
+	meta := n.metaBroker()
+	// An earlier release would record the read as a rejected request.
+	if leader := n.leader(meta); leader != n.conf.Replication.ID && n.trailReports.HoldsLong(leader) {
+		if w, err := readFlows.onNode(ctx, n, meta, leader, readArgs{}); err == nil && w != nil {
+			return *w, true
+		}
 	}
-	if r := n.diagnosis.report.Load(); len(last) == 0 && (r == nil || !r.HasTraffic()) { // an idle node leaves its trail alone
+	return flows.Watcher{}, false
+}
+
+func (n *node) watchFlows(ctx context.Context, w *flows.Watcher) {
+	if r := n.diagnosis.report.Load(); len(w.Broken) == 0 && (r == nil || !r.HasTraffic()) { // an idle node leaves its trail alone
 		return
 	}
 	ctx, cancel := context.WithTimeout(trail.Pin(ctx), watchTimeout)
 	defer cancel()
 	reader, b := n.trail.Read(trail.Everything), &freshBroker{consoleBroker: n.consoleBroker()}
-	found, err := w.Watch(ctx, reader, flows.JudgeBy(reader, b, b.storedBetween, n.omittedGroups), time.Now())
-	if err != nil {
-		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-			n.log.Warn("checking the flows timed out, so a step that has stopped may not be reported", "timeout", watchTimeout)
-		} else { // a failing trail is reported elsewhere
-			n.log.Debug("cannot check the flows", "err", err)
-		}
-		found = slices.Clone(last)
-		for i := range found {
-			found[i].Stale = true
-		}
+	err := w.Watch(ctx, reader, flows.JudgeBy(reader, b, b.storedBetween, n.omittedGroups), time.Now())
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		n.log.Warn("checking the flows timed out, so a step that has stopped may not be reported", "timeout", watchTimeout)
+	} else if err != nil { // a failing trail is reported elsewhere
+		n.log.Debug("cannot check the flows", "err", err)
 	}
-	n.diagnosis.ofFlows.Store(&found)
 }
 
 // consoleFindings returns the console's findings. Those of flows and missing topics are not among the alerts' findings.

@@ -57,12 +57,14 @@ func fill(template string, operands ...string) string {
 type Bool struct {
 	SQL  string
 	Eval Eval[bool]
+
+	shape func() shape // nil if nothing is known; see Implies
 }
 
 // The constant conditions.
 var (
-	True  = Bool{"1", constant(true)}
-	False = Bool{"0", constant(false)}
+	True  = Bool{SQL: "1", Eval: constant(true)}
+	False = Bool{SQL: "0", Eval: constant(false)}
 )
 
 // Holds converts a Go bool to the constant True or False.
@@ -87,7 +89,7 @@ func Not(c Bool) Bool {
 	case False.SQL:
 		return True
 	}
-	return Bool{"NOT (" + c.SQL + ")", apply(c.Eval, func(holds bool) bool { return !holds })}
+	return Bool{"NOT (" + c.SQL + ")", apply(c.Eval, func(holds bool) bool { return !holds }), func() shape { return shapeOfNot(c) }}
 }
 
 // And returns the conjunction of conditions, which Go evaluates in their order.
@@ -101,6 +103,7 @@ func Or(all ...Bool) Bool { return join(all, " OR ", False, True) }
 func join(all []Bool, operator string, neutral, decisive Bool) Bool {
 	var terms []string
 	var evals []Eval[bool]
+	var operands []Bool
 	inGo, last := true, neutral
 	for _, c := range all {
 		if c.SQL == decisive.SQL {
@@ -108,13 +111,19 @@ func join(all []Bool, operator string, neutral, decisive Bool) Bool {
 		}
 		if c.SQL != neutral.SQL {
 			terms, evals, last = append(terms, c.SQL), append(evals, c.Eval), c
-			inGo = inGo && c.Eval != nil
+			operands, inGo = append(operands, c), inGo && c.Eval != nil
 		}
 	}
 	if len(terms) < 2 {
 		return last
 	}
 	joined := OnServer("(" + strings.Join(terms, operator) + ")")
+	joined.shape = func() shape {
+		if decisive.SQL == True.SQL {
+			return shapeOfOr(operands)
+		}
+		return shapeOfAnd(operands)
+	}
 	if inGo {
 		joined.Eval = until(decisive.SQL == True.SQL, evals)
 	}

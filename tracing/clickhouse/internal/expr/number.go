@@ -18,7 +18,7 @@ type Number struct {
 
 // NumberColumn returns the expression for a column.
 func NumberColumn(name string) Number {
-	return Number{SQL: name, Eval: func(s *recent.Segment) func(int) int64 { return s.Columns[name].Number }}
+	return Number{SQL: name, Eval: func(s *recent.Segment) func(int) int64 { return s.Column(name).Number }}
 }
 
 // Int returns the expression for a number.
@@ -33,12 +33,12 @@ func If(c Bool, yes, no Number) Number {
 
 // Test returns the condition that an SQL template and a function both describe. In a template, $1 stands for the expression.
 func (n Number) Test(template string, holds func(int64) bool) Bool {
-	return Bool{fill(template, n.SQL), apply(n.Eval, holds)}
+	return Bool{SQL: fill(template, n.SQL), Eval: apply(n.Eval, holds)}
 }
 
 // TestWith is like Test for two expressions. $2 stands for the other one.
 func (n Number) TestWith(other Number, template string, holds func(a, b int64) bool) Bool {
-	return Bool{fill(template, n.SQL, other.SQL), combine(n.Eval, other.Eval, holds)}
+	return Bool{SQL: fill(template, n.SQL, other.SQL), Eval: combine(n.Eval, other.Eval, holds)}
 }
 
 // Map is like Test, but the template and the function yield a number.

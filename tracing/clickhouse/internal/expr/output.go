@@ -101,7 +101,7 @@ func (n Numbers) To(dest *[]int64) Output { return listTo(string(n), dest, (*rec
 
 func listTo[T any](column string, dest *[]T, item func(*recent.Vector, int) T) Output {
 	return Output{SQL: column, Dest: dest, Load: func(s *recent.Segment) func(int) {
-		v := s.Columns[column]
+		v := s.Column(column)
 		return func(row int) {
 			from, to := v.Range(row)
 			*dest = make([]T, to-from)
@@ -115,7 +115,7 @@ func listTo[T any](column string, dest *[]T, item func(*recent.Vector, int) T) O
 // To returns the output that stores the entries in dest, as a new map.
 func (d Details) To(dest *map[string]string) Output {
 	return Output{SQL: string(d), Dest: dest, Load: func(s *recent.Segment) func(int) {
-		v := s.Columns[string(d)]
+		v := s.Column(string(d))
 		return func(row int) {
 			*dest = map[string]string{}
 			for i, end := v.Range(row); i < end; i++ {

@@ -19,7 +19,7 @@ type Text struct {
 
 // TextColumn returns the expression for a column.
 func TextColumn(name string) Text {
-	return Text{SQL: name, Eval: func(s *recent.Segment) func(int) string { return s.Columns[name].Text }, column: name}
+	return Text{SQL: name, Eval: func(s *recent.Segment) func(int) string { return s.Column(name).Text }, column: name}
 }
 
 // Constant returns the expression for a text.
@@ -35,23 +35,26 @@ func (t Text) Test(template string, holds func(string) bool) Bool {
 	if t.constant != nil {
 		return Holds(holds(*t.constant))
 	}
-	c := Bool{fill(template, t.SQL), apply(t.Eval, holds)}
-	if t.column == "" {
-		return c
+	return Bool{SQL: fill(template, t.SQL), Eval: byWord(t, holds)}
+}
+
+// byWord applies a function to a text. For a column with a dictionary, it calls the function once for each word.
+func byWord[T any](t Text, f func(string) T) Eval[T] {
+	byRow := apply(t.Eval, f)
+	if t.column == "" || byRow == nil {
+		return byRow
 	}
-	byRow := c.Eval
-	c.Eval = func(s *recent.Segment) func(int) bool {
-		v := s.Columns[t.column]
+	return func(s *recent.Segment) func(int) T {
+		v := s.Column(t.column)
 		if v.Kind != recent.Dictionary {
 			return byRow(s)
 		}
-		byWord := make([]bool, len(v.Words))
+		results := make([]T, len(v.Words))
 		for i, word := range v.Words {
-			byWord[i] = holds(word)
+			results[i] = f(word)
 		}
-		return func(row int) bool { return byWord[v.Number(row)] }
+		return func(row int) T { return results[v.Number(row)] }
 	}
-	return c
 }
 
 // Map is like Test, but the template and the function yield a string.
@@ -66,17 +69,17 @@ func (t Text) With(other Text, template string, f func(a, b string) string) Text
 
 // Measure is like Test, but the template and the function yield a number.
 func (t Text) Measure(template string, f func(string) int64) Number {
-	return Number{SQL: fill(template, t.SQL), Eval: apply(t.Eval, f)}
+	return Number{SQL: fill(template, t.SQL), Eval: byWord(t, f)}
 }
 
 // Is matches one value.
 func (t Text) Is(value string) Bool {
-	return t.Test("$1 = "+Quote(value), func(s string) bool { return s == value })
+	return t.among(t.Test("$1 = "+Quote(value), func(s string) bool { return s == value }), values{list: []string{value}})
 }
 
 // IsNot matches all values but one.
 func (t Text) IsNot(value string) Bool {
-	return t.Test("$1 != "+Quote(value), func(s string) bool { return s != value })
+	return t.among(t.Test("$1 != "+Quote(value), func(s string) bool { return s != value }), values{[]string{value}, true})
 }
 
 // IsIfSet is like Is, but matches everything if value is empty.
@@ -88,11 +91,11 @@ func (t Text) IsIfSet(value string) Bool {
 }
 
 // In matches any of the values.
-func (t Text) In(values ...string) Bool {
-	if len(values) == 0 {
+func (t Text) In(list ...string) Bool {
+	if len(list) == 0 {
 		return False
 	}
-	return t.Test("$1 IN "+List(values), member(values))
+	return t.among(t.Test("$1 IN "+List(list), member(list)), values{list: list})
 }
 
 // HasPrefix matches the values that start with a prefix.
@@ -102,7 +105,7 @@ func (t Text) HasPrefix(prefix string) Bool {
 
 // Equals matches the rows in which two expressions have the same value.
 func (t Text) Equals(other Text) Bool {
-	return Bool{t.SQL + " = " + other.SQL, combine(t.Eval, other.Eval, func(a, b string) bool { return a == b })}
+	return Bool{SQL: t.SQL + " = " + other.SQL, Eval: combine(t.Eval, other.Eval, func(a, b string) bool { return a == b })}
 }
 
 // member returns the test for the elements of a list. It builds its index only if a row in memory needs it.
@@ -126,8 +129,8 @@ type Texts string
 
 // Any is like Text.Test, for the rows in which any element passes the test.
 func (t Texts) Any(template string, holds func(string) bool) Bool {
-	return Bool{fill(template, string(t)), func(s *recent.Segment) func(int) bool {
-		v := s.Columns[string(t)]
+	return Bool{SQL: fill(template, string(t)), Eval: func(s *recent.Segment) func(int) bool {
+		v := s.Column(string(t))
 		return func(row int) bool {
 			for i, end := v.Range(row); i < end; i++ {
 				if holds(v.Items.Text(i)) {
@@ -150,7 +153,7 @@ type Details string
 // Of returns the value for a key, which is empty if the key is missing.
 func (d Details) Of(key string) Text {
 	return Text{SQL: string(d) + "[" + Quote(key) + "]", Eval: func(s *recent.Segment) func(int) string {
-		v := s.Columns[string(d)]
+		v := s.Column(string(d))
 		return func(row int) string {
 			for i, end := v.Range(row); i < end; i++ {
 				if string(v.Items.Bytes(i)) == key {

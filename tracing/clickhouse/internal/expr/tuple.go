@@ -44,7 +44,7 @@ func TupleIn(texts []Text, numbers []Number, tuples map[Tuple]bool) Bool {
 		slices.Sort(all)
 		return all
 	}
-	c := Bool{"(" + strings.Join(names, ", ") + ") IN ", evalTupleIn(texts, numbers, tuples)}
+	c := Bool{SQL: "(" + strings.Join(names, ", ") + ") IN ", Eval: evalTupleIn(texts, numbers, tuples)}
 	if len(tuples) <= maxListed {
 		c.SQL += "((" + strings.Join(format(Quote, ","), "),(") + "))"
 		return c
