@@ -51,6 +51,8 @@ for t in returns:fifo vouchers:delay gifts:transaction; do # gRPC clients need e
   create topic "${t%%:*}" --type "${t##*:}"
 done
 create group refunds --ordered --max-retries 2 --backoff 2s,5s
+# One process runs all the gRPC services, and nothing that it sends names it.
+echo 'applications: [{name: aftersales, groups: [gifts, mailing, partners, refunds]}]' | "$bin/contrail" apply -f - --server "$page" >> run/demo.log 2>&1 || true
 "$bin/contrail-demo" -name-server "$ns" -otlp "$otlp" >> run/demo.log 2>&1 9>&- & demo=$!
 cat <<TXT
 
@@ -64,6 +66,7 @@ cat <<TXT
 
   What to look at
     Overview      incidents and their evidence (shipping is slow on purpose); message rates are under Traffic
+    Applications  the shop's services, inferred from their clients, and the map between them
     Messages      search the topic orders, and open a message to follow it from send to acknowledgment
     Scheduled     pending reminders; some are canceled when the customer pays
     Dead letters  invoices that always fail, grouped by the error that their handler reported; resend one group

@@ -38,6 +38,7 @@ type applyOptions struct{ dryRun, force bool }
 // manifestSections lists the sections in the order in which they are written and applied.
 var manifestSections = []manifestSection{
 	{keys: []string{"topics", "groups"}, export: exportDefinitions, apply: applyDefinitions},
+	{keys: []string{applicationsKey}, export: exportApplications, apply: applyApplications},
 	{keys: []string{rulesKey}, export: exportRules, apply: applyRules},
 	{keys: []string{teamsKey}, export: exportTeams, apply: applyTeams},
 	// Users come last, because changing them may end the caller's own access.
@@ -55,8 +56,8 @@ func exportCommand() *cobra.Command {
 	var console apiclient.Console
 	var file string
 	c := &cobra.Command{
-		Use: "export", Short: "Write topics, consumer groups, alert rules, teams and users as YAML, for version control", Args: argsFromUse,
-		Long:    "Write topics, consumer groups, alert rules, teams and users as YAML, in the form that \"apply\" reads. The output is sorted by name, and leaves out secrets, system topics, system groups and default settings.",
+		Use: "export", Short: "Write topics, consumer groups, applications, alert rules, teams and users as YAML, for version control", Args: argsFromUse,
+		Long:    "Write topics, consumer groups, applications, alert rules, teams and users as YAML, in the form that \"apply\" reads. The output is sorted by name, and leaves out secrets, system topics, system groups and default settings.",
 		Example: "  contrail export -f contrail.yaml",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			all := map[string]*yaml.Node{}
@@ -87,8 +88,8 @@ func applyCommand() *cobra.Command {
 	var file string
 	var o applyOptions
 	c := &cobra.Command{
-		Use: "apply", Short: "Create and change topics, consumer groups, alert rules, teams and users to match a YAML file", Args: argsFromUse,
-		Long:    "Create and change topics, consumer groups, alert rules, teams and users to match a YAML file, such as the output of \"export\". A setting that an entry leaves out is reset to its default, except for queue counts and a keepFor that is longer than the cluster's retention. No topic, group, rule, team or user is ever deleted, and nothing is changed if any entry is invalid.",
+		Use: "apply", Short: "Create and change topics, consumer groups, applications, alert rules, teams and users to match a YAML file", Args: argsFromUse,
+		Long:    "Create and change topics, consumer groups, applications, alert rules, teams and users to match a YAML file, such as the output of \"export\". A setting that an entry leaves out is reset to its default, except for queue counts and a keepFor that is longer than the cluster's retention. No topic, group, application, rule, team or user is ever deleted, and nothing is changed if any entry is invalid.",
 		Example: "  contrail apply -f contrail.yaml --dry-run\n  contrail apply -f contrail.yaml",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			lists, err := openManifest(file, cmd.InOrStdin())

@@ -79,7 +79,7 @@ func rootCommand() *cobra.Command {
 	task("Manage topics and consumer groups", topicCommand(), groupCommand(), schemaCommand(), quotaCommand(), exportCommand(),
 		applyCommand())
 	task("Find out what happened to messages", explainCommand(), waitCommand(), messageCommand(), flowCommand(), reconcileCommand(), statementsCommand())
-	task("Diagnose problems", findingsCommand(), reviewCommand(), compareCommand(), changesCommand(), mapCommand(),
+	task("Diagnose problems", findingsCommand(), applicationCommand(), reviewCommand(), compareCommand(), changesCommand(), mapCommand(),
 		alertsCommand(), mcpCommand())
 	task("Resend, cancel and resolve messages", dlqCommand(), replayCommand(), scheduleCommand(), txnCommand())
 	task("Control access", userCommand(), teamCommand(), tokenCommand(), maskingCommand(), auditCommand())

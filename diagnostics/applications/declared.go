@@ -303,3 +303,34 @@ func (d *Directory) Split(declared []Declaration, from string, piece Declaration
 	}
 	return replace(declared, []string{from}, rest, piece)
 }
+
+// Declare returns the declarations after some have been created or replaced.
+func Declare(declared, added []Declaration) ([]Declaration, error) {
+	var names []string
+	added = slices.Clone(added)
+	for i := range added {
+		d := &added[i]
+		if slices.Contains(names, d.Name) {
+			return nil, fmt.Errorf("application %.100q appears twice", d.Name)
+		}
+		names = append(names, d.Name)
+		d.Groups, d.Producers, d.Clients = union(d.Groups, nil), union(d.Producers, nil), union(d.Clients, nil)
+	}
+	return replace(declared, names, added...)
+}
+
+// Delete returns the declarations without that of an application. If it has none, Delete returns the application, whose record the
+// caller must delete.
+func (d *Directory) Delete(declared []Declaration, name string) (after []Declaration, forgotten *Application, err error) {
+	a := d.Find(name)
+	switch {
+	case a == nil:
+		return nil, nil, fmt.Errorf("application %.100q %w", name, ErrNotFound)
+	case a.Inferred && len(a.Instances) > 0:
+		return nil, nil, fmt.Errorf("application %s is inferred from instances that are still connected", name)
+	case a.Inferred:
+		return declared, a, nil
+	}
+	after, err = replace(declared, []string{name})
+	return after, nil, err
+}

@@ -1,5 +1,5 @@
 // Package applications infers applications and their instances from what clients send: client IDs, addresses, consumer
-// groups and producer groups (docs/adr/0041-infer-applications-from-clients.md).
+// groups and producer groups (docs/adr/0042-infer-applications-from-clients.md).
 //
 // An [Instance] is one process. Instances that consume mostly the same groups form an [Application]. When the evidence is
 // ambiguous, they stay apart, because a wrong merge hides an outage and a split only lists one name too many. An operator

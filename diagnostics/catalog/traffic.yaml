@@ -14,3 +14,6 @@ process:
 host:
   en: "Consumers and producers run on the same host. This is a guess."
   zh: "消费者与生产者在同一主机上，仅为推测。"
+apportioned:
+  en: "Several applications send to this topic, so its deliveries are divided by their share of the sends."
+  zh: "多个应用向该主题发送消息，投递数按各自的发送占比估算。"

@@ -9,5 +9,7 @@
 // A producer without a producer group, as with gRPC, has no node if a consumer group is known to send its messages, because the
 // group's line represents it. A producer with a group keeps its own line, and the consumer group's line is marked as a repetition of it.
 //
+// [DrawApplications] joins the producers and groups of each application into one node. It needs only the trail's counts.
+//
 // All functions are pure, and the result does not depend on the order of the input.
 package traffic

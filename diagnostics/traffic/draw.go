@@ -31,7 +31,7 @@ type Input struct {
 
 // Node is a producer, a topic or a consumer group.
 type Node struct {
-	// Kind is producer, topic or group.
+	// Kind is producer, topic or group. In a map of applications, it can also be application.
 	Kind string `json:"kind"`
 	// Name is the name of the topic or consumer group. For a producer it is the producer group or the host.
 	Name string `json:"name"`
@@ -70,6 +70,9 @@ type Line struct {
 	// OfProducer reports that the figures repeat those of a producer's line to the same topic. The group's share of them is unknown.
 	OfProducer bool `json:"figuresOfProducer,omitempty"`
 
+	// Topics lists the topics through which a line between two applications leads.
+	Topics []string `json:"topics,omitempty"`
+
 	// ProofText explains the evidence.
 	ProofText string `json:"proofText"`
 }
@@ -91,15 +94,24 @@ type lineKey struct{ from, to nodeKey }
 type drawing struct {
 	seconds   float64
 	clients   map[nodeKey]map[string]bool
-	dead      map[string]uint64
+	dead      map[nodeKey]uint64
 	lines     map[lineKey]*Line
 	durations map[lineKey][]weighted
 }
 
+func newDrawing(t *trail.Traffic, toMicros int64) *drawing {
+	return &drawing{clients: map[nodeKey]map[string]bool{}, dead: map[nodeKey]uint64{}, lines: map[lineKey]*Line{},
+		durations: map[lineKey][]weighted{}, seconds: float64(toMicros-max(t.FromMicros, t.FirstMicros)) / 1e6}
+}
+
+// sentOf returns the sends. A scheduled message counts when it is sent, because the copy that becomes due has no producer.
+func sentOf(t *trail.Traffic) []trail.ClientCount {
+	return slices.DeleteFunc(slices.Concat(t.Sent, t.Scheduled), func(f trail.ClientCount) bool { return f.Timing == trail.TimingFired })
+}
+
 // Draw builds the map.
 func Draw(l *Input) Map {
-	d := &drawing{clients: map[nodeKey]map[string]bool{}, dead: map[string]uint64{}, lines: map[lineKey]*Line{},
-		durations: map[lineKey][]weighted{}, seconds: float64(l.ToMicros-max(l.Traffic.FromMicros, l.Traffic.FirstMicros)) / 1e6}
+	d := newDrawing(&l.Traffic, l.ToMicros)
 	for i := range l.Traffic.Taken {
 		f := &l.Traffic.Taken[i]
 		d.add(lineKey{nodeKey{Topic, f.Topic}, nodeKey{Group, f.Group}}, f.Count, Recorded)
@@ -110,7 +122,7 @@ func Draw(l *Input) Map {
 		d.add(lineKey{nodeKey{Topic, f.Topic}, nodeKey{Group, f.Group}}, 0, Recorded).Failed += f.Count
 	}
 	for i := range l.Traffic.Dead {
-		d.dead[l.Traffic.Dead[i].Group] += l.Traffic.Dead[i].Count
+		d.dead[nodeKey{Group, l.Traffic.Dead[i].Group}] += l.Traffic.Dead[i].Count
 	}
 	from := d.senders(l)
 	d.measure(l.Consumed, from)
@@ -121,8 +133,7 @@ func Draw(l *Input) Map {
 func (d *drawing) senders(l *Input) map[[2]string][]nodeKey {
 	links := chainsOf(l)
 	from, names := map[[2]string][]nodeKey{}, map[string]nodeKey{}
-	// A scheduled message counts when it is sent, because the copy that becomes due has no producer.
-	sent := slices.DeleteFunc(slices.Concat(l.Traffic.Sent, l.Traffic.Scheduled), func(f trail.ClientCount) bool { return f.Timing == trail.TimingFired })
+	sent := sentOf(&l.Traffic)
 	for i := range sent {
 		f := &sent[i]
 		to := nodeKey{Topic, f.Topic}
@@ -236,7 +247,8 @@ func (d *drawing) done() Map {
 	}
 	slices.SortFunc(out.Lines, func(a, b Line) int {
 		return cmp.Or(cmp.Compare(b.Messages, a.Messages), cmp.Compare(b.Failed, a.Failed),
-			strings.Compare(a.From, b.From), strings.Compare(a.To, b.To), strings.Compare(a.FromKind, b.FromKind))
+			strings.Compare(a.From, b.From), strings.Compare(a.To, b.To), strings.Compare(a.FromKind, b.FromKind),
+			strings.Compare(a.ToKind, b.ToKind))
 	})
 	out.Hidden = max(0, len(out.Lines)-MaxLines)
 	out.Lines = out.Lines[:len(out.Lines)-out.Hidden]
@@ -249,11 +261,7 @@ func (d *drawing) done() Map {
 				continue
 			}
 			known[k] = true
-			n := Node{Kind: k.kind, Name: k.name, Clients: len(d.clients[k])}
-			if k.kind == Group {
-				n.Dead = d.dead[k.name]
-			}
-			out.Nodes = append(out.Nodes, n)
+			out.Nodes = append(out.Nodes, Node{Kind: k.kind, Name: k.name, Clients: len(d.clients[k]), Dead: d.dead[k]})
 		}
 	}
 	return out

@@ -57,10 +57,10 @@ type Found struct {
 	Coverage trail.Coverage `json:"coverage"` // how completely the trail covers the requested range
 }
 
-// Explanation is a plain-text account of a message, a key, a trace or a consumer group.
+// Explanation is a plain-text account of a message, a key, a trace, a consumer group or an application.
 type Explanation struct {
 	What  string        `json:"what"`  // the requested message ID, key, trace ID or group name
-	Kind  string        `json:"kind"`  // message, key, trace, group or nothing
+	Kind  string        `json:"kind"`  // message, key, trace, group, application or nothing
 	Title string        `json:"title"` // one-line description of the subject
 	Parts []Explanatory `json:"parts"` // the statements of the explanation
 	Page  string        `json:"page"`  // URL of the subject's console page
@@ -69,11 +69,12 @@ type Explanation struct {
 	Subject *Subject `json:"subject,omitempty"`
 }
 
-// Subject is the data behind an explanation, for clients that lay it out themselves. One of its first three fields is set.
+// Subject is the data behind an explanation, for clients that lay it out themselves. One of its first four fields is set.
 type Subject struct {
-	Message *MessageLife    `json:"message,omitempty"` // for a message
-	Journey *KeyJourney     `json:"journey,omitempty"` // for a key or a trace
-	Group   *ExplainedGroup `json:"group,omitempty"`   // for a consumer group
+	Message     *MessageLife       `json:"message,omitempty"`     // for a message
+	Journey     *KeyJourney        `json:"journey,omitempty"`     // for a key or a trace
+	Group       *ExplainedGroup    `json:"group,omitempty"`       // for a consumer group
+	Application *ApplicationDetail `json:"application,omitempty"` // for an application
 	// Notes on possibly missing data, such as the messages of a migration's other cluster.
 	Caveats []string `json:"caveats"`
 }

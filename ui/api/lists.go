@@ -38,6 +38,8 @@ type GroupStatus struct {
 	// The severity of its worst finding or firing alert: critical, major, warning (an alert) or notice (a finding without harm).
 	// Without any, it is ok, or unknown if the findings or the alerts are incomplete.
 	Health string `json:"health"`
+	// Why the group is unused: never-seen or marked; absent if it is in use.
+	Unused string `json:"unused,omitempty"`
 	// Number of deliveries that failed or timed out in the last 30 seconds; absent if that time was not measured completely.
 	// It is also absent instead of 0 for ordered and broadcasting consumers that handle failures without telling the broker.
 	Failures    *int64 `json:"failures,omitempty"`

@@ -61,12 +61,15 @@ type Overview struct {
 	// Number of topics that users created: those in topics, without the retry and dead-letter topics of consumer groups.
 	UserTopics int `json:"userTopics,omitempty"`
 	// Topology changes that are running, have failed, or stay in effect (drains).
-	Changes []inspect.ChangeProgress `json:"changes"`
-	Nodes   []inspect.ClusterNode    `json:"nodes"`       // the cluster's nodes; empty for a standalone node
-	Topics  int                      `json:"topics"`      // number of non-system topics
-	Groups  int                      `json:"groups"`      // number of non-system consumer groups
-	Clients int                      `json:"clients"`     // number of client connections
-	Lag     int64                    `json:"lagMessages"` // backlog of all non-system groups
+	Changes      []inspect.ChangeProgress `json:"changes"`
+	Nodes        []inspect.ClusterNode    `json:"nodes"`                  // the cluster's nodes; empty for a standalone node
+	Topics       int                      `json:"topics"`                 // number of non-system topics
+	Groups       int                      `json:"groups"`                 // number of non-system consumer groups
+	Clients      int                      `json:"clients"`                // number of client connections
+	Applications int                      `json:"applications,omitempty"` // number of applications
+	Instances    int                      `json:"instances,omitempty"`    // number of their connected instances
+	Lag          int64                    `json:"lagMessages"`            // backlog of all non-system groups
+	Behind       int                      `json:"behind,omitempty"`       // number of groups that the list of groups has in the state behind
 	// Up to 20 groups with the largest or oldest backlogs, largest first.
 	Worst        []inspect.Group `json:"worst"`
 	Odd          []OddMember     `json:"oddMembers"`                  // hung, slow or failing consumers of those groups
@@ -174,6 +177,8 @@ type Progress struct {
 // Clients is a list of client connections.
 type Clients struct {
 	Clients []inspect.Client `json:"clients"` // the connected clients
+	// The name of each client's application, by client ID. A client with none or several is absent.
+	Applications map[string]string `json:"applications,omitempty"`
 	// Unreached lists the hosts that fetch routes but do not connect. It is absent for team users, because those hosts
 	// cannot be attributed to a team.
 	Unreached *UnreachedHosts `json:"unreached,omitempty"`

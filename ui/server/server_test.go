@@ -104,12 +104,13 @@ func TestResponsesMatchOpenAPI(t *testing.T) {
 		t.Fatal(err)
 	}
 	reports := &fakeReports{all: []groups.Report{{ID: "ID1", Group: "billing"}}}
-	empty := newConsole(t, func(o *call.Options) { o.ReadTrail, o.Reports = nil, reports })
+	shop := shopApplications()
+	empty := newConsole(t, func(o *call.Options) { o.ReadTrail, o.Reports, o.ApplicationSource = nil, reports, shop })
 	acting := withOperator(&fakeOperator{letters: lettersOf(2, "broker-a"),
 		halves: []inspect.Transaction{{Topic: "orders"}}, due: []inspect.Scheduled{{Topic: "orders"}}})
 	full := newConsole(t, func(o *call.Options) {
 		acting(o)
-		o.Audit = &fakeAudit{}
+		o.Audit, o.ApplicationSource = &fakeAudit{}, shop
 		o.ReadTrail, o.Reports = reading(&pastTrail{fakeTrail: o.ReadTrail(trail.Everything).(*fakeTrail)}), reports
 		o.Alarms = &fakeAlerts{view: engine.View{Alarms: []engine.Alarm{newAlert("ID1", "group-offline", engine.Firing,
 			"billing")}}}
@@ -129,7 +130,7 @@ func TestResponsesMatchOpenAPI(t *testing.T) {
 		"/api/v1/groups/{group}/checks/{id}/export": "?format=json",
 		"/api/v1/dead-letters/{group}/export":       "?format=jsonl"}
 	replace := strings.NewReplacer("{topic}", "orders", "{group}", "billing", "{id}", "ID1",
-		"{client}", url.PathEscape("10.0.0.7@1#x/y%z"), "{key}", "k1")
+		"{client}", url.PathEscape("10.0.0.7@1#x/y%z"), "{key}", "k1", "{application}", "shop")
 	for path, operations := range doc.Paths {
 		if operations["get"] == nil {
 			continue // POSTs have their own tests

@@ -137,13 +137,16 @@ func (b *builder) schema(t reflect.Type) object {
 
 func (b *builder) addStruct(t reflect.Type) {
 	name := schemaName(t)
+	dir := strings.TrimPrefix(t.PkgPath(), module)
 	if b.schemas[name] != nil {
+		if b.packages[name] != dir {
+			panic("schema " + name + " is a type of both " + b.packages[name] + " and " + dir + "; rename one, or add it to schemaNames")
+		}
 		return
 	}
 	// Register the schema before visiting its fields, so that recursive types terminate.
 	properties := map[string]object{}
 	schema := object{"type": "object", "properties": properties}
-	dir := strings.TrimPrefix(t.PkgPath(), module)
 	b.schemas[name], b.packages[name] = schema, dir
 	describe(schema, withAPIName(b.commentsIn(dir)[t.Name()], t.Name(), name))
 	schema["required"] = b.addFields(properties, t)
@@ -189,17 +192,18 @@ func describe(schema object, text string) {
 
 // schemaPrefixes keeps the schema names of these packages from colliding with types of the same name elsewhere.
 var schemaPrefixes = map[string]string{
-	"diagnostics/flows":     "Flow",
-	"alerts/policy":         "Alerting",
-	"broker/state/audit":    "Audit",
-	"tracing/trail":         "Trail",
-	"diagnostics/groups":    "Group",
-	"diagnostics/findings":  "Diagnosis",
-	"diagnostics/reconcile": "Reconciled",
-	"diagnostics/replay":    "Replay",
-	"ui/masking":            "Masking",
-	"diagnostics/review":    "Past",
-	"diagnostics/traffic":   "Flow",
+	"diagnostics/applications": "Application",
+	"diagnostics/flows":        "Flow",
+	"alerts/policy":            "Alerting",
+	"broker/state/audit":       "Audit",
+	"tracing/trail":            "Trail",
+	"diagnostics/groups":       "Group",
+	"diagnostics/findings":     "Diagnosis",
+	"diagnostics/reconcile":    "Reconciled",
+	"diagnostics/replay":       "Replay",
+	"ui/masking":               "Masking",
+	"diagnostics/review":       "Past",
+	"diagnostics/traffic":      "Flow",
 }
 
 // releasedNames keeps the published schema names of Go types that were renamed, because generated
@@ -222,7 +226,13 @@ var extendedTypes = map[reflect.Type]reflect.Type{
 	reflect.TypeFor[inspect.Topic](): reflect.TypeFor[api.DescribedTopic](),
 }
 
+// schemaNames names single types whose own name another package has too.
+var schemaNames = map[string]string{"alerts/engine.Cause": "AlarmCause"}
+
 func schemaName(t reflect.Type) string {
+	if name, ok := schemaNames[strings.TrimPrefix(t.PkgPath(), module)+"."+t.Name()]; ok {
+		return name
+	}
 	name := schemaPrefixes[strings.TrimPrefix(t.PkgPath(), module)] + t.Name()
 	if released, ok := releasedNames[name]; ok {
 		return released

@@ -24,3 +24,16 @@ func (c *Call) Applications() *applications.Directory {
 	}
 	return c.ApplicationSource.Directory()
 }
+
+// ApplicationPath is the path parameter of an application.
+type ApplicationPath struct {
+	Application string `path:"application" resource:"application" doc:"Application name."`
+}
+
+// FindApplication returns an application that the user sees, or a problem.
+func (c *Call) FindApplication(name string) (*applications.Application, error) {
+	if a := c.Applications().Find(name); a != nil {
+		return a, nil
+	}
+	return nil, NotFound("no such application", name)
+}

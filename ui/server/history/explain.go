@@ -36,8 +36,8 @@ const (
 )
 
 type explainQuery struct {
-	What    string    `query:"what" max:"@key" doc:"Message ID, key, trace ID, consumer group name, or the name of a topic that clients cannot find. Required."`
-	Kind    string    `query:"kind" oneOf:"message,key,trace,group" doc:"message, key, trace or group. By default it is detected."`
+	What    string    `query:"what" max:"@key" doc:"Message ID, key, trace ID, name of a consumer group or application, or the name of a topic that clients cannot find. Required."`
+	Kind    string    `query:"kind" oneOf:"message,key,trace,group,application" doc:"message, key, trace, group or application. By default it is detected."`
 	Subject call.Flag `query:"subject" doc:"Set to 1 to include the data from which the text was written."`
 	messages.KeyRange
 }
@@ -89,6 +89,7 @@ type explanation struct {
 
 // find determines what x.What names and adds its explanation. Unless kind restricts the search, it tries a consumer
 // group, then a message ID, and then a key, because any text could be a key. A trace comes last, since some applications use its ID as a key.
+// So does an application, whose name must not hide a key.
 func (x *explanation) find(ctx context.Context, kind string) {
 	if kind == "" || kind == kindGroup {
 		g, ok := x.c.Broker.InspectGroup(x.What)
@@ -99,6 +100,12 @@ func (x *explanation) find(ctx context.Context, kind string) {
 			x.group(ctx, g)
 			return
 		}
+	}
+	if kind == kindApplication {
+		if !x.application() {
+			x.Kind, x.Title = kindNothing, x.applicationText("not-found", "name", call.Clip(x.What))
+		}
+		return
 	}
 	var byID *trail.Lifecycle
 	isMessage := func(ctx context.Context) bool {
@@ -118,6 +125,9 @@ func (x *explanation) find(ctx context.Context, kind string) {
 		j := messages.JourneyOf(x.c, ctx, trail.Query{Key: x.What, FromMicros: x.from, ToMicros: x.to})
 		if kind == "" && len(j.Stops) == 0 && byID.Answer == trail.NotRecorded && isMessage(trail.WithoutWaiting(ctx)) {
 			return // it was shipped while the search for the key waited
+		}
+		if kind == "" && len(j.Stops) == 0 && x.application() {
+			return
 		}
 		if kind == "" && len(j.Stops) == 0 && traceForm.MatchString(x.What) {
 			if t := x.followTrace(ctx); len(t.Stops) > 0 {

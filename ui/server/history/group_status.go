@@ -8,6 +8,7 @@ import (
 
 	"github.com/contrailmq/contrail/alerts/engine"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/state/registry"
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
@@ -27,6 +28,7 @@ const maxEvaluationAge = time.Minute
 // that a list can sort by them.
 type groupStatuses struct {
 	team        *call.TeamScope
+	objects     *registry.State
 	worst       map[string]string // by group, the severity of its worst problem
 	complete    bool              // whether a group without a problem is known to be healthy
 	recent      map[string]findings.Summary
@@ -34,7 +36,7 @@ type groupStatuses struct {
 }
 
 func readGroupStatuses(c *call.Call, now time.Time) *groupStatuses {
-	s := &groupStatuses{team: c.Team, worst: map[string]string{}, deadLetters: map[string]int64{}}
+	s := &groupStatuses{team: c.Team, objects: c.Registry.Current(), worst: map[string]string{}, deadLetters: map[string]int64{}}
 	report := consumption.FindingsReport(c)
 	active, coverage := report.Current(now, func(f *findings.Finding) bool { return len(f.Groups) > 0 })
 	for i := range active {
@@ -113,7 +115,7 @@ func (s *groupStatuses) letters(g *inspect.Group) *int64 {
 }
 
 func (s *groupStatuses) of(g *inspect.Group) *api.GroupStatus {
-	return &api.GroupStatus{Health: s.health(g), Failures: s.failures(g), DeadLetters: s.letters(g)}
+	return &api.GroupStatus{Health: s.health(g), Unused: findings.WhyUnused(g, s.objects), Failures: s.failures(g), DeadLetters: s.letters(g)}
 }
 
 // extend adds the columns and states that depend on the statuses to a list of consumer groups.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
@@ -81,7 +82,7 @@ func belongsToGroup(t *inspect.Topic) bool {
 type groupsQuery struct {
 	listQuery
 	Sort   string    `query:"sort" oneOf:"name,team,description,rate,state,members,lag,oldest,subscriptions,model,type,out,retries,health,failures,deadLetters" doc:"Sort by %s. Default: the best match first, then by name."`
-	State  string    `query:"state" oneOf:"behind,needy,online,offline,differ,problem,incident,unknown" doc:"Filter by state: %s. A needy group is offline with a backlog, or its subscriptions differ. The last three refer to its health."`
+	State  string    `query:"state" oneOf:"behind,needy,online,offline,differ,unused,problem,incident,unknown" doc:"Filter by state: %s. A needy group is offline with a backlog, or its subscriptions differ. An unused group is neither behind nor needy. The last three refer to its health."`
 	Topic  string    `query:"topic" doc:"Filter by a topic that the group reads."`
 	Brief  call.Flag `query:"brief" doc:"Set to 1 to get the number of consumers instead of their list, and no past pauses."`
 	Status call.Flag `query:"status" doc:"Set to 1 to get each group's health, failures and dead letters. Sorting or filtering by them implies it."`
@@ -124,13 +125,18 @@ var groupColumns = map[string]func(*inspect.Group) sortKey{
 
 // groupStates returns the filters of the state parameter. A small backlog is normal, so an online group is behind only if
 // its oldest message has waited over a minute, or over 10 seconds with a backlog of 100 or more.
-func groupStates(nowMillis int64) map[string]func(*inspect.Group) bool {
+func groupStates(c *call.Call, nowMillis int64) map[string]func(*inspect.Group) bool {
+	objects := c.Registry.Current()
+	isUnused := func(g *inspect.Group) bool { return findings.Unused(g, objects) }
 	return map[string]func(*inspect.Group) bool{
+		"unused": isUnused,
 		"behind": func(g *inspect.Group) bool {
 			waited := time.Duration(nowMillis-g.OldestWaiting) * time.Millisecond
-			return g.LagMessages > 0 && (!g.Online || waited > time.Minute || g.LagMessages >= 100 && waited > 10*time.Second)
+			return g.LagMessages > 0 && !isUnused(g) && (!g.Online || waited > time.Minute || g.LagMessages >= 100 && waited > 10*time.Second)
 		},
-		"needy":   func(g *inspect.Group) bool { return !g.Online && g.LagMessages > g.PausedMessages || !g.Consistent },
+		"needy": func(g *inspect.Group) bool {
+			return !g.Online && g.LagMessages > g.PausedMessages && !isUnused(g) || !g.Consistent
+		},
 		"online":  func(g *inspect.Group) bool { return g.Online },
 		"offline": func(g *inspect.Group) bool { return !g.Online },
 		"differ":  func(g *inspect.Group) bool { return !g.Consistent },
@@ -149,7 +155,7 @@ func Groups(c *call.Call, in *groupsQuery) (*api.Groups, error) {
 	list := listing[inspect.Group]{kind: api.KindGroup, meter: &c.GroupRates, columns: groupColumns,
 		facts:   func(g *inspect.Group) facts { return facts{g.Name, g.System, g.LagMessages, g.MessagesOut} },
 		related: func(g *inspect.Group) []string { return append(subscribedTopics(g), g.Model) },
-		states:  groupStates(time.Now().UnixMilli())}
+		states:  groupStates(c, time.Now().UnixMilli())}
 	var statuses *groupStatuses
 	if in.needsStatus() {
 		statuses = readGroupStatuses(c, time.Now())
@@ -208,6 +214,12 @@ func Clients(c *call.Call, in *call.ByTeam) (*api.Clients, error) {
 	out := &api.Clients{Clients: call.Only(c.Broker.InspectClients(), func(k *inspect.Client) bool {
 		return in.Selects(owners, api.KindGroup, slices.Concat(k.ConsumerOf, k.ProducerOf)...)
 	})}
+	out.Applications = map[string]string{}
+	for i := range out.Clients {
+		if a := c.Applications().OfClient(out.Clients[i].ClientID); a != nil {
+			out.Applications[out.Clients[i].ClientID] = a.Name
+		}
+	}
 	if c.Unreached != nil {
 		out.Unreached = c.Unreached()
 	}

@@ -76,6 +76,10 @@ func Overview(c *call.Call, _ *call.None) (*api.Overview, error) {
 	topics, groups := b.InspectTopics(), b.InspectGroups()
 	o := api.Overview{Node: b.InspectNode(), Trail: call.TrailStatus(c.Ctx, c.Trail.Status()),
 		Clients: len(b.InspectClients())}
+	for _, a := range c.Applications().All() {
+		o.Applications++
+		o.Instances += len(a.Instances)
+	}
 	seesCluster := c.Team == nil
 	if seesCluster {
 		o.Series = c.Sampler.Series.Points()
@@ -92,9 +96,14 @@ func Overview(c *call.Call, _ *call.None) (*api.Overview, error) {
 	}
 	o.Empty = !slices.ContainsFunc(topics, func(t inspect.Topic) bool { return !t.System && t.Messages > 0 })
 	o.TrailOff = o.Trail.StoreText == call.NoTrailText
+	isBehind := groupStates(c, time.Now().UnixMilli())["behind"]
 	for i := range groups {
-		if !groups[i].System {
-			o.Groups++
+		if groups[i].System {
+			continue
+		}
+		o.Groups++
+		if isBehind(&groups[i]) {
+			o.Behind++
 		}
 	}
 	o.Lag, o.Worst = call.LagOf(groups), consumption.Worst(groups)

@@ -17,8 +17,19 @@ import (
 // in every busy queue.
 const busyMessages, busyWindows = 5_000_000, 3
 
-// TrafficMap returns the flow of messages between producers, topics and consumer groups.
-func TrafficMap(c *call.Call, in *call.TimeRange) (*api.TrafficMap, error) {
+type mapQuery struct {
+	call.TimeRange
+	Level       string `query:"level" oneOf:"applications" doc:"Set to applications to get only their map, which is much cheaper."`
+	Application string `query:"application" doc:"Limit the map of applications to this one and its neighbors."`
+}
+
+// TrafficMap returns the flow of messages between applications, and between producers, topics and consumer groups.
+func TrafficMap(c *call.Call, in *mapQuery) (*api.TrafficMap, error) {
+	if in.Application != "" {
+		if _, err := c.FindApplication(in.Application); err != nil {
+			return nil, err
+		}
+	}
 	from, to := in.FromMicros, min(in.ToMicros, time.Now().UnixMicro())
 	out := api.TrafficMap{Answer: trail.NotRecorded, Reason: call.NoTrailText, AskedMicros: from, FromMicros: from,
 		ToMicros: to, Coverage: trail.Uncovered(trail.GapOff, call.NoTrailText)}
@@ -37,6 +48,11 @@ func TrafficMap(c *call.Call, in *call.TimeRange) (*api.TrafficMap, error) {
 		return &out, nil
 	}
 	out.FromMicros = l.Traffic.FromMicros
+	out.Applications = new(traffic.DrawApplications(&l.Traffic, to, c.Applications(), in.Application))
+	if in.Level != "" {
+		out.Answer, out.Reason = call.AnswerOf(len(out.Applications.Topics.Lines), out.Coverage.Complete(), nil)
+		return &out, nil
+	}
 	q, sent := trail.SampleQuery{FromMicros: out.FromMicros, ToMicros: to}, uint64(0)
 	for _, f := range l.Traffic.Sent {
 		sent += f.Count
@@ -46,7 +62,7 @@ func TrafficMap(c *call.Call, in *call.TimeRange) (*api.TrafficMap, error) {
 	}
 	sample := wholeSample(ctx, c.Trail, q)
 	l.Consumed = compare.Join(sample.Messages, &sample)
-	l.Handovers = handovers(ctx, c, in, &l.Traffic)
+	l.Handovers = handovers(ctx, c, &in.TimeRange, &l.Traffic)
 	out.Map, out.Looked = traffic.Draw(&l), sample.Looked
 	out.Answer, out.Reason = trail.Found, ""
 	if len(out.Map.Lines) == 0 {

@@ -1,6 +1,7 @@
 package brief
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
@@ -18,6 +19,9 @@ func (p *Printer) Explanation(e *api.Explanation) {
 	case s != nil && s.Group != nil:
 		p.group(e, s.Group)
 		hint = "group-details"
+	case s != nil && s.Application != nil:
+		p.application(e, s.Application)
+		hint = "problem-details"
 	case s != nil && s.Message != nil:
 		p.message(s.Message)
 	case s != nil && s.Journey != nil && len(s.Journey.Stops) > 0:
@@ -100,6 +104,33 @@ func (p *Printer) group(e *api.Explanation, g *api.ExplainedGroup) {
 	}
 	add(p.text("label-state"), state...)
 	p.table(rows)
+	p.blank()
+}
+
+// application prints an application's most important problem as the headline, and a row for each of the others.
+func (p *Printer) application(e *api.Explanation, a *api.ApplicationDetail) {
+	problems := p.localized(a.Findings.Active)
+	state, said := []string{e.Title}, len(problems) // the explanation starts with the findings
+	if len(problems) > 0 {
+		f := &problems[0]
+		p.answer(signOf(f), f.Title, p.reasons(f), f.Next.Text)
+		problems = problems[1:]
+	} else {
+		sign := cmp.Or(map[string]string{api.HealthOK: signFine, api.HealthUnknown: signUnknown}[a.Summary.Health], signWarning)
+		p.answer(sign, p.text("about", "name", e.What, "text", e.Parts[0].Text), nil, "")
+		said = 1
+	}
+	var rows []row
+	for i := range problems {
+		f := &problems[i]
+		rows = append(rows, row{cells: []string{p.severity(f)}, last: append([]string{f.Title}, p.reasons(f)...)})
+	}
+	for _, part := range e.Parts[said:] {
+		if !slices.Contains(e.Subject.Caveats, part.Text) {
+			state = append(state, part.Text)
+		}
+	}
+	p.table(append(rows, row{cells: []string{p.text("label-state")}, last: state}))
 	p.blank()
 }
 

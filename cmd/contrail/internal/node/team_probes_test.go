@@ -149,6 +149,12 @@ var teamProbes = []probe{
 	{"compare", "/compare?set=matching&tag=common-tag&group=$team-billing", `"answer":"found"`},
 	{"heatmap", "/heatmap?group=$team-billing", `"answer":"found"`},
 	{"trafficMap", "/map", "$team-producers"},
+	{"applications", "/applications", "$team-billing"},
+	{"application", "/applications/$team-billing", "$team-orders"},
+	{"applicationActivity", "/applications/$team-billing/activity", `"coverage"`},
+	{"explain", "/explain?what=$team-billing&kind=application&subject=1", "$team-client"},
+	{"trafficMap", "/map?level=applications&application=$team-billing", "$team-orders"},
+	{"changeApplications", `/applications {"action":"rename","names":["$team-billing"],"to":"mine"}`, forbidden},
 
 	{"alerting", "/alerting", "$team-hook"},
 	{"alerting", "/alerting", "$team-reason"},
