@@ -77,6 +77,38 @@ describe('console', () => {
       await page.locator('[data-test=trail]').waitFor()
     }))
 
+  it('the demo’s applications are inferred, and the map opens one with its neighbors', () =>
+    withPage({}, async (page) => {
+      await page.goto(base + '/applications')
+      await page.getByRole('link', { name: 'web-shop', exact: true }).waitFor()
+      await screenshot(page, 'applications')
+      await page.getByRole('link', { name: 'billing', exact: true }).click()
+      await page.locator('[data-test=reads]').getByRole('link', { name: 'orders' }).waitFor()
+      await page.locator('[data-test=sends]').getByRole('link', { name: 'payments' }).waitFor()
+      await screenshot(page, 'application')
+      await page.getByRole('link', { name: 'Show neighbors' }).click()
+      await page.locator('[data-node$="application:shipping"]').waitFor()
+      await page.locator('[data-node="application:web-shop"]').waitFor()
+      assert.equal(await page.locator('[data-node*="billing-out"]').count(), 0)
+      await screenshot(page, 'map-of-application')
+    }))
+
+  it('an application can be renamed, found by its new name, and restored', () =>
+    withPage({}, async (page) => {
+      await page.goto(base + '/applications/reporting')
+      await act(page, 'rename')
+      await page.locator('[data-test=name]').fill('statistics')
+      await page.locator('[data-test=confirm]').click()
+      await page.locator('[data-test=application-state]', { hasText: 'Declared' }).waitFor()
+      await page.goto(base + '/')
+      await page.locator('#find').fill('statistics')
+      await page.keyboard.press('Enter')
+      await page.waitForURL('**/applications/statistics')
+      await act(page, 'delete')
+      await page.locator('[data-test=confirm]').click()
+      await page.getByRole('link', { name: 'reporting', exact: true }).waitFor()
+    }))
+
   it('search finds a message by key', () =>
     withPage({}, async (page) => {
       await page.goto(base + '/')
@@ -505,6 +537,9 @@ describe('axe finds nothing serious, and nothing is cut off', () => {
   after(() => shared?.close())
   const pages = {
     overview: '/',
+    applications: '/applications',
+    application: '/applications/invoicing',
+    map: '/map',
     traffic: '/traffic',
     messages: '/messages?last=6h',
     id: '/messages?tab=id',

@@ -35,7 +35,7 @@ describe('analysis and map', () => {
       await page.getByText('no longer kept').first().waitFor()
     }))
   it('the map summarizes failures, and focuses on a clicked node', () =>
-    inShop('/map?last=6h', async (page) => {
+    inShop('/map?last=6h&level=groups', async (page) => {
       assert.match(
         await control(page, 'answer').textContent(),
         /^billing fails on the first attempt for 42% of messages from orders. No consumer group read from .*audit-log/,
@@ -73,7 +73,10 @@ describe('analysis and map', () => {
       const scrolls = (e) => e.scrollWidth > e.clientWidth || e.scrollHeight > e.clientHeight
       assert.equal(await page.locator('[data-test=map]').evaluate(scrolls), false)
     }
-    return inShop('/map?last=6h', test, { responses: { '/map': withProofs }, viewport: { width: 900, height: 700 } })
+    return inShop('/map?last=6h&level=groups', test, {
+      responses: { '/map': withProofs },
+      viewport: { width: 900, height: 700 },
+    })
   })
   it('a map of two thousand connections draws the busiest, and lists all', () => {
     const company = edit(({ map }) => {
@@ -91,6 +94,6 @@ describe('analysis and map', () => {
       await screenshot(page, 'map-many')
       assert.equal(await page.locator('[data-test=map] .way').count(), 80)
     }
-    return inShop('/map?last=6h', test, { responses: { '/map': company } })
+    return inShop('/map?last=6h&level=groups', test, { responses: { '/map': company } })
   })
 })

@@ -58,7 +58,7 @@ describe('an empty or failing node', () => {
       assert.deepEqual(new Set(reached), new Set(wanted))
     }))
   const paths =
-    '/topics /groups /clients /messages /scheduled /dlq /dlq/billing /analysis /flows /map /review /reconciliation'
+    '/applications /topics /groups /clients /messages /scheduled /dlq /dlq/billing /analysis /flows /map /review /reconciliation'
   for (const path of `${paths} /transactions /alerts /access /audit /controls /teams`.split(' ')) {
     const name = path.slice(1).replace('/', '-')
     it(`empty ${path} shows an empty state`, () =>

@@ -108,7 +108,7 @@ describe('findings', () => {
       }))
     }
     const test = async (page) => {
-      await page.locator('[data-node="group:billing"][data-tone=warn]').waitFor()
+      await page.locator('[data-node="application:billing"][data-tone=warn]').waitFor()
       await control(page, 'reported').getByText('Most common error:').nth(2).waitFor()
       await control(page, 'traffic').locator('canvas').nth(2).waitFor()
       await settled(page)
@@ -270,7 +270,7 @@ describe('findings', () => {
       await page.getByRole('row', { name: /audit/ }).waitFor()
       assert.equal(await page.getByRole('row', { name: /mailer/ }).count(), 0)
     }
-    return inIncident('/', test)
+    return inIncident('/', test, { vary: (responses) => (responses['/overview'].behind = 2) })
   })
   it('a review lists problems, counts and keys, and says when it is incomplete', async () => {
     const vary = ({ '/review': { review, messages } }) => {

@@ -28,3 +28,6 @@ export const markNormal = (f: Finding) =>
 
 export const forgetNormal = ({ of, ...body }: { of: Expectation; kind: string; keepLevel?: number }) =>
   post<ExpectationChanged>(`/${of.kind}s/${encodeURIComponent(of.name)}/normal/forget`, body)
+
+export const markUnused = (group: string, unused: boolean) =>
+  post<components['schemas']['UnusedChanged']>(`/groups/${encodeURIComponent(group)}/unused`, { unused })

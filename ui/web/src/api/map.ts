@@ -1,16 +1,20 @@
 // Query for the message flow map.
-import { keepPreviousData, useQuery } from '@tanstack/react-query'
+import { useQuery } from '@tanstack/react-query'
 import type { Range } from '../lib/range'
 import { cellMicros } from './analysis'
 import { getShared } from './client'
 import type { TrafficMap } from './types'
 
-export const useTrafficMap = (range: Range, refetchInterval: number | false = false) =>
-  useQuery({
-    queryKey: ['map', range],
-    placeholderData: keepPreviousData,
+/** Without a level, the response also has every producer, topic and group, which takes much longer. */
+export type MapScope = { level?: 'applications'; application?: string }
+
+export const useTrafficMap = (range: Range, scope: MapScope, refetchInterval: number | false = false) =>
+  useQuery<TrafficMap>({
+    queryKey: ['map', scope, range],
+    // The map of another range can stand in while this one loads, but not that of another scope.
+    placeholderData: (last, query) => (JSON.stringify(query?.queryKey[1]) === JSON.stringify(scope) ? last : undefined),
     staleTime: refetchInterval || Infinity,
     refetchInterval,
     retry: false,
-    queryFn: ({ signal }) => getShared<TrafficMap>('/map', cellMicros(range), signal),
+    queryFn: ({ signal }) => getShared<TrafficMap>('/map', { ...cellMicros(range), ...scope }, signal),
   })

@@ -15,6 +15,8 @@ const sections: Section[] = [
     name: 'overview',
     pages: [
       { name: 'overview', to: '/', key: 'o' },
+      { name: 'applications', to: '/applications', key: 'i' },
+      { name: 'map', to: '/map', key: 'f' },
       { name: 'traffic', to: '/traffic' },
       { name: 'review', to: '/review', key: 'r' },
     ],
@@ -35,7 +37,6 @@ const sections: Section[] = [
     pages: [
       { name: 'topics', to: '/topics', key: 't' },
       { name: 'flows', to: '/flows' },
-      { name: 'map', to: '/map', key: 'f' },
     ],
   },
   {

@@ -7,6 +7,8 @@ import { TokensPage } from '../pages/tokens'
 import { AlertPage } from '../pages/alerts/detail'
 import { AlertsPage } from '../pages/alerts/page'
 import { AnalysisPage } from '../pages/analysis/page'
+import { ApplicationsPage } from '../pages/applications/list'
+import { ApplicationPage } from '../pages/applications/page'
 import { MigrationPage } from '../pages/migration/page'
 import { AuditPage } from '../pages/audit/page'
 import { BodySearchPage } from '../pages/body-search/page'
@@ -81,6 +83,8 @@ const formerAlertsPage = <P extends string>(path: P) =>
 
 const tree = root.addChildren([
   page('/', OverviewPage),
+  page('/applications', ApplicationsPage),
+  page('/applications/$application', ApplicationPage),
   page('/traffic', TrafficPage),
   page('/messages', MessagesPage),
   page('/messages/$id', MessagePage),

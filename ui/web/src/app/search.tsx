@@ -21,7 +21,9 @@ export function useNames(text: string): Names {
   const topics = useCompletions('topic', text, enabled)
   const groups = useCompletions('group', text, enabled)
   const clients = useQuery({ ...clientsQuery(), enabled, staleTime: 10_000 }).data?.clients ?? []
+  const applications = useCompletions('application', text, enabled)
   return {
+    applications,
     topics,
     groups,
     producers: [...new Set(clients.flatMap((x) => x.producerOf))],
@@ -46,6 +48,7 @@ export function useGoTo() {
     const go = (to: string, p: Record<string, string>, search: UrlParams = {}) =>
       void navigate({ to: to as never, params: p as never, search: { ...rangeParams, ...search } as never })
     if (g.kind === 'id') return go('/messages/$id', { id: g.id })
+    if (g.kind === 'application') return go('/applications/$application', { application: g.name })
     if (g.kind === 'topic') return go('/topics/$topic', { topic: g.name })
     if (g.kind === 'group') return go('/groups/$group', { group: g.name })
     if (g.kind === 'client') return go('/clients', {}, { q: g.name })
@@ -110,7 +113,7 @@ export function Search() {
     const exact =
       fresh &&
       suggest(text, { ...names, ...fresh }).find((g) => 'name' in g && g.kind !== 'key' && g.name === text.trim())
-    if (exact?.kind === 'topic' || exact?.kind === 'group') return select(exact)
+    if (exact?.kind === 'topic' || exact?.kind === 'group' || exact?.kind === 'application') return select(exact)
     // The same goes for an exception's name.
     const matchesPending = !!fresh && !partialMatches && looksLikeError(text)
     const matches = matchesPending ? await findNow(text.trim()).catch(() => undefined) : undefined

@@ -69,7 +69,7 @@ export function EventLine({ event }: { event: TrailEvent }) {
       <span className="grow intext" style={{ overflowWrap: 'anywhere' }}>
         {event.kind.startsWith('alarm') ? <AlertLink event={event} /> : event.text}
         {event.kind === 'refusal' && <RejectedKeys detail={event.detail} />}{' '}
-        {event.count > 1 && (
+        {event.count > 1 && !event.detail.application && (
           <b>
             (
             {event.detail.everyMicros

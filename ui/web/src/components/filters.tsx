@@ -4,6 +4,7 @@ import { useEffect, useState, type ComponentProps, type KeyboardEvent, type Reac
 import type { NameKind, NameScope } from '../api/names'
 import { useUrl } from '../app/url'
 import { useT } from '../i18n'
+import { isLong } from '../lib/names'
 import { NameInput } from './name-field'
 
 export function TextFilter({ label }: { label: string }) {
@@ -51,6 +52,7 @@ export function AppliedInput({ kind, scope, options, value, onCommit, ...rest }:
   const input = {
     className: 'input',
     ...rest,
+    style: kind && isLong(text) ? { ...rest.style, minWidth: `min(${text.length + 3}ch, 40vw)` } : rest.style,
     value: text,
     onBlur: () => text !== value && onCommit(text.trim()),
     onKeyDown: (e: KeyboardEvent<HTMLInputElement>) => {

@@ -96,7 +96,11 @@ export function PastFindings({ findings, readTo }: { findings: Finding[]; readTo
   if (findings.length === 0) return null
   return (
     <section className="findings" data-test="findings" aria-label={w.title}>
-      <Items problems={findings.map((f) => ofFinding(f))} action={normal.button} readTo={readTo} />
+      <Items
+        problems={findings.filter((f) => !findings.some((whole) => whole.id === f.partOf)).map((f) => ofFinding(f))}
+        action={normal.button}
+        readTo={readTo}
+      />
       {normal.lines}
     </section>
   )
@@ -244,6 +248,7 @@ export function Statements({ all }: { all: { text: string; page: string }[] }) {
 }
 
 const pathParams: Record<string, string> = {
+  applications: 'application',
   groups: 'group',
   dlq: 'group',
   topics: 'topic',

@@ -6,7 +6,8 @@ import { useZone } from '../app/prefs'
 import { copy } from '../app/toast'
 import { rangeParamsOf, type UrlParams } from '../app/url'
 import { useT } from '../i18n'
-import { age as ageOf, hue, truncateMiddle, shorten } from '../lib/format'
+import { age as ageOf, hue, truncateMiddle } from '../lib/format'
+import { nameClass } from '../lib/names'
 import { clock, date, iso, offsetName, stamp, type Precision } from '../lib/time'
 import { Icon } from './icons'
 
@@ -108,19 +109,27 @@ export function Swatch({ name }: { name: string }) {
   return <i className="swatch" style={{ background: `var(--h${hue(name)})` }} aria-hidden="true" />
 }
 
-/** Links to a topic. Long names are truncated in the middle, with the full name in the tooltip. */
-export function TopicName({ name, maxLength = 48 }: { name: string; maxLength?: number }) {
+/** Links to a topic. A long name wraps, because any of its words may be the one that tells it from another. */
+export function TopicName({ name }: { name: string }) {
   return (
-    <AppLink to="/topics/$topic" params={{ topic: name }} title={name}>
-      {shorten(name, maxLength)}
+    <AppLink to="/topics/$topic" params={{ topic: name }} className={nameClass(name)} title={name}>
+      {name}
     </AppLink>
   )
 }
 
-export function GroupName({ name, maxLength = 48 }: { name: string; maxLength?: number }) {
+export function GroupName({ name }: { name: string }) {
   return (
-    <AppLink to="/groups/$group" params={{ group: name }} title={name}>
-      {shorten(name, maxLength)}
+    <AppLink to="/groups/$group" params={{ group: name }} className={nameClass(name)} title={name}>
+      {name}
+    </AppLink>
+  )
+}
+
+export function ApplicationName({ name }: { name: string }) {
+  return (
+    <AppLink to="/applications/$application" params={{ application: name }} className={nameClass(name)} title={name}>
+      {name}
     </AppLink>
   )
 }

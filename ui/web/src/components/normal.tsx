@@ -5,6 +5,7 @@ import { forgetNormal, markNormal, type Expectation, type Finding } from '../api
 import { useT } from '../i18n'
 import { onGroup, onTopic } from '../lib/rights'
 import { ActionButton, InlineError } from './dialog'
+import { UnusedButton } from './unused'
 
 const mayUpdate = (kind: string, name: string) => (kind === 'group' ? onGroup : onTopic)(name, 'update')
 
@@ -19,6 +20,15 @@ export function useNormal(expectation?: Expectation) {
   const mark = useMutation({ mutationFn: markNormal, onMutate: (): void => forget.reset(), onSettled })
   const { data: changed, variables: marked } = mark
   const button = (f: Finding) =>
+    f.code === 'no-consumers' && !f.untilMicros ? (
+      <>
+        <UnusedButton group={f.groups[0]} unused />
+        {normalButton(f)}
+      </>
+    ) : (
+      normalButton(f)
+    )
+  const normalButton = (f: Finding) =>
     f.level > 0 &&
     !(changed && marked?.id === f.id && marked.detectedMicros === f.detectedMicros) && (
       <ActionButton

@@ -28,11 +28,11 @@ export function Panel({
   return (
     <aside className="panel" aria-label={name}>
       <header>
-        <h2 className="cut grow">{title}</h2>
-        {actions}
+        <h2 className="name grow">{title}</h2>
         <button type="button" className="act quiet" onClick={close}>
           {t.close} <kbd>Esc</kbd>
         </button>
+        {actions && <div className="row wrap panel-acts">{actions}</div>}
       </header>
       <div className="in" tabIndex={0} role="group" aria-label={name}>
         {children}

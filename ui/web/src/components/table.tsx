@@ -24,7 +24,7 @@ import {
 import { useKeys } from '../app/keyboard'
 import { useUrl } from '../app/url'
 import { useT } from '../i18n'
-import type { Column } from './column'
+import { minWidth, type Column } from './column'
 import { TableFooter, type Paging } from './table-footer'
 
 /** The indexes of the first and the last of some rows. */
@@ -181,8 +181,13 @@ export function Table<R>(p: TableProps<R>) {
   })
   const onClick = useCallback((i: number, e: React.MouseEvent) => latest.current(i, e), [])
 
-  // A column that can grow can also shrink a little, before the table scrolls sideways.
-  const grid = visible.map((c) => (c.grow ? `minmax(${0.75 * c.width}px, ${c.grow}fr)` : `${c.width}px`)).join(' ')
+  const grid = useMemo(
+    () =>
+      visible
+        .map((c) => (c.grow ? `minmax(${minWidth(c, p.rows)}px, ${c.grow}fr)` : `${minWidth(c, p.rows)}px`))
+        .join(' '),
+    [visible, p.rows],
+  )
   return (
     <div className="fill">
       <div

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { Group, Overview, Topic } from '../api/types'
-import { laggingGroups, isUnconsumed, unconsumedTopicCount } from './backlog'
+import { isBehind, isUnconsumed, unconsumedTopicCount } from './backlog'
 
 const now = 1_000_000
 const group = (name: string, lagMessages: number, seconds: number, online = true) =>
@@ -14,7 +14,7 @@ it('a group is behind if its backlog is old or large, or it is offline', () => {
     group('gone', 1, 1, false),
     group('fast', 5000, 5),
   ]
-  expect(laggingGroups({ worst, node: { now } } as Overview).map((g) => g.name)).toEqual(['many', 'slow', 'gone'])
+  expect(worst.filter((g) => isBehind(g, now)).map((g) => g.name)).toEqual(['many', 'slow', 'gone'])
 })
 
 it('counts unconsumed topics, including those not listed', () => {

@@ -8,8 +8,6 @@ import type { Group, Overview, Topic } from '../api/types'
 export const isBehind = (g: Group, now: number) =>
   g.lagMessages > 0 && (!g.online || now - g.oldestWaitingAt > (g.lagMessages >= 100 ? 10e3 : 60e3))
 
-export const laggingGroups = (o: Overview) => o.worst.filter((g) => isBehind(g, o.node.now))
-
 /** Returns the number of topics without consumers. The list in the response may be truncated. */
 export const unconsumedTopicCount = (o: Overview) => o.unreadTopics ?? o.unread.length
 

@@ -19,7 +19,9 @@ const interrupting = [
  */
 export function concerns(c: Pick<Change, 'kind' | 'topic' | 'group'>, scope: ChangeScope): boolean {
   const named = !!(c.topic || c.group)
-  return scope.topic || scope.group ? named || c.kind === 'deploy' || interrupting.includes(c.kind) : !named
+  return scope.topic || scope.group
+    ? named || ['deploy', 'rollout'].includes(c.kind) || interrupting.includes(c.kind)
+    : !named
 }
 
 /** Returns the change closest to position `at`, if it is within maxDistance. x returns a change's position. */

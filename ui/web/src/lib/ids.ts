@@ -50,7 +50,7 @@ function address(h: string): string {
 
 export type Suggestion =
   | { kind: 'id'; id: string; identity?: DecodedId }
-  | { kind: 'topic' | 'group' | 'producer' | 'client' | 'key' | 'trace'; name: string }
+  | { kind: 'application' | 'topic' | 'group' | 'producer' | 'client' | 'key' | 'trace'; name: string }
   | { kind: 'tag'; name: string; topic: string }
   | { kind: 'found'; name: string; how: string; topic: string; at: number; text: string }
   | ({ kind: 'error' } & FoundError)
@@ -70,7 +70,13 @@ export function lookalikeNames(name: string, known: string[]): string[] {
   return known.filter((k) => k !== name && normalize(k) !== '' && normalize(k) === normalize(name))
 }
 
-export type Names = { topics: string[]; groups: string[]; producers: string[]; clients: string[] }
+export type Names = {
+  applications?: string[]
+  topics: string[]
+  groups: string[]
+  producers: string[]
+  clients: string[]
+}
 
 /** The keys, tags and errors in the trail that contain the search text. */
 export type PartialMatches = {
@@ -100,9 +106,10 @@ export function suggest(text: string, names: Names, partial?: PartialMatches): S
   const trace: Suggestion[] = traceLike.test(s) ? [{ kind: 'trace', name: s }] : []
   if (hex32) found.push(...trace)
   const lower = s.toLowerCase()
-  const lists: ['topic' | 'group' | 'producer' | 'client', string[]][] = [
+  const lists: ['application' | 'topic' | 'group' | 'producer' | 'client', string[]][] = [
     ['topic', names.topics],
     ['group', names.groups],
+    ['application', names.applications ?? []],
     ['producer', names.producers],
     ['client', names.clients],
   ]

@@ -66,7 +66,17 @@ it('lists a lost node once, with its effects', () => {
     overview,
   )
   expect(rows(all)).toEqual(['major cluster-problem west node-down member-out-of-sync'])
-  expect(incidentsOf(all, en)[0].effects).toEqual(['a'])
+  expect(incidentsOf(all, en)[0].effects).toEqual([{ text: 'a', page: '' }])
+})
+
+it('lists an outage once under its application, but shows a group its own finding', () => {
+  const part = finding('b', 'pace', { groups: ['cart-add'], severity: 'critical', partOf: 'a', application: 'cart' })
+  const outage = finding('a', 'application-down', { groups: ['cart-add'], severity: 'critical', application: 'cart' })
+  const cause = { kind: 'application', name: 'cart' }
+  const all = sources([outage, part], [alert('group-offline', { consumer_group: 'cart-remove' }, { cause })])
+  expect(rows(all)).toEqual(['critical application-down cart group-offline'])
+  expect(incidentsOf(all, en)[0].effects).toHaveLength(2)
+  expect(problemsOf(all.found, [], { group: 'cart-add' }, en).map((i) => i.id)).toContain('b')
 })
 
 it('keeps the alerts about two limits of one node apart', () => {

@@ -8,7 +8,7 @@ import { count, duration } from './format'
 /** The severities, the highest first. A notice has done no harm, and does not count as an incident. */
 const severities = ['critical', 'major', 'warning', 'notice']
 
-type Subject = { group?: string; topic?: string; node?: string; brokerGroup?: string }
+type Subject = { application?: string; group?: string; topic?: string; node?: string; brokerGroup?: string }
 
 export type Incident = Subject & {
   id: string
@@ -25,8 +25,8 @@ export type Incident = Subject & {
   page: string
   finding?: Finding
   alerts: AlertSummary[]
-  /** The observations of other findings that follow from this one. */
-  effects: string[]
+  /** The other problems that follow from this one. */
+  effects: { text: string; page: string }[]
 }
 
 /** The kind of finding that an alert rule is about, where the two have different names. */
@@ -41,21 +41,24 @@ const kindOfRule: Record<string, string> = {
   'many-retries': 'retry-storm',
 }
 
-export const subjectOf = (s: Subject): string => s.group ?? s.topic ?? s.node ?? s.brokerGroup ?? ''
+export const subjectOf = (s: Subject): string => s.group ?? s.topic ?? s.application ?? s.node ?? s.brokerGroup ?? ''
 
 const rank = (i: Incident): number => severities.indexOf(i.severity)
 
 /** Removes the subject from the start of a sentence, and an error from its end. Both have their own place. */
 function observation(text: string, subject: Subject, error = ''): string {
-  const name = subject.group ?? subject.topic
+  const name = subject.group ?? subject.topic ?? subject.application
   if (name && text.startsWith(name + '：')) text = text.slice(name.length + 1)
   if (name && text.startsWith(name + ': ')) text = text.slice(name.length + 2).replace(/^./, (c) => c.toUpperCase())
   return error && text.endsWith(error) ? text.slice(0, -error.length).replace(/: $/, '.').replace(/：$/, '。') : text
 }
 
+const applicationDown = 'application-down'
+
 export function ofFinding(f: Finding, team?: string): Incident {
   const { problem, node, group: brokerGroup, error } = f.values
-  const subject = problem ? { node, brokerGroup } : f.groups.length ? { group: f.groups[0] } : { topic: f.topics[0] }
+  const own = f.code === applicationDown ? {} : f.groups.length ? { group: f.groups[0] } : { topic: f.topics[0] }
+  const subject = { application: f.application, ...(problem ? { node, brokerGroup } : own) }
   return {
     ...subject,
     id: f.id,
@@ -168,7 +171,12 @@ export function problemsOf(
   t: Dictionary,
 ): Incident[] {
   const concerns = (i: Incident): boolean => (group ? i.group === group : !!topic && i.topic === topic)
-  return incidentsOf({ found, alerts: { firing } }, t).filter((i) => i.finding || concerns(i))
+  // The page of a group shows the group's own finding, even if that is a part of an outage.
+  const active = found.active.map((f) => ({ ...f, partOf: undefined }))
+  const own = firing.map((l) => ({ ...l, alarm: { ...l.alarm, cause: undefined } }))
+  return incidentsOf({ found: { ...found, active }, alerts: { firing: own } }, t).filter(
+    (i) => i.finding || concerns(i),
+  )
 }
 
 /** Reports whether a problem is an incident. The others are warnings. */
@@ -178,6 +186,17 @@ export const isIncident = (i: Incident): boolean => i.severity === 'critical' ||
 const followsFromNodeDown = (i: Incident, down: number[]): boolean =>
   i.problem === 'no-redundancy' ||
   (i.problem === 'member-out-of-sync' && !i.finding && down.includes(Number(i.alerts[0]?.alarm.labels.member)))
+
+/** Returns the problem beneath which another one is listed: its application's outage, or a node that is down. */
+function causeOf(i: Incident, all: Incident[], unreachable: number[]): Incident | undefined {
+  if (i.code === applicationDown || i.problem === 'node-down') return undefined
+  const stated = i.alerts.find((l) => l.alarm.cause && !l.alarm.cause.suspected)?.alarm.cause
+  const isOutage = (c: Incident): boolean =>
+    c.id === i.finding?.partOf ||
+    (c.code === applicationDown && stated?.kind === 'application' && c.application === stated.name)
+  const isOfNode = followsFromNodeDown(i, unreachable) || stated?.kind === 'node'
+  return all.find((c) => isOutage(c) || (isOfNode && c.problem === 'node-down'))
+}
 
 export type Sources = { found?: Findings; alerts?: AlertList; overview?: Overview }
 type ProblemSources = Omit<Sources, 'alerts'> & { alerts?: Pick<AlertList, 'firing'> }
@@ -201,15 +220,17 @@ export function incidentsOf({ found, alerts, overview }: ProblemSources, t: Dict
     if (same) absorb(same, next)
     else merged.push(next)
   }
-  const down = merged.find((i) => i.problem === 'node-down')
-  const effects = down
-    ? merged.filter((i) => followsFromNodeDown(i, overview ? unreachableReplicas(overview.node) : []))
-    : []
-  for (const effect of effects) {
-    absorb(down!, effect)
-    if (effect.finding) down!.effects.push(effect.observation)
-  }
-  return merged.filter((i) => !effects.includes(i)).sort((a, b) => rank(a) - rank(b))
+  const unreachable = overview ? unreachableReplicas(overview.node) : []
+  const roots = merged.filter((i) => {
+    const cause = causeOf(i, merged, unreachable)
+    if (!cause) return true
+    absorb(cause, i)
+    const name = i.group ?? i.topic
+    if (name) cause.effects.push({ text: `${name}: ${i.observation}`, page: i.page })
+    else if (i.finding) cause.effects.push({ text: i.observation, page: '' })
+    return false
+  })
+  return roots.sort((a, b) => rank(a) - rank(b))
 }
 
 export type Gap = { id: string; text: string }

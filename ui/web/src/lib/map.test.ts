@@ -1,6 +1,18 @@
 import { describe, expect, it } from 'vitest'
 import type { MapEdge, TrafficMap } from '../api/types'
-import { edgesAround, failureRatio, fromOf, isMeasured, layoutMap, toOf, unconsumedTopics, worstEdge } from './map'
+import {
+  backbone,
+  excerpt,
+  neighborhood,
+  edgesAround,
+  failureRatio,
+  fromOf,
+  isMeasured,
+  layoutMap,
+  toOf,
+  unconsumedTopics,
+  worstEdge,
+} from './map'
 
 const line = (from: string, to: string, more: Partial<MapEdge> = {}): MapEdge => {
   const [fromKind = '', fromName = ''] = from.split(':')
@@ -95,5 +107,39 @@ describe('the map', () => {
     const at = (key: string) => p.nodes.find((n) => n.key === key)!.x
     expect(at('producer:checkout')).toBeLessThan(at('topic:orders'))
     expect(at('group:billing')).toBeLessThan(at('topic:payments'))
+  })
+})
+
+describe('applications', () => {
+  const node = (kind: string, name: string) => ({ kind, name, clients: 1, deadLetters: 0 })
+  const nodes = Array.from({ length: 12 }, (_, i) => node('application', `a${i}`))
+  const ring = nodes.map((n, i) => line(`application:${n.name}`, `application:a${(i + 1) % 12}`))
+  const ends = (all: MapEdge[]) => all.map((l) => `${l.from}>${l.to}`).join(' ')
+
+  it('draws few edges whole, and breaks many into short trees', () => {
+    expect(backbone(ring, 12)).toEqual(ring)
+    expect(ends(backbone(ring, 11))).toBe('a0>a1 a1>a2 a2>a3 a3>a4 a5>a6 a6>a7 a7>a8 a8>a9 a10>a11')
+  })
+  it('keeps a troubled application and its sender in an excerpt', () => {
+    const drawn = excerpt({ nodes, lines: ring }, ['application:a9', 'application:gone'], 3)
+    expect(drawn.nodes.map((n) => n.name)).toEqual(['a0', 'a8', 'a9'])
+    expect(ends(drawn.lines)).toBe('a8>a9')
+  })
+  it('draws a neighbor on both sides if it both sends and reads', () => {
+    const around = [
+      line('application:a0', 'topic:asks'),
+      line('topic:asks', 'application:a1'),
+      line('application:a1', 'topic:answers'),
+      line('topic:answers', 'application:a0'),
+    ]
+    const all = [...nodes, node('topic', 'asks'), node('topic', 'answers')]
+    const drawn = neighborhood({ nodes: all, lines: around }, 'application:a1', 80)
+    const placed = layoutMap(
+      drawn.nodes,
+      drawn.lines,
+      () => 50,
+      () => '',
+    ).nodes.toSorted((a, b) => a.x - b.x)
+    expect(placed.map((n) => n.node.name)).toEqual(['a0', 'asks', 'a1', 'answers', 'a0'])
   })
 })

@@ -2,6 +2,7 @@
 import dagre from '@dagrejs/dagre'
 import type { MapEdge, MapNode, TrafficMap } from '../api/types'
 
+export const highFailureRatio = 0.05
 export const maxDrawnEdges = 80 // more would be unreadable
 
 /** The sizes of a layout, in px. */
@@ -10,6 +11,7 @@ const roomy: Spacing = { nodeHeight: 34, nodesep: 14, edgesep: 20, ranksep: 56 }
 export const tight: Spacing = { nodeHeight: 22, nodesep: 4, edgesep: 6, ranksep: 80 }
 
 export const keyOf = (kind: string, name: string) => `${kind}:${name}`
+export const nameOf = (key: string) => key.slice(key.indexOf(':') + 1)
 export const fromOf = (l: MapEdge) => keyOf(l.fromKind, l.from)
 export const toOf = (l: MapEdge) => keyOf(l.toKind, l.to)
 
@@ -62,6 +64,81 @@ export function unconsumedTopics(m: TrafficMap): string[] {
   return m.map.linesLeftOut > 0 ? [] : [...new Set(sent)].sort()
 }
 
+export type Graph = { nodes: MapNode[]; lines: MapEdge[] }
+
+/** Returns the nodes at which some edges start or end. */
+export function nodesOf(nodes: MapNode[], lines: MapEdge[]): MapNode[] {
+  const used = new Set(lines.flatMap((l) => [fromOf(l), toOf(l)]))
+  return nodes.filter((n) => used.has(keyOf(n.kind, n.name)))
+}
+
+const maxColumns = 5
+
+/**
+ * Returns all edges between different nodes if there are at most `few`. Otherwise it returns the busiest that form trees of up to
+ * five columns, which keeps every node readable. `lines` has the busiest first.
+ */
+export function backbone(lines: MapEdge[], few: number): MapEdge[] {
+  const between = lines.filter((l) => fromOf(l) !== toOf(l))
+  if (between.length <= few) return between
+  const parents = new Map<string, string>()
+  const heights = new Map<string, number>() // columns from a node to its farthest leaf
+  const pathFrom = (key: string): string[] => (parents.has(key) ? [key, ...pathFrom(parents.get(key)!)] : [key])
+  return between.filter((l) => {
+    const [path, to] = [pathFrom(fromOf(l)), toOf(l)]
+    const height = heights.get(to) ?? 1
+    if (parents.has(to) || path.includes(to) || path.length + height > maxColumns) return false
+    parents.set(to, fromOf(l))
+    path.forEach((key, i) => heights.set(key, Math.max(heights.get(key) ?? 1, height + i + 1)))
+    return true
+  })
+}
+
+/** Returns up to `limit` nodes with their backbone: the troubled ones, their busiest senders, and then the busiest others. */
+export function excerpt({ nodes, lines }: Graph, troubled: string[], limit: number): Graph {
+  const all = new Set(nodes.map((n) => keyOf(n.kind, n.name)))
+  const senders = troubled.flatMap((key) =>
+    lines
+      .filter((l) => toOf(l) === key)
+      .slice(0, 1)
+      .map(fromOf),
+  )
+  const kept = new Set([...new Set([...troubled, ...senders, ...all])].filter((key) => all.has(key)).slice(0, limit))
+  return {
+    nodes: nodes.filter((n) => kept.has(keyOf(n.kind, n.name))),
+    lines: backbone(
+      lines.filter((l) => kept.has(fromOf(l)) && kept.has(toOf(l))),
+      limit,
+    ),
+  }
+}
+
+/** Marks the kind of a node that is drawn downstream of a focused application. The same node may also be drawn upstream. */
+const downstream = '>'
+
+/** Removes that mark from a node's key or kind. */
+export const originOf = (key: string): string => (key.startsWith(downstream) ? key.slice(1) : key)
+
+/**
+ * Arranges the edges around an application in five columns: senders, the topics that it reads, itself, the topics that it sends to, and
+ * their readers. It keeps the `limit` busiest edges, but none that would lead nowhere.
+ */
+export function neighborhood({ nodes, lines }: Graph, center: string, limit: number): Graph {
+  const marked = (kind: string): string => downstream + kind
+  const own = lines.filter((l) => fromOf(l) === center || toOf(l) === center).slice(0, limit / 2)
+  const reads = own.filter((l) => toOf(l) === center)
+  const sends = own.filter((l) => fromOf(l) === center)
+  const further = lines.flatMap((l): MapEdge[] => {
+    if (fromOf(l) === center || toOf(l) === center) return []
+    if (reads.some((r) => fromOf(r) === toOf(l))) return [l]
+    return sends.some((s) => toOf(s) === fromOf(l))
+      ? [{ ...l, fromKind: marked(l.fromKind), toKind: marked(l.toKind) }]
+      : []
+  })
+  const drawn = [...reads, ...sends.map((l) => ({ ...l, toKind: marked(l.toKind) })), ...further].slice(0, limit)
+  return { nodes: nodesOf([...nodes, ...nodes.map((n) => ({ ...n, kind: marked(n.kind) }))], drawn), lines: drawn }
+}
+
 export type PlacedNode = { node: MapNode; key: string; x: number; y: number; w: number; h: number }
 export type PlacedEdge = { line: MapEdge; path: string; x: number; y: number }
 export type MapLayout = { width: number; height: number; nodes: PlacedNode[]; lines: PlacedEdge[] }
@@ -76,9 +153,7 @@ export function layoutMap(
   const g = new dagre.graphlib.Graph({ multigraph: false })
   g.setGraph({ rankdir: 'LR', nodesep, edgesep, ranksep, marginx: 16, marginy: 12 })
   g.setDefaultEdgeLabel(() => ({}))
-  const used = new Set(lines.flatMap((l) => [fromOf(l), toOf(l)]))
-  const drawn = nodes.filter((n) => used.has(keyOf(n.kind, n.name)))
-  for (const node of drawn)
+  for (const node of nodes)
     g.setNode(keyOf(node.kind, node.name), { width: widthOf(node.name) + 34, height: nodeHeight })
   for (const l of lines)
     g.setEdge(fromOf(l), toOf(l), {
@@ -92,7 +167,7 @@ export function layoutMap(
   return {
     width: Math.ceil(size.width ?? 0),
     height: Math.ceil(size.height ?? 0),
-    nodes: drawn.map((node) => {
+    nodes: nodes.map((node) => {
       const key = keyOf(node.kind, node.name)
       const p = g.node(key) as { x: number; y: number; width: number; height: number }
       return { node, key, x: p.x - p.width / 2, y: p.y - p.height / 2, w: p.width, h: p.height }

@@ -16,3 +16,10 @@ export function lastEntry(list: string): [before: string, last: string] {
   const start = Math.max(list.lastIndexOf(','), list.lastIndexOf('，')) + 1
   return [start ? list.slice(0, start) + ' ' : '', list.slice(start).trim()]
 }
+
+export const maxShortName = 24 // characters
+
+export const isLong = (name: string): boolean => name.length > maxShortName
+
+/** Returns the class of an element that shows a name. In a table, a long name takes two lines. */
+export const nameClass = (name: string): string => (isLong(name) ? 'name long' : 'name')

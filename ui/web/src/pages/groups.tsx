@@ -7,11 +7,12 @@ import { Sparkline } from '../charts/sparkline'
 import { useT, type Dictionary } from '../i18n'
 import { openTab } from '../lib/base-path'
 import { count } from '../lib/format'
+import { nameClass } from '../lib/names'
 import { samplesOf, trendOf } from '../lib/counters'
 import { Loaded, StatusMessage } from '../components/states'
 import type { Column } from '../components/column'
 import { ChoiceFilter, TeamFilter, TextFilter, ToggleFilter } from '../components/filters'
-import { SeverityTag } from '../components/findings'
+import { Health } from '../components/health'
 import { Age, AppLink } from '../components/inline'
 import { Table } from '../components/table'
 import { ListActions, useSelection } from './manage/list'
@@ -21,26 +22,8 @@ import { Rate } from './topics'
 const sortColumns = sortable(
   'name team description rate state members lag oldest subscriptions model type out retries health failures deadLetters',
 )
-const stateIds = ['problem', 'behind', 'needy', 'online', 'offline', 'differ']
+const stateIds = ['problem', 'behind', 'needy', 'online', 'offline', 'differ', 'unused']
 const consumerCount = (g: Group) => g.consumers ?? 0
-
-function Health({ group }: { group: Group }): ReactNode {
-  const w = useT().lists.groups
-  const health = group.status?.health ?? 'unknown'
-  return (
-    <span data-test="health" data-health={health}>
-      {health === 'ok' ? (
-        <span className="ok">✓ {w.healthy}</span>
-      ) : health === 'unknown' ? (
-        <span className="none" title={w.unknownHint}>
-          ? {w.unknown}
-        </span>
-      ) : (
-        <SeverityTag severity={health} />
-      )}
-    </span>
-  )
-}
 
 /** Shows whether a group is connected. It has no color, because being online does not make a group healthy. */
 function connectionOf(g: Group, t: Dictionary): string {
@@ -93,7 +76,12 @@ function useColumns(): Column<Group>[] {
         width: 180,
         grow: 2,
         value: (g) => g.name,
-        render: (g) => <span title={g.name}>{g.name}</span>,
+        name: (g) => g.name,
+        render: (g) => (
+          <span className={nameClass(g.name)} title={g.name}>
+            {g.name}
+          </span>
+        ),
       },
       {
         id: 'health',
@@ -101,7 +89,14 @@ function useColumns(): Column<Group>[] {
         width: 112,
         worstFirst: true,
         value: (g) => g.status?.health ?? 'unknown',
-        render: (g) => <Health group={g} />,
+        render: (g) =>
+          g.status?.unused ? (
+            <span className="dim" title={t.lists.unused.reasons[g.status.unused]}>
+              {t.lists.unused.label}
+            </span>
+          ) : (
+            <Health health={g.status?.health} />
+          ),
       },
       {
         id: 'failures',
@@ -234,7 +229,10 @@ export function GroupsPage() {
           params: { group: g.name } as never,
           search: rangeParamsOf(params) as never,
         })
-  const withCount = (id: string, label: string) => ({ id, label: `${label} ${count(data?.states[id] ?? 0)}` })
+  const withCount = (id: string, label: string) => ({
+    id,
+    label: data ? `${label} ${count(data.states[id] ?? 0)}` : label,
+  })
   const states = [
     { id: 'all', label: t.groups.all },
     withCount('problem', t.lists.groups.withProblems),
@@ -245,6 +243,7 @@ export function GroupsPage() {
   if (params.state === 'needy' || data?.states.needy) states.push(withCount('needy', t.groups.needsAttention))
   if (params.state === 'differ' || data?.states.differ)
     states.push(withCount('differ', t.groups.inconsistentSubscriptions))
+  if (params.state === 'unused' || data?.states.unused) states.push(withCount('unused', t.lists.unused.filter))
   return (
     <>
       <div className="head">
@@ -258,6 +257,7 @@ export function GroupsPage() {
         <ChoiceFilter name="state" label={t.groups.state} defaultValue="all" options={states} />
         <ToggleFilter name="system" label={t.groups.system} />
       </div>
+      {params.state === 'unused' && <p className="strip dim">{t.lists.unused.listText}</p>}
       <Loaded query={list.query}>
         {({ total }) => (
           <Table

@@ -9,10 +9,11 @@ import { openTab } from '../lib/base-path'
 import { isUnconsumed } from '../lib/backlog'
 import { bytes, count, hue, rate } from '../lib/format'
 import { samplesOf, trendOf } from '../lib/counters'
+import { isLong, nameClass } from '../lib/names'
 import { Loaded, StatusMessage } from '../components/states'
 import type { Column } from '../components/column'
 import { ChoiceFilter, TeamFilter, TextFilter, ToggleFilter } from '../components/filters'
-import { Age, GroupName, Swatch } from '../components/inline'
+import { Age, AppLink, GroupName, Swatch } from '../components/inline'
 import { Table } from '../components/table'
 import { ListActions, useSelection } from './manage/list'
 import { sortable, usePagedList } from './manage/paged'
@@ -35,8 +36,9 @@ function useColumns(): Column<Topic>[] {
         width: 200,
         grow: 2,
         value: (r) => r.name,
+        name: (r) => r.name,
         render: (r) => (
-          <span className="cut" title={r.name}>
+          <span className={nameClass(r.name)} title={r.name}>
             <Swatch name={r.name} /> {r.name} {r.order && <span className="tag">{c.ordered}</span>}
           </span>
         ),
@@ -131,12 +133,19 @@ function GroupLinks({ topic }: { topic: Topic }) {
     ) : (
       <span className="dim">{topic.hiddenGroups ? t.teams.hiddenGroups : '–'}</span>
     )
+  const hint = topic.groups.slice(0, 20).join('\n')
+  if (topic.groups.some(isLong))
+    return (
+      <AppLink to="/topics/$topic" params={{ topic: topic.name }} search={{ tab: 'groups' }} title={hint}>
+        {t.lists.groups.summary(count(topic.groups.length), [])}
+      </AppLink>
+    )
   return (
-    <span className="cut" title={topic.groups.slice(0, 20).join('\n')}>
+    <span className="cut" title={hint}>
       {topic.groups.map((g, i) => (
         <span key={g}>
           {i > 0 && ', '}
-          <GroupName name={g} maxLength={24} />
+          <GroupName name={g} />
         </span>
       ))}
     </span>

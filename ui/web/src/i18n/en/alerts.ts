@@ -23,6 +23,8 @@ export const alerts = {
   value: 'Value',
   since: 'Since',
   state: 'State',
+  causedBy: (kind: string, name: string, suspected: boolean) =>
+    `${kind === 'node' ? 'Node' : 'Application'} ${name} is down${suspected ? ', which may be the cause' : ''}.`,
   acknowledgedBy: 'Acknowledged by',
   notAcknowledged: 'not acknowledged',
   mutedUntil: 'muted until',

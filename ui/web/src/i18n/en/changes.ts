@@ -11,6 +11,7 @@ export const changes = {
     group: 'group',
     reset: 'offset reset',
     deploy: 'deploy',
+    rollout: 'rollout',
     refusal: 'rejected',
     config: 'settings',
     access: 'access',

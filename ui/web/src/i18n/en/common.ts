@@ -3,6 +3,7 @@ import { counted } from './plural'
 
 export const common = {
   pages: {
+    applications: 'Applications',
     overview: 'Overview',
     traffic: 'Traffic',
     messages: 'Messages',
@@ -107,6 +108,8 @@ export const common = {
     failed: (why: string) => `Partial key search failed: ${why}`,
   },
   suggestions: {
+    application: (n: string) => `application ${n}`,
+    applicationHint: 'instances, health, what it reads and sends',
     topic: (n: string) => `topic ${n}`,
     group: (n: string) => `consumer group ${n}`,
     client: (n: string) => `client ${n}`,

@@ -29,6 +29,7 @@ export const findings = {
     members: 'View consumers',
     queues: 'View queues',
     subscriptions: 'View subscriptions',
+    applications: 'Open application',
     groups: 'Open group',
     topics: 'Open topic',
     message: 'Open message',

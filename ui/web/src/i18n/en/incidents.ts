@@ -11,10 +11,14 @@ export const incidents = {
   warnings: (n: number) => counted(n, 'warning'),
   problem: 'Problem',
   evidence: 'Evidence',
-  kinds: { group: 'consumer group', topic: 'topic', node: 'node', brokerGroup: 'broker group' } as Record<
-    string,
-    string
-  >,
+  affected: (n: number): string => (n === 1 ? 'Application:' : 'Applications:'),
+  kinds: {
+    application: 'application',
+    group: 'consumer group',
+    topic: 'topic',
+    node: 'node',
+    brokerGroup: 'broker group',
+  } as Record<string, string>,
   acknowledged: 'acknowledged',
   muted: 'muted',
   deadRate: (interval: string) => `Dead letters per ${interval}`,

@@ -1,6 +1,7 @@
 import { access } from './access'
 import { alerting } from './alerting'
 import { alerts } from './alerts'
+import { applications } from './applications'
 import { handlers } from './handlers'
 import { analysis, resendOptions, causes, notes } from './analysis'
 import { migration } from './migration'
@@ -47,6 +48,7 @@ export const en = {
   access,
   alerting,
   alerts,
+  applications,
   audit,
   migration,
   bodies,

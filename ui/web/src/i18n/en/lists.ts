@@ -11,10 +11,25 @@ export const lists = {
   noneOfTeam: (team: string) => `Nothing here belongs to the team “${team}”.`,
   nameRequired: 'Enter a name.',
   search: {
-    placeholder: 'Search by message ID, key, topic, group, client or error',
+    placeholder: 'Search by message ID, key, application, topic, group or error',
     error: (title: string) => `Error: ${title}`,
     moreErrors: 'More errors match; type more to narrow them.',
     coverage: 'Errors, and parts of the keys of failed or rejected messages, are found for the last 24 hours.',
+  },
+  unused: {
+    filter: 'unused',
+    label: 'Unused',
+    total: (n: string, lag: string) => `${counted(n, 'unused group')} with ${counted(lag, 'unread message')}`,
+    reasons: {
+      'never-seen': 'No consumer of this group has been seen, so it has no findings and no alerts.',
+      marked: 'This group is marked as unused, so it has no findings and no alerts until a consumer connects.',
+    } as Record<string, string>,
+    listText:
+      'These groups have no findings and no alerts. To remove some with their offsets, select them and choose Delete.',
+    mark: 'Mark as unused',
+    marked: (group: string) => `${group} is unused until a consumer connects`,
+    expect: 'Expect consumers',
+    expected: (group: string) => `${group} is watched again`,
   },
   groups: {
     summary: (n: string, parts: string[]) => [counted(n, 'group'), ...parts].join(', '),

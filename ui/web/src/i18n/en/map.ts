@@ -3,7 +3,16 @@ import { counted } from './plural'
 
 export const map = {
   title: 'Map',
-  subtitle: 'Message flow between producers, topics and consumer groups',
+  level: 'Level of detail',
+  groupsLevel: 'Topics and groups',
+  applications: (n: number) => `${counted(n, 'application')} sent or read messages.`,
+  withIncidents: (names: string, n: number) => `${names} ${n === 1 ? 'has an incident' : 'have incidents'}.`,
+  neighbors: (name: string, from: number, to: number) =>
+    `${name} reads from ${counted(from, 'other application')} and sends to ${to}.`,
+  drawnBackbone: (n: string, all: string) =>
+    `The map shows ${n} of ${all} connections, at most one into each application; the table lists them all.`,
+  applicationsLegend:
+    'Applications are inferred from their clients unless declared. Click one to see its topics and neighbors.',
   counts: (producers: string, topics: string, groups: string) =>
     `Messages flow from ${producers} through ${topics} to ${groups}.`,
   producers: (n: number) => (n === 1 ? '1 producer' : `${n} producers`),
@@ -15,7 +24,10 @@ export const map = {
   unconsumed: (names: string) => `No consumer group read from ${names}.`,
   more: (n: number) => `and ${n} more`,
   empty: 'No messages were sent or consumed in this time range',
-  kinds: { producer: 'producer', topic: 'topic', group: 'consumer group' } as Record<string, string>,
+  kinds: { application: 'application', producer: 'producer', topic: 'topic', group: 'consumer group' } as Record<
+    string,
+    string
+  >,
   focus: 'Click to show only upstream and downstream',
   focusedOn: (name: string) => `Focused on ${name}`,
   open: (name: string) => `Open ${name}`,
@@ -35,6 +47,7 @@ export const map = {
   evidence: 'Evidence',
   evidenceKinds: {
     recorded: 'broker records',
+    apportioned: 'share of sends',
     trace: 'traces',
     keys: 'keys',
     process: 'same process',

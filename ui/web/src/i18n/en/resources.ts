@@ -8,14 +8,13 @@ export const overview = {
   unconsumed: (n: number) => `${counted(n, 'topic')} without consumers`,
   topics: (n: string) => counted(n, 'topic'),
   groups: (n: string) => counted(n, 'consumer group'),
-  clients: (n: string) => counted(n, 'client'),
   nodes: (n: string) => counted(n, 'node'),
   toAck: 'Time from send to ack',
   toAckNote:
     'From storing a message to a group’s acknowledgement, by the time at which it was stored. Estimated to within a factor of two. Messages that are not acknowledged yet are left out.',
   median: 'median',
   noAcks: 'No message of this time range has been acknowledged.',
-  mapShows: (n: string, all: string) => `${n} of ${all} connections`,
+  mapShows: (n: string, all: string) => `${n} of ${all}, with their busiest connections`,
   openMap: 'Open map',
   nameServer: 'Name server',
   grpc: 'gRPC endpoint',
@@ -136,6 +135,7 @@ export const eventKinds: Record<string, string> = {
   stop: 'stop',
   subscription: 'subscription',
   deploy: 'deploy',
+  rollout: 'rollout',
 }
 
 export const topics = {

@@ -23,6 +23,8 @@ export const alerts: typeof en = {
   value: '当前值',
   since: '开始于',
   state: '状态',
+  causedBy: (kind, name, suspected) =>
+    `${kind === 'node' ? '节点' : '应用'} ${name} 已下线${suspected ? '，可能是原因' : ''}。`,
   acknowledgedBy: '确认人',
   notAcknowledged: '未确认',
   mutedUntil: '静默至',

@@ -2,6 +2,7 @@
 const subjects: Record<string, string> = {
   alert: '告警',
   alerting: '告警设置',
+  application: '应用',
   audit: '审计日志',
   client: '客户端',
   cluster: '集群',
@@ -82,6 +83,7 @@ const actions: Record<string, string> = {
   'finding.forget-normal': '取消正常标记',
   'finding.mark-normal': '标记为正常',
   'group.dispatch': '触发消息分发',
+  'group.mark-unused': '标记消费组为未使用',
   'group.set-deadline': '设置消费时限',
   'group.set-mode': '设置消费模式',
   'group.set-rate-limit': '设置消费限速',

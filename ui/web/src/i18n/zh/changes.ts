@@ -10,6 +10,7 @@ export const changes: typeof en = {
     group: '消费组',
     reset: '重置消费进度',
     deploy: '发布',
+    rollout: '滚动发布',
     refusal: '被拒绝',
     config: '配置',
     access: '权限',

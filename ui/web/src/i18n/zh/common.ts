@@ -3,6 +3,7 @@ import { cn } from './units'
 
 export const common: typeof en = {
   pages: {
+    applications: '应用',
     overview: '总览',
     traffic: '流量',
     messages: '消息',
@@ -105,6 +106,8 @@ export const common: typeof en = {
     failed: (why) => `Key 模糊查询失败：${why}`,
   },
   suggestions: {
+    application: (n) => `应用 ${n}`,
+    applicationHint: '实例、健康状况、收发的主题',
     topic: (n) => `主题 ${n}`,
     group: (n) => `消费组 ${n}`,
     client: (n) => `客户端 ${n}`,

@@ -24,6 +24,7 @@ export const findings: typeof english = {
   unrouted: (n) => `有 ${n} 条重要或紧急告警没有匹配的接收方。`,
   addReceiver: '添加接收方',
   links: {
+    applications: '查看应用',
     resume: '恢复消费',
     limit: '调整限速',
     unblock: '解除阻塞',

@@ -2,6 +2,7 @@ import type { en } from '../en'
 import { access } from './access'
 import { alerting } from './alerting'
 import { alerts } from './alerts'
+import { applications } from './applications'
 import { handlers } from './handlers'
 import { analysis, resendOptions, causes, notes } from './analysis'
 import { migration } from './migration'
@@ -48,6 +49,7 @@ export const zh: typeof en = {
   access,
   alerting,
   alerts,
+  applications,
   audit,
   migration,
   bodies,

@@ -11,10 +11,24 @@ export const lists: typeof en = {
   noneOfTeam: (team) => `这里没有属于团队“${team}”的内容。`,
   nameRequired: '请输入名称。',
   search: {
-    placeholder: '消息 ID、Key、主题、消费组、客户端、错误…',
+    placeholder: '消息 ID、Key、应用、主题、消费组、错误…',
     error: (title) => `错误：${title}`,
     moreErrors: '还有更多匹配的错误，请继续输入。',
     coverage: '错误和 Key 的模糊查询仅覆盖最近 24 小时内失败或被拒绝的消息。',
+  },
+  unused: {
+    filter: '未使用',
+    label: '未使用',
+    total: (n, lag) => `${n} 个未使用的消费组，共 ${lag} 条消息未消费`,
+    reasons: {
+      'never-seen': '从未见过该消费组的消费者，因此不会产生诊断结果和告警。',
+      marked: '该消费组已标记为未使用，在有消费者连接之前不会产生诊断结果和告警。',
+    },
+    listText: '这些消费组不会产生诊断结果和告警。如需连同消费位点一起移除，勾选后点击“删除”。',
+    mark: '标记为未使用',
+    marked: (group) => `${group} 已标记为未使用，直到有消费者连接`,
+    expect: '应当有消费者',
+    expected: (group) => `已恢复对 ${group} 的监控`,
   },
   groups: {
     summary: (n, parts) => [`${n} 个消费组`, ...parts].join('，'),

@@ -2,7 +2,13 @@ import type { map as en } from '../en/map'
 
 export const map: typeof en = {
   title: '流向图',
-  subtitle: '生产者、主题与消费组之间的消息流向',
+  level: '显示粒度',
+  groupsLevel: '主题与消费组',
+  applications: (n) => `${n} 个应用收发过消息。`,
+  withIncidents: (names) => `${names} 存在故障。`,
+  neighbors: (name, from, to) => `${name} 有 ${from} 个上游应用、${to} 个下游应用。`,
+  drawnBackbone: (n, all) => `图中为 ${all} 条连线中的 ${n} 条，每个应用最多画出一个上游，表格中有全部。`,
+  applicationsLegend: '未经声明的应用根据客户端推断。点击应用可查看其主题和上下游。',
   counts: (producers, topics, groups) => `${producers}发送，经过 ${topics}，由 ${groups}消费。`,
   producers: (n) => `${n} 个生产者`,
   topics: (n) => `${n} 个主题`,
@@ -12,7 +18,7 @@ export const map: typeof en = {
   unconsumed: (names) => `${names} 未被任何消费组消费。`,
   more: (n) => `等另外 ${n} 个`,
   empty: '这段时间内没有发送或消费消息',
-  kinds: { producer: '生产者', topic: '主题', group: '消费组' },
+  kinds: { application: '应用', producer: '生产者', topic: '主题', group: '消费组' },
   focus: '点击后只显示其上下游',
   focusedOn: (name) => `只看 ${name} 的上下游`,
   open: (name) => `打开 ${name}`,
@@ -31,6 +37,7 @@ export const map: typeof en = {
   evidence: '依据',
   evidenceKinds: {
     recorded: 'Broker 记录',
+    apportioned: '按发送占比估算',
     trace: '链路追踪',
     keys: '相同的 Key',
     process: '同一进程',

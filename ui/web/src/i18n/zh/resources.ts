@@ -8,13 +8,12 @@ export const overview: typeof en.overview = {
   unconsumed: (n) => `${n} 个主题无人消费`,
   topics: (n) => `${n} 个主题`,
   groups: (n) => `${n} 个消费组`,
-  clients: (n) => `${n} 个客户端`,
   nodes: (n) => `${n} 个节点`,
   toAck: '发送到确认的耗时',
   toAckNote: '从消息写入到消费组确认的耗时，按写入时间排列。为估算值，误差在两倍以内。不含尚未确认的消息。',
   median: '中位数',
   noAcks: '该时间范围内没有已确认的消息。',
-  mapShows: (n, all) => `共 ${all} 条连线，显示 ${n} 条`,
+  mapShows: (n, all) => `${all} 个中的 ${n} 个，及其最忙的连线`,
   openMap: '查看完整图',
   nameServer: 'NameServer 地址',
   grpc: 'gRPC 接入点',
@@ -128,6 +127,7 @@ export const eventKinds: typeof en.eventKinds = {
   stop: '停止',
   subscription: '订阅变更',
   deploy: '发布',
+  rollout: '滚动发布',
 }
 
 export const topics: typeof en.topics = {

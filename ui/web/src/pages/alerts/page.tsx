@@ -157,6 +157,13 @@ function useOpenAlert() {
   }
 }
 
+/** Puts the alerts with one cause next to each other, at the place of the first. */
+const byCause = (all: AlertSummary[]): AlertSummary[] => {
+  const keyOf = ({ alarm: a }: AlertSummary): string => (a.cause ? `${a.cause.kind} ${a.cause.name}` : a.id)
+  const keys = all.map(keyOf)
+  return all.toSorted((a, b) => keys.indexOf(keyOf(a)) - keys.indexOf(keyOf(b)))
+}
+
 const rank: Record<string, number> = { critical: 0, major: 1, warning: 2 }
 
 function useColumns(
@@ -180,7 +187,7 @@ function useColumns(
         grow: 2,
         value: (l) => l.title,
         render: (l) => (
-          <AppLink to="/alerts/$id" params={{ id: l.alarm.id }} title={l.text}>
+          <AppLink to="/alerts/$id" params={{ id: l.alarm.id }} className="two-lines" title={l.text}>
             {l.title}
           </AppLink>
         ),
@@ -191,6 +198,7 @@ function useColumns(
         width: 170,
         grow: 1.2,
         value: (l) => Object.values(l.alarm.labels).join(' '),
+        name: (l) => l.alarm.labels.consumer_group ?? l.alarm.labels.topic ?? '',
         render: (l) => <AlertLabels labels={l.alarm.labels} />,
       },
       value: {
@@ -220,7 +228,7 @@ function ActiveAlerts({ alerts: a, updatedAt }: { alerts: AlertList; updatedAt: 
   const w = t.alerts
   const c = useColumns(useUnits(a))
   const open = useOpenAlert()
-  const rows = useMemo(() => [...a.firing, ...a.pending], [a.firing, a.pending])
+  const rows = useMemo(() => [...byCause(a.firing), ...a.pending], [a.firing, a.pending])
   const columns = useMemo<Column<AlertSummary>[]>(
     () => [
       {
@@ -240,13 +248,18 @@ function ActiveAlerts({ alerts: a, updatedAt }: { alerts: AlertList; updatedAt: 
         grow: 4.2,
         value: (l) => l.text,
         render: (l) => (
-          <span className="cut" title={l.text} data-test="observation">
-            {l.text}
+          <span className="two-lines" title={l.text}>
+            {l.alarm.cause && (
+              <b data-test="alert-cause">
+                {t.alerts.causedBy(l.alarm.cause.kind, l.alarm.cause.name, !!l.alarm.cause.suspected)}{' '}
+              </b>
+            )}
+            <span data-test="observation">{l.text}</span>
           </span>
         ),
       },
       { ...c.value, hidden: true },
-      { ...c.since, width: 90 },
+      { ...c.since, width: 116 },
       {
         id: 'care',
         label: w.acknowledgedBy,

@@ -6,21 +6,23 @@ import { useUrl } from '../../app/url'
 import { useT } from '../../i18n'
 import { onGroup } from '../../lib/rights'
 import { count } from '../../lib/format'
+import { isLong } from '../../lib/names'
 import { Fact, Loaded, StatusMessage } from '../../components/states'
 import type { Column } from '../../components/column'
 import { ActionButton } from '../../components/dialog'
 import { ChoiceFilter, TeamFilter, TextFilter } from '../../components/filters'
 import { Panel } from '../../components/panel'
-import { Age, AppLink, CopyButton, GroupName, TimeAge } from '../../components/inline'
+import { Age, AppLink, ApplicationName, CopyButton, GroupName, TimeAge } from '../../components/inline'
 import { Table } from '../../components/table'
 import { RuntimeDialog } from './runtime'
 import { ClientConfig } from './settings'
 import { Unreached } from './unreached'
 
+const builtInProducer = 'CLIENT_INNER_PRODUCER' // every Java client has it
 const protocolOf = (c: Client) => (c.protocol === 'grpc' ? 'gRPC' : c.protocol)
 const keyOf = (c: Client) => `${c.clientId} ${c.addr}`
 
-function useColumns(): Column<Client>[] {
+function useColumns(applications?: Record<string, string>): Column<Client>[] {
   const t = useT()
   return useMemo(() => {
     const c = t.clients
@@ -41,6 +43,14 @@ function useColumns(): Column<Client>[] {
           ),
       },
       {
+        id: 'application',
+        label: t.applications.application,
+        width: 130,
+        grow: 1.2,
+        value: (r) => applications?.[r.clientId] ?? '',
+        render: (r) => applications?.[r.clientId] && <ApplicationName name={applications[r.clientId]} />,
+      },
+      {
         id: 'address',
         label: c.address,
         width: 140,
@@ -48,16 +58,18 @@ function useColumns(): Column<Client>[] {
         value: (r) => r.addr,
         render: (r) => <span className="mono">{r.addr}</span>,
       },
-      { id: 'language', label: c.language, width: 84, value: (r) => r.language },
+      { id: 'language', label: c.language, width: 80, value: (r) => r.language },
       { id: 'version', label: c.version, width: 84, value: (r) => r.version },
-      { id: 'protocol', label: c.protocol, width: 92, value: (r) => protocolOf(r) },
+      { id: 'protocol', label: c.protocol, width: 80, value: (r) => protocolOf(r) },
       {
         id: 'produces',
         label: c.producerGroups,
         width: 130,
         grow: 1,
         value: (r) => r.producerOf.join(' '),
-        render: (r) => <span title={r.producerOf.join('\n')}>{r.producerOf.join(', ')}</span>,
+        render: (r) => (
+          <span title={r.producerOf.join('\n')}>{r.producerOf.filter((g) => g !== builtInProducer).join(', ')}</span>
+        ),
       },
       {
         id: 'consumes',
@@ -66,17 +78,21 @@ function useColumns(): Column<Client>[] {
         grow: 1,
         value: (r) => r.consumerOf.join(' '),
         render: (r) =>
-          r.consumerOf.map((g, i) => (
-            <span key={g}>
-              {i > 0 && ', '}
-              <GroupName name={g} />
-            </span>
-          )),
+          r.consumerOf.some(isLong) ? (
+            <span title={r.consumerOf.join('\n')}>{t.lists.groups.summary(count(r.consumerOf.length), [])}</span>
+          ) : (
+            r.consumerOf.map((g, i) => (
+              <span key={g}>
+                {i > 0 && ', '}
+                <GroupName name={g} />
+              </span>
+            ))
+          ),
       },
       {
         id: 'connected',
         label: c.connected,
-        width: 120,
+        width: 116,
         right: true,
         value: (r) => r.connectedAt,
         render: (r) => <Age ms={r.connectedAt} />,
@@ -86,19 +102,20 @@ function useColumns(): Column<Client>[] {
         label: c.heartbeat,
         width: 124,
         right: true,
+        hidden: true,
         value: (r) => r.lastHeartbeatAt,
         render: (r) => <Age ms={r.lastHeartbeatAt} />,
       },
     ]
-  }, [t])
+  }, [t, applications])
 }
 
 export function ClientsPage() {
   const t = useT()
   const address = useOverview().data?.node.nameServer ?? ''
-  const columns = useColumns()
   const [params, set] = useUrl()
   const query = useClients(params.team)
+  const columns = useColumns(query.data?.applications)
   const all = useMemo(() => query.data?.clients ?? [], [query.data])
   const rows = useMemo(
     () =>

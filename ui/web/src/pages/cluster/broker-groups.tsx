@@ -137,8 +137,10 @@ function ReplicaTag({ replica: m, own }: { replica: Replica; own: boolean }) {
  * Shows a replica's lag, if any. The lag is unknown if the replica has been down since the leader
  * was elected.
  */
+const usualLag = 100 // entries; a healthy follower trails its leader on purpose
+
 export function ReplicaLag({ replica: { lagEntries: n } }: { replica: Replica }) {
   const t = useT()
-  if (n === 0) return null
+  if (n >= 0 && n <= usualLag) return null
   return <> · {n < 0 ? t.overview.replicaLagUnknown : t.overview.replicaLag(count(n))}</>
 }

@@ -10,13 +10,14 @@ import { useUrl } from '../../app/url'
 import { useT } from '../../i18n'
 import { onGroup } from '../../lib/rights'
 import { curlGet } from '../../lib/cli'
+import { isLong } from '../../lib/names'
 import { count } from '../../lib/format'
 import { fromUrl, resolve } from '../../lib/range'
 import { PageActions } from '../../components/actions'
 import { Loaded } from '../../components/states'
 import { ActionButton } from '../../components/dialog'
 import { ChoiceFilter } from '../../components/filters'
-import { GroupName, Time } from '../../components/inline'
+import { AppLink, Time } from '../../components/inline'
 import { FilterInput } from '../messages/filters'
 import { ErrorList } from './errors'
 import { deadLetterKey } from './fields'
@@ -80,7 +81,9 @@ export function GroupDeadLettersPage() {
         {query.data && (
           <span className="say intext" data-test="state">
             {narrowed ? t.deadLetters.causes.matching(matching, count(total)) : t.deadLetters.count(count(total))} ·{' '}
-            <GroupName name={group} />
+            <AppLink to="/groups/$group" params={{ group }}>
+              {isLong(group) ? t.findings.links.groups : group}
+            </AppLink>
           </span>
         )}
         <Expiry at={query.data?.pages[0].deletesAt} />

@@ -5,6 +5,7 @@ import type { Topic } from '../../api/types'
 import { rangeParamsOf, useUrl } from '../../app/url'
 import { useT } from '../../i18n'
 import { count } from '../../lib/format'
+import { nameClass } from '../../lib/names'
 import { Loaded, StatusMessage } from '../../components/states'
 import type { Column } from '../../components/column'
 import { TeamFilter, TextFilter } from '../../components/filters'
@@ -34,7 +35,7 @@ export function DeadLettersPage() {
         grow: 2,
         value: groupOf,
         render: (r) => (
-          <AppLink to="/dlq/$group" params={{ group: groupOf(r) }}>
+          <AppLink to="/dlq/$group" params={{ group: groupOf(r) }} className={nameClass(groupOf(r))}>
             {groupOf(r)}
           </AppLink>
         ),

@@ -77,6 +77,7 @@ function useColumns(checked: Set<string>, toggle: (d: DeadLetter) => void, rows:
         grow: 1,
         unsortable: true,
         value: (d) => d.topic,
+        name: (d) => d.topic,
         render: (d) => (
           <span className="cut">
             <Swatch name={d.topic} /> <TopicName name={d.topic} />

@@ -94,11 +94,11 @@ function Step({ row: r, guides, selected, select }: StepProps): ReactNode {
         ))}
         <div style={{ paddingLeft: first ? 0 : 4 + 14 * Math.min(r.depth, maxIndent) }}>
           {listable ? (
-            <button type="button" className="plain cut" aria-expanded={selected} title={name}>
+            <button type="button" className="plain name" aria-expanded={selected} title={name}>
               {name}
             </button>
           ) : (
-            <span className="cut" title={name}>
+            <span className="name" title={name}>
               {name}
             </span>
           )}
@@ -134,7 +134,7 @@ const maxIndent = 4 // levels; deeper steps would leave no space for their names
 function Performer({ row: r }: { row: FunnelRow }): ReactNode {
   const w = useT().flows
   const [who, why] = r.group
-    ? [<GroupName key="" name={r.group} maxLength={32} />, w.evidence[r.groupEvidence]]
+    ? [<GroupName key="" name={r.group} />, w.evidence[r.groupEvidence]]
     : r.depth === 0
       ? [r.producer, r.producer && w.producer]
       : [`? ${w.unknownGroup}`, r.candidates.length > 0 && w.candidates(r.candidates.length)]

@@ -1,6 +1,7 @@
 // /groups/$group: a group's backlog, queues, consumers and subscriptions.
 import { useParams } from '@tanstack/react-router'
 import { useState, type ReactNode } from 'react'
+import { useApplicationOfGroup } from '../../api/applications'
 import { ApiError, path } from '../../api/client'
 import { useGroupInfo } from '../../api/definitions'
 import { useFindings } from '../../api/findings'
@@ -26,6 +27,7 @@ import { ActionButton } from '../../components/dialog'
 import { Findings, PageLink, useProblems } from '../../components/findings'
 import { Tabs, tabsId, useTabsInView } from '../../components/panel'
 import { Freshness, AppLink, GroupName } from '../../components/inline'
+import { UnusedButton } from '../../components/unused'
 import { GroupControls } from '../controls/lines'
 import { About, DetailActions, isManageable } from '../manage/detail'
 import { Outlook, Summaries, SummariesPlaceholder } from './summaries'
@@ -84,7 +86,9 @@ function GroupDetail({ group, updatedAt }: { group: Group; updatedAt: number }) 
   const { range } = useRange()
   const activityQuery = useGroupActivity(group.name, range)
   const activity = activityQuery.data
-  const problems = useProblems(useFindings({ group: group.name }).data, { group: group.name })
+  const found = useFindings({ group: group.name }).data
+  const problems = useProblems(found, { group: group.name })
+  const unused = found?.group?.unused
   const info = useGroupInfo(group.name).data
   const [dialog, setDialog] = useState<'reset' | 'clone' | undefined>()
   const tab = tabIds.find((x) => x === params.tab) ?? 'queues'
@@ -98,7 +102,7 @@ function GroupDetail({ group, updatedAt }: { group: Group; updatedAt: number }) 
     <>
       <div className="head">
         <h1>{group.name}</h1>
-        <StatusLine group={group} problems={problems} />
+        <StatusLine group={group} problems={problems} unused={!!unused} />
         <Actions group={group} problems={problems} updatedAt={updatedAt} open={setDialog} />
       </div>
       <About info={info} />
@@ -106,6 +110,11 @@ function GroupDetail({ group, updatedAt }: { group: Group; updatedAt: number }) 
         <p className="strip dim" data-test="hidden-topics">
           {t.teams.hiddenTopics}
         </p>
+      )}
+      {unused && (
+        <div className="strip" data-test="unused">
+          {t.lists.unused.reasons[unused]} <UnusedButton group={group.name} unused={false} />
+        </div>
       )}
       <GroupControls group={group} />
       <Outlook group={group.name} activity={activity} problems={problems} />
@@ -184,23 +193,32 @@ function Actions({ group: g, problems, updatedAt, open }: ActionsProps) {
   )
 }
 
-function StatusLine({ group: g, problems }: { group: Group; problems: Incident[] }): ReactNode {
+function StatusLine({
+  group: g,
+  problems,
+  unused,
+}: {
+  group: Group
+  problems: Incident[]
+  unused: boolean
+}): ReactNode {
   const t = useT()
   const at = useNow()
   const dead = useEntry('topic', `%DLQ%${g.name}`)?.messages
+  const application = useApplicationOfGroup().get(g.name)
   const parts: { text: string; tone: string; to?: string; params?: Record<string, string>; tab?: string }[] = []
   if (g.pauses?.length) parts.push({ text: t.controls.paused, tone: 'warn' })
   if (!g.consumeEnable) parts.push({ text: t.groups.disabled, tone: 'bad' })
   parts.push(
     g.lagMessages
-      ? { text: t.groups.behind(count(g.lagMessages)), tone: isBehind(g, at) ? 'warn' : '' }
+      ? { text: t.groups.behind(count(g.lagMessages)), tone: !unused && isBehind(g, at) ? 'warn' : '' }
       : { text: g.model === 'BROADCASTING' ? t.groups.backlogUnknown : t.groups.noBacklog, tone: '' },
   )
   if (g.oldestWaitingAt) parts.push({ text: t.groups.oldestFor(age(Math.max(0, at - g.oldestWaitingAt))), tone: '' })
   parts.push(
     g.online
       ? { text: t.groups.consumersOnline(consumerCount(g)), tone: '', tab: 'members' }
-      : { text: t.groups.noneOnline, tone: g.lagMessages ? 'bad' : 'warn' },
+      : { text: t.groups.noneOnline, tone: unused ? '' : g.lagMessages ? 'bad' : 'warn' },
   )
   // A problem counts the dead letters since it started, and a second count would seem to contradict it.
   const deadAreCounted = problems.some((i) => i.problem === 'dead-lettered')
@@ -211,6 +229,13 @@ function StatusLine({ group: g, problems }: { group: Group; problems: Incident[]
   if (g.sharedClientIds?.length)
     parts.push({ text: t.groups.sharedIds(g.sharedClientIds.join(', ')), tone: 'bad', tab: 'members' })
   if (g.unorderedTopics?.length) parts.push({ text: t.groups.unordered(g.unorderedTopics.join(', ')), tone: 'warn' })
+  if (application)
+    parts.push({
+      text: t.suggestions.application(application),
+      tone: '',
+      to: '/applications/$application',
+      params: { application },
+    })
   return (
     <span className="say intext" data-test="state">
       {parts.map((p, i) => (

@@ -26,6 +26,7 @@ export function Queues({ group }: { group: Group }) {
         width: 140,
         grow: 1,
         value: (q) => q.topic,
+        name: (q) => q.topic,
         render: (q) => (
           <span className="cut">
             <Swatch name={q.topic} /> <TopicName name={q.topic} />{' '}

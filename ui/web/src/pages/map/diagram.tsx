@@ -1,15 +1,17 @@
 // Renders the map as SVG. The table below it has the same data for keyboard and screen reader
 // users.
 import { useCallback, useMemo } from 'react'
-import type { MapEdge, TrafficMap } from '../../api/types'
+import type { MapEdge, MapNode } from '../../api/types'
 import { useT, type Dictionary } from '../../i18n'
 import { count, duration, rate, shorten } from '../../lib/format'
 import {
   failureRatio,
   fromOf,
+  highFailureRatio,
   isGuess,
   isMeasured,
   layoutMap,
+  originOf,
   tight,
   toOf,
   type PlacedEdge,
@@ -18,10 +20,10 @@ import {
 import { textWidth } from '../../lib/text-width'
 import { percent } from '../analysis/format'
 
-const maxNameLength = 36 // characters
+const maxNameLength = 72 // characters
 const minScale = 0.5 // a smaller map would be unreadable, so it scrolls instead
+const minCompactScale = 0.7
 const maxScale = 1.25 // of a compact map, which grows to fill its place
-const highFailureRatio = 0.05
 
 export type Tone = 'bad' | 'warn' | 'own'
 
@@ -30,15 +32,19 @@ const rateLabel = (l: MapEdge): string => `${rate(l.perSecond)}/s`
 const failureLabel = (l: MapEdge): string =>
   rateLabel(l) + (l.failed > 0 ? ` · ${percent(failureRatio(l) * 1e6, 1e6)} ✕` : '')
 
+/** A node of a compact map leaves room for bold text and a sign, which it has while it has a problem. */
+const widthOf = (name: string, compact: boolean): number =>
+  (compact ? 1.2 : 1.05) * textWidth(shorten(name, maxNameLength))
+
 export function Diagram({
-  map,
+  nodes,
   lines,
   at,
   fit,
   choose,
   tones,
 }: {
-  map: TrafficMap
+  nodes: MapNode[]
   lines: MapEdge[]
   at: string | undefined
   fit: boolean // shrinks a map that is larger than the window
@@ -56,9 +62,8 @@ export function Diagram({
     [compact, t],
   )
   const p = useMemo(
-    () =>
-      layoutMap(map.map.nodes, lines, (s) => textWidth(shorten(s, maxNameLength)), label, compact ? tight : undefined),
-    [map, lines, label, compact],
+    () => layoutMap(nodes, lines, (s) => widthOf(s, compact), label, compact ? tight : undefined),
+    [nodes, lines, label, compact],
   )
   return (
     <div className={fit ? 'flowmap fit' : 'flowmap'} data-test="map" tabIndex={0} role="group" aria-label={t.map.title}>
@@ -68,7 +73,7 @@ export function Diagram({
         viewBox={`0 0 ${p.width} ${p.height}`}
         style={{
           minWidth: minScale * p.width,
-          minHeight: minScale * p.height,
+          minHeight: (compact ? minCompactScale : minScale) * p.height,
           maxHeight: compact ? maxScale * p.height : undefined,
         }}
         aria-hidden="true"
@@ -95,7 +100,7 @@ export function Diagram({
             key={`${fromOf(d.line)} ${toOf(d.line)}`}
             drawn={d}
             label={label(d.line)}
-            tone={tones ? (tones.get(toOf(d.line)) ?? 'own') : failureTone(d.line)}
+            tone={compact ? 'own' : failureTone(d.line)}
             t={t}
           />
         ))}
@@ -105,7 +110,7 @@ export function Diagram({
             placed={n}
             selected={n.key === at}
             choose={choose}
-            tone={tones?.get(n.key)}
+            tone={tones?.get(originOf(n.key))}
             dead={!compact && n.node.deadLetters > 0}
             hint={compact ? undefined : t.map.focus}
             t={t}
@@ -172,20 +177,21 @@ function NodeBox({
   hint?: string
   t: Dictionary
 }) {
+  const kind = originOf(node.kind)
   return (
     <g
-      className={`node ${node.kind}${selected ? ' on' : ''}`}
+      className={`node ${kind}${selected ? ' on' : ''}`}
       data-node={key}
       data-tone={tone}
       transform={`translate(${x.toFixed(1)},${y.toFixed(1)})`}
-      onClick={() => choose(key)}
+      onClick={() => choose(originOf(key))}
     >
       <title>
-        {[`${t.map.kinds[node.kind]} ${node.name}`, dead && t.map.dead(count(node.deadLetters)), hint]
+        {[`${t.map.kinds[kind]} ${node.name}`, dead && t.map.dead(count(node.deadLetters)), hint]
           .filter(Boolean)
           .join('\n')}
       </title>
-      <rect width={w} height={h} rx={node.kind === 'topic' ? 3 : h / 2} />
+      <rect width={w} height={h} rx={kind === 'topic' ? 3 : h / 2} />
       <text x={w / 2} y={h / 2 + 4} textAnchor="middle">
         {tone && `${tone === 'bad' ? '✕' : '!'} `}
         {shorten(node.name, maxNameLength)}

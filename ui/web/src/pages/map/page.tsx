@@ -1,32 +1,34 @@
-// /map: message flow between producers, topics and consumer groups.
+// /map: message flow between applications, or between producers, topics and consumer groups.
 import { useMemo } from 'react'
 import { micros } from '../../api/analysis'
 import { path } from '../../api/client'
 import { useTrafficMap } from '../../api/map'
-import type { MapEdge, TrafficMap } from '../../api/types'
+import type { TrafficMap } from '../../api/types'
 import { useIsTeamUser } from '../../app/rights'
 import { useRange, useUrl } from '../../app/url'
 import { useT, type Dictionary } from '../../i18n'
 import { cli } from '../../lib/cli'
-import { count, duration, rate } from '../../lib/format'
+import { count } from '../../lib/format'
 import {
   edgesAround,
   failureRatio,
   fromOf,
   isGuess,
-  isMeasured,
   maxDrawnEdges,
+  nameOf,
+  nodesOf,
   toOf,
   unconsumedTopics,
   worstEdge,
 } from '../../lib/map'
 import { CopyAs, PageActions } from '../../components/actions'
 import { IncompleteWarning, Loaded, StatusMessage } from '../../components/states'
-import type { Column } from '../../components/column'
 import { TextFilter, ToggleFilter } from '../../components/filters'
-import { AppLink, GroupName, TopicName } from '../../components/inline'
+import { AppLink } from '../../components/inline'
 import { Table } from '../../components/table'
 import { percent } from '../analysis/format'
+import { ApplicationsView } from './applications'
+import { useColumns } from './columns'
 import { Diagram } from './diagram'
 
 const maxNamed = 3 // topics named in the summary sentence
@@ -34,7 +36,21 @@ const maxNamed = 3 // topics named in the summary sentence
 export function MapPage() {
   const t = useT()
   const { range } = useRange()
-  const query = useTrafficMap(range)
+  const [{ at, level }, set] = useUrl()
+  const application = at?.startsWith('application:') ? nameOf(at) : undefined
+  const showsGroups = at ? !application : level === 'groups'
+  const scope = showsGroups ? {} : ({ level: 'applications', application } as const)
+  const query = useTrafficMap(range, scope)
+  const levelButton = (id: string | undefined, label: string) => (
+    <button
+      type="button"
+      className="act"
+      aria-pressed={showsGroups === !!id}
+      onClick={() => set({ level: id, at: undefined, sort: undefined }, false)}
+    >
+      {label}
+    </button>
+  )
   const flags = () => {
     const { from, to } = micros(range)
     return { from: new Date(from / 1000).toISOString(), to: new Date(to / 1000).toISOString() }
@@ -43,19 +59,42 @@ export function MapPage() {
     <>
       <div className="head">
         <h1>{t.map.title}</h1>
-        <span className="say">{t.map.subtitle}</span>
+        <span className="row" role="group" aria-label={t.map.level} style={{ gap: 4 }}>
+          {levelButton(undefined, t.pages.applications)}
+          {levelButton('groups', t.map.groupsLevel)}
+        </span>
+        <span className="say" />
         <PageActions>
-          <CopyAs curl={() => path('/map', micros(range))} cli={() => cli(['map'], flags(), location.origin)} />
+          <CopyAs
+            curl={() => path('/map', { ...micros(range), ...scope })}
+            cli={() =>
+              cli(['map', ...(application ? [application] : showsGroups ? ['--groups'] : [])], flags(), location.origin)
+            }
+          />
         </PageActions>
       </div>
       <Loaded query={query} rows={6}>
-        {(m) => <MapView map={m} at={query.dataUpdatedAt} />}
+        {(m) => {
+          if (m.answer === 'failed' || m.answer === 'not-recorded')
+            return (
+              <StatusMessage
+                tone={m.answer === 'failed' ? 'bad' : 'none'}
+                title={m.answer === 'failed' ? t.analysis.failed : t.analysis.notRecorded}
+              >
+                <p>{m.reason}</p>
+              </StatusMessage>
+            )
+          if (showsGroups && m.map.lines.length > 0) return <GroupsView map={m} at={query.dataUpdatedAt} />
+          if (!showsGroups && m.applications?.topics.lines.length)
+            return <ApplicationsView map={m} maps={m.applications} focus={application} at={query.dataUpdatedAt} />
+          return <StatusMessage title={application ? t.map.noTraffic(application) : t.map.empty} />
+        }}
       </Loaded>
     </>
   )
 }
 
-function MapView({ map, at }: { map: TrafficMap; at: number }) {
+function GroupsView({ map, at }: { map: TrafficMap; at: number }) {
   const teamUser = useIsTeamUser()
   const t = useT()
   const w = t.map
@@ -68,22 +107,10 @@ function MapView({ map, at }: { map: TrafficMap; at: number }) {
     return focus ? edgesAround(shown, focus) : shown
   }, [map, focus, showGuesses])
   const drawn = useMemo(() => lines.slice(0, maxDrawnEdges), [lines])
+  const nodes = useMemo(() => nodesOf(map.map.nodes, drawn), [map, drawn])
   const columns = useColumns(t)
-  if (map.answer === 'failed')
-    return (
-      <StatusMessage tone="bad" title={t.analysis.failed}>
-        <p>{map.reason}</p>
-      </StatusMessage>
-    )
-  if (map.answer === 'not-recorded')
-    return (
-      <StatusMessage tone="none" title={t.analysis.notRecorded}>
-        <p>{map.reason}</p>
-      </StatusMessage>
-    )
-  if (map.map.lines.length === 0) return <StatusMessage title={w.empty} />
-  const name = focus?.slice(focus.indexOf(':') + 1) ?? ''
-  const choose = (key: string) => set({ at: key === focus ? undefined : key }, false)
+  const name = nameOf(focus ?? '')
+  const choose = (key: string) => set({ at: key === focus ? undefined : key, level: 'groups' }, false)
   const notes = [
     lines.length > drawn.length && w.drawn(count(drawn.length), count(lines.length)),
     map.map.linesLeftOut > 0 && w.omitted(count(map.map.linesLeftOut)),
@@ -104,7 +131,7 @@ function MapView({ map, at }: { map: TrafficMap; at: number }) {
         {focus && (
           <span className="chip">
             <span>{w.focusedOn(name)}</span>
-            <button type="button" aria-label={t.removeFilter(name)} onClick={() => set({ at: undefined }, false)}>
+            <button type="button" aria-label={t.removeFilter(name)} onClick={() => choose(focus)}>
               ×
             </button>
           </span>
@@ -114,12 +141,10 @@ function MapView({ map, at }: { map: TrafficMap; at: number }) {
       {lines.length === 0 ? (
         <p className="pad">{w.noTraffic(name)}</p>
       ) : (
-        <Diagram map={map} lines={drawn} at={focus} fit={params.zoom !== '1'} choose={choose} />
+        <Diagram nodes={nodes} lines={drawn} at={focus} fit={params.zoom !== '1'} choose={choose} />
       )}
-      <p className="dim pad" style={{ fontSize: 12, margin: '6px 0 0', maxWidth: 1100 }}>
-        {notes.filter(Boolean).join(' ')}
-      </p>
-      <div className="fill">
+      <p className="dim pad map-notes">{notes.filter(Boolean).join(' ')}</p>
+      <div className="fill map-table">
         <Table
           rows={lines}
           columns={columns}
@@ -176,86 +201,4 @@ function NodeLink({ kind, name, label }: { kind: string; name: string; label: st
       </AppLink>
     )
   return null
-}
-
-function Name({ kind, name, t }: { kind: string; name: string; t: Dictionary }) {
-  return (
-    <span className="cut" title={name}>
-      <span className="dim">{t.map.kinds[kind]} </span>
-      {kind === 'topic' ? <TopicName name={name} /> : kind === 'group' ? <GroupName name={name} /> : name}
-    </span>
-  )
-}
-
-function useColumns(t: Dictionary): Column<MapEdge>[] {
-  const w = t.map
-  return useMemo(
-    () => [
-      {
-        id: 'from',
-        label: w.from,
-        width: 180,
-        grow: 1.5,
-        value: (l) => l.from,
-        render: (l) => <Name kind={l.fromKind} name={l.from} t={t} />,
-      },
-      {
-        id: 'to',
-        label: w.to,
-        width: 180,
-        grow: 1.5,
-        value: (l) => l.to,
-        render: (l) => <Name kind={l.toKind} name={l.to} t={t} />,
-      },
-      {
-        id: 'rate',
-        label: w.rate,
-        width: 100,
-        right: true,
-        value: (l) => (isMeasured(l) ? l.perSecond : ''),
-        render: (l) => (isMeasured(l) ? rate(l.perSecond) : <span className="dim">–</span>),
-      },
-      {
-        id: 'messages',
-        label: w.messages,
-        width: 110,
-        right: true,
-        value: (l) => (isMeasured(l) ? l.messages : ''),
-        render: (l) => (isMeasured(l) ? count(l.messages) : <span className="dim">–</span>),
-      },
-      {
-        id: 'failed',
-        label: w.failed,
-        width: 130,
-        right: true,
-        value: (l) => l.failed,
-        render: (l) => (
-          <span title={w.failedText} className={l.failed ? 'bad' : 'dim'}>
-            {l.failed ? `${count(l.failed)} (${percent(failureRatio(l) * 1e6, 1e6)})` : '0'}
-          </span>
-        ),
-      },
-      {
-        id: 'p99',
-        label: w.p99,
-        width: 90,
-        right: true,
-        value: (l) => (isMeasured(l) && l.messagesMeasured ? l.p99Micros : -1),
-        render: (l) =>
-          isMeasured(l) && l.messagesMeasured ? (
-            <span title={`${w.p99Text} (${count(l.messagesMeasured)})`}>{duration(l.p99Micros)}</span>
-          ) : (
-            <span className="dim">–</span>
-          ),
-      },
-      {
-        id: 'proof',
-        label: w.evidence,
-        width: 130,
-        value: (l) => l.proof,
-        render: (l) => <span title={l.proofText}>{w.evidenceKinds[l.proof] ?? l.proof}</span>,
-      },
-    ],
-    [t, w],
-  )
 }

@@ -44,6 +44,7 @@ export function useMessageColumns(withTopic = true): Column<Message>[] {
         grow: 1,
         unsortable: true,
         value: userTopic,
+        name: userTopic,
         render: (m) => (
           <span className="cut">
             <Swatch name={userTopic(m)} /> <TopicName name={userTopic(m)} />

@@ -3,7 +3,7 @@ import { type ReactNode } from 'react'
 import { useAlert } from '../../api/actions'
 import { useIsTeamUser } from '../../app/rights'
 import { Cause, PageLink, SeverityTag, Statements } from '../../components/findings'
-import { AppLink, GroupName, TimeAge, TopicName } from '../../components/inline'
+import { AppLink, ApplicationName, GroupName, TimeAge, TopicName } from '../../components/inline'
 import { Panel } from '../../components/panel'
 import { useT } from '../../i18n'
 import { subjectOf, type Incident } from '../../lib/incidents'
@@ -19,12 +19,14 @@ export function Evidence({ incident: i, action, close }: Props): ReactNode {
   const f = i.finding
   const reachable = !(useIsTeamUser() && isClusterPage(i.page))
   const { group, topic } = i
-  const statements = [...(f?.evidence ?? []), ...i.effects.map((text) => ({ text, page: '' }))]
+  const statements = [...(f?.evidence ?? []), ...i.effects]
   const hasPage = topic && i.code !== 'topic-missing'
   const name = group ? (
     <GroupName name={group} />
   ) : hasPage ? (
     <TopicName name={topic} />
+  ) : i.application ? (
+    <ApplicationName name={i.application} />
   ) : (
     subjectOf(i) || t.pages.cluster
   )
@@ -36,6 +38,12 @@ export function Evidence({ incident: i, action, close }: Props): ReactNode {
           {i.since > 0 && (
             <>
               {t.findings.since} <TimeAge ms={i.since} />
+            </>
+          )}
+          {group && i.application && (
+            <>
+              {' · '}
+              {w.affected(1)} <ApplicationName name={i.application} />
             </>
           )}
           {f?.stale && <span className="warn"> · {t.findings.stale}</span>}

@@ -1,6 +1,5 @@
 // The overview answers one question: is anything wrong?
 import { useMemo, useState, type ReactNode } from 'react'
-import type { Findings } from '../../api/findings'
 import { useCompletions } from '../../api/names'
 import type { Overview } from '../../api/types'
 import { useKeys } from '../../app/keyboard'
@@ -11,11 +10,12 @@ import { LineChart } from '../../charts/line'
 import { PageActions } from '../../components/actions'
 import { TeamFilter } from '../../components/filters'
 import { EndedFindings, Unrouted } from '../../components/findings'
-import { AppLink, Freshness } from '../../components/inline'
+import { AppLink, ApplicationName, Freshness } from '../../components/inline'
 import { useNormal } from '../../components/normal'
 import { ErrorState, Skeleton } from '../../components/states'
+import { UnusedTotal } from '../../components/unused'
 import { useT } from '../../i18n'
-import { laggingGroups, unconsumedTopicCount } from '../../lib/backlog'
+import { unconsumedTopicCount } from '../../lib/backlog'
 import { leaderlessGroups } from '../../lib/cluster'
 import { count } from '../../lib/format'
 import { isIncident, type Gap, type Incident } from '../../lib/incidents'
@@ -80,7 +80,8 @@ export function OverviewPage(): ReactNode {
           <section data-test="findings" aria-label={w.title}>
             {(!awaitsFirstMessage || incidents.length > 0) && (
               <Answer incidents={incidents} gaps={loading ? [] : gaps} team={team}>
-                {showsTraffic && overview.data && <Totals overview={overview.data} snapshot={found.data?.snapshot} />}
+                <Affected incidents={incidents} />
+                {showsTraffic && overview.data && <Totals overview={overview.data} />}
               </Answer>
             )}
             <IncidentTable incidents={incidents} label={w.title} />
@@ -95,6 +96,7 @@ export function OverviewPage(): ReactNode {
                   <IncidentTable incidents={notices} label={t.findings.severities.notice} />
                 </details>
               )}
+              <UnusedTotal total={found.data?.unused} team={team} />
               {found.data && <EndedFindings found={found.data} action={normal.button} />}
             </div>
           </section>
@@ -152,6 +154,24 @@ export function Answer({ incidents, gaps, team, children }: AnswerProps): ReactN
   )
 }
 
+const maxAffected = 5
+
+/** Links to the applications that have an incident, the worst first. */
+function Affected({ incidents }: { incidents: Incident[] }): ReactNode {
+  const t = useT()
+  const names = [...new Set(incidents.filter(isIncident).flatMap((i) => i.application ?? []))]
+  if (names.length === 0) return null
+  return (
+    <p className="affected" data-test="affected">
+      <span className="dim">{t.incidents.affected(names.length)}</span>
+      {names.slice(0, maxAffected).map((name) => (
+        <ApplicationName key={name} name={name} />
+      ))}
+      {names.length > maxAffected && <AppLink to="/applications">{t.map.more(names.length - maxAffected)}</AppLink>}
+    </p>
+  )
+}
+
 const chartHeight = 104
 const wholeCluster = {}
 
@@ -171,9 +191,9 @@ function Traffic({ overview }: { overview: Overview }): ReactNode {
 }
 
 /** Plain counts that link to their lists. Only findings judge a group or a topic. */
-function Totals({ overview: o, snapshot }: { overview: Overview; snapshot: Findings['snapshot'] }): ReactNode {
-  const w = useT().overview
-  const behind = laggingGroups({ ...o, worst: snapshot?.groups ?? o.worst }).length
+function Totals({ overview: o }: { overview: Overview }): ReactNode {
+  const t = useT()
+  const w = t.overview
   const unconsumed = unconsumedTopicCount(o)
   const link = (to: string, text: string, state?: string): ReactNode => (
     <AppLink to={to} search={{ state }}>
@@ -182,11 +202,11 @@ function Totals({ overview: o, snapshot }: { overview: Overview; snapshot: Findi
   )
   return (
     <div className="totals" data-test="totals">
+      {link('/applications', t.applications.summary(count(o.applications ?? 0), count(o.instances ?? 0)))}
       {!!o.userTopics && link('/topics', w.topics(count(o.userTopics)))}
       {unconsumed > 0 && link('/topics', w.unconsumed(unconsumed), 'unread')}
       {link('/groups', w.groups(count(o.groups)))}
-      {behind > 0 && link('/groups', w.behind(behind), 'behind')}
-      {link('/clients', w.clients(count(o.clients)))}
+      {!!o.behind && link('/groups', w.behind(o.behind), 'behind')}
       {o.nodes.length > 1 && link('/cluster', w.nodes(count(o.nodes.length)))}
     </div>
   )

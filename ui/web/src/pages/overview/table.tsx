@@ -10,6 +10,13 @@ import { age } from '../../lib/format'
 import { subjectOf, type Incident } from '../../lib/incidents'
 import { isClusterPage } from '../../lib/rights'
 
+/** Says what the name of an incident's row is. An application is followed by the group in which it has the problem. */
+function kindsOf(i: Incident, kinds: Record<string, string>): string[] {
+  const kind = (['group', 'topic', 'node', 'brokerGroup'] as const).find((k) => i[k])
+  if (!i.application) return [kinds[kind ?? '']]
+  return [kinds.application, kind ? `${kinds[kind]} ${i[kind]}` : '']
+}
+
 export function IncidentTable({ incidents, label }: { incidents: Incident[]; label: string }): ReactNode {
   const t = useT()
   const w = t.incidents
@@ -42,11 +49,11 @@ export function IncidentTable({ incidents, label }: { incidents: Incident[]; lab
             </td>
             <td>
               <button type="button" className="plain" aria-expanded={i.id === sel} data-test="open">
-                <b>{subjectOf(i) || t.pages.cluster}</b>
+                <b>{i.application ?? (subjectOf(i) || t.pages.cluster)}</b>
               </button>{' '}
               <span className="dim">
                 {[
-                  w.kinds[i.group ? 'group' : i.topic ? 'topic' : i.node ? 'node' : i.brokerGroup ? 'brokerGroup' : ''],
+                  ...kindsOf(i, w.kinds),
                   i.alerts.some((l) => l.alarm.acknowledged) && w.acknowledged,
                   i.alerts.some((l) => l.alarm.muted) && w.muted,
                   i.finding?.stale && t.findings.stale,
@@ -61,6 +68,7 @@ export function IncidentTable({ incidents, label }: { incidents: Incident[]; lab
                 </span>
               )}
               <div data-test="observation">{i.observation}</div>
+              {!i.page && i.finding && <div>{i.finding.next.text}</div>}
               {i.finding && (
                 <div className="why">
                   <Cause finding={i.finding} />

@@ -31,7 +31,14 @@ export function ReplaysPage(): ReactNode {
   const columns = useMemo<Column<Replay>[]>(
     () => [
       { id: 'at', label: w.started, width: 150, value: (r) => r.startedAt, render: (r) => <Time ms={r.startedAt} /> },
-      { id: 'group', label: w.group, width: 150, value: (r) => r.group, render: (r) => <GroupName name={r.group} /> },
+      {
+        id: 'group',
+        label: w.group,
+        width: 150,
+        value: (r) => r.group,
+        name: (r) => r.group,
+        render: (r) => <GroupName name={r.group} />,
+      },
       {
         id: 'state',
         label: w.state,

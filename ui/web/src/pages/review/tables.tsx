@@ -17,6 +17,7 @@ function subjectColumns<R extends { group: string; topic: string }>(w: ReturnTyp
       width: 160,
       grow: 1,
       value: (r) => r.group,
+      name: (r) => r.group,
       render: (r) => (r.group ? <GroupName name={r.group} /> : <span className="dim">{w.producers}</span>),
     },
     {
@@ -25,6 +26,7 @@ function subjectColumns<R extends { group: string; topic: string }>(w: ReturnTyp
       width: 160,
       grow: 1,
       value: (r) => r.topic,
+      name: (r) => r.topic,
       render: (r) => <TopicName name={r.topic} />,
     },
   ]

@@ -24,6 +24,7 @@ export function useColumns(tab: Tab): Column<Message>[] {
       grow: 1,
       unsortable: true,
       value: userTopic,
+      name: userTopic,
       render: (m) => (
         <span className="cut">
           <Swatch name={userTopic(m)} /> <TopicName name={userTopic(m)} />

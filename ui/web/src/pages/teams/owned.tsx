@@ -13,7 +13,7 @@ const limit = 8
 export function Owned({ team }: { team: string }): ReactNode {
   const t = useT()
   const request = { team, system: 0, order: 'desc', limit }
-  const groups = useList('group', { ...request, sort: 'lag' })
+  const groups = useList('group', { ...request, sort: 'lag', status: 1 })
   const topics = useList('topic', { ...request, sort: 'total' })
   return (
     <div className="grid2 team-owned">

@@ -159,6 +159,7 @@ function useColumns(): Column<Transaction>[] {
         grow: 1,
         unsortable: true,
         value: (h) => h.topic,
+        name: (h) => h.topic,
         render: (h) => (
           <span className="cut">
             <Swatch name={h.topic} /> <TopicName name={h.topic} />

@@ -6,6 +6,7 @@ import { clientName } from '../../lib/clients'
 import { count, duration } from '../../lib/format'
 import { copiesOf } from '../../lib/waterfall/model'
 import { workMicros, type Line, type Row } from '../../lib/waterfall/rows'
+import { isLong, nameClass } from '../../lib/names'
 import { Swatch } from '../../components/inline'
 import { describeItem, toneOf, type Tone } from '../message/labels'
 
@@ -34,10 +35,10 @@ export function rowTitle(row: Row, t: Dictionary): string {
 
 export function RowName({ row }: { row: Row }): ReactNode {
   const t = useT()
-  if (row.kind === 'group') return <MiddleCut text={rowTitle(row, t)} />
+  if (row.kind === 'group') return <span className={nameClass(rowTitle(row, t))}>{rowTitle(row, t)}</span>
   if (row.kind !== 'message' && row.kind !== 'rejected') return <span className="cut">{rowTitle(row, t)}</span>
   return (
-    <span className="cut">
+    <span className={isLong(row.entry.topic) ? 'name long' : 'cut'}>
       <Swatch name={row.entry.topic} /> <b>{row.entry.topic}</b> <span className="dim">{row.entry.tag}</span>
     </span>
   )
