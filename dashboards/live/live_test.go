@@ -34,6 +34,7 @@ type fixture struct {
 func TestMonitoring(t *testing.T) {
 	w := newFixture(t)
 	run(t, w.contrail, "group", "create", "--broker", w.broker, "archive")
+	run(t, w.contrail, "group", "mark-unused", "--server", "http://"+w.console, "archive", "--undo")
 	w.resetOffset(t, "earliest") // creates a backlog for a group without consumers
 	// Some metrics exist only while a group is paused.
 	run(t, w.contrail, "group", "create", "--broker", w.broker, "held")

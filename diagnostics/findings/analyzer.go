@@ -65,11 +65,13 @@ type Analyzer struct {
 	running         []runningApplication    // of directory
 	unrecorded      []string                // see Report.Unrecorded
 
-	began, watched int64 // the start of the first bucket, and of the current run of complete buckets
-	saved          int64 // the end of the last bucket of the history that was loaded
-	limited        int64 // when a limit was last reached
-	retriesBehind  int64 // when a node last had not counted all retries
-	parts          int   // in all topics
+	began, watched int64     // the start of the first bucket, and of the current run of complete buckets
+	saved          int64     // the end of the last bucket of the history that was loaded
+	base           int64     // like saved, for the last Save
+	unsaved        []Finding // the episodes that have been added to Ended since then
+	limited        int64     // when a limit was last reached
+	retriesBehind  int64     // when a node last had not counted all retries
+	parts          int       // in all topics
 }
 
 // NewAnalyzer returns an Analyzer without history.

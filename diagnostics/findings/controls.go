@@ -16,10 +16,8 @@ import (
 // findObstacles returns those findings, and lateness unless one of them explains it. Some results are nil.
 func (g *group) findObstacles(a *Analyzer, lateness *Finding) []*Finding {
 	found := []*Finding{g.findRefusals()}
-	if s := g.state; s != nil {
-		if !s.ConsumeEnable && g.backlog() > 0 && !g.expected.Idle { // it is also why their requests are refused
-			found[0] = g.finding(ConsumingDisabled, "consuming-disabled", 0).advise("enable-consuming", g.page(queuesTab))
-		}
+	if g.state != nil {
+		found[0] = cmp.Or(g.findDisabled(), found[0]) // it is also why their requests are refused
 		found = append(found, g.findMixedSubscriptions(a), g.findSharedIDs(), g.findFullLookAhead())
 	}
 	i := slices.IndexFunc(found, func(f *Finding) bool { return f != nil })
@@ -40,6 +38,13 @@ func (g *group) findObstacles(a *Analyzer, lateness *Finding) []*Finding {
 		found = append(found, g.describeLimit())
 	}
 	return append(found, lateness)
+}
+
+func (g *group) findDisabled() *Finding {
+	if g.state == nil || g.state.ConsumeEnable || g.backlog() == 0 || g.expected.Idle {
+		return nil
+	}
+	return g.finding(ConsumingDisabled, "consuming-disabled", 0).advise("enable-consuming", g.page(queuesTab))
 }
 
 // absorb makes a symptom part of the finding about its cause.

@@ -168,10 +168,16 @@ func (a *Analyzer) harmIsOver(e *episode, f *Finding) bool {
 
 // replace archives an episode whose place f takes. The two share an ID, so f must not start before e has ended.
 func (a *Analyzer) replace(e *episode, f *Finding) {
-	a.Ended = append(a.Ended, e.past())
+	a.archive(e)
 	if f.SinceMicros != 0 {
 		f.SinceMicros = max(f.SinceMicros, e.Seen)
 	}
+}
+
+// archive adds an episode to the history.
+func (a *Analyzer) archive(e *episode) {
+	f := e.past()
+	a.Ended, a.unsaved = append(a.Ended, f), append(a.unsaved[max(0, len(a.unsaved)+1-2*maxEnded):], f)
 }
 
 // extend makes f the episode's current state. f takes over the episode's start, total and highest severity.
@@ -283,7 +289,7 @@ func (a *Analyzer) closeEpisodes() {
 		e.markStale()
 		if e.Ended && span(e.Seen, a.Now) > mergeWithin {
 			delete(a.Open, key)
-			a.Ended = append(a.Ended, e.past())
+			a.archive(e)
 		}
 	}
 	a.trimEnded()

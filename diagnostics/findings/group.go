@@ -2,7 +2,6 @@ package findings
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -374,8 +373,7 @@ func (g *group) resume(at int64, served time.Duration) {
 func (g *group) closeConsumers() {
 	wasOnline := g.online
 	g.members = g.members[:0]
-	for _, id := range slices.Sorted(maps.Keys(g.consumers)) {
-		c := g.consumers[id]
+	for id, c := range g.consumers {
 		c.flows.expire(g.now)
 		if c.seen != g.now {
 			c.InFlight = 0
@@ -393,6 +391,7 @@ func (g *group) closeConsumers() {
 			g.members = append(g.members, c)
 		}
 	}
+	slices.SortFunc(g.members, func(a, b *consumer) int { return cmp.Compare(a.ID, b.ID) })
 	g.online = 0
 	for _, c := range g.members {
 		if c.ConnectedMicros > 0 {
@@ -491,11 +490,10 @@ func (g *group) page(tab string) string { return groupPage(g.name, tab) }
 
 // evaluate applies the rules for a group. Some results are nil.
 func (g *group) evaluate(a *Analyzer) []*Finding {
-	if g.unused != "" { // if it is used again, its waits start then
-		g.Work, g.Suspects, g.Owes, g.Silent, g.outage, g.Excused = nil, nil, 0, false, false, g.now
-		return nil
+	if g.unused != "" {
+		return g.evaluateUnused()
 	}
-	if g.covered != g.now || span(g.Active, g.now) > deadLettersFor && !g.stopped() {
+	if g.covered != g.now || g.atRest(a) {
 		return nil
 	}
 	g.countWork()
@@ -511,6 +509,22 @@ func (g *group) evaluate(a *Analyzer) []*Finding {
 		}
 	}
 	return found
+}
+
+// atRest reports whether the group has been absent from the ledger for so long that no rule has anything to say about it.
+func (g *group) atRest(a *Analyzer) bool {
+	switch absent := span(g.Active, g.now); {
+	case absent > deadLettersFor:
+		return !g.stopped()
+	case absent <= memory+window || len(g.sessions) > 0:
+		return false
+	}
+	for _, w := range g.Work {
+		if w.Shortfall.Since != 0 {
+			return false
+		}
+	}
+	return a.active(DeadLettered, g.name, "") == nil
 }
 
 // stopped reports whether the group's successes have collapsed in some topic.

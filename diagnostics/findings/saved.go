@@ -21,7 +21,8 @@ const (
 // state is the part of an Analyzer that survives a restart: the history of each subject, and the episodes.
 type state struct {
 	Format    int                 `json:"format"`
-	Now       int64               `json:"now"` // the end of the newest bucket
+	Base      int64               `json:"base,omitzero"` // in the result of SaveEpisodes, the Now of the Save that it continues
+	Now       int64               `json:"now"`           // the end of the newest bucket
 	Groups    map[string]*group   `json:"groups"`
 	Topics    map[string]*topic   `json:"topics"`
 	Open      map[string]*episode `json:"open"` // by episodeKey
@@ -35,8 +36,28 @@ type state struct {
 
 // Save returns the Analyzer's history and episodes as gzip-compressed JSON.
 func (a *Analyzer) Save() []byte {
-	a.Format = format
+	a.Format, a.base, a.unsaved = format, a.Now, nil
 	plain, _ := json.Marshal(&a.state) // all numbers are finite
+	return compress(plain)
+}
+
+// SaveEpisodes is like Save, but has only the episodes since the last Save, and their subjects. Its size therefore does
+// not depend on the number of healthy subjects. It must not be called before the first Save.
+func (a *Analyzer) SaveEpisodes() []byte {
+	s := state{Format: format, Base: a.base, Now: a.Now, Groups: map[string]*group{}, Topics: map[string]*topic{}, Open: a.Open,
+		Ended: a.unsaved, Periods: a.Periods, Shortened: a.Shortened, Applications: map[string]*application{}}
+	for _, e := range a.Open {
+		group, topic := e.Current.Subject()
+		if g := a.Groups[group]; g != nil {
+			s.Groups[group] = g
+		} else if t := a.Topics[topic]; t != nil {
+			s.Topics[topic] = t
+		}
+		if app := a.applicationOf[group]; app != nil {
+			s.Applications[app.name] = app
+		}
+	}
+	plain, _ := json.Marshal(&s)
 	return compress(plain)
 }
 
@@ -48,7 +69,8 @@ func compress(plain []byte) []byte {
 	return b.Bytes()
 }
 
-// Load restores the result of Save. It must be called before the first Step, and changes nothing if it fails.
+// Load restores the result of Save, or after that one of SaveEpisodes, which it ignores if it continues another Save. It must be
+// called before the first Step, and changes nothing if it fails.
 func (a *Analyzer) Load(saved []byte) error {
 	z, err := gzip.NewReader(bytes.NewReader(saved))
 	if err != nil {
@@ -64,6 +86,9 @@ func (a *Analyzer) Load(saved []byte) error {
 	}
 	if s.Format != format {
 		return fmt.Errorf("it has format %d, but this release supports only %d", s.Format, format)
+	}
+	if s.Base != a.base || s.Now < a.Now {
+		return nil
 	}
 	for name, g := range s.Groups {
 		if g != nil {
@@ -87,11 +112,16 @@ func (a *Analyzer) Load(saved []byte) error {
 	maps.DeleteFunc(s.Open, func(_ string, e *episode) bool {
 		return e == nil || e.Current.Values == nil || e.Worst.Values == nil
 	})
+	clear(a.Open)
 	for id, e := range s.Open {
 		e.markStale()
 		a.Open[id] = e
 	}
 	maps.Copy(a.Shortened, s.Shortened)
-	a.Now, a.saved, a.Ended, a.Forgotten, a.Periods = s.Now, s.Now, s.Ended, s.Forgotten, s.Periods
+	a.Now, a.saved, a.Periods = s.Now, s.Now, s.Periods
+	a.Ended, a.Forgotten = append(a.Ended, s.Ended...), max(a.Forgotten, s.Forgotten)
+	if s.Base == 0 {
+		a.base = s.Now
+	}
 	return nil
 }

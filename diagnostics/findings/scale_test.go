@@ -66,3 +66,59 @@ func BenchmarkStep(b *testing.B) {
 	b.ReportMetric(float64(m.HeapAlloc>>20), "MiB-live")
 	b.ReportMetric(float64(len(a.Save())>>10), "KiB-saved")
 }
+
+// BenchmarkStepAtRest analyzes one bucket of 10,000 groups and as many topics that have had no traffic for a quarter of an hour.
+func BenchmarkStepAtRest(b *testing.B) {
+	a, now := NewAnalyzer(), 1000*second
+	step := func(busy int) {
+		now += ledger.Step.Microseconds()
+		a.Step(crowd(now, 0, busy))
+		a.Report()
+	}
+	step(10_000)
+	for range deadLettersFor / ledger.Step {
+		step(0)
+	}
+	for b.Loop() {
+		step(0)
+	}
+}
+
+func TestSavedEpisodesContinueTheirHistory(t *testing.T) {
+	a, now := NewAnalyzer(), 1000*second
+	run := func(buckets, abandoned int) {
+		for range buckets {
+			now += ledger.Step.Microseconds()
+			a.Step(crowd(now, abandoned, 200))
+		}
+	}
+	run(20, 2)
+	history := a.Save()
+	run(80, 1) // the episode of one group ends, and that of the other becomes critical
+	episodes, want := a.SaveEpisodes(), a.Report()
+	if len(want.Active) != 1 || !want.Active[0].Severe() || len(a.Ended) != 1 || 2*len(episodes) > len(history) {
+		t.Fatalf("%d of %d bytes: %+v", len(episodes), len(history), want.Active)
+	}
+	run(1, 0)
+	later := a.Save()
+	for name, c := range map[string]struct {
+		files [][]byte
+		now   int64
+	}{
+		"its own history": {[][]byte{history, episodes}, want.Coverage.ToMicros},
+		"a later one":     {[][]byte{later, episodes}, now},
+		"none":            {[][]byte{episodes}, 0},
+	} {
+		loaded := NewAnalyzer()
+		for _, file := range c.files {
+			if err := loaded.Load(file); err != nil {
+				t.Fatal(err)
+			}
+		}
+		complete := len(loaded.Groups) == 202 && len(loaded.Ended) == 1 && len(loaded.Open) == 1
+		if loaded.Now != c.now || complete != (c.now > 0) {
+			t.Errorf("after %s: at %d with %d groups, %d open and %d ended episodes", name, loaded.Now, len(loaded.Groups),
+				len(loaded.Open), len(loaded.Ended))
+		}
+	}
+}

@@ -69,6 +69,9 @@ type DeadLetterCount struct {
 // reconcileDeadLetters gives the group's findings one total of dead letters. The ledger misses the last seconds before a
 // node stops, so the count of the queue itself replaces the ledger's if it is higher. It must be called after track.
 func (a *Analyzer) reconcileDeadLetters(g *group, stored DeadLetterCount) {
+	if g.atRest(a) {
+		return
+	}
 	dead := a.Open[episodeKey(DeadLettered, g.name, "", "")]
 	if dead == nil || dead.Seen != a.Now {
 		return
@@ -116,8 +119,8 @@ func (a *Analyzer) adoptTotal(t *ledger.Total) {
 	}
 }
 
-// HasNewTotals reports whether the newest bucket has added to the totals of an episode. The caller should then save the
-// history before it publishes a Report, so that a crash cannot take back a figure that someone has seen.
+// HasNewTotals reports whether the newest bucket has added to the totals of an episode. The caller should then store
+// SaveEpisodes before it publishes a Report, so that a crash cannot take back a figure that someone has seen.
 func (a *Analyzer) HasNewTotals() bool {
 	for _, e := range a.Open {
 		growing := e.Counted == a.Now || e.Tallied >= before(a.Now, ledger.Step) || e.Discarded > 0 || e.Current.Values["stoppedFor"] != ""
@@ -127,3 +130,6 @@ func (a *Analyzer) HasNewTotals() bool {
 	}
 	return false
 }
+
+// HasOpenEpisodes reports whether SaveEpisodes has any episode to save.
+func (a *Analyzer) HasOpenEpisodes() bool { return len(a.Open)+len(a.unsaved) > 0 }

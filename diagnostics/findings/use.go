@@ -8,7 +8,7 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/ledger"
 )
 
-// This file decides whether a consumer group is unused. An unused group has no findings, whatever its backlog.
+// This file decides whether a consumer group is unused. The backlog of such a group is not a problem.
 //
 // The lasting evidence of consumers is in the group's offsets, which name the client that committed them. The Analyzer also
 // remembers the consumers that it has seen. If the offsets do not show those, for example after a reset, it asks for a
@@ -93,6 +93,16 @@ func (g *group) judgeUse(record registry.GroupUse) (unrecorded bool) {
 	markIsOver := record.UnusedAt > 0 && g.unused == ""
 	offsetsHideUse := g.Used > 0 && g.Unclaimed && g.offline() && record == registry.GroupUse{}
 	return markIsOver || offsetsHideUse
+}
+
+// evaluateUnused takes the place of evaluate. If the group is used again, its waits start then. The one thing to report is that it
+// is not allowed to consume, because that may be why no consumer has been seen.
+func (g *group) evaluateUnused() []*Finding {
+	g.Work, g.Suspects, g.Owes, g.Silent, g.outage, g.Excused = nil, nil, 0, false, false, g.now
+	if g.unused == Marked || g.covered != g.now {
+		return nil
+	}
+	return []*Finding{g.findDisabled()}
 }
 
 // upgradeUse derives Used from a history that has none, because an earlier release stored it.

@@ -120,6 +120,9 @@ func (w *watcher) watch(p *harness.Process, until time.Time, sets map[string]*se
 func (w *watcher) look(p *harness.Process) {
 	for _, f := range ask[struct{ Active []findings.Finding }](w.t, p, "/findings").Active {
 		group, topic := f.Subject()
+		if f.Code == findings.ApplicationDown {
+			group = slices.Min(f.Groups)
+		}
 		w.found[group+topic] = append(w.found[group+topic], f)
 		episode := fmt.Sprint(f.ID, " ", f.DetectedMicros)
 		total, _ := strconv.ParseInt(f.Values["episodeTotal"], 10, 64)

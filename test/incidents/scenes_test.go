@@ -30,6 +30,10 @@ type scene struct {
 
 var scenes = []scene{
 	{name: "gone", code: "no-consumers", parts: []string{"every=500"}, start: func(s *set) { s.leave = s.consume("a") }, then: (*set).stop},
+	{name: "app-gone", code: "application-down", notifiesWithin: 2 * time.Minute, parts: []string{"every=15000"}, then: (*set).stop,
+		start: func(s *set) { // its groups are too quiet to have a history
+			s.leave = s.cast(s.consumer("a", ""), fmt.Sprintf("consume topic=%s group=%[1]s-too instance=%[1]s-a", s.name))
+		}},
 	{name: "all-hung", code: "group-hung", parts: []string{"takes=20 then.takes=3600000", "every=500"}},
 	{name: "one-hung", code: "consumer-hung", parts: []string{"takes=20", "takes=20 then.takes=3600000", "every=200"}},
 	{name: "never-done", code: "not-acknowledging", parts: []string{"takes=3600000", "every=1000"}},

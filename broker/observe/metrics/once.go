@@ -11,7 +11,7 @@ var clusterWide = []string{
 	"rocketmq_messages_in_total", "rocketmq_throughput_in_total", "rocketmq_message_size", "rocketmq_message_size_bytes",
 	"rocketmq_topic_number", "rocketmq_consumer_group_number",
 
-	"contrail_group_unfinished_messages", "contrail_group_unfinished_age_seconds", "contrail_group_work_stopped",
+	"contrail_group_unfinished_messages", "contrail_group_unfinished_age_seconds", "contrail_group_work_stopped", "contrail_group_unused",
 
 	"contrail_scheduled_messages", "contrail_scheduled_messages_total", "rocketmq_timing_messages",
 	"rocketmq_timer_enqueue_total", "rocketmq_timer_dequeue_total", "rocketmq_timer_message_snapshot",

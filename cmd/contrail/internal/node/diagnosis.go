@@ -35,10 +35,11 @@ const (
 	framePoll = 50 * time.Millisecond
 	// framePrefix starts the request for a frame. Earlier releases, whose frames differ, reject such a request.
 	framePrefix = "ledger "
-	// saveInterval is how much history a crash can lose.
-	saveInterval = time.Minute
-	// While the totals of an episode grow, the history is saved after each bucket, but for at most 1/saveCost of the time.
-	saveCost = 10
+	// The history is encoded for about 1/historyCost of the time, within these intervals. A crash loses what was learned since.
+	minSaveInterval, maxSaveInterval = time.Minute, 10 * time.Minute
+	historyCost                      = 5000
+	// In between, the episodes are saved after each bucket while their totals grow, but for at most 1/episodesCost of the time.
+	episodesCost = 10
 )
 
 // diagnosis holds the results of live diagnosis. Each node records the ledger of the broker groups that it leads, in one
@@ -99,27 +100,31 @@ func (n *node) recoverDiagnosis() {
 
 func (n *node) historyFile() string { return filepath.Join(n.conf.Dir, "alerts", "history.json.gz") }
 
+func (n *node) episodesFile() string { return filepath.Join(n.conf.Dir, "alerts", "episodes.json.gz") }
+
 func (n *node) loadAnalyzer() *findings.Analyzer {
 	a := findings.NewAnalyzer()
-	saved, err := vfs.ReadFile(vfs.OS{}, n.historyFile(), findings.MaxSavedBytes)
-	if err == nil {
-		err = a.Load(saved)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		n.log.Warn("cannot read the history of diagnosis; deadlines will be learned again, and past findings are lost",
-			"file", n.historyFile(), "err", err)
+	for _, file := range []string{n.historyFile(), n.episodesFile()} {
+		saved, err := vfs.ReadFile(vfs.OS{}, file, findings.MaxSavedBytes)
+		if err == nil {
+			err = a.Load(saved)
+		}
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			n.log.Warn("cannot read the history of diagnosis; deadlines will be learned again, and past findings are lost",
+				"file", file, "err", err)
+		}
 	}
 	return a
 }
 
-// saveAnalyzer reports whether it succeeded.
-func (n *node) saveAnalyzer(a *findings.Analyzer) bool {
-	err := vfs.OS{}.MkdirAll(filepath.Dir(n.historyFile()))
+// saveAnalysis writes one of the analyzer's files, and reports whether it succeeded.
+func (n *node) saveAnalysis(file string, contents []byte) bool {
+	err := vfs.OS{}.MkdirAll(filepath.Dir(file))
 	if err == nil {
-		err = vfs.WriteFileAtomic(vfs.OS{}, n.historyFile(), a.Save())
+		err = vfs.WriteFileAtomic(vfs.OS{}, file, contents)
 	}
 	if err != nil {
-		n.log.Warn("cannot save the history of diagnosis", "file", n.historyFile(), "err", err)
+		n.log.Warn("cannot save the history of diagnosis", "file", file, "err", err)
 	}
 	return err == nil
 }
@@ -135,7 +140,8 @@ func (n *node) analyze(ctx context.Context, a *findings.Analyzer, closed <-chan 
 	}
 	in := findings.Input{ReadOnly: n.isReadOnly, HasOwnRetention: n.hasOwnRetention}
 	var objects *registry.State
-	saved, pause := time.Now(), time.Duration(0)
+	var historyDue, episodesDue time.Time
+	writable := false // the last write succeeded
 	for own := range closed {
 		frames, ok := fetchFrames(ctx, peers, own.EndMicros)
 		if !ok {
@@ -157,17 +163,18 @@ func (n *node) analyze(ctx context.Context, a *findings.Analyzer, closed <-chan 
 		in.OldHalfMessage = len(n.groupsWithAlert("half-message-old")) > 0
 		in.Applications = n.applications.Directory()
 		a.Step(in)
-		if unsaved := time.Since(saved); unsaved >= saveInterval || unsaved >= pause && a.HasNewTotals() {
-			start := time.Now()
-			pause = saveInterval
-			if n.saveAnalyzer(a) {
-				pause = saveCost * time.Since(start)
-			}
-			saved = time.Now()
+		switch start := time.Now(); {
+		case start.After(historyDue):
+			history := a.Save()
+			historyDue = start.Add(min(max(minSaveInterval, historyCost*time.Since(start)), maxSaveInterval))
+			writable = n.saveAnalysis(n.historyFile(), history)
+		case writable && start.After(episodesDue) && (a.HasNewTotals() || a.HasOpenEpisodes() && start.Sub(episodesDue) >= minSaveInterval):
+			writable = n.saveAnalysis(n.episodesFile(), a.SaveEpisodes())
+			episodesDue = time.Now().Add(episodesCost * time.Since(start))
 		}
 		n.diagnosis.report.Store(a.Report())
 	}
-	n.saveAnalyzer(a)
+	n.saveAnalysis(n.historyFile(), a.Save())
 	for _, c := range peers {
 		c.Close()
 	}

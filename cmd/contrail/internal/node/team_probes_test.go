@@ -220,6 +220,8 @@ var teamProbes = []probe{
 	{"pauseGroup", `/groups/alpha-mixed/pause {"topic":"$team-orders","reason":"r","dryRun":true}`, "$team-orders"},
 	{"setRateLimit", `/groups/$team-idle/rate-limit {"perSecond":5,"reason":"$team-database"}`, "$team-database"},
 	{"setDeadline", `/groups/$team-idle/deadline {"deadline":"2h"}`, `"source":"declared"`},
+	{"markUnused", `/groups/$team-idle/unused {"unused":true}`, `"after":true`},
+	{"unusedGroups", "/unused-groups", `"name":"$team-idle"`},
 	{"markNormal", `/findings/pace-0/normal {}`, noFinding},
 	{"forgetGroupNormal", `/groups/$team-idle/normal/forget {"kind":"pace"}`, notMarked},
 	{"forgetTopicNormal", `/topics/$team-orders/normal/forget {"kind":"pace"}`, notMarked},

@@ -417,7 +417,8 @@ func TestEveryMetricIsDocumented(t *testing.T) {
 		return &engine.View{Rules: []engine.RuleState{{Setting: engine.Setting{Rule: "user-r", User: &policy.Rule{}}}}}
 	}))
 	diagnosing := &node{}
-	diagnosing.diagnosis.report.Store(&findings.Report{Groups: map[string]findings.Summary{"billing": {}}})
+	diagnosing.diagnosis.report.Store(&findings.Report{Groups: map[string]findings.Summary{"billing": {}},
+		Unused: map[string]findings.UnusedGroup{"archive": {}}})
 	ruleRegistry.MustRegister(diagnosing.newWorkMetrics())
 	receiver.New(receiver.Options{Metrics: ruleRegistry})
 	families, err := ruleRegistry.Gather()
