@@ -18,7 +18,7 @@ import (
 type Cause struct {
 	Kind  string `json:"kind"`    // application or node
 	Name  string `json:"name"`    // name of the application, or the names of the nodes, separated by a comma and a space
-	Since int64  `json:"sinceAt"` // when the application went down or, for nodes, when the alert's condition began, Unix ms
+	Since int64  `json:"sinceAt"` // when the application went down or silent or, for nodes, when the alert's condition began, Unix ms
 	// Whether the alert only began while the nodes were failing, so that it may have another cause.
 	Suspected bool `json:"suspected,omitempty"`
 }
@@ -44,9 +44,9 @@ func (s *Snapshot) causeOf(a *Alarm) *Cause {
 	if a.User != nil {
 		return nil
 	}
-	if a.Rule == findings.AlertOffline {
+	if a.Rule == findings.AlertOffline || a.Rule == findings.AlertStalled || a.Rule == findings.AlertBlocked {
 		for _, f := range s.findingsAbout(a) {
-			if since := f.DownSince(); since > 0 {
+			if since := f.ApplicationSince(); since > 0 && !f.Stale {
 				return &Cause{Kind: CauseApplication, Name: f.Application, Since: since / 1000}
 			}
 		}
@@ -128,7 +128,7 @@ func (a *Alarm) sharesCause(first *Alarm) bool {
 // outlastsCause reports whether a is still firing after the alert that stood for it has resolved. It is then a problem of its own,
 // and its notification must not announce the cause again.
 func (a *Alarm) outlastsCause(queued []*Alarm) bool {
-	if a.Cause == nil || a.Episode != nil && a.Episode.Values["downSince"] != "" { // the application is still down
+	if a.Cause == nil || a.Episode != nil && a.Episode.Values["applicationSince"] != "" { // the application is still failing
 		return false
 	}
 	mayBeOver := a.Cause.Kind == CauseApplication || a.Cause.Suspected

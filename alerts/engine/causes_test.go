@@ -59,7 +59,7 @@ func offlineWith(application string, since time.Time, groups ...string) (all []f
 		f := findings.Finding{ID: name, Groups: []string{name}, Severity: findings.Critical, Alert: findings.AlertOffline,
 			Application: application, SinceMicros: since.UnixMicro() + int64(i)*1000}
 		if application != "" {
-			f.Values = map[string]string{"downSince": strconv.FormatInt(since.UnixMicro(), 10)}
+			f.Values = map[string]string{"applicationSince": strconv.FormatInt(since.UnixMicro(), 10)}
 		}
 		all = append(all, f)
 	}

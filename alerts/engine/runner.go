@@ -83,6 +83,7 @@ type Runner struct {
 	workers        []*worker
 	sent           chan sendResult
 	actions        chan actionRequest
+	woken          chan struct{}
 	view           atomic.Pointer[View]
 	copied         atomic.Pointer[encodedView]
 	ctx            context.Context
@@ -106,7 +107,7 @@ func Start(o Options) *Runner {
 	r := &Runner{o: o, book: NewBook(o.Settings, o.KeepFiring, names), trends: NewTrends(),
 		policy: &policy.Policy{}, settings: o.Settings,
 		counter: trailCounter{trail: o.Trail, slots: make(chan struct{}, maxTrailQueries)},
-		sent:    make(chan sendResult), actions: make(chan actionRequest, maxQueuedActions)}
+		sent:    make(chan sendResult), actions: make(chan actionRequest, maxQueuedActions), woken: make(chan struct{}, 1)}
 	if err := r.book.Load(o.FS, o.File, time.Now()); err != nil {
 		o.Log.Error("alerts: cannot read the state file; moved it aside, so firing alerts will be sent again",
 			"aside", o.File+".damaged", "err", errors.Join(err, o.FS.Rename(o.File, o.File+".damaged")))
@@ -138,6 +139,14 @@ func (r *Runner) Close() error {
 	return nil
 }
 
+// Wake makes the coordinator evaluate the rules now, rather than at the end of the interval. It does not block.
+func (r *Runner) Wake() {
+	select {
+	case r.woken <- struct{}{}:
+	default:
+	}
+}
+
 func (r *Runner) run() {
 	tick := time.NewTimer(0)
 	defer tick.Stop()
@@ -153,6 +162,8 @@ func (r *Runner) run() {
 				return
 			case <-tick.C:
 				again = true
+			case <-r.woken:
+				again = r.wasCoordinator
 			case s := <-r.sent:
 				r.handleResult(s)
 			case a := <-r.actions:

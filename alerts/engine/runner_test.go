@@ -321,3 +321,18 @@ func TestResolvedAlertsAreCopiedOnlyWhenTheyChange(t *testing.T) {
 		}
 	})
 }
+
+func TestWakeEvaluatesAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture()
+		r := startRunner(t, w, vfs.NewMem())
+		defer r.Close()
+		after(time.Second)
+		w.set(func() { w.offline = true })
+		r.Wake()
+		after(time.Second)
+		if got := r.View().Alarms; len(got) != 1 {
+			t.Errorf("got %+v", got)
+		}
+	})
+}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/contrailmq/contrail/alerts/engine"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/findings"
 )
 
 // maxListed is the number of related alerts that the text of a notification names. A webhook's fields have them all.
@@ -26,8 +27,8 @@ func (w *wording) sharedCause(l catalog.Locale, a *engine.Alarm) {
 	values := catalog.Values("name", escape(c.Name), "who", w.who, "summary", w.summary)
 	var listed []string
 	switch {
-	case c.Kind == engine.CauseApplication && a.State == engine.Resolved:
-		w.who = templates.Text(l, "who.application-part", values)
+	case c.Kind == engine.CauseApplication && (a.State == engine.Resolved || a.Rule != findings.AlertOffline):
+		w.who, listed = templates.Text(l, "who.application-part", values), relatedAlerts(l, a)
 	case c.Kind == engine.CauseApplication:
 		backlog := 0.0
 		for _, one := range append([]engine.Alarm{*a}, a.Related...) {
@@ -41,19 +42,27 @@ func (w *wording) sharedCause(l catalog.Locale, a *engine.Alarm) {
 	case a.State == engine.Resolved:
 	default:
 		if c.Name != subjectName(a) {
-			w.cause = templates.Text(l, "node-cause", values)
-			w.cause = labelCause(l, map[bool]string{true: "suspected", false: "confirmed"}[c.Suspected], w.cause)
+			confidence := findings.Confirmed
+			if c.Suspected {
+				confidence = findings.Suspected
+			}
+			w.cause = labelCause(l, confidence, templates.Text(l, "node-cause", values))
 			w.who, w.harm = templates.Text(l, "who.node-part", values), w.summary
 		}
-		for i := range a.Related {
-			one := &a.Related[i]
-			listed = append(listed, templates.Text(l, "related-alert", catalog.Values("name", escape(subjectName(one)), "rule", one.Rule)))
-		}
+		listed = relatedAlerts(l, a)
 	}
 	if len(listed) > maxListed {
 		listed = append(listed[:maxListed], templates.Text(l, "related-more", catalog.Values("count", len(listed)-maxListed)))
 	}
 	w.related = strings.Join(listed, templates.Text(l, "related-separator", nil))
+}
+
+func relatedAlerts(l catalog.Locale, a *engine.Alarm) (all []string) {
+	for i := range a.Related {
+		name := cmp.Or(escape(subjectName(&a.Related[i])), templates.Text(l, "who.cluster", nil))
+		all = append(all, templates.Text(l, "related-alert", catalog.Values("name", name, "rule", a.Related[i].Rule)))
+	}
+	return all
 }
 
 // subjectName returns the name of an alert's subject, or "" for the cluster.

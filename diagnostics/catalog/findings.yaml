@@ -242,6 +242,9 @@ rejects-tag:
 application-gone:
   en: "Its application, {application}, lost its last instance at about {downSince:time}."
   zh: "所属应用 {application} 的最后一个实例约在 {downSince:time} 断开。"
+application-silent:
+  en: "No other group of its application, {application}, {ended:tense|has|had} completed a message recently."
+  zh: "所属应用 {application} 的其他消费组最近也没有消费成功的消息。"
 ran-steadily:
   en: "The application had been running for at least {ranFor:duration}, so its groups' deadlines are not awaited."
   zh: "该应用此前已持续运行至少 {ranFor:duration}，因此不再等待各消费组的消费时限。"

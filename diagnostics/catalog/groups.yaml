@@ -268,6 +268,12 @@ check-no-signals:
   zh: "实时诊断的信号不完整，可能漏掉问题。"
 
 # Next steps of the group check.
+next-unused-never-seen:
+  en: "No consumer has ever been seen, so the group counts as unused and sends no alerts. Start its consumers or, if nobody needs it, run: contrail group delete {group}"
+  zh: "从未见过该组的消费者，因此视为未使用，不会触发告警。请启动消费者；如果不再需要，请运行：contrail group delete {group}"
+next-unused-marked:
+  en: "The group is marked as unused, and sends no alerts until a consumer connects. If nobody needs it, run: contrail group delete {group}"
+  zh: "该组已标记为未使用，在有消费者连接之前不会触发告警。如果不再需要，请运行：contrail group delete {group}"
 next-start:
   en: "Start the consumers, or read their logs to see why they do not connect."
   zh: "启动消费者，或查看其日志确认为何没有连接。"

@@ -26,7 +26,7 @@ who.cluster: {en: "The cluster", zh: "集群"}
 # Alerts that one application or node has caused.
 who.application: {en: "Application {name}", zh: "应用 {name}"}
 who.application-part: {en: "{who} of application {name}", zh: "应用 {name} 的{who}"}
-who.node-part: {en: "{who}, because of node {name}", zh: "{who}（节点 {name} 故障）"}
+who.node-part: {en: "{who}, while node {name} fails", zh: "{who}（节点 {name} 故障期间）"}
 cause.application-gone: {en: "Its last instance disconnected at about {downSince:time} UTC.", zh: "最后一个实例约在 {downSince:time} UTC 断开。"}
 application-title: {en: "Application {name} is down", zh: "应用 {name} 已停止运行"}
 application-harm:

@@ -69,6 +69,7 @@ type Analyzer struct {
 	saved          int64     // the end of the last bucket of the history that was loaded
 	base           int64     // like saved, for the last Save
 	unsaved        []Finding // the episodes that have been added to Ended since then
+	raised         int64     // the last bucket in which an episode began to notify
 	limited        int64     // when a limit was last reached
 	retriesBehind  int64     // when a node last had not counted all retries
 	parts          int       // in all topics
@@ -113,6 +114,7 @@ func (a *Analyzer) Step(in Input) {
 			orphans[g] = found
 			continue
 		}
+		a.shareStall(found, app)
 		a.trackGroup(g, found, &in)
 	}
 	for g, found := range orphans { // an outage raises all of them in the same bucket, so that one notification lists them
@@ -129,6 +131,9 @@ func (a *Analyzer) Step(in Input) {
 	a.closeEpisodes()
 	a.forget()
 }
+
+// HasNewAlerts reports whether a finding has begun to notify in the newest bucket.
+func (a *Analyzer) HasNewAlerts() bool { return a.raised == a.Now }
 
 func (a *Analyzer) trackGroup(g *group, found []*Finding, in *Input) {
 	nameApplication(found, a.applicationOf[g.name])

@@ -49,6 +49,9 @@ type application struct {
 	Down bool          `json:"down,omitzero"` // it has no instance
 	// Outage reports that it is down, and that this is not one of its usual breaks.
 	Outage bool `json:"outage,omitzero"`
+	// Stalled is when it stopped acknowledging in all its groups, if that has raised an alert, and otherwise 0. An instance whose host
+	// has failed also looks like that until its connections expire.
+	Stalled int64 `json:"stalled,omitzero"`
 
 	name     string
 	listed   []string // runningApplication.Groups, when it last changed
@@ -71,6 +74,8 @@ func (a *Analyzer) followApplications(d *applications.Directory) {
 		case span(app.Seen, a.Now) > historyDays*day || len(app.Groups) == 0:
 			delete(a.Applications, name)
 			regroup = true
+		case app.Seen == a.Now && app.Stalled > 0 && !a.isSilent(app):
+			app.Stalled = 0
 		case app.Seen != a.Now && (app.Down || settled):
 			app.Down = true
 			app.Outage = app.Outage || a.isOutage(app)
@@ -96,7 +101,9 @@ func (a *Analyzer) noteRunning(in *runningApplication) (changed bool) {
 	case app.Down && span(app.Seen, a.Now) > JoinWithin: // a quick restart does not end a run
 		app.Up, app.Away = a.Now, span(app.Seen, a.Now)
 	}
-	changed = app.Down
+	if changed = app.Down; changed {
+		app.Stalled = 0
+	}
 	app.Seen, app.Down, app.Outage = a.Now, false, false
 	if app.listed != nil && !app.dropping && slices.Equal(app.listed, in.Groups) {
 		return changed
@@ -164,6 +171,27 @@ func (a *Analyzer) isOutage(app *application) bool {
 	return false
 }
 
+// isSilent reports whether none of an application's groups has had a success for long enough to be noticed.
+func (a *Analyzer) isSilent(app *application) bool {
+	for name := range app.Groups {
+		if g := a.Groups[name]; g != nil && span(g.succeeded, a.Now) <= noticeAfter {
+			return false
+		}
+	}
+	return true
+}
+
+// shareStall marks the findings of a stalled group as a symptom of its application, if all of that is silent. app may be nil.
+func (a *Analyzer) shareStall(found []*Finding, app *application) {
+	for _, f := range found {
+		stalled := f.Severe() && (f.Alert == AlertStalled || f.Alert == AlertBlocked)
+		if stalled && app != nil && len(app.Groups) > 1 && a.isSilent(app) {
+			app.Stalled = cmp.Or(app.Stalled, f.SinceMicros)
+			f.note("application-silent", applicationPage(app.name), "applicationSince", app.Stalled)
+		}
+	}
+}
+
 func (app *application) ranSteadily() bool {
 	return span(app.Up, app.Seen) >= min(max(minSteady, bigChange*app.Away), maxSteady)
 }
@@ -184,7 +212,7 @@ func (g *group) blameApplication(f *Finding, app *application) {
 	if f == nil || f.Code != NoConsumers {
 		return
 	}
-	f.because(Confirmed, "application-gone", "downSince", app.Seen)
+	f.because(Confirmed, "application-gone", "downSince", app.Seen, "applicationSince", cmp.Or(app.Stalled, app.Seen))
 	if app.Outage && g.followsApplication() && span(g.Owes, g.now) > g.usualBreak() {
 		f.Evidence = slices.DeleteFunc(f.Evidence, func(s Statement) bool { return s.Code == "deadline-default" || s.Code == "silence-learned" })
 		f.note("ran-steadily", applicationPage(app.name), "ranFor", span(app.Up, app.Seen)).harms(stoppedWork, AlertOffline)
@@ -203,8 +231,11 @@ func nameApplication(found []*Finding, app *application) {
 
 func applicationPage(name string) string { return "/applications/" + url.PathEscape(name) }
 
-// DownSince returns when the finding's application lost its last instance, or 0 if that is not the finding's cause.
-func (f *Finding) DownSince() int64 { return f.number("downSince") }
+// downSince returns when the finding's application lost its last instance, or 0 if that is not the finding's cause.
+func (f *Finding) downSince() int64 { return f.number("downSince") }
+
+// ApplicationSince returns when the finding's whole application went down or silent, or 0 if it has not.
+func (f *Finding) ApplicationSince() int64 { return f.number("applicationSince") }
 
 // byApplication ranks active findings. Two or more that have one application as their cause follow a finding that sums them up.
 // It replaces any such findings that all has, and may modify all.
@@ -213,7 +244,7 @@ func byApplication(all []Finding) []Finding {
 	slices.SortFunc(all, func(a, b Finding) int { return rank(&a, &b) })
 	parts := map[string][]Finding{} // by application
 	for i := range all {
-		if all[i].PartOf = ""; all[i].DownSince() > 0 {
+		if all[i].PartOf = ""; all[i].downSince() > 0 {
 			parts[all[i].Application] = append(parts[all[i].Application], all[i])
 		}
 	}
@@ -221,7 +252,7 @@ func byApplication(all []Finding) []Finding {
 	if len(parts) == 0 {
 		return all
 	}
-	all = slices.DeleteFunc(all, func(f Finding) bool { return f.DownSince() > 0 && parts[f.Application] != nil })
+	all = slices.DeleteFunc(all, func(f Finding) bool { return f.downSince() > 0 && parts[f.Application] != nil })
 	for _, some := range parts {
 		all = append(all, sumUp(some))
 	}
@@ -242,7 +273,7 @@ func byApplication(all []Finding) []Finding {
 
 // sumUp returns the finding about an application that is down. parts holds the ranked findings of its groups.
 func sumUp(parts []Finding) Finding {
-	name, since := parts[0].Application, parts[0].DownSince()
+	name, since := parts[0].Application, parts[0].downSince()
 	f := newFinding(ApplicationDown, "application-down", since)
 	f.ID = fmt.Sprintf("%s-%.6x", ApplicationDown, sha256.Sum256([]byte(name)))
 	f.Application, f.Severity, f.DetectedMicros, f.Stale = name, parts[0].Severity, parts[0].DetectedMicros, true

@@ -19,6 +19,7 @@ type shop struct {
 	name    string
 	waiting map[string]int64 // the store time of each group's one message
 	in      Input
+	woke    bool // HasNewAlerts was true in the bucket that run reported
 }
 
 var shopGroups = []string{"mail", "orders", "stock"}
@@ -46,7 +47,7 @@ func (s *shop) run(d time.Duration, up bool) (severeAfter time.Duration) {
 		s.in.EndMicros, s.in.Frames = s.now, []ledger.Frame{f}
 		s.a.Step(s.in)
 		if r := s.a.Report(); severeAfter == 0 && len(r.Active) > 0 && r.Active[0].Severe() {
-			severeAfter = passed
+			severeAfter, s.woke = passed, s.a.HasNewAlerts()
 		}
 	}
 	return severeAfter
@@ -69,7 +70,7 @@ func TestAnApplicationThatGoesDownIsOneFinding(t *testing.T) {
 	s.run(2*time.Minute, true)
 	s.run(10*time.Second, false)
 	s.send(shopGroups...)
-	if after := s.run(2*time.Minute, false); after == 0 || after > 85*time.Second {
+	if after := s.run(2*time.Minute, false); after == 0 || after > 85*time.Second || !s.woke || s.a.HasNewAlerts() {
 		t.Fatalf("it was severe after %v", after)
 	}
 	check := func(when string) {
@@ -145,5 +146,33 @@ func TestARenamedApplicationIsNotDown(t *testing.T) {
 	s.run(time.Minute, true)
 	if len(s.a.Applications) != 1 || s.a.applicationOf["mail"].name != "store" {
 		t.Errorf("got %v", s.a.Applications)
+	}
+}
+
+func TestAnApplicationThatHangsIsOneCause(t *testing.T) {
+	for _, otherWorks := range []bool{false, true} {
+		w := newWorld(t)
+		groups := []string{"billing", "other"}
+		w.applications = applications.NewDirectory(true,
+			&applications.Application{Name: "shop", Instances: []applications.Instance{{Groups: groups}}})
+		w.run(5 * time.Minute)
+		w.takes = always(forever)
+		for range 2 * time.Minute / ledger.Step {
+			if otherWorks {
+				w.analyzer.group("other").Active, w.analyzer.group("other").succeeded = w.now, w.now
+			}
+			w.run(ledger.Step)
+		}
+		f := w.active(KindPace)
+		since := f.ApplicationSince()
+		if f.Alert != AlertStalled || f.Application != "shop" || (since == 0) != otherWorks {
+			t.Fatalf("another group works: %v: got %+v", otherWorks, f)
+		}
+
+		w.online, w.applications = nil, applications.NewDirectory(true) // its connections expire
+		w.run(2 * time.Minute)
+		if f := w.active(KindPace); f.Cause.Code != "application-gone" || (f.ApplicationSince() == since) == otherWorks {
+			t.Errorf("another group worked: %v: got %+v", otherWorks, f)
+		}
 	}
 }

@@ -145,6 +145,9 @@ func (a *Analyzer) trackFinding(expected Expectation, f *Finding) {
 		e = &episode{Current: *f, Worst: *f, Seen: f.SinceMicros, Aftermath: aftermath}
 		a.Open[key] = e
 	}
+	if f.Alert != "" && (e.Harmed == 0 || e.Ended) {
+		a.raised = a.Now
+	}
 	if f.Severe() { // recovered compares the group's later state with this one
 		e.Harmed, e.Deadline = a.Now, expected.DeadlineMillis
 		if g := a.Groups[group]; g != nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/registry"
+	"github.com/contrailmq/contrail/diagnostics/applications"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/ledger"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -44,6 +45,7 @@ type world struct {
 	state        func(*inspect.Group)
 	expected     Expectation
 	use          registry.GroupUse
+	applications *applications.Directory
 	problems     []inspect.ClusterProblem
 	reports      func(consumer string) *ledger.Report
 }
@@ -165,7 +167,7 @@ func (w *world) run(d time.Duration) map[string]Finding {
 		w.recorder.Observe(w.group(), w.now)
 		w.analyzer.Step(Input{EndMicros: w.now, Brokers: []string{"b"}, Frames: []ledger.Frame{w.recorder.Close(w.now, []string{"b"}), {Watched: w.watched, Totals: w.totals}},
 			Groups: map[string]Expectation{"billing": w.expected}, Use: map[string]registry.GroupUse{"billing": w.use},
-			Problems: w.problems, ManyDeadLetters: map[string]bool{"billing": w.manyDead},
+			Applications: w.applications, Problems: w.problems, ManyDeadLetters: map[string]bool{"billing": w.manyDead},
 			DeadLetters:    map[string]DeadLetterCount{"billing": w.deadLetters},
 			OldHalfMessage: w.oldHalf, ReadOnly: func(string) bool { return w.readOnly }, HasOwnRetention: func(string) bool { return w.ownRetention }})
 		for _, f := range w.analyzer.Report().Active {

@@ -119,6 +119,8 @@ func (c *checker) checkBasics() {
 		c.unknown(ItemOnline, onMembers, "members-awaited", "members", c.g.Awaited)
 	case n == 0 && c.snap.idleByDesign():
 		c.add(ItemOnline, Fine, 0, onMembers, c.lastSeen(), Sentence{})
+	case n == 0 && c.snap.whyUnused() != "":
+		c.add(ItemOnline, Problem, 0, onMembers, c.lastSeen(), newSentence("next-unused-"+c.snap.whyUnused(), "group", c.g.Name))
 	case n == 0:
 		c.addObserved(ItemOnline, findings.NoConsumers, 0, onMembers, c.lastSeen(), newSentence("next-start"))
 	default:

@@ -73,6 +73,14 @@ func (snap *Snapshot) idleByDesign() bool {
 	return snap.Diagnosis.Summary != nil && snap.Diagnosis.Summary.Deadline.Source == findings.Idle
 }
 
+// whyUnused returns the reason why the group is unused, or "".
+func (snap *Snapshot) whyUnused() string {
+	if snap.Diagnosis.Summary == nil {
+		return ""
+	}
+	return snap.Diagnosis.Summary.Unused
+}
+
 // signalsComplete reports whether the signals are current and complete. Only then does the lack of a finding rule out
 // its problem.
 func (snap *Snapshot) signalsComplete() bool {

@@ -173,6 +173,9 @@ func (n *node) analyze(ctx context.Context, a *findings.Analyzer, closed <-chan 
 			episodesDue = time.Now().Add(episodesCost * time.Since(start))
 		}
 		n.diagnosis.report.Store(a.Report())
+		if alerts := n.alerts.Load(); alerts != nil && a.HasNewAlerts() {
+			alerts.runner.Load().Wake()
+		}
 	}
 	n.saveAnalysis(n.historyFile(), a.Save())
 	for _, c := range peers {
