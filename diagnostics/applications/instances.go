@@ -41,7 +41,7 @@ type client struct {
 // idFormats match the client IDs that contain a process ID. A custom instance name replaces it.
 var idFormats = []*regexp.Regexp{
 	// Java and Go over remoting: 10.0.0.7@4711#88123, 10.0.0.7@4711 or 10.0.0.7@4711#88123@STREAM.
-	regexp.MustCompile(`^(?P<host>[^@]+)@(?P<pid>\d{1,7})(?:#(?P<nanos>\d{9,})(?:@.*)?|[#@].*)?$`), // also gRPC: shop-1@4711@0@2hb
+	regexp.MustCompile(`^(?P<host>[^@]*)@(?P<pid>\d{1,7})(?:#(?P<nanos>\d{9,})(?:@.*)?|[#@].*)?$`), // also gRPC: shop-1@4711@0@2hb
 	// Spring puts the name server, and perhaps an access key, before the process ID.
 	regexp.MustCompile(`^(?P<host>[^@]+)@.*[:|].*[@|](?P<pid>\d{1,7})(?:[@|](?P<nanos>\d{9,}))?(?:@STREAM)?$`),
 	// C++, and the Python and Node.js clients that wrap it: 4711-10.0.0.7@DEFAULT.

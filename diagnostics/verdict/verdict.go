@@ -41,12 +41,16 @@ var order = []State{Dead, Delivered, Offline, Waiting, Retrying, Expired, Delete
 // Urgency ranks the states in which a group has not finished a message that was due. It is 0 for all others.
 func (s State) Urgency() int { return max(0, slices.Index(order, Scheduled)-slices.Index(order, s)) }
 
-// MostUrgent returns the first of the verdicts that most need attention, or nil if none does.
+// MostUrgent returns the first of the verdicts that most need attention, or nil if none does. That of an unused group comes last.
 func MostUrgent(all []Verdict) (worst *Verdict) {
 	urgency := 0
 	for _, v := range all {
-		if v.State.Urgency() > urgency {
-			worst, urgency = &v, v.State.Urgency()
+		own := 2 * v.State.Urgency()
+		if v.Unused {
+			own = 1
+		}
+		if own > urgency {
+			worst, urgency = &v, own
 		}
 	}
 	return worst
@@ -72,6 +76,8 @@ type Verdict struct {
 	Send int `json:"send"`
 	// State is where the message is for this group, such as waiting, delivered, consumed or dead.
 	State State `json:"state"`
+	// Unused reports that the state is offline, and that nobody uses the group.
+	Unused bool `json:"unused,omitempty"`
 	// Because is the code of the deciding evidence.
 	Because string `json:"because"`
 	// Code selects the sentence that describes the verdict.

@@ -101,6 +101,7 @@ func judge(c *call.Call, ctx context.Context, id string, life trail.Lifecycle) a
 			a.Errors[k].MarkLibraries()
 		}
 	}
+	markUnused(c, out.Verdicts, groups)
 	out.Urgent = verdict.MostUrgent(out.Verdicts)
 	addLeaders(c, ctx, &out)
 	return out

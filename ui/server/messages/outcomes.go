@@ -67,13 +67,15 @@ func outcomeOf(life *api.MessageLife) api.MessageOutcome {
 	inState := func(state verdict.State) api.MessageOutcome {
 		return api.MessageOutcome{State: string(state), Groups: groupsWhere(func(v *verdict.Verdict) bool { return v.State == state })}
 	}
-	if life.Urgent != nil { // it is the first verdict in its state
-		return inState(life.Urgent.State)
+	consumed := inState(verdict.Consumed)
+	if u := life.Urgent; u != nil && (!u.Unused || len(consumed.Groups) == 0) {
+		return api.MessageOutcome{State: string(u.State),
+			Groups: groupsWhere(func(v *verdict.Verdict) bool { return v.State == u.State && v.Unused == u.Unused })}
 	}
 	if groups := groupsWhere(ackedWithError); len(groups) > 0 {
 		return api.MessageOutcome{State: string(verdict.Consumed), Groups: groups, AckedWithError: true}
 	}
-	if consumed := inState(verdict.Consumed); len(consumed.Groups) > 0 {
+	if len(consumed.Groups) > 0 {
 		return consumed
 	}
 	for i := range life.Verdicts {

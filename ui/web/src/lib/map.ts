@@ -72,6 +72,9 @@ export function nodesOf(nodes: MapNode[], lines: MapEdge[]): MapNode[] {
   return nodes.filter((n) => used.has(keyOf(n.kind, n.name)))
 }
 
+/** Returns the edges that can be drawn, which those from a node to itself cannot. */
+export const betweenNodes = (lines: MapEdge[]): MapEdge[] => lines.filter((l) => fromOf(l) !== toOf(l))
+
 const maxColumns = 5
 
 /**
@@ -79,7 +82,7 @@ const maxColumns = 5
  * five columns, which keeps every node readable. `lines` has the busiest first.
  */
 export function backbone(lines: MapEdge[], few: number): MapEdge[] {
-  const between = lines.filter((l) => fromOf(l) !== toOf(l))
+  const between = betweenNodes(lines)
   if (between.length <= few) return between
   const parents = new Map<string, string>()
   const heights = new Map<string, number>() // columns from a node to its farthest leaf

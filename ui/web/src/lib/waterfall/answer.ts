@@ -15,7 +15,9 @@ const isSame = (a: Verdict, b: Verdict): boolean =>
 
 /** `urgent` is the server's choice of the verdict that most needs attention. */
 export function answerOf(entries: Entry[], urgent: Verdict | null | undefined): Answer {
-  const verdicts = entries.flatMap((entry) => (entry.verdicts ?? []).map((verdict) => ({ entry, verdict })))
+  const all = entries.flatMap((entry) => (entry.verdicts ?? []).map((verdict) => ({ entry, verdict })))
+  // An unused group is news only if no other group has consumed anything.
+  const verdicts = all.some((x) => x.verdict.state === 'consumed') ? all.filter((x) => !x.verdict.unused) : all
   const unfinished = urgent && verdicts.find((x) => isSame(x.verdict, urgent))
   if (unfinished) return { kind: 'verdict', ...unfinished }
   // Producers repeat a send that was throttled, so a later message in its topic makes a rejection old news.

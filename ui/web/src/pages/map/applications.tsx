@@ -10,7 +10,7 @@ import { Table } from '../../components/table'
 import { useT } from '../../i18n'
 import { hasIncident } from '../../lib/applications'
 import { count } from '../../lib/format'
-import { backbone, fromOf, keyOf, maxDrawnEdges, nameOf, neighborhood, toOf } from '../../lib/map'
+import { backbone, betweenNodes, fromOf, keyOf, maxDrawnEdges, nameOf, neighborhood, toOf } from '../../lib/map'
 import { useColumns } from './columns'
 import { Diagram, type Tone } from './diagram'
 
@@ -50,7 +50,7 @@ export function ApplicationsView({ map, maps: { direct, topics }, focus, at }: P
         .filter(Boolean)
         .join(' ')
   const notes = [
-    drawn.lines.length < all.lines.length &&
+    drawn.lines.length < betweenNodes(all.lines).length &&
       (focus ? w.drawn : w.drawnBackbone)(count(drawn.lines.length), count(all.lines.length)),
     all.linesLeftOut > 0 && w.omitted(count(all.linesLeftOut)),
     w.applicationsLegend,

@@ -26,7 +26,8 @@ const tones: Record<string, { tone: Tone; sign: string }> = {
   'not-subscribed': { tone: 'none', sign: '–' },
 }
 
-export const toneOf = (v: Pick<Verdict, 'state'>) => tones[v.state] ?? { tone: 'none' as Tone, sign: '?' }
+export const toneOf = (v: Pick<Verdict, 'state' | 'unused'>) =>
+  tones[v.unused ? 'not-subscribed' : v.state] ?? { tone: 'none' as Tone, sign: '?' }
 
 export function describeItem(i: Item, t: Dictionary): string {
   if (i.kind === 'led') return t.lifecycle.leaderTerm((i.raw as Leadership).node, String((i.raw as Leadership).term))

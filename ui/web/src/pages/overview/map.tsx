@@ -9,7 +9,7 @@ import { Skeleton } from '../../components/states'
 import { useT } from '../../i18n'
 import { count } from '../../lib/format'
 import type { Incident } from '../../lib/incidents'
-import { excerpt, keyOf, nameOf } from '../../lib/map'
+import { betweenNodes, excerpt, keyOf, nameOf } from '../../lib/map'
 import { Diagram, type Tone } from '../map/diagram'
 
 const maxNodes = 14 // more would not fit below the charts
@@ -52,7 +52,7 @@ export function IncidentMap({ incidents }: { incidents: Incident[] }): ReactNode
     return <Diagram {...drawn} at={undefined} fit choose={choose} tones={tones} />
   }
   const isPartial =
-    whole && drawn && (drawn.nodes.length < whole.nodes.length || drawn.lines.length < whole.lines.length)
+    whole && drawn && (drawn.nodes.length < whole.nodes.length || drawn.lines.length < betweenNodes(whole.lines).length)
   return (
     <section className="overview-map">
       <div className="sect-head">

@@ -14,7 +14,8 @@ import { isClusterPage } from '../../lib/rights'
 function kindsOf(i: Incident, kinds: Record<string, string>): string[] {
   const kind = (['group', 'topic', 'node', 'brokerGroup'] as const).find((k) => i[k])
   if (!i.application) return [kinds[kind ?? '']]
-  return [kinds.application, kind ? `${kinds[kind]} ${i[kind]}` : '']
+  if (!kind || i[kind] === i.application) return [kinds.application]
+  return [kinds.application, `${kinds[kind]} ${i[kind]}`]
 }
 
 export function IncidentTable({ incidents, label }: { incidents: Incident[]; label: string }): ReactNode {

@@ -76,6 +76,7 @@ function resultOf(row: Row, t: Dictionary): Result {
   if (row.kind === 'message') return { tone: 'none', sign: '', text: w.sent }
   if (row.kind === 'attempt') return attemptResult(row, t)
   if (row.kind === 'more' || row.kind === 'resent' || !row.verdict) return { tone: '', sign: '', text: '' }
+  if (row.verdict.unused) return { ...toneOf(row.verdict), text: t.lists.unused.filter }
   return { ...toneOf(row.verdict), text: w.states[row.verdict.state] ?? row.verdict.state }
 }
 
