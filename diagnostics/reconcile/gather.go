@@ -25,16 +25,23 @@ const (
 func EachWalk(ctx context.Context, walks []*Walk, maxSize int64, read func(*Walk) error) error {
 	for len(walks) > 0 {
 		small, end := nextBatch(walks, min(maxSize, maxBatchedWalk))
-		b, err := gather(ctx, small)
-		if err != nil {
-			return err
+		// Offsets of unknown age, such as those of retries, make a batch search the whole trail. The others need not.
+		undated := func(w *Walk) bool { return w.storedAround(w.spans()) == w.Period }
+		sources := map[*Walk]trail.History{}
+		for _, isUndated := range []bool{false, true} {
+			alike := slices.DeleteFunc(slices.Clone(small), func(w *Walk) bool { return undated(w) != isUndated })
+			b, err := gather(ctx, alike)
+			if err != nil {
+				return err
+			}
+			for i := 0; b != nil && i < len(alike); i++ {
+				sources[alike[i]] = b
+			}
 		}
 		for _, w := range walks[:end] {
-			if b != nil && slices.Contains(small, w) {
-				w = new(*w)
-				w.Source = b
-			}
-			if err := read(w); err != nil {
+			own := *w
+			own.Source = cmp.Or(sources[w], w.Source)
+			if err := read(&own); err != nil {
 				return err
 			}
 		}
@@ -48,9 +55,8 @@ func nextBatch(walks []*Walk, maxSize int64) (small []*Walk, end int) {
 	var messages int64
 	ranges := 0
 	for i, w := range walks {
-		size, spans := w.Size(), w.spans()
-		// A walk with offsets of unknown age would make the batch search the whole trail for all the others too.
-		if size > maxSize || len(spans) == 0 || w.storedAround(spans) == w.Period || w.ranges() > batchRanges {
+		size := w.Size()
+		if size == 0 || size > maxSize || w.ranges() > batchRanges {
 			continue
 		}
 		if messages, ranges = messages+size, ranges+w.ranges(); messages > batchMessages || ranges > batchRanges {

@@ -269,6 +269,12 @@ func (r *Review) skips(group, topic string) bool {
 		r.query.Group != "" && group != "" && group != r.query.Group
 }
 
+// isUnused reports whether no consumer is expected to read for a group, unless the query asks about that group.
+func (r *Review) isUnused(group string) bool {
+	_, unused := r.query.Findings.Unused[group]
+	return unused && r.query.Group != group
+}
+
 func (r *Review) broadcasts(group string) bool {
 	g := r.groups[group]
 	return g != nil && g.Model == "BROADCASTING"

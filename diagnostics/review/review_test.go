@@ -181,6 +181,17 @@ func TestMessagesThatAGroupWasNotMeantToReadAreNotLate(t *testing.T) {
 	wantNotes(t, r, "broadcasting", "inactive", "filter-unknown")
 }
 
+func TestAnUnusedGroupLeavesAReviewComplete(t *testing.T) {
+	q := fiveMinutes()
+	q.Topics = []inspect.Topic{{Name: "orders", Groups: []string{"billing", "legacy"}}}
+	q.Findings.Unused = map[string]findings.UnusedGroup{"legacy": {}}
+	r, _ := run(t, steady(second, quick), q)
+	wantNotes(t, r)
+	q.Group = "legacy"
+	r, _ = run(t, steady(second, quick), q)
+	wantNotes(t, r, "inactive")
+}
+
 func TestManyGroupsAreReadTogether(t *testing.T) {
 	h := &history{}
 	offset := h.store(epoch+second, "")

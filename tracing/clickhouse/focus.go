@@ -24,7 +24,8 @@ import (
 
 // A focus describes the rows that a request is about to read.
 type focus struct {
-	scans []scan // without an end
+	scans   []scan                // without an end
+	columns map[*heldTable]string // a scan that needs another one goes to the server
 	// tooLarge is set once a table has more than maxFocusRows. The server then evaluates all further scans, mostly from totals.
 	tooLarge atomic.Bool
 }
@@ -33,29 +34,58 @@ type focusKey struct{}
 
 const (
 	maxFocusRows = 30_000
-	// focusEvents is the time for which a focus has events, at least. It covers a group's recent changes.
+	// focusEvents is the time for which the focus of a group has events, at least. It covers the recent changes.
 	focusEvents = 70 * time.Minute
+	// ledgerLead is how long before its period a reconciliation reads rows.
+	ledgerLead = 11 * time.Minute
 )
 
-// focusColumns lists the columns that are loaded. A scan that needs another one goes to the server.
-var focusColumns = map[*heldTable]string{
-	messageRows: "appended, broker, topic, queue_id, queue_offset, position, id, keys, tag, timing, real_topic, origin_topic, pop_group, origin_id," +
-		" store_key, resent_from, resent_change, reconsume_times, received, acked",
-	deliveryRows: "sent, broker, topic, queue_id, from_offset, to_offset, bucket, piece, group_name, client, addr, language, version, protocol," +
-		" messages, filtered, skipped, subscription",
-	settlementRows: "at, broker, topic, queue_id, from_offset, to_offset, again_to, bucket, piece, group_name, outcome, client, position",
-	eventRows:      "at, kind, topic, group_name, client, addr, node, text, count, detail",
+// The columns that each kind of question loads. Each costs time in every part.
+var (
+	groupColumns = map[*heldTable]string{
+		messageRows: "appended, broker, topic, queue_id, queue_offset, received, acked",
+		deliveryRows: "sent, broker, topic, queue_id, from_offset, to_offset, piece, group_name, client, addr, language, version, protocol," +
+			" messages, filtered",
+		settlementRows: "at, broker, topic, queue_id, from_offset, to_offset, again_to, piece, group_name, outcome, client, position",
+		eventRows:      eventColumns,
+	}
+	ledgerColumns = map[*heldTable]string{
+		messageRows: "appended, broker, topic, queue_id, queue_offset, position, id, tag, real_topic, origin_topic, pop_group, origin_id," +
+			" store_key, resent_from, resent_change, reconsume_times",
+		deliveryRows:   "sent, broker, topic, queue_id, from_offset, to_offset, bucket, piece, group_name, client, protocol, filtered, skipped, subscription",
+		settlementRows: "at, broker, topic, queue_id, from_offset, to_offset, bucket, piece, group_name, outcome, client, position",
+		eventRows:      eventColumns,
+	}
+)
+
+const eventColumns = "at, kind, topic, group_name, client, addr, node, text, count, detail"
+
+// groupFocus returns the focus of a group's page.
+func groupFocus(q *trail.GroupQuery) *focus {
+	from, events := q.FromMicros-minuteMicros, min(q.FromMicros, q.ToMicros-focusEvents.Microseconds())
+	inTopics, ofGroup := col.Topic.In(q.Topics...), col.Group.Is(q.Group)
+	return &focus{columns: groupColumns, scans: []scan{
+		messageRows.since(from, inTopics), deliveryRows.since(from, inTopics, ofGroup), settlementRows.since(from, inTopics, ofGroup),
+		eventRows.since(events, ofGroup), eventRows.since(events, col.Kind.Is(trail.KindStall)),
+		eventRows.since(events, emptyOrIn(col.Group, []string{q.Group}), isChange)}}
 }
 
-// focusOn makes a pinned request load the rows of a group and some topics from a time on. more adds other messages and events.
-func (s *Reader) focusOn(ctx context.Context, group string, topics []string, from, eventsFrom int64, more ...scan) {
-	if _, pinned := trail.Began(ctx); !pinned || s.storedOnly || s.o.Unfocused {
-		return
+// ledgerFocus returns the focus of a reconciliation.
+func ledgerFocus(q *trail.LedgerQuery) *focus {
+	from, retries := q.FromMicros-ledgerLead.Microseconds(), q.RetryTopics()
+	inTopics, ofGroup := col.Topic.In(append(q.RetryTopics(), q.Topic, trail.DeadPrefix+q.Group)...), col.Group.Is(q.Group)
+	return &focus{columns: ledgerColumns, scans: []scan{
+		messageRows.since(from, inTopics), messageRows.since(from, inParkingTopic, col.RealTopic.In(retries...)),
+		deliveryRows.since(from, inTopics, ofGroup), settlementRows.since(from, inTopics, ofGroup),
+		eventRows.since(q.FromMicros, col.Kind.Is(trail.DeletedUnread), ofGroup),
+		eventRows.since(q.FromMicros, col.Kind.Is(trail.AboutTopic), col.Topic.Is(q.Topic)), eventRows.where(isNodeEvent)}}
+}
+
+// focusOn sets the focus of a pinned request.
+func (s *Reader) focusOn(ctx context.Context, f *focus) {
+	if !s.storedOnly && !s.o.Unfocused {
+		trail.Update(ctx, focusKey{}, func(*focus) *focus { return f })
 	}
-	inTopics, ofGroup := col.Topic.In(topics...), col.Group.Is(group)
-	f := &focus{scans: append(more, messageRows.since(from, inTopics), deliveryRows.since(from, inTopics, ofGroup),
-		settlementRows.since(from, inTopics, ofGroup), eventRows.since(eventsFrom, ofGroup))}
-	trail.Update(ctx, focusKey{}, func(*focus) *focus { return f })
 }
 
 // focused returns the stored rows that include those of a scan, or false if the server must evaluate it. They end at the view's cut,
@@ -91,7 +121,7 @@ func (f *focus) covers(q *scan, outputs []expr.Output) bool {
 	probe, used := recent.Probe(RecentSchema()[q.table.name])
 	q.where.Eval(probe)
 	loader(probe, outputs)
-	columns := strings.Split(focusColumns[q.table], ", ")
+	columns := strings.Split(f.columns[q.table], ", ")
 	return !slices.ContainsFunc(slices.Collect(maps.Keys(used)), func(name string) bool { return !slices.Contains(columns, name) })
 }
 
@@ -108,9 +138,9 @@ func (s *Reader) loadFocus(ctx context.Context, f *focus, t *heldTable) (segment
 		}
 	}
 	where, count := expr.And(expr.Or(wanted...), t.at.Before(s.fixed.cut(t))), 0
-	sql := fmt.Sprintf("SELECT %s FROM %s WHERE %s LIMIT %d", focusColumns[t], tableParam(t.name), where.SQL, maxFocusRows+1)
+	sql := fmt.Sprintf("SELECT %s FROM %s WHERE %s LIMIT %d", f.columns[t], tableParam(t.name), where.SQL, maxFocusRows+1)
 	err = s.run(ctx, statement{sql: sql, streams: true, ignoresHeld: true}, func(rows driver.Rows) error {
-		columns, n, err := rows.(*nativeRows).takeBlock(strings.Split(focusColumns[t], ", "))
+		columns, n, err := rows.(*nativeRows).takeBlock(strings.Split(f.columns[t], ", "))
 		if err == nil {
 			segments, count = append(segments, recent.NewSegment(t.name, n, columns, string(t.at))), count+n
 		}

@@ -47,9 +47,7 @@ func (s *Reader) GroupWork(ctx context.Context, q trail.GroupQuery) (trail.Group
 	if len(q.Topics) == 0 {
 		return a.out, nil
 	}
-	eventsFrom := min(q.FromMicros, q.ToMicros-focusEvents.Microseconds())
-	s.focusOn(ctx, q.Group, q.Topics, q.FromMicros-minuteMicros, eventsFrom, eventRows.since(eventsFrom, col.Kind.Is(trail.KindStall)),
-		eventRows.since(eventsFrom, emptyOrIn(col.Group, []string{q.Group}), isChange))
+	s.focusOn(ctx, groupFocus(&q))
 	err := a.planBuckets(ctx)
 	if err != nil {
 		return a.out, err

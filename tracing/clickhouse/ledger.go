@@ -27,19 +27,13 @@ func ofGroup(q trail.LedgerQuery) expr.Bool {
 // ofBroker matches the rows of the spans' broker group, and those of older versions, which do not name theirs.
 func ofBroker(spans []trail.Span) expr.Bool { return col.Broker.In(spans[0].Broker, "") }
 
-// ledgerLead is how long before its period a reconciliation reads rows.
-const ledgerLead = 11 * time.Minute
-
 // Basis implements trail.Ledger.
 func (s *Reader) Basis(ctx context.Context, q trail.LedgerQuery) (trail.Basis, error) {
 	s, err := s.steady(ctx)
 	if err != nil {
 		return trail.Basis{}, err
 	}
-	from, retries := q.FromMicros-ledgerLead.Microseconds(), q.RetryTopics()
-	s.focusOn(ctx, q.Group, append(retries, q.Topic, trail.DeadPrefix+q.Group), from, q.FromMicros,
-		messageRows.since(from, inParkingTopic, col.RealTopic.In(retries...)),
-		eventRows.since(q.FromMicros, col.Kind.Is(trail.AboutTopic), col.Topic.Is(q.Topic)), eventRows.where(isNodeEvent))
+	s.focusOn(ctx, ledgerFocus(&q))
 	b := trail.Basis{ShippedToMicros: s.fixed.ShippedToMicros}
 	err = parallel(ctx, []func(context.Context) error{
 		func(ctx context.Context) error {

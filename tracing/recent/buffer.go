@@ -22,6 +22,9 @@ type Block interface {
 type Limits struct {
 	Age   time.Duration
 	Bytes int
+	// Rows that are older than Age are still kept up to the age History, as long as all rows fit into HistoryBytes.
+	History      time.Duration
+	HistoryBytes int
 }
 
 // If a block is large compared with Limits.Bytes (see largeShare), a Buffer keeps only the last tailRows rows of each
@@ -125,9 +128,12 @@ func (b *Buffer) forget(table string, micros int64) { b.later[table] = max(b.lat
 
 // trim drops the oldest segments until the rest are within the limits, and those that a query can no longer use.
 func (b *Buffer) trim(now time.Time) {
-	oldest := now.Add(-b.limits.Age).UnixMicro()
 	b.written = slices.DeleteFunc(b.written, func(s sized) bool {
-		useful := s.Newest >= max(oldest, b.from, b.later[s.Table])
+		age := b.limits.Age
+		if b.bytes <= b.limits.HistoryBytes {
+			age = max(age, b.limits.History)
+		}
+		useful := s.Newest >= max(now.Add(-age).UnixMicro(), b.from, b.later[s.Table])
 		if useful && b.bytes <= b.limits.Bytes {
 			return false
 		}

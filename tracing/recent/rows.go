@@ -1,6 +1,7 @@
 package recent
 
 import (
+	"maps"
 	"math"
 	"slices"
 )
@@ -115,6 +116,11 @@ func (r *Rows) Since(micros int64) *Rows {
 		}
 	}
 	return &short
+}
+
+// DroppedSince reports whether a shipper has dropped rows from a time on.
+func (r *Rows) DroppedSince(micros int64) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(r.Later)), func(from int64) bool { return from > micros })
 }
 
 // Bytes returns the approximate memory use.

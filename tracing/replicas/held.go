@@ -22,11 +22,15 @@ import (
 
 // A query reads the newest rows from the memory of the shippers on all nodes (ADR 14).
 const (
-	// recentOnSingleNode is how long a single node keeps the rows of its own engine in memory. Most questions cover at most an
-	// hour by default.
-	recentOnSingleNode = 65 * time.Minute
-	// sharedWindow is how much a query otherwise reads from memory, at least. In a cluster those rows cross the network, and an
-	// external server may get rows and deletions from elsewhere.
+	// history is how long the rows of an embedded engine stay in memory, if they fit. Most questions cover at most an hour by default.
+	history = 65 * time.Minute
+	// In a cluster, the history crosses the network, which is worth it only if it reaches back at least minHistory. clusterHistoryBytes
+	// limits it for the logs of all broker groups together, and again for their journals. A node keeps what it has received for keepReceived.
+	minHistory          = 15 * time.Minute
+	clusterHistoryBytes = 18 << 20
+	keepReceived        = 5 * time.Minute
+	// sharedWindow is how much a query otherwise reads from memory, at least. An external server may get rows and deletions from
+	// elsewhere, so it has no history.
 	sharedWindow = 5 * time.Second
 	// rowSkew allows for differences between the nodes' clocks, and for rows that are recorded after their time.
 	rowSkew = 2 * time.Second
@@ -50,9 +54,10 @@ func (t *Set) recentLimits() recent.Limits {
 	limits := recent.Limits{Age: 2 * sharedWindow, Bytes: cmp.Or(t.o.BlockBytes/2, defaultRecentBytes)}
 	switch {
 	case t.ownsStore():
-		limits.Age = recentOnSingleNode
+		limits.Age = history
 	case t.o.Server == nil: // a snapshot must reach back to the oldest row that any node holds
 		limits.Age += maxHold
+		limits.History, limits.HistoryBytes = history, clusterHistoryBytes/max(1, len(t.o.Cluster.BrokerGroups()))
 	}
 	return limits
 }
@@ -63,6 +68,8 @@ type HeldRequest struct {
 	Write   bool   `json:"write,omitempty"` // write the rows, and return a recent.Progress instead
 	// Progress requests an inspect.TrailProgress instead. Only a node that reports HoldsLong knows it.
 	Progress bool `json:"progress,omitempty"`
+	// History permits a snapshot with the history. An earlier release does not set it.
+	History bool `json:"history,omitempty"`
 	// Known lists the segments that need not be sent again.
 	Known recent.Known `json:"known,omitempty"`
 }
@@ -84,7 +91,7 @@ func (t *Set) ServeHeld(ctx context.Context, q HeldRequest) ([]byte, error) {
 	if q.Progress {
 		return json.Marshal(h.r.reportedProgress())
 	}
-	rows, err := h.own(ctx)
+	rows, err := h.own(ctx, q.History)
 	if err != nil {
 		return nil, err
 	}
@@ -114,12 +121,14 @@ func (h holders) Recent(ctx context.Context) (*recent.Rows, recent.Missing) {
 	if slices.ContainsFunc(others, func(id uint64) bool { return !h.servesHeld(id) }) {
 		return nil, recent.Missing{}
 	}
+	// The written rows of a node that is not asked are only in the store.
+	withHistory := h.t.o.Cluster == nil || len(others)+1 == len(h.t.o.Cluster.IDs) && !h.t.hasEarlierRelease(time.Now())
 	snapshots, errs := make([]*recent.Rows, len(others)+1), make([]error, len(others)+1)
 	var asking sync.WaitGroup
 	for i, id := range others {
-		asking.Go(func() { snapshots[i], errs[i] = h.ask(id) })
+		asking.Go(func() { snapshots[i], errs[i] = h.ask(id, withHistory) })
 	}
-	snapshots[len(others)], errs[len(others)] = h.own(ctx)
+	snapshots[len(others)], errs[len(others)] = h.own(ctx, withHistory)
 	asking.Wait()
 	var silent []string
 	for i, id := range others {
@@ -200,7 +209,7 @@ func (h holders) unsettledLeaders(rows *recent.Rows) (leaders []string) {
 }
 
 // own returns the snapshot of this node's shippers.
-func (h holders) own(ctx context.Context) (*recent.Rows, error) {
+func (h holders) own(ctx context.Context, withHistory bool) (*recent.Rows, error) {
 	ctx, cancel := context.WithTimeout(ctx, timelimit.Of(snapshotTimeout))
 	defer cancel()
 	var snapshots []*recent.Rows
@@ -217,7 +226,8 @@ func (h holders) own(ctx context.Context) (*recent.Rows, error) {
 	}
 	rows := recent.Merge(snapshots...)
 	rows.From = max(rows.From, h.t.trustedFrom.Load())
-	if h.t.ownsStore() {
+	worthSending := h.t.o.Server == nil && !rows.DroppedSince(time.Now().Add(-minHistory).UnixMicro()) && rows.Bytes() <= maxHeldResponse
+	if h.t.ownsStore() || withHistory && worthSending {
 		return rows, nil
 	}
 	from := time.Now().Add(-sharedWindow).UnixMicro()
@@ -227,10 +237,10 @@ func (h holders) own(ctx context.Context) (*recent.Rows, error) {
 	return rows.Since(from), nil
 }
 
-func (h holders) ask(node uint64) (*recent.Rows, error) {
+func (h holders) ask(node uint64, withHistory bool) (*recent.Rows, error) {
 	kept, _ := h.r.received.Load(node)
 	earlier, _ := kept.(*recent.Rows)
-	body, err := h.t.o.Cluster.AskHeld(node, HeldRequest{Replica: h.r.node, Known: earlier.Known()}, timelimit.Of(snapshotTimeout+networkDelay))
+	body, err := h.t.o.Cluster.AskHeld(node, HeldRequest{Replica: h.r.node, History: withHistory, Known: earlier.Known()}, timelimit.Of(snapshotTimeout+networkDelay))
 	if err != nil {
 		return nil, err
 	}
@@ -241,7 +251,7 @@ func (h holders) ask(node uint64) (*recent.Rows, error) {
 	// The next query then gets only the newer rows. The timer must not keep a replaced snapshot in memory.
 	h.r.received.Store(node, rows)
 	last := weak.Make(rows)
-	time.AfterFunc(minHold, func() { h.r.received.CompareAndDelete(node, last.Value()) })
+	time.AfterFunc(keepReceived, func() { h.r.received.CompareAndDelete(node, last.Value()) })
 	return rows, nil
 }
 

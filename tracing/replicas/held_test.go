@@ -30,6 +30,7 @@ func twoOthers(t *testing.T, respond func(node uint64, q HeldRequest) (any, erro
 		c.Reports.Add(id, &inspect.TrailReport{ServesHeld: true}, time.Now())
 	}
 	h := holders{&Set{o: Options{Cluster: c, Log: slog.New(slog.NewTextHandler(t.Output(), nil))}}, &replica{}}
+	h.t.replicas = []*replica{h.r}
 	h.t.selector.current.Store(&selection{replica: h.r})
 	return h
 }
@@ -112,6 +113,74 @@ func TestWriteOfASnapshot(t *testing.T) {
 		})
 		if err := h.Write(t.Context(), shipping("broker-a")); !errors.Is(err, c.want) {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)
+		}
+	}
+}
+
+// The history is complete only if every node provides its own, and no node of an earlier release is among them.
+func TestWhenAQueryAsksForTheHistory(t *testing.T) {
+	current := &inspect.TrailReport{ServesHeld: true, HoldsLong: true}
+	for name, c := range map[string]struct {
+		ofThird    *inspect.TrailReport
+		reportedAt time.Time
+		want       bool
+	}{
+		"all respond":          {current, time.Now(), true},
+		"a follower that died": {current, time.Now().Add(-time.Minute), false},
+		"an earlier release":   {&inspect.TrailReport{ServesHeld: true}, time.Now(), false},
+	} {
+		h := twoOthers(t, func(node uint64, q HeldRequest) (any, error) {
+			if q.History != c.want {
+				t.Errorf("%s: node %d got the request %+v", name, node, q)
+			}
+			return shipping(map[uint64]string{2: "broker-a"}[node]), nil
+		})
+		h.t.o.Cluster.Reports.Add(1, current, time.Now())
+		h.t.o.Cluster.Reports.Add(2, current, time.Now())
+		h.t.o.Cluster.Reports.Add(3, c.ofThird, c.reportedAt)
+		if rows, _ := h.Recent(t.Context()); rows == nil {
+			t.Errorf("%s: no snapshot", name)
+		}
+	}
+}
+
+// After a flush, the store is complete only as far as the slowest node has written, and only if every log has a shipper.
+func TestProgressAfterAFlush(t *testing.T) {
+	leader := inspect.TrailProgress{ToMicros: 200, Logs: []string{"broker-a"}}
+	for name, c := range map[string]struct {
+		ofLeader, ofThird any
+		want              int64
+	}{
+		"a late node":       {leader, inspect.TrailProgress{ToMicros: 100}, 100},
+		"a silent node":     {leader, "nothing", 0},
+		"a log without one": {inspect.TrailProgress{ToMicros: 200}, inspect.TrailProgress{ToMicros: 200}, 0},
+	} {
+		h := twoOthers(t, func(node uint64, _ HeldRequest) (any, error) {
+			return map[uint64]any{2: c.ofLeader, 3: c.ofThird}[node], nil
+		})
+		h.t.o.Cluster.HoldsReplica = func(id uint64) bool { return id != 1 }
+		for _, id := range h.t.o.Cluster.IDs {
+			h.t.o.Cluster.Reports.Add(id, &inspect.TrailReport{ServesHeld: true, HoldsLong: true}, time.Now())
+		}
+		if got, held := h.Stored(); got != c.want || !held {
+			t.Errorf("%s: got %d and %v, want %d", name, got, held, c.want)
+		}
+	}
+}
+
+func TestHoldTimeOfACluster(t *testing.T) {
+	h := twoOthers(t, nil)
+	c, now := h.t.o.Cluster, time.Now()
+	if got := h.t.holdInCluster(now); got != 0 {
+		t.Errorf("beside an earlier release, the hold time is %v", got)
+	}
+	for _, id := range c.IDs {
+		c.Reports.Add(id, &inspect.TrailReport{HoldsLong: true}, now)
+	}
+	for groups, want := range map[int]time.Duration{1: 30 * time.Second, 3: 30 * time.Second, 9: 90 * time.Second, 100: 2 * time.Minute} {
+		c.BrokerGroups = func() []string { return make([]string, groups) }
+		if got := h.t.holdInCluster(now); got != want {
+			t.Errorf("with %d broker groups, the hold time is %v, want %v", groups, got, want)
 		}
 	}
 }

@@ -45,9 +45,7 @@ func (t *Set) StartShipping(ctx context.Context, tee trail.Sink, groups ...Broke
 	}
 	for _, r := range t.embedded() { // an embedded engine has the buffered rows written for other SQL clients
 		r.readers = engine.NewReaders(r.dial, r.flushForQuery)
-		if t.ownsStore() {
-			r.readers.OnEdit = t.distrustMemory
-		}
+		r.readers.OnEdit = t.distrustMemory
 		t.workers.Go(func() { r.readers.Run(t.shipping) })
 	}
 	for _, g := range groups {

@@ -40,7 +40,7 @@ type Message struct {
 	AckedMicros int64 `json:"ackedMicros"`
 	// when a majority of the replicas had the entry, in Unix microseconds; 0 if not recorded
 	CommittedMicros int64 `json:"committedMicros"`
-	// ID of the replica that was furthest behind when the entry was committed; 0 if unknown
+	// ID of the replica that was furthest behind when the entry was committed, of those that had been sent it; 0 if unknown
 	Slowest uint64 `json:"slowest"`
 
 	// role in scheduled or transactional delivery: parked, rolled, fired, half, discarded or empty

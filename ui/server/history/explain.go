@@ -17,6 +17,7 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/changes"
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/diagnostics/groups"
+	"github.com/contrailmq/contrail/diagnostics/journey"
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
@@ -118,13 +119,17 @@ func (x *explanation) find(ctx context.Context, kind string) {
 		return x.Kind != ""
 	}
 	// The text may be a key, so do not wait here for unshipped messages. The ID is tried again below.
-	if kind == "" && isMessage(trail.WithoutWaiting(ctx)) || kind == kindMessage && isMessage(ctx) {
+	keyFirst := len(x.What) < generatedIDLength
+	if kind == "" && !keyFirst && isMessage(trail.WithoutWaiting(ctx)) || kind == kindMessage && isMessage(ctx) {
 		return
 	}
 	if kind == "" || kind == kindKey {
 		j := messages.JourneyOf(x.c, ctx, trail.Query{Key: x.What, FromMicros: x.from, ToMicros: x.to})
-		if kind == "" && len(j.Stops) == 0 && byID.Answer == trail.NotRecorded && isMessage(trail.WithoutWaiting(ctx)) {
-			return // it was shipped while the search for the key waited
+		isOwnID := slices.ContainsFunc(j.Stops, func(s journey.Stop) bool { return s.ID == x.What })
+		// An ID that was not recorded may have been shipped while the search for the key waited.
+		mayBeID := kind == "" && (keyFirst && isOwnID || len(j.Stops) == 0 && (keyFirst || byID.Answer == trail.NotRecorded))
+		if mayBeID && isMessage(trail.WithoutWaiting(ctx)) {
+			return
 		}
 		if kind == "" && len(j.Stops) == 0 && x.application() {
 			return
@@ -149,6 +154,10 @@ func (x *explanation) find(ctx context.Context, kind string) {
 	x.notFound(ctx, kind, byID)
 	x.addMigration()
 }
+
+// generatedIDLength is the length of the shortest ID that clients and brokers generate. Shorter text is rarely an ID, so it is
+// searched as a key first.
+const generatedIDLength = 32
 
 // traceForm matches a trace ID of 16 or 32 hex digits, and a traceparent. Other forms need kind=trace, so that a mistyped key
 // costs no second search.
