@@ -3,6 +3,7 @@
 package integration
 
 import (
+	"bytes"
 	"path/filepath"
 	"slices"
 	"testing"
