@@ -252,6 +252,11 @@ var limits = []struct {
 		{"Size of that export", "ui/server/messages.MaxExportBytes", inBytes},
 		{"Newest dead letters that are sorted into sets", "ui/server/messages.maxClusteredLetters", plain},
 	}},
+	{"Applications", []limit{
+		{"Applications that are remembered without instances", "diagnostics/applications.MaxRemembered", plain},
+		{"Time for which they are remembered", "diagnostics/applications.ForgetAfter", plain},
+		{"Departed instances that are listed for each", "diagnostics/applications.maxDeparted", plain},
+	}},
 	{"Flows", []limit{
 		{"Messages whose keys are read for a sample", "diagnostics/flows.MaxScanned", plain},
 		{"Topics in a sample; the busiest are chosen", "diagnostics/flows.maxTopics", plain},

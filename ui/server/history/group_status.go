@@ -122,6 +122,9 @@ func (s *groupStatuses) of(g *inspect.Group) *api.GroupStatus {
 func (s *groupStatuses) extend(list *listing[inspect.Group]) {
 	list.columns = maps.Clone(list.columns)
 	list.columns["health"] = func(g *inspect.Group) sortKey {
+		if s.health(g) == api.HealthOK && findings.Unused(g, s.objects) { // its backlog must not put it before the groups in use
+			return sortKey{number: -1, then: g.LagMessages}
+		}
 		return sortKey{number: float64(healthRank(s.health(g))), then: g.LagMessages}
 	}
 	list.columns["failures"] = func(g *inspect.Group) sortKey { return byCount(s.failures(g)) }

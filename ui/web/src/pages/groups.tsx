@@ -86,7 +86,7 @@ function useColumns(): Column<Group>[] {
       {
         id: 'health',
         label: w.health,
-        width: 112,
+        width: 100,
         worstFirst: true,
         value: (g) => g.status?.health ?? 'unknown',
         render: (g) =>
@@ -152,7 +152,7 @@ function useColumns(): Column<Group>[] {
       {
         id: 'rate',
         label: c.rate,
-        width: 96,
+        width: 80,
         right: true,
         value: (g) => g.perSecond ?? -1,
         render: (g) => <Rate value={g.perSecond} />,

@@ -34,7 +34,7 @@ function useColumns(): Column<Topic>[] {
         id: 'name',
         label: c.name,
         width: 200,
-        grow: 2,
+        grow: 3.5,
         value: (r) => r.name,
         name: (r) => r.name,
         render: (r) => (
@@ -173,7 +173,7 @@ export function TopicsPage() {
         })
   const states = [
     { id: 'all', label: t.topics.all },
-    { id: 'unread', label: `${t.topics.noConsumers} ${count(data?.states.unread ?? 0)}` },
+    { id: 'unread', label: data ? `${t.topics.noConsumers} ${count(data.states.unread ?? 0)}` : t.topics.noConsumers },
   ]
   return (
     <>

@@ -26,8 +26,8 @@ export function AccessPage() {
   const [creating, setCreating] = useState(false)
   const tab = tabs.find((id) => id === params.tab) ?? 'users'
   const counts = {
-    users: count(query.data?.users.length ?? 0),
-    refused: count(query.data?.refused.length ?? 0),
+    users: query.data && count(query.data.users.length),
+    refused: query.data && count(query.data.refused.length),
     test: undefined,
   }
   const off = query.data?.mode === 'off'

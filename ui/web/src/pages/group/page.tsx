@@ -78,6 +78,7 @@ export function GroupPage() {
   )
 }
 
+const maxInlineName = 48 // characters; a longer name leaves no room for the state beside it
 const tabIds = ['queues', 'members', 'subscriptions', 'check'] as const
 
 function GroupDetail({ group, updatedAt }: { group: Group; updatedAt: number }) {
@@ -101,7 +102,7 @@ function GroupDetail({ group, updatedAt }: { group: Group; updatedAt: number }) 
   return (
     <>
       <div className="head">
-        <h1>{group.name}</h1>
+        <h1 className={group.name.length > maxInlineName ? 'own-line' : undefined}>{group.name}</h1>
         <StatusLine group={group} problems={problems} unused={!!unused} />
         <Actions group={group} problems={problems} updatedAt={updatedAt} open={setDialog} />
       </div>

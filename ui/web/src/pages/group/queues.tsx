@@ -108,7 +108,7 @@ export function Queues({ group }: { group: Group }) {
       {
         id: 'pull',
         label: c.lastPull,
-        width: 104,
+        width: 120,
         right: true,
         value: (q) => q.lastPullAt,
         render: (q) => <Age ms={q.lastPullAt} />,
@@ -116,7 +116,7 @@ export function Queues({ group }: { group: Group }) {
       {
         id: 'commit',
         label: c.lastCommit,
-        width: 104,
+        width: 120,
         right: true,
         value: (q) => q.lastCommitAt,
         render: (q) => <Age ms={q.lastCommitAt} />,

@@ -20,7 +20,7 @@ import {
 import { textWidth } from '../../lib/text-width'
 import { percent } from '../analysis/format'
 
-const maxNameLength = 72 // characters
+const maxNameLength = 96 // characters
 const minScale = 0.5 // a smaller map would be unreadable, so it scrolls instead
 const minCompactScale = 0.7
 const maxScale = 1.25 // of a compact map, which grows to fill its place
