@@ -139,5 +139,6 @@ func (g *group) judgeTags(f *Finding, a *Analyzer) *Finding {
 		f.because(Suspected, "rejects-tag")
 	}
 	f.advise("fix-tag", page("/analysis", "set", "retried", "group", g.name))
-	return f.harms(lostMessages, cmp.Or(f.Alert, AlertIncident))
+	f.harms(lostMessages, AlertIncident).Alert = AlertIncident // also once its retries are late
+	return f
 }
