@@ -32,12 +32,29 @@ func alertsCommand() *cobra.Command {
 	return a
 }
 
+// byCause splits alerts into those that share a cause. Each of the others stands alone, and the order is otherwise kept.
+func byCause(all []api.AlarmLine) (sets [][]api.AlarmLine) {
+	index := map[[2]string]int{}
+	for _, l := range all {
+		if c := l.Alarm.Cause; c != nil {
+			key := [2]string{c.Kind, c.Name}
+			if i, ok := index[key]; ok {
+				sets[i] = append(sets[i], l)
+				continue
+			}
+			index[key] = len(sets)
+		}
+		sets = append(sets, []api.AlarmLine{l})
+	}
+	return sets
+}
+
 func printAlerts(w io.Writer, locale catalog.Locale, v *api.Alarms, all bool) {
 	if v.Looked == 0 {
 		writeRow(w, "unknown", v.Silent)
 		return
 	}
-	printLines := func(state string, lines []api.AlarmLine) {
+	printLines := func(state string, lines []api.AlarmLine) { // only the first of them gets its first step
 		for i := range lines {
 			l := &lines[i]
 			writeRow(w, state, l.Severity, formatTime(l.Alarm.Since), l.Text, l.Alarm.ID)
@@ -47,12 +64,17 @@ func printAlerts(w io.Writer, locale catalog.Locale, v *api.Alarms, all bool) {
 			if state == "resolved" {
 				writeRow(w, "", "resolved at", formatTime(l.Alarm.Resolved))
 			}
-			if step := l.Alarm.FirstStep(locale); step != "" && state == "firing" {
+			if step := l.Alarm.FirstStep(locale); step != "" && state == "firing" && i == 0 {
 				writeRow(w, "", "first step", "", step)
 			}
 		}
 	}
-	printLines("firing", v.Firing)
+	for _, lines := range byCause(v.Firing) {
+		if c := lines[0].Alarm.Cause; len(lines) > 1 {
+			writeRow(w, "cause", lines[0].Severity, formatTime(c.Since), fmt.Sprintf("%s %s, for the next %d alerts", c.Kind, oneLine(c.Name), len(lines)))
+		}
+		printLines("firing", lines)
+	}
 	if all {
 		printLines("pending", v.Pending)
 		printLines("resolved", v.Resolved)
