@@ -43,9 +43,9 @@ const (
 // The columns that each kind of question loads. Each costs time in every part.
 var (
 	groupColumns = map[*heldTable]string{
-		messageRows: "appended, broker, topic, queue_id, queue_offset, received, acked",
+		messageRows: "appended, broker, topic, queue_id, queue_offset, stored_bytes, received, acked",
 		deliveryRows: "sent, broker, topic, queue_id, from_offset, to_offset, piece, group_name, client, addr, language, version, protocol," +
-			" messages, filtered",
+			" messages, filtered, bytes, requested, waited",
 		settlementRows: "at, broker, topic, queue_id, from_offset, to_offset, again_to, piece, group_name, outcome, client, position",
 		eventRows:      eventColumns,
 	}

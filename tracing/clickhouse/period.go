@@ -162,7 +162,7 @@ type deliveryPlan struct {
 
 // The deliveries of the irregular queues are read individually if they are few. Otherwise their regular cells are merged first.
 const (
-	fewDeliveries = 200_000
+	fewDeliveries = 150_000
 	maxIrregular  = 50_000 // queues that one query can name
 )
 
@@ -236,25 +236,51 @@ func (p *period) deliveries(ctx context.Context) error {
 	merged := plan.merged
 	slices.SortStableFunc(merged, func(a, b trail.StoredDelivery) int { return compareDeliveries(&a.Delivery, &b.Delivery) })
 	p.rows += int64(len(merged))
-	var k cellKey
 	var d trail.StoredDelivery
-	rows := plan.rest.first(0, ascending(col.Sent.Raw(), col.FromOffset))
-	err = p.s.each(ctx, rows, func() {
-		if !plan.isRest(&k) {
+	err = p.eachDelivery(ctx, plan.rest, rest <= fewDeliveries, func(r *deliveryRow) {
+		if !plan.isRest(&r.cellKey) {
 			return
 		}
+		d.Broker, d.Topic, d.QueueID, d.Group, d.Subscription = r.Broker, r.Topic, r.QueueID, r.group, r.kind
+		d.From, d.To, d.AgainTo, d.SentMicros, d.Messages, d.Filtered = r.From, r.To, r.againTo, r.sent, r.messages, r.filtered
 		for ; len(merged) > 0 && compareDeliveries(&merged[0].Delivery, &d.Delivery) <= 0; merged = merged[1:] {
 			p.visit.Delivery(&merged[0])
 		}
-		d.Broker, d.Topic, d.QueueID, d.Group, d.Subscription = k.Broker, k.Topic, k.QueueID, k.group, k.kind
 		p.visit.Delivery(&d)
 		p.rows++
-	}, append(k.fields(deliveryRows, col.Subscription), col.FromOffset.To(&d.From), col.ToOffset.To(&d.To), col.AgainTo.To(&d.AgainTo),
-		col.Messages.To(&d.Messages), col.Filtered.To(&d.Filtered), col.Sent.To(&d.SentMicros))...)
+	})
 	for i := 0; err == nil && i < len(merged); i++ {
 		p.visit.Delivery(&merged[i])
 	}
 	return err
+}
+
+type deliveryRow struct {
+	cellKey
+	trail.Range
+	againTo, sent      int64
+	messages, filtered uint32
+}
+
+func (r *deliveryRow) fields() []expr.Output {
+	return append(r.cellKey.fields(deliveryRows, col.Subscription), col.FromOffset.To(&r.From), col.ToOffset.To(&r.To), col.AgainTo.To(&r.againTo),
+		col.Messages.To(&r.messages), col.Filtered.To(&r.filtered), col.Sent.To(&r.sent))
+}
+
+// eachDelivery visits the rows of a scan, oldest first. If they are few, it sorts them in Go, which is several times cheaper.
+func (p *period) eachDelivery(ctx context.Context, q scan, few bool, visit func(*deliveryRow)) error {
+	byTime := ascending(col.Sent.Raw(), col.FromOffset)
+	if few {
+		rows, complete, err := listUnsorted(ctx, p.s, q.first(2*fewDeliveries, byTime), (*deliveryRow).fields)
+		for i := range rows {
+			visit(&rows[i])
+		}
+		if err != nil || complete {
+			return err
+		}
+	}
+	var r deliveryRow
+	return p.s.each(ctx, q.first(0, byTime), func() { visit(&r) }, r.fields()...)
 }
 
 func (p *period) visitSettlement(k *cellKey, r trail.Range, at int64) {

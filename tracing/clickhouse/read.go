@@ -1,6 +1,7 @@
 package clickhouse
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -209,7 +210,7 @@ func listUnsorted[T any](ctx context.Context, s *Reader, q scan, fields func(*T)
 	for i := range indexes {
 		indexes[i] = i
 	}
-	slices.SortStableFunc(indexes, func(a, b int) int { return o.compare(&ranks[a], &ranks[b]) })
+	slices.SortFunc(indexes, func(a, b int) int { return cmp.Or(o.compare(&ranks[a], &ranks[b]), a-b) })
 	all = make([]T, len(rows))
 	for i, index := range indexes {
 		all[i] = rows[index]

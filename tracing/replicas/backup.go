@@ -62,7 +62,9 @@ func (c *BackupSource) TrailState() backup.TrailState {
 	if t := c.trail.Load(); t != nil {
 		r := t.selected()
 		c.replica.Store(r)
-		r.flushSoon()
+		for _, each := range t.replicas { // another node may be waiting for the other one
+			each.flushSoon()
+		}
 		s.ShippedTo = t.status(r).ShippedToMicros
 	}
 	return s
