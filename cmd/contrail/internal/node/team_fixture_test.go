@@ -158,7 +158,8 @@ func newTeamFixture(t *testing.T) *teamFixture {
 	mixed.join("alpha-mixer", "alpha-mixed", "alpha-orders", "omega-orders")
 	mixed.consume("alpha-mixed", "omega-orders")
 	mixed.consume("alpha-mixed", "alpha-orders")
-	f.administer("omega", `/groups/alpha-idle/offsets/clone {"from":"omega-billing","topic":"shared"}`,
+	f.administer("omega", `/groups/omega-idle/unused {"unused":true}`,
+		`/groups/alpha-idle/offsets/clone {"from":"omega-billing","topic":"shared"}`,
 		`/changes {"text":"omega-everywhere"}`)
 	testenv.Await(t, "the trail is complete", func() error {
 		if _, text := f.request("admin", "/happenings"); !strings.Contains(text, "omega-everywhere") {
