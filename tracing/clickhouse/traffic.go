@@ -32,10 +32,7 @@ func (s *Reader) Traffic(ctx context.Context, from, to int64) (trail.Traffic, er
 			out.FirstMicros, err = s.firstSend(ctx, from, end)
 			return err
 		},
-		func(ctx context.Context) (err error) {
-			out.Sent, out.Scheduled, err = s.countSends(ctx, from, end)
-			return err
-		},
+		func(ctx context.Context) error { return s.countMessages(ctx, from, end, &out) },
 		count(&out.Refused, eventRows.between(from, to, col.Kind.Is(trail.KindRefusal), col.Topic.IsNot(""), isAboutSend), func(c *trail.ClientCount) fields {
 			return fields{col.Topic.To(&c.Topic), col.Client.To(&c.Client), col.Addr.To(&c.Addr).As("any($1)"), col.Count.Sum(&c.Count)}
 		}),
@@ -46,13 +43,7 @@ func (s *Reader) Traffic(ctx context.Context, from, to int64) (trail.Traffic, er
 			func(c *trail.ClientCount) fields {
 				return fields{col.Topic.To(&c.Topic), col.Group.To(&c.Group), rangeLength.SumIf(hasKnownStart, &c.Count)}
 			}),
-		count(&out.Dead, messageRows.between(from, end, inDeadTopic).fromTotals(), func(c *trail.ClientCount) fields {
-			return fields{col.OriginTopic.To(&c.Topic), col.Topic.To(&c.Group), expr.Count(&c.Count)}
-		}),
 	})
-	for i := range out.Dead {
-		out.Dead[i].Group = strings.TrimPrefix(out.Dead[i].Group, trail.DeadPrefix)
-	}
 	return out, err
 }
 
@@ -90,21 +81,25 @@ func (s *Reader) CountStored(ctx context.Context, from, to int64) (map[string]ui
 	return counts, s.each(ctx, sends, func() { counts[topic] += n }, col.Topic.To(&topic), expr.Count(&n))
 }
 
-// countSends counts the readable and the scheduled messages of each producer in one query. A scheduled message counts for its destination.
-func (s *Reader) countSends(ctx context.Context, from, to int64) (sent, scheduled []trail.ClientCount, err error) {
+// countMessages counts the readable and the scheduled messages of each producer, and the dead letters, in one query. A scheduled
+// message counts for its destination.
+func (s *Reader) countMessages(ctx context.Context, from, to int64, out *trail.Traffic) error {
 	var c trail.ClientCount
-	var destination string
-	var readable, parked clientSums
-	q := messageRows.between(from, to, expr.Or(expr.And(inUserTopic, isReadable), isScheduledByUser)).fromTotals()
-	err = s.each(ctx, q.streamed(), func() {
+	var destination, origin string
+	var readable, parked, dead clientSums
+	q := messageRows.between(from, to, expr.Or(expr.And(inUserTopic, isReadable), isScheduledByUser, inDeadTopic)).fromTotals()
+	err := s.each(ctx, q.streamed(), func() {
 		row, sums := c, &readable
-		if row.Timing == trail.TimingParked {
+		if group, isDead := strings.CutPrefix(c.Topic, trail.DeadPrefix); isDead {
+			row, sums = trail.ClientCount{Topic: origin, Group: group, Count: c.Count}, &dead
+		} else if row.Timing == trail.TimingParked {
 			row.Topic, row.Timing, sums = destination, "", &parked
 		}
 		sums.count(&row)
-	}, col.Topic.To(&c.Topic), col.RealTopic.To(&destination), col.ProducerGroup.To(&c.Group), col.ProducerClient.To(&c.Client),
-		col.ProducerAddr.To(&c.Addr), col.Timing.To(&c.Timing), expr.Count(&c.Count))
-	return readable.largest(), parked.largest(), err
+	}, col.Topic.To(&c.Topic), col.RealTopic.To(&destination), col.OriginTopic.To(&origin), col.ProducerGroup.To(&c.Group),
+		col.ProducerClient.To(&c.Client), col.ProducerAddr.To(&c.Addr), col.Timing.To(&c.Timing), expr.Count(&c.Count))
+	out.Sent, out.Scheduled, out.Dead = readable.largest(), parked.largest(), dead.largest()
+	return err
 }
 
 // countByClient adds up the counts of each topic, group and client, and returns the largest ones.

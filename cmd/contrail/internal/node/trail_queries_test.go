@@ -55,8 +55,8 @@ func TestNumberOfQueriesOfEachPage(t *testing.T) {
 	})
 	const pair = "?topic=orders&group=billing"
 	for path, most := range map[string]int32{"/keys/common-key": 10, "/keys/shop-key-3": 10, "/messages/shop-id-3": 9,
-		"/messages?topic=orders": 9, "/groups/billing/work": 11, "/rates": 2, "/map": 12, "/heatmap": 6,
-		"/reconciliation/outline" + pair: 10, "/reconciliation" + pair: 13} {
+		"/messages?topic=orders": 9, "/groups/billing/work": 7, "/rates": 2, "/map": 12, "/heatmap": 6,
+		"/reconciliation/outline" + pair: 10, "/reconciliation" + pair: 8} {
 		// A request that takes several seconds rereads its coverage, and the node's own queries also count.
 		testenv.Await(t, path, func() error {
 			queries.Store(0)
