@@ -38,7 +38,7 @@ func (l *lister) late() error {
 		for _, group := range groupsOf[ref.Topic] {
 			switch reading := l.readers[reader{group, ref.Topic}]; {
 			case q.stored.To == 0 || l.skips(group, ref.Topic):
-			case reading == nil && l.isUnused(group):
+			case (reading == nil || !reading.delivered) && l.isUnused(group): // an imported offset is a settlement too
 			case l.broadcasts(group):
 				l.note("broadcasting", "group", group)
 			case reading == nil || !reading.delivered:

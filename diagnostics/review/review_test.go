@@ -14,6 +14,7 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/tracing/trail/fate"
 )
 
 // run returns a review, and its messages by "effect group ID".
@@ -185,7 +186,9 @@ func TestAnUnusedGroupLeavesAReviewComplete(t *testing.T) {
 	q := fiveMinutes()
 	q.Topics = []inspect.Topic{{Name: "orders", Groups: []string{"billing", "legacy"}}}
 	q.Findings.Unused = map[string]findings.UnusedGroup{"legacy": {}}
-	r, _ := run(t, steady(second, quick), q)
+	h := steady(second, quick)
+	h.settle(epoch, "legacy", fate.Began.Outcome(), -1, 0)
+	r, _ := run(t, h, q)
 	wantNotes(t, r)
 	q.Group = "legacy"
 	r, _ = run(t, steady(second, quick), q)

@@ -364,6 +364,7 @@ func (s *Shipper) gather(now time.Time) (drained, more bool, err error) {
 	}
 	s.startBurst()
 	for !s.full() {
+		before, journalBefore := s.at, s.journalAt
 		journalDrained, err := s.readJournal()
 		if err != nil {
 			return false, false, err
@@ -376,6 +377,9 @@ func (s *Shipper) gather(now time.Time) (drained, more bool, err error) {
 		logDrained := s.logDrained()
 		if journalDrained && (logDrained || waits) {
 			return logDrained, false, nil
+		}
+		if s.at == before && s.journalAt == journalBefore { // a source has records that it cannot provide yet
+			return false, false, nil
 		}
 		s.yield()
 	}

@@ -189,3 +189,48 @@ func TestHoldDisabled(t *testing.T) {
 		}
 	})
 }
+
+// Only the leader has the entries' times, so it writes the rows that it has held when it steps down.
+func TestAFormerLeaderWritesItsHeldRows(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 2)
+		c.blockRows, c.hold = 1000, func(int) time.Duration { return time.Minute }
+		for _, m := range c.replicas {
+			m.start(t)
+			defer m.kill()
+		}
+		c.lead(0)
+		c.work(3)
+		time.Sleep(testHold)
+		c.lead(1)
+		time.Sleep(2 * time.Minute)
+		rows, _, _ := c.store.copy()
+		if want := len(c.derived(t).Messages); len(rows.Messages) != want {
+			t.Fatalf("got %d messages, want %d", len(rows.Messages), want)
+		}
+		for i := range rows.Messages {
+			if m := &rows.Messages[i]; m.AckedMicros == 0 {
+				t.Errorf("message %s has no times", m.ID)
+			}
+		}
+	})
+}
+
+// unreadableLog has committed an entry that it does not provide.
+type unreadableLog struct{ Log }
+
+func (l unreadableLog) Committed() uint64 { return l.Log.Committed() + 1 }
+
+func TestAShipperStopsWhileItsLogIsUnreadable(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t)
+		w.send(1)
+		s := w.shipper(t, func(o *Options) { o.Log = unreadableLog{o.Log} })
+		stop := run(s)
+		time.Sleep(testHold) // the clock stands still while a goroutine spins
+		stop()
+		if lag := s.Status().LagEntries; lag != 1 {
+			t.Errorf("the lag is %d entries, want 1", lag)
+		}
+	})
+}

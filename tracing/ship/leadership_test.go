@@ -30,6 +30,7 @@ type cluster struct {
 
 	blockRows int
 	linger    time.Duration
+	hold      func(int) time.Duration
 }
 
 // replica is one replica of the cluster. All replicas share the log, and each has its own journal.
@@ -129,7 +130,7 @@ func (m *replica) start(t testing.TB, kills ...string) {
 	}
 	s, err := New(Options{
 		Log: m, Journal: m.journal, Store: to, FS: m.disk, Dir: "trail", Broker: "broker-a", Node: m.name,
-		Group: "g1", Leads: m.leads.Load, BlockRows: m.c.blockRows, Linger: m.c.linger,
+		Group: "g1", Leads: m.leads.Load, BlockRows: m.c.blockRows, Linger: m.c.linger, Hold: m.c.hold,
 	})
 	if err != nil {
 		t.Fatal(err)
