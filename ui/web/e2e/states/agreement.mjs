@@ -101,7 +101,7 @@ describe('the pages agree about one incident', () => {
     await show('/groups/billing', page.locator('[data-part=dead]'))
     assert.deepEqual(await read(incidentRow()), expected)
     assert.deepEqual(countsIn(await page.locator('[data-part=dead]').innerText()), [dead])
-    assert.match(await control(page, 'state').innerText(), /^no backlog · 1 consumer online$/)
+    assert.match(await control(page, 'state').innerText(), /^no backlog · 1 consumer online · application billing$/)
     await page.getByRole('img', { name: 'Backlog: messages 0' }).waitFor()
     assert.equal(await page.getByText('keeping up').count(), 0)
   })

@@ -44,6 +44,7 @@ async function fill(node) {
   for (const i of [7, 7, 7, 19_999]) await node.api(`/topics/${nameOf('topic', i)}/send`, { body: 'x' })
   const queues = [{ brokerGroup: 'broker-a', topic: nameOf('topic', 7), queueId: 0, offset: 0 }]
   await node.api(`/groups/${nameOf('group', 37)}/offsets/reset`, { queues })
+  await node.api(`/groups/${nameOf('group', 37)}/unused`, { unused: false }) // it has never had a consumer
 }
 
 describe('20,000 topics and groups', () => {
