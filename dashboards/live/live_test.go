@@ -39,6 +39,9 @@ func TestMonitoring(t *testing.T) {
 	// Some metrics exist only while a group is paused.
 	run(t, w.contrail, "group", "create", "--broker", w.broker, "held")
 	run(t, w.contrail, "group", "pause", "--server", "http://"+w.console, "held", "--reason", "test")
+	// Another exists only for an unused group with a backlog.
+	run(t, w.contrail, "group", "create", "--broker", w.broker, "legacy")
+	run(t, w.contrail, "group", "reset-offset", "--broker", w.broker, "legacy", "--topic", "orders", "--to", "earliest", "--yes")
 	t.Run("queries", w.testQueries)
 	t.Run("alert fires and resolves", w.testAlert)
 }
