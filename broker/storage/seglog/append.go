@@ -306,6 +306,7 @@ func (l *Log) roll() error {
 	segs := append(append([]*segment(nil), *l.segments.Load()...), s)
 	l.segments.Store(&segs)
 	l.activate(s)
+	old.stopGrowing()
 	old.mu.Lock()
 	old.mu.saved = tableErr == nil
 	old.mu.Unlock()
@@ -317,6 +318,7 @@ func (l *Log) roll() error {
 // sync covers both.
 func (l *Log) activate(s *segment) {
 	l.active, l.synced, l.stageAt = s, 0, 0
+	s.startGrowing()
 	l.sampleStart = sample{0, l.syncs.Count.Load()}
 	l.stage = append(l.stage[:0], make([]byte, SegmentHeaderSize)...)
 	s.encode(l.stage)
@@ -423,5 +425,6 @@ func (l *Log) dropActive() error {
 	}
 	l.active, l.stage, l.stageAt, l.synced = s, l.stage[:0], s.mu.end, s.mu.end
 	l.chain = gone.prevChain
+	s.startGrowing()
 	return nil
 }

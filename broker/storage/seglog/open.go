@@ -260,6 +260,7 @@ func (l *Log) scanLast(s *segment) error {
 	if l.opts.ReadOnly {
 		return nil
 	}
+	defer s.startGrowing() // after the sync, because only clean pages can be dropped
 	if torn != nil {
 		l.opts.Log.Warn("truncating an incomplete write that was never synced from the end of the log",
 			"segment", s.name, "at", torn.offset,

@@ -125,6 +125,7 @@ func (l *Log) sealed(s *segment) bool {
 
 func (l *Log) readEntry(s *segment, at int64, index uint64, buf []byte) (recordHeader, []byte, error) {
 	sealed := l.sealed(s)
+	s.readAhead(at)
 	h, data, err := readRecord(s, at, buf)
 	if errors.Is(err, io.EOF) && sealed {
 		return h, data, &CorruptError{s.name, at, fmt.Sprintf("entry %d is missing", index)}

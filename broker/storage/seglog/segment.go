@@ -17,6 +17,9 @@ type segment struct {
 	name   string
 	handle atomic.Pointer[vfs.File]
 
+	growing     atomic.Bool  // it is the active segment
+	readAheadTo atomic.Int64 // see readAhead
+
 	mu struct {
 		sync.RWMutex
 		table   table
