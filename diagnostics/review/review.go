@@ -76,7 +76,7 @@ type Query struct {
 	Groups []inspect.Group
 	// Omitted lists the broker groups that Topics and Groups do not include.
 	Omitted []string
-	// Findings holds the episodes that live diagnosis has recorded.
+	// Findings holds the episodes that live diagnosis has recorded. It may be nil if only the affected messages are wanted.
 	Findings *findings.Report
 
 	periodRows int64 // replaces the constant in tests
@@ -201,7 +201,9 @@ func Run(ctx context.Context, history trail.History, q Query) (*Review, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.addFindings()
+	if q.Findings != nil {
+		r.addFindings()
+	}
 	r.noteGaps(&r.past.Coverage)
 	for _, name := range q.Omitted {
 		r.addNote(noteGap, verdict.GapValues(trail.Gap{Code: trail.GapOmitted, Broker: name}))
@@ -271,6 +273,9 @@ func (r *Review) skips(group, topic string) bool {
 
 // isUnused reports whether no consumer is expected to read for a group, unless the query asks about that group.
 func (r *Review) isUnused(group string) bool {
+	if r.query.Findings == nil {
+		return false
+	}
 	_, unused := r.query.Findings.Unused[group]
 	return unused && r.query.Group != group
 }

@@ -518,3 +518,11 @@ func TestDuplicatesAmongManyMessagesAreSearchedOnRequest(t *testing.T) {
 		t.Errorf("with fewer messages: got %+v, %v", r, err)
 	}
 }
+
+func TestAReplaysReviewNeedsNoFindings(t *testing.T) {
+	q := fiveMinutes()
+	q.Findings = nil
+	if r, affected := run(t, steady(second/10, quick), q); !r.Complete || len(affected) > 0 {
+		t.Errorf("got %+v and %d affected messages", r, len(affected))
+	}
+}
