@@ -91,7 +91,7 @@ func (g *group) judgeUse(record registry.GroupUse) (unrecorded bool) {
 	}
 	g.unused = g.whyUnused(record, &g.expected)
 	markIsOver := record.UnusedAt > 0 && g.unused == ""
-	offsetsHideUse := g.Used > 0 && g.Unclaimed && g.offline() && record == registry.GroupUse{}
+	offsetsHideUse := g.Used > 0 && g.Unclaimed && record == registry.GroupUse{}
 	return markIsOver || offsetsHideUse
 }
 

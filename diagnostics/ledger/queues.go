@@ -70,11 +70,18 @@ func (r *Recorder) Observe(state *inspect.Group, endMicros int64) {
 	rows := slices.DeleteFunc(state.Queues, func(q inspect.GroupQueue) bool {
 		return q.Unsubscribed && endMicros-q.LastCommit*1000 > unsubscribedFor.Microseconds()
 	})
-	if state.System || r.groups[state.Name] == nil && state.LagMessages == 0 && !unusual(state) &&
-		!slices.ContainsFunc(rows, func(q inspect.GroupQueue) bool { return q.Unsubscribed }) {
+	known := r.groups[state.Name]
+	onlyArrived := known != nil && known.onlyArrived
+	idle := (known == nil || onlyArrived) && state.LagMessages == 0 && !unusual(state) &&
+		!slices.ContainsFunc(rows, func(q inspect.GroupQueue) bool { return q.Unsubscribed })
+	if state.System || idle && !r.arrived[state.Name] {
 		return
 	}
+	if idle { // the frame only has to show that the group has a consumer
+		rows = nil
+	}
 	g := r.group(state.Name)
+	g.onlyArrived = idle
 	for i := range state.Members {
 		m := &state.Members[i]
 		if c := r.consumer(g, m.ClientID); c != nil {

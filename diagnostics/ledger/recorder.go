@@ -37,6 +37,8 @@ type Recorder struct {
 	groups map[string]*group
 	joined map[[2]string]int64 // when the consumers that may still have a short session joined, by group and ID
 
+	arrived map[string]bool // the groups that a consumer joined in the current bucket
+
 	consumers, queues, spans, refused int // in use, for the limits
 	stalled                           bool
 	timed                             func(*Consumer, Hold) // if not nil, it receives each sample; see Replay
@@ -46,13 +48,16 @@ type group struct {
 	Group     // the current bucket, without its consumers and queues
 	consumers map[string]*Consumer
 	queues    map[trail.QueueRef]*queue
+	// onlyArrived reports that the group is idle, and is in the current bucket because a consumer has joined.
+	onlyArrived bool
 }
 
 var _ trail.TallySink = (*Recorder)(nil)
 
 // NewRecorder returns an empty Recorder.
 func NewRecorder() *Recorder {
-	return &Recorder{topics: map[string]*Topic{}, groups: map[string]*group{}, joined: map[[2]string]int64{}}
+	return &Recorder{topics: map[string]*Topic{}, groups: map[string]*group{}, joined: map[[2]string]int64{},
+		arrived: map[string]bool{}}
 }
 
 func clip(s string) string { return s[:min(len(s), maxValue)] }
@@ -145,7 +150,7 @@ func (r *Recorder) membership(e *trail.Event) {
 	key := [2]string{e.Group, clip(e.Client)}
 	switch at, known := r.joined[key]; {
 	case e.Code() == trail.ConsumerJoined && !known && len(r.joined) < MaxConsumers:
-		r.joined[key] = e.AtMicros
+		r.joined[key], r.arrived[e.Group] = e.AtMicros, true
 	case e.Code() == trail.ConsumerLeft && known:
 		delete(r.joined, key)
 		g := r.group(e.Group)
@@ -195,8 +200,16 @@ func (r *Recorder) RetriesBehind() { r.frame.RetriesBehind = true }
 // Report adds a consumer's report to the current bucket.
 func (r *Recorder) Report(report Report) { r.frame.Reports = append(r.frame.Reports, report) }
 
-// Active returns the groups that had rows in this bucket or something to report in the last.
-func (r *Recorder) Active() []string { return slices.Collect(maps.Keys(r.groups)) }
+// Active returns the groups that had rows or a new consumer in this bucket, or something to report in the last.
+func (r *Recorder) Active() []string {
+	names := slices.Collect(maps.Keys(r.groups))
+	for name := range r.arrived {
+		if r.groups[name] == nil {
+			names = append(names, name)
+		}
+	}
+	return names
+}
 
 // Close ends the current bucket at endMicros and returns its frame. The caller must first pass the current state of
 // every active group to Observe. complete lists the broker groups whose rows were all recorded on time.
@@ -211,13 +224,16 @@ func (r *Recorder) Close(endMicros int64, complete []string) Frame {
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.groups)) {
 		g := r.groups[name]
-		if out, any := r.closeGroup(g); any {
+		out, any := r.closeGroup(g)
+		if any {
 			f.Groups = append(f.Groups, out)
-		} else if len(g.queues) == 0 {
+		}
+		if len(g.queues) == 0 && (!any || g.onlyArrived) {
 			delete(r.groups, name)
 		}
 	}
 	clear(r.topics)
+	clear(r.arrived)
 	maps.DeleteFunc(r.joined, func(_ [2]string, at int64) bool { return endMicros-at > (ShortSession - Step).Microseconds() })
 	r.frame, r.refused, r.stalled = Frame{}, 0, false
 	return f
@@ -244,7 +260,7 @@ func (r *Recorder) closeGroup(g *group) (out Group, any bool) {
 	}
 	slices.SortFunc(out.Consumers, func(a, b Consumer) int { return cmp.Compare(a.ID, b.ID) })
 	return out, len(out.Queues)+len(out.Failures)+len(out.Refusals)+len(out.Sessions) > 0 || out.Flow != Flow{} ||
-		out.Retries.Scheduled > 0 || out.State != nil && unusual(out.State)
+		out.Retries.Scheduled > 0 || out.State != nil && (unusual(out.State) || r.arrived[g.Name])
 }
 
 // unusual reports whether a group's state must be in the frame even without traffic.

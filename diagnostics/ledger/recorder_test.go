@@ -191,3 +191,24 @@ func TestAChangeKeepsItsSettings(t *testing.T) {
 		}
 	}
 }
+
+func TestAnIdleGroupIsInTheFrameOnceWhenAConsumerJoins(t *testing.T) {
+	f := newFixture()
+	f.Event(&trail.Event{AtMicros: f.now, Group: "billing", Client: "a", Detail: map[string]string{trail.DetailCode: trail.ConsumerJoined}})
+	for _, want := range []int{1, 0} {
+		if got := f.Active(); len(got) != want {
+			t.Errorf("got the active groups %q, want %d", got, want)
+		}
+		f.now += Step.Microseconds()
+		for _, broker := range []string{"a", "b"} {
+			f.Observe(&inspect.Group{Name: "billing", Online: true, Consistent: true,
+				Queues: []inspect.GroupQueue{{Broker: broker, Topic: "orders"}}}, f.now)
+		}
+		if f.queues > 0 {
+			t.Errorf("it follows %d idle queues", f.queues)
+		}
+		if got := f.Close(f.now, nil).Groups; len(got) != want || want > 0 && !got[0].State.Online {
+			t.Errorf("got %+v, want %d groups", got, want)
+		}
+	}
+}

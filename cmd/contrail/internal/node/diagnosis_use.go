@@ -24,7 +24,7 @@ func (n *node) recordUse(ctx context.Context) {
 		}
 		groups, objects := n.diagnosis.report.Load().Unrecorded, n.objects.Current()
 		edits := objects.SeenEdits(groups[:min(len(groups), maxUseEdits)]...)
-		if len(edits) == 0 || objects.Err() != nil {
+		if len(edits) == 0 || objects.Err() != nil || !n.objects.TakesDeltas() {
 			continue
 		}
 		err := n.objects.Change(ctx, &registry.Change{By: "contrail", Edits: edits})
