@@ -90,11 +90,22 @@ func (s *Snapshot) explainedBy(a *Alarm) (explains func(*Node) bool, suspected b
 
 func (n *Node) failed() bool { return n.Away || n.Stopped != "" }
 
-// stopsBroker reports whether a node has failed, and has a replica of a broker group without a leader. An empty name means any.
+// stopsBroker reports whether a node is among the failed ones that leave a broker group without a leader. An empty name means any.
 func (s *Snapshot) stopsBroker(n *Node, name string) bool {
 	return n.failed() && slices.ContainsFunc(s.Brokers, func(g inspect.BrokerGroup) bool {
-		return g.Leader == 0 && g.HasReplicaOn(n.ID) && (name == "" || name == g.Name)
+		return g.Leader == 0 && g.HasReplicaOn(n.ID) && (name == "" || name == g.Name) && s.lacksMajority(&g)
 	})
+}
+
+// lacksMajority reports whether too many of a broker group's nodes have failed for the others to elect a leader.
+func (s *Snapshot) lacksMajority(g *inspect.BrokerGroup) bool {
+	failed := 0
+	for i := range s.Nodes {
+		if s.Nodes[i].failed() && g.HasReplicaOn(s.Nodes[i].ID) {
+			failed++
+		}
+	}
+	return 2*failed >= len(g.Members)
 }
 
 // rejectsSends reports whether a node's state makes sends fail.

@@ -83,7 +83,19 @@ func TestAnApplicationNotifiesOnce(t *testing.T) {
 	if want := []string{"group-offline firing", "group-offline resolved mail +0", "group-offline resolved shop +0"}; !slices.Equal(got, want) {
 		t.Fatalf("got %q", got)
 	}
+	if !slices.ContainsFunc(p.book.all(), func(a *Alarm) bool { return a.State == Firing && a.FormerCause != nil && a.FormerCause.Name == "shop" }) {
+		t.Error("the former cause is forgotten, which changes the alert's labels in Alertmanager")
+	}
 	p.expect(t, time.Minute, assessedWith(offlineWith("shop", p.now, "a", "b", "c")), "group-offline firing shop +1")
+}
+
+func TestABlockedQueueDoesNotHideItsApplicationsOutage(t *testing.T) {
+	p := newPager()
+	began := p.now
+	blocked := offlineWith("shop", began, "a")
+	blocked[0].Alert = findings.AlertBlocked
+	p.expect(t, 4*time.Minute, assessedWith(blocked), findings.AlertBlocked+" firing shop +0")
+	p.expect(t, time.Minute, assessedWith(blocked, offlineWith("shop", began, "b", "c")), "group-offline firing shop +1")
 }
 
 func TestEachReceiverHearsOfItsOwnGroups(t *testing.T) {
@@ -117,6 +129,11 @@ func TestANodeNotifiesOnce(t *testing.T) {
 	}
 	p := newPager()
 	p.expect(t, time.Hour, cluster(3), "node-down firing n3 +0")
+	unled := cluster(3)
+	unled.Brokers[0].Leader = 0
+	if unled.stopsBroker(&unled.Nodes[2], "a") {
+		t.Error("one failed node of three is blamed for a missing leader")
+	}
 	both := rejected(cluster(2, 3), p.now, "true", "orders", "refunds")
 	p.expect(t, 10*time.Minute, both, "no-leader firing n2, n3 +7")
 	p.expect(t, time.Minute, rejected(both, p.now, "", "secret"), "incident firing")

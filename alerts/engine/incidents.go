@@ -25,7 +25,7 @@ func (a *Alarm) partOf(first *Alarm) bool {
 		return sameSubject(a, first) && (first.State == Firing || a.Seen <= first.Resolved)
 	}
 	if first != a && a.sharesCause(first) {
-		return compareSeverity(a, first) >= 0 && a.overlaps(first, 0)
+		return compareSeverity(a, first) >= 0 && a.overlaps(first, 0) && !a.isNewOutage(first)
 	}
 	if first.Episode == nil || first == a || first.Fired == 0 || a.User != nil {
 		return false
@@ -58,12 +58,21 @@ func (a *Alarm) overlaps(first *Alarm, lingers int64) bool {
 // symptomsWithin is how long after an alert has fired further symptoms are attributed to its incident.
 const symptomsWithin = 2 * time.Minute
 
+// isNewOutage reports whether an application went down well after a blocked queue or a known problem, which must not hide that.
+func (a *Alarm) isNewOutage(first *Alarm) bool {
+	wentDown := a.Rule == findings.AlertOffline && first.Rule != findings.AlertOffline
+	return wentDown && a.Fired > first.Fired+symptomsWithin.Milliseconds() && first.mayBeIgnored()
+}
+
+// mayBeIgnored reports whether an alert is one that operators may leave firing.
+func (a *Alarm) mayBeIgnored() bool { return a.Rule == findings.AlertBlocked || a.Acknowledged != nil }
+
 // continues reports whether two alerts that findings raised about one subject have the same cause, so that an old
 // problem does not hide a new one.
 func (a *Alarm) continues(first *Alarm) bool {
 	until := first.Fired + symptomsWithin.Milliseconds()
 	// A group has only one episode about its pace, even if a blocked queue or a known problem is followed by an outage.
-	if a.Fired > until && a.Rule != findings.AlertLate && (first.Rule == findings.AlertBlocked || first.Acknowledged != nil) {
+	if a.Fired > until && a.Rule != findings.AlertLate && first.mayBeIgnored() {
 		return false
 	}
 	return a.Episode.ID == first.Episode.ID || a.Since <= until
@@ -152,7 +161,7 @@ func (b *Book) queueNotifications(receiver string, once bool) {
 		case once && (slices.ContainsFunc(queued, a.partOf) || slices.ContainsFunc(listed, continues) || b.awaitsCause(a, receiver)):
 		default:
 			if once && a.outlastsCause(queued) {
-				a.Cause = nil
+				a.Cause, a.FormerCause = nil, a.Cause
 			}
 			a.setNotified(receiver, "")
 			queued, b.dirty = append(queued, a), true

@@ -70,6 +70,8 @@ type Alarm struct {
 	Episode *Episode `json:"episode,omitempty"`
 	// The failed application or node that explains the alert; absent if there is none. Alerts that share it send one notification.
 	Cause *Cause `json:"cause,omitempty"`
+	// The cause, if the alert has outlasted it.
+	FormerCause *Cause `json:"formerCause,omitempty"`
 	// Related lists the alerts with that cause for which the notification also stands. Only a Receiver sees it.
 	Related []Alarm `json:"-"`
 	// Runbook is the URL that the owner of the consumer group or topic has recorded. Only a Receiver sees it.

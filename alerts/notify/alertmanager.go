@@ -70,8 +70,9 @@ func (m *Alertmanager) postable(a *engine.Alarm, now *live) postable {
 	if a.Team != "" {
 		p.Labels["team"] = a.Team
 	}
-	if a.Cause != nil { // for group_by
-		p.Labels["cause"] = a.Cause.Kind + " " + a.Cause.Name
+	// This is for group_by. The label must stay, because Alertmanager identifies an alert by its labels.
+	if cause := cmp.Or(a.Cause, a.FormerCause); cause != nil {
+		p.Labels["cause"] = cause.Kind + " " + cause.Name
 	}
 	maps.Copy(p.Labels, a.Labels)
 	p.Labels["alertname"], p.Labels["severity"], p.Labels["alarm"] = w.name, string(w.severity), a.Rule

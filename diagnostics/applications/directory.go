@@ -45,6 +45,7 @@ type Directory struct {
 	byProducer map[string][]*Application
 	byClient   map[string][]*Application
 	byWorkload map[string][]*Application
+	shownAs    map[string]string // see ShownAs
 }
 
 // NewDirectory returns a directory of the given applications. See Complete for its argument of that name.

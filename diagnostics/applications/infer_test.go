@@ -287,6 +287,9 @@ func TestRestrictHidesOtherTeams(t *testing.T) {
 	expect(t, d, "mine_y:1 secret:1 secret_b:1")
 	d = d.Restrict(func(g string) bool { return strings.HasPrefix(g, "mine") })
 	expect(t, d, "mine_x:1 mine_y:1")
+	if got := d.ShownAs("secret") + "," + d.ShownAs("secret_b"); got != "mine_x," {
+		t.Errorf("the other teams' applications are shown as %q", got)
+	}
 	if text, _ := json.Marshal(d.All()); bytes.Contains(text, []byte("secret")) || bytes.Contains(text, []byte("#1000000001")) {
 		t.Errorf("the team sees %s", text)
 	}

@@ -6,6 +6,7 @@ import "slices"
 // and the topics of gRPC producers, as for the list of clients.
 func (d *Directory) Restrict(sees func(group string) bool) *Directory {
 	var visible []*Application
+	shownAs := map[string]string{}
 	for _, a := range d.All() {
 		b := *a
 		b.traits, b.Groups, b.Producers = Traits{}, only(a.Groups, sees), only(a.Producers, sees)
@@ -20,11 +21,16 @@ func (d *Directory) Restrict(sees func(group string) bool) *Directory {
 		if b.revealsOthers(names) {
 			b.Name = names[0]
 		}
-		b.ID = b.Name
+		b.ID, shownAs[a.Name] = b.Name, b.Name
 		visible = append(visible, &b)
 	}
-	return NewDirectory(d.Complete(), visible...)
+	out := NewDirectory(d.Complete(), visible...)
+	out.shownAs = shownAs
+	return out
 }
+
+// ShownAs returns the name that an application has in a result of Restrict, or "" if it is hidden or unknown.
+func (d *Directory) ShownAs(name string) string { return d.shownAs[name] }
 
 // revealsOthers reports whether the application's name may come from a group or topic other than the given ones.
 func (a *Application) revealsOthers(names []string) bool {

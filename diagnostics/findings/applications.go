@@ -192,6 +192,17 @@ func (a *Analyzer) shareStall(found []*Finding, app *application) {
 	}
 }
 
+// expireWithin is how long the connections of an instance whose host has failed may stay open.
+const expireWithin = 5 * time.Minute
+
+// failedAt returns when the failure of an application that is down began. An earlier stall is a problem of its own.
+func (app *application) failedAt() int64 {
+	if app.Stalled > 0 && span(app.Stalled, app.Seen) <= expireWithin {
+		return app.Stalled
+	}
+	return app.Seen
+}
+
 func (app *application) ranSteadily() bool {
 	return span(app.Up, app.Seen) >= min(max(minSteady, bigChange*app.Away), maxSteady)
 }
@@ -212,7 +223,7 @@ func (g *group) blameApplication(f *Finding, app *application) {
 	if f == nil || f.Code != NoConsumers {
 		return
 	}
-	f.because(Confirmed, "application-gone", "downSince", app.Seen, "applicationSince", cmp.Or(app.Stalled, app.Seen))
+	f.because(Confirmed, "application-gone", "downSince", app.Seen, "applicationSince", app.failedAt())
 	if app.Outage && g.followsApplication() && span(g.Owes, g.now) > g.usualBreak() {
 		f.Evidence = slices.DeleteFunc(f.Evidence, func(s Statement) bool { return s.Code == "deadline-default" || s.Code == "silence-learned" })
 		f.note("ran-steadily", applicationPage(app.name), "ranFor", span(app.Up, app.Seen)).harms(stoppedWork, AlertOffline)
@@ -244,7 +255,7 @@ func byApplication(all []Finding) []Finding {
 	slices.SortFunc(all, func(a, b Finding) int { return rank(&a, &b) })
 	parts := map[string][]Finding{} // by application
 	for i := range all {
-		if all[i].PartOf = ""; all[i].downSince() > 0 {
+		if all[i].PartOf = ""; all[i].downSince() > 0 && all[i].Application != HiddenName {
 			parts[all[i].Application] = append(parts[all[i].Application], all[i])
 		}
 	}

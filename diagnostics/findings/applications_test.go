@@ -1,7 +1,9 @@
 package findings
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -173,6 +175,44 @@ func TestAnApplicationThatHangsIsOneCause(t *testing.T) {
 		w.run(2 * time.Minute)
 		if f := w.active(KindPace); f.Cause.Code != "application-gone" || (f.ApplicationSince() == since) == otherWorks {
 			t.Errorf("another group worked: %v: got %+v", otherWorks, f)
+		}
+	}
+}
+
+func TestAnOldStallDoesNotHideAnOutage(t *testing.T) {
+	w := newWorld(t)
+	w.applications = applications.NewDirectory(true,
+		&applications.Application{Name: "shop", Instances: []applications.Instance{{Groups: []string{"billing", "other"}}}})
+	w.run(5 * time.Minute)
+	w.takes = always(forever)
+	w.run(20 * time.Minute)
+	stopped := w.now
+	w.online, w.applications = nil, applications.NewDirectory(true)
+	w.run(2 * time.Minute)
+	if f := w.active(KindPace); f.ApplicationSince() != stopped {
+		t.Errorf("the outage began at %d, got %+v", stopped, f)
+	}
+}
+
+// renamed is a reader who knows the applications by other names.
+type renamed struct {
+	visible
+	names map[string]string
+}
+
+func (r renamed) ApplicationName(name string) string { return r.names[name] }
+
+func TestRestrictRenamesApplications(t *testing.T) {
+	var r Report
+	for _, group := range []string{"a", "b"} {
+		f := Finding{ID: group, Code: NoConsumers, Groups: []string{group}, Application: "secret",
+			Values: map[string]string{"application": "secret", "downSince": "1"}}
+		r.Active = append(r.Active, *f.note("ran-steadily", applicationPage("secret")))
+	}
+	for shown, want := range map[string]int{"a": 3, "": 2} {
+		got := r.Restrict(renamed{visible{"a", "b"}, map[string]string{"secret": shown}}).Active
+		if text := fmt.Sprintf("%+v", got); len(got) != want || strings.Contains(text, "secret") {
+			t.Errorf("shown as %q: got %s", shown, text)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package findings
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -10,6 +11,18 @@ import (
 
 // HiddenName replaces the name of a topic or consumer group that the reader may not see.
 const HiddenName = "…"
+
+// An ApplicationNamer is a Visibility whose reader may know an application by another name, because the real one comes from a
+// hidden group. ApplicationName returns that name, or "" if there is none.
+type ApplicationNamer interface{ ApplicationName(name string) string }
+
+// RestrictApplication returns the name under which the reader may see an application.
+func RestrictApplication(name string, v inspect.Visibility) string {
+	if namer, ok := v.(ApplicationNamer); ok && name != "" {
+		return cmp.Or(namer.ApplicationName(name), HiddenName)
+	}
+	return name
+}
 
 // Restrict returns a copy of r with only the findings and summaries of the visible topics and consumer groups.
 func (r *Report) Restrict(v inspect.Visibility) *Report {
@@ -57,6 +70,7 @@ func (f *Finding) restrict(v inspect.Visibility) bool {
 	if similar := f.Values["similar"]; f.Code == TopicMissing && !v.SeesTopic(similar) {
 		f.hideSimilar()
 	}
+	f.Application = RestrictApplication(f.Application, v)
 	values := RestrictValues(f.Values, v)
 	if len(topics) == len(f.Topics) && maps.Equal(values, f.Values) {
 		return true
@@ -92,6 +106,8 @@ func RestrictValues(values map[string]string, v inspect.Visibility) map[string]s
 			hidden = !v.SeesGroup(value)
 		case "producer": // of checked transactions
 			hidden = values["checks"] != "" && !v.SeesGroup(value)
+		case "application":
+			value = RestrictApplication(value, v)
 		case "reason":
 			hidden = values["denied"] != ""
 		case "groups": // this list is abbreviated, so its names cannot all be checked

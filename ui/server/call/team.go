@@ -47,7 +47,12 @@ func TeamOf(ctx context.Context) *TeamScope {
 func (c *Call) RestrictToTeam() {
 	t := &TeamScope{user: c.User, from: AddrOf(c.Request), people: c.People, registry: c.Registry, broker: c.Broker}
 	t.restriction = sync.OnceValue(t.visibleNames)
-	t.applications = sync.OnceValue(func() *applications.Directory { return c.ApplicationSource.Directory().Restrict(t.SeesGroup) })
+	t.applications = sync.OnceValue(func() *applications.Directory {
+		if c.ApplicationSource == nil {
+			return applications.NewDirectory(false)
+		}
+		return c.ApplicationSource.Directory().Restrict(t.SeesGroup)
+	})
 	ctx := context.WithValue(c.Ctx, teamScopeKey{}, t)
 	ctx = context.WithValue(ctx, ReadableKey{}, func(topic string) bool { return t.has(RightRead, api.KindTopic, topic) })
 	c.Team, c.Ctx, c.Broker, c.Access = t, ctx, teamBroker{t}, nil
@@ -132,6 +137,9 @@ func (t *TeamScope) has(rights Rights, kind, name string) bool {
 // SeesTopic and SeesGroup implement inspect.Visibility.
 func (t *TeamScope) SeesTopic(name string) bool { return t.sees(api.KindTopic, name) }
 func (t *TeamScope) SeesGroup(name string) bool { return t.sees(api.KindGroup, name) }
+
+// ApplicationName implements findings.ApplicationNamer.
+func (t *TeamScope) ApplicationName(name string) string { return t.applications().ShownAs(name) }
 
 func (t *TeamScope) sees(kind, name string) bool {
 	if name == "" {

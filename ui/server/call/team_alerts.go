@@ -136,6 +136,7 @@ func (t *TeamScope) restrictAlert(a *engine.Alarm, receivers map[string]bool) bo
 	if !t.restrictSubject(a) {
 		return false
 	}
+	a.Cause, a.FormerCause = t.restrictCause(a.Cause), t.restrictCause(a.FormerCause)
 	if a.Episode != nil {
 		a.Episode = new(*a.Episode)
 		a.Episode.Values = findings.RestrictValues(a.Episode.Values, t)
@@ -170,6 +171,16 @@ func (t *TeamScope) restrictAlert(a *engine.Alarm, receivers map[string]bool) bo
 		return t.SeesTopic(e.Topic)
 	})
 	return true
+}
+
+// restrictCause returns an alert's cause as the user may see it. c may be nil.
+func (t *TeamScope) restrictCause(c *engine.Cause) *engine.Cause {
+	if c == nil || c.Kind != engine.CauseApplication {
+		return c
+	}
+	shown := *c
+	shown.Name = findings.RestrictApplication(c.Name, t)
+	return &shown
 }
 
 // seesEvent reports whether the user sees an event that was captured when an alert fired.
