@@ -157,3 +157,14 @@ func TestUnusedGroupsRaiseNoAlerts(t *testing.T) {
 		t.Errorf("without the exemption: got %q", got)
 	}
 }
+
+func TestMarkingAGroupAsUnusedEndsItsAlertAtOnce(t *testing.T) {
+	p := newPager()
+	p.expect(t, time.Minute, assessedWith(offlineWith("", p.now, "a")), "group-offline firing")
+	marked := assessedWith()
+	marked.Unused = map[string]findings.UnusedGroup{"a": {Reason: findings.Marked}}
+	p.expect(t, 10*time.Second, marked, "group-offline resolved")
+	if got := p.book.resolved[0].Episode.Outcome(); got != OutcomeUnused {
+		t.Errorf("got the outcome %q", got)
+	}
+}

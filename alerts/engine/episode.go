@@ -97,6 +97,7 @@ const (
 	OutcomeRecovered = "recovered" // a group that had stopped acknowledges again; it has the values of OutcomeGroup
 	OutcomeGroup     = "group"     // the values endAcknowledged and endUnfinished describe the group
 	OutcomeTopic     = "topic"     // the values endAccepted and endRejected count the topic's sends
+	OutcomeUnused    = "unused"    // an operator has marked the group as unused
 )
 
 const outcomeValue = "alertOutcome"
@@ -107,6 +108,10 @@ func (e *Episode) Outcome() string { return e.Values[outcomeValue] }
 // recordOutcome adds the last half minute of a resolved alert's subject to its episode, if diagnosis has all of it.
 func (a *Alarm) recordOutcome(s *Snapshot) {
 	e := a.Episode
+	if s.isMarkedUnused(a) {
+		a.Episode = e.with(outcomeValue, OutcomeUnused)
+		return
+	}
 	if e == nil || !s.Assessed {
 		return
 	}
@@ -120,6 +125,11 @@ func (a *Alarm) recordOutcome(s *Snapshot) {
 	} else if t, ok := s.Sends[a.Labels["topic"]]; ok && a.Labels["finding"] == findings.SendsRejected {
 		a.Episode = e.with(outcomeValue, OutcomeTopic, "endAccepted", t.Ledger.Accepted(), "endRejected", t.Ledger.Rejected)
 	}
+}
+
+// isMarkedUnused reports whether a finding raised an alert about a group that an operator has since marked as unused.
+func (s *Snapshot) isMarkedUnused(a *Alarm) bool {
+	return a.Episode != nil && s.Unused[a.Labels["consumer_group"]].Reason == findings.Marked
 }
 
 // dateEpisode makes the alert's text say when it was last true, because it cannot be brought up to date.

@@ -82,11 +82,12 @@ func (b *Book) Step(now time.Time, results []Result) (fired, resolved []*Alarm) 
 			a.countReturns(at)
 		}
 		// A resolution waits while the next outage may be starting.
-		relapsing := a.State == Firing && a.Episode != nil && evaluated[a.Rule] && diagnosis.Rates[a.Labels["consumer_group"]].Faltering
-		if a.Kept == at && evaluated[a.Rule] || relapsing {
+		relapsing := a.State == Firing && a.Episode != nil && diagnosis.Rates[a.Labels["consumer_group"]].Faltering
+		mayContinue := evaluated[a.Rule] && !(a.Seen != at && diagnosis.isMarkedUnused(a))
+		if mayContinue && (a.Kept == at || relapsing) {
 			continue
 		}
-		if b.resolveIfDue(a, key, at, evaluated[a.Rule]) {
+		if b.resolveIfDue(a, key, at, mayContinue) {
 			a.recordOutcome(diagnosis)
 			resolved = append(resolved, a)
 		}
@@ -226,13 +227,13 @@ func (b *Book) update(a *Alarm, s *Setting, f *Finding, at int64) bool {
 }
 
 // resolveIfDue handles an alert whose condition was not found. A pending alert is discarded. A
-// firing one resolves after keepFiring, or immediately if its rule is no longer enabled.
-func (b *Book) resolveIfDue(a *Alarm, key string, at int64, enabled bool) (resolved bool) {
+// firing one resolves after keepFiring, or immediately if its condition cannot continue.
+func (b *Book) resolveIfDue(a *Alarm, key string, at int64, mayContinue bool) (resolved bool) {
 	if a.State == Pending {
 		delete(b.active, key)
 		return false
 	}
-	if enabled && at-a.Kept < b.keepFiring.Milliseconds() {
+	if mayContinue && at-a.Kept < b.keepFiring.Milliseconds() {
 		return false
 	}
 	a.State, a.Resolved = Resolved, at

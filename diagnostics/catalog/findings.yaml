@@ -561,8 +561,8 @@ start-application:
   en: "Start {application}, or read its logs to see why it does not connect. If it has been retired, mark its groups as unused."
   zh: "启动 {application}，或查看日志排查无法连接的原因。如果该应用已下线，请将其消费组标记为未使用。"
 fix-tag:
-  en: "Look for the error with tag {tag} in the consumers' logs, and fix the consumer or the producer. The messages are retried until then, and can be resent from the dead letters afterward."
-  zh: "在消费者日志中查找 Tag 为 {tag} 的消息的报错，并修复消费者或生产者。修复前消息会继续重试，进入死信队列的消息可以重新发送。"
+  en: "Look for the error with the failing tag in the consumers' logs, and fix the consumer or the producer. The messages are retried until then, and can be resent from the dead letters afterward."
+  zh: "在消费者日志中查找该 Tag 的消息的报错，并修复消费者或生产者。修复前消息会继续重试，进入死信队列的消息可以重新发送。"
 find-why-they-leave:
   en: "Read the consumers' logs for crashes or out-of-memory kills before you start them again. If they are meant to be short-lived, check what starts them."
   zh: "再次启动前，请先查看消费者日志，排查崩溃或 OOM。如果消费者本来就是短期运行的，请检查其调度任务。"

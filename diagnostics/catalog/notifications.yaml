@@ -187,6 +187,9 @@ some-acknowledged: {en: "{endAcknowledged:count|message|messages}", zh: "确认�
 none-acknowledged: {en: "nothing", zh: "没有确认任何消息"}
 some-unfinished: {en: "{endUnfinished:count|message|messages} unfinished", zh: "尚有 {endUnfinished:number} 条未完成"}
 none-unfinished: {en: "no message unfinished", zh: "没有未完成的消息"}
+outcome.unused:
+  en: "This consumer group has been marked as unused. Its messages are kept, and the alerts of other groups continue."
+  zh: "该消费组已被标记为未使用。其消息仍然保留，其他消费组的告警不受影响。"
 outcome.topic:
   en: "The broker accepted {endAccepted:count|send|sends} in the last 30 s, and rejected {endRejected:nonzero|some-rejected|none-rejected}."
   zh: "Broker 最近 30 秒接受了 {endAccepted:number} 次发送，{endRejected:nonzero|some-rejected|none-rejected}。"
