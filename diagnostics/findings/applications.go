@@ -29,6 +29,11 @@ func runningIn(d *applications.Directory) (all []runningApplication) {
 		for i := range app.Instances {
 			groups = append(groups, app.Instances[i].Groups...)
 		}
+		// The instances of an application that an operator has split are also members of the other part's groups.
+		groups = slices.DeleteFunc(groups, func(name string) bool {
+			owners := d.AllOfGroup(name)
+			return len(owners) > 0 && !slices.Contains(owners, app)
+		})
 		if len(app.Instances) > 0 {
 			slices.Sort(groups)
 			all = append(all, runningApplication{app.Name, slices.Compact(groups)})
@@ -61,10 +66,11 @@ type application struct {
 // followApplications updates the applications from a directory. It must be called before the bucket's frames are
 // ingested, so that a new application's groups still have the backlog that it found.
 func (a *Analyzer) followApplications(d *applications.Directory) {
+	regroup := false
 	if d != a.directory {
+		regroup = a.followCorrections(d)
 		a.directory, a.running = d, runningIn(d)
 	}
-	regroup := false
 	for i := range a.running {
 		regroup = a.noteRunning(&a.running[i]) || regroup
 	}
@@ -84,6 +90,40 @@ func (a *Analyzer) followApplications(d *applications.Directory) {
 	if regroup {
 		a.assignGroups()
 	}
+}
+
+// followCorrections applies an operator's changes to the applications that are down, and reports whether there were any. d is
+// the next directory. A running application needs none of this, because its instances bring their groups along.
+func (a *Analyzer) followCorrections(d *applications.Directory) (changed bool) {
+	for _, name := range slices.Sorted(maps.Keys(a.Applications)) {
+		app := a.Applications[name]
+		if !app.Down {
+			continue
+		}
+		removed := a.directory.Find(name) != nil && d.Find(name) == nil
+		for group := range app.Groups {
+			owner := d.OfGroup(group)
+			moved := owner != nil && owner.Name != name
+			if moved && len(owner.Instances) == 0 {
+				a.successor(app, owner.Name).Groups[group] = 0
+			}
+			if moved || removed {
+				delete(app.Groups, group)
+				changed = true
+			}
+		}
+	}
+	return changed
+}
+
+// successor returns the application of the given name. If that is new, it continues the history of app, without its groups.
+func (a *Analyzer) successor(app *application, name string) *application {
+	if a.Applications[name] == nil {
+		next := *app
+		next.name, next.Groups, next.listed = name, map[string]int64{}, nil
+		a.Applications[name] = &next
+	}
+	return a.Applications[name]
 }
 
 // noteRunning records that an application has an instance, and reports whether its groups have changed.

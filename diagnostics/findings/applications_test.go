@@ -216,3 +216,25 @@ func TestRestrictRenamesApplications(t *testing.T) {
 		}
 	}
 }
+
+func TestAnOutageFollowsTheApplicationsNewName(t *testing.T) {
+	s := newShop()
+	s.run(time.Hour, true)
+	s.send(shopGroups...)
+	s.run(2*time.Minute, false)
+	s.name = "store"
+	s.run(ledger.Step, false)
+	all := s.a.Report().Active
+	if len(all) != 4 || all[0].Severity != Critical || slices.ContainsFunc(all, func(f Finding) bool { return f.Application != "store" }) {
+		t.Errorf("got %+v", all)
+	}
+}
+
+func TestASplitApplicationHasOnlyItsOwnGroups(t *testing.T) {
+	both := []applications.Instance{{Groups: []string{"mail", "stock"}}}
+	got := runningIn(applications.NewDirectory(true, &applications.Application{Name: "a", Groups: []string{"mail"}, Instances: both},
+		&applications.Application{Name: "b", Groups: []string{"stock"}, Instances: both}))
+	if fmt.Sprint(got) != "[{a [mail]} {b [stock]}]" {
+		t.Errorf("got %v", got)
+	}
+}
