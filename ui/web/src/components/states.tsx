@@ -3,6 +3,7 @@ import type { ReactNode } from 'react'
 import { ApiError } from '../api/client'
 import { Canceled } from '../api/jobs'
 import { useT } from '../i18n'
+import { notableGaps, type CoveredRange } from '../lib/gaps'
 
 type Tone = 'bad' | 'warn' | 'none' | 'ok'
 const icons: Record<Tone, string> = { bad: '✕', warn: '!', none: '?', ok: '✓' }
@@ -35,11 +36,12 @@ export function StatusMessage({
 }
 
 /** Warns that counts from the trail may be too low. The reasons are in the tooltip. */
-export function IncompleteWarning({ coverage }: { coverage?: { gaps: { reason: string }[] } }) {
+export function IncompleteWarning({ coverage }: { coverage?: CoveredRange }) {
   const t = useT()
-  if (!coverage?.gaps.length) return null
+  const gaps = coverage ? notableGaps(coverage) : []
+  if (!gaps.length) return null
   return (
-    <p className="strip warn" data-test="incomplete" title={coverage.gaps.map((g) => g.reason).join('\n')}>
+    <p className="strip warn" data-test="incomplete" title={gaps.map((g) => g.reason).join('\n')}>
       ? {t.incomplete}
     </p>
   )

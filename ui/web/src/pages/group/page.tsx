@@ -153,6 +153,7 @@ function Actions({ group: g, problems, updatedAt, open }: ActionsProps) {
   const t = useT()
   const [, set] = useUrl()
   const troubled = problems.some((i) => i.severity !== 'notice')
+  const stopped = troubled && !g.online
   const update = (test: string, label: string, run: () => void, danger = false) => (
     <ActionButton test={test} needs={onGroup(g.name, 'update')} onClick={run} danger={danger}>
       {label}
@@ -181,6 +182,7 @@ function Actions({ group: g, problems, updatedAt, open }: ActionsProps) {
       </AppLink>
       {update('pause', t.controls.pause, () => set({ do: 'pause' }))}
       {update('limit', t.controls.limitRate, () => set({ do: 'limit' }))}
+      {stopped && <UnusedButton group={g.name} unused />}
       <ReplayButton group={g.name} />
       <CopyAs curl={() => path(`/groups/${encodeURIComponent(g.name)}`)} />
       {isManageable(g) ? (
