@@ -136,7 +136,7 @@ func (a *Alarm) sharesCause(first *Alarm) bool {
 	return -sameMoment <= later && later <= nodeSymptomsWithin
 }
 
-// outlastsCause reports whether a is still firing after the alert that stood for it has resolved. It is then a problem of its own,
+// outlastsCause reports whether a is still firing after the alert that stood for it has resolved. It is then a separate problem,
 // and its notification must not announce the cause again.
 func (a *Alarm) outlastsCause(queued []*Alarm) bool {
 	if a.Cause == nil || a.Episode != nil && a.Episode.Values["applicationSince"] != "" { // the application is still failing

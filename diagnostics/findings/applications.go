@@ -93,7 +93,7 @@ func (a *Analyzer) followApplications(d *applications.Directory) {
 }
 
 // followCorrections applies an operator's changes to the applications that are down, and reports whether there were any. d is
-// the next directory. A running application needs none of this, because its instances bring their groups along.
+// the next directory. Running applications are skipped, because noteRunning updates their groups.
 func (a *Analyzer) followCorrections(d *applications.Directory) (changed bool) {
 	for _, name := range slices.Sorted(maps.Keys(a.Applications)) {
 		app := a.Applications[name]
@@ -235,7 +235,8 @@ func (a *Analyzer) shareStall(found []*Finding, app *application) {
 // expireWithin is how long the connections of an instance whose host has failed may stay open.
 const expireWithin = 5 * time.Minute
 
-// failedAt returns when the failure of an application that is down began. An earlier stall is a problem of its own.
+// failedAt returns the start time of the application's outage. A stall counts as the start only if the last instance
+// disconnected within expireWithin of it; an older stall is a separate incident.
 func (app *application) failedAt() int64 {
 	if app.Stalled > 0 && span(app.Stalled, app.Seen) <= expireWithin {
 		return app.Stalled
@@ -257,8 +258,8 @@ func (g *group) followsApplication() bool {
 // usualBreak returns how long the group's history allows its messages to wait.
 func (g *group) usualBreak() time.Duration { return max(g.Silence.limit(0), g.Wait.limit(0)) }
 
-// blameApplication gives f the application that is down as its cause, if f says that the group has no consumers. An outage makes f
-// critical without waiting for the deadline, which is long for a quiet group. f may be nil.
+// blameApplication sets the cause of a NoConsumers finding to app, which is down. During an outage, it also makes the finding
+// critical before the group's deadline, which can be long for a quiet group. f may be nil.
 func (g *group) blameApplication(f *Finding, app *application) {
 	if f == nil || f.Code != NoConsumers {
 		return
