@@ -1,0 +1,184 @@
+package businessid
+
+import (
+	"bytes"
+	"strconv"
+	"unicode/utf8"
+)
+
+// maxEmbedded limits how deeply JSON may be nested in JSON strings.
+const maxEmbedded = 4
+
+// endsWord has the bytes that end a name or a value without quotes.
+var endsWord = func() (table [256]bool) {
+	for _, c := range []byte("{}[](),;&\"' \t\r\n") {
+		table[c] = true
+	}
+	return table
+}()
+
+// A frame is an open object or list.
+type frame struct {
+	pathBytes int  // the length of Scanner.path outside it
+	skips     bool // it is a list whose own values cannot be IDs
+	isList    bool
+}
+
+// scanText scans JSON, and texts that also consist of names and values: Java's toString, Python's repr and URL-encoded
+// forms. depth counts the JSON strings around the text. The result reports whether the text has a field or a list.
+func (s *Scanner) scanText(text []byte, truncated bool, depth int) (hasFields bool) {
+	var stack [maxDepth]frame
+	var name []byte // of the next value; nil if there is none
+	open, outside, isJSON := 0, len(s.path), true
+	for i := 0; i < len(text); {
+		c := text[i]
+		switch c {
+		case ' ', '\t', '\r', '\n':
+			i++
+			continue
+		case ',', ';', '&':
+			name, isJSON, i = nil, isJSON && c == ',', i+1
+			continue
+		case '{', '[', '(':
+			if open == maxDepth {
+				s.result.State, i = Limited, len(text)
+				continue
+			}
+			stack[open] = frame{pathBytes: len(s.path), isList: c == '[', skips: name != nil && !s.mayIndex(name)}
+			s.enter(name, c == '[')
+			hasFields = hasFields || c == '[' && i == 0 && text[len(text)-1] == ']' || string(text) == "{}"
+			open, name, isJSON, i = open+1, nil, isJSON && c != '(', i+1
+			continue
+		case '}', ']', ')':
+			isJSON = isJSON && open > 0 && c != ')'
+			if open > 0 {
+				open--
+				s.leave(stack[open].pathBytes)
+			}
+			name, i = nil, i+1
+			continue
+		}
+
+		inList := open > 0 && stack[open-1].isList
+		isQuoted := c == '"' || c == '\''
+		var token []byte
+		if isQuoted {
+			token, i = quotedAt(text, i)
+		} else {
+			token, i = wordAt(text, i, name != nil)
+		}
+		if i > len(text) || i == len(text) && truncated { // the rest of the token is missing
+			isJSON = false
+			break
+		}
+		next := i
+		for next < len(text) && text[next] == ' ' {
+			next++
+		}
+		var after byte
+		if next < len(text) {
+			after = text[next]
+		}
+		switch {
+		case (after == ':' || after == '=') && (name == nil || isQuoted):
+			name, hasFields, isJSON, i = token, true, isJSON && c == '"' && after == ':', next+1
+			continue
+		case !isQuoted && (after == '{' || after == '[' || after == '('): // the name of a class, as in Set[1, 2]
+			isJSON = false
+			continue
+		case name == nil && !inList && !(isQuoted && open == 0):
+			isJSON = false
+		case isQuoted && isDocument(token):
+			hasFields = s.scanEmbedded(name, token, depth) || hasFields
+		case name == nil && (!inList || stack[open-1].skips), name != nil && !s.mayIndex(name):
+		case isQuoted:
+			s.member(name, s.unescape(token, depth))
+		default:
+			s.member(name, unquoted(token))
+		}
+		name, isJSON = nil, isJSON && c != '\''
+	}
+	s.leave(outside)
+	s.result.Irregular = s.result.Irregular || !isJSON || open > 0
+	return hasFields
+}
+
+// quotedAt returns the contents of the string that starts at i, and the index after it. That index exceeds the length of
+// text if the string does not end.
+func quotedAt(text []byte, i int) (contents []byte, end int) {
+	quote, start := text[i], i+1
+	for end = start; ; end++ {
+		n := bytes.IndexByte(text[end:], quote)
+		if n < 0 {
+			return text[start:], len(text) + 1
+		}
+		end += n
+		backslashes := 0
+		for text[end-backslashes-1] == '\\' {
+			backslashes++
+		}
+		if backslashes%2 == 0 {
+			return text[start:end], end + 1
+		}
+	}
+}
+
+// wordAt is like quotedAt for a token without quotes. A value may contain the separators that end a name.
+func wordAt(text []byte, i int, isValue bool) (word []byte, end int) {
+	for end = i + 1; end < len(text); end++ {
+		if c := text[end]; endsWord[c] || !isValue && (c == ':' || c == '=') {
+			break
+		}
+	}
+	return text[i:end], end
+}
+
+// isDocument reports whether the contents of a string look like an object or a list.
+func isDocument(contents []byte) bool {
+	if len(contents) < 2 || contents[0] != '{' && contents[0] != '[' {
+		return false
+	}
+	last := contents[len(contents)-1]
+	return last == '}' || last == ']' || bytes.HasSuffix(contents, []byte(`\n`))
+}
+
+// scanEmbedded scans the document in a string, whose fields continue the path.
+func (s *Scanner) scanEmbedded(name, contents []byte, depth int) (hasFields bool) {
+	if depth+1 == maxEmbedded {
+		s.result.State = Limited
+		return false
+	}
+	outside := len(s.path)
+	s.enter(name, false)
+	hasFields = s.scanText(s.unescape(contents, depth), false, depth+1)
+	s.leave(outside)
+	return hasFields
+}
+
+// unescape decodes the escapes in a string. The result is valid until the next call with the same depth.
+func (s *Scanner) unescape(contents []byte, depth int) []byte {
+	if bytes.IndexByte(contents, '\\') < 0 {
+		return contents
+	}
+	out := s.unescaped[depth][:0]
+	for i := 0; i < len(contents); i++ {
+		c := contents[i]
+		if c != '\\' || i+1 == len(contents) {
+			out = append(out, c)
+			continue
+		}
+		i++
+		switch c = contents[i]; c {
+		case 'b', 'f', 'n', 'r', 't':
+			out = append(out, ' ')
+		case 'u':
+			digits := contents[i+1 : min(i+5, len(contents))]
+			code, _ := strconv.ParseUint(string(digits), 16, 16) // an invalid escape becomes NUL, which no ID has
+			out, i = utf8.AppendRune(out, rune(code)), i+len(digits)
+		default:
+			out = append(out, c)
+		}
+	}
+	s.unescaped[depth] = out
+	return out
+}
