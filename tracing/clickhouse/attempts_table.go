@@ -18,8 +18,7 @@ const AttemptsTable = "attempts"
 // noSpan is the duration in the row of a log record that was stored without its span.
 const noSpan = -1
 
-// addAttempts creates that table if it is missing. It is not a numbered migration, so that the previous release can still write to
-// the database.
+// addAttempts creates that table if it is missing.
 func (s *Store) addAttempts(ctx context.Context) error {
 	var present uint64
 	err := s.conn.QueryRow(ctx, "SELECT count() FROM system.tables WHERE database = {db:String} AND name = '"+AttemptsTable+"'",
@@ -30,16 +29,7 @@ func (s *Store) addAttempts(ctx context.Context) error {
 	if err := s.checkNoReplicaHas(ctx, AttemptsTable); err != nil {
 		return err
 	}
-	const name = "sql/additions/attempts.sql"
-	text, err := sqlFiles.ReadFile(name)
-	if err != nil {
-		return err
-	}
-	statements, err := render(name, string(text), &s.o)
-	if err != nil {
-		return err
-	}
-	return s.exec(s.ddl(ctx), "%s", statements[0])
+	return s.runAddition(ctx, "attempts")
 }
 
 // An AttemptBlock collects rows for that table. Once it is sealed, several stores may write it at the same time.

@@ -50,7 +50,11 @@ func (s *Reader) matchesQuery(ctx context.Context, q *trail.Query) (expr.Bool, e
 		all = append(all, traceID.In(trail.TraceIDsOf(q.Trace)...))
 	}
 	if q.Key != "" {
-		all = append(all, col.Keys.Has(q.Key))
+		hasKey, err := s.hasKeyOrID(ctx, q)
+		if err != nil {
+			return expr.False, err
+		}
+		all = append(all, hasKey)
 	}
 	if q.Client != "" {
 		all = append(all, expr.Or(col.ProducerClient.Is(q.Client), col.ProducerAddr.Is(q.Client), col.ProducerAddr.HasPrefix(q.Client+":")))

@@ -16,6 +16,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/testenv"
 	"github.com/contrailmq/contrail/broker/state/entry"
+	"github.com/contrailmq/contrail/broker/state/message/businessid"
 	"github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 	"github.com/contrailmq/contrail/tracing/recent"
 	"github.com/contrailmq/contrail/tracing/recent/recenttest"
@@ -74,6 +75,11 @@ func mixedRows(seed uint64, to trail.Sink) {
 		m.Keys, m.Tag, m.OriginID, m.TraceIn = []string{fmt.Sprint("key-", i/3)}, pick("paid", "new"), "", pick("", fmt.Sprintf("%032x", i+1))
 		if r.IntN(3) == 0 {
 			m.Keys = append(m.Keys, "hot", strings.Repeat("long", 60))
+		}
+		m.IDs = trail.IDSet{State: businessid.Complete, Fingerprint: testHasher.Fingerprint(), Fields: []string{"shopId", "orderSn"},
+			Hashes: []int64{testHasher.Hash(fmt.Sprint(i % 5)), testHasher.Hash(fmt.Sprint(i / 3))}}
+		if i%40 == 3 {
+			m.IDs.State = businessid.Limited
 		}
 		if i%50 == 7 {
 			m.Topic, m.RealTopic, m.Timing, m.DueMicros = trail.WheelTopic, "orders", trail.TimingParked, farAway+int64(i)
@@ -173,15 +179,18 @@ func everydayQuestions(ctx context.Context, s *Reader, from, to int64) map[strin
 		}
 	}
 	return map[string]func() (any, error){
-		"search":           search(trail.Query{Topic: "orders", Limit: 700}),
-		"search two hours": search(trail.Query{Topic: "orders", FromMicros: to - 7200*second}),
-		"search a page":    search(trail.Query{Tag: "paid", Before: cursor{at + 150*second, 150 * second, "broker-a"}.String(), Limit: 400}),
-		"search a key":     search(trail.Query{Key: "hot", Limit: 300}),
-		"search an ID":     search(trail.Query{ID: strings.ToLower(mixedID(1400))}),
-		"search a trace":   search(trail.Query{Trace: trail.DerivedTraceID(mixedID(1401)).String()}),
-		"search a client":  search(trail.Query{Client: "10.0.0.7", State: trail.StateRetried, Topic: "orders"}),
-		"search canceled":  search(trail.Query{State: trail.StateCancelled}),
-		"search dead":      search(trail.Query{State: trail.StateDead}),
+		"search":            search(trail.Query{Topic: "orders", Limit: 700}),
+		"search two hours":  search(trail.Query{Topic: "orders", FromMicros: to - 7200*second}),
+		"search a page":     search(trail.Query{Tag: "paid", Before: cursor{at + 150*second, 150 * second, "broker-a"}.String(), Limit: 400}),
+		"search a key":      search(trail.Query{Key: "hot", Limit: 300}),
+		"search all fields": search(trail.Query{Key: "3", Field: trail.AnyField, Limit: 300}),
+		"search one field":  search(trail.Query{Key: "480", Field: "orderSn"}),
+		"unindexed":         func() (any, error) { return result(s.Unindexed(ctx, "orders", from, to)) },
+		"search an ID":      search(trail.Query{ID: strings.ToLower(mixedID(1400))}),
+		"search a trace":    search(trail.Query{Trace: trail.DerivedTraceID(mixedID(1401)).String()}),
+		"search a client":   search(trail.Query{Client: "10.0.0.7", State: trail.StateRetried, Topic: "orders"}),
+		"search canceled":   search(trail.Query{State: trail.StateCancelled}),
+		"search dead":       search(trail.Query{State: trail.StateDead}),
 		"scheduled": func() (any, error) {
 			m, err := s.Scheduled(ctx, trail.Query{Limit: 12})
 			return m.Messages, err

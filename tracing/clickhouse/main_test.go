@@ -37,6 +37,7 @@ func storeOptions(c *clickhouse.Options) Options {
 	o := Options{Addr: c.Addr[0], Database: c.Auth.Database, User: c.Auth.Username, Password: c.Auth.Password,
 		KeepFor: testKeepFor,
 		Log:     slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))}
+	o.IDHasher = func() *trail.IDHasher { return testHasher }
 	if c.DialContext != nil {
 		o.Dial = func(ctx context.Context) (net.Conn, error) { return c.DialContext(ctx, "") }
 	}

@@ -145,7 +145,7 @@ func (s *Store) missing(applied map[int]string) (out []migration) {
 	return out
 }
 
-// apply runs the missing migrations. If the tables are incomplete even then, a migration was recorded although it had
+// apply runs the missing migrations, and adds the columns of business IDs. If the tables are incomplete even then, a migration was recorded although it had
 // failed, as earlier releases could do. It then runs them all again.
 func (s *Store) apply(ctx context.Context) error {
 	applied, err := s.applied(ctx) // check again, now that the lock is held
@@ -157,6 +157,12 @@ func (s *Store) apply(ctx context.Context) error {
 			if err := s.run(ctx, m); err != nil {
 				return err
 			}
+		}
+		if err := s.checkColumns(ctx); !errors.Is(err, errIncomplete) {
+			return err
+		}
+		if err := s.runAddition(ctx, "business_ids"); err != nil {
+			return err
 		}
 		return s.checkColumns(ctx)
 	}
@@ -253,6 +259,24 @@ func (s *Store) run(ctx context.Context, m migration) error {
 		return fmt.Errorf("migration %s: %w", m.name, err)
 	}
 	s.o.Log.Info("trail store migrated", "database", s.o.Database, "migration", m.name)
+	return nil
+}
+
+// runAddition runs a file in sql/additions. Unlike a migration, an addition is not recorded, so the previous release can still write to the database.
+func (s *Store) runAddition(ctx context.Context, name string) error {
+	text, err := sqlFiles.ReadFile("sql/additions/" + name + ".sql")
+	if err != nil {
+		return err
+	}
+	statements, err := render(name, string(text), &s.o)
+	if err != nil {
+		return err
+	}
+	for _, statement := range statements {
+		if err := s.exec(s.ddl(ctx), "%s", statement); err != nil {
+			return fmt.Errorf("add %s: %w", name, err)
+		}
+	}
 	return nil
 }
 

@@ -16,14 +16,14 @@ import (
 	"github.com/contrailmq/contrail/tracing/recent"
 )
 
-// The table of places is the index of keys and message IDs. A bloom filter must be read in full to find its few
+// The table of places is the index of keys, message IDs and business IDs. A bloom filter must be read in full to find its few
 // candidates, whereas a lookup here reads one granule of each part. It only narrows down the query of the messages, which
 // still compares the names themselves.
 
 // PlacesTable is the name of that table.
 const PlacesTable = "places"
 
-var placesViews = []string{"places_of_keys", "places_of_ids"}
+var placesViews = []string{"places_of_keys", "places_of_ids", "places_of_business_ids", "places_of_id_states"}
 
 const (
 	// blockSize is the number of offsets in one place, which is the number of rows in a granule.

@@ -56,6 +56,8 @@ func TestRowsFromBeforeTotalsAndPlaces(t *testing.T) {
 	o := testOptions(t)
 	old := open(t, o)
 	old.migrations, old.columns = slices.Clone(old.migrations[:12]), nil
+	ready(t, old)
+	mustExec(t, old, "ALTER TABLE %s.messages %s ADD COLUMN id_hashes Array(Int64), ADD COLUMN id_shape LowCardinality(String)", o.Database, onCluster(&o))
 	writeBusy(t, old, 0, messages/2)
 	upgraded, fresh := open(t, o), openPooled(t)
 	writeBusy(t, upgraded, messages/2, messages)

@@ -149,6 +149,9 @@ func functions(o *Options) template.FuncMap {
 		"nameHash":      nameHash,
 		"idHash":        idHash,
 		"blockOf":       blockOf,
+		"stateMarks":    func() int64 { return stateMarks },
+		"headBytes":     func() int { return headBytes },
+		"sharded":       o.sharded,
 		"start":         func() string { return startOf("received", "appended") },
 		"bucket":        durationBucket,
 		// Without identity, the planner moves parts of the condition below the join. It then cannot estimate the

@@ -26,7 +26,7 @@ var visibleRows = map[string]func(*trail.Restriction) expr.Bool{
 	"happenings":  visibleEvents,
 	RollupTable:   func(r *trail.Restriction) expr.Bool { return visibleMinutes(r, col.Topic, col.Group, col.Step) },
 	PlacesTable: func(r *trail.Restriction) expr.Bool {
-		return expr.Or(col.Hash.Is(0), col.Topic.In(r.Topics...), inHoldingTopic)
+		return expr.Or(emptyOrIn(col.Topic, r.Topics), inHoldingTopic) // a row without a topic describes the index itself
 	},
 	// A report need not name its group. See matchAnew for the rest.
 	AttemptsTable: func(r *trail.Restriction) expr.Bool {

@@ -19,10 +19,14 @@ func micros(column string) string { return expr.Time(column).Micros().SQL }
 func (s *Reader) messages(ctx context.Context, q scan) ([]trail.Message, error) {
 	all, err := list(ctx, s, q, messageFields)
 	for i := range all {
-		m := &all[i]
-		m.OffsetID, m.TraceIn, m.ParentIn = offsetID(m.OffsetID, m.Position), hexUnlessZero(m.TraceIn), hexUnlessZero(m.ParentIn)
+		finishMessage(&all[i])
 	}
 	return all, err
+}
+
+// finishMessage converts the values that messageFields has read.
+func finishMessage(m *trail.Message) {
+	m.OffsetID, m.TraceIn, m.ParentIn = offsetID(m.OffsetID, m.Position), hexUnlessZero(m.TraceIn), hexUnlessZero(m.ParentIn)
 }
 
 // messageFields sets OffsetID to the store key, and leaves the incoming trace context in binary.

@@ -60,7 +60,8 @@ func (s *Reader) search(ctx context.Context, q trail.Query) (trail.Matches, erro
 		to, unseen = min(to, c.micros+1), c.older()
 	}
 	u := &usage{}
-	if len(s.scope.HiddenKeys) == 0 || q.Key == "" { // the number of scanned rows would reveal a hidden key
+	hides := len(s.scope.HiddenKeys) > 0 || s.scope.HidesID != nil && q.Field != ""
+	if !hides || q.Key == "" { // the number of scanned rows would reveal a hidden key or ID
 		ctx = context.WithValue(ctx, usageKey{}, u)
 	}
 	ctx, partial := withPartial(ctx)
@@ -116,7 +117,7 @@ func (s *Reader) scanOfQuery(ctx context.Context, q *trail.Query) (matches scan,
 func (s *Reader) placesOfQuery(ctx context.Context, q *trail.Query) (expr.Bool, error) {
 	switch {
 	case q.Key != "":
-		return s.placesOfKeys(ctx, []string{q.Key}, q.FromMicros, q.ToMicros)
+		return s.placesOfKeyOrID(ctx, q)
 	case q.ID != "":
 		places, err := s.placesOfID(ctx, q.ID)
 		return expr.Or(places, atOffsetID(q.ID)), err
@@ -136,10 +137,11 @@ func (s *Reader) searchWindows(ctx context.Context, q *trail.Query, matches scan
 			from = max(from, to-steps[i].Microseconds())
 		}
 		matches.from, matches.to = from, to
-		found, err := s.messages(ctx, matches.and(deliveredTo(q, from)).first(q.Limit-len(m.Messages), searchOrder))
+		found, err := s.messagesWithIDs(ctx, matches.and(deliveredTo(q, from)).first(q.Limit-len(m.Messages), searchOrder))
 		if err != nil {
 			return err
 		}
+		s.setMatchedFields(q, found)
 		m.Messages = append(m.Messages, found...)
 		if len(m.Messages) >= q.Limit {
 			last := &m.Messages[len(m.Messages)-1]

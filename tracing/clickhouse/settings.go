@@ -16,6 +16,8 @@ const (
 	queryRows           = 100_000
 	// maxSQL allows for long lists, such as the permitted names that a restricted query repeats for each table.
 	maxSQL = 16 << 20
+	// loggedQueryBytes is less than the start of any query before its first value.
+	loggedQueryBytes = 24
 )
 
 // These are settings that not every version knows. A server rejects a query with
@@ -39,7 +41,7 @@ var (
 
 // limits returns the settings for a console query. The server fails a query that exceeds a limit.
 func (s *Store) limits() clickhouse.Settings {
-	return s.withOptional(optionalForQueries, clickhouse.Settings{
+	settings := s.withOptional(optionalForQueries, clickhouse.Settings{
 		"max_execution_time": int(timelimit.Of(queryTimeout).Seconds()), "max_memory_usage": s.o.QueryMemory,
 		"max_result_rows": queryRows, "max_query_size": maxSQL, "max_ast_elements": 1_000_000,
 		"max_threads": s.o.QueryThreads, "result_overflow_mode": "throw", "timeout_overflow_mode": "throw",
@@ -48,6 +50,11 @@ func (s *Store) limits() clickhouse.Settings {
 		// Compiling an expression takes about 50 ms, and its constants differ from one request to the next.
 		"compile_expressions": 0, "compile_aggregate_expressions": 0, "compile_sort_description": 0,
 	})
+	// A search has the text that the user typed next to its hash, so the server's logs must not keep it.
+	if s.o.IDHasher != nil {
+		settings["log_queries_cut_to_length"] = loggedQueryBytes
+	}
+	return settings
 }
 
 // streamLimits returns the settings for a query whose result is streamed. It groups and sorts on the disk when it has to.

@@ -15,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/contrailmq/contrail/broker/base/testenv"
+	"github.com/contrailmq/contrail/broker/state/message/businessid"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
@@ -168,6 +169,7 @@ func TestRandomRowRoundTrip(t *testing.T) {
 		for i := range 900 {
 			m := row.Example(i)
 			m.Position, m.AppendedMicros, m.OffsetID = int64(i), at+int64(i), fmt.Sprintf("7F00000100002A9F%016X", i)
+			m.IDs.State = businessid.Unscanned
 			b.Message(&m)
 			want = append([]trail.Message{m.Message}, want...)
 		}

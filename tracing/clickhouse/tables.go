@@ -5,6 +5,7 @@ import (
 	"net"
 	"strconv"
 	"strings"
+	"unsafe"
 
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -87,6 +88,10 @@ type messages struct {
 	traceIn, parentIn, flags, committed, slowest                     *fixedColumn
 	timing, realTopic, originTopic, resentBy, popGroup               dictColumn
 	resentFrom, resentChange                                         stringColumn
+	idHashes                                                         arrayColumn
+	idHash                                                           *fixedColumn
+	idShape                                                          dictColumn
+	shape                                                            []byte // reused for each row
 	realQueue, due, bodySum                                          *fixedColumn
 }
 
@@ -99,9 +104,9 @@ func newMessages() *messages {
 		appended: times(), synced: times(), acked: times(), traceIn: ofType("FixedString(16)"),
 		parentIn: ofType("FixedString(8)"), flags: ofType("UInt8"),
 		committed: times(), slowest: ofType("UInt64"), realQueue: ofType("Int32"), due: times(),
-		bodySum: ofType("UInt32"),
+		bodySum: ofType("UInt32"), idHash: ofType("Int64"),
 	}
-	m.keys.of = &m.key
+	m.keys.of, m.idHashes.of = &m.key, m.idHash
 	m.table = newTable("messages", field{"id", &m.id}, field{"topic", &m.topic}, field{"tag", &m.tag},
 		field{"keys", &m.keys},
 		field{"type", &m.typ}, field{"queue_id", m.queueID}, field{"queue_offset", m.offset},
@@ -122,7 +127,8 @@ func newMessages() *messages {
 		field{"timing", &m.timing}, field{"real_topic", &m.realTopic}, field{"real_queue", m.realQueue},
 		field{"due", m.due}, field{"origin_topic", &m.originTopic},
 		field{"resent_from", &m.resentFrom}, field{"resent_by", &m.resentBy}, field{"pop_group", &m.popGroup},
-		field{"resent_change", &m.resentChange}, field{"body_sum", m.bodySum})
+		field{"resent_change", &m.resentChange}, field{"body_sum", m.bodySum},
+		field{"id_hashes", &m.idHashes}, field{"id_shape", &m.idShape})
 	return m
 }
 
@@ -177,6 +183,12 @@ func (t *messages) add(m *trail.StoredMessage) {
 	t.popGroup.put(m.PopGroup)
 	t.resentChange.put(m.ResentChange)
 	t.bodySum.put32(m.BodySum)
+	for _, hash := range m.IDs.Hashes {
+		t.idHash.int64(hash)
+	}
+	t.idHashes.end(len(m.IDs.Hashes))
+	t.shape = appendShape(t.shape[:0], &m.IDs)
+	t.idShape.put(unsafe.String(unsafe.SliceData(t.shape), len(t.shape))) // the column copies the text
 }
 
 // A range of offsets is stored as one row, called a piece, for each bucket of offsets that it

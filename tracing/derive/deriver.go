@@ -7,6 +7,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/broker/state/message/businessid"
 	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -21,6 +22,8 @@ type Options struct {
 	// Brief is for a Deriver that reads only digests. It keeps no state per queue or consumer group, so it
 	// cannot tell where a committed range starts or whether a delivery is a redelivery.
 	Brief bool
+	// IDs is nil if business IDs are not indexed.
+	IDs IDIndex
 }
 
 // Topics to which clients send their traces. Cloud clients use TraceTopicCloud followed by a region.
@@ -78,6 +81,8 @@ type Deriver struct {
 	event        trail.Event
 	untracked    progress // scratch value for queues whose progress is not tracked
 	inflater     message.Inflater
+	scanner      businessid.Scanner
+	hasher       *trail.IDHasher // nil until Options.IDs has returned one
 }
 
 // producer is the definition of a producer reference, and the log position where it last appeared.
@@ -94,6 +99,9 @@ type topic struct {
 	groups  map[string]map[int32]*progress
 	last    *queue
 	lastID  int32
+
+	rule         *businessid.Rule // for the entry at rulePosition
+	rulePosition int64
 }
 
 // queue tracks the next expected offset of a queue.

@@ -48,6 +48,7 @@ func (d *Deriver) message(_ int, v message.View, o entry.Origin) error {
 	d.row.StoreKey = m.OffsetID[:len(m.OffsetID)-16]
 	t := d.describe(v, o)
 	d.context()
+	d.businessIDs(t, v)
 	d.checkOffset(t, m.QueueID, m.QueueOffset)
 	d.out.Message(&d.row)
 	if t.isTrace {

@@ -45,11 +45,12 @@ type Options struct {
 	OnPowerLoss func()
 	Log         *slog.Logger
 
-	Elsewhere    func() []trail.Gap // see clickhouse.Options
-	Born         func() int64       // see clickhouse.Options
-	BlockBytes   int                // see ship.Options
-	Linger       time.Duration      // see ship.Options
-	FlushTimeout time.Duration      // limits the last flush in StopShipping; the default is 2 s
+	Elsewhere    func() []trail.Gap     // see clickhouse.Options
+	Born         func() int64           // see clickhouse.Options
+	IDHasher     func() *trail.IDHasher // see clickhouse.Options
+	BlockBytes   int                    // see ship.Options
+	Linger       time.Duration          // see ship.Options
+	FlushTimeout time.Duration          // limits the last flush in StopShipping; the default is 2 s
 }
 
 // Cluster describes the nodes that share a trail, as far as this node knows them.
@@ -154,6 +155,7 @@ func (t *Set) onClose(f func() error) { t.closers = append(t.closers, f) }
 func (t *Set) openReplicas(ctx context.Context) error {
 	open := func(o clickhouse.Options) (*clickhouse.Store, error) {
 		o.KeepFor, o.Log, o.OwnHeader, o.Elsewhere, o.Born = t.o.KeepFor, t.o.Log, engine.ReadersHeader, t.o.Elsewhere, t.o.Born
+		o.IDHasher = t.o.IDHasher
 		// One node's setting must not erase every replica. An embedded engine's keeper decides for that engine.
 		c := t.o.Cluster
 		o.Guest = c != nil && (t.o.Server == nil || slices.ContainsFunc(c.IDs, func(id uint64) bool { return id < c.ID }))

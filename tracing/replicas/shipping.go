@@ -10,6 +10,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/storage/journal"
 	"github.com/contrailmq/contrail/broker/storage/vfs"
+	"github.com/contrailmq/contrail/tracing/derive"
 	"github.com/contrailmq/contrail/tracing/engine"
 	"github.com/contrailmq/contrail/tracing/ship"
 	"github.com/contrailmq/contrail/tracing/telemetry"
@@ -26,7 +27,8 @@ type BrokerGroup struct {
 	Name      string
 	Log       ship.Log
 	Journal   *journal.Log
-	Restarted bool // see ship.Options
+	Restarted bool           // see ship.Options
+	IDs       derive.IDIndex // see ship.Options
 
 	// The other fields are used only in a cluster.
 	Cluster   string                   // the cluster's name
@@ -130,7 +132,7 @@ func (t *Set) ship(ctx context.Context, r *replica, g *BrokerGroup, o ship.Optio
 	c := t.o.Cluster
 	o.Log, o.Journal, o.Store, o.FS, o.Dir = g.Log, g.Journal, r.store.WriterOf(g.Name), vfs.OS{}, t.shipDir(r, g.Name)
 	o.Broker, o.Node, o.Logger, o.Linger, o.Hold = g.Name, t.o.Node, t.o.Log, t.o.Linger, t.hold(r)
-	o.HeldPoll = heldPoll
+	o.HeldPoll, o.IDs = heldPoll, g.IDs
 	if c != nil {
 		for g.Born() == 0 {
 			if !sleep(ctx, firstEntryPollInterval) {

@@ -259,7 +259,7 @@ func (s *Shipper) restoreDeriver() error {
 }
 
 func (s *Shipper) deriveOptions() derive.Options {
-	return derive.Options{Broker: s.o.Broker, Node: s.o.Node, LedBy: s.o.LedBy}
+	return derive.Options{Broker: s.o.Broker, Node: s.o.Node, LedBy: s.o.LedBy, IDs: s.o.IDs}
 }
 
 // replay feeds the deriver the records between the saved state and the checkpoint, and discards the rows.

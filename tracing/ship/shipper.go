@@ -50,6 +50,8 @@ type Options struct {
 	// LedBy returns the node that led in a term, or "" if that is unknown. If LedBy is nil, Node is used.
 	LedBy func(term uint64) string
 
+	IDs derive.IDIndex // nil if business IDs are not indexed
+
 	// Inherited is the part of the log that another site has written.
 	Inherited Inherited
 

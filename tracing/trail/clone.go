@@ -17,6 +17,11 @@ func (m *StoredMessage) Clone() *StoredMessage {
 		&c.Protocol, &c.Broker, &c.Node, &c.Timing, &c.RealTopic, &c.OriginTopic, &c.PopGroup, &c.ResentFrom,
 		&c.ResentBy, &c.ResentChange, &c.OriginID, &c.MessageGroup,
 		&c.TraceIn, &c.ParentIn, (*string)(&c.Carrier), &c.RawTrace, &c.StoreKey)
+	c.IDs.Fields, c.IDs.Hashes = slices.Clone(m.IDs.Fields), slices.Clone(m.IDs.Hashes)
+	cloneStrings((*string)(&c.IDs.State), &c.IDs.Fingerprint, &c.MatchedField)
+	for i := range c.IDs.Fields {
+		cloneStrings(&c.IDs.Fields[i])
+	}
 	c.Keys = slices.Clone(m.Keys)
 	for i := range c.Keys {
 		cloneStrings(&c.Keys[i])

@@ -54,6 +54,8 @@ func fill(v reflect.Value) {
 		fill(v.Index(1))
 	case reflect.Map:
 		v.Set(reflect.ValueOf(map[string]string{"a": "b"}))
+	case reflect.Bool:
+		v.SetBool(true)
 	default:
 		panic("unsupported field kind: " + v.Kind().String())
 	}

@@ -25,14 +25,17 @@ type Query struct {
 	// Topic matches messages that are stored in the topic or are waiting in an internal topic to be
 	// delivered to it. State, one of the State constants, narrows the match.
 	Topic, ID, Key, Tag, ProducerGroup, Client, Group string
-	Trace                                             string // a trace ID in any form; see TraceIDsOf
-	State                                             string
-	Error                                             string // the ID of an error that a handler has reported
-	StoredIn                                          string // the exact topic in which the copy is stored
-	FromMicros, ToMicros                              int64
-	Limit                                             int    // at most 1000; the default is 100
-	Buckets                                           int    // of the histogram; the default is 60, and a negative number omits it
-	Before                                            string // pagination cursor, from Matches.Next
+	// Field says where Key is searched: only among the message keys if it is empty, only in that field of the business IDs
+	// if it names one, and everywhere if it is AnyField.
+	Field                string
+	Trace                string // a trace ID in any form; see TraceIDsOf
+	State                string
+	Error                string // the ID of an error that a handler has reported
+	StoredIn             string // the exact topic in which the copy is stored
+	FromMicros, ToMicros int64
+	Limit                int    // at most 1000; the default is 100
+	Buckets              int    // of the histogram; the default is 60, and a negative number omits it
+	Before               string // pagination cursor, from Matches.Next
 }
 
 // Values of Query.State. With StateRetried and StateDead, Query.Topic also matches the topic from
@@ -232,6 +235,7 @@ const MaxLifecycles = 25
 // Reader queries the trail within the Scope for which a Source has returned it. Code that needs only a part of it accepts one of the
 // embedded interfaces.
 type Reader interface {
+	BusinessIDs
 	Changes
 	Deadlines
 	Finder

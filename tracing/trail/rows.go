@@ -69,6 +69,12 @@ type Message struct {
 
 	// MessageGroup is the key by which a FIFO message is ordered. Spans have it, but the trail does not store it.
 	MessageGroup string `json:"-"`
+
+	// IDs is set only by Search and by the queries that say so. It must not appear in a response, which could then be
+	// matched with the rows in ClickHouse.
+	IDs IDSet `json:"-"`
+	// in the result of a search for a key, the field whose business ID matched; absent if a message key matched
+	MatchedField string `json:"matchedField,omitempty"`
 }
 
 // Delivery is a contiguous range of a queue that was sent to one consumer (a row of the deliveries table).

@@ -11,6 +11,9 @@ type Scope struct {
 	// HiddenKeys lists the topics whose messages seem to have no keys: no result has those keys, and no search finds them. That
 	// includes the topics' scheduled copies, retries, dead letters and rejected sends, and all client trace messages.
 	HiddenKeys []string
+	// HidesID, if not nil, reports whether a business ID is left out of all results and searches. topic is Message.SentTo, and
+	// irregular is businessid.Result.Irregular.
+	HidesID func(topic, field string, irregular bool) bool
 	// HidesErrors, if not nil, reports whether the errors of a topic's messages lose their message and their detail.
 	HidesErrors func(topic string) bool
 }

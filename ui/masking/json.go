@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"strings"
+
+	"github.com/contrailmq/contrail/broker/state/message/businessid"
 )
 
 // maxEmbedded limits how deeply JSON may be nested in JSON strings. Anything deeper is hidden.
@@ -12,7 +14,7 @@ const maxEmbedded = 4
 // A jsonMasker copies a valid JSON text, and replaces the values of the fields that match. A path matches at any depth.
 // Everything else keeps its bytes, so that numbers and the order of fields do not change.
 type jsonMasker struct {
-	paths   [][]string
+	paths   []businessid.Path
 	matched func(path int) // may be nil
 	at      []string       // the folded names that lead to the current value
 	depth   int            // of JSON in strings
@@ -49,7 +51,7 @@ func (m *jsonMasker) member(out, in []byte) (_, rest []byte) {
 	n, outer, hidden := valueLength(in), len(m.at), false
 	for name := range strings.SplitSeq(unquote(in[:n]), ".") { // flattened objects have names such as "card.number"
 		if name != "" {
-			m.at = append(m.at, fold(name))
+			m.at = append(m.at, businessid.Fold(name))
 			hidden = m.matches() || hidden
 		}
 	}
@@ -89,10 +91,7 @@ func (m *jsonMasker) text(out, quoted []byte) []byte {
 // matches reports whether a path matches the end of m.at.
 func (m *jsonMasker) matches() (found bool) {
 	for i, path := range m.paths {
-		same := len(path) <= len(m.at)
-		for k := 0; same && k < len(path); k++ {
-			same = path[k] == "*" || path[k] == m.at[len(m.at)-len(path)+k]
-		}
+		same := path.Ends(m.at)
 		if same && m.matched != nil {
 			m.matched(i)
 		}

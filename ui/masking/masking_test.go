@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/broker/state/message/businessid"
 	"github.com/contrailmq/contrail/broker/state/registry"
 )
 
@@ -94,7 +95,7 @@ func FuzzBody(f *testing.F) {
 			list, _ := value.([]any)
 			object, _ := value.(map[string]any)
 			for name, inner := range object {
-				if list = append(list, inner); fold(name) == "email" && inner != Mask {
+				if list = append(list, inner); businessid.Fold(name) == "email" && inner != Mask {
 					t.Fatalf("%q reveals %v", v.Body(), inner)
 				}
 			}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/broker/state/message/businessid"
 	"github.com/contrailmq/contrail/ui/bodies"
 )
 
@@ -88,7 +89,7 @@ func (r *Rule) HidesProperty(name string) bool {
 	if r.Keys && (name == message.PropShardingKey || name == message.PropGoShardingKey) {
 		return true
 	}
-	return len(r.properties) > 0 && !message.Reserved[name] && (r.properties["*"] || r.properties[fold(name)])
+	return len(r.properties) > 0 && !message.Reserved[name] && (r.properties["*"] || r.properties[businessid.Fold(name)])
 }
 
 // MaskBody returns the body of v as JSON with the rule's fields masked, or nil if the whole body must be hidden. schema

@@ -14,6 +14,7 @@ import (
 	"unicode"
 
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/broker/state/message/businessid"
 	"github.com/contrailmq/contrail/broker/state/registry"
 )
 
@@ -44,8 +45,8 @@ type Spec struct {
 // A Rule is a compiled Spec.
 type Rule struct {
 	Spec
-	paths      [][]string      // of Fields, as folded names
-	properties map[string]bool // by folded name
+	paths      []businessid.Path // of Fields
+	properties map[string]bool   // by folded name
 }
 
 // hideAll is the rule for messages whose own rule is unknown.
@@ -76,7 +77,7 @@ func Compile(spec Spec) (*Rule, error) {
 		}
 	}
 	for _, field := range r.Fields {
-		path, err := parsePath(field)
+		path, err := businessid.ParsePath(field)
 		if err != nil {
 			return nil, err
 		}
@@ -89,7 +90,7 @@ func Compile(spec Spec) (*Rule, error) {
 		case slices.Contains(alwaysShown, upper) || message.Reserved[name]:
 			return nil, fmt.Errorf("property %s is a system property, and cannot be masked", name)
 		}
-		r.properties[fold(name)] = true
+		r.properties[businessid.Fold(name)] = true
 	}
 	if len(r.Fields)+len(r.Properties) == 0 && !r.Keys && !r.Body {
 		return nil, errors.New("the rule hides nothing: it needs a field, a property, the keys or the body")
@@ -97,36 +98,14 @@ func Compile(spec Spec) (*Rule, error) {
 	return r, nil
 }
 
-// fold returns the form in which names are compared, so that cardNumber, card_number and Card-Number are equal.
-func fold(name string) string {
-	return strings.Map(func(r rune) rune {
-		if r == '_' || r == '-' || r == ' ' {
-			return -1
-		}
-		return unicode.ToLower(r)
-	}, name)
-}
-
-// parsePath splits a field such as card.number, $.items[*].price or /card/number into folded names. Arrays have no name,
-// so a path applies to all their elements.
-func parsePath(field string) ([]string, error) {
-	var path []string
-	text := strings.TrimPrefix(strings.NewReplacer("[*]", "", "[]", "").Replace(field), "$.")
-	if rest, ok := strings.CutPrefix(text, "/"); ok {
-		text = strings.ReplaceAll(rest, "/", ".")
+// HidesID reports whether the rule may hide a business ID. irregular is businessid.Result.Irregular.
+func (r *Rule) HidesID(field string, irregular bool) bool {
+	if name, ok := strings.CutPrefix(field, businessid.PropertyPrefix); ok {
+		nameIsUnknown := strings.Contains(name, "*")
+		return r.HidesProperty(name) || nameIsUnknown && len(r.properties) > 0
 	}
-	for name := range strings.SplitSeq(text, ".") {
-		if strings.ContainsAny(name, "[],") || name != "*" && strings.Contains(name, "*") {
-			return nil, fmt.Errorf("invalid field %q: must be names separated by dots, such as card.number, in which * is any one name", field)
-		}
-		if name != "" {
-			path = append(path, fold(name))
-		}
-	}
-	if len(path) == 0 {
-		return nil, fmt.Errorf("invalid field %q: it has no name", field)
-	}
-	return path, nil
+	mayCover := func(p businessid.Path) bool { return p.MayCover(field) }
+	return r.Body || len(r.paths) > 0 && irregular || slices.ContainsFunc(r.paths, mayCover)
 }
 
 // Rules holds rules by topic.
@@ -178,6 +157,14 @@ func (rs Rules) HidesKeys(topic string) bool {
 	return false
 }
 
+// HidesID is like Rule.HidesID for a message that was sent to a topic. The topic is empty if it is unknown.
+func (rs Rules) HidesID(topic, field string, irregular bool) bool {
+	if rs[everyTopic] != nil || topic == "" {
+		return len(rs) > 0
+	}
+	return rs[topic] != nil && rs[topic].HidesID(field, irregular)
+}
+
 // MayUnmask reports whether the rule allows the user, or one of the user's teams, to see the hidden values.
 func (r *Rule) MayUnmask(user string, teams []string) bool {
 	return slices.Contains(r.UnmaskUsers, user) || slices.ContainsFunc(teams, func(t string) bool { return slices.Contains(r.UnmaskTeams, t) })
@@ -186,7 +173,7 @@ func (r *Rule) MayUnmask(user string, teams []string) bool {
 // AnyNamed reports whether one of the names matches an entry in a rule's list of properties.
 func AnyNamed(names map[string]bool, entry string) bool {
 	for name := range names {
-		if entry == "*" || fold(name) == fold(entry) {
+		if entry == "*" || businessid.Fold(name) == businessid.Fold(entry) {
 			return true
 		}
 	}

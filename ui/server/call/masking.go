@@ -80,6 +80,7 @@ func (c *Call) ApplyMasking(class MaskingClass) (err error) {
 	}
 	c.Ctx = context.WithValue(c.Ctx, maskKey{}, rules)
 	c.TrailScope.HiddenKeys = rules.KeyTopics()
+	c.TrailScope.HidesID = rules.HidesID
 	c.TrailScope.HidesErrors = func(topic string) bool { return state.Err() != nil || rules[topic] != nil } // they may quote any value
 	c.Options = maskedOptions(c.Options, rules, c.Schemas)
 	if query.Get("key") != "" {

@@ -6,6 +6,7 @@ import "github.com/contrailmq/contrail/tracing/clickhouse/internal/expr"
 // Columns of texts.
 var (
 	ID             = expr.TextColumn("id")
+	IDShape        = expr.TextColumn("id_shape")
 	Topic          = expr.TextColumn("topic")
 	Tag            = expr.TextColumn("tag")
 	Type           = expr.TextColumn("type")
@@ -71,7 +72,6 @@ var (
 	Duration       = expr.NumberColumn("duration")
 	Place          = expr.NumberColumn("place")
 	Count          = expr.NumberColumn("count")
-	Hash           = expr.NumberColumn("hash")
 )
 
 // Columns of times.
@@ -92,6 +92,7 @@ const (
 // Columns of lists.
 const (
 	Keys        expr.Texts   = "keys"
+	IDHashes    expr.Numbers = "id_hashes"
 	Skipped     expr.Numbers = "skipped"
 	EventDetail expr.Details = "detail"
 )

@@ -96,6 +96,27 @@ func (t Texts) To(dest *[]string) Output { return listTo(string(t), dest, (*rece
 // Numbers is a column of type Array(Int64).
 type Numbers string
 
+// Any is like Texts.Any.
+func (n Numbers) Any(template string, holds func(int64) bool) Bool {
+	return n.AnyAt(template, func(_ int, value int64) bool { return holds(value) })
+}
+
+// AnyAt is like Any for a test that also gets the element's index, which starts at 0.
+func (n Numbers) AnyAt(template string, holds func(index int, value int64) bool) Bool {
+	return Bool{SQL: fill(template, string(n)), Eval: func(s *recent.Segment) func(int) bool {
+		v := s.Column(string(n))
+		return func(row int) bool {
+			from, to := v.Range(row)
+			for i := from; i < to; i++ {
+				if holds(i-from, v.Items.Number(i)) {
+					return true
+				}
+			}
+			return false
+		}
+	}}
+}
+
 // To returns the output that stores the elements in dest, as a new slice that is never nil.
 func (n Numbers) To(dest *[]int64) Output { return listTo(string(n), dest, (*recent.Vector).Number) }
 
