@@ -44,6 +44,7 @@ var alsoAllowed = map[string][]string{
 	"test/handlers":          {"ui/api"},
 	"test/workloads":         {"alerts/notify"},
 	"test/features":          {"diagnostics/preview", "diagnostics/reconcile", "diagnostics/verdict"},
+	"tracing/idindex":        {"broker/state/registry"},
 	"tracing/replicas":       {"broker/observe/inspect", "broker/replica/backup", "broker/replica/shard"},
 }
 

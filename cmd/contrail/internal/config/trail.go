@@ -18,7 +18,9 @@ type trailConfig struct {
 	PasswordFile string   `yaml:"passwordFile"` // file with the password of the ClickHouse user
 	CA           string   `yaml:"ca"`           // PEM file that replaces the system's CAs for the ClickHouse servers
 	KeepFor      Duration `yaml:"keepFor"`
-	MemoryBytes  Size     `yaml:"memoryBytes"` // memory limit of the embedded engine; 0 derives it from the budget
+	// BusinessIDs makes the node index the business IDs in messages, and search by them.
+	BusinessIDs bool `yaml:"businessIds"`
+	MemoryBytes Size `yaml:"memoryBytes"` // memory limit of the embedded engine; 0 derives it from the budget
 	// Node is the node whose embedded engine stores the trail. 0 selects the first initial member.
 	Node uint64 `yaml:"node"`
 	// Replicas is 2 if a second node of a cluster keeps the trail too, and otherwise 1.

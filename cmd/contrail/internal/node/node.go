@@ -34,6 +34,7 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/config"
 	"github.com/contrailmq/contrail/diagnostics/applications"
 	"github.com/contrailmq/contrail/diagnostics/reported"
+	"github.com/contrailmq/contrail/tracing/idindex"
 	"github.com/contrailmq/contrail/tracing/replicas"
 )
 
@@ -60,6 +61,7 @@ type node struct {
 	members       *members // nil on a single node
 	latency       metrics.RPCLatency
 	trail         *replicas.Set
+	idKey         *idindex.Key    // nil unless business IDs are indexed
 	reported      *reported.Notes // nil without a trail
 	trailBackup   replicas.BackupSource
 	registry      *prometheus.Registry // metrics of the process's own telemetry

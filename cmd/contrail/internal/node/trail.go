@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/service"
@@ -13,6 +14,7 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/peer"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
 	"github.com/contrailmq/contrail/diagnostics/changes"
+	"github.com/contrailmq/contrail/tracing/idindex"
 	"github.com/contrailmq/contrail/tracing/replicas"
 )
 
@@ -28,6 +30,10 @@ func (n *node) startTrail(ctx context.Context) error {
 		MemoryBytes: int64(n.budget.Engine), HadRows: n.hadLog, ShipDir: c.ShipDir, StandbyShipDir: c.StandbyShipDir,
 		OnPowerLoss: n.onTrailPowerLoss, Log: n.log, Linger: n.linger, FlushTimeout: n.flushTimeout,
 		BlockBytes: n.trailBlockBytes(), Elsewhere: n.elsewhere, Born: n.born}
+	if c.Trail.BusinessIDs {
+		n.startIDKey(ctx)
+		o.IDHasher = n.idKey.Hasher
+	}
 	if c.Trail.Engine != config.TrailEmbedded {
 		server, err := c.TrailServer()
 		if err != nil {
@@ -64,6 +70,15 @@ func (n *node) startTrail(ctx context.Context) error {
 	return nil
 }
 
+// startIDKey loads or creates the hash key for business IDs in the background.
+func (n *node) startIDKey(ctx context.Context) {
+	n.idKey = idindex.NewKey(&n.objects, n.log)
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() { n.idKey.Run(ctx) })
+	n.onStop(func(context.Context) error { cancel(); running.Wait(); return nil })
+}
+
 // born returns when the first broker group was created, or 0 if that is unknown.
 func (n *node) born() int64 {
 	if all := n.brokers.all(); len(all) > 0 {
@@ -78,6 +93,9 @@ func (n *node) trailSource(b *broker) replicas.BrokerGroup {
 	p := n.site.Promotion()
 	g.Inherited.Index, g.Inherited.Micros, g.Inherited.PromotedAt = p.Ends[b.name].Index, p.Ends[b.name].Micros, p.At*1000
 	g.Inherited.Forced = p.Forced
+	if n.idKey != nil {
+		g.IDs = &idindex.Index{Key: n.idKey}
+	}
 	return g
 }
 
