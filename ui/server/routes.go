@@ -133,6 +133,7 @@ func (s *Server) serve(op *Operation, e echo.Context) error {
 	if err := c.ApplyMasking(op.masking); err != nil {
 		return err
 	}
+	c.HideUnreadableIDs()
 	c.OpenTrail()
 	if err := authorize(c, op); err != nil {
 		return err

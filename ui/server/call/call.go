@@ -32,6 +32,7 @@ type Call struct {
 	Locale     catalog.Locale
 	job        job
 	cleanup    []func()
+	idAudit    idAudit
 
 	outOfMemory atomic.Bool // set by withinMemory
 }
