@@ -49,7 +49,7 @@ func (w *world) faults() []func(*member) {
 			w.clockStep, w.clockStep, w.clockStep, w.transfer, w.storm, w.stale, w.isolate, w.pause, w.kill,
 			w.powerLoss, w.slowDisk, w.slowDisk, w.lossy, w.lull, w.flipParked, w.allAbsent,
 		}
-	case FocusParked:
+	case FocusParked, FocusHalves:
 		return []func(*member){w.flipParked, w.flipParked, w.flipParked, w.transfer, w.lull, w.clockStep}
 	case FocusTxns:
 		return []func(*member){w.kill, w.powerLoss, w.killAll, w.pause, w.stale, w.stale, w.stale, w.stale, w.stale,
@@ -106,7 +106,8 @@ const (
 	FocusKeep
 	FocusDedup
 	FocusKeys
-	FocusSites // two sites; see sites.go
+	FocusSites  // two sites; see sites.go
+	FocusHalves // transactions whose half messages are damaged
 )
 
 func (w *world) restart(m *member, after int64) {

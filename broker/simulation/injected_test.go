@@ -76,7 +76,7 @@ var injections = []injection{
 	{"transaction check recorded despite a failed precondition", 50,
 		focused(FocusTxns, bugFor(inject.SkipPrecondition, entry.KindTxnCheck))},
 	{"transaction committed to a deleted topic", 50, focused(FocusTxns, bug(inject.DropDeletedTopicMessages))},
-	{"half message copied without verification", 130, focused(FocusTxns, bug(inject.TrustStored))},
+	{"half message copied without verification", 30, focused(FocusHalves, bug(inject.TrustStored))},
 	{"transaction end rejected by a stale leader", 80, focused(FocusTxns, bug(inject.RejectUnconfirmed))},
 	{"duplicate send-back accepted", 10, focused(FocusBacks, bugFor(inject.SkipPrecondition, entry.KindSentBack))},
 	{"retry stored without its send-back record", 10,

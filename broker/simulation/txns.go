@@ -66,7 +66,7 @@ type endAnswer struct {
 }
 
 func (w *world) addTxns() {
-	if !w.has(FocusTxns) {
+	if !w.has(FocusTxns) && !w.has(FocusHalves) {
 		return
 	}
 	t := &txns{w: w, randomSource: randomSource{rand.New(rand.NewPCG(w.conf.Seed, 0x2bc))}, requests: outstanding{}, sent: map[string]*half{}}
