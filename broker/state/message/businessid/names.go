@@ -26,6 +26,8 @@ var (
 	orderWords = strings.Fields("order trade bill invoice booking reservation refund shipment parcel tracking delivery express " +
 		"logistics contract claim policy loan receipt purchase payment transaction txn settlement transfer withdraw withdrawal " +
 		"recharge ticket task job biz business serial 单")
+	// bareNames are the names of IDs without any ending, as in "order": "A-17".
+	bareNames = strings.Fields("order trade bill booking")
 	// typeEndings follow the name proper, as in orderIdList.
 	typeEndings = strings.Fields("list set array string str s")
 	// wrappers are the names under which an object holds the value of its parent, as in {"orderId": {"value": 7}}.
@@ -46,21 +48,33 @@ var (
 	metadata = strings.Fields("mysqltype sqltype schema")
 )
 
-// lastLetters has the last two letters of all names that the default rule can accept. Most fields are rejected by this table alone.
-var lastLetters = func() (table [32][32]bool) {
-	for _, word := range slices.Concat(idEndings, weakEndings, orderWords, typeEndings, wrappers) {
-		if n := len(word); n > 1 {
-			table[word[n-2]%32][word[n-1]%32] = true
+// lastLetters has a bit for the last three letters of each name that the default rule can accept. Most fields are rejected
+// by this table alone. A letter is reduced to five bits, which also ignores its case.
+var lastLetters = func() (table [32][32]uint32) {
+	add := func(word string) {
+		n := len(word)
+		before := ^uint32(0) // any letter may precede an ending of two
+		if n > 2 {
+			before = 1 << (word[n-3] % 32)
 		}
-		table[word[len(word)-1]%32]['s'%32] = true
+		table[word[n-2]%32][word[n-1]%32] |= before
+	}
+	for _, word := range slices.Concat(idEndings, weakEndings, bareNames, typeEndings, wrappers) {
+		add(word + "s")
+		if len(word) > 1 {
+			add(word)
+		}
 	}
 	return table
 }()
 
-// mayNameID is a quick test that every name of an ID passes. It ignores letter case.
+// mayNameID is a quick test that the names of IDs pass.
 func mayNameID(name []byte) bool {
 	n := len(name)
-	return n >= 2 && (lastLetters[name[n-2]%32][name[n-1]%32] || name[n-1] == '_')
+	if n < 3 {
+		return n == 2
+	}
+	return lastLetters[name[n-2]%32][name[n-1]%32]>>(name[n-3]%32)&1 != 0 || name[n-1] == '_'
 }
 
 // rankOf applies the default rule to a path, whose names are not folded.
@@ -83,7 +97,7 @@ func rankOf(path []string) rank {
 	stem, isWeak, ok := cutEnding(folded)
 	switch {
 	case !ok:
-		if slices.Contains(orderWords, strings.TrimSuffix(folded, "s")) { // such as "order": "A-17"
+		if slices.Contains(bareNames, strings.TrimSuffix(folded, "s")) {
 			return anyID
 		}
 		return notID

@@ -83,10 +83,14 @@ var shapes = []struct {
 
 func TestShapes(t *testing.T) {
 	var s Scanner
+	withoutShortcuts, _ := ParseRule("auto,unusedName")
 	for _, c := range shapes {
-		r := s.Scan(stored(c.body, 0), Auto)
-		if pairs(r) != c.want || r.State != c.state || r.Irregular != c.irregular {
-			t.Errorf("%s:\n got %q, %s, irregular %v\nwant %q, %s, irregular %v", c.body, pairs(r), r.State, r.Irregular, c.want, c.state, c.irregular)
+		for _, rule := range []*Rule{Auto, withoutShortcuts} {
+			r := s.Scan(stored(c.body, 0), rule)
+			if pairs(r) != c.want || r.State != c.state || r.Irregular != c.irregular {
+				t.Errorf("%s, rule %s:\n got %q, %s, irregular %v\nwant %q, %s, irregular %v", c.body, rule, pairs(r), r.State, r.Irregular,
+					c.want, c.state, c.irregular)
+			}
 		}
 	}
 }
@@ -176,10 +180,18 @@ func FuzzScan(f *testing.F) {
 		f.Add(c.body, "A-17")
 	}
 	var reused Scanner
+	withoutShortcuts, _ := ParseRule("auto,unusedName")
 	f.Fuzz(func(t *testing.T, body, value string) {
 		r := reused.Scan(stored(body, 0), Auto)
 		if fresh := new(Scanner).Scan(stored(body, 0), Auto); pairs(fresh) != pairs(r) || fresh.State != r.State {
 			t.Fatalf("the result depends on earlier messages: %q and %q", pairs(r), pairs(fresh))
+		}
+		if slow := new(Scanner).Scan(stored(body, 0), withoutShortcuts); json.Valid([]byte(body)) && r.State != Limited && slow.State != Limited {
+			for _, id := range r.IDs {
+				if !strings.Contains(pairs(slow), id.Field+"="+string(id.Value)) {
+					t.Fatalf("got %q, but %q without shortcuts", pairs(r), pairs(slow))
+				}
+			}
 		}
 		isInvalid := func(id ID) bool {
 			return id.Field == "" || strings.Contains(id.Field, " ") || len(id.Value) == 0 || len(id.Value) > MaxValueBytes

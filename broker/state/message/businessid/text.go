@@ -2,6 +2,8 @@ package businessid
 
 import (
 	"bytes"
+	"encoding/binary"
+	"math/bits"
 	"strconv"
 	"unicode/utf8"
 )
@@ -31,6 +33,13 @@ func (s *Scanner) scanText(text []byte, truncated bool, depth int) (hasFields bo
 	var name []byte // of the next value; nil if there is none
 	open, outside, isJSON := 0, len(s.path), true
 	for i := 0; i < len(text); {
+		if name == nil && len(s.rule.fields) == 0 {
+			end := skipMembers(text, i)
+			hasFields, i = hasFields || end > i, end
+			if i == len(text) {
+				break
+			}
+		}
 		c := text[i]
 		switch c {
 		case ' ', '\t', '\r', '\n':
@@ -101,6 +110,56 @@ func (s *Scanner) scanText(text []byte, truncated bool, depth int) (hasFields bo
 	s.leave(outside)
 	s.result.Irregular = s.result.Irregular || !isJSON || open > 0
 	return hasFields
+}
+
+// skipMembers returns the index after any members at i that the default rule ignores, if they have the most common form:
+// "name":"text" or "name":123 without spaces or escapes. It is only a shortcut, but saves half of the time.
+func skipMembers(text []byte, i int) int {
+	for i < len(text) && text[i] == '"' {
+		colon := plainStringEnd(text, i)
+		if colon < 0 || colon+2 >= len(text) || text[colon] != ':' || mayNameID(text[i+1:colon-1]) {
+			return i
+		}
+		end := colon + 1
+		if text[end] == '"' && text[end+1] != '{' && text[end+1] != '[' {
+			end = plainStringEnd(text, end)
+		}
+		for end >= 0 && end < len(text) && isDigit(text[end]) {
+			end++
+		}
+		switch {
+		case end < 0 || end == len(text):
+			return i
+		case text[end] == ',':
+			i = end + 1
+		case text[end] == '}':
+			return end
+		default:
+			return i
+		}
+	}
+	return i
+}
+
+// plainStringEnd returns the index after the string that starts at i. It returns -1 if the string has an escape, or ends in
+// the last eight bytes of text.
+func plainStringEnd(text []byte, i int) int {
+	const ones, highBits = 0x0101010101010101, 0x8080808080808080
+	for i++; i+8 <= len(text); i += 8 {
+		word := binary.LittleEndian.Uint64(text[i:])
+		quotes, backslashes := word^'"'*ones, word^'\\'*ones
+		// The lowest bit of found is in the first byte that is zero in either.
+		found := ((quotes-ones)&^quotes | (backslashes-ones)&^backslashes) & highBits
+		if found == 0 {
+			continue
+		}
+		i += bits.TrailingZeros64(found) / 8
+		if text[i] == '"' {
+			return i + 1
+		}
+		break
+	}
+	return -1
 }
 
 // quotedAt returns the contents of the string that starts at i, and the index after it. That index exceeds the length of
