@@ -10,8 +10,8 @@ import (
 // trailReplicas is the number of nodes of a cluster that run the trail's engine by default.
 const trailReplicas = 2
 
-// deployContrail starts Contrail in a new directory. Its configuration sets only addresses and log.ack.
-func deployContrail(binary string, nodes int, m mode, protocol string, external bool) (_ *deployment, err error) {
+// deployContrail starts Contrail in a new directory. Its configuration sets only addresses and the given YAML.
+func deployContrail(binary string, nodes int, settings, protocol string, external bool) (_ *deployment, err error) {
 	dir, err := os.MkdirTemp(".", "bench-")
 	if err != nil {
 		return nil, err
@@ -28,7 +28,7 @@ func deployContrail(binary string, nodes int, m mode, protocol string, external 
 			d.close()
 		}
 	}()
-	start, settings := startDefaultNode, fmt.Sprintf("log: {ack: %s}\n", m)
+	start := startDefaultNode
 	if external {
 		start = startExternalCluster
 	} else if nodes > 1 {
@@ -51,7 +51,7 @@ func deployContrail(binary string, nodes int, m mode, protocol string, external 
 		return nil, err
 	}
 	settled(t.pid)
-	d.pids, d.driver = append(t.others, t.pid), remotingDriver{t.addr}
+	d.pids, d.driver, d.console = append(t.others, t.pid), remotingDriver{t.addr}, t.console
 	if protocol == viaGRPC {
 		d.driver = grpcDriver{remotingDriver{t.addr}, t.grpc}
 	}

@@ -49,6 +49,7 @@ type deployment struct {
 	driver
 	pids    []int     // the CPU time of their children counts too
 	engines []*engine // the trail's, if the system is Contrail
+	console string    // its address, if the system is Contrail
 	close   func()
 }
 

@@ -52,7 +52,7 @@ func (e *engine) merged() (int64, error) {
 
 // mergeAll merges all parts of the tables that grow with the number of messages.
 func (e *engine) mergeAll(ctx context.Context) error {
-	for _, table := range []string{"messages", "deliveries", "settlements"} {
+	for _, table := range []string{"messages", "places", "deliveries", "settlements"} {
 		if _, err := post(ctx, e.readWrite, "OPTIMIZE TABLE contrail."+table+" FINAL"); err != nil {
 			return err
 		}

@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 
@@ -258,6 +257,5 @@ func (d *demoSystem) medianCost(ctx context.Context, tries int, backgroundCores 
 		}
 		costs[try] = cpu - time.Duration(backgroundCores*float64(took))
 	}
-	slices.Sort(costs)
-	return costs[tries/2], nil
+	return median(costs), nil
 }

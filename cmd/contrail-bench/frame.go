@@ -19,7 +19,7 @@ import (
 type template struct {
 	bytes    []byte
 	opaqueAt int
-	keysAt   [][]int // for each message, the offsets of the 16 hex digits that end its UNIQ_KEY and its key
+	keysAt   [][]int // for each message, the offsets of the 16 hex digits that stand for its number
 }
 
 const (
@@ -29,16 +29,25 @@ const (
 	opaqueMark = 0x7a7a7a7a
 )
 
-// newTemplate encodes a request with a JSON header for n messages that each have a key.
-func newTemplate(topic string, queue, size, n int) template {
-	const properties = "UNIQ_KEY\x01" + keyPrefix + keyMark + "\x02WAIT\x01true\x02TAGS\x01TagA\x02KEYS\x01order-" + keyMark + "\x02"
+// A content describes the messages of a benchmark. In the body, keyMark stands for a number that is unique to each message.
+type content struct {
+	body   []byte
+	hasKey bool
+}
+
+// newTemplate encodes a request with a JSON header for n messages.
+func newTemplate(topic string, queue int, c content, n int) template {
+	properties, size := "UNIQ_KEY\x01"+keyPrefix+keyMark+"\x02WAIT\x01true\x02TAGS\x01TagA\x02", len(c.body)
+	if c.hasKey {
+		properties += "KEYS\x01order-" + keyMark + "\x02"
+	}
 	if n == 1 {
-		return encodeSend(wire.SendMessageV2, topic, queue, properties, bodyOf(size), 1)
+		return encodeSend(wire.SendMessageV2, topic, queue, properties, c.body, 1)
 	}
 	// A message of a batch has its size, an unused magic number and checksum, a flag, the body and the properties.
 	m := binary.BigEndian.AppendUint32(nil, uint32(22+size+len(properties)))
 	m = binary.BigEndian.AppendUint32(append(m, make([]byte, 12)...), uint32(size))
-	m = append(binary.BigEndian.AppendUint16(append(m, bodyOf(size)...), uint16(len(properties))), properties...)
+	m = append(binary.BigEndian.AppendUint16(append(m, c.body...), uint16(len(properties))), properties...)
 	return encodeSend(wire.SendBatch, topic, queue, "WAIT\x01true\x02", bytes.Repeat(m, n), n)
 }
 

@@ -36,14 +36,17 @@ func (d remotingDriver) deleteTopic(_ context.Context, topic string) error {
 
 const firstOpaque = 1_000_000_000 // a template has space for ten digits
 
-// produce keeps the workload's requests in flight. After each read, it replaces the completed ones with a single write.
 func (d remotingDriver) produce(topic string, i int, w workload, stop chan struct{}, r *result) error {
+	return d.produceFrom(newTemplate(topic, i, content{bodyOf(tableBodyBytes), true}, w.batch), i, w, stop, r)
+}
+
+// produceFrom keeps the workload's requests in flight. After each read, it replaces the completed ones with a single write.
+func (d remotingDriver) produceFrom(t template, i int, w workload, stop chan struct{}, r *result) error {
 	conn, err := dialAsClient(d.addr, i)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	t := newTemplate(topic, i, tableBodyBytes, w.batch)
 	if w.paced {
 		return producePaced(conn, t, stop, r)
 	}

@@ -195,7 +195,7 @@ const contrailName = "Contrail"
 func (s *tableRun) systems() []system {
 	version := func(name, binary string, external bool) system {
 		return system{name: name, workloads: slices.Concat(remotingWorkloads, grpcWorkloads), open: func(w workload) (*deployment, error) {
-			return deployContrail(binary, s.nodes, mode(s.ack), w.protocol, external)
+			return deployContrail(binary, s.nodes, fmt.Sprintf("log: {ack: %s}\n", s.ack), w.protocol, external)
 		}}
 	}
 	running := func(name string, workloads []workload, d driver, pids ...[]int) system {
