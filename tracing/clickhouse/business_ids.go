@@ -161,7 +161,7 @@ func (s *Reader) messagesWithIDs(ctx context.Context, q scan) ([]trail.Message, 
 	all := make([]trail.Message, len(rows))
 	for i := range rows {
 		all[i] = rows[i].Message
-		finishMessage(&all[i])
+		s.finishMessage(&all[i])
 		all[i].IDs = d.decode(&all[i], &rows[i].storedIDs)
 	}
 	return all, err

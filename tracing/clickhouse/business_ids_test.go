@@ -2,6 +2,7 @@ package clickhouse
 
 import (
 	"fmt"
+	"hash/crc32"
 	"os"
 	"reflect"
 	"slices"
@@ -89,6 +90,13 @@ func TestSearchByBusinessID(t *testing.T) {
 		if err != nil || m.Answer == trail.Failed || !slices.Equal(got, c.want) || m.Histogram[0].Count != uint64(len(c.want)) {
 			t.Errorf("%s: got %q and %v, want %q: %v %s", name, got, m.Histogram, c.want, err, m.Reason)
 		}
+	}
+	// The checksum of a short body would reveal it too.
+	crc := trail.BodySumOf(crc32.ChecksumIEEE([]byte("1790000000000000123")))
+	l, err := s.Lifecycle(t.Context(), "bare")
+	stored := count(t, s, fmt.Sprintf("SELECT count() FROM %s.messages WHERE bitOr(body_sum, 0x80000000) = %d", s.o.Database, crc))
+	if err != nil || l.Messages[0].BodySum != crc || stored != 0 {
+		t.Errorf("%d rows have the plain checksum %d; got %+v, %v", stored, crc, l.Messages, err)
 	}
 	// A hash in the row of an equal key would tell a SQL user the value in all other rows.
 	if n := count(t, s, "SELECT sum(length(id_hashes)) FROM "+s.o.Database+".messages WHERE notEmpty(keys)"); n != 0 {

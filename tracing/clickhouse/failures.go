@@ -47,9 +47,11 @@ func (s *Reader) fewCopies(ctx context.Context, q scan, key func(*copyRow) []exp
 		return cmp.Or(cmp.Compare(a.appended, b.appended), cmp.Compare(a.broker, b.broker), cmp.Compare(a.position, b.position))
 	})
 	rows = slices.CompactFunc(rows, func(a, b copyRow) bool { return a.broker == b.broker && a.position == b.position })
+	hasher := s.IDHasher()
 	var groups fold[copyKey, trail.Copies]
 	for i := range rows {
 		row := &rows[i]
+		row.bodySum = hasher.OpenSum(row.bodySum)
 		c := groups.at(row.copyKey, func() trail.Copies { return trail.Copies{Message: row.message()} })
 		c.Count, c.LastMicros = c.Count+1, row.appended
 	}
@@ -68,6 +70,7 @@ func (s *Reader) manyCopies(ctx context.Context, q scan, key func(*copyRow) []ex
 	}
 	return s.stream(ctx, visiting(&c, fields, func(c *trail.Copies) error {
 		c.Message = row.message()
+		c.BodySum = s.IDHasher().OpenSum(c.BodySum)
 		return visit(c)
 	}), q.sql(outputs...)+" ORDER BY min(appended)")
 }

@@ -19,13 +19,14 @@ func micros(column string) string { return expr.Time(column).Micros().SQL }
 func (s *Reader) messages(ctx context.Context, q scan) ([]trail.Message, error) {
 	all, err := list(ctx, s, q, messageFields)
 	for i := range all {
-		finishMessage(&all[i])
+		s.finishMessage(&all[i])
 	}
 	return all, err
 }
 
 // finishMessage converts the values that messageFields has read.
-func finishMessage(m *trail.Message) {
+func (s *Reader) finishMessage(m *trail.Message) {
+	m.BodySum = s.IDHasher().OpenSum(m.BodySum)
 	m.OffsetID, m.TraceIn, m.ParentIn = offsetID(m.OffsetID, m.Position), hexUnlessZero(m.TraceIn), hexUnlessZero(m.ParentIn)
 }
 

@@ -1,6 +1,7 @@
 package clickhouse
 
 import (
+	"cmp"
 	"encoding/binary"
 	"net"
 	"strconv"
@@ -182,7 +183,7 @@ func (t *messages) add(m *trail.StoredMessage) {
 	t.resentBy.put(m.ResentBy)
 	t.popGroup.put(m.PopGroup)
 	t.resentChange.put(m.ResentChange)
-	t.bodySum.put32(m.BodySum)
+	t.bodySum.put32(cmp.Or(m.SealedSum, m.BodySum))
 	for _, hash := range m.IDs.Hashes {
 		t.idHash.int64(hash)
 	}

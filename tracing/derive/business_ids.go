@@ -21,6 +21,7 @@ type IDIndex interface {
 func (d *Deriver) businessIDs(t *topic, v message.View) {
 	m := &d.row.Message
 	m.IDs = trail.IDSet{Fields: m.IDs.Fields[:0], Hashes: m.IDs.Hashes[:0]}
+	d.row.SealedSum = 0
 	if d.hasher == nil && d.o.IDs != nil {
 		d.hasher = d.o.IDs.Hasher()
 	}
@@ -34,6 +35,9 @@ func (d *Deriver) businessIDs(t *topic, v message.View) {
 		if !slices.Contains(m.Keys, view(id.Value)) {
 			m.IDs.Fields, m.IDs.Hashes = append(m.IDs.Fields, id.Field), append(m.IDs.Hashes, d.hasher.Hash(view(id.Value)))
 		}
+	}
+	if len(m.IDs.Hashes) > 0 || found.State == businessid.Withheld {
+		d.row.SealedSum = d.hasher.SealSum(m.BodySum)
 	}
 }
 

@@ -5,9 +5,10 @@ import "context"
 // StoredMessage is a Message plus the columns that are written to the store but not returned by queries.
 type StoredMessage struct {
 	Message
-	Carrier  Carrier // format of the incoming trace context
-	RawTrace string  // original trace ID, if it is not a 128-bit number (sw8)
-	StoreKey string  // store host and port in hex; the offset message ID is this followed by the position
+	Carrier   Carrier // format of the incoming trace context
+	RawTrace  string  // original trace ID, if it is not a 128-bit number (sw8)
+	StoreKey  string  // store host and port in hex; the offset message ID is this followed by the position
+	SealedSum uint32  // if not 0, it is stored instead of BodySum; see IDHasher.SealSum
 }
 
 // StoredDelivery is a Delivery plus the columns that are written to the store but not returned by queries.

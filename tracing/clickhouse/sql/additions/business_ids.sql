@@ -10,12 +10,12 @@ SELECT toUInt64(arrayJoin(id_hashes)) AS hash, topic,
     toStartOfMinute(toDateTime(appended, 'UTC')) AS minute, queue_id, {{blockOf "queue_offset"}} AS block
 FROM {{.DB}}.messages;
 
--- One row stands for all messages that are older than the next view.
+-- One row stands for all messages that are older than the next view. Other shards may have messages even if this one has
+-- none, unless the database is so new that it has no Distributed tables.
 INSERT INTO {{.DB}}.places (hash, minute)
-SELECT {{stateMarks}}, toDateTime(max(appended), 'UTC')
-FROM {{if sharded}}merge('{{.DB}}', '^messages(_all)?$'){{else}}{{.DB}}.messages{{end}}
-HAVING count() > 0 AND (SELECT count() FROM system.tables WHERE database = '{{.DB}}' AND name = 'places_of_id_states') = 0
-SETTINGS skip_unavailable_shards = 1;
+{{if sharded}}SELECT {{stateMarks}}, now() FROM system.tables WHERE database = '{{.DB}}' AND name = 'messages_all'
+{{else}}SELECT {{stateMarks}}, toDateTime(max(appended), 'UTC') FROM {{.DB}}.messages HAVING count() > 0
+{{end}}    AND (SELECT count() FROM system.tables WHERE database = '{{.DB}}' AND name = 'places_of_id_states') = 0;
 
 CREATE MATERIALIZED VIEW IF NOT EXISTS {{.DB}}.places_of_id_states {{.OnCluster}} TO {{.DB}}.places AS
 SELECT toUInt64({{stateMarks}} + reinterpretAsUInt64(substring(toString(shape), 1, {{headBytes}}))) AS hash,
