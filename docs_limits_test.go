@@ -352,6 +352,14 @@ var limits = []struct {
 		{"Descriptor set, compressed and without comments", "ui/bodies.maxPackedBytes", inBytes},
 		{"Tags with a separate message type", "ui/bodies.maxTagTypes", plain},
 	}},
+	{"Business IDs", []limit{
+		{"Scanned part of a body, after decompression", "broker/state/message/businessid.MaxBodyBytes", inBytes},
+		{"IDs of one message", "broker/state/message/businessid.MaxIDs", plain},
+		{"Of those, values in lists whose names do not suggest orders", "broker/state/message/businessid.MaxListedIDs", plain},
+		{"Length of an ID", "broker/state/message/businessid.MaxValueBytes", inBytes},
+		{"Nesting depth of a body", "broker/state/message/businessid.maxDepth", plain},
+		{"Fields that a topic names", "broker/state/message/businessid.MaxRuleFields", plain},
+	}},
 	{"API of each node", []limit{
 		{"Concurrent requests", "ui/server/call.MaxRequests", plain},
 		{"Concurrent requests that query the trail", "ui/server/call.MaxQueries", plain},
