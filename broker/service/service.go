@@ -131,7 +131,7 @@ func newService(st *core.Store) *Service {
 	s.Members = &Members{store: st}
 	s.Transactions = &Transactions{store: st, schedule: s.Schedule}
 	s.Inspect = &Inspect{store: st, offsets: s.Offsets, started: time.Now(), stats: stats.New(time.Now())}
-	s.Admin = &Admin{store: st, offsets: s.Offsets, inspect: s.Inspect}
+	s.Admin = &Admin{store: st, offsets: s.Offsets, inspect: s.Inspect, idRules: idRules{turn: make(chan struct{}, 1)}}
 	s.Pop = pop.New(st, pop.Deps{
 		Group: s.Admin.createGroup, GroupQueue: s.Admin.groupQueue, Resets: s.Offsets.marked, TakeReset: s.Offsets.takeMark,
 		Resetting: s.Offsets.resetInProgress, DeadLetter: s.deadLetter, UnblockLite: func(k delivery.Key) { s.Lite.Unblock(k) },

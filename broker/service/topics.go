@@ -48,6 +48,7 @@ type Admin struct {
 	// newTopics and newGroups count the creations in progress, which the catalog does not have yet.
 	newTopics, newGroups atomic.Int64
 
+	idRules  idRules
 	readers  readers
 	creating sync.Map // group → *groupCreation
 }
@@ -172,7 +173,7 @@ func (s *Admin) putTopicLocked(ctx context.Context, t catalog.Topic) *core.Error
 	} else if err := s.offsets.storeCommits(entry.KindOffsets, s.offsets.offsetsForNewQueues(&old.Topic, &t)); err != nil {
 		return err
 	}
-	if err := s.store.Do(ctx, entry.KindTopicPut, t); err != nil {
+	if err := s.storeTopic(ctx, &t); err != nil {
 		return err
 	}
 	if err := s.offsets.storeResets(restarts); err != nil {

@@ -30,6 +30,7 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/bounded"
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/broker/state/message/businessid"
 	"github.com/contrailmq/contrail/broker/state/registry"
 )
 
@@ -99,6 +100,9 @@ type Schema struct {
 	types map[string]protoreflect.MessageDescriptor // by full name
 	all   *dynamicpb.Types                          // resolves the contents of Any fields
 	err   error                                     // why a stored schema cannot be used
+
+	layoutOnce sync.Once
+	layout     *businessid.Layout
 }
 
 // Compile validates spec and returns its Schema. A type may be named without its package and in any letter case, if
@@ -275,15 +279,7 @@ func (c *Schemas) For(topic string) *Schema {
 	if cached, ok := c.byTopic[topic]; ok && cached.version == o.Version && cached.changedAt == o.ChangedAt {
 		return cached.Schema
 	}
-	var spec Spec
-	var s *Schema
-	err := json.Unmarshal(o.Spec, &spec)
-	if err == nil {
-		s, err = Compile(spec)
-	}
-	if err != nil {
-		s = &Schema{spec: spec, err: fmt.Errorf("the stored schema of topic %q is invalid: %w", topic, err)}
-	}
+	s := compileStored(&o)
 	for other := range c.byTopic {
 		if len(c.byTopic) < maxCachedSchemas {
 			break
@@ -291,5 +287,19 @@ func (c *Schemas) For(topic string) *Schema {
 		delete(c.byTopic, other)
 	}
 	c.byTopic[topic] = cachedSchema{s, o.Version, o.ChangedAt}
+	return s
+}
+
+// compileStored returns the schema in an object of a registry. If that is invalid, decoding with the result fails.
+func compileStored(o *registry.Object) *Schema {
+	var spec Spec
+	var s *Schema
+	err := json.Unmarshal(o.Spec, &spec)
+	if err == nil {
+		s, err = Compile(spec)
+	}
+	if err != nil {
+		s = &Schema{spec: spec, err: fmt.Errorf("the stored schema of topic %q is invalid: %w", o.Name, err)}
+	}
 	return s
 }

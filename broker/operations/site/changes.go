@@ -8,6 +8,7 @@ import (
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/entry"
 	"github.com/contrailmq/contrail/broker/state/fork"
+	"github.com/contrailmq/contrail/broker/state/message/businessid"
 	"github.com/contrailmq/contrail/broker/state/registry"
 )
 
@@ -46,10 +47,11 @@ func (r *Remnant) noteCommand(k entry.Kind, body []byte) (err error) {
 	case entry.KindSetting:
 		var s catalog.Setting
 		err = json.Unmarshal(body, &s)
-		switch s.Name {
-		case "access":
+		switch {
+		case s.Name == "access":
 			r.noteChange("users or their permissions were changed")
-		case fork.KnownSetting, fork.LeftoversSetting: // the broker's own records
+		case s.Name == fork.KnownSetting, s.Name == fork.LeftoversSetting, strings.HasPrefix(s.Name, businessid.HistoryPrefix):
+			// These are the broker's own records.
 		default:
 			r.noteChange("the cluster's setting %q was changed", s.Name)
 		}

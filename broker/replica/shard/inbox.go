@@ -123,6 +123,8 @@ type command struct {
 	body   []byte
 	done   chan error
 	freeze FreezeChange // if the command is one
+	// bodyAt, if set, replaces body once the position of the entry is known; see UpdateSetting.
+	bodyAt func(position int64) []byte
 }
 
 // inbox holds the work that other goroutines pass to the loop.

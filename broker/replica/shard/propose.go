@@ -91,10 +91,11 @@ func (s *proposer) mayPropose() bool {
 // deletes reports whether c deletes a topic or a group, or resets offsets, which deletes the queue's leases. Such a
 // command gets an entry of its own, and nothing else is proposed until it is applied. Otherwise, messages, offsets or
 // lease records prepared against the old state could follow it in the log, where they would refer to deleted state or
-// be attributed to a new topic with the same name. A freeze is treated alike, because nothing may follow it.
+// be attributed to a new topic with the same name. A freeze is treated alike, because nothing may follow it, and so is
+// the command of UpdateSetting.
 func (s *proposer) deletes(c *command) bool {
-	return c.freezes() || c.kind == entry.KindTopicDelete || c.kind == entry.KindGroupDelete || c.kind == entry.KindOffsetReset &&
-		!s.opts.Bug.Is(inject.ResetSharesEntry)
+	return c.freezes() || c.bodyAt != nil || c.kind == entry.KindTopicDelete || c.kind == entry.KindGroupDelete ||
+		c.kind == entry.KindOffsetReset && !s.opts.Bug.Is(inject.ResetSharesEntry)
 }
 
 // changesTopic reports whether a command that has not been applied yet may change a topic.
@@ -289,6 +290,9 @@ func (s *proposer) collect(p *inflightEntry, bytes int) {
 	p.commands = append(p.commands[:0], s.commands[:n]...)
 	s.commands = append(s.commands[:0], s.commands[n:]...)
 	for _, c := range p.commands {
+		if c.bodyAt != nil {
+			c.body = c.bodyAt(s.nextPos)
+		}
 		s.builder.Command(c.kind, c.body)
 		s.scheduler.noteFire(c.kind, c.body)
 	}

@@ -61,6 +61,8 @@ type Options struct {
 	Memory *memory.Limits
 	// Controls holds the pauses, rate limits and quotas. It may be nil.
 	Controls *control.Controls
+	// Layouts provides the topics' Protobuf schemas. It may be nil.
+	Layouts Layouts
 
 	// MemberID is the ID of this replica (default 1), and Voters lists the broker group's initial
 	// replicas. Send and PeerMessage deliver messages to the other replicas; see shard.Options.
@@ -94,6 +96,14 @@ type Options struct {
 	Digest bool
 	// Sealed is called after each attempt to write a segment's sidecar and the checkpoint.
 	Sealed func(began time.Time, segment uint64, err error)
+}
+
+// Layouts provides what the index of business IDs needs from the topics' Protobuf schemas.
+type Layouts interface {
+	// Version returns a number that changes whenever a result of Of does.
+	Version() uint64
+	// Of returns a topic's encoded businessid.Layout, or nil if it has none. known is false until the schemas have been loaded.
+	Of(topic string) (encoded []byte, known bool)
 }
 
 // Delivery describes the messages that one pull or pop delivered from one queue.

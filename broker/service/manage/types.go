@@ -36,6 +36,9 @@ type TopicDefinition struct {
 	DedupWindow *string `json:"dedupWindow,omitempty"`
 	// The property that identifies a send within dedupWindow, or KEYS; empty for the message ID.
 	DedupBy *string `json:"dedupBy,omitempty"`
+	// Fields whose business IDs are indexed, separated by commas, such as "orderCode,buyer.id,property:batch". Empty or "auto"
+	// for the fields that look like IDs, which a list can also include, or "off" for none. It applies to new messages.
+	IDFields *string `json:"idFields,omitempty"`
 }
 
 // GroupDefinition holds the settings of a consumer group. Only the name is required.

@@ -16,6 +16,7 @@ import (
 	"github.com/contrailmq/contrail/broker/replica/shard"
 	"github.com/contrailmq/contrail/broker/state/catalog"
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/broker/state/message/businessid"
 )
 
 type topic = catalog.Topic
@@ -84,6 +85,12 @@ var Topics = &Table[topic]{
 		Value:     textual(dedupBy, setDedupBy).in(Attribute{catalog.DedupBy, "KEYS or the name of a user property", canIdentify}),
 		Previewed: true, Caution: identityCaution,
 	}, {
+		Name: "idFields", Columns: "businessids 业务id 业务id字段",
+		Usage: `fields whose business IDs are indexed, such as orderCode,buyer.id; "auto" for those that look like IDs, or "off"`,
+		Value: Value[topic]{Type: TextList, Get: idFields, set: setIDFields}.in(
+			Attribute{catalog.IDFields, "auto, off, or names of fields that are separated by semicolons", isIDRule}),
+		Summary: func(t *topic) string { return "business IDs: " + idFields(t) },
+	}, {
 		Name:  "order",
 		Value: boolean(func(t *topic) bool { return t.Order }, func(t *topic, on bool) { t.Order = on }),
 	}, {
@@ -130,6 +137,31 @@ func setDedupBy(t *topic, text string) error {
 	}
 	t.Attributes[catalog.DedupBy] = text
 	return nil
+}
+
+// idFields returns "" for the default rule.
+func idFields(t *topic) string {
+	if rule := t.IDRule(); rule != businessid.Auto {
+		return rule.String()
+	}
+	return ""
+}
+
+func setIDFields(t *topic, text string) error {
+	rule, err := businessid.ParseRule(text)
+	if err != nil {
+		return err
+	}
+	t.Attributes[catalog.IDFields] = ""
+	if rule != businessid.Auto {
+		t.Attributes[catalog.IDFields] = strings.ReplaceAll(rule.String(), ",", ";")
+	}
+	return nil
+}
+
+func isIDRule(text string) bool {
+	_, err := businessid.ParseRule(text)
+	return err == nil && !strings.Contains(text, ",")
 }
 
 // setPermission also accepts RocketMQ's numbers, such as 6.

@@ -64,6 +64,9 @@ func SetTopicSchema(c *call.Call, in *call.TopicPath, r *api.SetTopicSchema) (*a
 		if err != nil {
 			return nil, err
 		}
+		if c.Controls != nil { // so that the next message is indexed with the new schema
+			c.Controls.Sync()
+		}
 		out = describeStored(c, topic, schema)
 	}
 	if schema != nil && c.MayRead([]byte(topic)) == nil {

@@ -26,6 +26,7 @@ type Rule struct {
 	paths      []Path   // match body fields; a path of one name also matches a property
 	properties []string // folded names
 	wholeBody  bool
+	layout     *Layout // nil unless the topic has a Protobuf schema
 }
 
 // The rules without named fields.

@@ -59,6 +59,7 @@ type Scanner struct {
 	fields     map[string]*field // by path
 	properties map[string]*field // by name
 	unescaped  [maxEmbedded][]byte
+	proto      protoState
 
 	// The state of the current message.
 	rule    *Rule
@@ -83,7 +84,9 @@ func (s *Scanner) Scan(v message.View, rule *Rule) *Result {
 		s.result.State, s.result.Irregular = Unreadable, true
 		return &s.result
 	}
-	s.scanBody(body, truncated)
+	if !s.scanProtobuf(v, body, truncated) {
+		s.scanBody(body, truncated)
+	}
 	s.keepBest()
 	return &s.result
 }

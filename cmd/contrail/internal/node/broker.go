@@ -185,7 +185,7 @@ func (n *node) serviceOptions(b *broker) service.Options {
 		CreateOnLookup: c.Log.CreateOnLookup, PollMax: time.Duration(c.Remoting.PollMax),
 		Speedup: int64(c.Timers.Speedup), MaxRetryDelay: time.Duration(c.Timers.MaxRetryDelay),
 		Delivered: b.recordDelivery, Times: b.recordEntryTimes, OnEvent: b.record,
-		Sealed: telemetry.Sealed, Digest: true, Controls: &n.controls, Memory: n.memory,
+		Sealed: telemetry.Sealed, Digest: true, Controls: &n.controls, Layouts: n.layouts, Memory: n.memory,
 		Siblings: siblings{n, b.name},
 		HeldBack: n.heldBack, GapWait: time.Duration(c.Log.WaitAfterGap),
 	}

@@ -88,6 +88,9 @@ func (n *node) serveControls(body []byte) ([]byte, *service.Error) {
 		n.objects.Fetch(p.Brokers[n.metaBroker().name])
 	}
 	n.applyControls()
+	if q.Version != 0 {
+		_ = n.syncIDRules(context.Background(), idRulesTimeout) // followIDRules retries, and logs the error
+	}
 	b, err := json.Marshal(controlsResponse{n.controls.Version(), n.controls.Report(time.Now().UnixMilli())})
 	if err != nil {
 		return nil, service.Reject(service.CodeSystemError, "%v", err)
@@ -103,6 +106,7 @@ func (n *node) syncControls(push bool) (unconfirmed []uint64) {
 	q := controlsRequest{Node: n.conf.Replication.ID}
 	if push {
 		q.Version = own
+		_ = n.syncIDRules(context.Background(), idRulesTimeout) // followIDRules retries, and logs the error
 	}
 	var mu sync.Mutex
 	var requests sync.WaitGroup

@@ -36,6 +36,7 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/reported"
 	"github.com/contrailmq/contrail/tracing/idindex"
 	"github.com/contrailmq/contrail/tracing/replicas"
+	"github.com/contrailmq/contrail/ui/bodies"
 )
 
 // Version and Revision identify the build. Set them before calling Serve.
@@ -61,7 +62,8 @@ type node struct {
 	members       *members // nil on a single node
 	latency       metrics.RPCLatency
 	trail         *replicas.Set
-	idKey         *idindex.Key    // nil unless business IDs are indexed
+	idKey         *idindex.Key // nil unless business IDs are indexed
+	layouts       *bodies.Layouts
 	reported      *reported.Notes // nil without a trail
 	trailBackup   replicas.BackupSource
 	registry      *prometheus.Registry // metrics of the process's own telemetry
@@ -205,6 +207,7 @@ func (n *node) logReady() {
 
 func (n *node) start(ctx context.Context) error {
 	n.retention.Conf, n.retention.Registry = &n.conf, &n.objects
+	n.layouts = bodies.NewLayouts(n.objects.Current)
 	if n.conf.Is(config.RoleBroker) && n.conf.Replication.On() {
 		if err := n.conf.Replication.LoadKeys(); err != nil {
 			return err
@@ -253,6 +256,7 @@ func (n *node) start(ctx context.Context) error {
 // startServing starts the rest of the broker role, once the replicas are open.
 func (n *node) startServing(ctx context.Context) error {
 	n.followControls()
+	n.followIDRules(ctx)
 	n.startAudit()
 	if err := n.startGRPC(); err != nil {
 		return err

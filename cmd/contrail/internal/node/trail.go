@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/service"
@@ -70,15 +69,6 @@ func (n *node) startTrail(ctx context.Context) error {
 	return nil
 }
 
-// startIDKey loads or creates the hash key for business IDs in the background.
-func (n *node) startIDKey(ctx context.Context) {
-	n.idKey = idindex.NewKey(&n.objects, n.log)
-	ctx, cancel := context.WithCancel(ctx)
-	var running sync.WaitGroup
-	running.Go(func() { n.idKey.Run(ctx) })
-	n.onStop(func(context.Context) error { cancel(); running.Wait(); return nil })
-}
-
 // born returns when the first broker group was created, or 0 if that is unknown.
 func (n *node) born() int64 {
 	if all := n.brokers.all(); len(all) > 0 {
@@ -94,7 +84,7 @@ func (n *node) trailSource(b *broker) replicas.BrokerGroup {
 	g.Inherited.Index, g.Inherited.Micros, g.Inherited.PromotedAt = p.Ends[b.name].Index, p.Ends[b.name].Micros, p.At*1000
 	g.Inherited.Forced = p.Forced
 	if n.idKey != nil {
-		g.IDs = &idindex.Index{Key: n.idKey}
+		g.IDs = idindex.New(n.idKey, b.svc.Admin.Setting)
 	}
 	return g
 }
