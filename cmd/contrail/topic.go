@@ -49,11 +49,12 @@ func topicCommand() *cobra.Command {
 	add.Flags().Int32Var(&to, "to", 0, "new number of queues in each broker group")
 	c.AddCommand(w.listTopicsCommand(), w.showTopicCommand(), w.createTopicCommand(), w.deleteTopicCommand())
 	connect.AcceptsToken(c.Commands()...)
-	c.AddCommand(replacedBySet(update), replacedBySet(add),
+	c.AddCommand(replacedBySet(update), replacedBySet(add), connect.Rejects(topicIDsCommand(), "groups"),
 		connect.Rejects(annotateCommand(api.KindTopic, "topic", "orders"), "groups"),
 		connect.Rejects(setCommand(setting.Topics, api.KindTopic, "Change or preview a topic's queues, retention, owner and other settings",
 			"  contrail topic set orders --queues 32\n  contrail topic set orders --team payments --runbook https://wiki.example.com/orders\n"+
-				"  contrail topic set clicks --keep-for 1d --dry-run\n  contrail topic set payments --keep-for 1y --dedup-window 5m"), "groups"))
+				"  contrail topic set clicks --keep-for 1d --dry-run\n  contrail topic set payments --keep-for 1y --dedup-window 5m\n"+
+				"  contrail topic set orders --id-fields orderCode,buyer.id"), "groups"))
 	return c
 }
 

@@ -63,6 +63,7 @@ var teamProbes = []probe{
 	{"topicTail", "/topics/%25DLQ%25alpha-mixed/tail", "$team-body-0"},
 	{"searchBodies", "/topics/$team-orders/search?text=-BODY-4", "$team-key-4"},
 	{"searchBodies", "/topics/%25DLQ%25alpha-mixed/search?where=true", "$team-key-0"},
+	{"topicIDs", "/topics/$team-orders/ids", `"rule":"auto"`},
 	{"topicSchema", "/topics/$team-orders/schema", `"defined":false`},
 	{"definitions", "/definitions?defaults=1", "$team-description"},
 	{"exportDefinitions", "/definitions/export?kind=topic&format=csv", "$team-description"},

@@ -8,6 +8,7 @@ export type BodySearch = S['BodySearch']
 export type BodyMatch = S['BodyMatch']
 export type SearchGap = S['SearchGap']
 export type TopicSchema = S['TopicSchema']
+export type TopicIds = S['TopicIDs']
 export type SetTopicSchema = S['SetTopicSchema']
 
 export const maxDescriptorBytes = 4 << 20
@@ -17,3 +18,11 @@ export const schemaPath = (topic: string) => `/topics/${encodeURIComponent(topic
 
 export const useSchema = (topic: string) =>
   useQuery({ queryKey: ['schema', topic], queryFn: ({ signal }) => get<TopicSchema>(schemaPath(topic), {}, signal) })
+
+/** `rule` is the topic's setting, whose change makes the query run again. */
+export const useTopicIds = (topic: string, rule?: string) =>
+  useQuery({
+    queryKey: ['topic-ids', topic, rule],
+    queryFn: ({ signal }) => get<TopicIds>(`/topics/${encodeURIComponent(topic)}/ids`, {}, signal),
+    refetchInterval: 30_000,
+  })

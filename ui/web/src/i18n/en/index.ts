@@ -40,6 +40,7 @@ import { reconciliation } from './reconciliation'
 import { review } from './review'
 import { teams } from './teams'
 import { tokens } from './tokens'
+import { topicIds } from './topic-ids'
 import { waterfall } from './waterfall'
 
 export const en = {
@@ -63,6 +64,7 @@ export const en = {
   review,
   teams,
   tokens,
+  topicIds,
   overview,
   eventKinds,
   topics,

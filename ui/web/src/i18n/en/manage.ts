@@ -34,6 +34,7 @@ export const manage = {
     keepFor: 'Retention',
     dedupWindow: 'Deduplication window',
     dedupBy: 'Deduplicate by',
+    idFields: 'Business ID fields',
     order: 'Order flag',
     inherit: 'Inherit permission',
     maxRetries: 'Maximum retries',
@@ -62,6 +63,8 @@ export const manage = {
     keepFor: 'Such as 12h, 30d or 1y. Leave empty for the cluster’s retention.',
     dedupWindow: 'From 1s to 1d. A repeated send is stored once, but a consumer can still receive it twice.',
     dedupBy: 'A user property, or KEYS. Leave empty for the message ID.',
+    idFields:
+      'Such as orderCode,buyer.id, or off. Leave empty for the fields that look like IDs, or start with auto to add to them. Applies to new messages.',
     inherit: 'Producers may use this topic as a template for new ones.',
     maxRetries: 'After these, a message is dead-lettered.',
     ordered: 'For RocketMQ 5 consumers of FIFO topics.',

@@ -41,6 +41,7 @@ import { reconciliation } from './reconciliation'
 import { review } from './review'
 import { teams } from './teams'
 import { tokens } from './tokens'
+import { topicIds } from './topic-ids'
 import { waterfall } from './waterfall'
 
 export const zh: typeof en = {
@@ -64,6 +65,7 @@ export const zh: typeof en = {
   review,
   teams,
   tokens,
+  topicIds,
   overview,
   eventKinds,
   topics,

@@ -26,6 +26,7 @@ export const fields: Record<Kind, Field[]> = {
     { name: 'queues', input: 'number', initial: '8' },
     { name: 'liteExpires', input: 'text', when: (v) => v.type === 'LITE' },
     { name: 'keepFor', input: 'text', when: (v) => v.type !== 'LITE' },
+    { name: 'idFields', input: 'text' },
     { name: 'dedupWindow', input: 'text', advanced: true },
     { name: 'dedupBy', input: 'text', advanced: true, when: (v) => !!v.dedupWindow },
     ...info,

@@ -33,6 +33,7 @@ import { Preview } from '../messages/preview'
 import { keyOf, useSearchStream } from '../messages/stream'
 import { MessageTable } from '../messages/table'
 import { GroupState } from '../group/state'
+import { BusinessIds } from './business-ids'
 import { LiteTopics } from './lite-topics'
 import { SendDialog } from './send'
 import { LiteTail, Tail } from './tail'
@@ -82,7 +83,7 @@ const ignoredAttributes: Record<string, string> = {
   'reserve.time': '-1',
 }
 
-const tabIds = ['overview', 'messages', 'live', 'groups'] as const
+const tabIds = ['overview', 'messages', 'live', 'groups', 'ids'] as const
 
 function groupSummary({ groups, hiddenGroups }: Topic, t: Dictionary): string {
   const visible = t.topics.groupCount(groups.length)
@@ -102,13 +103,14 @@ function TopicDetail({ topic, updatedAt }: { topic: Topic; updatedAt: number }) 
     .filter(([name]) => name !== 'contrail.dedup.by' || !dedupWindow)
     .map((a) => a.join('='))
   const readable = topic.rights?.read ?? true
-  const tabs = tabIds.filter((id) => readable || (id !== 'messages' && id !== 'live'))
+  const tabs = tabIds.filter((id) => readable || id === 'overview' || id === 'groups')
   const tab = tabs.find((x) => x === params.tab) ?? 'overview'
   const [sending, setSending] = useState(false)
   const counts: Record<string, string | undefined> = {
     overview: count(lite ? (topic.liteTopics ?? 0) : (topic.queues?.length ?? 0)),
     groups: count(topic.groups.length),
   }
+  const labels = { ...t.topics.tabs, ...(lite && { overview: t.topics.liteTopics.title }), ids: t.topicIds.tab }
   const search = readable && (
     <AppLink to="/messages" className="act" search={{ topic: topic.name }}>
       {t.topics.search}
@@ -140,6 +142,7 @@ function TopicDetail({ topic, updatedAt }: { topic: Topic; updatedAt: number }) 
           {topic.dedupShrunkToMillis && (
             <span className="warn"> · {t.manage.shrunkTo(duration(topic.dedupShrunkToMillis * 1000))}</span>
           )}
+          {topic.attributes?.['contrail.id.fields'] === 'off' && <> · {t.topicIds.offInHeader}</>}
           {topic.priorities && <> · {t.topics.priorities[topic.priorities]}</>}{' '}
           {topic.order && <span className="tag">{t.topics.ordered}</span>}
           {ignored.length > 0 && (
@@ -185,7 +188,7 @@ function TopicDetail({ topic, updatedAt }: { topic: Topic; updatedAt: number }) 
       <Tabs
         tabs={tabs.map((id) => ({
           id,
-          label: lite && id === 'overview' ? t.topics.liteTopics.title : t.topics.tabs[id],
+          label: labels[id],
           count: counts[id],
         }))}
         value={tab}
@@ -196,6 +199,7 @@ function TopicDetail({ topic, updatedAt }: { topic: Topic; updatedAt: number }) 
       {tab === 'messages' && <LatestMessages topic={topic.name} />}
       {tab === 'live' && (lite ? <LiteTail topic={topic} /> : <Tail key={topic.name} topic={topic.name} />)}
       {tab === 'groups' && <TopicGroups topic={topic} />}
+      {tab === 'ids' && <BusinessIds topic={topic} />}
       {sending && <SendDialog topic={topic} lite={lite} close={() => setSending(false)} />}
     </>
   )

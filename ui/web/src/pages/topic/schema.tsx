@@ -62,7 +62,7 @@ function SchemaDialog({ topic, close }: { topic: string; close: () => void }) {
     try {
       const result = await post<TopicSchema>(schemaPath(topic), { ...request, dryRun })
       if (dryRun) return setState({ preview: result })
-      for (const key of ['schema', 'body']) void client.invalidateQueries({ queryKey: [key] })
+      for (const key of ['schema', 'body', 'topic-ids']) void client.invalidateQueries({ queryKey: [key] })
       showToast(draft.remove ? w.deleted : w.saved)
       close()
     } catch (error) {

@@ -1,0 +1,37 @@
+import type * as en from '../en/topic-ids'
+
+export const topicIds: typeof en.topicIds = {
+  tab: '业务 ID',
+  headline: (share, n) => `最近 ${n} 条消息中，${share} 带有已索引的业务 ID。`,
+  withKeys: (share) => `${share} 带有 Key。与 Key 相同的值按 Key 查询，不在此列出。`,
+  nameFields: '如果消息中有订单号等 ID，请指定其所在字段。',
+  auto: '自动索引形似 ID 的字段。',
+  autoAnd: (fields) => `自动索引形似 ID 的字段，另外索引 ${fields}。`,
+  only: (fields) => `仅索引以下字段：${fields}。`,
+  off: '该主题已关闭索引。',
+  offInHeader: '不索引业务 ID',
+  edit: '选择字段',
+  unseen: (fields) => `这些消息中没有索引到 ${fields} 的值。如果它不是 Key，也不是刚添加的，请检查拼写。`,
+  field: '字段',
+  messages: '消息数',
+  share: '占比',
+  moreFields: (n) => `另有 ${n} 个字段未显示`,
+  gap: '可能缺少 ID 的消息',
+  next: '处理建议',
+  gaps: {
+    unscanned: ['由旧版本记录，或记录时索引已关闭', '请搜索消息体。'],
+    off: ['发送时该主题已关闭索引', '请搜索消息体。'],
+    limited: ['消息过大，或 ID 过多', '把 ID 放在消息体靠前的位置，或只指定需要的字段。'],
+    unreadable: [
+      '二进制、自由文本，或 Schema 中没有的 Protobuf 字段',
+      'Protobuf 消息请添加或更新 Schema；其他消息请把 ID 放入 Key 或属性。',
+    ],
+    withheld: ['某个值形似手机号、卡号或身份证号', '如果它确实是 ID，请指定其所在字段。'],
+    hidden: ['部分字段已脱敏', '如有权限，可查看原文。'],
+  },
+  empty: '轨迹中没有该主题的消息',
+  emptyText: '下次发送消息后，这里会显示已索引的字段。',
+  unknown: '无法从轨迹中读取该主题的消息',
+  disabled: '本节点未索引业务 ID',
+  disabledText: '请检查配置项 trail.businessIds 和 trail.engine。仍可搜索消息体。',
+}
