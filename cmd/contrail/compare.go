@@ -21,7 +21,8 @@ var compareFlags = []struct{ flag, param, help string }{
 	{"topic", "topic", "only messages in this topic"}, {"group", "group", "only messages delivered to this consumer group"},
 	{"against", "against", "baseline: rest (all other messages, the default) or earlier (an equally long range before --from)"},
 	{"tag", "tag", "if SET is matching: select messages with this tag"},
-	{"key", "key", "if SET is matching: select messages with this key"},
+	{"key", "key", "if SET is matching: select messages with this key or business ID"},
+	{"field", "field", fieldUsage},
 	{"producer-group", "producerGroup", "if SET is matching: select messages sent by this producer group"},
 	{"client", "client", "if SET is matching: select messages sent by this client ID or address"},
 }

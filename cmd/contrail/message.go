@@ -22,6 +22,7 @@ import (
 	"github.com/contrailmq/contrail/cmd/contrail/internal/connect"
 	"github.com/contrailmq/contrail/cmd/contrail/internal/terminal"
 	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/idmatch"
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
@@ -214,7 +215,8 @@ func printVerdict(w io.Writer, v *verdict.Verdict, severalSends bool, l catalog.
 
 // searchFlags maps the flags of "message search" to API parameters.
 var searchFlags = []struct{ flag, param, help string }{
-	{"topic", "topic", "only messages in this topic"}, {"id", "id", "only the message with this UNIQ_KEY or offset message ID"}, {"key", "key", "only messages with this key"},
+	{"topic", "topic", "only messages in this topic"}, {"id", "id", "only the message with this UNIQ_KEY or offset message ID"}, {"key", "key", "only messages with this key or business ID"},
+	{"field", "field", fieldUsage},
 	{"trace", "trace", "only messages with this trace ID"}, {"tag", "tag", "only messages with this tag"},
 	{"producer-group", "producerGroup", "only messages sent by this producer group"}, {"client", "client", "only messages sent or received by this client"},
 	{"group", "group", "only messages delivered to this consumer group"}, {"limit", "limit", "maximum number of messages, up to 1000"},
@@ -250,6 +252,7 @@ func (c *consoleClient) searchCommand() *cobra.Command {
 				err = fmt.Errorf("from %s to %s: %s%s", formatMicrosParam(q.Get("from")), formatMicrosParam(q.Get("to")),
 					emptyResultText(m.Answer, m.Reason, "no message matches"), c.unknownNames(cmd.Context(), q))
 			}
+			printUnindexed(cmd.ErrOrStderr(), c.Locale(), q.Get("key"), m.Unindexed)
 			return err
 		},
 	}
@@ -260,6 +263,13 @@ func (c *consoleClient) searchCommand() *cobra.Command {
 		"start of the time range, such as 2026-11-24T15:04:05Z (default 15 minutes before --to, or a day with --key, --id or --trace)")
 	s.Flags().StringVar(&to, "to", "", "end of the time range (default now)")
 	return s
+}
+
+// printUnindexed says where a value could not be searched as a business ID.
+func printUnindexed(w io.Writer, locale catalog.Locale, value string, ranges []trail.UnindexedRange) {
+	for _, text := range idmatch.Describe(locale, value, ranges) {
+		fmt.Fprintln(w, oneLine(text))
+	}
 }
 
 // unknownNames returns a hint if the topic or consumer group in q does not exist, which suggests a typo.
@@ -307,7 +317,11 @@ func formatMicrosParam(micros string) string {
 func printMatches(w io.Writer, m *trail.Matches) {
 	for i := range m.Messages {
 		x := &m.Messages[i]
-		writeRow(w, terminal.FormatMillis(x.AppendedMicros/1000), x.Topic, x.Tag, strings.Join(x.Keys, " "), x.ID)
+		keys := strings.Join(x.Keys, " ")
+		if x.MatchedField != "" {
+			keys = strings.TrimSpace(keys + " (" + x.MatchedField + ")")
+		}
+		writeRow(w, terminal.FormatMillis(x.AppendedMicros/1000), x.Topic, x.Tag, keys, x.ID)
 	}
 	switch count := format.Plural(len(m.Messages), "message"); {
 	case len(m.Messages) == 0: // the command's error explains an empty result

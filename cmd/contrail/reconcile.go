@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/url"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -27,7 +28,7 @@ type reconcileFlags struct {
 	consoleClient
 	topic, group, from, to string
 	row, reason            string
-	keys, column           string
+	keys, column, field    string
 	sheet, encoding        string
 	file, format           string
 	limit                  int
@@ -52,8 +53,9 @@ func reconcileCommand() *cobra.Command {
 		"list the messages of one row: once, repeated, filtered, dead, skipped, expired, pending or unknown")
 	x.Flags().StringVar(&f.reason, "reason", "", "list only the messages with this reason, such as replayed")
 	x.Flags().IntVar(&f.limit, "limit", 100, "maximum number of messages or keys to print, up to 1000")
-	x.Flags().StringVar(&f.keys, "keys", "", "report what happened to each key in this CSV, XLSX or text file; - means standard input")
+	x.Flags().StringVar(&f.keys, "keys", "", "report what happened to each key or business ID in this CSV, XLSX or text file; - means standard input")
 	x.Flags().StringVar(&f.column, "column", "", "name or number of the column of --keys that has the keys (default detected)")
+	x.Flags().StringVar(&f.field, "field", "", `field whose business IDs --keys has, such as orderSn, or "key" (default the one that matches most)`)
 	x.Flags().StringVar(&f.sheet, "sheet", "", "name of the sheet of --keys that has the keys (default detected)")
 	x.Flags().StringVar(&f.encoding, "encoding", "", "encoding of --keys, such as utf-8, gbk or windows-1252 (default detected)")
 	x.Flags().StringVar(&f.file, "file", "", "write all messages or keys to this file; - means standard output")
@@ -80,7 +82,7 @@ func (f *reconcileFlags) run(cmd *cobra.Command) error {
 	if f.keys != "" {
 		return f.lookUp(cmd, q)
 	}
-	connect.NoEffect(cmd, "without --keys", "sheet", "encoding")
+	connect.NoEffect(cmd, "without --keys", "sheet", "encoding", "field")
 	if f.row+f.reason != "" {
 		q.Set("row", f.row)
 		q.Set("reason", f.reason)
@@ -120,7 +122,7 @@ func (f *reconcileFlags) lookUp(cmd *cobra.Command, q url.Values) error {
 	if len(data) > maxKeyFileBytes {
 		return fmt.Errorf("--keys %s: the file exceeds the limit of %d MiB", f.keys, maxKeyFileBytes>>20)
 	}
-	list := api.KeyList{File: base64.StdEncoding.EncodeToString(data), Column: f.column, Sheet: f.sheet, Encoding: f.encoding}
+	list := api.KeyList{File: base64.StdEncoding.EncodeToString(data), Column: f.column, Sheet: f.sheet, Encoding: f.encoding, Field: f.field}
 	if q.Has("format") {
 		return f.ExportPost(cmd, "/api/v1/reconciliation/keys/export", q, list, f.file)
 	}
@@ -166,7 +168,7 @@ func printTotals(w io.Writer, rows []reconcile.RowTotal, total int64) {
 func printReconciled(w io.Writer, page *api.ReconciledMessages) {
 	fmt.Fprintln(w, "KEYS\tROW\tREASON\tTIMES\tID\tQUEUE\tOFFSET")
 	for _, m := range page.Messages {
-		fmt.Fprintf(w, "%s\t%s\t%s\t%d\t%s\t%s/%d\t%d\n", cmp.Or(oneLine(strings.Join(m.Keys, " ")), "-"), m.Row, m.Reason,
+		fmt.Fprintf(w, "%s\t%s\t%s\t%d\t%s\t%s/%d\t%d\n", cmp.Or(oneLine(m.BusinessID.Or(strings.Join(m.Keys, " "))), "-"), m.Row, m.Reason,
 			m.Times, cmp.Or(oneLine(m.ID), "-"), oneLine(m.Broker), m.QueueID, m.QueueOffset)
 	}
 	if page.Next != "" {
@@ -180,6 +182,15 @@ func printFates(w io.Writer, locale catalog.Locale, out *api.KeyFates, limit int
 		return reconcile.Section.Text(locale, "cli."+code, catalog.Values(pairs...))
 	}
 	fmt.Fprintln(w, text("keys", "n", len(out.Fates), "column", oneLine(out.Column)))
+	if out.Field != "" {
+		fmt.Fprintln(w, text("field", "field", oneLine(out.Field)))
+	}
+	if len(out.OtherFields) > 0 {
+		fmt.Fprintln(w, text("other-fields", "fields", oneLine(strings.Join(out.OtherFields, ", "))))
+	}
+	if i := slices.IndexFunc(out.Fates, func(f api.KeyFate) bool { return f.Reason == reconcile.NotIndexed }); i >= 0 {
+		printUnindexed(w, locale, out.Fates[i].Key, out.Unindexed)
+	}
 	if out.Duplicates > 0 {
 		fmt.Fprintln(w, text("duplicates", "n", out.Duplicates))
 	}

@@ -144,7 +144,8 @@ func (c *replayClient) startCommand() *cobra.Command {
 	f.Var((*parse.DurationFlag)(&late), "late", "with --effect late, the minimum wait; 0 means 30s")
 	f.StringSliceVar(&sel.IDs, "id", nil, "select this message ID; repeatable")
 	f.StringVar(&sel.Topic, "topic", "", "only this topic (default all that the group consumes)")
-	f.StringVar(&sel.Key, "key", "", "only messages with this key")
+	f.StringVar(&sel.Key, "key", "", "only messages with this key or, if none has it, with this business ID")
+	f.StringVar(&sel.KeyField, "field", "", fieldUsage)
 	f.StringVar(&sel.Tag, "tag", "", "only messages with this tag")
 	f.StringVar(&sel.ProducerGroup, "producer-group", "", "only messages from this producer group")
 	f.StringVar(&sel.Client, "producer", "", "only messages from this producer's client ID or address")
@@ -188,6 +189,7 @@ var replayWarnings = map[string]string{
 	replay.WarnUnacknowledged: "The consumers hold messages that they have not acknowledged yet, and the selection does not include those. Wait a few seconds after pausing the group, and preview again with a later end.",
 	replay.WarnIncomplete:     "The trail has gaps in this time range, so the selection may miss messages.",
 	replay.WarnStillStopping:  "Keys were still stopping a moment ago. Make sure that the faulty consumer is gone, or it may lose the replayed messages too.",
+	replay.WarnUnindexed:      "The business IDs of some messages in this time range are not indexed, so the selection may miss them.",
 	replay.WarnStillOnline:    "A selected consumer is still online, and may receive the replayed messages. Stop it first.",
 	replay.WarnOffline:        "No consumer is online. The messages will wait in the group's retry topic.",
 	replay.WarnPaused:         "The group is paused. The replay waits until you resume what is paused.",
@@ -216,6 +218,9 @@ func printReplayPreview(w io.Writer, group string, p *api.ReplayPreview) {
 	if skipped := skippedText(&p.Counts); skipped != "" {
 		fmt.Fprintf(w, "Skipped: %s.\n", skipped)
 	}
+	if sel.KeyField != "" && sel.Key == "" {
+		fmt.Fprintf(w, "Selected by the business ID in %s.\n", oneLine(sel.KeyField))
+	}
 	if sel.FromMicros > 0 {
 		fmt.Fprintf(w, "Time range: %s to %s\n", formatTime(sel.FromMicros/1000), formatTime(sel.ToMicros/1000))
 	}
@@ -239,7 +244,7 @@ func printReplayPreview(w io.Writer, group string, p *api.ReplayPreview) {
 	}
 	for _, m := range p.Examples {
 		if m.Outcome == inspect.ReplayMissing {
-			writeRow(w, m.ID, m.Topic, strings.Join(m.Keys, " "))
+			writeRow(w, m.ID, m.Topic, m.BusinessID.Or(strings.Join(m.Keys, " ")))
 		}
 	}
 }

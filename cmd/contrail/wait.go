@@ -17,11 +17,11 @@ const lookupMargin = 30 * time.Second
 
 func waitCommand() *cobra.Command {
 	var c consoleClient
-	var group, outcome, topic, tag, timeout, from string
+	var group, field, outcome, topic, tag, timeout, from string
 	x := &cobra.Command{
 		Use: "wait KEY", Args: argsFromUse,
-		Short: "Wait until a consumer group has consumed or dead-lettered the messages with a key",
-		Long: "Wait until a consumer group has consumed or dead-lettered the messages with a key. Another outcome or a timeout " +
+		Short: "Wait until a consumer group has consumed or dead-lettered the messages with a key or a business ID",
+		Long: "Wait until a consumer group has consumed or dead-lettered the messages with a key or a business ID. Another outcome or a timeout " +
 			"is an error that explains what happened instead.",
 		Example: "  contrail wait order-8841 --group billing\n  contrail wait order-8842 --group billing --for dead-letter --timeout 10s",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -31,12 +31,18 @@ func waitCommand() *cobra.Command {
 			}
 			c.Timeout = limit + lookupMargin
 			q := url.Values{"group": {group}, "for": {outcome}, "topic": {topic}, "tag": {tag}, "timeout": {limit.String()}}
+			if field != "" {
+				q.Set("field", field)
+			}
 			if err := setRange(q, from, ""); err != nil {
 				return err
 			}
 			var o api.KeyOutcome
 			return c.call(cmd, "/api/v1/keys/"+url.PathEscape(args[0])+"/wait", q, &o, func(w io.Writer) {
 				fmt.Fprintf(w, "%s: %s\n", o.Verdict.Group, oneLine(o.Verdict.Text))
+				if o.Field != "" {
+					fmt.Fprintf(w, "Found by the business ID in %s.\n", oneLine(o.Field))
+				}
 			})
 		},
 	}
@@ -46,6 +52,7 @@ func waitCommand() *cobra.Command {
 	f.StringVar(&outcome, "for", "consumed", "the outcome to wait for: consumed or dead-letter")
 	f.StringVar(&topic, "topic", "", "consider only the messages of this topic")
 	f.StringVar(&tag, "tag", "", "consider only the messages with this tag")
+	f.StringVar(&field, "field", "", fieldUsage)
 	f.StringVar(&timeout, "timeout", "30s", "how long to wait, at most 10m")
 	f.StringVar(&from, "from", "", "consider only the messages since this time, such as 5m (default the start of the trail)")
 	_ = x.MarkFlagRequired("group") // it fails only for an undefined flag

@@ -8,7 +8,8 @@ and-more: {en: "{names} and {count:number} more", zh: "{names} 及另外 {count:
 details: {en: "Add --details for the evidence and whole IDs.", zh: "加上 --details 可查看依据和完整 ID。"}
 
 # Messages, keys and traces.
-message: {en: "Message {id}{keys:if|with-keys}", zh: "消息 {id}{keys:if|with-keys}"}
+message: {en: "Message {id}{keys:if|with-keys}{field:if|with-id}", zh: "消息 {id}{keys:if|with-keys}{field:if|with-id}"}
+with-id: {en: ", {field} {value}", zh: "，{field} {value}"}
 with-keys: {en: ", key {keys}", zh: "，Key {keys}"}
 consumed-by: {en: "consumed by {groups}", zh: "已被 {groups} 消费"}
 filtered-by: {en: "filtered out by {groups}", zh: "被 {groups} 过滤"}

@@ -729,6 +729,24 @@ note.not-read:
 note.nearly-named:
   en: "No group reads {topic}. {other} has almost the same name, and is read by {readers:phrase}."
   zh: "没有消费组订阅 {topic}。名称相近的 {other} 由 {readers:phrase} 订阅。"
+note.matched:
+  en: "Found by the business ID in {fields}."
+  zh: "通过业务 ID 找到，字段为 {fields}。"
+note.matched-and-key:
+  en: "Found by the key, and by the business ID in {fields}."
+  zh: "通过 Key 和业务 ID 找到，字段为 {fields}。"
+note.also-key:
+  en: "The value is also the key of {count:count|message|messages}. To see {count:plural|it|them}, pass --field key."
+  zh: "该值也是 {count:number} 条消息的 Key，可用 --field key 查看。"
+note.also-field:
+  en: "The value is also the {field} of {count:count|message|messages}. To see {count:plural|it|them}, pass --field {field}."
+  zh: "该值也是 {count:number} 条消息的 {field}，可用 --field {field} 查看。"
+note.shared:
+  en: "{count:count|message has|messages have} this {field}, so it does not identify one order; the newest {shown:number} are shown"
+  zh: "有 {count:number} 条消息的 {field} 为该值，它不对应单个订单；仅显示最新的 {shown:number} 条"
+note.not-indexed:
+  en: "no messages found, but the business IDs of some messages are not indexed"
+  zh: "未找到消息，但部分消息的业务 ID 未被索引"
 note.counted:
   en: "{sent:count|message|messages} sent{rejections:phrase}"
   zh: "共发送 {sent:number} 条消息{rejections:phrase}"
@@ -779,6 +797,25 @@ explain.key:
 explain.key-in-range:
   en: "Key {key} between {since:time} and {until:time}: {summary}"
   zh: "Key {key}，{since:time} 至 {until:time}：{summary}"
+explain.business-id: {en: ", {field} {keys}", zh: "，{field} {keys}"}
+explain.id:
+  en: "Business ID {key} since {since:time}: {summary}"
+  zh: "业务 ID {key}，自 {since:time} 起：{summary}"
+explain.id-in-range:
+  en: "Business ID {key} between {since:time} and {until:time}: {summary}"
+  zh: "业务 ID {key}，{since:time} 至 {until:time}：{summary}"
+explain.also-id:
+  en: "{what} is also a business ID, in the field {field}. To follow it, pass --kind key."
+  zh: "{what} 也是字段 {field} 中的业务 ID，可用 --kind key 追踪。"
+explain.id-unknown:
+  en: "Whether a message between {from:time} and {to:time} has the business ID {what} is unknown. No key and no indexed ID has that value."
+  zh: "无法确定 {from:time} 至 {to:time} 是否有业务 ID 为 {what} 的消息。Key 和已索引的 ID 中都没有该值。"
+explain.no-such-key-or-id:
+  en: "No message between {from:time} and {to:time} has {what} as its key or as an indexed business ID."
+  zh: "{from:time} 至 {to:time} 没有 Key 或已索引的业务 ID 为 {what} 的消息。"
+explain.nothing-or-id:
+  en: "Nothing is called {what}: no consumer group, no message, and no key or indexed business ID between {from:time} and {to:time}."
+  zh: "没有找到 {what}：它不是消费组、消息 ID，也不是 {from:time} 至 {to:time} 出现过的 Key 或已索引的业务 ID。"
 explain.trace:
   en: "Trace {key} between {since:time} and {until:time}: {summary}"
   zh: "链路 {key}，{since:time} 至 {until:time}：{summary}"

@@ -191,6 +191,18 @@ unknown.incomplete.next:
 unknown.not-found:
   en: "The trail has no message with the key, but {gap}."
   zh: "消息轨迹中没有该 Key 的消息，但{gap}。"
+unknown.not-indexed:
+  en: "No indexed message has the value, but the business IDs of some messages in this period are not indexed."
+  zh: "已索引的消息中没有该值，但该时段内部分消息的业务 ID 未被索引。"
+unknown.not-indexed.next:
+  en: "Scan the bodies with contrail message grep. If the list has message keys, pass --field key."
+  zh: "请用 contrail message grep 扫描消息体。如果列表中是消息 Key，请指定 --field key。"
+unknown.hidden-id:
+  en: "No visible field has the value, but a masked field may have it."
+  zh: "可见字段中没有该值，但已脱敏的字段中可能有。"
+unknown.hidden-id.next:
+  en: "If you have the right, repeat the request unmasked. If the list has message keys, pass --field key."
+  zh: "如有权限，请以查看原文的方式重试。如果列表中是消息 Key，请指定 --field key。"
 unknown.unlisted:
   en: "An SQL92 filter skipped more than 64 messages in one response, and the trail lists only the first 64."
   zh: "SQL92 过滤条件在一次响应中跳过了 64 条以上的消息，而消息轨迹只记录前 64 条。"
@@ -248,6 +260,12 @@ cli.export:
 cli.keys:
   en: "Looked up {n:count|key|keys}{column:if|cli.column}."
   zh: "已查询 {n:number} 个 Key{column:if|cli.column}。"
+cli.field:
+  en: "They were matched as business IDs in the field {field}."
+  zh: "已按字段 {field} 中的业务 ID 匹配。"
+cli.other-fields:
+  en: "Some of the values also occur in {fields}. To match by another field, pass --field."
+  zh: "部分值也出现在 {fields} 中。如需按其他字段匹配，请指定 --field。"
 cli.column:
   en: " from the column \"{column}\""
   zh: "（来自“{column}”列）"

@@ -50,6 +50,8 @@ type Choice struct {
 	From, To    int64 // for SetBox: the range of store times
 
 	Tag, Key, ProducerGroup, Client string // for SetMatching
+	// WithID, if not nil, has the IDs of the messages that have Key as a business ID. Keys do not match then.
+	WithID map[string]bool
 }
 
 // PerMessage reports whether the set is independent of consumer groups.
@@ -126,7 +128,7 @@ func (c *Choice) chooses(m *Consumed, metric string, least int64) bool {
 	case SetMatching:
 		is := func(wanted, value string) bool { return wanted == "" || wanted == value }
 		return is(c.Tag, m.Tag) && is(c.ProducerGroup, m.ProducerGroup) &&
-			(c.Key == "" || slices.Contains(m.Keys, c.Key)) &&
+			(c.Key == "" || c.WithID[m.ID] || c.WithID == nil && slices.Contains(m.Keys, c.Key)) &&
 			(c.Client == "" ||
 				slices.Contains([]string{m.ProducerClient, m.ProducerAddr, host(m.ProducerAddr)}, c.Client))
 	}

@@ -45,6 +45,8 @@ type Stop struct {
 	Send int `json:"send"`
 	// Cause is the message whose handler has sent this one. It is absent if that is not known.
 	Cause *Cause `json:"cause,omitempty"`
+	// Field is the field in which the message has the value as a business ID. It is absent if the value is one of its keys.
+	Field string `json:"field,omitempty"`
 
 	first    trail.Message
 	holdings []holding
@@ -96,7 +98,7 @@ func Of(found []trail.Message, rejected []trail.Event) Journey {
 		for _, s := range verdict.Sends(&trail.Lifecycle{Messages: copies}) {
 			m := s.Copies()[0]
 			stop := Stop{Kind: Sent, AtMicros: m.AppendedMicros, ID: m.ID, Broker: m.Broker, Topic: m.UserTopic(),
-				QueueID: m.QueueID, Tag: m.Tag, Producer: m.ProducerClient, Copies: len(s.Copies()), first: m}
+				QueueID: m.QueueID, Tag: m.Tag, Producer: m.ProducerClient, Copies: len(s.Copies()), Field: m.MatchedField, first: m}
 			if m.Hidden() {
 				stop.QueueID = m.RealQueueID
 			}

@@ -13,7 +13,7 @@ import (
 // A Note is a sentence about stops. Text is rendered from Code and Values.
 type Note struct {
 	// Code is sent-twice, sent-twice-late, bodies-unknown, overtaken, not-read or nearly-named. For a summary it is
-	// counted, at-least or uncounted.
+	// counted, at-least, uncounted, not-indexed or shared. For the fields of business IDs it is matched, matched-and-key, also-key or also-field.
 	Code string `json:"code"`
 	// Text is the rendered sentence.
 	Text string `json:"text"`
@@ -26,9 +26,7 @@ type Note struct {
 func (n *Note) Localize(l catalog.Locale) { n.Text = verdict.Section.Text(l, "note."+n.Code, n.Values) }
 
 func (j *Journey) note(code string, ids []string, pairs ...any) {
-	n := Note{Code: code, Values: catalog.Values(pairs...), IDs: ids}
-	n.Localize(catalog.Locale{})
-	j.Notes = append(j.Notes, n)
+	j.Notes = append(j.Notes, newNote(code, ids, pairs...))
 }
 
 // findUnreadTopics notes each topic that no group reads, and suggests similarly named topics that do have readers.

@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/contrailmq/contrail/diagnostics/idmatch"
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
 )
@@ -22,6 +23,9 @@ func (j *Journey) findOvertaking(nowMicros int64) {
 	noted := map[[2]string]bool{}
 	for i := range j.Stops {
 		a := &j.Stops[i]
+		if idmatch.RankOf(a.Field) == idmatch.Other { // the messages of one user or product need not be in order
+			continue
+		}
 		for k := i + 1; k < len(j.Stops) && len(a.Verdicts) > 0; k++ {
 			b := &j.Stops[k]
 			if !inSendOrder(&a.first) || !inSendOrder(&b.first) || a.Topic != b.Topic || a.AtMicros == b.AtMicros ||

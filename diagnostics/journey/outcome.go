@@ -74,6 +74,12 @@ func (x *Expectation) Check(stops []Stop) (Progress, *Stop, *verdict.Verdict) {
 	return Open, unrelated.stop, unrelated.verdict
 }
 
+// Concerns reports whether a stop is a message that the group may have to finish.
+func (x *Expectation) Concerns(s Stop) bool {
+	v := s.verdictOf(x.Group)
+	return x.selects(&s) && s.Kind == Sent && (!s.Judged || v != nil && v.State != verdict.NotSubscribed)
+}
+
 // RestsOnAll reports whether a result of Check is a claim about all of the key's messages, which one more message could refute.
 func (x *Expectation) RestsOnAll(p Progress) bool {
 	allConsumed := x.State == verdict.Consumed && p == Met

@@ -72,8 +72,17 @@ const hitsAtOnce = 5000
 
 // Fates returns the fate of each key, in the same order. The keys must be distinct.
 func (r *Reconciliation) Fates(ctx context.Context, keys []string) ([]Fate, error) {
+	return r.fatesOf(ctx, keys, func(q trail.LedgerQuery, visit func(string, *trail.Message) error) error {
+		return r.source.WithKeys(ctx, q, keys, visit)
+	})
+}
+
+// A finder visits the messages of a period that have one of a list's values, like trail.Ledger.WithKeys.
+type finder func(q trail.LedgerQuery, visit func(key string, m *trail.Message) error) error
+
+func (r *Reconciliation) fatesOf(ctx context.Context, keys []string, find finder) ([]Fate, error) {
 	fates := make([]Fate, len(keys))
-	hits, err := r.findKeys(ctx, keys, fates)
+	hits, err := r.findKeys(keys, fates, find)
 	if err == nil {
 		err = r.judgeHits(ctx, hits)
 	}
@@ -157,7 +166,7 @@ func (f *Fate) add(h *hit, o Outcome) {
 
 // findKeys returns the period's messages that have one of the keys. It initializes each fate as if its key had no such
 // message.
-func (r *Reconciliation) findKeys(ctx context.Context, keys []string, fates []Fate) (hits []hit, err error) {
+func (r *Reconciliation) findKeys(keys []string, fates []Fate, find finder) (hits []hit, err error) {
 	absent := Outcome{Row: NotSent, Reason: Never}
 	gap := r.absenceGap()
 	if gap != nil {
@@ -168,10 +177,8 @@ func (r *Reconciliation) findKeys(ctx context.Context, keys []string, fates []Fa
 		fates[i] = Fate{Key: key, Outcome: absent}
 		byKey[key] = &fates[i]
 	}
-	q := r.period
-	q.FromMicros = max(q.FromMicros-KeyMargin.Microseconds(), r.topicDeleted)
-	q.ToMicros += KeyMargin.Microseconds()
-	err = r.source.WithKeys(ctx, q, keys, func(key string, m *trail.Message) error {
+	q := r.keyPeriod()
+	err = find(q, func(key string, m *trail.Message) error {
 		f := byKey[key]
 		switch {
 		case f == nil:
@@ -195,6 +202,14 @@ func (r *Reconciliation) findKeys(ctx context.Context, keys []string, fates []Fa
 		err = ErrTooManyMessages
 	}
 	return hits, err
+}
+
+// keyPeriod returns the period in which a key is searched.
+func (r *Reconciliation) keyPeriod() trail.LedgerQuery {
+	q := r.period
+	q.FromMicros = max(q.FromMicros-KeyMargin.Microseconds(), r.topicDeleted)
+	q.ToMicros += KeyMargin.Microseconds()
+	return q
 }
 
 // absenceGap returns the gap that prevents the claim that a key was not sent in the period, or nil. A gap in the trail

@@ -44,6 +44,10 @@ type Plan struct {
 	Job       Job
 	Consumers []trail.Acknowledger // all that acknowledged messages in the range
 	Warnings  []string
+	// SearchedIDs reports whether the selection's key was searched as a business ID.
+	SearchedIDs bool
+	// NoSuchID reports that the key is a business ID, and that no selected message has it. The job must not be stored, because it has the value.
+	NoSuchID bool
 	Selected
 }
 
@@ -90,6 +94,9 @@ func (s *Sources) Plan(ctx context.Context, g *inspect.Group, r Request, mayRead
 		return nil, err
 	}
 	if p.Selected, err = s.Select(ctx, j); err != nil {
+		return nil, err
+	}
+	if err := s.selectByID(ctx, p); err != nil {
 		return nil, err
 	}
 	j.Selected, j.Incomplete = int64(len(p.Messages)), p.Incomplete

@@ -31,7 +31,7 @@ type Selected struct {
 // deduplication dropped selects its original.
 func (s *Sources) Select(ctx context.Context, j *Job) (Selected, error) {
 	sel := j.Request.Selection
-	out, err := s.selectStored(ctx, j, &sel)
+	out, err := s.selectStored(ctx, j, &sel, "")
 	missing := out.lacks(sel.IDs)
 	if sel.ID != "" && len(out.Messages) == 0 {
 		missing = append(missing, sel.ID)
@@ -45,7 +45,7 @@ func (s *Sources) Select(ctx context.Context, j *Job) (Selected, error) {
 		for i, id := range sel.IDs {
 			sel.IDs[i] = cmp.Or(originals[id], id)
 		}
-		out, err = s.selectStored(ctx, j, &sel)
+		out, err = s.selectStored(ctx, j, &sel, "")
 	}
 	if missing = out.lacks(sel.IDs); err == nil && len(missing) > 0 {
 		err = invalid("the trail has no message %.100q in %s that matches the selection",
@@ -61,7 +61,8 @@ func (s *Selected) lacks(ids []string) []string {
 	})
 }
 
-func (s *Sources) selectStored(ctx context.Context, j *Job, sel *Selection) (Selected, error) {
+// selectStored searches the key of sel in a field of the business IDs or, if that is empty, among the keys.
+func (s *Sources) selectStored(ctx context.Context, j *Job, sel *Selection, field string) (Selected, error) {
 	// Read the coverage first. Rows that are shipped after the query has run must not count as evidence for it.
 	evidenceTo := sel.ToMicros
 	if sel.By == SelectUnfollowed { // a follow-up can be in any later gap
@@ -82,7 +83,7 @@ func (s *Sources) selectStored(ctx context.Context, j *Job, sel *Selection) (Sel
 			"start the range after the gap, or check the keys and replay their messages by ID")
 	}
 	q := trail.Selection{Group: j.Group, Topics: j.Topics, Acknowledged: sel.byAcknowledgment(), Consumers: sel.Consumers,
-		Query: trail.Query{ID: sel.ID, Key: sel.Key, Tag: sel.Tag, ProducerGroup: sel.ProducerGroup, Client: sel.Client,
+		Query: trail.Query{ID: sel.ID, Key: sel.Key, Field: field, Tag: sel.Tag, ProducerGroup: sel.ProducerGroup, Client: sel.Client,
 			Group: sel.DeliveredTo, Trace: sel.Trace, State: sel.State, Error: sel.Error, FromMicros: sel.FromMicros, ToMicros: sel.ToMicros}}
 	chunks := [][]string{nil}
 	switch sel.By {
@@ -209,8 +210,8 @@ func (s *Sources) Send(j *Job, messages []trail.Message, dryRun bool) ([]string,
 	return outcomes, nil
 }
 
-// Check calls visit with each message and its current outcome, without changing anything. It stops when ctx ends.
-func (s *Sources) Check(ctx context.Context, j *Job, all []trail.Message, visit func(Message) error) error {
+// Check calls visit with each message and its current outcome, and with its selected copy, without changing anything. It stops when ctx ends.
+func (s *Sources) Check(ctx context.Context, j *Job, all []trail.Message, visit func(Message, *trail.Message) error) error {
 	for messages := range slices.Chunk(all, inspect.MaxReplayBatch) {
 		outcomes, err := s.Send(j, messages, true)
 		if err != nil {
@@ -218,7 +219,7 @@ func (s *Sources) Check(ctx context.Context, j *Job, all []trail.Message, visit 
 		}
 		for i, outcome := range outcomes {
 			m := &messages[i]
-			err := visit(Message{ID: m.ID, Topic: m.UserTopic(), Keys: m.Keys, Tag: m.Tag, AtMicros: m.AppendedMicros, Outcome: outcome})
+			err := visit(Message{ID: m.ID, Topic: m.UserTopic(), Keys: m.Keys, Tag: m.Tag, AtMicros: m.AppendedMicros, Outcome: outcome}, m)
 			if err != nil {
 				return err
 			}

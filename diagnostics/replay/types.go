@@ -1,5 +1,7 @@
 package replay
 
+import "github.com/contrailmq/contrail/tracing/trail"
+
 // The JSON form of these types is stored in the registry, so a field must keep its name and meaning.
 
 // Values of Selection.By.
@@ -31,8 +33,11 @@ type Selection struct {
 	KeyPrefix string   `json:"keyPrefix,omitempty"` // with unfollowed, only the keys that start with this text are expected
 	ByTrace   bool     `json:"byTrace,omitempty"`   // with unfollowed, whether the trace ID is expected instead of the keys
 
-	ID            string `json:"id,omitempty"`            // only the message with this ID or offset message ID
-	Key           string `json:"key,omitempty"`           // only messages with this key
+	ID  string `json:"id,omitempty"`  // only the message with this ID or offset message ID
+	Key string `json:"key,omitempty"` // only messages with this key or, if none has it, with this business ID
+	// With key, the field of the business ID, or (key) for only the keys. A selection by business ID becomes one of the messages' IDs,
+	// which keeps the field but not the value.
+	KeyField      string `json:"keyField,omitempty"`
 	Tag           string `json:"tag,omitempty"`           // only messages with this tag
 	ProducerGroup string `json:"producerGroup,omitempty"` // only messages from this producer group
 	Client        string `json:"client,omitempty"`        // only messages from this producer, by client ID or address
@@ -74,6 +79,8 @@ type Message struct {
 	Tag      string   `json:"tag"`      // message tag
 	AtMicros int64    `json:"atMicros"` // store time of the selected copy, in Unix microseconds
 	Outcome  string   `json:"outcome"`  // ready, replayed, already, missing, filtered, pending or rejected
+	// For a message without keys, the business ID that suggests its order.
+	BusinessID *trail.BusinessID `json:"businessId,omitempty"`
 }
 
 // Values of Plan.Warnings.
@@ -85,6 +92,7 @@ const (
 	WarnUnacknowledged = "unacknowledged" // selected consumers hold messages that they have not acknowledged yet
 	WarnFiltersDiffer  = "filters-differ" // the group had several subscriptions to one topic
 	WarnIncomplete     = "incomplete"     // the trail has gaps, so the selection may miss messages
+	WarnUnindexed      = "unindexed"      // the business IDs of some messages are not indexed, so the selection may miss them
 )
 
 // Values of Replay.State.

@@ -299,24 +299,12 @@ func (s *Reader) WithKeys(ctx context.Context, q trail.LedgerQuery, keys []strin
 }
 
 func (s *Reader) withKeys(ctx context.Context, q trail.LedgerQuery, keys []string, visit func(string, *trail.Message) error) error {
-	wanted, cut := setOf(keys), s.fixed.cut(messageRows)
+	wanted := setOf(keys)
 	hasKey := col.Keys.Any("arrayExists(k -> k IN (SELECT arrayJoin("+expr.Array(keys)+")), $1)", func(key string) bool { return wanted[key] })
-	ofTopic := expr.Or(col.Topic.Is(q.Topic), expr.And(inHoldingTopic, col.RealTopic.Is(q.Topic)))
-	stored := messageRows.between(q.FromMicros, min(q.ToMicros, cut), ofTopic).streamed()
-	places, err := s.places(ctx, hashesOf(keys, hashOfName), stored.from, stored.to)
-	if err != nil {
-		return err
-	}
-	hints, err := s.hints(ctx, places, stored)
-	var scans []scan
-	for _, hint := range hints {
-		scans = append(scans, stored.narrowed(hint))
-	}
-	scans = append(scans, messageRows.between(max(q.FromMicros, cut), q.ToMicros, ofTopic))
+	scans, err := s.scansOfHashes(ctx, q, hashesOf(keys, hashOfName))
 	var m trail.Message
-	var all []string
 	visitKeys := func() (err error) {
-		for _, key := range all {
+		for _, key := range m.Keys {
 			if err == nil && wanted[key] {
 				err = visit(key, &m)
 			}
@@ -324,9 +312,29 @@ func (s *Reader) withKeys(ctx context.Context, q trail.LedgerQuery, keys []strin
 		return err
 	}
 	for i := 0; err == nil && i < len(scans); i++ {
-		err = s.read(ctx, scans[i].and(hasKey).first(0, compacted), visitKeys, col.Keys.To(&all), col.ID.To(&m.ID), col.Broker.To(&m.Broker),
-			col.Topic.To(&m.Topic), col.QueueID.To(&m.QueueID), col.QueueOffset.To(&m.QueueOffset), col.Position.To(&m.Position),
-			col.Tag.To(&m.Tag), col.Timing.To(&m.Timing), col.Appended.To(&m.AppendedMicros))
+		err = s.read(ctx, scans[i].and(hasKey).first(0, compacted), visitKeys, listedFields(&m)...)
 	}
 	return err
+}
+
+// scansOfHashes returns scans that together cover the topic's messages with one of some hashes in the index of places.
+func (s *Reader) scansOfHashes(ctx context.Context, q trail.LedgerQuery, hashes []int64) (scans []scan, err error) {
+	cut := s.fixed.cut(messageRows)
+	ofTopic := expr.Or(col.Topic.Is(q.Topic), expr.And(inHoldingTopic, col.RealTopic.Is(q.Topic)))
+	stored := messageRows.between(q.FromMicros, min(q.ToMicros, cut), ofTopic).streamed()
+	places, err := s.places(ctx, hashes, stored.from, stored.to)
+	if err != nil {
+		return nil, err
+	}
+	hints, err := s.hints(ctx, places, stored)
+	for _, hint := range hints {
+		scans = append(scans, stored.narrowed(hint))
+	}
+	return append(scans, messageRows.between(max(q.FromMicros, cut), q.ToMicros, ofTopic)), err
+}
+
+// listedFields has the fields of a message that a list of keys or business IDs has matched.
+func listedFields(m *trail.Message) []expr.Output {
+	return []expr.Output{col.Keys.To(&m.Keys), col.ID.To(&m.ID), col.Broker.To(&m.Broker), col.Topic.To(&m.Topic), col.QueueID.To(&m.QueueID),
+		col.QueueOffset.To(&m.QueueOffset), col.Position.To(&m.Position), col.Tag.To(&m.Tag), col.Timing.To(&m.Timing), col.Appended.To(&m.AppendedMicros)}
 }

@@ -68,6 +68,8 @@ type Matches struct {
 	ElapsedMicros int64     `json:"elapsedMicros"`    // duration of the search, in microseconds
 	Histogram     []Bucket  `json:"histogram"`        // number of matches over time
 	Coverage      Coverage  `json:"coverage"`         // how complete the evidence is
+	// Where business IDs could not be searched; only if a key was searched, and was not found or was found as a business ID.
+	Unindexed []UnindexedRange `json:"unindexed,omitempty"`
 }
 
 // Bucket is one bar of a histogram.
@@ -243,6 +245,7 @@ type Reader interface {
 	Groups
 	Handlers
 	History
+	IDLookups
 	Leaders
 	Priorities
 	RefusedMessages

@@ -2,6 +2,7 @@ package api
 
 import (
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/tracing/trail"
 )
 
 // Actions reports whether the caller can make changes through this console.
@@ -49,6 +50,8 @@ type DeadLetters struct {
 	Next string `json:"next"`
 	// When retention will delete the oldest dead letter, Unix ms; absent if unknown.
 	DeletesAt int64 `json:"deletesAt,omitempty"`
+	// Where business IDs could not be searched; only if no dead letter has the requested key.
+	Unindexed []trail.UnindexedRange `json:"unindexed,omitempty"`
 }
 
 // LetterRef identifies one dead letter of a consumer group.

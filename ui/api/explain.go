@@ -8,7 +8,7 @@ import (
 	"github.com/contrailmq/contrail/tracing/trail"
 )
 
-// KeyJourney lists the messages with one business key, or of one trace, across all topics.
+// KeyJourney lists the messages with one key or business ID, or of one trace, across all topics.
 type KeyJourney struct {
 	Key string `json:"key"` // the business key, or the trace ID
 	// Result of the trail query: found, nothing, failed or not-recorded.
@@ -28,15 +28,22 @@ type KeyJourney struct {
 	Urgent *verdict.Verdict `json:"urgent,omitempty"`
 	// The lifecycles of the messages that have verdicts, without their RocketMQ-style records; only with lifecycles=1.
 	Lifecycles []MessageLife `json:"lifecycles,omitempty"`
+	// The fields in which messages have the value, the best first; absent if it is only a message key.
+	Fields []journey.FieldMatch `json:"fields,omitempty"`
+	// Statements about those fields: which have matched, and where else the value occurs.
+	FieldNotes []journey.Note `json:"fieldNotes,omitempty"`
+	// Where business IDs could not be searched; only if the value was not found, or was found as a business ID.
+	Unindexed []trail.UnindexedRange `json:"unindexed,omitempty"`
 }
 
 // KeyOutcome confirms that a consumer group has finished the messages of a key as expected.
 type KeyOutcome struct {
-	Key          string          `json:"key"`          // the business key
-	ID           string          `json:"id"`           // ID of the latest message with that outcome
-	Topic        string          `json:"topic"`        // its topic
-	Verdict      verdict.Verdict `json:"verdict"`      // its state in the group, with the errors that have been reported so far
-	WaitedMicros int64           `json:"waitedMicros"` // how long the request has waited, in microseconds
+	Key          string          `json:"key"`             // the business key
+	ID           string          `json:"id"`              // ID of the latest message with that outcome
+	Topic        string          `json:"topic"`           // its topic
+	Verdict      verdict.Verdict `json:"verdict"`         // its state in the group, with the errors that have been reported so far
+	WaitedMicros int64           `json:"waitedMicros"`    // how long the request has waited, in microseconds
+	Field        string          `json:"field,omitempty"` // the field in which that message has the value; absent if it is its key
 }
 
 // Found holds the keys and tags that contain a search text. Only whole keys are indexed, so partial keys are matched
@@ -65,6 +72,8 @@ type Explanation struct {
 	Parts []Explanatory `json:"parts"` // the statements of the explanation
 	Page  string        `json:"page"`  // URL of the subject's console page
 	Text  string        `json:"text"`  // the whole explanation, for pasting into a ticket; times are UTC
+	// Statements about the messages whose business IDs could not be searched, with the command that scans them.
+	Unsearched []string `json:"unsearched,omitempty"`
 	// The data from which the text was written; only with subject=1, and absent if the kind is nothing.
 	Subject *Subject `json:"subject,omitempty"`
 }

@@ -1,6 +1,9 @@
 package api
 
-import "github.com/contrailmq/contrail/diagnostics/reconcile"
+import (
+	"github.com/contrailmq/contrail/diagnostics/reconcile"
+	"github.com/contrailmq/contrail/tracing/trail"
+)
 
 // Reconciliation accounts for every message that a topic stored in a period, for one consumer group.
 type Reconciliation struct {
@@ -28,6 +31,8 @@ type ReconciledMessage struct {
 	Broker       string `json:"broker"`        // broker group name
 	QueueID      int32  `json:"queueId"`       // queue number
 	QueueOffset  int64  `json:"queueOffset"`   // offset in the queue
+	// For a message without keys, the business ID that suggests its order.
+	BusinessID *trail.BusinessID `json:"businessId,omitempty"`
 }
 
 // ReconciledMessages is one page of the messages of a reconciliation.
@@ -45,6 +50,9 @@ type KeyList struct {
 	Sheet  string `json:"sheet,omitempty"` // name of the workbook's sheet that has the keys; needed only if several may
 	// Encoding of a text file, such as utf-8, gbk or windows-1252; needed only if it is ambiguous.
 	Encoding string `json:"encoding,omitempty"`
+	// The field of the business IDs in the list, or (key) for message keys. By default, the values that are not keys are looked up in
+	// the field that has most of them.
+	Field string `json:"field,omitempty"`
 }
 
 // KeyFates reports what became of each key in a list.
@@ -57,8 +65,12 @@ type KeyFates struct {
 	// numbers of the first 20 rows of the file that were not read as keys, such as titles and totals
 	IgnoredRows []int `json:"ignoredRows"`
 	// number of keys with each fate, in the field messages; the fates are the rows of a statement, and not-sent
-	Totals []reconcile.RowTotal `json:"totals"`
-	Fates  []KeyFate            `json:"fates"` // one for each distinct key, in the order of the list
+	Totals      []reconcile.RowTotal `json:"totals"`
+	Fates       []KeyFate            `json:"fates"`                 // one for each distinct key, in the order of the list
+	Field       string               `json:"field,omitempty"`       // the field in which values were matched as business IDs; absent if only keys were
+	OtherFields []string             `json:"otherFields,omitempty"` // other fields that have some of the values, the best first
+	// The period and the reason, if fates are unknown because business IDs could not be searched.
+	Unindexed []trail.UnindexedRange `json:"unindexed,omitempty"`
 }
 
 // A KeyFate is what became of the messages with one key. If there are several, the one that most needs attention decides.

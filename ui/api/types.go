@@ -106,6 +106,8 @@ type MessageLife struct {
 	Now           int64              `json:"now"`           // the node's current time, Unix ms
 	// Whether the trail has no row for the message, so that its lifecycle was rebuilt from the broker's log alone.
 	Rebuilt bool `json:"rebuilt"`
+	// For a message without keys, the business ID that suggests its order; only when a single message is requested.
+	BusinessID *trail.BusinessID `json:"businessId,omitempty"`
 	// The verdict that most needs attention; absent if no group has the message due and unfinished.
 	Urgent *verdict.Verdict `json:"urgent,omitempty"`
 	// Link to the message's trace in an external tracing tool.

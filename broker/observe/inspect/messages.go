@@ -1,5 +1,7 @@
 package inspect
 
+import "github.com/contrailmq/contrail/broker/state/message/businessid"
+
 // Scheduled is a message that is waiting for its delivery time.
 type Scheduled struct {
 	Broker   string `json:"broker"`               // broker group name
@@ -97,6 +99,8 @@ type DeadLetter struct {
 	Error       string `json:"error,omitempty"`
 	ErrorID     string `json:"errorId,omitempty"`     // the ID that equal errors share
 	Application string `json:"application,omitempty"` // the service and version that reported it
+	// The business ID that a search has matched or, if it has no keys, the one that suggests its order. Only the API sets this.
+	BusinessID *businessid.Shown `json:"businessId,omitempty"`
 }
 
 // LetterChange describes how the resent copy of a dead letter differs from the original. Unset

@@ -22,7 +22,8 @@ import (
 var exportFilters = map[string]string{
 	"topic":  "only dead letters from this topic",
 	"tag":    "only dead letters with this tag",
-	"key":    "only dead letters with this key",
+	"key":    "only dead letters with this key or business ID",
+	"field":  "search --key only as the business ID in this field, such as orderSn",
 	"id":     "only the dead letter with this message ID",
 	"state":  "only dead letters in this state: open or resent",
 	"reason": "only dead letters with this reason: " + reasonNames,

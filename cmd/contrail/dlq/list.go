@@ -81,7 +81,7 @@ func (w *Shell) list(out io.Writer, group string, l listFilter) error {
 	return w.Show(out, all, head, func(t io.Writer) {
 		terminal.WriteRow(t, "DEAD-LETTERED", "BROKER", "OFFSET", "TOPIC", "UNIQ_KEY", "KEYS", "ATTEMPTS", "RESENT", "REASON")
 		for _, d := range found {
-			terminal.WriteRow(t, terminal.FormatMillis(d.Stored), d.Broker, strconv.FormatInt(d.Offset, 10), d.Topic, d.UniqKey, d.Keys,
+			terminal.WriteRow(t, terminal.FormatMillis(d.Stored), d.Broker, strconv.FormatInt(d.Offset, 10), d.Topic, d.UniqKey, d.BusinessID.Or(d.Keys),
 				strconv.Itoa(int(d.Attempts)), terminal.FormatTime(d.Resent), cmp.Or(d.Reason, "-"))
 		}
 	})

@@ -10,7 +10,6 @@ import (
 	"github.com/contrailmq/contrail/broker/state/message"
 	"github.com/contrailmq/contrail/broker/state/message/businessid"
 	"github.com/contrailmq/contrail/tracing/trail"
-	"github.com/contrailmq/contrail/ui/bodies"
 )
 
 // A business ID is part of a body. The trail's scope therefore hides it from users who may not read the body, its value comes
@@ -69,7 +68,6 @@ type IDReader struct {
 	c       *Call
 	hasher  *trail.IDHasher // nil if the index is off
 	scanner businessid.Scanner
-	decoder bodies.Decoder
 }
 
 // NewIDReader returns an IDReader. A handler that shows its results must call AuditIDList.
@@ -150,15 +148,7 @@ func (r *IDReader) read(ctx context.Context, m *trail.Message) (stored []message
 	return stored, err
 }
 
-// scan returns the IDs of a stored message. A Protobuf body is scanned as the JSON that the console shows.
+// scan returns the IDs of a stored message.
 func (r *IDReader) scan(v message.View, rule *businessid.Rule) *businessid.Result {
-	if schema := r.c.Schemas.Of(v); schema != nil {
-		if body := r.decoder.Decode(v, schema); body.Type != "" {
-			d := message.DraftOf(v)
-			d.SysFlag &^= message.FlagCompressed | message.FlagCompressionMask
-			d.Body = body.Text
-			v = message.Append(nil, &d)
-		}
-	}
-	return r.scanner.Scan(v, rule)
+	return r.scanner.Scan(v, rule.WithLayout(r.c.Schemas.Of(v).Layout()))
 }

@@ -44,7 +44,8 @@ type (
 		ID messageID `query:"id" doc:"Filter by message ID."`
 	}
 	ByKey struct {
-		Key string `query:"key" max:"@key" doc:"Filter by message key."`
+		Key string `query:"key" max:"@key" doc:"Filter by message key or business ID."`
+		ByField
 	}
 	ByTag struct {
 		Tag string `query:"tag" doc:"Filter by tag."`

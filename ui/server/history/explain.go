@@ -17,6 +17,7 @@ import (
 	"github.com/contrailmq/contrail/diagnostics/changes"
 	"github.com/contrailmq/contrail/diagnostics/findings"
 	"github.com/contrailmq/contrail/diagnostics/groups"
+	"github.com/contrailmq/contrail/diagnostics/idmatch"
 	"github.com/contrailmq/contrail/diagnostics/journey"
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -37,10 +38,11 @@ const (
 )
 
 type explainQuery struct {
-	What    string    `query:"what" max:"@key" doc:"Message ID, key, trace ID, name of a consumer group or application, or the name of a topic that clients cannot find. Required."`
+	What    string    `query:"what" max:"@key" doc:"Message ID, key, business ID, trace ID, name of a consumer group or application, or the name of a topic that clients cannot find. Required."`
 	Kind    string    `query:"kind" oneOf:"message,key,trace,group,application" doc:"message, key, trace, group or application. By default it is detected."`
 	Subject call.Flag `query:"subject" doc:"Set to 1 to include the data from which the text was written."`
 	messages.KeyRange
+	call.ByField
 }
 
 // Explain describes a message, a key, a trace or a consumer group in plain text.
@@ -52,18 +54,25 @@ func Explain(c *call.Call, in *explainQuery) (*api.Explanation, error) {
 	if err != nil {
 		return nil, err
 	}
+	if _, err := c.SearchesIDs(in.What, in.Field); err != nil {
+		return nil, err
+	}
+	if in.Field != "" {
+		in.Kind = cmp.Or(in.Kind, kindKey)
+	}
 	ctx, err := c.Acquire(call.RequestTimeout)
 	if err != nil {
 		return nil, err
 	}
 	x := explanation{c: c, from: from, to: to, base: baseOf(c), teller: verdict.TimeFormatter{NowMillis: time.Now().UnixMilli(), Zone: time.UTC}}
-	x.endsEarly = in.To.Or(-1) >= 0
+	x.endsEarly, x.field = in.To.Or(-1) >= 0, in.Field
 	x.What, x.locale.Chinese = in.What, c.Locale.Chinese
 	x.find(ctx, in.Kind)
 	noSuchKey := x.Kind == kindKey && x.subject.Journey != nil && len(x.subject.Journey.Stops) == 0 // the trail has no evidence
 	if in.Kind == "" && (x.Kind == kindNothing || noSuchKey) {
 		x.missingTopic()
 	}
+	x.Unsearched = idmatch.Describe(x.locale, call.Clip(x.What), x.unindexed)
 	x.write()
 	if bool(in.Subject) && x.Kind != kindNothing {
 		x.Subject = &x.subject
@@ -82,8 +91,10 @@ type explanation struct {
 	c         *call.Call
 	subject   api.Subject
 	base      string
-	from, to  int64 // the range in which a key is searched, in Unix µs
-	endsEarly bool  // the request has set to
+	from, to  int64                  // the range in which a key is searched, in Unix µs
+	endsEarly bool                   // the request has set to
+	field     string                 // in which the user wants the key to be searched
+	unindexed []trail.UnindexedRange // where it could not be searched as a business ID
 	teller    verdict.TimeFormatter
 	locale    catalog.Locale // always in UTC, because the text is meant for tickets
 }
@@ -99,6 +110,9 @@ func (x *explanation) find(ctx context.Context, kind string) {
 		}
 		if ok {
 			x.group(ctx, g)
+			if kind == "" {
+				x.mentionValue(ctx)
+			}
 			return
 		}
 	}
@@ -124,23 +138,27 @@ func (x *explanation) find(ctx context.Context, kind string) {
 		return
 	}
 	if kind == "" || kind == kindKey {
-		j := messages.JourneyOf(x.c, ctx, trail.Query{Key: x.What, FromMicros: x.from, ToMicros: x.to})
+		j := messages.JourneyOf(x.c, ctx, trail.Query{Key: x.What, Field: x.field, FromMicros: x.from, ToMicros: x.to})
 		isOwnID := slices.ContainsFunc(j.Stops, func(s journey.Stop) bool { return s.ID == x.What })
 		// An ID that was not recorded may have been shipped while the search for the key waited.
 		mayBeID := kind == "" && (keyFirst && isOwnID || len(j.Stops) == 0 && (keyFirst || byID.Answer == trail.NotRecorded))
 		if mayBeID && isMessage(trail.WithoutWaiting(ctx)) {
 			return
 		}
-		if kind == "" && len(j.Stops) == 0 && x.application() {
+		// Some applications copy the trace ID into a body, but only the trace has all messages.
+		hasKey := slices.ContainsFunc(j.Stops, func(s journey.Stop) bool { return s.Field == "" })
+		if kind == "" && !hasKey && x.application() {
 			return
 		}
-		if kind == "" && len(j.Stops) == 0 && traceForm.MatchString(x.What) {
+		if kind == "" && !hasKey && traceForm.MatchString(x.What) {
 			if t := x.followTrace(ctx); len(t.Stops) > 0 {
 				x.trace(ctx, &t)
 				return
 			}
 		}
-		if len(j.Stops) > 0 || j.Answer != trail.Nothing && j.Reason != call.KeysMasked {
+		x.unindexed = j.Unindexed
+		hasGap := j.Answer != trail.Nothing && j.Reason != call.KeysMasked && !strings.HasPrefix(j.Reason, call.NotIndexed)
+		if len(j.Stops) > 0 || hasGap || len(j.Fields) > 0 {
 			x.key(ctx, &j)
 			return
 		}
@@ -220,6 +238,10 @@ func (x *explanation) write() {
 		for _, e := range p.Evidence {
 			b.WriteString("  " + e + "\n")
 		}
+	}
+	for i, text := range x.Unsearched {
+		x.Unsearched[i] = printable(text)
+		b.WriteString("\n" + x.Unsearched[i] + "\n")
 	}
 	if x.Page != "" {
 		b.WriteString("\n" + x.Page + "\n" + x.text("utc") + "\n")

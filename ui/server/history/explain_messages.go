@@ -4,9 +4,12 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/idmatch"
 	"github.com/contrailmq/contrail/diagnostics/journey"
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -44,7 +47,14 @@ func (x *explanation) notFound(ctx context.Context, kind string, life *trail.Lif
 	if _, ok := x.c.Broker.InspectTopic(x.What); ok {
 		code = cmp.Or(code, "topic")
 	}
-	x.Kind, x.Title = kindNothing, x.text(cmp.Or(code, "nothing"), "what", call.Clip(x.What), "from", x.from, "to", x.to)
+	title := cmp.Or(code, "nothing")
+	if x.c.IndexesIDs() && !idmatch.MeansKeys(x.field) && (title == "nothing" || kind == kindKey) {
+		title += "-or-id"
+		if slices.ContainsFunc(x.unindexed, idmatch.Doubts) {
+			title = "id-unknown"
+		}
+	}
+	x.Kind, x.Title = kindNothing, x.text(title, "what", call.Clip(x.What), "from", x.from, "to", x.to)
 	if life != nil {
 		if p := life.Coverage.Complete(); !p.Holds() {
 			x.Title = x.textWithGap("message-unknown", p, "what", call.Clip(x.What))
@@ -81,9 +91,13 @@ func (x *explanation) message(l *api.MessageLife) {
 	x.subject.Message = l
 	m := &l.Life.Messages[0]
 	keys := call.Clip(strings.Join(m.Keys, " "))
+	withKeys, field := optional("keys", keys), ""
+	if id := l.BusinessID; id != nil && id.Missing == "" {
+		keys, withKeys, field = id.Value, "explain.business-id", id.Field
+	}
 	x.Kind, x.Page = kindMessage, x.base+"/messages/"+call.Escape(m.ID)
 	x.Title = x.text("message", "id", m.ID, "topic", m.UserTopic(), "at", m.AppendedMicros,
-		"tag", m.Tag, "withTag", optional("tag", m.Tag), "keys", keys, "withKeys", optional("keys", keys),
+		"tag", m.Tag, "withTag", optional("tag", m.Tag), "keys", keys, "withKeys", withKeys, "field", field,
 		"sender", m.ProducerClient, "withSender", optional("sender", m.ProducerClient))
 	if c := l.Clock; c.Sure && c.BehindMicros > 0 {
 		x.add(x.text("clock", "behind", c.BehindMicros), "")
@@ -146,10 +160,21 @@ func (x *explanation) timed(micros int64, text string) string {
 
 func (x *explanation) key(ctx context.Context, j *api.KeyJourney) {
 	x.Kind, x.Page = kindKey, x.base+"/keys/"+call.Escape(j.Key)
+	if x.field != "" {
+		x.Page += "?field=" + url.QueryEscape(x.field)
+	}
 	j.Summary.Localize(x.locale)
-	x.Title = x.text("key", "key", call.Clip(j.Key), "since", j.FromMicros, "summary", j.Summary.Text)
+	title, shown := "key", journey.ShownFields(j.Fields)
+	if len(shown) > 0 && shown[0] != "" || len(shown) == 0 && len(j.Fields) > 0 {
+		title = "id"
+	}
 	if x.endsEarly {
-		x.Title = x.text("key-in-range", "key", call.Clip(j.Key), "since", j.FromMicros, "until", j.ToMicros, "summary", j.Summary.Text)
+		title += "-in-range"
+	}
+	x.Title = x.text(title, "key", call.Clip(j.Key), "since", j.FromMicros, "until", j.ToMicros, "summary", j.Summary.Text)
+	for _, n := range j.FieldNotes {
+		n.Localize(x.locale)
+		x.add(n.Text, "")
 	}
 	if len(j.Stops) == 0 { // the key may be in a gap of the trail, or the user may mean something else
 		if _, ok := x.c.Broker.InspectTopic(x.What); ok {
@@ -160,6 +185,18 @@ func (x *explanation) key(ctx context.Context, j *api.KeyJourney) {
 		}
 	}
 	x.journey(ctx, j)
+}
+
+// mentionValue adds a statement if the name of a consumer group is also a business ID. Names without a digit rarely are, and cost no search.
+func (x *explanation) mentionValue(ctx context.Context) {
+	if !x.c.IndexesIDs() || !strings.ContainsAny(x.What, "0123456789") {
+		return
+	}
+	counts, _ := x.c.Trail.CountByField(ctx, trail.Query{Key: x.What, FromMicros: x.from, ToMicros: x.to}) // the group is the answer
+	if len(counts) > 0 {
+		x.c.AuditIDSearch("", "")
+		x.addCaveat(x.text("also-id", "what", call.Clip(x.What), "field", counts[0].Field))
+	}
 }
 
 func (x *explanation) trace(ctx context.Context, j *api.KeyJourney) {

@@ -115,8 +115,9 @@ func ReconciledMessages(c *call.Call, in *rowPage) (*api.ReconciledMessages, err
 		return nil, err
 	}
 	var out api.ReconciledMessages
+	labels := c.NewLabeler(call.PageLabelTime)
 	more, err := r.List(ctx, selection, func(m *reconcile.Message) error {
-		out.Messages = append(out.Messages, reconciledMessage(in.Topic, m))
+		out.Messages = append(out.Messages, reconciledMessage(ctx, labels, in.Topic, m))
 		return nil
 	})
 	if err != nil {
@@ -158,10 +159,11 @@ func (in *rowQuery) selection(limit int) (reconcile.Selection, error) {
 	return s, nil
 }
 
-func reconciledMessage(topic string, m *reconcile.Message) api.ReconciledMessage {
+func reconciledMessage(ctx context.Context, labels *call.Labeler, topic string, m *reconcile.Message) api.ReconciledMessage {
+	id := labels.Label(ctx, topic, &trail.Message{Keys: m.Keys, Broker: m.Broker, Topic: topic, QueueID: m.QueueID, QueueOffset: m.Offset})
 	return api.ReconciledMessage{ID: m.ID, Topic: topic, Keys: m.Keys, Tag: m.Tag, Row: string(m.Row), Reason: m.Reason,
 		Times: m.Times, Consumer: m.Consumer, Replayed: m.Replayed, Gap: gapCode(m.Gap), StoredMicros: m.StoredMicros, Broker: m.Broker,
-		QueueID: m.QueueID, QueueOffset: m.Offset}
+		QueueID: m.QueueID, QueueOffset: m.Offset, BusinessID: id}
 }
 
 func gapCode(g *trail.Gap) string {

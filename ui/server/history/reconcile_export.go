@@ -46,12 +46,13 @@ func ExportReconciliation(c *call.Call, in *rowExport, file *call.Download) erro
 	if err != nil {
 		return err
 	}
+	labels := c.NewLabeler(call.ExportLabelTime)
 	more, err := r.List(ctx, selection, func(found *reconcile.Message) error {
-		m := call.Redacted(ctx, reconciledMessage(in.Topic, found))
+		m := call.Redacted(ctx, reconciledMessage(ctx, labels, in.Topic, found))
 		if m.Keys == nil {
 			m.Keys = []string{}
 		}
-		return table.row(m, strings.Join(m.Keys, " "), m.Row, m.Reason, m.Times, m.Replayed, m.Gap, m.ID, m.Tag,
+		return table.row(m, m.BusinessID.Or(strings.Join(m.Keys, " ")), m.Row, m.Reason, m.Times, m.Replayed, m.Gap, m.ID, m.Tag,
 			call.TimeOf(m.StoredMicros/1000), m.Broker, m.QueueID, m.QueueOffset)
 	})
 	switch {

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"encoding/base64"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/contrailmq/contrail/diagnostics/reconcile"
+	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/definition"
 	"github.com/contrailmq/contrail/ui/server/call"
@@ -30,14 +32,31 @@ func keyFates(c *call.Call, in *pairRange, b *api.KeyList, timeout time.Duration
 	if err != nil {
 		return nil, err
 	}
-	fates, err := r.Fates(ctx, list.Keys)
+	field := strings.TrimSpace(b.Field)
+	withIDs, err := c.SearchesIDs(strings.Join(list.Keys[:min(len(list.Keys), 1)], ""), field)
+	if err != nil {
+		return nil, err
+	}
+	var fates []reconcile.Fate
+	var match reconcile.ListMatch
+	if withIDs {
+		fates, match, err = r.FatesWithIDs(ctx, c.Trail, list.Keys, field)
+	} else {
+		fates, err = r.Fates(ctx, list.Keys)
+	}
 	if err != nil {
 		return nil, reconcileFailed(ctx, err)
+	}
+	if match.SearchedIDs {
+		c.AuditIDSearch(in.Topic, match.Field)
 	}
 	h := r.Header()
 	out := &api.KeyFates{FromMicros: h.FromMicros, ToMicros: h.ToMicros, AsOfMicros: h.AsOfMicros, Column: list.Column,
 		Duplicates: list.Duplicates, IgnoredRows: list.Ignored, Totals: reconcile.Totals(fates),
-		Fates: make([]api.KeyFate, len(fates))}
+		Fates: make([]api.KeyFate, len(fates)), Field: match.Field, OtherFields: match.OtherFields}
+	if match.Lacking != "" {
+		out.Unindexed = []trail.UnindexedRange{{Topic: h.Topic, Reason: match.Lacking, FromMicros: h.FromMicros, ToMicros: h.ToMicros}}
+	}
 	for i := range fates {
 		f := &fates[i]
 		out.Fates[i] = api.KeyFate{Topic: h.Topic, Key: f.Key, Fate: string(f.Row), Reason: f.Reason,

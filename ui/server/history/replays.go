@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -10,7 +11,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/contrailmq/contrail/diagnostics/idmatch"
 	"github.com/contrailmq/contrail/diagnostics/replay"
+	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
 )
@@ -39,6 +42,9 @@ func planReplay(c *call.Call, group string, r *api.ReplayRequest) (context.Conte
 		return nil, nil, nil, call.NotFound("no such consumer group", to)
 	}
 	from, err := replaySources(c)
+	if err == nil {
+		_, err = c.SearchesIDs(r.Selection.Key, r.Selection.KeyField)
+	}
 	if err != nil {
 		return nil, nil, nil, err
 	}
@@ -52,7 +58,17 @@ func planReplay(c *call.Call, group string, r *api.ReplayRequest) (context.Conte
 		}
 		return call.RequireKeys(ctx, topic)
 	})
-	return ctx, from, p, replayProblem(err)
+	_, isAmbiguous := errors.AsType[*idmatch.AmbiguousError](err)
+	if isAmbiguous || err == nil && p.SearchedIDs {
+		c.AuditIDSearch(r.Selection.Topic, r.Selection.KeyField)
+	}
+	if err == nil && p.SearchedIDs {
+		ranges := c.Unindexed(ctx, r.Selection.FromMicros, cmp.Or(r.Selection.ToMicros, time.Now().UnixMicro()), p.Job.Topics...)
+		if slices.ContainsFunc(ranges, idmatch.Doubts) {
+			p.Warnings, p.Job.Incomplete = append(p.Warnings, replay.WarnUnindexed), true
+		}
+	}
+	return ctx, from, p, replayProblem(call.AmbiguousProblem(err))
 }
 
 func replayProblem(err error) error {
@@ -77,8 +93,10 @@ func PreviewReplay(c *call.Call, in *call.GroupPath, r *api.ReplayRequest) (*api
 		Consumers: p.Consumers, Warnings: p.Warnings, Coverage: p.Coverage}
 	ctx, cancel := context.WithTimeout(ctx, replayCheckTime)
 	defer cancel()
-	err = from.Check(ctx, &p.Job, p.Messages, func(m api.ReplayMessage) error {
+	labels := c.NewLabeler(call.PageLabelTime)
+	err = from.Check(ctx, &p.Job, p.Messages, func(m api.ReplayMessage, stored *trail.Message) error {
 		if replay.Count(&out.Counts, m.Outcome) <= replayExamples {
+			m.BusinessID = labels.Label(ctx, m.Topic, stored)
 			out.Examples = append(out.Examples, m)
 		}
 		return nil
@@ -96,6 +114,10 @@ func StartReplay(c *call.Call, in *call.GroupPath, r *api.ReplayRequest) (*api.R
 	}
 	if ctx.Err() != nil {
 		return nil, replayProblem(ctx.Err())
+	}
+	if p.NoSuchID {
+		return nil, &call.Problem{Status: http.StatusBadRequest, Title: "nothing to replay", Detail: "no selected message has this business ID",
+			Next: "check the time range and the field"}
 	}
 	ctx, cancel := context.WithTimeout(c.Ctx, call.RequestTimeout) // the query's limits must not interrupt the change
 	defer cancel()
@@ -202,10 +224,12 @@ func ExportReplay(c *call.Call, in *replayPath, file *call.Download) error {
 	file.Start("replay-" + j.ID + ".csv")
 	written := int64(0)
 	_, _ = file.WriteString(call.CsvStart + "outcome,topic,keys,tag,id,storedAt\r\n") // the next write reports the error
-	err = from.Check(ctx, &j, all.Messages, func(m api.ReplayMessage) error {
+	labels := c.NewLabeler(call.ExportLabelTime)
+	err = from.Check(ctx, &j, all.Messages, func(m api.ReplayMessage, stored *trail.Message) error {
+		m.BusinessID = labels.Label(ctx, m.Topic, stored)
 		m = call.Redacted(ctx, m)
 		written++
-		return call.WriteCSV(file, []string{m.Outcome, m.Topic, strings.Join(m.Keys, " "), m.Tag, m.ID, call.Iso(m.AtMicros / 1000)})
+		return call.WriteCSV(file, []string{m.Outcome, m.Topic, m.BusinessID.Or(strings.Join(m.Keys, " ")), m.Tag, m.ID, call.Iso(m.AtMicros / 1000)})
 	})
 	if total := max(j.Selected, int64(len(all.Messages))); written < total {
 		cause := errors.Join(err, ctx.Err())

@@ -40,17 +40,18 @@ type compareQuery struct {
 	call.Subject
 	call.TimeRange
 	byMetric
-	Least         call.Duration `query:"least" doc:"For the sets late, slow and box, the minimum latency. By default the slowest 5% are selected."`
-	Most          call.Duration `query:"most" doc:"For the sets late, slow and box, the maximum latency."`
-	BoxFrom       call.Instant  `query:"boxFrom" doc:"For the set box, the earliest store time. Default: the start of the range."`
-	BoxTo         call.Instant  `query:"boxTo" doc:"For the set box, the latest store time. Default: the end of the range."`
-	Tag           string        `query:"tag" doc:"For the set matching, the tag."`
-	Key           string        `query:"key" doc:"For the set matching, the message key."`
-	ProducerGroup string        `query:"producerGroup" doc:"For the set matching, the producer group."`
-	Client        string        `query:"client" doc:"For the set matching, the producer's client ID or address."`
-	Against       string        `query:"against" oneOf:"rest,earlier" doc:"Baseline: rest (the other messages in the range) or earlier (an earlier range). Default: rest."`
-	AgainstFrom   call.Instant  `query:"againstFrom" doc:"Start of the earlier range. By default both ranges have the same length."`
-	AgainstTo     call.Instant  `query:"againstTo" doc:"End of the earlier range. Default: the start of the main range."`
+	Least   call.Duration `query:"least" doc:"For the sets late, slow and box, the minimum latency. By default the slowest 5% are selected."`
+	Most    call.Duration `query:"most" doc:"For the sets late, slow and box, the maximum latency."`
+	BoxFrom call.Instant  `query:"boxFrom" doc:"For the set box, the earliest store time. Default: the start of the range."`
+	BoxTo   call.Instant  `query:"boxTo" doc:"For the set box, the latest store time. Default: the end of the range."`
+	Tag     string        `query:"tag" doc:"For the set matching, the tag."`
+	Key     string        `query:"key" doc:"For the set matching, the message key or business ID."`
+	call.ByField
+	ProducerGroup string       `query:"producerGroup" doc:"For the set matching, the producer group."`
+	Client        string       `query:"client" doc:"For the set matching, the producer's client ID or address."`
+	Against       string       `query:"against" oneOf:"rest,earlier" doc:"Baseline: rest (the other messages in the range) or earlier (an earlier range). Default: rest."`
+	AgainstFrom   call.Instant `query:"againstFrom" doc:"Start of the earlier range. By default both ranges have the same length."`
+	AgainstTo     call.Instant `query:"againstTo" doc:"End of the earlier range. Default: the start of the main range."`
 }
 
 // ranges returns the selection in the main range and in the earlier one.
@@ -93,6 +94,13 @@ func Compare(c *call.Call, in *compareQuery) (*api.Comparison, error) {
 	if c.TrailOff() {
 		return &out, nil
 	}
+	for _, side := range []*comparison{&q, &before} {
+		if q.Set == compare.SetMatching && (side == &q || isEarlier) {
+			if err := side.findID(c, ctx, in.Field); err != nil {
+				return nil, err
+			}
+		}
+	}
 	chosen, others := sides(ctx, c.Trail, &q, &out)
 	if isEarlier && out.Answer == trail.Found {
 		others = earlierBaseline(ctx, c.Trail, &before, &out)
@@ -113,6 +121,18 @@ func Compare(c *call.Call, in *compareQuery) (*api.Comparison, error) {
 	out.Properties = readProperties(c, facts, chosen, others)
 	addFindings(&out, &q, compare.Rank(facts[0], facts[1]))
 	return &out, nil
+}
+
+// findID selects the messages that have the key as a business ID, unless a message has it as its key.
+func (q *comparison) findID(c *call.Call, ctx context.Context, field string) error {
+	found, isKey, err := c.ResolveID(ctx, trail.Query{Key: q.Key, Topic: q.Topic, FromMicros: q.FromMicros, ToMicros: q.ToMicros}, field)
+	if !isKey {
+		q.WithID = map[string]bool{}
+	}
+	for i := range found {
+		q.WithID[found[i].ID] = true
+	}
+	return err
 }
 
 // sides samples the range of q and splits the sample into the messages that q selects and those to compare them with.

@@ -51,6 +51,8 @@ type LetterQuery struct {
 	Reason   string       `query:"reason" oneOf:"@reasons" doc:"Filter by reason: failed, timeout, given-up, unblocked or unknown."`
 	From     call.Instant `query:"from" doc:"Only messages dead-lettered at or after this time."`
 	To       call.Instant `query:"to" doc:"Only messages dead-lettered before this time."`
+
+	ids *letterIDs // set by findIDs, unless Key is matched only with keys
 }
 
 func (f *LetterQuery) Resolve() error {
@@ -67,11 +69,11 @@ func (f *LetterQuery) Filter(team *call.TeamScope) func(*inspect.DeadLetter) boo
 	id, attempts := string(f.ID), f.Attempts.Or(0)
 	return func(d *inspect.DeadLetter) bool {
 		at := d.Stored * 1000
-		return is(f.Topic, d.Topic) && is(f.Tag, d.Tags) && (f.Key == "" || message.HasKey(d.Keys, f.Key)) &&
+		return is(f.Topic, d.Topic) && is(f.Tag, d.Tags) &&
 			(id == "" || parse.SameID(id, d.UniqKey) || strings.EqualFold(id, d.Origin)) &&
 			is(f.Reason, cmp.Or(d.Reason, reasonUnknown)) && (attempts == 0 || attempts == int64(d.Attempts)) &&
 			(f.State == "" || (f.State == "resent") == (d.Resent != 0)) &&
-			at >= f.From.Or(0) && at < f.To.Or(math.MaxInt64) && (team == nil || team.SeesTopic(d.Topic))
+			at >= f.From.Or(0) && at < f.To.Or(math.MaxInt64) && (team == nil || team.SeesTopic(d.Topic)) && (f.Key == "" || f.hasKey(d))
 	}
 }
 
@@ -219,7 +221,7 @@ func DeadLetters(c *call.Call, in *letterPage) (*api.DeadLetters, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := api.DeadLetters{Total: w.total, DeletesAt: w.deletesAt}
+	out, labels := api.DeadLetters{Total: w.total, DeletesAt: w.deletesAt}, c.NewLabeler(call.PageLabelTime)
 	for len(out.Letters) < limit && out.Scanned < maxLetterScan && c.Ctx.Err() == nil {
 		d, ok, err := w.Next()
 		if err != nil {
@@ -230,10 +232,11 @@ func DeadLetters(c *call.Call, in *letterPage) (*api.DeadLetters, error) {
 		}
 		out.Scanned++
 		if matches(&d) {
+			labelLetter(c.Ctx, labels, &d)
 			out.Letters = append(out.Letters, d)
 		}
 	}
-	out.Next = w.Cursor()
+	out.Next, out.Unindexed = w.Cursor(), in.unindexed()
 	return &out, nil
 }
 
@@ -268,12 +271,14 @@ func DeadLetterQueue(c *call.Call, in *letterQueueQuery) (*api.DeadLetterQueue, 
 		return nil, lettersFailed(err)
 	}
 	out := api.DeadLetterQueue{Total: list.End - list.First, End: list.End, Next: list.End, DeletesAt: list.DeletesAt}
+	labels := c.NewLabeler(call.PageLabelTime)
 	for _, d := range list.Letters {
 		out.Next = d.Offset + 1
 		if c.Team != nil && !c.Team.SeesTopic(d.Topic) {
 			out.HiddenTopics = true
 			continue
 		}
+		labelLetter(c.Ctx, labels, &d)
 		out.Letters = append(out.Letters, d)
 	}
 	return &out, nil
@@ -286,6 +291,9 @@ func walkLetters(c *call.Call, in *LetterQuery, by call.ByError, before map[stri
 	o, err := call.RequireOperator(c.Operator)
 	if err == nil && in.Key != "" && in.Topic == "" {
 		err = call.RequireKeys(c.Ctx, letterTopics(c, in.Group)...)
+	}
+	if err == nil {
+		err = in.findIDs(c)
 	}
 	if err != nil {
 		return nil, err

@@ -39,6 +39,8 @@ func ExportDeadLetters(c *call.Call, in *letterExport, file *call.Download) erro
 	file.Start("dead-letters." + in.Format)
 	e := &Export{Walk: w, Matches: withError(in.Filter(c.Team), in.Error), Out: file.Writer, Max: MaxExportLetters, MaxBytes: MaxExportBytes,
 		errors: w.errors.reports != nil}
+	labels := c.NewLabeler(call.ExportLabelTime)
+	e.label = func(ctx context.Context, d *inspect.DeadLetter) { labelLetter(ctx, labels, d) }
 	if groups := call.OmittedGroups(c.Omitted); groups != "" {
 		e.omits = "this node reaches no replica of " + groups + "; see contrail cluster status"
 	}
@@ -63,6 +65,7 @@ type Export struct {
 	Out       *bufio.Writer
 	body      func(context.Context, *inspect.DeadLetter) message.View // nil unless bodies were requested
 	lifecycle func(context.Context, *inspect.DeadLetter) any          // nil unless lifecycles were requested
+	label     func(context.Context, *inspect.DeadLetter)              // sets the business ID; may be nil
 	errors    bool                                                    // whether a table has the columns of reported errors
 	Max       int
 	MaxBytes  int64
@@ -99,6 +102,9 @@ func (e *Export) Run(ctx context.Context) error {
 		}
 		if reason := e.limitReached(ctx, n); reason != "" {
 			return e.finish(reason)
+		}
+		if e.label != nil {
+			e.label(ctx, &d)
 		}
 		d = call.Redacted(ctx, d)
 		l := exported{DeadLetter: &d}

@@ -208,7 +208,7 @@ func (e *Export) csv() {
 		return row(e.columns())
 	}
 	e.write = func(d *exported) error {
-		cells := []string{d.Broker, d.Group, call.FormatInt(d.Offset), d.Topic, d.Origin, d.UniqKey, d.Keys, d.Tags,
+		cells := []string{d.Broker, d.Group, call.FormatInt(d.Offset), d.Topic, d.Origin, d.UniqKey, d.BusinessID.Or(d.Keys), d.Tags,
 			call.FormatInt(int64(d.Attempts)), call.Iso(d.Stored), call.Iso(d.Born), call.FormatInt(d.Position), call.FormatInt(int64(d.Bytes)),
 			call.Iso(d.Resent)}
 		if e.body == nil {
@@ -232,7 +232,7 @@ func (e *Export) xlsx() {
 	w := xlsx.New(countingWriter{e.Out, &e.written})
 	e.begin = func() error { return w.Sheet("Dead letters", e.columns()...) }
 	e.write = func(d *exported) error {
-		cells := []any{d.Broker, d.Group, d.Offset, d.Topic, d.Origin, d.UniqKey, d.Keys, d.Tags, d.Attempts,
+		cells := []any{d.Broker, d.Group, d.Offset, d.Topic, d.Origin, d.UniqKey, d.BusinessID.Or(d.Keys), d.Tags, d.Attempts,
 			call.TimeOf(d.Stored), call.TimeOf(d.Born), d.Position, d.Bytes, call.TimeOf(d.Resent)}
 		if e.body == nil {
 			return w.Row(withErrors[any](e, append(cells, d.Reason), d.Error, d.ErrorID)...)

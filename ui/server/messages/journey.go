@@ -10,7 +10,9 @@ import (
 
 	"github.com/contrailmq/contrail/broker/base/timelimit"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
+	"github.com/contrailmq/contrail/broker/state/message/businessid"
 	"github.com/contrailmq/contrail/diagnostics/findings"
+	"github.com/contrailmq/contrail/diagnostics/idmatch"
 	"github.com/contrailmq/contrail/diagnostics/journey"
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -55,7 +57,8 @@ type journeyQuery struct {
 }
 
 type keyQuery struct {
-	Key string `path:"key" max:"@key" doc:"Message key."`
+	Key string `path:"key" max:"@key" doc:"Message key or business ID."`
+	call.ByField
 	journeyQuery
 }
 
@@ -66,7 +69,10 @@ type traceQuery struct {
 
 // KeyJourney follows a business key across all topics.
 func KeyJourney(c *call.Call, in *keyQuery) (*api.KeyJourney, error) {
-	return in.follow(c, trail.Query{Key: in.Key})
+	if _, err := c.SearchesIDs(in.Key, in.Field); err != nil {
+		return nil, err
+	}
+	return in.follow(c, trail.Query{Key: in.Key, Field: in.Field})
 }
 
 // TraceJourney follows a trace across all topics.
@@ -91,7 +97,8 @@ func (in *journeyQuery) follow(c *call.Call, q trail.Query) (_ *api.KeyJourney, 
 	return &j, nil
 }
 
-// JourneyOf follows the key or the trace of q through its time range.
+// JourneyOf follows the key or the trace of q through its time range. A key is also searched as a business ID, and q.Field is
+// the field as the user has named it.
 func JourneyOf(c *call.Call, ctx context.Context, q trail.Query) api.KeyJourney {
 	ctx = trail.ForLookup(ctx)
 	from, to, byKey := q.FromMicros, q.ToMicros, q.Key != ""
@@ -102,20 +109,26 @@ func JourneyOf(c *call.Call, ctx context.Context, q trail.Query) api.KeyJourney 
 	if current { // also find the copies that are stored during the request, or by a node whose clock is ahead
 		q.ToMicros = max(to, began.Add(maxClockLead).UnixMicro())
 	}
-	m, err := call.VisibleTrail{Reader: c.Trail}.Search(ctx, q)
-	if err != nil {
-		m = trail.FailedMatches(call.Clip(err.Error()))
-	}
 	known := knownTopics{c.Broker, map[string]inspect.Topic{}}
-	// Client-side trace messages carry the same key.
-	m.Messages = slices.DeleteFunc(m.Messages, func(c trail.Message) bool { return known.get(c.UserTopic()).System })
-	if m.Answer == trail.Found && len(m.Messages) == 0 {
-		m.Answer, m.Reason = m.Coverage.Complete().Absence()
+	s, name := journeySearch{c, known}, q.Field
+	withIDs, _ := c.SearchesIDs(q.Key, name)
+	var m trail.Matches
+	if withIDs {
+		m, out.Fields = s.searchWithIDs(ctx, q, name)
+	} else {
+		q.Field = ""
+		m = s.search(ctx, q)
+	}
+	shared := journey.IsShared(out.Fields)
+	if shared {
+		m.Messages = newestMessages(m.Messages, journey.SharedStops)
 	}
 	out.Answer, out.Reason, out.More, out.Coverage = m.Answer, m.Reason, m.Next != "", m.Coverage
 	addOmitted(c.Omitted, &out.Coverage)
 	var rejected []trail.Event
-	if byKey && !c.TrailOff() && m.Answer != trail.Failed { // the record of a rejection has no trace
+	onlyField := withIDs && name != "" && name != trail.AnyField
+	if byKey && !onlyField && !c.TrailOff() && m.Answer != trail.Failed { // the record of a rejection has only keys
+		var err error
 		rejected, err = c.Trail.RefusedMessages(ctx, q.Key, from, to, journeyRejections)
 		if err != nil {
 			out.Answer, out.Reason = trail.Failed, call.Clip(trail.ErrorText(err))
@@ -132,15 +145,42 @@ func JourneyOf(c *call.Call, ctx context.Context, q trail.Query) api.KeyJourney 
 		out.Answer = trail.Found
 	}
 	var copies []trail.Message
-	if byKey && current && hasAllCopies(c, ctx, &m, from) {
+	// A copy may lack a business ID that the others have, for example because an older node has recorded it.
+	if byKey && current && len(out.Fields) == 0 && hasAllCopies(c, ctx, &m, from) {
 		copies = m.Messages
 	}
-	out.Lifecycles = addVerdicts(c, ctx, j.Stops, copies)
+	out.Lifecycles, out.FieldNotes = addVerdicts(c, ctx, j.Stops, copies), journey.DescribeFields(out.Fields)
+	if shared { // the messages are unrelated, so there is no story to tell
+		out.Stops, out.Notes, out.Summary, out.More = j.Stops, j.Notes, j.SharedSummary(out.Fields), true
+		return out
+	}
 	topics := known.ofStops(j.Stops)
 	j.Annotate(topics, &out.Coverage, out.Now*1000)
 	out.Stops, out.Notes, out.Summary = j.Stops, j.Notes, j.Summary(out.Coverage.Complete())
 	out.Urgent, out.Findings = j.MostUrgent(), findingsOfStops(c, j.Stops, topics, time.UnixMilli(out.Now))
+	byID := slices.ContainsFunc(j.Stops, func(s journey.Stop) bool { return s.Field != "" })
+	if withIDs && out.Answer != trail.Failed && (byID || len(j.Stops) == 0) {
+		addUnindexed(c, ctx, &out)
+	}
 	return out
+}
+
+// addUnindexed adds the ranges in which business IDs could not be searched. If the value was found, the ranges that every search has
+// would only be noise: it keeps the topics that have one of the messages, and the time without an index if that is near them.
+func addUnindexed(c *call.Call, ctx context.Context, j *api.KeyJourney) {
+	from := j.FromMicros
+	if len(j.Stops) > 0 {
+		from = max(from, j.Stops[0].AtMicros-minJourneyRange.Microseconds())
+	}
+	j.Unindexed = c.Unindexed(ctx, from, j.ToMicros)
+	if len(j.Stops) > 0 {
+		j.Unindexed = slices.DeleteFunc(j.Unindexed, func(r trail.UnindexedRange) bool {
+			return r.Reason != businessid.Unscanned && !slices.ContainsFunc(j.Stops, func(s journey.Stop) bool { return s.Topic == r.Topic })
+		})
+	} else if j.Summary.Code == "counted" && slices.ContainsFunc(j.Unindexed, idmatch.Doubts) {
+		j.Summary = journey.NotIndexedSummary()
+	}
+	call.QualifyUnindexed(j.Unindexed, &j.Answer, &j.Reason)
 }
 
 // knownTopics inspects each topic once, so that the cost of a journey does not depend on the number of other topics.

@@ -39,7 +39,12 @@ func Message(c *call.Call, in *call.MessagePath) (*api.MessageLife, error) {
 // Lifecycle looks a message up by its ID.
 func Lifecycle(c *call.Call, ctx context.Context, id string) api.MessageLife {
 	ctx = trail.ForLookup(ctx)
-	return judge(c, ctx, id, recorded(c, ctx, id))
+	life := judge(c, ctx, id, recorded(c, ctx, id))
+	if len(life.Life.Messages) > 0 {
+		m := cmp.Or(life.Stored, &life.Life.Messages[0])
+		life.BusinessID = c.NewLabeler(call.PageLabelTime).Label(ctx, m.SentTo(), m)
+	}
+	return life
 }
 
 // judge adds the broker's current state and the verdicts to the trail's records of a message.

@@ -7,6 +7,8 @@ import (
 	"github.com/contrailmq/contrail/broker/base/parse"
 	"github.com/contrailmq/contrail/broker/observe/inspect"
 	"github.com/contrailmq/contrail/broker/state/message"
+	"github.com/contrailmq/contrail/diagnostics/idmatch"
+	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 	"github.com/contrailmq/contrail/ui/server/call"
 )
@@ -72,6 +74,10 @@ func Transactions(c *call.Call, in *transactionQuery) (*inspect.TransactionList,
 		fetch = call.MaxLimit
 	}
 	list := o.Transactions(in.ProducerGroup, fetch)
+	hasKey, err := in.keyFilter(c, &list)
+	if err != nil {
+		return nil, err
+	}
 	list.Halves = slices.DeleteFunc(list.Halves, func(h inspect.Transaction) bool {
 		if key != "" && !call.CanRead(c.Ctx, h.Topic) {
 			return true
@@ -79,11 +85,32 @@ func Transactions(c *call.Call, in *transactionQuery) (*inspect.TransactionList,
 		if key != "" && topic == "" && call.MaskOf(c.Ctx).HidesKeys(h.Topic) {
 			list.Incomplete = true
 		}
-		return topic != "" && h.Topic != topic || key != "" && !message.HasKey(h.Keys, key) || id != "" &&
+		return topic != "" && h.Topic != topic || key != "" && !hasKey(&h) || id != "" &&
 			!parse.SameID(id, h.UniqKey)
 	})
 	list.Halves = list.Halves[:min(limit, len(list.Halves))]
 	return &list, nil
+}
+
+// keyFilter returns the test for the query's key. If no transaction in a list has that key, it tests their business IDs.
+func (in *transactionQuery) keyFilter(c *call.Call, list *inspect.TransactionList) (func(*inspect.Transaction) bool, error) {
+	hasKey := func(h *inspect.Transaction) bool { return message.HasKey(h.Keys, in.Key) }
+	withIDs, err := c.SearchesIDs(in.Key, in.Field)
+	isKey := slices.ContainsFunc(list.Halves, func(h inspect.Transaction) bool { return call.CanRead(c.Ctx, h.Topic) && hasKey(&h) })
+	if !withIDs || isKey && in.Field == "" || len(list.Halves) == 0 {
+		return hasKey, err
+	}
+	ctx, err := c.Acquire(call.RequestTimeout)
+	if err != nil {
+		return nil, err
+	}
+	q := trail.Query{Key: in.Key, Topic: in.Topic, State: trail.StateHalf}
+	q.FromMicros, q.ToMicros, _ = new(KeyRange).Bounds(c)
+	found, _, err := c.ResolveID(ctx, q, in.Field)
+	list.Incomplete = list.Incomplete || slices.ContainsFunc(c.Unindexed(ctx, list.Halves[0].Stored*1000, q.ToMicros, in.Topic), idmatch.Doubts)
+	return func(h *inspect.Transaction) bool {
+		return slices.ContainsFunc(found, func(m trail.Message) bool { return m.ID == h.UniqKey })
+	}, err
 }
 
 // DecideTransaction commits or rolls back a transaction on behalf of its producer.

@@ -1,6 +1,10 @@
 package messages
 
 import (
+	"cmp"
+	"context"
+	"slices"
+
 	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/server/call"
 )
@@ -26,13 +30,55 @@ func Scheduled(c *call.Call, in *scheduledQuery) (*trail.Matches, error) {
 	if c.TrailOff() {
 		return &trail.Matches{Answer: trail.NotRecorded, Reason: call.NoTrailText, Coverage: trail.Uncovered(trail.GapOff, call.NoTrailText)}, nil
 	}
-	m, err := c.Trail.Scheduled(ctx, q)
+	m, err := scheduledByKey(c, ctx, q, in.Field)
+	if _, ok := err.(*call.Problem); ok {
+		return nil, err
+	}
 	if err != nil {
 		m = trail.FailedMatches(call.Clip(trail.ErrorText(err)))
 	}
 	call.HideMatches(ctx, &q, &m)
 	c.QualifyAbsence(m.Answer, &m.Reason)
 	return &m, nil
+}
+
+// scheduledByKey is like trail.Schedule.Scheduled, and searches the key as a business ID if no scheduled message has it.
+func scheduledByKey(c *call.Call, ctx context.Context, q trail.Query, field string) (trail.Matches, error) {
+	withIDs, err := c.SearchesIDs(q.Key, field)
+	if err != nil {
+		return trail.Matches{}, err
+	}
+	if !withIDs || field == "" {
+		if m, err := c.Trail.Scheduled(ctx, q); !withIDs || err != nil || len(m.Messages) > 0 {
+			return m, err
+		}
+	}
+	q.State = trail.StateScheduled
+	q.FromMicros, q.ToMicros, _ = new(KeyRange).Bounds(c)
+	found, _, err := c.ResolveID(ctx, q, field)
+	if err != nil {
+		return trail.Matches{}, err
+	}
+	m := trail.Matches{Answer: trail.Found, Coverage: c.Trail.Coverage(ctx, q.FromMicros, q.ToMicros)}
+	found = newestOfEach(found)
+	slices.SortStableFunc(found, func(a, b trail.Message) int { return cmp.Compare(a.DueMicros, b.DueMicros) })
+	keep(&m, found[:min(len(found), q.Limit)])
+	if len(found) > q.Limit {
+		m.Coverage.Add(trail.Gap{Code: trail.GapTruncated})
+	}
+	m.Unindexed = c.Unindexed(ctx, q.FromMicros, q.ToMicros, q.Topic)
+	call.QualifyUnindexed(m.Unindexed, &m.Answer, &m.Reason)
+	return m, nil
+}
+
+// newestOfEach returns the first copy of each message among copies that are ordered newest first.
+func newestOfEach(copies []trail.Message) []trail.Message {
+	seen := map[string]bool{}
+	return slices.DeleteFunc(copies, func(m trail.Message) bool {
+		repeated := seen[m.ID]
+		seen[m.ID] = true
+		return repeated
+	})
 }
 
 type messageQuery struct {
@@ -65,7 +111,8 @@ func (in *messageQuery) query() trail.Query {
 
 func Messages(c *call.Call, in *messageQuery) (*trail.Matches, error) {
 	q := in.query()
-	if err := c.MaySearch(q.Topic); err != nil {
+	reader, err := searchTrail(c, in.ByKey)
+	if err := cmp.Or(c.MaySearch(q.Topic), err); err != nil {
 		return nil, err
 	}
 	ctx, err := c.Acquire(call.RequestTimeout)
@@ -75,7 +122,7 @@ func Messages(c *call.Call, in *messageQuery) (*trail.Matches, error) {
 	if q.ID != "" || q.Key != "" {
 		ctx = trail.ForLookup(ctx)
 	}
-	m, err := call.VisibleTrail{Reader: c.Trail}.Search(trail.AllowPartial(ctx), q)
+	m, err := reader.Search(trail.AllowPartial(ctx), q)
 	if err != nil {
 		m = trail.FailedMatches(call.Clip(trail.ErrorText(err)))
 	}

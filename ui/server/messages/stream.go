@@ -1,6 +1,7 @@
 package messages
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -17,7 +18,8 @@ const StreamBuckets = 60
 // Recent messages appear immediately, and a long search shows its progress.
 func MessagesStream(c *call.Call, in *messageQuery, out *call.Stream[api.Progress]) error {
 	q := in.query()
-	if err := c.MaySearch(q.Topic); err != nil {
+	reader, err := searchTrail(c, in.ByKey)
+	if err := cmp.Or(c.MaySearch(q.Topic), err); err != nil {
 		return err
 	}
 	ctx, err := c.Acquire(call.StreamTimeout)
@@ -27,7 +29,7 @@ func MessagesStream(c *call.Call, in *messageQuery, out *call.Stream[api.Progres
 	if !out.Start() {
 		return nil
 	}
-	return newSearch(q).run(ctx, call.VisibleTrail{Reader: c.Trail}, func(p *api.Progress) error {
+	return newSearch(q).run(ctx, reader, func(p *api.Progress) error {
 		if p.Done != nil {
 			c.QualifyAbsence(p.Done.Answer, &p.Done.Reason)
 		}
@@ -103,6 +105,7 @@ func (s *search) slice(ctx context.Context, reader trail.Reader, from, to int64,
 		m = trail.FailedMatches(call.Clip(err.Error()))
 	}
 	s.add(&m)
+	s.done.Unindexed = m.Unindexed // a search for a key has only one slice
 	covered := &s.done.Coverage
 	covered.FromMicros, covered.ToMicros = from, max(covered.ToMicros, m.Coverage.ToMicros)
 	covered.Add(m.Coverage.Gaps...)

@@ -5,10 +5,13 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/contrailmq/contrail/broker/base/parse"
+	"github.com/contrailmq/contrail/broker/state/message/businessid"
+	"github.com/contrailmq/contrail/diagnostics/idmatch"
 	"github.com/contrailmq/contrail/diagnostics/journey"
 	"github.com/contrailmq/contrail/diagnostics/verdict"
 	"github.com/contrailmq/contrail/tracing/trail"
@@ -29,13 +32,14 @@ const (
 )
 
 type waitQuery struct {
-	Key     string       `path:"key" max:"@key" doc:"Message key."`
+	Key     string       `path:"key" max:"@key" doc:"Message key or business ID."`
 	Group   string       `query:"group" doc:"The consumer group. Required."`
 	For     string       `query:"for" doc:"The outcome to wait for: consumed (the default) or dead-letter."`
 	Topic   string       `query:"topic" doc:"Consider only the messages of this topic."`
 	Tag     string       `query:"tag" doc:"Consider only the messages with this tag."`
 	Timeout string       `query:"timeout" doc:"How long to wait, such as 10s. Default: 30s. Maximum: 10m."`
 	From    call.Instant `query:"from" doc:"Consider only the messages that were stored since this time. Default: the whole trail."`
+	call.ByField
 }
 
 // outcomes has the spellings of the parameter "for".
@@ -69,12 +73,15 @@ func WaitForKey(c *call.Call, in *waitQuery) (*api.KeyOutcome, error) {
 		return nil, &call.Problem{Status: http.StatusConflict, Title: "the outcome is unknown", Detail: "the trail is off",
 			Next: "set trail.engine"}
 	}
+	if _, err := c.SearchesIDs(in.Key, in.Field); err != nil {
+		return nil, err
+	}
 	if err := c.Hold(c.Waits); err != nil {
 		return nil, err
 	}
 	began := time.Now()
 	for pause := minWaitPause; ; pause = min(max(minWaitPause, time.Since(began)/20), maxWaitPause) {
-		j, err := in.lookUp(c)
+		j, err := in.lookUp(c, &expected)
 		if err != nil {
 			return nil, err
 		}
@@ -88,7 +95,8 @@ func WaitForKey(c *call.Call, in *waitQuery) (*api.KeyOutcome, error) {
 					Detail: "the key may have further messages: " + doubt, Next: "set from to the start of the test"}
 			}
 		case progress == journey.Met:
-			return &api.KeyOutcome{Key: in.Key, ID: stop.ID, Topic: stop.Topic, Verdict: *v, WaitedMicros: time.Since(began).Microseconds()}, nil
+			return &api.KeyOutcome{Key: in.Key, ID: stop.ID, Topic: stop.Topic, Field: stop.Field, Verdict: *v,
+				WaitedMicros: time.Since(began).Microseconds()}, nil
 		case progress == journey.Missed:
 			return nil, unmet("the key had another outcome", &expected, &j, stop, v)
 		case left <= 0:
@@ -105,6 +113,12 @@ func doubtAboutList(j *api.KeyJourney, began time.Time) string {
 	if j.More {
 		return "it has too many to list"
 	}
+	isUnscanned := func(r trail.UnindexedRange) bool {
+		return r.Reason == businessid.Unscanned && slices.ContainsFunc(j.Stops, func(s journey.Stop) bool { return r.Topic == "" || r.Topic == s.Topic })
+	}
+	if slices.ContainsFunc(j.Unindexed, isUnscanned) {
+		return call.NotIndexed
+	}
 	stored := j.Coverage.Prove(trail.Need{Source: trail.SourceLog, FromMicros: j.Coverage.FromMicros, ToMicros: began.UnixMicro()})
 	if stored.Holds() {
 		return ""
@@ -113,15 +127,47 @@ func doubtAboutList(j *api.KeyJourney, began time.Time) string {
 }
 
 // lookUp follows the key up to the present. It holds a slot for queries only during the lookup.
-func (in *waitQuery) lookUp(c *call.Call) (j api.KeyJourney, err error) {
-	q := trail.Query{Key: in.Key}
+func (in *waitQuery) lookUp(c *call.Call, x *journey.Expectation) (j api.KeyJourney, err error) {
+	q := trail.Query{Key: in.Key, Field: cmp.Or(in.Field, idmatch.Keys)}
 	q.FromMicros, q.ToMicros, err = (&KeyRange{From: in.From}).Bounds(c)
 	if err != nil {
 		return j, err
 	}
-	err = c.Round(func(ctx context.Context) { j = JourneyOf(c, ctx, q) })
+	var ambiguous error
+	err = c.Round(func(ctx context.Context) {
+		j = JourneyOf(c, ctx, q)
+		if in.Field == "" && c.IndexesIDs() && j.Answer != trail.Failed && !slices.ContainsFunc(j.Stops, x.Concerns) {
+			ambiguous = lookUpIDs(c, ctx, q, x, &j)
+		}
+	})
 	c.QualifyAbsence(j.Answer, &j.Reason)
-	return j, err
+	return j, cmp.Or(err, call.AmbiguousProblem(ambiguous))
+}
+
+// lookUpIDs replaces j, in which the group has no message with the key, if it has one with that business ID.
+func lookUpIDs(c *call.Call, ctx context.Context, q trail.Query, x *journey.Expectation, j *api.KeyJourney) error {
+	q.Field = ""
+	byID := JourneyOf(c, trail.WithoutWaiting(ctx), q)
+	concerns := func(s journey.Stop) bool { return s.Field != "" && x.Concerns(s) }
+	// The message with the key may not have been sent yet, so the number of a user or a product must not end the wait.
+	mayCollide := func(s journey.Stop) bool {
+		return !idmatch.Distinctive(q.Key) && idmatch.RankOf(s.Field) == idmatch.Other
+	}
+	if slices.ContainsFunc(byID.Stops, mayCollide) || slices.ContainsFunc(byID.Stops, func(s journey.Stop) bool { return s.Field == "" && x.Concerns(s) }) {
+		j.Fields = byID.Fields
+		return nil
+	}
+	var matches []idmatch.Match
+	for _, s := range byID.Stops {
+		if concerns(s) {
+			matches = append(matches, idmatch.Match{Topic: s.Topic, Field: s.Field})
+		}
+	}
+	if len(matches) > 0 || len(j.Stops) == 0 {
+		*j = byID
+	}
+	_, err := idmatch.Choose(q.Key, "", matches)
+	return err
 }
 
 // unmet explains why a wait has failed. The stop and the verdict may be nil.
@@ -145,6 +191,13 @@ func unmet(title string, x *journey.Expectation, j *api.KeyJourney, stop *journe
 	case len(j.Stops) > 0:
 		p.Detail = fmt.Sprintf("the key has no message with that topic or tag; its latest is in %s, with the tag %q",
 			j.Stops[len(j.Stops)-1].Topic, j.Stops[len(j.Stops)-1].Tag)
+	case len(j.Fields) > 0:
+		field := cmp.Or(j.Fields[0].Field, idmatch.Keys)
+		p.Detail = fmt.Sprintf("%q was found only in the field %s", call.Clip(j.Key), field)
+		p.Next = "to wait for those messages, pass --field " + field
+	case len(j.Unindexed) > 0 && j.Answer != trail.Failed:
+		p.Detail = fmt.Sprintf("no message was found with the key or business ID %q", call.Clip(j.Key))
+		p.Next = call.DescribeUnindexed(j.Key, j.Unindexed)
 	case j.Answer == trail.Nothing:
 		p.Detail, p.Next = fmt.Sprintf("no message has the key %q", call.Clip(j.Key)), "check that the producer sets the key"
 	default:

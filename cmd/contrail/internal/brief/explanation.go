@@ -36,6 +36,7 @@ func (p *Printer) Explanation(e *api.Explanation) {
 	for _, text := range s.Caveats {
 		p.line(text)
 	}
+	p.unsearched(e)
 	if page := clean(e.Page); columns(page) <= p.Width { // a wrapped link would not work
 		p.line(page)
 	}
@@ -48,7 +49,15 @@ func (p *Printer) statements(e *api.Explanation) {
 	for _, part := range e.Parts {
 		p.hang(gutter, part.Text)
 	}
+	p.unsearched(e)
 	p.line(verdict.Section.Text(p.Locale, "explain.utc", nil))
+}
+
+// unsearched prints the statements about unindexed business IDs. They are not wrapped, because one has a command to paste.
+func (p *Printer) unsearched(e *api.Explanation) {
+	for _, text := range e.Unsearched {
+		_, _ = p.Out.Write([]byte(clean(text) + "\n"))
+	}
 }
 
 // group prints a consumer group's most important problem as the headline, and a row for everything else.

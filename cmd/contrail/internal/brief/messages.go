@@ -9,6 +9,7 @@ import (
 
 	"github.com/contrailmq/contrail/diagnostics/journey"
 	"github.com/contrailmq/contrail/diagnostics/verdict"
+	"github.com/contrailmq/contrail/tracing/trail"
 	"github.com/contrailmq/contrail/ui/api"
 )
 
@@ -34,26 +35,28 @@ func (p *Printer) message(l *api.MessageLife) {
 		})
 	}
 	p.waterfall(&j)
-	p.line(p.text("message", "id", m.ID, "keys", cut(clean(strings.Join(m.Keys, " ")), maxNameWidth)))
+	id := cmp.Or(l.BusinessID, &trail.BusinessID{})
+	p.line(p.text("message", "id", m.ID, "keys", cut(clean(strings.Join(m.Keys, " ")), maxNameWidth), "field", id.Field, "value", id.Value))
 }
 
 // journey prints the messages of a key or a trace.
 func (p *Printer) journey(j *api.KeyJourney) {
 	p.waterfall(j)
-	note := func(n journey.Note) string {
-		sent := n.Text
-		n.Localize(p.Locale)
-		return cmp.Or(n.Text, sent)
+	if mayLackMessages(j) && !journey.IsShared(j.Fields) {
+		p.line(p.note(j.Summary))
 	}
-	if mayLackMessages(j) {
-		p.line(note(j.Summary))
-	}
-	for _, n := range j.Notes {
+	for _, n := range slices.Concat(j.FieldNotes, j.Notes) {
 		if n.Code != "not-read" { // the message's row shows that
-			p.line(note(n))
+			p.line(p.note(n))
 		}
 	}
 	p.line(p.counted("other-problems", len(j.Findings.Active)+j.Findings.Omitted))
+}
+
+func (p *Printer) note(n journey.Note) string {
+	sent := n.Text
+	n.Localize(p.Locale)
+	return cmp.Or(n.Text, sent)
 }
 
 // mayLackMessages reports whether the search was incomplete. A single message has no summary.
@@ -78,6 +81,10 @@ func (p *Printer) waterfall(j *api.KeyJourney) {
 
 // printAnswer prints the headline, chosen as in the console.
 func (t *tree) printAnswer() {
+	if journey.IsShared(t.journey.Fields) {
+		t.answer(signNeutral, t.note(t.journey.Summary), nil, "")
+		return
+	}
 	u := t.journey.Urgent
 	if t.answerWith(func(v *verdict.Verdict) bool {
 		return u != nil && v.Group == u.Group && v.Send == u.Send && v.Where == u.Where

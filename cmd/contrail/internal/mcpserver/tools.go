@@ -66,13 +66,15 @@ type letterErrorsInput struct {
 }
 
 type explainInput struct {
-	What string `json:"what" jsonschema:"A message ID, a business key, a trace ID, or the name of a consumer group or an application."`
-	Kind string `json:"kind,omitempty" jsonschema:"message, key, trace, group or application. By default it is detected."`
+	What  string `json:"what" jsonschema:"A message ID, a key, a business ID such as an order number in a body, a trace ID, or the name of a consumer group or an application."`
+	Kind  string `json:"kind,omitempty" jsonschema:"message, key, trace, group or application. By default it is detected."`
+	Field string `json:"field,omitempty" jsonschema:"Search the value only as the business ID in this field, such as orderSn. Needed only if a reply lists several fields."`
 }
 
 type searchMessagesInput struct {
 	Topic         string `json:"topic,omitempty" jsonschema:"Topic name."`
-	Key           string `json:"key,omitempty" jsonschema:"A whole message key."`
+	Key           string `json:"key,omitempty" jsonschema:"A whole message key or business ID."`
+	Field         string `json:"field,omitempty" jsonschema:"Search the value only as the business ID in this field, such as orderSn. Needed only if a reply lists several fields."`
 	Tag           string `json:"tag,omitempty" jsonschema:"Message tag."`
 	Trace         string `json:"trace,omitempty" jsonschema:"Trace ID."`
 	ProducerGroup string `json:"producerGroup,omitempty" jsonschema:"Producer group name."`
@@ -105,7 +107,8 @@ type compareInput struct {
 	Period
 	Least         string `json:"least,omitempty" jsonschema:"For late and slow, the minimum latency, such as 30s. Default: the slowest 5%."`
 	Tag           string `json:"tag,omitempty" jsonschema:"For matching, the tag."`
-	Key           string `json:"key,omitempty" jsonschema:"For matching, the message key."`
+	Key           string `json:"key,omitempty" jsonschema:"For matching, the message key or business ID."`
+	Field         string `json:"field,omitempty" jsonschema:"Search the value only as the business ID in this field, such as orderSn. Needed only if a reply lists several fields."`
 	ProducerGroup string `json:"producerGroup,omitempty" jsonschema:"For matching, the producer group."`
 	Client        string `json:"client,omitempty" jsonschema:"For matching, the producer's client ID or address."`
 	Against       string `json:"against,omitempty" jsonschema:"The baseline: rest (the other messages, the default) or earlier (the preceding period, which the set all requires)."`
@@ -129,7 +132,8 @@ type reconciledMessagesInput struct {
 
 type reconcileKeysInput struct {
 	Statement
-	Keys []string `json:"keys" jsonschema:"The business keys. A reply has space for about 100."`
+	Keys  []string `json:"keys" jsonschema:"The keys or business IDs. A reply has space for about 100."`
+	Field string   `json:"field,omitempty" jsonschema:"Search the value only as the business ID in this field, such as orderSn. Needed only if a reply lists several fields."`
 }
 
 type flowInput struct {
@@ -266,8 +270,9 @@ func letterErrors(ctx context.Context, c *call) (any, error) {
 
 // reconcileKeys sends the only POST request of any tool. It changes nothing, and read-only users may send it.
 func reconcileKeys(ctx context.Context, c *call) (any, error) {
-	list := api.KeyList{Keys: c.query["keys"]}
+	list := api.KeyList{Keys: c.query["keys"], Field: c.query.Get("field")}
 	c.query.Del("keys")
+	c.query.Del("field")
 	body, err := c.Post(ctx, "/api/v1/reconciliation/keys?"+c.query.Encode(), list)
 	if err != nil {
 		return nil, err

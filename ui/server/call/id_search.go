@@ -1,0 +1,144 @@
+package call
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/contrailmq/contrail/broker/state/message/businessid"
+	"github.com/contrailmq/contrail/diagnostics/catalog"
+	"github.com/contrailmq/contrail/diagnostics/idmatch"
+	"github.com/contrailmq/contrail/tracing/trail"
+	"github.com/contrailmq/contrail/ui/masking"
+)
+
+// ByField names the field in which a key is searched.
+type ByField struct {
+	Field string `query:"field" doc:"Search the value only as the business ID in this field, such as orderSn. (key) means only the message keys, and * all fields. By default, keys and the fields of orders come first."`
+}
+
+// SearchesIDs reports whether a value is also searched as a business ID, given the field that the user has named. It is an error
+// to name one if the index is off.
+func (c *Call) SearchesIDs(value, field string) (bool, error) {
+	switch {
+	case value == "" || idmatch.MeansKeys(field):
+		return false, nil
+	case field != "" && field != trail.AnyField && !c.IndexesIDs():
+		return false, &Problem{Status: http.StatusConflict, Title: "business IDs are not indexed",
+			Detail: "the trail or trail.businessIds is off on this node", Next: "leave out the field, or scan the bodies with contrail message grep"}
+	}
+	return c.IndexesIDs(), nil
+}
+
+// maxUnindexed limits the ranges in a response.
+const maxUnindexed = 100
+
+// Unindexed returns the ranges in which the user could not search all business IDs, the most important first. They do not depend
+// on the value, so they reveal nothing about it. Without topics, it covers all that the user may read. If the query fails, the whole
+// time range counts as unscanned.
+func (c *Call) Unindexed(ctx context.Context, from, to int64, topics ...string) []trail.UnindexedRange {
+	if !c.IndexesIDs() {
+		return nil
+	}
+	only := ""
+	if len(topics) == 1 && IsUserTopic(topics[0]) {
+		only = topics[0]
+	}
+	ranges, err := c.Trail.Unindexed(ctx, only, from, to)
+	if err != nil {
+		ranges = []trail.UnindexedRange{{Topic: only, Reason: businessid.Unscanned, FromMicros: from, ToMicros: to}}
+	}
+	rules := MaskOf(ctx)
+	for _, topic := range slices.Sorted(maps.Keys(rules)) {
+		if r := rules[topic]; r.Body || len(r.Fields)+len(r.Properties) > 0 {
+			ranges = append(ranges, trail.UnindexedRange{Topic: topic, Reason: businessid.Hidden, FromMicros: from, ToMicros: to})
+		}
+	}
+	everyTopic := !slices.ContainsFunc(topics, IsUserTopic)
+	ranges = slices.DeleteFunc(ranges, func(r trail.UnindexedRange) bool {
+		return r.Topic != "" && !(CanRead(ctx, r.Topic) && (everyTopic || slices.Contains(topics, r.Topic)))
+	})
+	idmatch.Sort(ranges)
+	var kept []trail.UnindexedRange
+	for i := 0; i < len(ranges) && len(kept) < maxUnindexed; i++ {
+		if !c.isSystemTopic(ranges[i].Topic) {
+			kept = append(kept, ranges[i])
+		}
+	}
+	return kept
+}
+
+func (c *Call) isSystemTopic(name string) bool {
+	t, _ := c.Broker.InspectTopic(name)
+	return t.System
+}
+
+// NotIndexed is the start of the reason for an answer that is unknown because of unindexed business IDs.
+const NotIndexed = "the business IDs of some messages are not indexed"
+
+// QualifyUnindexed changes the answer "nothing" if unindexed messages may have the value.
+func QualifyUnindexed(ranges []trail.UnindexedRange, answer *trail.Answer, reason *string) {
+	if *answer == trail.Nothing && slices.ContainsFunc(ranges, idmatch.Doubts) {
+		*answer, *reason = trail.NotRecorded, strings.TrimSuffix(NotIndexed+"; "+*reason, "; ")
+	}
+}
+
+// DescribeUnindexed returns the English sentences about ranges, for an error.
+func DescribeUnindexed(value string, ranges []trail.UnindexedRange) string {
+	return strings.Join(idmatch.Describe(catalog.Locale{}, Clip(value), ranges), " ")
+}
+
+// AmbiguousProblem turns an *idmatch.AmbiguousError into a Problem, and returns other errors unchanged.
+func AmbiguousProblem(err error) error {
+	ambiguous, ok := errors.AsType[*idmatch.AmbiguousError](err)
+	if !ok {
+		return err
+	}
+	return &Problem{Status: http.StatusBadRequest, Title: "the value is ambiguous", Detail: Clip(err.Error()),
+		Next: fmt.Sprintf("name the field, as in --field %s (field=%[1]s in the API)", Clip(ambiguous.Fields[0]))}
+}
+
+// maxResolved limits the stored copies that ResolveID reads.
+const maxResolved = 20_000
+
+// ResolveID returns the copies that q selects by a business ID, for a list that is not read from the trail. It returns none if the
+// value is to be matched as a key: the index is off, or a copy has that key and the user has named no field.
+func (c *Call) ResolveID(ctx context.Context, q trail.Query, field string) (found []trail.Message, isKey bool, err error) {
+	if ok, err := c.SearchesIDs(q.Key, field); !ok {
+		return nil, true, err
+	}
+	hasher := c.Trail.IDHasher()
+	q.Field, q.Limit, q.Buckets = trail.AnyField, MaxLimit, -1
+	for {
+		m, err := VisibleTrail{Reader: c.Trail}.Search(trail.ForLookup(ctx), q)
+		if err != nil || m.Answer == trail.Failed {
+			return nil, false, &Problem{Status: http.StatusServiceUnavailable, Title: "cannot search the business IDs",
+				Detail: Clip(cmp.Or(m.Reason, CauseText(err))), Next: "try again, or search only the keys with field=(key)", Cause: err}
+		}
+		if field == "" && slices.ContainsFunc(m.Messages, func(m trail.Message) bool { return m.MatchedField == "" }) {
+			return nil, true, nil
+		}
+		found, q.Before = append(found, m.Messages...), m.Next
+		if m.Next == "" {
+			break
+		}
+		if len(found) >= maxResolved {
+			return nil, false, &Problem{Status: http.StatusUnprocessableEntity, Title: "too many messages have this business ID",
+				Detail: fmt.Sprintf("the limit is %d", maxResolved), Next: "choose a shorter time range"}
+		}
+	}
+	c.AuditIDSearch(q.Topic, field)
+	if len(found) > 0 {
+		AuditRecord(c).Detail("key", masking.Mask) // an export records its parameters
+	}
+	fields, err := idmatch.Choose(q.Key, field, idmatch.Matches(found, q.Key, field, hasher))
+	if field == trail.AnyField {
+		fields = append(fields, "")
+	}
+	return idmatch.Select(found, q.Key, fields, hasher), false, AmbiguousProblem(err)
+}
